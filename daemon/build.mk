@@ -61,6 +61,7 @@ RF_DAEMON_SOURCES := \
 	daemon/unheard.c \
 	daemon/area/device_id.c \
 	daemon/area/device_name.c \
+	daemon/area/devices.c \
 	daemon/area/open.c \
 	daemon/area/records.c \
 	daemon/area/superblock.c \
@@ -79,6 +80,7 @@ RF_DAEMON_SOURCES := \
 	daemon/config/keys.c \
 	daemon/config/typed.c \
 	daemon/config/value.c \
+	daemon/config/volumes.c \
 	daemon/control/answers.c \
 	daemon/control/client.c \
 	daemon/control/listen.c \

@@ -13,6 +13,7 @@
 #include "open.h"
 #include "daemon/format/timing.h"
 #include "device_id.h"
+#include "devices.h"
 #include "daemon/log/log.h"
 #include "ringfence/error.h"
 #include "superblock.h"
@@ -305,37 +306,13 @@ static bool find_volume(const struct rf_area *a, const char *name, uint8_t *buff
 	return false;
 }
 
-int rf_area_volume_device(const struct rf_config_volume *v, const struct rf_volume_desc *desc,
-			  char *err, size_t err_bytes)
-{
-	struct rf_area_message m = {err, err_bytes};
-	char id[RF_DEVICE_ID_BYTES] = "";
-	bool same;
-	int fd = open(v->device, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-
-	if (fd < 0)
-		return rf_area_refuse(&m, -errno, "volume %s: %s: cannot be opened: %s",
-				      v->name, v->device, rf_error_text(errno));
-	rf_device_id(id, fd);
-	same = rf_device_is(fd, id, desc->device_id);
-	close(fd);
-	if (same)
-		return 0;
-	return rf_area_refuse(
-		&m, -EMEDIUMTYPE,
-		"volume %s: %s is device '%s', the volume was made on '%s': a snapshot, "
-		"a clone or a wrong LUN. If it has taken the place of that one: `ringfence "
-		"repair --accept-identity`",
-		v->name, v->device, id, desc->device_id);
-}
-
 /* One that cannot be opened is not judged here: with a fence at the target this host may not
  * have it at all, and else it may come. */
-static int check_device(const struct rf_config_volume *v, const struct rf_volume_desc *desc,
-			struct rf_area_message *m)
+static int check_device(const struct rf_config *c, const struct rf_config_volume *v,
+			const struct rf_volume_desc *desc, struct rf_area_message *m)
 {
-	if (!v->device[0] || !desc->device_id[0] ||
-	    rf_area_volume_device(v, desc, m->text, m->bytes) != -EMEDIUMTYPE)
+	if (!v->device[0] || (!desc->device_id[0] && v->devices == 1) ||
+	    rf_area_volume_devices(c, v, desc, m->text, m->bytes) != -EMEDIUMTYPE)
 		return 0;
 	return -EMEDIUMTYPE;
 }
@@ -352,7 +329,7 @@ static int find_volumes(struct rf_area *a, const struct rf_config *c, uint32_t i
 		    !find_volume(a, c->volume[i].name, buffer, &a->number[i], &a->desc[i]))
 			rc = no_volume(a, c->area[index].disk[0], c->volume[i].name, buffer, m);
 		else if (c->volume[i].area == index)
-			rc = check_device(&c->volume[i], &a->desc[i], m);
+			rc = check_device(c, &c->volume[i], &a->desc[i], m);
 	}
 	free(buffer);
 	return rc;

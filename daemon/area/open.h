@@ -30,11 +30,6 @@ void rf_area_close(struct rf_area *area);
  * what the configuration says. */
 bool rf_area_may_come(int rc);
 
-/* Is the device of a volume there, and the one that it was made on? 0, or -errno and one line;
- * -EMEDIUMTYPE: it is another one. */
-int rf_area_volume_device(const struct rf_config_volume *volume,
-			  const struct rf_volume_desc *desc, char *err, size_t err_bytes);
-
 /*
  * Looks at the disk at `path` (an index) of area `index`: does it belong to `area`, which is
  * open or was? newest: the highest sequence of a superblock that another disk of it shows, 0 =

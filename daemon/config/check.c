@@ -335,7 +335,7 @@ int rf_parse_finish(struct parse *p)
 	for (uint32_t i = 0; i < c->volumes; i++)
 		if (finish_area(p, &c->volume[i]) < 0 || finish_fence(p, &c->volume[i]) < 0)
 			return -EINVAL;
-	return 0;
+	return rf_parse_volumes(p);
 }
 
 /* ---- the disk counts (CASES 14, 15) ---- */

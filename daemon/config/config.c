@@ -112,8 +112,6 @@ static int take_key(struct parse *p, const char *name, const char *value)
 		return bad(p, "%s was already given at %s:%u", name, p->c->file[before->file],
 			   before->line);
 	*before = p->at;
-	if (rf_parse_keys[i].section == IN_VOLUME && rf_parse_keys[i].kind == PATH)
-		rf_value_warn_unstable(p, name, value);
 	return rf_value_set(p, &rf_parse_keys[i], value);
 }
 

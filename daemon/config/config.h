@@ -21,6 +21,8 @@
 #define RF_CONFIG_VALUE_BYTES 200u
 #define RF_CONFIG_FILES_MAX 64u
 #define RF_CONFIG_VOLUMES_MAX 256u
+#define RF_CONFIG_FURTHER_MAX 256u /* devices of all volumes, without the first of each */
+#define RF_CONFIG_GATE_BYTES (RF_NAME_BYTES + 12)
 #define RF_CONFIG_SETTINGS_MAX 4u
 #define RF_CONFIG_FENCES_MAX 4u
 #define RF_CONFIG_PORT RF_WIRE_PORT_DEFAULT
@@ -44,7 +46,9 @@ struct rf_config_area {
 
 struct rf_config_volume {
 	char name[RF_NAME_BYTES];
-	char device[RF_CONFIG_PATH_BYTES]; /* "" = none on this host */
+	char device[RF_CONFIG_PATH_BYTES];    /* the first; "" = none on this host */
+	uint32_t devices;                     /* with the first: rf_config_device() */
+	uint16_t further[RF_DEVICES_MAX - 1]; /* index into rf_config.further */
 	char gate[RF_NAME_BYTES];
 	uint32_t area;     /* index into rf_config.area */
 	uint32_t priority; /* 0 = never campaign here; higher first */
@@ -86,6 +90,8 @@ struct rf_config {
 	uint32_t areas, volumes;
 	struct rf_config_area area[RF_AREAS_MAX];
 	struct rf_config_volume volume[RF_CONFIG_VOLUMES_MAX];
+	uint32_t furthers;
+	char further[RF_CONFIG_FURTHER_MAX][RF_CONFIG_PATH_BYTES];
 
 	enum rf_config_watchdog watchdog;
 	char watchdog_device[RF_CONFIG_PATH_BYTES]; /* "" = off */
@@ -109,6 +115,11 @@ typedef void (*rf_config_warn)(void *arg, const char *line);
 
 /* The volume of that name by its index; config->volumes: there is none. */
 uint32_t rf_config_volume(const struct rf_config *config, const char *name);
+/* The path of a volume's device, and the name of the gate over it. i counts from 0. */
+const char *rf_config_device(const struct rf_config *c, const struct rf_config_volume *v,
+			     uint32_t i);
+const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *name,
+			   size_t bytes);
 /* The first of the volume's fences that can one of these, RF_FENCE_CAN_* or RF_FENCE_AT_*;
  * or NULL. */
 const struct rf_driver_facts *rf_config_fence(const struct rf_config_volume *v, uint32_t can);

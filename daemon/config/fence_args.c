@@ -30,8 +30,10 @@ void rf_fence_args_driver(struct rf_fence_args *a, const struct rf_config *c,
 			rf_fence_arg(a, "%s=%s", v->setting[i].key, v->setting[i].value);
 	if (f->takes & RF_TAKES_GATE)
 		rf_fence_arg(a, "name=%s", v->gate);
-	if (f->takes & RF_TAKES_DEVICE)
-		rf_fence_arg(a, "device=%s", v->device);
+	for (uint32_t i = 0; f->takes & RF_TAKES_DEVICE && i < v->devices; i++)
+		rf_fence_arg(a, "device=%s", rf_config_device(c, v, i));
+	if (f->takes & RF_TAKES_COUNT && v->devices > 1)
+		rf_fence_arg(a, "devices=%u", v->devices);
 	for (uint32_t i = 0; f->takes & RF_TAKES_DISKS && i < disks->disks; i++)
 		rf_fence_arg(a, "disk=%s", disks->disk[i]);
 	if (f->takes & RF_TAKES_KEYS)

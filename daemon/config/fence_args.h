@@ -5,10 +5,11 @@
 
 #include "config.h"
 
-/* Settings, for each fence at most its name, seven facts and the quorum disks, and what is
+/* Settings, for each fence at most its name, seven facts, devices and quorum disks, and what is
  * said to all of them or by who starts one. */
-#define RF_FENCE_ARGS_MAX \
-	(RF_CONFIG_SETTINGS_MAX + RF_CONFIG_FENCES_MAX * (RF_DISKS_MAX + 8) + 4)
+#define RF_FENCE_ARGS_MAX                                                                      \
+	(RF_CONFIG_SETTINGS_MAX + RF_CONFIG_FENCES_MAX * (RF_DEVICES_MAX + RF_DISKS_MAX + 8) + \
+	 4)
 
 struct rf_fence_args {
 	char text[RF_FENCE_ARGS_MAX][RF_CONFIG_PATH_BYTES + 16];

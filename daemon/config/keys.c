@@ -37,7 +37,7 @@ const struct key rf_parse_keys[] = {
 	{IN_NETWORK, "port", NUMBER, AT(net.port), 1, 65535, NULL, NULL},
 	{IN_NETWORK, "ttl", NUMBER, AT(net.ttl), 0, 255, NULL, NULL},
 	{IN_AUTH, "key-file", PATH, AT(key_file), 0, 0, NULL, NULL},
-	{IN_VOLUME, "device", PATH, VAT(device), 0, 0, NULL, NULL},
+	{IN_VOLUME, "device", LIST, 0, 0, 0, 0, rf_value_device, NULL},
 	{IN_VOLUME, "area", LIST, 0, 0, 0, 0, rf_value_area, NULL},
 	{IN_VOLUME, "gate", NAME, VAT(gate), 0, 0, NULL, NULL},
 	{IN_VOLUME, "priority", NUMBER, VAT(priority), 0, 65535, NULL, NULL},

@@ -92,13 +92,15 @@ int rf_value_group(struct parse *p, const char *key, const char *word);
 int rf_value_peer(struct parse *p, const char *key, const char *word);
 int rf_value_interface(struct parse *p, const char *key, const char *word);
 int rf_value_area(struct parse *p, const char *key, const char *word);
+int rf_value_device(struct parse *p, const char *key, const char *word);
 int rf_value_name(struct parse *p, const char *key, const char *value, char *to, size_t bytes);
-void rf_value_warn_unstable(struct parse *p, const char *key, const char *path);
 
 /* Where key i of rf_parse_keys was given, of a volume that of v; line 0: it was not. */
 struct rf_config_where *rf_parse_given(struct parse *p, const struct rf_config_volume *v,
 				       size_t i);
 
+/* What must hold among the volumes, once each has its area and fences (volumes.c). */
+int rf_parse_volumes(struct parse *p);
 /* What must hold of the whole; fills in defaults that depend on others. */
 int rf_parse_finish(struct parse *p);
 

@@ -141,13 +141,31 @@ static int set_addr(struct parse *p, const char *key, const char *value, union r
 
 /* ---- lists: words, separated by blanks or commas ---- */
 
+/* The path of a device may have blanks and commas in it (by-label, by-path): there they
+ * separate only before another path, or as a comma with nothing or a blank behind it. */
+static size_t path_length(const char *value)
+{
+	size_t n = 0;
+
+	for (;;) {
+		size_t gap;
+
+		n += strcspn(value + n, " \t,");
+		gap = strspn(value + n, " \t,");
+		if (strchr("/\"'", value[n + gap]) || (gap > 1 && value[n] == ','))
+			return n; /* also at the end */
+		n += gap;
+	}
+}
+
 static int each(struct parse *p, const char *key, const char *value, each_word take)
 {
 	char word[RF_CONFIG_VALUE_BYTES];
 	bool any = false;
 
 	while (*(value += strspn(value, " \t,"))) {
-		size_t n = strcspn(value, " \t,");
+		size_t n =
+			take == rf_value_device ? path_length(value) : strcspn(value, " \t,");
 		int r;
 
 		if (n >= sizeof(word))
@@ -219,7 +237,7 @@ int rf_value_interface(struct parse *p, const char *key, const char *word)
 			sizeof(c->net.interface[0]));
 }
 
-void rf_value_warn_unstable(struct parse *p, const char *key, const char *path)
+static void warn_unstable(struct parse *p, const char *key, const char *path)
 {
 	static const char *const kernel_names[] = {"/dev/sd", "/dev/vd", "/dev/xvd",
 						   "/dev/nvme", "/dev/dm-"};
@@ -242,8 +260,28 @@ int rf_value_area(struct parse *p, const char *key, const char *word)
 		return bad(p, "%s: more than %u quorum disks", key, RF_DISKS_MAX);
 	r = set_path(p, key, word, p->volume_area[v][p->volume_areas[v]++]);
 	if (!r)
-		rf_value_warn_unstable(p, key, word);
+		warn_unstable(p, key, word);
 	return r;
+}
+
+int rf_value_device(struct parse *p, const char *key, const char *word)
+{
+	struct rf_config_volume *v = p->volume;
+	struct rf_config *c = p->c;
+	char *to = v->device;
+
+	if (v->devices == RF_DEVICES_MAX)
+		return bad(p, "%s: a volume has at most %u", key, RF_DEVICES_MAX);
+	if (v->devices && c->furthers == RF_CONFIG_FURTHER_MAX)
+		return bad(p, "%s: more than %u besides the first of each volume", key,
+			   RF_CONFIG_FURTHER_MAX);
+	if (v->devices) {
+		v->further[v->devices - 1] = (uint16_t)c->furthers;
+		to = c->further[c->furthers++];
+	}
+	v->devices++;
+	warn_unstable(p, key, word);
+	return set_path(p, key, word, to);
 }
 
 /* ---- by kind ---- */

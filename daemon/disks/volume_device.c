@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/area/devices.h"
 #include "daemon/io/packets.h"
 #include "daemon/log/log.h"
 #include "daemon/node/daemon.h"
@@ -32,8 +33,9 @@ static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_B
 
 	if (!v->device[0] || rf_config_fence(v, RF_FENCE_AT_TARGET))
 		return 0;
-	return rf_area_volume_device(v, &d->managed[volume].member->area.desc[volume], text,
-				     RF_CTL_TEXT_BYTES);
+	return rf_area_volume_devices(&d->config, v,
+				      &d->managed[volume].member->area.desc[volume], text,
+				      RF_CTL_TEXT_BYTES);
 }
 
 static void help(void *daemon, int socket)
@@ -101,6 +103,14 @@ static void ask(struct rf_volume_device *w, uint32_t from)
 		rf_loop_timer(d->loop, &w->timer, rf_loop_clock_ns() + AGAIN_NS);
 }
 
+static void found(const struct rf_config_volume *v)
+{
+	if (v->devices > 1)
+		rf_log(RF_LOG_INFO, "volume %s: its %u devices are there", v->name, v->devices);
+	else
+		rf_log(RF_LOG_INFO, "volume %s: its device is there: %s", v->name, v->device);
+}
+
 static void take(void *owner, int fd[RF_HELPER_FDS])
 {
 	struct rf_volume_device *w = owner;
@@ -117,8 +127,7 @@ static void take(void *owner, int fd[RF_HELPER_FDS])
 		missing(d, a->volume, a->text);
 	} else {
 		m->device_missing[0] = 0;
-		rf_log(RF_LOG_INFO, "volume %s: its device is there: %s",
-		       d->config.volume[a->volume].name, d->config.volume[a->volume].device);
+		found(&d->config.volume[a->volume]);
 		rf_volume_can(m);
 	}
 	ask(w, a->volume + 1);

@@ -86,7 +86,10 @@ static void add_addresses(struct words *w, const union rf_net_addr *a, uint32_t 
 static void list_text(struct words *w, const struct rf_config *c, const struct key *k,
 		      const struct rf_config_volume *v)
 {
-	if (v)
+	if (v && k->take == rf_value_device)
+		for (uint32_t i = 0; i < v->devices; i++)
+			add(w, rf_config_device(c, v, i));
+	else if (v)
 		for (uint32_t i = 0; i < c->area[v->area].disks; i++)
 			add(w, c->area[v->area].disk[i]);
 	else if (!strcmp(k->name, "peers"))
@@ -123,6 +126,17 @@ static bool same_list(const struct rf_net_config *a, const struct rf_net_config 
 static bool same_area(const struct rf_config_area *a, const struct rf_config_area *b)
 {
 	return a->disks == b->disks && !memcmp(a->disk, b->disk, sizeof(a->disk));
+}
+
+static bool same_devices(const struct diff *d, const struct rf_config_volume *was,
+			 const struct rf_config_volume *is)
+{
+	bool same = was->devices == is->devices;
+
+	for (uint32_t i = 0; same && i < is->devices; i++)
+		same = !strcmp(rf_config_device(d->was, was, i),
+			       rf_config_device(d->is, is, i));
+	return same;
 }
 
 /* ---- values ---- */
@@ -229,7 +243,9 @@ static void compare_volume_key(const struct diff *d, const struct key *k,
 		return;
 	}
 	if (k->kind == LIST) {
-		if (same_area(&d->was->area[was->area], &d->is->area[is->area]))
+		if (k->take == rf_value_device
+			    ? same_devices(d, was, is)
+			    : same_area(&d->was->area[was->area], &d->is->area[is->area]))
 			return;
 		list_text(&wa, d->was, k, was);
 		list_text(&wb, d->is, k, is);

@@ -2,9 +2,8 @@
 /* ringfence attach, ringfence detach: a gate without a daemon. */
 #include <errno.h>
 #include <inttypes.h>
-#include <string.h>
 
-#include "fence/driver.h"
+#include "fence/devices.h"
 #include "instance.h"
 
 static bool serves(const struct rf_dm_status *s)
@@ -14,7 +13,7 @@ static bool serves(const struct rf_dm_status *s)
 }
 
 /* Nothing here takes a leadership away: a gate that serves an epoch is left alone. */
-int rf_gate_hand_attach(char *const *params, struct rf_fence_reply *reply)
+static int attach_one(char *const *params, struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
 	struct gate g = {0};
@@ -55,13 +54,13 @@ static int remove_gate(struct gate *g, struct rf_dm_status *s, struct rf_fence_r
 }
 
 /* Looks at no disk: they may be the reason. */
-int rf_gate_hand_detach(char *const *params, struct rf_fence_reply *reply)
+static int detach_one(char *const *params, struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
 	struct gate g = {0};
 
-	if (!*params || strncmp(*params, "name=", 5) || !rf_gate_take_name(&g, *params + 5))
-		return rf_reply_text(reply, "driver gate: detach needs name="), -EINVAL;
+	if (rf_gate_take_name(&g, params, reply->text, sizeof(reply->text)))
+		return -EINVAL;
 	if (!rf_gate_ask(&g, &s, reply))
 		return -(int)reply->error;
 	if (!s.exists)
@@ -76,4 +75,14 @@ int rf_gate_hand_detach(char *const *params, struct rf_fence_reply *reply)
 				     g.name, s.epoch),
 		       -EBUSY;
 	return remove_gate(&g, &s, reply);
+}
+
+int rf_gate_hand_attach(char *const *params, struct rf_fence_reply *reply)
+{
+	return rf_devices_order(attach_one, params, reply);
+}
+
+int rf_gate_hand_detach(char *const *params, struct rf_fence_reply *reply)
+{
+	return rf_devices_order(detach_one, params, reply);
 }

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fence/driver.h"
+#include "fence/devices.h"
 #include "instance.h"
 #include "ringfence/error.h"
 
@@ -241,11 +241,27 @@ static void gate_stop(void *state)
 	free(g);
 }
 
+static int start_all(void **state, char *const *params, char *err, size_t err_bytes)
+{
+	static const struct rf_driver one = {
+		.can = rf_can_gate,
+		.start = gate_start,
+		.begin = gate_begin,
+		.able = gate_able,
+		.serve = gate_serve,
+		.event_fd = gate_event_fd,
+		.event = gate_event,
+		.stop = gate_stop,
+	};
+
+	return rf_devices_start(&one, state, params, err, err_bytes);
+}
+
 const struct rf_driver rf_driver_gate = {
 	.name = "gate",
 	.help = "  gate                 a device-mapper gate in this host's kernel\n"
 		"    name=NAME          of the device under /dev/mapper\n"
-		"    device=PATH        where the volume's data lies\n"
+		"    device=PATH        where the volume's data lies; once for each\n"
 		"    disk=PATH          a disk of the area; once for each\n"
 		"    area=HEX node=N volume=N\n"
 		"    check-ms=N         interval of its own claim reads (a quarter of the "
@@ -256,13 +272,13 @@ const struct rf_driver rf_driver_gate = {
 		"the "
 		"grace (warn)\n",
 	.can = rf_can_gate,
-	.start = gate_start,
-	.begin = gate_begin,
-	.able = gate_able,
-	.serve = gate_serve,
-	.event_fd = gate_event_fd,
-	.event = gate_event,
-	.stop = gate_stop,
+	.start = start_all,
+	.begin = rf_devices_begin,
+	.able = rf_devices_able,
+	.serve = rf_devices_serve,
+	.event_fd = rf_devices_event_fd,
+	.event = rf_devices_event,
+	.stop = rf_devices_stop,
 	.attach = rf_gate_hand_attach,
 	.detach = rf_gate_hand_detach,
 };

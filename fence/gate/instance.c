@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/common/name_of_device.h"
 #include "fence/driver.h"
 #include "fence/params.h"
 #include "answering.h"
@@ -15,12 +16,12 @@
 
 /* ---- parameters ---- */
 
-bool rf_gate_take_name(void *owner, const char *value)
+static bool take_name(void *owner, const char *value)
 {
 	struct gate *g = owner;
 
-	return snprintf(g->name, sizeof(g->name), "%s", value) < (int)sizeof(g->name) &&
-	       *value && !strchr(value, '/');
+	g->first_name = value;
+	return *value && strlen(value) <= RF_GATE_NAME_MAX && !strchr(value, '/');
 }
 
 static bool take_disk(void *owner, const char *value)
@@ -56,11 +57,35 @@ static bool take_flight(void *owner, const char *value)
 	return f->mode != RF_FLIGHT_BY_AREA;
 }
 
+#define PARAMS_NAME(g)                                                       \
+	{.key = "name", .take = take_name, .needed = true},                  \
+	{                                                                    \
+		.key = "position", .number = &(g)->table.position, .min = 1, \
+		.max = RF_DEVICES_MAX                                        \
+	}
+
+static int take_params(struct gate *g, struct rf_param *table, char *const *params, char *err,
+		       size_t err_bytes)
+{
+	int rc = rf_params_take("gate", table, g, params, err, err_bytes);
+
+	if (!rc)
+		rf_name_of_device(g->name, sizeof(g->name), g->first_name, g->table.position);
+	return rc;
+}
+
+int rf_gate_take_name(struct gate *g, char *const *params, char *err, size_t err_bytes)
+{
+	struct rf_param table[] = {PARAMS_NAME(g), {.key = "device"}, {.key = NULL}};
+
+	return take_params(g, table, params, err, err_bytes);
+}
+
 int rf_gate_take_params(struct gate *g, char *const *params, char *err, size_t err_bytes)
 {
 	struct rf_gate_table *t = &g->table;
 	struct rf_param table[] = {
-		{.key = "name", .take = rf_gate_take_name, .needed = true},
+		PARAMS_NAME(g),
 		{.key = "device", .path = &t->device, .needed = true},
 		{.key = "disk", .take = take_disk, .needed = true},
 		RF_PARAMS_PLACE(g->area_uuid, &t->volume, &t->node),
@@ -75,7 +100,7 @@ int rf_gate_take_params(struct gate *g, char *const *params, char *err, size_t e
 		{.key = NULL},
 	};
 
-	return rf_params_take("gate", table, g, params, err, err_bytes);
+	return take_params(g, table, params, err, err_bytes);
 }
 
 /* ---- answers ---- */

@@ -8,8 +8,10 @@
 #include "table.h"
 
 #define RF_GATE_NAME_BYTES 128u
+#define RF_GATE_NAME_MAX 100u /* as given: there is room for what is put behind it */
 
 struct gate {
+	const char *first_name;        /* of the gate over the volume's first device */
 	char name[RF_GATE_NAME_BYTES]; /* of the dm device */
 	struct rf_gate_table table;
 	struct rf_area area;
@@ -20,8 +22,8 @@ struct gate {
 };
 
 int rf_gate_take_params(struct gate *g, char *const *params, char *err, size_t err_bytes);
-/* Of its device; false: that is no name. */
-bool rf_gate_take_name(void *gate, const char *value);
+/* Only what is needed to find it. */
+int rf_gate_take_name(struct gate *g, char *const *params, char *err, size_t err_bytes);
 
 /* r: 0 or -errno. The result is FAILED. */
 void rf_gate_say(struct rf_fence_reply *reply, int r, const char *text);

@@ -86,8 +86,9 @@ static int take_volume(struct rf_gate_table *t, struct rf_area *a, void *record,
 	if (r)
 		return rf_because(err, err_bytes, r, "gate: %.80s: %s", t->device,
 				  rf_error_text(-r));
-	*offset = rf_get64(v->data_offset_bytes);
-	bytes = rf_get64(v->data_bytes);
+	/* the record is about the first device; the others are used whole */
+	*offset = t->position > 1 ? 0 : rf_get64(v->data_offset_bytes);
+	bytes = t->position > 1 ? 0 : rf_get64(v->data_bytes);
 	if (*offset > size || bytes > size - *offset)
 		return rf_because(err, err_bytes, -ENOSPC,
 				  "gate: %.80s has %" PRIu64
@@ -149,6 +150,8 @@ static void write_line(struct rf_gate_table *t, const struct rf_area *a, uint64_
 	for (i = 0; i < RF_UUID_BYTES; i++)
 		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", a->id.area[i]);
 	snprintf(t->uuid + strlen(t->uuid), 12, "-%u-%u", t->volume, t->node);
+	if (t->position > 1)
+		snprintf(t->uuid + strlen(t->uuid), 12, ".%u", t->position);
 }
 
 int rf_gate_table_make(struct rf_gate_table *t, struct rf_area *a, char *err, size_t err_bytes)

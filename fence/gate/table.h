@@ -15,6 +15,7 @@
 struct rf_gate_table {
 	/* given */
 	const char *device; /* the data lies on it */
+	uint32_t position;  /* of that among the devices of the volume, from 1 */
 	uint32_t node, volume;
 	uint32_t check_ms; /* 0: a quarter of the lease */
 	bool gate_reads, conflict;

@@ -25,13 +25,13 @@ static int enter(struct rf_export *e, enum rf_refusal why)
 	struct rf_volume *v = e->volume;
 	bool in = rf_latch_enter(&v->latch, &e->owner);
 
-	if (in && !rf_durable_error(&v->durable)) {
+	if (in && !rf_durable_error(v->durable)) {
 		atomic_fetch_add_explicit(&v->admitted, 1, memory_order_relaxed);
 		return 0;
 	}
 	if (in)
 		rf_latch_leave(&v->latch);
-	return fenced(e, rf_durable_error(&v->durable) ? RF_REFUSE_SYNC : why);
+	return fenced(e, rf_durable_error(v->durable) ? RF_REFUSE_SYNC : why);
 }
 
 /* What was lost may be of any request before this one: not an error to try again at. */
@@ -40,7 +40,7 @@ static int leave(struct rf_export *e, int rc)
 	struct rf_volume *v = e->volume;
 
 	rf_latch_leave(&v->latch);
-	if (!rc || !rf_durable_error(&v->durable))
+	if (!rc || !rf_durable_error(v->durable))
 		return rc;
 	rf_lost_note(e->target, v);
 	return -EIO;
@@ -58,8 +58,8 @@ int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset
 			return fenced(e, RF_REFUSE_READ);
 	}
 	while (done < count) {
-		ssize_t n = pread(v->fd, (char *)buf + done, count - done,
-				  (off_t)(v->offset_bytes + offset + done));
+		ssize_t n = pread(e->device->fd, (char *)buf + done, count - done,
+				  (off_t)(e->device->offset_bytes + offset + done));
 
 		if (n < 0 && errno == EINTR)
 			continue;
@@ -73,24 +73,23 @@ int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset
 int rf_data_write(struct rf_export *e, const void *buf, uint32_t count, uint64_t offset,
 		  bool fua)
 {
-	struct rf_volume *v = e->volume;
 	int rc = enter(e, RF_REFUSE_WRITE);
 
 	if (rc)
 		return rc;
-	offset += v->offset_bytes;
-	return leave(e, fua ? rf_durable_write(&v->durable, buf, count, offset)
-			    : rf_write_all(v->fd, buf, count, offset, 0));
+	offset += e->device->offset_bytes;
+	return leave(e, fua ? rf_durable_write(&e->device->durable, buf, count, offset)
+			    : rf_write_all(e->device->fd, buf, count, offset, 0));
 }
 
 /* Alignment and file system decide whether the kernel can; the caller falls
  * back on plain writes (zero) or on doing nothing (trim). */
-static int allocate(struct rf_volume *v, int mode, uint32_t count, uint64_t offset, bool fua)
+static int allocate(struct rf_export *e, int mode, uint32_t count, uint64_t offset, bool fua)
 {
-	if (fallocate(v->fd, mode | FALLOC_FL_KEEP_SIZE, (off_t)(v->offset_bytes + offset),
-		      count))
+	if (fallocate(e->device->fd, mode | FALLOC_FL_KEEP_SIZE,
+		      (off_t)(e->device->offset_bytes + offset), count))
 		return errno == EINVAL || errno == ENOTTY ? -EOPNOTSUPP : -errno;
-	return fua ? rf_durable_sync(&v->durable) : 0;
+	return fua ? rf_durable_sync(&e->device->durable) : 0;
 }
 
 int rf_data_zero(struct rf_export *e, uint32_t count, uint64_t offset, bool may_trim, bool fua)
@@ -98,7 +97,7 @@ int rf_data_zero(struct rf_export *e, uint32_t count, uint64_t offset, bool may_
 	int mode = may_trim ? FALLOC_FL_PUNCH_HOLE : FALLOC_FL_ZERO_RANGE;
 	int rc = enter(e, RF_REFUSE_ZERO);
 
-	return rc ? rc : leave(e, allocate(e->volume, mode, count, offset, fua));
+	return rc ? rc : leave(e, allocate(e, mode, count, offset, fua));
 }
 
 int rf_data_trim(struct rf_export *e, uint32_t count, uint64_t offset, bool fua)
@@ -107,7 +106,7 @@ int rf_data_trim(struct rf_export *e, uint32_t count, uint64_t offset, bool fua)
 
 	if (rc)
 		return rc;
-	rc = allocate(e->volume, FALLOC_FL_PUNCH_HOLE, count, offset, fua);
+	rc = allocate(e, FALLOC_FL_PUNCH_HOLE, count, offset, fua);
 	return leave(e, rc == -EOPNOTSUPP ? 0 : rc); /* a trim is only advice */
 }
 
@@ -116,5 +115,5 @@ int rf_data_flush(struct rf_export *e)
 	/* A flush that succeeded would vouch for writes that were refused. */
 	int rc = enter(e, RF_REFUSE_FLUSH);
 
-	return rc ? rc : leave(e, rf_durable_sync(&e->volume->durable));
+	return rc ? rc : leave(e, rf_durable_sync(&e->device->durable));
 }

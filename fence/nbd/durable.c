@@ -51,6 +51,7 @@ int rf_durable_open(struct rf_durable *d, int fd)
 	unsigned i;
 
 	memset(d, 0, sizeof(*d));
+	d->first = d;
 	d->device = !fstat(fd, &st) && S_ISBLK(st.st_mode);
 	for (i = 0; i <= RF_LANES; i++) {
 		pthread_mutex_init(&d->lane[i].lock, NULL);
@@ -75,18 +76,24 @@ void rf_durable_close(struct rf_durable *d)
 	}
 }
 
+void rf_durable_join(struct rf_durable *last, struct rf_durable *d)
+{
+	last->further = d;
+	d->first = last->first;
+}
+
 /* ---- the first failure ---- */
 
 int rf_durable_error(const struct rf_durable *d)
 {
-	return atomic_load(&d->error);
+	return atomic_load(&d->first->error);
 }
 
 void rf_durable_fail(struct rf_durable *d, int error)
 {
 	int none = 0;
 
-	atomic_compare_exchange_strong(&d->error, &none, error);
+	atomic_compare_exchange_strong(&d->first->error, &none, error);
 }
 
 /* ---- lanes ---- */
@@ -120,6 +127,13 @@ int rf_durable_sync(struct rf_durable *d)
 	struct rf_lane *l = take(d);
 
 	return give(d, l, fdatasync(l->fd) ? -errno : 0);
+}
+
+int rf_durable_sync_all(struct rf_durable *first)
+{
+	for (struct rf_durable *d = first; d; d = d->further)
+		rf_durable_sync(d);
+	return rf_durable_error(first);
 }
 
 /* A full file system refuses the write itself, and nothing is lost by that. The error does

@@ -32,12 +32,16 @@ struct rf_durable {
 	atomic_uint next;                  /* where to look for a free lane first */
 	atomic_int error;                  /* -errno of the first failure; 0 = none yet */
 	bool device;                       /* not a file in a file system */
+	struct rf_durable *first,
+		*further; /* of the same volume; the first has `error` for all */
 };
 
 /* More open files of what fd is, each under a shared lock like fd's own (volume.c).
  * 0 or -errno; close it in either case. */
 int rf_durable_open(struct rf_durable *d, int fd);
 void rf_durable_close(struct rf_durable *d);
+/* Another device of the same volume: a failure of one is that of all. */
+void rf_durable_join(struct rf_durable *last, struct rf_durable *d);
 
 /* 0, or -errno of the failure that ended it. */
 int rf_durable_error(const struct rf_durable *d);
@@ -46,6 +50,8 @@ void rf_durable_fail(struct rf_durable *d, int error);
 
 /* 0: everything answered so far is on the device. */
 int rf_durable_sync(struct rf_durable *d);
+/* The same for it and all that have joined it. */
+int rf_durable_sync_all(struct rf_durable *first);
 /* 0: written, and on the device. Else rf_durable_error tells whether anything but this
  * write is concerned. */
 int rf_durable_write(struct rf_durable *d, const void *buf, size_t bytes, uint64_t offset);

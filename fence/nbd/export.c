@@ -67,7 +67,7 @@ static enum rf_refusal move(struct rf_target *t, struct rf_volume *v, const stru
 {
 	uint64_t start = now_us();
 	int error;
-	enum rf_latch_verdict verdict = rf_latch_move(&v->latch, o, to, &v->durable, &error);
+	enum rf_latch_verdict verdict = rf_latch_move(&v->latch, o, to, v->durable, &error);
 
 	if (error) {
 		rf_lost_note(t, v);
@@ -112,7 +112,7 @@ static enum rf_refusal open_data(struct rf_target *t, struct rf_volume *v,
 
 	if (verdict == RF_LATCH_STALE || (verdict == RF_LATCH_OTHER && view.owner.node))
 		return overruled(t, v, o, verdict);
-	if (rf_durable_error(&v->durable))
+	if (rf_durable_error(v->durable))
 		return RF_REFUSE_SYNC;
 	if (verdict != RF_LATCH_NEWER)
 		return refusal_of_verdict(verdict);
@@ -148,7 +148,7 @@ static enum rf_refusal open_shut(struct rf_target *t, struct rf_volume *v,
 		if (r.answer != RF_ANSWER_OWNED && r.answer != RF_ANSWER_RELEASED)
 			return refusal_of_answer(r.answer);
 		/* What was lost is of older ones: of this one nothing was ever let in. */
-		if (rf_durable_error(&v->durable))
+		if (rf_durable_error(v->durable))
 			return remember(t, v, RF_MEMORY_SHUT, o) ? RF_REFUSE_NONE
 								 : RF_REFUSE_SYNC;
 	}
@@ -181,7 +181,7 @@ static const struct rf_area_disk *find_disk(struct rf_target *t, uint32_t number
 	return rf_area_disk_by_index(&t->area, t->area.disk_count == 1 ? 0 : number);
 }
 
-static enum rf_refusal bind_export(struct rf_target *t, struct rf_export *e)
+static enum rf_refusal bind_export(struct rf_target *t, struct rf_export *e, uint32_t device)
 {
 	const struct rf_conn *c = &e->conn;
 
@@ -194,16 +194,17 @@ static enum rf_refusal bind_export(struct rf_target *t, struct rf_export *e)
 		return e->disk ? RF_REFUSE_NONE : RF_REFUSE_VOLUME;
 	}
 	e->volume = find_volume(t, c->volume);
-	if (!e->volume)
+	if (!e->volume || device > e->volume->devices)
 		return RF_REFUSE_VOLUME;
+	e->device = &e->volume->device[device - 1];
 	if (c->epoch == 0 && c->kind != RF_CONN_STAT)
 		return RF_REFUSE_NODE;
 	return RF_REFUSE_NONE;
 }
 
-static enum rf_refusal admit(struct rf_target *t, struct rf_export *e)
+static enum rf_refusal admit(struct rf_target *t, struct rf_export *e, uint32_t device)
 {
-	enum rf_refusal why = bind_export(t, e);
+	enum rf_refusal why = bind_export(t, e, device);
 
 	if (why != RF_REFUSE_NONE)
 		return why;
@@ -232,10 +233,25 @@ static enum rf_refusal refusal_of_parse(int rc)
 	return rc == -EBADMSG ? RF_REFUSE_MAC : RF_REFUSE_NAME;
 }
 
+/* Takes `.N` off a name, and returns N; 1 where there is none. It need not be signed: who owns
+ * an epoch owns all devices. A signature is longer than any N. */
+static uint32_t cut_device(char *name)
+{
+	char *dot = strrchr(name, '.');
+	size_t digits = dot ? strspn(dot + 1, "0123456789") : 0;
+
+	if (!digits || digits > 2 || dot[1 + digits] || dot[1] == '0')
+		return 1;
+	*dot = 0;
+	return (uint32_t)strtoul(dot + 1, NULL, 10);
+}
+
 struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 {
 	struct rf_export *e = calloc(1, sizeof(*e));
+	char signed_name[RF_CONN_NAME_BYTES];
 	enum rf_refusal why;
+	uint32_t device;
 	int rc;
 
 	if (!e) {
@@ -243,14 +259,16 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 		return NULL;
 	}
 	e->target = t;
-	rc = rf_key_file_judge(t, name ? name : "", &e->conn);
+	snprintf(signed_name, sizeof(signed_name), "%s", name ? name : "");
+	device = cut_device(signed_name);
+	rc = rf_key_file_judge(t, signed_name, &e->conn);
 	if (rc) {
 		rf_refuse(&t->refused, refusal_of_parse(rc), NULL, NULL, 0);
 		free(e);
 		return NULL;
 	}
 	e->owner = (struct rf_owner){e->conn.epoch, e->conn.incarnation, e->conn.node};
-	why = admit(t, e);
+	why = admit(t, e, device);
 	if (why != RF_REFUSE_NONE) {
 		refuse_open(t, e, why);
 		free(e);

@@ -93,7 +93,7 @@ void rf_latch_set(struct rf_latch *l, const struct rf_latch_view *v)
 static enum rf_latch_verdict settle(struct rf_latch *l, const struct rf_owner *o,
 				    enum rf_latch_state to, struct rf_durable *d, int *error)
 {
-	*error = rf_durable_sync(d);
+	*error = rf_durable_sync_all(d);
 	if (*error) {
 		if (l->now.state == RF_LATCH_SERVING)
 			l->now.state = RF_LATCH_ENDED;

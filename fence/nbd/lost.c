@@ -30,7 +30,7 @@ static void tell(const struct rf_target *t, const struct rf_volume *v, const cha
 	rf_lost_advice(t, v, advice, sizeof(advice));
 	nbdkit_error("volume %s (%s): %s: the device lost writes%s, at epoch %" PRIu64
 		     ". It is refused until somebody has looked: %s",
-		     v->name, v->path, rf_error_text(-rf_durable_error(&v->durable)), when,
+		     v->name, v->path, rf_error_text(-rf_durable_error(v->durable)), when,
 		     v->lost.owner.epoch, advice);
 }
 
@@ -38,7 +38,7 @@ static void remember(const struct rf_target *t, struct rf_volume *v)
 {
 	struct rf_lost *l = &v->lost;
 	int rc = rf_memory_write(t, v, RF_MEMORY_FAILED, &l->owner,
-				 rf_durable_error(&v->durable));
+				 rf_durable_error(v->durable));
 
 	l->remembered = t->state_dir && !rc;
 	if (!rc) /* still over when that file is gone */
@@ -72,7 +72,7 @@ int rf_lost_begin(const struct rf_target *t, struct rf_volume *v)
 	pthread_mutex_init(&l->lock, NULL);
 	if (rc == 0 || (rc < 0 && rc != -EINVAL))
 		return rc;
-	rf_durable_fail(&v->durable, error < 0 ? error : -EIO);
+	rf_durable_fail(v->durable, error < 0 ? error : -EIO);
 	l->told = true;
 	l->remembered = true;
 	tell(t, v, " before this start");

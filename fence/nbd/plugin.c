@@ -19,6 +19,29 @@ static pid_t starter; /* who read the disks before it served */
 
 /* ---- parameters ---- */
 
+/* What exists under the whole text is one device, with a comma in its name. */
+static int add_devices(struct rf_volume *v, const char *paths)
+{
+	const char *between = access(paths, F_OK) == 0 ? "" : ",";
+
+	v->device = calloc(RF_DEVICES_MAX, sizeof(*v->device));
+	while (v->device && v->devices < RF_DEVICES_MAX) {
+		size_t len = strcspn(paths, between);
+		const char *one = nbdkit_strndup_intern(paths, len);
+		char *path = one && len ? nbdkit_absolute_path(one) : NULL;
+
+		if (!path)
+			break;
+		v->device[v->devices++] = (struct rf_device){.path = path, .fd = -1};
+		if (!paths[len])
+			return 0;
+		paths += len + 1;
+	}
+	nbdkit_error("volume %s: expected 1 to %u paths with commas between them", v->name,
+		     RF_DEVICES_MAX);
+	return -1;
+}
+
 static int add_volume(const char *value)
 {
 	const char *colon = strchr(value, ':');
@@ -41,10 +64,9 @@ static int add_volume(const char *value)
 	target.volume = grown;
 	v = &grown[target.volumes++];
 	memset(v, 0, sizeof(*v));
-	v->fd = -1;
 	v->name = nbdkit_strndup_intern(value, (size_t)(colon - value));
 	v->path = nbdkit_absolute_path(colon + 1);
-	return v->name && v->path ? 0 : -1;
+	return v->name && v->path ? add_devices(v, colon + 1) : -1;
 }
 
 static int add_area(const char *value)
@@ -220,7 +242,7 @@ static int64_t plugin_get_size(void *handle)
 
 	switch (e->conn.kind) {
 	case RF_CONN_DATA:
-		return (int64_t)e->volume->bytes;
+		return (int64_t)e->device->bytes;
 	case RF_CONN_QUORUM:
 		return (int64_t)rf_area_bytes(&target.area);
 	case RF_CONN_STAT:
@@ -382,11 +404,12 @@ static struct nbdkit_plugin plugin = {
 	.description = "volumes that only the owner of the newest epoch can write",
 	.config = plugin_config,
 	.config_complete = plugin_config_complete,
-	.config_help = "area=PATH[,PATH...]  (required) quorum disks\n"
-		       "key-file=PATH        (required) cluster keys\n"
-		       "volume=NAME:PATH     serve this volume; may be given many times\n"
-		       "state-dir=DIR        remember shut epochs over a restart\n"
-		       "reads=open|refuse    reads of stale connections (default open)",
+	.config_help =
+		"area=PATH[,PATH...]  (required) quorum disks\n"
+		"key-file=PATH        (required) cluster keys\n"
+		"volume=NAME:PATH[,PATH...]  serve this volume; may be given many times\n"
+		"state-dir=DIR        remember shut epochs over a restart\n"
+		"reads=open|refuse    reads of stale connections (default open)",
 	.get_ready = plugin_get_ready,
 	.after_fork = plugin_after_fork,
 	.unload = plugin_unload,

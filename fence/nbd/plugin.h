@@ -4,7 +4,7 @@
  *
  *   plugin.c     nbdkit's callbacks, parameters, start
  *   export.c     opening and closing exports: who may have which connection
- *   volume.c     a volume's device, its floor at the start, its shut memory
+ *   volume.c     a volume's devices, its floor at the start, its shut memory
  *   data.c       reads, writes, zeroes, trims, flushes of a volume
  *   durable.c    syncs, and that one of them failed
  *   lost.c       what is said and remembered of that
@@ -71,16 +71,23 @@ struct rf_tally {
 	atomic_llong logged_ns[RF_REFUSE_COUNT];
 };
 
-struct rf_volume {
-	const char *name, *path; /* parameter */
-	uint32_t number;
+struct rf_device {
+	char *path;
 	int fd;
 	uint64_t offset_bytes, bytes;
+	struct rf_durable durable;
+};
+
+/* All its devices stand behind one latch. */
+struct rf_volume {
+	const char *name, *path; /* parameter; path: one, or several with commas */
+	uint32_t number, devices;
+	struct rf_device *device;
 	/* Epochs up to here may have been served, and ended, before this start.
 	 * UINT64_MAX: not known yet, as long as the disks cannot be read in full. */
 	atomic_ullong before_start;
 	struct rf_latch latch;
-	struct rf_durable durable;
+	struct rf_durable *durable; /* of the first device */
 	struct rf_lost lost;
 	atomic_ullong admitted, switches, shuts, last_switch_us;
 	atomic_uint connections;
@@ -103,6 +110,7 @@ struct rf_export {
 	struct rf_conn conn;
 	struct rf_owner owner;
 	struct rf_volume *volume;        /* data, shut, stat */
+	struct rf_device *device;        /* of that */
 	const struct rf_area_disk *disk; /* quorum */
 };
 
@@ -129,7 +137,7 @@ void rf_volume_ask(struct rf_target *t, struct rf_volume *v, const struct rf_own
 /* Which epochs those are, as far as a read tells. */
 void rf_volume_learn(struct rf_target *t, struct rf_volume *v, const struct rf_claim_read *r);
 
-/* data.c: 0 or -errno; -ESHUTDOWN = fenced. offset is within the volume. */
+/* data.c: 0 or -errno; -ESHUTDOWN = fenced. offset is within the device of the export. */
 int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset);
 int rf_data_write(struct rf_export *e, const void *buf, uint32_t count, uint64_t offset,
 		  bool fua);

@@ -45,6 +45,7 @@ static void put_owner(struct text *t, struct rf_volume *v)
 	line(t, "volume=%u\nname=%s\nstate=%s\n", v->number, v->name, states[view.state]);
 	line(t, "epoch=%" PRIu64 "\nnode=%u\nincarnation=%016" PRIx64 "\n", view.owner.epoch,
 	     view.owner.node, view.owner.incarnation);
+	line(t, "devices=%u\n", v->devices);
 	line(t, "switching=%u\n", atomic_load(&v->latch.waiting));
 }
 
@@ -89,7 +90,7 @@ static void put_disk(struct text *t, struct rf_target *target, struct rf_volume 
 
 static void put_lost(struct text *t, const struct rf_target *target, const struct rf_volume *v)
 {
-	int error = rf_durable_error(&v->durable);
+	int error = rf_durable_error(v->durable);
 	char advice[RF_STAT_BYTES / 2];
 
 	if (!error)

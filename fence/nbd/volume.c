@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A volume's device, and what is known of it when the plugin starts. */
+/* A volume's devices, and what is known of it when the plugin starts. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,12 +16,13 @@
 #include "plugin.h"
 #include "ringfence/error.h"
 
-__attribute__((format(printf, 5, 6))) static int refuse(const struct rf_volume *v, char *err,
-							size_t err_bytes, int error,
-							const char *fmt, ...)
+__attribute__((format(printf, 6, 7))) static int refuse_at(const struct rf_volume *v,
+							   const char *path, char *err,
+							   size_t err_bytes, int error,
+							   const char *fmt, ...)
 {
 	va_list ap;
-	int n = snprintf(err, err_bytes, "volume %s (%s): ", v->name, v->path);
+	int n = snprintf(err, err_bytes, "volume %s (%s): ", v->name, path);
 
 	va_start(ap, fmt);
 	if (n >= 0 && (size_t)n < err_bytes)
@@ -29,6 +30,8 @@ __attribute__((format(printf, 5, 6))) static int refuse(const struct rf_volume *
 	va_end(ap);
 	return error;
 }
+
+#define refuse(v, ...) refuse_at(v, (v)->path, __VA_ARGS__)
 
 /* ---- the descriptor in the area ---- */
 
@@ -103,48 +106,49 @@ static bool same_device(int a, int b)
 }
 
 /* Data that reached into the area would let any writer rewrite the rules. */
-static bool overlaps_area(const struct rf_target *t, const struct rf_volume *v)
+static bool overlaps_area(const struct rf_target *t, const struct rf_device *d)
 {
 	uint64_t area_bytes = rf_area_bytes(&t->area);
 	unsigned i;
 
 	for (i = 0; i < t->area.disks; i++) {
-		const struct rf_area_disk *d = &t->area.disk[i];
+		const struct rf_area_disk *q = &t->area.disk[i];
 
-		if (d->fd >= 0 && same_device(d->fd, v->fd) &&
-		    v->offset_bytes < d->offset_bytes + area_bytes &&
-		    d->offset_bytes < v->offset_bytes + v->bytes)
+		if (q->fd >= 0 && same_device(q->fd, d->fd) &&
+		    d->offset_bytes < q->offset_bytes + area_bytes &&
+		    q->offset_bytes < d->offset_bytes + d->bytes)
 			return true;
 	}
 	return false;
 }
 
-static int place_data(struct rf_target *t, struct rf_volume *v,
+static int place_data(struct rf_target *t, struct rf_volume *v, struct rf_device *d,
 		      const struct rf_disk_volume *desc, char *err, size_t err_bytes)
 {
 	uint64_t size = 0, offset = rf_get64(desc->data_offset_bytes);
 	uint64_t bytes = rf_get64(desc->data_bytes);
-	int rc = device_size(v->fd, &size);
+	int rc = device_size(d->fd, &size);
 
 	if (rc)
-		return refuse(v, err, err_bytes, rc, "neither a block device nor a file");
+		return refuse_at(v, d->path, err, err_bytes, rc,
+				 "neither a block device nor a file");
 	if (offset >= size || bytes > size - offset)
-		return refuse(v, err, err_bytes, -EINVAL,
-			      "its data lies at %" PRIu64 "+%" PRIu64
-			      ", the device has only %" PRIu64
-			      " bytes: it was cut, or is another one",
-			      offset, bytes, size);
-	v->offset_bytes = offset;
-	v->bytes = bytes ? bytes : size - offset;
-	if (v->bytes > INT64_MAX - offset)
-		return refuse(v, err, err_bytes, -EFBIG, "too large");
-	if (overlaps_area(t, v))
-		return refuse(v, err, err_bytes, -EINVAL,
-			      "its data would overlap the quorum area on the same device");
+		return refuse_at(v, d->path, err, err_bytes, -EINVAL,
+				 "its data lies at %" PRIu64 "+%" PRIu64
+				 ", the device has only %" PRIu64
+				 " bytes: it was cut, or is another one",
+				 offset, bytes, size);
+	d->offset_bytes = offset;
+	d->bytes = bytes ? bytes : size - offset;
+	if (d->bytes > INT64_MAX - offset)
+		return refuse_at(v, d->path, err, err_bytes, -EFBIG, "too large");
+	if (overlaps_area(t, d))
+		return refuse_at(v, d->path, err, err_bytes, -EINVAL,
+				 "its data would overlap the quorum area on the same device");
 	return 0;
 }
 
-static int open_device(struct rf_volume *v, char *err, size_t err_bytes)
+static int open_device(struct rf_volume *v, struct rf_device *d, char *err, size_t err_bytes)
 {
 	/* Held until the last system call of this process has ended, a killed
 	 * one's stuck writes included: no second server can serve beside them.
@@ -152,28 +156,54 @@ static int open_device(struct rf_volume *v, char *err, size_t err_bytes)
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	int rc;
 
-	v->fd = open(v->path, O_RDWR | O_CLOEXEC);
-	if (v->fd < 0)
-		return refuse(v, err, err_bytes, -errno, "cannot open: %s",
-			      rf_error_text(errno));
-	if (fcntl(v->fd, F_OFD_SETLK, &lock)) {
+	d->fd = open(d->path, O_RDWR | O_CLOEXEC);
+	if (d->fd < 0)
+		return refuse_at(v, d->path, err, err_bytes, -errno, "cannot open: %s",
+				 rf_error_text(errno));
+	if (fcntl(d->fd, F_OFD_SETLK, &lock)) {
+		bool twice = false;
+
 		rc = -errno;
-		close(v->fd);
-		v->fd = -1;
-		return refuse(v, err, err_bytes, rc,
-			      "locked: another server has it, or a write of a killed one has "
-			      "not ended; wait for it");
+		for (const struct rf_device *before = v->device; before < d; before++)
+			twice |= same_device(before->fd, d->fd);
+		close(d->fd);
+		d->fd = -1;
+		return refuse_at(
+			v, d->path, err, err_bytes, rc,
+			twice ? "this device is given twice"
+			      : "locked: another server has it, or a write of a killed one has "
+				"not ended; wait for it");
 	}
 	lock.l_type = F_RDLCK;
-	fcntl(v->fd, F_OFD_SETLK, &lock);
-	rc = rf_durable_open(&v->durable, v->fd);
+	fcntl(d->fd, F_OFD_SETLK, &lock);
+	rc = rf_durable_open(&d->durable, d->fd);
 	if (rc)
-		return refuse(v, err, err_bytes, rc, "cannot open it again: %s",
-			      rf_error_text(-rc));
+		return refuse_at(v, d->path, err, err_bytes, rc, "cannot open it again: %s",
+				 rf_error_text(-rc));
 	/* What was lost may still lie in the page cache as if it had been written: read
 	 * what the device has. */
-	posix_fadvise(v->fd, 0, 0, POSIX_FADV_DONTNEED);
+	posix_fadvise(d->fd, 0, 0, POSIX_FADV_DONTNEED);
 	return 0;
+}
+
+/* The descriptor is about the first; the others are served whole. */
+static int open_devices(struct rf_target *t, struct rf_volume *v,
+			const struct rf_disk_volume *desc, char *err, size_t err_bytes)
+{
+	static const struct rf_disk_volume whole;
+	int rc = 0;
+
+	v->durable = &v->device->durable;
+	for (uint32_t i = 0; i < v->devices && !rc; i++) {
+		struct rf_device *d = &v->device[i];
+
+		rc = open_device(v, d, err, err_bytes);
+		if (!rc && i)
+			rf_durable_join(&d[-1].durable, &d->durable);
+		if (!rc)
+			rc = place_data(t, v, d, i ? &whole : desc, err, err_bytes);
+	}
+	return rc;
 }
 
 /* ---- what was before ---- */
@@ -261,7 +291,7 @@ struct rf_latch_view rf_volume_view(struct rf_volume *v)
 {
 	struct rf_latch_view view = rf_latch_look(&v->latch);
 
-	if (view.state == RF_LATCH_SERVING && rf_durable_error(&v->durable))
+	if (view.state == RF_LATCH_SERVING && rf_durable_error(v->durable))
 		view.state = RF_LATCH_ENDED;
 	return view;
 }
@@ -274,9 +304,7 @@ int rf_volume_start(struct rf_target *t, struct rf_volume *v, char *err, size_t 
 	int rc = descriptor_find(t, v, &desc, err, err_bytes);
 
 	if (!rc)
-		rc = open_device(v, err, err_bytes);
-	if (!rc)
-		rc = place_data(t, v, &desc, err, err_bytes);
+		rc = open_devices(t, v, &desc, err, err_bytes);
 	if (rc)
 		return rc;
 	rc = rf_latch_init(&v->latch);
@@ -292,9 +320,16 @@ int rf_volume_start(struct rf_target *t, struct rf_volume *v, char *err, size_t 
 
 void rf_volume_stop(struct rf_volume *v)
 {
-	if (v->fd < 0)
-		return;
-	rf_durable_close(&v->durable);
-	close(v->fd);
-	v->fd = -1;
+	for (uint32_t i = 0; i < v->devices; i++) {
+		struct rf_device *d = &v->device[i];
+
+		free(d->path);
+		if (d->fd < 0)
+			continue;
+		rf_durable_close(&d->durable);
+		close(d->fd);
+	}
+	free(v->device);
+	v->device = NULL;
+	v->devices = 0;
 }

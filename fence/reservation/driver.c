@@ -14,7 +14,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#include "fence/driver.h"
+#include "fence/devices.h"
 #include "fence/params.h"
 #include "arrivals.h"
 #include "daemon/common/uevents.h"
@@ -40,6 +40,7 @@ static int parse_params(struct reservation *r, char *const *params, char *err, s
 {
 	struct rf_param table[] = {
 		{.key = "device", .path = &r->device, .needed = true},
+		{.key = "position"}, /* the key is the same on all devices */
 		RF_PARAMS_PLACE(r->area, &r->volume, &r->pr.node),
 		{.key = "grace-ms", .number = &r->pr.grace_ms, .min = 1, .max = 3600000},
 		{.key = "check-ms", .number = &r->check_ms, .min = 50, .max = 60000},
@@ -192,8 +193,9 @@ static void take(struct reservation *r, uint64_t epoch, struct rf_pr_answer *a)
 		arm(r);
 	if (a->result != RF_FENCE_OK || r->pr.held != held)
 		fprintf(stderr,
-			"ringfence-fencer: reservation epoch=%" PRIu64 " ms=%" PRIu64 ": %s\n",
-			epoch, rf_fencer_now_ms() - since, a->text);
+			"ringfence-fencer: reservation epoch=%" PRIu64 " ms=%" PRIu64
+			": %s (%s)\n",
+			epoch, rf_fencer_now_ms() - since, a->text, r->device);
 }
 
 static void status(struct reservation *r, struct rf_fence_reply *reply)
@@ -305,21 +307,37 @@ static int pr_examine(char *const *params, struct rf_fence_reply *reply)
 	return 0;
 }
 
+static int start_all(void **state, char *const *params, char *err, size_t err_bytes)
+{
+	static const struct rf_driver one = {
+		.can = rf_can_reservation,
+		.start = pr_start,
+		.begin = pr_begin,
+		.able = pr_able,
+		.serve = pr_serve,
+		.event_fd = pr_event_fd,
+		.event = pr_event,
+		.stop = pr_stop,
+	};
+
+	return rf_devices_start(&one, state, params, err, err_bytes);
+}
+
 const struct rf_driver rf_driver_reservation = {
 	.name = "reservation",
 	.help = "  reservation          persistent reservation of a SCSI or NVMe device\n"
-		"    device=PATH        the volume's device, also a multipath device\n"
+		"    device=PATH        a LUN or multipath device; once for each\n"
 		"    area=HEX           area id, 32 digits\n"
 		"    volume=N node=N    numbers of the volume and of this node\n"
 		"    grace-ms=N         waited where the target lacks abort (default 2000)\n"
 		"    check-ms=N         between two looks at the reservation (default 1000)\n",
 	.can = rf_can_reservation,
-	.start = pr_start,
-	.begin = pr_begin,
-	.able = pr_able,
-	.serve = pr_serve,
-	.event_fd = pr_event_fd,
-	.event = pr_event,
-	.stop = pr_stop,
+	.start = start_all,
+	.begin = rf_devices_begin,
+	.able = rf_devices_able,
+	.serve = rf_devices_serve,
+	.event_fd = rf_devices_event_fd,
+	.event = rf_devices_event,
+	.stop = rf_devices_stop,
 	.examine = pr_examine,
 };

@@ -90,7 +90,7 @@ static int below_dm(struct finding *f, const char *dir, unsigned depth)
 	if (!r && n > 1 && strncmp(uuid, "mpath-", 6))
 		return refuse(f, -EINVAL,
 			      "lies on several devices and is no multipath device: a "
-			      "reservation covers one LU",
+			      "reservation covers one LU; list them in device =",
 			      dir);
 	return r;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/common/name_of_device.h"
 #include "fence/driver.h"
 #include "target.h"
 
@@ -13,11 +14,14 @@
 
 void rf_target_name(struct target *t, const struct rf_conn *c, char name[RF_CONN_NAME_BYTES])
 {
-	char err[256];
+	char err[256], first[RF_CONN_NAME_BYTES];
 
 	if (!rf_keys_load(&t->keys[1], t->key_path, err, sizeof(err)))
 		t->keys[0] = t->keys[1];
-	rf_conn_name(name, c, t->keys);
+	rf_conn_name(first, c, t->keys);
+	/* a server that lets the last device in has fenced them all */
+	rf_name_of_device(name, RF_CONN_NAME_BYTES, first,
+			  c->kind == RF_CONN_DATA ? t->devices : 1);
 }
 
 struct rf_conn rf_target_conn(const struct target *t, enum rf_conn_kind kind,
@@ -66,6 +70,7 @@ static void parse_line(struct report *r, const char *line)
 	sscanf(line, "state=%15[a-z]", r->state);
 	sscanf(line, "epoch=%" SCNu64, &r->epoch);
 	sscanf(line, "node=%" SCNu32, &r->node);
+	sscanf(line, "devices=%" SCNu32, &r->devices);
 	sscanf(line, "incarnation=%" SCNx64, &r->incarnation);
 	sscanf(line, "lost_writes=%47[^\n]", r->lost);
 	sscanf(line, "disk_says=%15[a-z]", r->says);
@@ -82,6 +87,7 @@ static bool parse_report(struct report *r, char *text)
 	char *line, *save = NULL;
 
 	memset(r, 0, sizeof(*r));
+	r->devices = 1; /* an older server does not say */
 	for (line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
 		parse_line(r, line);
 	return *r->state;
@@ -113,6 +119,11 @@ static enum rf_link_result read_report(struct target *t, struct rf_link *l,
 		*t->away = 0;
 		t->met = true;
 	}
+	if (rc == RF_LINK_OK && r->devices < t->devices)
+		snprintf(t->away, sizeof(t->away),
+			 "%.60s serves %u of the %u devices of this volume: name all in "
+			 "volume= there",
+			 t->uri, r->devices, t->devices);
 	rf_link_drop(l);
 	return rc;
 }

@@ -29,6 +29,7 @@ static int parse_params(struct target *t, char *const *params, char *err, size_t
 		{.key = "uri", .text = &t->uri, .needed = true},
 		{.key = "key-file", .text = &t->key_path, .needed = true},
 		RF_PARAMS_PLACE(t->area, &t->volume, &t->node),
+		{.key = "devices", .number = &t->devices, .min = 1, .max = RF_DEVICES_MAX},
 		{.key = "first", .number = &t->first, .max = 1},
 		{.key = "timeout-ms", .number = &t->timeout_ms, .min = 10, .max = 600000},
 		{.key = NULL},
@@ -295,6 +296,7 @@ const struct rf_driver rf_driver_target = {
 		"    key-file=PATH      cluster keys\n"
 		"    area=HEX           area id, 32 digits\n"
 		"    volume=N node=N    numbers of the volume and of this node\n"
+		"    devices=N          of the volume: the server must have as many\n"
 		"    first=1            no fencer was before it since the daemon started\n"
 		"    timeout-ms=N       of each request (default 5000)\n",
 	.can = rf_can_target,

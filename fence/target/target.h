@@ -31,6 +31,7 @@ struct target {
 	struct rf_keys *keys; /* TARGET_KEYS: in force, and read anew; daemon/common/secret.h */
 	__u8 area[RF_UUID_BYTES];
 	uint32_t volume, node, timeout_ms;
+	uint32_t devices;                /* that the volume has on this host; 0 = not said */
 	struct rf_link data;             /* kept open while our epoch rules */
 	struct rf_conn bound;            /* what it is bound to */
 	uint64_t newest;                 /* epoch that it was asked to let in */
@@ -48,7 +49,7 @@ struct target {
 struct report {
 	char state[16], lost[48];
 	uint64_t epoch, incarnation;
-	uint32_t node;
+	uint32_t node, devices;
 	/* of the quorum disk; says: about the epoch in whose name it was asked */
 	char says[16];
 	bool disk_known;

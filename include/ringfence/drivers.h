@@ -18,7 +18,8 @@
 #define RF_TAKES_DISKS 0x4u  /* those of the area */
 #define RF_TAKES_KEYS 0x8u   /* the file of the cluster's keys */
 #define RF_TAKES_GRACE 0x10u
-#define RF_TAKES_FIRST 0x80u /* that no other fencer came before it */
+#define RF_TAKES_FIRST 0x80u  /* that no other fencer came before it */
+#define RF_TAKES_COUNT 0x100u /* how many devices the volume has, if several */
 /* Nobody but the leader can write the device: no place for an area. */
 #define RF_RESERVES_DEVICE 0x20u
 /* The first of its settings has no default. */
@@ -32,7 +33,7 @@
 	DRIVER(gate, "gate", RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_GATE, \
 	       RF_TAKES_GATE | RF_TAKES_DEVICE | RF_TAKES_DISKS, "reads", "refuse-as", "flight") \
 	DRIVER(target, "target", RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_TARGET, \
-	       RF_TAKES_KEYS | RF_TAKES_FIRST | RF_NEEDS_SETTING, "uri") \
+	       RF_TAKES_KEYS | RF_TAKES_FIRST | RF_TAKES_COUNT | RF_NEEDS_SETTING, "uri") \
 	DRIVER(reservation, "reservation", RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION, \
 	       RF_TAKES_DEVICE | RF_TAKES_GRACE | RF_RESERVES_DEVICE)
 /* clang-format on */

@@ -24,6 +24,8 @@
  *   MAC          32 hex digits: keyed BLAKE2b-128 of all that stands before
  *                the last dot, under a subkey of the cluster key (context
  *                "rf-nbd-1", libsodium's crypto_kdf, id 1)
+ *
+ * A data name opens the first device of the volume; with `.N` behind it, device N.
  */
 #ifndef RINGFENCE_KEY_H
 #define RINGFENCE_KEY_H

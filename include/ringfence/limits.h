@@ -11,6 +11,7 @@
 #define RF_NODES_MAX 128u   /* node ids are 1..RF_NODES_MAX */
 #define RF_VOLUMES_MAX 256u /* volumes of one area, numbered from 0 */
 #define RF_DISKS_MAX 5u     /* quorum disks of one area: 1, 3 or 5 */
+#define RF_DEVICES_MAX 16u  /* devices of one volume, numbered from 1 */
 #define RF_AREAS_MAX 16u    /* areas one daemon takes part in */
 
 #define RF_RECORD_BYTES 512u /* every record fits in one logical sector */

@@ -13,7 +13,7 @@ FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 FUZZ_CODEC := daemon/format/codec_disk.c daemon/format/codec_super.c daemon/format/codec_wire.c daemon/format/utf8.c \
 	daemon/format/fields.c daemon/format/crc32c.c daemon/format/data_end.c daemon/format/fenced.c daemon/format/former_end.c \
 	daemon/format/geometry.c daemon/format/timing.c
-FUZZ_SRC_fuzz_config := $(addprefix daemon/config/,check.c complain.c config.c given.c keys.c typed.c value.c) daemon/common/trusted.c $(FUZZ_CODEC)
+FUZZ_SRC_fuzz_config := $(addprefix daemon/config/,check.c complain.c config.c given.c keys.c typed.c value.c volumes.c) daemon/common/trusted.c $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_config := -linih
 FUZZ_SRC_fuzz_control := daemon/control/server.c daemon/control/state_requests.c \
 	daemon/control/answers.c daemon/control/client.c daemon/control/verbs.c \

@@ -13,7 +13,7 @@ $(eval $(call rf_program,rf-reserve,\
 	tests/reserve/fiber.c tests/reserve/host.c \
 	tests/reserve/kernel.c tests/reserve/main.c tests/reserve/oracle.c tests/reserve/scsi.c \
 	tests/reserve/target.c tests/reserve/worker.c tests/reserve/writer.c \
-	fence/chain/chain.c fence/chain/job.c fence/chain/report.c fence/chain/method.c fence/driver.c fence/params.c fence/reservation/driver.c fence/reservation/device.c fence/reservation/hold.c fence/reservation/nvme.c \
+	fence/chain/chain.c fence/chain/job.c fence/chain/report.c fence/chain/method.c fence/devices.c fence/driver.c fence/params.c fence/reservation/driver.c fence/reservation/device.c fence/reservation/hold.c fence/reservation/nvme.c \
 	fence/reservation/read.c fence/reservation/scsi.c fence/reservation/steps.c fence/reservation/take.c fence/reservation/probe.c))
 $(B)/bin/rf-reserve: private LDLIBS += $(RF_RESERVE_WRAPS:%=-Wl,--wrap=%)
 

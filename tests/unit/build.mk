@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Unit tests of the daemon, by who keeps them: what moves bytes, what serves people.
 
+-include tests/unit/fences.mk
 -include tests/unit/io.mk
 -include tests/unit/host.mk
 $(eval $(call rf_test,core-ends,tests/unit/test_core_ends.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))

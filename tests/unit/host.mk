@@ -4,7 +4,7 @@
 
 $(eval $(call rf_test,config,\
 	tests/unit/test_config.c \
-	daemon/config/config.c daemon/config/check.c daemon/config/complain.c daemon/config/given.c daemon/config/keys.c daemon/config/fence_args.c daemon/reload/difference.c daemon/config/typed.c daemon/config/value.c \
+	daemon/config/config.c daemon/config/check.c daemon/config/complain.c daemon/config/given.c daemon/config/keys.c daemon/config/fence_args.c daemon/reload/difference.c daemon/config/typed.c daemon/config/value.c daemon/config/volumes.c \
 	daemon/common/trusted.c daemon/log/journal.c daemon/log/log.c,\
 	librf-format,inih))
 $(eval $(call rf_test,log,\

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/common/name_of_device.h"
 #include "control_client.h"
 #include "tools/out.h"
 #include "ringfence/key.h"
@@ -19,11 +20,13 @@
 
 static const char *key_file, *config = CONFIG_PATH, *kind_text = "data";
 static uint64_t epoch, incarnation;
-static uint32_t node;
+static uint32_t node, device = 1;
 static bool epoch_seen, incarnation_seen, node_seen;
 
 static const struct opt opts[] = {
 	{"kind", "KIND", "data, quorum, stat or shut; default data", OPT_TEXT, &kind_text,
+	 NULL},
+	{"device", "N", "which of the volume's devices, from 1; default 1", OPT_U32, &device,
 	 NULL},
 	{"epoch", "E", "instead of the epoch this node owns", OPT_U64, &epoch, &epoch_seen},
 	{"incarnation", "HEX", "instead of the one of this node's daemon", OPT_HEX64,
@@ -127,10 +130,11 @@ static int fill(const struct control_status *s, const char *name, struct rf_conn
 
 static void show(const struct rf_conn *conn, const struct rf_keys *keys)
 {
-	char name[RF_CONN_NAME_BYTES];
+	char first[RF_CONN_NAME_BYTES], name[RF_CONN_NAME_BYTES];
 	struct json_object *doc;
 
-	rf_conn_name(name, conn, keys);
+	rf_conn_name(first, conn, keys);
+	rf_name_of_device(name, sizeof(name), first, device);
 	if (!tool.json) {
 		puts(name);
 		return;
@@ -140,6 +144,7 @@ static void show(const struct rf_conn *conn, const struct rf_keys *keys)
 	out_text(doc, "kind", kind_text);
 	out_uuid(doc, "area_uuid", conn->area);
 	out_int(doc, "volume", conn->volume);
+	out_int(doc, "device", device);
 	out_int(doc, "node", conn->node);
 	out_u64(doc, "incarnation", conn->incarnation);
 	out_format(doc, "incarnation_hex", "%016llx", (unsigned long long)conn->incarnation);
@@ -155,6 +160,9 @@ static int run(int argc, char **argv)
 	int rc = take_kind(&conn.kind);
 
 	(void)argc;
+	if (!rc && (!device || device > RF_DEVICES_MAX))
+		rc = fail(RF_EXIT_BAD_VALUE, "--device %u: wants 1 to %u", device,
+			  RF_DEVICES_MAX);
 	if (!rc)
 		rc = load_keys(&keys);
 	if (rc)

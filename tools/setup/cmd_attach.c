@@ -82,6 +82,8 @@ static int start_driver(const char *option, uint32_t volume, bool with_area)
 		rf_fence_args_driver(&a, &config, v, f, &area.super, area.number[volume]);
 	else
 		rf_fence_arg(&a, "name=%s", v->gate);
+	for (uint32_t i = 0; !with_area && i < v->devices; i++)
+		rf_fence_arg(&a, "device=%s", rf_config_device(&config, v, i));
 	if (tool.quiet && !freopen("/dev/null", "w", stdout))
 		return fail(RF_EXIT_IO, "/dev/null: %m");
 	execvp(path, a.argv);

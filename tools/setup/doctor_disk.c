@@ -11,6 +11,7 @@
 #include "device_stack.h"
 #include "doctor.h"
 #include "daemon/area/device_id.h"
+#include "daemon/area/devices.h"
 #include "daemon/format/votes.h"
 #include "ringfence/error.h"
 #include "tools/timing_text.h"
@@ -305,6 +306,25 @@ static void data_device(const struct rf_config_volume *v, const struct rf_volume
 	disk_close(&disk);
 }
 
+static void further_devices(const struct rf_config *c, const struct rf_config_volume *v)
+{
+	static const struct rf_volume_desc any; /* the first has been judged */
+	struct disk disk;
+	char err[512];
+
+	for (uint32_t i = 1; i < v->devices; i++) {
+		if (open_disk(&disk, rf_config_device(c, v, i)))
+			continue;
+		writable(&disk);
+		doctor_say(DOCTOR_PASS, "volume", v->name, NULL, "%s, device %u of %u",
+			   rf_config_device(c, v, i), i + 1, v->devices);
+		disk_close(&disk);
+	}
+	if (v->devices > 1 &&
+	    rf_area_volume_devices(c, v, &any, err, sizeof(err)) == -EMEDIUMTYPE)
+		doctor_say(DOCTOR_FAIL, "volume", v->name, NULL, "%s", err);
+}
+
 void doctor_volumes(struct doctor *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
@@ -321,6 +341,7 @@ void doctor_volumes(struct doctor *d)
 				   d->area[v->area].set.disk[0].path);
 		else
 			data_device(v, &desc);
+		further_devices(&d->config, v);
 		if (!rf_config_fence(v, RF_FENCE_AT_ANY))
 			doctor_say(DOCTOR_WARN, "fence", v->name, "fence = gate or target",
 				   "advisory only: nothing refuses a stale write");

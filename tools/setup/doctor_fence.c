@@ -92,16 +92,17 @@ static const char *what_follows(const struct rf_super *super, enum verdict verdi
 }
 
 /* Without end no grace is long enough, and a write of last week can still land. */
-static void flight(const struct rf_config_volume *v, const struct rf_super *super)
+static void flight(const struct rf_config_volume *v, const char *device,
+		   const struct rf_super *super)
 {
 	uint32_t grace_ms = super->timing.grace_ms;
 	struct rf_flight f;
 	char time[32];
-	int rc = rf_flight_of(v->device, &f);
+	int rc = rf_flight_of(device, &f);
 
 	if (rc) {
 		doctor_say(DOCTOR_SKIP, "grace", v->name, NULL,
-			   "how long a write may be held below %s: %s", v->device,
+			   "how long a write may be held below %s: %s", device,
 			   rf_error_text(-rc));
 		return;
 	}
@@ -114,7 +115,7 @@ static void flight(const struct rf_config_volume *v, const struct rf_super *supe
 			"shorter limits as below, a grace as long (`ringfence format "
 			"--grace`), or fence = reservation, gate",
 			"the kernel may hold a write for %s below %s, the grace is %u ms: %s",
-			time, v->device, grace_ms, what_follows(super, verdict));
+			time, device, grace_ms, what_follows(super, verdict));
 		causes(&f, grace_ms, verdict);
 	} else if (f.untold[0]) {
 		doctor_say(DOCTOR_SKIP, "grace", v->name, NULL,
@@ -123,7 +124,7 @@ static void flight(const struct rf_config_volume *v, const struct rf_super *supe
 	} else {
 		doctor_say(DOCTOR_PASS, "grace", v->name, NULL,
 			   "a write is held for at most %s below %s, the grace is %u ms", time,
-			   v->device, grace_ms);
+			   device, grace_ms);
 	}
 }
 
@@ -144,9 +145,11 @@ void doctor_fences(struct doctor *d)
 			continue;
 		if (disk_set_volume(&d->area[v->area].set, v->name, &desc, &number))
 			compare(&d->area[v->area].set, v->name, number);
-		if (!gate_alone(v))
-			continue;
-		worker_doing(v->device, "looking how long it may hold a write");
-		flight(v, &d->area[v->area].set.super);
+		for (uint32_t k = 0; gate_alone(v) && k < v->devices; k++) {
+			const char *device = rf_config_device(&d->config, v, k);
+
+			worker_doing(device, "looking how long it may hold a write");
+			flight(v, device, &d->area[v->area].set.super);
+		}
 	}
 }

@@ -90,7 +90,8 @@ void doctor_reservations(struct doctor *d)
 		bool needed = rf_config_fence(v, RF_FENCE_AT_RESERVATION);
 		const char *attempt = d->in_use ? "always" : "idle";
 
-		if (v->device[0])
-			examine(v->device, needed, needed ? attempt : "no");
+		for (uint32_t k = 0; k < v->devices; k++)
+			examine(rf_config_device(&d->config, v, k), needed,
+				needed ? attempt : "no");
 	}
 }

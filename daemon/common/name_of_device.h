@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* How the gates and exports of a volume on several devices are told apart. */
+#ifndef RF_COMMON_NAME_OF_DEVICE_H
+#define RF_COMMON_NAME_OF_DEVICE_H
+
+#include <stdio.h>
+
+/* What is called `first` for device 1 of a volume, a gate or an export, is `first.N` for
+ * device N. */
+static inline const char *rf_name_of_device(char *name, size_t bytes, const char *first,
+					    unsigned number)
+{
+	int n = snprintf(name, bytes, "%s", first);
+
+	if (number > 1 && n >= 0 && (size_t)n < bytes)
+		snprintf(name + n, bytes - (size_t)n, ".%u", number);
+	return name;
+}
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A driver for a volume on several devices, made of one that knows a single device: that one
+ * runs once for each device=PATH, and is told which it has by position=N, from 1.
+ *
+ * The devices are asked in the order given, so that two hosts that contend meet at the first.
+ * An answer is OK only when that of every device is: an evict or a revoke is a proof for all.
+ * When one shuts by itself, the volume has shut.
+ */
+#ifndef RF_FENCE_DEVICES_H
+#define RF_FENCE_DEVICES_H
+
+#include "driver.h"
+
+/* `one` has all of start, begin, able, serve, event_fd, event and stop. */
+int rf_devices_start(const struct rf_driver *one, void **state, char *const *params, char *err,
+		     size_t err_bytes);
+/* As in struct rf_driver, with that state. */
+void rf_devices_begin(void *state);
+uint32_t rf_devices_able(void *state, char *text, size_t bytes);
+void rf_devices_serve(void *state, const struct rf_fence_request *q,
+		      struct rf_fence_reply *reply);
+int rf_devices_event_fd(void *state);
+bool rf_devices_event(void *state, struct rf_fence_reply *reply);
+void rf_devices_stop(void *state);
+
+/* An order by hand, for one device after the other until it fails. What is said of the last is
+ * in the reply, of those before it on stdout. */
+int rf_devices_order(int (*order)(char *const *params, struct rf_fence_reply *reply),
+		     char *const *params, struct rf_fence_reply *reply);
+
+#endif

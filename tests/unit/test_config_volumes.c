@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Configuration: lists of devices, and what must hold among volumes. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "daemon/config/config.h"
+
+static struct rf_config c;
+static char err[512];
+
+static int parse(const char *rest)
+{
+	static char text[32768];
+	int n = snprintf(text, sizeof(text),
+			 "[cluster]\nname=x\nnode-id=1\n[volume v]\nfence=gate\n%s\n", rest);
+
+	return rf_config_parse(&c, "c", text, (size_t)n, NULL, NULL, err, sizeof(err));
+}
+
+static void refused(const char *rest, const char *words)
+{
+	assert_int_equal(parse(rest), -EINVAL);
+	if (!strstr(err, words))
+		fail_msg("\"%s\" does not say \"%s\"", err, words);
+}
+
+static void lists_as_people_type_them(void **state)
+{
+	static const char *const rows[][2] = {
+		{"device = /a, /b,/c /d\t/e,", "/a|/b|/c|/d|/e|"},
+		{"device = /a\n[volume w]\ndevice = /w /x\n[volume v]\ndevice = /b", "/a|/b|"},
+		{"device = \"/a\", '/b c' # log", "/a|/b c|"},
+		{"device = /my disk", "/my disk|"},
+		{"device = /iqn.x,t,0x1-lun-0", "/iqn.x,t,0x1-lun-0|"},
+	};
+
+	(void)state;
+	for (size_t r = 0; r < sizeof(rows) / sizeof(*rows); r++) {
+		char all[200] = "";
+
+		assert_int_equal(parse(rows[r][0]), 0);
+		for (uint32_t i = 0; i < c.volume[0].devices; i++)
+			strcat(strcat(all, rf_config_device(&c, c.volume, i)), "|");
+		assert_string_equal(all, rows[r][1]);
+		assert_int_equal(c.area[0].disks, 1);
+	}
+}
+
+static void what_would_overwrite_something(void **state)
+{
+	(void)state;
+	refused("device = /a, b", "\"b\": must be an absolute path");
+	refused("device = /a /b /a", "/a is already device 1 of volume v");
+	refused("device = /a /b\n[volume w]\ndevice = /b", "already device 1 of volume w");
+	refused("device = /a /q\narea = /q", "/q is a quorum disk");
+	refused("device = /a /b\n[volume v.2]\ndevice = /c\nfence = gate", "both called v.2");
+}
+
+static void limits(void **state)
+{
+	static char text[16384];
+	int n = 0;
+
+	(void)state;
+	for (unsigned i = 0; i < RF_DEVICES_MAX; i++)
+		n += sprintf(text + n, "device = /%u\n", i);
+	assert_int_equal(parse(text), 0);
+	sprintf(text + n, "device = /more");
+	refused(text, "at most 16");
+	for (unsigned i = RF_DEVICES_MAX - 1; i < RF_CONFIG_FURTHER_MAX; i++)
+		n += sprintf(text + n, "[volume w%u]\narea=/q\ndevice=/a%u /b%u\n", i, i, i);
+	assert_int_equal(parse(text), 0);
+	sprintf(text + n, "device = /more");
+	refused(text, "more than 256");
+}
+
+static void changed(void *text, const struct rf_config_changed *what)
+{
+	assert_false(what->live);
+	sprintf(text, "%s: %s", what->key, what->to);
+}
+
+static void a_reload_sees_another_list(void **state)
+{
+	static struct rf_config was;
+	char text[512] = "";
+
+	(void)state;
+	assert_int_equal(parse("device = /a /b /c"), 0);
+	was = c;
+	rf_config_diff(&was, &c, changed, text);
+	assert_string_equal(text, "");
+	assert_int_equal(parse("device = /a /c /b"), 0);
+	rf_config_diff(&was, &c, changed, text);
+	assert_string_equal(text, "[volume v] device: /a, /c, /b");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(lists_as_people_type_them),
+		cmocka_unit_test(what_would_overwrite_something),
+		cmocka_unit_test(limits),
+		cmocka_unit_test(a_reload_sees_another_list),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

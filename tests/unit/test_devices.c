@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* One answer of several devices, with a driver that answers as the test says. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "fence/devices.h"
+
+static struct fake {
+	uint32_t result, can;
+	int error, fd;
+} fake[3];
+static char asked[64]; /* Grant, Revoke or Evict, and the device */
+static void *all;
+
+static int start(void **state, char *const *params, char *err, size_t err_bytes)
+{
+	struct fake *f = &fake[params[0][strlen("device=/")] - 'a'];
+
+	snprintf(err, err_bytes, "position=%d", (int)(f - fake) + 1);
+	assert_string_equal(params[1], err);
+	*f = (struct fake){.fd = eventfd(0, 0), .can = rf_can_gate};
+	*state = f;
+	return 0;
+}
+
+static uint32_t able(void *state, char *text, size_t bytes)
+{
+	const struct fake *f = state;
+
+	snprintf(text, bytes, "%d", (int)(f - fake) + 1);
+	return f->can;
+}
+
+static void serve(void *state, const struct rf_fence_request *q, struct rf_fence_reply *reply)
+{
+	const struct fake *f = state;
+
+	sprintf(asked + strlen(asked), "%c%d", " GRE"[q->verb], (int)(f - fake) + 1);
+	reply->result = f->result;
+	reply->error = f->error;
+}
+
+static int event_fd(void *state)
+{
+	return ((struct fake *)state)->fd;
+}
+
+static bool event(void *state, struct rf_fence_reply *reply)
+{
+	eventfd_t n;
+
+	rf_reply_text(reply, "shut");
+	return !eventfd_read(event_fd(state), &n);
+}
+
+static void stop(void *state)
+{
+	close(event_fd(state));
+}
+
+static struct rf_driver one = {.start = start,
+			       .able = able,
+			       .serve = serve,
+			       .event_fd = event_fd,
+			       .event = event,
+			       .stop = stop};
+
+static int up(void **state)
+{
+	static char *const params[] = {"device=/a", "device=/b", "device=/c", NULL};
+	char err[100];
+
+	(void)state;
+	one.can = rf_can_reservation;
+	return rf_devices_start(&one, &all, params, err, sizeof(err));
+}
+
+static int down(void **state)
+{
+	(void)state;
+	rf_devices_stop(all);
+	return 0;
+}
+
+static struct rf_fence_reply ask(uint32_t verb)
+{
+	struct rf_fence_request q = {.verb = verb, .epoch = 5};
+	struct rf_fence_reply r = {.result = RF_FENCE_FAILED};
+
+	*asked = 0;
+	rf_devices_serve(all, &q, &r);
+	return r;
+}
+
+static bool drained(uint32_t result)
+{
+	return result == RF_FENCE_OK || result == RF_FENCE_STALE;
+}
+
+/* Every combination of the six results. */
+static void a_proof_is_one_for_all(void **state)
+{
+	(void)state;
+	for (unsigned n = 0; n < 6 * 6 * 6; n++) {
+		bool proof = true;
+
+		for (unsigned i = 0, rest = n; i < 3; i++, rest /= 6) {
+			fake[i].result = rest % 6;
+			proof &= drained(rest % 6);
+		}
+		assert_int_equal(ask(RF_FENCE_EVICT).result == RF_FENCE_OK, n == 0);
+		assert_int_equal(ask(RF_FENCE_GRANT).result == RF_FENCE_OK, n == 0);
+		assert_int_equal(drained(ask(RF_FENCE_REVOKE).result), proof);
+		assert_string_equal(asked, "R1R2R3");
+	}
+}
+
+static void gates_open_all_or_none(void **state)
+{
+	(void)state;
+	one.can = rf_can_gate;
+	fake[1].result = RF_FENCE_BUSY;
+	assert_int_equal(ask(RF_FENCE_GRANT).result, RF_FENCE_BUSY);
+	assert_string_equal(asked, "G1G2R1");
+	fake[1].result = RF_FENCE_OK;
+	assert_int_equal(ask(RF_FENCE_GRANT).result, RF_FENCE_OK);
+	fake[1].result = RF_FENCE_FAILED; /* a renewal: the next one may do */
+	assert_int_equal(ask(RF_FENCE_GRANT).result, RF_FENCE_FAILED);
+	assert_string_equal(asked, "G1G2G3");
+}
+
+static void the_worst_answer_counts(void **state)
+{
+	(void)state;
+	fake[0].result = fake[2].result = RF_FENCE_FAILED;
+	fake[2].error = EBADE;
+	assert_int_equal(ask(RF_FENCE_GRANT).error, EBADE);
+	fake[1].result = RF_FENCE_STALE;
+	assert_int_equal(ask(RF_FENCE_EVICT).result, RF_FENCE_STALE);
+	assert_string_equal(asked, "E1E2");
+}
+
+static void one_speaks_for_all(void **state)
+{
+	struct rf_fence_reply r = {0};
+
+	(void)state;
+	fake[1].can |= 190u << RF_FENCE_HOLDS_SHIFT;
+	fake[2].can |= 65u << RF_FENCE_HOLDS_SHIFT;
+	assert_int_equal(rf_devices_able(all, r.text, sizeof(r.text)), fake[1].can);
+	fake[2].can = 0;
+	assert_int_equal(rf_devices_able(all, r.text, sizeof(r.text)), 0);
+	assert_string_equal(r.text, "3");
+	assert_false(rf_devices_event(all, &r));
+	eventfd_write(fake[1].fd, 1);
+	assert_true(rf_devices_event(all, &r));
+	assert_string_equal(r.text, "device 2 of 3: shut");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_proof_is_one_for_all, up, down),
+		cmocka_unit_test_setup_teardown(gates_open_all_or_none, up, down),
+		cmocka_unit_test_setup_teardown(the_worst_answer_counts, up, down),
+		cmocka_unit_test_setup_teardown(one_speaks_for_all, up, down),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
