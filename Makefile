@@ -246,6 +246,7 @@ MANPAGES := \
 	dm-ringfence.7 \
 	ocf_ringfence_volume.7 \
 	ringfence-hacking.7 \
+	ringfence-health.7 \
 	ringfence-protocol.7 \
 	ringfence-reservation.7 \
 	ringfence-security.7 \

@@ -50,6 +50,9 @@ RF_DAEMON_SOURCES := \
 	daemon/handover.c \
 	daemon/late_storage.c \
 	daemon/troubles.c \
+	daemon/unhealthy.c \
+	daemon/health/last_hour.c \
+	daemon/health/restraint.c \
 	daemon/main.c \
 	daemon/ports.c \
 	daemon/refused.c \

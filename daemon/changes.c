@@ -9,6 +9,7 @@
 #include "daemon/node/daemon.h"
 #include "service.h"
 #include "successor.h"
+#include "unhealthy.h"
 
 static void tell(struct daemon *d, uint32_t volume, const struct rf_core_volume *v,
 		 uint32_t leader)
@@ -36,6 +37,7 @@ static void tell(struct daemon *d, uint32_t volume, const struct rf_core_volume 
 	m->role = v->role;
 	m->epoch = v->epoch;
 	m->leader = leader;
+	rf_unhealthy_role(d, volume);
 	rf_service_tell(d);
 }
 

@@ -19,6 +19,7 @@
 #include "events.h"
 #include "fencers.h"
 #include "refused.h"
+#include "unhealthy.h"
 #include "unheard.h"
 
 /* Between two looks at a fence: its counters, and whether it answers at all. */
@@ -328,6 +329,8 @@ static void hook_done(void *owner, uint32_t volume, uint32_t hook, uint64_t epoc
 	struct rf_event e = {.kind = RF_EV_HOOK};
 
 	rf_metrics_hook(&d->metrics->volume[volume], rf_hook_event_name(hook), status);
+	if (hook == RF_HOOK_EVENT_HEALTH)
+		rf_unhealthy_service(d, volume, epoch, status);
 	if (hook > RF_HOOK_LAST) {
 		rf_hook_event_done(d, volume, hook, status);
 		return;
@@ -372,6 +375,7 @@ static void health(void *owner, bool good)
 
 	e.health.good = good;
 	rf_members_event(d, &e);
+	rf_unhealthy_host(d, good);
 }
 
 static void hooks_died(void *owner)

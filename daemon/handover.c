@@ -16,7 +16,7 @@ static const char *name_of(const struct managed *m)
  * Why a node that exists could not take a volume over now, or NULL. Only what is known
  * here: a release to a node that is gone would leave the volume to whoever is next.
  */
-static const char *unfit(const struct member *p, uint32_t node)
+const char *rf_handover_unfit(const struct member *p, uint32_t node)
 {
 	uint64_t now = rf_loop_clock_ns(), last;
 	struct rf_core_peer peer;
@@ -63,7 +63,7 @@ uint32_t rf_handover_target(void *world, uint32_t volume, uint32_t node,
 			 "node %u cannot take %s: see `ringfence nodes`", node, name_of(m));
 		return RF_EXIT_NO_SUCH;
 	}
-	why = unfit(p, node);
+	why = rf_handover_unfit(p, node);
 	if (!why)
 		return RF_EXIT_YES;
 	snprintf(text, RF_CTL_TEXT_BYTES, "node %u %s; %s stays here", node, why, name_of(m));
@@ -84,7 +84,7 @@ static uint32_t leads(const struct member *p, uint32_t node)
 
 /* Which of two that are fit? An older daemon, or one that does not serve the volume, says
  * nothing of its fence: only if there is no other. Several volumes go to several nodes. */
-static bool better(const struct managed *m, uint32_t node, uint32_t than)
+bool rf_handover_better(const struct managed *m, uint32_t node, uint32_t than)
 {
 	const struct rf_core *core = rf_node_core(m->member->node);
 	struct rf_core_peer a, b;
@@ -129,7 +129,7 @@ uint32_t rf_handover_best(void *world, uint32_t volume, uint32_t *node,
 	n = (size_t)snprintf(text, RF_CTL_TEXT_BYTES, "%s stays here, nobody else can lead it",
 			     name_of(m));
 	for (uint32_t i = 1; i <= nodes; i++) {
-		const char *why = unfit(m->member, i);
+		const char *why = rf_handover_unfit(m->member, i);
 
 		rf_core_peer(core, i, &peer);
 		if (i == m->member->daemon->config.node ||
@@ -139,7 +139,7 @@ uint32_t rf_handover_best(void *world, uint32_t volume, uint32_t *node,
 			why = "does not want to (priority = 0)";
 		if (why)
 			add_reason(text, &n, i, why);
-		else if (!*node || better(m, i, *node))
+		else if (!*node || rf_handover_better(m, i, *node))
 			*node = i;
 	}
 	if (!*node)

@@ -3,10 +3,17 @@
 #ifndef RF_DAEMON_HANDOVER_H
 #define RF_DAEMON_HANDOVER_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "ringfence/control.h"
 
+struct member;
+struct managed;
+
+/* Why that node could take no volume now; NULL = it could. */
+const char *rf_handover_unfit(const struct member *member, uint32_t node);
+bool rf_handover_better(const struct managed *volume, uint32_t node, uint32_t than);
 /* Could this node take it now? 0: could anybody? Exit code; why not in text. */
 uint32_t rf_handover_target(void *world, uint32_t volume, uint32_t node,
 			    char text[RF_CTL_TEXT_BYTES]);

@@ -35,6 +35,7 @@
 #include "events.h"
 #include "fencers.h"
 #include "troubles.h"
+#include "unhealthy.h"
 #include "restored.h"
 #include "ringfence/error.h"
 #include "service.h"
@@ -366,6 +367,7 @@ static void attach(struct daemon *d)
 	rf_service_attach(d);
 	rf_heartbeat_attach(d);
 	rf_troubles_attach(d);
+	rf_unhealthy_attach(d);
 	rf_unheard_attach(d);
 	rf_restored_attach(d);
 }

@@ -36,6 +36,7 @@
 #include "requests.h"
 #include "start.h"
 #include "successor.h"
+#include "unhealthy.h"
 
 #define LOOP_ENTRIES 256u
 
@@ -233,7 +234,8 @@ static int open_disks(struct member *p, struct iovec *memory)
 		.disks = disks,
 		.record_bytes = s->id.stride_bytes,
 		.small_bytes = 2 * s->id.stride_bytes,
-		.small = disks * (4 + s->id.nodes + 4 * volumes), /* one of them: successor.c */
+		/* one of a volume each for successor.c and health/last_hour.c */
+		.small = disks * (4 + s->id.nodes + 5 * volumes),
 		.middle_bytes = (uint32_t)rf_geo_region_bytes(s),
 		.large_bytes = (uint32_t)rf_core_io_max(&cfg),
 		.write_bytes = write,
@@ -385,7 +387,7 @@ int rf_start(struct daemon *d, const char *config_path, const char *socket)
 	gethostname(d->host, sizeof(d->host) - 1);
 	rf_shown(d->host);
 	d->managed = new_volumes(d->config.volumes);
-	if (!d->managed || rf_successor_open(d) != 0 ||
+	if (!d->managed || rf_successor_open(d) != 0 || rf_unhealthy_open(d) != 0 ||
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||
 	    getrandom(&salt, sizeof(salt), 0) != 8)

@@ -33,6 +33,9 @@ struct rf_net_config {
 	uint8_t ttl;
 };
 
+#define RF_HEALTH_FAILURES_MAX 30u
+#define RF_HEALTH_HANDOVERS_MAX 30u
+
 /* [hooks] and [health] */
 struct rf_hooks_config {
 	char dir[RF_HOOKS_PATH_BYTES]; /* DIR/NAME, then DIR/VOLUME/NAME, sorted */
@@ -41,6 +44,10 @@ struct rf_hooks_config {
 	uint8_t ask;              /* pre-campaign: 1 = no campaign without its consent */
 	char health_command[200]; /* "" = none; for /bin/sh -c */
 	uint32_t health_interval_ms, health_timeout_ms;
+	char leader_command[200]; /* the same, for each volume that is led */
+	uint32_t health_failures; /* within the window: hand over. 0 = never */
+	uint32_t health_window_ms, health_start_ms;
+	uint32_t health_handovers; /* at most, in an hour */
 };
 
 #endif

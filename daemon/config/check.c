@@ -308,6 +308,29 @@ static int finish_fence(struct parse *p, struct rf_config_volume *v)
 static const enum rf_log_level level_values[] = {RF_LOG_ERR, RF_LOG_WARNING, RF_LOG_INFO,
 						 RF_LOG_DEBUG};
 
+static int finish_health(struct parse *p, struct rf_hooks_config *h)
+{
+	uint32_t least_ms =
+		(h->health_failures ? h->health_failures : 1) * h->health_interval_ms;
+
+	if (h->health_timeout_ms > h->health_interval_ms)
+		return bad_at(p, where_of(p, NULL, IN_HEALTH, "timeout"),
+			      "[health] timeout (%u ms) is longer than interval (%u ms)",
+			      h->health_timeout_ms, h->health_interval_ms);
+	if (h->health_failures && !h->health_command[0] && !h->leader_command[0])
+		return bad_at(p, where_of(p, NULL, IN_HEALTH, "failures"),
+			      "[health] failures has nothing to count: set command or "
+			      "leader-command");
+	if (!h->health_window_ms)
+		h->health_window_ms = 2 * least_ms;
+	if (h->health_window_ms < least_ms)
+		return bad_at(
+			p, where_of(p, NULL, IN_HEALTH, "window"),
+			"[health] window (%u ms) is shorter than failures x interval (%u ms)",
+			h->health_window_ms, least_ms);
+	return 0;
+}
+
 int rf_parse_finish(struct parse *p)
 {
 	struct rf_config *c = p->c;
@@ -326,10 +349,8 @@ int rf_parse_finish(struct parse *p)
 			      c->watchdog_device);
 	if (c->watchdog != RF_WATCHDOG_OFF && !*c->watchdog_device)
 		snprintf(c->watchdog_device, sizeof(c->watchdog_device), "/dev/watchdog0");
-	if (c->hooks.health_timeout_ms > c->hooks.health_interval_ms)
-		return bad_at(p, where_of(p, NULL, IN_HEALTH, "timeout"),
-			      "[health] timeout (%u ms) is longer than interval (%u ms)",
-			      c->hooks.health_timeout_ms, c->hooks.health_interval_ms);
+	if (finish_health(p, &c->hooks) < 0)
+		return -EINVAL;
 	finish_network(c);
 	c->log_level = (uint8_t)level_values[c->log_level];
 	for (uint32_t i = 0; i < c->volumes; i++)

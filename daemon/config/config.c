@@ -234,7 +234,8 @@ static bool needs_quotes(const struct parse *p, const char *text)
  */
 static bool is_command(const struct parse *p, const char *name)
 {
-	return p->section == IN_HEALTH && !strcasecmp(name, "command");
+	return p->section == IN_HEALTH &&
+	       (!strcasecmp(name, "command") || !strcasecmp(name, "leader-command"));
 }
 
 static int on_key(void *arg, const char *section, const char *name, const char *value)
@@ -397,6 +398,8 @@ static void defaults(struct rf_config *c)
 	c->hooks.kill_ms = 5000;
 	c->hooks.health_interval_ms = 10000;
 	c->hooks.health_timeout_ms = 5000;
+	c->hooks.health_start_ms = 300000;
+	c->hooks.health_handovers = 3;
 	c->log_level = 2; /* index into level_words: info */
 	snprintf(c->hooks.dir, sizeof(c->hooks.dir), "/etc/ringfence/hooks.d");
 	snprintf(c->key_file, sizeof(c->key_file), "/etc/ringfence/key");

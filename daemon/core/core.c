@@ -282,7 +282,11 @@ static void admin_event(struct rf_core *c, const struct rf_event *e)
 		break;
 	case RF_ADMIN_HANDOVER:
 		if (leads && e->admin.node - 1 < c->nodes && e->admin.node != c->me)
-			rf_leadership_lose(c, v, RF_CAUSE_HANDOVER, e->admin.node);
+			rf_leadership_lose(c, v,
+					   rf_cause_of_health(e->admin.cause)
+						   ? e->admin.cause
+						   : RF_CAUSE_HANDOVER,
+					   e->admin.node);
 		break;
 	case RF_ADMIN_PAUSE:
 	case RF_ADMIN_RESUME:
@@ -379,6 +383,7 @@ static void note(struct rf_core *c, const struct rf_event *e)
 		if (v) {
 			v->can = e->can.can;
 			v->abstains = e->can.abstains;
+			v->fence_fails = e->can.fails;
 			rf_assert(e->can.fenced <= RF_FENCED_LAST);
 			v->fenced = e->can.fenced;
 			v->held_s = e->can.held_s;

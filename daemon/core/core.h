@@ -112,6 +112,7 @@ struct rf_event {
 			uint32_t verb, volume, node;
 			const uint8_t *data;
 			uint32_t len;
+			uint32_t cause; /* of a handover for bad health, else 0 */
 		} admin;
 		struct {
 			bool good;
@@ -122,6 +123,7 @@ struct rf_event {
 		struct {
 			uint32_t volume, can;
 			bool abstains;   /* this node does not campaign for it now */
+			bool fails;      /* its fence or its device does: told to the others */
 			uint32_t fenced; /* RF_FENCED_*: told to the others */
 			uint16_t held_s; /* rule HELD; told to the others */
 		} can;

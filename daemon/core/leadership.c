@@ -129,7 +129,7 @@ void rf_leadership_retry(struct volume *v)
 bool rf_leadership_voluntary(enum rf_cause cause)
 {
 	return cause == RF_CAUSE_RESIGNED || cause == RF_CAUSE_HANDOVER ||
-	       cause == RF_CAUSE_SHUTDOWN;
+	       cause == RF_CAUSE_SHUTDOWN || rf_cause_of_health(cause);
 }
 
 static void revoke(struct rf_core *c, struct volume *v)
@@ -183,9 +183,10 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 				      .worked = worked,
 				      .quiet = !worked,
 				      .by_epoch = ended_by(v, cause)};
-	v->holdoff_ns = c->now + holdoff(c, v, cause);
+	v->history.end_reason = rf_cause_of_health(cause) ? cause : RF_CAUSE_NONE;
+	v->history.end_cause = rf_cause_of_health(cause) ? RF_CAUSE_HANDOVER : cause;
+	v->holdoff_ns = c->now + holdoff(c, v, v->history.end_cause);
 	count_fruitless(c, v, cause);
-	v->history.end_cause = cause;
 	revoke(c, v); /* rule GATE_FIRST */
 	rf_slot_change(c);
 }

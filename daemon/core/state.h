@@ -174,7 +174,7 @@ struct shown {
 
 struct volume {
 	uint32_t number;
-	bool candidate, abstains, own_unreadable, suspected;
+	bool candidate, abstains, fence_fails, own_unreadable, suspected;
 	uint16_t held_s;    /* this host's kernel may hold a write below the gate for so long */
 	uint8_t unreadable; /* disks whose claim region has unreadable records */
 	uint32_t can, fenced; /* what my fence can; RF_FENCED_*, as my slot says it */

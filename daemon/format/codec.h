@@ -103,10 +103,15 @@ struct rf_state {
 
 struct rf_history {
 	uint64_t seq, epoch, incarnation, start_unix_ns, end_unix_ns, prev_epoch;
-	uint32_t owner, prev_owner, cause, end_cause, excluded_by;
+	uint32_t owner, prev_owner, cause, end_cause, end_reason, excluded_by;
 	uint32_t suspect_us, prevote_us, claim_us, exclude_us, open_us, reconcile_us;
 	char host[RF_HOST_BYTES];
 };
+
+static inline bool rf_cause_of_health(uint32_t cause)
+{
+	return cause == RF_CAUSE_UNHEALTHY || cause == RF_CAUSE_START_FAILED;
+}
 
 /* Of any kind. All but the superblock begin with their sequence. */
 union rf_twin {

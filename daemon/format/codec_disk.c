@@ -172,7 +172,7 @@ static bool history_ok(const struct rf_history *h, const struct rf_area_id *id)
 	if (!h->epoch)
 		return !h->owner && !h->incarnation;
 	return node_exists(id, h->owner) && h->incarnation && h->prev_owner <= id->nodes &&
-	       h->cause <= RF_CAUSE_LAST && h->end_cause <= RF_CAUSE_LAST;
+	       h->cause <= RF_CAUSE_WATCHDOG && h->end_cause <= RF_CAUSE_WATCHDOG;
 }
 
 static bool sane(const void *record, const void *twin, const struct rf_area_id *id,

@@ -185,6 +185,7 @@ static const struct rf_field history[] = {
 	Y(reconcile_us, UINT),
 	Y(excluded_by, WAYS),
 	Y(host, TEXT),
+	Y(end_reason, CAUSE),
 	N(rf_disk_history, reserved, "reserved", RESERVED),
 	{0},
 };

@@ -20,6 +20,8 @@ static const char *const causes[] = {
 	[RF_CAUSE_SHUTDOWN] = "shutdown",
 	[RF_CAUSE_STOLEN] = "stolen",
 	[RF_CAUSE_WATCHDOG] = "watchdog",
+	[RF_CAUSE_UNHEALTHY] = "unhealthy",
+	[RF_CAUSE_START_FAILED] = "start-failed",
 };
 
 static const char *const roles[] = {

@@ -241,7 +241,8 @@ static void describe(struct job *j, const struct rf_hooks_call *call)
 {
 	const struct rf_hooks_config *c = &rf_runner.setup->config;
 
-	j->limit_ns = rf_runner_after_ms(call ? c->timeout_ms : c->health_timeout_ms);
+	j->limit_ns = rf_runner_after_ms(call && !call->checks ? c->timeout_ms
+							       : c->health_timeout_ms);
 	snprintf(j->from, sizeof(j->from), "health");
 	if (!call)
 		return;

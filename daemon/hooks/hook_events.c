@@ -50,7 +50,7 @@ static void prepare(struct rf_hooks_call *c, struct daemon *d, uint32_t volume,
 		.epoch = v.epoch,
 		.prev_epoch = m->epoch,
 		.unix_ns = rf_unix_ns(),
-		.sequence = ++m->sequence,
+		.sequence = event == RF_HOOK_EVENT_HEALTH ? m->sequence : ++m->sequence,
 	};
 	snprintf(c->event, sizeof(c->event), "%s", rf_hook_event_name(event));
 	snprintf(c->role, sizeof(c->role), "%s",
@@ -132,6 +132,15 @@ void rf_hook_event_trouble(struct daemon *d, uint32_t volume, const struct rf_ac
 		a ? a->cause : "none");
 	run(d, &c, "this node's part in %s is %s%s", c.volume_name,
 	    a ? "degraded: " : "good again", a ? a->text : "");
+}
+
+void rf_hook_event_health(struct daemon *d, uint32_t volume)
+{
+	struct rf_hooks_call c;
+
+	prepare(&c, d, volume, RF_HOOK_EVENT_HEALTH, "none");
+	c.checks = true;
+	rf_hooks_run(d->hooks, &c); /* of a runner that is gone the log has told once */
 }
 
 /* ---- pre-campaign ---- */

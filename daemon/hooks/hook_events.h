@@ -17,6 +17,7 @@ enum rf_hook_event { /* numbers follow enum rf_hook */
 		     RF_HOOK_EVENT_RECOVERED,
 		     RF_HOOK_EVENT_PRE_CAMPAIGN,
 		     RF_HOOK_EVENT_LAST = RF_HOOK_EVENT_PRE_CAMPAIGN,
+		     RF_HOOK_EVENT_HEALTH, /* for no script: [health] leader-command */
 };
 
 const char *rf_hook_event_name(uint32_t hook); /* of enum rf_hook, too; "" = none;
@@ -28,6 +29,7 @@ void rf_hook_event_refused(struct daemon *daemon, uint32_t volume, uint64_t refu
 /* NULL: nothing is wrong any more. */
 void rf_hook_event_trouble(struct daemon *daemon, uint32_t volume,
 			   const struct rf_account *account);
+void rf_hook_event_health(struct daemon *daemon, uint32_t volume);
 /* Asks pre-campaign where nobody leads. */
 void rf_hook_event_look(struct member *member);
 void rf_hook_event_done(struct daemon *daemon, uint32_t volume, uint32_t hook, int32_t status);

@@ -42,6 +42,7 @@ struct rf_hooks_call {
 	uint32_t volume; /* index of the owner's choice */
 	uint32_t hook;   /* the owner's number, given back */
 	bool tells;      /* only tells: beside the events of a leadership, never cancelled */
+	bool checks;     /* with `tells`: no scripts but leader-command, beside both */
 	uint32_t node, leader, prev_leader; /* ids, 0 = none */
 	uint64_t epoch, prev_epoch, sequence, unix_ns;
 	uint64_t deadline_ns; /* lease deadline on the boot clock, 0 = none */

@@ -153,14 +153,22 @@ static void put(const struct hook_request *q)
 /* Events of a leadership are one after the other; so are, beside them, those that tell. */
 static bool same_row(const struct rf_hooks_call *a, const struct rf_hooks_call *b)
 {
-	return a->volume == b->volume && a->tells == b->tells;
+	return a->volume == b->volume && a->tells == b->tells && a->checks == b->checks;
+}
+
+static int seats_begin(const struct rf_hooks_call *c)
+{
+	return c->checks ? CHECKS : c->tells ? TELLS : 0;
+}
+
+static int seats_end(const struct rf_hooks_call *c)
+{
+	return c->checks ? HEALTH : c->tells ? CHECKS : TELLS;
 }
 
 static struct job *running(const struct rf_hooks_call *c)
 {
-	int first = c->tells ? TELLS : 0, end = c->tells ? HEALTH : TELLS;
-
-	for (int i = first; i < end; i++)
+	for (int i = seats_begin(c); i < seats_end(c); i++)
 		if (rf_runner.job[i].keeper && rf_runner.job[i].volume == c->volume)
 			return &rf_runner.job[i];
 	return NULL;
@@ -184,7 +192,11 @@ static bool not_run(const struct rf_hooks_call *c, int32_t why)
 static void cancel(const struct hook_request *q)
 {
 	struct job *j = running(&q->call);
+	struct job *check =
+		running(&(struct rf_hooks_call){.volume = q->call.volume, .checks = true});
 
+	if (check) /* it may keep the filesystem busy */
+		rf_job_end(check, -ECANCELED);
 	if (j)
 		rf_job_end(j, -ECANCELED);
 	for (uint32_t i = 0; i < rf_runner.count;) {
@@ -202,8 +214,25 @@ static void cancel(const struct hook_request *q)
 	put(q);
 }
 
+/* Checks do not pile up. While one cannot be ended, each further one has failed. */
+static bool check_is_spare(const struct rf_hooks_call *c)
+{
+	const struct job *j = running(c);
+
+	if (j && j->ended) {
+		not_run(c, -ETIME);
+		return true;
+	}
+	for (uint32_t i = 0; i < rf_runner.count; i++)
+		if (same_row(&at(i)->call, c))
+			return true;
+	return false;
+}
+
 static void take(const struct hook_request *q)
 {
+	if (q->call.checks && check_is_spare(&q->call))
+		return;
 	if (q->verb == HOOK_CANCEL)
 		cancel(q);
 	else if (rf_runner.count < (q->call.tells ? QUEUE_TELLS_MAX : QUEUE_RUNS_MAX))
@@ -226,7 +255,7 @@ static bool serve(uint32_t i)
 	struct hook_request *e = at(i);
 	struct hook_reply quiet = {
 		.kind = HOOK_QUIET, .volume = e->call.volume, .epoch = e->call.epoch};
-	int free = e->call.tells ? TELLS : 0, end = e->call.tells ? HEALTH : TELLS, r;
+	int free = seats_begin(&e->call), end = seats_end(&e->call), r;
 
 	if (running(&e->call) || earlier_waits(i))
 		return false;

@@ -6,10 +6,11 @@
 #include "packets.h"
 #include "daemon/common/process_tree.h"
 
-/* Seats: events of leaderships, those that only tell, the health command. */
+/* Seats: events of leaderships, those that only tell, leaders' checks, the health command. */
 #define TELLS 64
-#define HEALTH 80
-#define JOBS_MAX 81
+#define CHECKS 80
+#define HEALTH 96
+#define JOBS_MAX 97
 #define QUEUE_MAX 1024
 #define QUEUE_RUNS_MAX 512 /* the rest is for cancels, which are never refused */
 #define QUEUE_TELLS_MAX 256

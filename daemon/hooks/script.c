@@ -89,7 +89,8 @@ static void environment(const struct rf_hooks_setup *setup, const struct rf_hook
 	env_number("PREV_LEADER", c->prev_leader);
 	env_text("REASON", c->reason);
 	env_words("DESC", c->desc);
-	env_number("DEADLINE_MS", setup->config.timeout_ms);
+	env_number("DEADLINE_MS",
+		   c->checks ? setup->config.health_timeout_ms : setup->config.timeout_ms);
 	env_number("LEASE_FD", RF_HOOKS_LEASE_FD);
 	env_path("STATE_FILE", RF_HOOKS_STATE_FD);
 	env_path("WORK_FILE", RF_HOOKS_WORK_FD);
@@ -214,6 +215,9 @@ void rf_hooks_event(const struct rf_hooks_setup *setup, const struct rf_hooks_ca
 	prctl(PR_SET_PDEATHSIG, SIGHUP); /* a change of user clears it */
 	if (!c)
 		_exit(run(health));
+	if (c->checks)
+		_exit(run((char *[]){"/bin/sh", "-c", (char *)setup->config.leader_command,
+				     NULL}));
 	first = run_dir(setup->config.dir, c);
 	if (!stops(c, first)) {
 		int status;

@@ -33,9 +33,10 @@ const char *rf_hook_event_name(uint32_t hook)
 		[RF_HOOK_EVENT_DEGRADED] = "degraded",
 		[RF_HOOK_EVENT_RECOVERED] = "recovered",
 		[RF_HOOK_EVENT_PRE_CAMPAIGN] = "pre-campaign",
+		[RF_HOOK_EVENT_HEALTH] = "health",
 	};
 
-	return hook >= 1 && hook <= RF_HOOK_EVENT_LAST ? names[hook] : "";
+	return hook >= 1 && hook <= RF_HOOK_EVENT_HEALTH ? names[hook] : "";
 }
 
 static bool is_event(const char *word)
@@ -126,5 +127,5 @@ bool rf_hooks_none(const struct rf_hooks_setup *setup, const struct rf_hooks_cal
 	char dir[PATH_MAX];
 
 	snprintf(dir, sizeof(dir), "%s/%s", setup->config.dir, c->volume_name);
-	return none_in(setup->config.dir, c->event) && none_in(dir, c->event);
+	return !c->checks && none_in(setup->config.dir, c->event) && none_in(dir, c->event);
 }

@@ -43,6 +43,7 @@ struct rf_metrics_volume {
 	bool granted;
 	uint64_t admitted, refused, refused_by[RF_FENCE_REFUSED_COUNT];
 	uint64_t fence[RF_METRICS_VERBS][RF_METRICS_RESULTS];
+	uint64_t health_handovers[2]; /* unhealthy, start-failed */
 	struct rf_metrics_hook hook[RF_METRICS_HOOKS_MAX];
 };
 

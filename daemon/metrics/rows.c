@@ -192,6 +192,9 @@ static void put_volume(struct table *t, struct daemon *d, uint32_t volume, uint6
 	put_troubles(t, d, volume);
 	put_histogram(t, RF_METRIC_FAILOVER_DURATION, &v->failover);
 	put_hooks(t, v);
+	for (uint32_t i = 0; i < 2; i++)
+		put(t, RF_METRIC_HEALTH_HANDOVERS, rf_cause_word(RF_CAUSE_UNHEALTHY + i),
+		    v->health_handovers[i]);
 	put_work(t, d, volume, &now);
 	put_about(t, d, volume);
 }

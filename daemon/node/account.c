@@ -41,7 +41,7 @@ static uint32_t health_of(const struct member *p)
 	uint32_t health;
 
 	rf_core_self(rf_node_core(p->node), &self);
-	health = self.health;
+	health = self.health & ~RF_HEALTH_FENCE; /* as published, it is a beat old */
 	if (p->misfit)
 		health |= RF_CTL_HEALTH_MISFIT;
 	if (p->pulse_said)
@@ -120,6 +120,8 @@ static const struct {
 	[RF_TROUBLE_UNDRAINED] = {RF_HEALTH_UNDRAINED, "undrained",
 				  "writes hang below a gate that was told to shut: look at "
 				  "the device and its paths; others wait for the lease"},
+	[RF_TROUBLE_SERVICE] = {0, "service-fails",
+				"[health] leader-command fails on this leader: run it by hand"},
 	[RF_TROUBLE_BARRED] = {RF_HEALTH_BARRED, "barred",
 			       "the health command of this node fails, so it does not "
 			       "campaign: run it by hand"},
@@ -192,6 +194,8 @@ uint32_t rf_troubles(const struct daemon *d, uint32_t volume)
 		troubles |= 1u << RF_TROUBLE_SILENT;
 	if (m->unfit_text[0])
 		troubles |= 1u << RF_TROUBLE_FENCE;
+	if (m->service_fails)
+		troubles |= 1u << RF_TROUBLE_SERVICE;
 	if (m->leaderless != RF_WAIT_NOTHING && !explained(m->leaderless, troubles))
 		troubles |= 1u << RF_TROUBLE_LEADERLESS;
 	return troubles;
@@ -269,6 +273,10 @@ void rf_account(struct rf_account *a, const struct daemon *d, uint32_t volume,
 		of_disk(a, m->member);
 	} else if (trouble == RF_TROUBLE_SILENT) {
 		of_silent(a, m->member);
+	} else if (m->stays &&
+		   (trouble == RF_TROUBLE_SERVICE || trouble == RF_TROUBLE_BARRED)) {
+		snprintf(a->text, sizeof(a->text), "%s. The volume stays here: %s",
+			 kinds[trouble].text, m->stays);
 	} else if (trouble == RF_TROUBLE_LEADERLESS) {
 		int n = snprintf(a->text, sizeof(a->text), "nobody leads: ");
 

@@ -69,7 +69,9 @@ struct managed { /* a volume of the configuration */
 	uint64_t sequence; /* of hook events */
 	struct rf_leader_state *state;
 	char device_missing[RF_CTL_TEXT_BYTES]; /* disks/volume_device.h; "" = it is there */
-	bool abstains; /* it was not agreed to that this node campaigns now */
+	bool abstains;      /* it was not agreed to that this node campaigns now */
+	bool service_fails; /* [health] leader-command, in this leadership */
+	const char *stays;  /* why, though a health check says go; NULL = none does */
 };
 
 struct daemon {
@@ -89,6 +91,7 @@ struct daemon {
 	struct rf_volume_device *volume_device; /* NULL: all were there */
 	struct rf_fencers *fencers;
 	struct rf_successor *successor; /* by configuration index */
+	struct rf_unhealthy *unhealthy;
 	struct rf_metrics *metrics;
 	struct rf_policy *policy; /* of the watchdog */
 	uint64_t watchdog_ns;     /* the service manager's, not the device */

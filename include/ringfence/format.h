@@ -200,6 +200,8 @@ struct rf_disk_slot {
 #define RF_HEALTH_WENT_BACK 0x100u /* the quorum disks show older records than were written */
 #define RF_HEALTH_DIED 0x200u      /* in a heartbeat only: its daemon is dead (wire.h) */
 #define RF_HEALTH_NO_LINK 0x400u   /* no interface of its heartbeats has a carrier */
+/* A fence or a device of one of its volumes cannot be used. The bit of RF_CTL_HEALTH_FENCE. */
+#define RF_HEALTH_FENCE 0x08000000u
 
 /* Mailbox: an order to one incarnation of one node. */
 struct rf_disk_mailbox {
@@ -281,7 +283,8 @@ struct rf_disk_history {
 	__le32 prevote_us, claim_us, exclude_us, open_us, reconcile_us;
 	__le32 excluded_by; /* RF_WAY_* bits that were needed */
 	char host[RF_HOST_BYTES];
-	__u8 reserved[296];
+	__le32 end_reason; /* a cause that end_cause cannot hold; 0 = none */
+	__u8 reserved[292];
 	__le32 crc;
 } __attribute__((packed));
 
@@ -302,7 +305,11 @@ enum rf_cause {
 	RF_CAUSE_SHUTDOWN = 12,  /* daemon ended */
 	RF_CAUSE_STOLEN = 13,    /* another incarnation uses my slot */
 	RF_CAUSE_WATCHDOG = 14,  /* did not drain: its host was reset; said by the next one */
-	RF_CAUSE_LAST = 14,
+	/* The first release takes a history entry with a later cause for damaged. These are
+	 * written as RF_CAUSE_HANDOVER, and stand in end_reason. */
+	RF_CAUSE_UNHEALTHY = 15,    /* handed over: a health check failed */
+	RF_CAUSE_START_FAILED = 16, /* handed over: the leader's check never passed */
+	RF_CAUSE_LAST = 16,
 };
 
 /* Ways of exclusion (rule EXCLUSION), as bits. */

@@ -91,7 +91,9 @@
 	X(DISK_ACCESS, "disk_access_info", g, d, "by", "",                               \
 	  "Always 1: the daemon reaches its disks by io_uring or by threads.")           \
 	X(TROUBLE, "trouble", g, v, "cause", "device",                                   \
-	  "1 while something is wrong with the volume, as this node knows it.")
+	  "1 while something is wrong with the volume, as this node knows it.")          \
+	X(HEALTH_HANDOVERS, "health_handovers_total", c, v, "reason", "",                \
+	  "Times that this node handed over because a health check failed.")
 
 enum rf_metric {
 #define RF_METRIC_ID(id, ...) RF_METRIC_##id,

@@ -521,3 +521,28 @@ tests:
               summary: 'a: the daemon runs, but its heartbeat does not reach the quorum disks'
               description: 'It leads nothing. `ringfence status` and the daemon''s log say whether the disks are the reason; if they are not, restart ringfenced.'
       - {eval_time: 400s, alertname: RingfenceHeartbeatStopped}
+
+  - name: a service breaks, and its leader hands over
+    interval: 15s
+    input_series:
+      - {series: 'ringfence_trouble{volume="vol0",instance="a",cause="service-fails"}', values: '0x7 1x4 0x80'}
+      - {series: 'ringfence_health_handovers_total{volume="vol0",instance="a",reason="unhealthy"}', values: '0x12 1x80'}
+      - {series: 'ringfence_hook_runs_total{volume="vol0",instance="a",event="health",result="failed"}', values: '0x7 1+1x4'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: RingfenceHookFails}
+      - eval_time: 3m
+        alertname: RingfenceServiceFails
+        exp_alerts:
+          - exp_labels: {severity: critical, volume: vol0, instance: a, cause: service-fails}
+            exp_annotations:
+              summary: 'a leads vol0, and the check of its service fails'
+              description: 'The volume can be written. `ringfence status` on a says why it stays there; run the leader-command of its configuration by hand.'
+      - {eval_time: 4m, alertname: RingfenceServiceFails}
+      - eval_time: 4m
+        alertname: RingfenceHealthHandover
+        exp_alerts:
+          - exp_labels: {severity: warning, volume: vol0, instance: a, reason: unhealthy}
+            exp_annotations:
+              summary: 'a has handed vol0 over: unhealthy'
+              description: 'The volume can be written on the host that `ringfence status` names. `journalctl -u ringfenced | grep health` on a has what the check said.'
+      - {eval_time: 20m, alertname: RingfenceHealthHandover}

@@ -27,6 +27,8 @@ E2E_TESTS := \
 	tests/e2e/several-devices.sh \
 	tests/e2e/partition.sh \
 	tests/e2e/unplugged.sh \
+	tests/e2e/gateway.sh \
+	tests/e2e/unhealthy.sh \
 	tests/e2e/unicast.sh \
 	tests/e2e/multicast-dies.sh \
 	tests/e2e/return.sh \

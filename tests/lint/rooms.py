@@ -27,12 +27,13 @@ _TABLE: list[tuple[str, str]] = [
     # each does one job with it
     ("daemon/watchdog", "node"),
     ("daemon/hooks", "node"),
+    ("daemon/health", "node"),
     ("daemon/disks", "node control"),
     ("daemon/state", "node control hooks"),
     ("daemon/metrics", "disks state watchdog"),
     ("daemon/reload", "disks hooks fence/key.c"),
     # starts them and joins them
-    ("daemon", "metrics reload"),
+    ("daemon", "health metrics reload"),
 
     # the fences trust no daemon: they read for themselves what lies on the disks
     ("fence/dm", ""),

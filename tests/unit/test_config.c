@@ -57,7 +57,7 @@ void rf_assert_failed(const char *what, const char *file, int line)
 	"[watchdog]\nmode = required\ndevice = /dev/watchdog1\n"                  \
 	"[hooks]\ndir = /h\nuser = nobody\ntimeout = 2 min\nkill-after = 500ms\n" \
 	"[health]\ncommand = ping -c1 gw # comment\ninterval = 9 s ; often\n"     \
-	"timeout = 3s\n"                                                          \
+	"timeout = 3s\nleader-command = pg_isready\n"                             \
 	"[log]\nlevel = debug\nfile = /var/log/r\n"
 
 static struct rf_config c;
@@ -388,6 +388,10 @@ static const struct {
 	 "c:8: mode \"sometimes\": must be one of off, automatic, required"},
 	{GOOD "[health]\ninterval = 1 s\ntimeout = 2 s\n",
 	 "c:9: [health] timeout (2000 ms) is longer than interval (1000 ms)"},
+	{GOOD "[health]\nfailures = 3\n",
+	 "c:8: [health] failures has nothing to count: set command or leader-command"},
+	{GOOD "[health]\nleader-command = true\nfailures = 3\nwindow = 20 s\n",
+	 "c:10: [health] window (20000 ms) is shorter than failures x interval (30000 ms)"},
 };
 
 static void names_each_error(void **state)

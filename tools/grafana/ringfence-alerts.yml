@@ -223,16 +223,33 @@ groups:
           description: "Another cluster on this group, an old key on a host, or somebody who forges: compare key files."
 
       - alert: RingfenceHookFails
-        # An event is not there before its first run.
+        # An event is not there before its first run. A health check may fail while a service starts.
         expr: >
-          increase(ringfence_hook_runs_total{result!="ok"}[15m]) > 0
-          or (ringfence_hook_runs_total{result!="ok"} > 0 unless ringfence_hook_runs_total offset 15m
+          increase(ringfence_hook_runs_total{result!="ok",event!="health"}[15m]) > 0
+          or (ringfence_hook_runs_total{result!="ok",event!="health"} > 0 unless ringfence_hook_runs_total offset 15m
           and on (job, instance) ringfence_watchdog_armed offset 15m)
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }}: hook {{ $labels.event }} of {{ $labels.volume }} ended {{ $labels.result }}"
           description: "Its output: `journalctl -u ringfenced | grep hook`. Only reconcile keeps a host from leading."
+
+      - alert: RingfenceServiceFails
+        expr: ringfence_trouble{cause="service-fails"} == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} leads {{ $labels.volume }}, and the check of its service fails"
+          description: "The volume can be written. `ringfence status` on {{ $labels.instance }} says why it stays there; run the leader-command of its configuration by hand."
+
+      - alert: RingfenceHealthHandover
+        expr: increase(ringfence_health_handovers_total[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has handed {{ $labels.volume }} over: {{ $labels.reason }}"
+          description: "The volume can be written on the host that `ringfence status` names. `journalctl -u ringfenced | grep health` on {{ $labels.instance }} has what the check said."
 
       - alert: RingfenceTrouble
         # What has no alert of its own.

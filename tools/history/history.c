@@ -263,7 +263,8 @@ const char *history_ended(const struct history *p, unsigned n)
 	const struct rf_history *h = &p->entry[n];
 
 	if (h->end_unix_ns)
-		return rf_cause_word(h->end_cause);
+		return rf_cause_word(rf_cause_of_health(h->end_reason) ? h->end_reason
+								       : h->end_cause);
 	if (history_leads(p, n))
 		return "leads";
 	return successor(p, n) ? "no-word" : "unknown";

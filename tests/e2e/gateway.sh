@@ -1,0 +1,48 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Two hosts that both look for a gateway. The leader's network is cut, with its carrier still
+# there: it leaves to the one whom clients reach. With the gateway gone for both, it stays.
+. "$(dirname "$0")/../lib/lab.sh"
+
+# A refused connection is an answer, and needs neither ping nor a server.
+lab_conf_more() {
+	cat <<-END
+		[health]
+		command = bash -c ': </dev/tcp/10.99.0.254/9' 2>&1 | grep -q refused
+		interval = 400ms
+		timeout = 300ms
+		failures = 3
+	END
+}
+
+gateway() {
+	ip -n "$LAB_TAG-b" addr "$1" 10.99.0.254/24 dev br0
+}
+
+barred() {
+	[ "$(tool "$first" nodes | grep -c barred)" = "$1" ]
+}
+
+lab_begin 2 --quorum survivors
+gateway add
+lab_target
+lab_work
+first=$LAB_LEADER other=$((3 - LAB_LEADER))
+
+gateway del
+must 10 "both miss the gateway" barred 2
+must 10 "the leader says why it stays" lab_said "$first" 'stays here: no other host'
+never 1 "it leaves though nobody is better off" lab_said "$first" ' losing '
+gateway add
+must 10 "both have it again" barred 0
+expect "it has not left to who saw it first" eval '! lab_said "$first" " losing "'
+
+mark=$(lab_mark)
+lab_cut "$first"
+must 15 "the other one writes" lab_wrote_since "$mark"
+say "node $first cut off: $LAB_GAP"
+expect "the leader says why" lab_said "$first" " unhealthy .*to=$other "
+lab_heal "$first"
+must 10 "it has the gateway again" barred 0
+expect "the volume stays where it is" lab_leads $other
+lab_check
