@@ -5,6 +5,7 @@
  * answered.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <poll.h>
 #include <signal.h>
@@ -72,19 +73,58 @@ static void dismiss(struct rf_helper *h, bool hangs)
 	h->fd = -1;
 }
 
-bool rf_storage_answers(struct daemon *d)
+/* One that hangs must not keep the pipe of whoever reads what this program prints. */
+static void look_unheard(void *daemon, int socket)
+{
+	close(STDOUT_FILENO);
+	close(STDERR_FILENO);
+	for (int fd = 0; fd < STDERR_FILENO;) { /* no disk may get their numbers */
+		fd = open("/dev/null", O_WRONLY);
+		if (fd < 0)
+			return;
+	}
+	look(daemon, socket);
+}
+
+/* False: the look hangs. */
+static bool look_once(struct daemon *d, void (*how)(void *, int), struct answer *a)
 {
 	struct pollfd p = {.events = POLLIN};
 	struct rf_helper h;
 	const char go = 1;
 	bool answers;
 
-	if (rf_helper_start(&h, "ringfence-look", look, d) != 0)
+	*a = (struct answer){-EAGAIN, "no process could look at the quorum disks"};
+	if (rf_helper_start(&h, "ringfence-look", how, d) != 0)
 		return true; /* who cannot fork finds out soon enough */
 	p.fd = h.fd;
 	answers = !rf_helper_ask(&h, &go, sizeof(go)) || poll(&p, 1, ANSWERS_MS) != 0;
+	if (answers)
+		rf_helper_receive(&h, a, sizeof(*a), NULL, 0);
 	dismiss(&h, !answers);
 	return answers;
+}
+
+bool rf_storage_answers(struct daemon *d)
+{
+	struct answer a;
+
+	return look_once(d, look, &a);
+}
+
+bool rf_storage_contradicts(struct daemon *d)
+{
+	struct answer a;
+
+	if (!look_once(d, look_unheard, &a))
+		a = (struct answer){-ETIMEDOUT, RF_STORAGE_HANGS};
+	if (a.rc == -EINVAL || a.rc == -ESRCH || a.rc == -EMEDIUMTYPE) {
+		fprintf(stderr, "%s\n", a.text);
+		return true;
+	}
+	if (a.rc)
+		fprintf(stderr, "not compared with the quorum disks: %s\n", a.text);
+	return false;
 }
 
 /* ---- who asks meanwhile ---- */

@@ -16,6 +16,10 @@ struct daemon;
  * whatever they say? */
 bool rf_storage_answers(struct daemon *daemon);
 
+/* For --check-config: do the disks say something else than the configuration? Says what on
+ * stderr, also when they cannot be asked: a file may be written before its disks are there. */
+bool rf_storage_contradicts(struct daemon *daemon);
+
 /* why: what rf_area_open() said. Returns when there is something new, RF_EXIT_YES, or with the
  * exit code of a start that ends here; daemon->leaving: it was told to. */
 int rf_storage_await(struct daemon *daemon, const char *socket, const char *why);

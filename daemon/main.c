@@ -34,6 +34,7 @@
 #include "daemon/watchdog/policy.h"
 #include "events.h"
 #include "fencers.h"
+#include "late_storage.h"
 #include "troubles.h"
 #include "unhealthy.h"
 #include "restored.h"
@@ -160,8 +161,10 @@ static void show_key(void *arg, const struct rf_config_changed *key)
 }
 
 /* A file that released daemons have started with still starts this one; it is not good. */
-static int checked(const struct daemon *d, const struct options *o)
+static int checked(struct daemon *d, const struct options *o)
 {
+	if (rf_storage_contradicts(d))
+		return RF_EXIT_CONFIG;
 	rf_config_show(&d->config, show_key, NULL);
 	printf("%s: %s\n", o->config,
 	       d->config.cut_short ? "not good: a line says more than is done, see the warning"

@@ -313,6 +313,9 @@ static int finish_health(struct parse *p, struct rf_hooks_config *h)
 	uint32_t least_ms =
 		(h->health_failures ? h->health_failures : 1) * h->health_interval_ms;
 
+	if (h->health_timeout_ms > h->health_interval_ms &&
+	    !where_of(p, NULL, IN_HEALTH, "timeout").line)
+		h->health_timeout_ms = h->health_interval_ms;
 	if (h->health_timeout_ms > h->health_interval_ms)
 		return bad_at(p, where_of(p, NULL, IN_HEALTH, "timeout"),
 			      "[health] timeout (%u ms) is longer than interval (%u ms)",

@@ -64,23 +64,22 @@ static int set_duration(struct parse *p, const char *key, const char *value, uin
 	static const struct {
 		const char *unit;
 		unsigned ms;
-	} units[] = {{"ms", 1}, {"s", 1000}, {"min", 60000}};
-	unsigned long long n;
+	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"min", 60000}, {"h", 3600000}};
 	char *end;
+	double n = strtod(value, &end);
 
-	errno = 0;
-	n = strtoull(value, &end, 10);
-	if (*value < '0' || *value > '9' || errno)
+	/* as the options of the tool: digits and a point, no 0x10, no 1e3 */
+	if (*value < '0' || *value > '9' || end != value + strspn(value, "0123456789."))
 		return bad(p, "%s \"%s\": not a duration (such as 500 ms, 10 s, 2 min)", key,
 			   value);
 	end += strspn(end, " ");
-	for (size_t i = 0; i < 3; i++) {
+	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
 		if (strcasecmp(end, units[i].unit))
 			continue;
-		if (n > most_ms / units[i].ms || n * units[i].ms < least_ms)
+		if (n * units[i].ms > most_ms || n * units[i].ms < least_ms)
 			return bad(p, "%s %s: must be from %u ms to %u ms", key, value,
 				   least_ms, most_ms);
-		*to_ms = (uint32_t)n * units[i].ms;
+		*to_ms = (uint32_t)(n * units[i].ms + 0.5);
 		return 0;
 	}
 	return bad(p, "%s \"%s\": needs a unit: ms, s or min", key, value);

@@ -10,7 +10,7 @@ checked() {
 	local wanted=$1
 	shift
 	printf '%s\n' "[cluster]" "name = lab" "node-id = 1" "[auth]" "key-file = $LAB/key" \
-		"[volume db]" "area = /dev/null" "fence = expiry" "$@" >"$LAB/conf"
+		"[volume db]" "area = $LAB/disk" "fence = expiry" "$@" >"$LAB/conf"
 	expect_exit "$wanted" "$LAB_BIN/ringfenced" --config "$LAB/conf" --check-config
 }
 
@@ -24,6 +24,31 @@ said "conf:10: command: what follows the ;"
 said "conf: not good"
 checked 78 "[health]" "interval = sometimes"
 said "conf:10: interval"
+
+checked 0 "[health]" "interval = 1.5s" "[hooks]" "timeout = 1h"
+said "^\[health\] timeout = 1500 ms$"
+checked 78 "[hooks]" "timeout = 1e3 ms"
+
+# The disks are asked where they are there.
+checked 0
+said "not compared with the quorum disks: $LAB/disk: cannot be opened"
+lab_disk area 8
+ln -s "$LAB_DEV" "$LAB/disk"
+checked 0
+said "not compared"
+expect_exit 0 make_area "$LAB_DEV"
+checked 78
+said "no volume 'db'"
+expect_exit 0 make_area --force --volume db "$LAB_DEV"
+checked 0 "[cluster]" "nodes = 3"
+grep "not compared" "$LAB/out" && lab_fail "the disk is there"
+checked 78 "[cluster]" "nodes = 4"
+said "conf:10: .*nodes"
+checked 78 "[timing]" "heartbeat = 1 s"
+said "conf:10: .*heartbeat"
+expect_exit 0 make_area --force --volume db --cluster other "$LAB_DEV"
+checked 78
+said "belongs to cluster 'other'"
 
 # What ends a start is said to who started it, also where the log is a file.
 chmod 640 "$LAB/key"

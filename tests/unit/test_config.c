@@ -327,7 +327,7 @@ static const struct {
 	{"[network]\ninterface = abcdefghijklmnop\n", "c:2: interface is longer than 15 bytes"},
 	{"[auth]\nkey-file = key\n", "c:2: key-file \"key\": must be an absolute path"},
 	{"[hooks]\ntimeout = 5\n", "c:2: timeout \"5\": needs a unit: ms, s or min"},
-	{"[hooks]\ntimeout = 5 h\n", "c:2: timeout \"5 h\": needs a unit: ms, s or min"},
+	{"[hooks]\ntimeout = 5 d\n", "c:2: timeout \"5 d\": needs a unit: ms, s or min"},
 	{"[hooks]\ntimeout = soon\n",
 	 "c:2: timeout \"soon\": not a duration (such as 500 ms, 10 s, 2 min)"},
 	{"[hooks]\ntimeout = 1ms\n", "c:2: timeout 1ms: must be from 10 ms to 3600000 ms"},
