@@ -128,6 +128,8 @@ static bool opt_store(const struct opt *o, const char *text)
 		return parse_ms(text, false, o->to);
 	case OPT_SEC:
 		return parse_ms(text, true, o->to);
+	case OPT_ALIAS:
+		break;
 	}
 	return false;
 }
@@ -148,6 +150,11 @@ static const char *opt_wants(enum opt_kind kind)
 	}
 }
 
+static const struct opt *opt_meant(const struct opt *o)
+{
+	return o->kind == OPT_ALIAS ? o - 1 : o;
+}
+
 /* ---- help ---- */
 
 static void opts_print(const struct opt *o)
@@ -155,9 +162,14 @@ static void opts_print(const struct opt *o)
 	char left[64];
 
 	for (; o && o->name; o++) {
-		snprintf(left, sizeof(left), "--%s%s%s", o->name, o->arg ? " " : "",
-			 o->arg ? o->arg : "");
-		printf("  %-26s %s\n", left, o->help);
+		const struct opt *meant = opt_meant(o);
+
+		snprintf(left, sizeof(left), "--%s%s%s", o->name, meant->arg ? " " : "",
+			 meant->arg ? meant->arg : "");
+		if (meant == o)
+			printf("  %-26s %s\n", left, o->help);
+		else
+			printf("  %-26s the same as --%s\n", left, meant->name);
 	}
 }
 
@@ -184,10 +196,10 @@ struct opt_set {
 static void set_add(struct opt_set *s, const struct opt *o)
 {
 	for (; o && o->name && s->count < OPTS_MAX; o++, s->count++) {
-		s->opt[s->count] = o;
-		s->longs[s->count] =
-			(struct option){o->name, o->arg ? required_argument : no_argument, NULL,
-					OPT_FIRST + (int)s->count};
+		s->opt[s->count] = opt_meant(o);
+		s->longs[s->count] = (struct option){
+			o->name, opt_meant(o)->arg ? required_argument : no_argument, NULL,
+			OPT_FIRST + (int)s->count};
 	}
 }
 
@@ -226,8 +238,8 @@ static int set_take(const struct opt_set *s, int c, const char *value)
 		return short_opt(s, c);
 	o = s->opt[c - OPT_FIRST];
 	if (!opt_store(o, value))
-		return fail(RF_EXIT_BAD_VALUE, "--%s %s: wants %s", o->name, value,
-			    opt_wants(o->kind));
+		return fail(RF_EXIT_BAD_VALUE, "--%s %s: wants %s",
+			    s->longs[c - OPT_FIRST].name, value, opt_wants(o->kind));
 	if (o->seen)
 		*o->seen = true;
 	return -1;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* ringfence: one tool for disks (no daemon needed) and for the cluster. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tool.h"
@@ -44,9 +45,13 @@ static int finish(int rc)
 
 int main(int argc, char **argv)
 {
+	const char *socket = getenv("RINGFENCE_SOCKET"); /* as `ringfence run` hands it down */
 	const struct command *c;
-	int rc = opt_parse_global(&argc, &argv, usage);
+	int rc;
 
+	if (socket && *socket)
+		tool.socket = socket;
+	rc = opt_parse_global(&argc, &argv, usage);
 	if (rc >= 0)
 		return finish(rc);
 	if (!argc) {

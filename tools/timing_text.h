@@ -20,7 +20,7 @@
 	  "a cut-off leader waits before it resigns")                                   \
 	X(RF_SLOT_TIMEOUT, slot_timeout_ms, "slot-timeout", "slot timeout", "",         \
 	  "a slot not left cleanly is watched")                                         \
-	X(RF_INFLIGHT, inflight_ms, "inflight", "in-flight", "",                        \
+	X(RF_INFLIGHT, inflight_ms, "in-flight", "in-flight", "",                       \
 	  "longest flight of a write of a dead daemon")
 
 struct timing_time {

@@ -23,6 +23,7 @@ enum opt_kind {
 	OPT_HEX64, /* uint64_t, hexadecimal */
 	OPT_MS,    /* uint32_t milliseconds, a unit is required */
 	OPT_SEC,   /* uint32_t milliseconds, a bare number is seconds */
+	OPT_ALIAS, /* see OPT_FORMERLY */
 };
 
 struct opt_list {
@@ -39,6 +40,9 @@ struct opt {
 	void *to;
 	bool *seen; /* set when given; may be NULL */
 };
+
+/* The name under which the option of the line before was released: it goes on working. */
+#define OPT_FORMERLY(former) .name = former, .kind = OPT_ALIAS
 
 /* What a command has in its own file; its line in commands.def makes it one. */
 struct handler {

@@ -68,7 +68,7 @@ must 8 "node 2 follows" lab_knows 2 1
 
 # Nothing differs: nothing is told.
 expect_exit 0 tool 2 reload
-[ ! -s "$LAB/out" ] || lab_fail "changes out of nothing: $(cat "$LAB/out")"
+[ "$(cat "$LAB/out")" = "ringfence reload: nothing differs" ] || lab_fail "changes out of nothing: $(cat "$LAB/out")"
 tool 2 --json reload | jq -e '.schema == 1 and .changes == [] and .restart_needed == false' \
 	>/dev/null || lab_fail "json without changes"
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "daemon/common/name_of_device.h"
+#include "daemon/config/config.h"
 #include "control_client.h"
 #include "tools/out.h"
 #include "ringfence/key.h"
@@ -21,7 +22,7 @@
 static const char *key_file, *config = CONFIG_PATH, *kind_text = "data";
 static uint64_t epoch, incarnation;
 static uint32_t node, device = 1;
-static bool epoch_seen, incarnation_seen, node_seen;
+static bool epoch_seen, incarnation_seen, node_seen, config_seen;
 
 static const struct opt opts[] = {
 	{"kind", "KIND", "data, quorum, stat or shut; default data", OPT_TEXT, &kind_text,
@@ -34,7 +35,8 @@ static const struct opt opts[] = {
 	{"node", "N", "instead of this node's id", OPT_U32, &node, &node_seen},
 	{"key-file", "FILE", "cluster keys; default: [auth] key-file of the configuration",
 	 OPT_TEXT, &key_file, NULL},
-	{"config", "FILE", "configuration to take key-file from", OPT_TEXT, &config, NULL},
+	{"config", "FILE", "configuration to take key-file from", OPT_TEXT, &config,
+	 &config_seen},
 	{0},
 };
 
@@ -67,17 +69,32 @@ static int on_setting(void *user, const char *section, const char *name, const c
 	return 1;
 }
 
+/* The daemon's key file, conf.d included. A file that no daemon takes may still name one. */
+static int configured_key_file(char path[4096])
+{
+	static struct rf_config whole;
+	char err[512];
+	int rc = rf_config_load(&whole, config, NULL, NULL, err, sizeof(err));
+
+	if (!rc)
+		snprintf(path, 4096, "%s", whole.key_file);
+	if (!rc || (rc == -ENOENT && !config_seen))
+		return 0;
+	if (rc != -EINVAL || ini_parse(config, on_setting, path))
+		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
+			    "%s; or name the key with --key-file", err);
+	note("%s; signing with %s", err, path);
+	return 0;
+}
+
 static int load_keys(struct rf_keys *keys)
 {
 	char path[4096] = KEY_PATH, err[512];
-	int rc;
+	int rc = key_file ? 0 : configured_key_file(path);
 
-	if (key_file)
-		snprintf(path, sizeof(path), "%s", key_file);
-	else if (ini_parse(config, on_setting, path) > 0)
-		return fail(RF_EXIT_CONFIG,
-			    "%s: cannot be understood: name the key with --key-file", config);
-	rc = rf_keys_load(keys, path, err, sizeof(err));
+	if (rc)
+		return rc;
+	rc = rf_keys_load(keys, key_file ? key_file : path, err, sizeof(err));
 	if (!rc)
 		return 0;
 	return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);

@@ -21,8 +21,9 @@ static uint32_t wait_ms = WAIT_MS;
 
 static const struct opt opts[] = {
 	{"dry-run", NULL, "only show what would be handed over", OPT_FLAG, &dry, NULL},
-	{"wait", "TIME", "wait so long for each next leader; default 10s", OPT_SEC, &wait_ms,
+	{"timeout", "TIME", "wait so long for each next leader; default 10s", OPT_SEC, &wait_ms,
 	 NULL},
+	{OPT_FORMERLY("wait")},
 	{0},
 };
 

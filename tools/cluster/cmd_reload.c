@@ -12,7 +12,9 @@
 static uint32_t wait_ms = WAIT_MS;
 
 static const struct opt opts[] = {
-	{"wait", "TIME", "wait so long for the answer; default 10s", OPT_SEC, &wait_ms, NULL},
+	{"timeout", "TIME", "wait so long for the answer; default 10s", OPT_SEC, &wait_ms,
+	 NULL},
+	{OPT_FORMERLY("wait")},
 	{0},
 };
 
@@ -62,6 +64,8 @@ static int run(int argc, char **argv)
 	}
 	if (!rc && json_object_array_length(t.changes))
 		out_table(t.changes, cols, OUT_N(cols));
+	else if (!rc)
+		note("nothing differs");
 	if (!rc && t.restart)
 		note("what is not applied needs a restart of ringfenced");
 	json_object_put(doc);

@@ -11,8 +11,9 @@ static uint32_t wait_ms = WAIT_MS;
 static const char *target;
 
 static const struct opt resign_opts[] = {
-	{"wait", "TIME", "wait so long for the release, 0 = not at all; default 10s", OPT_SEC,
-	 &wait_ms, NULL},
+	{"timeout", "TIME", "wait so long for the release, 0 = not at all; default 10s",
+	 OPT_SEC, &wait_ms, NULL},
+	{OPT_FORMERLY("wait")},
 	{0},
 };
 
@@ -20,8 +21,9 @@ static const struct opt handover_opts[] = {
 	{"to", "NODE",
 	 "node id or host name that is to lead; default: the best one, by priority and health",
 	 OPT_TEXT, &target, NULL},
-	{"wait", "TIME", "wait so long for the release, 0 = not at all; default 10s", OPT_SEC,
-	 &wait_ms, NULL},
+	{"timeout", "TIME", "wait so long for the release, 0 = not at all; default 10s",
+	 OPT_SEC, &wait_ms, NULL},
+	{OPT_FORMERLY("wait")},
 	{0},
 };
 

@@ -35,9 +35,12 @@ static uint32_t wait_ms, grace_ms = GRACE_MS;
 static bool wait_limited;
 
 static const struct opt opts[] = {
-	{"wait", "TIME", "wait so long for the leadership (exit 124); default for ever",
+	{"timeout", "TIME", "wait so long for the leadership (exit 124); default for ever",
 	 OPT_SEC, &wait_ms, &wait_limited},
-	{"grace", "TIME", "from SIGTERM to SIGKILL; default 10s", OPT_SEC, &grace_ms, NULL},
+	{OPT_FORMERLY("wait")},
+	{"kill-after", "TIME", "from SIGTERM to SIGKILL; default 10s", OPT_SEC, &grace_ms,
+	 NULL},
+	{OPT_FORMERLY("grace")},
 	{0},
 };
 

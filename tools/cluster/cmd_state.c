@@ -27,8 +27,9 @@ static const struct opt opts[] = {
 	 OPT_LIST, &devices, NULL},
 	{"epoch", "EPOCH", "only while this host leads in this epoch (else exit 110)", OPT_U64,
 	 &epoch, NULL},
-	{"wait", "TIME", "put: answer at the latest then (exit 124); default 10s", OPT_SEC,
+	{"timeout", "TIME", "put: answer at the latest then (exit 124); default 10s", OPT_SEC,
 	 &wait_ms, NULL},
+	{OPT_FORMERLY("wait")},
 	{0},
 };
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* ringfence wait: until this host leads a volume, somebody does, or this does not. */
+#include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -8,6 +10,7 @@
 #include "tools/tool.h"
 
 #define POLL_MS 500 /* an event may be lost; a state cannot */
+#define CONNECT_MS 100
 
 static bool want_leader, want_any, want_not, limited;
 static uint32_t timeout_ms;
@@ -42,9 +45,8 @@ static int nap_ms(long long until)
 }
 
 /* The events only wake us up: what counts is the state that is asked for then. */
-static int follow(int fd, const char *volume)
+static int follow(int fd, const char *volume, long long until)
 {
-	long long until = rf_boot_ms() + timeout_ms;
 	struct rf_ctl_volume v;
 	union rf_ctl_packet p;
 	bool said = false;
@@ -67,18 +69,59 @@ static int follow(int fd, const char *volume)
 	}
 }
 
+static bool daemon_is_down(void)
+{
+	int fd = rf_ctl_connect(tool.socket);
+
+	if (fd >= 0)
+		close(fd);
+	return fd == -ENOENT || fd == -ECONNREFUSED;
+}
+
+/* Not for --not-leader: what a dead daemon led may still be open, and the caller must know. */
+static bool waits_for_daemon(long long until)
+{
+	return !want_not && (!limited || rf_boot_ms() < until);
+}
+
+static void await_daemon(long long until)
+{
+	for (bool said = false; waits_for_daemon(until) && daemon_is_down(); said = true) {
+		if (!said)
+			note("%s: waiting until ringfenced runs", tool.socket);
+		rest_ms(CONNECT_MS);
+	}
+}
+
+/* With one daemon. gone: it has ended, or closed its socket because its disks have come. */
+static int follow_daemon(const char *volume, long long until, bool *gone)
+{
+	struct pollfd watch = {.fd = control_open(RF_CTL_WATCH, volume)};
+	int rc;
+
+	if (watch.fd < 0) {
+		*gone = daemon_is_down();
+		return -watch.fd;
+	}
+	rc = follow(watch.fd, volume, until);
+	*gone = poll(&watch, 1, 0) > 0 || daemon_is_down(); /* POLLHUP comes unasked */
+	close(watch.fd);
+	return rc;
+}
+
 static int run(int argc, char **argv)
 {
-	int rc, fd;
+	long long until = rf_boot_ms() + timeout_ms;
+	bool gone;
+	int rc;
 
 	(void)argc;
 	if (want_leader + want_any + want_not != 1)
 		return fail(RF_EXIT_USAGE, "for what? one of --leader, --any, --not-leader");
-	fd = control_open(RF_CTL_WATCH, argv[0]);
-	if (fd < 0)
-		return -fd;
-	rc = follow(fd, argv[0]);
-	close(fd);
+	do {
+		await_daemon(until);
+		rc = follow_daemon(argv[0], until, &gone);
+	} while (rc == RF_EXIT_UNREACHABLE && gone && waits_for_daemon(until));
 	return rc;
 }
 

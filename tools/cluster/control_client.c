@@ -58,7 +58,7 @@ static int ask_with(int fd, struct rf_ctl_request *request, const void *data, si
 		memcpy(text, done.text, sizeof(done.text));
 	if (done.code && !quiet)
 		fail((int)done.code, "%s", done.text[0] ? done.text : "refused");
-	else if (done.text[0])
+	else if (!done.code && done.text[0])
 		chat("%s", done.text);
 	return (int)done.code;
 }

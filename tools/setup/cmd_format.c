@@ -15,6 +15,7 @@
 #include "tools/tool.h"
 
 #define HISTORY_DEFAULT 64u
+#define STATE_DEFAULT 5088u /* fills two strides of 4096 bytes */
 
 static struct {
 	const char *cluster, *volumes, *reserve, *profile, *quorum, *epsilon, *voters;
@@ -26,7 +27,7 @@ static struct {
 } o = {.reserve = "start",
        .quorum = "majority",
        .history = HISTORY_DEFAULT,
-       .state_bytes = RF_STATE_PAYLOAD_MIN};
+       .state_bytes = STATE_DEFAULT};
 
 static const struct opt opts[] = {
 	{"cluster", "NAME", "name of the cluster (required)", OPT_TEXT, &o.cluster, NULL},
@@ -44,16 +45,18 @@ static const struct opt opts[] = {
 	{option, "TIME", meaning, OPT_MS, &o.timing.member, &o.given[value]},
 	TIMING_TIMES(X)
 #undef X
-		{"epsilon", "DRIFT", "largest difference of clock rates, as 1% or 10000ppm",
-		 OPT_TEXT, &o.epsilon, NULL},
+		{OPT_FORMERLY("inflight")},
+	{"drift", "DRIFT", "largest difference of clock rates, as 1% or 10000ppm", OPT_TEXT,
+	 &o.epsilon, NULL},
+	{OPT_FORMERLY("epsilon")},
 	{"quorum", "RULE", "majority or survivors; default majority", OPT_TEXT, &o.quorum,
 	 NULL},
 	{"voters", "IDS", "node ids that vote, as 1-3,5; default all of them", OPT_TEXT,
 	 &o.voters, NULL},
 	{"history", "K", "leaderships remembered per volume (8 to 1024, default 64)", OPT_U32,
 	 &o.history, NULL},
-	{"state-bytes", "BYTES", "largest state a leader commits (default 4096)", OPT_U32,
-	 &o.state_bytes, NULL},
+	{"state-bytes", "BYTES", "largest state a leader commits (4096 to 65536, default 5088)",
+	 OPT_U32, &o.state_bytes, NULL},
 	{"dry-run", NULL, "show the plan, write nothing", OPT_FLAG, &o.dry_run, NULL},
 	{"force", NULL, "overwrite what is there, even if it is in use", OPT_FLAG, &o.force,
 	 NULL},
@@ -154,7 +157,7 @@ static int take_epsilon(struct rf_timing *t)
 		v = -1;
 	if (!(v >= 1 && v <= 100000))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "--epsilon %s: wants 1ppm to 10%%, as 1%% or 10000ppm", o.epsilon);
+			    "--drift %s: wants 1ppm to 10%%, as 1%% or 10000ppm", o.epsilon);
 	t->epsilon_ppm = (uint32_t)(v + 0.5);
 	return 0;
 }

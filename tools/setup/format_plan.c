@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/area/state_payload.h"
 #include "format.h"
 #include "tools/out.h"
 #include "tools/tool.h"
@@ -46,17 +47,22 @@ static int set_sectors(struct plan *p)
 	return 0;
 }
 
-static int set_state(struct plan *p, uint32_t payload_bytes)
+/* Sizes above RF_BLOB_USER_MAX pass as far as the first release took them. */
+static int set_state(struct plan *p, uint32_t state_bytes)
 {
 	uint32_t stride = p->super.id.stride_bytes;
-	uint64_t strides = ((uint64_t)payload_bytes + RF_RECORD_BYTES + stride - 1) / stride;
 
-	if (payload_bytes < RF_STATE_PAYLOAD_MIN || strides > RF_STATE_STRIDES_MAX)
-		return fail(RF_EXIT_BAD_VALUE,
-			    "--state-bytes %u: wants %u to %u (strides of %u bytes)",
-			    payload_bytes, RF_STATE_PAYLOAD_MIN,
-			    RF_STATE_STRIDES_MAX * stride - RF_RECORD_BYTES, stride);
-	p->super.state_strides = (uint32_t)strides;
+	if (state_bytes < RF_STATE_PAYLOAD_MIN ||
+	    state_bytes > RF_STATE_STRIDES_MAX * stride - RF_RECORD_BYTES)
+		return fail(RF_EXIT_BAD_VALUE, "--state-bytes %u: wants %u to %u", state_bytes,
+			    RF_STATE_PAYLOAD_MIN, RF_BLOB_USER_MAX);
+	if (state_bytes > RF_BLOB_USER_MAX) {
+		note("--state-bytes %u: a state has at most %u bytes: room is made for that",
+		     state_bytes, RF_BLOB_USER_MAX);
+		state_bytes = RF_BLOB_USER_MAX;
+	}
+	p->super.state_strides =
+		(RF_RECORD_BYTES + RF_BLOB_OVERHEAD_BYTES + state_bytes + stride - 1) / stride;
 	return 0;
 }
 
@@ -101,12 +107,12 @@ void format_data_span(const struct rf_super *super, uint64_t size_bytes, uint64_
 int format_layout(struct plan *p)
 {
 	/* the plan carries the wish in bytes until the stride is known */
-	uint32_t payload_bytes = p->super.state_strides;
+	uint32_t state_bytes = p->super.state_strides;
 	int rc = set_sectors(p);
 	unsigned i;
 
 	if (!rc)
-		rc = set_state(p, payload_bytes);
+		rc = set_state(p, state_bytes);
 	if (rc)
 		return rc;
 	p->super.area_strides = rf_geo_strides(&p->super);
@@ -250,6 +256,7 @@ static struct json_object *plan_doc(const struct plan *p)
 	out_u64(doc, "area_bytes", s->area_strides * s->id.stride_bytes);
 	out_int(doc, "history", s->history);
 	out_int(doc, "state_bytes", rf_geo_payload_bytes(s));
+	out_int(doc, "state_max_bytes", rf_blob_user_max(rf_geo_payload_bytes(s)));
 	words_add_timing(doc, &s->timing);
 	if (p->timing_free)
 		out_text(doc, "timing_reason", p->timing_why);
@@ -275,7 +282,7 @@ static const struct out_col plan_pairs[] = {
 	{"Sector", "sector_bytes", OUT_BYTES, 0},
 	{"Area", "area_bytes", OUT_BYTES, 0},
 	{"History entries", "history", 0, 0},
-	{"State payload", "state_bytes", OUT_BYTES, 0},
+	{"State (bytes)", "state_max_bytes", 0, 0},
 	{"Heartbeat", "heartbeat_ms", OUT_MS, 0},
 	{"Suspect", "suspect_ms", OUT_MS, 0},
 	{"Lease", "lease_ms", OUT_MS, 0},

@@ -1,0 +1,66 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Options and variables of the tool do what their pages say, under today's names and the former ones.
+. "$(dirname "$0")/../lib/disks.sh"
+
+export LAB_FENCE=expiry
+lab_begin 1 --quorum survivors --state-bytes 7000
+
+# `wait` outlasts no daemon, one that is killed, and one whose disk comes late.
+expect_exit 69 tool 1 wait --not-leader vol0
+expect_exit 69 tool 1 wait --any --timeout 200ms vol0
+"$LAB_BIN/ringfence" --socket "$(lab_socket 1)" wait --leader --timeout 60 vol0 2>"$LAB/wait" &
+waiter=$!
+LAB_PIDS+=("$waiter")
+must 10 "it says for what it waits" grep -q "until ringfenced runs" "$LAB/wait"
+asked() {
+	[ "$(grep -c "waits for its quorum disks" "$LAB/wait")" -ge "$1" ]
+}
+LAB_AREA=$LAB/late lab_node 1
+must 10 "it asks the first daemon" asked 1
+lab_kill_node 1
+lab_node 1
+must 10 "it asks the second daemon" asked 2
+ln -s "$LAB_AREA" "$LAB/late"
+wait $waiter || lab_fail "wait: $(cat "$LAB/wait")"
+
+# The plan of `format` names the very size that `state put` takes.
+room=$(jq .state_max_bytes "$LAB/format.json")
+expect "room for 7000 bytes, not $room" [ "$room" -ge 7000 ]
+truncate -s "$room" "$LAB/state"
+expect_exit 0 tool 1 state put --timeout 10 vol0 "$LAB/state"
+truncate -s +1 "$LAB/state"
+expect_exit 2 tool 1 state put --wait 10 vol0 "$LAB/state"
+lab_disk blank 8
+planned() {
+	local key=$1
+	shift
+	make_area --json --dry-run "$@" "$LAB_DEV" 2>"$LAB/out" | jq -c "$key"
+}
+expect "the default" [ "$(planned .state_max_bytes)" = 5088 ]
+expect "the most" [ "$(planned .state_max_bytes --state-bytes 261632)" = 65536 ]
+said "at most 65536"
+for names in "--in-flight 7s --drift 2%" "--inflight 7s --epsilon 2%"; do
+	expect "$names" [ "$(planned '[.inflight_ms, .epsilon_ppm]' $names)" = "[7000,20000]" ]
+done
+
+for name in --kill-after --grace; do
+	expect "$name" [ "$(tool 1 run $name 3s vol0 -- printenv RINGFENCE_DEADLINE_MS)" = 3000 ]
+done
+expect_exit 0 tool 1 run vol0 -- "$LAB_BIN/ringfence" is-leader vol0
+RINGFENCE_SOCKET=$LAB/none expect_exit 0 tool 1 is-leader vol0
+
+expect_exit 0 tool 1 -v reload
+grep "no volume" "$LAB/out" && lab_fail "reload complains of its own question"
+
+# A name is signed with the key that the daemon would take, or not at all.
+expect_exit 78 tool 1 nbd-name --config "$LAB/none" vol0
+said "$LAB/none: cannot read"
+mkdir -p "$LAB/etc/conf.d"
+grep -v ^key-file "$LAB/node1.conf" >"$LAB/etc/conf"
+printf '[auth]\nkey-file = "%s"\n' "$LAB/key" >"$LAB/etc/conf.d/key.conf"
+printf '[auth]\nkey-file = %s\n' "$LAB/key" >"$LAB/only-key"
+for file in etc/conf only-key; do
+	expect_exit 0 tool 1 nbd-name --config "$LAB/$file" vol0
+	said "^$(tool 1 nbd-name --key-file "$LAB/key" vol0)\$"
+done
