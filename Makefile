@@ -297,6 +297,9 @@ install: all install-lib
 	$(call rf_install,0644,$(COMPLETIONDIR),tools/completion/ringfence)
 	$(foreach s,1 3 5 7 8,$(call rf_install,0644,$(MANDIR)/man$(s),\
 		$(addprefix man/,$(filter %.$(s),$(MANPAGES)))))
+	@cd $(DESTDIR)$(MANDIR) && sed -i -e 's,/usr/share/ringfence,$(DATADIR),g' \
+		-e 's,/usr/share/doc/libringfence\\-dev/examples,$(EXAMPLEDIR),g' $(MANPAGES:%=man?/%)
+	$(if $(DESTDIR),,@tools/agents/link '$(OCFDIR)' '$(SBINDIR)')
 
 check-install: all
 	+@MAKE='$(MAKE)' tests/lib/run install tests/lint/install.sh
