@@ -41,6 +41,5 @@ units_conf() {
 
 # units_bound: what ringfenced(8) says that a unit of the leader's has, for LAB_VOLUME.
 units_bound() {
-	sed -n '/^\[Unit\]$/,/^\.EE$/p' "$LAB_ROOT/man/ringfenced.8" |
-		sed "/^\.EE/d; s/\\\\-/-/g; s/vol0/$LAB_VOLUME/"
+	"$LAB_ROOT/tests/manual/example" man/ringfenced.8 bound | sed "s/vol0/$LAB_VOLUME/"
 }

@@ -34,7 +34,7 @@ static const struct opt opts[] = {
 	 &dry_run, NULL},
 	{"all-stopped", NULL, "I looked: ringfenced runs on no host of this cluster", OPT_FLAG,
 	 &stopped, NULL},
-	{"above", "EPOCH", "open an epoch above this one, which a target or a log named",
+	{"above", "EPOCH", "open an epoch above this one, which an NBD server or a log named",
 	 OPT_U64, &above, NULL},
 	{"name", "N=NAME",
 	 "volume N has this name, and its descriptor is lost; may be repeated", OPT_LIST,
