@@ -66,8 +66,9 @@ static bool refused(const struct rf_core *c, const struct volume *v, const struc
 		return true;
 	if (RF_RULE(ONE_VOTE, voted(c, v, r->candidate, r->epoch)))
 		return true;
-	/* somebody who hears more should lead; but only if I could */
-	return r->hears < hears_count(c) && able(c, v);
+	/* Somebody who hears more should lead; but only if I could. Not judged while I take the
+	 * leader for alive: it is the one more that I hear, for another moment. */
+	return r->hears < hears_count(c) && able(c, v) && rf_leaderless(c, v);
 }
 
 static void voters_count(const struct rf_core *c, const struct volume *v, uint32_t *n,
