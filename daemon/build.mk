@@ -29,14 +29,17 @@ $(eval $(call rf_archive,librf-core,\
 	daemon/core/join.c \
 	daemon/core/leadership.c \
 	daemon/core/lease.c \
+	daemon/core/life.c \
 	daemon/core/mend.c \
 	daemon/core/disk_ops.c \
 	daemon/core/peers.c \
 	daemon/core/quorum.c \
+	daemon/core/resume.c \
 	daemon/core/rollback.c \
 	daemon/core/view.c \
 	daemon/core/waits.c \
 	daemon/core/wake.c \
+	daemon/core/will.c \
 ))
 
 # The payload of a committed state: the daemon's and the tool's.
@@ -86,6 +89,7 @@ RF_DAEMON_SOURCES := \
 	daemon/config/volumes.c \
 	daemon/control/answers.c \
 	daemon/control/client.c \
+	daemon/control/kept.c \
 	daemon/control/listen.c \
 	daemon/control/seats.c \
 	daemon/control/server.c \
@@ -136,6 +140,7 @@ RF_DAEMON_SOURCES := \
 	daemon/node/decision_line.c \
 	daemon/node/account.c \
 	daemon/node/waiting.c \
+	daemon/node/fencer_args.c \
 	daemon/node/member.c \
 	daemon/node/node.c \
 	daemon/node/pause.c \
@@ -143,6 +148,12 @@ RF_DAEMON_SOURCES := \
 	daemon/reload/difference.c \
 	daemon/reload/reload.c \
 	daemon/reload/settings.c \
+	daemon/restart/adopt.c \
+	daemon/restart/kept.c \
+	daemon/restart/restart.c \
+	daemon/restart/standin.c \
+	daemon/restart/standin_slot.c \
+	daemon/restart/wind_up.c \
 	daemon/state/follower_state.c \
 	daemon/state/leader_state.c \
 	daemon/watchdog/device.c \

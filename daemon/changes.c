@@ -7,6 +7,7 @@
 #include "daemon/io/notify.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/node/daemon.h"
+#include "daemon/restart/restart.h"
 #include "service.h"
 #include "successor.h"
 #include "unhealthy.h"
@@ -24,7 +25,7 @@ static void tell(struct daemon *d, uint32_t volume, const struct rf_core_volume 
 		.prev_role = m->role,
 		.epoch = v->epoch,
 		.prev_epoch = m->epoch,
-		.incarnation = d->incarnation,
+		.incarnation = m->member->incarnation,
 		.deadline_ns = v->lease_ns,
 	};
 
@@ -63,6 +64,9 @@ void rf_changes_tell(struct member *p)
 	struct daemon *d = p->daemon;
 	struct rf_core_self self;
 
+	rf_restart_stepped(p);
+	if (p->resuming)
+		return;
 	for (uint32_t i = 0; i < p->area.super.volumes; i++)
 		look_at(p, i);
 	rf_core_self(rf_node_core(p->node), &self);

@@ -156,6 +156,7 @@ static void fencer_hangs(struct managed *m, bool hangs)
 {
 	static const char text[] = "its fencer does not answer";
 
+	m->fencer_hangs = hangs;
 	if (hangs && !m->unfit_text[0]) {
 		memcpy(m->unfit_text, text, sizeof(text));
 		m->unfit_then =
@@ -360,14 +361,6 @@ void rf_events_control_quiet(void *owner, uint32_t volume, uint64_t epoch)
 	maybe_quiet(d, volume);
 }
 
-static void hook_line(void *owner, bool warning, const char *from, const char *text)
-{
-	(void)owner;
-	/* a script that is not obeyed can end every leadership */
-	warning = warning || !strncmp(text, RF_HOOKS_REFUSED, strlen(RF_HOOKS_REFUSED));
-	rf_log(warning ? RF_LOG_WARNING : RF_LOG_INFO, "hook %s: %s", from, text);
-}
-
 static void health(void *owner, bool good)
 {
 	struct daemon *d = owner;
@@ -388,6 +381,6 @@ static void hooks_died(void *owner)
 
 const struct rf_hooks_ops rf_events_hooks_ops = {.done = hook_done,
 						 .quiet = hooks_quiet,
-						 .line = hook_line,
+						 .line = rf_hook_event_line,
 						 .health = health,
 						 .died = hooks_died};

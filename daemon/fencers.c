@@ -8,12 +8,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemon/config/fence_args.h"
 #include "daemon/format/timing.h"
 #include "daemon/io/packets.h"
 #include "daemon/log/give_up.h"
 #include "daemon/log/log.h"
-#include "daemon/node/daemon.h"
+#include "daemon/node/fencer_args.h"
+#include "daemon/restart/restart.h"
 #include "fencers.h"
 #include "ringfence/error.h"
 #include "ringfence/restart.h"
@@ -38,31 +38,6 @@ struct rf_fencers {
 	} volume[RF_CONFIG_VOLUMES_MAX];
 };
 
-/* One fence: its driver itself. Several: the chain, which has a process for each. */
-static void fencer_args(struct rf_fence_args *a, struct daemon *d, uint32_t i, bool first)
-{
-	const struct rf_config_volume *v = &d->config.volume[i];
-	const struct rf_super *super = &d->managed[i].member->area.super;
-	bool chain = v->fences > 1;
-
-	a->n = 0;
-	rf_fence_arg(a, "%s", rf_helper_path("ringfence-fencer"));
-	if (chain) { /* as long as is waited for the answer, see port_fence */
-		rf_fence_arg(a, "chain");
-		rf_fence_arg(a, "evict-ms=%u", rf_timing_answer_ms(&super->timing));
-		rf_fence_arg(a, "grant-ms=%u", super->timing.lease_ms);
-	}
-	for (uint32_t w = 0; w < v->fences; w++) {
-		const struct rf_driver_facts *f = rf_driver_facts(v->way[w]);
-
-		rf_fence_arg(a, chain ? "driver=%s" : "%s", f->name);
-		if (f->can)
-			rf_fence_args_driver(a, &d->config, v, f, super, d->managed[i].number);
-		if (first && !chain && f->takes & RF_TAKES_FIRST)
-			rf_fence_arg(a, "first=1");
-	}
-}
-
 /* ---- the helper ---- */
 
 static int spawn(struct daemon *d, uint32_t volume, int fd[PASSED])
@@ -71,7 +46,7 @@ static int spawn(struct daemon *d, uint32_t volume, int fd[PASSED])
 	int pair[2], rc;
 	pid_t pid;
 
-	fencer_args(&a, d, volume, false);
+	rf_fencer_args(&a, d, volume, false);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		return -errno;
 	rc = rf_fencer_spawn(a.argv, pair[1], &pid);
@@ -106,27 +81,30 @@ static void help(void *daemon, int socket)
 
 /* ---- the daemon: the beginning ---- */
 
-static bool enforces(const struct rf_config_volume *v)
-{
-	return v->fences > 1 || rf_driver_facts(v->way[0])->can;
-}
-
 static int start_one(struct daemon *d, uint32_t i, const struct rf_fencer_ops *from)
 {
 	struct rf_fencer_ops ops = *from;
+	struct rf_fencer_kept *kept = rf_restart_fencer(d, i);
 	struct rf_fence_args a;
 	char err[512];
 	int rc;
 
 	ops.owner = d;
 	d->managed[i].unfit = true;
-	if (!enforces(&d->config.volume[i]))
+	if (!rf_fencer_needed(&d->config.volume[i]))
 		return rf_fencer_nothing(&d->managed[i].fencer, i, &ops)
 			       ? rf_give_up(RF_EXIT_AGAIN, "out of memory")
 			       : RF_EXIT_YES;
-	fencer_args(&a, d, i, true);
+	if (kept && kept->fd >= 0)
+		return rf_fencer_resume(&d->managed[i].fencer, kept, i, &ops)
+			       ? rf_give_up(RF_EXIT_AGAIN, "out of memory")
+			       : RF_EXIT_YES;
+	rf_fencer_args(&a, d, i, !rf_restart_was_open(d, i));
 	rc = rf_fencer_start(&d->managed[i].fencer, a.argv, i, &ops, err, sizeof(err));
-	return rc ? rf_give_up_on(rc, err) : RF_EXIT_YES;
+	if (rc)
+		return rf_give_up_on(rc, err);
+	rf_fencer_keep(d->managed[i].fencer, kept);
+	return RF_EXIT_YES;
 }
 
 int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
@@ -140,7 +118,7 @@ int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 	d->fencers->daemon = d;
 	d->fencers->helper.fd = -1;
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		any |= enforces(&d->config.volume[i]);
+		any |= rf_fencer_needed(&d->config.volume[i]);
 	if (any && rf_helper_start(&d->fencers->helper, "ringfence-start", help, d) != 0)
 		return rf_give_up(RF_EXIT_AGAIN,
 				  "the helper that starts fencers cannot be forked");

@@ -29,6 +29,8 @@ const char *rf_handover_unfit(const struct member *p, uint32_t node)
 		return "is silent: its daemon died, and is not back yet";
 	if (!last || (now > last && now - last >= p->area.super.timing.suspect_ms * RF_MS_NS))
 		return "is silent: it is gone, or not back yet";
+	if (peer.health & RF_HEALTH_RESTARTING)
+		return "restarts its daemon just now";
 	if (peer.health & RF_HEALTH_STOPPED)
 		return "obeyed a stop order: restart its ringfenced";
 	if (peer.health & RF_HEALTH_PAUSED)

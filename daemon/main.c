@@ -31,6 +31,7 @@
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
 #include "daemon/reload/reload.h"
+#include "daemon/restart/restart.h"
 #include "daemon/watchdog/policy.h"
 #include "events.h"
 #include "fencers.h"
@@ -45,13 +46,14 @@
 
 #define RR_PRIORITY 1
 #define LEAVE_LOOK_NS 200000000u
-#define FILES_LEAST 32u
+#define FILES_LEAST 38u
 
 static struct daemon daemon_;
 static struct {
 	struct rf_op control, hooks, signal, log;
 	struct rf_timer leave, counters;
 	uint64_t leave_until_ns; /* when this daemon ends, whatever is missing */
+	enum { RUNS, RESTARTS, RESTARTS_TOLD_TO_END } restart;
 } on_loop;
 
 /* A failed assertion is safe: renewals end, the gate shuts at its deadline. */
@@ -85,7 +87,8 @@ static void usage(FILE *f)
 	      "\n"
 	      "It stays in the foreground. SIGTERM leaves all volumes cleanly, SIGHUP reads "
 	      "the\n"
-	      "configuration again, as `ringfence reload` does. See ringfenced(8).\n",
+	      "configuration again, as `ringfence reload` does. SIGUSR2 ends it and leaves\n"
+	      "all as it is for the next one. See ringfenced(8).\n",
 	      f);
 }
 
@@ -220,27 +223,6 @@ static void leave_anyway(struct rf_timer *t, uint64_t now_ns)
 	rf_loop_stop(d->loop);
 }
 
-/* After which no gate of this node is open any more, by the clocks of all. */
-static uint64_t expiry_ms(const struct daemon *d)
-{
-	uint64_t most = 0;
-
-	for (uint32_t i = 0; i < d->members; i++) {
-		const struct rf_timing *t = &d->member[i]->area.super.timing;
-		uint64_t ms = (uint64_t)t->lease_ms + t->hold_ms + t->grace_ms;
-
-		most = ms > most ? ms : most;
-	}
-	return most;
-}
-
-/* What a clean end may take: a gate to expire, then every hook with its limits. */
-static uint64_t leave_limit_ms(const struct daemon *d)
-{
-	return expiry_ms(d) + 2ull * d->config.hooks.timeout_ms + d->config.hooks.kill_ms +
-	       5000;
-}
-
 static void leave(struct daemon *d)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN};
@@ -251,13 +233,23 @@ static void leave(struct daemon *d)
 	}
 	d->leaving = true;
 	on_loop.leave = (struct rf_timer){.fire = leave_anyway, .owner = d};
-	on_loop.leave_until_ns = rf_loop_clock_ns() + leave_limit_ms(d) * RF_MS_NS;
-	rf_loop_timer(d->loop, &on_loop.leave, rf_loop_clock_ns() + expiry_ms(d) * RF_MS_NS);
+	on_loop.leave_until_ns = rf_loop_clock_ns() + rf_members_leave_ms(d) * RF_MS_NS;
+	rf_loop_timer(d->loop, &on_loop.leave,
+		      rf_loop_clock_ns() + rf_members_expiry_ms(d) * RF_MS_NS);
 	rf_notify_stopping();
-	rf_notify_extend(leave_limit_ms(d) + 5000);
+	rf_notify_extend(rf_members_leave_ms(d) + 5000);
 	rf_service_tell(d);
 	e.admin.verb = RF_ADMIN_SHUTDOWN;
 	rf_members_event(d, &e);
+}
+
+static void restart(struct daemon *d)
+{
+	if (d->leaving || on_loop.restart)
+		return;
+	on_loop.restart = RESTARTS;
+	if (!rf_restart_step_aside(d))
+		leave(d);
 }
 
 static void signalled(struct rf_op *op, int res, bool more)
@@ -268,6 +260,10 @@ static void signalled(struct rf_op *op, int res, bool more)
 	while (res >= 0 && read(d->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
 		if (info.ssi_signo == SIGHUP)
 			rf_reload_signalled(d);
+		else if (info.ssi_signo == SIGUSR2)
+			restart(d);
+		else if (on_loop.restart == RESTARTS) /* a service manager sends both */
+			on_loop.restart = RESTARTS_TOLD_TO_END;
 		else
 			leave(d);
 	}
@@ -283,6 +279,7 @@ static int open_signals(struct daemon *d)
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGHUP);
+	sigaddset(&set, SIGUSR2);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	d->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -325,7 +322,7 @@ static void take_priority(struct daemon *d)
  * those who ask. */
 static int take_files(const struct daemon *d)
 {
-	unsigned need = FILES_LEAST + 2 * d->config.volumes;
+	unsigned need = FILES_LEAST + 3 * d->config.volumes;
 	char err[128];
 
 	for (uint32_t i = 0; i < d->config.areas; i++)
@@ -351,13 +348,18 @@ static void log_done(struct rf_op *op, int res, bool more)
 	rf_log_written(res);
 }
 
+static void serve_clients(struct daemon *d)
+{
+	rf_loop_poll(d->loop, &on_loop.control, rf_control_fd(d->control));
+}
+
 static void attach(struct daemon *d)
 {
 	on_loop.control = (struct rf_op){.done = ready, .owner = d};
 	on_loop.hooks = (struct rf_op){.done = ready, .owner = d};
 	on_loop.signal = (struct rf_op){.done = signalled, .owner = d};
 	on_loop.log = (struct rf_op){.done = log_done, .owner = d};
-	rf_loop_poll(d->loop, &on_loop.control, rf_control_fd(d->control));
+	rf_restart_attach(d, serve_clients);
 	rf_loop_poll(d->loop, &on_loop.hooks, rf_hooks_fd(d->hooks));
 	rf_loop_poll(d->loop, &on_loop.signal, d->signal_fd);
 	rf_fencers_attach(d);
@@ -452,6 +454,7 @@ int main(int argc, char **argv)
 		return code;
 	}
 	code = run(d);
+	rf_restart_end(d);
 	rf_policy_stop(d);
 	end_lives(d);
 	end(d);

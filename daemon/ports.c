@@ -7,10 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemon/common/clock.h"
 #include "daemon/control/server.h"
 #include "daemon/disks/scrub.h"
-#include "daemon/format/names.h"
 #include "daemon/format/timing.h"
 #include "daemon/hooks/hook_events.h"
 #include "daemon/io/last_will.h"
@@ -18,6 +16,7 @@
 #include "daemon/metrics/counters.h"
 #include "daemon/node/decision.h"
 #include "daemon/node/repeats.h"
+#include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
 #include "events.h"
@@ -61,6 +60,8 @@ static int port_fence(void *world, uint32_t verb, const struct rf_effect *e)
 		.volume = e->fence.volume,
 	};
 
+	if (rf_restart_left_behind(p, e->fence.volume))
+		return 0;
 	if (volume == UINT32_MAX)
 		return -ENOENT;
 	if (verb != RF_FENCE_REVOKE && rf_restored(d))
@@ -93,18 +94,6 @@ static int port_hook(void *world, const struct rf_effect *e)
 	struct member *p = world;
 	struct daemon *d = p->daemon;
 	uint32_t volume = p->config_of[e->hook.volume];
-	bool down = e->hook.hook == RF_HOOK_DEMOTE || e->hook.hook == RF_HOOK_LOST;
-	struct rf_hooks_call c = {
-		.volume = volume,
-		.hook = e->hook.hook,
-		.node = d->config.node,
-		.leader = down ? 0 : d->config.node,
-		.prev_leader = e->hook.prev_owner,
-		.epoch = e->hook.epoch,
-		.prev_epoch = e->hook.prev_epoch,
-		.unix_ns = rf_unix_ns(),
-		.deadline_ns = e->hook.deadline_ns,
-	};
 
 	if (volume == UINT32_MAX)
 		return -ENOENT;
@@ -112,18 +101,7 @@ static int port_hook(void *world, const struct rf_effect *e)
 		rf_leader_state_load(d, volume, e->hook.epoch);
 	if (rf_leader_state_tell(d, volume) != 0)
 		return -EAGAIN; /* not without the work that it is to go on with */
-	c.sequence = ++d->managed[volume].sequence;
-	snprintf(c.event, sizeof(c.event), "%s", rf_hook_event_name(e->hook.hook));
-	snprintf(c.role, sizeof(c.role), "%s", down ? "follower" : "leader");
-	snprintf(c.prev_role, sizeof(c.prev_role), "%s", down ? "leader" : "follower");
-	snprintf(c.reason, sizeof(c.reason), "%s", rf_cause_word(e->hook.cause));
-	snprintf(c.cluster, sizeof(c.cluster), "%s", d->config.cluster);
-	snprintf(c.host, sizeof(c.host), "%s", d->host);
-	snprintf(c.volume_name, sizeof(c.volume_name), "%s", d->config.volume[volume].name);
-	snprintf(c.device, sizeof(c.device), "%s", d->config.volume[volume].device);
-	snprintf(c.desc, sizeof(c.desc), "%s epoch %llu of %s: %s", c.event,
-		 (unsigned long long)c.epoch, c.volume_name, c.reason);
-	return rf_hooks_run(d->hooks, &c);
+	return rf_hook_event_leadership(d, volume, e);
 }
 
 static int port_send(void *world, const struct rf_effect *e)
@@ -140,13 +118,15 @@ static int port_send(void *world, const struct rf_effect *e)
 	return 0;
 }
 
+_Static_assert(RF_WILLS == RF_LAST_WILLS, "a place for each");
+
 static void port_will(void *world, const struct rf_effect *e)
 {
 	struct member *p = world;
 	uint8_t datagram[RF_DATAGRAM_BYTES];
 
 	if (!rf_restored(p->daemon))
-		rf_last_will_set(p->daemon->will, p->index, datagram,
+		rf_last_will_set(p->daemon->will, p->index, e->send.will, datagram,
 				 rf_seal_close(p->daemon->seal, p->index, datagram,
 					       e->send.data, e->send.len));
 }
@@ -186,7 +166,7 @@ static void port_say(void *world, const struct rf_decision *s)
 	if (s->code == RF_SAY_MESSAGE_REFUSED && s->a < RF_REJECT_COUNT)
 		d->rejected[s->a]++;
 	if (name)
-		rf_metrics_say(&d->metrics->volume[volume], s, d->config.node, d->incarnation,
+		rf_metrics_say(&d->metrics->volume[volume], s, d->config.node, p->incarnation,
 			       rf_loop_clock_ns());
 	rf_log_decision(s, name, where(p, s, at, sizeof(at)), repeated, ev.text,
 			sizeof(ev.text));
@@ -200,7 +180,7 @@ static void port_say(void *world, const struct rf_decision *s)
 		rf_leader_state_settled(d, volume, s->code == RF_SAY_STATE_COMMITTED);
 	if (s->code == RF_SAY_LEFT) {
 		p->left = true;
-		rf_last_will_set(d->will, p->index, NULL, 0);
+		rf_last_will_set(d->will, p->index, RF_WILL_DIED, NULL, 0);
 	}
 	if (s->code == RF_SAY_JOIN_REFUSED)
 		rf_log(RF_LOG_ERR, "node-id %u is in use by host %s: this host does not join",
@@ -227,6 +207,11 @@ static void port_wake(void *world, uint64_t at_ns)
 	rf_loop_timer(p->daemon->loop, &p->timer, at_ns == UINT64_MAX ? 0 : at_ns);
 }
 
+static void port_keep(void *world)
+{
+	rf_restart_keep(world);
+}
+
 void rf_ports_get(struct member *p, struct rf_ports *ports)
 {
 	*ports = (struct rf_ports){.world = p,
@@ -238,5 +223,6 @@ void rf_ports_get(struct member *p, struct rf_ports *ports)
 				   .will = port_will,
 				   .say = port_say,
 				   .halt = port_halt,
+				   .keep = port_keep,
 				   .wake = port_wake};
 }

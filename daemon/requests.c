@@ -49,7 +49,7 @@ static void now_of(void *world, uint32_t volume, struct rf_control_now *now)
 				       .node = d->config.node,
 				       .cause = v.cause,
 				       .epoch = v.epoch,
-				       .incarnation = d->incarnation,
+				       .incarnation = m->member->incarnation,
 				       .deadline_ns = v.lease_ns};
 }
 

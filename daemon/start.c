@@ -27,6 +27,7 @@
 #include "daemon/metrics/counters.h"
 #include "daemon/reload/reload.h"
 #include "daemon/reload/settings.h"
+#include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
 #include "events.h"
@@ -151,6 +152,13 @@ static void close_areas(struct daemon *d)
 	}
 }
 
+static int await_storage(struct daemon *d, const char *socket, const char *why)
+{
+	int code = rf_restart_decline(d);
+
+	return code || d->leaving ? code : rf_storage_await(d, socket, why);
+}
+
 /* All of them, however long that takes. */
 static int open_areas(struct daemon *d, const char *socket)
 {
@@ -159,7 +167,7 @@ static int open_areas(struct daemon *d, const char *socket)
 	char err[512];
 
 	if (!rf_storage_answers(d))
-		code = rf_storage_await(d, socket, RF_STORAGE_HANGS);
+		code = await_storage(d, socket, RF_STORAGE_HANGS);
 	while (late && !code && !d->leaving) {
 		late = false;
 		for (uint32_t i = 0; i < d->config.areas && !code && !late; i++)
@@ -167,7 +175,7 @@ static int open_areas(struct daemon *d, const char *socket)
 		if (!late)
 			break;
 		close_areas(d);
-		code = rf_storage_await(d, socket, err);
+		code = await_storage(d, socket, err);
 	}
 	return code;
 }
@@ -283,10 +291,12 @@ static int start_node(struct member *p, const char *socket, struct iovec *memory
 	if (!room || open_disks(p, memory) != 0)
 		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
 	rf_ports_get(p, &ports);
+	if (rf_seal_area(d->seal, s->id.area, d->config.node, s->id.nodes) != 0)
+		return rf_give_up(RF_EXIT_CONFIG, "too many areas");
+	rf_restart_member(p, &cfg);
+	p->incarnation = cfg.incarnation;
 	p->node = rf_node_init(room, &cfg, &ports);
-	return rf_seal_area(d->seal, s->id.area, d->config.node, s->id.nodes) == 0
-		       ? RF_EXIT_YES
-		       : rf_give_up(RF_EXIT_CONFIG, "too many areas");
+	return RF_EXIT_YES;
 }
 
 /* ---- helpers ---- */
@@ -311,7 +321,9 @@ static int start_helpers(struct daemon *d, const char *config_path)
 	     rf_reload_start(d, config_path) != 0 || rf_last_will_start(&d->will) != 0))
 		code = rf_give_up(RF_EXIT_AGAIN, "the helpers cannot be forked");
 
-	return code ? code : rf_fencers_start(d, &rf_events_fencer_ops);
+	if (!code)
+		code = rf_restart_begin(d);
+	return code || d->leaving ? code : rf_fencers_start(d, &rf_events_fencer_ops);
 }
 
 /* ---- network, control socket ---- */
@@ -356,6 +368,7 @@ static int open_control(struct daemon *d, const char *path)
 	int rc;
 
 	ops.world = d;
+	ops.kept = rf_restart_control(d);
 	rc = rf_control_open(&d->control, path, group ? group->gr_gid : getgid(), &ops, err,
 			     sizeof(err));
 	return rc ? rf_give_up_on(rc, err) : RF_EXIT_YES;
@@ -394,10 +407,10 @@ int rf_start(struct daemon *d, const char *config_path, const char *socket)
 		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
 	d->incarnation |= 1; /* never 0 */
 	code = open_areas(d, socket);
+	if (!code && !d->leaving)
+		code = start_helpers(d, config_path);
 	if (d->leaving)
 		return code;
-	if (!code)
-		code = start_helpers(d, config_path);
 	if (!code && rf_loop_open(&d->loop, LOOP_ENTRIES, err, sizeof(err)) != 0)
 		code = rf_give_up(RF_EXIT_UNREACHABLE, err);
 	if (!code && err[0])

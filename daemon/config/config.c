@@ -400,6 +400,7 @@ static void defaults(struct rf_config *c)
 	c->hooks.health_timeout_ms = 5000;
 	c->hooks.health_start_ms = 300000;
 	c->hooks.health_handovers = 3;
+	c->restart.within_ms = c->restart.crash_window_ms = 60000;
 	c->log_level = 2; /* index into level_words: info */
 	snprintf(c->hooks.dir, sizeof(c->hooks.dir), "/etc/ringfence/hooks.d");
 	snprintf(c->key_file, sizeof(c->key_file), "/etc/ringfence/key");

@@ -78,6 +78,8 @@ enum rf_config_fact {
 	RF_FACT_COUNT
 };
 
+enum { RF_AFTER_CRASH_AUTO, RF_AFTER_CRASH_YES, RF_AFTER_CRASH_NO };
+
 struct rf_config {
 	char cluster[RF_NAME_BYTES];
 	uint32_t node;
@@ -97,6 +99,11 @@ struct rf_config {
 	char watchdog_device[RF_CONFIG_PATH_BYTES]; /* "" = off */
 
 	struct rf_hooks_config hooks; /* a running daemon takes over all of it */
+
+	struct {
+		uint32_t within_ms, crash_window_ms;
+		uint8_t after_crash; /* RF_AFTER_CRASH_* */
+	} restart;
 
 	uint8_t log_level;                   /* enum rf_log_level */
 	char log_file[RF_CONFIG_PATH_BYTES]; /* "" = stderr */

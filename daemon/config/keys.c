@@ -8,6 +8,7 @@ const char *const rf_section_names[IN_COUNT] = {
 	[IN_CLUSTER] = "cluster", [IN_NETWORK] = "network",   [IN_AUTH] = "auth",
 	[IN_VOLUME] = "volume",   [IN_WATCHDOG] = "watchdog", [IN_HOOKS] = "hooks",
 	[IN_HEALTH] = "health",   [IN_LOG] = "log",           [IN_TIMING] = "timing",
+	[IN_RESTART] = "restart",
 };
 
 /* ---- keys ---- */
@@ -17,6 +18,7 @@ static const char *const no_yes_words[] = {"no", "yes", NULL};
 static const char *const reads_words[] = {"pass", "refuse", NULL};
 static const char *const refuse_words[] = {"offline", "conflict", NULL};
 static const char *const flight_words[] = {"wait", "warn", "refuse", NULL};
+static const char *const crash_words[] = {"auto", "yes", "no", NULL};
 static const char *const level_words[] = {"error", "warning", "info", "debug", NULL};
 const char *const rf_quorum_words[] = {"majority", "survivors", NULL};
 
@@ -66,6 +68,10 @@ const struct key rf_parse_keys[] = {
 	 NULL, NULL},
 	{IN_HEALTH, "handovers-per-hour", NUMBER, AT(hooks.health_handovers), 1,
 	 RF_HEALTH_HANDOVERS_MAX, NULL, NULL},
+	{IN_RESTART, "within", DURATION, AT(restart.within_ms), 0, HOUR_MS, NULL, NULL},
+	{IN_RESTART, "after-crash", WORD8, AT(restart.after_crash), 0, 0, NULL, crash_words},
+	{IN_RESTART, "crash-window", DURATION, AT(restart.crash_window_ms), 0, HOUR_MS, NULL,
+	 NULL},
 	{IN_LOG, "level", WORD8, AT(log_level), 0, 0, NULL, level_words},
 	{IN_LOG, "file", PATH, AT(log_file), 0, 0, NULL, NULL},
 	{IN_TIMING, "heartbeat", FACT_MS, FACT(HEARTBEAT), 1, HOUR_MS, NULL, NULL},

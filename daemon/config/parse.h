@@ -16,6 +16,7 @@ enum section {
 	IN_HEALTH,
 	IN_LOG,
 	IN_TIMING,
+	IN_RESTART,
 	IN_COUNT
 };
 

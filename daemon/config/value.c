@@ -74,7 +74,7 @@ static int set_duration(struct parse *p, const char *key, const char *value, uin
 			   value);
 	end += strspn(end, " ");
 	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
-		if (strcasecmp(end, units[i].unit))
+		if ((n > 0 || *end) && strcasecmp(end, units[i].unit)) /* 0 needs none */
 			continue;
 		if (n * units[i].ms > most_ms || n * units[i].ms < least_ms)
 			return bad(p, "%s %s: must be from %u ms to %u ms", key, value,

@@ -13,12 +13,14 @@ static void stamp(struct rf_control *c, struct rf_ctl_event *e)
 {
 	e->h = (struct rf_ctl_head){RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_EVENT};
 	e->sequence = ++c->sequence;
+	if (c->ops.kept)
+		c->ops.kept->sequence = c->sequence;
 	e->unix_ns = rf_unix_ns();
 	e->lost = 0;
 }
 
-void rf_client_begin(struct rf_control *c, struct client *k, const struct rf_control_now *now,
-		     const char *name)
+static void begin(struct rf_control *c, struct client *k, const struct rf_control_now *now,
+		  const char *name)
 {
 	struct rf_ctl_event *e = &k->owed;
 
@@ -39,6 +41,22 @@ void rf_client_begin(struct rf_control *c, struct client *k, const struct rf_con
 	k->epoch = now->epoch;
 	k->owes = true;
 	rf_client_pay(c, k);
+}
+
+void rf_client_begin_if_led(struct rf_control *c, struct client *k)
+{
+	struct rf_control_now now = {0};
+
+	c->ops.now(c->ops.world, (uint32_t)k->volume, &now);
+	if (now.role == RF_ROLE_ACTIVE && !k->gone)
+		begin(c, k, &now, c->ops.name(c->ops.world, (uint32_t)k->volume));
+}
+
+void rf_control_resumed(struct rf_control *c)
+{
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (c->client[i].fd >= 0 && c->client[i].run)
+			rf_client_begin_if_led(c, &c->client[i]);
 }
 
 static void end(struct rf_control *c, struct client *k)
@@ -239,6 +257,6 @@ void rf_control_role(struct rf_control *c, const struct rf_control_change *ch)
 		struct client *k = &c->client[i];
 
 		if (k->fd >= 0 && k->run && (uint32_t)k->volume == ch->volume)
-			rf_client_begin(c, k, &now, name);
+			begin(c, k, &now, name);
 	}
 }

@@ -76,6 +76,7 @@ void rf_client_pay(struct rf_control *c, struct client *k)
 	int r = k->owes ? rf_client_push(k, &k->owed, sizeof(k->owed)) : 0;
 
 	k->owes = r == -EAGAIN;
+	rf_client_note(c, k);
 	want(c, k, k->owes ? EPOLLIN | EPOLLOUT : k->held ? 0 : EPOLLIN);
 }
 

@@ -74,6 +74,11 @@ int rf_client_find(struct rf_control *c, struct client *k, const struct rf_ctl_r
 void rf_client_wait(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
 		    int volume);
 
+/* ---- kept.c ---- */
+
+void rf_client_note(struct rf_control *c, const struct client *k); /* after any change of it */
+int rf_clients_adopt(struct rf_control *c);                        /* 0 or -errno */
+
 /* ---- seats.c ---- */
 
 void rf_client_leave(struct rf_control *c, struct client *k);
@@ -84,8 +89,7 @@ void rf_client_seat(struct rf_control *c);
 
 /* ---- answers.c ---- */
 
-void rf_client_begin(struct rf_control *c, struct client *k, const struct rf_control_now *now,
-		     const char *name);
+void rf_client_begin_if_led(struct rf_control *c, struct client *k); /* of RUN */
 /* Owns or still uses an epoch: a resignation has something to give up. */
 bool rf_role_leads(enum rf_role role);
 void rf_control_report_quiet(struct rf_control *c);

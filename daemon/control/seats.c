@@ -22,9 +22,12 @@ void rf_client_leave(struct rf_control *c, struct client *k)
 {
 	if (k->begun)
 		rf_control_wake(c); /* closing counts as QUIET */
+	/* closing does it only when no other process has the file: epoll(7) */
+	epoll_ctl(c->epoll, EPOLL_CTL_DEL, k->fd, NULL);
 	close(k->fd);
 	memset(k, 0, sizeof(*k));
 	k->fd = -1;
+	rf_client_note(c, k);
 }
 
 bool rf_client_may_stay(const struct rf_control *c)

@@ -176,13 +176,18 @@ int rf_control_open(struct rf_control **control, const char *path, gid_t gid,
 	c->epoll = epoll_create1(EPOLL_CLOEXEC);
 	c->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
 	c->defer = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	c->listen = rf_listen(path, gid, err, bytes);
+	c->listen = ops->kept && ops->kept->listen >= 0 ? ops->kept->listen
+							: rf_listen(path, gid, err, bytes);
 	r = c->listen < 0 ? c->listen : 0;
 	if (!r)
 		snprintf(c->path, sizeof(c->path), "%s", path);
 	if (!r && (add(c, c->timer, TAG_TIMER) < 0 || add(c, c->defer, TAG_DEFER) < 0 ||
 		   add(c, c->listen, TAG_LISTEN) < 0))
 		r = -errno;
+	if (!r && ops->kept) {
+		ops->kept->listen = c->listen;
+		r = rf_clients_adopt(c);
+	}
 	if (r < 0) {
 		if (!*err)
 			snprintf(err, bytes, "control socket %s: %s", path, rf_error_text(-r));

@@ -37,6 +37,17 @@ struct rf_control_now {
 	uint64_t epoch, incarnation, deadline_ns; /* as in BEGIN; 0 unless leading */
 };
 
+/* What the next daemon needs to go on with the socket and those who stay connected. */
+struct rf_control_kept {
+	uint64_t sequence; /* of events */
+	int32_t listen;    /* -1 = none, as for each seat */
+	struct rf_control_seat {
+		uint64_t epoch;
+		int32_t fd, volume; /* -1 = all, or none */
+		bool root, watch, run, begun;
+	} seat[RF_CONTROL_CLIENTS_MAX];
+};
+
 struct rf_control_ops {
 	void *world;
 	/* Index of a volume name, or -ENOENT. */
@@ -75,6 +86,8 @@ struct rf_control_ops {
 	/* What is wrong on the quorum disks; the keys of this host, and whose are not
 	 * accepted. NULL: there is nothing to say. */
 	rf_control_rows *metrics, *damage, *keys;
+	/* What is in it at the start is taken over; it is kept as things are. May be NULL. */
+	struct rf_control_kept *kept;
 };
 
 #define RF_CONTROL_PENDING UINT32_MAX
@@ -118,5 +131,13 @@ void rf_control_reloaded(struct rf_control *control, uint32_t code, const char *
  * of them are quiet (from rf_control_ready(), also when there are none). epoch 0 =
  * whatever runs. */
 void rf_control_cancel(struct rf_control *control, uint32_t volume, uint64_t epoch);
+
+/* ---- over a restart of the daemon (kept.c) ---- */
+
+bool rf_control_idle(const struct rf_control *control); /* nobody waits for an answer */
+/* Right before the end: not only those who stay, also those who have yet to ask. */
+void rf_control_keep_all(struct rf_control *control);
+/* Roles are known again: BEGIN to whom the last daemon owed it. */
+void rf_control_resumed(struct rf_control *control);
 
 #endif

@@ -28,23 +28,21 @@ static void serve_watch(struct rf_control *c, struct client *k, const struct rf_
 			return;
 	}
 	k->watch = true;
+	rf_client_note(c, k);
 	rf_client_done(k, RF_EXIT_YES, "%s", "");
 }
 
 static void serve_run(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
-	struct rf_control_now now = {0};
-
 	if (!may_stay(c, k))
 		return;
 	k->volume = rf_client_find(c, k, q);
 	if (k->volume < 0)
 		return;
 	k->run = true;
+	rf_client_note(c, k);
 	rf_client_done(k, RF_EXIT_YES, "%s", "");
-	c->ops.now(c->ops.world, (uint32_t)k->volume, &now);
-	if (now.role == RF_ROLE_ACTIVE && !k->gone)
-		rf_client_begin(c, k, &now, c->ops.name(c->ops.world, (uint32_t)k->volume));
+	rf_client_begin_if_led(c, k);
 }
 
 static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
@@ -56,6 +54,7 @@ static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_
 		return;
 	}
 	k->begun = false;
+	rf_client_note(c, k);
 	rf_client_done(k, RF_EXIT_YES, "%s", "");
 	rf_control_wake(c);
 }

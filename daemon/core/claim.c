@@ -86,7 +86,7 @@ void rf_region_read(struct rf_core *c, struct volume *v, const struct op *op,
 	rf_region_judge(c, v, op, region, 0);
 	if (!rf_rollback_counts(c, op->disk))
 		return;
-	if (c->join.stage == JOIN_BALLOTS)
+	if (c->join.stage == JOIN_BALLOTS || c->join.stage == JOIN_RESUME)
 		rf_join_region(c, v, op->disk, region);
 	v->look_done |= DISK_BIT(op->disk);
 	if (v->role == RF_ROLE_CANDIDATE)

@@ -189,6 +189,22 @@ static void know_own(struct rf_core *c, struct volume *v, uint32_t disk, const u
 			k->own[disk][h] = (struct stamp){s.epoch, s.version};
 }
 
+/* The one that the process before this had committed: a newer one may be on a minority. */
+static void recall(struct rf_core *c, struct volume *v, uint32_t disk, const uint8_t *halves)
+{
+	const struct stamp *own = v->commit.own[disk];
+
+	for (uint32_t h = 0; h < 2; h++)
+		if (own[h].epoch == v->my_epoch && own[h].version == v->commit.committed)
+			weigh_half(c, v, c->me, h, halves + h * rf_geo_half_bytes(&c->super));
+}
+
+bool rf_commit_recalled(const struct volume *v)
+{
+	rf_assert(v->my_epoch && !v->commit.loading);
+	return v->commit.best.epoch == v->my_epoch;
+}
+
 void rf_commit_states(struct rf_core *c, struct volume *v, const struct op *op,
 		      const uint8_t *states)
 {
@@ -205,6 +221,8 @@ void rf_commit_states(struct rf_core *c, struct volume *v, const struct op *op,
 		return;
 	}
 	know_own(c, v, op->disk, states + 2ull * (c->me - 1) * half);
+	if (c->join.stage == JOIN_RESUME)
+		recall(c, v, op->disk, states + 2ull * (c->me - 1) * half);
 	if (!k->loading)
 		return;
 	for (uint32_t j = 1; j <= c->nodes; j++)
@@ -265,6 +283,7 @@ static void settle(struct rf_core *c, struct volume *v)
 		return; /* each write ends, at the latest by its deadline */
 	k->writing = false;
 	if (verdict == RF_WON) {
+		k->committed = k->version;
 		rf_say_own(c, v, k->is_put ? RF_SAY_STATE_COMMITTED : RF_SAY_LOADED, k->version,
 			   k->length);
 		if (!k->is_put)

@@ -14,6 +14,7 @@ struct commit {
 	uint8_t known, given; /* disks whose `own` was read; that got the pending write */
 	uint64_t id;          /* of the pending write */
 	uint64_t version;     /* last tried; never used twice under one epoch */
+	uint64_t committed;   /* last that counts */
 	struct stamp {
 		uint64_t epoch, version;
 	} best;                            /* newest found while loading */
@@ -28,6 +29,7 @@ struct op;
 void rf_commit_load(struct rf_core *c, struct volume *v);
 void rf_commit_states(struct rf_core *c, struct volume *v, const struct op *op,
 		      const uint8_t *states);
+bool rf_commit_recalled(const struct volume *v); /* resuming: the committed one was found */
 void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uint32_t len);
 void rf_commit_wrote(struct rf_core *c, struct volume *v, const struct op *op,
 		     const uint8_t *region);

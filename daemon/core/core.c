@@ -40,7 +40,7 @@ void rf_say_own(struct rf_core *c, const struct volume *v, enum rf_say code, uin
 
 /* Messages are hints: one that does not fit is dropped. */
 static void emit_message(struct rf_core *c, enum rf_effect_kind kind, uint32_t to,
-			 const struct rf_msg *m)
+			 enum rf_will will, const struct rf_msg *m)
 {
 	uint8_t *at = c->arena + c->arena_used;
 	struct rf_effect *e;
@@ -50,6 +50,7 @@ static void emit_message(struct rf_core *c, enum rf_effect_kind kind, uint32_t t
 	rf_assert(to <= c->nodes && to != c->me);
 	e = rf_emit(c, kind);
 	e->send.to = to;
+	e->send.will = will;
 	e->send.data = at;
 	e->send.len = rf_msg_encode(at, m);
 	c->arena_used += e->send.len;
@@ -58,12 +59,12 @@ static void emit_message(struct rf_core *c, enum rf_effect_kind kind, uint32_t t
 
 void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m)
 {
-	emit_message(c, RF_DO_SEND, to, m);
+	emit_message(c, RF_DO_SEND, to, 0, m);
 }
 
-void rf_emit_will(struct rf_core *c, const struct rf_msg *m)
+void rf_emit_will(struct rf_core *c, enum rf_will which, const struct rf_msg *m)
 {
-	emit_message(c, RF_DO_WILL, 0, m);
+	emit_message(c, RF_DO_WILL, 0, which, m);
 }
 
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
@@ -254,6 +255,8 @@ struct rf_core *rf_core_init(void *memory, const struct rf_core_config *cfg)
 	init_volumes(c);
 	c->slot.purpose = OP_SLOT;
 	c->join.began_ns = c->now;
+	if (cfg->life)
+		rf_resume_begin(c);
 	return c;
 }
 
@@ -413,8 +416,7 @@ static void advance_endings(struct rf_core *c)
 
 static void advance(struct rf_core *c)
 {
-	if (c->leaving &&
-	    c->join.stage != JOIN_DONE) { /* once joined: FREE first (heartbeat.c) */
+	if (c->leaving && c->join.stage < JOIN_RESUME) { /* once joined: FREE first */
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
 		return;
 	}

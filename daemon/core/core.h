@@ -19,6 +19,7 @@
 #define RF_CORE_CORE_H
 
 #include "daemon/format/codec.h"
+#include "life.h"
 #include "ringfence/control.h"
 #include "ringfence/fence.h"
 
@@ -42,6 +43,10 @@ struct rf_core_config {
 	uint32_t can[RF_VOLUMES_MAX]; /* RF_FENCE_CAN_* known at start, by volume */
 	/* Epochs that this host has seen owned, by volume: the disk must know them, too. */
 	uint64_t seen[RF_VOLUMES_MAX];
+	/* For so long a stand-in may wait for the next daemon; 0 = there is none. */
+	uint32_t restart_ms;
+	/* Of this incarnation, which goes on; good until it has. NULL: it joins. */
+	const struct rf_life *life;
 };
 
 /* ---- events ---- */
@@ -154,6 +159,8 @@ enum rf_hook {
 	RF_HOOK_LAST = 4,
 };
 
+enum rf_will { RF_WILL_DIED, RF_WILL_RESTARTS, RF_WILLS };
+
 struct rf_effect {
 	enum rf_effect_kind kind;
 	union {
@@ -188,6 +195,7 @@ struct rf_effect {
 			uint32_t to;         /* node id, 0 = everybody */
 			const uint8_t *data; /* valid until the next step */
 			size_t len;
+			enum rf_will will;
 		} send; /* SEND, WILL */
 		struct {
 			uint32_t reason; /* RF_CAUSE_* */
@@ -239,6 +247,9 @@ void rf_core_step(struct rf_core *core, const struct rf_event *event,
 
 /* When the core wants RF_EV_TICK at the latest. Never 0; may be in the past. */
 uint64_t rf_core_wake_ns(const struct rf_core *core);
+
+/* life: rf_life_bytes(). False: it has not joined, or not resumed yet; nothing is stored. */
+bool rf_core_life(const struct rf_core *core, struct rf_life *life);
 
 /* ---- looking inside (status, metrics, tests) ---- */
 

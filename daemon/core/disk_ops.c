@@ -24,6 +24,12 @@ static uint8_t *busy_mask(struct rf_core *c, enum purpose purpose, uint32_t volu
 	return &c->volume[volume].busy[purpose];
 }
 
+uint8_t rf_volume_writes(const struct volume *v)
+{
+	return v->busy[OP_BALLOT] | v->busy[OP_EPOCH] | v->busy[OP_HISTORY] |
+	       v->busy[OP_COMMIT];
+}
+
 /*
  * The map of all I/O: what is written, and what is read (behind it: rule WRITE_THEN_READ). Of a
  * volume that is the claim region, unless said otherwise.
@@ -113,7 +119,7 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io)
 		return false;
 	if (RF_RULE(BUSY, *busy & DISK_BIT(disk)))
 		return false;
-	if (!rf_rollback_counts(c, disk))
+	if (!rf_rollback_counts(c, disk) || rf_resume_haunted(c) & DISK_BIT(disk))
 		return false;
 	op = op_free(c);
 	*busy |= DISK_BIT(disk);

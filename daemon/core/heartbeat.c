@@ -83,15 +83,27 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 	}
 }
 
+/* Rules SAME_METHOD and HELD are about the fence that is open, not about the next one. */
+static void fill_fences(const struct rf_core *c, struct rf_slot *s)
+{
+	rf_each_volume (c, v) {
+		bool earlier = v->slot_open && v->lease.fenced && (!v->fenced || !rf_owning(v));
+		uint16_t held_s = earlier ? v->lease.held_s : v->held_s;
+
+		rf_fenced_set(&s->fenced, v->number, earlier ? v->lease.fenced : v->fenced);
+		if (held_s > s->held_s)
+			s->held_s = held_s;
+	}
+}
+
 static bool idle(const struct rf_core *c)
 {
 	rf_each_volume (c, v) {
 		if (v->slot_open || v->role == RF_ROLE_CLOSING ||
-		    RF_RULE(FREE_IDLE, v->busy[OP_BALLOT] | v->busy[OP_EPOCH] |
-					       v->busy[OP_HISTORY] | v->busy[OP_COMMIT]))
+		    RF_RULE(FREE_IDLE, rf_volume_writes(v)))
 			return false;
 	}
-	return true;
+	return !rf_resume_haunted(c);
 }
 
 /*
@@ -135,11 +147,7 @@ static void encode_slot(struct rf_core *c)
 	fill_gates(c, s);
 	fill_grants(c, s);
 	fill_want(c, s);
-	rf_each_volume (c, v) {
-		rf_fenced_set(&s->fenced, v->number, v->fenced);
-		if (v->held_s > s->held_s)
-			s->held_s = v->held_s;
-	}
+	fill_fences(c, s);
 	rf_assert(s->state == RF_SLOT_JOINED || !rf_map_count(s->gate_open, c->volumes));
 	rf_slot_encode(c->slot.bytes, &c->super.id, c->me, s);
 }
@@ -149,25 +157,6 @@ void rf_slot_change(struct rf_core *c)
 {
 	if (!RF_RULE(FREE_LAST, c->slot_record.state == RF_SLOT_FREE))
 		c->slot.version = c->seq + 1;
-}
-
-/*
- * What the others are to hear when this process has died. With each write of the slot anew:
- * one that lands after the death is no life sign.
- */
-static void make_will(struct rf_core *c)
-{
-	struct rf_msg m = {.kind = RF_WIRE_HEARTBEAT};
-
-	if (c->join.stage != JOIN_DONE || c->leaving)
-		return;
-	rf_assert(c->seq == c->slot.version);
-	m.heartbeat.slot_seq = c->seq;
-	m.heartbeat.clock_ns = rf_clock_of_life(c);
-	m.heartbeat.health = c->health | RF_HEALTH_DIED;
-	m.heartbeat.priority = c->cfg.priority;
-	m.heartbeat.parts = 1;
-	rf_emit_will(c, &m);
 }
 
 /* ---- own slot: writing ---- */
@@ -194,7 +183,7 @@ void rf_slot_push(struct rf_core *c)
 	c->slot.volume = chained_volume(c);
 	if (c->seq != c->slot.version) {
 		encode_slot(c);
-		make_will(c);
+		rf_will_make(c);
 	}
 	rf_push(c, &c->slot); /* [write own slot -> read claim region] */
 }
@@ -403,6 +392,7 @@ static void beat(struct rf_core *c)
 	rf_slot_change(c);
 	c->look_ns = c->now + c->hb_ns / 16;
 	rf_read(c, OP_OWN, RF_NO_VOLUME, 0, 0);
+	rf_will_beat(c);
 	read_leaders(c);
 	rf_peers_scan(c);
 	rf_isolation_beat(c);

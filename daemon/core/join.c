@@ -67,15 +67,17 @@ static void own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 
 void rf_join_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 {
-	if (c->join.stage != JOIN_READ)
+	if (c->join.stage != JOIN_READ && c->join.stage != JOIN_RESUME)
 		return;
 	for (uint32_t n = 1; n <= c->nodes; n++) {
 		const uint8_t *record = slots + 2ull * (n - 1) * c->super.id.stride_bytes;
 
-		if (n == c->me)
-			own_slot(c, disk, record);
-		else
+		if (n != c->me)
 			rf_peer_slot(c, n, disk, record);
+		else if (c->join.stage == JOIN_RESUME)
+			rf_resume_slot(c, record);
+		else
+			own_slot(c, disk, record);
 	}
 	c->join.done |= DISK_BIT(disk);
 }
@@ -400,9 +402,9 @@ static void write_life(struct rf_core *c)
 		enter(c, JOIN_SETTLE);
 }
 
-static void joined(struct rf_core *c)
+void rf_join_done(struct rf_core *c)
 {
-	rf_assert(rf_most(c, c->join.done) && rf_push_settled(c, &c->slot));
+	rf_assert(rf_most(c, c->join.done));
 	enter(c, JOIN_DONE);
 	c->joined_ns = c->now;
 	c->beat_ns = c->now;
@@ -412,6 +414,12 @@ static void joined(struct rf_core *c)
 		v->look_ns = 0;
 		rf_region_look(c, v);
 	}
+}
+
+static void joined(struct rf_core *c)
+{
+	rf_assert(rf_push_settled(c, &c->slot));
+	rf_join_done(c);
 	rf_say_own(c, NULL, RF_SAY_JOINED, c->generation, c->incarnation);
 }
 
@@ -471,9 +479,10 @@ static void settle(struct rf_core *c)
 void rf_join_advance(struct rf_core *c)
 {
 	static void (*const stage[JOIN_DONE])(struct rf_core *) = {
-		[JOIN_READ] = read_slots,      [JOIN_WATCH] = watch, [JOIN_REVOKE] = revoke_old,
-		[JOIN_BALLOTS] = read_ballots, [JOIN_LOOK] = look,   [JOIN_WRITE] = write_life,
-		[JOIN_SETTLE] = settle};
+		[JOIN_READ] = read_slots,   [JOIN_WATCH] = watch,
+		[JOIN_REVOKE] = revoke_old, [JOIN_BALLOTS] = read_ballots,
+		[JOIN_LOOK] = look,         [JOIN_WRITE] = write_life,
+		[JOIN_SETTLE] = settle,     [JOIN_RESUME] = rf_resume_advance};
 	enum join_stage before = JOIN_DONE;
 
 	while (c->join.stage != before && c->join.stage != JOIN_DONE) {

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "ringfence/limits.h"
+#include "life.h"
 
 enum join_stage {
 	JOIN_READ = 0, /* slots being read */
@@ -16,6 +16,7 @@ enum join_stage {
 	JOIN_LOOK,     /* has nobody taken it meanwhile? */
 	JOIN_WRITE,    /* new incarnation being written */
 	JOIN_SETTLE,   /* until nobody can write under what lay there; still mine? */
+	JOIN_RESUME,   /* instead of all these: resume.c */
 	JOIN_DONE,
 };
 
@@ -34,8 +35,10 @@ struct join {
 	/* by disk: before the last look that found it unchanged; when it had this incarnation
 	 */
 	uint64_t looked_ns[RF_DISKS_MAX], taken_ns[RF_DISKS_MAX];
-	uint8_t own_found; /* disks that showed a readable own slot */
-	uint8_t agree;     /* disks that showed the newest of them */
+	uint8_t own_found;   /* disks that showed a readable own slot */
+	uint8_t agree;       /* disks that showed the newest of them */
+	uint8_t haunted;     /* disks where a write of the process before this one may land, */
+	uint64_t haunted_ns; /* until then */
 };
 
 struct rf_core;
@@ -47,5 +50,14 @@ void rf_join_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots);
 void rf_join_own(struct rf_core *c, const struct op *op, const uint8_t *record);
 void rf_join_region(struct rf_core *c, struct volume *v, uint32_t disk, const uint8_t *region);
 void rf_join_revoked(struct rf_core *c, uint32_t volume, uint32_t result);
+void rf_join_done(struct rf_core *c);
+
+/* ---- life.c, resume.c ---- */
+struct rf_slot rf_life_slot(const struct rf_life *life, const struct rf_super *super,
+			    uint32_t node);
+void rf_resume_begin(struct rf_core *c);
+void rf_resume_advance(struct rf_core *c);
+void rf_resume_slot(struct rf_core *c, const uint8_t *record);
+uint8_t rf_resume_haunted(const struct rf_core *c); /* disks that are not used yet */
 
 #endif

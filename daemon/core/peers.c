@@ -15,12 +15,6 @@
 
 /* ---- verdicts ---- */
 
-/* Its own host said so, and nothing that it wrote since shows the contrary. */
-bool rf_peer_died(const struct peer *p)
-{
-	return RF_RULE(LAST_WILL, p->died_seq && p->seq <= p->died_seq);
-}
-
 bool rf_peer_hears(const struct rf_core *c, uint32_t node)
 {
 	const struct peer *p = &c->peer[node];
@@ -113,7 +107,7 @@ static bool moves(const struct rf_core *c, struct peer *p, uint64_t seq)
 static void copy_slot(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
-	p->health = s->health;
+	p->health = s->health & ~RF_HEALTH_RESTARTING; /* that ends by itself: will.c */
 	p->priority = s->priority;
 	p->held_s = s->held_s;
 	memcpy(p->gate_open, s->gate_open, sizeof(p->gate_open));
@@ -230,6 +224,8 @@ void rf_peer_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint8_t
 	if (s.damaged && s.damaged <= c->volumes && rf_peer_moves(c, node))
 		rf_mend_look(c, &c->volume[s.damaged - 1]);
 	slot_on_volumes(c, node, &s, moved || p->first_ns == c->now);
+	if (moved && s.health & RF_HEALTH_RESTARTING)
+		rf_will_restarts(c, node, s.seq, s.restart_ms * RF_MS_NS);
 	slot_on_campaigns(c, node, &s);
 	rf_exclusion_seen(c, node, &s);
 }
@@ -299,18 +295,6 @@ static void heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 		heartbeat_entry(c, from, &m->heartbeat.entries[k]);
 }
 
-/* No sign of life, and no silence either: whoever it led needs another leader now. */
-static void died(struct rf_core *c, uint32_t from, const struct rf_msg *m)
-{
-	struct peer *p = &c->peer[from];
-
-	rf_assert(from != c->me && p->incarnation);
-	if (m->heartbeat.slot_seq < p->seq)
-		return;
-	p->seq = p->died_seq = m->heartbeat.slot_seq;
-	rf_emit_say(c, NULL, RF_SAY_PEER_DIED, from, 0, p->incarnation, 0);
-}
-
 static void released(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 {
 	struct volume *v = &c->volume[m->released.volume];
@@ -360,10 +344,8 @@ void rf_peer_message(struct rf_core *c, const struct rf_event *e)
 			rf_peer_read(c, from);
 		return;
 	}
-	if (m.kind == RF_WIRE_HEARTBEAT && m.heartbeat.health & RF_HEALTH_DIED) {
-		died(c, from, &m);
+	if (rf_will_heard(c, from, &m))
 		return;
-	}
 	if (m.kind == RF_WIRE_HEARTBEAT)
 		echoed(c, p, &m);
 	if (m.kind == RF_WIRE_HEARTBEAT ? is_old(c, p, &m) : is_unheard(c, p, &m)) {
@@ -480,7 +462,7 @@ uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v)
 		const struct peer *p = &c->peer[j];
 		uint32_t hears;
 
-		if (!rf_peer_moves(c, j) ||
+		if (!rf_peer_moves(c, j) || rf_peer_restarts(c, p) ||
 		    p->health & (RF_HEALTH_PAUSED | RF_HEALTH_BARRED | RF_HEALTH_STOPPED))
 			continue;
 		hears = hears_living(c, j);

@@ -15,6 +15,7 @@
 #include "daemon/format/assert.h"
 #include "daemon/format/timing.h"
 #include "commit.h"
+#include "disk_ops.h"
 #include "exclusion.h"
 #include "join.h"
 
@@ -28,54 +29,6 @@
 #define SEQUENCE_BASE (1ull << 60)
 #define SEQUENCE_SPAN (1ull << 28)
 #define GENERATIONS (1ull << 32)
-
-/* ---- operations in flight ---- */
-
-enum purpose {
-	OP_NONE = 0,
-	OP_OWN,     /* read own slot and mailbox */
-	OP_PEER,    /* read the slot of one node */
-	OP_CHECK,   /* read own ballot of a volume: has the disk lost it? */
-	OP_REGION,  /* read a claim region: to learn, or to prepare a campaign */
-	OP_RENEW,   /* read a claim region after a slot write: a renewal */
-	OP_SLOT,    /* write own slot, then read the region of one led volume */
-	OP_SLOTS,   /* read all slots: at join, and afresh after a ballot */
-	OP_FRESH,   /* read a claim region afresh after phase 2 */
-	OP_BALLOT,  /* write own ballot, then read the claim region */
-	OP_EPOCH,   /* write the epoch sector */
-	OP_HISTORY, /* write a history entry */
-	OP_STATES,  /* read all committed states of a volume */
-	OP_COMMIT,  /* write own state, then read the claim region */
-	OP_LAST = OP_COMMIT,
-};
-
-struct op {
-	uint8_t purpose;
-	uint8_t disk;
-	bool late;          /* deadline passed, the kernel still owns it */
-	bool writes, wrote; /* is to write; has written, durably */
-	uint16_t generation;
-	uint32_t volume, index; /* see struct io */
-	uint32_t read_len;      /* less is a failure */
-	struct push *push;      /* that this writes, or NULL */
-	uint64_t begun_ns;      /* before it was submitted */
-	uint64_t counts_ns;     /* a renewal's: what its lease counts from */
-	uint64_t until_ns;      /* failed: no ghost of it can land after this; 0 = not failed */
-	uint64_t tag;
-};
-
-/* A record that is pushed to every disk. */
-struct push {
-	enum purpose purpose; /* of the operations that write it */
-	uint32_t volume, index;
-	uint64_t since_ns;              /* when this content was made; 0 = does not matter */
-	uint64_t version;               /* of the wanted content, 0 = nothing yet */
-	uint64_t given[RF_DISKS_MAX];   /* version last submitted to a disk */
-	uint64_t done[RF_DISKS_MAX];    /* version durable on a disk, */
-	uint64_t done_ns[RF_DISKS_MAX]; /* and when that was known */
-	uint8_t retry;                  /* disks whose last write failed: again at a beat */
-	uint8_t bytes[RF_RECORD_BYTES];
-};
 
 /* ---- another node, as seen ---- */
 
@@ -91,11 +44,12 @@ struct peer {
 	uint64_t first_ns;    /* first reading of this incarnation */
 	uint64_t net_ns;      /* last accepted datagram of this incarnation; 0 = never */
 	uint64_t died_seq;    /* it died after this one, says its host; 0 = no word */
-	uint64_t asked_ns;    /* last slot read issued, */
-	uint64_t read_ns;     /* and answered */
-	uint64_t clock_ns, clock_at_ns; /* to be echoed */
-	uint64_t echo_at_ns;            /* it echoed mine, 0 = never */
-	uint64_t want_round_seen;       /* (volume, round) of the last prevote from its slot */
+	uint64_t restart_seq, restart_ns; /* or that it restarts, and until when */
+	uint64_t asked_ns;                /* last slot read issued, */
+	uint64_t read_ns;                 /* and answered */
+	uint64_t clock_ns, clock_at_ns;   /* to be echoed */
+	uint64_t echo_at_ns;              /* it echoed mine, 0 = never */
+	uint64_t want_round_seen; /* (volume, round) of the last prevote from its slot */
 	uint8_t gate_open[RF_VOLUMES_MAX / 8];
 	uint8_t hears[RF_NODES_MAX / 8];
 	struct rf_fenced fenced;
@@ -104,8 +58,6 @@ struct peer {
 	bool lost_said;
 	uint8_t busy; /* disks with a read of its slot in flight */
 };
-
-/* ---- exclusion of one node from one volume ---- */
 
 /* ---- a volume ---- */
 
@@ -153,6 +105,8 @@ struct lease {
 	bool granting, opened, held_said;
 	bool again; /* also a fence without deadlines must be told */
 	int64_t margin_min_ns;
+	uint32_t fenced; /* resumed: what the slot said of the fence that was opened, */
+	uint16_t held_s; /* which need not be that of this process */
 };
 
 struct closing {
@@ -325,7 +279,7 @@ void rf_emit_say(struct rf_core *c, const struct volume *v, enum rf_say code, ui
 void rf_say_own(struct rf_core *c, const struct volume *v, enum rf_say code, uint64_t a,
 		uint64_t b);
 void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m);
-void rf_emit_will(struct rf_core *c, const struct rf_msg *m);
+void rf_emit_will(struct rf_core *c, enum rf_will which, const struct rf_msg *m);
 /* For my epoch; for what an earlier incarnation left (epoch 0) while I have none. */
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
 		   uint64_t deadline_ns);
@@ -348,33 +302,6 @@ bool rf_most(const struct rf_core *c, uint8_t disks); /* are these a majority? *
 /* The largest value that a majority of n reaches: sequences, versions, times. */
 uint64_t rf_majority_reaches(const uint64_t *of, uint32_t n);
 
-/* ---- disk_ops.c ---- */
-/* What an operation is to do; where follows from it (disk_ops.c). Handlers get what was
- * read, or NULL when the operation failed; and the volume, NULL when it concerns none. */
-struct io {
-	enum purpose purpose;
-	uint32_t volume;     /* or RF_NO_VOLUME */
-	uint32_t index;      /* node, half of a state, entry of the history */
-	uint64_t tag;        /* push version, epoch, number of a commit: comes back in op */
-	uint64_t begun_ns;   /* 0 = now; a renewal counts from its slot write */
-	struct push *push;   /* what is pushed, or */
-	const uint8_t *data; /* what else is written, */
-	uint32_t data_len;   /* 0 = nothing */
-};
-/* Start an operation; false when the record is busy or the same read already runs
- * on that disk (the caller tries again later). */
-bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io);
-/* Read from every disk that is not among those done. */
-void rf_read(struct rf_core *c, enum purpose purpose, uint32_t volume, uint32_t index,
-	     uint8_t done);
-void rf_op_event(struct rf_core *c, const struct rf_event *e);
-/* Give the record to every disk that is free and does not have it yet. */
-void rf_push(struct rf_core *c, struct push *p);
-bool rf_push_wanted(struct rf_core *c, const struct push *p); /* by any disk */
-void rf_push_retry(struct rf_core *c);                        /* once a beat: all that failed */
-/* The present version is durable on a majority. */
-bool rf_push_settled(const struct rf_core *c, const struct push *p);
-
 /* ---- heartbeat.c: heartbeat, own slot ---- */
 void rf_heartbeat_advance(struct rf_core *c);
 void rf_slot_change(struct rf_core *c); /* content changed: write as soon as possible */
@@ -390,13 +317,20 @@ uint64_t rf_slot_majority(const struct rf_core *c); /* sequence durable on a maj
 void rf_peer_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint8_t *record);
 void rf_peer_read(struct rf_core *c, uint32_t node); /* issue reads of its slot */
 void rf_peer_message(struct rf_core *c, const struct rf_event *e);
-bool rf_peer_died(const struct peer *p);
 bool rf_peer_hears(const struct rf_core *c, uint32_t node); /* heard on the network */
 bool rf_peer_beats(const struct rf_core *c, uint32_t node); /* slot beats, or unknown */
 bool rf_peer_moves(const struct rf_core *c, uint32_t node); /* beats, and did so of late */
 void rf_peers_scan(struct rf_core *c);
 void rf_peers_fill(struct rf_core *c, uint8_t *hears);
 uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v);
+
+/* ---- will.c ---- */
+void rf_will_make(struct rf_core *c);
+bool rf_will_heard(struct rf_core *c, uint32_t from, const struct rf_msg *m); /* it was one */
+void rf_will_restarts(struct rf_core *c, uint32_t node, uint64_t seq, uint64_t ns);
+void rf_will_beat(struct rf_core *c);
+bool rf_peer_died(const struct peer *p);
+bool rf_peer_restarts(const struct rf_core *c, const struct peer *p);
 
 /* ---- claim.c: what claim regions teach ---- */
 /* Judge one copy (NULL: it could not be read) for my epoch, or 0, and learn from it. */

@@ -81,6 +81,12 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 	};
 }
 
+static uint32_t health_of(const struct rf_core *c, const struct peer *p)
+{
+	return p->health | (rf_peer_died(p) ? RF_HEALTH_DIED : 0) |
+	       (rf_peer_restarts(c, p) ? RF_HEALTH_RESTARTING : 0);
+}
+
 void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *out)
 {
 	const struct rf_slot *s = &c->slot_record;
@@ -94,7 +100,7 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.state = !me        ? p->state
 			 : s->state ? s->state
 				    : RF_SLOT_FREE,
-		.health = me ? c->health : p->health | (rf_peer_died(p) ? RF_HEALTH_DIED : 0),
+		.health = me ? c->health : health_of(c, p),
 		.priority = me ? c->cfg.priority : p->priority,
 		.rtt_us = p->rtt_us,
 		.incarnation = me ? c->incarnation : p->incarnation,

@@ -72,6 +72,7 @@ struct rf_slot {
 	struct rf_fenced fenced;
 	uint16_t damaged; /* 1 + volume, 0 = none */
 	uint16_t held_s;  /* a write may stay below a gate, 0 = no longer than the grace */
+	uint32_t restart_ms;
 };
 
 struct rf_mailbox {

@@ -108,6 +108,7 @@ static const struct rf_field slot[] = {
 	FENCED(2),
 	L(damaged, UINT),
 	L(held_s, UINT),
+	L(restart_ms, UINT),
 	N(rf_disk_slot, reserved, "reserved", RESERVED),
 	{0},
 };

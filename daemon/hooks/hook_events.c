@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Hooks that are no part of a leadership. Those that only tell (leader-change, fenced,
- * gate-refused, degraded, recovered) run beside it and decide nothing. pre-campaign
+ * What happens becomes events for hooks. Those that only tell (leader-change, fenced,
+ * gate-refused, degraded, recovered) run beside a leadership and decide nothing. pre-campaign
  * decides whether this node may campaign: with `pre-campaign = yes` it abstains until
  * the hook has consented, for each time without a leader anew.
  */
@@ -77,6 +77,43 @@ __attribute__((format(printf, 3, 4))) static int run(struct daemon *d, struct rf
 		rf_log(RF_LOG_WARNING, "hook %s %s not run: %s", c->event, c->volume_name,
 		       rf_error_text(-rc));
 	return rc;
+}
+
+int rf_hook_event_leadership(struct daemon *d, uint32_t volume, const struct rf_effect *e)
+{
+	bool down = e->hook.hook == RF_HOOK_DEMOTE || e->hook.hook == RF_HOOK_LOST;
+	struct rf_hooks_call c = {
+		.volume = volume,
+		.hook = e->hook.hook,
+		.node = d->config.node,
+		.leader = down ? 0 : d->config.node,
+		.prev_leader = e->hook.prev_owner,
+		.epoch = e->hook.epoch,
+		.prev_epoch = e->hook.prev_epoch,
+		.unix_ns = rf_unix_ns(),
+		.deadline_ns = e->hook.deadline_ns,
+	};
+
+	c.sequence = ++d->managed[volume].sequence;
+	snprintf(c.event, sizeof(c.event), "%s", rf_hook_event_name(e->hook.hook));
+	snprintf(c.role, sizeof(c.role), "%s", down ? "follower" : "leader");
+	snprintf(c.prev_role, sizeof(c.prev_role), "%s", down ? "leader" : "follower");
+	snprintf(c.reason, sizeof(c.reason), "%s", rf_cause_word(e->hook.cause));
+	snprintf(c.cluster, sizeof(c.cluster), "%s", d->config.cluster);
+	snprintf(c.host, sizeof(c.host), "%s", d->host);
+	snprintf(c.volume_name, sizeof(c.volume_name), "%s", d->config.volume[volume].name);
+	snprintf(c.device, sizeof(c.device), "%s", d->config.volume[volume].device);
+	snprintf(c.desc, sizeof(c.desc), "%s epoch %llu of %s: %s", c.event,
+		 (unsigned long long)c.epoch, c.volume_name, c.reason);
+	return rf_hooks_run(d->hooks, &c);
+}
+
+void rf_hook_event_line(void *owner, bool warning, const char *from, const char *text)
+{
+	(void)owner;
+	/* a script that is not obeyed can end every leadership */
+	warning = warning || !strncmp(text, RF_HOOKS_REFUSED, strlen(RF_HOOKS_REFUSED));
+	rf_log(warning ? RF_LOG_WARNING : RF_LOG_INFO, "hook %s: %s", from, text);
 }
 
 /* ---- those that only tell ---- */

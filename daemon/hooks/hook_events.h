@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Hooks that are no part of a leadership; see hook_events.c. */
+/* What happens becomes events for hooks; see hook_events.c. */
 #ifndef RF_HOOKS_HOOK_EVENTS_H
 #define RF_HOOKS_HOOK_EVENTS_H
 
@@ -22,6 +22,10 @@ enum rf_hook_event { /* numbers follow enum rf_hook */
 
 const char *rf_hook_event_name(uint32_t hook); /* of enum rf_hook, too; "" = none;
 						* see script_events.c */
+/* RF_DO_HOOK. 0, or -errno: not started. */
+int rf_hook_event_leadership(struct daemon *daemon, uint32_t volume, const struct rf_effect *e);
+/* What a hook wrote, into the log: rf_hooks_ops.line. */
+void rf_hook_event_line(void *unused, bool warning, const char *from, const char *text);
 void rf_hook_event_leader(struct daemon *daemon, uint32_t volume,
 			  const struct rf_core_volume *now, uint32_t leader);
 void rf_hook_event_said(struct daemon *daemon, uint32_t volume, const struct rf_decision *said);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 #include "daemon/host/descriptors.h"
+#include "hook_events.h"
 #include "packets.h"
 #include "ringfence/error.h"
 
@@ -20,8 +22,10 @@
 struct rf_hooks {
 	struct rf_hooks_ops ops;
 	int fd;
-	pid_t pid;
+	pid_t pid; /* 0 = adopted */
 	bool died;
+	uint32_t pending; /* events whose end was not heard */
+	struct rf_hooks_setup setup;
 };
 
 static int find_user(struct rf_hooks_setup *s, char *err, size_t bytes)
@@ -108,20 +112,67 @@ int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config
 		return r;
 	}
 	h->ops = *ops;
+	h->setup = setup;
 	*hooks = h;
 	return 0;
 }
 
+/* The runner ends all groups, then itself. Closing would not tell it: the ring may hold the
+ * file a while longer. */
+static void end_runner(struct rf_hooks *h)
+{
+	struct hook_reply r;
+
+	shutdown(h->fd, h->pid ? SHUT_RDWR : SHUT_WR);
+	while (!h->pid && recv(h->fd, &r, sizeof(r), 0) > 0)
+		;
+	close(h->fd);
+	while (h->pid && waitpid(h->pid, NULL, 0) < 0 && errno == EINTR)
+		;
+}
+
 void rf_hooks_stop(struct rf_hooks *h)
 {
-	if (!h)
-		return;
-	shutdown(h->fd, SHUT_RDWR); /* the ring may hold the file a while longer */
-	close(h->fd);               /* the runner ends all groups, then itself */
-	while (waitpid(h->pid, NULL, 0) < 0 && errno == EINTR)
-		;
+	if (h)
+		end_runner(h);
 	free(h);
 }
+
+/* ---- over a restart of the daemon ---- */
+
+uint32_t rf_hooks_version(void)
+{
+	return HOOK_PACKETS_VERSION << 24 ^ sizeof(struct hook_request) << 12 ^
+	       sizeof(struct hook_reply) << 6 ^ sizeof(struct hook_change);
+}
+
+void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
+{
+	kill(h->pid,
+	     SIGKILL); /* it has nothing to end but a health check, which dies with it */
+	end_runner(h);
+	h->fd = fd;
+	h->pid = 0;
+	h->pending = pending;
+	rf_hooks_configure(h, &h->setup);
+}
+
+void rf_hooks_redirect(struct rf_hooks *h, const struct rf_hooks_ops *ops)
+{
+	h->ops = *ops;
+}
+
+uint32_t rf_hooks_pending(const struct rf_hooks *h)
+{
+	return h->pending;
+}
+
+bool rf_hooks_live(const struct rf_hooks *h)
+{
+	return !h->died;
+}
+
+/* ---- asking, and answers ---- */
 
 int rf_hooks_fd(const struct rf_hooks *h)
 {
@@ -147,8 +198,10 @@ int rf_hooks_configure(struct rf_hooks *h, const struct rf_hooks_setup *setup)
 int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 {
 	struct hook_request q = {.verb = HOOK_RUN, .call = *call};
+	int rc = ask(h, &q, sizeof(q));
 
-	return ask(h, &q, sizeof(q));
+	h->pending += !rc && !call->checks; /* the next daemon makes its own */
+	return rc;
 }
 
 int rf_hooks_keep(struct rf_hooks *h, uint32_t volume, const void *state, uint32_t state_bytes,
@@ -181,6 +234,7 @@ static void take(struct rf_hooks *h, const struct hook_reply *r)
 
 	switch (r->kind) {
 	case HOOK_DONE:
+		h->pending -= h->pending && r->hook != RF_HOOK_EVENT_HEALTH;
 		o->done(o->world, r->volume, r->hook, r->epoch, r->status);
 		break;
 	case HOOK_QUIET:
@@ -190,7 +244,8 @@ static void take(struct rf_hooks *h, const struct hook_reply *r)
 		o->line(o->world, r->status != 0, r->from, r->text);
 		break;
 	case HOOK_HEALTH:
-		o->health(o->world, r->status != 0);
+		if (o->health)
+			o->health(o->world, r->status != 0);
 		break;
 	}
 }

@@ -10,7 +10,7 @@
  * SIGTERM to all of them, SIGKILL after kill_ms, and `quiet` when they are gone.
  *
  * If the runner dies, no quiet is ever said: the slot stays open and peers wait
- * for the lease. If the daemon dies, the runner ends all events and exits.
+ * for the lease. When neither a daemon nor its stand-in is left, it ends all events and exits.
  */
 #ifndef RF_HOOKS_HOOKS_H
 #define RF_HOOKS_HOOKS_H
@@ -89,5 +89,15 @@ int rf_hooks_keep(struct rf_hooks *hooks, uint32_t volume, const void *state,
 		  uint32_t state_bytes, const void *work, uint32_t work_bytes);
 #define RF_HOOKS_KEEP_MAX 131072u /* of both together */
 int rf_hooks_cancel(struct rf_hooks *hooks, uint32_t volume, uint64_t epoch);
+
+/* ---- over a restart of the daemon ---- */
+
+uint32_t rf_hooks_version(void);                         /* of the packets */
+uint32_t rf_hooks_pending(const struct rf_hooks *hooks); /* events that are not over */
+bool rf_hooks_live(const struct rf_hooks *hooks);
+/* The runner of an earlier daemon takes the place of this one, which was asked nothing yet. */
+void rf_hooks_adopt(struct rf_hooks *hooks, int fd, uint32_t pending);
+/* In the stand-in: it hears the answers now. ops->health may be NULL. */
+void rf_hooks_redirect(struct rf_hooks *hooks, const struct rf_hooks_ops *ops);
 
 #endif

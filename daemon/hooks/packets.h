@@ -8,6 +8,10 @@
 #include "daemon/common/trusted.h"
 #include "hooks.h"
 
+/* A runner may be of an earlier release. Their sizes count by themselves: rf_hooks_version().
+ */
+#define HOOK_PACKETS_VERSION 1u
+
 /* One struct per packet of the SOCK_SEQPACKET pair. */
 enum hook_verb { HOOK_RUN = 1, HOOK_CANCEL = 2, HOOK_KEEP = 3, HOOK_SETUP = 4 };
 

@@ -10,8 +10,8 @@
 #include "crash_marker.h"
 #include "ringfence/error.h"
 
-static bool mark_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
-		      const uint8_t area[RF_UUID_BYTES], uint32_t node)
+bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
+			  const uint8_t area[RF_UUID_BYTES], uint32_t node)
 {
 	const char *slash = strrchr(socket, '/');
 	int dir = slash ? (int)(slash - socket) : 1;
@@ -52,7 +52,7 @@ bool rf_crash_marker_begin(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 	int rc;
 
 	err[0] = 0;
-	if (!mark_path(path, socket, area, node)) {
+	if (!rf_crash_marker_path(path, socket, area, node)) {
 		snprintf(err, err_len, "the path of the control socket is too long: %s",
 			 socket);
 		path[0] = 0;

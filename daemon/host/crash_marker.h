@@ -26,6 +26,9 @@
 bool rf_crash_marker_begin(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 			   const uint8_t area[RF_UUID_BYTES], uint32_t node, char *err,
 			   size_t err_len);
+/* Only its path. False: too long. */
+bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
+			  const uint8_t area[RF_UUID_BYTES], uint32_t node);
 /* The incarnation left cleanly: its mark goes. */
 void rf_crash_marker_end(const char *path);
 

@@ -388,6 +388,12 @@ int rf_disks_replace(struct rf_disks *d, uint32_t disk, int fd, uint64_t offset)
 	return 0;
 }
 
+int rf_disks_device(const struct rf_disks *d, uint32_t disk, uint64_t *offset)
+{
+	*offset = d->shape.offset[disk];
+	return d->now[disk]->fd;
+}
+
 uint64_t rf_disks_count(const struct rf_disks *d)
 {
 	return d->count;

@@ -70,6 +70,8 @@ int rf_disks_replace(struct rf_disks *disks, uint32_t disk, int fd, uint64_t off
  * not look like a node that cannot act.
  */
 int rf_disks_submit(struct rf_disks *disks, const struct rf_disk_request *request);
+/* Descriptor of a disk now, or -1; and where the area lies on it. */
+int rf_disks_device(const struct rf_disks *disks, uint32_t disk, uint64_t *offset);
 uint64_t rf_disks_count(const struct rf_disks *disks); /* operations submitted */
 /* Requests the kernel still owns: the daemon's end waits a little for them. */
 uint32_t rf_disks_busy(const struct rf_disks *disks);

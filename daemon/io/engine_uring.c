@@ -101,6 +101,14 @@ static int uring_memory(struct rf_loop *l, const struct iovec *memory, unsigned 
 	return io_uring_register_buffers(ring_of(l), memory, count);
 }
 
+/* A process can be reaped with direct I/O in flight. Its ring lets go of registered files only
+ * behind the last request: io_ring_exit_work(), then io_ring_ctx_free(), io_uring/io_uring.c.
+ */
+static int uring_hold(struct rf_loop *l, int fd)
+{
+	return io_uring_register_files(ring_of(l), &fd, 1);
+}
+
 /* ---- submitting ---- */
 
 /* Copy what is finished; nothing is called back from here. */
@@ -280,6 +288,7 @@ const struct rf_loop_engine rf_engine_uring = {
 	.open = uring_open,
 	.close = uring_close,
 	.memory = uring_memory,
+	.hold = uring_hold,
 	.chain = uring_chain,
 	.poll = uring_poll,
 	.write = uring_write,

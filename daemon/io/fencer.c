@@ -38,6 +38,7 @@ struct rf_fencer {
 	int fd;
 	bool nothing; /* there is no process: nothing to enforce, and nothing to wait for */
 	bool greeted;
+	struct rf_fencer_kept *kept; /* or NULL */
 };
 
 extern char **environ;
@@ -107,6 +108,34 @@ int rf_fencer_nothing(struct rf_fencer **fencer, uint32_t volume,
 	f->nothing = true;
 	*fencer = f;
 	return 0;
+}
+
+int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_kept *kept, uint32_t volume,
+		     const struct rf_fencer_ops *ops)
+{
+	struct rf_fencer *f = calloc(1, sizeof(*f));
+
+	if (!f)
+		return -ENOMEM;
+	*f = (struct rf_fencer){.ops = *ops,
+				.volume = volume,
+				.fd = kept->fd,
+				.pidfd = kept->pidfd,
+				.kept = kept,
+				/* above all that it may still answer */
+				.next_id = rf_loop_clock_ns()};
+	*fencer = f;
+	return 0;
+}
+
+void rf_fencer_keep(struct rf_fencer *f, struct rf_fencer_kept *kept)
+{
+	f->kept = kept;
+	if (!kept)
+		return;
+	if (f->pid && f->pidfd < 0)
+		f->pidfd = pidfd_open(f->pid, 0);
+	*kept = (struct rf_fencer_kept){.fd = f->fd, .pidfd = f->pidfd};
 }
 
 /* ---- requests and their limits ---- */
@@ -210,6 +239,8 @@ static void take(struct rf_fencer *f, struct rf_fence_reply *r)
 	r->text[sizeof(r->text) - 1] = 0;
 	rf_shown(r->text); /* a server or an array may have said it */
 	if (r->verb == 0 && r->id == RF_FENCE_HELLO_ID) {
+		if (f->kept)
+			f->kept->hello = *r;
 		if (r->result == RF_FENCE_OK || r->result == RF_FENCE_BUSY)
 			f->ops.can(f->ops.owner, f->volume, r->can, r->driver,
 				   r->result == RF_FENCE_OK);
@@ -237,6 +268,7 @@ static void die(struct rf_fencer *f)
 {
 	close(f->fd);
 	f->fd = -1;
+	rf_fencer_keep(f, f->kept);
 	f->ops.died(f->ops.owner, f->volume);
 	for (uint32_t i = 0; i < ASKED_MAX; i++)
 		if (f->asked[i].id)
@@ -273,6 +305,8 @@ void rf_fencer_attach(struct rf_fencer *f, struct rf_loop *loop)
 		rf_loop_timer(loop, &f->timer, rf_loop_clock_ns());
 	else
 		rf_loop_poll(loop, &f->op, f->fd);
+	if (f->kept && f->kept->hello.magic)
+		take(f, &f->kept->hello);
 }
 
 void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
@@ -290,6 +324,7 @@ void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 	f->pidfd = pidfd;
 	f->fd = fd;
 	fcntl(fd, F_SETFL, O_NONBLOCK);
+	rf_fencer_keep(f, f->kept);
 	rf_loop_poll(f->loop, &f->op, fd);
 }
 

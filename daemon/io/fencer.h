@@ -33,6 +33,17 @@ struct rf_fencer_ops {
 	void (*died)(void *owner, uint32_t volume);
 };
 
+/* What the next daemon needs to go on with a fencer. */
+struct rf_fencer_kept {
+	int32_t fd, pidfd;           /* -1 = it has died */
+	struct rf_fence_reply hello; /* the last; magic 0 = none */
+};
+
+/* From now on `kept` is as the fencer is. */
+void rf_fencer_keep(struct rf_fencer *fencer, struct rf_fencer_kept *kept);
+/* One that an earlier daemon started; its last HELLO is told again. 0 or -ENOMEM. */
+int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_kept *kept, uint32_t volume,
+		     const struct rf_fencer_ops *ops);
 /* argv: program, driver, KEY=VALUE…, NULL. volume: given back in ops. */
 int rf_fencer_start(struct rf_fencer **fencer, char *const *argv, uint32_t volume,
 		    const struct rf_fencer_ops *ops, char *err, size_t err_bytes);

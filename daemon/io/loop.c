@@ -25,6 +25,11 @@ const char *rf_loop_engine_name(const struct rf_loop *l)
 	return l->engine->name;
 }
 
+int rf_loop_hold(struct rf_loop *l, int fd)
+{
+	return l->engine->hold ? l->engine->hold(l, fd) : 0;
+}
+
 int rf_loop_register(struct rf_loop *l, const struct iovec *memory, unsigned count)
 {
 	return l->engine->memory ? l->engine->memory(l, memory, count) : 0;

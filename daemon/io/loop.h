@@ -73,6 +73,10 @@ void rf_loop_timer(struct rf_loop *loop, struct rf_timer *timer, uint64_t at_ns)
  * more than may be locked, see RLIMIT_MEMLOCK). */
 int rf_loop_register(struct rf_loop *loop, const struct iovec *memory, unsigned count);
 
+/* The file stays open until the kernel has completed all that this loop submitted, also when
+ * the process is gone before that. Once. 0 or -errno. */
+int rf_loop_hold(struct rf_loop *loop, int fd);
+
 /* One part of a disk chain; buffer lies in registered memory number `memory`. */
 struct rf_disk_part {
 	struct rf_op *op;

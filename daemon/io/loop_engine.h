@@ -34,6 +34,7 @@ struct rf_loop_engine {
 	int (*open)(struct rf_loop *l, unsigned entries);
 	void (*close)(struct rf_loop *l);
 	int (*memory)(struct rf_loop *l, const struct iovec *memory, unsigned count);
+	int (*hold)(struct rf_loop *l, int fd); /* NULL: no I/O outlives the process */
 	void (*chain)(struct rf_loop *l, int fd, unsigned memory,
 		      const struct rf_disk_part *write, const struct rf_disk_part *read);
 	void (*poll)(struct rf_loop *l, struct rf_op *op, int fd);

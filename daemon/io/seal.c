@@ -27,6 +27,7 @@ struct sender {
 struct area {
 	uint8_t uuid[RF_UUID_BYTES];
 	uint32_t node, nodes;
+	uint64_t incarnation; /* mine */
 	struct sender sender[RF_NODES_MAX + 1];
 };
 
@@ -95,7 +96,19 @@ int rf_seal_area(struct rf_seal *s, const uint8_t area[RF_UUID_BYTES], uint32_t 
 	memcpy(a->uuid, area, RF_UUID_BYTES);
 	a->node = node;
 	a->nodes = nodes;
+	a->incarnation = s->incarnation;
 	return 0;
+}
+
+void rf_seal_resume(struct rf_seal *s, unsigned area, uint64_t incarnation, uint64_t count)
+{
+	s->area[area].incarnation = incarnation;
+	s->counter = count;
+}
+
+uint64_t rf_seal_count(const struct rf_seal *s)
+{
+	return s->counter;
 }
 
 void rf_seal_life(struct rf_seal *s, unsigned area, uint32_t node, uint64_t incarnation)
@@ -141,7 +154,7 @@ size_t rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
 	e.sender = htole16((uint16_t)s->area[area].node);
 	e.key_id = s->key[0].id;
 	memcpy(e.area, s->area[area].uuid, RF_UUID_BYTES);
-	e.incarnation = htole64(s->incarnation);
+	e.incarnation = htole64(s->area[area].incarnation);
 	e.counter = htole64(++s->counter);
 	e.salt = htole64(fresh_salt(s));
 	memcpy(datagram, &e, sizeof(e));
@@ -242,7 +255,7 @@ int rf_seal_unseal(struct rf_seal *s, const uint8_t *datagram, size_t len, uint8
 		return reject_as(reject, RF_REJECT_SEAL);
 	out->incarnation = le64toh(e.incarnation);
 	out->len = (size_t)opened;
-	if (out->incarnation == s->incarnation)
+	if (out->incarnation == s->area[area].incarnation)
 		return 1;                    /* my own, come back by multicast */
 	if (out->from == s->area[area].node) /* an earlier incarnation of mine */
 		return reject_as(reject, RF_REJECT_LIFE);

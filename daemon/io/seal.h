@@ -46,5 +46,8 @@ void rf_seal_copies(struct rf_seal *seal, bool expected);
  * an expected copy. With RF_REJECT_KEY and _SEAL area, from and key_id are what it claims. */
 int rf_seal_unseal(struct rf_seal *seal, const uint8_t *datagram, size_t len, uint8_t *message,
 		   struct rf_unsealed *out, enum rf_reject *reject);
+/* In this area an incarnation goes on that has sealed no more than `count` datagrams. */
+void rf_seal_resume(struct rf_seal *seal, unsigned area, uint64_t incarnation, uint64_t count);
+uint64_t rf_seal_count(const struct rf_seal *seal);
 
 #endif

@@ -105,6 +105,17 @@ void rf_log_redirect(int fd, enum rf_log_level level)
 		close(fd);
 }
 
+void rf_log_forget(void)
+{
+	out.fd = STDERR_FILENO;
+	out.form = STAMPED;
+}
+
+bool rf_log_idle(void)
+{
+	return !out.writing;
+}
+
 bool rf_log_in_file(void)
 {
 	return out.form == STAMPED && out.fd > STDERR_FILENO;

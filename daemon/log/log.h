@@ -53,5 +53,7 @@ bool rf_log_wants(enum rf_log_level level);
 void rf_log(enum rf_log_level level, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 void rf_vlog(enum rf_log_level level, const char *format, va_list ap);
+bool rf_log_idle(void);   /* no line is on its way */
+void rf_log_forget(void); /* its descriptor was closed by somebody else: standard error */
 
 #endif

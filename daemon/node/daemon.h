@@ -39,8 +39,10 @@ struct member {
 	uint64_t other_key_until_ns;        /* a node has one, refused.h; boot clock */
 	bool misfit;                        /* the timings are too short for what is measured */
 	bool joined, halted;
-	bool crashed; /* the incarnation before it did not leave, or may not have */
-	bool left;    /* nothing of it can land: its slot says FREE, or was never written */
+	uint64_t incarnation; /* the daemon's, or one that goes on from the last daemon: */
+	bool resuming;        /* then nobody is told anything until it does */
+	bool crashed;         /* the incarnation before it did not leave, or may not have */
+	bool left; /* nothing of it can land: its slot says FREE, or was never written */
 	struct rf_seen seen;
 	char marker[RF_CRASH_MARKER_BYTES]; /* that it has not left yet */
 	uint32_t reason;                    /* of the halt, RF_CAUSE_* */
@@ -55,6 +57,7 @@ struct managed { /* a volume of the configuration */
 	uint16_t held_s;      /* others wait for so long, beyond its lease: rule HELD */
 	char driver[16];
 	uint64_t refused;
+	bool fencer_hangs;
 	bool target_side; /* what is in force refuses at the storage, or did while it lived */
 	bool unfit;       /* has not said yet, or denies, that it would grant a claim, */
 	char unfit_text[RF_FENCE_TEXT_BYTES]; /* and why; "" = not said */
@@ -84,6 +87,7 @@ struct daemon {
 	struct rf_net *net;
 	struct rf_seal *seal;
 	struct rf_last_will *will;
+	struct rf_restart *restart;
 	struct rf_control *control;
 	struct rf_hooks *hooks;
 	struct rf_reload *reload;
@@ -118,5 +122,9 @@ void rf_members_event(struct daemon *daemon, const struct rf_event *event); /* t
 void rf_volume_can(struct managed *volume);
 /* What the core knows of it now. */
 void rf_volume_now(const struct managed *volume, struct rf_core_volume *now);
+/* After which no gate of this node is open any more, by the clocks of all. */
+uint64_t rf_members_expiry_ms(const struct daemon *daemon);
+/* What a clean end may take: a gate to expire, then every hook with its limits. */
+uint64_t rf_members_leave_ms(const struct daemon *daemon);
 
 #endif

@@ -37,3 +37,22 @@ void rf_volume_now(const struct managed *m, struct rf_core_volume *now)
 {
 	rf_core_volume(rf_node_core(m->member->node), m->number, now);
 }
+
+uint64_t rf_members_expiry_ms(const struct daemon *d)
+{
+	uint64_t most = 0;
+
+	for (uint32_t i = 0; i < d->members; i++) {
+		const struct rf_timing *t = &d->member[i]->area.super.timing;
+		uint64_t ms = (uint64_t)t->lease_ms + t->hold_ms + t->grace_ms;
+
+		most = ms > most ? ms : most;
+	}
+	return most;
+}
+
+uint64_t rf_members_leave_ms(const struct daemon *d)
+{
+	return rf_members_expiry_ms(d) + 2ull * d->config.hooks.timeout_ms +
+	       d->config.hooks.kill_ms + 5000;
+}

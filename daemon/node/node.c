@@ -144,11 +144,30 @@ static void fail(struct rf_node *n, const struct rf_effect *e, const struct rf_e
 
 /* ---- one step ---- */
 
+/* A write begins or has ended, a leadership ends, or work begins under it. */
+static bool changes_life(const struct rf_node *n, const struct rf_event *event)
+{
+	bool changes =
+		(event->kind == RF_EV_IO || event->kind == RF_EV_IO_LATE) && event->io.wrote;
+
+	for (uint32_t i = 0; i < n->effects.count && !changes; i++) {
+		const struct rf_effect *e = &n->effects.effect[i];
+
+		changes = RF_RULE(LIFE_FIRST,
+				  e->kind == RF_DO_REVOKE || e->kind == RF_DO_HALT ||
+					  e->kind == RF_DO_HOOK || e->kind == RF_DO_WILL ||
+					  (e->kind == RF_DO_IO && e->io.write_len));
+	}
+	return changes;
+}
+
 static void step(struct rf_node *n, const struct rf_event *event)
 {
 	bool clean = true;
 
 	rf_core_step(n->core, event, &n->effects);
+	if (n->ports.keep && changes_life(n, event))
+		n->ports.keep(n->ports.world);
 	for (uint32_t i = 0; i < n->effects.count; i++) {
 		const struct rf_effect *e = &n->effects.effect[i];
 		int err = -ECANCELED;

@@ -26,6 +26,8 @@ struct rf_ports {
 	void (*will)(void *world, const struct rf_effect *e); /* the newest counts */
 	void (*say)(void *world, const struct rf_decision *d);
 	void (*halt)(void *world, uint32_t reason);
+	/* Before effects that the next process must know of: rf_core_life(). May be NULL. */
+	void (*keep)(void *world);
 	/* Called once after the effects of an event, when the wake-up changed. */
 	void (*wake)(void *world, uint64_t at_ns);
 };

@@ -184,7 +184,8 @@ struct rf_disk_slot {
 							  * of plane p is bit p of volume v */
 	__le16 damaged; /* 1 + a volume whose claim region this node cannot read whole */
 	__le16 held_s;  /* this host may hold a write below a gate for so long, 0 = within G */
-	__u8 reserved[16];
+	__le32 restart_ms; /* with RF_HEALTH_RESTARTING: for so long, at most */
+	__u8 reserved[12];
 	__le32 crc;
 } __attribute__((packed));
 
@@ -193,13 +194,14 @@ struct rf_disk_slot {
 #define RF_HEALTH_BARRED 0x2u /* user's health check failed: does not campaign */
 #define RF_HEALTH_WRITE_FAILING 0x4u
 #define RF_HEALTH_READ_FAILING 0x8u
-#define RF_HEALTH_SLOW_DISK 0x10u  /* a latency above a third of the lease was seen */
-#define RF_HEALTH_STOPPED 0x20u    /* obeyed a stop order */
-#define RF_HEALTH_UNDRAINED 0x40u  /* a gate did not drain */
-#define RF_HEALTH_DAMAGED 0x80u    /* cannot read a claim region whole: `damaged` says which */
-#define RF_HEALTH_WENT_BACK 0x100u /* the quorum disks show older records than were written */
-#define RF_HEALTH_DIED 0x200u      /* in a heartbeat only: its daemon is dead (wire.h) */
-#define RF_HEALTH_NO_LINK 0x400u   /* no interface of its heartbeats has a carrier */
+#define RF_HEALTH_SLOW_DISK 0x10u   /* a latency above a third of the lease was seen */
+#define RF_HEALTH_STOPPED 0x20u     /* obeyed a stop order */
+#define RF_HEALTH_UNDRAINED 0x40u   /* a gate did not drain */
+#define RF_HEALTH_DAMAGED 0x80u     /* cannot read a claim region whole: `damaged` says which */
+#define RF_HEALTH_WENT_BACK 0x100u  /* the quorum disks show older records than were written */
+#define RF_HEALTH_DIED 0x200u       /* in a heartbeat only: its daemon is dead (wire.h) */
+#define RF_HEALTH_NO_LINK 0x400u    /* no interface of its heartbeats has a carrier */
+#define RF_HEALTH_RESTARTING 0x800u /* its daemon has ended, and the next one is awaited */
 /* A fence or a device of one of its volumes cannot be used. The bit of RF_CTL_HEALTH_FENCE. */
 #define RF_HEALTH_FENCE 0x08000000u
 

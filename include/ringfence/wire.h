@@ -19,6 +19,7 @@
  *
  * A daemon leaves with its host a last heartbeat without entries, RF_HEALTH_DIED in it,
  * that goes out when the process has ended: nobody need wait for its silence.
+ * Or one with RF_HEALTH_RESTARTING: the next daemon is awaited for echo_held_us.
  *
  * A message is one rf_wire_message header and the body of its kind.
  * All integers little-endian. A datagram of any other size than its kind and

@@ -25,3 +25,13 @@ bench-scale: all
 # PROFILE= one of them alone.
 bench-steady: all
 	@tests/bench/steady $(or $(MINUTES),5) $(PROFILE)
+
+# RESTARTS=N restarts, and as many kills. FENCE=gate or reservation: in emulated machines.
+RESTARTS ?= 100
+restart_target = tests/bench/restart $(RESTARTS)
+restart_gate = RF_VM_APPEND=rf.restarts=$(RESTARTS) tests/vm/run $(lastword $(VM)):cluster
+restart_reservation = tests/vm/san-restart $(lastword $(VM)) $(RESTARTS)
+
+.PHONY: bench-restart
+bench-restart: all $(if $(filter gate reservation,$(FENCE)),$(vm_bin))
+	@$(or $(restart_$(or $(FENCE),target)),$(error FENCE is target, gate or reservation))

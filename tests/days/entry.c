@@ -15,10 +15,12 @@ bool __wrap_rf_storage_answers(struct daemon *d);
 int __wrap_rf_storage_await(struct daemon *d, const char *socket, const char *why);
 int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg);
+int __wrap_rf_restart_begin(struct daemon *d);
+int __wrap_rf_restart_decline(struct daemon *d);
 int __wrap_rf_last_will_start(struct rf_last_will **will);
 void __wrap_rf_last_will_net(struct rf_last_will *will, const struct rf_net *net);
-void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, const uint8_t *datagram,
-			     size_t len);
+void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, unsigned which,
+			     const uint8_t *datagram, size_t len);
 void __real_rf_log_decision(const struct rf_decision *d, const char *volume, const char *area,
 			    struct rf_repeats *repeats, char *text, size_t bytes);
 void __wrap_rf_log_decision(const struct rf_decision *d, const char *volume, const char *area,
@@ -68,6 +70,18 @@ int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 	return days_helper(h, name, work, arg);
 }
 
+/* These hosts have no stand-in: every daemon joins anew. Lives that go on: tests/sim. */
+int __wrap_rf_restart_begin(struct daemon *d)
+{
+	(void)d;
+	return RF_EXIT_YES;
+}
+
+int __wrap_rf_restart_decline(struct daemon *d)
+{
+	return __wrap_rf_restart_begin(d);
+}
+
 /* Kept by the host, which outlives its daemon. */
 int __wrap_rf_last_will_start(struct rf_last_will **will)
 {
@@ -81,11 +95,12 @@ void __wrap_rf_last_will_net(struct rf_last_will *will, const struct rf_net *net
 	(void)net;
 }
 
-void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, const uint8_t *datagram,
-			     size_t len)
+void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, unsigned which,
+			     const uint8_t *datagram, size_t len)
 {
 	(void)will;
 	(void)area; /* there is one */
+	(void)which;
 	days_will(datagram, len);
 }
 

@@ -247,11 +247,11 @@ void days_will(const uint8_t *datagram, size_t len)
 {
 	struct host *h = running->host;
 
-	if (len > sizeof(h->will))
+	if (len > sizeof(h->will[0]))
 		abort();
 	if (len)
-		memcpy(h->will, datagram, len);
-	h->will_len = (uint32_t)len;
+		memcpy(h->will[RF_WILL_DIED], datagram, len);
+	h->will_len[RF_WILL_DIED] = (uint32_t)len;
 }
 
 /* ---- what it hears ---- */

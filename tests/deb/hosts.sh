@@ -29,6 +29,7 @@ host_begins() {
 	[ -n "${MACHINE_DEVICES[*]}" ] || machine_device "$LAB_AREA"
 	expect_exit 0 units_install
 	units_conf
+	printf '[restart]\ncrash-window = 0\n' | in_machine sh -c 'cat >/etc/ringfence/conf.d/crashes.conf'
 	app_unit | in_machine sh -c 'cat >/lib/systemd/system/app.service'
 	units_bound | in_machine sh -c 'cd /etc/systemd/system && mkdir app.service.d && cat >app.service.d/leader.conf'
 	printf '[Unit]\nAllowIsolate=yes\nWants=ringfenced.service\n' |
@@ -143,9 +144,8 @@ for host in 1 2; do
 	ends "its package is upgraded where it runs" expect_exit 0 on_host deb-systemd-invoke restart app.service
 	ends "it crashes" crash $host app.service
 	expect "a crash moves nothing" [ "$HOST" = $host ]
-	ends "the daemon crashes" daemon_crashes $host
-	moves_to $host
-	ends "ringfence is upgraded" expect_exit 0 on_machine $host units_install next
+	stays "the daemon crashes" daemon_crashes $host
+	stays "ringfence is upgraded" expect_exit 0 on_machine $host units_install next
 	expect "the new version" [ "$(on_machine $host in_machine ringfenced --version)" = "ringfenced $NEXT" ]
 done
 moves_to 1

@@ -75,12 +75,23 @@ stops() {
 stopped_after() {
 	[ "$(stops)" -gt "$1" ]
 }
-# dies HOW WORDS: the daemon ends, systemd ends what depended on it, starts it again.
+# goes_on WORDS COMMAND...: another daemon, with the same epoch; what is bound notices nothing.
+goes_on() {
+	local words=$1 was old
+	was="$(epoch_here) $(property app.service MainPID)" old=$(daemon_pid)
+	shift
+	expect_exit 0 "$@"
+	must 15 "$words: another daemon" eval "[[ \$(daemon_pid) != @(0|$old) ]]"
+	must 15 "$words: active again" unit_is ringfenced.service active
+	up_here "$words"
+	expect "$words: the same epoch and process" [ "$(epoch_here) $(property app.service MainPID)" = "$was" ]
+}
+# dies HOW WORDS [WHOM]: its life ends, and so does what depended on it; systemd starts it again.
 dies() {
 	local n down
 	n=$(property ringfenced.service NRestarts)
 	down=$(stops)
-	in_machine kill "-$1" "$(daemon_pid)"
+	in_machine systemctl kill "--kill-whom=${3:-main}" "--signal=$1" ringfenced.service
 	must 15 "$2: systemd starts it again" restarts "$n"
 	must 15 "$2: what is bound to the target was stopped" stopped_after "$down"
 	must 20 "$2: active again" unit_is ringfenced.service active
@@ -246,7 +257,10 @@ expect_exit 0 in_machine systemctl reload ringfenced.service
 expect "the same daemon" [ "$(daemon_pid)" = "$before" ]
 expect "which still leads" leads_here
 
-dies KILL "killed"
+goes_on "restarted" in_machine systemctl restart ringfenced.service
+goes_on "aborted as by its watchdog" in_machine kill -ABRT "$(daemon_pid)"
+dies KILL "killed right after that"
+must 5 "it says why" said_in_journal '^restart-failed .*second time'
 lead_there "after a crash of the daemon"
 expect "what a hook has mounted stays" in_machine findmnt -t tmpfs /run/mounted
 lead_here "after a restart"
@@ -258,7 +272,7 @@ in_machine sh -c 'mkdir /run/systemd/system/ringfenced.service.d &&
 	printf "[Service]\nTimeoutStartSec=1500ms\nWatchdogSec=2\n" \
 	>/run/systemd/system/ringfenced.service.d/short.conf'
 expect_exit 0 in_machine systemctl daemon-reload
-dies KILL "killed, and slow to start"
+dies KILL "killed with all its helpers, and slow to start" all
 took=$((($(property ringfenced.service ActiveEnterTimestampMonotonic) - \
 	$(property ringfenced.service ExecMainStartTimestampMonotonic)) / 1000))
 say "EXTEND_TIMEOUT_USEC: a start of $took ms with a limit of 1500 ms"
@@ -289,6 +303,7 @@ expect_exit 0 in_machine /var/lib/dpkg/info/ringfence.postinst configure 0.1.0
 grep -q 'health.conf:2: interval' "$LAB/out" || lab_fail "postinst: $(cat "$LAB/out")"
 expect "the old daemon goes on" [ "$(daemon_pid)" = "$old" ]
 in_machine rm /etc/ringfence/conf.d/health.conf
+in_machine rm /run/ringfence/ringfenced.sock.lock # as that release, which keeps no life
 hold
 units_install next >"$LAB/upgrade" 2>&1 </dev/null &
 upgrade=$!

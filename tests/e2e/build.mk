@@ -42,6 +42,9 @@ E2E_TESTS := \
 	tests/e2e/identity.sh \
 	tests/e2e/put-back.sh \
 	tests/e2e/restart.sh \
+	tests/e2e/resume.sh \
+	tests/e2e/resume-changed.sh \
+	tests/e2e/resume-not.sh \
 	tests/e2e/crash-marker.sh \
 	tests/e2e/alone.sh \
 	tests/e2e/hostile.sh \

@@ -12,6 +12,10 @@ where() {
 	tail -n "+$(($1 + 1))" "$LAB/heard" | grep -nE -- "$2" | head -n 1 | cut -d : -f 1
 }
 
+lab_conf_more() {
+	printf '[restart]\nafter-crash = no\n'
+}
+
 lab_begin 1
 notify_listen 400000
 lab_target

@@ -17,7 +17,7 @@ FUZZ_SRC_fuzz_config := $(addprefix daemon/config/,check.c complain.c config.c g
 FUZZ_LIB_fuzz_config := -linih
 FUZZ_SRC_fuzz_control := daemon/control/server.c daemon/control/state_requests.c \
 	daemon/control/answers.c daemon/control/client.c daemon/control/verbs.c \
-	daemon/control/listen.c daemon/control/seats.c
+	daemon/control/listen.c daemon/control/kept.c daemon/control/seats.c
 FUZZ_LIB_fuzz_control := -DRF_CONTROL_CLIENTS_MAX=32u -DRF_CONTROL_STAY_MAX=32u
 FUZZ_SRC_fuzz_core := $(wildcard daemon/core/*.c) $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_datagram := daemon/io/seal.c daemon/common/secret.c

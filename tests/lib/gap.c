@@ -10,6 +10,7 @@
  *   rf-gap --newest LOG...     the newest epoch that wrote, 0 if none did.
  *   rf-gap --changes LOG...    one line for each epoch that wrote after another.
  *   rf-gap --last LOG...       boot clock at the end of the last accepted write.
+ *   rf-gap --pause LOG...      the longest time between two accepted writes of one epoch, ms.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,7 +31,7 @@ struct span { /* accepted writes of one epoch, by their ends */
 
 static struct span *span;
 static size_t spans;
-static uint64_t after_ns;
+static uint64_t after_ns, pause_ns;
 static uint64_t before_epoch; /* newest epoch that wrote until after_ns */
 
 static struct span *of(uint64_t epoch)
@@ -61,6 +62,8 @@ static void take(const struct entry *e)
 	s = of(e->epoch);
 	if (!s->first_ns || e->ended_ns < s->first_ns)
 		s->first_ns = e->ended_ns;
+	if (s->last_ns && e->ended_ns > s->last_ns + pause_ns)
+		pause_ns = e->ended_ns - s->last_ns;
 	if (e->ended_ns > s->last_ns)
 		s->last_ns = e->ended_ns;
 	s->node = e->node;
@@ -151,7 +154,9 @@ int main(int argc, char **argv)
 		return print_changes();
 	if (argc > 2 && !strcmp(verb, "--last"))
 		return print_last();
+	if (argc > 2 && !strcmp(verb, "--pause"))
+		return printf("%.1f\n", (double)pause_ns / 1e6) < 0;
 	fprintf(stderr, "usage: rf-gap --after NS | --newer EPOCH | --newest | --changes | "
-			"--last LOG...\n");
+			"--last | --pause LOG...\n");
 	return 64;
 }

@@ -32,8 +32,9 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/state", "node control hooks"),
     ("daemon/metrics", "disks state watchdog"),
     ("daemon/reload", "disks hooks fence/key.c"),
+    ("daemon/restart", "state watchdog"),
     # starts them and joins them
-    ("daemon", "health metrics reload"),
+    ("daemon", "health metrics reload restart"),
 
     # the fences trust no daemon: they read for themselves what lies on the disks
     ("fence/dm", ""),

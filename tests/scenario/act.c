@@ -60,6 +60,7 @@ static void cluster(struct script *s)
 		a.fence[v] = fence && !strcmp(fence, "target") ? FENCE_TARGET : FENCE_GATE;
 	if (!writes || strcmp(writes, "on"))
 		a.write_every_ns = 1ull << 60;
+	a.restarts = option_number(s, "restarts", 0);
 	a.weight[F_IMPOSTOR] = 1; /* room for a twin */
 	world_reset(s->w, option_number(s, "seed", 1), &a);
 	no_vote = (uint32_t)option_number(s, "no-vote", 0);
@@ -135,7 +136,7 @@ static void die(struct script *s)
 
 	buried(s, h);
 	host_kill(s->w, h);
-	net_will(s->w, h);
+	net_will(s->w, h, RF_WILL_DIED);
 }
 
 static void reboot(struct script *s)

@@ -28,6 +28,7 @@ RF_SIM_SOURCES := \
 	tests/sim/replace.c \
 	tests/sim/scale.c \
 	tests/sim/snapshot.c \
+	tests/sim/standin.c \
 	tests/sim/target.c \
 	tests/sim/twins.c \
 	tests/sim/world.c \
@@ -47,6 +48,7 @@ sim: $(B)/bin/rf-sim
 
 check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..2400 --jobs 2
+	@$(B)/bin/rf-sim --seeds 1..500 --jobs 2 --profile restarts
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile rollback
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile replace --outcomes

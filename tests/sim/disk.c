@@ -511,14 +511,45 @@ static void orphan(struct world *w, struct disk_op *op)
 	after(w, op->land, EV_OP, op->host, op->index, op->serial, 0);
 }
 
+static bool is_of(const struct disk_op *op, const struct host *h)
+{
+	return op->used && op->host == h->index && op->life == h->life && !op->orphan;
+}
+
 void disk_orphan(struct world *w, struct host *h)
 {
 	for (uint32_t i = 0; i < w->ops; i++) {
 		struct disk_op *op = w->op[i];
 
-		if (op->used && op->host == h->index && op->life == h->life && !op->orphan)
+		if (is_of(op, h))
 			orphan(w, op);
 	}
+}
+
+uint64_t disk_outlive(struct world *w, struct host *h, uint64_t limit_ns)
+{
+	uint64_t completed = w->now;
+
+	for (uint32_t i = 0; i < w->ops; i++) {
+		struct disk_op *op = w->op[i];
+
+		if (!is_of(op, h) || !op->writes)
+			continue;
+		completed = op->end > completed ? op->end : completed;
+		/* it may have been put off until its daemon wakes */
+		after(w, w->now + 1, EV_OP, op->host, op->index, ++op->serial, 0);
+	}
+	return completed - w->now > limit_ns ? NEVER : completed;
+}
+
+void disk_write_now(struct world *w, struct host *h, uint32_t disk, uint64_t offset,
+		    uint8_t *record)
+{
+	land(w, &(struct disk_op){.host = h->index,
+				  .disk = disk,
+				  .write_stride = (uint32_t)(offset / w->super.id.stride_bytes),
+				  .data = record,
+				  .data_len = RF_RECORD_BYTES});
 }
 
 static uint64_t sooner(struct world *w, uint64_t at, uint64_t limit)

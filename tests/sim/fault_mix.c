@@ -584,10 +584,27 @@ static uint32_t draw_profile(struct rng *r)
 	return i;
 }
 
+/* Beside the faults of any other mix daemons die at any step, and most are back in time. */
+static void add_restarts(struct fault_mix *a, uint64_t seed)
+{
+	struct rng r;
+
+	rng_seed(&r, seed);
+	a->restarts = true;
+	a->restart_ppm = (uint32_t)rng_scale(&r, 1000, 20000);
+	a->restart_min_ns = MS;
+	a->restart_max_ns = rng_scale(&r, 20 * MS, 4ull * a->timing.lease_ms * MS);
+}
+
 int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)
 {
 	struct rng r;
 
+	if (profile && !strcmp(profile, "restarts")) {
+		fault_mix_draw(a, seed, NULL);
+		add_restarts(a, seed);
+		return 0;
+	}
 	rng_seed(&r, seed ^ 0x61746c6173ull);
 	swarm(a, &r);
 	if (!profile && rng_below(&r, 3) == 0) { /* a third of the seeds is steered */

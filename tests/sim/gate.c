@@ -264,6 +264,8 @@ void fence_answer(struct world *w, struct host *h, uint32_t life, uint32_t volum
 {
 	uint64_t delay = w->mix.scripted ? 1000 : rng_range(&w->rng, 1000, 300000);
 
+	if (verb == RF_FENCE_REVOKE && (result == RF_FENCE_OK || result == RF_FENCE_STALE))
+		standin_revoked(h, volume, epoch);
 	if (h->life == life && h->alive)
 		after(w, w->now + delay, EV_ANSWER, h->index,
 		      volume | verb << 16 | result << 24, epoch, 0);

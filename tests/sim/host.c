@@ -95,11 +95,12 @@ static void port_will(void *world, const struct rf_effect *e)
 {
 	struct host *h = world;
 
-	if (e->send.len + sizeof(struct rf_wire_envelope) + RF_WIRE_TAG_BYTES > sizeof(h->will))
+	if (e->send.len + sizeof(struct rf_wire_envelope) + RF_WIRE_TAG_BYTES >
+	    sizeof(h->will[0]))
 		abort();
 	if (!dead(h))
-		h->will_len =
-			(uint32_t)rf_seal_close(h->seal, 0, h->will, e->send.data, e->send.len);
+		h->will_len[e->send.will] = (uint32_t)rf_seal_close(
+			h->seal, 0, h->will[e->send.will], e->send.data, e->send.len);
 }
 
 static void note_seen(struct host *h, const struct rf_decision *d)
@@ -123,7 +124,7 @@ static void port_say(void *world, const struct rf_decision *d)
 		rf_decision_format(line, sizeof(line), d, NULL);
 		trace(w, "n%u %s", h->id, line);
 	}
-	if (d->code == RF_SAY_JOINED) {
+	if (d->code == RF_SAY_JOINED || d->code == RF_SAY_RESUMED) {
 		h->joined = true;
 		h->joined_at = w->now;
 	}
@@ -172,7 +173,11 @@ static void configure(struct world *w, struct host *h, struct rf_core_config *cf
 	memset(cfg, 0, sizeof(*cfg));
 	cfg->super = w->super;
 	cfg->node = h->id;
-	cfg->incarnation = h->incarnation = rng_next(&w->rng) | 1;
+	cfg->life = h->standin.life;
+	cfg->restart_ms = w->mix.restarts ? w->super.timing.lease_ms : 0;
+	if (!cfg->life)
+		h->incarnation = rng_next(&w->rng) | 1;
+	cfg->incarnation = h->incarnation;
 	cfg->seed = rng_next(&w->rng);
 	cfg->unix_ns = UNIX_START_NS + w->now;
 	cfg->now_ns = h->last_ns = host_clock(w, h);
@@ -206,12 +211,20 @@ void host_start(struct world *w, struct host *h)
 		.say = port_say,
 		.halt = port_halt,
 		.wake = port_wake,
+		.keep = w->mix.restarts ? standin_keep : NULL,
 	};
 	static struct rf_core_config cfg;
 	struct rf_event e = {.kind = RF_EV_TICK};
 
 	if (h->alive || h->absent)
 		return;
+	if (!host_current(w, h))
+		standin_end(h);
+	if (h->standin.stage && h->standin.stage != STANDIN_WAITS) {
+		after(w, w->now + STANDIN_LOOK_NS, EV_START, h->index, 0, h->life, 0);
+		return;
+	}
+	h->standin.stage = STANDIN_SLEEPS;
 	h->life++;
 	h->started = w->now;
 	h->alive = true;
@@ -223,7 +236,9 @@ void host_start(struct world *w, struct host *h)
 		return;
 	}
 	configure(w, h, &cfg);
-	net_born(w, h);
+	memset(h->will_len, 0, sizeof(h->will_len));
+	if (!cfg.life)
+		net_born(w, h);
 	trace(w, "host %u (n%u) starts life %u, incarnation %llx", h->index, h->id, h->life,
 	      (unsigned long long)h->incarnation);
 	if (!h->memory)
@@ -252,13 +267,19 @@ static void restart_later(struct world *w, struct host *h)
 
 static void end(struct world *w, struct host *h)
 {
+	bool outlived = standin_begin(w, h);
+
 	if (w->program)
 		w->program->end(w, h);
-	disk_orphan(w, h);
+	if (!outlived) {
+		standin_end(h);
+		disk_orphan(w, h);
+	}
 	h->alive = h->joined = false;
 	h->paused_until = 0;
 	for (uint32_t v = 0; v < w->super.volumes; v++)
-		gate_orphan(w, h, v);
+		if (!outlived)
+			gate_orphan(w, h, v);
 	w->tally.kills++;
 	oracle_died(w, h);
 	restart_later(w, h);
@@ -272,8 +293,9 @@ void host_kill(struct world *w, struct host *h)
 	if (h->vm_paused)
 		host_resume(w, h);
 	end(w, h);
-	if (w->phase == PHASE_FAULTS && !w->mix.scripted && rng_below(&w->rng, 2))
-		net_will(w, h); /* or what would send it was killed, too */
+	if (w->phase == PHASE_FAULTS && !w->mix.scripted && !h->standin.stage &&
+	    rng_below(&w->rng, 2))
+		net_will(w, h, RF_WILL_DIED); /* or what would send it was killed, too */
 }
 
 /* New kernel: gate and boot clock begin anew. */
@@ -282,6 +304,7 @@ void host_reboot(struct world *w, struct host *h)
 	trace(w, "host %u (n%u) reboots", h->index, h->id);
 	if (h->vm_paused)
 		host_resume(w, h);
+	standin_end(h);
 	if (h->alive)
 		end(w, h);
 	gate_reboot(w, h);
@@ -340,6 +363,9 @@ void host_event(struct world *w, struct host *h, struct rf_event *e)
 	h->last_ns = now;
 	e->now_ns = now;
 	e->unix_ns = UNIX_START_NS + w->now;
+	if (h->standin.life && h->standin.life->incarnation && w->phase == PHASE_FAULTS &&
+	    rng_ppm(&w->rng, w->mix.restart_ppm))
+		h->kill_at = 1 + (uint32_t)rng_below(&w->rng, 6);
 	h->calls = 0;
 	w->tally.steps++;
 	w->stepping = h;

@@ -78,7 +78,6 @@ void net_born(struct world *w, struct host *h)
 	if (h->seal)
 		rf_seal_free(h->seal);
 	h->seal = NULL;
-	h->will_len = 0;
 	if (rf_seal_open(&h->seal, h->incarnation, rng_next(&w->rng)) < 0)
 		abort();
 	rf_seal_keys(h->seal, &keys);
@@ -129,11 +128,11 @@ void net_send(struct world *w, struct host *h, const struct rf_effect *e)
 	cast(w, h, p, e->send.to);
 }
 
-void net_will(struct world *w, struct host *h)
+void net_will(struct world *w, struct host *h, enum rf_will which)
 {
-	if (h->will_len)
-		net_datagram(w, h, h->will, h->will_len);
-	h->will_len = 0;
+	if (h->will_len[which])
+		net_datagram(w, h, h->will[which], h->will_len[which]);
+	h->will_len[which] = 0;
 }
 
 /* Sealed already, by a program that does so itself. */

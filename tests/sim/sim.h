@@ -53,6 +53,7 @@ enum event_kind {
 	EV_SCRIPT,   /* a scenario goes on */
 	EV_REPLACE,  /* a blank disk in the place of one that died is filled */
 	EV_REPAIR,   /* all nodes were stopped for so long that nothing is under way */
+	EV_STANDIN,  /* what outlives a daemon looks around */
 };
 
 struct happening {
@@ -164,6 +165,15 @@ struct target { /* of one volume: enforcement at the storage */
 
 /* ---- hosts ---- */
 
+#define STANDIN_LOOK_NS 4000000ull
+
+struct standin {
+	enum { STANDIN_SLEEPS, STANDIN_TELLS, STANDIN_WAITS, STANDIN_CLOSES } stage;
+	struct rf_life *life;
+	uint64_t until;     /* the end of this stage */
+	uint64_t completed; /* the kernel is done with what the daemon submitted */
+};
+
 struct host {
 	struct world *world;
 	uint32_t index, id;
@@ -183,8 +193,9 @@ struct host {
 	uint64_t wake_ns, wake_serial;
 	uint64_t started, joined_at;
 	struct rf_seal *seal;
-	uint8_t will[256]; /* sealed: goes out when the daemon dies and its host lives */
-	uint32_t will_len;
+	uint8_t will[RF_WILLS][256]; /* sealed: for when the daemon dies on a living host */
+	uint32_t will_len[RF_WILLS];
+	struct standin standin;
 	struct path path[RF_DISKS_MAX];
 	struct gate *gate;
 	struct rf_node *node;
@@ -284,6 +295,11 @@ void disk_event(struct world *w, const struct happening *e);
 void disks_format(struct world *w);
 void disk_orphan(struct world *w, struct host *h); /* its process is dead */
 void disk_hurry(struct world *w);                  /* faults are over: nothing stays stuck */
+/* Its process is dead, and the kernel completes what it has: by when? NEVER: not within the
+ * limit, nothing was done. */
+uint64_t disk_outlive(struct world *w, struct host *h, uint64_t limit_ns);
+void disk_write_now(struct world *w, struct host *h, uint32_t disk, uint64_t offset,
+		    uint8_t *record);
 uint8_t *disk_cell(struct world *w, uint32_t disk, uint64_t offset);
 void disk_copy_region(struct world *w, uint32_t disk, uint32_t volume);
 
@@ -307,7 +323,7 @@ void net_reset(struct world *w);
 void net_send(struct world *w, struct host *h, const struct rf_effect *e);
 void net_datagram(struct world *w, struct host *h, const uint8_t *data, size_t len);
 void net_event(struct world *w, const struct happening *e);
-void net_will(struct world *w, struct host *h); /* after its death */
+void net_will(struct world *w, struct host *h, enum rf_will which); /* after its death */
 void net_replay(struct world *w);
 void net_forge(struct world *w);
 void net_born(struct world *w, struct host *h);
@@ -353,6 +369,13 @@ void host_wake(struct world *w, struct host *h, uint64_t clock_ns);
 bool host_current(const struct world *w, const struct host *h); /* of the present area */
 bool host_leads(const struct world *w, const struct host *h, uint32_t volume);
 struct host *host_leader(struct world *w, uint32_t volume);
+
+/* ---- standin.c ---- */
+void standin_keep(void *host);
+bool standin_begin(struct world *w, struct host *h); /* false: there is no life to go on */
+void standin_event(struct world *w, const struct happening *e);
+void standin_revoked(struct host *h, uint32_t volume, uint64_t epoch);
+void standin_end(struct host *h);
 
 /* ---- operator.c: people, and what runs under a leadership ---- */
 int hook_start(struct world *w, struct host *h, const struct rf_effect *e);

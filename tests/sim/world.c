@@ -88,6 +88,7 @@ static void free_hosts(struct world *w)
 		if (w->host[i].seal)
 			rf_seal_free(w->host[i].seal);
 		free(w->host[i].gate);
+		standin_end(&w->host[i]);
 		free(w->host[i].memory);
 	}
 	free(w->host);
@@ -270,6 +271,9 @@ static void dispatch(struct world *w, const struct happening *e)
 		break;
 	case EV_REPAIR:
 		repair_end(w, e->a);
+		break;
+	case EV_STANDIN:
+		standin_event(w, e);
 		break;
 	case EV_SCRIPT:
 		w->script(w->listener, e->b);

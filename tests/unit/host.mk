@@ -12,7 +12,7 @@ $(eval $(call rf_test,log,\
 	daemon/io/notify.c,librf-format,))
 RF_CONTROL_SUPPORT := tests/unit/control_support.c daemon/control/server.c \
 	daemon/control/state_requests.c daemon/control/answers.c daemon/control/client.c \
-	daemon/control/verbs.c daemon/control/listen.c daemon/control/seats.c
+	daemon/control/verbs.c daemon/control/listen.c daemon/control/kept.c daemon/control/seats.c
 $(eval $(call rf_test,control,\
 	tests/unit/test_control.c $(RF_CONTROL_SUPPORT),,))
 $(eval $(call rf_test,seats,\

@@ -10,7 +10,8 @@
  *
  *   write NAME accepted|refused ACCEPTED REFUSED LAST_SEQ_ACCEPTED STALE LOST JUDGED
  *
- * and first what the last incarnation of it had written: write NAME found SEQ.
+ * and first what the last incarnation of it had written: write NAME found SEQ. Each longest
+ * time so far between two writes that were accepted in a row: write NAME paused MS.
  *
  * With OTHER_REGION it judges: while this node leads (its promote hook makes the file
  * /tmp/lead.NAME, its demote hook or a refusal ends it) and its writes are accepted one
@@ -120,6 +121,18 @@ static void judge(void)
 	w.seen = newest;
 }
 
+static void note_pause(void)
+{
+	static uint64_t last_ms, longest_ms;
+	uint64_t now = now_ms();
+
+	if (w.run && now - last_ms > longest_ms) {
+		longest_ms = now - last_ms;
+		printf("write %s paused %" PRIu64 "\n", w.name, longest_ms);
+	}
+	last_ms = now;
+}
+
 static void attempt(void)
 {
 	char lead[64];
@@ -133,6 +146,7 @@ static void attempt(void)
 		w.since_ms = 0;
 		return;
 	}
+	note_pause();
 	w.accepted++;
 	w.last = w.seq;
 	w.run++;

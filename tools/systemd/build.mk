@@ -42,5 +42,6 @@ install-systemd: $(B)/ringfence.catalog
 	$(call rf_install_paths,$(UDEVRULESDIR),61-ringfence.rules,tools/udev/61-ringfence.rules)
 	$(call rf_install,0644,$(CATALOGDIR),$(B)/ringfence.catalog)
 	$(call rf_install,0644,$(DATADIR)/systemd,$(addprefix tools/systemd/hooks-,chroot.conf modules.conf reboot.conf))
+	$(call rf_install,0755,$(DATADIR)/systemd,tools/systemd/daemon-ends)
 	$(call rf_install,0755,$(SYSCONFDIR)/ringfence/hooks.d,tools/systemd/50-systemd)
 	$(if $(DESTDIR),,@tools/systemd/prepare '$(SYSUSERSDIR)/ringfence.conf' '$(TMPFILESDIR)/ringfence.conf')

@@ -13,6 +13,8 @@ modprobe veth
 modprobe bridge
 mkdir -p /tmp/rf /var/run /run
 
+restarts=$(sed -n 's/.*rf.restarts=\([0-9]*\).*/\1/p' /proc/cmdline) # make bench-restart
+
 ip netns add b
 ip -n b link add br0 type bridge mcast_snooping 0
 ip -n b link set br0 up
@@ -36,6 +38,9 @@ for i in 1 2 3; do
 		area = /dev/mapper/low$i
 		fence = gate
 		gate = gate$i
+		[restart]
+		after-crash = $([ -n "$restarts" ] && echo yes || echo no)
+		crash-window = 0
 	END
 done
 
@@ -147,10 +152,39 @@ agreed() {
 	done
 }
 
+# The leader's daemon ends by this signal, and the next one goes on.
+restart() {
+	kill "-$1" "$(node_pid $leader)"
+	wait "$(node_pid $leader)" 2>/dev/null
+	start_node $leader
+	until_true 10000 leads $leader || not_ok "$1: node $leader does not go on: $(tail -n 5 /tmp/rf/$leader.log)"
+}
+bench_restart() {
+	until_true 20000 agreed || not_ok "the nodes do not agree"
+	first=$(field epoch gate$leader)
+	for _ in $(seq $restarts); do
+		restart USR2
+		restart KILL
+	done
+	changed=$(($(field epoch gate$leader) - first))
+	refused=$(rf-check --device /dev/ram0 --offset "$offset" --blocks 64 /tmp/rf/*.writes | sed -n 's/.* refused=\([0-9]*\).*/\1/p')
+	is "bench-restart: restarts=$restarts kills=$restarts epochs_changed=$changed refused=$refused longest_write_pause_ms=$(rf-gap --pause /tmp/rf/*.writes)" \
+		"0 0 $((2 * restarts))" "$changed $refused $(grep -c ' resumed ' /tmp/rf/$leader.log)"
+}
+fault_nobody_comes() { # it steps aside, and no daemon follows
+	kill -USR2 "$(node_pid $old)"
+	wait_leader "no next daemon" 30000 $old
+	is "no next daemon: the gate shut" shut "$(field state gate$old)"
+	start_node $old
+}
+
 wait_leader "start" 15000
 writing "start"
 minutes=$(sed -n 's/.*rf.minutes=\([0-9]*\).*/\1/p' /proc/cmdline)
-if [ -z "$minutes" ]; then
+if [ -n "$restarts" ]; then
+	bench_restart
+	inject nobody_comes
+elif [ -z "$minutes" ]; then
 	for f in ${FAULTS:-kill stop orphan fencer freeze stall cut resign}; do inject $f; done
 else
 	end=$(($(clock) + minutes * 60000000000))

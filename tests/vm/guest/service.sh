@@ -71,7 +71,7 @@ inside ringfence resign vol0 --wait 10s >/tmp/resign 2>&1
 is "resigned: a write is refused" ENODEV "$(io write 0 1)"
 leading "again"
 
-# ---- killed: nobody shuts the gate but itself ----
+# ---- killed: the next one has gate and watchdog ----
 
 n=$(property NRestarts)
 inside kill -KILL "$main"

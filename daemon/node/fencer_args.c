@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the fencer of a volume is started with. */
+#include "fencer_args.h"
+#include "daemon/common/helper.h"
+#include "daemon/format/timing.h"
+
+bool rf_fencer_needed(const struct rf_config_volume *v)
+{
+	return v->fences > 1 || rf_driver_facts(v->way[0])->can;
+}
+
+/* One fence: its driver itself. Several: the chain, which has a process for each. */
+void rf_fencer_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i, bool first)
+{
+	const struct rf_config_volume *v = &d->config.volume[i];
+	const struct rf_super *super = &d->managed[i].member->area.super;
+	bool chain = v->fences > 1;
+
+	a->n = 0;
+	rf_fence_arg(a, "%s", rf_helper_path("ringfence-fencer"));
+	if (chain) { /* as long as is waited for the answer, see port_fence */
+		rf_fence_arg(a, "chain");
+		rf_fence_arg(a, "evict-ms=%u", rf_timing_answer_ms(&super->timing));
+		rf_fence_arg(a, "grant-ms=%u", super->timing.lease_ms);
+	}
+	for (uint32_t w = 0; w < v->fences; w++) {
+		const struct rf_driver_facts *f = rf_driver_facts(v->way[w]);
+
+		rf_fence_arg(a, chain ? "driver=%s" : "%s", f->name);
+		if (f->can)
+			rf_fence_args_driver(a, &d->config, v, f, super, d->managed[i].number);
+		if (first && !chain && f->takes & RF_TAKES_FIRST)
+			rf_fence_arg(a, "first=1");
+	}
+}

@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The running daemon's part in a restart, see restart.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon/control/listen.h"
+#include "daemon/format/timing.h"
+#include "daemon/hooks/hooks.h"
+#include "daemon/io/notify.h"
+#include "daemon/log/give_up.h"
+#include "daemon/log/log.h"
+#include "daemon/state/leader_state.h"
+#include "daemon/watchdog/policy.h"
+#include "kept.h"
+#include "ringfence/error.h"
+
+#define QUIET_LOOK_NS RF_MS_NS
+#define QUIET_LIMIT_NS (2000 * RF_MS_NS)
+#define DATAGRAMS_A_STEP (1u << 16) /* more than are sealed behind the count that is kept */
+
+static struct {
+	void (*resumed)(struct daemon *d);
+	struct rf_packets packets;
+	struct rf_handoff heard;
+	struct rf_timer aside;
+	uint64_t aside_until_ns;
+} on_loop;
+
+/* ---- the start ---- */
+
+/* Only by who has the control socket: that is one daemon. */
+static void open_door(struct daemon *d)
+{
+	struct rf_restart *r = d->restart;
+	char err[512];
+
+	if (r->listen >= 0 || !d->config.restart.within_ms)
+		return;
+	unlink(rf_kept_path(d, "restart"));
+	r->listen = rf_listen(rf_kept_path(d, "restart"), getegid(), err, sizeof(err));
+	if (r->listen < 0) {
+		rf_log(RF_LOG_WARNING, "%s: a restart of this daemon costs a failover", err);
+		return;
+	}
+	chmod(rf_kept_path(d, "restart"), 0600);
+	r->lock = open(rf_kept_path(d, "lock"), O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
+		       0600);
+	if (r->lock >= 0)
+		flock(r->lock, LOCK_SH);
+}
+
+static bool restarted_after_crash(const struct daemon *d)
+{
+	uint8_t wish = d->config.restart.after_crash;
+
+	return d->restart->listen >= 0 &&
+	       (wish == RF_AFTER_CRASH_AUTO ? rf_notify_wanted() : wish == RF_AFTER_CRASH_YES);
+}
+
+/* What only a new incarnation mends. */
+static const char *spent(const struct daemon *d)
+{
+	if (d->helper_died || d->heartbeat_lost || d->restored)
+		return "it had asked for a new start";
+	if (d->restart->left_behind)
+		return "a volume of an earlier configuration is not closed yet";
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		if (d->managed[i].fencer_hangs)
+			return "a fencer does not answer";
+	return NULL;
+}
+
+static void note_daemon(struct daemon *d)
+{
+	struct rf_kept *k = d->restart->kept;
+
+	d->restart->spent = spent(d);
+	k->hooks = rf_hooks_live(d->hooks) ? rf_hooks_fd(d->hooks) : -1;
+	k->hooks_pending = rf_hooks_pending(d->hooks);
+	k->hooks_version = rf_hooks_version();
+}
+
+static int cannot(const char *what, int error)
+{
+	char text[160];
+
+	snprintf(text, sizeof(text), "%s: %s", what, rf_error_text(error));
+	return rf_give_up(RF_EXIT_AGAIN, text);
+}
+
+int rf_restart_begin(struct daemon *d)
+{
+	struct rf_restart *r = d->restart = rf_kept_open(d);
+	int code;
+
+	if (!r || pipe2(r->completed, O_CLOEXEC) != 0)
+		return cannot("nothing can be kept for a restart", errno);
+	code = rf_adopt(d);
+	if (code || d->leaving)
+		return code;
+	note_daemon(d);
+	r->expected = r->kept->until_ns != 0; /* should this start fail, there is the next */
+	r->standin = rf_standin_start(d);
+	if (r->standin < 0)
+		return cannot("the helper ringfence-will cannot be started", -r->standin);
+	if (r->expected)
+		open_door(d);
+	return RF_EXIT_YES;
+}
+
+int rf_restart_decline(struct daemon *d)
+{
+	return rf_adopt(d);
+}
+
+void rf_restart_member(struct member *p, struct rf_core_config *cfg)
+{
+	struct daemon *d = p->daemon;
+	const struct rf_life *life;
+
+	if (!d->restart)
+		return;
+	cfg->restart_ms = d->config.restart.within_ms;
+	life = rf_kept_life(d->restart->kept, p->index);
+	if (!life->incarnation)
+		return;
+	p->resuming = true;
+	cfg->life = life;
+	cfg->incarnation = life->incarnation;
+	rf_seal_resume(d->seal, p->index, life->incarnation,
+		       d->restart->kept->datagrams + DATAGRAMS_A_STEP);
+}
+
+struct rf_fencer_kept *rf_restart_fencer(const struct daemon *d, uint32_t volume)
+{
+	return d->restart ? &d->restart->kept->volume[volume].fencer : NULL;
+}
+
+struct rf_control_kept *rf_restart_control(const struct daemon *d)
+{
+	return d->restart ? &d->restart->kept->control : NULL;
+}
+
+bool rf_restart_was_open(const struct daemon *d, uint32_t volume)
+{
+	return d->restart && rf_kept_leadership(d->restart->kept, volume)->open;
+}
+
+/* ---- volumes that were left to the last stand-in ---- */
+
+bool rf_restart_left_behind(const struct member *p, uint32_t number)
+{
+	return p->daemon->restart && rf_bit_get(p->daemon->restart->left[p->index], number);
+}
+
+static void answer_revoke(struct member *p, uint32_t number, enum rf_fence_result result)
+{
+	struct rf_restart *r = p->daemon->restart;
+	struct rf_event e = {
+		.kind = RF_EV_FENCE,
+		.fence = {.volume = number, .verb = RF_FENCE_REVOKE, .result = result}};
+
+	if (!rf_restart_left_behind(p, number))
+		return;
+	e.fence.epoch = rf_kept_life(r->kept, p->index)->volume[number].epoch;
+	if (result == RF_FENCE_OK) {
+		rf_bit_set(r->left[p->index], number, false);
+		r->left_behind--;
+	}
+	rf_member_event(p, &e);
+}
+
+static void last_said(void *daemon, int fd[RF_HELPER_FDS])
+{
+	struct daemon *d = daemon;
+	uint32_t index = on_loop.heard.index;
+	uint32_t area = d->restart->area_was[index / RF_VOLUMES_MAX % RF_AREAS_MAX];
+
+	(void)fd;
+	if (on_loop.heard.word == RF_HANDOFF_CLOSED && area < d->members)
+		answer_revoke(d->member[area], index % RF_VOLUMES_MAX, RF_FENCE_OK);
+}
+
+static void last_ended(void *daemon)
+{
+	struct daemon *d = daemon;
+
+	for (uint32_t a = 0; a < d->members; a++)
+		for (uint32_t i = 0; i < d->member[a]->area.super.volumes; i++)
+			answer_revoke(d->member[a], i, RF_FENCE_FAILED);
+}
+
+/* ---- resuming ---- */
+
+/* Nothing is closed or told: the stand-in has it all. */
+__attribute__((noreturn)) static void exit_as_it_is(struct daemon *d, int code)
+{
+	for (uint32_t a = 0; a < d->members; a++)
+		if (d->member[a]->resuming && d->member[a]->halted)
+			rf_kept_life(d->restart->kept, a)->resumable = false;
+	rf_log_async(NULL, NULL);
+	_exit(code);
+}
+
+static void when_all_resumed(struct daemon *d)
+{
+	for (uint32_t a = 0; a < d->members; a++)
+		if (d->member[a]->resuming)
+			return;
+	d->restart->kept->until_ns = 0;
+	d->restart->expected = restarted_after_crash(d);
+	on_loop.packets = (struct rf_packets){.from = &d->restart->last,
+					      .packet = &on_loop.heard,
+					      .bytes = sizeof(on_loop.heard),
+					      .take = last_said,
+					      .died = last_ended,
+					      .owner = d};
+	rf_packets_attach(&on_loop.packets, d->loop);
+	rf_control_resumed(d->control);
+	on_loop.resumed(d);
+}
+
+static void look_resuming(struct member *p)
+{
+	struct daemon *d = p->daemon;
+	struct rf_core_self self;
+	struct rf_core_volume v;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	if (self.halted)
+		exit_as_it_is(d, RF_EXIT_AGAIN);
+	if (!self.joined)
+		return;
+	p->resuming = false;
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		if (d->managed[i].member != p)
+			continue;
+		rf_volume_now(&d->managed[i], &v);
+		d->managed[i].epoch = v.epoch;
+		if (v.role == RF_ROLE_ACTIVE)
+			rf_leader_state_load(d, i, v.epoch);
+	}
+	when_all_resumed(d);
+}
+
+void rf_restart_attach(struct daemon *d, void (*resumed)(struct daemon *d))
+{
+	struct rf_restart *r = d->restart;
+
+	if (!r) {
+		resumed(d);
+		return;
+	}
+	on_loop.resumed = resumed;
+	r->watchdog = d->policy->dog.fd;
+	r->unproven = rf_loop_hold(d->loop, r->completed[1]) != 0;
+	open_door(d);
+	when_all_resumed(d);
+}
+
+/* ---- keeping ---- */
+
+void rf_restart_keep(struct member *p)
+{
+	struct rf_restart *r = p->daemon->restart;
+
+	if (!r || !rf_core_life(rf_node_core(p->node), rf_kept_next_life(r->kept, p->index)))
+		return;
+	r->kept->datagrams = rf_seal_count(p->daemon->seal);
+	r->kept->area[p->index].newest++;
+	for (uint32_t i = 0; i < p->area.super.disk_count; i++) {
+		struct rf_restart_disk *disk = &r->disk[p->index][i];
+
+		disk->fd = rf_disks_device(p->disks, i, &disk->offset);
+	}
+}
+
+void rf_restart_stepped(struct member *p)
+{
+	struct daemon *d = p->daemon;
+
+	if (!d->restart)
+		return;
+	if (p->resuming)
+		look_resuming(p);
+	note_daemon(d);
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		d->restart->kept->volume[i].leader = d->managed[i].leader;
+		d->restart->kept->volume[i].sequence = d->managed[i].sequence;
+	}
+}
+
+/* ---- the end ---- */
+
+/* No hook runs, no client waits for an answer, no leadership begins or ends. */
+static bool settled(const struct daemon *d)
+{
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		if (d->managed[i].role > RF_ROLE_CANDIDATE &&
+		    d->managed[i].role != RF_ROLE_ACTIVE)
+			return false;
+	return !rf_hooks_pending(d->hooks) && rf_control_idle(d->control);
+}
+
+/* Whatever is not waited for is taken up as after a crash. */
+static void step_aside(struct rf_timer *t, uint64_t now_ns)
+{
+	struct daemon *d = t->owner;
+	bool at_rest = rf_log_idle();
+
+	for (uint32_t a = 0; a < d->members; a++) {
+		rf_restart_keep(d->member[a]);
+		rf_restart_stepped(d->member[a]);
+		at_rest &= rf_life_at_rest(rf_kept_life(d->restart->kept, a), false);
+	}
+	if (d->leaving)
+		return;
+	if (now_ns < on_loop.aside_until_ns + QUIET_LIMIT_NS &&
+	    !(at_rest && (settled(d) || now_ns >= on_loop.aside_until_ns))) {
+		rf_loop_timer(d->loop, t, now_ns + QUIET_LOOK_NS);
+		return;
+	}
+	rf_control_keep_all(d->control);
+	d->restart->planned = d->restart->expected = true;
+	exit_as_it_is(d, RF_EXIT_YES);
+}
+
+static const char *why_not_aside(struct daemon *d)
+{
+	struct rf_restart *r = d->restart;
+
+	if (!r || r->listen < 0)
+		return "nothing is kept, see [restart] within";
+	if (waitpid(r->standin, NULL, WNOHANG) != 0) {
+		r->standin = 0;
+		return "the helper ringfence-will has died";
+	}
+	for (uint32_t a = 0; a < d->members; a++)
+		if (!rf_kept_life(r->kept, a)->resumable)
+			return "this node has not joined, or has to join anew";
+	return spent(d);
+}
+
+bool rf_restart_step_aside(struct daemon *d)
+{
+	const char *why = why_not_aside(d);
+
+	if (why) {
+		rf_log(RF_LOG_WARNING, "restart: leaving instead: %s", why);
+		return false;
+	}
+	on_loop.aside = (struct rf_timer){.fire = step_aside, .owner = d};
+	on_loop.aside_until_ns = rf_loop_clock_ns() + QUIET_LIMIT_NS;
+	rf_loop_timer(d->loop, &on_loop.aside, rf_loop_clock_ns());
+	return true;
+}
+
+void rf_restart_end(struct daemon *d)
+{
+	struct rf_restart *r = d->restart;
+	bool left = true;
+
+	if (!r)
+		return;
+	r->expected = false;
+	unlink(rf_kept_path(d, "restart"));
+	unlink(rf_kept_path(d, "lock"));
+	for (uint32_t a = 0; a < d->members; a++)
+		left &= d->member[a]->left;
+	if (left && r->standin > 0) { /* it has nothing to say, and would hold the disks open */
+		kill(r->standin, SIGKILL);
+		waitpid(r->standin, NULL, 0);
+	}
+}

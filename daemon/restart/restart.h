@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A restart that costs nothing: the incarnation, its leaderships and sessions pass from one
+ * daemon to the next.
+ *
+ *   restart.c   the running daemon keeps what the next one needs (kept.h), and steps aside
+ *   standin.c   a process that outlives it holds that, tells the other nodes, and passes it on
+ *   wind_up.c   or ends what nobody takes: gates, sessions, hooks, slot
+ *   adopt.c     the next daemon takes it; core/resume.c goes on from there
+ *
+ * Without rf_restart_begin() all of this does nothing.
+ */
+#ifndef RF_RESTART_RESTART_H
+#define RF_RESTART_RESTART_H
+
+#include "daemon/node/daemon.h"
+
+/* ---- at the start; RF_EXIT_YES, or the exit code. d->leaving: told to end meanwhile. ---- */
+
+/* With the areas open and the hook runner started: takes over from a stand-in, if one waits,
+ * and starts this daemon's own. */
+int rf_restart_begin(struct daemon *d);
+/* The areas cannot be opened: a stand-in is to wait no longer. */
+int rf_restart_decline(struct daemon *d);
+/* Incarnation and life of a member, for its core and its datagrams. */
+void rf_restart_member(struct member *p, struct rf_core_config *cfg);
+/* Where fencer and control socket keep what outlives the daemon, and find what did. */
+struct rf_fencer_kept *rf_restart_fencer(const struct daemon *d, uint32_t volume);
+struct rf_control_kept *rf_restart_control(const struct daemon *d);
+/* The gate of this volume was opened by an earlier daemon of this incarnation. */
+bool rf_restart_was_open(const struct daemon *d, uint32_t volume);
+/* resumed: called once, when clients may ask; at once if there is nothing to resume. */
+void rf_restart_attach(struct daemon *d, void (*resumed)(struct daemon *d));
+
+/* ---- while it runs ---- */
+
+void rf_restart_keep(struct member *p);    /* rule LIFE_FIRST */
+void rf_restart_stepped(struct member *p); /* after each event */
+/* The last stand-in ends this leadership, and answers for its fence. */
+bool rf_restart_left_behind(const struct member *p, uint32_t number);
+
+/* ---- at the end ---- */
+
+/* Exits at the next quiet moment, and leaves all as it is. False: that cannot be done. */
+bool rf_restart_step_aside(struct daemon *d);
+/* This daemon ends everything itself: nothing is kept. */
+void rf_restart_end(struct daemon *d);
+
+#endif

@@ -1,0 +1,84 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# When a life does not go on: nobody comes, the daemon crashes twice, its last write hangs, or
+# nothing is to be kept. Then gates, sessions and hooks end, and others need not wait.
+# limit: 120
+. "$(dirname "$0")/../lib/lab.sh"
+. "$(dirname "$0")/../lib/restarts.sh"
+
+lab_conf_more() {
+	restart_hooks "$1"
+	printf '[restart]\nafter-crash = yes\nwithin = 2s\n'
+}
+
+leads() {
+	must 15 "somebody leads" lab_led
+	n=$LAB_LEADER
+	epoch=$(epoch_at "$n")
+	must 5 "promote" grep -q "^promote vol0 $epoch" "$LAB/events$n"
+	restart_session "$n" vol0
+}
+
+# given_away WHY
+given_away() {
+	restart_says "$n" " restart-failed .*$1"
+	session_lost "$SESSION"
+	restart_says "$n" " closed volume=vol0 node=$n epoch=$epoch "
+	expect "lost, then demote" [ "$(grep -E "^(lost|demote) vol0 $epoch\$" "$LAB/events$n" |
+		cut -d ' ' -f 1 | paste -sd ' ')" = "lost demote" ]
+}
+
+# Without a fence: only a slot that says closed spares the others the lease.
+LAB_FENCE=expiry
+lab_begin 3 --lease 60s --inflight 60s --suspect 1s --isolation 2s
+lab_path 1
+lab_nodes 1 2 3
+
+leads
+restart_ends KILL "$n"
+given_away "did not come in time"
+must 10 "another leads" lab_led_by_other "$n"
+must 5 "nothing stays behind" eval "[ -z \"\$(processes_of $n)\" ]"
+lab_node "$n"
+restart_says "$n" ' joined '
+
+leads
+restart KILL "$n"
+restart USR2 "$n"
+touch "$LAB/demote-waits"
+restart_ends KILL "$n"
+lab_node "$n"
+restart_says "$n" 'waiting for ringfence-will'
+expect "nobody leads while a hook runs" eval '! lab_led'
+rm "$LAB/demote-waits"
+given_away "crashed for the second time"
+restart_says "$n" ' joined '
+
+# Rule ONE_PROCESS: the process is gone, and its write is not.
+to_first() {
+	lab_leads 1 || { lab_led && tool "$LAB_LEADER" handover vol0 --to 1; }
+}
+writes_hang() {
+	[ "$(awk '{ print $2 }' "/sys/block/${LAB_PATH_DEV[1]##*/}/inflight")" -gt 0 ]
+}
+must 15 "node 1 leads" to_first
+leads
+lab_path_stall 1
+must 5 "a write hangs" writes_hang
+RESTART_LINE=$(lab_lines 1)
+kill -KILL "${LAB_DAEMON[1]}"
+lab_last 2.5
+expect "nothing is said of the slot" eval "! '$LAB_BIN/ringfence' slots '$LAB_AREA' | grep restarting"
+lab_path_go 1
+wait "${LAB_DAEMON[1]}" 2>/dev/null
+sed -i 's/^within.*/within = 0/' "$LAB/node1.conf"
+given_away ""
+lab_node 1
+restart_says 1 ' joined '
+
+must 15 "node 1 leads" to_first
+leads
+restart_ends USR2 1
+restart_says 1 'leaving instead: nothing is kept'
+restart_says 1 " released volume=vol0 node=1 epoch=$epoch "
+session_lost "$SESSION"

@@ -1,0 +1,92 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# A daemon that steps aside, crashes or is aborted is followed by one that goes on with its epoch,
+# state, fencer, hooks and sessions. Nobody is told of anything; of two that start, one has it.
+# limit: 120
+. "$(dirname "$0")/../lib/lab.sh"
+. "$(dirname "$0")/../lib/restarts.sh"
+
+lab_conf_more() {
+	restart_hooks "$1"
+	printf '[restart]\nafter-crash = yes\ncrash-window = 0\n'
+}
+
+ulimit -c 0
+lab_begin 3 --lease 5s --inflight 5s --suspect 1s --isolation 2s
+lab_target
+touch "$LAB/promote-waits"
+lab_work
+n=$LAB_LEADER other=$((LAB_LEADER % 3 + 1))
+epoch=$(epoch_at "$n")
+must 5 "promote runs" grep -q ^promote "$LAB/events$n"
+restart_session "$n" vol0
+echo one | tool "$n" state put vol0 || lab_fail "state put"
+fencer=$(pgrep -P "${LAB_DAEMON[$n]}" ringfence-fence) || lab_fail "no fencer"
+for i in 1 2 3; do
+	must 5 "node $i has told who leads" grep -q "^leader-change vol0 $epoch" "$LAB/events$i"
+done
+cat "$LAB"/events? >"$LAB/before"
+
+restart KILL "$n"
+rm "$LAB/promote-waits"
+restart_says "$n" 'hook promote vol0: waited'
+for signal in USR2 ABRT KILL; do
+	restart $signal "$n"
+	[ $signal != USR2 ] || expect "stepping aside is a success" [ "$RESTART_EXIT" = 0 ]
+	expect "$signal: the state is there" [ "$(tool "$n" state get vol0)" = "${state:-one}" ]
+	state=$signal
+	echo $signal | tool "$n" state put vol0 || lab_fail "$signal: state put"
+	restart $signal $other
+done
+LAB_UNDER=$LAB_BIN/rf-no-uring restart USR2 "$n"
+restart KILL "$n"
+
+# Longer than the suspect time, with a start that fails. A node that hears nothing reads it.
+lab_cut $other in
+line=$(lab_lines $other)
+restart_ends KILL "$n"
+must 3 "the slot says it" lab_said_since $other "$line" " peer-restarts node=$n "
+lab_heal $other
+expect "nodes show it" eval "tool $other nodes | grep -Eq '^ *$n .*restarting'"
+printf '[watchdog]\nmode = required\ndevice = /dev/null\n' | cat "$LAB/node$n.conf" - >"$LAB/bad.conf"
+expect_exit 78 in_node "$n" "$LAB_BIN/ringfenced" -c "$LAB/bad.conf" -s "$(lab_socket "$n")"
+lab_last 1.2
+lab_node "$n"
+restart_says "$n" ' resumed '
+
+# Rule ONE_PROCESS: beside one that only stands still, and two at once.
+one_ended() {
+	lab_gone "$first" || lab_gone "${LAB_DAEMON[$n]}"
+}
+kill -STOP "${LAB_DAEMON[$n]}"
+(lab_last 0.5 && kill -CONT "${LAB_DAEMON[$n]}") &
+expect_exit 78 in_node "$n" "$LAB_BIN/ringfenced" -c "$LAB/node$n.conf" -s "$(lab_socket "$n")"
+wait $!
+restart_ends KILL "$n"
+lab_node "$n"
+first=${LAB_DAEMON[$n]}
+lab_node "$n"
+must 10 "one of two gives way" one_ended
+lab_gone "$first" || LAB_DAEMON[$n]=$first
+restart_says "$n" ' resumed '
+restart_says "$n" 'another ringfenced answers'
+expect "one has gone on" [ "$(tail -n "+$((RESTART_LINE + 1))" "$LAB/node$n.log" | grep -c ' resumed ')" = 1 ]
+restart USR2 "$n"
+
+expect "the same leader" lab_leads "$n"
+expect "the same epoch" [ "$(epoch_at "$n")" = "$epoch" ]
+expect "the same fencer" lab_alive "$fencer"
+expect "the session runs on" lab_alive "$SESSION"
+cat "$LAB"/events? | diff "$LAB/before" - || lab_fail "hooks were told something"
+! grep -E ' (suspect|degraded|peer-lost|lease-held) ' "$LAB"/node?.log || lab_fail "somebody noticed"
+must 5 "nothing piles up" eval "[ \"\$(processes_of $n)\" = \"\$(processes_of $((other % 3 + 1)))\" ]"
+lab_check
+expect "no write was refused" [ "$(lab_count refused)" = 0 ]
+
+# It ends like any other.
+lab_stop_node "$n"
+session_lost "$SESSION"
+expect "demote" grep -q "^demote vol0 $epoch" "$LAB/events$n"
+must 5 "nothing stays behind" eval "[ -z \"\$(processes_of $n)\" ]"
+must 5 "another leads" lab_led_by_other "$n"
+expect "and finds the state" [ "$(tool "$LAB_LEADER" state get vol0)" = KILL ]
