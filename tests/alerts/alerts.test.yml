@@ -78,6 +78,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: ringfence, instance: a}
             exp_annotations:
+              writable: Not known.
               summary: 'a: the ringfence daemon, or its exporter, does not answer'
               description: 'On the host: `ringfence status`, then `systemctl status ringfenced ringfence-exporter`.'
 
@@ -93,6 +94,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0}
             exp_annotations:
+              writable: Not known.
               summary: 'volume vol0 has no leader: nobody can write'
               description: '`ringfence status` on each host says it in words; `ringfence verify DEVICE` reads the disk without a daemon.'
 
@@ -115,6 +117,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, area: a0, cluster: x}
             exp_annotations:
+              writable: No host that answers can write vol0 now.
               summary: 'volume vol0 of cluster x has no leader: nobody can write'
               description: 'Waiting for: votes (2 hosts). `ringfence status` on each host says it in words; `ringfence verify DEVICE` reads the disk without a daemon.'
 
@@ -134,6 +137,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, area: a0, cluster: x}
             exp_annotations:
+              writable: No host that answers can write vol0 now.
               summary: 'volume vol0 of cluster x has no leader: nobody can write'
               description: 'Waiting for: fence (1 hosts). `ringfence status` on each host says it in words; `ringfence verify DEVICE` reads the disk without a daemon.'
 
@@ -164,6 +168,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: node, instance: a}
             exp_annotations:
+              writable: Not known.
               summary: 'a: there were figures of a ringfence daemon, now there are none'
               description: 'On the host: `ringfence status`, then `systemctl status ringfenced`. Was ringfence taken off this host on purpose, or the way of scraping changed, this ends after a day.'
 
@@ -178,6 +183,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, file: /x/ringfence.prom}
             exp_annotations:
+              writable: Not known.
               summary: 'a: the figures of ringfence have not been written for five minutes'
               description: 'What they say is no longer so. Whatever runs `ringfence metrics --textfile` (a timer, cron) has stopped.'
 
@@ -192,6 +198,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a, way: status, result: failed}
             exp_annotations:
+              writable: Not known.
               summary: 'a: the fence of volume vol0 cannot be used'
               description: &target 'With `fence = target` nobody can write: its server is down, start it (`systemctl status ringfence-target` there). With a gate or reservations this host cannot lead. `ringfence status` on a names address or device.'
 
@@ -207,6 +214,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a}
             exp_annotations:
+              writable: Not known.
               summary: 'a: the fence of volume vol0 cannot be used (nbd://san)'
               description: *target
       - {eval_time: 4m, alertname: RingfenceFenceSilent}
@@ -222,6 +230,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, cause: stopped}
             exp_annotations:
+              writable: Not known.
               summary: 'a: volume vol0: stopped'
               description: '`ringfence status` on a says what it is, who leads and what to do.'
       - {eval_time: 7m, alertname: RingfenceTrouble}
@@ -237,6 +246,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, instance: a, reason: no-multicast}
             exp_annotations:
+              writable: Not known.
               summary: 'a: its multicast does not reach every node any more'
               description: 'Volumes can be written: it goes on by unicast. Look for a switch or bridge that snoops IGMP without a querier, or a firewall: `ringfence doctor`.'
       - {eval_time: 7m, alertname: RingfenceMulticastLost}
@@ -254,6 +264,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, area: a0, instance: a, of: disks}
             exp_annotations:
+              writable: Not known.
               summary: 'a: only 0 quorum disks work, that is too few: this host cannot lead'
               description: "Is it so on every host, nobody can write. `ringfence status` on a names each device that fails, and why."
 
@@ -279,6 +290,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0}
             exp_annotations:
+              writable: Not known.
               summary: 'two hosts say that they lead vol0'
               description: 'Metrics of different moments can overlap during a handover, but not for a minute. Stop writers, keep `ringfence dump --record claims DEVICE`.'
 
@@ -293,6 +305,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0}
             exp_annotations:
+              writable: Not known.
               summary: 'volume vol0 changes its leader again and again'
               description: '`ringfence events --follow` names the cause of each; slow disks show in ringfence_lease_renewal_duration_seconds.'
 
@@ -307,6 +320,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, result: late}
             exp_annotations:
+              writable: Not known.
               summary: 'a: leases of vol0 were renewed too late'
               description: 'The quorum disk is slower than the timings allow: `ringfence timing --explain`, `ringfence tune`.'
 
@@ -323,6 +337,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a}
             exp_annotations:
+              writable: Not known.
               summary: 'a: one renewal of vol0 in a hundred takes more than 250 ms'
               description: 'Compare with the lease: `ringfence timing --explain`.'
 
@@ -337,6 +352,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, instance: a, disk: "1", kind: read}
             exp_annotations:
+              writable: Not known.
               summary: 'a: operations on quorum disk 1 fail: read'
               description: "`ringfence status` says whether volumes can be written; look at the device and its path there, then `ringfence verify DEVICE`."
 
@@ -351,6 +367,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, instance: a, disk: "0", kind: io, device: /dev/sdq}
             exp_annotations:
+              writable: Not known.
               summary: 'a: operations on quorum disk 0 (/dev/sdq) fail: io'
               description: "`ringfence status` says whether volumes can be written; look at the device and its path there, then `ringfence verify /dev/sdq`."
 
@@ -367,6 +384,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, area: a0, instance: a, of: disks}
             exp_annotations:
+              writable: Not known.
               summary: 'a: a quorum disk is missing; one more may end every leadership'
               description: "Volumes can be written still. `ringfence status` on a names the device; `ringfence repair --replace` puts a new one in its place."
 
@@ -383,6 +401,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, disk: "1"}
             exp_annotations:
+              writable: Not known.
               summary: 'quorum disk 1 has 2 records that cannot be read'
               description: '`ringfence status` names them, and what mends each.'
 
@@ -400,6 +419,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, node: "2"}
             exp_annotations:
+              writable: Not known.
               summary: 'node 2 is neither heard nor seen on the disk by anybody'
               description: 'Volumes can be written while enough others vote. Look at that host, then at `systemctl status ringfenced` there.'
 
@@ -414,8 +434,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: info, volume: vol0, instance: a, reason: superseded}
             exp_annotations:
+              writable: Not known.
               summary: 'stale writes to vol0 were refused (superseded)'
-              description: 'The fence did its work. Find out who wrote: the target''s log names node and epoch.'
+              description: 'The fence did its work. Find out who wrote: the target''s log names node and epoch (`journalctl -u ringfence-target`; of a gate: `dmesg`).'
 
   - name: the fence refuses a grant
     interval: 15s
@@ -428,6 +449,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a, way: grant, result: failed}
             exp_annotations:
+              writable: Not known.
               summary: 'a: the fence of vol0 answers grant with failed'
               description: "This host can begin or end no leadership in order; who led before may write on. `ringfence status` says who leads, `journalctl -u ringfenced | grep fencer` has the driver's own words."
 
@@ -442,8 +464,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, reason: key}
             exp_annotations:
+              writable: Not known.
               summary: 'a refuses datagrams (key)'
-              description: 'Another cluster on this group, an old key on a host, or somebody who forges: compare key files.'
+              description: 'Another cluster on this group, an old key on a host, or somebody who forges: `ringfence status` names a host with another key.'
 
   - name: a hook failed
     interval: 15s
@@ -456,6 +479,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, event: promote, result: failed}
             exp_annotations:
+              writable: Not known.
               summary: 'a: hook promote of vol0 ended failed'
               description: 'Its output: `journalctl -u ringfenced | grep hook`. Only reconcile keeps a host from leading.'
 
@@ -472,6 +496,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
+              writable: Not known.
               summary: 'a: the daemon is scheduled more than 100 ms late'
               description: '`ringfence doctor` says whether it has real-time priority and locked memory.'
 
@@ -487,6 +512,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a, way: grant, result: busy}
             exp_annotations:
+              writable: Not known.
               summary: 'a: the fence of vol0 answers grant with busy'
               description: "This host can begin or end no leadership in order; who led before may write on. `ringfence status` says who leads, `journalctl -u ringfenced | grep fencer` has the driver's own words."
       - {eval_time: 35m, alertname: RingfenceFenceFails}
@@ -503,6 +529,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, event: reconcile, result: killed}
             exp_annotations:
+              writable: Not known.
               summary: 'a: hook reconcile of vol0 ended killed'
               description: 'Its output: `journalctl -u ringfenced | grep hook`. Only reconcile keeps a host from leading.'
       - {eval_time: 37m, alertname: RingfenceHookFails}
@@ -518,6 +545,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, area: a0, instance: a}
             exp_annotations:
+              writable: Not known.
               summary: 'a: the daemon runs, but its heartbeat does not reach the quorum disks'
               description: 'It leads nothing. `ringfence status` and the daemon''s log say whether the disks are the reason; if they are not, restart ringfenced.'
       - {eval_time: 400s, alertname: RingfenceHeartbeatStopped}
@@ -535,6 +563,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a, cause: service-fails}
             exp_annotations:
+              writable: Not known.
               summary: 'a leads vol0, and the check of its service fails'
               description: 'The volume can be written. `ringfence status` on a says why it stays there; run the leader-command of its configuration by hand.'
       - {eval_time: 4m, alertname: RingfenceServiceFails}
@@ -543,6 +572,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, reason: unhealthy}
             exp_annotations:
+              writable: Not known.
               summary: 'a has handed vol0 over: unhealthy'
               description: 'The volume can be written on the host that `ringfence status` names. `journalctl -u ringfenced | grep health` on a has what the check said.'
       - {eval_time: 20m, alertname: RingfenceHealthHandover}

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Alert rules for Prometheus. Each says what happened and where to look first.
+# Alert rules for Prometheus. Each says what happened and where to look first; its annotation
+# `writable` says whether the volumes that it is about can be written now.
 # `job="ringfence"`: name the scrape job so, or change it here.
 #
 # Volumes of two clusters may have one name: ringfence_volume_info says in which area each lies, and
@@ -13,6 +14,14 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: &writable >-
+            {{ $of := "" }}{{ range $name, $value := $labels }}{{ if match "^(instance|area|volume)$" $name }}{{ $of = printf "%s%s=%q," $of $name $value }}{{ end }}{{ end -}}
+            {{ $volumes := printf "max by (area, volume) (last_over_time(ringfence_volume_info{%s}[1d]))" $of -}}
+            {{ $leaders := "ringfence_is_leader == 1 and ringfence_lease_remaining_seconds > 0 unless ringfence_fence_failing == 1" -}}
+            {{ $led := printf "(ringfence_volume_info and on (job, instance, volume) (%s))" $leaders -}}
+            {{ with printf "%s unless on (area, volume) %s" $volumes $led | query -}}
+            No host that answers can write{{ range sortByLabel "volume" . }} {{ .Labels.volume }}{{ end }} now.
+            {{- else }}{{ if query $volumes }}{{ or $labels.volume "Every volume" }} can be written now.{{ else }}Not known.{{ end }}{{ end }}
           summary: "{{ $labels.instance }}: the ringfence daemon, or its exporter, does not answer"
           description: "On the host: `ringfence status`, then `systemctl status ringfenced ringfence-exporter`."
 
@@ -25,6 +34,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: there were figures of a ringfence daemon, now there are none"
           description: "On the host: `ringfence status`, then `systemctl status ringfenced`. Was ringfence taken off this host on purpose, or the way of scraping changed, this ends after a day."
 
@@ -34,6 +44,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: the figures of ringfence have not been written for five minutes"
           description: "What they say is no longer so. Whatever runs `ringfence metrics --textfile` (a timer, cron) has stopped."
 
@@ -50,6 +61,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: "volume {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no leader: nobody can write"
           description: >-
             {{ with printf "count by (reason) (ringfence_waiting{volume='%s'} == 1 and on (job, instance, volume) ringfence_volume_info{area='%s'})" $labels.volume $labels.area | query -}}
@@ -66,6 +78,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: "two hosts say that they lead {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
           description: "Metrics of different moments can overlap during a handover, but not for a minute. Stop writers, keep `ringfence dump --record claims DEVICE`."
 
@@ -81,6 +94,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "volume {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} changes its leader again and again"
           description: "`ringfence events --follow` names the cause of each; slow disks show in ringfence_lease_renewal_duration_seconds."
 
@@ -89,6 +103,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: leases of {{ $labels.volume }} were renewed too late"
           description: "The quorum disk is slower than the timings allow: `ringfence timing --explain`, `ringfence tune`."
 
@@ -100,6 +115,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: one renewal of {{ $labels.volume }} in a hundred takes more than 250 ms"
           description: "Compare with the lease: `ringfence timing --explain`."
 
@@ -112,6 +128,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: operations on quorum disk {{ $labels.disk }}{{ with $labels.device }} ({{ . }}){{ end }} fail: {{ $labels.kind }}"
           description: "`ringfence status` says whether volumes can be written; look at the device and its path there, then `ringfence verify {{ with $labels.device }}{{ . }}{{ else }}DEVICE{{ end }}`."
 
@@ -123,6 +140,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: >-
             {{ $labels.instance }}: only {{ $value }} quorum disks work, that is too few: this host cannot lead{{ with printf "ringfence_trouble{cause='quorum-disk',instance='%s'}" $labels.instance | query }} ({{ . | first | label "device" }}){{ end }}
           description: "Is it so on every host, nobody can write. `ringfence status` on {{ $labels.instance }} names each device that fails, and why."
@@ -137,6 +155,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: >-
             {{ $labels.instance }}: a quorum disk is missing; one more may end every leadership{{ with printf "ringfence_trouble{cause='quorum-disk',instance='%s'}" $labels.instance | query }} ({{ . | first | label "device" }}){{ end }}
           description: "Volumes can be written still. `ringfence status` on {{ $labels.instance }} names the device; `ringfence repair --replace` puts a new one in its place."
@@ -147,6 +166,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "quorum disk {{ $labels.disk }} has {{ $value }} records that cannot be read"
           description: "`ringfence status` names them, and what mends each."
 
@@ -155,6 +175,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: the daemon runs, but its heartbeat does not reach the quorum disks"
           description: "It leads nothing. `ringfence status` and the daemon's log say whether the disks are the reason; if they are not, restart ringfenced."
 
@@ -164,6 +185,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "node {{ $labels.node }} is neither heard nor seen on the disk by anybody"
           description: "Volumes can be written while enough others vote. Look at that host, then at `systemctl status ringfenced` there."
 
@@ -172,8 +194,9 @@ groups:
         labels:
           severity: info
         annotations:
+          writable: *writable
           summary: "stale writes to {{ $labels.volume }} were refused ({{ $labels.reason }})"
-          description: "The fence did its work. Find out who wrote: the target's log names node and epoch."
+          description: "The fence did its work. Find out who wrote: the target's log names node and epoch (`journalctl -u ringfence-target`; of a gate: `dmesg`)."
 
       - alert: RingfenceFenceFails
         # A result is not there before it first happened: `increase` does not see that. Not for
@@ -187,6 +210,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: the fence of {{ $labels.volume }} answers {{ $labels.way }} with {{ $labels.result }}"
           description: "This host can begin or end no leadership in order; who led before may write on. `ringfence status` says who leads, `journalctl -u ringfenced | grep fencer` has the driver's own words."
 
@@ -200,6 +224,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: >-
             {{ $labels.instance }}: the fence of volume {{ $labels.volume }} cannot be used{{ with printf "ringfence_trouble{cause='fence',instance='%s',volume='%s'}" $labels.instance $labels.volume | query }} ({{ . | first | label "device" }}){{ end }}
           description: "With `fence = target` nobody can write: its server is down, start it (`systemctl status ringfence-target` there). With a gate or reservations this host cannot lead. `ringfence status` on {{ $labels.instance }} names address or device."
@@ -210,6 +235,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: its multicast does not reach every node any more"
           description: "Volumes can be written: it goes on by unicast. Look for a switch or bridge that snoops IGMP without a querier, or a firewall: `ringfence doctor`."
 
@@ -219,8 +245,9 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }} refuses datagrams ({{ $labels.reason }})"
-          description: "Another cluster on this group, an old key on a host, or somebody who forges: compare key files."
+          description: "Another cluster on this group, an old key on a host, or somebody who forges: `ringfence status` names a host with another key."
 
       - alert: RingfenceHookFails
         # An event is not there before its first run. A health check may fail while a service starts.
@@ -231,6 +258,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: hook {{ $labels.event }} of {{ $labels.volume }} ended {{ $labels.result }}"
           description: "Its output: `journalctl -u ringfenced | grep hook`. Only reconcile keeps a host from leading."
 
@@ -240,6 +268,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }} leads {{ $labels.volume }}, and the check of its service fails"
           description: "The volume can be written. `ringfence status` on {{ $labels.instance }} says why it stays there; run the leader-command of its configuration by hand."
 
@@ -248,6 +277,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }} has handed {{ $labels.volume }} over: {{ $labels.reason }}"
           description: "The volume can be written on the host that `ringfence status` names. `journalctl -u ringfenced | grep health` on {{ $labels.instance }} has what the check said."
 
@@ -258,6 +288,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: volume {{ $labels.volume }}: {{ $labels.cause }}{{ with $labels.device }} ({{ . }}){{ end }}"
           description: "`ringfence status` on {{ $labels.instance }} says what it is, who leads and what to do."
 
@@ -269,5 +300,6 @@ groups:
         labels:
           severity: warning
         annotations:
+          writable: *writable
           summary: "{{ $labels.instance }}: the daemon is scheduled more than 100 ms late"
           description: "`ringfence doctor` says whether it has real-time priority and locked memory."
