@@ -17,7 +17,12 @@ pm_etc() {
 pm_begin 3 --suspect 1s --isolation 1500ms --lease 5s --slot-timeout 1200ms --inflight 6s
 ip -n "$LAB_TAG-b" addr add 10.99.0.254/24 dev br0
 for i in 1 2 3; do
+	ip -n "$LAB_TAG-n$i" -oneline -tshort monitor address >"$LAB/address$i" &
+	LAB_PIDS+=($!)
+	chrt -p 2 $! 2>/dev/null # it reads the clock when it hears of a change
 	pm_node $i ringfenced "keepalived -n -l -D" "$(clients_of $i)"
 done
 clients_begin 10.99.0.74
 clients_try keepalived
+expect "the address was on two hosts, or did not move with each fault" \
+	"$LAB_ROOT/tests/agents/address" 10.99.0.74 handover,frozen,cut,killed "$LAB"/address?
