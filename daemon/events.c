@@ -15,6 +15,7 @@
 #include "daemon/hooks/hook_events.h"
 #include "daemon/log/log.h"
 #include "daemon/metrics/counters.h"
+#include "daemon/node/account.h"
 #include "daemon/watchdog/policy.h"
 #include "events.h"
 #include "fencers.h"
@@ -22,9 +23,8 @@
 #include "unhealthy.h"
 #include "unheard.h"
 
-/* Between two looks at a fence: its counters, and whether it answers at all. */
 #define JUDGE_NS 5000000000ull /* between two looks at the timings */
-#define LOOK_LEAST_MS 1000u
+/* Between two looks at a fence: its counters, and whether it answers at all. */
 #define LOOK_MOST_MS 5000u
 #define LOOK_LIMIT_NS                                                           \
 	7000000000ull /* for its answer: a fencer gives up a target before that \
@@ -176,6 +176,7 @@ static void fence_answer(void *owner, uint32_t volume, const struct rf_fence_rep
 	rf_policy_answered(m, r->verb, r->result);
 	if (r->verb == RF_FENCE_STATUS) { /* for people: its failure decides nothing */
 		looked_at[volume] = false;
+		m->fence_silent &= r->result != RF_FENCE_OK;
 		fencer_hangs(m, r->result == RF_FENCE_FAILED && r->error == ETIMEDOUT);
 		if (r->result == RF_FENCE_OK)
 			rf_hook_event_refused(d, volume, r->refused);
@@ -224,6 +225,7 @@ static void fence_can(void *owner, uint32_t volume, uint32_t can, const char *dr
 	m->target_side = rf_status_at_storage(driver, can);
 	m->fenced = fenced_by(can);
 	m->held_s = rf_status_held_s(m->fenced, can, m->member->area.super.compat);
+	m->fence_silent = false;
 	m->unfit = !ready;
 	m->can = ready ? can : 0;
 	if (m->held_s == RF_FENCE_HOLDS_EVER)
@@ -271,15 +273,17 @@ static bool settled(const struct managed *m)
 	return v.role == RF_ROLE_ACTIVE || (v.role == RF_ROLE_FOLLOWER && v.has_leader);
 }
 
-/* Who suspects a leader sooner wants to hear of a dead fence sooner. */
+/* One that hangs is told at the second look after it: that is within the time to tell. */
 static uint64_t look_ns(const struct daemon *d)
 {
 	uint32_t ms = LOOK_MOST_MS;
 
-	for (uint32_t i = 0; i < d->members; i++)
-		if (d->member[i]->area.super.timing.suspect_ms < ms)
-			ms = d->member[i]->area.super.timing.suspect_ms;
-	return (ms > LOOK_LEAST_MS ? ms : LOOK_LEAST_MS) * RF_MS_NS;
+	for (uint32_t i = 0; i < d->members; i++) {
+		uint32_t look_ms = rf_tell_within_ms(d->member[i]) * 9 / 20;
+
+		ms = look_ms < ms ? look_ms : ms;
+	}
+	return ms * RF_MS_NS;
 }
 
 void rf_events_counters(struct rf_timer *t, uint64_t now_ns)
@@ -292,6 +296,7 @@ void rf_events_counters(struct rf_timer *t, uint64_t now_ns)
 		struct rf_fence_request r = {
 			.verb = RF_FENCE_STATUS, .node = d->config.node, .volume = m->number};
 
+		m->fence_silent |= looked_at[i];
 		if (m->can && !looked_at[i] && settled(m))
 			looked_at[i] = rf_fencer_ask(m->fencer, &r, LOOK_LIMIT_NS) == 0;
 	}

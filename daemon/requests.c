@@ -117,6 +117,8 @@ static bool row_volume(struct daemon *d, uint32_t volume, rf_control_row row, vo
 			 rf_loop_clock_ns());
 	if (m->unfit_text[0])
 		snprintf(r.weakest, sizeof(r.weakest), "%s: %s", r.driver, m->unfit_text);
+	else if (m->fence_silent)
+		snprintf(r.weakest, sizeof(r.weakest), "%s: no answer", r.driver);
 	rf_leaderless_text(r.waiting, sizeof(r.waiting), d, volume, false);
 	put_trouble(&r, d, volume);
 	rf_leader_state_status(d, volume, &r);

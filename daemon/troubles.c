@@ -10,6 +10,7 @@
 #include "daemon/node/account.h"
 #include "daemon/node/daemon.h"
 #include "troubles.h"
+#include "unheard.h"
 
 #define LOOK_NS 100000000ull
 #define LASTS_NS 2000000000ull /* beyond the time in which a failover ends */
@@ -43,7 +44,7 @@ static uint64_t patience_ns(const struct managed *m, uint32_t volume, enum rf_wa
 		return 0;
 	if (why == RF_WAIT_NOTHING || slow[why] || !seen[volume].led)
 		return LASTS_NS + rf_timing_expiry_ns(t);
-	return rf_timing_answer_ms(t) * RF_MS_NS;
+	return rf_timing_answer_ms(t) * RF_MS_NS / 8 * 7; /* told within that time */
 }
 
 static void judge(struct daemon *d, uint32_t volume, uint64_t now_ns)
@@ -116,6 +117,7 @@ static void look(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
 
+	rf_unheard_look(d, now_ns);
 	for (uint32_t i = 0; i < d->config.volumes && !d->leaving; i++) {
 		judge(d, i, now_ns);
 		look_at(d, i);

@@ -5,25 +5,27 @@
 #include <string.h>
 
 #include "daemon/format/timing.h"
+#include "daemon/node/account.h"
 #include "daemon/node/daemon.h"
 #include "daemon/reload/settings.h"
 #include "refused.h"
 #include "unheard.h"
 
-#define LOOK_NS 1000000000ull
-#define DEAF_LOOKS 3u /* in a row, until it is no start and no lost packet */
-#define REPEAT_LOOKS 16u
+#define DOUBT_NS 3000000000ull /* deaf for so long is no start and no standstill */
+#define REPEAT_NS 16000000000ull
 #define TRY_NS 10000000000ull       /* then multicast alone is tried again, ... */
 #define TRY_MOST_NS 600000000000ull /* ... each time after twice as long */
-#define TRIAL_NS 5000000000ull      /* heard for so long without unicast: it is over */
 
 static struct peer {
-	union rf_net_addr at; /* where it was heard last; family 0 = never */
-	uint32_t deaf;        /* looks in a row at which it did not hear this node */
+	union rf_net_addr at;                /* where it was heard last; family 0 = never */
+	uint64_t incarnation, seq, moved_ns; /* of its slot, at the last look */
+	bool steady;      /* it heard this node, and both have been running since */
+	uint64_t deaf_ns; /* since then it says that it does not; 0 = it does */
 	bool unicast, said;
 	uint64_t until_ns; /* of the unicast, or of the trial after it */
 	uint64_t wait_ns;
 } peer[RF_AREAS_MAX][RF_NODES_MAX + 1];
+static bool watched; /* not where the user has seen to unicast */
 
 void rf_unheard_note(const struct daemon *d, uint32_t area, uint32_t node)
 {
@@ -35,18 +37,48 @@ void rf_unheard_note(const struct daemon *d, uint32_t area, uint32_t node)
 		       from->sa_family == AF_INET6 ? sizeof(at->in6) : sizeof(at->in));
 }
 
-/* It lives, and says that it hears nothing from here. */
-static bool deaf(const struct member *p, uint32_t node, uint64_t now_ns)
+/* Does it live, and say that it hears nothing from here? */
+static void observe(const struct member *p, uint32_t node, uint64_t away_ns, uint64_t now_ns)
 {
-	const struct rf_timing *t = &p->area.super.timing;
+	uint64_t beat_ns = p->area.super.timing.heartbeat_ms * RF_MS_NS;
+	uint64_t suspect_ns = p->area.super.timing.suspect_ms * RF_MS_NS;
+	struct peer *q = &peer[p->index][node];
 	struct rf_core_peer is;
+	bool lives, hears, stood_still;
 
 	rf_core_peer(rf_node_core(p->node), node, &is);
-	if (rf_refused_lately(p, node))
+	lives = is.state == RF_SLOT_JOINED && is.disk_ns && now_ns < is.disk_ns + suspect_ns;
+	hears = rf_bit_get(is.hears, p->daemon->config.node - 1);
+	stood_still = is.disk_ns - q->moved_ns > (is.seq - q->seq) * beat_ns + suspect_ns / 2;
+	if (is.incarnation != q->incarnation || stood_still ||
+	    away_ns > rf_tell_within_ms(p) * RF_MS_NS / 2)
+		q->steady = false;
+	else if (hears && is.seq != q->seq)
+		q->steady = true;
+	q->incarnation = is.incarnation;
+	q->seq = is.seq;
+	q->moved_ns = is.disk_ns;
+	if (!lives || hears || rf_refused_lately(p, node))
+		q->deaf_ns = 0;
+	else if (!q->deaf_ns)
+		q->deaf_ns = now_ns;
+}
+
+/* When a node says so it has waited for the suspect time, and the news has taken two beats. */
+static uint64_t news_ns(const struct member *p)
+{
+	const struct rf_timing *t = &p->area.super.timing;
+
+	return (t->suspect_ms + 2 * t->heartbeat_ms) * RF_MS_NS;
+}
+
+static bool deaf(const struct member *p, const struct peer *q, uint64_t now_ns)
+{
+	if (!q->deaf_ns)
 		return false;
-	return is.state == RF_SLOT_JOINED && is.disk_ns &&
-	       now_ns - is.disk_ns < t->suspect_ms * RF_MS_NS &&
-	       !rf_bit_get(is.hears, p->daemon->config.node - 1);
+	if (q->steady)
+		return now_ns - q->deaf_ns + news_ns(p) >= rf_tell_within_ms(p) * RF_MS_NS;
+	return now_ns - q->deaf_ns >= DOUBT_NS + p->area.super.timing.heartbeat_ms * RF_MS_NS;
 }
 
 static void describe(struct member *p, uint32_t node)
@@ -72,22 +104,24 @@ static bool judge(const struct member *p, uint32_t node, uint64_t now_ns)
 {
 	struct peer *q = &peer[p->index][node];
 
-	q->deaf = deaf(p, node, now_ns) ? q->deaf + 1 : 0;
-	if (!q->unicast && q->deaf >= DEAF_LOOKS && q->at.sa.sa_family) {
+	if (!q->unicast && deaf(p, q, now_ns) && q->at.sa.sa_family) {
 		q->unicast = true;
 		q->wait_ns = q->said && q->wait_ns < TRY_MOST_NS ? 2 * q->wait_ns : TRY_NS;
 		q->until_ns = now_ns + q->wait_ns;
 		q->said = true;
 		return true;
 	}
-	if (q->unicast && q->deaf % REPEAT_LOOKS == REPEAT_LOOKS - 1)
+	if (q->unicast && q->deaf_ns && now_ns - q->deaf_ns >= REPEAT_NS) {
+		q->deaf_ns = now_ns;
 		return true; /* a reload may have taken it off the list */
+	}
 	if (q->unicast && now_ns >= q->until_ns) {
 		q->unicast = false;
-		q->until_ns = now_ns + TRIAL_NS;
+		q->until_ns =
+			now_ns + news_ns(p) + DOUBT_NS; /* heard for so long: it is over */
 		return true;
 	}
-	if (q->said && !q->unicast && !q->deaf && now_ns >= q->until_ns)
+	if (q->said && !q->unicast && !q->deaf_ns && now_ns >= q->until_ns)
 		q->said = false;
 	return false;
 }
@@ -107,33 +141,32 @@ static void send_to_the_deaf(struct daemon *d)
 	rf_seal_copies(d->seal, true); /* what comes both ways is no replay */
 }
 
-static void look(struct rf_timer *t, uint64_t now_ns)
+void rf_unheard_look(struct daemon *d, uint64_t now_ns)
 {
-	struct daemon *d = t->owner;
+	static uint64_t looked_ns;
 	bool changed = false;
 
+	if (!watched)
+		return;
 	for (uint32_t a = 0; a < d->members; a++) {
 		struct member *p = d->member[a];
 
 		p->unheard[0] = 0;
 		for (uint32_t n = 1; n <= p->area.super.id.nodes && p->joined; n++) {
-			if (n != d->config.node)
-				changed |= judge(p, n, now_ns);
+			if (n == d->config.node)
+				continue;
+			observe(p, n, now_ns - looked_ns, now_ns);
+			changed |= judge(p, n, now_ns);
 			if (peer[a][n].said && !p->unheard[0])
 				describe(p, n);
 		}
 	}
 	if (changed)
 		send_to_the_deaf(d);
-	rf_loop_timer(d->loop, t, now_ns + LOOK_NS);
+	looked_ns = now_ns;
 }
 
 void rf_unheard_attach(struct daemon *d)
 {
-	static struct rf_timer timer;
-
-	if (!d->config.net.groups || d->config.net.peers)
-		return; /* its user has seen to unicast */
-	timer = (struct rf_timer){.fire = look, .owner = d};
-	rf_loop_timer(d->loop, &timer, rf_loop_clock_ns() + LOOK_NS);
+	watched = d->config.net.groups && !d->config.net.peers;
 }

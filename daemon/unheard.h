@@ -12,6 +12,8 @@
 struct daemon;
 
 void rf_unheard_attach(struct daemon *daemon);
+/* Several times a second. */
+void rf_unheard_look(struct daemon *daemon, uint64_t now_ns);
 /* A datagram of this node was believed: the loop knows where it came from. */
 void rf_unheard_note(const struct daemon *daemon, uint32_t area, uint32_t node);
 

@@ -9,7 +9,21 @@
 #include "daemon/format/names.h"
 #include "waiting.h"
 
+#define HICCUP_MS 2000u
+
 /* ---- of this node in an area ---- */
+
+uint32_t rf_tell_within_ms(const struct member *p)
+{
+	uint32_t ms = p->area.super.timing.suspect_ms;
+
+	return ms > HICCUP_MS ? ms : HICCUP_MS;
+}
+
+static bool fence_fails(const struct managed *m)
+{
+	return m->unfit_text[0] || m->fence_silent;
+}
 
 static bool fruitless(const struct member *p)
 {
@@ -29,7 +43,7 @@ static bool a_fence_fails(const struct member *p)
 	const struct daemon *d = p->daemon;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (d->managed[i].member == p && d->managed[i].unfit_text[0])
+		if (d->managed[i].member == p && fence_fails(&d->managed[i]))
 			return true;
 	return false;
 }
@@ -192,7 +206,7 @@ uint32_t rf_troubles(const struct daemon *d, uint32_t volume)
 		troubles |= 1u << RF_TROUBLE_DISK;
 	if (lost(m->member, 0))
 		troubles |= 1u << RF_TROUBLE_SILENT;
-	if (m->unfit_text[0])
+	if (fence_fails(m))
 		troubles |= 1u << RF_TROUBLE_FENCE;
 	if (m->service_fails)
 		troubles |= 1u << RF_TROUBLE_SERVICE;
@@ -218,7 +232,16 @@ static void of_fence(struct rf_account *a, const struct daemon *d, uint32_t volu
 	for (uint32_t i = 0; i < v->settings; i++)
 		if (!strcmp(v->setting[i].key, "uri"))
 			device(a, v->setting[i].value);
-	snprintf(a->text, sizeof(a->text), "%s; %s", m->unfit_text, m->unfit_then);
+	if (m->unfit_text[0])
+		snprintf(a->text, sizeof(a->text), "%s; %s", m->unfit_text, m->unfit_then);
+	else
+		snprintf(a->text, sizeof(a->text),
+			 "no answer from %s, or its fencer does not answer; writes may hang: "
+			 "look at %s, and if that works, restart ringfenced",
+			 a->device,
+			 rf_config_fence(v, RF_FENCE_AT_TARGET)
+				 ? "ringfence-target.service there"
+				 : "the device");
 }
 
 /* The first that fails; or, while only the heartbeat stands still, the first. */

@@ -42,6 +42,8 @@ struct rf_account {
 	char text[RF_CTL_TROUBLE_BYTES];  /* what is wrong, and what to do */
 };
 
+/* The suspect time; but where that is short, people are not told of every hiccup. */
+uint32_t rf_tell_within_ms(const struct member *member);
 uint32_t rf_health_of(const struct member *member); /* RF_HEALTH_*, RF_CTL_HEALTH_* */
 /* Bits 1 << enum rf_trouble. */
 uint32_t rf_troubles(const struct daemon *daemon, uint32_t volume);

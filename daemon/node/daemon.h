@@ -62,6 +62,7 @@ struct managed { /* a volume of the configuration */
 	bool unfit;       /* has not said yet, or denies, that it would grant a claim, */
 	char unfit_text[RF_FENCE_TEXT_BYTES]; /* and why; "" = not said */
 	const char *unfit_then;               /* what to do */
+	bool fence_silent;                    /* a look at it is overdue: told, and no more */
 	enum rf_wait_why leaderless;          /* for longer than a failover takes: why */
 	enum rf_role role;                    /* as last told */
 	uint64_t epoch;

@@ -18,10 +18,13 @@ declare -a LINES
 ROWS=() WHY=()
 ALL="1 2 3"
 SUSPECT_MS=2000
+BY_DISK_MS=3000 # another host notices, and says so in its slot: two beats more
+NOBODY="No host that answers can write vol0"
 BUSY_MS=10000 # what the programs that ask may take longer on a busy machine
 
 lab_conf_more() {
-	printf '\n[health]\ncommand = test ! -e %s/sick%s\ninterval = 4s\ntimeout = 4s\n\n[hooks]\ndir = %s/hooks\n' "$LAB" "$1" "$LAB"
+	printf '\n[health]\ncommand = test ! -e %s/sick%s\nleader-command = test ! -e %s/broken\n' "$LAB" "$1" "$LAB"
+	printf 'interval = 1800ms\ntimeout = 1800ms\nstart-period = 100ms\n\n[hooks]\ndir = %s/hooks\n' "$LAB"
 }
 
 # ---- the places: NODE CAUSE TEXT ----
@@ -45,9 +48,9 @@ in_doctor() {
 }
 firing() {
 	in_node 3 curl -s -m 2 http://127.0.0.1:9090/api/v1/alerts |
-		jq -r '.data.alerts[] | select(.state == "firing") | [.labels.alertname, .annotations.summary, .annotations.description] | join(" ")'
+		jq -r '.data.alerts[] | select(.state == "firing") | [.labels.alertname, .annotations.summary, .annotations.description, .annotations.writable] | join(" ")'
 }
-in_alerts() { firing | grep -Eq -- "^$ALERT"; }
+in_alerts() { firing | grep -Eq -- "^$ALERT.*$WRITABLE now\.$"; }
 
 ocf() {
 	env PATH="$LAB_BIN:$PATH" OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE="$LAB_VOLUME" \
@@ -74,6 +77,7 @@ before() {
 	TELLS=$(wc -l <"$LAB/tells")
 	OTHER=$((LAB_LEADER % 3 + 1))
 	WITHIN_MS=$SUSPECT_MS
+	WRITABLE="can be written"
 	BEGUN=$(now_ms)
 }
 
@@ -162,6 +166,7 @@ over() {
 # ---- the faults: each with what it is to be told as ----
 
 server_dead() {
+	WRITABLE=$NOBODY
 	kill -KILL "$LAB_TARGET"
 	wait "$LAB_TARGET" 2>/dev/null
 	told "NBD server dead" "$LAB_LEADER" fence 'no answer from nbd.*ringfence-target' \
@@ -170,18 +175,18 @@ server_dead() {
 }
 
 server_hangs() {
+	WRITABLE=$NOBODY
 	kill -STOP "$LAB_TARGET"
-	WITHIN_MS=8000 # a slow answer is waited for, for 5 s
 	told "NBD server hangs" "$LAB_LEADER" fence 'no answer from nbd.*ringfence-target' \
-		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'nobody can write'
+		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'no answer from nbd'
 	kill -CONT "$LAB_TARGET"
 }
 
 fencer_hangs() {
+	WRITABLE=$NOBODY
 	local pid
 	pid=$(pgrep -P "${LAB_DAEMON[$LAB_LEADER]}" -f ringfence-fencer)
 	kill -STOP "$pid"
-	WITHIN_MS=9500 # its answer is waited for, for 7 s
 	told "fencer hangs" "$LAB_LEADER" fence 'its fencer does not answer; .*restart ringfenced' \
 		'RingfenceFenceSilent .* vol0 cannot be used' 'its fencer does not answer'
 	kill -CONT "$pid"
@@ -190,6 +195,7 @@ fencer_hangs() {
 LEASE="- it leads until its lease ends; that is a failure then"
 
 disk_fails() {
+	WRITABLE="($WRITABLE|$NOBODY)" # until the lease ends
 	lab_path_fail 1 read
 	lab_path_fail 1 write
 	told "quorum disk fails" "$LAB_LEADER" quorum-disk "quorum disk ${LAB_PATH_DEV[1]} .*Look at the device" \
@@ -198,6 +204,7 @@ disk_fails() {
 }
 
 disk_hangs() {
+	WRITABLE="($WRITABLE|$NOBODY)" # until the lease ends
 	lab_path_stall 1
 	told "quorum disk hangs" "$LAB_LEADER" heartbeat "quorum disk ${LAB_PATH_DEV[1]} .*Look at the device" \
 		"RingfenceHeartbeatStopped " "$LEASE"
@@ -209,7 +216,7 @@ multicast_dies() {
 	for i in $ALL; do
 		lab_filter "$i" "chain in { type filter hook input priority 0; ip daddr 224.0.0.0/4 drop; ip6 daddr ff00::/8 udp dport 7411 drop; }"
 	done
-	WITHIN_MS=6000 # three looks in a row: one lost packet is no death
+	WITHIN_MS=$BY_DISK_MS
 	told "multicast dies" "$LAB_LEADER" no-multicast 'node [1-3] .* at 10.99.*ringfence doctor' \
 		'RingfenceMulticastLost .*can be written' "- the volume is led and written as before"
 	for i in $ALL; do
@@ -218,6 +225,7 @@ multicast_dies() {
 }
 
 nobody_wants() {
+	WRITABLE=$NOBODY
 	local i
 	for i in $ALL; do
 		sed -i "/^fence = /a priority = 0" "$LAB/node$i.conf"
@@ -241,6 +249,7 @@ daemon_dead() {
 }
 
 majority_lost() {
+	WRITABLE=$NOBODY
 	local dead=$((OTHER % 3 + 1))
 	[ "$dead" != "$LAB_LEADER" ] || dead=$((dead % 3 + 1))
 	lab_kill_node "$dead"
@@ -252,9 +261,10 @@ majority_lost() {
 }
 
 hook_fails() {
+	WRITABLE=$NOBODY
 	touch "$LAB/refuse"
 	expect_exit 0 tool "$LAB_LEADER" resign "$LAB_VOLUME"
-	WITHIN_MS=20000 # each host tries, with its fence and its hook
+	WITHIN_MS=4000 # the hosts try in turn: the fault of this one begins with its try
 	told "reconcile fails" "$OTHER" hook-fails "nobody leads: the hook reconcile of this node fails" \
 		"RingfenceNoLeader .*hook-fails" "- this one was not promoted"
 	rm "$LAB/refuse"
@@ -263,17 +273,23 @@ hook_fails() {
 
 host_sick() {
 	touch "$LAB/sick$OTHER"
-	WITHIN_MS=4000 # it is run every 4 s
-	told "health check fails" "$OTHER" barred 'the health command of this node fails' \
+	told "host check fails" "$OTHER" barred 'the health command of this node fails' \
 		"RingfenceTrouble .*barred" "- this one was not promoted"
 	rm "$LAB/sick$OTHER"
+}
+
+service_broken() {
+	touch "$LAB/broken"
+	told "service broken" "$LAB_LEADER" service-fails 'leader-command fails on this leader' \
+		"RingfenceServiceFails .*leads vol0" "- Pacemaker monitors its services itself"
+	rm "$LAB/broken"
 }
 
 # Prometheus is at node 3.
 host_cut() {
 	local cut=$((LAB_LEADER == 1 ? 2 : 1))
 	lab_cut "$cut"
-	WITHIN_MS=6000 # as for multicast
+	WITHIN_MS=$BY_DISK_MS
 	told "host cut off" "$LAB_LEADER" no-multicast "node $cut .*does not hear this host.*ringfence doctor" \
 		"RingfenceMulticastLost .*can be written" "- the volume is led and written as before"
 	lab_heal "$cut"
@@ -318,7 +334,7 @@ say "$(printf '%-17s' "seconds until told")$(printf '%9s' "${places[@]}")"
 # ---- the table ----
 
 # RF_TOLD: only these.
-for fault in ${RF_TOLD:-server_dead server_hangs fencer_hangs disk_fails multicast_dies host_cut nobody_wants majority_lost daemon_dead hook_fails host_sick disk_hangs}; do
+for fault in ${RF_TOLD:-server_dead server_hangs fencer_hangs disk_fails multicast_dies host_cut nobody_wants majority_lost daemon_dead hook_fails host_sick service_broken disk_hangs}; do
 	before
 	$fault
 	over "$fault"

@@ -13,6 +13,7 @@
 #include "daemon/node/account.h"
 #include "daemon/node/daemon.h"
 #include "daemon/troubles.h"
+#include "daemon/unheard.h"
 
 #define S_NS 1000000000ull
 
@@ -68,6 +69,12 @@ void rf_hook_event_trouble(struct daemon *daemon, uint32_t volume,
 	(void)daemon;
 	(void)volume;
 	(void)account;
+}
+
+void rf_unheard_look(struct daemon *daemon, uint64_t now_ns)
+{
+	(void)daemon;
+	(void)now_ns;
 }
 
 /* ---- tests ---- */
