@@ -257,6 +257,7 @@ MANPAGES := \
 	ringfence-doctor.8 ringfence-dump.8 \
 	ringfence-exporter.8 \
 	ringfence-fence.8 \
+	ringfence-maintenance.8 \
 	ringfence-fencer.8 \
 	ringfence-format.8 \
 	ringfence-history.8 \

@@ -21,6 +21,7 @@ $(eval $(call rf_archive,librf-core,\
 	daemon/core/ballot.c \
 	daemon/core/heartbeat.c \
 	daemon/core/isolation.c \
+	daemon/core/maintenance.c \
 	daemon/core/campaign.c \
 	daemon/core/claim.c \
 	daemon/core/commit.c \

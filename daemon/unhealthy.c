@@ -6,6 +6,7 @@
 #include "daemon/format/fenced.h"
 #include "daemon/format/names.h"
 #include "daemon/format/timing.h"
+#include "daemon/node/account.h"
 #include "daemon/health/last_hour.h"
 #include "daemon/hooks/hook_events.h"
 #include "daemon/log/log.h"
@@ -109,7 +110,9 @@ static uint32_t successor(struct daemon *d, uint32_t volume)
 	}
 	rf_volume_now(&d->managed[volume], &v);
 	node = best(d, volume, now);
-	if (!node)
+	if (rf_health_of(d->managed[volume].member) & RF_HEALTH_MAINTENANCE)
+		stay(d, volume, "the cluster is in maintenance (`ringfence maintenance`)");
+	else if (!node)
 		stay(d, volume, "no other host is known to be better off (`ringfence nodes`)");
 	else if (rf_ledger_count(&u->volume[volume].ledger, now) >=
 		 d->config.hooks.health_handovers)

@@ -10,8 +10,8 @@ RF_TOOL := \
 	$(addprefix tools/disk/,cmd_dump.c cmd_probe.c cmd_slots.c cmd_watch.c \
 		committed_state.c disk.c field.c locate.c merge.c watch_screen.c \
 		watch_view.c worker.c) \
-	$(addprefix tools/fencing/,cmd_fence.c mailbox.c node_alive.c node_stopped.c \
-		proof.c proof_read.c proofs.c scene.c) \
+	$(addprefix tools/fencing/,cmd_fence.c cmd_maintenance.c mailbox.c node_alive.c \
+		node_stopped.c proof.c proof_read.c proofs.c scene.c scenes.c) \
 	$(addprefix tools/history/,cmd_history.c cmd_timeline.c history.c timeline.c \
 		timeline_svg.c) \
 	$(addprefix tools/repair/,absurd.c cmd_image.c cmd_repair.c cmd_verify.c epoch.c \

@@ -138,7 +138,7 @@ static const char *opt_wants(enum opt_kind kind)
 {
 	switch (kind) {
 	case OPT_MS:
-		return "a duration with its unit, as 100ms, 1.5s or 2min";
+		return "a duration with its unit, as 100ms, 1.5s or 2min, up to 24h";
 	case OPT_SEC:
 		return "a duration: seconds, or with a unit as 500ms or 2min";
 	case OPT_HEX64:

@@ -25,6 +25,12 @@ static bool able(const struct rf_core *c, const struct volume *v)
 	       v->epoch < RF_COUNT_MAX && c->now >= v->holdoff_ns;
 }
 
+/* An operator's handover goes through a maintenance. */
+static bool willing(const struct rf_core *c, const struct volume *v)
+{
+	return able(c, v) && (v->campaign.mandate || !rf_maintenance_bars(c, v, c->me));
+}
+
 static uint32_t hears_count(const struct rf_core *c)
 {
 	uint32_t n = 1;
@@ -64,11 +70,13 @@ static bool refused(const struct rf_core *c, const struct volume *v, const struc
 		return true;
 	if (v->role >= RF_ROLE_CLAIMING && v->role <= RF_ROLE_ACTIVE)
 		return true;
+	if (rf_maintenance_bars(c, v, r->candidate))
+		return true;
 	if (RF_RULE(ONE_VOTE, voted(c, v, r->candidate, r->epoch)))
 		return true;
 	/* Somebody who hears more should lead; but only if I could. Not judged while I take the
 	 * leader for alive: it is the one more that I hear, for another moment. */
-	return r->hears < hears_count(c) && able(c, v) && rf_leaderless(c, v);
+	return r->hears < hears_count(c) && willing(c, v) && rf_leaderless(c, v);
 }
 
 static void voters_count(const struct rf_core *c, const struct volume *v, uint32_t *n,
@@ -298,7 +306,7 @@ static void run(struct rf_core *c, struct volume *v)
 	won = a->mandate || yes >= rf_majority(n);
 	/* votes in time, but the disk is slow: asking again would not make it faster */
 	limit = a->until_ns + (won ? c->suspect_ns : 0);
-	if (!rf_leaderless(c, v) || !able(c, v) || c->now >= limit) {
+	if (!rf_leaderless(c, v) || !willing(c, v) || c->now >= limit) {
 		rf_emit_say(c, v, RF_SAY_CAMPAIGN_OVER, c->me, a->epoch, yes, rf_majority(n));
 		rf_campaign_abandon(c, v, back_off(c, v));
 		return;
@@ -320,7 +328,7 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 	/* somebody else goes on leading: what this node's leaderships failed of is over */
 	if (!rf_leaderless(c, v) && v->leader_said && c->now - v->led_ns >= 10 * c->suspect_ns)
 		rf_leadership_retry(v);
-	if (!able(c, v) || !rf_leaderless(c, v)) {
+	if (!willing(c, v) || !rf_leaderless(c, v)) {
 		a->at_ns = 0;
 		a->mandate = false;
 		return;

@@ -261,6 +261,8 @@ void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const
 		rf_over(c, RF_SAY_FORMATTED, 0, 0);
 		return;
 	}
+	if (mailbox == RF_RECORD_OK)
+		rf_maintenance_read(c, &m.maintenance);
 	if (c->join.stage != JOIN_DONE) {
 		rf_join_own(c, op, read);
 		return;
@@ -388,6 +390,7 @@ static void beat(struct rf_core *c)
 		c->health |= v->fence_fails ? RF_HEALTH_FENCE : 0;
 	c->health |= c->unplugged_ns ? RF_HEALTH_NO_LINK : 0;
 	c->health |= (c->paused ? RF_HEALTH_PAUSED : 0) | (c->barred ? RF_HEALTH_BARRED : 0);
+	rf_maintenance_beat(c);
 	rf_push_retry(c);
 	rf_slot_change(c);
 	c->look_ns = c->now + c->hb_ns / 16;

@@ -219,9 +219,11 @@ struct rf_core {
 	uint64_t damage_seq;       /* one more, when this is on the disks; 0 = none */
 	uint32_t scan;             /* round robin over unheard nodes and echo targets */
 	uint64_t order_seq, order_pending; /* last obeyed, being obeyed */
-	uint32_t order_from;               /* node that gave it, 0 = somebody's tool */
-	uint64_t isolated_ns;              /* since, 0 = not */
-	uint64_t unplugged_ns;             /* no carrier since, 0 = there is one */
+	struct rf_maintenance maintenance;
+	uint64_t maintenance_until_ns;
+	uint32_t order_from;   /* node that gave it, 0 = somebody's tool */
+	uint64_t isolated_ns;  /* since, 0 = not */
+	uint64_t unplugged_ns; /* no carrier since, 0 = there is one */
 	struct push slot;
 	struct rf_slot slot_record;
 	uint32_t write_us, read_us, worst_us;
@@ -377,6 +379,12 @@ void rf_campaign_vote(struct rf_core *c, struct volume *v, uint32_t from, bool g
 		      uint64_t epoch, uint32_t round, uint64_t known);
 void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns);
 void rf_campaign_mandate(struct rf_core *c, struct volume *v);
+
+/* ---- maintenance.c ---- */
+void rf_maintenance_read(struct rf_core *c, const struct rf_maintenance *m);
+void rf_maintenance_beat(struct rf_core *c);
+/* Is the volume kept for another than this node? */
+bool rf_maintenance_bars(const struct rf_core *c, const struct volume *v, uint32_t node);
 
 /* ---- isolation.c ---- */
 void rf_isolation_beat(struct rf_core *c);

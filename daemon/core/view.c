@@ -21,6 +21,7 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.worst_us = c->worst_us,
 		.join_until_ns = c->join.stage == JOIN_DONE ? 0 : c->join.until_ns,
 		.join_stage = c->join.stage,
+		.maintenance = &c->maintenance,
 	};
 }
 

@@ -67,6 +67,8 @@ static enum rf_wait_why kept(const struct rf_core *c, const struct volume *v)
 		return RF_WAIT_STOPPED;
 	if (c->leaving)
 		return RF_WAIT_LEAVING;
+	if (!v->campaign.mandate && rf_maintenance_bars(c, v, c->me))
+		return RF_WAIT_MAINTENANCE;
 	if (c->paused)
 		return RF_WAIT_PAUSED;
 	if (c->barred)
@@ -97,6 +99,9 @@ static void idle(const struct rf_core *c, const struct volume *v, struct rf_core
 		votes(c, w);
 	else if (w->why == RF_WAIT_STOPPED)
 		w->node = c->order_from;
+	else if (w->why == RF_WAIT_MAINTENANCE)
+		*w = (struct rf_core_wait){
+			.why = w->why, .node = v->owner, .until_ns = c->maintenance_until_ns};
 	else if (w->why >= RF_WAIT_HOLDOFF)
 		w->until_ns = v->holdoff_ns;
 }

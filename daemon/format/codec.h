@@ -75,9 +75,27 @@ struct rf_slot {
 	uint32_t restart_ms;
 };
 
+struct rf_maintenance {
+	uint64_t seq, unix_ns;
+	uint32_t ms;
+	char reason[RF_REASON_BYTES];
+};
+
+/* What is left of it by this wall clock. On one that is behind it lasts no longer than was
+ * asked for; one that is behind by more than that does not begin it anew at every start. */
+static inline uint64_t rf_maintenance_left_ns(const struct rf_maintenance *m, uint64_t unix_ns)
+{
+	uint64_t all_ns = m->ms * UINT64_C(1000000);
+
+	if (unix_ns < m->unix_ns)
+		return m->unix_ns - unix_ns < all_ns ? all_ns : 0;
+	return unix_ns - m->unix_ns < all_ns ? all_ns - (unix_ns - m->unix_ns) : 0;
+}
+
 struct rf_mailbox {
 	uint64_t seq, incarnation, unix_ns;
 	uint32_t order, from;
+	struct rf_maintenance maintenance;
 };
 
 struct rf_volume_desc {

@@ -119,6 +119,12 @@ static const struct rf_field mailbox[] = {
 	M(from, UINT),
 	M(incarnation, HEX),
 	F(rf_disk_mailbox, unix_ns, rf_mailbox, unix_ns, "written", UNIX_NS),
+#define W(member, name, kind) \
+	F(rf_disk_mailbox, maintenance_##member, rf_mailbox, maintenance.member, name, kind)
+	W(seq, "maintenance_seq", U64),
+	W(unix_ns, "maintenance_since", UNIX_NS),
+	W(ms, "maintenance_ms", UINT),
+	W(reason, "maintenance_reason", TEXT),
 	N(rf_disk_mailbox, reserved, "reserved", RESERVED),
 	{0},
 };

@@ -74,6 +74,7 @@ const char *const rf_health_words[32] = {"paused",
 					 "dead",
 					 "no-link",
 					 "restarting",
+					 [13] = "maintenance",
 					 [25] = "other-key",
 					 [26] = "no-multicast",
 					 [27] = "fence-failing",
@@ -82,6 +83,7 @@ const char *const rf_health_words[32] = {"paused",
 					 [30] = "no-heartbeat",
 					 [31] = "timing-misfit"};
 
+_Static_assert(RF_HEALTH_MAINTENANCE == 1u << 13, "its word");
 _Static_assert(RF_CTL_HEALTH_KEY == 1u << 25, "its word");
 _Static_assert(RF_CTL_HEALTH_UNHEARD == 1u << 26, "its word");
 _Static_assert(RF_CTL_HEALTH_FENCE == 1u << 27, "its word");

@@ -2,11 +2,13 @@
 /* What is wrong with a volume, see account.h. */
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "account.h"
 #include "daemon.h"
 #include "daemon/common/clock.h"
 #include "daemon/format/names.h"
+#include "daemon/format/timing.h"
 #include "waiting.h"
 
 #define HICCUP_MS 2000u
@@ -153,6 +155,7 @@ static const struct {
 	[RF_TROUBLE_HELPER] = {RF_CTL_HEALTH_HELPER, "helper-died",
 			       "a process that helps ringfenced died: the log names what is "
 			       "not done any more; restart ringfenced when it suits"},
+	[RF_TROUBLE_MAINTENANCE] = {RF_HEALTH_MAINTENANCE, "maintenance", NULL},
 };
 
 const char *rf_trouble_word(enum rf_trouble trouble)
@@ -283,6 +286,24 @@ static void of_silent(struct rf_account *a, const struct member *p)
 		 node, peer.host, lost(p, node) ? ", and not it alone," : "");
 }
 
+static void of_maintenance(struct rf_account *a, const struct member *p)
+{
+	struct rf_core_self self;
+	char until[32] = "its time is over";
+	struct tm tm;
+	time_t end;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	end = (time_t)((self.maintenance->unix_ns / RF_MS_NS + self.maintenance->ms) / 1000);
+	if (localtime_r(&end, &tm))
+		strftime(until, sizeof(until), "%F %T", &tm);
+	snprintf(a->text, sizeof(a->text),
+		 "no failover until %s, or until `ringfence maintenance off`: %s", until,
+		 self.maintenance->reason);
+	for (char *quote = a->text; (quote = strchr(quote, '"'));)
+		*quote = '\''; /* it would end msg="..." in the log */
+}
+
 void rf_account(struct rf_account *a, const struct daemon *d, uint32_t volume,
 		enum rf_trouble trouble)
 {
@@ -294,6 +315,8 @@ void rf_account(struct rf_account *a, const struct daemon *d, uint32_t volume,
 		of_fence(a, d, volume);
 	} else if (trouble == RF_TROUBLE_DISK) {
 		of_disk(a, m->member);
+	} else if (trouble == RF_TROUBLE_MAINTENANCE) {
+		of_maintenance(a, m->member);
 	} else if (trouble == RF_TROUBLE_SILENT) {
 		of_silent(a, m->member);
 	} else if (m->stays &&

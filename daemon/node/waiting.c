@@ -33,6 +33,7 @@ const char *rf_waiting_word(enum rf_wait_why why)
 		[RF_WAIT_WENT_BACK] = "disk-put-back",
 		[RF_WAIT_DAMAGED] = "damaged-record",
 		[RF_WAIT_LAST_EPOCH] = "last-epoch",
+		[RF_WAIT_MAINTENANCE] = "kept",
 		[RF_WAIT_HOLDOFF] = "others-first",
 		[RF_WAIT_HOOK_FAILS] = "hook-fails",
 		[RF_WAIT_GATE_FAILS] = "fence-fails",
@@ -163,6 +164,12 @@ void rf_waiting_text(char *text, size_t bytes, const struct rf_core *core,
 			 "%s, or "
 			 "at `ringfence resume`",
 			 a->driver, clock_of(at, a, w.until_ns));
+		break;
+	case RF_WAIT_MAINTENANCE:
+		snprintf(
+			text, bytes,
+			"it is kept for node %u until %s, or until `ringfence maintenance off`",
+			w.node, clock_of(at, a, w.until_ns));
 		break;
 	case RF_WAIT_HOLDOFF:
 		snprintf(text, bytes, "this node resigned and lets others go first until %s",

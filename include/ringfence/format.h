@@ -202,8 +202,11 @@ struct rf_disk_slot {
 #define RF_HEALTH_DIED 0x200u       /* in a heartbeat only: its daemon is dead (wire.h) */
 #define RF_HEALTH_NO_LINK 0x400u    /* no interface of its heartbeats has a carrier */
 #define RF_HEALTH_RESTARTING 0x800u /* its daemon has ended, and the next one is awaited */
+#define RF_HEALTH_MAINTENANCE 0x2000u /* takes no volume from another node */
 /* A fence or a device of one of its volumes cannot be used. The bit of RF_CTL_HEALTH_FENCE. */
 #define RF_HEALTH_FENCE 0x08000000u
+
+#define RF_REASON_BYTES 128u
 
 /* Mailbox: an order to one incarnation of one node. */
 struct rf_disk_mailbox {
@@ -212,7 +215,12 @@ struct rf_disk_mailbox {
 	__le32 from;        /* node that wrote it, 0 = operator's tool */
 	__le64 incarnation; /* the incarnation that is ordered */
 	__le64 unix_ns;
-	__u8 reserved[420];
+	/* Maintenance: of the whole area, and the same in every mailbox. */
+	__le64 maintenance_seq;     /* the highest counts; 0 = there never was any */
+	__le64 maintenance_unix_ns; /* from when */
+	__le32 maintenance_ms;      /* for how long; 0 = it was ended */
+	char maintenance_reason[RF_REASON_BYTES];
+	__u8 reserved[272];
 	__le32 crc;
 } __attribute__((packed));
 

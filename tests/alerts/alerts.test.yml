@@ -550,6 +550,21 @@ tests:
               description: 'It leads nothing. `ringfence status` and the daemon''s log say whether the disks are the reason; if they are not, restart ringfenced.'
       - {eval_time: 400s, alertname: RingfenceHeartbeatStopped}
 
+  - name: a maintenance is told once, and ends
+    interval: 1m
+    input_series:
+      - {series: 'ringfence_health{area="x",instance="a",reason="maintenance"}', values: '0 1 1 0'}
+      - {series: 'ringfence_health{area="x",instance="b",reason="maintenance"}', values: '0 1 1 0'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RingfenceMaintenance
+        exp_alerts:
+          - exp_labels: {severity: info, area: x}
+            exp_annotations:
+              summary: 'area x is in maintenance: there is no failover'
+              description: 'Volumes can be written while their leaders live. `ringfence maintenance` says why and until when; `ringfence maintenance off` ends it.'
+      - {eval_time: 3m, alertname: RingfenceMaintenance}
+
   - name: a service breaks, and its leader hands over
     interval: 15s
     input_series:

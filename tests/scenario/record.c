@@ -248,12 +248,18 @@ static void write_ballot(struct script *s, const struct place *p, uint8_t *r)
 
 static void write_mailbox(struct script *s, const struct place *p, uint8_t *r)
 {
+	uint64_t for_ns = option_time(s, "maintenance", UINT64_MAX);
 	struct rf_mailbox x = {0};
 
 	rf_mailbox_decode(r, &s->w->super.id, p->node, &x);
 	x.seq = option_number(s, "seq", x.seq + 1);
 	x.incarnation = life_of(s, p->node, x.incarnation);
-	x.order = RF_ORDER_STOP;
+	if (for_ns == UINT64_MAX)
+		x.order = RF_ORDER_STOP;
+	else
+		x.maintenance = (struct rf_maintenance){.seq = x.seq + 1,
+							.unix_ns = UNIX_START_NS + s->w->now,
+							.ms = (uint32_t)(for_ns / RF_MS_NS)};
 	x.unix_ns = UNIX_START_NS;
 	rf_mailbox_encode(r, &s->w->super.id, p->node, &x);
 }

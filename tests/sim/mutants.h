@@ -66,6 +66,7 @@
 	x(LATER_STOP) \
 	x(LIFE_FIRST) \
 	x(LOOK_FIRST) \
+	x(MAINTENANCE) \
 	x(MAJORITY) \
 	x(MAKE_WAY) \
 	x(ONE_PROCESS) \

@@ -5,7 +5,6 @@
  * Works with every daemon of this host dead: the tool writes the order itself, reads
  * it back, and looks at the slot of the node. Success means verified (CASES 1).
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +13,7 @@
 #include "daemon/config/config.h"
 #include "daemon/format/timing.h"
 #include "tools/out.h"
-#include "scene.h"
+#include "scenes.h"
 #include "tools/tool.h"
 #include "tools/disk/worker.h"
 
@@ -23,7 +22,6 @@
 static const char *config_path = RF_CONFIG_PATH;
 static bool wait_wanted, force, timeout_given;
 static uint32_t timeout_ms;
-static struct rf_config config; /* too large for the stack */
 
 #define CONFIG_OPT                                                                    \
 	{                                                                             \
@@ -59,54 +57,9 @@ static const struct opt confirm_opts[] = {
 	{0},
 };
 
-static struct {
-	unsigned count;
-	struct scene area[RF_AREAS_MAX];
-} all;
+static struct scenes all;
 
-/* ---- which areas, which node ---- */
-
-static int load_config(void)
-{
-	char err[512];
-	int rc = rf_config_load(&config, config_path, NULL, NULL, err, sizeof(err));
-
-	return rc ? fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err) : 0;
-}
-
-static int open_configured(void)
-{
-	int rc = load_config();
-
-	for (uint32_t a = 0; a < config.areas && !rc; a++) {
-		const char *paths[RF_DISKS_MAX];
-		struct scene *s = &all.area[a];
-
-		for (uint32_t d = 0; d < config.area[a].disks; d++)
-			paths[d] = config.area[a].disk[d];
-		rc = mailbox_open(&s->set, config.area[a].disks, paths);
-		if (rc)
-			break;
-		all.count++;
-		if (strcmp(config.cluster, s->set.super.cluster_name))
-			rc = fail(RF_EXIT_BAD_DATA,
-				  "%s: area of cluster '%s', the configuration says '%s'",
-				  s->set.disk[0].path, s->set.super.cluster_name,
-				  config.cluster);
-	}
-	return rc;
-}
-
-static int open_areas(int argc, char **argv)
-{
-	int rc;
-
-	if (!argc)
-		return open_configured();
-	rc = mailbox_open(&all.area[0].set, (unsigned)argc, (const char *const *)argv);
-	all.count = !rc;
-	return rc;
-}
+/* ---- which node ---- */
 
 static int by_host(struct scene *s, const char *host)
 {
@@ -230,13 +183,24 @@ static uint64_t give_up_ns(const struct scene *s, uint64_t begin_ns)
 
 static int begin(int argc, char **argv)
 {
-	int rc;
+	int rc = scenes_open(&all, config_path, argc - 1, argv + 1);
 
-	mailbox_doing = worker_doing;
-	rc = open_areas(argc - 1, argv + 1);
 	for (unsigned i = 0; i < all.count && !rc; i++)
 		rc = find_node(&all.area[i], argv[0]);
 	return rc;
+}
+
+static int may_fence(const struct scene *s)
+{
+	struct mailbox_state box;
+
+	mailbox_read(&s->set, s->node, &box);
+	if (!rf_maintenance_left_ns(&box.maintenance, rf_unix_ns()))
+		return 0;
+	return fail(RF_EXIT_AGAIN,
+		    "node %u is NOT stopped: nobody is fenced during a maintenance (%s). "
+		    "`ringfence maintenance off` ends it",
+		    s->node, box.maintenance.reason);
 }
 
 static int do_fence(int argc, char **argv)
@@ -244,6 +208,8 @@ static int do_fence(int argc, char **argv)
 	const char *words[RF_AREAS_MAX] = {NULL};
 	int rc = begin(argc, argv);
 
+	for (unsigned i = 0; i < all.count && !rc; i++)
+		rc = may_fence(&all.area[i]);
 	if (rc)
 		return rc;
 	for (unsigned i = 0; i < all.count; i++)

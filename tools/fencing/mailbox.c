@@ -131,6 +131,8 @@ void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_stat
 		out->readable++;
 		if (m.seq > out->seq)
 			out->seq = m.seq;
+		if (m.maintenance.seq > out->maintenance.seq)
+			out->maintenance = m.maintenance;
 		if (m.order == RF_ORDER_STOP)
 			out->stop[out->stops++] = m;
 	}

@@ -24,6 +24,7 @@ struct mailbox_state {
 	uint64_t seq;        /* highest */
 	unsigned stops;      /* copies that hold a stop order ... */
 	struct rf_mailbox stop[RF_DISKS_MAX];
+	struct rf_maintenance maintenance; /* the latest */
 };
 void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_state *out);
 

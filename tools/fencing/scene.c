@@ -35,7 +35,8 @@ int scene_order(struct scene *s, uint32_t order, uint64_t incarnation)
 		.seq = (box.seq > s->slot.order_seq ? box.seq : s->slot.order_seq) + 1,
 		.incarnation = incarnation,
 		.unix_ns = rf_unix_ns(),
-		.order = order};
+		.order = order,
+		.maintenance = box.maintenance};
 	s->stands = mailbox_write(&s->set, s->node, &s->order);
 	if (s->stands >= mailbox_majority(&s->set))
 		return 0;

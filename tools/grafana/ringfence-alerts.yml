@@ -281,6 +281,14 @@ groups:
           summary: "{{ $labels.instance }} has handed {{ $labels.volume }} over: {{ $labels.reason }}"
           description: "The volume can be written on the host that `ringfence status` names. `journalctl -u ringfenced | grep health` on {{ $labels.instance }} has what the check said."
 
+      - alert: RingfenceMaintenance
+        expr: max by (area) (ringfence_health{reason="maintenance"}) == 1
+        labels:
+          severity: info
+        annotations:
+          summary: "area {{ $labels.area }} is in maintenance: there is no failover"
+          description: "Volumes can be written while their leaders live. `ringfence maintenance` says why and until when; `ringfence maintenance off` ends it."
+
       - alert: RingfenceTrouble
         # What has no alert of its own.
         expr: ringfence_trouble{cause=~"stopped|undrained|disk-put-back|barred|other-key|timing-misfit|helper-died"} == 1

@@ -1,0 +1,60 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# ringfence-maintenance(8): a volume waits for its leader, nobody is fenced, everybody is told, and
+# it ends by itself.
+. "$(dirname "$0")/../lib/lab.sh"
+
+ringfence() { "$LAB_BIN/ringfence" "$@" --config "$LAB/node1.conf"; }
+example() { eval "$("$(dirname "$0")/../manual/example" man/ringfence-maintenance.8 "$1" || echo false)"; }
+said() { grep -Fq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"; }
+shows() { grep -Eq -- "$3" <<<"$(tool "$1" "$2")"; }
+
+lab_begin 3
+lab_target
+lab_nodes 1 2 3
+must 8 "a first leader" lab_led
+leader=$LAB_LEADER other=$((LAB_LEADER % 3 + 1))
+lab_writers --stale
+
+expect_exit 64 ringfence maintenance on --for 2h
+expect_exit 64 ringfence maintenance of
+expect_exit 2 ringfence maintenance on --for 2h --reason "$(printf 'x%.0s' {1..128})"
+expect_exit 0 ringfence maintenance
+said "no maintenance"
+
+expect_exit 0 example on
+said "no failover until"
+expect_exit 0 ringfence maintenance --json
+expect "all agree" [ "$(grep -c '"agrees"' "$LAB/out")" = 3 ]
+must 5 "status says why" shows $other status "maintenance: no failover until .*: new switch"
+expect "a metric" shows $other metrics '^ringfence_health\{area=.*reason="maintenance"\} 1'
+must 5 "the log says why" lab_said $other "new switch"
+expect_exit 75 ringfence fence "$leader"
+said "new switch"
+
+lab_kill_node "$leader"
+must 5 "the volume waits" shows $other status "nobody leads: it is kept for node $leader "
+lab_node "$leader"
+must 15 "its leader is back" lab_leads "$leader"
+expect "nobody led between" shows "$leader" metrics '^ringfence_epoch\{.*\} 2$'
+expect_exit 0 tool "$leader" handover "$LAB_VOLUME" --to $other
+must 5 "a handover goes through" lab_leads $other
+expect_exit 0 example off
+said "no maintenance"
+
+# An order that its node has not seen yet is not wiped out.
+lab_signal STOP "$leader" >/dev/null
+expect_exit 112 ringfence fence "$leader"
+expect_exit 0 ringfence maintenance ON --for 1h --reason $'50% "a"\n\e[2Jü'
+said "node $leader is silent"
+said '50% "a"??[2Jü'
+lab_signal CONT "$leader" >/dev/null
+must 5 "it obeys" lab_said "$leader" stop-ordered
+lab_stop_node "$leader"
+lab_node "$leader"
+
+lab_kill_node $other
+must 10 "who starts later knows" shows "$leader" status "it is kept for node $other "
+expect_exit 0 ringfence maintenance on --for 2s --reason "nearly done"
+must 10 "it ends by itself" lab_led_by_other $other
+lab_check
