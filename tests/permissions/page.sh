@@ -177,7 +177,7 @@ disk_sees() {
 		cmp - "$LAB/state" || lab_fail "not the state of db"
 }
 
-# whoever can write the quorum disk, changes: every record; a daemon there joins and votes, whatever its key, and can lead where the fence is not the target
+# whoever can write the quorum disk, changes: every record; a daemon there joins and votes, whatever its key, and can lead unless fence = target
 disk_changes() {
 	for i in 1 2; do
 		gets 0 root $i pause
