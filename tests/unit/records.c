@@ -130,7 +130,6 @@ static void mailbox_sample(union rf_twin *t)
 		.unix_ns = 0x0304050607080910,
 		.order = RF_ORDER_STOP,
 		.from = 3,
-		.maintenance = {0x0405060708091011, 0x0506070809101112, 7200000, "new"},
 	};
 }
 
@@ -145,10 +144,10 @@ static enum rf_record_verdict mailbox_decode(const void *record, union rf_twin *
 }
 
 static const struct field mailbox_fields[] = {
-	{64, 4, RF_ORDER_STOP},      {68, 4, 3},
-	{72, 8, 0x1122334455667788}, {80, 8, 0x0304050607080910},
-	{88, 8, 0x0405060708091011}, {96, 8, 0x0506070809101112},
-	{104, 4, 7200000},           {108, 4, 0x77656e},
+	{64, 4, RF_ORDER_STOP},
+	{68, 4, 3},
+	{72, 8, 0x1122334455667788},
+	{80, 8, 0x0304050607080910},
 };
 
 /* ---- volume ---- */
