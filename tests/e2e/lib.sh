@@ -5,6 +5,7 @@
 # daemon, from its death, and from its silence.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
+. "$(dirname "$0")/../lib/restarts.sh"
 
 command -v pkg-config >/dev/null || lab_skip "needs pkg-config; run tools/bootstrap"
 lab_begin 1 --quorum survivors
@@ -53,6 +54,9 @@ expect_exit 0 tool 1 work begin "$LAB_VOLUME" left "by somebody"
 example shared
 must 5 "it leads" grep -q "^leadership 1$" "$LAB/shared.out"
 grep -q "^unfinished left of node 1: by somebody$" "$LAB/shared.out" || lab_fail "unfinished work"
+restart USR2 1
+lab_last 1.5 # beyond the lease that the first daemon has told it
+expect "it leads on over a restart" lab_alive "$EXAMPLE"
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
 ended shared "lost: $LAB_VOLUME: the leadership ended"
 must 8 "node 1 leads again" lab_leads 1
