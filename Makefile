@@ -127,7 +127,7 @@ $(B)/obj/tests/unit/%.o $(B)/obj/tests/nbd/%.o: RF_PKGS += cmocka
 
 # ---- on a fresh machine, `make demo` and `make check` fetch what they need ----
 
-ifneq ($(filter demo check,$(MAKECMDGOALS)),)
+ifneq ($(filter demo demo-db check,$(MAKECMDGOALS)),)
 ifeq ($(findstring n,$(firstword -$(MAKEFLAGS)))$(RF_BOOTSTRAPPED),)
 ifneq ($(wildcard tools/bootstrap),)
 $(shell tools/bootstrap >&2)
@@ -166,6 +166,7 @@ endif
 -include tests/agents/build.mk
 -include tests/alerts/build.mk
 -include tests/deb/build.mk
+-include tests/services/build.mk
 -include tests/upgrade/build.mk
 -include tests/vm/build.mk
 -include tests/arch/build.mk
@@ -250,6 +251,7 @@ MANPAGES := \
 	ringfence-protocol.7 \
 	ringfence-reservation.7 \
 	ringfence-security.7 \
+	ringfence-services.7 \
 	ringfence-timing.7 \
 	ringfence-troubleshooting.7 \
 	fence_ringfence.8 \
@@ -265,6 +267,7 @@ MANPAGES := \
 	ringfence-metrics.8 \
 	ringfence-resign.8 \
 	ringfence-run.8 \
+	ringfence-setup.8 \
 	ringfence-state.8 \
 	ringfence-status.8 \
 	ringfence-tune.8 \
@@ -318,6 +321,7 @@ dist:
 help:
 	@echo 'all            daemon, tool, fencer, plugin (default)'
 	@echo 'demo           three nodes, three faults and a handover, no stale write (root)'
+	@echo 'demo-db        PostgreSQL on two hosts, six faults, no acknowledged row missing (root)'
 	@echo 'check-fast     lint, unit and scenario tests'
 	@echo 'check          every test this machine can run'
 	@echo 'lint           structure, style, static analysis'

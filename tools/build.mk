@@ -17,6 +17,7 @@ RF_TOOL := \
 	$(addprefix tools/repair/,absurd.c cmd_image.c cmd_repair.c cmd_verify.c epoch.c \
 		finding.c history_entry.c identity.c later_epoch.c plan.c refill.c repair.c replace.c \
 		verify_disk.c verify_volume.c) \
+	$(addprefix tools/service/,cmd_setup.c files.c recipe.c report.c systemctl.c units.c) \
 	$(addprefix tools/setup/,cmd_attach.c cmd_doctor.c cmd_format.c cmd_keygen.c \
 		cmd_timing.c cmd_tune.c cmd_wipe.c device_stack.c doctor_disk.c doctor_fence.c doctor_finding.c doctor_firewall.c \
 		doctor_host.c doctor_net.c doctor_reservation.c flight_note.c format_default.c \
@@ -28,6 +29,9 @@ RF_TOOL := \
 	$(addprefix daemon/log/,journal.c log.c)
 
 $(eval $(call rf_program,ringfence,$(RF_TOOL),librf-format librf-state-payload librf-key librf-flight,json-c smartcols blkid libsodium inih))
+
+# The scripts that `ringfence setup` writes out are part of the program.
+$(B)/obj/tools/service/units.o: $(addprefix tools/service/steps/,address common device filesystem hook volume-group)
 
 $(eval $(call rf_program,ringfence-exporter,\
 	tools/cluster/control_client.c \

@@ -11,6 +11,7 @@
 #include "daemon/format/names.h"
 #include "tools/cluster/status_json.h"
 #include "tools/out.h"
+#include "tools/service/report.h"
 #include "tools/words.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
@@ -137,7 +138,11 @@ static void look_at_status(void)
 	struct rf_ctl_key key[3] = {{.print = "x"},
 				    {.node = 1, .from = "x", .text = "x"},
 				    {.node = 1, .area = 1, .from = "x", .text = "x"}};
+	struct service_report service[2] = {{.state = "x"},
+					    {.state = "x", .unit = "x", .text = "x"}};
 	struct control_status s = {.areas = 2,
+				   .services = 2,
+				   .service = service,
 				   .volumes = 2,
 				   .nodes = 2,
 				   .damages = 2,

@@ -3,10 +3,12 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "tools/out.h"
+#include "tools/service/report.h"
 #include "status_json.h"
 #include "tools/tool.h"
 
@@ -81,6 +83,12 @@ static void fence_remark(const struct rf_ctl_volume *v)
 		printf("%s: %s\n", v->name, v->weakest);
 }
 
+static void service_remark(const struct service_report *r)
+{
+	printf("%s: service %s: %s%s%s%s%s\n", r->volume, r->name, r->state,
+	       r->unit[0] ? ": " : "", r->unit, r->text[0] ? ": " : "", r->text);
+}
+
 /* What a table cannot say: what is waited for, and how strong the fence is. */
 static void remarks(const struct control_status *s)
 {
@@ -105,6 +113,8 @@ static void remarks(const struct control_status *s)
 	for (i = 0; i < s->damages; i++) /* of a disk as a whole the text begins with it */
 		printf("%s%s%s\n", s->damage[i].record[0] ? s->damage[i].device : "",
 		       s->damage[i].record[0] ? ": " : "", s->damage[i].text);
+	for (i = 0; i < s->services; i++)
+		service_remark(&s->service[i]);
 	json_key_remarks(s);
 	if (s->daemon.paused_unix_ns)
 		paused_remark(&s->daemon);
@@ -147,8 +157,11 @@ static int once(bool *led)
 
 	if (!rc && tool.json)
 		control_fences(&s);
-	if (!rc)
+	if (!rc) {
+		s.service = service_reports(&s.services);
 		show(&s);
+		free(s.service);
+	}
 	*led = all_led(&s);
 	control_status_free(&s);
 	return rc;

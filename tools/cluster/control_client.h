@@ -48,6 +48,8 @@ struct control_status {
 	struct rf_ctl_damage *damage; /* none of a daemon that does not know the question */
 	struct rf_ctl_key *key;       /* the same */
 	struct rf_ctl_fence *fence;   /* by control_fences(); none from an older daemon */
+	unsigned services; /* not of the daemon: who wants them asks service_reports() */
+	struct service_report *service;
 };
 int control_status(struct control_status *s);
 /* It has a trouble that is not said already by `waiting`. */

@@ -5,6 +5,7 @@
 
 #include "daemon/format/names.h"
 #include "tools/out.h"
+#include "tools/service/report.h"
 #include "ringfence/fence.h"
 #include "status_json.h"
 #include "tools/words.h"
@@ -290,6 +291,15 @@ int64_t json_heartbeat_age_ms(const struct control_status *s, unsigned area)
 	return -1;
 }
 
+static void json_service(struct json_object *o, const struct service_report *r)
+{
+	out_text(o, "service", r->name);
+	out_text(o, "on_volume", r->volume);
+	out_text(o, "state", r->state);
+	out_text(o, "unit", or_null(r->unit));
+	out_text(o, "text", or_null(r->text));
+}
+
 struct json_object *json_status(const struct control_status *s)
 {
 	struct json_object *doc = out_doc(), *a, *row;
@@ -316,6 +326,9 @@ struct json_object *json_status(const struct control_status *s)
 	for (i = 0; i < s->damages; i++)
 		json_damage(out_row(a), &s->damage[i]);
 	add_keys(doc, s);
+	a = out_array(doc, "services");
+	for (i = 0; i < s->services; i++)
+		json_service(out_row(a), &s->service[i]);
 	return doc;
 }
 

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
-.PHONY: demo
+.PHONY: demo demo-db
 
 demo: all
 	@tools/demo/demo
+
+demo-db: all
+	@tools/demo/demo-db

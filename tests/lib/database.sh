@@ -1,0 +1,113 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# PostgreSQL on the hosts of service-hosts.sh, set up by the commands of ringfence-services(7), and a
+# client that commits rows. A script sources only this file:
+#
+#   db_begin [format options]          it runs on HOST; DB_QUICK=1: with the page's "quicker start"
+#   db_client [PATIENCE_MS [PAUSE_MS]] starts the client, once
+#   db_commits_on N                    waits for a new row of host N, which is HOST then
+#   db_pid                             of the server on HOST
+#   db_sessions_lost                   how often the client had to connect again
+#   db_unnoticed WORDS COMMAND...      it gives HOST a new daemon, and nothing else changes
+#   db_check                           ends the client; fails if an acknowledged row is missing
+. "$(dirname "${BASH_SOURCE[0]}")/lab.sh"
+. "$LAB_ROOT/tests/lib/machine.sh"
+. "$LAB_ROOT/tests/lib/service-hosts.sh"
+
+DB_ADDRESS=192.0.2.20
+DB_VERSION=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | cut -d / -f 5 | sort -n | tail -n 1)
+# shellcheck disable=SC2034 # for the scripts
+DB_UNIT=postgresql@$DB_VERSION-main.service
+DB_BIN=/usr/lib/postgresql/$DB_VERSION/bin
+# shellcheck disable=SC2034 # for example_text
+EXAMPLE_EDIT="s/\b15\b/$DB_VERSION/g"
+
+db_sql() {
+	on_client "$DB_BIN/psql" -XAtq "host=$DB_ADDRESS port=5432 user=postgres dbname=postgres connect_timeout=5" -c "$1"
+}
+
+# As the package leaves it, whatever databases this system has.
+db_fresh() {
+	expect_exit 0 on "$1" sh -ec "rm -rf /etc/postgresql/* /var/lib/postgresql/*
+		pg_createcluster $DB_VERSION main -o cluster_name=$1 -o ssl=off -- --no-sync
+		echo 'host all postgres 192.0.2.100/32 trust' >>/etc/postgresql/$DB_VERSION/main/pg_hba.conf"
+}
+
+db_begin() {
+	local n
+	lab_needs "$DB_BIN/postgres" pg_createcluster
+	hosts_begin "$@"
+	for n in 1 2; do
+		db_fresh $n
+		example $n pg-hosts
+		[ -z "${DB_QUICK-}" ] || example $n pg-quick
+	done
+	must 30 "a host leads" hosts_led
+	example "$HOST" pg-once
+	expect_exit 0 db_sql 'create table rows (number bigint primary key)'
+}
+
+db_client() {
+	ip netns exec "$LAB_TAG-b" "$LAB_ROOT/tests/lib/commit-rows" $DB_ADDRESS "${1:-2000}" "${2:-10}" >"$LAB/rows" &
+	DB_CLIENT=$!
+	LAB_PIDS+=("$DB_CLIENT")
+	db_commits_on "$HOST"
+}
+
+# db_row_since N UNIX_US
+db_row_since() {
+	local word host at
+	read -r word _ host at < <(tail -n 1 "$LAB/rows")
+	[ "$word $host" = "row $1" ] && [ "$at" -gt "$2" ]
+}
+
+db_commits_on() {
+	must 40 "host $1 commits rows" db_row_since "$1" "${EPOCHREALTIME//[!0-9]/}"
+	# shellcheck disable=SC2034 # for the scripts
+	HOST=$1 OTHER=$((3 - $1))
+}
+
+db_pid() {
+	on "$HOST" head -n 1 /srv/pg/main/postmaster.pid
+}
+
+db_sessions_lost() {
+	grep -c ^lost "$LAB/rows"
+}
+
+db_facts() {
+	say "server $(db_pid), $(db_sessions_lost) sessions lost," \
+		"epoch $(on "$HOST" ringfence --json status | jq '.volumes[0].epoch')"
+}
+
+# db_daemon_after PID: prints that of another daemon, which leads.
+db_daemon_after() {
+	on "$HOST" ringfence --json status | jq -en "input | .daemon.pid | select(. != $1)" &&
+		on "$HOST" ringfence -q is-leader "$LAB_VOLUME"
+}
+
+db_unnoticed() {
+	local before daemon
+	before=$(db_facts) daemon=$(db_daemon_after 0)
+	expect_exit 0 "${@:2}"
+	must 20 "$1: a new daemon leads" db_daemon_after "$daemon"
+	db_commits_on "$HOST"
+	expect "$1: $before before, $(db_facts) now" [ "$(db_facts)" = "$before" ]
+	say "$1: still $before"
+}
+
+# Sets DB_ACKNOWLEDGED and DB_MISSING, of the rows so far.
+db_count() {
+	awk '$1 == "row" && NF == 4 { print $2 }' "$LAB/rows" | sort >"$LAB/acknowledged"
+	expect_exit 0 db_sql 'select number from rows'
+	DB_ACKNOWLEDGED=$(wc -l <"$LAB/acknowledged")
+	DB_MISSING=$(sort "$LAB/out" | comm -13 - "$LAB/acknowledged" | wc -l)
+}
+
+db_check() {
+	lab_end "$DB_CLIENT"
+	db_count
+	expect "no row was acknowledged" [ "$DB_ACKNOWLEDGED" -gt 0 ]
+	expect "$DB_MISSING of $DB_ACKNOWLEDGED acknowledged rows are missing" [ "$DB_MISSING" = 0 ]
+}

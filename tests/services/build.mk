@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The recipes of ringfence-services(7) under a real systemd.
+
+CHECK_LEVELS += check-services
+
+.PHONY: check-services check-services-examples check-services-upgrade check-services-vm
+
+check-services: all
+	@RF_SIDE_BY_SIDE=2 tests/lib/run services tests/services/database.sh tests/services/setup.sh
+
+# A container and a libvirt guest; in a VM every fence, LVM and NFS.
+check-services-examples check-services-vm: check-services-%: all
+	@tools/bootstrap services packages vm examples
+	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/services/$*.sh
+
+check-services-upgrade: deb
+	+@MAKE='$(MAKE)' tests/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+	@tests/lib/run services-upgrade tests/services/upgrade.sh

@@ -1,0 +1,188 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# In the machine of vm.sh: one host, which loses its leadership under load and gets it back. A part
+# for each fence, with the examples of ringfence-services(7) as they stand.
+
+# check WORDS COMMAND...: the part ends at the first that fails.
+check() {
+	if "${@:2}" >/tmp/out 2>&1; then
+		echo "ok $part: $1 ($SECONDS s)"
+		return
+	fi
+	echo "not ok $part: $1"
+	{ cat /tmp/out; ringfence status; journalctl --no-pager -n 40; } 2>&1 | sed 's/^/    /'
+	exit 1
+}
+
+soon() {
+	local end=$((SECONDS + 40))
+	until "$@"; do
+		[ $SECONDS -lt $end ] || return 1
+		sleep 0.5
+	done
+}
+
+not() {
+	! "$@"
+}
+
+says() {
+	ringfence status | grep -Eq -- "$1"
+}
+
+disk() {
+	truncate -s 320M "/tmp/$part.$1"
+	losetup --find --show "/tmp/$part.$1"
+}
+
+# area LINE...: a new one, with these lines about its volume.
+area() {
+	area=$(disk area)
+	ringfence -q format --cluster vm --nodes 1 --volume vol0 --yes --reserve whole --heartbeat 300ms --suspect 1s \
+		--lease 10s --grace 500ms --hold 1s --isolation 5s --slot-timeout 3s --inflight 5s "$area" >/dev/null || exit
+	printf '%s\n' '[cluster]' 'name = vm' 'node-id = 1' '[network]' 'interface = eth0' '[volume vol0]' \
+		"area = $area" "$@" >/etc/ringfence/ringfence.conf
+}
+
+lead() {
+	rm -f /run/ringfence/*.paused
+	check "the daemon starts" systemctl start ringfenced
+	check "it leads" soon systemctl -q is-active ringfence-leader@vol0.target
+}
+
+resign() {
+	ringfence -q pause && ringfence -q resign vol0
+}
+
+# Stays in the directory after its writes were refused.
+writer() {
+	cd "$1" || exit
+	while dd if=/dev/zero of=busy bs=4k count=1 conv=fsync status=none; do sleep 0.2; done
+	exec sleep infinity
+} 2>/dev/null
+
+# cut_off DIRECTORY...
+cut_off() {
+	local dir
+	for dir; do
+		check "$dir is mounted" mountpoint "$dir"
+		echo "$part" | dd of="$dir/kept" conv=fsync status=none
+		(writer "$dir" &)
+	done
+	check "the leadership ends" resign
+}
+
+cleans_up() {
+	check "all is taken down" soon not test -d /dev/ringfence/vol0
+	check "nothing is mounted" not grep /srv /proc/mounts
+	check "no logical volume is left" not grep LVM- /sys/block/dm-*/dm/uuid
+}
+
+# comes_back DIRECTORY...
+comes_back() {
+	local dir
+	ringfence -q resume
+	check "it runs under the next epoch" soon says 'service .*: running'
+	for dir; do
+		check "$dir has what was synced" grep -x "$part" "$dir/kept"
+		check "$dir can be written" dd if=/dev/zero of="$dir/busy" count=1 conv=fsync
+	done
+}
+
+# lies_on PATTERN: the names of the devices below the larger logical volume.
+lies_on() {
+	dmsetup deps -o devname data-tables | grep -E "^2 dependencies.*: \($1\) \($1\)"
+}
+
+part_target() {
+	local disks
+	disks=$(disk 1),$(disk 2)
+	area "device = $disks" 'fence = target' 'nbd-uri = nbd://127.0.0.1/'
+	nbdkit --ipaddr 127.0.0.1 ringfence "area=$area" key-file=/etc/ringfence/key "volume=vol0:$disks"
+	lead
+	check "the example for LVM" bash -e /mnt/lab/lvm
+	check "on two NBD devices of the kernel" lies_on 'nbd[0-9]+'
+	cut_off /srv/db /srv/db/log
+	cleans_up
+	check "no connection is left" soon not cat /sys/block/nbd*/pid
+	comes_back /srv/db /srv/db/log
+}
+
+part_gate() {
+	local disks
+	disks=$(disk 1),$(disk 2)
+	insmod /mnt/lab/dm-ringfence.ko
+	area "device = $disks" 'fence = gate' 'gate-flight = warn'
+	lead
+	check "the example for LVM" bash -e /mnt/lab/lvm
+	cut_off /srv/db /srv/db/log
+	cleans_up
+	check "a scan takes the group, round the fence" \
+		sh -ec "vgchange --devices $disks --setautoactivation y data; vgchange --devices $disks -aay data"
+	check "on the LUNs" lies_on 'loop[0-9]+'
+	comes_back /srv/db /srv/db/log
+	check "on the gates again" lies_on 'vol0(.2)?'
+	vgs --devices /dev/mapper/vol0,/dev/mapper/vol0.2 --binary --noheadings -o autoactivation >/tmp/auto
+	check "autoactivation is off" grep -w 0 /tmp/auto
+}
+
+# The array lets this host write until another one takes over, and again in its next leadership.
+part_reservation() {
+	local held
+	area 'device = /dev/sda, /dev/sdb' 'fence = reservation'
+	lead
+	check "the plain example" bash -e /mnt/lab/plain
+	truncate -s 1M /srv/files/image
+	held=$(losetup --find --show /srv/files/image)
+	cut_off /srv/files
+	check "status names the mount that hangs" soon says 'stopping: ringfence-files-mount.*loop device'
+	check "it cannot write" not dd if=/dev/zero of=/srv/files/late count=1 conv=fsync
+	losetup --detach "$held"
+	cleans_up
+	comes_back /srv/files
+}
+
+# On the gate of the stock kernel. A client keeps a file open and locked.
+part_nfs() {
+	area "device = $(disk 1)" 'fence = gate' 'gate-flight = warn'
+	lead
+	check "the example" bash -e /mnt/lab/nfs
+	printf '[nfsd]\ngrace-time = 10\nlease-time = 10\n' >/etc/nfs.conf.d/quick.conf
+	check "it starts" sh -ec 'systemctl start ringfence-vol0-device; mkfs.ext4 -q /dev/ringfence/vol0/1
+		systemctl start ringfence-nfs-mount; mkdir -m 777 /srv/nfs/export; systemctl start ringfence-nfs.target'
+	check "a client mounts" timeout 60 nsenter --net=/run/netns/client \
+		mount -t nfs4 -o X-mount.mkdir,timeo=20 192.0.2.21:/srv/nfs/export /tmp/client
+	exec 7>>/tmp/client/file
+	check "locks and writes" sh -ec 'flock 7; echo before | dd conv=fsync >&7'
+	check "the leadership ends" resign
+	check "all is taken down" soon not test -d /dev/ringfence/vol0
+	check "the server has ended" not pgrep -x nfsd
+	comes_back
+	check "the client goes on with its lock" timeout -s KILL 60 sh -c 'echo after | dd conv=fsync >&7'
+	check "both lines are there" [ "$(xargs </srv/nfs/export/file)" = "before after" ]
+	check "its record is on the volume" test -s /srv/nfs/clients/main.sqlite
+	exec 7>&-
+	umount /tmp/client
+}
+
+tidy() {
+	local service
+	check "an orderly stop" timeout 60 systemctl stop ringfence-leader@vol0.target ringfenced
+	for service in /etc/ringfence/services/*; do
+		check "removed" ringfence setup --remove "${service##*/}"
+	done
+	ringfence -q detach vol0 >/dev/null 2>&1
+}
+
+modprobe -a dm-mod dm-flakey loop xfs ext4 veth virtio_scsi sd_mod
+ip netns add client
+ip link add eth0 up type veth peer name eth0 netns client
+ip address add 192.0.2.1/24 dev eth0
+printf '%s\n' 'address add 192.0.2.100/24 dev eth0' 'link set eth0 up' 'link set lo up' | ip -n client -batch -
+ringfence -q keygen /etc/ringfence/key
+[ $# -gt 0 ] || set -- target reservation nfs gate
+for part; do
+	("part_$part")
+	(tidy)
+done
+echo "rf-vm: end 0"

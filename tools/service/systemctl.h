@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the service manager is asked and told. */
+#ifndef RF_TOOLS_SERVICE_SYSTEMCTL_H
+#define RF_TOOLS_SERVICE_SYSTEMCTL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define UNIT_NAME_BYTES 256u
+
+/* Properties of org.freedesktop.systemd1(5). */
+struct unit_state {
+	char name[UNIT_NAME_BYTES];
+	char load[24], active[24], sub[32], text[256];
+	uint64_t pid, changed_us; /* on the monotonic clock */
+};
+
+/* Not in a chroot or an image: sd_booted(3). */
+bool systemd_runs(void);
+/* unit may be NULL. Exit code. */
+int systemctl(const char *verb, const char *unit);
+/* Fills in the units by their names. False: no answer within that time. */
+bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds);
+
+#endif
