@@ -74,8 +74,13 @@ static int step(struct race *r, struct rf_link *l)
 {
 	struct pollfd fds[TRIES_MAX + 1];
 
-	for (unsigned i = 0; i < r->begun; i++)
+	for (unsigned i = 0; i < r->begun; i++) {
+		/* A quick server has said all within nbd_aio_connect_uri(): no event follows.
+		 */
+		if (r->nbd[i] && nbd_aio_is_negotiating(r->nbd[i]))
+			return (int)i;
 		fds[i] = r->nbd[i] ? rf_link_pollfd(r->nbd[i]) : (struct pollfd){.fd = -1};
+	}
 	fds[r->begun] = (struct pollfd){.fd = l->yield ? RF_FENCE_FD : -1, .events = POLLIN};
 	poll(fds, r->begun + 1, wait_ms(r, l, rf_fencer_now_ms()));
 	for (unsigned i = 0; i < r->begun; i++) {
@@ -109,7 +114,7 @@ static bool wait_for_name(struct rf_link *l)
 	while (rf_names_wanted()) {
 		if (rf_link_over(l))
 			return false;
-		poll(fds, 2, (int)(l->until_ms - rf_fencer_now_ms()));
+		poll(fds, 2, rf_link_left_ms(l));
 		if (fds[0].revents && read(fds[0].fd, &none, sizeof(none)) > 0)
 			return rf_names_known();
 	}

@@ -51,6 +51,14 @@ bool rf_link_over(struct rf_link *l)
 	return true;
 }
 
+int rf_link_left_ms(const struct rf_link *l)
+{
+	uint64_t now = rf_fencer_now_ms();
+
+	/* fits: no limit of a request is longer than ten minutes (driver.c) */
+	return now < l->until_ms ? (int)(l->until_ms - now) : 0;
+}
+
 struct pollfd rf_link_pollfd(struct nbd_handle *nbd)
 {
 	struct pollfd p = {.fd = nbd_aio_get_fd(nbd)};
@@ -93,8 +101,7 @@ static int step(struct rf_link *l)
 
 	if (rf_link_over(l))
 		return -1;
-	/* fits: no limit of a request is longer than ten minutes (driver.c) */
-	if (poll(fds, l->yield ? 2 : 1, (int)(l->until_ms - rf_fencer_now_ms())) <= 0)
+	if (poll(fds, l->yield ? 2 : 1, rf_link_left_ms(l)) <= 0)
 		return 0; /* the deadline or a signal: seen on the next step */
 	return rf_link_step(l, l->nbd, fds[0].revents);
 }

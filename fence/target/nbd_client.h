@@ -40,6 +40,8 @@ void rf_link_drop(struct rf_link *l);
 /* ---- for dial.c: several at once ---- */
 /* Its time is over, or something else is asked: the error is set. */
 bool rf_link_over(struct rf_link *l);
+/* Never negative, which poll(2) takes for no limit. */
+int rf_link_left_ms(const struct rf_link *l);
 struct pollfd rf_link_pollfd(struct nbd_handle *nbd);
 /* After poll: 0, or -1 with the error set. */
 int rf_link_step(struct rf_link *l, struct nbd_handle *nbd, short revents);

@@ -20,6 +20,8 @@ $(eval $(call rf_test,nbd-daemon,tests/nbd/daemon.c tests/nbd/tcp.c tests/nbd/on
 	librf-nbd librf-format librf-key,libnbd libsodium))
 $(eval $(call rf_test,nbd-names,tests/nbd/names.c tests/nbd/asked.c tests/nbd/tcp.c tests/nbd/lab.c,\
 	librf-format librf-key,libnbd libsodium))
+$(eval $(call rf_test,nbd-dial,tests/nbd/dial.c tests/nbd/tcp.c tests/nbd/lab.c \
+	$(addprefix fence/target/,certificates.c dial.c names.c nbd_client.c),librf-format librf-key,libnbd libsodium))
 $(eval $(call rf_test,nbd-lost,tests/nbd/lost.c tests/nbd/medium.c tests/nbd/lab.c,\
 	librf-format librf-key,libnbd libsodium))
 
