@@ -37,7 +37,7 @@ hung_stop() {
 	rests "$old"
 }
 
-db_begin --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 5s
+db_begin --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 2s
 db_client 5000
 must 10 "status says that it runs" status_says "$HOST" 'service pg: running'
 expect_exit 1 on "$OTHER" systemctl start "$DB_UNIT"

@@ -73,7 +73,7 @@ moves() {
 	runs_on "$OTHER"
 	must 10 "both addresses are announced" announced "$OTHER"
 	must 20 "the program is killed, the mount hangs" status_says "$HOST" 'stopping: .*mount.service.*namespace'
-	hand_to "$HOST"
+	expect_exit 0 on "$OTHER" ringfence handover "$LAB_VOLUME" --wait 0
 	must 30 "that host refuses to lead" on "$HOST" sh -c 'journalctl -u ringfenced | grep "have not stopped here"'
 	runs_on "$OTHER"
 	expect_exit 0 on "$HOST" systemctl stop copy
@@ -109,7 +109,7 @@ removal() {
 }
 
 lab_needs mkfs.xfs ndptool
-hosts_begin --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 5s
+hosts_begin --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 2s
 for n in 1 2; do
 	on $n sh -c 'cat >/lib/systemd/system/app.service' <<-'END'
 		[Service]

@@ -10,7 +10,7 @@ hosts_install() {
 	expect_exit 0 units_install
 }
 
-db_begin --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 5s
+db_begin --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 2s
 db_client
 db_unnoticed "the package upgraded" on_machine "$HOST" units_install next
 expect "the new version runs" [ "$(on "$HOST" ringfence --json status | jq -r .daemon.release)" = "$NEXT" ]
