@@ -16,13 +16,18 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "loop_engine.h"
+#include "ringfence/limits.h"
 
-#define THREADS_MAX 64u
 #define OF_ONE_FILE 8u
-#define STACK_BYTES 65536u /* locked with all the rest */
+/* Every disk, beside it the descriptor that it had before it was opened anew; sockets; the log.
+ */
+#define THREADS_MAX ((2 * RF_AREAS_MAX * RF_DISKS_MAX + RF_RECEIVERS_MAX + 1) * OF_ONE_FILE)
+/* Locked with all the rest. Less than the least is refused, which is 128 KiB on arm64. */
+#define STACK_BYTES ((size_t)MAX(65536, PTHREAD_STACK_MIN))
 #define EVENTS 32
 #define AT_ONCE 64 /* datagrams of one socket before anything else has its turn */
 
@@ -38,7 +43,8 @@ struct threads {
 	pthread_mutex_t lock; /* for all below */
 	pthread_cond_t work;
 	struct list asked, ended;
-	unsigned count, idle;
+	unsigned count;
+	unsigned needed; /* one for each operation that runs or may begin */
 	bool stop;
 	struct {
 		pthread_t id;
@@ -104,6 +110,16 @@ static unsigned busy_with(const struct threads *t, int fd)
 	return n;
 }
 
+/* Whether it has work for all the threads that one file gets. */
+static bool saturated(const struct threads *t, int fd)
+{
+	unsigned n = busy_with(t, fd);
+
+	for (const struct rf_op *op = t->asked.first; op && n < OF_ONE_FILE; op = op->job.next)
+		n += op->job.fd == fd;
+	return n >= OF_ONE_FILE;
+}
+
 /* The oldest that may begin. NULL: none. */
 static struct rf_op *next_work(struct threads *t)
 {
@@ -144,21 +160,21 @@ static void *work(void *arg)
 	for (me = 0; !pthread_equal(t->thread[me].id, pthread_self());)
 		me++;
 	while (!t->stop) {
-		int res;
+		int res, fd;
 
 		op = op ? op : next_work(t);
 		if (!op) {
-			t->idle++;
 			pthread_cond_wait(&t->work, &t->lock);
-			t->idle--;
 			continue;
 		}
-		t->thread[me].fd = op->job.fd;
+		t->thread[me].fd = fd = op->job.fd;
 		pthread_mutex_unlock(&t->lock);
 		res = do_it(&op->job);
 		pthread_mutex_lock(&t->lock);
 		t->thread[me].fd = -1;
 		op = done(t, op, res);
+		if (!op && !saturated(t, fd))
+			t->needed--;
 	}
 	pthread_mutex_unlock(&t->lock);
 	return NULL;
@@ -193,8 +209,10 @@ static int start_thread(struct threads *t)
 static void ask(struct threads *t, struct rf_op *op)
 {
 	pthread_mutex_lock(&t->lock);
+	if (!saturated(t, op->job.fd))
+		t->needed++;
 	append(&t->asked, op);
-	if (!t->idle && t->count < THREADS_MAX)
+	if (t->count < t->needed && t->count < THREADS_MAX)
 		start_thread(t);
 	pthread_cond_signal(&t->work);
 	pthread_mutex_unlock(&t->lock);

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <signal.h>
 #include <sys/socket.h>
 
 #include "io_support.h"
@@ -243,6 +244,65 @@ static void receiving_never_ends(void **state)
 	close(from);
 }
 
+#define HUNG_FILES 12
+#define HUNG_WRITES 10 /* of each: more than it gets threads for */
+
+static void one_less(struct rf_op *op, int res, bool more)
+{
+	(void)res;
+	(void)more;
+	--*(int *)op->owner;
+}
+
+static bool none_left(void *arg)
+{
+	return *(int *)arg == 0;
+}
+
+static void write_counted(struct rf_loop *l, struct rf_op *op, int fd, int *left)
+{
+	*op = (struct rf_op){.done = one_less, .owner = left};
+	++*left;
+	rf_loop_write(l, op, fd, "x", 1);
+}
+
+static void full_pipe(int fd[2])
+{
+	static const char page[4096];
+
+	assert_int_equal(pipe2(fd, O_NONBLOCK), 0);
+	while (write(fd[1], page, sizeof(page)) > 0)
+		;
+	assert_int_equal(fcntl(fd[1], F_SETFL, 0), 0);
+}
+
+/* Not the one that is asked for in the same breath, and however many hang. */
+static void files_that_hang_hold_up_no_other(void **state)
+{
+	static struct rf_op op[HUNG_FILES][HUNG_WRITES], other;
+	struct rf_loop *l = io_loop();
+	int full[HUNG_FILES][2], good = open("/dev/null", O_WRONLY), hung = 0, left = 0;
+
+	(void)state;
+	for (int f = 0; f < HUNG_FILES; f++) {
+		full_pipe(full[f]);
+		for (int i = 0; i < HUNG_WRITES; i++) {
+			write_counted(l, &op[f][i], full[f][1], &hung);
+			write_counted(l, &other, good, &left);
+			assert_true(io_run(l, none_left, &left, LIMIT_NS));
+		}
+	}
+	assert_int_equal(hung, HUNG_FILES * HUNG_WRITES);
+	signal(SIGPIPE, SIG_IGN);
+	for (int f = 0; f < HUNG_FILES; f++)
+		close(full[f][0]);
+	assert_true(io_run(l, none_left, &hung, LIMIT_NS));
+	rf_loop_close(l);
+	for (int f = 0; f < HUNG_FILES; f++)
+		close(full[f][1]);
+	close(good);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -252,6 +312,7 @@ int main(void)
 		cmocka_unit_test(a_full_queue_drops_nothing),
 		cmocka_unit_test(what_is_left_is_told_again),
 		cmocka_unit_test(receiving_never_ends),
+		cmocka_unit_test(files_that_hang_hold_up_no_other),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
