@@ -74,6 +74,7 @@ RF_DAEMON_SOURCES := \
 	daemon/area/superblock.c \
 	daemon/common/former_area.c \
 	daemon/common/helper.c \
+	daemon/common/kernel.c \
 	daemon/common/process_tree.c \
 	daemon/common/secret.c \
 	daemon/common/sysfs.c \

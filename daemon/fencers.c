@@ -3,11 +3,11 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/common/pidfd.h"
 #include "daemon/format/timing.h"
 #include "daemon/io/packets.h"
 #include "daemon/log/give_up.h"

@@ -14,6 +14,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "daemon/common/kernel.h"
 #include "daemon/common/secret.h"
 #include "daemon/control/server.h"
 #include "daemon/disks/heartbeat.h"
@@ -288,6 +289,14 @@ static int open_signals(struct daemon *d)
 
 /* ---- the machine: memory, priority, out-of-memory killer ---- */
 
+static int check_kernel(void)
+{
+	char err[256];
+
+	return rf_kernel_lacks(err, sizeof(err)) ? rf_give_up(RF_EXIT_CONFIG, err)
+						 : RF_EXIT_YES;
+}
+
 /* All of it, code too: the disk it would be read from may be the one that hangs. */
 static void take_memory(struct daemon *d)
 {
@@ -445,6 +454,8 @@ int main(int argc, char **argv)
 	rf_pause_open(d, o.socket);
 	rf_notify_open();
 	code = open_signals(d);
+	if (!code)
+		code = check_kernel();
 	if (!code)
 		code = take_files(d);
 	if (!code)

@@ -23,7 +23,7 @@ RF_TOOL := \
 		doctor_host.c doctor_net.c doctor_reservation.c flight_note.c format_default.c \
 		format_plan.c format_refuse.c format_write.c measure.c needless.c nft_packet.c proposal.c) \
 	$(addprefix daemon/area/,device_id.c device_name.c devices.c open.c records.c superblock.c) \
-	$(addprefix daemon/common/,former_area.c helper.c process_tree.c sysfs.c trusted.c uevents.c) \
+	$(addprefix daemon/common/,former_area.c helper.c kernel.c process_tree.c sysfs.c trusted.c uevents.c) \
 	$(addprefix daemon/config/,check.c complain.c config.c fence_args.c given.c keys.c typed.c value.c volumes.c) \
 	$(addprefix daemon/io/,ring_refused.c vmgen.c) \
 	$(addprefix daemon/log/,journal.c log.c)

@@ -7,11 +7,11 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/common/pidfd.h"
 #include "daemon/format/utf8.h"
 #include "fencer.h"
 #include "ringfence/error.h"

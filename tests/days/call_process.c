@@ -84,6 +84,13 @@ CALL(int, posix_spawnp, pid_t *pid, const char *program,
 	return 0;
 }
 
+CALL(bool, rf_kernel_lacks, char *err, size_t err_bytes)
+{
+	(void)err;
+	(void)err_bytes;
+	return false;
+}
+
 CALL(int, pidfd_open, pid_t pid, unsigned flags)
 {
 	int fd = dup(child_of(running, pid) ? child_of(running, pid)->fd : -1);

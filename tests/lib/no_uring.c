@@ -2,31 +2,53 @@
 /*
  * rf-no-uring COMMAND...: runs it where io_uring is refused, as the default filters of
  * container runtimes do, and hosts with kernel.io_uring_disabled = 2.
+ * rf-no-uring --without CALL COMMAND...: as on a kernel that does not have this call instead.
  */
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-int main(int argc, char **argv)
+static int refuse(unsigned call, unsigned error)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_setup, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | error),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
 	};
 	struct sock_fprog program = {.len = sizeof(code) / sizeof(*code), .filter = code};
 
-	if (argc < 2 || prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) {
-		perror("rf-no-uring COMMAND");
+	return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program);
+}
+
+static int take_away(const char *name)
+{
+	if (!strcmp(name, "close_range"))
+		return refuse(SYS_close_range, ENOSYS);
+	if (!strcmp(name, "pidfd_open"))
+		return refuse(SYS_pidfd_open, ENOSYS);
+	if (!strcmp(name, "pidfd_send_signal"))
+		return refuse(SYS_pidfd_send_signal, ENOSYS);
+	errno = EINVAL;
+	return -1;
+}
+
+int main(int argc, char **argv)
+{
+	const char *call = argc > 3 && !strcmp(argv[1], "--without") ? argv[2] : NULL;
+	char **command = argv + (call ? 3 : 1);
+
+	if (argc < 2 || (call ? take_away(call) : refuse(SYS_io_uring_setup, EPERM)) != 0) {
+		perror("rf-no-uring [--without CALL] COMMAND");
 		return 2;
 	}
-	execvp(argv[1], argv + 1);
-	perror(argv[1]);
+	execvp(*command, command);
+	perror(*command);
 	return 127;
 }

@@ -119,6 +119,8 @@ static void remarks(const struct control_status *s)
 	if (s->daemon.paused_unix_ns)
 		paused_remark(&s->daemon);
 	watchdog_remarks(&s->daemon);
+	if (s->daemon.threads)
+		puts("disks: reached by threads, io_uring is not available here");
 	if (s->daemon.log_lost)
 		printf("log: %llu lines were lost, the log is too slow\n",
 		       (unsigned long long)s->daemon.log_lost);

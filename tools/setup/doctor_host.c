@@ -11,6 +11,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "daemon/common/kernel.h"
 #include "doctor.h"
 #include "daemon/io/ring_refused.h"
 #include "daemon/io/vmgen.h"
@@ -164,19 +165,30 @@ static int ring_try(void)
 	return fd >= 0 || errno == EFAULT || errno == EINVAL ? 0 : -errno;
 }
 
-static void rings(void)
+/* A daemon that runs is asked: its container or unit may forbid what this process may do. */
+static void rings(const struct doctor *d)
 {
 	struct rf_ring_host host;
-	char text[300];
+	char why[300] = "the daemon's log says why";
 	int rc = ring_try();
 
 	rf_ring_host(&host);
-	if (host.disabled > 0) /* root may pass where the service does not */
+	if (rc)
+		rf_ring_refused(rc, &host, why, sizeof(why));
+	if (d->daemon ? d->status.daemon.threads : rc != 0)
 		doctor_say(DOCTOR_PASS, "io_uring", NULL, NULL,
-			   "restricted (%d): threads reach the disks instead", host.disabled);
-	else if (rc && rf_ring_refused(rc, &host, text, sizeof(text)))
-		doctor_say(DOCTOR_PASS, "io_uring", NULL, NULL,
-			   "threads reach the disks instead: %s", text);
+			   "threads reach the disks instead: %s", why);
+	else
+		doctor_say(DOCTOR_PASS, "io_uring", NULL, NULL, "%s",
+			   d->daemon ? "the daemon reaches the disks by it" : "allowed here");
+}
+
+static void kernel(void)
+{
+	char text[256];
+
+	if (rf_kernel_lacks(text, sizeof(text)))
+		doctor_say(DOCTOR_FAIL, "kernel", NULL, "see ringfence-install(7)", "%s", text);
 }
 
 static void daemon_process(const struct rf_ctl_daemon *r, uint32_t heartbeat_ms)
@@ -204,7 +216,8 @@ void doctor_host(struct doctor *d)
 	gates(d);
 	machine();
 	watchdog(d);
-	rings();
+	kernel();
+	rings(d);
 	if (d->daemon)
 		daemon_process(&d->status.daemon, heartbeat_ms);
 	else if (getrlimit(RLIMIT_MEMLOCK, &lock) == 0)

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the daemon cannot do without. It is tried, not read from the version: distributions
+ * bring calls back to old kernels, and containers keep them from new ones.
+ */
+#ifndef RF_COMMON_KERNEL_H
+#define RF_COMMON_KERNEL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* True: err names the call that is missing, and what to do. */
+bool rf_kernel_lacks(char *err, size_t err_bytes);
+
+#endif
