@@ -13,6 +13,7 @@
 #include "ringfence/wire.h"
 
 static const char advice[] =
+	"firewall-cmd --reload && " /* or it does not know a service that came since */
 	"firewall-cmd --permanent --add-service=ringfence && firewall-cmd --reload; "
 	"or ufw allow ringfence && ufw allow in proto igmp to 224.0.0.0/4";
 
