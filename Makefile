@@ -70,19 +70,23 @@ endif
 #
 # ARCHIVES are NAMEs of rf_archive, PKGS names of pkg-config. An object belongs
 # to its source: however many programs list it, it is compiled once.
-# A level of `make check` is a target: append its name to CHECK_LEVELS.
+# A level of `make check` is a target: append its name to CHECK_LEVELS, and what
+# it builds beyond `all` and `tests` to CHECK_BUILDS.
 
 PROGRAMS :=
 PLUGINS :=
 ARCHIVES :=
 UNIT_TESTS :=
 CHECK_LEVELS :=
+CHECK_BUILDS :=
 FAST_LEVELS :=
 RF_OBJECTS :=
 
 rf_objects = $(patsubst %.c,$(B)/obj/%.o,$(1))
 rf_archives = $(patsubst %,$(B)/lib/%.a,$(1))
 rf_flags = $(if $(strip $(RF_PKGS)),$$($(PKG_CONFIG) --$(1) $(sort $(RF_PKGS))))
+# On every processor, unless the caller has said on how many.
+rf_make = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc))
 say = @printf '  %-7s %s\n' $(1) $(2)
 
 define rf_compile
@@ -130,7 +134,7 @@ $(B)/obj/tests/unit/%.o $(B)/obj/tests/nbd/%.o: RF_PKGS += cmocka
 ifneq ($(filter demo demo-db check,$(MAKECMDGOALS)),)
 ifeq ($(findstring n,$(firstword -$(MAKEFLAGS)))$(RF_BOOTSTRAPPED),)
 ifneq ($(wildcard tools/bootstrap),)
-$(shell tools/bootstrap >&2)
+$(shell tools/bootstrap $(if $(filter check,$(MAKECMDGOALS)),,demo) >&2)
 ifneq ($(.SHELLSTATUS),0)
 $(warning packages are missing (listed above): going on)
 endif
@@ -231,10 +235,14 @@ check-unit: $(rf_tests)
 lint: all
 	@CC="$(CC)" tests/lint/run
 
-check-fast: all
+check-fast:
+	+@$(rf_make) all tests
 	+@MAKE='$(MAKE)' tests/lib/levels lint check-unit $(FAST_LEVELS)
 
-check: all
+# Levels run one by one, so all is built before. What does not build fails in its level.
+check:
+	+@$(rf_make) all
+	+@$(rf_make) -k tests $(CHECK_BUILDS) || :
 	+@MAKE='$(MAKE)' tests/lib/levels lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS)
 
 # What is installed, all of it by name.

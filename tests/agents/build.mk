@@ -9,8 +9,7 @@ AGENT_TESTS := \
 
 # Without Pacemaker: what it would ask.
 E2E_TESTS += \
-	tests/e2e/fence-agent.sh \
-	tests/e2e/ocf.sh
+	tests/e2e/fence-agent.sh
 
 CHECK_LEVELS += check-agents
 

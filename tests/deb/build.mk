@@ -8,9 +8,12 @@ CHECK_LEVELS += check-deb
 deb: all
 	+@MAKE='$(MAKE)' tools/debian/build $(B)/deb
 
-DEB_TESTS := \
+# No daemon runs in these, so they bear each other's load.
+PACKAGE_TESTS := \
 	tests/deb/deb.sh \
-	tests/deb/dkms.sh \
+	tests/deb/dkms.sh
+
+DEB_TESTS := \
 	tests/deb/hosts.sh \
 	tests/deb/live.sh \
 	tests/deb/systemd.sh \
@@ -18,4 +21,5 @@ DEB_TESTS := \
 
 check-deb: deb
 	+@MAKE='$(MAKE)' tests/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
-	+@MAKE='$(MAKE)' tests/lib/run deb $(DEB_TESTS)
+	+@export MAKE='$(MAKE)'; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
+		tests/lib/run deb $(DEB_TESTS) && exit $$packages

@@ -23,7 +23,7 @@ reserve: $(B)/bin/rf-reserve
 
 # One build carries all mutants: the rule that is gone is chosen at run time.
 reserve-mutants:
-	@$(MAKE) --no-print-directory VARIANT=reserve-mutant \
+	+@$(rf_make) VARIANT=reserve-mutant \
 		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/reserve" \
 		build/reserve-mutant/bin/rf-reserve
 

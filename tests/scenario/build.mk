@@ -19,9 +19,9 @@ check-scenario: $(B)/bin/rf-scenario
 	@tests/lib/run scenario tests/scenario/scripts.sh
 
 check-scenario-kills:
-	@$(MAKE) VARIANT=mutants EXTRA_CFLAGS='-DRF_MUTANT=rf_mutant -Itests/sim' \
-		build/mutants/bin/rf-scenario
-	@build/mutants/bin/rf-scenario --kills tests/scenario/*.txt
+	+@$(rf_make) VARIANT=mutant EXTRA_CFLAGS='-DRF_MUTANT=rf_mutant -Itests/sim' \
+		build/mutant/bin/rf-scenario
+	@build/mutant/bin/rf-scenario --kills tests/scenario/*.txt
 
 FAST_LEVELS += check-scenario
 CHECK_LEVELS += check-scenario-kills

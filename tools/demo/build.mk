@@ -2,7 +2,8 @@
 
 .PHONY: demo demo-db
 
-demo: all
+demo:
+	+@$(rf_make) all
 	@tools/demo/demo
 
 demo-db: all
