@@ -16,7 +16,7 @@ pm_cib() {
 			<nvpair id="p-u" name="startup-fencing" value="false"/>
 			<nvpair id="p-d" name="dc-deadtime" value="3s"/>
 		</cluster_property_set></crm_config>
-		<nodes/>
+		<nodes><node id="1" uname="pm1"/><node id="2" uname="pm2"/><node id="3" uname="pm3"/></nodes>
 		<resources>
 		<clone id="vol0-clone">
 			<meta_attributes id="c">

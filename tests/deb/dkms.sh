@@ -40,11 +40,13 @@ right() {
 }
 
 # Headers are there when the module comes, and come when it is there: a newer kernel.
-headers 6.1
+read -r own newer < <("$LAB_ROOT/tests/vm/series")
+headers "$own"
 first=$RELEASE
 expect_exit 0 in_root sh -c 'dpkg --force-unsafe-io -i /mnt/debs/*.deb'
 right
-headers 6.12
+[ -n "$newer" ] || expect_exit 0 in_root dkms unbuild -m ringfence -v "$version" -k "$first"
+headers "${newer:-$own}"
 right
 RELEASE=$first
 right

@@ -16,7 +16,7 @@
 #                                   FENCE=reservation: on the machines of check-san
 #   make bench-gate [ROUNDS=7]      the gate against dm-linear, in one VM
 
-VM ?= 6.1 6.12
+VM ?= $(shell tests/vm/series)
 
 CHECK_LEVELS += check-vm-quick
 
@@ -36,6 +36,7 @@ $(vm_bin): $(wildcard tests/lib/*.h)
 	@mkdir -p $(@D)
 	@$(CC) $(RF_CPPFLAGS) -Itests/lib -std=gnu11 -O2 $(WARN) -static -o $@ $(filter-out %.h,$^)
 
+CHECK_BUILDS += $(vm_bin)
 vm_programs := $(addprefix $(B)/bin/,ringfenced ringfence ringfence-fencer)
 
 check-vm: $(vm_bin) $(vm_programs)
