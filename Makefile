@@ -174,6 +174,7 @@ endif
 -include tests/upgrade/build.mk
 -include tests/vm/build.mk
 -include tests/arch/build.mk
+-include tests/hosts/build.mk
 -include tests/bench/build.mk
 -include tests/soak/build.mk
 -include tests/coverage.mk
@@ -256,6 +257,7 @@ MANPAGES := \
 	ocf_ringfence_volume.7 \
 	ringfence-hacking.7 \
 	ringfence-health.7 \
+	ringfence-install.7 \
 	ringfence-protocol.7 \
 	ringfence-reservation.7 \
 	ringfence-security.7 \
@@ -336,6 +338,7 @@ help:
 	@echo 'coverage       lines and branches of core and format that fast tests reach'
 	@echo 'install        DESTDIR= PREFIX= SBINDIR= LIBEXECDIR= PLUGINDIR= …'
 	@echo 'deb            Debian packages, in build/deb'
+	@echo 'rpm            RPM packages, in build/rpm'
 	@echo 'dist clean'
 	@echo 'variables      CC=clang SAN=address,undefined VARIANT= EXTRA_CFLAGS='
 	@echo 'levels         $(strip lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS))'
