@@ -73,8 +73,11 @@ if command -v udevadm >/dev/null; then
 			rule "$LAB/61-ringfence.rules" "$1"
 	}
 	rule "$LAB_AREA" >"$LAB/rule" 2>&1
-	grep -q '^ID_FS_TYPE=ringfence_member' "$LAB/rule" || lab_fail "rule: $(tail -n 20 "$LAB/rule")"
-	grep -q '^UDISKS_IGNORE=1' "$LAB/rule" || lab_fail "rule: $(tail -n 20 "$LAB/rule")"
+	# That of systemd 257 only names the program. tests/deb/udev.sh has a real udevd run it.
+	if ! grep -q "test mode, skipping execution of '$LAB_BIN/ringfence " "$LAB/rule"; then
+		grep -q '^ *ID_FS_TYPE=ringfence_member' "$LAB/rule" || lab_fail "rule: $(tail -n 20 "$LAB/rule")"
+		grep -q '^ *UDISKS_IGNORE=1' "$LAB/rule" || lab_fail "rule: $(tail -n 20 "$LAB/rule")"
+	fi
 	! grep -q '61-ringfence.rules.*\(nvalid\|rror\|nknown\)' "$LAB/rule" || lab_fail "$(cat "$LAB/rule")"
 	lab_disk empty 8
 	rule "$LAB_DEV" >"$LAB/rule" 2>&1
