@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "daemon/common/clock.h"
+#include "daemon/common/pidfd.h"
 #include "daemon/format/timing.h"
 #include "daemon/hooks/hooks.h"
 #include "daemon/io/notify.h"

@@ -14,12 +14,12 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "daemon/common/clock.h"
+#include "daemon/common/pidfd.h"
 #include "daemon/format/timing.h"
 #include "daemon/io/last_will.h"
 #include "daemon/log/log.h"

@@ -3,13 +3,13 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/common/clock.h"
+#include "daemon/common/pidfd.h"
 #include "daemon/format/timing.h"
 #include "daemon/log/log.h"
 #include "kept.h"
