@@ -26,7 +26,7 @@ check-next:
 	@tests/hosts/next $(SUITE) $(LEVELS)
 
 check-rpm: deb
-	@tools/bootstrap lab packages rpm
+	@tools/bootstrap unit lab packages rpm
 	@tools/rpm/build $(B)/rpm
 	@tests/lib/run rpm tests/hosts/rpm.sh
 
@@ -38,8 +38,8 @@ check-container: deb
 	@tools/bootstrap unit lab roots container
 	@tests/lib/run container tests/hosts/container.sh
 
-check-oldest: $(vm_bin) $(vm_programs)
+check-oldest: $(vm_bin) $(vm_programs) $(B)/bin/rf-no-uring
 	@tools/bootstrap lab vm
 	@tests/vm/fetch 5.10 bullseye
-	@RF_VM_PROGRAMS='$(vm_programs)' tests/vm/initramfs 5.10 /dev/null $(B)/vm-bin
+	@RF_VM_PROGRAMS='$(filter $(B)/bin/%,$^)' tests/vm/initramfs 5.10 /dev/null $(B)/vm-bin
 	@RF_VM_APPEND=rf.slow=2 tests/vm/boot 5.10 oldest

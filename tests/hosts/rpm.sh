@@ -9,7 +9,7 @@
 . "$(dirname "$0")/../deb/units.sh"
 
 lab_needs rpm rpmlint
-lab_begin 1 --quorum survivors
+lab_begin 1 --quorum survivors --heartbeat 200ms --suspect 3s --isolation 4s --lease 4s
 version=$(sed -n 's/^VERSION := //p' "$LAB_ROOT/Makefile")
 next=${version%.*}.$((${version##*.} + 1))
 mkdir "$LAB/now"
@@ -53,6 +53,9 @@ rpm_there() {
 	expect_exit 0 in_machine sh -c "cd /mnt/lab && rpm --nodeps $*"
 	! grep 'scriptlet failed' "$LAB/out" || lab_fail "$(cat "$LAB/out")"
 }
+epoch() {
+	in_machine ringfence --json leader "$LAB_VOLUME" | jq .epoch
+}
 dkms_has() {
 	[ "$(in_machine dkms status -m ringfence | grep -Eo '^ringfence/[0-9.]+' | sort -u)" = "${1:+ringfence/$1}" ]
 }
@@ -82,9 +85,11 @@ expect "dkms still has the module" dkms_has "$version"
 in_machine rm /etc/ringfence/conf.d/health.conf
 
 in_machine sh -c 'echo "# mine" >>/etc/ringfence/hooks.d/50-systemd'
+before=$(epoch)
 rpm_there -U 'next/*.rpm'
 must 20 "the new version runs" eval "in_machine journalctl -o cat -u ringfenced.service | grep -q 'ringfenced $next '"
 must 20 "it leads" leads_here
+expect "under the same epoch" [ "$(epoch)" -eq "$before" ]
 expect "still enabled" in_machine systemctl -q is-enabled ringfenced.service
 expect "hook kept" in_machine grep -q '^# mine' /etc/ringfence/hooks.d/50-systemd
 expect "dkms has the new module only" dkms_has "$next"

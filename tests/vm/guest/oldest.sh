@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# A kernel whose io_uring is too old, and that has no cgroup.kill: two daemons on one disk
-# choose threads, run hooks, hand over and fail over.
+# The oldest kernel that Debian has, without the module: two daemons on one disk run hooks, hand
+# over and fail over. Its io_uring is a later one, brought back; node 1 has to do without.
 . ./lib.sh
 modprobe veth
 mkdir -p /etc/hooks /var/run /run
 chmod 755 /
 printf '#!/bin/sh\ntouch /tmp/$1-$RINGFENCE_EPOCH\n' >/etc/hooks/10-mark
 chmod 755 /etc/hooks/10-mark
-ringfence keygen /etc/key >/dev/null
+ringfence keygen /etc/key 2>/dev/null
 # shellcheck disable=SC2046 # words are wanted
 ringfence format --cluster vm --nodes 2 --quorum survivors --volume vol0 --yes $(timing) /dev/ram0 >/dev/null
 
@@ -16,6 +16,7 @@ ringfence format --cluster vm --nodes 2 --quorum survivors --volume vol0 --yes $
 /bin/ip netns add n2
 /bin/ip link add eth0 netns n1 type veth peer name eth0 netns n2
 
+# start NODE [PROGRAM that starts it]
 start() {
 	/bin/ip -n "n$1" addr add "10.99.0.$1/24" dev eth0
 	/bin/ip -n "n$1" link set eth0 up
@@ -26,7 +27,7 @@ start() {
 		device = /dev/ram0
 		fence = expiry
 	END
-	/bin/ip netns exec "n$1" ringfenced --config "/etc/$1.conf" --socket "/run/$1.sock" >"/tmp/$1.log" 2>&1 &
+	/bin/ip netns exec "n$1" $2 ringfenced --config "/etc/$1.conf" --socket "/run/$1.sock" >"/tmp/$1.log" 2>&1 &
 }
 
 node() {
@@ -41,9 +42,9 @@ soon() {
 	until_true 5000 "$@" && ok "$what" || { not_ok "$what" && tail /tmp/?.log && exit 1; }
 }
 
-start 1
+start 1 rf-no-uring
 soon "node 1 leads on $(uname -r)" node 1 is-leader vol0
-soon "by threads, and it says why" grep -q "threads reach the disks instead: .*5.11" /tmp/1.log
+soon "by threads, and it says why" grep -q "threads reach the disks instead: " /tmp/1.log
 soon "its hook has run" test -e /tmp/promote-1
 start 2
 second=$!
