@@ -240,11 +240,14 @@ check-fast:
 	+@$(rf_make) all tests
 	+@MAKE='$(MAKE)' tests/lib/levels lint check-unit $(FAST_LEVELS)
 
-# Levels run one by one, so all is built before. What does not build fails in its level.
+# These keep no real time, and run beside the others.
+IDLE_LEVELS ?= check-sim check-sim-days check-reserve check-model
+
+# All is built before the levels begin. What does not build fails in its level.
 check:
 	+@$(rf_make) all
 	+@$(rf_make) -k tests $(CHECK_BUILDS) || :
-	+@MAKE='$(MAKE)' tests/lib/levels lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS)
+	+@MAKE='$(MAKE)' RF_IDLE_LEVELS='$(IDLE_LEVELS)' tests/lib/levels lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS)
 
 # What is installed, all of it by name.
 HEADERS := blob claim control drivers error fence flight format gate key limits metrics reservation restart rule wire

@@ -58,6 +58,7 @@ sim-days: $(B)/bin/rf-days $(B)/lib/rf-days.so $(B)/bin/ringfence
 	@$(B)/bin/rf-days --days $(DAYS) --jobs $(JOBS) --seed $(SEED)
 
 check-sim-days: $(B)/bin/rf-days $(B)/lib/rf-days.so $(B)/bin/ringfence
-	@tests/days/plants $(B)/bin/rf-days & $(B)/bin/rf-days --days 1; day=$$?; wait $$! && exit $$day
+	@tests/days/plants $(B)/bin/rf-days
+	@$(B)/bin/rf-days --days 1
 
 CHECK_LEVELS += check-sim-days
