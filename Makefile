@@ -87,6 +87,8 @@ rf_archives = $(patsubst %,$(B)/lib/%.a,$(1))
 rf_flags = $(if $(strip $(RF_PKGS)),$$($(PKG_CONFIG) --$(1) $(sort $(RF_PKGS))))
 # On every processor, unless the caller has said on how many.
 rf_make = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc))
+# Begins a line whose script calls make. Written out there, `+` and $(MAKE) would run it under `make -n`.
+rf_with_make = $(if $(findstring n,$(firstword -$(MAKEFLAGS))),,+)@MAKE='$(MAKE)'
 say = @printf '  %-7s %s\n' $(1) $(2)
 
 define rf_compile
@@ -171,6 +173,7 @@ endif
 -include tests/alerts/build.mk
 -include tests/deb/build.mk
 -include tests/services/build.mk
+-include tests/manual/build.mk
 -include tests/upgrade/build.mk
 -include tests/vm/build.mk
 -include tests/arch/build.mk
@@ -238,7 +241,7 @@ lint: all
 
 check-fast:
 	+@$(rf_make) all tests
-	+@MAKE='$(MAKE)' tests/lib/levels lint check-unit $(FAST_LEVELS)
+	$(rf_with_make) tests/lib/levels lint check-unit $(FAST_LEVELS)
 
 # These keep no real time, and run beside the others.
 IDLE_LEVELS ?= check-sim check-sim-days check-reserve check-model
@@ -247,7 +250,7 @@ IDLE_LEVELS ?= check-sim check-sim-days check-reserve check-model
 check:
 	+@$(rf_make) all
 	+@$(rf_make) -k tests $(CHECK_BUILDS) || :
-	+@MAKE='$(MAKE)' RF_IDLE_LEVELS='$(IDLE_LEVELS)' tests/lib/levels lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS)
+	$(rf_with_make) RF_IDLE_LEVELS='$(IDLE_LEVELS)' tests/lib/levels lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS)
 
 # What is installed, all of it by name.
 HEADERS := blob claim control drivers error fence flight format gate key limits metrics reservation restart rule wire
@@ -265,8 +268,10 @@ MANPAGES := \
 	ringfence-reservation.7 \
 	ringfence-security.7 \
 	ringfence-services.7 \
+	ringfence-tasks.7 \
 	ringfence-timing.7 \
 	ringfence-troubleshooting.7 \
+	ringfence.7 \
 	fence_ringfence.8 \
 	ringfence-attach.8 \
 	ringfence-doctor.8 ringfence-dump.8 \
@@ -319,7 +324,7 @@ install: all install-lib
 	$(if $(DESTDIR),,@tools/agents/link '$(OCFDIR)' '$(SBINDIR)')
 
 check-install: all
-	+@MAKE='$(MAKE)' tests/lib/run install tests/lint/install.sh
+	$(rf_with_make) tests/lib/run install tests/lint/install.sh
 
 CHECK_LEVELS += check-install
 

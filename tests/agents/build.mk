@@ -16,7 +16,7 @@ CHECK_LEVELS += check-agents
 .PHONY: check-agents check-pacemaker
 
 check-agents: all
-	+@MAKE='$(MAKE)' tests/lib/run agents $(AGENT_TESTS)
+	$(rf_with_make) tests/lib/run agents $(AGENT_TESTS)
 
 check-pacemaker: all
-	+@MAKE='$(MAKE)' tests/lib/run pacemaker tests/agents/volume.sh
+	$(rf_with_make) tests/lib/run pacemaker tests/agents/volume.sh

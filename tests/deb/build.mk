@@ -6,7 +6,7 @@ CHECK_LEVELS += check-deb
 .PHONY: deb check-deb
 
 deb: all
-	+@MAKE='$(MAKE)' tools/debian/build $(B)/deb
+	$(rf_with_make) tools/debian/build $(B)/deb
 
 # No daemon runs in these, so they bear each other's load.
 PACKAGE_TESTS := \
@@ -20,6 +20,6 @@ DEB_TESTS := \
 	tests/deb/udev.sh
 
 check-deb: deb
-	+@MAKE='$(MAKE)' tests/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
-	+@export MAKE='$(MAKE)'; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
+	$(rf_with_make) tests/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+	$(rf_with_make); export MAKE; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
 		tests/lib/run deb $(DEB_TESTS) && exit $$packages

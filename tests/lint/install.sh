@@ -10,6 +10,10 @@ rm -rf "$inst"
 plugins=/usr/lib/test-nbdkit
 version=$(sed -n 's/^VERSION := //p' Makefile)
 tools/set-version --check
+# A dry run runs no script: they would make the directory that RF_BUILD names.
+"${MAKE:-make}" -n check-fast RF_BUILD="$inst" >/dev/null
+[ ! -e "$inst" ] || { echo "make -n has run something" && exit 1; }
+! grep -r --include=Makefile --include='*.mk' '+@MAKE=' Makefile tests tools || { echo "use rf_with_make" && exit 1; }
 "${MAKE:-make}" --no-print-directory install DESTDIR="$inst" PREFIX=/usr PLUGINDIR=$plugins
 
 expected() {

@@ -16,6 +16,7 @@ import re
 import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -47,6 +48,7 @@ def read(path: str) -> str:
     return (ROOT / path).read_text(encoding="utf-8")
 
 
+@cache
 def all_pages() -> list[str]:
     return ["README.md"] + sorted(f"man/{page.name}" for page in ROOT.glob("man/*.[1-8]"))
 
@@ -65,6 +67,7 @@ def plain_line(line: str) -> str:
     return unescaped(line)
 
 
+@cache
 def plain(page: str) -> str:
     if page.endswith(".md"):
         return read(page)

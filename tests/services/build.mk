@@ -14,5 +14,5 @@ check-services-examples check-services-vm: check-services-%: all
 	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/services/$*.sh
 
 check-services-upgrade: deb
-	+@MAKE='$(MAKE)' tests/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+	$(rf_with_make) tests/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
 	@tests/lib/run services-upgrade tests/services/upgrade.sh

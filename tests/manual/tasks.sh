@@ -1,0 +1,87 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 300
+# ringfence-tasks(7) as it stands, on one cluster. Each task must have the result that it promises,
+# and the file system that was written at first is there at the end.
+. "$(dirname "$0")/cluster.sh"
+
+task() {
+	example ringfence-tasks.7 "$@"
+}
+# shellcheck disable=SC2016 # for the host
+volume='"nbd://192.0.2.10/$(ringfence nbd-name vol0)"'
+data_is_whole() {
+	lead "$1"
+	does "$1" "nbdcopy $volume data; cmp -n 4M data /mnt/lab/data"
+}
+# The same package under a later version.
+later() {
+	dpkg-deb -R "$LAB_BUILD"/deb/"$1"_*.deb "$LAB/$1" && sed -i 's/^Version: .*/&+1/' "$LAB/$1/DEBIAN/control" &&
+		dpkg-deb -Znone -b "$LAB/$1" "$LAB/$1_later.deb" >/dev/null || lab_fail "no later $1"
+	does "$2" "cp /mnt/lab/$1_later.deb ."
+}
+
+cluster_begin mkfs.ext4
+cluster_install
+cluster_start
+expect_exit 0 mkfs.ext4 -L precious "$LAB/data" 4M
+does san-a "nbdcopy --flush /mnt/lab/data $volume; echo kept | ringfence state put vol0"
+
+task maintenance
+expect_exit 1 leads san-a
+task back
+lead san-a
+
+later ringfence san-c
+before=$(on san-c "systemctl show -P MainPID ringfenced")
+task upgrade
+does san-c "[ \$(systemctl show -P MainPID ringfenced) != $before ]"
+later nbdkit-plugin-ringfence storage
+task upgrade-storage
+said "Setting up nbdkit-plugin-ringfence .*\+1"
+data_is_whole san-c
+
+task backup
+does san-a "grep -x kept vol0.state; grep heartbeat_ms area.img.txt"
+lead san-b
+lead san-a
+does san-a "dd if=area.img of=/dev/mapper/san bs=1M count=1 oflag=direct"
+must 20 "the old copy is noticed" on each "(ringfence status || :) | grep disk-put-back"
+task put-back
+data_is_whole san-a
+does san-a "ringfence --json leader vol0 | jq -e '[.. | .epoch? | numbers][0] > 1000'"
+
+# The worst order: nodes first, then their disks, the storage host last.
+for host in "${NODES[@]}" storage; do
+	on_machine "${NUMBER[$host]}" machine_off
+done
+for host in "${NODES[@]}" storage; do
+	on_machine "${NUMBER[$host]}" machine_again "$LAB_TAG-n${NUMBER[$host]}"
+	name_disks "$host"
+done
+task power
+said no-word
+data_is_whole san-a
+
+task plan
+said "data_offset_bytes +1048576"
+said "vol0 .* 1048576 +$(sed -n 's/^ *data_bytes *//p' "$LAB/out")\$"
+task anew
+data_is_whole san-a
+task state
+does san-a "ringfence state get vol0 | grep -x kept"
+
+task free-ids
+said "^ *4 .*free"
+boot san-d
+side_by_side install_on san-d
+copy san-a san-d /etc/ringfence
+task add
+data_is_whole san-d
+does san-d "systemctl disable --now ringfenced"
+
+task remove
+said 'LABEL="precious"'
+expect_exit 2 on san-a "ringfence probe /dev/mapper/san"
+expect "the data" cmp -n 4M -i 1M:0 "$LAB_DISKS/san" "$LAB/data"
+cluster_end
