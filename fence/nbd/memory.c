@@ -15,6 +15,8 @@
 #include "plugin.h"
 #include "ringfence/error.h"
 
+#define LINE_BYTES 96u
+
 static const char *const words[] = {
 	[RF_MEMORY_SHUT] = "shut",
 	[RF_MEMORY_SERVED] = "served",
@@ -78,11 +80,38 @@ static int sync_directory(const char *path)
 	return rc;
 }
 
+static size_t first_line(char line[LINE_BYTES], enum rf_memory_kind kind,
+			 const struct rf_owner *o, int error)
+{
+	return (size_t)snprintf(line, LINE_BYTES, "rf-%s-1 %" PRIu64 " %u %016" PRIx64 " %d\n",
+				words[kind], o->epoch, o->node, o->incarnation, -error);
+}
+
+/*
+ * Every handover waits for two of these files. A line that is as long as the one before changes
+ * one sector, which a disk writes whole or not at all (assumption A1), and no metadata that
+ * fdatasync(2) has to wait for; a new file costs two commits of the filesystem's journal.
+ */
+static bool overwrite(const char *path, enum rf_memory_kind kind, const struct rf_owner *o)
+{
+	char line[LINE_BYTES];
+	size_t n = first_line(line, kind, o, 0);
+	int fd = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+	bool done;
+
+	if (fd < 0)
+		return false;
+	done = lseek(fd, 0, SEEK_END) == (off_t)n && pwrite(fd, line, n, 0) == (ssize_t)n &&
+	       !fdatasync(fd);
+	return !close(fd) && done;
+}
+
 static void put(FILE *f, const struct rf_volume *v, enum rf_memory_kind kind,
 		const struct rf_owner *o, int error)
 {
-	fprintf(f, "rf-%s-1 %" PRIu64 " %u %016" PRIx64 " %d\n", words[kind], o->epoch, o->node,
-		o->incarnation, -error);
+	char line[LINE_BYTES];
+
+	fwrite(line, 1, first_line(line, kind, o, error), f);
 	if (kind == RF_MEMORY_FAILED)
 		fprintf(f,
 			"%s (%s): the device lost writes: %s.\n"
@@ -144,18 +173,24 @@ static int write_locked(const struct rf_target *t, const struct rf_volume *v,
 			enum rf_memory_kind kind, const char *path, const struct rf_owner *o,
 			int error)
 {
+	static bool names_durable; /* no rename has been since the directory was synced */
 	char temp[RF_MEMORY_PATH_BYTES + 4];
 	struct rf_owner old;
 	int none, rc;
 
 	if (rf_memory_read(t, v, kind, &old, &none) == 1 && old.epoch > o->epoch)
 		return 0;
+	if (names_durable && kind != RF_MEMORY_FAILED && overwrite(path, kind, o))
+		return 0;
 	snprintf(temp, sizeof(temp), "%s.new", path);
 	unlink(temp);
 	rc = write_new(temp, v, kind, o, error);
 	if (!rc && rename(temp, path))
 		rc = -errno;
-	return rc ? rc : sync_directory(t->state_dir);
+	if (!rc)
+		rc = sync_directory(t->state_dir);
+	names_durable = !rc;
+	return rc;
 }
 
 int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,

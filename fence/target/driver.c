@@ -126,7 +126,7 @@ static void shut(struct target *t, const struct rf_conn *c, struct rf_fence_repl
 	rc = rf_target_dial(t, &l);
 	if (rc == RF_LINK_OK) {
 		rf_target_name(t, c, name);
-		rc = rf_link_go(&l, name);
+		rc = rf_link_knock(&l, name);
 	}
 	if (rc == RF_LINK_OK) {
 		reply->result = RF_FENCE_OK;

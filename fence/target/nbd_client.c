@@ -115,7 +115,7 @@ static bool wait_outcome(struct rf_link *l, const struct outcome *o)
 	return true;
 }
 
-enum rf_link_result rf_link_go(struct rf_link *l, const char *name)
+static enum rf_link_result ask_for(struct rf_link *l, const char *name, bool go)
 {
 	/* Static: a completion that comes while the handle is closed still has a
 	 * place to go to. One request at a time is all this program does. */
@@ -123,7 +123,8 @@ enum rf_link_result rf_link_go(struct rf_link *l, const char *name)
 	nbd_completion_callback cb = {.callback = complete, .user_data = &o};
 
 	memset(&o, 0, sizeof(o));
-	if (nbd_set_export_name(l->nbd, name) || nbd_aio_opt_go(l->nbd, cb)) {
+	if (nbd_set_export_name(l->nbd, name) ||
+	    (go ? nbd_aio_opt_go : nbd_aio_opt_info)(l->nbd, cb)) {
 		rf_link_nbd_error(l);
 		rf_link_drop(l);
 		return RF_LINK_UNREACHABLE;
@@ -132,7 +133,7 @@ enum rf_link_result rf_link_go(struct rf_link *l, const char *name)
 		rf_link_drop(l);
 		return RF_LINK_LOST;
 	}
-	if (!o.error && nbd_aio_is_ready(l->nbd))
+	if (!o.error && (go ? nbd_aio_is_ready(l->nbd) : nbd_get_size(l->nbd) >= 0))
 		return RF_LINK_OK;
 	if (nbd_aio_is_negotiating(l->nbd)) {
 		set_error(l, EACCES, "target refused the connection");
@@ -142,6 +143,25 @@ enum rf_link_result rf_link_go(struct rf_link *l, const char *name)
 	set_error(l, ECONNRESET, "target closed the connection while asked for an export");
 	rf_link_drop(l);
 	return RF_LINK_LOST;
+}
+
+enum rf_link_result rf_link_go(struct rf_link *l, const char *name)
+{
+	return ask_for(l, name, true);
+}
+
+/*
+ * To tell the size for NBD_OPT_INFO nbdkit opens the export as for NBD_OPT_GO
+ * (finish_newstyle_options() in server/protocol-handshake-newstyle.c), but it starts no
+ * threads for requests. Who leaves without NBD_OPT_ABORT is an error in its log.
+ */
+enum rf_link_result rf_link_knock(struct rf_link *l, const char *name)
+{
+	enum rf_link_result rc = ask_for(l, name, false);
+
+	if (rc == RF_LINK_OK)
+		nbd_aio_opt_abort(l->nbd);
+	return rc;
 }
 
 enum rf_link_result rf_link_read(struct rf_link *l, void *buf, uint32_t bytes, uint64_t offset)

@@ -73,6 +73,14 @@ static void test_restart_shut(void **state)
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
 	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 2)));
+	for (uint64_t epoch = 9; epoch <= 11; epoch++) { /* in place, a longer line, in place */
+		lab_epoch(&lab, -1, epoch, 1, A, RF_EPOCH_CLAIMED);
+		nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, epoch)));
+		nbd_close(must(lab_open(&lab, RF_CONN_SHUT, 1, A, epoch)));
+		lab_stop(&lab);
+		assert_true(lab_serve(&lab, extra, false));
+		assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, epoch));
+	}
 	remove_state(dir);
 	assert_int_equal(rmdir(dirname(dir)), 0);
 	lab_stop(&lab);
