@@ -242,9 +242,8 @@ static void of_fence(struct rf_account *a, const struct daemon *d, uint32_t volu
 			 "no answer from %s, or its fencer does not answer; writes may hang: "
 			 "look at %s, and if that works, restart ringfenced",
 			 a->device,
-			 rf_config_fence(v, RF_FENCE_AT_TARGET)
-				 ? "ringfence-target.service there"
-				 : "the device");
+			 m->can & RF_FENCE_AT_TARGET ? "ringfence-target.service there"
+						     : "the device");
 }
 
 /* The first that fails; or, while only the heartbeat stands still, the first. */
