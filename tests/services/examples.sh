@@ -46,7 +46,7 @@ container() {
 		systemctl start ringfence-web-mount; echo hello >/srv/web/index.html'
 	tour web httpd serves
 	for n in 1 2; do
-		expect_exit 0 on $n sh -ec 'systemctl stop ringfence-web-mount; ringfence setup --remove web'
+		expect_exit 0 on $n sh -ec 'systemctl stop ringfence-web.target; ringfence setup --remove web'
 	done
 }
 

@@ -39,10 +39,22 @@ refusals() {
 	setup 1 'runs outside' service app --unit systemd-journald
 	setup 105 'no service' --remove app
 	setup 0 '^ExecStart=.* "a%%n$$b\\x22\\x0ac"$' service app --dry-run --mount /a --mount-options $'a%n$b"\nc'
+	on "$HOST" sh -ec "sed 's/^fence.*/fence = expiry/; /^nbd-uri/d' /etc/ringfence/ringfence.conf >/tmp/c"
+	setup 78 'holds the quorum area' service app --mount /a --config /tmp/c
 	expect "refusals and a dry run wrote something" [ "$(files)" = "$before" ]
 }
 
+# Units from the time when the volume had another fence.
+outdated() {
+	on "$HOST" sed -i 's,^device.*,device = /dev/mapper/none,' /tmp/c
+	setup 0 'destroys a filesystem' service app --mount /a --config /tmp/c
+	expect_exit 1 on "$HOST" systemctl start ringfence-app.target
+	expect "they do not go round the fence" status_says "$HOST" 'failed: .*another fence now'
+}
+
 first_start() {
+	expect_exit 0 on 1 ringfence setup "${app[@]}"
+	expect_exit 0 on 2 ringfence setup "${app[@]}"
 	expect_exit 1 on "$HOST" systemctl start ringfence-app.target
 	expect "status says what is missing" status_says "$HOST" 'app: failed: .*mount.service: no filesystem'
 	expect_exit 0 on "$HOST" sh -ec 'mkfs.xfs -q /dev/ringfence/vol0/1; systemctl start ringfence-app.target
@@ -96,19 +108,18 @@ removal() {
 	setup 0 '^keep .*vol0-device' service second --address 198.51.100.1/32 --interface eth1
 	expect_exit 0 on "$HOST" systemctl start ringfence-second.target
 	expect_exit 0 on "$HOST" systemctl stop ringfence-app.target
-	must 20 "it has stopped" status_says "$HOST" 'service app: stopped: ringfence-app-mount'
 	on "$HOST" sed -i '1i # mine' /etc/systemd/system/ringfence-app-mount.service
 	setup 107 edited "${app[@]}"
 	setup 107 edited --remove app
 	setup 0 'app.service no longer waits' service app --remove --force
 	expect "the other service runs on" status_says "$HOST" 'service second: running'
-	expect_exit 0 on "$HOST" systemctl stop ringfence-second-address
+	expect_exit 0 on "$HOST" systemctl stop ringfence-second.target
 	setup 0 '^remove .*vol0-device' --remove second
 	expect "files are left: $(diff <(files) - <<<"$before")" [ "$(files)" = "$before" ]
 	expect_exit 1 on "$HOST" pidof nbdfuse
 }
 
-lab_needs mkfs.xfs ndptool
+lab_needs mkfs.xfs ndptool dmsetup
 hosts_begin --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 2s
 for n in 1 2; do
 	on $n sh -c 'cat >/lib/systemd/system/app.service' <<-'END'
@@ -118,11 +129,7 @@ for n in 1 2; do
 	END
 done
 before=$(files)
-refusals
-for n in 1 2; do
-	expect_exit 0 on $n ringfence setup "${app[@]}"
-done
-for step in first_start moves server_restarts removal; do
+for step in refusals outdated first_start moves server_restarts removal; do
 	$step
 	say "$SECONDS s: $step"
 done

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/common/clock.h"
 #include "recipe.h"
 #include "tools/out.h"
 
@@ -78,14 +79,30 @@ static bool is_ours(const char *unit)
 	return service_lists(&was, path) || service_lists(&wanted, path);
 }
 
-/* The steps of the volume stop by what they find; those of the service by their command line.
- */
-static bool is_of_volume(const char *unit)
+/* These stop by what they find, not by their command line: they may change while they run. */
+static bool is_of_volume(const char *unit, const char *volume)
 {
-	const char *step = strrchr(unit, '-');
+	char prefix[UNIT_NAME_BYTES];
+	size_t n = (size_t)snprintf(prefix, sizeof(prefix), "ringfence-%s-", volume);
 
-	return is_ours(unit) && (strstr(unit, "-vg-") || !strcmp(step, "-device.service") ||
-				 !strcmp(step, "-cutoff.service"));
+	return !strncmp(unit, prefix, n) &&
+	       (!strncmp(unit + n, "vg-", 3) || !strcmp(unit + n, "device.service") ||
+		!strcmp(unit + n, "cutoff.service"));
+}
+
+/* `systemctl stop` of a target returns before its parts have stopped. */
+static bool show_settled(struct unit_state *u)
+{
+	long long end = rf_boot_ms() + ANSWER_SECONDS * 1000;
+
+	for (bool first = true; systemctl_show(u, 1, ANSWER_SECONDS); first = false) {
+		if (!u->job || rf_boot_ms() > end)
+			return true;
+		if (first)
+			note("waiting for %s", u->name);
+		rest_ms(100);
+	}
+	return false;
 }
 
 static int check_unit(struct change *c)
@@ -94,14 +111,14 @@ static int check_unit(struct change *c)
 
 	if (!service_file_unit(c->file, u.name))
 		return 0;
-	if (!systemctl_show(&u, 1, ANSWER_SECONDS))
+	if (!show_settled(&u))
 		return fail(RF_EXIT_UNREACHABLE, "`systemctl show %s` fails", u.name);
 	if (c->action == WRITE && !is_ours(u.name) && strcmp(u.load, "loaded"))
 		return fail(RF_EXIT_NO_SUCH, "unit %s: %s; see systemctl list-unit-files",
 			    u.name, u.load);
 	if (!strcmp(u.active, "inactive") || !strcmp(u.active, "failed"))
 		return 0;
-	if (is_of_volume(u.name)) {
+	if (is_of_volume(u.name, was.volume) || is_of_volume(u.name, wanted.volume)) {
 		if (c->action == REMOVE && !strstr(c->file->path, ".d/"))
 			strcpy(c->stop, u.name);
 		return 0;

@@ -63,6 +63,8 @@ static void take_property(struct unit_state *u, char *value)
 		snprintf(u->sub, sizeof(u->sub), "%s", value);
 	else if (!strcmp(key, "StatusText"))
 		snprintf(u->text, sizeof(u->text), "%s", value);
+	else if (!strcmp(key, "Job"))
+		u->job = *value != 0;
 	else if (!strcmp(key, "MainPID"))
 		parse_u64(value, 10, &u->pid);
 	else if (!strcmp(key, "StateChangeTimestampMonotonic"))
@@ -97,7 +99,7 @@ bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds)
 	argv = need(calloc(units + 5, sizeof(*argv)));
 	argv[n++] = "systemctl";
 	argv[n++] = "show";
-	argv[n++] = "--property=LoadState,ActiveState,SubState,StatusText,MainPID,"
+	argv[n++] = "--property=LoadState,ActiveState,SubState,StatusText,Job,MainPID,"
 		    "StateChangeTimestampMonotonic";
 	argv[n++] = "--";
 	for (unsigned i = 0; i < units; i++)

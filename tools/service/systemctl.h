@@ -12,6 +12,7 @@
 struct unit_state {
 	char name[UNIT_NAME_BYTES];
 	char load[24], active[24], sub[32], text[256];
+	bool job;                 /* a start or stop is under way, or waits its turn */
 	uint64_t pid, changed_us; /* on the monotonic clock */
 };
 
