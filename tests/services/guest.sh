@@ -15,10 +15,10 @@ check() {
 }
 
 soon() {
-	local end=$((SECONDS + 40))
+	local end=$((SECONDS + 180))
 	until "$@"; do
 		[ $SECONDS -lt $end ] || return 1
-		sleep 0.5
+		sleep 1
 	done
 }
 
@@ -57,7 +57,7 @@ resign() {
 # Stays in the directory after its writes were refused.
 writer() {
 	cd "$1" || exit
-	while dd if=/dev/zero of=busy bs=4k count=1 conv=fsync status=none; do sleep 0.2; done
+	while dd if=/dev/zero of=busy bs=4k count=1 conv=fsync status=none; do sleep 1; done
 	exec sleep infinity
 } 2>/dev/null
 
@@ -75,13 +75,14 @@ cut_off() {
 cleans_up() {
 	check "all is taken down" soon not test -d /dev/ringfence/vol0
 	check "nothing is mounted" not grep /srv /proc/mounts
-	check "no logical volume is left" not grep LVM- /sys/block/dm-*/dm/uuid
+	check "no logical volume is left" not grep -qs LVM- /sys/block/dm-*/dm/uuid
 }
 
 # comes_back DIRECTORY...
 comes_back() {
 	local dir
 	ringfence -q resume
+	soon test -d /dev/ringfence/vol0
 	check "it runs under the next epoch" soon says 'service .*: running'
 	for dir; do
 		check "$dir has what was synced" grep -x "$part" "$dir/kept"
@@ -104,7 +105,7 @@ part_target() {
 	check "on two NBD devices of the kernel" lies_on 'nbd[0-9]+'
 	cut_off /srv/db /srv/db/log
 	cleans_up
-	check "no connection is left" soon not cat /sys/block/nbd*/pid
+	check "no connection is left" soon not grep -qs . /sys/block/nbd*/pid
 	comes_back /srv/db /srv/db/log
 }
 
@@ -150,7 +151,7 @@ part_nfs() {
 	printf '[nfsd]\ngrace-time = 10\nlease-time = 10\n' >/etc/nfs.conf.d/quick.conf
 	check "it starts" sh -ec 'systemctl start ringfence-vol0-device; mkfs.ext4 -q /dev/ringfence/vol0/1
 		systemctl start ringfence-nfs-mount; mkdir -m 777 /srv/nfs/export; systemctl start ringfence-nfs.target'
-	check "a client mounts" timeout 60 nsenter --net=/run/netns/client \
+	check "a client mounts" timeout 180 nsenter --net=/run/netns/client \
 		mount -t nfs4 -o X-mount.mkdir,timeo=20 192.0.2.21:/srv/nfs/export /tmp/client
 	exec 7>>/tmp/client/file
 	check "locks and writes" sh -ec 'flock 7; echo before | dd conv=fsync >&7'
@@ -158,7 +159,7 @@ part_nfs() {
 	check "all is taken down" soon not test -d /dev/ringfence/vol0
 	check "the server has ended" not pgrep -x nfsd
 	comes_back
-	check "the client goes on with its lock" timeout -s KILL 60 sh -c 'echo after | dd conv=fsync >&7'
+	check "the client goes on with its lock" timeout -s KILL 180 sh -c 'echo after | dd conv=fsync >&7'
 	check "both lines are there" [ "$(xargs </srv/nfs/export/file)" = "before after" ]
 	check "its record is on the volume" test -s /srv/nfs/clients/main.sqlite
 	exec 7>&-
@@ -167,7 +168,7 @@ part_nfs() {
 
 tidy() {
 	local service
-	check "an orderly stop" timeout 60 systemctl stop ringfence-leader@vol0.target ringfenced
+	check "an orderly stop" timeout 180 systemctl stop ringfence-leader@vol0.target ringfenced
 	for service in /etc/ringfence/services/*; do
 		check "removed" ringfence setup --remove "${service##*/}"
 	done

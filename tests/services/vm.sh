@@ -13,9 +13,9 @@ iqn=iqn.2026-01.test.ringfence:services
 
 initramfs() {
 	local dir=$LAB_DISKS/initramfs n=10 module
-	mkdir -p "$dir/new"
+	mkdir -p "$dir"/{lower,own,new}
 	cp "$(command -v busybox)" "$dir/"
-	for module in $(modprobe -d "${modules%/lib/modules/*}" -S "$release" --show-depends -a virtio_pci 9pnet_virtio 9p |
+	for module in $(modprobe -d "${modules%/lib/modules/*}" -S "$release" --show-depends -a virtio_pci 9pnet_virtio 9p overlay |
 		awk '$1 == "insmod" && !seen[$2]++ { print $2 }'); do
 		n=$((n + 1))
 		xz -dcf "$module" >"$dir/$n.ko"
@@ -23,7 +23,11 @@ initramfs() {
 	cat >"$dir/init" <<-'END'
 		#!/busybox sh
 		for module in /*.ko; do /busybox insmod $module; done
-		/busybox mount -t 9p -o trans=virtio,cache=loose,msize=512000 root /new
+		/busybox mount -t 9p -o ro,trans=virtio,cache=loose,msize=512000 root /lower
+		# The overlay remembers what is not there; 9p asks each time.
+		/busybox mount -t tmpfs own /own
+		/busybox mkdir /own/upper /own/work
+		/busybox mount -t overlay -o lowerdir=/lower,upperdir=/own/upper,workdir=/own/work root /new
 		exec /busybox switch_root /new /lib/systemd/systemd --unit=guest.service
 	END
 	chmod +x "$dir/init"
@@ -41,6 +45,7 @@ system() {
 	for name in ldconfig systemd-journal-{flush,catalog-update} systemd-{hwdb-update,firstboot,sysusers,random-seed}; do
 		ln -sf /dev/null "$MACHINE/etc/systemd/system/$name.service"
 	done
+	find "$MACHINE/lib/systemd/system-generators" ! -type d ! -name systemd-fstab-generator -delete
 	systemd-id128 new >"$MACHINE/etc/machine-id"
 	mkdir -p "$MACHINE/lib/modules/$release"
 	mount --bind -o ro "$modules" "$MACHINE/lib/modules/$release"
@@ -79,7 +84,7 @@ modules=$(readlink -f "$vm/modules")
 lab_netns "$LAB_TAG"
 initramfs
 system "$@"
-qemu="-virtfs local,path=$MACHINE,mount_tag=root,security_model=passthrough,multidevs=remap"
+qemu="-virtfs local,path=$MACHINE,mount_tag=root,security_model=passthrough,multidevs=remap,readonly=on"
 array
 RF_VM_INITRD=$LAB_DISKS/initrd RF_VM_MB=2048 RF_VM_ARGS=$qemu RF_VM_APPEND=mitigations=off \
 	ip netns exec "$LAB_TAG" tests/vm/boot "$series" services 1700 &
