@@ -28,6 +28,7 @@ $(B)/lib/nbdkit-ringfence-plugin.so: private LDLIBS += -Wl,-z,undefs
 $(eval $(call rf_program,ringfence-fencer,\
 	fence/fencer.c fence/worker.c fence/requests.c fence/driver.c fence/devices.c fence/params.c fence/none.c fence/target/driver.c fence/target/ask.c fence/target/serves.c fence/target/names.c fence/target/dial.c fence/target/certificates.c fence/target/nbd_client.c daemon/common/secret.c \
 	fence/gate/driver.c fence/gate/answering.c fence/gate/instance.c fence/gate/by_hand.c fence/gate/dm.c fence/gate/flight.c fence/gate/status.c fence/gate/table.c \
+	fence/gate/choice.c fence/gate/flakey.c fence/gate/openers.c fence/gate/stock.c daemon/common/sysfs.c \
 	fence/reservation/driver.c fence/reservation/arrivals.c daemon/common/uevents.c fence/reservation/device.c fence/reservation/scsi.c fence/reservation/nvme.c \
 	fence/chain/chain.c fence/chain/job.c fence/chain/report.c fence/chain/start.c fence/chain/method.c,\
 	librf-pr librf-key librf-nbd librf-flight librf-format,libnbd libsodium devmapper))

@@ -23,7 +23,7 @@
 #define RF_CONFIG_VOLUMES_MAX 256u
 #define RF_CONFIG_FURTHER_MAX 256u /* devices of all volumes, without the first of each */
 #define RF_CONFIG_GATE_BYTES (RF_NAME_BYTES + 12)
-#define RF_CONFIG_SETTINGS_MAX 4u
+#define RF_CONFIG_SETTINGS_MAX 5u
 #define RF_CONFIG_FENCES_MAX 4u
 #define RF_CONFIG_PORT RF_WIRE_PORT_DEFAULT
 
@@ -130,6 +130,8 @@ const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *n
 /* The first of the volume's fences that can one of these, RF_FENCE_CAN_* or RF_FENCE_AT_*;
  * or NULL. */
 const struct rf_driver_facts *rf_config_fence(const struct rf_config_volume *v, uint32_t can);
+/* The value that a setting of one of its fences was given, or "". */
+const char *rf_config_setting(const struct rf_config_volume *v, const char *setting);
 /* Is this setting, such as "reads" of the gate, one of its fences'? */
 bool rf_config_uses(const struct rf_config_volume *v, const char *setting);
 

@@ -19,6 +19,7 @@ static const char *const reads_words[] = {"pass", "refuse", NULL};
 static const char *const refuse_words[] = {"offline", "conflict", NULL};
 static const char *const flight_words[] = {"wait", "warn", "refuse", NULL};
 static const char *const crash_words[] = {"auto", "yes", "no", NULL};
+static const char *const module_words[] = {"auto", "ringfence", "flakey", NULL};
 static const char *const level_words[] = {"error", "warning", "info", "debug", NULL};
 const char *const rf_quorum_words[] = {"majority", "survivors", NULL};
 
@@ -48,6 +49,7 @@ const struct key rf_parse_keys[] = {
 	{IN_VOLUME, "gate-reads", SETTING, 0, 0, 0, 0, NULL, reads_words},
 	{IN_VOLUME, "gate-refuse-as", SETTING, 0, 0, 0, 0, NULL, refuse_words},
 	{IN_VOLUME, "gate-flight", SETTING, 0, 0, 0, 0, NULL, flight_words},
+	{IN_VOLUME, "gate-module", SETTING, 0, 0, 0, 0, NULL, module_words},
 	{IN_WATCHDOG, "mode", WORD8, AT(watchdog), 0, 0, NULL, rf_watchdog_words},
 	{IN_WATCHDOG, "device", PATH, AT(watchdog_device), 0, 0, NULL, NULL},
 	{IN_HOOKS, "dir", PATH, AT(hooks.dir), 0, 0, NULL, NULL},

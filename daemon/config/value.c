@@ -307,7 +307,7 @@ static int set_setting(struct parse *p, const struct key *k, const char *value)
 {
 	struct rf_config_volume *v = p->volume;
 	struct rf_config_setting *s = &v->setting[v->settings];
-	uint32_t word;
+	uint32_t word = 0;
 
 	if (v->settings == RF_CONFIG_SETTINGS_MAX)
 		return bad(p, "%s: more than %u settings of a fence", k->name,
@@ -317,7 +317,8 @@ static int set_setting(struct parse *p, const struct key *k, const char *value)
 	v->settings++;
 	/* the driver knows the part behind its prefix: uri of nbd-uri */
 	snprintf(s->key, sizeof(s->key), "%s", strchr(k->name, '-') + 1);
-	return set_text(p, k->name, value, s->value, sizeof(s->value));
+	return set_text(p, k->name, k->words ? k->words[word] : value, s->value,
+			sizeof(s->value));
 }
 
 static void store(void *to, size_t bytes, uint32_t value)

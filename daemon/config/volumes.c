@@ -17,6 +17,14 @@ const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *n
 	return rf_name_of_device(name, bytes, v->gate, i + 1);
 }
 
+const char *rf_config_setting(const struct rf_config_volume *v, const char *setting)
+{
+	for (uint32_t i = 0; i < v->settings; i++)
+		if (!strcmp(v->setting[i].key, setting))
+			return v->setting[i].value;
+	return "";
+}
+
 static bool is_quorum_disk(const struct rf_config *c, const char *path)
 {
 	for (uint32_t a = 0; a < c->areas; a++)

@@ -113,6 +113,9 @@ const char *rf_status_weakest(const char *driver, uint32_t can)
 		return "storage: stale writes are refused there; on this host nothing but the "
 		       "demote hook stops the writers of a leadership that ended";
 	}
+	if (can & RF_FENCE_DEADLINE_ONLY)
+		return "stock host gate (dm-flakey): holds the deadline, reads no claims; a "
+		       "paused or sleeping machine can still write";
 	if ((can & RF_FENCE_CAN_DEADLINE) && (can & RF_FENCE_CAN_DRAIN))
 		return "host gate: a paused or migrated virtual machine can still write";
 	if (can & RF_FENCE_CAN_DEADLINE)
@@ -148,8 +151,9 @@ bool rf_status_holds(char *text, size_t bytes, const char *driver, uint32_t can,
 		snprintf(others, sizeof(others),
 			 "others wait as long when this host is silent");
 	snprintf(text, bytes,
-		 "host gate: the kernel may hold a write below it for %s; %s: see `ringfence "
+		 "%s: the kernel may hold a write below it for %s; %s: see `ringfence "
 		 "doctor`",
+		 can & RF_FENCE_DEADLINE_ONLY ? "stock host gate (dm-flakey)" : "host gate",
 		 time, others);
 	return true;
 }

@@ -1,22 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What driver.c says to device-mapper, through libdevmapper. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libdevmapper.h>
 #include <linux/dm-ioctl.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #include "dm.h"
 #include "ringfence/error.h"
+
+/* udev gives it a name, but does not read it or tell LVM and systemd of it. */
+#define HIDDEN                                                                    \
+	(DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG | DM_UDEV_DISABLE_DISK_RULES_FLAG | \
+	 DM_UDEV_DISABLE_OTHER_RULES_FLAG)
 
 static char last_error[160]; /* what libdevmapper logged last */
 /* Why there is no task: it asks the kernel once, then only knows that it failed. */
@@ -99,6 +103,8 @@ int rf_dm_status(const char *name, struct rf_dm_status *s, char *err, size_t err
 		r = -EIO;
 	if (!r && info.exists) {
 		s->exists = true;
+		s->marked = !strncmp(dm_task_get_uuid(t), RF_GATE_UUID_PREFIX,
+				     strlen(RF_GATE_UUID_PREFIX));
 		s->open_count = info.open_count;
 		s->major = info.major;
 		s->minor = info.minor;
@@ -112,17 +118,24 @@ int rf_dm_status(const char *name, struct rf_dm_status *s, char *err, size_t err
 	return r == -ENXIO || !r ? 0 : failed(r, "ask for its status", name, err, err_bytes);
 }
 
-int rf_dm_table(const char *name, char *params, size_t bytes)
+int rf_dm_table(const char *name, struct rf_dm_table *table)
 {
 	struct dm_task *t = task(DM_DEVICE_TABLE, name);
-	char *type = NULL, *got = NULL;
-	uint64_t start, length;
 	int r = t ? task_run(t) : -no_task;
+	void *next = NULL;
 
-	params[0] = 0;
-	if (!r) {
-		dm_get_next_target(t, NULL, &start, &length, &type, &got);
-		snprintf(params, bytes, "%s", got ? got : "");
+	memset(table, 0, sizeof(*table));
+	while (!r && (next || !table->targets)) {
+		char *type = NULL, *params = NULL;
+		uint64_t start, sectors;
+
+		next = dm_get_next_target(t, next, &start, &sectors, &type, &params);
+		if (!type)
+			break;
+		if (table->targets == RF_DM_TARGETS_MAX)
+			r = -E2BIG;
+		else
+			rf_dm_table_add(table, sectors, type, "%s", params);
 	}
 	if (t)
 		dm_task_destroy(t);
@@ -132,12 +145,12 @@ int rf_dm_table(const char *name, char *params, size_t bytes)
 /* ---- tables ---- */
 
 /* Runs a task that makes or removes a node, and waits for udev if there is one. */
-static int run_with_udev(struct dm_task *t)
+static int run_with_udev(struct dm_task *t, uint16_t flags)
 {
 	uint32_t cookie = 0;
 	int r;
 
-	if (!dm_task_set_cookie(t, &cookie, 0))
+	if (!dm_task_set_cookie(t, &cookie, flags))
 		return -EIO;
 	r = task_run(t);
 	dm_udev_wait(cookie);
@@ -152,32 +165,50 @@ static int simple(int type, const char *name)
 	if (!t)
 		return -no_task;
 	if (type == DM_DEVICE_RESUME || type == DM_DEVICE_REMOVE)
-		r = run_with_udev(t);
+		r = run_with_udev(t, 0);
 	else
 		r = task_run(t);
 	dm_task_destroy(t);
 	return r;
 }
 
-static int load(int type, const char *name, const char *uuid, uint64_t sectors,
-		const char *params)
+static int load(int type, const char *name, const char *uuid, const struct rf_dm_table *table)
 {
 	struct dm_task *t = task(type, name);
+	uint64_t start = 0;
 	int r = -ENOMEM;
+	bool good;
 
 	if (!t)
 		return -no_task;
-	if ((type != DM_DEVICE_CREATE || dm_task_set_uuid(t, uuid)) &&
-	    dm_task_add_target(t, 0, sectors, RF_GATE_TARGET, params))
-		r = type == DM_DEVICE_CREATE ? run_with_udev(t) : task_run(t);
+	good = type != DM_DEVICE_CREATE || dm_task_set_uuid(t, uuid);
+	for (unsigned i = 0; i < table->targets && good; i++) {
+		const struct rf_dm_target *one = &table->target[i];
+
+		good = dm_task_add_target(t, start, one->sectors, one->type, one->params);
+		start += one->sectors;
+	}
+	if (good)
+		r = type == DM_DEVICE_CREATE ? run_with_udev(t, table->hidden ? HIDDEN : 0)
+					     : task_run(t);
 	dm_task_destroy(t);
 	return r;
 }
 
-int rf_dm_load(const char *name, const char *uuid, uint64_t sectors, const char *params,
-	       bool exists, char *err, size_t err_bytes)
+int rf_dm_preload(const char *name, const struct rf_dm_table *table)
 {
-	int r = load(exists ? DM_DEVICE_RELOAD : DM_DEVICE_CREATE, name, uuid, sectors, params);
+	return load(DM_DEVICE_RELOAD, name, NULL, table);
+}
+
+void rf_dm_clear(const char *name)
+{
+	simple(DM_DEVICE_CLEAR, name);
+}
+
+int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *table, bool exists,
+	       char *err, size_t err_bytes)
+{
+	int r = load(exists ? DM_DEVICE_RELOAD : DM_DEVICE_CREATE, name, uuid, table);
 
 	if (r)
 		return failed(r, "load its table (the kernel log names the argument)", name,
@@ -186,7 +217,7 @@ int rf_dm_load(const char *name, const char *uuid, uint64_t sectors, const char 
 		r = simple(DM_DEVICE_RESUME, name);
 		if (r) {
 			failed(r, "resume it", name, err, err_bytes);
-			simple(DM_DEVICE_CLEAR, name);
+			rf_dm_clear(name);
 		}
 	}
 	dm_mknodes(name);
@@ -218,113 +249,57 @@ int rf_dm_message(const char *name, const char *message, char *answer, size_t by
 	return r;
 }
 
-/* ---- who has it open ---- */
+/* ---- past libdevmapper, which cannot be interrupted and would wait for udev ---- */
 
-__attribute__((format(printf, 3, 4))) static void add(char *text, size_t bytes, const char *fmt,
-						      ...)
+static int control(unsigned long request, struct dm_ioctl *io, const char *name)
 {
-	size_t at = strlen(text);
-	va_list ap;
+	int fd, r = rf_dm_events_open(&fd);
 
-	if (at + 1 >= bytes)
-		return;
-	va_start(ap, fmt);
-	vsnprintf(text + at, bytes - at, fmt, ap);
-	va_end(ap);
+	if (r)
+		return r;
+	io->version[0] = DM_VERSION_MAJOR;
+	io->data_size = sizeof(*io);
+	snprintf(io->name, sizeof(io->name), "%s", name);
+	r = ioctl(fd, request, io) ? -errno : 0;
+	close(fd);
+	return r;
 }
 
-/* A filesystem has its device open once, wherever it is mounted. */
-static int add_mounts(const struct rf_dm_status *s, char *text, size_t bytes)
+/* Like a table, the question makes the kernel load the module (dm-ioctl.c, __list_versions). */
+bool rf_dm_has_target(const char *type)
 {
-	FILE *f = fopen("/proc/self/mountinfo", "re");
-	char line[1024], where[256], want[32], dev[32];
-	int found = 0;
+	struct dm_ioctl io = {0};
 
-	snprintf(want, sizeof(want), "%u:%u", s->major, s->minor);
-	while (f && fgets(line, sizeof(line), f))
-		if (sscanf(line, "%*s %*s %31s %*s %255s", dev, where) == 2 &&
-		    !strcmp(dev, want)) {
-			add(text, bytes, " mount %s", where);
-			found = 1;
-		}
-	if (f)
-		fclose(f);
-	return found;
+	return !control(DM_GET_TARGET_VERSION, &io, type);
 }
 
-static int add_holders(const struct rf_dm_status *s, char *text, size_t bytes)
+static void interrupt(int signal)
 {
-	struct dirent *e;
-	char path[64];
-	int found = 0;
-	DIR *d;
-
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/holders", s->major, s->minor);
-	d = opendir(path);
-	while (d && (e = readdir(d)))
-		if (e->d_name[0] != '.') {
-			add(text, bytes, " device %.32s", e->d_name);
-			found++;
-		}
-	if (d)
-		closedir(d);
-	return found;
+	(void)signal;
 }
 
-static bool has_it_open(const char *pid, dev_t dev)
+/*
+ * One call suspends, swaps and resumes (dm-ioctl.c, do_resume): a caller that is stopped or
+ * killed never leaves the device suspended. A signal ends the wait for requests in flight, and
+ * those that came meanwhile go to the old table (dm.c, __dm_suspend). The signal is repeated,
+ * for the first may come before the call. Older kernels then say EINVAL, newer ones EINTR.
+ */
+int rf_dm_swap(const char *name, uint32_t limit_ms)
 {
-	char path[320];
-	struct dirent *e;
-	struct stat st;
-	bool yes = false;
-	DIR *d;
+	struct dm_ioctl io = {.flags = DM_SKIP_LOCKFS_FLAG | DM_NOFLUSH_FLAG,
+			      .event_nr = (HIDDEN | DM_UDEV_PRIMARY_SOURCE_FLAG)
+					  << DM_UDEV_FLAGS_SHIFT};
+	struct itimerval limit = {.it_value = {limit_ms / 1000, limit_ms % 1000 * 1000 + 1},
+				  .it_interval = {0, 50000}};
+	int r;
 
-	snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
-	d = opendir(path);
-	while (d && !yes && (e = readdir(d)))
-		yes = e->d_name[0] != '.' && !fstatat(dirfd(d), e->d_name, &st, 0) &&
-		      S_ISBLK(st.st_mode) && st.st_rdev == dev;
-	if (d)
-		closedir(d);
-	return yes;
-}
-
-static void add_processes(const struct rf_dm_status *s, char *text, size_t bytes)
-{
-	DIR *d = opendir("/proc");
-	struct dirent *e;
-	char path[64], name[32];
-
-	while (d && strlen(text) + 1 < bytes && (e = readdir(d))) {
-		FILE *f;
-
-		if (e->d_name[0] < '0' || e->d_name[0] > '9' ||
-		    !has_it_open(e->d_name, makedev(s->major, s->minor)))
-			continue;
-		snprintf(path, sizeof(path), "/proc/%.16s/comm", e->d_name);
-		f = fopen(path, "re");
-		if (!f || fscanf(f, "%31s", name) != 1)
-			snprintf(name, sizeof(name), "?");
-		if (f)
-			fclose(f);
-		add(text, bytes, " process %s (%s)", e->d_name, name);
-	}
-	if (d)
-		closedir(d);
-}
-
-void rf_dm_openers(const struct rf_dm_status *s, char *text, size_t bytes)
-{
-	int found;
-
-	text[0] = 0;
-	found = add_mounts(s, text, bytes);
-	found += add_holders(s, text, bytes);
-	/* Every descriptor of the host is looked at for this, while a leadership waits. */
-	if (found < s->open_count)
-		add_processes(s, text, bytes);
-	if (!text[0])
-		add(text, bytes, " something in another namespace");
+	sigaction(SIGALRM, &(struct sigaction){.sa_handler = interrupt}, NULL);
+	setitimer(ITIMER_REAL, &limit, NULL);
+	r = control(DM_DEV_SUSPEND, &io, name);
+	setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
+	if (r)
+		rf_dm_clear(name);
+	return r == -EINTR || r == -EINVAL ? -ETIMEDOUT : r;
 }
 
 /* ---- events ---- */

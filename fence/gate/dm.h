@@ -13,9 +13,22 @@
 #include "ringfence/fence.h"
 #include "ringfence/gate.h"
 
+#define RF_DM_TARGETS_MAX 2u
+
+struct rf_dm_table {
+	bool hidden; /* from all that udev would tell of its content */
+	unsigned targets;
+	struct rf_dm_target {
+		uint64_t sectors;
+		char type[16], params[1024];
+	} target[RF_DM_TARGETS_MAX];
+};
+
 struct rf_dm_status {
 	bool exists; /* a device of that name, */
-	bool ours;   /* with one target, a gate */
+	bool marked; /* with a UUID of ours, */
+	bool ours;   /* and the table of a gate */
+	bool stock;  /* there is a lease device for that name (stock.h): the state is its */
 	int open_count;
 	uint32_t major, minor;
 	enum rf_gate_state state;
@@ -34,10 +47,20 @@ bool rf_gate_drained(const char *answer, uint32_t *in_flight);
 /* 0 also when there is no such device; -errno and a line when one cannot tell. */
 int rf_dm_status(const char *name, struct rf_dm_status *s, char *err, size_t err_bytes);
 /* Creates the device, or gives it another table; loaded and resumed. */
-int rf_dm_load(const char *name, const char *uuid, uint64_t sectors, const char *params,
-	       bool exists, char *err, size_t err_bytes);
-/* The table of the gate as it would be given to rf_dm_load(). */
-int rf_dm_table(const char *name, char *params, size_t bytes);
+int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *table, bool exists,
+	       char *err, size_t err_bytes);
+/* The same in two steps, for a hidden device that is in use. 0 of the swap: no request that the
+ * old table let through is in flight. -ETIMEDOUT: some still are, and the old table stays. */
+int rf_dm_preload(const char *name, const struct rf_dm_table *table);
+int rf_dm_swap(const char *name, uint32_t limit_ms);
+/* Forgets what was preloaded. */
+void rf_dm_clear(const char *name);
+/* The live table; without targets if there is no such device. */
+int rf_dm_table(const char *name, struct rf_dm_table *table);
+void rf_dm_table_add(struct rf_dm_table *table, uint64_t sectors, const char *type,
+		     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* False also where the kernel cannot be asked: before Linux 5.4. */
+bool rf_dm_has_target(const char *type);
 int rf_dm_remove(const char *name, char *err, size_t err_bytes);
 /* 0 and the answer ("" if none), or -errno of the target. */
 int rf_dm_message(const char *name, const char *message, char *answer, size_t bytes);

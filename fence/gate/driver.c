@@ -2,7 +2,8 @@
 /*
  * Driver `gate`: the fence stands in this host's kernel, a device-mapper target
  * that reads the claim region itself (ringfence/gate.h). The driver loads its
- * table and passes grants on; all proofs are the target's.
+ * table and passes grants on; all proofs are the target's. Where the kernel does not have
+ * that module, the gate is made of stock targets (stock.h).
  *
  * One instance, one epoch (rule ONE_EPOCH): a new epoch needs a new table, and that is
  * loaded only when nobody has the device open. The driver says who has.
@@ -12,11 +13,44 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "fence/devices.h"
 #include "instance.h"
 #include "ringfence/error.h"
+
+static void end(struct gate *g)
+{
+	close(g->events_fd);
+	close(g->timer_fd);
+	close(g->control_fd);
+	free(g);
+}
+
+static int open_events(struct gate *g)
+{
+	struct epoll_event in = {.events = EPOLLIN};
+
+	g->timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
+	g->events_fd = epoll_create1(EPOLL_CLOEXEC);
+	return epoll_ctl(g->events_fd, EPOLL_CTL_ADD, g->timer_fd, &in) ? -errno : 0;
+}
+
+/* The module raises an event when it shuts. A stock gate just runs out; and since each of its
+ * renewals is an event for all who listen, only who has to does. */
+static void watch(struct gate *g)
+{
+	uint64_t at = g->epoch && g->is_stock ? g->stock.until_ns + 1 : 0;
+	struct itimerspec t = {
+		.it_value = {(time_t)(at / RF_FLAKEY_S_NS), (long)(at % RF_FLAKEY_S_NS)}};
+	struct epoll_event in = {.events = EPOLLIN};
+
+	timerfd_settime(g->timer_fd, TFD_TIMER_ABSTIME, &t, NULL);
+	epoll_ctl(g->events_fd, g->epoch && !g->is_stock ? EPOLL_CTL_ADD : EPOLL_CTL_DEL,
+		  g->control_fd, &in);
+}
 
 static int gate_start(void **state, char *const *params, char *err, size_t err_bytes)
 {
@@ -30,7 +64,7 @@ static int gate_start(void **state, char *const *params, char *err, size_t err_b
 		free(g);
 		return rc;
 	}
-	rc = rf_dm_events_open(&g->events_fd);
+	rc = rf_dm_events_open(&g->control_fd);
 	if (rc) {
 		snprintf(err, err_bytes,
 			 "driver gate: /dev/mapper/control: %s; is dm_mod loaded?",
@@ -38,7 +72,12 @@ static int gate_start(void **state, char *const *params, char *err, size_t err_b
 		free(g);
 		return rc;
 	}
-	rf_dm_events_arm(g->events_fd);
+	rc = open_events(g);
+	if (rc) {
+		snprintf(err, err_bytes, "driver gate: out of memory or descriptors");
+		end(g);
+		return rc;
+	}
 	*state = g;
 	return 0;
 }
@@ -46,6 +85,11 @@ static int gate_start(void **state, char *const *params, char *err, size_t err_b
 static bool is_over(const struct rf_dm_status *s)
 {
 	return s->state == RF_GATE_SHUTTING || s->state == RF_GATE_SHUT;
+}
+
+static const char *why_shut(const struct rf_dm_status *s)
+{
+	return s->ours ? s->why : "its table is gone";
 }
 
 /* ---- revoke ---- */
@@ -59,14 +103,14 @@ static void shut(struct gate *g, const struct rf_fence_request *q, struct rf_fen
 	g->epoch = 0;
 	/* Nothing of that epoch is here: no gate; one that was never open; or an
 	 * instance of a later epoch, loaded when the older one had drained. */
-	if (!s.ours || (s.state == RF_GATE_CLOSED && !s.epoch) ||
+	if ((!s.ours && !s.stock) || (s.state == RF_GATE_CLOSED && !s.epoch) ||
 	    (q->epoch && s.epoch > q->epoch)) {
 		reply->result = RF_FENCE_OK;
 		rf_reply_text(reply, "gate %.60s has nothing open", g->name);
 		return;
 	}
 	/* an older instance may be there: it has nothing of q->epoch */
-	rf_gate_drain(g, reply);
+	rf_gate_drain(g, &s, reply);
 }
 
 /* ---- grant ---- */
@@ -88,27 +132,53 @@ static void explain_grant(struct gate *g, int r, struct rf_fence_reply *reply)
 			      g->name, s.seen);
 	} else if (r == -EBUSY && s.open_count > 0) {
 		rf_gate_busy(g, &s, reply);
-	} else if (r == -EIO) {
+	} else if (r == -ETIMEDOUT) {
+		rf_reply_text(reply,
+			      "gate %.60s cannot be renewed while requests hang below it: is "
+			      "the device stuck?",
+			      g->name);
+	} else if (r == -EIO && !s.stock) {
 		rf_reply_text(reply,
 			      "gate %.60s cannot read the claim region: see `ringfence verify`",
 			      g->name);
 	} else if (r == -ESHUTDOWN) {
-		rf_reply_text(reply, "gate %.60s has shut by itself: %s", g->name, s.why);
+		rf_reply_text(reply, "gate %.60s has shut by itself: %s", g->name,
+			      why_shut(&s));
 	}
+}
+
+static int grant_module(struct gate *g, const struct rf_fence_request *q)
+{
+	char message[96];
+
+	snprintf(message, sizeof(message), RF_GATE_GRANT " %" PRIu64 " %" PRIu64 " %" PRIu64,
+		 (uint64_t)q->epoch, (uint64_t)q->deadline_ns, (uint64_t)q->incarnation);
+	return rf_dm_message(g->name, message, NULL, 0);
+}
+
+static int grant_stock(struct gate *g, const struct rf_fence_request *q,
+		       struct rf_fence_reply *reply)
+{
+	struct rf_dm_status s;
+	int r;
+
+	if (!rf_gate_ask(g, &s, reply))
+		return -reply->error;
+	r = s.stock ? rf_stock_grant(&g->stock, &s, q, g->table.lease_ms) : -ESHUTDOWN;
+	if (r == -ESHUTDOWN) /* the daemon hears of it next, and revokes */
+		g->stock.until_ns = 0;
+	return r;
 }
 
 static void grant(struct gate *g, const struct rf_fence_request *q,
 		  struct rf_fence_reply *reply)
 {
 	bool renewal = q->epoch == g->epoch && q->incarnation == g->incarnation;
-	char message[96];
 	int r;
 
 	if (!renewal && !rf_gate_attach(g, reply))
 		return;
-	snprintf(message, sizeof(message), RF_GATE_GRANT " %" PRIu64 " %" PRIu64 " %" PRIu64,
-		 (uint64_t)q->epoch, (uint64_t)q->deadline_ns, (uint64_t)q->incarnation);
-	r = rf_dm_message(g->name, message, NULL, 0);
+	r = g->is_stock ? grant_stock(g, q, reply) : grant_module(g, q);
 	if (r) {
 		explain_grant(g, r, reply);
 		return;
@@ -128,8 +198,8 @@ static void gate_begin(void *state)
 	struct rf_dm_status s;
 
 	memset(&reply, 0, sizeof(reply));
-	if (rf_gate_ask(g, &s, &reply) && s.ours && s.state != RF_GATE_CLOSED)
-		rf_gate_drain(g, &reply);
+	if (rf_gate_ask(g, &s, &reply) && (s.ours || s.stock) && s.state != RF_GATE_CLOSED)
+		rf_gate_drain(g, &s, &reply);
 	if (!rf_gate_attach(g, &reply))
 		fprintf(stderr, "ringfence-fencer: %s\n", reply.text);
 }
@@ -147,7 +217,8 @@ static uint32_t gate_able(void *state, char *text, size_t bytes)
 
 	if (s && g->flight.mode == RF_FLIGHT_REFUSE)
 		return 0;
-	return rf_driver_gate.can | wants[g->flight.mode] | s << RF_FENCE_HOLDS_SHIFT;
+	return rf_driver_gate.can | (g->is_stock ? RF_FENCE_DEADLINE_ONLY : 0) |
+	       wants[g->flight.mode] | s << RF_FENCE_HOLDS_SHIFT;
 }
 
 /* ---- the rest ---- */
@@ -201,6 +272,7 @@ static void gate_serve(void *state, const struct rf_fence_request *q,
 	default:
 		verify(g, q, reply);
 	}
+	watch(g);
 }
 
 static int gate_event_fd(void *state)
@@ -208,13 +280,14 @@ static int gate_event_fd(void *state)
 	return ((struct gate *)state)->events_fd;
 }
 
-/* Some dm device changed. Ours, and it shut while we thought it open? */
+/* Some dm device changed, or time is up. Has ours shut while we thought it open? */
 static bool gate_event(void *state, struct rf_fence_reply *reply)
 {
 	struct gate *g = state;
 	struct rf_dm_status s;
 
-	rf_dm_events_arm(g->events_fd);
+	rf_dm_events_arm(g->control_fd);
+	timerfd_settime(g->timer_fd, 0, &(struct itimerspec){0}, NULL);
 	if (!g->epoch || !rf_gate_ask(g, &s, reply))
 		return false;
 	if (s.ours && s.epoch == g->epoch && !is_over(&s))
@@ -222,8 +295,7 @@ static bool gate_event(void *state, struct rf_fence_reply *reply)
 	reply->epoch = g->epoch;
 	/* rule RELEASE: its owner must not release what it has lost */
 	reply->result = s.ours && !strcmp(s.why, "superseded") ? RF_FENCE_STALE : RF_FENCE_OK;
-	rf_reply_text(reply, "gate %.60s shut by itself: %s", g->name,
-		      s.ours ? s.why : "its table is gone");
+	rf_reply_text(reply, "gate %.60s shut by itself: %s", g->name, why_shut(&s));
 	g->epoch = 0;
 	return true;
 }
@@ -235,10 +307,10 @@ static void gate_stop(void *state)
 	struct rf_dm_status s;
 
 	memset(&reply, 0, sizeof(reply));
-	if (rf_gate_ask(g, &s, &reply) && s.ours && s.state != RF_GATE_CLOSED && !is_over(&s))
-		rf_gate_drain(g, &reply);
-	close(g->events_fd);
-	free(g);
+	if (rf_gate_ask(g, &s, &reply) && s.state != RF_GATE_CLOSED &&
+	    (s.stock ? s.state != RF_GATE_SHUT : s.ours && !is_over(&s)))
+		rf_gate_drain(g, &s, &reply);
+	end(g);
 }
 
 static int start_all(void **state, char *const *params, char *err, size_t err_bytes)
@@ -266,6 +338,7 @@ const struct rf_driver rf_driver_gate = {
 		"    area=HEX node=N volume=N\n"
 		"    check-ms=N         interval of its own claim reads (a quarter of the "
 		"lease)\n"
+		"    module=auto|ringfence|flakey  the target that it is made of (auto)\n"
 		"    reads=refuse|pass  when shut (pass)\n"
 		"    refuse-as=offline|conflict  (offline)\n"
 		"    flight=wait|warn|refuse where the kernel may hold a write for longer than "

@@ -57,6 +57,16 @@ static bool take_flight(void *owner, const char *value)
 	return f->mode != RF_FLIGHT_BY_AREA;
 }
 
+static bool take_module(void *owner, const char *value)
+{
+	static const char *const words[] = {"auto", RF_GATE_TARGET, RF_GATE_STOCK_TARGET};
+	struct gate *g = owner;
+
+	for (g->module = RF_MODULE_FLAKEY; g->module && strcmp(value, words[g->module]);)
+		g->module--;
+	return !strcmp(value, words[g->module]);
+}
+
 #define PARAMS_NAME(g)                                                       \
 	{.key = "name", .take = take_name, .needed = true},                  \
 	{                                                                    \
@@ -69,9 +79,11 @@ static int take_params(struct gate *g, struct rf_param *table, char *const *para
 {
 	int rc = rf_params_take("gate", table, g, params, err, err_bytes);
 
-	if (!rc)
-		rf_name_of_device(g->name, sizeof(g->name), g->first_name, g->table.position);
-	return rc;
+	if (rc)
+		return rc;
+	rf_name_of_device(g->name, sizeof(g->name), g->first_name, g->table.position);
+	rf_stock_init(&g->stock, g->name, g->table.gate_reads);
+	return 0;
 }
 
 int rf_gate_take_name(struct gate *g, char *const *params, char *err, size_t err_bytes)
@@ -96,6 +108,7 @@ int rf_gate_take_params(struct gate *g, char *const *params, char *err, size_t e
 		{.key = "reads", .take = take_reads},
 		{.key = "refuse-as", .take = take_refusal},
 		{.key = "flight", .take = take_flight},
+		{.key = "module", .take = take_module},
 		{.key = "key-file"}, /* for drivers that talk over a network */
 		{.key = NULL},
 	};
@@ -117,6 +130,8 @@ bool rf_gate_ask(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *
 	char err[RF_FENCE_TEXT_BYTES];
 	int r = rf_dm_status(g->name, s, err, sizeof(err));
 
+	if (!r && !s->ours)
+		r = rf_stock_look(&g->stock, s, err, sizeof(err));
 	if (r) {
 		rf_gate_say(reply, r, err);
 		return false;
@@ -128,29 +143,41 @@ bool rf_gate_ask(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *
 	return true;
 }
 
-bool rf_gate_drain(struct gate *g, struct rf_fence_reply *reply)
+static int drain_module(struct gate *g, uint32_t *in_flight)
 {
 	char message[32], answer[64];
 	int r;
 
 	snprintf(message, sizeof(message), RF_GATE_REVOKE " %u", REVOKE_MS);
 	r = rf_dm_message(g->name, message, answer, sizeof(answer));
-	if (!r && rf_gate_drained(answer, &reply->in_flight)) {
+	return r || rf_gate_drained(answer, in_flight) ? r : -ETIMEDOUT;
+}
+
+bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply)
+{
+	int r = s->stock ? rf_stock_drain(&g->stock, REVOKE_MS)
+			 : drain_module(g, &reply->in_flight);
+
+	if (!r) {
 		reply->result = RF_FENCE_OK;
 		rf_reply_text(reply, "gate %.60s shut and drained", g->name);
 		return true;
 	}
-	if (r) {
-		rf_gate_say(reply, r, "");
+	rf_gate_say(reply, r, "");
+	if (r == -ETIMEDOUT)
+		rf_reply_text(
+			reply,
+			"gate %.60s %s, but %u writes are still below it: is the device stuck?",
+			g->name, s->stock ? "shuts by its deadline" : "admits nothing more",
+			reply->in_flight);
+	else if (r == -EWOULDBLOCK && s->stock)
+		rf_reply_text(
+			reply,
+			"gate %.60s is locked by another process: a fencer that was stopped?",
+			g->stock.lease);
+	else
 		rf_reply_text(reply, "gate %.60s: cannot revoke: %s", g->name,
 			      rf_error_text(-r));
-		return false;
-	}
-	rf_gate_say(reply, -ETIMEDOUT, "");
-	rf_reply_text(reply,
-		      "gate %.60s admits nothing more, but %u writes are still below it: is "
-		      "the device stuck?",
-		      g->name, reply->in_flight);
 	return false;
 }
 
@@ -179,17 +206,40 @@ static bool make_table(struct gate *g, struct rf_fence_reply *reply)
 		r = -EINVAL;
 	}
 	rf_area_close(&area);
+	r = r ? r : rf_gate_choose(g->module, &g->table, &g->is_stock, err, sizeof(err));
 	if (r)
 		rf_gate_say(reply, r, err);
 	return !r;
 }
 
-static bool table_serves(struct gate *g, bool is_open)
+/* Of an instance that was never open. One that is in use keeps its kind, if that is allowed. */
+static bool table_serves(struct gate *g, const struct rf_dm_status *s)
 {
-	char live[RF_GATE_PARAMS_BYTES];
+	bool is_open = s->open_count > 0;
+	struct rf_dm_table live;
 
-	return !rf_dm_table(g->name, live, sizeof(live)) &&
-	       rf_gate_table_serves(live, g->table.params, is_open);
+	if (s->stock && is_open && g->module == RF_MODULE_AUTO)
+		g->is_stock = true;
+	if (s->stock != g->is_stock)
+		return false;
+	if (s->stock)
+		return rf_stock_serves(&g->stock, &g->table, is_open);
+	return !rf_dm_table(g->name, &live) &&
+	       rf_gate_table_serves(live.target[0].params, g->table.params, is_open);
+}
+
+static int load(struct gate *g, const struct rf_dm_status *s, char *err, size_t err_bytes)
+{
+	struct rf_dm_table table = {0};
+	int r;
+
+	if (g->is_stock)
+		return rf_stock_load(&g->stock, &g->table, s, err, err_bytes);
+	r = s->stock ? rf_stock_remove(&g->stock, s, err, err_bytes) : 0;
+	rf_dm_table_add(&table, g->table.sectors, RF_GATE_TARGET, "%s", g->table.params);
+	return r ? r
+		 : rf_dm_load(g->name, g->table.uuid, &table, s->exists && !s->stock, err,
+			      err_bytes);
 }
 
 void rf_gate_busy(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply)
@@ -208,24 +258,29 @@ bool rf_gate_attach(struct gate *g, struct rf_fence_reply *reply)
 	struct rf_dm_status s;
 	int r;
 
-	if (!rf_gate_ask(g, &s, reply) || !make_table(g, reply))
+	if (!make_table(g, reply) || !rf_gate_ask(g, &s, reply))
 		return false;
 	if (s.exists && !s.ours) {
 		rf_gate_say(reply, -EEXIST, "");
 		rf_reply_text(reply, "device %.60s exists and is no gate: left alone", g->name);
 		return false;
 	}
-	if (s.ours && s.state == RF_GATE_CLOSED && !s.epoch &&
-	    table_serves(g, s.open_count > 0))
+	if (s.ours && s.state == RF_GATE_CLOSED && !s.epoch && table_serves(g, &s))
 		return true;
 	if (s.ours && s.open_count > 0) {
 		rf_gate_busy(g, &s, reply);
 		return false;
 	}
-	if (s.ours && !rf_gate_drain(g, reply))
+	if ((s.ours || s.stock) && !rf_gate_drain(g, &s, reply))
 		return false;
-	r = rf_dm_load(g->name, g->table.uuid, g->table.sectors, g->table.params, s.exists, err,
-		       sizeof(err));
+	/* The module sees for itself who came while it was open (rule ONE_EPOCH). */
+	if (s.stock && !rf_gate_ask(g, &s, reply))
+		return false;
+	if (s.open_count > 0) {
+		rf_gate_busy(g, &s, reply);
+		return false;
+	}
+	r = load(g, &s, err, sizeof(err));
 	rf_gate_say(reply, r, err);
 	return !r;
 }

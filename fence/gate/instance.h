@@ -3,11 +3,12 @@
 #ifndef RF_FENCE_GATE_INSTANCE_H
 #define RF_FENCE_GATE_INSTANCE_H
 
+#include "choice.h"
 #include "dm.h"
 #include "flight.h"
+#include "stock.h"
 #include "table.h"
 
-#define RF_GATE_NAME_BYTES 128u
 #define RF_GATE_NAME_MAX 100u /* as given: there is room for what is put behind it */
 
 struct gate {
@@ -18,7 +19,11 @@ struct gate {
 	struct rf_gate_flight flight;
 	uint8_t area_uuid[RF_UUID_BYTES];
 	uint64_t epoch, incarnation; /* what was granted last; 0 = nothing */
-	int events_fd;
+	enum rf_gate_module module;  /* as configured */
+	bool is_stock;               /* as chosen for the last instance */
+	struct rf_stock stock;
+	int events_fd; /* the next two in one */
+	int control_fd, timer_fd;
 };
 
 int rf_gate_take_params(struct gate *g, char *const *params, char *err, size_t err_bytes);
@@ -31,8 +36,8 @@ void rf_gate_say(struct rf_fence_reply *reply, int r, const char *text);
 bool rf_gate_ask(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *reply);
 /* It is open since an older epoch, and who has it open. */
 void rf_gate_busy(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply);
-/* True when the target says drained: no write is in flight, and none will be. */
-bool rf_gate_drain(struct gate *g, struct rf_fence_reply *reply);
+/* True when the target says drained: no write is in flight, and none will be. s: just asked. */
+bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply);
 /* Makes an instance that was never open, and that nobody has open from before it. */
 bool rf_gate_attach(struct gate *g, struct rf_fence_reply *reply);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The status words of a gate, as ringfence/gate.h lists them. */
+/* The texts of dm.h: status words, as ringfence/gate.h lists them, and tables. */
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -89,4 +90,17 @@ bool rf_gate_drained(const char *answer, uint32_t *in_flight)
 	if (sscanf(answer, RF_GATE_DRAINING " %" SCNu64, &n) == 1)
 		*in_flight = rf_gate_count(n);
 	return false;
+}
+
+void rf_dm_table_add(struct rf_dm_table *table, uint64_t sectors, const char *type,
+		     const char *fmt, ...)
+{
+	struct rf_dm_target *to = &table->target[table->targets++];
+	va_list ap;
+
+	to->sectors = sectors;
+	snprintf(to->type, sizeof(to->type), "%s", type);
+	va_start(ap, fmt);
+	vsnprintf(to->params, sizeof(to->params), fmt, ap);
+	va_end(ap);
 }

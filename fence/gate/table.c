@@ -64,6 +64,20 @@ static int take_super(struct rf_gate_table *t, struct rf_area *a, void *record, 
 	return 0;
 }
 
+/* The module refuses that, too; a gate of the stock kernel knows nothing of areas. */
+static bool covers_area(const struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
+{
+	struct stat data, disk;
+
+	for (const struct rf_area_disk *d = a->disk; d < a->disk + a->disks; d++)
+		if (d->fd >= 0 && !fstat(d->fd, &disk) && !stat(t->device, &data) &&
+		    data.st_rdev == disk.st_rdev &&
+		    offset < d->offset_bytes + rf_area_bytes(a) &&
+		    d->offset_bytes < offset + t->sectors * SECTOR)
+			return true;
+	return false;
+}
+
 static int take_volume(struct rf_gate_table *t, struct rf_area *a, void *record,
 		       uint64_t *offset, char *err, size_t err_bytes)
 {
@@ -96,6 +110,11 @@ static int take_volume(struct rf_gate_table *t, struct rf_area *a, void *record,
 				  "behind it: is it the right device?",
 				  t->device, size);
 	t->sectors = (bytes ? bytes : size - *offset) / SECTOR;
+	if (covers_area(t, a, *offset))
+		return rf_because(err, err_bytes, -EINVAL,
+				  "gate: the data on %.80s would cover the quorum area: is it "
+				  "the right device?",
+				  t->device);
 	return 0;
 }
 
@@ -132,6 +151,7 @@ static void write_line(struct rf_gate_table *t, const struct rf_area *a, uint64_
 
 	t->params[0] = 0;
 	add_device(t, t->device, offset);
+	snprintf(t->data, sizeof(t->data), "%.*s", (int)strlen(t->params) - 1, t->params);
 	add(t, "%u %u %u %u ", t->node, t->volume, a->id.nodes, a->id.stride_bytes);
 	add_uuid(t, a->id.cluster);
 	add_uuid(t, a->id.area);
@@ -146,7 +166,7 @@ static void write_line(struct rf_gate_table *t, const struct rf_area *a, uint64_
 	if (features)
 		add(t, " %u%s%s", features, t->gate_reads ? " " RF_GATE_FEATURE_READS : "",
 		    t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
-	snprintf(t->uuid, sizeof(t->uuid), "RINGFENCE-");
+	snprintf(t->uuid, sizeof(t->uuid), RF_GATE_UUID_PREFIX);
 	for (i = 0; i < RF_UUID_BYTES; i++)
 		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", a->id.area[i]);
 	snprintf(t->uuid + strlen(t->uuid), 12, "-%u-%u", t->volume, t->node);

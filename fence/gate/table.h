@@ -21,6 +21,7 @@ struct rf_gate_table {
 	bool gate_reads, conflict;
 	/* found */
 	uint64_t sectors;
+	char data[48]; /* MAJOR:MINOR OFFSET, as the kernel prints them */
 	uint32_t lease_ms, hold_ms, grace_ms;
 	char uuid[64]; /* of the dm device */
 	char params[RF_GATE_PARAMS_BYTES];

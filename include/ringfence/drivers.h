@@ -31,14 +31,15 @@
 #define RF_DRIVERS(DRIVER) \
 	DRIVER(none, "expiry", 0, 0) \
 	DRIVER(gate, "gate", RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_GATE, \
-	       RF_TAKES_GATE | RF_TAKES_DEVICE | RF_TAKES_DISKS, "reads", "refuse-as", "flight") \
+	       RF_TAKES_GATE | RF_TAKES_DEVICE | RF_TAKES_DISKS, \
+	       "reads", "refuse-as", "flight", "module") \
 	DRIVER(target, "target", RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_TARGET, \
 	       RF_TAKES_KEYS | RF_TAKES_FIRST | RF_TAKES_COUNT | RF_NEEDS_SETTING, "uri") \
 	DRIVER(reservation, "reservation", RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION, \
 	       RF_TAKES_DEVICE | RF_TAKES_GRACE | RF_RESERVES_DEVICE)
 /* clang-format on */
 
-#define RF_DRIVER_SETTINGS_MAX 3u
+#define RF_DRIVER_SETTINGS_MAX 4u
 
 struct rf_driver_facts {
 	const char *name, *word;

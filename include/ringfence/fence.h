@@ -61,6 +61,8 @@ enum rf_fence_result {
 #define RF_FENCE_CAN_EVICT 0x1u    /* target-side: verified abort of older writers */
 #define RF_FENCE_CAN_DEADLINE 0x2u /* shuts by itself at the deadline */
 #define RF_FENCE_CAN_DRAIN 0x4u    /* REVOKE waits for writes in flight */
+/* A gate that holds the deadline and does not read the claim region itself. */
+#define RF_FENCE_DEADLINE_ONLY 0x800u
 /* Where it enforces: the other nodes must know what binds this host. */
 #define RF_FENCE_AT_GATE 0x10u
 #define RF_FENCE_AT_TARGET 0x20u

@@ -5,7 +5,8 @@
  * An error at a gate means that the write was refused, or that it was let through and
  * completed too late: it may be on the disk. Only when the gate was shut before the
  * write was submitted is it certain. An instance that is shut stays shut, and there is
- * no other one as long as this one is open here.
+ * no other one as long as this one is open here. A gate of the stock kernel fails only
+ * what it refuses.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,7 +21,7 @@
 struct outlet {
 	int fd;
 	struct dm dm;
-	bool shut;
+	bool shut, stock;
 };
 
 const bool outlet_lets_return = false;
@@ -31,6 +32,13 @@ static bool is_shut(struct outlet *o)
 
 	return dm_status(&o->dm, &words) == 0 &&
 	       (!strncmp(words, "state=shut ", 11) || !strncmp(words, "state=draining ", 15));
+}
+
+static bool is_stock(struct outlet *o)
+{
+	const char *words;
+
+	return dm_status(&o->dm, &words) == 0 && !*words;
 }
 
 struct outlet *outlet_open(const struct outlet_spec *spec)
@@ -44,6 +52,7 @@ struct outlet *outlet_open(const struct outlet_spec *spec)
 	o->fd = open(spec->to, O_WRONLY | O_DIRECT | O_CLOEXEC);
 	if (o->fd >= 0 && !r) {
 		o->shut = is_shut(o);
+		o->stock = is_stock(o);
 		return o;
 	}
 	fprintf(stderr, "rf-writer: node %u epoch %llu: %s: %s\n", spec->conn.node,
@@ -59,7 +68,7 @@ enum outcome outlet_write(struct outlet *o, const void *block, uint64_t offset)
 	if (pwrite(o->fd, block, BLOCK_BYTES, (off_t)offset) == (ssize_t)BLOCK_BYTES)
 		return WROTE;
 	o->shut = was_shut || is_shut(o);
-	return was_shut ? REFUSED : UNKNOWN;
+	return was_shut || o->stock ? REFUSED : UNKNOWN;
 }
 
 void outlet_close(struct outlet *o)

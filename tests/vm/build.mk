@@ -8,9 +8,11 @@
 #                                   and tests/vm/hosts; and service: the unit under a
 #                                   real systemd. VM=6.1:hold,nodes for some;
 #                                   VM=newest:quick the newest kernel that apt can find
+#   make check-vm-stock             of those: the gate in a kernel that refuses our module
 #   make check-vm-debug             in a kernel with KASAN, lockdep, kmemleak; built once.
 #                                   SCRIPTS=hold,cluster for some
 #   make check-san [VM=6.12]        fence = reservation against iSCSI targets, three machines
+#   make check-luns                 the same for one volume on two LUNs, with gates
 #   make check-nvme                 fence = reservation on NVMe over TCP, in the newest kernel
 #   make torture MINUTES=30         random faults on three nodes with gates, in one VM;
 #                                   FENCE=reservation: on the machines of check-san
@@ -20,7 +22,7 @@ VM ?= $(shell tests/vm/series)
 
 CHECK_LEVELS += check-vm-quick
 
-.PHONY: check-nvme check-san check-san-quick check-vm check-vm-quick check-vm-debug bench-gate torture torture-gate
+.PHONY: check-luns check-vm-stock check-nvme check-san check-san-quick check-vm check-vm-quick check-vm-debug bench-gate torture torture-gate
 
 # Static: they run in the machines, too.
 vm_bin := $(addprefix $(B)/vm-bin/,rfvm rfcycles rfsan rf-writer rf-check rf-gap rf-mark)
@@ -44,6 +46,12 @@ check-vm: $(vm_bin) $(vm_programs)
 
 check-vm-quick: $(vm_bin) $(vm_programs)
 	@RF_VM_LEVEL=vm-quick RF_VM_SLOW=$(or $(RF_VM_SLOW),3) tests/vm/run $(VM:%=%:quick)
+
+check-vm-stock: $(vm_bin) $(vm_programs)
+	@RF_VM_LEVEL=vm-stock tests/vm/run $(VM:%=%:secure-boot)
+
+check-luns: $(vm_bin) $(vm_programs)
+	@RF_VM_LEVEL=luns tests/vm/run $(lastword $(VM)):luns
 
 check-san: $(vm_bin) $(vm_programs)
 	@RF_VM_LEVEL=san tests/vm/run $(VM:%=%:san)

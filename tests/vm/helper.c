@@ -9,6 +9,7 @@
  *   rfvm spoil DEV OFFSET INDEX             make a record unreadable
  *   rfvm io DEV KIND OFFSET [BYTE]          one request: write nowait flush zero discard
  *                                           read sgio; prints ok or the errno
+ *   rfvm lock FD                            flock, for as long as the caller has that open
  *   rfvm sectors LOOP BYTES                 of a loop device, from now on
  *   rfvm area DEV LEASE_MS                  a whole area at the head, data from 1 MiB on; its
  *                                           claim region at 32 KiB
@@ -40,6 +41,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -392,6 +394,8 @@ int main(int argc, char **argv)
 
 	if (!strcmp(verb, "clock"))
 		return printf("%llu\n", (unsigned long long)clock_ns()) < 0;
+	if (!strcmp(verb, "lock"))
+		return flock((int)number(dev), LOCK_EX) != 0;
 	if (!strcmp(verb, "uevents"))
 		return uevents();
 	if (!strcmp(verb, "area") && argc == 4)

@@ -15,6 +15,7 @@
 #include "doctor.h"
 #include "daemon/io/ring_refused.h"
 #include "daemon/io/vmgen.h"
+#include "daemon/common/stock_gate.h"
 #include "daemon/common/sysfs.h"
 #include "tools/tool.h"
 
@@ -22,16 +23,18 @@
 
 /* ---- the gate in the kernel ---- */
 
-static bool module_installed(const char *release)
+static bool module_listed(const char *list, const char *file)
 {
 	char path[256], line[512];
 	bool found = false;
+	struct utsname u;
 	FILE *f;
 
-	snprintf(path, sizeof(path), "/lib/modules/%s/modules.dep", release);
+	uname(&u);
+	snprintf(path, sizeof(path), "/lib/modules/%s/modules.%s", u.release, list);
 	f = fopen(path, "re");
 	while (f && !found && fgets(line, sizeof(line), f))
-		found = strstr(line, "dm-ringfence.ko") != NULL;
+		found = strstr(line, file) != NULL;
 	if (f)
 		fclose(f);
 	return found;
@@ -51,15 +54,51 @@ static void module(void)
 			   strcmp(text, RF_VERSION) ? RF_VERSION : "");
 	else if (access("/sys/module/dm_ringfence", F_OK) == 0)
 		doctor_say(DOCTOR_PASS, "gate", "dm-ringfence", NULL, "loaded");
-	else if (module_installed(u.release))
+	else if (module_listed("dep", "dm-ringfence.ko"))
 		doctor_say(DOCTOR_WARN, "gate", "dm-ringfence", "modprobe dm-ringfence",
 			   "installed for kernel %s, not loaded", u.release);
 	else
 		doctor_say(DOCTOR_FAIL, "gate", "dm-ringfence", "dkms install ringfence",
 			   "not loaded, and not installed for kernel %s", u.release);
-	if (access("/dev/mapper/control", F_OK) != 0)
-		doctor_say(DOCTOR_FAIL, "gate", "/dev/mapper/control", "modprobe dm-mod",
-			   "there is no device-mapper");
+}
+
+/* Is its gate one of the stock kernel, as things stand? A module that is installed may be
+ * refused, with Secure Boot: whether it was, the gate that is there shows. */
+static bool is_stock(const struct rf_config_volume *v)
+{
+	const char *wanted = rf_config_setting(v, "module");
+	char lease[RF_NAME_BYTES + 32];
+
+	if (*wanted && strcmp(wanted, "auto"))
+		return !strcmp(wanted, RF_GATE_STOCK_TARGET);
+	snprintf(lease, sizeof(lease), "/dev/mapper/%s" RF_GATE_STOCK_SUFFIX, v->gate);
+	return !access(lease, F_OK) || (access("/sys/module/dm_ringfence", F_OK) &&
+					!module_listed("dep", "dm-ringfence.ko"));
+}
+
+/* False: it needs the module all the same. */
+static bool stock_gate(const struct doctor *d, const struct rf_config_volume *v)
+{
+	bool conflict = !strcmp(rf_config_setting(v, "refuse-as"), "conflict");
+	const char *why = NULL;
+
+	if (!d->area[v->area].good)
+		return true; /* that is said, and its lease is not known */
+	if (access("/sys/module/dm_flakey", F_OK) && !module_listed("dep", "dm-flakey.ko") &&
+	    !module_listed("builtin", "dm-flakey.ko"))
+		why = "is not installed for this kernel";
+	for (uint32_t i = 0; i < v->devices && !why; i++)
+		why = rf_stock_gate_unfit(rf_config_device(&d->config, v, i),
+					  d->area[v->area].set.super.timing.lease_ms, conflict);
+	if (why)
+		doctor_say(DOCTOR_FAIL, "gate", v->name, "change that, or use dm-ringfence",
+			   "dm-flakey %s", why);
+	else
+		doctor_say(DOCTOR_PASS, "gate", v->name, NULL,
+			   "dm-flakey of the stock kernel: holds the deadline if the daemon "
+			   "hangs or dies; reads no claims, and does not count the time that "
+			   "this host sleeps");
+	return !why;
 }
 
 /* A4: the boot clock of a paused guest stands still. */
@@ -78,13 +117,23 @@ static bool guest(void)
 
 static void gates(const struct doctor *d)
 {
-	unsigned n = 0;
+	bool any = false, needs_module = false;
 
-	for (uint32_t i = 0; i < d->config.volumes; i++)
-		n += rf_config_fence(&d->config.volume[i], RF_FENCE_AT_GATE) != NULL;
-	if (!n)
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		const struct rf_config_volume *v = &d->config.volume[i];
+
+		if (!rf_config_fence(v, RF_FENCE_AT_GATE))
+			continue;
+		any = true;
+		needs_module |= !is_stock(v) || !stock_gate(d, v);
+	}
+	if (!any)
 		return;
-	module();
+	if (needs_module)
+		module();
+	if (access("/dev/mapper/control", F_OK) != 0)
+		doctor_say(DOCTOR_FAIL, "gate", "/dev/mapper/control", "modprobe dm-mod",
+			   "there is no device-mapper");
 	if (guest())
 		doctor_say(DOCTOR_WARN, "gate", NULL, "fence = target",
 			   "this host is a virtual machine: paused and resumed it can still "

@@ -5,8 +5,19 @@
 # shared disk, in network namespaces of one VM. One application per node writes
 # through its gate and does not stop when its leadership ends. Faults; then stamps on the
 # disk and logs must agree (tests/lib/check.c); there is one clock here.
+# With STOCK=1 the gates are those of the stock kernel.
 . ./lib.sh
-load_module
+if [ -n "$STOCK" ]; then
+	timing() { echo --profile san --inflight 10s --slot-timeout 4s; }
+	is_shut() { [ "$(rfvm io /dev/mapper/gate$1 write 1048576 1)" = EIO ]; }
+	writes_at() { ! is_shut $1; }
+	over() { dmsetup table gate$1+lease | grep -q 'flakey [^ ]* [0-9]* 0 '; }
+else
+	load_module
+	is_shut() { [ "$(field state gate$1)" = shut ]; }
+	writes_at() { [ "$(field admitted gate$1)" -gt 0 ]; }
+	over() { dmsetup status gate$1 | grep -Eq 'state=(shut|closed)'; }
+fi
 [ -x /bin/ringfenced ] && [ -x /bin/ip ] || { skip "cluster: no ringfenced or ip in this image"; exit 0; }
 ip() { /bin/ip "$@"; } # busybox would take its own
 modprobe veth
@@ -68,7 +79,6 @@ wait_leader() {
 		dmsetup status
 	fi
 }
-writes_at() { [ "$(dmsetup status gate$1 | tr ' ' '\n' | sed -n 's/^admitted=//p')" -gt "${2:-0}" ]; }
 writing() { until_true 8000 writes_at $leader && ok "$1: its application writes" || not_ok "$1: its application does not write"; }
 # the daemon and its helpers
 children() { for p in /proc/[0-9]*; do [ "$(awk '/^PPid/{print $2}' $p/status 2>/dev/null)" = "$1" ] && echo "${p#/proc/}"; done; }
@@ -94,7 +104,7 @@ fault_stop() { # they stop for longer than a lease, and go on
 	pids=$(hosts_of $old)
 	kill -STOP $pids
 	wait_leader "SIGSTOP past the lease" 30000 $old
-	is "SIGSTOP: the gate shut without its daemon" shut "$(field state gate$old)"
+	is "SIGSTOP: the gate shut without its daemon" shut "$(is_shut $old && echo shut)"
 	kill -CONT $pids
 }
 fault_orphan() { # kill -9 of the daemon alone: its fencer shuts the gate at once
@@ -110,13 +120,13 @@ fault_fencer() { # its fencer alone dies: the one that comes after it shuts the 
 		tr '\0' ' ' <"/proc/$p/cmdline" | grep -q 'fencer gate ' && kill -9 "$p"
 	done
 	wait_leader "kill -9 of the fencer alone" 30000 $old
-	is "kill -9 of the fencer alone: the gate shut" shut "$(field state gate$old)"
+	is "kill -9 of the fencer alone: the gate shut" shut "$(is_shut $old && echo shut)"
 }
 fault_freeze() { # the daemon alone stops; its fencer goes on
 	pid=$(node_pid $old)
 	kill -STOP $pid
 	wait_leader "SIGSTOP of the daemon alone" 30000 $old
-	is "SIGSTOP of the daemon alone: the gate shut" shut "$(field state gate$old)"
+	is "SIGSTOP of the daemon alone: the gate shut" shut "$(is_shut $old && echo shut)"
 	kill -CONT $pid
 }
 fault_stall() { # its path to the disk hangs
@@ -180,6 +190,11 @@ fault_nobody_comes() { # it steps aside, and no daemon follows
 
 wait_leader "start" 15000
 writing "start"
+if [ -n "$STOCK" ]; then
+	tool() { ringfence --socket /tmp/rf/1.sock "$@"; }
+	is "status says which gate it is" 1 "$(tool status | grep -c 'stock host gate (dm-flakey): holds the deadline')"
+	is "so does doctor" 1 "$(tool doctor --config /tmp/rf/1.conf | grep -c '^PASS *gate .*dm-flakey of the stock kernel')"
+fi
 minutes=$(sed -n 's/.*rf.minutes=\([0-9]*\).*/\1/p' /proc/cmdline)
 if [ -n "$restarts" ]; then
 	bench_restart
@@ -217,10 +232,9 @@ echo "# $sum"
 within "writes that were refused after a leadership" 1 100000000 "$(count refused)"
 within "leaderships that wrote" $((faults - cuts - 1)) 100000 "$changes"
 echo "# torture: failovers=$changes faults=$faults stale_writes_landed=$(count stale_landed) acknowledged_lost=$(count acknowledged_lost)"
-over() { dmsetup status gate$1 | grep -Eq 'state=(shut|closed)'; }
 for i in 1 2 3; do
 	until_true 5000 over $i && ok "node $i ends with its gate shut or closed" || { not_ok "node $i ends with its gate shut or closed"; dmsetup status gate$i; }
-	dmsetup remove --retry gate$i || not_ok "gate$i is still in use"
+	until_true 5000 ringfence --quiet detach --config /tmp/rf/$i.conf vol0 || not_ok "gate$i is still in use"
 	dmsetup remove --retry low$i 2>/dev/null || not_ok "low$i is still in use"
 done
-unload_module
+[ -n "$STOCK" ] || unload_module

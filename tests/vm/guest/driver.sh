@@ -2,34 +2,13 @@
 # shellcheck shell=dash source-path=SCRIPTDIR
 # The fencer's driver: loads tables, passes grants on, says who is in the way.
 . ./lib.sh
+. ./fencerlib.sh
 load_module
 REGION=64
 rfvm area /dev/ram0 $((2000 * SLOW)) || not_ok "format"
 own 5
 
-mkfifo /tmp/ask
-rfvm fence /bin/ringfence-fencer gate name=vol device=/dev/ram0 disk=/dev/ram0 \
-	area=00000000000000000000000000000002 node=2 volume=0 check-ms=100 </tmp/ask >/tmp/said 2>/tmp/fencer.err &
-exec 4>/tmp/ask
-said=0
-# asks and waits for the answer; says it in $answer
-ask() {
-	[ -n "$1" ] && echo "$*" >&4
-	said=$((said + 1))
-	until_true 12000 sh -c "[ \$(grep -c '' /tmp/said) -ge $said ]" || { answer=none; return; }
-	answer=$(sed -n "${said}p" /tmp/said)
-}
-# expect NAME PATTERN
-expect() {
-	# shellcheck disable=SC2254 # a pattern is wanted
-	case $answer in
-	$2) ok "$1" ;;
-	*) not_ok "$1: '$answer' is not '$2'"; cat /tmp/fencer.err; dmesg | tail -n 1 ;;
-	esac
-}
-
-ask ""; expect "hello" "busy 0: "
-ask wait; expect "has looked at its device" "ok 0: "
+start_fencer device=/dev/ram0 check-ms=100
 ask revoke 0; expect "nothing to revoke at join" "ok 0: gate vol has nothing open"
 is "the device is there before anybody leads" closed "$(field state)"
 is "and refuses" ENODEV "$(io write 0 1)"
@@ -61,8 +40,21 @@ ask grant 8 $((1500 * SLOW)); expect "grant of epoch 8" "ok 8: *"
 ask revoke 8; expect "revoke drains" "ok 8: gate vol shut and drained"
 own 9
 ask grant 9 $((1900 * SLOW)); expect "grant of epoch 9" "ok 9: *"
-exec 4>&-
-wait
+end_fencer
 is "the daemon's end shuts the gate" revoked "$(field why)"
-drop_gate
+
+# Two devices: both or none.
+own 10
+start_fencer device=/dev/ram0 device=/dev/ram1 check-ms=100
+ask grant 10 $((1900 * SLOW)); expect "two devices" "ok 10: *"
+is "the second is written from its first byte" "ok ok" "$(rfvm io $DEV.2 write 0 91) $(rfvm io /dev/ram1 read 0 91)"
+exec 5<>$DEV.2
+ask revoke 10; expect "both drain" "ok 10: *"
+is "the second refuses" ENODEV "$(rfvm io $DEV.2 write 0 1)"
+own 11
+ask grant 11 $((1900 * SLOW)); expect "the second is in use" "busy 11: device 2 of 2: gate vol.2 is still open*"
+is "and the first does not stay open" ENODEV "$(io write 0 1)"
+exec 5>&-
+end_fencer
+is "both are detached" 2 "$(ringfence-fencer --detach gate name=vol device=/dev/ram0 device=/dev/ram1 | grep -c 'is gone')"
 unload_module

@@ -131,6 +131,17 @@ own() { region epoch "$1" "${2:-2}" "${3:-$LIFE}"; }
 load_module() { insmod /dm-ringfence.ko || not_ok "the module does not load"; }
 unload_module() { rmmod dm_ringfence && ok "module unloads" || not_ok "module unloads"; }
 
+# As with Secure Boot, until the machine ends: our module is installed, and the kernel refuses
+# it for want of a signature. The kernel loads what it needs of its own.
+signed_modules_only() {
+	[ ! -e /sbin/modprobe ] || return 0
+	ln -s /bin/busybox /sbin/modprobe
+	cp /dm-ringfence.ko /lib/modules/*/
+	echo "dm-ringfence.ko:" >>"/lib/modules/$(uname -r)/modules.dep"
+	echo 1 >/sys/module/module/parameters/sig_enforce
+	is "the kernel refuses our module" 1 "$(modprobe dm-ringfence 2>&1 | grep -c 'Key was rejected')"
+}
+
 # timing: of an area for daemons, as arguments of format; 2500 ms of lease usually.
 timing() {
 	for t in heartbeat=125 suspect=450 lease=1250 grace=250 hold=200 isolation=600 slot-timeout=1250 inflight=1250; do
