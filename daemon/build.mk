@@ -143,6 +143,7 @@ RF_DAEMON_SOURCES := \
 	daemon/node/account.c \
 	daemon/node/waiting.c \
 	daemon/node/fencer_args.c \
+	daemon/node/group.c \
 	daemon/node/member.c \
 	daemon/node/node.c \
 	daemon/node/pause.c \

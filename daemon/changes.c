@@ -71,6 +71,7 @@ void rf_changes_tell(struct member *p)
 		look_at(p, i);
 	rf_core_self(rf_node_core(p->node), &self);
 	rf_hook_event_look(p);
+	rf_groups_look(p);
 	if (!self.joined || p->joined)
 		return;
 	p->joined = true;

@@ -341,6 +341,9 @@ static void hook_done(void *owner, uint32_t volume, uint32_t hook, uint64_t epoc
 		rf_hook_event_done(d, volume, hook, status);
 		return;
 	}
+	if (hook == RF_HOOK_RECONCILE && !status &&
+	    rf_group_reconciled(&d->managed[volume], epoch))
+		return;
 	e.hook.volume = d->managed[volume].number;
 	e.hook.hook = hook;
 	e.hook.epoch = epoch;

@@ -120,6 +120,7 @@ static bool row_volume(struct daemon *d, uint32_t volume, rf_control_row row, vo
 	else if (m->fence_silent)
 		snprintf(r.weakest, sizeof(r.weakest), "%s: no answer", r.driver);
 	rf_leaderless_text(r.waiting, sizeof(r.waiting), d, volume, false);
+	memcpy(r.group, d->config.volume[volume].group, sizeof(r.group));
 	put_trouble(&r, d, volume);
 	rf_leader_state_status(d, volume, &r);
 	return row(client, &r, sizeof(r));

@@ -50,10 +50,11 @@ struct rf_config_volume {
 	uint32_t devices;                     /* with the first: rf_config_device() */
 	uint16_t further[RF_DEVICES_MAX - 1]; /* index into rf_config.further */
 	char gate[RF_NAME_BYTES];
-	uint32_t area;     /* index into rf_config.area */
-	uint32_t priority; /* 0 = never campaign here; higher first */
-	char fence[64];    /* the list as given, "expiry" if none was */
-	uint32_t fences;   /* the same, in the order tried: drivers, or "expiry" */
+	char group[RF_NAME_BYTES]; /* led together with the others of that; "" = none */
+	uint32_t area;             /* index into rf_config.area */
+	uint32_t priority;         /* 0 = never campaign here; higher first */
+	char fence[64];            /* the list as given, "expiry" if none was */
+	uint32_t fences;           /* the same, in the order tried: drivers, or "expiry" */
 	char way[RF_CONFIG_FENCES_MAX][16];
 	uint32_t settings;
 	struct rf_config_setting setting[RF_CONFIG_SETTINGS_MAX];

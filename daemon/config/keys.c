@@ -43,6 +43,7 @@ const struct key rf_parse_keys[] = {
 	{IN_VOLUME, "device", LIST, 0, 0, 0, 0, rf_value_device, NULL},
 	{IN_VOLUME, "area", LIST, 0, 0, 0, 0, rf_value_area, NULL},
 	{IN_VOLUME, "gate", NAME, VAT(gate), 0, 0, NULL, NULL},
+	{IN_VOLUME, "group", NAME, VAT(group), 0, 0, NULL, NULL},
 	{IN_VOLUME, "priority", NUMBER, VAT(priority), 0, 65535, NULL, NULL},
 	{IN_VOLUME, "fence", TEXT, VAT(fence), 0, 0, NULL, NULL},
 	{IN_VOLUME, "nbd-uri", SETTING, 0, 0, 0, 0, NULL, NULL},

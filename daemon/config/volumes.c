@@ -62,13 +62,38 @@ static int check_further(struct parse *p, const struct rf_config_volume *v, uint
 	return 0;
 }
 
+/* In one area all have the same voters and timings, and the same order on every host. */
+static int check_group(struct parse *p, const struct rf_config_volume *v)
+{
+	const struct rf_config *c = p->c;
+	bool alone = true;
+
+	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++) {
+		if (w == v || strcmp(w->group, v->group))
+			continue;
+		if (w->area != v->area)
+			return bad_at(p, w->where,
+				      "group %s: volumes %s and %s are in different areas: "
+				      "those of a group are formatted into one",
+				      v->group, v->name, w->name);
+		alone = false;
+	}
+	if (alone)
+		rf_parse_warn(p, v->where, "volume %s: no other volume has group = %s", v->name,
+			      v->group);
+	return 0;
+}
+
 int rf_parse_volumes(struct parse *p)
 {
 	const struct rf_config *c = p->c;
 	int r = 0;
 
-	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
+	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes && !r;
+	     v++) {
+		r = *v->group ? check_group(p, v) : 0;
 		for (uint32_t i = 1; i < v->devices && !r; i++)
 			r = check_further(p, v, i);
+	}
 	return r;
 }

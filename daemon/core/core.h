@@ -275,6 +275,8 @@ struct rf_core_volume {
 	uint64_t silent_since_ns;
 	uint64_t since_unix_ns;
 	uint32_t cause, excluded_by, can;
+	uint32_t handed_to; /* closing: the node that is to lead next; 0 = any */
+	bool backs_off;     /* its fence or reconcile failed here, and is not tried again yet */
 	/* The state blob as this leader has it: what it loaded, from its reconcile hook
 	 * on, or what it put last, committed or not. */
 	uint32_t state_bytes;

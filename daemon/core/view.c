@@ -77,6 +77,8 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.cause = mine ? v->history.cause : v->last_cause,
 		.excluded_by = mine ? v->exclude.excluded_by : 0,
 		.can = v->can,
+		.handed_to = v->role == RF_ROLE_CLOSING ? v->closing.to : 0,
+		.backs_off = v->fruitless && c->now < v->holdoff_ns,
 		.state = v->payload,
 		.state_bytes = v->commit.length,
 	};

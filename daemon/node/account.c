@@ -93,6 +93,16 @@ void rf_why_leaderless(struct rf_core_wait *w, const struct daemon *d, uint32_t 
 		w->why = RF_WAIT_FENCE;
 }
 
+static void kept_by_group(char *text, size_t bytes, const struct daemon *d,
+			  const struct managed *m)
+{
+	const struct rf_config_volume *by = &d->config.volume[m->group.kept_by - d->managed];
+
+	snprintf(text, bytes, "it is led together with %s (group %s), which this node %s",
+		 by->name, by->group,
+		 m == m->group.first ? "cannot take now" : "does not lead");
+}
+
 void rf_leaderless_text(char *text, size_t bytes, const struct daemon *d, uint32_t volume,
 			bool lasting)
 {
@@ -111,6 +121,10 @@ void rf_leaderless_text(char *text, size_t bytes, const struct daemon *d, uint32
 	rf_core_wait(rf_node_core(m->member->node), m->number, &w);
 	if (w.why == RF_WAIT_ABSTAINS && m->device_missing[0]) {
 		snprintf(text, bytes, "waiting for storage: %.170s", m->device_missing);
+		return;
+	}
+	if (w.why == RF_WAIT_ABSTAINS && m->group.kept_by && !m->unfit && !m->abstains) {
+		kept_by_group(text, bytes, d, m);
 		return;
 	}
 	rf_waiting_text(text, bytes, rf_node_core(m->member->node), &about);

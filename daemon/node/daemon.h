@@ -19,6 +19,7 @@
 #include "daemon/io/loop.h"
 #include "daemon/io/net.h"
 #include "daemon/io/seal.h"
+#include "group.h"
 #include "node.h"
 
 struct daemon;
@@ -76,6 +77,7 @@ struct managed { /* a volume of the configuration */
 	bool abstains;      /* it was not agreed to that this node campaigns now */
 	bool service_fails; /* [health] leader-command, in this leadership */
 	const char *stays;  /* why, though a health check says go; NULL = none does */
+	struct rf_grouped group;
 };
 
 struct daemon {

@@ -29,7 +29,7 @@ void rf_volume_can(struct managed *m)
 	e.can.fenced = m->fenced;
 	e.can.held_s = m->held_s;
 	e.can.fails = (m->unfit && m->unfit_text[0]) || m->device_missing[0];
-	e.can.abstains = m->abstains || m->unfit || m->device_missing[0];
+	e.can.abstains = m->abstains || m->group.kept_by || m->unfit || m->device_missing[0];
 	rf_member_event(m->member, &e);
 }
 

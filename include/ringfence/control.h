@@ -239,6 +239,7 @@ struct rf_ctl_volume {
 	char trouble_word[RF_METRIC_LABEL_BYTES];
 	char trouble_device[RF_CTL_DEVICE_BYTES];
 	char trouble[RF_CTL_TROUBLE_BYTES];
+	char group[RF_NAME_BYTES]; /* "" = none */
 };
 
 #define RF_CTL_VOLUME_FIRST_BYTES 456u

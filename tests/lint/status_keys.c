@@ -126,6 +126,7 @@ static void look_at_status(void)
 					   .driver = "x",
 					   .weakest = "x",
 					   .waiting = "x",
+					   .group = "x",
 					   .trouble_word = "x",
 					   .trouble_device = "x",
 					   .trouble = "x"}};

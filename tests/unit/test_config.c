@@ -138,8 +138,9 @@ static void shows_everything(void **state)
 					  "grace=4s\nhold=5s\nisolation=6s\nslot-timeout=7s\n"
 					  "in-flight=8s\ndrift-ppm=9\n[cluster]\nnodes=3\n"
 					  "quorum=survivors\n[volume d]\ndevice=/d\n"
-					  "fence=gate\ngate-reads=refuse\n"),
+					  "fence=gate\ngate-reads=Refuse\ngroup=g\n"),
 			 0);
+	*warnings = 0;
 	rf_config_show(&c, as_a_file, NULL);
 	memcpy(shown, warnings, sizeof(shown));
 	for (size_t i = 0; i < rf_parse_keys_count; i++) {
@@ -147,6 +148,7 @@ static void shows_everything(void **state)
 		if (!strstr(shown, name))
 			fail_msg("%s is not shown in\n%s", name, shown);
 	}
+	assert_non_null(strstr(shown, "gate-reads = \"refuse\"")); /* as its driver knows it */
 	assert_int_equal(parse(shown), 0);
 	*warnings = 0;
 	rf_config_show(&c, as_a_file, NULL);

@@ -62,6 +62,13 @@ static void what_would_overwrite_something(void **state)
 	refused("device = /a /b\n[volume v.2]\ndevice = /c\nfence = gate", "both called v.2");
 }
 
+static void a_group_is_in_one_area(void **state)
+{
+	(void)state;
+	assert_int_equal(parse("device = /a\ngroup = g\n[volume w]\narea = /a\ngroup = g"), 0);
+	refused("device = /a\ngroup = g\n[volume w]\narea = /b\ngroup = g", "different areas");
+}
+
 static void limits(void **state)
 {
 	static char text[16384];
@@ -106,6 +113,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(lists_as_people_type_them),
 		cmocka_unit_test(what_would_overwrite_something),
+		cmocka_unit_test(a_group_is_in_one_area),
 		cmocka_unit_test(limits),
 		cmocka_unit_test(a_reload_sees_another_list),
 	};

@@ -6,6 +6,7 @@
  * highest priority; the daemon is asked anew each time, for others may do the same.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "control_client.h"
 #include "tools/out.h"
@@ -73,12 +74,18 @@ static unsigned leads(const struct control_status *s, const uint32_t *planned,
 	return count;
 }
 
+/* A group goes as a whole. */
+static bool goes_with(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
+{
+	return v == w || (*v->group && !strcmp(v->group, w->group));
+}
+
 /* Where should a volume of this host go? NULL: it is well where it is. */
 static const struct rf_ctl_node *better(const struct control_status *s, const uint32_t *planned,
 					const struct rf_ctl_volume *v)
 {
 	const struct rf_ctl_node *me = NULL, *best = NULL;
-	unsigned least = 0;
+	unsigned least = 0, size = 0;
 
 	for (unsigned i = 0; i < s->nodes; i++) {
 		const struct rf_ctl_node *n = &s->node[i];
@@ -100,7 +107,10 @@ static const struct rf_ctl_node *better(const struct control_status *s, const ui
 	}
 	if (!me || !best || best->priority < me->priority)
 		return NULL;
-	return best->priority > me->priority || leads(s, planned, me) > least + 1 ? best : NULL;
+	for (unsigned i = 0; i < s->volumes; i++)
+		size += goes_with(v, &s->volume[i]);
+	return best->priority > me->priority || leads(s, planned, me) > least + size ? best
+										     : NULL;
 }
 
 static int hand_over(const struct rf_ctl_volume *v, uint32_t node)
@@ -142,17 +152,19 @@ static int move_all(struct control_status *s, uint32_t *planned, struct json_obj
 	for (unsigned i = 0; i < volumes && i < s->volumes; i++) {
 		const struct rf_ctl_volume *v = &s->volume[i];
 		const struct rf_ctl_node *to =
-			v->role == RF_ROLE_ACTIVE ? better(s, planned, v) : NULL;
+			v->role == RF_ROLE_ACTIVE && !planned[i] ? better(s, planned, v) : NULL;
 
 		if (!to)
 			continue;
 		rc = dry ? 0 : hand_over(v, to->node);
-		add_move(moves, v, to, !dry && !rc);
+		for (unsigned k = 0; k < volumes && k < s->volumes; k++)
+			if (goes_with(v, &s->volume[k])) {
+				add_move(moves, &s->volume[k], to, !dry && !rc);
+				planned[k] = dry ? to->node : 0;
+			}
 		worst = rc ? rc : worst;
-		if (dry) {
-			planned[i] = to->node;
+		if (dry)
 			continue;
-		}
 		control_status_free(s);
 		rc = ask(s);
 		if (rc)

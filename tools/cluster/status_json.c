@@ -143,6 +143,7 @@ void json_volume(struct json_object *o, const struct rf_ctl_volume *v)
 	out_bool(o, "fence_can_evict", v->can & RF_FENCE_CAN_EVICT);
 	out_bool(o, "fence_has_deadline", v->can & RF_FENCE_CAN_DEADLINE);
 	out_bool(o, "fence_drains", v->can & RF_FENCE_CAN_DRAIN);
+	out_text(o, "group", or_null(v->group));
 	out_text(o, "weakest", or_null(v->weakest));
 	out_text(o, "waiting", or_null(v->waiting));
 	out_text(o, "trouble", or_null(v->trouble));

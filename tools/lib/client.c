@@ -79,7 +79,7 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
 
 /* ---- packets ---- */
 
-#define TEXTS_MAX 8
+#define TEXTS_MAX 9
 #define TEXT(type, member)                                                        \
 	{                                                                         \
 		offsetof(struct type, member), sizeof(((struct type *)0)->member) \
@@ -102,7 +102,8 @@ static const struct {
 	[RF_CTL_ROW_VOLUME] = {sizeof(struct rf_ctl_volume),
 			       {TEXT(rf_ctl_volume, name), TEXT(rf_ctl_volume, owner_host),
 				TEXT(rf_ctl_volume, driver), TEXT(rf_ctl_volume, weakest),
-				TEXT(rf_ctl_volume, waiting), TEXT(rf_ctl_volume, trouble_word),
+				TEXT(rf_ctl_volume, waiting), TEXT(rf_ctl_volume, group),
+				TEXT(rf_ctl_volume, trouble_word),
 				TEXT(rf_ctl_volume, trouble_device),
 				TEXT(rf_ctl_volume, trouble)}},
 	[RF_CTL_ROW_NODE] = {sizeof(struct rf_ctl_node), {TEXT(rf_ctl_node, host)}},

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Volumes that are led together. Each keeps its own epoch, claim and fence, so safety needs
+ * none of this; it only decides where this node campaigns, and when it resigns:
+ *
+ *   - for the first of a group, by its number in the area, only while it could take all;
+ *   - for the others only while it owns the first;
+ *   - none becomes active before all are open and reconciled;
+ *   - when one is lost or handed over, so are the others.
+ */
+#ifndef RF_NODE_GROUP_H
+#define RF_NODE_GROUP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct managed;
+struct member;
+
+struct rf_grouped {
+	struct managed *first, *next;  /* first: NULL = in no group */
+	const struct managed *kept_by; /* because of that one this node does not campaign */
+	uint64_t reconciled; /* the epoch whose hook has agreed; the core has not heard yet */
+	/* of the first */
+	uint64_t complain_ns; /* that the others have not come; 0 = nothing is waited for */
+	bool looking;
+};
+
+/* After each event in an area. */
+void rf_groups_look(struct member *member);
+/* Its hook reconcile has agreed. True: the core hears of it from here, when it is time. */
+bool rf_group_reconciled(struct managed *volume, uint64_t epoch);
+
+#endif

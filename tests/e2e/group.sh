@@ -1,0 +1,81 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Three volumes of one group are led by one node or by none: at the start, by handover, after a
+# crash, when a node lacks a device, and when a hook refuses one of them.
+. "$(dirname "$0")/../lib/lab.sh"
+
+LAB_FENCE=expiry
+
+lab_conf_more() {
+	cat <<-END
+		group = db
+		[volume index]
+		area = $LAB_AREA
+		fence = expiry
+		group = db
+		[volume log]
+		area = $LAB_AREA
+		device = $LAB/log-device$1
+		fence = expiry
+		group = db
+		[hooks]
+		dir = $LAB/hooks$1
+	END
+}
+
+# has NODE ROLE COUNT
+has() {
+	[ "$(tool "$1" --json status | jq --arg r "$2" '[.volumes[] | select(.role == $r and .group == "db")] | length')" = "$3" ]
+}
+leads_all() { has "$1" active 3; }
+
+lab_begin 2 --quorum survivors --volume log --volume index
+lab_disk log 4
+for i in 1 2; do
+	mkdir -m 755 "$LAB/hooks$i"
+	cat >"$LAB/hooks$i/note" <<-END
+		#!/bin/sh
+		[ \$1 != promote ] || echo \$2 >>"$LAB/promoted$i"
+		[ "\$1 \$2" = "reconcile log" ] || exit 0
+		while [ -e "$LAB/slow" ]; do sleep 0.05; done
+		[ ! -e "$LAB/refuses$i" ]
+	END
+	chmod 755 "$LAB/hooks$i/note"
+done
+
+lab_node 1
+must 10 "status says why a node with two of three takes none" \
+	eval 'tool 1 status | grep -q "led together with log (group db), which this node cannot take now"'
+touch "$LAB/slow"
+ln -s "$LAB_DEV" "$LAB/log-device2"
+lab_node 2
+must 10 "the node that has all opens all" has 2 reconciling 3
+ln -s "$LAB_DEV" "$LAB/log-device1"
+never 1 "one is promoted while another is not reconciled" test -e "$LAB/promoted2"
+rm "$LAB/slow"
+must 5 "then all are" leads_all 2
+
+must 10 "node 1 has its device" lab_said 1 "its device is there"
+from=2
+for volume in index vol0 log index; do
+	must 5 "the other node has closed all" has $((3 - from)) follower 3
+	expect_exit 0 tool $from handover $volume --to $((3 - from))
+	from=$((3 - from))
+	expect "a handover of $volume moves all" leads_all $from
+done
+expect_exit 0 tool 2 rebalance
+expect "one group cannot be spread: $(cat "$LAB/out")" grep -q "no more than its share" "$LAB/out"
+
+rm -f "$LAB/promoted1"
+touch "$LAB/refuses1"
+line=$(lab_lines 1)
+expect_exit 0 tool 2 resign index
+must 10 "a hook that refuses one ends all" lab_said_since 1 "$line" "vol0 is given up with log"
+must 15 "they go back" leads_all 2
+expect "none was promoted where one was refused" test ! -e "$LAB/promoted1"
+
+rm "$LAB/refuses1"
+expect_exit 0 tool 1 resume
+lab_kill_node 2
+must 15 "after a crash all are taken over" leads_all 1
+say "group: three volumes, one leader"
