@@ -28,7 +28,7 @@ static inline const char *rf_stock_gate_unfit(const char *device, uint32_t lease
 	if (!stat(device, &st) &&
 	    rf_sysfs_line(zoned, sizeof(zoned), "/sys/dev/block/%u:%u/queue/zoned",
 			  major(st.st_rdev), minor(st.st_rdev)) &&
-	    strcmp(zoned, "none"))
+	    strstr(zoned, "host-"))
 		return "cannot guard a zoned device";
 	return NULL;
 }

@@ -81,6 +81,33 @@ inside systemctl stop ringfenced.service
 is "stopped: a write is refused" ENODEV "$(io write 0 1)"
 is "stopped: the watchdog is disarmed" inactive "$(dog)"
 
+# ---- the gate of the stock kernel in its place, under udev ----
+
+ln -s /bin/busybox /sbin/modprobe # the kernel loads dm-flakey; the unit may not
+inside /lib/systemd/systemd-udevd --daemon --resolve-names=never >/tmp/udev.log 2>&1
+sed -i '/^gate = /a gate-module = flakey' /etc/ringfence/ringfence.conf
+inside systemctl start ringfenced.service
+until_true 15000 leads && ok "stock gate: it leads" || { not_ok "stock gate: it does not lead"; tell; }
+mkfs.ext4 -qF -L data $DEV && inside ringfence resign vol0 --wait 10s >/tmp/resign 2>&1
+until_true 30000 leads || { not_ok "stock gate: it does not lead again"; tell; }
+labelled() { [ "$(readlink -f /dev/disk/by-label/data)" = "$(readlink -f $DEV)" ]; }
+until_true 5000 labelled && ok "stock gate: udev finds the filesystem on it" || not_ok "stock gate: no link by label"
+renewed() { [ "$(dmsetup table vol+lease)" != "$table" ]; }
+inside udevadm control --stop-exec-queue
+for _ in 1 2; do
+	table=$(dmsetup table vol+lease)
+	until_true 5000 renewed && ok "stock gate: renewed while udev stands still" || not_ok "stock gate: not renewed"
+done
+inside udevadm control --start-exec-queue && inside udevadm settle
+labelled && ok "stock gate: renewals leave the link alone" || not_ok "stock gate: the link has moved"
+is "stock gate: udev does not read the lease device" "DM_NAME=vol+lease" \
+	"$(inside udevadm info -q property $DEV+lease | grep '^ID_FS\|^DM_NAME')"
+inside systemctl stop ringfenced.service
+is "stock gate: stopped, a write is refused" EIO "$(io write 0 1)"
+sed -i '/^gate-module/d' /etc/ringfence/ringfence.conf
+until_true 3000 inside ringfence -q attach vol0
+is "the module's gate takes its place again" "closed 1" "$(field state) $(dmsetup ls | grep -c .)"
+
 # ---- the same without what device-mapper asks for: these checks can fail ----
 
 # A gate that cannot be asked is not known to be shut: the watchdog would go on and reset us.
