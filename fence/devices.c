@@ -230,6 +230,16 @@ static void open_all(struct devices *all, const struct rf_fence_request *q,
 		ask(all, i, &back, &unheard);
 }
 
+bool rf_devices_prepare(void *state, const struct rf_fence_request *q)
+{
+	struct devices *all = state;
+
+	for (unsigned i = 0; all->one->prepare && i < all->count; i++)
+		if (!all->one->prepare(all->device[i].state, q))
+			return false;
+	return true;
+}
+
 /* A device that fails does not keep the others from being shut, renewed, or taken from an
  * older epoch. Who is stale at one takes no further. */
 void rf_devices_serve(void *state, const struct rf_fence_request *q,
@@ -244,6 +254,8 @@ void rf_devices_serve(void *state, const struct rf_fence_request *q,
 	}
 	if (q->verb == RF_FENCE_REVOKE)
 		all->granted = 0;
+	if (all->count > 1)
+		rf_devices_prepare(all, q);
 	for (unsigned i = 0; i < all->count; i++) {
 		ask(all, i, q, reply);
 		if (reply->result == RF_FENCE_STALE && q->verb != RF_FENCE_REVOKE)

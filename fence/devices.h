@@ -18,6 +18,7 @@ int rf_devices_start(const struct rf_driver *one, void **state, char *const *par
 /* As in struct rf_driver, with that state. */
 void rf_devices_begin(void *state);
 uint32_t rf_devices_able(void *state, char *text, size_t bytes);
+bool rf_devices_prepare(void *state, const struct rf_fence_request *q);
 void rf_devices_serve(void *state, const struct rf_fence_request *q,
 		      struct rf_fence_reply *reply);
 int rf_devices_event_fd(void *state);

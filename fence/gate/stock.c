@@ -196,7 +196,12 @@ int rf_stock_grant(struct rf_stock *k, const struct rf_dm_status *s,
  * the lock of a change shows that there is none. */
 int rf_stock_drain(struct rf_stock *k, uint32_t limit_ms)
 {
+	int r = k->found.sectors
+			? rf_flakey_close(k->lease, &k->found, RF_FLAKEY_SHUT, limit_ms)
+			: 0;
+
 	k->until_ns = 0;
-	return k->found.sectors ? rf_flakey_close(k->lease, &k->found, RF_FLAKEY_SHUT, limit_ms)
-				: 0;
+	if (!r)
+		k->epoch = 0;
+	return r;
 }

@@ -191,11 +191,26 @@ static void take(struct reservation *r, uint64_t epoch, struct rf_pr_answer *a)
 	rf_pr_take(&r->pr, epoch, a);
 	if (r->pr.held != held) /* not at each renewal, or it would never come */
 		arm(r);
-	if (a->result != RF_FENCE_OK || r->pr.held != held)
+	if ((a->result != RF_FENCE_OK && !r->pr.begins_only) || r->pr.held != held)
 		fprintf(stderr,
 			"ringfence-fencer: reservation epoch=%" PRIu64 " ms=%" PRIu64
 			": %s (%s)\n",
 			epoch, rf_fencer_now_ms() - since, a->text, r->device);
+}
+
+/* Where each LUN needs the grace, they would together outlast what a takeover may take. */
+static bool pr_prepare(void *state, const struct rf_fence_request *q)
+{
+	struct reservation *r = state;
+	struct rf_pr_answer a = {.result = RF_FENCE_FAILED};
+
+	if ((q->verb != RF_FENCE_GRANT && q->verb != RF_FENCE_EVICT) || q->node != r->pr.node ||
+	    q->volume != r->volume)
+		return true;
+	r->pr.begins_only = true;
+	take(r, q->epoch, &a);
+	r->pr.begins_only = false;
+	return a.result == RF_FENCE_OK || a.error == EAGAIN;
 }
 
 static void status(struct reservation *r, struct rf_fence_reply *reply)
@@ -314,6 +329,7 @@ static int start_all(void **state, char *const *params, char *err, size_t err_by
 		.start = pr_start,
 		.begin = pr_begin,
 		.able = pr_able,
+		.prepare = pr_prepare,
 		.serve = pr_serve,
 		.event_fd = pr_event_fd,
 		.event = pr_event,
@@ -335,6 +351,7 @@ const struct rf_driver rf_driver_reservation = {
 	.start = start_all,
 	.begin = rf_devices_begin,
 	.able = rf_devices_able,
+	.prepare = rf_devices_prepare,
 	.serve = rf_devices_serve,
 	.event_fd = rf_devices_event_fd,
 	.event = rf_devices_event,

@@ -99,6 +99,7 @@ struct rf_pr {
 	bool doubt;        /* somebody may not be aborted: the grace from the next look on */
 	const char *why;   /* the last doubt */
 	uint64_t quiet_ms; /* when the grace is over */
+	bool begins_only;  /* a takeover returns where it would wait it; the next one goes on */
 	bool waits;        /* it is being waited, with the target's generation */
 	uint32_t still;
 	bool no_abort;     /* the target refused it in the last takeover */

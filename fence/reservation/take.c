@@ -140,7 +140,7 @@ static bool wait_grace(struct rf_pr *p)
 	p->waits = true;
 	p->still = p->seen.generation;
 	while (p->ops->now_ms(p->dev) < p->quiet_ms) {
-		if (p->ops->urgent(p->dev))
+		if (p->begins_only || p->ops->urgent(p->dev))
 			return false;
 		p->ops->rest(p->dev, REST_MS);
 	}

@@ -48,6 +48,15 @@ static void serve(void *state, const struct rf_fence_request *q, struct rf_fence
 	reply->error = f->error;
 }
 
+static bool prepare(void *state, const struct rf_fence_request *q)
+{
+	const struct fake *f = state;
+
+	(void)q;
+	sprintf(asked + strlen(asked), "p%d", (int)(f - fake) + 1);
+	return f->result == RF_FENCE_OK;
+}
+
 static int event_fd(void *state)
 {
 	return ((struct fake *)state)->fd;
@@ -80,6 +89,7 @@ static int up(void **state)
 
 	(void)state;
 	one.can = rf_can_reservation;
+	one.prepare = NULL;
 	return rf_devices_start(&one, &all, params, err, sizeof(err));
 }
 
@@ -148,6 +158,17 @@ static void the_worst_answer_counts(void **state)
 	assert_string_equal(asked, "E1E2");
 }
 
+static void all_begin_before_one_waits(void **state)
+{
+	(void)state;
+	one.prepare = prepare;
+	ask(RF_FENCE_EVICT);
+	assert_string_equal(asked, "p1p2p3E1E2E3");
+	fake[0].result = RF_FENCE_STALE;
+	ask(RF_FENCE_EVICT);
+	assert_string_equal(asked, "p1E1");
+}
+
 static void one_speaks_for_all(void **state)
 {
 	struct rf_fence_reply r = {0};
@@ -171,6 +192,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_proof_is_one_for_all, up, down),
 		cmocka_unit_test_setup_teardown(gates_open_all_or_none, up, down),
 		cmocka_unit_test_setup_teardown(the_worst_answer_counts, up, down),
+		cmocka_unit_test_setup_teardown(all_begin_before_one_waits, up, down),
 		cmocka_unit_test_setup_teardown(one_speaks_for_all, up, down),
 	};
 
