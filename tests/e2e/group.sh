@@ -3,6 +3,7 @@
 # Three volumes of one group are led by one node or by none: at the start, by handover, after a
 # crash, when a node lacks a device, and when a hook refuses one of them.
 . "$(dirname "$0")/../lib/lab.sh"
+. "$(dirname "$0")/../lib/restarts.sh"
 
 LAB_FENCE=expiry
 
@@ -29,7 +30,7 @@ has() {
 }
 leads_all() { has "$1" active 3; }
 
-lab_begin 2 --quorum survivors --volume log --volume index
+lab_begin 2 --quorum survivors --volume log --volume index --lease 3s --inflight 3s
 lab_disk log 4
 for i in 1 2; do
 	mkdir -m 755 "$LAB/hooks$i"
@@ -65,6 +66,11 @@ for volume in index vol0 log index; do
 done
 expect_exit 0 tool 2 rebalance
 expect "one group cannot be spread: $(cat "$LAB/out")" grep -q "no more than its share" "$LAB/out"
+
+epoch=$(epoch_at 2 log)
+restart USR2 2
+must 5 "all are led after a restart of the daemon" leads_all 2
+expect "in the same epoch" test "$(epoch_at 2 log)" = "$epoch"
 
 rm -f "$LAB/promoted1"
 touch "$LAB/refuses1"

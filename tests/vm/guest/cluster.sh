@@ -194,6 +194,9 @@ if [ -n "$STOCK" ]; then
 	tool() { ringfence --socket /tmp/rf/1.sock "$@"; }
 	is "status says which gate it is" 1 "$(tool status | grep -c 'stock host gate (dm-flakey): holds the deadline')"
 	is "so does doctor" 1 "$(tool doctor --config /tmp/rf/1.conf | grep -c '^PASS *gate .*dm-flakey of the stock kernel')"
+	restart USR2
+	is "the gate stays open over a restart of the daemon" "1 open" \
+		"$(grep -c ' resumed ' /tmp/rf/$leader.log) $(is_shut $leader || echo open)"
 fi
 minutes=$(sed -n 's/.*rf.minutes=\([0-9]*\).*/\1/p' /proc/cmdline)
 if [ -n "$restarts" ]; then
