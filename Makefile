@@ -284,6 +284,7 @@ MANPAGES := \
 	ringfence-keygen.8 \
 	ringfence-metrics.8 \
 	ringfence-resign.8 \
+	ringfence-rotate-key.8 \
 	ringfence-run.8 \
 	ringfence-setup.8 \
 	ringfence-state.8 \

@@ -14,6 +14,7 @@ RF_TOOL := \
 		node_stopped.c proof.c proof_read.c proofs.c scene.c scenes.c) \
 	$(addprefix tools/history/,cmd_history.c cmd_timeline.c history.c timeline.c \
 		timeline_svg.c) \
+	$(addprefix tools/keys/,cmd_rotate_key.c host.c) \
 	$(addprefix tools/repair/,absurd.c cmd_image.c cmd_repair.c cmd_verify.c epoch.c \
 		finding.c history_entry.c identity.c later_epoch.c plan.c refill.c repair.c replace.c \
 		verify_disk.c verify_volume.c) \

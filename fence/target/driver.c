@@ -289,6 +289,28 @@ static void target_stop(void *state)
 	end(t);
 }
 
+/* Does the server take a name that is signed with the first of these keys? */
+static int target_examine(char *const *params, struct rf_fence_reply *reply)
+{
+	struct target *t;
+	struct rf_link l;
+	struct report r;
+	void *state;
+	int rc = target_start(&state, params, reply->text, sizeof(reply->text));
+
+	if (rc)
+		return rc;
+	t = state;
+	if (rf_target_report(t, false, &r, &l) == RF_LINK_OK) {
+		printf("PASS\t%s takes key %u\t\n", t->uri, t->keys->key[0].id);
+	} else {
+		rf_reply_text(reply, "%s", t->away);
+		rc = -EIO;
+	}
+	end(t);
+	return rc;
+}
+
 const struct rf_driver rf_driver_target = {
 	.name = "target",
 	.help = "  target               nbdkit with the ringfence plugin\n"
@@ -306,4 +328,5 @@ const struct rf_driver rf_driver_target = {
 	.event_fd = rf_target_event_fd,
 	.event = rf_target_event,
 	.stop = target_stop,
+	.examine = target_examine,
 };

@@ -22,6 +22,7 @@ E2E_TESTS += \
 	tests/e2e/disk-watch.sh \
 	tests/e2e/night-shift.sh \
 	tests/e2e/options.sh \
+	tests/e2e/rotate-key.sh \
 	tests/e2e/run.sh \
 	tests/e2e/state.sh \
 	tests/e2e/reload.sh \

@@ -57,7 +57,8 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/fencing", "disk"),
     ("tools/setup", "fencing cluster daemon/io fence/flight"),
     ("tools/repair", "setup history"),
-    ("tools/ringfence.c", "repair"),
+    ("tools/keys", "cluster"),
+    ("tools/ringfence.c", "keys repair"),
 ]
 
 # Files of these rooms may call each other as they like.

@@ -94,6 +94,7 @@ lead san-b three
 
 example ringfence-fence.8 stop
 does san-c "systemctl restart ringfenced"
+does san-a "fence_ringfence -o status -n 3" # on, with or without the next
 example ringfence-fence.8 take-back
 lead san-c
 example ringfence-troubleshooting.7 stop

@@ -20,8 +20,20 @@ later() {
 		dpkg-deb -Znone -b "$LAB/$1" "$LAB/$1_later.deb" >/dev/null || lab_fail "no later $1"
 	does "$2" "cp /mnt/lab/$1_later.deb ."
 }
+# With keys that are made for this, and nothing of the system under the overlay.
+ssh_from_san_a() {
+	local host
+	does san-a "mount -t tmpfs ssh /etc/ssh; mount -t tmpfs -o mode=700 home ~; mkdir ~/.ssh
+		ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519; cp ~/.ssh/id_ed25519.pub /mnt/lab
+		printf '%s\n' 'StrictHostKeyChecking accept-new' 'KexAlgorithms curve25519-sha256' >~/.ssh/config
+		printf '%s\n' '192.0.2.2 san-b' '192.0.2.3 san-c' >>/etc/hosts"
+	for host in san-b san-c storage; do
+		does $host "mount -t tmpfs -o mode=700 home ~; mkdir -p ~/.ssh /etc/dropbear; mount -t tmpfs keys /etc/dropbear
+			cp /mnt/lab/id_ed25519.pub ~/.ssh/authorized_keys; dropbear -R -s"
+	done
+}
 
-cluster_begin mkfs.ext4
+cluster_begin mkfs.ext4 ssh dropbear
 cluster_install
 cluster_start
 expect_exit 0 mkfs.ext4 -L precious "$LAB/data" 4M
@@ -40,6 +52,13 @@ later nbdkit-plugin-ringfence storage
 task upgrade-storage
 said "Setting up nbdkit-plugin-ringfence .*\+1"
 data_is_whole san-c
+
+ssh_from_san_a
+for page in "ringfence-tasks.7 key" "ringfence-rotate-key.8 rotate"; do
+	example $page
+done
+does storage "grep -q '^2 ' /etc/ringfence/key"
+data_is_whole san-b
 
 task backup
 does san-a "grep -x kept vol0.state; grep heartbeat_ms area.img.txt"

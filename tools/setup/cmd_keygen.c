@@ -42,7 +42,7 @@ static int create(const char *path, int *fd)
 		return fail(
 			RF_EXIT_UNSAFE,
 			"%s: exists and is not overwritten: hosts may be using it. To change "
-			"keys append a new one, see ringfence-keygen(8)",
+			"keys, see ringfence-rotate-key(8)",
 			path);
 	if (errno == EACCES || errno == EPERM || errno == EROFS)
 		return fail(RF_EXIT_PERMISSION, "%s: cannot be created: %m", path);
