@@ -14,6 +14,7 @@ NUMBERS = (
     ("README.md", "{} nodes", "RF_NODES_MAX"),
     ("README.md", "{} volumes", "RF_VOLUMES_MAX"),
     ("README.md", "or {} quorum disks", "RF_DISKS_MAX"),
+    ("README.md", "{} devices", "RF_DEVICES_MAX"),
     ("man/ringfence.7", "UDP {}", "RF_WIRE_PORT_DEFAULT"),
     ("man/ringfence-format.8", "at most {}", "RF_NODES_MAX"),
     ("man/ringfence-format.8", "At most {}", "RF_VOLUMES_MAX"),
