@@ -286,6 +286,8 @@ static void check_blocks(void)
 
 	if (fd < 0 || !must || !block)
 		die(c.device);
+	/* Writers pass the page cache by: what an earlier reader left there is old. */
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	for (size_t i = 0; i < c.count; i++) {
 		const struct entry *e = &c.entry[i];
 		uint64_t b = e->offset / BLOCK_BYTES;
