@@ -9,7 +9,7 @@
 . "$(dirname "$0")/../deb/units.sh"
 
 lab_needs rpm rpmlint
-lab_begin 1 --quorum survivors --heartbeat 200ms --suspect 3s --isolation 4s --lease 4s
+lab_begin 1 --quorum survivors --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 2s
 version=$(sed -n 's/^VERSION := //p' "$LAB_ROOT/Makefile")
 next=${version%.*}.$((${version##*.} + 1))
 mkdir "$LAB/now"
