@@ -3,10 +3,13 @@
 
 CHECK_LEVELS += check-model
 
-.PHONY: check-model model-full
+.PHONY: check-model model-change model-full
 
 check-model:
 	@tests/model/run quick
 
 model-full:
 	@tests/model/run full
+
+model-change:
+	@tests/model/run change
