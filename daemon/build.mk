@@ -2,6 +2,7 @@
 # The daemon: format and core, both pure, then what moves bytes for them.
 
 $(eval $(call rf_archive,librf-format,\
+	daemon/format/change.c \
 	daemon/format/codec_disk.c \
 	daemon/format/codec_super.c \
 	daemon/format/codec_wire.c \
@@ -37,6 +38,7 @@ $(eval $(call rf_archive,librf-core,\
 	daemon/core/quorum.c \
 	daemon/core/resume.c \
 	daemon/core/rollback.c \
+	daemon/core/succession.c \
 	daemon/core/view.c \
 	daemon/core/waits.c \
 	daemon/core/wake.c \

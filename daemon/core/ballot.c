@@ -21,7 +21,7 @@ static void enter(struct rf_core *c, struct volume *v, enum phase phase)
 	s->phase = phase;
 	s->id = v->ballot.version;
 	s->done = s->failed = 0;
-	rf_ballot_encode(v->ballot.bytes, &c->super.id, v->number, c->me, &v->mine);
+	rf_own_ballot_encode(c, v);
 	rf_emit_say(c, v, RF_SAY_BALLOT, c->me, v->mine.instance, s->number, phase);
 }
 

@@ -343,6 +343,8 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 
 void rf_campaign_advance(struct rf_core *c, struct volume *v)
 {
+	if (c->succession.sealed)
+		return;
 	consider(c, v);
 	if (v->role == RF_ROLE_FOLLOWER)
 		wait_turn(c, v);

@@ -52,6 +52,7 @@ enum rf_claim_verdict rf_region_judge(struct rf_core *c, struct volume *v, const
 	struct rf_claim_facts f;
 	enum rf_claim_verdict verdict;
 	uint8_t was = v->unreadable;
+	bool damaged;
 
 	if (!region)
 		return RF_CLAIM_UNREADABLE;
@@ -61,7 +62,8 @@ enum rf_claim_verdict rf_region_judge(struct rf_core *c, struct volume *v, const
 	v->unreadable |= f.unreadable ? DISK_BIT(disk) : 0;
 	v->sector_seen &= (uint8_t)~DISK_BIT(disk);
 	v->sector_seen |= f.sector_state ? DISK_BIT(disk) : 0;
-	if (v->unreadable & ~was) /* once a disk, not at each renewal */
+	damaged = f.unreadable && !rf_succession_seen(c, v, region);
+	if (damaged && v->unreadable & ~was) /* once a disk, not at each renewal */
 		rf_emit_say(c, v, RF_SAY_UNREADABLE, 0, epoch, disk,
 			    f.sector_state ? RF_KIND_BALLOT : RF_KIND_EPOCH);
 	learn_sector(c, v, &f);
@@ -73,7 +75,7 @@ enum rf_claim_verdict rf_region_judge(struct rf_core *c, struct volume *v, const
 	keep_promise(c, v);
 	if (v->own_unreadable && c->join.stage == JOIN_DONE)
 		rf_mend_promise(c, v);
-	if (f.unreadable)
+	if (damaged)
 		rf_mend_region(c, v, disk, !f.sector_state);
 	else
 		v->mended_ballot = v->mended_sector = 0;

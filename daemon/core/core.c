@@ -382,6 +382,9 @@ static void note(struct rf_core *c, const struct rf_event *e)
 	case RF_EV_LINK:
 		c->unplugged_ns = e->link.up ? 0 : c->now;
 		break;
+	case RF_EV_CHANGE:
+		rf_succession_event(c, e);
+		break;
 	default: /* RF_EV_CAN */
 		if (v) {
 			v->can = e->can.can;
@@ -423,6 +426,7 @@ static void advance(struct rf_core *c)
 	rf_join_advance(c);
 	if (c->join.stage != JOIN_DONE)
 		return;
+	rf_succession_advance(c);
 	rf_each_volume (c, v) {
 		rf_leadership_check(c, v);
 		rf_region_look_advance(c, v);

@@ -18,6 +18,7 @@
 #ifndef RF_CORE_CORE_H
 #define RF_CORE_CORE_H
 
+#include "daemon/format/change.h"
 #include "daemon/format/codec.h"
 #include "life.h"
 #include "ringfence/control.h"
@@ -47,6 +48,7 @@ struct rf_core_config {
 	uint32_t restart_ms;
 	/* Of this incarnation, which goes on; good until it has. NULL: it joins. */
 	const struct rf_life *life;
+	struct rf_old_leases old; /* of the area that this one succeeds */
 };
 
 /* ---- events ---- */
@@ -63,7 +65,8 @@ enum rf_event_kind {
 	RF_EV_HEALTH,   /* verdict of the user's health check */
 	RF_EV_CAN,      /* what fencer and user let this node do */
 	RF_EV_LINK,     /* the host's way to the network went down, or is back */
-	RF_EV_LAST = RF_EV_LINK,
+	RF_EV_CHANGE,   /* a successor of the area is proposed, or decided */
+	RF_EV_LAST = RF_EV_CHANGE,
 };
 
 enum rf_admin {
@@ -125,6 +128,11 @@ struct rf_event {
 		struct {
 			bool up;
 		} link;
+		struct {
+			uint8_t successor[RF_UUID_BYTES];
+			uint8_t answer; /* enum rf_consent, for the slot */
+			bool decided;   /* seal */
+		} change;
 		struct {
 			uint32_t volume, can;
 			bool abstains;   /* this node does not campaign for it now */
@@ -255,6 +263,7 @@ bool rf_core_life(const struct rf_core *core, struct rf_life *life);
 
 struct rf_core_self {
 	bool joined, halted, paused;
+	bool sealed, settling; /* the area has a successor; waits for its predecessor */
 	uint64_t incarnation, generation, seq, durable; /* of its slot: last, on a majority */
 	uint32_t health, disks, disks_good, write_us, read_us, worst_us;
 	uint32_t disks_bad;     /* which: bit 0 is the first */

@@ -99,6 +99,7 @@ static void merge_slot(struct rf_core *c, struct volume *v, uint32_t node, uint3
 	x->open = (s.seq == x->seq && x->open) || rf_bit_get(s.gate_open, v->number);
 	x->seq = s.seq;
 	x->incarnation = s.incarnation;
+	x->arrived = !(s.change & RF_CHANGE_COPIED);
 	x->fenced = rf_fenced_get(&s.fenced, v->number);
 	/* one number a host: it does not count where the storage refuses what comes late */
 	x->held_s = rf_fenced_at_storage(x->fenced) ? 0 : s.held_s;
@@ -319,7 +320,7 @@ void rf_exclusion_advance(struct rf_core *c, struct volume *v)
 	believe_old_readings(c, v);
 #endif
 	judge_nodes(c, v);
-	if (!everybody_out(c, v)) {
+	if (!everybody_out(c, v) || rf_old_lease_holder(c, v)) {
 		poll(c, v);
 		return;
 	}

@@ -6,6 +6,7 @@
 #include "daemon/format/codec.h"
 
 struct exclusion {
+	bool arrived;              /* its slot is no copy from the predecessor of the area */
 	uint64_t seq, incarnation; /* newest of the fresh read */
 	uint8_t readable;          /* disks of the fresh read that had it readable */
 	bool open;

@@ -148,6 +148,7 @@ static void encode_slot(struct rf_core *c)
 	fill_grants(c, s);
 	fill_want(c, s);
 	fill_fences(c, s);
+	rf_succession_fill(c, s);
 	rf_assert(s->state == RF_SLOT_JOINED || !rf_map_count(s->gate_open, c->volumes));
 	rf_slot_encode(c->slot.bytes, &c->super.id, c->me, s);
 }
@@ -273,7 +274,9 @@ void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const
 		return;
 	}
 	rf_rollback_slot(c, op, read);
-	if (op->begun_ns >= c->doubt_ns)
+	/* where a changed area lay, any part of a later one may lie now */
+	if (op->begun_ns >= c->doubt_ns &&
+	    (!c->super.changes || readable || mailbox == RF_RECORD_OK))
 		c->doubt_seen |= DISK_BIT(op->disk);
 	if (c->doubt_ns && rf_most(c, c->doubt_seen))
 		c->doubt_ns = 0;

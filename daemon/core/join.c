@@ -99,7 +99,7 @@ static uint64_t watch_ns(const struct rf_core *c)
 
 static void begin_watch(struct rf_core *c)
 {
-	uint64_t wait = watch_ns(c);
+	uint64_t wait = rf_later(watch_ns(c), RF_RULE(SETTLE, true) ? rf_settle_left_ns(c) : 0);
 
 	rf_assert(!c->slot.version); /* while nothing of this incarnation is written */
 	c->join.until_ns = c->now + wait;
@@ -136,7 +136,7 @@ static void slots_read(struct rf_core *c)
 	 * still to come: the earlier incarnation left when a majority had it. */
 	if (RF_RULE(FREE_EVERYWHERE, rf_count(j->agree) < c->disks))
 		j->unclean = true;
-	if (j->unclean)
+	if (j->unclean || RF_RULE(SETTLE, rf_settle_left_ns(c)))
 		begin_watch(c);
 	else
 		begin_ballots(c);
@@ -177,7 +177,7 @@ static void look_watching(struct rf_core *c, uint32_t disk, const struct rf_slot
 	}
 	/* it may have been a renewal of somebody who died since: all waits begin anew */
 	j->moved |= DISK_BIT(disk);
-	j->until_ns = c->now + watch_ns(c);
+	j->until_ns = rf_later(j->until_ns, c->now + watch_ns(c));
 	j->done = 0;
 }
 
@@ -306,7 +306,7 @@ void rf_join_region(struct rf_core *c, struct volume *v, uint32_t disk, const ui
 	struct rf_ballot b;
 
 	v->join_done |= DISK_BIT(disk);
-	if (rf_ballot_decode(at, &c->super.id, v->number, c->me, &b) != RF_RECORD_OK)
+	if (!rf_own_ballot_decode(c, v, at, &b))
 		return;
 	v->own_readable |= DISK_BIT(disk);
 	/* promises survive restarts */

@@ -57,7 +57,7 @@ static void write_ballot(struct rf_core *c, struct volume *v, uint32_t disk)
 	if (!p->version) { /* this incarnation has not voted: what it found, or a blank one */
 		v->mine.seq++;
 		p->version++;
-		rf_ballot_encode(p->bytes, &c->super.id, v->number, c->me, &v->mine);
+		rf_own_ballot_encode(c, v);
 	}
 	p->given[disk] = 0;
 	say_mended(c, v, disk, RF_KIND_BALLOT);
@@ -103,7 +103,7 @@ void rf_mend_promise(struct rf_core *c, struct volume *v)
 				     .instance = first,
 				     .mbal = 1ull << RF_BALLOT_NODE_BITS | c->me};
 	v->ballot.version = 1;
-	rf_ballot_encode(v->ballot.bytes, &c->super.id, v->number, c->me, &v->mine);
+	rf_own_ballot_encode(c, v);
 	v->instance = first;
 	rf_decided_learn(c, v, first - 1, 0, 0);
 	rf_say_own(c, v, RF_SAY_PROMISE_LOST, first, 0);
@@ -113,7 +113,7 @@ void rf_mend_promise(struct rf_core *c, struct volume *v)
 
 void rf_mend_look(struct rf_core *c, struct volume *v)
 {
-	if (c->join.stage != JOIN_DONE ||
+	if (c->join.stage != JOIN_DONE || c->succession.sealed ||
 	    (v->checked_ns && c->now - v->checked_ns < c->hb_ns / 4))
 		return;
 	v->checked_ns = c->now;

@@ -110,6 +110,7 @@ static void copy_slot(struct peer *p, const struct rf_slot *s)
 	p->health = s->health & ~RF_HEALTH_RESTARTING; /* that ends by itself: will.c */
 	p->priority = s->priority;
 	p->held_s = s->held_s;
+	p->copied = s->change & RF_CHANGE_COPIED;
 	memcpy(p->gate_open, s->gate_open, sizeof(p->gate_open));
 	memcpy(p->hears, s->hears, sizeof(p->hears));
 	memcpy(p->host, s->host, sizeof(p->host));

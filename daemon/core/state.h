@@ -18,6 +18,7 @@
 #include "disk_ops.h"
 #include "exclusion.h"
 #include "join.h"
+#include "succession.h"
 
 #define DISK_BIT(d) ((uint8_t)(1u << (d)))
 
@@ -56,6 +57,7 @@ struct peer {
 	uint16_t held_s;
 	char host[RF_HOST_BYTES];
 	bool lost_said;
+	bool copied;  /* RF_CHANGE_COPIED */
 	uint8_t busy; /* disks with a read of its slot in flight */
 };
 
@@ -206,6 +208,7 @@ struct rf_core {
 	uint64_t incarnation, generation;
 	uint64_t seq; /* of the slot as last encoded; the version of its push is the next */
 	struct join join;
+	struct succession succession;
 	uint64_t joined_ns;
 	uint64_t awake_ns;         /* when this node last went on after a standstill */
 	uint64_t sign_ns;          /* when it last learnt anything from outside */

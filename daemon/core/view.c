@@ -8,6 +8,8 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.joined = c->join.stage == JOIN_DONE,
 		.halted = c->halted,
 		.paused = c->paused,
+		.sealed = c->succession.sealed,
+		.settling = rf_settle_left_ns(c) != 0,
 		.incarnation = c->incarnation,
 		.generation = c->generation,
 		.seq = c->seq,

@@ -37,7 +37,15 @@ struct rf_super {
 	uint8_t disk_index, disk_count, place, quorum;
 	struct rf_timing timing;
 	uint8_t voters[RF_NODES_MAX / 8];
+	uint8_t origin[RF_UUID_BYTES], predecessor[RF_UUID_BYTES];
+	uint64_t data_offset_bytes, data_bytes, changes;
 };
+
+/* The id that lasts through changes: of export names, gates, and what a host remembers. */
+static inline const uint8_t *rf_super_origin(const struct rf_super *s)
+{
+	return s->incompat & RF_INCOMPAT_CHANGED ? s->origin : s->id.area;
+}
 
 struct rf_grant {
 	uint64_t epoch;
@@ -73,6 +81,8 @@ struct rf_slot {
 	uint16_t damaged; /* 1 + volume, 0 = none */
 	uint16_t held_s;  /* a write may stay below a gate, 0 = no longer than the grace */
 	uint32_t restart_ms;
+	uint64_t asked;
+	uint8_t answer, change;
 };
 
 struct rf_maintenance {
@@ -103,6 +113,7 @@ struct rf_volume_desc {
 	char name[RF_NAME_BYTES];
 	char device_id[RF_DEVICE_ID_BYTES];
 	uint8_t uuid[RF_UUID_BYTES];
+	char former_name[RF_NAME_BYTES];
 };
 
 struct rf_epoch {

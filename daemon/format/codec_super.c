@@ -87,8 +87,7 @@ enum rf_record_verdict rf_super_decode(const void *record, struct rf_super *out)
 		return verdict;
 	if (rf_get32(h->part) > 1)
 		return RF_RECORD_MISPLACED;
-	/* No incompat feature is known yet: any bit means "not for you". */
-	if (!good || rf_get32(h->zero) || s.incompat || !super_ok(&s))
+	if (!good || rf_get32(h->zero) || s.incompat & ~RF_INCOMPAT_KNOWN || !super_ok(&s))
 		return RF_RECORD_BAD_VERSION;
 	rf_assert(rf_geo_payload_bytes(&s) >= RF_STATE_PAYLOAD_MIN);
 	*out = s;

@@ -64,6 +64,11 @@ static const struct rf_field superblock[] = {
 	MS(inflight_ms),
 	MS(epsilon_ppm),
 	S(voters, NODES),
+	S(origin, UUID),
+	S(predecessor, UUID),
+	S(data_offset_bytes, U64),
+	S(data_bytes, U64),
+	S(changes, UINT),
 	N(rf_disk_superblock, reserved, "reserved", RESERVED),
 	{0},
 };
@@ -109,6 +114,9 @@ static const struct rf_field slot[] = {
 	L(damaged, UINT),
 	L(held_s, UINT),
 	L(restart_ms, UINT),
+	L(asked, HEX),
+	L(answer, UINT),
+	L(change, HEX),
 	N(rf_disk_slot, reserved, "reserved", RESERVED),
 	{0},
 };
@@ -136,6 +144,7 @@ static const struct rf_field volume[] = {
 	V(uuid, UUID),
 	V(data_offset_bytes, U64),
 	V(data_bytes, U64),
+	V(former_name, TEXT),
 	N(rf_disk_volume, reserved, "reserved", RESERVED),
 	{0},
 };
@@ -159,6 +168,7 @@ static const struct rf_field ballot[] = {
 	B(value_incarnation, HEX),
 	B(value_node, UINT),
 	N(rf_disk_ballot, zero, "zero", ZERO),
+	N(rf_disk_ballot, successor, "successor", RESERVED),
 	N(rf_disk_ballot, reserved, "reserved", RESERVED),
 	{0},
 };

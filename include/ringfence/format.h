@@ -52,6 +52,7 @@
 
 #define RF_DISK_MAGIC 0x434e4652u /* "RFNC" */
 #define RF_FORMAT_VERSION 1u
+#define RF_SEAL_VERSION 2u /* of a ballot that seals its area: unreadable, on purpose */
 #define RF_CRC_OFFSET (RF_RECORD_BYTES - 4u)
 
 /* Record kinds. */
@@ -108,7 +109,10 @@ struct rf_disk_header {
  * Feature words: an unknown bit in incompat refuses the area, in ro_compat
  * allows only reading, in compat is ignored.
  */
-#define RF_COMPAT_HELD 0x1ull /* a host that may hold a write for ever does not lead */
+#define RF_COMPAT_HELD 0x1ull      /* a host that may hold a write for ever does not lead */
+#define RF_INCOMPAT_CHANGED 0x1ull /* it succeeds another area */
+#define RF_INCOMPAT_MOVED 0x2ull   /* it has a successor: see the notice (notice.h) */
+#define RF_INCOMPAT_KNOWN (RF_INCOMPAT_CHANGED | RF_INCOMPAT_MOVED)
 
 struct rf_disk_superblock {
 	struct rf_disk_header h;
@@ -130,7 +134,12 @@ struct rf_disk_superblock {
 	__le32 hold_ms, isolation_ms, slot_timeout_ms, inflight_ms;
 	__le32 epsilon_ppm;
 	__u8 voters[RF_NODES_MAX / 8];
-	__u8 reserved[132];
+	/* From here on zero without RF_INCOMPAT_CHANGED. */
+	__u8 origin[RF_UUID_BYTES]; /* the area that `format` made */
+	__u8 predecessor[RF_UUID_BYTES];
+	__le64 data_offset_bytes, data_bytes; /* of volume 0: its place no longer tells */
+	__le32 changes;                       /* since `format` */
+	__u8 reserved[80];
 	__le32 crc;
 } __attribute__((packed));
 
@@ -185,9 +194,27 @@ struct rf_disk_slot {
 	__le16 damaged; /* 1 + a volume whose claim region this node cannot read whole */
 	__le16 held_s;  /* this host may hold a write below a gate for so long, 0 = within G */
 	__le32 restart_ms; /* with RF_HEALTH_RESTARTING: for so long, at most */
-	__u8 reserved[12];
+	__le64 asked;      /* the first bytes of the id of a proposed successor, */
+	__u8 answer;       /* and enum rf_consent to it */
+	__u8 change;       /* RF_CHANGE_* */
+	__u8 reserved[2];
 	__le32 crc;
 } __attribute__((packed));
+
+#define RF_CHANGE_ABLE 0x1u    /* its daemon can follow a change */
+#define RF_CHANGE_COPIED 0x2u  /* from the predecessor: its node has not written here yet */
+#define RF_CHANGE_SETTLED 0x4u /* no lease and no write of the predecessor is left */
+
+enum rf_consent {
+	RF_CONSENT_NONE = 0,
+	RF_CONSENT_YES = 1,
+	RF_CONSENT_NO_DISKS = 2,  /* it does not reach all disks of the successor */
+	RF_CONSENT_NO_CONFIG = 3, /* its configuration would not start with it */
+	RF_CONSENT_NO_FENCE = 4,  /* one of its fences could not follow */
+	RF_CONSENT_NO_STATE = 5,  /* its incarnation cannot pass to another process */
+	RF_CONSENT_NO_TIME = 6,   /* crossing would take too much of a lease */
+	RF_CONSENTS,
+};
 
 /* Health bits (slot, heartbeat). */
 #define RF_HEALTH_PAUSED 0x1u /* operator: does not campaign */
@@ -230,9 +257,10 @@ struct rf_disk_volume {
 	char name[RF_NAME_BYTES];
 	char device_id[RF_DEVICE_ID_BYTES];
 	__u8 uuid[RF_UUID_BYTES];
-	__le64 data_offset_bytes; /* on the volume's device */
-	__le64 data_bytes;        /* 0 = to the end */
-	__u8 reserved[220];
+	__le64 data_offset_bytes;        /* on the volume's device */
+	__le64 data_bytes;               /* 0 = to the end */
+	char former_name[RF_NAME_BYTES]; /* before it was last renamed; still finds it */
+	__u8 reserved[156];
 	__le32 crc;
 } __attribute__((packed));
 
@@ -257,7 +285,8 @@ struct rf_disk_ballot {
 	__le64 value_incarnation;
 	__le32 value_node;
 	__le32 zero;
-	__u8 reserved[404];
+	__u8 successor[RF_UUID_BYTES]; /* of a seal; else zero */
+	__u8 reserved[388];
 	__le32 crc;
 } __attribute__((packed));
 

@@ -16,6 +16,8 @@ RF_SIM_SOURCES := \
 	tests/sim/gate.c \
 	tests/sim/heap.c \
 	tests/sim/host.c \
+	tests/sim/crossing.c \
+	tests/sim/moves.c \
 	tests/sim/net.c \
 	tests/sim/operator.c \
 	tests/sim/oracle.c \
@@ -32,6 +34,11 @@ RF_SIM_SOURCES := \
 	tests/sim/target.c \
 	tests/sim/twins.c \
 	tests/sim/world.c \
+	daemon/area/copy.c \
+	daemon/area/legacy.c \
+	daemon/area/newest_state.c \
+	daemon/change/cross.c \
+	daemon/common/store.c \
 	daemon/area/records.c \
 	tools/repair/later_epoch.c \
 	tools/repair/refill.c
@@ -49,6 +56,7 @@ sim: $(B)/bin/rf-sim
 check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..2400 --jobs 2
 	@$(B)/bin/rf-sim --seeds 1..500 --jobs 2 --profile restarts
+	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile moves
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile rollback
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile replace --outcomes

@@ -284,6 +284,7 @@ int disk_submit(struct world *w, struct host *h, const struct rf_effect *e)
 	op = op_take(w);
 	op->host = h->index;
 	op->life = h->life;
+	op->site = h->site;
 	op->core_op = e->io.op;
 	op->disk = e->io.disk;
 	op->writes = e->io.write_len != 0;
@@ -561,9 +562,14 @@ void disk_hurry(struct world *w)
 {
 	uint64_t limit = w->now + 20 * RF_MS_NS;
 
-	for (uint32_t d = 0; d < w->super.disk_count; d++) {
-		memset(&w->disk[d].path, 0, sizeof(w->disk[d].path));
-		memset(w->disk[d].bad, 0, w->strides);
+	for (uint32_t site = 0; site <= w->moves.newest; site++) {
+		uint32_t was = site_view(w, site);
+
+		for (uint32_t d = 0; d < w->super.disk_count; d++) {
+			memset(&w->disk[d].path, 0, sizeof(w->disk[d].path));
+			memset(w->disk[d].bad, 0, w->strides);
+		}
+		site_view(w, was);
 	}
 	for (uint32_t i = 0; i < w->ops; i++) {
 		struct disk_op *op = w->op[i];

@@ -596,10 +596,25 @@ static void add_restarts(struct fault_mix *a, uint64_t seed)
 	a->restart_max_ns = rng_scale(&r, 20 * MS, 4ull * a->timing.lease_ms * MS);
 }
 
+/* Not with what needs an operator to be mended: that would be done before a change. */
+static void add_moves(struct fault_mix *a)
+{
+	a->moves = true;
+	a->restart_ppm /= 8;
+	a->weight[F_FORMAT] = a->weight[F_IMPOSTOR] = 0;
+	a->weight[F_PUT] += 4;
+	memset(a->torn_disk, 0, sizeof(a->torn_disk));
+}
+
 int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)
 {
 	struct rng r;
 
+	if (profile && !strcmp(profile, "moves")) {
+		fault_mix_draw(a, seed, "restarts");
+		add_moves(a);
+		return 0;
+	}
 	if (profile && !strcmp(profile, "restarts")) {
 		fault_mix_draw(a, seed, NULL);
 		add_restarts(a, seed);

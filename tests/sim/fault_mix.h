@@ -127,6 +127,7 @@ struct fault_mix {
 	bool theft; /* daemons stand still so long that another host takes their id */
 	uint32_t blackout_ppm;   /* chance that a second host comes with a power cut for all */
 	uint32_t twin_wakes_ppm; /* that its first write wakes the one that stands still */
+	bool moves;              /* the area is changed again and again */
 	bool restarts;           /* a stand-in keeps the life of a daemon for the next one */
 	uint32_t restart_ppm;    /* chance that a daemon dies in any one step */
 	bool mute_fences;        /* a revoke that fails was never carried out */

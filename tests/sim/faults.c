@@ -287,6 +287,7 @@ static void heal_host(struct world *w, struct host *h)
 	}
 	if (h->paused_until)
 		host_resume(w, h);
+	site_view(w, h->site);
 	if (h->alive) {
 		if (needs_restart(w, h))
 			host_kill(w, h);

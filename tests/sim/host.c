@@ -174,6 +174,7 @@ static void configure(struct world *w, struct host *h, struct rf_core_config *cf
 	cfg->super = w->super;
 	cfg->node = h->id;
 	cfg->life = h->standin.life;
+	cfg->old = h->old;
 	cfg->restart_ms = w->mix.restarts ? w->super.timing.lease_ms : 0;
 	if (!cfg->life)
 		h->incarnation = rng_next(&w->rng) | 1;
@@ -216,7 +217,7 @@ void host_start(struct world *w, struct host *h)
 	static struct rf_core_config cfg;
 	struct rf_event e = {.kind = RF_EV_TICK};
 
-	if (h->alive || h->absent)
+	if (h->alive || h->absent || h->crossing)
 		return;
 	if (!host_current(w, h))
 		standin_end(h);
@@ -224,6 +225,8 @@ void host_start(struct world *w, struct host *h)
 		after(w, w->now + STANDIN_LOOK_NS, EV_START, h->index, 0, h->life, 0);
 		return;
 	}
+	if (w->mix.moves && !moves_start(w, h))
+		return;
 	h->standin.stage = STANDIN_SLEEPS;
 	h->life++;
 	h->started = w->now;
@@ -237,8 +240,13 @@ void host_start(struct world *w, struct host *h)
 	}
 	configure(w, h, &cfg);
 	memset(h->will_len, 0, sizeof(h->will_len));
-	if (!cfg.life)
+	if (w->mix.moves && h->site != h->built_site) {
+		free(h->memory);
+		h->memory = NULL;
+	}
+	if (!cfg.life || h->site != h->built_site)
 		net_born(w, h);
+	h->built_site = h->site;
 	trace(w, "host %u (n%u) starts life %u, incarnation %llx", h->index, h->id, h->life,
 	      (unsigned long long)h->incarnation);
 	if (!h->memory)
@@ -267,7 +275,10 @@ static void restart_later(struct world *w, struct host *h)
 
 static void end(struct world *w, struct host *h)
 {
-	bool outlived = standin_begin(w, h);
+	bool outlived;
+
+	site_view(w, h->site);
+	outlived = standin_begin(w, h);
 
 	if (w->program)
 		w->program->end(w, h);
@@ -307,6 +318,7 @@ void host_reboot(struct world *w, struct host *h)
 	standin_end(h);
 	if (h->alive)
 		end(w, h);
+	crossing_dies(h);
 	gate_reboot(w, h);
 	h->boot++;
 	h->crashed = false;
@@ -358,6 +370,7 @@ void host_event(struct world *w, struct host *h, struct rf_event *e)
 		w->program->event(w, h, e);
 		return;
 	}
+	site_view(w, h->site);
 	if (now < h->last_ns)
 		now = h->last_ns;
 	h->last_ns = now;

@@ -34,6 +34,7 @@ struct options {
 struct sums { /* shared by the jobs */
 	bool interrupted;
 	uint64_t seeds, ns, violations, events, landed, refused, leaderships, kills, next;
+	uint64_t changes, carried;
 };
 
 static struct sums *sums;
@@ -91,6 +92,8 @@ static void account(const struct world *w)
 	add(&sums->refused, w->tally.refused);
 	add(&sums->leaderships, w->tally.leaderships);
 	add(&sums->kills, w->tally.kills);
+	add(&sums->changes, w->tally.changes);
+	add(&sums->carried, w->tally.carried);
 	add(&sums->violations, w->violated);
 }
 
@@ -301,6 +304,9 @@ int main(int argc, char **argv)
 		       " leaderships=%" PRIu64 " deaths=%" PRIu64 "\n",
 		       sums->events, sums->landed, sums->refused, sums->leaderships,
 		       sums->kills);
+		if (sums->changes)
+			printf("changes=%" PRIu64 " leaderships_carried=%" PRIu64 "\n",
+			       sums->changes, sums->carried);
 		printf("sim: seeds=%" PRIu64 " sim_hours=%" PRIu64 " violations=%" PRIu64 "\n",
 		       sums->seeds, (uint64_t)(sums->ns / 3600000000000ull), sums->violations);
 	}

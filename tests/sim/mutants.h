@@ -21,6 +21,9 @@
 	x(BEATS_LOOK) \
 	x(BUSY) \
 	x(CARRIER) \
+	x(CARRY_EPOCH) \
+	x(CARRY_STATE) \
+	x(CARRY_VOTES) \
 	x(COMMIT_CHECK) \
 	x(CRASHED) \
 	x(CLOCK_OF_LIFE) \
@@ -38,6 +41,7 @@
 	x(FIRST_SUBMIT) \
 	x(FLOOR) \
 	x(FORMATTED) \
+	x(FOUNDED) \
 	x(FREE_EVERYWHERE) \
 	x(FREE_IDLE) \
 	x(FREE_LAST) \
@@ -69,6 +73,7 @@
 	x(MAINTENANCE) \
 	x(MAJORITY) \
 	x(MAKE_WAY) \
+	x(OLD_LEASES) \
 	x(ONE_PROCESS) \
 	x(ONE_VOTE) \
 	x(ONE_WENT_BACK) \
@@ -95,8 +100,10 @@
 	x(RESUME_SEQUENCE) \
 	x(REWRITE) \
 	x(SAME_METHOD) \
+	x(SEALED) \
 	x(SEQUENCE_RANGE) \
 	x(SEQUENCE_RESTART) \
+	x(SETTLE) \
 	x(SIDE_LIVES) \
 	x(SLOT_BACK) \
 	x(SPARE_HALF) \

@@ -45,6 +45,13 @@ static bool goes_back(const struct rf_ballot *now, const struct rf_ballot *was)
 
 /* What reached only a minority of the disks a new incarnation need not know (Disk Paxos:
  * nothing was promised or chosen by it). */
+static bool readable(const struct world *w, const uint8_t *record, uint32_t volume,
+		     uint32_t node, struct rf_ballot *b)
+{
+	return rf_ballot_decode(record, &w->super.id, volume, node, b) == RF_RECORD_OK ||
+	       rf_ballot_sealed(record, &w->super.id, volume, node, b);
+}
+
 static bool majority_has(struct world *w, uint32_t volume, uint32_t node,
 			 const struct rf_ballot *was)
 {
@@ -54,8 +61,7 @@ static bool majority_has(struct world *w, uint32_t volume, uint32_t node,
 	for (uint32_t d = 0; d < w->super.disk_count; d++) {
 		const uint8_t *at = disk_cell(w, d, rf_geo_ballot(&w->super, volume, node));
 
-		have += rf_ballot_decode(at, &w->super.id, volume, node, &b) == RF_RECORD_OK &&
-			b.seq == was->seq;
+		have += readable(w, at, volume, node, &b) && b.seq == was->seq;
 	}
 	return 2 * have > w->super.disk_count;
 }
@@ -66,9 +72,9 @@ static void ballot(struct world *w, const struct disk_op *op, const uint8_t *cel
 	struct rf_ballot was, now;
 	bool lost;
 
-	if (rf_ballot_decode(cell, &w->super.id, volume, node, &was) != RF_RECORD_OK)
+	if (!readable(w, cell, volume, node, &was))
 		return;
-	if (rf_ballot_decode(op->data, &w->super.id, volume, node, &now) != RF_RECORD_OK) {
+	if (!readable(w, op->data, volume, node, &now)) {
 		violate(w, "epoch", "n%u writes a ballot on vol=%u that nobody can read", node,
 			volume);
 		return;

@@ -363,14 +363,27 @@ static void audit_find(struct world *w)
 			(unsigned long long)((w->find_by - w->fault_end) / RF_MS_NS));
 }
 
+/* The daemons finish a change that was decided; then a leader is due. */
+static void audit_change(struct world *w)
+{
+	w->find_by = w->now + oracle_live_bound(w);
+	if (w->now > w->fault_end + 6 * oracle_live_bound(w))
+		violate(w, "live", "a change is not finished");
+}
+
 void oracle_live_audit(struct world *w)
 {
 	for (uint32_t i = 0; i < w->hosts; i++) {
+		uint32_t was = site_view(w, w->host[i].site);
+
 		audit_twins(w, &w->host[i]);
 		audit_lease(w, &w->host[i]);
 		audit_outlived(w, &w->host[i]);
+		site_view(w, was);
 	}
-	if (w->phase == PHASE_FIND)
+	if (w->phase == PHASE_FIND && w->mix.moves && w->moves.stage == RF_STAGE_DECIDED)
+		audit_change(w);
+	else if (w->phase == PHASE_FIND)
 		audit_find(w);
 	else if (w->phase == PHASE_STEADY)
 		audit_steady(w);

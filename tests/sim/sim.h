@@ -21,6 +21,7 @@
 
 #include "fault_mix.h"
 #include "random.h"
+#include "daemon/common/store.h"
 
 #define CELL_BYTES 544u /* usually kept of a stride: a record, and 32 bytes of payload */
 #define PAYLOAD_BYTES 24u
@@ -54,6 +55,9 @@ enum event_kind {
 	EV_REPLACE,  /* a blank disk in the place of one that died is filled */
 	EV_REPAIR,   /* all nodes were stopped for so long that nothing is under way */
 	EV_STANDIN,  /* what outlives a daemon looks around */
+	EV_CHANGE,   /* `ringfence change` takes its next step */
+	EV_SCOUT,    /* a daemon looks at the notice */
+	EV_CROSS,    /* a read or write of one that crosses ends */
 };
 
 struct happening {
@@ -105,7 +109,7 @@ struct disk {
 
 struct disk_op {
 	struct disk_op *next; /* free list */
-	uint32_t index, serial, host, life, core_op, disk;
+	uint32_t index, serial, host, life, core_op, disk, site;
 	uint32_t write_stride, read_stride, read_count, data_len, read_len;
 	uint64_t submit, land, wrote_at, sample, end, deadline;
 	bool used, writes, reads, landed, wrote, sampled, late, orphan, torn, dropped;
@@ -196,6 +200,11 @@ struct host {
 	uint8_t will[RF_WILLS][256]; /* sealed: for when the daemon dies on a living host */
 	uint32_t will_len[RF_WILLS];
 	struct standin standin;
+	uint32_t site;       /* that its daemon and its life belong to: moves.c */
+	uint32_t built_site; /* that memory and seal were made for */
+	bool crosses;        /* it ended in order to */
+	struct crossing *crossing;
+	struct rf_old_leases old;
 	struct path path[RF_DISKS_MAX];
 	struct gate *gate;
 	struct rf_node *node;
@@ -220,9 +229,22 @@ struct program {
 struct tally {
 	uint64_t events, steps, disk_ops, disk_bytes, datagrams, landed, refused;
 	uint64_t kills, pauses, leaderships, puts;
+	uint64_t changes, carried; /* that were finished; leaderships that crossed */
 };
 
 enum phase { PHASE_FAULTS, PHASE_FIND, PHASE_STEADY, PHASE_OVER };
+
+/* An area and its successors. The one in view has its superblock and disks in the world. */
+#define SITES_MAX 6u
+#define MOVES_MORE_NODES 2u /* ids that a successor may have beyond the hosts */
+struct moves {
+	struct site {
+		struct rf_super super;
+		struct disk disk[RF_DISKS_MAX];
+	} site[SITES_MAX];
+	uint32_t in_view, newest;
+	uint32_t stage; /* RF_STAGE_* of the change to the newest */
+};
 
 struct oracles; /* oracle.h */
 
@@ -257,6 +279,7 @@ struct world {
 	bool replacing; /* a quorum disk is being replaced; slots as they were then: */
 	uint64_t slot_seen[RF_NODES_MAX + 1];
 
+	struct moves moves;
 	struct oracles *oracles;
 	struct tally tally;
 	FILE *trace;
@@ -369,6 +392,27 @@ void host_wake(struct world *w, struct host *h, uint64_t clock_ns);
 bool host_current(const struct world *w, const struct host *h); /* of the present area */
 bool host_leads(const struct world *w, const struct host *h, uint32_t volume);
 struct host *host_leader(struct world *w, uint32_t volume);
+
+/* ---- moves.c, crossing.c: `ringfence change` ---- */
+
+struct site_store {
+	struct rf_store store;
+	struct world *world;
+	uint32_t site;
+	struct crossing *crossing; /* whose time passes, and who may fail; NULL: nobody's */
+};
+
+struct site_store site_store(struct world *w, uint32_t site, struct crossing *x);
+uint32_t site_view(struct world *w, uint32_t site); /* returns the one that was in view */
+uint32_t site_current(struct world *w);             /* the newest that is founded */
+void moves_begin(struct world *w);
+void moves_end(struct world *w);
+void moves_event(struct world *w, const struct happening *e);
+bool moves_start(struct world *w, struct host *h); /* false: its life crosses first */
+void crossing_begin(struct world *w, struct host *h);
+void crossing_event(struct world *w, struct host *h);
+void crossing_dies(struct host *h);
+void crossing_end(struct world *w, struct host *h); /* the run is over */
 
 /* ---- standin.c ---- */
 void standin_keep(void *host);

@@ -113,7 +113,9 @@ void target_serve(struct world *w, struct host *h, uint32_t volume,
 		complete(w, volume, &wait);
 		return;
 	}
+	site_view(w, site_current(w));
 	result = judge(w, volume, h->id, &wait);
+	site_view(w, h->site);
 	if (result != RF_FENCE_OK || t->waits == 16) {
 		fence_answer(w, h, r->life, volume, r->verb, r->epoch,
 			     result ? result : RF_FENCE_FAILED);

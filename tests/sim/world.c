@@ -102,6 +102,7 @@ static void free_hosts(struct world *w)
 
 void world_free(struct world *w)
 {
+	moves_end(w);
 	oracle_free(w);
 	free_hosts(w);
 	for (uint32_t i = 0; i < w->ops; i++) {
@@ -171,6 +172,7 @@ static void make_hosts(struct world *w)
 	struct rf_core_config cfg = {.super = w->super};
 	uint32_t hosts = w->mix.nodes + (w->mix.weight[F_IMPOSTOR] ? 1 : 0);
 
+	cfg.super.id.nodes += w->mix.moves ? MOVES_MORE_NODES : 0;
 	free_hosts(w);
 	w->host = calloc(hosts, sizeof(*w->host));
 	w->target = calloc(w->super.volumes, sizeof(*w->target));
@@ -197,6 +199,7 @@ static void twin_start(struct world *w)
 
 void world_reset(struct world *w, uint64_t seed, const struct fault_mix *mix)
 {
+	moves_end(w);
 	w->seed = seed;
 	w->now = 1000000;
 	w->mix = *mix;
@@ -225,6 +228,8 @@ void world_reset(struct world *w, uint64_t seed, const struct fault_mix *mix)
 		after(w, w->now, EV_AUDIT, 0, 0, 0, 0);
 		fault_next(w);
 	}
+	if (mix->moves)
+		moves_begin(w);
 }
 
 /* ---- time passes ---- */
@@ -275,6 +280,11 @@ static void dispatch(struct world *w, const struct happening *e)
 	case EV_STANDIN:
 		standin_event(w, e);
 		break;
+	case EV_CHANGE:
+	case EV_SCOUT:
+	case EV_CROSS:
+		moves_event(w, e);
+		break;
 	case EV_SCRIPT:
 		w->script(w->listener, e->b);
 		break;
@@ -290,6 +300,13 @@ static void dispatch(struct world *w, const struct happening *e)
 	}
 }
 
+static uint32_t site_of(struct world *w, const struct happening *e)
+{
+	if (e->kind == EV_FAULT || e->kind == EV_AUDIT || e->kind == EV_PHASE)
+		return site_current(w);
+	return e->kind == EV_OP ? w->op[e->a]->site : w->host[e->host].site;
+}
+
 bool world_step(struct world *w)
 {
 	struct happening e;
@@ -299,6 +316,8 @@ bool world_step(struct world *w)
 	if (e.at > w->now)
 		w->now = e.at;
 	w->tally.events++;
+	if (w->mix.moves)
+		site_view(w, site_of(w, &e));
 	dispatch(w, &e);
 	return true;
 }
