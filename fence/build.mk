@@ -14,10 +14,11 @@ $(eval $(call rf_archive,librf-pr,\
 # The plugin without nbdkit: what the tests and fuzzers link.
 $(eval $(call rf_archive,librf-nbd,\
 	fence/nbd/area.c fence/nbd/claimread.c fence/nbd/durable.c fence/nbd/latch.c \
-	fence/nbd/quorum.c fence/nbd/superblock.c daemon/common/former_area.c))
+	fence/nbd/quorum.c fence/nbd/superblock.c daemon/common/former_area.c \
+	daemon/common/route.c daemon/common/site.c daemon/common/store.c))
 
 $(eval $(call rf_plugin,nbdkit-ringfence-plugin,\
-	fence/nbd/plugin.c fence/nbd/export.c fence/nbd/key_file.c fence/nbd/volume.c fence/nbd/data.c \
+	fence/nbd/plugin.c fence/nbd/export.c fence/nbd/follow.c fence/nbd/key_file.c fence/nbd/volume.c fence/nbd/data.c \
 	fence/nbd/keepalive.c fence/nbd/farewell.c fence/nbd/refuse.c fence/nbd/stat.c fence/nbd/lost.c fence/nbd/memory.c \
 	daemon/common/secret.c,\
 	librf-nbd librf-key librf-format,nbdkit libsodium))
@@ -27,7 +28,7 @@ $(B)/lib/nbdkit-ringfence-plugin.so: private LDLIBS += -Wl,-z,undefs
 
 $(eval $(call rf_program,ringfence-fencer,\
 	fence/fencer.c fence/worker.c fence/requests.c fence/driver.c fence/devices.c fence/params.c fence/none.c fence/target/driver.c fence/target/ask.c fence/target/serves.c fence/target/names.c fence/target/dial.c fence/target/certificates.c fence/target/nbd_client.c daemon/common/secret.c \
-	fence/gate/driver.c fence/gate/answering.c fence/gate/instance.c fence/gate/by_hand.c fence/gate/dm.c fence/gate/flight.c fence/gate/status.c fence/gate/table.c \
+	fence/gate/driver.c fence/gate/answering.c fence/gate/instance.c fence/gate/move.c fence/gate/by_hand.c fence/gate/dm.c fence/gate/flight.c fence/gate/status.c fence/gate/table.c \
 	fence/gate/choice.c fence/gate/flakey.c fence/gate/openers.c fence/gate/stock.c daemon/common/sysfs.c \
 	fence/reservation/driver.c fence/reservation/arrivals.c daemon/common/uevents.c fence/reservation/device.c fence/reservation/scsi.c fence/reservation/nvme.c \
 	fence/chain/chain.c fence/chain/job.c fence/chain/report.c fence/chain/start.c fence/chain/method.c,\

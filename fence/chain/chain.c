@@ -49,7 +49,7 @@ static void from_daemon(void)
 	if (n <= 0)
 		rf_chain.ended = true;
 	else if (n == (ssize_t)sizeof(q) && q.magic == RF_FENCE_MAGIC &&
-		 q.verb >= RF_FENCE_GRANT && q.verb <= RF_FENCE_VERB_LAST)
+		 q.verb >= RF_FENCE_GRANT && q.verb <= RF_FENCE_MOVE)
 		rf_job_begin(&q);
 }
 

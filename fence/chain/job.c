@@ -2,6 +2,7 @@
 /* A request of the daemon, and who of the chain has answered it; see job.h. */
 #include <errno.h>
 #include <string.h>
+#include <stdio.h>
 
 #include "fence/driver.h"
 #include "job.h"
@@ -130,7 +131,7 @@ static bool must_answer(const struct job *j, const struct method *m)
 {
 	bool drains = false;
 
-	if (j->request.verb != RF_FENCE_REVOKE)
+	if (j->request.verb == RF_FENCE_VERIFY || j->request.verb == RF_FENCE_STATUS)
 		return true;
 	for (unsigned i = 0; i < rf_chain.methods; i++)
 		drains |= rf_chain.method[i].drains;
@@ -253,6 +254,20 @@ static void forget_grants(void)
 	rf_chain_hello();
 }
 
+/* The grace is for a method that is started again. */
+static void note_timings(const struct rf_fence_request *q)
+{
+	static char param[32];
+
+	rf_chain.grant_ms = (uint32_t)(q->epoch >> 32);
+	rf_chain.evict_ms = (uint32_t)q->epoch;
+	snprintf(param, sizeof(param), "grace-ms=%u", (unsigned)(q->deadline_ns / 1000000));
+	for (struct method *m = rf_chain.method; m < rf_chain.method + rf_chain.methods; m++)
+		for (unsigned i = 2; i < 2 + m->args; i++)
+			if (!strncmp(m->argv[i], param, strlen("grace-ms=")))
+				m->argv[i] = param;
+}
+
 void rf_job_begin(const struct rf_fence_request *q)
 {
 	struct job *j = NULL;
@@ -270,6 +285,8 @@ void rf_job_begin(const struct rf_fence_request *q)
 		j->answer[i] = OUT;
 	if (q->verb == RF_FENCE_REVOKE)
 		forget_grants();
+	if (q->verb == RF_FENCE_MOVE)
+		note_timings(q);
 	for (unsigned i = 0; i < rf_chain.methods && !in_order(j); i++)
 		pass_on(j, i);
 	if (in_order(j) && !rf_chain.hello) {

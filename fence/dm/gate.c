@@ -33,6 +33,7 @@ static void set_deadline(struct rf_gate *g)
 
 static void shut(struct rf_gate *g, enum rf_gate_why why)
 {
+	g->bequeaths = false;
 	if (rf_gate_is_over(g))
 		return;
 	g->state = RF_GATE_SHUTTING;
@@ -362,10 +363,13 @@ void rf_gate_presuspend(struct dm_target *ti)
 void rf_gate_postsuspend(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;
+	bool open;
 
 	spin_lock_irq(&g->lock);
+	open = ktime_get_boottime_ns() < g->deadline_ns;
 	if (g->state != RF_GATE_CLOSED)
 		shut(g, RF_GATE_WHY_SUSPENDED);
+	g->bequeaths = open;
 	spin_unlock_irq(&g->lock);
 }
 
@@ -374,9 +378,12 @@ void rf_gate_resume(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;
 
+	if (!g->resumed)
+		rf_gate_inherit(g);
 	spin_lock_irq(&g->lock);
 	g->suspended = false;
-	if (!g->resumed)
+	g->bequeaths = false;
+	if (!g->resumed && !g->epoch)
 		g->inherited = disk_openers(rf_gate_disk(g)) > 0;
 	g->resumed = true;
 	spin_unlock_irq(&g->lock);

@@ -4,6 +4,7 @@
  *
  *   target.c  device-mapper's callbacks: arguments, map, end_io, status, messages
  *   gate.c    the latch: who may open it, and everything that shuts it
+ *   heir.c    an epoch passes to the table of a changed area
  *   held.c    bios that were not admitted
  *   announce.c  events and counters
  *   region.c  reading the claim regions and judging them
@@ -100,7 +101,8 @@ struct rf_gate {
 	u64 drain_start_ns, drain_ns;
 	u64 seen;
 	bool suspended, inherited, resumed, dying, check_now;
-	bool quiesced; /* shut, and nothing is being admitted any more */
+	bool bequeaths; /* a suspend has shut it while it was open, and nothing since */
+	bool quiesced;  /* shut, and nothing is being admitted any more */
 	enum rf_gate_state announced;
 	unsigned int held_count;
 	struct bio_list held;
@@ -109,6 +111,7 @@ struct rf_gate {
 	u64 lease_ns, interval_ns, hold_ns;
 	u32 node, volume;
 	struct rf_area_id id;
+	struct list_head all; /* heir.c */
 	struct dm_target *ti;
 	struct dm_dev *dev;
 	struct workqueue_struct *wq;      /* what must never block */
@@ -147,6 +150,13 @@ static inline bool rf_gate_is_over(const struct rf_gate *g)
 {
 	return g->state == RF_GATE_SHUTTING || g->state == RF_GATE_SHUT;
 }
+
+/* ---- heir.c; all may sleep ---- */
+
+void rf_gate_list(struct rf_gate *g);
+void rf_gate_unlist(struct rf_gate *g);
+/* At its first resume: goes on with the epoch of the table before it, if it may. */
+void rf_gate_inherit(struct rf_gate *g);
 
 /* ---- held.c ---- */
 

@@ -229,6 +229,7 @@ static int target_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 	ti->num_write_zeroes_bios = 1;
 	ti->per_io_data_size = sizeof(struct rf_io);
 	ti->private = g;
+	rf_gate_list(g);
 	return 0;
 }
 
@@ -236,6 +237,7 @@ static void target_dtr(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;
 
+	rf_gate_unlist(g);
 	rf_gate_exit(g);
 	free_gate(ti, g);
 }
@@ -383,7 +385,9 @@ static int target_message(struct dm_target *ti, unsigned int argc, char **argv, 
 		rf_gate_check(g);
 		return 0;
 	}
-	DMWARN("unknown message (grant, revoke, check)");
+	if (argc == 1 && !strcasecmp(argv[0], RF_GATE_MOVABLE))
+		return 0;
+	DMWARN("unknown message (grant, revoke, check, movable)");
 	return -EINVAL;
 }
 

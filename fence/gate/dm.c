@@ -284,10 +284,10 @@ static void interrupt(int signal)
  * those that came meanwhile go to the old table (dm.c, __dm_suspend). The signal is repeated,
  * for the first may come before the call. Older kernels then say EINVAL, newer ones EINTR.
  */
-int rf_dm_swap(const char *name, uint32_t limit_ms)
+static int swap(const char *name, uint32_t limit_ms, uint32_t udev)
 {
 	struct dm_ioctl io = {.flags = DM_SKIP_LOCKFS_FLAG | DM_NOFLUSH_FLAG,
-			      .event_nr = (HIDDEN | DM_UDEV_PRIMARY_SOURCE_FLAG)
+			      .event_nr = (udev | DM_UDEV_PRIMARY_SOURCE_FLAG)
 					  << DM_UDEV_FLAGS_SHIFT};
 	struct itimerval limit = {.it_value = {limit_ms / 1000, limit_ms % 1000 * 1000 + 1},
 				  .it_interval = {0, 50000}};
@@ -300,6 +300,16 @@ int rf_dm_swap(const char *name, uint32_t limit_ms)
 	if (r)
 		rf_dm_clear(name);
 	return r == -EINTR || r == -EINVAL ? -ETIMEDOUT : r;
+}
+
+int rf_dm_swap(const char *name, uint32_t limit_ms)
+{
+	return swap(name, limit_ms, HIDDEN);
+}
+
+int rf_dm_swap_visible(const char *name, uint32_t limit_ms)
+{
+	return swap(name, limit_ms, 0);
 }
 
 /* ---- events ---- */

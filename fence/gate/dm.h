@@ -53,6 +53,7 @@ int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *tab
  * old table let through is in flight. -ETIMEDOUT: some still are, and the old table stays. */
 int rf_dm_preload(const char *name, const struct rf_dm_table *table);
 int rf_dm_swap(const char *name, uint32_t limit_ms);
+int rf_dm_swap_visible(const char *name, uint32_t limit_ms); /* udev keeps its links */
 /* Forgets what was preloaded. */
 void rf_dm_clear(const char *name);
 /* The live table; without targets if there is no such device. */

@@ -264,6 +264,12 @@ static void gate_serve(void *state, const struct rf_fence_request *q,
 	case RF_FENCE_REVOKE:
 		shut(g, q, reply);
 		break;
+	case RF_FENCE_PREPARE:
+		rf_gate_prepare(g, q->incarnation, reply);
+		break;
+	case RF_FENCE_MOVE:
+		rf_gate_move(g, q->incarnation, reply);
+		break;
 	case RF_FENCE_EVICT:
 		reply->result = RF_FENCE_UNSUPPORTED;
 		reply->error = EOPNOTSUPP;

@@ -181,12 +181,21 @@ bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence
 	return false;
 }
 
+/* The old ones may be taken away while this fencer runs. */
+static void remember_disks(struct gate *g, const struct rf_area *found)
+{
+	g->area.way.where = found->way.where;
+	g->area.disks = 0;
+	for (unsigned i = 0; i < found->disks; i++)
+		take_disk(g, g->area.way.where.path[i]);
+}
+
 /* Fresh each time: disks come and go, an area may have been made anew. One that hangs gets a
  * name that cannot be opened, and so counts as absent. */
-static bool make_table(struct gate *g, struct rf_fence_reply *reply)
+bool rf_gate_make_table(struct gate *g, uint64_t successor, struct rf_fence_reply *reply)
 {
 	char err[RF_FENCE_TEXT_BYTES] = "";
-	struct rf_area area = {0};
+	struct rf_area area = {.way.successor = successor};
 	char silent[RF_DISKS_MAX][128];
 	bool answers[RF_DISKS_MAX];
 	unsigned i;
@@ -197,14 +206,17 @@ static bool make_table(struct gate *g, struct rf_fence_reply *reply)
 		const char *path = g->area.disk[i].path;
 
 		snprintf(silent[i], sizeof(silent[i]), "%.100s (does not answer)", path);
+		area.way.local |= !answers[i];
 		r = rf_area_add(&area, answers[i] ? path : silent[i], err, sizeof(err));
 	}
 	r = r ? r : rf_gate_table_make(&g->table, &area, err, sizeof(err));
-	if (!r && memcmp(area.id.area, g->area_uuid, RF_UUID_BYTES)) {
+	if (!r && memcmp(area.origin, g->area_uuid, RF_UUID_BYTES)) {
 		snprintf(err, sizeof(err), "gate: %.80s carries another area than the daemon's",
 			 area.disk[0].path);
 		r = -EINVAL;
 	}
+	if (!r && area.way.routed && !area.way.local && !successor)
+		remember_disks(g, &area);
 	rf_area_close(&area);
 	r = r ? r : rf_gate_choose(g->module, &g->table, &g->is_stock, err, sizeof(err));
 	if (r)
@@ -258,7 +270,7 @@ bool rf_gate_attach(struct gate *g, struct rf_fence_reply *reply)
 	struct rf_dm_status s;
 	int r;
 
-	if (!make_table(g, reply) || !rf_gate_ask(g, &s, reply))
+	if (!rf_gate_make_table(g, 0, reply) || !rf_gate_ask(g, &s, reply))
 		return false;
 	if (s.exists && !s.ours) {
 		rf_gate_say(reply, -EEXIST, "");

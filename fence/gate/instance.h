@@ -41,6 +41,12 @@ bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence
 /* Makes an instance that was never open, and that nobody has open from before it. */
 bool rf_gate_attach(struct gate *g, struct rf_fence_reply *reply);
 
+/* Reads g->table from the area of now, or from this successor (rf_uuid_short(); 0 = none). */
+bool rf_gate_make_table(struct gate *g, uint64_t successor, struct rf_fence_reply *reply);
+/* move.c: RF_FENCE_PREPARE and RF_FENCE_MOVE. */
+void rf_gate_prepare(const struct gate *g, uint64_t successor, struct rf_fence_reply *reply);
+void rf_gate_move(struct gate *g, uint64_t area, struct rf_fence_reply *reply);
+
 /* By hand (by_hand.c), as rf_driver.attach and .detach. */
 int rf_gate_hand_attach(char *const *params, struct rf_fence_reply *reply);
 int rf_gate_hand_detach(char *const *params, struct rf_fence_reply *reply);

@@ -52,10 +52,12 @@ static int take_super(struct rf_gate_table *t, struct rf_area *a, void *record, 
 		return rf_because(err, err_bytes, -ENODATA,
 				  "gate: the area's superblock is unreadable: see `ringfence "
 				  "verify`");
+	t->area = rf_uuid_short(a->id.area);
 	t->lease_ms = rf_get32(sb->lease_ms);
 	t->hold_ms = rf_get32(sb->hold_ms);
 	t->grace_ms = rf_get32(sb->grace_ms);
-	if (!t->check_ms)
+	t->check_by_lease |= !t->check_ms;
+	if (t->check_by_lease)
 		t->check_ms = t->lease_ms / 4;
 	if (t->check_ms < RF_GATE_CHECK_MS_MIN || t->check_ms > t->lease_ms)
 		return rf_because(err, err_bytes, -EINVAL,
@@ -168,7 +170,7 @@ static void write_line(struct rf_gate_table *t, const struct rf_area *a, uint64_
 		    t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
 	snprintf(t->uuid, sizeof(t->uuid), RF_GATE_UUID_PREFIX);
 	for (i = 0; i < RF_UUID_BYTES; i++)
-		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", a->id.area[i]);
+		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", a->origin[i]);
 	snprintf(t->uuid + strlen(t->uuid), 12, "-%u-%u", t->volume, t->node);
 	if (t->position > 1)
 		snprintf(t->uuid + strlen(t->uuid), 12, ".%u", t->position);

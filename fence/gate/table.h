@@ -20,6 +20,8 @@ struct rf_gate_table {
 	uint32_t check_ms; /* 0: a quarter of the lease */
 	bool gate_reads, conflict;
 	/* found */
+	uint64_t area; /* rf_uuid_short() */
+	bool check_by_lease;
 	uint64_t sectors;
 	char data[48]; /* MAJOR:MINOR OFFSET, as the kernel prints them */
 	uint32_t lease_ms, hold_ms, grace_ms;

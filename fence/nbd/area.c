@@ -17,6 +17,7 @@
 #include "durable.h"
 #include "ringfence/error.h"
 #include "superblock.h"
+#include "daemon/format/assert.h"
 
 #define DIRECT_ALIGN 4096u
 #define BAD_SECTORS_MAX 4u /* in one read: each may take as long as a time-out of the disk */
@@ -30,6 +31,13 @@ __attribute__((format(printf, 4, 5))) static int refuse(char *err, size_t err_by
 	vsnprintf(err, err_bytes, fmt, ap);
 	va_end(ap);
 	return error;
+}
+
+/* Of the codec, in programs that have no way of their own to say it. */
+__attribute__((weak)) void rf_assert_failed(const char *what, const char *file, int line)
+{
+	fprintf(stderr, "ringfence: assertion failed: %s (%s:%d)\n", what, file, line);
+	abort();
 }
 
 /* ---- bytes ---- */
@@ -212,7 +220,7 @@ static int adopt(struct rf_area *a, struct rf_area_disk *d, int fd,
 {
 	struct rf_area g;
 
-	if (rf_get64(sb->incompat))
+	if (rf_get64(sb->incompat) & ~RF_INCOMPAT_KNOWN)
 		return refuse(
 			err, err_bytes, -EOPNOTSUPP,
 			"area %s: features 0x%llx are unknown here; use a newer ringfence",
@@ -226,6 +234,7 @@ static int adopt(struct rf_area *a, struct rf_area_disk *d, int fd,
 			      sb->disk_index, g.disk_count);
 	if (!a->known) {
 		g.disks = a->disks;
+		g.way = a->way;
 		memcpy(g.disk, a->disk, sizeof(g.disk));
 		*a = g;
 		a->known = true;
@@ -253,6 +262,25 @@ static int refuse_content(const struct rf_area_disk *d, uint64_t bytes, uint64_t
 		      d->path);
 }
 
+static bool locate(const struct rf_area *a, int fd, struct rf_disk_superblock *sb)
+{
+	struct rf_super s;
+	uint64_t base;
+
+	if (!rf_site_locate(fd, &a->way.where, &s, &base))
+		return false;
+	rf_super_encode(sb, &s, 0);
+	return true;
+}
+
+static bool needs_notice(const struct rf_area *a, int fd, const struct rf_disk_superblock *sb)
+{
+	struct rf_super s;
+
+	return rf_super_decode(sb, &s) == RF_RECORD_OK && s.incompat &&
+	       (!a->way.followed || !rf_site_stands_alone(fd, &s, s.area_offset_bytes));
+}
+
 static int open_disk(struct rf_area *a, struct rf_area_disk *d, char *err, size_t err_bytes)
 {
 	struct rf_disk_superblock *sb;
@@ -265,8 +293,14 @@ static int open_disk(struct rf_area *a, struct rf_area_disk *d, char *err, size_
 	sb = rf_area_buffer(DIRECT_ALIGN);
 	if (!sb)
 		rc = refuse(err, err_bytes, -ENOMEM, "out of memory");
-	else if (rf_superblock_find(fd, &bytes, sb, &needs))
+	else if (a->way.routed && !locate(a, fd, sb))
+		rc = refuse(err, err_bytes, -ENODATA,
+			    "area %s: does not hold the area that has moved there", d->path);
+	else if (!a->way.routed && rf_superblock_find(fd, &bytes, sb, &needs))
 		rc = refuse_content(d, bytes, needs, err, err_bytes);
+	else if (!a->way.routed && needs_notice(a, fd, sb))
+		rc = refuse(err, err_bytes, -EXDEV,
+			    "area %s: was changed, and the notice of that is lost", d->path);
 	else
 		rc = adopt(a, d, fd, sb, err, err_bytes);
 	free(sb);
@@ -305,13 +339,17 @@ static bool duplicate_disk(const struct rf_area *a, unsigned i)
 	return false;
 }
 
-int rf_area_open(struct rf_area *a, char *err, size_t err_bytes)
+static int open_disks(struct rf_area *a, char *err, size_t err_bytes)
 {
 	unsigned i, have = 0;
 
 	err[0] = 0;
 	for (i = 0; i < a->disks; i++) {
-		if (open_disk(a, &a->disk[i], err, err_bytes))
+		int rc = open_disk(a, &a->disk[i], err, err_bytes);
+
+		if (rc == -EXDEV && !a->way.followed)
+			return rc;
+		if (rc)
 			continue;
 		if (duplicate_disk(a, i))
 			return refuse(err, err_bytes, -EINVAL,
@@ -329,6 +367,46 @@ int rf_area_open(struct rf_area *a, char *err, size_t err_bytes)
 			      "area: %u of its %u disks listed, a majority (%u) is needed",
 			      have, a->disk_count, rf_area_majority(a));
 	return have < rf_area_majority(a) ? -ENODATA : 0;
+}
+
+/* Takes the disks that the notices lead to. False: no majority of them was found. */
+static bool follow(struct rf_area *a, const char *const *paths, unsigned count, unsigned flags)
+{
+	const struct rf_site *site;
+	struct rf_route r;
+	char err[64];
+	bool most;
+
+	rf_area_close(a);
+	a->known = false;
+	a->way.followed = true;
+	a->way.routed = rf_route_find(&r, paths, count, flags);
+	site = rf_route_site(&r, a->way.successor);
+	a->way.where = site->where;
+	if (a->way.routed)
+		count = site->disks ? site->store.super.disk_count : 1;
+	for (unsigned i = 0; i < count; i++)
+		if (!(flags & RF_ROUTE_LOCAL) || site->disks >> i & 1)
+			rf_area_add(a, a->way.routed ? a->way.where.path[i] : paths[i], err,
+				    sizeof(err));
+	most = rf_store_most(&site->store, site->disks);
+	rf_route_close(&r);
+	return most;
+}
+
+int rf_area_open(struct rf_area *a, char *err, size_t err_bytes)
+{
+	int rc = a->way.successor ? -EXDEV : open_disks(a, err, err_bytes);
+	const char *paths[RF_DISKS_MAX] = {NULL};
+	unsigned count = a->disks;
+
+	if (rc != -EXDEV)
+		return rc;
+	for (unsigned i = 0; i < count; i++)
+		paths[i] = a->disk[i].path;
+	if (!a->way.local || !follow(a, paths, count, RF_ROUTE_LOCAL))
+		follow(a, paths, count, 0);
+	return open_disks(a, err, err_bytes);
 }
 
 void rf_area_close(struct rf_area *a)

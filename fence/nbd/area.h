@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "ringfence/claim.h"
+#include "daemon/common/route.h"
 
 struct rf_area_disk {
 	const char *path;
@@ -25,10 +26,20 @@ struct rf_area_disk {
 	atomic_uint reading;   /* reads in flight: a hung disk collects no more */
 };
 
+/* How an area that was changed is found (daemon/common/route.h). */
+struct rf_area_way {
+	uint64_t successor; /* given: this one, though it is not founded yet; 0 = none */
+	bool local;         /* given: some disk hangs, so the others are to do if they can */
+	bool followed, routed;
+	struct rf_notice_site where;
+};
+
 struct rf_area {
-	bool known; /* geometry was read from some disk */
+	struct rf_area_way way;
+	uint8_t origin[RF_UUID_BYTES]; /* rf_super_origin() */
+	bool known;                    /* geometry was read from some disk */
 	struct rf_area_id id;
-	uint32_t sector_bytes, volumes, history, state_strides, disk_count;
+	uint32_t sector_bytes, volumes, history, state_strides, disk_count, changes;
 	uint64_t strides;
 	unsigned disks;
 	struct rf_area_disk disk[RF_DISKS_MAX];

@@ -17,7 +17,7 @@ struct copy {
 	int error;
 	enum rf_claim_verdict verdict;
 	struct rf_claim_facts facts;
-	bool slot_good, slot_open;
+	bool moved, slot_good, slot_open;
 	uint64_t slot_seq;
 };
 
@@ -68,6 +68,10 @@ static int read_disk(const struct question *q, const struct rf_area_disk *d, str
 	if (!rc)
 		c->verdict = rf_claim_check(buf, &a->id, q->volume, q->owner.epoch,
 					    q->owner.node, q->owner.incarnation, &c->facts);
+	/* a seal; or a later area in its place, where nothing of this one is left */
+	c->moved =
+		!rc && c->facts.unreadable &&
+		(rf_region_sealed(buf, &a->id, q->volume) || c->facts.unreadable > a->id.nodes);
 	if (!rc && q->need_open && q->owner.node >= 1 && q->owner.node <= a->id.nodes &&
 	    !rf_area_read(d, buf, a->sector_bytes, rf_area_slot(a, q->owner.node)))
 		judge_slot(q, buf, c);
@@ -168,6 +172,7 @@ static void report(const struct question *q, struct rf_claim_read *out)
 
 	memset(out, 0, sizeof(*out));
 	out->answer = answer(q, &t);
+	out->majority = rf_area_majority(q->area);
 	for (i = 0; i < q->area->disks; i++) {
 		const struct copy *c = &q->copies[i];
 		const struct rf_claim_facts *f = &c->facts;
@@ -175,6 +180,7 @@ static void report(const struct question *q, struct rf_claim_read *out)
 		if (!c->done || c->error)
 			continue;
 		out->disks_read++;
+		out->moved |= c->moved;
 		out->disks_whole += !f->unreadable;
 		if (f->highest_decided > out->highest_decided)
 			out->highest_decided = f->highest_decided;
@@ -312,6 +318,7 @@ void rf_claim_read(struct rf_area *a, uint32_t volume, const struct rf_owner *o,
 
 	memset(out, 0, sizeof(*out));
 	out->answer = RF_ANSWER_UNREADABLE;
+	out->majority = rf_area_majority(a);
 	if (!q)
 		return;
 	ask_all(q);

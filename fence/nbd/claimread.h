@@ -24,6 +24,8 @@ struct rf_claim_read {
 	uint64_t highest_instance; /* of any ballot, decided or not */
 	struct rf_owner sector;    /* the highest epoch sector */
 	uint32_t sector_state;     /* RF_EPOCH_* of it */
+	bool moved;                /* the area may have a successor */
+	unsigned majority;         /* of the area that was read */
 	unsigned disks_read;
 	unsigned disks_whole; /* of these, with every record of the region readable */
 };

@@ -97,7 +97,7 @@ static enum rf_refusal overruled(struct rf_target *t, struct rf_volume *v,
 {
 	struct rf_claim_read r;
 
-	rf_claim_read(&t->area, v->number, o, false, &r);
+	rf_claim_now(t, v->number, o, false, &r);
 	return r.answer == RF_ANSWER_OWNED ? RF_REFUSE_BEHIND : refusal_of_verdict(verdict);
 }
 
@@ -142,7 +142,7 @@ static enum rf_refusal open_shut(struct rf_target *t, struct rf_volume *v,
 	enum rf_refusal why;
 
 	if (rf_latch_judge(&view, o) == RF_LATCH_NEWER) {
-		rf_claim_read(&t->area, v->number, o, false, &r);
+		rf_claim_now(t, v->number, o, false, &r);
 		if (r.answer == RF_ANSWER_SUPERSEDED)
 			return RF_REFUSE_NONE;
 		if (r.answer != RF_ANSWER_OWNED && r.answer != RF_ANSWER_RELEASED)
@@ -176,21 +176,25 @@ static struct rf_volume *find_volume(struct rf_target *t, uint32_t number)
 
 /* VOLUME of a quorum name is the number of the quorum disk. With one disk in
  * the area there is nothing to choose, and any number means it. */
-static const struct rf_area_disk *find_disk(struct rf_target *t, uint32_t number)
+static const struct rf_area_disk *find_disk(struct rf_area *a, uint32_t number)
 {
-	return rf_area_disk_by_index(&t->area, t->area.disk_count == 1 ? 0 : number);
+	return rf_area_disk_by_index(a, a->disk_count == 1 ? 0 : number);
 }
 
 static enum rf_refusal bind_export(struct rf_target *t, struct rf_export *e, uint32_t device)
 {
 	const struct rf_conn *c = &e->conn;
+	struct rf_area *a = rf_area_now(t);
 
-	if (memcmp(c->area, t->area.id.area, RF_UUID_BYTES))
+	if (memcmp(c->area, a->origin, RF_UUID_BYTES))
 		return RF_REFUSE_AREA;
-	if (c->node > t->area.id.nodes)
+	if (c->node > a->id.nodes)
+		rf_area_renew(t);
+	e->area = a = rf_area_now(t);
+	if (c->node > a->id.nodes)
 		return RF_REFUSE_NODE;
 	if (c->kind == RF_CONN_QUORUM) {
-		e->disk = find_disk(t, c->volume);
+		e->disk = find_disk(a, c->volume);
 		return e->disk ? RF_REFUSE_NONE : RF_REFUSE_VOLUME;
 	}
 	e->volume = find_volume(t, c->volume);

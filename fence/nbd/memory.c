@@ -32,7 +32,7 @@ bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
 	if (!t->state_dir)
 		return false;
 	for (i = 0; i < RF_UUID_BYTES; i++)
-		snprintf(area + 2 * i, 3, "%02x", t->area.id.area[i]);
+		snprintf(area + 2 * i, 3, "%02x", t->area.origin[i]);
 	return (size_t)snprintf(path, RF_MEMORY_PATH_BYTES, "%s/%s-%u.%s", t->state_dir, area,
 				v->number, words[kind]) < RF_MEMORY_PATH_BYTES;
 }

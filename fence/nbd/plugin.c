@@ -244,7 +244,7 @@ static int64_t plugin_get_size(void *handle)
 	case RF_CONN_DATA:
 		return (int64_t)e->device->bytes;
 	case RF_CONN_QUORUM:
-		return (int64_t)rf_area_bytes(&target.area);
+		return (int64_t)rf_area_bytes(e->area);
 	case RF_CONN_STAT:
 		return RF_STAT_BYTES;
 	case RF_CONN_SHUT:
@@ -260,8 +260,8 @@ static int plugin_block_size(void *handle, uint32_t *minimum, uint32_t *preferre
 
 	*minimum = *preferred = *maximum = 0;
 	if (e->conn.kind == RF_CONN_QUORUM) {
-		*minimum = target.area.sector_bytes;
-		*preferred = target.area.id.stride_bytes;
+		*minimum = e->area->sector_bytes;
+		*preferred = e->area->id.stride_bytes;
 		*maximum = 32u << 20;
 	}
 	return 0;
@@ -331,7 +331,7 @@ static int plugin_pread(void *handle, void *buf, uint32_t count, uint64_t offset
 	case RF_CONN_DATA:
 		return finish(rf_data_read(e, buf, count, offset));
 	case RF_CONN_QUORUM:
-		return finish(rf_quorum_read(&target.area, e->disk, buf, count, offset));
+		return finish(rf_quorum_read(e->area, e->disk, buf, count, offset));
 	case RF_CONN_STAT:
 		return finish(read_stat(e, buf, count, offset));
 	case RF_CONN_SHUT:
@@ -350,7 +350,7 @@ static int write_quorum(struct rf_export *e, const void *buf, uint32_t count, ui
 		[RF_QUORUM_LOWER] = RF_REFUSE_Q_LOWER,
 	};
 	enum rf_quorum_verdict v;
-	int rc = rf_quorum_write(&target.area, e->disk, &e->conn, buf, count, offset, &v);
+	int rc = rf_quorum_write(e->area, e->disk, &e->conn, buf, count, offset, &v);
 
 	if (v != RF_QUORUM_OK)
 		rf_refuse(&target.refused, whys[v], "quorum", &e->conn, 0);

@@ -13,6 +13,7 @@
  *   claimread.c  what the disks say about an epoch
  *   quorum.c     which write to the quorum area may pass
  *   area.c       disks and geometry of the quorum area
+ *   follow.c     an area that is changed meanwhile
  *   keepalive.c  connections of hosts that are gone
  *   farewell.c   connections, when the server ends
  *   refuse.c     counters of refusals and their log lines
@@ -95,7 +96,8 @@ struct rf_volume {
 };
 
 struct rf_target {
-	struct rf_area area;
+	struct rf_area area;               /* as it was at the start */
+	struct rf_area *_Atomic successor; /* the newest since; NULL = none */
 	const char *key_path, *state_dir;
 	bool reads_refused; /* reads of a stale connection */
 	bool silent;        /* at the start no majority of the disks answered */
@@ -109,14 +111,24 @@ struct rf_export {
 	struct rf_target *target;
 	struct rf_conn conn;
 	struct rf_owner owner;
-	struct rf_volume *volume;        /* data, shut, stat */
-	struct rf_device *device;        /* of that */
-	const struct rf_area_disk *disk; /* quorum */
+	struct rf_volume *volume;   /* data, shut, stat */
+	struct rf_device *device;   /* of that */
+	const struct rf_area *area; /* quorum */
+	const struct rf_area_disk *disk;
 };
 
 /* export.c. NULL: refused, counted and logged. */
 struct rf_export *rf_export_open(struct rf_target *t, const char *name);
 void rf_export_close(struct rf_export *e);
+
+/* follow.c. The area of now; good for ever. Looks for a founded successor and takes it. Is the
+ * one with this rf_uuid_short() that of now, or could it be? */
+struct rf_area *rf_area_now(struct rf_target *t);
+void rf_area_renew(struct rf_target *t);
+bool rf_area_reached(struct rf_target *t, uint64_t area);
+/* rf_claim_read() there; o NULL: rf_claim_look(). */
+void rf_claim_now(struct rf_target *t, uint32_t volume, const struct rf_owner *o,
+		  bool need_open, struct rf_claim_read *out);
 
 /* key_file.c. Before nbdkit changes its user: 0 or -errno with a line in err. After that: 0, or
  * -1 when the file is another user's. Then rf_conn_parse() with the keys that are in it now. */
@@ -135,7 +147,7 @@ struct rf_latch_view rf_volume_view(struct rf_volume *v);
 void rf_volume_ask(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 		   struct rf_claim_read *r);
 /* Which epochs those are, as far as a read tells. */
-void rf_volume_learn(struct rf_target *t, struct rf_volume *v, const struct rf_claim_read *r);
+void rf_volume_learn(struct rf_volume *v, const struct rf_claim_read *r);
 
 /* data.c: 0 or -errno; -ESHUTDOWN = fenced. offset is within the device of the export. */
 int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset);

@@ -33,7 +33,7 @@ static void put_area(struct text *t, const struct rf_area *a)
 
 	line(t, "stat=1\narea=");
 	for (i = 0; i < RF_UUID_BYTES; i++)
-		line(t, "%02x", a->id.area[i]);
+		line(t, "%02x", a->origin[i]);
 	line(t, "\n");
 }
 
@@ -68,17 +68,17 @@ static void put_disk(struct text *t, struct rf_target *target, struct rf_volume 
 
 	/* asked every few seconds: if the start found the disks unreadable, look again */
 	if (asks->epoch)
-		rf_claim_read(&target->area, v->number, asks, false, &r);
+		rf_claim_now(target, v->number, asks, false, &r);
 	else if (idle || atomic_load(&v->before_start) == UINT64_MAX)
-		rf_claim_look(&target->area, v->number, &r);
+		rf_claim_now(target, v->number, NULL, false, &r);
 	else
 		return;
-	rf_volume_learn(target, v, &r);
+	rf_volume_learn(v, &r);
 	if (asks->epoch)
 		line(t, "disk_says=%s\n", answers[r.answer]);
 	else if (!idle)
 		return;
-	if (r.disks_read < rf_area_majority(&target->area))
+	if (r.disks_read < r.majority)
 		return;
 	if (r.sector_state)
 		line(t,
@@ -120,6 +120,8 @@ void rf_stat_text(struct rf_target *target, struct rf_volume *v, const struct rf
 	put_area(&t, &target->area);
 	put_owner(&t, v);
 	put_lost(&t, target, v);
+	if (!asks->epoch && asks->incarnation) /* RF_FENCE_PREPARE, RF_FENCE_MOVE */
+		line(&t, "reaches=%d\n", rf_area_reached(target, asks->incarnation));
 	put_disk(&t, target, v, asks);
 	line(&t, "connections=%u\nadmitted=%llu\n", atomic_load(&v->connections),
 	     atomic_load(&v->admitted));

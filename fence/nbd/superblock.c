@@ -63,6 +63,9 @@ void rf_superblock_geometry(const struct rf_disk_superblock *sb, struct rf_area 
 	memset(a, 0, sizeof(*a));
 	memcpy(a->id.cluster, sb->h.cluster, RF_UUID_BYTES);
 	memcpy(a->id.area, sb->h.area, RF_UUID_BYTES);
+	memcpy(a->origin,
+	       rf_get64(sb->incompat) & RF_INCOMPAT_CHANGED ? sb->origin : sb->h.area,
+	       RF_UUID_BYTES);
 	a->id.nodes = rf_get16(sb->nodes);
 	a->id.stride_bytes = rf_get32(sb->stride_bytes);
 	a->sector_bytes = rf_get32(sb->sector_bytes);
@@ -70,6 +73,7 @@ void rf_superblock_geometry(const struct rf_disk_superblock *sb, struct rf_area 
 	a->history = rf_get16(sb->history);
 	a->state_strides = rf_get16(sb->state_strides);
 	a->disk_count = sb->disk_count;
+	a->changes = rf_get32(sb->changes);
 	a->strides = rf_get64(sb->area_strides);
 }
 

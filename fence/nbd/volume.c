@@ -68,7 +68,8 @@ static int descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_d
 			unreadable++;
 			continue;
 		}
-		if (strcmp(out->name, v->name))
+		if (strcmp(out->name, v->name) &&
+		    strncmp(out->former_name, v->name, RF_NAME_BYTES))
 			continue;
 		v->number = n;
 		return 0;
@@ -215,27 +216,27 @@ static int open_devices(struct rf_target *t, struct rf_volume *v,
  * state-dir remembers that it ended. A record that cannot be read may name any epoch, so
  * the bound waits until none is left.
  */
-static void set_bound(struct rf_target *t, struct rf_volume *v, const struct rf_claim_read *r)
+static void set_bound(struct rf_volume *v, const struct rf_claim_read *r)
 {
 	uint64_t newest = r->highest_instance > r->highest_decided ? r->highest_instance
 								   : r->highest_decided;
 
-	if (r->disks_whole >= rf_area_majority(&t->area))
+	if (r->disks_whole && r->disks_whole >= r->majority)
 		atomic_store(&v->before_start, newest);
 }
 
-void rf_volume_learn(struct rf_target *t, struct rf_volume *v, const struct rf_claim_read *r)
+void rf_volume_learn(struct rf_volume *v, const struct rf_claim_read *r)
 {
 	if (atomic_load(&v->before_start) == UINT64_MAX)
-		set_bound(t, v, r);
+		set_bound(v, r);
 }
 
 /* One read for all that it tells: whoever waits for it has a limit of its own. */
 void rf_volume_ask(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 		   struct rf_claim_read *r)
 {
-	rf_claim_read(&t->area, v->number, o, o->epoch <= atomic_load(&v->before_start), r);
-	rf_volume_learn(t, v, r);
+	rf_claim_now(t, v->number, o, o->epoch <= atomic_load(&v->before_start), r);
+	rf_volume_learn(v, r);
 }
 
 static int recall(const struct rf_target *t, const struct rf_volume *v,
@@ -275,7 +276,7 @@ static int set_floor(struct rf_target *t, struct rf_volume *v, char *err, size_t
 		rf_claim_look(&t->area, v->number, &r);
 	t->silent = r.disks_read < rf_area_majority(&t->area);
 	atomic_store(&v->before_start, UINT64_MAX);
-	set_bound(t, v, &r);
+	set_bound(v, &r);
 	view.owner.epoch = r.highest_decided;
 	if (served.epoch > view.owner.epoch)
 		view.owner.epoch = served.epoch;

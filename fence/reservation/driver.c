@@ -244,6 +244,12 @@ static void pr_serve(void *state, const struct rf_fence_request *q,
 		return;
 	}
 	switch (q->verb) {
+	case RF_FENCE_PREPARE: /* its keys name no area */
+	case RF_FENCE_MOVE:
+		if (q->deadline_ns)
+			r->pr.grace_ms = (uint32_t)(q->deadline_ns / 1000000);
+		reply->result = RF_FENCE_OK;
+		return;
 	case RF_FENCE_STATUS:
 		status(r, reply);
 		return;

@@ -71,6 +71,7 @@ static void parse_line(struct report *r, const char *line)
 	sscanf(line, "epoch=%" SCNu64, &r->epoch);
 	sscanf(line, "node=%" SCNu32, &r->node);
 	sscanf(line, "devices=%" SCNu32, &r->devices);
+	sscanf(line, "reaches=%" SCNu32, &r->reaches);
 	sscanf(line, "incarnation=%" SCNx64, &r->incarnation);
 	sscanf(line, "lost_writes=%47[^\n]", r->lost);
 	sscanf(line, "disk_says=%15[a-z]", r->says);
@@ -251,4 +252,25 @@ void rf_target_explain(struct target *t, struct rf_link *l, const struct rf_conn
 			      " of node %" PRIu32 "; its log names the reason",
 			      (uint64_t)c->epoch, r.state, r.epoch, r.node);
 	}
+}
+
+void rf_target_reaches(struct target *t, uint64_t area, struct rf_fence_reply *reply)
+{
+	const struct rf_conn about = {.incarnation = area};
+	enum rf_link_result rc;
+	struct rf_link l;
+	struct report r;
+
+	rf_target_begin(t, &l, true);
+	rc = rf_target_dial(t, &l);
+	if (rc == RF_LINK_OK)
+		rc = read_report(t, &l, &about, &r);
+	if (rc != RF_LINK_OK)
+		rf_target_failed(reply, &l, rc);
+	else if (r.reaches)
+		reply->result = RF_FENCE_OK;
+	else
+		rf_reply_text(reply, "the target cannot open the new quorum disks (see its "
+				     "log), or its plugin is too old to follow a change");
+	rf_link_drop(&l);
 }

@@ -266,6 +266,10 @@ static void target_serve(void *state, const struct rf_fence_request *q,
 	case RF_FENCE_REVOKE:
 		revoke_epoch(t, q, reply);
 		break;
+	case RF_FENCE_PREPARE:
+	case RF_FENCE_MOVE:
+		rf_target_reaches(t, q->incarnation, reply);
+		break;
 	case RF_FENCE_VERIFY:
 	case RF_FENCE_STATUS:
 		verify(t, q, reply);

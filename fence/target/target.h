@@ -50,6 +50,7 @@ struct report {
 	char state[16], lost[48];
 	uint64_t epoch, incarnation;
 	uint32_t node, devices;
+	uint32_t reaches; /* the area that it was asked about */
 	/* of the quorum disk; says: about the epoch in whose name it was asked */
 	char says[16];
 	bool disk_known;
@@ -72,6 +73,8 @@ enum rf_link_result rf_target_read(struct target *t, struct report *r, struct rf
 /* The same by one of its own. */
 enum rf_link_result rf_target_report(struct target *t, bool yield, struct report *r,
 				     struct rf_link *l);
+/* Has the target found the area with this rf_uuid_short()? It follows there when it may. */
+void rf_target_reaches(struct target *t, uint64_t area, struct rf_fence_reply *reply);
 /* Nothing was refused, but it did not work either. */
 void rf_target_failed(struct rf_fence_reply *reply, const struct rf_link *l,
 		      enum rf_link_result rc);

@@ -45,7 +45,12 @@ enum rf_fence_verb {
 	RF_FENCE_VERIFY = 4,
 	/* Report counters and a line of text. */
 	RF_FENCE_STATUS = 5,
-	RF_FENCE_VERB_LAST = 5,
+	RF_FENCE_VERB_LAST = 5, /* of those about a leadership */
+	/* Could it follow to the successor of the area? `incarnation`: its rf_uuid_short(). */
+	RF_FENCE_PREPARE = 6,
+	/* That one is founded: what is open stays so, and reads there. `deadline_ns`: its
+	   grace; `epoch`: grant-ms of a chain in the upper half, evict-ms in the lower. */
+	RF_FENCE_MOVE = 7,
 };
 
 enum rf_fence_result {

@@ -46,7 +46,9 @@
  * (empty ones too), discards, write-zeroes, secure erases. A write that was
  * admitted and completes after the deadline, or after the gate was shut, fails.
  * Passthrough ioctls never pass. Suspending the device shuts an open gate once
- * everything has drained, and fails what was held.
+ * everything has drained, and fails what was held. Since 1.2 the table that is resumed
+ * next goes on with its epoch and deadline, if it differs in the area but not in data, node,
+ * volume or cluster, and no revoke came between.
  *
  * Messages (`dmsetup message DEVICE 0 …`)
  *
@@ -71,6 +73,8 @@
  *	with how many are left. Only "drained" is a proof.
  *   check
  *	Read the claim region now, in any state. Returns at once; see `checks`.
+ *   movable
+ *	Does nothing. EINVAL before 1.2.
  *
  * Status (`dmsetup status`), words KEY=VALUE in this order; more may follow:
  *
@@ -100,7 +104,7 @@
 #define RF_GATE_TARGET "ringfence"
 #define RF_GATE_MODULE "dm-ringfence"
 #define RF_GATE_VERSION_MAJOR 1
-#define RF_GATE_VERSION_MINOR 1
+#define RF_GATE_VERSION_MINOR 2
 #define RF_GATE_VERSION_PATCH 0
 
 /* Words before the regions: DEVICE … HOLD_MS, DISKS. */
@@ -127,6 +131,7 @@
 #define RF_GATE_GRANT "grant"
 #define RF_GATE_REVOKE "revoke"
 #define RF_GATE_CHECK "check"
+#define RF_GATE_MOVABLE "movable"
 #define RF_GATE_REVOKE_WAIT_MS 1000u
 #define RF_GATE_REVOKE_WAIT_MS_MAX 10000u
 #define RF_GATE_DRAINED "drained"

@@ -10,7 +10,7 @@ FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_na
 FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
 # A fuzzer's sources and libraries, by its name.
-FUZZ_CODEC := daemon/format/codec_disk.c daemon/format/codec_super.c daemon/format/codec_wire.c daemon/format/utf8.c \
+FUZZ_CODEC := daemon/format/change.c daemon/format/codec_disk.c daemon/format/codec_super.c daemon/format/codec_wire.c daemon/format/utf8.c \
 	daemon/format/fields.c daemon/format/crc32c.c daemon/format/data_end.c daemon/format/fenced.c daemon/format/former_end.c \
 	daemon/format/geometry.c daemon/format/timing.c
 FUZZ_SRC_fuzz_config := $(addprefix daemon/config/,check.c complain.c config.c given.c keys.c typed.c value.c volumes.c) daemon/common/trusted.c $(FUZZ_CODEC)
@@ -26,7 +26,8 @@ FUZZ_SRC_fuzz_message := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_name := fence/key.c
 FUZZ_LIB_fuzz_name := -lsodium
 FUZZ_SRC_fuzz_plugin := fence/nbd/area.c fence/nbd/claimread.c fence/nbd/durable.c \
-	fence/nbd/latch.c fence/nbd/quorum.c fence/nbd/superblock.c daemon/common/former_area.c $(FUZZ_CODEC)
+	fence/nbd/latch.c fence/nbd/quorum.c fence/nbd/superblock.c daemon/common/former_area.c \
+	daemon/common/route.c daemon/common/site.c daemon/common/store.c $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_plugin := -Wl,--wrap=pthread_create
 FUZZ_SRC_fuzz_record := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_rows := daemon/area/state_payload.c daemon/format/utf8.c tools/lib/client.c

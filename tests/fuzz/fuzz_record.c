@@ -10,6 +10,7 @@
 #include "daemon/format/assert.h"
 #include "daemon/format/codec.h"
 #include "fuzz.h"
+#include "daemon/format/change.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)
 {
@@ -50,6 +51,25 @@ static void sign(uint8_t *r, uint16_t kind, uint32_t index)
 		}                                             \
 	} while (0)
 
+/* A seal is never a readable ballot; a notice that is understood is so again. */
+static void try_change(const void *record, const struct rf_area_id *area)
+{
+	static struct rf_disk_anchor anchor;
+	struct rf_notice n;
+	struct rf_ballot b;
+
+	if (rf_ballot_sealed(record, area, 0, 1, &b) &&
+	    rf_ballot_decode(record, area, 0, 1, &b) == RF_RECORD_OK)
+		__builtin_trap();
+	memcpy(&anchor.notice, record, RF_RECORD_BYTES);
+	memcpy(anchor.path, record, RF_RECORD_BYTES);
+	if (!rf_notice_decode(&anchor, &n))
+		return;
+	rf_notice_encode(&anchor, &n);
+	if (!rf_notice_decode(&anchor, &n))
+		__builtin_trap();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t record[RF_RECORD_BYTES] = {0};
@@ -89,5 +109,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 #define D8(o) rf_history_decode(record, &id, 0, 0, o)
 #define E8(b, i) rf_history_encode(b, &id, 0, 0, i)
 	TRY(rf_history, D8, E8);
+	try_change(record, &id);
 	return 0;
 }
