@@ -74,6 +74,18 @@ RF_DAEMON_SOURCES := \
 	daemon/area/open.c \
 	daemon/area/records.c \
 	daemon/area/superblock.c \
+	daemon/area/volumes.c \
+	daemon/area/copy.c \
+	daemon/area/legacy.c \
+	daemon/area/moved.c \
+	daemon/change/arrive.c \
+	daemon/change/cross.c \
+	daemon/change/scout.c \
+	daemon/change/watch.c \
+	daemon/restart/replace.c \
+	daemon/common/route.c \
+	daemon/common/site.c \
+	daemon/common/store.c \
 	daemon/common/former_area.c \
 	daemon/common/helper.c \
 	daemon/common/kernel.c \

@@ -22,6 +22,7 @@
 #include "refused.h"
 #include "unhealthy.h"
 #include "unheard.h"
+#include "daemon/change/change.h"
 
 #define JUDGE_NS 5000000000ull /* between two looks at the timings */
 /* Between two looks at a fence: its counters, and whether it answers at all. */
@@ -172,6 +173,10 @@ static void fence_answer(void *owner, uint32_t volume, const struct rf_fence_rep
 	struct managed *m = &d->managed[volume];
 	struct rf_event e = {.kind = RF_EV_FENCE};
 
+	if (r->verb > RF_FENCE_VERB_LAST) {
+		rf_change_fence_said(d, volume, r);
+		return;
+	}
 	rf_metrics_answer(&d->metrics->volume[volume], r);
 	rf_policy_answered(m, r->verb, r->result);
 	if (r->verb == RF_FENCE_STATUS) { /* for people: its failure decides nothing */

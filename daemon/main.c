@@ -44,6 +44,7 @@
 #include "service.h"
 #include "start.h"
 #include "unheard.h"
+#include "daemon/change/change.h"
 
 #define RR_PRIORITY 1
 #define LEAVE_LOOK_NS 200000000u
@@ -183,6 +184,8 @@ static void ready(struct rf_op *op, int res, bool more)
 	struct daemon *d = op->owner;
 	bool control = op == &on_loop.control;
 
+	if (control && !more && rf_change_holds_clients(op))
+		return;
 	if (res >= 0) {
 		if (control)
 			rf_control_ready(d->control);
@@ -372,6 +375,7 @@ static void attach(struct daemon *d)
 	rf_loop_poll(d->loop, &on_loop.hooks, rf_hooks_fd(d->hooks));
 	rf_loop_poll(d->loop, &on_loop.signal, d->signal_fd);
 	rf_fencers_attach(d);
+	rf_change_attach(d);
 	rf_reopen_attach(d);
 	rf_volume_device_attach(d);
 	rf_reload_attach(d);
@@ -445,6 +449,7 @@ int main(int argc, char **argv)
 	struct options o;
 	int code;
 
+	rf_replace_begin(argv);
 	parse(argc, argv, &o);
 	rf_log_open("", RF_LOG_INFO);
 	code = load(d, &o);
@@ -469,5 +474,6 @@ int main(int argc, char **argv)
 	rf_policy_stop(d);
 	end_lives(d);
 	end(d);
+	rf_change_catch_up(d);
 	return code;
 }

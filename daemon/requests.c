@@ -24,6 +24,7 @@
 #include "refused.h"
 #include "requests.h"
 #include "service.h"
+#include "daemon/change/change.h"
 
 static int find(void *world, const char *name)
 {
@@ -168,6 +169,8 @@ static void status(void *world, int volume, rf_control_row row, void *client)
 		struct rf_ctl_area r;
 
 		rf_status_area(&r, rf_node_core(p->node), &p->area.super, d->config.node, now);
+		if (r.joined)
+			rf_change_status(p, r.waiting, sizeof(r.waiting));
 		r.health = rf_health_of(p);
 		if (!row(client, &r, sizeof(r)))
 			return;

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
+#include <sys/mman.h>
 
 #include "changes.h"
 #include "daemon/common/clock.h"
@@ -38,6 +39,7 @@
 #include "start.h"
 #include "successor.h"
 #include "unhealthy.h"
+#include "daemon/change/change.h"
 
 #define LOOP_ENTRIES 256u
 
@@ -134,7 +136,8 @@ static int open_area(struct daemon *d, uint32_t index, bool *late, char *err, si
 	p->timer = (struct rf_timer){.fire = rf_events_wake, .owner = p};
 	rf_leader_state_look_open(p);
 	*err = 0;
-	rc = rf_area_open(&p->area, &d->config, index, err, err_bytes);
+	rc = rf_area_open_successor(&p->area, &d->config, index, rf_replaced_for(), err,
+				    err_bytes);
 	if (!rc)
 		return add_member(d, p);
 	free(p);
@@ -184,7 +187,7 @@ static int open_areas(struct daemon *d, const char *socket)
 static bool begin_incarnation(struct member *p, const char *socket)
 {
 	char err[512];
-	bool crashed = rf_crash_marker_begin(p->marker, socket, p->area.super.id.area,
+	bool crashed = rf_crash_marker_begin(p->marker, socket, rf_super_origin(&p->area.super),
 					     p->daemon->config.node, err, sizeof(err));
 
 	if (err[0])
@@ -202,8 +205,8 @@ static void recall_epochs(struct member *p, const char *socket, uint64_t *seen)
 	const struct rf_super *s = &p->area.super;
 	char err[512];
 
-	rf_seen_open(&p->seen, socket, s->id.area, p->daemon->config.node, s->volumes, err,
-		     sizeof(err));
+	rf_seen_open(&p->seen, socket, rf_super_origin(s), p->daemon->config.node, s->volumes,
+		     err, sizeof(err));
 	if (err[0])
 		rf_log(RF_LOG_WARNING,
 		       "%s: a later start will not notice a quorum disk that was put back",
@@ -211,7 +214,7 @@ static void recall_epochs(struct member *p, const char *socket, uint64_t *seen)
 	memcpy(seen, p->seen.epoch, sizeof(p->seen.epoch));
 	rf_seen_save(&p->seen);
 	for (uint32_t d = 0; d < s->disk_count && p->seen.lasting[0]; d++)
-		if (p->area.fd[d] >= 0 && p->area.offset[d])
+		if (p->area.fd[d] >= 0 && p->area.offset[d] && !s->changes)
 			rf_former_area_note(p->area.offset[d]);
 }
 
@@ -243,7 +246,7 @@ static int open_disks(struct member *p, struct iovec *memory)
 		.record_bytes = s->id.stride_bytes,
 		.small_bytes = 2 * s->id.stride_bytes,
 		/* one of a volume each for successor.c and health/last_hour.c */
-		.small = disks * (4 + s->id.nodes + 5 * volumes),
+		.small = disks * (5 + s->id.nodes + 5 * volumes),
 		.middle_bytes = (uint32_t)rf_geo_region_bytes(s),
 		.large_bytes = (uint32_t)rf_core_io_max(&cfg),
 		.write_bytes = write,
@@ -276,6 +279,7 @@ static int start_node(struct member *p, const char *socket, struct iovec *memory
 	cfg.crashed = begin_incarnation(p, socket);
 	recall_epochs(p, socket, cfg.seen);
 	cfg.priority = rf_settings_priority(p);
+	cfg.old = p->old;
 	for (uint32_t i = 0; i < s->volumes; i++) {
 		uint32_t volume = p->config_of[i];
 
@@ -290,6 +294,9 @@ static int start_node(struct member *p, const char *socket, struct iovec *memory
 	room = calloc(1, rf_node_bytes(&cfg));
 	if (!room || open_disks(p, memory) != 0)
 		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
+	/* a direct read during the fork of a scout could end in its copy: open(2), O_DIRECT */
+	if (d->restart && madvise(memory->iov_base, memory->iov_len, MADV_DONTFORK) != 0)
+		return rf_give_up(RF_EXIT_AGAIN, "disk buffers cannot be kept from children");
 	rf_ports_get(p, &ports);
 	if (rf_seal_area(d->seal, s->id.area, d->config.node, s->id.nodes) != 0)
 		return rf_give_up(RF_EXIT_CONFIG, "too many areas");
@@ -323,6 +330,8 @@ static int start_helpers(struct daemon *d, const char *config_path)
 
 	if (!code)
 		code = rf_restart_begin(d);
+	if (!code && !d->leaving)
+		rf_change_arrive(d, config_path);
 	return code || d->leaving ? code : rf_fencers_start(d, &rf_events_fencer_ops);
 }
 

@@ -6,8 +6,9 @@ RF_TOOL := \
 	$(addprefix tools/cluster/,cmd_events.c cmd_leader.c cmd_metrics.c cmd_nbd_name.c \
 		cmd_nodes.c cmd_rebalance.c cmd_reload.c cmd_resign.c cmd_run.c cmd_state.c cmd_status.c \
 		cmd_wait.c cmd_work.c control_client.c job.c prometheus.c status_json.c) \
+	$(addprefix tools/change/,cmd_change.c consent.c notice.c place.c show.c steps.c successor.c wish.c) \
 	tools/lib/client.c \
-	$(addprefix tools/disk/,cmd_dump.c cmd_probe.c cmd_slots.c cmd_watch.c \
+	$(addprefix tools/disk/,changed.c cmd_dump.c cmd_probe.c cmd_slots.c cmd_watch.c \
 		committed_state.c disk.c field.c locate.c merge.c watch_screen.c \
 		watch_view.c worker.c) \
 	$(addprefix tools/fencing/,cmd_fence.c cmd_maintenance.c mailbox.c node_alive.c \
@@ -23,8 +24,8 @@ RF_TOOL := \
 		cmd_timing.c cmd_tune.c cmd_wipe.c device_stack.c doctor_disk.c doctor_fence.c doctor_finding.c doctor_firewall.c \
 		doctor_host.c doctor_net.c doctor_reservation.c flight_note.c format_default.c \
 		format_plan.c format_refuse.c format_write.c measure.c needless.c nft_packet.c proposal.c) \
-	$(addprefix daemon/area/,device_id.c device_name.c devices.c open.c records.c superblock.c) \
-	$(addprefix daemon/common/,former_area.c helper.c kernel.c process_tree.c sysfs.c trusted.c uevents.c) \
+	$(addprefix daemon/area/,copy.c device_id.c device_name.c devices.c legacy.c moved.c open.c records.c superblock.c volumes.c) \
+	$(addprefix daemon/common/,former_area.c helper.c kernel.c process_tree.c route.c site.c store.c sysfs.c trusted.c uevents.c) \
 	$(addprefix daemon/config/,check.c complain.c config.c fence_args.c given.c keys.c typed.c value.c volumes.c) \
 	$(addprefix daemon/io/,ring_refused.c vmgen.c) \
 	$(addprefix daemon/log/,journal.c log.c)

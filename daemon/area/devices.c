@@ -83,3 +83,13 @@ int rf_area_volume_devices(const struct rf_config *c, const struct rf_config_vol
 	}
 	return rc;
 }
+
+const char *rf_area_reserved(const struct rf_config *c, int fd)
+{
+	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
+		for (uint32_t i = 0;
+		     i < v->devices && rf_config_fence(v, RF_FENCE_AT_RESERVATION); i++)
+			if (same_device(fd, rf_config_device(c, v, i)))
+				return v->name;
+	return NULL;
+}

@@ -13,4 +13,7 @@
 int rf_area_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
 			   const struct rf_volume_desc *desc, char *err, size_t err_bytes);
 
+/* The volume that reserves this device, which only its leader can write then; or NULL. */
+const char *rf_area_reserved(const struct rf_config *c, int fd);
+
 #endif

@@ -13,7 +13,6 @@
 #include "open.h"
 #include "daemon/format/timing.h"
 #include "device_id.h"
-#include "devices.h"
 #include "daemon/log/log.h"
 #include "ringfence/error.h"
 #include "superblock.h"
@@ -53,7 +52,10 @@ static int check_disk(const struct rf_config *c, const char *path, int fd,
 			"%s: belongs to cluster '%s', the configuration says '%s': wrong "
 			"device, or a LUN of another cluster",
 			path, s->cluster_name, c->cluster);
-	if (base != s->area_offset_bytes)
+	/* a quorum export shows a changed area alone, wherever that lies */
+	if (base != s->area_offset_bytes &&
+	    !(s->changes && !base &&
+	      rf_device_bytes(fd) == s->area_strides * s->id.stride_bytes))
 		return rf_area_refuse(
 			m, -EMEDIUMTYPE,
 			"%s: the area was made for offset %llu of its device and lies at "
@@ -86,6 +88,8 @@ static int same_area(const char *path, const struct rf_super *a, const struct rf
 	x.area_offset_bytes = y.area_offset_bytes = 0;
 	x.place = y.place = 0;
 	x.seq = y.seq = 0;
+	x.incompat |= RF_INCOMPAT_MOVED;
+	y.incompat |= RF_INCOMPAT_MOVED;
 	memset(x.device_id, 0, sizeof(x.device_id));
 	memset(y.device_id, 0, sizeof(y.device_id));
 	if (memcmp(x.id.area, y.id.area, RF_UUID_BYTES) != 0)
@@ -103,6 +107,7 @@ static int same_area(const char *path, const struct rf_super *a, const struct rf
 /* What was found under a path. */
 struct found {
 	int fd;
+	bool changed; /* it has a superblock with an incompat bit */
 	struct rf_super super;
 	uint64_t base;
 	uint64_t seq; /* the higher one of its two superblocks */
@@ -147,20 +152,47 @@ static bool no_medium(int fd)
 	return fstat(fd, &st) == 0 && S_ISBLK(st.st_mode) && !rf_device_bytes(fd);
 }
 
+/* What is found first on a changed disk may be an earlier area. */
+static int find_changed(const struct rf_area *a, const char *path, const struct rf_super *known,
+			struct found *f, struct rf_area_message *m)
+{
+	const uint8_t *wanted = known ? known->id.area : a->routed ? a->where.area : NULL;
+
+	if ((wanted && rf_uuid_same(wanted, f->super.id.area)) ||
+	    (a->routed && rf_site_locate(f->fd, &a->where, &f->super, &f->base)) ||
+	    (!f->super.incompat && !a->routed))
+		return 0;
+	if (a->routed)
+		return rf_area_refuse(
+			m, -ESTALE,
+			"%s: no quorum disk of this area any more: see `ringfence change %s`",
+			path, path);
+	if (!known && rf_site_stands_alone(f->fd, &f->super, f->base))
+		return 0;
+	return rf_area_refuse(m, -EBADMSG,
+			      "%s: its area was changed, and the notice of that is lost: name "
+			      "the disks that it has now in `area`",
+			      path);
+}
+
 /* known: the superblock of a disk of the same area, or NULL. was: see rf_super_find(). flags:
  * to open it with. */
-static int find_disk(const struct rf_config *c, const char *path, int flags,
-		     const struct rf_super *known, uint64_t was, struct found *f,
+static int find_disk(const struct rf_area *a, const struct rf_config *c, const char *path,
+		     int flags, const struct rf_super *known, uint64_t was, struct found *f,
 		     struct rf_area_message *m)
 {
 	int rc;
 
+	f->changed = false;
 	f->fd = open(path, flags | O_DIRECT | O_CLOEXEC);
 	if (f->fd < 0)
 		return rf_area_refuse(m, -errno, "%s: cannot be opened: %s", path,
 				      rf_error_text(errno));
 	rc = no_medium(f->fd) ? rf_area_refuse(m, -ENXIO, "%s: has no medium (0 bytes)", path)
 			      : rf_super_find(f->fd, path, known, was, &f->super, &f->base, m);
+	f->changed = !rc && f->super.incompat;
+	if (!rc)
+		rc = find_changed(a, path, known, f, m);
 	if (!rc)
 		rc = check_disk(c, path, f->fd, &f->super, f->base, m);
 	if (!rc && known)
@@ -172,14 +204,14 @@ static int find_disk(const struct rf_config *c, const char *path, int flags,
 	return rc;
 }
 
-static int take_disk(struct rf_area *a, const struct rf_config *c, uint32_t index,
-		     uint32_t path, uint32_t *good, struct found *f, struct rf_area_message *m)
+static int take_disk(struct rf_area *a, const struct rf_config *c, uint32_t path,
+		     uint32_t *good, struct found *f, struct rf_area_message *m)
 {
-	const char *name = c->area[index].disk[path];
+	const char *name = a->disks.disk[path];
 	uint32_t disk;
 	int rc;
 
-	rc = find_disk(c, name, O_RDWR, *good ? &a->super : NULL, 0, f, m);
+	rc = find_disk(a, c, name, O_RDWR, *good ? &a->super : NULL, 0, f, m);
 	if (rc)
 		return rc;
 	disk = f->super.disk_index;
@@ -198,8 +230,8 @@ static int take_disk(struct rf_area *a, const struct rf_config *c, uint32_t inde
 }
 
 /* Once all are known: those that were replaced are none. */
-static void drop_replaced(struct rf_area *a, const struct rf_config *c, uint32_t index,
-			  const struct found *found, uint32_t *good, struct rf_area_message *m)
+static void drop_replaced(struct rf_area *a, const struct found *found, uint32_t *good,
+			  struct rf_area_message *m)
 {
 	uint64_t newest = 0;
 
@@ -207,8 +239,8 @@ static void drop_replaced(struct rf_area *a, const struct rf_config *c, uint32_t
 		if (a->fd[d] >= 0 && found[a->path[d]].super.seq > newest)
 			newest = found[a->path[d]].super.seq;
 	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
-		if (a->fd[d] < 0 || !check_replaced(&found[a->path[d]],
-						    c->area[index].disk[a->path[d]], newest, m))
+		if (a->fd[d] < 0 ||
+		    !check_replaced(&found[a->path[d]], a->disks.disk[a->path[d]], newest, m))
 			continue;
 		rf_log(RF_LOG_WARNING, "disk-missing: %s", m->text);
 		close(a->fd[d]);
@@ -227,18 +259,17 @@ static uint64_t was_at(const struct rf_area *a, uint32_t path)
 	return 0;
 }
 
-int rf_area_find(const struct rf_area *a, const struct rf_config *c, uint32_t index,
-		 uint32_t path, uint64_t newest, struct rf_area_disk *disk, char *err,
-		 size_t err_bytes)
+int rf_area_find(const struct rf_area *a, const struct rf_config *c, uint32_t path,
+		 uint64_t newest, struct rf_area_disk *disk, char *err, size_t err_bytes)
 {
 	struct rf_area_message m = {err, err_bytes};
-	const char *name = c->area[index].disk[path];
+	const char *name = a->disks.disk[path];
 	struct found f;
 	int rc;
 
 	/* udev takes every end of writing for a change, and probes the device */
-	rc = find_disk(c, name, disk->use ? O_RDWR : O_RDONLY, &a->super, was_at(a, path), &f,
-		       &m);
+	rc = find_disk(a, c, name, disk->use ? O_RDWR : O_RDONLY, &a->super, was_at(a, path),
+		       &f, &m);
 	if (rc)
 		return rc;
 	rc = check_replaced(&f, name, newest, &m);
@@ -253,102 +284,22 @@ int rf_area_find(const struct rf_area *a, const struct rf_config *c, uint32_t in
 	return rc;
 }
 
-/* ---- volumes ---- */
-
-static bool read_volume(const struct rf_area *a, uint32_t d, uint32_t v, uint8_t *buffer,
-			struct rf_volume_desc *desc)
-{
-	off_t at = (off_t)(a->offset[d] + rf_geo_volume(&a->super, v));
-
-	return a->fd[d] >= 0 &&
-	       pread(a->fd[d], buffer, RF_STRIDE_MIN, at) == (ssize_t)RF_STRIDE_MIN &&
-	       rf_volume_decode(buffer, &a->super.id, v, desc) == RF_RECORD_OK;
-}
-
-static bool is_lost(const struct rf_area *a, uint32_t v, uint8_t *buffer)
-{
-	struct rf_volume_desc desc;
-
-	for (uint32_t d = 0; d < a->super.disk_count; d++)
-		if (read_volume(a, d, v, buffer, &desc))
-			return false;
-	return true;
-}
-
-static int no_volume(const struct rf_area *a, const char *disk, const char *name,
-		     uint8_t *buffer, struct rf_area_message *m)
-{
-	for (uint32_t v = 0; v < a->super.volumes; v++)
-		if (is_lost(a, v, buffer))
-			return rf_area_refuse(
-				m, -ESRCH,
-				"%s: no readable volume '%s' in this area, and the "
-				"descriptor of volume %u is lost: if it is that one, "
-				"`ringfence repair --name %u=%s %s`",
-				disk, name, v, v, name, disk);
-	return rf_area_refuse(
-		m, -ESRCH,
-		"%s: no volume '%s' in this area; `ringfence dump` lists what is there", disk,
-		name);
-}
-
-/* On any disk: descriptors are written by `format` only, so copies are equal. */
-static bool find_volume(const struct rf_area *a, const char *name, uint8_t *buffer,
-			uint32_t *number, struct rf_volume_desc *desc)
-{
-	for (uint32_t v = 0; v < a->super.volumes; v++)
-		for (uint32_t d = 0; d < a->super.disk_count; d++)
-			if (read_volume(a, d, v, buffer, desc) &&
-			    strcmp(desc->name, name) == 0) {
-				*number = v;
-				return true;
-			}
-	return false;
-}
-
-/* One that cannot be opened is not judged here: with a fence at the target this host may not
- * have it at all, and else it may come. */
-static int check_device(const struct rf_config *c, const struct rf_config_volume *v,
-			const struct rf_volume_desc *desc, struct rf_area_message *m)
-{
-	if (!v->device[0] || (!desc->device_id[0] && v->devices == 1) ||
-	    rf_area_volume_devices(c, v, desc, m->text, m->bytes) != -EMEDIUMTYPE)
-		return 0;
-	return -EMEDIUMTYPE;
-}
-
-static int find_volumes(struct rf_area *a, const struct rf_config *c, uint32_t index,
-			struct rf_area_message *m)
-{
-	uint8_t *buffer = aligned_alloc(RF_STRIDE_MIN, RF_STRIDE_MIN);
-	int rc = buffer ? 0 : rf_area_refuse(m, -ENOMEM, "out of memory");
-
-	for (uint32_t i = 0; i < c->volumes && !rc; i++) {
-		a->number[i] = UINT32_MAX;
-		if (c->volume[i].area == index &&
-		    !find_volume(a, c->volume[i].name, buffer, &a->number[i], &a->desc[i]))
-			rc = no_volume(a, c->area[index].disk[0], c->volume[i].name, buffer, m);
-		else if (c->volume[i].area == index)
-			rc = check_device(c, &c->volume[i], &a->desc[i], m);
-	}
-	free(buffer);
-	return rc;
-}
-
 /* ---- the area ---- */
 
-static int check_area(const struct rf_config *c, uint32_t index, const struct rf_super *s,
+static int check_area(const struct rf_area *a, const struct rf_config *c, uint32_t index,
 		      struct rf_area_message *m)
 {
-	if (c->area[index].disks != s->disk_count)
+	const struct rf_super *s = &a->super;
+
+	if (a->disks.disks != s->disk_count)
 		return rf_area_refuse(
 			m, -EINVAL,
 			"%s: the area has %u quorum disks, the configuration names %u",
-			c->area[index].disk[0], s->disk_count, c->area[index].disks);
+			a->disks.disk[0], s->disk_count, a->disks.disks);
 	if (c->node > s->id.nodes)
 		return rf_area_refuse(m, -EINVAL,
 				      "node-id %u: the area on %s was made for nodes 1 to %u",
-				      c->node, c->area[index].disk[0], s->id.nodes);
+				      c->node, a->disks.disk[0], s->id.nodes);
 	return rf_config_compare(c, index, s, m->text, m->bytes);
 }
 
@@ -391,8 +342,9 @@ static void note_missing(struct missing *x, int rc, const char *text)
 	x->rc = rc;
 }
 
-int rf_area_open(struct rf_area *a, const struct rf_config *c, uint32_t index, char *err,
-		 size_t err_bytes)
+/* -EXDEV: it was changed, and notices have not been followed yet. */
+static int open_disks(struct rf_area *a, const struct rf_config *c, uint32_t index,
+		      bool followed, char *err, size_t err_bytes)
 {
 	struct rf_area_message m = {err, err_bytes};
 	struct found found[RF_DISKS_MAX];
@@ -400,30 +352,53 @@ int rf_area_open(struct rf_area *a, const struct rf_config *c, uint32_t index, c
 	uint32_t good = 0;
 	int rc = 0;
 
-	memset(a, 0, sizeof(*a));
 	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
 		a->fd[d] = -1;
 		a->path[d] = UINT32_MAX;
 	}
-	for (uint32_t d = 0; d < c->area[index].disks && !rc; d++) {
-		rc = take_disk(a, c, index, d, &good, &found[d], &m);
+	for (uint32_t d = 0; d < a->disks.disks && !rc; d++) {
+		rc = take_disk(a, c, d, &good, &found[d], &m);
+		if (found[d].changed && !followed) {
+			rf_area_close(a);
+			return -EXDEV;
+		}
 		/* a disk that is missing is tolerated in a set, a wrong one is not */
-		if (rc && rc != -EMEDIUMTYPE && c->area[index].disks > 1) {
+		if (rc && rc != -EMEDIUMTYPE && a->disks.disks > 1) {
 			note_missing(&missing, rc, err);
 			rc = 0;
 		}
 	}
 	if (!rc)
-		drop_replaced(a, c, index, found, &good, &m);
-	if (!rc && good < c->area[index].disks / 2 + 1)
+		drop_replaced(a, found, &good, &m);
+	if (!rc && good < a->disks.disks / 2 + 1)
 		rc = missing.rc ? rf_area_refuse(&m, missing.rc, "%s", missing.text) : -ESTALE;
 	if (!rc)
-		rc = check_area(c, index, &a->super, &m);
+		rc = check_area(a, c, index, &m);
 	if (!rc)
-		rc = find_volumes(a, c, index, &m);
+		rc = rf_area_find_volumes(a, c, index, &m);
 	if (rc)
 		rf_area_close(a);
 	return rc == -ENOMEDIUM ? -EBADMSG : rc;
+}
+
+int rf_area_open_successor(struct rf_area *a, const struct rf_config *c, uint32_t index,
+			   uint64_t successor, char *err, size_t err_bytes)
+{
+	int rc;
+
+	memset(a, 0, sizeof(*a));
+	a->disks = c->area[index];
+	rc = successor ? -EXDEV : open_disks(a, c, index, false, err, err_bytes);
+	if (rc != -EXDEV)
+		return rc;
+	rc = rf_area_follow(a, successor, err, err_bytes);
+	return rc ? rc : open_disks(a, c, index, true, err, err_bytes);
+}
+
+int rf_area_open(struct rf_area *a, const struct rf_config *c, uint32_t index, char *err,
+		 size_t err_bytes)
+{
+	return rf_area_open_successor(a, c, index, 0, err, err_bytes);
 }
 
 void rf_area_close(struct rf_area *a)

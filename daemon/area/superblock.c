@@ -83,12 +83,13 @@ static enum rf_record_verdict search_copy(int fd, struct rf_super *s, uint64_t *
 
 		for (size_t i = 0; v && i + RF_RECORD_BYTES <= n; i += RF_STRIDE_MIN)
 			if (rf_super_decode(chunk + i, s) == RF_RECORD_OK &&
-			    !s->area_offset_bytes && rf_geo_copy(s) == at + i)
+			    (!s->area_offset_bytes || s->changes) &&
+			    s->area_offset_bytes + rf_geo_copy(s) == at + i)
 				v = RF_RECORD_OK;
 		if (!n)
 			break;
 	}
-	*base = 0;
+	*base = v ? 0 : s->area_offset_bytes;
 	free(chunk);
 	return v;
 }

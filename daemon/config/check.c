@@ -442,7 +442,7 @@ int rf_config_compare(const struct rf_config *c, uint32_t area, const struct rf_
 			 c->file[0], c->node, disk, s->id.nodes);
 		return -EINVAL;
 	}
-	if (c->area[area].disks != s->disk_count) {
+	if (c->area[area].disks != s->disk_count && !s->incompat) {
 		snprintf(
 			err, err_bytes,
 			"%s: the area of %s has %u quorum disks here, but %u on the disk: name "

@@ -41,7 +41,7 @@ void rf_fence_args_driver(struct rf_fence_args *a, const struct rf_config *c,
 	if (f->takes & RF_TAKES_GRACE)
 		rf_fence_arg(a, "grace-ms=%u", area->timing.grace_ms);
 	for (unsigned i = 0; i < RF_UUID_BYTES; i++)
-		snprintf(id + 2 * i, 3, "%02x", area->id.area[i]);
+		snprintf(id + 2 * i, 3, "%02x", rf_super_origin(area)[i]);
 	rf_fence_arg(a, "area=%s", id);
 	rf_fence_arg(a, "volume=%u", number);
 	rf_fence_arg(a, "node=%u", c->node);

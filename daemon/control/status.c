@@ -69,7 +69,7 @@ void rf_status_area(struct rf_ctl_area *row, const struct rf_core *core,
 	row->h.kind = RF_CTL_ROW_AREA;
 	text(row->cluster, sizeof(row->cluster), super->cluster_name);
 	memcpy(row->cluster_uuid, super->id.cluster, RF_UUID_BYTES);
-	memcpy(row->area_uuid, super->id.area, RF_UUID_BYTES);
+	memcpy(row->area_uuid, rf_super_origin(super), RF_UUID_BYTES);
 	row->incarnation = self.incarnation;
 	row->generation = self.generation;
 	row->node = node;

@@ -26,7 +26,7 @@ static bool disk_rows(const struct member *p, rf_control_row row, void *client)
 
 		if (!text)
 			continue;
-		r = row_of(p, RF_CTL_UNKNOWN, p->daemon->config.area[p->index].disk[path]);
+		r = row_of(p, RF_CTL_UNKNOWN, p->area.disks.disk[path]);
 		for (uint32_t d = 0; d < p->area.super.disk_count; d++)
 			if (p->area.path[d] == path)
 				r.disk = d;

@@ -36,7 +36,7 @@ static void tell(struct member *p, const char *name, const char *what)
 	snprintf(ev.text, sizeof(ev.text), "%s node=%u silent_ms=%" PRIu64, name, ev.node,
 		 (uint64_t)(rf_heartbeat_age_ns(p) / RF_MS_NS));
 	rf_log(p->pulse_said ? RF_LOG_ERR : RF_LOG_INFO, "%s area=%s msg=\"%s\"", ev.text,
-	       p->daemon->config.area[p->index].disk[0], what);
+	       p->area.disks.disk[0], what);
 	rf_control_event(p->daemon->control, &ev);
 }
 

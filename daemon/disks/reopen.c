@@ -74,7 +74,7 @@ static void keep_epochs(struct member *p)
 		return;
 	}
 	/* forked before the node had begun */
-	rf_seen_open(&p->seen, p->daemon->socket, s->id.area, p->daemon->config.node,
+	rf_seen_open(&p->seen, p->daemon->socket, rf_super_origin(s), p->daemon->config.node,
 		     s->volumes, err, sizeof(err));
 	rf_seen_save(&p->seen);
 }
@@ -91,7 +91,7 @@ static void help(void *daemon, int socket)
 
 		memset(&f, 0, sizeof(f));
 		f.about = q;
-		f.rc = rf_area_find(&d->member[q.area]->area, &d->config, q.area, q.path,
+		f.rc = rf_area_find(&d->member[q.area]->area, &d->config, q.path,
 				    newest(&seen, q.area), &disk, f.text, sizeof(f.text));
 		f.disk = disk.disk;
 		f.offset = disk.offset;
@@ -242,7 +242,7 @@ void rf_reopen_try(struct member *p)
 
 static void take(struct rf_reopen *r, const struct found *f, int *fd)
 {
-	const char *path = r->daemon->config.area[f->about.area].disk[f->about.path];
+	const char *path = r->daemon->member[f->about.area]->area.disks.disk[f->about.path];
 	struct member *p = r->daemon->member[f->about.area];
 	uint32_t used = used_as(r, f->about.area, f->about.path);
 

@@ -22,7 +22,7 @@ const char *rf_scrub_device(const struct member *p, uint32_t disk)
 {
 	uint32_t path = p->area.path[disk];
 
-	return path == UINT32_MAX ? "" : p->daemon->config.area[p->index].disk[path];
+	return path == UINT32_MAX ? "" : p->area.disks.disk[path];
 }
 
 /* Only format writes these; else nobody does while nodes run. */

@@ -34,7 +34,7 @@ void rf_timing_monitor_took(struct member *p, uint64_t took_ns)
 static void tell(struct member *p, const char *name, const char *what)
 {
 	const struct rf_timing *t = &p->area.super.timing;
-	const char *disk = p->daemon->config.area[p->index].disk[0];
+	const char *disk = p->area.disks.disk[0];
 	struct rf_ctl_event ev = {.event = RF_CTL_EV_DECISION, .node = p->daemon->config.node};
 
 	snprintf(ev.text, sizeof(ev.text), "%s measured_ms=%u.%03u lease_ms=%u heartbeat_ms=%u",

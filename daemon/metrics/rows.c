@@ -141,7 +141,7 @@ static void put_about(struct table *t, const struct daemon *d, uint32_t volume)
 
 	rf_why_leaderless(&wait, d, volume);
 	put(t, RF_METRIC_WAITING, rf_waiting_word(wait.why), wait.why != RF_WAIT_NOTHING);
-	memcpy(t->area, s->id.area, sizeof(t->area));
+	memcpy(t->area, rf_super_origin(s), sizeof(t->area));
 	t->node = d->config.node;
 	put(t, RF_METRIC_VOLUME_INFO, s->cluster_name, 1);
 	t->node = 0;
@@ -302,7 +302,7 @@ static void put_quorum(struct table *t, const struct member *p, uint64_t now_ns)
 static void put_area(struct table *t, const struct member *p, const struct rf_metrics_area *a,
 		     uint64_t now_ns)
 {
-	memcpy(t->area, p->area.super.id.area, sizeof(t->area));
+	memcpy(t->area, rf_super_origin(&p->area.super), sizeof(t->area));
 	put_quorum(t, p, now_ns);
 	if (p->joined)
 		put(t, RF_METRIC_HEARTBEAT_AGE, "", rf_heartbeat_age_ns(p));

@@ -275,7 +275,7 @@ static void of_disk(struct rf_account *a, const struct member *p)
 	if (!self.disks_bad)
 		a->cause = health & RF_CTL_HEALTH_STILL ? "heartbeat" : "disk-errors";
 	if (p->area.path[disk] != UINT32_MAX)
-		device(a, p->daemon->config.area[p->index].disk[p->area.path[disk]]);
+		device(a, p->area.disks.disk[p->area.path[disk]]);
 	snprintf(
 		a->text, sizeof(a->text),
 		"quorum disk %s %s%s. Look at the device and its path, then `ringfence verify`",

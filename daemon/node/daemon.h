@@ -43,7 +43,9 @@ struct member {
 	uint64_t incarnation; /* the daemon's, or one that goes on from the last daemon: */
 	bool resuming;        /* then nobody is told anything until it does */
 	bool crashed;         /* the incarnation before it did not leave, or may not have */
-	bool left; /* nothing of it can land: its slot says FREE, or was never written */
+	bool left;    /* nothing of it can land: its slot says FREE, or was never written */
+	bool crosses; /* its life is still that of the predecessor of the area */
+	struct rf_old_leases old;
 	struct rf_seen seen;
 	char marker[RF_CRASH_MARKER_BYTES]; /* that it has not left yet */
 	uint32_t reason;                    /* of the halt, RF_CAUSE_* */

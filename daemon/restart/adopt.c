@@ -46,7 +46,7 @@ static bool daemon_lives(int fd)
 	getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &bytes);
 	if (who.uid != geteuid())
 		return true; /* nothing of another user's is taken */
-	daemon = pidfd_open(who.pid, 0);
+	daemon = who.pid == getpid() ? -1 : pidfd_open(who.pid, 0); /* replace.c */
 	if (daemon < 0)
 		return false;
 	lives = !rf_readable_by(daemon, rf_boot_ns() + DYING_NS);
@@ -124,6 +124,12 @@ static bool read_kept(struct adoption *a, int file)
 
 /* ---- what fits this configuration ---- */
 
+static bool succeeds(const struct member *p, const struct rf_kept_area *was)
+{
+	return p->area.arriving && rf_uuid_same(p->area.super.predecessor, was->id) &&
+	       was->volumes <= p->area.super.volumes;
+}
+
 static void match_areas(struct adoption *a, const struct rf_kept *mine)
 {
 	for (uint32_t i = 0; i < a->old->areas; i++) {
@@ -131,8 +137,9 @@ static void match_areas(struct adoption *a, const struct rf_kept *mine)
 
 		a->area[i] = NONE;
 		for (uint32_t k = 0; k < mine->areas; k++)
-			if (!memcmp(was->id, mine->area[k].id, RF_UUID_BYTES) &&
-			    was->volumes == mine->area[k].volumes)
+			if ((rf_uuid_same(was->id, mine->area[k].id) &&
+			     was->volumes == mine->area[k].volumes) ||
+			    succeeds(a->daemon->member[k], was))
 				a->area[i] = k;
 		a->taken.areas |= (uint32_t)(a->area[i] != NONE) << i;
 	}
@@ -179,7 +186,9 @@ static const char *choose(struct adoption *a, uint32_t version, int file)
 	a->taken.hooks = a->old->hooks_pending != 0;
 	if (a->taken.hooks && (!same || a->old->hooks_version != rf_hooks_version()))
 		return "hooks still run, for other volumes or of another release";
-	return a->taken.areas ? NULL : "none of its areas is configured any more";
+	return a->taken.areas ? NULL
+			      : "none of its areas is configured any more, or they have moved "
+				"without it";
 }
 
 /* ---- taking it ---- */
@@ -227,6 +236,16 @@ static void leave_behind(struct adoption *a, uint32_t i)
 	r->left_behind++;
 }
 
+static void take_life(struct adoption *a, uint32_t i)
+{
+	struct rf_life *life = rf_kept_life(a->daemon->restart->kept, a->area[i]);
+	struct member *p = a->daemon->member[a->area[i]];
+
+	memcpy(life, rf_kept_life(a->old, i), rf_life_bytes(a->old->area[i].volumes));
+	p->crosses = life->incarnation && succeeds(p, &a->old->area[i]);
+	life->resumable &= !p->crosses; /* until it has */
+}
+
 static void take(struct adoption *a)
 {
 	struct rf_restart *r = a->daemon->restart;
@@ -240,8 +259,7 @@ static void take(struct adoption *a)
 	for (uint32_t i = 0; i < old->areas; i++) {
 		r->area_was[i] = a->area[i];
 		if (a->area[i] != NONE)
-			memcpy(rf_kept_life(k, a->area[i]), rf_kept_life(old, i),
-			       rf_life_bytes(old->area[i].volumes));
+			take_life(a, i);
 	}
 	for (uint32_t i = 0; i < old->volumes; i++)
 		(a->volume[i] == NONE ? leave_behind : take_volume)(a, i);

@@ -13,7 +13,14 @@
 #include "daemon/node/fencer_args.h"
 #include "kept.h"
 
-static void digest_fence(const struct daemon *d, uint32_t volume, struct rf_kept_volume *v)
+/* A fencer follows its area by itself (RF_FENCE_MOVE). */
+static bool of_area(const char *arg)
+{
+	return !strncmp(arg, "disk=", 5) || !strncmp(arg, "grace-ms=", 9) ||
+	       !strncmp(arg, "evict-ms=", 9) || !strncmp(arg, "grant-ms=", 9);
+}
+
+void rf_kept_digest_fence(const struct daemon *d, uint32_t volume, struct rf_kept_volume *v)
 {
 	const char *device = d->config.volume[volume].device;
 	crypto_generichash_state state;
@@ -23,7 +30,9 @@ static void digest_fence(const struct daemon *d, uint32_t volume, struct rf_kept
 	crypto_generichash_init(&state, NULL, 0, sizeof(v->fence));
 	crypto_generichash_update(&state, (const uint8_t *)device, strlen(device) + 1);
 	for (unsigned i = 1; i < a.n; i++) /* wherever the program lies */
-		crypto_generichash_update(&state, (uint8_t *)a.argv[i], strlen(a.argv[i]) + 1);
+		if (!of_area(a.argv[i]))
+			crypto_generichash_update(&state, (uint8_t *)a.argv[i],
+						  strlen(a.argv[i]) + 1);
 	crypto_generichash_final(&state, v->fence, sizeof(v->fence));
 }
 
@@ -56,7 +65,7 @@ static void describe(struct rf_kept *k, const struct daemon *d)
 			.number = d->managed[i].number,
 			.enforced = rf_fencer_needed(&d->config.volume[i]),
 			.fencer = {.fd = -1, .pidfd = -1}};
-		digest_fence(d, i, &k->volume[i]);
+		rf_kept_digest_fence(d, i, &k->volume[i]);
 	}
 }
 

@@ -75,6 +75,8 @@ struct rf_restart {
 	int listen, lock; /* beside the control socket: for the next daemon, for the unit */
 	int completed[2]; /* a pipe that ends when the kernel is done with the daemon's I/O */
 	bool unproven;    /* its end says nothing: the loop could not be made to hold it */
+	int replaced;     /* an eventfd: the process goes on as another daemon */
+	bool in_place;    /* it is about to */
 	int watchdog;
 	struct rf_restart_disk {
 		int fd;
@@ -101,10 +103,15 @@ struct rf_life_volume *rf_kept_leadership(const struct rf_kept *k, uint32_t volu
 /* Calls back with the place of each descriptor that goes with what is taken; NULL: all. */
 void rf_kept_each_fd(struct rf_kept *k, const struct rf_taken *taken,
 		     void (*each)(int32_t *fd, void *arg), void *arg);
+void rf_kept_digest_fence(const struct daemon *d, uint32_t volume, struct rf_kept_volume *v);
 /* SOCKET.restart and SOCKET.lock; good until the next call. */
 const char *rf_kept_path(const struct daemon *d, const char *suffix);
 /* True: fd is readable, or has ended. until_ns: boot clock. */
 bool rf_readable_by(int fd, uint64_t until_ns);
+
+/* ---- replace.c ---- */
+
+__attribute__((noreturn)) void rf_replace_exec(struct rf_restart *r, uint64_t successor);
 
 /* ---- adopt.c ---- */
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <sys/eventfd.h>
 
 #include "daemon/control/listen.h"
 #include "daemon/format/timing.h"
@@ -22,6 +23,7 @@
 
 #define QUIET_LOOK_NS RF_MS_NS
 #define QUIET_LIMIT_NS (2000 * RF_MS_NS)
+#define IN_PLACE_LIMIT_NS (10 * RF_MS_NS) /* no lease is renewed meanwhile */
 #define DATAGRAMS_A_STEP (1u << 16) /* more than are sealed behind the count that is kept */
 
 static struct {
@@ -29,7 +31,7 @@ static struct {
 	struct rf_packets packets;
 	struct rf_handoff heard;
 	struct rf_timer aside;
-	uint64_t aside_until_ns;
+	uint64_t aside_until_ns, quiet_limit_ns, successor;
 } on_loop;
 
 /* ---- the start ---- */
@@ -40,7 +42,7 @@ static void open_door(struct daemon *d)
 	struct rf_restart *r = d->restart;
 	char err[512];
 
-	if (r->listen >= 0 || !d->config.restart.within_ms)
+	if (r->listen >= 0 || (!d->config.restart.within_ms && !r->in_place))
 		return;
 	unlink(rf_kept_path(d, "restart"));
 	r->listen = rf_listen(rf_kept_path(d, "restart"), getegid(), err, sizeof(err));
@@ -99,7 +101,8 @@ int rf_restart_begin(struct daemon *d)
 	struct rf_restart *r = d->restart = rf_kept_open(d);
 	int code;
 
-	if (!r || pipe2(r->completed, O_CLOEXEC) != 0)
+	if (!r || pipe2(r->completed, O_CLOEXEC) != 0 ||
+	    (r->replaced = eventfd(0, EFD_CLOEXEC)) < 0)
 		return cannot("nothing can be kept for a restart", errno);
 	code = rf_adopt(d);
 	if (code || d->leaving)
@@ -321,23 +324,32 @@ static void step_aside(struct rf_timer *t, uint64_t now_ns)
 	}
 	if (d->leaving)
 		return;
-	if (now_ns < on_loop.aside_until_ns + QUIET_LIMIT_NS &&
+	if (now_ns < on_loop.aside_until_ns + on_loop.quiet_limit_ns &&
 	    !(at_rest && (settled(d) || now_ns >= on_loop.aside_until_ns))) {
 		rf_loop_timer(d->loop, t, now_ns + QUIET_LOOK_NS);
 		return;
 	}
 	rf_control_keep_all(d->control);
 	d->restart->planned = d->restart->expected = true;
+	if (d->restart->in_place)
+		rf_replace_exec(d->restart, on_loop.successor);
 	exit_as_it_is(d, RF_EXIT_YES);
 }
 
-static const char *why_not_aside(struct daemon *d)
+static void when_quiet(struct daemon *d, uint64_t limit_ns)
+{
+	on_loop.aside.fire = step_aside;
+	on_loop.aside.owner = d;
+	on_loop.quiet_limit_ns = limit_ns;
+	on_loop.aside_until_ns = rf_loop_clock_ns() + limit_ns;
+	rf_loop_timer(d->loop, &on_loop.aside, rf_loop_clock_ns());
+}
+
+const char *rf_restart_impossible(struct daemon *d)
 {
 	struct rf_restart *r = d->restart;
 
-	if (!r || r->listen < 0)
-		return "nothing is kept, see [restart] within";
-	if (waitpid(r->standin, NULL, WNOHANG) != 0) {
+	if (!r->standin || waitpid(r->standin, NULL, WNOHANG) != 0) {
 		r->standin = 0;
 		return "the helper ringfence-will has died";
 	}
@@ -349,16 +361,29 @@ static const char *why_not_aside(struct daemon *d)
 
 bool rf_restart_step_aside(struct daemon *d)
 {
-	const char *why = why_not_aside(d);
+	const char *why = !d->restart || d->restart->listen < 0
+				  ? "nothing is kept, see [restart] within"
+				  : rf_restart_impossible(d);
 
 	if (why) {
 		rf_log(RF_LOG_WARNING, "restart: leaving instead: %s", why);
 		return false;
 	}
-	on_loop.aside = (struct rf_timer){.fire = step_aside, .owner = d};
-	on_loop.aside_until_ns = rf_loop_clock_ns() + QUIET_LIMIT_NS;
-	rf_loop_timer(d->loop, &on_loop.aside, rf_loop_clock_ns());
+	d->restart->in_place = false; /* who asked starts the next one */
+	when_quiet(d, QUIET_LIMIT_NS);
 	return true;
+}
+
+void rf_restart_in_place(struct daemon *d, uint64_t successor)
+{
+	if (on_loop.aside.fire)
+		return;
+	d->restart->in_place = true;
+	on_loop.successor = successor;
+	open_door(d);
+	if (!d->loop)
+		rf_replace_exec(d->restart, successor);
+	when_quiet(d, IN_PLACE_LIMIT_NS);
 }
 
 void rf_restart_end(struct daemon *d)

@@ -43,6 +43,16 @@ bool rf_restart_left_behind(const struct member *p, uint32_t number);
 
 /* Exits at the next quiet moment, and leaves all as it is. False: that cannot be done. */
 bool rf_restart_step_aside(struct daemon *d);
+/* NULL, or why this incarnation could not go on in another process. */
+const char *rf_restart_impossible(struct daemon *d);
+/* Becomes the next daemon itself, which opens this successor of an area, if not 0. Before there
+ * is a loop it does not return. */
+void rf_restart_in_place(struct daemon *d, uint64_t successor);
+/* replace.c. First of all in main(); what that successor is; collects those helpers of the last
+ * daemon in this process that have ended. */
+void rf_replace_begin(char **argv);
+uint64_t rf_replaced_for(void);
+void rf_replace_reap(void);
 /* This daemon ends everything itself: nothing is kept. */
 void rf_restart_end(struct daemon *d);
 

@@ -17,6 +17,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <poll.h>
 
 #include "daemon/common/clock.h"
 #include "daemon/common/pidfd.h"
@@ -116,7 +117,7 @@ static const char *judge_end(struct standin *s)
 			return "this incarnation cannot go on";
 	if (s->shared->spent || k->until_ns)
 		return s->shared->spent;
-	k->until_ns = now + c->restart.within_ms * RF_MS_NS;
+	k->until_ns = s->shared->in_place ? UINT64_MAX : now + c->restart.within_ms * RF_MS_NS;
 	for (uint32_t a = 0; a < k->areas; a++) {
 		uint64_t end = rf_life_deadline_ns(rf_kept_life(k, a), k->area[a].volumes);
 
@@ -284,10 +285,12 @@ static int outlive(void *standin)
 {
 	const struct sched_param first = {.sched_priority = 1};
 	struct standin *s = standin;
+	struct pollfd end[] = {{s->ended, POLLIN, 0}, {s->shared->replaced, POLLIN, 0}};
 
 	prctl(PR_SET_NAME, "ringfence-will");
 	sched_setscheduler(0, SCHED_RR, &first); /* a busy host: it wakes for one thing only */
-	rf_readable_by(s->ended, UINT64_MAX);
+	while (poll(end, 2, -1) <= 0)
+		;
 	for (uint32_t a = 0; a < s->kept->areas; a++)
 		s->areas |= (uint32_t)(rf_kept_life(s->kept, a)->incarnation != 0) << a;
 	if (s->areas && s->shared->expected)

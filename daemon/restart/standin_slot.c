@@ -109,7 +109,8 @@ void rf_standin_say_free(struct daemon *d, uint32_t areas, uint64_t until_ns)
 		    !rf_life_slot_free(life, s, d->config.node, rf_unix_ns()) ||
 		    write_everywhere(p, &before, until_ns) != (int)s->disk_count)
 			continue;
-		if (rf_crash_marker_path(p->marker, d->socket, s->id.area, d->config.node))
+		if (rf_crash_marker_path(p->marker, d->socket, rf_super_origin(s),
+					 d->config.node))
 			rf_crash_marker_end(p->marker);
 		rf_log(RF_LOG_INFO, "left node=%u area=%s", d->config.node,
 		       d->config.area[a].disk[0]);

@@ -29,7 +29,7 @@ $(B)/obj/tests/days/process.o: RF_PURE := -U_FORTIFY_SOURCE
 # what nobody simulates ends the run.
 RF_DAYS_WRAPPED = $(shell sed -n 's/^CALL.[^,]*, \([a-z_0-9A-Z]*\).*/\1/p' $(RF_DAYS_CALLS)) \
 	rf_helper_start rf_last_will_net rf_last_will_set rf_last_will_start rf_log_decision \
-	rf_restart_begin rf_restart_decline rf_seal_close rf_start rf_storage_answers rf_storage_await
+	rf_replace_begin rf_restart_begin rf_restart_decline rf_seal_close rf_start rf_storage_answers rf_storage_await
 RF_DAYS_DAEMON := $(call rf_objects,$(RF_DAEMON_SOURCES) tests/days/entry.c) \
 	$(call rf_archives,librf-core librf-format librf-state-payload librf-key)
 RF_DAYS_REST := $(B)/obj/tests/days/rest

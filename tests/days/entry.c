@@ -17,6 +17,7 @@ int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg);
 int __wrap_rf_restart_begin(struct daemon *d);
 int __wrap_rf_restart_decline(struct daemon *d);
+void __wrap_rf_replace_begin(char **argv);
 int __wrap_rf_last_will_start(struct rf_last_will **will);
 void __wrap_rf_last_will_net(struct rf_last_will *will, const struct rf_net *net);
 void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, unsigned which,
@@ -80,6 +81,11 @@ int __wrap_rf_restart_begin(struct daemon *d)
 int __wrap_rf_restart_decline(struct daemon *d)
 {
 	return __wrap_rf_restart_begin(d);
+}
+
+void __wrap_rf_replace_begin(char **argv)
+{
+	(void)argv;
 }
 
 /* Kept by the host, which outlives its daemon. */

@@ -33,8 +33,9 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/metrics", "disks state watchdog"),
     ("daemon/reload", "disks hooks fence/key.c"),
     ("daemon/restart", "state watchdog"),
+    ("daemon/change", "restart fence/key.c"),
     # starts them and joins them
-    ("daemon", "health metrics reload restart"),
+    ("daemon", "change health metrics reload restart"),
 
     # the fences trust no daemon: they read for themselves what lies on the disks
     ("fence/dm", ""),
@@ -58,7 +59,8 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/setup", "fencing cluster daemon/io fence/flight"),
     ("tools/repair", "setup history"),
     ("tools/keys", "cluster"),
-    ("tools/ringfence.c", "keys repair"),
+    ("tools/change", "setup"),
+    ("tools/ringfence.c", "change keys repair"),
 ]
 
 # Files of these rooms may call each other as they like.

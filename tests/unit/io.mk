@@ -32,9 +32,10 @@ $(B)/tests/pr-paths: private LDLIBS += -Wl,--wrap=stat,--wrap=open,--wrap=fstat,
 $(eval $(call rf_test,vmgen,tests/unit/test_vmgen.c daemon/io/vmgen.c daemon/common/uevents.c,,))
 $(eval $(call rf_test,locate,\
 	tests/unit/test_locate.c \
-	tools/disk/disk.c tools/disk/locate.c tools/repair/identity.c tools/out.c tools/tool.c \
+	tools/disk/disk.c tools/disk/changed.c tools/disk/locate.c tools/repair/identity.c tools/out.c tools/tool.c \
 	daemon/area/device_id.c daemon/area/device_name.c daemon/area/records.c daemon/area/superblock.c \
-	daemon/common/former_area.c daemon/common/sysfs.c,librf-format,json-c smartcols))
+	daemon/common/former_area.c \
+	daemon/common/route.c daemon/common/site.c daemon/common/store.c daemon/common/sysfs.c,librf-format,json-c smartcols))
 $(B)/tests/locate: private LDLIBS += -Wl,--wrap=pread
 $(eval $(call rf_test,device-name,tests/unit/test_device_name.c daemon/area/device_name.c,,))
 $(eval $(call rf_test,device-stack,tests/unit/test_device_stack.c tools/setup/device_stack.c daemon/common/sysfs.c,,))

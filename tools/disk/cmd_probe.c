@@ -39,7 +39,7 @@ static void export_all(const struct disk *d)
 	out_uuid_text(uuid, s->id.cluster);
 	export_line("ID_FS_UUID", uuid);
 	export_line("RINGFENCE_CLUSTER_UUID", uuid);
-	out_uuid_text(uuid, s->id.area);
+	out_uuid_text(uuid, rf_super_origin(s));
 	export_line("ID_FS_UUID_SUB", uuid);
 	export_line("RINGFENCE_AREA_UUID", uuid);
 	export_line("ID_FS_LABEL", s->cluster_name);
@@ -61,7 +61,7 @@ static struct json_object *doc_of(const struct disk *d)
 	out_text(doc, "device", d->path);
 	out_text(doc, "cluster", s->cluster_name);
 	out_uuid(doc, "cluster_uuid", s->id.cluster);
-	out_uuid(doc, "area_uuid", s->id.area);
+	out_uuid(doc, "area_uuid", rf_super_origin(s));
 	out_text(doc, "reserve", words_place(s->place));
 	out_int(doc, "nodes", s->id.nodes);
 	out_int(doc, "volumes", s->volumes);

@@ -160,7 +160,7 @@ static int list(const struct disk_set *set)
 	uint32_t node;
 
 	out_text(doc, "cluster", set->super.cluster_name);
-	out_uuid(doc, "area_uuid", set->super.id.area);
+	out_uuid(doc, "area_uuid", rf_super_origin(&set->super));
 	a = out_array(doc, "slots");
 	merge_init(&g, set);
 	merge_ahead(&g, rf_geo_slot(&set->super, 1), rf_geo_volume(&set->super, 0));

@@ -31,9 +31,11 @@ struct disk {
 	uint64_t base_bytes;            /* of stride 0 on this device, as found */
 	enum rf_record_verdict verdict; /* DAMAGED: why */
 	uint64_t verdict_at_bytes;
+	bool left; /* the area that was found has moved to other disks */
 };
 
 struct disk_set {
+	bool any; /* disk_set_open_any() */
 	unsigned count;
 	struct disk disk[RF_DISKS_MAX];
 	struct rf_super super; /* of the first disk that has a readable one */
@@ -82,9 +84,18 @@ int disk_measure(const struct disk *d, uint64_t offset_bytes, unsigned count,
  * are not of one area RF_EXIT_BAD_DATA; says why. set->count disks are open.
  */
 int disk_set_open(struct disk_set *set, int argc, char **argv);
+/* The same, and also disks that their area has left. */
+int disk_set_open_any(struct disk_set *set, int argc, char **argv);
 /* The same for whoever only reads: goes on with those that are there, if any is, and notes
  * what is missing. */
 int disk_set_open_some(struct disk_set *set, int argc, char **argv);
+/* changed.c. Of a disk whose superblock has an incompat bit: the area that counts there now. */
+void disk_follow(struct disk *d);
+bool disk_has_notice(const char *path);
+/* The disks that the area has now, where notices lead away from those given; else these. */
+const char *const *disk_paths_now(const char *const *paths, unsigned *count);
+/* Exit code 75 while the area has a successor, or a predecessor that matters; says so. */
+int disk_set_steady(const struct disk_set *set);
 /* Notes that what is given is no majority. */
 void disk_set_note(const struct disk_set *set);
 void disk_set_close(struct disk_set *set);

@@ -191,6 +191,8 @@ int disk_locate(struct disk *d, bool deep)
 		     search_former(d, deep ? FORMER_READS_DEEP : FORMER_READS, &error) ||
 		     (deep && search_ends(d, &error));
 
+	if (found && d->super.incompat)
+		disk_follow(d);
 	if (found)
 		confirm_start(d, buf);
 	free(buf);
@@ -216,6 +218,11 @@ int disk_unfit(const struct disk *d)
 	if (d->found == FOUND_NOTHING)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: not ours: no ringfence area at its start or end", d->path);
+	if (d->left)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: no quorum disk any more: its area has moved, `ringfence "
+			    "change %s` says where",
+			    d->path, d->path);
 	if (d->found == FOUND_DAMAGED)
 		return fail(
 			RF_EXIT_BAD_DATA,
@@ -228,7 +235,7 @@ int disk_unfit(const struct disk *d)
 
 static int set_judge(struct disk_set *set, const struct disk *d)
 {
-	int rc = disk_unfit(d);
+	int rc = set->any && d->left ? 0 : disk_unfit(d);
 
 	if (rc)
 		return rc;
@@ -261,16 +268,26 @@ static int set_add(struct disk_set *set, const char *path)
 	return rc;
 }
 
-int disk_set_open(struct disk_set *set, int argc, char **argv)
+static int open_all(struct disk_set *set, int argc, char **argv, bool any)
 {
 	int i, rc = 0;
 
-	*set = (struct disk_set){.count = 0};
+	*set = (struct disk_set){.any = any};
 	for (i = 0; i < argc && !rc; i++)
 		rc = set_add(set, argv[i]);
 	if (rc)
 		disk_set_close(set);
 	return rc;
+}
+
+int disk_set_open(struct disk_set *set, int argc, char **argv)
+{
+	return open_all(set, argc, argv, false);
+}
+
+int disk_set_open_any(struct disk_set *set, int argc, char **argv)
+{
+	return open_all(set, argc, argv, true);
 }
 
 /* What counted is on a majority of the disks: fewer may all have missed it. */

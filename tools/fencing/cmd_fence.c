@@ -133,7 +133,7 @@ static void row(struct json_object *a, const struct scene *s)
 	struct json_object *o = out_row(a);
 
 	out_text(o, "cluster", s->set.super.cluster_name);
-	out_uuid(o, "area_uuid", s->set.super.id.area);
+	out_uuid(o, "area_uuid", rf_super_origin(&s->set.super));
 	out_int(o, "node", s->node);
 	out_text(o, "host", s->slot.host[0] ? s->slot.host : NULL);
 	out_u64(o, "incarnation", s->slot.incarnation);

@@ -161,7 +161,7 @@ static void describe(struct json_object *o, const struct disk_set *set,
 	char until[32];
 
 	out_text(o, "cluster", set->super.cluster_name);
-	out_uuid(o, "area_uuid", set->super.id.area);
+	out_uuid(o, "area_uuid", rf_super_origin(&set->super));
 	out_bool(o, "maintenance", on);
 	out_unix_ms(o, "since_unix_ms", on ? m->unix_ns : 0);
 	out_unix_ms(o, "until_unix_ms", on ? m->unix_ns + m->ms * RF_MS_NS : 0);

@@ -73,12 +73,23 @@ static int take(struct disk_set *set, const char *path)
 	return 0;
 }
 
+static const char *const *paths_now(const char *const *paths, unsigned *count)
+{
+	for (unsigned i = 0; i < *count; i++) {
+		mailbox_doing(paths[i], "opening it");
+		if (disk_has_notice(paths[i]))
+			return disk_paths_now(paths, count);
+	}
+	return paths;
+}
+
 int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[])
 {
 	unsigned i;
 	int rc, last = 0;
 
 	*set = (struct disk_set){.count = 0};
+	paths = paths_now(paths, &count);
 	for (i = 0; i < count; i++) {
 		rc = take(set, paths[i]);
 		if (rc)
@@ -88,7 +99,7 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 			break;
 	}
 	if (i == count && set->count && set->count >= mailbox_majority(set))
-		return 0;
+		return disk_set_steady(set);
 	if (!last)
 		last = fail(RF_EXIT_BAD_VALUE,
 			    "%u of the area's %u quorum disks given: a majority is needed",
@@ -213,7 +224,8 @@ unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct r
 	for (i = 0; i < set->count; i++)
 		good += write_one(set, &set->disk[i], node, buf, m);
 	free(buf);
-	return good;
+	/* its node may have crossed before it was written, and is silent here ever after */
+	return disk_set_steady(set) ? 0 : good;
 }
 
 unsigned mailbox_stands(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m)

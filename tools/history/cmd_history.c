@@ -164,7 +164,7 @@ static int tell(const struct disk_set *set, const struct history_set *all)
 	unsigned i, bad = 0;
 
 	out_text(doc, "cluster", set->super.cluster_name);
-	out_uuid(doc, "area_uuid", set->super.id.area);
+	out_uuid(doc, "area_uuid", rf_super_origin(&set->super));
 	a = out_array(doc, "volumes");
 	for (i = 0; i < all->count; i++) {
 		const struct history *p = &all->list[i];

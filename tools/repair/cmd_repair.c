@@ -353,6 +353,8 @@ static int run(int argc, char **argv)
 		return rc;
 	rc = disk_set_open(&w.set, argc, argv);
 	if (!rc)
+		rc = disk_set_steady(&w.set);
+	if (!rc)
 		rc = refuse_twins(&w.set);
 	if (!rc)
 		rc = accept    ? identity_accept(&w.set, dry_run)

@@ -182,8 +182,9 @@ void repair_volume(const struct disk_set *set, const char *name, struct repair *
 		return;
 	}
 	snprintf(desc.name, sizeof(desc.name), "%s", name);
-	if (!v && s->place != RF_PLACE_WHOLE) {
-		memcpy(desc.device_id, d->super.device_id, sizeof(desc.device_id));
+	if (!v && (s->place != RF_PLACE_WHOLE || s->changes)) {
+		if (!s->changes) /* else its disks may be others */
+			memcpy(desc.device_id, d->super.device_id, sizeof(desc.device_id));
 		format_data_span(s, d->size_bytes, d->base_bytes, &desc.data_offset_bytes,
 				 &desc.data_bytes);
 	}

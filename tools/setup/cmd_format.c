@@ -143,21 +143,21 @@ static int take_names(struct plan *p)
 
 /* ---- timings ---- */
 
-static int take_epsilon(struct rf_timing *t)
+int format_epsilon(struct rf_timing *t, const char *text)
 {
 	char *end;
 	double v;
 
-	if (!o.epsilon)
+	if (!text)
 		return 0;
-	v = strtod(o.epsilon, &end);
+	v = strtod(text, &end);
 	if (!strcmp(end, "%"))
 		v *= 10000;
 	else if (strcmp(end, "ppm"))
 		v = -1;
 	if (!(v >= 1 && v <= 100000))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "--drift %s: wants 1ppm to 10%%, as 1%% or 10000ppm", o.epsilon);
+			    "--drift %s: wants 1ppm to 10%%, as 1%% or 10000ppm", text);
 	t->epsilon_ppm = (uint32_t)(v + 0.5);
 	return 0;
 }
@@ -176,7 +176,7 @@ static int take_timing(struct plan *p)
 		t->member = o.timing.member;
 	TIMING_TIMES(X)
 #undef X
-	return take_epsilon(t);
+	return format_epsilon(t, o.epsilon);
 }
 
 /* ---- the rest of the superblock ---- */
@@ -192,13 +192,18 @@ static int take_words(struct rf_super *s)
 	else
 		return fail(RF_EXIT_BAD_VALUE, "--reserve %s: wants start, end or whole",
 			    o.reserve);
-	if (!strcmp(o.quorum, "majority"))
+	return format_quorum(s, o.quorum);
+}
+
+int format_quorum(struct rf_super *s, const char *rule)
+{
+	if (!strcmp(rule, "majority"))
 		s->quorum = RF_QUORUM_MAJORITY;
-	else if (!strcmp(o.quorum, "survivors"))
+	else if (!strcmp(rule, "survivors"))
 		s->quorum = RF_QUORUM_SURVIVORS;
 	else
 		return fail(RF_EXIT_BAD_VALUE, "--quorum %s: wants majority or survivors",
-			    o.quorum);
+			    rule);
 	return 0;
 }
 
@@ -219,21 +224,21 @@ static bool add_voters(struct rf_super *s, char *item)
 }
 
 /* A majority is one of the voters: ids kept for later must not be among them. */
-static int take_voters(struct rf_super *s)
+int format_voters(struct rf_super *s, const char *ids)
 {
 	char text[1024], *save = NULL, *item;
 	bool good;
 
 	snprintf(text, sizeof(text), "1-%u", s->id.nodes);
-	if (o.voters)
-		snprintf(text, sizeof(text), "%s", o.voters);
+	if (ids)
+		snprintf(text, sizeof(text), "%s", ids);
 	item = strtok_r(text, ",", &save);
 	good = item != NULL;
 	for (; item && good; item = strtok_r(NULL, ",", &save))
 		good = add_voters(s, item);
 	return good ? 0
 		    : fail(RF_EXIT_BAD_VALUE, "--voters %s: wants node ids up to %u, as 1-3,5",
-			   o.voters ? o.voters : "", s->id.nodes);
+			   ids ? ids : "", s->id.nodes);
 }
 
 static int take_counts(struct rf_super *s)
@@ -252,11 +257,11 @@ static int take_counts(struct rf_super *s)
 	s->id.nodes = o.nodes;
 	s->history = o.history;
 	s->state_strides = o.state_bytes; /* bytes until format_layout() */
-	return take_voters(s);
+	return format_voters(s, o.voters);
 }
 
 /* Version 4, so that other tools take it for what it is. */
-static int make_uuid(uint8_t uuid[RF_UUID_BYTES])
+int format_uuid(uint8_t uuid[RF_UUID_BYTES])
 {
 	if (getrandom(uuid, RF_UUID_BYTES, 0) != RF_UUID_BYTES)
 		return fail(RF_EXIT_AGAIN, "no random numbers: %m");
@@ -268,12 +273,12 @@ static int make_uuid(uint8_t uuid[RF_UUID_BYTES])
 static int make_identity(struct plan *p)
 {
 	uint32_t v;
-	int rc = make_uuid(p->super.id.cluster);
+	int rc = format_uuid(p->super.id.cluster);
 
 	if (!rc)
-		rc = make_uuid(p->super.id.area);
+		rc = format_uuid(p->super.id.area);
 	for (v = 0; v < p->super.volumes && !rc; v++)
-		rc = make_uuid(p->uuids[v]);
+		rc = format_uuid(p->uuids[v]);
 	p->super.created_unix_s = (uint64_t)time(NULL);
 	p->super.seq = 1;
 	p->super.compat = RF_COMPAT_HELD;

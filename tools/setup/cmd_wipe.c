@@ -97,7 +97,9 @@ static int judge(const struct disk_set *set)
 			  set->disk[0].path, set->super.cluster_name, cluster);
 	for (i = 0; i < set->count && !rc; i++)
 		rc = judge_use(&set->disk[i]);
-	if (!rc) {
+	if (!rc && !force && !set->disk[0].left)
+		rc = disk_set_steady(set);
+	if (!rc && !set->disk[0].left) {
 		node_alive_watch(set, a);
 		rc = judge_life(a);
 	}
@@ -168,6 +170,12 @@ static int wipe_one(struct disk *d)
 		rc = erase(d, copy, stride);
 	if (!rc)
 		rc = erase(d, 0, whole(d, bytes));
+	if (!rc && d->super.changes && d->base_bytes) { /* the anchor that led to it */
+		struct disk anchor = *d;
+
+		anchor.base_bytes = 0;
+		rc = erase(&anchor, 0, stride);
+	}
 	if (!rc && fsync(d->fd))
 		rc = erase_failed(d, d->base_bytes, -errno);
 	return rc ? rc : gone(d);
@@ -181,7 +189,7 @@ static void show(const struct disk_set *set)
 	unsigned i;
 
 	out_text(doc, "cluster", set->super.cluster_name);
-	out_uuid(doc, "area_uuid", set->super.id.area);
+	out_uuid(doc, "area_uuid", rf_super_origin(&set->super));
 	out_bool(doc, "dry_run", dry_run);
 	a = out_array(doc, "disks");
 	for (i = 0; i < set->count; i++) {
@@ -205,7 +213,7 @@ static int run(int argc, char **argv)
 {
 	struct disk_set set;
 	unsigned i;
-	int rc = disk_set_open(&set, argc, argv);
+	int rc = disk_set_open_any(&set, argc, argv);
 
 	if (rc)
 		return rc;

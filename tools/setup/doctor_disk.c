@@ -17,6 +17,7 @@
 #include "tools/timing_text.h"
 #include "tools/tool.h"
 #include "tools/disk/worker.h"
+#include "daemon/area/open.h"
 
 #define READS 64u
 
@@ -138,7 +139,8 @@ static void same(struct doctor *d, unsigned a, const struct disk *disk)
 			   "check which devices belong together", "holds another area than %s",
 			   set->disk[0].path);
 	else if (d->config.node > disk->super.id.nodes)
-		doctor_say(DOCTOR_FAIL, "area", disk->path, "correct node-id, or format anew",
+		doctor_say(DOCTOR_FAIL, "area", disk->path,
+			   "correct node-id, or `ringfence change --nodes`",
 			   "was made for nodes 1 to %u, this one is %u", disk->super.id.nodes,
 			   d->config.node);
 	else
@@ -263,12 +265,34 @@ static void votes(const struct rf_super *s)
 		doctor_say(DOCTOR_WARN, "votes", s->cluster_name, NULL, "%s", warning);
 }
 
+static struct rf_config_area disks_now(const struct rf_config_area *configured)
+{
+	static struct rf_area area;
+	bool noticed = false;
+	char err[512];
+
+	area = (struct rf_area){.disks = *configured};
+	for (uint32_t i = 0; i < configured->disks && !noticed; i++) {
+		worker_doing(configured->disk[i], "reading it");
+		noticed = disk_has_notice(configured->disk[i]);
+	}
+	if (noticed && rf_area_follow(&area, 0, err, sizeof(err)) != 0)
+		doctor_say(DOCTOR_FAIL, "area", NULL, NULL, "%s", err);
+	else if (area.elsewhere)
+		doctor_say(DOCTOR_WARN, "area", configured->disk[0],
+			   "write the disks that `ringfence change` shows into `area`",
+			   "has moved, and is found by way of its old disks only");
+	return area.disks;
+}
+
 void doctor_disks(struct doctor *d)
 {
 	damage(d);
 	for (uint32_t a = 0; a < d->config.areas; a++) {
 		const struct rf_config_area *c = &d->config.area[a];
 		char err[512];
+
+		d->config.area[a] = disks_now(c);
 
 		for (uint32_t i = 0; i < c->disks; i++)
 			look(d, a, c->disk[i]);

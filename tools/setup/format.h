@@ -21,6 +21,14 @@ struct plan {
 	bool force, dry_run;
 };
 
+/* Options that `change` has, too. Exit code; says why. Without ids all nodes vote. */
+int format_epsilon(struct rf_timing *t, const char *text);
+int format_voters(struct rf_super *s, const char *ids);
+int format_quorum(struct rf_super *s, const char *rule);
+int format_uuid(uint8_t uuid[RF_UUID_BYTES]);
+/* Stride, sector and size of the area, from its disks and this largest state. */
+int format_shape(struct plan *p, uint32_t state_bytes);
+
 /* All reasons not to write on this device, each printed. 0, RF_EXIT_UNSAFE, or
  * what kept it from finding out. in_use is set when an exclusive open failed. */
 int format_refuse(const struct disk *d, bool force, bool *in_use);

@@ -96,6 +96,11 @@ void format_data_span(const struct rf_super *super, uint64_t size_bytes, uint64_
 {
 	uint64_t stride = super->id.stride_bytes;
 
+	if (super->changes) {
+		*data_offset_bytes = super->data_offset_bytes;
+		*data_bytes = super->data_bytes;
+		return;
+	}
 	if (super->place == RF_PLACE_END)
 		*data_bytes = offset_bytes;
 	if (super->place != RF_PLACE_START)
@@ -104,18 +109,23 @@ void format_data_span(const struct rf_super *super, uint64_t size_bytes, uint64_
 	*data_bytes = size_bytes / stride * stride - *data_offset_bytes;
 }
 
-int format_layout(struct plan *p)
+int format_shape(struct plan *p, uint32_t state_bytes)
 {
-	/* the plan carries the wish in bytes until the stride is known */
-	uint32_t state_bytes = p->super.state_strides;
 	int rc = set_sectors(p);
-	unsigned i;
 
 	if (!rc)
 		rc = set_state(p, state_bytes);
-	if (rc)
-		return rc;
-	p->super.area_strides = rf_geo_strides(&p->super);
+	if (!rc)
+		p->super.area_strides = rf_geo_strides(&p->super);
+	return rc;
+}
+
+int format_layout(struct plan *p)
+{
+	/* the plan carries the wish in bytes until the stride is known */
+	int rc = format_shape(p, p->super.state_strides);
+	unsigned i;
+
 	for (i = 0; i < p->disks && !rc; i++)
 		rc = place_one(p, i);
 	if (!rc)

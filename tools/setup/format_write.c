@@ -170,6 +170,8 @@ static int forget_old(const struct plan *p, unsigned disk)
 	rc = disk_write(d, buf, stride, d->base_bytes);
 	if (!rc && d->base_bytes + rf_geo_copy(&d->super) + stride <= d->size_bytes)
 		rc = disk_write(d, buf, stride, d->base_bytes + rf_geo_copy(&d->super));
+	if (!rc && d->super.changes) /* and the anchor that led to it */
+		rc = disk_write(d, buf, stride, 0);
 	free(buf);
 	return rc ? io_failed(p, disk, "erasing the old superblock", d->base_bytes, rc) : 0;
 }
