@@ -167,6 +167,7 @@ endif
 -include tests/fuzz/build.mk
 -include tests/e2e/build.mk
 -include tests/e2e/tools.mk
+-include tests/change/build.mk
 -include tests/permissions/build.mk
 -include tests/nbd/build.mk
 -include tests/agents/build.mk
@@ -277,6 +278,7 @@ MANPAGES := \
 	ringfence-doctor.8 ringfence-dump.8 \
 	ringfence-exporter.8 \
 	ringfence-fence.8 \
+	ringfence-change.8 \
 	ringfence-maintenance.8 \
 	ringfence-fencer.8 \
 	ringfence-format.8 \

@@ -47,6 +47,11 @@ check-vm: $(vm_bin) $(vm_programs)
 check-vm-quick: $(vm_bin) $(vm_programs)
 	@RF_VM_LEVEL=vm-quick RF_VM_SLOW=$(or $(RF_VM_SLOW),3) tests/vm/run $(VM:%=%:quick)
 
+bench-change-gate: $(vm_bin) $(vm_programs)
+	@RF_VM_LEVEL=vm-change tests/vm/run $(VM:%=%:change)
+
+.PHONY: bench-change-gate
+
 check-vm-stock: $(vm_bin) $(vm_programs)
 	@RF_VM_LEVEL=vm-stock tests/vm/run $(VM:%=%:secure-boot)
 

@@ -50,6 +50,18 @@ freeze() {
 	old_is_refused freeze
 }
 
+# The area is changed under a reservation, and under a chain of one and a gate.
+change() {
+	local tried
+	begin_with || return
+	tried="$(refused "$leader") $(who vol2) $(refused "$(who vol2)" gate2)"
+	# shellcheck disable=SC2016 # for the shell of the node
+	on "$other" 'ringfence change --yes --nodes 3 --grace 1500ms $quorum' || fail "change" "$SAID"
+	before=$(accepted "$leader")
+	check "change: the leader writes on" 30 goes_on "$leader"
+	check "change: no write was refused" 1 [ "$(refused "$leader") $(who vol2) $(refused "$(who vol2)" gate2)" = "$tried" ]
+}
+
 # The writes that the old leader had sent are held in its path, and come out later.
 cut_session() {
 	begin_with || return

@@ -71,6 +71,13 @@ inside ringfence resign vol0 --wait 10s >/tmp/resign 2>&1
 is "resigned: a write is refused" ENODEV "$(io write 0 1)"
 leading "again"
 
+# ---- a change of the area: the daemon executes itself ----
+
+epoch=$(field epoch)
+inside ringfence change --yes --history 32 >/tmp/change 2>&1 || { not_ok "change: $(tail -n 2 /tmp/change)"; tell; }
+leading "changed"
+is "changed: the same process, epoch and watchdog" "$main $epoch active" "$(property MainPID) $(field epoch) $(dog)"
+
 # ---- killed: the next one has gate and watchdog ----
 
 n=$(property NRestarts)

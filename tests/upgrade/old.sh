@@ -1,0 +1,16 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# . old.sh COMMIT, after lab.sh: build_old makes that release in $old, once.
+
+commit=$1
+old=$LAB_BUILD/release-$commit
+
+build_old() {
+	[ -x "$old/build/bin/ringfenced" ] && return
+	mkdir -p "$old"
+	git -C "$LAB_ROOT" archive "$commit" | tar -x -C "$old" || lab_skip "this clone has no $commit"
+	say "building $commit"
+	# its own variant, whatever this build is
+	env -u RF_BUILD -u MAKEFLAGS make -C "$old" -j2 all >"$old/make.log" 2>&1 ||
+		lab_fail "$commit cannot be built: $(tail -n 5 "$old/make.log")"
+}
