@@ -85,6 +85,7 @@ data_is_whole san-a
 task plan
 said "data_offset_bytes +1048576"
 said "vol0 .* 1048576 +$(sed -n 's/^ *data_bytes *//p' "$LAB/out")\$"
+does san-a "dd if=/dev/zero of=/dev/mapper/san bs=1M count=1 oflag=direct"
 task anew
 data_is_whole san-a
 task state

@@ -31,7 +31,7 @@ static const struct opt opts[] = {
 	{option, "TIME", meaning, OPT_MS, &w.timing.member, &w.given[value]},
 	TIMING_TIMES(X)
 #undef X
-		{"epsilon", "DRIFT", "largest difference of clock rates, as 1% or 10000ppm",
+		{"drift", "DRIFT", "largest difference of clock rates, as 1% or 10000ppm",
 		 OPT_TEXT, &w.epsilon, &wished},
 	{"history", "K", "leaderships remembered per volume (8 to 1024)", OPT_U32, &w.history,
 	 &w.has_history},
