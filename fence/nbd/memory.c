@@ -110,8 +110,9 @@ static void put(FILE *f, const struct rf_volume *v, enum rf_memory_kind kind,
 		const struct rf_owner *o, int error)
 {
 	char line[LINE_BYTES];
+	size_t n = first_line(line, kind, o, error);
 
-	fwrite(line, 1, first_line(line, kind, o, error), f);
+	fwrite(line, 1, n, f);
 	if (kind == RF_MEMORY_FAILED)
 		fprintf(f,
 			"%s (%s): the device lost writes: %s.\n"
