@@ -17,7 +17,7 @@ _Static_assert(offsetof(struct rf_timing, inflight_ms) == RF_INFLIGHT * sizeof(u
 /* In the order of enum rf_timing_value. Grace and in-flight time are no matter of patience:
  * how long a write may be under way does not follow from how quick most of them are. */
 const struct rf_timing_profile rf_timing_profiles[RF_PROFILES] = {
-	[RF_PROFILE_FLASH] = {"flash", {10, 30, 250, 200, 150, 100, 1000, 2000, 10000}},
+	[RF_PROFILE_FLASH] = {"flash", {10, 30, 250, 200, 150, 30, 1000, 2000, 10000}},
 	[RF_PROFILE_FAST] = {"fast", {100, 350, 1000, 200, 500, 700, 1000, 2000, 10000}},
 	[RF_PROFILE_SAN] = {"san", {1000, 3500, 10000, 2000, 5000, 7000, 8000, 30000, 10000}},
 	[RF_PROFILE_MULTIPATH] = {"multipath",
