@@ -51,8 +51,9 @@ podman_clean() {
 	lab_clean
 }
 
+# Not by `inspect`: it walks all of /dev, where other labs come and go.
 state() {
-	podman inspect -f "{{.State.$1}}" ringfenced
+	podman ps -a --format "{{.$1}}"
 }
 
 bring_here() {
