@@ -15,7 +15,7 @@ check() {
 }
 
 soon() {
-	local end=$((SECONDS + 180))
+	local end=$((SECONDS + 90))
 	until "$@"; do
 		[ $SECONDS -lt $end ] || return 1
 		sleep 1
@@ -148,11 +148,10 @@ part_nfs() {
 	area "device = $(disk 1)" 'fence = gate' 'gate-flight = warn'
 	lead
 	check "the example" bash -e /mnt/lab/nfs
-	printf '[nfsd]\ngrace-time = 10\nlease-time = 10\n' >/etc/nfs.conf.d/quick.conf
 	check "it starts" sh -ec 'systemctl start ringfence-vol0-device; mkfs.ext4 -q /dev/ringfence/vol0/1
 		systemctl start ringfence-nfs-mount; mkdir -m 777 /srv/nfs/export; systemctl start ringfence-nfs.target'
 	check "a client mounts" timeout 180 nsenter --net=/run/netns/client \
-		mount -t nfs4 -o X-mount.mkdir,timeo=20 192.0.2.21:/srv/nfs/export /tmp/client
+		mount -t nfs4 -o X-mount.mkdir,timeo=20 192.0.2.21:/ /tmp/client
 	exec 7>>/tmp/client/file
 	check "locks and writes" sh -ec 'flock 7; echo before | dd conv=fsync >&7'
 	check "the leadership ends" resign
@@ -170,7 +169,7 @@ tidy() {
 	local service
 	check "an orderly stop" timeout 180 systemctl stop ringfence-leader@vol0.target ringfenced
 	for service in /etc/ringfence/services/*; do
-		check "removed" ringfence setup --remove "${service##*/}"
+		[ ! -e "$service" ] || check "removed" ringfence setup --remove "${service##*/}"
 	done
 	ringfence -q detach vol0 >/dev/null 2>&1
 }
