@@ -45,7 +45,7 @@ system() {
 	for name in ldconfig systemd-journal-{flush,catalog-update} systemd-{hwdb-update,firstboot,sysusers,random-seed}; do
 		ln -sf /dev/null "$MACHINE/etc/systemd/system/$name.service"
 	done
-	find "$MACHINE/lib/systemd/system-generators" ! -type d ! -name systemd-fstab-generator ! -name 'nfs-*' -delete
+	find "$MACHINE/lib/systemd/system-generators" ! -type d ! -name systemd-fstab-generator ! -name 'nfs-*' ! -name 'rpc-*' -delete
 	systemd-id128 new >"$MACHINE/etc/machine-id"
 	mkdir -p "$MACHINE/lib/modules/$release"
 	mount --bind -o ro "$modules" "$MACHINE/lib/modules/$release"
