@@ -254,7 +254,7 @@ check:
 	$(rf_with_make) RF_IDLE_LEVELS='$(IDLE_LEVELS)' tests/lib/levels lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS)
 
 # What is installed, all of it by name.
-HEADERS := blob claim control drivers error fence flight format gate key limits metrics reservation restart rule wire
+HEADERS := blob claim control drivers error fence flight format gate key limits metrics notice reservation restart rule wire
 MANPAGES := \
 	nbdkit-ringfence-plugin.1 \
 	libringfence.3 \

@@ -79,11 +79,15 @@ struct rf_restart *rf_kept_open(const struct daemon *d)
 		return NULL;
 	r->listen = r->lock = r->watchdog = r->last.fd = -1;
 	r->file = memfd_create("ringfence-life", MFD_CLOEXEC);
-	if (r->file < 0 || ftruncate(r->file, (off_t)bytes) != 0)
+	r->kept = r->file >= 0 && ftruncate(r->file, (off_t)bytes) == 0
+			  ? mmap(NULL, bytes, use, MAP_SHARED, r->file, 0)
+			  : MAP_FAILED;
+	if (r->kept == MAP_FAILED) {
+		if (r->file >= 0)
+			close(r->file);
+		munmap(r, sizeof(*r));
 		return NULL;
-	r->kept = mmap(NULL, bytes, use, MAP_SHARED, r->file, 0);
-	if (r->kept == MAP_FAILED)
-		return NULL;
+	}
 	describe(r->kept, d);
 	for (uint32_t a = 0; a < d->members; a++)
 		for (uint32_t i = 0; i < d->member[a]->area.super.disk_count; i++)

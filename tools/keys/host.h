@@ -6,7 +6,7 @@
 #ifndef RF_TOOLS_KEYS_HOST_H
 #define RF_TOOLS_KEYS_HOST_H
 
-#include <json.h>
+#include <json-c/json.h>
 #include <stdbool.h>
 #include <stdint.h>
 
