@@ -5,7 +5,7 @@
 #   make check-reserve                      10,000 seeds, and each rule removed once
 
 RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep open poll \
-	read recv rf_pr_parse_full rf_pr_parse_keys rf_pr_parse_nvme send stat timerfd_create \
+	read recv rf_pr_parse_full rf_pr_parse_keys rf_pr_parse_nvme rf_pr_take send stat timerfd_create \
 	timerfd_settime
 
 $(eval $(call rf_program,rf-reserve,\
@@ -30,5 +30,6 @@ reserve-mutants:
 check-reserve: $(B)/bin/rf-reserve reserve-mutants
 	@build/reserve-mutant/bin/rf-reserve --seeds 1..10000 --jobs 2 --mutants
 	@$(B)/bin/rf-reserve --seeds 1..10000 --jobs 2
+	@$(B)/bin/rf-reserve --seeds 1..4000 --jobs 2 --luns
 
 CHECK_LEVELS += check-reserve

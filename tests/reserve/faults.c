@@ -5,7 +5,7 @@
 #include "world.h"
 
 struct fault_mix mix;
-bool all_rough;
+bool all_rough, several_luns;
 static bool quiet;
 
 /* Little is answered, and often nobody aborts: what takes many coincidences comes sooner. */
@@ -46,6 +46,7 @@ void fault_mix_draw(void)
 		mix.abort = rng_below(&chance, 2) ? ABORT_ILLEGAL : ABORT_VAGUE;
 	if (rng_below(&chance, 6) == 0 || all_rough)
 		make_rough();
+	mix.other_luns_us = mix.grace_ms * MS / 2;
 }
 
 void fault_mix_describe(void)
@@ -154,6 +155,7 @@ void faults_end(void)
 	quiet = true;
 	mix.wrong_ppm = 0;
 	mix.gate_us = MS;
+	mix.other_luns_us = MS;
 	for (unsigned i = 0; i < mix.hosts; i++) {
 		hosts[i].frozen_until = 0;
 		for (unsigned k = 0; k < mix.paths; k++)

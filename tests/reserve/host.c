@@ -80,18 +80,17 @@ static void serve(struct host *h)
 	memmove(h->queue, h->queue + 1, --h->queued * sizeof(q));
 	trace("host %u: verb %u epoch %lu", h->number + 1, q.verb, (unsigned long)q.epoch);
 	/* as one LUN of several: the others take no time, or more than the grace */
-	if (q.epoch % 3 == 0 && h->proved != q.epoch &&
-	    (q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT)) {
-		rf_driver_reservation.prepare(h->state, &q);
-		fiber_sleep(q.id % 4 * mix.grace_ms * 500);
-	}
+	if (several_luns && h->proved != q.epoch &&
+	    (q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT) &&
+	    rf_driver_reservation.prepare(h->state, &q))
+		fiber_sleep(q.id % 4 * mix.other_luns_us);
 	rf_driver_reservation.serve(h->state, &q, &r);
 	trace("host %u: verb %u epoch %lu: result %u %s", h->number + 1, q.verb,
 	      (unsigned long)q.epoch, r.result, r.text);
 	if (r.result == RF_FENCE_OK && h->proved != q.epoch &&
 	    (q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT)) {
 		h->proved = q.epoch;
-		h->proved_at = kernel_looked_at(h);
+		h->proved_at = h->looked_at;
 	}
 	say(h, &r);
 }

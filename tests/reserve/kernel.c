@@ -331,9 +331,11 @@ PARSED(rf_pr_parse_nvme,
        (const uint8_t *data, size_t bytes, bool extended, struct rf_pr_look *look),
        (data, bytes, extended, look))
 
-uint64_t kernel_looked_at(const struct host *h)
+__typeof__(rf_pr_take) __real_rf_pr_take, __wrap_rf_pr_take;
+void __wrap_rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
 {
-	return ((const struct rf_pr *)h->state)->seen.key[RF_PR_KEYS_MAX - 1];
+	__real_rf_pr_take(p, epoch, a);
+	running->host->looked_at = p->seen.key[RF_PR_KEYS_MAX - 1];
 }
 
 /* ---- the calls ---- */

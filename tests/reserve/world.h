@@ -83,10 +83,12 @@ struct fault_mix {
 	uint32_t patience_ms; /* and waits so long for them */
 	uint32_t wrong_ppm;   /* of commands: see scsi.c */
 	uint64_t claim_us, fault_us, write_us; /* how long between two, at most */
+	uint64_t other_luns_us;                /* what each of them takes */
 	uint64_t end_us;                       /* then everything works */
 };
 extern struct fault_mix mix;
-extern bool all_rough; /* else one schedule in six is */
+extern bool all_rough;    /* else one schedule in six is */
+extern bool several_luns; /* a takeover is prepared, and goes on after those of the others */
 
 void fault_mix_draw(void);
 void fault_mix_describe(void);
@@ -154,8 +156,6 @@ enum { DID_OK = 0, DID_NO_CONNECT = 1, DID_TIME_OUT = 3, DID_TRANSPORT_DISRUPTED
 void scsi_begin(void);
 void scsi_attempt(struct path *p, const struct order *o, struct result *r);
 void kernel_begin(void);
-/* When the target gave the keys on which the driver of that host relies. */
-uint64_t kernel_looked_at(const struct host *h);
 void workers_begin(void);
 
 /* ---- hosts: host.c ---- */
@@ -164,6 +164,7 @@ struct host {
 	unsigned number;
 	struct path path[PATHS_MAX];
 	uint64_t frozen_until;
+	uint64_t looked_at;         /* the look that its last takeover relied on */
 	uint64_t proved, proved_at; /* the last epoch that its driver granted, from that look */
 	/* the fencer */
 	struct fiber fencer;
