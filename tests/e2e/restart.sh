@@ -9,6 +9,10 @@ epochs() {
 	sed -n 's/.* decided .*epoch=\([0-9]*\).*/\1/p' "$LAB"/node*.log | sort -n | tail -n 1
 }
 
+wrote_after() {
+	"$LAB_BIN/rf-gap" --newer "$1" "$LAB"/write[0-9]*.log
+}
+
 lab_begin 2 --quorum survivors
 lab_target
 lab_nodes 1 2
@@ -16,10 +20,9 @@ lab_writers
 must 8 "a first leader" lab_led
 
 for round in 1 2; do
-	top=$(epochs)
 	lab_kill_node 1
-	mark=$LAB_MARK
 	lab_kill_node 2
+	top=$(epochs) # only now: node 2 may have taken over between the two kills
 	line=$(lab_lines 1)
 	lab_nodes 1 2
 	must 3 "round $round: it says that it waits" lab_said_since 1 "$line" ' join-wait '
@@ -29,8 +32,6 @@ for round in 1 2; do
 		lab_kill_node 1
 		lab_node 1
 	fi
-	must 8 "round $round: somebody writes" lab_wrote_since "$mark"
-	say "round $round: $LAB_GAP"
-	[ "$(epochs)" -gt "${top:-0}" ] || lab_fail "no newer epoch than $top was decided"
+	must 8 "round $round: somebody writes in a newer epoch than $top" wrote_after "$top"
 done
 lab_check

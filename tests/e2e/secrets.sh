@@ -27,7 +27,11 @@ for pid in sys.argv[2:]:
             if not line.startswith("VmFlags") or begin < 0:
                 continue
             mem.seek(begin)
-            if key in mem.read(end - begin):
+            try:
+                content = mem.read(end - begin)
+            except OSError:  # unmapped since it was listed
+                continue
+            if key in content:
                 found = True
                 dumped = dumped or " dd" not in line
     if found:
