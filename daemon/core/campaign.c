@@ -163,16 +163,24 @@ static void consider(struct rf_core *c, struct volume *v)
 void rf_campaign_prevote(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
 			 uint32_t round, uint32_t hears, bool by_slot)
 {
+	const struct request asked = {.candidate = from,
+				      .epoch = epoch,
+				      .round = round,
+				      .hears = hears,
+				      .by_slot = by_slot,
+				      .until_ns = c->now + c->hb_ns};
+	const struct vote *w = &v->vote;
 	struct request *r = &v->request;
 
+	/* Rule ASK_AGAIN: the same answer, and the vote is not bound for any longer by it. */
+	if (!by_slot && w->candidate == from && w->epoch == epoch && w->round == round) {
+		if (w->until_ns > c->now)
+			answer(c, v, &asked, true);
+		return;
+	}
 	if (r->candidate && r->candidate != from && r->hears >= hears)
 		return; /* a better one waits already */
-	*r = (struct request){.candidate = from,
-			      .epoch = epoch,
-			      .round = round,
-			      .hears = hears,
-			      .by_slot = by_slot,
-			      .until_ns = c->now + c->hb_ns};
+	*r = asked;
 	consider(c, v);
 }
 
@@ -242,9 +250,9 @@ static void ask(struct rf_core *c, struct volume *v)
 			   .prevote = {v->campaign.epoch, v->campaign.round, c->cfg.priority,
 				       (uint16_t)v->number, (uint16_t)hears_count(c)}};
 
+	v->campaign.again_ns = c->now + c->hb_ns / 2;
 	if (!v->campaign.mandate)
 		rf_emit_send(c, 0, &m);
-	rf_read(c, OP_REGION, v->number, 0, 0);
 }
 
 /* For the history: why this leadership, if it becomes one, began. */
@@ -287,6 +295,7 @@ static void begin(struct rf_core *c, struct volume *v)
 				.until_ns = a->until_ns};
 	rf_emit_say(c, v, RF_SAY_CAMPAIGN, c->me, a->epoch, a->round, 0);
 	ask(c, v);
+	rf_read(c, OP_REGION, v->number, 0, 0);
 	if (slots)
 		rf_slot_change(c);
 	/* whose slots still beat: one that has just left in order is not waited for */
@@ -311,6 +320,9 @@ static void run(struct rf_core *c, struct volume *v)
 		rf_campaign_abandon(c, v, back_off(c, v));
 		return;
 	}
+	/* a datagram was lost, or came to a node that had only just joined */
+	if (RF_RULE(ASK_AGAIN, !won && c->now >= a->again_ns))
+		ask(c, v);
 	if (!rf_most(c, a->read_done) || !won)
 		return;
 	if (a->epoch != next_epoch(v)) { /* the read taught a later epoch: ask anew */

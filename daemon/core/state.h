@@ -78,6 +78,7 @@ struct ballot_step {
 struct campaign {
 	uint64_t at_ns;    /* when to begin, 0 = not planned */
 	uint64_t until_ns; /* this round gives up */
+	uint64_t again_ns; /* its request is repeated */
 	uint64_t epoch;    /* wanted */
 	uint32_t round;
 	uint8_t read_done; /* disks of the region read before the ballot */

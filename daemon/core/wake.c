@@ -16,7 +16,7 @@ static void wake_volume(const struct rf_core *c, const struct volume *v, uint64_
 	const struct campaign *a = &v->campaign;
 	const uint64_t times[] = {/* a follower, a candidate */
 				  v->seen_ns + c->suspect_ns, v->holdoff_ns, a->at_ns,
-				  a->until_ns, a->until_ns + c->suspect_ns,
+				  a->again_ns, a->until_ns, a->until_ns + c->suspect_ns,
 				  /* excluding, loading, opening */
 				  v->read_retry_ns, v->exclude.poll_ns,
 				  v->exclude.evict_retry_ns, v->mark_ns + 2 * c->lease_ns,
