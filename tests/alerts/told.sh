@@ -31,7 +31,7 @@ lab_conf_more() {
 
 in_status() {
 	tool "$1" status 2>&1 | grep -Eq -- "^vol0: .*$3" &&
-		tool "$1" --json status | jq -e --arg c "$2" '.volumes[0] | .trouble_cause == $c'
+		tool "$1" --json status | json_true --arg c "$2" '.volumes[0] | .trouble_cause == $c'
 }
 in_log() { lab_said_since "$1" "${LINES[$1]}" " degraded volume=vol0 cause=$2 .*$3"; }
 in_hooks() { tail -n "+$((TELLS + 1))" "$LAB/tells" | grep -Eq -- "^$1 degraded vol0 $2: .*$3"; }
@@ -129,7 +129,7 @@ told() {
 
 # That the disk was slow is told for a minute more, and is no fault of this table.
 well() {
-	tool "$1" --json status | jq -e '.volumes[0].trouble_cause | . == null or . == "timing-misfit"'
+	tool "$1" --json status | json_true '.volumes[0].trouble_cause | . == null or . == "timing-misfit"'
 }
 quiet() {
 	! firing | grep -Eq "^${ALERT%% *} "
@@ -148,7 +148,7 @@ counts() {
 }
 once() {
 	local all=1
-	tool "$over_node" --json status | jq -e '.volumes[0].trouble == null' || all=0
+	tool "$over_node" --json status | json_true '.volumes[0].trouble == null' || all=0
 	[ "$(counts)" = "1 1"$'\n'"1 $all" ]
 }
 

@@ -75,6 +75,6 @@ said '^ *5 +2 san-b +- +- silence +superseded'
 said '^epoch 5, node 2: its clock was wrong when it began, it said 1970-01-01'
 said '^epoch 10, node 3: its clock was wrong when it began, it said 2099-01-01'
 expect_exit 0 rf --json timeline "$LAB_DISKS/late"
-jq -e '.volumes[0].stretches | all(.[]; .from_unix_ms > 1795000000000 and .to_unix_ms < 1797000000000) and
+json_true '.volumes[0].stretches | all(.[]; .from_unix_ms > 1795000000000 and .to_unix_ms < 1797000000000) and
 	([.[].from_unix_ms] | . == sort)' "$LAB/out" >/dev/null || lab_fail "times: $(cat "$LAB/out")"
 expect_exit 0 rf timeline --svg "$LAB/t.svg" "$LAB_DISKS/late"

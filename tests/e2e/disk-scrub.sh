@@ -82,7 +82,7 @@ other=$((3 - LAB_LEADER))
 tear $(((ballot + other) * 4096))
 must 5 "the ballot of node $other is written again" mended 6
 whole() {
-	tool "$1" --json status | jq -e '.areas[0].health | contains("damaged-record") | not'
+	tool "$1" --json status | json_true '.areas[0].health | contains("damaged-record") | not'
 }
 must 5 "node $LAB_LEADER sees that" whole "$LAB_LEADER" # or it says nothing new of the next one
 

@@ -76,7 +76,7 @@ scribble "${q[1]}" 300 torn
 scribble "${q[1]}" $((88 * 4096 + 300)) torn
 readers 1 "${q[@]}"
 said 'q2: superblock, byte 0: .*no readable copy was found'
-rf --json verify "${q[@]}" | jq -e --arg q "${q[1]}" '.verdict == 1 and
+rf --json verify "${q[@]}" | json_true --arg q "${q[1]}" '.verdict == 1 and
 	any(.findings[]; .device == $q and .record == "superblock" and .offset_bytes == 0)' >/dev/null ||
 	lab_fail "verify --json of a lost superblock"
 fresh

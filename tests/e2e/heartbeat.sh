@@ -24,7 +24,7 @@ node() {
 }
 
 health() {
-	tool 1 --json status | jq -er '.areas[0].health'
+	tool 1 --json status | json_true -r '.areas[0].health'
 }
 beats() {
 	[[ "$(health)" != *no-heartbeat* ]]
@@ -33,7 +33,7 @@ stands_still() {
 	[[ "$(health)" = *no-heartbeat* ]]
 }
 age_ms() {
-	tool 1 --json status | jq -e '.areas[0].heartbeat_age_ms'
+	tool 1 --json status | json_true '.areas[0].heartbeat_age_ms'
 }
 
 # From the last beat to what is said: the suspect time, and a look in four of it.

@@ -115,7 +115,7 @@ touch "$LAB/reconcile-fails2"
 must 12 "resigned" tool 2 resign "$LAB_VOLUME"
 must 20 "it tries less often" lab_said 1 ' warning holdoff .* cause=reconcile'
 must 10 "status says why" eval 'tool 1 status | grep -q "nobody leads: the hook reconcile of this node fails"'
-must 10 "and so does its health" eval 'tool 1 --json status | jq -e ".areas[0].health | test(\"leadership-fails\")"'
+must 10 "and so does its health" eval 'tool 1 --json status | json_true ".areas[0].health | test(\"leadership-fails\")"'
 rm "$LAB"/reconcile-fails[12]
 must 10 "mended" tool 1 resume
 must 3 "node 1 leads at once" lab_leads 1

@@ -39,5 +39,5 @@ seen=$(sed -n 's/.* disk-behind .*seen=\([0-9]*\).*/\1/p' "$LAB"/node?.log | sor
 expect_exit 0 "$LAB_BIN/ringfence" repair --all-stopped --above "$seen" "$LAB_AREA"
 lab_nodes 1 2 3
 must 20 "a leader after the repair" lab_led
-now=$(tool "$LAB_LEADER" --json status | jq -e '.volumes[0].epoch')
+now=$(tool "$LAB_LEADER" --json status | json_true '.volumes[0].epoch')
 [ "$now" -gt "$seen" ] || lab_fail "epoch $now is not above $seen"

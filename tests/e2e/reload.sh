@@ -69,7 +69,7 @@ must 8 "node 2 follows" lab_knows 2 1
 # Nothing differs: nothing is told.
 expect_exit 0 tool 2 reload
 [ "$(cat "$LAB/out")" = "ringfence reload: nothing differs" ] || lab_fail "changes out of nothing: $(cat "$LAB/out")"
-tool 2 --json reload | jq -e '.schema == 1 and .changes == [] and .restart_needed == false' \
+tool 2 --json reload | json_true '.schema == 1 and .changes == [] and .restart_needed == false' \
 	>/dev/null || lab_fail "json without changes"
 
 # A mistake anywhere: file and line, exit 78, and not even the good part is taken over.
@@ -100,7 +100,7 @@ must 5 "a new file is written" said2 'reloaded applied=1 restart=0'
 
 # Peers: datagrams find the other node at last.
 heard() {
-	tool "$1" --json nodes | jq -e --argjson n "$2" \
+	tool "$1" --json nodes | json_true --argjson n "$2" \
 		'any(.nodes[]; .node == $n and .net_age_ms != null)' >/dev/null
 }
 never 1 "node 1 hears node 2, which knows no peer" heard 1 2
@@ -123,7 +123,7 @@ for n in 1 2; do
 	shown "[volume $LAB_VOLUME] gate-reads" | grep -Eq 'none +refuse +no$' || lab_fail "gate-reads"
 	says 'needs a restart'
 done
-tool 2 --json reload | jq -e '.restart_needed and ([.changes[] | select(.applied)] == []) and
+tool 2 --json reload | json_true '.restart_needed and ([.changes[] | select(.applied)] == []) and
 	any(.changes[]; .key == "[network] ttl" and .from == "1" and .to == "9")' >/dev/null ||
 	lab_fail "json of what needs a restart"
 more=

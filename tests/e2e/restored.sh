@@ -30,7 +30,7 @@ node() {
 }
 
 incarnation() {
-	tool 2 --json nodes | jq -er '.nodes[] | select(.node == 1) | .incarnation_hex'
+	tool 2 --json nodes | json_true -r '.nodes[] | select(.node == 1) | .incarnation_hex'
 }
 
 command -v jq >/dev/null || lab_skip "needs jq; run tools/bootstrap"

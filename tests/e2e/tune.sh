@@ -40,7 +40,7 @@ grep -q '\[#*\.*\] . of 1 s' "$LAB/terminal" || lab_fail "no bar: $(cat "$LAB/te
 lab_path 1
 lab_nodes 1 2
 must 12 "a leader" lab_led
-must 8 "node 1 hears node 2" eval 'tool 1 --json nodes | jq -e "any(.nodes[]; .rtt_us > 0)"'
+must 8 "node 1 hears node 2" eval 'tool 1 --json nodes | json_true "any(.nodes[]; .rtt_us > 0)"'
 expect_exit 0 tool 1 --json tune --for 2
 [ "$(of '.daemon_disk.count > 10 and .network.count > 0 and .rtt_measured and .felt_by_daemon and (.profiles | all(.network != null))')" = true ] ||
 	lab_fail "the daemon's: $(of .)"

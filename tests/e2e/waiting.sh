@@ -32,7 +32,7 @@ must 10 "a vote is missing" waits 1 '1 of 2 votes are there; node 2 \(san-b\) is
 expect_exit 113 tool 1 status
 grep -q '^VOLUME' "$LAB/out" || lab_fail "not all was printed: $(cat "$LAB/out")"
 expect_exit 113 tool 1 --json status
-jq -e '.volumes[0].waiting | test("votes")' "$LAB/out" >/dev/null || lab_fail "JSON: $(cat "$LAB/out")"
+json_true '.volumes[0].waiting | test("votes")' "$LAB/out" >/dev/null || lab_fail "JSON: $(cat "$LAB/out")"
 expect "as a metric" eval "tool 1 metrics | grep -q 'ringfence_waiting{volume=\"$LAB_VOLUME\",reason=\"votes\"} 1'"
 tool 1 doctor --config "$LAB/node1.conf" >"$LAB/out"
 grep -q "^WARN leader  *$LAB_VOLUME: nobody leads: 1 of 2 votes" "$LAB/out" || lab_fail "doctor: $(cat "$LAB/out")"

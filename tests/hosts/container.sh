@@ -89,7 +89,7 @@ must 5 "its hook has run" test -e "$host/run/ringfence/promote"
 must 5 "somebody writes" lab_wrote
 expect "a seccomp filter" grep -q '^Seccomp:.2' "/proc/$(state Pid)/status"
 expect_exit 0 podman exec ringfenced ringfence --json status
-expect "threads, locked memory" jq -e '.daemon | .disk_access == "threads" and .memory_locked' "$LAB/out"
+expect "threads, locked memory" json_true '.daemon | .disk_access == "threads" and .memory_locked' "$LAB/out"
 expect_exit 0 podman exec ringfenced ringfence doctor
 grep -v ^PASS "$LAB/out"
 

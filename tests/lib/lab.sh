@@ -100,6 +100,12 @@ expect_exit() {
 	[ $rc -eq "$code" ] || lab_fail "exit $rc, not $code: $* : $(cat "$LAB/out")"
 }
 
+# As `jq -e`, but false without any input, too: to jq 1.6 a command that printed nothing is a success.
+json_true() {
+	local said
+	said=$(jq -e "$@") && [ -n "$said" ] && say "$said"
+}
+
 # ---- ending ----
 
 lab_alive() {

@@ -87,7 +87,7 @@ attempt ringfence-tune.8 tune >"$LAB/tune" 2>&1 &
 tune=$!
 example ringfence-tasks.7 replace
 wait $tune || lab_fail "tune: $(cat "$LAB/tune")"
-must 20 "three good disks" on each "ringfence --json status | jq -e '.areas[1].disks_good == 3'"
+must 20 "three good disks" on each "ringfence --json status | jq -en 'input.areas[1].disks_good == 3'"
 lead san-b three
 
 # ---- stop orders ----
@@ -116,7 +116,7 @@ does storage "systemctl disable --now ringfence-target"
 does san-a "epoch=100; $(text $plugin above)"
 on_machine 3 machine_again "$LAB_TAG-n3"
 name_disks san-c
-must 30 "san-c joins" on san-c "(ringfence --json status || :) | jq -e '.areas[0].joined'"
+must 30 "san-c joins" on san-c "(ringfence --json status || :) | jq -en 'input.areas[0].joined'"
 does san-c "systemctl stop ringfenced"
 example ringfence-wipe.8 wipe
 

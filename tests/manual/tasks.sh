@@ -68,7 +68,7 @@ does san-a "dd if=area.img of=/dev/mapper/san bs=1M count=1 oflag=direct"
 must 20 "the old copy is noticed" on each "(ringfence status || :) | grep disk-put-back"
 task put-back
 data_is_whole san-a
-does san-a "ringfence --json leader vol0 | jq -e '[.. | .epoch? | numbers][0] > 1000'"
+does san-a "ringfence --json leader vol0 | jq -en 'input | [.. | .epoch? | numbers][0] > 1000'"
 
 # The worst order: nodes first, then their disks, the storage host last.
 for host in "${NODES[@]}" storage; do
