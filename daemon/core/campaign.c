@@ -172,9 +172,9 @@ void rf_campaign_prevote(struct rf_core *c, struct volume *v, uint32_t from, uin
 	const struct vote *w = &v->vote;
 	struct request *r = &v->request;
 
-	/* Rule ASK_AGAIN: the same answer, and the vote is not bound for any longer by it. */
+	/* Rule ASK_AGAIN: the same answer, while that vote binds for long enough to claim. */
 	if (!by_slot && w->candidate == from && w->epoch == epoch && w->round == round) {
-		if (w->until_ns > c->now)
+		if (w->until_ns > c->now + c->hb_ns + c->hb_ns / 4)
 			answer(c, v, &asked, true);
 		return;
 	}
