@@ -11,17 +11,17 @@
 #include <dirent.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/socket.h>
-#include <time.h>
 
 #include "plugin.h"
 
 #define IDLE_S 20
 #define BETWEEN_S 10
 #define PROBES 4
-#define EARLY_S 10
+#define OPENS 2 /* of one connection: NBD_OPT_INFO, then NBD_OPT_GO */
 
 static bool is_tcp(int fd)
 {
@@ -59,25 +59,30 @@ static void keep_alive(int fd)
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
 }
 
-static time_t begun_s;
+/* Who was quicker than .after_fork inherited nothing, and is among the first that are accepted.
+ * Only for these are all descriptors looked at again: each volume has 18. */
+static atomic_int early_opens;
 
-static time_t now_s(void)
+/* Of a listening socket tcpi_unacked is the length of its queue (tcp_get_info() in
+ * net/ipv4/tcp.c). */
+static void count_early(int fd)
 {
-	struct timespec t;
+	struct tcp_info info;
+	socklen_t len = sizeof(info);
 
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return t.tv_sec;
+	if (!getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) &&
+	    info.tcpi_state == TCP_LISTEN)
+		atomic_fetch_add(&early_opens, OPENS * (int)info.tcpi_unacked);
 }
 
 void rf_keepalive_begin(void)
 {
-	begun_s = now_s();
 	rf_each_descriptor(keep_alive);
+	rf_each_descriptor(count_early);
 }
 
-/* Who was quicker than .after_fork inherited nothing, and is accepted soon after it. */
 void rf_keepalive_opened(void)
 {
-	if (now_s() - begun_s <= EARLY_S)
+	if (atomic_load(&early_opens) > 0 && atomic_fetch_sub(&early_opens, 1) > 0)
 		rf_each_descriptor(keep_alive);
 }

@@ -23,6 +23,13 @@ static const char *const words[] = {
 	[RF_MEMORY_FAILED] = "failed",
 };
 
+/* Of each volume: those that fail over together share the commits of the filesystem's journal.
+ */
+static struct {
+	pthread_mutex_t lock;
+	bool names_durable; /* no rename has been since the directory was synced */
+} files[RF_VOLUMES_MAX] = {[0 ... RF_VOLUMES_MAX - 1] = {PTHREAD_MUTEX_INITIALIZER, false}};
+
 bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
 		    enum rf_memory_kind kind, char path[RF_MEMORY_PATH_BYTES])
 {
@@ -174,14 +181,14 @@ static int write_locked(const struct rf_target *t, const struct rf_volume *v,
 			enum rf_memory_kind kind, const char *path, const struct rf_owner *o,
 			int error)
 {
-	static bool names_durable; /* no rename has been since the directory was synced */
+	bool *names_durable = &files[v->number].names_durable;
 	char temp[RF_MEMORY_PATH_BYTES + 4];
 	struct rf_owner old;
 	int none, rc;
 
 	if (rf_memory_read(t, v, kind, &old, &none) == 1 && old.epoch > o->epoch)
 		return 0;
-	if (names_durable && kind != RF_MEMORY_FAILED && overwrite(path, kind, o))
+	if (*names_durable && kind != RF_MEMORY_FAILED && overwrite(path, kind, o))
 		return 0;
 	snprintf(temp, sizeof(temp), "%s.new", path);
 	unlink(temp);
@@ -190,14 +197,13 @@ static int write_locked(const struct rf_target *t, const struct rf_volume *v,
 		rc = -errno;
 	if (!rc)
 		rc = sync_directory(t->state_dir);
-	names_durable = !rc;
+	*names_durable = !rc;
 	return rc;
 }
 
 int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,
 		    enum rf_memory_kind kind, const struct rf_owner *o, int error)
 {
-	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	char path[RF_MEMORY_PATH_BYTES];
 	int rc;
 
@@ -205,8 +211,8 @@ int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,
 		return 0;
 	if (!rf_memory_path(t, v, kind, path))
 		return -ENAMETOOLONG;
-	pthread_mutex_lock(&lock);
+	pthread_mutex_lock(&files[v->number].lock);
 	rc = write_locked(t, v, kind, path, o, error);
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_unlock(&files[v->number].lock);
 	return rc;
 }

@@ -253,6 +253,17 @@ static int64_t plugin_get_size(void *handle)
 	return 0;
 }
 
+/* Fencers look every second, for each volume: this way without a connection for requests. */
+static const char *plugin_export_description(void *handle)
+{
+	struct rf_export *e = handle;
+	char text[RF_STAT_BYTES];
+
+	if (e->conn.kind != RF_CONN_STAT)
+		return NULL;
+	return nbdkit_strndup_intern(text, rf_stat_text(&target, e->volume, &e->owner, text));
+}
+
 static int plugin_block_size(void *handle, uint32_t *minimum, uint32_t *preferred,
 			     uint32_t *maximum)
 {
@@ -417,6 +428,7 @@ static struct nbdkit_plugin plugin = {
 	.open = plugin_open,
 	.close = plugin_close,
 	.get_size = plugin_get_size,
+	.export_description = plugin_export_description,
 	.block_size = plugin_block_size,
 	.can_write = plugin_can_write,
 	.can_flush = plugin_can_flush,

@@ -176,7 +176,8 @@ unsigned long long rf_refused_total(const struct rf_tally *t);
 /* stat.c: text padded with newlines to RF_STAT_BYTES. asks: epoch 0, or whose epoch the
  * disk is to be asked about. */
 #define RF_STAT_BYTES 4096u
-void rf_stat_text(struct rf_target *t, struct rf_volume *v, const struct rf_owner *asks,
-		  char text[RF_STAT_BYTES]);
+/* Returns its length; empty lines fill the rest. */
+size_t rf_stat_text(struct rf_target *t, struct rf_volume *v, const struct rf_owner *asks,
+		    char text[RF_STAT_BYTES]);
 
 #endif

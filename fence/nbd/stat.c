@@ -112,8 +112,8 @@ static void put_refused(struct text *t, const char *prefix, const struct rf_tall
 	}
 }
 
-void rf_stat_text(struct rf_target *target, struct rf_volume *v, const struct rf_owner *asks,
-		  char text[RF_STAT_BYTES])
+size_t rf_stat_text(struct rf_target *target, struct rf_volume *v, const struct rf_owner *asks,
+		    char text[RF_STAT_BYTES])
 {
 	struct text t = {text, RF_STAT_BYTES};
 
@@ -130,4 +130,5 @@ void rf_stat_text(struct rf_target *target, struct rf_volume *v, const struct rf
 	put_refused(&t, "refused", &v->refused);
 	put_refused(&t, "target_refused", &target->refused);
 	memset(t.at, '\n', t.room);
+	return RF_STAT_BYTES - t.room;
 }

@@ -107,9 +107,7 @@ static enum rf_link_result read_report(struct target *t, struct rf_link *l,
 	enum rf_link_result rc;
 
 	rf_target_name(t, &c, name);
-	rc = rf_link_go(l, name);
-	if (rc == RF_LINK_OK)
-		rc = rf_link_read(l, text, STAT_BYTES, 0);
+	rc = rf_link_text(l, name, text, STAT_BYTES);
 	if (rc == RF_LINK_OK && !parse_report(r, text)) {
 		snprintf(l->text, sizeof(l->text), "target's stat export makes no sense");
 		l->error = EPROTO;

@@ -6,12 +6,9 @@
  */
 #include <errno.h>
 #include <libnbd.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "certificates.h"
@@ -121,17 +118,6 @@ static bool wait_for_name(struct rf_link *l)
 	return true;
 }
 
-/* A server that lost its power closes nothing. */
-static void keep_alive(struct nbd_handle *nbd)
-{
-	const int on = 1, idle_s = 5, between_s = 2, probes = 3, fd = nbd_aio_get_fd(nbd);
-
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &between_s, sizeof(between_s));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof(probes));
-	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
-}
-
 enum rf_link_result rf_link_dial(struct rf_link *l, const char *uri)
 {
 	struct race r = {.all = 1};
@@ -157,7 +143,6 @@ enum rf_link_result rf_link_dial(struct rf_link *l, const char *uri)
 		l->nbd = r.nbd[first];
 		r.nbd[first] = NULL;
 		rf_names_prefer((unsigned)first);
-		keep_alive(l->nbd);
 	}
 	for (unsigned i = 0; i < r.begun; i++)
 		forget(&r, i);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Driver `target`: the fence stands at the target, an nbdkit with the plugin
- * of fence/nbd. All proofs are the target's: an open data connection says that
- * no older write can land (EVICT), an open shut connection that none of that
- * epoch can (REVOKE).
+ * of fence/nbd. All proofs are the target's: that it opens a data export says that
+ * no older write can land (EVICT), a shut export that none of that epoch can (REVOKE).
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -76,34 +75,37 @@ static bool bound_to(const struct target *t, const struct rf_fence_request *q)
 	return t->bound.epoch == q->epoch && t->bound.incarnation == q->incarnation;
 }
 
-/* GRANT and EVICT: our epoch is switched in, and the connection that proves it
- * is kept. A renewal finds it alive and asks the target nothing. */
+/* GRANT and EVICT: our epoch is switched in. The grant behind an evict has nothing to ask. */
 static void take(struct target *t, const struct rf_fence_request *q,
 		 struct rf_fence_reply *reply)
 {
 	struct rf_conn c = rf_target_conn(t, RF_CONN_DATA, q->incarnation, q->epoch);
+	bool known = t->evicted && q->verb == RF_FENCE_GRANT && bound_to(t, q);
 	char name[RF_CONN_NAME_BYTES];
 	enum rf_link_result rc;
+	struct rf_link l;
 
-	if (bound_to(t, q) && rf_link_alive(&t->data)) {
+	t->evicted = false;
+	if (known) {
 		reply->result = RF_FENCE_OK;
 		return;
 	}
-	rf_link_drop(&t->data);
-	rf_target_begin(t, &t->data, true);
-	rc = rf_target_dial(t, &t->data);
+	rf_target_begin(t, &l, true);
+	rc = rf_target_dial(t, &l);
 	if (rc == RF_LINK_OK) {
 		rf_target_name(t, &c, name);
 		t->bound = c; /* from here on it may happen */
 		t->newest = c.epoch > t->newest ? c.epoch : t->newest;
-		rc = rf_link_go(&t->data, name);
+		rc = rf_link_knock(&l, name);
 	}
 	if (rc == RF_LINK_REFUSED)
-		rf_target_explain(t, &t->data, &c, reply);
+		rf_target_explain(t, &l, &c, reply);
 	else if (rc != RF_LINK_OK)
-		rf_target_failed(reply, &t->data, rc);
+		rf_target_failed(reply, &l, rc);
+	rf_link_drop(&l);
 	if (rc != RF_LINK_OK)
 		return;
+	t->evicted = q->verb == RF_FENCE_EVICT;
 	reply->result = RF_FENCE_OK;
 	rf_reply_text(reply, "target serves epoch %" PRIu64, (uint64_t)q->epoch);
 }
@@ -120,8 +122,7 @@ static void shut(struct target *t, const struct rf_conn *c, struct rf_fence_repl
 	struct rf_link l;
 	enum rf_link_result rc;
 
-	if (t->data.nbd && t->bound.epoch <= c->epoch)
-		rf_link_drop(&t->data);
+	t->evicted = false;
 	rf_target_begin(t, &l, false);
 	rc = rf_target_dial(t, &l);
 	if (rc == RF_LINK_OK) {
@@ -289,7 +290,6 @@ static void target_stop(void *state)
 		c.kind = RF_CONN_SHUT;
 		shut(t, &c, &reply);
 	}
-	rf_link_drop(&t->data);
 	end(t);
 }
 

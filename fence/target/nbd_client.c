@@ -4,6 +4,7 @@
 #include <libnbd.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "fence/driver.h"
@@ -145,32 +146,23 @@ static enum rf_link_result ask_for(struct rf_link *l, const char *name, bool go)
 	return RF_LINK_LOST;
 }
 
-enum rf_link_result rf_link_go(struct rf_link *l, const char *name)
-{
-	return ask_for(l, name, true);
-}
-
 /*
  * To tell the size for NBD_OPT_INFO nbdkit opens the export as for NBD_OPT_GO
  * (finish_newstyle_options() in server/protocol-handshake-newstyle.c), but it starts no
- * threads for requests. Who leaves without NBD_OPT_ABORT is an error in its log.
+ * threads for requests: 16 for each connection, unless it is told otherwise.
  */
 enum rf_link_result rf_link_knock(struct rf_link *l, const char *name)
 {
-	enum rf_link_result rc = ask_for(l, name, false);
-
-	if (rc == RF_LINK_OK)
-		nbd_aio_opt_abort(l->nbd);
-	return rc;
+	return ask_for(l, name, false);
 }
 
-enum rf_link_result rf_link_read(struct rf_link *l, void *buf, uint32_t bytes, uint64_t offset)
+static enum rf_link_result read_export(struct rf_link *l, void *buf, uint32_t bytes)
 {
 	static struct outcome o;
 	nbd_completion_callback cb = {.callback = complete, .user_data = &o};
 
 	memset(&o, 0, sizeof(o));
-	if (nbd_aio_pread(l->nbd, buf, bytes, offset, cb, 0) < 0) {
+	if (nbd_aio_pread(l->nbd, buf, bytes, 0, cb, 0) < 0) {
 		rf_link_nbd_error(l);
 		rf_link_drop(l);
 		return RF_LINK_LOST;
@@ -183,25 +175,31 @@ enum rf_link_result rf_link_read(struct rf_link *l, void *buf, uint32_t bytes, u
 	return RF_LINK_LOST;
 }
 
-bool rf_link_alive(struct rf_link *l)
+/* It is the export's description, too; but not with the plugin of the first release. */
+enum rf_link_result rf_link_text(struct rf_link *l, const char *name, char *text,
+				 uint32_t bytes)
 {
-	struct pollfd fd;
+	enum rf_link_result rc;
+	char *description;
 
-	if (!l->nbd)
-		return false;
-	fd = (struct pollfd){.fd = nbd_aio_get_fd(l->nbd), .events = POLLIN};
-	/* An idle export has nothing to say: input means its end. */
-	if (poll(&fd, 1, 0) > 0 && fd.revents)
-		nbd_aio_notify_read(l->nbd);
-	if (nbd_aio_is_ready(l->nbd))
-		return true;
-	set_error(l, ECONNRESET, "target closed the connection");
-	rf_link_drop(l);
-	return false;
+	nbd_set_full_info(l->nbd, true);
+	rc = rf_link_knock(l, name);
+	if (rc != RF_LINK_OK)
+		return rc;
+	description = nbd_get_export_description(l->nbd);
+	if (description && !strncmp(description, "stat=", strlen("stat=")))
+		snprintf(text, bytes + 1, "%s", description);
+	else if ((rc = ask_for(l, name, true)) == RF_LINK_OK)
+		rc = read_export(l, text, bytes);
+	free(description);
+	return rc;
 }
 
+/* Who leaves the negotiation without NBD_OPT_ABORT is an error in nbdkit's log. */
 void rf_link_drop(struct rf_link *l)
 {
+	if (l->nbd && nbd_aio_is_negotiating(l->nbd))
+		nbd_aio_opt_abort(l->nbd);
 	if (l->nbd)
 		nbd_close(l->nbd);
 	l->nbd = NULL;

@@ -30,13 +30,11 @@ enum rf_link_result {
 
 /* Connect and stay in negotiation. */
 enum rf_link_result rf_link_dial(struct rf_link *l, const char *uri);
-/* Ask for an export; after REFUSED one can ask for another. */
-enum rf_link_result rf_link_go(struct rf_link *l, const char *name);
-/* The same, where the answer is all that is wanted: after OK the link can only be dropped. */
+/* Has the target open an export and close it again. After REFUSED one can ask for another. */
 enum rf_link_result rf_link_knock(struct rf_link *l, const char *name);
-enum rf_link_result rf_link_read(struct rf_link *l, void *buf, uint32_t bytes, uint64_t offset);
-/* Is an open export's connection still there? Does not wait. */
-bool rf_link_alive(struct rf_link *l);
+/* The text of a stat export of so many bytes. text: one more, and it must outlive the link. */
+enum rf_link_result rf_link_text(struct rf_link *l, const char *name, char *text,
+				 uint32_t bytes);
 void rf_link_drop(struct rf_link *l);
 
 /* ---- for dial.c: several at once ---- */

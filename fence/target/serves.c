@@ -67,7 +67,6 @@ static bool say_ended(struct target *t, struct rf_fence_reply *reply)
 	reply->epoch = t->bound.epoch;
 	rf_reply_text(reply, "%s", t->ended);
 	*t->ended = 0;
-	rf_link_drop(&t->data);
 	memset(&t->bound, 0, sizeof(t->bound));
 	return reply->epoch;
 }
@@ -100,10 +99,6 @@ static bool say_fit(struct target *t, struct rf_fence_reply *reply)
 		rf_reply_text(reply, RF_TARGET_LOST, t->lost);
 	else
 		rf_reply_text(reply, "%s", t->away);
-	/* nbdkit ends when its clients have left: one that is told to end answers nobody new,
-	 * and would wait for this connection */
-	if (now == TARGET_AWAY)
-		rf_link_drop(&t->data);
 	return true;
 }
 

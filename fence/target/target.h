@@ -32,8 +32,8 @@ struct target {
 	__u8 area[RF_UUID_BYTES];
 	uint32_t volume, node, timeout_ms;
 	uint32_t devices;                /* that the volume has on this host; 0 = not said */
-	struct rf_link data;             /* kept open while our epoch rules */
-	struct rf_conn bound;            /* what it is bound to */
+	struct rf_conn bound;            /* our epoch, while it may rule there */
+	bool evicted;                    /* it has just been switched in */
 	uint64_t newest;                 /* epoch that it was asked to let in */
 	uint32_t first;                  /* no fencer of this incarnation was before this one */
 	int wake_fd;                     /* timerfd: something is to be said or looked at */

@@ -91,7 +91,7 @@ static void test_evict(void **state)
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	assert_int_equal(call(&one, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	assert_int_equal(call(&one, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
-	assert_int_equal(lab_stat(&lab, "connections"), 1); /* one, and kept */
+	LAB_WAIT(lab_stat(&lab, "connections") == 0); /* none is kept */
 	assert_int_equal(call(&one, RF_FENCE_VERIFY, 1, A, 1).result, RF_FENCE_OK);
 	w = lab_open(&lab, RF_CONN_DATA, 1, A, 1);
 	assert_non_null(w);
