@@ -15,12 +15,12 @@ apt_mirror() {
 	return 77
 }
 
-# apt_suite DIRECTORY SUITE: with the options in APT, apt knows that suite and nothing else.
+# apt_suite DIRECTORY SUITE [COMPONENT]: with the options in APT, apt knows that suite and nothing else.
 apt_suite() {
 	local mirror
 	mirror=$(apt_mirror) || return
 	mkdir -p "$1/lists/partial" "$1/cache/archives/partial"
-	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $2 main" >"$1/sources.list"
+	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $2 ${3:-main}" >"$1/sources.list"
 	APT=(-o "Dir::Etc::sourcelist=$1/sources.list" -o Dir::Etc::sourceparts=/nonexistent
 		-o "Dir::State::lists=$1/lists" -o "Dir::Cache=$1/cache" -o APT::Sandbox::User=root)
 	apt-get "${APT[@]}" -qq update

@@ -3,7 +3,7 @@
 
 CHECK_LEVELS += check-services
 
-.PHONY: check-services check-services-examples check-services-upgrade check-services-vm
+.PHONY: check-services check-services-examples check-services-upgrade check-services-vm check-services-zfs
 
 check-services: all
 	@RF_SIDE_BY_SIDE=2 tests/lib/run services tests/services/database.sh tests/services/setup.sh
@@ -12,6 +12,10 @@ check-services: all
 check-services-examples check-services-vm: check-services-%: all
 	@tools/bootstrap services packages vm examples
 	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/services/$*.sh
+
+check-services-zfs: all
+	@tools/bootstrap services packages vm examples
+	@VM=$(firstword $(VM)) tests/services/vm.sh zfs
 
 check-services-upgrade: deb
 	$(rf_with_make) tests/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }

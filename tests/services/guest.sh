@@ -165,6 +165,40 @@ part_nfs() {
 	umount /tmp/client
 }
 
+zfs_host() {
+	modprobe -d /opt/zfs zfs
+	printf '%s\n' '[Service]' 'WorkingDirectory=/tank' 'ExecStart=sleep infinity' >/etc/systemd/system/my.service
+	area 'device = /dev/sda, /dev/sdb' 'fence = gate' 'gate-flight = warn'
+	insmod /mnt/lab/dm-ringfence.ko
+	check "the example for every host" bash -e /mnt/lab/zfs-hosts
+	lead
+}
+
+part_zfs() {
+	zfs_host
+	check "without a pool it does not start" soon says 'service tank: failed'
+	check "the example for the leader" bash -e /mnt/lab/zfs-once
+	echo "$part" >/tank/kept
+	check "an orderly stop" systemctl stop ringfence-leader@vol0.target
+	check "the pool is exported" not zpool list tank
+	check "the leadership ends" resign
+	comes_back /tank
+	check "on both gates" [ "$(zpool status -LP tank | grep -c '/dev/dm-.*ONLINE')" = 2 ]
+	check "no boot would import it" not grep -qs tank /etc/zfs/zpool.cache
+	check "the last line is synced" sh -c 'echo last | dd of=/tank/kept conv=fsync'
+	(writer /tank &)
+	resign
+	soon false
+}
+
+part_zfs_again() {
+	zgenhostid -f # another host
+	zfs_host
+	check "the pool that was not exported is taken" soon says 'service tank: running'
+	check "it has what was synced" grep -x last /tank/kept
+	check "a scrub finds nothing" sh -ec 'zpool scrub -w tank; zpool status tank | grep "repaired 0B.* with 0 errors"'
+}
+
 tidy() {
 	local service
 	check "an orderly stop" timeout 180 systemctl stop ringfence-leader@vol0.target ringfenced

@@ -51,12 +51,10 @@ system() {
 	mount --bind -o ro "$modules" "$MACHINE/lib/modules/$release"
 	LAB_MOUNTS=("$MACHINE/lib/modules/$release" "${LAB_MOUNTS[@]}")
 	cp tests/services/guest.sh "build/module/$series/dm-ringfence.ko" "$MACHINE/mnt/lab/"
-	for name in plain lvm nfs; do
+	for name in plain lvm nfs zfs-hosts zfs-once; do
 		tests/manual/example man/ringfence-services.7 $name >"$MACHINE/mnt/lab/$name" || exit
 	done
 	printf '%s\n' 'tmp /tmp tmpfs' 'tmp /var/tmp tmpfs' >"$MACHINE/etc/fstab"
-	printf '%s\n' '[Service]' "ExecStart=sh -c 'bash /mnt/lab/guest.sh $* >/dev/ttyS1 2>&1; poweroff -ffn'" \
-		>"$MACHINE/etc/systemd/system/guest.service"
 }
 
 array() {
@@ -75,6 +73,28 @@ array() {
 	done
 }
 
+# boot PART...
+boot() {
+	printf '%s\n' '[Service]' "ExecStart=sh -c 'bash /mnt/lab/guest.sh $* >/dev/ttyS1 2>&1; poweroff -ffn'" \
+		>"$MACHINE/etc/systemd/system/guest.service"
+	RF_VM_INITRD=$LAB_DISKS/initrd RF_VM_MB=2048 RF_VM_ARGS=$qemu RF_VM_APPEND=mitigations=off \
+		ip netns exec "$LAB_TAG" tests/vm/boot "$series" services 1700 &
+	LAB_PIDS+=($!)
+	wait $!
+}
+
+# The first boot ends as the page says: in a panic. The array keeps the pool for the second.
+zfs_boots() {
+	local log=${vm%/*}/log/$series-services
+	expect_exit 0 tests/vm/zfs "$series"
+	tar -C "$vm/zfs/root" -c . | tar -C "$MACHINE" -x --keep-directory-symlink
+	boot zfs >/dev/null
+	tr -d '\r' <"$log.out"
+	expect "the first boot did not come to its end" grep -q '^ok zfs: the last line is synced' "$log.out"
+	expect "no panic of the pool: $log.kernel" grep -q "Kernel panic.*Pool 'tank'" "$log.kernel"
+	boot zfs_again
+}
+
 disks_begin qemu-system-x86_64 busybox cpio tgtd nbd-client vgchange mkfs.xfs exportfs arping
 cd "$LAB_ROOT" || exit
 expect_exit 0 tests/vm/fetch "$series"
@@ -83,10 +103,11 @@ release=$(cat "$vm/release")
 modules=$(readlink -f "$vm/modules")
 lab_netns "$LAB_TAG"
 initramfs
-system "$@"
+system
 qemu="-virtfs local,path=$MACHINE,mount_tag=root,security_model=passthrough,multidevs=remap,readonly=on"
 array
-RF_VM_INITRD=$LAB_DISKS/initrd RF_VM_MB=2048 RF_VM_ARGS=$qemu RF_VM_APPEND=mitigations=off \
-	ip netns exec "$LAB_TAG" tests/vm/boot "$series" services 1700 &
-LAB_PIDS+=($!)
-wait $!
+if [ "$*" = zfs ]; then
+	zfs_boots
+else
+	boot "$@"
+fi
