@@ -133,8 +133,11 @@ const char *rf_cross(struct rf_store *from, struct rf_store *to, uint32_t node,
 	if (rf_told_to_stop(from, node, life->incarnation))
 		return "it was told to stop";
 	x.good = rf_store_get(to, (struct rf_place){RF_KIND_SLOT, 0, node, 0}, &copy);
-	if (!rf_store_most(to, x.good) || !(copy.slot.change & RF_CHANGE_COPIED))
-		return "its slot in the new area cannot be read, or is in use";
+	if (!rf_store_most(to, x.good))
+		return "its slot in the new area cannot be read. If that lasts, start another "
+		       "node, or see --abandon in ringfence-change(8)";
+	if (!(copy.slot.change & RF_CHANGE_COPIED))
+		return "its slot in the new area is in use";
 	for (uint32_t v = 0; v < from->super.volumes; v++) {
 		if (!carry_volume(&x, v))
 			return "the old area cannot be read";

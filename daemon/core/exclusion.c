@@ -186,7 +186,7 @@ static uint64_t expiry_of(struct rf_core *c, struct volume *v, uint32_t node)
 #endif
 	/* never before a lease that could have been granted when phase 2 had not begun */
 	rf_assert(read_ns <= v->exclude.phase2_ns || !RF_RULE(SEQUENCE_RESTART, true));
-	return read_ns + wait;
+	return rf_later(read_ns + wait, rf_old_lease_ends(c, node));
 }
 
 static bool waits_for(const struct volume *v, const struct exclusion *x)

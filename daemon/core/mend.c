@@ -104,8 +104,7 @@ void rf_mend_promise(struct rf_core *c, struct volume *v)
 				     .mbal = 1ull << RF_BALLOT_NODE_BITS | c->me};
 	v->ballot.version = 1;
 	rf_own_ballot_encode(c, v);
-	v->instance = first;
-	rf_decided_learn(c, v, first - 1, 0, 0);
+	rf_own_ballot_learn(c, v);
 	rf_say_own(c, v, RF_SAY_PROMISE_LOST, first, 0);
 }
 

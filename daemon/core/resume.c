@@ -119,9 +119,12 @@ static void resumed(struct rf_core *c)
 			c->peer[j].net_ns = c->now;
 	rf_slot_change(c);
 	rf_say_own(c, NULL, RF_SAY_RESUMED, c->generation, c->incarnation);
-	rf_each_volume (c, v)
+	rf_each_volume (c, v) {
+		rf_own_ballot_learn(c,
+				    v); /* the old process may have died before it wrote it */
 		if (RF_RULE(RESUME_OPEN, c->cfg.life->volume[v->number].open))
 			reopen(c, v, &c->cfg.life->volume[v->number]);
+	}
 }
 
 /* True: a majority has answered. */

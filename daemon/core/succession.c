@@ -58,6 +58,16 @@ void rf_own_ballot_encode(const struct rf_core *c, struct volume *v)
 		rf_ballot_seal(v->ballot.bytes, c->succession.successor);
 }
 
+/* Not behind a seal: the successor may never hear of it, and would seem an old copy (rule
+ * FLOOR). */
+void rf_own_ballot_learn(struct rf_core *c, struct volume *v)
+{
+	if (c->succession.sealed || v->mine.instance <= v->epoch + 1)
+		return;
+	v->instance = v->mine.instance;
+	rf_decided_learn(c, v, v->instance - 1, 0, 0);
+}
+
 /* Anew with each beat, for disks that missed or lost them. */
 static void write_seals(struct rf_core *c)
 {
@@ -92,14 +102,21 @@ static bool old_leases_run(const struct rf_core *c)
 	return c->now < c->cfg.now_ns + c->cfg.old.expiry_ms * RF_MS_NS;
 }
 
-/* A copied slot is older than the seal, and a lease of this area may be the shorter one. */
+/* A lease of this area may be the shorter one. */
+uint64_t rf_old_lease_ends(const struct rf_core *c, uint32_t node)
+{
+	return RF_RULE(OLD_LEASES, rf_bit_get(c->cfg.old.open, node - 1))
+		       ? c->cfg.now_ns + c->cfg.old.expiry_ms * RF_MS_NS
+		       : 0;
+}
+
+/* A copied slot is older than the seal: that it says closed proves nothing. */
 uint32_t rf_old_lease_holder(const struct rf_core *c, const struct volume *v)
 {
 	rf_assert(v->role == RF_ROLE_EXCLUDING);
-	for (uint32_t j = 1; j <= RF_NODES_MAX && RF_RULE(OLD_LEASES, old_leases_run(c)); j++)
-		if (j != c->me && rf_bit_get(c->cfg.old.open, j - 1) &&
-		    (j > c->nodes || !v->exclusion[j].arrived ||
-		     v->exclusion[j].way == RF_WAY_EXPIRED))
+	for (uint32_t j = 1; j <= RF_NODES_MAX && old_leases_run(c); j++)
+		if (j != c->me && rf_old_lease_ends(c, j) &&
+		    (j > c->nodes || !v->exclusion[j].arrived))
 			return j;
 	return 0;
 }

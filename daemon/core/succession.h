@@ -24,10 +24,14 @@ bool rf_succession_seen(struct rf_core *c, const struct volume *v, const uint8_t
 bool rf_own_ballot_decode(struct rf_core *c, const struct volume *v, const uint8_t *record,
 			  struct rf_ballot *b);
 void rf_own_ballot_encode(const struct rf_core *c, struct volume *v);
+/* Rule BALLOT_BEYOND, for a ballot of mine that no disk shows yet. */
+void rf_own_ballot_learn(struct rf_core *c, struct volume *v);
 
 /* ---- in its successor ---- */
 
 uint64_t rf_settle_left_ns(const struct rf_core *c);
+/* When a lease that the node may have from the predecessor is over; 0 = it has none. */
+uint64_t rf_old_lease_ends(const struct rf_core *c, uint32_t node);
 /* Of one that excludes: a node that may still write by a lease of the predecessor; 0 = none. */
 uint32_t rf_old_lease_holder(const struct rf_core *c, const struct volume *v);
 

@@ -56,7 +56,7 @@ sim: $(B)/bin/rf-sim
 check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..2400 --jobs 2
 	@$(B)/bin/rf-sim --seeds 1..500 --jobs 2 --profile restarts
-	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile moves
+	@$(B)/bin/rf-sim --seeds 1..800 --jobs 2 --profile moves
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile rollback
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile replace --outcomes

@@ -28,6 +28,8 @@ static bool take_time(struct world *w, struct crossing *x, uint32_t disk)
 		return false;
 	if (faults && !rng_below(&w->rng, 150))
 		ns = rng_below(&w->rng, w->super.timing.inflight_ms * RF_MS_NS);
+	if (faults && w->now + ns > w->mix.faults_ns) /* it ends with the other faults */
+		ns = w->mix.faults_ns - w->now;
 	x->dead = faults && !rng_below(&w->rng, 150);
 	after(w, w->now + ns, EV_CROSS, x->host->index, 0, 0, 0);
 	swapcontext(&x->own, &x->world);

@@ -483,6 +483,9 @@ static bool may_tear(const struct world *w, const struct disk_op *op)
 {
 	uint64_t offset = (uint64_t)op->write_stride * w->super.id.stride_bytes;
 
+	/* that needs an operator: LIMITS in ringfence-change(8) */
+	if (w->hosts == 1 && op->site && w->moves.stage == RF_STAGE_DECIDED)
+		return false;
 	/* slots and states heal by themselves: the next write of their owner */
 	if (offset < rf_geo_region(&w->super, 0) || offset >= rf_geo_history(&w->super, 0, 0))
 		return true;

@@ -37,7 +37,8 @@ struct vote_seen { /* the last vote a node gave on a volume */
 
 struct ballot_seen { /* the last ballot a host entered on a volume */
 	uint64_t instance, mbal;
-	bool lost; /* what it read behind phase 1 told it to stop */
+	uint32_t site; /* numbers of ballots begin anew in a successor */
+	bool lost;     /* what it read behind phase 1 told it to stop */
 	bool entered;
 };
 

@@ -166,8 +166,9 @@ static void phase_begins(struct world *w, struct host *h, const struct rf_decisi
 {
 	struct ballot_seen *seen = entered(w, h, d->volume);
 
-	if (seen->instance != d->epoch || seen->mbal != d->a)
-		*seen = (struct ballot_seen){.instance = d->epoch, .mbal = d->a};
+	if (seen->instance != d->epoch || seen->mbal != d->a || seen->site != h->site)
+		*seen = (struct ballot_seen){
+			.instance = d->epoch, .mbal = d->a, .site = h->site};
 	if (d->b == 2 && seen->lost && !seen->entered)
 		violate_rule(
 			w, "epoch",

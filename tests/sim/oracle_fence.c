@@ -167,7 +167,7 @@ static bool went_back(const struct world *w, const struct host *h, uint32_t volu
 	return back && host_clock_at(h, back) + lease >= h->gate[volume].deadline_ns;
 }
 
-void oracle_fence_granted(struct world *w, struct host *h, uint32_t volume, uint64_t epoch,
+static void check_granted(struct world *w, struct host *h, uint32_t volume, uint64_t epoch,
 			  uint64_t incarnation)
 {
 	uint32_t open = 0;
@@ -193,6 +193,16 @@ void oracle_fence_granted(struct world *w, struct host *h, uint32_t volume, uint
 			"gate of n%u on vol=%u opens for %llu, its slot says so on %u of %u "
 			"disks",
 			h->id, volume, (unsigned long long)epoch, open, w->super.disk_count);
+}
+
+/* At a target it may follow the last write of a host that is still in the old area. */
+void oracle_fence_granted(struct world *w, struct host *h, uint32_t volume, uint64_t epoch,
+			  uint64_t incarnation)
+{
+	uint32_t was = site_view(w, h->site);
+
+	check_granted(w, h, volume, epoch, incarnation);
+	site_view(w, was);
 }
 
 /* ---- what was read under a claim ---- */
