@@ -25,6 +25,7 @@
 #define PATIENCE_MS 7000u
 #define ABORT_MS 30000u /* the target aborts somebody's commands first */
 #define NEW_MS 60000u
+#define QUEUED_MS 4000u /* some arrays answer the second of two commands after 5 s */
 
 struct rf_pr_dev {
 	const char *name;
@@ -34,6 +35,7 @@ struct rf_pr_dev {
 	unsigned sent; /* commands that may have changed something */
 	uint64_t new_until_ms;
 	bool takes_time;
+	bool one_by_one; /* the array has shown that it dislikes two commands at once */
 };
 
 struct rf_pr_dev *rf_pr_dev_make(const char *name, bool (*urgent)(void))
@@ -196,6 +198,7 @@ static void work(void *who)
 	case RF_PR_COMMAND:
 		j->status = nvme ? rf_pr_nvme_command(p, j->verb, j->own, j->other)
 				 : rf_pr_scsi_command(p, j->verb, j->own, j->other);
+		j->took_ms = dev_now_ms(NULL) - j->since_ms;
 		return;
 	case RF_PR_LOOK:
 		j->status = nvme ? rf_pr_nvme_look(p, &j->look, &j->commands)
@@ -229,7 +232,7 @@ static bool start(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int what, enum 
 	j->own = own;
 	j->other = other;
 	j->since_ms = dev_now_ms(NULL);
-	j->heard = false;
+	j->heard = j->ahead = false;
 	j->commands = 0;
 	d->sent += what == RF_PR_COMMAND;
 	j->after = d->sent;
@@ -254,7 +257,23 @@ static bool another_will_do(const struct rf_pr_dev *d, const struct rf_pr_dev_pa
 	return false;
 }
 
-static enum rf_pr_status hear(const struct rf_pr_dev *d, struct rf_pr_dev_path *p)
+/* An answer of the array, so the path works; and not so late that the kernel has sent it again.
+ */
+static void note_queueing(struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
+{
+	const struct rf_pr_job *j = &p->job;
+
+	if (d->one_by_one || d->paths < 2 || !j->ahead || j->status == RF_PR_FAILED ||
+	    j->took_ms < QUEUED_MS || j->took_ms >= PATIENCE_MS)
+		return;
+	d->one_by_one = true;
+	fprintf(stderr,
+		"ringfence-fencer: %s: a registration took %u ms beside those of other paths: "
+		"from now on one path after the other (%s)\n",
+		p->node.name, (unsigned)j->took_ms, d->name);
+}
+
+static enum rf_pr_status hear(struct rf_pr_dev *d, struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
 	bool aborts = j->what == RF_PR_COMMAND && j->verb == RF_PR_PREEMPT_ABORT;
@@ -271,6 +290,7 @@ static enum rf_pr_status hear(const struct rf_pr_dev *d, struct rf_pr_dev_path *
 		rf_workers_wait(most - (unsigned)waited);
 	}
 	p->job.heard = true;
+	note_queueing(d, p);
 	return j->status;
 }
 
@@ -301,8 +321,9 @@ static void dev_ahead(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own
 {
 	struct rf_pr_dev_path *p = path_of(dev, id);
 
-	if (usable(p))
-		start(dev, p, RF_PR_COMMAND, verb, own, other);
+	if (usable(p) && !((struct rf_pr_dev *)dev)->one_by_one &&
+	    start(dev, p, RF_PR_COMMAND, verb, own, other))
+		p->job.ahead = true;
 }
 
 /* Is a look on its way, or unheard, that shows all that was done here? */

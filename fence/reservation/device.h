@@ -14,9 +14,10 @@ struct rf_pr_job {
 	enum { RF_PR_COMMAND, RF_PR_LOOK, RF_PR_ABLE } what;
 	enum rf_pr_verb verb;
 	uint64_t own, other;
-	uint64_t since_ms;
+	uint64_t since_ms, took_ms;
 	unsigned after; /* so many commands had been sent before */
 	bool heard;     /* the answer was passed on */
+	bool ahead;     /* sent together with those of the other paths */
 	enum rf_pr_status status;
 	struct rf_pr_look look;
 	unsigned commands;

@@ -31,5 +31,6 @@ check-reserve: $(B)/bin/rf-reserve reserve-mutants
 	@build/reserve-mutant/bin/rf-reserve --seeds 1..10000 --jobs 2 --mutants
 	@$(B)/bin/rf-reserve --seeds 1..10000 --jobs 2
 	@$(B)/bin/rf-reserve --seeds 1..4000 --jobs 2 --luns
+	@$(B)/bin/rf-reserve --seeds 1..1000 --jobs 2 --queues
 
 CHECK_LEVELS += check-reserve

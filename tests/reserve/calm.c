@@ -36,12 +36,23 @@ static void look_who_writes(const struct host *leader)
 	}
 }
 
+/* Each host may find out in a takeover that the array queues. */
+static void all_take_over(uint64_t settles)
+{
+	for (unsigned n = 0; n <= mix.hosts; n++) {
+		host_claims(&hosts[n % mix.hosts]);
+		pass(settles + 4 * QUEUED_US);
+	}
+}
+
 void calm_down(void)
 {
 	uint64_t settles = (mix.grace_ms + 2 * mix.check_ms) * MS + 2 * SECOND;
 
 	faults_end();
 	pass(8 * SECOND + 2 * settles); /* the longest command ends */
+	if (one_at_a_time)
+		all_take_over(settles);
 	for (unsigned n = 0; n < 2 && !violated; n++) {
 		struct host *h = follower();
 
@@ -50,6 +61,7 @@ void calm_down(void)
 			return;
 		}
 		h->waited = false;
+		h->queued_commands = 0;
 		host_claims(h);
 		pass(settles);
 		if (violated)
@@ -59,6 +71,8 @@ void calm_down(void)
 				h->number + 1, (unsigned long)h->epoch);
 		else if (n && h->waited && mix.abort == ABORT_GOOD)
 			violate("all is well, and host %u waited the grace", h->number + 1);
+		else if (h->queued_commands)
+			violate("host %u still sends two commands at once", h->number + 1);
 		else
 			look_who_writes(h);
 	}

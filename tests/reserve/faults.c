@@ -5,7 +5,7 @@
 #include "world.h"
 
 struct fault_mix mix;
-bool all_rough, several_luns;
+bool all_rough, several_luns, one_at_a_time;
 static bool quiet;
 
 /* Little is answered, and often nobody aborts: what takes many coincidences comes sooner. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-reserve --seeds A..B [--jobs N] [--trace] [--rough] [--luns] [--mutant NAME | --mutants]
+ * rf-reserve --seeds A..B [--jobs N] [--trace] [--rough] [--luns] [--queues]
+ *            [--mutant NAME | --mutants]
  *
  * Each seed is a schedule in a world of its own (world.h). The first violation of a seed is
  * printed with the command that shows it again; exit status 1 when there was one.
@@ -42,10 +43,10 @@ static void add(uint64_t *sum, uint64_t n)
 
 static void usage(void)
 {
-	fprintf(stderr,
-		"usage: rf-reserve --seeds A..B [--jobs N] [--trace] [--rough] [--luns]\n"
+	fprintf(stderr, "usage: rf-reserve --seeds A..B [--jobs N] [--trace] [--rough] "
+			"[--luns] [--queues]\n"
 #ifdef RF_MUTANT
-		"                  [--mutant NAME | --mutants]\n"
+			"                  [--mutant NAME | --mutants]\n"
 #endif
 	);
 	exit(2);
@@ -85,9 +86,9 @@ static void run_seed(uint64_t seed)
 	add(&sums->violations, 1);
 	fault_mix_describe();
 	printf("seed %" PRIu64 ": %s\nagain: rf-reserve --seeds %" PRIu64 "..%" PRIu64
-	       " --trace%s%s\n",
+	       " --trace%s%s%s\n",
 	       seed, violation, seed, seed, all_rough ? " --rough" : "",
-	       several_luns ? " --luns" : "");
+	       several_luns ? " --luns" : "", one_at_a_time ? " --queues" : "");
 	fflush(stdout);
 }
 
@@ -209,6 +210,8 @@ static void parse(int argc, char **argv, struct options *o)
 			all_rough = true;
 		else if (!strcmp(argv[i], "--luns"))
 			several_luns = true;
+		else if (!strcmp(argv[i], "--queues"))
+			one_at_a_time = true;
 		else if (!strcmp(argv[i], "--mutants"))
 			o->mutants = true;
 		else if (i + 1 == argc)

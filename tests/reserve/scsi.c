@@ -13,7 +13,7 @@
 #define TIMEOUT_US (7 * SECOND) /* BLK_MIN_SG_TIMEOUT */
 
 struct attempt {
-	bool waited_for, travels;
+	bool waited_for, travels, queued;
 	struct fiber *fiber;
 	uint64_t life;
 	unsigned nexus;
@@ -62,8 +62,9 @@ static void arrives(void *who, uint64_t answered)
 	      a->order.action, a->order.key, a->order.other, a->result.answer.status,
 	      a->result.answer.sense, a->result.answer.asc, answered ? "" : " (unheard)");
 	if (answered)
-		after(a->result.answer.takes_us + rng_scale(&chance, 20, 5 * MS), ended, a,
-		      DID_OK);
+		after(a->result.answer.takes_us + a->queued * QUEUED_US +
+			      rng_scale(&chance, 20, 5 * MS),
+		      ended, a, DID_OK);
 }
 
 static void goes_wrong(struct attempt *a)
@@ -81,6 +82,16 @@ static void goes_wrong(struct attempt *a)
 	after(gives_up, ended, a, times_out ? DID_TIME_OUT : DID_TRANSPORT_DISRUPTED);
 }
 
+/* Is another change of this host before the array? */
+static bool comes_second(const struct attempt *a)
+{
+	for (const struct attempt *b = attempts; b < attempts + ATTEMPTS_MAX; b++)
+		if (b->nexus != a->nexus && b->waited_for && b->fiber->life == b->life &&
+		    !b->queued && !b->order.in && b->fiber->host == a->fiber->host)
+			return !a->order.in;
+	return false;
+}
+
 void scsi_attempt(struct path *p, const struct order *o, struct result *r)
 {
 	struct attempt *a = new_attempt();
@@ -90,6 +101,8 @@ void scsi_attempt(struct path *p, const struct order *o, struct result *r)
 			      .life = running->life,
 			      .nexus = p->nexus,
 			      .order = *o};
+	a->queued = one_at_a_time && comes_second(a);
+	running->host->queued_commands += a->queued;
 	if (p->cut) {
 		p->away = true;
 		after(rng_scale(&chance, MS, SECOND), ended, a, DID_NO_CONNECT);

@@ -89,6 +89,8 @@ struct fault_mix {
 extern struct fault_mix mix;
 extern bool all_rough;    /* else one schedule in six is */
 extern bool several_luns; /* a takeover is prepared, and goes on after those of the others */
+#define QUEUED_US (5 * SECOND)
+extern bool one_at_a_time; /* the array answers the second of two changes that much later */
 
 void fault_mix_draw(void);
 void fault_mix_describe(void);
@@ -164,6 +166,7 @@ struct host {
 	unsigned number;
 	struct path path[PATHS_MAX];
 	uint64_t frozen_until;
+	unsigned queued_commands;   /* see one_at_a_time */
 	uint64_t looked_at;         /* the look that its last takeover relied on */
 	uint64_t proved, proved_at; /* the last epoch that its driver granted, from that look */
 	/* the fencer */
