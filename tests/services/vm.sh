@@ -87,7 +87,7 @@ boot() {
 zfs_boots() {
 	local log=${vm%/*}/log/$series-services
 	expect_exit 0 tests/vm/zfs "$series"
-	tar -C "$vm/zfs/root" -c . | tar -C "$MACHINE" -x --keep-directory-symlink
+	tar -C "$vm/zfs/files" -c . | tar -C "$MACHINE" -x --keep-directory-symlink
 	boot zfs >/dev/null
 	tr -d '\r' <"$log.out"
 	expect "the first boot did not come to its end" grep -q '^ok zfs: the last line is synced' "$log.out"

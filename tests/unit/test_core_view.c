@@ -26,6 +26,7 @@ static void hears_a_later_epoch(struct world *w, uint64_t epoch)
 	struct rf_event e = {.kind = RF_EV_MESSAGE,
 			     .message = {.from = 2, .incarnation = LIFE, .data = bytes}};
 
+	m.heartbeat.slot_seq = w->core->peer[2].disk_seq; /* no replay: rule BEHIND_SLOT */
 	m.heartbeat.parts = 1;
 	m.heartbeat.count = 1;
 	m.heartbeat.entries[0] =
