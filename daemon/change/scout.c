@@ -41,7 +41,7 @@ static bool runs_as_configured(const struct daemon *d, const struct rf_config *w
 
 static enum rf_consent try_start(struct daemon *d, struct rf_scouted *s)
 {
-	static struct rf_area area;
+	struct rf_area area = {0};
 	static struct rf_keys keys;
 	bool opened = false;
 	int rc =
@@ -125,13 +125,13 @@ static void judge(const struct member *p, struct rf_route *r, struct rf_scouted 
 
 void rf_scout(void *member, int socket)
 {
-	static struct rf_config running;
 	static struct rf_route r;
 	struct member *p = member;
+	const struct rf_config running =
+		p->daemon->config; /* static, the daemon would lock it */
 	struct rf_scouted s = {.answer = RF_CONSENT_NONE};
 	uint64_t seq = 0, moved_ns = 0;
 
-	running = p->daemon->config;
 	rf_log_forget();
 	rf_log_async(NULL, NULL);
 	rf_log_open("", RF_LOG_ERR);

@@ -470,7 +470,8 @@ void rf_hooks_runner(const struct rf_hooks_setup *setup, int fd)
 	sigaddset(&chld, SIGCHLD);
 	sigprocmask(SIG_SETMASK, &chld, NULL);
 	rf_runner.signals = signalfd(-1, &chld, SFD_CLOEXEC | SFD_NONBLOCK);
-	if (rf_runner.signals < 0)
+	rf_runner.entry = calloc(QUEUE_MAX, sizeof(*rf_runner.entry));
+	if (rf_runner.signals < 0 || !rf_runner.entry)
 		_exit(1);
 	while (!rf_runner.daemon_gone) {
 		tend();

@@ -47,7 +47,8 @@ struct rf_runner {
 	uint32_t count;
 	uint16_t order[QUEUE_MAX]; /* entries in use, oldest first */
 	bool used[QUEUE_MAX];
-	struct hook_request entry[QUEUE_MAX];
+	struct hook_request
+		*entry; /* QUEUE_MAX; not static, or the daemon would lock them, too */
 	struct kept {
 		void *state, *work;
 		uint32_t state_bytes, work_bytes;
