@@ -267,9 +267,10 @@ lead_here "after a restart"
 must 5 "a hook may chroot now" in_machine [ -e /run/chrooted ]
 
 # A start that takes longer than the limit, because this life watches the slot of the
-# last one, and asks for more time. A short watchdog.
+# last one, and asks for more time. A short watchdog, half of which still outlasts the lease:
+# a daemon that is aborted sooner leads on.
 in_machine sh -c 'mkdir /run/systemd/system/ringfenced.service.d &&
-	printf "[Service]\nTimeoutStartSec=1500ms\nWatchdogSec=2\n" \
+	printf "[Service]\nTimeoutStartSec=1500ms\nWatchdogSec=5\n" \
 	>/run/systemd/system/ringfenced.service.d/short.conf'
 expect_exit 0 in_machine systemctl daemon-reload
 dies KILL "killed with all its helpers, and slow to start" all
@@ -279,7 +280,7 @@ say "EXTEND_TIMEOUT_USEC: a start of $took ms with a limit of 1500 ms"
 expect "longer than the limit" [ $took -gt 1500 ]
 lead_here "after a long start"
 n=$(property ringfenced.service NRestarts)
-lab_last 3
+lab_last 6
 expect "petted" [ "$(property ringfenced.service NRestarts)" = "$n" ]
 dies STOP "standing still"
 must 5 "by the watchdog" eval "in_machine journalctl --no-pager -u ringfenced.service |
