@@ -122,12 +122,13 @@ static void scout(struct world *w, struct host *h)
 	if (!h->alive || h->paused_until > w->now || h->site == m->newest)
 		return;
 	if (m->stage == RF_STAGE_DECIDED && h->site + 1 == m->newest) {
-		memcpy(e.change.successor, successor, RF_UUID_BYTES);
-		host_event(w, h, &e);
 		h->crosses =
 			h->joined &&
 			rf_cross_readable(&from.store, rf_legacy_sealed(&from.store, successor),
 					  successor);
+		memcpy(e.change.successor, successor, RF_UUID_BYTES);
+		if (!h->crosses) /* who finds a seal writes none */
+			host_event(w, h, &e);
 	}
 	if (!h->crosses && site_current(w) == h->site)
 		return;
@@ -162,18 +163,29 @@ bool moves_start(struct world *w, struct host *h)
 	return true;
 }
 
+/* At times a scout hangs for longer than any lease: only the seal stops that host then. */
+static uint64_t next_look_ns(struct world *w)
+{
+	uint64_t lease_ns = w->mix.timing.lease_ms * RF_MS_NS, at;
+
+	if (w->phase != PHASE_FAULTS)
+		return w->now + rng_scale(&w->rng, 10 * RF_MS_NS, 100 * RF_MS_NS);
+	at = w->now + rng_below(&w->rng, 12 * lease_ns);
+	if (w->moves.stage == RF_STAGE_PROPOSED && at < w->mix.faults_ns &&
+	    !rng_below(&w->rng, 30))
+		return at;
+	return w->now + rng_scale(&w->rng, 10 * RF_MS_NS, lease_ns);
+}
+
 void moves_event(struct world *w, const struct happening *e)
 {
-	uint64_t most_ms = w->phase == PHASE_FAULTS ? w->mix.timing.lease_ms : 100;
-
 	if (e->kind == EV_CHANGE) {
 		command(w);
 	} else if (e->kind == EV_CROSS) {
 		crossing_event(w, &w->host[e->host]);
 	} else {
 		scout(w, &w->host[e->host]);
-		after(w, w->now + rng_scale(&w->rng, 10 * RF_MS_NS, most_ms * RF_MS_NS),
-		      EV_SCOUT, e->host, 0, 0, 0);
+		after(w, next_look_ns(w), EV_SCOUT, e->host, 0, 0, 0);
 	}
 }
 
