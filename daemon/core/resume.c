@@ -120,8 +120,8 @@ static void resumed(struct rf_core *c)
 	rf_slot_change(c);
 	rf_say_own(c, NULL, RF_SAY_RESUMED, c->generation, c->incarnation);
 	rf_each_volume (c, v) {
-		rf_own_ballot_learn(c,
-				    v); /* the old process may have died before it wrote it */
+		/* the old process may have died before it wrote it */
+		rf_own_ballot_learn(c, v);
 		if (RF_RULE(RESUME_OPEN, c->cfg.life->volume[v->number].open))
 			reopen(c, v, &c->cfg.life->volume[v->number]);
 	}

@@ -458,6 +458,18 @@ static void gate_shuts(struct script *s)
 	fence_answer(s->w, h, h->life, volume, 0, g->epoch, RF_FENCE_FAILED);
 }
 
+/* old-lease N TIME: its gate has so long a lease from the area before this one */
+static void old_lease(struct script *s)
+{
+	struct host *h = host_of(s, next_word(s, "a node"));
+	uint64_t ns = time_of(s, next_word(s, "a time"));
+
+	h->gate[0].deadline_ns = host_clock(s->w, h) + ns;
+	h->old.settle_ms = h->old.expiry_ms =
+		(uint32_t)(ns / 1000000) + s->w->super.timing.grace_ms;
+	rf_bit_set(h->old.open, h->id - 1, true);
+}
+
 /* write-through N delay=TIME: the application writes; the disk takes that long */
 static void write_through(struct script *s)
 {
@@ -538,6 +550,7 @@ static const struct {
 	{"hooks", hooks},
 	{"fences", fences},
 	{"gate-shuts", gate_shuts},
+	{"old-lease", old_lease},
 	{"oracles", oracles},
 	{"write-through", write_through},
 	{"opener", opener},

@@ -5,6 +5,7 @@
 -include tests/unit/io.mk
 -include tests/unit/host.mk
 $(eval $(call rf_test,core-ends,tests/unit/test_core_ends.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
+$(eval $(call rf_test,core-succession,tests/unit/test_core_succession.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
 $(eval $(call rf_test,core-retries,tests/unit/test_core_retries.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
 $(eval $(call rf_test,core-view,tests/unit/test_core_view.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
 $(eval $(call rf_test,waiting,tests/unit/test_waiting.c tests/unit/core_joined.c daemon/node/waiting.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
