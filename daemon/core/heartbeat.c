@@ -2,13 +2,15 @@
 /*
  * The heartbeat: write the own slot, look into the own slot and mailbox,
  * read the slots of leaders, tell everybody. Everything a follower does when
- * nothing happens is in this file: three disk operations a beat.
+ * nothing happens is in this file: three disk operations a beat at most.
  */
 #include <string.h>
 
+#include "daemon/format/fenced.h"
 #include "state.h"
 
 #define STOLEN_BEATS 8u
+#define HEARD_BEATS 8u /* between two reads of a leader that is heard */
 
 /* ---- own slot: content ---- */
 
@@ -284,11 +286,27 @@ void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const
 		obey_mailbox(c, &m);
 }
 
+/*
+ * Its last heartbeat has said what its slot would, and is no replay. Else the reads of a
+ * cluster grow with the square of its nodes. Who cannot evict reads all the same: the wait for
+ * a lease begins at a read (exclusion.c).
+ */
+static bool heard_enough(const struct rf_core *c, const struct volume *v)
+{
+	const struct peer *p = &c->peer[v->owner];
+
+	return v->can & RF_FENCE_CAN_EVICT &&
+	       rf_fenced_same_way(rf_fenced_get(&p->fenced, v->number), v->fenced) &&
+	       rf_bit_get(p->gate_open, v->number) && rf_peer_answers(c, p) &&
+	       c->now - p->net_ns < c->hb_ns && c->now - v->seen_ns < c->hb_ns &&
+	       c->now - p->read_ns < HEARD_BEATS * c->hb_ns;
+}
+
 static void read_leaders(struct rf_core *c)
 {
 	rf_each_volume (c, v)
 		if (v->owner && v->owner != c->me && v->epoch_state == RF_EPOCH_CLAIMED &&
-		    c->peer[v->owner].asked_ns != c->now)
+		    c->peer[v->owner].asked_ns != c->now && !heard_enough(c, v))
 			rf_peer_read(c, v->owner);
 }
 

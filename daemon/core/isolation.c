@@ -64,10 +64,13 @@ void rf_isolation_beat(struct rf_core *c)
 	struct sides s = look(c);
 	bool unplugged = RF_RULE(CARRIER, c->unplugged_ns), fewer = 2 * s.heard < s.beating;
 	bool alone = (fewer || unplugged) && !RF_RULE(ISOLATION, !s.larger_ns);
+	/* when this beat was due: one that came a microsecond late would cost a whole one more
+	 */
+	uint64_t due_ns = c->beat_ns - c->hb_ns;
 
 	if (c->health & RF_HEALTH_MAINTENANCE)
 		alone = false; /* nobody would take what it gives up */
-	c->isolated_ns = !alone ? 0 : c->isolated_ns ? c->isolated_ns : c->now;
+	c->isolated_ns = !alone ? 0 : c->isolated_ns ? c->isolated_ns : due_ns;
 	if (!alone || of_before(c, &s) ||
 	    (!unplugged && c->now - c->isolated_ns < c->isolation_ns))
 		return;

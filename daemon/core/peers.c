@@ -265,6 +265,11 @@ static void echoed(struct rf_core *c, struct peer *p, const struct rf_msg *m)
 	p->echo_at_ns = c->now;
 }
 
+bool rf_peer_answers(const struct rf_core *c, const struct peer *p)
+{
+	return c->now - p->echo_at_ns < c->nodes * c->hb_ns + c->suspect_ns;
+}
+
 /*
  * Is it one that somebody recorded? A node that has just started has not heard it before, and
  * would take a dead leader for a living one. Who lives answers me, each in turn; or its slot
@@ -274,7 +279,7 @@ static bool is_old(const struct rf_core *c, const struct peer *p, const struct r
 {
 	const uint64_t late = c->suspect_ns / c->hb_ns + 1;
 
-	return c->now - p->echo_at_ns >= c->nodes * c->hb_ns + c->suspect_ns &&
+	return !rf_peer_answers(c, p) &&
 	       RF_RULE(BEHIND_SLOT, m->heartbeat.slot_seq + late < p->disk_seq);
 }
 
