@@ -42,7 +42,7 @@ static void tell(struct daemon *d, uint32_t volume, const struct rf_core_volume 
 	rf_service_tell(d);
 }
 
-static void look_at(struct member *p, uint32_t number)
+static void look_at(struct member *p, uint32_t number, uint64_t now_ns)
 {
 	struct daemon *d = p->daemon;
 	uint32_t volume = p->config_of[number], leader;
@@ -54,7 +54,7 @@ static void look_at(struct member *p, uint32_t number)
 	leader = v.has_leader ? v.owner : 0;
 	rf_seen_note(&p->seen, number, v.epoch);
 	rf_metrics_lease(&d->metrics->volume[volume], v.lease_ns,
-			 p->area.super.timing.lease_ms * RF_MS_NS, rf_loop_clock_ns());
+			 p->area.super.timing.lease_ms * RF_MS_NS, now_ns);
 	if (v.role != d->managed[volume].role || leader != d->managed[volume].leader)
 		tell(d, volume, &v, leader);
 }
@@ -62,13 +62,14 @@ static void look_at(struct member *p, uint32_t number)
 void rf_changes_tell(struct member *p)
 {
 	struct daemon *d = p->daemon;
+	uint64_t now_ns = rf_loop_clock_ns();
 	struct rf_core_self self;
 
 	rf_restart_stepped(p);
 	if (p->resuming)
 		return;
 	for (uint32_t i = 0; i < p->area.super.volumes; i++)
-		look_at(p, i);
+		look_at(p, i, now_ns);
 	rf_core_self(rf_node_core(p->node), &self);
 	rf_hook_event_look(p);
 	rf_groups_look(p);

@@ -136,7 +136,7 @@ static void live(struct rf_timer *t, uint64_t now_ns)
 
 void rf_service_attach(struct daemon *d)
 {
-	service = (struct rf_timer){.fire = again, .owner = d};
+	service = (struct rf_timer){.fire = again, .owner = d, .slack_ns = EVERY_NS};
 	watchdog = (struct rf_timer){.fire = live, .owner = d};
 	d->watchdog_ns = rf_notify_watchdog_ns();
 	if (rf_notify_wanted())

@@ -16,6 +16,7 @@
 #define LASTS_NS 2000000000ull /* beyond the time in which a failover ends */
 
 static struct rf_timer timer;
+static uint64_t calm_slack_ns;
 static struct {
 	enum rf_wait_why why; /* of now, and since when */
 	uint64_t since_ns;
@@ -88,9 +89,9 @@ static void tell(struct daemon *d, uint32_t volume, enum rf_trouble t,
 	rf_control_event(d->control, &e);
 }
 
-static void look_at(struct daemon *d, uint32_t volume)
+static void look_at(struct daemon *d, uint32_t volume, uint32_t of_area)
 {
-	uint32_t is = rf_troubles(d, volume), was = seen[volume].told;
+	uint32_t is = rf_volume_troubles(&d->managed[volume], of_area), was = seen[volume].told;
 	enum rf_wait_why why = d->managed[volume].leaderless;
 
 	if (was && !is)
@@ -113,16 +114,59 @@ static void look_at(struct daemon *d, uint32_t volume)
 	}
 }
 
+static void ask_areas(const struct daemon *d, uint32_t troubles[RF_AREAS_MAX])
+{
+	for (uint32_t a = 0; a < d->members; a++)
+		troubles[a] = rf_area_troubles(d->member[a]);
+}
+
 static void look(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
+	uint32_t of_area[RF_AREAS_MAX];
 
 	rf_unheard_look(d, now_ns);
+	ask_areas(d, of_area);
 	for (uint32_t i = 0; i < d->config.volumes && !d->leaving; i++) {
 		judge(d, i, now_ns);
-		look_at(d, i);
+		look_at(d, i, of_area[d->managed[i].member->index]);
 	}
+	t->slack_ns = calm_slack_ns;
 	rf_loop_timer(d->loop, t, now_ns + LOOK_NS);
+}
+
+/* Nothing is to be told, and no patience runs out. */
+static bool calm(const struct daemon *d)
+{
+	uint32_t of_area[RF_AREAS_MAX];
+
+	ask_areas(d, of_area);
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		const struct managed *m = &d->managed[i];
+		struct rf_core_wait w;
+
+		rf_why_leaderless(&w, d, i);
+		if (w.why != RF_WAIT_NOTHING || m->leaderless != RF_WAIT_NOTHING ||
+		    rf_volume_troubles(m, of_area[m->member->index]) != seen[i].told)
+			return false;
+	}
+	return rf_heard_by_all(d);
+}
+
+/* Troubles begin with an event: until one has, the look wakes nobody. */
+static void after_round(void *daemon)
+{
+	if (timer.slack_ns && !calm(daemon))
+		timer.slack_ns = 0;
+}
+
+/* 0 where heartbeats wake the daemon as often. A longer sleep would seem a standstill
+ * (unheard.c). */
+static uint64_t slack_ns(const struct member *p)
+{
+	return p->area.super.timing.heartbeat_ms * RF_MS_NS > LOOK_NS
+		       ? rf_tell_within_ms(p) * RF_MS_NS / 3
+		       : 0;
 }
 
 /* Before it happens. */
@@ -137,8 +181,13 @@ static void warn_of_votes(const struct member *p)
 
 void rf_troubles_attach(struct daemon *d)
 {
-	for (uint32_t i = 0; i < d->members; i++)
+	calm_slack_ns = UINT64_MAX;
+	for (uint32_t i = 0; i < d->members; i++) {
 		warn_of_votes(d->member[i]);
+		if (slack_ns(d->member[i]) < calm_slack_ns)
+			calm_slack_ns = slack_ns(d->member[i]);
+	}
+	rf_loop_after_round(d->loop, after_round, d);
 	timer = (struct rf_timer){.fire = look, .owner = d};
 	rf_loop_timer(d->loop, &timer, rf_loop_clock_ns());
 }

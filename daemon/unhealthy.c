@@ -222,6 +222,7 @@ static void ask(struct rf_timer *t, uint64_t now_ns)
 				rf_unhealthy_role(d, i);
 	}
 	left_ns = u->asked_ns + interval_ns - now_ns;
+	t->slack_ns = d->config.hooks.leader_command[0] ? 0 : RELOAD_NS;
 	rf_loop_timer(d->loop, t, now_ns + (left_ns < RELOAD_NS ? left_ns : RELOAD_NS));
 }
 

@@ -166,6 +166,21 @@ void rf_unheard_look(struct daemon *d, uint64_t now_ns)
 	looked_ns = now_ns;
 }
 
+bool rf_heard_by_all(const struct daemon *d)
+{
+	for (uint32_t a = 0; a < d->members && watched; a++)
+		for (uint32_t n = 1; n <= d->member[a]->area.super.id.nodes; n++) {
+			struct rf_core_peer is;
+
+			rf_core_peer(rf_node_core(d->member[a]->node), n, &is);
+			if (peer[a][n].said ||
+			    (is.state == RF_SLOT_JOINED && is.disk_ns && !is.lost &&
+			     !rf_bit_get(is.hears, d->config.node - 1)))
+				return false;
+		}
+	return true;
+}
+
 void rf_unheard_attach(struct daemon *d)
 {
 	watched = d->config.net.groups && !d->config.net.peers;

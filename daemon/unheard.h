@@ -7,6 +7,7 @@
 #ifndef RF_UNHEARD_H
 #define RF_UNHEARD_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;
@@ -16,5 +17,7 @@ void rf_unheard_attach(struct daemon *daemon);
 void rf_unheard_look(struct daemon *daemon, uint64_t now_ns);
 /* A datagram of this node was believed: the loop knows where it came from. */
 void rf_unheard_note(const struct daemon *daemon, uint32_t area, uint32_t node);
+/* True: the next look is in no hurry. */
+bool rf_heard_by_all(const struct daemon *d);
 
 #endif

@@ -93,12 +93,15 @@ static void look(struct rf_timer *t, uint64_t now_ns)
 		beat.ask_ns = now_ns + ASK_NS;
 	judge(d, now_ns);
 	beat.due_ns = now_ns + beat.every_ns;
+	t->slack_ns = beat.every_ns;
 	for (uint32_t i = 0; i < d->members; i++) { /* not up to a look too late */
 		const struct rf_pulse *pulse = d->member[i]->pulse;
 		uint64_t stops_ns = pulse->moved_ns + pulse->suspect_ns;
 
 		if (stops_ns > now_ns && stops_ns < beat.due_ns)
 			beat.due_ns = stops_ns;
+		if (stops_ns < beat.due_ns + beat.every_ns)
+			t->slack_ns = 0;
 	}
 	rf_loop_timer(d->loop, t, beat.due_ns);
 }

@@ -154,7 +154,8 @@ static void fire_timers(struct rf_loop *l)
 	while ((t = l->timers) && t->at_ns <= l->round_ns) {
 		uint64_t now = rf_loop_clock_ns();
 
-		note_late(l, now - t->at_ns);
+		if (!t->slack_ns)
+			note_late(l, now - t->at_ns);
 		unlink_timer(l, t);
 		t->fire(t, now);
 	}
@@ -180,13 +181,29 @@ bool rf_loop_ended(struct rf_loop *l, struct rf_op *op, int res, uint32_t flags)
 	return true;
 }
 
+void rf_loop_after_round(struct rf_loop *l, void (*call)(void *owner), void *owner)
+{
+	l->after_round = call;
+	l->after_round_owner = owner;
+}
+
+static uint64_t wake_ns(const struct rf_loop *l)
+{
+	uint64_t at = UINT64_MAX;
+
+	for (const struct rf_timer *t = l->timers; t && t->at_ns < at; t = t->next)
+		if (t->at_ns + t->slack_ns < at)
+			at = t->at_ns + t->slack_ns;
+	return at;
+}
+
 static int wait_some(struct rf_loop *l)
 {
 	struct timespec ts, *limit = NULL;
 
 	if (l->timers) {
-		uint64_t now = rf_loop_clock_ns();
-		uint64_t left = l->timers->at_ns > now ? l->timers->at_ns - now : 0;
+		uint64_t now = rf_loop_clock_ns(), at = wake_ns(l);
+		uint64_t left = at > now ? at - now : 0;
 
 		ts.tv_sec = (time_t)(left / 1000000000u);
 		ts.tv_nsec = (long)(left % 1000000000u);
@@ -218,6 +235,8 @@ int rf_loop_run(struct rf_loop *l)
 			return rc;
 		call_back(l);
 		fire_timers(l);
+		if (l->after_round)
+			l->after_round(l->after_round_owner);
 	}
 	return 0;
 }

@@ -45,6 +45,9 @@ struct rf_timer {
 	void (*fire)(struct rf_timer *timer, uint64_t now_ns);
 	void *owner;
 	uint64_t at_ns; /* 0 = not armed */
+	/* It waits so much longer for a round that comes anyway: waking costs more than a look.
+	 */
+	uint64_t slack_ns;
 	struct rf_timer *next;
 };
 
@@ -68,6 +71,8 @@ const struct rf_histogram *rf_loop_delays(const struct rf_loop *loop);
 /* Arm or move a timer; at_ns 0 disarms, a time in the past is as soon as possible:
  * after the completions that are there by then, never within the present round. */
 void rf_loop_timer(struct rf_loop *loop, struct rf_timer *timer, uint64_t at_ns);
+/* Called after each round, before the loop sleeps. One a loop. */
+void rf_loop_after_round(struct rf_loop *loop, void (*call)(void *owner), void *owner);
 
 /* Register memory for disk operations: once, before the first. 0 or -errno (-ENOMEM:
  * more than may be locked, see RLIMIT_MEMLOCK). */

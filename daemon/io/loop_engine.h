@@ -64,6 +64,8 @@ struct rf_loop {
 	uint32_t delay_us;
 	struct rf_histogram delays;
 	uint64_t round_ns; /* what fires in this round was due before */
+	void (*after_round)(void *owner);
+	void *after_round_owner;
 	struct rf_receiver receiver[RF_RECEIVERS_MAX];
 	unsigned receivers;
 	const struct sockaddr *sender; /* of the datagram that is being given */

@@ -36,7 +36,7 @@ void rf_submitters_attach(struct rf_loop *loop, int priority)
 {
 	s.loop = loop;
 	s.priority = priority;
-	s.timer = (struct rf_timer){.fire = look};
+	s.timer = (struct rf_timer){.fire = look, .slack_ns = LOOK_NS};
 	s.tasks = opendir("/proc/self/task");
 	if (s.tasks)
 		rf_loop_timer(loop, &s.timer, rf_loop_clock_ns());

@@ -207,22 +207,28 @@ static uint32_t lost(const struct member *p, uint32_t node)
 	return 0;
 }
 
-uint32_t rf_troubles(const struct daemon *d, uint32_t volume)
+uint32_t rf_area_troubles(const struct member *p)
 {
-	const struct managed *m = &d->managed[volume];
-	uint32_t health = health_of(m->member), troubles = 0;
+	uint32_t health = health_of(p), troubles = 0;
 	struct rf_core_self self;
 
-	if (!m->member->joined || m->member->halted)
-		return 0;
-	rf_core_self(rf_node_core(m->member->node), &self);
+	rf_core_self(rf_node_core(p->node), &self);
 	for (uint32_t t = 0; t < RF_TROUBLES; t++)
 		if (health & kinds[t].health)
 			troubles |= 1u << t;
 	if (self.disks_bad)
 		troubles |= 1u << RF_TROUBLE_DISK;
-	if (lost(m->member, 0))
+	if (lost(p, 0))
 		troubles |= 1u << RF_TROUBLE_SILENT;
+	return troubles;
+}
+
+uint32_t rf_volume_troubles(const struct managed *m, uint32_t of_area)
+{
+	uint32_t troubles = of_area;
+
+	if (!m->member->joined || m->member->halted)
+		return 0;
 	if (fence_fails(m))
 		troubles |= 1u << RF_TROUBLE_FENCE;
 	if (m->service_fails)
@@ -230,6 +236,13 @@ uint32_t rf_troubles(const struct daemon *d, uint32_t volume)
 	if (m->leaderless != RF_WAIT_NOTHING && !explained(m->leaderless, troubles))
 		troubles |= 1u << RF_TROUBLE_LEADERLESS;
 	return troubles;
+}
+
+uint32_t rf_troubles(const struct daemon *d, uint32_t volume)
+{
+	const struct managed *m = &d->managed[volume];
+
+	return rf_volume_troubles(m, rf_area_troubles(m->member));
 }
 
 /* Of a longer one the end. */

@@ -48,6 +48,9 @@ uint32_t rf_tell_within_ms(const struct member *member);
 uint32_t rf_health_of(const struct member *member); /* RF_HEALTH_*, RF_CTL_HEALTH_* */
 /* Bits 1 << enum rf_trouble. */
 uint32_t rf_troubles(const struct daemon *daemon, uint32_t volume);
+/* The same in two steps, for who asks about all volumes. */
+uint32_t rf_area_troubles(const struct member *p);
+uint32_t rf_volume_troubles(const struct managed *m, uint32_t of_area);
 const char *rf_trouble_word(enum rf_trouble trouble); /* its cause, as a rule */
 /* In words; one of those that rf_troubles() says. */
 void rf_account(struct rf_account *account, const struct daemon *daemon, uint32_t volume,

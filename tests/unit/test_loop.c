@@ -65,6 +65,36 @@ static void a_disarmed_timer_stays_silent(void **state)
 	rf_loop_close(s.loop);
 }
 
+static void stop(struct rf_timer *t, uint64_t now_ns)
+{
+	note(t, now_ns);
+	rf_loop_stop(((struct shots *)t->owner)->loop);
+}
+
+static void count_round(void *shots)
+{
+	((struct shots *)shots)->rounds++;
+}
+
+static void a_timer_with_slack_waits_for_company(void **state)
+{
+	struct shots s = {.loop = io_loop()};
+	uint64_t now = rf_loop_clock_ns();
+
+	(void)state;
+	s.timer[0] = (struct rf_timer){.fire = note, .owner = &s, .slack_ns = LIMIT_NS};
+	s.timer[1] = (struct rf_timer){.fire = stop, .owner = &s, .slack_ns = 20 * MS};
+	rf_loop_timer(s.loop, &s.timer[0], now + 10 * MS);
+	rf_loop_timer(s.loop, &s.timer[1], now + 20 * MS);
+	rf_loop_after_round(s.loop, count_round, &s);
+	assert_int_equal(rf_loop_run(s.loop), 0);
+	assert_int_equal(s.count, 2);
+	assert_in_range(s.at[0], now + 40 * MS, now + LIMIT_NS);
+	assert_true(s.rounds > 0);
+	assert_int_equal(rf_loop_delay_us(s.loop), 0); /* nobody was late */
+	rf_loop_close(s.loop);
+}
+
 static void arm_past(struct rf_timer *t, uint64_t now_ns)
 {
 	struct shots *s = t->owner;
@@ -306,6 +336,8 @@ static void files_that_hang_hold_up_no_other(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_timer_with_slack_waits_for_company), /* before a closed ring
+									   wakes it */
 		cmocka_unit_test(timers_fire_in_order),
 		cmocka_unit_test(a_disarmed_timer_stays_silent),
 		cmocka_unit_test(a_timer_in_the_past_starves_nobody),

@@ -23,6 +23,7 @@ static struct member member;
 static struct rf_core *core;
 static struct rf_timer *timer;
 static uint64_t next_ns;
+static void (*after_round)(void *owner);
 static char said[4096];
 
 /* ---- what the daemon has around it ---- */
@@ -43,6 +44,13 @@ void rf_loop_timer(struct rf_loop *loop, struct rf_timer *t, uint64_t at_ns)
 	(void)loop;
 	timer = t;
 	next_ns = at_ns;
+}
+
+void rf_loop_after_round(struct rf_loop *loop, void (*call)(void *owner), void *owner)
+{
+	(void)loop;
+	(void)owner;
+	after_round = call;
 }
 
 void rf_log(enum rf_log_level level, const char *format, ...)
@@ -75,6 +83,12 @@ void rf_unheard_look(struct daemon *daemon, uint64_t now_ns)
 {
 	(void)daemon;
 	(void)now_ns;
+}
+
+bool rf_heard_by_all(const struct daemon *daemon)
+{
+	(void)daemon;
+	return true;
 }
 
 /* ---- tests ---- */
@@ -141,6 +155,20 @@ static void a_reason_lasts_through_elections(void **state)
 	assert_string_equal(said, "");
 }
 
+static void only_a_trouble_wakes_the_daemon(void **state)
+{
+	(void)state;
+	member.area.super.timing.heartbeat_ms = 1000;
+	core->volume[0].role = RF_ROLE_ACTIVE;
+	rf_troubles_attach(&d);
+	goes_on_for(S_NS);
+	after_round(&d);
+	assert_true(timer->slack_ns > S_NS / 2);
+	managed.fence_silent = true;
+	after_round(&d);
+	assert_int_equal(timer->slack_ns, 0);
+}
+
 #define EACH(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
 int main(void)
@@ -148,6 +176,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		EACH(a_reason_ends_with_its_trouble),
 		EACH(a_reason_lasts_through_elections),
+		EACH(only_a_trouble_wakes_the_daemon),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
