@@ -59,7 +59,7 @@ static void look_at(struct member *p, uint32_t number, uint64_t now_ns)
 		tell(d, volume, &v, leader);
 }
 
-void rf_changes_tell(struct member *p)
+void rf_changes_tell(struct member *p, uint32_t volume)
 {
 	struct daemon *d = p->daemon;
 	uint64_t now_ns = rf_loop_clock_ns();
@@ -69,7 +69,8 @@ void rf_changes_tell(struct member *p)
 	if (p->resuming)
 		return;
 	for (uint32_t i = 0; i < p->area.super.volumes; i++)
-		look_at(p, i, now_ns);
+		if (volume == RF_NO_VOLUME || volume == i)
+			look_at(p, i, now_ns);
 	rf_core_self(rf_node_core(p->node), &self);
 	rf_hook_event_look(p);
 	rf_groups_look(p);

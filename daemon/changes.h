@@ -6,8 +6,10 @@
 #ifndef RF_CHANGES_H
 #define RF_CHANGES_H
 
+#include <stdint.h>
+
 struct member;
 
-void rf_changes_tell(struct member *member);
+void rf_changes_tell(struct member *member, uint32_t volume);
 
 #endif

@@ -203,10 +203,11 @@ static bool overtaken(const struct volume *v)
 static void run_ballot(struct rf_core *c, struct volume *v)
 {
 	struct ballot_step *s = &v->step;
-	enum rf_verdict verdict = rf_disks_verdict(c, s->done, s->failed);
+	enum rf_verdict verdict;
 
 	if (v->role != RF_ROLE_CLAIMING)
 		return;
+	verdict = rf_disks_verdict(c, s->done, s->failed);
 	if (RF_RULE(LATER_STOP, overtaken(v))) {
 		rf_emit_say(c, v, RF_SAY_LEARNED, v->owner, v->epoch, v->owner,
 			    v->owner_incarnation);

@@ -270,6 +270,27 @@ static void note_cause(struct rf_core *c, struct volume *v)
 		.suspect_us = released || !v->seen_ns ? 0 : rf_us(c->now - v->seen_ns)};
 }
 
+/* Too few voters are there, whatever they would say. */
+static bool futile(const struct rf_core *c)
+{
+	uint32_t n = 0, there = 0;
+
+	for (uint32_t j = 1; j <= c->nodes; j++) {
+		if (!rf_bit_get(c->super.voters, j - 1))
+			continue;
+		n++;
+		there += j == c->me || rf_peer_hears(c, j) || rf_peer_beats(c, j);
+	}
+	return c->super.quorum != RF_QUORUM_SURVIVORS && there < rf_majority(n);
+}
+
+/* Then one volume at a time tries: hundreds would keep a real-time process busy for nothing. */
+static bool another_tries(const struct rf_core *c, const struct volume *v)
+{
+	return c->now < c->futile_ns && v->number != c->futile_volume && !v->campaign.mandate &&
+	       futile(c);
+}
+
 static void begin(struct rf_core *c, struct volume *v)
 {
 	struct campaign *a = &v->campaign;
@@ -287,6 +308,10 @@ static void begin(struct rf_core *c, struct volume *v)
 	a->round += a->round == UINT32_MAX ? 2 : 1; /* 0 in a slot: nobody asks */
 	a->read_done = 0;
 	a->until_ns = c->now + (slots ? 6 : 2) * c->hb_ns;
+	if (futile(c)) {
+		c->futile_ns = a->until_ns;
+		c->futile_volume = v->number;
+	}
 	memset(a->votes, 0, sizeof(a->votes));
 	rf_bit_set(a->votes, c->me - 1, true);
 	v->vote = (struct vote){.candidate = c->me,
@@ -340,7 +365,7 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 	/* somebody else goes on leading: what this node's leaderships failed of is over */
 	if (!rf_leaderless(c, v) && v->leader_said && c->now - v->led_ns >= 10 * c->suspect_ns)
 		rf_leadership_retry(v);
-	if (!willing(c, v) || !rf_leaderless(c, v)) {
+	if (!rf_leaderless(c, v) || !willing(c, v) || another_tries(c, v)) {
 		a->at_ns = 0;
 		a->mandate = false;
 		return;

@@ -119,147 +119,6 @@ uint32_t rf_random(struct rf_core *c, uint32_t below)
 	return (uint32_t)((c->random * 0x2545f4914f6cdd1dull) >> 33) % below;
 }
 
-/* ---- memory ---- */
-
-static uint32_t ops_max(const struct rf_core_config *cfg)
-{
-	const struct rf_super *s = &cfg->super;
-
-	/* per disk: slot, own, all slots at join, one read a peer; per volume: region,
-	 * renewal, fresh region, fresh slots, ballot, own ballot, sector, history, states,
-	 * commit */
-	return s->disk_count * (3 + s->id.nodes + 10 * s->volumes);
-}
-
-uint32_t rf_core_effects_max(const struct rf_core_config *cfg)
-{
-	const struct rf_super *s = &cfg->super;
-
-	return ops_max(cfg) + 512 + 20 * s->volumes + 4 * s->id.nodes;
-}
-
-static size_t arena_bytes(const struct rf_core_config *cfg)
-{
-	return 5 * RF_MESSAGE_BYTES + 48 * (size_t)cfg->super.volumes + RF_MESSAGE_BYTES;
-}
-
-static size_t up(size_t n)
-{
-	return (n + 63) & ~(size_t)63;
-}
-
-/* Carve the memory: with base NULL only the size is computed. */
-static size_t carve(const struct rf_core_config *cfg, uint8_t *base, struct rf_core *c)
-{
-	const struct rf_super *s = &cfg->super;
-	size_t at = up(sizeof(struct rf_core)), half = (size_t)rf_geo_half_bytes(s);
-
-#define TAKE(field, count, type)                               \
-	do {                                                   \
-		if (base)                                      \
-			(field) = (type *)(void *)(base + at); \
-		at += up((size_t)(count) * sizeof(type));      \
-	} while (0)
-	TAKE(c->peer, s->id.nodes + 1, struct peer);
-	TAKE(c->volume, s->volumes, struct volume);
-	TAKE(c->op, ops_max(cfg), struct op);
-	TAKE(c->queue, rf_core_effects_max(cfg), struct rf_effect);
-	TAKE(c->arena, arena_bytes(cfg), uint8_t);
-	for (uint32_t i = 0; i < s->volumes; i++) {
-		TAKE(c->volume[i].exclusion, s->id.nodes + 1, struct exclusion);
-		TAKE(c->volume[i].payload, half, uint8_t);
-		TAKE(c->volume[i].half, 2 * half, uint8_t);
-	}
-#undef TAKE
-	return at;
-}
-
-size_t rf_core_bytes(const struct rf_core_config *cfg)
-{
-	struct rf_core unused;
-
-	return carve(cfg, NULL, &unused);
-}
-
-size_t rf_core_io_max(const struct rf_core_config *cfg)
-{
-	const struct rf_super *s = &cfg->super;
-	uint64_t most = rf_later(rf_geo_slots_bytes(s), rf_geo_region_bytes(s));
-
-	return (size_t)rf_later(most, 2 * rf_geo_half_bytes(s) * s->id.nodes);
-}
-
-/* ---- init ---- */
-
-static void init_volumes(struct rf_core *c)
-{
-	rf_each_volume (c, v) {
-		v->number = (uint32_t)(v - c->volume);
-		v->candidate = rf_bit_get(c->cfg.candidate, v->number);
-		v->can = c->cfg.can[v->number];
-		v->floor = c->cfg.seen[v->number];
-		v->behind = 1; /* what was seen before the start, the first look must show */
-		v->role = RF_ROLE_JOINING;
-		v->look_ns = c->now;
-		v->leader_said = UINT32_MAX;
-		v->ballot.purpose = OP_BALLOT;
-		v->sector.purpose = OP_EPOCH;
-		v->history_push.purpose = OP_HISTORY;
-		v->ballot.volume = v->sector.volume = v->history_push.volume = v->number;
-	}
-}
-
-static void init_times(struct rf_core *c)
-{
-	const struct rf_timing *t = &c->super.timing;
-
-	rf_assert(rf_timing_check(t, 0) == RF_TIMING_OK);
-	c->hb_ns = t->heartbeat_ms * RF_MS_NS;
-	c->suspect_ns = t->suspect_ms * RF_MS_NS;
-	c->lease_ns = t->lease_ms * RF_MS_NS;
-	c->grace_ns = t->grace_ms * RF_MS_NS;
-	c->hold_ns = t->hold_ms * RF_MS_NS;
-	c->isolation_ns = t->isolation_ms * RF_MS_NS;
-	c->expiry_ns = rf_timing_expiry_ns(t);
-	c->beat_ns = c->now;
-}
-
-struct rf_core *rf_core_init(void *memory, const struct rf_core_config *cfg)
-{
-	struct rf_core *c = memory;
-	const struct rf_super *s = &cfg->super;
-
-	rf_assert(s->id.nodes >= 1 && s->id.nodes <= RF_NODES_MAX);
-	rf_assert(s->volumes >= 1 && s->volumes <= RF_VOLUMES_MAX);
-	rf_assert(s->disk_count == 1 || s->disk_count == 3 || s->disk_count == 5);
-	rf_assert(cfg->node >= 1 && cfg->node <= s->id.nodes);
-	rf_assert(cfg->incarnation != 0);
-
-	memset(memory, 0, rf_core_bytes(cfg));
-	c->cfg = *cfg;
-	c->super = *s;
-	c->nodes = s->id.nodes;
-	c->volumes = s->volumes;
-	c->disks = s->disk_count;
-	c->me = cfg->node;
-	c->now = cfg->now_ns;
-	c->unix_ns = cfg->unix_ns;
-	c->random = (cfg->seed ^ 0x9e3779b97f4a7c15ull) | 1; /* never 0 */
-	c->incarnation = cfg->incarnation;
-	c->ops = ops_max(cfg);
-	c->count_max = rf_core_effects_max(cfg);
-	c->say_max = 48 + 6 * c->volumes + 3 * c->nodes;
-	c->arena_max = arena_bytes(cfg);
-	carve(cfg, memory, c);
-	init_times(c);
-	init_volumes(c);
-	c->slot.purpose = OP_SLOT;
-	c->join.began_ns = c->now;
-	if (cfg->life)
-		rf_resume_begin(c);
-	return c;
-}
-
 /* ---- events ---- */
 
 static struct volume *volume_of(struct rf_core *c, uint32_t number)
@@ -351,6 +210,8 @@ static void note(struct rf_core *c, const struct rf_event *e)
 	/* of FENCE, HOOK, QUIET and CAN, which all begin with it */
 	struct volume *v = volume_of(c, e->fence.volume);
 
+	if (e->kind == RF_EV_FENCE || e->kind == RF_EV_HOOK || e->kind == RF_EV_QUIET)
+		c->only = v;
 	switch (e->kind) {
 	case RF_EV_TICK:
 		break;
@@ -417,6 +278,31 @@ static void advance_endings(struct rf_core *c)
 	rf_slot_change(c);
 }
 
+static void advance_volume(struct rf_core *c, struct volume *v)
+{
+	rf_leadership_check(c, v);
+	rf_region_look_advance(c, v);
+	rf_campaign_advance(c, v);
+	rf_ballot_advance(c, v);
+	rf_exclusion_advance(c, v);
+	rf_lease_advance(c, v);
+	rf_commit_advance(c, v);
+	rf_leadership_advance(c, v);
+	rf_leader_say(c, v);
+}
+
+/*
+ * An event about one volume leaves the others as they would be if each were alone in its area;
+ * else a beat would cost the square of their number. Not when a time has come, or when
+ * something ends them all.
+ */
+static bool concerns_all(const struct rf_core *c)
+{
+	return c->volumes == 1 || c->now >= c->volumes_ns || c->now >= c->beat_ns ||
+	       c->halted || c->leaving || c->order_pending || c->succession.sealed || c->back ||
+	       c->health & RF_HEALTH_WENT_BACK;
+}
+
 static void advance(struct rf_core *c)
 {
 	if (c->leaving && c->join.stage < JOIN_RESUME) { /* once joined: FREE first */
@@ -427,19 +313,14 @@ static void advance(struct rf_core *c)
 	if (c->join.stage != JOIN_DONE)
 		return;
 	rf_succession_advance(c);
-	rf_each_volume (c, v) {
-		rf_leadership_check(c, v);
-		rf_region_look_advance(c, v);
-		rf_campaign_advance(c, v);
-		rf_ballot_advance(c, v);
-		rf_exclusion_advance(c, v);
-		rf_lease_advance(c, v);
-		rf_commit_advance(c, v);
-		rf_leadership_advance(c, v);
-		rf_leader_say(c, v);
-	}
+	if (c->only)
+		advance_volume(c, c->only);
+	else
+		rf_each_volume (c, v)
+			advance_volume(c, v);
 	advance_endings(c);
 	rf_heartbeat_advance(c);
+	rf_wake_plan(c);
 }
 
 /* What would give rights to a leadership that was lost later in the same step. */
@@ -453,6 +334,7 @@ static bool withdrawn(const struct rf_core *c, const struct rf_effect *e)
 static void hand_out(struct rf_core *c, struct rf_effects *out)
 {
 	out->count = 0;
+	out->volume = c->only ? c->only->number : RF_NO_VOLUME;
 	for (int kind = RF_DO_REVOKE; kind <= RF_DO_LAST; kind++)
 		for (uint32_t i = 0; i < c->count; i++)
 			if ((int)c->queue[i].kind == kind && !withdrawn(c, &c->queue[i]))
@@ -492,8 +374,11 @@ void rf_core_step(struct rf_core *c, const struct rf_event *e, struct rf_effects
 	c->count = 0;
 	c->says = 0;
 	c->arena_used = 0;
+	c->only = NULL;
 	if (!c->halted)
 		note(c, e);
+	if (concerns_all(c))
+		c->only = NULL;
 	if (!c->halted)
 		advance(c);
 	hand_out(c, out);

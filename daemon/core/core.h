@@ -231,6 +231,7 @@ enum rf_say {
 struct rf_effects {
 	uint32_t count;
 	struct rf_effect *effect; /* capacity rf_core_effects_max() */
+	uint32_t volume; /* the one that this step may have changed; RF_NO_VOLUME = any */
 };
 
 /* ---- the machine ---- */

@@ -255,6 +255,8 @@ static void dispatch(struct rf_core *c, const struct op *op, const uint8_t *read
 	struct volume *v = op->volume != RF_NO_VOLUME ? &c->volume[op->volume] : NULL;
 	bool only_reads = op->purpose <= OP_RENEW; /* has nothing to say when that failed */
 
+	if (op->purpose != OP_SLOT && op->purpose != OP_SLOTS) /* slots speak of all volumes */
+		c->only = v;
 	if (op->push)
 		push_wrote(c, op->push, op->disk, op->tag, op->wrote);
 	if (heard[op->purpose] && (read || !only_reads))
@@ -347,7 +349,7 @@ bool rf_push_wanted(struct rf_core *c, const struct push *p)
 	return false;
 }
 
-void rf_push(struct rf_core *c, struct push *p)
+static void push(struct rf_core *c, struct push *p)
 {
 	struct io io = {.purpose = p->purpose,
 			.volume = p->volume,
@@ -365,6 +367,16 @@ void rf_push(struct rf_core *c, struct push *p)
 		if (push_due(c, p, d) && rf_op_start(c, d, &io))
 			p->given[d] = p->version;
 	}
+}
+
+void rf_push(struct rf_core *c, struct push *p)
+{
+	for (uint32_t d = 0; d < c->disks; d++)
+		if (p->given[d] !=
+		    p->version) { /* nearly never, and it is asked at each step */
+			push(c, p);
+			return;
+		}
 }
 
 static void push_again(struct rf_core *c, struct push *p)

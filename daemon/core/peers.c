@@ -368,13 +368,15 @@ void rf_peer_message(struct rf_core *c, const struct rf_event *e)
 		heartbeat(c, from, &m);
 		break;
 	case RF_WIRE_PREVOTE:
-		rf_campaign_prevote(c, &c->volume[m.prevote.volume], from, m.prevote.epoch,
-				    m.prevote.round, m.prevote.hears, false);
+		c->only = &c->volume[m.prevote.volume];
+		rf_campaign_prevote(c, c->only, from, m.prevote.epoch, m.prevote.round,
+				    m.prevote.hears, false);
 		break;
 	case RF_WIRE_VOTE:
+		c->only = &c->volume[m.vote.volume];
 		if (m.vote.candidate == c->me)
-			rf_campaign_vote(c, &c->volume[m.vote.volume], from, m.vote.granted,
-					 m.vote.epoch, m.vote.round, m.vote.known);
+			rf_campaign_vote(c, c->only, from, m.vote.granted, m.vote.epoch,
+					 m.vote.round, m.vote.known);
 		break;
 	case RF_WIRE_CLOSED:
 		rf_exclusion_closed(c, &c->volume[m.closed.volume], from, m.closed.epoch);

@@ -242,7 +242,12 @@ struct rf_core {
 	struct op *op;
 	uint32_t op_hint;
 
-	/* effects of the present step */
+	uint64_t volumes_ns;    /* no volume has a time of its own before; 0 = not joined */
+	uint64_t futile_ns;     /* until then a campaign runs for which too few are there, */
+	uint32_t futile_volume; /* on this one */
+
+	/* the present step, and its effects */
+	struct volume *only; /* its event is about this volume alone; NULL = about all */
 	uint32_t count, count_max, say_max, says;
 	struct rf_effect *queue;
 	uint8_t *arena;
@@ -391,6 +396,9 @@ void rf_maintenance_read(struct rf_core *c, const struct rf_maintenance *m);
 void rf_maintenance_beat(struct rf_core *c);
 /* Is the volume kept for another than this node? */
 bool rf_maintenance_bars(const struct rf_core *c, const struct volume *v, uint32_t node);
+
+/* ---- wake.c ---- */
+void rf_wake_plan(struct rf_core *c); /* at the end of a step */
 
 /* ---- isolation.c ---- */
 void rf_isolation_beat(struct rf_core *c);

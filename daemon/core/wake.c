@@ -31,6 +31,17 @@ static void wake_volume(const struct rf_core *c, const struct volume *v, uint64_
 			sooner(c, at, v->exclusion[j].until_ns);
 }
 
+void rf_wake_plan(struct rf_core *c)
+{
+	if (c->only) {
+		wake_volume(c, c->only, &c->volumes_ns);
+		return;
+	}
+	c->volumes_ns = UINT64_MAX;
+	rf_each_volume (c, v)
+		wake_volume(c, v, &c->volumes_ns);
+}
+
 static uint64_t wake_joining(const struct rf_core *c)
 {
 	const struct join *j = &c->join;
@@ -52,7 +63,6 @@ uint64_t rf_core_wake_ns(const struct rf_core *c)
 		return wake_joining(c);
 	if (c->busy[OP_OWN])
 		sooner(c, &at, c->look_ns);
-	rf_each_volume (c, v)
-		wake_volume(c, v, &at);
+	sooner(c, &at, c->volumes_ns);
 	return at;
 }

@@ -49,7 +49,7 @@ struct rf_disks {
 	rf_disks_note note;
 	void *owner;
 	struct request *request; /* small ones first, then middle, then large */
-	uint32_t requests;
+	uint32_t requests, busy;
 	uint8_t *base;
 	struct rf_timer timer, refuse;
 	struct refusal refusal[REFUSALS];
@@ -65,18 +65,11 @@ static void tell(struct rf_disks *d, uint32_t disk, int status, bool late, uint6
 
 /* ---- deadlines ---- */
 
-static void arm(struct rf_disks *d)
+/* For the earliest deadline, or before it: a request that ends in time costs no search. */
+static void arm(struct rf_disks *d, const struct request *r)
 {
-	uint64_t at = 0;
-
-	for (uint32_t i = 0; i < d->requests; i++) {
-		const struct request *r = &d->request[i];
-
-		if (r->used && !r->late && (!at || r->deadline_ns < at))
-			at = r->deadline_ns;
-	}
-	if (at != d->timer.at_ns)
-		rf_loop_timer(d->loop, &d->timer, at);
+	if (!d->timer.at_ns || r->deadline_ns < d->timer.at_ns)
+		rf_loop_timer(d->loop, &d->timer, r->deadline_ns);
 }
 
 static void expire(struct rf_timer *t, uint64_t now_ns)
@@ -86,13 +79,16 @@ static void expire(struct rf_timer *t, uint64_t now_ns)
 	for (uint32_t i = 0; i < d->requests; i++) {
 		struct request *r = &d->request[i];
 
-		if (!r->used || r->late || r->deadline_ns > now_ns)
+		if (!r->used || r->late)
 			continue;
+		if (r->deadline_ns > now_ns) {
+			arm(d, r);
+			continue;
+		}
 		r->late = true; /* the buffer stays the kernel's */
 		tell(d, r->disk, -ETIME, false, 0);
 		r->done(d->owner, r->op, r->disk, -ETIME, r->wrote, NULL, 0, false);
 	}
-	arm(d);
 }
 
 /* ---- completions ---- */
@@ -120,7 +116,8 @@ static void part_done(struct request *r)
 	r->done(d->owner, r->op, r->disk, status, r->wrote, good ? r->read_data : NULL,
 		good ? r->read_len : 0, late);
 	r->used = false;
-	arm(d);
+	if (!--d->busy)
+		rf_loop_timer(d->loop, &d->timer, 0);
 }
 
 static void write_done(struct rf_op *op, int res, bool more)
@@ -226,7 +223,9 @@ static int refuse(struct rf_disks *d, const struct rf_disk_request *q, int statu
 
 static struct request *take(struct rf_disks *d, const struct rf_disk_request *q)
 {
-	for (uint32_t i = 0; i < d->requests; i++) {
+	uint32_t first = q->read_len > d->shape.small_bytes ? d->shape.small : 0;
+
+	for (uint32_t i = first; i < d->requests; i++) {
 		struct request *r = &d->request[i];
 
 		if (!r->used && r->read_room >= q->read_len)
@@ -260,6 +259,7 @@ int rf_disks_submit(struct rf_disks *d, const struct rf_disk_request *q)
 	r->begun_ns = rf_loop_clock_ns();
 	r->deadline_ns = q->deadline_ns;
 	r->used = true;
+	d->busy++;
 	r->late = r->wrote = false;
 	r->status = 0;
 	r->pending = (uint8_t)(!!q->write_len + !!q->read_len);
@@ -274,7 +274,7 @@ int rf_disks_submit(struct rf_disks *d, const struct rf_disk_request *q)
 	read = (struct rf_disk_part){&r->read_op, r->read_data, q->read_len, r->read_offset};
 	rf_loop_chain(d->loop, r->device->fd, d->memory, q->write_len ? &write : NULL,
 		      q->read_len ? &read : NULL);
-	arm(d);
+	arm(d, r);
 	return 0;
 }
 
@@ -401,9 +401,5 @@ uint64_t rf_disks_count(const struct rf_disks *d)
 
 uint32_t rf_disks_busy(const struct rf_disks *d)
 {
-	uint32_t n = 0;
-
-	for (uint32_t i = 0; i < d->requests; i++)
-		n += d->request[i].used;
-	return n;
+	return d->busy;
 }

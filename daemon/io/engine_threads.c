@@ -23,15 +23,14 @@
 #include "ringfence/limits.h"
 
 #define OF_ONE_FILE 8u
-/* Every disk, beside it the descriptor that it had before it was opened anew; sockets; the log.
- */
-#define THREADS_MAX ((2 * RF_AREAS_MAX * RF_DISKS_MAX + RF_RECEIVERS_MAX + 1) * OF_ONE_FILE)
+/* Every disk, beside it the descriptor that it had before it was opened anew; the log. */
+#define THREADS_MAX ((2 * RF_AREAS_MAX * RF_DISKS_MAX + 1) * OF_ONE_FILE)
 /* Locked with all the rest. Less than the least is refused, which is 128 KiB on arm64. */
 #define STACK_BYTES ((size_t)MAX(65536, PTHREAD_STACK_MIN))
 #define EVENTS 32
 #define AT_ONCE 64 /* datagrams of one socket before anything else has its turn */
 
-enum kind { READ, WRITE, LOG, SEND };
+enum kind { READ, WRITE, LOG };
 
 struct list {
 	struct rf_op *first, **last;
@@ -85,19 +84,14 @@ static int result(ssize_t n)
 
 static int do_it(const struct rf_job *j)
 {
-	struct pollfd room = {.fd = j->fd, .events = POLLOUT};
-
 	switch ((enum kind)j->kind) {
 	case READ:
 		return result(preadv2(j->fd, &j->data, 1, (off_t)j->offset, 0));
 	case WRITE:
 		return result(pwritev2(j->fd, &j->data, 1, (off_t)j->offset, RWF_DSYNC));
 	case LOG:
-		return result(write(j->fd, j->data.iov_base, j->data.iov_len));
-	case SEND:
 	default:
-		poll(&room, 1, -1);
-		return result(sendmsg(j->fd, j->msg, MSG_NOSIGNAL));
+		return result(write(j->fd, j->data.iov_base, j->data.iov_len));
 	}
 }
 
@@ -328,18 +322,6 @@ static void threads_write(struct rf_loop *l, struct rf_op *op, int fd, const voi
 	ask(l->state, op);
 }
 
-static void threads_sendmsg(struct rf_loop *l, struct rf_op *op, int fd,
-			    const struct msghdr *msg)
-{
-	ssize_t n = sendmsg(fd, msg, MSG_NOSIGNAL | MSG_DONTWAIT);
-
-	op->job = (struct rf_job){.kind = SEND, .fd = fd, .msg = msg};
-	if (n < 0 && errno == EAGAIN)
-		ask(l->state, op);
-	else
-		end_now(l, op, result(n));
-}
-
 /* ---- receiving datagrams ---- */
 
 static void threads_receive(struct rf_receiver *r);
@@ -416,7 +398,6 @@ const struct rf_loop_engine rf_engine_threads = {
 	.chain = threads_chain,
 	.poll = threads_poll,
 	.write = threads_write,
-	.sendmsg = threads_sendmsg,
 	.receive = threads_receive,
 	.wait = threads_wait,
 };

@@ -192,14 +192,6 @@ static void uring_write(struct rf_loop *l, struct rf_op *op, int fd, const void 
 	owned(sqe, op);
 }
 
-static void uring_sendmsg(struct rf_loop *l, struct rf_op *op, int fd, const struct msghdr *msg)
-{
-	struct io_uring_sqe *sqe = entry(l, op);
-
-	io_uring_prep_sendmsg(sqe, fd, msg, MSG_NOSIGNAL);
-	owned(sqe, op);
-}
-
 /* ---- receiving datagrams ---- */
 
 static void received(struct rf_op *op, int res, bool more);
@@ -292,7 +284,6 @@ const struct rf_loop_engine rf_engine_uring = {
 	.chain = uring_chain,
 	.poll = uring_poll,
 	.write = uring_write,
-	.sendmsg = uring_sendmsg,
 	.receive = uring_receive,
 	.wait = uring_wait,
 };

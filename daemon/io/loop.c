@@ -53,11 +53,6 @@ void rf_loop_write(struct rf_loop *l, struct rf_op *op, int fd, const void *data
 	l->engine->write(l, op, fd, data, len);
 }
 
-void rf_loop_sendmsg(struct rf_loop *l, struct rf_op *op, int fd, const struct msghdr *msg)
-{
-	l->engine->sendmsg(l, op, fd, msg);
-}
-
 /* ---- receiving datagrams ---- */
 
 int rf_loop_receive(struct rf_loop *l, int fd,

@@ -35,7 +35,6 @@ struct rf_op {
 	struct rf_job {
 		struct rf_op *next, *then; /* then: to be done when this one went well */
 		int kind, fd, res;
-		const struct msghdr *msg;
 		struct iovec data;
 		uint64_t offset;
 	} job;
@@ -100,7 +99,6 @@ void rf_loop_chain(struct rf_loop *loop, int fd, unsigned memory,
 void rf_loop_poll(struct rf_loop *loop, struct rf_op *op, int fd);
 void rf_loop_write(struct rf_loop *loop, struct rf_op *op, int fd, const void *data,
 		   size_t len);
-void rf_loop_sendmsg(struct rf_loop *loop, struct rf_op *op, int fd, const struct msghdr *msg);
 
 /*
  * Receive datagrams for ever into a ring of buffers: multishot where the kernel has

@@ -40,7 +40,6 @@ struct rf_loop_engine {
 	void (*poll)(struct rf_loop *l, struct rf_op *op, int fd);
 	void (*write)(struct rf_loop *l, struct rf_op *op, int fd, const void *data,
 		      size_t len);
-	void (*sendmsg)(struct rf_loop *l, struct rf_op *op, int fd, const struct msghdr *msg);
 	/* Arms r->op, whose end is the engine's own business. */
 	void (*receive)(struct rf_receiver *r);
 	/* Submits what was asked for, waits until something ended or `limit` has passed (NULL:

@@ -14,7 +14,6 @@
 #include "udp.h"
 #include "ringfence/limits.h"
 
-#define PACKETS 16u /* datagrams being sent at the same time */
 #define SETTLE_NS 100000000ull
 #define RETRY_NS 5000000000ull
 
@@ -27,21 +26,6 @@ struct target {
 	bool joined, failing, missing_said, no_carrier;
 };
 
-struct shot {
-	struct rf_op op;
-	struct packet *packet;
-	struct target *target;
-	struct msghdr msg;
-};
-
-struct packet {
-	struct rf_net *net;
-	uint32_t in_flight;
-	struct iovec iov;
-	struct shot *shot; /* one a target */
-	uint8_t data[RF_DATAGRAM_BYTES];
-};
-
 struct rf_net {
 	struct rf_loop *loop;
 	struct rf_net_config config;
@@ -52,9 +36,7 @@ struct rf_net {
 	bool down; /* as it was told last */
 	struct rf_timer look;
 	struct target *target;
-	uint32_t targets, groups, room; /* those of groups come first */
-	struct shot *shot;
-	struct packet packet[PACKETS];
+	uint32_t targets, groups; /* those of groups come first */
 };
 
 /* ---- saying ---- */
@@ -231,15 +213,14 @@ static void noted(void *owner, unsigned ifindex, bool carrier)
 
 /* ---- sending ---- */
 
-static void sent(struct rf_op *op, int res, bool more)
+static void sent(struct rf_net *n, struct target *t, int res)
 {
-	struct shot *s = op->owner;
-	struct rf_net *n = s->packet->net;
-	struct target *t = s->target;
 	char name[96];
 
-	(void)more;
-	s->packet->in_flight--;
+	if (res == -EAGAIN) {
+		n->counts.dropped++;
+		return;
+	}
 	if (res >= 0)
 		n->counts.sent++;
 	else
@@ -291,25 +272,14 @@ void rf_net_sockets(const struct rf_net *n, int fd[2])
 
 void rf_net_send(struct rf_net *n, const uint8_t *data, size_t len)
 {
-	struct packet *p = n->packet, *end = n->packet + PACKETS;
+	struct iovec datagram = {(void *)data, len};
 
-	while (p < end && p->in_flight)
-		p++;
-	if (p == end || len > sizeof(p->data)) {
-		n->counts.dropped++;
-		return;
-	}
-	memcpy(p->data, data, len);
-	p->iov = (struct iovec){p->data, len};
-	for (uint32_t i = 0; i < n->targets; i++) {
-		struct target *t = &n->target[i];
-		struct shot *s = &p->shot[i];
+	for (struct target *t = n->target; t < n->target + n->targets; t++) {
+		const struct msghdr m = rf_net_message(&t->way, &datagram);
 
-		if (!usable(t))
-			continue;
-		s->msg = rf_net_message(&t->way, &p->iov);
-		p->in_flight++;
-		rf_loop_sendmsg(n->loop, &s->op, t->fd, &s->msg);
+		if (usable(t))
+			sent(n, t,
+			     sendmsg(t->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0);
 	}
 }
 
@@ -347,23 +317,6 @@ static void add_targets(struct rf_net *n, const struct rf_net_config *c)
 	}
 	n->groups = n->targets;
 	add_peers(n, c);
-}
-
-static void init_packets(struct rf_net *n)
-{
-	for (uint32_t p = 0; p < PACKETS; p++) {
-		struct packet *k = &n->packet[p];
-
-		k->net = n;
-		k->shot = n->shot + (size_t)p * n->room;
-		for (uint32_t i = 0; i < n->room; i++) {
-			struct shot *s = &k->shot[i];
-
-			s->op = (struct rf_op){.done = sent, .owner = s};
-			s->packet = k;
-			s->target = &n->target[i];
-		}
-	}
 }
 
 static bool is_any(const union rf_net_addr *a, uint32_t count, int family)
@@ -413,18 +366,16 @@ int rf_net_open(struct rf_net **net, struct rf_loop *loop, const struct rf_net_c
 
 	if (!n)
 		return rc;
-	*n = (struct rf_net){.loop = loop, .config = *c, .ops = *ops, .room = most};
+	*n = (struct rf_net){.loop = loop, .config = *c, .ops = *ops};
 	n->udp4 = n->udp6 = (struct rf_udp){-1, -1};
 	n->links.fd = -1;
 	n->look = (struct rf_timer){.fire = look, .owner = n};
 	n->target = calloc(most + 1, sizeof(*n->target));
-	n->shot = calloc((size_t)PACKETS * (most + 1), sizeof(*n->shot));
 	snprintf(err, size, "out of memory");
-	if (n->target && n->shot)
+	if (n->target)
 		rc = open_sockets(n, c, err, size);
 	if (!rc) {
 		add_targets(n, c);
-		init_packets(n);
 		rc = start(n);
 		if (rc)
 			snprintf(err, size, "watching the network: %s", rf_error_text(-rc));
@@ -447,8 +398,6 @@ bool rf_net_can(const struct rf_net_config *c, const union rf_net_addr *peer, ui
 	return can;
 }
 
-/* What is under way to an old peer may reach the new one in its place: a hint too many,
- * and sealed like all others. */
 void rf_net_peers(struct rf_net *n, const union rf_net_addr *peer, uint32_t peers)
 {
 	memcpy(n->config.peer, peer, peers * sizeof(*peer));
@@ -467,6 +416,5 @@ void rf_net_close(struct rf_net *n)
 	rf_udp_close(&n->udp6);
 	rf_links_close(&n->links);
 	free(n->target);
-	free(n->shot);
 	free(n);
 }

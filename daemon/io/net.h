@@ -57,7 +57,7 @@ void rf_net_sockets(const struct rf_net *net, int fd[2]);
 struct msghdr rf_net_message(struct rf_net_way *way, struct iovec *datagram);
 
 struct rf_net_counts {
-	uint64_t sent, failed, dropped; /* dropped: no room, too many under way */
+	uint64_t sent, failed, dropped; /* dropped: no room in the socket */
 };
 void rf_net_counts(const struct rf_net *net, struct rf_net_counts *out);
 

@@ -9,6 +9,10 @@
 #include "ringfence/error.h"
 #include "udp.h"
 
+/* When a host dies, every node answers for each of its volumes at once; the kernel's usual
+ * 208 KiB hold about 250 datagrams. */
+#define ROOM_BYTES (2 << 20)
+
 static int set_int(int fd, int level, int option, int value)
 {
 	return setsockopt(fd, level, option, &value, sizeof(value)) < 0 ? -errno : 0;
@@ -18,6 +22,11 @@ static int set_options(int fd, int family, int ttl)
 {
 	int rc = set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
 
+	/* socket(7): beyond rmem_max and wmem_max only with CAP_NET_ADMIN */
+	if (set_int(fd, SOL_SOCKET, SO_RCVBUFFORCE, ROOM_BYTES))
+		set_int(fd, SOL_SOCKET, SO_RCVBUF, ROOM_BYTES);
+	if (set_int(fd, SOL_SOCKET, SO_SNDBUFFORCE, ROOM_BYTES))
+		set_int(fd, SOL_SOCKET, SO_SNDBUF, ROOM_BYTES);
 	if (!rc && family == AF_INET)
 		rc = set_int(fd, IPPROTO_IP, IP_MULTICAST_TTL, ttl);
 	if (!rc && family == AF_INET)

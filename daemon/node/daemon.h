@@ -116,8 +116,9 @@ struct daemon {
 	struct managed *managed; /* by configuration index */
 	uint64_t received, rejected[RF_REJECT_COUNT];
 	bool memory_locked, realtime, leaving;
-	bool helper_died;                       /* only a restart brings it back */
-	void (*stepped)(struct member *member); /* after each event: who has to hear of it? */
+	bool helper_died; /* only a restart brings it back */
+	/* after each event, with what rf_node_event() says: who has to hear of it? */
+	void (*stepped)(struct member *member, uint32_t volume);
 };
 
 /* The way into the core: fills in the time, applies the effects, then calls `stepped`. */

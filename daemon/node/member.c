@@ -7,8 +7,7 @@ void rf_member_event(struct member *p, struct rf_event *e)
 {
 	e->now_ns = rf_loop_clock_ns(); /* rule TIME_AFTER */
 	e->unix_ns = rf_unix_ns();
-	rf_node_event(p->node, e);
-	p->daemon->stepped(p);
+	p->daemon->stepped(p, rf_node_event(p->node, e));
 }
 
 void rf_members_event(struct daemon *d, const struct rf_event *event)

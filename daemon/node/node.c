@@ -197,11 +197,13 @@ static void feed_failures(struct rf_node *n, uint64_t now_ns)
 	memmove(n->failed, n->failed + done, n->failed_count * sizeof(*n->failed));
 }
 
-void rf_node_event(struct rf_node *n, const struct rf_event *event)
+uint32_t rf_node_event(struct rf_node *n, const struct rf_event *event)
 {
+	uint32_t volume;
 	uint64_t wake;
 
 	step(n, event);
+	volume = n->failed_count ? RF_NO_VOLUME : n->effects.volume;
 	if (n->failed_count)
 		feed_failures(n, event->now_ns);
 	wake = rf_core_wake_ns(n->core);
@@ -209,4 +211,5 @@ void rf_node_event(struct rf_node *n, const struct rf_event *event)
 		n->wake_ns = wake;
 		n->ports.wake(n->ports.world, wake);
 	}
+	return volume;
 }

@@ -38,7 +38,8 @@ size_t rf_node_bytes(const struct rf_core_config *config);
 /* memory: rf_node_bytes() bytes. ports is copied. */
 struct rf_node *rf_node_init(void *memory, const struct rf_core_config *config,
 			     const struct rf_ports *ports);
-void rf_node_event(struct rf_node *node, const struct rf_event *event);
+/* Returns the volume that may have changed; RF_NO_VOLUME = any. */
+uint32_t rf_node_event(struct rf_node *node, const struct rf_event *event);
 const struct rf_core *rf_node_core(const struct rf_node *node);
 
 #endif

@@ -321,7 +321,7 @@ static void unicast_is_not_taken_away(void **state)
 	close_net(&b);
 }
 
-static void more_than_fits_is_dropped_not_waited_for(void **state)
+static void a_vote_for_each_volume_arrives(void **state)
 {
 	struct rf_net_config c = config_of(AF_INET, "rfa");
 	struct rf_net_counts n;
@@ -329,13 +329,11 @@ static void more_than_fits_is_dropped_not_waited_for(void **state)
 
 	(void)state;
 	open_net(&h, &c);
-	for (int i = 0; i < 100; i++)
+	for (int i = 0; i < 256; i++)
 		send_text(&h, "hello");
 	rf_net_counts(h.net, &n);
-	assert_true(n.dropped > 0 && n.dropped < 100);
-	assert_true(arrives(&h, 100 - (int)n.dropped));
-	send_text(&h, "again");
-	assert_true(arrives(&h, 101 - (int)n.dropped));
+	assert_int_equal(n.dropped, 0);
+	assert_true(arrives(&h, 256));
 	close_net(&h);
 }
 
@@ -350,7 +348,7 @@ int main(void)
 		cmocka_unit_test(other_interfaces_do_not_matter),
 		cmocka_unit_test(a_busy_port_is_refused),
 		cmocka_unit_test(unicast_is_not_taken_away),
-		cmocka_unit_test(more_than_fits_is_dropped_not_waited_for),
+		cmocka_unit_test(a_vote_for_each_volume_arrives),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
