@@ -19,21 +19,27 @@ static bool read_volume(const struct rf_area *a, uint32_t d, uint32_t v, uint8_t
 	       rf_volume_decode(buffer, &a->super.id, v, desc) == RF_RECORD_OK;
 }
 
-static bool is_lost(const struct rf_area *a, uint32_t v, uint8_t *buffer)
+/* From any disk: they are written by `format` only, so copies are equal. One that is lost has
+ * no name. For free(); NULL: no memory. */
+static struct rf_volume_desc *read_volumes(const struct rf_area *a)
 {
-	struct rf_volume_desc desc;
+	uint8_t *buffer = aligned_alloc(RF_STRIDE_MIN, RF_STRIDE_MIN);
+	struct rf_volume_desc desc,
+		*all = buffer ? calloc(a->super.volumes, sizeof(*all)) : NULL;
 
-	for (uint32_t d = 0; d < a->super.disk_count; d++)
-		if (read_volume(a, d, v, buffer, &desc))
-			return false;
-	return true;
+	for (uint32_t v = 0; all && v < a->super.volumes; v++)
+		for (uint32_t d = 0; d < a->super.disk_count && !all[v].name[0]; d++)
+			if (read_volume(a, d, v, buffer, &desc))
+				all[v] = desc;
+	free(buffer);
+	return all;
 }
 
 static int no_volume(const struct rf_area *a, const char *disk, const char *name,
-		     uint8_t *buffer, struct rf_area_message *m)
+		     const struct rf_volume_desc *all, struct rf_area_message *m)
 {
 	for (uint32_t v = 0; v < a->super.volumes; v++)
-		if (is_lost(a, v, buffer))
+		if (!all[v].name[0])
 			return rf_area_refuse(
 				m, -ESRCH,
 				"%s: no readable volume '%s' in this area, and the "
@@ -46,17 +52,16 @@ static int no_volume(const struct rf_area *a, const char *disk, const char *name
 		name);
 }
 
-/* On any disk: descriptors are written by `format` only, so copies are equal. */
-static bool find_volume(const struct rf_area *a, const char *name, uint8_t *buffer,
-			uint32_t *number, struct rf_volume_desc *desc)
+static bool find_volume(const struct rf_area *a, const char *name,
+			const struct rf_volume_desc *all, uint32_t *number,
+			struct rf_volume_desc *desc)
 {
 	for (uint32_t v = 0; v < a->super.volumes; v++)
-		for (uint32_t d = 0; d < a->super.disk_count; d++)
-			if (read_volume(a, d, v, buffer, desc) &&
-			    (!strcmp(desc->name, name) || !strcmp(desc->former_name, name))) {
-				*number = v;
-				return true;
-			}
+		if (!strcmp(all[v].name, name) || !strcmp(all[v].former_name, name)) {
+			*number = v;
+			*desc = all[v];
+			return true;
+		}
 	return false;
 }
 
@@ -74,14 +79,14 @@ static int check_device(const struct rf_config *c, const struct rf_config_volume
 int rf_area_find_volumes(struct rf_area *a, const struct rf_config *c, uint32_t index,
 			 struct rf_area_message *m)
 {
-	uint8_t *buffer = aligned_alloc(RF_STRIDE_MIN, RF_STRIDE_MIN);
-	int rc = buffer ? 0 : rf_area_refuse(m, -ENOMEM, "out of memory");
+	struct rf_volume_desc *all = read_volumes(a);
+	int rc = all ? 0 : rf_area_refuse(m, -ENOMEM, "out of memory");
 
 	for (uint32_t i = 0; i < c->volumes && !rc; i++) {
 		a->number[i] = UINT32_MAX;
 		if (c->volume[i].area == index &&
-		    !find_volume(a, c->volume[i].name, buffer, &a->number[i], &a->desc[i]))
-			rc = no_volume(a, a->disks.disk[0], c->volume[i].name, buffer, m);
+		    !find_volume(a, c->volume[i].name, all, &a->number[i], &a->desc[i]))
+			rc = no_volume(a, a->disks.disk[0], c->volume[i].name, all, m);
 		else if (c->volume[i].area == index)
 			rc = check_device(c, &c->volume[i], &a->desc[i], m);
 		for (uint32_t k = 0; k < i && !rc; k++)
@@ -92,6 +97,6 @@ int rf_area_find_volumes(struct rf_area *a, const struct rf_config *c, uint32_t 
 						    c->volume[k].name, c->volume[i].name,
 						    a->desc[i].name);
 	}
-	free(buffer);
+	free(all);
 	return rc;
 }

@@ -138,7 +138,9 @@ static void consider(struct rf_core *c, struct volume *v)
 		return;
 	make_way(c, v);
 	if (refused(c, v, r)) {
-		answer(c, v, r, false);
+		if (r->epoch <=
+		    v->epoch) /* any other no teaches nothing, and all must read it */
+			answer(c, v, r, false);
 		r->candidate = 0;
 		return;
 	}

@@ -146,6 +146,7 @@ static void put(const struct hook_request *q)
 	while (rf_runner.used[slot])
 		slot++;
 	rf_runner.used[slot] = true;
+	rf_runner.ready[slot] = false;
 	rf_runner.entry[slot] = *q;
 	rf_runner.order[rf_runner.count++] = slot;
 }
@@ -249,38 +250,51 @@ static bool earlier_waits(uint32_t i)
 	return false;
 }
 
-/* True when entry i is through. */
-static bool serve(uint32_t i)
+/* True when entry i is through without a process. */
+static bool answer(uint32_t i)
 {
 	struct hook_request *e = at(i);
 	struct hook_reply quiet = {
 		.kind = HOOK_QUIET, .volume = e->call.volume, .epoch = e->call.epoch};
-	int free = seats_begin(&e->call), end = seats_end(&e->call), r;
+	bool *ready = &rf_runner.ready[rf_runner.order[i]];
 
-	if (running(&e->call) || earlier_waits(i))
+	if (*ready || running(&e->call) || earlier_waits(i))
 		return false;
 	if (e->verb == HOOK_CANCEL)
 		return rf_runner_reply(&quiet);
-	if (rf_hooks_none(rf_runner.setup, &e->call)) /* a failover waits for nothing */
-		return not_run(&e->call, 0);
+	*ready = !rf_hooks_none(rf_runner.setup, &e->call);
+	return !*ready && not_run(&e->call, 0);
+}
+
+static bool start(const struct rf_hooks_call *c)
+{
+	int free = seats_begin(c), end = seats_end(c), r;
+
 	while (free < end && rf_runner.job[free].keeper)
 		free++;
 	if (free == end)
 		return false;
-	r = rf_job_start(&rf_runner.job[free], &e->call);
+	r = rf_job_start(&rf_runner.job[free], c);
 	if (r == -EMFILE && any_runs())
 		return false; /* as when no seat is free */
-	return r == 0 || not_run(&e->call, -EIO);
+	return r == 0 || not_run(c, -EIO);
 }
 
-static void advance(void)
+/* One process at most, and then true: what needs none is not to wait behind a hundred forks. */
+static bool advance(void)
 {
 	for (uint32_t i = 0; i < rf_runner.count;) {
-		if (serve(i))
+		if (answer(i))
 			drop(i);
 		else
 			i++;
 	}
+	for (uint32_t i = 0; i < rf_runner.count; i++)
+		if (rf_runner.ready[rf_runner.order[i]] && start(&at(i)->call)) {
+			drop(i);
+			return true;
+		}
+	return false;
 }
 
 /* A copy; without memory the old one is not kept either: the event does not begin. */
@@ -475,7 +489,8 @@ void rf_hooks_runner(const struct rf_hooks_setup *setup, int fd)
 		_exit(1);
 	while (!rf_runner.daemon_gone) {
 		tend();
-		advance();
+		while (!rf_runner.daemon_gone && advance())
+			hear();
 		advance_health();
 		if (!rf_runner.daemon_gone) /* an answer may have found nobody */
 			wait_for_something();

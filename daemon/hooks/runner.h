@@ -47,6 +47,7 @@ struct rf_runner {
 	uint32_t count;
 	uint16_t order[QUEUE_MAX]; /* entries in use, oldest first */
 	bool used[QUEUE_MAX];
+	bool ready[QUEUE_MAX]; /* it is its turn, and it has scripts: it only needs a seat */
 	struct hook_request
 		*entry; /* QUEUE_MAX; not static, or the daemon would lock them, too */
 	struct kept {

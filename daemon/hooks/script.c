@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -118,17 +119,13 @@ static void become_user(const struct rf_hooks_setup *s)
 /* Exit code of a command; one that a signal ended counts as 128 + signal. */
 static int run(char *const argv[])
 {
-	int status;
-	pid_t pid = fork();
+	pid_t pid;
+	int status, error = posix_spawn(&pid, argv[0], NULL, NULL, argv, environ);
 
-	if (pid == 0) {
-		signal(SIGHUP, SIG_DFL);
-		execv(argv[0], argv);
-		fprintf(stderr, "%s: %s\n", argv[0], rf_error_text(errno));
-		_exit(REFUSED);
-	}
-	if (pid < 0)
+	if (error) {
+		fprintf(stderr, "%s: %s\n", argv[0], rf_error_text(error));
 		return REFUSED;
+	}
 	while (waitpid(pid, &status, 0) < 0)
 		if (errno != EINTR)
 			return REFUSED;

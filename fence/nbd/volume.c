@@ -61,13 +61,15 @@ static bool descriptor_read(struct rf_target *t, uint32_t number, struct rf_disk
 static int descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_disk_volume *out,
 			   char *err, size_t err_bytes)
 {
+	static struct rf_disk_volume known[RF_VOLUMES_MAX]; /* read once for all volumes */
 	uint32_t n, unreadable = 0;
 
 	for (n = 0; n < t->area.volumes; n++) {
-		if (!descriptor_read(t, n, out)) {
+		if (!known[n].name[0] && !descriptor_read(t, n, &known[n])) {
 			unreadable++;
 			continue;
 		}
+		*out = known[n];
 		if (strcmp(out->name, v->name) &&
 		    strncmp(out->former_name, v->name, RF_NAME_BYTES))
 			continue;
