@@ -72,6 +72,16 @@ void rf_events_disk(void *owner, uint32_t op, uint32_t disk, int status, bool wr
 	rf_timing_monitor_note(owner);
 }
 
+/* They go to everybody, and are most of what a large cluster hears in a failover. */
+static bool vote_for_another(const struct member *p, const uint8_t *message, size_t len)
+{
+	const struct rf_super *s = &p->area.super;
+	struct rf_msg m;
+
+	return rf_msg_decode(message, len, s->id.nodes, s->volumes, &m) == 0 &&
+	       m.kind == RF_WIRE_VOTE && m.vote.candidate != p->daemon->config.node;
+}
+
 void rf_events_datagram(void *owner, const uint8_t *data, size_t len)
 {
 	struct daemon *d = owner;
@@ -93,6 +103,8 @@ void rf_events_datagram(void *owner, const uint8_t *data, size_t len)
 		return;
 	rf_unheard_note(d, u.area, u.from);
 	p = d->member[u.area];
+	if (vote_for_another(p, message, u.len))
+		return;
 	e.message.from = u.from;
 	e.message.incarnation = u.incarnation;
 	e.message.data = message;

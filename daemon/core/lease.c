@@ -29,6 +29,8 @@ void rf_lease_open(struct rf_core *c, struct volume *v)
 	v->slot_open = true;
 	v->mark_ns = c->now;
 	v->lease = (struct lease){.margin_min_ns = (int64_t)c->lease_ns};
+	/* who looked at the first hint may have been before the epoch sector */
+	c->beat_unsent = true;
 	rf_slot_change(c);
 }
 
