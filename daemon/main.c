@@ -403,6 +403,7 @@ static int run(struct daemon *d)
 		rf_submitters_attach(d->loop, RR_PRIORITY);
 	rf_log(RF_LOG_INFO, "ringfenced %s node=%u cluster=%s areas=%u volumes=%u", RF_VERSION,
 	       d->config.node, d->config.cluster, d->members, d->config.volumes);
+	rf_log_room(d->config.volumes * 4096ul); /* all may fail over in one round */
 	rf_log_async(log_start, d);
 	rf_hook_event_start(d);
 	rf_pause_start(d);

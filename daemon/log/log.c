@@ -20,6 +20,7 @@ enum form {
 	ENTRIES, /* LEVELS in the ring, each line sent as an entry of the journal */
 };
 
+static char first_ring[RF_LOG_RING_BYTES];
 static struct {
 	int fd;
 	enum rf_log_level level;
@@ -30,9 +31,13 @@ static struct {
 	size_t head, tail; /* ever growing; used = head - tail */
 	size_t piece;      /* bytes given to start() */
 	uint64_t lost, said;
-	char ring[RF_LOG_RING_BYTES];
+	char *ring;
+	size_t room;                       /* a power of two */
 	char entry[4 * RF_LOG_LINE_BYTES]; /* being sent */
-} out = {.fd = STDERR_FILENO, .level = RF_LOG_INFO};
+} out = {.fd = STDERR_FILENO,
+	 .level = RF_LOG_INFO,
+	 .ring = first_ring,
+	 .room = sizeof(first_ring)};
 
 _Static_assert(!(RF_LOG_RING_BYTES & (RF_LOG_RING_BYTES - 1)), "head and tail may wrap");
 
@@ -138,9 +143,23 @@ static size_t used(void)
 	return out.head - out.tail;
 }
 
+void rf_log_room(size_t bytes)
+{
+	size_t room = out.room;
+	char *ring;
+
+	while (room < bytes)
+		room *= 2;
+	ring = room > out.room && out.ring == first_ring && !used() ? malloc(room) : NULL;
+	if (!ring)
+		return;
+	out.ring = ring;
+	out.room = room;
+}
+
 static void ring_put(const char *data, size_t len)
 {
-	size_t at = out.head % RF_LOG_RING_BYTES, first = RF_LOG_RING_BYTES - at;
+	size_t at = out.head % out.room, first = out.room - at;
 
 	if (first > len)
 		first = len;
@@ -166,7 +185,7 @@ static size_t next_entry(void)
 	size_t n = 0;
 
 	do
-		line[n] = out.ring[(out.tail + n) % RF_LOG_RING_BYTES];
+		line[n] = out.ring[(out.tail + n) % out.room];
 	while (line[n++] != '\n' && n < sizeof(line) && n < used());
 	out.piece = n;
 	return entry_of(line, n);
@@ -175,7 +194,7 @@ static size_t next_entry(void)
 /* What can be written at once; out.piece is what it takes of the ring. */
 static const char *next_piece(size_t *bytes)
 {
-	size_t at = out.tail % RF_LOG_RING_BYTES, n = RF_LOG_RING_BYTES - at;
+	size_t at = out.tail % out.room, n = out.room - at;
 
 	if (out.form == ENTRIES) {
 		*bytes = next_entry();
@@ -203,7 +222,7 @@ static uint64_t lines_in(size_t from, size_t n)
 	uint64_t lines = 0;
 
 	for (size_t i = 0; i < n; i++)
-		lines += out.ring[(from + i) % RF_LOG_RING_BYTES] == '\n';
+		lines += out.ring[(from + i) % out.room] == '\n';
 	return lines;
 }
 
@@ -252,7 +271,7 @@ static void flush(void)
 
 static void emit(const char *line, size_t len)
 {
-	if (RF_LOG_RING_BYTES - used() < len) {
+	if (out.room - used() < len) {
 		out.lost++;
 		return;
 	}
@@ -319,7 +338,7 @@ static void say_lost(void)
 	char text[64];
 	int n;
 
-	if (out.lost == out.said || RF_LOG_RING_BYTES - used() < RF_LOG_LINE_BYTES)
+	if (out.lost == out.said || out.room - used() < RF_LOG_LINE_BYTES)
 		return;
 	n = snprintf(text, sizeof(text), "log: %" PRIu64 " lines lost", out.lost - out.said);
 	out.said = out.lost;

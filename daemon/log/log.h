@@ -41,6 +41,8 @@ void rf_log_redirect(int fd, enum rf_log_level level);
 /* Where the journal listens, before rf_log_open(): for tests. */
 void rf_log_journal(const char *path);
 const char *rf_log_level_word(enum rf_log_level level);
+/* A larger ring, if there is memory: once, before rf_log_async(). */
+void rf_log_room(size_t bytes);
 /* From now on lines are given to start(); NULL: directly again (the loop ended). */
 void rf_log_async(rf_log_writer start, void *arg);
 /* A write ended: bytes written, or -errno (those bytes are dropped and counted). */

@@ -173,6 +173,20 @@ static void a_failed_write_is_counted(void **state)
 	assert_null(strstr(content, "gone"));
 }
 
+static void a_larger_ring_loses_nothing(void **state)
+{
+	uint64_t before = rf_log_lost();
+
+	(void)state;
+	rf_log_room(RF_LOG_RING_BYTES + 1);
+	rf_log_async(start, NULL);
+	for (int i = 0; i < 2000; i++)
+		rf_log(RF_LOG_INFO, "line number %d of many", i);
+	rf_log_async(NULL, NULL);
+	assert_int_equal(rf_log_lost(), before);
+	assert_int_equal(lines(logged()), 2000);
+}
+
 static void nothing_is_lost_at_the_end(void **state)
 {
 	(void)state;
@@ -554,6 +568,7 @@ int main(void)
 		WITH_LOG(a_warning_says_what_to_do),
 		WITH_LOG(campaigns_without_end_are_two_lines),
 		WITH_LOG(tells_the_service_manager),
+		WITH_LOG(a_larger_ring_loses_nothing), /* last: it stays so large */
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,14 +1,22 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 1200
-# The gate and dm-linear over the same RAM disk, in turn. Prints lines
+# The gate and dm-linear over the same disk, in turn. Prints lines
 # `run DEVICE DEPTH IOPS` and, where time counts instructions, `pace DEVICE N`.
 . ./lib.sh
 load_module
 region format
 own 5
 rounds=$(sed -n 's/.*rf.rounds=\([0-9]*\).*/\1/p' /proc/cmdline)
-echo "0 $SECTORS linear /dev/ram0 2048" | dmsetup create lin && dmsetup mknodes lin
+DATA=/dev/ram0
+if grep -q rf.disk=scsi /proc/cmdline; then
+	modprobe sd_mod
+	modprobe scsi_debug dev_size_mb=80 delay=0
+	DATA=/dev/sda
+	until_true 10000 test -b $DATA || not_ok "no disk of scsi_debug"
+	echo none >/sys/block/sda/queue/scheduler
+fi
+echo "0 $SECTORS linear $DATA 2048" | dmsetup create lin && dmsetup mknodes lin
 make_gate 600000 60000 0
 is "grant" ok "$(grant 5 590000)"
 dd if=/dev/zero of=/dev/mapper/lin bs=1M count=64 oflag=direct 2>/dev/null # RAM disks get their pages by writing
