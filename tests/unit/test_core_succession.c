@@ -14,6 +14,7 @@ static void start_again(struct world *w)
 	w->pendings = w->fences = w->hooks = 0;
 	w->core = rf_core_init(w->core, &w->cfg);
 	forget(w);
+	step(w, &(struct rf_event){.kind = RF_EV_TICK});
 }
 
 static struct rf_life *life_of(struct world *w)
@@ -70,8 +71,9 @@ static void a_ballot_that_no_disk_shows_is_kept(void **state)
 
 	resign(w);
 	life = life_of(w);
-	life->volume[0].ballot = (struct rf_ballot){
-		.seq = 9, .instance = 7, .mbal = 1ull << RF_BALLOT_NODE_BITS | 1};
+	life->volume[0].ballot = (struct rf_ballot){.seq = w->core->volume[0].mine.seq + 1,
+						    .instance = 7,
+						    .mbal = 1ull << RF_BALLOT_NODE_BITS | 1};
 	start_again(w);
 	until_role(w, RF_ROLE_ACTIVE);
 	assert_int_equal(w->core->volume[0].my_epoch, 7);
