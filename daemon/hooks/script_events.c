@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which events there are, and which of them a script is for: it can say so itself, in a
- * line among its first, and nothing is started for the others.
+ * Which events there are, and which of them a script is for: it can say so itself, in
+ * lines among its first, and nothing is started for the others, or where what it needs is
+ * missing.
  *
  *   # ringfence-events: promote demote
+ *   # ringfence-needs: /run/systemd/system
  */
 #include <dirent.h>
 #include <errno.h>
@@ -17,7 +19,8 @@
 #include "hook_events.h"
 #include "packets.h"
 
-#define SAYS "\n# ringfence-events:"
+#define EVENTS "\n# ringfence-events:"
+#define NEEDS "\n# ringfence-needs:"
 #define HEAD_BYTES 1024
 
 const char *rf_hook_event_name(uint32_t hook)
@@ -61,9 +64,30 @@ static bool in_list(char *list, const char *event)
 	return in;
 }
 
+/* One absolute path; anything else is no reason not to run. */
+static bool missing(char *line)
+{
+	char *rest, *path = strtok_r(line, " \t\r", &rest);
+
+	return path && *path == '/' && !strtok_r(NULL, " \t\r", &rest) && access(path, F_OK) &&
+	       errno == ENOENT;
+}
+
+/* The rest of the line that begins so. False: there is none, or it is cut off. */
+static bool says(const char *head, const char *begin, char line[HEAD_BYTES])
+{
+	const char *at = strstr(head, begin), *end = at ? strchr(at + 1, '\n') : NULL;
+
+	if (!end)
+		return false;
+	at += strlen(begin);
+	snprintf(line, HEAD_BYTES, "%.*s", (int)(end - at), at);
+	return true;
+}
+
 bool rf_hooks_script_wants(const char *path, const char *event)
 {
-	char head[HEAD_BYTES + 1], *list, *end;
+	char head[HEAD_BYTES + 1], line[HEAD_BYTES];
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	ssize_t n;
 
@@ -72,15 +96,9 @@ bool rf_hooks_script_wants(const char *path, const char *event)
 	n = read(fd, head, HEAD_BYTES);
 	close(fd);
 	head[n > 0 ? n : 0] = 0;
-	list = strstr(head, SAYS);
-	if (!list)
-		return true;
-	list += strlen(SAYS);
-	end = strchr(list, '\n');
-	if (!end)
-		return true; /* cut off */
-	*end = 0;
-	return in_list(list, event);
+	if (says(head, EVENTS, line) && !in_list(line, event))
+		return false;
+	return !says(head, NEEDS, line) || !missing(line);
 }
 
 /* Left-overs of editors and package managers are no scripts. */

@@ -85,6 +85,7 @@ void rf_latch_set(struct rf_latch *l, const struct rf_latch_view *v)
 {
 	pthread_rwlock_wrlock(&l->lock);
 	l->now = *v;
+	l->synced = false;
 	publish(l);
 	pthread_rwlock_unlock(&l->lock);
 }
@@ -93,7 +94,8 @@ void rf_latch_set(struct rf_latch *l, const struct rf_latch_view *v)
 static enum rf_latch_verdict settle(struct rf_latch *l, const struct rf_owner *o,
 				    enum rf_latch_state to, struct rf_durable *d, int *error)
 {
-	*error = rf_durable_sync_all(d);
+	*error = l->synced ? rf_durable_error(d) : rf_durable_sync_all(d);
+	l->synced = !*error && to == RF_LATCH_ENDED;
 	if (*error) {
 		if (l->now.state == RF_LATCH_SERVING)
 			l->now.state = RF_LATCH_ENDED;

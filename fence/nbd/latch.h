@@ -42,6 +42,7 @@ struct rf_latch_view {
 struct rf_latch {
 	pthread_rwlock_t lock;
 	struct rf_latch_view now; /* changed on the writer side only */
+	bool synced; /* likewise: it ended here, and nothing was let in since the sync */
 	pthread_mutex_t view_lock;
 	struct rf_latch_view view; /* copy for those who must not wait for writes */
 	atomic_uint waiting;       /* changes of epoch that wait for writes */

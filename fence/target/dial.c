@@ -40,6 +40,7 @@ static struct nbd_handle *begin(struct rf_link *l, const char *uri, unsigned tur
 
 	rf_names_choose(turn);
 	if (nbd && !nbd_set_opt_mode(nbd, true) && !nbd_set_uri_allow_local_file(nbd, true) &&
+	    !nbd_set_request_structured_replies(nbd, false) && /* a round trip less */
 	    !nbd_aio_connect_uri(nbd, uri))
 		return nbd;
 	rf_link_nbd_error(l);

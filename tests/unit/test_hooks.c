@@ -111,6 +111,19 @@ static void runs_a_script_for_its_events(void **state)
 	assert_true(saw("20-some: writable by everybody"));
 }
 
+static void passes_over_a_script_that_lacks_what_it_needs(void **state)
+{
+	(void)state;
+	script("10-lacks", 0755, "# ringfence-needs: /proc/none \r\necho never");
+	script("20-has", 0755, "# ringfence-needs: /proc\necho has");
+	script("30-unclear", 0755, "# ringfence-needs: /proc/none or so\necho unclear");
+	begin();
+	run(0, 3, "demote", 1);
+	until(&world.done, 1, NULL);
+	assert_string_equal(world.text,
+			    "line demote v0: has\nline demote v0: unclear\ndone 3 1 0\n");
+}
+
 static void reports_the_first_failure(void **state)
 {
 	(void)state;
@@ -593,6 +606,7 @@ int main(void)
 		HOOK(runs_in_order_with_all_it_promises),
 		HOOK(no_directory_is_no_hook),
 		HOOK(runs_a_script_for_its_events),
+		HOOK(passes_over_a_script_that_lacks_what_it_needs),
 		HOOK(reports_the_first_failure),
 		HOOK(serial_per_volume_parallel_over_volumes),
 		HOOK(refuses_what_others_can_write),
