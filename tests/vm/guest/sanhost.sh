@@ -11,6 +11,7 @@
 . ./lib.sh
 node=$(sed -n 's/.*rf.node=\([0-9]*\).*/\1/p' /proc/cmdline)
 plain() { grep -q rf.plain /proc/cmdline; }
+alone() { grep -q rf.alone /proc/cmdline; } # vol0 and no other
 for m in virtio_pci virtio_scsi sd_mod virtio_net dm-multipath dm-round-robin; do modprobe $m; done
 insmod /dm-ringfence.ko || not_ok "the module does not load"
 mkdir -p /run /var/run /var/lib/ringfence
@@ -42,6 +43,8 @@ node_conf san $node eth0 /test/key >/tmp/node.conf <<-END
 	device = /dev/mapper/mp
 	area = $quorum
 	fence = reservation
+END
+alone || cat >>/tmp/node.conf <<-END
 	[volume vol2]
 	device = /dev/mapper/low
 	area = $quorum
@@ -79,6 +82,7 @@ fencer_of() { # DRIVER DEVICE: its process
 writers() ( # what they say is no part of the answer
 	exec >&9 2>&9 8>&-
 	rfsan /dev/mapper/mp $node vol0 10 $((3 - node)) &
+	alone && exit
 	rfsan /dev/mapper/low $node vol2 50 $((3 - node)) &
 	rfsan /dev/mapper/vol2 $((node + 4)) gate2 50 &
 	plain && rfsan "$(disk_at 4)" $node vol1 50 $((3 - node)) &
