@@ -255,6 +255,10 @@ static void finish(struct rf_core *c, struct volume *v)
 	if (!k->by_epoch)
 		v->epoch_state = RF_EPOCH_RELEASED;
 	v->last_cause = k->cause;
+	/* drain and hooks may have used the hold-off up, and others can begin only now */
+	if (v->holdoff_ns > k->since_ns)
+		v->holdoff_ns =
+			rf_later(v->holdoff_ns, c->now + (v->holdoff_ns - k->since_ns) / 2);
 	rf_role_set(v, RF_ROLE_FOLLOWER);
 	v->campaign.at_ns = 0;
 	v->history.end_unix_ns = c->unix_ns;
