@@ -146,10 +146,11 @@ counts() {
 	log=$(tail -n "+$((TELLS + 1))" "$LAB/tells" | grep "^$over_node ")
 	say "$(times "degraded vol0 $over_cause:" <<<"$log") $(times 'recovered vol0' <<<"$log")"
 }
+# That the disk was slow is noticed every five seconds: before all was well again, or after.
 once() {
 	local all=1
-	tool "$over_node" --json status | json_true '.volumes[0].trouble == null' || all=0
-	[ "$(counts)" = "1 1"$'\n'"1 $all" ]
+	tool "$over_node" --json status | json_true '.volumes[0].trouble == null' || all='[01]'
+	[[ $(counts) =~ ^"1 1"$'\n'"1 "$all$ ]]
 }
 
 # Said once, taken back once, there and everywhere.
