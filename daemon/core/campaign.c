@@ -138,8 +138,8 @@ static void consider(struct rf_core *c, struct volume *v)
 		return;
 	make_way(c, v);
 	if (refused(c, v, r)) {
-		if (r->epoch <=
-		    v->epoch) /* any other no teaches nothing, and all must read it */
+		/* all must read a refusal: only one that tells of a later epoch is worth it */
+		if (r->epoch <= v->epoch)
 			answer(c, v, r, false);
 		r->candidate = 0;
 		return;

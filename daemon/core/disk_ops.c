@@ -369,11 +369,11 @@ static void push(struct rf_core *c, struct push *p)
 	}
 }
 
+/* Called for each record at each step, and nearly always for nothing. */
 void rf_push(struct rf_core *c, struct push *p)
 {
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (p->given[d] !=
-		    p->version) { /* nearly never, and it is asked at each step */
+		if (p->given[d] != p->version) {
 			push(c, p);
 			return;
 		}

@@ -64,8 +64,7 @@ void rf_isolation_beat(struct rf_core *c)
 	struct sides s = look(c);
 	bool unplugged = RF_RULE(CARRIER, c->unplugged_ns), fewer = 2 * s.heard < s.beating;
 	bool alone = (fewer || unplugged) && !RF_RULE(ISOLATION, !s.larger_ns);
-	/* when this beat was due: one that came a microsecond late would cost a whole one more
-	 */
+	/* when this beat was due: a microsecond of delay would cost a whole one more */
 	uint64_t due_ns = c->beat_ns - c->hb_ns;
 
 	if (c->health & RF_HEALTH_MAINTENANCE)

@@ -44,8 +44,7 @@ struct rf_timer {
 	void (*fire)(struct rf_timer *timer, uint64_t now_ns);
 	void *owner;
 	uint64_t at_ns; /* 0 = not armed */
-	/* It waits so much longer for a round that comes anyway: waking costs more than a look.
-	 */
+	/* So much longer it may wait for a round that comes anyway: waking is dear. */
 	uint64_t slack_ns;
 	struct rf_timer *next;
 };

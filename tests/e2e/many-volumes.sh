@@ -1,0 +1,40 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# 200 volumes on one node: the start reads each descriptor once, not once for each volume, and
+# the log has room for all that they say at the same moment.
+set -u
+
+LAB_NAME=many-volumes
+LAB_FENCE=expiry
+LAB_PROFILE=san
+LAB_MIB=256
+. "$(dirname "$0")/../lib/lab.sh"
+
+VOLUMES=200
+
+lab_conf_more() {
+	local i
+	for ((i = 1; i < VOLUMES; i++)); do
+		printf '\n[volume vol%d]\narea = %s\nfence = expiry\n' $i "$LAB_AREA"
+	done
+}
+
+all_say() {
+	[ "$(grep -c " info $1 volume=" "$LAB/node1.log")" -eq $VOLUMES ]
+}
+
+more=()
+for ((i = 1; i < VOLUMES; i++)); do
+	more+=(--volume "vol$i")
+done
+lab_begin 1 "${more[@]}"
+LAB_DATA=
+lab_node 1
+must 60 "all are led" all_say active
+reads=$(sed -n 's/^syscr: //p' "/proc/${LAB_DAEMON[1]}/io")
+[ "$reads" -lt $((VOLUMES * VOLUMES / 2)) ] || lab_fail "$reads reads until all were led"
+lab_signal TERM 1 >/dev/null
+must 30 "all are released" all_say released
+! grep 'lines lost' "$LAB/node1.log" || lab_fail "the log had no room"
+say "$VOLUMES volumes were led after $reads reads, and released"
