@@ -55,6 +55,7 @@ E2E_TESTS := \
 	tests/e2e/start-limit.sh \
 	tests/e2e/late-storage.sh \
 	tests/e2e/few-files.sh \
+	tests/e2e/many-volumes.sh \
 	tests/e2e/other-key.sh \
 	tests/e2e/who.sh \
 	tests/e2e/hooks.sh \
