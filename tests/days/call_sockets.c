@@ -206,10 +206,22 @@ CALL(ssize_t, send, int fd, const void *data, size_t bytes, int flags)
 	return n;
 }
 
+static ssize_t send_datagram(struct machine *m, const struct iovec *datagram)
+{
+	net_datagram(world, m->host, datagram->iov_base, datagram->iov_len);
+	/* multicast comes back to its sender */
+	ring_datagram(m, datagram->iov_base, datagram->iov_len);
+	return (ssize_t)datagram->iov_len;
+}
+
 CALL(ssize_t, sendmsg, int fd, const struct msghdr *message, int flags)
 {
-	ssize_t n = sendmsg(fd, message, flags);
+	const struct sockaddr *to = message->msg_name;
+	ssize_t n;
 
+	if (to && to->sa_family != AF_UNIX)
+		return send_datagram(running, message->msg_iov);
+	n = sendmsg(fd, message, flags);
 	running->said = true;
 	if (n > 0 && !running->helping)
 		child_heard(running, descriptor_of(fd)->inode);

@@ -221,24 +221,6 @@ void ring_datagram(struct machine *m, const uint8_t *data, size_t len)
 			 (unsigned)buffer->bid << IORING_CQE_BUFFER_SHIFT);
 }
 
-static int send_datagram(struct machine *m, const struct msghdr *message)
-{
-	uint8_t data[RF_DATAGRAM_BYTES];
-	size_t len = 0;
-
-	for (size_t i = 0; i < message->msg_iovlen; i++) {
-		const struct iovec *v = &message->msg_iov[i];
-
-		if (len + v->iov_len > sizeof(data))
-			return -EMSGSIZE;
-		memcpy(data + len, v->iov_base, v->iov_len);
-		len += v->iov_len;
-	}
-	net_datagram(world, m->host, data, len);
-	ring_datagram(m, data, len); /* multicast comes back to its sender */
-	return (int)len;
-}
-
 /* ---- submissions ---- */
 
 static int write_log(struct machine *m, const struct io_uring_sqe *s)
@@ -276,10 +258,6 @@ static void submit_one(struct machine *m, const struct io_uring_sqe *s)
 		break;
 	case IORING_OP_WRITE:
 		complete(m, s->user_data, write_log(m, s), 0);
-		break;
-	case IORING_OP_SENDMSG:
-		complete(m, s->user_data,
-			 send_datagram(m, (const struct msghdr *)(uintptr_t)s->addr), 0);
 		break;
 	case IORING_OP_RECVMSG:
 		m->ring.receiver = s->user_data;
