@@ -80,7 +80,8 @@ name_of() {
 # anybody on the host, sees: who leads, and the metrics, where ringfence-exporter runs; connection names on command lines
 anybody_sees() {
 	local path
-	in_node "$LEADER" setpriv --reuid=member --regid=member --init-groups \
+	# Not in_node: the pid must be the exporter's own.
+	ip netns exec "$LAB_TAG-n$LEADER" setpriv --reuid=member --regid=member --init-groups \
 		"$USERS_DIR/ringfence-exporter" --socket "$(lab_socket "$LEADER")" >"$LAB/exporter" 2>&1 &
 	LAB_PIDS+=($!)
 	for path in leader/db metrics; do
