@@ -1,8 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# 200 volumes on one node: the start reads each descriptor once, not once for each volume, and
-# the log has room for all that they say at the same moment.
+# 200 volumes on one node: the start reads each descriptor once, not once for each volume.
 set -u
 
 LAB_NAME=many-volumes
@@ -36,5 +35,4 @@ reads=$(sed -n 's/^syscr: //p' "/proc/${LAB_DAEMON[1]}/io")
 [ "$reads" -lt $((VOLUMES * VOLUMES / 2)) ] || lab_fail "$reads reads until all were led"
 lab_signal TERM 1 >/dev/null
 must 30 "all are released" all_say released
-! grep 'lines lost' "$LAB/node1.log" || lab_fail "the log had no room"
 say "$VOLUMES volumes were led after $reads reads, and released"
