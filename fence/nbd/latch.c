@@ -94,6 +94,7 @@ void rf_latch_set(struct rf_latch *l, const struct rf_latch_view *v)
 static enum rf_latch_verdict settle(struct rf_latch *l, const struct rf_owner *o,
 				    enum rf_latch_state to, struct rf_durable *d, int *error)
 {
+	/* rule SWITCH: behind a drain they are durable already */
 	*error = l->synced ? rf_durable_error(d) : rf_durable_sync_all(d);
 	l->synced = !*error && to == RF_LATCH_ENDED;
 	if (*error) {
