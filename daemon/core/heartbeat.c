@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The heartbeat: write the own slot, look into the own slot and mailbox,
- * read the slots of leaders, tell everybody. Everything a follower does when
- * nothing happens is in this file: three disk operations a beat at most.
+ * read the slots of leaders, tell everybody (announce.c). Everything a follower
+ * does when nothing happens begins in this file: three disk operations a beat at most.
  */
 #include <string.h>
 
@@ -46,19 +46,6 @@ static void fill_want(const struct rf_core *c, struct rf_slot *s)
 }
 
 /*
- * A leadership that was lost is no life sign: who cannot write CLOSED any more must
- * not keep the others waiting by talking on. One that is left in peace is, for
- * as long as a lease: if its gate does not drain then, the others must not wait.
- */
-static bool announced(const struct rf_core *c, const struct volume *v)
-{
-	if (v->role == RF_ROLE_CLOSING)
-		return rf_leadership_voluntary(v->closing.cause) &&
-		       c->now - v->closing.since_ns < c->lease_ns;
-	return rf_owning(v);
-}
-
-/*
  * The first write of an incarnation says that every gate may be open. Until it is durable
  * the slot on disk may still say FREE, and an incarnation after this one would not wait for
  * it: should it then land late, as a ghost over a newer slot, it makes
@@ -81,7 +68,7 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 		rf_bit_set(s->gate_open, v->number,
 			   first || (open && (RF_RULE(OPEN_BEFORE, true) || v->lease.opened)));
 		rf_bit_set(s->leads, v->number,
-			   announced(c, v) && (open || v->role != RF_ROLE_CLOSING));
+			   rf_announced(c, v) && (open || v->role != RF_ROLE_CLOSING));
 	}
 }
 
@@ -310,70 +297,6 @@ static void read_leaders(struct rf_core *c)
 			rf_peer_read(c, v->owner);
 }
 
-/* ---- telling everybody ---- */
-
-/* What others send back, to show that they live. The boot clock alone begins anew with each
- * boot, and what was recorded in an earlier one would fit again. */
-uint64_t rf_clock_of_life(const struct rf_core *c)
-{
-	return c->now + (RF_RULE(CLOCK_OF_LIFE, true) ? c->incarnation >> 1 : 0);
-}
-
-static void choose_echo(struct rf_core *c, struct rf_msg *m)
-{
-	for (uint32_t n = 1; n <= c->nodes; n++) {
-		uint32_t j = 1 + (c->scan + n) % c->nodes;
-		const struct peer *p = &c->peer[j];
-
-		if (!rf_peer_hears(c, j) || !p->clock_at_ns)
-			continue;
-		m->heartbeat.echo = (uint16_t)j;
-		m->heartbeat.echo_ns = p->clock_ns;
-		m->heartbeat.echo_held_us = rf_us(c->now - p->clock_at_ns);
-		return;
-	}
-}
-
-static uint32_t led_count(const struct rf_core *c)
-{
-	uint32_t n = 0;
-
-	rf_each_volume (c, v)
-		n += announced(c, v);
-	return n;
-}
-
-void rf_heartbeat_send(struct rf_core *c)
-{
-	struct rf_msg m = {.kind = RF_WIRE_HEARTBEAT};
-	uint32_t parts = (led_count(c) + RF_HEARTBEAT_ENTRIES - 1) / RF_HEARTBEAT_ENTRIES;
-
-	c->beat_unsent = false;
-	if (rf_slot_majority(c) >= c->damage_seq)
-		c->damage_seq = 0;
-	m.heartbeat.slot_seq = rf_slot_majority(c);
-	m.heartbeat.clock_ns = rf_clock_of_life(c);
-	m.heartbeat.health = c->health;
-	m.heartbeat.priority = c->cfg.priority;
-	m.heartbeat.parts = (uint8_t)(parts ? parts : 1);
-	rf_peers_fill(c, m.heartbeat.hears);
-	choose_echo(c, &m);
-	rf_each_volume (c, v) {
-		if (!announced(c, v))
-			continue;
-		if (m.heartbeat.count == RF_HEARTBEAT_ENTRIES) {
-			rf_emit_send(c, 0, &m);
-			m.heartbeat.part++;
-			m.heartbeat.count = 0;
-		}
-		m.heartbeat.entries[m.heartbeat.count++] = (struct rf_msg_entry){
-			.epoch = v->my_epoch,
-			.volume = (uint16_t)v->number,
-			.role = v->slot_open ? RF_WIRE_ROLE_LEADER : RF_WIRE_ROLE_CLAIMED};
-	}
-	rf_emit_send(c, 0, &m);
-}
-
 /* ---- the beat ---- */
 
 static void leave(struct rf_core *c)
@@ -398,9 +321,7 @@ static void leave(struct rf_core *c)
 
 static void beat(struct rf_core *c)
 {
-	if (c->beat_unsent) /* the disk was slower than a beat: say so, with the old sequence */
-		rf_heartbeat_send(c);
-	c->beat_unsent = true;
+	rf_announce_beat(c, c->beat_ns);
 	c->beat_ns += c->hb_ns;
 	if (c->beat_ns <= c->now)
 		c->beat_ns = c->now + c->hb_ns;
@@ -433,4 +354,5 @@ void rf_heartbeat_advance(struct rf_core *c)
 	if (c->now >= c->beat_ns)
 		beat(c);
 	rf_slot_push(c);
+	rf_announce_advance(c);
 }

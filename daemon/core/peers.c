@@ -369,6 +369,7 @@ void rf_peer_message(struct rf_core *c, const struct rf_event *e)
 		break;
 	case RF_WIRE_PREVOTE:
 		c->only = &c->volume[m.prevote.volume];
+		rf_announce_suspected(c, c->only);
 		rf_campaign_prevote(c, c->only, from, m.prevote.epoch, m.prevote.round,
 				    m.prevote.hears, false);
 		break;

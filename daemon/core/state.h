@@ -219,7 +219,8 @@ struct rf_core {
 	uint64_t beat_ns;          /* next heartbeat */
 	uint64_t look_ns;          /* the slot is not written before it was read, or then */
 	uint8_t busy[OP_LAST + 1]; /* by purpose: disks, of what concerns no volume */
-	bool beat_unsent;          /* heartbeat of this beat not yet multicast */
+	bool beat_unsent;          /* no heartbeat has told of this beat's slot write yet */
+	uint64_t sent_ns, send_ns; /* the last one; one goes then at the latest, 0 = none */
 	uint64_t damage_seq;       /* one more, when this is on the disks; 0 = none */
 	uint32_t scan;             /* round robin over unheard nodes and echo targets */
 	uint64_t order_seq, order_pending; /* last obeyed, being obeyed */
@@ -320,9 +321,15 @@ void rf_slot_push(struct rf_core *c);
 void rf_slot_wrote(struct rf_core *c, struct volume *v, const struct op *op,
 		   const uint8_t *region);
 void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const uint8_t *read);
-void rf_heartbeat_send(struct rf_core *c);
-uint64_t rf_clock_of_life(const struct rf_core *c); /* as heartbeats have it */
 uint64_t rf_slot_majority(const struct rf_core *c); /* sequence durable on a majority */
+
+/* ---- announce.c: the datagram of the heartbeat ---- */
+bool rf_announced(const struct rf_core *c, const struct volume *v); /* as led by this node */
+uint64_t rf_clock_of_life(const struct rf_core *c);                 /* as heartbeats have it */
+void rf_heartbeat_send(struct rf_core *c);
+void rf_announce_beat(struct rf_core *c, uint64_t due_ns);
+void rf_announce_suspected(struct rf_core *c, const struct volume *v); /* somebody campaigns */
+void rf_announce_advance(struct rf_core *c);
 
 /* ---- peers.c ---- */
 void rf_peer_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint8_t *record);

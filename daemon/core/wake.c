@@ -63,6 +63,7 @@ uint64_t rf_core_wake_ns(const struct rf_core *c)
 		return wake_joining(c);
 	if (c->busy[OP_OWN])
 		sooner(c, &at, c->look_ns);
+	sooner(c, &at, c->send_ns);
 	sooner(c, &at, c->volumes_ns);
 	return at;
 }

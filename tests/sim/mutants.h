@@ -14,6 +14,7 @@
 	x(ACKNOWLEDGED) \
 	x(ADOPT) \
 	x(ANNOUNCE) \
+	x(ANSWER) \
 	x(ASK_AGAIN) \
 	x(BALLOT_BEYOND) \
 	x(BALLOT_NEXT) \
@@ -80,6 +81,7 @@
 	x(ONE_WENT_BACK) \
 	x(OPEN_BEFORE) \
 	x(ORDER) \
+	x(OVERDUE) \
 	x(PHASE1_CHECK) \
 	x(PHASE2_CHECK) \
 	x(PHASE2_DISKS) \
