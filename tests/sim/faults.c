@@ -293,6 +293,8 @@ static void heal_host(struct world *w, struct host *h)
 			host_kill(w, h);
 		operator_admin(w, h, RF_ADMIN_RESUME, 0, 0);
 	}
+	if (!h->alive && ordered(w, h)) /* a life that goes on would obey it */
+		standin_end(h);
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		h->gate[v].opener &= host_leads(w, h, v);
 	if (!h->alive)

@@ -348,7 +348,7 @@ void gate_orphan(struct world *w, struct host *h, uint32_t volume)
 	switch (rng_below(&w->rng, 3)) {
 	case 0:
 		enqueue(w, h, volume, &r);
-		break;
+		return;
 	case 1:
 		for (uint32_t i = 0; i < g->count; i++)
 			if (g->queue[(g->head + i) % FENCE_QUEUE].verb == RF_FENCE_GRANT)
@@ -356,11 +356,10 @@ void gate_orphan(struct world *w, struct host *h, uint32_t volume)
 		if (g->count && g->stuck.life == h->life)
 			after(w, w->now + rng_scale(&w->rng, 1000, 2 * lease), EV_FENCE,
 			      h->index, volume, h->life, 0);
-		g->count = 0;
 		break;
-	default:
-		g->count = 0;
 	}
+	g->count = 0;
+	g->free_at = 0; /* the next fencer is not busy with what went with this one */
 }
 
 /* The host's kernel is gone: so is the gate, but not what had left it. */
