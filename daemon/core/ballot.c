@@ -131,6 +131,10 @@ static void phase_done(struct rf_core *c, struct volume *v)
 {
 	if (v->step.phase == PHASE_TWO) {
 		decided(c, v);
+	} else if (rf_campaign_early(c, v)) {
+		v->campaign_ns = v->step.began_ns = c->now; /* the wait is the leader's time */
+		if (!RF_RULE(AWAIT_RELEASE, !rf_leaderless(c, v)))
+			phase_two(c, v);
 	} else if (!rf_leaderless(c, v) || c->paused) { /* no longer warranted */
 		rf_emit_say(c, v, RF_SAY_CAMPAIGN_OVER, c->me, v->mine.instance, 0, 0);
 		rf_campaign_abandon(c, v, c->hb_ns);

@@ -42,13 +42,23 @@ static uint32_t hears_count(const struct rf_core *c)
 
 /* ---- the voter ---- */
 
-static void answer(struct rf_core *c, struct volume *v, const struct request *r, bool granted)
+static void answer(struct rf_core *c, const struct volume *v, const struct request *r,
+		   bool granted)
 {
 	struct rf_msg m = {.kind = RF_WIRE_VOTE,
 			   .vote = {r->epoch, v->epoch, r->round, (uint16_t)v->number,
 				    (uint16_t)r->candidate, granted}};
 
 	rf_emit_send(c, r->candidate, &m);
+}
+
+static void grant(struct rf_core *c, struct volume *v, const struct request *r)
+{
+	v->vote = (struct vote){.candidate = r->candidate,
+				.epoch = r->epoch,
+				.round = r->round,
+				.until_ns = c->now + rf_later(c->suspect_ns / 2, 2 * c->hb_ns)};
+	answer(c, v, r, true);
 }
 
 /* Is my vote for this epoch, or for a later one, with another than this node? */
@@ -151,12 +161,8 @@ static void consider(struct rf_core *c, struct volume *v)
 			r->candidate = 0;
 		return;
 	}
-	v->vote = (struct vote){.candidate = r->candidate,
-				.epoch = r->epoch,
-				.round = r->round,
-				.until_ns = c->now + rf_later(c->suspect_ns / 2, 2 * c->hb_ns)};
 	rf_emit_say(c, v, RF_SAY_GRANT_VOTE, r->candidate, r->epoch, r->round, 0);
-	answer(c, v, r, true);
+	grant(c, v, r);
 	if (r->by_slot)
 		rf_slot_change(c);
 	r->candidate = 0;
@@ -186,6 +192,52 @@ void rf_campaign_prevote(struct rf_core *c, struct volume *v, uint32_t from, uin
 	consider(c, v);
 }
 
+/* ---- a handover ---- */
+
+void rf_campaign_mandate(struct rf_core *c, struct volume *v)
+{
+	if (!RF_RULE(HANDOVER, v->role == RF_ROLE_FOLLOWER))
+		return;
+	v->holdoff_ns = 0; /* asked by name: nobody is to go first */
+	if (!able(c, v))
+		return;
+	v->campaign.mandate = true;
+	v->campaign.at_ns = c->now;
+}
+
+/* A vote that nobody asked for. No campaign has round 0: older daemons pass over it. */
+void rf_campaign_name(struct rf_core *c, struct volume *v)
+{
+	const struct request unasked = {.candidate = v->closing.to, .epoch = v->my_epoch + 1};
+
+	rf_assert(v->role == RF_ROLE_CLOSING && unasked.candidate);
+	if (RF_RULE(EARLY_BALLOT, v->my_epoch < RF_COUNT_MAX))
+		grant(c, v, &unasked);
+}
+
+/* The leader is announced for a lease at most while it closes (announce.c). */
+static void named(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch)
+{
+	if (v->role != RF_ROLE_FOLLOWER || v->owner != from || epoch != v->epoch + 1)
+		return;
+	rf_campaign_mandate(c, v);
+	v->campaign.early_epoch = epoch;
+	v->campaign.early_ns = c->now + c->lease_ns + c->suspect_ns;
+}
+
+bool rf_campaign_early(const struct rf_core *c, const struct volume *v)
+{
+	const struct campaign *a = &v->campaign;
+
+	return a->mandate && a->early_epoch == v->epoch + 1 && c->now < a->early_ns &&
+	       able(c, v);
+}
+
+static bool warranted(const struct rf_core *c, const struct volume *v)
+{
+	return (rf_leaderless(c, v) || rf_campaign_early(c, v)) && willing(c, v);
+}
+
 /* ---- the candidate ---- */
 
 void rf_campaign_vote(struct rf_core *c, struct volume *v, uint32_t from, bool granted,
@@ -193,22 +245,13 @@ void rf_campaign_vote(struct rf_core *c, struct volume *v, uint32_t from, bool g
 {
 	if (known > v->epoch)
 		rf_region_look(c, v);
+	if (granted && !round)
+		named(c, v, from, epoch);
 	if (!granted || v->role != RF_ROLE_CANDIDATE || epoch != v->campaign.epoch ||
 	    round != v->campaign.round)
 		return;
 	rf_assert(from >= 1 && from <= c->nodes);
 	rf_bit_set(v->campaign.votes, from - 1, true);
-}
-
-void rf_campaign_mandate(struct rf_core *c, struct volume *v)
-{
-	if (v->role != RF_ROLE_FOLLOWER)
-		return;
-	v->holdoff_ns = 0; /* asked by name: nobody is to go first */
-	if (!able(c, v))
-		return;
-	v->campaign.mandate = true;
-	v->campaign.at_ns = c->now;
 }
 
 void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns)
@@ -260,7 +303,8 @@ static void ask(struct rf_core *c, struct volume *v)
 /* For the history: why this leadership, if it becomes one, began. */
 static void note_cause(struct rf_core *c, struct volume *v)
 {
-	bool released = v->epoch == 0 || v->epoch_state == RF_EPOCH_RELEASED;
+	bool released =
+		v->epoch == 0 || v->epoch_state == RF_EPOCH_RELEASED || v->campaign.mandate;
 
 	v->history = (struct rf_history){
 		.prev_epoch = v->epoch,
@@ -342,7 +386,7 @@ static void run(struct rf_core *c, struct volume *v)
 	won = a->mandate || yes >= rf_majority(n);
 	/* votes in time, but the disk is slow: asking again would not make it faster */
 	limit = a->until_ns + (won ? c->suspect_ns : 0);
-	if (!rf_leaderless(c, v) || !willing(c, v) || c->now >= limit) {
+	if (!warranted(c, v) || c->now >= limit) {
 		rf_emit_say(c, v, RF_SAY_CAMPAIGN_OVER, c->me, a->epoch, yes, rf_majority(n));
 		rf_campaign_abandon(c, v, back_off(c, v));
 		return;
@@ -367,7 +411,7 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 	/* somebody else goes on leading: what this node's leaderships failed of is over */
 	if (!rf_leaderless(c, v) && v->leader_said && c->now - v->led_ns >= 10 * c->suspect_ns)
 		rf_leadership_retry(v);
-	if (!rf_leaderless(c, v) || !willing(c, v) || another_tries(c, v)) {
+	if (!warranted(c, v) || another_tries(c, v)) {
 		a->at_ns = 0;
 		a->mandate = false;
 		return;

@@ -21,7 +21,8 @@ static void fill_grants(const struct rf_core *c, struct rf_slot *s)
 	for (uint32_t i = 0; i < c->volumes && n < RF_SLOT_GRANTS; i++) {
 		const struct vote *w = &c->volume[i].vote;
 
-		if (!w->candidate || w->candidate == c->me || w->until_ns <= c->now)
+		if (!w->candidate || w->candidate == c->me || !w->round ||
+		    w->until_ns <= c->now)
 			continue;
 		s->grants[n++] = (struct rf_grant){.epoch = w->epoch,
 						   .round = w->round,

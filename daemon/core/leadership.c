@@ -188,7 +188,11 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 	v->holdoff_ns = c->now + holdoff(c, v, v->history.end_cause);
 	count_fruitless(c, v, cause);
 	revoke(c, v); /* rule GATE_FIRST */
-	rf_slot_change(c);
+	if (to)
+		rf_campaign_name(c, v);
+	/* else the slot has no news yet, and its write would be in the way of the drain */
+	if (!v->slot_open || !rf_leadership_voluntary(cause))
+		rf_slot_change(c);
 }
 
 /* The answer to a revoke is a proof that nothing of this epoch is in flight; so is

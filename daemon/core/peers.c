@@ -313,7 +313,7 @@ static void released(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 	if (m->released.epoch != v->epoch || v->owner != from)
 		return;
 	v->epoch_state = RF_EPOCH_RELEASED; /* a hint; the ballot will read the truth */
-	if (RF_RULE(HANDOVER, m->released.to == c->me))
+	if (m->released.to == c->me)
 		rf_campaign_mandate(c, v);
 	else if (m->released.to && v->holdoff_ns < c->now + c->suspect_ns / 2)
 		v->holdoff_ns = c->now + c->suspect_ns / 2; /* it is meant for another */

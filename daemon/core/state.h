@@ -84,6 +84,8 @@ struct campaign {
 	uint8_t read_done; /* disks of the region read before the ballot */
 	uint8_t votes[RF_NODES_MAX / 8];
 	bool mandate; /* the leader handed over to me: no prevotes needed */
+	/* It is still at it: until then the claim of this epoch waits before phase 2. */
+	uint64_t early_epoch, early_ns;
 };
 
 struct vote {
@@ -397,6 +399,8 @@ void rf_campaign_vote(struct rf_core *c, struct volume *v, uint32_t from, bool g
 		      uint64_t epoch, uint32_t round, uint64_t known);
 void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns);
 void rf_campaign_mandate(struct rf_core *c, struct volume *v);
+void rf_campaign_name(struct rf_core *c, struct volume *v); /* my successor */
+bool rf_campaign_early(const struct rf_core *c, const struct volume *v);
 
 /* ---- maintenance.c ---- */
 void rf_maintenance_read(struct rf_core *c, const struct rf_maintenance *m);

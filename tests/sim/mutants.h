@@ -16,6 +16,7 @@
 	x(ANNOUNCE) \
 	x(ANSWER) \
 	x(ASK_AGAIN) \
+	x(AWAIT_RELEASE) \
 	x(BALLOT_BEYOND) \
 	x(BALLOT_NEXT) \
 	x(BALLOT_REREAD) \
@@ -34,6 +35,7 @@
 	x(DOUBT) \
 	x(DRAIN) \
 	x(EARLIER_GATES) \
+	x(EARLY_BALLOT) \
 	x(EPSILON) \
 	x(ERROR_GHOST) \
 	x(EXCLUSION) \
