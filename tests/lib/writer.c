@@ -245,8 +245,10 @@ static void lost_daemon(void)
 	end(); /* a lost daemon is a lost lease */
 }
 
-static void hear(int timeout_ms)
+/* As an application does, it hears of the end at once, also between two writes. */
+static void hear(uint64_t us)
 {
+	const struct timespec limit = {(time_t)(us / 1000000), (long)(us % 1000000) * 1000};
 	struct pollfd p = {.fd = w.control, .events = POLLIN};
 	union {
 		struct rf_ctl_head h;
@@ -258,7 +260,7 @@ static void hear(int timeout_ms)
 		attach();
 		return;
 	}
-	if (poll(&p, 1, timeout_ms) <= 0)
+	if (ppoll(&p, 1, &limit, NULL) <= 0)
 		return;
 	if (recv(w.control, &u, sizeof(u), 0) <= 0) {
 		lost_daemon();
@@ -359,10 +361,8 @@ int main(int argc, char **argv)
 	while (!stop) {
 		bool busy = w.now.epoch || (w.stale && w.old.epoch);
 
-		hear(busy ? 0 : 20);
+		hear(busy ? w.pause_us : 20000);
 		work();
-		if (busy && w.pause_us)
-			usleep((useconds_t)w.pause_us);
 	}
 	return 0;
 }
