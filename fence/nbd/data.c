@@ -23,8 +23,10 @@ static int fenced(struct rf_export *e, enum rf_refusal why)
 static int enter(struct rf_export *e, enum rf_refusal why)
 {
 	struct rf_volume *v = e->volume;
-	bool in = rf_latch_enter(&v->latch, &e->owner);
+	bool in;
 
+	rf_export_remember(e);
+	in = rf_latch_enter(&v->latch, &e->owner);
 	if (in && !rf_durable_error(v->durable)) {
 		atomic_fetch_add_explicit(&v->admitted, 1, memory_order_relaxed);
 		return 0;

@@ -90,6 +90,24 @@ static bool remember(const struct rf_target *t, const struct rf_volume *v,
 	return !rc;
 }
 
+/*
+ * Before its first write, so that no start after this one goes below it; who only switches does
+ * not wait for that. It matters only if the disk goes back, too: no reason to refuse.
+ */
+void rf_export_remember(const struct rf_export *e)
+{
+	struct rf_volume *v = e->volume;
+
+	if (atomic_load(&v->remembered) >= e->owner.epoch)
+		return;
+	pthread_mutex_lock(&v->remembering);
+	if (atomic_load(&v->remembered) < e->owner.epoch) {
+		remember(e->target, v, RF_MEMORY_SERVED, &e->owner);
+		atomic_store(&v->remembered, e->owner.epoch);
+	}
+	pthread_mutex_unlock(&v->remembering);
+}
+
 /* Another epoch, or another owner of it, rules here. That the disk names this one all the
  * same can only be when it went back, or is another: the target does not follow it. */
 static enum rf_refusal overruled(struct rf_target *t, struct rf_volume *v,
@@ -119,13 +137,45 @@ static enum rf_refusal open_data(struct rf_target *t, struct rf_volume *v,
 	rf_volume_ask(t, v, o, &r);
 	if (r.answer != RF_ANSWER_OWNED)
 		return refusal_of_answer(r.answer);
-	/* First, so that no start after this one goes below it. It matters only if the disk
-	 * goes back, too: no reason to refuse. */
-	remember(t, v, RF_MEMORY_SERVED, o);
 	why = move(t, v, o, RF_LATCH_SERVING);
 	if (why == RF_REFUSE_NONE)
 		atomic_fetch_add(&v->switches, 1);
 	return why;
+}
+
+struct note {
+	const struct rf_target *target;
+	const struct rf_volume *volume;
+	const struct rf_owner *owner;
+	bool written;
+};
+
+static void *note_shut(void *note)
+{
+	struct note *n = note;
+
+	n->written = remember(n->target, n->volume, RF_MEMORY_SHUT, n->owner);
+	return NULL;
+}
+
+/*
+ * The epoch that is served is remembered as shut while its data is synced: every handover waits
+ * for both. A server that ends between the two syncs when it is asked again.
+ */
+static enum rf_refusal end_epoch(struct rf_target *t, struct rf_volume *v,
+				 const struct rf_owner *o, bool served)
+{
+	struct note n = {t, v, o, true};
+	pthread_t thread;
+	bool beside = served && t->state_dir && !pthread_create(&thread, NULL, note_shut, &n);
+	enum rf_refusal why = move(t, v, o, RF_LATCH_ENDED);
+	struct rf_latch_view view = rf_latch_look(&v->latch);
+
+	if (beside)
+		pthread_join(thread, NULL);
+	else if (why == RF_REFUSE_NONE && rf_owner_equal(&view.owner, o))
+		note_shut(&n);
+	return why == RF_REFUSE_NONE && !n.written ? RF_REFUSE_SYNC : why;
 }
 
 /*
@@ -152,14 +202,10 @@ static enum rf_refusal open_shut(struct rf_target *t, struct rf_volume *v,
 			return remember(t, v, RF_MEMORY_SHUT, o) ? RF_REFUSE_NONE
 								 : RF_REFUSE_SYNC;
 	}
-	why = move(t, v, o, RF_LATCH_ENDED);
-	if (why != RF_REFUSE_NONE)
-		return why;
-	view = rf_latch_look(&v->latch);
-	if (rf_owner_equal(&view.owner, o) && !remember(t, v, RF_MEMORY_SHUT, o))
-		return RF_REFUSE_SYNC;
-	atomic_fetch_add(&v->shuts, 1);
-	return RF_REFUSE_NONE;
+	why = end_epoch(t, v, o, rf_latch_judge(&view, o) == RF_LATCH_SAME);
+	if (why == RF_REFUSE_NONE)
+		atomic_fetch_add(&v->shuts, 1);
+	return why;
 }
 
 /* ---- opening ---- */
@@ -285,7 +331,9 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 
 void rf_export_close(struct rf_export *e)
 {
-	if (e->conn.kind == RF_CONN_DATA)
+	if (e->conn.kind == RF_CONN_DATA) {
 		atomic_fetch_sub(&e->volume->connections, 1);
+		rf_export_remember(e); /* the fencer's: mostly before anybody writes */
+	}
 	free(e);
 }

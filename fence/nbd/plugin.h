@@ -87,6 +87,8 @@ struct rf_volume {
 	/* Epochs up to here may have been served, and ended, before this start.
 	 * UINT64_MAX: not known yet, as long as the disks cannot be read in full. */
 	atomic_ullong before_start;
+	atomic_ullong remembered; /* in state-dir, as served */
+	pthread_mutex_t remembering;
 	struct rf_latch latch;
 	struct rf_durable *durable; /* of the first device */
 	struct rf_lost lost;
@@ -119,6 +121,8 @@ struct rf_export {
 
 /* export.c. NULL: refused, counted and logged. */
 struct rf_export *rf_export_open(struct rf_target *t, const char *name);
+/* Of a data export: its epoch is in state-dir when this returns. */
+void rf_export_remember(const struct rf_export *e);
 void rf_export_close(struct rf_export *e);
 
 /* follow.c. The area of now; good for ever. Looks for a founded successor and takes it. Is the

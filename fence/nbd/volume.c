@@ -310,6 +310,7 @@ int rf_volume_start(struct rf_target *t, struct rf_volume *v, char *err, size_t 
 		rc = open_devices(t, v, &desc, err, err_bytes);
 	if (rc)
 		return rc;
+	v->remembering = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
 	rc = rf_latch_init(&v->latch);
 	if (rc)
 		return refuse(v, err, err_bytes, rc, "cannot make its lock: %s",

@@ -198,6 +198,7 @@ static void test_went_back_meanwhile(void **state)
 {
 	char dir[300], param[320];
 	const char *extra[] = {param, NULL};
+	struct nbd_handle *w;
 
 	(void)state;
 	snprintf(dir, sizeof(dir), "%s/state", lab.dir);
@@ -205,8 +206,10 @@ static void test_went_back_meanwhile(void **state)
 	assert_int_equal(mkdir(dir, 0700), 0);
 	assert_true(lab_serve(&lab, extra, false));
 	lab_epoch(&lab, -1, 100, 1, A, RF_EPOCH_CLAIMED);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 100)));
-	lab_stop(&lab);
+	w = must(lab_open(&lab, RF_CONN_DATA, 1, A, 100));
+	assert_int_equal(nbd_pwrite(w, (char[512]){0}, 512, 0, 0), 0);
+	lab_stop(&lab); /* killed, with that connection open */
+	nbd_close(w);
 	lab_epoch(&lab, -1, 61, 2, B, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 2, B, true);
 	assert_true(lab_serve(&lab, extra, false));
