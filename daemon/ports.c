@@ -73,6 +73,18 @@ static int port_fence(void *world, uint32_t verb, const struct rf_effect *e)
 				     RF_MS_NS);
 }
 
+/* The claim takes three writes: time to get ready. */
+static void expect_evict(const struct daemon *d, const struct managed *m, uint64_t epoch)
+{
+	const struct rf_fence_request r = {.verb = RF_FENCE_EXPECT,
+					   .epoch = epoch,
+					   .node = d->config.node,
+					   .volume = m->number};
+
+	if (m->can & RF_FENCE_CAN_EXPECT)
+		rf_fencer_hint(m->fencer, &r);
+}
+
 static int port_cancel(void *world, const struct rf_effect *e)
 {
 	struct member *p = world;
@@ -165,6 +177,8 @@ static void port_say(void *world, const struct rf_decision *s)
 
 	if (s->code == RF_SAY_MESSAGE_REFUSED && s->a < RF_REJECT_COUNT)
 		d->rejected[s->a]++;
+	if (name && s->code == RF_SAY_QUORUM)
+		expect_evict(d, &d->managed[volume], s->epoch);
 	if (name)
 		rf_metrics_say(&d->metrics->volume[volume], s, d->config.node, p->incarnation,
 			       rf_loop_clock_ns());

@@ -31,6 +31,8 @@ struct rf_driver {
 	/* Optional. Before serve, of a volume on several devices: begin what has to be waited
 	 * for, so that the waits of all overlap. It proves nothing. False: that failed. */
 	bool (*prepare)(void *state, const struct rf_fence_request *request);
+	/* With RF_FENCE_CAN_EXPECT: an EVICT is likely to come. */
+	void (*expect)(void *state);
 	/* Fill result, error, epoch, text (and what else is known). All other
 	 * fields are set; result starts as FAILED and epoch as the request's. */
 	void (*serve)(void *state, const struct rf_fence_request *request,

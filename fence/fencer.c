@@ -107,6 +107,11 @@ static void serve(const struct rf_driver *d, void *state,
 {
 	struct rf_fence_reply r = reply_begin(d);
 
+	if (request->verb == RF_FENCE_EXPECT) {
+		if (d->expect && !rf_fencer_wanted())
+			d->expect(state);
+		return;
+	}
 	r.verb = request->verb;
 	r.id = request->id;
 	r.epoch = request->epoch;

@@ -229,6 +229,15 @@ int rf_fencer_ask(struct rf_fencer *f, const struct rf_fence_request *request,
 	return 0;
 }
 
+void rf_fencer_hint(struct rf_fencer *f, const struct rf_fence_request *request)
+{
+	struct rf_fence_request r = *request;
+
+	r.magic = RF_FENCE_MAGIC;
+	if (f->fd >= 0)
+		(void)!send(f->fd, &r, sizeof(r), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 /* ---- answers ---- */
 
 static void take(struct rf_fencer *f, struct rf_fence_reply *r)

@@ -59,6 +59,8 @@ void rf_fencer_attach(struct rf_fencer *fencer, struct rf_loop *loop);
 /* limit_ns: after that the core hears FAILED. 0, -EPIPE (dead), -EAGAIN (full). */
 int rf_fencer_ask(struct rf_fencer *fencer, const struct rf_fence_request *request,
 		  uint64_t limit_ns);
+/* What has no reply, and may be lost. */
+void rf_fencer_hint(struct rf_fencer *fencer, const struct rf_fence_request *request);
 /* Close the socket: the fencer revokes what it can and exits; waits, bounded. */
 /* It shuts what it has open, and ends; not waited for. */
 void rf_fencer_dismiss(struct rf_fencer *fencer);

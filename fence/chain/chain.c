@@ -39,6 +39,13 @@
 
 /* ---- from the daemon ---- */
 
+static void pass_hint(const struct rf_fence_request *q)
+{
+	for (unsigned i = 0; i < rf_chain.methods; i++)
+		if (rf_chain.method[i].can & RF_FENCE_CAN_EXPECT)
+			rf_method_send(&rf_chain.method[i], q);
+}
+
 static void from_daemon(void)
 {
 	struct rf_fence_request q;
@@ -48,8 +55,11 @@ static void from_daemon(void)
 		return;
 	if (n <= 0)
 		rf_chain.ended = true;
-	else if (n == (ssize_t)sizeof(q) && q.magic == RF_FENCE_MAGIC &&
-		 q.verb >= RF_FENCE_GRANT && q.verb <= RF_FENCE_MOVE)
+	if (n != (ssize_t)sizeof(q) || q.magic != RF_FENCE_MAGIC)
+		return;
+	if (q.verb == RF_FENCE_EXPECT)
+		pass_hint(&q);
+	else if (q.verb >= RF_FENCE_GRANT && q.verb <= RF_FENCE_MOVE)
 		rf_job_begin(&q);
 }
 

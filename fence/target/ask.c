@@ -11,6 +11,7 @@
 #include "target.h"
 
 #define STAT_BYTES 4096u
+#define SPARE_MS 500u
 
 void rf_target_name(struct target *t, const struct rf_conn *c, char name[RF_CONN_NAME_BYTES])
 {
@@ -150,12 +151,34 @@ static void note_answer(struct target *t, const struct rf_link *l, enum rf_link_
 			 l->text);
 }
 
+/* An older one may lead to a server that is gone without a word. */
+static bool take_spare(struct target *t, struct rf_link *l)
+{
+	l->nbd = t->spare;
+	t->spare = NULL;
+	if (l->nbd && (rf_fencer_now_ms() - t->spare_ms > SPARE_MS || !rf_link_quiet(l)))
+		rf_link_drop(l);
+	return l->nbd;
+}
+
 enum rf_link_result rf_target_dial(struct target *t, struct rf_link *l)
 {
-	enum rf_link_result rc = rf_link_dial(l, t->uri);
+	enum rf_link_result rc = take_spare(t, l) ? RF_LINK_OK : rf_link_dial(l, t->uri);
 
 	note_answer(t, l, rc);
 	return rc;
+}
+
+/* If no claim comes of it, the next look uses the connection up. */
+void rf_target_dial_ahead(void *state)
+{
+	struct target *t = state;
+	struct rf_link l;
+
+	rf_target_begin(t, &l, true);
+	if (!take_spare(t, &l) && rf_link_dial(&l, t->uri) == RF_LINK_OK)
+		t->spare_ms = rf_fencer_now_ms();
+	t->spare = l.nbd;
 }
 
 enum rf_link_result rf_target_read(struct target *t, struct report *r, struct rf_link *l)

@@ -39,6 +39,7 @@ static int parse_params(struct target *t, char *const *params, char *err, size_t
 
 static void end(struct target *t)
 {
+	rf_link_drop(&(struct rf_link){.nbd = t->spare});
 	if (t->keys)
 		rf_secret_free(t->keys, TARGET_KEYS);
 	free(t);
@@ -328,6 +329,7 @@ const struct rf_driver rf_driver_target = {
 	.can = rf_can_target,
 	.start = target_start,
 	.begin = rf_target_look_soon,
+	.expect = rf_target_dial_ahead,
 	.serve = target_serve,
 	.event_fd = rf_target_event_fd,
 	.event = rf_target_event,

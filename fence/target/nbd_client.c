@@ -195,6 +195,13 @@ enum rf_link_result rf_link_text(struct rf_link *l, const char *name, char *text
 	return rc;
 }
 
+bool rf_link_quiet(const struct rf_link *l)
+{
+	struct pollfd p = {.fd = nbd_aio_get_fd(l->nbd), .events = POLLRDHUP};
+
+	return poll(&p, 1, 0) == 0;
+}
+
 /* Who leaves the negotiation without NBD_OPT_ABORT is an error in nbdkit's log. */
 void rf_link_drop(struct rf_link *l)
 {

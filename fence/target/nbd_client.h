@@ -35,6 +35,8 @@ enum rf_link_result rf_link_knock(struct rf_link *l, const char *name);
 /* The text of a stat export of so many bytes. text: one more, and it must outlive the link. */
 enum rf_link_result rf_link_text(struct rf_link *l, const char *name, char *text,
 				 uint32_t bytes);
+/* Of one that is in negotiation and was asked nothing: the server has not hung up. */
+bool rf_link_quiet(const struct rf_link *l);
 void rf_link_drop(struct rf_link *l);
 
 /* ---- for dial.c: several at once ---- */

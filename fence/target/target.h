@@ -33,6 +33,8 @@ struct target {
 	uint32_t volume, node, timeout_ms;
 	uint32_t devices;                /* that the volume has on this host; 0 = not said */
 	struct rf_conn bound;            /* our epoch, while it may rule there */
+	struct nbd_handle *spare;        /* a connection made ahead, in negotiation; or NULL */
+	uint64_t spare_ms;               /* when */
 	bool evicted;                    /* it has just been switched in */
 	uint64_t newest;                 /* epoch that it was asked to let in */
 	uint32_t first;                  /* no fencer of this incarnation was before this one */
@@ -66,6 +68,8 @@ struct rf_conn rf_target_conn(const struct target *t, enum rf_conn_kind kind,
 void rf_target_name(struct target *t, const struct rf_conn *c, char name[RF_CONN_NAME_BYTES]);
 /* A connection that is bounded from now on; yield: by a revoke behind it, too. */
 void rf_target_begin(const struct target *t, struct rf_link *l, bool yield);
+/* rf_driver.expect: the next connection is made now. */
+void rf_target_dial_ahead(void *state);
 /* Connects, and notes whether anybody answers. */
 enum rf_link_result rf_target_dial(struct target *t, struct rf_link *l);
 /* Reads the stat export by this connection, begun and not yet made. */

@@ -51,6 +51,9 @@ enum rf_fence_verb {
 	/* That one is founded: what is open stays so, and reads there. `deadline_ns`: its
 	   grace; `epoch`: grant-ms of a chain in the upper half, evict-ms in the lower. */
 	RF_FENCE_MOVE = 7,
+	/* This node claims `epoch`: get ready what an EVICT would have to wait for. A hint
+	 * that changes nothing at the storage and has no reply; see RF_FENCE_CAN_EXPECT. */
+	RF_FENCE_EXPECT = 8,
 };
 
 enum rf_fence_result {
@@ -66,6 +69,7 @@ enum rf_fence_result {
 #define RF_FENCE_CAN_EVICT 0x1u    /* target-side: verified abort of older writers */
 #define RF_FENCE_CAN_DEADLINE 0x2u /* shuts by itself at the deadline */
 #define RF_FENCE_CAN_DRAIN 0x4u    /* REVOKE waits for writes in flight */
+#define RF_FENCE_CAN_EXPECT 0x8u   /* has a use for that verb; nobody else gets it */
 /* A gate that holds the deadline and does not read the claim region itself. */
 #define RF_FENCE_DEADLINE_ONLY 0x800u
 /* Where it enforces: the other nodes must know what binds this host. */

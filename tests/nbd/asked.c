@@ -122,8 +122,8 @@ struct fencer start_target(const struct lab *lab, uint32_t node, const char *tim
 	snprintf(limit, sizeof(limit), "timeout-ms=%s", timeout);
 	f = start(argv, &first);
 	assert_int_equal(first.result, RF_FENCE_BUSY); /* the server was not asked yet */
-	assert_int_equal(first.can,
-			 RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_TARGET);
+	assert_int_equal(first.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN |
+					    RF_FENCE_CAN_EXPECT | RF_FENCE_AT_TARGET);
 	assert_string_equal(first.driver, "target");
 	return f;
 }

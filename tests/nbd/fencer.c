@@ -4,6 +4,7 @@
 #include "one_lab.h"
 #include "medium.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -113,6 +114,69 @@ static void test_evict(void **state)
 	nbd_close(w);
 	finish(&one);
 	finish(&two);
+}
+
+static unsigned descriptors(pid_t pid)
+{
+	char path[64];
+	unsigned n = 0;
+	DIR *d;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+	d = opendir(path);
+	assert_non_null(d);
+	while (readdir(d))
+		n++;
+	closedir(d);
+	return n;
+}
+
+static void connect_ahead(struct fencer *f, uint64_t epoch)
+{
+	unsigned idle;
+
+	assert_int_equal(call(f, RF_FENCE_STATUS, 1, A, 0).result, RF_FENCE_OK);
+	idle = descriptors(f->pid);
+	ask(f, RF_FENCE_EXPECT, 1, A, epoch);
+	LAB_WAIT(descriptors(f->pid) > idle);
+	/* answered when the hint is through, and without a connection */
+	assert_int_equal(call(f, RF_FENCE_STATUS, 3, A, 0).error, EINVAL);
+}
+
+/* Nobody can connect any more. Not so when this machine has outlasted the connection. */
+static bool evicts_on_that_connection(struct fencer *f)
+{
+	char away[320];
+	bool evicted;
+
+	snprintf(away, sizeof(away), "%s.away", lab.sock);
+	connect_ahead(f, 1);
+	assert_int_equal(rename(lab.sock, away), 0);
+	evicted = call(f, RF_FENCE_EVICT, 1, A, 1).result == RF_FENCE_OK;
+	assert_int_equal(rename(away, lab.sock), 0);
+	return evicted;
+}
+
+static void test_expect(void **state)
+{
+	struct fencer f;
+
+	(void)state;
+	assert_true(lab_serve(&lab, NULL, false));
+	f = start_target(&lab, 1, "10000");
+	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
+	connect_ahead(&f, 1);
+	assert_true(lab_stat_is(&lab, "state", "idle")); /* the hint changes nothing there */
+	LAB_WAIT(evicts_on_that_connection(&f));
+	/* its server is gone: another connection */
+	connect_ahead(&f, 2);
+	lab_stop(&lab);
+	assert_true(lab_serve(&lab, NULL, false));
+	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
+	assert_int_equal(call(&f, RF_FENCE_EVICT, 1, A, 2).result, RF_FENCE_OK);
+	assert_int_equal(lab_stat(&lab, "epoch"), 2);
+	assert_int_equal(finish(&f), 0);
 }
 
 static void test_revoke(void **state)
@@ -458,7 +522,8 @@ static void test_lost_writes(void **state)
 	lab_stop(&lab); /* no state-dir: the restart clears it */
 	assert_true(lab_serve(&lab, NULL, false));
 	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
-	assert_int_equal(r.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_TARGET);
+	assert_int_equal(r.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_CAN_EXPECT |
+					RF_FENCE_AT_TARGET);
 	finish(&f);
 	lab_stop(&lab);
 	medium_remove(&m);
@@ -473,6 +538,7 @@ int main(void)
 		cmocka_unit_test(test_parameters),
 		cmocka_unit_test(test_unfit_device),
 		T(test_evict),
+		T(test_expect),
 		T(test_revoke),
 		T(test_revoke_all),
 		T(test_daemon_gone),
