@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The datagram of the heartbeat: what it says, and when it leaves. That is behind the slot write
- * of its beat, so that it can say what the slot does; a leader is never silent for that.
+ * The datagram of the heartbeat: what it says, and when it leaves. That is behind the slot
+ * write of its beat, so that it can say what the slot does; a leader is never silent for that.
  */
 #include "state.h"
 
