@@ -125,10 +125,12 @@ RF_DAEMON_SOURCES := \
 	daemon/hooks/hook_events.c \
 	daemon/hooks/hooks.c \
 	daemon/hooks/keeper.c \
+	daemon/hooks/leader_unit.c \
 	daemon/hooks/runner.c \
 	daemon/hooks/runner_state.c \
 	daemon/hooks/script.c \
 	daemon/hooks/script_events.c \
+	daemon/hooks/tend.c \
 	daemon/hooks/withheld.c \
 	daemon/host/crash_marker.c \
 	daemon/host/descriptors.c \

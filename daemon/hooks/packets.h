@@ -4,6 +4,7 @@
 #define RF_HOOKS_PACKETS_H
 
 #include <errno.h>
+#include <limits.h>
 
 #include "daemon/common/trusted.h"
 #include "hooks.h"
@@ -82,6 +83,9 @@ bool rf_hooks_script_wants(const char *path, const char *event);
 
 /* There is no script for this call: nothing needs to be started. */
 bool rf_hooks_none(const struct rf_hooks_setup *setup, const struct rf_hooks_call *call);
+/* There is one, and it says that all it does is to start and stop units of this template. */
+bool rf_hooks_only_unit(const struct rf_hooks_setup *setup, const struct rf_hooks_call *call,
+			char template[NAME_MAX + 1]);
 
 /*
  * A script, or directory of scripts, is obeyed only when it and every directory

@@ -16,113 +16,13 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/common/clock.h"
+#include "leader_unit.h"
 #include "runner.h"
 
 #define CHECK_MS 20 /* how often one that is being killed is looked at */
-
-/* ---- end ---- */
-
-static bool report(struct job *j, int32_t status)
-{
-	struct hook_reply r = {
-		.kind = HOOK_DONE,
-		.volume = j->volume,
-		.hook = j->hook,
-		.epoch = j->epoch,
-		.status = status,
-	};
-
-	return rf_runner_reply(&r);
-}
-
-static bool report_health(bool good)
-{
-	struct hook_reply r = {.kind = HOOK_HEALTH, .status = good};
-
-	return rf_runner_reply(&r);
-}
-
-static void check_limits(struct job *j, bool health)
-{
-	uint64_t now = rf_runner_now_ns();
-
-	if (!j->ended && now >= j->limit_ns) {
-		rf_job_say(j, true,
-			   j->exited ? "left processes behind: ending them"
-				     : "took longer than its limit: ending it");
-		if (health && !rf_runner.health_said)
-			rf_runner.health_said =
-				report_health(false); /* also if it never ends */
-		rf_job_end(j, -ETIME);
-	}
-	if (j->ended && !j->killed && now >= j->kill_ns) {
-		rf_job_say(j, true, "did not end at SIGTERM: SIGKILL");
-		j->killed = true;
-	}
-	/* Again and again: it may have forked in between. And a keeper that somebody
-	 * killed cannot keep what the cgroup still names: by its number nobody is found. */
-	if (j->kept ? !rf_tree_empty(&j->tree) : j->killed)
-		rf_tree_signal(&j->tree, j->kept ? 0 : j->keeper, 0, SIGKILL);
-}
-
-static void finish(struct job *j, bool health)
-{
-	int32_t status = j->ended ? j->ended : j->status;
-
-	if (!j->gone) {
-		if (!j->kept || !rf_tree_empty(&j->tree))
-			return;
-		j->gone = true;
-		rf_job_read_output(j);
-		rf_job_line_end(j);
-		rf_job_close(j);
-	}
-	if (health ? !rf_runner.health_said && !report_health(status == 0) : !report(j, status))
-		return;
-	j->keeper = 0;
-}
-
-static void reap(void)
-{
-	struct signalfd_siginfo info;
-	pid_t pid;
-
-	while (read(rf_runner.signals, &info, sizeof(info)) > 0)
-		;
-	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
-		for (int i = 0; i < JOBS_MAX; i++) {
-			struct job *j = &rf_runner.job[i];
-
-			if (j->keeper != pid || j->kept)
-				continue;
-			j->kept = true;
-			rf_job_hear_keeper(j);
-			if (!j->exited)
-				j->status = 128 + SIGKILL; /* whoever ended the keeper */
-			j->exited = true;
-		}
-	}
-}
-
-static void tend(void)
-{
-	for (int i = 0; i < JOBS_MAX; i++) {
-		struct job *j = &rf_runner.job[i];
-
-		if (!j->keeper)
-			continue;
-		rf_job_read_output(j);
-		if (!j->exited)
-			rf_job_hear_keeper(j);
-		if (!j->gone)
-			check_limits(j, i == HEALTH);
-		finish(j, i == HEALTH);
-	}
-}
 
 /* ---- the queue ---- */
 
@@ -146,7 +46,7 @@ static void put(const struct hook_request *q)
 	while (rf_runner.used[slot])
 		slot++;
 	rf_runner.used[slot] = true;
-	rf_runner.ready[slot] = false;
+	rf_runner.ready[slot] = rf_runner.tried[slot] = false;
 	rf_runner.entry[slot] = *q;
 	rf_runner.order[rf_runner.count++] = slot;
 }
@@ -187,7 +87,7 @@ static bool not_run(const struct rf_hooks_call *c, int32_t why)
 {
 	struct job j = {.volume = c->volume, .hook = c->hook, .epoch = c->epoch};
 
-	return report(&j, why);
+	return rf_job_report(&j, why);
 }
 
 static void cancel(const struct hook_request *q)
@@ -280,6 +180,20 @@ static bool start(const struct rf_hooks_call *c)
 	return r == 0 || not_run(c, -EIO);
 }
 
+/* Once for each entry: hundreds may wait for a seat. */
+static bool done_by_systemd(uint32_t i)
+{
+	const struct rf_hooks_call *c = &at(i)->call;
+	bool *tried = &rf_runner.tried[rf_runner.order[i]];
+	char template[NAME_MAX + 1];
+
+	if (*tried || c->tells)
+		return false;
+	*tried = true;
+	return rf_hooks_only_unit(rf_runner.setup, c, template) &&
+	       rf_leader_unit_follow(template, c) && not_run(c, 0);
+}
+
 /* One process at most, and then true: what needs none is not to wait behind a hundred forks. */
 static bool advance(void)
 {
@@ -290,7 +204,8 @@ static bool advance(void)
 			i++;
 	}
 	for (uint32_t i = 0; i < rf_runner.count; i++)
-		if (rf_runner.ready[rf_runner.order[i]] && start(&at(i)->call)) {
+		if (rf_runner.ready[rf_runner.order[i]] &&
+		    (done_by_systemd(i) || start(&at(i)->call))) {
 			drop(i);
 			return true;
 		}
@@ -364,7 +279,7 @@ static void advance_health(void)
 	int r;
 
 	if (rf_runner.health_lift)
-		rf_runner.health_lift = !report_health(true);
+		rf_runner.health_lift = !rf_runner_report_health(true);
 	if (!*c->health_command || j->keeper || rf_runner_now_ns() < rf_runner.health_ns)
 		return;
 	rf_runner.health_ns = rf_runner_after_ms(c->health_interval_ms);
@@ -373,7 +288,7 @@ static void advance_health(void)
 	if (r == -EMFILE && any_runs())
 		rf_runner.health_ns = rf_runner_after_ms(CHECK_MS); /* no verdict yet */
 	else if (r < 0)
-		report_health(false);
+		rf_runner_report_health(false);
 }
 
 /* ---- the loop ---- */
@@ -433,7 +348,7 @@ static void wait_for_something(void)
 		poll(NULL, 0, CHECK_MS); /* no memory, or a limit lowered meanwhile */
 	if (!rf_runner.daemon_gone)
 		hear();
-	reap();
+	rf_jobs_reap();
 }
 
 /* The daemon is gone: nothing it asked for may live on. */
@@ -447,7 +362,7 @@ __attribute__((noreturn)) static void end_all(void)
 			rf_job_end(&rf_runner.job[i], -ECANCELED);
 	while (alive) {
 		alive = false;
-		tend();
+		rf_jobs_tend();
 		for (int i = 0; i < JOBS_MAX; i++)
 			alive = alive || rf_runner.job[i].keeper;
 		if (alive)
@@ -488,7 +403,7 @@ void rf_hooks_runner(const struct rf_hooks_setup *setup, int fd)
 	if (rf_runner.signals < 0 || !rf_runner.entry)
 		_exit(1);
 	while (!rf_runner.daemon_gone) {
-		tend();
+		rf_jobs_tend();
 		while (!rf_runner.daemon_gone && advance())
 			hear();
 		advance_health();

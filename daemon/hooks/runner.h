@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Inside the hook runner: its queue and loop (runner.c), one event (event.c). */
+/* Inside the hook runner: its queue and loop (runner.c), one event (event.c, tend.c). */
 #ifndef RF_HOOKS_RUNNER_H
 #define RF_HOOKS_RUNNER_H
 
@@ -48,6 +48,7 @@ struct rf_runner {
 	uint16_t order[QUEUE_MAX]; /* entries in use, oldest first */
 	bool used[QUEUE_MAX];
 	bool ready[QUEUE_MAX]; /* it is its turn, and it has scripts: it only needs a seat */
+	bool tried[QUEUE_MAX]; /* to do without them: leader_unit.h */
 	struct hook_request
 		*entry; /* QUEUE_MAX; not static, or the daemon would lock them, too */
 	struct kept {
@@ -75,5 +76,12 @@ void rf_job_hear_keeper(struct job *j);
 void rf_job_read_output(struct job *j);
 void rf_job_line_end(struct job *j);
 void rf_job_say(struct job *j, bool warning, const char *text);
+
+/* ---- tend.c ---- */
+/* As rf_runner_reply(). */
+bool rf_job_report(struct job *j, int32_t status);
+bool rf_runner_report_health(bool good);
+void rf_jobs_reap(void); /* keepers that have ended */
+void rf_jobs_tend(void); /* output, limits, and who is through */
 
 #endif

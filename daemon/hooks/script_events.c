@@ -6,6 +6,7 @@
  *
  *   # ringfence-events: promote demote
  *   # ringfence-needs: /run/systemd/system
+ *   # ringfence-unit: ringfence-leader@.target     all it does is start and stop that
  */
 #include <dirent.h>
 #include <errno.h>
@@ -21,6 +22,7 @@
 
 #define EVENTS "\n# ringfence-events:"
 #define NEEDS "\n# ringfence-needs:"
+#define UNIT "\n# ringfence-unit:"
 #define HEAD_BYTES 1024
 
 const char *rf_hook_event_name(uint32_t hook)
@@ -85,17 +87,22 @@ static bool says(const char *head, const char *begin, char line[HEAD_BYTES])
 	return true;
 }
 
+/* Of what cannot be read it is empty. */
+static void read_head(const char *path, char head[HEAD_BYTES + 1])
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	ssize_t n = fd < 0 ? 0 : read(fd, head, HEAD_BYTES);
+
+	if (fd >= 0)
+		close(fd);
+	head[n > 0 ? n : 0] = 0;
+}
+
 bool rf_hooks_script_wants(const char *path, const char *event)
 {
 	char head[HEAD_BYTES + 1], line[HEAD_BYTES];
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	ssize_t n;
 
-	if (fd < 0)
-		return true;
-	n = read(fd, head, HEAD_BYTES);
-	close(fd);
-	head[n > 0 ? n : 0] = 0;
+	read_head(path, head);
 	if (says(head, EVENTS, line) && !in_list(line, event))
 		return false;
 	return !says(head, NEEDS, line) || !missing(line);
@@ -117,33 +124,74 @@ bool rf_hooks_script_runs(const char *path)
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_mode & 0111;
 }
 
-/* False also for what cannot be read or is not trusted: that is for the event to refuse. */
-static bool none_in(const char *dir, const char *event)
+/* The scripts of an event, counted up to MANY; what cannot be read or is not trusted is that
+ * many, for the event to refuse it. */
+#define MANY 2u
+struct wanting {
+	unsigned count;
+	char last[PATH_MAX];
+};
+
+static void count_script(struct wanting *w, const char *dir, const char *name,
+			 const char *event)
 {
 	char err[PATH_MAX + 128], path[PATH_MAX];
+	bool fits = snprintf(path, sizeof(path), "%s/%s", dir, name) < (int)sizeof(path);
+
+	if (!fits || rf_hooks_trusted(dir, err, sizeof(err))) {
+		w->count = MANY;
+	} else if (!rf_hooks_script_runs(path)) {
+		return;
+	} else if (rf_hooks_trusted(path, err, sizeof(err))) {
+		w->count = MANY;
+	} else if (rf_hooks_script_wants(path, event)) {
+		w->count++;
+		strcpy(w->last, path);
+	}
+}
+
+static void count_in(struct wanting *w, const char *dir, const char *event)
+{
 	const struct dirent *e;
 	DIR *d = opendir(dir);
-	bool none = d || errno == ENOENT || errno == ENOTDIR;
 
-	while (d && none && (e = readdir(d))) {
-		if (!rf_hooks_script_name(e))
-			continue;
-		none = snprintf(path, sizeof(path), "%s/%s", dir, e->d_name) <
-			       (int)sizeof(path) &&
-		       rf_hooks_trusted(dir, err, sizeof(err)) == 0 &&
-		       (!rf_hooks_script_runs(path) ||
-			(rf_hooks_trusted(path, err, sizeof(err)) == 0 &&
-			 !rf_hooks_script_wants(path, event)));
-	}
+	if (!d && errno != ENOENT && errno != ENOTDIR)
+		w->count = MANY;
+	while (d && w->count < MANY && (e = readdir(d)))
+		if (rf_hooks_script_name(e))
+			count_script(w, dir, e->d_name, event);
 	if (d)
 		closedir(d);
-	return none;
+}
+
+static unsigned count_scripts(struct wanting *w, const struct rf_hooks_setup *setup,
+			      const struct rf_hooks_call *c)
+{
+	char dir[PATH_MAX];
+
+	w->count = c->checks ? MANY : 0;
+	snprintf(dir, sizeof(dir), "%s/%s", setup->config.dir, c->volume_name);
+	count_in(w, setup->config.dir, c->event);
+	count_in(w, dir, c->event);
+	return w->count;
 }
 
 bool rf_hooks_none(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
 {
-	char dir[PATH_MAX];
+	struct wanting w;
 
-	snprintf(dir, sizeof(dir), "%s/%s", setup->config.dir, c->volume_name);
-	return !c->checks && none_in(setup->config.dir, c->event) && none_in(dir, c->event);
+	return !count_scripts(&w, setup, c);
+}
+
+bool rf_hooks_only_unit(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c,
+			char template[NAME_MAX + 1])
+{
+	char head[HEAD_BYTES + 1], line[HEAD_BYTES];
+	struct wanting w;
+
+	/* another user would do it with other rights */
+	if (setup->change_user || count_scripts(&w, setup, c) != 1)
+		return false;
+	read_head(w.last, head);
+	return says(head, UNIT, line) && sscanf(line, "%255s", template) == 1;
 }

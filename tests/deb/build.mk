@@ -17,7 +17,8 @@ DEB_TESTS := \
 	tests/deb/hosts.sh \
 	tests/deb/live.sh \
 	tests/deb/systemd.sh \
-	tests/deb/udev.sh
+	tests/deb/udev.sh \
+	tests/deb/unbound.sh
 
 check-deb: deb
 	$(rf_with_make) tests/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }

@@ -21,9 +21,9 @@ $(eval $(call rf_test,control-state,\
 	tests/unit/test_control_state.c $(RF_CONTROL_SUPPORT),,))
 $(eval $(call rf_test,state-payload,tests/unit/test_state_payload.c,librf-state-payload librf-format,))
 RF_HOOKS_SUPPORT := tests/unit/hooks_support.c \
-	daemon/hooks/hooks.c daemon/hooks/event.c daemon/hooks/keeper.c \
+	daemon/hooks/hooks.c daemon/hooks/event.c daemon/hooks/keeper.c daemon/hooks/leader_unit.c \
 	daemon/hooks/runner.c daemon/hooks/runner_state.c daemon/hooks/script.c daemon/hooks/script_events.c \
-	daemon/hooks/withheld.c daemon/common/process_tree.c daemon/common/trusted.c daemon/host/descriptors.c
+	daemon/hooks/tend.c daemon/hooks/withheld.c daemon/common/process_tree.c daemon/common/trusted.c daemon/host/descriptors.c
 $(eval $(call rf_test,hooks,tests/unit/test_hooks.c $(RF_HOOKS_SUPPORT),librf-format,))
 $(eval $(call rf_test,hook-rights,tests/unit/test_hook_rights.c $(RF_HOOKS_SUPPORT),librf-format,))
 $(eval $(call rf_test,process-tree,tests/unit/test_process_tree.c daemon/common/process_tree.c,,))
