@@ -135,15 +135,22 @@ static void escape(char *to, const char *name)
 
 bool rf_leader_unit_follow(const char *template, const struct rf_hooks_call *call)
 {
-	bool up = !strcmp(call->event, "promote");
+	static uint64_t stopped_epoch[RF_VOLUMES_MAX];
+	uint64_t *stopped = &stopped_epoch[call->volume % RF_VOLUMES_MAX];
+	bool up = !strcmp(call->event, "promote"), done;
 	char escaped[4 * RF_NAME_BYTES];
 
 	if (!strchr(template, '@') || rf_runner_now_ns() < again_ns ||
 	    !(up || !strcmp(call->event, "demote") || !strcmp(call->event, "lost")))
 		return false;
+	if (!up && *stopped && *stopped == call->epoch)
+		return true; /* demote behind lost: systemd would load the unit again to answer
+			      */
 	if (!connected())
 		return give_up();
 	escape(escaped, call->volume_name); /* units may be bound to either name */
-	return follow(template, call->volume_name, up) &&
+	done = follow(template, call->volume_name, up) &&
 	       (!strcmp(escaped, call->volume_name) || follow(template, escaped, up));
+	*stopped = done && !strcmp(call->event, "lost") ? call->epoch : 0;
+	return done;
 }

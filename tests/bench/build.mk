@@ -4,8 +4,9 @@
 .PHONY: bench-failover bench-idle bench-commands bench-peers bench-scale bench-steady
 
 # PROCESSES=N, MOUNTS=N: so many others on the host. HOOK=FILE or none instead of the installed one.
+# PACKAGES=1: on hosts with systemd and the packages.
 # FENCE=reservation: two machines and an iSCSI target, all of them emulated.
-bench-failover: all $(if $(filter reservation,$(FENCE)),$(vm_bin))
+bench-failover: all $(if $(PACKAGES),deb) $(if $(filter reservation,$(FENCE)),$(vm_bin))
 	@$(if $(filter reservation,$(FENCE)),tests/vm/san $(lastword $(VM)) $(or $(KILLS),10),tests/bench/failover $(KILLS))
 
 bench-idle: all
@@ -18,8 +19,8 @@ bench-commands: all
 bench-peers: all $(B)/lib/rf-limits.so
 	@tests/bench/peers $(HANDOVERS)
 
-# NODES=N, VOLUMES=N; PROCESSES, MOUNTS and HOOK as above.
-bench-scale: all
+# NODES=N, VOLUMES=N; PROCESSES, MOUNTS, PACKAGES and HOOK as above.
+bench-scale: all $(if $(PACKAGES),deb)
 	@tests/bench/scale $(or $(NODES),3) $(or $(VOLUMES),100)
 
 # PROFILE= one of them alone.
