@@ -172,6 +172,14 @@ static bool stranger(struct rf_pr *p, uint64_t mine)
 	       rf_pr_send(p, i, RF_PR_REGISTER, mine, mine) == RF_PR_CONFLICT;
 }
 
+/* Or the next takeover here would first try to move them, a command in vain on each path. */
+static void forget_preempted(struct rf_pr *p)
+{
+	for (unsigned i = 0; i < p->paths; i++)
+		if (!p->path[i].waits && !rf_pr_there(p, p->path[i].key))
+			p->path[i].key = 0;
+}
+
 bool rf_pr_check(struct rf_pr *p, struct rf_pr_answer *a)
 {
 	uint64_t mine = p->held & ~RF_PR_UNSETTLED;
@@ -181,6 +189,7 @@ bool rf_pr_check(struct rf_pr *p, struct rf_pr_answer *a)
 	if (!mine) {
 		if (p->left)
 			rf_pr_step_back(p);
+		forget_preempted(p);
 		return false;
 	}
 	if (not_mine(p, mine))

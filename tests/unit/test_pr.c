@@ -62,6 +62,20 @@ static void budget(void **state)
 	assert_false(may_write(&a));
 }
 
+/* Its keys were preempted, and it has seen that: none is tried in vain. */
+static void budget_of_a_former_leader(void **state)
+{
+	(void)state;
+	take(&c, 5);
+	rf_pr_leave(&c.pr, 5, &c.a);
+	take(&b, 6);
+	check(&b);
+	assert_false(check(&c));
+	assert_int_equal(take(&c, 7), RF_FENCE_OK);
+	assert_int_equal(c.pr.commands, 5); /* two paths, and the unit attention of the second */
+	assert_rules(&c, 7);
+}
+
 static void old_look(void **state)
 {
 	(void)state;
@@ -598,6 +612,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(first_leader),
 		TEST(budget),
+		TEST(budget_of_a_former_leader),
 		TEST(old_look),
 		TEST(key_moves_in_place),
 		TEST(after_restart),
