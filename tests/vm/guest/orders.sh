@@ -8,6 +8,7 @@
 mkdir -p /etc/ringfence/hooks.d
 cat >/etc/ringfence/hooks.d/lead <<-'END'
 	#!/bin/sh
+	# ringfence-events: promote demote
 	[ "$1" = promote ] && : >"/tmp/lead.$2"
 	[ "$1" = demote ] && rm -f "/tmp/lead.$2"
 	exit 0
