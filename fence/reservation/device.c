@@ -219,6 +219,14 @@ static bool rests(const struct rf_pr_dev_path *p)
 	return !p->worker || rf_worker_rests(p->worker);
 }
 
+static bool any_command_out(const struct rf_pr_dev *d)
+{
+	for (unsigned i = 0; i < d->paths; i++)
+		if (!rests(d->path[i]) && d->path[i]->job.what == RF_PR_COMMAND)
+			return true;
+	return false;
+}
+
 /* false: it is busy with something else. */
 static bool start(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int what, enum rf_pr_verb verb,
 		  uint64_t own, uint64_t other)
@@ -232,7 +240,8 @@ static bool start(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int what, enum 
 	j->own = own;
 	j->other = other;
 	j->since_ms = dev_now_ms(NULL);
-	j->heard = j->ahead = false;
+	j->heard = false;
+	j->beside = what == RF_PR_COMMAND && any_command_out(d);
 	j->commands = 0;
 	d->sent += what == RF_PR_COMMAND;
 	j->after = d->sent;
@@ -262,9 +271,10 @@ static bool another_will_do(const struct rf_pr_dev *d, const struct rf_pr_dev_pa
 static void note_queueing(struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
+	unsigned tries = j->commands ? j->commands : 1; /* two, if the first asked for APTPL */
 
-	if (d->one_by_one || d->paths < 2 || !j->ahead || j->status == RF_PR_FAILED ||
-	    j->took_ms < QUEUED_MS || j->took_ms >= PATIENCE_MS)
+	if (d->one_by_one || d->paths < 2 || !j->beside || j->status == RF_PR_FAILED ||
+	    j->took_ms < QUEUED_MS || j->took_ms >= tries * PATIENCE_MS)
 		return;
 	d->one_by_one = true;
 	fprintf(stderr,
@@ -323,7 +333,7 @@ static void dev_ahead(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own
 
 	if (usable(p) && !((struct rf_pr_dev *)dev)->one_by_one &&
 	    start(dev, p, RF_PR_COMMAND, verb, own, other))
-		p->job.ahead = true;
+		p->job.beside = true;
 }
 
 /* Is a look on its way, or unheard, that shows all that was done here? */

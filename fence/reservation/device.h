@@ -17,7 +17,7 @@ struct rf_pr_job {
 	uint64_t since_ms, took_ms;
 	unsigned after; /* so many commands had been sent before */
 	bool heard;     /* the answer was passed on */
-	bool ahead;     /* sent together with those of the other paths */
+	bool beside;    /* it may have been at the array with a command of another path */
 	enum rf_pr_status status;
 	struct rf_pr_look look;
 	unsigned commands;

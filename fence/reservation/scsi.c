@@ -92,6 +92,7 @@ static enum rf_pr_status out(struct rf_pr_dev_path *p, uint8_t action, uint64_t 
 	put_key(data, own);
 	put_key(data + 8, other);
 	data[20] = flags;
+	p->job.commands++;
 	return send(p, cdb, SG_DXFER_TO_DEV, data, sizeof(data), &got);
 }
 
