@@ -173,8 +173,8 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t mine)
 
 bool rf_pr_there(const struct rf_pr *p, uint64_t key)
 {
-	for (unsigned i = 0; i < p->seen.count; i++)
-		if (rf_pr_key_same(p->seen.key[i], key))
+	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++)
+		if (rf_pr_key_same(rf_pr_key_seen(p, i), key))
 			return true;
 	return false;
 }
@@ -207,16 +207,13 @@ static bool bad_holder(const struct rf_pr *p)
 				!rf_pr_key_ours(p->seen.holder, p->tag));
 }
 
-/* The newest epoch that is registered. The holder counts, too: who reads it after the keys
- * may find one that was not there yet. */
+/* The newest epoch that is registered. */
 static uint64_t newest(const struct rf_pr *p, uint64_t mine)
 {
 	uint64_t epoch = rf_pr_key_epoch(mine);
 
-	for (unsigned i = 0; i <= p->seen.count; i++) {
-		uint64_t key = i < p->seen.count ? p->seen.key[i]
-			       : p->seen.held    ? p->seen.holder
-						 : 0;
+	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++) {
+		uint64_t key = rf_pr_key_seen(p, i);
 
 		if (rf_pr_key_ours(key, p->tag) && rf_pr_key_epoch(key) > epoch)
 			epoch = rf_pr_key_epoch(key);
@@ -227,11 +224,13 @@ static uint64_t newest(const struct rf_pr *p, uint64_t mine)
 /* Another node with the same epoch; 0 = none. */
 static uint32_t rival(const struct rf_pr *p, uint64_t mine)
 {
-	for (unsigned i = 0; i < p->seen.count; i++)
-		if (rf_pr_key_ours(p->seen.key[i], p->tag) &&
-		    rf_pr_key_epoch(p->seen.key[i]) == rf_pr_key_epoch(mine) &&
-		    !rf_pr_key_same(p->seen.key[i], mine))
-			return rf_pr_key_node(p->seen.key[i]);
+	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++) {
+		uint64_t key = rf_pr_key_seen(p, i);
+
+		if (rf_pr_key_ours(key, p->tag) &&
+		    rf_pr_key_epoch(key) == rf_pr_key_epoch(mine) && !rf_pr_key_same(key, mine))
+			return rf_pr_key_node(key);
+	}
 	return 0;
 }
 

@@ -44,4 +44,16 @@ void rf_pr_preempt_older(struct rf_pr *p, uint64_t mine);
 void rf_pr_step_back(struct rf_pr *p);
 void rf_pr_not_taken(const struct rf_pr *p, struct rf_pr_answer *a);
 
+/* The keys of the last look, and its holder behind them: a target without READ FULL STATUS is
+ * asked for that after the keys, and may name one that was not among them yet. */
+static inline unsigned rf_pr_keys_seen(const struct rf_pr *p)
+{
+	return p->seen.count + p->seen.held;
+}
+
+static inline uint64_t rf_pr_key_seen(const struct rf_pr *p, unsigned i)
+{
+	return i < p->seen.count ? p->seen.key[i] : p->seen.holder;
+}
+
 #endif

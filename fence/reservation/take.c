@@ -65,8 +65,8 @@ static bool own_work(const struct rf_pr *p, uint64_t key, uint64_t mine)
  */
 static void distrust(struct rf_pr *p, uint64_t mine)
 {
-	for (unsigned i = 0; i < p->seen.count; i++) {
-		uint64_t key = p->seen.key[i];
+	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++) {
+		uint64_t key = rf_pr_key_seen(p, i);
 
 		if (RF_RULE(PR_UNSETTLED, rf_pr_key_ours(key, p->tag) &&
 						  key & RF_PR_UNSETTLED &&

@@ -138,7 +138,7 @@ static enum rf_pr_status sim_look(void *dev, uint64_t id, struct rf_pr_look *loo
 	look->counted = !t.no_full;
 	look->generation = t.generation;
 	for (unsigned i = 0; i < NEXUS_MAX; i++)
-		if (t.key[i])
+		if (t.key[i] && !t.torn)
 			look->key[look->count++] = t.key[i];
 	if (t.holder >= 0) {
 		look->held = true;

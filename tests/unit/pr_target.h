@@ -24,6 +24,7 @@ struct target {
 	bool deaf;     /* registers nothing, and says that it did */
 	bool careless; /* registers without comparing keys */
 	bool idle;     /* preempts nothing for the holder, and says that it did */
+	bool torn;     /* nobody had registered when the keys were read, before the holder */
 	uint32_t generation;
 	enum rf_pr_verb lie_verb; /* done, but this is reported */
 	enum rf_pr_status lie;

@@ -40,6 +40,21 @@ static void gone_meanwhile(void **state)
 	assert_int_equal(waited(&a, 8), 0);
 }
 
+/* Rule PR_UNSETTLED: a reserves between the two reads of b's look, and is still in the grace
+ * for what everybody could write before. */
+static void holder_between_two_reads(void **state)
+{
+	(void)state;
+	t.no_full = t.urgent = true;
+	assert_int_equal(take_only(&a, 5), RF_FENCE_FAILED);
+	t.urgent = false;
+	t.torn = true;
+	check(&b);
+	t.torn = false;
+	assert_true(waited(&b, 6) >= GRACE_MS);
+	assert_non_null(strstr(b.a.text, "was not finished"));
+}
+
 static void b_takes_8(void)
 {
 	assert_int_equal(take_only(&b, 8), RF_FENCE_OK);
@@ -138,11 +153,9 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
-		TEST(gone_meanwhile),
-		TEST(stale_key_is_left),
-		TEST(half_settled_holder_stays),
-		TEST(abort_is_learnt_anew),
-		TEST(last_epochs),
+		TEST(gone_meanwhile),         TEST(holder_between_two_reads),
+		TEST(stale_key_is_left),      TEST(half_settled_holder_stays),
+		TEST(abort_is_learnt_anew),   TEST(last_epochs),
 		TEST(doctor_left_a_key_here),
 	};
 
