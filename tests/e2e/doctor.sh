@@ -83,6 +83,18 @@ for fences in 'reservation, gate' 'gate, reservation'; do # both are looked at, 
 done
 wrong "^FAIL area +$LAB_DEV: no ringfence area" "s,^area = .*,area = $LAB_DEV,"
 wrong "^FAIL device +$LAB/no-disk: No such file" "s,^area = .*,area = $LAB/no-disk,"
+lab_disk quick 16
+LAB_PROFILE=flash lab_format "$LAB_DEV"
+sed "s,$LAB_AREA,$LAB_DEV," "$LAB/node1.conf" >"$LAB/quick.conf"
+queue=/sys/block/${LAB_DEV#/dev/}/queue/scheduler
+was=$(sed 's/.*\[\(.*\)\].*/\1/' "$queue")
+for scheduler in mq-deadline none; do
+	say $scheduler >"$queue"
+	doctor 1 --config "$LAB/quick.conf" >"$LAB/with-$scheduler" 2>&1
+	say "$was" >"$queue"
+done
+expect "mq-deadline with flash is named" grep -Eq "^WARN scheduler +$LAB_DEV: mq-deadline on ${LAB_DEV#/dev/} .* 10 ms" "$LAB/with-mq-deadline"
+expect "and no other scheduler" eval "grep -q '^PASS sectors' '$LAB/with-none' && ! grep -q scheduler '$LAB/with-none'"
 printf '[watchdog]\nmode = required\ndevice = %s/no-dog\n' "$LAB" >"$LAB/dog"
 cat "$LAB/node1.conf" "$LAB/dog" >"$LAB/wrong.conf"
 expect_exit 1 doctor 1 --config "$LAB/wrong.conf"

@@ -76,6 +76,7 @@ const struct stack stack_host = {"/sys", host_targets};
 /* ---- one layer ---- */
 
 struct finding {
+	void (*judge)(const struct stack *s, const char *device, struct finding *f);
 	char *text;
 	size_t bytes;
 	const char *device; /* the layer; below: not the device itself */
@@ -125,6 +126,17 @@ static void judge(const struct stack *s, const char *device, struct finding *f)
 			found(f, drivers[i].what, drivers[i].why);
 }
 
+static void judge_scheduler(const struct stack *s, const char *device, struct finding *f)
+{
+	char offered[128];
+
+	(void)s;
+	f->unfit = rf_sysfs_line(offered, sizeof(offered), "%s/queue/scheduler", device) &&
+		   strstr(offered, "[mq-deadline]");
+	if (f->unfit)
+		snprintf(f->text, f->bytes, "%s", f->device);
+}
+
 /* ---- all of them ---- */
 
 /* A partition has the layers of its disk, the directory above it. */
@@ -157,7 +169,7 @@ static void walk(const struct stack *s, const char *device, unsigned depth, stru
 		return;
 	}
 	f->device = strrchr(device, '/') + 1;
-	judge(s, device, f);
+	f->judge(s, device, f);
 	f->below = true;
 	snprintf(path, sizeof(path), "%.380s/slaves", device);
 	dir = depth && !f->unfit ? opendir(path) : NULL;
@@ -171,14 +183,12 @@ static void walk(const struct stack *s, const char *device, unsigned depth, stru
 		closedir(dir);
 }
 
-bool stack_unfit(const struct stack *s, unsigned major, unsigned minor, char *text,
-		 size_t bytes)
+static bool search(const struct stack *s, unsigned major, unsigned minor, struct finding f)
 {
-	struct finding f = {.text = text, .bytes = bytes};
 	char path[300], real[400];
 	ssize_t n;
 
-	*text = 0;
+	*f.text = 0;
 	snprintf(path, sizeof(path), "%s/dev/block/%u:%u", s->sys, major, minor);
 	n = readlink(path, real, sizeof(real) - 1);
 	if (n <= 0)
@@ -188,4 +198,18 @@ bool stack_unfit(const struct stack *s, unsigned major, unsigned minor, char *te
 		 strrchr(real, '/') ? strrchr(real, '/') + 1 : real);
 	walk(s, path, DEPTH, &f);
 	return f.unfit;
+}
+
+bool stack_unfit(const struct stack *s, unsigned major, unsigned minor, char *text,
+		 size_t bytes)
+{
+	return search(s, major, minor,
+		      (struct finding){.judge = judge, .text = text, .bytes = bytes});
+}
+
+bool stack_deadline(const struct stack *s, unsigned major, unsigned minor, char *name,
+		    size_t bytes)
+{
+	return search(s, major, minor,
+		      (struct finding){.judge = judge_scheduler, .text = name, .bytes = bytes});
 }

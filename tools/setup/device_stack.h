@@ -25,5 +25,8 @@ extern const struct stack stack_host;
 /* True: text says which layer, and why that is no quorum disk. */
 bool stack_unfit(const struct stack *stack, unsigned major, unsigned minor, char *text,
 		 size_t bytes);
+/* True: the layer of that name has the I/O scheduler mq-deadline. */
+bool stack_deadline(const struct stack *stack, unsigned major, unsigned minor, char *name,
+		    size_t bytes);
 
 #endif

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -19,6 +20,7 @@
 #include "tools/disk/worker.h"
 #include "daemon/area/open.h"
 
+#define OFTEN_MS 100u /* heartbeats that are shorter */
 #define READS 64u
 
 /* ---- one quorum disk ---- */
@@ -115,6 +117,27 @@ static void layers(const struct disk *d)
 	if (!d->direct)
 		doctor_say(DOCTOR_FAIL, "layers", d->path, "use a device that takes direct I/O",
 			   "does not take direct I/O");
+}
+
+/* dd_dispatch_request() in the kernel's block/mq-deadline.c: no request of a lower class leaves
+ * while one of the daemon's is under way. */
+static void scheduler(const struct disk *d)
+{
+	char name[64], advice[160];
+	struct stat st;
+
+	if (d->super.timing.heartbeat_ms >= OFTEN_MS || fstat(d->fd, &st) ||
+	    !S_ISBLK(st.st_mode) ||
+	    !stack_deadline(&stack_host, major(st.st_rdev), minor(st.st_rdev), name,
+			    sizeof(name)))
+		return;
+	snprintf(advice, sizeof(advice),
+		 "if data lies there too: echo none >/sys/block/%s/queue/scheduler, and a udev "
+		 "rule",
+		 name);
+	doctor_say(DOCTOR_WARN, "scheduler", d->path, advice,
+		   "mq-deadline on %s holds other I/O back at each heartbeat, every %u ms",
+		   name, d->super.timing.heartbeat_ms);
 }
 
 static void writable(const struct disk *d)
@@ -242,6 +265,7 @@ static bool look(struct doctor *d, unsigned a, const char *path)
 	size(disk);
 	identity(disk);
 	layers(disk);
+	scheduler(disk);
 	latency(d, a, disk);
 	set->count++;
 	return true;
