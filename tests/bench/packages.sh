@@ -43,7 +43,7 @@ host_make() {
 	printf '[Service]\nRestart=no\nIOSchedulingClass=%s\n' "${IO_CLASS:-best-effort}" \
 		>"$etc/systemd/system/ringfenced.service.d/bench.conf"
 	expect_exit 0 in_machine sh -c 'systemctl daemon-reload && systemctl start dbus.service'
-	ln -s "/proc/$(machine_first)/root/run/ringfence/ringfenced.sock" "$(lab_socket "$MACHINE_N")"
+	ln -s "/proc/$(machine_first)/root"/run/ringfence/ringfenced.sock "$(lab_socket "$MACHINE_N")"
 	host_crowd
 }
 
@@ -83,8 +83,7 @@ host_dies() {
 }
 
 host_returns() {
-	pkill -KILL -P "${LAB_DAEMON[$1]}" -x ringfence-will
-	lab_kill_node "$1"
+	lab_kill_whole "$1"
 	echo 0 >"${MACHINE_CGROUP[$1]}/cgroup.freeze"
 	lab_node "$1"
 }

@@ -72,7 +72,8 @@ static void budget_of_a_former_leader(void **state)
 	check(&b);
 	assert_false(check(&c));
 	assert_int_equal(take(&c, 7), RF_FENCE_OK);
-	assert_int_equal(c.pr.commands, 5); /* two paths, and the unit attention of the second */
+	/* two paths, and the unit attention of the second */
+	assert_int_equal(c.pr.commands, 5);
 	assert_rules(&c, 7);
 }
 
