@@ -28,6 +28,12 @@ static bool again(struct rf_core *c, uint64_t *at_ns)
 
 /* ---- reading the slots ---- */
 
+/* A stand-in says that the daemon died where it could say free. */
+static bool is_closed(const struct rf_slot *s)
+{
+	return s->state == RF_SLOT_FREE || RF_RULE(LAST_WORD, s->health & RF_HEALTH_DIED);
+}
+
 /*
  * Whoever wrote this record can write nothing more: it left, or it lived under this
  * boot of this host, where one daemon at a time has this node id and the last one is
@@ -35,7 +41,7 @@ static bool again(struct rf_core *c, uint64_t *at_ns)
  */
 static bool is_gone(const struct rf_core *c, const struct rf_slot *s)
 {
-	return s->state == RF_SLOT_FREE ||
+	return is_closed(s) ||
 	       (c->cfg.crashed && !memcmp(s->boot_id, c->cfg.boot_id, sizeof(s->boot_id)));
 }
 
@@ -58,7 +64,7 @@ static void own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 	j->old_seq = s.seq;
 	j->old_incarnation = s.incarnation;
 	j->old_generation = s.generation;
-	j->unclean = s.state != RF_SLOT_FREE;
+	j->unclean = !is_closed(&s);
 	j->gone = is_gone(c, &s);
 	/* on this host the gate is drained instead (rule EARLIER_GATES) */
 	j->held_s = memcmp(s.host, c->cfg.host, sizeof(s.host)) ? s.held_s : 0;

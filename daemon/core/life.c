@@ -130,7 +130,7 @@ void rf_life_slot_restarting(struct rf_life *life, const struct rf_super *super,
 }
 
 bool rf_life_slot_free(struct rf_life *life, const struct rf_super *super, uint32_t node,
-		       uint64_t unix_ns)
+		       bool died, uint64_t unix_ns)
 {
 	struct rf_slot s = next_slot(life, super, node, unix_ns);
 
@@ -139,8 +139,8 @@ bool rf_life_slot_free(struct rf_life *life, const struct rf_super *super, uint3
 	for (uint32_t v = 0; v < super->volumes; v++)
 		if (RF_RULE(STANDIN_DRAINS, life->volume[v].open))
 			return false;
-	s.state = RF_SLOT_FREE;
-	s.health &= ~RF_HEALTH_RESTARTING;
+	s.state = died ? RF_SLOT_JOINED : RF_SLOT_FREE; /* who has not left is missed */
+	s.health = (s.health & ~RF_HEALTH_RESTARTING) | (died ? RF_HEALTH_DIED : 0);
 	s.restart_ms = 0;
 	memset(s.gate_open, 0, sizeof(s.gate_open));
 	memset(s.leads, 0, sizeof(s.leads));

@@ -58,8 +58,9 @@ bool rf_life_slot_writable(const struct rf_life *life, const struct rf_super *su
 /* life->slot says from now on: restarting, for so long. */
 void rf_life_slot_restarting(struct rf_life *life, const struct rf_super *super, uint32_t node,
 			     uint32_t ms, uint64_t unix_ns);
-/* It says free, and the life is over. False: not while a gate is open, or a write in flight. */
+/* It says free, or that its daemon died (rule LAST_WORD), and the life is over. False: not
+ * while a gate is open, or a write in flight. */
 bool rf_life_slot_free(struct rf_life *life, const struct rf_super *super, uint32_t node,
-		       uint64_t unix_ns);
+		       bool died, uint64_t unix_ns);
 
 #endif

@@ -107,7 +107,7 @@ static bool moves(const struct rf_core *c, struct peer *p, uint64_t seq)
 static void copy_slot(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
-	p->health = s->health & ~RF_HEALTH_RESTARTING; /* that ends by itself: will.c */
+	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED); /* see will.c */
 	p->priority = s->priority;
 	p->held_s = s->held_s;
 	p->copied = s->change & RF_CHANGE_COPIED;
@@ -215,6 +215,8 @@ void rf_peer_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint8_t
 		p->disk_seq_ns = RF_RULE(TIME_AFTER, true) ? c->now : p->asked_ns;
 		p->seq_disk = (uint8_t)disk;
 	}
+	if (s.health & RF_HEALTH_DIED) /* rule LAST_WORD */
+		rf_will_died(c, node, s.seq);
 	moved = moves(c, p, s.seq);
 	rf_assert(p->incarnation == s.incarnation && p->seq >= p->disk_seq);
 	copy_slot(p, &s);

@@ -352,6 +352,7 @@ bool rf_will_heard(struct rf_core *c, uint32_t from, const struct rf_msg *m); /*
 void rf_will_restarts(struct rf_core *c, uint32_t node, uint64_t seq, uint64_t ns);
 void rf_will_beat(struct rf_core *c);
 bool rf_peer_died(const struct peer *p);
+void rf_will_died(struct rf_core *c, uint32_t node, uint64_t seq);
 bool rf_peer_restarts(const struct rf_core *c, const struct peer *p);
 
 /* ---- claim.c: what claim regions teach ---- */

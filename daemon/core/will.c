@@ -42,14 +42,16 @@ bool rf_peer_restarts(const struct rf_core *c, const struct peer *p)
 }
 
 /* No sign of life, and no silence either: whoever it led needs another leader now. */
-static void died(struct rf_core *c, uint32_t node, uint64_t seq)
+void rf_will_died(struct rf_core *c, uint32_t node, uint64_t seq)
 {
 	struct peer *p = &c->peer[node];
 
+	rf_assert(node != c->me);
 	if (seq < p->seq)
 		return;
+	if (!rf_peer_died(p) && c->join.stage == JOIN_DONE)
+		rf_emit_say(c, NULL, RF_SAY_PEER_DIED, node, 0, p->incarnation, 0);
 	p->seq = p->died_seq = seq;
-	rf_emit_say(c, NULL, RF_SAY_PEER_DIED, node, 0, p->incarnation, 0);
 }
 
 /* As if its heartbeat had come. What was silent before stays so. */
@@ -88,7 +90,7 @@ bool rf_will_heard(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 
 	rf_assert(from != c->me);
 	if (health & RF_HEALTH_DIED)
-		died(c, from, m->heartbeat.slot_seq);
+		rf_will_died(c, from, m->heartbeat.slot_seq);
 	else if (health & RF_HEALTH_RESTARTING)
 		rf_will_restarts(c, from, m->heartbeat.slot_seq,
 				 m->heartbeat.echo_held_us * 1000ull);

@@ -83,6 +83,7 @@ struct rf_restart {
 		uint64_t offset;
 	} disk[RF_AREAS_MAX][RF_DISKS_MAX];
 	bool expected;        /* another daemon comes when this one has ended */
+	bool winds_up;        /* if none does, the stand-in ends what this one leaves */
 	bool planned;         /* it stepped aside */
 	const char *spent;    /* why this life must not go on; NULL = it may */
 	uint32_t left_behind; /* leaderships that the last stand-in has yet to end */
@@ -123,7 +124,7 @@ int rf_adopt(struct daemon *d);
 pid_t rf_standin_start(struct daemon *d); /* or -errno */
 /* In the areas that these bits name. False: a write has not ended by then. */
 bool rf_standin_say_restarting(struct daemon *d, uint32_t areas, uint64_t until_ns);
-void rf_standin_say_free(struct daemon *d, uint32_t areas, uint64_t until_ns);
+void rf_standin_say_free(struct daemon *d, uint32_t areas, bool died, uint64_t until_ns);
 /* Ends the leaderships that were not taken. Those that are proven over are no longer `open`. */
 void rf_wind_up(struct daemon *d, const struct rf_taken *taken, enum rf_cause cause);
 /* Every gate is drained, or has a daemon again. */

@@ -218,6 +218,8 @@ static void when_all_resumed(struct daemon *d)
 			return;
 	d->restart->kept->until_ns = 0;
 	d->restart->expected = restarted_after_crash(d);
+	/* the next daemon waits at that door; a watchdog is there to end this very case */
+	d->restart->winds_up = d->restart->listen >= 0 && d->restart->watchdog < 0;
 	on_loop.packets = (struct rf_packets){.from = &d->restart->last,
 					      .packet = &on_loop.heard,
 					      .bytes = sizeof(on_loop.heard),
@@ -393,7 +395,7 @@ void rf_restart_end(struct daemon *d)
 
 	if (!r)
 		return;
-	r->expected = false;
+	r->expected = r->winds_up = false;
 	unlink(rf_kept_path(d, "restart"));
 	unlink(rf_kept_path(d, "lock"));
 	for (uint32_t a = 0; a < d->members; a++)

@@ -35,6 +35,7 @@ struct standin {
 	struct rf_kept *kept;
 	int ended;             /* pidfd of the daemon */
 	uint32_t areas;        /* that it had joined */
+	uint32_t told_died;    /* to which of them the last will has gone */
 	bool writing;          /* a write of the stand-in hangs */
 	struct rf_helper next; /* the daemon that took over, */
 	struct rf_taken taken; /* and what */
@@ -98,8 +99,10 @@ static void let_go(int32_t *fd, void *unused)
 
 /* ---- may it go on, and until when? ---- */
 
-static void tell(const struct standin *s, uint32_t areas, enum rf_will which)
+static void tell(struct standin *s, uint32_t areas, enum rf_will which)
 {
+	areas &= ~s->told_died; /* twice is a replay */
+	s->told_died |= which == RF_WILL_DIED ? areas : 0;
 	for (uint32_t a = 0; a < s->kept->areas; a++)
 		if (areas >> a & 1)
 			rf_last_will_send(s->daemon->will, a, which);
@@ -115,6 +118,8 @@ static const char *judge_end(struct standin *s)
 	for (uint32_t a = 0; a < k->areas; a++)
 		if (s->areas >> a & 1 && !rf_kept_life(k, a)->resumable)
 			return "this incarnation cannot go on";
+	if (!s->shared->expected)
+		return "nothing starts it again, see [restart] after-crash";
 	if (s->shared->spent || k->until_ns)
 		return s->shared->spent;
 	k->until_ns = s->shared->in_place ? UINT64_MAX : now + c->restart.within_ms * RF_MS_NS;
@@ -237,7 +242,8 @@ static void free_slots(struct standin *s, uint32_t areas)
 		rf_readable_by(-1, completed_ns + grace_ms * RF_MS_NS);
 		life->slot_in_flight = life->rest_in_flight = 0;
 	}
-	rf_standin_say_free(s->daemon, areas, rf_boot_ns() + expiry_ns);
+	rf_standin_say_free(s->daemon, areas, !s->shared->planned && !s->taken.areas,
+			    rf_boot_ns() + expiry_ns);
 }
 
 static void wind_up(struct standin *s)
@@ -263,8 +269,7 @@ static void stand_in(struct standin *s)
 	const struct rf_config *c = &s->daemon->config;
 	const char *why = judge_end(s);
 
-	if (!why)
-		tell(s, s->areas, RF_WILL_RESTARTS);
+	tell(s, s->areas, why ? RF_WILL_DIED : RF_WILL_RESTARTS);
 	close_the_rest(s);
 	rf_log_forget();
 	rf_log_open(c->log_file, c->log_level);
@@ -293,7 +298,7 @@ static int outlive(void *standin)
 		;
 	for (uint32_t a = 0; a < s->kept->areas; a++)
 		s->areas |= (uint32_t)(rf_kept_life(s->kept, a)->incarnation != 0) << a;
-	if (s->areas && s->shared->expected)
+	if (s->areas && (s->shared->expected || s->shared->winds_up))
 		stand_in(s);
 	else
 		tell(s, s->areas, RF_WILL_DIED);

@@ -98,7 +98,7 @@ bool rf_standin_say_restarting(struct daemon *d, uint32_t areas, uint64_t until_
 	return true;
 }
 
-void rf_standin_say_free(struct daemon *d, uint32_t areas, uint64_t until_ns)
+void rf_standin_say_free(struct daemon *d, uint32_t areas, bool died, uint64_t until_ns)
 {
 	for (uint32_t a = 0; a < d->members; a++) {
 		struct rf_life *life = rf_kept_life(d->restart->kept, a), before = *life;
@@ -106,7 +106,7 @@ void rf_standin_say_free(struct daemon *d, uint32_t areas, uint64_t until_ns)
 		const struct rf_super *s = &p->area.super;
 
 		if (!(areas >> a & 1) || !life->resumable ||
-		    !rf_life_slot_free(life, s, d->config.node, rf_unix_ns()) ||
+		    !rf_life_slot_free(life, s, d->config.node, died, rf_unix_ns()) ||
 		    write_everywhere(p, &before, until_ns) != (int)s->disk_count)
 			continue;
 		if (rf_crash_marker_path(p->marker, d->socket, rf_super_origin(s),

@@ -226,7 +226,7 @@ enum rf_consent {
 #define RF_HEALTH_UNDRAINED 0x40u   /* a gate did not drain */
 #define RF_HEALTH_DAMAGED 0x80u     /* cannot read a claim region whole: `damaged` says which */
 #define RF_HEALTH_WENT_BACK 0x100u  /* the quorum disks show older records than were written */
-#define RF_HEALTH_DIED 0x200u       /* in a heartbeat only: its daemon is dead (wire.h) */
+#define RF_HEALTH_DIED 0x200u       /* its daemon is dead; in a slot: all is closed, too */
 #define RF_HEALTH_NO_LINK 0x400u    /* no interface of its heartbeats has a carrier */
 #define RF_HEALTH_RESTARTING 0x800u /* its daemon has ended, and the next one is awaited */
 #define RF_HEALTH_MAINTENANCE 0x2000u /* takes no volume from another node */

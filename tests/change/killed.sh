@@ -63,7 +63,7 @@ expect "in the same epoch" [ "$(epoch 1)" = "$before" ]
 say "the leader, too"
 dead=$LAB_LEADER
 decide_without "$dead" --hold 300ms
-lab_kill_node "$dead"
+lab_kill_whole "$dead"
 must 15 "another one writes" lab_wrote_since "$LAB_MARK"
 lab_node "$dead"
 all_are '.hold_ms == 300'
@@ -71,7 +71,7 @@ all_are '.hold_ms == 300'
 say "everybody"
 decide_without "1 2 3" --disks "${spare[0]},${spare[1]},${spare[2]}"
 for i in 1 2 3; do
-	lab_kill_node "$i"
+	lab_kill_whole "$i"
 done
 expect "nobody has crossed" area_is '.under_way == "decided"'
 lab_nodes 1 2 3

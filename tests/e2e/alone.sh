@@ -9,8 +9,8 @@ lab_target
 lab_work
 dead=$LAB_LEADER
 other=$((3 - dead))
-lab_kill_node $other
-lab_kill_node "$dead"
+lab_kill_whole $other
+lab_kill_whole "$dead"
 mark=$(lab_mark)
 lab_node $other
 must 10 "the node that came back writes" lab_wrote_since "$mark"

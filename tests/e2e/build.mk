@@ -45,6 +45,7 @@ E2E_TESTS := \
 	tests/e2e/resume.sh \
 	tests/e2e/resume-changed.sh \
 	tests/e2e/resume-not.sh \
+	tests/e2e/died.sh \
 	tests/e2e/maintenance.sh \
 	tests/e2e/crash-marker.sh \
 	tests/e2e/alone.sh \

@@ -29,7 +29,7 @@ line=$(lab_lines 1)
 lab_node 1
 must 8 "it joins again" lab_said_since 1 "$line" ' joined '
 lab_said_since 1 "$line" ' join-wait ' && lab_fail "it waited after a clean end"
-lab_kill_node 1
+lab_kill_whole 1
 mark || lab_fail "the mark went with an incarnation that was killed"
 slot
 cmp -s "$LAB/slot" "$LAB/free" && lab_fail "this is not node 1's slot: it never changed"

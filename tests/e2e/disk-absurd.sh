@@ -12,14 +12,14 @@ last=$((1 << 62))
 damaged() {
 	local kind=$1 words=$2
 	shift 2
-	lab_kill_node 1
+	lab_kill_whole 1
 	seed "$LAB_AREA" "$kind" 0 "$@"
 	expect_exit 1 rf verify "$LAB_AREA"
 	said "$words.* is $last, which no counting reaches"
 	said 'repair --all-stopped'
 }
 mended() {
-	[ -z "${LAB_DAEMON[1]:-}" ] || lab_kill_node 1
+	[ -z "${LAB_DAEMON[1]:-}" ] || lab_kill_whole 1
 	expect_exit 0 rf repair --all-stopped "$LAB_AREA"
 	expect_exit 0 rf verify "$LAB_AREA"
 	lab_nodes 1

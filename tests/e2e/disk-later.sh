@@ -23,7 +23,7 @@ lab_work
 echo kept | tool "$LAB_LEADER" state put "$LAB_VOLUME" || lab_fail "state put"
 for lost in ballot both; do
 	leader=$LAB_LEADER was=$(epoch_of "$LAB_LEADER")
-	lab_kill_node "$leader"
+	lab_kill_whole "$leader"
 	tear $((ballot + leader))
 	expect_exit 1 rf verify "$LAB_AREA"
 	said 'ringfence repair --all-stopped'
@@ -31,7 +31,7 @@ for lost in ballot both; do
 	expect_exit 107 rf repair --all-stopped "$LAB_AREA"
 	said "alive: node [1-3] \(.*stop ringfenced there first"
 	for i in "${!LAB_DAEMON[@]}"; do
-		lab_kill_node "$i"
+		lab_kill_whole "$i"
 	done
 	[ $lost = ballot ] || tear $epoch
 	expect_exit 1 rf repair "$LAB_AREA"

@@ -89,7 +89,7 @@ must 5 "node $LAB_LEADER sees that" whole "$LAB_LEADER" # or it says nothing new
 cat "$LAB"/node?.log | grep ' losing ' && lab_fail "a leadership was lost"
 
 # Of a node that is gone nobody knows what it promised: no claim can succeed before it is back.
-lab_kill_node $other
+lab_kill_whole $other
 log=$(lab_lines "$LAB_LEADER")
 tear $(((ballot + other) * 4096))
 must 5 "node $LAB_LEADER knows" lab_said_since "$LAB_LEADER" "$log" ' unreadable .*record=6 '

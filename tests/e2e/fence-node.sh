@@ -23,7 +23,7 @@ slots() {
 }
 other=$((victim % 3 + 1))
 expect "the volume is named: $(slots "$victim")" eval 'slots "$victim" | grep -q " 0:$LAB_VOLUME "'
-lab_kill_node $other
+lab_kill_whole $other
 must 5 "a killed node is silent" eval 'tool "$victim" nodes | grep -Eq "^ *$other .* joined,silent "'
 expect_exit 112 rf fence $other "$LAB_AREA"
 expect "an order stands: $(slots $other)" eval 'slots $other | grep -Eq "joined .* stop *$"'
@@ -76,7 +76,7 @@ must 5 "it obeys when it wakes up" lab_said_since "$victim" "$lines" ' stop-orde
 # CASES 18: a victim that is killed and is back at once.
 must 8 "a leader" lab_led_by_other "$victim"
 victim=$LAB_LEADER
-lab_kill_node "$victim"
+lab_kill_whole "$victim"
 rf --json fence "$victim" --wait "$LAB_AREA" >"$LAB/fenced" 2>"$LAB/fenced.log" &
 fencing=$!
 lines=$(lab_lines "$victim")

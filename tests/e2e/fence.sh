@@ -10,7 +10,7 @@ lab_target
 lab_work --stale
 leader=$LAB_LEADER
 kill -STOP "$LAB_TARGET"
-lab_kill_node "$leader"
+lab_kill_whole "$leader"
 never 1 "a takeover was reported without the target" lab_led_by_other "$leader"
 kill -CONT "$LAB_TARGET"
 must 8 "somebody writes when the target is back" lab_wrote_since "$LAB_MARK"
@@ -23,7 +23,7 @@ lab_end "$LAB_TARGET"
 lab_target
 must 8 "somebody leads after the target restarted" lab_led
 mark=$(lab_mark)
-lab_kill_node "$LAB_LEADER"
+lab_kill_whole "$LAB_LEADER"
 must 8 "the restarted target serves the next epoch" lab_wrote_since "$mark"
 say "$LAB_GAP"
 lab_check

@@ -88,7 +88,7 @@ log=$(lab_lines 1)
 stops touch "$LAB/swallow.writes"
 lives_on "writes that hang"
 rm "$LAB/swallow.writes"
-lab_kill_node 1
+lab_kill_whole 1
 
 node
 log=$(lab_lines 1)
@@ -99,7 +99,7 @@ must $((3 * PATIENCE_S)) "it wants to be started again" lab_said_since 1 "$log" 
 from=$(heard_lines)
 never 2 "the manager hears that it lives" heard_since "$from" '^WATCHDOG=1$'
 rm "$LAB/swallow"
-lab_kill_node 1 # as the manager does
+lab_kill_whole 1 # as the manager does
 
 log=$(lab_lines 1)
 node

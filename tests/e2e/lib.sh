@@ -64,7 +64,7 @@ must 8 "node 1 leads again" lab_leads 1
 # It dies.
 example static
 must 5 "it leads, and counts on" grep -q "^leadership 2$" "$LAB/static.out"
-lab_kill_node 1
+lab_kill_whole 1
 ended static "connection to the daemon is lost"
 
 # It hangs: the lease runs out.

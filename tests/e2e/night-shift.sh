@@ -43,7 +43,7 @@ second=$((first % 3 + 1))
 must 10 "node $second knows the leader" lab_knows $second "$first"
 must 8 "a handover" tool "$first" handover "$LAB_VOLUME" --to $second
 must 10 "node $second to lead" lab_leads $second
-lab_kill_node $second
+lab_kill_whole $second
 must 15 "a leader after the crash" changed $second
 third=$LAB_LEADER
 line=$(lab_lines $second)

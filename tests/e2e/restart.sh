@@ -20,8 +20,8 @@ lab_writers
 must 8 "a first leader" lab_led
 
 for round in 1 2; do
-	lab_kill_node 1
-	lab_kill_node 2
+	lab_kill_whole 1
+	lab_kill_whole 2
 	top=$(epochs) # only now: node 2 may have taken over between the two kills
 	line=$(lab_lines 1)
 	lab_nodes 1 2
@@ -29,7 +29,7 @@ for round in 1 2; do
 	# In the middle of the election: the claim begins, and its node dies.
 	must 8 "round $round: somebody claims" lab_said_since 1 "$line" ' (quorum|decided|learned|leader) '
 	if [ "$round" = 1 ]; then
-		lab_kill_node 1
+		lab_kill_whole 1
 		lab_node 1
 	fi
 	must 8 "round $round: somebody writes in a newer epoch than $top" wrote_after "$top"

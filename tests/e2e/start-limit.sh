@@ -27,7 +27,7 @@ told() {
 
 lab_node 1
 must 8 "it leads" lab_leads 1
-lab_kill_node 1
+lab_kill_whole 1
 # Between two words of an incarnation, a mark beside the socket: as after a crash.
 listen
 export NOTIFY_SOCKET=$LAB/notify

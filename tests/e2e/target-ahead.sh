@@ -23,7 +23,7 @@ while [ "$(epoch)" -lt $((old + 5)) ]; do
 done
 served=$(sed -n 's/^rf-served-1 \([0-9]*\) .*/\1/p' "$LAB"/target/*.served)
 
-for i in 1 2 3; do lab_kill_node $i; done
+for i in 1 2 3; do lab_kill_whole $i; done
 rm "$LAB"/epochs-*
 dd if="$LAB/copy" of="$LAB_AREA" bs=1M oflag=direct conv=notrunc status=none
 lab_nodes 1 2 3

@@ -52,7 +52,7 @@ one_life
 must 8 "it leads again" lab_led
 stuck=$("$LAB_BIN/ringfence" history "$LAB_DEV" | sed -n 's/^vol0: epoch \([0-9]*\),.*/\1/p')
 expect "no leadership was ended by a watchdog yet" [ -z "$(ended)" ]
-lab_kill_node 1
+lab_kill_whole 1
 printf '%s vol0 did not drain within 500 ms\n' 0000-another-boot >"$LAB/var/watchdog"
 one_life
 must 20 "the next incarnation leads" lab_led
@@ -62,7 +62,7 @@ grep -q '^reset by watchdog: vol0 did not drain' "$LAB/out" || lab_fail "status:
 expect "the history says which leadership that was" [ "$(ended)" = "$stuck" ]
 expect "and the area is good" "$LAB_BIN/ringfence" -q verify "$LAB_DEV"
 # The next incarnation crashes: that was no watchdog.
-lab_kill_node 1
+lab_kill_whole 1
 one_life
 must 20 "and the one after it" lab_led
 expect "one leadership only" [ "$(ended)" = "$stuck" ]

@@ -416,6 +416,12 @@ lab_kill_node() {
 	unset "LAB_DAEMON[$1]"
 }
 
+# With its stand-in, as when the host dies: the slot stays as it is, and nobody is told.
+lab_kill_whole() {
+	pkill -KILL -P "${LAB_DAEMON[$1]}" -x ringfence-will
+	lab_kill_node "$1"
+}
+
 # Clean end: leaves its slot closed.
 lab_stop_node() {
 	kill -TERM "${LAB_DAEMON[$1]}"

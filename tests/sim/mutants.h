@@ -70,6 +70,7 @@
 	x(JOIN_WATCH) \
 	x(KEEP_VALUE) \
 	x(LAST_WILL) \
+	x(LAST_WORD) \
 	x(LATE_SLOT) \
 	x(LATER_STOP) \
 	x(LIFE_FIRST) \

@@ -111,7 +111,7 @@ static void free_slot(struct world *w, struct host *h)
 	if (w->now >= s->completed + w->super.timing.grace_ms * RF_MS_NS)
 		s->life->slot_in_flight = s->life->rest_in_flight = 0;
 	disks = writable(w, h);
-	if (rf_life_slot_free(s->life, &w->super, h->id, UNIX_START_NS + w->now)) {
+	if (rf_life_slot_free(s->life, &w->super, h->id, h->life % 2, UNIX_START_NS + w->now)) {
 		trace(w, "stand-in of n%u says free on disks %x", h->id, disks);
 		write_slot(w, h, disks);
 		h->crashed = disks != (1u << w->super.disk_count) - 1;

@@ -1,0 +1,40 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Rule LAST_WORD: a daemon dies, and nothing starts it again. What outlives it ends its work and
+# says so on the disk; neither the others nor its next daemon wait the minute that is set here.
+. "$(dirname "$0")/../lib/lab.sh"
+. "$(dirname "$0")/../lib/restarts.sh"
+
+lab_conf_more() {
+	restart_hooks "$1"
+}
+
+LAB_FENCE=expiry
+lab_begin 3 --lease 60s --inflight 60s --suspect 1s --isolation 2s
+lab_nodes 1 2 3
+must 15 "somebody leads" lab_led
+n=$LAB_LEADER
+epoch=$(epoch_at "$n")
+must 5 "promote" grep -q "^promote vol0 $epoch" "$LAB/events$n"
+restart_session "$n" vol0
+
+touch "$LAB/demote-waits"
+restart_ends KILL "$n"
+restart_says "$n" ' restart-failed .*nothing starts it again'
+session_lost "$SESSION"
+must 5 "demote" grep -q "^demote vol0 $epoch" "$LAB/events$n"
+never 2 "another leads while demote runs" lab_led_by_other "$n"
+rm "$LAB/demote-waits"
+must 10 "another leads" lab_led_by_other "$n"
+must 5 "node $n is missed" eval "tool $LAB_LEADER nodes | grep -Eq '^ *$n .* joined,silent '"
+must 5 "nothing stays behind" eval "[ -z \"\$(processes_of $n)\" ]"
+
+lab_node "$n"
+restart_says "$n" ' joined '
+expect "without a wait" eval "! lab_said_since $n $RESTART_LINE ' join-wait '"
+
+# A follower, started again while its stand-in may still be at work.
+restart_ends KILL "$n"
+lab_node "$n"
+restart_says "$n" ' joined '
+must 10 "it is heard again" lab_knows "$n" "$LAB_LEADER"
