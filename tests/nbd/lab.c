@@ -322,12 +322,14 @@ static bool goes_on(const char *line)
  * a sanitizer's runtime loaded, a library of nbdkit's hangs in its destructor. */
 static bool said_why(const struct lab *lab)
 {
-	char line[512];
+	char line[2048];
 	FILE *f = fopen(lab->log, "re");
 	bool said = false;
 
+	/* nbdkit writes a line in pieces, and its end may say that it goes on */
 	while (f && !said && fgets(line, sizeof(line), f))
-		said = !strncmp(line, "nbdkit: error:", 14) && !goes_on(line);
+		said = !strncmp(line, "nbdkit: error:", 14) && strchr(line, '\n') &&
+		       !goes_on(line);
 	if (f)
 		fclose(f);
 	return said;

@@ -40,16 +40,21 @@ static void test_restart(void **state)
 	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
 }
 
-static void remove_state(const char *dir)
+static int remove_file(const char *dir, const char *kind)
 {
-	static const char *const names[] = {"shut", "served"};
 	char path[512];
 
-	for (size_t i = 0; i < 2; i++) {
-		snprintf(path, sizeof(path), "%s/a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5-0.%s", dir,
-			 names[i]);
-		assert_int_equal(unlink(path), 0);
-	}
+	snprintf(path, sizeof(path), "%s/a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5-0.%s", dir, kind);
+	return unlink(path);
+}
+
+/* An epoch that wrote nothing is noted when its client has gone: the server may be at it. */
+static void remove_state(const char *dir)
+{
+	lab_stop(&lab);
+	remove_file(dir, "served.new");
+	assert_int_equal(remove_file(dir, "served"), 0);
+	assert_int_equal(remove_file(dir, "shut"), 0);
 	assert_int_equal(rmdir(dir), 0);
 }
 
@@ -58,6 +63,7 @@ static void test_restart_shut(void **state)
 {
 	char dir[300], param[320];
 	const char *extra[] = {param, NULL};
+	struct nbd_handle *w;
 
 	(void)state;
 	snprintf(dir, sizeof(dir), "%s/of/state", lab.dir); /* it is made */
@@ -65,7 +71,9 @@ static void test_restart_shut(void **state)
 	assert_true(lab_serve(&lab, extra, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 1)));
+	w = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	assert_int_equal(nbd_pwrite(w, block, sizeof(block), 0, 0), 0);
+	nbd_close(w);
 	nbd_close(must(lab_open(&lab, RF_CONN_SHUT, 1, A, 1)));
 	lab_stop(&lab);
 	assert_true(lab_serve(&lab, extra, false));
@@ -83,7 +91,6 @@ static void test_restart_shut(void **state)
 	}
 	remove_state(dir);
 	assert_int_equal(rmdir(dirname(dir)), 0);
-	lab_stop(&lab);
 	snprintf(param, sizeof(param), "state-dir=%s/of/it", lab.data); /* below a file */
 	assert_false(lab_serve(&lab, extra, false));
 	assert_true(lab_said(&lab, "is not there and cannot be made: Not a directory"));
