@@ -143,9 +143,9 @@ bool rf_leader_unit_follow(const char *template, const struct rf_hooks_call *cal
 	if (!strchr(template, '@') || rf_runner_now_ns() < again_ns ||
 	    !(up || !strcmp(call->event, "demote") || !strcmp(call->event, "lost")))
 		return false;
+	/* demote behind lost: systemd would load the unit again to answer */
 	if (!up && *stopped && *stopped == call->epoch)
-		return true; /* demote behind lost: systemd would load the unit again to answer
-			      */
+		return true;
 	if (!connected())
 		return give_up();
 	escape(escaped, call->volume_name); /* units may be bound to either name */
