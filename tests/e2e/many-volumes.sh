@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# 200 volumes on one node: the start reads each descriptor once, not once for each volume.
+# 200 volumes on one node: the start reads each descriptor once, not once for each volume,
+# and no line is lost when nobody takes the log until all are led.
 set -u
 
 LAB_NAME=many-volumes
@@ -23,14 +24,27 @@ all_say() {
 	[ "$(grep -c " info $1 volume=" "$LAB/node1.log")" -eq $VOLUMES ]
 }
 
+all_led() {
+	local i
+	for ((i = 0; i < VOLUMES; i++)); do
+		tool 1 is-leader "vol$i" >/dev/null 2>&1 || return 1
+	done
+}
+
 more=()
 for ((i = 1; i < VOLUMES; i++)); do
 	more+=(--volume "vol$i")
 done
 lab_begin 1 "${more[@]}"
 LAB_DATA=
-lab_node 1
-must 60 "all are led" all_say active
+mkfifo "$LAB/pipe"
+exec {log}<>"$LAB/pipe"
+printf '#!/bin/sh\nexec "$@" 2>%q\n' "$LAB/pipe" >"$LAB/held-up"
+LAB_UNDER="sh $LAB/held-up" lab_node 1
+must 60 "all are led" all_led
+cat <&$log >>"$LAB/node1.log" &
+LAB_PIDS+=($!)
+must 10 "the log says so of each" all_say active
 reads=$(sed -n 's/^syscr: //p' "/proc/${LAB_DAEMON[1]}/io")
 [ "$reads" -lt $((VOLUMES * VOLUMES / 2)) ] || lab_fail "$reads reads until all were led"
 lab_signal TERM 1 >/dev/null
