@@ -20,8 +20,9 @@ lab_conf_more() {
 	done
 }
 
+# A line may stand twice: see rf_log_async().
 all_say() {
-	[ "$(grep -c " info $1 volume=" "$LAB/node1.log")" -eq $VOLUMES ]
+	[ "$(grep -o " info $1 volume=[^ ]*" "$LAB/node1.log" | sort -u | wc -l)" -eq $VOLUMES ]
 }
 
 all_led() {
