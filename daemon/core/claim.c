@@ -78,7 +78,7 @@ enum rf_claim_verdict rf_region_judge(struct rf_core *c, struct volume *v, const
 	if (damaged)
 		rf_mend_region(c, v, disk, !f.sector_state);
 	else
-		v->mended_ballot = v->mended_sector = 0;
+		rf_mend_whole(v);
 	return rf_rollback_region(c, v, op, region) ? verdict : RF_CLAIM_UNREADABLE;
 }
 

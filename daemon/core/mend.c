@@ -119,11 +119,12 @@ void rf_mend_look(struct rf_core *c, struct volume *v)
 	rf_read(c, OP_CHECK, v->number, 0, 0);
 }
 
-/* Once a beat: who may not campaign for want of his promises reads on until he may. */
+/* Once a beat: who may not campaign for want of his promises reads on until he may. So does
+ * who found a record lost where nobody renews: else he would soon say that all is well. */
 void rf_mend_beat(struct rf_core *c)
 {
 	rf_each_volume (c, v)
-		if (v->own_unreadable)
+		if (v->own_unreadable || (damaged(c, v) && rf_leaderless(c, v)))
 			rf_region_look(c, v);
 }
 
@@ -140,6 +141,14 @@ void rf_mend_region(struct rf_core *c, struct volume *v, uint32_t disk, bool sec
 	rf_mend_look(c, v);
 	if (sector_lost)
 		write_sector(c, v, disk);
+}
+
+/* The next loss is news, however soon it comes. */
+void rf_mend_whole(struct volume *v)
+{
+	v->mended_ballot = v->mended_sector = 0;
+	if (!v->unreadable)
+		v->damaged_ns = 0;
 }
 
 void rf_mend_checked(struct rf_core *c, struct volume *v, const struct op *op,

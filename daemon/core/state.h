@@ -374,6 +374,8 @@ void rf_decided_learn(struct rf_core *c, struct volume *v, uint64_t epoch, uint3
 void rf_mend_fill(struct rf_core *c, struct rf_slot *s); /* what my slot says of it */
 /* A claim region could not be read whole. */
 void rf_mend_region(struct rf_core *c, struct volume *v, uint32_t disk, bool sector_lost);
+/* A read of its region showed nothing lost. */
+void rf_mend_whole(struct volume *v);
 /* What this node promised on the volume is lost. */
 void rf_mend_promise(struct rf_core *c, struct volume *v);
 void rf_mend_beat(struct rf_core *c);
