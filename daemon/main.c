@@ -48,6 +48,7 @@
 
 #define RR_PRIORITY 1
 #define LEAVE_LOOK_NS 200000000u
+#define LAST_LINES_NS 1000000000u
 #define FILES_LEAST 38u
 
 static struct daemon daemon_;
@@ -360,6 +361,17 @@ static void log_done(struct rf_op *op, int res, bool more)
 	rf_log_written(res);
 }
 
+/* A machine that was brought back sends nothing more, and waiting would submit it. */
+static void log_end(struct daemon *d)
+{
+	uint64_t until_ns = rf_loop_clock_ns() + LAST_LINES_NS;
+
+	while (!d->restored && !rf_log_idle() &&
+	       rf_loop_finish(d->loop, &on_loop.log, until_ns))
+		;
+	rf_log_async(NULL, NULL);
+}
+
 static void serve_clients(struct daemon *d)
 {
 	rf_loop_poll(d->loop, &on_loop.control, rf_control_fd(d->control));
@@ -409,7 +421,7 @@ static int run(struct daemon *d)
 	rf_pause_start(d);
 	rf_members_event(d, &e);
 	rc = rf_loop_run(d->loop);
-	rf_log_async(NULL, NULL);
+	log_end(d);
 	if (rc < 0)
 		return rf_give_up(RF_EXIT_IO, "the event loop failed: io_uring gave an error");
 	if (d->restored)

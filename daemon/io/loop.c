@@ -192,13 +192,14 @@ static uint64_t wake_ns(const struct rf_loop *l)
 	return at;
 }
 
-static int wait_some(struct rf_loop *l)
+/* at_ns UINT64_MAX: for ever. */
+static int wait_some(struct rf_loop *l, uint64_t at_ns)
 {
 	struct timespec ts, *limit = NULL;
 
-	if (l->timers) {
-		uint64_t now = rf_loop_clock_ns(), at = wake_ns(l);
-		uint64_t left = at > now ? at - now : 0;
+	if (at_ns != UINT64_MAX) {
+		uint64_t now = rf_loop_clock_ns();
+		uint64_t left = at_ns > now ? at_ns - now : 0;
 
 		ts.tv_sec = (time_t)(left / 1000000000u);
 		ts.tv_nsec = (long)(left % 1000000000u);
@@ -224,7 +225,7 @@ int rf_loop_run(struct rf_loop *l)
 {
 	l->running = true;
 	while (l->running) {
-		int rc = wait_some(l);
+		int rc = wait_some(l, wake_ns(l));
 
 		if (rc < 0)
 			return rc;
@@ -239,4 +240,19 @@ int rf_loop_run(struct rf_loop *l)
 void rf_loop_stop(struct rf_loop *l)
 {
 	l->running = false;
+}
+
+bool rf_loop_finish(struct rf_loop *l, struct rf_op *op, uint64_t until_ns)
+{
+	while (rf_loop_clock_ns() < until_ns && wait_some(l, until_ns) >= 0) {
+		unsigned queued = l->queued;
+
+		l->queued = 0;
+		for (unsigned i = 0; i < queued; i++)
+			if (l->queue[i].op == op) {
+				op->done(op, l->queue[i].res, false);
+				return true;
+			}
+	}
+	return false;
 }

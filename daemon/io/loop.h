@@ -60,6 +60,9 @@ const char *rf_loop_engine_name(const struct rf_loop *loop); /* io_uring, thread
 /* Runs until rf_loop_stop(). 0 or -errno. */
 int rf_loop_run(struct rf_loop *loop);
 void rf_loop_stop(struct rf_loop *loop);
+/* After the last run: waits for this one and calls it back, and no other. False: not in time.
+ */
+bool rf_loop_finish(struct rf_loop *loop, struct rf_op *op, uint64_t until_ns);
 
 uint64_t rf_loop_clock_ns(void);
 /* Worst lateness of a timer since the loop was opened. */

@@ -44,7 +44,7 @@ const char *rf_log_level_word(enum rf_log_level level);
 /* A larger ring, if there is memory: once, before rf_log_async(). */
 void rf_log_room(size_t bytes);
 /* From now on lines are given to start(); NULL: directly again (the loop ended). A write
- * that is under way then may never be done, so it is made again: its lines can stand twice. */
+ * that is under way then is made again, and its lines can stand twice: see rf_log_idle(). */
 void rf_log_async(rf_log_writer start, void *arg);
 /* A write ended: bytes written, or -errno (those bytes are dropped and counted). */
 void rf_log_written(ssize_t result);

@@ -20,9 +20,9 @@ lab_conf_more() {
 	done
 }
 
-# A line may stand twice: see rf_log_async().
+# Once each.
 all_say() {
-	[ "$(grep -o " info $1 volume=[^ ]*" "$LAB/node1.log" | sort -u | wc -l)" -eq $VOLUMES ]
+	[ "$(grep -c " info $1 volume=" "$LAB/node1.log")" -eq $VOLUMES ]
 }
 
 all_led() {

@@ -333,6 +333,29 @@ static void files_that_hang_hold_up_no_other(void **state)
 	close(good);
 }
 
+static void the_last_one_is_waited_for(void **state)
+{
+	struct rf_loop *l = io_loop();
+	struct rf_op last, other;
+	int hangs[2], null = open("/dev/null", O_WRONLY), left = 0, others = 0;
+	char room[4096];
+
+	(void)state;
+	full_pipe(hangs);
+	write_counted(l, &other, null, &others);
+	write_counted(l, &last, hangs[1], &left);
+	assert_false(rf_loop_finish(l, &last, rf_loop_clock_ns() + 20 * MS));
+	assert_int_equal(left, 1);
+	assert_int_equal(read(hangs[0], room, sizeof(room)), sizeof(room));
+	assert_true(rf_loop_finish(l, &last, rf_loop_clock_ns() + LIMIT_NS));
+	assert_int_equal(left, 0);
+	assert_int_equal(others, 1);
+	rf_loop_close(l);
+	close(hangs[0]);
+	close(hangs[1]);
+	close(null);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -345,6 +368,7 @@ int main(void)
 		cmocka_unit_test(what_is_left_is_told_again),
 		cmocka_unit_test(receiving_never_ends),
 		cmocka_unit_test(files_that_hang_hold_up_no_other),
+		cmocka_unit_test(the_last_one_is_waited_for),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
