@@ -137,6 +137,8 @@ void rf_hook_event_said(struct daemon *d, uint32_t volume, const struct rf_decis
 	struct rf_hooks_call c;
 	char way[32];
 
+	if (s->code == RF_SAY_LOSING)
+		rf_hooks_ending(d->hooks, volume, d->config.volume[volume].name, s->epoch);
 	/* who shut his gate himself was not fenced */
 	if (s->code != RF_SAY_OUT || !(s->a & (RF_WAY_ABORTED | RF_WAY_EXPIRED)))
 		return;

@@ -219,6 +219,14 @@ int rf_hooks_keep(struct rf_hooks *h, uint32_t volume, const void *state, uint32
 	return sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0;
 }
 
+void rf_hooks_ending(struct rf_hooks *h, uint32_t volume, const char *name, uint64_t epoch)
+{
+	struct hook_ending q = {.verb = HOOK_ENDING, .volume = volume, .epoch = epoch};
+
+	snprintf(q.volume_name, sizeof(q.volume_name), "%s", name);
+	ask(h, &q, sizeof(q));
+}
+
 int rf_hooks_cancel(struct rf_hooks *h, uint32_t volume, uint64_t epoch)
 {
 	struct hook_request q = {.verb = HOOK_CANCEL};

@@ -88,6 +88,8 @@ int rf_hooks_run(struct rf_hooks *hooks, const struct rf_hooks_call *call);
 int rf_hooks_keep(struct rf_hooks *hooks, uint32_t volume, const void *state,
 		  uint32_t state_bytes, const void *work, uint32_t work_bytes);
 #define RF_HOOKS_KEEP_MAX 131072u /* of both together */
+/* demote will come when the gate has drained: what has to be known then is asked meanwhile. */
+void rf_hooks_ending(struct rf_hooks *hooks, uint32_t volume, const char *name, uint64_t epoch);
 int rf_hooks_cancel(struct rf_hooks *hooks, uint32_t volume, uint64_t epoch);
 
 /* ---- over a restart of the daemon ---- */

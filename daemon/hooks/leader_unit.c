@@ -14,6 +14,7 @@
 
 #define LIMIT_MS 100u /* the runner does nothing else meanwhile */
 #define REST_MS 5000u /* after a failure: each volume would wait for it again */
+#define ALONE_MS 1000u
 #define UNIT_BYTES 256u
 #define SYSTEMD "org.freedesktop.systemd1"
 #define SYSTEMD_PATH "/org/freedesktop/systemd1"
@@ -103,24 +104,26 @@ static int has_followers(const char *unit)
 	return r < 0 ? r : any;
 }
 
-static bool follow(const char *template, const char *instance, bool up)
+/* 0: systemd has the job. */
+static int ask(const char *method, const char *unit)
 {
-	const char *type = strchr(template, '@') + 1;
-	char unit[UNIT_BYTES];
-	int r;
+	int r = sd.call_method(bus, SYSTEMD, SYSTEMD_PATH, SYSTEMD ".Manager", method, NULL,
+			       NULL, "ss", unit, "replace");
 
-	if (snprintf(unit, sizeof(unit), "%.*s%s%s", (int)(type - template), template, instance,
-		     type) >= (int)sizeof(unit))
-		return false;
-	r = up ? 0 : has_followers(unit);
-	if (r > 0)
-		return false;
-	if (!r)
-		r = sd.call_method(bus, SYSTEMD, SYSTEMD_PATH, SYSTEMD ".Manager",
-				   up ? "StartUnit" : "StopUnit", NULL, NULL, "ss", unit,
-				   "replace");
-	return r >= 0 || give_up();
+	return r < 0 ? r : 0;
 }
+
+static int start(const char *unit)
+{
+	return ask("StartUnit", unit);
+}
+
+static int stop(const char *unit)
+{
+	return ask("StopUnit", unit);
+}
+
+/* ---- the units of a volume ---- */
 
 /* systemd.unit(5), "String Escaping for Inclusion in Unit Names"; a name has no slash. */
 static void escape(char *to, const char *name)
@@ -133,24 +136,74 @@ static void escape(char *to, const char *name)
 	*to = 0;
 }
 
-bool rf_leader_unit_follow(const char *template, const struct rf_hooks_call *call)
+static bool with_instance(int (*step)(const char *unit), const char *template,
+			  const char *instance)
 {
-	static uint64_t stopped_epoch[RF_VOLUMES_MAX];
-	uint64_t *stopped = &stopped_epoch[call->volume % RF_VOLUMES_MAX];
-	bool up = !strcmp(call->event, "promote"), done;
+	const char *type = strchr(template, '@') + 1;
+	char unit[UNIT_BYTES];
+	int r;
+
+	if (snprintf(unit, sizeof(unit), "%.*s%s%s", (int)(type - template), template, instance,
+		     type) >= (int)sizeof(unit))
+		return false;
+	r = step(unit);
+	return r < 0 ? give_up() : !r;
+}
+
+/* True: it gave 0 for both names, for units may be bound to either. */
+static bool with_units(int (*step)(const char *unit), const char *template,
+		       const struct rf_hooks_call *call)
+{
 	char escaped[4 * RF_NAME_BYTES];
 
-	if (!strchr(template, '@') || rf_runner_now_ns() < again_ns ||
-	    !(up || !strcmp(call->event, "demote") || !strcmp(call->event, "lost")))
+	if (!strchr(template, '@') || rf_runner_now_ns() < again_ns)
 		return false;
-	/* demote behind lost: systemd would load the unit again to answer */
-	if (!up && *stopped && *stopped == call->epoch)
-		return true;
 	if (!connected())
 		return give_up();
-	escape(escaped, call->volume_name); /* units may be bound to either name */
-	done = follow(template, call->volume_name, up) &&
-	       (!strcmp(escaped, call->volume_name) || follow(template, escaped, up));
-	*stopped = done && !strcmp(call->event, "lost") ? call->epoch : 0;
+	escape(escaped, call->volume_name);
+	return with_instance(step, template, call->volume_name) &&
+	       (!strcmp(escaped, call->volume_name) || with_instance(step, template, escaped));
+}
+
+static struct ending {
+	uint64_t epoch;
+	uint64_t until_ns; /* so long it is believed that nobody follows */
+	bool stopped;      /* at lost: for demote systemd would load the unit again */
+} endings[RF_VOLUMES_MAX];
+
+static struct ending *ending_of(const struct rf_hooks_call *call)
+{
+	struct ending *e = &endings[call->volume % RF_VOLUMES_MAX];
+
+	if (e->epoch != call->epoch)
+		*e = (struct ending){.epoch = call->epoch};
+	return e;
+}
+
+bool rf_leader_unit_start(const char *template, const struct rf_hooks_call *call)
+{
+	*ending_of(call) = (struct ending){0};
+	return with_units(start, template, call);
+}
+
+bool rf_leader_unit_alone(const char *template, const struct rf_hooks_call *call)
+{
+	struct ending *e = ending_of(call);
+
+	if (e->stopped || rf_runner_now_ns() < e->until_ns)
+		return true;
+	if (!with_units(has_followers, template, call))
+		return false;
+	e->until_ns = rf_runner_after_ms(ALONE_MS);
+	return true;
+}
+
+bool rf_leader_unit_stop(const char *template, const struct rf_hooks_call *call)
+{
+	struct ending *e = ending_of(call);
+	bool done = e->stopped || with_units(stop, template, call);
+
+	*e = (struct ending){.epoch = e->epoch,
+			     .stopped = done && !strcmp(call->event, "lost")};
 	return done;
 }

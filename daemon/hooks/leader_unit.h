@@ -9,9 +9,15 @@
 #include "hooks.h"
 
 /*
- * template: as "ringfence-leader@.target". True: systemd has the job, and nobody has to wait
- * for it. False: the script is to run, for whatever reason; it says what is wrong.
+ * template: as "ringfence-leader@.target". False, of each of these: the script is to run, for
+ * whatever reason; it says what is wrong.
  */
-bool rf_leader_unit_follow(const char *template, const struct rf_hooks_call *call);
+
+/* True: systemd has the job. */
+bool rf_leader_unit_start(const char *template, const struct rf_hooks_call *call);
+bool rf_leader_unit_stop(const char *template, const struct rf_hooks_call *call);
+/* True: no unit is ordered after it, so nobody has to wait for its stop. That is remembered for
+ * a second, and can be asked while the gate drains. */
+bool rf_leader_unit_alone(const char *template, const struct rf_hooks_call *call);
 
 #endif

@@ -14,7 +14,13 @@
 #define HOOK_PACKETS_VERSION 1u
 
 /* One struct per packet of the SOCK_SEQPACKET pair. */
-enum hook_verb { HOOK_RUN = 1, HOOK_CANCEL = 2, HOOK_KEEP = 3, HOOK_SETUP = 4 };
+enum hook_verb {
+	HOOK_RUN = 1,
+	HOOK_CANCEL = 2,
+	HOOK_KEEP = 3,
+	HOOK_SETUP = 4,
+	HOOK_ENDING = 5
+};
 
 struct hook_request {
 	uint32_t verb;
@@ -31,6 +37,13 @@ struct hook_keep {
 struct hook_change {
 	uint32_t verb;
 	struct rf_hooks_setup setup;
+};
+
+/* ENDING: a hint. Earlier runners pass over a packet of this size. */
+struct hook_ending {
+	uint32_t verb, volume;
+	uint64_t epoch;
+	char volume_name[RF_NAME_BYTES];
 };
 
 enum hook_kind { HOOK_DONE = 1, HOOK_QUIET = 2, HOOK_LINE = 3, HOOK_HEALTH = 4 };

@@ -183,15 +183,32 @@ static bool start(const struct rf_hooks_call *c)
 /* Once for each entry: hundreds may wait for a seat. */
 static bool done_by_systemd(uint32_t i)
 {
-	const struct rf_hooks_call *c = &at(i)->call;
+	struct rf_hooks_call *c = &at(i)->call;
 	bool *tried = &rf_runner.tried[rf_runner.order[i]];
 	char template[NAME_MAX + 1];
 
 	if (*tried || c->tells)
 		return false;
 	*tried = true;
-	return rf_hooks_only_unit(rf_runner.setup, c, template) &&
-	       rf_leader_unit_follow(template, c) && not_run(c, 0);
+	if (!rf_hooks_only_unit(rf_runner.setup, c, template))
+		return false;
+	if (!strcmp(c->event, "promote"))
+		return rf_leader_unit_start(template, c) && not_run(c, 0);
+	if ((strcmp(c->event, "demote") != 0 && strcmp(c->event, "lost") != 0) ||
+	    !rf_leader_unit_alone(template, c) || !not_run(c, 0))
+		return false;
+	c->hook = HOOK_ANSWERED; /* the release goes on beside the stop */
+	return rf_leader_unit_stop(template, c);
+}
+
+static void take_ending(const struct hook_ending *q)
+{
+	struct rf_hooks_call c = {.volume = q->volume, .epoch = q->epoch, .event = "demote"};
+	char template[NAME_MAX + 1];
+
+	memcpy(c.volume_name, q->volume_name, sizeof(c.volume_name));
+	if (rf_hooks_only_unit(rf_runner.setup, &c, template))
+		rf_leader_unit_alone(template, &c);
 }
 
 /* One process at most, and then true: what needs none is not to wait behind a hundred forks. */
@@ -255,8 +272,10 @@ static void hear(void)
 		struct hook_request q;
 		struct hook_change change;
 		struct hook_keep keep;
+		struct hook_ending ending;
 		uint8_t room[sizeof(struct hook_keep) + RF_HOOKS_KEEP_MAX];
 	} in;
+	struct hook_ending ending = {0};
 	ssize_t n;
 
 	while ((n = recv(rf_runner.fd, &in, sizeof(in), MSG_DONTWAIT)) > 0)
@@ -264,10 +283,14 @@ static void hear(void)
 			take_keep(&in.keep, (size_t)n);
 		else if (in.change.verb == HOOK_SETUP && n == sizeof(in.change))
 			take_setup(&in.change.setup);
+		else if (in.ending.verb == HOOK_ENDING && n == sizeof(in.ending))
+			ending = in.ending;
 		else if (n == sizeof(in.q))
 			take(&in.q);
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))
 		rf_runner.daemon_gone = true;
+	else if (ending.verb && !rf_runner.count) /* a hint never holds up work */
+		take_ending(&ending);
 }
 
 /* ---- health ---- */

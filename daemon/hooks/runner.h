@@ -15,6 +15,8 @@
 #define QUEUE_RUNS_MAX 512 /* the rest is for cancels, which are never refused */
 #define QUEUE_TELLS_MAX 256
 
+#define HOOK_ANSWERED UINT32_MAX /* in place of the owner's number: he waits no more */
+
 struct job {
 	pid_t keeper; /* 0 = free */
 	struct rf_tree tree;

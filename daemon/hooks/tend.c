@@ -18,7 +18,7 @@ bool rf_job_report(struct job *j, int32_t status)
 		.status = status,
 	};
 
-	return rf_runner_reply(&r);
+	return j->hook == HOOK_ANSWERED || rf_runner_reply(&r);
 }
 
 bool rf_runner_report_health(bool good)

@@ -3,7 +3,7 @@
 # limit: 120
 # The packaged hook under a real systemd: its target comes and goes without a process while
 # nothing is bound to it. The script runs for what has to be waited for, beside other scripts,
-# and when the system bus hangs.
+# and when the system bus refuses or hangs.
 . "$(dirname "$0")/../lib/lab.sh"
 . "$(dirname "$0")/../lib/machine.sh"
 . "$(dirname "$0")/units.sh"
@@ -75,6 +75,21 @@ here
 there
 ran "active demote" || lab_fail "beside another script: $RAN"
 in_machine rm $hooks/10-first
+
+# The release does not wait for the stop. Where that is refused, the script follows.
+here
+in_machine install -m 644 /dev/stdin /etc/dbus-1/system.d/no-stop.conf <<-END
+	<busconfig><policy context="mandatory">
+	<deny send_interface="org.freedesktop.systemd1.Manager" send_member="StopUnit"/>
+	</policy></busconfig>
+END
+expect_exit 0 in_machine systemctl reload dbus.service
+: >"$LAB/ran"
+there
+ran "demote" || lab_fail "when the stop is refused: $RAN"
+in_machine rm /etc/dbus-1/system.d/no-stop.conf
+expect_exit 0 in_machine systemctl reload dbus.service
+must 30 "it is allowed again: no script runs" without_a_process
 
 in_machine systemctl kill --signal=STOP dbus.service
 here
