@@ -424,10 +424,21 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 		begin(c, v);
 }
 
+/* This node gave way of its own accord, another has led since, and is suspected or dead. */
+static bool successor_failed(const struct rf_core *c, const struct volume *v)
+{
+	return (v->closing.cause == RF_CAUSE_RESIGNED ||
+		v->closing.cause == RF_CAUSE_HANDOVER) &&
+	       v->owner != c->me && v->epoch > v->my_epoch &&
+	       v->epoch_state == RF_EPOCH_CLAIMED && rf_leaderless(c, v);
+}
+
 void rf_campaign_advance(struct rf_core *c, struct volume *v)
 {
 	if (c->succession.sealed)
 		return;
+	if (c->now < v->holdoff_ns && successor_failed(c, v))
+		v->holdoff_ns = 0;
 	consider(c, v);
 	if (v->role == RF_ROLE_FOLLOWER)
 		wait_turn(c, v);

@@ -232,7 +232,6 @@ nobody_wants() {
 		sed -i "/^fence = /a priority = 0" "$LAB/node$i.conf"
 		expect_exit 0 tool "$i" reload
 	done
-	RESIGNED=$LAB_LEADER
 	expect_exit 0 tool "$LAB_LEADER" resign "$LAB_VOLUME"
 	told "nobody wants to" "$LAB_LEADER" abstains 'nobody leads: .*priority = 0' \
 		'RingfenceNoLeader .*abstains' 'leadership of epoch .* lost'
@@ -252,8 +251,6 @@ daemon_dead() {
 
 majority_lost() {
 	WRITABLE=$NOBODY
-	# who has resigned asks for no votes for four suspect times, and says that instead
-	[ "$OTHER" != "${RESIGNED-}" ] || OTHER=$((OTHER % 3 + 1))
 	local dead=$((OTHER % 3 + 1))
 	[ "$dead" != "$LAB_LEADER" ] || dead=$((dead % 3 + 1))
 	lab_kill_node "$dead"
