@@ -60,7 +60,7 @@ lab_prepare() {
 	[ -z "${SECOND:-}" ] || { start_tgtd && VOLUMES+=(--volume vol1); }
 	"$build/bin/ringfence" keygen "$work/key" 2>/dev/null || exit 1
 	"$build/bin/ringfence" format --cluster san --nodes "${NODES:-2}" --quorum survivors "${VOLUMES[@]}" --yes "${TIMING[@]}" \
-		"$work/quorum" >"$work/format.log" 2>&1 || { cat "$work/format.log"; exit 1; }
+		--reserve whole "$work/quorum" >"$work/format.log" 2>&1 || { cat "$work/format.log"; exit 1; }
 	RF_VM_FILES=$work/key RF_VM_PROGRAMS="$build/bin/ringfenced $build/bin/ringfence $build/bin/ringfence-fencer" \
 		tests/vm/initramfs "$series" "$module" "$build/vm-bin" || exit 1
 }
