@@ -11,7 +11,7 @@ lab_work --stale
 
 first=$LAB_LEADER
 for signal in STOP CONT; do # who tells of the death is not put out by it
-	pkill "-$signal" -P "${LAB_DAEMON[$first]}" -x ringfence-will || lab_fail "no ringfence-will"
+	lab_signal_will $signal "$first" || lab_fail "no ringfence-will"
 done
 lab_kill_node "$first"
 must 5 "somebody else writes after the kill" lab_wrote_since "$LAB_MARK"

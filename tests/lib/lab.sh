@@ -416,9 +416,14 @@ lab_kill_node() {
 	unset "LAB_DAEMON[$1]"
 }
 
+# lab_signal_will SIGNAL NODE: the stand-in of its daemon.
+lab_signal_will() {
+	pkill "-$1" -P "${LAB_DAEMON[$2]}" -x ringfence-will
+}
+
 # With its stand-in, as when the host dies: the slot stays as it is, and nobody is told.
 lab_kill_whole() {
-	pkill -KILL -P "${LAB_DAEMON[$1]}" -x ringfence-will
+	lab_signal_will KILL "$1"
 	lab_kill_node "$1"
 }
 

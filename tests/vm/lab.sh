@@ -116,6 +116,10 @@ lab_signal() {
 	vm_ask "$2" 10 "kill -$1 ${LAB_DAEMON[$2]}" || lab_fail "no signal $1 to the daemon of node $2"
 }
 
+lab_signal_will() {
+	vm_ask "$2" 10 "kill -$1 \$(pidof ringfence-will)"
+}
+
 lab_daemon_lives() {
 	vm_ask "$1" 10 "kill -0 ${LAB_DAEMON[$1]}"
 }

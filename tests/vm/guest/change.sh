@@ -5,7 +5,7 @@
 # those of the module, then those of the stock kernel. First, which table inherits an epoch.
 . ./lib.sh
 load_module
-modprobe ext4
+modprobe -a ext4 dm-flakey # the kernel finds no modprobe here
 /bin/ip link set lo up
 mkdir -p /tmp/rf /mnt /run
 ringfence keygen /tmp/rf/key >/dev/null 2>&1
