@@ -424,7 +424,7 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 		begin(c, v);
 }
 
-/* This node gave way of its own accord, another has led since, and is suspected or dead. */
+/* Rule RANK: this node gave way, another has led since, and is suspected or dead. */
 static bool successor_failed(const struct rf_core *c, const struct volume *v)
 {
 	return (v->closing.cause == RF_CAUSE_RESIGNED ||

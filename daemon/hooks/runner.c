@@ -289,7 +289,7 @@ static void hear(void)
 			take(&in.q);
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))
 		rf_runner.daemon_gone = true;
-	else if (ending.verb && !rf_runner.count) /* a hint never holds up work */
+	else if (ending.verb && !rf_runner.count) /* not before work that waits */
 		take_ending(&ending);
 }
 
