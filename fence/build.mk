@@ -26,10 +26,22 @@ $(eval $(call rf_plugin,nbdkit-ringfence-plugin,\
 # nbdkit_* come from the server that loads it.
 $(B)/lib/nbdkit-ringfence-plugin.so: private LDLIBS += -Wl,-z,undefs
 
-$(eval $(call rf_program,ringfence-fencer,\
-	fence/fencer.c fence/worker.c fence/requests.c fence/driver.c fence/devices.c fence/params.c fence/none.c fence/target/driver.c fence/target/ask.c fence/target/serves.c fence/target/names.c fence/target/dial.c fence/target/certificates.c fence/target/nbd_client.c daemon/common/secret.c \
-	fence/gate/driver.c fence/gate/answering.c fence/gate/instance.c fence/gate/move.c fence/gate/by_hand.c fence/gate/dm.c fence/gate/flight.c fence/gate/status.c fence/gate/table.c \
-	fence/gate/choice.c fence/gate/flakey.c fence/gate/openers.c fence/gate/stock.c daemon/common/sysfs.c \
-	fence/reservation/driver.c fence/reservation/arrivals.c daemon/common/uevents.c fence/reservation/device.c fence/reservation/scsi.c fence/reservation/nvme.c \
-	fence/chain/chain.c fence/chain/job.c fence/chain/report.c fence/chain/start.c fence/chain/method.c,\
+FENCER_SOURCES := fence/fencer.c fence/worker.c fence/requests.c fence/driver.c fence/devices.c fence/params.c \
+	fence/none.c fence/page_cache.c
+
+# Driver target.
+FENCER_SOURCES += $(addprefix fence/target/,driver.c ask.c serves.c names.c dial.c certificates.c nbd_client.c) \
+	daemon/common/secret.c
+
+# Driver gate.
+FENCER_SOURCES += $(addprefix fence/gate/,driver.c answering.c instance.c move.c by_hand.c dm.c flight.c status.c \
+	table.c choice.c flakey.c openers.c stock.c) daemon/common/sysfs.c
+
+# Driver reservation.
+FENCER_SOURCES += $(addprefix fence/reservation/,driver.c arrivals.c device.c scsi.c nvme.c) daemon/common/uevents.c
+
+# Several fences for one volume.
+FENCER_SOURCES += $(addprefix fence/chain/,chain.c job.c report.c start.c method.c)
+
+$(eval $(call rf_program,ringfence-fencer,$(FENCER_SOURCES),\
 	librf-pr librf-key librf-nbd librf-flight librf-format,libnbd libsodium devmapper))

@@ -28,6 +28,9 @@ struct rf_driver {
 	/* Optional. After begin, and after each STATUS: what it can do here after all. Not
 	 * `can` itself, and why: the daemon hears it in another HELLO. */
 	uint32_t (*able)(void *state, char *text, size_t bytes);
+	/* Optional. Return the identity of the enforcement point, or 0 if it is unknown. Called
+	 * after each call of `able`. Must not block. */
+	uint64_t (*identity)(void *state);
 	/* Optional. Before serve, of a volume on several devices: begin what has to be waited
 	 * for, so that the waits of all overlap. It proves nothing. False: that failed. */
 	bool (*prepare)(void *state, const struct rf_fence_request *request);

@@ -29,7 +29,8 @@ static const struct rf_driver *const drivers[] = {
 
 #define NOT_SAID UINT32_MAX
 
-static uint32_t said_can; /* in the last HELLO */
+static uint32_t said_can;      /* in the last HELLO */
+static uint64_t sent_identity; /* in the last HELLO */
 
 /* ---- serving ---- */
 
@@ -52,6 +53,7 @@ static void say_hello(const struct rf_driver *d, uint32_t can, enum rf_fence_res
 	said_can = can;
 	r.id = RF_FENCE_HELLO_ID;
 	r.can = can;
+	r.identity = sent_identity;
 	r.result = result;
 	r.error = -error;
 	rf_reply_text(&r, "%s", text);
@@ -64,8 +66,11 @@ static void tell_event(const struct rf_driver *d, void *state)
 	struct rf_fence_reply r = reply_begin(d);
 
 	r.id = RF_FENCE_SHUT_ID;
-	if (d->event(state, &r))
-		rf_requests_answer(&r);
+	if (!d->event(state, &r))
+		return;
+	if (r.id == RF_FENCE_HELLO_ID && d->identity)
+		r.identity = sent_identity = d->identity(state);
+	rf_requests_answer(&r);
 }
 
 /* The device may offer less than the driver could use: say so once it is known, and when
@@ -74,10 +79,12 @@ static void say_able(const struct rf_driver *d, void *state)
 {
 	char text[RF_FENCE_TEXT_BYTES] = "";
 	uint32_t can = d->able ? d->able(state, text, sizeof(text)) : said_can;
+	uint64_t identity = d->identity ? d->identity(state) : 0;
 
-	if (can != said_can)
-		say_hello(d, can, can ? RF_FENCE_OK : RF_FENCE_FAILED, can ? 0 : -EOPNOTSUPP,
-			  text);
+	if (can == said_can && identity == sent_identity)
+		return;
+	sent_identity = identity;
+	say_hello(d, can, can ? RF_FENCE_OK : RF_FENCE_FAILED, can ? 0 : -EOPNOTSUPP, text);
 }
 
 static void wait_input(const struct rf_driver *d, void *state, int limit_ms)

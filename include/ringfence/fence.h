@@ -79,6 +79,11 @@ enum rf_fence_result {
 #define RF_FENCE_AT_STORAGE (RF_FENCE_AT_TARGET | RF_FENCE_AT_RESERVATION)
 #define RF_FENCE_AT_ANY (RF_FENCE_AT_GATE | RF_FENCE_AT_STORAGE)
 
+/* The fence works, but this setup breaks a condition of its guarantee. The text of the HELLO
+ * states the cause and the remedy. The daemon reports a fault, and in an area with
+ * RF_COMPAT_STRICT it does not campaign. */
+#define RF_FENCE_UNSAFE 0x200u
+
 /* What the user wants of the next: others wait for that long; or take over all the same. */
 #define RF_FENCE_HOLDS_COUNTS 0x80u
 #define RF_FENCE_HOLDS_ACCEPTED 0x100u
@@ -125,8 +130,11 @@ struct rf_fence_reply {
 	__s32 error;     /* errno, positive; 0 = none */
 	__u32 can;       /* RF_FENCE_CAN_* */
 	__u32 in_flight; /* writes still in flight after a failed REVOKE */
-	__u64 admitted;  /* STATUS: writes admitted, */
-	__u64 refused;   /* and refused, since the fencer started */
+	union {
+		__u64 admitted; /* STATUS: writes admitted since the fencer started */
+		__u64 identity; /* HELLO: identity of the enforcement point; 0 = unknown */
+	};
+	__u64 refused; /* STATUS: writes refused since the fencer started */
 	__u64 refused_by[RF_FENCE_REFUSED_COUNT]; /* of these, by enum rf_fence_refusal */
 	char driver[16];                          /* HELLO: which one is in force, of a chain */
 	char text[RF_FENCE_TEXT_BYTES];           /* for people; NUL-terminated */

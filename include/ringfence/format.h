@@ -110,6 +110,7 @@ struct rf_disk_header {
  * allows only reading, in compat is ignored.
  */
 #define RF_COMPAT_HELD 0x1ull      /* a host that may hold a write for ever does not lead */
+#define RF_COMPAT_STRICT 0x2ull    /* a node whose fence is unsafe does not campaign */
 #define RF_INCOMPAT_CHANGED 0x1ull /* it succeeds another area */
 #define RF_INCOMPAT_MOVED 0x2ull   /* it has a successor: see the notice (notice.h) */
 #define RF_INCOMPAT_KNOWN (RF_INCOMPAT_CHANGED | RF_INCOMPAT_MOVED)
