@@ -162,7 +162,7 @@ RF_DAEMON_SOURCES := \
 	daemon/node/waiting.c \
 	daemon/node/fencer_args.c \
 	daemon/node/group.c \
-	daemon/node/member.c \
+	daemon/node/member.c daemon/node/unsafe.c \
 	daemon/node/node.c \
 	daemon/node/pause.c \
 	daemon/node/repeats.c \

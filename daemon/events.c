@@ -232,9 +232,11 @@ static void lasts_for_ever(struct managed *m)
 	m->unfit_then = "see `ringfence doctor`, or gate-flight = warn";
 }
 
-static void fence_can(void *owner, uint32_t volume, uint32_t can, const char *driver,
-		      bool ready)
+static void fence_can(void *owner, uint32_t volume, const struct rf_fence_reply *hello)
 {
+	const char *driver = hello->driver;
+	uint32_t can = hello->can;
+	bool ready = hello->result == RF_FENCE_OK;
 	struct daemon *d = owner;
 	struct managed *m = &d->managed[volume];
 
@@ -249,6 +251,8 @@ static void fence_can(void *owner, uint32_t volume, uint32_t can, const char *dr
 		lasts_for_ever(m);
 	else if (ready)
 		m->unfit_text[0] = 0;
+	if (ready)
+		rf_unsafe_set(m, RF_UNSAFE_DRIVER, can & RF_FENCE_UNSAFE ? hello->text : "");
 	rf_volume_can(m);
 }
 

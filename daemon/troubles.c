@@ -82,7 +82,7 @@ static void tell(struct daemon *d, uint32_t volume, enum rf_trouble t,
 		 on ? "degraded" : "recovered", name, a->cause, a->device[0] ? " device=" : "",
 		 a->device);
 	if (on)
-		rf_log(t <= RF_TROUBLE_STOPPED ? RF_LOG_ERR : RF_LOG_WARNING, "%s msg=\"%s\"",
+		rf_log(t <= RF_TROUBLE_UNSAFE ? RF_LOG_ERR : RF_LOG_WARNING, "%s msg=\"%s\"",
 		       e.text, a->text);
 	else
 		rf_log(RF_LOG_INFO, "%s", e.text);

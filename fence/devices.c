@@ -154,11 +154,13 @@ uint32_t rf_devices_able(void *state, char *text, size_t bytes)
 	for (unsigned i = 0; i < all->count; i++) {
 		char said[RF_FENCE_TEXT_BYTES] = "";
 		uint32_t can = all->one->able(all->device[i].state, said, sizeof(said));
+		bool is_slowest = RF_FENCE_HOLDS_S(can) > holds_s;
 
-		if (!can || RF_FENCE_HOLDS_S(can) > holds_s) {
+		if (is_slowest)
 			holds_s = RF_FENCE_HOLDS_S(can);
+		if (!can ||
+		    (!(bits & RF_FENCE_UNSAFE) && (is_slowest || can & RF_FENCE_UNSAFE)))
 			snprintf(text, bytes, "%s", said);
-		}
 		if (!can)
 			return 0;
 		bits |= can & CAN_BITS;

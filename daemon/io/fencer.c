@@ -171,7 +171,7 @@ static void answer_nothing(struct rf_timer *t, uint64_t now_ns)
 
 	(void)now_ns;
 	if (!f->greeted)
-		f->ops.can(f->ops.owner, f->volume, 0, "none", true);
+		f->ops.can(f->ops.owner, f->volume, &(struct rf_fence_reply){.driver = "none"});
 	f->greeted = true;
 	for (uint32_t i = 0; i < ASKED_MAX; i++) {
 		struct asked *a = &f->asked[i];
@@ -251,8 +251,7 @@ static void take(struct rf_fencer *f, struct rf_fence_reply *r)
 		if (f->kept)
 			f->kept->hello = *r;
 		if (r->result == RF_FENCE_OK || r->result == RF_FENCE_BUSY)
-			f->ops.can(f->ops.owner, f->volume, r->can, r->driver,
-				   r->result == RF_FENCE_OK);
+			f->ops.can(f->ops.owner, f->volume, r);
 		else
 			f->ops.failed(f->ops.owner, f->volume, r->driver, r->text);
 		return;

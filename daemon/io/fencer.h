@@ -26,8 +26,8 @@ struct rf_fencer_ops {
 	void (*answer)(void *owner, uint32_t volume, const struct rf_fence_reply *reply);
 	/* Before an answer STALE: the epoch that rules there. May be NULL. */
 	void (*rules)(void *owner, uint32_t volume, uint64_t epoch);
-	/* What the driver can. ready: what it stands for answers; if not, that comes later. */
-	void (*can)(void *owner, uint32_t volume, uint32_t can, const char *driver, bool ready);
+	/* A HELLO with the result OK, or BUSY if another one will follow. */
+	void (*can)(void *owner, uint32_t volume, const struct rf_fence_reply *hello);
 	/* It is of no use now; text says why. One that could not start dies right after. */
 	void (*failed)(void *owner, uint32_t volume, const char *driver, const char *text);
 	void (*died)(void *owner, uint32_t volume);

@@ -39,15 +39,19 @@ static bool fruitless(const struct member *p)
 	return false;
 }
 
-/* Nobody could write a volume of this area from here, whoever leads. */
-static bool a_fence_fails(const struct member *p)
+/* Return the health bits that describe the fences of all volumes in this area. */
+static uint32_t get_fence_health(const struct member *p)
 {
 	const struct daemon *d = p->daemon;
+	uint32_t health = 0;
 
-	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (d->managed[i].member == p && fence_fails(&d->managed[i]))
-			return true;
-	return false;
+	for (const struct managed *m = d->managed; m < d->managed + d->config.volumes; m++) {
+		if (m->member == p && fence_fails(m))
+			health |= RF_CTL_HEALTH_FENCE;
+		if (m->member == p && rf_unsafe_text(m))
+			health |= RF_CTL_HEALTH_UNSAFE;
+	}
+	return health;
 }
 
 /* Without a look at each volume. */
@@ -77,9 +81,7 @@ uint32_t rf_health_of(const struct member *p)
 
 	if (fruitless(p))
 		health |= RF_CTL_HEALTH_FRUITLESS;
-	if (a_fence_fails(p))
-		health |= RF_CTL_HEALTH_FENCE;
-	return health;
+	return health | get_fence_health(p);
 }
 
 /* ---- nobody leads ---- */
@@ -89,7 +91,7 @@ void rf_why_leaderless(struct rf_core_wait *w, const struct daemon *d, uint32_t 
 	const struct managed *m = &d->managed[volume];
 
 	rf_core_wait(rf_node_core(m->member->node), m->number, w);
-	if (w->why == RF_WAIT_ABSTAINS && m->unfit) /* the core does not ask why */
+	if (w->why == RF_WAIT_ABSTAINS && (m->unfit || rf_unsafe_is_refused(m)))
 		w->why = RF_WAIT_FENCE;
 }
 
@@ -123,6 +125,10 @@ void rf_leaderless_text(char *text, size_t bytes, const struct daemon *d, uint32
 		snprintf(text, bytes, "waiting for storage: %.170s", m->device_missing);
 		return;
 	}
+	if (w.why == RF_WAIT_ABSTAINS && !m->unfit && rf_unsafe_is_refused(m)) {
+		snprintf(text, bytes, "the fence is unsafe: %.178s", rf_unsafe_text(m));
+		return;
+	}
 	if (w.why == RF_WAIT_ABSTAINS && m->group.kept_by && !m->unfit && !m->abstains) {
 		kept_by_group(text, bytes, d, m);
 		return;
@@ -147,6 +153,7 @@ static const struct {
 	[RF_TROUBLE_STOPPED] = {RF_HEALTH_STOPPED, "stopped",
 				"this node obeyed a stop order: find out why, then restart "
 				"ringfenced here"},
+	[RF_TROUBLE_UNSAFE] = {0, "unsafe-fence", NULL},
 	[RF_TROUBLE_UNDRAINED] = {RF_HEALTH_UNDRAINED, "undrained",
 				  "writes hang below a gate that was told to shut: look at "
 				  "the device and its paths; others wait for the lease"},
@@ -191,6 +198,8 @@ static bool explained(enum rf_wait_why why, uint32_t troubles)
 		[RF_WAIT_GATE_FAILS] = RF_TROUBLE_FENCE,
 	};
 
+	if (why == RF_WAIT_FENCE && troubles >> RF_TROUBLE_UNSAFE & 1)
+		return true;
 	return troubles >> by[why] & 1; /* RF_TROUBLE_LEADERLESS, 0, is not there yet */
 }
 
@@ -231,6 +240,8 @@ uint32_t rf_volume_troubles(const struct managed *m, uint32_t of_area)
 		return 0;
 	if (fence_fails(m))
 		troubles |= 1u << RF_TROUBLE_FENCE;
+	if (rf_unsafe_text(m))
+		troubles |= 1u << RF_TROUBLE_UNSAFE;
 	if (m->service_fails)
 		troubles |= 1u << RF_TROUBLE_SERVICE;
 	if (m->leaderless != RF_WAIT_NOTHING && !explained(m->leaderless, troubles))
@@ -271,6 +282,20 @@ static void of_fence(struct rf_account *a, const struct daemon *d, uint32_t volu
 			 a->device,
 			 m->can & RF_FENCE_AT_TARGET ? "ringfence-target.service there"
 						     : "the device");
+}
+
+static void describe_unsafe(struct rf_account *a, const struct daemon *d, uint32_t volume)
+{
+	const struct managed *m = &d->managed[volume];
+	const char *text = rf_unsafe_text(m);
+	size_t length = strlen(text);
+
+	device(a, d->config.volume[volume].device);
+	snprintf(a->text, sizeof(a->text), "%.*s. %s",
+		 (int)(length - (text[length - 1] == '.')), text,
+		 rf_unsafe_is_refused(m)
+			 ? "Until then, this node does not campaign"
+			 : "Until then, a stale write can reach the volume after a failover");
 }
 
 /* The first that fails; or, while only the heartbeat stands still, the first. */
@@ -339,6 +364,8 @@ void rf_account(struct rf_account *a, const struct daemon *d, uint32_t volume,
 	a->cause = kinds[trouble].cause;
 	if (trouble == RF_TROUBLE_FENCE) {
 		of_fence(a, d, volume);
+	} else if (trouble == RF_TROUBLE_UNSAFE) {
+		describe_unsafe(a, d, volume);
 	} else if (trouble == RF_TROUBLE_DISK) {
 		of_disk(a, m->member);
 	} else if (trouble == RF_TROUBLE_MAINTENANCE) {

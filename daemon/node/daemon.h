@@ -21,6 +21,7 @@
 #include "daemon/io/seal.h"
 #include "group.h"
 #include "node.h"
+#include "unsafe.h"
 
 struct daemon;
 
@@ -63,11 +64,12 @@ struct managed { /* a volume of the configuration */
 	bool fencer_hangs;
 	bool target_side; /* what is in force refuses at the storage, or did while it lived */
 	bool unfit;       /* has not said yet, or denies, that it would grant a claim, */
-	char unfit_text[RF_FENCE_TEXT_BYTES]; /* and why; "" = not said */
-	const char *unfit_then;               /* what to do */
-	bool fence_silent;                    /* a look at it is overdue: told, and no more */
-	enum rf_wait_why leaderless;          /* for longer than a failover takes: why */
-	enum rf_role role;                    /* as last told */
+	char unfit_text[RF_FENCE_TEXT_BYTES];              /* and why; "" = not said */
+	const char *unfit_then;                            /* what to do */
+	char unsafe[RF_UNSAFE_SOURCES][RF_CTL_TEXT_BYTES]; /* see unsafe.h; "" = no fault */
+	bool fence_silent;           /* a look at it is overdue: told, and no more */
+	enum rf_wait_why leaderless; /* for longer than a failover takes: why */
+	enum rf_role role;           /* as last told */
 	uint64_t epoch;
 	uint32_t leader;
 	/* a cancel under way: quiet only when both are */

@@ -96,6 +96,8 @@ static void take_hello(struct method *m, const struct rf_fence_reply *r)
 	rf_chain.said_name = NULL;
 	m->failed = r->result != RF_FENCE_OK && r->result != RF_FENCE_BUSY;
 	m->can = m->failed ? 0 : r->can;
+	m->identity = r->identity;
+	memcpy(m->unsafe, r->text, sizeof(m->unsafe));
 	if (m->failed)
 		rf_chain_fail("%s: %.130s", m->name, r->text);
 	rf_chain_hello();

@@ -23,8 +23,10 @@ struct method {
 	bool offered;       /* a grant that nobody waits for */
 	bool kept_out;      /* the device refuses this host's writes, as it last said */
 	uint32_t can;
-	uint64_t granted;              /* epoch */
-	uint64_t started_ms, again_ms; /* again: when to start it, 0 = it lives */
+	uint64_t identity; /* of its enforcement point, from its last HELLO; 0 = unknown */
+	char unsafe[RF_FENCE_TEXT_BYTES]; /* with RF_FENCE_UNSAFE: the cause and the remedy */
+	uint64_t granted;                 /* epoch */
+	uint64_t started_ms, again_ms;    /* again: when to start it, 0 = it lives */
 	uint64_t weak_until_ms;
 	uint32_t wait_ms, weak_ms;
 	char name[16];

@@ -10,7 +10,8 @@
 
 struct chain rf_chain;
 
-static uint32_t can_now(void)
+/* Return the capabilities of all methods that are in force. */
+static uint32_t merge_capabilities(void)
 {
 	uint32_t can = 0;
 
@@ -18,6 +19,28 @@ static uint32_t can_now(void)
 		if (rf_method_alive(&rf_chain.method[i]) && !rf_chain.method[i].weak)
 			can |= rf_chain.method[i].can;
 	return can;
+}
+
+/* Return the method that makes the chain unsafe, or NULL. The conditions of a gate do not
+ * matter while the storage rejects late writes. */
+static const struct method *find_unsafe_method(void)
+{
+	bool at_storage = merge_capabilities() & RF_FENCE_AT_STORAGE;
+
+	for (unsigned i = 0; i < rf_chain.methods; i++) {
+		const struct method *m = &rf_chain.method[i];
+
+		if (rf_method_alive(m) && m->can & RF_FENCE_UNSAFE &&
+		    !(at_storage && m->can & RF_FENCE_AT_GATE))
+			return m;
+	}
+	return NULL;
+}
+
+static uint32_t can_now(void)
+{
+	return (merge_capabilities() & ~RF_FENCE_UNSAFE) |
+	       (find_unsafe_method() ? RF_FENCE_UNSAFE : 0);
 }
 
 /* The first that enforces anything gives its name, one at the storage before a gate: of
@@ -69,8 +92,14 @@ void rf_chain_failed(int error)
 static void say_can(void)
 {
 	struct rf_fence_reply r = {.id = RF_FENCE_HELLO_ID, .result = RF_FENCE_OK};
+	const struct method *unsafe = find_unsafe_method();
 
-	rf_reply_text(&r, "in force: %s", name_now());
+	for (unsigned i = 0; i < rf_chain.methods; i++)
+		r.identity ^= rf_chain.method[i].identity;
+	if (unsafe)
+		rf_reply_text(&r, "%s", unsafe->unsafe);
+	else
+		rf_reply_text(&r, "in force: %s", name_now());
 	rf_chain_send(&r);
 }
 

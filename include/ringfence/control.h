@@ -189,6 +189,8 @@ struct rf_ctl_area {
 #define RF_CTL_HEALTH_UNHEARD 0x04000000u
 /* Datagrams of another node are sealed with a key that this one has not. */
 #define RF_CTL_HEALTH_KEY 0x02000000u
+/* The setup of a volume breaks a condition under which its fence guarantees safety. */
+#define RF_CTL_HEALTH_UNSAFE 0x01000000u
 
 /* What this node is on a volume, in the order of a leadership. */
 enum rf_role {

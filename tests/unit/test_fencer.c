@@ -94,15 +94,15 @@ static void answer(void *owner, uint32_t volume, const struct rf_fence_reply *r)
 	h->reply[h->count++] = *r;
 }
 
-static void can(void *owner, uint32_t volume, uint32_t what, const char *driver, bool ready)
+static void can(void *owner, uint32_t volume, const struct rf_fence_reply *hello)
 {
 	struct heard *h = owner;
 
 	assert_int_equal(volume, 5);
-	assert_true(ready);
+	assert_int_equal(hello->result, RF_FENCE_OK);
 	h->cans++;
-	h->can = what;
-	h->driver = strlen(driver);
+	h->can = hello->can;
+	h->driver = strlen(hello->driver);
 }
 
 static void failed(void *owner, uint32_t volume, const char *driver, const char *text)

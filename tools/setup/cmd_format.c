@@ -281,7 +281,7 @@ static int make_identity(struct plan *p)
 		rc = format_uuid(p->uuids[v]);
 	p->super.created_unix_s = (uint64_t)time(NULL);
 	p->super.seq = 1;
-	p->super.compat = RF_COMPAT_HELD;
+	p->super.compat = RF_COMPAT_HELD | RF_COMPAT_STRICT;
 	return rc;
 }
 

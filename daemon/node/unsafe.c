@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Setups in which the guarantee of the fence does not hold; see unsafe.h. */
+#include <stdio.h>
+
+#include "daemon.h"
+#include "unsafe.h"
+
+bool rf_unsafe_set(struct managed *m, enum rf_unsafe_source source, const char *text)
+{
+	bool was_set = m->unsafe[source][0];
+
+	snprintf(m->unsafe[source], sizeof(m->unsafe[source]), "%s", text);
+	return was_set != (*text != 0);
+}
+
+const char *rf_unsafe_text(const struct managed *m)
+{
+	for (unsigned i = 0; i < RF_UNSAFE_SOURCES; i++)
+		if (m->unsafe[i][0])
+			return m->unsafe[i];
+	return NULL;
+}
+
+bool rf_unsafe_is_refused(const struct managed *m)
+{
+	return rf_unsafe_text(m) && m->member->area.super.compat & RF_COMPAT_STRICT;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Setups in which the fence works but its guarantee does not hold.
+ *
+ * An upgrade must not stop a running service, so in an area of an earlier release such a setup
+ * is only reported, as the fault "unsafe-fence". In an area with RF_COMPAT_STRICT the node also
+ * does not campaign. A leadership that has already begun continues in both cases.
+ */
+#ifndef RF_NODE_UNSAFE_H
+#define RF_NODE_UNSAFE_H
+
+#include <stdbool.h>
+
+struct managed;
+
+/* The check that found the fault. Each check sets and clears only its own entry. */
+enum rf_unsafe_source {
+	RF_UNSAFE_CONFIG,   /* the combination of fences in the configuration */
+	RF_UNSAFE_DRIVER,   /* the fencer, with RF_FENCE_UNSAFE */
+	RF_UNSAFE_MISMATCH, /* the comparison with the leader's enforcement point */
+	RF_UNSAFE_SOURCES
+};
+
+/* Store the cause and the remedy that `source` found, or clear them if `text` is empty.
+ * Returns true if the entry was set or cleared; the caller then calls rf_volume_can(). */
+bool rf_unsafe_set(struct managed *m, enum rf_unsafe_source source, const char *text);
+/* Return the cause and the remedy of the first fault, or NULL if the setup is safe. */
+const char *rf_unsafe_text(const struct managed *m);
+/* Return true if an unsafe setup prevents this node from campaigning for the volume. */
+bool rf_unsafe_is_refused(const struct managed *m);
+
+#endif
