@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash disable=SC2154,SC2034,SC2016 # scenario and failed belong to tests/vm/stale; $ is expanded on the nodes
+# Scenarios of tests/vm/stale for "fence = gate". The shared functions are in tests/vm/stale.sh.
+
+SCENARIOS+=" cached_read cached_write virtio_blk virtio_scsi throttled hanging_disk"
+
+# ---- the page cache of a closed gate ----
+
+# A process on the follower keeps the gate open. Control: nobody does. The follower has not led
+# since its daemon started; the gate of one that has is refused while it is open.
+keep_open() {
+	must 2 'kill -TERM $daemon; wait $daemon; begin' && await "node 2 joins" 60 follows 2 || return
+	pause 5 # until node 1 knows that it may hand over
+	[ "$1" = control ] || { must 2 "exec 7<$GATE" && note "a process of node 2 keeps its closed gate open"; }
+}
+# A remedy may be that node 2 does not lead while that process is there.
+take_gate() {
+	on 1 "tool handover vol0 --to 2"
+	wait_until 10 leads 2 || { must 2 "exec 7<&-" && note "node 2 does not lead; that process ends" && hand_over 1 2; } || return
+	note "node 2 leads"
+}
+cached_read() {
+	setup /dev/path-a gate && keep_open "${1:-}" || return
+	must 1 "old_write $GATE" && old_ends || return
+	must 2 "cached_read $GATE" && note "node 2, a follower, reads '$SAID'" || return
+	must 1 "new_write $GATE" && note "node 1 writes the block again, acknowledged; medium: $(medium)" || return
+	take_gate && must 2 "cached_read $GATE" || return
+	note "node 2 reads '$SAID' without O_DIRECT; medium: $(medium)"
+	[ "$SAID" = n ] && echo "ok $scenario: the new leader reads what is on the medium" ||
+		harm "STALE READ: the new leader reads data that was overwritten before it led"
+}
+cached_read_control() { cached_read control; }
+
+# Here the data of the follower is "old", that of the leader "new".
+cached_write() {
+	setup /dev/path-a gate && keep_open "${1:-}" || return
+	on 2 "cached_write $GATE"
+	note "node 2, a follower, writes without O_DIRECT: exit status $?; medium: $(medium)"
+	must 1 "new_write $GATE" && note "node 1 leads, its write is acknowledged; medium: $(medium)" || return
+	take_gate || return
+	on 2 sync
+	note "write-back on node 2; medium: $(medium)"
+	verdict
+}
+cached_write_control() { cached_write control; }
+
+# ---- a write below the gate, for longer than the others wait ----
+
+reconnect() { link 1 on && note "the storage network of node 1 is back"; }
+worth() { on 1 "tool status" && grep '^vol0: ' <<<"$SAID" | sed 's/^/#        status: /'; }
+# The hypervisor of node 1 loses its storage for 45 s at most, and keeps a write. No machine is paused.
+outage() { # DEVICE [COMMAND]
+	setup "$1" gate "${2:-}" || return
+	worth
+	link 1 off
+	must 1 "old_write $GATE; until_true 1000 in_flight ${1#/dev/}" || { link 1 on; return 1; }
+	note "the storage network of node 1 is cut; a write has passed its gate"
+	hang && race $GATE 45 reconnect
+	link 1 on
+}
+# virtio-blk has no time-out, which is counted as 0 s.
+virtio_blk() { outage /dev/vda; }
+# Control: the same LUN as a SCSI disk, whose settings add up to 61 s.
+virtio_blk_control() { outage /dev/path-a "limits 10 5 1"; }
+# Those settings mean nothing with virtio-scsi. Here they add up to 7 s.
+virtio_scsi() { outage /dev/path-a "limits 1 5 1"; }
+
+# io.max on the device below the gate: 4 MiB take 64 s, from a healthy disk whose settings add
+# up to 7 s. Control: no limit.
+throttled() {
+	setup /dev/path-a gate "limits 1 5 1" || return
+	worth
+	must 1 "tool is-leader vol0 && service_writes $GATE ${1:-65536}" || return
+	note "a service of node 1 writes 4 MiB, with wbps=${1:-65536} below the gate"
+	pause 3
+	hang && race $GATE 90 : || return
+	on 1 "dmsetup status vol0" && echo "#        node 1: $SAID"
+}
+throttled_control() { throttled max; }
+
+# ---- one quorum disk of three hangs ----
+
+# The leadership goes back and forth, so that each node needs a new gate after one that has a read
+# stuck on that disk. Control: no disk hangs.
+hanging_disk() {
+	local to
+	setup /dev/path-a gate "limits 1 5 1" /dev/q1,/dev/q2,/dev/q3 || return
+	[ "${1:-}" = control ] || { store "dmsetup suspend --noflush --nolockfs q2" && note "one quorum disk of three hangs"; }
+	for to in 2 1 2 1; do
+		pause 12
+		on $((3 - to)) "tool handover vol0 --to $to"
+		wait_until 30 leads $to || break
+		must $to "new_write $GATE" && note "handover: node $to leads and writes" || return
+		to=
+	done
+	[ -n "$to" ] || { echo "ok $scenario: four handovers"; return; }
+	note "handover: node $to does not lead"
+	leads $((3 - to)) && note "node $((3 - to)) leads instead" || note "nor does node $((3 - to))"
+	for to in 1 2; do
+		on $to 'for p in $(pidof ringfence-fencer); do grep -ho "rf_disk_wait\|dev_suspend" /proc/$p/stack; done | xargs'
+		echo "#        node $to: its fencer sleeps in: ${SAID:--}"
+	done
+	harm "OUTAGE: a host cannot lead although two quorum disks of three and the data are healthy"
+	store "dmsetup resume q2" && note "the disk answers again"
+	wait_until 60 eval 'leads 1 || leads 2' && note "somebody leads"
+}
+hanging_disk_control() { hanging_disk control; }
