@@ -76,7 +76,7 @@ int rf_memory_open(const struct rf_target *t, char *err, size_t err_bytes)
 	return rc;
 }
 
-static int sync_directory(const char *path)
+int rf_sync_directory(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
 
@@ -196,7 +196,7 @@ static int write_locked(const struct rf_target *t, const struct rf_volume *v,
 	if (!rc && rename(temp, path))
 		rc = -errno;
 	if (!rc)
-		rc = sync_directory(t->state_dir);
+		rc = rf_sync_directory(t->state_dir);
 	*names_durable = !rc;
 	return rc;
 }

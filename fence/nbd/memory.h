@@ -26,6 +26,8 @@ enum rf_memory_kind {
 /* Makes the directory if it is not there: without it no epoch could be ended in order. 0, or
  * -errno with a line in err. */
 int rf_memory_open(const struct rf_target *t, char *err, size_t err_bytes);
+/* Make the entries of a directory durable. Returns 0 or -errno. */
+int rf_sync_directory(const char *path);
 /* false: no state-dir, or too long a path. */
 bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
 		    enum rf_memory_kind kind, char path[RF_MEMORY_PATH_BYTES]);

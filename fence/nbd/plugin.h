@@ -9,6 +9,7 @@
  *   durable.c    syncs, and that one of them failed
  *   lost.c       what is said and remembered of that
  *   memory.c     the files of state-dir
+ *   identity.c   the identity that distinguishes this server from others
  *   latch.c      which epoch may write; the lock that proves a switch
  *   claimread.c  what the disks say about an epoch
  *   quorum.c     which write to the quorum area may pass
@@ -84,6 +85,7 @@ struct rf_volume {
 	const char *name, *path; /* parameter; path: one, or several with commas */
 	uint32_t number, devices;
 	struct rf_device *device;
+	uint64_t identity; /* of this server as the volume's enforcement point; never 0 */
 	/* Epochs up to here may have been served, and ended, before this start.
 	 * UINT64_MAX: not known yet, as long as the disks cannot be read in full. */
 	atomic_ullong before_start;
@@ -140,6 +142,9 @@ int rf_key_file_open(const struct rf_target *t, char *err, size_t err_bytes);
 int rf_key_file_settle(const struct rf_target *t);
 void rf_key_file_close(void);
 int rf_key_file_judge(const struct rf_target *t, const char *name, struct rf_conn *conn);
+
+/* identity.c. Return this server's identity for a volume. The result is never 0. */
+uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v);
 
 /* volume.c: 0 or -errno with a line in err. */
 int rf_volume_start(struct rf_target *t, struct rf_volume *v, char *err, size_t err_bytes);
