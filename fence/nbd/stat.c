@@ -45,7 +45,7 @@ static void put_owner(struct text *t, struct rf_volume *v)
 	line(t, "volume=%u\nname=%s\nstate=%s\n", v->number, v->name, states[view.state]);
 	line(t, "epoch=%" PRIu64 "\nnode=%u\nincarnation=%016" PRIx64 "\n", view.owner.epoch,
 	     view.owner.node, view.owner.incarnation);
-	line(t, "devices=%u\n", v->devices);
+	line(t, "devices=%u\nserver=%016" PRIx64 "\n", v->devices, v->identity);
 	line(t, "switching=%u\n", atomic_load(&v->latch.waiting));
 }
 

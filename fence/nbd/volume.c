@@ -310,6 +310,7 @@ int rf_volume_start(struct rf_target *t, struct rf_volume *v, char *err, size_t 
 		rc = open_devices(t, v, &desc, err, err_bytes);
 	if (rc)
 		return rc;
+	v->identity = rf_identity_load(t, v);
 	v->remembering = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
 	rc = rf_latch_init(&v->latch);
 	if (rc)

@@ -72,6 +72,7 @@ static void parse_line(struct report *r, const char *line)
 	sscanf(line, "epoch=%" SCNu64, &r->epoch);
 	sscanf(line, "node=%" SCNu32, &r->node);
 	sscanf(line, "devices=%" SCNu32, &r->devices);
+	sscanf(line, "server=%" SCNx64, &r->server);
 	sscanf(line, "reaches=%" SCNu32, &r->reaches);
 	sscanf(line, "incarnation=%" SCNx64, &r->incarnation);
 	sscanf(line, "lost_writes=%47[^\n]", r->lost);
@@ -116,6 +117,7 @@ static enum rf_link_result read_report(struct target *t, struct rf_link *l,
 	}
 	if (rc == RF_LINK_OK) {
 		snprintf(t->lost, sizeof(t->lost), "%s", r->lost);
+		t->server = r->server;
 		*t->away = 0;
 		t->met = true;
 	}

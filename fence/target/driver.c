@@ -329,6 +329,7 @@ const struct rf_driver rf_driver_target = {
 	.can = rf_can_target,
 	.start = target_start,
 	.begin = rf_target_look_soon,
+	.identity = rf_target_identity,
 	.expect = rf_target_dial_ahead,
 	.serve = target_serve,
 	.event_fd = rf_target_event_fd,

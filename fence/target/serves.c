@@ -36,9 +36,14 @@ static enum target_fit fit(const struct target *t)
 	return t->met ? TARGET_SERVES : TARGET_UNKNOWN;
 }
 
+static bool is_hello_due(const struct target *t)
+{
+	return fit(t) != t->said || t->server != t->reported_server;
+}
+
 void rf_target_judge(const struct target *t)
 {
-	bool news = *t->ended || fit(t) != t->said;
+	bool news = *t->ended || is_hello_due(t);
 
 	wake(t, news ? 0 : t->said == TARGET_SERVES ? IDLE_MS : LOOK_MS);
 }
@@ -87,9 +92,10 @@ static bool say_fit(struct target *t, struct rf_fence_reply *reply)
 {
 	enum target_fit now = fit(t);
 
-	if (now == t->said)
+	if (!is_hello_due(t))
 		return false;
 	t->said = now;
+	t->reported_server = t->server;
 	reply->id = RF_FENCE_HELLO_ID;
 	if (now == TARGET_SERVES)
 		return true;
@@ -100,6 +106,12 @@ static bool say_fit(struct target *t, struct rf_fence_reply *reply)
 	else
 		rf_reply_text(reply, "%s", t->away);
 	return true;
+}
+
+/* The value changes only together with a HELLO event, which also carries the server's state. */
+uint64_t rf_target_identity(void *state)
+{
+	return ((struct target *)state)->reported_server;
 }
 
 int rf_target_event_fd(void *state)
@@ -115,7 +127,7 @@ bool rf_target_event(void *state, struct rf_fence_reply *reply)
 
 	if (read(t->wake_fd, &n, sizeof(n)) != sizeof(n))
 		return false;
-	if (!*t->ended && fit(t) == t->said)
+	if (!*t->ended && !is_hello_due(t))
 		look(t);
 	said = *t->ended ? say_ended(t, reply) : say_fit(t, reply);
 	rf_target_judge(t);

@@ -44,6 +44,8 @@ struct target {
 	char away[RF_FENCE_TEXT_BYTES];  /* why it did not answer last; "" = it did */
 	bool met;                        /* one of the two is known */
 	enum target_fit said;
+	uint64_t server;          /* identity in the last stat report; 0 = unknown */
+	uint64_t reported_server; /* identity in the last HELLO */
 	struct counter admitted, refused, refused_by[RF_FENCE_REFUSED_COUNT];
 };
 
@@ -51,6 +53,7 @@ struct target {
 struct report {
 	char state[16], lost[48];
 	uint64_t epoch, incarnation;
+	uint64_t server; /* identity; 0 = the server is too old to have one */
 	uint32_t node, devices;
 	uint32_t reaches; /* the area that it was asked about */
 	/* of the quorum disk; says: about the epoch in whose name it was asked */
@@ -85,10 +88,11 @@ void rf_target_failed(struct rf_fence_reply *reply, const struct rf_link *l,
 /* The handshake was refused: what rules there instead? l is used up by this. */
 void rf_target_explain(struct target *t, struct rf_link *l, const struct rf_conn *c,
 		       struct rf_fence_reply *reply);
-/* ---- serves.c: rf_driver.begin, .event_fd, .event ---- */
+/* ---- serves.c: rf_driver.begin, .event_fd, .event, .identity ---- */
 void rf_target_look_soon(void *state);
 int rf_target_event_fd(void *state);
 bool rf_target_event(void *state, struct rf_fence_reply *reply);
+uint64_t rf_target_identity(void *state);
 /* After each request: has the daemon something to hear? */
 void rf_target_judge(const struct target *t);
 /* Of a report: it ended what we hold open. */

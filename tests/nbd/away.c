@@ -3,6 +3,7 @@
  * it claims. */
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
@@ -62,6 +63,55 @@ static void test_refused(void **state)
 	finish(&f);
 }
 
+/* Restart the server with this state directory, or none. Returns the identity in the HELLO of
+ * a new fencer. */
+static uint64_t restart_server(const char *state_dir)
+{
+	char param[400];
+	const char *extra[] = {param, NULL};
+	struct fencer f;
+	uint64_t identity;
+
+	snprintf(param, sizeof(param), "state-dir=%s/%s", lab.dir, state_dir ? state_dir : "");
+	lab_stop(&lab);
+	assert_true(lab_serve(&lab, state_dir ? extra : NULL, false));
+	f = start_target(&lab, 1, "5000");
+	identity = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity;
+	finish(&f);
+	assert_int_not_equal(identity, 0);
+	return identity;
+}
+
+static void test_identity_is_durable_and_unique(void **state)
+{
+	uint64_t first = restart_server("a"), stateless = restart_server(NULL);
+	char command[700];
+
+	(void)state;
+	assert_int_equal(restart_server("a"), first);
+	assert_int_equal(restart_server(NULL), stateless);
+	assert_int_not_equal(restart_server("b"), first);
+	snprintf(command, sizeof(command), "cp -a %s/a %s/copy", lab.dir, lab.dir);
+	assert_int_equal(system(command), 0);
+	assert_int_not_equal(restart_server("copy"), first);
+}
+
+static void test_new_server_is_reported(void **state)
+{
+	uint64_t first = restart_server("a"), second;
+	struct rf_fence_reply r;
+	struct fencer f = start_target(&lab, 1, "5000");
+
+	(void)state;
+	assert_int_equal(said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity, first);
+	second = restart_server("b");
+	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, A, 0).result, RF_FENCE_OK);
+	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	assert_int_equal(r.identity, second);
+	assert_int_equal(r.can & RF_FENCE_AT_ANY, RF_FENCE_AT_TARGET);
+	finish(&f);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -69,6 +119,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(test_away),
 		T(test_refused),
+		T(test_identity_is_durable_and_unique),
+		T(test_new_server_is_reported),
 	};
 
 	if (!lab_can_run())

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -210,24 +211,21 @@ void lab_make(struct lab *lab, unsigned disks)
 	format(lab);
 }
 
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *walk)
+{
+	(void)st;
+	(void)type;
+	(void)walk;
+	remove(path);
+	return 0;
+}
+
 void lab_remove(struct lab *lab)
 {
-	char held[320];
-	unsigned i;
-
 	lab_stop(lab);
-	for (i = 0; i < lab->disks; i++) {
+	for (unsigned i = 0; i < lab->disks; i++)
 		close(lab->area_fd[i]);
-		unlink(lab->area[i]);
-	}
-	snprintf(held, sizeof(held), "%s.held", lab->gate);
-	unlink(held);
-	unlink(lab->gate);
-	unlink(lab->key);
-	unlink(lab->data);
-	unlink(lab->sock);
-	unlink(lab->log);
-	rmdir(lab->dir);
+	nftw(lab->dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
 
 /* ---- the server ---- */

@@ -2,7 +2,6 @@
 /* A target that starts: what it takes up again, and what it finds wrong. */
 #include "one_lab.h"
 
-#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -40,24 +39,6 @@ static void test_restart(void **state)
 	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
 }
 
-static int remove_file(const char *dir, const char *kind)
-{
-	char path[512];
-
-	snprintf(path, sizeof(path), "%s/a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5-0.%s", dir, kind);
-	return unlink(path);
-}
-
-/* An epoch that wrote nothing is noted when its client has gone: the server may be at it. */
-static void remove_state(const char *dir)
-{
-	lab_stop(&lab);
-	remove_file(dir, "served.new");
-	assert_int_equal(remove_file(dir, "served"), 0);
-	assert_int_equal(remove_file(dir, "shut"), 0);
-	assert_int_equal(rmdir(dir), 0);
-}
-
 /* With a state-dir a shut is remembered whatever the slot says. */
 static void test_restart_shut(void **state)
 {
@@ -89,8 +70,7 @@ static void test_restart_shut(void **state)
 		assert_true(lab_serve(&lab, extra, false));
 		assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, epoch));
 	}
-	remove_state(dir);
-	assert_int_equal(rmdir(dirname(dir)), 0);
+	lab_stop(&lab);
 	snprintf(param, sizeof(param), "state-dir=%s/of/it", lab.data); /* below a file */
 	assert_false(lab_serve(&lab, extra, false));
 	assert_true(lab_said(&lab, "is not there and cannot be made: Not a directory"));
@@ -226,7 +206,6 @@ static void test_went_back_meanwhile(void **state)
 	lab_epoch(&lab, -1, 101, 2, B, RF_EPOCH_CLAIMED);
 	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 2, B, 101)));
 	nbd_close(must(lab_open(&lab, RF_CONN_SHUT, 2, B, 101)));
-	remove_state(dir);
 }
 
 /* Shorter than what lies on it: said at the start, not found by a write. */
