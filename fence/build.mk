@@ -30,6 +30,9 @@ $(B)/lib/nbdkit-ringfence-plugin.so: private LDLIBS += -Wl,-z,undefs
 FENCER_SOURCES := fence/fencer.c fence/worker.c fence/requests.c fence/driver.c fence/devices.c fence/params.c \
 	fence/none.c fence/page_cache.c
 
+# The host's page cache of the volume's devices.
+FENCER_SOURCES += fence/cache/flusher.c fence/cache/stack.c
+
 # Driver target.
 FENCER_SOURCES += $(addprefix fence/target/,driver.c ask.c serves.c names.c dial.c certificates.c nbd_client.c) \
 	daemon/common/secret.c

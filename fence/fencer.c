@@ -16,6 +16,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "fence/cache/flusher.h"
 #include "fence/chain/chain.h"
 #include "driver.h"
 #include "requests.h"
@@ -114,6 +115,8 @@ static void serve(const struct rf_driver *d, void *state,
 {
 	struct rf_fence_reply r = reply_begin(d);
 
+	if (rf_flusher_take(request))
+		return;
 	if (request->verb == RF_FENCE_EXPECT) {
 		if (d->expect && !rf_fencer_wanted())
 			d->expect(state);
@@ -177,7 +180,9 @@ static void usage(FILE *f)
 	for (i = 0; i < sizeof(drivers) / sizeof(*drivers); i++)
 		fputs(drivers[i]->help, f);
 	fputs("  chain                several of these in the order tried\n"
-	      "    driver=NAME        and its parameters, for each\n",
+	      "    driver=NAME        and its parameters, for each\n"
+	      "\nwith any driver:\n"
+	      "    cache=PATH         flush the page cache of this device between epochs\n",
 	      f);
 	fputs("\noptions:\n  --attach             make the volume's device, say how it went, "
 	      "end\n"
@@ -299,6 +304,7 @@ int main(int argc, char **argv)
 	const struct by_hand *what = find_order(argc, argv);
 	const struct rf_driver *d;
 	bool chain;
+	int rc;
 
 	if (argc == 2 && !strcmp(argv[1], "--help")) {
 		usage(stdout);
@@ -326,5 +332,15 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	set_signals();
-	return chain ? rf_chain_run(argv + 2) : run(d, argv + 2);
+	rc = rf_flusher_start(argv + 2);
+	if (rc) {
+		fprintf(stderr,
+			"ringfence-fencer: Failed to start the thread that flushes the page "
+			"cache: %s\n",
+			strerror(-rc));
+		return 1;
+	}
+	rc = chain ? rf_chain_run(argv + 2) : run(d, argv + 2);
+	rf_flusher_stop();
+	return rc;
 }

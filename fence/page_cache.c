@@ -3,10 +3,39 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <stdint.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "page_cache.h"
+
+#ifndef SYS_cachestat /* New system calls have the same relative numbers everywhere. */
+#define SYS_cachestat (SYS_pidfd_open + 17)
+#endif
+
+#define INVALIDATE_BYTES ((size_t)1 << 30) /* one write covers less than 2 GiB */
+
+/* A write error is not a failure here: the page is clean afterwards, and the program that
+ * dirtied it gets the error from its own fsync(2). */
+static void write_back(int fd)
+{
+	sync_file_range(fd, 0, 0,
+			SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+				SYNC_FILE_RANGE_WAIT_AFTER);
+}
+
+int rf_page_cache_write_back(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return -errno;
+	write_back(fd);
+	close(fd);
+	return 0;
+}
 
 int rf_page_cache_drop(const char *path)
 {
@@ -15,6 +44,58 @@ int rf_page_cache_drop(const char *path)
 	if (fd < 0)
 		return -errno;
 	rc = ioctl(fd, BLKFLSBUF) ? -errno : 0;
+	if (rc == -EACCES) { /* BLKFLSBUF needs CAP_SYS_ADMIN */
+		write_back(fd);
+		rc = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	}
+	close(fd);
+	return rc;
+}
+
+long long rf_page_cache_count(const char *path)
+{
+	/* struct cachestat_range and struct cachestat, which older headers lack */
+	uint64_t whole_device[2] = {0}, pages[5] = {0};
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
+
+	if (fd < 0)
+		return -errno;
+	rc = syscall(SYS_cachestat, fd, whole_device, pages, 0) ? -errno : 0;
+	close(fd);
+	return rc ? rc : (long long)pages[0];
+}
+
+/*
+ * BLKFLSBUF and POSIX_FADV_DONTNEED skip every page that is mapped, locked or referenced
+ * (mm/truncate.c, invalidate_mapping_pages). A direct write is the only operation that removes
+ * such pages: it calls invalidate_inode_pages2_range() before it touches the caller's buffer
+ * (block/fops.c, blkdev_direct_write; mm/filemap.c, generic_file_direct_write in Linux 6.1).
+ * The buffer here is unreadable, so each write fails with EFAULT and transfers nothing.
+ */
+static int invalidate_range(int fd, off_t bytes)
+{
+	void *unreadable = mmap(NULL, INVALIDATE_BYTES, PROT_NONE,
+				MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	int rc = 0;
+
+	if (unreadable == MAP_FAILED)
+		return -errno;
+	for (off_t at = 0; at < bytes && !rc; at += (off_t)INVALIDATE_BYTES)
+		if (pwrite(fd, unreadable, INVALIDATE_BYTES, at) < 0 && errno != EFAULT)
+			rc = -errno;
+	munmap(unreadable, INVALIDATE_BYTES);
+	return rc;
+}
+
+int rf_page_cache_invalidate(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_DIRECT | O_CLOEXEC), rc;
+	off_t bytes;
+
+	if (fd < 0)
+		return -errno;
+	bytes = lseek(fd, 0, SEEK_END);
+	rc = bytes < 0 ? -errno : invalidate_range(fd, bytes);
 	close(fd);
 	return rc;
 }

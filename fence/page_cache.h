@@ -3,11 +3,27 @@
 #ifndef RF_PAGE_CACHE_H
 #define RF_PAGE_CACHE_H
 
+/* All functions that take a path block for as long as the device does, and return 0 or -errno.
+ */
+
+/* Write back the dirty pages of the block device at `path`, and keep them in the cache. */
+int rf_page_cache_write_back(const char *path);
+
 /*
  * Write back the dirty pages of the block device at `path` and drop its cached pages. Linux
- * does this by itself only at the last close (block/bdev.c, blkdev_put_whole). The call blocks
- * for as long as the writeback takes. Returns 0 or -errno.
+ * does this by itself only at the last close (block/bdev.c, blkdev_put_whole). A page stays in
+ * the cache if it is mapped, or if a process is reading it at that moment.
  */
 int rf_page_cache_drop(const char *path);
+
+/* Return the number of cached pages of the device, or -errno; -ENOSYS before Linux 6.5. */
+long long rf_page_cache_count(const char *path);
+
+/*
+ * Also drop the pages that rf_page_cache_drop() leaves. A mapping stays valid and reads the
+ * device again at its next access. The device is opened for writing, so udev probes it
+ * afterwards, but nothing is written to it except its dirty pages.
+ */
+int rf_page_cache_invalidate(const char *path);
 
 #endif

@@ -19,7 +19,7 @@ static struct {
 static bool request_good(const struct rf_fence_request *r, ssize_t bytes)
 {
 	return bytes == (ssize_t)sizeof(*r) && r->magic == RF_FENCE_MAGIC &&
-	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_EXPECT;
+	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_FLUSH;
 }
 
 /* One packet into the queue. false: none was there, or no room. */

@@ -31,6 +31,7 @@
 #include <unistd.h>
 
 #include "chain.h"
+#include "fence/cache/flusher.h"
 #include "fence/driver.h"
 #include "job.h"
 #include "ringfence/error.h"
@@ -55,7 +56,7 @@ static void from_daemon(void)
 		return;
 	if (n <= 0)
 		rf_chain.ended = true;
-	if (n != (ssize_t)sizeof(q) || q.magic != RF_FENCE_MAGIC)
+	if (n != (ssize_t)sizeof(q) || q.magic != RF_FENCE_MAGIC || rf_flusher_take(&q))
 		return;
 	if (q.verb == RF_FENCE_EXPECT)
 		pass_hint(&q);

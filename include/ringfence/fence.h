@@ -54,7 +54,16 @@ enum rf_fence_verb {
 	/* This node claims `epoch`: get ready what an EVICT would have to wait for. A hint
 	 * that changes nothing at the storage and has no reply; see RF_FENCE_CAN_EXPECT. */
 	RF_FENCE_EXPECT = 8,
+	/* Write back and drop the host's page cache of the volume's devices. The fencer serves
+	 * this itself, beside the requests for its driver. BUSY: done, but a file system is
+	 * still mounted; replies with id 0 then follow until one is OK.
+	 * With `deadline_ns` there is no reply. The fencer writes back repeatedly from shortly
+	 * before that time until `grace_ns` after it, unless another FLUSH comes first. */
+	RF_FENCE_FLUSH = 9,
 };
+
+/* Also drop the pages that are mapped or in use. */
+#define RF_FENCE_FLUSH_INVALIDATE 0x1u
 
 enum rf_fence_result {
 	RF_FENCE_OK = 0,
@@ -108,7 +117,11 @@ struct rf_fence_request {
 	__u32 verb; /* enum rf_fence_verb */
 	__u64 id;   /* echoed in the reply */
 	__u64 epoch;
-	__u64 incarnation;
+	union {
+		__u64 incarnation;
+		__u64 flags;    /* FLUSH without a deadline: RF_FENCE_FLUSH_* */
+		__u64 grace_ns; /* FLUSH with a deadline */
+	};
 	__u64 deadline_ns; /* CLOCK_BOOTTIME, absolute; 0 = none */
 	__u32 node;
 	__u32 volume;

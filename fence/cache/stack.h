@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The block devices through which a host can cache the data of a LUN: the LUN itself, its
+ * partitions, and the devices that are stacked on them. Each has a page cache of its own.
+ */
+#ifndef RF_FENCE_CACHE_STACK_H
+#define RF_FENCE_CACHE_STACK_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+struct rf_stack_device {
+	const char *path; /* of the device node */
+	const char *name; /* in sysfs, for example "dm-3" */
+	dev_t number;
+	bool has_partitions;
+};
+
+typedef int (*rf_stack_visitor)(const struct rf_stack_device *device, void *ctx);
+
+/*
+ * Call `visit` for each device of the stack on `path`, upper devices first, because their
+ * writeback can dirty a lower one. Gates and the per-epoch maps of the service units are left
+ * out: they are replaced for each epoch, and an extra opener would prevent that. A path that is
+ * missing or is not a block device has an empty stack. All devices are visited even if one
+ * fails. Returns the first result that is not 0.
+ */
+int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx);
+
+/* Return true if a file system is mounted from the device. Does not access the device. */
+bool rf_stack_is_mounted(const struct rf_stack_device *device);
+
+#endif
