@@ -21,6 +21,7 @@ $(eval $(call rf_archive,librf-format,\
 $(eval $(call rf_archive,librf-core,\
 	daemon/core/announce.c \
 	daemon/core/ballot.c \
+	daemon/core/cache.c \
 	daemon/core/heartbeat.c \
 	daemon/core/init.c \
 	daemon/core/isolation.c \

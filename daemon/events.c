@@ -185,6 +185,10 @@ static void fence_answer(void *owner, uint32_t volume, const struct rf_fence_rep
 	struct managed *m = &d->managed[volume];
 	struct rf_event e = {.kind = RF_EV_FENCE};
 
+	if (r->verb == RF_FENCE_FLUSH) {
+		rf_fencers_flushed(d, volume, r);
+		return;
+	}
 	if (r->verb > RF_FENCE_VERB_LAST) {
 		rf_change_fence_said(d, volume, r);
 		return;

@@ -35,6 +35,7 @@ struct rf_fencers {
 		uint64_t again_ns; /* 0 = nothing to do */
 		uint64_t started_ns;
 		uint32_t wait_ms;
+		bool flush_failure_logged;
 	} volume[RF_CONFIG_VOLUMES_MAX];
 };
 
@@ -47,6 +48,7 @@ static int spawn(struct daemon *d, uint32_t volume, int fd[PASSED])
 	pid_t pid;
 
 	rf_fencer_args(&a, d, volume, false);
+	rf_fencer_add_cache_args(&a, d, volume);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		return -errno;
 	rc = rf_fencer_spawn(a.argv, pair[1], &pid);
@@ -79,6 +81,54 @@ static void help(void *daemon, int socket)
 	}
 }
 
+/* ---- the page cache ---- */
+
+/* Call when the volume has a new fencer. The core is notified with the fencer's HELLO. */
+static void reset_cache_state(struct daemon *d, uint32_t volume)
+{
+	struct managed *m = &d->managed[volume];
+
+	m->has_cache = rf_fencer_has_cache(&d->config.volume[volume]) &&
+		       rf_fencer_can_flush(m->fencer);
+	rf_unsafe_set(m, RF_UNSAFE_CACHE, "");
+}
+
+int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request)
+{
+	const struct managed *m = &d->managed[volume];
+
+	if (!request->deadline_ns)
+		return rf_fencer_ask(m->fencer, request,
+				     m->member->area.super.timing.lease_ms * RF_MS_NS);
+	rf_fencer_hint(m->fencer, request);
+	return 0;
+}
+
+void rf_fencers_flushed(struct daemon *d, uint32_t volume, const struct rf_fence_reply *reply)
+{
+	struct managed *m = &d->managed[volume];
+	bool *was_logged = &d->fencers->volume[volume].flush_failure_logged;
+	bool has_failed = reply->result == RF_FENCE_FAILED;
+	struct rf_event e = {.kind = RF_EV_FENCE,
+			     .fence = {.volume = m->number,
+				       .verb = RF_FENCE_FLUSH,
+				       .epoch = reply->epoch,
+				       .result = reply->result}};
+
+	if (has_failed && !*was_logged)
+		rf_log(RF_LOG_WARNING,
+		       "fencer volume=%s: The page cache of the volume was not flushed: %s. No "
+		       "leadership can begin or end here until that succeeds. Check the device "
+		       "and its paths.",
+		       d->config.volume[volume].name, reply->text);
+	*was_logged = has_failed;
+	if (!has_failed && rf_unsafe_set(m, RF_UNSAFE_CACHE,
+					 reply->result == RF_FENCE_BUSY ? reply->text : ""))
+		rf_volume_can(m);
+	if (reply->id)
+		rf_member_event(m->member, &e);
+}
+
 /* ---- the daemon: the beginning ---- */
 
 static int start_one(struct daemon *d, uint32_t i, const struct rf_fencer_ops *from)
@@ -91,15 +141,12 @@ static int start_one(struct daemon *d, uint32_t i, const struct rf_fencer_ops *f
 
 	ops.owner = d;
 	d->managed[i].unfit = true;
-	if (!rf_fencer_needed(&d->config.volume[i]))
-		return rf_fencer_nothing(&d->managed[i].fencer, i, &ops)
-			       ? rf_give_up(RF_EXIT_AGAIN, "out of memory")
-			       : RF_EXIT_YES;
 	if (kept && kept->fd >= 0)
 		return rf_fencer_resume(&d->managed[i].fencer, kept, i, &ops)
 			       ? rf_give_up(RF_EXIT_AGAIN, "out of memory")
 			       : RF_EXIT_YES;
 	rf_fencer_args(&a, d, i, !rf_restart_was_open(d, i));
+	rf_fencer_add_cache_args(&a, d, i);
 	rc = rf_fencer_start(&d->managed[i].fencer, a.argv, i, &ops, err, sizeof(err));
 	if (rc)
 		return rf_give_up_on(rc, err);
@@ -110,20 +157,19 @@ static int start_one(struct daemon *d, uint32_t i, const struct rf_fencer_ops *f
 int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 {
 	int code = RF_EXIT_YES;
-	bool any = false;
 
 	d->fencers = calloc(1, sizeof(*d->fencers));
 	if (!d->fencers)
 		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
 	d->fencers->daemon = d;
 	d->fencers->helper.fd = -1;
-	for (uint32_t i = 0; i < d->config.volumes; i++)
-		any |= rf_fencer_needed(&d->config.volume[i]);
-	if (any && rf_helper_start(&d->fencers->helper, "ringfence-start", help, d) != 0)
+	if (rf_helper_start(&d->fencers->helper, "ringfence-start", help, d) != 0)
 		return rf_give_up(RF_EXIT_AGAIN,
 				  "the helper that starts fencers cannot be forked");
 	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
 		code = start_one(d, i, ops);
+	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
+		reset_cache_state(d, i);
 	return code;
 }
 
@@ -200,6 +246,7 @@ static void adopt(struct rf_fencers *f, const struct started *b, int fd[PASSED])
 	f->volume[b->volume].started_ns = rf_loop_clock_ns();
 	rf_fencer_adopt(d->managed[b->volume].fencer, fd[0], fd[1]);
 	fd[0] = fd[1] = -1;
+	reset_cache_state(d, b->volume);
 	rf_log(RF_LOG_WARNING, "fencer volume=%s: was started again", name);
 }
 

@@ -23,5 +23,9 @@ int rf_fencers_start(struct daemon *daemon, const struct rf_fencer_ops *ops);
 void rf_fencers_attach(struct daemon *daemon); /* the loop looks after them */
 void rf_fencers_died(struct daemon *daemon, uint32_t volume);
 void rf_fencers_stop(struct daemon *daemon);
+/* Send RF_FENCE_FLUSH to the fencer of a volume. Returns 0 or -errno. */
+int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request);
+/* Pass the reply to the core, and set or clear the fault for a mounted file system. */
+void rf_fencers_flushed(struct daemon *d, uint32_t volume, const struct rf_fence_reply *reply);
 
 #endif

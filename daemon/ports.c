@@ -20,6 +20,7 @@
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
 #include "events.h"
+#include "fencers.h"
 #include "ports.h"
 #include "restored.h"
 
@@ -64,6 +65,8 @@ static int port_fence(void *world, uint32_t verb, const struct rf_effect *e)
 		return 0;
 	if (volume == UINT32_MAX)
 		return -ENOENT;
+	if (verb == RF_FENCE_FLUSH)
+		return rf_fencers_flush(d, volume, &r);
 	if (verb != RF_FENCE_REVOKE && rf_restored(d))
 		return 0;
 	rf_metrics_asked(&d->metrics->volume[volume], verb, r.epoch, r.deadline_ns);

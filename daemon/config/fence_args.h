@@ -9,7 +9,7 @@
  * said to all of them or by who starts one. */
 #define RF_FENCE_ARGS_MAX                                                                      \
 	(RF_CONFIG_SETTINGS_MAX + RF_CONFIG_FENCES_MAX * (RF_DEVICES_MAX + RF_DISKS_MAX + 8) + \
-	 4)
+	 RF_DEVICES_MAX + 4)
 
 struct rf_fence_args {
 	char text[RF_FENCE_ARGS_MAX][RF_CONFIG_PATH_BYTES + 16];

@@ -75,7 +75,7 @@ void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct vol
 	rf_assert(kind == RF_DO_REVOKE || (rf_owning(v) && v->my_epoch));
 	rf_assert((kind == RF_DO_GRANT) == (deadline_ns > c->now));
 	*rf_emit(c, kind) = (struct rf_effect){
-		.kind = kind, .fence = {v->number, v->my_epoch, life, deadline_ns}};
+		.kind = kind, .fence = {v->number, v->my_epoch, {life}, deadline_ns}};
 }
 
 void rf_emit_hook(struct rf_core *c, struct volume *v, enum rf_hook hook)
@@ -196,6 +196,9 @@ static void fence_event(struct rf_core *c, struct volume *v, const struct rf_eve
 		if (v->exclude.evicting && e->fence.epoch == v->my_epoch)
 			rf_exclusion_evicted(c, v, e->fence.result);
 		break;
+	case RF_FENCE_FLUSH:
+		rf_cache_flushed(c, v, e->fence.result);
+		break;
 	case RF_FENCE_REVOKE:
 		if (c->join.stage == JOIN_REVOKE && e->fence.epoch == 0)
 			rf_join_revoked(c, v->number, e->fence.result);
@@ -254,6 +257,7 @@ static void note(struct rf_core *c, const struct rf_event *e)
 			rf_assert(e->can.fenced <= RF_FENCED_LAST);
 			v->fenced = e->can.fenced;
 			v->held_s = e->can.held_s;
+			v->has_cache = e->can.has_cache;
 			rf_lease_fence_said(c, v);
 		}
 		break;
@@ -287,6 +291,7 @@ static void advance_volume(struct rf_core *c, struct volume *v)
 	rf_exclusion_advance(c, v);
 	rf_lease_advance(c, v);
 	rf_commit_advance(c, v);
+	rf_cache_advance(c, v);
 	rf_leadership_advance(c, v);
 	rf_leader_say(c, v);
 }

@@ -139,6 +139,7 @@ struct rf_event {
 			bool fails;      /* its fence or its device does: told to the others */
 			uint32_t fenced; /* RF_FENCED_*: told to the others */
 			uint16_t held_s; /* rule HELD; told to the others */
+			bool has_cache;  /* the data can pass this host's page cache */
 		} can;
 	};
 };
@@ -155,7 +156,8 @@ enum rf_effect_kind {
 	RF_DO_HOOK,       /* run the user's hooks of one kind; RF_EV_HOOK */
 	RF_DO_SEND,       /* datagram */
 	RF_DO_WILL,       /* datagram to everybody, for when this process has died */
-	RF_DO_SAY,        /* one decision, for log, events and tests */
+	RF_DO_FLUSH, /* fence: flush the page cache; RF_EV_FENCE unless it has a deadline */
+	RF_DO_SAY,   /* one decision, for log, events and tests */
 	RF_DO_LAST = RF_DO_SAY,
 };
 
@@ -188,8 +190,12 @@ struct rf_effect {
 		} io;
 		struct {
 			uint32_t volume;
-			uint64_t epoch, incarnation, deadline_ns;
-		} fence; /* REVOKE, EVICT, GRANT: as in ringfence/fence.h */
+			uint64_t epoch;
+			union {
+				uint64_t incarnation, flags, grace_ns;
+			};
+			uint64_t deadline_ns;
+		} fence; /* REVOKE, EVICT, GRANT, FLUSH: as in ringfence/fence.h */
 		struct {
 			uint32_t volume;
 			uint64_t epoch;

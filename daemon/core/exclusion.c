@@ -267,7 +267,7 @@ static void evict(struct rf_core *c, struct volume *v)
 	    c->now < v->exclude.evict_retry_ns)
 		return;
 	/* the target checks the epoch sector itself */
-	if (!rf_push_settled(c, &v->sector))
+	if (!rf_push_settled(c, &v->sector) || !rf_cache_is_flushed(v))
 		return;
 	v->exclude.evicting = true;
 	rf_emit_fence(c, RF_DO_EVICT, v, 0);

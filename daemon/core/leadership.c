@@ -204,16 +204,28 @@ void rf_leadership_revoked(struct rf_core *c, struct volume *v, uint64_t epoch, 
 	if (v->role != RF_ROLE_CLOSING || epoch != v->my_epoch || k->drained)
 		return;
 	k->revoking = false;
-	if (result == RF_FENCE_OK || result == RF_FENCE_STALE) {
-		k->drained = true;
-		c->health &= ~RF_HEALTH_UNDRAINED;
+	k->drained = result == RF_FENCE_OK || result == RF_FENCE_STALE;
+	if (k->drained)
 		rf_emit_say(c, v, RF_SAY_DRAINED, c->me, epoch, c->now - k->since_ns, 0);
+	else
+		k->retry_ns = c->now + c->hb_ns;
+	rf_leadership_report_drain(c, v, k->drained);
+}
+
+/* Publish whether the last revoke or flush has left writes of the epoch behind. */
+void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_drained)
+{
+	struct closing *k = &v->closing;
+
+	if (is_drained) {
+		if (k->drained)
+			c->health &= ~RF_HEALTH_UNDRAINED;
 		return;
 	}
-	k->retry_ns = c->now + c->hb_ns;
 	c->health |= RF_HEALTH_UNDRAINED;
 	if (!k->undrained_said)
-		rf_emit_say(c, v, RF_SAY_UNDRAINED, c->me, epoch, c->now - k->since_ns, 0);
+		rf_emit_say(c, v, RF_SAY_UNDRAINED, c->me, v->my_epoch, c->now - k->since_ns,
+			    0);
 	k->undrained_said = true;
 }
 
@@ -276,7 +288,7 @@ static void close_slot(struct rf_core *c, struct volume *v)
 	struct closing *k = &v->closing;
 
 	/* CLOSED only when drained and all work under it is gone */
-	if (RF_RULE(DRAIN, !k->drained) || !k->quiet || k->hooks)
+	if (RF_RULE(DRAIN, !k->drained) || !k->quiet || k->hooks || !rf_cache_is_flushed(v))
 		return;
 	k->by_epoch = ended_by(v, k->cause);
 	if (v->slot_open) {

@@ -16,6 +16,12 @@ bool rf_renewing(const struct volume *v)
 	return renewing;
 }
 
+/* After a restart of the daemon, the slot names the fence until the fencer has reported. */
+bool rf_lease_is_unenforced(const struct volume *v)
+{
+	return (v->fenced ? v->fenced : v->lease.fenced) == RF_FENCED_EXPIRY;
+}
+
 /* The first grant is a renewal too; the slot says OPEN before the gate opens. */
 void rf_lease_open(struct rf_core *c, struct volume *v)
 {
@@ -39,7 +45,7 @@ static void grant(struct rf_core *c, struct volume *v)
 	struct lease *l = &v->lease;
 
 	if (l->granting || (l->sent_ns >= l->deadline_ns && !l->again) ||
-	    l->deadline_ns <= c->now)
+	    l->deadline_ns <= c->now || !rf_cache_is_flushed(v))
 		return;
 	/* a fence without deadlines is told once (who aborts needs no lease), and once more
 	 * when it was away: what it was told it has forgotten */
@@ -72,6 +78,7 @@ static void extend(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 		rf_say_own(c, v, RF_SAY_MARGIN, c->lease_ns - (c->now - begun_ns), c->lease_ns);
 	l->deadline_ns = deadline;
 	l->held_said = false;
+	rf_cache_set_deadline(c, v);
 	grant(c, v);
 }
 
@@ -164,6 +171,8 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 	if (!l->opened) {
 		if (c->now - v->mark_ns >= 2 * c->lease_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
+		else
+			grant(c, v); /* it may have waited for the flush */
 		return;
 	}
 	if (c->now < l->deadline_ns) {

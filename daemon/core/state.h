@@ -124,6 +124,13 @@ struct closing {
 	uint64_t by_epoch; /* superseded by, 0 = clean */
 };
 
+/* The last flush of the page cache that was requested (cache.c). */
+struct flush {
+	uint64_t epoch, retry_ns;
+	enum rf_role role;
+	bool is_pending, is_done;
+};
+
 /* The newest that a disk has shown of the ballots of a volume (rollback.c). */
 struct shown {
 	uint64_t mine;             /* sequence of my ballot */
@@ -189,6 +196,8 @@ struct volume {
 	struct excluding exclude;
 	struct lease lease;
 	struct closing closing;
+	bool has_cache; /* the data can pass this host's page cache */
+	struct flush flush;
 	struct commit commit;
 	uint8_t *payload; /* of the committed state, room for rf_geo_payload_bytes */
 	uint8_t *half;    /* record and payload being written, for either half */
@@ -424,7 +433,14 @@ void rf_ballot_done(struct rf_core *c, struct volume *v, const struct op *op,
 		    const uint8_t *region);
 void rf_ballot_advance(struct rf_core *c, struct volume *v);
 
+/* ---- cache.c ---- */
+bool rf_cache_is_flushed(const struct volume *v); /* as far as the current role needs it */
+void rf_cache_advance(struct rf_core *c, struct volume *v);
+void rf_cache_flushed(struct rf_core *c, struct volume *v, uint32_t result);
+void rf_cache_set_deadline(struct rf_core *c, const struct volume *v);
+
 /* ---- lease.c ---- */
+bool rf_lease_is_unenforced(const struct volume *v); /* no fence stops a late write */
 bool rf_renewing(const struct volume *v);            /* my slot says OPEN and renewals run */
 static inline bool rf_owning(const struct volume *v) /* the epoch is mine, and not lost */
 {
@@ -449,6 +465,7 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 bool rf_leadership_voluntary(enum rf_cause cause);
 void rf_leadership_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
 			   uint32_t result);
+void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_drained);
 void rf_leadership_advance(struct rf_core *c, struct volume *v);
 /* What made this node's leaderships fail may be over: it need not wait any more. */
 void rf_leadership_retry(struct volume *v);

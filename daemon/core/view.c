@@ -31,7 +31,8 @@ static bool undrained(const struct volume *v)
 {
 	const struct closing *k = &v->closing;
 
-	return v->role == RF_ROLE_CLOSING && !k->drained && k->quiet && !k->hooks &&
+	return v->role == RF_ROLE_CLOSING && k->quiet && !k->hooks &&
+	       (!k->drained || (!rf_cache_is_flushed(v) && k->undrained_said)) &&
 	       (k->cancelled || !k->worked);
 }
 
@@ -51,7 +52,8 @@ static bool unwritten(const struct volume *v)
 {
 	const struct closing *k = &v->closing;
 
-	return v->role == RF_ROLE_CLOSING && k->drained && k->quiet && !k->hooks;
+	return v->role == RF_ROLE_CLOSING && k->drained && k->quiet && !k->hooks &&
+	       rf_cache_is_flushed(v);
 }
 
 void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_volume *out)

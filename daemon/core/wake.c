@@ -22,7 +22,8 @@ static void wake_volume(const struct rf_core *c, const struct volume *v, uint64_
 				  v->exclude.evict_retry_ns, v->mark_ns + 2 * c->lease_ns,
 				  /* leading, closing */
 				  v->lease.deadline_ns, v->lease.deadline_ns + c->hold_ns,
-				  v->closing.retry_ns, v->closing.since_ns + c->grace_ns};
+				  v->flush.retry_ns, v->closing.retry_ns,
+				  v->closing.since_ns + c->grace_ns};
 
 	for (uint32_t i = 0; i < sizeof(times) / sizeof(times[0]); i++)
 		sooner(c, at, times[i]);

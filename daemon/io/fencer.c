@@ -18,6 +18,9 @@
 
 #define ASKED_MAX 16u
 #define STOP_MS 4000
+/* Marks the saved HELLO of a fencer that knows RF_FENCE_FLUSH. A HELLO does not use the field
+ * `refused`, and the layout of the saved state cannot change. */
+#define KEPT_CAN_FLUSH 1u
 
 struct asked {
 	uint64_t id; /* 0 = free */
@@ -36,8 +39,7 @@ struct rf_fencer {
 	pid_t pid; /* a child; 0 = adopted, */
 	int pidfd; /* then this is it */
 	int fd;
-	bool nothing; /* there is no process: nothing to enforce, and nothing to wait for */
-	bool greeted;
+	bool is_outdated;            /* started by a release that has no RF_FENCE_FLUSH */
 	struct rf_fencer_kept *kept; /* or NULL */
 };
 
@@ -94,22 +96,6 @@ int rf_fencer_start(struct rf_fencer **fencer, char *const *argv, uint32_t volum
 	return 0;
 }
 
-int rf_fencer_nothing(struct rf_fencer **fencer, uint32_t volume,
-		      const struct rf_fencer_ops *ops)
-{
-	struct rf_fencer *f = calloc(1, sizeof(*f));
-
-	if (!f)
-		return -ENOMEM;
-	f->ops = *ops;
-	f->volume = volume;
-	f->fd = f->pidfd = -1;
-	f->next_id = RF_FENCE_SHUT_ID + 1;
-	f->nothing = true;
-	*fencer = f;
-	return 0;
-}
-
 int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_kept *kept, uint32_t volume,
 		     const struct rf_fencer_ops *ops)
 {
@@ -122,10 +108,21 @@ int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_kept *kept, uin
 				.fd = kept->fd,
 				.pidfd = kept->pidfd,
 				.kept = kept,
+				.is_outdated = !rf_fencer_kept_can_flush(kept),
 				/* above all that it may still answer */
 				.next_id = rf_loop_clock_ns()};
 	*fencer = f;
 	return 0;
+}
+
+bool rf_fencer_kept_can_flush(const struct rf_fencer_kept *kept)
+{
+	return kept->hello.refused == KEPT_CAN_FLUSH;
+}
+
+bool rf_fencer_can_flush(const struct rf_fencer *f)
+{
+	return !f->is_outdated;
 }
 
 void rf_fencer_keep(struct rf_fencer *f, struct rf_fencer_kept *kept)
@@ -164,34 +161,6 @@ static void fail(struct rf_fencer *f, struct asked *a, int error, const char *te
 	f->ops.answer(f->ops.owner, f->volume, &r);
 }
 
-/* What the driver `none` says (fence/none.c): advisory, nothing older can be evicted. */
-static void answer_nothing(struct rf_timer *t, uint64_t now_ns)
-{
-	struct rf_fencer *f = t->owner;
-
-	(void)now_ns;
-	if (!f->greeted)
-		f->ops.can(f->ops.owner, f->volume, &(struct rf_fence_reply){.driver = "none"});
-	f->greeted = true;
-	for (uint32_t i = 0; i < ASKED_MAX; i++) {
-		struct asked *a = &f->asked[i];
-		struct rf_fence_reply r = {.magic = RF_FENCE_MAGIC,
-					   .verb = a->verb,
-					   .id = a->id,
-					   .epoch = a->epoch,
-					   .driver = "none",
-					   .text = "nothing is enforced"};
-
-		if (!a->id)
-			continue;
-		if (a->verb == RF_FENCE_EVICT)
-			r.result = RF_FENCE_UNSUPPORTED;
-		a->id = 0;
-		f->ops.answer(f->ops.owner, f->volume, &r);
-	}
-	arm(f);
-}
-
 static void expire(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_fencer *f = t->owner;
@@ -208,7 +177,7 @@ int rf_fencer_ask(struct rf_fencer *f, const struct rf_fence_request *request,
 	struct rf_fence_request r = *request;
 	struct asked *a = NULL;
 
-	if (f->fd < 0 && !f->nothing)
+	if (f->fd < 0)
 		return -EPIPE;
 	for (uint32_t i = 0; i < ASKED_MAX && !a; i++)
 		if (!f->asked[i].id)
@@ -217,9 +186,7 @@ int rf_fencer_ask(struct rf_fencer *f, const struct rf_fence_request *request,
 		return -EAGAIN;
 	r.magic = RF_FENCE_MAGIC;
 	r.id = f->next_id++;
-	if (f->nothing)
-		limit_ns = 0; /* answered from the loop, as by a process: never while asked */
-	else if (send(f->fd, &r, sizeof(r), MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof(r))
+	if (send(f->fd, &r, sizeof(r), MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof(r))
 		return errno == EAGAIN ? -EAGAIN : -EPIPE;
 	*a = (struct asked){.id = r.id,
 			    .until_ns = rf_loop_clock_ns() + limit_ns,
@@ -248,6 +215,7 @@ static void take(struct rf_fencer *f, struct rf_fence_reply *r)
 	r->text[sizeof(r->text) - 1] = 0;
 	rf_shown(r->text); /* a server or an array may have said it */
 	if (r->verb == 0 && r->id == RF_FENCE_HELLO_ID) {
+		r->refused = f->is_outdated ? 0 : KEPT_CAN_FLUSH;
 		if (f->kept)
 			f->kept->hello = *r;
 		if (r->result == RF_FENCE_OK || r->result == RF_FENCE_BUSY)
@@ -267,7 +235,7 @@ static void take(struct rf_fencer *f, struct rf_fence_reply *r)
 			expected = true;
 		}
 	/* late: only "drained" still means something */
-	if (expected || r->verb == 0 ||
+	if (expected || r->verb == 0 || (r->verb == RF_FENCE_FLUSH && !r->id) ||
 	    (r->verb == RF_FENCE_REVOKE && r->result == RF_FENCE_OK))
 		f->ops.answer(f->ops.owner, f->volume, r);
 }
@@ -308,11 +276,8 @@ void rf_fencer_attach(struct rf_fencer *f, struct rf_loop *loop)
 {
 	f->loop = loop;
 	f->op = (struct rf_op){.done = readable, .owner = f};
-	f->timer = (struct rf_timer){.fire = f->nothing ? answer_nothing : expire, .owner = f};
-	if (f->nothing)
-		rf_loop_timer(loop, &f->timer, rf_loop_clock_ns());
-	else
-		rf_loop_poll(loop, &f->op, f->fd);
+	f->timer = (struct rf_timer){.fire = expire, .owner = f};
+	rf_loop_poll(loop, &f->op, f->fd);
 	if (f->kept && f->kept->hello.magic)
 		take(f, &f->kept->hello);
 }
@@ -331,6 +296,7 @@ void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 		close(f->pidfd);
 	f->pidfd = pidfd;
 	f->fd = fd;
+	f->is_outdated = false;
 	fcntl(fd, F_SETFL, O_NONBLOCK);
 	rf_fencer_keep(f, f->kept);
 	rf_loop_poll(f->loop, &f->op, fd);
@@ -355,10 +321,6 @@ void rf_fencer_stop(struct rf_fencer *f)
 	rf_fencer_dismiss(f);
 	if (f->fd >= 0)
 		close(f->fd);
-	if (f->nothing) {
-		free(f);
-		return;
-	}
 	for (int ms = 0; ms < STOP_MS && !gone(f); ms += 10)
 		poll(NULL, 0, 10);
 	if (!gone(f) && f->pid) {

@@ -39,6 +39,10 @@ struct rf_fencer_kept {
 	struct rf_fence_reply hello; /* the last; magic 0 = none */
 };
 
+/* Return false for a fencer of an earlier release, which survived an upgrade of the daemon and
+ * must not get RF_FENCE_FLUSH. */
+bool rf_fencer_can_flush(const struct rf_fencer *fencer);
+bool rf_fencer_kept_can_flush(const struct rf_fencer_kept *kept);
 /* From now on `kept` is as the fencer is. */
 void rf_fencer_keep(struct rf_fencer *fencer, struct rf_fencer_kept *kept);
 /* One that an earlier daemon started; its last HELLO is told again. 0 or -ENOMEM. */
@@ -47,9 +51,6 @@ int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_kept *kept, uin
 /* argv: program, driver, KEY=VALUE…, NULL. volume: given back in ops. */
 int rf_fencer_start(struct rf_fencer **fencer, char *const *argv, uint32_t volume,
 		    const struct rf_fencer_ops *ops, char *err, size_t err_bytes);
-/* For a volume whose fence enforces nothing: answered here, without a process. */
-int rf_fencer_nothing(struct rf_fencer **fencer, uint32_t volume,
-		      const struct rf_fencer_ops *ops);
 /* As rf_fencer_start, but only the process: `theirs` becomes its descriptor 3. 0 or -errno. */
 int rf_fencer_spawn(char *const *argv, int theirs, pid_t *pid);
 /* In the place of one that died: its socket, and a pidfd of it. Takes both. */

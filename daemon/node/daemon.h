@@ -62,6 +62,7 @@ struct managed { /* a volume of the configuration */
 	char driver[16];
 	uint64_t refused;
 	bool fencer_hangs;
+	bool has_cache;   /* its fencer flushes the page cache of its devices */
 	bool target_side; /* what is in force refuses at the storage, or did while it lived */
 	bool unfit;       /* has not said yet, or denies, that it would grant a claim, */
 	char unfit_text[RF_FENCE_TEXT_BYTES];              /* and why; "" = not said */

@@ -33,3 +33,17 @@ void rf_fencer_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i,
 			rf_fence_arg(a, "first=1");
 	}
 }
+
+/* With the fence `target` the data goes to the NBD server, which has the only cache. */
+bool rf_fencer_has_cache(const struct rf_config_volume *v)
+{
+	return v->device[0] && !rf_config_fence(v, RF_FENCE_AT_TARGET);
+}
+
+void rf_fencer_add_cache_args(struct rf_fence_args *a, const struct daemon *d, uint32_t volume)
+{
+	const struct rf_config_volume *v = &d->config.volume[volume];
+
+	for (uint32_t i = 0; rf_fencer_has_cache(v) && i < v->devices; i++)
+		rf_fence_arg(a, "cache=%s", rf_config_device(&d->config, v, i));
+}

@@ -27,6 +27,7 @@ void rf_volume_can(struct managed *m)
 	e.can.can = m->can;
 	e.can.fenced = m->fenced;
 	e.can.held_s = m->held_s;
+	e.can.has_cache = m->has_cache;
 	e.can.fails = (m->unfit && m->unfit_text[0]) || m->device_missing[0] ||
 		      rf_unsafe_is_refused(m);
 	e.can.abstains = m->abstains || m->group.kept_by || m->unfit || e.can.fails;

@@ -63,6 +63,7 @@ static uint32_t verb_of(enum rf_effect_kind kind)
 {
 	return kind == RF_DO_REVOKE  ? RF_FENCE_REVOKE
 	       : kind == RF_DO_EVICT ? RF_FENCE_EVICT
+	       : kind == RF_DO_FLUSH ? RF_FENCE_FLUSH
 				     : RF_FENCE_GRANT;
 }
 
@@ -70,7 +71,7 @@ static uint32_t verb_of(enum rf_effect_kind kind)
 static bool unconditional(enum rf_effect_kind kind)
 {
 	return kind == RF_DO_REVOKE || kind == RF_DO_HALT || kind == RF_DO_IO ||
-	       kind == RF_DO_CANCEL || kind == RF_DO_SAY;
+	       kind == RF_DO_CANCEL || kind == RF_DO_FLUSH || kind == RF_DO_SAY;
 }
 
 static int apply(struct rf_node *n, const struct rf_effect *e)
@@ -81,6 +82,7 @@ static int apply(struct rf_node *n, const struct rf_effect *e)
 	case RF_DO_REVOKE:
 	case RF_DO_EVICT:
 	case RF_DO_GRANT:
+	case RF_DO_FLUSH:
 		return n->ports.fence(world, verb_of(e->kind), e);
 	case RF_DO_HALT:
 		n->ports.halt(world, e->halt.reason);
@@ -112,7 +114,8 @@ static void fail(struct rf_node *n, const struct rf_effect *e, const struct rf_e
 
 	/* A cancel that could not start is not quiet: the slot stays OPEN, peers wait. */
 	if (e->kind == RF_DO_SEND || e->kind == RF_DO_WILL || e->kind == RF_DO_SAY ||
-	    e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL)
+	    e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL ||
+	    (e->kind == RF_DO_FLUSH && e->fence.deadline_ns))
 		return;
 	rf_assert(n->failed_count < n->failed_max);
 	ev = &n->failed[n->failed_count++];

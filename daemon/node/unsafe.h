@@ -18,6 +18,7 @@ enum rf_unsafe_source {
 	RF_UNSAFE_CONFIG,   /* the combination of fences in the configuration */
 	RF_UNSAFE_DRIVER,   /* the fencer, with RF_FENCE_UNSAFE */
 	RF_UNSAFE_MISMATCH, /* the comparison with the leader's enforcement point */
+	RF_UNSAFE_CACHE,    /* the flush of the page cache, which found a mounted file system */
 	RF_UNSAFE_SOURCES
 };
 

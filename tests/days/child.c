@@ -142,7 +142,7 @@ static void serve_fence(struct machine *m, struct child *c, const struct rf_fenc
 	while (a < c->asked + 15 && a->id)
 		a++; /* the last one is forgotten: nobody waited so long */
 	*a = (struct asked){q->id, q->epoch, q->verb};
-	if (q->verb == RF_FENCE_STATUS)
+	if (q->verb == RF_FENCE_STATUS || q->verb == RF_FENCE_FLUSH)
 		answer(m, c, a, RF_FENCE_OK);
 	else if (fence_submit(world, m->host, q->verb, &e) < 0)
 		answer(m, c, a, RF_FENCE_FAILED);

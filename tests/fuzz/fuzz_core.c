@@ -141,6 +141,7 @@ static void keep(struct world *w, const struct rf_effect *e)
 		w->halted = true;
 		break;
 	case RF_DO_CANCEL:
+	case RF_DO_FLUSH:
 		break;
 	}
 }

@@ -85,7 +85,8 @@ static void give_up(struct world *w, struct host *h)
 	trace(w, "stand-in of n%u gives up", h->id);
 	net_will(w, h, RF_WILL_DIED);
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
-		struct rf_effect e = {.fence = {v, h->standin.life->volume[v].epoch}};
+		struct rf_effect e = {
+			.fence = {.volume = v, .epoch = h->standin.life->volume[v].epoch}};
 
 		if (h->standin.life->volume[v].open)
 			fence_submit(w, h, RF_FENCE_REVOKE, &e);

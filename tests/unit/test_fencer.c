@@ -186,31 +186,6 @@ static void it_says_what_it_can(void **state)
 	stop(&h);
 }
 
-/* Two hundred volumes without a fence are no two hundred processes. */
-static void nothing_to_enforce_needs_no_process(void **state)
-{
-	struct heard h = {.loop = io_loop()};
-	struct rf_fencer_ops ops = {
-		.owner = &h, .answer = answer, .can = can, .failed = failed, .died = died};
-
-	(void)state;
-	assert_int_equal(rf_fencer_nothing(&h.fencer, 5, &ops), 0);
-	rf_fencer_attach(h.fencer, h.loop);
-	assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
-	assert_true(io_run(h.loop, said_hello, &h, LIMIT_NS));
-	assert_int_equal(h.can, 0);
-	assert_int_equal(ask(&h, RF_FENCE_GRANT, 7, 10000), 0);
-	assert_int_equal(ask(&h, RF_FENCE_EVICT, 7, 10000), 0);
-	assert_int_equal(h.count, 0); /* who asks is not ready for an answer */
-	assert_true(answers(&h, 2));
-	assert_int_equal(h.reply[0].verb, RF_FENCE_GRANT);
-	assert_int_equal(h.reply[0].epoch, 7);
-	assert_int_equal(h.reply[0].result, RF_FENCE_OK);
-	assert_int_equal(h.reply[1].result, RF_FENCE_UNSUPPORTED);
-	assert_int_equal(h.cans, 1);
-	stop(&h);
-}
-
 static void it_is_asked_and_answers(void **state)
 {
 	struct heard h;
@@ -361,7 +336,6 @@ int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_says_what_it_can),
-		cmocka_unit_test(nothing_to_enforce_needs_no_process),
 		cmocka_unit_test(it_is_asked_and_answers),
 		cmocka_unit_test(an_answer_is_about_the_epoch_asked_for),
 		cmocka_unit_test(a_gate_that_shuts_by_itself_is_told),

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The host's page cache of a volume's devices must not outlive an epoch. The fencer flushes it
+ * once in each of three roles, and the role does not proceed until the flush has completed:
+ *
+ *   EXCLUDING  before the eviction, which lets this host write (rule CACHE_EVICT)
+ *   OPENING    before the first grant, when no older leader can write (rule CACHE_OPEN)
+ *   CLOSING    after all work has ended, before the slot is closed (rule CACHE_CLOSE)
+ *
+ * The first two flushes run while the node waits for a write to the quorum disks.
+ */
+#include "state.h"
+
+static bool needs_flush(const struct volume *v)
+{
+	switch (v->role) {
+	case RF_ROLE_EXCLUDING:
+		return RF_RULE(CACHE_EVICT, v->can & RF_FENCE_CAN_EVICT);
+	case RF_ROLE_OPENING:
+		return RF_RULE(CACHE_OPEN, !v->lease.opened);
+	case RF_ROLE_CLOSING:
+		return RF_RULE(CACHE_CLOSE, v->closing.worked);
+	default:
+		return false;
+	}
+}
+
+static bool is_current(const struct volume *v)
+{
+	return v->flush.epoch == v->my_epoch && v->flush.role == v->role;
+}
+
+bool rf_cache_is_flushed(const struct volume *v)
+{
+	return !v->has_cache || !needs_flush(v) || (is_current(v) && v->flush.is_done);
+}
+
+void rf_cache_advance(struct rf_core *c, struct volume *v)
+{
+	struct rf_effect *e;
+
+	if (rf_cache_is_flushed(v) || v->flush.is_pending ||
+	    (is_current(v) && c->now < v->flush.retry_ns))
+		return;
+	if (v->role == RF_ROLE_CLOSING && (!v->closing.quiet || v->closing.hooks))
+		return;
+	v->flush = (struct flush){.epoch = v->my_epoch, .role = v->role, .is_pending = true};
+	e = rf_emit(c, RF_DO_FLUSH);
+	e->fence.volume = v->number;
+	e->fence.epoch = v->my_epoch;
+	e->fence.flags = v->role == RF_ROLE_OPENING ? RF_FENCE_FLUSH_INVALIDATE : 0;
+}
+
+/* BUSY means that the flush is complete but a mounted file system keeps a cache of its own. The
+ * daemon reports that as a fault. In an area of an earlier release the node leads anyway. */
+void rf_cache_flushed(struct rf_core *c, struct volume *v, uint32_t result)
+{
+	if (!v->flush.is_pending)
+		return;
+	v->flush.is_pending = false;
+	if (!is_current(v))
+		return;
+	v->flush.is_done = result == RF_FENCE_OK || result == RF_FENCE_BUSY;
+	v->flush.retry_ns = c->now + c->hb_ns;
+	if (v->role == RF_ROLE_CLOSING) {
+		rf_leadership_report_drain(c, v, v->flush.is_done);
+	} else if (result == RF_FENCE_BUSY && c->super.compat & RF_COMPAT_STRICT) {
+		rf_say_own(c, v, RF_SAY_GATE_FAILED, RF_FENCE_FLUSH, result);
+		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
+	}
+}
+
+/*
+ * Rule CACHE_DEADLINE. Linux cannot discard a dirty page of a block device, and no fence would
+ * refuse it later. So the fencer writes the cache back when the lease expires, even if the
+ * daemon hangs by then.
+ */
+void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
+{
+	struct rf_effect *e;
+
+	if (!RF_RULE(CACHE_DEADLINE, v->has_cache && rf_lease_is_unenforced(v)))
+		return;
+	if (v->role == RF_ROLE_CLOSING && is_current(v))
+		return; /* the last flush has been requested */
+	e = rf_emit(c, RF_DO_FLUSH);
+	e->fence.volume = v->number;
+	e->fence.epoch = v->my_epoch;
+	e->fence.grace_ns = c->grace_ns;
+	e->fence.deadline_ns = v->lease.deadline_ns;
+}
