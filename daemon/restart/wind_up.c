@@ -15,6 +15,7 @@
 #include "daemon/hooks/hook_events.h"
 #include "daemon/hooks/hooks.h"
 #include "daemon/log/log.h"
+#include "daemon/node/fencer_args.h"
 #include "daemon/watchdog/device.h"
 #include "kept.h"
 
@@ -24,7 +25,7 @@ struct wind_up {
 	uint64_t began_ns; /* the id of its requests, too: no earlier one has it */
 	bool runner_died;
 	struct {
-		bool ends, drained, at_work;
+		bool ends, answered, drained, at_work;
 		bool cancelled, demoted; /* by the hook runner */
 	} volume[RF_CONFIG_VOLUMES_MAX];
 };
@@ -57,16 +58,35 @@ static void await_drain(struct wind_up *w, uint32_t i, uint32_t ms)
 	int32_t *fd = &w->kept->volume[i].fencer.fd;
 	struct rf_fence_reply r;
 
-	while (*fd >= 0 && rf_readable_by(*fd, w->began_ns + ms * RF_MS_NS)) {
+	while (*fd >= 0 && !w->volume[i].answered &&
+	       rf_readable_by(*fd, w->began_ns + ms * RF_MS_NS)) {
 		bool lives = rf_helper_asked(*fd, &r, sizeof(r));
 
 		if (lives && (r.verb != RF_FENCE_REVOKE || r.id != w->began_ns))
 			continue;
 		w->volume[i].drained =
 			lives && (r.result == RF_FENCE_OK || r.result == RF_FENCE_STALE);
-		close(*fd);
-		*fd = -1;
+		w->volume[i].answered = true;
 	}
+}
+
+/* Rule CACHE_CLOSE. Returns true if the page cache holds no dirty page of the volume. */
+static bool flush_cache(struct wind_up *w, uint32_t i, uint32_t ms)
+{
+	const struct rf_fencer_kept *f = &w->kept->volume[i].fencer;
+	const struct rf_fence_request q = {
+		.magic = RF_FENCE_MAGIC, .verb = RF_FENCE_FLUSH, .id = w->began_ns};
+	uint64_t until_ns = rf_boot_ns() + ms * RF_MS_NS;
+	struct rf_fence_reply r;
+
+	if (!rf_fencer_has_cache(&w->daemon->config.volume[i]) || !rf_fencer_kept_can_flush(f))
+		return true;
+	if (f->fd < 0 || !rf_helper_ask(&(struct rf_helper){.fd = f->fd}, &q, sizeof(q)))
+		return false;
+	while (rf_readable_by(f->fd, until_ns) && rf_helper_asked(f->fd, &r, sizeof(r)))
+		if (r.verb == RF_FENCE_FLUSH && r.id == q.id)
+			return r.result != RF_FENCE_FAILED;
+	return false;
 }
 
 void rf_wind_up_watchdog(struct rf_restart *r)
@@ -188,8 +208,14 @@ static void judge(struct wind_up *w, uint32_t i, enum rf_cause cause)
 {
 	struct rf_life_volume *l = rf_kept_leadership(w->kept, i);
 	const char *name = w->daemon->config.volume[i].name;
+	uint32_t lease_ms = w->daemon->managed[i].member->area.super.timing.lease_ms;
+	int32_t *fencer = &w->kept->volume[i].fencer.fd;
 
-	await_drain(w, i, w->daemon->managed[i].member->area.super.timing.lease_ms);
+	await_drain(w, i, lease_ms);
+	w->volume[i].drained = w->volume[i].drained && flush_cache(w, i, lease_ms);
+	if (*fencer >= 0)
+		close(*fencer);
+	*fencer = -1;
 	l->open = !w->volume[i].drained || !w->volume[i].demoted || w->volume[i].at_work;
 	if (l->open)
 		rf_log(RF_LOG_ERR,
