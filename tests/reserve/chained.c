@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "fence/cache/flusher.h"
 #include "fence/chain/chain.h"
 #include "fence/chain/method.h"
 #include "fence/driver.h"
@@ -231,4 +232,11 @@ void chain_begin(struct host *h)
 	c.host = h;
 	if (h)
 		fiber_start(&c.fiber, h, be_chain, NULL);
+}
+
+/* The model has no page cache, so every request is for the drivers. */
+bool rf_flusher_take(const struct rf_fence_request *request)
+{
+	(void)request;
+	return false;
 }
