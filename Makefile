@@ -131,12 +131,17 @@ $(B)/obj/tests/unit/%.o $(B)/obj/tests/nbd/%.o: RF_PKGS += cmocka
 .SUFFIXES:
 .PHONY: all help check check-fast check-unit check-install lint install clean dist tests
 
-# ---- on a fresh machine, `make demo` and `make check` fetch what they need ----
+# ---- on a fresh machine, these goals install the package groups of tools/bootstrap ----
 
-ifneq ($(filter demo demo-db check,$(MAKECMDGOALS)),)
+rf_packages_demo := demo
+rf_packages_demo-db := services
+rf_packages_check := all
+rf_package_groups := $(strip $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal))))
+
+ifneq ($(rf_package_groups),)
 ifeq ($(findstring n,$(firstword -$(MAKEFLAGS)))$(RF_BOOTSTRAPPED),)
 ifneq ($(wildcard tools/bootstrap),)
-$(shell tools/bootstrap $(if $(filter check,$(MAKECMDGOALS)),,demo) >&2)
+$(shell tools/bootstrap $(rf_package_groups) >&2)
 ifneq ($(.SHELLSTATUS),0)
 $(warning packages are missing (listed above): going on)
 endif

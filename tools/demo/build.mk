@@ -6,5 +6,6 @@ demo:
 	+@$(rf_make) all
 	@tools/demo/demo
 
-demo-db: all
+demo-db:
+	+@$(rf_make) all
 	@tools/demo/demo-db
