@@ -3,6 +3,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +16,8 @@
 #include "daemon/format/utf8.h"
 #include "journal.h"
 #include "log.h"
+
+#define DIRECT_WRITE_TIMEOUT_MS 1000
 
 enum form {
 	STAMPED, /* time and level in words */
@@ -28,9 +33,13 @@ static struct {
 	rf_log_writer start;
 	void *arg;
 	bool writing;
-	size_t head, tail; /* ever growing; used = head - tail */
-	size_t piece;      /* bytes given to start() */
-	uint64_t lost, said;
+	size_t head, tail;     /* ever growing; used = head - tail */
+	size_t piece;          /* bytes given to start() */
+	bool is_failing;       /* the last write failed */
+	uint64_t lost;         /* lines that were dropped */
+	uint64_t reported;     /* of those, the number that a "lines lost" notice has covered */
+	uint64_t notice_lines; /* the number in the notice that is in the ring, 0 = no notice */
+	size_t notice_end;     /* the value of head behind that notice */
 	char *ring;
 	size_t room;                       /* a power of two */
 	char entry[4 * RF_LOG_LINE_BYTES]; /* being sent */
@@ -77,11 +86,25 @@ static int standard(enum form *form)
 	return fd >= 0 ? fd : STDERR_FILENO;
 }
 
+/* Opens /dev/null on each closed standard descriptor. Otherwise the next file that the process
+ * opens, possibly a disk, would get that number and receive the log. */
+static void reserve_standard_descriptors(void)
+{
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
+			return;
+}
+
 int rf_log_open(const char *path, enum rf_log_level level)
 {
 	enum form form = STAMPED;
-	int fd = *path ? rf_log_file(path) : standard(&form);
+	int fd;
 
+	reserve_standard_descriptors();
+	/* A log that cannot be written must fail with EPIPE or EFBIG, not kill the process. */
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN);
+	fd = *path ? rf_log_file(path) : standard(&form);
 	if (fd < 0)
 		return fd;
 	if (out.fd > STDERR_FILENO)
@@ -226,9 +249,27 @@ static uint64_t lines_in(size_t from, size_t n)
 	return lines;
 }
 
-/* The journal takes no entries any more: they go on as lines to standard error, which
- * may still reach it. Another piece is lost. */
-static void failed(void)
+/* Removes bytes from the ring. Returns true if they include the end of the notice. */
+static bool consume(size_t bytes)
+{
+	bool ends_notice = out.notice_lines && out.notice_end - out.tail <= bytes;
+
+	out.tail += bytes;
+	return ends_notice;
+}
+
+static void handle_written(size_t bytes)
+{
+	out.is_failing = false;
+	if (!consume(bytes))
+		return;
+	out.reported += out.notice_lines;
+	out.notice_lines = 0;
+}
+
+/* Drops the piece that could not be written and counts its lines. If the journal socket failed,
+ * keeps the piece and switches to standard error, which may still reach the journal. */
+static void handle_write_error(void)
 {
 	if (out.form == ENTRIES) {
 		close(out.fd);
@@ -236,15 +277,32 @@ static void failed(void)
 		out.form = LEVELS;
 		return;
 	}
+	out.is_failing = true;
 	out.lost += lines_in(out.tail, out.piece);
-	out.tail += out.piece;
+	if (!consume(out.piece))
+		return;
+	out.lost--; /* the notice is repeated later, so it is not a lost line */
+	out.notice_lines = 0;
+}
+
+/* Waits for a reader that has stalled, but only once. Returns false on timeout. */
+static bool wait_until_writable(void)
+{
+	struct pollfd p = {.fd = out.fd, .events = POLLOUT};
+
+	return poll(&p, 1, 0) != 0 ||
+	       (!out.is_failing && poll(&p, 1, DIRECT_WRITE_TIMEOUT_MS) != 0);
 }
 
 static bool write_all(const char *data, size_t len)
 {
 	while (len) {
-		ssize_t n = write(out.fd, data, len);
+		ssize_t n;
 
+		if (!wait_until_writable())
+			return false;
+		/* A pipe that is writable accepts PIPE_BUF bytes without blocking. */
+		n = write(out.fd, data, len < PIPE_BUF ? len : PIPE_BUF);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0)
@@ -263,9 +321,9 @@ static void flush(void)
 		const char *data = next_piece(&bytes);
 
 		if (write_all(data, bytes))
-			out.tail += out.piece;
+			handle_written(out.piece);
 		else
-			failed();
+			handle_write_error();
 	}
 }
 
@@ -276,8 +334,6 @@ static void emit(const char *line, size_t len)
 		return;
 	}
 	ring_put(line, len);
-	if (!out.start)
-		flush();
 }
 
 /* ---- lines ---- */
@@ -332,17 +388,22 @@ static void say_line(enum rf_log_level level, const char *text, size_t len)
 	emit(line, n + len + 1);
 }
 
-/* Said only when there is room, so that saying it does not lose lines again. */
-static void say_lost(void)
+/*
+ * Logs the number of lost lines. The notice waits until a write has succeeded again. Otherwise
+ * each failed notice would cause the next one, and the event loop would spin.
+ */
+static void report_lost_lines(void)
 {
 	char text[64];
 	int n;
 
-	if (out.lost == out.said || out.room - used() < RF_LOG_LINE_BYTES)
+	if (out.lost == out.reported || out.is_failing || out.notice_lines ||
+	    out.room - used() < RF_LOG_LINE_BYTES)
 		return;
-	n = snprintf(text, sizeof(text), "log: %" PRIu64 " lines lost", out.lost - out.said);
-	out.said = out.lost;
+	out.notice_lines = out.lost - out.reported;
+	n = snprintf(text, sizeof(text), "log: %" PRIu64 " lines lost", out.notice_lines);
 	say_line(RF_LOG_WARNING, text, (size_t)n);
+	out.notice_end = out.head;
 }
 
 void rf_vlog(enum rf_log_level level, const char *format, va_list ap)
@@ -355,10 +416,13 @@ void rf_vlog(enum rf_log_level level, const char *format, va_list ap)
 	n = vsnprintf(text, sizeof(text), format, ap);
 	if (n < 0)
 		return;
-	say_lost();
+	report_lost_lines();
 	flatten(text);
 	say_line(level, text, (size_t)n < sizeof(text) ? (size_t)n : sizeof(text) - 1);
-	pump();
+	if (out.start)
+		pump();
+	else
+		flush();
 }
 
 void rf_log(enum rf_log_level level, const char *format, ...)
@@ -383,7 +447,8 @@ void rf_log_async(rf_log_writer start, void *arg)
 	/* The loop has ended: what it did not write is written now. */
 	out.writing = false;
 	flush();
-	say_lost();
+	report_lost_lines();
+	flush();
 }
 
 void rf_log_written(ssize_t result)
@@ -394,12 +459,12 @@ void rf_log_written(ssize_t result)
 	if (result == -EAGAIN || result == -EINTR)
 		result = 0;
 	if (result < 0)
-		failed();
-	else if (out.form == ENTRIES)
-		out.tail += result ? out.piece : 0;
-	else
-		out.tail += (size_t)result > out.piece ? out.piece : (size_t)result;
-	say_lost();
+		handle_write_error();
+	else if (result > 0)
+		handle_written(out.form == ENTRIES || (size_t)result > out.piece
+				       ? out.piece
+				       : (size_t)result);
+	report_lost_lines();
 	if (result != 0)
 		pump();
 }

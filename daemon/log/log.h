@@ -4,8 +4,9 @@
  *
  * It never blocks the loop. Lines go into a ring; whoever owns the loop writes
  * it out (rf_log_start gives it one piece at a time and waits for
- * rf_log_written). A line that finds no room is counted, and the count is said
- * once there is room again. Before rf_log_async() lines are written directly.
+ * rf_log_written). A line that does not fit or cannot be written is dropped and
+ * counted. The count is logged after the next successful write. Before rf_log_async() lines
+ * are written directly.
  */
 #ifndef RF_LOG_LOG_H
 #define RF_LOG_LOG_H

@@ -173,6 +173,43 @@ static void a_failed_write_is_counted(void **state)
 	assert_null(strstr(content, "gone"));
 }
 
+/* Fails each write that the log starts. Returns their number, or 100 if they never end. */
+static unsigned fail_all_writes(int error)
+{
+	unsigned writes = 0;
+
+	for (; pending.len && writes < 100; writes++) {
+		pending.len = 0;
+		rf_log_written(-error);
+	}
+	return writes;
+}
+
+static void a_failing_log_is_written_once_per_line(void **state)
+{
+	static const int errors[] = {ENOSPC, EIO, EPIPE, EFBIG, EBADF, EDQUOT, EAGAIN};
+	uint64_t before = rf_log_lost();
+
+	(void)state;
+	rf_log_async(start, NULL);
+	for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
+		rf_log(RF_LOG_INFO, "error=%d", errors[i]);
+		assert_int_equal(fail_all_writes(errors[i]), 1);
+		assert_true(rf_log_idle());
+	}
+	assert_int_equal(rf_log_lost() - before, 6); /* EAGAIN keeps its line */
+
+	/* The notice itself fails. The next notice must still have the full count. */
+	rf_log(RF_LOG_INFO, "first");
+	complete(SIZE_MAX);
+	assert_int_equal(fail_all_writes(ENOSPC), 1);
+	rf_log(RF_LOG_INFO, "second");
+	while (pending.len)
+		complete(SIZE_MAX);
+	assert_non_null(strstr(logged(), "log: 6 lines lost"));
+	assert_int_equal(rf_log_lost() - before, 6);
+}
+
 static void a_larger_ring_loses_nothing(void **state)
 {
 	uint64_t before = rf_log_lost();
@@ -556,6 +593,7 @@ int main(void)
 		WITH_LOG(goes_through_the_loop),
 		WITH_LOG(says_what_it_lost),
 		WITH_LOG(a_failed_write_is_counted),
+		WITH_LOG(a_failing_log_is_written_once_per_line),
 		WITH_LOG(nothing_is_lost_at_the_end),
 		WITH_LOG(goes_to_another_file),
 		AS_SERVICE(the_journal_takes_fields),
