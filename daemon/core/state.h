@@ -177,6 +177,8 @@ struct volume {
 	/* a handover to me, of an epoch that I have yet to see on the disk */
 	uint64_t promised_epoch;
 	uint32_t promised_by;
+	uint64_t handover_epoch; /* the last epoch whose owner named this node, 0 = none */
+	uint32_t handover_from;  /* the node that handed the volume to this node, 0 = none */
 
 	struct campaign campaign;
 	struct vote vote;
@@ -417,6 +419,8 @@ bool rf_campaign_early(const struct rf_core *c, const struct volume *v);
 /* ---- maintenance.c ---- */
 void rf_maintenance_read(struct rf_core *c, const struct rf_maintenance *m);
 void rf_maintenance_beat(struct rf_core *c);
+/* Returns true if a maintenance lasts and the last epoch was released to this node. */
+bool rf_maintenance_has_handover(const struct rf_core *c, const struct volume *v);
 /* Is the volume kept for another than this node? */
 bool rf_maintenance_bars(const struct rf_core *c, const struct volume *v, uint32_t node);
 
