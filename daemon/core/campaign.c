@@ -198,6 +198,7 @@ void rf_campaign_mandate(struct rf_core *c, struct volume *v)
 {
 	if (!RF_RULE(HANDOVER, v->role == RF_ROLE_FOLLOWER))
 		return;
+	v->handover_epoch = v->epoch;
 	v->holdoff_ns = 0; /* asked by name: nobody is to go first */
 	if (!able(c, v))
 		return;
@@ -306,6 +307,10 @@ static void note_cause(struct rf_core *c, struct volume *v)
 	bool released =
 		v->epoch == 0 || v->epoch_state == RF_EPOCH_RELEASED || v->campaign.mandate;
 
+	if (v->campaign.mandate && v->owner != c->me)
+		v->handover_from = v->owner;
+	else if (v->owner != c->me || v->history.start_unix_ns)
+		v->handover_from = 0;
 	v->history = (struct rf_history){
 		.prev_epoch = v->epoch,
 		.prev_owner = v->owner,
@@ -411,6 +416,7 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 	/* somebody else goes on leading: what this node's leaderships failed of is over */
 	if (!rf_leaderless(c, v) && v->leader_said && c->now - v->led_ns >= 10 * c->suspect_ns)
 		rf_leadership_retry(v);
+	a->mandate |= rf_maintenance_has_handover(c, v);
 	if (!warranted(c, v) || another_tries(c, v)) {
 		a->at_ns = 0;
 		a->mandate = false;
@@ -419,7 +425,7 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 	if (!a->at_ns && c->now < c->joined_ns + 2 * c->hb_ns)
 		return; /* hear the others first: whose turn it is, is not known yet */
 	if (!a->at_ns)
-		a->at_ns = c->now + rank_delay(c, v);
+		a->at_ns = c->now + (a->mandate ? 0 : rank_delay(c, v));
 	if (c->now >= a->at_ns)
 		begin(c, v);
 }

@@ -67,7 +67,8 @@ static enum rf_wait_why kept(const struct rf_core *c, const struct volume *v)
 		return RF_WAIT_STOPPED;
 	if (c->leaving)
 		return RF_WAIT_LEAVING;
-	if (!v->campaign.mandate && rf_maintenance_bars(c, v, c->me))
+	if (!v->campaign.mandate && !rf_maintenance_has_handover(c, v) &&
+	    rf_maintenance_bars(c, v, c->me))
 		return RF_WAIT_MAINTENANCE;
 	if (c->paused)
 		return RF_WAIT_PAUSED;
