@@ -25,6 +25,7 @@ E2E_TESTS := \
 	tests/e2e/rebalance.sh \
 	tests/e2e/several-devices.sh \
 	tests/e2e/group.sh \
+	tests/e2e/group-maintenance.sh \
 	tests/e2e/partition.sh \
 	tests/e2e/unplugged.sh \
 	tests/e2e/gateway.sh \
@@ -56,6 +57,7 @@ E2E_TESTS := \
 	tests/e2e/start-limit.sh \
 	tests/e2e/late-storage.sh \
 	tests/e2e/few-files.sh \
+	tests/e2e/log-fails.sh \
 	tests/e2e/many-volumes.sh \
 	tests/e2e/other-key.sh \
 	tests/e2e/who.sh \
