@@ -108,4 +108,26 @@ disk two 64
 must 10 "what is no member goes first" link "$LAB_DEV"
 again "$one" add
 expect "whoever comes last" link "$LAB_DEV"
+
+# ---- a multipath map that carries an area: its WWN link stays, and a gate gets the UUID link ----
+
+# The first rules set what 60-persistent-storage.rules and those of multipath-tools would set.
+gate=$LAB_DEV
+disk path 8
+path=$LAB_DEV
+wwn_leads_to() {
+	[ "$(in_machine readlink -f /dev/disk/by-id/wwn-0x6001)" = "$1" ]
+}
+for map_uuid in mpath-36001 part2-mpath-36001; do
+	in_machine sh -c 'cat >/run/udev/rules.d/60-zz-before.rules' <<-END
+		KERNEL=="${path#/dev/}", ENV{DM_MULTIPATH_DEVICE_PATH}="1", SYMLINK+="disk/by-id/wwn-0x6001"
+		KERNEL=="${one#/dev/}", ENV{DM_UUID}="$map_uuid", SYMLINK+="disk/by-id/wwn-0x6001", OPTIONS+="link_priority=50"
+		KERNEL=="${gate#/dev/}", ENV{DM_UUID}="RINGFENCE-abc"
+	END
+	in_machine udevadm control --reload
+	for x in "$gate" "$one" "$path"; do again "$x" add; done
+	expect "$map_uuid is a member" is_type "$one" ringfence_member
+	expect "the WWN link leads to $map_uuid, not to its path" wwn_leads_to "$one"
+	expect "the UUID link leads to the gate, not to $map_uuid" link "$gate"
+done
 say "udev: named and unnamed by events, LVM, multipath, gate, links"
