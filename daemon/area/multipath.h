@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Detection of block devices that are a single path of a dm-multipath map.
+ *
+ * I/O to a path bypasses the map, so the loss of that path is an outage although other paths
+ * work. These functions read only sysfs, which is mounted at `sys`. They do not open any
+ * device.
+ */
+#ifndef RF_AREA_MULTIPATH_H
+#define RF_AREA_MULTIPATH_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+struct rf_dm_device {
+	char node[32];  /* "dm-3" */
+	char name[128]; /* the name in /dev/mapper */
+};
+
+/*
+ * Finds the multipath map that `device` is a path of. For a partition of a path, finds the same
+ * partition of the map. Returns false if there is none.
+ */
+bool rf_multipath_find_map(const char *sys, dev_t device, struct rf_dm_device *map);
+
+/*
+ * Checks whether ringfence bypasses a multipath map when it uses `device`, which the
+ * configuration calls `name`. That is so if the device is a path, or if it is a map and a gate
+ * was built on one of its paths. Returns true if so, with the cause and the remedy in `text`.
+ */
+bool rf_multipath_is_bypassed(const char *sys, dev_t device, const char *name, char *text,
+			      size_t text_bytes);
+
+/* Returns the number of the block device that `name` leads to, or 0 if it is not one. */
+dev_t rf_block_device_number(const char *name);
+
+#endif
