@@ -74,6 +74,7 @@ RF_DAEMON_SOURCES := \
 	daemon/area/device_id.c \
 	daemon/area/device_name.c \
 	daemon/area/devices.c \
+	daemon/area/multipath.c \
 	daemon/area/open.c \
 	daemon/area/records.c \
 	daemon/area/superblock.c \

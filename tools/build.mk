@@ -24,7 +24,7 @@ RF_TOOL := \
 		cmd_timing.c cmd_tune.c cmd_wipe.c device_stack.c doctor_disk.c doctor_fence.c doctor_finding.c doctor_firewall.c \
 		doctor_host.c doctor_net.c doctor_reservation.c flight_note.c format_default.c \
 		format_plan.c format_refuse.c format_write.c measure.c needless.c nft_packet.c proposal.c) \
-	$(addprefix daemon/area/,copy.c device_id.c device_name.c devices.c legacy.c moved.c open.c records.c superblock.c volumes.c) \
+	$(addprefix daemon/area/,copy.c device_id.c device_name.c devices.c legacy.c moved.c multipath.c open.c records.c superblock.c volumes.c) \
 	$(addprefix daemon/common/,former_area.c helper.c kernel.c process_tree.c route.c site.c store.c sysfs.c trusted.c uevents.c) \
 	$(addprefix daemon/config/,check.c complain.c config.c fence_args.c given.c keys.c typed.c value.c volumes.c) \
 	$(addprefix daemon/io/,ring_refused.c vmgen.c) \

@@ -39,3 +39,4 @@ $(eval $(call rf_test,locate,\
 $(B)/tests/locate: private LDLIBS += -Wl,--wrap=pread
 $(eval $(call rf_test,device-name,tests/unit/test_device_name.c daemon/area/device_name.c,,))
 $(eval $(call rf_test,device-stack,tests/unit/test_device_stack.c tools/setup/device_stack.c daemon/common/sysfs.c,,))
+$(eval $(call rf_test,multipath,tests/unit/test_multipath.c daemon/area/multipath.c daemon/common/sysfs.c,,))
