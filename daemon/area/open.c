@@ -14,6 +14,7 @@
 #include "daemon/format/timing.h"
 #include "device_id.h"
 #include "daemon/log/log.h"
+#include "multipath.h"
 #include "ringfence/error.h"
 #include "superblock.h"
 
@@ -175,6 +176,24 @@ static int find_changed(const struct rf_area *a, const char *path, const struct 
 			      path);
 }
 
+/* Opens a quorum disk, or its multipath map if `path` is a single path. Both are the same LUN,
+ * and all I/O is direct, so the daemon can use either. Returns a descriptor, or -1 with errno.
+ */
+static int open_disk(const char *path, int flags)
+{
+	dev_t device = rf_block_device_number(path);
+	struct rf_dm_device map;
+	char node[sizeof("/dev/") + sizeof(map.node)];
+	int fd = -1;
+
+	flags |= O_DIRECT | O_CLOEXEC;
+	if (device && rf_multipath_find_map("/sys", device, &map)) {
+		snprintf(node, sizeof(node), "/dev/%s", map.node);
+		fd = open(node, flags);
+	}
+	return fd >= 0 ? fd : open(path, flags);
+}
+
 /* known: the superblock of a disk of the same area, or NULL. was: see rf_super_find(). flags:
  * to open it with. */
 static int find_disk(const struct rf_area *a, const struct rf_config *c, const char *path,
@@ -184,7 +203,7 @@ static int find_disk(const struct rf_area *a, const struct rf_config *c, const c
 	int rc;
 
 	f->changed = false;
-	f->fd = open(path, flags | O_DIRECT | O_CLOEXEC);
+	f->fd = open_disk(path, flags);
 	if (f->fd < 0)
 		return rf_area_refuse(m, -errno, "%s: cannot be opened: %s", path,
 				      rf_error_text(errno));

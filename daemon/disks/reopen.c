@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Quorum disks that come back, see reopen.h. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/area/multipath.h"
 #include "daemon/io/packets.h"
 #include "daemon/log/log.h"
 #include "daemon/node/daemon.h"
@@ -19,6 +22,7 @@
 struct ask {
 	uint32_t area, path; /* indices into the configuration */
 	bool used;           /* it is open: only looked at */
+	dev_t device;        /* the block device that is open, 0 = none */
 };
 
 #define TEXT_BYTES 400u
@@ -29,6 +33,8 @@ struct found {
 	uint32_t disk;
 	uint64_t offset;
 	char text[TEXT_BYTES];
+	bool is_map; /* the descriptor is the multipath map of the path that is open */
+	struct rf_single_path single_path;
 };
 
 struct rf_reopen {
@@ -43,7 +49,8 @@ struct rf_reopen {
 		int32_t rc; /* 0 = none */
 		char text[TEXT_BYTES];
 	} trouble[RF_AREAS_MAX][RF_DISKS_MAX]; /* by path */
-	uint64_t look_ns;                      /* next look at those in use */
+	struct rf_single_path single_path[RF_AREAS_MAX];
+	uint64_t look_ns; /* next look at those in use */
 };
 
 /* ---- the helper ---- */
@@ -79,6 +86,38 @@ static void keep_epochs(struct member *p)
 	rf_seen_save(&p->seen);
 }
 
+static void check_single_path(const char *name, struct rf_single_path *fault)
+{
+	dev_t device = fault->text[0] ? 0 : rf_block_device_number(name);
+
+	if (device &&
+	    rf_multipath_is_bypassed("/sys", device, name, fault->text, sizeof(fault->text)))
+		snprintf(fault->device, sizeof(fault->device), "%s", name);
+}
+
+/* Finds the first quorum disk or data device of an area that bypasses its multipath map. Fences
+ * and commands open the configured name, so a quorum disk counts even if the daemon uses its
+ * map. */
+static void find_single_path(const struct daemon *d, uint32_t area,
+			     struct rf_single_path *fault)
+{
+	const struct rf_config_area *disks = &d->member[area]->area.disks;
+	const struct rf_config *c = &d->config;
+
+	for (uint32_t i = 0; i < disks->disks; i++)
+		check_single_path(disks->disk[i], fault);
+	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
+		for (uint32_t i = 0; v->area == area && i < v->devices; i++)
+			check_single_path(rf_config_device(c, v, i), fault);
+}
+
+static dev_t get_device_number(int fd)
+{
+	struct stat st;
+
+	return fd >= 0 && !fstat(fd, &st) && S_ISBLK(st.st_mode) ? st.st_rdev : 0;
+}
+
 static void help(void *daemon, int socket)
 {
 	struct daemon *d = daemon;
@@ -87,7 +126,9 @@ static void help(void *daemon, int socket)
 	struct ask q;
 
 	while (rf_helper_asked(socket, &q, sizeof(q))) {
-		struct rf_area_disk disk = {.use = !q.used, .fd = -1};
+		struct rf_dm_device map;
+		bool is_path = q.device && rf_multipath_find_map("/sys", q.device, &map);
+		struct rf_area_disk disk = {.use = !q.used || is_path, .fd = -1};
 
 		memset(&f, 0, sizeof(f));
 		f.about = q;
@@ -95,6 +136,9 @@ static void help(void *daemon, int socket)
 				    newest(&seen, q.area), &disk, f.text, sizeof(f.text));
 		f.disk = disk.disk;
 		f.offset = disk.offset;
+		f.is_map = is_path && disk.fd >= 0 &&
+			   !rf_multipath_find_map("/sys", get_device_number(disk.fd), &map);
+		find_single_path(d, q.area, &f.single_path);
 		if (!f.rc)
 			seen.seq[q.area][q.path] = disk.seq;
 		if (rf_helper_send(socket, &f, sizeof(f), &disk.fd, disk.fd >= 0) != 0)
@@ -135,14 +179,6 @@ static bool may_be(const struct rf_area *a, uint32_t path, uint32_t disk)
 	return true;
 }
 
-static void ask(struct rf_reopen *r, uint32_t area, uint32_t path, bool used)
-{
-	struct ask q = {.area = area, .path = path, .used = used};
-
-	if (!r->asked[area][path])
-		r->asked[area][path] = rf_helper_ask(&r->helper, &q, sizeof(q));
-}
-
 /* The disk that a path is used as, or UINT32_MAX. */
 static uint32_t used_as(const struct rf_reopen *r, uint32_t area, uint32_t path)
 {
@@ -152,6 +188,20 @@ static uint32_t used_as(const struct rf_reopen *r, uint32_t area, uint32_t path)
 		if (a->path[d] == path && !is_gone(r, area, d))
 			return d;
 	return UINT32_MAX;
+}
+
+static void ask(struct rf_reopen *r, uint32_t area, uint32_t path, bool used)
+{
+	struct ask q = {.area = area, .path = path, .used = used};
+	uint32_t disk = used_as(r, area, path);
+	uint64_t offset;
+
+	if (r->asked[area][path])
+		return;
+	if (used && disk != UINT32_MAX)
+		q.device = get_device_number(
+			rf_disks_device(r->daemon->member[area]->disks, disk, &offset));
+	r->asked[area][path] = rf_helper_ask(&r->helper, &q, sizeof(q));
 }
 
 /* Asks for what is gone; true when something is. */
@@ -247,6 +297,7 @@ static void take(struct rf_reopen *r, const struct found *f, int *fd)
 	uint32_t used = used_as(r, f->about.area, f->about.path);
 
 	r->asked[f->about.area][f->about.path] = false;
+	r->single_path[f->about.area] = f->single_path;
 	if (f->rc) {
 		note_trouble(r, f);
 		if (used != UINT32_MAX &&
@@ -259,11 +310,12 @@ static void take(struct rf_reopen *r, const struct found *f, int *fd)
 		rf_pulse_other(p->pulse, used, rf_loop_clock_ns());
 	if (*fd < 0)
 		return;
-	if (!is_gone(r, p->index, f->disk) ||
+	if (!(is_gone(r, p->index, f->disk) || (f->is_map && f->disk == used)) ||
 	    rf_disks_replace(p->disks, f->disk, *fd, f->offset) != 0)
 		return; /* it works again; or too many requests are stuck: later */
 	*fd = -1;
-	rf_log(RF_LOG_INFO, "quorum disk %u opened again: %s", f->disk, path);
+	rf_log(RF_LOG_INFO, "quorum disk %u opened again: %s%s", f->disk, path,
+	       f->is_map ? ", through its multipath map" : "");
 	r->failures[p->index][f->disk] = 0;
 	p->area.path[f->disk] = f->about.path;
 	rf_scrub_begin(p);
@@ -274,6 +326,13 @@ const char *rf_reopen_trouble(const struct member *p, uint32_t path)
 	const struct trouble *t = &p->daemon->reopen->trouble[p->index][path];
 
 	return t->rc ? t->text : NULL;
+}
+
+const struct rf_single_path *rf_reopen_get_single_path(const struct member *p)
+{
+	const struct rf_reopen *r = p->daemon->reopen;
+
+	return r && r->single_path[p->index].text[0] ? &r->single_path[p->index] : NULL;
 }
 
 static bool sane(const struct rf_reopen *r, const struct found *f)

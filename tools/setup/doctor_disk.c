@@ -13,6 +13,7 @@
 #include "doctor.h"
 #include "daemon/area/device_id.h"
 #include "daemon/area/devices.h"
+#include "daemon/area/multipath.h"
 #include "daemon/format/votes.h"
 #include "ringfence/error.h"
 #include "tools/timing_text.h"
@@ -149,6 +150,15 @@ static void writable(const struct disk *d)
 			   "is write-protected");
 }
 
+static void check_multipath(const char *path)
+{
+	dev_t device = rf_block_device_number(path);
+	char text[512];
+
+	if (device && rf_multipath_is_bypassed("/sys", device, path, text, sizeof(text)))
+		doctor_say(DOCTOR_FAIL, "multipath", path, NULL, "%s", text);
+}
+
 static void same(struct doctor *d, unsigned a, const struct disk *disk)
 {
 	struct disk_set *set = &d->area[a].set;
@@ -237,6 +247,7 @@ static int open_disk(struct disk *disk, const char *path)
 			   rf_error_text(errno));
 		return RF_EXIT_IO;
 	}
+	check_multipath(path);
 	rc = disk_open(disk, path, O_RDONLY);
 	if (rc)
 		doctor_say(DOCTOR_FAIL, "device", path,
