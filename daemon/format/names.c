@@ -75,6 +75,7 @@ const char *const rf_health_words[32] = {"paused",
 					 "no-link",
 					 "restarting",
 					 [13] = "maintenance",
+					 [23] = "single-path",
 					 [24] = "unsafe-fence",
 					 [25] = "other-key",
 					 [26] = "no-multicast",
@@ -85,6 +86,7 @@ const char *const rf_health_words[32] = {"paused",
 					 [31] = "timing-misfit"};
 
 _Static_assert(RF_HEALTH_MAINTENANCE == 1u << 13, "its word");
+_Static_assert(RF_CTL_HEALTH_SINGLE_PATH == 1u << 23, "its word");
 _Static_assert(RF_CTL_HEALTH_UNSAFE == 1u << 24, "its word");
 _Static_assert(RF_CTL_HEALTH_KEY == 1u << 25, "its word");
 _Static_assert(RF_CTL_HEALTH_UNHEARD == 1u << 26, "its word");

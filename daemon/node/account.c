@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "account.h"
+#include "daemon/disks/reopen.h"
 #include "daemon.h"
 #include "daemon/common/clock.h"
 #include "daemon/format/names.h"
@@ -70,6 +71,8 @@ static uint32_t health_of(const struct member *p)
 		health |= RF_CTL_HEALTH_UNHEARD;
 	if (p->other_key_until_ns > rf_boot_ns())
 		health |= RF_CTL_HEALTH_KEY;
+	if (rf_reopen_get_single_path(p))
+		health |= RF_CTL_HEALTH_SINGLE_PATH;
 	if (p->daemon->helper_died)
 		health |= RF_CTL_HEALTH_HELPER;
 	return health;
@@ -166,6 +169,7 @@ static const struct {
 				"a record on the quorum disks cannot be read: `ringfence "
 				"status` names it, and what mends it"},
 	[RF_TROUBLE_SILENT] = {0, "node-silent", NULL},
+	[RF_TROUBLE_SINGLE_PATH] = {RF_CTL_HEALTH_SINGLE_PATH, "single-path", NULL},
 	[RF_TROUBLE_UNHEARD] = {RF_CTL_HEALTH_UNHEARD, "no-multicast", NULL},
 	[RF_TROUBLE_KEY] = {RF_CTL_HEALTH_KEY, "other-key",
 			    "datagrams of a node are refused, for it has another key: "
@@ -261,7 +265,8 @@ static void device(struct rf_account *a, const char *path)
 {
 	size_t n = strlen(path), most = sizeof(a->device) - 1;
 
-	snprintf(a->device, sizeof(a->device), "%s", n > most ? path + n - most : path);
+	snprintf(a->device, sizeof(a->device), "%.*s", (int)most,
+		 n > most ? path + n - most : path);
 }
 
 static void of_fence(struct rf_account *a, const struct daemon *d, uint32_t volume)
@@ -355,6 +360,16 @@ static void of_maintenance(struct rf_account *a, const struct member *p)
 		*quote = '\''; /* it would end msg="..." in the log */
 }
 
+static void describe_single_path(struct rf_account *a, const struct member *p)
+{
+	const struct rf_single_path *fault = rf_reopen_get_single_path(p);
+
+	if (!fault)
+		return;
+	device(a, fault->device);
+	snprintf(a->text, sizeof(a->text), "%s", fault->text);
+}
+
 void rf_account(struct rf_account *a, const struct daemon *d, uint32_t volume,
 		enum rf_trouble trouble)
 {
@@ -370,6 +385,8 @@ void rf_account(struct rf_account *a, const struct daemon *d, uint32_t volume,
 		of_disk(a, m->member);
 	} else if (trouble == RF_TROUBLE_MAINTENANCE) {
 		of_maintenance(a, m->member);
+	} else if (trouble == RF_TROUBLE_SINGLE_PATH) {
+		describe_single_path(a, m->member);
 	} else if (trouble == RF_TROUBLE_SILENT) {
 		of_silent(a, m->member);
 	} else if (m->stays &&

@@ -191,6 +191,8 @@ struct rf_ctl_area {
 #define RF_CTL_HEALTH_KEY 0x02000000u
 /* The setup of a volume breaks a condition under which its fence guarantees safety. */
 #define RF_CTL_HEALTH_UNSAFE 0x01000000u
+/* A quorum disk or a data device is used through one path of a multipath device. */
+#define RF_CTL_HEALTH_SINGLE_PATH 0x00800000u
 
 /* What this node is on a volume, in the order of a leadership. */
 enum rf_role {

@@ -291,7 +291,7 @@ groups:
 
       - alert: RingfenceTrouble
         # What has no alert of its own.
-        expr: ringfence_trouble{cause=~"stopped|unsafe-fence|undrained|disk-put-back|barred|other-key|timing-misfit|helper-died"} == 1
+        expr: ringfence_trouble{cause=~"stopped|unsafe-fence|undrained|disk-put-back|barred|single-path|other-key|timing-misfit|helper-died"} == 1
         for: 30s
         labels:
           severity: warning
