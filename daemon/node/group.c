@@ -26,7 +26,8 @@ static bool owns(const struct rf_core_volume *v)
 
 static bool could_take(const struct managed *m, const struct rf_core_volume *v)
 {
-	return !m->abstains && !m->unfit && !m->device_missing[0] && !v->backs_off;
+	return !m->abstains && !m->unfit && !m->device_missing[0] && !v->backs_off &&
+	       !rf_unsafe_is_refused(m);
 }
 
 static void note(const struct managed **first, const struct managed *m, bool is_so)
