@@ -61,7 +61,7 @@ static const char *copy_node(struct rf_store *from, struct rf_store *to, uint32_
 	rf_legacy_slot(&t.slot, &to->super);
 	t.slot.change |= RF_CHANGE_COPIED;
 	rf_store_put(to, RF_ALL_DISKS, slot, &t);
-	if (!rf_store_get(from, box, &t))
+	if (!rf_store_most(from, rf_store_get(from, box, &t)))
 		return "a mailbox cannot be read: see `ringfence verify`";
 	if (t.mailbox.from > to->super.id.nodes)
 		t.mailbox.from = 0;
@@ -70,14 +70,17 @@ static const char *copy_node(struct rf_store *from, struct rf_store *to, uint32_
 }
 
 /* Maintenance is the cluster's, and stands in every mailbox. */
-static void add_node(struct rf_store *from, struct rf_store *to, uint32_t node)
+static const char *add_node(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
 	struct rf_mailbox box = {.seq = 1, .order = RF_ORDER_NONE};
 	union rf_twin t;
 
-	rf_store_get(from, (struct rf_place){RF_KIND_MAILBOX, 0, 1, 0}, &t);
+	if (!rf_store_most(from,
+			   rf_store_get(from, (struct rf_place){RF_KIND_MAILBOX, 0, 1, 0}, &t)))
+		return "a mailbox cannot be read: see `ringfence verify`";
 	box.maintenance = t.mailbox.maintenance;
 	rf_store_put(to, RF_ALL_DISKS, (struct rf_place){RF_KIND_MAILBOX, 0, node, 0}, &box);
+	return NULL;
 }
 
 /* A record cannot name a node that the area does not have. */
@@ -126,8 +129,8 @@ const char *rf_legacy_copy(struct rf_store *from, struct rf_store *to)
 	write_blanks(to);
 	for (uint32_t n = 1; n <= from->super.id.nodes && n <= to->super.id.nodes && !why; n++)
 		why = copy_node(from, to, n);
-	for (uint32_t n = from->super.id.nodes + 1; n <= to->super.id.nodes; n++)
-		add_node(from, to, n);
+	for (uint32_t n = from->super.id.nodes + 1; n <= to->super.id.nodes && !why; n++)
+		why = add_node(from, to, n);
 	for (uint32_t v = 0; v < from->super.volumes && !why; v++) {
 		copy_history(from, to, v);
 		why = rf_legacy_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)

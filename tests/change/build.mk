@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `ringfence change` with real daemons. Two scripts are part of check-e2e, too.
-E2E_TESTS += tests/change/live.sh tests/change/offline.sh
+# `ringfence change` with real daemons. Three scripts are part of check-e2e, too.
+E2E_TESTS += tests/change/live.sh tests/change/maintenance.sh tests/change/offline.sh
 
 .PHONY: check-change bench-change
 
 check-change: all
 	@RF_SIDE_BY_SIDE=2 tests/lib/run change \
-		$(patsubst %,tests/change/%.sh,killed each-write live older refused offline)
+		$(patsubst %,tests/change/%.sh,killed each-write live maintenance older refused offline)
 
 bench-change: all
 	@tests/change/live.sh

@@ -72,3 +72,56 @@ int disk_set_steady(const struct disk_set *set)
 			     "--finish` has returned",
 			     paths[0]);
 }
+
+/* Reads the newest notice of the set; its sequence is 0 if there is none. Returns the number of
+ * disks that could be read. */
+static unsigned read_newest_notice(const struct disk_set *set, struct rf_notice *newest)
+{
+	void *anchor = disk_buffer(RF_STRIDE_MIN);
+	unsigned readable = 0;
+	struct rf_notice n;
+
+	newest->seq = 0;
+	for (const struct disk *d = set->disk; d < set->disk + set->count; d++) {
+		uint64_t at = d->super.place == RF_PLACE_END
+				      ? d->base_bytes + rf_geo_copy(&d->super)
+				      : 0;
+
+		if (disk_read(d, anchor, RF_STRIDE_MIN, at))
+			continue;
+		readable++;
+		if (rf_notice_decode(anchor, &n) && n.seq > newest->seq)
+			*newest = n;
+	}
+	free(anchor);
+	return readable;
+}
+
+/*
+ * `change` writes its notice to a majority of the disks before it copies the area. So if a
+ * majority shows no such notice after a write has completed, every later copy contains that
+ * write.
+ */
+int disk_set_check_not_copied(const struct disk_set *set)
+{
+	struct rf_notice n;
+	unsigned readable = read_newest_notice(set, &n);
+
+	if (readable < set->count && readable <= set->super.disk_count / 2u)
+		return fail(RF_EXIT_IO,
+			    "%s: failed to read the change record from a majority of the "
+			    "quorum disks, "
+			    "so a concurrent `ringfence change` could undo this command. Fix "
+			    "the disks "
+			    "and run the command again",
+			    set->disk[0].path);
+	if (!n.seq || (n.stage == RF_STAGE_DONE && rf_uuid_same(n.to.area, set->super.id.area)))
+		return 0;
+	if (n.stage == RF_STAGE_DECIDED && rf_uuid_same(n.to.area, set->super.id.area))
+		return disk_set_steady(set);
+	return fail(RF_EXIT_AGAIN,
+		    "%s: the quorum area is being changed, and the change can undo this "
+		    "command. Run "
+		    "the command again after `ringfence change --finish` has returned",
+		    set->disk[0].path);
+}

@@ -96,6 +96,10 @@ bool disk_has_notice(const char *path);
 const char *const *disk_paths_now(const char *const *paths, unsigned *count);
 /* Exit code 75 while the area has a successor, or a predecessor that matters; says so. */
 int disk_set_steady(const struct disk_set *set);
+/* Returns 0 if every write that has completed so far will survive a `change` of the area.
+ * Otherwise prints an error and returns an exit code. Call it after a write, before reporting
+ * success. */
+int disk_set_check_not_copied(const struct disk_set *set);
 /* Notes that what is given is no majority. */
 void disk_set_note(const struct disk_set *set);
 void disk_set_close(struct disk_set *set);

@@ -85,26 +85,31 @@ static int post(const struct disk_set *set, uint32_t node, const struct rf_maint
 	mail.maintenance = *m;
 	if (mailbox_write(set, node, &mail) >= mailbox_majority(set))
 		return 0;
-	return fail(RF_EXIT_IO, "%s: node %u was not told: mend the disks and say it again",
-		    set->disk[0].path, node);
+	return fail(
+		RF_EXIT_IO,
+		"%s: failed to write the maintenance request for node %u to a majority of the "
+		"quorum disks. Fix the disks and run the command again",
+		set->disk[0].path, node);
 }
 
 /* The number begins at the clock, so that it grows over mailboxes that were repaired. */
 static int post_all(const struct disk_set *set, struct rf_maintenance *m)
 {
 	uint64_t now_ns = rf_unix_ns(), now_ms = now_ns / RF_MS_NS;
-	int worst = 0;
+	int worst = 0, rc = disk_set_check_not_copied(set);
 
+	if (rc)
+		return rc;
 	*m = (struct rf_maintenance){
 		.seq = m->seq < now_ms ? now_ms : m->seq + 1, .unix_ns = now_ns, .ms = for_ms};
 	snprintf(m->reason, sizeof(m->reason), "%s", reason ? reason : "");
 	rf_shown(m->reason);
 	for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
-		int rc = post(set, n, m);
-
+		rc = post(set, n, m);
 		worst = rc ? rc : worst;
 	}
-	return worst;
+	rc = disk_set_check_not_copied(set); /* a change may have begun in the meantime */
+	return rc ? rc : worst;
 }
 
 /* ---- the slots ---- */
