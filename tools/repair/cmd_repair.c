@@ -360,6 +360,8 @@ static int run(int argc, char **argv)
 		rc = accept    ? identity_accept(&w.set, dry_run)
 		     : replace ? replace_disk(&w.set, replace, dry_run)
 			       : repair(&w);
+	if (!rc && !dry_run)
+		rc = disk_set_check_not_copied(&w.set);
 	disk_set_close(&w.set);
 	return rc;
 }
