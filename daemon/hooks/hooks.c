@@ -3,21 +3,40 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <poll.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/common/clock.h"
 #include "daemon/host/descriptors.h"
 #include "hook_events.h"
 #include "packets.h"
 #include "ringfence/error.h"
 
 #define ROOM_BYTES (4 << 20)
+/* A runner that dies within STABLE_NS of a restart is replaced after a delay. */
+#define STABLE_NS 10000000000ull
+#define RESTART_DELAY_MS 500
+#define ATTEMPTS_MAX 3u /* for one event, because its own script may be what kills the runner \
+			 */
+/* pre-campaign, reconcile, promote, the cancel request, lost and demote */
+#define UNANSWERED_PER_VOLUME 6u
+
+/* An event of a leadership or a cancel request that the runner has not answered yet. */
+struct unanswered {
+	struct hook_request request;
+	uint32_t attempts;
+	bool is_cancelled;
+	bool is_dropped; /* it was not sent to the new runner, and has to be reported as failed
+			  */
+};
 
 struct rf_hooks {
 	struct rf_hooks_ops ops;
@@ -26,6 +45,10 @@ struct rf_hooks {
 	bool died;
 	uint32_t pending; /* events whose end was not heard */
 	struct rf_hooks_setup setup;
+	struct unanswered *unanswered; /* oldest first */
+	uint32_t count, capacity;      /* of those; capacity 0 = the runner is not restarted */
+	uint64_t restarted_ns;         /* time of the last restart, 0 = never */
+	pid_t dead_pid;                /* the previous runner until it is reaped, 0 = none */
 };
 
 static int find_user(struct rf_hooks_setup *s, char *err, size_t bytes)
@@ -57,32 +80,36 @@ static void set_room(int fd)
 		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
-__attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup *setup, int fd)
+__attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup *setup, int fd,
+						    int delay_ms)
 {
-	if (fd != 3)
-		dup2(fd, 3);
-	close_range(4, ~0u, 0);
-	rf_hooks_runner(setup, 3);
+	if (fd != RF_HOOKS_SOCKET_FD)
+		dup2(fd, RF_HOOKS_SOCKET_FD);
+	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
+	poll(NULL, 0, delay_ms);
+	rf_hooks_runner(setup, RF_HOOKS_SOCKET_FD);
 }
 
-static int start(struct rf_hooks *h, const struct rf_hooks_setup *setup)
+/* Forks a runner that begins to work after delay_ms. Returns its socket, or -errno. */
+static int fork_runner(struct rf_hooks *h, const struct rf_hooks_setup *setup, int delay_ms)
 {
 	int pair[2];
+	pid_t pid;
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
 	set_room(pair[0]);
 	set_room(pair[1]);
-	h->pid = fork();
-	if (h->pid == 0)
-		become_runner(setup, pair[1]);
+	pid = fork();
+	if (pid == 0)
+		become_runner(setup, pair[1], delay_ms);
 	close(pair[1]);
-	if (h->pid < 0) {
+	if (pid < 0) {
 		close(pair[0]);
 		return -EAGAIN;
 	}
-	h->fd = pair[0];
-	return 0;
+	h->pid = pid;
+	return pair[0];
 }
 
 int rf_hooks_prepare(struct rf_hooks_setup *setup, const struct rf_hooks_config *config,
@@ -105,15 +132,27 @@ int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config
 	if (r < 0)
 		return r;
 	h = calloc(1, sizeof(*h));
-	r = h ? start(h, &setup) : -ENOMEM;
+	r = h ? fork_runner(h, &setup, 0) : -ENOMEM;
 	if (r < 0) {
 		snprintf(err, bytes, "cannot start the hook runner: %s", rf_error_text(-r));
 		free(h);
 		return r;
 	}
+	h->fd = r;
 	h->ops = *ops;
 	h->setup = setup;
 	*hooks = h;
+	return 0;
+}
+
+int rf_hooks_enable_restart(struct rf_hooks *h, uint32_t volumes)
+{
+	uint32_t capacity = volumes * UNANSWERED_PER_VOLUME;
+
+	h->unanswered = calloc(capacity, sizeof(*h->unanswered));
+	if (!h->unanswered)
+		return -ENOMEM;
+	h->capacity = capacity;
 	return 0;
 }
 
@@ -133,8 +172,10 @@ static void end_runner(struct rf_hooks *h)
 
 void rf_hooks_stop(struct rf_hooks *h)
 {
-	if (h)
-		end_runner(h);
+	if (!h)
+		return;
+	end_runner(h);
+	free(h->unanswered);
 	free(h);
 }
 
@@ -160,6 +201,7 @@ void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 void rf_hooks_redirect(struct rf_hooks *h, const struct rf_hooks_ops *ops)
 {
 	h->ops = *ops;
+	h->capacity = h->count = 0;
 }
 
 uint32_t rf_hooks_pending(const struct rf_hooks *h)
@@ -172,6 +214,36 @@ bool rf_hooks_live(const struct rf_hooks *h)
 	return !h->died;
 }
 
+/* ---- requests that a new runner has to repeat ---- */
+
+static void remember_request(struct rf_hooks *h, const struct hook_request *q)
+{
+	for (uint32_t i = 0; i < h->count && q->verb == HOOK_CANCEL; i++)
+		h->unanswered[i].is_cancelled |=
+			h->unanswered[i].request.verb == HOOK_RUN &&
+			h->unanswered[i].request.call.volume == q->call.volume;
+	if (!q->call.tells && h->count < h->capacity)
+		h->unanswered[h->count++] = (struct unanswered){.request = *q, .attempts = 1};
+}
+
+/* The runner merges the cancel requests of a volume and answers only the last. */
+static bool is_answered_by(const struct hook_request *q, const struct hook_reply *r)
+{
+	if (q->call.volume != r->volume)
+		return false;
+	if (q->verb == HOOK_CANCEL)
+		return r->kind == HOOK_QUIET && q->call.epoch <= r->epoch;
+	return r->kind == HOOK_DONE && q->call.hook == r->hook && q->call.epoch == r->epoch;
+}
+
+static void forget_answered(struct rf_hooks *h, const struct hook_reply *r)
+{
+	for (uint32_t i = h->count; i-- > 0;)
+		if (is_answered_by(&h->unanswered[i].request, r))
+			memmove(&h->unanswered[i], &h->unanswered[i + 1],
+				(--h->count - i) * sizeof(*h->unanswered));
+}
+
 /* ---- asking, and answers ---- */
 
 int rf_hooks_fd(const struct rf_hooks *h)
@@ -179,26 +251,44 @@ int rf_hooks_fd(const struct rf_hooks *h)
 	return h->fd;
 }
 
+/* Converts the result of a send to 0 or -errno. A runner that has just died is not an error if
+ * it will be restarted, because its replacement receives the request. */
+static int check_sent(const struct rf_hooks *h, ssize_t sent)
+{
+	return sent >= 0 || (h->capacity && (errno == EPIPE || errno == ECONNRESET)) ? 0
+										     : -errno;
+}
+
 static int ask(struct rf_hooks *h, const void *packet, size_t bytes)
 {
 	if (h->died)
 		return -EPIPE;
-	if (send(h->fd, packet, bytes, MSG_NOSIGNAL | MSG_DONTWAIT) == (ssize_t)bytes)
-		return 0;
-	return -errno;
+	return check_sent(h, send(h->fd, packet, bytes, MSG_NOSIGNAL | MSG_DONTWAIT));
+}
+
+static int send_request(struct rf_hooks *h, const struct hook_request *q)
+{
+	int rc = ask(h, q, sizeof(*q));
+
+	if (!rc)
+		remember_request(h, q);
+	return rc;
 }
 
 int rf_hooks_configure(struct rf_hooks *h, const struct rf_hooks_setup *setup)
 {
 	struct hook_change q = {.verb = HOOK_SETUP, .setup = *setup};
+	int rc = ask(h, &q, sizeof(q));
 
-	return ask(h, &q, sizeof(q));
+	if (!rc)
+		h->setup = q.setup;
+	return rc;
 }
 
 int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 {
 	struct hook_request q = {.verb = HOOK_RUN, .call = *call};
-	int rc = ask(h, &q, sizeof(q));
+	int rc = send_request(h, &q);
 
 	h->pending += !rc && !call->checks; /* the next daemon makes its own */
 	return rc;
@@ -216,7 +306,7 @@ int rf_hooks_keep(struct rf_hooks *h, uint32_t volume, const void *state, uint32
 		return -EPIPE;
 	if (state_bytes > RF_HOOKS_KEEP_MAX || work_bytes > RF_HOOKS_KEEP_MAX - state_bytes)
 		return -EMSGSIZE;
-	return sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0;
+	return check_sent(h, sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT));
 }
 
 void rf_hooks_ending(struct rf_hooks *h, uint32_t volume, const char *name, uint64_t epoch)
@@ -233,13 +323,14 @@ int rf_hooks_cancel(struct rf_hooks *h, uint32_t volume, uint64_t epoch)
 
 	q.call.volume = volume;
 	q.call.epoch = epoch;
-	return ask(h, &q, sizeof(q));
+	return send_request(h, &q);
 }
 
 static void take(struct rf_hooks *h, const struct hook_reply *r)
 {
 	const struct rf_hooks_ops *o = &h->ops;
 
+	forget_answered(h, r);
 	switch (r->kind) {
 	case HOOK_DONE:
 		h->pending -= h->pending && r->hook != RF_HOOK_EVENT_HEALTH;
@@ -256,6 +347,70 @@ static void take(struct rf_hooks *h, const struct hook_reply *r)
 			o->health(o->world, r->status != 0);
 		break;
 	}
+}
+
+/* ---- the death of the runner ---- */
+
+static void repeat_unanswered(struct rf_hooks *h)
+{
+	h->pending = 0;
+	for (struct unanswered *u = h->unanswered; u < h->unanswered + h->count; u++) {
+		bool is_event = u->request.verb == HOOK_RUN;
+
+		h->pending += is_event;
+		u->is_dropped = is_event && (u->is_cancelled || u->attempts++ >= ATTEMPTS_MAX);
+		if (!u->is_dropped && ask(h, &u->request, sizeof(u->request)) != 0)
+			u->is_dropped = is_event;
+	}
+}
+
+/* Each report can cause new requests, so the search starts again after it. */
+static void report_dropped(struct rf_hooks *h)
+{
+	for (uint32_t i = 0; i < h->count;) {
+		const struct unanswered *u = &h->unanswered[i++];
+
+		if (!u->is_dropped)
+			continue;
+		take(h, &(struct hook_reply){.kind = HOOK_DONE,
+					     .volume = u->request.call.volume,
+					     .hook = u->request.call.hook,
+					     .epoch = u->request.call.epoch,
+					     .status = u->is_cancelled ? -ECANCELED : -EIO});
+		i = 0;
+	}
+}
+
+/*
+ * Starts a new runner on the same descriptor number, which the state holder process also uses.
+ * The keepers hold the old socket open, so its end proves that the old scripts have exited.
+ * Returns false on failure.
+ */
+static bool restart_runner(struct rf_hooks *h)
+{
+	uint64_t now_ns = rf_boot_ns();
+	bool is_too_soon = h->restarted_ns && now_ns - h->restarted_ns < STABLE_NS;
+	int fd;
+
+	h->dead_pid = h->pid;
+	fd = fork_runner(h, &h->setup, is_too_soon ? RESTART_DELAY_MS : 0);
+	if (fd < 0) {
+		h->dead_pid = 0; /* rf_hooks_stop() reaps it */
+		return false;
+	}
+	dup3(fd, h->fd, O_CLOEXEC);
+	close(fd);
+	h->restarted_ns = now_ns;
+	h->ops.restarted(h->ops.world);
+	repeat_unanswered(h);
+	report_dropped(h);
+	return true;
+}
+
+static void reap_dead_runner(struct rf_hooks *h)
+{
+	if (h->dead_pid && waitpid(h->dead_pid, NULL, WNOHANG) != 0)
+		h->dead_pid = 0;
 }
 
 /* A dead end is readable for ever: nobody shall be woken by it again. */
@@ -276,10 +431,15 @@ void rf_hooks_ready(struct rf_hooks *h)
 
 	if (h->died)
 		return;
-	while ((n = recv(h->fd, &r, sizeof(r), MSG_DONTWAIT)) > 0)
+	reap_dead_runner(h);
+	/* ECONNRESET is reported once, ahead of the answers that are still queued. */
+	while ((n = recv(h->fd, &r, sizeof(r), MSG_DONTWAIT)) > 0 ||
+	       (n < 0 && errno == ECONNRESET))
 		if (n == sizeof(r))
 			take(h, &r);
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	if (h->capacity && restart_runner(h))
 		return;
 	h->died = true;
 	silence(h);

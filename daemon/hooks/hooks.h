@@ -9,8 +9,11 @@
  * process that came of it is gone. rf_hooks_cancel() ends what was asked before it:
  * SIGTERM to all of them, SIGKILL after kill_ms, and `quiet` when they are gone.
  *
- * If the runner dies, no quiet is ever said: the slot stays open and peers wait
- * for the lease. When neither a daemon nor its stand-in is left, it ends all events and exits.
+ * If the runner dies, its scripts are killed. After rf_hooks_enable_restart(), a new runner
+ * then repeats the unfinished events of leaderships. If no runner can be started, `quiet` is
+ * never reported, so the slot stays open and peers wait for the lease.
+ *
+ * When neither a daemon nor its stand-in is left, it ends all events and exits.
  */
 #ifndef RF_HOOKS_HOOKS_H
 #define RF_HOOKS_HOOKS_H
@@ -63,7 +66,9 @@ struct rf_hooks_ops {
 	/* One line of output or complaint; `from`: "EVENT VOLUME". */
 	void (*line)(void *world, bool warning, const char *from, const char *text);
 	void (*health)(void *world, bool good);
-	void (*died)(void *world);
+	void (*died)(void *world); /* the runner died and was not restarted */
+	/* A new runner has started. Call rf_hooks_keep() again for each volume. */
+	void (*restarted)(void *world);
 };
 
 /* 0, or -errno and one line in err: there is no such user. */
@@ -75,6 +80,8 @@ int rf_hooks_prepare(struct rf_hooks_setup *setup, const struct rf_hooks_config 
 /* Forks the runner. 0, or -errno and one line in err. Allocates once. */
 int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config,
 		   const struct rf_hooks_ops *ops, char *err, size_t err_bytes);
+/* Allocates what is needed to replace a runner that dies. Returns 0 or -ENOMEM. */
+int rf_hooks_enable_restart(struct rf_hooks *hooks, uint32_t volumes);
 /* For what begins from here on. 0 or -errno: the old one stays. */
 int rf_hooks_configure(struct rf_hooks *hooks, const struct rf_hooks_setup *setup);
 /* Ends the runner (and with it all groups) and waits for it. */

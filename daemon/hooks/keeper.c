@@ -64,7 +64,9 @@ void rf_hooks_keeper(pid_t runner, struct rf_tree *tree, void (*event)(void *arg
 	}
 	if (pid < 0)
 		_exit(1);
-	close_range(3, RF_HOOKS_STATUS_FD - 1, 0);
+	/* The socket stays open, so that the daemon does not replace a dead runner too early.
+	 */
+	close_range(RF_HOOKS_SOCKET_FD + 1, RF_HOOKS_STATUS_FD - 1, 0);
 	close_range(RF_HOOKS_STATUS_FD + 1, ~0u, 0);
 	setpgid(0, 0); /* what is sent to the runner's group is not for us */
 	keep(pid, tree, &heard);

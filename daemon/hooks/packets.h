@@ -61,6 +61,8 @@ struct hook_reply {
  * is a single digit, or a POSIX shell could not read it.
  */
 #define RF_HOOKS_LEASE_FD 3
+#define RF_HOOKS_SOCKET_FD \
+	3 /* in the runner and the keepers; the lease replaces it in scripts */
 #define RF_HOOKS_STATE_FD 20
 #define RF_HOOKS_WORK_FD 21
 #define RF_HOOKS_STATUS_FD 22 /* the keeper's only */

@@ -65,7 +65,14 @@ static void on_died(void *w)
 	world.died++;
 }
 
-const struct rf_hooks_ops ops = {NULL, on_done, on_quiet, on_line, on_health, on_died};
+static void on_restarted(void *w)
+{
+	(void)w;
+	note("restarted\n");
+}
+
+const struct rf_hooks_ops ops = {NULL,      on_done, on_quiet,    on_line,
+				 on_health, on_died, on_restarted};
 
 uint64_t now_ms(void)
 {

@@ -524,6 +524,67 @@ static void a_dead_runner_is_never_quiet(void **state)
 	assert_int_equal(kill(pid, 0), -1);
 }
 
+static void a_new_runner_repeats_an_interrupted_event(void **state)
+{
+	char body[256];
+	pid_t pid;
+
+	(void)state;
+	snprintf(body, sizeof(body),
+		 "mkdir %s/ran 2>/dev/null || exit 0; echo pid=$$; sleep 100", dir);
+	script("10-once", 0755, body);
+	begin();
+	assert_int_equal(rf_hooks_enable_restart(hooks, 1), 0);
+	run(0, 2, "promote", 1);
+	until(NULL, 0, "pid=");
+	pid = pid_in("pid=");
+	kill(child_of_me(), SIGKILL);
+	until(NULL, 0, "restarted");
+	assert_int_equal(kill(pid, 0), -1); /* the two runs do not overlap */
+	until(&world.done, 1, NULL);
+	assert_true(saw("restarted\ndone 2 1 0\n"));
+	assert_int_equal(rf_hooks_pending(hooks), 0);
+	assert_int_equal(world.died, 0);
+}
+
+static void a_new_runner_demotes_but_does_not_repeat_a_cancelled_event(void **state)
+{
+	struct pollfd closed = {.events = POLLRDHUP};
+
+	(void)state;
+	script("10-long", 0755, "echo $1 pid=$$; [ $1 = demote ] || sleep 100");
+	begin();
+	assert_int_equal(rf_hooks_enable_restart(hooks, 1), 0);
+	run(0, 2, "promote", 1);
+	until(NULL, 0, "pid=");
+	world.text[0] = 0;
+	kill(child_of_me(), SIGKILL);
+	closed.fd = rf_hooks_fd(hooks);
+	assert_int_equal(poll(&closed, 1, LIMIT_MS), 1);
+	assert_int_equal(rf_hooks_cancel(hooks, 0, 1), 0);
+	run(0, 3, "demote", 1);
+	until(&world.done, 2, NULL);
+	assert_true(saw("restarted\ndone 2 1 -125\nquiet 0 1\nline demote v0: demote"));
+	assert_true(saw("done 3 1 0\n"));
+	assert_false(saw("promote"));
+}
+
+static void an_event_that_always_kills_the_runner_fails(void **state)
+{
+	(void)state;
+	script("10-long", 0755, "echo running; sleep 100");
+	begin();
+	assert_int_equal(rf_hooks_enable_restart(hooks, 1), 0);
+	run(0, 1, "reconcile", 1);
+	for (int attempt = 0; attempt < 3; attempt++) {
+		until(NULL, 0, "running");
+		world.text[0] = 0;
+		kill(child_of_me(), SIGKILL);
+	}
+	until(&world.done, 1, NULL);
+	assert_string_equal(world.text, "restarted\ndone 1 1 -5\n");
+}
+
 /* The daemon dies between a request and its answer: nobody reads what is said. */
 static void ends_when_its_answer_finds_nobody(void **state)
 {
@@ -624,6 +685,9 @@ int main(void)
 		HOOK(endless_output_drowns_nobody),
 		HOOK(nothing_survives_the_daemon),
 		HOOK(a_dead_runner_is_never_quiet),
+		HOOK(a_new_runner_repeats_an_interrupted_event),
+		HOOK(a_new_runner_demotes_but_does_not_repeat_a_cancelled_event),
+		HOOK(an_event_that_always_kills_the_runner_fails),
 		HOOK(ends_when_its_answer_finds_nobody),
 		HOOK(health_says_good_and_bad),
 		HOOK(health_that_never_returns_is_bad),

@@ -1,0 +1,46 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# A hook runner that dies is restarted. The leadership continues, an interrupted hook runs again
+# with the committed state, and demote runs at the next handover.
+. "$(dirname "$0")/../lib/lab.sh"
+
+LAB_FENCE=expiry
+
+lab_conf_more() {
+	printf '[hooks]\ndir = %s\n' "$LAB/hooks"
+}
+
+find_runner() { pgrep -x -P "${LAB_DAEMON[$1]}" -r R,S,D ringfence-hooks; }
+kill_runner() {
+	must 5 "node $1 has a hook runner" find_runner "$1"
+	kill -KILL "$(find_runner "$1")"
+}
+has_run() { [ "$(grep -cx "$1" "$LAB/events")" = "$2" ]; }
+
+lab_begin 2 --quorum survivors
+mkdir -m 755 "$LAB/hooks"
+cat >"$LAB/hooks/note" <<-END
+	#!/bin/sh
+	echo "\$1 \$RINGFENCE_NODE_ID \$(cat "\$RINGFENCE_STATE_FILE")" >>"$LAB/events"
+	while [ -e "$LAB/hold-\$1" ]; do sleep 0.02; done
+END
+chmod 755 "$LAB/hooks/note"
+lab_nodes 1 2
+must 10 "a node leads" lab_led
+old=$LAB_LEADER new=$((3 - LAB_LEADER))
+must 5 "the other node knows the leader" lab_knows $new "$old"
+printf kept | tool "$old" state put "$LAB_VOLUME" >/dev/null
+
+kill_runner "$old"
+must 5 "the log reports the restart" lab_said "$old" "hook-runner: died and was restarted"
+expect_exit 0 tool "$old" is-leader "$LAB_VOLUME"
+
+touch "$LAB/hold-demote"
+tool "$old" handover "$LAB_VOLUME" --to $new >"$LAB/handover" 2>&1 &
+must 5 "demote runs in the new runner" has_run "demote $old kept" 1
+kill_runner "$old"
+must 5 "the interrupted demote runs again" has_run "demote $old kept" 2
+rm "$LAB/hold-demote"
+must 10 "the other node leads" lab_leads $new
+must 5 "the epoch is released" lab_said "$old" " released "
+say "hooks-runner: restarted while idle and during demote"
