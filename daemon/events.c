@@ -23,6 +23,7 @@
 #include "unhealthy.h"
 #include "unheard.h"
 #include "daemon/change/change.h"
+#include "daemon/state/leader_state.h"
 
 #define JUDGE_NS 5000000000ull /* between two looks at the timings */
 /* Between two looks at a fence: its counters, and whether it answers at all. */
@@ -408,12 +409,26 @@ static void hooks_died(void *owner)
 {
 	((struct daemon *)owner)->helper_died = true;
 	rf_log(RF_LOG_ERR,
-	       "hook-runner: died: leaderships can not be released cleanly any more, "
-	       "peers wait for the lease; restart ringfenced");
+	       "hook-runner: died and could not be restarted. Hooks do not run, and peers have "
+	       "to "
+	       "wait for the lease when this node gives up a volume. Restart ringfenced");
+}
+
+static void hooks_restarted(void *owner)
+{
+	struct daemon *d = owner;
+
+	rf_log(RF_LOG_WARNING,
+	       "hook-runner: died and was restarted. Interrupted hooks run again");
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		d->managed[i].state->untold = true;
+		rf_leader_state_tell(d, i);
+	}
 }
 
 const struct rf_hooks_ops rf_events_hooks_ops = {.done = hook_done,
 						 .quiet = hooks_quiet,
 						 .line = rf_hook_event_line,
 						 .health = health,
-						 .died = hooks_died};
+						 .died = hooks_died,
+						 .restarted = hooks_restarted};

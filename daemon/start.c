@@ -316,6 +316,9 @@ static int start_hooks(struct daemon *d)
 
 	ops.world = d;
 	rc = rf_hooks_start(&d->hooks, &d->config.hooks, &ops, err, sizeof(err));
+	if (!rc && rf_hooks_enable_restart(d->hooks, d->config.volumes) != 0)
+		return rf_give_up_on(-ENOMEM,
+				     "cannot start the hook runner: Cannot allocate memory");
 	return rc ? rf_give_up_on(rc, err) : RF_EXIT_YES;
 }
 

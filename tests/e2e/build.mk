@@ -63,6 +63,7 @@ E2E_TESTS := \
 	tests/e2e/who.sh \
 	tests/e2e/hooks.sh \
 	tests/e2e/hooks-trouble.sh \
+	tests/e2e/hooks-runner.sh \
 	tests/e2e/format.sh \
 	tests/e2e/fence.sh \
 	tests/e2e/no-reservations.sh \
