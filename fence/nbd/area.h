@@ -38,6 +38,7 @@ struct rf_area {
 	struct rf_area_way way;
 	uint8_t origin[RF_UUID_BYTES]; /* rf_super_origin() */
 	bool known;                    /* geometry was read from some disk */
+	bool is_strict;                /* RF_COMPAT_STRICT: unsafe setups are refused */
 	struct rf_area_id id;
 	uint32_t sector_bytes, volumes, history, state_strides, disk_count, changes;
 	uint64_t strides;

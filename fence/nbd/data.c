@@ -19,21 +19,28 @@ static int fenced(struct rf_export *e, enum rf_refusal why)
 	return -ESHUTDOWN;
 }
 
-/* 0: admitted, until leave. why: the counter, if its epoch is over. */
-static int enter(struct rf_export *e, enum rf_refusal why)
+/* Admit a request until leave(). `kind` is the counter to use if the epoch is over. Returns 0
+ * or -ESHUTDOWN. */
+static int enter(struct rf_export *e, enum rf_refusal kind)
 {
 	struct rf_volume *v = e->volume;
-	bool in;
 
-	rf_export_remember(e);
-	in = rf_latch_enter(&v->latch, &e->owner);
-	if (in && !rf_durable_error(v->durable)) {
-		atomic_fetch_add_explicit(&v->admitted, 1, memory_order_relaxed);
-		return 0;
-	}
-	if (in)
+	if (!rf_restart_mark_unsynced(e->target, v, &e->owner))
+		return fenced(e, RF_REFUSE_SYNC);
+	rf_cache_validate(v, e->owner.epoch);
+	while (rf_latch_enter(&v->latch, &e->owner)) {
+		if (!rf_durable_error(v->durable) &&
+		    rf_writer_is_checked(e, kind != RF_REFUSE_FLUSH)) {
+			atomic_fetch_add_explicit(&v->admitted, 1, memory_order_relaxed);
+			return 0;
+		}
 		rf_latch_leave(&v->latch);
-	return fenced(e, rf_durable_error(v->durable) ? RF_REFUSE_SYNC : why);
+		if (rf_durable_error(v->durable))
+			break;
+		if (!rf_writer_check(e))
+			return fenced(e, RF_REFUSE_REPLACED);
+	}
+	return fenced(e, rf_durable_error(v->durable) ? RF_REFUSE_SYNC : kind);
 }
 
 /* What was lost may be of any request before this one: not an error to try again at. */
@@ -48,20 +55,13 @@ static int leave(struct rf_export *e, int rc)
 	return -EIO;
 }
 
-int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset)
+static int read_device(const struct rf_device *d, void *buf, uint32_t count, uint64_t offset)
 {
-	struct rf_volume *v = e->volume;
 	uint32_t done = 0;
 
-	if (e->target->reads_refused) {
-		struct rf_latch_view view = rf_volume_view(v);
-
-		if (rf_latch_judge(&view, &e->owner) != RF_LATCH_SAME)
-			return fenced(e, RF_REFUSE_READ);
-	}
 	while (done < count) {
-		ssize_t n = pread(e->device->fd, (char *)buf + done, count - done,
-				  (off_t)(e->device->offset_bytes + offset + done));
+		ssize_t n = pread(d->fd, (char *)buf + done, count - done,
+				  (off_t)(d->offset_bytes + offset + done));
 
 		if (n < 0 && errno == EINTR)
 			continue;
@@ -70,6 +70,24 @@ int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset
 		done += (uint32_t)n;
 	}
 	return 0;
+}
+
+int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset)
+{
+	struct rf_volume *v = e->volume;
+	int rc;
+
+	if (e->target->reads_refused) {
+		struct rf_latch_view view = rf_volume_view(v);
+
+		if (rf_latch_judge(&view, &e->owner) != RF_LATCH_SAME)
+			return fenced(e, RF_REFUSE_READ);
+	}
+	rf_cache_validate(v, e->owner.epoch);
+	pthread_rwlock_rdlock(&v->cache.read_lock);
+	rc = read_device(e->device, buf, count, offset);
+	pthread_rwlock_unlock(&v->cache.read_lock);
+	return rc;
 }
 
 int rf_data_write(struct rf_export *e, const void *buf, uint32_t count, uint64_t offset,

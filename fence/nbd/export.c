@@ -78,34 +78,16 @@ static enum rf_refusal move(struct rf_target *t, struct rf_volume *v, const stru
 	return refusal_of_verdict(verdict);
 }
 
-static bool remember(const struct rf_target *t, const struct rf_volume *v,
-		     enum rf_memory_kind kind, const struct rf_owner *o)
+static bool remember_shut(const struct rf_target *t, const struct rf_volume *v,
+			  const struct rf_owner *o)
 {
-	int rc = rf_memory_write(t, v, kind, o, 0);
+	int rc = rf_memory_write(t, v, RF_MEMORY_SHUT, o, 0);
 
 	if (rc)
 		nbdkit_error("volume %s: cannot remember epoch %" PRIu64
 			     " in %s: %s; see to that directory",
 			     v->name, o->epoch, t->state_dir, rf_error_text(-rc));
 	return !rc;
-}
-
-/*
- * Before its first write, so that no start after this one goes below it; who only switches does
- * not wait for that. It matters only if the disk goes back, too: no reason to refuse.
- */
-void rf_export_remember(const struct rf_export *e)
-{
-	struct rf_volume *v = e->volume;
-
-	if (atomic_load(&v->remembered) >= e->owner.epoch)
-		return;
-	pthread_mutex_lock(&v->remembering);
-	if (atomic_load(&v->remembered) < e->owner.epoch) {
-		remember(e->target, v, RF_MEMORY_SERVED, &e->owner);
-		atomic_store(&v->remembered, e->owner.epoch);
-	}
-	pthread_mutex_unlock(&v->remembering);
 }
 
 /* Another epoch, or another owner of it, rules here. That the disk names this one all the
@@ -137,6 +119,9 @@ static enum rf_refusal open_data(struct rf_target *t, struct rf_volume *v,
 	rf_volume_ask(t, v, o, &r);
 	if (r.answer != RF_ANSWER_OWNED)
 		return refusal_of_answer(r.answer);
+	/* The owner's fencer finds the epoch ended, and the nodes elect again. */
+	if (!rf_restart_allows_epoch(t, v, o->epoch))
+		return rf_volume_end_epoch(t, v, o) ? RF_REFUSE_ENDED : RF_REFUSE_SYNC;
 	why = move(t, v, o, RF_LATCH_SERVING);
 	if (why == RF_REFUSE_NONE)
 		atomic_fetch_add(&v->switches, 1);
@@ -154,7 +139,7 @@ static void *note_shut(void *note)
 {
 	struct note *n = note;
 
-	n->written = remember(n->target, n->volume, RF_MEMORY_SHUT, n->owner);
+	n->written = remember_shut(n->target, n->volume, n->owner);
 	return NULL;
 }
 
@@ -199,8 +184,7 @@ static enum rf_refusal open_shut(struct rf_target *t, struct rf_volume *v,
 			return refusal_of_answer(r.answer);
 		/* What was lost is of older ones: of this one nothing was ever let in. */
 		if (rf_durable_error(v->durable))
-			return remember(t, v, RF_MEMORY_SHUT, o) ? RF_REFUSE_NONE
-								 : RF_REFUSE_SYNC;
+			return remember_shut(t, v, o) ? RF_REFUSE_NONE : RF_REFUSE_SYNC;
 	}
 	why = end_epoch(t, v, o, rf_latch_judge(&view, o) == RF_LATCH_SAME);
 	if (why == RF_REFUSE_NONE)
@@ -324,8 +308,10 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 		free(e);
 		return NULL;
 	}
-	if (e->conn.kind == RF_CONN_DATA)
+	if (e->conn.kind == RF_CONN_DATA) {
+		rf_writer_init(&e->writer);
 		atomic_fetch_add(&e->volume->connections, 1);
+	}
 	return e;
 }
 
@@ -333,7 +319,8 @@ void rf_export_close(struct rf_export *e)
 {
 	if (e->conn.kind == RF_CONN_DATA) {
 		atomic_fetch_sub(&e->volume->connections, 1);
-		rf_export_remember(e); /* the fencer's: mostly before anybody writes */
+		/* The fencer closes its connection first, so no write has to wait for this. */
+		rf_restart_mark_unsynced(e->target, e->volume, &e->owner);
 	}
 	free(e);
 }

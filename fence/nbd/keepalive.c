@@ -23,7 +23,7 @@
 #define PROBES 4
 #define OPENS 2 /* of one connection: NBD_OPT_INFO, then NBD_OPT_GO */
 
-static bool is_tcp(int fd)
+bool rf_is_tcp(int fd)
 {
 	int protocol = 0;
 	socklen_t len = sizeof(protocol);
@@ -50,7 +50,7 @@ static void keep_alive(int fd)
 	const int on = 1, idle = IDLE_S, between = BETWEEN_S, probes = PROBES;
 	const unsigned unsent_ms = (IDLE_S + BETWEEN_S * PROBES) * 1000;
 
-	if (!is_tcp(fd))
+	if (!rf_is_tcp(fd))
 		return;
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &between, sizeof(between));

@@ -64,6 +64,13 @@ void rf_latch_leave(struct rf_latch *l)
 	pthread_rwlock_unlock(&l->lock);
 }
 
+void rf_latch_drain(struct rf_latch *l)
+{
+	if (pthread_rwlock_wrlock(&l->lock))
+		abort();
+	pthread_rwlock_unlock(&l->lock);
+}
+
 struct rf_latch_view rf_latch_look(struct rf_latch *l)
 {
 	struct rf_latch_view v;

@@ -68,6 +68,9 @@ enum rf_latch_verdict rf_latch_judge(const struct rf_latch_view *v, const struct
 bool rf_latch_enter(struct rf_latch *l, const struct rf_owner *o);
 void rf_latch_leave(struct rf_latch *l);
 
+/* Wait until all requests that were admitted before this call have completed. */
+void rf_latch_drain(struct rf_latch *l);
+
 /* Never waits for a write. */
 struct rf_latch_view rf_latch_look(struct rf_latch *l);
 

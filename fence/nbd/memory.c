@@ -30,8 +30,8 @@ static struct {
 	bool names_durable; /* no rename has been since the directory was synced */
 } files[RF_VOLUMES_MAX] = {[0 ... RF_VOLUMES_MAX - 1] = {PTHREAD_MUTEX_INITIALIZER, false}};
 
-bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
-		    enum rf_memory_kind kind, char path[RF_MEMORY_PATH_BYTES])
+static bool format_path(const struct rf_target *t, uint32_t number, const char *suffix,
+			char path[RF_MEMORY_PATH_BYTES])
 {
 	char area[2 * RF_UUID_BYTES + 1];
 	unsigned i;
@@ -41,7 +41,13 @@ bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
 	for (i = 0; i < RF_UUID_BYTES; i++)
 		snprintf(area + 2 * i, 3, "%02x", t->area.origin[i]);
 	return (size_t)snprintf(path, RF_MEMORY_PATH_BYTES, "%s/%s-%u.%s", t->state_dir, area,
-				v->number, words[kind]) < RF_MEMORY_PATH_BYTES;
+				number, suffix) < RF_MEMORY_PATH_BYTES;
+}
+
+bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
+		    enum rf_memory_kind kind, char path[RF_MEMORY_PATH_BYTES])
+{
+	return format_path(t, v->number, words[kind], path);
 }
 
 /* With those above it. 0 or -errno. */
@@ -99,10 +105,11 @@ static size_t first_line(char line[LINE_BYTES], enum rf_memory_kind kind,
  * one sector, which a disk writes whole or not at all (assumption A1), and no metadata that
  * fdatasync(2) has to wait for; a new file costs two commits of the filesystem's journal.
  */
-static bool overwrite(const char *path, enum rf_memory_kind kind, const struct rf_owner *o)
+static bool overwrite(const char *path, enum rf_memory_kind kind, const struct rf_owner *o,
+		      int error)
 {
 	char line[LINE_BYTES];
-	size_t n = first_line(line, kind, o, 0);
+	size_t n = first_line(line, kind, o, error);
 	int fd = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
 	bool done;
 
@@ -188,7 +195,7 @@ static int write_locked(const struct rf_target *t, const struct rf_volume *v,
 
 	if (rf_memory_read(t, v, kind, &old, &none) == 1 && old.epoch > o->epoch)
 		return 0;
-	if (*names_durable && kind != RF_MEMORY_FAILED && overwrite(path, kind, o))
+	if (*names_durable && kind != RF_MEMORY_FAILED && overwrite(path, kind, o, error))
 		return 0;
 	snprintf(temp, sizeof(temp), "%s.new", path);
 	unlink(temp);
@@ -215,4 +222,34 @@ int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,
 	rc = write_locked(t, v, kind, path, o, error);
 	pthread_mutex_unlock(&files[v->number].lock);
 	return rc;
+}
+
+/* ---- which parameter selects which volume ---- */
+
+/* The record is a symbolic link with the parameter as its target, because a link is created
+ * and read in one system call. */
+static void format_parameter(const struct rf_volume *v, char text[RF_MEMORY_PATH_BYTES])
+{
+	snprintf(text, RF_MEMORY_PATH_BYTES, "%s:%s", v->name, v->path);
+}
+
+bool rf_memory_is_bound(const struct rf_target *t, const struct rf_volume *v, uint32_t number)
+{
+	char path[RF_MEMORY_PATH_BYTES], stored[RF_MEMORY_PATH_BYTES] = "";
+	char parameter[RF_MEMORY_PATH_BYTES];
+
+	format_parameter(v, parameter);
+	return format_path(t, number, "name", path) &&
+	       readlink(path, stored, sizeof(stored) - 1) > 0 && !strcmp(stored, parameter);
+}
+
+int rf_memory_bind(const struct rf_target *t, const struct rf_volume *v)
+{
+	char path[RF_MEMORY_PATH_BYTES], parameter[RF_MEMORY_PATH_BYTES];
+
+	if (!format_path(t, v->number, "name", path) || rf_memory_is_bound(t, v, v->number))
+		return 0;
+	format_parameter(v, parameter);
+	unlink(path);
+	return symlink(parameter, path) ? -errno : rf_sync_directory(t->state_dir);
 }

@@ -4,7 +4,8 @@
  * in state-dir, named AREA-NUMBER and
  *
  *   .shut    the last epoch that ended here by request
- *   .served  the newest epoch that was let write here
+ *   .served  the newest epoch that was let write here, and whether it is synced
+ *   .name    the volume= parameter under which the volume was last served
  *   .failed  writes of this epoch were lost; stands until the operator removes it
  */
 #ifndef RF_NBD_MEMORY_H
@@ -20,6 +21,10 @@ enum rf_memory_kind {
 	RF_MEMORY_SERVED,
 	RF_MEMORY_FAILED,
 };
+
+/* The `error` of a `.served` record whose epoch may have unsynced writes. Earlier releases
+ * ignore this field and write 0. */
+#define RF_SERVED_UNSYNCED (-1)
 
 #define RF_MEMORY_PATH_BYTES 4096u
 
@@ -37,5 +42,10 @@ int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,
 /* 1: there; 0: there is none; or -errno. -EINVAL: there, but damaged. */
 int rf_memory_read(const struct rf_target *t, const struct rf_volume *v,
 		   enum rf_memory_kind kind, struct rf_owner *o, int *error);
+
+/* Record that the volume= parameter of `v` selects v->number. Returns 0 or -errno. */
+int rf_memory_bind(const struct rf_target *t, const struct rf_volume *v);
+/* Return true if the volume= parameter of `v` selected this number at an earlier start. */
+bool rf_memory_is_bound(const struct rf_target *t, const struct rf_volume *v, uint32_t number);
 
 #endif

@@ -102,6 +102,26 @@ static int set_reads(const char *value)
 	return 0;
 }
 
+static int set_writers(const char *value)
+{
+	if (strcmp(value, "many") && strcmp(value, "one")) {
+		nbdkit_error("writers=%s: expected many or one", value);
+		return -1;
+	}
+	target.is_single_writer = !strcmp(value, "one");
+	return 0;
+}
+
+static int accept_device(const char *value)
+{
+	if (target.accepted_devices == RF_VOLUMES_MAX) {
+		nbdkit_error("accept-device=%s: more than %u devices", value, RF_VOLUMES_MAX);
+		return -1;
+	}
+	target.accepted_device[target.accepted_devices++] = value;
+	return 0;
+}
+
 static int plugin_config(const char *key, const char *value)
 {
 	if (!strcmp(key, "volume"))
@@ -110,12 +130,18 @@ static int plugin_config(const char *key, const char *value)
 		return add_area(value);
 	if (!strcmp(key, "reads"))
 		return set_reads(value);
+	if (!strcmp(key, "writers"))
+		return set_writers(value);
+	if (!strcmp(key, "accept-device"))
+		return accept_device(value);
 	if (!strcmp(key, "key-file"))
 		return (target.key_path = nbdkit_absolute_path(value)) ? 0 : -1;
 	if (!strcmp(key, "state-dir"))
 		return (target.state_dir = nbdkit_absolute_path(value)) ? 0 : -1;
-	nbdkit_error("unknown parameter %s; known are volume, area, key-file, state-dir, reads",
-		     key);
+	nbdkit_error(
+		"unknown parameter %s; known are volume, area, key-file, state-dir, reads, "
+		"writers, accept-device",
+		key);
 	return -1;
 }
 
@@ -134,19 +160,6 @@ static int plugin_config_complete(void)
 
 /* ---- start ---- */
 
-static int check_duplicate(unsigned i)
-{
-	unsigned k;
-
-	for (k = 0; k < i; k++) {
-		if (target.volume[k].number != target.volume[i].number)
-			continue;
-		nbdkit_error("volume %s is given twice", target.volume[i].name);
-		return -1;
-	}
-	return 0;
-}
-
 /* Each volume needs some of them (durable.h), each connection one. */
 static void allow_files(void)
 {
@@ -161,7 +174,6 @@ static void allow_files(void)
 static int plugin_get_ready(void)
 {
 	char err[512] = "";
-	unsigned i;
 
 	starter = getpid();
 	allow_files();
@@ -176,15 +188,7 @@ static int plugin_get_ready(void)
 	}
 	if (*err) /* a majority is there */
 		nbdkit_error("%s (going on without it)", err);
-	for (i = 0; i < target.volumes; i++) {
-		if (rf_volume_start(&target, &target.volume[i], err, sizeof(err))) {
-			nbdkit_error("%s", err);
-			return -1;
-		}
-		if (check_duplicate(i))
-			return -1;
-	}
-	return 0;
+	return rf_volumes_start(&target);
 }
 
 /* Without -f it is another process, with -u another user. */
@@ -196,13 +200,21 @@ static int plugin_after_fork(void)
 		return -1;
 	rf_keepalive_begin();
 	rf_farewell_begin();
-	return 0;
+	return rf_monitor_start(&target);
+}
+
+/* nbdkit calls this after a clean shutdown, when all connections are closed. */
+static void plugin_cleanup(void)
+{
+	for (unsigned i = 0; i < target.volumes; i++)
+		rf_restart_prepare(&target, &target.volume[i]);
 }
 
 static void plugin_unload(void)
 {
 	unsigned i;
 
+	rf_monitor_stop();
 	rf_farewell_end();
 	for (i = 0; i < target.volumes; i++)
 		rf_volume_stop(&target.volume[i]);
@@ -309,8 +321,7 @@ static int plugin_can_fua(void *handle)
 /* All connections share one page cache: a flush or FUA on one is seen by all. */
 static int plugin_can_multi_conn(void *handle)
 {
-	(void)handle;
-	return 1;
+	return !target.is_single_writer || !is_data(handle);
 }
 
 /* ---- requests ---- */
@@ -419,10 +430,13 @@ static struct nbdkit_plugin plugin = {
 		"area=PATH[,PATH...]  (required) quorum disks\n"
 		"key-file=PATH        (required) cluster keys\n"
 		"volume=NAME:PATH[,PATH...]  serve this volume; may be given many times\n"
-		"state-dir=DIR        remember shut epochs over a restart\n"
+		"state-dir=DIR        keep the identity and the epochs over a restart\n"
+		"writers=many|one     connections that may write at a time (default many)\n"
+		"accept-device=ID     serve this device although the area names another\n"
 		"reads=open|refuse    reads of stale connections (default open)",
 	.get_ready = plugin_get_ready,
 	.after_fork = plugin_after_fork,
+	.cleanup = plugin_cleanup,
 	.unload = plugin_unload,
 	.list_exports = plugin_list_exports,
 	.open = plugin_open,

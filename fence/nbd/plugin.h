@@ -5,6 +5,11 @@
  *   plugin.c     nbdkit's callbacks, parameters, start
  *   export.c     opening and closing exports: who may have which connection
  *   volume.c     a volume's devices, its floor at the start, its shut memory
+ *   descriptor.c which volume of the area a parameter names, and its device's identity
+ *   restart.c    whether an epoch continues after a restart
+ *   cache.c      when the page cache is dropped
+ *   reconnect.c  late writes of a connection that was replaced
+ *   monitor.c    ending an epoch that the claim region shows to be over
  *   data.c       reads, writes, zeroes, trims, flushes of a volume
  *   durable.c    syncs, and that one of them failed
  *   lost.c       what is said and remembered of that
@@ -64,7 +69,8 @@ enum rf_refusal {
 	RF_REFUSE_Q_NOT_OWN,
 	RF_REFUSE_Q_BAD,
 	RF_REFUSE_Q_LOWER,
-	RF_REFUSE_BEHIND, /* stale, and the quorum disk is: it knows no newer epoch */
+	RF_REFUSE_BEHIND,   /* stale, and the quorum disk is: it knows no newer epoch */
+	RF_REFUSE_REPLACED, /* a write on a connection that a newer one has replaced */
 	RF_REFUSE_COUNT
 };
 
@@ -78,6 +84,21 @@ struct rf_device {
 	int fd;
 	uint64_t offset_bytes, bytes;
 	struct rf_durable durable;
+	atomic_ullong newest_writer; /* highest serial of a connection that wrote; 0 = none */
+};
+
+struct rf_cache {
+	atomic_ullong epoch; /* for which the page cache is valid; 0 = none */
+	pthread_mutex_t update_lock;
+	pthread_rwlock_t read_lock; /* shared during reads, exclusive while pages are dropped */
+};
+
+/* The position of a data connection among the writers of its device. */
+struct rf_writer {
+	uint64_t serial; /* connections are numbered from 1 in the order of opening */
+	atomic_ullong checked_serial; /* newest_writer at the last check; 0 = never checked */
+	atomic_bool is_replaced;      /* all further writes are refused */
+	pthread_mutex_t lock;
 };
 
 /* All its devices stand behind one latch. */
@@ -91,6 +112,10 @@ struct rf_volume {
 	atomic_ullong before_start;
 	atomic_ullong remembered; /* in state-dir, as served */
 	pthread_mutex_t remembering;
+	bool has_served_record; /* state-dir had a `.served` file at the start */
+	uint64_t synced_epoch;  /* the epoch that the previous server left synced; 0 = none */
+	bool is_wrong_device;   /* the identity differs, but the area is not strict */
+	struct rf_cache cache;
 	struct rf_latch latch;
 	struct rf_durable *durable; /* of the first device */
 	struct rf_lost lost;
@@ -103,8 +128,11 @@ struct rf_target {
 	struct rf_area area;               /* as it was at the start */
 	struct rf_area *_Atomic successor; /* the newest since; NULL = none */
 	const char *key_path, *state_dir;
-	bool reads_refused; /* reads of a stale connection */
-	bool silent;        /* at the start no majority of the disks answered */
+	bool reads_refused;    /* reads of a stale connection */
+	bool silent;           /* at the start no majority of the disks answered */
+	bool is_single_writer; /* writers=one */
+	const char *accepted_device[RF_VOLUMES_MAX]; /* identities from accept-device= */
+	unsigned accepted_devices;
 	unsigned volumes;
 	struct rf_volume *volume;
 	struct rf_tally refused; /* before a volume was known, and quorum */
@@ -119,12 +147,11 @@ struct rf_export {
 	struct rf_device *device;   /* of that */
 	const struct rf_area *area; /* quorum */
 	const struct rf_area_disk *disk;
+	struct rf_writer writer; /* data */
 };
 
 /* export.c. NULL: refused, counted and logged. */
 struct rf_export *rf_export_open(struct rf_target *t, const char *name);
-/* Of a data export: its epoch is in state-dir when this returns. */
-void rf_export_remember(const struct rf_export *e);
 void rf_export_close(struct rf_export *e);
 
 /* follow.c. The area of now; good for ever. Looks for a founded successor and takes it. Is the
@@ -146,9 +173,45 @@ int rf_key_file_judge(const struct rf_target *t, const char *name, struct rf_con
 /* identity.c. Return this server's identity for a volume. The result is never 0. */
 uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v);
 
-/* volume.c: 0 or -errno with a line in err. */
-int rf_volume_start(struct rf_target *t, struct rf_volume *v, char *err, size_t err_bytes);
+/* descriptor.c. Find the descriptor of a volume and set v->number. Returns 0, -ENOENT if the
+ * area has no such volume, or -EIO if the volume may be among unreadable descriptors. */
+int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_disk_volume *out);
+/* Store the identity of the device in `id`. Returns false if it contradicts the descriptor. */
+bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_disk_volume *desc,
+				  int fd, char id[RF_DEVICE_ID_BYTES]);
+
+/* restart.c. Record the epoch before its first write. Returns false if it must not write. */
+bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
+			      const struct rf_owner *o);
+/* Return false if the epoch may have lost acknowledged writes before this start. */
+bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *v,
+			     uint64_t epoch);
+/* At a clean shutdown, sync the volume and record that its epoch may continue. */
+void rf_restart_prepare(const struct rf_target *t, struct rf_volume *v);
+
+/* cache.c */
+void rf_cache_init(struct rf_cache *cache);
+/* Drop the page cache if it may be stale for this epoch. Call this before each request. */
+void rf_cache_validate(struct rf_volume *v, uint64_t epoch);
+
+/* reconnect.c */
+void rf_writer_init(struct rf_writer *w);
+/* Return true if a write or a flush needs no rf_writer_check(). Call this inside the latch. */
+bool rf_writer_is_checked(const struct rf_export *e, bool is_write);
+/* Order the connection among the other writers. Returns false if it was replaced. This may
+ * block, so call it outside the latch, in the thread of the request. */
+bool rf_writer_check(struct rf_export *e);
+
+/* monitor.c. rf_monitor_start() returns 0, or -1 after logging an error. */
+int rf_monitor_start(struct rf_target *t);
+void rf_monitor_stop(void);
+
+/* volume.c. Open all volumes. Returns 0, or -1 after logging an error. */
+int rf_volumes_start(struct rf_target *t);
 void rf_volume_stop(struct rf_volume *v);
+/* Drain, sync and end an epoch. Returns false if the sync failed. */
+bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
+			 const struct rf_owner *o);
 /* The latch's, where a serving epoch is over once its writes were lost. */
 struct rf_latch_view rf_volume_view(struct rf_volume *v);
 /* What the disks say of an epoch that asks to be let in. One that could have been served here
@@ -169,6 +232,7 @@ int rf_data_flush(struct rf_export *e);
 /* keepalive.c. Of the server's sockets, and of all connections that they accept. */
 void rf_keepalive_begin(void);
 void rf_keepalive_opened(void);
+bool rf_is_tcp(int fd);
 void rf_each_descriptor(void (*call)(int fd));
 
 /* farewell.c: once the server serves; before the plugin is unloaded. */

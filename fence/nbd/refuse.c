@@ -37,6 +37,7 @@ static const char *const names[RF_REFUSE_COUNT] = {
 	[RF_REFUSE_Q_BAD] = "quorum_bad",
 	[RF_REFUSE_Q_LOWER] = "quorum_lower",
 	[RF_REFUSE_BEHIND] = "disk_behind",
+	[RF_REFUSE_REPLACED] = "replaced",
 };
 
 /* What its name does not say. */

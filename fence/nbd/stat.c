@@ -99,6 +99,20 @@ static void put_lost(struct text *t, const struct rf_target *target, const struc
 	line(t, "lost_writes=%s\nlost_advice=%s\n", rf_error_text(-error), advice);
 }
 
+/* The driver passes this text to the daemon, so it must fit RF_FENCE_TEXT_BYTES. */
+static void put_unsafe(struct text *t, const struct rf_target *target,
+		       const struct rf_volume *v)
+{
+	if (v->is_wrong_device)
+		line(t, "unsafe=The NBD server's device is not the one that was formatted. "
+			"Correct "
+			"volume= there, or add accept-device= as its log shows.\n");
+	else if (!target->state_dir && !target->area.is_strict)
+		line(t, "unsafe=The NBD server has no state-dir, so it cannot detect writes "
+			"lost in "
+			"a crash or power cut. Restart it with state-dir=DIR.\n");
+}
+
 static void put_refused(struct text *t, const char *prefix, const struct rf_tally *tally)
 {
 	unsigned i;
@@ -120,6 +134,7 @@ size_t rf_stat_text(struct rf_target *target, struct rf_volume *v, const struct 
 	put_area(&t, &target->area);
 	put_owner(&t, v);
 	put_lost(&t, target, v);
+	put_unsafe(&t, target, v);
 	if (!asks->epoch && asks->incarnation) /* RF_FENCE_PREPARE, RF_FENCE_MOVE */
 		line(&t, "reaches=%d\n", rf_area_reached(target, asks->incarnation));
 	put_disk(&t, target, v, asks);

@@ -66,6 +66,7 @@ void rf_superblock_geometry(const struct rf_disk_superblock *sb, struct rf_area 
 	memcpy(a->origin,
 	       rf_get64(sb->incompat) & RF_INCOMPAT_CHANGED ? sb->origin : sb->h.area,
 	       RF_UUID_BYTES);
+	a->is_strict = rf_get64(sb->compat) & RF_COMPAT_STRICT;
 	a->id.nodes = rf_get16(sb->nodes);
 	a->id.stride_bytes = rf_get32(sb->stride_bytes);
 	a->sector_bytes = rf_get32(sb->sector_bytes);

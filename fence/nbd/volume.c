@@ -12,6 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define NBDKIT_API_VERSION 2
+#include <nbdkit-plugin.h>
+
 #include "memory.h"
 #include "plugin.h"
 #include "ringfence/error.h"
@@ -32,54 +35,6 @@ __attribute__((format(printf, 6, 7))) static int refuse_at(const struct rf_volum
 }
 
 #define refuse(v, ...) refuse_at(v, (v)->path, __VA_ARGS__)
-
-/* ---- the descriptor in the area ---- */
-
-static bool descriptor_read(struct rf_target *t, uint32_t number, struct rf_disk_volume *out)
-{
-	struct rf_area *a = &t->area;
-	struct rf_disk_volume *buf = rf_area_buffer(a->id.stride_bytes);
-	bool found = false;
-	unsigned i;
-
-	for (i = 0; buf && i < a->disks && !found; i++) {
-		const struct rf_area_disk *d = &a->disk[i];
-
-		if (d->fd < 0 ||
-		    rf_area_read(d, buf, a->id.stride_bytes, rf_area_volume(a, number)))
-			continue;
-		found = rf_record_check(buf, &a->id, RF_KIND_VOLUME, number, 0) ==
-				RF_RECORD_OK &&
-			memchr(buf->name, 0, sizeof(buf->name));
-		if (found)
-			*out = *buf;
-	}
-	free(buf);
-	return found;
-}
-
-static int descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_disk_volume *out,
-			   char *err, size_t err_bytes)
-{
-	static struct rf_disk_volume known[RF_VOLUMES_MAX]; /* read once for all volumes */
-	uint32_t n, unreadable = 0;
-
-	for (n = 0; n < t->area.volumes; n++) {
-		if (!known[n].name[0] && !descriptor_read(t, n, &known[n])) {
-			unreadable++;
-			continue;
-		}
-		*out = known[n];
-		if (strcmp(out->name, v->name) &&
-		    strncmp(out->former_name, v->name, RF_NAME_BYTES))
-			continue;
-		v->number = n;
-		return 0;
-	}
-	return refuse(v, err, err_bytes, -ENOENT,
-		      "the area has no volume of that name (%u descriptors, %u unreadable)",
-		      t->area.volumes, unreadable);
-}
 
 /* ---- the device ---- */
 
@@ -183,9 +138,25 @@ static int open_device(struct rf_volume *v, struct rf_device *d, char *err, size
 	if (rc)
 		return refuse_at(v, d->path, err, err_bytes, rc, "cannot open it again: %s",
 				 rf_error_text(-rc));
-	/* What was lost may still lie in the page cache as if it had been written: read
-	 * what the device has. */
-	posix_fadvise(d->fd, 0, 0, POSIX_FADV_DONTNEED);
+	return 0;
+}
+
+static int check_identity(const struct rf_target *t, struct rf_volume *v,
+			  const struct rf_disk_volume *desc, char *err, size_t err_bytes)
+{
+	char id[RF_DEVICE_ID_BYTES];
+
+	if (rf_descriptor_matches_device(t, desc, v->device->fd, id))
+		return 0;
+	refuse_at(v, v->device->path, err, err_bytes, 0,
+		  "the device has identity %s, but the volume was formatted on %s. It may be a "
+		  "snapshot, a clone or the wrong LUN. Correct the path, or add "
+		  "accept-device=%s if this is the right device",
+		  id, desc->device_id, id);
+	if (t->area.is_strict)
+		return -EMEDIUMTYPE;
+	nbdkit_error("%s (serving it because the area predates this check)", err);
+	v->is_wrong_device = true;
 	return 0;
 }
 
@@ -206,7 +177,7 @@ static int open_devices(struct rf_target *t, struct rf_volume *v,
 		if (!rc)
 			rc = place_data(t, v, d, i ? &whole : desc, err, err_bytes);
 	}
-	return rc;
+	return rc ? rc : check_identity(t, v, desc, err, err_bytes);
 }
 
 /* ---- what was before ---- */
@@ -242,10 +213,11 @@ void rf_volume_ask(struct rf_target *t, struct rf_volume *v, const struct rf_own
 }
 
 static int recall(const struct rf_target *t, const struct rf_volume *v,
-		  enum rf_memory_kind kind, struct rf_owner *o, char *err, size_t err_bytes)
+		  enum rf_memory_kind kind, struct rf_owner *o, int *status, char *err,
+		  size_t err_bytes)
 {
 	char path[RF_MEMORY_PATH_BYTES] = "its file in state-dir";
-	int error, rc = rf_memory_read(t, v, kind, o, &error);
+	int rc = rf_memory_read(t, v, kind, o, status);
 
 	if (rc >= 0)
 		return 0;
@@ -268,12 +240,22 @@ static int set_floor(struct rf_target *t, struct rf_volume *v, char *err, size_t
 	struct rf_latch_view view = {.state = RF_LATCH_IDLE};
 	struct rf_claim_read r = {0};
 	struct rf_owner ended, served;
-	int rc = recall(t, v, RF_MEMORY_SHUT, &ended, err, err_bytes);
+	int status, rc = recall(t, v, RF_MEMORY_SHUT, &ended, &status, err, err_bytes);
 
 	if (!rc)
-		rc = recall(t, v, RF_MEMORY_SERVED, &served, err, err_bytes);
+		rc = recall(t, v, RF_MEMORY_SERVED, &served, &status, err, err_bytes);
 	if (rc)
 		return rc;
+	v->has_served_record = served.epoch != 0;
+	v->synced_epoch = status == RF_SERVED_UNSYNCED ? 0 : served.epoch;
+	if (status == RF_SERVED_UNSYNCED && served.epoch > ended.epoch) {
+		nbdkit_error(
+			"volume %s: the previous server did not record a final sync. Epoch "
+			"%" PRIu64 " may have lost unflushed writes and has ended "
+			"(serving later epochs)",
+			v->name, served.epoch);
+		ended = served;
+	}
 	if (!t->silent)
 		rf_claim_look(&t->area, v->number, &r);
 	t->silent = r.disks_read < rf_area_majority(&t->area);
@@ -299,17 +281,38 @@ struct rf_latch_view rf_volume_view(struct rf_volume *v)
 	return view;
 }
 
+bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
+			 const struct rf_owner *o)
+{
+	int error;
+
+	rf_latch_move(&v->latch, o, RF_LATCH_ENDED, v->durable, &error);
+	if (error)
+		rf_lost_note(t, v);
+	return !error;
+}
+
 /* ---- beginning and end ---- */
 
-int rf_volume_start(struct rf_target *t, struct rf_volume *v, char *err, size_t err_bytes)
+#define VOLUME_ABSENT 1 /* a change of the area has removed the name of the volume */
+
+/* Returns 0, VOLUME_ABSENT, or -errno with a line in err. */
+static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, size_t err_bytes)
 {
 	struct rf_disk_volume desc;
-	int rc = descriptor_find(t, v, &desc, err, err_bytes);
+	int rc = rf_descriptor_find(t, v, &desc);
 
-	if (!rc)
-		rc = open_devices(t, v, &desc, err, err_bytes);
+	if (rc == -ENOENT && t->area.changes)
+		return VOLUME_ABSENT;
+	if (rc)
+		return refuse(v, err, err_bytes, rc, "the area has no volume of that name%s",
+			      rc == -EIO ? ", but some descriptors are unreadable. Run "
+					   "`ringfence verify`"
+					 : "");
+	rc = open_devices(t, v, &desc, err, err_bytes);
 	if (rc)
 		return rc;
+	rf_cache_init(&v->cache);
 	v->identity = rf_identity_load(t, v);
 	v->remembering = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
 	rc = rf_latch_init(&v->latch);
@@ -321,6 +324,61 @@ int rf_volume_start(struct rf_target *t, struct rf_volume *v, char *err, size_t 
 		return refuse(v, err, err_bytes, rc, "cannot read its files in %s: %s",
 			      t->state_dir, rf_error_text(-rc));
 	return set_floor(t, v, err, err_bytes);
+}
+
+/* Remove a volume that was not started from the list. */
+static void skip_volume(struct rf_target *t, struct rf_volume *v)
+{
+	nbdkit_error("volume %s: the area has no volume of that name. It may have been removed "
+		     "or renamed. Remove or change the volume= parameter (going on without it)",
+		     v->name);
+	rf_volume_stop(v);
+	t->volumes--;
+	memmove(v, v + 1, (size_t)(t->volume + t->volumes - v) * sizeof(*v));
+}
+
+static bool is_duplicate(const struct rf_target *t, const struct rf_volume *v)
+{
+	for (const struct rf_volume *other = t->volume; other < v; other++)
+		if (other->number == v->number)
+			return true;
+	return false;
+}
+
+static void bind_volumes(const struct rf_target *t)
+{
+	for (const struct rf_volume *v = t->volume; v < t->volume + t->volumes; v++) {
+		int rc = rf_memory_bind(t, v);
+
+		if (rc)
+			nbdkit_error("volume %s: cannot record its name in %s: %s. Fix the "
+				     "directory (going on without it)",
+				     v->name, t->state_dir, strerror(-rc));
+	}
+}
+
+int rf_volumes_start(struct rf_target *t)
+{
+	struct rf_volume *v = t->volume;
+	char err[1024];
+
+	while (t->volumes && v < t->volume + t->volumes) {
+		int rc = start_volume(t, v, err, sizeof(err));
+
+		if (rc == VOLUME_ABSENT) {
+			skip_volume(t, v);
+			continue;
+		}
+		if (!rc && is_duplicate(t, v))
+			rc = refuse(v, err, sizeof(err), -EINVAL, "the volume is given twice");
+		if (rc) {
+			nbdkit_error("%s", err);
+			return -1;
+		}
+		v++;
+	}
+	bind_volumes(t);
+	return 0;
 }
 
 void rf_volume_stop(struct rf_volume *v)

@@ -53,6 +53,7 @@ static void parse_refused(struct report *r, const char *line)
 		{"refused_trim=", RF_FENCE_REFUSED_STALE},
 		{"refused_flush=", RF_FENCE_REFUSED_STALE},
 		{"refused_read=", RF_FENCE_REFUSED_STALE},
+		{"refused_replaced=", RF_FENCE_REFUSED_STALE},
 		{"refused_superseded=", RF_FENCE_REFUSED_SUPERSEDED},
 		{"refused_ended=", RF_FENCE_REFUSED_REVOKED},
 		{"refused_released=", RF_FENCE_REFUSED_REVOKED},
@@ -76,6 +77,7 @@ static void parse_line(struct report *r, const char *line)
 	sscanf(line, "reaches=%" SCNu32, &r->reaches);
 	sscanf(line, "incarnation=%" SCNx64, &r->incarnation);
 	sscanf(line, "lost_writes=%47[^\n]", r->lost);
+	sscanf(line, "unsafe=%159[^\n]", r->unsafe);
 	sscanf(line, "disk_says=%15[a-z]", r->says);
 	sscanf(line, "disk_decided=%" SCNu64, &r->disk_decided);
 	r->disk_known |= sscanf(line, "disk_epoch=%" SCNu64, &r->disk_epoch) == 1;
@@ -118,6 +120,7 @@ static enum rf_link_result read_report(struct target *t, struct rf_link *l,
 	if (rc == RF_LINK_OK) {
 		snprintf(t->lost, sizeof(t->lost), "%s", r->lost);
 		t->server = r->server;
+		memcpy(t->unsafe, r->unsafe, sizeof(t->unsafe));
 		*t->away = 0;
 		t->met = true;
 	}

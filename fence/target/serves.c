@@ -33,6 +33,8 @@ static enum target_fit fit(const struct target *t)
 		return t->bound.epoch ? t->said : TARGET_LOST;
 	if (*t->away)
 		return TARGET_AWAY;
+	if (*t->unsafe)
+		return TARGET_UNSAFE;
 	return t->met ? TARGET_SERVES : TARGET_UNKNOWN;
 }
 
@@ -44,8 +46,9 @@ static bool is_hello_due(const struct target *t)
 void rf_target_judge(const struct target *t)
 {
 	bool news = *t->ended || is_hello_due(t);
+	bool is_serving = t->said == TARGET_SERVES || t->said == TARGET_UNSAFE;
 
-	wake(t, news ? 0 : t->said == TARGET_SERVES ? IDLE_MS : LOOK_MS);
+	wake(t, news ? 0 : is_serving ? IDLE_MS : LOOK_MS);
 }
 
 void rf_target_look_soon(void *state)
@@ -99,6 +102,11 @@ static bool say_fit(struct target *t, struct rf_fence_reply *reply)
 	reply->id = RF_FENCE_HELLO_ID;
 	if (now == TARGET_SERVES)
 		return true;
+	if (now == TARGET_UNSAFE) {
+		reply->can |= RF_FENCE_UNSAFE;
+		rf_reply_text(reply, "%s", t->unsafe);
+		return true;
+	}
 	reply->result = RF_FENCE_FAILED;
 	reply->can = 0;
 	if (now == TARGET_LOST)

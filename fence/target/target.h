@@ -22,7 +22,7 @@ struct counter {
 };
 
 /* Would it let this node in? As the daemon has heard it. */
-enum target_fit { TARGET_UNKNOWN = 0, TARGET_SERVES, TARGET_AWAY, TARGET_LOST };
+enum target_fit { TARGET_UNKNOWN = 0, TARGET_SERVES, TARGET_UNSAFE, TARGET_AWAY, TARGET_LOST };
 
 #define TARGET_KEYS (2 * sizeof(struct rf_keys))
 
@@ -44,14 +44,16 @@ struct target {
 	char away[RF_FENCE_TEXT_BYTES];  /* why it did not answer last; "" = it did */
 	bool met;                        /* one of the two is known */
 	enum target_fit said;
-	uint64_t server;          /* identity in the last stat report; 0 = unknown */
-	uint64_t reported_server; /* identity in the last HELLO */
+	uint64_t server;                  /* identity in the last stat report; 0 = unknown */
+	char unsafe[RF_FENCE_TEXT_BYTES]; /* why the server's setup is unsafe; "" = it is not */
+	uint64_t reported_server;         /* identity in the last HELLO */
 	struct counter admitted, refused, refused_by[RF_FENCE_REFUSED_COUNT];
 };
 
 /* What the stat export says. */
 struct report {
 	char state[16], lost[48];
+	char unsafe[RF_FENCE_TEXT_BYTES];
 	uint64_t epoch, incarnation;
 	uint64_t server; /* identity; 0 = the server is too old to have one */
 	uint32_t node, devices;

@@ -30,7 +30,8 @@ static void test_away(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_int_equal(r.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_CAN_EXPECT |
-					RF_FENCE_AT_TARGET);
+					RF_FENCE_AT_TARGET | RF_FENCE_UNSAFE);
+	assert_non_null(strstr(r.text, "no state-dir"));
 	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
 	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 2).result, RF_FENCE_OK);
 
@@ -108,7 +109,7 @@ static void test_new_server_is_reported(void **state)
 	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, A, 0).result, RF_FENCE_OK);
 	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_int_equal(r.identity, second);
-	assert_int_equal(r.can & RF_FENCE_AT_ANY, RF_FENCE_AT_TARGET);
+	assert_int_equal(r.can & (RF_FENCE_AT_ANY | RF_FENCE_UNSAFE), RF_FENCE_AT_TARGET);
 	finish(&f);
 }
 

@@ -24,10 +24,12 @@ $(eval $(call rf_test,nbd-dial,tests/nbd/dial.c tests/nbd/tcp.c tests/nbd/lab.c 
 	$(addprefix fence/target/,certificates.c dial.c names.c nbd_client.c),librf-format librf-key,libnbd libsodium))
 $(eval $(call rf_test,nbd-lost,tests/nbd/lost.c tests/nbd/medium.c tests/nbd/lab.c,\
 	librf-format librf-key,libnbd libsodium))
+$(eval $(call rf_test,nbd-data-path,$(addprefix tests/nbd/,data_path.c medium.c tcp.c one_lab.c lab.c),\
+	librf-format librf-key,libnbd libsodium))
 
 # What the tests start, and the shim that makes a disk slow.
 $(B)/tests/nbd-switch $(B)/tests/nbd-quorum $(B)/tests/nbd-fencer $(B)/tests/nbd-away $(B)/tests/nbd-daemon $(B)/tests/nbd-names \
-	$(B)/tests/nbd-lost $(B)/tests/nbd-start $(B)/tests/nbd-user: \
+	$(B)/tests/nbd-lost $(B)/tests/nbd-start $(B)/tests/nbd-user $(B)/tests/nbd-data-path: \
 	| $(B)/lib/nbdkit-ringfence-plugin.so $(B)/bin/ringfence-fencer $(B)/tests/nbd-slow.so
 $(B)/tests/nbd-names: | $(B)/tests/nbd-no-dns.so
 

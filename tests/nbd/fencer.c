@@ -523,7 +523,8 @@ static void test_lost_writes(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_int_equal(r.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_CAN_EXPECT |
-					RF_FENCE_AT_TARGET);
+					RF_FENCE_AT_TARGET | RF_FENCE_UNSAFE);
+	assert_non_null(strstr(r.text, "no state-dir"));
 	finish(&f);
 	lab_stop(&lab);
 	medium_remove(&m);

@@ -172,6 +172,12 @@ static void format(struct lab *lab)
 		format_volume(lab, record, i);
 }
 
+void lab_set_strict(struct lab *lab)
+{
+	lab->super.compat |= RF_COMPAT_STRICT;
+	format(lab);
+}
+
 static void make_file(const char *path, uint64_t bytes, int *keep)
 {
 	int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -313,7 +319,7 @@ static bool socket_answers(const struct lab *lab)
 static bool goes_on(const char *line)
 {
 	return strstr(line, "the device lost writes") || strstr(line, "going on without it") ||
-	       strstr(line, "Going on with the keys");
+	       strstr(line, "(serving ") || strstr(line, "Going on with the keys");
 }
 
 /* It has said on its way out why it cannot start. Do not wait for the rest: with

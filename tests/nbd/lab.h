@@ -42,6 +42,8 @@ bool lab_can_run(void);
 /* A fresh lab with 1, 3 or 5 quorum disks, volumes "v0" and "v1". */
 void lab_make(struct lab *lab, unsigned disks);
 void lab_remove(struct lab *lab);
+/* Format the area again, with RF_COMPAT_STRICT. */
+void lab_set_strict(struct lab *lab);
 
 /* extra: more nbdkit parameters, NULL at the end, or NULL. false: it did not
  * start. slow: with the shim that holds writes while lab->gate exists. */

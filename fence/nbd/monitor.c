@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * End an epoch when the claim region shows that it is over.
+ *
+ * Normally the next leader switches this server. A leader that uses another server or another
+ * fence never does, and a hung daemon never ends its own epoch. This thread limits how long the
+ * clients of such an epoch can write. It is a second line of defence and proves nothing: the
+ * quorum disks may be unreadable here, and no node waits for it.
+ */
+#include <signal.h>
+#include <string.h>
+#include <time.h>
+
+#define NBDKIT_API_VERSION 2
+#include <nbdkit-plugin.h>
+
+#include "plugin.h"
+
+#define INTERVAL_S 1
+
+static pthread_t thread;
+static bool is_running;
+static atomic_bool should_stop;
+static pthread_mutex_t stop_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t stop_requested = PTHREAD_COND_INITIALIZER;
+
+static void check_volume(struct rf_target *t, struct rf_volume *v)
+{
+	struct rf_latch_view view = rf_volume_view(v);
+	struct rf_claim_read claim;
+
+	if (view.state != RF_LATCH_SERVING || !atomic_load(&v->connections))
+		return;
+	rf_claim_now(t, v->number, &view.owner, false, &claim);
+	if (claim.answer == RF_ANSWER_SUPERSEDED || claim.answer == RF_ANSWER_RELEASED)
+		rf_volume_end_epoch(t, v, &view.owner);
+}
+
+/* Wait for the next check. Returns false if the thread must stop. */
+static bool wait_interval(void)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += INTERVAL_S;
+	pthread_mutex_lock(&stop_lock);
+	while (!atomic_load(&should_stop) &&
+	       !pthread_cond_clockwait(&stop_requested, &stop_lock, CLOCK_MONOTONIC, &until))
+		;
+	pthread_mutex_unlock(&stop_lock);
+	return !atomic_load(&should_stop);
+}
+
+static void *run_monitor(void *target)
+{
+	struct rf_target *t = target;
+
+	while (wait_interval())
+		for (unsigned i = 0; i < t->volumes && !atomic_load(&should_stop); i++)
+			check_volume(t, &t->volume[i]);
+	return NULL;
+}
+
+int rf_monitor_start(struct rf_target *t)
+{
+	sigset_t all, before;
+	int rc;
+
+	sigfillset(&all); /* nbdkit handles the signals */
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	rc = pthread_create(&thread, NULL, run_monitor, t);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	is_running = !rc;
+	if (rc)
+		nbdkit_error("cannot start the thread that monitors the claim regions: %s",
+			     strerror(rc));
+	return rc ? -1 : 0;
+}
+
+void rf_monitor_stop(void)
+{
+	pthread_mutex_lock(&stop_lock);
+	atomic_store(&should_stop, true);
+	pthread_cond_signal(&stop_requested);
+	pthread_mutex_unlock(&stop_lock);
+	if (is_running)
+		pthread_join(thread, NULL);
+	is_running = false;
+}

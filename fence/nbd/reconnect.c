@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Order the writes of different connections within one epoch.
+ *
+ * When a client closes its socket during a network outage, its kernel continues to retransmit
+ * the queued requests. They can arrive after the client has reconnected, and would overwrite
+ * newer data. A connection is "overtaken" once a connection that was opened later has written
+ * to the same device.
+ *
+ * NBD does not identify clients, so an overtaken connection may also be a working connection of
+ * a multi-conn client. The difference is that the stream of a closed socket ends. The next
+ * write on an overtaken connection therefore waits for the end of the stream, and is refused if
+ * the end arrives. With writers=one, it is refused without this test.
+ */
+#include <limits.h>
+#include <sys/socket.h>
+#include <time.h>
+
+#define NBDKIT_API_VERSION 2
+#include <nbdkit-plugin.h>
+
+#include "plugin.h"
+
+/* Longer than a delayed ACK or one retransmission on a local network (TCP_DELACK_MAX and
+ * TCP_RTO_MIN in include/net/tcp.h). */
+#define CLOSE_WAIT_NS 250000000u
+
+/* nbdkit 1.32.5 can abort if two threads reply to a closed socket at once (the assertion in
+ * raw_send_socket(), server/connections.c). Refused requests therefore return one by one. */
+#define REPLY_SPACING_NS 10000000
+
+void rf_writer_init(struct rf_writer *w)
+{
+	static atomic_ullong connections;
+
+	w->serial = atomic_fetch_add(&connections, 1) + 1;
+	w->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
+}
+
+/*
+ * The client's FIN follows all its queued requests, so these must fit into the receive buffer.
+ * SO_RCVBUF is limited to net.core.rmem_max and disables autotuning. SO_RCVLOWAT enlarges the
+ * buffer up to net.ipv4.tcp_rmem[2] (tcp_set_rcvlowat() in net/ipv4/tcp.c).
+ */
+static void enlarge_receive_buffer(int fd)
+{
+	const int largest = INT_MAX, normal = 1;
+
+	if (rf_is_tcp(fd) &&
+	    !setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &largest, sizeof(largest)))
+		setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &normal, sizeof(normal));
+}
+
+/* nbdkit_nanosleep() fails as soon as the client of the current request has closed its socket,
+ * even with unread requests pending (POLLRDHUP in nbdkit's server/public.c). */
+static bool is_client_connected(void)
+{
+	struct sockaddr_storage peer;
+	socklen_t length = sizeof(peer);
+
+	if (!nbdkit_peer_name((struct sockaddr *)&peer, &length) && peer.ss_family == AF_UNIX)
+		return !nbdkit_nanosleep(0, 0);
+	rf_each_descriptor(enlarge_receive_buffer); /* nbdkit does not expose the socket */
+	return !nbdkit_nanosleep(0, CLOSE_WAIT_NS);
+}
+
+/* Overtake all older connections, and wait for their writes that are already in progress. */
+static void register_writer(struct rf_export *e)
+{
+	unsigned long long newest = atomic_load(&e->device->newest_writer);
+
+	while (newest < e->writer.serial &&
+	       !atomic_compare_exchange_weak(&e->device->newest_writer, &newest,
+					     e->writer.serial))
+		;
+	rf_latch_drain(&e->volume->latch);
+	atomic_store(&e->writer.checked_serial, e->writer.serial);
+}
+
+bool rf_writer_is_checked(const struct rf_export *e, bool is_write)
+{
+	uint64_t checked = atomic_load(&e->writer.checked_serial);
+
+	if (!is_write)
+		return !atomic_load(&e->writer.is_replaced);
+	return checked && checked >= atomic_load(&e->device->newest_writer);
+}
+
+bool rf_writer_check(struct rf_export *e)
+{
+	const struct timespec spacing = {.tv_nsec = REPLY_SPACING_NS};
+	struct rf_writer *w = &e->writer;
+
+	pthread_mutex_lock(&w->lock);
+	if (!atomic_load(&w->checked_serial))
+		register_writer(e);
+	if (atomic_load(&w->is_replaced)) {
+		nanosleep(&spacing, NULL);
+	} else if (!rf_writer_is_checked(e, true)) {
+		if (e->target->is_single_writer || !is_client_connected())
+			atomic_store(&w->is_replaced, true);
+		else
+			atomic_store(&w->checked_serial,
+				     atomic_load(&e->device->newest_writer));
+	}
+	pthread_mutex_unlock(&w->lock);
+	return !atomic_load(&w->is_replaced);
+}
