@@ -20,7 +20,8 @@ $(eval $(call rf_archive,librf-nbd,\
 $(eval $(call rf_plugin,nbdkit-ringfence-plugin,\
 	fence/nbd/plugin.c fence/nbd/export.c fence/nbd/follow.c fence/nbd/key_file.c fence/nbd/volume.c fence/nbd/data.c \
 	fence/nbd/keepalive.c fence/nbd/farewell.c fence/nbd/refuse.c fence/nbd/stat.c fence/nbd/lost.c fence/nbd/memory.c \
-	fence/nbd/identity.c \
+	$(addprefix fence/nbd/,cache.c descriptor.c identity.c monitor.c reconnect.c restart.c) \
+	daemon/area/device_id.c daemon/area/device_name.c daemon/common/sysfs.c \
 	daemon/common/secret.c,\
 	librf-nbd librf-key librf-format,nbdkit libsodium))
 
