@@ -39,7 +39,8 @@ removed_and_renamed_volumes() {
 	said 'volume old: the area has no volume of that name'
 
 	# The second rename frees the name. The device must not become the data of the new volume.
-	expect_exit 0 rf change --yes --offline --volume-rename b=c --volume-add a "$area"
+	expect_exit 0 rf change --yes --offline --volume-rename b=c "$area"
+	expect_exit 0 rf change --yes --offline --volume-add a "$area"
 	expect_exit 0 start_server "${parameters[@]}"
 	said 'volume a: the volume was renamed to c'
 	volume_is 1 "a:$LAB/a"
