@@ -40,7 +40,7 @@ FENCER_SOURCES += $(addprefix fence/target/,driver.c ask.c serves.c names.c dial
 
 # Driver gate.
 FENCER_SOURCES += $(addprefix fence/gate/,driver.c answering.c instance.c move.c by_hand.c dm.c flight.c status.c \
-	table.c choice.c flakey.c openers.c stock.c) daemon/common/sysfs.c
+	table.c cache.c choice.c flakey.c openers.c stock.c) daemon/common/sysfs.c
 
 # Driver reservation.
 FENCER_SOURCES += $(addprefix fence/reservation/,driver.c arrivals.c device.c scsi.c nvme.c) daemon/common/uevents.c

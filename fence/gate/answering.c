@@ -8,13 +8,19 @@
 #include "fence/driver.h"
 #include "fence/worker.h"
 
-#define MOMENT_MS 1000u
+#define WAIT_MS_MAX 1000u
 #define READ_BYTES 4096u
 
 struct question {
 	char *path;
 	void *data;
 };
+
+/* Reads that were still pending when an earlier call returned. */
+static struct pending {
+	char *path;
+	struct rf_worker *worker; /* NULL: the entry is free */
+} pending[2 * RF_DISKS_MAX];
 
 static void ask(void *who)
 {
@@ -55,25 +61,64 @@ static struct rf_worker *begin(const char *path)
 	return w;
 }
 
-void rf_gate_ask_disks(const struct rf_area *a, bool answers[RF_DISKS_MAX])
+/* Remove the read of `path` from the list. Returns its worker if the read is still pending, or
+ * NULL. Also frees the entries of all completed reads. */
+static struct rf_worker *take_pending(const char *path)
 {
-	uint64_t since = rf_fencer_now_ms(), waited = 0;
-	struct rf_worker *w[RF_DISKS_MAX];
-	unsigned good;
+	struct rf_worker *found = NULL;
 
-	for (unsigned i = 0; i < a->disks; i++)
-		w[i] = begin(a->disk[i].path);
+	for (struct pending *p = pending; p < pending + 2 * RF_DISKS_MAX; p++) {
+		if (!p->worker)
+			continue;
+		if (rf_worker_rests(p->worker))
+			rf_worker_dismiss(p->worker);
+		else if (!found && !strcmp(p->path, path))
+			found = p->worker;
+		else
+			continue;
+		free(p->path);
+		p->worker = NULL;
+	}
+	return found;
+}
+
+static void keep_if_pending(const char *path, struct rf_worker *w)
+{
+	for (struct pending *p = pending; p < pending + 2 * RF_DISKS_MAX; p++)
+		if (!p->worker && !rf_worker_rests(w) && (p->path = strdup(path))) {
+			p->worker = w;
+			return;
+		}
+	rf_worker_dismiss(w);
+}
+
+void rf_gate_ask_disks(const struct rf_area *a, uint32_t lease_ms, bool answers[RF_DISKS_MAX])
+{
+	unsigned wait_ms = lease_ms && lease_ms / 4 < WAIT_MS_MAX ? lease_ms / 4 : WAIT_MS_MAX;
+	uint64_t until_ms = rf_fencer_now_ms() + wait_ms;
+	struct rf_worker *w[RF_DISKS_MAX];
+	bool was_pending[RF_DISKS_MAX];
+
+	for (unsigned i = 0; i < a->disks; i++) {
+		w[i] = take_pending(a->disk[i].path);
+		was_pending[i] = w[i] != NULL;
+		if (!w[i])
+			w[i] = begin(a->disk[i].path);
+	}
 	for (;;) {
-		good = 0;
-		for (unsigned i = 0; i < a->disks; i++)
+		uint64_t now_ms = rf_fencer_now_ms();
+		unsigned good = 0, awaited = 0;
+
+		for (unsigned i = 0; i < a->disks; i++) {
 			good += answers[i] = !w[i] || rf_worker_rests(w[i]);
-		waited = rf_fencer_now_ms() - since;
-		if (good == a->disks || (good > a->disks / 2 && waited >= MOMENT_MS))
+			awaited += !answers[i] && !was_pending[i] && now_ms < until_ms;
+		}
+		if (good == a->disks || (good > a->disks / 2 && !awaited))
 			break;
-		rf_workers_wait(waited < MOMENT_MS ? (unsigned)(MOMENT_MS - waited)
-						   : MOMENT_MS);
+		rf_workers_wait(now_ms < until_ms ? (unsigned)(until_ms - now_ms)
+						  : WAIT_MS_MAX);
 	}
 	for (unsigned i = 0; i < a->disks; i++)
 		if (w[i])
-			rf_worker_dismiss(w[i]);
+			keep_if_pending(a->disk[i].path, w[i]);
 }

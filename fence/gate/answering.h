@@ -4,8 +4,12 @@
 
 #include "fence/nbd/area.h"
 
-/* Which disks answer a read, if only with an error: one that does not within a second is not
- * waited for if a majority has. Linux may keep a request to a dead one for minutes. */
-void rf_gate_ask_disks(const struct rf_area *a, bool answers[RF_DISKS_MAX]);
+/*
+ * Find the quorum disks that complete a read, even if with an error. Linux may keep a request
+ * to a dead disk for minutes. Once a majority has responded, the other disks get a quarter of
+ * `lease_ms` (0 = unknown), and at most a second. A disk whose read from an earlier call is
+ * still pending gets no extra time.
+ */
+void rf_gate_ask_disks(const struct rf_area *a, uint32_t lease_ms, bool answers[RF_DISKS_MAX]);
 
 #endif

@@ -36,7 +36,7 @@ static int attach_one(char *const *params, struct rf_fence_reply *reply)
 			      epoch_of(&s));
 		return 0;
 	}
-	if (!rf_gate_attach(&g, reply))
+	if (!rf_gate_attach(&g, 0, reply))
 		return -(int)reply->error;
 	rf_reply_text(reply, "/dev/mapper/%.60s is there, closed until this host leads",
 		      g.name);

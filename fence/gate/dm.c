@@ -11,11 +11,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/time.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "dm.h"
+#include "fence/worker.h"
 #include "ringfence/error.h"
+
+#define RELOAD_MS 2000u /* for reads in flight on a drained gate */
+#define SWAP_POLL_MS 20u
 
 /* udev gives it a name, but does not read it or tell LVM and systemd of it. */
 #define HIDDEN                                                                    \
@@ -105,6 +109,7 @@ int rf_dm_status(const char *name, struct rf_dm_status *s, char *err, size_t err
 		s->exists = true;
 		s->marked = !strncmp(dm_task_get_uuid(t), RF_GATE_UUID_PREFIX,
 				     strlen(RF_GATE_UUID_PREFIX));
+		s->is_suspended = info.suspended;
 		s->open_count = info.open_count;
 		s->major = info.major;
 		s->minor = info.minor;
@@ -164,7 +169,7 @@ static int simple(int type, const char *name)
 
 	if (!t)
 		return -no_task;
-	if (type == DM_DEVICE_RESUME || type == DM_DEVICE_REMOVE)
+	if (type == DM_DEVICE_REMOVE)
 		r = run_with_udev(t, 0);
 	else
 		r = task_run(t);
@@ -214,11 +219,9 @@ int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *tab
 		return failed(r, "load its table (the kernel log names the argument)", name,
 			      err, err_bytes);
 	if (exists) {
-		r = simple(DM_DEVICE_RESUME, name);
-		if (r) {
+		r = rf_dm_swap_gate(name, RELOAD_MS);
+		if (r)
 			failed(r, "resume it", name, err, err_bytes);
-			rf_dm_clear(name);
-		}
 	}
 	dm_mknodes(name);
 	return r;
@@ -289,27 +292,93 @@ static int swap(const char *name, uint32_t limit_ms, uint32_t udev)
 	struct dm_ioctl io = {.flags = DM_SKIP_LOCKFS_FLAG | DM_NOFLUSH_FLAG,
 			      .event_nr = (udev | DM_UDEV_PRIMARY_SOURCE_FLAG)
 					  << DM_UDEV_FLAGS_SHIFT};
-	struct itimerval limit = {.it_value = {limit_ms / 1000, limit_ms % 1000 * 1000 + 1},
-				  .it_interval = {0, 50000}};
+	struct itimerspec limit = {.it_value = {limit_ms / 1000, limit_ms % 1000 * 1000000 + 1},
+				   .it_interval = {0, 50000000}};
+	struct sigevent to_this_thread = {.sigev_notify = SIGEV_THREAD_ID,
+					  .sigev_signo = SIGALRM};
+	sigset_t alarm_only;
+	timer_t timer;
 	int r;
 
+	to_this_thread._sigev_un._tid = gettid(); /* glibc has no public name for this field */
 	sigaction(SIGALRM, &(struct sigaction){.sa_handler = interrupt}, NULL);
-	setitimer(ITIMER_REAL, &limit, NULL);
+	sigemptyset(&alarm_only);
+	sigaddset(&alarm_only, SIGALRM);
+	pthread_sigmask(SIG_UNBLOCK, &alarm_only, NULL);
+	if (timer_create(CLOCK_MONOTONIC, &to_this_thread, &timer))
+		return -errno;
+	timer_settime(timer, 0, &limit, NULL);
 	r = control(DM_DEV_SUSPEND, &io, name);
-	setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
-	if (r)
-		rf_dm_clear(name);
+	timer_delete(timer);
 	return r == -EINTR || r == -EINVAL ? -ETIMEDOUT : r;
 }
 
 int rf_dm_swap(const char *name, uint32_t limit_ms)
 {
-	return swap(name, limit_ms, HIDDEN);
+	int r = swap(name, limit_ms, HIDDEN);
+
+	if (r)
+		rf_dm_clear(name);
+	return r;
 }
 
-int rf_dm_swap_visible(const char *name, uint32_t limit_ms)
+struct swap_job {
+	char name[DM_NAME_LEN];
+	uint32_t limit_ms;
+	int result;
+};
+
+/* Runs in a worker, and must not call libdevmapper, which is not thread-safe. */
+static void run_swap_job(void *arg)
 {
-	return swap(name, limit_ms, 0);
+	struct swap_job *job = arg;
+
+	job->result = swap(job->name, job->limit_ms, 0);
+}
+
+static bool is_gate_replaced(const char *name, const struct rf_dm_table *old)
+{
+	char err[RF_FENCE_TEXT_BYTES];
+	struct rf_dm_table live;
+	struct rf_dm_status s;
+
+	if (rf_dm_table(name, &live) || rf_dm_status(name, &s, err, sizeof(err)))
+		return false;
+	return s.ours && !s.is_suspended &&
+	       (s.state == RF_GATE_CLOSED ||
+		strcmp(live.target[0].params, old->target[0].params) != 0);
+}
+
+/*
+ * The ioctl that resumes the new table also destroys the old one (dm-ioctl.c, do_resume), and
+ * the destructor of a gate waits uninterruptibly for its claim reads. By then the ioctl holds
+ * no lock, so the worker can be left behind until the quorum disk responds.
+ */
+int rf_dm_swap_gate(const char *name, uint32_t limit_ms)
+{
+	struct swap_job *job = calloc(1, sizeof(*job));
+	struct rf_worker *worker = NULL;
+	struct rf_dm_table old;
+	int r = rf_dm_table(name, &old);
+
+	if (!r && job)
+		worker = rf_worker_hire(run_swap_job, free, job);
+	if (!worker) {
+		free(job);
+		rf_dm_clear(name);
+		return r ? r : -ENOMEM;
+	}
+	snprintf(job->name, sizeof(job->name), "%s", name);
+	job->limit_ms = limit_ms;
+	rf_worker_start(worker);
+	do
+		rf_workers_wait(SWAP_POLL_MS);
+	while (!rf_worker_rests(worker) && !is_gate_replaced(name, &old));
+	r = rf_worker_rests(worker) ? job->result : 0;
+	rf_worker_dismiss(worker);
+	if (r)
+		rf_dm_clear(name);
+	return r;
 }
 
 /* ---- events ---- */

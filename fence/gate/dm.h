@@ -29,6 +29,7 @@ struct rf_dm_status {
 	bool marked; /* with a UUID of ours, */
 	bool ours;   /* and the table of a gate */
 	bool stock;  /* there is a lease device for that name (stock.h): the state is its */
+	bool is_suspended;
 	int open_count;
 	uint32_t major, minor;
 	enum rf_gate_state state;
@@ -46,14 +47,17 @@ bool rf_gate_drained(const char *answer, uint32_t *in_flight);
 
 /* 0 also when there is no such device; -errno and a line when one cannot tell. */
 int rf_dm_status(const char *name, struct rf_dm_status *s, char *err, size_t err_bytes);
-/* Creates the device, or gives it another table; loaded and resumed. */
+/* Create the device, or if it `exists`, replace the table of a drained gate of the module. */
 int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *table, bool exists,
 	       char *err, size_t err_bytes);
 /* The same in two steps, for a hidden device that is in use. 0 of the swap: no request that the
  * old table let through is in flight. -ETIMEDOUT: some still are, and the old table stays. */
 int rf_dm_preload(const char *name, const struct rf_dm_table *table);
 int rf_dm_swap(const char *name, uint32_t limit_ms);
-int rf_dm_swap_visible(const char *name, uint32_t limit_ms); /* udev keeps its links */
+/* Like rf_dm_swap(), but for a gate of the module. Returns as soon as the new table is live,
+ * even if a quorum disk still holds a read of the old table. The old gate must be drained, or
+ * the arguments of the two tables must differ. */
+int rf_dm_swap_gate(const char *name, uint32_t limit_ms);
 /* Forgets what was preloaded. */
 void rf_dm_clear(const char *name);
 /* The live table; without targets if there is no such device. */
@@ -67,6 +71,8 @@ int rf_dm_remove(const char *name, char *err, size_t err_bytes);
 int rf_dm_message(const char *name, const char *message, char *answer, size_t bytes);
 /* Who has the device open: mounts, devices on top, processes. Cut to fit. */
 void rf_dm_openers(const struct rf_dm_status *s, char *text, size_t bytes);
+/* Return true if the device is the backing file of a loop device. */
+bool rf_dm_has_loop_device(const struct rf_dm_status *s);
 /* A descriptor that polls readable after any dm event; arm it again each time. */
 int rf_dm_events_open(int *fd);
 int rf_dm_events_arm(int fd);

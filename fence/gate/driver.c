@@ -17,9 +17,13 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "cache.h"
 #include "fence/devices.h"
 #include "instance.h"
 #include "ringfence/error.h"
+
+#define OPENER_WAIT_MS 1000u /* for a short-lived opener such as udev */
+#define GRANT_ATTEMPTS 3u
 
 static void end(struct gate *g)
 {
@@ -170,13 +174,13 @@ static int grant_stock(struct gate *g, const struct rf_fence_request *q,
 	return r;
 }
 
-static void grant(struct gate *g, const struct rf_fence_request *q,
-		  struct rf_fence_reply *reply)
+static void try_grant(struct gate *g, const struct rf_fence_request *q, uint64_t until_ms,
+		      struct rf_fence_reply *reply)
 {
 	bool renewal = q->epoch == g->epoch && q->incarnation == g->incarnation;
 	int r;
 
-	if (!renewal && !rf_gate_attach(g, reply))
+	if (!renewal && !rf_gate_attach(g, until_ms, reply))
 		return;
 	r = g->is_stock ? grant_stock(g, q, reply) : grant_module(g, q);
 	if (r) {
@@ -186,6 +190,25 @@ static void grant(struct gate *g, const struct rf_fence_request *q,
 	g->epoch = q->epoch;
 	g->incarnation = q->incarnation;
 	reply->result = RF_FENCE_OK;
+}
+
+/* A refused first grant ends the leadership, so openers get some time to close the device. Most
+ * of the time until the deadline is kept for the grant itself. */
+static void grant(struct gate *g, const struct rf_fence_request *q,
+		  struct rf_fence_reply *reply)
+{
+	const struct rf_fence_reply blank = *reply;
+	uint64_t now_ns = rf_flakey_now_ns(), until_ms = rf_fencer_now_ms();
+	uint64_t third_ms = q->deadline_ns > now_ns ? (q->deadline_ns - now_ns) / 3000000 : 0;
+
+	until_ms += third_ms < OPENER_WAIT_MS ? third_ms : OPENER_WAIT_MS;
+	for (unsigned attempt = 1;; attempt++) {
+		try_grant(g, q, until_ms, reply);
+		if (reply->result != RF_FENCE_BUSY || attempt == GRANT_ATTEMPTS ||
+		    !rf_gate_wait_unused(g->name, until_ms))
+			return;
+		*reply = blank;
+	}
 }
 
 /* An earlier incarnation may have left the gate open: it is shut first of all. Then the
@@ -200,7 +223,7 @@ static void gate_begin(void *state)
 	memset(&reply, 0, sizeof(reply));
 	if (rf_gate_ask(g, &s, &reply) && (s.ours || s.stock) && s.state != RF_GATE_CLOSED)
 		rf_gate_drain(g, &s, &reply);
-	if (!rf_gate_attach(g, &reply))
+	if (!rf_gate_attach(g, 0, &reply))
 		fprintf(stderr, "ringfence-fencer: %s\n", reply.text);
 }
 

@@ -9,6 +9,7 @@
 #include "fence/driver.h"
 #include "fence/params.h"
 #include "answering.h"
+#include "cache.h"
 #include "instance.h"
 #include "ringfence/error.h"
 
@@ -201,7 +202,7 @@ bool rf_gate_make_table(struct gate *g, uint64_t successor, struct rf_fence_repl
 	unsigned i;
 	int r = 0;
 
-	rf_gate_ask_disks(&g->area, answers);
+	rf_gate_ask_disks(&g->area, g->table.lease_ms, answers);
 	for (i = 0; i < g->area.disks && !r; i++) {
 		const char *path = g->area.disk[i].path;
 
@@ -264,7 +265,23 @@ void rf_gate_busy(struct gate *g, const struct rf_dm_status *s, struct rf_fence_
 	rf_reply_text(reply, "gate %.30s is still open since an older epoch:%s", g->name, who);
 }
 
-bool rf_gate_attach(struct gate *g, struct rf_fence_reply *reply)
+static bool empty_cache(struct gate *g, const struct rf_dm_status *s, uint64_t until_ms,
+			struct rf_fence_reply *reply)
+{
+	const char *obstacle = rf_gate_empty_cache(g->name, s, until_ms);
+	char users[72];
+
+	if (!obstacle)
+		return true;
+	rf_dm_openers(s, users, sizeof(users));
+	reply->result = RF_FENCE_BUSY;
+	reply->error = EBUSY;
+	rf_reply_text(reply, "gate %.30s %s from before this epoch. Close it:%s", g->name,
+		      obstacle, users);
+	return false;
+}
+
+bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply)
 {
 	char err[RF_FENCE_TEXT_BYTES] = "";
 	struct rf_dm_status s;
@@ -278,7 +295,7 @@ bool rf_gate_attach(struct gate *g, struct rf_fence_reply *reply)
 		return false;
 	}
 	if (s.ours && s.state == RF_GATE_CLOSED && !s.epoch && table_serves(g, &s))
-		return true;
+		return !grant_by_ms || empty_cache(g, &s, grant_by_ms, reply);
 	if (s.ours && s.open_count > 0) {
 		rf_gate_busy(g, &s, reply);
 		return false;

@@ -38,8 +38,10 @@ bool rf_gate_ask(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *
 void rf_gate_busy(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply);
 /* True when the target says drained: no write is in flight, and none will be. s: just asked. */
 bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply);
-/* Makes an instance that was never open, and that nobody has open from before it. */
-bool rf_gate_attach(struct gate *g, struct rf_fence_reply *reply);
+/* Provide an instance that has never been open for an epoch. If a grant follows, also ensure
+ * that its page cache contains nothing from before this call. `grant_by_ms` is the time limit
+ * for that step (rf_fencer_now_ms()), or 0 if no grant follows. */
+bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply);
 
 /* Reads g->table from the area of now, or from this successor (rf_uuid_short(); 0 = none). */
 bool rf_gate_make_table(struct gate *g, uint64_t successor, struct rf_fence_reply *reply);

@@ -55,7 +55,7 @@ static int swap_table(struct gate *g)
 
 	rf_dm_table_add(&table, g->table.sectors, RF_GATE_TARGET, "%s", g->table.params);
 	r = rf_dm_preload(g->name, &table);
-	return r ? r : rf_dm_swap_visible(g->name, g->table.lease_ms / 2);
+	return r ? r : rf_dm_swap_gate(g->name, g->table.lease_ms / 2);
 }
 
 /* Where nothing is open the next grant makes the table. */

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Who has a gate open, as /proc and /sys tell it. */
 #include <dirent.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "daemon/common/sysfs.h"
 #include "dm.h"
 
 __attribute__((format(printf, 3, 4))) static void add(char *text, size_t bytes, const char *fmt,
@@ -60,6 +62,36 @@ static int add_holders(const struct rf_dm_status *s, char *text, size_t bytes)
 	return found;
 }
 
+/* A loop device does not claim its backing file, so it is not listed in holders/. */
+static int add_loop_devices(const struct rf_dm_status *s, char *text, size_t bytes)
+{
+	DIR *d = opendir("/sys/block");
+	char file[PATH_MAX];
+	struct dirent *e;
+	struct stat st;
+	int found = 0;
+
+	while (d && (e = readdir(d)))
+		if (!strncmp(e->d_name, "loop", 4) &&
+		    rf_sysfs_line(file, sizeof(file), "/sys/block/%s/loop/backing_file",
+				  e->d_name) &&
+		    !strncmp(file, "/dev/", 5) && !stat(file, &st) && S_ISBLK(st.st_mode) &&
+		    st.st_rdev == makedev(s->major, s->minor)) {
+			add(text, bytes, " device %.32s", e->d_name);
+			found++;
+		}
+	if (d)
+		closedir(d);
+	return found;
+}
+
+bool rf_dm_has_loop_device(const struct rf_dm_status *s)
+{
+	char unused[1] = "";
+
+	return add_loop_devices(s, unused, sizeof(unused)) > 0;
+}
+
 static bool has_it_open(const char *pid, dev_t dev)
 {
 	char path[320];
@@ -109,9 +141,10 @@ void rf_dm_openers(const struct rf_dm_status *s, char *text, size_t bytes)
 	text[0] = 0;
 	found = add_mounts(s, text, bytes);
 	found += add_holders(s, text, bytes);
+	found += add_loop_devices(s, text, bytes);
 	/* Every descriptor of the host is looked at for this, while a leadership waits. */
 	if (found < s->open_count)
 		add_processes(s, text, bytes);
 	if (!text[0])
-		add(text, bytes, " something in another namespace");
+		add(text, bytes, " a memory mapping, or a user in another namespace");
 }
