@@ -128,7 +128,7 @@ struct rf_gate {
 
 /* May sleep. The gate is zeroed, its settings and disks are filled in. */
 int rf_gate_init(struct rf_gate *g);
-/* May sleep, as long as a claim read is stuck below us. */
+/* Sleeps until all claim reads have completed. The driver does not wait for that. */
 void rf_gate_exit(struct rf_gate *g);
 /* May sleep until the deadline. 0 or an error of ringfence/gate.h. */
 int rf_gate_grant(struct rf_gate *g, u64 epoch, u64 deadline_ns, u64 incarnation);
@@ -214,9 +214,18 @@ static inline bool rf_gate_leave(struct rf_gate *g)
 	return late;
 }
 
+extern bool rf_root_cgroup;
+
+/*
+ * The cgroup limits of a lower device would delay an admitted write without a time limit
+ * (submit_bio_noacct() in blk-core.c). io.max, io.latency and io.cost do not throttle the root
+ * cgroup, which a NULL css selects. The limits of the gate device itself apply before map().
+ */
 static inline void rf_gate_remap(struct rf_gate *g, struct bio *bio)
 {
 	bio_set_dev(bio, g->bdev);
+	if (rf_root_cgroup && bio_op(bio) != REQ_OP_READ)
+		bio_associate_blkg_from_css(bio, NULL);
 	if (bio_sectors(bio))
 		bio->bi_iter.bi_sector += g->offset - g->begin;
 }

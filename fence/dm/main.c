@@ -7,6 +7,10 @@
 
 #include "gate.h"
 
+bool rf_root_cgroup __read_mostly = true;
+module_param_named(root_cgroup, rf_root_cgroup, bool, 0444);
+MODULE_PARM_DESC(root_cgroup, "Exempt admitted writes from the cgroup limits of lower devices");
+
 static int __init rf_init(void)
 {
 	if (!rf_selftest()) {

@@ -50,6 +50,9 @@
  * next goes on with its epoch and deadline, if it differs in the area but not in data, node,
  * volume or cluster, and no revoke came between.
  *
+ * Since 1.3, admitted writes are submitted in the root cgroup unless the module parameter
+ * root_cgroup is off, so that no cgroup limit of a lower device can delay them.
+ *
  * Messages (`dmsetup message DEVICE 0 …`)
  *
  *   grant EPOCH DEADLINE_NS INCARNATION
@@ -104,7 +107,7 @@
 #define RF_GATE_TARGET "ringfence"
 #define RF_GATE_MODULE "dm-ringfence"
 #define RF_GATE_VERSION_MAJOR 1
-#define RF_GATE_VERSION_MINOR 2
+#define RF_GATE_VERSION_MINOR 3
 #define RF_GATE_VERSION_PATCH 0
 
 /* Words before the regions: DEVICE … HOLD_MS, DISKS. */
