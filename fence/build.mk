@@ -4,7 +4,7 @@
 $(eval $(call rf_archive,librf-key,fence/key.c,libsodium))
 
 # How long Linux may hold a write: for the gate, and for who looks at a host.
-$(eval $(call rf_archive,librf-flight,fence/flight/settings.c fence/flight/host.c))
+$(eval $(call rf_archive,librf-flight,$(addprefix fence/flight/,stack.c scsi.c nvme.c cgroup.c walk.c host.c text.c)))
 
 # Reservations without a device: what the tests link.
 $(eval $(call rf_archive,librf-pr,\

@@ -137,24 +137,36 @@ bool rf_status_holds(char *text, size_t bytes, const char *driver, uint32_t can,
 		     uint32_t grace_ms)
 {
 	uint32_t s = RF_FENCE_HOLDS_S(can);
-	char time[32] = "ever", others[96];
+	const char *gate =
+		can & RF_FENCE_DEADLINE_ONLY ? "stock host gate (dm-flakey)" : "host gate";
+	char time[32] = "indefinitely", others[96];
 
-	if (!s || !place_of(driver) || rf_status_at_storage(driver, can))
+	if (!place_of(driver) || rf_status_at_storage(driver, can))
+		return false;
+	/* A gate is unsafe only if the announced time is not a bound. */
+	if (can & RF_FENCE_UNSAFE && can & RF_FENCE_AT_GATE && s != RF_FENCE_HOLDS_EVER) {
+		snprintf(
+			text, bytes,
+			"%s: the kernel may hold a write below it indefinitely; see `ringfence "
+			"doctor`",
+			gate);
+		return true;
+	}
+	if (!s)
 		return false;
 	if (s != RF_FENCE_HOLDS_EVER)
-		snprintf(time, sizeof(time), "%u s", s);
+		snprintf(time, sizeof(time), "for %u s", s);
 	if (!waited)
-		snprintf(others, sizeof(others), "others count with %u ms (grace)", grace_ms);
+		snprintf(others, sizeof(others), "others wait only %u ms (grace)", grace_ms);
 	else if (s == RF_FENCE_HOLDS_EVER)
-		snprintf(others, sizeof(others), "so this node does not campaign");
+		snprintf(others, sizeof(others), "this node does not campaign");
 	else
 		snprintf(others, sizeof(others),
 			 "others wait as long when this host is silent");
 	snprintf(text, bytes,
-		 "%s: the kernel may hold a write below it for %s; %s: see `ringfence "
+		 "%s: the kernel may hold a write below it %s; %s: see `ringfence "
 		 "doctor`",
-		 can & RF_FENCE_DEADLINE_ONLY ? "stock host gate (dm-flakey)" : "host gate",
-		 time, others);
+		 gate, time, others);
 	return true;
 }
 

@@ -227,21 +227,21 @@ static void gate_begin(void *state)
 		fprintf(stderr, "ringfence-fencer: %s\n", reply.text);
 }
 
-/* Settings change while it runs: asked now and then. */
+/* Called periodically, because timeouts and cgroup limits can change at any time. */
 static uint32_t gate_able(void *state, char *text, size_t bytes)
 {
+	struct rf_fence_reply ignored = {0};
 	struct gate *g = state;
-	uint32_t s = rf_gate_flight_look(&g->flight, g->name, g->table.device,
-					 g->table.grace_ms, text, bytes);
 
-	static const uint32_t wants[] = {[RF_FLIGHT_WAIT] = RF_FENCE_HOLDS_COUNTS,
-					 [RF_FLIGHT_WARN] = RF_FENCE_HOLDS_ACCEPTED,
-					 [RF_FLIGHT_REFUSE] = 0};
-
-	if (s && g->flight.mode == RF_FLIGHT_REFUSE)
-		return 0;
-	return rf_driver_gate.can | (g->is_stock ? RF_FENCE_DEADLINE_ONLY : 0) |
-	       wants[g->flight.mode] | s << RF_FENCE_HOLDS_SHIFT;
+	/* If the area was unreadable at the start, no grant will come to read the grace time.
+	 */
+	if (!g->table.grace_ms && g->flight.mode == RF_FLIGHT_REFUSE)
+		rf_gate_make_table(g, 0, &ignored);
+	rf_gate_flight_update(&g->flight, g->name, g->table.device, g->is_stock,
+			      g->table.grace_ms, rf_fencer_now_ms());
+	snprintf(text, bytes, "%s", g->flight.text);
+	return rf_gate_flight_apply(
+		&g->flight, rf_driver_gate.can | (g->is_stock ? RF_FENCE_DEADLINE_ONLY : 0));
 }
 
 /* ---- the rest ---- */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Does what the kernel may hold below a gate fit the grace of the area? A host that
- * stands still may have let a write through; other nodes take over when its deadline and
- * the grace have passed (rule GRACE).
+ * Reporting the in-flight time below a gate to the daemon.
  *
- * Others wait for as long as the write may be held (rule HELD), or the user accepts that it may
- * land, or such a gate is of no use here.
+ * Other nodes take over from an unresponsive host after its deadline plus the grace time (rule
+ * GRACE), or plus its in-flight time if that is longer (rule HELD). If the in-flight time has
+ * no bound, a gate alone is unsafe. The setting gate-flight selects the consequence.
  */
 #ifndef RF_FENCE_GATE_FLIGHT_H
 #define RF_FENCE_GATE_FLIGHT_H
@@ -14,16 +13,27 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "ringfence/fence.h"
+#include "ringfence/flight.h"
+
 struct rf_gate_flight {
 	enum { RF_FLIGHT_BY_AREA = 0, RF_FLIGHT_WAIT, RF_FLIGHT_WARN, RF_FLIGHT_REFUSE } mode;
-	uint32_t said_s;
-	uint64_t next_ms; /* look then */
+	/* The result of the last check. */
+	uint32_t held_s; /* the sum of the timeouts if it exceeds the grace time, else 0 */
+	bool is_unbounded;
+	char text[RF_FENCE_TEXT_BYTES]; /* for the HELLO; "" = the grace time suffices */
+	uint64_t next_ms;               /* when the next check is due */
 };
 
-/* Looks once a minute: a setting of a stuck device may be locked while somebody changes it.
- * As rf_fence_reply.can has it: seconds if longer than the grace, else 0. Says on stderr when
- * that has changed; text: the same, short. */
-uint32_t rf_gate_flight_look(struct rf_gate_flight *g, const char *gate, const char *device,
-			     uint32_t grace_ms, char *text, size_t bytes);
+/* Store the result for the in-flight time `f`. */
+void rf_gate_flight_assess(struct rf_gate_flight *g, const struct rf_flight *f,
+			   uint32_t grace_ms);
+/* Return the capabilities `can` with the stored result added, or 0 if the mode refuses it. */
+uint32_t rf_gate_flight_apply(const struct rf_gate_flight *g, uint32_t can);
+/* Assess `device` again if a check is due at `now_ms`, and log any change. The checks are
+ * spaced out because a sysfs attribute of a stuck device can block while it is being written.
+ */
+void rf_gate_flight_update(struct rf_gate_flight *g, const char *gate, const char *device,
+			   bool is_stock, uint32_t grace_ms, uint64_t now_ms);
 
 #endif

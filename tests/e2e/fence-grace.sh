@@ -35,15 +35,15 @@ limits 30 5
 as_scsi --version >"$LAB/out" 2>&1 || lab_skip "no mounts in a namespace of its own here"
 
 as_scsi doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-said "^WARN grace +vol0: the kernel may hold a write for 210 s below $LAB_AREA, the grace is 200 ms: others wait as long"
-said '^WARN grace +sdx: .*after 180 s and 6 tries'
+said "^WARN grace +vol0: the kernel may hold a write below $LAB_AREA for 1200 s, but the grace time is 200 ms. Other nodes wait"
+said '^WARN grace +sdx: .*for 180 s \(6 attempts\)'
 said 'echo SECONDS > /sys/block/sdx/device/timeout'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-said 'may hold a write for 210 s on .* the grace is 2000 ms: others wait as long'
-as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x --grace 210000ms "$LAB_AREA" >"$LAB/out" 2>&1
+said 'may hold a write for 1200 s on .* the grace time is 2000 ms. Other nodes wait'
+as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x --grace 1200000ms "$LAB_AREA" >"$LAB/out" 2>&1
 silent 'fence = gate'
 expect_exit 0 as_scsi tune --for 1 "$LAB_AREA"
-said 'for 210 s on .* the grace is 200 ms'
+said 'for 1200 s on .* the grace time is 200 ms'
 
 # Reached over a link, which may be away for a while: patience, also for a quick disk.
 session=$LAB/sys/devices/host0/target/iscsi_session/target
@@ -57,9 +57,10 @@ rm -r "$LAB/sys/devices/host0/target/iscsi_session"
 # Without end: that protects nobody.
 limits 30 -1
 as_scsi doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-said '^FAIL grace +vol0: the kernel may hold a write for ever'
+said '^FAIL grace +vol0: the kernel may hold a write below .* indefinitely.*This node does not campaign'
+said 'echo RETRIES > /sys/class/scsi_disk/0:0:0:0/max_retries'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-said 'for ever on .*: it does not campaign'
+said 'fence = gate alone is unsafe on .* is switched off'
 
 # A fence at the storage refuses what comes late.
 sed 's/^fence = .*/fence = reservation, gate/' "$LAB/node1.conf" >"$LAB/both.conf"
@@ -68,5 +69,9 @@ silent ' grace '
 
 # The loop device as it is: no driver says how long it may take.
 "$LAB_BIN/ringfence" doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-said '^SKIP grace +vol0: no setting of this kernel bounds'
+said '^FAIL grace +vol0: .* has no known I/O timeout. This node does not campaign'
+said 'Use fence = target'
+sed 's/^fence = .*/&\ngate-flight = warn/' "$LAB/node1.conf" >"$LAB/warn.conf"
+"$LAB_BIN/ringfence" doctor --config "$LAB/warn.conf" >"$LAB/out" 2>&1
+said '^WARN grace +vol0: .* has no known I/O timeout. A stale write can land'
 say "grace: doctor, format, tune"

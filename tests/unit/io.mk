@@ -22,7 +22,7 @@ $(eval $(call rf_test,pr-read,tests/unit/test_pr_read.c fence/reservation/arriva
 $(eval $(call rf_test,pr,tests/unit/test_pr.c tests/unit/pr_target.c,librf-pr))
 $(eval $(call rf_test,gate-status,tests/unit/test_gate_status.c fence/gate/status.c,))
 $(eval $(call rf_test,gate-table,tests/unit/test_gate_table.c fence/gate/table.c,librf-nbd librf-format))
-$(eval $(call rf_test,flight,tests/unit/test_flight.c,librf-flight))
+$(eval $(call rf_test,flight,tests/unit/test_flight.c fence/gate/flight.c,librf-flight))
 $(eval $(call rf_test,pr-doubt,tests/unit/test_pr_doubt.c tests/unit/pr_target.c,librf-pr))
 $(eval $(call rf_test,params,tests/unit/test_params.c fence/params.c,))
 $(eval $(call rf_test,chain,tests/unit/test_chain.c fence/chain/chain.c fence/chain/job.c fence/chain/report.c fence/chain/start.c fence/chain/method.c fence/driver.c,))

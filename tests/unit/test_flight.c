@@ -12,7 +12,11 @@
 
 #include <cmocka.h>
 
+#include "fence/gate/flight.h"
 #include "ringfence/flight.h"
+
+/* With the defaults of Linux: 6 attempts of 30 s, each followed by 70 s of error handling. */
+#define SCSI_MS 600000
 
 static char sysfs[64];
 
@@ -89,12 +93,14 @@ static void scsi_disk(const char *name, const char *number, const char *above, c
 	points(path, to);
 }
 
-static const char *table_line;
+static const char *table_line;                   /* of the device 253:0 */
+static const char *volume_targets = "linear \n"; /* of the device 253:1 */
 
 static int table(__u32 major, __u32 minor, char *params, size_t bytes)
 {
 	assert_int_equal(major, 253);
-	(void)minor;
+	if (minor == 1)
+		return snprintf(params, bytes, "%s", volume_targets) < 0;
 	if (!table_line)
 		return -EACCES;
 	snprintf(params, bytes, "%s", table_line);
@@ -127,6 +133,34 @@ static void dm(const char *name, const char *minor, const char *uuid)
 	place(path);
 }
 
+/* Return what a gate reports to the daemon, with a grace time of 2 s. */
+static uint32_t report(const struct rf_flight *f, unsigned mode, char text[RF_FENCE_TEXT_BYTES])
+{
+	struct rf_gate_flight g = {.mode = mode};
+
+	rf_gate_flight_assess(&g, f, 2000);
+	memcpy(text, g.text, sizeof(g.text));
+	return rf_gate_flight_apply(&g, RF_FENCE_AT_GATE);
+}
+
+/* The gate must announce the finite time `held_s`, so that an existing cluster keeps leading.
+ */
+static void assert_unsafe(struct rf_flight f, enum rf_flight_unbounded why, uint32_t held_s,
+			  const char *words)
+{
+	const uint32_t can = RF_FENCE_AT_GATE | held_s << RF_FENCE_HOLDS_SHIFT;
+	char text[RF_FENCE_TEXT_BYTES];
+
+	assert_int_equal(f.unbounded, why);
+	assert_int_equal(report(&f, RF_FLIGHT_BY_AREA, text), can | RF_FENCE_UNSAFE);
+	assert_non_null(strstr(text, words));
+	assert_non_null(strstr(text, "fence = "));
+	assert_int_equal(report(&f, RF_FLIGHT_WAIT, text),
+			 can | RF_FENCE_UNSAFE | RF_FENCE_HOLDS_COUNTS);
+	assert_int_equal(report(&f, RF_FLIGHT_WARN, text), can | RF_FENCE_HOLDS_ACCEPTED);
+	assert_int_equal(report(&f, RF_FLIGHT_REFUSE, text), 0);
+}
+
 /* ---- SCSI ---- */
 
 static void an_ordinary_disk(void **state)
@@ -137,16 +171,16 @@ static void an_ordinary_disk(void **state)
 	(void)state;
 	scsi_disk("sda", "0", "host0", "host0");
 	f = find(8, 0);
-	/* 30 s, six times, and one error handling */
 	assert_int_equal(f.part[RF_FLIGHT_COMMAND].ms, 180000);
 	assert_int_equal(f.part[RF_FLIGHT_COMMAND].tries, 6);
-	assert_int_equal(f.part[RF_FLIGHT_RECOVERY].ms, 10000);
-	assert_int_equal(f.ms, 190000);
+	assert_int_equal(f.part[RF_FLIGHT_RECOVERY].ms, 420000);
+	assert_int_equal(f.ms, SCSI_MS);
+	assert_false(rf_flight_is_unbounded(&f));
 	assert_string_equal(f.untold, "");
-	assert_int_equal(rf_flight_longest(&f), RF_FLIGHT_COMMAND);
+	assert_int_equal(rf_flight_longest(&f), RF_FLIGHT_RECOVERY);
 	assert_string_equal(f.part[RF_FLIGHT_COMMAND].setting, "block/sda/device/timeout");
 	rf_flight_say(&f, RF_FLIGHT_COMMAND, text, sizeof(text));
-	assert_non_null(strstr(text, "after 180 s and 6 tries"));
+	assert_non_null(strstr(text, "for 180 s (6 attempts)"));
 	rf_flight_advise(&f, RF_FLIGHT_COMMAND, text, sizeof(text));
 	assert_non_null(strstr(text, "echo SECONDS > /sys/block/sda/device/timeout"));
 }
@@ -159,7 +193,7 @@ static void without_retries_file_and_with_a_deadline(void **state)
 		unlink(place("devices/host0/target/0:0:0:0/scsi_disk/0:0:0:0/max_retries")), 0);
 	file("devices/host0/target/0:0:0:0/timeout", "1");
 	file("devices/host0/scsi_host/host0/eh_deadline", "3");
-	assert_int_equal(find(8, 0).ms, 9000);
+	assert_int_equal(find(8, 0).ms, 6 * (1000 + 3000 + 2 * 10000 + 10000));
 }
 
 static void tried_for_ever(void **state)
@@ -168,6 +202,40 @@ static void tried_for_ever(void **state)
 	scsi_disk("sda", "0", "host0", "host0");
 	file("devices/host0/target/0:0:0:0/scsi_disk/0:0:0:0/max_retries", "-1");
 	assert_true(find(8, 0).ms == RF_FLIGHT_EVER);
+	assert_unsafe(find(8, 0), RF_FLIGHT_BOUNDED, RF_FENCE_HOLDS_EVER,
+		      "sda is switched off");
+}
+
+static void discard_and_write_zeroes_have_fixed_timeouts(void **state)
+{
+	char text[RF_FENCE_TEXT_BYTES];
+	struct rf_flight f;
+
+	(void)state;
+	scsi_disk("sda", "0", "host0", "host0");
+	file("devices/host0/target/0:0:0:0/timeout", "1");
+	file("devices/host0/target/0:0:0:0/block/sda/queue/discard_max_bytes", "0");
+	assert_int_equal(find(8, 0).ms, 6000 + 420000);
+	file("devices/host0/target/0:0:0:0/block/sda/queue/discard_max_bytes", "1048576");
+	assert_int_equal(find(8, 0).ms, 180000 + 420000);
+	file("devices/host0/target/0:0:0:0/block/sda/queue/write_zeroes_max_bytes", "1048576");
+	f = find(8, 0);
+	assert_int_equal(report(&f, RF_FLIGHT_BY_AREA, text),
+			 RF_FENCE_AT_GATE | (720u + 420u) << RF_FENCE_HOLDS_SHIFT);
+	rf_flight_advise(&f, rf_flight_longest(&f), text, sizeof(text));
+	assert_non_null(strstr(text, "echo 0 > /sys/class/scsi_disk/0:0:0:0/max_write_same"));
+}
+
+static void paravirtual_hosts_ignore_the_timeout(void **state)
+{
+	(void)state;
+	scsi_disk("sda", "0", "host0", "host0");
+	file("devices/host0/scsi_host/host0/proc_name", "qla2xxx");
+	assert_int_equal(find(8, 0).unbounded, RF_FLIGHT_BOUNDED);
+	file("devices/host0/scsi_host/host0/proc_name", "virtio_scsi");
+	assert_unsafe(find(8, 0), RF_UNBOUNDED_HYPERVISOR, 600, "virtio_scsi driver of sda");
+	file("devices/host0/scsi_host/host0/proc_name", "storvsc_host");
+	assert_unsafe(find(8, 0), RF_UNBOUNDED_HYPERVISOR, 600, "reservation, gate");
 }
 
 static void a_partition(void **state)
@@ -176,7 +244,7 @@ static void a_partition(void **state)
 	scsi_disk("sda", "0", "host0", "host0");
 	file("devices/host0/target/0:0:0:0/block/sda/sda1/partition", "1");
 	points("dev/block/8:1", "devices/host0/target/0:0:0:0/block/sda/sda1");
-	assert_int_equal(find(8, 1).ms, 190000);
+	assert_int_equal(find(8, 1).ms, SCSI_MS);
 }
 
 /* ---- transports ---- */
@@ -192,7 +260,7 @@ static void an_iscsi_session(void **state)
 	assert_int_equal(f.part[RF_FLIGHT_LINK].ms, 120000);
 	assert_string_equal(f.part[RF_FLIGHT_LINK].setting,
 			    "class/iscsi_session/session1/recovery_tmo");
-	assert_int_equal(f.ms, 310000);
+	assert_int_equal(f.ms, SCSI_MS + 120000);
 	file("devices/host3/session1/iscsi_session/session1/recovery_tmo", "-1");
 	f = find(8, 0);
 	assert_true(f.ms == RF_FLIGHT_EVER);
@@ -213,7 +281,18 @@ static void a_remote_port(void **state)
 	file("devices/host1/rport-1:0-2/fc_remote_ports/rport-1:0-2/fast_io_fail_tmo", "5");
 	f = find(8, 0);
 	assert_int_equal(f.part[RF_FLIGHT_LINK].ms, 5000);
-	assert_int_equal(f.ms, 195000);
+	assert_int_equal(f.ms, SCSI_MS + 5000);
+}
+
+static void an_srp_port_is_a_sibling_of_the_target(void **state)
+{
+	(void)state;
+	scsi_disk("sda", "0", "host2", "host2");
+	file("devices/host2/port-2:1/srp_remote_ports/port-2:1/fast_io_fail_tmo", "15");
+	file("devices/host2/port-2:1/srp_remote_ports/port-2:1/dev_loss_tmo", "off");
+	assert_int_equal(find(8, 0).ms, SCSI_MS + 15000);
+	file("devices/host2/port-2:1/srp_remote_ports/port-2:1/fast_io_fail_tmo", "off");
+	assert_unsafe(find(8, 0), RF_UNBOUNDED_LINK, 600, "SRP");
 }
 
 /* ---- what lies on top ---- */
@@ -235,9 +314,10 @@ static void a_multipath_device(void **state)
 
 	(void)state;
 	two_paths();
-	table_line = "0 0 1 1 service-time 0 2 2 8:0 1 1 8:16 1 1";
-	assert_int_equal(find(253, 0).ms, 380000);
-	table_line = "1 queue_if_no_path 0 1 1 service-time 0 2 2 8:0 1 1 8:16 1 1";
+	table_line = "multipath 0 0 1 1 service-time 0 2 2 8:0 1 1 8:16 1 1";
+	assert_int_equal(find(253, 0).ms, 2 * SCSI_MS);
+	assert_unsafe(find(253, 0), RF_UNBOUNDED_MULTIPATH, 1200, "multipath device data");
+	table_line = "multipath 1 queue_if_no_path 0 1 1 service-time 0 2 2 8:0 1 1 8:16 1 1";
 	f = find(253, 0);
 	assert_true(f.ms == RF_FLIGHT_EVER);
 	assert_int_equal(rf_flight_longest(&f), RF_FLIGHT_QUEUE);
@@ -245,14 +325,14 @@ static void a_multipath_device(void **state)
 	assert_non_null(strstr(text, "dmsetup message data 0 fail_if_no_path"));
 	/* the kernel's own limit of it */
 	file("module/dm_multipath/parameters/queue_if_no_path_timeout_secs", "20");
-	assert_int_equal(find(253, 0).ms, 400000);
+	assert_int_equal(find(253, 0).ms, 2 * SCSI_MS + 20000);
 	file("module/dm_multipath/parameters/queue_if_no_path_timeout_secs", "0");
 	assert_true(find(253, 0).ms == RF_FLIGHT_EVER);
 	/* who may not read the table cannot tell */
 	table_line = NULL;
 	f = find(253, 0);
 	assert_string_equal(f.untold, "data");
-	assert_int_equal(f.ms, 380000);
+	assert_int_equal(f.ms, 2 * SCSI_MS);
 }
 
 /* A volume across two disks writes to both at the same time. */
@@ -265,7 +345,7 @@ static void a_volume_on_two_disks(void **state)
 	dm("dm-1", "1", "LVM---vg-data");
 	points("block/dm-1/slaves/sda", "devices/host0/target/0:0:0:0/block/sda");
 	points("block/dm-1/slaves/sdb", "devices/host1/target/0:0:0:16/block/sdb");
-	assert_int_equal(find(253, 1).ms, 370000);
+	assert_int_equal(find(253, 1).ms, SCSI_MS + 180000);
 }
 
 static void a_volume_on_a_multipath_device(void **state)
@@ -274,8 +354,82 @@ static void a_volume_on_a_multipath_device(void **state)
 	two_paths();
 	dm("dm-1", "1", "LVM---vg-data");
 	points("block/dm-1/slaves/dm-0", "block/dm-0");
-	table_line = "1 queue_if_no_path 0 1 1 service-time 0 2 2 8:0 1 1 8:16 1 1";
+	table_line = "multipath 1 queue_if_no_path 0 1 1 service-time 0 2 2 8:0 1 1 8:16 1 1";
 	assert_true(find(253, 1).ms == RF_FLIGHT_EVER);
+}
+
+static void one_path_is_bounded_unless_the_map_queues(void **state)
+{
+	(void)state;
+	two_paths();
+	assert_return_code(unlink(place("block/dm-0/slaves/sdb")), errno);
+	table_line = "multipath 0 0 1 1 service-time 0 1 2 8:0 1 1";
+	assert_int_equal(find(253, 0).unbounded, RF_FLIGHT_BOUNDED);
+	table_line = NULL;
+	assert_unsafe(find(253, 0), RF_UNBOUNDED_UNREADABLE, 600, "data cannot be read");
+	table_line = "multipath 1 queue_if_no_path 0 1 1 service-time 0 1 2 8:0 1 1";
+	file("module/dm_multipath/parameters/queue_if_no_path_timeout_secs", "20");
+	assert_unsafe(find(253, 0), RF_UNBOUNDED_MULTIPATH, 620, "multipath device data");
+}
+
+/* The volume 253:1 on the RAM disk 1:0. */
+static void volume_in_memory(void)
+{
+	file("block/ram0/dev", "1:0");
+	dm("dm-1", "1", "LVM---vg-data");
+	points("block/dm-1/slaves/ram0", "block/ram0");
+	volume_targets = "linear \nstriped \n";
+}
+
+static void only_known_layers_are_bounded(void **state)
+{
+	char text[RF_FENCE_TEXT_BYTES];
+	struct rf_flight f;
+
+	(void)state;
+	volume_in_memory();
+	f = find(253, 1);
+	assert_int_equal(report(&f, RF_FLIGHT_REFUSE, text), RF_FENCE_AT_GATE);
+	volume_targets = "linear \nthin \n";
+	assert_unsafe(find(253, 1), RF_UNBOUNDED_STACKED, 0, "vg-data (dm-thin)");
+	volume_targets = "linear \n";
+	points("block/md0/slaves/ram0", "block/ram0");
+	points("dev/block/9:0", "block/md0");
+	assert_unsafe(find(9, 0), RF_UNBOUNDED_STACKED, 0, "md0");
+	/* nbd has a request timeout, but its handler restarts the timer by default. */
+	file("block/nbd0/queue/io_timeout", "30000");
+	points("block/dm-1/slaves/nbd0", "block/nbd0");
+	assert_unsafe(find(253, 1), RF_UNBOUNDED_DRIVER, 0, "nbd0");
+}
+
+static struct rf_flight find_throttled(bool root_only)
+{
+	struct rf_flight f = find(253, 1);
+
+	rf_flight_find_throttle(sysfs, 253, 1, root_only, &f);
+	return f;
+}
+
+static void cgroup_limits_of_lower_devices(void **state)
+{
+	const char *limit = "fs/cgroup/system.slice/db.service/io.max";
+
+	(void)state;
+	volume_in_memory();
+	file("fs/cgroup/io.cost.qos", "1:0 enable=0 ctrl=auto");
+	file("fs/cgroup/system.slice/io.max", "1:1 rbps=max wbps=1 riops=max wiops=max");
+	file(limit, "1:0 rbps=4096 wbps=max riops=max wiops=max");
+	assert_int_equal(find_throttled(false).unbounded, RF_FLIGHT_BOUNDED);
+	file(limit, "1:0 rbps=max wbps=max riops=max wiops=10");
+	assert_unsafe(find_throttled(false), RF_UNBOUNDED_CGROUP, 0, "ram0 (io.max)");
+	assert_int_equal(find_throttled(true).unbounded, RF_FLIGHT_BOUNDED);
+	file(limit, "");
+	file("fs/cgroup/system.slice/io.latency", "253:1 target=10000");
+	assert_unsafe(find_throttled(false), RF_UNBOUNDED_CGROUP, 0, "dm-1 (io.latency)");
+	file("fs/cgroup/io.cost.qos", "1:0 enable=1 ctrl=auto");
+	assert_unsafe(find_throttled(false), RF_UNBOUNDED_CGROUP, 0, "ram0 (io.cost.qos)");
+	file("fs/cgroup/blkio/blkio.throttle.write_bps_device", "1:0 4096");
+	assert_unsafe(find_throttled(true), RF_UNBOUNDED_CGROUP, 0, "write_bps_device");
 }
 
 static void stacked_in_a_circle(void **state)
@@ -298,6 +452,10 @@ static void a_controller_in_this_host(void **state)
 	points("dev/block/259:0", "devices/pci/nvme0/nvme0n1");
 	file("module/nvme_core/parameters/max_retries", "0");
 	assert_int_equal(find(259, 0).ms, 60000);
+	assert_int_equal(find(259, 0).unbounded, RF_FLIGHT_BOUNDED);
+	/* The value with which images for Amazon EC2 boot. */
+	file("devices/pci/nvme0/nvme0n1/queue/io_timeout", "4294967295");
+	assert_unsafe(find(259, 0), RF_UNBOUNDED_TOO_LONG, 65534, "18 hours");
 }
 
 /* Two controllers of one subsystem; the namespace itself has no limits. */
@@ -331,6 +489,7 @@ static void a_shared_namespace(void **state)
 	assert_int_equal(f.part[RF_FLIGHT_COMMAND].ms, 20000);
 	assert_int_equal(f.part[RF_FLIGHT_LINK].ms, 600000);
 	assert_int_equal(f.ms, 1240000);
+	assert_unsafe(f, RF_UNBOUNDED_NVME_MULTIPATH, 1240, "nvme0n1");
 	file("devices/fabrics/nvme2/fast_io_fail_tmo", "5");
 	file("devices/subsys/nvme-subsys0/nvme0n1/delayed_removal_secs", "7");
 	assert_int_equal(find(259, 1).ms, 652000);
@@ -350,7 +509,8 @@ static void a_disk_of_another_kind(void **state)
 	points("dev/block/254:0", "devices/virtio0/block/vda");
 	f = find(254, 0);
 	assert_int_equal(f.ms, 0);
-	assert_string_equal(f.untold, "vda");
+	assert_unsafe(f, RF_UNBOUNDED_DRIVER, 0,
+		      "vda has no known I/O timeout. Use fence = target");
 	assert_int_equal(rf_flight_find(sysfs, 1, 2, table, &f), -ENOENT);
 	assert_int_equal(rf_flight_of("/", &f), -ENOTBLK);
 }
@@ -368,7 +528,7 @@ static void numbers_at_their_end(void **state)
 	assert_true(find(8, 0).ms == RF_FLIGHT_EVER);
 	/* the largest that 32 bits of seconds hold, six times */
 	file("devices/host0/target/0:0:0:0/timeout", "4294967295");
-	assert_int_equal(find(8, 0).ms, 4294967295ull * 6000 + 10000);
+	assert_int_equal(find(8, 0).ms, 4294967295ull * 6000 + 420000);
 }
 
 #define CASE(f) cmocka_unit_test_setup_teardown(f, make, drop)
@@ -379,7 +539,13 @@ int main(void)
 		CASE(an_ordinary_disk),
 		CASE(without_retries_file_and_with_a_deadline),
 		CASE(tried_for_ever),
+		CASE(discard_and_write_zeroes_have_fixed_timeouts),
+		CASE(paravirtual_hosts_ignore_the_timeout),
 		CASE(a_partition),
+		CASE(an_srp_port_is_a_sibling_of_the_target),
+		CASE(one_path_is_bounded_unless_the_map_queues),
+		CASE(only_known_layers_are_bounded),
+		CASE(cgroup_limits_of_lower_devices),
 		CASE(an_iscsi_session),
 		CASE(a_remote_port),
 		CASE(a_multipath_device),

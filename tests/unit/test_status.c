@@ -66,14 +66,17 @@ static void what_the_kernel_may_hold(void **state)
 	assert_false(rf_status_holds(text, sizeof(text), "gate", GATE, false, 2000));
 	assert_true(rf_status_holds(text, sizeof(text), "gate",
 				    GATE | 190u << RF_FENCE_HOLDS_SHIFT, false, 2000));
-	assert_non_null(strstr(text, "for 190 s; others count with 2000 ms"));
+	assert_non_null(strstr(text, "for 190 s; others wait only 2000 ms"));
 	assert_true(rf_status_holds(text, sizeof(text), "gate",
 				    GATE | 190u << RF_FENCE_HOLDS_SHIFT, true, 2000));
 	assert_non_null(strstr(text, "for 190 s; others wait as long"));
 	assert_true(rf_status_holds(text, sizeof(text), "gate",
 				    GATE | RF_FENCE_HOLDS_EVER << RF_FENCE_HOLDS_SHIFT, true,
 				    2000));
-	assert_non_null(strstr(text, "for ever; so this node does not campaign"));
+	assert_non_null(strstr(text, "indefinitely; this node does not campaign"));
+	assert_true(rf_status_holds(text, sizeof(text), "gate",
+				    GATE | RF_FENCE_AT_GATE | RF_FENCE_UNSAFE, false, 2000));
+	assert_non_null(strstr(text, "may hold a write below it indefinitely"));
 	/* the storage refuses it when it comes */
 	assert_false(rf_status_holds(text, sizeof(text), "reservation",
 				     STORAGE | GATE | 190u << RF_FENCE_HOLDS_SHIFT, false,

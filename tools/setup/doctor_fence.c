@@ -2,6 +2,7 @@
 /* doctor: does what others count with hold for the fence of this host? */
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "doctor.h"
 #include "daemon/format/fenced.h"
@@ -63,17 +64,25 @@ static void compare(const struct disk_set *set, const char *name, uint32_t volum
 			   rf_fenced_word(host[a].fenced));
 }
 
-/* ---- A4: how long may a write be under way below a gate? ---- */
+/* ---- assumption A4: the in-flight time below a gate ---- */
 
-/* Each cause that alone is longer than the grace, the longest first. */
-static void causes(struct rf_flight *f, uint32_t grace_ms, enum verdict verdict)
+static bool has_setting(const struct rf_config_volume *v, const char *key, const char *value)
+{
+	for (uint32_t i = 0; i < v->settings; i++)
+		if (!strcmp(v->setting[i].key, key) && !strcmp(v->setting[i].value, value))
+			return true;
+	return false;
+}
+
+/* Report each timeout that exceeds `limit_ms` by itself, the longest first. */
+static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum verdict verdict)
 {
 	char text[RF_FLIGHT_TEXT_BYTES], advice[RF_FLIGHT_TEXT_BYTES];
 
 	for (;;) {
 		enum rf_flight_cause c = rf_flight_longest(f);
 
-		if (f->part[c].ms <= grace_ms)
+		if (f->part[c].ms <= limit_ms)
 			return;
 		rf_flight_say(f, c, text, sizeof(text));
 		rf_flight_advise(f, c, advice, sizeof(advice));
@@ -82,50 +91,99 @@ static void causes(struct rf_flight *f, uint32_t grace_ms, enum verdict verdict)
 	}
 }
 
-/* Rule HELD; gate-flight may say otherwise. */
-static const char *what_follows(const struct rf_super *super, enum verdict verdict)
+/* Return true if the daemon does not campaign with the in-flight time `f`. */
+static bool is_refused(const struct rf_config_volume *v, const struct rf_flight *f,
+		       uint64_t compat)
 {
-	if (verdict != DOCTOR_FAIL)
-		return "others wait as long when this host falls silent";
-	return super->compat & RF_COMPAT_HELD ? "this node does not campaign"
-					      : "others take over all the same";
+	if (has_setting(v, "flight", "refuse"))
+		return true;
+	if (has_setting(v, "flight", "warn") || !rf_flight_is_unbounded(f))
+		return false;
+	return compat & RF_COMPAT_STRICT ||
+	       (f->ms == RF_FLIGHT_EVER &&
+		(compat & RF_COMPAT_HELD || has_setting(v, "flight", "wait")));
 }
 
-/* Without end no grace is long enough, and a write of last week can still land. */
-static void flight(const struct rf_config_volume *v, const char *device,
-		   const struct rf_super *super)
+static void report_unbounded(const struct rf_config_volume *v, const char *device,
+			     struct rf_flight *f, uint64_t compat)
 {
-	uint32_t grace_ms = super->timing.grace_ms;
+	enum verdict verdict = has_setting(v, "flight", "warn") ? DOCTOR_WARN : DOCTOR_FAIL;
+	char cause[RF_FLIGHT_TEXT_BYTES];
+	const char *remedy = rf_flight_explain_unbounded(f, cause, sizeof(cause));
+
+	if (f->unbounded == RF_UNBOUNDED_UNREADABLE && f->ms != RF_FLIGHT_EVER && geteuid()) {
+		doctor_say(DOCTOR_SKIP, "grace", v->name, "run this command as root", "%s",
+			   cause);
+		return;
+	}
+	doctor_say(verdict, "grace", v->name, remedy,
+		   "the kernel may hold a write below %s indefinitely, because %s. %s", device,
+		   cause,
+		   is_refused(v, f, compat) ? "This node does not campaign"
+					    : "A stale write can land after a takeover");
+	if (f->unbounded == RF_UNBOUNDED_CGROUP)
+		doctor_say(verdict, "grace", NULL, NULL, "the limit is set in %s", f->detail);
+	if (!f->unbounded || f->unbounded == RF_UNBOUNDED_TOO_LONG)
+		report_timeouts(f, RF_FLIGHT_MS_MAX / RF_FLIGHT_CAUSES, verdict);
+}
+
+static void report_long(const struct rf_config_volume *v, const char *device,
+			struct rf_flight *f, const struct rf_super *super)
+{
+	const char *consequence = "Other nodes wait that long if this host stops responding";
+	bool refused = is_refused(v, f, super->compat);
+	enum verdict verdict = refused ? DOCTOR_FAIL : DOCTOR_WARN;
+	char time[32];
+
+	if (refused)
+		consequence = "This node does not campaign";
+	else if (has_setting(v, "flight", "warn"))
+		consequence = "A stale write can land after a takeover";
+	rf_flight_time(f->ms, time, sizeof(time));
+	doctor_say(
+		verdict, "grace", v->name,
+		"shorten the timeouts below, or use fence = reservation, gate",
+		"the kernel may hold a write below %s for %s, but the grace time is %u ms. %s",
+		device, time, super->timing.grace_ms, consequence);
+	report_timeouts(f, super->timing.grace_ms, verdict);
+}
+
+/* The module submits writes in the root cgroup, which an administrator may not expect. */
+static void report_bypassed_limit(const struct rf_config_volume *v, const char *device)
+{
+	struct rf_flight f;
+
+	if (!rf_flight_below_gate(device, true, &f) && f.unbounded == RF_UNBOUNDED_CGROUP)
+		doctor_say(DOCTOR_WARN, "grace", v->name, "set the limit on the gate device",
+			   "the limit for %s in %s does not apply to writes through the gate",
+			   f.untold, f.detail);
+}
+
+static void check_in_flight_time(const struct rf_config_volume *v, const char *device,
+				 const struct rf_super *super)
+{
 	struct rf_flight f;
 	char time[32];
-	int rc = rf_flight_of(device, &f);
+	int rc = rf_flight_below_gate(device, has_setting(v, "module", "flakey"), &f);
 
 	if (rc) {
 		doctor_say(DOCTOR_SKIP, "grace", v->name, NULL,
-			   "how long a write may be held below %s: %s", device,
-			   rf_error_text(-rc));
+			   "cannot read the timeouts of %s: %s", device, rf_error_text(-rc));
+		return;
+	}
+	if (rf_flight_is_unbounded(&f)) {
+		report_unbounded(v, device, &f, super->compat);
 		return;
 	}
 	rf_flight_time(f.ms, time, sizeof(time));
-	if (f.ms > grace_ms) {
-		enum verdict verdict = f.ms == RF_FLIGHT_EVER ? DOCTOR_FAIL : DOCTOR_WARN;
-
+	if (f.ms > super->timing.grace_ms)
+		report_long(v, device, &f, super);
+	else
 		doctor_say(
-			verdict, "grace", v->name,
-			"shorter limits as below, a grace as long (`ringfence format "
-			"--grace`), or fence = reservation, gate",
-			"the kernel may hold a write for %s below %s, the grace is %u ms: %s",
-			time, device, grace_ms, what_follows(super, verdict));
-		causes(&f, grace_ms, verdict);
-	} else if (f.untold[0]) {
-		doctor_say(DOCTOR_SKIP, "grace", v->name, NULL,
-			   "no setting of this kernel bounds how long %s holds a write",
-			   f.untold);
-	} else {
-		doctor_say(DOCTOR_PASS, "grace", v->name, NULL,
-			   "a write is held for at most %s below %s, the grace is %u ms", time,
-			   device, grace_ms);
-	}
+			DOCTOR_PASS, "grace", v->name, NULL,
+			"a write is held for at most %s below %s, and the grace time is %u ms",
+			time, device, super->timing.grace_ms);
+	report_bypassed_limit(v, device);
 }
 
 /* What comes late is refused at the storage, if that has a fence, too. */
@@ -148,8 +206,8 @@ void doctor_fences(struct doctor *d)
 		for (uint32_t k = 0; gate_alone(v) && k < v->devices; k++) {
 			const char *device = rf_config_device(&d->config, v, k);
 
-			worker_doing(device, "looking how long it may hold a write");
-			flight(v, device, &d->area[v->area].set.super);
+			worker_doing(device, "reading its timeouts");
+			check_in_flight_time(v, device, &d->area[v->area].set.super);
 		}
 	}
 }

@@ -35,10 +35,11 @@ said() {
 }
 
 conf /dev/sda
-limits() { # SECONDS RETRIES RECOVERY
+limits() { # SECONDS RETRIES RECOVERY [WRITE_SAME_BLOCKS]
 	echo "$1" >/sys/block/sda/device/timeout
 	for f in /sys/block/sda/device/scsi_disk/*/max_retries; do echo "$2" >"$f"; done
 	echo "$3" >/sys/block/sda/device/eh_timeout
+	for f in /sys/block/sda/device/scsi_disk/*/max_write_same_blocks; do echo "${4:-0}" >"$f"; done
 }
 
 # ---- a daemon that hangs ----
@@ -57,12 +58,12 @@ writer=$!
 admits() { [ "$(field admitted)" -gt "$1" ]; }
 until_true 10000 admits 5 && ok "its application writes" || not_ok "its application does not write"
 timeout $((10 * SLOW)) ringfence --socket /tmp/at/sock status >/tmp/at/out
-grep -q '^vol: host gate: the kernel may hold a write below it for 2 s; others wait as long' /tmp/at/out &&
+grep -q '^vol: host gate: the kernel may hold a write below it for 26 s; others wait as long' /tmp/at/out &&
 	ok "status says what it is worth" || { not_ok "status"; cat /tmp/at/out; }
 grep -q 'sda: .*/sys/block/sda/device/' /tmp/at/log && ok "the log names the setting" ||
 	{ not_ok "the log names the setting"; cat /tmp/at/log; }
 kill -STOP $daemon
-ringfence --json fence 1 --wait --timeout $((20 * SLOW)) /dev/sda >/tmp/at/out 2>&1
+ringfence --json fence 1 --wait --timeout $((26 + 20 * SLOW)) /dev/sda >/tmp/at/out 2>&1
 is "fence --wait" 0 $?
 grep -q '"proof": *"deadline"' /tmp/at/out && ok "by the deadline of the gate" || { not_ok "how?"; cat /tmp/at/out; }
 admitted=$(field admitted)
@@ -76,21 +77,20 @@ wait $daemon
 dmsetup remove --retry vol
 
 # ---- limits, and what makes them shorter ----
-limits 30 5 10
+limits 30 5 10 65535
 ringfence format --force --cluster vm --nodes 1 --volume vol --yes /dev/sda >/tmp/at/format 2>&1
-grep -q 'for 190 s on /dev/sda, and the grace' /tmp/at/format && ok "format names the time" ||
+grep -q 'for 1140 s on /dev/sda, but the grace' /tmp/at/format && ok "format names the time" ||
 	{ not_ok "format names the time"; cat /tmp/at/format; }
-said "an ordinary disk" '^WARN grace +vol: .* for 190 s below /dev/sda'
-advice=$(sed -n 's/.*`\(echo SECONDS > [^`]*\)`.*/\1/p' /tmp/at/out | head -n 1)
-sh -c "$(echo "$advice" | sed s/SECONDS/1/)"
-limits 1 0 1
-said "after the advice ($advice)" '^PASS grace +vol: a write is held for at most 2 s'
+said "an ordinary disk" '^WARN grace +vol: .* below /dev/sda for 1140 s'
+sed -n 's/.*`\(echo [A-Z0]* > [^`]*\)`.*/\1/p' /tmp/at/out | sed s/SECONDS/1/ >/tmp/at/advice
+sh -e /tmp/at/advice && ok "the advised commands work" || { not_ok "the advised commands fail"; cat /tmp/at/advice; }
+said "after the advice" '^WARN grace +vol: .* below /dev/sda for 156 s'
 
 echo "0 131072 multipath 1 queue_if_no_path 0 1 1 round-robin 0 1 1 8:0 1000" |
 	dmsetup create mp --uuid mpath-test && dmsetup mknodes mp
 conf /dev/mapper/mp
-said "multipath that queues" '^FAIL grace +vol: .* for ever below /dev/mapper/mp'
+said "multipath that queues" '^FAIL grace +vol: .* below /dev/mapper/mp indefinitely'
 said "and what ends it" 'dmsetup message mp 0 fail_if_no_path'
 dmsetup message mp 0 fail_if_no_path
-said "multipath that fails" '^PASS grace +vol: a write is held for at most 2 s'
+said "one path that fails" '^WARN grace +vol: .* below /dev/mapper/mp for 156 s'
 dmsetup remove mp

@@ -13,6 +13,7 @@ node_conf vm 1 lo /etc/ringfence/key >/etc/ringfence/ringfence.conf <<-END
 	[volume vol0]
 	device = /dev/vda
 	fence = gate
+	gate-flight = warn
 	gate = vol
 	[watchdog]
 	mode = required

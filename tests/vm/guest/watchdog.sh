@@ -18,6 +18,7 @@ conf() { # MODE DEVICE
 		device = /dev/mapper/low
 		area = /dev/vda
 		fence = gate
+		gate-flight = warn
 		gate = vol
 		[watchdog]
 		mode = $1

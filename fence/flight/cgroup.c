@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Finding cgroup limits on the devices of a stack.
+ *
+ * A remapped write is throttled again at each lower device, without a time limit (blk-core.c,
+ * submit_bio_noacct). systemd applies IOWriteBandwidthMax= for a mapped device to the device
+ * below it (src/core/cgroup.c, lookup_block_device), so such limits are easy to get by
+ * accident.
+ */
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "walk.h"
+
+#define CGROUP_DEPTH_MAX 32u
+
+/* Each line of these files starts with MAJOR:MINOR (admin-guide/cgroup-v2.rst and
+ * cgroup-v1/blkio-controller.rst). */
+static const struct limit_file {
+	const char *name;
+	const char *inactive[2]; /* a line that contains all of these does not delay writes */
+	bool is_v1;              /* only cgroup v1 can throttle the root cgroup */
+} limit_files[] = {
+	{"io.max", {"wbps=max", "wiops=max"}, false},
+	{"io.latency", {NULL}, false},
+	{"io.cost.qos", {"enable=0", ""}, false},
+	{"blkio.throttle.write_bps_device", {NULL}, true},
+	{"blkio.throttle.write_iops_device", {NULL}, true},
+};
+
+struct search {
+	char top[PATH_MAX]; /* the sysfs directory of the topmost device */
+	bool root_only;
+	struct rf_flight *f;
+};
+
+/* Return true if the whole disk `number` is part of the stack at `dir`, and store its name. */
+static bool find_in_stack(const char *dir, const char *number, unsigned depth,
+			  char name[RF_FLIGHT_NAME_BYTES])
+{
+	char real[PATH_MAX], whole[PATH_MAX], slaves[PATH_MAX], dev[32];
+	bool found = false;
+	struct dirent *e;
+	DIR *d;
+
+	if (depth > DEPTH_MAX || !realpath(dir, real))
+		return false;
+	rf_walk_whole_disk(whole, real);
+	if (rf_walk_read(dev, sizeof(dev), whole, "dev") && !strcmp(dev, number)) {
+		snprintf(name, RF_FLIGHT_NAME_BYTES, "%.63s", rf_walk_basename(whole));
+		return true;
+	}
+	d = rf_walk_join(slaves, whole, "slaves") ? opendir(slaves) : NULL;
+	while (d && !found && (e = readdir(d)))
+		found = *e->d_name != '.' && rf_walk_join(real, slaves, e->d_name) &&
+			find_in_stack(real, number, depth + 1, name);
+	if (d)
+		closedir(d);
+	return found;
+}
+
+/* Check one limit file of the cgroup `dir`. Returns false if the file does not exist. */
+static bool check_file(struct search *s, const char *dir, const struct limit_file *limit)
+{
+	char path[PATH_MAX], line[256], name[RF_FLIGHT_NAME_BYTES];
+	FILE *file = rf_walk_join(path, dir, limit->name) ? fopen(path, "re") : NULL;
+
+	if (!file)
+		return false;
+	while (fgets(line, sizeof(line), file)) {
+		if (limit->inactive[0] && strstr(line, limit->inactive[0]) &&
+		    strstr(line, limit->inactive[1]))
+			continue;
+		line[strcspn(line, " ")] = 0;
+		if (find_in_stack(s->top, line, 0, name))
+			rf_walk_note_unbounded(s->f, RF_UNBOUNDED_CGROUP, name, path);
+	}
+	fclose(file);
+	return true;
+}
+
+/* A cgroup without limit files does not have the I/O controller, and neither do its children.
+ * The mount point and "unified" (the hybrid layout of systemd) are always searched. */
+static void check_tree(struct search *s, const char *dir, unsigned depth)
+{
+	bool descend = !depth || !strcmp(rf_walk_basename(dir), "unified");
+	char child[PATH_MAX];
+	struct dirent *e;
+	DIR *d;
+
+	for (size_t i = 0; i < sizeof(limit_files) / sizeof(*limit_files); i++)
+		if (!s->root_only || limit_files[i].is_v1)
+			descend |= check_file(s, dir, &limit_files[i]);
+	if (!descend || depth == (s->root_only ? 1 : CGROUP_DEPTH_MAX))
+		return;
+	d = opendir(dir);
+	while (d && !s->f->unbounded && (e = readdir(d)))
+		if (e->d_type == DT_DIR && strcmp(e->d_name, ".") != 0 &&
+		    strcmp(e->d_name, "..") != 0 && rf_walk_join(child, dir, e->d_name))
+			check_tree(s, child, depth + 1);
+	if (d)
+		closedir(d);
+}
+
+void rf_flight_find_throttle(const char *sysfs, __u32 major, __u32 minor, bool root_only,
+			     struct rf_flight *f)
+{
+	struct search s = {.root_only = root_only, .f = f};
+	char mount_point[PATH_MAX];
+
+	snprintf(s.top, sizeof(s.top), "%s/dev/block/%u:%u", sysfs, major, minor);
+	if (!f->unbounded && rf_walk_join(mount_point, sysfs, "fs/cgroup"))
+		check_tree(&s, mount_point, 0);
+}

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The in-flight time of an NVMe namespace (Documentation/ABI/stable/sysfs-nvme). */
+#include <dirent.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "walk.h"
+
+/* `disk` is nvmeCnN, or the hidden path nvmeScCnN of a shared namespace. */
+static uint64_t note_path(struct walk *w, const char *disk, const char *controller)
+{
+	bool is_hidden = strchr(rf_walk_basename(disk) + 4, 'c');
+	char parameters[PATH_MAX];
+	uint32_t tries;
+	uint64_t ms;
+
+	if (!rf_walk_join(parameters, w->sysfs, "module/nvme_core/parameters") ||
+	    !rf_walk_read_ms(disk, "queue/io_timeout", 1, &ms))
+		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_UNREADABLE, disk, "");
+	/* On PCIe, the first timeout aborts and the second resets (pci.c, nvme_timeout). */
+	if (!rf_walk_exists(controller, "ctrl_loss_tmo"))
+		ms = times(ms, 2);
+	tries = rf_walk_read_tries(parameters, "max_retries");
+	ms = rf_walk_note(w, RF_FLIGHT_COMMAND, disk, tries ? times(ms, tries) : EVER, tries,
+			  "%s%.60s/%.60s/queue/io_timeout", is_hidden ? "class/nvme/" : "",
+			  is_hidden ? rf_walk_basename(controller) : "block",
+			  rf_walk_basename(disk));
+	return plus(ms, rf_walk_note_link(w, "nvme", controller));
+}
+
+static uint64_t note_paths(struct walk *w, const char *controller, unsigned subsystem,
+			   unsigned namespace)
+{
+	DIR *d = opendir(controller);
+	char disk[PATH_MAX];
+	struct dirent *e;
+	uint64_t ms = 0;
+	unsigned s, c, n;
+
+	while (d && (e = readdir(d)))
+		if (sscanf(e->d_name, "nvme%uc%un%u", &s, &c, &n) == 3 && s == subsystem &&
+		    n == namespace && rf_walk_join(disk, controller, e->d_name))
+			ms = plus(ms, note_path(w, disk, controller));
+	if (d)
+		closedir(d);
+	return ms;
+}
+
+/*
+ * Native multipath has no bound. It queues a write without a timer while every path is in an
+ * unusable ANA state (multipath.c, nvme_ns_head_submit_bio). Even without ANA and with a single
+ * path, it resubmits a write after each path error with a new retry count (nvme_failover_req).
+ * The returned sum assumes that each path fails once.
+ */
+static uint64_t note_shared(struct walk *w, const char *head, const char *subsystem)
+{
+	DIR *d = opendir(subsystem);
+	uint64_t ms = 0, removal_ms;
+	char controller[PATH_MAX];
+	unsigned s = 0, n = 0;
+	struct dirent *e;
+
+	rf_walk_note_unbounded(w->f, RF_UNBOUNDED_NVME_MULTIPATH, head, "");
+	sscanf(rf_walk_basename(head), "nvme%un%u", &s, &n);
+	while (d && (e = readdir(d)))
+		if (!strncmp(e->d_name, "nvme", 4) && e->d_name[4] &&
+		    !e->d_name[4 + strspn(e->d_name + 4, "0123456789")] &&
+		    rf_walk_join(controller, subsystem, e->d_name))
+			ms = plus(ms, note_paths(w, controller, s, n));
+	if (d)
+		closedir(d);
+	if (rf_walk_read_ms(head, "delayed_removal_secs", 1000, &removal_ms))
+		ms = plus(ms, rf_walk_note(w, RF_FLIGHT_REMOVAL, head, removal_ms, 0,
+					   "block/%.60s/delayed_removal_secs",
+					   rf_walk_basename(head)));
+	return ms;
+}
+
+uint64_t rf_walk_nvme(struct walk *w, const char *disk, const char *device)
+{
+	return strstr(rf_walk_basename(device), "subsys") ? note_shared(w, disk, device)
+							  : note_path(w, disk, device);
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The in-flight time of a stack of block devices; see ringfence/flight.h. */
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "walk.h"
+
+/* These drivers copy the data within submit_bio(), so they cannot hold a write. */
+static bool is_memory(const char *name)
+{
+	static const char *const prefixes[] = {"ram", "pmem", "zram"};
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++) {
+		size_t n = strlen(prefixes[i]);
+
+		if (!strncmp(name, prefixes[i], n) && isdigit((unsigned char)name[n]))
+			return true;
+	}
+	return false;
+}
+
+/* These dm targets pass a write on or fail it, and wait for nothing but CPU time. */
+static bool is_pass_through(const char *type)
+{
+	static const char *const types[] = {"linear", "striped", "crypt",
+					    "flakey", "error",   "zero"};
+
+	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+		if (!strcmp(type, types[i]))
+			return true;
+	return false;
+}
+
+static uint64_t note_disk(struct walk *w, const char *dir)
+{
+	char link[PATH_MAX], device[PATH_MAX];
+
+	if (is_memory(rf_walk_basename(dir)))
+		return 0;
+	if (!rf_walk_join(link, dir, "device") || !realpath(link, device))
+		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_DRIVER, dir, "");
+	return strncmp(rf_walk_basename(dir), "nvme", 4) ? rf_walk_scsi(w, dir, device)
+							 : rf_walk_nvme(w, dir, device);
+}
+
+/* Return how long a map with queue_if_no_path keeps a write without any path (dm-mpath.c). */
+static uint64_t note_queueing(struct walk *w, const char *name)
+{
+	char parameters[PATH_MAX];
+	uint64_t ms = 0;
+
+	if (!rf_walk_join(parameters, w->sysfs, "module/dm_multipath/parameters") ||
+	    !rf_walk_read_ms(parameters, "queue_if_no_path_timeout_secs", 1000, &ms) || !ms)
+		ms = EVER;
+	return rf_walk_note(w, RF_FLIGHT_QUEUE, name, ms, 0, "%s", name);
+}
+
+/*
+ * Return the time that the dm device at `dir` adds to that of its `slaves` lower devices.
+ *
+ * dm-multipath requeues a write after every path error while it has a valid path or queueing is
+ * on, and does not count the attempts (dm-mpath.c, multipath_end_io). multipathd reinstates any
+ * path that passes TEST UNIT READY, even if writes fail on it.
+ */
+static uint64_t note_mapping(struct walk *w, const char *dir, bool is_multipath,
+			     unsigned slaves)
+{
+	char table[4096], name[RF_FLIGHT_NAME_BYTES] = "", *next = NULL;
+	unsigned major = 0, minor = 0;
+
+	if (!rf_walk_read(name, sizeof(name), dir, "dm/name"))
+		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_STACKED, dir, "");
+	if (is_multipath && slaves > 1)
+		rf_walk_note_unbounded(w->f, RF_UNBOUNDED_MULTIPATH, name, "");
+	if (!rf_walk_read(table, sizeof(table), dir, "dev") ||
+	    sscanf(table, "%u:%u", &major, &minor) != 2 || !w->table ||
+	    w->table(major, minor, table, sizeof(table)))
+		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_UNREADABLE, name, "");
+	if (is_multipath) {
+		uint64_t ms = strstr(table, "queue_if_no_path") ? note_queueing(w, name) : 0;
+
+		if (ms && ms != EVER) /* each reinstated path restarts the timer */
+			rf_walk_note_unbounded(w->f, RF_UNBOUNDED_MULTIPATH, name, "");
+		return ms;
+	}
+	for (char *type = strtok_r(table, "\n", &next); type;
+	     type = strtok_r(NULL, "\n", &next)) {
+		type[strcspn(type, " ")] = 0;
+		if (!is_pass_through(type))
+			rf_walk_note_unbounded(w->f, RF_UNBOUNDED_STACKED, name, type);
+	}
+	return 0;
+}
+
+/* The paths of a multipath device are tried in turn, so their times add up. */
+static uint64_t note_stack(struct walk *w, const char *device_dir, unsigned depth)
+{
+	char dir[PATH_MAX], slaves[PATH_MAX], path[PATH_MAX], real[PATH_MAX], uuid[64] = "";
+	unsigned count = 0;
+	bool is_multipath;
+	struct dirent *e;
+	uint64_t ms = 0;
+	DIR *d;
+
+	if (depth > DEPTH_MAX)
+		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_STACKED, device_dir, "");
+	rf_walk_whole_disk(dir, device_dir);
+	rf_walk_read(uuid, sizeof(uuid), dir, "dm/uuid");
+	is_multipath = !strncmp(uuid, "mpath-", 6);
+	d = rf_walk_join(slaves, dir, "slaves") ? opendir(slaves) : NULL;
+	while (d && (e = readdir(d))) {
+		uint64_t one = 0;
+
+		if (*e->d_name == '.')
+			continue;
+		if (rf_walk_join(path, slaves, e->d_name) && realpath(path, real))
+			one = note_stack(w, real, depth + 1);
+		else
+			rf_walk_note_unbounded(w->f, RF_UNBOUNDED_UNREADABLE, e->d_name, "");
+		ms = is_multipath ? plus(ms, one) : larger(ms, one);
+		count++;
+	}
+	if (d)
+		closedir(d);
+	if (!count && !rf_walk_exists(dir, "dm"))
+		return note_disk(w, dir);
+	return plus(ms, note_mapping(w, dir, is_multipath, count));
+}
+
+int rf_flight_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table table,
+		   struct rf_flight *f)
+{
+	char root[PATH_MAX], link[PATH_MAX + 32], dir[PATH_MAX];
+	struct walk w = {.sysfs = root, .table = table, .f = f};
+
+	memset(f, 0, sizeof(*f));
+	if (!realpath(sysfs, root))
+		return -errno;
+	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", root, major, minor);
+	if (!realpath(link, dir))
+		return -errno;
+	f->ms = note_stack(&w, dir, 0);
+	if (f->ms > RF_FLIGHT_MS_MAX && f->ms != EVER)
+		rf_walk_note_unbounded(f, RF_UNBOUNDED_TOO_LONG,
+				       f->part[rf_flight_longest(f)].device, "");
+	return 0;
+}

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reading sysfs attributes and recording the findings; see walk.h. */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "walk.h"
+
+#define DEFAULT_RETRIES 5 /* SD_MAX_RETRIES, nvme_core.max_retries */
+
+bool rf_walk_join(char path[PATH_MAX], const char *dir, const char *name)
+{
+	return snprintf(path, PATH_MAX, "%s/%s", dir, name) < PATH_MAX;
+}
+
+bool rf_walk_exists(const char *dir, const char *name)
+{
+	char path[PATH_MAX];
+
+	return rf_walk_join(path, dir, name) && !access(path, F_OK);
+}
+
+const char *rf_walk_basename(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash ? slash + 1 : path;
+}
+
+void rf_walk_whole_disk(char whole[PATH_MAX], const char *dir)
+{
+	char *slash;
+
+	snprintf(whole, PATH_MAX, "%s", dir);
+	slash = strrchr(whole, '/');
+	if (slash && rf_walk_exists(dir, "partition"))
+		*slash = 0;
+}
+
+bool rf_walk_read(char *text, size_t bytes, const char *dir, const char *name)
+{
+	char path[PATH_MAX];
+	FILE *f = rf_walk_join(path, dir, name) ? fopen(path, "re") : NULL;
+	bool good = f && fgets(text, (int)bytes, f);
+
+	if (f)
+		fclose(f);
+	if (good)
+		text[strcspn(text, "\n")] = 0;
+	return good;
+}
+
+bool rf_walk_read_ms(const char *dir, const char *name, uint64_t unit_ms, uint64_t *ms)
+{
+	char text[64], *end;
+	long long n;
+
+	if (!rf_walk_read(text, sizeof(text), dir, name))
+		return false;
+	errno = 0;
+	n = strtoll(text, &end, 10);
+	*ms = end == text || errno || n < 0 ? EVER : times((uint64_t)n, unit_ms);
+	return true;
+}
+
+uint32_t rf_walk_read_tries(const char *dir, const char *name)
+{
+	char text[64];
+	long n = DEFAULT_RETRIES;
+
+	if (rf_walk_read(text, sizeof(text), dir, name))
+		n = strtol(text, NULL, 10);
+	return n < 0 || n >= INT_MAX ? 0 : (uint32_t)n + 1;
+}
+
+/*
+ * The first of these attributes that is not "off" applies:
+ *
+ *  recovery_tmo      iSCSI (scsi_transport_iscsi.c, __iscsi_block_session)
+ *  fast_io_fail_tmo  FC, SRP, NVMe (scsi_transport_fc.c, fc_timeout_fail_rport_io)
+ *  ctrl_loss_tmo     NVMe (Documentation/ABI/stable/sysfs-nvme)
+ *  dev_loss_tmo      FC, SRP (Documentation/ABI/stable/sysfs-transport-srp)
+ */
+const char *rf_walk_read_link_ms(const char *dir, uint64_t *ms)
+{
+	static const char *const settings[] = {"recovery_tmo", "fast_io_fail_tmo",
+					       "ctrl_loss_tmo", "dev_loss_tmo"};
+	const char *last = NULL;
+
+	for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++)
+		if (rf_walk_read_ms(dir, settings[i], 1000, ms)) {
+			last = settings[i];
+			if (*ms != EVER)
+				break;
+		}
+	return last;
+}
+
+uint64_t rf_walk_note(struct walk *w, enum rf_flight_cause cause, const char *device,
+		      uint64_t ms, uint32_t tries, const char *setting, ...)
+{
+	struct rf_flight_part *p = &w->f->part[cause];
+	va_list ap;
+
+	if (ms <= p->ms)
+		return ms;
+	p->ms = ms;
+	p->tries = tries;
+	snprintf(p->device, sizeof(p->device), "%.63s", rf_walk_basename(device));
+	va_start(ap, setting);
+	vsnprintf(p->setting, sizeof(p->setting), setting, ap);
+	va_end(ap);
+	return ms;
+}
+
+uint64_t rf_walk_note_link(struct walk *w, const char *class, const char *dir)
+{
+	uint64_t ms = 0;
+	const char *setting = rf_walk_read_link_ms(dir, &ms);
+
+	if (!setting)
+		return 0;
+	return rf_walk_note(w, RF_FLIGHT_LINK, dir, ms, 0, "class/%s/%.60s/%s", class,
+			    rf_walk_basename(dir), setting);
+}
+
+uint64_t rf_walk_note_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
+				const char *device, const char *detail)
+{
+	/* A definite cause is more useful than a setting that could not be read. */
+	if (f->unbounded && f->unbounded != RF_UNBOUNDED_UNREADABLE)
+		return 0;
+	f->unbounded = why;
+	snprintf(f->untold, sizeof(f->untold), "%.63s", rf_walk_basename(device));
+	snprintf(f->detail, sizeof(f->detail), "%.255s", detail);
+	return 0;
+}
