@@ -132,6 +132,14 @@ dmsetup suspend --noflush --nolockfs q2
 conf "fence = gate" vm3
 timeout $((10 * SLOW)) ringfence --socket /tmp/at/sock reload >/tmp/at/answer 2>&1 || { not_ok "reload"; cat /tmp/at/answer; }
 must_lead "one of three hangs"
+# This gate has a read stuck on q2, and its destructor waits for that read.
+for round in 1 2; do
+	epoch=$(field epoch)
+	timeout $((10 * SLOW)) ringfence --socket /tmp/at/sock resign vol
+	has_later_epoch() { [ "$(field epoch)" -gt "$epoch" ]; }
+	until_true 20000 has_later_epoch || not_ok "no new epoch while a quorum disk hangs"
+	must_lead "epoch $round after the disk began to hang"
+done
 dmsetup resume q2
 kill -TERM $daemon
 wait $daemon

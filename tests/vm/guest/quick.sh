@@ -4,4 +4,4 @@
 # What `make check` runs of the lab.
 . ./lib.sh
 export FAULTS="kill stop"
-together basics hold driver attach cluster stock
+together basics hold driver cache attach cluster stock

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=dash source-path=SCRIPTDIR
+# No cached or dirty page of a closed gate crosses into an epoch, with either kind of gate.
+# Direct writes to /dev/ram0 play the previous leader.
+. ./lib.sh
+. ./fencerlib.sh
+load_module
+modprobe dm-flakey
+modprobe loop
+REGION=64
+DATA=1048576
+rfvm area /dev/ram0 60000 || not_ok "format"
+epoch=4
+
+cached_byte() { dd if=$DEV bs=1 count=1 2>/dev/null; }
+try_next_epoch() {
+	epoch=$((epoch + 1))
+	own $epoch
+	ask grant $epoch 50000
+}
+hold_mapping() {
+	rm -f /tmp/mapped
+	rfvm map $DEV >/tmp/mapped 4>&- &
+	mapper=$!
+	until_true 5000 test -s /tmp/mapped || not_ok "$kind: cannot map the gate"
+}
+
+for kind in ringfence flakey; do
+	start_fencer device=/dev/ram0 module=$kind
+
+	exec 5<$DEV
+	rfvm io /dev/ram0 write $DATA 111 >/dev/null
+	cached_byte >/dev/null
+	rfvm io /dev/ram0 write $DATA 110 >/dev/null
+	is "$kind: the standby caches an old block" o "$(cached_byte)"
+
+	hold_mapping
+	try_next_epoch; expect "$kind: a mapped page prevents the grant" "busy *: gate vol has mapped or busy pages*"
+	kill $mapper
+	wait $mapper 2>/dev/null
+
+	echo "0 8 linear $DEV 0" | dmsetup create part
+	try_next_epoch; expect "$kind: so does a map on top" "busy *: gate vol is mounted or held*device dm-*"
+	dmsetup remove part
+
+	losetup -r /dev/loop0 $DEV
+	try_next_epoch; expect "$kind: so does a loop device" "busy *: gate vol is mounted or held*device loop0*"
+	losetup -d /dev/loop0
+	is "$kind: the gate is still closed" "" "$(io write 0 1 | grep ok)"
+
+	rfvm io /dev/ram0 write $DATA 111 >/dev/null
+	cached_byte >/dev/null
+	rfvm io /dev/ram0 write $DATA 110 >/dev/null
+	rfvm io /dev/ram0 write $((DATA + 1048576)) 110 >/dev/null
+	dd if=/dev/zero of=$DEV bs=4096 seek=256 count=1 conv=notrunc 2>/dev/null
+	is "$kind: the cache of the standby accepts a write" 0 $?
+	try_next_epoch; expect "$kind: an open descriptor does not prevent the grant" "ok *"
+	is "$kind: the leader reads the current block" n "$(cached_byte)"
+	sync
+	is "$kind: the write of the standby never lands" ok "$(rfvm io /dev/ram0 read $((DATA + 1048576)) 110)"
+
+	# The descriptor is now from an older epoch, and is closed while the grant waits.
+	ask revoke $epoch; expect "$kind: revoke" "ok *"
+	epoch=$((epoch + 1))
+	own $epoch
+	usleep 400000 4>&- &
+	exec 5<&-
+	ask grant $epoch 50000; expect "$kind: the grant waits for a short-lived opener" "ok *"
+
+	end_fencer
+	ringfence-fencer --detach gate name=vol >/dev/null
+done
+unload_module
