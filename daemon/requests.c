@@ -149,6 +149,42 @@ static void fences(const struct daemon *d, rf_control_row row, void *client)
 	}
 }
 
+/* Return the fence that determines the path to the data. A LUN is only as safe as the weakest
+ * fence that may be in force. */
+static uint32_t data_path_fence(const struct rf_config_volume *v)
+{
+	if (rf_config_fence(v, RF_FENCE_AT_TARGET))
+		return RF_FENCE_AT_TARGET;
+	if (rf_config_fence(v, RF_FENCE_AT_GATE))
+		return RF_FENCE_AT_GATE;
+	return strstr(v->fence, "expiry") ? 0 : RF_FENCE_AT_RESERVATION;
+}
+
+static void list_devices(void *world, uint32_t volume, rf_control_row row, void *client)
+{
+	const struct rf_config *c = &((struct daemon *)world)->config;
+	const struct rf_config_volume *v = &c->volume[volume];
+	uint32_t at = data_path_fence(v), count = v->devices;
+	char gate[RF_CONFIG_GATE_BYTES];
+
+	if (!count && at == RF_FENCE_AT_TARGET)
+		count = 1; /* only the server has the device */
+	for (uint32_t i = 0; i < count; i++) {
+		struct rf_ctl_device r = {
+			.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_DEVICE}, .at = at};
+
+		if (at == RF_FENCE_AT_TARGET)
+			snprintf(r.path, sizeof(r.path), "%s", rf_config_setting(v, "uri"));
+		else if (at == RF_FENCE_AT_GATE)
+			snprintf(r.path, sizeof(r.path), "/dev/mapper/%s",
+				 rf_config_gate(v, i, gate, sizeof(gate)));
+		else
+			snprintf(r.path, sizeof(r.path), "%s", rf_config_device(c, v, i));
+		if (!row(client, &r, sizeof(r)))
+			return;
+	}
+}
+
 static void status(void *world, int volume, rf_control_row row, void *client)
 {
 	struct daemon *d = world;
@@ -232,4 +268,5 @@ const struct rf_control_ops rf_requests_control_ops = {.find = find,
 						       .reload = rf_reload_ask,
 						       .metrics = rf_metrics_rows,
 						       .damage = rf_damage_rows,
-						       .keys = rf_refused_rows};
+						       .keys = rf_refused_rows,
+						       .devices = list_devices};

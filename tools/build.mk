@@ -3,7 +3,7 @@
 
 RF_TOOL := \
 	$(addprefix tools/,opt.c out.c ringfence.c timing_text.c tool.c words.c) \
-	$(addprefix tools/cluster/,cmd_events.c cmd_leader.c cmd_metrics.c cmd_nbd_name.c \
+	$(addprefix tools/cluster/,cmd_devices.c cmd_events.c cmd_leader.c cmd_metrics.c cmd_nbd_name.c \
 		cmd_nodes.c cmd_rebalance.c cmd_reload.c cmd_resign.c cmd_run.c cmd_state.c cmd_status.c \
 		cmd_wait.c cmd_work.c control_client.c job.c prometheus.c status_json.c) \
 	$(addprefix tools/change/,cmd_change.c consent.c notice.c place.c show.c steps.c successor.c wish.c) \

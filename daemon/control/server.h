@@ -86,6 +86,8 @@ struct rf_control_ops {
 	/* What is wrong on the quorum disks; the keys of this host, and whose are not
 	 * accepted. NULL: there is nothing to say. */
 	rf_control_rows *metrics, *damage, *keys;
+	/* Give row() the DEVICE rows of a volume. NULL: there are none. */
+	void (*devices)(void *world, uint32_t volume, rf_control_row row, void *client);
 	/* What is in it at the start is taken over; it is kept as things are. May be NULL. */
 	struct rf_control_kept *kept;
 };

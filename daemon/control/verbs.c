@@ -149,6 +149,19 @@ static void serve_rows(const struct rf_control *c, struct client *k, rf_control_
 		rf_client_done(k, RF_EXIT_YES, "%s", "");
 }
 
+static void serve_devices(struct rf_control *c, struct client *k,
+			  const struct rf_ctl_request *q)
+{
+	int v = rf_client_find(c, k, q);
+
+	if (v < 0)
+		return;
+	if (c->ops.devices)
+		c->ops.devices(c->ops.world, (uint32_t)v, rf_client_row, k);
+	if (!k->gone)
+		rf_client_done(k, RF_EXIT_YES, "%s", "");
+}
+
 const char *rf_request_wrong(const struct rf_ctl_request *q, ssize_t n)
 {
 	bool more = n > (ssize_t)sizeof(*q) && n <= (ssize_t)(sizeof(*q) + RF_BLOB_USER_MAX) &&
@@ -169,7 +182,7 @@ static bool reads_only(uint32_t verb)
 {
 	return verb == RF_CTL_STATUS || verb == RF_CTL_VOLUME || verb == RF_CTL_WATCH ||
 	       verb == RF_CTL_WORK_LIST || verb == RF_CTL_METRICS || verb == RF_CTL_DAMAGE ||
-	       verb == RF_CTL_FENCES || verb == RF_CTL_KEYS;
+	       verb == RF_CTL_FENCES || verb == RF_CTL_KEYS || verb == RF_CTL_DEVICES;
 }
 
 void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
@@ -203,6 +216,9 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 		break;
 	case RF_CTL_KEYS:
 		serve_rows(c, k, c->ops.keys);
+		break;
+	case RF_CTL_DEVICES:
+		serve_devices(c, k, q);
 		break;
 	case RF_CTL_WATCH:
 		serve_watch(c, k, q);

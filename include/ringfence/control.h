@@ -64,10 +64,11 @@ enum rf_ctl_verb {
 	 * (else RF_EXIT_CONFIG and file:line). One CHANGE row for each key that differs
 	 * from what the daemon runs with. */
 	RF_CTL_RELOAD = 16,
-	RF_CTL_DAMAGE = 17, /* one DAMAGE row for each thing that is wrong on a quorum disk */
-	RF_CTL_FENCES = 18, /* one FENCE row for each volume and node that takes part */
-	RF_CTL_KEYS = 19,   /* one KEY row for each key here, and each node with another */
-	RF_CTL_VERB_LAST = 19,
+	RF_CTL_DAMAGE = 17,  /* one DAMAGE row for each thing that is wrong on a quorum disk */
+	RF_CTL_FENCES = 18,  /* one FENCE row for each volume and node that takes part */
+	RF_CTL_KEYS = 19,    /* one KEY row for each key here, and each node with another */
+	RF_CTL_DEVICES = 20, /* one DEVICE row for each device of request.volume */
+	RF_CTL_VERB_LAST = 20,
 };
 
 struct rf_ctl_request {
@@ -106,6 +107,7 @@ enum rf_ctl_kind {
 	RF_CTL_ROW_DAMAGE = 11,
 	RF_CTL_ROW_FENCE = 12,
 	RF_CTL_ROW_KEY = 13,
+	RF_CTL_ROW_DEVICE = 14,
 };
 
 struct rf_ctl_head {
@@ -284,6 +286,13 @@ struct rf_ctl_fence {
 	struct rf_ctl_head h;
 	__u32 area, volume, node;
 	__u32 fenced; /* RF_FENCED_*, as the node's slot says */
+};
+
+/* How programs on this host reach a device of a volume, in the running configuration. */
+struct rf_ctl_device {
+	struct rf_ctl_head h;
+	__u32 at;       /* the RF_FENCE_AT_* bit that protects this path; 0 = expiry */
+	char path[256]; /* the URI of the NBD server, or a block device */
 };
 
 #define RF_CTL_ADDRESS_BYTES 48u

@@ -20,6 +20,7 @@ lab_commands() {
 		pause
 		resume
 		reload
+		devices $LAB_VOLUME
 		nbd-name $LAB_VOLUME --key-file $LAB/key
 	END
 }

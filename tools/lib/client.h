@@ -28,6 +28,7 @@ union rf_ctl_packet {
 	struct rf_ctl_damage damage;
 	struct rf_ctl_fence fence;
 	struct rf_ctl_key key;
+	struct rf_ctl_device device;
 };
 
 /* The boot clock, on which leases count. */
