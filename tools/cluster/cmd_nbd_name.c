@@ -13,6 +13,7 @@
 #include "daemon/config/config.h"
 #include "control_client.h"
 #include "tools/out.h"
+#include "ringfence/fence.h"
 #include "ringfence/key.h"
 #include "tools/tool.h"
 
@@ -145,6 +146,29 @@ static int fill(const struct control_status *s, const char *name, struct rf_conn
 	return own_epoch(v, a, conn);
 }
 
+static void note_target_fence(void *has_other_fence, const union rf_ctl_packet *p)
+{
+	if (p->h.kind == RF_CTL_ROW_DEVICE && p->device.at == RF_FENCE_AT_TARGET)
+		*(bool *)has_other_fence = false;
+}
+
+/* Refuse a name whose writes would bypass the volume's fence. A daemon of an earlier release
+ * does not know the request, and its volumes are not checked. Returns an exit code. */
+static int check_fence(const char *volume)
+{
+	struct rf_ctl_request request;
+	bool has_other_fence = true;
+
+	control_request(&request, RF_CTL_DEVICES, volume);
+	if (control_ask_quiet(&request, note_target_fence, &has_other_fence) ||
+	    !has_other_fence)
+		return 0;
+	return fail(RF_EXIT_CONFIG,
+		    "%s: the volume does not have fence = target, so writes to an NBD server "
+		    "would bypass its fence. Use the path that `ringfence devices %s` prints",
+		    volume, volume);
+}
+
 static void show(const struct rf_conn *conn, const struct rf_keys *keys)
 {
 	char first[RF_CONN_NAME_BYTES], name[RF_CONN_NAME_BYTES];
@@ -187,6 +211,8 @@ static int run(int argc, char **argv)
 	rc = control_status(&s);
 	if (!rc)
 		rc = fill(&s, argv[0], &conn);
+	if (!rc && conn.kind == RF_CONN_DATA && !epoch_seen)
+		rc = check_fence(argv[0]);
 	if (!rc)
 		show(&conn, &keys);
 	control_status_free(&s);
