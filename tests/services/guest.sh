@@ -143,6 +143,22 @@ part_reservation() {
 	comes_back /srv/files
 }
 
+# The daemon hangs, so no hook runs. The lease is 10 s.
+part_expiry() {
+	local daemon
+	area "device = $(disk 1)" 'fence = expiry'
+	lead
+	check "the plain example" bash -e /mnt/lab/plain
+	echo "$part" | dd of=/srv/files/kept conv=fsync status=none
+	daemon=$(systemctl show --property MainPID --value ringfenced)
+	kill -STOP "$daemon"
+	check "the device is cut off when the lease expires" timeout 12 sh -c \
+		'while dd if=/dev/zero of=/srv/files/busy count=1 conv=fsync; do sleep 0.5; done'
+	cleans_up
+	kill -CONT "$daemon"
+	comes_back /srv/files
+}
+
 # On the gate of the stock kernel. A client keeps a file open and locked.
 part_nfs() {
 	area "device = $(disk 1)" 'fence = gate' 'gate-flight = warn'
@@ -214,7 +230,7 @@ ip link add eth0 up type veth peer name eth0 netns client
 ip address add 192.0.2.1/24 dev eth0
 printf '%s\n' 'address add 192.0.2.100/24 dev eth0' 'link set eth0 up' 'link set lo up' | ip -n client -batch -
 ringfence -q keygen /etc/ringfence/key
-[ $# -gt 0 ] || set -- target reservation nfs gate
+[ $# -gt 0 ] || set -- target reservation expiry nfs gate
 for part; do
 	("part_$part")
 	(tidy)

@@ -44,12 +44,23 @@ refusals() {
 	expect "refusals and a dry run wrote something" [ "$(files)" = "$before" ]
 }
 
-# Units from the time when the volume had another fence.
+# The units follow the running daemon, not the configuration from which they were generated. This
+# includes a unit of the previous release, which names a server itself.
 outdated() {
+	local unit=/etc/systemd/system/ringfence-vol0-device.service
 	on "$HOST" sed -i 's,^device.*,device = /dev/mapper/none,' /tmp/c
 	setup 0 'destroys a filesystem' service app --mount /a --config /tmp/c
-	expect_exit 1 on "$HOST" systemctl start ringfence-app.target
-	expect "they do not go round the fence" status_says "$HOST" 'failed: .*another fence now'
+	opens_nbd_device
+	on "$HOST" sed -i 's,device start vol0 .*,device nbd vol0 1 nbd://10.98.0.10:1/ /tmp/c,' $unit
+	expect_exit 0 on "$HOST" systemctl daemon-reload
+	opens_nbd_device
+	setup 0 '^remove' --remove app --force
+}
+
+opens_nbd_device() {
+	expect_exit 0 on "$HOST" systemctl start ringfence-vol0-device
+	expect_exit 0 on "$HOST" pidof nbdfuse
+	expect_exit 0 on "$HOST" systemctl stop ringfence-vol0-device
 }
 
 first_start() {
@@ -101,6 +112,28 @@ server_restarts() {
 	expect_exit 0 on "$HOST" dd if=/dev/zero of=/srv/app/again count=1 conv=fsync
 }
 
+epoch_is_above() {
+	[ "$(on "$HOST" ringfence --json leader vol0 | jq .epoch)" -gt "$1" ]
+}
+
+# A closed socket that still retransmits to the server could carry a write of the previous client.
+undelivered_write() {
+	local epoch
+	epoch=$(on "$HOST" ringfence --json leader vol0 | jq .epoch)
+	expect_exit 0 on "$HOST" systemctl stop ringfence-vol0-device
+	expect_exit 0 on_client nft 'table ip cut { chain in { type filter hook input priority 0;
+		tcp sport 4711 tcp flags & (psh | fin) != 0 drop; }; }'
+	expect_exit 0 on "$HOST" python3 -c 'import socket
+s = socket.create_connection(("10.98.0.10", 10809), source_address=("", 4711))
+s.recv(100)
+s.send(b"x")'
+	expect_exit 1 on "$HOST" systemctl start ringfence-vol0-device
+	must 30 "a new epoch begins" epoch_is_above "$epoch"
+	on_client nft delete table ip cut
+	must 30 "a host leads" hosts_led
+	runs_on "$HOST"
+}
+
 removal() {
 	setup 0 '^keep' "${app[@]}"
 	setup 1 'is active' "${app[@]}" --interface eth0
@@ -129,7 +162,7 @@ for n in 1 2; do
 	END
 done
 before=$(files)
-for step in refusals outdated first_start moves server_restarts removal; do
+for step in refusals outdated first_start moves server_restarts undelivered_write removal; do
 	$step
 	say "$SECONDS s: $step"
 done

@@ -51,9 +51,9 @@ static int check_lun(const struct recipe *r)
 				    "a filesystem: use fence = gate",
 				    v->device, v->fence);
 	if (!rf_config_fence(v, RF_FENCE_AT_RESERVATION))
-		note("volume %s has fence = %s: a host whose daemon hangs goes on writing "
-		     "beside "
-		     "the next leader, which destroys a filesystem; use fence = gate",
+		note("volume %s has fence = %s: a paused host or a delayed write can "
+		     "overlap with the next leader, which destroys a filesystem. Use fence = "
+		     "gate",
 		     v->name, v->fence);
 	return 0;
 }

@@ -98,27 +98,14 @@ static void cutoff_unit(const struct recipe *r, struct service *s)
 	service_file_end(s, f);
 }
 
+/* The script asks the daemon for the devices. It needs the configuration only for the key. */
 static void device_arguments(FILE *f, const struct recipe *r)
 {
-	const struct rf_config_volume *v = r->configured;
-	char gate[RF_CONFIG_GATE_BYTES];
+	char *config = realpath(r->config_path, NULL);
 
-	if (r->through == THROUGH_NBD) {
-		char *config = realpath(r->config_path, NULL);
-
-		fprintf(f, "nbd %s %u", r->volume, r->devices);
-		for (uint32_t i = 0; i < v->settings; i++)
-			if (!strcmp(v->setting[i].key, "uri"))
-				argument(f, v->setting[i].value);
-		argument(f, config && r->config_path[0] != '/' ? config : r->config_path);
-		free(config);
-		return;
-	}
-	fprintf(f, "%s %s", r->through == THROUGH_GATE ? "gate" : "lun", r->volume);
-	for (uint32_t i = 0; i < r->devices; i++)
-		argument(f, r->through == THROUGH_GATE
-				    ? rf_config_gate(v, i, gate, sizeof(gate))
-				    : rf_config_device(&r->config, v, i));
+	fprintf(f, "start %s", r->volume);
+	argument(f, config && r->config_path[0] != '/' ? config : r->config_path);
+	free(config);
 }
 
 static void device_unit(struct chain *c)
