@@ -6,15 +6,15 @@
 #include "state.h"
 
 /*
- * A leadership that was lost is no life sign: who cannot write CLOSED any more must
- * not keep the others waiting by talking on. One that is left in peace is, for
- * as long as a lease: if its gate does not drain then, the others must not wait.
+ * A leadership that was lost is not announced, because a node that cannot close its slot must
+ * not keep the others waiting. A voluntary close is announced for one lease, or for as long as
+ * its lease is renewed. If its gate has not drained by then, the others take over.
  */
 bool rf_announced(const struct rf_core *c, const struct volume *v)
 {
 	if (v->role == RF_ROLE_CLOSING)
-		return rf_leadership_voluntary(v->closing.cause) &&
-		       c->now - v->closing.since_ns < c->lease_ns;
+		return rf_lease_covers_stop(v) || (rf_leadership_voluntary(v->closing.cause) &&
+						   c->now - v->closing.since_ns < c->lease_ns);
 	return rf_owning(v);
 }
 

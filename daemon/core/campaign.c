@@ -216,7 +216,7 @@ void rf_campaign_name(struct rf_core *c, struct volume *v)
 		grant(c, v, &unasked);
 }
 
-/* The leader is announced for a lease at most while it closes (announce.c). */
+/* If the leader needs more than a lease to close, its release names this node again. */
 static void named(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch)
 {
 	if (v->role != RF_ROLE_FOLLOWER || v->owner != from || epoch != v->epoch + 1)

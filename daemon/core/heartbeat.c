@@ -161,7 +161,7 @@ static uint32_t chained_volume(const struct rf_core *c)
 	rf_each_volume (c, v) {
 		if (v->role == RF_ROLE_OPENING)
 			return v->number;
-		if (rf_renewing(v) && found == RF_NO_VOLUME)
+		if (rf_lease_is_renewed(v) && found == RF_NO_VOLUME)
 			found = v->number;
 	}
 	return found;
@@ -189,7 +189,7 @@ static void renew_others(struct rf_core *c, const struct op *op)
 	struct io io = {.purpose = OP_RENEW, .tag = op->tag, .begun_ns = op->counts_ns};
 
 	for (io.volume = 0; io.volume < c->volumes; io.volume++)
-		if (io.volume != op->volume && rf_renewing(&c->volume[io.volume]))
+		if (io.volume != op->volume && rf_lease_is_renewed(&c->volume[io.volume]))
 			rf_op_start(c, op->disk, &io);
 }
 

@@ -3,8 +3,8 @@
  * A leadership from the open gate to the closed one:
  *
  *   opened -> committed state loaded -> reconcile hook -> active, promote hook
- *   lost   -> revoke and drain -> cancel all work, demote hook -> slot CLOSED
- *          -> epoch RELEASED (if it was not superseded)
+ *   lost   -> revoke and drain -> cancel all work, demote hook -> flush the page cache
+ *          -> slot CLOSED -> epoch RELEASED (if it was not superseded)
  */
 #include "state.h"
 
@@ -177,12 +177,15 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 	rf_commit_lost(c, v);
 	rf_role_set(v, RF_ROLE_CLOSING);
 	v->exclude.evicting = false;
-	v->closing = (struct closing){.cause = cause,
-				      .to = to,
-				      .since_ns = c->now,
-				      .worked = worked,
-				      .quiet = !worked,
-				      .by_epoch = ended_by(v, cause)};
+	v->closing = (struct closing){
+		.cause = cause,
+		.to = to,
+		.since_ns = c->now,
+		.worked = worked,
+		.quiet = !worked,
+		.renews = RF_RULE(STOP_RENEWS, worked && rf_leadership_voluntary(cause) &&
+						       rf_lease_is_unenforced(v)),
+		.by_epoch = ended_by(v, cause)};
 	v->history.end_reason = rf_cause_of_health(cause) ? cause : RF_CAUSE_NONE;
 	v->history.end_cause = rf_cause_of_health(cause) ? RF_CAUSE_HANDOVER : cause;
 	v->holdoff_ns = c->now + holdoff(c, v, v->history.end_cause);

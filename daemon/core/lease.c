@@ -22,6 +22,18 @@ bool rf_lease_is_unenforced(const struct volume *v)
 	return (v->fenced ? v->fenced : v->lease.fenced) == RF_FENCED_EXPIRY;
 }
 
+bool rf_lease_covers_stop(const struct volume *v)
+{
+	return v->role == RF_ROLE_CLOSING && v->closing.renews && v->slot_open;
+}
+
+/* Rule HOLD_ENFORCED. A leader may wait for a late renewal only while a fence keeps its writes
+ * from the medium, because the other nodes do not wait for the hold time. */
+static uint64_t get_hold_ns(const struct rf_core *c, const struct volume *v)
+{
+	return RF_RULE(HOLD_ENFORCED, rf_lease_is_unenforced(v)) ? 0 : c->hold_ns;
+}
+
 /* The first grant is a renewal too; the slot says OPEN before the gate opens. */
 void rf_lease_open(struct rf_core *c, struct volume *v)
 {
@@ -79,7 +91,8 @@ static void extend(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 	l->deadline_ns = deadline;
 	l->held_said = false;
 	rf_cache_set_deadline(c, v);
-	grant(c, v);
+	if (rf_renewing(v))
+		grant(c, v);
 }
 
 /* A slow winner turned the sector back. The owner of the highest decided epoch
@@ -103,19 +116,21 @@ void rf_lease_observe(struct rf_core *c, struct volume *v, const struct op *op,
 	enum rf_claim_verdict verdict;
 	uint64_t at = RF_RULE(TIME_BEFORE, true) ? op->counts_ns : c->now;
 
-	if (!rf_renewing(v) || !l->open_seq || op->tag < l->open_seq)
+	if (!rf_lease_is_renewed(v) || !l->open_seq || op->tag < l->open_seq)
 		return;
 	verdict = rf_region_judge(c, v, op, region, v->my_epoch);
-	if (!rf_renewing(v))
+	if (!rf_lease_is_renewed(v))
 		return;
 	if (RF_RULE(RENEW_CHECK, verdict == RF_CLAIM_SUPERSEDED)) {
-		rf_leadership_superseded(c, v);
+		if (rf_renewing(v))
+			rf_leadership_superseded(c, v);
+		v->closing.renews = false;
 		return;
 	}
 	/* unreadable: cannot tell, so no renewal; released: never mine again */
 	if (verdict == RF_CLAIM_UNREADABLE || verdict == RF_CLAIM_RELEASED)
 		return;
-	if (verdict == RF_CLAIM_OTHER)
+	if (verdict == RF_CLAIM_OTHER && rf_renewing(v))
 		restore_sector(c, v, op->disk, region);
 	l->renewed_ns[op->disk] = rf_later(l->renewed_ns[op->disk], at);
 	extend(c, v, op->counts_ns);
@@ -166,6 +181,10 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 {
 	struct lease *l = &v->lease;
 
+	if (rf_lease_covers_stop(v) &&
+	    (c->now >= l->deadline_ns || v->epoch > v->my_epoch ||
+	     RF_RULE(STOP_BOUND, c->now - v->closing.since_ns >= RF_STOP_MAX_MS * RF_MS_NS)))
+		v->closing.renews = false;
 	if (!rf_renewing(v))
 		return;
 	if (!l->opened) {
@@ -181,10 +200,10 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 		return;
 	}
-	if (!l->held_said) {
+	if (!l->held_said && get_hold_ns(c, v)) {
 		l->held_said = true;
 		rf_say_own(c, v, RF_SAY_LEASE_HELD, c->now - l->deadline_ns, 0);
 	}
-	if (RF_RULE(EXPIRE, c->now - l->deadline_ns >= c->hold_ns))
+	if (RF_RULE(EXPIRE, c->now - l->deadline_ns >= get_hold_ns(c, v)))
 		rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
 }

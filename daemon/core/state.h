@@ -118,6 +118,7 @@ struct closing {
 	uint32_t cause, to;
 	bool revoking, drained, cancelled, quiet, undrained_said;
 	bool worked;        /* hooks or users may have run under it */
+	bool renews;        /* rule STOP_RENEWS */
 	uint8_t hooks;      /* demote and lost hooks still running */
 	uint64_t close_seq; /* slot sequence that says CLOSED, 0 = not yet */
 	uint64_t since_ns, retry_ns;
@@ -449,6 +450,12 @@ bool rf_renewing(const struct volume *v);            /* my slot says OPEN and re
 static inline bool rf_owning(const struct volume *v) /* the epoch is mine, and not lost */
 {
 	return v->role >= RF_ROLE_EXCLUDING && v->role <= RF_ROLE_ACTIVE;
+}
+/* The leadership has ended, but its lease is renewed until its work has stopped. */
+bool rf_lease_covers_stop(const struct volume *v);
+static inline bool rf_lease_is_renewed(const struct volume *v)
+{
+	return rf_renewing(v) || rf_lease_covers_stop(v);
 }
 void rf_lease_open(struct rf_core *c, struct volume *v);
 void rf_lease_observe(struct rf_core *c, struct volume *v, const struct op *op,

@@ -74,7 +74,7 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.undrained = undrained(v),
 		.unwritten = unwritten(v),
 		.unreadable = !rf_region_whole(c, v) || v->own_unreadable,
-		.lease_ns = mine ? v->lease.deadline_ns : 0,
+		.lease_ns = rf_lease_is_renewed(v) ? v->lease.deadline_ns : 0,
 		.margin_min_ns = v->lease.margin_min_ns,
 		.silent_since_ns = v->seen_ns,
 		.since_unix_ns = mine ? v->history.start_unix_ns : 0,

@@ -35,6 +35,10 @@ enum rf_profile {
 };
 #define RF_PROFILE_NAMES "flash, fast, san or multipath"
 
+/* Rule STOP_BOUND: how long a lease is renewed for work that is stopping. This is the default
+ * of systemd's TimeoutStopSec. */
+#define RF_STOP_MAX_MS 90000u
+
 struct rf_timing_profile {
 	const char *name;
 	struct rf_timing timing;

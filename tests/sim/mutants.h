@@ -68,6 +68,7 @@
 	x(HELD) \
 	x(BEHIND_SLOT) \
 	x(HINT) \
+	x(HOLD_ENFORCED) \
 	x(INCARNATION) \
 	x(ISOLATION) \
 	x(JOIN_CHECK) \
@@ -125,6 +126,8 @@
 	x(STATES_EPOCH) \
 	x(STEADY) \
 	x(STOLEN) \
+	x(STOP_BOUND) \
+	x(STOP_RENEWS) \
 	x(SUPERSEDED) \
 	x(SUSPECT) \
 	x(TIME_AFTER) \
