@@ -5,9 +5,10 @@ RF_TOOL := \
 	$(addprefix tools/,opt.c out.c ringfence.c timing_text.c tool.c words.c) \
 	$(addprefix tools/cluster/,cmd_devices.c cmd_events.c cmd_leader.c cmd_metrics.c cmd_nbd_name.c \
 		cmd_nodes.c cmd_rebalance.c cmd_reload.c cmd_resign.c cmd_run.c cmd_state.c cmd_status.c \
-		cmd_wait.c cmd_work.c control_client.c job.c prometheus.c status_json.c) \
+		cmd_wait.c cmd_work.c control_client.c job.c prometheus.c status_json.c \
+		supervisor.c) \
 	$(addprefix tools/change/,cmd_change.c consent.c notice.c place.c show.c steps.c successor.c wish.c) \
-	tools/lib/client.c \
+	tools/lib/client.c tools/lib/ringfence.c \
 	$(addprefix tools/disk/,changed.c cmd_dump.c cmd_probe.c cmd_slots.c cmd_watch.c \
 		committed_state.c disk.c field.c locate.c merge.c watch_screen.c \
 		watch_view.c worker.c) \

@@ -70,15 +70,19 @@ static int put(const struct rf_tree *t, const char *file, const char *text)
 	return rc;
 }
 
-void rf_tree_begin(struct rf_tree *t, const char *name)
+void rf_tree_find(struct rf_tree *t, const char *name)
 {
 	char own[RF_TREE_PATH_BYTES];
 
-	*t->cgroup = 0;
-	if (!own_cgroup(own, sizeof(own)) ||
-	    snprintf(t->cgroup, sizeof(t->cgroup), "%s/%s", own, name) >=
-		    (int)sizeof(t->cgroup) ||
-	    mkdir(t->cgroup, 0755) < 0)
+	if (!own_cgroup(own, sizeof(own)) || snprintf(t->cgroup, sizeof(t->cgroup), "%s/%s",
+						      own, name) >= (int)sizeof(t->cgroup))
+		*t->cgroup = 0;
+}
+
+void rf_tree_begin(struct rf_tree *t, const char *name)
+{
+	rf_tree_find(t, name);
+	if (*t->cgroup && mkdir(t->cgroup, 0755) < 0)
 		*t->cgroup = 0;
 }
 

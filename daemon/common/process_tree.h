@@ -22,6 +22,8 @@ struct rf_tree {
 
 /* Makes a cgroup of this name below our own, if that is possible. */
 void rf_tree_begin(struct rf_tree *tree, const char *name);
+/* Refer to the tree that another process of the same cgroup has begun under this name. */
+void rf_tree_find(struct rf_tree *tree, const char *name);
 /* fork(2), from a process with one thread; the child is the tree's first. */
 pid_t rf_tree_fork(const struct rf_tree *tree);
 /* To all below `root` (0 = it is gone), but not to root itself, nor to the members of process

@@ -234,6 +234,8 @@ void rf_status_volume(struct rf_ctl_volume *row, const struct rf_core *core,
 	row->margin_min_ms = mine ? v.margin_min_ns / (int64_t)RF_MS_NS : 0;
 	if (!mine && v.silent_since_ns)
 		row->silent_ms = (uint64_t)ms_between(now_ns, v.silent_since_ns);
+	if (v.role == RF_ROLE_ACTIVE)
+		row->grace_ms = super->timing.grace_ms;
 	row->area = about->area;
 	row->volume = about->volume;
 	row->owner = v.owner;

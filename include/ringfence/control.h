@@ -218,10 +218,13 @@ struct rf_ctl_volume {
 	__u64 epoch; /* highest known */
 	__u64 owner_incarnation;
 	__u64 since_unix_ns; /* of this leadership, 0 = unknown */
-	__s64 lease_left_ms; /* leader only; may be negative */
+	__s64 lease_left_ms; /* while the lease is renewed, else 0; may be negative */
 	__s64 margin_min_ms; /* smallest seen at a renewal of this epoch; leader only */
-	__u64 silent_ms;     /* since the leader was last heard or seen, follower only */
-	__u32 area;          /* index of its AREA row */
+	union {
+		__u64 silent_ms; /* since the leader was last heard or seen, follower only */
+		__u64 grace_ms;  /* of the area, RF_ROLE_ACTIVE only; 0 from earlier releases */
+	};
+	__u32 area; /* index of its AREA row */
 	__u32 volume;
 	__u32 owner;       /* node id, 0 = none */
 	__u32 cause;       /* RF_CAUSE_* of the last change */

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence run: a command that runs exactly while this host leads a volume.
+ * ringfence run: run a command exactly while this host leads a volume.
  *
- * The daemon says BEGIN; the command starts in a process group of its own. On
- * END (the gate is shut already), or when the connection to the daemon is gone,
- * the group gets SIGTERM, at the end of the grace SIGKILL. QUIET goes to the
- * daemon only when nothing of the command is left: until then it does not
- * release the leadership.
+ * This process waits for the leadership and then starts a supervisor (supervisor.h), which
+ * runs the command. From then on it only passes signals down and prints messages.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
@@ -18,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/common/clock.h"
@@ -26,10 +24,11 @@
 #include "daemon/format/utf8.h"
 #include "job.h"
 #include "ringfence/error.h"
+#include "supervisor.h"
+#include "tools/lib/lib.h"
 #include "tools/tool.h"
 
 #define GRACE_MS 10000
-#define KILL_AGAIN_MS 100
 
 static uint32_t wait_ms, grace_ms = GRACE_MS;
 static bool wait_limited;
@@ -46,19 +45,10 @@ static const struct opt opts[] = {
 
 struct run {
 	const char *volume;
-	int ctl;      /* -1: connection lost */
-	int signals;  /* signalfd */
-	int lease[2]; /* pipe: the command sees [0], readable once the lease is lost */
-	struct rf_ctl_event begin;
+	struct ringfence *lease;
+	int signals; /* signalfd */
 	char cluster[RF_NAME_BYTES];
-	uint32_t node, cause, lease_ms, hold_ms;
-	long long lease_until_ms; /* as the daemon last said; held writes included */
-	long long ask_ms;         /* when to ask it again */
-	struct job job;
-	bool lost;         /* the lease, or the daemon */
-	bool ending;       /* SIGTERM was sent */
-	long long kill_ms; /* when SIGKILL is due, while ending */
-	int stopped_by;    /* signal that ended the waiting */
+	uint32_t node, cause;
 };
 
 /* ---- signals ---- */
@@ -94,60 +84,51 @@ static bool ends_waiting(int sig)
 
 /* ---- before it leads ---- */
 
-/* 1: there is an event in *p; 0: time is up; < 0: connection lost or a signal. */
-static int wait_event(struct run *r, union rf_ctl_packet *p, long long until)
+/* Print the library's last error. Returns the exit code. */
+static int fail_with_library_error(const struct ringfence *lease)
 {
-	struct pollfd f[2] = {{.fd = r->ctl, .events = POLLIN},
-			      {.fd = r->signals, .events = POLLIN}};
-	int rc, sig;
-
-	for (;;) {
-		long long left = wait_limited ? until - rf_boot_ms() : -1;
-
-		rc = rf_ctl_receive(r->ctl, p, 0);
-		if (rc)
-			return rc;
-		if (wait_limited && left <= 0)
-			return 0;
-		poll(f, 2, (int)left);
-		while ((sig = signals_next(r->signals)))
-			if (ends_waiting(sig)) {
-				r->stopped_by = sig;
-				return -EINTR;
-			}
-	}
+	if (lease && lease->socket_error)
+		return control_lost(lease->socket_error);
+	return fail(lease && lease->exit_code ? (int)lease->exit_code : RF_EXIT_AGAIN, "%s",
+		    ringfence_error(lease));
 }
 
-static int await_begin(struct run *r)
+static int open_lease(struct run *r)
 {
+	struct rf_ctl_request unused;
+	int rc = control_request(&unused, RF_CTL_RUN, r->volume); /* checks the name */
+
+	if (rc)
+		return rc;
+	rc = ringfence_open(&r->lease, r->volume, tool.socket);
+	if (rc == -EINVAL && !r->lease->exit_code)
+		return control_lost(-ENAMETOOLONG);
+	return rc ? fail_with_library_error(r->lease) : 0;
+}
+
+static int await_leadership(struct run *r)
+{
+	struct pollfd f[2] = {{.fd = ringfence_fd(r->lease), .events = POLLIN},
+			      {.fd = r->signals, .events = POLLIN}};
 	long long until = rf_boot_ms() + wait_ms;
-	union rf_ctl_packet p;
-	int rc;
+	int rc, sig;
 
 	control_note_waiting(r->volume);
-	for (;;) {
-		rc = wait_event(r, &p, until);
-		if (!rc)
+	while ((rc = ringfence_acquire(r->lease, 0)) == -ETIMEDOUT) {
+		long long left = until - rf_boot_ms();
+
+		if (wait_limited && left <= 0)
 			return fail(
 				RF_EXIT_TIMED_OUT,
 				"%s: this host did not lead within %u ms, the command was not "
 				"started",
 				r->volume, wait_ms);
-		if (r->stopped_by)
-			return 128 + r->stopped_by;
-		if (rc < 0)
-			return control_lost(rc);
-		if (p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_BEGIN)
-			break;
+		poll(f, 2, wait_limited ? (int)left : -1);
+		while ((sig = signals_next(r->signals)))
+			if (ends_waiting(sig))
+				return 128 + sig;
 	}
-	r->begin = p.event;
-	return 0;
-}
-
-static int subscribe(struct run *r)
-{
-	r->ctl = control_open(RF_CTL_RUN, r->volume);
-	return r->ctl < 0 ? -r->ctl : 0;
+	return rc ? fail_with_library_error(r->lease) : 0;
 }
 
 static int learn_area(struct run *r)
@@ -165,14 +146,12 @@ static int learn_area(struct run *r)
 		memcpy(r->cluster, a->cluster, sizeof(r->cluster));
 		r->node = a->node;
 		r->cause = s.volume[i].cause;
-		r->lease_ms = a->lease_ms;
-		r->hold_ms = a->hold_ms;
 	}
 	control_status_free(&s);
 	return rc;
 }
 
-/* ---- the command's surroundings ---- */
+/* ---- the command's environment ---- */
 
 __attribute__((format(printf, 2, 3))) static void env(const char *name, const char *fmt, ...)
 {
@@ -185,13 +164,11 @@ __attribute__((format(printf, 2, 3))) static void env(const char *name, const ch
 	setenv(name, value, 1);
 }
 
-static void surround(void *arg)
+static void set_environment(const struct run *r)
 {
-	const struct run *r = arg;
-	const struct rf_ctl_event *e = &r->begin;
+	const struct rf_ctl_event *e = &r->lease->begin;
 	char host[RF_HOST_BYTES] = "";
 
-	fcntl(r->lease[0], F_SETFD, 0);
 	env("RINGFENCE_HOOK_API", "1");
 	env("RINGFENCE_EVENT", "run");
 	env("RINGFENCE_VOLUME", "%s", r->volume);
@@ -214,200 +191,79 @@ static void surround(void *arg)
 	env("RINGFENCE_UNIX_TIME", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
 	env("RINGFENCE_DEADLINE_MS", "%u", grace_ms);
 	env("RINGFENCE_SOCKET", "%s", tool.socket);
-	env("RINGFENCE_LEASE_FD", "%d", r->lease[0]);
 }
 
-static int start(struct run *r, char **argv)
+/* ---- while the supervisor runs ---- */
+
+/* Pass signals down and print messages until the supervisor has exited. */
+static void relay(const struct run *r, int supervisor)
 {
-	int rc;
-
-	if (pipe2(r->lease, O_CLOEXEC))
-		return fail(RF_EXIT_AGAIN, "pipe: %m");
-	rc = job_adopt();
-	if (!rc)
-		rc = job_start(&r->job, argv, surround, r);
-	if (rc)
-		return fail(RF_EXIT_AGAIN, "%s: cannot be started: %s", argv[0],
-			    rf_error_text(-rc));
-	close(r->lease[0]);
-	chat("%s: leading epoch %" PRIu64 ", started %s (pid %d)", r->volume,
-	     (uint64_t)r->begin.epoch, argv[0], (int)r->job.leader);
-	return 0;
-}
-
-/* ---- ending it ---- */
-
-static void end_job(struct run *r)
-{
-	if (r->ending)
-		return;
-	r->ending = true;
-	r->kill_ms = rf_boot_ms() + grace_ms;
-	job_signal(&r->job, SIGTERM);
-	job_signal(&r->job, SIGCONT); /* a stopped one must see it */
-}
-
-static void lose(struct run *r, const char *why)
-{
-	if (r->lost)
-		return;
-	r->lost = true;
-	note("%s: %s: ending the command", r->volume, why);
-	if (write(r->lease[1], "", 1) < 0)
-		chat("lease pipe: %m");
-	close(r->lease[1]); /* readable, and end of file after that byte */
-	end_job(r);
-}
-
-/* Killing is repeated: a fork may just have happened between two looks. */
-static void kill_when_due(struct run *r)
-{
-	if (!r->ending || rf_boot_ms() < r->kill_ms)
-		return;
-	job_signal(&r->job, SIGKILL);
-	r->kill_ms = rf_boot_ms() + KILL_AGAIN_MS;
-}
-
-/* ---- a daemon that hangs ---- */
-
-struct lease_row {
-	struct run *r;
-	long long asked_ms;
-	bool leads;
-};
-
-static void lease_row(void *arg, const union rf_ctl_packet *p)
-{
-	struct lease_row *l = arg;
-
-	if (p->h.kind != RF_CTL_ROW_VOLUME)
-		return;
-	l->leads = p->volume.role == RF_ROLE_ACTIVE && p->volume.epoch == l->r->begin.epoch;
-	if (l->leads)
-		l->r->lease_until_ms =
-			l->asked_ms + p->volume.lease_left_ms + (long long)l->r->hold_ms;
-}
-
-/*
- * A stopped daemon says no END, and it renews nothing. So it is asked now and
- * then how long the lease lasts, and when it has not said so for that long the
- * lease is gone, whatever the daemon may say later.
- */
-static void ask_lease(struct run *r)
-{
-	struct lease_row l = {.r = r, .asked_ms = rf_boot_ms(), .leads = true};
-	struct rf_ctl_request request;
-
-	if (r->lost || l.asked_ms < r->ask_ms)
-		return;
-	r->ask_ms = l.asked_ms + r->lease_ms / 2;
-	control_request(&request, RF_CTL_VOLUME, r->volume);
-	control_ask_quiet(&request, lease_row, &l);
-	if (!l.leads)
-		lose(r, "this host does not lead any more");
-	else if (rf_boot_ms() > r->lease_until_ms)
-		lose(r, "the daemon does not answer and the lease has run out");
-}
-
-static void expect_lease(struct run *r)
-{
-	r->lease_until_ms = rf_boot_ms() + r->lease_ms + r->hold_ms;
-	r->ask_ms = rf_boot_ms() + r->lease_ms / 2;
-}
-
-/* ---- while it runs ---- */
-
-static void hear_daemon(struct run *r)
-{
-	union rf_ctl_packet p;
-	int rc;
-
-	if (r->ctl < 0)
-		return;
-	while ((rc = rf_ctl_receive(r->ctl, &p, 0)) > 0)
-		if (p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_END)
-			lose(r, p.event.text[0] ? p.event.text : "the lease is lost");
-	if (rc < 0) {
-		close(r->ctl);
-		r->ctl = -1;
-		lose(r, "the connection to the daemon is lost");
-	}
-}
-
-static void hear_signals(struct run *r)
-{
+	struct pollfd f[2] = {{.fd = supervisor, .events = POLLIN},
+			      {.fd = r->signals, .events = POLLIN}};
+	struct supervisor_message message;
 	int sig;
 
-	while ((sig = signals_next(r->signals)))
-		if (sig != SIGCHLD && !r->job.gone)
-			job_signal(&r->job, sig);
-	job_reap(&r->job);
-	/* nothing of it may outlive the command itself */
-	if (r->job.leader_done && !r->job.gone)
-		end_job(r);
-}
-
-static int next_look_ms(const struct run *r)
-{
-	long long at = r->lost ? r->kill_ms : r->ask_ms, left;
-
-	if (r->ending && r->kill_ms < at)
-		at = r->kill_ms;
-	left = at - rf_boot_ms();
-	return left > 0 ? (int)left : 0;
-}
-
-static void supervise(struct run *r)
-{
-	while (!r->job.gone) {
-		struct pollfd f[2] = {{.fd = r->signals, .events = POLLIN},
-				      {.fd = r->ctl, .events = POLLIN}};
-
-		poll(f, r->ctl < 0 ? 1 : 2, next_look_ms(r));
-		hear_daemon(r);
-		hear_signals(r);
-		if (!r->job.gone) {
-			ask_lease(r);
-			kill_when_due(r);
-		}
+	for (;;) {
+		poll(f, 2, -1);
+		while ((sig = signals_next(r->signals)))
+			if (sig != SIGCHLD)
+				send(supervisor, &sig, sizeof(sig),
+				     MSG_DONTWAIT | MSG_NOSIGNAL);
+		if (!f[0].revents)
+			continue;
+		if (recv(supervisor, &message, sizeof(message), 0) != sizeof(message))
+			return;
+		(message.is_verbose ? chat : note)("%s", message.text);
 	}
-	hear_daemon(r);
 }
 
-static void say_quiet(struct run *r)
+/* This process keeps its copy of the connection to the daemon, so that the daemon also waits
+ * for a command whose supervisor was killed. */
+static int run_supervisor(struct run *r, char **argv)
 {
-	struct rf_ctl_request request;
-	union rf_ctl_packet p;
+	int link[2], rc = job_adopt(), status = 0;
+	pid_t pid = -1;
 
-	if (r->ctl < 0)
-		return;
-	control_request(&request, RF_CTL_QUIET, r->volume);
-	request.epoch = r->begin.epoch;
-	if (!rf_ctl_send(r->ctl, &request, NULL, 0))
-		rf_ctl_receive(r->ctl, &p, RF_CTL_ANSWER_MS);
-	close(r->ctl);
-	r->ctl = -1;
+	if (!rc && !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link))
+		pid = fork();
+	if (pid < 0)
+		return fail(RF_EXIT_AGAIN, "%s: cannot be started: %s", argv[0],
+			    rf_error_text(rc ? -rc : errno));
+	if (!pid) {
+		close(link[0]);
+		_exit(supervisor_run(r->lease, argv, grace_ms, link[1]));
+	}
+	close(link[1]);
+	relay(r, link[0]);
+	waitpid(pid, &status, 0);
+	close(link[0]);
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status);
+	job_kill_orphans(pid);
+	return fail(128 + WTERMSIG(status),
+		    "%s: The supervisor of the command was killed by signal %d, so the command "
+		    "was killed as well.",
+		    r->volume, WTERMSIG(status));
 }
 
-static int run_under(struct run *r, char **argv)
+static int run_while_leading(struct run *r, char **argv)
 {
-	int rc = await_begin(r);
+	int rc = await_leadership(r);
 
 	if (!rc)
 		rc = learn_area(r);
-	if (!rc)
-		rc = start(r, argv);
 	if (rc)
 		return rc;
-	expect_lease(r);
-	supervise(r);
-	say_quiet(r);
-	return r->lost ? RF_EXIT_LEASE_LOST : job_exit_code(&r->job);
+	if (!rfl_check_now(r->lease))
+		return fail(RF_EXIT_LEASE_LOST, "%s: the command was not started",
+			    ringfence_error(r->lease));
+	set_environment(r);
+	return run_supervisor(r, argv);
 }
 
 static int run(int argc, char **argv)
 {
-	struct run r = {.volume = argv[0], .ctl = -1};
+	struct run r = {.volume = argv[0]};
 	int rc;
 
 	if (argc < 2)
@@ -416,11 +272,10 @@ static int run(int argc, char **argv)
 	r.signals = signals_open();
 	if (r.signals < 0)
 		return fail(RF_EXIT_AGAIN, "signalfd: %m");
-	rc = subscribe(&r);
+	rc = open_lease(&r);
 	if (!rc)
-		rc = run_under(&r, argv + 1);
-	if (r.ctl >= 0)
-		close(r.ctl);
+		rc = run_while_leading(&r, argv + 1);
+	ringfence_close(r.lease);
 	close(r.signals);
 	return rc;
 }

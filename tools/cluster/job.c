@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A command and everything it starts. */
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,8 @@
 #include "job.h"
 #include "ringfence/error.h"
 #include "tools/tool.h"
+
+#define KILL_AGAIN_MS 10
 
 int job_adopt(void)
 {
@@ -23,7 +26,7 @@ static void become(char **argv, void (*setup)(void *arg), void *arg)
 	int error;
 
 	setpgid(0, 0);
-	/* killed -9, `run` cannot end us any more; the kernel does */
+	/* In case `ringfence run` and its supervisor are killed together. */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
@@ -35,13 +38,18 @@ static void become(char **argv, void (*setup)(void *arg), void *arg)
 	_exit(error == ENOENT ? 127 : 126);
 }
 
+static void format_cgroup_name(char *name, size_t bytes, pid_t starter)
+{
+	snprintf(name, bytes, "ringfence-run.%d", (int)starter);
+}
+
 int job_start(struct job *j, char **argv, void (*setup)(void *arg), void *arg)
 {
 	char name[64];
 	pid_t pid;
 
 	*j = (struct job){.leader = 0};
-	snprintf(name, sizeof(name), "ringfence-run.%d", (int)getpid());
+	format_cgroup_name(name, sizeof(name), getpid());
 	rf_tree_begin(&j->tree, name);
 	pid = rf_tree_fork(&j->tree);
 	if (pid < 0) {
@@ -81,6 +89,19 @@ void job_signal(const struct job *j, int sig)
 	if (group)
 		kill(-group, sig); /* all at once; then who left it */
 	rf_tree_signal(&j->tree, getpid(), group, sig);
+}
+
+void job_kill_orphans(pid_t starter)
+{
+	struct job j = {.leader_done = true};
+	char name[64];
+
+	format_cgroup_name(name, sizeof(name), starter);
+	rf_tree_find(&j.tree, name);
+	for (job_reap(&j); !j.gone; job_reap(&j)) {
+		job_signal(&j, SIGKILL);
+		poll(NULL, 0, KILL_AGAIN_MS);
+	}
 }
 
 int job_exit_code(const struct job *j)

@@ -32,6 +32,9 @@ int job_start(struct job *j, char **argv, void (*setup)(void *arg), void *arg);
 void job_reap(struct job *j);
 /* To all of it: the group, and what left the group. */
 void job_signal(const struct job *j, int sig);
+/* Kill the job of the child process `starter`, which has died, and wait until nothing is left.
+ * job_adopt() must have been called before that child was started. */
+void job_kill_orphans(pid_t starter);
 int job_exit_code(const struct job *j);
 
 #endif

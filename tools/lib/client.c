@@ -31,19 +31,24 @@ static long long now_ms(void)
 }
 
 /* A full backlog means EAGAIN for AF_UNIX: try until the answer time is over. */
-static int connect_within(int fd, const struct sockaddr_un *a)
+static int connect_within(int fd, const struct sockaddr_un *a, long long timeout_ms)
 {
-	long long until = now_ms() + RF_CTL_ANSWER_MS;
+	long long until = now_ms() + timeout_ms;
 
 	while (connect(fd, (const struct sockaddr *)a, sizeof(*a))) {
 		if (errno != EINTR && (errno != EAGAIN || now_ms() >= until))
 			return -errno;
-		poll(NULL, 0, 20);
+		poll(NULL, 0, timeout_ms < 20 ? (int)timeout_ms : 20);
 	}
 	return 0;
 }
 
 int rf_ctl_connect(const char *path)
+{
+	return rf_ctl_connect_within(path, RF_CTL_ANSWER_MS);
+}
+
+int rf_ctl_connect_within(const char *path, long long timeout_ms)
 {
 	struct sockaddr_un a = {.sun_family = AF_UNIX};
 	int fd, rc;
@@ -54,7 +59,7 @@ int rf_ctl_connect(const char *path)
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0)
 		return -errno;
-	rc = connect_within(fd, &a);
+	rc = connect_within(fd, &a, timeout_ms);
 	if (!rc)
 		return fd;
 	close(fd);

@@ -35,6 +35,7 @@ union rf_ctl_packet {
 uint64_t rf_ctl_now_ns(void);
 /* A descriptor, or -errno; -EAGAIN: the daemon took nobody in RF_CTL_ANSWER_MS. */
 int rf_ctl_connect(const char *path);
+int rf_ctl_connect_within(const char *path, long long timeout_ms);
 /* 0 or -errno. Fills in magic and version; data goes behind the request. */
 int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes);
 /* 1: *p is a whole packet of its kind, its texts end; 0: nothing within timeout_ms (< 0: no

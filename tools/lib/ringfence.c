@@ -11,9 +11,13 @@
 #include <unistd.h>
 
 #include "lib.h"
+#include "ringfence/drivers.h"
 #include "ringfence/error.h"
 
-#define ASK_LEAST_NS 20000000u
+#define MS_NS 1000000u
+#define ASK_LEAST_NS (20 * MS_NS)
+/* Work may use a quarter of the grace to stop. The rest is for its writes to complete. */
+#define STOP_SHARE 4u
 #define EVENTS_A_CHECK 64 /* more are left for the next: it is readable still */
 
 int rfl_fail(struct ringfence *r, int error, const char *format, ...)
@@ -31,6 +35,7 @@ int rfl_fail(struct ringfence *r, int error, const char *format, ...)
 /* What a user of the library can tell apart; r->error says the rest. */
 static int lost(struct ringfence *r, int error)
 {
+	r->socket_error = error;
 	rf_ctl_explain(r->error, sizeof(r->error), r->path, error);
 	return error == -ECONNREFUSED ? -ENOENT : error == -EAGAIN ? -ETIMEDOUT : error;
 }
@@ -58,6 +63,15 @@ static int errno_of(uint32_t code)
 	return -EIO;
 }
 
+/* Return `limit_ms`, or less if the question must end earlier. */
+static long long shorten(long long limit_ms, const struct rfl_question *question)
+{
+	uint64_t now = rf_ctl_now_ns(), until_ns = question->until_ns;
+	long long ms = until_ns > now ? (long long)((until_ns - now) / MS_NS) + 1 : 0;
+
+	return until_ns && ms < limit_ms ? ms : limit_ms;
+}
+
 static int ask_on(struct ringfence *r, int fd, struct rf_ctl_request *q,
 		  const struct rfl_question *question)
 {
@@ -69,13 +83,17 @@ static int ask_on(struct ringfence *r, int fd, struct rf_ctl_request *q,
 	memcpy(q->volume, r->volume, sizeof(q->volume));
 	rc = rf_ctl_send(fd, q, question->data, question->bytes);
 	if (!rc)
-		rc = rf_ctl_hear(fd, limit_ms, question->row, question->arg, &done);
-	return rc ? lost(r, rc) : rfl_fail(r, errno_of(done.code), "%s", done.text);
+		rc = rf_ctl_hear(fd, shorten(limit_ms, question), question->row, question->arg,
+				 &done);
+	if (rc)
+		return lost(r, rc);
+	r->exit_code = done.code;
+	return rfl_fail(r, errno_of(done.code), "%s", done.text);
 }
 
 int rfl_ask(struct ringfence *r, struct rf_ctl_request *q, const struct rfl_question *question)
 {
-	int fd = rf_ctl_connect(r->path), rc;
+	int fd = rf_ctl_connect_within(r->path, shorten(RF_CTL_ANSWER_MS, question)), rc;
 
 	if (fd < 0)
 		return lost(r, fd);
@@ -94,14 +112,17 @@ static void arm(struct ringfence *r, uint64_t at_ns)
 	timerfd_settime(r->timer, TFD_TIMER_ABSTIME, &t, NULL);
 }
 
-static void until(struct ringfence *r, uint64_t deadline_ns)
+/* Plan the next question for half of the time that is left, and never after the deadline. */
+static void plan_question(struct ringfence *r)
 {
 	uint64_t now = rf_ctl_now_ns();
-	uint64_t half = deadline_ns > now ? (deadline_ns - now) / 2 : 0;
+	uint64_t left = r->deadline_ns > now ? r->deadline_ns - now : 0;
 
-	r->deadline_ns = deadline_ns;
-	r->ask_ns = now + (half > ASK_LEAST_NS ? half : ASK_LEAST_NS);
-	arm(r, r->ask_ns);
+	r->ask_ns = now + (left / 2 > ASK_LEAST_NS ? left / 2 : ASK_LEAST_NS);
+	if (left && r->ask_ns > r->deadline_ns)
+		r->ask_ns = r->deadline_ns;
+	if (!r->lost)
+		arm(r, r->ask_ns);
 }
 
 static int lose(struct ringfence *r, const char *why)
@@ -109,44 +130,68 @@ static int lose(struct ringfence *r, const char *why)
 	if (!r->lost)
 		rfl_fail(r, 0, "%s: %s", r->volume, why);
 	r->lost = true;
-	r->deadline_ns = 0;
 	arm(r, 1); /* readable from now on */
 	return 0;
 }
 
-struct look {
-	const struct ringfence *r;
-	uint64_t asked_ns, deadline_ns;
-	bool leads;
-};
-
-static void look_row(void *arg, const union rf_ctl_packet *p)
+static void copy_volume_row(void *row, const union rf_ctl_packet *p)
 {
-	struct look *l = arg;
-
-	if (p->h.kind != RF_CTL_ROW_VOLUME)
-		return;
-	l->leads = p->volume.role == RF_ROLE_ACTIVE && p->volume.epoch == l->r->epoch;
-	l->deadline_ns = l->asked_ns + (uint64_t)(p->volume.lease_left_ms * 1000000);
+	if (p->h.kind == RF_CTL_ROW_VOLUME)
+		*(struct rf_ctl_volume *)row = p->volume;
 }
 
-/* A stopped daemon says no END, and renews nothing: asked now and then, it is out when
- * the lease has passed without an answer. */
-static int look(struct ringfence *r)
+/*
+ * Without an enforcing fence, a daemon that hangs must not keep the caller beyond the deadline.
+ * A caller that comes late waits as long as it was late, because the lease may have been
+ * renewed many times since the last question.
+ */
+static uint64_t get_answer_limit_ns(const struct ringfence *r, uint64_t now)
 {
-	struct rf_ctl_request q = {.verb = RF_CTL_VOLUME};
-	struct look l = {.r = r, .asked_ns = rf_ctl_now_ns()};
-	struct rfl_question question = {.row = look_row, .arg = &l};
-	int rc = rfl_ask(r, &q, &question);
+	uint64_t limit_ns = now + (now > r->ask_ns ? now - r->ask_ns : 0);
 
-	if (!rc && !l.leads)
-		return lose(r, "this host does not lead any more");
-	if (rc && rf_ctl_now_ns() >= r->deadline_ns)
-		return lose(r, "the daemon does not answer and the lease has run out");
+	if (r->is_enforced)
+		return 0;
+	return limit_ns > r->deadline_ns ? limit_ns : r->deadline_ns;
+}
+
+/* Ask the daemon for the lease. Returns this node's role in the acquired epoch, or -errno. */
+static int refresh_lease(struct ringfence *r)
+{
+	uint64_t now = rf_ctl_now_ns();
+	struct rf_ctl_request q = {.verb = RF_CTL_VOLUME};
+	struct rf_ctl_volume v = {.role = RF_ROLE_FOLLOWER};
+	struct rfl_question question = {
+		.row = copy_volume_row, .arg = &v, .until_ns = get_answer_limit_ns(r, now)};
+	int rc = rfl_ask(r, &q, &question);
+	const struct rf_driver_facts *driver = rf_driver_facts(v.driver);
+
 	if (rc)
-		until(r, r->deadline_ns);
-	else
-		until(r, l.deadline_ns);
+		return rc;
+	if (v.epoch != r->epoch)
+		return RF_ROLE_FOLLOWER;
+	if (v.role == RF_ROLE_ACTIVE || (v.role == RF_ROLE_CLOSING && v.lease_left_ms > 0))
+		r->deadline_ns = now + (uint64_t)(v.lease_left_ms * MS_NS);
+	if (v.role == RF_ROLE_ACTIVE)
+		r->grace_ns = v.grace_ms * MS_NS;
+	if (v.role == RF_ROLE_ACTIVE && driver)
+		r->is_enforced = driver->can & RF_FENCE_AT_ANY;
+	return v.role;
+}
+
+/* A daemon that hangs sends no END and renews nothing, so the lease must be asked for. */
+int rfl_check_now(struct ringfence *r)
+{
+	int role = refresh_lease(r);
+	bool has_expired = rf_ctl_now_ns() >= r->deadline_ns;
+
+	plan_question(r);
+	if (role >= 0 && role != RF_ROLE_ACTIVE)
+		return lose(r, "this host does not lead any more");
+	r->is_final = has_expired && !r->is_enforced;
+	if (has_expired && role < 0)
+		return lose(r, "the daemon does not answer and the lease has run out");
+	if (has_expired && !r->is_enforced)
+		return lose(r, "the lease has run out");
 	*r->error = 0;
 	return 1;
 }
@@ -165,10 +210,37 @@ int ringfence_check(struct ringfence *r)
 		if (p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_END)
 			return lose(r, "the leadership ended");
 	}
-	if (rc < 0)
+	if (rc < 0) {
+		r->is_final = true;
 		return lose(r, "the connection to the daemon is lost");
+	}
 	*r->error = 0;
-	return rf_ctl_now_ns() < r->ask_ns ? 1 : look(r);
+	return rf_ctl_now_ns() < r->ask_ns ? 1 : rfl_check_now(r);
+}
+
+/* After a voluntary end the daemon renews the lease until all work has stopped. */
+static void follow_stopping_lease(struct ringfence *r)
+{
+	char reason[sizeof(r->error)];
+	int role;
+
+	memcpy(reason, r->error, sizeof(reason));
+	role = refresh_lease(r);
+	memcpy(r->error, reason, sizeof(reason));
+	r->is_final =
+		(role >= 0 && role != RF_ROLE_CLOSING) || rf_ctl_now_ns() >= r->deadline_ns;
+	plan_question(r);
+}
+
+uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
+{
+	if (!r->held)
+		return 0;
+	if (r->is_enforced)
+		return UINT64_MAX;
+	if (r->lost && !r->is_final && rf_ctl_now_ns() >= r->ask_ns)
+		follow_stopping_lease(r);
+	return r->deadline_ns + r->grace_ns / STOP_SHARE;
 }
 
 /* ---- acquire, release ---- */
@@ -206,11 +278,14 @@ static int join(struct ringfence *r)
 static void begin(struct ringfence *r, const struct rf_ctl_event *e)
 {
 	r->held = true;
-	r->lost = false;
+	r->lost = r->is_final = r->is_enforced = false;
+	r->begin = *e;
+	r->deadline_ns = e->deadline_ns;
+	r->grace_ns = 0;
 	r->epoch = e->epoch;
 	r->incarnation = e->incarnation;
 	*r->error = 0;
-	until(r, e->deadline_ns);
+	plan_question(r);
 }
 
 static long long left_ms(uint64_t end_ns)
@@ -326,5 +401,5 @@ uint64_t ringfence_incarnation(const struct ringfence *r)
 
 uint64_t ringfence_deadline_ns(const struct ringfence *r)
 {
-	return r->deadline_ns;
+	return r->lost ? 0 : r->deadline_ns;
 }
