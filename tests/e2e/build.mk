@@ -104,3 +104,8 @@ MINUTES ?= 5
 
 torture-lab: all
 	@tests/e2e/torture $(MINUTES) $(SEED)
+
+.PHONY: torture-storm
+
+torture-storm: all
+	@tests/e2e/storm $$(($(MINUTES) * 60)) $(SEED)
