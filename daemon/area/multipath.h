@@ -13,6 +13,14 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "ringfence/control.h"
+
+/* A configured device that bypasses its multipath map. */
+struct rf_single_path {
+	char device[256];
+	char text[RF_CTL_TROUBLE_BYTES]; /* the cause and the remedy, "" = no such device */
+};
+
 struct rf_dm_device {
 	char node[32];  /* "dm-3" */
 	char name[128]; /* the name in /dev/mapper */

@@ -56,6 +56,7 @@ static void repeat_handover(struct rf_core *c, const struct volume *v)
 	const struct rf_msg m = {.kind = RF_WIRE_RELEASED,
 				 .released = {v->my_epoch, (uint16_t)v->number, (uint16_t)to}};
 
+	rf_assert(to != c->me && to <= c->nodes);
 	if (RF_RULE(HANDOVER_REPEAT, to))
 		rf_emit_send(c, to, &m);
 }

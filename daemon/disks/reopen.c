@@ -49,8 +49,7 @@ struct rf_reopen {
 		int32_t rc; /* 0 = none */
 		char text[TEXT_BYTES];
 	} trouble[RF_AREAS_MAX][RF_DISKS_MAX]; /* by path */
-	struct rf_single_path single_path[RF_AREAS_MAX];
-	uint64_t look_ns; /* next look at those in use */
+	uint64_t look_ns;                      /* next look at those in use */
 };
 
 /* ---- the helper ---- */
@@ -297,7 +296,7 @@ static void take(struct rf_reopen *r, const struct found *f, int *fd)
 	uint32_t used = used_as(r, f->about.area, f->about.path);
 
 	r->asked[f->about.area][f->about.path] = false;
-	r->single_path[f->about.area] = f->single_path;
+	p->single_path = f->single_path;
 	if (f->rc) {
 		note_trouble(r, f);
 		if (used != UINT32_MAX &&
@@ -326,13 +325,6 @@ const char *rf_reopen_trouble(const struct member *p, uint32_t path)
 	const struct trouble *t = &p->daemon->reopen->trouble[p->index][path];
 
 	return t->rc ? t->text : NULL;
-}
-
-const struct rf_single_path *rf_reopen_get_single_path(const struct member *p)
-{
-	const struct rf_reopen *r = p->daemon->reopen;
-
-	return r && r->single_path[p->index].text[0] ? &r->single_path[p->index] : NULL;
 }
 
 static bool sane(const struct rf_reopen *r, const struct found *f)

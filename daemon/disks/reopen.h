@@ -10,7 +10,8 @@
  * one that was replaced by a blank device, or shrank, is let go of.
  *
  * The same periodic check detects multipath maps. If a map appears above a quorum disk that is
- * open, the daemon switches to the map.
+ * open, the daemon switches to the map. A configured device that bypasses its map is stored in
+ * member->single_path.
  */
 #ifndef RF_AREA_REOPEN_H
 #define RF_AREA_REOPEN_H
@@ -18,17 +19,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemon/config/config.h"
-#include "ringfence/control.h"
-
 struct daemon;
 struct member;
-
-/* A configured device that bypasses its multipath map. */
-struct rf_single_path {
-	char device[sizeof(((struct rf_config_area *)0)->disk[0])];
-	char text[RF_CTL_TROUBLE_BYTES]; /* the cause and the remedy, "" = no such device */
-};
 
 /* Areas are open, the disks are not handed to the loop yet. Forks. 0 or -errno. */
 int rf_reopen_start(struct daemon *daemon);
@@ -38,8 +30,6 @@ void rf_reopen_attach(struct daemon *daemon);
 void rf_reopen_note(struct member *member, uint32_t disk, int status);
 /* What is wrong with the configured disk at `path` (an index), or NULL. */
 const char *rf_reopen_trouble(const struct member *member, uint32_t path);
-/* Returns the first device of this area that bypasses its multipath map, or NULL. */
-const struct rf_single_path *rf_reopen_get_single_path(const struct member *member);
 /* Another process tries to read the disks that the pulse asks about, and tells it. */
 void rf_reopen_try(struct member *member);
 void rf_reopen_stop(struct daemon *daemon);

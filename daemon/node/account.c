@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "account.h"
-#include "daemon/disks/reopen.h"
 #include "daemon.h"
 #include "daemon/common/clock.h"
 #include "daemon/format/names.h"
@@ -71,7 +70,7 @@ static uint32_t health_of(const struct member *p)
 		health |= RF_CTL_HEALTH_UNHEARD;
 	if (p->other_key_until_ns > rf_boot_ns())
 		health |= RF_CTL_HEALTH_KEY;
-	if (rf_reopen_get_single_path(p))
+	if (p->single_path.text[0])
 		health |= RF_CTL_HEALTH_SINGLE_PATH;
 	if (p->daemon->helper_died)
 		health |= RF_CTL_HEALTH_HELPER;
@@ -362,12 +361,8 @@ static void of_maintenance(struct rf_account *a, const struct member *p)
 
 static void describe_single_path(struct rf_account *a, const struct member *p)
 {
-	const struct rf_single_path *fault = rf_reopen_get_single_path(p);
-
-	if (!fault)
-		return;
-	device(a, fault->device);
-	snprintf(a->text, sizeof(a->text), "%s", fault->text);
+	device(a, p->single_path.device);
+	snprintf(a->text, sizeof(a->text), "%s", p->single_path.text);
 }
 
 void rf_account(struct rf_account *a, const struct daemon *d, uint32_t volume,

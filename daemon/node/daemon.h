@@ -10,6 +10,7 @@
 #ifndef RF_NODE_DAEMON_H
 #define RF_NODE_DAEMON_H
 
+#include "daemon/area/multipath.h"
 #include "daemon/area/open.h"
 #include "daemon/config/config.h"
 #include "daemon/host/crash_marker.h"
@@ -38,8 +39,9 @@ struct member {
 	struct rf_leader_state_look *look;  /* state/ */
 	bool pulse_said;                    /* that it stopped */
 	char unheard[RF_CTL_TROUBLE_BYTES]; /* by multicast, by a node that lives; "" = heard */
-	uint64_t other_key_until_ns;        /* a node has one, refused.h; boot clock */
-	bool misfit;                        /* the timings are too short for what is measured */
+	struct rf_single_path single_path;
+	uint64_t other_key_until_ns; /* a node has one, refused.h; boot clock */
+	bool misfit;                 /* the timings are too short for what is measured */
 	bool joined, halted;
 	uint64_t incarnation; /* the daemon's, or one that goes on from the last daemon: */
 	bool resuming;        /* then nobody is told anything until it does */
