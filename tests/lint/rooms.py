@@ -40,7 +40,7 @@ _TABLE: list[tuple[str, str]] = [
     # the fences trust no daemon: they read for themselves what lies on the disks
     ("fence/dm", ""),
     ("fence/flight", ""),
-    ("fence/nbd", "key.c daemon/common"),
+    ("fence/nbd", "key.c daemon/common daemon/area"),
     ("fence", ""),
     ("fence/chain", "fence"),
     ("fence/gate", "fence flight nbd"),
