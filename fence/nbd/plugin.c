@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* nbdkit plugin "ringfence": callbacks, parameters, start. */
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -271,6 +273,10 @@ static const char *plugin_export_description(void *handle)
 	struct rf_export *e = handle;
 	char text[RF_STAT_BYTES];
 
+	if (e->conn.kind == RF_CONN_DATA) { /* the fencer checks which server it has switched */
+		snprintf(text, sizeof(text), "server=%016" PRIx64, e->volume->identity);
+		return nbdkit_strdup_intern(text);
+	}
 	if (e->conn.kind != RF_CONN_STAT)
 		return NULL;
 	return nbdkit_strndup_intern(text, rf_stat_text(&target, e->volume, &e->owner, text));

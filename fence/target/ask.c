@@ -119,7 +119,7 @@ static enum rf_link_result read_report(struct target *t, struct rf_link *l,
 	}
 	if (rc == RF_LINK_OK) {
 		snprintf(t->lost, sizeof(t->lost), "%s", r->lost);
-		t->server = r->server;
+		rf_target_note_server(t, r->server);
 		memcpy(t->unsafe, r->unsafe, sizeof(t->unsafe));
 		*t->away = 0;
 		t->met = true;

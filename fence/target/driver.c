@@ -99,10 +99,15 @@ static void take(struct target *t, const struct rf_fence_request *q,
 		t->newest = c.epoch > t->newest ? c.epoch : t->newest;
 		rc = rf_link_knock(&l, name);
 	}
-	if (rc == RF_LINK_REFUSED)
+	if (rc == RF_LINK_REFUSED) {
 		rf_target_explain(t, &l, &c, reply);
-	else if (rc != RF_LINK_OK)
+	} else if (rc != RF_LINK_OK) {
 		rf_target_failed(reply, &l, rc);
+	} else if (!rf_target_note_server(t, rf_link_server_identity(&l))) {
+		rc = RF_LINK_REFUSED;
+		reply->error = EREMCHG;
+		rf_reply_text(reply, RF_TARGET_REPLACED, t->uri);
+	}
 	rf_link_drop(&l);
 	if (rc != RF_LINK_OK)
 		return;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* libnbd, driven by poll with a deadline (nbd_client.h). */
 #include <errno.h>
+#include <inttypes.h>
 #include <libnbd.h>
 #include <poll.h>
 #include <stdio.h>
@@ -124,6 +125,7 @@ static enum rf_link_result ask_for(struct rf_link *l, const char *name, bool go)
 	nbd_completion_callback cb = {.callback = complete, .user_data = &o};
 
 	memset(&o, 0, sizeof(o));
+	nbd_set_full_info(l->nbd, true); /* the export's description */
 	if (nbd_set_export_name(l->nbd, name) ||
 	    (go ? nbd_aio_opt_go : nbd_aio_opt_info)(l->nbd, cb)) {
 		rf_link_nbd_error(l);
@@ -182,7 +184,6 @@ enum rf_link_result rf_link_text(struct rf_link *l, const char *name, char *text
 	enum rf_link_result rc;
 	char *description;
 
-	nbd_set_full_info(l->nbd, true);
 	rc = rf_link_knock(l, name);
 	if (rc != RF_LINK_OK)
 		return rc;
@@ -193,6 +194,17 @@ enum rf_link_result rf_link_text(struct rf_link *l, const char *name, char *text
 		rc = read_export(l, text, bytes);
 	free(description);
 	return rc;
+}
+
+uint64_t rf_link_server_identity(const struct rf_link *l)
+{
+	char *description = nbd_get_export_description(l->nbd);
+	uint64_t identity = 0;
+
+	if (description)
+		sscanf(description, "server=%" SCNx64, &identity);
+	free(description);
+	return identity;
 }
 
 bool rf_link_quiet(const struct rf_link *l)

@@ -49,4 +49,8 @@ struct pollfd rf_link_pollfd(struct nbd_handle *nbd);
 int rf_link_step(struct rf_link *l, struct nbd_handle *nbd, short revents);
 void rf_link_nbd_error(struct rf_link *l); /* libnbd's last one */
 
+/* Return the identity of the server that accepted rf_link_knock() for a data export, or 0 if
+ * the server is too old to have one. */
+uint64_t rf_link_server_identity(const struct rf_link *l);
+
 #endif

@@ -16,6 +16,8 @@
 #define RF_TARGET_LOST \
 	"the target's device lost writes (%s): refused until somebody looks, see its log"
 
+#define RF_TARGET_REPLACED "%.60s now leads to a different NBD server, so the epoch has ended"
+
 /* Counters of the target begin anew with it; what is told of them never goes back. */
 struct counter {
 	uint64_t last, before;
@@ -97,6 +99,9 @@ bool rf_target_event(void *state, struct rf_fence_reply *reply);
 uint64_t rf_target_identity(void *state);
 /* After each request: has the daemon something to hear? */
 void rf_target_judge(const struct target *t);
+/* Record the identity of the server that answered. Returns false if another server has
+ * replaced the one that the daemon knows, which ends the current epoch. */
+bool rf_target_note_server(struct target *t, uint64_t server);
 /* Of a report: it ended what we hold open. */
 void rf_target_note_end(struct target *t, const struct report *r);
 

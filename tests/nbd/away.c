@@ -113,6 +113,29 @@ static void test_new_server_is_reported(void **state)
 	finish(&f);
 }
 
+/* A switch at a server that the daemon does not know must not count as a proof. */
+static void test_switch_at_new_server_fails(void **state)
+{
+	struct fencer f;
+	struct rf_fence_reply r;
+	uint64_t second;
+
+	(void)state;
+	restart_server("a");
+	f = start_target(&lab, 1, "5000");
+	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	second = restart_server("b");
+	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
+	r = call(&f, RF_FENCE_EVICT, 1, A, 1);
+	assert_int_equal(r.result, RF_FENCE_FAILED);
+	assert_non_null(strstr(r.text, "different NBD server"));
+	assert_int_equal(said(&f, RF_FENCE_SHUT_ID, RF_FENCE_OK).epoch, 1);
+	assert_int_equal(said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity, second);
+	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
+	assert_int_equal(call(&f, RF_FENCE_EVICT, 1, A, 2).result, RF_FENCE_OK);
+	finish(&f);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -122,6 +145,7 @@ int main(void)
 		T(test_refused),
 		T(test_identity_is_durable_and_unique),
 		T(test_new_server_is_reported),
+		T(test_switch_at_new_server_fails),
 	};
 
 	if (!lab_can_run())
