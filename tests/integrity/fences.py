@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The fences under test, and the faults that the guarantee of each one covers."""
+from typing import NamedTuple
+
+
+class Fence(NamedTuple):
+    setting: str  # value of "fence =" in the configuration
+    needs_vm: bool  # for device-mapper or SCSI
+    bounds_flight: bool  # the guarantee assumes that a write lands or fails within the grace time
+
+
+FENCES = {
+    "target": Fence("target", needs_vm=False, bounds_flight=False),
+    "reservation": Fence("reservation", needs_vm=True, bounds_flight=False),
+    "gate": Fence("gate", needs_vm=True, bounds_flight=True),
+    "reservation-gate": Fence("reservation, gate", needs_vm=True, bounds_flight=False),
+    "expiry": Fence("expiry", needs_vm=False, bounds_flight=True),
+}
+
+# Timings of the area in milliseconds. They leave room for five labs on two processors.
+TIMINGS_MS = {"heartbeat": 500, "suspect": 2000, "lease": 4000, "grace": 4000, "hold": 2000,
+              "isolation": 3000, "slot-timeout": 3000, "in-flight": 8000}
+
+# The longest duration of a fault in seconds. LONG outlasts a failover. BRIEF is well within the
+# grace time. NEVER marks a fault that the guarantee excludes or that the setup does not have.
+LONG, BRIEF, NEVER = 14.0, 1.0, 0.0
+
+# "gate" and "expiry" assume a bounded in-flight time, so nothing may hold a write for long. They
+# also assume that no machine is paused. A gate is in the kernel and still covers a host whose
+# processes are all frozen. "expiry" does not, because it relies on `ringfence run`.
+COVERAGE = {
+    #                   target reservation gate  res.-gate expiry
+    "kill-daemon":      (LONG,  LONG,      LONG,  LONG,    LONG),
+    "restart-daemon":   (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
+    "kill-fencer":      (BRIEF, BRIEF,     BRIEF, BRIEF,   NEVER),
+    "kill-application": (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
+    "kill-host":        (LONG,  LONG,      LONG,  LONG,    LONG),
+    "freeze-daemon":    (LONG,  LONG,      LONG,  LONG,    LONG),
+    "freeze-processes": (LONG,  LONG,      LONG,  LONG,    NEVER),
+    "pause-host":       (LONG,  LONG,      NEVER, LONG,    NEVER),
+    "cut-network":      (LONG,  LONG,      LONG,  LONG,    LONG),
+    "cut-one-path":     (NEVER, LONG,      NEVER, LONG,    NEVER),
+    "cut-paths":        (LONG,  LONG,      LONG,  LONG,    LONG),
+    "queue-paths":      (LONG,  LONG,      BRIEF, LONG,    BRIEF),
+    "stall-back-end":   (LONG,  LONG,      BRIEF, LONG,    BRIEF),
+    "restart-server":   (LONG,  NEVER,     NEVER, NEVER,   NEVER),
+    "reset-server":     (LONG,  NEVER,     NEVER, NEVER,   NEVER),
+    "reconnect-client": (LONG,  NEVER,     NEVER, NEVER,   NEVER),
+    "handover":         (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
+    "failback":         (LONG,  LONG,      LONG,  LONG,    LONG),
+    "change":           (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
+    "maintenance":      (LONG,  LONG,      LONG,  LONG,    LONG),
+    "standby-reader":   (LONG,  LONG,      LONG,  LONG,    LONG),
+}
+
+
+def covered_faults(fence: str) -> dict[str, float]:
+    """Return the longest duration of each kind of fault that is injected for a fence."""
+    column = list(FENCES).index(fence)
+    return {kind: row[column] for kind, row in COVERAGE.items() if row[column] != NEVER}

@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=dash
+# Runs lab.py in a virtual machine. The root is that of the outer machine, read-only, and the
+# directory of the run is mounted on /dev/run. Only /dev, /proc and /sys are the guest's own.
+set -e
+if [ "${1-}" != unshared ]; then
+	exec unshare -m sh "$0" unshared
+fi
+mkdir -p /var/target/pr # where the iSCSI target stores persistent reservations
+xargs modprobe -a </test/modules
+insmod /dm-ringfence.ko
+mount -t configfs configfs /sys/kernel/config
+options=trans=virtio,version=9p2000.L,msize=262144
+mkdir /outer
+mount -t 9p -o "$options,ro,cache=loose" root /outer
+mkdir /dev/run
+mount -t 9p -o "$options" run /dev/run
+for dir in dev proc sys; do mount -o rbind /$dir /outer/$dir; done
+lab=$(cat /test/lab-path)
+# As switch_root does, so that a process that enters a mount namespace finds the same root.
+cd /outer
+mount -o move . /
+PATH=/usr/sbin:/usr/bin:/sbin:/bin /bin/busybox chroot . /usr/bin/python3 -B "$lab" /dev/run
+echo "ok the lab has exited"
