@@ -182,6 +182,7 @@ endif
 -include tests/manual/build.mk
 -include tests/upgrade/build.mk
 -include tests/vm/build.mk
+-include tests/integrity/build.mk
 -include tests/arch/build.mk
 -include tests/hosts/build.mk
 -include tests/bench/build.mk
