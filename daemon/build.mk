@@ -30,6 +30,8 @@ $(eval $(call rf_archive,librf-core,\
 	daemon/core/claim.c \
 	daemon/core/commit.c \
 	daemon/core/core.c \
+	daemon/core/declaration.c \
+	daemon/core/earlier_gates.c \
 	daemon/core/exclusion.c \
 	daemon/core/join.c \
 	daemon/core/leadership.c \
@@ -72,6 +74,7 @@ RF_DAEMON_SOURCES := \
 	daemon/successor.c \
 	daemon/unheard.c \
 	daemon/area/device_id.c \
+	daemon/area/device_list.c \
 	daemon/area/device_name.c \
 	daemon/area/devices.c \
 	daemon/area/multipath.c \
@@ -164,7 +167,7 @@ RF_DAEMON_SOURCES := \
 	daemon/node/waiting.c \
 	daemon/node/fencer_args.c \
 	daemon/node/group.c \
-	daemon/node/member.c daemon/node/unsafe.c \
+	daemon/node/member.c daemon/node/mismatch.c daemon/node/unsafe.c \
 	daemon/node/node.c \
 	daemon/node/pause.c \
 	daemon/node/repeats.c \

@@ -16,6 +16,7 @@
 #include "daemon/log/log.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/node/account.h"
+#include "daemon/node/mismatch.h"
 #include "daemon/watchdog/policy.h"
 #include "events.h"
 #include "fencers.h"
@@ -200,8 +201,11 @@ static void fence_answer(void *owner, uint32_t volume, const struct rf_fence_rep
 		looked_at[volume] = false;
 		m->fence_silent &= r->result != RF_FENCE_OK;
 		fencer_hangs(m, r->result == RF_FENCE_FAILED && r->error == ETIMEDOUT);
-		if (r->result == RF_FENCE_OK)
-			rf_hook_event_refused(d, volume, r->refused);
+		if (r->result != RF_FENCE_OK)
+			return;
+		rf_hook_event_refused(d, volume, r->refused);
+		if (rf_fencer_can_flush(m->fencer)) /* an older fencer reports no epoch */
+			rf_mismatch_check_view(m, r->epoch);
 		return;
 	}
 	if (r->result != RF_FENCE_OK || r->verb == 0)
@@ -212,18 +216,6 @@ static void fence_answer(void *owner, uint32_t volume, const struct rf_fence_rep
 	e.fence.result = r->result;
 	e.fence.rules = r->result == RF_FENCE_STALE ? rules[volume] : 0;
 	rf_member_event(m->member, &e);
-}
-
-/* One that died does not change where the data passes: this is only said by one that lives. */
-static uint32_t fenced_by(uint32_t can)
-{
-	bool gate = can & RF_FENCE_AT_GATE;
-
-	if (can & RF_FENCE_AT_TARGET)
-		return gate ? RF_FENCED_TARGET_GATE : RF_FENCED_TARGET;
-	if (can & RF_FENCE_AT_RESERVATION)
-		return gate ? RF_FENCED_RESERVATION_GATE : RF_FENCED_RESERVATION;
-	return gate ? RF_FENCED_GATE : RF_FENCED_EXPIRY;
 }
 
 /* Should this host fall silent, nobody could follow: it leads on, and does not begin. */
@@ -247,8 +239,12 @@ static void fence_can(void *owner, uint32_t volume, const struct rf_fence_reply 
 
 	snprintf(m->driver, sizeof(m->driver), "%s", driver);
 	m->target_side = rf_status_at_storage(driver, can);
-	m->fenced = fenced_by(can);
-	m->held_s = rf_status_held_s(m->fenced, can, m->member->area.super.compat);
+	m->fence.kind = rf_fenced_kind(can);
+	if (hello->identity) /* an unreachable server keeps the identity that was last known */
+		m->fence.id.server = hello->identity;
+	rf_unsafe_set(m, RF_UNSAFE_CONFIG,
+		      rf_config_unsafe_fence(&d->config.volume[volume]) ?: "");
+	m->held_s = rf_status_held_s(m->fence.kind, can, m->member->area.super.compat);
 	m->fence_silent = false;
 	m->unfit = !ready;
 	m->can = ready ? can : 0;
@@ -322,6 +318,7 @@ void rf_events_counters(struct rf_timer *t, uint64_t now_ns)
 		struct rf_fence_request r = {
 			.verb = RF_FENCE_STATUS, .node = d->config.node, .volume = m->number};
 
+		rf_mismatch_compare(m);
 		m->fence_silent |= looked_at[i];
 		if (m->can && !looked_at[i] && settled(m))
 			looked_at[i] = rf_fencer_ask(m->fencer, &r, LOOK_LIMIT_NS) == 0;

@@ -127,6 +127,9 @@ static void serve(const struct rf_driver *d, void *state,
 	r.epoch = request->epoch;
 	r.result = RF_FENCE_FAILED;
 	d->serve(state, request, &r);
+	/* The daemon must know which enforcement point has answered. */
+	if (d->identity && d->identity(state) != sent_identity)
+		say_able(d, state);
 	rf_requests_answer(&r);
 }
 

@@ -21,6 +21,8 @@ void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd);
 bool rf_device_is(int fd, const char *id, const char *made);
 /* The same of two names alone. */
 bool rf_device_same(const char *a, const char *b);
+/* Write `id` as "NAME/PARTITION", in a form that is equal for all names that are the same. */
+void rf_device_canonical_name(char name[RF_DEVICE_ID_BYTES], const char *id);
 
 /* The disk that `made` is a partition of, or itself. False: `id` is another partition. */
 bool rf_device_whole(char disk[RF_DEVICE_ID_BYTES], const char *made, const char *id);

@@ -89,6 +89,16 @@ bool rf_device_same(const char *a, const char *b)
 	return x.part == y.part && !strcasecmp(x.text, y.text);
 }
 
+void rf_device_canonical_name(char name[RF_DEVICE_ID_BYTES], const char *id)
+{
+	struct name n = name_of(id);
+
+	snprintf(name, RF_DEVICE_ID_BYTES, "%.*s/%u", (int)RF_DEVICE_ID_BYTES - 12, n.text,
+		 n.part);
+	for (; *name; name++)
+		*name = (char)tolower((unsigned char)*name);
+}
+
 bool rf_device_whole(char disk[RF_DEVICE_ID_BYTES], const char *made, const char *id)
 {
 	struct name x = name_of(made), y = name_of(id);

@@ -29,14 +29,14 @@ bool rf_cross_readable(struct rf_store *from, uint32_t disks, const uint8_t *suc
 static void carry_epoch(struct crossing *x, uint32_t volume, uint64_t epoch)
 {
 	const struct rf_place at = {RF_KIND_BALLOT, volume, x->node, 0};
-	struct rf_ballot *mine = &x->life->volume[volume].ballot;
 	union rf_twin there;
+	struct rf_ballot *mine = &there.ballot;
 
 	x->good &= rf_store_get(x->to, at, &there);
-	*mine = there.ballot;
 	if (RF_RULE(CARRY_EPOCH, epoch >= mine->instance))
 		*mine = rf_legacy_ballot(epoch, x->node, mine->seq + 1);
 	x->good = rf_store_put(x->to, x->good, at, mine);
+	x->life->volume[volume].ballot = rf_life_ballot_of(mine);
 }
 
 /* Half 0 may hold the copy. A put that the seal cut off comes to light here, or never. */

@@ -285,6 +285,15 @@ static int check_needs(struct parse *p, const struct rf_config_volume *v,
 	return f->takes & RF_NEEDS_SETTING ? check_setting(p, v, f) : 0;
 }
 
+const char *rf_config_unsafe_fence(const struct rf_config_volume *v)
+{
+	if (!rf_config_fence(v, RF_FENCE_AT_TARGET) ||
+	    !rf_config_fence(v, RF_FENCE_AT_ANY & ~RF_FENCE_AT_TARGET))
+		return NULL;
+	return "writes to the NBD server pass no gate or reservation, and other writes do not "
+	       "pass the server. Set fence = target, or remove target from the list";
+}
+
 static int finish_fence(struct parse *p, struct rf_config_volume *v)
 {
 	int r;
@@ -302,6 +311,9 @@ static int finish_fence(struct parse *p, struct rf_config_volume *v)
 	r = r ? r : check_flight(p, v);
 	for (uint32_t i = 0; i < v->fences && !r; i++)
 		r = check_needs(p, v, fence_of(v->way[i]));
+	if (!r && rf_config_unsafe_fence(v))
+		rf_parse_warn(p, at_key(p, v, "fence"), "volume %s: fence = %s is unsafe: %s",
+			      v->name, v->fence, rf_config_unsafe_fence(v));
 	return r;
 }
 

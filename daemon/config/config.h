@@ -131,6 +131,9 @@ const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *n
 /* The first of the volume's fences that can one of these, RF_FENCE_CAN_* or RF_FENCE_AT_*;
  * or NULL. */
 const struct rf_driver_facts *rf_config_fence(const struct rf_config_volume *v, uint32_t can);
+/* Return the cause and the remedy if the fences of `v` do not protect the same writes, or NULL.
+ */
+const char *rf_config_unsafe_fence(const struct rf_config_volume *v);
 /* The value that a setting of one of its fences was given, or "". */
 const char *rf_config_setting(const struct rf_config_volume *v, const char *setting);
 /* Is this setting, such as "reads" of the gate, one of its fences'? */

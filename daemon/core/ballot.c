@@ -46,8 +46,11 @@ static void phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 	if (v->mine.instance != epoch || !RF_RULE(KEEP_VALUE, true)) {
 		/* bal and value are kept only within one instance */
 		rf_assert(v->mine.instance <= epoch);
-		v->mine = (struct rf_ballot){.seq = v->mine.seq, .instance = epoch};
+		v->mine = (struct rf_ballot){.seq = v->mine.seq,
+					     .instance = epoch,
+					     .opened_epoch = v->mine.opened_epoch};
 	}
+	v->mine.fence = v->fence.id; /* rule SAME_POINT */
 	s->number = ballot_above(c, seen);
 	rf_assert(s->number > v->mine.mbal || !RF_RULE(BALLOT_UNIQUE, true));
 	v->mine.mbal = s->number;

@@ -20,9 +20,9 @@ static uint64_t next_epoch(const struct volume *v)
 static bool able(const struct rf_core *c, const struct volume *v)
 {
 	return v->candidate && !RF_RULE(ABSTAINS, v->abstains) && !v->own_unreadable &&
-	       rf_region_knows(v, v->floor) && !(c->health & RF_HEALTH_WENT_BACK) &&
-	       !c->paused && !c->barred && !c->stopped && !c->leaving &&
-	       v->epoch < RF_COUNT_MAX && c->now >= v->holdoff_ns;
+	       !v->blocker && !v->earlier.is_open && rf_region_knows(v, v->floor) &&
+	       !(c->health & RF_HEALTH_WENT_BACK) && !c->paused && !c->barred && !c->stopped &&
+	       !c->leaving && v->epoch < RF_COUNT_MAX && c->now >= v->holdoff_ns;
 }
 
 /* An operator's handover goes through a maintenance. */

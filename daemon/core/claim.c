@@ -67,6 +67,7 @@ enum rf_claim_verdict rf_region_judge(struct rf_core *c, struct volume *v, const
 		rf_emit_say(c, v, RF_SAY_UNREADABLE, 0, epoch, disk,
 			    f.sector_state ? RF_KIND_BALLOT : RF_KIND_EPOCH);
 	learn_sector(c, v, &f);
+	rf_declarations_learn(c, v, region);
 	v->instance = rf_later(v->instance, f.highest_instance);
 	/* a ballot of e+2 proves that e+1 was decided, though not for whom */
 	if (f.highest_decided > v->epoch)

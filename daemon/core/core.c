@@ -200,8 +200,8 @@ static void fence_event(struct rf_core *c, struct volume *v, const struct rf_eve
 		rf_cache_flushed(c, v, e->fence.result);
 		break;
 	case RF_FENCE_REVOKE:
-		if (c->join.stage == JOIN_REVOKE && e->fence.epoch == 0)
-			rf_join_revoked(c, v->number, e->fence.result);
+		if (e->fence.epoch == 0)
+			rf_earlier_gate_revoked(v, e->fence.result);
 		else
 			rf_leadership_revoked(c, v, e->fence.epoch, e->fence.result);
 		break;
@@ -254,8 +254,8 @@ static void note(struct rf_core *c, const struct rf_event *e)
 			v->can = e->can.can;
 			v->abstains = e->can.abstains;
 			v->fence_fails = e->can.fails;
-			rf_assert(e->can.fenced <= RF_FENCED_LAST);
-			v->fenced = e->can.fenced;
+			rf_assert(e->can.fence.kind <= RF_FENCED_LAST);
+			v->fence = e->can.fence;
 			v->held_s = e->can.held_s;
 			v->has_cache = e->can.has_cache;
 			rf_lease_fence_said(c, v);
@@ -273,7 +273,7 @@ static void advance_endings(struct rf_core *c)
 		return;
 	rf_each_volume (c, v) {
 		rf_leadership_lose(c, v, c->leaving ? RF_CAUSE_SHUTDOWN : RF_CAUSE_ORDERED, 0);
-		busy |= v->role == RF_ROLE_CLOSING;
+		busy |= v->role == RF_ROLE_CLOSING || v->earlier.is_open;
 	}
 	if (busy || !c->order_pending)
 		return;
@@ -285,6 +285,9 @@ static void advance_endings(struct rf_core *c)
 static void advance_volume(struct rf_core *c, struct volume *v)
 {
 	rf_leadership_check(c, v);
+	rf_earlier_gate_advance(c, v);
+	rf_declaration_advance(c, v);
+	rf_blocker_advance(c, v);
 	rf_region_look_advance(c, v);
 	rf_campaign_advance(c, v);
 	rf_ballot_advance(c, v);

@@ -20,6 +20,7 @@
 
 #include "daemon/format/change.h"
 #include "daemon/format/codec.h"
+#include "daemon/format/fenced.h"
 #include "life.h"
 #include "ringfence/control.h"
 #include "ringfence/fence.h"
@@ -135,10 +136,10 @@ struct rf_event {
 		} change;
 		struct {
 			uint32_t volume, can;
-			bool abstains;   /* this node does not campaign for it now */
-			bool fails;      /* its fence or its device does: told to the others */
-			uint32_t fenced; /* RF_FENCED_*: told to the others */
-			uint16_t held_s; /* rule HELD; told to the others */
+			bool abstains; /* this node does not campaign for it now */
+			bool fails;    /* its fence or its device does: told to the others */
+			struct rf_fence fence; /* declared in the slot and the ballot */
+			uint16_t held_s;       /* rule HELD; told to the others */
 			bool has_cache;  /* the data can pass this host's page cache */
 		} can;
 	};
@@ -291,8 +292,10 @@ struct rf_core_volume {
 	uint64_t silent_since_ns;
 	uint64_t since_unix_ns;
 	uint32_t cause, excluded_by, can;
-	uint32_t handed_to; /* closing: the node that is to lead next; 0 = any */
-	bool backs_off;     /* its fence or reconcile failed here, and is not tried again yet */
+	struct rf_fence leader_fence; /* of another node that leads; else all zero */
+	bool is_leader_open; /* that node declares that its fence has opened for `epoch` */
+	uint32_t handed_to;  /* closing: the node that is to lead next; 0 = any */
+	bool backs_off; /* its fence or reconcile failed here, and is not tried again yet */
 	/* The state blob as this leader has it: what it loaded, from its reconcile hook
 	 * on, or what it put last, committed or not. */
 	uint32_t state_bytes;
@@ -333,6 +336,7 @@ enum rf_wait_why {
 	RF_WAIT_FENCE,       /* it was told to let this node in */
 	RF_WAIT_DRAIN,       /* this node led: its writes are still in flight */
 	RF_WAIT_ENDS,        /* and then what runs under its leadership */
+	RF_WAIT_UNFENCED,    /* `node` may write, and the fence of this node cannot stop it */
 	RF_WAIT_COUNT,
 };
 struct rf_core_wait {

@@ -5,7 +5,6 @@
  */
 #include <string.h>
 
-#include "daemon/format/fenced.h"
 #include "state.h"
 
 /* ---- epoch sector ---- */
@@ -81,6 +80,45 @@ void rf_exclusion_region(struct rf_core *c, struct volume *v, const struct op *o
 	}
 }
 
+bool rf_is_confirmed_off(const struct rf_core *c, uint32_t node, const uint8_t *mailbox,
+			 uint64_t incarnation)
+{
+	struct rf_mailbox m;
+
+	return rf_mailbox_decode(mailbox, &c->super.id, node, &m) == RF_RECORD_OK &&
+	       m.order == RF_ORDER_STOP && m.confirmed_off && m.incarnation == incarnation;
+}
+
+static void take_slot(struct rf_core *c, struct volume *v, uint32_t node,
+		      const struct rf_slot *s, const uint8_t *record)
+{
+	struct exclusion *x = &v->exclusion[node];
+
+	if (s->seq < x->seq)
+		return;
+	x->open = (s->seq == x->seq && x->open) || rf_bit_get(s->gate_open, v->number);
+	x->is_confirmed_off =
+		x->open && ((s->seq == x->seq && x->is_confirmed_off) ||
+			    rf_is_confirmed_off(c, node, record + c->super.id.stride_bytes,
+						s->incarnation));
+	x->seq = s->seq;
+	x->incarnation = s->incarnation;
+	x->arrived = !(s->change & RF_CHANGE_COPIED);
+	x->fence.kind = rf_fenced_get(&s->fenced, v->number);
+	/* one number a host: it does not count where the storage refuses what comes late */
+	x->held_s = rf_fenced_at_storage(x->fence.kind) ? 0 : s->held_s;
+}
+
+static void update_blocker(struct rf_core *c, struct volume *v, const uint8_t *slots)
+{
+	const uint8_t *record = slots + 2ull * (v->blocker - 1) * c->super.id.stride_bytes;
+	struct rf_slot s;
+
+	rf_assert(v->blocker != c->me && v->blocker <= c->nodes);
+	if (rf_slot_decode(record, &c->super.id, v->blocker, &s) == RF_RECORD_OK)
+		take_slot(c, v, v->blocker, &s, record);
+}
+
 /* The newest record by sequence; a copy that cannot be read does not count. */
 static void merge_slot(struct rf_core *c, struct volume *v, uint32_t node, uint32_t disk,
 		       const uint8_t *record)
@@ -94,20 +132,14 @@ static void merge_slot(struct rf_core *c, struct volume *v, uint32_t node, uint3
 	}
 	rf_assert(!(x->readable & DISK_BIT(disk)));
 	x->readable |= DISK_BIT(disk);
-	if (s.seq < x->seq)
-		return;
-	x->open = (s.seq == x->seq && x->open) || rf_bit_get(s.gate_open, v->number);
-	x->seq = s.seq;
-	x->incarnation = s.incarnation;
-	x->arrived = !(s.change & RF_CHANGE_COPIED);
-	x->fenced = rf_fenced_get(&s.fenced, v->number);
-	/* one number a host: it does not count where the storage refuses what comes late */
-	x->held_s = rf_fenced_at_storage(x->fenced) ? 0 : s.held_s;
+	take_slot(c, v, node, &s, record);
 }
 
 void rf_exclusion_slots(struct rf_core *c, struct volume *v, const struct op *op,
 			const uint8_t *slots)
 {
+	if (v->blocker && slots)
+		update_blocker(c, v, slots);
 	if (v->role != RF_ROLE_EXCLUDING || op->tag != v->my_epoch)
 		return;
 	if (!slots) {
@@ -273,23 +305,72 @@ static void evict(struct rf_core *c, struct volume *v)
 	rf_emit_fence(c, RF_DO_EVICT, v, 0);
 }
 
+static enum rf_exclusion judge_node(const struct rf_core *c, const struct volume *v,
+				    uint32_t node, bool is_expired)
+{
+	const struct exclusion *x = &v->exclusion[node];
+	const struct rf_fence_evidence evidence = {
+		.aborted_by = v->exclude.evicted ? &v->fence : NULL,
+		.next = &v->fence,
+		.is_expired = is_expired,
+		.is_superseded =
+			rf_later(v->opened_epoch, v->mine.opened_epoch) > x->ballot_epoch,
+		.is_host_down = x->is_confirmed_off};
+
+	rf_assert(node != c->me);
+	return rf_fence_judge(&x->fence, &evidence);
+}
+
+/* Release the epoch, so that a node that shares the fence of `node` can take over. */
+static void give_up(struct rf_core *c, struct volume *v, uint32_t node)
+{
+	rf_assert(v->role == RF_ROLE_EXCLUDING && !v->slot_open);
+	v->blocker = node;
+	rf_emit_say(c, v, RF_SAY_UNFENCED, node, v->my_epoch, v->exclusion[node].fence.kind,
+		    v->fence.kind);
+	rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
+}
+
+void rf_blocker_advance(struct rf_core *c, struct volume *v)
+{
+	if (!v->blocker)
+		return;
+	rf_assert(!rf_owning(v));
+	/* This only permits a campaign. The next claim judges the node again. */
+	if (!v->exclusion[v->blocker].open ||
+	    judge_node(c, v, v->blocker, true) != RF_EXCLUSION_UNENFORCED) {
+		v->blocker = 0;
+		rf_leadership_retry(v);
+	} else if (c->now >= c->beat_ns) {
+		rf_read(c, OP_SLOTS, v->number, 0, 0);
+		rf_region_look(c, v);
+	}
+}
+
 static bool everybody_out(struct rf_core *c, struct volume *v)
 {
 	bool all = true;
 
 	rf_each_other (c, j) {
 		struct exclusion *x = &v->exclusion[j];
+		enum rf_exclusion result;
 
 		if (x->way)
 			continue;
-		/* no abort stops a write that goes another way */
-		if (v->exclude.evicted &&
-		    !RF_RULE(SAME_METHOD, !rf_fenced_same_way(x->fenced, v->fenced)))
-			out(c, v, j, RF_WAY_ABORTED);
-		else if (!RF_RULE(EXCLUSION, true) || c->now >= x->until_ns)
-			out(c, v, j, RF_WAY_EXPIRED);
-		else
+		result = judge_node(c, v, j, !RF_RULE(EXCLUSION, c->now < x->until_ns));
+		if (result == RF_EXCLUSION_PENDING) {
 			all = false;
+			continue;
+		}
+		if (RF_RULE(UNENFORCED, result == RF_EXCLUSION_UNENFORCED &&
+						c->super.compat & RF_COMPAT_STRICT)) {
+			give_up(c, v, j);
+			return false;
+		}
+		out(c, v, j,
+		    v->exclude.evicted && rf_fence_aborts(&v->fence, &x->fence)
+			    ? RF_WAY_ABORTED
+			    : RF_WAY_EXPIRED);
 	}
 	return all;
 }

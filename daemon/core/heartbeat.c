@@ -6,7 +6,6 @@
  */
 #include <string.h>
 
-#include "daemon/format/fenced.h"
 #include "state.h"
 
 #define STOLEN_BEATS 8u
@@ -67,7 +66,8 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 			v->closing.close_seq = c->seq;
 		/* the slot says OPEN before the gate opens */
 		rf_bit_set(s->gate_open, v->number,
-			   first || (open && (RF_RULE(OPEN_BEFORE, true) || v->lease.opened)));
+			   first || v->earlier.is_open ||
+				   (open && (RF_RULE(OPEN_BEFORE, true) || v->lease.opened)));
 		rf_bit_set(s->leads, v->number,
 			   rf_announced(c, v) && (open || v->role != RF_ROLE_CLOSING));
 	}
@@ -77,10 +77,14 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 static void fill_fences(const struct rf_core *c, struct rf_slot *s)
 {
 	rf_each_volume (c, v) {
-		bool earlier = v->slot_open && v->lease.fenced && (!v->fenced || !rf_owning(v));
+		bool earlier =
+			v->slot_open && v->lease.fenced && (!v->fence.kind || !rf_owning(v));
 		uint16_t held_s = earlier ? v->lease.held_s : v->held_s;
 
-		rf_fenced_set(&s->fenced, v->number, earlier ? v->lease.fenced : v->fenced);
+		rf_fenced_set(&s->fenced, v->number,
+			      v->earlier.is_open ? v->earlier.kind
+			      : earlier          ? v->lease.fenced
+						 : v->fence.kind);
 		if (held_s > s->held_s)
 			s->held_s = held_s;
 	}
@@ -107,9 +111,14 @@ static bool went_back(const struct rf_core *c)
 }
 
 /* FREE promises the next incarnation that nothing of this one will land any more. */
+static bool must_stay_joined(const struct rf_core *c)
+{
+	return went_back(c) || rf_earlier_gates_are_open(c);
+}
+
 static bool may_free(const struct rf_core *c)
 {
-	return c->leaving && !went_back(c) && idle(c);
+	return c->leaving && !must_stay_joined(c) && idle(c);
 }
 
 static void encode_slot(struct rf_core *c)
@@ -282,10 +291,10 @@ void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const
 static bool heard_enough(const struct rf_core *c, const struct volume *v)
 {
 	const struct peer *p = &c->peer[v->owner];
+	struct rf_fence leader;
 
-	return v->can & RF_FENCE_CAN_EVICT &&
-	       rf_fenced_same_way(rf_fenced_get(&p->fenced, v->number), v->fenced) &&
-	       rf_bit_get(p->gate_open, v->number) && rf_peer_answers(c, p) &&
+	return v->can & RF_FENCE_CAN_EVICT && rf_declaration_of_leader(c, v, &leader) &&
+	       rf_fence_aborts(&v->fence, &leader) && rf_peer_answers(c, p) &&
 	       c->now - p->net_ns < c->hb_ns && c->now - v->seen_ns < c->hb_ns &&
 	       c->now - p->read_ns < HEARD_BEATS * c->hb_ns;
 }
@@ -306,7 +315,7 @@ static void leave(struct rf_core *c)
 
 	if (!c->leaving)
 		return;
-	if (went_back(c) && idle(c)) {
+	if (must_stay_joined(c) && idle(c)) {
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
 		return;
 	}

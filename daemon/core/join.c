@@ -69,6 +69,7 @@ static void own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 	/* on this host the gate is drained instead (rule EARLIER_GATES) */
 	j->held_s = memcmp(s.host, c->cfg.host, sizeof(s.host)) ? s.held_s : 0;
 	c->order_seq = s.order_seq;
+	rf_earlier_gates_read(c, &s, record + c->super.id.stride_bytes);
 }
 
 void rf_join_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
@@ -266,40 +267,17 @@ static void begin_revoke(struct rf_core *c)
 	enter(c, JOIN_REVOKE);
 	c->join.until_ns = c->now + c->lease_ns + c->grace_ns;
 	c->join.retry_ns = c->now;
-	rf_each_volume (c, v)
-		v->closing.drained = !v->candidate;
-}
-
-void rf_join_revoked(struct rf_core *c, uint32_t volume, uint32_t result)
-{
-	struct closing *k = &c->volume[volume].closing;
-
-	k->revoking = false;
-	if (result == RF_FENCE_OK || result == RF_FENCE_STALE)
-		k->drained = true;
+	rf_earlier_gates_begin(c);
 }
 
 static void revoke_old(struct rf_core *c)
 {
 	struct join *j = &c->join;
-	bool due = again(c, &j->retry_ns), all = true;
+	bool are_revoked = rf_earlier_gates_revoke(c, again(c, &j->retry_ns));
 
-	rf_each_volume (c, v) {
-		struct closing *k = &v->closing;
-
-		if (k->drained)
-			continue;
-		all = false;
-		if (due && !k->revoking) {
-			k->revoking = true;
-			rf_emit_fence(c, RF_DO_REVOKE, v, 0);
-		}
-	}
-	/* An enforcement point that does not answer: its gates ran out by themselves
-	 * while this node watched (begin_watch). */
-	if (RF_RULE(EARLIER_GATES, !all && c->now < j->until_ns))
+	if (RF_RULE(EARLIER_GATES, !are_revoked && c->now < j->until_ns))
 		return;
-	if (!all)
+	if (!are_revoked)
 		rf_say_own(c, NULL, RF_SAY_UNDRAINED, c->now - j->began_ns, 0);
 	begin_ballots(c);
 }
@@ -375,7 +353,6 @@ static void adopt_promises(struct rf_core *c)
 		v->mine.seq = sequence_of_life(c, v->mine.seq);
 		if (v->own_unreadable)
 			rf_mend_promise(c, v);
-		v->closing = (struct closing){0};
 	}
 }
 
@@ -398,6 +375,7 @@ static void write_life(struct rf_core *c)
 	rf_assert(c->slot.version || c->seq == 0);
 	if (c->slot.version == 0) {
 		c->generation = j->old_generation + 1;
+		rf_earlier_gates_judge(c);
 		adopt_promises(c);
 		c->seq = j->old_seq + SEQUENCE_JUMP;
 		rf_slot_change(c);

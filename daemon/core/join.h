@@ -20,12 +20,20 @@ enum join_stage {
 	JOIN_DONE,
 };
 
+/* What an earlier incarnation of this node may have left open on one volume. */
+struct earlier_gate {
+	uint32_t kind; /* RF_FENCED_* of that incarnation; unknown if its gate was closed */
+	bool is_revoking, is_revoked;
+	bool is_open; /* the slot of this incarnation keeps the gate open */
+};
+
 struct join {
 	enum join_stage stage;
 	uint8_t done, failed; /* disks of the present stage */
 	bool unclean, unreadable;
-	bool gone;     /* whoever wrote the slot last has left, or died on this host */
-	uint8_t moved; /* disks whose copy changed while this node watched */
+	bool gone;         /* whoever wrote the slot last has left, or died on this host */
+	bool is_host_down; /* the host that wrote the slot last has rebooted or is off */
+	uint8_t moved;     /* disks whose copy changed while this node watched */
 	struct watched {
 		uint64_t seq, incarnation; /* seq 0 = not read yet */
 	} watched[RF_DISKS_MAX];
@@ -44,13 +52,25 @@ struct join {
 struct rf_core;
 struct volume;
 struct op;
+struct rf_slot;
 
 void rf_join_advance(struct rf_core *c);
 void rf_join_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots);
 void rf_join_own(struct rf_core *c, const struct op *op, const uint8_t *record);
 void rf_join_region(struct rf_core *c, struct volume *v, uint32_t disk, const uint8_t *region);
-void rf_join_revoked(struct rf_core *c, uint32_t volume, uint32_t result);
 void rf_join_done(struct rf_core *c);
+
+/* ---- earlier_gates.c ---- */
+/* Note which gates are open in the newest record of this node's slot. */
+void rf_earlier_gates_read(struct rf_core *c, const struct rf_slot *s, const uint8_t *mailbox);
+void rf_earlier_gates_begin(struct rf_core *c);
+/* Repeat the unanswered revokes if `is_due`. Returns true when all have succeeded. */
+bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due);
+void rf_earlier_gate_revoked(struct volume *v, uint32_t result);
+/* Decide which gates stay open in the slot of the new incarnation. */
+void rf_earlier_gates_judge(struct rf_core *c);
+bool rf_earlier_gates_are_open(const struct rf_core *c);
+void rf_earlier_gate_advance(struct rf_core *c, struct volume *v);
 
 /* ---- life.c, resume.c ---- */
 struct rf_slot rf_life_slot(const struct rf_life *life, const struct rf_super *super,

@@ -25,7 +25,7 @@ static struct rf_life_volume volume_life(const struct rf_core *c, const struct v
 		.state_seq = v->commit.id,
 		.state_tried = v->commit.version,
 		.state_committed = v->commit.committed,
-		.ballot = v->mine,
+		.ballot = rf_life_ballot_of(&v->mine),
 		.history = v->history,
 		.cause = closing ? v->closing.cause : 0,
 		.open = v->slot_open,
@@ -57,7 +57,7 @@ bool rf_core_life(const struct rf_core *c, struct rf_life *life)
 	rf_each_volume (c, v) {
 		life->volume[v->number] = volume_life(c, v);
 		life->rest_in_flight |= rf_volume_writes(v);
-		life->resumable &= !v->own_unreadable;
+		life->resumable &= !v->own_unreadable && !v->earlier.is_open;
 	}
 	return true;
 }

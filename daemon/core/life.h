@@ -11,12 +11,24 @@
 
 #include "daemon/format/codec.h"
 
+/* The promise of a ballot. The declaration of the fence is read back from the quorum disks. */
+struct rf_life_ballot {
+	uint64_t seq, instance, mbal, bal, value_incarnation;
+	uint32_t value_node;
+};
+
+static inline struct rf_life_ballot rf_life_ballot_of(const struct rf_ballot *b)
+{
+	return (struct rf_life_ballot){b->seq, b->instance,          b->mbal,
+				       b->bal, b->value_incarnation, b->value_node};
+}
+
 struct rf_life_volume {
 	uint64_t epoch;       /* the last that this incarnation owned */
 	uint64_t deadline_ns; /* of its lease */
 	uint64_t sector_seq, state_seq;
 	uint64_t state_tried, state_committed; /* versions */
-	struct rf_ballot ballot;
+	struct rf_life_ballot ballot;
 	struct rf_history history;
 	uint32_t cause; /* why it ends, RF_CAUSE_*; 0 = it does not */
 	bool open;      /* the gate may be */

@@ -125,11 +125,12 @@ static void compare_fences(struct rf_core *c, uint32_t node, const struct rf_slo
 	if (!memcmp(&p->fenced, &s->fenced, sizeof(p->fenced)))
 		return;
 	rf_each_volume (c, v) {
-		uint32_t now = rf_fenced_get(&s->fenced, v->number);
+		uint32_t now = rf_fenced_get(&s->fenced, v->number), own = v->fence.kind;
 
-		if (now != rf_fenced_get(&p->fenced, v->number) &&
-		    !rf_fenced_same_way(now, v->fenced))
-			rf_emit_say(c, v, RF_SAY_FENCE_DIFFERS, node, 0, now, v->fenced);
+		if (now != rf_fenced_get(&p->fenced, v->number) && now && own &&
+		    (rf_fenced_traits(now).aborts_at ^ rf_fenced_traits(own).aborts_at) &
+			    RF_FENCE_AT_TARGET)
+			rf_emit_say(c, v, RF_SAY_FENCE_DIFFERS, node, 0, now, own);
 	}
 	p->fenced = s->fenced;
 }

@@ -24,7 +24,12 @@ static void recall_volume(struct rf_core *c, struct volume *v, const struct rf_l
 	v->my_epoch = l->epoch;
 	if (l->epoch)
 		rf_decided_learn(c, v, l->epoch, c->me, c->incarnation);
-	v->mine = l->ballot;
+	v->mine = (struct rf_ballot){.seq = l->ballot.seq,
+				     .instance = l->ballot.instance,
+				     .mbal = l->ballot.mbal,
+				     .bal = l->ballot.bal,
+				     .value_incarnation = l->ballot.value_incarnation,
+				     .value_node = l->ballot.value_node};
 	v->history = l->history;
 	v->exclude.excluded_by = l->history.excluded_by;
 	v->sector_record.seq = l->sector_seq;

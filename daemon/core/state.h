@@ -13,6 +13,7 @@
 
 #include "core.h"
 #include "daemon/format/assert.h"
+#include "daemon/format/fenced.h"
 #include "daemon/format/timing.h"
 #include "commit.h"
 #include "disk_ops.h"
@@ -144,7 +145,11 @@ struct volume {
 	bool candidate, abstains, fence_fails, own_unreadable, suspected;
 	uint16_t held_s;    /* this host's kernel may hold a write below the gate for so long */
 	uint8_t unreadable; /* disks whose claim region has unreadable records */
-	uint32_t can, fenced; /* what my fence can; RF_FENCED_*, as my slot says it */
+	uint32_t can;       /* RF_FENCE_CAN_* of this node's fence */
+	struct rf_fence fence; /* as this node declares it */
+	struct earlier_gate earlier;
+	uint64_t opened_epoch; /* highest epoch that another node declares to have opened */
+	uint32_t blocker;      /* the node that the last claim could not exclude; 0 = none */
 	enum rf_role role;
 
 	/* what the disk said: highest epoch decided, and its owner; 0 = not known whose */
@@ -381,6 +386,13 @@ bool rf_leaderless(const struct rf_core *c, const struct volume *v);
 void rf_leader_say(struct rf_core *c, struct volume *v);
 void rf_decided_learn(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
 		      uint64_t incarnation);
+
+/* ---- declaration.c: the identities of the fences ---- */
+void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *region);
+/* Fill in the fence of the epoch's owner. Returns false unless another node has it open. */
+bool rf_declaration_of_leader(const struct rf_core *c, const struct volume *v,
+			      struct rf_fence *fence);
+void rf_declaration_advance(struct rf_core *c, struct volume *v);
 
 /* ---- mend.c: records that a disk lost, while their writers live ---- */
 void rf_mend_fill(struct rf_core *c, struct rf_slot *s); /* what my slot says of it */

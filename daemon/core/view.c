@@ -86,6 +86,9 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.state = v->payload,
 		.state_bytes = v->commit.length,
 	};
+	out->is_leader_open = out->has_leader &&
+			      rf_declaration_of_leader(c, v, &out->leader_fence) &&
+			      v->opened_epoch == v->epoch;
 }
 
 static uint32_t health_of(const struct rf_core *c, const struct peer *p)

@@ -76,6 +76,10 @@ static enum rf_wait_why kept(const struct rf_core *c, const struct volume *v)
 		return RF_WAIT_BARRED;
 	if (!v->candidate || v->abstains)
 		return RF_WAIT_ABSTAINS;
+	if (v->earlier.is_open)
+		return RF_WAIT_DRAIN;
+	if (v->blocker)
+		return RF_WAIT_UNFENCED;
 	if (c->now >= v->holdoff_ns)
 		return RF_WAIT_NOTHING;
 	if (v->fruitless && v->closing.cause == RF_CAUSE_RECONCILE)
@@ -100,6 +104,8 @@ static void idle(const struct rf_core *c, const struct volume *v, struct rf_core
 		votes(c, w);
 	else if (w->why == RF_WAIT_STOPPED)
 		w->node = c->order_from;
+	else if (w->why == RF_WAIT_UNFENCED)
+		w->node = v->blocker;
 	else if (w->why == RF_WAIT_MAINTENANCE)
 		*w = (struct rf_core_wait){
 			.why = w->why, .node = v->owner, .until_ns = c->maintenance_until_ns};

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/area/device_list.h"
 #include "daemon/area/devices.h"
 #include "daemon/io/packets.h"
 #include "daemon/log/log.h"
@@ -17,6 +18,7 @@ struct answer {
 	uint32_t volume;
 	int32_t rc;
 	char text[RF_CTL_TEXT_BYTES];
+	struct rf_fence_identity list;
 };
 
 struct rf_volume_device {
@@ -27,15 +29,21 @@ struct rf_volume_device {
 	struct rf_timer timer;
 };
 
-static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_BYTES])
+static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_BYTES],
+		struct rf_fence_identity *list)
 {
 	const struct rf_config_volume *v = &d->config.volume[volume];
+	int rc;
 
 	if (!v->device[0] || rf_config_fence(v, RF_FENCE_AT_TARGET))
 		return 0;
-	return rf_area_volume_devices(&d->config, v,
-				      &d->managed[volume].member->area.desc[volume], text,
-				      RF_CTL_TEXT_BYTES);
+	rc = rf_area_volume_devices(&d->config, v,
+				    &d->managed[volume].member->area.desc[volume], text,
+				    RF_CTL_TEXT_BYTES);
+	*list = (struct rf_fence_identity){0};
+	for (uint32_t i = 0; !rc && i < v->devices; i++)
+		rf_device_list_add_path(list, rf_config_device(&d->config, v, i));
+	return rc;
 }
 
 static void help(void *daemon, int socket)
@@ -44,7 +52,7 @@ static void help(void *daemon, int socket)
 
 	while (rf_helper_asked(socket, &a.volume, sizeof(a.volume))) {
 		memset(a.text, 0, sizeof(a.text));
-		a.rc = look(daemon, a.volume, a.text);
+		a.rc = look(daemon, a.volume, a.text, &a.list);
 		if (rf_helper_send(socket, &a, sizeof(a), NULL, 0) != 0)
 			return;
 	}
@@ -69,7 +77,7 @@ int rf_volume_device_start(struct daemon *d)
 	bool any = false;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (look(d, i, text) != 0) {
+		if (look(d, i, text, &d->managed[i].fence.id) != 0) {
 			missing(d, i, text);
 			any = true;
 		}
@@ -127,6 +135,7 @@ static void take(void *owner, int fd[RF_HELPER_FDS])
 		missing(d, a->volume, a->text);
 	} else {
 		m->device_missing[0] = 0;
+		m->fence.id = a->list;
 		found(&d->config.volume[a->volume]);
 		rf_volume_can(m);
 	}

@@ -60,9 +60,6 @@ struct rf_fenced {
 };
 uint32_t rf_fenced_get(const struct rf_fenced *fenced, uint32_t volume);
 void rf_fenced_set(struct rf_fenced *fenced, uint32_t volume, uint32_t what);
-/* Do the writes of both take the same way to the medium? What is unknown is believed to, as
- * it was before nodes said it. */
-bool rf_fenced_same_way(uint32_t a, uint32_t b);
 
 struct rf_slot {
 	uint64_t seq, incarnation, generation, unix_ns, order_seq;
@@ -106,6 +103,7 @@ struct rf_mailbox {
 	uint64_t seq, incarnation, unix_ns;
 	uint32_t order, from;
 	struct rf_maintenance maintenance;
+	uint32_t confirmed_off;
 };
 
 struct rf_volume_desc {
@@ -121,9 +119,17 @@ struct rf_epoch {
 	uint32_t owner, state;
 };
 
+/* Identifies an enforcement point and a list of devices; see struct rf_disk_ballot. */
+struct rf_fence_identity {
+	uint64_t server, device_digest;
+	uint32_t name_types, device_count;
+};
+
 struct rf_ballot {
 	uint64_t seq, instance, mbal, bal, value_incarnation;
 	uint32_t value_node;
+	struct rf_fence_identity fence;
+	uint64_t opened_epoch;
 };
 
 struct rf_state {

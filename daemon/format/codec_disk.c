@@ -307,9 +307,3 @@ void rf_fenced_set(struct rf_fenced *f, uint32_t volume, uint32_t what)
 	for (uint32_t p = 0; p < RF_FENCED_BITS; p++)
 		rf_bit_set(f->plane[p], volume, what >> p & 1);
 }
-
-bool rf_fenced_same_way(uint32_t a, uint32_t b)
-{
-	return a == RF_FENCED_UNKNOWN || b == RF_FENCED_UNKNOWN ||
-	       (a >= RF_FENCED_TARGET) == (b >= RF_FENCED_TARGET);
-}

@@ -1,24 +1,65 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What binds a host whose daemon hangs, when another one takes over (rule SAME_METHOD)? Both
- * by RF_FENCED_*, as the slots say it.
+ * Is the old leader excluded? rf_fence_judge() is the only place that answers this question.
+ * The core, joining, teardown, `ringfence fence`, status and doctor collect the evidence and
+ * call it. It depends only on the properties that a fence declares.
  */
 #ifndef RF_FORMAT_FENCED_H
 #define RF_FORMAT_FENCED_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "codec.h"
 
-/* Its writes pass a gate in its kernel: that shuts at the deadline of the lease. */
-bool rf_fenced_by_gate(uint32_t what);
-/* Who takes over there ends the writes of older epochs at the storage. */
-bool rf_fenced_at_storage(uint32_t what);
-/* They pass a server that checks epochs, and nothing goes round it. */
-bool rf_fenced_by_server(uint32_t what);
-/* Did `leader`, when it aborted older writers at its storage, stop one with `was`, too? */
-bool rf_fenced_aborted(uint32_t leader, uint32_t was);
-/* Are the writes of a host that hangs stopped when `leader` has taken over: by a gate there,
- * or by an abort at the storage that they pass? What is unknown is believed to be. */
+/* What a kind of fence does to the writes of its host. */
+struct rf_fence_traits {
+	uint32_t aborts_at; /* RF_FENCE_AT_*: where a later leader aborts them; 0 = nowhere */
+	bool has_deadline;  /* it admits no write after the lease has expired */
+	bool holds_writes;  /* it queues writes during the hold time instead of passing them */
+	bool drains;        /* a successful revoke proves that no write is in flight */
+	bool has_two_paths; /* each of its parts sees only some of the writes */
+};
+
+/* The fence of one node for one volume, as that node declares it. */
+struct rf_fence {
+	uint32_t kind; /* RF_FENCED_* */
+	struct rf_fence_identity id;
+};
+
+/* What is known about a node that may have had the volume open. */
+struct rf_fence_evidence {
+	const struct rf_fence *revoked_by; /* the fence that confirmed a revoke, or NULL */
+	const struct rf_fence *aborted_by; /* the fence that confirmed an eviction, or NULL */
+	const struct rf_fence *next;       /* the fence that is about to open, or NULL */
+	bool is_expired;    /* its lease, the drift and its in-flight time have passed */
+	bool is_superseded; /* a later leader has completed its exclusion */
+	bool is_host_down;  /* its host was reset or rebooted, or is confirmed to be off */
+};
+
+/* In ascending order of strength. */
+enum rf_exclusion {
+	RF_EXCLUSION_PENDING,    /* its lease may still be running */
+	RF_EXCLUSION_UNENFORCED, /* its fence has no deadline, and no other fence stops it */
+	RF_EXCLUSION_SUFFICIENT, /* the next leader may open, but the node may still write */
+	RF_EXCLUSION_PROVEN,     /* no write of the node can reach the medium any more */
+};
+
+/* Return the RF_FENCED_* value for the RF_FENCE_AT_* bits of a fencer. */
+uint32_t rf_fenced_kind(uint32_t can);
+struct rf_fence_traits rf_fenced_traits(uint32_t kind);
+/* Return true if a later leader aborts the writes of this kind at the storage. */
+bool rf_fenced_at_storage(uint32_t kind);
+
+/* Return true if an eviction by `leader` stops every write that passes `old` at the storage.
+ * A kind or an identity that an earlier release does not declare matches any other. */
+bool rf_fence_aborts(const struct rf_fence *leader, const struct rf_fence *old);
+/* Return true if both identities name their devices and the two lists differ. */
+bool rf_fence_devices_differ(const struct rf_fence_identity *a,
+			     const struct rf_fence_identity *b);
+
+enum rf_exclusion rf_fence_judge(const struct rf_fence *old, const struct rf_fence_evidence *e);
+/* Return the best result that `next` can reach if the daemon that uses `old` hangs. */
+enum rf_exclusion rf_fence_judge_takeover(const struct rf_fence *old,
+					  const struct rf_fence *next);
+/* Return false if a hung daemon with the kind `hangs` can write after `leader` took over. */
 bool rf_fenced_stops(uint32_t leader, uint32_t hangs);
 
 #endif

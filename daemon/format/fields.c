@@ -133,6 +133,7 @@ static const struct rf_field mailbox[] = {
 	W(unix_ns, "maintenance_since", UNIX_NS),
 	W(ms, "maintenance_ms", UINT),
 	W(reason, "maintenance_reason", TEXT),
+	M(confirmed_off, UINT),
 	N(rf_disk_mailbox, reserved, "reserved", RESERVED),
 	{0},
 };
@@ -169,6 +170,12 @@ static const struct rf_field ballot[] = {
 	B(value_node, UINT),
 	N(rf_disk_ballot, zero, "zero", ZERO),
 	N(rf_disk_ballot, successor, "successor", RESERVED),
+#define FENCE(member, kind) F(rf_disk_ballot, member, rf_ballot, fence.member, #member, kind)
+	FENCE(server, HEX),
+	FENCE(device_digest, HEX),
+	FENCE(name_types, HEX),
+	FENCE(device_count, UINT),
+	B(opened_epoch, U64),
 	N(rf_disk_ballot, reserved, "reserved", RESERVED),
 	{0},
 };

@@ -230,7 +230,8 @@ static void take(struct rf_fencer *f, struct rf_fence_reply *r)
 			 * the newer one of a STALE, nor one that lay there before */
 			if (r->result == RF_FENCE_STALE && f->ops.rules)
 				f->ops.rules(f->ops.owner, f->volume, r->epoch);
-			r->epoch = f->asked[i].epoch;
+			if (r->verb != RF_FENCE_STATUS)
+				r->epoch = f->asked[i].epoch;
 			f->asked[i].id = 0;
 			expected = true;
 		}

@@ -295,6 +295,10 @@ static void describe_unsafe(struct rf_account *a, const struct daemon *d, uint32
 	size_t length = strlen(text);
 
 	device(a, d->config.volume[volume].device);
+	if (text == m->unsafe[RF_UNSAFE_MISMATCH]) { /* it states its own consequence */
+		snprintf(a->text, sizeof(a->text), "%s", text);
+		return;
+	}
 	snprintf(a->text, sizeof(a->text), "%.*s. %s",
 		 (int)(length - (text[length - 1] == '.')), text,
 		 rf_unsafe_is_refused(m)

@@ -59,8 +59,9 @@ struct managed { /* a volume of the configuration */
 	struct rf_fencer *fencer;
 	struct member *member;
 	uint32_t number;
-	uint32_t can, fenced; /* as the fencer last said them; RF_FENCED_* */
-	uint16_t held_s;      /* others wait for so long, beyond its lease: rule HELD */
+	uint32_t can;          /* RF_FENCE_CAN_*, from the last HELLO of the fencer */
+	struct rf_fence fence; /* as declared to the other nodes */
+	uint16_t held_s;       /* others wait for so long, beyond its lease: rule HELD */
 	char driver[16];
 	uint64_t refused;
 	bool fencer_hangs;

@@ -25,7 +25,7 @@ void rf_volume_can(struct managed *m)
 
 	e.can.volume = m->number;
 	e.can.can = m->can;
-	e.can.fenced = m->fenced;
+	e.can.fence = m->fence;
 	e.can.held_s = m->held_s;
 	e.can.has_cache = m->has_cache;
 	e.can.fails = (m->unfit && m->unfit_text[0]) || m->device_missing[0] ||

@@ -17,8 +17,11 @@ struct managed;
 enum rf_unsafe_source {
 	RF_UNSAFE_CONFIG,   /* the combination of fences in the configuration */
 	RF_UNSAFE_DRIVER,   /* the fencer, with RF_FENCE_UNSAFE */
-	RF_UNSAFE_MISMATCH, /* the comparison with the leader's enforcement point */
 	RF_UNSAFE_CACHE,    /* the flush of the page cache, which found a mounted file system */
+	RF_UNSAFE_SEPARATE, /* the leader's reservation is not visible here */
+	/* The leader declares another fence. This never prevents a campaign, because the core
+	 * waits for that leader to drain, and a fence can be changed host by host. */
+	RF_UNSAFE_MISMATCH,
 	RF_UNSAFE_SOURCES
 };
 

@@ -44,6 +44,7 @@ const char *rf_waiting_word(enum rf_wait_why why)
 		[RF_WAIT_FENCE] = "fence",
 		[RF_WAIT_DRAIN] = "drain",
 		[RF_WAIT_ENDS] = "ending",
+		[RF_WAIT_UNFENCED] = "unfenced",
 	};
 
 	rf_assert(why < RF_WAIT_COUNT && words[why]);
@@ -178,6 +179,13 @@ void rf_waiting_text(char *text, size_t bytes, const struct rf_core *core,
 	case RF_WAIT_EXCLUSION:
 		snprintf(text, bytes, "node %u may still write until %s", w.node,
 			 clock_of(at, a, w.until_ns));
+		break;
+	case RF_WAIT_UNFENCED:
+		snprintf(text, bytes,
+			 "node %u may still be writing through a fence that this node does not "
+			 "share. Restore that node, or power it off and run `ringfence "
+			 "confirm-fenced --force %u`",
+			 w.node, w.node);
 		break;
 	case RF_WAIT_FENCE:
 		snprintf(text, bytes, "the fence (%s) has not let this node in yet", a->driver);

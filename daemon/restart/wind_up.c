@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "daemon/common/clock.h"
+#include "daemon/format/fenced.h"
 #include "daemon/format/names.h"
 #include "daemon/format/timing.h"
 #include "daemon/hooks/hook_events.h"
@@ -96,6 +97,16 @@ void rf_wind_up_watchdog(struct rf_restart *r)
 	r->watchdog = -1;
 }
 
+/* Return true if a peer with the same fence can stop this host's writes without a reset. */
+static bool can_be_aborted(const struct wind_up *w, uint32_t i)
+{
+	const struct rf_fence own = {
+		.kind = rf_fenced_kind(w->kept->volume[i].fencer.hello.can)};
+
+	return rf_fence_judge(&own, &(struct rf_fence_evidence){.aborted_by = &own}) ==
+	       RF_EXCLUSION_PROVEN;
+}
+
 /* A device that is stuck must not keep the work under it alive: no longer than the grace. */
 static void shut_gates(struct wind_up *w)
 {
@@ -105,8 +116,7 @@ static void shut_gates(struct wind_up *w)
 		shut(w, i);
 	each_ending (w, i) {
 		await_drain(w, i, w->daemon->managed[i].member->area.super.timing.grace_ms);
-		safe &= w->volume[i].drained ||
-			w->kept->volume[i].fencer.hello.can & RF_FENCE_AT_STORAGE;
+		safe &= w->volume[i].drained || can_be_aborted(w, i);
 	}
 	if (safe)
 		rf_wind_up_watchdog(w->daemon->restart);

@@ -248,7 +248,8 @@ struct rf_disk_mailbox {
 	__le64 maintenance_unix_ns; /* from when */
 	__le32 maintenance_ms;      /* for how long; 0 = it was ended */
 	char maintenance_reason[RF_REASON_BYTES];
-	__u8 reserved[272];
+	__le32 confirmed_off; /* 1 = an administrator confirms that this incarnation is off */
+	__u8 reserved[268];
 	__le32 crc;
 } __attribute__((packed));
 
@@ -277,6 +278,9 @@ struct rf_disk_epoch {
 	__le32 crc;
 } __attribute__((packed));
 
+/* As the server of a ballot: the reservations of other nodes are not visible on this host. */
+#define RF_SERVER_SEPARATE 0xffffffffffffffffull
+
 /* Ballot: Disk Paxos block of one node for one instance (= epoch). */
 struct rf_disk_ballot {
 	struct rf_disk_header h;
@@ -287,7 +291,14 @@ struct rf_disk_ballot {
 	__le32 value_node;
 	__le32 zero;
 	__u8 successor[RF_UUID_BYTES]; /* of a seal; else zero */
-	__u8 reserved[388];
+	/* The fence through which this node writes if it wins. Earlier releases leave it zero.
+	 */
+	__le64 server;        /* identity of the NBD server; 0 = none or unknown */
+	__le64 device_digest; /* of the names of the data devices, in any order */
+	__le32 name_types;    /* digest of the types of these names */
+	__le32 device_count;  /* 0 = unknown */
+	__le64 opened_epoch;  /* an epoch in which this node's fence has opened; 0 = none */
+	__u8 reserved[356];
 	__le32 crc;
 } __attribute__((packed));
 

@@ -61,6 +61,8 @@ static void cluster(struct script *s)
 	if (!writes || strcmp(writes, "on"))
 		a.write_every_ns = 1ull << 60;
 	a.restarts = option_number(s, "restarts", 0);
+	a.other_server = (uint8_t)option_number(s, "other-server", 0);
+	a.declares = option_number(s, "strict", 0);
 	a.weight[F_IMPOSTOR] = 1; /* room for a twin */
 	world_reset(s->w, option_number(s, "seed", 1), &a);
 	no_vote = (uint32_t)option_number(s, "no-vote", 0);
@@ -394,9 +396,10 @@ static void writes_by(struct script *s)
 	e.can.volume = volume_of(s);
 	rf_core_volume(rf_node_core(h->node), e.can.volume, &v);
 	e.can.can = v.can;
-	while (e.can.fenced <= RF_FENCED_LAST && strcmp(rf_fenced_word(e.can.fenced), word))
-		e.can.fenced++;
-	if (e.can.fenced > RF_FENCED_LAST)
+	while (e.can.fence.kind <= RF_FENCED_LAST &&
+	       strcmp(rf_fenced_word(e.can.fence.kind), word))
+		e.can.fence.kind++;
+	if (e.can.fence.kind > RF_FENCED_LAST)
 		fail(s, "no such fence: %s", word);
 	else
 		host_event(s->w, h, &e);

@@ -260,6 +260,7 @@ static void write_mailbox(struct script *s, const struct place *p, uint8_t *r)
 		x.maintenance = (struct rf_maintenance){.seq = x.seq + 1,
 							.unix_ns = UNIX_START_NS + s->w->now,
 							.ms = (uint32_t)(for_ns / RF_MS_NS)};
+	x.confirmed_off = (uint32_t)option_number(s, "confirmed_off", 0);
 	x.unix_ns = UNIX_START_NS;
 	rf_mailbox_encode(r, &s->w->super.id, p->node, &x);
 }

@@ -60,6 +60,7 @@ check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile rollback
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile replace --outcomes
+	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile servers
 
 check-sim-short: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2

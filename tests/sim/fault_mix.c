@@ -551,6 +551,19 @@ static void profile_advisory(struct fault_mix *a, struct rng *r)
 	a->fence[0] = FENCE_NONE;
 }
 
+/* The hosts reach one medium through two NBD servers, and revokes fail. */
+static void profile_servers(struct fault_mix *a, struct rng *r)
+{
+	profile_ballots(a, r);
+	a->weight[F_KILL] = 4;
+	a->weight[F_ROT] = 0;
+	a->fence[0] = FENCE_TARGET;
+	a->declares = true;
+	a->other_server = (uint8_t)rng_below(r, 8);
+	a->mute_fences = true;
+	a->fence_fail_ppm = rng_below(r, 2) ? 950000 : (uint32_t)rng_below(r, 300000);
+}
+
 /* Where more was found, more is looked for. */
 static const struct {
 	const char *name;
@@ -567,6 +580,7 @@ static const struct {
 	{"tears", profile_tears, 3},         {"twinslow", profile_twinslow, 3},
 	{"theftjoin", profile_theftjoin, 3}, {"rollback", profile_rollback, 0},
 	{"repair", profile_repair, 0},       {"replace", profile_replace, 0},
+	{"servers", profile_servers, 0},
 };
 
 #define PROFILES (sizeof(profiles) / sizeof(profiles[0]))

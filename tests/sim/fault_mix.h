@@ -117,7 +117,9 @@ struct fault_mix {
 	uint32_t drift_ppm; /* clocks run up to this much slower than real time */
 	bool drift_beyond;
 	uint8_t fence[RF_VOLUMES_MAX]; /* enum fence */
-	uint32_t absent;               /* nodes that stay dead when faults end */
+	bool declares; /* the hosts declare their fences, and the area has RF_COMPAT_STRICT */
+	uint8_t other_server; /* bit i: host i uses a second NBD server for the same medium */
+	uint32_t absent;      /* nodes that stay dead when faults end */
 	bool follower_cut, replay_quiet, torn_disk[RF_DISKS_MAX];
 	uint32_t kill_join_ppm;  /* chance that a daemon dies while it joins, */
 	uint32_t kill_state_ppm; /* or while it writes a state */

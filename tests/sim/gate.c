@@ -121,7 +121,7 @@ void gate_land(struct world *w, const struct happening *e)
 	if (!(e->a & DIES) && (e->a >> 17 & 7) == (w->area & 7))
 		oracle_landed(w, volume, h->id, e->c, e->b);
 	if (volume_at_target(w, volume)) {
-		target_landed(w, volume);
+		target_landed(w, h, volume);
 		return;
 	}
 	if ((e->a >> 20 & 0xff) != (h->boot & 0xff) || !g->in_flight)
@@ -214,7 +214,7 @@ static void revoke(struct world *w, struct host *h, uint32_t volume,
 	g->drain_life = r->life;
 	g->drain_epoch = r->epoch;
 	if (volume_at_target(w, volume))
-		target_idle(w, volume);
+		target_idle(w, h, volume);
 	else
 		gate_drained(w, h, volume);
 }

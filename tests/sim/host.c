@@ -259,6 +259,8 @@ void host_start(struct world *w, struct host *h)
 		after(w, w->now + rng_below(&w->rng, 6 * w->mix.io_ns), EV_KILL, h->index, 0,
 		      h->life, 0);
 	host_event(w, h, &e);
+	if (w->mix.declares)
+		target_declare(w, h);
 }
 
 static void restart_later(struct world *w, struct host *h)
@@ -423,7 +425,7 @@ static void answer(struct world *w, struct host *h, const struct happening *e)
 	ev.fence.result = e->a >> 24;
 	ev.fence.epoch = e->b;
 	if (ev.fence.result == RF_FENCE_STALE && volume_at_target(w, ev.fence.volume))
-		ev.fence.rules = w->target[ev.fence.volume].epoch;
+		ev.fence.rules = target_of(w, h, ev.fence.volume)->epoch;
 	trace(w, "  fence n%u vol=%u verb %u epoch %llu result %u", h->id, ev.fence.volume,
 	      ev.fence.verb, (unsigned long long)e->b, ev.fence.result);
 	host_event(w, h, &ev);

@@ -23,7 +23,7 @@ static bool has_lease(struct world *w, const struct host *h, uint32_t volume, ui
 static bool may_write(struct world *w, const struct host *h, uint32_t volume, uint64_t below)
 {
 	const struct gate *g = &h->gate[volume];
-	const struct target *t = &w->target[volume];
+	const struct target *t = target_of(w, h, volume);
 
 	if (w->mix.fence[volume] == FENCE_NONE)
 		return has_lease(w, h, volume, below);

@@ -156,6 +156,8 @@ struct gate {                        /* of one host and volume */
 	struct fence_request stuck; /* a grant in a fencer that outlived its daemon */
 };
 
+#define SERVERS 2u /* NBD servers that can export the same volume */
+
 struct target_wait {
 	uint32_t host, life, verb;
 	uint64_t epoch, incarnation;
@@ -371,9 +373,12 @@ void gate_orphan(struct world *w, struct host *h, uint32_t volume);
 void target_serve(struct world *w, struct host *h, uint32_t volume,
 		  const struct fence_request *r);
 void target_arrive(struct world *w, const struct happening *e);
-void target_landed(struct world *w, uint32_t volume);
+/* Return the NBD server through which this host writes the volume. */
+struct target *target_of(const struct world *w, const struct host *h, uint32_t volume);
+void target_declare(struct world *w, struct host *h);
+void target_landed(struct world *w, struct host *h, uint32_t volume);
 void target_formatted(struct world *w);
-void target_idle(struct world *w, uint32_t volume);
+void target_idle(struct world *w, struct host *h, uint32_t volume);
 bool volume_at_target(const struct world *w, uint32_t volume);
 
 /* ---- host.c ---- */

@@ -12,6 +12,32 @@ bool volume_at_target(const struct world *w, uint32_t volume)
 	return w->mix.fence[volume] == FENCE_TARGET;
 }
 
+static uint32_t server_of(const struct world *w, const struct host *h)
+{
+	return w->mix.other_server >> h->index & 1;
+}
+
+struct target *target_of(const struct world *w, const struct host *h, uint32_t volume)
+{
+	return &w->target[volume * SERVERS + server_of(w, h)];
+}
+
+/* Report each fence to the core, as the daemon does when its fencer has started. */
+void target_declare(struct world *w, struct host *h)
+{
+	for (uint32_t v = 0; v < w->super.volumes && h->alive; v++) {
+		struct rf_event e = {.kind = RF_EV_CAN};
+
+		if (!volume_at_target(w, v))
+			continue;
+		e.can.volume = v;
+		e.can.can = RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN;
+		e.can.fence =
+			(struct rf_fence){RF_FENCED_TARGET, {.server = 1 + server_of(w, h)}};
+		host_event(w, h, &e);
+	}
+}
+
 /* ---- judging ---- */
 
 static enum rf_claim_verdict judge_disk(struct world *w, uint32_t disk, uint32_t volume,
@@ -59,8 +85,8 @@ static uint32_t judge(struct world *w, uint32_t volume, uint32_t node,
 
 static void complete(struct world *w, uint32_t volume, const struct target_wait *t)
 {
-	struct target *target = &w->target[volume];
 	struct host *h = &w->host[t->host];
+	struct target *target = target_of(w, h, volume);
 	struct fence_request r = {.verb = t->verb,
 				  .life = t->life,
 				  .area = w->area,
@@ -82,9 +108,8 @@ static void complete(struct world *w, uint32_t volume, const struct target_wait 
 	fence_answer(w, h, t->life, volume, t->verb, t->epoch, result);
 }
 
-static void settle(struct world *w, uint32_t volume)
+static void settle(struct world *w, struct target *t, uint32_t volume)
 {
-	struct target *t = &w->target[volume];
 	uint32_t n = t->waits;
 
 	if (t->in_flight)
@@ -97,7 +122,7 @@ static void settle(struct world *w, uint32_t volume)
 void target_serve(struct world *w, struct host *h, uint32_t volume,
 		  const struct fence_request *r)
 {
-	struct target *t = &w->target[volume];
+	struct target *t = target_of(w, h, volume);
 	const struct target_wait wait = {.host = h->index,
 					 .life = r->life,
 					 .verb = r->verb,
@@ -122,7 +147,7 @@ void target_serve(struct world *w, struct host *h, uint32_t volume,
 		return;
 	}
 	t->wait[t->waits++] = wait;
-	settle(w, volume);
+	settle(w, t, volume);
 }
 
 /* ---- writes ---- */
@@ -130,8 +155,8 @@ void target_serve(struct world *w, struct host *h, uint32_t volume,
 void target_arrive(struct world *w, const struct happening *e)
 {
 	uint32_t volume = e->a & 0xffff;
-	struct target *t = &w->target[volume];
 	struct host *h = &w->host[e->host];
+	struct target *t = target_of(w, h, volume);
 
 	if ((e->a >> 17 & 7) != (w->area & 7) || t->epoch != e->b || t->waits ||
 	    h->gate[volume].connection != e->c) {
@@ -146,7 +171,7 @@ void target_arrive(struct world *w, const struct happening *e)
 /* It is started anew, for the new area. What it had let in lands. */
 void target_formatted(struct world *w)
 {
-	for (uint32_t v = 0; v < w->super.volumes; v++) {
+	for (uint32_t v = 0; v < SERVERS * w->super.volumes; v++) {
 		struct target *t = &w->target[v];
 
 		*t = (struct target){.in_flight = t->in_flight};
@@ -154,17 +179,20 @@ void target_formatted(struct world *w)
 }
 
 /* Whatever waits for an empty target. */
-void target_idle(struct world *w, uint32_t volume)
+void target_idle(struct world *w, struct host *h, uint32_t volume)
 {
-	if (w->target[volume].in_flight)
+	struct target *t = target_of(w, h, volume);
+
+	if (t->in_flight)
 		return;
-	settle(w, volume);
+	settle(w, t, volume);
 	for (uint32_t i = 0; i < w->hosts; i++)
-		gate_drained(w, &w->host[i], volume);
+		if (target_of(w, &w->host[i], volume) == t)
+			gate_drained(w, &w->host[i], volume);
 }
 
-void target_landed(struct world *w, uint32_t volume)
+void target_landed(struct world *w, struct host *h, uint32_t volume)
 {
-	w->target[volume].in_flight--;
-	target_idle(w, volume);
+	target_of(w, h, volume)->in_flight--;
+	target_idle(w, h, volume);
 }

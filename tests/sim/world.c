@@ -141,6 +141,7 @@ static void super(struct world *w)
 	s->place = RF_PLACE_WHOLE;
 	s->quorum = (uint8_t)a->quorum;
 	s->timing = a->timing;
+	s->compat = a->declares ? RF_COMPAT_STRICT : 0;
 	for (uint32_t n = 0; n < a->nodes; n++)
 		rf_bit_set(s->voters, n, true);
 	s->area_strides = rf_geo_strides(s);
@@ -175,7 +176,7 @@ static void make_hosts(struct world *w)
 	cfg.super.id.nodes += w->mix.moves ? MOVES_MORE_NODES : 0;
 	free_hosts(w);
 	w->host = calloc(hosts, sizeof(*w->host));
-	w->target = calloc(w->super.volumes, sizeof(*w->target));
+	w->target = calloc((size_t)SERVERS * w->super.volumes, sizeof(*w->target));
 	w->scratch = calloc(1, rf_core_io_max(&cfg));
 	if (!w->host || !w->target || !w->scratch)
 		abort();

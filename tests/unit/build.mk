@@ -13,3 +13,6 @@ $(eval $(call rf_test,restraint,tests/unit/test_restraint.c daemon/health/restra
 $(eval $(call rf_test,troubles,tests/unit/test_troubles.c tests/unit/core_joined.c daemon/troubles.c daemon/node/account.c daemon/node/unsafe.c daemon/node/waiting.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
 $(eval $(call rf_test,votes,tests/unit/test_votes.c,librf-format,))
 $(eval $(call rf_test,counters,tests/unit/test_counters.c daemon/metrics/counters.c $(RF_UNIT_SUPPORT),librf-format,))
+
+$(eval $(call rf_test,exclusion,tests/unit/test_exclusion.c daemon/area/device_list.c daemon/area/device_id.c \
+	daemon/area/device_name.c daemon/common/sysfs.c,librf-format,))

@@ -71,9 +71,10 @@ static void a_ballot_that_no_disk_shows_is_kept(void **state)
 
 	resign(w);
 	life = life_of(w);
-	life->volume[0].ballot = (struct rf_ballot){.seq = w->core->volume[0].mine.seq + 1,
-						    .instance = 7,
-						    .mbal = 1ull << RF_BALLOT_NODE_BITS | 1};
+	life->volume[0].ballot =
+		(struct rf_life_ballot){.seq = w->core->volume[0].mine.seq + 1,
+					.instance = 7,
+					.mbal = 1ull << RF_BALLOT_NODE_BITS | 1};
 	start_again(w);
 	until_role(w, RF_ROLE_ACTIVE);
 	assert_int_equal(w->core->volume[0].my_epoch, 7);

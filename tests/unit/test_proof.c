@@ -59,10 +59,7 @@ static struct proof_facts followed(uint32_t fenced, uint32_t by)
 
 static void time_binds_only_a_gate(void **state)
 {
-	static const enum proof of[RF_FENCED_LAST + 1] = {
-		[RF_FENCED_GATE] = PROOF_DEADLINE,
-		[RF_FENCED_RESERVATION_GATE] = PROOF_DEADLINE,
-		[RF_FENCED_TARGET_GATE] = PROOF_DEADLINE};
+	static const enum proof of[RF_FENCED_LAST + 1] = {[RF_FENCED_GATE] = PROOF_DEADLINE};
 
 	(void)state;
 	for (uint32_t i = 0; i <= RF_FENCED_LAST; i++) {
@@ -117,6 +114,25 @@ static void an_abort_binds_who_writes_the_same_way(void **state)
 	}
 }
 
+/* Rule SAME_POINT. */
+static void an_abort_at_another_server_is_no_proof(void **state)
+{
+	struct proof_facts f = followed(RF_FENCED_TARGET, RF_FENCED_TARGET);
+
+	(void)state;
+	f.id.server = f.owner_id.server = 7;
+	assert_int_equal(proof_of(&f), PROOF_ABORTED);
+	f.owner_id.server = 8;
+	assert_int_equal(proof_of(&f), PROOF_NONE);
+}
+
+static void only_a_reservation_outlives_a_clean_close(void **state)
+{
+	(void)state;
+	for (uint32_t kind = 0; kind <= RF_FENCED_LAST; kind++)
+		assert_int_equal(proof_needs_takeover(kind), kind == RF_FENCED_RESERVATION);
+}
+
 /* Without its own claims nobody can say that the other epoch was a later one. */
 static void later_than_what(void **state)
 {
@@ -167,6 +183,8 @@ int main(void)
 		cmocka_unit_test(time_binds_only_a_gate),
 		cmocka_unit_test(nothing_was_open),
 		cmocka_unit_test(an_abort_binds_who_writes_the_same_way),
+		cmocka_unit_test(an_abort_at_another_server_is_no_proof),
+		cmocka_unit_test(only_a_reservation_outlives_a_clean_close),
 		cmocka_unit_test(later_than_what),
 		cmocka_unit_test(its_next_life),
 		cmocka_unit_test(its_watchdog),

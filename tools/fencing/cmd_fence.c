@@ -323,6 +323,7 @@ static int confirm_one(struct scene *s, const char **words)
 		return 0;
 	*words = "confirmed by hand, not verified; should it wake up, an order to stop waits "
 		 "for it";
+	s->is_confirmed_off = true;
 	return scene_order(s, RF_ORDER_STOP, s->slot.incarnation);
 }
 

@@ -6,49 +6,66 @@
 
 #include "daemon/format/fenced.h"
 
-/* RF_FENCED_*: what the writes of that host pass. */
-static uint32_t fenced(const struct rf_slot *s, uint32_t volume)
+static struct rf_fence get_fence(const struct rf_slot *s, uint32_t volume,
+				 const struct rf_fence_identity *id)
 {
-	return rf_fenced_get(&s->fenced, volume);
+	return (struct rf_fence){.kind = rf_fenced_get(&s->fenced, volume), .id = *id};
 }
 
-/* On the same boot it has revoked and drained (rule EARLIER_GATES), which means something where
- * a fence drains. After another boot of that host no process of then is left. */
-static bool next_life_shut(const struct proof_facts *f)
+/* The caller has waited for the lease, so that evidence is always there. */
+static bool proves(const struct proof_facts *f, struct rf_fence_evidence evidence)
 {
-	if (f->now.incarnation == f->was.incarnation || rf_bit_get(f->now.gate_open, f->volume))
-		return false;
-	if (rf_fenced_by_server(fenced(&f->was, f->volume)) &&
-	    rf_fenced_by_server(fenced(&f->now, f->volume)))
-		return true;
-	return memcmp(f->now.boot_id, f->was.boot_id, sizeof(f->now.boot_id)) != 0 &&
-	       !strcmp(f->now.host, f->was.host);
+	const struct rf_fence old = get_fence(&f->was, f->volume, &f->id);
+
+	evidence.is_expired = true;
+	return rf_fence_judge(&old, &evidence) == RF_EXCLUSION_PROVEN;
 }
 
-/* Rule SAME_METHOD: an abort at the storage stops only who writes the same way. Of a leader
- * that does not say where it aborts, those are who has a fence there, too. */
-static bool shut_out(const struct proof_facts *f)
+static bool was_aborted(const struct proof_facts *f)
 {
-	uint32_t by = RF_FENCED_UNKNOWN;
+	struct rf_fence leader = {.kind = RF_FENCED_UNKNOWN, .id = f->owner_id};
 
 	if (!f->claims_known || !f->shut.epoch)
 		return false;
 	if (f->owner_known)
-		by = fenced(&f->owner, f->volume);
-	return rf_fenced_aborted(by, fenced(&f->was, f->volume));
+		leader = get_fence(&f->owner, f->volume, &f->owner_id);
+	return proves(f, (struct rf_fence_evidence){.aborted_by = &leader});
+}
+
+/* A later incarnation closes the gate in its slot only after it has revoked the epoch or the
+ * host has rebooted (rules EARLIER_GATES and EARLIER_OPEN). */
+static bool was_closed_by_next_incarnation(const struct proof_facts *f)
+{
+	const struct rf_fence next = get_fence(&f->now, f->volume, &f->id);
+	bool has_rebooted = memcmp(f->now.boot_id, f->was.boot_id, sizeof(f->now.boot_id)) &&
+			    !strcmp(f->now.host, f->was.host);
+
+	if (f->now.incarnation == f->was.incarnation || rf_bit_get(f->now.gate_open, f->volume))
+		return false;
+	return proves(f, (struct rf_fence_evidence){.revoked_by = next.kind ? &next : NULL,
+						    .is_host_down = has_rebooted});
 }
 
 enum proof proof_of(const struct proof_facts *f)
 {
 	if (!rf_bit_get(f->was.gate_open, f->volume) || (f->claims_known && !f->claimed))
 		return PROOF_NOT_OPEN;
-	if (rf_fenced_by_gate(fenced(&f->was, f->volume)))
+	if (proves(f, (struct rf_fence_evidence){0}))
 		return PROOF_DEADLINE;
-	if (f->reset)
+	if (proves(f, (struct rf_fence_evidence){.is_host_down = f->reset}))
 		return PROOF_RESET;
-	if (shut_out(f))
+	if (was_aborted(f))
 		return PROOF_ABORTED;
-	return next_life_shut(f) ? PROOF_NEXT_LIFE : PROOF_NONE;
+	return was_closed_by_next_incarnation(f) ? PROOF_NEXT_LIFE : PROOF_NONE;
+}
+
+bool proof_needs_takeover(uint32_t kind)
+{
+	const struct rf_fence fence = {.kind = kind};
+	const struct rf_fence_evidence closed = {.revoked_by = &fence};
+
+	return rf_fenced_at_storage(kind) &&
+	       rf_fence_judge(&fence, &closed) != RF_EXCLUSION_PROVEN;
 }
 
 const char *proof_word(enum proof p)

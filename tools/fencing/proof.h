@@ -33,15 +33,23 @@ struct proof_facts {
 	struct rf_history shut; /* a later one whose leader shut others out; epoch 0: none */
 	bool owner_known;       /* owner is the slot of that leader, in that incarnation */
 	struct rf_slot owner;
+	struct rf_fence_identity id,
+		owner_id; /* from the ballots of the node and of that leader */
 	bool reset;
 };
 
 /* Pure. */
 enum proof proof_of(const struct proof_facts *f);
+/* Return true if a node with this RF_FENCED_* kind can still write after it has closed the
+ * volume, until another node takes the volume over at the storage. */
+bool proof_needs_takeover(uint32_t kind);
 /* "aborted" and so on; "none". */
 const char *proof_word(enum proof p);
 
 /* Reads what is missing in f, from the claims and the history of f->volume. */
 void proof_read(const struct disk_set *set, uint32_t node, struct proof_facts *f);
+/* Return false only if the disks show that another node has led the volume after `node`, or
+ * that no node has led it yet. */
+bool proof_read_was_last_leader(const struct disk_set *set, uint32_t node, uint32_t volume);
 
 #endif

@@ -38,6 +38,7 @@ static void read_claims(struct reader *r, uint32_t node, struct proof_facts *f)
 
 	f->claims_known = newest(r, RF_KIND_BALLOT, f->volume, node, &b, sizeof(b));
 	f->claimed = f->claims_known ? b.instance : 0;
+	f->id = f->claims_known ? b.fence : (struct rf_fence_identity){0};
 }
 
 /* Has the leader of this epoch shut all others out at the storage? It says so, or it was active
@@ -58,6 +59,7 @@ static void read_later(struct reader *r, uint32_t node, struct proof_facts *f)
 	const struct rf_super *s = &r->set->super;
 	struct rf_epoch sector;
 	struct rf_history h;
+	struct rf_ballot b;
 	uint64_t e;
 
 	f->shut.epoch = 0;
@@ -65,10 +67,39 @@ static void read_later(struct reader *r, uint32_t node, struct proof_facts *f)
 		return;
 	for (e = sector.epoch; e > f->claimed && e + s->history > sector.epoch; e--)
 		if (entry(r, f->volume, e, &h) && h.owner != node &&
-		    shut_others(r, f->volume, &h)) {
+		    shut_others(r, f->volume, &h) &&
+		    newest(r, RF_KIND_BALLOT, f->volume, h.owner, &b, sizeof(b))) {
 			f->shut = h;
+			f->owner_id = b.fence;
 			return;
 		}
+}
+
+static bool was_last_leader(struct reader *r, uint32_t node, uint32_t volume)
+{
+	struct rf_epoch sector;
+	struct rf_history h;
+
+	if (!newest(r, RF_KIND_EPOCH, volume, 0, &sector, sizeof(sector)) ||
+	    sector.owner == node)
+		return true;
+	/* The history has an entry for each epoch that became active. */
+	for (uint64_t e = sector.epoch; e && e + r->set->super.history > sector.epoch; e--)
+		if (entry(r, volume, e, &h))
+			return h.owner == node;
+	return sector.epoch >= r->set->super.history;
+}
+
+bool proof_read_was_last_leader(const struct disk_set *set, uint32_t node, uint32_t volume)
+{
+	struct reader r = {.set = set};
+	bool was_last;
+
+	mailbox_doing(set->disk[0].path, "reading the history");
+	merge_init(&r.g, set);
+	was_last = was_last_leader(&r, node, volume);
+	merge_free(&r.g);
+	return was_last;
 }
 
 void proof_read(const struct disk_set *set, uint32_t node, struct proof_facts *f)

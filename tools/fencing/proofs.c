@@ -32,6 +32,19 @@ void proofs_judge(struct proofs *p, const struct disk_set *set, uint32_t node,
 	}
 }
 
+void proofs_judge_closed(struct proofs *p, const struct disk_set *set, uint32_t node,
+			 const struct rf_slot *slot)
+{
+	p->count = 0;
+	for (uint32_t v = 0; v < set->super.volumes; v++) {
+		uint32_t kind = rf_fenced_get(&slot->fenced, v);
+
+		if (proof_needs_takeover(kind) && proof_read_was_last_leader(set, node, v))
+			p->line[p->count++] = (struct proofs_line){.volume = v, .fenced = kind};
+	}
+	p->missing = p->count;
+}
+
 const char *proofs_method(const struct proofs *p)
 {
 	const char *method = "expired";
@@ -63,8 +76,8 @@ static const char *why(const struct proofs_line *l)
 	if (l->fenced == RF_FENCED_UNKNOWN)
 		return "its release does not say what refuses its writes, and no later leader "
 		       "has shut it out at the storage";
-	return "what refuses its writes obeys no lease, and no later leader has shut it out at "
-	       "the storage: let another node lead the volume";
+	return "the lease does not stop all its writes, and no later leader has shut it out at "
+	       "the storage that it uses: let another node with the same fence lead the volume";
 }
 
 void proofs_complain(const struct proofs *p, const struct disk_set *set, uint32_t node)

@@ -20,6 +20,9 @@ struct proofs {
 /* was, now: as in struct proof_facts. */
 void proofs_judge(struct proofs *p, const struct disk_set *set, uint32_t node,
 		  const struct rf_slot *was, const struct rf_slot *now);
+/* The node has closed all its volumes. List those for which it still holds a reservation. */
+void proofs_judge_closed(struct proofs *p, const struct disk_set *set, uint32_t node,
+			 const struct rf_slot *slot);
 /* The method that was needed, as `ringfence fence` calls it: "aborted", "reset", "expired". */
 const char *proofs_method(const struct proofs *p);
 /* Says on stderr what is missing, by volume, and what to do. */

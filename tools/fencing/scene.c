@@ -36,7 +36,8 @@ int scene_order(struct scene *s, uint32_t order, uint64_t incarnation)
 		.incarnation = incarnation,
 		.unix_ns = rf_unix_ns(),
 		.order = order,
-		.maintenance = box.maintenance};
+		.maintenance = box.maintenance,
+		.confirmed_off = s->is_confirmed_off};
 	s->stands = mailbox_write(&s->set, s->node, &s->order);
 	if (s->stands >= mailbox_majority(&s->set))
 		return 0;
@@ -60,6 +61,28 @@ static bool obeyed_before(struct scene *s)
 	return false;
 }
 
+/* The slot alone is no proof for every fence. Keep waiting while a volume lacks one, and look
+ * again each heartbeat, because another node may still take that volume over. */
+static void judge(struct scene *s)
+{
+	enum node_stopped_method method = s->method;
+
+	if (method == VICTIM_WAITING) {
+		s->proofs.count = s->proofs.missing = 0;
+		return;
+	}
+	s->method = VICTIM_WAITING;
+	if (s->end_ns < s->judge_ns)
+		return;
+	if (method == VICTIM_EXPIRED)
+		proofs_judge(&s->proofs, &s->set, s->node, &s->node_stopped.was, &s->slot);
+	else
+		proofs_judge_closed(&s->proofs, &s->set, s->node, &s->slot);
+	s->judge_ns = s->end_ns + s->set.super.timing.heartbeat_ms * RF_MS_NS;
+	if (!s->proofs.missing)
+		s->method = method;
+}
+
 /* Order the incarnation that has the slot; if another one took it meanwhile, that one. */
 int scene_stop(struct scene *s)
 {
@@ -75,6 +98,7 @@ int scene_stop(struct scene *s)
 			s->method = VICTIM_LEFT;
 		else if (obeyed_before(s))
 			s->method = VICTIM_ANSWERED;
+		judge(s);
 		if (s->method != VICTIM_WAITING)
 			return 0;
 		rc = scene_order(s, RF_ORDER_STOP, life);
@@ -101,11 +125,12 @@ static int gave_up(const struct scene *s, bool readable)
 			    s->set.disk[0].path, s->node);
 	if (s->proofs.missing) {
 		proofs_complain(&s->proofs, &s->set, s->node);
-		return fail(RF_EXIT_CANNOT_TELL,
-			    "node %u is NOT verified to have stopped: its leases have run out, "
-			    "its application may not know. If nothing above helps, cut its "
-			    "power and `ringfence confirm-fenced %u`",
-			    s->node, s->node);
+		return fail(
+			RF_EXIT_CANNOT_TELL,
+			"node %u is NOT verified to have stopped: it no longer leads, but its "
+			"applications may still be writing. If nothing above helps, cut its "
+			"power and `ringfence confirm-fenced %u`",
+			s->node, s->node);
 	}
 	if (s->node_stopped.drains_not)
 		return fail(RF_EXIT_TIMED_OUT,
@@ -132,24 +157,6 @@ static int verified(struct scene *s)
 			    s->node);
 	}
 	return 0;
-}
-
-/* Time binds only who obeys the lease. Who does not may yet be shut out by others, so it is
- * looked at again with each heartbeat. Only a look in which nothing is missing ends the wait.
- */
-static void judge(struct scene *s)
-{
-	if (s->method != VICTIM_EXPIRED) {
-		s->proofs.count = s->proofs.missing = 0;
-		return;
-	}
-	s->method = VICTIM_WAITING;
-	if (s->end_ns < s->judge_ns)
-		return;
-	proofs_judge(&s->proofs, &s->set, s->node, &s->node_stopped.was, &s->slot);
-	s->judge_ns = s->end_ns + s->set.super.timing.heartbeat_ms * RF_MS_NS;
-	if (!s->proofs.missing)
-		s->method = VICTIM_EXPIRED;
 }
 
 int scene_wait_stopped(struct scene *s, uint64_t until_ns)

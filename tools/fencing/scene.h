@@ -18,6 +18,7 @@ struct scene {
 	uint64_t judge_ns;    /* and when they are looked at next */
 	unsigned stands;      /* on so many disks */
 	uint64_t begin_ns, end_ns;
+	bool is_confirmed_off; /* the order states that the node is powered off */
 	int rc;
 };
 

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A follower compares its fence with the leader's, so that a difference is reported before a
+ * failover depends on it (rule SAME_POINT).
+ */
+#ifndef RF_NODE_MISMATCH_H
+#define RF_NODE_MISMATCH_H
+
+#include <stdint.h>
+
+struct managed;
+
+/* Compare the declared kinds, NBD servers and device lists. */
+void rf_mismatch_compare(struct managed *m);
+/*
+ * Check that the leader's reservation is visible from this host. Two gateways to one LUN report
+ * the same device identity but keep separate reservations. `visible` is the epoch in the
+ * fencer's reply to RF_FENCE_STATUS.
+ */
+void rf_mismatch_check_view(struct managed *m, uint64_t visible);
+
+#endif
