@@ -263,12 +263,15 @@ static void dispatch(struct rf_core *c, const struct op *op, const uint8_t *read
 		heard[op->purpose](c, v, op, read);
 }
 
-/* Was refused before anything left the host: such a write never lands. */
+/*
+ * Return true if the write was refused before it left the host, so that it never lands. ENODEV
+ * proves nothing: a SCSI command that was sent and requeued gets it when its device is being
+ * deleted (drivers/scsi/scsi_lib.c, scsi_queue_rq).
+ */
 static bool never_left(int status)
 {
-	return status == -EBUSY || status == -EAGAIN || status == -ENODEV || status == -EBADF ||
-	       status == -EROFS || status == -EPERM || status == -EINVAL ||
-	       status == -ECANCELED;
+	return status == -EBUSY || status == -EAGAIN || status == -EBADF || status == -EROFS ||
+	       status == -EPERM || status == -EINVAL || status == -ECANCELED;
 }
 
 static void set_free(struct rf_core *c, struct op *op)

@@ -302,6 +302,7 @@ static void failed_writes_are_survived(void **state)
 
 	for (size_t i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
 		uint64_t until = w->now_ns + 300000000;
+		bool may_land = failures[i] == EIO || failures[i] == ENODEV;
 
 		forget(w);
 		w->write_status = -failures[i];
@@ -310,7 +311,8 @@ static void failed_writes_are_survived(void **state)
 		assert_int_equal(w->write_status, 0);
 		assert_int_equal(role(w), RF_ROLE_ACTIVE);
 		/* three beats: one lost, and with an error the record rests for the grace */
-		assert_true(w->writes >= (failures[i] == EIO ? 2 : 3));
+		assert_true(w->writes >= (may_land ? 2 : 3));
+		assert_true(!may_land || w->writes < 3);
 	}
 }
 
