@@ -1,23 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The host's page cache of a volume's devices must not outlive an epoch. The fencer flushes it
- * once in each of three roles, and the role does not proceed until the flush has completed:
+ * once in each of three stages, and the leadership does not proceed until that has completed:
  *
- *   EXCLUDING  before the eviction, which lets this host write (rule CACHE_EVICT)
- *   OPENING    before the first grant, when no older leader can write (rule CACHE_OPEN)
+ *   EXCLUDING  before an eviction or a grant lets this host write (rule CACHE_EVICT)
+ *   LOADING    after the first grant, when no older leader can write (rule CACHE_OPEN)
  *   CLOSING    after all work has ended, before the slot is closed (rule CACHE_CLOSE)
  *
- * The first two flushes run while the node waits for a write to the quorum disks.
+ * The first two flushes run while the node waits for the quorum disks anyway.
  */
 #include "state.h"
 
+static enum rf_role get_stage(const struct volume *v)
+{
+	return v->role == RF_ROLE_OPENING ? RF_ROLE_EXCLUDING : v->role;
+}
+
 static bool needs_flush(const struct volume *v)
 {
-	switch (v->role) {
+	switch (get_stage(v)) {
 	case RF_ROLE_EXCLUDING:
 		return RF_RULE(CACHE_EVICT, v->can & RF_FENCE_CAN_EVICT);
-	case RF_ROLE_OPENING:
-		return RF_RULE(CACHE_OPEN, !v->lease.opened);
+	case RF_ROLE_LOADING:
+		return RF_RULE(CACHE_OPEN, true);
 	case RF_ROLE_CLOSING:
 		return RF_RULE(CACHE_CLOSE, v->closing.worked);
 	default:
@@ -27,7 +32,7 @@ static bool needs_flush(const struct volume *v)
 
 static bool is_current(const struct volume *v)
 {
-	return v->flush.epoch == v->my_epoch && v->flush.role == v->role;
+	return v->flush.epoch == v->my_epoch && v->flush.stage == get_stage(v);
 }
 
 bool rf_cache_is_flushed(const struct volume *v)
@@ -44,15 +49,19 @@ void rf_cache_advance(struct rf_core *c, struct volume *v)
 		return;
 	if (v->role == RF_ROLE_CLOSING && (!v->closing.quiet || v->closing.hooks))
 		return;
-	v->flush = (struct flush){.epoch = v->my_epoch, .role = v->role, .is_pending = true};
+	v->flush =
+		(struct flush){.epoch = v->my_epoch, .stage = get_stage(v), .is_pending = true};
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;
 	e->fence.epoch = v->my_epoch;
-	e->fence.flags = v->role == RF_ROLE_OPENING ? RF_FENCE_FLUSH_INVALIDATE : 0;
+	e->fence.flags = v->role == RF_ROLE_LOADING ? RF_FENCE_FLUSH_INVALIDATE : 0;
 }
 
-/* BUSY means that the flush is complete but a mounted file system keeps a cache of its own. The
- * daemon reports that as a fault. In an area of an earlier release the node leads anyway. */
+/*
+ * BUSY means that the flush is complete but a mounted file system keeps a cache of its own. The
+ * daemon reports that as a fault, and in an area of an earlier release the node leads anyway.
+ * A failed flush is repeated, unless the node already renews a lease that it cannot use.
+ */
 void rf_cache_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 {
 	if (!v->flush.is_pending)
@@ -64,7 +73,8 @@ void rf_cache_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 	v->flush.retry_ns = c->now + c->hb_ns;
 	if (v->role == RF_ROLE_CLOSING) {
 		rf_leadership_report_drain(c, v, v->flush.is_done);
-	} else if (result == RF_FENCE_BUSY && c->super.compat & RF_COMPAT_STRICT) {
+	} else if ((result == RF_FENCE_BUSY && c->super.compat & RF_COMPAT_STRICT) ||
+		   (!v->flush.is_done && v->role == RF_ROLE_LOADING)) {
 		rf_say_own(c, v, RF_SAY_GATE_FAILED, RF_FENCE_FLUSH, result);
 		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 	}

@@ -51,11 +51,19 @@ void rf_role_set(struct volume *v, enum rf_role role)
 
 /* ---- up ---- */
 
+static void begin_work(struct rf_core *c, struct volume *v)
+{
+	if (v->role != RF_ROLE_LOADING || !v->lease.is_loaded || !rf_cache_is_flushed(v))
+		return;
+	rf_role_set(v, RF_ROLE_RECONCILING);
+	rf_emit_hook(c, v, RF_HOOK_RECONCILE);
+}
+
 void rf_leadership_loaded(struct rf_core *c, struct volume *v)
 {
 	rf_assert(v->role == RF_ROLE_LOADING);
-	rf_role_set(v, RF_ROLE_RECONCILING);
-	rf_emit_hook(c, v, RF_HOOK_RECONCILE);
+	v->lease.is_loaded = true;
+	begin_work(c, v);
 }
 
 static void become_active(struct rf_core *c, struct volume *v)
@@ -232,12 +240,15 @@ void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_dra
 	k->undrained_said = true;
 }
 
-/* A device that is stuck must not keep the work under it alive. */
+/* The work is cancelled after the drain, but a stuck device must not keep it alive. Without an
+ * enforcing fence there is nothing to drain, and only the cancellation stops its writes. */
 static void cancel(struct rf_core *c, struct volume *v)
 {
 	struct closing *k = &v->closing;
 
-	if (k->cancelled || !k->worked || !(k->drained || c->now - k->since_ns >= c->grace_ns))
+	if (k->cancelled || !k->worked)
+		return;
+	if (!k->drained && !rf_lease_is_unenforced(v) && c->now - k->since_ns < c->grace_ns)
 		return;
 	k->cancelled = true;
 	*rf_emit(c, RF_DO_CANCEL) =
@@ -314,6 +325,7 @@ void rf_leadership_advance(struct rf_core *c, struct volume *v)
 	struct closing *k = &v->closing;
 
 	rf_push(c, &v->history_push);
+	begin_work(c, v);
 	if (v->role != RF_ROLE_CLOSING)
 		return;
 	if (!k->drained && !k->revoking && c->now >= k->retry_ns)

@@ -57,7 +57,7 @@ static void grant(struct rf_core *c, struct volume *v)
 	struct lease *l = &v->lease;
 
 	if (l->granting || (l->sent_ns >= l->deadline_ns && !l->again) ||
-	    l->deadline_ns <= c->now || !rf_cache_is_flushed(v))
+	    l->deadline_ns <= c->now || (!l->opened && !rf_cache_is_flushed(v)))
 		return;
 	/* a fence without deadlines is told once (who aborts needs no lease), and once more
 	 * when it was away: what it was told it has forgotten */

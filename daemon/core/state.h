@@ -109,7 +109,8 @@ struct lease {
 	uint64_t sent_ns;                  /* deadline last granted to the fence */
 	uint64_t fenced_ns;                /* how long what it took lasts; 0 = for ever */
 	bool granting, opened, held_said;
-	bool again; /* also a fence without deadlines must be told */
+	bool is_loaded; /* the committed state; the work may still wait for a flush */
+	bool again;     /* also a fence without deadlines must be told */
 	int64_t margin_min_ns;
 	uint32_t fenced; /* resumed: what the slot said of the fence that was opened, */
 	uint16_t held_s; /* which need not be that of this process */
@@ -129,7 +130,7 @@ struct closing {
 /* The last flush of the page cache that was requested (cache.c). */
 struct flush {
 	uint64_t epoch, retry_ns;
-	enum rf_role role;
+	enum rf_role stage;
 	bool is_pending, is_done;
 };
 

@@ -263,7 +263,8 @@ bool rf_flusher_take(const struct rf_fence_request *request)
 		note_lease(&flusher.orders, request);
 	} else { /* The daemon has given up on a request that is still waiting here. */
 		flusher.orders.request = *request;
-		flusher.orders.next_pass_ns = 0;
+		if (!(request->flags & RF_FENCE_FLUSH_INVALIDATE))
+			flusher.orders.next_pass_ns = 0;
 	}
 	pthread_mutex_unlock(&flusher.lock);
 	eventfd_write(flusher.wake, 1);

@@ -62,7 +62,7 @@ enum rf_fence_verb {
 	RF_FENCE_FLUSH = 9,
 };
 
-/* Also drop the pages that are mapped or in use. */
+/* An epoch begins: also drop the pages that are mapped or in use, and keep the deadline. */
 #define RF_FENCE_FLUSH_INVALIDATE 0x1u
 
 enum rf_fence_result {
