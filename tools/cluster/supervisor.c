@@ -86,7 +86,7 @@ static int start_command(struct supervisor *s, char **argv)
 	return rc;
 }
 
-/* Without an enforcing fence, a busy host must not delay the kill. This may be refused. */
+/* Where safety depends on the kill, a busy host must not delay it. This may be refused. */
 static void raise_priority(struct ringfence *lease)
 {
 	const struct sched_param lowest = {.sched_priority = 1};
@@ -130,7 +130,8 @@ static uint64_t kill_if_due(struct supervisor *s)
 		if (!s->is_killed && now_ns < s->kill_ns)
 			report(s, false,
 			       "The command was killed before --kill-after had passed, because "
-			       "the lease has expired and no fence refuses its writes.");
+			       "the lease has expired and the fence may not refuse its "
+			       "writes.");
 		s->is_killed = true;
 		return now_ns + KILL_AGAIN_NS;
 	}

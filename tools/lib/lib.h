@@ -16,10 +16,12 @@ struct ringfence {
 	int timer, epoll;
 	bool held, lost;
 	bool is_enforced; /* a fence refuses late writes; false until the daemon has answered */
+	bool is_drained;  /* the fence also separates the epochs of this host */
 	bool is_final;    /* the deadline cannot move any more */
 	struct rf_ctl_event begin; /* of the leadership that was acquired last */
 	uint64_t epoch, incarnation;
 	uint64_t deadline_ns, grace_ns; /* of the lease, as last reported; kept after a loss */
+	uint64_t longest_lease_ns;      /* the longest remaining lease that was reported */
 	uint64_t ask_ns;                /* when to ask the daemon again */
 	int socket_error;   /* -errno of the last exchange with the daemon that failed */
 	uint32_t exit_code; /* RF_EXIT_* of the daemon's last answer */

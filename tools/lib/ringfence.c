@@ -171,10 +171,15 @@ static int refresh_lease(struct ringfence *r)
 		return RF_ROLE_FOLLOWER;
 	if (v.role == RF_ROLE_ACTIVE || (v.role == RF_ROLE_CLOSING && v.lease_left_ms > 0))
 		r->deadline_ns = now + (uint64_t)(v.lease_left_ms * MS_NS);
-	if (v.role == RF_ROLE_ACTIVE)
-		r->grace_ns = v.grace_ms * MS_NS;
-	if (v.role == RF_ROLE_ACTIVE && driver)
+	if (v.role != RF_ROLE_ACTIVE)
+		return v.role;
+	r->grace_ns = v.grace_ms * MS_NS;
+	if (r->deadline_ns > now + r->longest_lease_ns)
+		r->longest_lease_ns = r->deadline_ns - now;
+	if (driver) {
 		r->is_enforced = driver->can & RF_FENCE_AT_ANY;
+		r->is_drained = (driver->can | v.can) & RF_FENCE_CAN_DRAIN;
+	}
 	return v.role;
 }
 
@@ -218,15 +223,23 @@ int ringfence_check(struct ringfence *r)
 	return rf_ctl_now_ns() < r->ask_ns ? 1 : rfl_check_now(r);
 }
 
-/* After a voluntary end the daemon renews the lease until all work has stopped. */
+/*
+ * Without an enforcing fence, the daemon renews the lease after a voluntary end until all work
+ * has stopped. A reservation refuses the work once another host leads, but not if this host
+ * leads again. The daemon prevents that while it waits for the work, and a new incarnation
+ * waits for a lease before it joins.
+ */
 static void follow_stopping_lease(struct ringfence *r)
 {
+	uint64_t asked_ns = rf_ctl_now_ns();
 	char reason[sizeof(r->error)];
 	int role;
 
 	memcpy(reason, r->error, sizeof(reason));
 	role = refresh_lease(r);
 	memcpy(r->error, reason, sizeof(reason));
+	if (r->is_enforced && role == RF_ROLE_CLOSING)
+		r->deadline_ns = asked_ns + r->longest_lease_ns;
 	r->is_final =
 		(role >= 0 && role != RF_ROLE_CLOSING) || rf_ctl_now_ns() >= r->deadline_ns;
 	plan_question(r);
@@ -234,11 +247,13 @@ static void follow_stopping_lease(struct ringfence *r)
 
 uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
 {
+	uint64_t now = rf_ctl_now_ns();
+
 	if (!r->held)
 		return 0;
-	if (r->is_enforced)
+	if (r->is_drained)
 		return UINT64_MAX;
-	if (r->lost && !r->is_final && rf_ctl_now_ns() >= r->ask_ns)
+	if (r->lost && !r->is_final && (now >= r->ask_ns || now >= r->deadline_ns))
 		follow_stopping_lease(r);
 	return r->deadline_ns + r->grace_ns / STOP_SHARE;
 }
@@ -278,10 +293,10 @@ static int join(struct ringfence *r)
 static void begin(struct ringfence *r, const struct rf_ctl_event *e)
 {
 	r->held = true;
-	r->lost = r->is_final = r->is_enforced = false;
+	r->lost = r->is_final = r->is_enforced = r->is_drained = false;
 	r->begin = *e;
 	r->deadline_ns = e->deadline_ns;
-	r->grace_ns = 0;
+	r->grace_ns = r->longest_lease_ns = 0;
 	r->epoch = e->epoch;
 	r->incarnation = e->incarnation;
 	*r->error = 0;
