@@ -32,6 +32,17 @@ static uint64_t left(struct script *s)
 
 /* ---- the world ---- */
 
+/* With the fences expiry and reservation, a program uses the LUN directly. */
+static void choose_direct_program(struct script *s, const char *fence, struct fault_mix *a)
+{
+	if (!fence || (strcmp(fence, "expiry") && strcmp(fence, "reservation")))
+		return;
+	a->direct = strcmp(fence, "expiry") ? DIRECT_RESERVATION : DIRECT_EXPIRY;
+	a->stop_ns = option_time(s, "stop", 0);
+	a->unsupervised = option_number(s, "unsupervised", 0);
+	memset(a->fence, FENCE_NONE, sizeof(a->fence));
+}
+
 /* cluster nodes= disks= volumes= quorum= fence= writes= seed= no-vote=NODE bystander=NODE,
  * and timings */
 static void cluster(struct script *s)
@@ -58,6 +69,7 @@ static void cluster(struct script *s)
 	t->epsilon_ppm = (uint32_t)option_number(s, "epsilon", t->epsilon_ppm);
 	for (uint32_t v = 0; v < a.volumes; v++)
 		a.fence[v] = fence && !strcmp(fence, "target") ? FENCE_TARGET : FENCE_GATE;
+	choose_direct_program(s, fence, &a);
 	if (!writes || strcmp(writes, "on"))
 		a.write_every_ns = 1ull << 60;
 	a.restarts = option_number(s, "restarts", 0);

@@ -11,6 +11,7 @@ RF_SIM_SOURCES := \
 	daemon/common/secret.c \
 	daemon/io/seal.c \
 	tests/sim/fault_mix.c \
+	tests/sim/direct.c \
 	tests/sim/disk.c \
 	tests/sim/faults.c \
 	tests/sim/gate.c \
@@ -58,6 +59,7 @@ check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..500 --jobs 2 --profile restarts
 	@$(B)/bin/rf-sim --seeds 1..800 --jobs 2 --profile moves
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile rollback
+	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile direct
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile replace --outcomes
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile servers

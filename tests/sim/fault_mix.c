@@ -564,6 +564,27 @@ static void profile_servers(struct fault_mix *a, struct rng *r)
 	a->fence_fail_ppm = rng_below(r, 2) ? 950000 : (uint32_t)rng_below(r, 300000);
 }
 
+/* Programs use the LUN directly. Only the faults are drawn under which ringfence-run(8)
+ * promises safety. An unsupervised program needs a daemon that runs, and must stop quickly. */
+static void profile_direct(struct fault_mix *a, struct rng *r)
+{
+	memset(a->fence, FENCE_NONE, sizeof(a->fence));
+	a->direct = rng_below(r, 3) ? DIRECT_EXPIRY : DIRECT_RESERVATION;
+	a->unsupervised = a->direct == DIRECT_EXPIRY && !rng_below(r, 3);
+	a->stop_ns =
+		a->unsupervised ? a->timing.grace_ms * MS / 4 : 3 * MS * a->timing.lease_ms;
+	a->weight[F_VM_PAUSE] = a->weight[F_FORMAT] = a->weight[F_IMPOSTOR] = 0;
+	a->weight[F_HANDOVER] += 3;
+	a->theft = a->drift_beyond = false;
+	a->drift_ppm = a->timing.epsilon_ppm / 2;
+	if (!a->unsupervised)
+		return;
+	a->weight[F_KILL] = a->weight[F_KILL_STEP] = a->weight[F_PAUSE] = 0;
+	a->weight[F_PATH_LOST] += 3;
+	a->weight[F_PARTITION] += 3;
+	a->kill_join_ppm = a->kill_state_ppm = 0;
+}
+
 /* Where more was found, more is looked for. */
 static const struct {
 	const char *name;
@@ -580,7 +601,7 @@ static const struct {
 	{"tears", profile_tears, 3},         {"twinslow", profile_twinslow, 3},
 	{"theftjoin", profile_theftjoin, 3}, {"rollback", profile_rollback, 0},
 	{"repair", profile_repair, 0},       {"replace", profile_replace, 0},
-	{"servers", profile_servers, 0},
+	{"servers", profile_servers, 0},     {"direct", profile_direct, 0},
 };
 
 #define PROFILES (sizeof(profiles) / sizeof(profiles[0]))

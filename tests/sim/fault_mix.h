@@ -28,7 +28,8 @@
  *  costs leaders, never safety. When faults end, everything is readable again
  *  except what was torn.
  *  A volume without a fence (driver none) can be written by whoever is mounted:
- *  there the oracles judge leases, not writes.
+ *  there the oracles judge leases, not writes, except in the profile `direct`, whose
+ *  programs meet the conditions of ringfence-run(8).
  *  Forged and replayed datagrams may come at any time: they never matter.
  *  An operator who formats an area whose daemons live gives up what it held: a
  *  life of the old area may go on for the rest of its lease and not longer, and
@@ -94,6 +95,10 @@ enum fence {
 	FENCE_NONE,   /* advisory (driver none): nothing but obedience and expiry */
 };
 
+/* The fence of programs that use the LUN directly (direct.c). All volumes are FENCE_NONE then.
+ */
+enum direct_fence { DIRECT_OFF, DIRECT_EXPIRY, DIRECT_RESERVATION };
+
 struct fault_mix {
 	const char *profile;
 	uint32_t nodes, disks, volumes, quorum;
@@ -133,7 +138,10 @@ struct fault_mix {
 	bool restarts;           /* a stand-in keeps the life of a daemon for the next one */
 	uint32_t restart_ppm;    /* chance that a daemon dies in any one step */
 	bool mute_fences;        /* a revoke that fails was never carried out */
-	bool scripted;           /* no faults of its own: a scenario drives it */
+	enum direct_fence direct;
+	uint64_t stop_ns;  /* such a program needs up to this long to stop after SIGTERM */
+	bool unsupervised; /* only the daemon signals it, as with a demote hook */
+	bool scripted;     /* no faults of its own: a scenario drives it */
 };
 
 /* Draw the mix of a seed. profile NULL: the whole swarm. 0, or -1: no such one. */

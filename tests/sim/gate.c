@@ -222,6 +222,8 @@ static void revoke(struct world *w, struct host *h, uint32_t volume,
 static void carry_out(struct world *w, struct host *h, uint32_t volume,
 		      const struct fence_request *r)
 {
+	if (direct_serve(w, h, volume, r))
+		return;
 	if (w->mix.fence[volume] == FENCE_NONE)
 		fence_answer(w, h, r->life, volume, r->verb, r->epoch,
 			     r->verb == RF_FENCE_EVICT ? RF_FENCE_UNSUPPORTED : RF_FENCE_OK);
@@ -307,6 +309,10 @@ int fence_submit(struct world *w, struct host *h, uint32_t verb, const struct rf
 		.deadline_ns = e->fence.deadline_ns,
 	};
 
+	if (verb == RF_FENCE_FLUSH && r.deadline_ns) {
+		direct_set_deadline(w, h, e->fence.volume, r.deadline_ns);
+		return 0;
+	}
 	if (w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.port_error_ppm))
 		return -EPIPE;
 	trace(w, "  ask fence n%u vol=%u verb %u epoch %llu", h->id, e->fence.volume, verb,

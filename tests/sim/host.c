@@ -258,6 +258,7 @@ void host_start(struct world *w, struct host *h)
 	if (w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.kill_join_ppm))
 		after(w, w->now + rng_below(&w->rng, 6 * w->mix.io_ns), EV_KILL, h->index, 0,
 		      h->life, 0);
+	direct_describe_fence(w, h);
 	host_event(w, h, &e);
 	if (w->mix.declares)
 		target_declare(w, h);

@@ -23,6 +23,8 @@ int hook_start(struct world *w, struct host *h, const struct rf_effect *e)
 
 	if (e->hook.hook == RF_HOOK_PROMOTE)
 		h->gate[e->hook.volume].opener = true;
+	if (e->hook.hook == RF_HOOK_PROMOTE && w->mix.direct)
+		direct_start(w, h, e);
 	oracle_hook(w, h, e);
 	after(w, w->now + hook_time(w), EV_HOOK, h->index, e->hook.volume | e->hook.hook << 16,
 	      e->hook.epoch, fails);
@@ -31,6 +33,8 @@ int hook_start(struct world *w, struct host *h, const struct rf_effect *e)
 
 int cancel_start(struct world *w, struct host *h, const struct rf_effect *e)
 {
+	if (direct_cancel(w, h, e))
+		return 0;
 	after(w, w->now + hook_time(w), EV_QUIET, h->index, e->cancel.volume, e->cancel.epoch,
 	      0);
 	return 0;

@@ -25,6 +25,9 @@ static bool may_write(struct world *w, const struct host *h, uint32_t volume, ui
 	const struct gate *g = &h->gate[volume];
 	const struct target *t = target_of(w, h, volume);
 
+	if (w->mix.direct == DIRECT_RESERVATION)
+		return false; /* the oracle of writes judges what the reservation lets through
+			       */
 	if (w->mix.fence[volume] == FENCE_NONE)
 		return has_lease(w, h, volume, below);
 	if (g->area != w->area)

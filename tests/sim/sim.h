@@ -45,6 +45,7 @@ enum event_kind {
 	EV_LAST,     /* the application's last write, just before the deadline */
 	EV_ARRIVE,   /* a write reaches the target */
 	EV_LAND,     /* a write reaches the medium */
+	EV_DIRECT,   /* a step of a program that uses the LUN directly, or of its writes */
 	EV_FAULT,    /* something goes wrong */
 	EV_RESUME,   /* a pause ends */
 	EV_START,    /* a daemon is started */
@@ -140,6 +141,23 @@ struct fence_request {
 
 #define FENCE_QUEUE 32u
 
+struct stamp { /* of a write; epoch 0 = none */
+	uint64_t epoch, incarnation;
+};
+
+/* A program that uses the LUN directly, and its host's cache and queue (direct.c). */
+struct direct {
+	struct stamp program, dirty;
+	bool is_running, has_pass;
+	uint64_t stop_at;           /* world time; NEVER before SIGTERM */
+	uint64_t deadline_ns;       /* host clock, as the program's supervisor knows it */
+	uint64_t pass_deadline_ns;  /* host clock, as the fencer knows it */
+	uint64_t cached_writes;     /* writes on the medium when the cache was filled */
+	uint32_t queued;            /* writes that have not reached the medium */
+	uint32_t cancelled_life;    /* the daemon that waits for the program; 0 = none */
+	struct fence_request flush; /* waits for the queue; verb 0 = none */
+};
+
 struct gate {                        /* of one host and volume */
 	uint32_t area;               /* that it was made for */
 	uint64_t epoch, incarnation; /* of the present instance, 0 = none */
@@ -154,6 +172,7 @@ struct gate {                        /* of one host and volume */
 	struct fence_request queue[FENCE_QUEUE];
 	uint32_t head, count;
 	struct fence_request stuck; /* a grant in a fencer that outlived its daemon */
+	struct direct direct;
 };
 
 #define SERVERS 2u /* NBD servers that can export the same volume */
@@ -165,6 +184,7 @@ struct target_wait {
 
 struct target { /* of one volume: enforcement at the storage */
 	uint64_t epoch, incarnation;
+	uint64_t writes; /* that have reached the medium; direct.c only */
 	uint32_t node, in_flight, waits;
 	struct target_wait wait[16];
 };
@@ -380,6 +400,16 @@ void target_landed(struct world *w, struct host *h, uint32_t volume);
 void target_formatted(struct world *w);
 void target_idle(struct world *w, struct host *h, uint32_t volume);
 bool volume_at_target(const struct world *w, uint32_t volume);
+
+/* ---- direct.c; the functions that return bool do nothing if they return false ---- */
+void direct_describe_fence(struct world *w, struct host *h);
+void direct_start(struct world *w, struct host *h, const struct rf_effect *promote);
+bool direct_cancel(struct world *w, struct host *h, const struct rf_effect *cancel);
+void direct_set_deadline(struct world *w, struct host *h, uint32_t volume,
+			 uint64_t deadline_ns);
+bool direct_serve(struct world *w, struct host *h, uint32_t volume,
+		  const struct fence_request *r);
+void direct_event(struct world *w, const struct happening *e);
 
 /* ---- host.c ---- */
 uint64_t host_clock(const struct world *w, const struct host *h);

@@ -263,6 +263,9 @@ static void dispatch(struct world *w, const struct happening *e)
 	case EV_LAND:
 		gate_land(w, e);
 		break;
+	case EV_DIRECT:
+		direct_event(w, e);
+		break;
 	case EV_FAULT:
 		fault_event(w);
 		break;
