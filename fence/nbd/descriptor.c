@@ -12,9 +12,10 @@
 #include "memory.h"
 #include "plugin.h"
 
-static bool read_descriptor(struct rf_area *a, uint32_t number, struct rf_disk_volume *out)
+static bool read_descriptor(struct rf_area *a, uint32_t number, struct rf_volume_desc *out)
 {
-	struct rf_disk_volume *buf = rf_area_buffer(a->id.stride_bytes);
+	void *buf = rf_area_buffer(a->id.stride_bytes);
+	struct rf_volume_desc desc;
 	bool found = false;
 
 	for (unsigned i = 0; buf && i < a->disks && !found; i++) {
@@ -23,36 +24,33 @@ static bool read_descriptor(struct rf_area *a, uint32_t number, struct rf_disk_v
 		if (d->fd < 0 ||
 		    rf_area_read(d, buf, a->id.stride_bytes, rf_area_volume(a, number)))
 			continue;
-		found = rf_record_check(buf, &a->id, RF_KIND_VOLUME, number, 0) ==
-				RF_RECORD_OK &&
-			memchr(buf->name, 0, sizeof(buf->name)) &&
-			memchr(buf->device_id, 0, sizeof(buf->device_id));
+		found = rf_volume_decode(buf, &a->id, number, &desc) == RF_RECORD_OK;
 		if (found)
-			*out = *buf;
+			*out = desc;
 	}
 	free(buf);
 	return found;
 }
 
 /* `ringfence change --volume-remove` appends "(removed:N)". No valid name has a parenthesis. */
-static bool is_removed(const struct rf_disk_volume *desc)
+static bool is_removed(const struct rf_volume_desc *desc)
 {
 	return strchr(desc->name, '(');
 }
 
-static bool has_name(const struct rf_disk_volume *desc, const char *name)
+static bool has_name(const struct rf_volume_desc *desc, const char *name)
 {
-	return !strcmp(desc->name, name) || !strncmp(desc->former_name, name, RF_NAME_BYTES);
+	return !strcmp(desc->name, name) || !strcmp(desc->former_name, name);
 }
 
 /*
  * A descriptor keeps only one former name, and a name can be reused for another volume. The
  * volume that this parameter selected at an earlier start therefore takes precedence.
  */
-int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_disk_volume *out)
+int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volume_desc *out)
 {
-	static struct rf_disk_volume known[RF_VOLUMES_MAX]; /* read once for all volumes */
-	const struct rf_disk_volume *match = NULL;
+	static struct rf_volume_desc known[RF_VOLUMES_MAX]; /* read once for all volumes */
+	const struct rf_volume_desc *match = NULL;
 	int rc = -ENOENT;
 
 	for (uint32_t n = 0; n < t->area.volumes; n++) {
@@ -112,7 +110,7 @@ static bool is_accepted(const struct rf_target *t, const char *id)
  * A storage host often has the backing device of the LUN that another host formatted, such as
  * a logical volume behind an iSCSI target. Identities of different kinds prove nothing.
  */
-bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_disk_volume *desc,
+bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_volume_desc *desc,
 				  int fd, char id[RF_DEVICE_ID_BYTES])
 {
 	rf_device_id(id, fd);

@@ -24,8 +24,10 @@
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/format/utf8.h"
 #include "memory.h"
 #include "plugin.h"
+#include "ringfence/error.h"
 
 #define SEED_BYTES 16u
 
@@ -90,7 +92,7 @@ static bool hash_seed(crypto_generichash_state *hash, const char *directory)
 	if (rc)
 		nbdkit_error("%s: cannot store the server identity: %s. Using the host name "
 			     "instead. Make the directory writable (going on without it)",
-			     path, strerror(-rc));
+			     path, rf_error_text(-rc));
 	return !rc;
 }
 
@@ -110,7 +112,7 @@ uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v)
 	hash_file(&hash, "/etc/machine-id", false);
 	hash_file(&hash, "/sys/class/dmi/id/product_uuid", false);
 	if (!hash_seed(&hash, t->state_dir)) {
-		hash_text(&hash, uname(&host) ? "" : host.nodename);
+		hash_text(&hash, uname(&host) ? "" : rf_shown(host.nodename));
 		hash_text(&hash, v->path);
 	}
 	crypto_generichash_final(&hash, (void *)digest, sizeof(digest));

@@ -8,13 +8,13 @@
  * quorum disks may be unreadable here, and no node waits for it.
  */
 #include <signal.h>
-#include <string.h>
 #include <time.h>
 
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
 #include "plugin.h"
+#include "ringfence/error.h"
 
 #define INTERVAL_S 1
 
@@ -73,7 +73,7 @@ int rf_monitor_start(struct rf_target *t)
 	is_running = !rc;
 	if (rc)
 		nbdkit_error("cannot start the thread that monitors the claim regions: %s",
-			     strerror(rc));
+			     rf_error_text(rc));
 	return rc ? -1 : 0;
 }
 

@@ -32,6 +32,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "daemon/format/codec.h"
 #include "ringfence/key.h"
 
 #include "area.h"
@@ -175,9 +176,9 @@ uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v);
 
 /* descriptor.c. Find the descriptor of a volume and set v->number. Returns 0, -ENOENT if the
  * area has no such volume, or -EIO if the volume may be among unreadable descriptors. */
-int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_disk_volume *out);
+int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volume_desc *out);
 /* Store the identity of the device in `id`. Returns false if it contradicts the descriptor. */
-bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_disk_volume *desc,
+bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_volume_desc *desc,
 				  int fd, char id[RF_DEVICE_ID_BYTES]);
 
 /* restart.c. Record the epoch before its first write. Returns false if it must not write. */

@@ -10,13 +10,13 @@
  * clean shutdown with a successful sync clears the mark.
  */
 #include <inttypes.h>
-#include <string.h>
 
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
 #include "memory.h"
 #include "plugin.h"
+#include "ringfence/error.h"
 
 static bool record_served(const struct rf_target *t, const struct rf_volume *v,
 			  const struct rf_owner *o, int status)
@@ -26,7 +26,7 @@ static bool record_served(const struct rf_target *t, const struct rf_volume *v,
 	if (rc)
 		nbdkit_error("volume %s: cannot record epoch %" PRIu64 " in %s: %s. The epoch "
 			     "will not survive a restart of this server. Fix the directory",
-			     v->name, o->epoch, t->state_dir, strerror(-rc));
+			     v->name, o->epoch, t->state_dir, rf_error_text(-rc));
 	return !rc;
 }
 

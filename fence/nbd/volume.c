@@ -81,10 +81,10 @@ static bool overlaps_area(const struct rf_target *t, const struct rf_device *d)
 }
 
 static int place_data(struct rf_target *t, struct rf_volume *v, struct rf_device *d,
-		      const struct rf_disk_volume *desc, char *err, size_t err_bytes)
+		      const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
-	uint64_t size = 0, offset = rf_get64(desc->data_offset_bytes);
-	uint64_t bytes = rf_get64(desc->data_bytes);
+	uint64_t size = 0, offset = desc->data_offset_bytes;
+	uint64_t bytes = desc->data_bytes;
 	int rc = device_size(d->fd, &size);
 
 	if (rc)
@@ -142,7 +142,7 @@ static int open_device(struct rf_volume *v, struct rf_device *d, char *err, size
 }
 
 static int check_identity(const struct rf_target *t, struct rf_volume *v,
-			  const struct rf_disk_volume *desc, char *err, size_t err_bytes)
+			  const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
 	char id[RF_DEVICE_ID_BYTES];
 
@@ -162,9 +162,9 @@ static int check_identity(const struct rf_target *t, struct rf_volume *v,
 
 /* The descriptor is about the first; the others are served whole. */
 static int open_devices(struct rf_target *t, struct rf_volume *v,
-			const struct rf_disk_volume *desc, char *err, size_t err_bytes)
+			const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
-	static const struct rf_disk_volume whole;
+	static const struct rf_volume_desc whole;
 	int rc = 0;
 
 	v->durable = &v->device->durable;
@@ -299,7 +299,7 @@ bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
 /* Returns 0, VOLUME_ABSENT, or -errno with a line in err. */
 static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, size_t err_bytes)
 {
-	struct rf_disk_volume desc;
+	struct rf_volume_desc desc;
 	int rc = rf_descriptor_find(t, v, &desc);
 
 	if (rc == -ENOENT && t->area.changes)
@@ -353,7 +353,7 @@ static void bind_volumes(const struct rf_target *t)
 		if (rc)
 			nbdkit_error("volume %s: cannot record its name in %s: %s. Fix the "
 				     "directory (going on without it)",
-				     v->name, t->state_dir, strerror(-rc));
+				     v->name, t->state_dir, rf_error_text(-rc));
 	}
 }
 

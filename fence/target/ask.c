@@ -98,6 +98,17 @@ static bool parse_report(struct report *r, char *text)
 	return *r->state;
 }
 
+/* The other nodes were told which server enforces this epoch, so it cannot move to another. */
+bool rf_target_note_server(struct target *t, uint64_t server)
+{
+	bool is_same = !server || !t->reported_server || server == t->reported_server;
+
+	t->server = server;
+	if (!is_same && t->bound.epoch)
+		snprintf(t->ended, sizeof(t->ended), RF_TARGET_REPLACED, t->uri);
+	return is_same;
+}
+
 /* l: in negotiation; it is used up by this. about: whose epoch the disk is to be asked
  * about, too, or NULL. */
 static enum rf_link_result read_report(struct target *t, struct rf_link *l,

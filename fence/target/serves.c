@@ -70,17 +70,6 @@ void rf_target_note_end(struct target *t, const struct report *r)
 			 r->epoch);
 }
 
-/* The other nodes were told which server enforces this epoch, so it cannot move to another. */
-bool rf_target_note_server(struct target *t, uint64_t server)
-{
-	bool is_same = !server || !t->reported_server || server == t->reported_server;
-
-	t->server = server;
-	if (!is_same && t->bound.epoch)
-		snprintf(t->ended, sizeof(t->ended), RF_TARGET_REPLACED, t->uri);
-	return is_same;
-}
-
 static bool say_ended(struct target *t, struct rf_fence_reply *reply)
 {
 	reply->epoch = t->bound.epoch;

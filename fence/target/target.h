@@ -92,6 +92,9 @@ void rf_target_failed(struct rf_fence_reply *reply, const struct rf_link *l,
 /* The handshake was refused: what rules there instead? l is used up by this. */
 void rf_target_explain(struct target *t, struct rf_link *l, const struct rf_conn *c,
 		       struct rf_fence_reply *reply);
+/* Record the identity of the server that answered. Returns false if another server has
+ * replaced the one that the daemon knows, which ends the current epoch. */
+bool rf_target_note_server(struct target *t, uint64_t server);
 /* ---- serves.c: rf_driver.begin, .event_fd, .event, .identity ---- */
 void rf_target_look_soon(void *state);
 int rf_target_event_fd(void *state);
@@ -99,9 +102,6 @@ bool rf_target_event(void *state, struct rf_fence_reply *reply);
 uint64_t rf_target_identity(void *state);
 /* After each request: has the daemon something to hear? */
 void rf_target_judge(const struct target *t);
-/* Record the identity of the server that answered. Returns false if another server has
- * replaced the one that the daemon knows, which ends the current epoch. */
-bool rf_target_note_server(struct target *t, uint64_t server);
 /* Of a report: it ended what we hold open. */
 void rf_target_note_end(struct target *t, const struct report *r);
 
