@@ -160,8 +160,8 @@ void rf_gate_inherit(struct rf_gate *g);
 
 /* ---- held.c ---- */
 
-/* Not admitted: hold, refuse, or admit after all. What map() returns. No sleep. */
-int rf_gate_slow(struct rf_gate *g, struct bio *bio);
+/* Hold, refuse or submit a bio that was not admitted at the first attempt. */
+void rf_gate_slow(struct rf_gate *g, struct bio *bio);
 void rf_gate_settle(struct work_struct *work);
 
 /* ---- announce.c ---- */
@@ -214,20 +214,28 @@ static inline bool rf_gate_leave(struct rf_gate *g)
 	return late;
 }
 
-extern bool rf_root_cgroup;
-
-/*
- * The cgroup limits of a lower device would delay an admitted write without a time limit
- * (submit_bio_noacct() in blk-core.c). io.max, io.latency and io.cost do not throttle the root
- * cgroup, which a NULL css selects. The limits of the gate device itself apply before map().
- */
 static inline void rf_gate_remap(struct rf_gate *g, struct bio *bio)
 {
 	bio_set_dev(bio, g->bdev);
-	if (rf_root_cgroup && bio_op(bio) != REQ_OP_READ)
-		bio_associate_blkg_from_css(bio, NULL);
 	if (bio_sectors(bio))
 		bio->bi_iter.bi_sector += g->offset - g->begin;
+}
+
+extern bool rf_root_cgroup;
+
+/*
+ * Submit an admitted and remapped bio.
+ *
+ * The cgroup limits of a lower device would delay a write without a time limit
+ * (submit_bio_noacct() in blk-core.c). io.max, io.latency and io.cost do not throttle the root
+ * cgroup, which a NULL css selects. The limits of the gate device itself apply before map().
+ * DM_MAPIO_REMAPPED cannot be used, because dm_submit_bio_remap() restores the original cgroup.
+ */
+static inline void rf_gate_submit(struct bio *bio)
+{
+	if (rf_root_cgroup && bio_op(bio) != REQ_OP_READ)
+		bio_associate_blkg_from_css(bio, NULL);
+	submit_bio_noacct(bio);
 }
 
 /* ---- region.c ---- */

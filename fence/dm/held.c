@@ -35,7 +35,7 @@ static bool admit(struct rf_gate *g, struct bio *bio)
 	return true;
 }
 
-int rf_gate_slow(struct rf_gate *g, struct bio *bio)
+void rf_gate_slow(struct rf_gate *g, struct bio *bio)
 {
 	enum rf_refused reason;
 	unsigned long flags;
@@ -45,7 +45,8 @@ int rf_gate_slow(struct rf_gate *g, struct bio *bio)
 	spin_lock_irqsave(&g->lock, flags);
 	if (admit(g, bio)) { /* a renewal came between */
 		spin_unlock_irqrestore(&g->lock, flags);
-		return DM_MAPIO_REMAPPED;
+		rf_gate_submit(bio);
+		return;
 	}
 	now = ktime_get_boottime_ns();
 	rf_gate_expire(g, now);
@@ -55,14 +56,13 @@ int rf_gate_slow(struct rf_gate *g, struct bio *bio)
 		bio_list_add(&g->held, bio);
 		g->held_count++;
 		spin_unlock_irqrestore(&g->lock, flags);
-		return DM_MAPIO_SUBMITTED;
+		return;
 	}
 	spin_unlock_irqrestore(&g->lock, flags);
 	if (hold)
 		bio_wouldblock_error(bio);
 	else
 		refuse(g, bio, reason);
-	return DM_MAPIO_SUBMITTED;
 }
 
 /* Issues what was held, or fails it. Its own work item: issuing may block. */
@@ -81,6 +81,5 @@ void rf_gate_settle(struct work_struct *work)
 	spin_unlock_irq(&g->lock);
 	/* rule ONE_EPOCH: under the same epoch or not at all */
 	while ((bio = bio_list_pop(&held)))
-		if (rf_gate_slow(g, bio) == DM_MAPIO_REMAPPED)
-			submit_bio_noacct(bio);
+		rf_gate_slow(g, bio);
 }

@@ -251,13 +251,18 @@ static int target_map(struct dm_target *ti, struct bio *bio)
 	struct rf_gate *g = ti->private;
 
 	io->counted = false;
-	if (bio_op(bio) != REQ_OP_READ || g->gate_reads) {
-		if (unlikely(!rf_gate_enter(g)))
-			return rf_gate_slow(g, bio);
-		io->counted = true;
+	if (bio_op(bio) == REQ_OP_READ && !g->gate_reads) {
+		rf_gate_remap(g, bio);
+		return DM_MAPIO_REMAPPED;
 	}
-	rf_gate_remap(g, bio);
-	return DM_MAPIO_REMAPPED;
+	if (likely(rf_gate_enter(g))) {
+		io->counted = true;
+		rf_gate_remap(g, bio);
+		rf_gate_submit(bio);
+	} else {
+		rf_gate_slow(g, bio);
+	}
+	return DM_MAPIO_SUBMITTED;
 }
 
 static int target_end_io(struct dm_target *ti, struct bio *bio, blk_status_t *error)

@@ -81,14 +81,14 @@ configure /dev/mapper/slow
 doctor_reports "dm-delay: doctor fails" '^FAIL grace +vol: .*slow \(dm-delay\)'
 dmsetup remove slow
 
-# ---- a cgroup limit that is set while the node leads; 1 MiB would take 256 s ----
+# ---- a cgroup limit that is set while the node leads; 1 MiB would take 64 s ----
 start_daemon /dev/ram1 "gate-module = ringfence"
 await "module: the node leads" leads
 await "module: the gate is open" state_is open
-echo "1:1 wbps=4096" >$CGROUP/service/io.max
+echo "1:1 wbps=16384" >$CGROUP/service/io.max
 begin=$(uptime_cs)
 write_as_service $DEV
-within "module: the limit does not delay an admitted write (1/100 s)" 0 3000 $(($(uptime_cs) - begin))
+within "module: the limit does not delay an admitted write (1/100 s)" 0 2000 $(($(uptime_cs) - begin))
 write_as_service /dev/ram1 &
 direct=$!
 doctor_reports "module: doctor reports that the limit is bypassed" '^WARN grace +vol: the limit for ram1 in .*/service/io.max does not apply'
