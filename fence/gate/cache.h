@@ -17,7 +17,7 @@
 bool rf_gate_wait_unused(const char *name, uint64_t until_ms);
 
 /*
- * Empty the page cache of the closed gate `name`, whose status is `s`, and verify the result.
+ * Empty the page cache of the closed gate `name`, whose status is `s`.
  * The gate refuses the writeback of dirty pages. Call this only after the previous leader has
  * been fenced, so that every later read returns current data. Retries until `until_ms`.
  * Returns NULL on success, or a description of the obstacle.

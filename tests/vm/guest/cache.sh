@@ -12,7 +12,7 @@ DATA=1048576
 rfvm area /dev/ram0 60000 || not_ok "format"
 epoch=4
 
-cached_byte() { dd if=$DEV bs=1 count=1 2>/dev/null; }
+cached_byte() { dd if=$DEV bs=1 skip="${1:-0}" count=1 2>/dev/null; } # [OFFSET]
 try_next_epoch() {
 	epoch=$((epoch + 1))
 	own $epoch
@@ -34,13 +34,8 @@ for kind in ringfence flakey; do
 	rfvm io /dev/ram0 write $DATA 110 >/dev/null
 	is "$kind: the standby caches an old block" o "$(cached_byte)"
 
-	hold_mapping
-	try_next_epoch; expect "$kind: a mapped page prevents the grant" "busy *: gate vol has mapped or busy pages*"
-	kill $mapper
-	wait $mapper 2>/dev/null
-
 	echo "0 8 linear $DEV 0" | dmsetup create part
-	try_next_epoch; expect "$kind: so does a map on top" "busy *: gate vol is mounted or held*device dm-*"
+	try_next_epoch; expect "$kind: a map on top prevents the grant" "busy *: gate vol is mounted or held*device dm-*"
 	dmsetup remove part
 
 	losetup -r /dev/loop0 $DEV
@@ -49,13 +44,19 @@ for kind in ringfence flakey; do
 	is "$kind: the gate is still closed" "" "$(io write 0 1 | grep ok)"
 
 	rfvm io /dev/ram0 write $DATA 111 >/dev/null
-	cached_byte >/dev/null
+	rfvm io /dev/ram0 write $((DATA + 2097152)) 111 >/dev/null
+	hold_mapping
+	dd if=$DEV of=/dev/null bs=4096 skip=512 count=1 2>/dev/null
 	rfvm io /dev/ram0 write $DATA 110 >/dev/null
+	rfvm io /dev/ram0 write $((DATA + 2097152)) 110 >/dev/null
+	is "$kind: the standby maps an old block" o "$(cached_byte)"
 	rfvm io /dev/ram0 write $((DATA + 1048576)) 110 >/dev/null
 	dd if=/dev/zero of=$DEV bs=4096 seek=256 count=1 conv=notrunc 2>/dev/null
 	is "$kind: the cache of the standby accepts a write" 0 $?
-	try_next_epoch; expect "$kind: an open descriptor does not prevent the grant" "ok *"
-	is "$kind: the leader reads the current block" n "$(cached_byte)"
+	try_next_epoch; expect "$kind: a descriptor and a mapping do not prevent the grant" "ok *"
+	is "$kind: the leader reads the current blocks" "n n" "$(cached_byte) $(cached_byte 2097152)"
+	kill $mapper
+	wait $mapper 2>/dev/null
 	sync
 	is "$kind: the write of the standby never lands" ok "$(rfvm io /dev/ram0 read $((DATA + 1048576)) 110)"
 
