@@ -4,6 +4,9 @@
 
 SCENARIOS+=" cached_read cached_write virtio_blk virtio_scsi throttled hanging_disk"
 
+# A gate alone is refused on the virtual disks of this lab, unless the risk is accepted.
+ACCEPT="volume_setting='gate-flight = warn'"
+
 # ---- the page cache of a closed gate ----
 
 # A process on the follower keeps the gate open. Control: nobody does. The follower has not led
@@ -13,14 +16,9 @@ keep_open() {
 	pause 5 # until node 1 knows that it may hand over
 	[ "$1" = control ] || { must 2 "exec 7<$GATE" && note "a process of node 2 keeps its closed gate open"; }
 }
-# A remedy may be that node 2 does not lead while that process is there.
-take_gate() {
-	on 1 "tool handover vol0 --to 2"
-	wait_until 10 leads 2 || { must 2 "exec 7<&-" && note "node 2 does not lead; that process ends" && hand_over 1 2; } || return
-	note "node 2 leads"
-}
+take_gate() { hand_over 1 2 && note "node 2 leads"; }
 cached_read() {
-	setup /dev/path-a gate && keep_open "${1:-}" || return
+	setup /dev/path-a gate "$ACCEPT" && keep_open "${1:-}" || return
 	must 1 "old_write $GATE" && old_ends || return
 	must 2 "cached_read $GATE" && note "node 2, a follower, reads '$SAID'" || return
 	must 1 "new_write $GATE" && note "node 1 writes the block again, acknowledged; medium: $(medium)" || return
@@ -33,7 +31,7 @@ cached_read_control() { cached_read control; }
 
 # Here the data of the follower is "old", that of the leader "new".
 cached_write() {
-	setup /dev/path-a gate && keep_open "${1:-}" || return
+	setup /dev/path-a gate "$ACCEPT" && keep_open "${1:-}" || return
 	on 2 "cached_write $GATE"
 	note "node 2, a follower, writes without O_DIRECT: exit status $?; medium: $(medium)"
 	must 1 "new_write $GATE" && note "node 1 leads, its write is acknowledged; medium: $(medium)" || return
@@ -46,30 +44,29 @@ cached_write_control() { cached_write control; }
 
 # ---- a write below the gate, for longer than the others wait ----
 
-reconnect() { link 1 on && note "the storage network of node 1 is back"; }
-worth() { on 1 "tool status" && grep '^vol0: ' <<<"$SAID" | sed 's/^/#        status: /'; }
-# The hypervisor of node 1 loses its storage for 45 s at most, and keeps a write. No machine is paused.
-outage() { # DEVICE [COMMAND]
-	setup "$1" gate "${2:-}" || return
-	worth
-	link 1 off
-	must 1 "old_write $GATE; until_true 1000 in_flight ${1#/dev/}" || { link 1 on; return 1; }
-	note "the storage network of node 1 is cut; a write has passed its gate"
-	hang && race $GATE 45 reconnect
-	link 1 on
+# expect_refusal DEVICE CAUSE: no node leads, and both name the cause.
+expect_refusal() {
+	local n
+	start_cluster "$1" gate || return
+	for n in 1 2; do
+		await "node $n reports the unsafe fence" 60 logged $n "unsafe-fence.*$2" || return
+	done
+	quote 1 unsafe-fence | head -n 1
+	if wait_until 15 eval 'leads 1 || leads 2'; then
+		harm "a node leads although its hypervisor can hold a write indefinitely"
+	else
+		echo "ok $scenario: the setup is refused"
+	fi
 }
-# virtio-blk has no time-out, which is counted as 0 s.
-virtio_blk() { outage /dev/vda; }
-# Control: the same LUN as a SCSI disk, whose settings add up to 61 s.
-virtio_blk_control() { outage /dev/path-a "limits 10 5 1"; }
-# Those settings mean nothing with virtio-scsi. Here they add up to 7 s.
-virtio_scsi() { outage /dev/path-a "limits 1 5 1"; }
+virtio_blk() { expect_refusal /dev/vda "vda has no known I/O timeout"; }
+virtio_scsi() { expect_refusal /dev/path-a "virtio_scsi driver of .* ignores I/O timeouts"; }
+# Control: the same device leads once the administrator accepts the risk.
+virtio_blk_control() { setup /dev/vda gate "$ACCEPT" && echo "ok $scenario: a node leads"; }
 
-# io.max on the device below the gate: 4 MiB take 64 s, from a healthy disk whose settings add
-# up to 7 s. Control: no limit.
+# With io.max on the device below the gate, 4 MiB would take 64 s. Node 2 waits only for the lease
+# and the grace time. Control: no limit.
 throttled() {
-	setup /dev/path-a gate "limits 1 5 1" || return
-	worth
+	setup /dev/path-a gate "$ACCEPT" || return
 	must 1 "tool is-leader vol0 && service_writes $GATE ${1:-65536}" || return
 	note "a service of node 1 writes 4 MiB, with wbps=${1:-65536} below the gate"
 	pause 3
@@ -84,7 +81,7 @@ throttled_control() { throttled max; }
 # stuck on that disk. Control: no disk hangs.
 hanging_disk() {
 	local to
-	setup /dev/path-a gate "limits 1 5 1" /dev/q1,/dev/q2,/dev/q3 || return
+	setup /dev/path-a gate "$ACCEPT" /dev/q1,/dev/q2,/dev/q3 || return
 	[ "${1:-}" = control ] || { store "dmsetup suspend --noflush --nolockfs q2" && note "one quorum disk of three hangs"; }
 	for to in 2 1 2 1; do
 		pause 12
