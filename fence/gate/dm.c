@@ -147,6 +147,27 @@ int rf_dm_table(const char *name, struct rf_dm_table *table)
 	return r;
 }
 
+bool rf_dm_is_stateless(const char *name)
+{
+	struct dm_task *t = task(DM_DEVICE_STATUS, name);
+	bool is_stateless = t && dm_task_no_flush(t) && !task_run(t);
+	void *next = NULL;
+
+	while (is_stateless) {
+		char *type = NULL, *params = NULL;
+		uint64_t start, sectors;
+
+		next = dm_get_next_target(t, next, &start, &sectors, &type, &params);
+		is_stateless = type && (!strcmp(type, "linear") || !strcmp(type, "striped") ||
+					!strcmp(type, "crypt"));
+		if (!next)
+			break;
+	}
+	if (t)
+		dm_task_destroy(t);
+	return is_stateless;
+}
+
 /* ---- tables ---- */
 
 /* Runs a task that makes or removes a node, and waits for udev if there is one. */

@@ -64,6 +64,8 @@ void rf_dm_clear(const char *name);
 int rf_dm_table(const char *name, struct rf_dm_table *table);
 void rf_dm_table_add(struct rf_dm_table *table, uint64_t sectors, const char *type,
 		     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Return true if the device only remaps requests, and so caches neither data nor metadata. */
+bool rf_dm_is_stateless(const char *name);
 /* False also where the kernel cannot be asked: before Linux 5.4. */
 bool rf_dm_has_target(const char *type);
 int rf_dm_remove(const char *name, char *err, size_t err_bytes);

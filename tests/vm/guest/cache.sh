@@ -7,12 +7,14 @@
 load_module
 modprobe dm-flakey
 modprobe loop
+modprobe ext4
 REGION=64
 DATA=1048576
 rfvm area /dev/ram0 60000 || not_ok "format"
 epoch=4
 
 cached_byte() { dd if=$DEV bs=1 skip="${1:-0}" count=1 2>/dev/null; } # [OFFSET]
+partition_byte() { dd if=/dev/mapper/part bs=1 count=1 2>/dev/null; }
 try_next_epoch() {
 	epoch=$((epoch + 1))
 	own $epoch
@@ -26,17 +28,17 @@ hold_mapping() {
 }
 
 for kind in ringfence flakey; do
+	mkfs.ext4 -q -F -b 4096 -O ^has_journal -E offset=$DATA,nodiscard /dev/ram0 4M || not_ok "mkfs"
 	start_fencer device=/dev/ram0 module=$kind
 
 	exec 5<$DEV
-	rfvm io /dev/ram0 write $DATA 111 >/dev/null
-	cached_byte >/dev/null
-	rfvm io /dev/ram0 write $DATA 110 >/dev/null
-	is "$kind: the standby caches an old block" o "$(cached_byte)"
-
-	echo "0 8 linear $DEV 0" | dmsetup create part
-	try_next_epoch; expect "$kind: a map on top prevents the grant" "busy *: gate vol is mounted or held*device dm-*"
+	echo "0 8 delay $DEV 0 0" | dmsetup create part
+	try_next_epoch; expect "$kind: a map of unknown kind prevents the grant" "busy *: gate vol is mounted or held*device dm-*"
 	dmsetup remove part
+
+	mount -r -t ext4 $DEV /mnt
+	try_next_epoch; expect "$kind: so does a read-only mount" "busy *: gate vol is mounted or held*mount /mnt*"
+	umount /mnt
 
 	losetup -r /dev/loop0 $DEV
 	try_next_epoch; expect "$kind: so does a loop device" "busy *: gate vol is mounted or held*device loop0*"
@@ -53,7 +55,16 @@ for kind in ringfence flakey; do
 	rfvm io /dev/ram0 write $((DATA + 1048576)) 110 >/dev/null
 	dd if=/dev/zero of=$DEV bs=4096 seek=256 count=1 conv=notrunc 2>/dev/null
 	is "$kind: the cache of the standby accepts a write" 0 $?
-	try_next_epoch; expect "$kind: a descriptor and a mapping do not prevent the grant" "ok *"
+	echo "0 8 linear $DEV 4096" | dmsetup create part && dmsetup mknodes part
+	exec 6</dev/mapper/part
+	rfvm io /dev/ram0 write $((DATA + 2097152)) 111 >/dev/null
+	partition_byte >/dev/null
+	rfvm io /dev/ram0 write $((DATA + 2097152)) 110 >/dev/null
+	is "$kind: a partition map caches an old block" o "$(partition_byte)"
+	try_next_epoch; expect "$kind: descriptors, a mapping and a partition map allow the grant" "ok *"
+	is "$kind: the partition map reads the current block" n "$(partition_byte)"
+	exec 6<&-
+	dmsetup remove part
 	is "$kind: the leader reads the current blocks" "n n" "$(cached_byte) $(cached_byte 2097152)"
 	kill $mapper
 	wait $mapper 2>/dev/null
