@@ -74,6 +74,9 @@ E2E_TESTS := \
 	tests/e2e/no-process.sh \
 	tests/e2e/fence-node.sh \
 	tests/e2e/fence-differs.sh \
+	tests/e2e/fence-unrevoked.sh \
+	tests/e2e/fence-unsafe.sh \
+	tests/e2e/two-servers.sh \
 	tests/e2e/fence-disk.sh \
 	tests/e2e/fence-proof.sh \
 	tests/e2e/fence-grace.sh \

@@ -6,6 +6,7 @@
  * would have left it. KIND is slot, epoch, ballot, history, state (its
  * first half), volume or copy; fields that are
  * not named keep what lies there. VOLUME is 0 for a slot, INDEX the node or entry.
+ * KIND compat sets the compatible feature bits of both superblocks to INDEX.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -161,6 +162,12 @@ int main(int argc, char **argv)
 		at = rf_geo_copy(&s);
 		s.timing.lease_ms = index;
 		rf_super_encode(raw, &s, 1);
+	} else if (!strcmp(argv[2], "compat")) {
+		s.compat = index;
+		rf_super_encode(raw, &s, 1);
+		if (pwrite(fd, raw, sizeof(raw), (off_t)rf_geo_copy(&s)) != sizeof(raw))
+			die("write");
+		rf_super_encode(raw, &s, 0);
 	} else {
 		die("no such kind");
 	}

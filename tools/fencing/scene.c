@@ -134,7 +134,7 @@ static int gave_up(const struct scene *s, bool readable)
 	}
 	if (s->node_stopped.drains_not)
 		return fail(RF_EXIT_TIMED_OUT,
-			    "node %u has obeyed but a gate of it does not drain: writes may "
+			    "node %u has failed to drain a volume: writes may "
 			    "still land. Cut its power, then `ringfence confirm-fenced %u`",
 			    s->node, s->node);
 	return fail(RF_EXIT_TIMED_OUT,

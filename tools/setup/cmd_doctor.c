@@ -95,7 +95,8 @@ static void health(const struct doctor *d, uint32_t area)
 			   words_health(words, is));
 	for (unsigned i = 0; i < d->status.volumes; i++) {
 		const struct rf_ctl_volume *v = &d->status.volume[i];
-		bool fence = !strcmp(v->trouble_word, "fence");
+		bool fence = !strcmp(v->trouble_word, "fence") ||
+			     !strcmp(v->trouble_word, "unsafe-fence");
 
 		if (control_trouble(v) && v->area == area)
 			doctor_say(fence ? DOCTOR_FAIL : DOCTOR_WARN,

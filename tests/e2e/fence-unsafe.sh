@@ -1,0 +1,49 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The fault unsafe-fence: hosts with different lists of devices, and fences that do not protect
+# the same writes. Also an area with the STRICT bit, as this version first wrote it.
+. "$(dirname "$0")/../lib/disks.sh"
+
+lab_begin 2 --quorum survivors
+lab_disk second 8
+status_has() { # NODE PATTERN
+	tool "$1" status | grep -Eq -- "$2"
+}
+
+LAB_FENCE=expiry
+LAB_DATA="$LAB_AREA, $LAB_DEV" lab_conf 1 >"$LAB/node1.conf"
+lab_node 1
+must 10 "node 1 leads" lab_leads 1
+lab_node 2
+must 10 "node 2 reports the lists" status_has 2 'unsafe-fence: node 1 lists other devices .*\(2 there, 1 here\)'
+expect "its log has the fault" lab_said 2 ' degraded .*cause=unsafe-fence'
+lab_stop_node 2
+LAB_DATA="$LAB_AREA, $LAB_DEV" lab_conf 2 >"$LAB/node2.conf"
+lab_node 2
+must 10 "node 2 follows" lab_knows 2 1
+never 2 "equal lists are reported" status_has 2 unsafe-fence
+lab_stop_node 2
+lab_stop_node 1
+[ -z "${STORE:-}" ] || xz -c <"$LAB_AREA" >"$STORE"
+
+# A new area refuses the combination. An existing one is led, with a lasting fault.
+lab_target
+LAB_FENCE=target lab_conf 1 | sed 's/^fence = .*/fence = target, gate/' >"$LAB/node1.conf"
+in_node 1 "$LAB_BIN/ringfenced" --check-config --config "$LAB/node1.conf" >"$LAB/out" 2>&1
+said 'fence = target, gate is unsafe: .*Set fence = target'
+lab_node 1
+must 10 "the combination is refused" status_has 1 'unsafe-fence: writes to the NBD server pass no gate.*does not campaign'
+expect "node 1 does not lead" lab_lost 1
+lab_stop_node 1
+"$LAB_BIN/rf-seed" "$LAB_AREA" compat 0 1
+lines=$(lab_lines 1)
+lab_node 1
+must 10 "node 1 campaigns in an area of an earlier release" lab_said_since 1 "$lines" ' decided '
+must 10 "the fault lasts" lab_said_since 1 "$lines" 'cause=unsafe-fence .*a stale write can reach the volume'
+
+xz -dc "$LAB_ROOT/tests/change/area-strict.img.xz" >"$LAB/stored"
+expect_exit 0 rf verify "$LAB/stored"
+expect_exit 0 rf dump --record claims "$LAB/stored"
+said 'device_count +2'
+expect_exit 0 rf dump --record superblock "$LAB/stored"
+said ' compat +(0x)?0*3$'
