@@ -190,7 +190,7 @@ void direct_describe_fence(struct world *w, struct host *h)
 				.can = is_reserved
 					       ? RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION
 					       : 0,
-				.fenced =
+				.fence.kind =
 					is_reserved ? RF_FENCED_RESERVATION : RF_FENCED_EXPIRY,
 				.has_cache = true}};
 
