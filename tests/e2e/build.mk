@@ -22,6 +22,8 @@ RF_E2E_EXTRA := $(B)/lib/rf-clockshift.so $(B)/lib/rf-nofork.so $(B)/lib/rf-swal
 E2E_TESTS := \
 	tests/e2e/kill.sh \
 	tests/e2e/handover.sh \
+	tests/e2e/expiry.sh \
+	tests/e2e/page-cache.sh \
 	tests/e2e/rebalance.sh \
 	tests/e2e/several-devices.sh \
 	tests/e2e/nbd-volumes.sh \
