@@ -9,7 +9,7 @@ $(eval $(call rf_archive,librf-flight,$(addprefix fence/flight/,stack.c scsi.c n
 # Reservations without a device: what the tests link.
 $(eval $(call rf_archive,librf-pr,\
 	fence/reservation/take.c fence/reservation/hold.c fence/reservation/steps.c fence/reservation/probe.c fence/reservation/read.c \
-	fence/reservation/paths.c))
+	fence/reservation/paths.c fence/reservation/aborts.c fence/reservation/drain.c))
 
 # The plugin without nbdkit: what the tests and fuzzers link.
 $(eval $(call rf_archive,librf-nbd,\
@@ -43,7 +43,7 @@ FENCER_SOURCES += $(addprefix fence/gate/,driver.c answering.c instance.c move.c
 	table.c cache.c choice.c flakey.c openers.c stock.c) daemon/common/sysfs.c
 
 # Driver reservation.
-FENCER_SOURCES += $(addprefix fence/reservation/,driver.c arrivals.c device.c scsi.c nvme.c) daemon/common/uevents.c
+FENCER_SOURCES += $(addprefix fence/reservation/,driver.c arrivals.c device.c host.c queue_probe.c scsi.c nvme.c) daemon/common/uevents.c
 
 # Several fences for one volume.
 FENCER_SOURCES += $(addprefix fence/chain/,chain.c job.c report.c start.c method.c)

@@ -184,8 +184,8 @@ static void tell_of(const struct devices *all, unsigned i, const struct rf_fence
 
 /*
  * The answer that weighs most is that of all. STALE to a revoke counts as a proof, so there it
- * must not cover a device that has none. EBADE, a reservation that keeps this host out, must
- * reach a chain, which would else lead with its next fence.
+ * must not cover a device that has none. The errors of rf_forbids_leading() must reach a
+ * chain, which would else lead with its next fence.
  */
 static unsigned weight(uint32_t verb, const struct rf_fence_reply *r)
 {
@@ -193,7 +193,7 @@ static unsigned weight(uint32_t verb, const struct rf_fence_reply *r)
 		return 0;
 	if (r->result == RF_FENCE_STALE)
 		return verb == RF_FENCE_REVOKE ? 1 : 4;
-	return r->error == EBADE ? 3 : 2;
+	return rf_forbids_leading(r->error) ? 3 : 2;
 }
 
 static void ask(struct devices *all, unsigned i, const struct rf_fence_request *q,
@@ -204,6 +204,8 @@ static void ask(struct devices *all, unsigned i, const struct rf_fence_request *
 	all->one->serve(all->device[i].state, q, &r);
 	if (!i || weight(q->verb, &r) > weight(q->verb, reply))
 		tell_of(all, i, &r, reply);
+	if (q->verb == RF_FENCE_STATUS && r.epoch < reply->epoch)
+		reply->epoch = r.epoch; /* An epoch counts only if every device has it. */
 	if (__builtin_add_overflow(reply->in_flight, r.in_flight, &reply->in_flight))
 		reply->in_flight = UINT32_MAX;
 	reply->admitted += r.admitted;

@@ -10,6 +10,8 @@
 #ifndef RF_FENCE_DEVICES_H
 #define RF_FENCE_DEVICES_H
 
+#include <errno.h>
+
 #include "driver.h"
 
 /* `one` has all of start, begin, able, serve, event_fd, event and stop. */
@@ -29,5 +31,13 @@ void rf_devices_stop(void *state);
  * in the reply, of those before it on stdout. */
 int rf_devices_order(int (*order)(char *const *params, struct rf_fence_reply *reply),
 		     char *const *params, struct rf_fence_reply *reply);
+
+/* Return true if a failed GRANT with this error rules out leading with another fence of the
+ * chain. EBADE means that a reservation rejects this host's writes. EINPROGRESS means that a
+ * write of an older epoch is known or suspected to be under way. */
+static inline bool rf_forbids_leading(int error)
+{
+	return error == EBADE || error == EINPROGRESS;
+}
 
 #endif

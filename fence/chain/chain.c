@@ -12,6 +12,8 @@
  *           grant of the epoch, and not waited for.
  *   REVOKE  all at once; good when each that can drain has drained.
  *   STALE from anyone is the answer: a newer epoch rules there.
+ * With a reservation, EVICT and GRANT are refused until the gate of every older epoch has
+ * drained, and GRANT fails if the reservation does not answer or finds an older write.
  * EVICT and GRANT before all methods have said what they can are refused: or the last of the
  * order would do for a leadership because the first takes its time to start.
  *
@@ -69,9 +71,9 @@ static void from_daemon(void)
 /* To a grant that was only offered, or too late. A newer epoch there ends what is led. */
 static void answered_late(struct method *m, struct rf_fence_reply *r)
 {
+	rf_method_heard(m, r);
 	if (r->verb != RF_FENCE_GRANT && r->verb != RF_FENCE_EVICT)
 		return;
-	rf_method_heard(m, r);
 	if (r->verb == RF_FENCE_GRANT)
 		m->offered = false;
 	if (r->result == RF_FENCE_OK)

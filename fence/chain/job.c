@@ -77,7 +77,8 @@ static bool granted(const struct job *j)
 			    (rf_method_alive(m) && !(m->can & RF_FENCE_CAN_DEADLINE) &&
 			     m->granted == j->request.epoch);
 
-		if ((!good && m->can & RF_FENCE_CAN_DRAIN) || m->kept_out)
+		if ((!good && m->can & RF_FENCE_CAN_DRAIN) ||
+		    RF_RULE(CHAIN_BLOCKED, m->kept_out))
 			return false;
 		any |= good;
 	}
@@ -138,6 +139,22 @@ static bool must_answer(const struct job *j, const struct method *m)
 	return drains ? m->drains : rf_method_alive(m) && !m->weak;
 }
 
+/* Return the index of the method whose epoch a STATUS reply carries, or -1 if no fence at the
+ * storage is in force. */
+static int find_storage_method(void)
+{
+	int found = -1;
+
+	for (unsigned i = 0; i < rf_chain.methods; i++) {
+		const struct method *m = &rf_chain.method[i];
+
+		if (rf_method_alive(m) && !m->weak && m->can & RF_FENCE_AT_STORAGE &&
+		    (found < 0 || m->can & RF_FENCE_AT_RESERVATION))
+			found = (int)i;
+	}
+	return found;
+}
+
 /* All at once: REVOKE, VERIFY, STATUS. */
 static void all_answered(struct job *j)
 {
@@ -151,8 +168,11 @@ static void all_answered(struct job *j)
 		any |= j->answer[i] == GOOD;
 		good &= j->answer[i] == GOOD || !needed;
 	}
-	if (j->request.verb == RF_FENCE_STATUS)
-		good = any;
+	if (j->request.verb == RF_FENCE_STATUS) {
+		int storage = find_storage_method();
+
+		good = storage < 0 || j->answer[storage] == GOOD;
+	}
 	finish(j, good && any ? RF_FENCE_OK : RF_FENCE_FAILED);
 }
 
@@ -196,6 +216,8 @@ void rf_job_answered(struct job *j, unsigned i, const struct rf_fence_reply *r)
 		return;
 	}
 	j->answer[i] = r->result == RF_FENCE_OK ? GOOD : BAD;
+	if (r->verb == RF_FENCE_STATUS && find_storage_method() == (int)i)
+		j->reply.epoch = r->epoch;
 	if (in_order(j) && r->result == RF_FENCE_OK)
 		rf_method_in_force(m, r->verb, r->epoch);
 	advance(j);
@@ -209,6 +231,10 @@ void rf_job_late(struct job *j)
 		j->answer[i] = RF_RULE(CHAIN_LATE, true) ? BAD : GOOD;
 		rf_reply_text(&j->reply, "%s does not answer", rf_chain.method[i].name);
 		j->reply.error = ETIMEDOUT;
+		/* The reservation may be waiting for an abort, with this host registered. */
+		if (j->request.verb == RF_FENCE_GRANT &&
+		    rf_chain.method[i].can & RF_FENCE_AT_RESERVATION)
+			rf_chain.method[i].kept_out = true;
 	}
 	advance(j);
 }
@@ -268,6 +294,32 @@ static void note_timings(const struct rf_fence_request *q)
 				m->argv[i] = param;
 }
 
+/*
+ * Return true if a reservation must not be taken yet, because the registration would admit the
+ * writes of an older gate. Such a gate is revoked again, so that a later request can succeed.
+ */
+static bool has_older_gate(const struct rf_fence_request *q)
+{
+	struct rf_fence_request revoke = {.magic = RF_FENCE_MAGIC,
+					  .verb = RF_FENCE_REVOKE,
+					  .epoch = q->epoch - 1,
+					  .node = q->node,
+					  .volume = q->volume};
+	bool has_reservation = false, found = false;
+
+	for (unsigned i = 0; i < rf_chain.methods; i++)
+		has_reservation |= rf_chain.method[i].can & RF_FENCE_AT_RESERVATION;
+	for (unsigned i = 0; has_reservation && i < rf_chain.methods; i++) {
+		struct method *m = &rf_chain.method[i];
+
+		if (m->can && m->unrevoked && m->unrevoked < q->epoch) {
+			rf_method_send(m, &revoke);
+			found = true;
+		}
+	}
+	return RF_RULE(CHAIN_OLD_GATE, found);
+}
+
 void rf_job_begin(const struct rf_fence_request *q)
 {
 	struct job *j = NULL;
@@ -291,6 +343,14 @@ void rf_job_begin(const struct rf_fence_request *q)
 		pass_on(j, i);
 	if (in_order(j) && !rf_chain.hello) {
 		rf_reply_text(&j->reply, "its fences have not all started yet: claim again");
+		finish(j, RF_FENCE_FAILED);
+		return;
+	}
+	if (in_order(j) && has_older_gate(q)) {
+		j->reply.error = EBUSY;
+		rf_reply_text(&j->reply,
+			      "cannot take the reservation: the gate of an older epoch has not "
+			      "drained. Check the paths of the device");
 		finish(j, RF_FENCE_FAILED);
 		return;
 	}

@@ -21,10 +21,11 @@ struct method {
 	bool weak;          /* not verified when asked: it does not count */
 	bool drains;        /* its kind can, or it has not said yet */
 	bool offered;       /* a grant that nobody waits for */
-	bool kept_out;      /* the device refuses this host's writes, as it last said */
+	bool kept_out;      /* its last GRANT rules out leading with another method */
 	uint32_t can;
 	uint64_t identity; /* of its enforcement point, from its last HELLO; 0 = unknown */
 	char unsafe[RF_FENCE_TEXT_BYTES]; /* with RF_FENCE_UNSAFE: the cause and the remedy */
+	uint64_t unrevoked;               /* oldest epoch that a gate may admit; 0 = none */
 	uint64_t granted;                 /* epoch */
 	uint64_t started_ms, again_ms;    /* again: when to start it, 0 = it lives */
 	uint64_t weak_until_ms;
@@ -44,8 +45,7 @@ void rf_method_again_later(struct method *m);
 void rf_method_start_again(struct method *m);
 /* Does not count for a while, longer each time. */
 void rf_method_weaken(struct method *m);
-/* What its answer says of the device. EBADE is the kernel's word for a reservation that keeps
- * this host out: there no other method makes a leader of it. */
+/* Update `kept_out` and `unrevoked` from a reply of the method. */
 void rf_method_heard(struct method *m, const struct rf_fence_reply *r);
 /* It has done what it was asked: verified just now. */
 void rf_method_in_force(struct method *m, uint32_t verb, uint64_t epoch);

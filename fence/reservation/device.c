@@ -19,11 +19,14 @@
 
 #include "device.h"
 #include "fence/worker.h"
+#include "host.h"
+#include "queue_probe.h"
 #include "ringfence/error.h"
 
 #define MOMENT_MS 200u
 #define PATIENCE_MS 7000u
-#define ABORT_MS 30000u /* the target aborts somebody's commands first */
+#define ABORT_MS 30000u /* how long `ringfence doctor` waits for an abort */
+#define URGENT_MS 50u   /* between two checks for a more urgent request */
 #define NEW_MS 60000u
 #define QUEUED_MS 4000u /* some arrays answer the second of two commands after 5 s */
 
@@ -32,7 +35,8 @@ struct rf_pr_dev {
 	bool (*urgent)(void);
 	struct rf_pr_dev_path *path[RF_PR_PATHS_MAX];
 	unsigned paths;
-	unsigned sent; /* commands that may have changed something */
+	struct rf_pr_queue_probe *probe; /* NULL until it is needed */
+	unsigned sent;                   /* commands that may have changed something */
 	uint64_t new_until_ms;
 	bool takes_time;
 	bool one_by_one; /* the array has shown that it dislikes two commands at once */
@@ -90,6 +94,8 @@ void rf_pr_dev_free(struct rf_pr_dev *d)
 {
 	for (unsigned i = 0; i < d->paths; i++)
 		leave_path(d->path[i]);
+	if (d->probe)
+		rf_pr_queue_probe_destroy(d->probe);
 	free(d);
 }
 
@@ -196,8 +202,12 @@ static void work(void *who)
 
 	switch (j->what) {
 	case RF_PR_COMMAND:
+		if (j->verb == RF_PR_PREEMPT_ABORT)
+			rf_pr_mark_abort(p->fd, true);
 		j->status = nvme ? rf_pr_nvme_command(p, j->verb, j->own, j->other)
 				 : rf_pr_scsi_command(p, j->verb, j->own, j->other);
+		if (j->verb == RF_PR_PREEMPT_ABORT)
+			rf_pr_mark_abort(p->fd, false);
 		j->took_ms = dev_now_ms(NULL) - j->since_ms;
 		return;
 	case RF_PR_LOOK:
@@ -291,13 +301,14 @@ static enum rf_pr_status hear(struct rf_pr_dev *d, struct rf_pr_dev_path *p)
 	while (!rests(p)) {
 		uint64_t waited = dev_now_ms(NULL) - j->since_ms;
 		bool another = !d->takes_time && another_will_do(d, p);
-		unsigned most = another && !aborts   ? MOMENT_MS
-				: another || !aborts ? PATIENCE_MS
-						     : ABORT_MS;
+		bool can_yield = aborts && !d->takes_time;
+		unsigned most = aborts && d->takes_time ? ABORT_MS
+				: another && !aborts    ? MOMENT_MS
+							: PATIENCE_MS;
 
-		if (waited >= most)
+		if (waited >= most || (can_yield && waited >= MOMENT_MS && d->urgent()))
 			return RF_PR_WAITS;
-		rf_workers_wait(most - (unsigned)waited);
+		rf_workers_wait(can_yield ? URGENT_MS : most - (unsigned)waited);
 	}
 	p->job.heard = true;
 	note_queueing(d, p);
@@ -381,6 +392,59 @@ static enum rf_pr_status dev_able(void *dev, uint64_t id, struct rf_pr_able *abl
 	return s;
 }
 
+/* ---- writes and aborts in this host ---- */
+
+static bool dev_probe_queues(void *dev)
+{
+	struct rf_pr_dev *d = dev;
+
+	if (!d->probe)
+		d->probe = rf_pr_queue_probe_create(d->name);
+	return d->probe && rf_pr_queue_probe_run(d->probe, PATIENCE_MS, d->urgent);
+}
+
+static void read_activity(const struct rf_pr_dev *d, struct rf_pr_activity *activity)
+{
+	struct stat st;
+
+	if (stat(d->name, &st))
+		*activity = (struct rf_pr_activity){.busy = "the device node is missing"};
+	else
+		rf_pr_read_activity("/sys", major(st.st_rdev), minor(st.st_rdev), activity);
+}
+
+static bool dev_is_idle(void *dev, char *why, size_t why_bytes)
+{
+	struct rf_pr_activity activity;
+
+	read_activity(dev, &activity);
+	snprintf(why, why_bytes, "%s", activity.busy);
+	return !*activity.busy;
+}
+
+bool rf_pr_dev_is_uncounted(const struct rf_pr_dev *d, char *text, size_t bytes)
+{
+	struct rf_pr_activity activity;
+
+	read_activity(d, &activity);
+	if (*activity.uncounted)
+		snprintf(text, bytes,
+			 "I/O statistics are disabled, so writes of an older epoch cannot be "
+			 "detected. Write 1 to /sys/block/%s/queue/iostats",
+			 activity.uncounted);
+	return *activity.uncounted;
+}
+
+static bool dev_has_orphaned_abort(void *dev)
+{
+	const struct rf_pr_dev *d = dev;
+
+	for (unsigned i = 0; i < d->paths; i++)
+		if (d->path[i]->fd >= 0 && rf_pr_is_abort_marked(d->path[i]->fd))
+			return true;
+	return false;
+}
+
 /* ---- time ---- */
 
 static void dev_rest(void *dev, unsigned ms)
@@ -405,4 +469,7 @@ const struct rf_pr_ops rf_pr_dev_ops = {
 	.now_ms = dev_now_ms,
 	.rest = dev_rest,
 	.urgent = dev_urgent,
+	.probe_queues = dev_probe_queues,
+	.is_idle = dev_is_idle,
+	.has_orphaned_abort = dev_has_orphaned_abort,
 };

@@ -22,8 +22,9 @@
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
-#define SOON 10u       /* checks in the time of one, while something is to be done */
-#define LOOKS_FRESH 5u /* a look is relied on for so many checks */
+#define ABORT_MS 30000u /* the default timeout of a SCSI or NVMe command in Linux */
+#define SOON 10u        /* checks in the time of one, while something is to be done */
+#define LOOKS_FRESH 5u  /* a look is relied on for so many checks */
 
 struct reservation {
 	struct rf_pr pr;
@@ -43,6 +44,7 @@ static int parse_params(struct reservation *r, char *const *params, char *err, s
 		{.key = "position"}, /* the key is the same on all devices */
 		RF_PARAMS_PLACE(r->area, &r->volume, &r->pr.node),
 		{.key = "grace-ms", .number = &r->pr.grace_ms, .min = 1, .max = 3600000},
+		{.key = "abort-ms", .number = &r->pr.abort_ms, .min = 1, .max = 3600000},
 		{.key = "check-ms", .number = &r->check_ms, .min = 50, .max = 60000},
 		{.key = NULL},
 	};
@@ -50,11 +52,11 @@ static int parse_params(struct reservation *r, char *const *params, char *err, s
 	return rf_params_take("reservation", table, r, params, err, err_bytes);
 }
 
-/* Soon, when the key is to be settled or a path lacks it: a path that comes back is to
+/* Soon, when a path lacks the key: a path that comes back is to
  * have it before anybody sends data there. Also when a stale key is to go. */
 static void arm(struct reservation *r)
 {
-	bool soon = r->pr.left || (r->pr.held && (r->pr.gaps || r->pr.held & RF_PR_UNSETTLED));
+	bool soon = r->pr.left || (r->pr.held && r->pr.gaps);
 	uint32_t ms = soon ? r->check_ms / SOON : r->check_ms;
 	struct itimerspec t = {
 		.it_value = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000}};
@@ -107,6 +109,7 @@ static int pr_start(void **state, char *const *params, char *err, size_t err_byt
 	r->check_ms = CHECK_MS;
 	r->pr.ops = &rf_pr_dev_ops;
 	r->pr.grace_ms = GRACE_MS;
+	r->pr.abort_ms = ABORT_MS;
 	rc = finish_start(r, params, err, err_bytes);
 	if (rc) {
 		if (r->timer >= 0)
@@ -141,7 +144,8 @@ static uint32_t pr_able(void *state, char *text, size_t bytes)
 	struct reservation *r = state;
 
 	if (!*r->unfit)
-		return rf_can_reservation;
+		return rf_can_reservation |
+		       (rf_pr_dev_is_uncounted(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);
 	snprintf(text, bytes, "%.100s: use another device or fence for this volume", r->unfit);
 	return 0;
 }
@@ -216,10 +220,14 @@ static bool pr_prepare(void *state, const struct rf_fence_request *q)
 static void status(struct reservation *r, struct rf_fence_reply *reply)
 {
 	const struct rf_pr *p = &r->pr;
+	uint64_t epoch;
+	bool is_fresh = rf_pr_get_visible_epoch(p, &epoch);
 
-	reply->result = RF_FENCE_OK;
-	if (!p->seen_good)
-		rf_reply_text(reply, "no path answers reservation commands");
+	reply->result = is_fresh ? RF_FENCE_OK : RF_FENCE_FAILED;
+	reply->error = is_fresh ? 0 : EIO;
+	reply->epoch = is_fresh ? epoch : 0;
+	if (!is_fresh)
+		rf_reply_text(reply, "no path has answered a reservation command recently");
 	else if (!p->seen.held)
 		rf_reply_text(reply, "%u paths, nothing is reserved", p->paths);
 	else
@@ -294,6 +302,11 @@ static void print_finding(enum rf_pr_finding finding, const char *text, const ch
 	fflush(stdout);
 }
 
+static void print_holder(uint64_t key)
+{
+	printf("HOLDER %016" PRIx64 "\n", key);
+}
+
 static bool take_when(void *owner, const char *value)
 {
 	struct rf_pr_try *t = owner;
@@ -305,12 +318,14 @@ static bool take_when(void *owner, const char *value)
 
 static int pr_examine(char *const *params, struct rf_fence_reply *reply)
 {
-	struct rf_pr_try t = {.ops = &rf_pr_dev_ops, .say = print_finding};
+	struct rf_pr_try t = {
+		.ops = &rf_pr_dev_ops, .say = print_finding, .report_holder = print_holder};
 	struct rf_param table[] = {
 		{.key = "device", .path = &t.name, .needed = true},
 		{.key = "try", .take = take_when, .needed = true},
 		{.key = NULL},
 	};
+	char text[RF_FENCE_TEXT_BYTES];
 	int rc = rf_params_take("reservation", table, &t, params, reply->text,
 				sizeof(reply->text));
 
@@ -324,6 +339,8 @@ static int pr_examine(char *const *params, struct rf_fence_reply *reply)
 		return -ENOMEM;
 	rf_pr_dev_take_time(t.dev);
 	rf_pr_try(&t);
+	if (rf_pr_dev_is_uncounted(t.dev, text, sizeof(text)))
+		print_finding(RF_PR_BAD, text, NULL);
 	rf_pr_dev_free(t.dev);
 	return 0;
 }
@@ -352,6 +369,8 @@ const struct rf_driver rf_driver_reservation = {
 		"    area=HEX           area id, 32 digits\n"
 		"    volume=N node=N    numbers of the volume and of this node\n"
 		"    grace-ms=N         waited where the target lacks abort (default 2000)\n"
+		"    abort-ms=N         wait for an abort whose result is unknown (default "
+		"30000)\n"
 		"    check-ms=N         between two looks at the reservation (default 1000)\n",
 	.can = rf_can_reservation,
 	.start = start_all,

@@ -10,39 +10,6 @@
 #include <inttypes.h>
 
 #include "steps.h"
-#include "ringfence/rule.h"
-
-/* ---- settling ---- */
-
-/* false: this session is not registered any more. */
-static bool settle_path(struct rf_pr *p, unsigned path, uint64_t mine)
-{
-	enum rf_pr_status s;
-
-	if (p->path[path].key != (mine | RF_PR_UNSETTLED))
-		return true;
-	if (!RF_RULE(PR_IN_PLACE, true))
-		return rf_pr_register(p, path, mine);
-	s = rf_pr_send(p, path, RF_PR_REGISTER, mine | RF_PR_UNSETTLED, mine);
-	if (s == RF_PR_CONFLICT || s == RF_PR_UNCLEAR) /* done by one whose answer was lost? */
-		s = rf_pr_send(p, path, RF_PR_REGISTER, mine, mine);
-	if (s == RF_PR_OK)
-		p->path[path].key = mine;
-	return s != RF_PR_CONFLICT;
-}
-
-/* The takeover was answered: who finds this key knows that nothing is left of before. */
-static bool settle(struct rf_pr *p, uint64_t mine)
-{
-	bool good = true;
-
-	for (unsigned i = 0; i < p->paths; i++)
-		if (p->path[i].key == (mine | RF_PR_UNSETTLED))
-			rf_pr_ahead(p, i, mine);
-	for (unsigned i = 0; i < p->paths; i++)
-		good &= settle_path(p, i, mine);
-	return good;
-}
 
 /* ---- verify, leave ---- */
 
@@ -76,10 +43,9 @@ void rf_pr_leave(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
 
 	a->epoch = epoch;
 	p->held = 0;
+	p->has_left = true;
 	if (!rf_pr_find_paths(p, a))
 		return;
-	if (held)
-		settle(p, held & ~RF_PR_UNSETTLED);
 	if (!rf_pr_look(p)) {
 		if (p->no_pr && !held)
 			rf_pr_say(a, RF_FENCE_OK, 0,
@@ -182,7 +148,7 @@ static void forget_preempted(struct rf_pr *p)
 
 bool rf_pr_check(struct rf_pr *p, struct rf_pr_answer *a)
 {
-	uint64_t mine = p->held & ~RF_PR_UNSETTLED;
+	uint64_t mine = p->held;
 
 	if (!rf_pr_find_paths(p, a) || !rf_pr_look(p))
 		return false; /* a path that is cut proves nothing */
@@ -190,17 +156,20 @@ bool rf_pr_check(struct rf_pr *p, struct rf_pr_answer *a)
 		if (p->left)
 			rf_pr_step_back(p);
 		forget_preempted(p);
+		if (p->has_left)
+			rf_pr_signal_no_abort(p);
 		return false;
 	}
 	if (not_mine(p, mine))
 		return lost(p, a);
-	if (!settle(p, mine))
+	/* Update the paths that were slow when the holder's key was settled. */
+	if (!(mine & RF_PR_UNSETTLED) &&
+	    rf_pr_change_key(p, mine | RF_PR_UNSETTLED, mine) == RF_PR_CONFLICT)
 		return rf_pr_look(p) && lost(p, a);
 	/* This node may have been preempted since that look, and nobody else would see so
 	 * soon that it is registered again. */
 	if (fill_gaps(p, mine) && rf_pr_look(p) && not_mine(p, mine))
 		return lost(p, a);
-	p->held = mine;
 	rf_pr_preempt_older(p, mine); /* a stale one that registered late must not stay */
 	p->doubt = false;
 	return stranger(p, mine) && rf_pr_look(p) && lost(p, a);

@@ -325,6 +325,8 @@ void rf_pr_try(const struct rf_pr_try *t)
 	}
 	say_abilities(&r);
 	say_keys(&r);
+	if (t->report_holder)
+		t->report_holder(r.look.held ? r.look.holder : 0);
 	if (t->active && r.look.held)
 		say(&r, RF_PR_UNTOLD, NULL,
 		    "reserved: what it really does is not tried, since a key would let this "

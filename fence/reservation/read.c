@@ -14,6 +14,7 @@
 #define NVME_CONFLICT 0x83
 #define NVME_BAD_OPCODE 0x01
 #define NVME_BAD_FIELD 0x02
+#define NVME_INTERRUPTED 0x21 /* SPDK gives up waiting for an abort with this status */
 #define NVME_PATH_ERRORS 3
 #define SAM_GOOD 0x00
 #define SAM_CHECK_CONDITION 0x02
@@ -212,7 +213,7 @@ enum rf_pr_status rf_pr_status_nvme(int r, int error)
 		return error == EOPNOTSUPP || error == ENOTTY || error == EINVAL
 			       ? RF_PR_UNSUPPORTED
 			       : RF_PR_FAILED;
-	if (r >= 0x10000 || code >> 8 == NVME_PATH_ERRORS)
+	if (r >= 0x10000 || code >> 8 == NVME_PATH_ERRORS || code == NVME_INTERRUPTED)
 		return RF_PR_FAILED;
 	if (code == NVME_CONFLICT || r == RF_PR_SCSI_CONFLICT)
 		return RF_PR_CONFLICT;

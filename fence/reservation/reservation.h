@@ -71,12 +71,20 @@ struct rf_pr_ops {
 	void (*rest)(void *dev, unsigned ms);
 	/* Something more urgent waits: give up what may be given up. */
 	bool (*urgent)(void *dev);
+	/* Return true if a request that is submitted now passes all queues of this host, so
+	 * that the queues hold back no earlier write either. May wait for seconds. */
+	bool (*probe_queues)(void *dev);
+	/* Return true if the kernel counts no write on the device. Otherwise fill in `why`. */
+	bool (*is_idle)(void *dev, char *why, size_t why_bytes);
+	/* Return true if another process of this host waits for a PREEMPT AND ABORT. */
+	bool (*has_orphaned_abort)(void *dev);
 };
 
 struct rf_pr_path {
 	uint64_t id;
 	uint64_t key; /* registered there by us; 0 = nothing that we know of */
-	bool waits;   /* a registration has no answer yet: */
+	bool waits;   /* the following registration or abort has no response yet */
+	enum rf_pr_verb verb;
 	uint64_t from, to;
 };
 
@@ -86,6 +94,7 @@ struct rf_pr {
 	uint32_t node;
 	uint8_t tag;
 	uint32_t grace_ms; /* within which a write that left a host lands or dies (A4) */
+	uint32_t abort_ms; /* assumed limit for an abort whose response cannot be awaited */
 	uint32_t fresh_ms; /* an older look is not relied on */
 
 	struct rf_pr_path path[RF_PR_PATHS_MAX];
@@ -110,6 +119,22 @@ struct rf_pr {
 	unsigned cost;     /* and by the last that succeeded */
 	unsigned turn;     /* whose session is tried at the next look */
 	unsigned first;    /* the path that answered the last look is asked first */
+
+	/* An abort of this fencer that ended without a result. */
+	struct {
+		uint64_t victim;   /* its victim; 0 = there were several */
+		uint64_t until_ms; /* the array may be working on it until then */
+	} lost;
+	/* An unsettled key that holds the reservation. */
+	struct {
+		uint64_t key;      /* 0 = none */
+		uint64_t since_ms; /* when it was first read */
+		unsigned signs; /* how often its owner has signalled that no abort is pending */
+	} watch;
+	bool has_left;        /* the last takeover or leadership has ended */
+	bool is_settling;     /* this takeover has sent a command to settle the key */
+	bool may_hide_writes; /* the device has not been idle since the holder's key changed */
+	char busy[64];        /* why the device was not idle at the last check */
 };
 
 /* An answer: as in rf_fence_reply. */
@@ -126,6 +151,9 @@ void rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a);
 void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a);
 /* No more leading. The holder keeps its registration (see take.c). */
 void rf_pr_leave(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a);
+/* Store the newest epoch among this volume's keys, or 0 if there is none. Return false if the
+ * keys have not been read recently. */
+bool rf_pr_get_visible_epoch(const struct rf_pr *p, uint64_t *epoch);
 /* From time to time: reads; as the holder registers paths that came (back) and drops
  * older keys. true: the device is no longer ours, a says why. */
 bool rf_pr_check(struct rf_pr *p, struct rf_pr_answer *a);
@@ -143,6 +171,8 @@ struct rf_pr_try {
 	bool in_use;  /* register beside other keys, too, if nobody holds a reservation */
 	/* advice: what to do, NULL = nothing */
 	void (*say)(enum rf_pr_finding finding, const char *text, const char *advice);
+	/* Optional. Called with the holder's key, or with 0 if the device is not reserved. */
+	void (*report_holder)(uint64_t key);
 };
 
 /* Looks, and registers test keys for a moment: reserves nothing, touches no key but
@@ -195,5 +225,7 @@ void rf_pr_dev_take_time(struct rf_pr_dev *dev);
 /* A disk has appeared, which may be a path of a multipath device soon: until it is, or a
  * minute has passed, it counts as one. */
 void rf_pr_dev_arrival(struct rf_pr_dev *dev);
+/* Return true, with cause and remedy in `text`, if the kernel does not count the writes. */
+bool rf_pr_dev_is_uncounted(const struct rf_pr_dev *dev, char *text, size_t bytes);
 
 #endif

@@ -26,9 +26,15 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
+#include "daemon/format/bytes.h"
 #include "device.h"
 
 #define TIMEOUT_MS 30000u
+/* After a timeout the host cannot learn when the abort ends, so the abort gets much longer. */
+#define ABORT_TIMEOUT_MS 600000u
+/* QEMU rejects longer transfers (PR_HELPER_DATA_SIZE in scsi/pr-helper.h). */
+#define IN_BYTES 8192u
+#define DESCRIPTOR_BYTES_MAX 512u /* of READ FULL STATUS, with an iSCSI name */
 #define SENSE_BYTES 64u
 #define OUT_BYTES 24u
 #define APTPL 1
@@ -54,6 +60,7 @@ static enum rf_pr_status not_sent(struct rf_pr_dev_path *p, int error)
 static enum rf_pr_status send(struct rf_pr_dev_path *p, uint8_t *cdb, int direction,
 			      uint8_t *data, unsigned bytes, size_t *got)
 {
+	bool is_abort = cdb[0] == OUT && cdb[1] == OUT_PREEMPT_ABORT;
 	uint8_t sense[SENSE_BYTES] = {0};
 	struct sg_io_hdr io = {.interface_id = 'S',
 			       .dxfer_direction = direction,
@@ -64,7 +71,7 @@ static enum rf_pr_status send(struct rf_pr_dev_path *p, uint8_t *cdb, int direct
 			       .cmdp = cdb,
 			       .sbp = sense,
 			       .flags = AT_HEAD,
-			       .timeout = TIMEOUT_MS};
+			       .timeout = is_abort ? ABORT_TIMEOUT_MS : TIMEOUT_MS};
 
 	cdb[7] = (uint8_t)(bytes >> 8);
 	cdb[8] = (uint8_t)bytes;
@@ -134,8 +141,15 @@ static enum rf_pr_status in(struct rf_pr_dev_path *p, uint8_t action, size_t *go
 {
 	uint8_t cdb[10] = {IN, action};
 
-	memset(p->data, 0, sizeof(p->data));
-	return send(p, cdb, SG_DXFER_FROM_DEV, p->data, sizeof(p->data), got);
+	memset(p->data, 0, IN_BYTES);
+	return send(p, cdb, SG_DXFER_FROM_DEV, p->data, IN_BYTES, got);
+}
+
+/* Return true if the READ FULL STATUS data may be incomplete. Linux's target reports only the
+ * length of the descriptors that fit (core_scsi3_pri_read_full_status()). */
+static bool may_be_truncated(const uint8_t *data)
+{
+	return rf_big_endian(data + 4, 4) > IN_BYTES - DESCRIPTOR_BYTES_MAX;
 }
 
 enum rf_pr_status rf_pr_scsi_able(struct rf_pr_dev_path *p, struct rf_pr_able *able)
@@ -155,6 +169,8 @@ enum rf_pr_status rf_pr_scsi_look(struct rf_pr_dev_path *p, struct rf_pr_look *l
 	if (!p->no_full) {
 		++*commands;
 		s = in(p, IN_FULL, &got);
+		if (s == RF_PR_OK && may_be_truncated(p->data))
+			s = RF_PR_UNSUPPORTED;
 		if (s == RF_PR_OK)
 			return rf_pr_parse_full(p->data, got, look) ? RF_PR_FAILED : RF_PR_OK;
 	}

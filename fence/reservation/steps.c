@@ -10,6 +10,7 @@
 #include "ringfence/rule.h"
 
 #define TRIES 5u /* a path may have several unit attentions queued */
+#define PAUSE_MS 50u
 
 void rf_pr_say(struct rf_pr_answer *a, enum rf_fence_result result, int error, const char *fmt,
 	       ...)
@@ -36,6 +37,27 @@ bool rf_pr_fits(uint64_t epoch, struct rf_pr_answer *a)
 
 /* ---- commands, with patience ---- */
 
+bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms)
+{
+	if (p->ops->now_ms(p->dev) >= end_ms || p->ops->urgent(p->dev))
+		return false;
+	p->ops->rest(p->dev, PAUSE_MS);
+	return true;
+}
+
+/* Record the result of a command whose sender had stopped waiting for it. */
+static void note_late_result(struct rf_pr *p, struct rf_pr_path *w, enum rf_pr_status s)
+{
+	w->waits = false;
+	if (w->verb == RF_PR_REGISTER) {
+		w->key = s == RF_PR_OK ? w->to : w->key;
+		return;
+	}
+	rf_pr_note_abort_result(p, w->to, s);
+	if (s != RF_PR_OK)
+		rf_pr_doubt(p, "an abort has no clear answer");
+}
+
 bool rf_pr_heard(struct rf_pr *p, unsigned path)
 {
 	struct rf_pr_path *w = &p->path[path];
@@ -43,10 +65,9 @@ bool rf_pr_heard(struct rf_pr *p, unsigned path)
 
 	if (!w->waits)
 		return true;
-	s = p->ops->command(p->dev, w->id, RF_PR_REGISTER, w->from, w->to);
-	w->waits = s == RF_PR_WAITS;
-	if (s == RF_PR_OK)
-		w->key = w->to;
+	s = p->ops->command(p->dev, w->id, w->verb, w->from, w->to);
+	if (s != RF_PR_WAITS)
+		note_late_result(p, w, s);
 	return !w->waits;
 }
 
@@ -54,7 +75,7 @@ void rf_pr_ahead(struct rf_pr *p, unsigned path, uint64_t mine)
 {
 	const struct rf_pr_path *w = &p->path[path];
 
-	if (!w->waits && w->key != mine)
+	if (!w->waits && w->key != mine && !rf_pr_is_aborting(p))
 		p->ops->ahead(p->dev, w->id, RF_PR_REGISTER, w->key, mine);
 }
 
@@ -63,23 +84,28 @@ enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb ver
 {
 	struct rf_pr_path *w = &p->path[path];
 	enum rf_pr_status s = RF_PR_ATTENTION;
+	bool is_abort = verb == RF_PR_PREEMPT_ABORT;
 
-	if (!rf_pr_heard(p, path))
+	if (rf_pr_is_aborting(p) || !rf_pr_heard(p, path))
 		return RF_PR_FAILED;
 	for (unsigned i = 0; i < TRIES && s == RF_PR_ATTENTION; i++) {
 		p->commands++;
 		s = p->ops->command(p->dev, w->id, verb, own, other);
 	}
+	if (is_abort)
+		rf_pr_note_abort_result(p, other, s);
 	if (s != RF_PR_WAITS)
 		return s;
-	w->waits = verb == RF_PR_REGISTER;
+	w->waits = verb == RF_PR_REGISTER || is_abort;
+	w->verb = verb;
 	w->from = own;
 	w->to = other;
-	return RF_PR_FAILED;
+	return is_abort ? RF_PR_WAITS : RF_PR_FAILED;
 }
 
 bool rf_pr_look(struct rf_pr *p)
 {
+	const struct rf_pr_look previous = p->seen;
 	enum rf_pr_status s = RF_PR_FAILED;
 
 	for (unsigned n = 0; n < p->paths; n++) {
@@ -94,6 +120,7 @@ bool rf_pr_look(struct rf_pr *p)
 			p->first = i;
 			p->seen_ms = p->ops->now_ms(p->dev);
 			p->no_pr = false;
+			rf_pr_watch_holder(p, &previous);
 			return p->seen_good = true;
 		}
 	}
@@ -112,9 +139,14 @@ bool rf_pr_find_paths(struct rf_pr *p, struct rf_pr_answer *a)
 	for (int i = 0; i < n; i++) {
 		now[i].id = id[i];
 		for (unsigned k = 0; k < p->paths; k++)
-			if (p->path[k].id == id[i])
+			if (p->path[k].id == id[i]) {
 				now[i] = p->path[k];
+				p->path[k].waits = false;
+			}
 	}
+	for (unsigned k = 0; k < p->paths; k++)
+		if (p->path[k].waits) /* The path has disappeared with a command pending. */
+			note_late_result(p, &p->path[k], RF_PR_FAILED);
 	memcpy(p->path, now, sizeof(now));
 	p->paths = n > 0 ? (unsigned)n : 0;
 	if (n > 0)
@@ -221,6 +253,12 @@ static uint64_t newest(const struct rf_pr *p, uint64_t mine)
 	return epoch;
 }
 
+bool rf_pr_get_visible_epoch(const struct rf_pr *p, uint64_t *epoch)
+{
+	*epoch = newest(p, 0);
+	return p->seen_good && p->ops->now_ms(p->dev) - p->seen_ms < p->fresh_ms / 2;
+}
+
 /* Another node with the same epoch; 0 = none. */
 static uint32_t rival(const struct rf_pr *p, uint64_t mine)
 {
@@ -265,76 +303,6 @@ bool rf_pr_may_go_on(const struct rf_pr *p, uint64_t mine, struct rf_pr_answer *
 			  " with type %u, not by ringfence: remove that reservation",
 			  p->seen.holder, p->seen.type);
 	return false;
-}
-
-/* ---- preempting ---- */
-
-/* To be preempted. A test key is the doctor's: it must not outlive him as a registration
- * that can write. */
-static bool older(const struct rf_pr *p, uint64_t key, uint64_t mine)
-{
-	return rf_pr_key_test(key) ||
-	       (rf_pr_key_ours(key, p->tag) && rf_pr_key_epoch(key) < rf_pr_key_epoch(mine));
-}
-
-/*
- * On the first path that may: a conflict means that the victim is gone, or that this path
- * may not. Linux's target refuses a session whose initiator name holds the reservation from
- * an earlier one.
- *
- * NULL: the target has aborted what the victim had in flight. Only its good answer to
- * PREEMPT AND ABORT says that. Behind an error or a conflict the key may be gone, and the
- * victim's writes not: another one preempted it without abort, or is still aborting, or the
- * command was carried out and its answer lost. Then: why the grace is to be waited.
- */
-static const char *preempt(struct rf_pr *p, uint64_t mine, uint64_t victim)
-{
-	enum rf_pr_status s = RF_PR_FAILED;
-
-	for (unsigned i = 0; i < p->paths; i++) {
-		if (p->path[i].key != mine)
-			continue;
-		s = rf_pr_send(p, i, RF_PR_PREEMPT_ABORT, mine, victim);
-		if (s == RF_PR_OK)
-			return NULL;
-		if ((s == RF_PR_UNSUPPORTED || s == RF_PR_UNCLEAR) &&
-		    rf_pr_send(p, i, RF_PR_PREEMPT, mine, victim) == RF_PR_OK) {
-			p->no_abort = true;
-			return RF_RULE(PR_PLAIN, true) ? "the target lacks abort" : NULL;
-		}
-	}
-	if (s == RF_PR_CONFLICT)
-		return RF_RULE(PR_GONE, rf_pr_key_node(victim) != p->node)
-			       ? "somebody else preempted meanwhile"
-			       : NULL;
-	return RF_RULE(PR_UNCLEAR, true) ? "an abort has no clear answer" : NULL;
-}
-
-static void preempt_if_older(struct rf_pr *p, uint64_t mine, uint64_t key)
-{
-	const char *why = older(p, key, mine) ? preempt(p, mine, key) : NULL;
-
-	if (why)
-		rf_pr_doubt(p, why);
-}
-
-/* The holder last: who preempts it holds the reservation from then on, and Linux's NVMe target
- * answers the holder that it has preempted somebody, but does not (nvmet_pr_preempt()). */
-void rf_pr_preempt_older(struct rf_pr *p, uint64_t mine)
-{
-	const struct rf_pr_look s = p->seen;
-
-	for (unsigned i = 0; i < s.count; i++) {
-		/* the registrations of two paths carry one key */
-		bool again = s.held && s.key[i] == s.holder;
-
-		for (unsigned k = 0; k < i; k++)
-			again |= s.key[k] == s.key[i];
-		if (!again)
-			preempt_if_older(p, mine, s.key[i]);
-	}
-	if (s.held)
-		preempt_if_older(p, mine, s.holder);
 }
 
 /* ---- stale ---- */

@@ -6,10 +6,10 @@
  * leader's, on each of its paths. What the target reports decides, never the return
  * code of a command: an error may hide success.
  *
- * The budget of a takeover on one path is three commands: register, preempt and
+ * The budget of a takeover on one path is four commands: register, preempt and
  * abort, one look that verifies (READ FULL STATUS or the NVMe report; a target that
- * knows neither needs two reads). Which keys to preempt is known before, from looks
- * that a follower takes from time to time; a wrong guess costs a round, not safety,
+ * knows neither needs two reads), and settling the key. Which keys to preempt is known before,
+ * from looks that a follower takes from time to time; a wrong guess costs a round, not safety,
  * because PREEMPT names the key.
  *
  * Nothing is granted while an older write may be in flight. Who could write was registered,
@@ -18,7 +18,7 @@
  * only if nobody takes off a registration behind which writes may be in flight, and if a
  * key tells whether the takeover behind it was finished:
  *
- *   not settled  until the answer to a takeover has been given. Who finds such a key of
+ *   not settled  until the takeover has been verified (drain.c). Who finds such a key of
  *                somebody else cannot rely on what was done there, and waits
  *   stepping back  see rf_pr_step_back()
  *
@@ -40,11 +40,18 @@ static unsigned register_all(struct rf_pr *p, uint64_t mine)
 {
 	unsigned good = 0;
 
+	/* A path that was registered for this epoch and has lost its key was preempted. */
+	rf_pr_change_key(p, mine ^ RF_PR_UNSETTLED, mine);
 	for (unsigned i = 0; i < p->paths; i++)
-		rf_pr_ahead(p, i, mine);
+		if (!rf_pr_key_same(p->path[i].key, mine))
+			rf_pr_ahead(p, i, mine);
+	for (unsigned i = 0; i < p->paths; i++) {
+		bool is_free = rf_pr_heard(p, i);
 
-	for (unsigned i = 0; i < p->paths; i++)
-		good += rf_pr_register(p, i, mine);
+		if (is_free && !rf_pr_key_same(p->path[i].key, mine))
+			rf_pr_register(p, i, mine);
+		good += is_free && p->path[i].key == mine;
+	}
 	return good;
 }
 
@@ -106,6 +113,8 @@ static bool round_of(struct rf_pr *p, uint64_t mine)
 	uint64_t before = p->paths ? p->path[0].key : 0;
 
 	distrust(p, mine);
+	p->may_hide_writes |= p->seen.held && p->seen.holder != mine &&
+			      rf_pr_key_node(p->seen.holder) == p->node;
 	p->refused = !register_all(p, mine);
 	if (p->refused)
 		return false;
@@ -115,7 +124,8 @@ static bool round_of(struct rf_pr *p, uint64_t mine)
 	if (RF_RULE(PR_FREE, !p->seen.held)) /* who wrote here until now is not aborted */
 		rf_pr_doubt(p, "nothing was reserved");
 	rf_pr_preempt_older(p, mine);
-	if (!rf_pr_look(p))
+	p->seen_ms = 0; /* The last reading is outdated, even if the next one fails. */
+	if (rf_pr_is_aborting(p) || !rf_pr_look(p))
 		return false;
 	if (!rf_pr_there(p, mine)) /* preempted meanwhile: nothing of ours stands there */
 		for (unsigned i = 0; i < p->paths; i++)
@@ -160,35 +170,106 @@ static void taken(struct rf_pr *p, uint64_t mine, bool waited, struct rf_pr_answ
 		  waited ? ": waited the grace" : "");
 }
 
-static void take_rounds(struct rf_pr *p, uint64_t mine, struct rf_pr_answer *a)
+/* EINPROGRESS keeps a chain from leading with its next fence instead. */
+static void report_failure(struct rf_pr *p, struct rf_pr_answer *a)
 {
-	bool waited = false;
+	const char *pending = rf_pr_find_pending_abort(p);
 
-	for (unsigned n = 0; n < ROUNDS; n++) {
-		if (!rf_pr_may_go_on(p, mine, a)) {
-			rf_pr_step_back(p);
-			return;
+	if (pending)
+		rf_pr_say(a, RF_FENCE_FAILED, EINPROGRESS,
+			  "%s, so an older write may still land. Check the array", pending);
+	else
+		rf_pr_not_taken(p, a);
+}
+
+/* Wait until no abort can be pending. Return false, and fill in `a`, if one still can or if the
+ * takeover is superseded. */
+static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_answer *a)
+{
+	uint64_t end_ms = p->begins_only ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
+
+	while (rf_pr_may_go_on(p, p->taking, a)) {
+		if (!rf_pr_find_pending_abort(p))
+			return true;
+		if (!rf_pr_pause(p, end_ms) || !rf_pr_look(p)) {
+			report_failure(p, a);
+			return false;
 		}
+	}
+	rf_pr_step_back(p);
+	return false;
+}
+
+/* Return the key to register. A fencer that was restarted during a leadership keeps the
+ * holder's key, because the leader's writes are in flight. */
+static uint64_t choose_key(const struct rf_pr *p)
+{
+	return p->seen.held && rf_pr_key_same(p->seen.holder, p->taking) ? p->seen.holder
+									 : p->taking;
+}
+
+static bool is_registered(const struct rf_pr *p)
+{
+	for (unsigned i = 0; i < p->paths; i++)
+		if (rf_pr_key_same(p->path[i].key, p->taking))
+			return true;
+	return rf_pr_there(p, p->taking);
+}
+
+static void take_rounds(struct rf_pr *p, struct rf_pr_answer *a)
+{
+	bool waited = false, is_busy = false;
+
+	for (unsigned n = 0; n < ROUNDS && !is_busy; n++) {
+		uint64_t mine;
+
+		if (!wait_for_aborts(p, a))
+			return;
+		mine = choose_key(p);
 		if (!round_of(p, mine))
 			break;
-		if (!rf_pr_alone(p, mine))
+		waited |= p->ops->now_ms(p->dev) < p->quiet_ms;
+		if (!rf_pr_alone(p, mine) || rf_pr_find_pending_abort(p))
 			continue;
-		if (p->ops->now_ms(p->dev) >= p->quiet_ms) {
-			taken(p, mine, waited, a);
-			return;
-		}
-		waited = true;
-		if (!wait_grace(p)) {
+		if (p->ops->now_ms(p->dev) < p->quiet_ms) {
+			if (wait_grace(p))
+				continue;
 			rf_pr_say(a, RF_FENCE_FAILED, EAGAIN, "interrupted in the grace");
 			return;
 		}
+		p->waits = false;
+		if (mine != choose_key(p))
+			continue;
+		if (rf_pr_settle(p, &mine)) {
+			taken(p, mine, waited, a);
+			return;
+		}
+		is_busy = !rf_pr_wait_idle(p, RF_PR_WAIT_MS);
 	}
-	rf_pr_not_taken(p, a);
+	if (is_busy)
+		rf_pr_report_busy(p, a);
+	else
+		report_failure(p, a);
 }
 
-static bool looked_lately(const struct rf_pr *p)
+/* Return true if the last reading can be used. An unsettled key changes within milliseconds. */
+static bool has_usable_look(const struct rf_pr *p)
 {
+	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++)
+		if (rf_pr_key_seen(p, i) & RF_PR_UNSETTLED)
+			return false;
 	return p->seen_good && p->ops->now_ms(p->dev) - p->seen_ms < p->fresh_ms;
+}
+
+/* Wait for the response to this fencer's abort. Return false if it does not arrive. */
+static bool wait_for_own_abort(struct rf_pr *p)
+{
+	uint64_t end_ms = p->begins_only ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
+
+	while (rf_pr_is_aborting(p))
+		if (!rf_pr_pause(p, end_ms))
+			return false;
+	return true;
 }
 
 void rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
@@ -204,15 +285,18 @@ void rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
 	}
 	if (p->taking != mine) { /* of one before this the key tells, if it stands */
 		p->taking = mine;
-		p->doubt = p->waits = false;
+		p->doubt = p->waits = p->is_settling = false;
 		p->quiet_ms = 0;
 	}
 	p->commands = 0;
 	p->refused = p->no_abort = false; /* a target may learn it, or be another one by now */
+	p->has_left = false;
 	if (!rf_pr_find_paths(p, a))
 		return;
-	if (!looked_lately(p) && !rf_pr_look(p))
-		rf_pr_not_taken(p, a);
-	else
-		take_rounds(p, mine, a);
+	if (!wait_for_own_abort(p) || (!has_usable_look(p) && !rf_pr_look(p)))
+		report_failure(p, a);
+	else if (!rf_pr_may_go_on(p, mine, a))
+		rf_pr_step_back(p);
+	else if (is_registered(p) || rf_pr_drain(p, a))
+		take_rounds(p, a);
 }

@@ -5,7 +5,7 @@
 #   make check-reserve                      10,000 seeds, and each rule removed once
 
 RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep open poll \
-	read recv rf_pr_parse_full rf_pr_parse_keys rf_pr_parse_nvme rf_pr_take send stat timerfd_create \
+	read recv rf_pr_parse_full rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_take send stat timerfd_create \
 	timerfd_settime
 
 $(eval $(call rf_program,rf-reserve,\
@@ -14,7 +14,8 @@ $(eval $(call rf_program,rf-reserve,\
 	tests/reserve/kernel.c tests/reserve/main.c tests/reserve/oracle.c tests/reserve/scsi.c \
 	tests/reserve/target.c tests/reserve/worker.c tests/reserve/writer.c \
 	fence/chain/chain.c fence/chain/job.c fence/chain/report.c fence/chain/method.c fence/devices.c fence/driver.c fence/params.c fence/reservation/driver.c fence/reservation/device.c fence/reservation/hold.c fence/reservation/nvme.c \
-	fence/reservation/read.c fence/reservation/scsi.c fence/reservation/steps.c fence/reservation/take.c fence/reservation/probe.c))
+	fence/reservation/read.c fence/reservation/scsi.c fence/reservation/steps.c fence/reservation/take.c fence/reservation/probe.c \
+	fence/reservation/aborts.c fence/reservation/drain.c fence/reservation/queue_probe.c))
 $(B)/bin/rf-reserve: private LDLIBS += $(RF_RESERVE_WRAPS:%=-Wl,--wrap=%)
 
 .PHONY: reserve reserve-mutants check-reserve

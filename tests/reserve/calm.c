@@ -50,7 +50,7 @@ void calm_down(void)
 	uint64_t settles = (mix.grace_ms + 2 * mix.check_ms) * MS + 2 * SECOND;
 
 	faults_end();
-	pass(8 * SECOND + 2 * settles); /* the longest command ends */
+	pass(8 * SECOND + 2 * (settles + mix.abort_ms * MS)); /* the longest command ends */
 	if (one_at_a_time)
 		all_take_over(settles);
 	for (unsigned n = 0; n < 2 && !violated; n++) {

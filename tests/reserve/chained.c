@@ -29,6 +29,7 @@ static struct {
 	uint64_t poll; /* which one: a time-out of an earlier one is over */
 	struct rf_fence_request asked[BOX];
 	unsigned asks;
+	uint64_t gate_epoch; /* the oldest epoch that the gate still admits; 0 = none */
 	struct {
 		struct rf_fence_reply said[BOX];
 		unsigned says;
@@ -82,7 +83,7 @@ void chain_way_died(void)
 
 /* ---- the gate ---- */
 
-#define GATES (RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN)
+#define GATES (RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_GATE)
 
 static struct rf_fence_reply gate[BOX];
 static unsigned gates;
@@ -98,12 +99,25 @@ static void gate_asked(const struct rf_fence_request *q)
 	bool fails = mix.gate_us > MS && rng_below(&chance, 10) == 0;
 	unsigned i = gates++ % BOX;
 
+	if (!fails && q->verb == RF_FENCE_GRANT && !c.gate_epoch)
+		c.gate_epoch = q->epoch;
+	if (!fails && q->verb == RF_FENCE_REVOKE && q->epoch >= c.gate_epoch)
+		c.gate_epoch = 0;
 	gate[i] = (struct rf_fence_reply){.verb = q->verb,
 					  .id = q->id,
 					  .epoch = q->epoch,
 					  .can = GATES,
 					  .result = fails ? RF_FENCE_FAILED : RF_FENCE_OK};
 	after(rng_scale(&chance, 20, mix.gate_us), gate_answers, NULL, i);
+}
+
+static void reservation_asked(const struct rf_fence_request *q)
+{
+	if (q->verb != RF_FENCE_REVOKE && c.gate_epoch && c.gate_epoch < q->epoch)
+		violate("host %u registers for epoch %lu while its gate admits epoch %lu",
+			c.host->number + 1, (unsigned long)q->epoch,
+			(unsigned long)c.gate_epoch);
+	fencer_asked(c.host, q);
 }
 
 /* ---- processes: fence/chain/start.c ---- */
@@ -204,7 +218,7 @@ ssize_t __wrap_send(int fd, const void *from, size_t bytes, int flags)
 	else if (!c.way[fd - WAY_FD].lives)
 		return -1;
 	else if (fd == WAY_FD + RESERVATION)
-		fencer_asked(c.host, from);
+		reservation_asked(from);
 	else
 		gate_asked(from);
 	return (ssize_t)bytes;

@@ -47,6 +47,13 @@ void fault_mix_draw(void)
 	if (rng_below(&chance, 6) == 0 || all_rough)
 		make_rough();
 	mix.other_luns_us = mix.grace_ms * MS / 2;
+	mix.aborts_by_key = !mix.nvme && rng_below(&chance, 2);
+	mix.depth = rng_below(&chance, 3) ? 1 : WRITES_MAX;
+	mix.short_writes = rng_below(&chance, 3) == 0;
+	if (mix.abort == ABORT_GOOD && rng_below(&chance, 3) == 0)
+		mix.stall_us = 5 * SECOND;
+	/* A command whose response is lost may arrive up to a grace period late. */
+	mix.abort_ms = mix.grace_ms + 200 + (uint32_t)(mix.stall_us / MS);
 }
 
 void fault_mix_describe(void)
@@ -56,14 +63,15 @@ void fault_mix_describe(void)
 	printf("hosts=%u chain=%s paths=%u %s kernel=%s abort=%s full_status=%d aptpl=%d "
 	       "grace=%u "
 	       "check=%u "
-	       "wrong_ppm=%u claim_ms=%u fault_ms=%u\n",
+	       "wrong_ppm=%u claim_ms=%u fault_ms=%u by_key=%d stall_ms=%u depth=%u\n",
 	       mix.hosts,
 	       mix.chained ? "no"
 	       : mix.gate  ? "reservation,gate"
 			   : "reservation",
 	       mix.paths, mix.nvme ? "nvme" : "scsi", mix.old_kernel ? "old" : "new",
 	       aborts[mix.abort], mix.full_status, mix.aptpl, mix.grace_ms, mix.check_ms,
-	       mix.wrong_ppm, (unsigned)(mix.claim_us / MS), (unsigned)(mix.fault_us / MS));
+	       mix.wrong_ppm, (unsigned)(mix.claim_us / MS), (unsigned)(mix.fault_us / MS),
+	       mix.aborts_by_key, (unsigned)(mix.stall_us / MS), mix.depth);
 }
 
 static struct host *any_host(void)
@@ -115,7 +123,7 @@ static void fails(void *who, uint64_t arg)
 	(void)who, (void)arg;
 	if (quiet)
 		return;
-	switch (rng_below(&chance, 9)) {
+	switch (rng_below(&chance, 10)) {
 	case 0:
 	case 1:
 	case 2:
@@ -139,6 +147,11 @@ static void fails(void *who, uint64_t arg)
 	case 8:
 		doctor_comes(h);
 		break;
+	case 9:
+		if (h->stalled_until <= now)
+			h->stalled_until = now + rng_scale(&chance, 100 * MS, 8 * SECOND);
+		trace("host %u: its queue stalls", h->number + 1);
+		break;
 	}
 	after(rng_scale(&chance, MS, mix.fault_us), fails, NULL, 0);
 }
@@ -154,6 +167,9 @@ void faults_end(void)
 {
 	quiet = true;
 	mix.wrong_ppm = 0;
+	mix.stall_us = 0;
+	mix.depth = 1;
+	mix.short_writes = true;
 	mix.gate_us = MS;
 	mix.other_luns_us = MS;
 	for (unsigned i = 0; i < mix.hosts; i++) {

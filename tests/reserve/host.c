@@ -98,18 +98,20 @@ static void serve(struct host *h)
 static void be_fencer(void *who)
 {
 	struct host *h = who;
-	char node[16], grace[32], check[32], err[160] = "";
+	char node[16], grace[32], check[32], limit[32], err[160] = "";
 	char *params[] = {"device=/dev/mapper/data",
 			  "area=00112233445566778899aabbccddeeff",
 			  "volume=0",
 			  node,
 			  grace,
 			  check,
+			  limit,
 			  NULL};
 
 	snprintf(node, sizeof(node), "node=%u", h->number + 1);
 	snprintf(grace, sizeof(grace), "grace-ms=%u", mix.grace_ms);
 	snprintf(check, sizeof(check), "check-ms=%u", mix.check_ms);
+	snprintf(limit, sizeof(limit), "abort-ms=%u", mix.abort_ms);
 	if (rf_driver_reservation.start(&h->state, params, err, sizeof(err))) {
 		fprintf(stderr, "rf-reserve: %s\n", err);
 		abort();
@@ -135,6 +137,7 @@ void fencer_starts(struct host *h)
 	h->timer_at = NEVER;
 	h->waits = false;
 	h->queued = 0;
+	h->started_at = now;
 	fiber_start(&h->fencer, h, be_fencer, h);
 }
 
@@ -185,7 +188,10 @@ static void again(void *who, uint64_t turn)
 		h->ends = true;
 		ask(h, RF_FENCE_REVOKE, epoch);
 	} else {
-		ask(h, h->leads ? RF_FENCE_GRANT : RF_FENCE_EVICT, epoch);
+		/* With a gate, the expiry of the old lease replaces an EVICT that fails. */
+		bool has_expired = chained(h) && mix.gate && h->tries > 1;
+
+		ask(h, h->leads || has_expired ? RF_FENCE_GRANT : RF_FENCE_EVICT, epoch);
 	}
 }
 
@@ -220,6 +226,10 @@ void daemon_hears(struct host *h, const struct rf_fence_reply *r)
 	h->waited |= strstr(r->text, "waited the grace") != NULL;
 	if (!h->epoch || epoch != h->epoch || (!r->verb && r->id == RF_FENCE_HELLO_ID))
 		return;
+	if (good && r->verb == RF_FENCE_GRANT && !h->leads && !proves(r) &&
+	    target_is_aborting(h))
+		violate("host %u leads through its gate while its abort is pending",
+			h->number + 1);
 	if (r->verb == RF_FENCE_REVOKE) {
 		h->epoch = 0;
 		h->leads = h->ends = false;
@@ -256,6 +266,7 @@ void host_claims(struct host *h)
 		return;
 	h->epoch = ++epochs;
 	h->tries = 0;
+	oracle_claimed(h->epoch);
 	trace("host %u: claims epoch %lu", h->number + 1, (unsigned long)h->epoch);
 	ask(h, RF_FENCE_EVICT, h->epoch);
 }

@@ -20,12 +20,13 @@
 
 #include "daemon/common/uevents.h"
 #include "fence/reservation/arrivals.h"
-#include "fence/reservation/reservation.h"
+#include "fence/reservation/steps.h"
 #include "world.h"
 
 #define FILES_MAX 256u
 #define FIRST_FILE 1000
 #define DISK_MAJOR 8u
+#define QEMU_BYTES_MAX 8192u
 
 /* What an open descriptor is of: a path as it was then, or the timer of a host. */
 static struct file {
@@ -170,6 +171,8 @@ static int sg_io(struct path *p, struct sg_io_hdr *io)
 		o.other = big(out + 8);
 		o.aptpl = out[20] & 1;
 	}
+	if (io->dxfer_len > QEMU_BYTES_MAX)
+		violate("QEMU rejects a reservation command of %u bytes", io->dxfer_len);
 	impatient(io->timeout < SD_TIMEOUT_MS, io->timeout);
 	scsi_attempt(p, &o, &r);
 	running->looked_at = r.answer.looked_at ? r.answer.looked_at : running->looked_at;
@@ -336,6 +339,13 @@ void __wrap_rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
 {
 	__real_rf_pr_take(p, epoch, a);
 	running->host->looked_at = p->seen.key[RF_PR_KEYS_MAX - 1];
+}
+
+__typeof__(rf_pr_preempt_older) __real_rf_pr_preempt_older, __wrap_rf_pr_preempt_older;
+void __wrap_rf_pr_preempt_older(struct rf_pr *p, uint64_t mine)
+{
+	running->host->preempt_looked_at = p->seen.key[RF_PR_KEYS_MAX - 1];
+	__real_rf_pr_preempt_older(p, mine);
 }
 
 /* ---- the calls ---- */

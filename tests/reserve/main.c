@@ -65,6 +65,7 @@ static void run_schedule(uint64_t seed)
 	scsi_begin();
 	kernel_begin();
 	workers_begin();
+	writers_begin();
 	hosts_begin();
 	doctors_begin();
 	faults_begin();
@@ -254,8 +255,8 @@ int main(int argc, char **argv)
 	t = &sums->tally;
 	printf("reserve: seeds=%" PRIu64 " grants=%" PRIu64 " commands=%" PRIu64
 	       " landed=%" PRIu64 " refused=%" PRIu64 " late_registrants=%" PRIu64
-	       " forgotten=%" PRIu64 " violations=%" PRIu64 "\n",
+	       " forgotten=%" PRIu64 " raced=%" PRIu64 " violations=%" PRIu64 "\n",
 	       sums->seeds, t->grants, t->commands, t->landed, t->refused, t->late,
-	       t->forgotten, sums->violations);
+	       t->forgotten, t->raced, sums->violations);
 	return sums->violations != 0;
 }

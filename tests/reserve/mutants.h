@@ -7,11 +7,18 @@
 
 /* clang-format off */
 #define RF_MUTANTS(x) \
+	x(CHAIN_BLOCKED) \
 	x(CHAIN_LATE) \
+	x(CHAIN_OLD_GATE) \
+	x(PR_DRAIN) \
 	x(PR_FREE) \
 	x(PR_GONE) \
 	x(PR_IN_PLACE) \
+	x(PR_KEY_CHANGE) \
+	x(PR_OTHER_ABORT) \
+	x(PR_OWN_ABORT) \
 	x(PR_PLAIN) \
+	x(PR_QUEUE) \
 	x(PR_STEP_BACK) \
 	x(PR_STILL) \
 	x(PR_UNCLEAR) \

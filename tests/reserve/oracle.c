@@ -3,7 +3,9 @@
  * What must hold: once an epoch is granted (EVICT or GRANT answered OK), no write of an
  * older one lands. Two things that no driver can prevent are told apart and counted
  * (ringfence-reservation(7)): a registration that a stale host makes after the grant, and
- * writes between the restart of a target that forgets and the leader's next look.
+ * writes between the restart of a target that forgets and the leader's next look. So are the
+ * two races that target.c marks. A write also must not be admitted by a key whose epoch was
+ * claimed after the write was submitted, if another host has led in between.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -21,6 +23,7 @@ static struct {
 	const struct host *host;
 	uint64_t epoch, at, looked_at;
 } grants[GRANTS_MAX];
+static uint64_t claimed_at[GRANTS_MAX]; /* by epoch */
 static unsigned count;
 static uint64_t forgot_at;
 
@@ -57,6 +60,11 @@ void oracle_begin(void)
 	forgot_at = 0;
 }
 
+void oracle_claimed(uint64_t epoch)
+{
+	claimed_at[epoch % GRANTS_MAX] = now;
+}
+
 void oracle_granted(const struct host *h, uint64_t epoch)
 {
 	for (unsigned i = 0; i < count; i++)
@@ -87,9 +95,24 @@ static bool registered_late(const struct admission *a)
 	return false;
 }
 
+static void check_not_carried_over(const struct admission *a)
+{
+	if (a->free || a->registered_free || !a->epoch ||
+	    a->submitted >= claimed_at[a->epoch % GRANTS_MAX])
+		return;
+	for (unsigned i = 0; i < count; i++)
+		if (grants[i].host != a->host && grants[i].at > a->submitted)
+			violate("host %u submitted a write before epoch %lu was granted to "
+				"host %u, "
+				"and its key of epoch %lu admitted it",
+				a->host->number + 1, (unsigned long)grants[i].epoch,
+				grants[i].host->number + 1, (unsigned long)a->epoch);
+}
+
 void oracle_landed(const struct admission *a)
 {
 	tally.landed++;
+	check_not_carried_over(a);
 	for (unsigned i = 0; i < count; i++) {
 		if (grants[i].host == a->host || grants[i].epoch <= a->epoch)
 			continue;
@@ -97,6 +120,8 @@ void oracle_landed(const struct admission *a)
 			tally.forgotten++;
 		} else if (!a->free && registered_late(a)) {
 			tally.late++;
+		} else if (a->raced) {
+			tally.raced++;
 		} else {
 			violate("a write of host %u, epoch %lu, admitted %.3f ms before, "
 				"landed %.3f ms after epoch %lu was granted to host %u",

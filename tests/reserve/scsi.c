@@ -101,6 +101,7 @@ void scsi_attempt(struct path *p, const struct order *o, struct result *r)
 			      .life = running->life,
 			      .nexus = p->nexus,
 			      .order = *o};
+	a->order.looked_at = running->host->preempt_looked_at;
 	a->queued = one_at_a_time && comes_second(a);
 	running->host->queued_commands += a->queued;
 	if (p->cut) {

@@ -5,6 +5,10 @@
  * commands, too; who is preempted hears it by a unit attention, and a command that meets
  * one is not carried out. Between the removal and the end of the abort there is time.
  *
+ * A write may stall in the back end. It cannot be cancelled then, and an abort waits for it.
+ * With mix.aborts_by_key the target behaves like Linux's (see fence/reservation/drain.c and
+ * aborts.c).
+ *
  * As NVMe it has the same rules with a host in the place of a nexus, and no attentions.
  */
 #include <stdlib.h>
@@ -22,16 +26,21 @@
 
 struct nexus {
 	struct host *host;
-	uint64_t key;   /* 0 = not registered */
-	uint64_t since; /* when it was */
-	uint64_t known; /* the epoch that its host knows to be registered, */
-	uint64_t taken; /* until somebody else took it away */
+	uint64_t key;         /* 0 = not registered */
+	uint64_t since;       /* when it was */
+	uint64_t known;       /* the epoch that its host knows to be registered, */
+	uint64_t taken;       /* until somebody else took it away */
+	uint64_t epoch_since; /* when its key got the present epoch */
+	bool registered_free; /* nothing was reserved then */
+	uint64_t aborts_since, aborts_until; /* its abort waits for a stalled write */
 	unsigned attentions;
 	uint8_t asc[ATTENTIONS_MAX], ascq[ATTENTIONS_MAX];
 };
 
 struct write {
-	bool used;
+	bool used, stalls;
+	uint64_t lands_at;
+	uint64_t tag; /* the holder's key when it arrived */
 	unsigned nexus;
 	struct admission admission;
 	uint64_t gone_at; /* aborted: what has not landed by then does not land */
@@ -104,6 +113,19 @@ static void release(void)
 	}
 }
 
+/* The first race: a write begins between the driver's check for an idle device and the change
+ * of the holder's key. */
+static void note_key_change(const struct nexus *holder, uint64_t key)
+{
+	const struct host *h = holder->host;
+
+	if (!mix.aborts_by_key || key == holder->key || !rf_pr_key_same(key, holder->key))
+		return;
+	for (struct write *w = t.write; w < t.write + WRITES_MAX; w++)
+		if (w->used && w->admission.host == h && h->idle_at > holder->epoch_since)
+			w->admission.raced = true;
+}
+
 static void do_register(unsigned n, const struct order *o, struct answer *a)
 {
 	struct nexus *x = &t.nexus[n];
@@ -121,6 +143,12 @@ static void do_register(unsigned n, const struct order *o, struct answer *a)
 	a->put_back = !x->key && o->other && x->taken == rf_pr_key_epoch(o->other) && !mix.nvme;
 	if (!x->key)
 		x->since = now;
+	if (t.holder == (int)n)
+		note_key_change(x, o->other);
+	if (!rf_pr_key_same(x->key, o->other)) {
+		x->epoch_since = now;
+		x->registered_free = t.holder < 0;
+	}
 	x->key = o->other;
 	writers_wake(x->host);
 	t.aptpl = o->aptpl;
@@ -139,44 +167,91 @@ static void do_reserve(unsigned n, const struct order *o, struct answer *a)
 	t.type = o->type;
 }
 
-static void abort_writes(unsigned n, uint64_t gone_at)
+/* Abort the writes that were admitted by `key`. Return how long the abort takes. */
+static uint64_t abort_writes(unsigned sender, uint64_t key)
 {
-	for (unsigned i = 0; i < WRITES_MAX; i++)
-		if (t.write[i].used && t.write[i].nexus == n && t.write[i].gone_at > gone_at)
-			t.write[i].gone_at = gone_at;
+	uint64_t cancelled_at = now + rng_scale(&chance, 50, 200 * MS), ends_at = cancelled_at;
+
+	for (struct write *w = t.write; w < t.write + WRITES_MAX; w++) {
+		bool is_victim =
+			mix.aborts_by_key ? w->tag == key : t.nexus[w->nexus].key == key;
+
+		if (!w->used || !is_victim || w->gone_at <= now)
+			continue;
+		if (w->stalls && w->lands_at >= ends_at)
+			ends_at = w->lands_at + 1;
+		else if (!w->stalls && w->gone_at > cancelled_at)
+			w->gone_at = cancelled_at;
+	}
+	if (ends_at > cancelled_at) {
+		t.nexus[sender].aborts_since = now;
+		t.nexus[sender].aborts_until = ends_at;
+	}
+	return ends_at - now;
+}
+
+bool target_is_aborting(const struct host *host)
+{
+	for (const struct nexus *x = t.nexus; x < t.nexus + t.count; x++)
+		if (x->host == host && x->aborts_until > now &&
+		    x->aborts_since > host->started_at)
+			return true;
+	return false;
+}
+
+/* The second race: the preempt of a host that is aborting was decided before that host's key
+ * held the reservation. Any other such preempt locks up Linux's target. */
+static void check_preempt_of_aborter(const struct nexus *victim, const struct order *o)
+{
+	if (victim->aborts_until <= now)
+		return;
+	if (o->looked_at <= victim->aborts_since || t.holder < 0 ||
+	    t.nexus[t.holder].key != victim->key) {
+		for (struct write *w = t.write; w < t.write + WRITES_MAX; w++)
+			w->admission.raced |= w->stalls && w->lands_at < victim->aborts_until;
+	} else if (mix.aborts_by_key) {
+		violate("the target locks up: host %u is preempted while its abort is pending",
+			victim->host->number + 1);
+	}
+}
+
+static void count_generation(void *who, uint64_t arg)
+{
+	(void)who, (void)arg;
+	t.generation++;
 }
 
 /* 5.13.11.2.4 and .6: uninterrupted, but the commands take their time to go. */
 static void do_preempt(unsigned n, const struct order *o, struct answer *a)
 {
-	bool found = false, abort = o->action == OUT_PREEMPT_ABORT, holder = false;
+	bool found = false, holder = t.holder >= 0 && t.nexus[t.holder].key == o->other;
 
-	if (!o->key || t.nexus[n].key != o->key || !o->other) {
+	for (unsigned i = 0; o->key && t.nexus[n].key == o->key && i < t.count; i++)
+		if (o->other && t.nexus[i].key == o->other) {
+			found = true;
+			check_preempt_of_aborter(&t.nexus[i], o);
+		}
+	if (!found) {
 		say(a, SAM_CONFLICT, 0, 0, 0);
 		return;
 	}
-	if (abort)
-		a->takes_us = rng_scale(&chance, 50, 200 * MS);
+	if (o->action == OUT_PREEMPT_ABORT)
+		a->takes_us = abort_writes(n, o->other);
 	for (unsigned i = 0; i < t.count; i++) {
-		if (t.nexus[i].key != o->other)
+		if (t.nexus[i].key != o->other || i == n)
 			continue;
-		found = true;
-		holder |= t.holder == (int)i;
-		if (i == n)
-			continue;
-		if (abort)
-			abort_writes(i, now + a->takes_us);
 		t.nexus[i].key = 0;
 		t.nexus[i].taken = t.nexus[i].known;
 		attend(i, 0x2a, 5); /* registrations preempted */
 	}
-	t.generation += found;
+	if (mix.aborts_by_key && a->takes_us)
+		after(a->takes_us, count_generation, NULL, 0);
+	else
+		t.generation++;
 	if (holder) {
 		t.holder = (int)n;
 		t.type = o->type;
 	}
-	if (!found)
-		say(a, SAM_CONFLICT, 0, 0, 0);
 }
 
 static void serve_out(unsigned n, const struct order *o, struct answer *a)
@@ -319,40 +394,49 @@ static void land(void *who, uint64_t arg)
 
 	(void)arg;
 	w->used = false;
+	t.nexus[w->nexus].host->in_flight--;
 	if (now < w->gone_at)
 		oracle_landed(&w->admission);
 }
 
-void target_write(unsigned n, uint64_t lands)
+bool target_write(unsigned n, uint64_t submitted, uint64_t lands_in)
 {
 	struct nexus *x = &t.nexus[n];
+	uint64_t holder = t.holder < 0 ? 0 : t.nexus[t.holder].key;
 	struct write *w = t.write;
 
 	if (x->attentions) {
 		x->attentions--;
 		memmove(x->asc, x->asc + 1, x->attentions);
 		memmove(x->ascq, x->ascq + 1, x->attentions);
-		return;
+		return false;
 	}
 	if (!target_lets_write(n)) {
 		tally.refused++;
-		return;
+		return false;
 	}
 	while (w < t.write + WRITES_MAX && w->used)
 		w++;
 	if (w == t.write + WRITES_MAX)
-		return; /* task set full */
+		return false; /* task set full */
 	*w = (struct write){.used = true,
 			    .nexus = n,
+			    .tag = holder,
 			    .gone_at = NEVER,
 			    .admission = {.host = x->host,
 					  .at = now,
 					  .since = x->since,
+					  .submitted = submitted,
 					  .epoch = x->key && !rf_pr_key_test(x->key)
 							   ? rf_pr_key_epoch(x->key)
 							   : 0,
-					  .free = t.holder < 0}};
-	after(lands, land, w, 0);
+					  .free = t.holder < 0,
+					  .registered_free = x->registered_free}};
+	/* The writes of other registrants are covered by the grace period only. */
+	w->stalls = mix.stall_us && holder && x->key == holder && !rng_below(&chance, 4);
+	w->lands_at = now + (w->stalls ? rng_edge(&chance, MS, mix.stall_us) : lands_in);
+	after(w->lands_at - now, land, w, 0);
+	return true;
 }
 
 void target_power_cut(void)
@@ -365,6 +449,7 @@ void target_power_cut(void)
 			target_unknown(i);
 		}
 		t.nexus[i].attentions = 0;
+		t.nexus[i].aborts_until = 0;
 		attend(i, 0x29, 1); /* power on occurred */
 	}
 	if (!t.aptpl && t.holder >= 0) {

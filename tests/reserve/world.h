@@ -76,7 +76,12 @@ struct fault_mix {
 	enum abort_way abort;
 	bool full_status; /* the target knows READ FULL STATUS */
 	bool aptpl;
-	uint32_t grace_ms, check_ms;
+	bool aborts_by_key; /* the target selects commands by the holder's key, as Linux's does
+			     */
+	uint64_t stall_us;  /* how long a write may stall in the target; 0 = never */
+	unsigned depth;     /* writes that a host has in flight at most */
+	bool short_writes;  /* every write completes within a millisecond */
+	uint32_t grace_ms, check_ms, abort_ms;
 	unsigned chained;     /* the host with a chain of fences; none: HOSTS_MAX */
 	bool gate;            /* which has a gate behind the reservation, */
 	uint64_t gate_us;     /* that takes so long at most, and may fail if that is long, */
@@ -112,6 +117,7 @@ struct order {
 	unsigned action, type;
 	uint64_t key, other;
 	bool aptpl;
+	uint64_t looked_at; /* time of the reading on which a preempt is based */
 };
 
 #define ANSWER_BYTES 2048u
@@ -133,7 +139,10 @@ void target_serve(unsigned nexus, const struct order *o, struct answer *a);
 /* The host has heard that this was done; or does not know any more what was. */
 void target_heard(unsigned nexus, const struct order *o, const struct answer *a);
 void target_unknown(unsigned nexus);
-void target_write(unsigned nexus, uint64_t lands);
+/* Return false if the write is rejected. An accepted write lands after `lands_in`. */
+bool target_write(unsigned nexus, uint64_t submitted, uint64_t lands_in);
+/* Return true if an abort that `host` has sent is waiting for a stalled write. */
+bool target_is_aborting(const struct host *host);
 void target_power_cut(void);
 bool target_lets_write(unsigned nexus);
 
@@ -169,7 +178,13 @@ struct host {
 	unsigned queued_commands;   /* see one_at_a_time */
 	uint64_t looked_at;         /* the look that its last takeover relied on */
 	uint64_t proved, proved_at; /* the last epoch that its driver granted, from that look */
+	uint64_t preempt_looked_at; /* the look that its current preempts rely on */
+	/* the block layer */
+	unsigned in_flight, queued_writes;
+	uint64_t stalled_until; /* its queue holds all requests back until then */
+	uint64_t idle_at;       /* when the driver last found no write in flight */
 	/* the fencer */
+	uint64_t started_at;
 	struct fiber fencer;
 	void *state; /* of the driver */
 	bool waits;
@@ -196,6 +211,7 @@ void daemon_hears(struct host *h, const struct rf_fence_reply *r);
 void fencer_dies(struct host *h);
 /* Killed; the daemon starts another one. */
 void fencer_restarts(struct host *h);
+void writers_begin(void);
 /* It may write again: writer.c. */
 void writers_wake(struct host *h);
 void faults_begin(void);
@@ -216,12 +232,16 @@ void chain_way_died(void);
 /* ---- what must hold: oracle.c ---- */
 
 void oracle_begin(void);
+void oracle_claimed(uint64_t epoch);
 void oracle_granted(const struct host *h, uint64_t epoch);
 /* admitted: when, by a registration that stands since then, of this epoch (0: without) */
 struct admission {
 	const struct host *host;
 	uint64_t at, since, epoch;
-	bool free; /* nothing was reserved */
+	uint64_t submitted;   /* when the writer issued it */
+	bool free;            /* nothing was reserved */
+	bool registered_free; /* nothing was reserved when the key was registered */
+	bool raced;           /* it is covered by an assumption in ringfence-reservation(7) */
 };
 void oracle_landed(const struct admission *a);
 void oracle_target_forgot(void);
@@ -230,7 +250,7 @@ extern bool violated;
 extern char violation[256];
 
 struct tally {
-	uint64_t grants, landed, refused, late, forgotten, commands;
+	uint64_t grants, landed, refused, late, forgotten, raced, commands;
 };
 extern struct tally tally;
 

@@ -24,10 +24,14 @@ $(eval $(call rf_test,gate-status,tests/unit/test_gate_status.c fence/gate/statu
 $(eval $(call rf_test,gate-table,tests/unit/test_gate_table.c fence/gate/table.c,librf-nbd librf-format))
 $(eval $(call rf_test,flight,tests/unit/test_flight.c fence/gate/flight.c,librf-flight))
 $(eval $(call rf_test,pr-doubt,tests/unit/test_pr_doubt.c tests/unit/pr_target.c,librf-pr))
+$(eval $(call rf_test,pr-stale,tests/unit/test_pr_stale.c tests/unit/pr_target.c,librf-pr))
+$(eval $(call rf_test,pr-host,tests/unit/test_pr_host.c fence/reservation/host.c daemon/common/sysfs.c,))
+$(eval $(call rf_test,pr-scsi,tests/unit/test_pr_scsi.c fence/reservation/scsi.c,librf-pr))
+$(B)/tests/pr-scsi: private LDLIBS += -Wl,--wrap=ioctl
 $(eval $(call rf_test,params,tests/unit/test_params.c fence/params.c,))
 $(eval $(call rf_test,chain,tests/unit/test_chain.c fence/chain/chain.c fence/chain/job.c fence/chain/report.c fence/chain/start.c fence/chain/method.c fence/driver.c,))
 $(eval $(call rf_test,pr-try,tests/unit/test_pr_try.c tests/unit/pr_target.c,librf-pr))
-$(eval $(call rf_test,pr-paths,tests/unit/test_pr_paths.c tests/unit/pr_target.c fence/reservation/device.c fence/worker.c,librf-pr))
+$(eval $(call rf_test,pr-paths,tests/unit/test_pr_paths.c tests/unit/pr_target.c fence/reservation/device.c fence/reservation/queue_probe.c fence/driver.c fence/worker.c,librf-pr))
 $(B)/tests/pr-paths: private LDLIBS += -Wl,--wrap=stat,--wrap=open,--wrap=fstat,--wrap=close
 $(eval $(call rf_test,vmgen,tests/unit/test_vmgen.c daemon/io/vmgen.c daemon/common/uevents.c,,))
 $(eval $(call rf_test,locate,\

@@ -50,6 +50,7 @@ static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t node_stop
 		if (t.key[i] != node_stopped)
 			continue;
 		found = true;
+		t.has_locked_up |= t.is_aborting[i] && t.now_ms < t.abort_ends_ms;
 		holder |= t.holder == (int)i;
 		if (abort)
 			t.in_flight[i] = false;
@@ -91,9 +92,14 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 				     uint64_t other)
 {
 	unsigned n = nexus_of(id);
-	enum rf_pr_status s = reach(n);
+	enum rf_pr_status s;
 
 	(void)dev;
+	if (t.is_aborting[n]) { /* The driver asks again for the response. */
+		t.is_aborting[n] = t.now_ms < t.abort_ends_ms;
+		return t.is_aborting[n] ? RF_PR_WAITS : RF_PR_OK;
+	}
+	s = reach(n);
 	if (s != RF_PR_OK)
 		return s;
 	switch (verb) {
@@ -110,6 +116,8 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 		if (t.no_abort_illegal || t.no_abort_check)
 			return t.no_abort_illegal ? RF_PR_UNSUPPORTED : RF_PR_UNCLEAR;
 		s = do_preempt(n, own, other, true);
+		t.is_aborting[n] = s == RF_PR_OK && t.now_ms < t.abort_ends_ms;
+		s = t.is_aborting[n] ? RF_PR_WAITS : s;
 		break;
 	}
 	if (t.lies && t.lie_verb == verb) {
@@ -186,6 +194,22 @@ static bool sim_urgent(void *dev)
 	return t.urgent;
 }
 
+static bool sim_probe_queues(void *dev)
+{
+	return !((const struct host *)dev)->is_queueing;
+}
+
+static bool sim_is_idle(void *dev, char *why, size_t why_bytes)
+{
+	snprintf(why, why_bytes, "sda has writes in flight");
+	return !((const struct host *)dev)->has_writes;
+}
+
+static bool sim_has_orphaned_abort(void *dev)
+{
+	return ((const struct host *)dev)->has_orphaned_abort;
+}
+
 const struct rf_pr_ops sim_ops = {.paths = sim_paths,
 				  .command = sim_command,
 				  .ahead = sim_ahead,
@@ -193,7 +217,10 @@ const struct rf_pr_ops sim_ops = {.paths = sim_paths,
 				  .able = sim_able,
 				  .now_ms = sim_now,
 				  .rest = sim_rest,
-				  .urgent = sim_urgent};
+				  .urgent = sim_urgent,
+				  .probe_queues = sim_probe_queues,
+				  .is_idle = sim_is_idle,
+				  .has_orphaned_abort = sim_has_orphaned_abort};
 
 void sim_begin(void)
 {
@@ -212,28 +239,16 @@ void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths)
 			       .node = node,
 			       .tag = TAG,
 			       .grace_ms = GRACE_MS,
+			       .abort_ms = ABORT_LIMIT_MS,
 			       .fresh_ms = 5000};
 }
 
-enum rf_fence_result take_only(struct host *h, uint64_t epoch)
+enum rf_fence_result take(struct host *h, uint64_t epoch)
 {
 	memset(&h->a, 0, sizeof(h->a));
 	h->a.result = RF_FENCE_FAILED;
 	rf_pr_take(&h->pr, epoch, &h->a);
 	return h->a.result;
-}
-
-/* As the fencer does: the next look, soon after, settles the key. */
-enum rf_fence_result take(struct host *h, uint64_t epoch)
-{
-	enum rf_fence_result result = take_only(h, epoch);
-	unsigned commands = h->pr.commands;
-	struct rf_pr_answer ignored = {0};
-
-	if (result == RF_FENCE_OK && h->pr.held & RF_PR_UNSETTLED)
-		rf_pr_check(&h->pr, &ignored);
-	h->pr.commands = commands;
-	return result;
 }
 
 bool check(struct host *h)

@@ -29,7 +29,10 @@ struct target {
 	enum rf_pr_verb lie_verb; /* done, but this is reported */
 	enum rf_pr_status lie;
 	unsigned lies;
-	bool vague; /* conflicts are reported as any error */
+	bool vague;             /* conflicts are reported as any error */
+	uint64_t abort_ends_ms; /* an abort has no response before then */
+	bool is_aborting[NEXUS_MAX];
+	bool has_locked_up; /* a key was preempted while its abort was pending */
 	uint64_t now_ms;
 	bool urgent;
 	/* something that happens just before the Nth command from now */
@@ -42,6 +45,7 @@ extern struct target t;
 struct host {
 	unsigned first, paths;
 	uint64_t started; /* part of path ids: a path that came back is another */
+	bool is_queueing, has_writes, has_orphaned_abort;
 	struct rf_pr pr;
 	struct rf_pr_answer a;
 };
@@ -52,6 +56,7 @@ void sim_begin(void);
 
 #define TAG 0x77
 #define GRACE_MS 500u
+#define ABORT_LIMIT_MS 3000u
 
 static inline uint64_t key(uint32_t node, uint64_t epoch)
 {
@@ -59,8 +64,6 @@ static inline uint64_t key(uint32_t node, uint64_t epoch)
 }
 
 void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths);
-enum rf_fence_result take_only(struct host *h, uint64_t epoch);
-/* As the fencer does: the next look, soon after, settles the key. */
 enum rf_fence_result take(struct host *h, uint64_t epoch);
 bool check(struct host *h);
 bool may_write(const struct host *h);

@@ -20,6 +20,7 @@
 
 #include <cmocka.h>
 
+#include "fence/cache/flusher.h"
 #include "fence/chain/chain.h"
 #include "ringfence/fence.h"
 
@@ -31,16 +32,24 @@ static pid_t pid;
 static int fd = -1;
 static uint64_t next_id;
 
+/* There is no page cache here, so every request is for the drivers. */
+bool rf_flusher_take(const struct rf_fence_request *request)
+{
+	(void)request;
+	return false;
+}
+
 /* ---- a way: obeys, except for verbs that its name says ---- */
 
 /* driver=CHARACTER: e evicts, g gates, n nothing; then letters of what it does not do:
  * E evict, G grant, R revoke fail; S stale; D dies, H hangs at a grant; F fails;
  * W drains for longer than another way would be waited for; L is late to say hello;
  * K is kept out by a reservation; O refuses its first grant only, P, too, and finds a newer
- * epoch at the next. */
+ * epoch at the next. A is at the storage (e) or at the gate (g); B reports an older write at a
+ * grant; Q fails its first revoke only; U fails a status. */
 static uint32_t result_of(const char *how, const struct rf_fence_request *q)
 {
-	static unsigned grants;
+	static unsigned grants, revokes;
 	char letter = q->verb == RF_FENCE_EVICT    ? 'E'
 		      : q->verb == RF_FENCE_GRANT  ? 'G'
 		      : q->verb == RF_FENCE_REVOKE ? 'R'
@@ -50,6 +59,10 @@ static uint32_t result_of(const char *how, const struct rf_fence_request *q)
 		return RF_FENCE_STALE;
 	if (letter == 'G' && strchr(how, 'K'))
 		return RF_FENCE_UNCERTAIN;
+	if ((letter == 'G' && strchr(how, 'B')) ||
+	    (letter == 'R' && strchr(how, 'Q') && !revokes++) ||
+	    (q->verb == RF_FENCE_STATUS && strchr(how, 'U')))
+		return RF_FENCE_FAILED;
 	if (letter == 'G' && strpbrk(how, "OP"))
 		return !grants++          ? RF_FENCE_FAILED
 		       : strchr(how, 'P') ? RF_FENCE_STALE
@@ -70,6 +83,8 @@ static int be_way(const char *how)
 	if (strchr(how, 'L'))
 		poll(NULL, 0, 1000);
 	r.can = *how == 'e' ? EVICTS : *how == 'g' ? GATES : 0;
+	if (strchr(how, 'A'))
+		r.can |= *how == 'e' ? RF_FENCE_AT_RESERVATION : RF_FENCE_AT_GATE;
 	send(RF_FENCE_FD, &r, sizeof(r), MSG_NOSIGNAL);
 	if (r.result != RF_FENCE_OK)
 		return 1;
@@ -85,6 +100,10 @@ static int be_way(const char *how)
 		r.result = result_of(how, &q);
 		r.error = r.result == RF_FENCE_UNCERTAIN ? EBADE : 0;
 		r.epoch = r.result == RF_FENCE_STALE ? 99 : q.epoch;
+		if (r.result == RF_FENCE_FAILED && strchr(how, 'B'))
+			r.error = EINPROGRESS;
+		if (q.verb == RF_FENCE_STATUS)
+			r.epoch = *how == 'e' ? 7 : 3;
 		r.admitted = ++served;
 		r.refused_by[RF_FENCE_REFUSED_STALE] = 1;
 		snprintf(r.text, sizeof(r.text), "served %u", served);
@@ -555,7 +574,7 @@ static void bad_patience(void **state)
 	}
 }
 
-/* A stuck reservation holds up the gate's grant once, and its renewals never. */
+/* A stuck fence at a server holds up the gate's grant once, and its renewals never. */
 static void one_hangs(void **state)
 {
 	struct rf_fence_reply r;
@@ -569,6 +588,59 @@ static void one_hangs(void **state)
 	assert_string_equal(r.text, "eH does not answer");
 	assert_string_equal(ask(RF_FENCE_GRANT, 5).text, "g: served 2");
 	assert_int_equal(result(RF_FENCE_REVOKE, 5), RF_FENCE_OK);
+}
+
+#define BOTH (EVICTS | GATES | RF_FENCE_AT_RESERVATION | RF_FENCE_AT_GATE)
+
+static void older_write_prevents_leading(void **state)
+{
+	(void)state;
+	start(BOTH, "eAB", "gA", NULL);
+	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_FAILED);
+}
+
+static void silent_reservation_prevents_leading(void **state)
+{
+	(void)state;
+	patience = "grant-ms=1000";
+	start(BOTH, "eAH", "gA", NULL);
+	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_FAILED);
+}
+
+static void older_gate_prevents_registration(void **state)
+{
+	struct rf_fence_reply r;
+
+	(void)state;
+	start(BOTH, "eA", "gAQ", NULL);
+	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_OK);
+	assert_int_equal(result(RF_FENCE_REVOKE, 5), RF_FENCE_FAILED);
+	r = ask(RF_FENCE_EVICT, 7);
+	assert_int_equal(r.result, RF_FENCE_FAILED);
+	assert_int_equal(r.error, EBUSY);
+	/* The chain has revoked the gate again. The gate answers its requests in order. */
+	assert_int_equal(result(RF_FENCE_VERIFY, 7), RF_FENCE_OK);
+	r = ask(RF_FENCE_EVICT, 7);
+	assert_int_equal(r.result, RF_FENCE_OK);
+	assert_string_equal(r.text, "eA: served 4"); /* It never saw the first EVICT. */
+}
+
+static void status_has_the_epoch_of_the_storage(void **state)
+{
+	struct rf_fence_reply r;
+
+	(void)state;
+	start(BOTH, "gA", "eA", NULL);
+	r = ask(RF_FENCE_STATUS, 0);
+	assert_int_equal(r.result, RF_FENCE_OK);
+	assert_int_equal(r.epoch, 7);
+}
+
+static void status_fails_without_a_fresh_view(void **state)
+{
+	(void)state;
+	start(BOTH, "eAU", "gA", NULL);
+	assert_int_equal(result(RF_FENCE_STATUS, 0), RF_FENCE_FAILED);
 }
 
 int main(int argc, char **argv)
@@ -597,6 +669,11 @@ int main(int argc, char **argv)
 		TEST(back_without_a_part),
 		TEST(the_dead_come_back),
 		TEST(one_hangs),
+		TEST(older_write_prevents_leading),
+		TEST(silent_reservation_prevents_leading),
+		TEST(older_gate_prevents_registration),
+		TEST(status_has_the_epoch_of_the_storage),
+		TEST(status_fails_without_a_fresh_view),
 		cmocka_unit_test(bad_patience),
 		TEST(drains_slowly),
 		TEST(all_died),

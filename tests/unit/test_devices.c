@@ -15,6 +15,7 @@
 
 static struct fake {
 	uint32_t result, can;
+	uint64_t epoch;
 	int error, fd;
 } fake[3];
 static char asked[64]; /* Grant, Revoke or Evict, and the device */
@@ -43,9 +44,11 @@ static void serve(void *state, const struct rf_fence_request *q, struct rf_fence
 {
 	const struct fake *f = state;
 
-	sprintf(asked + strlen(asked), "%c%d", " GRE"[q->verb], (int)(f - fake) + 1);
+	sprintf(asked + strlen(asked), "%c%d", " GREVS"[q->verb], (int)(f - fake) + 1);
 	reply->result = f->result;
 	reply->error = f->error;
+	if (q->verb == RF_FENCE_STATUS)
+		reply->epoch = f->epoch;
 }
 
 static bool prepare(void *state, const struct rf_fence_request *q)
@@ -186,6 +189,18 @@ static void one_speaks_for_all(void **state)
 	assert_string_equal(r.text, "device 2 of 3: shut");
 }
 
+static void status_has_the_lowest_epoch(void **state)
+{
+	(void)state;
+	fake[0].epoch = fake[2].epoch = 9;
+	fake[1].epoch = 7;
+	assert_int_equal(ask(RF_FENCE_STATUS).epoch, 7);
+	fake[2].epoch = 0;
+	assert_int_equal(ask(RF_FENCE_STATUS).epoch, 0);
+	fake[2].result = RF_FENCE_FAILED;
+	assert_int_equal(ask(RF_FENCE_STATUS).result, RF_FENCE_FAILED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -194,6 +209,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_worst_answer_counts, up, down),
 		cmocka_unit_test_setup_teardown(all_begin_before_one_waits, up, down),
 		cmocka_unit_test_setup_teardown(one_speaks_for_all, up, down),
+		cmocka_unit_test_setup_teardown(status_has_the_lowest_epoch, up, down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,7 +36,7 @@ static void gone_meanwhile(void **state)
 	check(&b);
 	take(&c, 6);
 	assert_true(waited(&b, 7) >= GRACE_MS);
-	assert_non_null(strstr(b.a.text, "somebody else preempted meanwhile"));
+	assert_non_null(strstr(b.a.text, "another node preempted the key first"));
 	assert_int_equal(waited(&a, 8), 0);
 }
 
@@ -46,7 +46,7 @@ static void holder_between_two_reads(void **state)
 {
 	(void)state;
 	t.no_full = t.urgent = true;
-	assert_int_equal(take_only(&a, 5), RF_FENCE_FAILED);
+	assert_int_equal(take(&a, 5), RF_FENCE_FAILED);
 	t.urgent = false;
 	t.torn = true;
 	check(&b);
@@ -55,9 +55,11 @@ static void holder_between_two_reads(void **state)
 	assert_non_null(strstr(b.a.text, "was not finished"));
 }
 
+/* b ends up as a leader whose key could not be settled. */
 static void b_takes_8(void)
 {
-	assert_int_equal(take_only(&b, 8), RF_FENCE_OK);
+	assert_int_equal(take(&b, 8), RF_FENCE_OK);
+	t.key[4] = b.pr.path[0].key = b.pr.held = key(2, 8) | RF_PR_UNSETTLED;
 }
 
 /* a registers, b takes over, and only then a sees that it is stale. */
@@ -99,7 +101,8 @@ static void half_settled_holder_stays(void **state)
 	(void)state;
 	for (unsigned changed = 8; changed <= 9; changed++) {
 		begin(NULL);
-		assert_int_equal(take_only(&c, 7), RF_FENCE_OK);
+		assert_int_equal(take(&c, 7), RF_FENCE_OK);
+		t.key[changed] = c.pr.path[changed - 8].key = key(3, 7) | RF_PR_UNSETTLED;
 		t.key[12] = t.key[changed];
 		t.key[changed] = 0;
 		if (t.holder == (int)changed)

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "fence/reservation/device.h"
+#include "fence/reservation/host.h"
 #include "pr_target.h"
 
 #define PATHS 6u
@@ -21,6 +22,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t revived = PTHREAD_COND_INITIALIZER;
 static bool silent[PATHS];
 static unsigned registered; /* path SLOW for epoch 6 */
+static unsigned marks, unmarks;
 static struct host h;
 static struct rf_pr pr;
 static struct rf_pr_answer a;
@@ -40,6 +42,32 @@ int rf_pr_find_alike(const char *sysfs, struct rf_pr_node node[RF_PR_PATHS_MAX],
 {
 	(void)sysfs, (void)node;
 	return count;
+}
+
+void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
+			 struct rf_pr_activity *activity)
+{
+	(void)sysfs, (void)major, (void)minor;
+	memset(activity, 0, sizeof(*activity));
+}
+
+bool rf_pr_read_through(const char *device)
+{
+	(void)device;
+	return true;
+}
+
+void rf_pr_mark_abort(int fd, bool is_pending)
+{
+	(void)fd;
+	marks += is_pending;
+	unmarks += !is_pending;
+}
+
+bool rf_pr_is_abort_marked(int fd)
+{
+	(void)fd;
+	return false;
 }
 
 static int be_disk(struct stat *st, unsigned minor)
@@ -189,7 +217,7 @@ static void dead_paths_hold_up_nobody(void **state)
 	silence(0, PATHS - 1, true);
 	rf_pr_take(&pr, 5, &a);
 	assert_int_equal(a.result, RF_FENCE_OK);
-	assert_int_equal(t.key[PATHS - 1], key(1, 5) | RF_PR_UNSETTLED);
+	assert_int_equal(t.key[PATHS - 1], key(1, 5));
 	assert_true(clock_ms() - since < 5000);
 	since = clock_ms();
 	assert_false(rf_pr_check(&pr, &a)); /* nor later on */
@@ -219,12 +247,26 @@ static void a_late_answer_counts(void **state)
 	assert_int_equal(registered, 1);
 }
 
+static void abort_is_marked(void **state)
+{
+	(void)state;
+	marks = unmarks = 0;
+	t.holder = NEXUS_MAX - 1;
+	t.key[t.holder] = key(2, 4);
+	t.type = RF_PR_REGISTRANTS_ONLY;
+	rf_pr_take(&pr, 5, &a);
+	assert_int_equal(a.result, RF_FENCE_OK);
+	assert_int_equal(marks, 1);
+	assert_int_equal(unmarks, 1);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, start, stop)
 	const struct CMUnitTest tests[] = {
 		TEST(dead_paths_hold_up_nobody),
 		TEST(a_late_answer_counts),
+		TEST(abort_is_marked),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

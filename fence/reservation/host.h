@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes and aborts that this host's kernel still has under way for a device. */
+#ifndef RF_FENCE_RESERVATION_HOST_H
+#define RF_FENCE_RESERVATION_HOST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct rf_pr_activity {
+	char busy[64];      /* why a write may be under way; empty if none is */
+	char uncounted[32]; /* a device whose I/O statistics are disabled; empty if none */
+};
+
+/* Read the request counters of a device and of all devices stacked above and below it. A
+ * counter that cannot be read counts as busy. */
+void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
+			 struct rf_pr_activity *activity);
+
+/* Read the first block of `device`, bypassing the page cache. The call blocks for as long as
+ * the kernel queues requests. Return true if the read was submitted, even if it failed. */
+bool rf_pr_read_through(const char *device);
+
+/* Set or remove the mark that an abort is pending on the path device `fd`. The mark lasts until
+ * the last thread of this process has exited, so it outlives a killed fencer. */
+void rf_pr_mark_abort(int fd, bool is_pending);
+/* Return true if the mark was set through another open file description. */
+bool rf_pr_is_abort_marked(int fd);
+
+#endif

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* PERSISTENT RESERVE IN within QEMU's transfer limit, against a fake SG_IO. */
+#include <errno.h>
+#include <scsi/sg.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "fence/reservation/device.h"
+
+#define QEMU_BYTES_MAX 8192u
+#define DESCRIPTOR_BYTES 128u
+
+static unsigned registrations;
+static bool hides_truncation; /* as Linux's target does */
+
+static void put(uint8_t *to, uint64_t value, unsigned bytes)
+{
+	while (bytes--)
+		*to++ = (uint8_t)(value >> (8 * bytes));
+}
+
+int __wrap_ioctl(int fd, unsigned long request, struct sg_io_hdr *io);
+int __wrap_ioctl(int fd, unsigned long request, struct sg_io_hdr *io)
+{
+	unsigned action = io->cmdp[1], size = action == 3 ? DESCRIPTOR_BYTES : 8, n = 0;
+	unsigned count = action == 1 ? 0 : registrations;
+	uint8_t *data = io->dxferp;
+
+	(void)fd, (void)request;
+	if (io->dxfer_len > QEMU_BYTES_MAX) {
+		errno = EINVAL;
+		return -1;
+	}
+	for (; n < count && 8 + (n + 1) * size <= io->dxfer_len; n++) {
+		put(data + 8 + (size_t)n * size, n + 1, 8);
+		if (action == 3)
+			put(data + 8 + (size_t)n * size + 20, size - 24, 4);
+	}
+	put(data + 4, (uint64_t)(hides_truncation ? n : count) * size, 4);
+	return 0;
+}
+
+/* Read the keys, check that all were found, and return the number of commands. */
+static unsigned read_keys(unsigned count)
+{
+	static struct rf_pr_dev_path path;
+	struct rf_pr_look look;
+	unsigned commands = 0;
+
+	memset(&path, 0, sizeof(path));
+	registrations = count;
+	assert_int_equal(rf_pr_scsi_look(&path, &look, &commands), RF_PR_OK);
+	assert_int_equal(look.count, count);
+	assert_int_equal(look.key[count - 1], count);
+	return commands;
+}
+
+static void full_status_fits(void **state)
+{
+	(void)state;
+	assert_int_equal(read_keys(8), 1);
+}
+
+static void long_list_falls_back_to_read_keys(void **state)
+{
+	(void)state;
+	assert_int_equal(read_keys(RF_PR_KEYS_MAX), 3);
+	hides_truncation = true;
+	assert_int_equal(read_keys(RF_PR_KEYS_MAX), 3);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(full_status_fits),
+		cmocka_unit_test(long_list_falls_back_to_read_keys),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
