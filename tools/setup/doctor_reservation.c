@@ -2,10 +2,12 @@
 /*
  * doctor: what reservations the device of a volume really has. The fencer looks, with
  * the driver that will do it at a takeover (fence/reservation/probe.c): one finding a line,
- * VERDICT, text and advice, with tabs between.
+ * VERDICT, text and advice, with tabs between. The line "HOLDER KEY" names the key that holds
+ * the reservation, which must be that of the leader on the quorum disk.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -14,10 +16,13 @@
 #include "doctor.h"
 #include "daemon/common/helper.h"
 #include "ringfence/error.h"
+#include "ringfence/reservation.h"
 #include "tools/tool.h"
 #include "tools/disk/worker.h"
 
 #define LINE_BYTES 1024
+#define HOLDER_UNKNOWN UINT64_MAX
+#define TAKEOVER_S 1u /* a takeover that is in progress should be complete after this time */
 
 /* Of a device that no volume wants a reservation of, nothing is wrong. */
 static enum verdict verdict_of(const char *word, bool needed)
@@ -56,8 +61,11 @@ static void be_fencer(int out, const char *device, const char *attempt)
 	_exit(127);
 }
 
-static void examine(const char *device, bool needed, const char *attempt)
+/* Run the fencer on `device` and report its findings, unless `is_quiet` is set. Return the
+ * holder's key, 0 if the device is not reserved, or HOLDER_UNKNOWN. */
+static uint64_t examine(const char *device, bool needed, const char *attempt, bool is_quiet)
 {
+	uint64_t holder = HOLDER_UNKNOWN;
 	char line[LINE_BYTES];
 	int fds[2], status = 0;
 	FILE *in;
@@ -68,19 +76,75 @@ static void examine(const char *device, bool needed, const char *attempt)
 	if (pipe2(fds, O_CLOEXEC) || (pid = fork()) < 0) {
 		doctor_say(DOCTOR_SKIP, "reservation", device, NULL, "cannot look: %s",
 			   rf_error_text(errno));
-		return;
+		return holder;
 	}
 	if (!pid)
 		be_fencer(fds[1], device, attempt);
 	close(fds[1]);
 	in = fdopen(fds[0], "r");
 	while (in && fgets(line, sizeof(line), in))
-		finding(line, device, needed);
+		if (sscanf(line, "HOLDER %" SCNx64, &holder) != 1 && !is_quiet)
+			finding(line, device, needed);
 	if (in)
 		fclose(in);
 	if (waitpid(pid, &status, 0) == pid && status)
 		doctor_say(DOCTOR_FAIL, "reservation", device, "look again",
 			   "the fencer did not get to its end (status 0x%x)", status);
+	return holder;
+}
+
+/* Return the key that the active leader of a volume must hold according to the quorum disk.
+ * Return 0 if no node leads the volume with a reservation, or if the records are unreadable. */
+static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
+{
+	struct record record = record_of(&set->super, RF_KIND_EPOCH, volume, 0, 0);
+	uint32_t fence = RF_FENCED_UNKNOWN;
+	struct rf_epoch epoch;
+	struct rf_slot slot;
+	struct merge merge;
+
+	merge_init(&merge, set);
+	if (merge_decode(&merge, set, &record, NULL, &epoch, sizeof(epoch)) &&
+	    epoch.state == RF_EPOCH_CLAIMED &&
+	    merge_slot(&merge, set, epoch.owner, NULL, &slot) &&
+	    rf_bit_get(slot.gate_open, volume))
+		fence = rf_fenced_get(&slot.fenced, volume);
+	merge_free(&merge);
+	if (fence != RF_FENCED_RESERVATION && fence != RF_FENCED_RESERVATION_GATE)
+		return 0;
+	return rf_pr_key(rf_pr_tag(rf_super_origin(&set->super), volume), epoch.owner,
+			 epoch.epoch);
+}
+
+static void check_holder(const struct disk_set *set, uint32_t volume, const char *device,
+			 uint64_t holder)
+{
+	uint64_t leader = read_leader_key(set, volume);
+	char found[48] = "no reservation";
+
+	if (leader && holder != HOLDER_UNKNOWN && !rf_pr_key_same(holder, leader)) {
+		sleep(TAKEOVER_S);
+		holder = examine(device, true, "no", true);
+		if (read_leader_key(set, volume) != leader)
+			return;
+	}
+	if (!leader || holder == HOLDER_UNKNOWN)
+		return;
+	if (rf_pr_key_same(holder, leader)) {
+		doctor_say(DOCTOR_PASS, "reservation", device, NULL,
+			   "the reservation belongs to the leader, node %u",
+			   rf_pr_key_node(leader));
+		return;
+	}
+	if (holder)
+		snprintf(found, sizeof(found), "a reservation by key %016" PRIx64, holder);
+	doctor_say(DOCTOR_FAIL, "reservation", device,
+		   "attach all hosts to the same LUN, through targets that share persistent "
+		   "reservations, or use another fence",
+		   "node %u leads epoch %" PRIu64 ", but this host sees %s. A takeover by this "
+		   "host would not fence node %u",
+		   rf_pr_key_node(leader), (uint64_t)rf_pr_key_epoch(leader), found,
+		   rf_pr_key_node(leader));
 }
 
 void doctor_reservations(struct doctor *d)
@@ -89,9 +153,19 @@ void doctor_reservations(struct doctor *d)
 		const struct rf_config_volume *v = &d->config.volume[i];
 		bool needed = rf_config_fence(v, RF_FENCE_AT_RESERVATION);
 		const char *attempt = d->in_use ? "always" : "idle";
+		const struct disk_set *set = &d->area[v->area].set;
+		struct rf_volume_desc desc;
+		uint32_t number;
+		bool is_known = needed && d->area[v->area].good &&
+				disk_set_volume(set, v->name, &desc, &number);
 
-		for (uint32_t k = 0; k < v->devices; k++)
-			examine(rf_config_device(&d->config, v, k), needed,
-				needed ? attempt : "no");
+		for (uint32_t k = 0; k < v->devices; k++) {
+			const char *device = rf_config_device(&d->config, v, k);
+			uint64_t holder =
+				examine(device, needed, needed ? attempt : "no", false);
+
+			if (is_known)
+				check_holder(set, number, device, holder);
+		}
 	}
 }
