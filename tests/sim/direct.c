@@ -128,7 +128,9 @@ static void step_program(struct world *w, struct host *h, uint32_t volume)
 	uint64_t clock = host_clock(w, h);
 
 	follow_deadline(w, h, volume);
-	if (!w->mix.unsupervised && clock >= d->deadline_ns)
+	/* The state holder runs the hooks of a daemon that has died. */
+	if (w->mix.unsupervised ? !h->alive || h->incarnation != d->program.incarnation
+				: clock >= d->deadline_ns)
 		send_sigterm(w, d);
 	if (w->now >= d->stop_at ||
 	    (!w->mix.unsupervised && clock >= d->deadline_ns + grace_ns(w) / 4)) {
