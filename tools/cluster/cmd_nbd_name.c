@@ -146,23 +146,32 @@ static int fill(const struct control_status *s, const char *name, struct rf_conn
 	return own_epoch(v, a, conn);
 }
 
-static void note_target_fence(void *has_other_fence, const union rf_ctl_packet *p)
+static void store_fence(void *at, const union rf_ctl_packet *p)
 {
-	if (p->h.kind == RF_CTL_ROW_DEVICE && p->device.at == RF_FENCE_AT_TARGET)
-		*(bool *)has_other_fence = false;
+	if (p->h.kind == RF_CTL_ROW_DEVICE)
+		*(uint32_t *)at = p->device.at;
 }
 
-/* Refuse a name whose writes would bypass the volume's fence. A daemon of an earlier release
- * does not know the request, and its volumes are not checked. Returns an exit code. */
+/*
+ * Refuse a name whose writes would bypass the volume's fence. Returns an exit code. A daemon of
+ * an earlier release does not know the request, and its volumes are not checked. `expiry` gets
+ * only a warning, because it enforces nothing and earlier releases allowed this use.
+ */
 static int check_fence(const char *volume)
 {
 	struct rf_ctl_request request;
-	bool has_other_fence = true;
+	uint32_t at = 0;
 
-	control_request(&request, RF_CTL_DEVICES, volume);
-	if (control_ask_quiet(&request, note_target_fence, &has_other_fence) ||
-	    !has_other_fence)
+	if (control_request(&request, RF_CTL_DEVICES, volume) ||
+	    control_ask_quiet(&request, store_fence, &at) || at == RF_FENCE_AT_TARGET)
 		return 0;
+	if (!at) {
+		note("%s: with fence = expiry, a change of leader does not drain the NBD "
+		     "server, "
+		     "so old writes may reach the device late. Set fence = target",
+		     volume);
+		return 0;
+	}
 	return fail(RF_EXIT_CONFIG,
 		    "%s: the volume does not have fence = target, so writes to an NBD server "
 		    "would bypass its fence. Use the path that `ringfence devices %s` prints",
@@ -209,10 +218,10 @@ static int run(int argc, char **argv)
 	if (rc)
 		return rc;
 	rc = control_status(&s);
-	if (!rc)
-		rc = fill(&s, argv[0], &conn);
 	if (!rc && conn.kind == RF_CONN_DATA && !epoch_seen)
 		rc = check_fence(argv[0]);
+	if (!rc)
+		rc = fill(&s, argv[0], &conn);
 	if (!rc)
 		show(&conn, &keys);
 	control_status_free(&s);
