@@ -21,6 +21,7 @@
 #include "driver.h"
 #include "requests.h"
 #include "ringfence/control.h"
+#include "ringfence/error.h"
 
 #define ABLE_MS 60000 /* idle for so long: does the device still offer the same? */
 
@@ -340,7 +341,7 @@ int main(int argc, char **argv)
 		fprintf(stderr,
 			"ringfence-fencer: Failed to start the thread that flushes the page "
 			"cache: %s\n",
-			strerror(-rc));
+			rf_error_text(-rc));
 		return 1;
 	}
 	rc = chain ? rf_chain_run(argv + 2) : run(d, argv + 2);

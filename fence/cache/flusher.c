@@ -13,6 +13,7 @@
 #include "fence/driver.h"
 #include "fence/page_cache.h"
 #include "flusher.h"
+#include "ringfence/error.h"
 #include "stack.h"
 
 #define PARAMETER "cache="
@@ -49,7 +50,7 @@ static int report(const struct rf_stack_device *device, int rc, struct rf_fence_
 	if (!rc || rc == -ENOENT || rc == -ENXIO || rc == -ENODEV || rc == -ENOMEDIUM)
 		return 0;
 	rf_reply_text(reply, "Failed to drop the page cache of %.60s: %s", device->path,
-		      strerror(-rc));
+		      rf_error_text(-rc));
 	return rc;
 }
 
@@ -105,7 +106,7 @@ static int visit_all(rf_stack_visitor visit, struct rf_fence_reply *reply)
 
 		if (rc && !*reply->text)
 			rf_reply_text(reply, "Failed to list the devices on %.60s: %s",
-				      flusher.device[i], strerror(-rc));
+				      flusher.device[i], rf_error_text(-rc));
 		first = first ? first : rc;
 	}
 	return first;

@@ -42,11 +42,12 @@ _TABLE: list[tuple[str, str]] = [
     ("fence/flight", ""),
     ("fence/nbd", "key.c daemon/common daemon/area"),
     ("fence", ""),
-    ("fence/chain", "fence"),
+    ("fence/cache", "fence daemon/common"),
+    ("fence/chain", "fence cache"),
     ("fence/gate", "fence flight nbd"),
     ("fence/reservation", "fence daemon/common"),
     ("fence/target", "fence key.c daemon/common"),
-    ("fence/fencer.c", "chain gate reservation target"),
+    ("fence/fencer.c", "cache chain gate reservation target"),
 
     # the tool knows records and files, never what runs the daemon
     ("tools/lib", ""),
