@@ -278,8 +278,8 @@ static void fence_died(void *owner, uint32_t volume)
 	struct daemon *d = owner;
 	struct managed *m = &d->managed[volume];
 
-	rf_fencers_died(d, volume);
-	snprintf(m->unfit_text, sizeof(m->unfit_text), "its fencer died");
+	if (rf_fencers_died(d, volume))
+		snprintf(m->unfit_text, sizeof(m->unfit_text), "its fencer died");
 	m->unfit_then = "it is started again by itself";
 	m->unfit = true; /* until the next one has said what it can */
 	m->can = 0;

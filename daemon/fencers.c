@@ -36,6 +36,7 @@ struct rf_fencers {
 		uint64_t started_ns;
 		uint32_t wait_ms;
 		bool flush_failure_logged;
+		bool is_retired; /* its fencer was told to exit, to be replaced */
 	} volume[RF_CONFIG_VOLUMES_MAX];
 };
 
@@ -213,7 +214,21 @@ static void later(struct rf_fencers *f, uint32_t volume)
 	arm(f);
 }
 
-void rf_fencers_died(struct daemon *d, uint32_t volume)
+void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
+{
+	struct rf_fencer *fencer = d->managed[volume].fencer;
+
+	if (rf_fencer_can_flush(fencer) || d->leaving || d->fencers->helper.fd < 0)
+		return;
+	rf_log(RF_LOG_INFO,
+	       "fencer volume=%s: Replacing the fencer of the previous release, because its "
+	       "leadership has ended.",
+	       d->config.volume[volume].name);
+	d->fencers->volume[volume].is_retired = true;
+	rf_fencer_dismiss(fencer);
+}
+
+bool rf_fencers_died(struct daemon *d, uint32_t volume)
 {
 	struct rf_fencers *f = d->fencers;
 	const char *name = d->config.volume[volume].name;
@@ -223,13 +238,16 @@ void rf_fencers_died(struct daemon *d, uint32_t volume)
 		       "fencer volume=%s: died, and so did who would start it again: nothing "
 		       "can be granted, revoked or evicted; restart ringfenced",
 		       name);
-		return;
+		return true;
 	}
 	later(f, volume);
+	if (f->volume[volume].is_retired)
+		return false;
 	rf_log(RF_LOG_ERR,
 	       "fencer volume=%s: died: nothing can be granted, revoked or evicted until it is "
 	       "started again, in %u ms",
 	       name, f->volume[volume].wait_ms);
+	return true;
 }
 
 static void adopt(struct rf_fencers *f, const struct started *b, int fd[PASSED])
@@ -246,6 +264,7 @@ static void adopt(struct rf_fencers *f, const struct started *b, int fd[PASSED])
 	f->volume[b->volume].started_ns = rf_loop_clock_ns();
 	rf_fencer_adopt(d->managed[b->volume].fencer, fd[0], fd[1]);
 	fd[0] = fd[1] = -1;
+	f->volume[b->volume].is_retired = false;
 	reset_cache_state(d, b->volume);
 	rf_log(RF_LOG_WARNING, "fencer volume=%s: was started again", name);
 }

@@ -180,6 +180,8 @@ static void port_say(void *world, const struct rf_decision *s)
 
 	if (s->code == RF_SAY_MESSAGE_REFUSED && s->a < RF_REJECT_COUNT)
 		d->rejected[s->a]++;
+	if (name && s->code == RF_SAY_CLOSED)
+		rf_fencers_replace_outdated(d, volume);
 	if (name && s->code == RF_SAY_QUORUM)
 		expect_evict(d, &d->managed[volume], s->epoch);
 	if (name)
