@@ -243,7 +243,7 @@ static void wait_for_slow_write(enum rf_conn_kind kind)
 	if (kind == RF_CONN_DATA)
 		lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
 	pthread_create(&o.thread, NULL, open_thread, &o);
-	LAB_WAIT(lab_stat(&lab, "switching") == 1);
+	LAB_WAIT(lab_stat(&lab, "switching") >= 1); /* the monitor may wait, too */
 	/* a write behind the switch waits, and is refused */
 	assert_true(nbd_aio_pwrite(
 			    a, block, sizeof(block), 4096,
