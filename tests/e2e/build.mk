@@ -27,6 +27,7 @@ E2E_TESTS := \
 	tests/e2e/rebalance.sh \
 	tests/e2e/several-devices.sh \
 	tests/e2e/nbd-volumes.sh \
+	tests/e2e/device-expiry.sh \
 	tests/e2e/data-path.sh \
 	tests/e2e/group.sh \
 	tests/e2e/group-maintenance.sh \
