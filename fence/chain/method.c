@@ -65,21 +65,24 @@ bool rf_method_send(struct method *m, const struct rf_fence_request *q)
 	if (!rf_method_alive(m) ||
 	    send(m->fd, q, sizeof(*q), MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof(*q))
 		return false;
-	if (m->can & RF_FENCE_AT_GATE && !m->unrevoked && q->verb == RF_FENCE_GRANT)
+	if (m->can & RF_FENCE_AT_GATE && q->verb == RF_FENCE_GRANT)
 		m->unrevoked = q->epoch;
 	return true;
 }
 
 void rf_method_heard(struct method *m, const struct rf_fence_reply *r)
 {
+	bool is_drained;
+
 	if (r->verb == RF_FENCE_GRANT)
 		m->kept_out = r->result != RF_FENCE_OK && rf_forbids_leading(r->error);
 	if (r->verb != RF_FENCE_REVOKE || !(m->can & RF_FENCE_AT_GATE))
 		return;
-	if (r->result != RF_FENCE_OK && r->result != RF_FENCE_STALE)
-		m->unrevoked = m->unrevoked ? m->unrevoked : 1; /* of an earlier incarnation */
-	else if (!r->epoch || r->epoch >= m->unrevoked)
+	is_drained = r->result == RF_FENCE_OK || r->result == RF_FENCE_STALE;
+	if (is_drained && (!r->epoch || r->epoch >= m->unrevoked))
 		m->unrevoked = 0;
+	else if (!is_drained && !r->epoch && !m->unrevoked)
+		m->unrevoked = 1; /* The epoch of an earlier incarnation is unknown. */
 }
 
 void rf_method_in_force(struct method *m, uint32_t verb, uint64_t epoch)

@@ -25,7 +25,7 @@ struct method {
 	uint32_t can;
 	uint64_t identity; /* of its enforcement point, from its last HELLO; 0 = unknown */
 	char unsafe[RF_FENCE_TEXT_BYTES]; /* with RF_FENCE_UNSAFE: the cause and the remedy */
-	uint64_t unrevoked;               /* oldest epoch that a gate may admit; 0 = none */
+	uint64_t unrevoked;               /* newest epoch that a gate may admit; 0 = none */
 	uint64_t granted;                 /* epoch */
 	uint64_t started_ms, again_ms;    /* again: when to start it, 0 = it lives */
 	uint64_t weak_until_ms;

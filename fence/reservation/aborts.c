@@ -154,7 +154,7 @@ static const char *preempt(struct rf_pr *p, uint64_t mine, uint64_t victim)
 		}
 	}
 	if (s == RF_PR_CONFLICT)
-		return RF_RULE(PR_GONE, rf_pr_key_node(victim) != p->node)
+		return RF_RULE(PR_UNCLEAR, rf_pr_key_node(victim) != p->node)
 			       ? "another node preempted the key first"
 			       : NULL;
 	return RF_RULE(PR_UNCLEAR, true) ? "an abort has no clear answer" : NULL;

@@ -150,7 +150,11 @@ bool rf_pr_check(struct rf_pr *p, struct rf_pr_answer *a)
 {
 	uint64_t mine = p->held;
 
-	if (!rf_pr_find_paths(p, a) || !rf_pr_look(p))
+	if (!rf_pr_find_paths(p, a))
+		return false;
+	for (unsigned i = 0; i < p->paths; i++)
+		rf_pr_heard(p, i);
+	if (!rf_pr_look(p))
 		return false; /* a path that is cut proves nothing */
 	if (!mine) {
 		if (p->left)

@@ -96,7 +96,8 @@ static void gate_answers(void *who, uint64_t which)
 
 static void gate_asked(const struct rf_fence_request *q)
 {
-	bool fails = mix.gate_us > MS && rng_below(&chance, 10) == 0;
+	bool fails = mix.gate_us > MS &&
+		     rng_below(&chance, q->verb == RF_FENCE_REVOKE ? 2 : 10) == 0;
 	unsigned i = gates++ % BOX;
 
 	if (!fails && q->verb == RF_FENCE_GRANT && !c.gate_epoch)

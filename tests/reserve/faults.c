@@ -17,6 +17,22 @@ static void make_rough(void)
 	mix.abort = rng_below(&chance, 2) ? ABORT_GOOD : ABORT_ILLEGAL;
 	mix.grace_ms = 500 + (uint32_t)rng_below(&chance, 1500);
 	mix.wrong_ppm = mix.abort == ABORT_GOOD ? 100000 : 400000;
+	mix.wrong_ppm = rng_below(&chance, 4) ? mix.wrong_ppm : 0;
+	mix.depth = WRITES_MAX;
+	mix.short_writes = false;
+}
+
+/* Aborts wait for stalled writes, and one host could fall back to its gate meanwhile. */
+static void make_stalling(void)
+{
+	mix.abort = ABORT_GOOD;
+	mix.stall_us = rng_below(&chance, 2) ? 2 * SECOND : 10 * SECOND;
+	mix.grace_ms = 50 + (uint32_t)rng_below(&chance, 450);
+	mix.depth = rng_below(&chance, 2) ? 1 : WRITES_MAX;
+	if (rng_below(&chance, 2)) {
+		mix.chained = 0;
+		mix.gate = true;
+	}
 }
 
 void fault_mix_draw(void)
@@ -44,14 +60,14 @@ void fault_mix_draw(void)
 	mix.full_status |= mix.nvme; /* there it is the only report */
 	if (!mix.nvme && rng_below(&chance, 3) == 0)
 		mix.abort = rng_below(&chance, 2) ? ABORT_ILLEGAL : ABORT_VAGUE;
-	if (rng_below(&chance, 6) == 0 || all_rough)
-		make_rough();
-	mix.other_luns_us = mix.grace_ms * MS / 2;
-	mix.aborts_by_key = !mix.nvme && rng_below(&chance, 2);
 	mix.depth = rng_below(&chance, 3) ? 1 : WRITES_MAX;
 	mix.short_writes = rng_below(&chance, 3) == 0;
-	if (mix.abort == ABORT_GOOD && rng_below(&chance, 3) == 0)
-		mix.stall_us = 5 * SECOND;
+	if (rng_below(&chance, 6) == 0 || all_rough)
+		make_rough();
+	if (rng_below(&chance, 4) == 0)
+		make_stalling();
+	mix.other_luns_us = mix.grace_ms * MS / 2;
+	mix.aborts_by_key = !mix.nvme && rng_below(&chance, 2);
 	/* A command whose response is lost may arrive up to a grace period late. */
 	mix.abort_ms = mix.grace_ms + 200 + (uint32_t)(mix.stall_us / MS);
 }

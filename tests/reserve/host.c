@@ -137,7 +137,6 @@ void fencer_starts(struct host *h)
 	h->timer_at = NEVER;
 	h->waits = false;
 	h->queued = 0;
-	h->started_at = now;
 	fiber_start(&h->fencer, h, be_fencer, h);
 }
 
@@ -147,6 +146,7 @@ void fencer_dies(struct host *h)
 	if (h->state)
 		rf_driver_reservation.stop(h->state);
 	h->state = NULL;
+	h->died_at = now;
 	for (unsigned i = 0; i < mix.paths; i++)
 		target_unknown(h->path[i].nexus);
 }

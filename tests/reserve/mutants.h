@@ -12,7 +12,6 @@
 	x(CHAIN_OLD_GATE) \
 	x(PR_DRAIN) \
 	x(PR_FREE) \
-	x(PR_GONE) \
 	x(PR_IN_PLACE) \
 	x(PR_KEY_CHANGE) \
 	x(PR_OTHER_ABORT) \

@@ -193,8 +193,7 @@ static uint64_t abort_writes(unsigned sender, uint64_t key)
 bool target_is_aborting(const struct host *host)
 {
 	for (const struct nexus *x = t.nexus; x < t.nexus + t.count; x++)
-		if (x->host == host && x->aborts_until > now &&
-		    x->aborts_since > host->started_at)
+		if (x->host == host && x->aborts_until > now && x->aborts_since > host->died_at)
 			return true;
 	return false;
 }

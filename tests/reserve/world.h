@@ -184,7 +184,7 @@ struct host {
 	uint64_t stalled_until; /* its queue holds all requests back until then */
 	uint64_t idle_at;       /* when the driver last found no write in flight */
 	/* the fencer */
-	uint64_t started_at;
+	uint64_t died_at; /* of its predecessor */
 	struct fiber fencer;
 	void *state; /* of the driver */
 	bool waits;
