@@ -7,106 +7,90 @@ SCENARIOS+=" pending_abort changed_key settled_key leads_again leads_again_gate 
 # ---- a write that stalls in the array ----
 
 stall_old_write() { # DEVICE
-	store stall_next && must 1 "tool is-leader vol0 && old_write $1" && store stall_no_more ||
-		{ fail "$scenario: cannot run" "no write stalls"; return 1; }
+	if ! { store stall_next && must 1 "tool is-leader vol0 && old_write $1" && store stall_no_more; }; then
+		fail "$scenario: cannot run" "no write stalls"
+		return 1
+	fi
 	note "a write of node 1 stalls in the back end of the array"
 }
-release() { store release && note "the back end goes on"; }
+release() { store release && note "the back end resumes"; }
 claimed() { await "node 2 claims" 30 logged 2 ' decided volume=vol0 ' && note "node 2 has won the next epoch"; }
+has_taken_or_refused() { logged "$1" 'reservation epoch=|cannot take the reservation|way=(grant|evict).*result=failed'; } # NODE
 
-# Two paths. PREEMPT AND ABORT waits for the stalled write; after 7 s the fencer tries the other
-# path, waits the grace and grants. Control: the stall ends within those 7 s.
+# PREEMPT AND ABORT waits for the stalled write. The second path already shows clean keys, but
+# node 2 must not lead before the abort has completed.
 pending_abort() {
-	setup $MP reservation "multipath 0" && stall_old_write $MP && hang && claimed && race $MP "${1:-18}" release
+	setup "$MP" reservation "multipath 0" && stall_old_write "$MP" && hang && claimed && race "$MP" 12 release
 }
-pending_abort_control() { pending_abort 4; }
 
-# One path, where an abort is waited for 30 s. Node 1 follows itself, which changes its key while
-# the write stalls; Linux's target then neither aborts that write nor waits for it.
-# Control: the key stays.
+# Node 1 resigns and claims again while its write stalls. If it changed its key, Linux's target
+# would neither abort that write nor wait for it.
 changed_key() {
 	setup /dev/path-a reservation && stall_old_write /dev/path-a || return
-	if [ "${1:-}" != control ]; then
-		must 2 "tool pause" && must 1 "tool resign vol0" || return
-		if wait_until 20 logged 1 ' opened volume=vol0 '; then
-			note "node 1 has resigned and leads again"
-			pause 2
-		else
-			note "node 1 has resigned and does not lead again"
-		fi
-		quote 1 'reservation epoch=' | tail -n 1
-		must 2 "tool resume" || return
-	fi
-	hang && claimed && race /dev/path-a 12 release
+	must 2 "tool pause" && must 1 "tool resign vol0 >/dev/null 2>&1 &" || return
+	await "node 1 claims again" 30 has_taken_or_refused 1 || return
+	quote 1 'reservation epoch=' | tail -n 1
+	hang && must 2 "tool resume" && claimed && race /dev/path-a 5 release
 }
-changed_key_control() { changed_key control; }
 
-# Every takeover changes its key when it settles, after 100 ms. The write that stalls is the first
-# one that the array accepts from node 1, of a writer that tries until it may. The control is
-# changed_key_control, where the write comes 2 s later.
+# A program on node 1 writes without waiting for the grant, and the first write that the array
+# accepts stalls. Settling the key must not hide that write from the next abort.
 settled_key() {
 	setup /dev/path-a reservation && hand_over 1 2 && await "node 1 follows" 30 follows 1 || return
-	pause 6
-	# Not a handover: Linux's target has locked up when the preempt met commands of both nodes.
+	seen[1]=$(said 1 | wc -l)
 	must 2 'kill -STOP $(whole)' && store stall_next && must 1 "old_write /dev/path-a insist" || return
-	await "node 1 takes over" 30 logged 1 ' opened volume=vol0 ' && store stall_no_more || return
-	note "node 1 has taken over; its first write stalls in the back end of the array"
-	must 2 'kill -CONT $(whole)' && await "node 2 follows" 30 follows 2 || return
-	pause 6
+	await "node 1 claims" 30 logged 1 ' decided volume=vol0 ' && store stall_no_more || return
+	note "node 1 is registered; its first write stalls in the back end of the array"
+	await "the takeover of node 1 ends" 30 has_taken_or_refused 1 || return
+	quote 1 'reservation epoch=' | tail -n 1
 	seen[2]=$(said 2 | wc -l)
-	hang && claimed && race /dev/path-a 12 release
+	hang && must 2 'kill -CONT $(whole)' && claimed && race /dev/path-a 5 release
 }
 
 # ---- a write that its own host holds ----
 
 # Node 1 loses both paths to the data, and multipath queues a write. Node 2 leads and writes. The
-# paths come back, and node 1 leads again before multipathd has reinstated them.
-# Control: they are reinstated first, and the array refuses the write.
-leads_again() {
-	local fence=${2:-reservation} device=${3:-$MP}
-	setup $MP "$fence" "multipath '1 queue_if_no_path'" || return
+# paths come back, and node 1 claims again before multipathd has reinstated them. It must not
+# register until the queued write has been rejected, and it must be able to lead afterwards.
+leads_again() { # [FENCE DEVICE]
+	local fence=${1:-reservation} device=${2:-$MP}
+	setup "$MP" "$fence" "multipath '1 queue_if_no_path'" || return
 	must 1 "paths offline; tool is-leader vol0 && old_write $device" || return
+	await "multipath fails both paths" 20 on 1 "dmsetup status mp | grep -q ' F .* F '" || return
 	note "node 1 has lost its paths; multipath queues its write"
-	pause 2
-	on 1 "tool handover vol0 --to 2"
-	await "node 2 leads" 60 leads 2 && new_writes "$device" && must 1 "paths running" || return
-	if [ "${1:-}" = control ]; then
-		must 1 reinstate && note "the paths of node 1 are reinstated" && old_ends || return
-	fi
-	pause 10
-	on 1 'xargs </sys/dev/block/$(dmsetup info -c --noheadings -o devno mp)/inflight'
-	note "reads and writes in flight on the multipath device, by sysfs: $SAID"
+	hand_over 1 2 && new_writes "$device" && must 1 "paths running" || return
+	await "node 1 follows" 30 follows 1 || return
 	seen[1]=$(said 1 | wc -l)
-	on 2 "tool handover vol0 --to 1 >/dev/null 2>&1 &"
-	wait_until 15 logged 1 'reservation epoch=.*reserved on' && note "handover: node 1 has the reservation again"
-	[ "$device" = $GATE ] || { wait_until 10 leads 1 && note "node 1 leads again"; }
-	if [ "${1:-}" != control ]; then
-		must 1 reinstate && note "the paths of node 1 are reinstated" && old_ends || return
-	fi
-	quote 1 'reservation epoch=|way=grant' | head -n 2
+	await "node 1 claims again" 40 claims_after_handover || return
+	await "the takeover of node 1 ends" 30 has_taken_or_refused 1 || return
+	quote 1 'reservation epoch=|way=(grant|evict)' | head -n 2
+	must 1 reinstate && note "the paths of node 1 are reinstated" && old_ends || return
+	await "a node leads" 40 eval 'leads 1 || leads 2' || return
+	leads 1 || hand_over 2 1 || return
+	note "node 1 leads again"
 	verdict
 }
-leads_again_control() { leads_again control; }
-# The same behind a gate, which the manual names as the remedy. The gate refuses the new epoch,
-# but the reservation was taken before it was asked.
-leads_again_gate() { leads_again '' "reservation, gate" $GATE; }
+claims_after_handover() {
+	on 2 "tool handover vol0 --to 1 >/dev/null 2>&1 &"
+	wait_until 1 logged 1 ' decided volume=vol0 '
+}
+# The same behind a gate. The registration comes before the gate is asked for the new epoch.
+leads_again_gate() { leads_again "reservation, gate" "$GATE"; }
 
 # ---- reservations that the hosts do not share ----
 
-# Each node reaches the medium through a backstore of its own. Both have led before, so each
-# holds "the" reservation. Control: one backstore.
+# Each node reaches the medium through a backstore of its own, so no reservation can stop the
+# other node. The follower must detect that while node 1 leads.
 two_gateways() {
-	local device=${1:-/dev/gateway}
-	setup "$device" reservation && hand_over 1 2 && await "node 1 follows" 30 follows 1 || return
-	pause 10
-	hand_over 2 1 || return
-	pause 3
+	setup /dev/gateway reservation || return
 	on 2 doctor
-	grep -E '^[A-Z]+ +reservation|^(FAIL|WARN)' <<<"$SAID" | sed 's/^/#        doctor: /'
-	seen[2]=$(said 2 | wc -l)
-	hang && await "node 2 leads" 60 leads 2 && new_writes "$device" || return
-	quote 2 'reservation epoch='
-	on 2 "tool status" && grep '^vol0: ' <<<"$SAID" | sed 's/^/#        status: /'
-	must 1 "old_write $device" && old_ends && verdict
+	grep -E '^FAIL +reservation' <<<"$SAID" | sed 's/^/#        doctor: /'
+	if ! grep -Eq '^FAIL +reservation .*node 1 leads epoch' <<<"$SAID"; then
+		harm "doctor accepts a reservation that does not belong to the leader"
+	elif ! wait_until 15 is_unsafe 2; then
+		harm "the daemon reports no fault for a reservation that the hosts do not share"
+	else
+		quote 2 "$UNSAFE" | head -n 1
+		echo "ok $scenario: doctor and the daemon report the setup as unsafe"
+	fi
 }
-two_gateways_control() { two_gateways /dev/path-a; }
