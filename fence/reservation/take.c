@@ -261,6 +261,16 @@ static bool has_usable_look(const struct rf_pr *p)
 	return p->seen_good && p->ops->now_ms(p->dev) - p->seen_ms < p->fresh_ms;
 }
 
+/* Read the keys unless the last reading can be used. Return false, and fill in `a`, on failure.
+ */
+static bool refresh_look(struct rf_pr *p, struct rf_pr_answer *a)
+{
+	if (has_usable_look(p) || rf_pr_look(p))
+		return true;
+	report_failure(p, a);
+	return false;
+}
+
 /* Wait for the response to this fencer's abort. Return false if it does not arrive. */
 static bool wait_for_own_abort(struct rf_pr *p)
 {
@@ -293,10 +303,14 @@ void rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
 	p->has_left = false;
 	if (!rf_pr_find_paths(p, a))
 		return;
-	if (!wait_for_own_abort(p) || (!has_usable_look(p) && !rf_pr_look(p)))
+	if (!wait_for_own_abort(p)) {
 		report_failure(p, a);
-	else if (!rf_pr_may_go_on(p, mine, a))
+		return;
+	}
+	if (!refresh_look(p, a))
+		return;
+	if (!rf_pr_may_go_on(p, mine, a))
 		rf_pr_step_back(p);
-	else if (is_registered(p) || rf_pr_drain(p, a))
+	else if (is_registered(p) || (rf_pr_drain(p, a) && refresh_look(p, a)))
 		take_rounds(p, a);
 }

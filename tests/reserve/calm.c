@@ -3,6 +3,7 @@
  * After the faults: everything works again, and then takeovers must, too. Twice, each by
  * somebody else, and the second time nobody has a reason to wait for anything.
  */
+#include "fence/driver.h"
 #include "world.h"
 
 static void pass(uint64_t us)
@@ -33,6 +34,23 @@ static void look_who_writes(const struct host *leader)
 			violate("all is well, epoch %lu was granted to host %u, and host %u %s",
 				(unsigned long)leader->epoch, leader->number + 1, h->number + 1,
 				h == leader ? "is refused" : "can write");
+	}
+}
+
+/* The daemon detects hosts that do not share reservations by the epoch in this reply. */
+static void check_visible_epoch(const struct host *leader)
+{
+	for (const struct host *h = hosts; h < hosts + mix.hosts; h++) {
+		struct rf_fence_request q = {.verb = RF_FENCE_STATUS, .node = h->number + 1};
+		struct rf_fence_reply r = {.result = RF_FENCE_FAILED};
+
+		if (!h->state) /* A chain has not restarted its fencer yet. */
+			continue;
+		rf_driver_reservation.serve(h->state, &q, &r);
+		if (r.result != RF_FENCE_OK || r.epoch != leader->epoch)
+			violate("epoch %lu was granted, and host %u reports epoch %lu: %s",
+				(unsigned long)leader->epoch, h->number + 1,
+				(unsigned long)r.epoch, r.text);
 	}
 }
 
@@ -75,5 +93,6 @@ void calm_down(void)
 			violate("host %u still sends two commands at once", h->number + 1);
 		else
 			look_who_writes(h);
+		check_visible_epoch(h);
 	}
 }
