@@ -12,61 +12,10 @@
  * dev_reservation_lock held. Every other command spins on that lock in
  * target_check_reservation(), until no CPU is left to complete the abort.
  */
-#include <string.h>
-
 #include "ringfence/rule.h"
 #include "steps.h"
 
-/* A single change of the generation can stem from a takeover that is still in progress. */
-#define SIGNS_NEEDED 2u
-
-/* ---- aborts of this fencer ---- */
-
-bool rf_pr_is_aborting(struct rf_pr *p)
-{
-	for (unsigned i = 0; i < p->paths; i++)
-		if (p->path[i].waits && p->path[i].verb == RF_PR_PREEMPT_ABORT &&
-		    !rf_pr_heard(p, i))
-			return RF_RULE(PR_OWN_ABORT, true);
-	return false;
-}
-
-/* Record that no abort of `victim` can be pending, because the key was still registered. */
-static void forget_lost_abort(struct rf_pr *p, uint64_t victim)
-{
-	if (p->lost.victim == victim)
-		p->lost.until_ms = 0;
-}
-
-void rf_pr_note_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
-{
-	uint64_t now_ms = p->ops->now_ms(p->dev);
-
-	if (status == RF_PR_OK || status == RF_PR_UNSUPPORTED)
-		forget_lost_abort(p, victim);
-	if (!RF_RULE(PR_UNCLEAR, status == RF_PR_FAILED || status == RF_PR_UNCLEAR))
-		return;
-	p->lost.victim = now_ms >= p->lost.until_ms || p->lost.victim == victim ? victim : 0;
-	p->lost.until_ms = now_ms + p->abort_ms;
-}
-
-/* ---- aborts of other fencers ---- */
-
-void rf_pr_watch_holder(struct rf_pr *p, const struct rf_pr_look *previous)
-{
-	const struct rf_pr_look *now = &p->seen;
-	bool is_unsettled = now->held && now->holder & RF_PR_UNSETTLED;
-
-	if (!is_unsettled || now->holder != p->watch.key) {
-		p->watch.key = is_unsettled ? now->holder : 0;
-		p->watch.since_ms = p->seen_ms;
-		p->watch.signs = 0;
-	} else if (p->watch.signs < SIGNS_NEEDED && now->generation != previous->generation &&
-		   now->count == previous->count &&
-		   !memcmp(now->key, previous->key, now->count * sizeof(*now->key))) {
-		p->watch.signs++;
-	}
-}
+/* ---- pending aborts ---- */
 
 /* Return the path on which this process registered the holder's key, or -1. */
 static int find_holder_path(const struct rf_pr *p)
@@ -98,7 +47,7 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	if (now_ms < p->lost.until_ms && !(p->lost.victim && rf_pr_there(p, p->lost.victim)))
 		return "this host's PREEMPT AND ABORT failed and may still be running";
 	if (RF_RULE(PR_OTHER_ABORT, p->watch.key && find_holder_path(p) < 0 &&
-					    p->watch.signs < SIGNS_NEEDED &&
+					    p->watch.signs < RF_PR_SIGNS_NEEDED &&
 					    now_ms < p->watch.since_ms + p->abort_ms))
 		return "the PREEMPT AND ABORT of an unfinished takeover may be pending";
 	return NULL;
@@ -122,7 +71,7 @@ static bool lacks_abort(struct rf_pr *p, uint64_t victim, enum rf_pr_status stat
 		return status == RF_PR_UNSUPPORTED;
 	if (!rf_pr_look(p) || !rf_pr_there(p, victim))
 		return false;
-	forget_lost_abort(p, victim);
+	rf_pr_note_abort_result(p, victim, RF_PR_UNSUPPORTED);
 	return true;
 }
 

@@ -35,6 +35,47 @@ bool rf_pr_fits(uint64_t epoch, struct rf_pr_answer *a)
 	return false;
 }
 
+/* ---- the state of aborts; see aborts.c ---- */
+
+bool rf_pr_is_aborting(struct rf_pr *p)
+{
+	for (unsigned i = 0; i < p->paths; i++)
+		if (p->path[i].waits && p->path[i].verb == RF_PR_PREEMPT_ABORT &&
+		    !rf_pr_heard(p, i))
+			return RF_RULE(PR_OWN_ABORT, true);
+	return false;
+}
+
+void rf_pr_note_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
+{
+	uint64_t now_ms = p->ops->now_ms(p->dev);
+
+	/* The victim was still registered, so the earlier abort had not been executed. */
+	if ((status == RF_PR_OK || status == RF_PR_UNSUPPORTED) && p->lost.victim == victim)
+		p->lost.until_ms = 0;
+	if (!RF_RULE(PR_UNCLEAR, status == RF_PR_FAILED || status == RF_PR_UNCLEAR))
+		return;
+	p->lost.victim = now_ms >= p->lost.until_ms || p->lost.victim == victim ? victim : 0;
+	p->lost.until_ms = now_ms + p->abort_ms;
+}
+
+/* Update p->watch after the keys were read. `previous` is the reading before. */
+static void watch_holder(struct rf_pr *p, const struct rf_pr_look *previous)
+{
+	const struct rf_pr_look *now = &p->seen;
+	bool is_unsettled = now->held && now->holder & RF_PR_UNSETTLED;
+
+	if (!is_unsettled || now->holder != p->watch.key) {
+		p->watch.key = is_unsettled ? now->holder : 0;
+		p->watch.since_ms = p->seen_ms;
+		p->watch.signs = 0;
+	} else if (p->watch.signs < RF_PR_SIGNS_NEEDED &&
+		   now->generation != previous->generation && now->count == previous->count &&
+		   !memcmp(now->key, previous->key, now->count * sizeof(*now->key))) {
+		p->watch.signs++;
+	}
+}
+
 /* ---- commands, with patience ---- */
 
 bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms)
@@ -120,7 +161,7 @@ bool rf_pr_look(struct rf_pr *p)
 			p->first = i;
 			p->seen_ms = p->ops->now_ms(p->dev);
 			p->no_pr = false;
-			rf_pr_watch_holder(p, &previous);
+			watch_holder(p, &previous);
 			return p->seen_good = true;
 		}
 	}

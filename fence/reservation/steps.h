@@ -6,6 +6,8 @@
 #include "reservation.h"
 
 #define RF_PR_WAIT_MS 7000u /* how long one request waits for the array before it fails */
+/* A single change of the generation can stem from a takeover that is still in progress. */
+#define RF_PR_SIGNS_NEEDED 2u
 
 /* Why the grace is waited; `why` is for people. */
 static inline void rf_pr_doubt(struct rf_pr *p, const char *why)
@@ -36,6 +38,10 @@ bool rf_pr_find_paths(struct rf_pr *p, struct rf_pr_answer *a);
 /* Own key on one path, whatever stood there of this node. */
 bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t mine);
 
+/* Return true if a PREEMPT AND ABORT of this fencer has no response yet. */
+bool rf_pr_is_aborting(struct rf_pr *p);
+/* Record how a PREEMPT AND ABORT ended. */
+void rf_pr_note_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_status status);
 /* Sleep between two polls of the array. Return false instead if `end_ms` has passed or a more
  * urgent request is waiting. */
 bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms);
@@ -53,12 +59,6 @@ void rf_pr_not_taken(const struct rf_pr *p, struct rf_pr_answer *a);
 
 /* Preempt every older key. Record a doubt for each victim that may not have been aborted. */
 void rf_pr_preempt_older(struct rf_pr *p, uint64_t mine);
-/* Return true if a PREEMPT AND ABORT of this fencer has no response yet. */
-bool rf_pr_is_aborting(struct rf_pr *p);
-/* Record how a PREEMPT AND ABORT ended. */
-void rf_pr_note_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_status status);
-/* Update p->watch after the keys were read. `previous` is the reading before. */
-void rf_pr_watch_holder(struct rf_pr *p, const struct rf_pr_look *previous);
 /* If this fencer's unsettled key holds the reservation and no abort is pending, show that to
  * the other nodes by advancing the generation without changing a key. */
 void rf_pr_signal_no_abort(struct rf_pr *p);
