@@ -39,6 +39,8 @@ def plan_bursts(fence: str, seed: int) -> Iterator[list[Step]]:
     """Yield bursts of overlapping faults. Every kind occurs once before any kind repeats."""
     rng = random.Random(f"{fence} {seed}")
     longest = covered_faults(fence)
+    # Stale caches need no failure, and a failure often clears them. So this fault first runs alone.
+    yield [Step("standby-reader", 0, 8, 0, rng.randrange(1 << 16))]
     host_offsets = [0]  # the first round is all that a short run has, so it aims at the active host
     while True:
         kinds = rng.sample(list(longest), len(longest))
@@ -208,11 +210,17 @@ class Faults:
         return self.power_cycle(self.cluster.server, step.seconds / 4)
 
     def reconnect_client(self, host: Host, step: Step) -> bool:
-        """Kill the NBD client while its requests cannot reach the server. TCP keeps retransmitting them."""
+        """Kill the NBD client while its requests cannot reach the server. TCP keeps retransmitting them.
+
+        The link returns between the retransmissions at about 7 s and 13 s, so that the next client
+        can write before the old requests arrive.
+        """
         host = self.cluster.active_host()
         with host.link_cut("storage"):
-            time.sleep(step.seconds)
-            return host.send_signal(signal.SIGKILL, "nbdfuse", "rf-load") > 0
+            time.sleep(7.5)
+            killed = host.send_signal(signal.SIGKILL, "nbdfuse", "rf-load")
+        time.sleep(7.5)
+        return killed > 0
 
     # Administration
 

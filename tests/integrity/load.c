@@ -44,6 +44,7 @@ static const char *const workload_names[] = {"buffered", "direct", "ext4", "xfs"
 
 static enum workload workload;
 static int history_fd;
+static bool drops_cache; /* of synced data, so that reads see late writes; in every other run */
 static int raw_fd;       /* the device of a raw workload */
 static off_t raw_offset; /* of block 0, in bytes */
 static char writer[64];  /* name of this run of the program in the history */
@@ -153,6 +154,8 @@ static bool write_file(unsigned block)
 	if (fd < 0)
 		return false;
 	ok = is_complete(write(fd, buffer, BLOCK_BYTES)) && fsync(fd) == 0;
+	if (ok && drops_cache)
+		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	close(fd);
 	snprintf(name, sizeof(name), "%u", block);
 	return ok && (!replaces || (rename("new", name) == 0 && sync_directory()));
@@ -176,6 +179,8 @@ static bool write_block(unsigned block)
 	if (is_raw() && fdatasync(raw_fd) != 0)
 		return record_error();
 	record(now_ns(), "ack", 0, 0);
+	if (workload == BUFFERED && drops_cache)
+		posix_fadvise(raw_fd, raw_offset, BLOCKS * BLOCK_BYTES, POSIX_FADV_DONTNEED);
 	return true;
 }
 
@@ -246,11 +251,13 @@ static int run_workload(const char *device, unsigned pause_ms, uint64_t linger_n
 			return 1;
 	while (!sigterm_ns || now_ns() < sigterm_ns + linger_ns) {
 		unsigned block = (unsigned)random() % BLOCKS;
+		bool ok = read_block(block);
 
-		errors = read_block(block) && write_block(block) ? 0 : errors + 1;
+		/* Pause before the write, so that a path fault usually catches a write. */
+		usleep((useconds_t)random() % (2000 * pause_ms + 1));
+		errors = ok && write_block(block) ? 0 : errors + 1;
 		if (errors >= (is_raw() ? RAW_ERRORS_MAX : 1))
 			return 1;
-		usleep((useconds_t)random() % (2000 * pause_ms + 1));
 	}
 	return 0;
 }
@@ -268,6 +275,7 @@ int main(int argc, char **argv)
 		err(2, "cannot open %s", argv[1]);
 	snprintf(writer, sizeof(writer), "%s/%" PRIu64, argv[2], now_ns() / MS_NS);
 	linger_ns = strtoull(argv[5], NULL, 10) * MS_NS;
+	drops_cache = atoi(argv[3]) % 2;
 	signal(SIGTERM, note_sigterm);
 	for (workload = BUFFERED; workload < WORKLOADS; workload++) {
 		pid_t pid = fork();

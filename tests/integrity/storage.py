@@ -132,7 +132,9 @@ class MultipathAttachment(Attachment):
 
     @staticmethod
     def set_disk_state(disk: Path, state: str) -> None:
-        Path(f"/sys/block/{disk.name}/device/state").write_text(state)
+        attribute = Path(f"/sys/block/{disk.name}/device/state")
+        if attribute.read_text() != f"{state}\n":  # writing "running" also rescans the disk
+            attribute.write_text(f"{state}\n")
 
     def update_paths(self, state: str) -> None:
         failed = [disk for disk in self.disks if state != "up" or disk in self.cut_disks]
@@ -263,7 +265,8 @@ class IscsiStorage(DiskStorage):
                     (mapping / lun).symlink_to(port)
                     (mapping.parent / "attrib/nopin_timeout").write_text("0")
             (group / "attrib/authentication").write_text("0")
-            (group / f"np/127.0.0.{portal}:3260").mkdir()
+            for host in hosts:  # iscsistart refuses a second session to the same address
+                (group / f"np/127.0.{host}.{portal}:3260").mkdir()
             (group / "enable").write_text("1")
 
     def log_in(self, open_iscsi: Path, host: int, portal: int) -> None:
@@ -271,7 +274,7 @@ class IscsiStorage(DiskStorage):
         sessions = Path("/sys/class/iscsi_session")
         before = set(sessions.iterdir())
         run("env", f"LD_LIBRARY_PATH={open_iscsi}", open_iscsi / "iscsistart",
-            "-i", f"{IQN}:host{host}", "-t", f"{IQN}:array", "-g", portal, "-a", f"127.0.0.{portal}",
+            "-i", f"{IQN}:host{host}", "-t", f"{IQN}:array", "-g", portal, "-a", f"127.0.{host}.{portal}",
             "-P", "node.conn[0].timeo.noop_out_interval=0", "-P", "node.conn[0].timeo.noop_out_timeout=0")
         session, = set(sessions.iterdir()) - before
         for number, lun in enumerate(self.DATA_LUNS):

@@ -118,7 +118,7 @@ class ScheduleTest(unittest.TestCase):
     def test_first_bursts_contain_every_fault(self) -> None:
         for fence in FENCES:
             kinds = covered_faults(fence)
-            steps = itertools.islice(itertools.chain.from_iterable(plan_bursts(fence, 1)), len(kinds))
+            steps = itertools.islice(itertools.chain.from_iterable(plan_bursts(fence, 1)), 1, 1 + len(kinds))
             self.assertCountEqual([step.kind for step in steps], kinds)
             self.assertTrue(all(hasattr(Faults, kind.replace("-", "_")) for kind in kinds))
 
