@@ -35,7 +35,9 @@ enum answer { GOOD, HOLE, TOO_LONG, NO_END, OTHER_VERSION, SHORT };
 static struct orders {
 	volatile enum act act; /* to the connection that runs; done when NOTHING again */
 	volatile enum answer answer;
-	volatile bool hangs, leads;
+	volatile bool hangs, leads, closes;
+	char driver[16];
+	volatile uint64_t grace_ms;
 	volatile uint32_t code; /* of DONE */
 	char text[64];
 	volatile uint64_t epoch;
@@ -80,9 +82,13 @@ static void done(int fd, uint32_t code)
 static void give_volume(int fd)
 {
 	struct rf_ctl_volume v = {.epoch = told->epoch,
-				  .role = told->leads ? RF_ROLE_ACTIVE : RF_ROLE_FOLLOWER,
-				  .lease_left_ms = told->left_ms};
+				  .role = told->closes  ? RF_ROLE_CLOSING
+					  : told->leads ? RF_ROLE_ACTIVE
+							: RF_ROLE_FOLLOWER,
+				  .lease_left_ms = told->left_ms,
+				  .grace_ms = told->grace_ms};
 
+	memcpy(v.driver, told->driver, sizeof(v.driver));
 	give(fd, &v, RF_CTL_ROW_VOLUME, sizeof(v));
 }
 
@@ -449,6 +455,81 @@ static void a_daemon_that_hangs_is_lost_with_its_lease(void **state)
 	lead(r, 8);
 }
 
+/* Wait until the library has asked the daemon again. */
+static void await_question(struct ringfence *r)
+{
+	struct pollfd f = {.fd = ringfence_fd(r), .events = POLLIN};
+
+	assert_int_equal(poll(&f, 1, 5000), 1);
+	assert_int_equal(ringfence_check(r), 1);
+}
+
+static void lead_with_driver(struct ringfence *r, const char *driver)
+{
+	snprintf(told->driver, sizeof(told->driver), "%s", driver);
+	told->left_ms = 400;
+	told->grace_ms = 200;
+	assert_int_equal(ringfence_stop_deadline_ns(r), 0);
+	lead(r, 7);
+	await_question(r);
+}
+
+/* After the end, return true if the stop deadline is reached within `limit_ms`. */
+static bool reaches_stop_deadline(struct ringfence *r, uint64_t limit_ms)
+{
+	for (uint64_t until = now_ns() + limit_ms * MS; now_ns() < until; poll(NULL, 0, 5)) {
+		uint64_t deadline = ringfence_stop_deadline_ns(r);
+
+		if (now_ns() >= deadline)
+			return true;
+	}
+	return false;
+}
+
+static void begin_closing(struct ringfence *r)
+{
+	told->closes = true;
+	tell(END);
+	assert_true(loses(r, 5000));
+}
+
+static void stop_deadline_follows_lease_and_grace(void **state)
+{
+	struct ringfence *r = *state;
+
+	lead_with_driver(r, "none");
+	assert_int_equal(ringfence_stop_deadline_ns(r), ringfence_deadline_ns(r) + 50 * MS);
+	told->grace_ms = 40;
+	await_question(r);
+	assert_int_equal(ringfence_stop_deadline_ns(r), ringfence_deadline_ns(r) + 10 * MS);
+	begin_closing(r);
+	assert_false(reaches_stop_deadline(r, 600));
+	told->left_ms = 0; /* the daemon no longer renews */
+	assert_true(reaches_stop_deadline(r, 1000));
+	says(r, "ended");
+}
+
+static void stop_deadline_is_absent_behind_a_gate(void **state)
+{
+	struct ringfence *r = *state;
+
+	lead_with_driver(r, "gate");
+	begin_closing(r);
+	assert_int_equal(ringfence_stop_deadline_ns(r), UINT64_MAX);
+}
+
+static void stop_deadline_of_a_reservation_needs_the_daemon(void **state)
+{
+	struct ringfence *r = *state;
+
+	lead_with_driver(r, "reservation");
+	begin_closing(r);
+	told->left_ms = 0;
+	assert_false(reaches_stop_deadline(r, 600));
+	told->closes = told->leads = false; /* a new incarnation, which waits for no session */
+	assert_true(reaches_stop_deadline(r, 1000));
+}
+
 static void state_is_whole_or_refused(void **state)
 {
 	struct ringfence *r = *state;
@@ -559,6 +640,9 @@ int main(void)
 		SERVED(every_way_to_lose),
 		SERVED(a_fork_does_not_keep_it_awake),
 		SERVED(a_daemon_that_hangs_is_lost_with_its_lease),
+		SERVED(stop_deadline_follows_lease_and_grace),
+		SERVED(stop_deadline_is_absent_behind_a_gate),
+		SERVED(stop_deadline_of_a_reservation_needs_the_daemon),
 		SERVED(state_is_whole_or_refused),
 		SERVED(changes_need_the_leadership),
 		SERVED(work_is_told_apart),
