@@ -266,12 +266,14 @@ static void dispatch(struct rf_core *c, const struct op *op, const uint8_t *read
 /*
  * Return true if the write was refused before it left the host, so that it never lands. ENODEV
  * proves nothing: a SCSI command that was sent and requeued gets it when its device is being
- * deleted (drivers/scsi/scsi_lib.c, scsi_queue_rq).
+ * deleted (drivers/scsi/scsi_lib.c, scsi_queue_rq). ENXIO comes from io/disk.c for a disk that
+ * is not open; the block layer has no status that maps to it (block/blk-core.c, blk_errors).
  */
 static bool never_left(int status)
 {
 	return status == -EBUSY || status == -EAGAIN || status == -EBADF || status == -EROFS ||
-	       status == -EPERM || status == -EINVAL || status == -ECANCELED;
+	       status == -EPERM || status == -EINVAL || status == -ECANCELED ||
+	       status == -ENXIO;
 }
 
 static void set_free(struct rf_core *c, struct op *op)

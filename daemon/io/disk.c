@@ -244,7 +244,7 @@ int rf_disks_submit(struct rf_disks *d, const struct rf_disk_request *q)
 	    q->data_len > q->write_len || (!q->write_len && !q->read_len))
 		return -EINVAL;
 	if (d->now[q->disk]->fd < 0)
-		return refuse(d, q, -ENODEV);
+		return refuse(d, q, -ENXIO);
 	r = take(d, q);
 	if (!r)
 		return refuse(d, q, -EBUSY);

@@ -65,7 +65,7 @@ void rf_disks_close(struct rf_disks *disks);
 int rf_disks_replace(struct rf_disks *disks, uint32_t disk, int fd, uint64_t offset);
 /*
  * 0, or -EINVAL: more than the shape allows. What cannot begin because the device is
- * missing (-ENODEV) or every request that is large enough is in flight (-EBUSY) is
+ * missing (-ENXIO) or every request that is large enough is in flight (-EBUSY) is
  * told like what failed later, from the loop: one disk of several that is gone must
  * not look like a node that cannot act.
  */

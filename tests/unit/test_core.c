@@ -296,8 +296,8 @@ static void answers_to_nothing_change_nothing(void **state)
  * somewhere else may still land. Either way the leadership goes on. */
 static void failed_writes_are_survived(void **state)
 {
-	static const int failures[] = {EBUSY, EAGAIN, ENODEV,    EBADF, EROFS,
-				       EPERM, EINVAL, ECANCELED, EIO};
+	static const int failures[] = {EBUSY, EAGAIN, ENODEV, ENXIO,     EBADF,
+				       EROFS, EPERM,  EINVAL, ECANCELED, EIO};
 	struct world *w = *state;
 
 	for (size_t i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {

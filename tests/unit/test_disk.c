@@ -285,7 +285,7 @@ static void a_missing_device_can_come_back(void **state)
 	open_box(&b, -1, 0, 4);
 	assert_int_equal(rf_disks_submit(b.disks, &q), 0);
 	assert_true(answers(&b, 1));
-	assert_int_equal(b.answer[0].status, -ENODEV);
+	assert_int_equal(b.answer[0].status, -ENXIO);
 	b.count = 0;
 	assert_int_equal(rf_disks_replace(b.disks, 0, file_of(1 << 20), 4 * SECTOR), 0);
 	assert_int_equal(rf_disks_submit(b.disks, &q), 0);
