@@ -68,8 +68,10 @@ class Faults:
             self.effective.add(step.kind)
 
     def next_host(self, host: Host, offset: int) -> Host:
+        """Return the host at that offset or, if it is off, the next one that is up."""
         hosts = self.cluster.hosts
-        return hosts[(hosts.index(host) + offset) % len(hosts)]
+        order = [hosts[(hosts.index(host) + offset + skip) % len(hosts)] for skip in range(len(hosts))]
+        return next((each for each in order if each.is_up), order[0])
 
     @staticmethod
     def succeeds(process: subprocess.Popen[bytes] | None) -> bool:

@@ -20,6 +20,8 @@ FENCES = {
 # Timings of the area in milliseconds. They leave room for five labs on two processors.
 TIMINGS_MS = {"heartbeat": 500, "suspect": 2000, "lease": 4000, "grace": 4000, "hold": 2000,
               "isolation": 3000, "slot-timeout": 3000, "in-flight": 8000}
+# For the fences at the storage. A reservation may wait for the grace time within one lease.
+SHORT_GRACE_MS = 1000
 
 # The longest duration of a fault in seconds. LONG outlasts a failover. BRIEF is well within the
 # grace time. NEVER marks a fault that the guarantee excludes or that the setup does not have.
@@ -32,7 +34,7 @@ COVERAGE = {
     #                   target reservation gate  res.-gate expiry
     "kill-daemon":      (LONG,  LONG,      LONG,  LONG,    LONG),
     "restart-daemon":   (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
-    "kill-fencer":      (BRIEF, BRIEF,     BRIEF, BRIEF,   NEVER),
+    "kill-fencer":      (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
     "kill-application": (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
     "kill-host":        (LONG,  LONG,      LONG,  LONG,    LONG),
     "freeze-daemon":    (LONG,  LONG,      LONG,  LONG,    LONG),
