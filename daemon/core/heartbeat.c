@@ -337,9 +337,11 @@ static void beat(struct rf_core *c)
 		c->beat_ns = c->now + c->hb_ns;
 	rf_assert(c->join.stage == JOIN_DONE && c->beat_ns > c->now);
 	c->health &= ~(RF_HEALTH_PAUSED | RF_HEALTH_BARRED | RF_HEALTH_NO_LINK);
-	c->health &= ~RF_HEALTH_FENCE;
-	rf_each_volume (c, v)
+	c->health &= ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE);
+	rf_each_volume (c, v) {
 		c->health |= v->fence_fails ? RF_HEALTH_FENCE : 0;
+		c->health |= v->fence.is_unsafe ? RF_HEALTH_UNSAFE : 0;
+	}
 	c->health |= c->unplugged_ns ? RF_HEALTH_NO_LINK : 0;
 	c->health |= (c->paused ? RF_HEALTH_PAUSED : 0) | (c->barred ? RF_HEALTH_BARRED : 0);
 	rf_maintenance_beat(c);

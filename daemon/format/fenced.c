@@ -110,7 +110,7 @@ enum rf_exclusion rf_fence_judge(const struct rf_fence *old, const struct rf_fen
 	if (!e->is_expired)
 		return was_revoked ? RF_EXCLUSION_SUFFICIENT : RF_EXCLUSION_PENDING;
 	/* Only a gate that is the sole fence declares its in-flight time (rule HELD). */
-	if (e->is_host_down || (t.has_deadline && !t.aborts_at))
+	if (e->is_host_down || (t.has_deadline && !t.aborts_at && !old->is_unsafe))
 		return RF_EXCLUSION_PROVEN;
 	if (was_revoked || e->is_superseded || is_fenced_later(old, e->next))
 		return RF_EXCLUSION_SUFFICIENT;

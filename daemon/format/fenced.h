@@ -22,6 +22,8 @@ struct rf_fence_traits {
 struct rf_fence {
 	uint32_t kind; /* RF_FENCED_* */
 	struct rf_fence_identity id;
+	bool is_unsafe; /* one of its conditions does not hold, such as a bounded in-flight time
+			 */
 };
 
 /* What is known about a node that may have had the volume open. */

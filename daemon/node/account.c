@@ -61,7 +61,7 @@ static uint32_t health_of(const struct member *p)
 	uint32_t health;
 
 	rf_core_self(rf_node_core(p->node), &self);
-	health = self.health & ~RF_HEALTH_FENCE; /* as published, it is a beat old */
+	health = self.health & ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE); /* these are a beat old */
 	if (p->misfit)
 		health |= RF_CTL_HEALTH_MISFIT;
 	if (p->pulse_said)

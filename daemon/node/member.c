@@ -26,6 +26,7 @@ void rf_volume_can(struct managed *m)
 	e.can.volume = m->number;
 	e.can.can = m->can;
 	e.can.fence = m->fence;
+	e.can.fence.is_unsafe = rf_unsafe_is_local(m);
 	e.can.held_s = m->held_s;
 	e.can.has_cache = m->has_cache;
 	e.can.fails = (m->unfit && m->unfit_text[0]) || m->device_missing[0] ||

@@ -21,10 +21,14 @@ const char *rf_unsafe_text(const struct managed *m)
 	return NULL;
 }
 
-bool rf_unsafe_is_refused(const struct managed *m)
+bool rf_unsafe_is_local(const struct managed *m)
 {
 	const char *text = rf_unsafe_text(m);
 
-	return text && text != m->unsafe[RF_UNSAFE_MISMATCH] &&
-	       m->member->area.super.compat & RF_COMPAT_STRICT;
+	return text && text != m->unsafe[RF_UNSAFE_MISMATCH];
+}
+
+bool rf_unsafe_is_refused(const struct managed *m)
+{
+	return rf_unsafe_is_local(m) && m->member->area.super.compat & RF_COMPAT_STRICT;
 }

@@ -30,6 +30,9 @@ enum rf_unsafe_source {
 bool rf_unsafe_set(struct managed *m, enum rf_unsafe_source source, const char *text);
 /* Return the cause and the remedy of the first fault, or NULL if the setup is safe. */
 const char *rf_unsafe_text(const struct managed *m);
+/* Return true if the fault is in the fence of this node, and not only a difference to another.
+ */
+bool rf_unsafe_is_local(const struct managed *m);
 /* Return true if an unsafe setup prevents this node from campaigning for the volume. */
 bool rf_unsafe_is_refused(const struct managed *m);
 

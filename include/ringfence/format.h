@@ -233,6 +233,8 @@ enum rf_consent {
 #define RF_HEALTH_MAINTENANCE 0x2000u /* takes no volume from another node */
 /* A fence or a device of one of its volumes cannot be used. The bit of RF_CTL_HEALTH_FENCE. */
 #define RF_HEALTH_FENCE 0x08000000u
+/* A condition of one of its fences does not hold. The same bit as RF_CTL_HEALTH_UNSAFE. */
+#define RF_HEALTH_UNSAFE 0x01000000u
 
 #define RF_REASON_BYTES 128u
 

@@ -40,6 +40,7 @@ lines=$(lab_lines 1)
 lab_node 1
 must 10 "node 1 campaigns in an area of an earlier release" lab_said_since 1 "$lines" ' decided '
 must 10 "the fault lasts" lab_said_since 1 "$lines" 'cause=unsafe-fence .*a stale write can reach the volume'
+must 5 "the slot has the fault" eval 'rf slots "$LAB_AREA" | grep -q unsafe-fence'
 
 xz -dc "$LAB_ROOT/tests/change/area-strict.img.xz" >"$LAB/stored"
 expect_exit 0 rf verify "$LAB/stored"

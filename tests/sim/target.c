@@ -32,8 +32,8 @@ void target_declare(struct world *w, struct host *h)
 			continue;
 		e.can.volume = v;
 		e.can.can = RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN;
-		e.can.fence =
-			(struct rf_fence){RF_FENCED_TARGET, {.server = 1 + server_of(w, h)}};
+		e.can.fence = (struct rf_fence){.kind = RF_FENCED_TARGET,
+						.id = {.server = 1 + server_of(w, h)}};
 		host_event(w, h, &e);
 	}
 }

@@ -21,14 +21,16 @@ enum {
 static const struct rf_fence unknown = {.kind = RF_FENCED_UNKNOWN};
 static const struct rf_fence expiry = {.kind = RF_FENCED_EXPIRY};
 static const struct rf_fence gate = {.kind = RF_FENCED_GATE};
-static const struct rf_fence array = {RF_FENCED_RESERVATION, {.device_count = 1}};
-static const struct rf_fence two_luns = {RF_FENCED_RESERVATION, {.device_count = 2}};
-static const struct rf_fence gateway = {RF_FENCED_RESERVATION, {.server = RF_SERVER_SEPARATE}};
+static const struct rf_fence array = {.kind = RF_FENCED_RESERVATION, .id = {.device_count = 1}};
+static const struct rf_fence two_luns = {.kind = RF_FENCED_RESERVATION,
+					 .id = {.device_count = 2}};
+static const struct rf_fence gateway = {.kind = RF_FENCED_RESERVATION,
+					.id = {.server = RF_SERVER_SEPARATE}};
 static const struct rf_fence array_gate = {.kind = RF_FENCED_RESERVATION_GATE};
-static const struct rf_fence server_a = {RF_FENCED_TARGET, {.server = 1}};
-static const struct rf_fence server_b = {RF_FENCED_TARGET, {.server = 2}};
+static const struct rf_fence server_a = {.kind = RF_FENCED_TARGET, .id = {.server = 1}};
+static const struct rf_fence server_b = {.kind = RF_FENCED_TARGET, .id = {.server = 2}};
 static const struct rf_fence old_server = {.kind = RF_FENCED_TARGET};
-static const struct rf_fence server_gate = {RF_FENCED_TARGET_GATE, {.server = 1}};
+static const struct rf_fence server_gate = {.kind = RF_FENCED_TARGET_GATE, .id = {.server = 1}};
 
 static void takeover_from_a_hung_daemon(void **state)
 {

@@ -69,6 +69,15 @@ static void time_binds_only_a_gate(void **state)
 	}
 }
 
+static void the_deadline_of_an_unsafe_gate_is_no_proof(void **state)
+{
+	struct proof_facts f = silent(RF_FENCED_GATE);
+
+	(void)state;
+	f.was.health |= RF_HEALTH_UNSAFE;
+	assert_int_equal(proof_of(&f), PROOF_NONE);
+}
+
 static void nothing_was_open(void **state)
 {
 	struct proof_facts f = silent(RF_FENCED_TARGET);
@@ -181,6 +190,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(time_binds_only_a_gate),
+		cmocka_unit_test(the_deadline_of_an_unsafe_gate_is_no_proof),
 		cmocka_unit_test(nothing_was_open),
 		cmocka_unit_test(an_abort_binds_who_writes_the_same_way),
 		cmocka_unit_test(an_abort_at_another_server_is_no_proof),

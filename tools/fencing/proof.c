@@ -9,7 +9,9 @@
 static struct rf_fence get_fence(const struct rf_slot *s, uint32_t volume,
 				 const struct rf_fence_identity *id)
 {
-	return (struct rf_fence){.kind = rf_fenced_get(&s->fenced, volume), .id = *id};
+	return (struct rf_fence){.kind = rf_fenced_get(&s->fenced, volume),
+				 .id = *id,
+				 .is_unsafe = s->health & RF_HEALTH_UNSAFE};
 }
 
 /* The caller has waited for the lease, so that evidence is always there. */

@@ -73,6 +73,9 @@ static const char *why(const struct proofs_line *l)
 {
 	if (l->fenced == RF_FENCED_EXPIRY)
 		return "nothing refuses its writes there";
+	if (l->fenced == RF_FENCED_GATE)
+		return "it reported the fault unsafe-fence, so a write below its gate may "
+		       "still land";
 	if (l->fenced == RF_FENCED_UNKNOWN)
 		return "its release does not say what refuses its writes, and no later leader "
 		       "has shut it out at the storage";
