@@ -17,6 +17,10 @@ from fences import BRIEF, TIMINGS_MS, covered_faults
 from storage import MultipathAttachment, path_fault
 from system import WAIT_LIMIT_S, log, wait_for
 
+# Process names, which the kernel truncates to 15 characters.
+FENCER = "ringfence-fence"
+HELPERS = (FENCER, "ringfence-will", "ringfence-start", "ringfence-hooks")
+
 # Reads the start of each device through the page cache, and keeps the devices open for $1 seconds.
 READER_SCRIPT = """
 exec 3<"$2" 4<"$3" 5<"$4"
@@ -98,13 +102,13 @@ class Faults:
 
     def kill_daemon(self, host: Host, step: Step) -> bool:
         """Kill the daemon, alone or with its fencer and its state holder process."""
-        return self.stop_daemon(host, signal.SIGKILL, step.seconds, *["ringfence-"] * (step.variant % 2))
+        return self.stop_daemon(host, signal.SIGKILL, step.seconds, *HELPERS * (step.variant % 2))
 
     def restart_daemon(self, host: Host, step: Step) -> bool:
         return self.stop_daemon(host, (signal.SIGUSR2, signal.SIGKILL, signal.SIGTERM)[step.variant % 3], 0)
 
     def kill_fencer(self, host: Host, step: Step) -> bool:
-        return host.send_signal(signal.SIGKILL, "ringfence-fence") > 0
+        return host.send_signal(signal.SIGKILL, FENCER) > 0
 
     def kill_application(self, host: Host, step: Step) -> bool:
         return self.cluster.active_host().send_signal(signal.SIGKILL, "rf-load") > 0
@@ -132,7 +136,7 @@ class Faults:
 
     def freeze_daemon(self, host: Host, step: Step) -> bool:
         """Freeze the daemon, alone or with its helper processes."""
-        return self.freeze(host, step.seconds, "ringfenced", *["ringfence-"] * (step.variant % 2))
+        return self.freeze(host, step.seconds, "ringfenced", *HELPERS * (step.variant % 2))
 
     def freeze_processes(self, host: Host, step: Step) -> bool:
         return self.freeze(host, step.seconds)
