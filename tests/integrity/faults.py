@@ -135,8 +135,11 @@ class Faults:
         return frozen > 0
 
     def freeze_daemon(self, host: Host, step: Step) -> bool:
-        """Freeze the daemon, alone or with its helper processes."""
-        return self.freeze(host, step.seconds, "ringfenced", *HELPERS * (step.variant % 2))
+        return self.freeze(host, step.seconds, "ringfenced")
+
+    def freeze_fencer(self, host: Host, step: Step) -> bool:
+        """Freeze the fencer, alone or with the daemon and its other helpers."""
+        return self.freeze(host, step.seconds, FENCER, *("ringfenced", *HELPERS) * (step.variant % 2))
 
     def freeze_processes(self, host: Host, step: Step) -> bool:
         return self.freeze(host, step.seconds)

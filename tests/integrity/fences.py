@@ -29,7 +29,7 @@ LONG, BRIEF, NEVER = 14.0, 1.0, 0.0
 
 # "gate" and "expiry" assume a bounded in-flight time, so nothing may hold a write for long. They
 # also assume that no machine is paused. A gate is in the kernel and still covers a host whose
-# processes are all frozen. "expiry" does not, because it relies on `ringfence run`.
+# processes are all frozen. "expiry" does not, because it relies on `ringfence run` and the fencer.
 COVERAGE = {
     #                   target reservation gate  res.-gate expiry
     "kill-daemon":      (LONG,  LONG,      LONG,  LONG,    LONG),
@@ -38,6 +38,7 @@ COVERAGE = {
     "kill-application": (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
     "kill-host":        (LONG,  LONG,      LONG,  LONG,    LONG),
     "freeze-daemon":    (LONG,  LONG,      LONG,  LONG,    LONG),
+    "freeze-fencer":    (LONG,  LONG,      LONG,  LONG,    NEVER),
     "freeze-processes": (LONG,  LONG,      LONG,  LONG,    NEVER),
     "pause-host":       (LONG,  LONG,      NEVER, LONG,    NEVER),
     "cut-network":      (LONG,  LONG,      LONG,  LONG,    LONG),
