@@ -143,7 +143,7 @@ part_reservation() {
 	comes_back /srv/files
 }
 
-# The daemon hangs, so no hook runs. The lease is 10 s.
+# The daemon hangs, so no hook runs. The lease is 10 s, and systemd would end the daemon after 20 s.
 part_expiry() {
 	local daemon
 	area "device = $(disk 1)" 'fence = expiry'
@@ -152,7 +152,7 @@ part_expiry() {
 	echo "$part" | dd of=/srv/files/kept conv=fsync status=none
 	daemon=$(systemctl show --property MainPID --value ringfenced)
 	kill -STOP "$daemon"
-	check "the device is cut off when the lease expires" timeout 12 sh -c \
+	check "the device is cut off when the lease expires" timeout 16 sh -c \
 		'while dd if=/dev/zero of=/srv/files/busy count=1 conv=fsync; do sleep 0.5; done'
 	cleans_up
 	kill -CONT "$daemon"
