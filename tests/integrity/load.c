@@ -44,10 +44,11 @@ static const char *const workload_names[] = {"buffered", "direct", "ext4", "xfs"
 
 static enum workload workload;
 static int history_fd;
-static bool drops_cache; /* of synced data, so that reads see late writes; in every other run */
-static int raw_fd;       /* the device of a raw workload */
-static off_t raw_offset; /* of block 0, in bytes */
-static char writer[64];  /* name of this run of the program in the history */
+static int direct_fd;         /* the same device as raw_fd, with O_DIRECT */
+static unsigned dirty_blocks; /* bit mask of the blocks written since the last fdatasync() */
+static int raw_fd;            /* the device of a raw workload */
+static off_t raw_offset;      /* of block 0, in bytes */
+static char writer[64];       /* name of this run of the program in the history */
 static uint64_t buffer[WORDS] __attribute__((aligned(BLOCK_BYTES)));
 static volatile uint64_t sigterm_ns; /* 0: no SIGTERM yet */
 
@@ -119,17 +120,28 @@ static bool read_file(unsigned block)
 	return bytes >= 0;
 }
 
-static bool read_block(unsigned block)
+/* Read a block and record each value in it. A filesystem workload ignores `fd`. */
+static bool read_and_record(int fd, unsigned block)
 {
 	uint64_t begin_ns = now_ns();
 	off_t at = raw_offset + (off_t)block * BLOCK_BYTES;
 
-	if (is_raw() ? !is_complete(pread(raw_fd, buffer, BLOCK_BYTES, at)) : !read_file(block))
+	if (is_raw() ? !is_complete(pread(fd, buffer, BLOCK_BYTES, at)) : !read_file(block))
 		return record_error();
 	for (unsigned i = 0; i < WORDS; i++)
 		if (i == 0 || buffer[i] != buffer[i - 1])
 			record(begin_ns, "read", block, buffer[i]);
 	return true;
+}
+
+/* The cache would hide a late write of another host, so a clean block is also read directly.
+ * A direct read of a dirty block would write it back. */
+static bool read_block(unsigned block)
+{
+	bool is_clean = workload == BUFFERED && !(dirty_blocks & 1u << block);
+
+	return read_and_record(raw_fd, block) &&
+	       (!is_clean || read_and_record(direct_fd, block));
 }
 
 static bool sync_directory(void)
@@ -154,7 +166,7 @@ static bool write_file(unsigned block)
 	if (fd < 0)
 		return false;
 	ok = is_complete(write(fd, buffer, BLOCK_BYTES)) && fsync(fd) == 0;
-	if (ok && drops_cache)
+	if (ok) /* so that the next read shows what is on the medium */
 		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	close(fd);
 	snprintf(name, sizeof(name), "%u", block);
@@ -174,13 +186,13 @@ static bool write_block(unsigned block)
 		     : !write_file(block))
 		return record_error();
 	/* Buffered writes stay dirty for a while, so that an exit leaves some behind. */
+	dirty_blocks |= 1u << block;
 	if (workload == BUFFERED && random() % 3)
 		return true;
+	dirty_blocks = 0;
 	if (is_raw() && fdatasync(raw_fd) != 0)
 		return record_error();
 	record(now_ns(), "ack", 0, 0);
-	if (workload == BUFFERED && drops_cache)
-		posix_fadvise(raw_fd, raw_offset, BLOCKS * BLOCK_BYTES, POSIX_FADV_DONTNEED);
 	return true;
 }
 
@@ -233,8 +245,9 @@ static bool open_device(const char *device)
 		device = attach_loop(device);
 	if (!is_raw())
 		return enter_filesystem(device);
-	raw_fd = open(device, O_RDWR | (workload == DIRECT ? O_DIRECT : 0));
-	return raw_fd >= 0;
+	direct_fd = open(device, O_RDWR | O_DIRECT);
+	raw_fd = workload == DIRECT ? direct_fd : open(device, O_RDWR);
+	return direct_fd >= 0 && raw_fd >= 0;
 }
 
 /* Run the workload until it fails or has lingered after SIGTERM. Returns the exit status. */
@@ -275,7 +288,6 @@ int main(int argc, char **argv)
 		err(2, "cannot open %s", argv[1]);
 	snprintf(writer, sizeof(writer), "%s/%" PRIu64, argv[2], now_ns() / MS_NS);
 	linger_ns = strtoull(argv[5], NULL, 10) * MS_NS;
-	drops_cache = atoi(argv[3]) % 2;
 	signal(SIGTERM, note_sigterm);
 	for (workload = BUFFERED; workload < WORKLOADS; workload++) {
 		pid_t pid = fork();
