@@ -41,14 +41,21 @@ void rf_writer_init(struct rf_writer *w)
  * The client's FIN follows all its queued requests, so these must fit into the receive buffer.
  * SO_RCVBUF is limited to net.core.rmem_max and disables autotuning. SO_RCVLOWAT enlarges the
  * buffer up to net.ipv4.tcp_rmem[2] (tcp_set_rcvlowat() in net/ipv4/tcp.c).
+ *
+ * If the window has already closed, the client learns of the new space only from its next
+ * window probe, after 200 ms or more. Peeking at the socket sends a window update at once
+ * (tcp_cleanup_rbuf() in net/ipv4/tcp.c).
  */
 static void enlarge_receive_buffer(int fd)
 {
 	const int largest = INT_MAX, normal = 1;
+	char byte;
 
-	if (rf_is_tcp(fd) &&
-	    !setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &largest, sizeof(largest)))
-		setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &normal, sizeof(normal));
+	if (!rf_is_tcp(fd) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &largest, sizeof(largest)))
+		return;
+	setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &normal, sizeof(normal));
+	(void)!recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
 }
 
 /* nbdkit_nanosleep() fails as soon as the client of the current request has closed its socket,
