@@ -13,7 +13,7 @@ from contextlib import ExitStack, contextmanager
 from typing import NamedTuple
 
 from cluster import VOLUME, Cluster, Host, Machine
-from fences import BRIEF, TIMINGS_MS, covered_faults
+from fences import ALONE, BRIEF, TIMINGS_MS, covered_faults
 from storage import MultipathAttachment, path_fault
 from system import WAIT_LIMIT_S, log, wait_for
 
@@ -42,7 +42,7 @@ class Step(NamedTuple):
 def plan_bursts(fence: str, seed: int) -> Iterator[list[Step]]:
     """Yield bursts of overlapping faults. Every kind occurs once before any kind repeats."""
     rng = random.Random(f"{fence} {seed}")
-    longest = covered_faults(fence)
+    longest, alone = covered_faults(fence), ALONE.get(fence, set())
     # Stale caches need no failure, and a failure often clears them. So this fault first runs alone.
     yield [Step("standby-reader", 0, 8, 0, rng.randrange(1 << 16))]
     host_offsets = [0]  # the first round is all that a short run has, so it aims at the active host
@@ -50,8 +50,10 @@ def plan_bursts(fence: str, seed: int) -> Iterator[list[Step]]:
         kinds = rng.sample(list(longest), len(longest))
         while kinds:
             size = rng.randint(3, 5)
-            yield [Step(kind, rng.uniform(0, 6), longest[kind] * rng.uniform(0.3, 1), rng.choice(host_offsets),
-                        rng.randrange(1 << 16)) for kind in kinds[:size]]
+            steps = [Step(kind, rng.uniform(0, 6), longest[kind] * rng.uniform(0.3, 1), rng.choice(host_offsets),
+                          rng.randrange(1 << 16)) for kind in kinds[:size]]
+            yield [step for step in steps if step.kind not in alone]
+            yield from ([step] for step in steps if step.kind in alone)
             del kinds[:size]
         host_offsets = [0, 0, 0, 1, 2]
 
@@ -101,13 +103,15 @@ class Faults:
         return True
 
     def kill_daemon(self, host: Host, step: Step) -> bool:
-        """Kill the daemon, alone or with its fencer and its state holder process."""
-        return self.stop_daemon(host, signal.SIGKILL, step.seconds, *HELPERS * (step.variant % 2))
+        return self.stop_daemon(host, signal.SIGKILL, step.seconds)
 
     def restart_daemon(self, host: Host, step: Step) -> bool:
         return self.stop_daemon(host, (signal.SIGUSR2, signal.SIGKILL, signal.SIGTERM)[step.variant % 3], 0)
 
     def kill_fencer(self, host: Host, step: Step) -> bool:
+        """Kill the fencer, alone or with the daemon and its other helpers."""
+        if step.variant % 2:
+            return self.stop_daemon(host, signal.SIGKILL, step.seconds, *HELPERS)
         return host.send_signal(signal.SIGKILL, FENCER) > 0
 
     def kill_application(self, host: Host, step: Step) -> bool:

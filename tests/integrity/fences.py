@@ -34,7 +34,7 @@ COVERAGE = {
     #                   target reservation gate  res.-gate expiry
     "kill-daemon":      (LONG,  LONG,      LONG,  LONG,    LONG),
     "restart-daemon":   (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
-    "kill-fencer":      (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
+    "kill-fencer":      (LONG,  LONG,      LONG,  LONG,    LONG),
     "kill-application": (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
     "kill-host":        (LONG,  LONG,      LONG,  LONG,    LONG),
     "freeze-daemon":    (LONG,  LONG,      LONG,  LONG,    LONG),
@@ -55,6 +55,10 @@ COVERAGE = {
     "maintenance":      (LONG,  LONG,      LONG,  LONG,    LONG),
     "standby-reader":   (LONG,  LONG,      LONG,  LONG,    LONG),
 }
+
+# Faults that are covered only while no other fault is active. With "expiry" the fencer writes
+# dirty pages back at the deadline, and a daemon that hangs does not replace a fencer that died.
+ALONE = {"expiry": {"kill-fencer"}}
 
 
 def covered_faults(fence: str) -> dict[str, float]:
