@@ -25,7 +25,6 @@ from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
-from itertools import accumulate
 from typing import NamedTuple
 
 MEDIUM = "medium"
@@ -104,7 +103,9 @@ def check_reads(writes: list[Write], reads: list[Event]) -> Iterable[Violation]:
     by_value = {write.event.value: write.event for write in writes}
     acked = sorted((write.acked, write.event) for write in writes if write.acked is not None)
     ack_times = [time for time, _ in acked]
-    newest = list(accumulate((event for _, event in acked), lambda a, b: a if a.time > b.time else b))
+    newest: list[Event] = []  # for each acknowledgement, the last write begun that is acknowledged by then
+    for _, event in acked:
+        newest.append(max(event, newest[-1]) if newest else event)
     for read in reads:
         source = by_value.get(read.value)
         prefix = f"{read.writer} read block {read.block} at {format_time(read.time)} and found"

@@ -21,6 +21,10 @@ from system import WAIT_LIMIT_S, log, wait_for
 FENCER = "ringfence-fence"
 HELPERS = (FENCER, "ringfence-will", "ringfence-start", "ringfence-hooks")
 
+# These faults first run alone, because another fault often removes the stale cache or the old
+# connection. Which request of an old connection arrives is a matter of chance.
+OPENING = ("standby-reader", "reconnect-client", "reconnect-client", "reconnect-client")
+
 # Reads the start of each device through the page cache, and keeps the devices open for $1 seconds.
 READER_SCRIPT = """
 exec 3<"$2" 4<"$3" 5<"$4"
@@ -40,11 +44,10 @@ class Step(NamedTuple):
 
 
 def plan_bursts(fence: str, seed: int) -> Iterator[list[Step]]:
-    """Yield bursts of overlapping faults. Every kind occurs once before any kind repeats."""
+    """Yield bursts of overlapping faults. After the opening, each round contains every kind once."""
     rng = random.Random(f"{fence} {seed}")
     longest, alone = covered_faults(fence), ALONE.get(fence, set())
-    # Stale caches need no failure, and a failure often clears them. So this fault first runs alone.
-    yield [Step("standby-reader", 0, 8, 0, rng.randrange(1 << 16))]
+    yield from ([Step(kind, 1, 8, 0, rng.randrange(1 << 16))] for kind in OPENING if kind in longest)
     host_offsets = [0]  # the first round is all that a short run has, so it aims at the active host
     while True:
         kinds = rng.sample(list(longest), len(longest))

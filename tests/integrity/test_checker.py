@@ -6,7 +6,7 @@ import unittest
 from collections import Counter
 
 from checker import Event, Result, check, parse
-from faults import Faults, plan_bursts
+from faults import OPENING, Faults, plan_bursts
 from fences import BRIEF, FENCES, covered_faults
 from verdict import count_faults, explain, find_gaps
 
@@ -118,7 +118,8 @@ class ScheduleTest(unittest.TestCase):
     def test_first_bursts_contain_every_fault(self) -> None:
         for fence in FENCES:
             kinds = covered_faults(fence)
-            steps = itertools.islice(itertools.chain.from_iterable(plan_bursts(fence, 1)), 1, 1 + len(kinds))
+            skip = sum(kind in kinds for kind in OPENING)
+            steps = itertools.islice(itertools.chain.from_iterable(plan_bursts(fence, 1)), skip, skip + len(kinds))
             self.assertCountEqual([step.kind for step in steps], kinds)
             self.assertTrue(all(hasattr(Faults, kind.replace("-", "_")) for kind in kinds))
 
