@@ -12,9 +12,12 @@
 #ifndef RF_FENCERS_H
 #define RF_FENCERS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;
+struct rf_fence_reply;
+struct rf_fence_request;
 struct rf_fencer_ops;
 
 /* Areas are open. Forks. RF_EXIT_YES or the exit code; why is in the log. ops: who hears

@@ -140,7 +140,7 @@ struct rf_event {
 			bool fails;    /* its fence or its device does: told to the others */
 			struct rf_fence fence; /* declared in the slot and the ballot */
 			uint16_t held_s;       /* rule HELD; told to the others */
-			bool has_cache;  /* the data can pass this host's page cache */
+			bool has_cache;        /* the data can pass this host's page cache */
 		} can;
 	};
 };

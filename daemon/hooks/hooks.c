@@ -24,8 +24,8 @@
 /* A runner that dies within STABLE_NS of a restart is replaced after a delay. */
 #define STABLE_NS 10000000000ull
 #define RESTART_DELAY_MS 500
-#define ATTEMPTS_MAX 3u /* for one event, because its own script may be what kills the runner \
-			 */
+/* The limit for one event, because its own script may be what kills the runner. */
+#define ATTEMPTS_MAX 3u
 /* pre-campaign, reconcile, promote, the cancel request, lost and demote */
 #define UNANSWERED_PER_VOLUME 6u
 

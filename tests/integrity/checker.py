@@ -105,7 +105,7 @@ def check_reads(writes: list[Write], reads: list[Event]) -> Iterable[Violation]:
     ack_times = [time for time, _ in acked]
     newest: list[Event] = []  # for each acknowledgement, the last write begun that is acknowledged by then
     for _, event in acked:
-        newest.append(max(event, newest[-1]) if newest else event)
+        newest.append(newest[-1] if newest and newest[-1] > event else event)
     for read in reads:
         source = by_value.get(read.value)
         prefix = f"{read.writer} read block {read.block} at {format_time(read.time)} and found"
