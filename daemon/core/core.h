@@ -319,24 +319,24 @@ enum rf_wait_why {
 	RF_WAIT_NOTHING = 0, /* somebody leads, or this node does not know */
 	RF_WAIT_STOPPED,     /* it obeyed a stop order of node, 0 = of a tool */
 	RF_WAIT_LEAVING,
-	RF_WAIT_PAUSED,      /* by an operator */
-	RF_WAIT_BARRED,      /* by its health command */
-	RF_WAIT_ABSTAINS,    /* by its configuration */
-	RF_WAIT_WENT_BACK,   /* the quorum disks show less than was written */
-	RF_WAIT_DAMAGED,     /* a record that a claim needs cannot be read */
-	RF_WAIT_LAST_EPOCH,  /* a record cannot name a later one */
-	RF_WAIT_MAINTENANCE, /* it is kept for node, until */
-	RF_WAIT_HOLDOFF,     /* it left by itself and lets others go first, until */
-	RF_WAIT_HOOK_FAILS,  /* its hook reconcile ended its last leadership, until */
-	RF_WAIT_GATE_FAILS,  /* its fence did, until */
-	RF_WAIT_VOTES,       /* votes are there, needed; node is silent since */
-	RF_WAIT_ELECTION,    /* enough are there: any moment */
-	RF_WAIT_DISK,        /* the quorum disks have not answered what it wrote */
-	RF_WAIT_EXCLUSION,   /* node may write, until */
-	RF_WAIT_FENCE,       /* it was told to let this node in */
-	RF_WAIT_DRAIN,       /* this node led: its writes are still in flight */
-	RF_WAIT_ENDS,        /* and then what runs under its leadership */
-	RF_WAIT_UNFENCED,    /* `node` may write, and the fence of this node cannot stop it */
+	RF_WAIT_PAUSED,       /* by an operator */
+	RF_WAIT_BARRED,       /* by its health command */
+	RF_WAIT_ABSTAINS,     /* by its configuration */
+	RF_WAIT_WENT_BACK,    /* the quorum disks show less than was written */
+	RF_WAIT_DAMAGED,      /* a record that a claim needs cannot be read */
+	RF_WAIT_LAST_EPOCH,   /* a record cannot name a later one */
+	RF_WAIT_MAINTENANCE,  /* it is kept for node, until */
+	RF_WAIT_HOLDOFF,      /* it left by itself and lets others go first, until */
+	RF_WAIT_HOOK_FAILS,   /* its hook reconcile ended its last leadership, until */
+	RF_WAIT_GATE_FAILS,   /* its fence did, until */
+	RF_WAIT_VOTES,        /* votes are there, needed; node is silent since */
+	RF_WAIT_ELECTION,     /* enough are there: any moment */
+	RF_WAIT_DISK,         /* the quorum disks have not answered what it wrote */
+	RF_WAIT_EXCLUSION,    /* node may write, until */
+	RF_WAIT_FENCE,        /* it was told to let this node in */
+	RF_WAIT_DRAIN,        /* this node led: its writes are still in flight */
+	RF_WAIT_ENDS,         /* and then what runs under its leadership */
+	RF_WAIT_CANNOT_FENCE, /* `node` may write, and the fence of this node cannot stop it */
 	RF_WAIT_COUNT,
 };
 struct rf_core_wait {

@@ -326,7 +326,7 @@ static void give_up(struct rf_core *c, struct volume *v, uint32_t node)
 {
 	rf_assert(v->role == RF_ROLE_EXCLUDING && !v->slot_open);
 	v->blocker = node;
-	rf_emit_say(c, v, RF_SAY_UNFENCED, node, v->my_epoch, v->exclusion[node].fence.kind,
+	rf_emit_say(c, v, RF_SAY_CANNOT_FENCE, node, v->my_epoch, v->exclusion[node].fence.kind,
 		    v->fence.kind);
 	rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 }

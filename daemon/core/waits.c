@@ -79,7 +79,7 @@ static enum rf_wait_why kept(const struct rf_core *c, const struct volume *v)
 	if (v->earlier.is_open)
 		return RF_WAIT_DRAIN;
 	if (v->blocker)
-		return RF_WAIT_UNFENCED;
+		return RF_WAIT_CANNOT_FENCE;
 	if (c->now >= v->holdoff_ns)
 		return RF_WAIT_NOTHING;
 	if (v->fruitless && v->closing.cause == RF_CAUSE_RECONCILE)
@@ -104,7 +104,7 @@ static void idle(const struct rf_core *c, const struct volume *v, struct rf_core
 		votes(c, w);
 	else if (w->why == RF_WAIT_STOPPED)
 		w->node = c->order_from;
-	else if (w->why == RF_WAIT_UNFENCED)
+	else if (w->why == RF_WAIT_CANNOT_FENCE)
 		w->node = v->blocker;
 	else if (w->why == RF_WAIT_MAINTENANCE)
 		*w = (struct rf_core_wait){

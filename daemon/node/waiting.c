@@ -44,7 +44,7 @@ const char *rf_waiting_word(enum rf_wait_why why)
 		[RF_WAIT_FENCE] = "fence",
 		[RF_WAIT_DRAIN] = "drain",
 		[RF_WAIT_ENDS] = "ending",
-		[RF_WAIT_UNFENCED] = "unfenced",
+		[RF_WAIT_CANNOT_FENCE] = "cannot-fence",
 	};
 
 	rf_assert(why < RF_WAIT_COUNT && words[why]);
@@ -180,7 +180,7 @@ void rf_waiting_text(char *text, size_t bytes, const struct rf_core *core,
 		snprintf(text, bytes, "node %u may still write until %s", w.node,
 			 clock_of(at, a, w.until_ns));
 		break;
-	case RF_WAIT_UNFENCED:
+	case RF_WAIT_CANNOT_FENCE:
 		snprintf(text, bytes,
 			 "node %u may still be writing through a fence that this node does not "
 			 "share. Restore that node, or power it off and run `ringfence "

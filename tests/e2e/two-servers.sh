@@ -38,7 +38,7 @@ must 10 "node 2 leads after a handover" lab_leads 2
 must 10 "the volume moves back" eval 'tool 2 handover vol0 --to 1 >/dev/null 2>&1; lab_leads 1'
 
 lab_kill_whole 1
-must 10 "node 2 refuses to take over" lab_said 2 ' unfenced .*node=1'
+must 10 "node 2 refuses to take over" lab_said 2 ' cannot-fence .*node=1'
 must 5 "status names the remedy" status_has 2 'confirm-fenced --force 1'
 expect_exit 112 rf fence 1 --wait --timeout 3 "$LAB_AREA"
 expect "node 2 still does not lead" lab_lost 2

@@ -55,7 +55,7 @@ groups:
           ringfence_has_leader * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info
           or on (job, instance, volume) ringfence_has_leader) == 0
           or max by (area, cluster, volume) (
-          ringfence_waiting{reason=~"disk|exclusion|fence|drain|ending|unfenced"}
+          ringfence_waiting{reason=~"disk|exclusion|fence|drain|ending|cannot-fence"}
           * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info) > 0
         for: 30s
         labels:
