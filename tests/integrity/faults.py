@@ -21,6 +21,8 @@ from system import WAIT_LIMIT_S, log, wait_for
 FENCER = "ringfence-fence"
 HELPERS = (FENCER, "ringfence-will", "ringfence-start", "ringfence-hooks")
 
+HANDOVER_S = 20  # includes an application that is slow to stop
+
 # These faults first run alone, because another fault often removes the stale cache or the old
 # connection. Which request of an old connection arrives is a matter of chance.
 OPENING = ("standby-reader", "reconnect-client", "reconnect-client", "reconnect-client")
@@ -241,8 +243,13 @@ class Faults:
     # Administration
 
     def move_to(self, host: Host) -> bool:
+        """Request a handover. Return whether the application then wrote on that host."""
         active = self.cluster.active_host()
-        return active is not host and self.run_tool(active, "handover", "--to", host.number, VOLUME)
+        if active is host or not self.run_tool(active, "handover", "--timeout", 0, "--to", host.number, VOLUME):
+            return False
+        deadline = time.monotonic() + HANDOVER_S
+        wait_for("a handover", lambda: self.cluster.active_host() is not active or time.monotonic() > deadline, 0.3)
+        return self.cluster.active_host() is host
 
     def handover(self, host: Host, step: Step) -> bool:
         return self.move_to(self.next_host(self.cluster.active_host(), 1 + step.variant % 2))
@@ -252,8 +259,6 @@ class Faults:
         first = self.cluster.active_host()
         if not self.handover(host, step):
             return False
-        deadline = time.monotonic() + 2 * step.seconds
-        wait_for("a failback", lambda: self.cluster.active_host() is not first or time.monotonic() > deadline, 0.3)
         time.sleep(BRIEF)
         return self.move_to(first)
 

@@ -50,7 +50,7 @@ COVERAGE = {
     "reset-server":     (LONG,  NEVER,     NEVER, NEVER,   NEVER),
     "reconnect-client": (LONG,  NEVER,     NEVER, NEVER,   NEVER),
     "handover":         (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
-    "failback":         (LONG,  LONG,      LONG,  LONG,    LONG),
+    "failback":         (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
     "change":           (BRIEF, BRIEF,     BRIEF, BRIEF,   BRIEF),
     "maintenance":      (LONG,  LONG,      LONG,  LONG,    LONG),
     "standby-reader":   (LONG,  LONG,      LONG,  LONG,    LONG),

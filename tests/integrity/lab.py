@@ -19,7 +19,7 @@ from fences import FENCES, covered_faults
 from storage import DiskStorage, ImageStorage, IscsiStorage, Storage
 from system import LOGS, LabError, log, run, spawn
 
-RETRIES = 5  # of a kind of fault that has not taken effect by the end
+RETRIES = 8  # of a kind of fault that has not taken effect by the end
 copy_lock = threading.Lock()
 
 
