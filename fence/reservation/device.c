@@ -435,6 +435,19 @@ bool rf_pr_dev_is_uncounted(const struct rf_pr_dev *d, char *text, size_t bytes)
 	return *activity.uncounted;
 }
 
+static void dev_set_read_only(void *dev, bool is_read_only)
+{
+	const struct rf_pr_dev *d = dev;
+	int rc = rf_pr_set_read_only(d->name, is_read_only);
+
+	if (rc && !is_read_only)
+		fprintf(stderr,
+			"ringfence-fencer: %s: failed to clear the read-only flag: %s. If "
+			"writes "
+			"fail, run `blockdev --setrw %s`\n",
+			d->name, rf_error_text(-rc), d->name);
+}
+
 static bool dev_has_orphaned_abort(void *dev)
 {
 	const struct rf_pr_dev *d = dev;
@@ -471,5 +484,6 @@ const struct rf_pr_ops rf_pr_dev_ops = {
 	.urgent = dev_urgent,
 	.probe_queues = dev_probe_queues,
 	.is_idle = dev_is_idle,
+	.set_read_only = dev_set_read_only,
 	.has_orphaned_abort = dev_has_orphaned_abort,
 };

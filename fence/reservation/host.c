@@ -15,9 +15,11 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "daemon/common/sysfs.h"
@@ -146,6 +148,19 @@ bool rf_pr_read_through(const char *device)
 		close(fd);
 	free(block);
 	return was_submitted;
+}
+
+/* The flag also applies to partitions and to descriptors that are already open
+ * (blkdev_write_iter() in block/fops.c). It does not stop writes from inside the kernel. */
+int rf_pr_set_read_only(const char *device, bool is_read_only)
+{
+	int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC), flag = is_read_only, rc;
+
+	if (fd < 0)
+		return -errno;
+	rc = ioctl(fd, BLKROSET, &flag) ? -errno : 0;
+	close(fd);
+	return rc;
 }
 
 /* ---- aborts ---- */

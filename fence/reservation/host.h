@@ -21,6 +21,9 @@ void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
  * the kernel queues requests. Return true if the read was submitted, even if it failed. */
 bool rf_pr_read_through(const char *device);
 
+/* Set or clear the kernel's read-only flag of `device`. Returns 0 or -errno. */
+int rf_pr_set_read_only(const char *device, bool is_read_only);
+
 /* Set or remove the mark that an abort is pending on the path device `fd`. The mark lasts until
  * the last thread of this process has exited, so it outlives a killed fencer. */
 void rf_pr_mark_abort(int fd, bool is_pending);

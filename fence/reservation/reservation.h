@@ -76,6 +76,8 @@ struct rf_pr_ops {
 	bool (*probe_queues)(void *dev);
 	/* Return true if the kernel counts no write on the device. Otherwise fill in `why`. */
 	bool (*is_idle)(void *dev, char *why, size_t why_bytes);
+	/* Make the writes of programs to the device fail on this host, or allow them again. */
+	void (*set_read_only)(void *dev, bool is_read_only);
 	/* Return true if another process of this host waits for a PREEMPT AND ABORT. */
 	bool (*has_orphaned_abort)(void *dev);
 };
@@ -133,6 +135,7 @@ struct rf_pr {
 	} watch;
 	bool has_left;        /* the last takeover or leadership has ended */
 	bool is_settling;     /* this takeover has sent a command to settle the key */
+	bool is_read_only;    /* this takeover has set the read-only flag of the device */
 	bool may_hide_writes; /* the device has not been idle since the holder's key changed */
 	char busy[64];        /* why the device was not idle at the last check */
 };

@@ -82,6 +82,18 @@ static void distrust(struct rf_pr *p, uint64_t mine)
 	}
 }
 
+/* Linux's target tags every write with the holder's key (see drain.c). If this host is the
+ * holder, the abort of another host's key therefore selects none of that host's writes. */
+static void distrust_registrants(struct rf_pr *p)
+{
+	if (!p->seen.held || rf_pr_key_node(p->seen.holder) != p->node)
+		return;
+	for (unsigned i = 0; i < p->seen.count; i++)
+		if (RF_RULE(PR_REGISTRANT, rf_pr_key_test(p->seen.key[i]) ||
+						   rf_pr_key_node(p->seen.key[i]) != p->node))
+			rf_pr_doubt(p, "another host registered beside this one");
+}
+
 static void reserve(struct rf_pr *p, uint64_t mine)
 {
 	for (unsigned i = 0; i < p->paths; i++)
@@ -112,6 +124,7 @@ static bool round_of(struct rf_pr *p, uint64_t mine)
 {
 	uint64_t before = p->paths ? p->path[0].key : 0;
 
+	distrust_registrants(p);
 	distrust(p, mine);
 	p->may_hide_writes |= p->seen.held && p->seen.holder != mine &&
 			      rf_pr_key_node(p->seen.holder) == p->node;
@@ -134,7 +147,7 @@ static bool round_of(struct rf_pr *p, uint64_t mine)
 		p->doubt = true;
 	if (p->doubt) /* one more: a millisecond is cut off now and then */
 		p->quiet_ms = p->ops->now_ms(p->dev) + p->grace_ms + 1;
-	p->doubt = false;
+	p->doubt = !p->seen.held; /* A RESERVE without a response may still be executed. */
 	return true;
 }
 
@@ -216,6 +229,45 @@ static bool is_registered(const struct rf_pr *p)
 	return rf_pr_there(p, p->taking);
 }
 
+/* Return true if the last reading can be used. An unsettled key changes within milliseconds. */
+static bool has_usable_look(const struct rf_pr *p)
+{
+	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++)
+		if (rf_pr_key_seen(p, i) & RF_PR_UNSETTLED)
+			return false;
+	return p->seen_good && p->ops->now_ms(p->dev) - p->seen_ms < p->fresh_ms;
+}
+
+/* Read the keys unless the last reading can be used. Return false, and fill in `a`, on failure.
+ */
+static bool refresh_look(struct rf_pr *p, struct rf_pr_answer *a)
+{
+	if (has_usable_look(p) || rf_pr_look(p))
+		return true;
+	report_failure(p, a);
+	return false;
+}
+
+/*
+ * A registration admits the writes of this host before the old holder is preempted. Linux's
+ * target tags them with the old holder's key, so this host's own abort selects them. The abort
+ * then waits for an acknowledgement that only its own session's receive thread could process,
+ * and never ends (core_tmr_drain_state_list() in drivers/target/target_core_tmr.c). The device
+ * is therefore read-only on this host during a takeover. This also keeps it idle for the key
+ * change.
+ *
+ * Return true if the flag was set by this call, so that earlier writes may still be in flight.
+ */
+static bool block_writers(struct rf_pr *p)
+{
+	if (!RF_RULE(PR_READ_ONLY, rf_pr_keys_seen(p)) || p->is_read_only ||
+	    (p->seen.held && rf_pr_key_same(p->seen.holder, p->taking)))
+		return false;
+	p->ops->set_read_only(p->dev, true);
+	p->is_read_only = true;
+	return true;
+}
+
 static void take_rounds(struct rf_pr *p, struct rf_pr_answer *a)
 {
 	bool waited = false, is_busy = false;
@@ -223,6 +275,8 @@ static void take_rounds(struct rf_pr *p, struct rf_pr_answer *a)
 	for (unsigned n = 0; n < ROUNDS && !is_busy; n++) {
 		uint64_t mine;
 
+		if (block_writers(p) && !(rf_pr_drain(p, a) && refresh_look(p, a)))
+			return;
 		if (!wait_for_aborts(p, a))
 			return;
 		mine = choose_key(p);
@@ -250,25 +304,6 @@ static void take_rounds(struct rf_pr *p, struct rf_pr_answer *a)
 		rf_pr_report_busy(p, a);
 	else
 		report_failure(p, a);
-}
-
-/* Return true if the last reading can be used. An unsettled key changes within milliseconds. */
-static bool has_usable_look(const struct rf_pr *p)
-{
-	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++)
-		if (rf_pr_key_seen(p, i) & RF_PR_UNSETTLED)
-			return false;
-	return p->seen_good && p->ops->now_ms(p->dev) - p->seen_ms < p->fresh_ms;
-}
-
-/* Read the keys unless the last reading can be used. Return false, and fill in `a`, on failure.
- */
-static bool refresh_look(struct rf_pr *p, struct rf_pr_answer *a)
-{
-	if (has_usable_look(p) || rf_pr_look(p))
-		return true;
-	report_failure(p, a);
-	return false;
 }
 
 /* Wait for the response to this fencer's abort. Return false if it does not arrive. */
@@ -311,6 +346,11 @@ void rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
 		return;
 	if (!rf_pr_may_go_on(p, mine, a))
 		rf_pr_step_back(p);
-	else if (is_registered(p) || (rf_pr_drain(p, a) && refresh_look(p, a)))
+	else if ((!block_writers(p) && is_registered(p)) ||
+		 (rf_pr_drain(p, a) && refresh_look(p, a)))
 		take_rounds(p, a);
+	/* A fencer that was killed during a takeover has left the flag set. */
+	if (p->is_read_only || a->result == RF_FENCE_OK)
+		p->ops->set_read_only(p->dev, false);
+	p->is_read_only = false;
 }

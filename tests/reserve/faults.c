@@ -62,6 +62,7 @@ void fault_mix_draw(void)
 		mix.abort = rng_below(&chance, 2) ? ABORT_ILLEGAL : ABORT_VAGUE;
 	mix.depth = rng_below(&chance, 3) ? 1 : WRITES_MAX;
 	mix.short_writes = rng_below(&chance, 3) == 0;
+	mix.are_programs = rng_below(&chance, 3) == 0;
 	if (rng_below(&chance, 6) == 0 || all_rough)
 		make_rough();
 	if (rng_below(&chance, 4) == 0)

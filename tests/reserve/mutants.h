@@ -18,6 +18,8 @@
 	x(PR_OWN_ABORT) \
 	x(PR_PLAIN) \
 	x(PR_QUEUE) \
+	x(PR_READ_ONLY) \
+	x(PR_REGISTRANT) \
 	x(PR_STEP_BACK) \
 	x(PR_STILL) \
 	x(PR_UNCLEAR) \

@@ -178,6 +178,10 @@ static uint64_t abort_writes(unsigned sender, uint64_t key)
 
 		if (!w->used || !is_victim || w->gone_at <= now)
 			continue;
+		if (mix.aborts_by_key && mix.are_programs && w->nexus == sender)
+			violate("the target locks up: an abort of host %u selects its own "
+				"write",
+				t.nexus[sender].host->number + 1);
 		if (w->stalls && w->lands_at >= ends_at)
 			ends_at = w->lands_at + 1;
 		else if (!w->stalls && w->gone_at > cancelled_at)

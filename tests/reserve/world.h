@@ -81,6 +81,7 @@ struct fault_mix {
 	uint64_t stall_us;  /* how long a write may stall in the target; 0 = never */
 	unsigned depth;     /* writes that a host has in flight at most */
 	bool short_writes;  /* every write completes within a millisecond */
+	bool are_programs;  /* the writers are programs, which the read-only flag stops */
 	uint32_t grace_ms, check_ms, abort_ms;
 	unsigned chained;     /* the host with a chain of fences; none: HOSTS_MAX */
 	bool gate;            /* which has a gate behind the reservation, */
@@ -181,6 +182,7 @@ struct host {
 	uint64_t preempt_looked_at; /* the look that its current preempts rely on */
 	/* the block layer */
 	unsigned in_flight, queued_writes;
+	bool is_read_only;      /* the kernel's flag of the device */
 	uint64_t stalled_until; /* its queue holds all requests back until then */
 	uint64_t idle_at;       /* when the driver last found no write in flight */
 	/* the fencer */

@@ -88,7 +88,8 @@ static void writes(void *who, uint64_t arg)
 	h->writes = may;
 	if (!may)
 		return;
-	if (h->frozen_until <= now && h->in_flight < mix.depth)
+	if (h->frozen_until <= now && h->in_flight < mix.depth &&
+	    !(h->is_read_only && mix.are_programs))
 		submit(h);
 	after(rng_scale(&chance, 200, mix.write_us), writes, h, 0);
 }
@@ -124,6 +125,13 @@ bool rf_pr_read_through(const char *device)
 		fiber_sleep((h->stalled_until > now ? h->stalled_until - now : 0) + 50);
 	while (h->stalled_until > now);
 	return true;
+}
+
+int rf_pr_set_read_only(const char *device, bool is_read_only)
+{
+	(void)device;
+	running->host->is_read_only = is_read_only;
+	return 0;
 }
 
 /* The model forgets the mark with the fencer, which leaves the work to rule PR_OTHER_ABORT. */

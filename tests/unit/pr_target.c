@@ -194,6 +194,11 @@ static bool sim_urgent(void *dev)
 	return t.urgent;
 }
 
+static void sim_set_read_only(void *dev, bool is_read_only)
+{
+	(void)dev, (void)is_read_only;
+}
+
 static bool sim_probe_queues(void *dev)
 {
 	return !((const struct host *)dev)->is_queueing;
@@ -219,6 +224,7 @@ const struct rf_pr_ops sim_ops = {.paths = sim_paths,
 				  .rest = sim_rest,
 				  .urgent = sim_urgent,
 				  .probe_queues = sim_probe_queues,
+				  .set_read_only = sim_set_read_only,
 				  .is_idle = sim_is_idle,
 				  .has_orphaned_abort = sim_has_orphaned_abort};
 

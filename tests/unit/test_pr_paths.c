@@ -51,6 +51,12 @@ void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 	memset(activity, 0, sizeof(*activity));
 }
 
+int rf_pr_set_read_only(const char *device, bool is_read_only)
+{
+	(void)device, (void)is_read_only;
+	return 0;
+}
+
 bool rf_pr_read_through(const char *device)
 {
 	(void)device;
