@@ -167,6 +167,7 @@ static struct rf_fence_reply launch(const char *a, const char *b, const char *c)
 	pid = fork();
 	assert_true(pid >= 0);
 	if (!pid) {
+		close(fds[0]);
 		if (fds[1] != RF_FENCE_FD)
 			dup2(fds[1], RF_FENCE_FD);
 		_exit(rf_chain_run(argv));
