@@ -343,7 +343,12 @@ must 10 "for this host" listens 127.0.0.1
 in_machine sh -c "echo 'LISTEN=\"--ipaddr 10.99.0.1\"' >>/etc/default/ringfence-target"
 expect_exit 0 in_machine systemctl restart ringfence-target.service
 must 10 "for the storage network" listens 10.99.0.1
-lead_here "before it writes there"
+# A server that has no record of an epoch serves only epochs that begin after its start.
+begin_epoch() {
+	lead_there "$1"
+	lead_here "$1"
+}
+begin_epoch "before it writes there"
 written_there() {
 	in_machine sh -ec "nbdcopy /usr/bin/ringfence nbd://10.99.0.1/\$(ringfence nbd-name $LAB_VOLUME)
 		tail -c +$((LAB_OFFSET + 1)) /var/lib/data | cmp -n 100000 - /usr/bin/ringfence"
@@ -355,7 +360,10 @@ started_again() {
 	[[ $(property ringfence-target.service MainPID) != @(0|"$server") ]]
 }
 must 10 "killed, it is started again" started_again
-must 15 "and the leader writes on" written_there
+must 10 "it listens again" listens 10.99.0.1
+! written_there 2>/dev/null || lab_fail "an epoch survives a crash of its NBD server"
+begin_epoch "after the crash"
+must 15 "the next epoch writes through it" written_there
 expect_exit 0 in_machine systemctl stop ringfence-target.service
 expect_exit 0 in_machine dpkg -P nbdkit-plugin-ringfence
 
