@@ -47,4 +47,4 @@ for volume in vol0 log; do
 	expect "the hook failed on node $new" lab_said $new "reconcile-failed volume=$volume"
 	must 5 "the group returns after a failure of $volume" leads_both "$old"
 done
-say "group-maintenance: handed over, and handed back"
+say "group-maintenance: the handover and the failback succeeded"

@@ -99,6 +99,6 @@ hanging_disk() {
 	done
 	harm "OUTAGE: a host cannot lead although two quorum disks of three and the data are healthy"
 	store "dmsetup resume q2" && note "the disk answers again"
-	wait_until 60 eval 'leads 1 || leads 2' && note "somebody leads"
+	wait_until 60 eval 'leads 1 || leads 2' && note "one of the nodes leads"
 }
 hanging_disk_control() { hanging_disk control; }
