@@ -22,6 +22,7 @@ FENCER = "ringfence-fence"
 HELPERS = (FENCER, "ringfence-will", "ringfence-start", "ringfence-hooks")
 
 HANDOVER_S = 20  # includes an application that is slow to stop
+RETRANSMIT_GAP_S = 7.5  # just after the TCP retransmission at about 7 s; see reconnect_client
 
 # These faults first run alone, because another fault often removes the stale cache or the old
 # connection. Which request of an old connection arrives is a matter of chance.
@@ -235,9 +236,9 @@ class Faults:
         """
         host = self.cluster.active_host()
         with host.link_cut("storage"):
-            time.sleep(7.5)
+            time.sleep(RETRANSMIT_GAP_S)
             killed = host.send_signal(signal.SIGKILL, "nbdfuse", "rf-load")
-        time.sleep(7.5)
+        time.sleep(RETRANSMIT_GAP_S)
         return killed > 0
 
     # Administration
