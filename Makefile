@@ -6,9 +6,8 @@
 #   make SAN=address,undefined    sanitizers
 #   make VARIANT=x EXTRA_CFLAGS=…  any other build, beside the normal one
 #
-# Each such variant has its own directory under build/. Rooms describe what
-# they build in fragments (build.mk) with the functions rf_archive, rf_program,
-# rf_plugin and rf_test below. Sources are listed by name, never by wildcard.
+# Each variant has its own directory under build/. A fragment (build.mk) describes what one
+# part of the tree builds, with the functions rf_archive, rf_program, rf_plugin and rf_test below.
 
 VERSION := 0.1.0
 
@@ -68,6 +67,7 @@ endif
 # $(call rf_plugin,NAME,SOURCES,ARCHIVES,PKGS)     $(B)/lib/NAME.so
 # $(call rf_test,NAME,SOURCES,ARCHIVES,PKGS)       $(B)/tests/NAME, a unit test
 #
+# $(call rf_sources,DIRECTORIES) lists the C files of these directories.
 # ARCHIVES are NAMEs of rf_archive, PKGS names of pkg-config. An object belongs
 # to its source: however many programs list it, it is compiled once.
 # A level of `make check` is a target: append its name to CHECK_LEVELS, and what
@@ -82,6 +82,10 @@ CHECK_BUILDS :=
 FAST_LEVELS :=
 RF_OBJECTS :=
 
+# The archives of daemon/lib, which every program can link.
+RF_LIB := librf-shared librf-format
+
+rf_sources = $(sort $(wildcard $(addsuffix /*.c,$(1))))
 rf_objects = $(patsubst %.c,$(B)/obj/%.o,$(1))
 rf_archives = $(patsubst %,$(B)/lib/%.a,$(1))
 rf_flags = $(if $(strip $(RF_PKGS)),$$($(PKG_CONFIG) --$(1) $(sort $(RF_PKGS))))
@@ -96,10 +100,11 @@ RF_OBJECTS += $(call rf_objects,$(1))
 $(call rf_objects,$(1)): RF_PKGS += $(2)
 endef
 
+# The directories are prerequisites so that the archive drops the object of a removed file.
 define rf_archive
 $(call rf_compile,$(2),$(3))
 ARCHIVES += $(1)
-$(B)/lib/$(strip $(1)).a: $(call rf_objects,$(2))
+$(B)/lib/$(strip $(1)).a: $(call rf_objects,$(2)) $(sort $(dir $(2)))
 endef
 
 define rf_link
@@ -124,14 +129,14 @@ UNIT_TESTS += $(1)
 endef
 
 # Not for what a test shares with a program: that is built without cmocka, too.
-$(B)/obj/tests/unit/%.o $(B)/obj/tests/nbd/%.o: RF_PKGS += cmocka
+$(B)/obj/tests/unit/%.o: RF_PKGS += cmocka
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all help check check-fast check-unit check-install lint install clean dist tests
 
-# ---- on a fresh machine, these goals install the package groups of tools/bootstrap ----
+# ---- on a fresh machine, these goals install the package groups of tools/packaging/bootstrap ----
 
 rf_packages_demo := demo
 rf_packages_demo-db := services
@@ -140,8 +145,8 @@ rf_package_groups := $(strip $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal
 
 ifneq ($(rf_package_groups),)
 ifeq ($(findstring n,$(firstword -$(MAKEFLAGS)))$(RF_BOOTSTRAPPED),)
-ifneq ($(wildcard tools/bootstrap),)
-$(shell tools/bootstrap $(rf_package_groups) >&2)
+ifneq ($(wildcard tools/packaging/bootstrap),)
+$(shell tools/packaging/bootstrap $(rf_package_groups) >&2)
 ifneq ($(.SHELLSTATUS),0)
 $(warning packages are missing (listed above): going on)
 endif
@@ -150,48 +155,48 @@ endif
 endif
 endif
 
-# ---- the rooms ----
+# ---- build fragments ----
 
--include daemon/build.mk
--include fence/build.mk
--include fence/nbd/build.mk
--include fence/dm/build.mk
--include tools/build.mk
--include tools/demo/build.mk
--include tools/lib/build.mk
--include tools/systemd/build.mk
--include tools/firewall/build.mk
--include tests/build.mk
--include tests/lint/build.mk
--include tests/unit/build.mk
--include tests/scenario/build.mk
--include tests/sim/build.mk
--include tests/days/build.mk
--include tests/reserve/build.mk
--include tests/model/build.mk
--include tests/fuzz/build.mk
--include tests/e2e/build.mk
--include tests/e2e/tools.mk
--include tests/change/build.mk
--include tests/permissions/build.mk
--include tests/nbd/build.mk
--include tests/agents/build.mk
--include tests/alerts/build.mk
--include tests/deb/build.mk
--include tests/services/build.mk
--include tests/manual/build.mk
--include tests/upgrade/build.mk
--include tests/vm/build.mk
--include tests/integrity/build.mk
--include tests/arch/build.mk
--include tests/hosts/build.mk
--include tests/bench/build.mk
--include tests/soak/build.mk
--include tests/coverage.mk
+include daemon/build.mk
+include fence/build.mk
+include fence/dm/build.mk
+include tools/common/build.mk
+include tools/cli/build.mk
+include tools/exporter/build.mk
+include tools/demo/build.mk
+include tools/libringfence/build.mk
+include tools/integration/systemd/build.mk
+include tools/integration/firewall/build.mk
+include tests/lint/build.mk
+include tests/unit/build.mk
+include tests/sim/scenario/build.mk
+include tests/sim/core/build.mk
+include tests/sim/daemon/build.mk
+include tests/sim/reservation/build.mk
+include tests/model/build.mk
+include tests/fuzz/build.mk
+include tests/e2e/build.mk
+include tests/e2e/cli.mk
+include tests/e2e/change/build.mk
+include tests/e2e/permissions/build.mk
+include tests/unit/nbdkit/build.mk
+include tests/system/agents/build.mk
+include tests/system/alerts/build.mk
+include tests/system/deb/build.mk
+include tests/system/services/build.mk
+include tests/system/manual/build.mk
+include tests/e2e/upgrade/build.mk
+include tests/vm/build.mk
+include tests/system/integrity/build.mk
+include tests/system/arch/build.mk
+include tests/system/hosts/build.mk
+include tests/bench/build.mk
+include tests/bench/soak/build.mk
+include tests/coverage.mk
 
 # Core and format are freestanding (`make lint` reads their symbols): no call may be
 # added by the compiler's hardening.
-$(B)/obj/daemon/core/%.o $(B)/obj/daemon/format/%.o: RF_PURE := -fno-stack-protector -U_FORTIFY_SOURCE
+$(B)/obj/daemon/core/%.o $(B)/obj/daemon/lib/format/%.o: RF_PURE := -fno-stack-protector -U_FORTIFY_SOURCE
 
 # ---- how things are made ----
 
@@ -318,19 +323,19 @@ install: all install-lib
 	$(call rf_install,0755,$(SBINDIR),$(addprefix $(B)/bin/,ringfenced ringfence-exporter))
 	$(call rf_install,0755,$(BINDIR),$(filter $(B)/bin/ringfence,$(rf_built)))
 	$(call rf_install,0755,$(LIBEXECDIR),$(filter $(B)/bin/ringfence-fencer,$(rf_built)))
-	$(call rf_install,0755,$(OCFDIR)/ringfence,tools/agents/ocf/volume)
-	$(call rf_install,0755,$(SBINDIR),tools/agents/fence/fence_ringfence)
-	$(call rf_install,0755,$(DATADIR)/keepalived,$(addprefix tools/agents/keepalived/,notify leads))
-	$(call rf_install_paths,$(DATADIR)/keepalived,keepalived.conf,tools/agents/keepalived/keepalived.conf)
-	$(call rf_install,0644,$(DATADIR)/haproxy,tools/agents/haproxy/haproxy.cfg)
+	$(call rf_install,0755,$(OCFDIR)/ringfence,tools/integration/agents/ocf/volume)
+	$(call rf_install,0755,$(SBINDIR),tools/integration/agents/fence/fence_ringfence)
+	$(call rf_install,0755,$(DATADIR)/keepalived,$(addprefix tools/integration/agents/keepalived/,notify leads))
+	$(call rf_install_paths,$(DATADIR)/keepalived,keepalived.conf,tools/integration/agents/keepalived/keepalived.conf)
+	$(call rf_install,0644,$(DATADIR)/haproxy,tools/integration/agents/haproxy/haproxy.cfg)
 	$(call rf_install,0755,$(PLUGINDIR),$(PLUGINS:%=$(B)/lib/%.so))
-	$(call rf_install,0644,$(DATADIR),$(addprefix tools/grafana/,ringfence-alerts.yml ringfence-dashboard.json))
-	$(call rf_install,0644,$(COMPLETIONDIR),tools/completion/ringfence)
+	$(call rf_install,0644,$(DATADIR),$(addprefix tools/integration/grafana/,ringfence-alerts.yml ringfence-dashboard.json))
+	$(call rf_install,0644,$(COMPLETIONDIR),tools/integration/completion/ringfence)
 	$(foreach s,1 3 5 7 8,$(call rf_install,0644,$(MANDIR)/man$(s),\
 		$(addprefix man/,$(filter %.$(s),$(MANPAGES)))))
 	@cd $(DESTDIR)$(MANDIR) && sed -i -e 's,/usr/share/ringfence,$(DATADIR),g' \
 		-e 's,/usr/share/doc/libringfence\\-dev/examples,$(EXAMPLEDIR),g' $(MANPAGES:%=man?/%)
-	$(if $(DESTDIR),,@tools/agents/link '$(OCFDIR)' '$(SBINDIR)')
+	$(if $(DESTDIR),,@tools/integration/agents/link '$(OCFDIR)' '$(SBINDIR)')
 
 check-install: all
 	$(rf_with_make) tests/lib/run install tests/lint/install.sh

@@ -3,7 +3,7 @@
 #ifndef RF_EVENTS_H
 #define RF_EVENTS_H
 
-#include "daemon/hooks/hooks.h"
+#include "daemon/hooks/client.h"
 #include "daemon/node/daemon.h"
 
 void rf_events_wake(struct rf_timer *timer, uint64_t now_ns);     /* of a member */

@@ -13,18 +13,18 @@
 #include <unistd.h>
 #include <sys/mman.h>
 
-#include "changes.h"
-#include "daemon/common/clock.h"
-#include "daemon/common/former_area.h"
-#include "daemon/disks/pulse.h"
-#include "daemon/disks/reopen.h"
-#include "daemon/disks/scrub.h"
-#include "daemon/disks/timing_monitor.h"
-#include "daemon/disks/volume_device.h"
-#include "daemon/format/utf8.h"
-#include "daemon/io/last_will.h"
-#include "daemon/log/give_up.h"
-#include "daemon/log/log.h"
+#include "daemon/roles/role_notify.h"
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/area/grown_device.h"
+#include "daemon/storage/heartbeat_progress.h"
+#include "daemon/storage/reopen.h"
+#include "daemon/storage/scrub.h"
+#include "daemon/storage/timing_monitor.h"
+#include "daemon/storage/volume_wait.h"
+#include "daemon/lib/format/utf8.h"
+#include "daemon/net/exit_message.h"
+#include "daemon/lib/log/fatal.h"
+#include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/reload/reload.h"
 #include "daemon/reload/settings.h"
@@ -32,14 +32,14 @@
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
 #include "events.h"
-#include "fencers.h"
-#include "late_storage.h"
-#include "ports.h"
-#include "requests.h"
+#include "fencer_respawn.h"
+#include "daemon/storage/startup_wait.h"
+#include "effects.h"
+#include "control_backend.h"
 #include "start.h"
-#include "successor.h"
-#include "unhealthy.h"
-#include "daemon/change/change.h"
+#include "daemon/roles/next_leader.h"
+#include "daemon/health/failover.h"
+#include "daemon/migrate/migrate.h"
 
 #define LOOP_ENTRIES 256u
 
@@ -245,7 +245,7 @@ static int open_disks(struct member *p, struct iovec *memory)
 		.disks = disks,
 		.record_bytes = s->id.stride_bytes,
 		.small_bytes = 2 * s->id.stride_bytes,
-		/* one of a volume each for successor.c and health/last_hour.c */
+		/* one of a volume each for next_leader.c and health/handover_history.c */
 		.small = disks * (5 + s->id.nodes + 5 * volumes),
 		.middle_bytes = (uint32_t)rf_geo_region_bytes(s),
 		.large_bytes = (uint32_t)rf_core_io_max(&cfg),
@@ -285,8 +285,7 @@ static int start_node(struct member *p, const char *socket, struct iovec *memory
 
 		if (volume == UINT32_MAX)
 			continue;
-		rf_bit_set(cfg.candidate, i,
-			   true); /* priority 0 abstains: hooks/hook_events.c */
+		rf_bit_set(cfg.candidate, i, true); /* priority 0 abstains: hooks/dispatch.c */
 		if (rf_leader_state_open(d->managed[volume].state, rf_geo_payload_bytes(s)) !=
 		    0)
 			return rf_give_up(RF_EXIT_AGAIN, "out of memory");

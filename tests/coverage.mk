@@ -11,7 +11,7 @@ COVERAGE_TESTS := crc32c geometry timing records content wire claim core core-od
 
 ifeq ($(VARIANT),coverage)
 # They alone are measured; unoptimized, so that a branch is one of the source.
-$(B)/obj/daemon/core/%.o $(B)/obj/daemon/format/%.o: CFLAGS += --coverage -O0
+$(B)/obj/daemon/core/%.o $(B)/obj/daemon/lib/format/%.o: CFLAGS += --coverage -O0
 LDFLAGS += --coverage
 
 .PHONY: coverage-run

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "client.h"
-#include "daemon/common/clock.h"
+#include "daemon/lib/sys/clock.h"
 
 void rf_control_wake(struct rf_control *c)
 {

@@ -74,12 +74,12 @@ int rf_client_find(struct rf_control *c, struct client *k, const struct rf_ctl_r
 void rf_client_wait(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
 		    int volume);
 
-/* ---- kept.c ---- */
+/* ---- checkpoint.c ---- */
 
 void rf_client_note(struct rf_control *c, const struct client *k); /* after any change of it */
 int rf_clients_adopt(struct rf_control *c);                        /* 0 or -errno */
 
-/* ---- seats.c ---- */
+/* ---- client_limit.c ---- */
 
 void rf_client_leave(struct rf_control *c, struct client *k);
 /* One more connection that stays open (WATCH, RUN) leaves room for those that ask. */
@@ -87,7 +87,7 @@ bool rf_client_may_stay(const struct rf_control *c);
 /* Takes whoever waits at the listening end, or tells him why not. */
 void rf_client_seat(struct rf_control *c);
 
-/* ---- answers.c ---- */
+/* ---- replies.c ---- */
 
 void rf_client_begin_if_led(struct rf_control *c, struct client *k); /* of RUN */
 /* Owns or still uses an epoch: a resignation has something to give up. */
@@ -103,7 +103,7 @@ void rf_client_keep(struct rf_control *c, struct client *k, const struct rf_ctl_
 /* The request that waits in the client's socket must wait there. */
 bool rf_client_held(struct rf_control *c, struct client *k);
 
-/* ---- verbs.c ---- */
+/* ---- commands.c ---- */
 
 /* What is wrong with a packet, or NULL. */
 const char *rf_request_wrong(const struct rf_ctl_request *q, ssize_t bytes);

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "daemon/common/clock.h"
+#include "daemon/lib/sys/clock.h"
 #include "client.h"
 #include "ringfence/error.h"
 

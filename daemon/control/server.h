@@ -134,7 +134,7 @@ void rf_control_reloaded(struct rf_control *control, uint32_t code, const char *
  * whatever runs. */
 void rf_control_cancel(struct rf_control *control, uint32_t volume, uint64_t epoch);
 
-/* ---- over a restart of the daemon (kept.c) ---- */
+/* ---- over a restart of the daemon (checkpoint.c) ---- */
 
 bool rf_control_idle(const struct rf_control *control); /* nobody waits for an answer */
 /* Right before the end: not only those who stay, also those who have yet to ask. */

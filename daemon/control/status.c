@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemon/format/fenced.h"
-#include "daemon/format/names.h"
-#include "daemon/format/timing.h"
+#include "daemon/lib/format/fence_verdict.h"
+#include "daemon/lib/format/names.h"
+#include "daemon/lib/format/timing.h"
 #include "ringfence/drivers.h"
 #include "status.h"
 

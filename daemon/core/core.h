@@ -18,10 +18,10 @@
 #ifndef RF_CORE_CORE_H
 #define RF_CORE_CORE_H
 
-#include "daemon/format/change.h"
-#include "daemon/format/codec.h"
-#include "daemon/format/fenced.h"
-#include "life.h"
+#include "daemon/lib/format/change_record.h"
+#include "daemon/lib/format/codec.h"
+#include "daemon/lib/format/fence_verdict.h"
+#include "checkpoint.h"
 #include "ringfence/control.h"
 #include "ringfence/fence.h"
 
@@ -314,7 +314,7 @@ struct rf_core_peer {
 	const char *host;
 };
 
-/* Why nobody leads a volume, as far as this node knows (waits.c). */
+/* Why nobody leads a volume, as far as this node knows (leaderless.c). */
 enum rf_wait_why {
 	RF_WAIT_NOTHING = 0, /* somebody leads, or this node does not know */
 	RF_WAIT_STOPPED,     /* it obeyed a stop order of node, 0 = of a tool */

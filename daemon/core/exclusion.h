@@ -3,7 +3,7 @@
 #ifndef RF_CORE_EXCLUSION_H
 #define RF_CORE_EXCLUSION_H
 
-#include "daemon/format/fenced.h"
+#include "daemon/lib/format/fence_verdict.h"
 
 struct exclusion {
 	bool arrived;              /* its slot is no copy from the predecessor of the area */

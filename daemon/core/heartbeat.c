@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The heartbeat: write the own slot, look into the own slot and mailbox,
- * read the slots of leaders, tell everybody (announce.c). Everything a follower
+ * read the slots of leaders, tell everybody (heartbeat_send.c). Everything a follower
  * does when nothing happens begins in this file: three disk operations a beat at most.
  */
 #include <string.h>

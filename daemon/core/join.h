@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "life.h"
+#include "checkpoint.h"
 
 enum join_stage {
 	JOIN_READ = 0, /* slots being read */
@@ -72,7 +72,7 @@ void rf_earlier_gates_judge(struct rf_core *c);
 bool rf_earlier_gates_are_open(const struct rf_core *c);
 void rf_earlier_gate_advance(struct rf_core *c, struct volume *v);
 
-/* ---- life.c, resume.c ---- */
+/* ---- checkpoint.c, resume.c ---- */
 struct rf_slot rf_life_slot(const struct rf_life *life, const struct rf_super *super,
 			    uint32_t node);
 void rf_resume_begin(struct rf_core *c);

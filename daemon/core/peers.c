@@ -107,7 +107,8 @@ static bool moves(const struct rf_core *c, struct peer *p, uint64_t seq)
 static void copy_slot(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
-	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED); /* see will.c */
+	p->health =
+		s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED); /* see exit_message.c */
 	p->priority = s->priority;
 	p->held_s = s->held_s;
 	p->copied = s->change & RF_CHANGE_COPIED;

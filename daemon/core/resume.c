@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The same incarnation goes on in another process, instead of joining (life.h). For the others
- * that is a daemon that stood still: nothing that they have seen is taken back, and an ordinary
- * renewal decides whether it still leads.
+ * The same incarnation goes on in another process, instead of joining (checkpoint.h). For the
+ * others that is a daemon that stood still: nothing that they have seen is taken back, and an
+ * ordinary renewal decides whether it still leads.
  *
  * The daemon vouches that the old process is gone and that the kernel has ended its writes
  * (rule ONE_PROCESS). Here slots, claim regions and committed states are read; nothing is

@@ -118,7 +118,7 @@ static void judge_mine(struct rf_core *c, struct volume *v, const struct op *op,
 
 /*
  * All others together: a sequence grows with each write of a ballot. Where one cannot be
- * read its writer may have lost it, and begins it anew beyond all instances (mend.c).
+ * read its writer may have lost it, and begins it anew beyond all instances (self_repair.c).
  */
 static void judge_others(struct rf_core *c, struct volume *v, const struct op *op,
 			 const uint8_t *region)

@@ -12,14 +12,14 @@
 #define RF_CORE_STATE_H
 
 #include "core.h"
-#include "daemon/format/assert.h"
-#include "daemon/format/fenced.h"
-#include "daemon/format/timing.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/fence_verdict.h"
+#include "daemon/lib/format/timing.h"
 #include "commit.h"
 #include "disk_ops.h"
 #include "exclusion.h"
 #include "join.h"
-#include "succession.h"
+#include "migrate.h"
 
 #define DISK_BIT(d) ((uint8_t)(1u << (d)))
 
@@ -343,7 +343,7 @@ void rf_slot_wrote(struct rf_core *c, struct volume *v, const struct op *op,
 void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const uint8_t *read);
 uint64_t rf_slot_majority(const struct rf_core *c); /* sequence durable on a majority */
 
-/* ---- announce.c: the datagram of the heartbeat ---- */
+/* ---- heartbeat_send.c: the datagram of the heartbeat ---- */
 bool rf_announced(const struct rf_core *c, const struct volume *v); /* as led by this node */
 uint64_t rf_clock_of_life(const struct rf_core *c);                 /* as heartbeats have it */
 void rf_heartbeat_send(struct rf_core *c);
@@ -364,7 +364,7 @@ void rf_peers_scan(struct rf_core *c);
 void rf_peers_fill(struct rf_core *c, uint8_t *hears);
 uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v);
 
-/* ---- will.c ---- */
+/* ---- exit_message.c ---- */
 void rf_will_make(struct rf_core *c);
 bool rf_will_heard(struct rf_core *c, uint32_t from, const struct rf_msg *m); /* it was one */
 void rf_will_restarts(struct rf_core *c, uint32_t node, uint64_t seq, uint64_t ns);
@@ -395,7 +395,7 @@ bool rf_declaration_of_leader(const struct rf_core *c, const struct volume *v,
 			      struct rf_fence *fence);
 void rf_declaration_advance(struct rf_core *c, struct volume *v);
 
-/* ---- mend.c: records that a disk lost, while their writers live ---- */
+/* ---- self_repair.c: records that a disk lost, while their writers live ---- */
 void rf_mend_fill(struct rf_core *c, struct rf_slot *s); /* what my slot says of it */
 /* A claim region could not be read whole. */
 void rf_mend_region(struct rf_core *c, struct volume *v, uint32_t disk, bool sector_lost);
@@ -438,7 +438,7 @@ bool rf_maintenance_has_handover(const struct rf_core *c, const struct volume *v
 /* Is the volume kept for another than this node? */
 bool rf_maintenance_bars(const struct rf_core *c, const struct volume *v, uint32_t node);
 
-/* ---- wake.c ---- */
+/* ---- next_timeout.c ---- */
 void rf_wake_plan(struct rf_core *c); /* at the end of a step */
 
 /* ---- isolation.c ---- */

@@ -18,8 +18,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/common/clock.h"
-#include "leader_unit.h"
+#include "daemon/lib/sys/clock.h"
+#include "systemd_unit.h"
 #include "runner.h"
 
 #define CHECK_MS 20 /* how often one that is being killed is looked at */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Inside the hook runner: its queue and loop (runner.c), one event (event.c, tend.c). */
+/* Inside the hook runner: its queue and loop (runner.c), one event (job.c, supervise.c). */
 #ifndef RF_HOOKS_RUNNER_H
 #define RF_HOOKS_RUNNER_H
 
-#include "packets.h"
-#include "daemon/common/process_tree.h"
+#include "protocol.h"
+#include "daemon/lib/sys/process_tree.h"
 
 /* Seats: events of leaderships, those that only tell, leaders' checks, the health command. */
 #define TELLS 64
@@ -50,7 +50,7 @@ struct rf_runner {
 	uint16_t order[QUEUE_MAX]; /* entries in use, oldest first */
 	bool used[QUEUE_MAX];
 	bool ready[QUEUE_MAX]; /* it is its turn, and it has scripts: it only needs a seat */
-	bool tried[QUEUE_MAX]; /* to do without them: leader_unit.h */
+	bool tried[QUEUE_MAX]; /* to do without them: systemd_unit.h */
 	struct hook_request
 		*entry; /* QUEUE_MAX; not static, or the daemon would lock them, too */
 	struct kept {
@@ -79,7 +79,7 @@ void rf_job_read_output(struct job *j);
 void rf_job_line_end(struct job *j);
 void rf_job_say(struct job *j, bool warning, const char *text);
 
-/* ---- tend.c ---- */
+/* ---- supervise.c ---- */
 /* As rf_runner_reply(). */
 bool rf_job_report(struct job *j, int32_t status);
 bool rf_runner_report_health(bool good);

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <sys/socket.h>
 
-#include "daemon/common/clock.h"
+#include "daemon/lib/sys/clock.h"
 #include "runner.h"
 
 struct rf_runner rf_runner;

@@ -15,8 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "daemon/format/utf8.h"
-#include "packets.h"
+#include "daemon/lib/format/utf8.h"
+#include "protocol.h"
 #include "ringfence/error.h"
 
 #define REFUSED 126

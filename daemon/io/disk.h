@@ -19,7 +19,7 @@
 
 struct rf_disks;
 
-/* How many requests of which size can be in flight; see ports.c for the arithmetic. */
+/* How many requests of which size can be in flight; see effects.c for the arithmetic. */
 struct rf_disks_shape {
 	uint32_t disks;
 	int fd[RF_DISKS_MAX];          /* opened O_DIRECT; owned from now on; -1 = missing */

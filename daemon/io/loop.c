@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "daemon/common/clock.h"
+#include "daemon/lib/sys/clock.h"
 #include "loop_engine.h"
 
 #define RECEIVE_AGAIN_NS 100000000u

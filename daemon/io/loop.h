@@ -18,7 +18,7 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-#include "daemon/common/histogram.h"
+#include "daemon/lib/sys/histogram.h"
 
 struct rf_loop;
 struct rf_op;
@@ -51,7 +51,7 @@ struct rf_timer {
 
 /*
  * entries: operations in flight the loop should take without submitting early.
- * 0: err says who forbids io_uring (ring_refused.h), or is empty. -errno and one line in err.
+ * 0: err says who forbids io_uring (uring_probe.h), or is empty. -errno and one line in err.
  */
 int rf_loop_open(struct rf_loop **loop, unsigned entries, char *err, size_t err_bytes);
 void rf_loop_close(struct rf_loop *loop);

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "loop_engine.h"
-#include "ring_refused.h"
+#include "daemon/lib/sys/uring_probe.h"
 #include "ringfence/error.h"
 
 int rf_loop_open(struct rf_loop **loop, unsigned entries, char *err, size_t n)

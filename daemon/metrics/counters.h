@@ -8,7 +8,7 @@
 #define RF_METRICS_COUNTERS_H
 
 #include "daemon/core/core.h"
-#include "daemon/common/histogram.h"
+#include "daemon/lib/sys/histogram.h"
 
 enum rf_election { RF_ELECTION_WON, RF_ELECTION_LOST, RF_ELECTION_NO_QUORUM, RF_ELECTIONS };
 enum rf_renewal { RF_RENEWAL_OK, RF_RENEWAL_LATE, RF_RENEWAL_EXPIRED, RF_RENEWALS };

@@ -10,19 +10,19 @@
 #ifndef RF_NODE_DAEMON_H
 #define RF_NODE_DAEMON_H
 
-#include "daemon/area/multipath.h"
-#include "daemon/area/open.h"
-#include "daemon/config/config.h"
-#include "daemon/host/crash_marker.h"
-#include "daemon/host/seen_epochs.h"
+#include "daemon/lib/area/multipath.h"
+#include "daemon/lib/area/open.h"
+#include "daemon/lib/config/config.h"
+#include "crash_marker.h"
+#include "seen_epochs.h"
 #include "daemon/io/disk.h"
-#include "daemon/io/fencer.h"
+#include "daemon/io/fencer_client.h"
 #include "daemon/io/loop.h"
-#include "daemon/io/net.h"
-#include "daemon/io/seal.h"
+#include "daemon/net/net.h"
+#include "daemon/net/aead.h"
 #include "group.h"
 #include "node.h"
-#include "unsafe.h"
+#include "unsafe_fence.h"
 
 struct daemon;
 
@@ -40,7 +40,7 @@ struct member {
 	bool pulse_said;                    /* that it stopped */
 	char unheard[RF_CTL_TROUBLE_BYTES]; /* by multicast, by a node that lives; "" = heard */
 	struct rf_single_path single_path;
-	uint64_t other_key_until_ns; /* a node has one, refused.h; boot clock */
+	uint64_t other_key_until_ns; /* a node has one, key_mismatch.h; boot clock */
 	bool misfit;                 /* the timings are too short for what is measured */
 	bool joined, halted;
 	uint64_t incarnation; /* the daemon's, or one that goes on from the last daemon: */
@@ -68,12 +68,13 @@ struct managed { /* a volume of the configuration */
 	bool has_cache;   /* its fencer flushes the page cache of its devices */
 	bool target_side; /* what is in force refuses at the storage, or did while it lived */
 	bool unfit;       /* has not said yet, or denies, that it would grant a claim, */
-	char unfit_text[RF_FENCE_TEXT_BYTES];              /* and why; "" = not said */
-	const char *unfit_then;                            /* what to do */
-	char unsafe[RF_UNSAFE_SOURCES][RF_CTL_TEXT_BYTES]; /* see unsafe.h; "" = no fault */
-	bool fence_silent;           /* a look at it is overdue: told, and no more */
-	enum rf_wait_why leaderless; /* for longer than a failover takes: why */
-	enum rf_role role;           /* as last told */
+	char unfit_text[RF_FENCE_TEXT_BYTES]; /* and why; "" = not said */
+	const char *unfit_then;               /* what to do */
+	char unsafe[RF_UNSAFE_SOURCES]
+		   [RF_CTL_TEXT_BYTES]; /* see unsafe_fence.h; "" = no fault */
+	bool fence_silent;              /* a look at it is overdue: told, and no more */
+	enum rf_wait_why leaderless;    /* for longer than a failover takes: why */
+	enum rf_role role;              /* as last told */
 	uint64_t epoch;
 	uint32_t leader;
 	/* a cancel under way: quiet only when both are */
@@ -81,7 +82,7 @@ struct managed { /* a volume of the configuration */
 	bool control_quiet, hooks_quiet;
 	uint64_t sequence; /* of hook events */
 	struct rf_leader_state *state;
-	char device_missing[RF_CTL_TEXT_BYTES]; /* disks/volume_device.h; "" = it is there */
+	char device_missing[RF_CTL_TEXT_BYTES]; /* storage/volume_wait.h; "" = it is there */
 	bool abstains;      /* it was not agreed to that this node campaigns now */
 	bool service_fails; /* [health] leader-command, in this leadership */
 	const char *stays;  /* why, though a health check says go; NULL = none does */
@@ -90,7 +91,7 @@ struct managed { /* a volume of the configuration */
 
 struct daemon {
 	struct rf_config config;
-	struct rf_keys *keys; /* common/secret.h: no helper has them */
+	struct rf_keys *keys; /* sys/secret.h: no helper has them */
 	uint64_t incarnation, started_ns;
 	char host[RF_HOST_BYTES];
 	const char *socket; /* for control; what this host remembers lies beside it */

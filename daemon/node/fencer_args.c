@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the fencer of a volume is started with. */
 #include "fencer_args.h"
-#include "daemon/common/helper.h"
-#include "daemon/format/timing.h"
+#include "daemon/lib/sys/helper.h"
+#include "daemon/lib/format/timing.h"
 
 bool rf_fencer_needed(const struct rf_config_volume *v)
 {

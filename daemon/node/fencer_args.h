@@ -4,7 +4,7 @@
 #define RF_NODE_FENCER_ARGS_H
 
 #include "daemon.h"
-#include "daemon/config/fence_args.h"
+#include "daemon/lib/config/fence_args.h"
 
 /* Return true if a fence of the volume enforces anything, so that a revoke must be proved. */
 bool rf_fencer_needed(const struct rf_config_volume *volume);

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "daemon.h"
-#include "daemon/format/timing.h"
-#include "daemon/log/log.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/lib/log/log.h"
 
 #define each_of_group(first, m) for (struct managed *m = (first); m; m = m->group.next)
 

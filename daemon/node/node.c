@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "daemon/format/assert.h"
+#include "daemon/lib/format/assert.h"
 #include "node.h"
 
 struct rf_node {

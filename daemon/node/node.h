@@ -3,7 +3,7 @@
  * Where core meets the world: events in, effects out, in the order of duty.
  *
  * node.c knows no system call. What it needs is a struct of ports, supplied by
- * ports.c in the daemon and by the world in the simulator: both run this same
+ * effects.c in the daemon and by the world in the simulator: both run this same
  * ordering code.
  */
 #ifndef RF_NODE_H

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "daemon.h"
-#include "daemon/common/clock.h"
-#include "daemon/log/log.h"
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/log/log.h"
 #include "pause.h"
 
 /* Since when: the mark's own time. */

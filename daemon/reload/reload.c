@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "daemon/control/server.h"
-#include "daemon/disks/scrub.h"
-#include "daemon/hooks/hook_events.h"
-#include "daemon/hooks/hooks.h"
-#include "daemon/io/packets.h"
-#include "daemon/log/log.h"
+#include "daemon/storage/scrub.h"
+#include "daemon/hooks/dispatch.h"
+#include "daemon/hooks/client.h"
+#include "daemon/io/helper_client.h"
+#include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "reload.h"
 #include "ringfence/error.h"

@@ -11,14 +11,14 @@
 #include <sys/eventfd.h>
 
 #include "daemon/control/listen.h"
-#include "daemon/format/timing.h"
-#include "daemon/hooks/hooks.h"
-#include "daemon/io/notify.h"
-#include "daemon/log/give_up.h"
-#include "daemon/log/log.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/hooks/client.h"
+#include "daemon/io/sd_notify.h"
+#include "daemon/lib/log/fatal.h"
+#include "daemon/lib/log/log.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
-#include "kept.h"
+#include "checkpoint.h"
 #include "ringfence/error.h"
 
 #define QUIET_LOOK_NS RF_MS_NS

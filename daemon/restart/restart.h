@@ -3,10 +3,10 @@
  * A restart that costs nothing: the incarnation, its leaderships and sessions pass from one
  * daemon to the next.
  *
- *   restart.c   the running daemon keeps what the next one needs (kept.h), and steps aside
- *   standin.c   a process that outlives it holds that, tells the other nodes, and passes it on
- *   wind_up.c   or ends what nobody takes: gates, sessions, hooks, slot
- *   adopt.c     the next daemon takes it; core/resume.c goes on from there
+ *   restart.c   the running daemon keeps what the next one needs (checkpoint.h), and steps
+ * aside holder.c   a process that outlives it holds that, tells the other nodes, and passes it
+ * on teardown.c   or ends what nobody takes: gates, sessions, hooks, slot restore.c     the
+ * next daemon takes it; core/resume.c goes on from there
  *
  * Without rf_restart_begin() all of this does nothing.
  */
@@ -48,7 +48,7 @@ const char *rf_restart_impossible(struct daemon *d);
 /* Becomes the next daemon itself, which opens this successor of an area, if not 0. Before there
  * is a loop it does not return. */
 void rf_restart_in_place(struct daemon *d, uint64_t successor);
-/* replace.c. First of all in main(); what that successor is; collects those helpers of the last
+/* reexec.c. First of all in main(); what that successor is; collects those helpers of the last
  * daemon in this process that have ended. */
 void rf_replace_begin(char **argv);
 uint64_t rf_replaced_for(void);

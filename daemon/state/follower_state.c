@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "daemon/format/timing.h"
+#include "daemon/lib/format/timing.h"
 #include "daemon/node/daemon.h"
 #include "leader_state.h"
 

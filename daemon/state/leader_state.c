@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/common/because.h"
-#include "daemon/common/clock.h"
-#include "daemon/hooks/hooks.h"
-#include "daemon/log/log.h"
+#include "daemon/lib/sys/errmsg.h"
+#include "daemon/lib/sys/clock.h"
+#include "daemon/hooks/client.h"
+#include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "leader_state.h"
 

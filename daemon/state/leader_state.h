@@ -7,10 +7,10 @@
 #ifndef RF_STATE_LEADER_STATE_H
 #define RF_STATE_LEADER_STATE_H
 
-#include "daemon/area/state_payload.h"
+#include "daemon/lib/area/state_payload.h"
 #include "daemon/control/server.h"
 #include "daemon/io/loop.h"
-#include "daemon/area/newest_state.h"
+#include "daemon/lib/area/newest_state.h"
 
 struct daemon;
 struct member;

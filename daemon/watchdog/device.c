@@ -11,8 +11,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemon/common/because.h"
-#include "daemon/common/sysfs.h"
+#include "daemon/lib/sys/errmsg.h"
+#include "daemon/lib/sys/sysfs.h"
 #include "device.h"
 #include "ringfence/error.h"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/format/timing.h"
-#include "daemon/log/log.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
 #include "device.h"

@@ -18,7 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemon/config/config.h"
+#include "daemon/lib/config/config.h"
 #include "daemon/io/loop.h"
 #include "device.h"
 

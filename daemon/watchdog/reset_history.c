@@ -9,7 +9,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "daemon/log/log.h"
+#include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "policy.h"
 

@@ -4,9 +4,9 @@
  *
  *   target.c  device-mapper's callbacks: arguments, map, end_io, status, messages
  *   gate.c    the latch: who may open it, and everything that shuts it
- *   heir.c    an epoch passes to the table of a changed area
- *   held.c    bios that were not admitted
- *   announce.c  events and counters
+ *   table_swap.c    an epoch passes to the table of a changed area
+ *   deferred_bios.c    bios that were not admitted
+ *   events.c  events and counters
  *   region.c  reading the claim regions and judging them
  */
 #ifndef RF_DM_GATE_H
@@ -111,7 +111,7 @@ struct rf_gate {
 	u64 lease_ns, interval_ns, hold_ns;
 	u32 node, volume;
 	struct rf_area_id id;
-	struct list_head all; /* heir.c */
+	struct list_head all; /* table_swap.c */
 	struct dm_target *ti;
 	struct dm_dev *dev;
 	struct workqueue_struct *wq;      /* what must never block */
@@ -151,20 +151,20 @@ static inline bool rf_gate_is_over(const struct rf_gate *g)
 	return g->state == RF_GATE_SHUTTING || g->state == RF_GATE_SHUT;
 }
 
-/* ---- heir.c; all may sleep ---- */
+/* ---- table_swap.c; all may sleep ---- */
 
 void rf_gate_list(struct rf_gate *g);
 void rf_gate_unlist(struct rf_gate *g);
 /* At its first resume: goes on with the epoch of the table before it, if it may. */
 void rf_gate_inherit(struct rf_gate *g);
 
-/* ---- held.c ---- */
+/* ---- deferred_bios.c ---- */
 
 /* Hold, refuse or submit a bio that was not admitted at the first attempt. */
 void rf_gate_slow(struct rf_gate *g, struct bio *bio);
 void rf_gate_settle(struct work_struct *work);
 
-/* ---- announce.c ---- */
+/* ---- events.c ---- */
 
 extern const char *const rf_gate_states[];
 extern const char *const rf_gate_whys[];

@@ -2,7 +2,7 @@
 /*
  * The fence drivers, and what the daemon, the tool and the fencer must know of them: nobody
  * compares names. A new driver is its files in fence/, which define rf_driver_NAME
- * (fence/driver.h), and an entry here.
+ * (fence/fencer/driver.h), and an entry here.
  */
 #ifndef RINGFENCE_DRIVERS_H
 #define RINGFENCE_DRIVERS_H

@@ -119,9 +119,9 @@
 #define RF_GATE_CHECK_MS_MIN 10u
 #define RF_GATE_HOLD_MS_MAX 600000u
 
-/* Without the module, a gate is made of this target of the stock kernel (fence/gate/stock.c).
- * It counts whole seconds, and each renewal stops the device for a moment: not for short
- * leases. */
+/* Without the module, a gate is made of this target of the stock kernel
+ * (fence/fencer/gate/flakey_gate.c). It counts whole seconds, and each renewal stops the device
+ * for a moment: not for short leases. */
 #define RF_GATE_STOCK_TARGET "flakey"
 #define RF_GATE_STOCK_SUFFIX "+lease" /* of the device below it; no volume has a + */
 #define RF_GATE_STOCK_LEASE_MS_MIN 10000u

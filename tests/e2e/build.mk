@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # End to end: real daemons in network namespaces, a loop device, the target.
 
-$(eval $(call rf_program,rf-writer,tests/lib/writer.c tests/lib/outlet-nbd.c,librf-key librf-format,libnbd libsodium))
+$(eval $(call rf_program,rf-writer,tests/lib/writer.c tests/lib/outlet-nbd.c,$(RF_LIB),libnbd libsodium))
 $(eval $(call rf_program,rf-check,tests/lib/check.c tests/lib/medium.c,librf-format,))
 $(eval $(call rf_program,rf-gap,tests/lib/gap.c,librf-format,))
 $(eval $(call rf_program,rf-seed,tests/lib/seed.c,librf-format,))

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # With fence = expiry, the device step of a service must cut its map off before the next leader starts,
 # after a handover and when the daemon hangs. No hook runs here. dmsetup and systemctl are replaced by
-# scripts that record their calls; tests/services/guest.sh uses the real ones.
+# scripts that record their calls; tests/system/services/guest.sh uses the real ones.
 . "$(dirname "$0")/../lib/disks.sh"
 
 export LAB_FENCE=expiry
@@ -11,7 +11,7 @@ lab_disk data 8
 LAB_DATA=$LAB_DEV
 
 mkdir "$LAB/bin"
-cp "$LAB_ROOT"/tools/service/steps/{common,device} "$LAB/bin/"
+cp "$LAB_ROOT"/tools/cli/service/steps/{common,device} "$LAB/bin/"
 cat >"$LAB/bin/dmsetup" <<END
 #!/bin/sh
 [ "\$1" != create ] || cp -a /run/data "/dev/mapper/\$2"

@@ -47,7 +47,7 @@ check_svg() {
 		assert not list(root.iter(ns + "script"))
 	END
 }
-command -v python3 >/dev/null || lab_skip "needs python3; run tools/bootstrap"
+command -v python3 >/dev/null || lab_skip "needs python3; run tools/packaging/bootstrap"
 check_svg "$LAB/t.svg"
 [ "$(grep -c "height='24.00'" "$LAB/t.svg")" = 10 ] || lab_fail "not ten bars in the lanes"
 [ "$(grep -c "height='14.00' rx='0.0' fill='#c8372d'" "$LAB/t.svg")" -ge 8 ] || lab_fail "gaps are missing"

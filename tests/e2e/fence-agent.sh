@@ -4,7 +4,7 @@
 # certain that the node has stopped; unknown keys do not matter; bad input does.
 . "$(dirname "$0")/../lib/lab.sh"
 
-agent=$LAB_ROOT/tools/agents/fence/fence_ringfence
+agent=$LAB_ROOT/tools/integration/agents/fence/fence_ringfence
 lab_begin 2 --quorum survivors
 lab_target
 LAB_HOST=(- san-a.example.org SAN-B)

@@ -42,7 +42,7 @@ must 10 "node 1 campaigns in an area of an earlier release" lab_said_since 1 "$l
 must 10 "the fault lasts" lab_said_since 1 "$lines" 'cause=unsafe-fence .*a stale write can reach the volume'
 must 5 "the slot has the fault" eval 'rf slots "$LAB_AREA" | grep -q unsafe-fence'
 
-xz -dc "$LAB_ROOT/tests/change/area-strict.img.xz" >"$LAB/stored"
+xz -dc "$LAB_ROOT/tests/e2e/change/area-strict.img.xz" >"$LAB/stored"
 expect_exit 0 rf verify "$LAB/stored"
 expect_exit 0 rf dump --record claims "$LAB/stored"
 said 'device_count +2'

@@ -5,8 +5,8 @@
 # is killed none of its helpers is left.
 . "$(dirname "$0")/../lib/lab.sh"
 
-command -v prlimit >/dev/null || lab_skip "needs prlimit; run tools/bootstrap"
-command -v python3 >/dev/null || lab_skip "needs python3; run tools/bootstrap"
+command -v prlimit >/dev/null || lab_skip "needs prlimit; run tools/packaging/bootstrap"
+command -v python3 >/dev/null || lab_skip "needs python3; run tools/packaging/bootstrap"
 
 lab_conf_more() {
 	printf '\n[hooks]\ndir = %s\n' "$LAB/hooks"

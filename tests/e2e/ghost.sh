@@ -3,7 +3,7 @@
 # CASES 7, without a fence: a write that left the host of a leader is held below it
 # for longer than the lease, while the next leader writes the same block; then it is
 # let go, and it lands. This is the hole of `fence = expiry`, shown here, and said by
-# `ringfence status` (a target refuses such a write: tests/nbd/switch.c).
+# `ringfence status` (a target refuses such a write: tests/unit/nbdkit/switch.c).
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

@@ -9,7 +9,7 @@
 
 swallow=$LAB_BUILD/lib/rf-swallow.so
 [ -f "$swallow" ] || lab_skip "needs $swallow; run make"
-command -v jq >/dev/null || lab_skip "needs jq; run tools/bootstrap"
+command -v jq >/dev/null || lab_skip "needs jq; run tools/packaging/bootstrap"
 SUSPECT_MS=350
 PATIENCE_S=2 # two leases
 

@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 . "$(dirname "$0")/../lib/restarts.sh"
 
-command -v pkg-config >/dev/null || lab_skip "needs pkg-config; run tools/bootstrap"
+command -v pkg-config >/dev/null || lab_skip "needs pkg-config; run tools/packaging/bootstrap"
 lab_begin 1 --quorum survivors
 lab_target
 
@@ -15,7 +15,7 @@ root=$LAB/root
 "${MAKE:-make}" -s -C "$LAB_ROOT" install-lib DESTDIR="$root" PREFIX=/usr >"$LAB/install.log" 2>&1 ||
 	lab_fail "install-lib: $(cat "$LAB/install.log")"
 export PKG_CONFIG_PATH=$root/usr/lib/pkgconfig PKG_CONFIG_SYSROOT_DIR=$root
-example=$LAB_ROOT/tools/lib/example.c
+example=$LAB_ROOT/tools/libringfence/example.c
 read -ra flags <<<"$(pkg-config --cflags libringfence)"
 read -ra libs <<<"$(pkg-config --libs libringfence)"
 cc -Wall -Wextra -Werror -Wpedantic "${flags[@]}" -o "$LAB/shared" "$example" "${libs[@]}" ||

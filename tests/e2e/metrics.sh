@@ -4,7 +4,7 @@
 # textfile; what alerts and dashboard ask for exists; nothing when the daemon hangs.
 . "$(dirname "$0")/../lib/lab.sh"
 
-command -v curl >/dev/null || lab_skip "needs curl; run tools/bootstrap"
+command -v curl >/dev/null || lab_skip "needs curl; run tools/packaging/bootstrap"
 
 lab_conf_more() {
 	cat <<-END
@@ -128,15 +128,15 @@ expect "names" diff "$LAB/names" <(sed -n 's/^# TYPE \([a-z_]*\) .*/\1/p' "$LAB/
 	"$LAB/scrape" || lab_fail "a line that is no figure"
 tool "$first" metrics >"$LAB/figures"
 for x in scrape figures; do
-	"$LAB_ROOT/tests/alerts/promtool" check metrics <"$LAB/$x" >"$LAB/lint" 2>&1
+	"$LAB_ROOT/tests/system/alerts/promtool" check metrics <"$LAB/$x" >"$LAB/lint" 2>&1
 	rc=$?
 	[ $rc -ne 77 ] || lab_skip "$(tail -n 1 "$LAB/lint")"
 	[ $rc -eq 0 ] || lab_fail "promtool: $(cat "$LAB/lint")"
 done
 
 # What alerts and dashboard ask for exists.
-expect_exit 0 "$LAB_ROOT/tests/alerts/asked" "$LAB/scrape" \
-	"$LAB_ROOT"/tools/grafana/ringfence-{alerts.yml,dashboard.json}
+expect_exit 0 "$LAB_ROOT/tests/system/alerts/asked" "$LAB/scrape" \
+	"$LAB_ROOT"/tools/integration/grafana/ringfence-{alerts.yml,dashboard.json}
 
 # A death: the next leader knows how long it took, and that stale writes were refused.
 lab_signal STOP "$first" >/dev/null

@@ -4,7 +4,7 @@
 # on a cluster of one, then what Pacemaker would ask of two nodes.
 . "$(dirname "$0")/../lib/lab.sh"
 
-agent=$LAB_ROOT/tools/agents/ocf/volume
+agent=$LAB_ROOT/tools/integration/agents/ocf/volume
 schemas=/usr/share/resource-agents
 
 # ocf NODE ACTION [VARIABLE=VALUE...]: as Pacemaker calls it.

@@ -19,7 +19,7 @@ all_say_behind() {
 }
 
 lab_begin 3 --profile fast
-command -v jq >/dev/null || lab_skip "needs jq; run tools/bootstrap"
+command -v jq >/dev/null || lab_skip "needs jq; run tools/packaging/bootstrap"
 lab_nodes 1 2 3
 must 20 "a first leader" lab_led
 stop_all

@@ -33,7 +33,7 @@ incarnation() {
 	tool 2 --json nodes | json_true -r '.nodes[] | select(.node == 1) | .incarnation_hex'
 }
 
-command -v jq >/dev/null || lab_skip "needs jq; run tools/bootstrap"
+command -v jq >/dev/null || lab_skip "needs jq; run tools/packaging/bootstrap"
 lab_begin 2 --quorum survivors
 lab_target
 mkdir "$LAB/dev"

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 1 --quorum survivors
-command -v python3 >/dev/null || lab_skip "needs python3; run tools/bootstrap"
+command -v python3 >/dev/null || lab_skip "needs python3; run tools/packaging/bootstrap"
 lab_target
 lab_nodes 1
 must 5 "node 1 leads" lab_leads 1

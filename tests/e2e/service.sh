@@ -55,7 +55,7 @@ printf '#!/bin/sh\necho "ringfence-leader@$2.target"\n' >"$LAB_DISKS/bin/systemd
 chmod 755 "$LAB_DISKS"/bin/*
 hook() {
 	unshare --mount sh -c 'mount --make-rprivate / && mount -t tmpfs run /run && mkdir -p /run/systemd/system &&
-		PATH=$1:$PATH exec "$2" "$3" vol0 leader 7' hook "$LAB_DISKS/bin" "$LAB_ROOT/tools/systemd/50-systemd" "$1"
+		PATH=$1:$PATH exec "$2" "$3" vol0 leader 7' hook "$LAB_DISKS/bin" "$LAB_ROOT/tools/integration/systemd/50-systemd" "$1"
 }
 for event in reconcile promote leader-change lost demote; do
 	hook $event || lab_fail "hook $event: exit $?"
@@ -66,14 +66,14 @@ ringfence-leader@vol0.target;stop ringfence-leader@vol0.target;" ] ||
 
 # The rule, as udev reads it.
 if command -v udevadm >/dev/null; then
-	sed "s,@BINDIR@,$LAB_BIN," "$LAB_ROOT/tools/udev/61-ringfence.rules" >"$LAB/61-ringfence.rules"
+	sed "s,@BINDIR@,$LAB_BIN," "$LAB_ROOT/tools/integration/udev/61-ringfence.rules" >"$LAB/61-ringfence.rules"
 	rule() {
 		unshare --mount sh -c 'mount --make-rprivate / && mount -t tmpfs run /run && mkdir -p /run/udev/rules.d &&
 			cp "$1" /run/udev/rules.d/ && udevadm test --action=add "/sys/block/$(basename "$2")"' \
 			rule "$LAB/61-ringfence.rules" "$1"
 	}
 	rule "$LAB_AREA" >"$LAB/rule" 2>&1
-	# That of systemd 257 only names the program. tests/deb/udev.sh has a real udevd run it.
+	# That of systemd 257 only names the program. tests/system/deb/udev.sh has a real udevd run it.
 	if ! grep -q "test mode, skipping execution of '$LAB_BIN/ringfence " "$LAB/rule"; then
 		grep -q '^ *ID_FS_TYPE=ringfence_member' "$LAB/rule" || lab_fail "rule: $(tail -n 20 "$LAB/rule")"
 		grep -q '^ *UDISKS_IGNORE=1' "$LAB/rule" || lab_fail "rule: $(tail -n 20 "$LAB/rule")"

@@ -5,7 +5,7 @@
 # name of its old leadership and without, until it is restarted.
 . "$(dirname "$0")/../lib/lab.sh"
 
-command -v nbdcopy >/dev/null || lab_skip "needs nbdcopy; run tools/bootstrap"
+command -v nbdcopy >/dev/null || lab_skip "needs nbdcopy; run tools/packaging/bootstrap"
 lab_begin 3
 lab_target
 lab_nodes 1 2 3

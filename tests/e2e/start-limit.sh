@@ -5,7 +5,7 @@
 # it extends; READY comes when it has joined, not before.
 . "$(dirname "$0")/../lib/lab.sh"
 
-command -v python3 >/dev/null || lab_skip "needs python3; run tools/bootstrap"
+command -v python3 >/dev/null || lab_skip "needs python3; run tools/packaging/bootstrap"
 lab_begin 1
 lab_target
 

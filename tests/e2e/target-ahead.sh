@@ -8,7 +8,7 @@
 
 lab_begin 3
 lab_target
-command -v jq >/dev/null || lab_skip "needs jq; run tools/bootstrap"
+command -v jq >/dev/null || lab_skip "needs jq; run tools/packaging/bootstrap"
 lab_work
 epoch() { tool 1 --json status | jq '.volumes[0].epoch'; }
 all_know() { [ "$(grep -lE ' (disk-behind|went-back-heard) ' "$LAB"/node?.log | wc -l)" = 3 ]; }

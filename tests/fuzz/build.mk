@@ -10,33 +10,31 @@ FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_na
 FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
 # A fuzzer's sources and libraries, by its name.
-FUZZ_CODEC := daemon/format/change.c daemon/format/codec_disk.c daemon/format/codec_super.c daemon/format/codec_wire.c daemon/format/utf8.c \
-	daemon/format/fields.c daemon/format/crc32c.c daemon/format/data_end.c daemon/format/fenced.c daemon/format/former_end.c \
-	daemon/format/geometry.c daemon/format/timing.c
-FUZZ_SRC_fuzz_config := $(addprefix daemon/config/,check.c complain.c config.c given.c keys.c typed.c value.c volumes.c) daemon/common/trusted.c $(FUZZ_CODEC)
+FUZZ_CODEC := $(call rf_sources,daemon/lib/format)
+FUZZ_SRC_fuzz_config := daemon/lib/config/validate.c daemon/lib/config/diagnostics.c daemon/lib/config/config.c daemon/lib/config/given.c daemon/lib/config/keys.c daemon/lib/config/normalize.c daemon/lib/config/value.c daemon/lib/config/validate_volumes.c daemon/lib/sys/file_permissions.c $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_config := -linih
 FUZZ_SRC_fuzz_control := daemon/control/server.c daemon/control/state_requests.c \
-	daemon/control/answers.c daemon/control/client.c daemon/control/verbs.c \
-	daemon/control/listen.c daemon/control/kept.c daemon/control/seats.c
+	daemon/control/replies.c daemon/control/client.c daemon/control/commands.c \
+	daemon/control/listen.c daemon/control/checkpoint.c daemon/control/client_limit.c
 FUZZ_LIB_fuzz_control := -DRF_CONTROL_CLIENTS_MAX=32u -DRF_CONTROL_STAY_MAX=32u
 FUZZ_SRC_fuzz_core := $(wildcard daemon/core/*.c) $(FUZZ_CODEC)
-FUZZ_SRC_fuzz_datagram := daemon/io/seal.c daemon/common/secret.c
+FUZZ_SRC_fuzz_datagram := daemon/net/aead.c daemon/lib/sys/secret.c
 FUZZ_LIB_fuzz_datagram := -lsodium
 FUZZ_SRC_fuzz_message := $(FUZZ_CODEC)
-FUZZ_SRC_fuzz_name := fence/key.c
+FUZZ_SRC_fuzz_name := daemon/lib/key.c
 FUZZ_LIB_fuzz_name := -lsodium
-FUZZ_SRC_fuzz_plugin := fence/nbd/area.c fence/nbd/claimread.c fence/nbd/durable.c \
-	fence/nbd/latch.c fence/nbd/quorum.c fence/nbd/superblock.c daemon/common/former_area.c \
-	daemon/common/route.c daemon/common/site.c daemon/common/store.c $(FUZZ_CODEC)
+FUZZ_SRC_fuzz_plugin := fence/nbdkit/area.c fence/nbdkit/claim_read.c fence/nbdkit/sync.c \
+	fence/nbdkit/epoch_lock.c fence/nbdkit/quorum.c fence/nbdkit/superblock.c daemon/lib/area/grown_device.c \
+	daemon/lib/area/redirect.c daemon/lib/area/disk_set.c daemon/lib/area/store.c $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_plugin := -Wl,--wrap=pthread_create
 FUZZ_SRC_fuzz_record := $(FUZZ_CODEC)
-FUZZ_SRC_fuzz_rows := daemon/area/state_payload.c daemon/format/utf8.c tools/lib/client.c
+FUZZ_SRC_fuzz_rows := daemon/lib/area/state_payload.c daemon/lib/format/utf8.c tools/libringfence/client.c
 SECONDS ?= 60
 
 define rf_fuzzer
 $$(FUZZ_DIR)/$(1): tests/fuzz/$(1).c tests/fuzz/fuzz.h $$(FUZZ_SRC_$(1)) \
-		$$(wildcard daemon/*.h daemon/*/*.h daemon/*/*.def \
-			fence/nbd/*.h include/ringfence/*.h)
+		$$(wildcard daemon/*.h daemon/*/*.h daemon/lib/*/*.h daemon/*/*.def \
+			fence/nbdkit/*.h include/ringfence/*.h)
 	$$(call say,FUZZ,$$@)
 	@mkdir -p $$(@D)
 	@clang $$(FUZZ_CFLAGS) -o $$@ $$(filter %.c,$$^) $$(FUZZ_LIB_$(1))

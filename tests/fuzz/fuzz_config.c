@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/config/config.h"
-#include "daemon/format/assert.h"
+#include "daemon/lib/config/config.h"
+#include "daemon/lib/format/assert.h"
 #include "fuzz.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)

@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "daemon/core/core.h"
-#include "daemon/format/assert.h"
-#include "daemon/format/timing.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/timing.h"
 #include "fuzz.h"
 
 #define NODES 3u

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/format/assert.h"
+#include "daemon/lib/format/assert.h"
 #include "fuzz.h"
-#include "daemon/io/seal.h"
+#include "daemon/net/aead.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)
 {

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "daemon/format/assert.h"
-#include "daemon/format/codec.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/codec.h"
 #include "fuzz.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)

@@ -16,12 +16,12 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "fence/nbd/claimread.h"
-#include "fence/nbd/latch.h"
-#include "fence/nbd/quorum.h"
-#include "daemon/format/assert.h"
-#include "daemon/format/codec.h"
-#include "daemon/format/timing.h"
+#include "fence/nbdkit/claim_read.h"
+#include "fence/nbdkit/epoch_lock.h"
+#include "fence/nbdkit/quorum.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/codec.h"
+#include "daemon/lib/format/timing.h"
 #include "fuzz.h"
 
 #define NODES 3u
@@ -126,7 +126,7 @@ static void begin(void)
 	need(!rf_durable_open(&w.durable, w.fd[0]), "open again");
 }
 
-/* The readers of claimread.c, one after another: the same input does the same. */
+/* The readers of claim_read.c, one after another: the same input does the same. */
 int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *),
 			  void *arg);
 int __real_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *),

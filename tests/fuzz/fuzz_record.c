@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "daemon/format/assert.h"
-#include "daemon/format/codec.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/codec.h"
 #include "fuzz.h"
-#include "daemon/format/change.h"
+#include "daemon/lib/format/change_record.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)
 {

@@ -10,9 +10,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/area/state_payload.h"
+#include "daemon/lib/area/state_payload.h"
 #include "fuzz.h"
-#include "tools/lib/client.h"
+#include "tools/libringfence/client.h"
 
 #define PAYLOAD_MAX 8192u
 

@@ -10,7 +10,7 @@ disks_begin() {
 	local x
 	[ "$(id -u)" -eq 0 ] || lab_skip "needs root (loop devices)"
 	for x in losetup "$@"; do
-		command -v "$x" >/dev/null || lab_skip "needs $x; run tools/bootstrap"
+		command -v "$x" >/dev/null || lab_skip "needs $x; run tools/packaging/bootstrap"
 	done
 	[ -x "$LAB_BIN/ringfence" ] || lab_skip "needs $LAB_BIN/ringfence; run make"
 	mkdir -p "$LAB_BUILD/e2e"

@@ -3,7 +3,7 @@
 #
 # A cluster in one machine, for scripts that source this file:
 #
-#   . "$(dirname "$0")/../lib/lab.sh"
+#   . "$(dirname "$0")/lab.sh"
 #   lab_begin 3               # namespaces, bridge, key, loop device, area
 #   lab_target                # nbdkit with the plugin, on a Unix socket
 #   lab_nodes 1 2 3           # daemons
@@ -179,7 +179,7 @@ lab_needs() {
 	local x
 	[ "$(id -u)" -eq 0 ] || lab_skip "needs root (namespaces, loop devices)"
 	for x in ip losetup nft nbdkit "$@"; do
-		command -v "$x" >/dev/null || lab_skip "needs $x; run tools/bootstrap"
+		command -v "$x" >/dev/null || lab_skip "needs $x; run tools/packaging/bootstrap"
 	done
 	for x in ringfenced ringfence ringfence-fencer rf-writer rf-check; do
 		[ -x "$LAB_BIN/$x" ] || lab_skip "needs $LAB_BIN/$x; run make"

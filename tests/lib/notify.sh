@@ -4,7 +4,7 @@
 # A service manager that only listens, for scripts that source lab.sh. After notify_listen
 # every daemon that is started finds it in its environment.
 
-command -v python3 >/dev/null || lab_skip "needs python3; run tools/bootstrap"
+command -v python3 >/dev/null || lab_skip "needs python3; run tools/packaging/bootstrap"
 
 # notify_listen WATCHDOG_USEC: each datagram becomes one line, its newlines become "|".
 notify_listen() {

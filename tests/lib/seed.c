@@ -14,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/format/assert.h"
-#include "daemon/format/codec.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/codec.h"
 
 union any {
 	struct rf_slot slot;

@@ -9,7 +9,7 @@ inst=$RF_BUILD/inst
 rm -rf "$inst"
 plugins=/usr/lib/test-nbdkit
 version=$(sed -n 's/^VERSION := //p' Makefile)
-tools/set-version --check
+tools/packaging/set-version --check
 # A dry run runs no script: they would make the directory that RF_BUILD names.
 "${MAKE:-make}" -n check-fast RF_BUILD="$inst" >/dev/null
 [ ! -e "$inst" ] || { echo "make -n has run something" && exit 1; }
@@ -26,7 +26,7 @@ expected() {
 	echo "644 usr/share/doc/libringfence-dev/examples/example.c"
 	echo "755 usr/sbin/ringfence-exporter"
 	echo "755 usr/bin/ringfence"
-	for f in tools/grafana/*; do echo "644 usr/share/ringfence/${f##*/}"; done
+	for f in tools/integration/grafana/*; do echo "644 usr/share/ringfence/${f##*/}"; done
 	echo "755 usr/libexec/ringfence/ringfence-fencer"
 	echo "755 ${plugins#/}/nbdkit-ringfence-plugin.so"
 	echo "755 usr/share/ringfence/keepalived/notify"
@@ -88,7 +88,7 @@ if command -v journalctl >/dev/null; then
 	rm -rf "$root" && mkdir -p "$root/usr/lib/systemd" "$root/var/lib/systemd/catalog"
 	cp -r "$inst/usr/lib/systemd/catalog" "$root/usr/lib/systemd"
 	journalctl --root="$root" --update-catalog
-	for id in $(sed -n 's/^RF_MESSAGE_ID(.*"\([0-9a-f]*\)")$/\1/p' daemon/log/message_id.def); do
+	for id in $(sed -n 's/^RF_MESSAGE_ID(.*"\([0-9a-f]*\)")$/\1/p' daemon/lib/log/message_id.def); do
 		journalctl --root="$root" --list-catalog "$id" 2>&1 | grep -q "^$id ringfence: [A-Z]" ||
 			{ echo "journalctl does not find $id" && exit 1; }
 	done

@@ -3,65 +3,73 @@
 
 A datum goes up this table from the disks to a decision, and down again to a fence. A room
 uses the rooms named behind it, and what those use. They always stand further up here, so
-that there is no way round. A name without a `/` is a room beside it. A file that many share,
+that there is no way round. A name is relative to the parent directory, unless it
+starts at the top of the tree. A file that many share,
 or that wires a program, has a line of its own; include/ringfence is for everybody.
 """
 import os
 
 _TABLE: list[tuple[str, str]] = [
-    # bytes, clocks, keys, lines for people
-    ("daemon/format", ""),
-    ("daemon/common", "format"),
-    ("daemon/host", ""),
-    ("daemon/log", "format"),
-    ("fence/key.c", ""),
-    # what the daemon is told, and what it talks to
-    ("daemon/config", "common log"),
-    ("daemon/area", "config common"),
-    ("daemon/io", "common"),
-    # decides
-    ("daemon/core", "format"),
-    ("daemon/control", "core common"),
-    # the core in its daemon; events go up from here by callback
-    ("daemon/node", "core area host io"),
-    # each does one job with it
+    # Shared code. fence/ and tools/ use nothing else of daemon/.
+    ("daemon/lib", ""),
+    ("daemon/lib/format", ""),
+    ("daemon/lib/sys", ""),
+    ("daemon/lib/log", "format"),
+    ("daemon/lib/inflight", "sys"),
+    ("daemon/lib/config", "daemon/lib sys log"),
+    ("daemon/lib/area", "config"),
+
+    # The protocol, and the I/O that it needs
+    ("daemon/core", "lib/format"),
+    ("daemon/io", "lib/format lib/sys"),
+    ("daemon/net", "io lib/config"),
+    ("daemon/control", "core lib/sys"),
+    # Runs the core. Events reach the directories below through callbacks.
+    ("daemon/node", "core net lib/area"),
+    # One feature each
+    ("daemon/faults", "node"),
     ("daemon/watchdog", "node"),
-    ("daemon/hooks", "node"),
-    ("daemon/health", "node"),
-    ("daemon/disks", "node control"),
-    ("daemon/state", "node control hooks"),
-    ("daemon/metrics", "disks state watchdog"),
-    ("daemon/reload", "disks hooks fence/key.c"),
+    ("daemon/hooks", "faults"),
+    ("daemon/storage", "node control"),
+    ("daemon/state", "control hooks"),
+    ("daemon/metrics", "storage state watchdog"),
+    ("daemon/reload", "storage hooks"),
     ("daemon/restart", "state watchdog"),
-    ("daemon/change", "restart fence/key.c"),
-    # starts them and joins them
-    ("daemon", "change health metrics reload restart"),
+    ("daemon/migrate", "restart"),
+    ("daemon/health", "metrics reload"),
+    ("daemon/roles", "health restart"),
+    # Starts the features and connects them
+    ("daemon", "roles migrate"),
 
-    # the fences trust no daemon: they read for themselves what lies on the disks
+    # A fence does not trust the daemon. It reads the quorum disks itself.
     ("fence/dm", ""),
-    ("fence/flight", ""),
-    ("fence/nbd", "key.c daemon/common daemon/area"),
-    ("fence", ""),
-    ("fence/cache", "fence daemon/common"),
-    ("fence/chain", "fence cache"),
-    ("fence/gate", "fence flight nbd"),
-    ("fence/reservation", "fence daemon/common"),
-    ("fence/target", "fence key.c daemon/common"),
-    ("fence/fencer.c", "cache chain gate reservation target"),
+    ("fence/nbdkit", "daemon/lib/area"),
+    ("fence/fencer", ""),
+    ("fence/fencer/cache", "fence/fencer daemon/lib/sys"),
+    ("fence/fencer/chain", "cache"),
+    ("fence/fencer/gate", "fence/fencer fence/nbdkit daemon/lib/inflight"),
+    ("fence/fencer/reservation", "fence/fencer daemon/lib/format daemon/lib/sys"),
+    ("fence/fencer/target", "fence/fencer daemon/lib daemon/lib/sys"),
+    ("fence/fencer/main.c", "chain gate reservation target"),
 
-    # the tool knows records and files, never what runs the daemon
-    ("tools/lib", ""),
-    ("tools", "daemon/format"),
-    ("tools/disk", "tools daemon/area"),
-    ("tools/history", "disk"),
-    ("tools/service", "tools daemon/config"),
-    ("tools/cluster", "service disk lib fence/key.c"),
-    ("tools/fencing", "disk"),
-    ("tools/setup", "fencing cluster daemon/io fence/flight"),
-    ("tools/repair", "setup history"),
-    ("tools/keys", "cluster"),
-    ("tools/change", "setup"),
-    ("tools/ringfence.c", "change keys repair"),
+    # The tools use the on-disk records and the control socket.
+    ("tools/libringfence", ""),
+    ("tools/common", "libringfence daemon/lib/format"),
+    ("tools/exporter", "common"),
+    ("tools/cli", "common"),
+    ("tools/cli/disk", "tools/cli daemon/lib/area"),
+    ("tools/cli/history", "disk"),
+    ("tools/cli/fence", "disk"),
+    ("tools/cli/leader", "disk"),
+    ("tools/cli/key", "tools/cli daemon/lib/config"),
+    ("tools/cli/service", "tools/cli daemon/lib/config"),
+    ("tools/cli/status", "service"),
+    ("tools/cli/format", "fence daemon/lib/inflight"),
+    ("tools/cli/doctor", "fence status daemon/lib/inflight"),
+    ("tools/cli/timing", "format status"),
+    ("tools/cli/repair", "format history"),
+    ("tools/cli/change", "format"),
+    ("tools/cli/main.c", "change doctor key leader repair timing"),
 ]
 
 # Files of these rooms may call each other as they like.
@@ -71,8 +79,9 @@ STEPS_OF_ONE_MACHINE: dict[str, str] = {
 
 
 def _full(room: str, other: str) -> str:
-    top = room.split("/")[0]
-    return other if "/" in other or other == top else f"{top}/{other}"
+    if other.startswith(("daemon/", "fence/", "tools/")):
+        return other
+    return f"{os.path.dirname(room) or room}/{other}"
 
 
 NAMED = {room: {_full(room, other) for other in uses.split()} for room, uses in _TABLE}

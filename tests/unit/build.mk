@@ -1,18 +1,98 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Unit tests of the daemon, by who keeps them: what moves bytes, what serves people.
+# Unit tests. $(call rf_unit_test,PART,test_NAME.c [SUPPORT.c ...]) builds $(B)/tests/NAME
+# against the archives of one part of the product. A test can replace a function of the product
+# with its own, as long as it needs nothing else from the file of that function.
 
--include tests/unit/fences.mk
--include tests/unit/io.mk
--include tests/unit/host.mk
-$(eval $(call rf_test,core-ends,tests/unit/test_core_ends.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
-$(eval $(call rf_test,core-succession,tests/unit/test_core_succession.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
-$(eval $(call rf_test,core-retries,tests/unit/test_core_retries.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
-$(eval $(call rf_test,core-view,tests/unit/test_core_view.c tests/unit/core_world.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
-$(eval $(call rf_test,waiting,tests/unit/test_waiting.c tests/unit/core_joined.c daemon/node/waiting.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
-$(eval $(call rf_test,restraint,tests/unit/test_restraint.c daemon/health/restraint.c,,))
-$(eval $(call rf_test,troubles,tests/unit/test_troubles.c tests/unit/core_joined.c daemon/troubles.c daemon/node/account.c daemon/node/unsafe.c daemon/node/waiting.c $(RF_UNIT_SUPPORT),librf-core librf-format,))
-$(eval $(call rf_test,votes,tests/unit/test_votes.c,librf-format,))
-$(eval $(call rf_test,counters,tests/unit/test_counters.c daemon/metrics/counters.c $(RF_UNIT_SUPPORT),librf-format,))
+rf_unit_archives_lib := $(RF_LIB)
+rf_unit_archives_core := librf-core librf-format
+rf_unit_archives_daemon := librf-daemon librf-core libringfence $(RF_LIB)
+rf_unit_archives_fencer := librf-fencer librf-nbdkit $(RF_LIB)
+rf_unit_archives_cli := librf-cli librf-tools libringfence $(RF_LIB)
+rf_unit_archives_library := libringfence
 
-$(eval $(call rf_test,exclusion,tests/unit/test_exclusion.c daemon/area/device_list.c daemon/area/device_id.c \
-	daemon/area/device_name.c daemon/common/sysfs.c,librf-format,))
+rf_unit_pkgs_lib := libsodium inih
+rf_unit_pkgs_daemon := liburing libsodium inih
+rf_unit_pkgs_fencer := libsodium
+rf_unit_pkgs_cli := $(RF_CLI_PKGS)
+
+rf_unit_test = $(eval $(call rf_test,$(subst _,-,$(patsubst test_%.c,%,$(firstword $(2)))),\
+	$(addprefix tests/unit/,$(2)),$(rf_unit_archives_$(1)),$(rf_unit_pkgs_$(1))))
+
+$(call rf_unit_test,lib,test_claim.c support.c)
+$(call rf_unit_test,lib,test_content.c records.c support.c)
+$(call rf_unit_test,lib,test_crc32c.c support.c)
+$(call rf_unit_test,lib,test_device_name.c)
+$(call rf_unit_test,lib,test_exclusion.c)
+$(call rf_unit_test,lib,test_geometry.c support.c)
+$(call rf_unit_test,lib,test_multipath.c)
+$(call rf_unit_test,lib,test_process_tree.c)
+$(call rf_unit_test,lib,test_records.c records.c support.c)
+$(call rf_unit_test,lib,test_state_payload.c)
+$(call rf_unit_test,lib,test_timing.c support.c)
+$(call rf_unit_test,lib,test_utf8.c)
+$(call rf_unit_test,lib,test_vmgen.c)
+$(call rf_unit_test,lib,test_votes.c)
+$(call rf_unit_test,lib,test_wire.c support.c)
+
+$(call rf_unit_test,core,test_core.c core_world.c support.c)
+$(call rf_unit_test,core,test_core_ends.c core_world.c support.c)
+$(call rf_unit_test,core,test_core_odd.c core_world.c support.c)
+$(call rf_unit_test,core,test_core_retries.c core_world.c support.c)
+$(call rf_unit_test,core,test_core_succession.c core_world.c support.c)
+$(call rf_unit_test,core,test_core_view.c core_world.c support.c)
+
+$(call rf_unit_test,daemon,test_config.c)
+$(call rf_unit_test,daemon,test_config_volumes.c support.c)
+$(call rf_unit_test,daemon,test_control.c control_support.c)
+$(call rf_unit_test,daemon,test_control_state.c control_support.c)
+$(call rf_unit_test,daemon,test_counters.c support.c)
+$(call rf_unit_test,daemon,test_disk.c)
+$(call rf_unit_test,daemon,test_fencer.c)
+$(call rf_unit_test,daemon,test_hook_rights.c hooks_support.c)
+$(call rf_unit_test,daemon,test_hooks.c hooks_support.c)
+$(call rf_unit_test,daemon,test_log.c)
+$(call rf_unit_test,daemon,test_loop.c)
+$(call rf_unit_test,daemon,test_loop_old.c)
+$(B)/tests/loop-old: private LDLIBS += -Wl,--wrap=io_uring_queue_init_params,--wrap=io_uring_register_buf_ring
+$(call rf_unit_test,daemon,test_net.c)
+$(call rf_unit_test,daemon,test_pulse.c)
+$(call rf_unit_test,daemon,test_restraint.c)
+$(call rf_unit_test,daemon,test_seal.c)
+$(call rf_unit_test,daemon,test_seats.c control_support.c)
+$(call rf_unit_test,daemon,test_seen_epochs.c)
+$(call rf_unit_test,daemon,test_status.c support.c)
+$(call rf_unit_test,daemon,test_troubles.c core_joined.c support.c)
+$(call rf_unit_test,daemon,test_waiting.c core_joined.c support.c)
+$(call rf_unit_test,daemon,test_watchdog.c)
+$(call rf_unit_test,daemon,test_watchdog_policy.c)
+$(B)/tests/watchdog-policy: private LDLIBS += -Wl,--wrap=unlink
+
+$(call rf_unit_test,fencer,test_chain.c)
+$(call rf_unit_test,fencer,test_devices.c)
+$(call rf_unit_test,fencer,test_flakey.c)
+$(B)/tests/flakey: private LDLIBS += -Wl,--wrap=clock_gettime,--wrap=open
+$(call rf_unit_test,fencer,test_flight.c)
+$(call rf_unit_test,fencer,test_gate_status.c)
+$(call rf_unit_test,fencer,test_gate_table.c)
+$(call rf_unit_test,fencer,test_params.c)
+$(call rf_unit_test,fencer,test_pr.c pr_target.c)
+$(call rf_unit_test,fencer,test_pr_doubt.c pr_target.c)
+$(call rf_unit_test,fencer,test_pr_host.c)
+$(call rf_unit_test,fencer,test_pr_paths.c pr_target.c)
+$(B)/tests/pr-paths: private LDLIBS += -Wl,--wrap=stat,--wrap=open,--wrap=fstat,--wrap=close
+$(call rf_unit_test,fencer,test_pr_read.c)
+$(call rf_unit_test,fencer,test_pr_scsi.c)
+$(B)/tests/pr-scsi: private LDLIBS += -Wl,--wrap=ioctl
+$(call rf_unit_test,fencer,test_pr_stale.c pr_target.c)
+$(call rf_unit_test,fencer,test_pr_try.c pr_target.c)
+
+$(call rf_unit_test,cli,test_cli.c)
+$(call rf_unit_test,cli,test_device_stack.c)
+$(call rf_unit_test,cli,test_locate.c)
+$(B)/tests/locate: private LDLIBS += -Wl,--wrap=pread
+$(call rf_unit_test,cli,test_messages.c)
+$(call rf_unit_test,cli,test_nft_packet.c)
+$(call rf_unit_test,cli,test_node_stopped.c)
+$(call rf_unit_test,cli,test_proof.c)
+
+$(call rf_unit_test,library,test_library.c)

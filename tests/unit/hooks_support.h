@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
-#include "daemon/hooks/packets.h"
+#include "daemon/hooks/protocol.h"
 
 #define LIMIT_MS 10000
 

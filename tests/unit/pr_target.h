@@ -7,7 +7,7 @@
 #ifndef RF_TESTS_PR_TARGET_H
 #define RF_TESTS_PR_TARGET_H
 
-#include "fence/reservation/reservation.h"
+#include "fence/fencer/reservation/reservation.h"
 
 #define NEXUS_MAX 16u
 

@@ -14,9 +14,9 @@
 
 #include <cmocka.h>
 
-#include "daemon/format/assert.h"
-#include "daemon/format/codec.h"
-#include "daemon/format/timing.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/codec.h"
+#include "daemon/lib/format/timing.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -20,8 +20,8 @@
 
 #include <cmocka.h>
 
-#include "fence/cache/flusher.h"
-#include "fence/chain/chain.h"
+#include "fence/fencer/cache/flusher.h"
+#include "fence/fencer/chain/chain.h"
 #include "ringfence/fence.h"
 
 #define LIMIT_MS 30000

@@ -19,13 +19,13 @@
 #include <cmocka.h>
 #undef fail /* the tool has a function of that name */
 
-#include "tools/cluster/control_client.h"
-#include "tools/setup/needless.h"
-#include "tools/setup/proposal.h"
-#include "tools/timing_text.h"
-#include "tools/tool.h"
-#include "daemon/format/assert.h"
-#include "daemon/area/records.h"
+#include "tools/common/control_client.h"
+#include "tools/cli/timing/false_failovers.h"
+#include "tools/cli/timing/recommend.h"
+#include "tools/cli/timing_text.h"
+#include "tools/common/tool.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/area/records.h"
 
 struct tool tool = {.color = "auto", .quiet = true};
 

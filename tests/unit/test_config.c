@@ -13,9 +13,9 @@
 
 #include <cmocka.h>
 
-#include "daemon/config/fence_args.h"
-#include "daemon/config/parse.h"
-#include "daemon/format/assert.h"
+#include "daemon/lib/config/fence_args.h"
+#include "daemon/lib/config/parse.h"
+#include "daemon/lib/format/assert.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)
 {

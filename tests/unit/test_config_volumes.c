@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/config/config.h"
+#include "daemon/lib/config/config.h"
 
 static struct rf_config c;
 static char err[512];

@@ -3,7 +3,7 @@
  * Records whose checksum is good and whose content is not: each value that no
  * writer of this format writes is refused, and what is legal at the edge is not.
  */
-#include "daemon/format/names.h"
+#include "daemon/lib/format/names.h"
 #include "records.h"
 #include "ringfence/control.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/area/device_id.h"
+#include "daemon/lib/area/device_id.h"
 
 static const struct {
 	const char *a, *b;

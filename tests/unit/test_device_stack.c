@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "tools/setup/device_stack.h"
+#include "tools/cli/doctor/device_stack.h"
 
 static char sys[] = "/tmp/rf-stack.XXXXXX";
 

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "fence/devices.h"
+#include "fence/fencer/multi_device.h"
 
 static struct fake {
 	uint32_t result, can;

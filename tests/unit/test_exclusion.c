@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "daemon/area/device_list.h"
-#include "daemon/format/fenced.h"
+#include "daemon/lib/area/device_list.h"
+#include "daemon/lib/format/fence_verdict.h"
 
 enum {
 	PENDING = RF_EXCLUSION_PENDING,

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "daemon/io/fencer.h"
+#include "daemon/io/fencer_client.h"
 #include "io_support.h"
 
 /* ---- the other side ---- */

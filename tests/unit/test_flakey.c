@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "fence/gate/flakey.h"
+#include "fence/fencer/gate/flakey.h"
 
 #define MS 1000000ull
 

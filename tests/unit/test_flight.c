@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "fence/gate/flight.h"
+#include "fence/fencer/gate/inflight.h"
 #include "ringfence/flight.h"
 
 /* With the defaults of Linux: 6 attempts of 30 s, each followed by 70 s of error handling. */

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "fence/gate/dm.h"
+#include "fence/fencer/gate/dm.h"
 
 #define MOST "18446744073709551615"
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "fence/gate/table.h"
+#include "fence/fencer/gate/table.h"
 
 #define HEAD "1:0 2048 2 0 3 4096 c a 2000 500 400 3 "
 

@@ -15,13 +15,13 @@
 
 #include <cmocka.h>
 
-#include "daemon/area/superblock.h"
-#include "daemon/common/former_area.h"
-#include "daemon/format/former_end.h"
-#include "daemon/format/timing.h"
+#include "daemon/lib/area/superblock.h"
+#include "daemon/lib/area/grown_device.h"
+#include "daemon/lib/format/former_end.h"
+#include "daemon/lib/format/timing.h"
 #include "ringfence/control.h"
-#include "tools/disk/disk.h"
-#include "tools/repair/identity.h"
+#include "tools/cli/disk/disk.h"
+#include "tools/cli/repair/identity.h"
 
 #define MIB (1ull << 20)
 #define GIB (1ull << 30)

@@ -15,11 +15,11 @@
 
 #include <cmocka.h>
 
-#include "daemon/io/notify.h"
-#include "daemon/node/decision.h"
-#include "daemon/log/journal.h"
-#include "daemon/log/log.h"
-#include "daemon/node/repeats.h"
+#include "daemon/io/sd_notify.h"
+#include "daemon/node/decision_text.h"
+#include "daemon/lib/log/journal.h"
+#include "daemon/lib/log/log.h"
+#include "daemon/node/log_repeats.h"
 
 #define MS 1000000ull
 

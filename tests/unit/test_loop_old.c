@@ -10,7 +10,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "daemon/io/ring_refused.h"
+#include "daemon/lib/sys/uring_probe.h"
 #include "io_support.h"
 
 struct io_uring;

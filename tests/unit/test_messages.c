@@ -14,7 +14,7 @@
 
 #include "ringfence/control.h"
 #include "ringfence/error.h"
-#include "tools/tool.h"
+#include "tools/common/tool.h"
 
 static void m_is_in_our_words(void **state)
 {
@@ -37,7 +37,7 @@ static void m_is_in_our_words(void **state)
 	free(text);
 }
 
-/* They go into a format, see say() in tools/tool.c. */
+/* They go into a format, see say() in tools/common/tool.c. */
 static void no_text_has_a_percent_sign(void **state)
 {
 	(void)state;

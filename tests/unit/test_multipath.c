@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/area/multipath.h"
+#include "daemon/lib/area/multipath.h"
 
 enum { PATH_A = 1, PATH_B, PARTITION, MAP, MAP_PARTITION, OTHER };
 

@@ -8,7 +8,7 @@
 #include <sched.h>
 #include <sys/socket.h>
 
-#include "daemon/io/net.h"
+#include "daemon/net/net.h"
 #include "io_support.h"
 
 #define PORT 7465

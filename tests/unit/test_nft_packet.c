@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "tools/setup/nft_packet.h"
+#include "tools/cli/doctor/nft_eval.h"
 
 #define BASE(name, policy)                                    \
 	"{'chain':{'family':'inet','table':'t','name':'" name \

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "tools/fencing/node_stopped.h"
-#include "daemon/format/assert.h"
-#include "daemon/format/timing.h"
+#include "tools/cli/fence/node_stopped.h"
+#include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/timing.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)
 {

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "fence/params.h"
+#include "fence/fencer/params.h"
 #include "ringfence/limits.h"
 
 static const char *text, *path;

@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "fence/reservation/host.h"
+#include "fence/fencer/reservation/host.h"
 
 static char root[32];
 

@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "fence/reservation/device.h"
-#include "fence/reservation/host.h"
+#include "fence/fencer/reservation/device.h"
+#include "fence/fencer/reservation/host.h"
 #include "pr_target.h"
 
 #define PATHS 6u

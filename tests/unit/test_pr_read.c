@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
-#include "fence/reservation/arrivals.h"
-#include "fence/reservation/reservation.h"
+#include "fence/fencer/reservation/arrivals.h"
+#include "fence/fencer/reservation/reservation.h"
 
 /* ---- what targets send ---- */
 

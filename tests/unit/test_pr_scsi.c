@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "fence/reservation/device.h"
+#include "fence/fencer/reservation/device.h"
 
 #define QEMU_BYTES_MAX 8192u
 #define DESCRIPTOR_BYTES 128u

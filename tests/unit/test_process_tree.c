@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/common/process_tree.h"
+#include "daemon/lib/sys/process_tree.h"
 
 #define NEIGHBOURS 100
 

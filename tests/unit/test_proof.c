@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "tools/fencing/proof.h"
-#include "daemon/format/assert.h"
+#include "tools/cli/fence/proof.h"
+#include "daemon/lib/format/assert.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)
 {

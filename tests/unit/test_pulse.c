@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/disks/pulse.h"
+#include "daemon/storage/heartbeat_progress.h"
 
 #define MS 1000000ull
 #define SUSPECT_MS 350u

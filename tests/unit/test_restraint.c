@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/health/restraint.c: a failover for bad health does not flap. */
+/* Unit tests of daemon/health/rate_limit.c: a failover for bad health does not flap. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "daemon/format/timing.h"
-#include "daemon/health/restraint.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/health/rate_limit.h"
 #include "ringfence/format.h"
 
 #define S_NS (1000 * RF_MS_NS)

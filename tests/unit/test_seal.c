@@ -13,7 +13,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "daemon/io/seal.h"
+#include "daemon/net/aead.h"
 
 #define OPENED 0
 #define REFUSED (-1)

@@ -13,7 +13,7 @@
 
 #include "control_support.h"
 #include "daemon/control/client.h"
-#include "tools/lib/client.h"
+#include "tools/libringfence/client.h"
 
 static int fds[RF_CONTROL_CLIENTS_MAX];
 

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "ringfence/reservation.h"
-#include "daemon/host/seen_epochs.h"
+#include "daemon/node/seen_epochs.h"
 
 static const uint8_t area[RF_UUID_BYTES] = {0xa1, 2, 3};
 static char dir[64], socket_path[96], file[160];

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/area/state_payload.h"
+#include "daemon/lib/area/state_payload.h"
 
 static uint8_t bytes[RF_BLOB_MAX];
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/troubles.c and node/account.c: what the log says of a volume, and when.
+/* Unit tests of daemon/health/fault_notify.c and faults/fault_list.c: what the log says of a
+ * volume, and when.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,12 +9,12 @@
 
 #include "core_world.h"
 #include "daemon/control/server.h"
-#include "daemon/hooks/hook_events.h"
-#include "daemon/log/log.h"
-#include "daemon/node/account.h"
+#include "daemon/hooks/dispatch.h"
+#include "daemon/lib/log/log.h"
+#include "daemon/faults/fault_list.h"
 #include "daemon/node/daemon.h"
-#include "daemon/troubles.h"
-#include "daemon/unheard.h"
+#include "daemon/health/fault_notify.h"
+#include "daemon/health/unicast_fallback.h"
 
 #define S_NS 1000000000ull
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/format/utf8.h"
+#include "daemon/lib/format/utf8.h"
 
 static void becomes(const char *bytes, const char *text)
 {

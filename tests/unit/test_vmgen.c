@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/io/vmgen.h"
+#include "daemon/lib/sys/vmgen.h"
 
 #define PAGE_BYTES 4096u
 #define VMCLOCK_MAGIC 0x4b4c4356u

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/format/votes.c: who is told that one node away is one too many? */
+/* Unit tests of daemon/lib/format/voters.c: who is told that one node away is one too many? */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/format/votes.h"
+#include "daemon/lib/format/voters.h"
 
 static const char *warning(uint32_t nodes, uint8_t voters, uint8_t quorum)
 {

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Unit tests of daemon/node/waiting.c and core/waits.c: for each thing that keeps a volume
- * without a leader the words that people read, and the one that programs do.
+ * Unit tests of daemon/faults/leaderless.c and core/leaderless.c: for each thing that keeps a
+ * volume without a leader the words that people read, and the one that programs do.
  */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "core_world.h"
-#include "daemon/node/waiting.h"
+#include "daemon/faults/leaderless.h"
 
 #define S_NS 1000000000ull
 #define DISK                                                                              \

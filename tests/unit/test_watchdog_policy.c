@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "daemon/node/daemon.h"
-#include "daemon/log/log.h"
+#include "daemon/lib/log/log.h"
 #include "daemon/node/pause.h"
 #include "daemon/watchdog/policy.h"
 

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What happens, told to clients: events, work under leadership, the end of what they wait for.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "client.h"
+#include "daemon/lib/sys/clock.h"
+
+/* ---- work under leadership ---- */
+
+static void stamp(struct rf_control *c, struct rf_ctl_event *e)
+{
+	e->h = (struct rf_ctl_head){RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_EVENT};
+	e->sequence = ++c->sequence;
+	if (c->ops.kept)
+		c->ops.kept->sequence = c->sequence;
+	e->unix_ns = rf_unix_ns();
+	e->lost = 0;
+}
+
+static void begin(struct rf_control *c, struct client *k, const struct rf_control_now *now,
+		  const char *name)
+{
+	struct rf_ctl_event *e = &k->owed;
+
+	if (k->begun || k->epoch == now->epoch)
+		return; /* one BEGIN an epoch, also after an early QUIET */
+	memset(e, 0, sizeof(*e));
+	e->event = RF_CTL_EV_BEGIN;
+	e->role = RF_ROLE_ACTIVE;
+	e->prev_role = RF_ROLE_FOLLOWER;
+	e->node = now->node;
+	e->cause = now->cause;
+	e->epoch = now->epoch;
+	e->incarnation = now->incarnation;
+	e->deadline_ns = now->deadline_ns;
+	snprintf(e->volume, sizeof(e->volume), "%s", name);
+	stamp(c, e);
+	k->begun = true;
+	k->epoch = now->epoch;
+	k->owes = true;
+	rf_client_pay(c, k);
+}
+
+void rf_client_begin_if_led(struct rf_control *c, struct client *k)
+{
+	struct rf_control_now now = {0};
+
+	c->ops.now(c->ops.world, (uint32_t)k->volume, &now);
+	if (now.role == RF_ROLE_ACTIVE && !k->gone)
+		begin(c, k, &now, c->ops.name(c->ops.world, (uint32_t)k->volume));
+}
+
+void rf_control_resumed(struct rf_control *c)
+{
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (c->client[i].fd >= 0 && c->client[i].run)
+			rf_client_begin_if_led(c, &c->client[i]);
+}
+
+static void end(struct rf_control *c, struct client *k)
+{
+	struct rf_ctl_event *e = &k->owed;
+
+	if (k->owes && e->event == RF_CTL_EV_BEGIN) { /* never heard that it began */
+		k->owes = k->begun = false;
+		rf_client_pay(c, k);
+		return;
+	}
+	e->event = RF_CTL_EV_END;
+	e->role = RF_ROLE_CLOSING;
+	stamp(c, e);
+	k->owes = true;
+	rf_client_pay(c, k);
+}
+
+static bool working(const struct rf_control *c, uint32_t volume)
+{
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+		const struct client *k = &c->client[i];
+
+		if (k->fd >= 0 && k->run && k->begun && (uint32_t)k->volume == volume)
+			return true;
+	}
+	return false;
+}
+
+void rf_control_report_quiet(struct rf_control *c)
+{
+	for (uint32_t v = 0; v < RF_CONTROL_VOLUMES_MAX; v++) {
+		if (!c->volume[v].cancelled || working(c, v))
+			continue;
+		c->volume[v].cancelled = false;
+		c->ops.quiet(c->ops.world, v, c->volume[v].epoch);
+	}
+}
+
+void rf_control_cancel(struct rf_control *c, uint32_t volume, uint64_t epoch)
+{
+	c->volume[volume].cancelled = true;
+	c->volume[volume].epoch = epoch;
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+		struct client *k = &c->client[i];
+
+		if (k->fd >= 0 && k->run && k->begun && (uint32_t)k->volume == volume)
+			end(c, k);
+	}
+	rf_control_wake(c);
+}
+
+/* ---- what was reloaded ---- */
+
+void rf_control_reload_row(struct rf_control *c, const struct rf_ctl_change *row)
+{
+	struct rf_ctl_change r = *row;
+
+	r.h.kind = RF_CTL_ROW_CHANGE;
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (c->client[i].fd >= 0 && c->client[i].waiting == RF_CTL_RELOAD)
+			rf_client_row(&c->client[i], &r, sizeof(r));
+	rf_control_wake(c);
+}
+
+void rf_control_reloaded(struct rf_control *c, uint32_t code, const char *text)
+{
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+		struct client *k = &c->client[i];
+
+		if (k->fd < 0 || k->waiting != RF_CTL_RELOAD)
+			continue;
+		k->waiting = 0;
+		rf_client_done(k, code, "%s", text);
+	}
+	rf_control_arm(c);
+	rf_control_wake(c);
+}
+
+/* ---- events ---- */
+
+void rf_control_event(struct rf_control *c, struct rf_ctl_event *e)
+{
+	stamp(c, e);
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+		struct client *k = &c->client[i];
+
+		if (k->fd < 0 || !k->watch || k->gone)
+			continue;
+		if (k->volume >= 0 &&
+		    strcmp(c->ops.name(c->ops.world, (uint32_t)k->volume), e->volume))
+			continue;
+		e->lost = k->lost;
+		if (!rf_client_push(k, e, sizeof(*e)))
+			k->lost = 0;
+		else
+			k->lost += k->lost < UINT32_MAX;
+	}
+}
+
+/* Owns or still uses an epoch: a resignation has something to give up. */
+bool rf_role_leads(enum rf_role role)
+{
+	return role >= RF_ROLE_EXCLUDING && role <= RF_ROLE_CLOSING;
+}
+
+static void answer_waiting(struct rf_control *c, const struct rf_control_change *ch)
+{
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+		struct client *k = &c->client[i];
+
+		if (k->fd < 0 || k->wait_volume != ch->volume)
+			continue;
+		if (k->waiting == RF_CTL_HANDOVER && !k->released)
+			k->released = ch->prev_epoch;
+		if (k->waiting != RF_CTL_RESIGN)
+			continue;
+		k->waiting = 0;
+		rf_client_done(k, RF_EXIT_YES, "released epoch %llu",
+			       (unsigned long long)ch->prev_epoch);
+	}
+}
+
+static bool awaits(const struct client *k, uint32_t volume)
+{
+	return k->fd >= 0 && k->waiting == RF_CTL_HANDOVER && k->wait_volume == volume &&
+	       k->released;
+}
+
+bool rf_control_awaits_successor(const struct rf_control *c, uint32_t volume)
+{
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (awaits(&c->client[i], volume))
+			return true;
+	return false;
+}
+
+/* Nobody was named: any other node will do. */
+static bool as_asked(const struct client *k, uint32_t node, uint32_t me)
+{
+	return node == k->handover_target || (*k->to && node != me);
+}
+
+void rf_control_led(struct rf_control *c, uint32_t volume, uint32_t node, uint64_t epoch)
+{
+	struct rf_control_now now = {0};
+
+	c->ops.now(c->ops.world, volume, &now);
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+		struct client *k = &c->client[i];
+
+		if (!awaits(k, volume) || epoch <= k->released)
+			continue;
+		k->waiting = 0;
+		if (node == k->handover_target)
+			rf_client_done(k, RF_EXIT_YES, "released epoch %llu%s",
+				       (unsigned long long)k->released, k->to);
+		else
+			rf_client_done(
+				k, as_asked(k, node, now.node) ? RF_EXIT_YES : RF_EXIT_AGAIN,
+				"released epoch %llu, but node %u leads now, not node %u",
+				(unsigned long long)k->released, node, k->handover_target);
+	}
+	rf_control_arm(c);
+}
+
+void rf_control_role(struct rf_control *c, const struct rf_control_change *ch)
+{
+	const char *name = c->ops.name(c->ops.world, ch->volume);
+	struct rf_control_now now = {.role = ch->role,
+				     .node = ch->node,
+				     .cause = ch->cause,
+				     .epoch = ch->epoch,
+				     .incarnation = ch->incarnation,
+				     .deadline_ns = ch->deadline_ns};
+	struct rf_ctl_event e = {
+		.epoch = ch->epoch,
+		.prev_epoch = ch->prev_epoch,
+		.node = ch->node,
+		.prev_node = ch->prev_node,
+		.cause = ch->cause,
+		.role = (uint8_t)ch->role,
+		.prev_role = (uint8_t)ch->prev_role,
+	};
+
+	snprintf(e.volume, sizeof(e.volume), "%s", name);
+	if (ch->role != ch->prev_role) {
+		e.event = RF_CTL_EV_ROLE;
+		rf_control_event(c, &e);
+	}
+	if (ch->node != ch->prev_node) {
+		e.event = RF_CTL_EV_LEADER;
+		rf_control_event(c, &e);
+	}
+	if (rf_role_leads(ch->prev_role) && !rf_role_leads(ch->role))
+		answer_waiting(c, ch);
+	for (uint32_t i = 0; ch->role == RF_ROLE_ACTIVE && i < RF_CONTROL_CLIENTS_MAX; i++) {
+		struct client *k = &c->client[i];
+
+		if (k->fd >= 0 && k->run && (uint32_t)k->volume == ch->volume)
+			begin(c, k, &now, name);
+	}
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Comparing this node's fence with the leader's; see fence_mismatch.h. */
+#include <stdio.h>
+
+#include "daemon/node/daemon.h"
+#include "daemon/lib/format/names.h"
+#include "fence_mismatch.h"
+
+/* The first reply may describe the device before the leader registered. */
+#define MISSES_MAX 3u
+
+/* By volume: how many replies in a row lacked the reservation of the leader of `epoch`. */
+static struct view {
+	uint64_t epoch;
+	uint32_t misses;
+} views[RF_CONFIG_VOLUMES_MAX];
+
+static const char *get_consequence(const struct managed *m)
+{
+	return m->member->area.super.compat & RF_COMPAT_STRICT
+		       ? "so this node cannot take over if that node fails"
+		       : "so its writes can continue after a failover";
+}
+
+static void describe(char *text, size_t bytes, const struct managed *m,
+		     const struct rf_core_volume *v)
+{
+	const struct rf_fence *leader = &v->leader_fence;
+
+	if (rf_fence_devices_differ(&m->fence.id, &leader->id))
+		snprintf(text, bytes,
+			 "node %u lists other devices for this volume (%u there, %u here), so "
+			 "this node cannot fence all of them. List the same devices on all "
+			 "hosts",
+			 v->owner, leader->id.device_count, m->fence.id.device_count);
+	else if (rf_fence_judge_takeover(leader, &m->fence) != RF_EXCLUSION_UNENFORCED)
+		*text = 0;
+	else if (leader->id.server == RF_SERVER_SEPARATE)
+		snprintf(text, bytes,
+			 "node %u does not see the reservations of the other hosts, %s. "
+			 "Connect all hosts to the same target or gateway",
+			 v->owner, get_consequence(m));
+	else if (leader->kind == m->fence.kind)
+		snprintf(text, bytes,
+			 "node %u writes through another NBD server, %s. Set nbd-uri to the "
+			 "same "
+			 "server on all hosts",
+			 v->owner, get_consequence(m));
+	else
+		snprintf(text, bytes,
+			 "node %u has fence %s and this node has %s, %s. Configure the same "
+			 "fence "
+			 "on all hosts",
+			 v->owner, rf_fenced_word(leader->kind), rf_fenced_word(m->fence.kind),
+			 get_consequence(m));
+}
+
+void rf_mismatch_compare(struct managed *m)
+{
+	char text[RF_CTL_TEXT_BYTES] = "";
+	struct rf_core_volume v;
+
+	rf_volume_now(m, &v);
+	if (!v.has_leader)
+		return; /* the last result explains why this node does not take over */
+	if (v.leader_fence.kind && m->fence.id.server != RF_SERVER_SEPARATE)
+		describe(text, sizeof(text), m, &v);
+	rf_unsafe_set(m, RF_UNSAFE_MISMATCH, text);
+}
+
+static bool is_reservation(const struct rf_fence *fence)
+{
+	return rf_fenced_traits(fence->kind).aborts_at == RF_FENCE_AT_RESERVATION;
+}
+
+void rf_mismatch_check_view(struct managed *m, uint64_t visible)
+{
+	struct view *view = &views[m - m->member->daemon->managed];
+	char text[RF_CTL_TEXT_BYTES] = "";
+	struct rf_core_volume v;
+
+	rf_volume_now(m, &v);
+	if (!v.is_leader_open || !is_reservation(&m->fence) ||
+	    !is_reservation(&v.leader_fence) ||
+	    rf_fence_devices_differ(&m->fence.id, &v.leader_fence.id))
+		return;
+	if (visible >= v.epoch || view->epoch != v.epoch)
+		*view = (struct view){.epoch = v.epoch};
+	if (visible < v.epoch && ++view->misses < MISSES_MAX)
+		return;
+	m->fence.id.server = visible < v.epoch ? RF_SERVER_SEPARATE : 0;
+	if (visible < v.epoch)
+		snprintf(text, sizeof(text),
+			 "the reservation of node %u is not visible on this host, so the hosts "
+			 "do not share reservations. Connect all hosts to the same target or "
+			 "gateway",
+			 v.owner);
+	if (rf_unsafe_set(m, RF_UNSAFE_SEPARATE, text))
+		rf_volume_can(m);
+}

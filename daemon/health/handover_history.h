@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The handovers for bad health of the last hour, from a volume's history on the quorum disk: so
+ * their limit holds for all hosts together, and outlives a daemon.
+ */
+#ifndef RF_HEALTH_LAST_HOUR_H
+#define RF_HEALTH_LAST_HOUR_H
+
+#include "rate_limit.h"
+
+struct daemon;
+
+/* status: 0, or the -errno of a disk; the next try takes another. */
+typedef void (*rf_last_hour_done)(struct daemon *daemon, uint32_t volume, int status);
+
+/* Adds them to the ledger. While a read is under way, that one answers. */
+void rf_last_hour_read(struct daemon *daemon, uint32_t volume, struct rf_ledger *ledger,
+		       rf_last_hour_done done);
+
+#endif

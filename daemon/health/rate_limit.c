@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What keeps a failover for bad health from flapping, see rate_limit.h. */
+#include <string.h>
+
+#include "daemon/lib/format/timing.h"
+#include "rate_limit.h"
+#include "ringfence/format.h"
+
+/* ---- failures ---- */
+
+bool rf_verdicts_add(struct rf_verdicts *v, const struct rf_hooks_config *c, bool good,
+		     uint64_t now_ns)
+{
+	uint64_t first_ns;
+
+	if (good) {
+		v->failing_ns = 0;
+	} else {
+		memmove(v->failed_ns + 1, v->failed_ns, sizeof(v->failed_ns) - sizeof(now_ns));
+		v->failed_ns[0] = now_ns;
+		if (!v->failing_ns)
+			v->failing_ns = now_ns;
+	}
+	first_ns = c->health_failures ? v->failed_ns[c->health_failures - 1] : 0;
+	if (!first_ns || now_ns - first_ns > c->health_window_ms * RF_MS_NS)
+		v->enough_ns = 0;
+	else if (!v->enough_ns)
+		v->enough_ns = v->failing_ns;
+	return !good && v->enough_ns;
+}
+
+/*
+ * Hosts do not check at the same moment. When a gateway goes for all, the other one looks
+ * better until its next check has ended; when it comes back, until the next one here has.
+ */
+bool rf_verdicts_worse(const struct rf_verdicts *v, const struct rf_hooks_config *c,
+		       uint64_t unfit_ns, uint64_t news_ns, uint64_t now_ns)
+{
+	uint64_t lag_ns = (c->health_interval_ms + c->health_timeout_ms) * RF_MS_NS + news_ns;
+
+	return c->health_failures && now_ns - v->enough_ns >= lag_ns &&
+	       now_ns - unfit_ns >= lag_ns && unfit_ns < v->failed_ns[c->health_failures - 1];
+}
+
+/* ---- handovers ---- */
+
+void rf_ledger_add(struct rf_ledger *l, struct rf_ledger_entry entry)
+{
+	struct rf_ledger_entry *oldest = l->entry;
+
+	for (uint32_t i = 0; i < RF_HEALTH_HANDOVERS_MAX; i++) {
+		if (l->entry[i].epoch == entry.epoch)
+			return;
+		if (l->entry[i].epoch < oldest->epoch)
+			oldest = &l->entry[i];
+	}
+	if (oldest->epoch < entry.epoch)
+		*oldest = entry;
+}
+
+uint32_t rf_ledger_count(const struct rf_ledger *l, uint64_t now_ns)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < RF_HEALTH_HANDOVERS_MAX; i++)
+		n += l->entry[i].until_ns > now_ns;
+	return n;
+}
+
+uint32_t rf_ledger_cause(const struct rf_ledger *l, uint32_t node, uint64_t now_ns)
+{
+	struct rf_ledger_entry last = {.cause = RF_CAUSE_NONE};
+
+	for (uint32_t i = 0; i < RF_HEALTH_HANDOVERS_MAX; i++) {
+		const struct rf_ledger_entry *e = &l->entry[i];
+
+		if (e->node == node && e->until_ns > now_ns && e->epoch > last.epoch)
+			last = *e;
+	}
+	return last.cause;
+}

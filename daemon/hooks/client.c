@@ -1,0 +1,447 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The daemon's end of the hook runner. */
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <poll.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/nofile_limit.h"
+#include "dispatch.h"
+#include "protocol.h"
+#include "ringfence/error.h"
+
+#define ROOM_BYTES (4 << 20)
+/* A runner that dies within STABLE_NS of a restart is replaced after a delay. */
+#define STABLE_NS 10000000000ull
+#define RESTART_DELAY_MS 500
+/* The limit for one event, because its own script may be what kills the runner. */
+#define ATTEMPTS_MAX 3u
+/* pre-campaign, reconcile, promote, the cancel request, lost and demote */
+#define UNANSWERED_PER_VOLUME 6u
+
+/* An event of a leadership or a cancel request that the runner has not answered yet. */
+struct unanswered {
+	struct hook_request request;
+	uint32_t attempts;
+	bool is_cancelled;
+	bool is_dropped; /* it was not sent to the new runner, and has to be reported as failed
+			  */
+};
+
+struct rf_hooks {
+	struct rf_hooks_ops ops;
+	int fd;
+	pid_t pid; /* 0 = adopted */
+	bool died;
+	uint32_t pending; /* events whose end was not heard */
+	struct rf_hooks_setup setup;
+	struct unanswered *unanswered; /* oldest first */
+	uint32_t count, capacity;      /* of those; capacity 0 = the runner is not restarted */
+	uint64_t restarted_ns;         /* time of the last restart, 0 = never */
+	pid_t dead_pid;                /* the previous runner until it is reaped, 0 = none */
+};
+
+static int find_user(struct rf_hooks_setup *s, char *err, size_t bytes)
+{
+	const struct passwd *p;
+
+	if (!*s->config.user)
+		return 0;
+	errno = 0;
+	p = getpwnam(s->config.user);
+	if (!p) {
+		snprintf(err, bytes, "[hooks] user = %s: no such user", s->config.user);
+		return -EINVAL;
+	}
+	s->change_user = p->pw_uid != geteuid();
+	s->uid = p->pw_uid;
+	s->gid = p->pw_gid;
+	s->groups = RF_HOOKS_GROUPS_MAX;
+	if (getgrouplist(p->pw_name, p->pw_gid, s->group, &s->groups) < 0)
+		s->groups = RF_HOOKS_GROUPS_MAX; /* the first ones */
+	return 0;
+}
+
+static void set_room(int fd)
+{
+	int bytes = ROOM_BYTES;
+
+	if (setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes)) < 0)
+		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
+}
+
+__attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup *setup, int fd,
+						    int delay_ms)
+{
+	if (fd != RF_HOOKS_SOCKET_FD)
+		dup2(fd, RF_HOOKS_SOCKET_FD);
+	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
+	poll(NULL, 0, delay_ms);
+	rf_hooks_runner(setup, RF_HOOKS_SOCKET_FD);
+}
+
+/* Forks a runner that begins to work after delay_ms. Returns its socket, or -errno. */
+static int fork_runner(struct rf_hooks *h, const struct rf_hooks_setup *setup, int delay_ms)
+{
+	int pair[2];
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0)
+		return -errno;
+	set_room(pair[0]);
+	set_room(pair[1]);
+	pid = fork();
+	if (pid == 0)
+		become_runner(setup, pair[1], delay_ms);
+	close(pair[1]);
+	if (pid < 0) {
+		close(pair[0]);
+		return -EAGAIN;
+	}
+	h->pid = pid;
+	return pair[0];
+}
+
+int rf_hooks_prepare(struct rf_hooks_setup *setup, const struct rf_hooks_config *config,
+		     char *err, size_t bytes)
+{
+	*setup = (struct rf_hooks_setup){.config = *config};
+	return find_user(setup, err, bytes);
+}
+
+int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config,
+		   const struct rf_hooks_ops *ops, char *err, size_t bytes)
+{
+	struct rf_hooks_setup setup;
+	struct rf_hooks *h = NULL;
+	int r = rf_hooks_prepare(&setup, config, err, bytes);
+
+	*hooks = NULL;
+	if (!r)
+		r = rf_descriptors_raise(RF_HOOKS_FILES, err, bytes);
+	if (r < 0)
+		return r;
+	h = calloc(1, sizeof(*h));
+	r = h ? fork_runner(h, &setup, 0) : -ENOMEM;
+	if (r < 0) {
+		snprintf(err, bytes, "cannot start the hook runner: %s", rf_error_text(-r));
+		free(h);
+		return r;
+	}
+	h->fd = r;
+	h->ops = *ops;
+	h->setup = setup;
+	*hooks = h;
+	return 0;
+}
+
+int rf_hooks_enable_restart(struct rf_hooks *h, uint32_t volumes)
+{
+	uint32_t capacity = volumes * UNANSWERED_PER_VOLUME;
+
+	h->unanswered = calloc(capacity, sizeof(*h->unanswered));
+	if (!h->unanswered)
+		return -ENOMEM;
+	h->capacity = capacity;
+	return 0;
+}
+
+/* The runner ends all groups, then itself. Closing would not tell it: the ring may hold the
+ * file a while longer. */
+static void end_runner(struct rf_hooks *h)
+{
+	struct hook_reply r;
+
+	shutdown(h->fd, h->pid ? SHUT_RDWR : SHUT_WR);
+	while (!h->pid && recv(h->fd, &r, sizeof(r), 0) > 0)
+		;
+	close(h->fd);
+	while (h->pid && waitpid(h->pid, NULL, 0) < 0 && errno == EINTR)
+		;
+}
+
+void rf_hooks_stop(struct rf_hooks *h)
+{
+	if (!h)
+		return;
+	end_runner(h);
+	free(h->unanswered);
+	free(h);
+}
+
+/* ---- over a restart of the daemon ---- */
+
+uint32_t rf_hooks_version(void)
+{
+	return HOOK_PACKETS_VERSION << 24 ^ sizeof(struct hook_request) << 12 ^
+	       sizeof(struct hook_reply) << 6 ^ sizeof(struct hook_change);
+}
+
+void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
+{
+	kill(h->pid,
+	     SIGKILL); /* it has nothing to end but a health check, which dies with it */
+	end_runner(h);
+	h->fd = fd;
+	h->pid = 0;
+	h->pending = pending;
+	rf_hooks_configure(h, &h->setup);
+}
+
+void rf_hooks_redirect(struct rf_hooks *h, const struct rf_hooks_ops *ops)
+{
+	h->ops = *ops;
+	h->capacity = h->count = 0;
+}
+
+uint32_t rf_hooks_pending(const struct rf_hooks *h)
+{
+	return h->pending;
+}
+
+bool rf_hooks_live(const struct rf_hooks *h)
+{
+	return !h->died;
+}
+
+/* ---- requests that a new runner has to repeat ---- */
+
+static void remember_request(struct rf_hooks *h, const struct hook_request *q)
+{
+	for (uint32_t i = 0; i < h->count && q->verb == HOOK_CANCEL; i++)
+		h->unanswered[i].is_cancelled |=
+			h->unanswered[i].request.verb == HOOK_RUN &&
+			h->unanswered[i].request.call.volume == q->call.volume;
+	if (!q->call.tells && h->count < h->capacity)
+		h->unanswered[h->count++] = (struct unanswered){.request = *q, .attempts = 1};
+}
+
+/* The runner merges the cancel requests of a volume and answers only the last. */
+static bool is_answered_by(const struct hook_request *q, const struct hook_reply *r)
+{
+	if (q->call.volume != r->volume)
+		return false;
+	if (q->verb == HOOK_CANCEL)
+		return r->kind == HOOK_QUIET && q->call.epoch <= r->epoch;
+	return r->kind == HOOK_DONE && q->call.hook == r->hook && q->call.epoch == r->epoch;
+}
+
+static void forget_answered(struct rf_hooks *h, const struct hook_reply *r)
+{
+	for (uint32_t i = h->count; i-- > 0;)
+		if (is_answered_by(&h->unanswered[i].request, r))
+			memmove(&h->unanswered[i], &h->unanswered[i + 1],
+				(--h->count - i) * sizeof(*h->unanswered));
+}
+
+/* ---- asking, and answers ---- */
+
+int rf_hooks_fd(const struct rf_hooks *h)
+{
+	return h->fd;
+}
+
+/* Converts the result of a send to 0 or -errno. A runner that has just died is not an error if
+ * it will be restarted, because its replacement receives the request. */
+static int check_sent(const struct rf_hooks *h, ssize_t sent)
+{
+	return sent >= 0 || (h->capacity && (errno == EPIPE || errno == ECONNRESET)) ? 0
+										     : -errno;
+}
+
+static int ask(struct rf_hooks *h, const void *packet, size_t bytes)
+{
+	if (h->died)
+		return -EPIPE;
+	return check_sent(h, send(h->fd, packet, bytes, MSG_NOSIGNAL | MSG_DONTWAIT));
+}
+
+static int send_request(struct rf_hooks *h, const struct hook_request *q)
+{
+	int rc = ask(h, q, sizeof(*q));
+
+	if (!rc)
+		remember_request(h, q);
+	return rc;
+}
+
+int rf_hooks_configure(struct rf_hooks *h, const struct rf_hooks_setup *setup)
+{
+	struct hook_change q = {.verb = HOOK_SETUP, .setup = *setup};
+	int rc = ask(h, &q, sizeof(q));
+
+	if (!rc)
+		h->setup = q.setup;
+	return rc;
+}
+
+int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
+{
+	struct hook_request q = {.verb = HOOK_RUN, .call = *call};
+	int rc = send_request(h, &q);
+
+	h->pending += !rc && !call->checks; /* the next daemon makes its own */
+	return rc;
+}
+
+int rf_hooks_keep(struct rf_hooks *h, uint32_t volume, const void *state, uint32_t state_bytes,
+		  const void *work, uint32_t work_bytes)
+{
+	struct hook_keep k = {HOOK_KEEP, volume, state_bytes, work_bytes};
+	struct iovec part[3] = {
+		{&k, sizeof(k)}, {(void *)state, state_bytes}, {(void *)work, work_bytes}};
+	struct msghdr m = {.msg_iov = part, .msg_iovlen = 3};
+
+	if (h->died)
+		return -EPIPE;
+	if (state_bytes > RF_HOOKS_KEEP_MAX || work_bytes > RF_HOOKS_KEEP_MAX - state_bytes)
+		return -EMSGSIZE;
+	return check_sent(h, sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT));
+}
+
+void rf_hooks_ending(struct rf_hooks *h, uint32_t volume, const char *name, uint64_t epoch)
+{
+	struct hook_ending q = {.verb = HOOK_ENDING, .volume = volume, .epoch = epoch};
+
+	snprintf(q.volume_name, sizeof(q.volume_name), "%s", name);
+	ask(h, &q, sizeof(q));
+}
+
+int rf_hooks_cancel(struct rf_hooks *h, uint32_t volume, uint64_t epoch)
+{
+	struct hook_request q = {.verb = HOOK_CANCEL};
+
+	q.call.volume = volume;
+	q.call.epoch = epoch;
+	return send_request(h, &q);
+}
+
+static void take(struct rf_hooks *h, const struct hook_reply *r)
+{
+	const struct rf_hooks_ops *o = &h->ops;
+
+	forget_answered(h, r);
+	switch (r->kind) {
+	case HOOK_DONE:
+		h->pending -= h->pending && r->hook != RF_HOOK_EVENT_HEALTH;
+		o->done(o->world, r->volume, r->hook, r->epoch, r->status);
+		break;
+	case HOOK_QUIET:
+		o->quiet(o->world, r->volume, r->epoch);
+		break;
+	case HOOK_LINE:
+		o->line(o->world, r->status != 0, r->from, r->text);
+		break;
+	case HOOK_HEALTH:
+		if (o->health)
+			o->health(o->world, r->status != 0);
+		break;
+	}
+}
+
+/* ---- the death of the runner ---- */
+
+static void repeat_unanswered(struct rf_hooks *h)
+{
+	h->pending = 0;
+	for (struct unanswered *u = h->unanswered; u < h->unanswered + h->count; u++) {
+		bool is_event = u->request.verb == HOOK_RUN;
+
+		h->pending += is_event;
+		u->is_dropped = is_event && (u->is_cancelled || u->attempts++ >= ATTEMPTS_MAX);
+		if (!u->is_dropped && ask(h, &u->request, sizeof(u->request)) != 0)
+			u->is_dropped = is_event;
+	}
+}
+
+/* Each report can cause new requests, so the search starts again after it. */
+static void report_dropped(struct rf_hooks *h)
+{
+	for (uint32_t i = 0; i < h->count;) {
+		const struct unanswered *u = &h->unanswered[i++];
+
+		if (!u->is_dropped)
+			continue;
+		take(h, &(struct hook_reply){.kind = HOOK_DONE,
+					     .volume = u->request.call.volume,
+					     .hook = u->request.call.hook,
+					     .epoch = u->request.call.epoch,
+					     .status = u->is_cancelled ? -ECANCELED : -EIO});
+		i = 0;
+	}
+}
+
+/*
+ * Starts a new runner on the same descriptor number, which the state holder process also uses.
+ * The keepers hold the old socket open, so its end proves that the old scripts have exited.
+ * Returns false on failure.
+ */
+static bool restart_runner(struct rf_hooks *h)
+{
+	uint64_t now_ns = rf_boot_ns();
+	bool is_too_soon = h->restarted_ns && now_ns - h->restarted_ns < STABLE_NS;
+	int fd;
+
+	h->dead_pid = h->pid;
+	fd = fork_runner(h, &h->setup, is_too_soon ? RESTART_DELAY_MS : 0);
+	if (fd < 0) {
+		h->dead_pid = 0; /* rf_hooks_stop() reaps it */
+		return false;
+	}
+	dup3(fd, h->fd, O_CLOEXEC);
+	close(fd);
+	h->restarted_ns = now_ns;
+	h->ops.restarted(h->ops.world);
+	repeat_unanswered(h);
+	report_dropped(h);
+	return true;
+}
+
+static void reap_dead_runner(struct rf_hooks *h)
+{
+	if (h->dead_pid && waitpid(h->dead_pid, NULL, WNOHANG) != 0)
+		h->dead_pid = 0;
+}
+
+/* A dead end is readable for ever: nobody shall be woken by it again. */
+static void silence(struct rf_hooks *h)
+{
+	int never = eventfd(0, EFD_CLOEXEC);
+
+	if (never < 0)
+		return;
+	dup3(never, h->fd, O_CLOEXEC);
+	close(never);
+}
+
+void rf_hooks_ready(struct rf_hooks *h)
+{
+	struct hook_reply r;
+	ssize_t n;
+
+	if (h->died)
+		return;
+	reap_dead_runner(h);
+	/* ECONNRESET is reported once, ahead of the answers that are still queued. */
+	while ((n = recv(h->fd, &r, sizeof(r), MSG_DONTWAIT)) > 0 ||
+	       (n < 0 && errno == ECONNRESET))
+		if (n == sizeof(r))
+			take(h, &r);
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	if (h->capacity && restart_runner(h))
+		return;
+	h->died = true;
+	silence(h);
+	h->ops.died(h->ops.world);
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What happens becomes events for hooks; see dispatch.c. */
+#ifndef RF_HOOKS_HOOK_EVENTS_H
+#define RF_HOOKS_HOOK_EVENTS_H
+
+#include "daemon/core/core.h"
+
+struct daemon;
+struct member;
+struct rf_account;
+
+enum rf_hook_event { /* numbers follow enum rf_hook */
+		     RF_HOOK_EVENT_LEADER_CHANGE = RF_HOOK_LAST + 1,
+		     RF_HOOK_EVENT_FENCED,
+		     RF_HOOK_EVENT_GATE_REFUSED,
+		     RF_HOOK_EVENT_DEGRADED,
+		     RF_HOOK_EVENT_RECOVERED,
+		     RF_HOOK_EVENT_PRE_CAMPAIGN,
+		     RF_HOOK_EVENT_LAST = RF_HOOK_EVENT_PRE_CAMPAIGN,
+		     RF_HOOK_EVENT_HEALTH, /* for no script: [health] leader-command */
+};
+
+const char *rf_hook_event_name(uint32_t hook); /* of enum rf_hook, too; "" = none;
+						* see script_header.c */
+/* RF_DO_HOOK. 0, or -errno: not started. */
+int rf_hook_event_leadership(struct daemon *daemon, uint32_t volume, const struct rf_effect *e);
+/* What a hook wrote, into the log: rf_hooks_ops.line. */
+void rf_hook_event_line(void *unused, bool warning, const char *from, const char *text);
+void rf_hook_event_leader(struct daemon *daemon, uint32_t volume,
+			  const struct rf_core_volume *now, uint32_t leader);
+void rf_hook_event_said(struct daemon *daemon, uint32_t volume, const struct rf_decision *said);
+void rf_hook_event_refused(struct daemon *daemon, uint32_t volume, uint64_t refused);
+/* NULL: nothing is wrong any more. */
+void rf_hook_event_trouble(struct daemon *daemon, uint32_t volume,
+			   const struct rf_account *account);
+void rf_hook_event_health(struct daemon *daemon, uint32_t volume);
+/* Asks pre-campaign where nobody leads. */
+void rf_hook_event_look(struct member *member);
+void rf_hook_event_done(struct daemon *daemon, uint32_t volume, uint32_t hook, int32_t status);
+/* Before the first step, and when the configuration was reloaded. */
+void rf_hook_event_start(struct daemon *daemon);
+
+#endif

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Which events there are, and which of them a script is for: it can say so itself, in
+ * lines among its first, and nothing is started for the others, or where what it needs is
+ * missing.
+ *
+ *   # ringfence-events: promote demote
+ *   # ringfence-needs: /run/systemd/system
+ *   # ringfence-unit: ringfence-leader@.target     all it does is start and stop that
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "dispatch.h"
+#include "protocol.h"
+
+#define EVENTS "\n# ringfence-events:"
+#define NEEDS "\n# ringfence-needs:"
+#define UNIT "\n# ringfence-unit:"
+#define HEAD_BYTES 1024
+
+const char *rf_hook_event_name(uint32_t hook)
+{
+	static const char *const names[] = {
+		[RF_HOOK_RECONCILE] = "reconcile",
+		[RF_HOOK_PROMOTE] = "promote",
+		[RF_HOOK_DEMOTE] = "demote",
+		[RF_HOOK_LOST] = "lost",
+		[RF_HOOK_EVENT_LEADER_CHANGE] = "leader-change",
+		[RF_HOOK_EVENT_FENCED] = "fenced",
+		[RF_HOOK_EVENT_GATE_REFUSED] = "gate-refused",
+		[RF_HOOK_EVENT_DEGRADED] = "degraded",
+		[RF_HOOK_EVENT_RECOVERED] = "recovered",
+		[RF_HOOK_EVENT_PRE_CAMPAIGN] = "pre-campaign",
+		[RF_HOOK_EVENT_HEALTH] = "health",
+	};
+
+	return hook >= 1 && hook <= RF_HOOK_EVENT_HEALTH ? names[hook] : "";
+}
+
+static bool is_event(const char *word)
+{
+	for (uint32_t i = 1; i <= RF_HOOK_EVENT_LAST; i++)
+		if (!strcmp(word, rf_hook_event_name(i)))
+			return true;
+	return false;
+}
+
+/* A list with a word that nobody knows is no list: better one run too many. */
+static bool in_list(char *list, const char *event)
+{
+	bool in = false;
+	char *rest;
+
+	for (char *w = strtok_r(list, " \t\r", &rest); w; w = strtok_r(NULL, " \t\r", &rest)) {
+		if (!is_event(w))
+			return true;
+		in = in || !strcmp(w, event);
+	}
+	return in;
+}
+
+/* One absolute path; anything else is no reason not to run. */
+static bool missing(char *line)
+{
+	char *rest, *path = strtok_r(line, " \t\r", &rest);
+
+	return path && *path == '/' && !strtok_r(NULL, " \t\r", &rest) && access(path, F_OK) &&
+	       errno == ENOENT;
+}
+
+/* The rest of the line that begins so. False: there is none, or it is cut off. */
+static bool says(const char *head, const char *begin, char line[HEAD_BYTES])
+{
+	const char *at = strstr(head, begin), *end = at ? strchr(at + 1, '\n') : NULL;
+
+	if (!end)
+		return false;
+	at += strlen(begin);
+	snprintf(line, HEAD_BYTES, "%.*s", (int)(end - at), at);
+	return true;
+}
+
+/* Of what cannot be read it is empty. */
+static void read_head(const char *path, char head[HEAD_BYTES + 1])
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	ssize_t n = fd < 0 ? 0 : read(fd, head, HEAD_BYTES);
+
+	if (fd >= 0)
+		close(fd);
+	head[n > 0 ? n : 0] = 0;
+}
+
+bool rf_hooks_script_wants(const char *path, const char *event)
+{
+	char head[HEAD_BYTES + 1], line[HEAD_BYTES];
+
+	read_head(path, head);
+	if (says(head, EVENTS, line) && !in_list(line, event))
+		return false;
+	return !says(head, NEEDS, line) || !missing(line);
+}
+
+/* Left-overs of editors and package managers are no scripts. */
+int rf_hooks_script_name(const struct dirent *e)
+{
+	const char *n = e->d_name;
+	size_t len = strlen(n);
+
+	return *n != '.' && n[len - 1] != '~' && !strstr(n, ".dpkg-") && !strstr(n, ".rpm");
+}
+
+bool rf_hooks_script_runs(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_mode & 0111;
+}
+
+/* The scripts of an event, counted up to MANY; what cannot be read or is not trusted is that
+ * many, for the event to refuse it. */
+#define MANY 2u
+struct wanting {
+	unsigned count;
+	char last[PATH_MAX];
+};
+
+static void count_script(struct wanting *w, const char *dir, const char *name,
+			 const char *event)
+{
+	char err[PATH_MAX + 128], path[PATH_MAX];
+	bool fits = snprintf(path, sizeof(path), "%s/%s", dir, name) < (int)sizeof(path);
+
+	if (!fits || rf_hooks_trusted(dir, err, sizeof(err))) {
+		w->count = MANY;
+	} else if (!rf_hooks_script_runs(path)) {
+		return;
+	} else if (rf_hooks_trusted(path, err, sizeof(err))) {
+		w->count = MANY;
+	} else if (rf_hooks_script_wants(path, event)) {
+		w->count++;
+		strcpy(w->last, path);
+	}
+}
+
+static void count_in(struct wanting *w, const char *dir, const char *event)
+{
+	const struct dirent *e;
+	DIR *d = opendir(dir);
+
+	if (!d && errno != ENOENT && errno != ENOTDIR)
+		w->count = MANY;
+	while (d && w->count < MANY && (e = readdir(d)))
+		if (rf_hooks_script_name(e))
+			count_script(w, dir, e->d_name, event);
+	if (d)
+		closedir(d);
+}
+
+static unsigned count_scripts(struct wanting *w, const struct rf_hooks_setup *setup,
+			      const struct rf_hooks_call *c)
+{
+	char dir[PATH_MAX];
+
+	w->count = c->checks ? MANY : 0;
+	snprintf(dir, sizeof(dir), "%s/%s", setup->config.dir, c->volume_name);
+	count_in(w, setup->config.dir, c->event);
+	count_in(w, dir, c->event);
+	return w->count;
+}
+
+bool rf_hooks_none(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
+{
+	struct wanting w;
+
+	return !count_scripts(&w, setup, c);
+}
+
+bool rf_hooks_only_unit(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c,
+			char template[NAME_MAX + 1])
+{
+	char head[HEAD_BYTES + 1], line[HEAD_BYTES];
+	struct wanting w;
+
+	/* another user would do it with other rights */
+	if (setup->change_user || count_scripts(&w, setup, c) != 1)
+		return false;
+	read_head(w.last, head);
+	return says(head, UNIT, line) && sscanf(line, "%255s", template) == 1;
+}

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * See systemd_unit.h; the calls are those of org.freedesktop.systemd1(5). libsystemd is loaded
+ * here, in the runner, and only where systemd runs: the daemon would lock all of it in memory.
+ */
+#include <ctype.h>
+#include <dlfcn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "systemd_unit.h"
+#include "runner.h"
+
+#define LIMIT_MS 100u /* the runner does nothing else meanwhile */
+#define REST_MS 5000u /* after a failure: each volume would wait for it again */
+#define ALONE_MS 1000u
+#define UNIT_BYTES 256u
+#define SYSTEMD "org.freedesktop.systemd1"
+#define SYSTEMD_PATH "/org/freedesktop/systemd1"
+
+/* sd-bus(3), whose ABI is stable; errors are not asked for. */
+static struct {
+	int (*open_system)(void **bus);
+	int (*set_method_call_timeout)(void *bus, uint64_t us);
+	int (*is_ready)(void *bus);
+	int (*process)(void *bus, void **message);
+	int (*wait)(void *bus, uint64_t us);
+	int (*path_encode)(const char *prefix, const char *name, char **path);
+	int (*get_property_strv)(void *bus, const char *service, const char *path,
+				 const char *interface, const char *name, void *error,
+				 char ***values);
+	int (*call_method)(void *bus, const char *service, const char *path,
+			   const char *interface, const char *name, void *error, void **reply,
+			   const char *types, ...);
+	void *(*close_unref)(void *bus);
+} sd;
+
+static void *bus; /* stays open: nobody sends to a client that has subscribed to nothing */
+static uint64_t again_ns;
+
+/* ---- the connection ---- */
+
+#define FIND(library, name) (sd.name = dlsym(library, "sd_bus_" #name))
+
+static bool load(void)
+{
+	void *l = sd.close_unref ? NULL : dlopen("libsystemd.so.0", RTLD_NOW);
+
+	if (!l)
+		return sd.close_unref;
+	return FIND(l, open_system) && FIND(l, set_method_call_timeout) && FIND(l, is_ready) &&
+	       FIND(l, process) && FIND(l, wait) && FIND(l, path_encode) &&
+	       FIND(l, get_property_strv) && FIND(l, call_method) && FIND(l, close_unref);
+}
+
+static bool give_up(void)
+{
+	if (bus)
+		bus = sd.close_unref(bus);
+	again_ns = rf_runner_after_ms(REST_MS);
+	return false;
+}
+
+/* A call would wait for the greeting of the bus beyond its own limit. */
+static bool connected(void)
+{
+	uint64_t until_ns = rf_runner_after_ms(LIMIT_MS), now;
+	int r;
+
+	if (!bus && (!load() || sd.open_system(&bus) < 0 ||
+		     sd.set_method_call_timeout(bus, LIMIT_MS * 1000) < 0))
+		return false;
+	while ((r = sd.process(bus, NULL)) >= 0 && (now = rf_runner_now_ns()) < until_ns) {
+		if (!r && sd.is_ready(bus) > 0)
+			return true;
+		if (!r && sd.wait(bus, (until_ns - now) / 1000) < 0)
+			break;
+	}
+	return false;
+}
+
+/* ---- one unit ---- */
+
+/*
+ * The stop of a unit waits for those that are ordered after it and for no others
+ * (systemd.unit(5), Before=); every target has shutdown.target there (systemd.target(5)).
+ * 1: there are some; < 0: not known.
+ */
+static int has_followers(const char *unit)
+{
+	char *path = NULL, **before = NULL;
+	int r = sd.path_encode(SYSTEMD_PATH "/unit", unit, &path), any = 0;
+
+	if (r >= 0)
+		r = sd.get_property_strv(bus, SYSTEMD, path, SYSTEMD ".Unit", "Before", NULL,
+					 &before);
+	for (char **name = before; name && *name; name++) {
+		any |= strcmp(*name, "shutdown.target") != 0;
+		free(*name);
+	}
+	free(before);
+	free(path);
+	return r < 0 ? r : any;
+}
+
+/* 0: systemd has the job. */
+static int ask(const char *method, const char *unit)
+{
+	int r = sd.call_method(bus, SYSTEMD, SYSTEMD_PATH, SYSTEMD ".Manager", method, NULL,
+			       NULL, "ss", unit, "replace");
+
+	return r < 0 ? r : 0;
+}
+
+static int start(const char *unit)
+{
+	return ask("StartUnit", unit);
+}
+
+static int stop(const char *unit)
+{
+	return ask("StopUnit", unit);
+}
+
+/* ---- the units of a volume ---- */
+
+/* systemd.unit(5), "String Escaping for Inclusion in Unit Names"; a name has no slash. */
+static void escape(char *to, const char *name)
+{
+	for (const unsigned char *c = (const void *)name; *c; c++)
+		if (isalnum(*c) || *c == ':' || *c == '_' || (*c == '.' && (char *)c != name))
+			*to++ = (char)*c;
+		else
+			to += sprintf(to, "\\x%02x", *c);
+	*to = 0;
+}
+
+static bool with_instance(int (*step)(const char *unit), const char *template,
+			  const char *instance)
+{
+	const char *type = strchr(template, '@') + 1;
+	char unit[UNIT_BYTES];
+	int r;
+
+	if (snprintf(unit, sizeof(unit), "%.*s%s%s", (int)(type - template), template, instance,
+		     type) >= (int)sizeof(unit))
+		return false;
+	r = step(unit);
+	return r < 0 ? give_up() : !r;
+}
+
+/* True: it gave 0 for both names, for units may be bound to either. */
+static bool with_units(int (*step)(const char *unit), const char *template,
+		       const struct rf_hooks_call *call)
+{
+	char escaped[4 * RF_NAME_BYTES];
+
+	if (!strchr(template, '@') || rf_runner_now_ns() < again_ns)
+		return false;
+	if (!connected())
+		return give_up();
+	escape(escaped, call->volume_name);
+	return with_instance(step, template, call->volume_name) &&
+	       (!strcmp(escaped, call->volume_name) || with_instance(step, template, escaped));
+}
+
+static struct ending {
+	uint64_t epoch;
+	uint64_t until_ns; /* so long it is believed that nobody follows */
+	bool stopped;      /* at lost: for demote systemd would load the unit again */
+} endings[RF_VOLUMES_MAX];
+
+static struct ending *ending_of(const struct rf_hooks_call *call)
+{
+	struct ending *e = &endings[call->volume % RF_VOLUMES_MAX];
+
+	if (e->epoch != call->epoch)
+		*e = (struct ending){.epoch = call->epoch};
+	return e;
+}
+
+bool rf_leader_unit_start(const char *template, const struct rf_hooks_call *call)
+{
+	*ending_of(call) = (struct ending){0};
+	return with_units(start, template, call);
+}
+
+bool rf_leader_unit_alone(const char *template, const struct rf_hooks_call *call)
+{
+	struct ending *e = ending_of(call);
+
+	if (e->stopped || rf_runner_now_ns() < e->until_ns)
+		return true;
+	if (!with_units(has_followers, template, call))
+		return false;
+	e->until_ns = rf_runner_after_ms(ALONE_MS);
+	return true;
+}
+
+bool rf_leader_unit_stop(const char *template, const struct rf_hooks_call *call)
+{
+	struct ending *e = ending_of(call);
+	bool done = e->stopped || with_units(stop, template, call);
+
+	*e = (struct ending){.epoch = e->epoch,
+			     .stopped = done && !strcmp(call->event, "lost")};
+	return done;
+}

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The first content of a successor, see migrate_read.h. Nodes that cross bring what came later.
+ */
+#include "migrate_read.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct rf_ballot rf_legacy_ballot(uint64_t epoch, uint32_t node, uint64_t seq)
+{
+	return (struct rf_ballot){.seq = seq,
+				  .instance = epoch ? epoch + 1 : 0,
+				  .mbal = epoch ? 1u << RF_BALLOT_NODE_BITS | node : 0};
+}
+
+void rf_legacy_slot(struct rf_slot *slot, const struct rf_super *to)
+{
+	for (uint32_t bit = to->id.nodes; bit < RF_NODES_MAX; bit++)
+		rf_bit_set(slot->hears, bit, false);
+	memset(slot->grants, 0, sizeof(slot->grants));
+	slot->health &= ~(RF_HEALTH_RESTARTING | RF_HEALTH_DAMAGED);
+	slot->want_round = slot->restart_ms = 0;
+	slot->damaged = 0;
+	slot->asked = 0;
+	slot->answer = RF_CONSENT_NONE;
+	slot->change = RF_CHANGE_ABLE;
+}
+
+static void write_blanks(struct rf_store *to)
+{
+	for (uint64_t i = 0; i < record_count(&to->super); i++) {
+		struct record r = record_at(&to->super, i);
+		union rf_twin t;
+
+		memset(&t, 0, sizeof(t));
+		t.seq = 1;
+		if (r.kind == RF_KIND_SLOT) {
+			t.slot.state = RF_SLOT_FREE;
+			t.slot.change = RF_CHANGE_COPIED;
+		} else if (r.kind == RF_KIND_MAILBOX) {
+			t.mailbox.order = RF_ORDER_NONE;
+		} else if (r.kind == RF_KIND_EPOCH) {
+			t.epoch.state = RF_EPOCH_NONE;
+		}
+		if (r.kind != RF_KIND_SUPERBLOCK && r.kind != RF_KIND_VOLUME)
+			rf_store_put(
+				to, RF_ALL_DISKS,
+				(struct rf_place){(uint16_t)r.kind, r.volume, r.index, r.part},
+				&t);
+	}
+}
+
+/* A node that died is not made one that left. */
+static const char *copy_node(struct rf_store *from, struct rf_store *to, uint32_t node)
+{
+	const struct rf_place slot = {RF_KIND_SLOT, 0, node, 0},
+			      box = {RF_KIND_MAILBOX, 0, node, 0};
+	union rf_twin t;
+
+	if (!rf_store_most(from, rf_store_get(from, slot, &t)))
+		return "a slot cannot be read: see `ringfence verify`";
+	rf_legacy_slot(&t.slot, &to->super);
+	t.slot.change |= RF_CHANGE_COPIED;
+	rf_store_put(to, RF_ALL_DISKS, slot, &t);
+	if (!rf_store_most(from, rf_store_get(from, box, &t)))
+		return "a mailbox cannot be read: see `ringfence verify`";
+	if (t.mailbox.from > to->super.id.nodes)
+		t.mailbox.from = 0;
+	rf_store_put(to, RF_ALL_DISKS, box, &t);
+	return NULL;
+}
+
+/* Maintenance is the cluster's, and stands in every mailbox. */
+static const char *add_node(struct rf_store *from, struct rf_store *to, uint32_t node)
+{
+	struct rf_mailbox box = {.seq = 1, .order = RF_ORDER_NONE};
+	union rf_twin t;
+
+	if (!rf_store_most(from,
+			   rf_store_get(from, (struct rf_place){RF_KIND_MAILBOX, 0, 1, 0}, &t)))
+		return "a mailbox cannot be read: see `ringfence verify`";
+	box.maintenance = t.mailbox.maintenance;
+	rf_store_put(to, RF_ALL_DISKS, (struct rf_place){RF_KIND_MAILBOX, 0, node, 0}, &box);
+	return NULL;
+}
+
+/* A record cannot name a node that the area does not have. */
+static void copy_history(struct rf_store *from, struct rf_store *to, uint32_t volume)
+{
+	uint64_t epoch[RF_HISTORY_MAX] = {0};
+	union rf_twin t;
+
+	for (uint32_t i = 0; i < from->super.history; i++) {
+		struct rf_place at = {RF_KIND_HISTORY, volume, i, 0};
+
+		rf_store_get(from, at, &t);
+		at.index = (uint32_t)(t.history.epoch % to->super.history);
+		if (t.history.epoch <= epoch[at.index] || t.history.owner > to->super.id.nodes)
+			continue;
+		if (t.history.prev_owner > to->super.id.nodes)
+			t.history.prev_owner = 0;
+		epoch[at.index] = t.history.epoch;
+		rf_store_put(to, RF_ALL_DISKS, at, &t);
+	}
+}
+
+static const char *copy_claims(struct rf_store *from, struct rf_store *to, uint32_t volume,
+			       const struct rf_legacy *l)
+{
+	const struct rf_place sector = {RF_KIND_EPOCH, volume, 0, 0};
+	const struct rf_ballot ballot = rf_legacy_ballot(l->epoch, 1, 1);
+	uint32_t holder = l->state.node - 1 < to->super.id.nodes ? l->state.node : 1;
+	union rf_twin t;
+
+	if (rf_store_get(from, sector, &t) && t.epoch.owner <= to->super.id.nodes)
+		rf_store_put(to, RF_ALL_DISKS, sector, &t);
+	rf_store_put(to, RF_ALL_DISKS, (struct rf_place){RF_KIND_BALLOT, volume, 1, 0},
+		     &ballot);
+	if (!rf_store_put_state(to, RF_ALL_DISKS,
+				(struct rf_place){RF_KIND_STATE, volume, holder, 0}, &l->state))
+		return "a committed state is larger than --state-bytes";
+	return NULL;
+}
+
+const char *rf_legacy_copy(struct rf_store *from, struct rf_store *to)
+{
+	const char *why = NULL;
+	struct rf_legacy l;
+
+	write_blanks(to);
+	for (uint32_t n = 1; n <= from->super.id.nodes && n <= to->super.id.nodes && !why; n++)
+		why = copy_node(from, to, n);
+	for (uint32_t n = from->super.id.nodes + 1; n <= to->super.id.nodes && !why; n++)
+		why = add_node(from, to, n);
+	for (uint32_t v = 0; v < from->super.volumes && !why; v++) {
+		copy_history(from, to, v);
+		why = rf_legacy_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)
+			      ? copy_claims(from, to, v, &l)
+			      : "ballots or states cannot be read: see `ringfence verify`";
+		free(l.state.payload);
+	}
+	return why;
+}

@@ -1,0 +1,458 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Configuration files to one struct. inih cuts the lines; what a key may hold
+ * stands in keys.c, and so does every bound.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <ini.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/file_permissions.h"
+#include "parse.h"
+#include "ringfence/error.h"
+#include "normalize.h"
+
+#define LINE_MAX_BYTES 198 /* inih's line buffer, newline and NUL off */
+
+/* ---- nearest name ---- */
+
+static unsigned min3(unsigned a, unsigned b, unsigned c)
+{
+	unsigned m = a < b ? a : b;
+
+	return m < c ? m : c;
+}
+
+static unsigned distance(const char *a, const char *b)
+{
+	unsigned row[64], n = (unsigned)strlen(b);
+
+	if (n >= 63 || strlen(a) >= 63)
+		return UINT_MAX;
+	for (unsigned j = 0; j <= n; j++)
+		row[j] = j;
+	for (unsigned i = 1; a[i - 1]; i++) {
+		unsigned diagonal = row[0];
+
+		row[0] = i;
+		for (unsigned j = 1; j <= n; j++) {
+			unsigned up = row[j];
+
+			row[j] =
+				min3(up + 1, row[j - 1] + 1, diagonal + (a[i - 1] != b[j - 1]));
+			diagonal = up;
+		}
+	}
+	return row[n];
+}
+
+struct nearest {
+	const char *name;
+	unsigned best;
+};
+
+static void consider(struct nearest *n, const char *given, const char *name)
+{
+	unsigned d = distance(given, name);
+
+	if (d < n->best) {
+		n->best = d;
+		n->name = name;
+	}
+}
+
+/* Near enough to be what was meant. */
+static const char *meant(const struct nearest *n, const char *given)
+{
+	return n->name && n->best <= 2 + strlen(given) / 4 ? n->name : NULL;
+}
+
+/* ---- one key ---- */
+
+static int unknown_key(struct parse *p, const char *name)
+{
+	struct nearest n = {NULL, UINT_MAX};
+	const char *what = rf_section_names[p->section], *near;
+
+	for (size_t i = 0; i < rf_parse_keys_count; i++) {
+		if (rf_parse_keys[i].section != p->section &&
+		    !strcmp(rf_parse_keys[i].name, name))
+			return bad(p, "[%s] has no key \"%s\": it belongs into [%s]", what,
+				   name, rf_section_names[rf_parse_keys[i].section]);
+		if (rf_parse_keys[i].section == p->section)
+			consider(&n, name, rf_parse_keys[i].name);
+	}
+	near = meant(&n, name);
+	if (near)
+		return bad(p, "[%s] has no key \"%s\": did you mean \"%s\"?", what, name, near);
+	return bad(p, "[%s] has no key \"%s\"", what, name);
+}
+
+static int take_key(struct parse *p, const char *name, const char *value)
+{
+	struct rf_config_where *before;
+	size_t i = 0;
+
+	if (p->section == IN_NONE)
+		return bad(p, "\"%s\" stands before any [section]", name);
+	while (i < rf_parse_keys_count && (rf_parse_keys[i].section != p->section ||
+					   strcasecmp(rf_parse_keys[i].name, name)))
+		i++;
+	if (i == rf_parse_keys_count)
+		return unknown_key(p, name);
+	before = rf_parse_given(p, p->volume, i);
+	if (before->line && rf_parse_keys[i].kind != LIST) /* lists add up */
+		return bad(p, "%s was already given at %s:%u", name, p->c->file[before->file],
+			   before->line);
+	*before = p->at;
+	return rf_value_set(p, &rf_parse_keys[i], value);
+}
+
+/* ---- sections ---- */
+
+uint32_t rf_config_volume(const struct rf_config *c, const char *name)
+{
+	uint32_t i = 0;
+
+	while (i < c->volumes && strcmp(c->volume[i].name, name))
+		i++;
+	return i;
+}
+
+static int begin_volume(struct parse *p, const char *name)
+{
+	struct rf_config *c = p->c;
+	uint32_t i = rf_config_volume(c, name);
+	struct rf_config_volume *v = &c->volume[i];
+
+	if (i < c->volumes) {
+		p->volume = v; /* a drop-in goes on with it */
+		return 0;
+	}
+	if (i == RF_CONFIG_VOLUMES_MAX)
+		return bad(p, "more than %u volumes", RF_CONFIG_VOLUMES_MAX);
+	if (rf_value_name(p, "volume", name, v->name, sizeof(v->name)) < 0)
+		return -EINVAL;
+	v->where = p->at;
+	v->priority = 100;
+	p->volume = v;
+	c->volumes++;
+	return 0;
+}
+
+static int unknown_section(struct parse *p, const char *name)
+{
+	struct nearest n = {NULL, UINT_MAX};
+	const char *near;
+
+	for (int i = IN_CLUSTER; i < IN_COUNT; i++)
+		consider(&n, name, rf_section_names[i]);
+	near = meant(&n, name);
+	if (near)
+		return bad(p, "no section [%s]: did you mean [%s]?", name, near);
+	return bad(p, "no section [%s]", name);
+}
+
+/* line: "[word]" or "[volume NAME]". inih sees it too, but does not tell us of a
+ * section without keys and cuts long names. */
+static int begin_section(struct parse *p, const char *line)
+{
+	char word[LINE_MAX_BYTES + 2], *name;
+	const char *end = strchr(line, ']');
+
+	p->section = IN_NONE;
+	if (!end)
+		return bad(p, "section without ']'");
+	line += 1 + strspn(line + 1, " \t");
+	while (end > line && (end[-1] == ' ' || end[-1] == '\t'))
+		end--;
+	snprintf(word, sizeof(word), "%.*s", (int)(end - line), line);
+	name = word + strcspn(word, " \t");
+	if (*name)
+		*name++ = 0;
+	name += strspn(name, " \t");
+	rf_typed_unquote(name);
+	for (int i = IN_CLUSTER; i < IN_COUNT; i++)
+		if (!strcasecmp(word, rf_section_names[i]))
+			p->section = (enum section)i;
+	if (p->section == IN_NONE)
+		return unknown_section(p, word);
+	if (p->section == IN_VOLUME)
+		return *name ? begin_volume(p, name)
+			     : bad(p, "[volume] needs a name: [volume NAME]");
+	return *name ? bad(p, "[%s] takes no name", word) : 0;
+}
+
+/* ---- one text, line by line through inih ---- */
+
+static char *next_line(char *line, int room, void *arg)
+{
+	struct parse *p = arg;
+	const char *end = memchr(p->text, '\n', p->text_left);
+	size_t whole = end ? (size_t)(end - p->text) + 1 : p->text_left;
+	size_t len = end ? whole - 1 : whole;
+	const char *from = p->text;
+
+	if (!p->text_left || p->failed)
+		return NULL;
+	p->at.line++;
+	p->text += whole;
+	p->text_left -= whole;
+	while (len && (*from == ' ' || *from == '\t')) { /* no continuation lines */
+		from++;
+		len--;
+	}
+	if (memchr(from, 0, len) || len > LINE_MAX_BYTES || len + 2 > (size_t)room) {
+		bad(p, memchr(from, 0, len) ? "a NUL byte: not a text file"
+					    : "line longer than 198 bytes (lists may be "
+					      "given in several lines)");
+		return NULL;
+	}
+	memcpy(line, from, len);
+	line[len] = 0;
+	p->cut = rf_typed_clean(line);
+	if (*line == '[')
+		begin_section(p, line);
+	strcat(line, "\n"); /* there is room for it: see above */
+	return line;
+}
+
+/* A program whose name has a blank keeps its quotes: the shell needs them. */
+static bool needs_quotes(const struct parse *p, const char *text)
+{
+	return p->section == IN_HEALTH && strchr(text, ' ') && access(text, X_OK) == 0;
+}
+
+/* For a shell a ; begins no comment, as it does here: who means a second command hears of it.
+ */
+static bool is_command(const struct parse *p, const char *name)
+{
+	return p->section == IN_HEALTH &&
+	       (!strcasecmp(name, "command") || !strcasecmp(name, "leader-command"));
+}
+
+static int on_key(void *arg, const char *section, const char *name, const char *value)
+{
+	char text[LINE_MAX_BYTES + 2], plain[LINE_MAX_BYTES + 2];
+	struct parse *p = arg;
+
+	(void)section;
+	snprintf(text, sizeof(text), "%s", value);
+	rf_typed_show(text);
+	memcpy(plain, text, sizeof(plain));
+	rf_typed_unquote(plain);
+	if (p->cut && !strcmp(text, plain) && is_command(p, name)) {
+		p->c->cut_short = true;
+		rf_parse_warn(
+			p, p->at,
+			"%s: what follows the ; in \"%s ;\" is a comment and does not run: put "
+			"all commands in one pair of quotes, or begin the comment with #",
+			name, text);
+	}
+	return !p->failed && !take_key(p, name, needs_quotes(p, plain) ? text : plain);
+}
+
+static int parse_text(struct parse *p, const char *name, const char *text, size_t len)
+{
+	struct rf_config *c = p->c;
+	const char *why;
+	int line;
+
+	if (c->files == RF_CONFIG_FILES_MAX) {
+		snprintf(p->err, p->err_bytes, "%s: more than %u files", name,
+			 RF_CONFIG_FILES_MAX);
+		return -E2BIG;
+	}
+	snprintf(c->file[c->files], sizeof(c->file[0]), "%s", name);
+	p->at = (struct rf_config_where){(uint16_t)c->files++, 0};
+	p->text = text;
+	p->text_left = len;
+	p->section = IN_NONE;
+	why = rf_typed_refuse(text, len);
+	if (why)
+		return bad(p, "%s", why);
+	line = ini_parse_stream(next_line, p, on_key, p);
+	if (!p->failed && line > 0) {
+		p->at.line = (uint32_t)line;
+		bad(p, "neither [section] nor KEY = VALUE");
+	}
+	return p->failed ? -EINVAL : line < 0 ? -ENOMEM : 0;
+}
+
+/* ---- files ---- */
+
+#define FILE_MAX_BYTES (1u << 20)
+
+/* What it names runs as root: whoever writes it must be root. One user or group may have been
+ * trusted with it on purpose, everybody never. */
+static int check_writers(struct parse *p, const char *path, FILE *f)
+{
+	char why[RF_CONFIG_PATH_BYTES + 128], line[sizeof(why) + 64];
+	struct stat st;
+
+	if (fstat(fileno(f), &st) || !S_ISREG(st.st_mode))
+		return 0;
+	switch (rf_writers(path, why, sizeof(why))) {
+	case RF_WRITERS_ROOT:
+		return 0;
+	case RF_WRITERS_SOME:
+		snprintf(line, sizeof(line), "%s: whoever writes there, runs commands here",
+			 why);
+		if (p->warn)
+			p->warn(p->warn_arg, line);
+		return 0;
+	default:
+		snprintf(p->err, p->err_bytes, "%s: refused, for its commands run as root",
+			 why);
+		return -EPERM;
+	}
+}
+
+static int parse_file(struct parse *p, const char *path)
+{
+	FILE *f = fopen(path, "re");
+	char *text;
+	size_t len;
+	int r = -ENOMEM;
+
+	if (!f) {
+		r = -errno;
+		snprintf(p->err, p->err_bytes, "%s: cannot read: %s", path,
+			 rf_error_text(errno));
+		return r;
+	}
+	text = malloc(FILE_MAX_BYTES + 1);
+	if (text)
+		r = check_writers(p, path, f);
+	if (text && !r) {
+		len = fread(text, 1, FILE_MAX_BYTES + 1, f);
+		r = ferror(f) ? -EIO : len > FILE_MAX_BYTES ? -E2BIG : 0;
+		if (r < 0)
+			snprintf(p->err, p->err_bytes, "%s: %s", path,
+				 r == -EIO ? "cannot read" : "larger than 1 MiB");
+		else
+			r = parse_text(p, path, text, len);
+	}
+	free(text);
+	fclose(f);
+	return r;
+}
+
+static int is_dropin(const struct dirent *e)
+{
+	size_t n = strlen(e->d_name);
+
+	return e->d_name[0] != '.' && n > 5 && !strcmp(e->d_name + n - 5, ".conf");
+}
+
+static int by_name(const struct dirent **a, const struct dirent **b)
+{
+	return strcmp((*a)->d_name, (*b)->d_name); /* not by locale */
+}
+
+static int parse_dropins(struct parse *p, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	char dir[RF_CONFIG_PATH_BYTES], file[2 * RF_CONFIG_PATH_BYTES];
+	struct dirent **list;
+	int n, r = 0;
+
+	snprintf(dir, sizeof(dir), "%.*sconf.d", slash ? (int)(slash - path) + 1 : 0, path);
+	n = scandir(dir, &list, is_dropin, by_name);
+	if (n < 0 && errno == ENOENT)
+		return 0;
+	if (n < 0) {
+		r = -errno;
+		snprintf(p->err, p->err_bytes, "%s: cannot read: %s", dir,
+			 rf_error_text(errno));
+		return r;
+	}
+	for (int i = 0; i < n; i++) {
+		snprintf(file, sizeof(file), "%s/%s", dir, list[i]->d_name);
+		if (!r && strlen(file) >= RF_CONFIG_PATH_BYTES) {
+			snprintf(p->err, p->err_bytes, "%s/%s: name too long", dir,
+				 list[i]->d_name);
+			r = -E2BIG;
+		}
+		if (!r)
+			r = parse_file(p, file);
+		free(list[i]);
+	}
+	free(list);
+	return r;
+}
+
+static void defaults(struct rf_config *c)
+{
+	memset(c, 0, sizeof(*c));
+	c->net.port = RF_CONFIG_PORT;
+	c->net.ttl = 1;
+	c->hooks.timeout_ms = 30000;
+	c->hooks.kill_ms = 5000;
+	c->hooks.health_interval_ms = 10000;
+	c->hooks.health_timeout_ms = 5000;
+	c->hooks.health_start_ms = 300000;
+	c->hooks.health_handovers = 3;
+	c->restart.within_ms = c->restart.crash_window_ms = 60000;
+	c->log_level = 2; /* index into level_words: info */
+	snprintf(c->hooks.dir, sizeof(c->hooks.dir), "/etc/ringfence/hooks.d");
+	snprintf(c->key_file, sizeof(c->key_file), "/etc/ringfence/key");
+}
+
+static struct parse *parse_new(struct rf_config *c, rf_config_warn warn, void *arg, char *err,
+			       size_t err_bytes)
+{
+	struct parse *p = calloc(1, sizeof(*p));
+
+	defaults(c);
+	if (!p) {
+		snprintf(err, err_bytes, "no memory");
+		return NULL;
+	}
+	*err = 0;
+	p->c = c;
+	p->warn = warn;
+	p->warn_arg = arg;
+	p->err = err;
+	p->err_bytes = err_bytes;
+	return p;
+}
+
+int rf_config_load(struct rf_config *c, const char *path, rf_config_warn warn, void *arg,
+		   char *err, size_t err_bytes)
+{
+	struct parse *p = parse_new(c, warn, arg, err, err_bytes);
+	int r = p ? 0 : -ENOMEM;
+
+	if (!r && strlen(path) >= RF_CONFIG_PATH_BYTES - 8) {
+		snprintf(err, err_bytes, "%s: name too long", path);
+		r = -E2BIG;
+	}
+	if (!r)
+		r = parse_file(p, path);
+	if (!r)
+		r = parse_dropins(p, path);
+	if (!r)
+		r = rf_parse_finish(p);
+	free(p);
+	return r;
+}
+
+int rf_config_parse(struct rf_config *c, const char *name, const char *text, size_t len,
+		    rf_config_warn warn, void *arg, char *err, size_t err_bytes)
+{
+	struct parse *p = parse_new(c, warn, arg, err, err_bytes);
+	int r = p ? parse_text(p, name, text, len) : -ENOMEM;
+
+	if (!r)
+		r = rf_parse_finish(p);
+	free(p);
+	return r;
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lines as people write them, see normalize.h. */
+#include <string.h>
+
+#include "normalize.h"
+
+/* inih cuts at a ; behind a blank, within quotes, too: there it is this for a while. */
+#define HIDDEN '\x01'
+
+static const struct {
+	const char *typed, *means;
+} other[] = {
+	{"\xc2\xa0", " "},      /* no-break space */
+	{"\xe2\x80\xaf", " "},  /* narrow no-break space */
+	{"\xef\xbb\xbf", ""},   /* byte order mark */
+	{"\xe2\x80\x9c", "\""}, /* quotes of a word processor */
+	{"\xe2\x80\x9d", "\""}, {"\xe2\x80\x9e", "\""},
+	{"\xe2\x80\x98", "'"},  {"\xe2\x80\x99", "'"},
+};
+
+const char *rf_typed_refuse(const char *text, size_t len)
+{
+	if (len >= 2 && (!memcmp(text, "\xff\xfe", 2) || !memcmp(text, "\xfe\xff", 2)))
+		return "this is UTF-16: save it as UTF-8";
+	if (memchr(text, '\r', len) && !memchr(text, '\n', len))
+		return "its lines end with a carriage return only: save it with Unix line ends";
+	return NULL;
+}
+
+static void plain(char *line)
+{
+	char *begin = line, *to = line;
+
+	while (*line) {
+		size_t i = 0, n = sizeof(other) / sizeof(*other);
+
+		while (i < n && strncmp(line, other[i].typed, strlen(other[i].typed)) != 0)
+			i++;
+		if (i == n) {
+			*to++ = *line++;
+			continue;
+		}
+		line += strlen(other[i].typed);
+		if (*other[i].means)
+			*to++ = *other[i].means;
+	}
+	while (to > begin && to[-1] == '\r')
+		to--;
+	*to = 0;
+}
+
+/* Where a comment begins, or NULL. A quote that is never closed is an apostrophe. */
+static char *comment(char *line)
+{
+	char quote = 0;
+
+	for (char *c = line; *c; c++) {
+		if (quote)
+			quote = *c == quote ? 0 : quote;
+		else if ((*c == '"' || *c == '\'') && strchr(c + 1, *c))
+			quote = *c;
+		else if ((*c == ';' || *c == '#') && c > line &&
+			 (c[-1] == ' ' || c[-1] == '\t'))
+			return c;
+	}
+	return NULL;
+}
+
+bool rf_typed_clean(char *line)
+{
+	char *cut;
+	bool semicolon;
+
+	plain(line);
+	cut = comment(line);
+	semicolon = cut && *cut == ';' && cut[strspn(cut, "; \t")];
+	if (cut)
+		*cut = 0;
+	for (char *c = line + (*line != 0); *c; c++) /* a first ; makes the line a comment */
+		if (*c == ';')
+			*c = HIDDEN;
+	return semicolon;
+}
+
+void rf_typed_show(char *value)
+{
+	for (char *c = value; *c; c++)
+		if (*c == HIDDEN)
+			*c = ';';
+}
+
+void rf_typed_unquote(char *value)
+{
+	size_t n = strlen(value);
+
+	if (n >= 2 && (*value == '"' || *value == '\'') && value[n - 1] == *value &&
+	    !memchr(value + 1, *value, n - 2)) {
+		memmove(value, value + 1, n - 2);
+		value[n - 2] = 0;
+	}
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Where a gate of the stock kernel will not do: for its driver, and for `ringfence doctor`. */
+#ifndef RF_COMMON_STOCK_GATE_H
+#define RF_COMMON_STOCK_GATE_H
+
+#include <stdint.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "ringfence/gate.h"
+#include "daemon/lib/sys/sysfs.h"
+
+/* NULL, or why not, to follow "dm-flakey". */
+static inline const char *rf_stock_gate_unfit(const char *device, uint32_t lease_ms,
+					      bool conflict)
+{
+	char zoned[32];
+	struct stat st;
+
+	if (lease_ms < RF_GATE_STOCK_LEASE_MS_MIN)
+		return "needs a lease of 10 s or more (`ringfence format --profile san`)";
+	if (conflict)
+		return "cannot do gate-refuse-as = conflict";
+	if (sizeof(long) < 8) /* jiffies wrap within months */
+		return "would open again by itself on a 32-bit host";
+	/* resets of zones pass while it is down (dm-flakey.c, flakey_map) */
+	if (!stat(device, &st) &&
+	    rf_sysfs_line(zoned, sizeof(zoned), "/sys/dev/block/%u:%u/queue/zoned",
+			  major(st.st_rdev), minor(st.st_rdev)) &&
+	    strstr(zoned, "host-"))
+		return "cannot guard a zoned device";
+	return NULL;
+}
+
+#endif

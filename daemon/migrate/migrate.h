@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The daemon's part in `ringfence change`.
+ *
+ *   monitor.c   notices it, answers, has the core seal, and restarts the daemon in place
+ *   preflight.c   a process that does what may block meanwhile
+ *   startup.c  the next daemon: its incarnation crosses (switch.c) before it resumes
+ */
+#ifndef RF_CHANGE_CHANGE_H
+#define RF_CHANGE_CHANGE_H
+
+#include "daemon/node/daemon.h"
+
+/* After rf_restart_begin(). What cannot cross starts over, and then this does not return. */
+void rf_change_arrive(struct daemon *d, const char *config_path);
+/* After the fencers are attached, before the first grant. */
+void rf_change_attach(struct daemon *d);
+void rf_change_fence_said(struct daemon *d, uint32_t volume, const struct rf_fence_reply *r);
+/* Requests wait for the next daemon: a put would be refused in a sealed area. Should none come,
+ * that poll is begun again. */
+bool rf_change_holds_clients(struct rf_op *poll);
+/* After a daemon has halted and ended all: if that was because a later area lies in the place
+ * of its own, it starts over, and this does not return. */
+void rf_change_catch_up(struct daemon *d);
+/* Left as it is while no change is under way. */
+void rf_change_status(const struct member *p, char *text, size_t bytes);
+
+/* ---- preflight.c ---- */
+
+struct rf_scouted {
+	enum {
+		RF_SCOUT_NOTHING, /* given up, or over */
+		RF_SCOUT_PROPOSED,
+		RF_SCOUT_DECIDED,
+		RF_SCOUT_SEALED,  /* an incarnation can cross */
+		RF_SCOUT_FOUNDED, /* and a new one can join there */
+		RF_SCOUT_FENCED,  /* but this one is told there to stop */
+	} found;
+	uint8_t successor[RF_UUID_BYTES];
+	enum rf_consent answer;
+	char why[400]; /* not */
+};
+
+extern const char *rf_scout_config; /* the file that the next daemon will read */
+/* The work of a helper: it reports until it has found nothing. */
+void rf_scout(void *member, int socket);
+
+#endif

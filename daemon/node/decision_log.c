@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A decision of the core, as a line of the log. */
+#include <stdio.h>
+
+#include "decision_text.h"
+#include "daemon/lib/log/log.h"
+#include "log_repeats.h"
+
+static enum rf_log_level level_of(uint32_t code)
+{
+	switch (rf_decision_level(code)) {
+	case 'e':
+		return RF_LOG_ERR;
+	case 'w':
+		return RF_LOG_WARNING;
+	case 'i':
+		return RF_LOG_INFO;
+	default:
+		return RF_LOG_DEBUG;
+	}
+}
+
+void rf_log_decision(const struct rf_decision *d, const char *volume, const char *where,
+		     struct rf_repeats *repeats, char *text, size_t text_bytes)
+{
+	uint32_t rounds = 0;
+	bool again = repeats && rf_repeats(repeats, d, &rounds);
+	enum rf_log_level level = again ? RF_LOG_DEBUG : level_of(d->code);
+	char line[RF_DECISION_BYTES];
+	size_t n = rf_decision_format(line, sizeof(line), d, volume);
+
+	if (rounds)
+		rf_log(RF_LOG_INFO,
+		       "campaigns volume=%s rounds=%u: over, only the first was said", volume,
+		       rounds);
+	if (where)
+		snprintf(line + n, sizeof(line) - n, "%s", where);
+	if (text)
+		snprintf(text, text_bytes, "%s", line);
+	if (level <= RF_LOG_WARNING)
+		rf_log(level, "%s msg=\"%s\"", line, rf_decision_words(d->code));
+	else
+		rf_log(level, "%s", line);
+}

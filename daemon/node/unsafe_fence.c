@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Setups in which the guarantee of the fence does not hold; see unsafe_fence.h. */
+#include <stdio.h>
+
+#include "daemon.h"
+#include "unsafe_fence.h"
+
+bool rf_unsafe_set(struct managed *m, enum rf_unsafe_source source, const char *text)
+{
+	bool was_set = m->unsafe[source][0];
+
+	snprintf(m->unsafe[source], sizeof(m->unsafe[source]), "%s", text);
+	return was_set != (*text != 0);
+}
+
+const char *rf_unsafe_text(const struct managed *m)
+{
+	for (unsigned i = 0; i < RF_UNSAFE_SOURCES; i++)
+		if (m->unsafe[i][0])
+			return m->unsafe[i];
+	return NULL;
+}
+
+bool rf_unsafe_is_local(const struct managed *m)
+{
+	const char *text = rf_unsafe_text(m);
+
+	return text && text != m->unsafe[RF_UNSAFE_MISMATCH];
+}
+
+bool rf_unsafe_is_refused(const struct managed *m)
+{
+	return rf_unsafe_is_local(m) && m->member->area.super.compat & RF_COMPAT_STRICT;
+}

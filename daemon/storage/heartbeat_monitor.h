@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A heartbeat of this node that stands still is said, and ends the patience of the service
+ * manager when that can mend it (heartbeat_progress.h). */
+#ifndef RF_WATCHDOG_HEARTBEAT_H
+#define RF_WATCHDOG_HEARTBEAT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct daemon;
+struct member;
+
+void rf_heartbeat_attach(struct daemon *daemon);
+/* Since it last moved. Nothing is owed by a node that has not joined: 0. */
+uint64_t rf_heartbeat_age_ns(const struct member *member);
+bool rf_heartbeat_stopped(const struct member *member);
+
+#endif

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Do the timings of an area still fit what is measured? Disks grow
+ * slower over the years; the timings are in the superblock and do not. Nothing is
+ * decided by it: people are told while leaderships are still kept.
+ */
+#include <stdio.h>
+
+#include "daemon/control/server.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/lib/log/log.h"
+#include "daemon/node/daemon.h"
+#include "heartbeat_progress.h"
+#include "timing_monitor.h"
+
+#define GOOD_AGAIN 12u /* looks */
+
+void rf_timing_monitor_note(struct member *p)
+{
+	struct rf_core_self self;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	rf_pulse_beat(p->pulse, self.durable, rf_loop_clock_ns());
+}
+
+void rf_timing_monitor_took(struct member *p, uint64_t took_ns)
+{
+	uint32_t us = (uint32_t)(took_ns / 1000);
+
+	if (us > p->timing->worst_us)
+		p->timing->worst_us = us;
+}
+
+static void tell(struct member *p, const char *name, const char *what)
+{
+	const struct rf_timing *t = &p->area.super.timing;
+	const char *disk = p->area.disks.disk[0];
+	struct rf_ctl_event ev = {.event = RF_CTL_EV_DECISION, .node = p->daemon->config.node};
+
+	snprintf(ev.text, sizeof(ev.text), "%s measured_ms=%u.%03u lease_ms=%u heartbeat_ms=%u",
+		 name, p->timing->worst_us / 1000, p->timing->worst_us % 1000, t->lease_ms,
+		 t->heartbeat_ms);
+	rf_log(p->misfit ? RF_LOG_WARNING : RF_LOG_INFO, "%s area=%s msg=\"%s\"", ev.text, disk,
+	       what);
+	rf_control_event(p->daemon->control, &ev);
+}
+
+void rf_timing_monitor_judge(struct member *p)
+{
+	struct rf_timing_monitor *f = p->timing;
+	bool fits = rf_timing_check(&p->area.super.timing, f->worst_us) == RF_TIMING_OK;
+
+	f->good = fits ? f->good + 1 : 0;
+	if (!fits && !p->misfit) {
+		p->misfit = true;
+		tell(p, "timing-misfit",
+		     "the quorum disk is slower than the timings allow (lease >= 3 heartbeats "
+		     "+ "
+		     "2 round trips): leadership may be lost without a fault; see `ringfence "
+		     "tune`");
+	} else if (p->misfit && f->good >= GOOD_AGAIN) {
+		p->misfit = false;
+		tell(p, "timing-fits", "the quorum disk is fast enough again");
+	}
+	f->worst_us = 0;
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The processes of a chain's fences; see method.h. */
+#include <errno.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "method.h"
+#include "fence/fencer/driver.h"
+
+#define STOP_MS 2500
+
+int rf_method_start(struct method *m)
+{
+	int fds[2], rc;
+	pid_t pid;
+
+	if (m->pid > 0) /* the one before */
+		waitpid(m->pid, NULL, WNOHANG);
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
+		return -errno;
+	pid = fork();
+	if (pid < 0) {
+		rc = -errno;
+		close(fds[0]);
+		close(fds[1]);
+		return rc;
+	}
+	if (!pid) {
+		if (dup2(fds[1], RF_FENCE_FD) < 0)
+			_exit(127);
+		execv("/proc/self/exe", m->argv);
+		_exit(127);
+	}
+	close(fds[1]);
+	m->pid = pid;
+	m->fd = fds[0];
+	m->started_ms = rf_fencer_now_ms();
+	return 0;
+}
+
+void rf_methods_stop(struct method *methods, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++)
+		if (methods[i].fd >= 0)
+			close(methods[i].fd);
+	for (int ms = 0; ms < STOP_MS; ms += 10) {
+		pid_t pid;
+
+		while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+			;
+		if (pid < 0)
+			return;
+		poll(NULL, 0, 10);
+	}
+}

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* ringfence attach, ringfence detach: a gate without a daemon. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "fence/fencer/multi_device.h"
+#include "instance.h"
+
+static bool serves(const struct rf_dm_status *s)
+{
+	return s->ours && (s->state == RF_GATE_OPENING || s->state == RF_GATE_OPEN ||
+			   s->state == RF_GATE_HOLDING);
+}
+
+/* A gate of the stock kernel does not know which. */
+static const char *epoch_of(const struct rf_dm_status *s)
+{
+	static char text[32];
+
+	snprintf(text, sizeof(text), "epoch %" PRIu64, s->epoch);
+	return s->stock ? "an epoch" : text;
+}
+
+/* Nothing here takes a leadership away: a gate that serves an epoch is left alone. */
+static int attach_one(char *const *params, struct rf_fence_reply *reply)
+{
+	struct rf_dm_status s;
+	struct gate g = {0};
+
+	reply->error = -rf_gate_take_params(&g, params, reply->text, sizeof(reply->text));
+	if (reply->error || !rf_gate_ask(&g, &s, reply))
+		return -(int)reply->error;
+	if (serves(&s)) {
+		rf_reply_text(reply, "/dev/mapper/%.60s is there already, for %s", g.name,
+			      epoch_of(&s));
+		return 0;
+	}
+	if (!rf_gate_attach(&g, 0, reply))
+		return -(int)reply->error;
+	rf_reply_text(reply, "/dev/mapper/%.60s is there, closed until this host leads",
+		      g.name);
+	return 0;
+}
+
+static int remove_gate(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *reply)
+{
+	char err[RF_FENCE_TEXT_BYTES] = "", who[100];
+	int r = s->open_count > 0 ? -EBUSY : 0;
+
+	if (!r && s->state == RF_GATE_SHUTTING && !rf_gate_drain(g, s, reply))
+		return -(int)reply->error;
+	if (!r)
+		r = rf_stock_remove(&g->stock, s, err, sizeof(err));
+	if (r == -EBUSY) {
+		rf_dm_openers(s, who, sizeof(who));
+		rf_reply_text(reply, "gate %.30s is open:%s", g->name, who);
+	} else if (r) {
+		rf_reply_text(reply, "%s", err);
+	} else {
+		rf_reply_text(reply, "/dev/mapper/%.60s is gone", g->name);
+	}
+	return r;
+}
+
+/* Looks at no disk: they may be the reason. */
+static int detach_one(char *const *params, struct rf_fence_reply *reply)
+{
+	struct rf_dm_status s;
+	struct gate g = {0};
+
+	if (rf_gate_take_name(&g, params, reply->text, sizeof(reply->text)))
+		return -EINVAL;
+	if (!rf_gate_ask(&g, &s, reply))
+		return -(int)reply->error;
+	if (!s.exists && !s.stock)
+		return rf_reply_text(reply, "/dev/mapper/%.60s is not there", g.name), 0;
+	if (s.exists && !s.ours)
+		return rf_reply_text(reply, "device %.60s is no gate: left alone", g.name),
+		       -EEXIST;
+	if (serves(&s) && s.open_count <= 0)
+		return rf_reply_text(reply,
+				     "gate %.60s serves %s: first give the leadership up "
+				     "(ringfence resign)",
+				     g.name, epoch_of(&s)),
+		       -EBUSY;
+	return remove_gate(&g, &s, reply);
+}
+
+int rf_gate_hand_attach(char *const *params, struct rf_fence_reply *reply)
+{
+	return rf_devices_order(attach_one, params, reply);
+}
+
+int rf_gate_hand_detach(char *const *params, struct rf_fence_reply *reply)
+{
+	return rf_devices_order(detach_one, params, reply);
+}

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Emptying the page cache of a closed gate; see cache.h. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "cache.h"
+#include "daemon/lib/sys/sysfs.h"
+#include "fence/fencer/driver.h"
+#include "fence/fencer/page_cache.h"
+
+#define POLL_US 2000u
+#define RETRY_MS 20u
+#define DEPTH_MAX 8u /* of the devices stacked on a gate */
+#define HAS_OWN_CACHE "is mounted or held by a device"
+
+static bool is_time_up(uint64_t until_ms)
+{
+	return rf_fencer_now_ms() >= until_ms || rf_fencer_urgent();
+}
+
+bool rf_gate_wait_unused(const char *name, uint64_t until_ms)
+{
+	char err[RF_FENCE_TEXT_BYTES];
+	struct rf_dm_status s;
+
+	while (!rf_dm_status(name, &s, err, sizeof(err))) {
+		if (s.open_count <= 0)
+			return true;
+		if (is_time_up(until_ms))
+			break;
+		usleep(POLL_US);
+	}
+	return false;
+}
+
+/*
+ * Drop every page, even a mapped or locked one. Returns 0 or -errno.
+ *
+ * The closed gate refuses the writeback of dirty pages, which makes them clean. An invalidation
+ * silently keeps a page that a concurrent writer dirties during the call. The second one either
+ * drops that page or fails because its writeback is refused.
+ */
+static int drop_all_pages(const char *path)
+{
+	int r = rf_page_cache_drop(path);
+
+	r = r ? r : rf_page_cache_invalidate(path);
+	return r ? r : rf_page_cache_invalidate(path);
+}
+
+static const char *try_to_empty(const struct rf_dm_status *s, unsigned depth);
+
+/* Empty the cache of the device `holder` (dm-N), which is stacked on the gate. */
+static const char *try_to_empty_holder(const char *holder, unsigned depth)
+{
+	char name[NAME_MAX], err[RF_FENCE_TEXT_BYTES];
+	struct rf_dm_status s;
+
+	if (depth > DEPTH_MAX ||
+	    !rf_sysfs_line(name, sizeof(name), "/sys/block/%s/dm/name", holder) ||
+	    !rf_dm_is_stateless(name) || rf_dm_status(name, &s, err, sizeof(err)))
+		return HAS_OWN_CACHE;
+	return s.open_count > 0 ? try_to_empty(&s, depth) : NULL;
+}
+
+/*
+ * Make one attempt to empty the cache of a mapped device, and the caches of the partition maps
+ * and logical volumes on it. Returns NULL or the obstacle.
+ *
+ * The cache of a filesystem or of another kind of stacked device cannot be emptied from below.
+ * Except for loop devices, such users claim the device exclusively. A holder's claim already
+ * excludes them.
+ */
+static const char *try_to_empty(const struct rf_dm_status *s, unsigned depth)
+{
+	const char *obstacle = NULL;
+	bool has_holders = false;
+	struct dirent *e;
+	char path[64];
+	int fd;
+	DIR *d;
+
+	if (rf_dm_has_loop_device(s))
+		return HAS_OWN_CACHE;
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/holders", s->major, s->minor);
+	d = opendir(path);
+	while (d && !obstacle && (e = readdir(d)))
+		if (*e->d_name != '.') {
+			has_holders = true;
+			obstacle = try_to_empty_holder(e->d_name, depth + 1);
+		}
+	if (d)
+		closedir(d);
+	if (obstacle)
+		return obstacle;
+	snprintf(path, sizeof(path), "/dev/dm-%u", s->minor);
+	fd = open(path, O_RDONLY | O_CLOEXEC | (has_holders ? 0 : O_EXCL));
+	if (fd < 0)
+		return errno == EBUSY ? HAS_OWN_CACHE : "may have cached pages";
+	if (drop_all_pages(path))
+		obstacle = "may have dirty pages";
+	close(fd);
+	return obstacle;
+}
+
+const char *rf_gate_empty_cache(const char *name, const struct rf_dm_status *s,
+				uint64_t until_ms)
+{
+	const char *obstacle = NULL;
+
+	if (s->open_count <= 0)
+		return NULL;
+	do {
+		if (rf_gate_wait_unused(name, rf_fencer_now_ms() + RETRY_MS))
+			return NULL;
+		obstacle = try_to_empty(s, 0);
+	} while (obstacle && !is_time_up(until_ms));
+	return obstacle;
+}

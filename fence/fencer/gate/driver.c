@@ -1,0 +1,386 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Driver `gate`: the fence stands in this host's kernel, a device-mapper target
+ * that reads the claim region itself (ringfence/gate.h). The driver loads its
+ * table and passes grants on; all proofs are the target's. Where the kernel does not have
+ * that module, the gate is made of stock targets (flakey_gate.h).
+ *
+ * One instance, one epoch (rule ONE_EPOCH): a new epoch needs a new table, and that is
+ * loaded only when nobody has the device open. The driver says who has.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include "cache.h"
+#include "fence/fencer/multi_device.h"
+#include "instance.h"
+#include "ringfence/error.h"
+
+#define OPENER_WAIT_MS 1000u /* for a short-lived opener such as udev */
+#define GRANT_ATTEMPTS 3u
+
+static void end(struct gate *g)
+{
+	close(g->events_fd);
+	close(g->timer_fd);
+	close(g->control_fd);
+	free(g);
+}
+
+static int open_events(struct gate *g)
+{
+	struct epoll_event in = {.events = EPOLLIN};
+
+	g->timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
+	g->events_fd = epoll_create1(EPOLL_CLOEXEC);
+	return epoll_ctl(g->events_fd, EPOLL_CTL_ADD, g->timer_fd, &in) ? -errno : 0;
+}
+
+/* The module raises an event when it shuts. A stock gate just runs out; and since each of its
+ * renewals is an event for all who listen, only who has to does. */
+static void watch(struct gate *g)
+{
+	uint64_t at = g->epoch && g->is_stock ? g->stock.until_ns + 1 : 0;
+	struct itimerspec t = {
+		.it_value = {(time_t)(at / RF_FLAKEY_S_NS), (long)(at % RF_FLAKEY_S_NS)}};
+	struct epoll_event in = {.events = EPOLLIN};
+
+	timerfd_settime(g->timer_fd, TFD_TIMER_ABSTIME, &t, NULL);
+	epoll_ctl(g->events_fd, g->epoch && !g->is_stock ? EPOLL_CTL_ADD : EPOLL_CTL_DEL,
+		  g->control_fd, &in);
+}
+
+static int gate_start(void **state, char *const *params, char *err, size_t err_bytes)
+{
+	struct gate *g = calloc(1, sizeof(*g));
+	int rc;
+
+	if (!g)
+		return -ENOMEM;
+	rc = rf_gate_take_params(g, params, err, err_bytes);
+	if (rc) {
+		free(g);
+		return rc;
+	}
+	rc = rf_dm_events_open(&g->control_fd);
+	if (rc) {
+		snprintf(err, err_bytes,
+			 "driver gate: /dev/mapper/control: %s; is dm_mod loaded?",
+			 rf_error_text(-rc));
+		free(g);
+		return rc;
+	}
+	rc = open_events(g);
+	if (rc) {
+		snprintf(err, err_bytes, "driver gate: out of memory or descriptors");
+		end(g);
+		return rc;
+	}
+	*state = g;
+	return 0;
+}
+
+static bool is_over(const struct rf_dm_status *s)
+{
+	return s->state == RF_GATE_SHUTTING || s->state == RF_GATE_SHUT;
+}
+
+static const char *why_shut(const struct rf_dm_status *s)
+{
+	return s->ours ? s->why : "its table is gone";
+}
+
+/* ---- revoke ---- */
+
+static void shut(struct gate *g, const struct rf_fence_request *q, struct rf_fence_reply *reply)
+{
+	struct rf_dm_status s;
+
+	if (!rf_gate_ask(g, &s, reply))
+		return;
+	g->epoch = 0;
+	/* Nothing of that epoch is here: no gate; one that was never open; or an
+	 * instance of a later epoch, loaded when the older one had drained. */
+	if ((!s.ours && !s.stock) || (s.state == RF_GATE_CLOSED && !s.epoch) ||
+	    (q->epoch && s.epoch > q->epoch)) {
+		reply->result = RF_FENCE_OK;
+		rf_reply_text(reply, "gate %.60s has nothing open", g->name);
+		return;
+	}
+	/* an older instance may be there: it has nothing of q->epoch */
+	rf_gate_drain(g, &s, reply);
+}
+
+/* ---- grant ---- */
+
+static void explain_grant(struct gate *g, int r, struct rf_fence_reply *reply)
+{
+	struct rf_dm_status s;
+
+	rf_gate_say(reply, r, "");
+	rf_reply_text(reply, "gate %.60s refused epoch %" PRIu64 ": %s", g->name,
+		      (uint64_t)reply->epoch, rf_error_text(-r));
+	if (!rf_gate_ask(g, &s, reply))
+		return;
+	if (r == -ESTALE) {
+		reply->result = RF_FENCE_STALE;
+		reply->epoch = s.seen;
+		rf_reply_text(reply,
+			      "gate %.60s refused a stale grant: epoch %" PRIu64 " rules",
+			      g->name, s.seen);
+	} else if (r == -EBUSY && s.open_count > 0) {
+		rf_gate_busy(g, &s, reply);
+	} else if (r == -ETIMEDOUT) {
+		rf_reply_text(reply,
+			      "gate %.60s cannot be renewed while requests hang below it: is "
+			      "the device stuck?",
+			      g->name);
+	} else if (r == -EIO && !s.stock) {
+		rf_reply_text(reply,
+			      "gate %.60s cannot read the claim region: see `ringfence verify`",
+			      g->name);
+	} else if (r == -ESHUTDOWN) {
+		rf_reply_text(reply, "gate %.60s has shut by itself: %s", g->name,
+			      why_shut(&s));
+	}
+}
+
+static int grant_module(struct gate *g, const struct rf_fence_request *q)
+{
+	char message[96];
+
+	snprintf(message, sizeof(message), RF_GATE_GRANT " %" PRIu64 " %" PRIu64 " %" PRIu64,
+		 (uint64_t)q->epoch, (uint64_t)q->deadline_ns, (uint64_t)q->incarnation);
+	return rf_dm_message(g->name, message, NULL, 0);
+}
+
+static int grant_stock(struct gate *g, const struct rf_fence_request *q,
+		       struct rf_fence_reply *reply)
+{
+	struct rf_dm_status s;
+	int r;
+
+	if (!rf_gate_ask(g, &s, reply))
+		return -reply->error;
+	r = s.stock ? rf_stock_grant(&g->stock, &s, q, g->table.lease_ms) : -ESHUTDOWN;
+	if (r == -ESHUTDOWN) /* the daemon hears of it next, and revokes */
+		g->stock.until_ns = 0;
+	return r;
+}
+
+static void try_grant(struct gate *g, const struct rf_fence_request *q, uint64_t until_ms,
+		      struct rf_fence_reply *reply)
+{
+	bool renewal = q->epoch == g->epoch && q->incarnation == g->incarnation;
+	int r;
+
+	if (!renewal && !rf_gate_attach(g, until_ms, reply))
+		return;
+	r = g->is_stock ? grant_stock(g, q, reply) : grant_module(g, q);
+	if (r) {
+		explain_grant(g, r, reply);
+		return;
+	}
+	g->epoch = q->epoch;
+	g->incarnation = q->incarnation;
+	reply->result = RF_FENCE_OK;
+}
+
+/* A refused first grant ends the leadership, so openers get some time to close the device. Most
+ * of the time until the deadline is kept for the grant itself. */
+static void grant(struct gate *g, const struct rf_fence_request *q,
+		  struct rf_fence_reply *reply)
+{
+	const struct rf_fence_reply blank = *reply;
+	uint64_t now_ns = rf_flakey_now_ns(), until_ms = rf_fencer_now_ms();
+	uint64_t third_ms = q->deadline_ns > now_ns ? (q->deadline_ns - now_ns) / 3000000 : 0;
+
+	until_ms += third_ms < OPENER_WAIT_MS ? third_ms : OPENER_WAIT_MS;
+	for (unsigned attempt = 1;; attempt++) {
+		try_grant(g, q, until_ms, reply);
+		if (reply->result != RF_FENCE_BUSY || attempt == GRANT_ATTEMPTS ||
+		    !rf_gate_wait_unused(g->name, until_ms))
+			return;
+		*reply = blank;
+	}
+}
+
+/* An earlier incarnation may have left the gate open: it is shut first of all. Then the
+ * volume's device is there, closed, before anybody leads; if it cannot be made yet,
+ * a grant tries again, and says why not. */
+static void gate_begin(void *state)
+{
+	struct gate *g = state;
+	struct rf_fence_reply reply;
+	struct rf_dm_status s;
+
+	memset(&reply, 0, sizeof(reply));
+	if (rf_gate_ask(g, &s, &reply) && (s.ours || s.stock) && s.state != RF_GATE_CLOSED)
+		rf_gate_drain(g, &s, &reply);
+	if (!rf_gate_attach(g, 0, &reply))
+		fprintf(stderr, "ringfence-fencer: %s\n", reply.text);
+}
+
+/* Called periodically, because timeouts and cgroup limits can change at any time. */
+static uint32_t gate_able(void *state, char *text, size_t bytes)
+{
+	struct rf_fence_reply ignored = {0};
+	struct gate *g = state;
+
+	/* If the area was unreadable at the start, no grant will come to read the grace time.
+	 */
+	if (!g->table.grace_ms && g->flight.mode == RF_FLIGHT_REFUSE)
+		rf_gate_make_table(g, 0, &ignored);
+	rf_gate_flight_update(&g->flight, g->name, g->table.device, g->is_stock,
+			      g->table.grace_ms, rf_fencer_now_ms());
+	snprintf(text, bytes, "%s", g->flight.text);
+	return rf_gate_flight_apply(
+		&g->flight, rf_driver_gate.can | (g->is_stock ? RF_FENCE_DEADLINE_ONLY : 0));
+}
+
+/* ---- the rest ---- */
+
+static void verify(struct gate *g, const struct rf_fence_request *q,
+		   struct rf_fence_reply *reply)
+{
+	static const char *const words[] = {RF_GATE_STATE_WORDS};
+	struct rf_dm_status s;
+
+	if (!rf_gate_ask(g, &s, reply))
+		return;
+	rf_reply_text(reply, "gate %.60s %s epoch %" PRIu64 ", %" PRIu64 " in flight", g->name,
+		      s.ours ? words[s.state] : "absent", s.epoch, s.in_flight);
+	if (q->verb == RF_FENCE_STATUS) {
+		reply->epoch = s.epoch;
+		reply->result = RF_FENCE_OK;
+	} else if (s.seen > q->epoch) {
+		reply->epoch = s.seen;
+		reply->result = RF_FENCE_STALE;
+		reply->error = ESTALE;
+	} else if (s.ours && s.state == RF_GATE_OPEN && s.epoch == q->epoch) {
+		reply->result = RF_FENCE_OK;
+	} else {
+		reply->error = ENOENT;
+	}
+}
+
+static void gate_serve(void *state, const struct rf_fence_request *q,
+		       struct rf_fence_reply *reply)
+{
+	struct gate *g = state;
+
+	if (q->node != g->table.node || q->volume != g->table.volume) {
+		rf_gate_say(reply, -EINVAL,
+			    "request for another node or volume than started for");
+		return;
+	}
+	switch (q->verb) {
+	case RF_FENCE_GRANT:
+		grant(g, q, reply);
+		break;
+	case RF_FENCE_REVOKE:
+		shut(g, q, reply);
+		break;
+	case RF_FENCE_PREPARE:
+		rf_gate_prepare(g, q->incarnation, reply);
+		break;
+	case RF_FENCE_MOVE:
+		rf_gate_move(g, q->incarnation, reply);
+		break;
+	case RF_FENCE_EVICT:
+		reply->result = RF_FENCE_UNSUPPORTED;
+		reply->error = EOPNOTSUPP;
+		rf_reply_text(reply, "driver gate stands at this host: it cannot stop others");
+		break;
+	default:
+		verify(g, q, reply);
+	}
+	watch(g);
+}
+
+static int gate_event_fd(void *state)
+{
+	return ((struct gate *)state)->events_fd;
+}
+
+/* Some dm device changed, or time is up. Has ours shut while we thought it open? */
+static bool gate_event(void *state, struct rf_fence_reply *reply)
+{
+	struct gate *g = state;
+	struct rf_dm_status s;
+
+	rf_dm_events_arm(g->control_fd);
+	timerfd_settime(g->timer_fd, 0, &(struct itimerspec){0}, NULL);
+	if (!g->epoch || !rf_gate_ask(g, &s, reply))
+		return false;
+	if (s.ours && s.epoch == g->epoch && !is_over(&s))
+		return false;
+	reply->epoch = g->epoch;
+	/* rule RELEASE: its owner must not release what it has lost */
+	reply->result = s.ours && !strcmp(s.why, "superseded") ? RF_FENCE_STALE : RF_FENCE_OK;
+	rf_reply_text(reply, "gate %.60s shut by itself: %s", g->name, why_shut(&s));
+	g->epoch = 0;
+	return true;
+}
+
+static void gate_stop(void *state)
+{
+	struct gate *g = state;
+	struct rf_fence_reply reply;
+	struct rf_dm_status s;
+
+	memset(&reply, 0, sizeof(reply));
+	if (rf_gate_ask(g, &s, &reply) && s.state != RF_GATE_CLOSED &&
+	    (s.stock ? s.state != RF_GATE_SHUT : s.ours && !is_over(&s)))
+		rf_gate_drain(g, &s, &reply);
+	end(g);
+}
+
+static int start_all(void **state, char *const *params, char *err, size_t err_bytes)
+{
+	static const struct rf_driver one = {
+		.can = rf_can_gate,
+		.start = gate_start,
+		.begin = gate_begin,
+		.able = gate_able,
+		.serve = gate_serve,
+		.event_fd = gate_event_fd,
+		.event = gate_event,
+		.stop = gate_stop,
+	};
+
+	return rf_devices_start(&one, state, params, err, err_bytes);
+}
+
+const struct rf_driver rf_driver_gate = {
+	.name = "gate",
+	.help = "  gate                 a device-mapper gate in this host's kernel\n"
+		"    name=NAME          of the device under /dev/mapper\n"
+		"    device=PATH        where the volume's data lies; once for each\n"
+		"    disk=PATH          a disk of the area; once for each\n"
+		"    area=HEX node=N volume=N\n"
+		"    check-ms=N         interval of its own claim reads (a quarter of the "
+		"lease)\n"
+		"    module=auto|ringfence|flakey  the target that it is made of (auto)\n"
+		"    reads=refuse|pass  when shut (pass)\n"
+		"    refuse-as=offline|conflict  (offline)\n"
+		"    flight=wait|warn|refuse where the kernel may hold a write for longer than "
+		"the "
+		"grace (warn)\n",
+	.can = rf_can_gate,
+	.start = start_all,
+	.begin = rf_devices_begin,
+	.able = rf_devices_able,
+	.serve = rf_devices_serve,
+	.event_fd = rf_devices_event_fd,
+	.event = rf_devices_event,
+	.stop = rf_devices_stop,
+	.attach = rf_gate_hand_attach,
+	.detach = rf_gate_hand_detach,
+};

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A gate made of targets of the stock kernel; see flakey_gate.h. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "daemon/lib/sys/errmsg.h"
+#include "daemon/lib/sys/sysfs.h"
+#include "ringfence/error.h"
+#include "flakey_gate.h"
+
+#define MS_NS 1000000ull
+#define HEAD_SECTORS 128u /* whole blocks of any device */
+#define CLOSE_MS 2000u
+
+void rf_stock_init(struct rf_stock *k, const char *name, bool gate_reads)
+{
+	k->name = name;
+	k->found.gate_reads = gate_reads;
+	snprintf(k->lease, sizeof(k->lease), "%.120s" RF_GATE_STOCK_SUFFIX, name);
+}
+
+/* In two pieces: through a table of one target the kernel hands ioctls down (dm.c,
+ * dm_prepare_ioctl), and an SG_IO write would pass a gate that is shut. */
+static void upper_table(struct rf_dm_table *table, const struct rf_dm_status *lease,
+			uint64_t sectors)
+{
+	memset(table, 0, sizeof(*table));
+	rf_dm_table_add(table, HEAD_SECTORS, "linear", "%u:%u 0", lease->major, lease->minor);
+	rf_dm_table_add(table, sectors - HEAD_SECTORS, "linear", "%u:%u %u", lease->major,
+			lease->minor, HEAD_SECTORS);
+}
+
+/* ---- looking ---- */
+
+static bool lies_on(const struct rf_stock *k, const struct rf_dm_status *lease)
+{
+	struct rf_dm_table live, made;
+
+	if (rf_dm_table(k->name, &live))
+		return false;
+	upper_table(&made, lease, live.target[0].sectors + live.target[1].sectors);
+	return !memcmp(live.target, made.target, sizeof(made.target));
+}
+
+static void judge(const struct rf_stock *k, struct rf_dm_status *s)
+{
+	const struct rf_flakey *f = &k->found;
+	uint64_t until_ns = k->epoch ? k->until_ns : f->end_s * RF_FLAKEY_S_NS;
+	bool changed = !*f->data ||
+		       (k->epoch && (f->up_s != k->loaded.up_s || f->end_s != k->loaded.end_s));
+
+	s->epoch = k->epoch;
+	if (!f->up_s)
+		s->state = f->end_s == RF_FLAKEY_CLOSED && !k->epoch ? RF_GATE_CLOSED
+								     : RF_GATE_SHUT;
+	else /* that nothing is in flight only a swap tells */
+		s->state = !changed && rf_flakey_now_ns() < until_ns ? RF_GATE_OPEN
+								     : RF_GATE_SHUTTING;
+	snprintf(s->why, sizeof(s->why), "%s", changed ? "table replaced" : "expired");
+}
+
+int rf_stock_look(struct rf_stock *k, struct rf_dm_status *s, char *err, size_t err_bytes)
+{
+	struct rf_dm_status lease;
+	char counts[64];
+	int r = rf_dm_status(k->lease, &lease, err, err_bytes);
+
+	if (r || !lease.marked)
+		return r;
+	r = rf_flakey_read(k->lease, &k->found);
+	if (r)
+		return rf_because(err, err_bytes, r, "gate %.60s: cannot read its table: %s",
+				  k->lease, rf_error_text(-r));
+	s->stock = true;
+	s->ours = lies_on(k, &lease);
+	judge(k, s);
+	if (rf_sysfs_line(counts, sizeof(counts), "/sys/dev/block/%u:%u/inflight", lease.major,
+			  lease.minor))
+		sscanf(counts, "%*s %" SCNu64, &s->in_flight);
+	return 0;
+}
+
+bool rf_stock_serves(const struct rf_stock *k, const struct rf_gate_table *t, bool is_open)
+{
+	return !strcmp(k->found.data, t->data) && (is_open || k->found.sectors == t->sectors);
+}
+
+/* ---- instances ---- */
+
+int rf_stock_remove(const struct rf_stock *k, const struct rf_dm_status *s, char *err,
+		    size_t err_bytes)
+{
+	int r = s->exists ? rf_dm_remove(k->name, err, err_bytes) : 0;
+
+	return r || !s->stock ? r : rf_dm_remove(k->lease, err, err_bytes);
+}
+
+static int create(const struct rf_stock *k, const struct rf_gate_table *t, char *err,
+		  size_t err_bytes)
+{
+	struct rf_flakey closed = {.sectors = t->sectors, .gate_reads = t->gate_reads};
+	char uuid[sizeof(t->uuid) + sizeof(RF_GATE_STOCK_SUFFIX)];
+	struct rf_dm_status lease;
+	struct rf_dm_table table;
+	int r;
+
+	if (t->sectors <= HEAD_SECTORS)
+		return rf_because(
+			err, err_bytes, -EINVAL,
+			"gate: %.80s has no more than 64 KiB: is it the right device?",
+			t->device);
+	snprintf(closed.data, sizeof(closed.data), "%s", t->data);
+	snprintf(uuid, sizeof(uuid), "%s" RF_GATE_STOCK_SUFFIX, t->uuid);
+	rf_flakey_table(&closed, &table);
+	r = rf_dm_load(k->lease, uuid, &table, false, err, err_bytes);
+	r = r ? r : rf_dm_status(k->lease, &lease, err, err_bytes);
+	if (r)
+		return r;
+	upper_table(&table, &lease, t->sectors);
+	return rf_dm_load(k->name, t->uuid, &table, false, err, err_bytes);
+}
+
+int rf_stock_load(struct rf_stock *k, const struct rf_gate_table *t,
+		  const struct rf_dm_status *s, char *err, size_t err_bytes)
+{
+	int r;
+
+	k->epoch = 0;
+	if (s->stock && s->ours && rf_stock_serves(k, t, false) &&
+	    !rf_flakey_close(k->lease, &k->found, RF_FLAKEY_CLOSED, CLOSE_MS))
+		return 0;
+	r = rf_stock_remove(k, s, err, err_bytes);
+	return r ? r : create(k, t, err, err_bytes);
+}
+
+/* ---- opening and shutting ---- */
+
+/* Another host may have written a filesystem since udev looked. */
+static void announce(const struct rf_dm_status *s)
+{
+	char path[64];
+	FILE *f;
+
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/uevent", s->major, s->minor);
+	f = fopen(path, "we");
+	if (!f)
+		return;
+	fputs("change", f);
+	fclose(f);
+}
+
+static int renew(struct rf_stock *k, uint64_t deadline_ns, uint32_t lease_ms)
+{
+	uint64_t now = rf_flakey_now_ns(), until_ns;
+	int r;
+
+	if (now >= k->until_ns)
+		return -ESHUTDOWN;
+	/* a swap stops all requests until those in flight have ended: not with every heartbeat
+	 */
+	if (deadline_ns < k->until_ns + lease_ms * MS_NS / 4)
+		return 0;
+	r = rf_flakey_open(k->lease, &k->loaded, deadline_ns,
+			   (uint32_t)((k->until_ns - now) / MS_NS), &until_ns);
+	if (r)
+		return r;
+	if (rf_flakey_now_ns() >= k->until_ns)
+		return -ESHUTDOWN; /* writes may have failed, and their filesystem with them */
+	k->until_ns = until_ns;
+	return 0;
+}
+
+int rf_stock_grant(struct rf_stock *k, const struct rf_dm_status *s,
+		   const struct rf_fence_request *q, uint32_t lease_ms)
+{
+	int r;
+
+	if (q->deadline_ns > rf_flakey_now_ns() + lease_ms * MS_NS)
+		return -ERANGE;
+	if (s->ours && s->state == RF_GATE_OPEN && k->epoch == q->epoch)
+		return renew(k, q->deadline_ns, lease_ms);
+	if (!s->ours || s->state != RF_GATE_CLOSED)
+		return -ESHUTDOWN;
+	k->loaded = k->found;
+	r = rf_flakey_open(k->lease, &k->loaded, q->deadline_ns, CLOSE_MS, &k->until_ns);
+	if (r)
+		return r;
+	k->epoch = q->epoch;
+	announce(s);
+	return 0;
+}
+
+/* Also one that is shut already: a fencer that stands still may be about to open it, and only
+ * the lock of a change shows that there is none. */
+int rf_stock_drain(struct rf_stock *k, uint32_t limit_ms)
+{
+	int r = k->found.sectors
+			? rf_flakey_close(k->lease, &k->found, RF_FLAKEY_SHUT, limit_ms)
+			: 0;
+
+	k->until_ns = 0;
+	if (!r)
+		k->epoch = 0;
+	return r;
+}

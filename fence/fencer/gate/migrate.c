@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A gate follows its area. One of the module gets a table with the new claim regions, which
+ * goes on with the epoch (fence/dm/table_swap.c). A stock gate reads none: it only learns the
+ * new lease.
+ */
+#include "fence/fencer/driver.h"
+#include "instance.h"
+#include "ringfence/error.h"
+
+#include <errno.h>
+
+/* What is open stays of its kind. */
+static bool table_for(struct gate *g, uint64_t successor, uint64_t area,
+		      struct rf_fence_reply *reply)
+{
+	const enum rf_gate_module configured = g->module;
+	const bool stock = g->is_stock;
+	bool made;
+
+	if (g->epoch)
+		g->module = stock ? RF_MODULE_FLAKEY : RF_MODULE_RINGFENCE;
+	made = rf_gate_make_table(g, successor, reply);
+	g->module = configured;
+	g->is_stock = stock;
+	if (made && g->table.area != area)
+		rf_gate_say(reply, -ENOENT,
+			    "gate: the new area is not found from its quorum disks");
+	return made && g->table.area == area;
+}
+
+void rf_gate_prepare(const struct gate *g, uint64_t successor, struct rf_fence_reply *reply)
+{
+	struct gate trial = *g;
+	struct rf_dm_status s;
+
+	if (!table_for(&trial, successor, successor, reply) || !rf_gate_ask(&trial, &s, reply))
+		return;
+	if (trial.table.lease_ms < RF_GATE_LEASE_MS_MIN ||
+	    trial.table.lease_ms > RF_GATE_LEASE_MS_MAX)
+		rf_reply_text(reply, "gate: wants a lease of %u to %u ms", RF_GATE_LEASE_MS_MIN,
+			      RF_GATE_LEASE_MS_MAX);
+	else if (s.ours && !s.stock && rf_dm_message(g->name, RF_GATE_MOVABLE, NULL, 0) != 0)
+		rf_gate_say(reply, -EOPNOTSUPP,
+			    "gate: the module " RF_GATE_MODULE
+			    " that is loaded is too old: load the new one");
+	else
+		reply->result = RF_FENCE_OK;
+}
+
+static int swap_table(struct gate *g)
+{
+	struct rf_dm_table table = {0};
+	int r;
+
+	rf_dm_table_add(&table, g->table.sectors, RF_GATE_TARGET, "%s", g->table.params);
+	r = rf_dm_preload(g->name, &table);
+	return r ? r : rf_dm_swap_gate(g->name, g->table.lease_ms / 2);
+}
+
+/* Where nothing is open the next grant makes the table. */
+void rf_gate_move(struct gate *g, uint64_t area, struct rf_fence_reply *reply)
+{
+	const struct rf_gate_table loaded = g->table;
+	struct rf_dm_status s;
+	int r = 0;
+
+	if (!g->epoch || loaded.area == area) {
+		reply->result = RF_FENCE_OK;
+		return;
+	}
+	if (!rf_gate_ask(g, &s, reply) || !table_for(g, 0, area, reply)) {
+		g->table = loaded;
+		return;
+	}
+	if (!g->is_stock)
+		r = s.ours && s.state == RF_GATE_OPEN ? swap_table(g) : -ETIME;
+	if (!r) {
+		reply->result = RF_FENCE_OK;
+		return;
+	}
+	g->table = loaded;
+	rf_gate_say(reply, r, "");
+	rf_reply_text(reply, "gate %.60s does not take the new table: %s", g->name,
+		      rf_error_text(-r));
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Who has a gate open, as /proc and /sys tell it. */
+#include <dirent.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "daemon/lib/sys/sysfs.h"
+#include "dm.h"
+
+__attribute__((format(printf, 3, 4))) static void add(char *text, size_t bytes, const char *fmt,
+						      ...)
+{
+	size_t at = strlen(text);
+	va_list ap;
+
+	if (at + 1 >= bytes)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(text + at, bytes - at, fmt, ap);
+	va_end(ap);
+}
+
+/* A filesystem has its device open once, wherever it is mounted. */
+static int add_mounts(const struct rf_dm_status *s, char *text, size_t bytes)
+{
+	FILE *f = fopen("/proc/self/mountinfo", "re");
+	char line[1024], where[256], want[32], dev[32];
+	int found = 0;
+
+	snprintf(want, sizeof(want), "%u:%u", s->major, s->minor);
+	while (f && fgets(line, sizeof(line), f))
+		if (sscanf(line, "%*s %*s %31s %*s %255s", dev, where) == 2 &&
+		    !strcmp(dev, want)) {
+			add(text, bytes, " mount %s", where);
+			found = 1;
+		}
+	if (f)
+		fclose(f);
+	return found;
+}
+
+static int add_holders(const struct rf_dm_status *s, char *text, size_t bytes)
+{
+	struct dirent *e;
+	char path[64];
+	int found = 0;
+	DIR *d;
+
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/holders", s->major, s->minor);
+	d = opendir(path);
+	while (d && (e = readdir(d)))
+		if (e->d_name[0] != '.') {
+			add(text, bytes, " device %.32s", e->d_name);
+			found++;
+		}
+	if (d)
+		closedir(d);
+	return found;
+}
+
+/* A loop device does not claim its backing file, so it is not listed in holders/. */
+static int add_loop_devices(const struct rf_dm_status *s, char *text, size_t bytes)
+{
+	DIR *d = opendir("/sys/block");
+	char file[PATH_MAX];
+	struct dirent *e;
+	struct stat st;
+	int found = 0;
+
+	while (d && (e = readdir(d)))
+		if (!strncmp(e->d_name, "loop", 4) &&
+		    rf_sysfs_line(file, sizeof(file), "/sys/block/%s/loop/backing_file",
+				  e->d_name) &&
+		    !strncmp(file, "/dev/", 5) && !stat(file, &st) && S_ISBLK(st.st_mode) &&
+		    st.st_rdev == makedev(s->major, s->minor)) {
+			add(text, bytes, " device %.32s", e->d_name);
+			found++;
+		}
+	if (d)
+		closedir(d);
+	return found;
+}
+
+bool rf_dm_has_loop_device(const struct rf_dm_status *s)
+{
+	char unused[1] = "";
+
+	return add_loop_devices(s, unused, sizeof(unused)) > 0;
+}
+
+static bool has_it_open(const char *pid, dev_t dev)
+{
+	char path[320];
+	struct dirent *e;
+	struct stat st;
+	bool yes = false;
+	DIR *d;
+
+	snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
+	d = opendir(path);
+	while (d && !yes && (e = readdir(d)))
+		yes = e->d_name[0] != '.' && !fstatat(dirfd(d), e->d_name, &st, 0) &&
+		      S_ISBLK(st.st_mode) && st.st_rdev == dev;
+	if (d)
+		closedir(d);
+	return yes;
+}
+
+static void add_processes(const struct rf_dm_status *s, char *text, size_t bytes)
+{
+	DIR *d = opendir("/proc");
+	struct dirent *e;
+	char path[64], name[32];
+
+	while (d && strlen(text) + 1 < bytes && (e = readdir(d))) {
+		FILE *f;
+
+		if (e->d_name[0] < '0' || e->d_name[0] > '9' ||
+		    !has_it_open(e->d_name, makedev(s->major, s->minor)))
+			continue;
+		snprintf(path, sizeof(path), "/proc/%.16s/comm", e->d_name);
+		f = fopen(path, "re");
+		if (!f || fscanf(f, "%31s", name) != 1)
+			snprintf(name, sizeof(name), "?");
+		if (f)
+			fclose(f);
+		add(text, bytes, " process %s (%s)", e->d_name, name);
+	}
+	if (d)
+		closedir(d);
+}
+
+void rf_dm_openers(const struct rf_dm_status *s, char *text, size_t bytes)
+{
+	int found;
+
+	text[0] = 0;
+	found = add_mounts(s, text, bytes);
+	found += add_holders(s, text, bytes);
+	found += add_loop_devices(s, text, bytes);
+	/* Every descriptor of the host is looked at for this, while a leadership waits. */
+	if (found < s->open_count)
+		add_processes(s, text, bytes);
+	if (!text[0])
+		add(text, bytes, " a memory mapping, or a user in another namespace");
+}

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table line of a gate, from what the quorum area says. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/fs.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/errmsg.h"
+#include "ringfence/error.h"
+#include "table.h"
+
+#define SECTOR 512u
+
+static int device_bytes(const char *path, uint64_t *bytes)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC), r = 0;
+
+	if (fd < 0 || ioctl(fd, BLKGETSIZE64, bytes))
+		r = -errno;
+	if (fd >= 0)
+		close(fd);
+	return r;
+}
+
+/* A record from the first disk that has a good one. */
+static int read_record(struct rf_area *a, void *record, uint64_t at, uint16_t kind,
+		       uint32_t volume)
+{
+	unsigned i;
+
+	for (i = 0; i < a->disks; i++)
+		if (a->disk[i].fd >= 0 && !rf_area_read(&a->disk[i], record, 4096, at) &&
+		    rf_record_check(record, &a->id, kind, volume, 0) == RF_RECORD_OK)
+			return 0;
+	return -ENODATA;
+}
+
+static int take_super(struct rf_gate_table *t, struct rf_area *a, void *record, char *err,
+		      size_t err_bytes)
+{
+	const struct rf_disk_superblock *sb = record;
+
+	if (read_record(a, record, 0, RF_KIND_SUPERBLOCK, 0))
+		return rf_because(err, err_bytes, -ENODATA,
+				  "gate: the area's superblock is unreadable: see `ringfence "
+				  "verify`");
+	t->area = rf_uuid_short(a->id.area);
+	t->lease_ms = rf_get32(sb->lease_ms);
+	t->hold_ms = rf_get32(sb->hold_ms);
+	t->grace_ms = rf_get32(sb->grace_ms);
+	t->check_by_lease |= !t->check_ms;
+	if (t->check_by_lease)
+		t->check_ms = t->lease_ms / 4;
+	if (t->check_ms < RF_GATE_CHECK_MS_MIN || t->check_ms > t->lease_ms)
+		return rf_because(err, err_bytes, -EINVAL,
+				  "gate: check-ms=%u is not between %u and the lease, %u ms",
+				  t->check_ms, RF_GATE_CHECK_MS_MIN, t->lease_ms);
+	return 0;
+}
+
+/* The module refuses that, too; a gate of the stock kernel knows nothing of areas. */
+static bool covers_area(const struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
+{
+	struct stat data, disk;
+
+	for (const struct rf_area_disk *d = a->disk; d < a->disk + a->disks; d++)
+		if (d->fd >= 0 && !fstat(d->fd, &disk) && !stat(t->device, &data) &&
+		    data.st_rdev == disk.st_rdev &&
+		    offset < d->offset_bytes + rf_area_bytes(a) &&
+		    d->offset_bytes < offset + t->sectors * SECTOR)
+			return true;
+	return false;
+}
+
+static int take_volume(struct rf_gate_table *t, struct rf_area *a, void *record,
+		       uint64_t *offset, char *err, size_t err_bytes)
+{
+	const struct rf_disk_volume *v = record;
+	uint64_t size, bytes;
+	int r;
+
+	if (t->volume >= a->volumes || t->node > a->id.nodes)
+		return rf_because(
+			err, err_bytes, -EINVAL,
+			"gate: the area has %u volumes and %u nodes; this is volume %u, "
+			"node %u",
+			a->volumes, a->id.nodes, t->volume, t->node);
+	if (read_record(a, record, rf_area_volume(a, t->volume), RF_KIND_VOLUME, t->volume))
+		return rf_because(err, err_bytes, -ENODATA,
+				  "gate: the record of volume %u is unreadable: see `ringfence "
+				  "verify`",
+				  t->volume);
+	r = device_bytes(t->device, &size);
+	if (r)
+		return rf_because(err, err_bytes, r, "gate: %.80s: %s", t->device,
+				  rf_error_text(-r));
+	/* the record is about the first device; the others are used whole */
+	*offset = t->position > 1 ? 0 : rf_get64(v->data_offset_bytes);
+	bytes = t->position > 1 ? 0 : rf_get64(v->data_bytes);
+	if (*offset > size || bytes > size - *offset)
+		return rf_because(err, err_bytes, -ENOSPC,
+				  "gate: %.80s has %" PRIu64
+				  " bytes; the volume's data would end "
+				  "behind it: is it the right device?",
+				  t->device, size);
+	t->sectors = (bytes ? bytes : size - *offset) / SECTOR;
+	if (covers_area(t, a, *offset))
+		return rf_because(err, err_bytes, -EINVAL,
+				  "gate: the data on %.80s would cover the quorum area: is it "
+				  "the right device?",
+				  t->device);
+	return 0;
+}
+
+__attribute__((format(printf, 2, 3))) static void add(struct rf_gate_table *t, const char *fmt,
+						      ...)
+{
+	size_t at = strlen(t->params);
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(t->params + at, sizeof(t->params) - at, fmt, ap);
+	va_end(ap);
+}
+
+/* A device as the kernel prints it in a table, so that tables can be compared. */
+static void add_device(struct rf_gate_table *t, const char *path, uint64_t offset)
+{
+	struct stat st = {0};
+
+	stat(path, &st); /* it was opened a moment ago; 0:0 is refused */
+	add(t, "%u:%u %" PRIu64 " ", major(st.st_rdev), minor(st.st_rdev), offset / SECTOR);
+}
+
+static void add_uuid(struct rf_gate_table *t, const __u8 *u)
+{
+	add(t, "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-%02x%02x%02x%02x%02x%02x ", u[0],
+	    u[1], u[2], u[3], u[4], u[5], u[6], u[7], u[8], u[9], u[10], u[11], u[12], u[13],
+	    u[14], u[15]);
+}
+
+static void write_line(struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
+{
+	unsigned i, features = t->gate_reads + t->conflict;
+
+	t->params[0] = 0;
+	add_device(t, t->device, offset);
+	snprintf(t->data, sizeof(t->data), "%.*s", (int)strlen(t->params) - 1, t->params);
+	add(t, "%u %u %u %u ", t->node, t->volume, a->id.nodes, a->id.stride_bytes);
+	add_uuid(t, a->id.cluster);
+	add_uuid(t, a->id.area);
+	add(t, "%u %u %u %u ", t->lease_ms, t->check_ms, t->hold_ms, a->disk_count);
+	for (i = 0; i < a->disk_count; i++)
+		if (i < a->disks && a->disk[i].fd >= 0)
+			add_device(t, a->disk[i].path,
+				   a->disk[i].offset_bytes + rf_area_region(a, t->volume));
+		else /* the kernel's majority is counted over all disks */
+			add(t, RF_GATE_ABSENT " 0 ");
+	t->params[strlen(t->params) - 1] = 0;
+	if (features)
+		add(t, " %u%s%s", features, t->gate_reads ? " " RF_GATE_FEATURE_READS : "",
+		    t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
+	snprintf(t->uuid, sizeof(t->uuid), RF_GATE_UUID_PREFIX);
+	for (i = 0; i < RF_UUID_BYTES; i++)
+		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", a->origin[i]);
+	snprintf(t->uuid + strlen(t->uuid), 12, "-%u-%u", t->volume, t->node);
+	if (t->position > 1)
+		snprintf(t->uuid + strlen(t->uuid), 12, ".%u", t->position);
+}
+
+int rf_gate_table_make(struct rf_gate_table *t, struct rf_area *a, char *err, size_t err_bytes)
+{
+	void *record = rf_area_buffer(4096);
+	uint64_t offset = 0;
+	int r = record ? rf_area_open(a, err, err_bytes) : -ENOMEM;
+
+	r = r ? r : take_super(t, a, record, err, err_bytes);
+	r = r ? r : take_volume(t, a, record, &offset, err, err_bytes);
+	if (!r)
+		write_line(t, a, offset);
+	free(record);
+	return r;
+}
+
+/* The next word of a line; false at its end. */
+static bool next_word(const char **at, const char **word, size_t *bytes)
+{
+	*word = *at + strspn(*at, " ");
+	*bytes = strcspn(*word, " ");
+	*at = *word + *bytes;
+	return *bytes;
+}
+
+bool rf_gate_table_serves(const char *loaded, const char *now, bool is_open)
+{
+	const char *u = "", *v = "";
+	size_t m, n;
+
+	for (unsigned i = 0; next_word(&loaded, &u, &m) | next_word(&now, &v, &n); i++) {
+		bool region = i >= RF_GATE_FIXED_WORDS && m && n;
+		bool was_absent = region && m == 1 && *u == *RF_GATE_ABSENT;
+		bool is_absent = region && n == 1 && *v == *RF_GATE_ABSENT;
+
+		if (was_absent && !is_absent && !is_open)
+			return false;
+		if (was_absent || is_absent) { /* neither does its offset count */
+			next_word(&loaded, &u, &m);
+			next_word(&now, &v, &n);
+		} else if (m != n || memcmp(u, v, m)) {
+			return false;
+		}
+	}
+	return true;
+}

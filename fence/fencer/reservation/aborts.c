@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Preempting older keys, and tracking aborts that the array may still be working on.
+ *
+ * An array removes the victim's key first and then waits for the victim's commands, without a
+ * limit (core_scsi3_pro_preempt() and core_tmr_drain_state_list() in drivers/target/). So a
+ * slow abort means that an old write is alive, although the keys look clean on all other paths.
+ *
+ * The key of a host with a pending abort must not be preempted either. Linux's target holds a
+ * reference to a registration for as long as a command of that registration runs.
+ * __core_scsi3_free_registration() spins until the last reference is gone, with
+ * dev_reservation_lock held. Every other command spins on that lock in
+ * target_check_reservation(), until no CPU is left to complete the abort.
+ */
+#include "ringfence/rule.h"
+#include "commands.h"
+
+/* ---- pending aborts ---- */
+
+/* Return the path on which this process registered the holder's key, or -1. */
+static int find_holder_path(const struct rf_pr *p)
+{
+	for (unsigned i = 0; p->seen.held && i < p->paths; i++)
+		if (p->path[i].key == p->seen.holder)
+			return (int)i;
+	return -1;
+}
+
+void rf_pr_signal_no_abort(struct rf_pr *p)
+{
+	int path = find_holder_path(p);
+
+	if (path >= 0 && p->seen.holder & RF_PR_UNSETTLED && !rf_pr_find_pending_abort(p) &&
+	    (!p->may_hide_writes || rf_pr_wait_idle(p, 0)))
+		rf_pr_send(p, (unsigned)path, RF_PR_REGISTER, p->seen.holder, p->seen.holder);
+}
+
+const char *rf_pr_find_pending_abort(struct rf_pr *p)
+{
+	uint64_t now_ms = p->ops->now_ms(p->dev);
+
+	if (rf_pr_is_aborting(p))
+		return "this host's PREEMPT AND ABORT is pending";
+	if (p->ops->has_orphaned_abort(p->dev))
+		return "the PREEMPT AND ABORT of an earlier fencer on this host is pending";
+	/* If the victim is still registered, sending the abort again gives a proof. */
+	if (now_ms < p->lost.until_ms && !(p->lost.victim && rf_pr_there(p, p->lost.victim)))
+		return "this host's PREEMPT AND ABORT failed and may still be running";
+	if (RF_RULE(PR_OTHER_ABORT, p->watch.key && find_holder_path(p) < 0 &&
+					    p->watch.signs < RF_PR_SIGNS_NEEDED &&
+					    now_ms < p->watch.since_ms + p->abort_ms))
+		return "the PREEMPT AND ABORT of an unfinished takeover may be pending";
+	return NULL;
+}
+
+/* ---- preempting ---- */
+
+/* Return true if `key` must be preempted. A test key that `ringfence doctor` left behind would
+ * let its host write. */
+static bool is_older(const struct rf_pr *p, uint64_t key, uint64_t mine)
+{
+	return rf_pr_key_test(key) ||
+	       (rf_pr_key_ours(key, p->tag) && rf_pr_key_epoch(key) < rf_pr_key_epoch(mine));
+}
+
+/* Return true if `status` means that the target does not implement PREEMPT AND ABORT. Some
+ * targets report that with an unspecific error, but then the victim is still registered. */
+static bool lacks_abort(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
+{
+	if (status != RF_PR_UNCLEAR)
+		return status == RF_PR_UNSUPPORTED;
+	if (!rf_pr_look(p) || !rf_pr_there(p, victim))
+		return false;
+	rf_pr_note_abort_result(p, victim, RF_PR_UNSUPPORTED);
+	return true;
+}
+
+/*
+ * Preempt `victim` on the first path that accepts the command. A conflict means that the victim
+ * is gone, or that this path is not allowed to preempt. Linux's target rejects a session whose
+ * initiator name holds the reservation through an earlier session.
+ *
+ * Return the reason to wait for the grace period, or NULL. Only a successful PREEMPT AND ABORT
+ * proves that the victim's writes are gone. After an error or a conflict, the key may be gone
+ * while the writes are not.
+ */
+static const char *preempt(struct rf_pr *p, uint64_t mine, uint64_t victim)
+{
+	enum rf_pr_status s = RF_PR_FAILED;
+
+	for (unsigned i = 0; i < p->paths; i++) {
+		if (p->path[i].key != mine)
+			continue;
+		if (rf_pr_is_aborting(p))
+			return NULL; /* The caller retries when that abort has ended. */
+		s = rf_pr_send(p, i, RF_PR_PREEMPT_ABORT, mine, victim);
+		if (s == RF_PR_OK || (s == RF_PR_WAITS && RF_RULE(PR_OWN_ABORT, true)))
+			return NULL;
+		if (lacks_abort(p, victim, s) &&
+		    rf_pr_send(p, i, RF_PR_PREEMPT, mine, victim) == RF_PR_OK) {
+			p->no_abort = true;
+			return RF_RULE(PR_PLAIN, true) ? "the target lacks abort" : NULL;
+		}
+	}
+	if (s == RF_PR_CONFLICT)
+		return RF_RULE(PR_UNCLEAR, rf_pr_key_node(victim) != p->node)
+			       ? "another node preempted the key first"
+			       : NULL;
+	return RF_RULE(PR_UNCLEAR, true) ? "an abort has no clear answer" : NULL;
+}
+
+static void preempt_if_older(struct rf_pr *p, uint64_t mine, uint64_t key)
+{
+	const char *why = is_older(p, key, mine) ? preempt(p, mine, key) : NULL;
+
+	if (why)
+		rf_pr_doubt(p, why);
+}
+
+/* The holder comes last. Preempting it transfers the reservation, and Linux's NVMe target
+ * reports success for a preempt by the holder without executing it (nvmet_pr_preempt()). */
+void rf_pr_preempt_older(struct rf_pr *p, uint64_t mine)
+{
+	const struct rf_pr_look s = p->seen;
+
+	for (unsigned i = 0; i < s.count; i++) {
+		/* The registrations of several paths have the same key. */
+		bool is_duplicate = s.held && s.key[i] == s.holder;
+
+		for (unsigned k = 0; k < i; k++)
+			is_duplicate |= s.key[k] == s.key[i];
+		if (!is_duplicate)
+			preempt_if_older(p, mine, s.key[i]);
+	}
+	if (s.held)
+		preempt_if_older(p, mine, s.holder);
+}

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Registering and changing a key only while this host has no write under way.
+ *
+ * The array cannot distinguish a write that this host queued in an older epoch from a new one,
+ * so such a write lands as soon as the host is registered again.
+ *
+ * Linux's SCSI target tags each command with the holder's key at the time of arrival
+ * (target_scsi3_pr_reservation_check()), and PREEMPT AND ABORT selects commands by that tag
+ * (target_check_cdb_and_preempt()). If the holder changes its key while a write is in flight, a
+ * later abort neither cancels that write nor waits for it.
+ */
+#include <errno.h>
+#include <stdio.h>
+
+#include "ringfence/rule.h"
+#include "commands.h"
+
+#define POLL_MS 2u
+#define DRAIN_MS 2000u /* for writes that prevent a takeover */
+#define SETTLE_MS 250u /* for writes that only prevent settling the key */
+
+bool rf_pr_wait_idle(struct rf_pr *p, unsigned limit_ms)
+{
+	uint64_t end_ms = p->ops->now_ms(p->dev) + limit_ms;
+
+	while (!p->ops->is_idle(p->dev, p->busy, sizeof(p->busy))) {
+		if (p->ops->now_ms(p->dev) >= end_ms || p->ops->urgent(p->dev))
+			return false;
+		p->ops->rest(p->dev, POLL_MS);
+	}
+	p->may_hide_writes = false;
+	return true;
+}
+
+void rf_pr_report_busy(const struct rf_pr *p, struct rf_pr_answer *a)
+{
+	rf_pr_say(a, RF_FENCE_FAILED, EINPROGRESS,
+		  "cannot take the reservation: %s. Stop programs that write to the device, "
+		  "and check its paths",
+		  p->busy);
+}
+
+bool rf_pr_drain(struct rf_pr *p, struct rf_pr_answer *a)
+{
+	if (RF_RULE(PR_QUEUE, !p->ops->probe_queues(p->dev))) {
+		snprintf(p->busy, sizeof(p->busy), "this host is queueing I/O");
+	} else if (!RF_RULE(PR_DRAIN, true) || rf_pr_wait_idle(p, DRAIN_MS)) {
+		return true;
+	} else if (rf_pr_look(p) && !p->seen.held) {
+		/* The array accepts these writes with or without a registration. They may be
+		 * those of a running service whose volume has just been given this fence. */
+		return true;
+	}
+	rf_pr_report_busy(p, a);
+	return false;
+}
+
+/* ---- changing the key in place ---- */
+
+static enum rf_pr_status change_on_path(struct rf_pr *p, unsigned path, uint64_t from,
+					uint64_t to)
+{
+	enum rf_pr_status s;
+
+	if (!RF_RULE(PR_IN_PLACE, true))
+		return rf_pr_register(p, path, to) ? RF_PR_OK : RF_PR_FAILED;
+	s = rf_pr_send(p, path, RF_PR_REGISTER, from, to);
+	/* An earlier command may have made the change although its response was lost. */
+	if (s == RF_PR_CONFLICT || s == RF_PR_UNCLEAR)
+		s = rf_pr_send(p, path, RF_PR_REGISTER, to, to);
+	if (s == RF_PR_OK)
+		p->path[path].key = to;
+	return s;
+}
+
+enum rf_pr_status rf_pr_change_key(struct rf_pr *p, uint64_t from, uint64_t to)
+{
+	enum rf_pr_status worst = RF_PR_OK;
+
+	for (unsigned i = 0; i < p->paths; i++)
+		if (p->path[i].key == from)
+			rf_pr_ahead(p, i, to);
+	for (unsigned i = 0; i < p->paths; i++) {
+		enum rf_pr_status s =
+			p->path[i].key == from ? change_on_path(p, i, from, to) : RF_PR_OK;
+
+		if (s != RF_PR_OK && worst != RF_PR_CONFLICT)
+			worst = s;
+	}
+	return worst;
+}
+
+static bool awaits_response(const struct rf_pr *p)
+{
+	for (unsigned i = 0; i < p->paths; i++)
+		if (p->path[i].waits && rf_pr_key_same(p->path[i].key, p->taking))
+			return true;
+	return false;
+}
+
+/* Read the keys until `key` holds the reservation. Return false if that does not happen. */
+static bool confirm_holder(struct rf_pr *p, uint64_t key)
+{
+	uint64_t end_ms = p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
+
+	for (;;) {
+		bool is_outstanding = awaits_response(p);
+
+		if (!rf_pr_look(p) || !rf_pr_alone(p, key))
+			return false;
+		if (p->seen.holder == key)
+			return true;
+		if (!is_outstanding || !rf_pr_pause(p, end_ms))
+			return false;
+	}
+}
+
+bool rf_pr_settle(struct rf_pr *p, uint64_t *key)
+{
+	uint64_t unsettled = *key | RF_PR_UNSETTLED, settled = *key & ~RF_PR_UNSETTLED;
+
+	if (*key == unsettled) {
+		bool may_stay = !p->may_hide_writes && !p->is_settling;
+
+		if (RF_RULE(PR_KEY_CHANGE,
+			    !rf_pr_wait_idle(p, may_stay ? SETTLE_MS : DRAIN_MS)))
+			return may_stay;
+		p->may_hide_writes = p->is_settling = true;
+		if (rf_pr_change_key(p, unsettled, settled) != RF_PR_OK &&
+		    !confirm_holder(p, settled))
+			return false;
+		*key = p->seen.holder = settled;
+		for (unsigned i = 0; i < p->seen.count; i++)
+			p->seen.key[i] = settled;
+	}
+	if (!RF_RULE(PR_KEY_CHANGE, p->may_hide_writes) || rf_pr_wait_idle(p, SETTLE_MS))
+		return true;
+	/* A program that did not wait for the grant began a write during the change. The
+	 * unsettled key makes the next leader wait until this host has seen that write end. */
+	rf_pr_change_key(p, settled, unsettled);
+	rf_pr_look(p);
+	return false;
+}

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Writes and aborts that this host's kernel still has under way; see host.h.
+ *
+ * No single counter shows all writes. For a request-based device, `inflight` counts only the
+ * requests that the driver has started (blk_mq_check_inflight() in block/blk-mq.c). It omits
+ * those that dm-multipath requeues for lack of a path and those of a blocked SCSI device.
+ * Recent kernels include them in the ninth field of `stat` (blk_account_io_start()). No kernel
+ * counts the bios that a suspended dm device defers, or that NVMe multipath parks
+ * (nvme_ns_head_submit_bio()). All of these queues also hold back reads, which is what
+ * rf_pr_read_through() tests.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/sysfs.h"
+#include "host.h"
+
+#define DEPTH_MAX 8u
+#define BLOCK_BYTES 65536u /* a multiple of every logical block size */
+#define ABORT_LOCK_BYTE 0x5246
+
+/* ---- request counters ---- */
+
+static void note_busy(struct rf_pr_activity *a, const char *name, const char *state)
+{
+	if (!*a->busy)
+		snprintf(a->busy, sizeof(a->busy), "%.24s %s", name, state);
+}
+
+static bool has_value(const char *dir, const char *file, const char *value)
+{
+	char line[16];
+
+	return rf_sysfs_line(line, sizeof(line), "%s/%s", dir, file) && !strcmp(line, value);
+}
+
+static void read_counters(struct rf_pr_activity *a, const char *dir, const char *name)
+{
+	char inflight[64], stat[256], mq[PATH_MAX];
+	unsigned reads, writes, requests;
+
+	snprintf(mq, sizeof(mq), "%s/mq", dir);
+	if (has_value(dir, "queue/iostats", "0") && !access(mq, F_OK))
+		snprintf(a->uncounted, sizeof(a->uncounted), "%.31s", name);
+	/* A request that starts between the two reads is counted by the second. */
+	if (!rf_sysfs_line(stat, sizeof(stat), "%s/stat", dir) ||
+	    !rf_sysfs_line(inflight, sizeof(inflight), "%s/inflight", dir) ||
+	    sscanf(stat, "%*s %*s %*s %*s %*s %*s %*s %*s %u", &requests) != 1 ||
+	    sscanf(inflight, "%u %u", &reads, &writes) != 2)
+		note_busy(a, name, "has no readable I/O statistics");
+	else if (writes)
+		note_busy(a, name, "has writes in flight");
+	else if (requests > reads)
+		note_busy(a, name, "has queued requests");
+	else if (has_value(dir, "dm/suspended", "1"))
+		note_busy(a, name, "is suspended");
+}
+
+/* Native NVMe multipath has no `slaves`. The paths of nvme0n1 are the hidden disks nvme0cXn1.
+ */
+static void read_nvme_paths(struct rf_pr_activity *a, const char *sysfs, const char *name)
+{
+	char pattern[48], dir[PATH_MAX];
+	unsigned subsystem, namespace;
+	struct dirent *e;
+	DIR *d;
+
+	if (sscanf(name, "nvme%un%u", &subsystem, &namespace) != 2)
+		return;
+	snprintf(pattern, sizeof(pattern), "nvme%uc*n%u", subsystem, namespace);
+	snprintf(dir, sizeof(dir), "%s/block", sysfs);
+	d = opendir(dir);
+	while (d && (e = readdir(d))) {
+		if (fnmatch(pattern, e->d_name, 0))
+			continue;
+		snprintf(dir, sizeof(dir), "%s/block/%s", sysfs, e->d_name);
+		read_counters(a, dir, e->d_name);
+	}
+	if (d)
+		closedir(d);
+}
+
+/* Read the devices that the links in `dir`/`links` lead to, recursively. */
+static void follow_links(struct rf_pr_activity *a, const char *sysfs, const char *dir,
+			 const char *links, unsigned depth)
+{
+	char next[PATH_MAX];
+	struct dirent *e;
+	DIR *d;
+
+	snprintf(next, sizeof(next), "%s/%s", dir, links);
+	d = depth < DEPTH_MAX ? opendir(next) : NULL;
+	while (d && (e = readdir(d))) {
+		if (*e->d_name == '.')
+			continue;
+		snprintf(next, sizeof(next), "%s/%s/%s", dir, links, e->d_name);
+		read_counters(a, next, e->d_name);
+		read_nvme_paths(a, sysfs, e->d_name);
+		follow_links(a, sysfs, next, links, depth + 1);
+	}
+	if (d)
+		closedir(d);
+}
+
+void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
+			 struct rf_pr_activity *activity)
+{
+	char link[PATH_MAX], dir[PATH_MAX];
+	const char *name;
+
+	memset(activity, 0, sizeof(*activity));
+	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", sysfs, major, minor);
+	if (!realpath(link, dir)) {
+		note_busy(activity, "the device", "is missing in sysfs");
+		return;
+	}
+	name = strrchr(dir, '/') + 1;
+	/* Top down, because a write moves in that direction. */
+	follow_links(activity, sysfs, dir, "holders", 0);
+	read_counters(activity, dir, name);
+	read_nvme_paths(activity, sysfs, name);
+	follow_links(activity, sysfs, dir, "slaves", 0);
+}
+
+/* ---- queues ---- */
+
+bool rf_pr_read_through(const char *device)
+{
+	void *block = aligned_alloc(BLOCK_BYTES, BLOCK_BYTES);
+	int fd = block ? open(device, O_RDONLY | O_DIRECT | O_CLOEXEC) : -1;
+	ssize_t n = fd < 0 ? -1 : pread(fd, block, 4096, 0);
+	bool was_submitted;
+
+	if (fd >= 0 && n < 0 && errno == EINVAL) /* The logical blocks are larger. */
+		n = pread(fd, block, BLOCK_BYTES, 0);
+	was_submitted = fd >= 0 && (n >= 0 || (errno != EINVAL && errno != ENOMEM));
+	if (fd >= 0)
+		close(fd);
+	free(block);
+	return was_submitted;
+}
+
+/* The flag also applies to partitions and to descriptors that are already open
+ * (blkdev_write_iter() in block/fops.c). It does not stop writes from inside the kernel. */
+int rf_pr_set_read_only(const char *device, bool is_read_only)
+{
+	int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC), flag = is_read_only, rc;
+
+	if (fd < 0)
+		return -errno;
+	rc = ioctl(fd, BLKROSET, &flag) ? -errno : 0;
+	close(fd);
+	return rc;
+}
+
+/* ---- aborts ---- */
+
+/* A thread in SG_IO or in a reservation ioctl cannot be killed (blk_execute_rq()), and it keeps
+ * the descriptors of its process open. The mark is a byte-range lock, because udev skips a
+ * device that is locked with flock(). */
+static struct flock make_lock(short type)
+{
+	return (struct flock){
+		.l_type = type, .l_whence = SEEK_SET, .l_start = ABORT_LOCK_BYTE, .l_len = 1};
+}
+
+void rf_pr_mark_abort(int fd, bool is_pending)
+{
+	struct flock lock = make_lock(is_pending ? F_RDLCK : F_UNLCK);
+
+	/* Without the mark, the next fencer still waits under rule PR_OTHER_ABORT. */
+	(void)fcntl(fd, F_OFD_SETLK, &lock);
+}
+
+bool rf_pr_is_abort_marked(int fd)
+{
+	struct flock lock = make_lock(F_WRLCK);
+
+	return !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type != F_UNLCK &&
+	       lock.l_start == ABORT_LOCK_BYTE && lock.l_len == 1;
+}

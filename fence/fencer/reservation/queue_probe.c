@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests whether the queues of a block device are moving; see queue_probe.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "fence/fencer/driver.h"
+#include "fence/fencer/worker.h"
+#include "host.h"
+#include "queue_probe.h"
+
+#define URGENT_MS 50u /* between two checks for a more urgent request */
+
+struct rf_pr_queue_probe {
+	struct rf_worker *worker;
+	bool has_passed;
+	char device[];
+};
+
+static void read_device(void *arg)
+{
+	struct rf_pr_queue_probe *probe = arg;
+
+	probe->has_passed = rf_pr_read_through(probe->device);
+}
+
+struct rf_pr_queue_probe *rf_pr_queue_probe_create(const char *device)
+{
+	size_t bytes = strlen(device) + 1;
+	struct rf_pr_queue_probe *probe = calloc(1, sizeof(*probe) + bytes);
+
+	if (!probe)
+		return NULL;
+	memcpy(probe->device, device, bytes);
+	probe->worker = rf_worker_hire(read_device, free, probe);
+	if (probe->worker)
+		return probe;
+	free(probe);
+	return NULL;
+}
+
+static bool wait_for_read(const struct rf_pr_queue_probe *probe, uint64_t end_ms,
+			  bool (*is_urgent)(void))
+{
+	while (!rf_worker_rests(probe->worker)) {
+		if (rf_fencer_now_ms() >= end_ms || is_urgent())
+			return false;
+		rf_workers_wait(URGENT_MS);
+	}
+	return true;
+}
+
+bool rf_pr_queue_probe_run(struct rf_pr_queue_probe *probe, unsigned limit_ms,
+			   bool (*is_urgent)(void))
+{
+	uint64_t end_ms = rf_fencer_now_ms() + limit_ms;
+
+	/* The read of an earlier call proves nothing about writes that were queued after it. */
+	if (!wait_for_read(probe, end_ms, is_urgent))
+		return false;
+	rf_worker_start(probe->worker);
+	return wait_for_read(probe, end_ms, is_urgent) && probe->has_passed;
+}
+
+void rf_pr_queue_probe_destroy(struct rf_pr_queue_probe *probe)
+{
+	rf_worker_dismiss(probe->worker);
+}

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Reservations of a SCSI disk by SG_IO, where one command is one attempt and its own status
+ * and sense come back.
+ *
+ * reservation.h would not do: sd_pr_out_command() (drivers/scsi/sd.c) lets the SCSI layer
+ * repeat a command whose connection broke, and Linux 6.12 one that met a unit attention. A
+ * PREEMPT AND ABORT that was carried out is then answered by the conflict that its repetition
+ * got.
+ *
+ * What drivers/scsi/scsi_ioctl.c says of SG_IO on a block device:
+ *  - sg_io() allows no repetition (scmd->allowed = 0). What the kernel sends again all the
+ *    same was never carried out: the target was busy (scsi_decide_disposition()).
+ *  - PERSISTENT RESERVE is in no list of scsi_cmd_allowed(): it takes CAP_SYS_RAWIO, whatever
+ *    the descriptor was opened for.
+ *  - The time-out begins when the command is handed to the adapter; one for a session that is
+ *    being recovered waits before that, so a path that is away is not spoken to. After a
+ *    time-out the error handler tries to abort the command, which may have been carried out:
+ *    DID_TIME_OUT, or the like, in host_status. If that fails, it resets the unit, the target
+ *    and the adapter (scsi_error.c), and everybody's data with them: so we are as patient as
+ *    sd is with data (SD_TIMEOUT), and device.c waits for another path meanwhile.
+ */
+#include <errno.h>
+#include <scsi/sg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+
+#include "daemon/lib/format/bytes.h"
+#include "device.h"
+
+#define TIMEOUT_MS 30000u
+/* After a timeout the host cannot learn when the abort ends, so the abort gets much longer. */
+#define ABORT_TIMEOUT_MS 600000u
+/* QEMU rejects longer transfers (PR_HELPER_DATA_SIZE in scsi/pr-helper.h). */
+#define IN_BYTES 8192u
+#define DESCRIPTOR_BYTES_MAX 512u /* of READ FULL STATUS, with an iSCSI name */
+#define SENSE_BYTES 64u
+#define OUT_BYTES 24u
+#define APTPL 1
+#define AT_HEAD 0x20 /* SG_FLAG_Q_AT_HEAD: not behind the data */
+
+enum { IN = 0x5e, IN_KEYS = 0, IN_HOLDER = 1, IN_ABLE = 2, IN_FULL = 3 };
+enum { OUT = 0x5f, OUT_REGISTER = 0, OUT_RESERVE = 1, OUT_PREEMPT = 4, OUT_PREEMPT_ABORT = 5 };
+
+/* ---- one command ---- */
+
+static enum rf_pr_status not_sent(struct rf_pr_dev_path *p, int error)
+{
+	if ((error == EPERM || error == EACCES) && !p->not_let_in) {
+		p->not_let_in = true;
+		fprintf(stderr,
+			"ringfence-fencer: %s: reservation commands are not permitted: "
+			"CAP_SYS_RAWIO is missing\n",
+			p->node.name);
+	}
+	return error == ENOTTY || error == EINVAL ? RF_PR_UNSUPPORTED : RF_PR_FAILED;
+}
+
+static enum rf_pr_status send(struct rf_pr_dev_path *p, uint8_t *cdb, int direction,
+			      uint8_t *data, unsigned bytes, size_t *got)
+{
+	bool is_abort = cdb[0] == OUT && cdb[1] == OUT_PREEMPT_ABORT;
+	uint8_t sense[SENSE_BYTES] = {0};
+	struct sg_io_hdr io = {.interface_id = 'S',
+			       .dxfer_direction = direction,
+			       .cmd_len = 10,
+			       .mx_sb_len = sizeof(sense),
+			       .dxfer_len = bytes,
+			       .dxferp = data,
+			       .cmdp = cdb,
+			       .sbp = sense,
+			       .flags = AT_HEAD,
+			       .timeout = is_abort ? ABORT_TIMEOUT_MS : TIMEOUT_MS};
+
+	cdb[7] = (uint8_t)(bytes >> 8);
+	cdb[8] = (uint8_t)bytes;
+	if (ioctl(p->fd, SG_IO, &io))
+		return not_sent(p, errno);
+	*got = io.resid >= 0 && io.resid <= (int)bytes ? bytes - (size_t)io.resid : 0;
+	return rf_pr_status_scsi(io.host_status, io.status, sense, io.sb_len_wr);
+}
+
+/* ---- changing ---- */
+
+static void put_key(uint8_t *to, uint64_t key)
+{
+	for (unsigned i = 0; i < 8; i++)
+		to[i] = (uint8_t)(key >> (56 - 8 * i));
+}
+
+static enum rf_pr_status out(struct rf_pr_dev_path *p, uint8_t action, uint64_t own,
+			     uint64_t other, uint8_t flags)
+{
+	uint8_t cdb[10] = {OUT, action, action == OUT_REGISTER ? 0 : RF_PR_REGISTRANTS_ONLY};
+	uint8_t data[OUT_BYTES] = {0};
+	size_t got;
+
+	put_key(data, own);
+	put_key(data + 8, other);
+	data[20] = flags;
+	p->job.commands++;
+	return send(p, cdb, SG_DXFER_TO_DEV, data, sizeof(data), &got);
+}
+
+/* Each registration says anew whether all of them are to outlive a power loss, and a target
+ * that cannot do it refuses to be asked (SPC-4, 5.13.5). */
+static enum rf_pr_status do_register(struct rf_pr_dev_path *p, uint64_t own, uint64_t other)
+{
+	enum rf_pr_status s = RF_PR_UNSUPPORTED;
+
+	if (!p->no_aptpl)
+		s = out(p, OUT_REGISTER, own, other, APTPL);
+	if (s != RF_PR_UNSUPPORTED)
+		return s;
+	s = out(p, OUT_REGISTER, own, other, 0);
+	if (s != RF_PR_UNSUPPORTED)
+		rf_pr_forgetful(p);
+	return s;
+}
+
+enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb verb,
+				     uint64_t own, uint64_t other)
+{
+	switch (verb) {
+	case RF_PR_REGISTER:
+		return do_register(p, own, other);
+	case RF_PR_RESERVE:
+		return out(p, OUT_RESERVE, own, 0, 0);
+	case RF_PR_PREEMPT:
+		return out(p, OUT_PREEMPT, own, other, 0);
+	case RF_PR_PREEMPT_ABORT:
+		return out(p, OUT_PREEMPT_ABORT, own, other, 0);
+	}
+	return RF_PR_FAILED;
+}
+
+/* ---- reading ---- */
+
+static enum rf_pr_status in(struct rf_pr_dev_path *p, uint8_t action, size_t *got)
+{
+	uint8_t cdb[10] = {IN, action};
+
+	memset(p->data, 0, IN_BYTES);
+	return send(p, cdb, SG_DXFER_FROM_DEV, p->data, IN_BYTES, got);
+}
+
+/* Return true if the READ FULL STATUS data may be incomplete. Linux's target reports only the
+ * length of the descriptors that fit (core_scsi3_pri_read_full_status()). */
+static bool may_be_truncated(const uint8_t *data)
+{
+	return rf_big_endian(data + 4, 4) > IN_BYTES - DESCRIPTOR_BYTES_MAX;
+}
+
+enum rf_pr_status rf_pr_scsi_able(struct rf_pr_dev_path *p, struct rf_pr_able *able)
+{
+	size_t got = 0;
+	enum rf_pr_status s = in(p, IN_ABLE, &got);
+
+	return s == RF_PR_OK && rf_pr_parse_able(p->data, got, able) ? RF_PR_FAILED : s;
+}
+
+enum rf_pr_status rf_pr_scsi_look(struct rf_pr_dev_path *p, struct rf_pr_look *look,
+				  unsigned *commands)
+{
+	enum rf_pr_status s = RF_PR_UNSUPPORTED;
+	size_t got;
+
+	if (!p->no_full) {
+		++*commands;
+		s = in(p, IN_FULL, &got);
+		if (s == RF_PR_OK && may_be_truncated(p->data))
+			s = RF_PR_UNSUPPORTED;
+		if (s == RF_PR_OK)
+			return rf_pr_parse_full(p->data, got, look) ? RF_PR_FAILED : RF_PR_OK;
+	}
+	if (s != RF_PR_UNSUPPORTED)
+		return s;
+	++*commands;
+	s = in(p, IN_KEYS, &got);
+	if (s != RF_PR_OK)
+		return s;
+	p->no_full = true;
+	if (rf_pr_parse_keys(p->data, got, look))
+		return RF_PR_FAILED;
+	++*commands;
+	s = in(p, IN_HOLDER, &got);
+	if (s == RF_PR_OK && rf_pr_parse_holder(p->data, got, look))
+		s = RF_PR_FAILED;
+	return s;
+}

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Match a volume= parameter with its descriptor in the quorum area. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NBDKIT_API_VERSION 2
+#include <nbdkit-plugin.h>
+
+#include "daemon/lib/area/device_id.h"
+#include "state_dir.h"
+#include "plugin.h"
+
+static bool read_descriptor(struct rf_area *a, uint32_t number, struct rf_volume_desc *out)
+{
+	void *buf = rf_area_buffer(a->id.stride_bytes);
+	struct rf_volume_desc desc;
+	bool found = false;
+
+	for (unsigned i = 0; buf && i < a->disks && !found; i++) {
+		const struct rf_area_disk *d = &a->disk[i];
+
+		if (d->fd < 0 ||
+		    rf_area_read(d, buf, a->id.stride_bytes, rf_area_volume(a, number)))
+			continue;
+		found = rf_volume_decode(buf, &a->id, number, &desc) == RF_RECORD_OK;
+		if (found)
+			*out = desc;
+	}
+	free(buf);
+	return found;
+}
+
+/* `ringfence change --volume-remove` appends "(removed:N)". No valid name has a parenthesis. */
+static bool is_removed(const struct rf_volume_desc *desc)
+{
+	return strchr(desc->name, '(');
+}
+
+static bool has_name(const struct rf_volume_desc *desc, const char *name)
+{
+	return !strcmp(desc->name, name) || !strcmp(desc->former_name, name);
+}
+
+/*
+ * A descriptor keeps only one former name, and a name can be reused for another volume. The
+ * volume that this parameter selected at an earlier start therefore takes precedence.
+ */
+int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volume_desc *out)
+{
+	static struct rf_volume_desc known[RF_VOLUMES_MAX]; /* read once for all volumes */
+	const struct rf_volume_desc *match = NULL;
+	int rc = -ENOENT;
+
+	for (uint32_t n = 0; n < t->area.volumes; n++) {
+		if (!known[n].name[0] && !read_descriptor(&t->area, n, &known[n])) {
+			rc = -EIO;
+		} else if (!is_removed(&known[n]) && rf_memory_is_bound(t, v, n)) {
+			match = &known[n];
+			break;
+		} else if (!match && has_name(&known[n], v->name)) {
+			match = &known[n];
+		}
+	}
+	if (!match)
+		return rc;
+	v->number = (uint32_t)(match - known);
+	*out = *match;
+	if (!has_name(match, v->name))
+		nbdkit_error("volume %s: the volume was renamed to %s. Change the volume= "
+			     "parameter (serving it under the old name)",
+			     v->name, match->name);
+	return 0;
+}
+
+/* ---- the identity of the device ---- */
+
+enum identity_kind { KIND_WORLD_WIDE, KIND_DEVICE_MAPPER, KIND_SERIAL };
+
+static enum identity_kind classify_identity(const char *id)
+{
+	static const struct {
+		const char *prefix;
+		enum identity_kind kind;
+	} kinds[] = {
+		{"naa.", KIND_WORLD_WIDE},    {"eui.", KIND_WORLD_WIDE},
+		{"t10.", KIND_WORLD_WIDE},    {"uuid.", KIND_WORLD_WIDE},
+		{"nvme.", KIND_WORLD_WIDE},   {"mpath-", KIND_WORLD_WIDE},
+		{"LVM-", KIND_DEVICE_MAPPER}, {"CRYPT-", KIND_DEVICE_MAPPER},
+	};
+	int skip = 0;
+
+	sscanf(id, "part%*u-%n", &skip); /* a partition mapped by kpartx */
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+		if (!strncmp(id + skip, kinds[i].prefix, strlen(kinds[i].prefix)))
+			return kinds[i].kind;
+	return KIND_SERIAL;
+}
+
+static bool is_accepted(const struct rf_target *t, const char *id)
+{
+	for (unsigned i = 0; i < t->accepted_devices; i++)
+		if (!strcmp(t->accepted_device[i], id))
+			return true;
+	return false;
+}
+
+/*
+ * A storage host often has the backing device of the LUN that another host formatted, such as
+ * a logical volume behind an iSCSI target. Identities of different kinds prove nothing.
+ */
+bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_volume_desc *desc,
+				  int fd, char id[RF_DEVICE_ID_BYTES])
+{
+	rf_device_id(id, fd);
+	return rf_device_is(fd, id, desc->device_id) ||
+	       classify_identity(id) != classify_identity(desc->device_id) ||
+	       is_accepted(t, id);
+}

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Who may have which connection. A connection is bound to what its signed name
+ * says, for ever; a client that reconnects is judged anew, by the same name.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define NBDKIT_API_VERSION 2
+#include <nbdkit-plugin.h>
+
+#include "state_dir.h"
+#include "plugin.h"
+#include "ringfence/error.h"
+
+/* ---- switching and shutting ---- */
+
+static enum rf_refusal refusal_of_answer(enum rf_claim_answer a)
+{
+	switch (a) {
+	case RF_ANSWER_OWNED:
+		return RF_REFUSE_NONE;
+	case RF_ANSWER_SUPERSEDED:
+		return RF_REFUSE_SUPERSEDED;
+	case RF_ANSWER_RELEASED:
+		return RF_REFUSE_RELEASED;
+	case RF_ANSWER_OTHER:
+		return RF_REFUSE_NOT_OWNER;
+	case RF_ANSWER_CLOSED:
+		return RF_REFUSE_CLOSED;
+	case RF_ANSWER_UNREADABLE:
+		break;
+	}
+	return RF_REFUSE_UNREADABLE;
+}
+
+static enum rf_refusal refusal_of_verdict(enum rf_latch_verdict v)
+{
+	switch (v) {
+	case RF_LATCH_SAME:
+	case RF_LATCH_NEWER:
+		return RF_REFUSE_NONE;
+	case RF_LATCH_STALE:
+		return RF_REFUSE_STALE;
+	case RF_LATCH_OVER:
+		return RF_REFUSE_ENDED;
+	case RF_LATCH_OTHER:
+		break;
+	}
+	return RF_REFUSE_OTHER;
+}
+
+static uint64_t now_us(void)
+{
+	struct timespec ts;
+
+	clock_gettime(CLOCK_MONOTONIC, &ts);
+	return (uint64_t)ts.tv_sec * 1000000 + (uint64_t)ts.tv_nsec / 1000;
+}
+
+static enum rf_refusal move(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
+			    enum rf_latch_state to)
+{
+	uint64_t start = now_us();
+	int error;
+	enum rf_latch_verdict verdict = rf_latch_move(&v->latch, o, to, v->durable, &error);
+
+	if (error) {
+		rf_lost_note(t, v);
+		return RF_REFUSE_SYNC;
+	}
+	if (verdict == RF_LATCH_SAME || verdict == RF_LATCH_NEWER)
+		atomic_store(&v->last_switch_us, now_us() - start);
+	return refusal_of_verdict(verdict);
+}
+
+static bool remember_shut(const struct rf_target *t, const struct rf_volume *v,
+			  const struct rf_owner *o)
+{
+	int rc = rf_memory_write(t, v, RF_MEMORY_SHUT, o, 0);
+
+	if (rc)
+		nbdkit_error("volume %s: cannot remember epoch %" PRIu64
+			     " in %s: %s; see to that directory",
+			     v->name, o->epoch, t->state_dir, rf_error_text(-rc));
+	return !rc;
+}
+
+/* Another epoch, or another owner of it, rules here. That the disk names this one all the
+ * same can only be when it went back, or is another: the target does not follow it. */
+static enum rf_refusal overruled(struct rf_target *t, struct rf_volume *v,
+				 const struct rf_owner *o, enum rf_latch_verdict verdict)
+{
+	struct rf_claim_read r;
+
+	rf_claim_now(t, v->number, o, false, &r);
+	return r.answer == RF_ANSWER_OWNED ? RF_REFUSE_BEHIND : refusal_of_verdict(verdict);
+}
+
+/* Rule SWITCH: the first connection of a newer epoch does, after the disk agreed. */
+static enum rf_refusal open_data(struct rf_target *t, struct rf_volume *v,
+				 const struct rf_owner *o)
+{
+	struct rf_latch_view view = rf_volume_view(v);
+	enum rf_latch_verdict verdict = rf_latch_judge(&view, o);
+	struct rf_claim_read r;
+	enum rf_refusal why;
+
+	if (verdict == RF_LATCH_STALE || (verdict == RF_LATCH_OTHER && view.owner.node))
+		return overruled(t, v, o, verdict);
+	if (rf_durable_error(v->durable))
+		return RF_REFUSE_SYNC;
+	if (verdict != RF_LATCH_NEWER)
+		return refusal_of_verdict(verdict);
+	rf_volume_ask(t, v, o, &r);
+	if (r.answer != RF_ANSWER_OWNED)
+		return refusal_of_answer(r.answer);
+	/* The owner's fencer finds the epoch ended, and the nodes elect again. */
+	if (!rf_restart_allows_epoch(t, v, o->epoch))
+		return rf_volume_end_epoch(t, v, o) ? RF_REFUSE_ENDED : RF_REFUSE_SYNC;
+	why = move(t, v, o, RF_LATCH_SERVING);
+	if (why == RF_REFUSE_NONE)
+		atomic_fetch_add(&v->switches, 1);
+	return why;
+}
+
+struct note {
+	const struct rf_target *target;
+	const struct rf_volume *volume;
+	const struct rf_owner *owner;
+	bool written;
+};
+
+static void *note_shut(void *note)
+{
+	struct note *n = note;
+
+	n->written = remember_shut(n->target, n->volume, n->owner);
+	return NULL;
+}
+
+/*
+ * The epoch that is served is remembered as shut while its data is synced: every handover waits
+ * for both. A server that ends between the two syncs when it is asked again.
+ */
+static enum rf_refusal end_epoch(struct rf_target *t, struct rf_volume *v,
+				 const struct rf_owner *o, bool served)
+{
+	struct note n = {t, v, o, true};
+	pthread_t thread;
+	bool beside = served && t->state_dir && !pthread_create(&thread, NULL, note_shut, &n);
+	enum rf_refusal why = move(t, v, o, RF_LATCH_ENDED);
+	struct rf_latch_view view = rf_latch_look(&v->latch);
+
+	if (beside)
+		pthread_join(thread, NULL);
+	else if (why == RF_REFUSE_NONE && rf_owner_equal(&view.owner, o))
+		note_shut(&n);
+	return why == RF_REFUSE_NONE && !n.written ? RF_REFUSE_SYNC : why;
+}
+
+/*
+ * Shut: answered when no write of that epoch can land any more. An epoch the
+ * target never served is shut too, so that it is not taken up later; but only
+ * one that its owner owned, or nobody could trust the latch's epoch. One that
+ * the disk calls superseded can never be let in: nothing to do.
+ */
+static enum rf_refusal open_shut(struct rf_target *t, struct rf_volume *v,
+				 const struct rf_owner *o)
+{
+	struct rf_latch_view view = rf_volume_view(v);
+	struct rf_claim_read r;
+	enum rf_refusal why;
+
+	if (rf_latch_judge(&view, o) == RF_LATCH_NEWER) {
+		rf_claim_now(t, v->number, o, false, &r);
+		if (r.answer == RF_ANSWER_SUPERSEDED)
+			return RF_REFUSE_NONE;
+		if (r.answer != RF_ANSWER_OWNED && r.answer != RF_ANSWER_RELEASED)
+			return refusal_of_answer(r.answer);
+		/* What was lost is of older ones: of this one nothing was ever let in. */
+		if (rf_durable_error(v->durable))
+			return remember_shut(t, v, o) ? RF_REFUSE_NONE : RF_REFUSE_SYNC;
+	}
+	why = end_epoch(t, v, o, rf_latch_judge(&view, o) == RF_LATCH_SAME);
+	if (why == RF_REFUSE_NONE)
+		atomic_fetch_add(&v->shuts, 1);
+	return why;
+}
+
+/* ---- opening ---- */
+
+static struct rf_volume *find_volume(struct rf_target *t, uint32_t number)
+{
+	unsigned i;
+
+	for (i = 0; i < t->volumes; i++)
+		if (t->volume[i].number == number)
+			return &t->volume[i];
+	return NULL;
+}
+
+/* VOLUME of a quorum name is the number of the quorum disk. With one disk in
+ * the area there is nothing to choose, and any number means it. */
+static const struct rf_area_disk *find_disk(struct rf_area *a, uint32_t number)
+{
+	return rf_area_disk_by_index(a, a->disk_count == 1 ? 0 : number);
+}
+
+static enum rf_refusal bind_export(struct rf_target *t, struct rf_export *e, uint32_t device)
+{
+	const struct rf_conn *c = &e->conn;
+	struct rf_area *a = rf_area_now(t);
+
+	if (memcmp(c->area, a->origin, RF_UUID_BYTES))
+		return RF_REFUSE_AREA;
+	if (c->node > a->id.nodes)
+		rf_area_renew(t);
+	e->area = a = rf_area_now(t);
+	if (c->node > a->id.nodes)
+		return RF_REFUSE_NODE;
+	if (c->kind == RF_CONN_QUORUM) {
+		e->disk = find_disk(a, c->volume);
+		return e->disk ? RF_REFUSE_NONE : RF_REFUSE_VOLUME;
+	}
+	e->volume = find_volume(t, c->volume);
+	if (!e->volume || device > e->volume->devices)
+		return RF_REFUSE_VOLUME;
+	e->device = &e->volume->device[device - 1];
+	if (c->epoch == 0 && c->kind != RF_CONN_STAT)
+		return RF_REFUSE_NODE;
+	return RF_REFUSE_NONE;
+}
+
+static enum rf_refusal admit(struct rf_target *t, struct rf_export *e, uint32_t device)
+{
+	enum rf_refusal why = bind_export(t, e, device);
+
+	if (why != RF_REFUSE_NONE)
+		return why;
+	if (e->conn.kind == RF_CONN_DATA)
+		return open_data(t, e->volume, &e->owner);
+	if (e->conn.kind == RF_CONN_SHUT)
+		return open_shut(t, e->volume, &e->owner);
+	return RF_REFUSE_NONE;
+}
+
+static void refuse_open(struct rf_target *t, struct rf_export *e, enum rf_refusal why)
+{
+	struct rf_volume *v = e->volume;
+
+	if (v)
+		rf_refuse(&v->refused, why, v->name, &e->conn,
+			  rf_latch_look(&v->latch).owner.epoch);
+	else
+		rf_refuse(&t->refused, why, NULL, &e->conn, 0);
+}
+
+static enum rf_refusal refusal_of_parse(int rc)
+{
+	if (rc == -ENOKEY)
+		return RF_REFUSE_KEY;
+	return rc == -EBADMSG ? RF_REFUSE_MAC : RF_REFUSE_NAME;
+}
+
+/* Takes `.N` off a name, and returns N; 1 where there is none. It need not be signed: who owns
+ * an epoch owns all devices. A signature is longer than any N. */
+static uint32_t cut_device(char *name)
+{
+	char *dot = strrchr(name, '.');
+	size_t digits = dot ? strspn(dot + 1, "0123456789") : 0;
+
+	if (!digits || digits > 2 || dot[1 + digits] || dot[1] == '0')
+		return 1;
+	*dot = 0;
+	return (uint32_t)strtoul(dot + 1, NULL, 10);
+}
+
+struct rf_export *rf_export_open(struct rf_target *t, const char *name)
+{
+	struct rf_export *e = calloc(1, sizeof(*e));
+	char signed_name[RF_CONN_NAME_BYTES];
+	enum rf_refusal why;
+	uint32_t device;
+	int rc;
+
+	if (!e) {
+		nbdkit_error("out of memory for a connection");
+		return NULL;
+	}
+	e->target = t;
+	snprintf(signed_name, sizeof(signed_name), "%s", name ? name : "");
+	device = cut_device(signed_name);
+	rc = rf_key_file_judge(t, signed_name, &e->conn);
+	if (rc) {
+		rf_refuse(&t->refused, refusal_of_parse(rc), NULL, NULL, 0);
+		free(e);
+		return NULL;
+	}
+	e->owner = (struct rf_owner){e->conn.epoch, e->conn.incarnation, e->conn.node};
+	why = admit(t, e, device);
+	if (why != RF_REFUSE_NONE) {
+		refuse_open(t, e, why);
+		free(e);
+		return NULL;
+	}
+	if (e->conn.kind == RF_CONN_DATA) {
+		rf_writer_init(&e->writer);
+		atomic_fetch_add(&e->volume->connections, 1);
+	}
+	return e;
+}
+
+void rf_export_close(struct rf_export *e)
+{
+	if (e->conn.kind == RF_CONN_DATA) {
+		atomic_fetch_sub(&e->volume->connections, 1);
+		/* The fencer closes its connection first, so no write has to wait for this. */
+		rf_restart_mark_unsynced(e->target, e->volume, &e->owner);
+	}
+	free(e);
+}

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The identity of this server as an enforcement point.
+ *
+ * A switch at one server does not stop writes that pass through another, so the nodes compare
+ * the identities of their servers. The identity must survive a restart and a reboot, and two
+ * servers must not share it. It is a hash of
+ *
+ *   - a random seed in the file `identity` in state-dir,
+ *   - the inode number of that file, which differs in a copy of the directory, and
+ *   - the machine ID and the firmware's system UUID, which differ in a cloned machine.
+ *
+ * Without a usable state-dir, the host name and the device paths replace the file.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#define NBDKIT_API_VERSION 2
+#include <nbdkit-plugin.h>
+
+#include "daemon/lib/format/utf8.h"
+#include "state_dir.h"
+#include "plugin.h"
+#include "ringfence/error.h"
+
+#define SEED_BYTES 16u
+
+/* Add the start of a file to the hash, and optionally its inode number. Returns 0 or -errno. */
+static int hash_file(crypto_generichash_state *hash, const char *path, bool with_inode)
+{
+	unsigned char content[128];
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
+	struct stat st;
+	ssize_t n;
+
+	if (fd < 0)
+		return -errno;
+	n = read(fd, content, sizeof(content));
+	if (n < 0 || fstat(fd, &st)) {
+		rc = -errno;
+	} else {
+		uint64_t inode = with_inode ? st.st_ino : 0;
+
+		crypto_generichash_update(hash, content, (size_t)n);
+		crypto_generichash_update(hash, (const void *)&inode, sizeof(inode));
+	}
+	close(fd);
+	return rc;
+}
+
+/* Create the seed file atomically, because servers of different volumes may share the
+ * directory. Returns 0, also if another server created the file first, or -errno. */
+static int create_seed(const char *directory, const char *path)
+{
+	char temp[RF_MEMORY_PATH_BYTES + 8], text[2 * SEED_BYTES + 1];
+	unsigned char seed[SEED_BYTES];
+	int fd, rc;
+
+	randombytes_buf(seed, sizeof(seed));
+	sodium_bin2hex(text, sizeof(text), seed, sizeof(seed));
+	text[2 * SEED_BYTES] = '\n';
+	snprintf(temp, sizeof(temp), "%s.XXXXXX", path);
+	fd = mkostemp(temp, O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	rc = rf_write_all(fd, text, sizeof(text), 0, 0);
+	if (!rc && (fsync(fd) || (link(temp, path) && errno != EEXIST)))
+		rc = -errno;
+	close(fd);
+	unlink(temp);
+	return rc ? rc : rf_sync_directory(directory);
+}
+
+/* Add the seed file to the hash, and create it if necessary. Returns false if there is none. */
+static bool hash_seed(crypto_generichash_state *hash, const char *directory)
+{
+	char path[RF_MEMORY_PATH_BYTES];
+	int rc;
+
+	if (!directory)
+		return false;
+	snprintf(path, sizeof(path), "%s/identity", directory);
+	rc = access(path, F_OK) ? create_seed(directory, path) : 0;
+	if (!rc)
+		rc = hash_file(hash, path, true);
+	if (rc)
+		nbdkit_error("%s: cannot store the server identity: %s. Using the host name "
+			     "instead. Make the directory writable (going on without it)",
+			     path, rf_error_text(-rc));
+	return !rc;
+}
+
+static void hash_text(crypto_generichash_state *hash, const char *text)
+{
+	crypto_generichash_update(hash, (const void *)text, strlen(text) + 1);
+}
+
+uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v)
+{
+	crypto_generichash_state hash;
+	uint64_t digest[crypto_generichash_BYTES_MIN / sizeof(uint64_t)];
+	struct utsname host;
+
+	crypto_generichash_init(&hash, NULL, 0, sizeof(digest));
+	/* Containers and some boards lack these files. The seed alone is sufficient there. */
+	hash_file(&hash, "/etc/machine-id", false);
+	hash_file(&hash, "/sys/class/dmi/id/product_uuid", false);
+	if (!hash_seed(&hash, t->state_dir)) {
+		hash_text(&hash, uname(&host) ? "" : rf_shown(host.nodename));
+		hash_text(&hash, v->path);
+	}
+	crypto_generichash_final(&hash, (void *)digest, sizeof(digest));
+	return digest[0] ? digest[0] : 1;
+}

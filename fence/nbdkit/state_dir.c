@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Files of the state-dir (state_dir.h). */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define NBDKIT_API_VERSION 2
+#include <nbdkit-plugin.h>
+
+#include "state_dir.h"
+#include "plugin.h"
+#include "ringfence/error.h"
+
+#define LINE_BYTES 96u
+
+static const char *const words[] = {
+	[RF_MEMORY_SHUT] = "shut",
+	[RF_MEMORY_SERVED] = "served",
+	[RF_MEMORY_FAILED] = "failed",
+};
+
+/* Of each volume: those that fail over together share the commits of the filesystem's journal.
+ */
+static struct {
+	pthread_mutex_t lock;
+	bool names_durable; /* no rename has been since the directory was synced */
+} files[RF_VOLUMES_MAX] = {[0 ... RF_VOLUMES_MAX - 1] = {PTHREAD_MUTEX_INITIALIZER, false}};
+
+static bool format_path(const struct rf_target *t, uint32_t number, const char *suffix,
+			char path[RF_MEMORY_PATH_BYTES])
+{
+	char area[2 * RF_UUID_BYTES + 1];
+	unsigned i;
+
+	if (!t->state_dir)
+		return false;
+	for (i = 0; i < RF_UUID_BYTES; i++)
+		snprintf(area + 2 * i, 3, "%02x", t->area.origin[i]);
+	return (size_t)snprintf(path, RF_MEMORY_PATH_BYTES, "%s/%s-%u.%s", t->state_dir, area,
+				number, suffix) < RF_MEMORY_PATH_BYTES;
+}
+
+bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
+		    enum rf_memory_kind kind, char path[RF_MEMORY_PATH_BYTES])
+{
+	return format_path(t, v->number, words[kind], path);
+}
+
+/* With those above it. 0 or -errno. */
+static int make_directory(const char *path)
+{
+	char part[RF_MEMORY_PATH_BYTES];
+	size_t n = (size_t)snprintf(part, sizeof(part), "%s", path);
+
+	if (n >= sizeof(part))
+		return -ENAMETOOLONG;
+	for (char *at = part + 1; (at = strchr(at, '/')); *at++ = '/') {
+		*at = 0;
+		if (mkdir(part, 0755) && errno != EEXIST)
+			return -errno;
+	}
+	return mkdir(part, 0700) && errno != EEXIST ? -errno : 0;
+}
+
+int rf_memory_open(const struct rf_target *t, char *err, size_t err_bytes)
+{
+	int rc = 0;
+
+	if (t->state_dir && access(t->state_dir, F_OK))
+		rc = make_directory(t->state_dir);
+	if (rc)
+		snprintf(err, err_bytes, "state-dir=%s is not there and cannot be made: %s",
+			 t->state_dir, rf_error_text(-rc));
+	else if (t->state_dir && access(t->state_dir, W_OK | X_OK))
+		nbdkit_error("state-dir=%s cannot be written: %s: no epoch can be ended in "
+			     "order (going on without it)",
+			     t->state_dir, rf_error_text(errno));
+	return rc;
+}
+
+int rf_sync_directory(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+
+	if (fd < 0)
+		return -errno;
+	rc = fsync(fd) ? -errno : 0;
+	close(fd);
+	return rc;
+}
+
+static size_t first_line(char line[LINE_BYTES], enum rf_memory_kind kind,
+			 const struct rf_owner *o, int error)
+{
+	return (size_t)snprintf(line, LINE_BYTES, "rf-%s-1 %" PRIu64 " %u %016" PRIx64 " %d\n",
+				words[kind], o->epoch, o->node, o->incarnation, -error);
+}
+
+/*
+ * Every handover waits for two of these files. A line that is as long as the one before changes
+ * one sector, which a disk writes whole or not at all (assumption A1), and no metadata that
+ * fdatasync(2) has to wait for; a new file costs two commits of the filesystem's journal.
+ */
+static bool overwrite(const char *path, enum rf_memory_kind kind, const struct rf_owner *o,
+		      int error)
+{
+	char line[LINE_BYTES];
+	size_t n = first_line(line, kind, o, error);
+	int fd = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+	bool done;
+
+	if (fd < 0)
+		return false;
+	done = lseek(fd, 0, SEEK_END) == (off_t)n && pwrite(fd, line, n, 0) == (ssize_t)n &&
+	       !fdatasync(fd);
+	return !close(fd) && done;
+}
+
+static void put(FILE *f, const struct rf_volume *v, enum rf_memory_kind kind,
+		const struct rf_owner *o, int error)
+{
+	char line[LINE_BYTES];
+	size_t n = first_line(line, kind, o, error);
+
+	fwrite(line, 1, n, f);
+	if (kind == RF_MEMORY_FAILED)
+		fprintf(f,
+			"%s (%s): the device lost writes: %s.\n"
+			"The volume is refused while this file stands. Check the device and\n"
+			"its data, remove this file, restart the server.\n",
+			v->name, v->path, rf_error_text(-error));
+}
+
+/* A file of its own each time: what a sync failed for is not asked about again. */
+static int write_new(const char *path, const struct rf_volume *v, enum rf_memory_kind kind,
+		     const struct rf_owner *o, int error)
+{
+	FILE *f = fopen(path, "we");
+	int rc = 0;
+
+	if (!f)
+		return -errno;
+	put(f, v, kind, o, error);
+	if (fflush(f) || fsync(fileno(f)))
+		rc = -errno;
+	if (fclose(f) && !rc)
+		rc = -errno;
+	return rc;
+}
+
+static int parse(FILE *f, enum rf_memory_kind kind, struct rf_owner *o, int *error)
+{
+	char word[16] = "";
+	int n = fscanf(f, "rf-%15[a-z]-1 %" SCNu64 " %u %" SCNx64 " %d", word, &o->epoch,
+		       &o->node, &o->incarnation, error);
+
+	*error = n == 5 ? -*error : 0;
+	return n >= 4 && !strcmp(word, words[kind]) ? 1 : -EINVAL;
+}
+
+int rf_memory_read(const struct rf_target *t, const struct rf_volume *v,
+		   enum rf_memory_kind kind, struct rf_owner *o, int *error)
+{
+	char path[RF_MEMORY_PATH_BYTES];
+	FILE *f;
+	int rc;
+
+	memset(o, 0, sizeof(*o));
+	*error = 0;
+	if (!t->state_dir)
+		return 0;
+	if (!rf_memory_path(t, v, kind, path))
+		return -ENAMETOOLONG;
+	f = fopen(path, "re");
+	if (!f)
+		return errno == ENOENT ? 0 : -errno;
+	rc = parse(f, kind, o, error);
+	fclose(f);
+	return rc;
+}
+
+/* Connections come at once: one file at a time, and the later epoch stays. */
+static int write_locked(const struct rf_target *t, const struct rf_volume *v,
+			enum rf_memory_kind kind, const char *path, const struct rf_owner *o,
+			int error)
+{
+	bool *names_durable = &files[v->number].names_durable;
+	char temp[RF_MEMORY_PATH_BYTES + 4];
+	struct rf_owner old;
+	int none, rc;
+
+	if (rf_memory_read(t, v, kind, &old, &none) == 1 && old.epoch > o->epoch)
+		return 0;
+	if (*names_durable && kind != RF_MEMORY_FAILED && overwrite(path, kind, o, error))
+		return 0;
+	snprintf(temp, sizeof(temp), "%s.new", path);
+	unlink(temp);
+	rc = write_new(temp, v, kind, o, error);
+	if (!rc && rename(temp, path))
+		rc = -errno;
+	if (!rc)
+		rc = rf_sync_directory(t->state_dir);
+	*names_durable = !rc;
+	return rc;
+}
+
+int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,
+		    enum rf_memory_kind kind, const struct rf_owner *o, int error)
+{
+	char path[RF_MEMORY_PATH_BYTES];
+	int rc;
+
+	if (!t->state_dir)
+		return 0;
+	if (!rf_memory_path(t, v, kind, path))
+		return -ENAMETOOLONG;
+	pthread_mutex_lock(&files[v->number].lock);
+	rc = write_locked(t, v, kind, path, o, error);
+	pthread_mutex_unlock(&files[v->number].lock);
+	return rc;
+}
+
+/* ---- which parameter selects which volume ---- */
+
+/* The record is a symbolic link with the parameter as its target, because a link is created
+ * and read in one system call. */
+static void format_parameter(const struct rf_volume *v, char text[RF_MEMORY_PATH_BYTES])
+{
+	snprintf(text, RF_MEMORY_PATH_BYTES, "%s:%s", v->name, v->path);
+}
+
+bool rf_memory_is_bound(const struct rf_target *t, const struct rf_volume *v, uint32_t number)
+{
+	char path[RF_MEMORY_PATH_BYTES], stored[RF_MEMORY_PATH_BYTES] = "";
+	char parameter[RF_MEMORY_PATH_BYTES];
+
+	format_parameter(v, parameter);
+	return format_path(t, number, "name", path) &&
+	       readlink(path, stored, sizeof(stored) - 1) > 0 && !strcmp(stored, parameter);
+}
+
+int rf_memory_bind(const struct rf_target *t, const struct rf_volume *v)
+{
+	char path[RF_MEMORY_PATH_BYTES], parameter[RF_MEMORY_PATH_BYTES];
+
+	if (!format_path(t, v->number, "name", path) || rf_memory_is_bound(t, v, v->number))
+		return 0;
+	format_parameter(v, parameter);
+	unlink(path);
+	return symlink(parameter, path) ? -errno : rf_sync_directory(t->state_dir);
+}

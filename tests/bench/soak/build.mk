@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Uptime at a heartbeat of 2 ms, for as long as wanted; no part of `make check`.
+
+.PHONY: soak
+
+soak: all
+	@tests/bench/soak/run $(MINUTES)

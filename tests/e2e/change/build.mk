@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# `ringfence change` with real daemons. Three scripts are part of check-e2e, too.
+E2E_TESTS += tests/e2e/change/live.sh tests/e2e/change/maintenance.sh tests/e2e/change/offline.sh
+
+.PHONY: check-change bench-change
+
+check-change: all
+	@RF_SIDE_BY_SIDE=2 tests/lib/run change \
+		$(patsubst %,tests/e2e/change/%.sh,killed each-write live maintenance older refused offline)
+
+bench-change: all
+	@tests/e2e/change/live.sh

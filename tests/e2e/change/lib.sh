@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# For the tests of `ringfence change`, beside lab.sh and disks.sh.
+LAB_NAME=change-$(basename "$0" .sh)
+. "$(dirname "${BASH_SOURCE[0]}")/../../lib/disks.sh"
+
+# spares COUNT [losetup options]: blank devices, added to spare[].
+spare=()
+spares() {
+	local i
+	for ((i = 0; i < $1; i++)); do
+		lab_disk "spare${#spare[@]}" 8 "${@:2}"
+		spare+=("$LAB_DEV")
+	done
+}
+
+# By way of the disk that the area was formatted on.
+change() {
+	rf change --yes "$@" "$LAB_AREA"
+}
+
+# The same in the background; CHANGE is its pid.
+change_begin() {
+	"$LAB_BIN/ringfence" change --yes "$@" "$LAB_AREA" >"$LAB/change.out" 2>&1 &
+	CHANGE=$!
+	LAB_PIDS+=("$CHANGE")
+}
+
+# area_is FILTER, node_is NODE FILTER: of jq.
+area_is() {
+	[ "$(rf --json change "$LAB_AREA" | jq "$1")" = true ]
+}
+
+node_is() {
+	[ "$(tool "$1" --json status | jq ".areas[0] | .joined and ($2)")" = true ]
+}
+
+disks_now() {
+	rf --json change "$LAB_AREA" | jq -r '.disks[]'
+}
+
+epoch() {
+	tool "$1" --json status | jq '.volumes[0].epoch'
+}
+
+put() {
+	printf %s "$2" | tool "$1" state put "$LAB_VOLUME" >/dev/null
+}
+
+state_is() {
+	[ "$(tool "$1" state get "$LAB_VOLUME")" = "$2" ]
+}
+
+verified() {
+	local disks
+	mapfile -t disks < <(disks_now)
+	expect_exit 0 rf verify "${disks[@]}"
+}

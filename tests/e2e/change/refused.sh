@@ -1,0 +1,45 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# What a live change refuses, and that nothing has happened then.
+# limit: 120
+# shellcheck source=tests/e2e/change/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+lab_begin 3 --lease 2s --suspect 1s --isolation 2s
+spares 2
+lab_target
+expect_exit 107 change --nodes 4
+said 'no daemon runs: say --offline'
+lab_work
+first=$(epoch "$LAB_LEADER")
+
+# refused CODE PATTERN OPTION...
+refused() {
+	expect_exit "$1" change "${@:3}"
+	said "$2"
+	expect "${*:3}: nothing has happened" area_is '.changes == 0 and .under_way == "none"'
+}
+
+refused 0 'nothing to change' --nodes 3
+refused 0 'worst failover, expiry' --lease 5s --dry-run
+refused 2 'timings refused' --lease 100ms
+refused 2 'wants 1 to 128' --nodes 0
+refused 2 'no room.*--history' --volume-add logs
+refused 2 'is taken' --volume-add vol0
+refused 105 'no volume' --volume-rename a=b
+refused 64 'wants 1, 3 or 5' --disks "${spare[0]},${spare[1]}"
+refused 2 'same device' --disks "${spare[0]},${spare[1]},${spare[0]}"
+refused 107 '--offline' --cluster-rename other
+mkswap "${spare[1]}" >/dev/null
+refused 107 'holds data' --disks "${spare[1]}"
+refused 107 'node . .* runs: stop ringfenced' --offline --nodes 4
+refused 107 'node 3 .* is joined: stop it' --nodes 2
+refused 107 'node 3 .* runs: stop it' --nodes 2 --force
+refused 107 '3 of 7 voters' --nodes 7 --disks "${spare[0]}"
+refused 107 'configuration does not fit' --volume-remove vol0 --disks "${spare[0]}"
+say "nonsense" >>"$LAB/node2.conf"
+refused 107 'node 2 .* configuration does not fit' --nodes 4
+must 5 "its log says why" lab_said 2 'cannot follow: .*node2.conf'
+expect "the leader stays" [ "$(epoch "$LAB_LEADER")" = "$first" ]
+lab_check
+verified

@@ -1,0 +1,317 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The table of ringfence-security(7), cell by cell, tried as whoever it is about. The comment
+# above a function is its cell, word by word: tests/lint/permissions compares. All of them run,
+# in this order.
+# limit: 120
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$LAB_ROOT/tests/e2e/permissions/users.sh"
+
+users_begin "$@"
+
+# The volume db has no fence that asks for a key.
+lab_conf_more() {
+	printf '[volume db]\narea = %s\nfence = expiry\n' "$LAB_AREA"
+}
+
+# asks USER NODE COMMAND...: the tool; what it says is in $LAB/out.
+asks() {
+	local user=$1 i=$2
+	shift 2
+	as "$user" "$USERS_DIR/ringfence" --socket "$(lab_socket "$i")" "$@" >"$LAB/out" 2>&1 </dev/null
+}
+
+# gets CODE USER NODE COMMAND...
+gets() {
+	local code=$1 rc
+	shift
+	asks "$@"
+	rc=$?
+	[ $rc -eq "$code" ] || lab_fail "exit $rc, not $code: $*: $(cat "$LAB/out")"
+}
+
+said() {
+	grep -aEq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
+}
+
+# What a member of the group is refused, and who is none all the more.
+changes="pause
+resume
+reload
+resign db
+handover db
+run db -- true
+state put db /dev/null
+work begin db job
+work end db job"
+
+# none_of USER WORDS: the daemon does nothing of it for him.
+none_of() {
+	local words
+	while read -r words; do
+		# shellcheck disable=SC2086 # a command and its arguments
+		gets 77 "$1" "$LEADER" $words
+		said "$2"
+	done <<<"$changes"
+}
+
+# open_as USER NAME FILE: writes FILE over the start of the volume, by this name of a connection.
+open_as() {
+	as "$1" nbdcopy "$3" "nbd+unix:///$2?socket=$USERS_DIR/target.sock" >"$LAB/out" 2>&1
+}
+
+# leader_of VOLUME: its node, in LEADER.
+leader_of() {
+	for LEADER in 1 2 3; do
+		! asks root "$LEADER" is-leader "$1" || return 0
+	done
+	return 1
+}
+
+# name_of KIND: a connection name of the leader of the volume, made with a copy of the key.
+name_of() {
+	wait_until 10 leader_of "$LAB_VOLUME" || lab_fail "nobody leads $LAB_VOLUME"
+	gets 0 keeper "$LEADER" nbd-name --key-file "$USERS_DIR/keeper.key" --kind "$1" "$LAB_VOLUME"
+	cat "$LAB/out"
+}
+
+# ---- anybody on the host ----
+
+# anybody on the host, sees: who leads, and the metrics, where ringfence-exporter runs; connection names on command lines
+anybody_sees() {
+	local path
+	# Not in_node: the pid must be the exporter's own.
+	ip netns exec "$LAB_TAG-n$LEADER" setpriv --reuid=member --regid=member --init-groups \
+		"$USERS_DIR/ringfence-exporter" --socket "$(lab_socket "$LEADER")" >"$LAB/exporter" 2>&1 &
+	LAB_PIDS+=($!)
+	for path in leader/db metrics; do
+		must 5 "anybody gets $path" in_node "$LEADER" setpriv --reuid=anybody --regid=anybody \
+			--clear-groups curl -sf "http://127.0.0.1:9847/$path"
+	done
+	gets 77 anybody "$LEADER" status
+	said 'join the group ringfence, or use sudo'
+	# as nbdkit-ringfence-plugin(1) opens a volume
+	touch "$USERS_DIR/data"
+	nbdfuse "$USERS_DIR/data" "nbd+unix:///$(name_of data)?socket=$USERS_DIR/target.sock" &
+	LAB_PIDS+=($!)
+	LAB_MOUNTS+=("$USERS_DIR/data")
+	must 5 "nbdfuse shows its name" as anybody grep -aq 'rf1\.data\.' /proc/$!/cmdline
+}
+
+# anybody on the host, changes: nothing without such a name
+anybody_changes() {
+	none_of anybody 'Permission denied'
+	! as anybody cat "$LAB/key" 2>/dev/null || lab_fail "anybody reads the key"
+	# What he may write is not obeyed.
+	install -m 666 "$LAB/node1.conf" "$USERS_DIR/conf"
+	expect_exit 78 "$USERS_DIR/ringfenced" --config "$USERS_DIR/conf" --check-config
+	said 'conf: writable by everybody'
+}
+
+# anybody on the host, stops: nothing without such a name
+anybody_stops() {
+	expect "the mark of a pause is there" test -e "$(lab_socket 3).paused"
+	gets 0 root 3 --json status
+	said '"paused_unix_ms": null'
+}
+
+# ---- a member of the group ringfence ----
+
+# a member of the group ringfence, sees: what the daemon knows, but no key and no committed state
+member_sees() {
+	local words
+	for words in status nodes "leader db" metrics "timing --explain" "work list db"; do
+		# shellcheck disable=SC2086 # a command and its arguments
+		gets 0 member "$LEADER" $words
+	done
+	gets 77 member "$LEADER" state get db
+	said 'only root may do this: use sudo'
+	! as member cat "$LAB/key" 2>/dev/null || lab_fail "a member reads the key"
+}
+
+# a member of the group ringfence, changes: nothing
+member_changes() {
+	none_of member 'only root may do this'
+}
+
+# a member of the group ringfence, stops: questions of other members, while it holds every seat
+member_stops() {
+	as member "$USERS_DIR/wire" seats "$(lab_socket "$LEADER")" 312 >"$LAB/seats" &
+	LAB_PIDS+=($!)
+	must 3 "all seats are taken" grep -q "held 312" "$LAB/seats"
+	gets 75 member "$LEADER" leader db
+	said 'too many clients: try again'
+	gets 0 root "$LEADER" leader db
+	pkill -TERM -P "${LAB_PIDS[-1]}" # the shell that waits for it would leave it there
+	lab_end "${LAB_PIDS[-1]}"
+	must 5 "the seats are free again" asks member "$LEADER" leader db
+}
+
+# ---- root on a host ----
+
+# root on a host, sees: everything
+root_sees() {
+	gets 0 root "$LEADER" state get db
+	expect "the key" grep -q . "$LAB/key"
+}
+
+# root on a host, changes: everything
+root_changes() {
+	say "what db was left with" >"$LAB/state"
+	gets 0 root "$LEADER" state put db "$LAB/state"
+	gets 0 root "$LEADER" state get db
+	cmp "$LAB/state" "$LAB/out" || lab_fail "not what root put"
+}
+
+# root on a host, stops: everything
+root_stops() {
+	gets 0 root "$LEADER" resign --wait 5s db
+	must 10 "another leader of db" leader_of db
+}
+
+# ---- whoever can write the quorum disk: operator, in the group disk ----
+
+# whoever can write the quorum disk, sees: every record, the committed state, too
+disk_sees() {
+	asks operator 1 dump --record claims "$USERS_DIR/disk" || lab_fail "dump: $(cat "$LAB/out")"
+	as operator "$USERS_DIR/ringfence" state get --device "$USERS_DIR/disk" db 2>/dev/null |
+		cmp - "$LAB/state" || lab_fail "not the state of db"
+}
+
+# whoever can write the quorum disk, changes: every record; a daemon there joins and votes, whatever its key, and can lead unless fence = target
+disk_changes() {
+	for i in 1 2; do
+		gets 0 root $i pause
+	done
+	leader_of db && gets 0 root "$LEADER" resign db
+	must 15 "node 3, with a key of its own, leads db" asks root 3 is-leader db
+	gets 1 root 3 is-leader "$LAB_VOLUME"
+	for i in 1 2; do
+		gets 0 root $i resume
+	done
+}
+
+# whoever can write the quorum disk, stops: every node, by an order
+disk_stops() {
+	gets 112 operator 1 fence 3 "$USERS_DIR/disk" # does not wait for proof
+	must 5 "node 3 obeys" lab_said 3 ' stop-ordered '
+}
+
+# ---- whoever has the key, and reaches a storage host ----
+
+# whoever has the key and reaches a storage host, sees: data and quorum area
+key_sees() {
+	local name
+	name=$(name_of quorum) || lab_fail "$name"
+	as keeper nbdcopy "nbd+unix:///$name?socket=$USERS_DIR/target.sock" - >"$LAB/area" 2>"$LAB/out" ||
+		lab_fail "the quorum area: $(cat "$LAB/out")"
+	grep -aq "what db was left with" "$LAB/area" || lab_fail "no state in the area"
+}
+
+# whoever has the key and reaches a storage host, changes: the data, as the leader
+key_changes() {
+	local name
+	name=$(name_of data) || lab_fail "$name"
+	open_as keeper "$name" "$LAB/state" || lab_fail "the data: $(cat "$LAB/out")"
+}
+
+# whoever has the key and reaches a storage host, stops: the writes of the leader, and every node, by an order
+key_stops() {
+	local name shut dev other
+	must 10 "a leader" leader_of "$LAB_VOLUME"
+	name=$(name_of data) && shut=$(name_of shut) || lab_fail "$name $shut"
+	as keeper nbdinfo "nbd+unix:///$shut?socket=$USERS_DIR/target.sock" >"$LAB/out" 2>&1
+	! open_as keeper "$name" "$LAB/state" || lab_fail "a shut epoch writes on"
+	must 10 "its leader notices" lab_said "$LEADER" "losing volume=$LAB_VOLUME .*cause=gate"
+	# the tool writes orders to files: the area is one, by way of the server
+	touch "$USERS_DIR/area"
+	nbdfuse "$USERS_DIR/area" "nbd+unix:///$(name_of quorum)?socket=$USERS_DIR/target.sock" &
+	LAB_PIDS+=($!)
+	LAB_MOUNTS+=("$USERS_DIR/area")
+	must 5 "the area as a file" test -s "$USERS_DIR/area"
+	dev=$(lab_loop "$USERS_DIR/area") || lab_skip "no loop device is free"
+	LAB_LOOPS+=("$dev")
+	must 10 "the next leader" leader_of "$LAB_VOLUME"
+	other=$((3 - LEADER))
+	gets 112 root 1 fence $other "$dev"
+	must 5 "node $other obeys" lab_said $other ' stop-ordered '
+	lab_stop_node $other # until it is restarted
+	lab_node $other
+}
+
+# ---- whoever is on the storage network: in a namespace of its own, without a key ----
+
+# whoever is on the storage network, sees: who sends heartbeats; data and connection names, unless TLS hides them
+network_sees() {
+	local name
+	ip netns exec "$LAB_TAG-n9" setpriv --reuid=anybody --regid=anybody --clear-groups \
+		"$USERS_DIR/wire" hear 239.255.74.11 7411 10.99.0.9 3 >"$LAB/out" 2>&1
+	said '^from 10\.99\.0\.1 10\.99\.0\.2 10\.99\.0\.3'
+	name=$(name_of data) || lab_fail "$name"
+	"$USERS_DIR/wire" tap "$USERS_DIR/tapped.sock" "$USERS_DIR/target.sock" "$USERS_DIR/heard" &
+	LAB_PIDS+=($!)
+	must 5 "somebody listens" test -S "$USERS_DIR/tapped.sock"
+	nbdcopy --connections=1 "$LAB/state" "nbd+unix:///$name?socket=$USERS_DIR/tapped.sock" || lab_fail "the leader cannot write"
+	grep -aq "$(cat "$LAB/state")" "$USERS_DIR/heard" || lab_fail "what was written was not heard"
+}
+
+# whoever is on the storage network, changes: nothing without such a name
+network_changes() {
+	! open_as anybody "$LAB_VOLUME" "$LAB/state" || lab_fail "anybody writes"
+	open_as anybody "$(grep -aoE 'rf1\.data\.[0-9a-f.]+' "$USERS_DIR/heard" | head -n 1)" "$LAB/state" ||
+		lab_fail "not with a name that was heard: $(cat "$LAB/out")"
+}
+
+rejected() {
+	gets 0 root 1 --json status
+	sed -n 's/.*"datagrams_rejected": *\([0-9]*\).*/\1/p' "$LAB/out"
+}
+rejects_more() {
+	[ "$(rejected)" -gt "$1" ]
+}
+
+# whoever is on the storage network, stops: nothing without such a name
+network_stops() {
+	local before leader
+	before=$(rejected)
+	leader_of "$LAB_VOLUME" && leader=$LEADER
+	ip netns exec "$LAB_TAG-n9" setpriv --reuid=anybody --regid=anybody --clear-groups \
+		bash -c 'for n in 1 2 3; do head -c 136 /dev/urandom >/dev/udp/10.99.0.1/7411; done'
+	must 3 "its datagrams are counted" rejects_more "${before:-0}"
+	leader_of "$LAB_VOLUME" && [ "$LEADER" = "$leader" ] || lab_fail "node $leader leads no more"
+}
+
+# ---- the cluster ----
+
+lab_socket() {
+	say "$USERS_DIR/node$1/sock"
+}
+
+lab_begin 3 --volume db
+lab_plug 9
+mknod -m 660 "$USERS_DIR/disk" b $((0x$(stat -c %t "$LAB_AREA"))) $((0x$(stat -c %T "$LAB_AREA")))
+chgrp disk "$USERS_DIR/disk"
+install -m 600 -o keeper "$LAB/key" "$USERS_DIR/keeper.key"
+lab_target
+chmod 666 "$LAB_SOCK"
+touch "$USERS_DIR/target.sock"
+mount --bind "$LAB_SOCK" "$USERS_DIR/target.sock" || lab_skip "cannot mount a socket"
+lab_nodes 1 2
+must 10 "a leader" lab_led
+must 10 "a leader of db" leader_of db
+
+# Another host that sees the disk, with a key of its own. Its socket is where everybody may write.
+"$LAB_BIN/ringfence" --quiet keygen "$LAB/key3"
+lab_conf 3 | sed "s,^key-file = .*,key-file = $LAB/key3," >"$LAB/node3.conf"
+mkdir -m 1777 "$USERS_DIR/node3"
+as anybody touch "$(lab_socket 3).paused"
+lab_nodes 3
+must 10 "node 3 joins" lab_said 3 ' joined '
+
+n=0
+for cell in $(sed -nE 's/^([a-z]+_(sees|changes|stops))\(\) \{$/\1/p' "$0"); do
+	leader_of db || must 10 "a leader of db" leader_of db
+	$cell
+	say "ok $((++n)) - ${cell/_/ }"
+done
+say "1..$n"

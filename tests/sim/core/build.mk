@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The simulator: the real core and node.c in a world of virtual time.
+#
+#   make sim SEEDS=1..200000 JOBS=2     a long run
+#   make check-sim                      2,000 seeds, part of `make check`
+#   make check-mutants                  each rule removed once: an oracle must break
+
+RF_SIM_SOURCES := \
+	daemon/node/decision_text.c \
+	daemon/node/node.c \
+	daemon/lib/sys/secret.c \
+	daemon/net/aead.c \
+	tests/sim/core/fault_mix.c \
+	tests/sim/core/direct.c \
+	tests/sim/core/disk.c \
+	tests/sim/core/faults.c \
+	tests/sim/core/gate.c \
+	tests/sim/core/heap.c \
+	tests/sim/core/host.c \
+	tests/sim/core/crossing.c \
+	tests/sim/core/moves.c \
+	tests/sim/core/net.c \
+	tests/sim/core/operator.c \
+	tests/sim/core/oracle.c \
+	tests/sim/core/oracle_epoch.c \
+	tests/sim/core/oracle_fence.c \
+	tests/sim/core/oracle_live.c \
+	tests/sim/core/oracle_state.c \
+	tests/sim/core/oracle_write.c \
+	tests/sim/core/repair.c \
+	tests/sim/core/replace.c \
+	tests/sim/core/scale.c \
+	tests/sim/core/snapshot.c \
+	tests/sim/core/standin.c \
+	tests/sim/core/target.c \
+	tests/sim/core/twins.c \
+	tests/sim/core/world.c \
+	daemon/lib/area/migrate_copy.c \
+	daemon/lib/area/migrate_read.c \
+	daemon/lib/area/newest_state.c \
+	daemon/migrate/switch.c \
+	daemon/lib/area/store.c \
+	daemon/lib/area/records.c \
+	tools/cli/repair/later_epoch.c \
+	tools/cli/repair/resync.c
+
+$(eval $(call rf_archive,librf-sim,$(RF_SIM_SOURCES),libsodium))
+$(eval $(call rf_program,rf-sim,tests/sim/core/main.c,librf-sim librf-core librf-format,libsodium))
+
+SEEDS ?= 1..2000
+JOBS ?= 2
+
+.PHONY: sim sim-scale check-sim check-sim-short check-mutants
+sim: $(B)/bin/rf-sim
+	@$(B)/bin/rf-sim --seeds $(SEEDS) --jobs $(JOBS)
+
+check-sim: $(B)/bin/rf-sim
+	@$(B)/bin/rf-sim --seeds 1..2400 --jobs 2
+	@$(B)/bin/rf-sim --seeds 1..500 --jobs 2 --profile restarts
+	@$(B)/bin/rf-sim --seeds 1..800 --jobs 2 --profile moves
+	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile rollback
+	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile direct
+	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair
+	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile replace --outcomes
+	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile servers
+
+check-sim-short: $(B)/bin/rf-sim
+	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2
+
+# Growth on paper: what 3 to 128 nodes and 1 to 256 volumes cost.
+sim-scale: $(B)/bin/rf-sim
+	@$(B)/bin/rf-sim --scale
+
+# One build carries all mutants: the rule that is gone is chosen at run time.
+check-mutants: $(B)/bin/rf-sim $(B)/bin/rf-scenario
+	@$(MAKE) --no-print-directory VARIANT=mutant \
+		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim" \
+		build/mutant/bin/rf-sim build/mutant/bin/rf-scenario
+	@JOBS=$(JOBS) tests/sim/core/check-mutants build/mutant/bin/rf-sim $(B)/bin/rf-sim
+
+FAST_LEVELS += check-sim-short
+CHECK_LEVELS += check-sim

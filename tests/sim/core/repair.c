@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Records of a claim region that are lost for good, and what an operator does about it: all
+ * nodes are stopped, what they had under way lands or dies, and a later epoch is opened by
+ * the tool's own judgement (tools/cli/repair/later_epoch.c). Gates of the dead stay as they
+ * are.
+ */
+#include <string.h>
+
+#include "tools/cli/repair/later_epoch.h"
+#include "sim.h"
+
+static bool readable(const struct world *w, uint32_t disk, const struct record *r)
+{
+	return !w->disk[disk].bad[r->offset_bytes / w->super.id.stride_bytes];
+}
+
+static bool claims(const struct record *r, uint32_t volume)
+{
+	return r->volume == volume && (r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_BALLOT);
+}
+
+/* One record on all disks, or on one of them. */
+static void lose(struct world *w, uint32_t volume)
+{
+	uint64_t at = rf_geo_region(&w->super, volume);
+	uint32_t one = (uint32_t)rng_below(&w->rng, 2 * w->super.disk_count);
+
+	at += rng_below(&w->rng, w->super.id.nodes + 1) * w->super.id.stride_bytes;
+	for (uint32_t d = 0; d < w->super.disk_count; d++)
+		if (one >= w->super.disk_count || d == one)
+			memset(disk_cell(w, d, at), 0x5a, RF_RECORD_BYTES);
+	trace(w, "vol=%u: record at %llu is lost", volume, (unsigned long long)at);
+}
+
+void repair_begin(struct world *w, uint32_t volume)
+{
+	uint64_t wait = w->super.timing.inflight_ms * RF_MS_NS;
+
+	if (w->now + 2 * wait > w->mix.faults_ns || w->host[0].absent)
+		return; /* the end would find it half done; or it is under way */
+	for (uint32_t i = 0; i < w->hosts; i++) {
+		w->host[i].absent = true;
+		if (w->host[i].paused_until)
+			host_resume(w, &w->host[i]);
+		host_kill(w, &w->host[i]);
+	}
+	after(w, w->now + wait, EV_REPAIR, 0, volume, 0, 0);
+	for (uint64_t n = rng_below(&w->rng, 4); n; n--)
+		lose(w, volume);
+}
+
+void repair_volume(struct world *w, uint32_t volume, uint64_t above)
+{
+	const struct rf_super *s = &w->super;
+	struct later l = {0};
+	uint64_t epoch;
+
+	for (uint64_t n = 0; n < record_count(s); n++) {
+		struct record r = record_at(s, n);
+
+		for (uint32_t d = 0; d < s->disk_count && r.volume == volume; d++)
+			later_see(&l, s, &r,
+				  readable(w, d, &r) ? disk_cell(w, d, r.offset_bytes) : NULL);
+	}
+	epoch = later_epoch(&l, above, UNIX_START_NS + w->now);
+	trace(w, "operator: opens epoch %llu of vol=%u", (unsigned long long)epoch, volume);
+	for (uint64_t n = 0; n < record_count(s); n++) {
+		struct record r = record_at(s, n);
+
+		for (uint32_t d = 0; d < s->disk_count && claims(&r, volume); d++) {
+			w->disk[d].bad[r.offset_bytes / s->id.stride_bytes] = 0;
+			later_encode(disk_cell(w, d, r.offset_bytes), s, &r, &l, epoch,
+				     UNIX_START_NS + w->now);
+		}
+	}
+}
+
+void repair_end(struct world *w, uint32_t volume)
+{
+	repair_volume(w, volume, 0);
+	for (uint32_t i = 0; i < w->hosts; i++) {
+		w->host[i].absent = false;
+		after(w, w->now + rng_below(&w->rng, 500 * RF_MS_NS), EV_START, i, 0, 0, 0);
+	}
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The only file of the shared object that is no part of ringfenced: the way in, and what
+ * the simulator hears of a daemon before it reaches a socket. The linker turns the
+ * daemon's calls of these functions here, and __real_NAME to the daemon's own.
+ */
+#include "entry.h"
+#include "ringfence/control.h"
+
+int main(int argc, char **argv);
+
+int __real_rf_start(struct daemon *d, const char *config_path, const char *socket);
+int __wrap_rf_start(struct daemon *d, const char *config_path, const char *socket);
+bool __wrap_rf_storage_answers(struct daemon *d);
+int __wrap_rf_storage_await(struct daemon *d, const char *socket, const char *why);
+int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
+			   void (*work)(void *arg, int socket), void *arg);
+int __wrap_rf_restart_begin(struct daemon *d);
+int __wrap_rf_restart_decline(struct daemon *d);
+void __wrap_rf_replace_begin(char **argv);
+int __wrap_rf_last_will_start(struct rf_last_will **will);
+void __wrap_rf_last_will_net(struct rf_last_will *will, const struct rf_net *net);
+void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, unsigned which,
+			     const uint8_t *datagram, size_t len);
+void __real_rf_log_decision(const struct rf_decision *d, const char *volume, const char *area,
+			    struct rf_repeats *repeats, char *text, size_t bytes);
+void __wrap_rf_log_decision(const struct rf_decision *d, const char *volume, const char *area,
+			    struct rf_repeats *repeats, char *text, size_t bytes);
+size_t __real_rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
+			    const uint8_t *message, size_t len);
+size_t __wrap_rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
+			    const uint8_t *message, size_t len);
+
+__attribute__((visibility("default"))) int days_main(int argc, char **argv);
+
+int days_main(int argc, char **argv)
+{
+	return main(argc, argv);
+}
+
+int __wrap_rf_start(struct daemon *d, const char *config_path, const char *socket)
+{
+	int code = __real_rf_start(d, config_path, socket);
+
+	if (!code)
+		days_started(d);
+	return code;
+}
+
+/* They do not hang before anybody uses them. */
+bool __wrap_rf_storage_answers(struct daemon *d)
+{
+	(void)d;
+	return true;
+}
+
+/* Without its quorum disks a daemon does nothing but wait: here it ends, and is started again.
+ */
+int __wrap_rf_storage_await(struct daemon *d, const char *socket, const char *why)
+{
+	(void)d;
+	(void)socket;
+	(void)why;
+	return RF_EXIT_IO;
+}
+
+/* Not forked: child.c calls `work` when something is asked, with the daemon as it is now. */
+int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
+			   void (*work)(void *arg, int socket), void *arg)
+{
+	return days_helper(h, name, work, arg);
+}
+
+/* These hosts have no stand-in: every daemon joins anew. Lives that go on: tests/sim/core. */
+int __wrap_rf_restart_begin(struct daemon *d)
+{
+	(void)d;
+	return RF_EXIT_YES;
+}
+
+int __wrap_rf_restart_decline(struct daemon *d)
+{
+	return __wrap_rf_restart_begin(d);
+}
+
+void __wrap_rf_replace_begin(char **argv)
+{
+	(void)argv;
+}
+
+/* Kept by the host, which outlives its daemon. */
+int __wrap_rf_last_will_start(struct rf_last_will **will)
+{
+	*will = NULL;
+	return 0;
+}
+
+void __wrap_rf_last_will_net(struct rf_last_will *will, const struct rf_net *net)
+{
+	(void)will;
+	(void)net;
+}
+
+void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, unsigned which,
+			     const uint8_t *datagram, size_t len)
+{
+	(void)will;
+	(void)area; /* there is one */
+	(void)which;
+	days_will(datagram, len);
+}
+
+void __wrap_rf_log_decision(const struct rf_decision *d, const char *volume, const char *area,
+			    struct rf_repeats *repeats, char *text, size_t bytes)
+{
+	days_said(d);
+	__real_rf_log_decision(d, volume, area, repeats, text, bytes);
+}
+
+size_t __wrap_rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
+			    const uint8_t *message, size_t len)
+{
+	days_sent(message, len);
+	return __real_rf_seal_close(s, area, datagram, message, len);
+}

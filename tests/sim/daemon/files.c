@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Files: a directory for the run, in it a root for each machine. Key and area are made by
+ * `ringfence` of the same build, before time begins.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "entry.h"
+
+#include "days.h"
+
+extern char **environ;
+
+static char top[PATH_BYTES / 2], build[PATH_BYTES];
+
+void give_up(const char *format, ...)
+{
+	va_list ap;
+
+	fputs("rf-days: ", stderr);
+	va_start(ap, format);
+	vfprintf(stderr, format, ap);
+	va_end(ap);
+	fputc('\n', stderr);
+	exit(2);
+}
+
+void days_unsimulated(const char *name)
+{
+	give_up("the daemon calls %s(): say in call_*.c what that does, or in `unsimulated` "
+		"that "
+		"it is harmless",
+		name);
+}
+
+/* ---- paths, files ---- */
+
+/* Good until three more are made. */
+__attribute__((format(printf, 1, 2))) static const char *path(const char *format, ...)
+{
+	static char room[4][2 * PATH_BYTES];
+	static unsigned next;
+	char *at = room[next++ % 4];
+	va_list ap;
+
+	va_start(ap, format);
+	if (vsnprintf(at, sizeof(room[0]), format, ap) >= (int)sizeof(room[0]))
+		abort();
+	va_end(ap);
+	return at;
+}
+
+static void make_parents(const char *file)
+{
+	char dir[2 * PATH_BYTES];
+
+	snprintf(dir, sizeof(dir), "%s", file);
+	for (char *slash = strchr(dir + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+		*slash = 0;
+		if (mkdir(dir, 0755) != 0 && errno != EEXIST)
+			give_up("%s: %s", dir, strerror(errno));
+		*slash = '/';
+	}
+}
+
+static int create(const char *file, mode_t mode)
+{
+	int fd;
+
+	make_parents(file);
+	fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+	if (fd < 0)
+		give_up("%s: %s", file, strerror(errno));
+	return fd;
+}
+
+static void write_file(const char *file, const char *text)
+{
+	int fd = create(file, 0644);
+
+	if (write(fd, text, strlen(text)) != (ssize_t)strlen(text))
+		give_up("%s: %s", file, strerror(errno));
+	close(fd);
+}
+
+static void copy_file(const char *from, const char *to, mode_t mode)
+{
+	int in = open(from, O_RDONLY | O_CLOEXEC), out = create(to, mode);
+	char room[65536];
+	ssize_t n = -1;
+
+	while (in >= 0 && (n = read(in, room, sizeof(room))) > 0)
+		if (write(out, room, (size_t)n) != n)
+			give_up("%s: %s", to, strerror(errno));
+	if (n < 0)
+		give_up("%s: %s (run make)", from, strerror(errno));
+	close(in);
+	close(out);
+}
+
+static void run(const char *program, const char *const *argv)
+{
+	posix_spawn_file_actions_t files;
+	int status = -1, rc;
+	pid_t pid;
+
+	posix_spawn_file_actions_init(&files);
+	posix_spawn_file_actions_addopen(&files, 1, "/dev/null", O_WRONLY, 0);
+	rc = posix_spawnp(&pid, program, &files, NULL, (char *const *)(uintptr_t)argv, environ);
+	posix_spawn_file_actions_destroy(&files);
+	if (rc)
+		give_up("%s: %s (run make)", program, strerror(rc));
+	if (waitpid(pid, &status, 0) != pid || status != 0)
+		give_up("%s fails", program);
+}
+
+/* ---- of the run ---- */
+
+/* BUILD/bin/rf-days: the tool and the daemon lie beside it. */
+static void find_build(void)
+{
+	ssize_t n = readlink("/proc/self/exe", build, sizeof(build) - 1);
+
+	for (int up = 0; up < 2; up++)
+		while (n > 0 && build[--n] != '/')
+			;
+	build[n > 0 ? n : 0] = 0;
+}
+
+void files_begin(void)
+{
+	const char *where = getenv("TMPDIR");
+
+	find_build();
+	snprintf(top, sizeof(top), "%s/rf-days.XXXXXX", where ? where : "/tmp");
+	if (!mkdtemp(top))
+		give_up("%s: %s", top, strerror(errno));
+	run(path("%s/bin/ringfence", build),
+	    (const char *[]){"ringfence", "--quiet", "keygen", path("%s/key", top), NULL});
+}
+
+void files_end(bool keep)
+{
+	if (keep)
+		printf("files: %s\n", top);
+	else
+		run("rm", (const char *[]){"rm", "-rf", top, NULL});
+}
+
+/* The geometry is that of tests/sim/core. */
+void files_format(uint8_t *const cells[], uint32_t disks, size_t bytes)
+{
+	const char *argv[24] = {"ringfence", "format",    "--cluster",   "days",      "--nodes",
+				"3",         "--volumes", "2:vol0,vol1", "--profile", "fast",
+				"--reserve", "whole",     "--history",   "8",         "--yes"};
+	uint32_t n = 15;
+	char disk[RF_DISKS_MAX][PATH_BYTES + 8];
+
+	for (uint32_t d = 0; d < disks; d++) {
+		snprintf(disk[d], sizeof(disk[d]), "%s/disk%u", top, d);
+		write_file(disk[d], "");
+		if (truncate(disk[d], (off_t)bytes) != 0)
+			give_up("%s: %s", disk[d], strerror(errno));
+		argv[n++] = disk[d];
+	}
+	run(path("%s/bin/ringfence", build), argv);
+	for (uint32_t d = 0; d < disks; d++) {
+		int fd = open(disk[d], O_RDONLY | O_CLOEXEC);
+
+		if (fd < 0 || read(fd, cells[d], bytes) != (ssize_t)bytes)
+			give_up("%s: %s", disk[d], strerror(errno));
+		close(fd);
+	}
+}
+
+/* ---- of a machine ---- */
+
+void machine_configure(struct machine *m, enum variant variant)
+{
+	static const char *const lasts[] = {"30 s", "31 s", "for ever"};
+	char text[4096], areas[256] = "";
+	size_t n = 0;
+
+	for (uint32_t d = 0; d < world->super.disk_count; d++)
+		n += (size_t)snprintf(areas + n, sizeof(areas) - n, "area = /dev/quorum%u\n",
+				      d);
+	n = (size_t)snprintf(text, sizeof(text),
+			     "[cluster]\nname = days\nnode-id = %u\n"
+			     "[network]\ninterface = eth0\n[watchdog]\nmode = automatic\n"
+			     "[log]\nfile = /var/log/ringfence.log\n[hooks]\ntimeout = %s\n",
+			     m->host->id, lasts[variant]);
+	for (uint32_t v = 0; v < world->super.volumes; v++)
+		n += (size_t)snprintf(text + n, sizeof(text) - n,
+				      "[volume vol%u]\ndevice = /dev/data%u\n%s%s", v, v, areas,
+				      world->mix.fence[v] == FENCE_GATE
+					      ? "fence = gate\n"
+					      : "fence = target\nnbd-uri = nbd://192.0.2.1\n");
+	write_file(path("%s/etc/ringfence/ringfence.conf", m->root), text);
+	m->variant = variant;
+}
+
+void machine_install(struct machine *m)
+{
+	static const char *const empty[] = {"/dev/data0",
+					    "/dev/data1",
+					    "/dev/watchdog0",
+					    "/proc/self/oom_score_adj",
+					    "/var/log/ringfence.log",
+					    "/var/lib/none"};
+	struct stat st;
+
+	snprintf(m->root, sizeof(m->root), "%s/n%u", top, m->host->id);
+	snprintf(m->object_path, sizeof(m->object_path), "%s/ringfenced.so", m->root);
+	copy_file(path("%s/lib/rf-days.so", build), m->object_path, 0644);
+	copy_file(path("%s/key", top), path("%s/etc/ringfence/key", m->root), 0600);
+	for (size_t i = 0; i < sizeof(empty) / sizeof(empty[0]); i++)
+		write_file(path("%s%s", m->root, empty[i]), "");
+	for (uint32_t d = 0; d < world->super.disk_count; d++) {
+		const char *disk = path("%s/dev/quorum%u", m->root, d);
+
+		write_file(disk, "");
+		if (stat(disk, &st) == 0)
+			m->disk_inode[d] = st.st_ino;
+	}
+	machine_configure(m, CONFIG_ONE);
+}
+
+/* What lies in memory does not outlive a boot. */
+void machine_boot(struct machine *m)
+{
+	char id[64];
+
+	if (m->boot == m->host->boot)
+		return;
+	m->boot = m->host->boot;
+	run("rm", (const char *[]){"rm", "-rf", path("%s/run", m->root), NULL});
+	if (mkdir(path("%s/run", m->root), 0755) != 0)
+		give_up("%s/run: %s", m->root, strerror(errno));
+	snprintf(id, sizeof(id), "%08x-0000-4000-8000-%012llx\n", m->host->id,
+		 (unsigned long long)m->boot);
+	write_file(path("%s/proc/sys/kernel/random/boot_id", m->root), id);
+}

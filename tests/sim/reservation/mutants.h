@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The rules of fence/fencer/reservation that can be removed (rule.h): one build carries them
+ * all. */
+#ifndef RF_RESERVE_MUTANTS_H
+#define RF_RESERVE_MUTANTS_H
+
+#include <linux/types.h>
+
+/* clang-format off */
+#define RF_MUTANTS(x) \
+	x(CHAIN_BLOCKED) \
+	x(CHAIN_LATE) \
+	x(CHAIN_OLD_GATE) \
+	x(PR_DRAIN) \
+	x(PR_FREE) \
+	x(PR_IN_PLACE) \
+	x(PR_KEY_CHANGE) \
+	x(PR_OTHER_ABORT) \
+	x(PR_OWN_ABORT) \
+	x(PR_PLAIN) \
+	x(PR_QUEUE) \
+	x(PR_READ_ONLY) \
+	x(PR_REGISTRANT) \
+	x(PR_STEP_BACK) \
+	x(PR_STILL) \
+	x(PR_UNCLEAR) \
+	x(PR_UNSETTLED)
+/* clang-format on */
+
+enum rf_mutants {
+	RF_MUTANT_NONE = 0,
+#define RF_MUTANT_NUMBER(name) RF_MUTANT_##name,
+	RF_MUTANTS(RF_MUTANT_NUMBER)
+#undef RF_MUTANT_NUMBER
+		RF_MUTANTS_END,
+};
+
+extern __u32 rf_mutant;
+
+#endif

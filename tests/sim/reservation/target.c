@@ -1,0 +1,462 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * One logical unit that keeps the rules of SPC-4, 5.13 (persistent reservations): a
+ * registration belongs to an I_T nexus; PREEMPT removes those of a key, AND ABORT their
+ * commands, too; who is preempted hears it by a unit attention, and a command that meets
+ * one is not carried out. Between the removal and the end of the abort there is time.
+ *
+ * A write may stall in the back end. It cannot be cancelled then, and an abort waits for it.
+ * With mix.aborts_by_key the target behaves like Linux's (see fence/fencer/reservation/drain.c
+ * and aborts.c).
+ *
+ * As NVMe it has the same rules with a host in the place of a nexus, and no attentions.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "ringfence/reservation.h"
+#include "world.h"
+
+#define ATTENTIONS_MAX 8u
+#define REGISTRANTS_ONLY 5u
+#define ILLEGAL_REQUEST 5
+#define UNIT_ATTENTION 6
+#define NO_SUCH_FIELD 0x24
+#define NO_SUCH_COMMAND 0x20
+
+struct nexus {
+	struct host *host;
+	uint64_t key;         /* 0 = not registered */
+	uint64_t since;       /* when it was */
+	uint64_t known;       /* the epoch that its host knows to be registered, */
+	uint64_t taken;       /* until somebody else took it away */
+	uint64_t epoch_since; /* when its key got the present epoch */
+	bool registered_free; /* nothing was reserved then */
+	uint64_t aborts_since, aborts_until; /* its abort waits for a stalled write */
+	unsigned attentions;
+	uint8_t asc[ATTENTIONS_MAX], ascq[ATTENTIONS_MAX];
+};
+
+struct write {
+	bool used, stalls;
+	uint64_t lands_at;
+	uint64_t tag; /* the holder's key when it arrived */
+	unsigned nexus;
+	struct admission admission;
+	uint64_t gone_at; /* aborted: what has not landed by then does not land */
+};
+
+static struct {
+	struct nexus nexus[NEXUS_MAX];
+	unsigned count;
+	int holder; /* -1 = nobody */
+	unsigned type;
+	bool aptpl; /* as the last registration said */
+	uint32_t generation;
+	struct write write[WRITES_MAX];
+} t;
+
+void target_begin(void)
+{
+	memset(&t, 0, sizeof(t));
+	t.holder = -1;
+	t.generation = UINT32_MAX - 9; /* an old target: it wraps on the way */
+}
+
+/* ---- sessions ---- */
+
+static void attend(unsigned n, uint8_t asc, uint8_t ascq)
+{
+	struct nexus *x = &t.nexus[n];
+
+	if (mix.nvme || x->attentions == ATTENTIONS_MAX)
+		return;
+	x->asc[x->attentions] = asc;
+	x->ascq[x->attentions++] = ascq;
+}
+
+unsigned target_login(struct host *host)
+{
+	for (unsigned i = 0; mix.nvme && i < t.count; i++)
+		if (t.nexus[i].host == host)
+			return i;
+	if (t.count == NEXUS_MAX)
+		abort();
+	t.nexus[t.count] = (struct nexus){.host = host};
+	attend(t.count, 0x29, 0); /* power on, reset, or bus device reset */
+	return t.count++;
+}
+
+bool target_lets_write(unsigned nexus)
+{
+	return t.holder < 0 || t.nexus[nexus].key;
+}
+
+/* ---- persistent reserve out ---- */
+
+static void say(struct answer *a, uint8_t status, uint8_t sense, uint8_t asc, uint8_t ascq)
+{
+	a->status = status;
+	a->sense = sense;
+	a->asc = asc;
+	a->ascq = ascq;
+}
+
+/* With this type the reservation goes with its holder (5.13.11.2.2). */
+static void release(void)
+{
+	t.holder = -1;
+	for (unsigned i = 0; i < t.count; i++) {
+		writers_wake(t.nexus[i].host);
+		if (t.nexus[i].key)
+			attend(i, 0x2a, 4); /* reservations released */
+	}
+}
+
+/* The first race: a write begins between the driver's check for an idle device and the change
+ * of the holder's key. */
+static void note_key_change(const struct nexus *holder, uint64_t key)
+{
+	const struct host *h = holder->host;
+
+	if (!mix.aborts_by_key || key == holder->key || !rf_pr_key_same(key, holder->key))
+		return;
+	for (struct write *w = t.write; w < t.write + WRITES_MAX; w++)
+		if (w->used && w->admission.host == h && h->idle_at > holder->epoch_since)
+			w->admission.raced = true;
+}
+
+static void do_register(unsigned n, const struct order *o, struct answer *a)
+{
+	struct nexus *x = &t.nexus[n];
+
+	if (o->action == OUT_REGISTER && x->key != o->key) {
+		say(a, SAM_CONFLICT, 0, 0, 0);
+		return;
+	}
+	if (o->aptpl && !mix.aptpl) {
+		say(a, SAM_CHECK, ILLEGAL_REQUEST, 0x26,
+		    0); /* invalid field in parameter list */
+		return;
+	}
+	/* on NVMe a path that came back has the registration of the others */
+	a->put_back = !x->key && o->other && x->taken == rf_pr_key_epoch(o->other) && !mix.nvme;
+	if (!x->key)
+		x->since = now;
+	if (t.holder == (int)n)
+		note_key_change(x, o->other);
+	if (!rf_pr_key_same(x->key, o->other)) {
+		x->epoch_since = now;
+		x->registered_free = t.holder < 0;
+	}
+	x->key = o->other;
+	writers_wake(x->host);
+	t.aptpl = o->aptpl;
+	t.generation++;
+	if (!x->key && t.holder == (int)n)
+		release();
+}
+
+static void do_reserve(unsigned n, const struct order *o, struct answer *a)
+{
+	if (!o->key || t.nexus[n].key != o->key || (t.holder >= 0 && t.holder != (int)n)) {
+		say(a, SAM_CONFLICT, 0, 0, 0);
+		return;
+	}
+	t.holder = (int)n;
+	t.type = o->type;
+}
+
+/* Abort the writes that were admitted by `key`. Return how long the abort takes. */
+static uint64_t abort_writes(unsigned sender, uint64_t key)
+{
+	uint64_t cancelled_at = now + rng_scale(&chance, 50, 200 * MS), ends_at = cancelled_at;
+
+	for (struct write *w = t.write; w < t.write + WRITES_MAX; w++) {
+		bool is_victim =
+			mix.aborts_by_key ? w->tag == key : t.nexus[w->nexus].key == key;
+
+		if (!w->used || !is_victim || w->gone_at <= now)
+			continue;
+		if (mix.aborts_by_key && mix.are_programs && w->nexus == sender)
+			violate("the target locks up: an abort of host %u selects its own "
+				"write",
+				t.nexus[sender].host->number + 1);
+		if (w->stalls && w->lands_at >= ends_at)
+			ends_at = w->lands_at + 1;
+		else if (!w->stalls && w->gone_at > cancelled_at)
+			w->gone_at = cancelled_at;
+	}
+	if (ends_at > cancelled_at) {
+		t.nexus[sender].aborts_since = now;
+		t.nexus[sender].aborts_until = ends_at;
+	}
+	return ends_at - now;
+}
+
+bool target_is_aborting(const struct host *host)
+{
+	for (const struct nexus *x = t.nexus; x < t.nexus + t.count; x++)
+		if (x->host == host && x->aborts_until > now && x->aborts_since > host->died_at)
+			return true;
+	return false;
+}
+
+/* The second race: the preempt of a host that is aborting was decided before that host's key
+ * held the reservation. Any other such preempt locks up Linux's target. */
+static void check_preempt_of_aborter(const struct nexus *victim, const struct order *o)
+{
+	if (victim->aborts_until <= now)
+		return;
+	if (o->looked_at <= victim->aborts_since || t.holder < 0 ||
+	    t.nexus[t.holder].key != victim->key) {
+		for (struct write *w = t.write; w < t.write + WRITES_MAX; w++)
+			w->admission.raced |= w->stalls && w->lands_at < victim->aborts_until;
+	} else if (mix.aborts_by_key) {
+		violate("the target locks up: host %u is preempted while its abort is pending",
+			victim->host->number + 1);
+	}
+}
+
+static void count_generation(void *who, uint64_t arg)
+{
+	(void)who, (void)arg;
+	t.generation++;
+}
+
+/* 5.13.11.2.4 and .6: uninterrupted, but the commands take their time to go. */
+static void do_preempt(unsigned n, const struct order *o, struct answer *a)
+{
+	bool found = false, holder = t.holder >= 0 && t.nexus[t.holder].key == o->other;
+
+	for (unsigned i = 0; o->key && t.nexus[n].key == o->key && i < t.count; i++)
+		if (o->other && t.nexus[i].key == o->other) {
+			found = true;
+			check_preempt_of_aborter(&t.nexus[i], o);
+		}
+	if (!found) {
+		say(a, SAM_CONFLICT, 0, 0, 0);
+		return;
+	}
+	if (o->action == OUT_PREEMPT_ABORT)
+		a->takes_us = abort_writes(n, o->other);
+	for (unsigned i = 0; i < t.count; i++) {
+		if (t.nexus[i].key != o->other || i == n)
+			continue;
+		t.nexus[i].key = 0;
+		t.nexus[i].taken = t.nexus[i].known;
+		attend(i, 0x2a, 5); /* registrations preempted */
+	}
+	if (mix.aborts_by_key && a->takes_us)
+		after(a->takes_us, count_generation, NULL, 0);
+	else
+		t.generation++;
+	if (holder) {
+		t.holder = (int)n;
+		t.type = o->type;
+	}
+}
+
+static void serve_out(unsigned n, const struct order *o, struct answer *a)
+{
+	switch (o->action) {
+	case OUT_REGISTER:
+	case OUT_REGISTER_IGNORE:
+		do_register(n, o, a);
+		return;
+	case OUT_RESERVE:
+		do_reserve(n, o, a);
+		return;
+	case OUT_PREEMPT_ABORT:
+		if (mix.abort == ABORT_ILLEGAL)
+			say(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_FIELD, 0);
+		else if (mix.abort == ABORT_VAGUE)
+			say(a, SAM_CHECK, 0xb, 0, 0); /* aborted command */
+		else
+			do_preempt(n, o, a);
+		return;
+	case OUT_PREEMPT:
+		do_preempt(n, o, a);
+		return;
+	default: /* nothing else is ever sent */
+		violate("service action %u of PERSISTENT RESERVE OUT", o->action);
+	}
+}
+
+/* ---- persistent reserve in ---- */
+
+static void put(struct answer *a, uint64_t value, unsigned bytes)
+{
+	if (a->bytes + bytes > ANSWER_BYTES)
+		return;
+	while (bytes--)
+		a->data[a->bytes++] = (uint8_t)(value >> (8 * bytes));
+}
+
+static void put_keys(struct answer *a, bool full)
+{
+	unsigned registered = 0;
+
+	a->looked_at = now;
+	for (unsigned i = 0; i < t.count; i++)
+		registered += t.nexus[i].key != 0;
+	put(a, t.generation, 4);
+	put(a, registered * (full ? 24 : 8), 4);
+	for (unsigned i = 0; i < t.count; i++) {
+		if (!t.nexus[i].key)
+			continue;
+		put(a, t.nexus[i].key, 8);
+		if (!full)
+			continue;
+		put(a, 0, 4);
+		put(a, t.holder == (int)i, 1);
+		put(a, t.holder == (int)i ? t.type : 0, 1);
+		put(a, 0, 8);
+		put(a, 0, 2);
+	}
+}
+
+static void put_holder(struct answer *a)
+{
+	put(a, t.generation, 4);
+	put(a, t.holder < 0 ? 0 : 16, 4);
+	if (t.holder < 0)
+		return;
+	put(a, t.nexus[t.holder].key, 8);
+	put(a, 0, 5);
+	put(a, t.type, 1);
+	put(a, 0, 2);
+}
+
+static void serve_in(const struct order *o, struct answer *a)
+{
+	switch (o->action) {
+	case 0:
+		put_keys(a, false);
+		return;
+	case 1:
+		put_holder(a);
+		return;
+	case 2: /* REPORT CAPABILITIES */
+		put(a, 8, 2);
+		put(a, mix.aptpl, 1);
+		put(a, 0x80, 1);
+		put(a, 0xea01, 2);
+		put(a, 0, 2);
+		return;
+	case 3:
+		if (mix.full_status)
+			put_keys(a, true);
+		else
+			say(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_FIELD, 0);
+		return;
+	default:
+		say(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_COMMAND, 0);
+	}
+}
+
+/* What the host believes. */
+void target_heard(unsigned n, const struct order *o, const struct answer *a)
+{
+	if (o->in || o->action != OUT_REGISTER || a->status != SAM_GOOD)
+		return;
+	if (a->put_back)
+		violate("host %u puts back epoch %lu, which was taken away from it",
+			t.nexus[n].host->number + 1, (unsigned long)t.nexus[n].taken);
+	t.nexus[n].known = o->other ? rf_pr_key_epoch(o->other) : 0;
+}
+
+void target_unknown(unsigned n)
+{
+	t.nexus[n].known = t.nexus[n].taken = 0;
+}
+
+void target_serve(unsigned n, const struct order *o, struct answer *a)
+{
+	struct nexus *x = &t.nexus[n];
+
+	memset(a, 0, offsetof(struct answer, data));
+	a->bytes = 0;
+	if (x->attentions) { /* SAM-5 5.14: the command is not carried out */
+		say(a, SAM_CHECK, UNIT_ATTENTION, x->asc[0], x->ascq[0]);
+		x->attentions--;
+		memmove(x->asc, x->asc + 1, x->attentions);
+		memmove(x->ascq, x->ascq + 1, x->attentions);
+	} else if (o->in) {
+		serve_in(o, a);
+	} else {
+		serve_out(n, o, a);
+	}
+}
+
+/* ---- writes ---- */
+
+static void land(void *who, uint64_t arg)
+{
+	struct write *w = who;
+
+	(void)arg;
+	w->used = false;
+	t.nexus[w->nexus].host->in_flight--;
+	if (now < w->gone_at)
+		oracle_landed(&w->admission);
+}
+
+bool target_write(unsigned n, uint64_t submitted, uint64_t lands_in)
+{
+	struct nexus *x = &t.nexus[n];
+	uint64_t holder = t.holder < 0 ? 0 : t.nexus[t.holder].key;
+	struct write *w = t.write;
+
+	if (x->attentions) {
+		x->attentions--;
+		memmove(x->asc, x->asc + 1, x->attentions);
+		memmove(x->ascq, x->ascq + 1, x->attentions);
+		return false;
+	}
+	if (!target_lets_write(n)) {
+		tally.refused++;
+		return false;
+	}
+	while (w < t.write + WRITES_MAX && w->used)
+		w++;
+	if (w == t.write + WRITES_MAX)
+		return false; /* task set full */
+	*w = (struct write){.used = true,
+			    .nexus = n,
+			    .tag = holder,
+			    .gone_at = NEVER,
+			    .admission = {.host = x->host,
+					  .at = now,
+					  .since = x->since,
+					  .submitted = submitted,
+					  .epoch = x->key && !rf_pr_key_test(x->key)
+							   ? rf_pr_key_epoch(x->key)
+							   : 0,
+					  .free = t.holder < 0,
+					  .registered_free = x->registered_free}};
+	/* The writes of other registrants are covered by the grace period only. */
+	w->stalls = mix.stall_us && holder && x->key == holder && !rng_below(&chance, 4);
+	w->lands_at = now + (w->stalls ? rng_edge(&chance, MS, mix.stall_us) : lands_in);
+	after(w->lands_at - now, land, w, 0);
+	return true;
+}
+
+void target_power_cut(void)
+{
+	for (unsigned i = 0; i < WRITES_MAX; i++)
+		t.write[i].gone_at = 0;
+	for (unsigned i = 0; i < t.count; i++) {
+		if (!t.aptpl) {
+			t.nexus[i].key = 0;
+			target_unknown(i);
+		}
+		t.nexus[i].attentions = 0;
+		t.nexus[i].aborts_until = 0;
+		attend(i, 0x29, 1); /* power on occurred */
+	}
+	if (!t.aptpl && t.holder >= 0) {
+		release();
+		oracle_target_forgot();
+	}
+}

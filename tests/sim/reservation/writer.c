@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Writers that never ask for permission, and the host's block layer below them. This file
+ * replaces fence/fencer/reservation/host.c.
+ *
+ * A writer pauses while all its writes would be rejected, and resumes as soon as its host is
+ * registered. While the host's queue is stalled, writes wait there without being counted, as in
+ * a multipath device without a usable path.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "fence/fencer/reservation/host.h"
+#include "world.h"
+
+#define QUEUED_MAX 4u
+#define TRANSITS_MAX 256u
+
+/* A write between its host and the target. */
+static struct transit {
+	const struct path *path; /* NULL = unused */
+	uint64_t submitted, lands_in;
+} transits[TRANSITS_MAX];
+
+void writers_begin(void)
+{
+	memset(transits, 0, sizeof(transits));
+}
+
+static void arrives(void *who, uint64_t arg)
+{
+	struct transit *w = who;
+
+	(void)arg;
+	if (w->path->cut || !target_write(w->path->nexus, w->submitted, w->lands_in))
+		w->path->host->in_flight--;
+	w->path = NULL;
+}
+
+/* A4: a write that has left its host lands within the grace period or never, unless it stalls
+ * in the target. */
+static void dispatch(void *who, uint64_t submitted)
+{
+	struct host *h = who;
+	uint64_t lives = mix.short_writes ? MS : rng_edge(&chance, MS, mix.grace_ms * MS);
+	uint64_t travels = rng_below(&chance, 2) ? rng_below(&chance, lives) : 50;
+	struct transit *w = transits;
+
+	while (w->path)
+		if (++w == transits + TRANSITS_MAX)
+			return;
+	*w = (struct transit){&h->path[rng_below(&chance, mix.paths)], submitted,
+			      lives - travels};
+	h->in_flight++;
+	after(travels, arrives, w, 0);
+}
+
+static void dequeue(void *who, uint64_t submitted)
+{
+	struct host *h = who;
+
+	if (h->stalled_until > now) {
+		after(h->stalled_until - now, dequeue, h, submitted);
+		return;
+	}
+	h->queued_writes--;
+	dispatch(h, submitted);
+}
+
+static void submit(struct host *h)
+{
+	if (h->stalled_until <= now) {
+		dispatch(h, now);
+	} else if (h->queued_writes < QUEUED_MAX) {
+		h->queued_writes++;
+		dequeue(h, now);
+	}
+}
+
+static void writes(void *who, uint64_t arg)
+{
+	struct host *h = who;
+	bool may = false;
+
+	(void)arg;
+	for (unsigned i = 0; i < mix.paths; i++)
+		may |= target_lets_write(h->path[i].nexus);
+	h->writes = may;
+	if (!may)
+		return;
+	if (h->frozen_until <= now && h->in_flight < mix.depth &&
+	    !(h->is_read_only && mix.are_programs))
+		submit(h);
+	after(rng_scale(&chance, 200, mix.write_us), writes, h, 0);
+}
+
+void writers_wake(struct host *h)
+{
+	if (!h->writes)
+		after(rng_below(&chance, MS), writes, h, 0);
+	h->writes = true;
+}
+
+/* ---- fence/fencer/reservation/host.h ---- */
+
+void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
+			 struct rf_pr_activity *activity)
+{
+	struct host *h = running->host;
+
+	(void)sysfs, (void)major, (void)minor;
+	memset(activity, 0, sizeof(*activity));
+	if (h->in_flight)
+		strcpy(activity->busy, "writes are in flight");
+	else
+		h->idle_at = now;
+}
+
+bool rf_pr_read_through(const char *device)
+{
+	const struct host *h = running->host;
+
+	(void)device;
+	do
+		fiber_sleep((h->stalled_until > now ? h->stalled_until - now : 0) + 50);
+	while (h->stalled_until > now);
+	return true;
+}
+
+int rf_pr_set_read_only(const char *device, bool is_read_only)
+{
+	(void)device;
+	running->host->is_read_only = is_read_only;
+	return 0;
+}
+
+/* The model forgets the mark with the fencer, which leaves the work to rule PR_OTHER_ABORT. */
+void rf_pr_mark_abort(int fd, bool is_pending)
+{
+	(void)fd, (void)is_pending;
+}
+
+bool rf_pr_is_abort_marked(int fd)
+{
+	(void)fd;
+	return false;
+}

@@ -1,7 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-# Uptime at a heartbeat of 2 ms, for as long as wanted; no part of `make check`.
-
-.PHONY: soak
-
-soak: all
-	@tests/soak/run $(MINUTES)

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Debian packages: built, judged by lintian, installed, used, removed.
+
+CHECK_LEVELS += check-deb
+
+.PHONY: deb check-deb
+
+deb: all
+	$(rf_with_make) tools/packaging/debian/build $(B)/deb
+
+# No daemon runs in these, so they bear each other's load.
+PACKAGE_TESTS := \
+	tests/system/deb/deb.sh \
+	tests/system/deb/dkms.sh
+
+DEB_TESTS := \
+	tests/system/deb/hosts.sh \
+	tests/system/deb/live.sh \
+	tests/system/deb/systemd.sh \
+	tests/system/deb/udev.sh \
+	tests/system/deb/unbound.sh
+
+check-deb: deb
+	$(rf_with_make) tests/system/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+	$(rf_with_make); export MAKE; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
+		tests/lib/run deb $(DEB_TESTS) && exit $$packages

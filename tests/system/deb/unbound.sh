@@ -1,0 +1,99 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 120
+# The packaged hook under a real systemd: its target comes and goes without a process while
+# nothing is bound to it. The script runs for what has to be waited for, beside other scripts,
+# and when the system bus refuses or hangs.
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/units.sh"
+
+LAB_VOLUME=db-data
+targets=("ringfence-leader@db-data.target" 'ringfence-leader@db\x2ddata.target')
+hooks=/etc/ringfence/hooks.d
+
+targets_are() {
+	unit_is "${targets[0]}" "$1" && unit_is "${targets[1]}" "$1"
+}
+here() {
+	must 15 "a handover to this host" tool 2 handover "$LAB_VOLUME" --to 1
+	must 15 "the targets are up" targets_are active
+}
+there() {
+	must 15 "a handover to node 2" in_machine ringfence handover "$LAB_VOLUME" --to 2
+	must 15 "the targets are down" targets_are inactive
+}
+# ran WORDS: what scripts have noted since the last look.
+ran() {
+	RAN=$(xargs <"$LAB/ran")
+	: >"$LAB/ran"
+	[ "$RAN" = "$1" ]
+}
+# On a busy machine systemd may take too long for once.
+without_a_process() {
+	here && there && ran ""
+}
+
+lab_begin 2 --quorum survivors --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 2s
+units_packages
+lab_target
+machine_root
+machine_boot "$LAB_TAG-n1"
+machine_device "$LAB_AREA"
+expect_exit 0 units_install
+units_conf
+: >"$LAB/ran"
+in_machine sed -i 's,^set -eu$,&; echo "$1" >>/mnt/lab/ran,' $hooks/50-systemd
+expect_exit 0 in_machine systemctl start dbus.service
+lab_node 2
+must 15 "node 2 leads" lab_leads 2
+expect_exit 0 in_machine systemctl start ringfenced.service
+
+must 30 "nothing is bound: no script runs" without_a_process
+
+# Started by hand, and wanted by nobody: no file tells of it. It stops when it is let.
+here
+expect_exit 0 in_machine systemd-run --unit app -p "BindsTo=${targets[0]}" -p "After=${targets[0]}" \
+	-p 'ExecStop=/bin/sh -c "until [ -e /run/let-go ]; do sleep 0.05; done"' sleep infinity
+in_machine ringfence handover "$LAB_VOLUME" --to 2 --timeout 0
+must 15 "it is told to stop" unit_is app.service deactivating
+must 15 "the script waits for it" grep -qx demote "$LAB/ran"
+expect "node 2 does not lead before it has stopped" lab_lost 2
+in_machine touch /run/let-go
+must 15 "then node 2 leads" lab_leads 2
+must 15 "the targets are down" targets_are inactive
+: >"$LAB/ran"
+
+# Scripts run in the order of their names.
+in_machine install /dev/stdin $hooks/10-first <<-END
+	#!/bin/sh
+	# ringfence-events: demote
+	systemctl is-active "${targets[0]}" >>/mnt/lab/ran
+END
+here
+: >"$LAB/ran"
+there
+ran "active demote" || lab_fail "beside another script: $RAN"
+in_machine rm $hooks/10-first
+
+# The release does not wait for the stop. Where that is refused, the script follows.
+here
+in_machine install -m 644 /dev/stdin /etc/dbus-1/system.d/no-stop.conf <<-END
+	<busconfig><policy context="mandatory">
+	<deny send_interface="org.freedesktop.systemd1.Manager" send_member="StopUnit"/>
+	</policy></busconfig>
+END
+expect_exit 0 in_machine systemctl reload dbus.service
+: >"$LAB/ran"
+there
+ran "demote" || lab_fail "when the stop is refused: $RAN"
+in_machine rm /etc/dbus-1/system.d/no-stop.conf
+expect_exit 0 in_machine systemctl reload dbus.service
+must 30 "it is allowed again: no script runs" without_a_process
+
+in_machine systemctl kill --signal=STOP dbus.service
+here
+there
+ran "promote demote" || lab_fail "while the bus hangs: $RAN"
+in_machine systemctl kill --signal=CONT dbus.service
+must 30 "the bus is back: no script runs" without_a_process

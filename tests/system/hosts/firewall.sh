@@ -1,0 +1,89 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 300
+# A host with firewalld and one with ufw, each running before our packages come. They drop
+# heartbeats and doctor says so; after the command of ringfence-install(7) neither is true.
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/../deb/units.sh"
+
+page_example() {
+	"$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfence-install.7" "$1"
+}
+
+# Only in the machine: this system gets no firewall.
+boot_with() {
+	machine_root
+	mkdir -p "$LAB/$1/partial"
+	expect_exit 0 apt-get -qy -o "Dir::Cache::archives=$LAB/$1" -o APT::Sandbox::User=root \
+		install --download-only --reinstall --no-install-recommends "$1"
+	machine_boot "$LAB_TAG-n$MACHINE_N"
+	expect_exit 0 in_machine sh -c "dpkg -i /mnt/lab/$1/*.deb"
+}
+
+# What has passed the firewall is counted behind it.
+count_arrivals() {
+	lab_filter "$MACHINE_N" "chain behind {
+		type filter hook input priority 1000
+		ip saddr 10.99.0.3 ip daddr 239.255.74.11 counter comment IPv4
+		ip6 saddr fd99::3 ip6 daddr ff05::7411 counter comment IPv6
+		ip daddr 224.0.0.1 ip protocol igmp counter comment IGMP
+	}"
+}
+
+arrives() {
+	in_node "$MACHINE_N" nft list table inet cut | grep -Eq "packets [1-9].*\"$1\""
+}
+
+doctor_says() {
+	in_machine ringfence doctor >"$LAB/doctor" 2>&1
+	grep -Eq "$1" "$LAB/doctor" || lab_fail "no '$1' in: $(cat "$LAB/doctor")"
+}
+
+served_to() {
+	in_node "$1" timeout 1 nbdinfo --size "nbd://10.99.0.$MACHINE_N/"
+}
+
+# try FIREWALL COMMAND...: which starts it.
+try() {
+	local name=$1 allow what
+	allow=$(page_example "$name")
+	boot_with "$name"
+	expect_exit 0 in_machine "${@:2}"
+	expect_exit 0 in_machine sh -c 'dpkg -i /mnt/lab/*.deb'
+	units_conf
+	expect_exit 0 in_machine systemctl start ringfenced.service
+	count_arrivals
+	never 2 "$name lets it in by itself" arrives '(IPv4|IPv6|IGMP)'
+	doctor_says '^WARN firewall .*drops heartbeats to 239'
+	doctor_says '^WARN firewall .*drops heartbeats to ff05'
+	expect "doctor's advice is the page's" grep -qF -- "$allow" "$LAB/doctor"
+
+	expect_exit 0 in_machine sh -ec "$allow"
+	count_arrivals
+	for what in IPv4 IPv6 IGMP; do
+		must 10 "$name lets $what in" arrives $what
+	done
+	doctor_says '^PASS firewall'
+
+	expect_exit 0 in_machine systemd-run nbdkit -f null 1M
+	must 10 "a server listens" served_to "$MACHINE_N"
+	never 1 "$name lets NBD in by itself" served_to 3
+	expect_exit 0 in_machine sh -ec "${allow/ringfence/ringfence-target}"
+	must 10 "$name lets NBD in" served_to 3
+	say "$name: heartbeats, IGMP and NBD: dropped, then let in"
+}
+
+lab_begin 3
+# The switch asks once a second who wants multicast, and sends it to all whatever they answer.
+ip -n "$LAB_TAG-b" link set br0 type bridge mcast_query_interval 100 mcast_startup_query_interval 100 \
+	mcast_snooping 1 mcast_querier 1
+for i in 1 2 3; do
+	bridge -n "$LAB_TAG-b" link set dev "p$i" mcast_router 2
+done
+cp "$LAB_BUILD"/deb/{,nbdkit-plugin-}ringfence_*.deb "$LAB/" || lab_skip "needs packages; run make deb"
+MACHINE_DEVICES=("$LAB_AREA")
+lab_target
+lab_node 3
+on_machine 1 try firewalld sh -c 'systemctl start firewalld && firewall-cmd --state'
+on_machine 2 try ufw ufw --force enable

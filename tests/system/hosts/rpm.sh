@@ -1,0 +1,102 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 600
+# `make rpm`: the files of `make deb`, and nothing from rpmlint. Installed, upgraded and removed
+# twice: in an empty root for the files, under a real systemd for the scriptlets. Dependencies
+# are not checked: rpm knows none of this system's packages.
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/../deb/units.sh"
+
+lab_needs rpm rpmlint
+lab_begin 1 --quorum survivors --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 2s
+version=$(sed -n 's/^VERSION := //p' "$LAB_ROOT/Makefile")
+next=${version%.*}.$((${version##*.} + 1))
+mkdir "$LAB/now"
+cp "$LAB_BUILD"/rpm/*.rpm "$LAB/now/" || lab_skip "needs packages; run make rpm"
+expect_exit 0 rpmlint --strict -r "$LAB_ROOT/tools/packaging/rpm/ringfence.rpmlintrc" "$LAB"/now/*.rpm
+
+# The later version is made from the source package, so that is whole.
+rpm2cpio "$LAB"/now/*.src.rpm | cpio -i --quiet --to-stdout '*.tar.gz' | tar -C "$LAB" -xz
+expect_exit 0 "$LAB/ringfence-$version/tools/packaging/set-version" "$next" "For a test of upgrades."
+expect_exit 0 "$LAB/ringfence-$version/tools/packaging/rpm/build" "$LAB/next"
+rm "$LAB"/{now,next}/*.src.rpm
+mapfile -t packages < <(rpm -qp --qf '%{NAME}\n' "$LAB"/now/*.rpm)
+
+# Of an `ls -l`, without what the two families keep in other places.
+file_names() {
+	sed '/^d/d; s/ -> .*//; s,.*/,,' | grep -Evx 'LICENSE|copyright|changelog.gz' | sort
+}
+for deb in "$LAB_BUILD"/deb/*.deb; do
+	name=$(dpkg-deb -f "$deb" Package)
+	expect "$name has the same files" diff <(dpkg-deb -c "$deb" | file_names) \
+		<(rpm -qlvp "$LAB/now/${name/%-dev/-devel}-$version"-*.rpm | grep -v build-id | file_names)
+done
+
+# ---- an empty root ----
+
+empty=$LAB/empty
+in_empty() {
+	rpm --root "$empty" --dbpath /db "$@" --nodeps --noscripts
+}
+expect_exit 0 in_empty -i "$LAB"/now/*.rpm
+expect_exit 0 in_empty -U "$LAB"/next/*.rpm
+expect_exit 0 in_empty -V "${packages[@]}"
+expect "nothing of the old version" [ -z "$(find "$empty" -name "*$version*")" ]
+expect_exit 0 in_empty -e "${packages[@]}"
+left=$(find "$empty" -name db -prune -o \( ! -type d -o -name '*ringfence*' \) -print)
+expect "left behind: $left" [ -z "$left" ]
+
+# ---- a host ----
+
+rpm_there() {
+	expect_exit 0 in_machine sh -c "cd /mnt/lab && rpm --nodeps $*"
+	! grep 'scriptlet failed' "$LAB/out" || lab_fail "$(cat "$LAB/out")"
+}
+epoch() {
+	in_machine ringfence --json leader "$LAB_VOLUME" | jq .epoch
+}
+dkms_has() {
+	[ "$(in_machine dkms status -m ringfence | grep -Eo '^ringfence/[0-9.]+' | sort -u)" = "${1:+ringfence/$1}" ]
+}
+
+lab_target
+machine_root
+MACHINE_DEVICES=("$LAB_AREA")
+machine_boot "$LAB_TAG-n1"
+# As RPM distributions have it, and one wish of the administrator's.
+printf 'enable ringfence-exporter.service\ndisable *\n' |
+	in_machine install -D -m 644 /dev/stdin /etc/systemd/system-preset/00-site.preset
+rpm_there -i 'now/*.rpm'
+expect "the group" in_machine getent group ringfence
+expect "presets hold" [ "$(in_machine systemctl is-enabled ringfenced ringfence-{exporter,target} | xargs)" = "disabled enabled disabled" ]
+expect "nothing is started" unit_is ringfence-exporter.service inactive
+expect "dkms has the module" dkms_has "$version"
+units_conf
+expect_exit 0 in_machine systemctl enable --now ringfenced.service
+must 20 "it leads" leads_here
+
+old=$(property ringfenced.service MainPID)
+in_machine sh -c 'printf "[health]\ninterval = sometimes\n" >/etc/ringfence/conf.d/health.conf'
+rpm_there --reinstall 'now/*.rpm'
+expect "a refused configuration is named" grep -q 'health.conf:2: interval' "$LAB/out"
+expect "and the daemon goes on" [ "$(property ringfenced.service MainPID)" = "$old" ]
+expect "dkms still has the module" dkms_has "$version"
+in_machine rm /etc/ringfence/conf.d/health.conf
+
+in_machine sh -c 'echo "# mine" >>/etc/ringfence/hooks.d/50-systemd'
+before=$(epoch)
+rpm_there -U 'next/*.rpm'
+must 20 "the new version runs" eval "in_machine journalctl -o cat -u ringfenced.service | grep -q 'ringfenced $next '"
+must 20 "it leads" leads_here
+expect "under the same epoch" [ "$(epoch)" -eq "$before" ]
+expect "still enabled" in_machine systemctl -q is-enabled ringfenced.service
+expect "hook kept" in_machine grep -q '^# mine' /etc/ringfence/hooks.d/50-systemd
+expect "dkms has the new module only" dkms_has "$next"
+
+rpm_there -e "${packages[@]}"
+expect "stopped" unit_is ringfenced.service inactive
+expect "disabled" [ -z "$(in_machine find /etc/systemd/system -name 'ringfence*')" ]
+expect "dkms has none" dkms_has ''
+expect "the configuration is left" in_machine [ -s /etc/ringfence/ringfence.conf ]
+say "rpm: ${packages[*]}: linted, installed, upgraded, removed"

@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The black-box test of data integrity; see ringfence-hacking(7).
+#
+#   make check-integrity                  every fault once for every fence; part of `make check`
+#   make check-integrity MINUTES=30       all fences side by side for half an hour
+#   make check-integrity FENCE="gate expiry" SEED=7
+#   make check-integrity TREE=../old      test the programs and the module of another built tree
+#   make check-integrity-checker          unit tests of the checker
+
+$(eval $(call rf_program,rf-load,tests/system/integrity/load.c,,))
+
+# Other fragments give MINUTES a default for their own targets.
+integrity_minutes = $(if $(filter file,$(origin MINUTES)),0,$(MINUTES))
+
+.PHONY: check-integrity check-integrity-checker
+check-integrity: $(B)/bin/rf-load $(if $(TREE),,$(vm_programs) $(B)/lib/nbdkit-ringfence-plugin.so)
+	@PYTHONDONTWRITEBYTECODE=1 tests/system/integrity/run --fences '$(FENCE)' --minutes $(integrity_minutes) \
+		--seed $(SEED) --kernel $(lastword $(VM)) $(TREE:%=--tree %)
+
+check-integrity-checker:
+	@PYTHONDONTWRITEBYTECODE=1 tests/lib/run integrity-checker tests/system/integrity/test_checker.py
+
+FAST_LEVELS += check-integrity-checker
+CHECK_LEVELS += check-integrity

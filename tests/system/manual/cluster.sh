@@ -1,0 +1,203 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# The cluster that the manual speaks of, set up by the README's own examples: machines with systemd
+# and the packages (tests/lib/machine.sh) on a bridge that leads nowhere, and loop devices under
+# the names of the pages.
+. "$(dirname "${BASH_SOURCE[0]}")/../../lib/disks.sh"
+. "$LAB_ROOT/tests/lib/machine.sh"
+
+declare -A NUMBER=([san-a]=1 [san-b]=2 [san-c]=3 [san-d]=4 [storage]=10) # of machine and address
+declare -A DEVICE                                                        # by its name below /dev
+NODES=(san-a san-b san-c)
+
+# ---- hosts ----
+
+# on HOST SCRIPT: as root there. HOST each: on one node after the other.
+on() {
+	local host
+	if [ "$1" = each ]; then
+		for host in "${NODES[@]}"; do
+			on "$host" "$2" || return
+		done
+	else
+		on_machine "${NUMBER[$1]}" in_machine bash -e -o pipefail -c "cd /srv/admin; $2"
+	fi
+}
+
+# does HOST SCRIPT: it succeeds; `said` looks at its output.
+does() {
+	expect_exit 0 on "$@"
+}
+
+# copy FROM TO PATH
+copy() {
+	on "$1" "tar -cP $3" | on "$2" "tar -xP" || lab_fail "$3 from $1 to $2"
+}
+
+# side_by_side FUNCTION HOST...
+side_by_side() {
+	local host pid pids=()
+	for host in "${@:2}"; do
+		"$1" "$host" &
+		pids+=($!)
+	done
+	for pid in "${pids[@]}"; do
+		wait "$pid" || lab_fail "$1"
+	done
+}
+
+# disk MIB NAME...: hosts that boot from now on have it.
+disk() {
+	local name
+	lab_disk "${2##*/}" "$1"
+	MACHINE_DEVICES+=("$LAB_DEV")
+	for name in "${@:2}"; do
+		DEVICE[$name]=$LAB_DEV
+	done
+}
+
+name_disks() {
+	local name script="mkdir -p /dev/mapper /dev/disk/by-id"
+	for name in "${!DEVICE[@]}"; do
+		script+="; ln -sf ${DEVICE[$name]} /dev/$name"
+	done
+	does "$1" "$script"
+}
+
+boot() {
+	local MACHINE_N=${NUMBER[$1]} MACHINE netns=$LAB_TAG-n${NUMBER[$1]}
+	lab_netns "$netns"
+	ip link add eth1 netns "$netns" type veth peer name "p$MACHINE_N" netns "$LAB_TAG-b"
+	ip -n "$LAB_TAG-b" link set "p$MACHINE_N" master br0 up
+	ip -n "$netns" address add "192.0.2.$MACHINE_N/24" dev eth1
+	ip -n "$netns" link set eth1 up
+	machine_root
+	machine_sober
+	say "$1" >"$MACHINE/etc/hostname"
+	rm -rf "$MACHINE"/etc/apt/sources.list* # local files only
+	mkdir -p "$MACHINE/srv/admin/build/deb"
+	cp "$LAB_BUILD"/deb/*.deb "$MACHINE/srv/admin/build/deb"
+	machine_again "$netns"
+	name_disks "$1"
+}
+
+# ---- examples ----
+
+# text PAGE NAME: of an example, which counts as run if this script ends well.
+text() {
+	cat "$LAB/examples/$1/$2" && say "$1 $2" >>"$LAB/ran"
+}
+
+# A line with a prompt runs on that host. Of the others, which are output, heads of tables must come.
+session() {
+	local line output=
+	# shellcheck disable=SC2162 # a backslash continues the line
+	while read -u 3 line; do
+		if [[ $line =~ ^([a-z-]+)#\ (.*) ]]; then
+			say "$line"
+			output=$(on "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}") || { say "$output" && return 1; }
+			say "$output"
+		elif [[ $line =~ ^[A-Z]+(\ +[A-Z-]+){3} && ${output// /} != *"${line// /}"* ]]; then
+			say "not printed: $line"
+			return 1
+		fi
+	done 3<<<"$1"
+}
+
+# attempt PAGE NAME [HOST]: runs it, on san-a unless HOST or its prompts say otherwise.
+attempt() {
+	local script
+	script=$(text "$1" "$2") || return
+	if [[ $script =~ ^[a-z-]+#\  ]]; then
+		session "$script"
+	else
+		on "${3:-san-a}" "$script"
+	fi
+}
+
+# example PAGE NAME [HOST]: it succeeds; `said` looks at its output.
+example() {
+	say "$SECONDS s: $*"
+	expect_exit 0 attempt "$@"
+}
+
+# saved PAGE NAME HOST FILE: an example that is the content of a file.
+saved() {
+	text "$1" "$2" >"$LAB/saved" && on "$3" "cat >$4" <"$LAB/saved" || lab_fail "$*"
+}
+
+# begun PAGE NAME HOST: one that goes on, as the unit `example` there; it prints into example.out.
+begun() {
+	local script
+	script=$(text "$1" "$2") && on "$3" "systemd-run -q -u example -G -d \
+		-p StandardOutput=truncate:/srv/admin/example.out bash -ec ${script@Q}" || lab_fail "$*"
+}
+
+# ---- the cluster ----
+
+leads() {
+	on "$1" "ringfence is-leader ${2:-vol0}"
+}
+
+handed_to() {
+	leads "$@" || { on each "ringfence handover ${2:-vol0} --to $1 || :" && leads "$@"; }
+}
+
+# lead HOST [VOLUME]
+lead() {
+	must 30 "$1 leads ${2:-vol0}" handed_to "$@"
+}
+
+install_on() {
+	if [ "$1" = storage ]; then
+		on storage "dpkg -i build/deb/nbdkit-plugin-ringfence_*.deb"
+	else
+		attempt README.md install "$1"
+	fi >"$LAB/install-$1" 2>&1 </dev/null
+}
+
+cluster_begin() {
+	disks_begin ip nbdkit nbdcopy apt-get jq /lib/systemd/systemd "$@"
+	compgen -G "$LAB_BUILD/deb/ringfence_*.deb" >/dev/null || lab_skip "needs the packages; run make deb"
+	trap machine_clean EXIT
+	"$LAB_ROOT/tests/system/manual/count" --unpack "$LAB/examples" || lab_fail "no examples"
+	lab_bridge
+	disk 32 mapper/san disk/by-id/wwn-0x5000c500a1b2c3d4
+}
+
+cluster_install() {
+	local host
+	for host in "${NODES[@]}" storage; do
+		boot "$host"
+	done
+	side_by_side install_on "${NODES[@]}" storage
+}
+
+cluster_start() {
+	local host
+	example README.md format
+	for host in san-b san-c storage; do
+		copy san-a $host /etc/ringfence/key
+	done
+	example README.md storage storage
+	for host in "${NODES[@]}"; do
+		saved README.md configuration "$host" /etc/ringfence/ringfence.conf
+		does "$host" "sed -i 's/^node-id = 1/node-id = ${NUMBER[$host]}/' /etc/ringfence/ringfence.conf
+			printf '#!/bin/sh\necho my-service runs\n' >my-service; chmod +x my-service"
+		begun README.md start "$host"
+	done
+	for host in "${NODES[@]}"; do
+		wait_until 40 on "$host" "grep -q '^VOLUME  *ROLE' example.out" ||
+			lab_fail "the start on $host: $(on "$host" "cat example.out")"
+	done
+	for host in san-c san-b san-a; do
+		lead $host
+		must 10 "the service runs on $host" on $host "grep -q 'my-service runs' example.out"
+	done
+}
+
+cluster_end() {
+	mkdir -p "$LAB_BUILD/manual"
+	cp "$LAB/ran" "$LAB_BUILD/manual/$LAB_NAME.ran"
+}

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What the comparisons share."""
+import re
+from collections.abc import Iterable, Iterator
+from functools import cache
+
+import pages
+
+Facts = Iterator[tuple[bool, str]]  # does it hold, and what to say if not
+UNIT_MS = {"ms": 1, "s": 1000, "min": 60000, "h": 3600000}
+
+
+def same(page: str, known: Iterable[str], written: Iterable[str]) -> Facts:
+    known, written = set(known), set(written)
+    for name in sorted(known | written):
+        if name in known:
+            yield name in written, f"{page} lacks {name}"
+        else:
+            yield False, f"{page} has {name}, the source has not"
+
+
+def names(text: str, word: str) -> bool:
+    return bool(re.search(rf"(?<![\w-]){re.escape(word)}(?![\w-]|\.\w)", text))
+
+
+def normal(text: str) -> str:
+    """One line, durations in milliseconds, and `default X` however it was put."""
+    text = re.sub(r"\b(\d+) ?(ms|s|min|h)\b", lambda time: f"{int(time[1]) * UNIT_MS[time[2]]}ms",
+                  " ".join(text.split()))
+    return re.sub(r"[Dd]efault:?", "default", re.sub(r"(\S+) \(default\)", r"\1, default \1", text))
+
+
+def entries(text: str) -> Iterator[tuple[str, str]]:
+    """Tag and whole text of each tagged paragraph; an indented list belongs to the one before it."""
+    text = re.sub(r"^\.RS\n.*?^\.RE\n", lambda inner: inner[0].replace(".TP", ""), text, flags=re.M | re.S)
+    for entry in re.finditer(r"^\.T[PQ]\n(.*)\n(?=((?:(?!\.TP|\.S[HS]|\.PP).*\n)*))", text, re.M):
+        yield entry[1], normal(f"{entry[1]} {entry[2]}")
+
+
+@cache
+def sources(*patterns: str) -> str:
+    return "".join(path.read_text(encoding="utf-8") for pattern in patterns for path in pages.ROOT.glob(pattern)
+                   if path.is_file())
+
+
+def constant(expression: str) -> int:
+    """Value of a product of numbers and of macros that are such."""
+    value = 1
+    for factor in re.findall(r"\w+", expression):
+        if factor[0].isdigit():
+            value *= int(factor.rstrip("u"))
+        else:
+            text = sources("include/ringfence/*.h", "daemon/**/*.h", "daemon/lib/config/keys.c")
+            value *= constant(re.findall(rf"#define {factor} ([^/\n]+)", text)[0])
+    return value

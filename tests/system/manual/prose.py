@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What any page may name: commands, other pages, files, limits; and its words."""
+import os
+import re
+import subprocess
+import tempfile
+from pathlib import Path
+
+import pages
+import programs
+from facts import Facts, constant, names, sources
+
+NUMBERS = (
+    ("README.md", "{} nodes", "RF_NODES_MAX"),
+    ("README.md", "{} volumes", "RF_VOLUMES_MAX"),
+    ("README.md", "or {} quorum disks", "RF_DISKS_MAX"),
+    ("README.md", "{} devices", "RF_DEVICES_MAX"),
+    ("man/ringfence.7", "UDP {}", "RF_WIRE_PORT_DEFAULT"),
+    ("man/ringfence-format.8", "at most {}", "RF_NODES_MAX"),
+    ("man/ringfence-format.8", "At most {}", "RF_VOLUMES_MAX"),
+    ("man/ringfence-format.8", "{} to", "RF_HISTORY_MIN"),
+    ("man/ringfence-format.8", "to {}", "RF_HISTORY_MAX"),
+    ("man/ringfence-format.8", "to {}", "RF_BLOB_USER_MAX"),
+    ("man/ringfence-state.8", "up to {}", "RF_BLOB_USER_MAX"),
+    ("man/ringfence-state.8", "{} work items", "RF_WORK_MAX"),
+)
+INSTEAD = {
+    r"(?:[Tt]he|[Aa]|every) target(?! unit| lacks abort)": "NBD server, array, storage, or target unit",
+    r"shut(?:s|ting)? (?:it )?out|evicted": "exclude",
+    r"enforcement point": "fence",
+    r"hand-overs?": "handover",
+}
+
+
+def running_text(page: str) -> str:
+    return " ".join(pages.plain(page).split())
+
+
+def marks() -> Facts:
+    for example in pages.all_examples():
+        if example.kind == "test":
+            path, _, name = example.rest.partition(" ")
+            test = sources(path)
+            yield (bool(test) and (not name or "example" in test and names(test, name)),
+                   f"{example.place}: {path} is not there, or does not ask for this example")
+        else:
+            yield (example.kind in ("run", "config", "text") or example.kind == "skip" and bool(example.rest),
+                   f"{example.place}: an example needs a mark, see tests/system/manual/pages.py")
+    for page in pages.all_pages():
+        if re.search(r"\n\n {4}" if page.endswith(".md") else r"(?<!SYNOPSIS)\n\.nf\n", pages.read(page)):
+            yield False, f"{page}: an example belongs between .EX and .EE, or between lines of ```"
+
+
+def commands() -> Facts:
+    rules = " ".join(re.findall(r"^([a-z][\w -]*):", sources("Makefile", "[dft]*/**/*.mk"), re.M)).split()
+    for page in pages.all_pages():
+        marked = re.findall(r'`(.+?)`|^\.B "?(.*)|^\.[BR]{2} (?:\( )?"(.*?)"', pages.unescaped(pages.read(page)), re.M)
+        for phrase in sorted(set(map("".join, marked))):
+            if found := re.match(r"ringfence ([a-z][a-z-]+)", phrase):
+                known = programs.options("ringfence") | programs.options("ringfence", found[1])
+                yield (found[1] in programs.commands() and set(re.findall(r"--[a-z-]+", phrase)) <= set(known),
+                       f"{page}: the tool does not take: {phrase}")
+            elif found := re.match(r"make ([a-z][a-z-]+)", phrase):
+                yield found[1] in rules, f"{page}: no rule for: {phrase}"
+
+
+def references() -> Facts:
+    for page in pages.all_pages():
+        found = re.findall(r"(?:\b([A-Z][A-Z ]{5,}) in )?([\w-]*ringfence[\w.-]*)\((\d)\)", running_text(page))
+        for heading, name, number in sorted(set(found)):
+            other = f"man/{name}.{number}"
+            yield (other in pages.all_pages() and heading in pages.plain(other).upper(),
+                   f"{page}: there is no {name}({number}) {heading}")
+    index = pages.plain("README.md") + pages.plain("man/ringfence.8")
+    for path in map(Path, pages.all_pages()[1:]):
+        yield f"{path.stem}({path.suffix[1:]})" in index, f"neither README.md nor man/ringfence.8 leads to {path}"
+
+
+def numbers() -> Facts:
+    for page, phrase, name in NUMBERS:
+        wanted = phrase.format(constant(name))
+        yield names(running_text(page), wanted), f"{page} does not say \"{wanted}\" ({name})"
+
+
+def paths_in(text: str, below: str) -> list[str]:
+    found = re.findall(rf"(?<![\w/])/(?:{below})/[\w/.@-]*ringfence[\w/.@-]*", text.replace("\\-", "-"))
+    return sorted({path.rstrip("./") for path in found})
+
+
+def installed_paths(prefix: str) -> Facts:
+    with tempfile.TemporaryDirectory() as root:
+        subprocess.run([os.environ.get("MAKE", "make"), "-C", str(pages.ROOT), "install", f"DESTDIR={root}",
+                        f"PREFIX={prefix}"], check=True, capture_output=True)
+        for file in sorted(Path(root).rglob("*")):
+            if file.is_file() and b"\0" not in file.read_bytes():
+                for path in paths_in(file.read_text(encoding="utf-8"), "usr"):
+                    yield os.path.exists(root + path), f"{file.name} names {path}: not there with PREFIX={prefix}"
+
+
+def paths() -> Facts:
+    """What is installed names files of that installation; what the text says of others, a program uses."""
+    yield from installed_paths("/usr")
+    yield from installed_paths("/usr/local")
+    product = sources("daemon/**/*", "fence/**/*.[ch]", "include/*/*", "tools/**/*")
+    product = product.replace("RuntimeDirectory=", "/run/")
+    for page in pages.all_pages():
+        text = re.sub(r"^\.EX$.*?^\.EE$", "", pages.plain(page), flags=re.M | re.S)
+        for path in paths_in(text, "etc|run|var"):
+            directory, name = os.path.split(re.sub(r"/[A-Z].*", "", path))
+            yield (f"{directory}/{name}" in product or directory in product and f'{name}"' in product,
+                   f"{page} names {path}, no program does")
+
+
+def terms() -> Facts:
+    for page in pages.all_pages():
+        wrong = [f"\"{found}\" is {term}" for pattern, term in INSTEAD.items()
+                 for found in re.findall(rf"\b(?:{pattern})\b", running_text(page))]
+        yield not wrong, f"{page}: {'; '.join(wrong)}"

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The recipes of ringfence-services(7) under a real systemd.
+
+CHECK_LEVELS += check-services
+
+.PHONY: check-services check-services-examples check-services-upgrade check-services-vm check-services-zfs
+
+check-services: all
+	@RF_SIDE_BY_SIDE=2 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh
+
+# A container and a libvirt guest; in a VM every fence, LVM and NFS.
+check-services-examples check-services-vm: check-services-%: all
+	@tools/packaging/bootstrap services packages vm examples
+	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/system/services/$*.sh
+
+check-services-zfs: all
+	@tools/packaging/bootstrap services packages vm examples
+	@VM=$(firstword $(VM)) tests/system/services/vm.sh zfs
+
+check-services-upgrade: deb
+	$(rf_with_make) tests/system/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+	@tests/lib/run services-upgrade tests/system/services/upgrade.sh

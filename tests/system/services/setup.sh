@@ -1,0 +1,168 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 300
+# ringfence-setup(8): what it refuses, writes and removes. Its units with xfs, two addresses and a
+# program that ignores SIGTERM; a host that has not cleaned up does not lead.
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/../../lib/service-hosts.sh"
+
+# nouuid: both hosts have one kernel.
+app=(service app --mount /srv/app/ --mount-options nouuid --unit app --stop-timeout 300ms
+	--address 192.0.2.20/24 --address fd99::20/64)
+
+# setup CODE PATTERN ARGUMENT...
+setup() {
+	expect_exit "$1" on "$HOST" ringfence setup "${@:3}"
+	expect "setup ${*:3} says: $(cat "$LAB/out")" grep -q -- "$2" "$LAB/out"
+}
+
+files() {
+	on "$HOST" find /etc/ringfence /etc/systemd/system | sort
+}
+
+refusals() {
+	setup 64 'service NAME' app
+	setup 64 'at least one' service app
+	setup 2 letters service ../app --unit app
+	setup 105 'no volume' service app --unit app --volume vol9
+	setup 105 not-found service app --unit ap
+	setup 2 template service app --unit getty@
+	setup 2 'whole path' service app --mount srv
+	setup 2 'whole path' service app --mount /
+	setup 2 letters service app --mount '/srv/%n *'
+	setup 2 'same device' service app --mount /a --mount /b
+	setup 2 'would hide' service app --vg data --mount a:/a/b --mount b:/a
+	setup 2 'needs --vg' service app --mount lv:/a
+	setup 2 prefix service app --address 192.0.2.20
+	setup 107 'of its own' service app --address "192.0.2.$HOST/24"
+	setup 1 'runs outside' service app --unit systemd-journald
+	setup 105 'no service' --remove app
+	setup 0 '^ExecStart=.* "a%%n$$b\\x22\\x0ac"$' service app --dry-run --mount /a --mount-options $'a%n$b"\nc'
+	on "$HOST" sh -ec "sed 's/^fence.*/fence = expiry/; /^nbd-uri/d' /etc/ringfence/ringfence.conf >/tmp/c"
+	setup 78 'holds the quorum area' service app --mount /a --config /tmp/c
+	expect "refusals and a dry run wrote something" [ "$(files)" = "$before" ]
+}
+
+# The units follow the running daemon, not the configuration from which they were generated. This
+# includes a unit of the previous release, which names a server itself.
+outdated() {
+	local unit=/etc/systemd/system/ringfence-vol0-device.service
+	on "$HOST" sed -i 's,^device.*,device = /dev/mapper/none,' /tmp/c
+	setup 0 'destroys a filesystem' service app --mount /a --config /tmp/c
+	opens_nbd_device
+	on "$HOST" sed -i 's,device start vol0 .*,device nbd vol0 1 nbd://10.98.0.10:1/ /tmp/c,' $unit
+	expect_exit 0 on "$HOST" systemctl daemon-reload
+	opens_nbd_device
+	setup 0 '^remove' --remove app --force
+}
+
+opens_nbd_device() {
+	expect_exit 0 on "$HOST" systemctl start ringfence-vol0-device
+	expect_exit 0 on "$HOST" pidof nbdfuse
+	expect_exit 0 on "$HOST" systemctl stop ringfence-vol0-device
+}
+
+first_start() {
+	expect_exit 0 on 1 ringfence setup "${app[@]}"
+	expect_exit 0 on 2 ringfence setup "${app[@]}"
+	expect_exit 1 on "$HOST" systemctl start ringfence-app.target
+	expect "status says what is missing" status_says "$HOST" 'app: failed: .*mount.service: no filesystem'
+	expect_exit 0 on "$HOST" sh -ec 'mkfs.xfs -q /dev/ringfence/vol0/1; systemctl start ringfence-app.target
+		echo kept | dd of=/srv/app/kept conv=fsync'
+}
+
+runs_on() {
+	must 30 "it runs on host $1" status_says "$1" 'service app: running'
+	expect_exit 0 on "$1" grep kept /srv/app/kept
+}
+
+# The client sends nothing, so only an announcement can change what it knows.
+announced() {
+	local mac
+	mac=$(on "$1" cat /sys/class/net/eth0/address)
+	[ "$(on_client ip neighbour | grep -cE "^(192.0.2.20|fd99::20) .* $mac ")" = 2 ]
+}
+
+moves() {
+	local address
+	for address in 192.0.2.20 fd99::20; do
+		on_client ip neighbour replace $address lladdr 02:00:00:00:00:01 nud stale dev br0
+	done
+	expect_exit 0 on "$HOST" systemd-run -u sitter -p Type=exec env -C /srv/app sleep infinity
+	expect_exit 0 on "$HOST" systemd-run -u copy -p Type=notify -p NotifyAccess=all \
+		unshare --mount sh -c 'systemd-notify --ready; exec sleep infinity'
+	hand_to "$OTHER"
+	runs_on "$OTHER"
+	must 10 "both addresses are announced" announced "$OTHER"
+	must 20 "the program is killed, the mount hangs" status_says "$HOST" 'stopping: .*mount.service.*namespace'
+	expect_exit 0 on "$OTHER" ringfence handover "$LAB_VOLUME" --wait 0
+	must 30 "that host refuses to lead" on "$HOST" sh -c 'journalctl -u ringfenced | grep "have not stopped here"'
+	runs_on "$OTHER"
+	expect_exit 0 on "$HOST" systemctl stop copy
+	must 20 "it has cleaned up" status_says "$HOST" 'service app: stopped$'
+	must 10 "a host leads" hosts_led
+}
+
+server_restarts() {
+	lab_end "$LAB_TARGET"
+	hosts_storage
+	expect_exit 0 on "$HOST" systemctl restart ringfence-vol0-device
+	runs_on "$HOST"
+	expect_exit 0 on "$HOST" dd if=/dev/zero of=/srv/app/again count=1 conv=fsync
+}
+
+epoch_is_above() {
+	[ "$(on "$HOST" ringfence --json leader vol0 | jq .epoch)" -gt "$1" ]
+}
+
+# A closed socket that still retransmits to the server could carry a write of the previous client.
+undelivered_write() {
+	local epoch
+	epoch=$(on "$HOST" ringfence --json leader vol0 | jq .epoch)
+	expect_exit 0 on "$HOST" systemctl stop ringfence-vol0-device
+	expect_exit 0 on_client nft 'table ip cut { chain in { type filter hook input priority 0;
+		tcp sport 4711 tcp flags & (psh | fin) != 0 drop; }; }'
+	expect_exit 0 on "$HOST" python3 -c 'import socket
+s = socket.create_connection(("10.98.0.10", 10809), source_address=("", 4711))
+s.recv(100)
+s.send(b"x")'
+	expect_exit 1 on "$HOST" systemctl start ringfence-vol0-device
+	must 30 "a new epoch begins" epoch_is_above "$epoch"
+	on_client nft delete table ip cut
+	must 30 "a host leads" hosts_led
+	runs_on "$HOST"
+}
+
+removal() {
+	setup 0 '^keep' "${app[@]}"
+	setup 1 'is active' "${app[@]}" --interface eth0
+	setup 1 'is active' --remove app
+	setup 0 '^keep .*vol0-device' service second --address 198.51.100.1/32 --interface eth1
+	expect_exit 0 on "$HOST" systemctl start ringfence-second.target
+	expect_exit 0 on "$HOST" systemctl stop ringfence-app.target
+	on "$HOST" sed -i '1i # mine' /etc/systemd/system/ringfence-app-mount.service
+	setup 107 edited "${app[@]}"
+	setup 107 edited --remove app
+	setup 0 'app.service no longer waits' service app --remove --force
+	expect "the other service runs on" status_says "$HOST" 'service second: running'
+	expect_exit 0 on "$HOST" systemctl stop ringfence-second.target
+	setup 0 '^remove .*vol0-device' --remove second
+	expect "files are left: $(diff <(files) - <<<"$before")" [ "$(files)" = "$before" ]
+	expect_exit 1 on "$HOST" pidof nbdfuse
+}
+
+lab_needs mkfs.xfs ndptool dmsetup
+hosts_begin --heartbeat 200ms --suspect 1500ms --isolation 2s --lease 2s
+for n in 1 2; do
+	on $n sh -c 'cat >/lib/systemd/system/app.service' <<-'END'
+		[Service]
+		WorkingDirectory=/srv/app
+		ExecStart=sh -c 'trap "" TERM; while sleep 0.1; do date | dd of=busy conv=fsync status=none; done'
+	END
+done
+before=$(files)
+for step in refusals outdated first_start moves server_restarts undelivered_write removal; do
+	$step
+	say "$SECONDS s: $step"
+done

@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The ringfence command.
+
+RF_CLI_SOURCES := $(call rf_sources,tools/cli $(addprefix tools/cli/,\
+	change disk doctor fence format history key leader repair service status timing))
+RF_CLI_PKGS := json-c smartcols blkid libsodium inih
+
+$(eval $(call rf_program,ringfence,$(RF_CLI_SOURCES),librf-tools libringfence $(RF_LIB),$(RF_CLI_PKGS)))
+
+# The scripts that `ringfence setup` writes out are embedded in the program.
+$(B)/obj/tools/cli/service/units.o: $(wildcard tools/cli/service/steps/*)
+
+# For unit tests.
+$(eval $(call rf_archive,librf-cli,$(filter-out tools/cli/main.c,$(RF_CLI_SOURCES))))

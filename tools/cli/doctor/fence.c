@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* doctor: does what others count with hold for the fence of this host? */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "doctor.h"
+#include "daemon/lib/format/fence_verdict.h"
+#include "daemon/lib/format/names.h"
+#include "ringfence/error.h"
+#include "tools/cli/fence/mailbox.h"
+#include "ringfence/flight.h"
+#include "tools/common/tool.h"
+#include "tools/cli/disk/worker.h"
+
+/* ---- what binds each host must be what the others count with ---- */
+
+struct host {
+	uint32_t node, fenced;
+	char name[RF_HOST_BYTES];
+};
+
+/* Those that take part in the volume, as their slots say. */
+static unsigned hosts_of(const struct disk_set *set, uint32_t volume,
+			 struct host host[RF_NODES_MAX])
+{
+	struct rf_slot s;
+	unsigned n = 0;
+
+	for (uint32_t i = 1; i <= set->super.id.nodes; i++) {
+		if (!mailbox_slot(set, i, &s) || s.state != RF_SLOT_JOINED)
+			continue;
+		host[n].node = i;
+		host[n].fenced = rf_fenced_get(&s.fenced, volume);
+		memcpy(host[n].name, s.host, sizeof(host[n].name));
+		n += host[n].fenced != RF_FENCED_UNKNOWN;
+	}
+	return n;
+}
+
+/* The first that another one cannot stop, if there is any. */
+static bool differ(const struct host *host, unsigned n, unsigned *leader, unsigned *hangs)
+{
+	for (*leader = 0; *leader < n; ++*leader)
+		for (*hangs = 0; *hangs < n; ++*hangs)
+			if (host[*leader].fenced != host[*hangs].fenced &&
+			    !rf_fenced_stops(host[*leader].fenced, host[*hangs].fenced))
+				return true;
+	return false;
+}
+
+static void compare(const struct disk_set *set, const char *name, uint32_t volume)
+{
+	static struct host host[RF_NODES_MAX];
+	unsigned n = hosts_of(set, volume, host), a, b;
+
+	for (unsigned i = 0; i < n; i++)
+		doctor_say(DOCTOR_PASS, "fence", name, NULL, "node %u (%s): %s", host[i].node,
+			   host[i].name, rf_fenced_word(host[i].fenced));
+	if (differ(host, n, &a, &b))
+		doctor_say(DOCTOR_WARN, "fence", name, "configure the same fence on every host",
+			   "should node %u hang (%s), node %u (%s) cannot stop its writes",
+			   host[b].node, rf_fenced_word(host[b].fenced), host[a].node,
+			   rf_fenced_word(host[a].fenced));
+}
+
+/* ---- assumption A4: the in-flight time below a gate ---- */
+
+static bool has_setting(const struct rf_config_volume *v, const char *key, const char *value)
+{
+	for (uint32_t i = 0; i < v->settings; i++)
+		if (!strcmp(v->setting[i].key, key) && !strcmp(v->setting[i].value, value))
+			return true;
+	return false;
+}
+
+/* Report each timeout that exceeds `limit_ms` by itself, the longest first. */
+static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum verdict verdict)
+{
+	char text[RF_FLIGHT_TEXT_BYTES], advice[RF_FLIGHT_TEXT_BYTES];
+
+	for (;;) {
+		enum rf_flight_cause c = rf_flight_longest(f);
+
+		if (f->part[c].ms <= limit_ms)
+			return;
+		rf_flight_say(f, c, text, sizeof(text));
+		rf_flight_advise(f, c, advice, sizeof(advice));
+		doctor_say(verdict, "grace", NULL, advice, "%s", text);
+		f->part[c].ms = 0;
+	}
+}
+
+/* Return true if the daemon does not campaign with the in-flight time `f`. */
+static bool is_refused(const struct rf_config_volume *v, const struct rf_flight *f,
+		       uint64_t compat)
+{
+	if (has_setting(v, "flight", "refuse"))
+		return true;
+	if (has_setting(v, "flight", "warn") || !rf_flight_is_unbounded(f))
+		return false;
+	return compat & RF_COMPAT_STRICT ||
+	       (f->ms == RF_FLIGHT_EVER &&
+		(compat & RF_COMPAT_HELD || has_setting(v, "flight", "wait")));
+}
+
+static void report_unbounded(const struct rf_config_volume *v, const char *device,
+			     struct rf_flight *f, uint64_t compat)
+{
+	enum verdict verdict = has_setting(v, "flight", "warn") ? DOCTOR_WARN : DOCTOR_FAIL;
+	char cause[RF_FLIGHT_TEXT_BYTES];
+	const char *remedy = rf_flight_explain_unbounded(f, cause, sizeof(cause));
+
+	if (f->unbounded == RF_UNBOUNDED_UNREADABLE && f->ms != RF_FLIGHT_EVER && geteuid()) {
+		doctor_say(DOCTOR_SKIP, "grace", v->name, "run this command as root", "%s",
+			   cause);
+		return;
+	}
+	doctor_say(verdict, "grace", v->name, remedy,
+		   "the kernel may hold a write below %s indefinitely, because %s. %s", device,
+		   cause,
+		   is_refused(v, f, compat) ? "This node does not campaign"
+					    : "A stale write can land after a takeover");
+	if (f->unbounded == RF_UNBOUNDED_CGROUP)
+		doctor_say(verdict, "grace", NULL, NULL, "the limit is set in %s", f->detail);
+	if (!f->unbounded || f->unbounded == RF_UNBOUNDED_TOO_LONG)
+		report_timeouts(f, RF_FLIGHT_MS_MAX / RF_FLIGHT_CAUSES, verdict);
+}
+
+static void report_long(const struct rf_config_volume *v, const char *device,
+			struct rf_flight *f, const struct rf_super *super)
+{
+	const char *consequence = "Other nodes wait that long if this host stops responding";
+	bool refused = is_refused(v, f, super->compat);
+	enum verdict verdict = refused ? DOCTOR_FAIL : DOCTOR_WARN;
+	char time[32];
+
+	if (refused)
+		consequence = "This node does not campaign";
+	else if (has_setting(v, "flight", "warn"))
+		consequence = "A stale write can land after a takeover";
+	rf_flight_time(f->ms, time, sizeof(time));
+	doctor_say(
+		verdict, "grace", v->name,
+		"shorten the timeouts below, or use fence = reservation, gate",
+		"the kernel may hold a write below %s for %s, but the grace time is %u ms. %s",
+		device, time, super->timing.grace_ms, consequence);
+	report_timeouts(f, super->timing.grace_ms, verdict);
+}
+
+/* The module submits writes in the root cgroup, which an administrator may not expect. */
+static void report_bypassed_limit(const struct rf_config_volume *v, const char *device)
+{
+	struct rf_flight f;
+
+	if (!rf_flight_below_gate(device, true, &f) && f.unbounded == RF_UNBOUNDED_CGROUP)
+		doctor_say(DOCTOR_WARN, "grace", v->name, "set the limit on the gate device",
+			   "the limit for %s in %s does not apply to writes through the gate",
+			   f.untold, f.detail);
+}
+
+static void check_in_flight_time(const struct rf_config_volume *v, const char *device,
+				 const struct rf_super *super)
+{
+	struct rf_flight f;
+	char time[32];
+	int rc = rf_flight_below_gate(device, has_setting(v, "module", "flakey"), &f);
+
+	if (rc) {
+		doctor_say(DOCTOR_SKIP, "grace", v->name, NULL,
+			   "cannot read the timeouts of %s: %s", device, rf_error_text(-rc));
+		return;
+	}
+	if (rf_flight_is_unbounded(&f)) {
+		report_unbounded(v, device, &f, super->compat);
+		return;
+	}
+	rf_flight_time(f.ms, time, sizeof(time));
+	if (f.ms > super->timing.grace_ms)
+		report_long(v, device, &f, super);
+	else
+		doctor_say(
+			DOCTOR_PASS, "grace", v->name, NULL,
+			"a write is held for at most %s below %s, and the grace time is %u ms",
+			time, device, super->timing.grace_ms);
+	report_bypassed_limit(v, device);
+}
+
+/* What comes late is refused at the storage, if that has a fence, too. */
+static bool gate_alone(const struct rf_config_volume *v)
+{
+	return rf_config_fence(v, RF_FENCE_AT_GATE) && !rf_config_fence(v, RF_FENCE_AT_STORAGE);
+}
+
+void doctor_fences(struct doctor *d)
+{
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		const struct rf_config_volume *v = &d->config.volume[i];
+		struct rf_volume_desc desc;
+		uint32_t number;
+
+		if (!d->area[v->area].good)
+			continue;
+		if (disk_set_volume(&d->area[v->area].set, v->name, &desc, &number))
+			compare(&d->area[v->area].set, v->name, number);
+		for (uint32_t k = 0; gate_alone(v) && k < v->devices; k++) {
+			const char *device = rf_config_device(&d->config, v, k);
+
+			worker_doing(device, "reading its timeouts");
+			check_in_flight_time(v, device, &d->area[v->area].set.super);
+		}
+	}
+}

@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* doctor: gate module, watchdog, memory, scheduling. Read from the kernel's files. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/kernel_features.h"
+#include "doctor.h"
+#include "daemon/lib/sys/uring_probe.h"
+#include "daemon/lib/sys/vmgen.h"
+#include "daemon/lib/inflight/flakey_limits.h"
+#include "daemon/lib/sys/sysfs.h"
+#include "tools/common/tool.h"
+
+#define WATCHDOG_DEFAULT "/dev/watchdog0"
+
+/* ---- the gate in the kernel ---- */
+
+static bool module_listed(const char *list, const char *file)
+{
+	char path[256], line[512];
+	bool found = false;
+	struct utsname u;
+	FILE *f;
+
+	uname(&u);
+	snprintf(path, sizeof(path), "/lib/modules/%s/modules.%s", u.release, list);
+	f = fopen(path, "re");
+	while (f && !found && fgets(line, sizeof(line), f))
+		found = strstr(line, file) != NULL;
+	if (f)
+		fclose(f);
+	return found;
+}
+
+static void module(void)
+{
+	struct utsname u;
+	char text[64];
+
+	uname(&u);
+	if (rf_sysfs_line(text, sizeof(text), "/sys/module/dm_ringfence/version"))
+		doctor_say(strcmp(text, RF_VERSION) ? DOCTOR_WARN : DOCTOR_PASS, "gate",
+			   "dm-ringfence", "load the one that was built with this version",
+			   "loaded, version %s%s%s", text,
+			   strcmp(text, RF_VERSION) ? ", this tool is " : "",
+			   strcmp(text, RF_VERSION) ? RF_VERSION : "");
+	else if (access("/sys/module/dm_ringfence", F_OK) == 0)
+		doctor_say(DOCTOR_PASS, "gate", "dm-ringfence", NULL, "loaded");
+	else if (module_listed("dep", "dm-ringfence.ko"))
+		doctor_say(DOCTOR_WARN, "gate", "dm-ringfence", "modprobe dm-ringfence",
+			   "installed for kernel %s, not loaded", u.release);
+	else
+		doctor_say(DOCTOR_FAIL, "gate", "dm-ringfence", "dkms install ringfence",
+			   "not loaded, and not installed for kernel %s", u.release);
+}
+
+/* Is its gate one of the stock kernel, as things stand? A module that is installed may be
+ * refused, with Secure Boot: whether it was, the gate that is there shows. */
+static bool is_stock(const struct rf_config_volume *v)
+{
+	const char *wanted = rf_config_setting(v, "module");
+	char lease[RF_NAME_BYTES + 32];
+
+	if (*wanted && strcmp(wanted, "auto"))
+		return !strcmp(wanted, RF_GATE_STOCK_TARGET);
+	snprintf(lease, sizeof(lease), "/dev/mapper/%s" RF_GATE_STOCK_SUFFIX, v->gate);
+	return !access(lease, F_OK) || (access("/sys/module/dm_ringfence", F_OK) &&
+					!module_listed("dep", "dm-ringfence.ko"));
+}
+
+/* False: it needs the module all the same. */
+static bool stock_gate(const struct doctor *d, const struct rf_config_volume *v)
+{
+	bool conflict = !strcmp(rf_config_setting(v, "refuse-as"), "conflict");
+	const char *why = NULL;
+
+	if (!d->area[v->area].good)
+		return true; /* that is said, and its lease is not known */
+	if (access("/sys/module/dm_flakey", F_OK) && !module_listed("dep", "dm-flakey.ko") &&
+	    !module_listed("builtin", "dm-flakey.ko"))
+		why = "is not installed for this kernel";
+	for (uint32_t i = 0; i < v->devices && !why; i++)
+		why = rf_stock_gate_unfit(rf_config_device(&d->config, v, i),
+					  d->area[v->area].set.super.timing.lease_ms, conflict);
+	if (why)
+		doctor_say(DOCTOR_FAIL, "gate", v->name, "change that, or use dm-ringfence",
+			   "dm-flakey %s", why);
+	else
+		doctor_say(DOCTOR_PASS, "gate", v->name, NULL,
+			   "dm-flakey of the stock kernel: holds the deadline if the daemon "
+			   "hangs or dies; reads no claims, and does not count the time that "
+			   "this host sleeps");
+	return !why;
+}
+
+/* A4: the boot clock of a paused guest stands still. */
+static bool guest(void)
+{
+	char line[4096];
+	bool found = false;
+	FILE *f = fopen("/proc/cpuinfo", "re");
+
+	while (f && !found && fgets(line, sizeof(line), f))
+		found = !strncmp(line, "flags", 5) && strstr(line, " hypervisor");
+	if (f)
+		fclose(f);
+	return found;
+}
+
+static void gates(const struct doctor *d)
+{
+	bool any = false, needs_module = false;
+
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		const struct rf_config_volume *v = &d->config.volume[i];
+
+		if (!rf_config_fence(v, RF_FENCE_AT_GATE))
+			continue;
+		any = true;
+		needs_module |= !is_stock(v) || !stock_gate(d, v);
+	}
+	if (!any)
+		return;
+	if (needs_module)
+		module();
+	if (access("/dev/mapper/control", F_OK) != 0)
+		doctor_say(DOCTOR_FAIL, "gate", "/dev/mapper/control", "modprobe dm-mod",
+			   "there is no device-mapper");
+	if (guest())
+		doctor_say(DOCTOR_WARN, "gate", NULL, "fence = target",
+			   "this host is a virtual machine: paused and resumed it can still "
+			   "write through its gate");
+}
+
+/* What a memory that was put back does with its promises: ringfenced(8). */
+static void machine(void)
+{
+	struct rf_vmgen v;
+
+	if (!guest())
+		return;
+	rf_vmgen_open(&v, RF_VMGEN_CLOCK);
+	doctor_say(v.page ? DOCTOR_PASS : DOCTOR_WARN, "machine", NULL,
+		   "stop ringfenced before a snapshot with memory is taken",
+		   "virtual; its platform %s when it is put back to an earlier state",
+		   v.page ? "says" : "may not say");
+	rf_vmgen_close(&v);
+}
+
+/* ---- the watchdog: never opened, that would arm it ---- */
+
+static void dog_state(const char *device, const char *name)
+{
+	char identity[64] = "?", state[32] = "?", stays[8] = "0", seconds[16] = "?";
+	bool soft;
+
+	rf_sysfs_line(identity, sizeof(identity), "/sys/class/watchdog/%s/identity", name);
+	rf_sysfs_line(state, sizeof(state), "/sys/class/watchdog/%s/state", name);
+	rf_sysfs_line(stays, sizeof(stays), "/sys/class/watchdog/%s/nowayout", name);
+	rf_sysfs_line(seconds, sizeof(seconds), "/sys/class/watchdog/%s/timeout", name);
+	soft = !strncasecmp(identity, "soft", 4);
+	doctor_say(soft ? DOCTOR_WARN : DOCTOR_PASS, "watchdog", device,
+		   "load the driver of this hardware", "\"%s\", %s, %s s%s%s", identity, state,
+		   seconds, strcmp(stays, "1") ? "" : ", cannot be disarmed",
+		   soft ? ": a timer of the kernel that it is to guard against" : "");
+}
+
+static void watchdog(const struct doctor *d)
+{
+	const char *device =
+		d->config.watchdog_device[0] ? d->config.watchdog_device : WATCHDOG_DEFAULT;
+	bool required = d->config.watchdog == RF_WATCHDOG_REQUIRED;
+	const char *name = strrchr(device, '/');
+	struct stat st;
+
+	if (d->config.watchdog == RF_WATCHDOG_OFF) {
+		doctor_say(DOCTOR_WARN, "watchdog", NULL, "[watchdog] mode = automatic",
+			   "off: a gate that does not drain, or a kernel that hangs, is not "
+			   "reset");
+		return;
+	}
+	if (stat(device, &st) || !S_ISCHR(st.st_mode)) {
+		doctor_say(required ? DOCTOR_FAIL : DOCTOR_WARN, "watchdog", device,
+			   "load the driver of this hardware", "there is none%s",
+			   required ? ", and it is required" : "");
+		return;
+	}
+	dog_state(device, strcmp(name + 1, "watchdog") ? name + 1 : "watchdog0");
+	if (d->daemon && d->status.daemon.watchdog >= RF_CTL_WATCHDOG_NONE)
+		doctor_say(DOCTOR_FAIL, "watchdog", device, "see the daemon's log",
+			   "the daemon does not pet it: %s", d->status.daemon.watchdog_text);
+	if (d->daemon && d->status.daemon.watchdog_last[0])
+		doctor_say(DOCTOR_WARN, "watchdog", device, "find out what kept its writes",
+			   "reset this host before: %s", d->status.daemon.watchdog_last);
+}
+
+/* ---- memory and time ---- */
+
+/* Permission is asked for before the arguments are looked at: these make no ring. */
+static int ring_try(void)
+{
+	long fd = syscall(SYS_io_uring_setup, 0, NULL);
+
+	if (fd >= 0)
+		close((int)fd);
+	return fd >= 0 || errno == EFAULT || errno == EINVAL ? 0 : -errno;
+}
+
+/* A daemon that runs is asked: its container or unit may forbid what this process may do. */
+static void rings(const struct doctor *d)
+{
+	struct rf_ring_host host;
+	char why[300] = "the daemon's log says why";
+	int rc = ring_try();
+
+	rf_ring_host(&host);
+	if (rc)
+		rf_ring_refused(rc, &host, why, sizeof(why));
+	if (d->daemon ? d->status.daemon.threads : rc != 0)
+		doctor_say(DOCTOR_PASS, "io_uring", NULL, NULL,
+			   "threads reach the disks instead: %s", why);
+	else
+		doctor_say(DOCTOR_PASS, "io_uring", NULL, NULL, "%s",
+			   d->daemon ? "the daemon reaches the disks by it" : "allowed here");
+}
+
+static void kernel(void)
+{
+	char text[256];
+
+	if (rf_kernel_lacks(text, sizeof(text)))
+		doctor_say(DOCTOR_FAIL, "kernel", NULL, "see ringfence-install(7)", "%s", text);
+}
+
+static void daemon_process(const struct rf_ctl_daemon *r, uint32_t heartbeat_ms)
+{
+	doctor_say(r->memory_locked ? DOCTOR_PASS : DOCTOR_WARN, "memory", NULL,
+		   "raise LimitMEMLOCK of the service", "%s",
+		   r->memory_locked ? "locked"
+				    : "not locked: under memory pressure a renewal comes late");
+	doctor_say(r->realtime ? DOCTOR_PASS : DOCTOR_WARN, "scheduling", NULL,
+		   "raise LimitRTPRIO, or move the daemon out of its cgroup", "%s",
+		   r->realtime ? "real time"
+			       : "no real-time priority: on a busy host a renewal comes late");
+	doctor_say(r->loop_delay_max_us / 1000 < heartbeat_ms ? DOCTOR_PASS : DOCTOR_WARN,
+		   "scheduling", NULL, "what else runs here?",
+		   "its loop was at most %.1f ms late, heartbeat %u ms",
+		   r->loop_delay_max_us / 1000.0, heartbeat_ms);
+}
+
+void doctor_host(struct doctor *d)
+{
+	uint32_t heartbeat_ms =
+		d->daemon && d->status.areas ? d->status.area[0].heartbeat_ms : 0;
+	struct rlimit lock;
+
+	gates(d);
+	machine();
+	watchdog(d);
+	kernel();
+	rings(d);
+	if (d->daemon)
+		daemon_process(&d->status.daemon, heartbeat_ms);
+	else if (getrlimit(RLIMIT_MEMLOCK, &lock) == 0)
+		doctor_say(DOCTOR_SKIP, "memory", NULL, NULL,
+			   "the daemon is not running; this shell may lock %s%llu KiB",
+			   lock.rlim_cur == RLIM_INFINITY ? "more than " : "",
+			   lock.rlim_cur == RLIM_INFINITY
+				   ? 0ull
+				   : (unsigned long long)lock.rlim_cur / 1024);
+}

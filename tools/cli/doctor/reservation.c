@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * doctor: what reservations the device of a volume really has. The fencer looks, with
+ * the driver that will do it at a takeover (fence/fencer/reservation/probe.c): one finding a
+ * line, VERDICT, text and advice, with tabs between. The line "HOLDER KEY" names the key that
+ * holds the reservation, which must be that of the leader on the quorum disk.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "doctor.h"
+#include "daemon/lib/sys/helper.h"
+#include "ringfence/error.h"
+#include "ringfence/reservation.h"
+#include "tools/common/tool.h"
+#include "tools/cli/disk/worker.h"
+
+#define LINE_BYTES 1024
+#define HOLDER_UNKNOWN UINT64_MAX
+#define TAKEOVER_S 1u /* a takeover that is in progress should be complete after this time */
+
+/* Of a device that no volume wants a reservation of, nothing is wrong. */
+static enum verdict verdict_of(const char *word, bool needed)
+{
+	if (!strcmp(word, "PASS"))
+		return DOCTOR_PASS;
+	if (!strcmp(word, "SKIP") || !needed)
+		return DOCTOR_SKIP;
+	return !strcmp(word, "WARN") ? DOCTOR_WARN : DOCTOR_FAIL;
+}
+
+static void finding(char *line, const char *device, bool needed)
+{
+	char *text = strchr(line, '\t'), *advice = text ? strchr(text + 1, '\t') : NULL;
+
+	line[strcspn(line, "\n")] = 0;
+	if (!advice)
+		return;
+	*text++ = 0;
+	*advice++ = 0;
+	doctor_say(verdict_of(line, needed), "reservation", device, *advice ? advice : NULL,
+		   "%s", text);
+}
+
+static void be_fencer(int out, const char *device, const char *attempt)
+{
+	const char *path = rf_helper_path("ringfence-fencer");
+	char what[RF_CONFIG_PATH_BYTES + 16], when[32];
+
+	snprintf(what, sizeof(what), "device=%s", device);
+	snprintf(when, sizeof(when), "try=%s", attempt);
+	if (dup2(out, STDOUT_FILENO) >= 0)
+		execlp(path, path, "--examine", "reservation", what, when, (char *)NULL);
+	fprintf(stderr, "ringfence: %s: %s: is ringfence installed completely?\n", path,
+		rf_error_text(errno));
+	_exit(127);
+}
+
+/* Run the fencer on `device` and report its findings, unless `is_quiet` is set. Return the
+ * holder's key, 0 if the device is not reserved, or HOLDER_UNKNOWN. */
+static uint64_t examine(const char *device, bool needed, const char *attempt, bool is_quiet)
+{
+	uint64_t holder = HOLDER_UNKNOWN;
+	char line[LINE_BYTES];
+	int fds[2], status = 0;
+	FILE *in;
+	pid_t pid;
+
+	worker_doing(device, "trying its reservations");
+	fflush(NULL);
+	if (pipe2(fds, O_CLOEXEC) || (pid = fork()) < 0) {
+		doctor_say(DOCTOR_SKIP, "reservation", device, NULL, "cannot look: %s",
+			   rf_error_text(errno));
+		return holder;
+	}
+	if (!pid)
+		be_fencer(fds[1], device, attempt);
+	close(fds[1]);
+	in = fdopen(fds[0], "r");
+	while (in && fgets(line, sizeof(line), in))
+		if (sscanf(line, "HOLDER %" SCNx64, &holder) != 1 && !is_quiet)
+			finding(line, device, needed);
+	if (in)
+		fclose(in);
+	if (waitpid(pid, &status, 0) == pid && status)
+		doctor_say(DOCTOR_FAIL, "reservation", device, "look again",
+			   "the fencer did not get to its end (status 0x%x)", status);
+	return holder;
+}
+
+/* Return the key that the active leader of a volume must hold according to the quorum disk.
+ * Return 0 if no node leads the volume with a reservation, or if the records are unreadable. */
+static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
+{
+	struct record record = record_of(&set->super, RF_KIND_EPOCH, volume, 0, 0);
+	uint32_t fence = RF_FENCED_UNKNOWN;
+	struct rf_epoch epoch;
+	struct rf_slot slot;
+	struct merge merge;
+
+	merge_init(&merge, set);
+	if (merge_decode(&merge, set, &record, NULL, &epoch, sizeof(epoch)) &&
+	    epoch.state == RF_EPOCH_CLAIMED &&
+	    merge_slot(&merge, set, epoch.owner, NULL, &slot) &&
+	    rf_bit_get(slot.gate_open, volume))
+		fence = rf_fenced_get(&slot.fenced, volume);
+	merge_free(&merge);
+	if (fence != RF_FENCED_RESERVATION && fence != RF_FENCED_RESERVATION_GATE)
+		return 0;
+	return rf_pr_key(rf_pr_tag(rf_super_origin(&set->super), volume), epoch.owner,
+			 epoch.epoch);
+}
+
+static void check_holder(const struct disk_set *set, uint32_t volume, const char *device,
+			 uint64_t holder)
+{
+	uint64_t leader = read_leader_key(set, volume);
+	char found[48] = "no reservation";
+
+	if (leader && holder != HOLDER_UNKNOWN && !rf_pr_key_same(holder, leader)) {
+		sleep(TAKEOVER_S);
+		holder = examine(device, true, "no", true);
+		if (read_leader_key(set, volume) != leader)
+			return;
+	}
+	if (!leader || holder == HOLDER_UNKNOWN)
+		return;
+	if (rf_pr_key_same(holder, leader)) {
+		doctor_say(DOCTOR_PASS, "reservation", device, NULL,
+			   "the reservation belongs to the leader, node %u",
+			   rf_pr_key_node(leader));
+		return;
+	}
+	if (holder)
+		snprintf(found, sizeof(found), "a reservation by key %016" PRIx64, holder);
+	doctor_say(DOCTOR_FAIL, "reservation", device,
+		   "attach all hosts to the same LUN, through targets that share persistent "
+		   "reservations, or use another fence",
+		   "node %u leads epoch %" PRIu64 ", but this host sees %s. A takeover by this "
+		   "host would not fence node %u",
+		   rf_pr_key_node(leader), (uint64_t)rf_pr_key_epoch(leader), found,
+		   rf_pr_key_node(leader));
+}
+
+void doctor_reservations(struct doctor *d)
+{
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		const struct rf_config_volume *v = &d->config.volume[i];
+		bool needed = rf_config_fence(v, RF_FENCE_AT_RESERVATION);
+		const char *attempt = d->in_use ? "always" : "idle";
+		const struct disk_set *set = &d->area[v->area].set;
+		struct rf_volume_desc desc;
+		uint32_t number;
+		bool is_known = needed && d->area[v->area].good &&
+				disk_set_volume(set, v->name, &desc, &number);
+
+		for (uint32_t k = 0; k < v->devices; k++) {
+			const char *device = rf_config_device(&d->config, v, k);
+			uint64_t holder =
+				examine(device, needed, needed ? attempt : "no", false);
+
+			if (is_known)
+				check_holder(set, number, device, holder);
+		}
+	}
+}

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * ringfence attach, detach: a volume's gate, by hand and without the daemon.
+ *
+ * Everything is checked as the daemon does at its start; then the gate's driver is
+ * started for this one order. What it may not do, it is the kernel that says so.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemon/lib/area/open.h"
+#include "daemon/lib/config/fence_args.h"
+#include "daemon/lib/sys/helper.h"
+#include "daemon/lib/log/log.h"
+#include "tools/common/tool.h"
+
+static const char *config_path = RF_CONFIG_PATH;
+static struct rf_config config; /* too large for the stack */
+static struct rf_area area;
+
+static const struct opt opts[] = {
+	{"config", "FILE", "configuration of this node; default " RF_CONFIG_PATH, OPT_TEXT,
+	 &config_path, NULL},
+	{0},
+};
+
+static void on_warning(void *arg, const char *line)
+{
+	(void)arg;
+	chat("%s", line);
+}
+
+static int find_volume(const char *name, uint32_t *volume)
+{
+	char err[512];
+	int rc = rf_config_load(&config, config_path, on_warning, NULL, err, sizeof(err));
+	uint32_t i;
+
+	if (rc)
+		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
+	i = rf_config_volume(&config, name);
+	if (i == config.volumes)
+		return fail(RF_EXIT_NO_SUCH, "no volume '%s' in %s", name, config_path);
+	*volume = i;
+	if (!rf_config_fence(&config.volume[i], RF_FENCE_AT_GATE))
+		return fail(RF_EXIT_CONFIG,
+			    "volume %s has fence = %s: only fence = gate makes a device", name,
+			    config.volume[i].fence);
+	return 0;
+}
+
+static int open_area(uint32_t volume)
+{
+	char err[512] = "";
+	int rc;
+
+	rf_log_open("", RF_LOG_WARNING);
+	rc = rf_area_open(&area, &config, config.volume[volume].area, err, sizeof(err));
+	if (!rc)
+		return 0;
+	return fail(rc == -EBADMSG || rc == -EMEDIUMTYPE             ? RF_EXIT_BAD_DATA
+		    : rc == -EACCES || rc == -EPERM                  ? RF_EXIT_PERMISSION
+		    : rc == -EINVAL || rc == -ENOENT || rc == -ESRCH ? RF_EXIT_CONFIG
+								     : RF_EXIT_IO,
+		    "%s", err);
+}
+
+/* As the daemon starts it, for one order. */
+static int start_driver(const char *option, uint32_t volume, bool with_area)
+{
+	const struct rf_config_volume *v = &config.volume[volume];
+	const struct rf_driver_facts *f = rf_config_fence(v, RF_FENCE_AT_GATE);
+	const char *path = rf_helper_path("ringfence-fencer");
+	static struct rf_fence_args a;
+
+	rf_fence_arg(&a, "%s", path);
+	rf_fence_arg(&a, "%s", option);
+	rf_fence_arg(&a, "%s", f->name);
+	if (with_area)
+		rf_fence_args_driver(&a, &config, v, f, &area.super, area.number[volume]);
+	else
+		rf_fence_arg(&a, "name=%s", v->gate);
+	for (uint32_t i = 0; !with_area && i < v->devices; i++)
+		rf_fence_arg(&a, "device=%s", rf_config_device(&config, v, i));
+	if (tool.quiet && !freopen("/dev/null", "w", stdout))
+		return fail(RF_EXIT_IO, "/dev/null: %m");
+	execvp(path, a.argv);
+	return fail(RF_EXIT_UNREACHABLE, "%s: %m: is ringfence installed completely?", path);
+}
+
+static int run_attach(int argc, char **argv)
+{
+	uint32_t volume = 0;
+	int rc = find_volume(argv[0], &volume);
+
+	(void)argc;
+	if (!rc)
+		rc = open_area(volume);
+	return rc ? rc : start_driver("--attach", volume, true);
+}
+
+static int run_detach(int argc, char **argv)
+{
+	uint32_t volume = 0;
+	int rc = find_volume(argv[0], &volume);
+
+	(void)argc;
+	return rc ? rc : start_driver("--detach", volume, false);
+}
+
+const struct handler cmd_attach = {.opts = opts, .run = run_attach};
+
+const struct handler cmd_detach = {.opts = opts, .run = run_detach};

@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * ringfence fence, unfence, confirm-fenced: a stop order through the quorum disks.
+ *
+ * Works with every daemon of this host dead: the tool writes the order itself, reads
+ * it back, and looks at the slot of the node. Success means verified (CASES 1).
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/config/config.h"
+#include "daemon/lib/format/timing.h"
+#include "tools/cli/output.h"
+#include "areas.h"
+#include "tools/common/tool.h"
+#include "tools/cli/disk/worker.h"
+
+#define MARGIN_MS 5000u
+
+static const char *config_path = RF_CONFIG_PATH;
+static bool wait_wanted, force, timeout_given;
+static uint32_t timeout_ms;
+
+#define CONFIG_OPT                                                                    \
+	{                                                                             \
+		"config", "FILE",                                                     \
+			"names the disks unless DEVICEs do; default " RF_CONFIG_PATH, \
+			OPT_TEXT, &config_path, NULL                                  \
+	}
+#define TIMEOUT_OPT                                                                          \
+	{                                                                                    \
+		"timeout", "TIME", "give up then; default: see ringfence-fence(8)", OPT_SEC, \
+			&timeout_ms, &timeout_given                                          \
+	}
+
+static const struct opt fence_opts[] = {
+	{"wait", NULL, "until it is certain that the node has stopped", OPT_FLAG, &wait_wanted,
+	 NULL},
+	TIMEOUT_OPT,
+	CONFIG_OPT,
+	{0},
+};
+
+static const struct opt unfence_opts[] = {
+	TIMEOUT_OPT,
+	CONFIG_OPT,
+	{0},
+};
+
+static const struct opt confirm_opts[] = {
+	{"force", NULL, "I have made sure myself that the node is off (required)", OPT_FLAG,
+	 &force, NULL},
+	TIMEOUT_OPT,
+	CONFIG_OPT,
+	{0},
+};
+
+static struct scenes all;
+
+/* ---- which node ---- */
+
+static int by_host(struct scene *s, const char *host)
+{
+	unsigned hits = 0;
+
+	for (uint32_t n = 1; n <= s->set.super.id.nodes; n++) {
+		struct rf_slot slot;
+
+		if (mailbox_slot(&s->set, n, &slot) && !strcmp(slot.host, host)) {
+			s->node = n;
+			hits++;
+		}
+	}
+	if (hits == 1)
+		return 0;
+	return hits ? fail(RF_EXIT_BAD_VALUE,
+			   "%s: %u nodes have had this host name: give the node id", host, hits)
+		    : fail(RF_EXIT_NO_SUCH, "%s: no node with this host name on %s", host,
+			   s->set.disk[0].path);
+}
+
+static int find_node(struct scene *s, const char *name)
+{
+	uint64_t id;
+
+	if (!parse_u64(name, 10, &id))
+		return by_host(s, name);
+	if (id < 1 || id > s->set.super.id.nodes)
+		return fail(RF_EXIT_NO_SUCH,
+			    "%s: no such node: the area on %s has nodes 1 to %u", name,
+			    s->set.disk[0].path, s->set.super.id.nodes);
+	s->node = (uint32_t)id;
+	return 0;
+}
+
+/* ---- what is said ---- */
+
+static const char *method_words(const struct scene *s)
+{
+	static const char *const t[] = {"unverified", "left", "answered"};
+
+	return s->method == VICTIM_EXPIRED ? proofs_method(&s->proofs) : t[s->method];
+}
+
+static const char *explain(const struct scene *s)
+{
+	switch (s->method) {
+	case VICTIM_LEFT:
+		return "stopped: it left cleanly, its slot says so";
+	case VICTIM_ANSWERED:
+		return "stopped: it obeyed, all its gates are shut and drained, and what it "
+		       "ran under a leadership has ended";
+	case VICTIM_EXPIRED:
+		if (!strcmp(method_words(s), "aborted"))
+			return "stopped: a later leader has shut it out at the storage";
+		if (!strcmp(method_words(s), "reset"))
+			return "stopped: its watchdog has reset the host";
+		return s->node_stopped.later
+			       ? "the incarnation that was ordered is over, its leases have "
+				 "run out; a later one of the node has joined since"
+			       : "stopped: its slot has not moved, its leases have run "
+				 "out and the grace is over";
+	case VICTIM_WAITING:
+		break;
+	}
+	return "ordered, not verified: it may still be writing";
+}
+
+static void row(struct json_object *a, const struct scene *s)
+{
+	struct json_object *o = out_row(a);
+
+	out_text(o, "cluster", s->set.super.cluster_name);
+	out_uuid(o, "area_uuid", rf_super_origin(&s->set.super));
+	out_int(o, "node", s->node);
+	out_text(o, "host", s->slot.host[0] ? s->slot.host : NULL);
+	out_u64(o, "incarnation", s->slot.incarnation);
+	out_format(o, "incarnation_hex", "%016" PRIx64, s->slot.incarnation);
+	out_u64_if(o, "order_sequence", s->order.seq, s->order.seq);
+	out_int(o, "disks_ordered", s->stands);
+	out_bool(o, "verified", s->method != VICTIM_WAITING && !s->rc);
+	out_text(o, "way", method_words(s));
+	out_bool(o, "later_life", s->node_stopped.later);
+	out_int(o, "waited_ms", (int64_t)((s->end_ns - s->begin_ns) / RF_MS_NS));
+	out_int(o, "exit", s->rc);
+	proofs_add(o, "volumes", &s->proofs, &s->set);
+}
+
+static int report(const char *const words[RF_AREAS_MAX])
+{
+	struct json_object *doc = out_doc(), *a = out_array(doc, "areas");
+	int rc = 0;
+
+	for (unsigned i = 0; i < all.count; i++) {
+		const struct scene *s = &all.area[i];
+
+		row(a, s);
+		if (!rc)
+			rc = s->rc;
+		if (!tool.json && words[i])
+			printf("node %u%s%s%s: %s (%s)\n", s->node, s->slot.host[0] ? " (" : "",
+			       s->slot.host, s->slot.host[0] ? ")" : "", words[i],
+			       s->set.disk[0].path);
+	}
+	out_end(doc);
+	return rc;
+}
+
+/* ---- the three commands, in the worker ---- */
+
+static uint64_t give_up_ns(const struct scene *s, uint64_t begin_ns)
+{
+	uint64_t ns = timeout_given ? timeout_ms * RF_MS_NS
+				    : 2 * node_stopped_expiry_ns(&s->set.super.timing,
+								 s->slot.held_s) +
+					      MARGIN_MS * RF_MS_NS;
+
+	worker_deadline(begin_ns + ns + MARGIN_MS * RF_MS_NS);
+	return begin_ns + ns;
+}
+
+static int begin(int argc, char **argv)
+{
+	int rc = scenes_open(&all, config_path, argc - 1, argv + 1);
+
+	for (unsigned i = 0; i < all.count && !rc; i++)
+		rc = find_node(&all.area[i], argv[0]);
+	return rc;
+}
+
+static int may_fence(const struct scene *s)
+{
+	struct mailbox_state box;
+
+	mailbox_read(&s->set, s->node, &box);
+	if (!rf_maintenance_left_ns(&box.maintenance, rf_unix_ns()))
+		return 0;
+	return fail(RF_EXIT_AGAIN,
+		    "node %u is NOT stopped: nobody is fenced during a maintenance (%s). "
+		    "`ringfence maintenance off` ends it",
+		    s->node, box.maintenance.reason);
+}
+
+static int do_fence(int argc, char **argv)
+{
+	const char *words[RF_AREAS_MAX] = {NULL};
+	int rc = begin(argc, argv);
+
+	for (unsigned i = 0; i < all.count && !rc; i++)
+		rc = may_fence(&all.area[i]);
+	if (rc)
+		return rc;
+	for (unsigned i = 0; i < all.count; i++)
+		all.area[i].rc = scene_stop(&all.area[i]);
+	for (unsigned i = 0; i < all.count; i++) {
+		struct scene *s = &all.area[i];
+
+		if (!s->rc && wait_wanted)
+			s->rc = scene_wait_stopped(s, give_up_ns(s, s->begin_ns));
+		else if (!s->rc && s->method == VICTIM_WAITING)
+			s->rc = RF_EXIT_CANNOT_TELL;
+		if (!s->rc || s->rc == RF_EXIT_CANNOT_TELL)
+			words[i] = explain(s);
+	}
+	return report(words);
+}
+
+/* Rule ORDER: one can only be replaced by one at least as strong, until it is obeyed or
+ * the incarnation that it names is over. */
+static int may_unfence(const struct scene *s, const struct mailbox_state *box)
+{
+	if (box->readable < mailbox_majority(&s->set))
+		return fail(RF_EXIT_CANNOT_TELL,
+			    "the mailbox of node %u is unreadable on %u disks: whether an "
+			    "order stands there cannot be told",
+			    s->node, box->unreadable);
+	for (unsigned i = 0; i < box->stops; i++) {
+		const struct rf_mailbox *m = &box->stop[i];
+
+		if (m->incarnation == s->slot.incarnation &&
+		    node_stopped_says(&s->slot, m->incarnation, m->seq) == VICTIM_WAITING)
+			return fail(RF_EXIT_UNSAFE,
+				    "node %u has not answered order %" PRIu64
+				    ": an order can only be replaced by one at least as "
+				    "strong. `ringfence fence %u --wait` says when it is over",
+				    s->node, m->seq, s->node);
+	}
+	return 0;
+}
+
+static int unfence_one(struct scene *s, const char **words)
+{
+	struct mailbox_state box;
+	int rc = scene_read_slot(s);
+
+	s->begin_ns = s->end_ns = rf_boot_ns();
+	if (rc)
+		return rc;
+	mailbox_read(&s->set, s->node, &box);
+	rc = may_unfence(s, &box);
+	if (rc)
+		return rc;
+	*words = "no order stands against it";
+	if (box.stops || box.unreadable)
+		rc = scene_order(s, RF_ORDER_NONE, 0);
+	if (!rc && s->slot.state == RF_SLOT_JOINED && (s->slot.health & RF_HEALTH_STOPPED))
+		*words = "no order stands against it; it stays stopped until its ringfenced is "
+			 "restarted";
+	return rc;
+}
+
+/* An order of its own in each area; what became of it in words. */
+static int in_each(int argc, char **argv, int (*one)(struct scene *s, const char **words))
+{
+	const char *words[RF_AREAS_MAX] = {NULL};
+	int rc = begin(argc, argv);
+
+	if (rc)
+		return rc;
+	for (unsigned i = 0; i < all.count; i++) {
+		struct scene *s = &all.area[i];
+
+		s->rc = one(s, &words[i]);
+		if (s->rc)
+			words[i] = NULL;
+	}
+	return report(words);
+}
+
+static int do_unfence(int argc, char **argv)
+{
+	return in_each(argc, argv, unfence_one);
+}
+
+/* A node whose slot moves lives, whatever somebody believes to have switched off. */
+static int confirm_one(struct scene *s, const char **words)
+{
+	struct rf_slot first;
+	int rc = scene_read_slot(s);
+
+	s->begin_ns = s->end_ns = rf_boot_ns();
+	if (rc == RF_EXIT_CANNOT_TELL) {
+		*words =
+			"confirmed by hand; its slot is unreadable, so no order could be given";
+		return 0;
+	}
+	first = s->slot;
+	if (!rc && first.state != RF_SLOT_FREE) {
+		rest_ms(s->set.super.timing.suspect_ms);
+		rc = scene_read_slot(s);
+	}
+	if (rc)
+		return rc;
+	if (s->slot.seq != first.seq)
+		return fail(RF_EXIT_NO,
+			    "node %u lives: its slot moves. `ringfence fence %u` "
+			    "tells it to stop",
+			    s->node, s->node);
+	*words = "confirmed by hand: it left cleanly before";
+	if (first.state == RF_SLOT_FREE)
+		return 0;
+	*words = "confirmed by hand, not verified; should it wake up, an order to stop waits "
+		 "for it";
+	s->is_confirmed_off = true;
+	return scene_order(s, RF_ORDER_STOP, s->slot.incarnation);
+}
+
+static int do_confirm(int argc, char **argv)
+{
+	return in_each(argc, argv, confirm_one);
+}
+
+static int run_fence(int argc, char **argv)
+{
+	if (timeout_given && !wait_wanted)
+		return fail(RF_EXIT_USAGE, "--timeout goes with --wait");
+	return worker_run(do_fence, argc, argv, MARGIN_MS);
+}
+
+static int run_unfence(int argc, char **argv)
+{
+	return worker_run(do_unfence, argc, argv, timeout_given ? timeout_ms : MARGIN_MS);
+}
+
+static int run_confirm(int argc, char **argv)
+{
+	if (!force)
+		return fail(
+			RF_EXIT_UNSAFE,
+			"says that node %s is off without having verified it: if it is not, "
+			"its writes and another leader's will mix. With its power cut, add "
+			"--force",
+			argv[0]);
+	return worker_run(do_confirm, argc, argv, timeout_given ? timeout_ms : 30000);
+}
+
+const struct handler cmd_fence = {.opts = fence_opts, .run = run_fence};
+
+const struct handler cmd_unfence = {.opts = unfence_opts, .run = run_unfence};
+
+const struct handler cmd_confirm_fenced = {.opts = confirm_opts, .run = run_confirm};

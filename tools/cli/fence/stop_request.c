@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An order to stop, and the wait until it is certain that it was obeyed. */
+#include <inttypes.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/format/timing.h"
+#include "stop_request.h"
+#include "tools/common/tool.h"
+
+#define TRIES 5u
+
+/* A record that is being written may be torn for a moment. */
+int scene_read_slot(struct scene *s)
+{
+	for (unsigned i = 0; i < TRIES; i++) {
+		if (mailbox_slot(&s->set, s->node, &s->slot))
+			return 0;
+		rest_ms(s->set.super.timing.heartbeat_ms);
+	}
+	return fail(
+		RF_EXIT_CANNOT_TELL,
+		"%s: the slot of node %u at byte %" PRIu64
+		" is unreadable: whether the node lives, and which incarnation an order must "
+		"name, cannot be told. Cut its power, then `ringfence confirm-fenced`",
+		s->set.disk[0].path, s->node,
+		s->set.disk[0].base_bytes + rf_geo_slot(&s->set.super, s->node));
+}
+
+int scene_order(struct scene *s, uint32_t order, uint64_t incarnation)
+{
+	struct mailbox_state box;
+
+	mailbox_read(&s->set, s->node, &box);
+	s->order = (struct rf_mailbox){
+		.seq = (box.seq > s->slot.order_seq ? box.seq : s->slot.order_seq) + 1,
+		.incarnation = incarnation,
+		.unix_ns = rf_unix_ns(),
+		.order = order,
+		.maintenance = box.maintenance,
+		.confirmed_off = s->is_confirmed_off};
+	s->stands = mailbox_write(&s->set, s->node, &s->order);
+	if (s->stands >= mailbox_majority(&s->set))
+		return 0;
+	return fail(RF_EXIT_IO,
+		    "node %u is NOT stopped: the order stands on %u of %u quorum disks, a "
+		    "majority is needed",
+		    s->node, s->stands, s->set.super.disk_count);
+}
+
+/* An order that was obeyed before need not be written again. */
+static bool obeyed_before(struct scene *s)
+{
+	struct mailbox_state box;
+
+	mailbox_read(&s->set, s->node, &box);
+	for (unsigned i = 0; i < box.stops; i++)
+		if (box.stop[i].incarnation == s->slot.incarnation &&
+		    node_stopped_says(&s->slot, s->slot.incarnation, box.stop[i].seq) ==
+			    VICTIM_ANSWERED)
+			return true;
+	return false;
+}
+
+/* The slot alone is no proof for every fence. Keep waiting while a volume lacks one, and look
+ * again each heartbeat, because another node may still take that volume over. */
+static void judge(struct scene *s)
+{
+	enum node_stopped_method method = s->method;
+
+	if (method == VICTIM_WAITING) {
+		s->proofs.count = s->proofs.missing = 0;
+		return;
+	}
+	s->method = VICTIM_WAITING;
+	if (s->end_ns < s->judge_ns)
+		return;
+	if (method == VICTIM_EXPIRED)
+		proofs_judge(&s->proofs, &s->set, s->node, &s->node_stopped.was, &s->slot);
+	else
+		proofs_judge_closed(&s->proofs, &s->set, s->node, &s->slot);
+	s->judge_ns = s->end_ns + s->set.super.timing.heartbeat_ms * RF_MS_NS;
+	if (!s->proofs.missing)
+		s->method = method;
+}
+
+/* Order the incarnation that has the slot; if another one took it meanwhile, that one. */
+int scene_stop(struct scene *s)
+{
+	s->begin_ns = s->end_ns = rf_boot_ns();
+	for (unsigned i = 0; i < TRIES; i++) {
+		uint64_t life;
+		int rc = scene_read_slot(s);
+
+		if (rc)
+			return rc;
+		life = s->slot.incarnation;
+		if (s->slot.state == RF_SLOT_FREE)
+			s->method = VICTIM_LEFT;
+		else if (obeyed_before(s))
+			s->method = VICTIM_ANSWERED;
+		judge(s);
+		if (s->method != VICTIM_WAITING)
+			return 0;
+		rc = scene_order(s, RF_ORDER_STOP, life);
+		if (!rc)
+			rc = scene_read_slot(s);
+		if (rc)
+			return rc;
+		node_stopped_begin(&s->node_stopped, &s->set.super.timing, &s->slot,
+				   s->order.seq, rf_boot_ns());
+		if (s->slot.incarnation == life)
+			return 0;
+	}
+	return fail(RF_EXIT_AGAIN,
+		    "node %u: a new incarnation took its slot %u times: try again", s->node,
+		    TRIES);
+}
+
+static int gave_up(const struct scene *s, bool readable)
+{
+	if (!readable)
+		return fail(RF_EXIT_CANNOT_TELL,
+			    "%s: the slot of node %u cannot be read any more: whether it "
+			    "stopped cannot be told",
+			    s->set.disk[0].path, s->node);
+	if (s->proofs.missing) {
+		proofs_complain(&s->proofs, &s->set, s->node);
+		return fail(
+			RF_EXIT_CANNOT_TELL,
+			"node %u is NOT verified to have stopped: it no longer leads, but its "
+			"applications may still be writing. If nothing above helps, cut its "
+			"power and `ringfence confirm-fenced %u`",
+			s->node, s->node);
+	}
+	if (s->node_stopped.drains_not)
+		return fail(RF_EXIT_TIMED_OUT,
+			    "node %u has failed to drain a volume: writes may "
+			    "still land. Cut its power, then `ringfence confirm-fenced %u`",
+			    s->node, s->node);
+	return fail(RF_EXIT_TIMED_OUT,
+		    "node %u has not answered order %" PRIu64
+		    " and its slot still moves or has not rested for %" PRIu64
+		    " ms: it may be writing. The order stands; wait longer, or cut its power "
+		    "and `ringfence confirm-fenced %u`",
+		    s->node, s->order.seq, (uint64_t)(s->node_stopped.expiry_ns / RF_MS_NS),
+		    s->node);
+}
+
+/* Expired says that it cannot go on as it was; that it stops when it looks again is
+ * the order's doing, so the order must still be there. */
+static int verified(struct scene *s)
+{
+	if (s->method == VICTIM_EXPIRED && !s->node_stopped.later &&
+	    mailbox_stands(&s->set, s->node, &s->order) < mailbox_majority(&s->set)) {
+		s->method = VICTIM_WAITING;
+		return fail(RF_EXIT_IO, "node %u: somebody replaced the order: try again",
+			    s->node);
+	}
+	return 0;
+}
+
+int scene_wait_stopped(struct scene *s, uint64_t until_ns)
+{
+	uint32_t pause = s->set.super.timing.heartbeat_ms / 4 + 1;
+	bool readable = true;
+
+	while (s->method == VICTIM_WAITING) {
+		uint64_t begun = rf_boot_ns();
+
+		readable = mailbox_slot(&s->set, s->node, &s->slot);
+		s->end_ns = rf_boot_ns();
+		/* a look that failed takes nothing back of what is missing */
+		if (readable) {
+			s->method =
+				node_stopped_look(&s->node_stopped, &s->slot, begun, s->end_ns);
+			judge(s);
+		}
+		if (s->method == VICTIM_WAITING && s->end_ns >= until_ns)
+			return gave_up(s, readable);
+		if (s->method == VICTIM_WAITING)
+			rest_ms(pause);
+	}
+	return verified(s);
+}

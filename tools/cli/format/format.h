@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `ringfence format` in three steps: refuse, plan, write. */
+#ifndef RF_TOOLS_SETUP_FORMAT_H
+#define RF_TOOLS_SETUP_FORMAT_H
+
+#include "tools/cli/disk/disk.h"
+
+struct plan {
+	unsigned disks;
+	struct disk disk[RF_DISKS_MAX];
+	/* Of disk 0; the others differ in disk_index, device_id, area_offset_bytes. */
+	struct rf_super super;
+	uint64_t offset_bytes[RF_DISKS_MAX];
+	uint64_t data_offset_bytes, data_bytes; /* of volume 0 when the area is on it */
+	char names[RF_VOLUMES_MAX][RF_NAME_BYTES];
+	uint8_t uuids[RF_VOLUMES_MAX][RF_UUID_BYTES];
+	uint32_t read_us, write_us; /* worst measured; write 0 = not measured */
+	bool timing_free;           /* nobody named any: they follow from the disks */
+	char timing_why[320];       /* then: which, and why */
+	bool in_use[RF_DISKS_MAX];  /* somebody holds it exclusively */
+	bool force, dry_run;
+};
+
+/* Options that `change` has, too. Exit code; says why. Without ids all nodes vote. */
+int format_epsilon(struct rf_timing *t, const char *text);
+int format_voters(struct rf_super *s, const char *ids);
+int format_quorum(struct rf_super *s, const char *rule);
+int format_uuid(uint8_t uuid[RF_UUID_BYTES]);
+/* Stride, sector and size of the area, from its disks and this largest state. */
+int format_shape(struct plan *p, uint32_t state_bytes);
+
+/* All reasons not to write on this device, each printed. 0, RF_EXIT_UNSAFE, or
+ * what kept it from finding out. in_use is set when an exclusive open failed. */
+int format_refuse(const struct disk *d, bool force, bool *in_use);
+/* Do nodes write slots of the area that is there? Watches for some heartbeats. */
+int format_alive(const struct disk *d);
+
+/* Where the data of volume 0 lie on a device of so many bytes, beside an area at `offset`
+ * (in a volume: place is START or END). */
+void format_data_span(const struct rf_super *super, uint64_t size_bytes, uint64_t offset_bytes,
+		      uint64_t *data_offset_bytes, uint64_t *data_bytes);
+/* Geometry, offsets, fit. 0 or an exit code; says why. */
+int format_layout(struct plan *p);
+/* Measures reads, then checks every inequality. 0 or an exit code; says why. */
+int format_timing(struct plan *p);
+/* For who named no timings: what reads, and writes if they were measured, prove. */
+void format_timing_default(struct plan *p);
+/* Good enough, or is it worth measuring again? One hiccup of a busy machine is not the disk. */
+bool format_timing_content(const struct plan *p, uint32_t worst_us);
+int format_timing_judge(const struct rf_timing *t, uint32_t worst_us);
+void format_show(const struct plan *p);
+
+/* Writes everything, superblock last, then reads all of it back. */
+int format_write(struct plan *p);
+
+#endif

@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* History rings, read and put in order. Times in them are wall clocks of several
+ * hosts: for people only, and never trusted to be in order. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/format/names.h"
+#include "history.h"
+#include "tools/common/tool.h"
+
+/* ---- reading ---- */
+
+static void read_epoch(struct history *p, struct merge *g, const struct disk_set *set)
+{
+	struct record r = record_of(&set->super, RF_KIND_EPOCH, p->volume, 0, 0);
+
+	p->epoch_good = merge_decode(g, set, &r, NULL, &p->epoch, sizeof(p->epoch));
+}
+
+static int by_epoch(const void *a, const void *b)
+{
+	uint64_t x = ((const struct rf_history *)a)->epoch;
+	uint64_t y = ((const struct rf_history *)b)->epoch;
+
+	return (x > y) - (x < y);
+}
+
+static void read_ring(struct history *p, struct merge *g, const struct disk_set *set)
+{
+	uint32_t i, k = set->super.history;
+
+	p->entry = need(calloc(k, sizeof(*p->entry)));
+	merge_ahead(g, rf_geo_history(&set->super, p->volume, 0),
+		    rf_geo_history(&set->super, p->volume, k - 1) + set->super.id.stride_bytes);
+	for (i = 0; i < k; i++) {
+		struct record r = record_of(&set->super, RF_KIND_HISTORY, p->volume, i, 0);
+		struct rf_history *h = &p->entry[p->count];
+
+		if (!merge_decode(g, set, &r, NULL, h, sizeof(*h)))
+			p->unreadable++;
+		else if (h->epoch)
+			p->count++;
+	}
+	qsort(p->entry, p->count, sizeof(*p->entry), by_epoch);
+}
+
+static void count_lost(struct history *p)
+{
+	unsigned i;
+
+	for (i = 1; i < p->count; i++)
+		p->lost += p->entry[i].epoch - p->entry[i - 1].epoch - 1;
+}
+
+static void read_volume(struct history *p, const struct disk_set *set)
+{
+	struct merge g;
+
+	merge_init(&g, set);
+	merge_name(&g, set, p->volume, p->name);
+	read_epoch(p, &g, set);
+	read_ring(p, &g, set);
+	count_lost(p);
+	merge_free(&g);
+}
+
+static bool wanted(const struct disk_set *set, uint32_t v, const char *volume)
+{
+	struct history p = {.volume = v};
+	struct merge g;
+	uint64_t n;
+
+	if (!volume || (parse_u64(volume, 10, &n) && n == v))
+		return true;
+	merge_init(&g, set);
+	merge_name(&g, set, p.volume, p.name);
+	merge_free(&g);
+	return !strcmp(p.name, volume);
+}
+
+/* ---- hosts, and the clock ---- */
+
+#define OLDEST_NS \
+	(1793491200ull * 1000000000) /* November 2026: no area is older than its format */
+#define DAY_NS (86400ull * 1000000000)
+
+uint64_t history_clock_ns(uint64_t unix_ns)
+{
+	uint64_t now = rf_unix_ns();
+
+	if (unix_ns < OLDEST_NS)
+		return 0;
+	return now < OLDEST_NS || unix_ns < now + DAY_NS ? unix_ns : 0; /* is mine set? */
+}
+
+static void later(struct history_set *out, uint64_t unix_ns)
+{
+	if (history_clock_ns(unix_ns) > out->seen_ns)
+		out->seen_ns = unix_ns;
+}
+
+static void read_slots(struct history_set *out, const struct disk_set *set)
+{
+	struct rf_slot slot;
+	struct merged m;
+	struct merge g;
+	uint32_t i;
+
+	out->nodes = set->super.id.nodes;
+	merge_init(&g, set);
+	merge_ahead(&g, rf_geo_slot(&set->super, 1), rf_geo_volume(&set->super, 0));
+	for (i = 1; i <= out->nodes; i++) {
+		if (!merge_slot(&g, set, i, &m, &slot))
+			continue;
+		later(out, slot.unix_ns);
+		memcpy(out->host[i], slot.host, RF_HOST_BYTES);
+	}
+	merge_free(&g);
+}
+
+/* A host that left its slot long ago is still named by what it led. */
+static void read_clocks(struct history_set *out, const struct history *p)
+{
+	unsigned i;
+
+	if (p->epoch_good)
+		later(out, p->epoch.unix_ns);
+	for (i = 0; i < p->count; i++) {
+		const struct rf_history *h = &p->entry[i];
+
+		later(out, h->start_unix_ns);
+		later(out, h->end_unix_ns);
+		if (!out->host[h->owner][0])
+			memcpy(out->host[h->owner], h->host, RF_HOST_BYTES);
+	}
+}
+
+static int history_read(const struct disk_set *set, const char *volume, struct history_set *out)
+{
+	uint32_t v;
+
+	*out = (struct history_set){.count = 0};
+	out->list = need(calloc(set->super.volumes, sizeof(*out->list)));
+	for (v = 0; v < set->super.volumes; v++) {
+		if (!wanted(set, v, volume))
+			continue;
+		out->list[out->count].volume = v;
+		read_volume(&out->list[out->count++], set);
+	}
+	read_slots(out, set);
+	for (v = 0; v < out->count; v++)
+		read_clocks(out, &out->list[v]);
+	if (out->count)
+		return 0;
+	free(out->list);
+	return fail(RF_EXIT_NO_SUCH, "no volume '%s' in the area of cluster '%s' (%u volumes)",
+		    volume, set->super.cluster_name, set->super.volumes);
+}
+
+static void history_free(struct history_set *p)
+{
+	while (p->count)
+		free(p->list[--p->count].entry);
+	free(p->list);
+}
+
+static void keep_newest(struct history_set *p, uint32_t n)
+{
+	unsigned i;
+
+	for (i = 0; i < p->count; i++) {
+		struct history *v = &p->list[i];
+
+		if (v->count <= n)
+			continue;
+		memmove(v->entry, v->entry + v->count - n, n * sizeof(*v->entry));
+		v->count = n;
+		v->lost = 0;
+		count_lost(v);
+	}
+}
+
+int history_run(int argc, char **argv, const char *volume, uint32_t last,
+		int (*tell)(const struct disk_set *set, const struct history_set *all))
+{
+	struct history_set all;
+	struct disk_set set;
+	int rc = disk_set_open_some(&set, argc, argv);
+
+	if (!rc)
+		rc = history_read(&set, volume, &all);
+	if (!rc) {
+		keep_newest(&all, last ? last : UINT32_MAX);
+		rc = tell(&set, &all);
+		history_free(&all);
+	}
+	disk_set_close(&set);
+	return rc;
+}
+
+/* ---- telling ---- */
+
+const char *history_phase_name(enum history_phase p)
+{
+	static const char *const names[PHASES] = {"suspect", "prevote", "claim",
+						  "exclude", "open",    "reconcile"};
+
+	return names[p];
+}
+
+uint32_t history_phase_us(const struct rf_history *h, enum history_phase p)
+{
+	const uint32_t us[PHASES] = {h->suspect_us, h->prevote_us, h->claim_us,
+				     h->exclude_us, h->open_us,    h->reconcile_us};
+
+	return us[p];
+}
+
+uint64_t history_change_us(const struct rf_history *h)
+{
+	uint64_t sum = 0;
+	int p;
+
+	for (p = 0; p < PHASES; p++)
+		sum += history_phase_us(h, p);
+	return sum;
+}
+
+static bool successor(const struct history *p, unsigned n)
+{
+	return n + 1 < p->count;
+}
+
+uint64_t history_end_ns(const struct history *p, unsigned n)
+{
+	uint64_t began, end = history_clock_ns(p->entry[n].end_unix_ns), next;
+
+	if (!successor(p, n))
+		return end;
+	next = history_clock_ns(p->entry[n + 1].start_unix_ns);
+	/* A frozen node writes its end when it wakes up: long after it could lead. */
+	if (!next || (end && end <= next))
+		return end;
+	/* It died, or could not write: at the latest when the next one was under way. */
+	began = history_change_us(&p->entry[n + 1]) * 1000;
+	return next > began ? next - began : 0;
+}
+
+bool history_leads(const struct history *p, unsigned n)
+{
+	const struct rf_history *h = &p->entry[n];
+
+	return !successor(p, n) && !h->end_unix_ns && p->epoch_good &&
+	       p->epoch.epoch == h->epoch && p->epoch.state == RF_EPOCH_CLAIMED;
+}
+
+/* What its owner wrote of its end, or what can be said without its word. */
+const char *history_ended(const struct history *p, unsigned n)
+{
+	const struct rf_history *h = &p->entry[n];
+
+	if (h->end_unix_ns)
+		return rf_cause_word(rf_cause_of_health(h->end_reason) ? h->end_reason
+								       : h->end_cause);
+	if (history_leads(p, n))
+		return "leads";
+	return successor(p, n) ? "no-word" : "unknown";
+}

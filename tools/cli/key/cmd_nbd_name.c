@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * ringfence nbd-name: the signed export name under which this node may connect
+ * to the target (ringfence/key.h). Area, volume, epoch and incarnation come from
+ * the daemon unless given.
+ */
+#include <errno.h>
+#include <ini.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "daemon/lib/device_label.h"
+#include "daemon/lib/config/config.h"
+#include "tools/common/control_client.h"
+#include "tools/cli/output.h"
+#include "ringfence/fence.h"
+#include "ringfence/key.h"
+#include "tools/common/tool.h"
+
+#define CONFIG_PATH "/etc/ringfence/ringfence.conf"
+#define KEY_PATH "/etc/ringfence/key"
+
+static const char *key_file, *config = CONFIG_PATH, *kind_text = "data";
+static uint64_t epoch, incarnation;
+static uint32_t node, device = 1;
+static bool epoch_seen, incarnation_seen, node_seen, config_seen;
+
+static const struct opt opts[] = {
+	{"kind", "KIND", "data, quorum, stat or shut; default data", OPT_TEXT, &kind_text,
+	 NULL},
+	{"device", "N", "which of the volume's devices, from 1; default 1", OPT_U32, &device,
+	 NULL},
+	{"epoch", "E", "instead of the epoch this node owns", OPT_U64, &epoch, &epoch_seen},
+	{"incarnation", "HEX", "instead of the one of this node's daemon", OPT_HEX64,
+	 &incarnation, &incarnation_seen},
+	{"node", "N", "instead of this node's id", OPT_U32, &node, &node_seen},
+	{"key-file", "FILE", "cluster keys; default: [auth] key-file of the configuration",
+	 OPT_TEXT, &key_file, NULL},
+	{"config", "FILE", "configuration to take key-file from", OPT_TEXT, &config,
+	 &config_seen},
+	{0},
+};
+
+static int take_kind(enum rf_conn_kind *kind)
+{
+	static const struct {
+		const char *name;
+		enum rf_conn_kind kind;
+	} kinds[] = {{"data", RF_CONN_DATA},
+		     {"quorum", RF_CONN_QUORUM},
+		     {"stat", RF_CONN_STAT},
+		     {"shut", RF_CONN_SHUT}};
+	size_t i;
+
+	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (!strcmp(kinds[i].name, kind_text)) {
+			*kind = kinds[i].kind;
+			return 0;
+		}
+	return fail(RF_EXIT_BAD_VALUE, "--kind %s: wants data, quorum, stat or shut",
+		    kind_text);
+}
+
+/* ---- keys ---- */
+
+static int on_setting(void *user, const char *section, const char *name, const char *value)
+{
+	if (!strcmp(section, "auth") && !strcmp(name, "key-file"))
+		snprintf(user, 4096, "%s", value);
+	return 1;
+}
+
+/* The daemon's key file, conf.d included. A file that no daemon takes may still name one. */
+static int configured_key_file(char path[4096])
+{
+	static struct rf_config whole;
+	char err[512];
+	int rc = rf_config_load(&whole, config, NULL, NULL, err, sizeof(err));
+
+	if (!rc)
+		snprintf(path, 4096, "%s", whole.key_file);
+	if (!rc || (rc == -ENOENT && !config_seen))
+		return 0;
+	if (rc != -EINVAL || ini_parse(config, on_setting, path))
+		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
+			    "%s; or name the key with --key-file", err);
+	note("%s; signing with %s", err, path);
+	return 0;
+}
+
+static int load_keys(struct rf_keys *keys)
+{
+	char path[4096] = KEY_PATH, err[512];
+	int rc = key_file ? 0 : configured_key_file(path);
+
+	if (rc)
+		return rc;
+	rc = rf_keys_load(keys, key_file ? key_file : path, err, sizeof(err));
+	if (!rc)
+		return 0;
+	return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
+}
+
+/* ---- what the daemon knows ---- */
+
+static const struct rf_ctl_volume *volume_of(const struct control_status *s, const char *name)
+{
+	unsigned i;
+
+	for (i = 0; i < s->volumes; i++)
+		if (!strcmp(s->volume[i].name, name) && s->volume[i].area < s->areas)
+			return &s->volume[i];
+	return NULL;
+}
+
+/* Epoch 0 is fine for quorum and stat: those connections write no data. */
+static int own_epoch(const struct rf_ctl_volume *v, const struct rf_ctl_area *a,
+		     struct rf_conn *conn)
+{
+	bool mine = v->owner == conn->node && v->owner_incarnation == conn->incarnation;
+
+	conn->epoch = epoch_seen ? epoch : mine ? v->epoch : 0;
+	if (epoch_seen || mine || conn->kind == RF_CONN_QUORUM || conn->kind == RF_CONN_STAT)
+		return 0;
+	return fail(RF_EXIT_NO,
+		    "%s: node %u of '%s' does not own epoch %llu (node %u does): no data "
+		    "connection without it, unless --epoch says which",
+		    v->name, conn->node, a->cluster, (unsigned long long)v->epoch, v->owner);
+}
+
+static int fill(const struct control_status *s, const char *name, struct rf_conn *conn)
+{
+	const struct rf_ctl_volume *v = volume_of(s, name);
+	const struct rf_ctl_area *a;
+
+	if (!v)
+		return fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", name);
+	a = &s->area[v->area];
+	memcpy(conn->area, a->area_uuid, sizeof(conn->area));
+	conn->volume = v->volume;
+	conn->node = node_seen ? node : a->node;
+	conn->incarnation = incarnation_seen ? incarnation : a->incarnation;
+	if (!conn->node || conn->node > RF_NODES_MAX)
+		return fail(RF_EXIT_BAD_VALUE, "--node %u: node ids are 1 to %u", conn->node,
+			    RF_NODES_MAX);
+	return own_epoch(v, a, conn);
+}
+
+static void store_fence(void *at, const union rf_ctl_packet *p)
+{
+	if (p->h.kind == RF_CTL_ROW_DEVICE)
+		*(uint32_t *)at = p->device.at;
+}
+
+/*
+ * Refuse a name whose writes would bypass the volume's fence. Returns an exit code. A daemon of
+ * an earlier release does not know the request, and its volumes are not checked. `expiry` gets
+ * only a warning, because it enforces nothing and earlier releases allowed this use.
+ */
+static int check_fence(const char *volume)
+{
+	struct rf_ctl_request request;
+	uint32_t at = 0;
+
+	if (control_request(&request, RF_CTL_DEVICES, volume) ||
+	    control_ask_quiet(&request, store_fence, &at) || at == RF_FENCE_AT_TARGET)
+		return 0;
+	if (!at) {
+		note("%s: with fence = expiry, a change of leader does not drain the NBD "
+		     "server, "
+		     "so old writes may reach the device late. Set fence = target",
+		     volume);
+		return 0;
+	}
+	return fail(RF_EXIT_CONFIG,
+		    "%s: the volume does not have fence = target, so writes to an NBD server "
+		    "would bypass its fence. Use the path that `ringfence devices %s` prints",
+		    volume, volume);
+}
+
+static void show(const struct rf_conn *conn, const struct rf_keys *keys)
+{
+	char first[RF_CONN_NAME_BYTES], name[RF_CONN_NAME_BYTES];
+	struct json_object *doc;
+
+	rf_conn_name(first, conn, keys);
+	rf_name_of_device(name, sizeof(name), first, device);
+	if (!tool.json) {
+		puts(name);
+		return;
+	}
+	doc = out_doc();
+	out_text(doc, "name", name);
+	out_text(doc, "kind", kind_text);
+	out_uuid(doc, "area_uuid", conn->area);
+	out_int(doc, "volume", conn->volume);
+	out_int(doc, "device", device);
+	out_int(doc, "node", conn->node);
+	out_u64(doc, "incarnation", conn->incarnation);
+	out_format(doc, "incarnation_hex", "%016llx", (unsigned long long)conn->incarnation);
+	out_u64(doc, "epoch", conn->epoch);
+	out_print(doc);
+}
+
+static int run(int argc, char **argv)
+{
+	struct rf_conn conn = {0};
+	struct control_status s;
+	struct rf_keys keys;
+	int rc = take_kind(&conn.kind);
+
+	(void)argc;
+	if (!rc && (!device || device > RF_DEVICES_MAX))
+		rc = fail(RF_EXIT_BAD_VALUE, "--device %u: wants 1 to %u", device,
+			  RF_DEVICES_MAX);
+	if (!rc)
+		rc = load_keys(&keys);
+	if (rc)
+		return rc;
+	rc = control_status(&s);
+	if (!rc && conn.kind == RF_CONN_DATA && !epoch_seen)
+		rc = check_fence(argv[0]);
+	if (!rc)
+		rc = fill(&s, argv[0], &conn);
+	if (!rc)
+		show(&conn, &keys);
+	control_status_free(&s);
+	explicit_bzero(&keys, sizeof(keys));
+	return rc;
+}
+
+const struct handler cmd_nbd_name = {.opts = opts, .run = run};

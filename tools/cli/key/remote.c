@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Key file and daemon of a host, see remote.h. */
+#include <limits.h>
+#include <signal.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "remote.h"
+#include "tools/common/tool.h"
+
+#define LOOK_MS 10
+
+/* Of file and number of keys. A connection that breaks looks like the end of the input. */
+#define REPLACE                                                                     \
+	"set -e; umask 077; f=$(readlink -e '%s'); new=$(mktemp \"$f.XXXXXX\"); "   \
+	"trap 'rm -f \"$new\"' EXIT; cat >\"$new\"; [ $(wc -l <\"$new\") = %u ]; "  \
+	"chown --reference=\"$f\" \"$new\"; sync \"$new\"; mv -f \"$new\" \"$f\"; " \
+	"sync \"${f%%/*}/\""
+
+/* ---- programs ---- */
+
+/* In memory, with the mode that rf_keys_load() asks for. keys NULL: an empty one. */
+static int memory_file(const struct rf_keys *keys)
+{
+	int fd = memfd_create("keys", MFD_CLOEXEC);
+	bool good = fd >= 0 && !fchmod(fd, 0600);
+	char hex[2 * RF_KEY_BYTES + 1];
+
+	for (unsigned i = 0; good && keys && i < keys->count; i++) {
+		sodium_bin2hex(hex, sizeof(hex), keys->key[i].bytes, RF_KEY_BYTES);
+		good = dprintf(fd, "%u %s\n", keys->key[i].id, hex) > 0;
+	}
+	if (!good || lseek(fd, 0, SEEK_SET))
+		exit(fail(RF_EXIT_AGAIN, "no file in memory: %m"));
+	return fd;
+}
+
+static bool succeeds(pid_t pid, uint32_t timeout_ms)
+{
+	long long until = rf_boot_ms() + timeout_ms;
+	int status = -1;
+
+	while (!waitpid(pid, &status, WNOHANG)) {
+		if (rf_boot_ms() >= until) {
+			kill(pid, SIGKILL);
+			fail(RF_EXIT_TIMED_OUT, "no answer within %u ms", timeout_ms);
+			return false;
+		}
+		rest_ms(LOOK_MS);
+	}
+	return !status;
+}
+
+/* A file with what it has printed, or -1. */
+static int output_of(char *const *argv, const struct rf_keys *input, uint32_t timeout_ms)
+{
+	int in = memory_file(input), out = memory_file(NULL);
+	pid_t pid = fork();
+
+	if (!pid) {
+		if (dup2(in, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0)
+			execvp(argv[0], argv);
+		_exit(fail(127, "%s: %m", argv[0]));
+	}
+	if (pid < 0)
+		fail(RF_EXIT_AGAIN, "no process: %m");
+	close(in);
+	if (pid > 0 && succeeds(pid, timeout_ms) && !lseek(out, 0, SEEK_SET))
+		return out;
+	close(out);
+	return -1;
+}
+
+static bool ran(int output)
+{
+	return output >= 0 && !close(output);
+}
+
+bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeout_ms)
+{
+	return ran(output_of(argv, keys, timeout_ms));
+}
+
+/* As output_of(), of a script on that host. Here, `ringfence` is this very program. */
+__attribute__((format(printf, 3, 4))) static int on_host(const struct key_host *h,
+							 const struct rf_keys *input,
+							 const char *format, ...)
+{
+	static char there[] = "eval \"exec $1\" '\"$2\" \"$3\"'";
+	static char here[] = "export RINGFENCE_SOCKET=\"$1\"; self=$2; "
+			     "ringfence() { \"$self\" \"$@\"; }; eval \"$3\"";
+	char script[2048], self[PATH_MAX];
+	const char *remote[] = {"sh", "-c", there, "sh", h->ssh, h->name, script, NULL};
+	const char *local[] = {"sh", "-c", here, "sh", tool.socket, self, script, NULL};
+	va_list ap;
+
+	if (!realpath("/proc/self/exe", self))
+		return fail(-1, "/proc/self/exe: %m");
+	va_start(ap, format);
+	vsnprintf(script, sizeof(script), format, ap);
+	va_end(ap);
+	return output_of((char *const *)(h->ssh ? remote : local), input, h->timeout_ms);
+}
+
+/* ---- its daemon ---- */
+
+struct json_object *host_row(const struct key_host *h, const char *list, size_t i)
+{
+	struct json_object *rows = json_object_object_get(h->status, list);
+
+	return json_object_is_type(rows, json_type_array) ? json_object_array_get_idx(rows, i)
+							  : NULL;
+}
+
+const char *row_text(struct json_object *row, const char *key)
+{
+	const char *text = json_object_get_string(json_object_object_get(row, key));
+
+	return text ? text : "";
+}
+
+int host_ask_status(struct key_host *h)
+{
+	int out = on_host(h, NULL, "ringfence --json status || [ $? = %d ]",
+			  RF_EXIT_NOBODY_LEADS);
+
+	if (out < 0)
+		return fail(RF_EXIT_UNREACHABLE,
+			    "%s: its daemon cannot be asked: start it; a storage host is named "
+			    "with --storage",
+			    h->name);
+	json_object_put(h->status);
+	h->status = json_object_from_fd(out);
+	close(out);
+	if (host_row(h, "keys", 0))
+		return 0;
+	return fail(RF_EXIT_CANNOT_TELL,
+		    "%s: its daemon does not say which keys it has: it waits for its disks, or "
+		    "needs an upgrade",
+		    h->name);
+}
+
+static bool daemon_has(const struct key_host *h, const struct rf_keys *keys)
+{
+	char print[RF_KEY_PRINT_BYTES];
+
+	for (unsigned i = 0; i < keys->count; i++) {
+		rf_key_print(print, &keys->key[i]);
+		if (strcmp(row_text(host_row(h, "keys", i), "fingerprint"), print))
+			return false;
+	}
+	return !host_row(h, "keys", keys->count);
+}
+
+/* ---- its key file ---- */
+
+int host_read_keys(const struct key_host *h, struct rf_keys *keys)
+{
+	int rc, out = on_host(h, NULL, "cat '%s'", h->file);
+	char path[32], err[256];
+
+	if (out < 0)
+		return fail(RF_EXIT_UNREACHABLE,
+			    "%s: cannot be reached, or %s cannot be read there", h->name,
+			    h->file);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", out);
+	rc = rf_keys_load(keys, path, err, sizeof(err));
+	close(out);
+	if (!rc)
+		return 0;
+	return fail(RF_EXIT_CONFIG,
+		    "%s: %s is no key file, or the login there prints something", h->name,
+		    h->file);
+}
+
+int host_put_keys(struct key_host *h, const struct rf_keys *keys)
+{
+	int rc;
+
+	if (!ran(on_host(h, keys, REPLACE, h->file, keys->count)))
+		return fail(RF_EXIT_IO, "%s: %s could not be replaced", h->name, h->file);
+	if (!h->node)
+		return 0;
+	if (!ran(on_host(h, NULL, "ringfence -q reload")))
+		return fail(RF_EXIT_CONFIG, "%s: `ringfence reload` fails there", h->name);
+	rc = host_ask_status(h);
+	if (rc || daemon_has(h, keys))
+		return rc;
+	return fail(RF_EXIT_CONFIG,
+		    "%s: its daemon has other keys than %s: name its key-file, as HOST:FILE",
+		    h->name, h->file);
+}

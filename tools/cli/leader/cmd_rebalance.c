@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * ringfence rebalance: this host hands over what it leads above its share.
+ *
+ * One volume after the other, each to the node that leads the fewest of those with the
+ * highest priority; the daemon is asked anew each time, for others may do the same.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/common/control_client.h"
+#include "tools/cli/output.h"
+#include "tools/common/tool.h"
+
+#define WAIT_MS 10000
+#define NOT_FIT                                                                     \
+	(RF_HEALTH_DIED | RF_HEALTH_STOPPED | RF_HEALTH_PAUSED | RF_HEALTH_BARRED | \
+	 RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING | RF_HEALTH_WENT_BACK)
+
+static bool dry;
+static uint32_t wait_ms = WAIT_MS;
+
+static const struct opt opts[] = {
+	{"dry-run", NULL, "only show what would be handed over", OPT_FLAG, &dry, NULL},
+	{"timeout", "TIME", "wait so long for each next leader; default 10s", OPT_SEC, &wait_ms,
+	 NULL},
+	{OPT_FORMERLY("wait")},
+	{0},
+};
+
+static const struct out_col cols[] = {
+	{"VOLUME", "volume", 0, 0},
+	{"TO", "to_node", 0, true},
+	{"HOST", "to_host", 0, 0},
+	{"MOVED", "moved", OUT_YESNO, 0},
+};
+
+static bool is_me(const struct control_status *s, const struct rf_ctl_node *n)
+{
+	return n->node == s->area[n->area].node;
+}
+
+static bool fit(const struct control_status *s, const struct rf_ctl_node *n)
+{
+	int64_t limit = s->area[n->area].suspect_ms;
+
+	return is_me(s, n) || (n->state == RF_SLOT_JOINED && !(n->health & NOT_FIT) &&
+			       n->priority && n->net_age_ms >= 0 && n->net_age_ms < limit);
+}
+
+/* A node that does not serve the volume says no fence for it. */
+static bool serves(const struct control_status *s, const struct rf_ctl_node *n,
+		   const struct rf_ctl_volume *v)
+{
+	for (unsigned i = 0; i < s->fences; i++)
+		if (s->fence[i].area == v->area && s->fence[i].volume == v->volume &&
+		    s->fence[i].node == n->node)
+			return s->fence[i].fenced != RF_FENCED_UNKNOWN;
+	return !s->fences;
+}
+
+/* planned: by volume, the node that it would have been handed to; 0 = none. */
+static unsigned leads(const struct control_status *s, const uint32_t *planned,
+		      const struct rf_ctl_node *n)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < s->volumes; i++) {
+		const struct rf_ctl_volume *v = &s->volume[i];
+		uint32_t owner = planned[i] ? planned[i] : v->has_leader ? v->owner : 0;
+
+		count += v->area == n->area && owner == n->node;
+	}
+	return count;
+}
+
+/* A group goes as a whole. */
+static bool goes_with(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
+{
+	return v == w || (*v->group && !strcmp(v->group, w->group));
+}
+
+/* Where should a volume of this host go? NULL: it is well where it is. */
+static const struct rf_ctl_node *better(const struct control_status *s, const uint32_t *planned,
+					const struct rf_ctl_volume *v)
+{
+	const struct rf_ctl_node *me = NULL, *best = NULL;
+	unsigned least = 0, size = 0;
+
+	for (unsigned i = 0; i < s->nodes; i++) {
+		const struct rf_ctl_node *n = &s->node[i];
+		unsigned count;
+
+		if (n->area != v->area || !fit(s, n))
+			continue;
+		if (is_me(s, n)) {
+			me = n;
+			continue;
+		}
+		if (!serves(s, n, v) || (best && n->priority < best->priority))
+			continue;
+		count = leads(s, planned, n);
+		if (!best || n->priority > best->priority || count < least) {
+			best = n;
+			least = count;
+		}
+	}
+	if (!me || !best || best->priority < me->priority)
+		return NULL;
+	for (unsigned i = 0; i < s->volumes; i++)
+		size += goes_with(v, &s->volume[i]);
+	return best->priority > me->priority || leads(s, planned, me) > least + size ? best
+										     : NULL;
+}
+
+static int hand_over(const struct rf_ctl_volume *v, uint32_t node)
+{
+	struct rf_ctl_request request;
+	int rc = control_request(&request, RF_CTL_HANDOVER, v->name);
+
+	request.node = node;
+	request.timeout_ms = wait_ms;
+	return rc ? rc : control_ask(&request, NULL, NULL);
+}
+
+static int ask(struct control_status *s)
+{
+	int rc = control_status(s);
+
+	if (!rc)
+		control_fences(s);
+	return rc;
+}
+
+static void add_move(struct json_object *moves, const struct rf_ctl_volume *v,
+		     const struct rf_ctl_node *to, bool moved)
+{
+	struct json_object *row = out_row(moves);
+
+	out_text(row, "volume", v->name);
+	out_int(row, "to_node", to->node);
+	out_text(row, "to_host", to->host[0] ? to->host : NULL);
+	out_bool(row, "moved", moved);
+}
+
+/* One that could not be moved is said by the daemon, and stays; the others go on. */
+static int move_all(struct control_status *s, uint32_t *planned, struct json_object *moves)
+{
+	unsigned volumes = s->volumes;
+	int worst = 0, rc;
+
+	for (unsigned i = 0; i < volumes && i < s->volumes; i++) {
+		const struct rf_ctl_volume *v = &s->volume[i];
+		const struct rf_ctl_node *to =
+			v->role == RF_ROLE_ACTIVE && !planned[i] ? better(s, planned, v) : NULL;
+
+		if (!to)
+			continue;
+		rc = dry ? 0 : hand_over(v, to->node);
+		for (unsigned k = 0; k < volumes && k < s->volumes; k++)
+			if (goes_with(v, &s->volume[k])) {
+				add_move(moves, &s->volume[k], to, !dry && !rc);
+				planned[k] = dry ? to->node : 0;
+			}
+		worst = rc ? rc : worst;
+		if (dry)
+			continue;
+		control_status_free(s);
+		rc = ask(s);
+		if (rc)
+			return rc;
+	}
+	return worst;
+}
+
+static int run(int argc, char **argv)
+{
+	struct json_object *doc, *moves;
+	struct control_status s;
+	uint32_t *planned;
+	int rc = ask(&s);
+
+	(void)argc;
+	(void)argv;
+	if (rc)
+		return rc;
+	planned = need(calloc(s.volumes + 1, sizeof(*planned)));
+	doc = out_doc();
+	moves = out_array(doc, "moves");
+	rc = move_all(&s, planned, moves);
+	if (!tool.json && json_object_array_length(moves))
+		out_table(moves, cols, OUT_N(cols));
+	else if (!tool.json && !rc)
+		note("this host leads no more than its share");
+	out_end(doc);
+	free(planned);
+	control_status_free(&s);
+	return rc;
+}
+
+const struct handler cmd_rebalance = {.opts = opts, .run = run};

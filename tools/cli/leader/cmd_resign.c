@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* ringfence resign, handover, pause, resume: what an operator tells the daemon. */
+#include <string.h>
+
+#include "tools/common/control_client.h"
+#include "tools/common/tool.h"
+
+#define WAIT_MS 10000
+
+static uint32_t wait_ms = WAIT_MS;
+static const char *target;
+
+static const struct opt resign_opts[] = {
+	{"timeout", "TIME", "wait so long for the release, 0 = not at all; default 10s",
+	 OPT_SEC, &wait_ms, NULL},
+	{OPT_FORMERLY("wait")},
+	{0},
+};
+
+static const struct opt handover_opts[] = {
+	{"to", "NODE",
+	 "node id or host name that is to lead; default: the best one, by priority and health",
+	 OPT_TEXT, &target, NULL},
+	{"timeout", "TIME", "wait so long for the release, 0 = not at all; default 10s",
+	 OPT_SEC, &wait_ms, NULL},
+	{OPT_FORMERLY("wait")},
+	{0},
+};
+
+static int tell(unsigned verb, const char *volume, uint32_t node)
+{
+	struct rf_ctl_request request;
+	int rc = control_request(&request, verb, volume);
+
+	if (rc)
+		return rc;
+	request.node = node;
+	request.timeout_ms = wait_ms;
+	return control_ask(&request, NULL, NULL);
+}
+
+static int run_resign(int argc, char **argv)
+{
+	(void)argc;
+	return tell(RF_CTL_RESIGN, argv[0], 0);
+}
+
+static int area_of(const struct control_status *s, const char *volume)
+{
+	unsigned i;
+
+	for (i = 0; i < s->volumes; i++)
+		if (!strcmp(s->volume[i].name, volume))
+			return (int)s->volume[i].area;
+	return -1;
+}
+
+static int by_host(const struct control_status *s, uint32_t area, uint32_t *node)
+{
+	unsigned i, hits = 0;
+
+	for (i = 0; i < s->nodes; i++)
+		if (s->node[i].area == area && !strcmp(s->node[i].host, target)) {
+			*node = s->node[i].node;
+			hits++;
+		}
+	if (hits == 1)
+		return 0;
+	if (hits)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--to %s: %u nodes have this host name: give the node id", target,
+			    hits);
+	return fail(RF_EXIT_NO_SUCH,
+		    "--to %s: no node with this host name: see ringfence nodes", target);
+}
+
+static int resolve(const char *volume, uint32_t *node)
+{
+	struct control_status s;
+	uint64_t id;
+	int rc, area;
+
+	if (parse_u64(target, 10, &id)) {
+		*node = (uint32_t)id;
+		return id >= 1 && id <= RF_NODES_MAX
+			       ? 0
+			       : fail(RF_EXIT_BAD_VALUE, "--to %s: node ids are 1 to %u",
+				      target, RF_NODES_MAX);
+	}
+	rc = control_status(&s);
+	if (rc)
+		return rc;
+	area = area_of(&s, volume);
+	rc = area < 0 ? fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", volume)
+		      : by_host(&s, (uint32_t)area, node);
+	control_status_free(&s);
+	return rc;
+}
+
+/* To whom the daemon likes best: it says who that is. */
+static int to_the_best(const char *volume)
+{
+	struct rf_ctl_request request;
+	char text[RF_CTL_TEXT_BYTES] = "";
+	int rc = control_request(&request, RF_CTL_HANDOVER, volume);
+
+	request.timeout_ms = wait_ms;
+	if (!rc)
+		rc = control_ask_data(&request, NULL, 0, text);
+	if (!rc && !tool.verbose)
+		note("%s: %s", volume, text);
+	return rc;
+}
+
+static int run_handover(int argc, char **argv)
+{
+	uint32_t node = 0;
+	int rc;
+
+	(void)argc;
+	if (!target)
+		return to_the_best(argv[0]);
+	rc = resolve(argv[0], &node);
+	return rc ? rc : tell(RF_CTL_HANDOVER, argv[0], node);
+}
+
+static int run_pause(int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return tell(RF_CTL_PAUSE, "", 0);
+}
+
+static int run_resume(int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return tell(RF_CTL_RESUME, "", 0);
+}
+
+const struct handler cmd_resign = {.opts = resign_opts, .run = run_resign};
+
+const struct handler cmd_handover = {.opts = handover_opts, .run = run_handover};
+
+const struct handler cmd_pause = {.run = run_pause};
+
+const struct handler cmd_resume = {.run = run_resume};

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * ringfence run: run a command exactly while this host leads a volume.
+ *
+ * This process waits for the leadership and then starts a supervisor (supervisor.h), which
+ * runs the command. From then on it only passes signals down and prints messages.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "tools/common/control_client.h"
+#include "daemon/lib/format/names.h"
+#include "daemon/lib/format/utf8.h"
+#include "job.h"
+#include "ringfence/error.h"
+#include "supervisor.h"
+#include "tools/libringfence/lib.h"
+#include "tools/common/tool.h"
+
+#define GRACE_MS 10000
+
+static uint32_t wait_ms, grace_ms = GRACE_MS;
+static bool wait_limited;
+
+static const struct opt opts[] = {
+	{"timeout", "TIME", "wait so long for the leadership (exit 124); default for ever",
+	 OPT_SEC, &wait_ms, &wait_limited},
+	{OPT_FORMERLY("wait")},
+	{"kill-after", "TIME", "from SIGTERM to SIGKILL; default 10s", OPT_SEC, &grace_ms,
+	 NULL},
+	{OPT_FORMERLY("grace")},
+	{0},
+};
+
+struct run {
+	const char *volume;
+	struct ringfence *lease;
+	int signals; /* signalfd */
+	char cluster[RF_NAME_BYTES];
+	uint32_t node, cause;
+};
+
+/* ---- signals ---- */
+
+static const int forwarded[] = {SIGTERM, SIGINT,  SIGHUP,  SIGQUIT,
+				SIGUSR1, SIGUSR2, SIGCONT, SIGWINCH};
+
+static int signals_open(void)
+{
+	sigset_t set;
+	size_t i;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGCHLD);
+	for (i = 0; i < sizeof(forwarded) / sizeof(forwarded[0]); i++)
+		sigaddset(&set, forwarded[i]);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+}
+
+/* The next signal, or 0. */
+static int signals_next(int fd)
+{
+	struct signalfd_siginfo info;
+
+	return read(fd, &info, sizeof(info)) == (ssize_t)sizeof(info) ? (int)info.ssi_signo : 0;
+}
+
+static bool ends_waiting(int sig)
+{
+	return sig == SIGTERM || sig == SIGINT || sig == SIGHUP || sig == SIGQUIT;
+}
+
+/* ---- before it leads ---- */
+
+/* Print the library's last error. Returns the exit code. */
+static int fail_with_library_error(const struct ringfence *lease)
+{
+	if (lease && lease->socket_error)
+		return control_lost(lease->socket_error);
+	return fail(lease && lease->exit_code ? (int)lease->exit_code : RF_EXIT_AGAIN, "%s",
+		    ringfence_error(lease));
+}
+
+static int open_lease(struct run *r)
+{
+	struct rf_ctl_request unused;
+	int rc = control_request(&unused, RF_CTL_RUN, r->volume); /* checks the name */
+
+	if (rc)
+		return rc;
+	rc = ringfence_open(&r->lease, r->volume, tool.socket);
+	if (rc == -EINVAL && !r->lease->exit_code)
+		return control_lost(-ENAMETOOLONG);
+	return rc ? fail_with_library_error(r->lease) : 0;
+}
+
+static int await_leadership(struct run *r)
+{
+	struct pollfd f[2] = {{.fd = ringfence_fd(r->lease), .events = POLLIN},
+			      {.fd = r->signals, .events = POLLIN}};
+	long long until = rf_boot_ms() + wait_ms;
+	int rc, sig;
+
+	control_note_waiting(r->volume);
+	while ((rc = ringfence_acquire(r->lease, 0)) == -ETIMEDOUT) {
+		long long left = until - rf_boot_ms();
+
+		if (wait_limited && left <= 0)
+			return fail(
+				RF_EXIT_TIMED_OUT,
+				"%s: this host did not lead within %u ms, the command was not "
+				"started",
+				r->volume, wait_ms);
+		poll(f, 2, wait_limited ? (int)left : -1);
+		while ((sig = signals_next(r->signals)))
+			if (ends_waiting(sig))
+				return 128 + sig;
+	}
+	return rc ? fail_with_library_error(r->lease) : 0;
+}
+
+static int learn_area(struct run *r)
+{
+	struct control_status s;
+	unsigned i;
+	int rc = control_status(&s);
+
+	for (i = 0; i < s.volumes && !rc; i++) {
+		const struct rf_ctl_area *a;
+
+		if (strcmp(s.volume[i].name, r->volume) || s.volume[i].area >= s.areas)
+			continue;
+		a = &s.area[s.volume[i].area];
+		memcpy(r->cluster, a->cluster, sizeof(r->cluster));
+		r->node = a->node;
+		r->cause = s.volume[i].cause;
+	}
+	control_status_free(&s);
+	return rc;
+}
+
+/* ---- the command's environment ---- */
+
+__attribute__((format(printf, 2, 3))) static void env(const char *name, const char *fmt, ...)
+{
+	char value[RF_CTL_TEXT_BYTES];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(value, sizeof(value), fmt, ap);
+	va_end(ap);
+	setenv(name, value, 1);
+}
+
+static void set_environment(const struct run *r)
+{
+	const struct rf_ctl_event *e = &r->lease->begin;
+	char host[RF_HOST_BYTES] = "";
+
+	env("RINGFENCE_HOOK_API", "1");
+	env("RINGFENCE_EVENT", "run");
+	env("RINGFENCE_VOLUME", "%s", r->volume);
+	env("RINGFENCE_ROLE", "%s", rf_role_word(RF_ROLE_ACTIVE));
+	env("RINGFENCE_EPOCH", "%" PRIu64, (uint64_t)e->epoch);
+	env("RINGFENCE_PREV_EPOCH", "%" PRIu64, (uint64_t)e->prev_epoch);
+	env("RINGFENCE_NODE_ID", "%u", r->node);
+	env("RINGFENCE_NODE", "%s", gethostname(host, sizeof(host) - 1) ? "" : rf_shown(host));
+	env("RINGFENCE_CLUSTER", "%s", r->cluster);
+	env("RINGFENCE_LEADER", "%u", r->node);
+	env("RINGFENCE_PREV_LEADER", "%u", e->prev_node);
+	env("RINGFENCE_INCARNATION", "%016" PRIx64, (uint64_t)e->incarnation);
+	env("RINGFENCE_REASON", "%s", rf_cause_word(r->cause));
+	env("RINGFENCE_DESC", "run epoch %" PRIu64 " of %s: %s", (uint64_t)e->epoch, r->volume,
+	    rf_cause_word(r->cause));
+	env("RINGFENCE_SEQUENCE", "%" PRIu64, (uint64_t)e->sequence);
+	env("RINGFENCE_TIMESTAMP", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
+	/* what a script that is a hook, too, can count with: there ROLE and TIMESTAMP differ */
+	env("RINGFENCE_LEADS", "1");
+	env("RINGFENCE_UNIX_TIME", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
+	env("RINGFENCE_DEADLINE_MS", "%u", grace_ms);
+	env("RINGFENCE_SOCKET", "%s", tool.socket);
+}
+
+/* ---- while the supervisor runs ---- */
+
+/* Pass signals down and print messages until the supervisor has exited. */
+static void relay(const struct run *r, int supervisor)
+{
+	struct pollfd f[2] = {{.fd = supervisor, .events = POLLIN},
+			      {.fd = r->signals, .events = POLLIN}};
+	struct supervisor_message message;
+	int sig;
+
+	for (;;) {
+		poll(f, 2, -1);
+		while ((sig = signals_next(r->signals)))
+			if (sig != SIGCHLD)
+				send(supervisor, &sig, sizeof(sig),
+				     MSG_DONTWAIT | MSG_NOSIGNAL);
+		if (!f[0].revents)
+			continue;
+		if (recv(supervisor, &message, sizeof(message), 0) != sizeof(message))
+			return;
+		(message.is_verbose ? chat : note)("%s", message.text);
+	}
+}
+
+/* This process keeps its copy of the connection to the daemon, so that the daemon also waits
+ * for a command whose supervisor was killed. */
+static int run_supervisor(struct run *r, char **argv)
+{
+	int link[2], rc = job_adopt(), status = 0;
+	pid_t pid = -1;
+
+	if (!rc && !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link))
+		pid = fork();
+	if (pid < 0)
+		return fail(RF_EXIT_AGAIN, "%s: cannot be started: %s", argv[0],
+			    rf_error_text(rc ? -rc : errno));
+	if (!pid) {
+		close(link[0]);
+		_exit(supervisor_run(r->lease, argv, grace_ms, link[1]));
+	}
+	close(link[1]);
+	relay(r, link[0]);
+	waitpid(pid, &status, 0);
+	close(link[0]);
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status);
+	job_kill_orphans(pid);
+	return fail(128 + WTERMSIG(status),
+		    "%s: The supervisor of the command was killed by signal %d, so the command "
+		    "was killed as well.",
+		    r->volume, WTERMSIG(status));
+}
+
+static int run_while_leading(struct run *r, char **argv)
+{
+	int rc = await_leadership(r);
+
+	if (!rc)
+		rc = learn_area(r);
+	if (rc)
+		return rc;
+	if (!rfl_check_now(r->lease))
+		return fail(RF_EXIT_LEASE_LOST, "%s: the command was not started",
+			    ringfence_error(r->lease));
+	set_environment(r);
+	return run_supervisor(r, argv);
+}
+
+static int run(int argc, char **argv)
+{
+	struct run r = {.volume = argv[0]};
+	int rc;
+
+	if (argc < 2)
+		return fail(RF_EXIT_USAGE,
+			    "what? ringfence run VOLUME -- COMMAND [ARGUMENT...]");
+	r.signals = signals_open();
+	if (r.signals < 0)
+		return fail(RF_EXIT_AGAIN, "signalfd: %m");
+	rc = open_lease(&r);
+	if (!rc)
+		rc = run_while_leading(&r, argv + 1);
+	ringfence_close(r.lease);
+	close(r.signals);
+	return rc;
+}
+
+const struct handler cmd_run = {.opts = opts, .run = run};

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starting the command of `ringfence run` and stopping it in time; see supervisor.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "job.h"
+#include "ringfence/control.h"
+#include "ringfence/error.h"
+#include "supervisor.h"
+
+#define MS_NS 1000000ull
+#define KILL_AGAIN_NS (100 * MS_NS)
+#define CHECK_LEAST_NS (5 * MS_NS)
+#define NEVER UINT64_MAX
+
+struct supervisor {
+	struct ringfence *lease;
+	struct job job;
+	uint64_t kill_after_ns;
+	uint64_t kill_ns; /* when SIGKILL is due after SIGTERM; NEVER before SIGTERM */
+	int parent;       /* -1 after the parent has exited */
+	int children;     /* signalfd for SIGCHLD */
+	int timer;
+	int lost_pipe[2]; /* the command reads [0] as RINGFENCE_LEASE_FD */
+	bool is_lost, is_killed;
+};
+
+__attribute__((format(printf, 3, 4))) static void report(const struct supervisor *s,
+							 bool is_verbose, const char *format,
+							 ...)
+{
+	struct supervisor_message message = {.is_verbose = is_verbose};
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(message.text, sizeof(message.text), format, ap);
+	va_end(ap);
+	send(s->parent, &message, sizeof(message), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+/* ---- starting ---- */
+
+static void pass_lost_pipe(void *supervisor)
+{
+	const struct supervisor *s = supervisor;
+	char number[16];
+
+	fcntl(s->lost_pipe[0], F_SETFD, 0);
+	snprintf(number, sizeof(number), "%d", s->lost_pipe[0]);
+	setenv("RINGFENCE_LEASE_FD", number, 1);
+}
+
+/* Signals for the command come from the parent, so all are blocked here. Returns 0 or -errno.
+ */
+static int start_command(struct supervisor *s, char **argv)
+{
+	sigset_t set;
+	int rc = job_adopt();
+
+	setpgid(0, 0);
+	prctl(PR_SET_NAME, "ringfence-run");
+	sigfillset(&set);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	sigemptyset(&set);
+	sigaddset(&set, SIGCHLD);
+	s->children = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	s->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
+	if (s->children < 0 || s->timer < 0 || pipe2(s->lost_pipe, O_CLOEXEC))
+		return -errno;
+	if (!rc)
+		rc = job_start(&s->job, argv, pass_lost_pipe, s);
+	close(s->lost_pipe[0]);
+	return rc;
+}
+
+/* Where safety depends on the kill, a busy host must not delay it. This may be refused. */
+static void raise_priority(struct ringfence *lease)
+{
+	const struct sched_param lowest = {.sched_priority = 1};
+
+	if (ringfence_stop_deadline_ns(lease) != NEVER)
+		sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &lowest);
+}
+
+/* ---- stopping ---- */
+
+static void terminate_command(struct supervisor *s)
+{
+	if (s->kill_ns != NEVER)
+		return;
+	s->kill_ns = rf_boot_ns() + s->kill_after_ns;
+	job_signal(&s->job, SIGTERM);
+	job_signal(&s->job, SIGCONT); /* a stopped process must handle it, too */
+}
+
+static void check_lease(struct supervisor *s)
+{
+	if (s->is_lost || ringfence_check(s->lease))
+		return;
+	s->is_lost = true;
+	(void)!write(s->lost_pipe[1], "", 1);
+	close(s->lost_pipe[1]);
+	report(s, false, "%s: ending the command", ringfence_error(s->lease));
+	if (!s->job.gone)
+		terminate_command(s);
+}
+
+/* SIGKILL is repeated, because a process may fork while the tree is being searched. Returns
+ * when to call this again. */
+static uint64_t kill_if_due(struct supervisor *s)
+{
+	uint64_t stop_ns = s->is_lost ? ringfence_stop_deadline_ns(s->lease) : NEVER;
+	uint64_t now_ns = rf_boot_ns(), half_ns, check_ns;
+
+	if (s->is_killed || now_ns >= s->kill_ns || now_ns >= stop_ns) {
+		job_signal(&s->job, SIGKILL);
+		if (!s->is_killed && now_ns < s->kill_ns)
+			report(s, false,
+			       "The command was killed before --kill-after had passed, because "
+			       "the lease has expired and the fence may not refuse its "
+			       "writes.");
+		s->is_killed = true;
+		return now_ns + KILL_AGAIN_NS;
+	}
+	if (stop_ns == NEVER)
+		return s->kill_ns;
+	half_ns = (stop_ns - now_ns) / 2;
+	check_ns = half_ns > CHECK_LEAST_NS ? now_ns + half_ns : stop_ns;
+	return check_ns < s->kill_ns ? check_ns : s->kill_ns;
+}
+
+/* ---- events ---- */
+
+static void read_parent(struct supervisor *s)
+{
+	ssize_t n;
+	int sig;
+
+	if (s->parent < 0)
+		return;
+	while ((n = recv(s->parent, &sig, sizeof(sig), MSG_DONTWAIT)) == sizeof(sig))
+		job_signal(&s->job, sig);
+	if (n < 0 && errno == EAGAIN)
+		return;
+	close(s->parent);
+	s->parent = -1;
+	s->is_killed = true;
+}
+
+static void reap_children(struct supervisor *s)
+{
+	struct signalfd_siginfo info;
+
+	while (read(s->children, &info, sizeof(info)) > 0)
+		;
+	job_reap(&s->job);
+	if (s->job.leader_done && !s->job.gone) /* nothing may outlive the command itself */
+		terminate_command(s);
+}
+
+/* The descriptor of the lease stays readable after a loss, so it is not polled then. */
+static void wait_for_event(const struct supervisor *s, uint64_t until_ns)
+{
+	struct pollfd fds[] = {
+		{.fd = s->children, .events = POLLIN},
+		{.fd = s->parent, .events = POLLIN},
+		{.fd = s->timer, .events = POLLIN},
+		{.fd = s->is_lost ? -1 : ringfence_fd(s->lease), .events = POLLIN}};
+	struct itimerspec timer = {0};
+
+	if (until_ns != NEVER) {
+		timer.it_value.tv_sec = (time_t)(until_ns / (1000 * MS_NS));
+		timer.it_value.tv_nsec = (long)(until_ns % (1000 * MS_NS));
+	}
+	timerfd_settime(s->timer, TFD_TIMER_ABSTIME, &timer, NULL);
+	poll(fds, sizeof(fds) / sizeof(*fds), -1);
+}
+
+int supervisor_run(struct ringfence *lease, char **argv, uint32_t kill_after_ms, int parent)
+{
+	struct supervisor s = {.lease = lease,
+			       .kill_after_ns = kill_after_ms * MS_NS,
+			       .kill_ns = NEVER,
+			       .parent = parent};
+	int rc = start_command(&s, argv);
+
+	if (rc) {
+		report(&s, false, "%s: cannot be started: %s", argv[0], rf_error_text(-rc));
+		return RF_EXIT_AGAIN;
+	}
+	report(&s, true, "leading epoch %" PRIu64 ", started %s (pid %d)",
+	       ringfence_epoch(lease), argv[0], (int)s.job.leader);
+	raise_priority(lease);
+	while (!s.job.gone) {
+		wait_for_event(&s, kill_if_due(&s));
+		read_parent(&s);
+		reap_children(&s);
+		check_lease(&s);
+	}
+	ringfence_release(lease);
+	return s.is_lost ? RF_EXIT_LEASE_LOST : job_exit_code(&s.job);
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * An area says on which device it was made, so that nobody takes a snapshot or a wrong LUN for
+ * it. When another device has taken its place for good (migrated, restored, given another
+ * WWID by its array), only a person can know.
+ *
+ * Nodes may run: they read a superblock when they open a disk, and look at no identity of one
+ * that they use. Both copies and the descriptor are single sectors, and good all the time.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon/lib/area/device_id.h"
+#include "identity.h"
+#include "tools/cli/output.h"
+#include "tools/common/tool.h"
+
+static bool changed(const struct disk *d, const char *made)
+{
+	return !rf_device_is(d->fd, d->device_id, made);
+}
+
+static int put(const struct disk *d, const struct record *r, void *buf)
+{
+	char name[RECORD_NAME_BYTES];
+	int rc = disk_put(d, r, buf);
+
+	record_name(name, r);
+	return rc ? disk_failed(d, rc, "%s: cannot be written", name) : 0;
+}
+
+/* The copy first: cut off between them, the superblock itself still counts. */
+static int put_supers(struct disk *d)
+{
+	void *buf = disk_buffer(d->super.id.stride_bytes);
+	int rc = 0;
+
+	memcpy(d->super.device_id, d->device_id, sizeof(d->super.device_id));
+	for (uint32_t part = 2; part-- > 0 && !rc;) {
+		struct record r = {.kind = RF_KIND_SUPERBLOCK,
+				   .part = part,
+				   .offset_bytes = part ? rf_geo_copy(&d->super) : 0};
+
+		rf_super_encode(buf, &d->super, part);
+		rc = put(d, &r, buf);
+	}
+	free(buf);
+	return rc;
+}
+
+/* The volume beside the area lies on the first disk: so `format` made it. */
+static bool volume_moved(const struct disk_set *set, struct rf_volume_desc *desc)
+{
+	struct record r = {.kind = RF_KIND_VOLUME,
+			   .offset_bytes = rf_geo_volume(&set->super, 0)};
+	void *buf = disk_buffer(RF_STRIDE_MIN);
+	bool moved = false;
+
+	for (unsigned i = 0; i < set->count && !moved; i++)
+		moved = set->disk[i].super.disk_index == 0 &&
+			!disk_record(&set->disk[i], &r, buf) &&
+			rf_volume_decode(buf, &set->super.id, 0, desc) == RF_RECORD_OK &&
+			desc->device_id[0] && changed(&set->disk[i], desc->device_id);
+	free(buf);
+	return moved;
+}
+
+/* Nodes take the descriptor of any disk: it has to be the same on all. */
+static int put_volume(const struct disk_set *set, struct rf_volume_desc *desc)
+{
+	struct record r = {.kind = RF_KIND_VOLUME,
+			   .offset_bytes = rf_geo_volume(&set->super, 0)};
+	void *buf = disk_buffer(set->super.id.stride_bytes);
+	int rc = 0;
+
+	for (unsigned i = 0; i < set->count; i++)
+		if (set->disk[i].super.disk_index == 0)
+			memcpy(desc->device_id, set->disk[i].device_id,
+			       sizeof(desc->device_id));
+	desc->seq++;
+	rf_volume_encode(buf, &set->super.id, 0, desc);
+	for (unsigned i = 0; i < set->count && !rc; i++)
+		rc = put(&set->disk[i], &r, buf);
+	free(buf);
+	return rc;
+}
+
+static void tell(struct json_object *list, const struct disk *d, bool dry_run)
+{
+	struct json_object *o = list ? out_row(list) : NULL;
+
+	if (!o) {
+		printf("%s: the area %s of device '%s', it was made on '%s'\n", d->path,
+		       dry_run ? "would be" : "is", d->device_id, d->super.device_id);
+		return;
+	}
+	out_text(o, "device", d->path);
+	out_text(o, "identity", d->device_id);
+	out_text(o, "was", d->super.device_id);
+}
+
+static int accept_disks(struct disk_set *set, struct json_object *list, bool dry_run,
+			unsigned *accepted)
+{
+	int rc = 0;
+
+	for (unsigned i = 0; i < set->count && !rc && !dry_run; i++)
+		rc = disk_writable(&set->disk[i], false);
+	for (unsigned i = 0; i < set->count && !rc; i++) {
+		struct disk *d = &set->disk[i];
+
+		if (!changed(d, d->super.device_id))
+			continue;
+		tell(list, d, dry_run);
+		rc = dry_run ? 0 : put_supers(d);
+		++*accepted;
+	}
+	return rc;
+}
+
+int identity_accept(struct disk_set *set, bool dry_run)
+{
+	struct json_object *doc = NULL, *list = NULL;
+	struct rf_volume_desc desc;
+	bool moved = volume_moved(set, &desc);
+	unsigned accepted = moved;
+	int rc;
+
+	if (moved && set->count < set->super.disk_count)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "volume '%s' lies on one of these devices, too: name all %u "
+			    "quorum disks",
+			    desc.name, set->super.disk_count);
+	if (tool.json) {
+		doc = out_doc();
+		out_bool(doc, "dry_run", dry_run);
+		list = out_array(doc, "accepted");
+	}
+	rc = accept_disks(set, list, dry_run, &accepted);
+	if (!rc && moved && !dry_run)
+		rc = put_volume(set, &desc);
+	if (doc)
+		out_print(doc);
+	else if (!rc && !accepted)
+		puts("nothing to accept: these are the devices that the area was made on");
+	return rc;
+}

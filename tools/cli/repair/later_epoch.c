@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A later epoch, when nobody runs.
+ *
+ * A ballot that is nowhere else takes the promises of its node with it: in the instance it
+ * was in, and in any that may have been entered, nobody can go on. (Its node makes that good
+ * by itself, if it comes back and an epoch sector is left: daemon/core/self_repair.c.) So
+ * `repair` claims an epoch F beyond all of these, for an incarnation that never was, and
+ * releases it: the sector and every ballot say that F was decided. A node that had claimed F
+ * and left at once would have left the same, but for two things.
+ *
+ * 1. It did without phase 1, which looks for a value that others chose in F (rule ADOPT).
+ *    There is none if nobody ever entered F. Who enters e has seen e-1 decided, so
+ *      - with all ballots readable nobody was above the largest instance x, and the sector
+ *        names no more than that: F = x + 1;
+ *      - a lost ballot is ahead of all that is left only by epochs of its own node that left
+ *        nothing elsewhere: no state, which each leader commits before it acts, no entry of
+ *        the history. Without the sector these may be many: a node whose fence refuses it
+ *        claims up to three a second. rf_epoch_beyond() gives the time in sixteenths of a
+ *        second: no area has counted so far.
+ *    And whoever acted in an epoch, opened a gate, switched a target or took a reservation,
+ *    had its sector durable first: what was only voted for was never seen by anybody but
+ *    nodes, and none of them runs.
+ * 2. F-1 was not decided, though an instance F says so (rule BALLOT_BEYOND). Nobody can claim
+ * it any more: the next claim finds F decided, for nobody, and is one for F+1.
+ *
+ * Who comes back with something old. A gate, a renewal and a claim read the region and find
+ * F: superseded. A connection to a target is served until the next leader switches it, and a
+ * slot that says open is waited for, as after any leader that died: slots stay as they are.
+ * Late writes. Repair waits for as long as they can be under way, like a node that joins
+ * (rule JOIN_WAIT). One that came later still would turn one record back; any other one that
+ * says F is enough.
+ */
+#include "later_epoch.h"
+#include "ringfence/reservation.h"
+
+/* A lost record may have had a higher one, on a disk that comes back one day. */
+#define SEQUENCE_JUMP (1ull << 20)
+/* Of nobody: those of daemons are odd. The bytes read "repair". */
+#define LIFE_OF_NOBODY 0x7265706169720000ull
+
+static void raise_to(uint64_t *to, uint64_t value)
+{
+	if (value > *to)
+		*to = value;
+}
+
+void later_see(struct later *l, const struct rf_super *s, const struct record *r,
+	       const void *raw)
+{
+	bool claims = r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_BALLOT;
+
+	if (!raw || record_verdict(raw, s, r) != RF_RECORD_OK) {
+		l->lost |= r->kind == RF_KIND_BALLOT; /* these bound what a sector names */
+		return;
+	}
+	if (record_absurd(raw, r, NULL)) {
+		l->lost = true; /* and somebody may have gone on from it */
+		return;
+	}
+	raise_to(r->kind == RF_KIND_EPOCH    ? &l->sector
+		 : r->kind == RF_KIND_BALLOT ? &l->ballots
+					     : &l->past,
+		 record_names(raw, r));
+	if (claims)
+		raise_to(&l->seq, record_seq(raw));
+}
+
+/* The sector names no more than some ballot knows, states and history no more than both. */
+bool later_went_back(const struct later *l)
+{
+	return !l->lost && (l->past > l->ballots || l->sector > l->ballots);
+}
+
+uint64_t later_epoch(const struct later *l, uint64_t above, uint64_t unix_ns)
+{
+	bool known = !l->lost && !above && !later_went_back(l);
+	uint64_t top = l->ballots;
+
+	raise_to(&top, l->sector);
+	raise_to(&top, l->past);
+	raise_to(&top, above);
+	top = known ? top + 1 : rf_epoch_beyond(top, unix_ns);
+	return top < RF_PR_EPOCH_MAX ? top : 0;
+}
+
+void later_encode(void *raw, const struct rf_super *s, const struct record *r,
+		  const struct later *l, uint64_t epoch, uint64_t unix_ns)
+{
+	uint64_t number = 1ull << RF_BALLOT_NODE_BITS | r->index;
+
+	if (r->kind == RF_KIND_BALLOT)
+		rf_ballot_encode(raw, &s->id, r->volume, r->index,
+				 &(struct rf_ballot){.seq = l->seq + SEQUENCE_JUMP,
+						     .instance = epoch,
+						     .mbal = number,
+						     .bal = number,
+						     .value_node = 1,
+						     .value_incarnation = LIFE_OF_NOBODY});
+	else
+		rf_epoch_encode(raw, &s->id, r->volume,
+				&(struct rf_epoch){.seq = l->seq + SEQUENCE_JUMP,
+						   .epoch = epoch,
+						   .incarnation = LIFE_OF_NOBODY,
+						   .owner = 1,
+						   .state = RF_EPOCH_RELEASED,
+						   .unix_ns = unix_ns});
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `ringfence repair`: what can be proven of a record that is lost, and from what. */
+#ifndef RF_TOOLS_REPAIR_REPAIR_H
+#define RF_TOOLS_REPAIR_REPAIR_H
+
+#include "tools/cli/disk/disk.h"
+#include "later_epoch.h"
+
+enum repair_verdict {
+	REPAIR_NOTHING = 0, /* the record is good */
+	REPAIR_WRITE,       /* bytes are known for certain */
+	REPAIR_LEAVE,       /* its own writer writes it anew; nothing waits for it */
+	REPAIR_REFUSE,      /* nobody can know what was there */
+};
+
+struct repair {
+	enum repair_verdict verdict;
+	unsigned disk;
+	struct record record;
+	bool while_alive;      /* nobody but format ever writes it */
+	bool whole;            /* its stride is written: part of it cannot be read */
+	bool later;            /* refused, but a later epoch would make up for it */
+	const char *otherwise; /* if it may not be written: who writes it anew, or NULL */
+	char why[280];
+	uint8_t raw[RF_RECORD_BYTES];
+};
+
+/* Looks at one record of all disks; out has an entry for each. l: of its volume. */
+void repair_judge(const struct disk_set *set, struct merge *g, const struct record *r,
+		  struct later *l, struct repair out[RF_DISKS_MAX]);
+
+/* The descriptor of a volume that is nowhere else, once somebody says its name. */
+void repair_volume(const struct disk_set *set, const char *name, struct repair *p);
+
+/* A good record whose numbers come to their end (record_absurd): what can stand there
+ * instead, or that only a later epoch of its volume helps. */
+void repair_absurd(const struct disk_set *set, const void *raw, struct repair *p);
+/* Then a state or an entry of the history has to be of the epochs before `epoch`, `rank`
+ * places down; raw is what lies there. */
+void repair_restamp(const struct disk_set *set, struct repair *p, uint64_t epoch,
+		    uint64_t rank);
+
+/*
+ * The epoch sector of a volume from its ballots. True: *e is what its
+ * owner would write; why says from what. False: nothing is proven, and why says that.
+ * sector is what lies there, NULL when no disk has it readable.
+ */
+bool repair_epoch(const struct disk_set *set, struct merge *g, uint32_t volume,
+		  const struct rf_epoch *sector, struct rf_epoch *e, char why[280]);
+
+/* The same for an entry of the history; *p is filled in when it is certain. */
+bool repair_history(const struct disk_set *set, struct merge *g, const struct record *r,
+		    struct repair *p);
+
+/* All that is to be done. */
+struct repairs {
+	struct repair *list;
+	unsigned count, room;
+	unsigned total[4]; /* by verdict */
+};
+
+struct repair_wish {
+	bool stopped;   /* no node runs, says the operator: later epochs may be opened */
+	uint64_t above; /* and are above this one, 0 = none */
+	const char *name[RF_VOLUMES_MAX]; /* of volumes whose descriptor is nowhere else */
+};
+
+void repairs_make(struct repairs *out, const struct disk_set *set, struct merge *g,
+		  const struct repair_wish *wish);
+void repairs_free(struct repairs *r);
+
+#endif

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the records must say together. Everything here is judged on the merged
+ * view: of several disks the newest readable record.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/common/tool.h"
+#include "verify.h"
+
+#define BALLOT_NODE(b) ((uint32_t)((b) & ((1u << RF_BALLOT_NODE_BITS) - 1)))
+
+/* All of one volume that takes part in the rules. */
+struct view {
+	const struct disk_set *set;
+	struct findings *out;
+	struct merge g;
+	uint32_t volume;
+	bool epoch_good;
+	struct rf_epoch epoch;
+	bool ballot_good[RF_NODES_MAX + 1];
+	struct rf_ballot ballot[RF_NODES_MAX + 1];
+	bool slot_good[RF_NODES_MAX + 1];
+	struct rf_slot slot[RF_NODES_MAX + 1];
+	uint64_t highest; /* epoch that anything of the claim region names */
+};
+
+/* Reads it into a twin of its kind (codec.h). */
+static bool fetch(struct view *w, const struct record *r, void *twin, size_t bytes)
+{
+	return merge_decode(&w->g, w->set, r, NULL, twin, bytes);
+}
+
+/* Of this volume. */
+static struct record here(const struct view *w, enum rf_kind kind, uint32_t index)
+{
+	return record_of(&w->set->super, kind, w->volume, index, 0);
+}
+
+static void load_claims(struct view *w)
+{
+	struct record r = here(w, RF_KIND_EPOCH, 0);
+
+	w->epoch_good = fetch(w, &r, &w->epoch, sizeof(w->epoch));
+	w->highest = w->epoch_good ? w->epoch.epoch : 0;
+	for (uint32_t i = 1; i <= w->set->super.id.nodes; i++) {
+		r = here(w, RF_KIND_BALLOT, i);
+		w->ballot_good[i] = fetch(w, &r, &w->ballot[i], sizeof(w->ballot[i]));
+		if (w->ballot_good[i] && w->ballot[i].instance > w->highest)
+			w->highest = w->ballot[i].instance;
+	}
+}
+
+static void load_slots(struct view *w)
+{
+	for (uint32_t i = 1; i <= w->set->super.id.nodes; i++)
+		w->slot_good[i] = merge_slot(&w->g, w->set, i, NULL, &w->slot[i]);
+}
+
+/* ---- claim region ---- */
+
+/* Rule BALLOT_UNIQUE. */
+static void check_ballot_numbers(struct view *w, uint32_t node)
+{
+	const struct rf_ballot *b = &w->ballot[node];
+	struct record r = here(w, RF_KIND_BALLOT, node);
+
+	if (!w->ballot_good[node] || !b->instance)
+		return;
+	if (BALLOT_NODE(b->mbal) == node && (!b->bal || BALLOT_NODE(b->bal) == node))
+		return;
+	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
+		    "two hosts used one node id, or a program that is not ringfenced "
+		    "wrote here: check node-id on every host",
+		    "ballot number %" PRIu64 " or %" PRIu64 " belongs to another node", b->mbal,
+		    b->bal);
+}
+
+/* Once decided, every later ballot of the instance carries the same value (rule ADOPT). */
+static void check_decision(struct view *w)
+{
+	const struct rf_ballot *top = NULL;
+	struct record r;
+	uint32_t i, at = 0;
+
+	for (i = 1; i <= w->set->super.id.nodes; i++) {
+		const struct rf_ballot *b = &w->ballot[i];
+
+		if (w->ballot_good[i] && b->bal && b->instance == w->epoch.epoch &&
+		    (!top || b->bal > top->bal)) {
+			top = b;
+			at = i;
+		}
+	}
+	if (!top || !w->epoch_good || !w->epoch.epoch)
+		return;
+	if (top->value_node == w->epoch.owner && top->value_incarnation == w->epoch.incarnation)
+		return;
+	r = here(w, RF_KIND_BALLOT, at);
+	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
+		    "an epoch must have one owner for ever: stop all nodes, keep an image "
+		    "of the area and report it",
+		    "says epoch %" PRIu64 " was decided for node %u (%016" PRIx64
+		    "), the epoch sector names node %u (%016" PRIx64 ")",
+		    w->epoch.epoch, top->value_node, top->value_incarnation, w->epoch.owner,
+		    w->epoch.incarnation);
+}
+
+/* A sector is written only after its epoch was decided, by a vote in that instance or
+ * a later one; when all ballots are readable one of them must know of it. */
+static void check_unvoted(struct view *w)
+{
+	struct record r = here(w, RF_KIND_EPOCH, 0);
+	uint64_t highest = 0;
+	uint32_t i;
+
+	for (i = 1; i <= w->set->super.id.nodes; i++) {
+		if (!w->ballot_good[i])
+			return;
+		if (w->ballot[i].instance > highest)
+			highest = w->ballot[i].instance;
+	}
+	if (!w->epoch_good || w->epoch.epoch <= highest)
+		return;
+	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
+		    "ballots are older than the sector: were they restored from a copy? "
+		    "Promises are lost: stop all nodes, then `ringfence repair "
+		    "--all-stopped`",
+		    "names epoch %" PRIu64 ", no ballot knows an epoch above %" PRIu64,
+		    w->epoch.epoch, highest);
+}
+
+/* A slow winner may turn the sector back; its owner repairs that by itself (rule REWRITE). */
+static void check_turned_back(struct view *w)
+{
+	struct record r = here(w, RF_KIND_EPOCH, 0);
+
+	if (!w->epoch_good || w->highest <= w->epoch.epoch + 1)
+		return;
+	finding_add(w->out, w->set, SEV_NOTE, 0, &r,
+		    "nothing: the owner of the later epoch, or the next one, writes it",
+		    "names epoch %" PRIu64 ", a ballot proves that epoch %" PRIu64
+		    " was decided",
+		    w->epoch.epoch, w->highest - 1);
+}
+
+/* Rule RELEASE: a clean end is: gate shut, slot says closed, then RELEASED. */
+static void check_released(struct view *w)
+{
+	uint32_t owner = w->epoch.owner;
+	struct record r = here(w, RF_KIND_EPOCH, 0);
+
+	if (!w->epoch_good || w->epoch.state != RF_EPOCH_RELEASED || !w->slot_good[owner])
+		return;
+	if (w->slot[owner].incarnation != w->epoch.incarnation ||
+	    !rf_bit_get(w->slot[owner].gate_open, w->volume))
+		return;
+	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
+		    "the next leader will not wait: stop ringfenced on that node before "
+		    "anybody else leads, and report it",
+		    "says released, but the slot of its owner, node %u, says its gate is open",
+		    owner);
+}
+
+/* ---- slots ---- */
+
+static void check_clones(struct view *w)
+{
+	uint32_t i, j, n = w->set->super.id.nodes;
+
+	for (i = 1; i <= n; i++)
+		for (j = 1; j < i; j++) {
+			struct record r = record_of(&w->set->super, RF_KIND_SLOT, 0, i, 0);
+
+			if (!w->slot_good[i] || !w->slot_good[j] || !w->slot[i].incarnation ||
+			    w->slot[i].incarnation != w->slot[j].incarnation)
+				continue;
+			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
+				    "a daemon wrote two slots, or a memory image was "
+				    "cloned: restart ringfenced on both",
+				    "has the incarnation of node %u", j);
+		}
+}
+
+/* ---- history and state ---- */
+
+static void check_entry(struct view *w, const struct record *r, const struct rf_history *h)
+{
+	if (!h->epoch)
+		return;
+	if (h->epoch % w->set->super.history != r->index) {
+		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
+			    "only the past is affected; report it", "holds epoch %" PRIu64,
+			    h->epoch);
+	} else if (w->epoch_good && h->epoch > w->highest) {
+		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
+			    "the claim region is older than the history: was it restored "
+			    "from a snapshot? Epochs would be used twice: stop all nodes, "
+			    "then `ringfence repair --all-stopped`",
+			    "tells of epoch %" PRIu64
+			    ", the claim region knows none above %" PRIu64,
+			    h->epoch, w->highest);
+	} else if (w->epoch_good && h->epoch == w->epoch.epoch &&
+		   (h->owner != w->epoch.owner || h->incarnation != w->epoch.incarnation)) {
+		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
+			    "an epoch must have one owner for ever: stop all nodes, keep "
+			    "an image of the area and report it",
+			    "says node %u led epoch %" PRIu64
+			    ", the epoch sector names node %u",
+			    h->owner, h->epoch, w->epoch.owner);
+	}
+}
+
+static void check_history(struct view *w)
+{
+	const struct rf_super *s = &w->set->super;
+	struct rf_history h;
+	uint32_t i;
+
+	merge_ahead(&w->g, rf_geo_history(s, w->volume, 0),
+		    rf_geo_history(s, w->volume, s->history - 1) + s->id.stride_bytes);
+	for (i = 0; i < s->history; i++) {
+		struct record r = here(w, RF_KIND_HISTORY, i);
+
+		if (fetch(w, &r, &h, sizeof(h)))
+			check_entry(w, &r, &h);
+	}
+}
+
+static void check_state(struct view *w, uint32_t node, uint32_t half)
+{
+	struct record r = record_of(&w->set->super, RF_KIND_STATE, w->volume, node, half);
+	struct rf_state st;
+
+	if (!fetch(w, &r, &st, sizeof(st)) || !w->epoch_good || st.epoch <= w->highest)
+		return;
+	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
+		    "the claim region is older than the state: was it restored from a "
+		    "snapshot? Epochs would be used twice: stop all nodes, then "
+		    "`ringfence repair --all-stopped`",
+		    "was committed in epoch %" PRIu64
+		    ", the claim region knows none above %" PRIu64,
+		    st.epoch, w->highest);
+}
+
+/* ---- descriptors ---- */
+
+static void check_data(struct view *w, const struct record *r, const struct rf_volume_desc *d)
+{
+	const struct disk *disk = &w->set->disk[0];
+	uint64_t from = disk->super.area_offset_bytes;
+	uint64_t to = from + disk->super.area_strides * disk->super.id.stride_bytes;
+	uint64_t end = d->data_bytes ? d->data_offset_bytes + d->data_bytes : UINT64_MAX;
+
+	if (w->volume || disk->super.place == RF_PLACE_WHOLE)
+		return;
+	if (end < d->data_offset_bytes || (d->data_offset_bytes < to && end > from)) {
+		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
+			    "do not use this volume: format anew",
+			    "data from byte %" PRIu64 " to %" PRIu64 " overlaps the area",
+			    d->data_offset_bytes, end);
+	}
+}
+
+static void check_descriptor(struct view *w, char (*names)[RF_NAME_BYTES])
+{
+	struct record r = here(w, RF_KIND_VOLUME, 0);
+	struct rf_volume_desc d;
+	uint32_t v;
+
+	names[w->volume][0] = 0;
+	if (!fetch(w, &r, &d, sizeof(d)))
+		return;
+	memcpy(names[w->volume], d.name, RF_NAME_BYTES);
+	check_data(w, &r, &d);
+	for (v = 0; v < w->volume; v++)
+		if (!strcmp(names[v], d.name)) {
+			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r, "format anew",
+				    "has the name of volume %u, '%s'", v, d.name);
+		}
+}
+
+/* ---- all ---- */
+
+static void check_volume(struct view *w)
+{
+	uint32_t i;
+
+	load_claims(w);
+	for (i = 1; i <= w->set->super.id.nodes; i++)
+		check_ballot_numbers(w, i);
+	check_unvoted(w);
+	check_decision(w);
+	check_turned_back(w);
+	check_released(w);
+	check_history(w);
+	for (i = 1; i <= w->set->super.id.nodes; i++) {
+		check_state(w, i, 0);
+		check_state(w, i, 1);
+	}
+}
+
+void verify_volumes(const struct disk_set *set, struct findings *out)
+{
+	struct view *w = need(calloc(1, sizeof(*w)));
+	char(*names)[RF_NAME_BYTES] = need(calloc(RF_VOLUMES_MAX, RF_NAME_BYTES));
+
+	w->set = set;
+	w->out = out;
+	merge_init(&w->g, set);
+	load_slots(w);
+	check_clones(w);
+	for (w->volume = 0; w->volume < set->super.volumes; w->volume++) {
+		check_descriptor(w, names);
+		check_volume(w);
+	}
+	merge_free(&w->g);
+	free(names);
+	free(w);
+}

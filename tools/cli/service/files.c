@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The files of a service: see files.h. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "daemon/lib/format/assert.h"
+#include "files.h"
+#include "ringfence/claim.h"
+#include "tools/common/tool.h"
+
+#define TRAILER "\n# By `ringfence setup`, which keeps a file that was edited. Checksum %08x\n"
+#define TRAILER_BYTES (sizeof(TRAILER) - sizeof("%08x") + 8)
+
+/* ---- text ---- */
+
+FILE *service_file_begin(struct service *s, const char *path_fmt, ...)
+{
+	struct service_file *f;
+	va_list ap;
+
+	rf_assert(s->files < SERVICE_FILES_MAX);
+	f = &s->file[s->files++];
+	va_start(ap, path_fmt);
+	vsnprintf(f->path, sizeof(f->path), path_fmt, ap);
+	va_end(ap);
+	return need(open_memstream(&f->text, &f->bytes));
+}
+
+void service_file_end(struct service *s, FILE *text)
+{
+	const struct service_file *f = &s->file[s->files - 1];
+
+	fflush(text);
+	fprintf(text, TRAILER, rf_crc32c(f->text, f->bytes));
+	if (fclose(text))
+		need(NULL);
+}
+
+void service_free(struct service *s)
+{
+	while (s->files)
+		free(s->file[--s->files].text);
+}
+
+static bool unedited(const char *text, size_t bytes)
+{
+	char trailer[TRAILER_BYTES + 1];
+
+	if (bytes < TRAILER_BYTES)
+		return false;
+	snprintf(trailer, sizeof(trailer), TRAILER, rf_crc32c(text, bytes - TRAILER_BYTES));
+	return !strcmp(text + bytes - TRAILER_BYTES, trailer);
+}
+
+enum file_state service_file_state(const struct service_file *f)
+{
+	FILE *in = fopen(f->path, "re");
+	enum file_state state = FILE_EDITED;
+	char *text = NULL;
+	size_t room = 0;
+	ssize_t bytes;
+
+	if (!in)
+		return errno == ENOENT ? FILE_ABSENT : FILE_EDITED;
+	bytes = getdelim(&text, &room, 0, in);
+	if (bytes > 0 && unedited(text, (size_t)bytes))
+		state = f->text && !strcmp(text, f->text) ? FILE_SAME : FILE_DIFFERS;
+	free(text);
+	fclose(in);
+	return state;
+}
+
+bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES])
+{
+	const char *name = f->path + strlen(UNITS_DIR "/"), *end, *type;
+
+	if (strncmp(f->path, UNITS_DIR "/", strlen(UNITS_DIR "/")))
+		return false;
+	end = strstr(name, ".d/") ?: strchr(name, 0);
+	snprintf(unit, UNIT_NAME_BYTES, "%.*s", (int)(end - name), name);
+	type = strrchr(unit, '.');
+	return type && !strcmp(type, ".service");
+}
+
+/* ---- on disk ---- */
+
+static int failed(const char *verb, const char *path)
+{
+	return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO, "cannot %s %s: %m", verb,
+		    path);
+}
+
+/* Whole or not at all. Neither systemd nor the daemon reads a name that ends with a tilde. */
+int service_file_write(const struct service_file *f)
+{
+	char path[PATH_MAX];
+	int fd, rc = 0;
+
+	umask(022);
+	snprintf(path, sizeof(path), "%s", f->path);
+	for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
+		*slash = 0;
+		if (mkdir(path, 0755) && errno != EEXIST)
+			return failed("make", path);
+	}
+	snprintf(path, sizeof(path), "%s~", f->path);
+	unlink(path);
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+		  strncmp(f->text, "#!", 2) ? 0644 : 0755);
+	if (fd < 0)
+		return failed("write", f->path);
+	if (dprintf(fd, "%s", f->text) < 0 || fsync(fd) || rename(path, f->path)) {
+		rc = failed("write", f->path);
+		unlink(path);
+	}
+	close(fd);
+	return rc;
+}
+
+int service_file_remove(const char *path)
+{
+	char copy[PATH_MAX];
+
+	if (unlink(path) && errno != ENOENT)
+		return failed("remove", path);
+	snprintf(copy, sizeof(copy), "%s", path);
+	if (strcmp(dirname(copy), UNITS_DIR))
+		rmdir(copy); /* if that was its last file */
+	return 0;
+}
+
+/* ---- the list ---- */
+
+int service_save(const struct service *s)
+{
+	struct service_file list;
+	FILE *text;
+	int rc;
+
+	snprintf(list.path, sizeof(list.path), SERVICES_DIR "/%s", s->name);
+	if (!s->files)
+		return service_file_remove(list.path);
+	text = need(open_memstream(&list.text, &list.bytes));
+	fprintf(text, "# For `ringfence status` and `ringfence setup --remove`.\nvolume %s\n",
+		s->volume);
+	for (unsigned i = 0; i < s->files; i++)
+		fprintf(text, "%s\n", s->file[i].path);
+	fclose(text);
+	rc = service_file_write(&list);
+	free(list.text);
+	return rc;
+}
+
+int service_load(struct service *s, const char *name)
+{
+	char line[sizeof(s->file[0].path)];
+	FILE *in;
+	int rc;
+
+	memset(s, 0, sizeof(*s));
+	snprintf(s->name, sizeof(s->name), "%.*s", (int)sizeof(s->name) - 1, name);
+	snprintf(line, sizeof(line), SERVICES_DIR "/%s", s->name);
+	in = fopen(line, "re");
+	if (!in)
+		return -errno;
+	while (s->files < SERVICE_FILES_MAX && fgets(line, sizeof(line), in)) {
+		line[strcspn(line, "\r\n")] = 0;
+		if (line[0] == '/')
+			strcpy(s->file[s->files++].path, line);
+		else if (!strncmp(line, "volume ", 7) && is_name(line + 7))
+			strcpy(s->volume, line + 7);
+	}
+	rc = ferror(in) ? -errno : 0;
+	fclose(in);
+	return rc;
+}
+
+void service_each(void (*visit)(const struct service *s, void *arg), void *arg)
+{
+	struct dirent **entry = NULL;
+	int n = scandir(SERVICES_DIR, &entry, NULL, alphasort);
+	struct service s;
+
+	for (int i = 0; i < n; i++) {
+		if (is_name(entry[i]->d_name) && !service_load(&s, entry[i]->d_name))
+			visit(&s, arg);
+		free(entry[i]);
+	}
+	free(entry);
+}
+
+bool service_lists(const struct service *s, const char *path)
+{
+	for (unsigned i = 0; i < s->files; i++)
+		if (!strcmp(s->file[i].path, path))
+			return true;
+	return false;
+}
+
+struct search {
+	const char *path, *except;
+	bool found;
+};
+
+static void search_in(const struct service *s, void *arg)
+{
+	struct search *search = arg;
+
+	if (strcmp(s->name, search->except) && service_lists(s, search->path))
+		search->found = true;
+}
+
+bool service_file_shared(const struct service_file *f, const char *name)
+{
+	struct search search = {f->path, name, false};
+
+	service_each(search_in, &search);
+	return search.found;
+}

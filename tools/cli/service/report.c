@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The states of a service's units as one word, and the unit that holds the others up. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "files.h"
+#include "report.h"
+#include "tools/common/tool.h"
+
+#define ANSWER_SECONDS 2
+
+struct reports {
+	struct service_report *row;
+	unsigned count;
+	bool silent; /* systemd is waited for once, not for each service */
+};
+
+static void blame(struct service_report *r, const struct unit_state *u)
+{
+	uint64_t seconds = (rf_clock_ns(CLOCK_MONOTONIC) / 1000 - u->changed_us) / 1000000;
+	int n = snprintf(r->text, sizeof(r->text), "%s", u->text[0] ? u->text : u->sub);
+
+	strcpy(r->unit, u->name);
+	if (u->pid)
+		n += snprintf(r->text + n, sizeof(r->text) - (size_t)n, ", process %" PRIu64,
+			      u->pid);
+	if (u->changed_us)
+		snprintf(r->text + n, sizeof(r->text) - (size_t)n, ", for %" PRIu64 " s",
+			 seconds);
+}
+
+static void judge(struct service_report *r, const struct unit_state *unit, unsigned units)
+{
+	static const struct {
+		const char *active, *state;
+	} worst_first[] = {{"deactivating", "stopping"},
+			   {"failed", "failed"},
+			   {"activating", "starting"},
+			   {"inactive", "stopped"}};
+
+	for (size_t k = 0; k < sizeof(worst_first) / sizeof(*worst_first); k++)
+		for (unsigned n = 0; n < units; n++) {
+			unsigned i = k ? n : units - 1 - n; /* a stop goes from the last unit */
+
+			if (strcmp(unit[i].active, worst_first[k].active))
+				continue;
+			r->state = worst_first[k].state;
+			if (i || strcmp(r->state, "stopped")) /* else a standby */
+				blame(r, &unit[i]);
+			return;
+		}
+	r->state = "running";
+}
+
+static void add(const struct service *s, void *arg)
+{
+	struct unit_state unit[SERVICE_FILES_MAX] = {0};
+	struct reports *all = arg;
+	struct service_report *r;
+	unsigned units = 0;
+
+	all->row = need(reallocarray(all->row, all->count + 1, sizeof(*r)));
+	r = &all->row[all->count++];
+	*r = (struct service_report){.state = "unknown"};
+	strcpy(r->name, s->name);
+	strcpy(r->volume, s->volume);
+	for (unsigned i = 0; i < s->files; i++)
+		if (service_file_unit(&s->file[i], unit[units].name))
+			units++;
+	if (!units) {
+		strcpy(r->text, "its file in " SERVICES_DIR " lists no unit");
+		return;
+	}
+	all->silent = all->silent || !systemctl_show(unit, units, ANSWER_SECONDS);
+	if (all->silent)
+		strcpy(r->text, "`systemctl show` gives no answer");
+	else
+		judge(r, unit, units);
+}
+
+struct service_report *service_reports(unsigned *count)
+{
+	struct reports all = {0};
+
+	service_each(add, &all);
+	*count = all.count;
+	return all.row;
+}

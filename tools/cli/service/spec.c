@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What was typed, held against the configuration and this host: see spec.h. */
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <limits.h>
+#include <net/if.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "spec.h"
+
+#define LVM_MARKS "+_.-" /* lvm(8), VALID NAMES */
+#define LVM_NAME_MAX 127u
+
+static int check_word(const char *what, const char *word, const char *marks, size_t most)
+{
+	bool good = *word && *word != '-' && strlen(word) <= most;
+
+	for (const char *c = word; good && *c; c++)
+		good = isalnum((unsigned char)*c) || strchr(marks, *c);
+	if (good)
+		return 0;
+	return fail(RF_EXIT_BAD_VALUE,
+		    "%s '%s': wants 1 to %zu letters, digits and %s, with no dash in front",
+		    what, word, most, marks);
+}
+
+/* ---- the volume ---- */
+
+static void on_warning(void *arg, const char *line)
+{
+	(void)arg;
+	chat("%s", line);
+}
+
+static int check_lun(const struct recipe *r)
+{
+	const struct rf_config_volume *v = r->configured;
+	const struct rf_config_area *area = &r->config.area[v->area];
+
+	if (!v->devices)
+		return fail(RF_EXIT_CONFIG, "volume %s has no device in %s", v->name,
+			    r->config_path);
+	for (uint32_t i = 0; i < area->disks; i++)
+		if (!strcmp(area->disk[i], v->device))
+			return fail(RF_EXIT_CONFIG,
+				    "%s holds the quorum area, and fence = %s does not hide it "
+				    "from "
+				    "a filesystem: use fence = gate",
+				    v->device, v->fence);
+	if (!rf_config_fence(v, RF_FENCE_AT_RESERVATION))
+		note("volume %s has fence = %s: a paused host or a delayed write can "
+		     "overlap with the next leader, which destroys a filesystem. Use fence = "
+		     "gate",
+		     v->name, v->fence);
+	return 0;
+}
+
+static int take_volume(struct recipe *r)
+{
+	char err[512];
+	int rc = rf_config_load(&r->config, r->config_path, on_warning, NULL, err, sizeof(err));
+	const struct rf_config_volume *v;
+	uint32_t i;
+
+	if (rc)
+		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
+	if (!r->volume && r->config.volumes != 1)
+		return fail(RF_EXIT_USAGE, "%s has %u volumes: name one with --volume",
+			    r->config_path, r->config.volumes);
+	i = r->volume ? rf_config_volume(&r->config, r->volume) : 0;
+	if (i == r->config.volumes)
+		return fail(RF_EXIT_NO_SUCH, "no volume '%s' in %s", r->volume, r->config_path);
+	r->configured = v = &r->config.volume[i];
+	r->volume = v->name;
+	r->devices = v->devices ?: 1;
+	r->through = rf_config_fence(v, RF_FENCE_AT_TARGET) ? THROUGH_NBD
+		     : rf_config_fence(v, RF_FENCE_AT_GATE) ? THROUGH_GATE
+							    : THROUGH_LUN;
+	if (r->through == THROUGH_NBD &&
+	    rf_config_fence(v, RF_FENCE_AT_GATE | RF_FENCE_AT_RESERVATION))
+		return fail(
+			RF_EXIT_CONFIG,
+			"volume %s has fence = %s, but writes to the NBD server pass no other "
+			"fence: choose one",
+			v->name, v->fence);
+	return r->through == THROUGH_LUN ? check_lun(r) : 0;
+}
+
+/* ---- mounts ---- */
+
+/* `source` is what stands before the colon; "" if nothing does. */
+static int take_source(struct recipe *r, unsigned i, const char *source)
+{
+	char *device = r->mount[i].device;
+	uint64_t n = 1;
+
+	if (r->group) {
+		snprintf(device, sizeof(r->mount[i].device), "/dev/%s%s%s", r->group,
+			 *source ? "/" : "", source);
+		return *source ? check_word("logical volume", source, LVM_MARKS, LVM_NAME_MAX)
+			       : 0;
+	}
+	if (*source && (!parse_u64(source, 10, &n) || !n || n > r->devices))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--mount %s: the devices of %s are 1 to %u; a logical volume needs "
+			    "--vg",
+			    r->mounts.item[i], r->volume, r->devices);
+	snprintf(device, sizeof(r->mount[i].device), "/dev/ringfence/%s/%u", r->volume,
+		 (unsigned)n);
+	return 0;
+}
+
+static bool covers(const char *directory, const char *path)
+{
+	size_t n = strlen(directory);
+
+	return !strncmp(directory, path, n) && (!path[n] || path[n] == '/');
+}
+
+static int take_mount(struct recipe *r, unsigned i)
+{
+	const char *typed = r->mounts.item[i], *colon = strchr(typed, ':');
+	const char *path = colon ? colon + 1 : typed;
+	char source[LVM_NAME_MAX + 2], *directory = r->mount[i].directory;
+	size_t n = strlen(path);
+	int rc;
+
+	while (n && path[n - 1] == '/')
+		n--;
+	/* Not the characters that find(1) takes for a pattern and mountinfo escapes. */
+	rc = check_word("--mount", path, "/._-+@,=", 255);
+	if (!rc && (!n || *path != '/' || strstr(path, "/..")))
+		rc = fail(RF_EXIT_BAD_VALUE, "--mount %s: wants a whole path, as in /srv/pg",
+			  typed);
+	snprintf(directory, sizeof(r->mount[i].directory), "%.*s", (int)n, path);
+	snprintf(source, sizeof(source), "%.*s", colon ? (int)(colon - typed) : 0, typed);
+	rc = rc ?: take_source(r, i, source);
+	for (unsigned k = 0; !rc && k < i; k++) {
+		if (!strcmp(r->mount[k].device, r->mount[i].device))
+			rc = fail(RF_EXIT_BAD_VALUE,
+				  "--mount %s: the same device as for %s; write %s:%s", typed,
+				  r->mount[k].directory, r->group ? "LV" : "NUMBER", directory);
+		else if (covers(directory, r->mount[k].directory))
+			rc = fail(
+				RF_EXIT_BAD_VALUE,
+				"--mount %s would hide %s: they are mounted in the order given",
+				typed, r->mount[k].directory);
+	}
+	return rc;
+}
+
+/* ---- addresses and units ---- */
+
+/* The family of ADDRESS/PREFIX, or 0. */
+static int parse_address(const char *typed, struct in6_addr *address)
+{
+	int family = strchr(typed, ':') ? AF_INET6 : AF_INET;
+	const char *slash = strchr(typed, '/');
+	char text[INET6_ADDRSTRLEN + 1];
+	uint64_t prefix;
+
+	memset(address, 0, sizeof(*address));
+	if (!slash || slash[1] == '0' || !parse_u64(slash + 1, 10, &prefix) ||
+	    prefix > (family == AF_INET ? 32 : 128))
+		return 0;
+	snprintf(text, sizeof(text), "%.*s", (int)(slash - typed), typed);
+	if (inet_pton(family, text, address) != 1 || IN6_IS_ADDR_UNSPECIFIED(address))
+		return 0;
+	return family;
+}
+
+static int take_unit(struct recipe *r, unsigned i)
+{
+	static const char *const others[] = {".socket", ".target", ".timer", ".path", ".mount"};
+	const char *typed = r->units.item[i], *type = strrchr(typed, '.') ?: "";
+
+	for (size_t k = 0; k < sizeof(others) / sizeof(*others); k++)
+		if (!strcmp(type, others[k]))
+			return fail(RF_EXIT_BAD_VALUE, "--unit %s: wants a .service unit",
+				    typed);
+	snprintf(r->unit[i], sizeof(r->unit[i]), "%s%s", typed,
+		 strcmp(type, ".service") ? ".service" : "");
+	if (strstr(r->unit[i], "@.service"))
+		return fail(RF_EXIT_BAD_VALUE, "--unit %s is a template: name an instance",
+			    typed);
+	return check_word("--unit", typed, ":_.-@\\", 240); /* systemd.unit(5) */
+}
+
+static int check_options(const struct recipe *r)
+{
+	int rc = 0;
+
+	if (!r->mounts.count && !r->addresses.count && !r->units.count && !r->group)
+		return fail(RF_EXIT_USAGE,
+			    "wants at least one of --vg, --mount, --address, --unit");
+	if (r->mounts.count > RECIPE_ITEMS_MAX || r->addresses.count > RECIPE_ITEMS_MAX ||
+	    r->units.count > RECIPE_ITEMS_MAX)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "at most %u each of --mount, --address and --unit",
+			    RECIPE_ITEMS_MAX);
+	if (r->interface && !r->addresses.count)
+		return fail(RF_EXIT_USAGE, "--interface needs --address");
+	if (r->mount_options && !r->mounts.count)
+		return fail(RF_EXIT_USAGE, "--mount-options needs --mount");
+	if (!r->stop_ms)
+		return fail(RF_EXIT_BAD_VALUE, "--stop-timeout: wants more than 0");
+	if (r->group)
+		rc = check_word("--vg", r->group, LVM_MARKS, LVM_NAME_MAX);
+	if (!rc && r->interface)
+		rc = check_word("--interface", r->interface, "_.-", IFNAMSIZ - 1);
+	return rc;
+}
+
+int recipe_resolve(struct recipe *r)
+{
+	int rc = check_options(r) ?: take_volume(r);
+	struct in6_addr address;
+
+	for (unsigned i = 0; !rc && i < r->mounts.count; i++)
+		rc = take_mount(r, i);
+	for (unsigned i = 0; !rc && i < r->units.count; i++)
+		rc = take_unit(r, i);
+	for (unsigned i = 0; !rc && i < r->addresses.count; i++)
+		if (!parse_address(r->addresses.item[i], &address))
+			rc = fail(RF_EXIT_BAD_VALUE,
+				  "--address %s: wants an address with its prefix, as in "
+				  "192.0.2.20/24 or 2001:db8::20/64",
+				  r->addresses.item[i]);
+	return rc;
+}
+
+/* ---- this host ---- */
+
+static bool is_address(const struct sockaddr *has, const char *typed)
+{
+	struct in6_addr address;
+
+	if (!has || has->sa_family != parse_address(typed, &address))
+		return false;
+	if (has->sa_family == AF_INET)
+		return !memcmp(&((const struct sockaddr_in *)has)->sin_addr, &address, 4);
+	return IN6_ARE_ADDR_EQUAL(&((const struct sockaddr_in6 *)has)->sin6_addr, &address);
+}
+
+int recipe_check_addresses(const struct recipe *r)
+{
+	struct ifaddrs *all;
+	int rc = 0;
+
+	if (getifaddrs(&all))
+		return fail(RF_EXIT_IO, "cannot list the addresses of this host: %m");
+	for (const struct ifaddrs *a = all; a; a = a->ifa_next)
+		for (unsigned i = 0; i < r->addresses.count; i++)
+			if (is_address(a->ifa_addr, r->addresses.item[i]))
+				rc = fail(
+					RF_EXIT_UNSAFE,
+					"--address %s is on %s already, and would go with the "
+					"leadership: a service needs an address of its own",
+					r->addresses.item[i], a->ifa_name);
+	freeifaddrs(all);
+	return rc;
+}
+
+/* In the PATH of a unit: systemd.exec(5). */
+static bool installed(const char *program)
+{
+	static const char *const dirs[] = {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
+					   "/usr/bin",        "/sbin",          "/bin"};
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < sizeof(dirs) / sizeof(*dirs); i++) {
+		snprintf(path, sizeof(path), "%s/%s", dirs[i], program);
+		if (!access(path, X_OK))
+			return true;
+	}
+	return false;
+}
+
+static bool has_family(const struct recipe *r, int family)
+{
+	struct in6_addr address;
+
+	for (unsigned i = 0; i < r->addresses.count; i++)
+		if (parse_address(r->addresses.item[i], &address) == family)
+			return true;
+	return false;
+}
+
+int recipe_check_programs(const struct recipe *r)
+{
+	const struct {
+		bool needed;
+		const char *program, *package;
+	} all[] = {
+		{true, "ringfence", "ringfence"},
+		{r->through == THROUGH_NBD && !installed("nbdfuse"), "nbd-client",
+		 "nbd-client"},
+		{r->through == THROUGH_LUN, "dmsetup", "dmsetup"},
+		{r->group != NULL, "vgchange", "lvm2"},
+		{r->addresses.count > 0, "ip", "iproute2"},
+		{has_family(r, AF_INET), "arping", "iputils-arping"},
+		{has_family(r, AF_INET6), "ndptool", "libndp-tools"},
+	};
+	char hook[PATH_MAX];
+	int rc = 0;
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		if (all[i].needed && !installed(all[i].program))
+			rc = fail(RF_EXIT_CONFIG, "the units need %s: install it (Debian: %s)",
+				  all[i].program, all[i].package);
+	snprintf(hook, sizeof(hook), "%s/50-systemd", r->config.hooks.dir);
+	if (access(hook, X_OK))
+		rc = fail(RF_EXIT_CONFIG, "%s: %m; this hook of ringfence starts the units",
+			  hook);
+	if (r->config.hooks.user[0] && strcmp(r->config.hooks.user, "root"))
+		note("hooks run as %s, who must be allowed to start and stop "
+		     "ringfence-leader@%s.target",
+		     r->config.hooks.user, r->volume);
+	return rc;
+}

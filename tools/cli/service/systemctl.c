@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs systemctl(1): see systemctl.h. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "systemctl.h"
+#include "tools/common/tool.h"
+
+#define ORDER_SECONDS 60
+
+bool systemd_runs(void)
+{
+	return !access("/run/systemd/system", F_OK);
+}
+
+static pid_t spawn(const char **argv, int output, unsigned seconds)
+{
+	pid_t pid = fork();
+
+	if (pid)
+		return pid;
+	dup2(output, STDOUT_FILENO);
+	dup2(output, STDERR_FILENO);
+	alarm(seconds); /* outlasts the exec, and ends the program */
+	execvp(argv[0], (char **)argv);
+	_exit(127);
+}
+
+static bool succeeds(pid_t pid)
+{
+	int status;
+
+	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
+}
+
+int systemctl(const char *verb, const char *unit)
+{
+	const char *argv[] = {"systemctl", verb, "--", unit, NULL};
+
+	if (succeeds(spawn(argv, STDERR_FILENO, ORDER_SECONDS)))
+		return 0;
+	return fail(RF_EXIT_UNREACHABLE,
+		    "`systemctl %s%s%s` failed, or took more than %u s: see ringfence status",
+		    verb, unit ? " " : "", unit ?: "", ORDER_SECONDS);
+}
+
+static void take_property(struct unit_state *u, char *value)
+{
+	const char *key = strsep(&value, "=");
+
+	if (!value)
+		return;
+	value[strcspn(value, "\n")] = 0;
+	if (!strcmp(key, "LoadState"))
+		snprintf(u->load, sizeof(u->load), "%s", value);
+	else if (!strcmp(key, "ActiveState"))
+		snprintf(u->active, sizeof(u->active), "%s", value);
+	else if (!strcmp(key, "SubState"))
+		snprintf(u->sub, sizeof(u->sub), "%s", value);
+	else if (!strcmp(key, "StatusText"))
+		snprintf(u->text, sizeof(u->text), "%s", value);
+	else if (!strcmp(key, "Job"))
+		u->job = *value != 0;
+	else if (!strcmp(key, "MainPID"))
+		parse_u64(value, 10, &u->pid);
+	else if (!strcmp(key, "StateChangeTimestampMonotonic"))
+		parse_u64(value, 10, &u->changed_us);
+}
+
+/* Units come in the order asked, with an empty line between them. */
+static void take_units(FILE *in, struct unit_state *unit, unsigned units)
+{
+	char *line = NULL;
+	size_t room = 0;
+
+	for (unsigned i = 0; i < units && getline(&line, &room, in) > 0;) {
+		if (line[0] == '\n')
+			i++;
+		else
+			take_property(&unit[i], line);
+	}
+	free(line);
+}
+
+bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds)
+{
+	const char **argv;
+	unsigned n = 0;
+	int fd[2];
+	FILE *in;
+	pid_t pid;
+
+	if (pipe2(fd, O_CLOEXEC))
+		return false;
+	argv = need(calloc(units + 5, sizeof(*argv)));
+	argv[n++] = "systemctl";
+	argv[n++] = "show";
+	argv[n++] = "--property=LoadState,ActiveState,SubState,StatusText,Job,MainPID,"
+		    "StateChangeTimestampMonotonic";
+	argv[n++] = "--";
+	for (unsigned i = 0; i < units; i++)
+		argv[n++] = unit[i].name;
+	pid = spawn(argv, fd[1], seconds);
+	free(argv);
+	close(fd[1]);
+	in = need(fdopen(fd[0], "r"));
+	take_units(in, unit, units);
+	fclose(in);
+	return succeeds(pid);
+}

@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The units of a service: a chain of device, volume group, mounts, address and the user's
+ * units, each bound to the one before it.
+ *
+ * The chain is not ordered against ringfence-leader@.target. The hook that stops this target
+ * waits for what is, and the next leader waits for the hook: so only the two units that cut off
+ * the device and take the address away are, and a stop that hangs delays nobody.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "spec.h"
+
+#define UNMOUNT_SECONDS 10u /* of an orderly stop, after the time of the user's units */
+
+#define EMBED(name, file)                                                          \
+	__asm__(".pushsection .rodata\n.global " #name "\n.hidden " #name          \
+		"\n.balign 8\n" #name ":\n.incbin \"tools/cli/service/steps/" file \
+		"\"\n.byte 0\n.popsection");                                       \
+	extern const char name[]
+
+EMBED(step_address, "address");
+EMBED(step_common, "common");
+EMBED(step_device, "device");
+EMBED(step_filesystem, "filesystem");
+EMBED(step_hook, "hook");
+EMBED(step_volume_group, "volume-group");
+
+struct chain {
+	const struct recipe *r;
+	struct service *s;
+	char last[UNIT_NAME_BYTES]; /* the unit that the next one is bound to */
+};
+
+/* One argument of a command line, whatever is in it: systemd.service(5), systemd.syntax(7). */
+static void argument(FILE *f, const char *text)
+{
+	fputs(" \"", f);
+	for (const char *c = text; *c; c++) {
+		if (*c == '%' || *c == '$')
+			fprintf(f, "%c%c", *c, *c);
+		else if (*c == '"' || *c == '\\' || !isprint((unsigned char)*c))
+			fprintf(f, "\\x%02x", (unsigned char)*c);
+		else
+			fputc(*c, f);
+	}
+	fputc('"', f);
+}
+
+/* Begins ringfence-OWNER-STEP.service, as the next link if there is one before it. */
+static FILE *begin_step(struct chain *c, const char *owner, const char *step, const char *why)
+{
+	FILE *f = service_file_begin(c->s, UNITS_DIR "/ringfence-%s-%s.service", owner, step);
+
+	fprintf(f,
+		"%s[Unit]\nDocumentation=man:ringfence-services(7)\nIgnoreOnIsolate=yes\n"
+		"StartLimitIntervalSec=0\n",
+		why);
+	if (c->last[0])
+		fprintf(f, "BindsTo=%s\nAfter=%s\n", c->last, c->last);
+	snprintf(c->last, sizeof(c->last), "ringfence-%s-%s.service", owner, step);
+	return f;
+}
+
+#define ONESHOT "\n[Service]\nType=oneshot\nRemainAfterExit=yes\nNotifyAccess=all\n"
+#define INSISTS \
+	"# The stop tries until it succeeds, and says what hangs.\nTimeoutStopSec=infinity\n"
+
+/* ---- of the volume ---- */
+
+static void cutoff_unit(const struct recipe *r, struct service *s)
+{
+	struct chain alone = {r, s, ""};
+	FILE *f = begin_step(
+		&alone, r->volume, "cutoff",
+		"# When the leadership is over, this fails all I/O on the volume's devices, "
+		"and the\n"
+		"# next leader need not wait for the services here. While this host still "
+		"leads, as\n"
+		"# in a reboot, it keeps the leadership until they have stopped in order.\n");
+
+	fprintf(f,
+		"Description=Cut-off of volume %1$s\nRequisite=ringfence-leader@%1$s.target\n"
+		"PartOf=ringfence-leader@%1$s.target\nAfter=ringfence-leader@%1$s."
+		"target\n" ONESHOT "ExecStopPost=" STEPS_DIR "/device cut %1$s\n"
+		"# Each service adds an ExecStop= with a time limit of its own.\n"
+		"TimeoutStopSec=infinity\n",
+		r->volume);
+	service_file_end(s, f);
+
+	f = service_file_begin(s, UNITS_DIR "/%s.d/ringfence-%s.conf", alone.last, r->name);
+	fprintf(f,
+		"# Seconds that service %s has for an orderly stop.\n[Service]\n"
+		"ExecStop=" STEPS_DIR "/device await %s %u\n",
+		r->name, r->volume, r->stop_ms / 1000 + UNMOUNT_SECONDS);
+	service_file_end(s, f);
+}
+
+/* The script asks the daemon for the devices. It needs the configuration only for the key. */
+static void device_arguments(FILE *f, const struct recipe *r)
+{
+	char *config = realpath(r->config_path, NULL);
+
+	fprintf(f, "start %s", r->volume);
+	argument(f, config && r->config_path[0] != '/' ? config : r->config_path);
+	free(config);
+}
+
+static void device_unit(struct chain *c)
+{
+	FILE *f = begin_step(
+		c, c->r->volume, "device",
+		"# The way to the data that passes the fence. It does not start on a "
+		"standby.\n");
+
+	fprintf(f,
+		"Description=Devices of volume %1$s, in /dev/ringfence/%1$s\n"
+		"Requires=ringfence-is-leader@%1$s.service\nAfter=ringfence-is-leader@%1$s."
+		"service\n"
+		"# Without After=: the two stop side by side.\n"
+		"BindsTo=ringfence-%1$s-cutoff.service\n" ONESHOT
+		"OOMScoreAdjust=-1000\nTimeoutStartSec=60\nExecStart=" STEPS_DIR "/device ",
+		c->r->volume);
+	device_arguments(f, c->r);
+	fprintf(f,
+		"\nExecStop=" STEPS_DIR "/device stop %1$s\n# After a start that failed, too.\n"
+		"ExecStopPost=" STEPS_DIR "/device stop %1$s\nKillSignal=SIGKILL\n" INSISTS,
+		c->r->volume);
+	service_file_end(c->s, f);
+}
+
+static void group_unit(struct chain *c)
+{
+	char step[140];
+	FILE *f;
+
+	snprintf(step, sizeof(step), "vg-%s", c->r->group);
+	for (char *plus; (plus = strchr(step, '+'));)
+		*plus = '_'; /* LVM allows it, systemd does not */
+	f = begin_step(
+		c, c->r->volume, step,
+		"# Active on the leader only. Its first start turns autoactivation off.\n");
+	fprintf(f,
+		"Description=Volume group %2$s on volume %1$s\n" ONESHOT
+		"RuntimeDirectory=%%N\n"
+		"ExecStart=" STEPS_DIR "/volume-group start %1$s %2$s\n"
+		"ExecStopPost=" STEPS_DIR "/volume-group stop %1$s %2$s\n" INSISTS,
+		c->r->volume, c->r->group);
+	service_file_end(c->s, f);
+}
+
+/* ---- of the service ---- */
+
+/* last: it stops right after the user's units. */
+static void end_step(const struct chain *c, FILE *f, bool last)
+{
+	if (last && c->r->units.count) {
+		fputs("# A unit that failed because its writes were refused is no fault here.\n"
+		      "ExecStop=-systemctl reset-failed",
+		      f);
+		for (unsigned i = 0; i < c->r->units.count; i++)
+			argument(f, c->r->unit[i]);
+		fputc('\n', f);
+	}
+	service_file_end(c->s, f);
+}
+
+static void mount_unit(struct chain *c, unsigned i)
+{
+	const struct recipe *r = c->r;
+	char step[16] = "mount";
+	FILE *f;
+
+	if (i)
+		snprintf(step, sizeof(step), "mount%u", i + 1);
+	f = begin_step(c, r->name, step,
+		       "# Checks and mounts. Unlike a .mount unit, it kills what keeps the\n"
+		       "# filesystem busy when it stops.\n");
+	fprintf(f,
+		"Description=Filesystem %3$s of service "
+		"%1$s\nPartOf=ringfence-%1$s.target\n" ONESHOT
+		"RuntimeDirectory=%%N\nExecStart=" STEPS_DIR "/filesystem start %2$s %3$s",
+		r->name, r->mount[i].device, r->mount[i].directory);
+	if (r->mount_options)
+		argument(f, r->mount_options);
+	fputs("\nExecStopPost=" STEPS_DIR "/filesystem stop\n" INSISTS, f);
+	end_step(c, f, i + 1 == r->mounts.count && !r->addresses.count);
+}
+
+static void address_commands(FILE *f, const struct recipe *r, const char *action)
+{
+	fputs("Environment=\"ADDRESSES=", f);
+	for (unsigned i = 0; i < r->addresses.count; i++)
+		fprintf(f, "%s%s", i ? " " : "", r->addresses.item[i]);
+	fprintf(f,
+		"\"\nExecStart=" STEPS_DIR "/address %s $ADDRESSES\n"
+		"ExecStopPost=" STEPS_DIR "/address stop $ADDRESSES\n",
+		action);
+}
+
+static void address_units(struct chain *c)
+{
+	const struct recipe *r = c->r;
+	FILE *f = begin_step(c, r->name, "address", "# Where clients reach the service.\n");
+	struct chain branch = *c;
+
+	fprintf(f,
+		"Description=Address of service %1$s\nPartOf=ringfence-%1$s.target\n"
+		"Wants=ringfence-%1$s-announce.service\n" ONESHOT,
+		r->name);
+	if (r->interface)
+		fprintf(f, "Environment=INTERFACE=%s\n", r->interface);
+	address_commands(f, r, "start");
+	end_step(c, f, true);
+
+	f = begin_step(&branch, r->name, "announce",
+		       "# Tells the neighbours while the service starts. Its stop takes the "
+		       "address away\n"
+		       "# at once: a service that does not end must not keep it from the next "
+		       "leader.\n");
+	fprintf(f,
+		"Description=Announcement of the address of service %s\n"
+		"After=ringfence-leader@%s.target\n\n[Service]\nRemainAfterExit=yes\n",
+		r->name, r->volume);
+	address_commands(f, r, "announce");
+	service_file_end(c->s, f);
+}
+
+static void drop_in(const struct chain *c, const char *unit)
+{
+	FILE *f =
+		service_file_begin(c->s, UNITS_DIR "/%s.d/ringfence-%s.conf", unit, c->r->name);
+
+	fprintf(f,
+		"# Runs only where volume %s is led, whoever starts it: "
+		"ringfence-services(7).\n"
+		"[Unit]\nBindsTo=%s\nAfter=%s\nPartOf=ringfence-%s.target\n"
+		"IgnoreOnIsolate=yes\n\n[Service]\n# What has not ended by then is killed.\n"
+		"TimeoutStopSec=%ums\nTimeoutStopFailureMode=kill\nSendSIGKILL=yes\n",
+		c->r->volume, c->last, c->last, c->r->name, c->r->stop_ms);
+	service_file_end(c->s, f);
+}
+
+static void target(const struct chain *c)
+{
+	const struct recipe *r = c->r;
+	FILE *f = service_file_begin(c->s, UNITS_DIR "/ringfence-%s.target", r->name);
+
+	fprintf(f,
+		"# Starts and stops the whole service; the leadership stays.\n[Unit]\n"
+		"Description=Service %1$s on volume "
+		"%2$s\nDocumentation=man:ringfence-services(7)\n"
+		"# Or the target of the leadership would be ordered behind this one.\n"
+		"DefaultDependencies=no\nIgnoreOnIsolate=yes\nStartLimitIntervalSec=0\n"
+		"BindsTo=%3$s\nAfter=%3$s\n",
+		r->name, r->volume, c->last);
+	for (unsigned i = 0; i < r->units.count; i++)
+		fprintf(f, "Wants=%1$s\nAfter=%1$s\n", r->unit[i]);
+	service_file_end(c->s, f);
+
+	f = service_file_begin(c->s,
+			       UNITS_DIR "/ringfence-leader@%s.target.d/ringfence-%s.conf",
+			       r->volume, r->name);
+	fprintf(f,
+		"# The service starts with each "
+		"leadership.\n[Unit]\nWants=ringfence-%s.target\n",
+		r->name);
+	service_file_end(c->s, f);
+}
+
+static void script(struct service *s, const char *dir, const char *name, const char *text)
+{
+	FILE *f = service_file_begin(s, "%s/%s", dir, name);
+
+	fputs(text, f);
+	service_file_end(s, f);
+}
+
+void recipe_files(const struct recipe *r, struct service *s)
+{
+	struct chain c = {r, s, ""};
+
+	snprintf(s->volume, sizeof(s->volume), "%s", r->volume);
+	cutoff_unit(r, s);
+	device_unit(&c);
+	if (r->group)
+		group_unit(&c);
+	for (unsigned i = 0; i < r->mounts.count; i++)
+		mount_unit(&c, i);
+	if (r->addresses.count)
+		address_units(&c);
+	for (unsigned i = 0; i < r->units.count; i++)
+		drop_in(&c, r->unit[i]);
+	target(&c);
+
+	script(s, r->config.hooks.dir, "40-services", step_hook);
+	script(s, STEPS_DIR, "common", step_common);
+	script(s, STEPS_DIR, "device", step_device);
+	if (r->group)
+		script(s, STEPS_DIR, "volume-group", step_volume_group);
+	if (r->mounts.count)
+		script(s, STEPS_DIR, "filesystem", step_filesystem);
+	if (r->addresses.count)
+		script(s, STEPS_DIR, "address", step_address);
+}

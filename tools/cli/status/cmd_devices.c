@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* ringfence devices: how to reach each device of a volume through its fence. */
+#include <stdio.h>
+
+#include "tools/common/control_client.h"
+#include "ringfence/fence.h"
+#include "tools/cli/output.h"
+#include "tools/common/tool.h"
+
+static const char *fence_name(uint32_t at)
+{
+	switch (at) {
+	case RF_FENCE_AT_TARGET:
+		return "target";
+	case RF_FENCE_AT_GATE:
+		return "gate";
+	case RF_FENCE_AT_RESERVATION:
+		return "reservation";
+	default:
+		return "expiry";
+	}
+}
+
+static void print_device(void *list, const union rf_ctl_packet *p)
+{
+	struct json_object *row;
+
+	if (p->h.kind != RF_CTL_ROW_DEVICE)
+		return;
+	if (!list) {
+		printf("%s %s\n", fence_name(p->device.at), p->device.path);
+		return;
+	}
+	row = out_row(list);
+	out_text(row, "fence", fence_name(p->device.at));
+	out_text(row, "path", p->device.path);
+}
+
+static int run_devices(int argc, char **argv)
+{
+	struct json_object *doc;
+	struct rf_ctl_request request;
+	int rc = control_request(&request, RF_CTL_DEVICES, argv[0]);
+
+	(void)argc;
+	if (rc || !tool.json)
+		return rc ? rc : control_ask(&request, print_device, NULL);
+	doc = out_doc();
+	rc = control_ask(&request, print_device, out_array(doc, "devices"));
+	if (rc)
+		json_object_put(doc);
+	else
+		out_print(doc);
+	return rc;
+}
+
+const struct handler cmd_devices = {.run = run_devices};

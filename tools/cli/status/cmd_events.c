@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* ringfence events: what happens, one JSON object a line. */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "tools/cli/output.h"
+#include "status_json.h"
+#include "tools/common/tool.h"
+
+static bool follow;
+
+static const struct opt opts[] = {
+	{"follow", NULL, "go on until interrupted; else end after the next event", OPT_FLAG,
+	 &follow, NULL},
+	{0},
+};
+
+static int print(const struct rf_ctl_event *e)
+{
+	struct json_object *doc = out_doc();
+
+	json_event(doc, e);
+	out_line(doc);
+	/* a reader on a pipe sees each line at once */
+	return fflush(stdout) ? fail(RF_EXIT_IO, "output could not be written: %m") : 0;
+}
+
+static int loop(int fd)
+{
+	union rf_ctl_packet p;
+	int rc, got;
+
+	do {
+		got = rf_ctl_receive(fd, &p, -1);
+		if (got < 0)
+			return control_lost(got);
+		rc = p.h.kind == RF_CTL_EVENT ? print(&p.event) : 0;
+	} while (!rc && follow);
+	return rc;
+}
+
+static int run(int argc, char **argv)
+{
+	int rc, fd = control_open(RF_CTL_WATCH, argc ? argv[0] : "");
+
+	if (fd < 0)
+		return -fd;
+	rc = loop(fd);
+	close(fd);
+	return rc;
+}
+
+const struct handler cmd_events = {.opts = opts, .run = run};

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* ringfence nodes: who takes part, and when each was last heard and seen. */
+#include "tools/cli/output.h"
+#include "status_json.h"
+#include "tools/common/tool.h"
+
+static bool all;
+
+static const struct opt opts[] = {
+	{"all", NULL, "also ids whose slot is free and that were never heard", OPT_FLAG, &all,
+	 NULL},
+	{0},
+};
+
+static const struct out_col cols[] = {
+	{"NODE", "node", 0, true},
+	{"HOST", "host", 0, 0},
+	{"STATE", "state", 0, 0},
+	{"HEARD", "net_age_ms", OUT_MS, true},
+	{"SEEN", "disk_age_ms", OUT_MS, true},
+	{"RTT", "rtt_us", OUT_US, true},
+	{"PRIORITY", "priority", 0, true},
+	{"GATES-OPEN", "gates_open", 0, true},
+	{"HEARS", "hears", 0, true},
+	{"HEALTH", "health", 0, 0},
+};
+
+static bool worth_showing(const struct rf_ctl_node *n)
+{
+	return all || n->net_age_ms >= 0 || n->disk_age_ms >= 0 ||
+	       (n->state && n->state != RF_SLOT_FREE);
+}
+
+static void add(struct json_object *o, const struct control_status *s,
+		const struct rf_ctl_node *n)
+{
+	json_node(o, s, n);
+	if (!tool.json && json_object_get_boolean(json_object_object_get(o, "silent")))
+		out_text(o, "state", "joined,silent");
+}
+
+static int run(int argc, char **argv)
+{
+	struct json_object *doc, *a;
+	struct control_status s;
+	unsigned i;
+	int rc = control_status(&s);
+
+	(void)argc;
+	(void)argv;
+	if (rc)
+		return rc;
+	doc = out_doc();
+	a = out_array(doc, "nodes");
+	for (i = 0; i < s.nodes; i++)
+		if (worth_showing(&s.node[i]))
+			add(out_row(a), &s, &s.node[i]);
+	if (tool.json) {
+		out_print(doc);
+	} else {
+		out_table(a, cols, OUT_N(cols));
+		json_key_remarks(&s);
+		json_object_put(doc);
+	}
+	control_status_free(&s);
+	return 0;
+}
+
+const struct handler cmd_nodes = {.opts = opts, .run = run};

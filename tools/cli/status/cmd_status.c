@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* ringfence status: what the daemon of this host knows, once or live. */
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "tools/cli/output.h"
+#include "tools/cli/service/report.h"
+#include "status_json.h"
+#include "tools/common/tool.h"
+
+#define REDRAW_MS 1000
+
+static bool watch;
+
+static const struct opt opts[] = {
+	{"watch", NULL, "(-w) again every second and at every event, until interrupted",
+	 OPT_FLAG, &watch, NULL},
+	{0},
+};
+
+static const struct out_col area_cols[] = {
+	{"CLUSTER", "cluster", 0, 0},
+	{"NODE", "node", 0, true},
+	{"JOINED", "joined", OUT_YESNO, 0},
+	{"DISKS", "disks", 0, true},
+	{"GOOD", "disks_good", 0, true},
+	{"QUORUM", "quorum", 0, 0},
+	{"HEARTBEAT", "heartbeat_ms", OUT_MS, true},
+	{"LEASE", "lease_ms", OUT_MS, true},
+	{"WORST-IO", "worst_us", OUT_US, true},
+	{"HEALTH", "health", 0, 0},
+};
+
+static const struct out_col volume_cols[] = {
+	{"VOLUME", "volume", 0, 0},
+	{"ROLE", "role", 0, 0},
+	{"LEADER", "leader", 0, true},
+	{"HOST", "leader_host", 0, 0},
+	{"EPOCH", "epoch", 0, true},
+	{"SINCE", "since_unix_ms", OUT_TIME, 0},
+	{"CAUSE", "cause", 0, 0},
+	{"LEASE-LEFT", "lease_left_ms", OUT_MS, true},
+	{"SILENT", "silent_ms", OUT_MS, true},
+	{"REFUSED", "writes_refused", 0, true},
+	{"FENCE", "fence", 0, 0},
+};
+
+static void watchdog_remarks(const struct rf_ctl_daemon *d)
+{
+	if (d->watchdog == RF_CTL_WATCHDOG_NONE)
+		printf("watchdog: none: %s\n", d->watchdog_text);
+	if (d->watchdog == RF_CTL_WATCHDOG_SOFT)
+		puts("watchdog: soft: it does not fire when the kernel hangs");
+	if (d->watchdog == RF_CTL_WATCHDOG_FIRING)
+		printf("watchdog: %s: this host is about to be reset\n", d->watchdog_text);
+	if (d->watchdog_last[0])
+		printf("reset by watchdog: %s\n", d->watchdog_last);
+}
+
+static void paused_remark(const struct rf_ctl_daemon *d)
+{
+	struct json_object *at = json_object_new_int64((int64_t)(d->paused_unix_ns / 1000000));
+	char text[32];
+
+	printf("paused since %s: this node does not campaign; `ringfence resume` ends it\n",
+	       out_value(at, OUT_TIME, text, sizeof(text)));
+	json_object_put(at);
+}
+
+/* What is wrong, unless a line above has said it; and how strong the fence is, unless that is.
+ */
+static void fence_remark(const struct rf_ctl_volume *v)
+{
+	bool fails = !strcmp(v->trouble_word, "fence");
+
+	if (control_trouble(v))
+		printf("%s: %s: %s\n", v->name, v->trouble_word, v->trouble);
+	if (v->weakest[0] && !fails)
+		printf("%s: %s\n", v->name, v->weakest);
+}
+
+static void service_remark(const struct service_report *r)
+{
+	printf("%s: service %s: %s%s%s%s%s\n", r->volume, r->name, r->state,
+	       r->unit[0] ? ": " : "", r->unit, r->text[0] ? ": " : "", r->text);
+}
+
+/* What a table cannot say: what is waited for, and how strong the fence is. */
+static void remarks(const struct control_status *s)
+{
+	unsigned i;
+
+	for (i = 0; i < s->areas; i++) {
+		if (s->area[i].waiting[0])
+			printf("node %u of '%s': %s\n", s->area[i].node, s->area[i].cluster,
+			       s->area[i].waiting);
+		if (s->area[i].health & RF_CTL_HEALTH_STILL)
+			printf("node %u of '%s': its own heartbeat has not reached the quorum "
+			       "disks for %" PRId64 " ms\n",
+			       s->area[i].node, s->area[i].cluster,
+			       json_heartbeat_age_ms(s, i));
+	}
+	for (i = 0; i < s->volumes; i++)
+		if (s->volume[i].waiting[0])
+			printf("%s: nobody leads: %s\n", s->volume[i].name,
+			       s->volume[i].waiting);
+	for (i = 0; i < s->volumes; i++)
+		fence_remark(&s->volume[i]);
+	for (i = 0; i < s->damages; i++) /* of a disk as a whole the text begins with it */
+		printf("%s%s%s\n", s->damage[i].record[0] ? s->damage[i].device : "",
+		       s->damage[i].record[0] ? ": " : "", s->damage[i].text);
+	for (i = 0; i < s->services; i++)
+		service_remark(&s->service[i]);
+	json_key_remarks(s);
+	if (s->daemon.paused_unix_ns)
+		paused_remark(&s->daemon);
+	watchdog_remarks(&s->daemon);
+	if (s->daemon.threads)
+		puts("disks: reached by threads, io_uring is not available here");
+	if (s->daemon.log_lost)
+		printf("log: %llu lines were lost, the log is too slow\n",
+		       (unsigned long long)s->daemon.log_lost);
+}
+
+static void show(const struct control_status *s)
+{
+	struct json_object *doc = json_status(s);
+
+	if (tool.json) {
+		if (watch)
+			out_line(doc);
+		else
+			out_print(doc);
+		return;
+	}
+	out_table(json_object_object_get(doc, "areas"), area_cols, OUT_N(area_cols));
+	putchar('\n');
+	out_table(json_object_object_get(doc, "volumes"), volume_cols, OUT_N(volume_cols));
+	remarks(s);
+	json_object_put(doc);
+}
+
+static bool all_led(const struct control_status *s)
+{
+	for (unsigned i = 0; i < s->volumes; i++)
+		if (s->volume[i].waiting[0])
+			return false;
+	return true;
+}
+
+static int once(bool *led)
+{
+	struct control_status s;
+	int rc = control_status(&s);
+
+	if (!rc && tool.json)
+		control_fences(&s);
+	if (!rc) {
+		s.service = service_reports(&s.services);
+		show(&s);
+		free(s.service);
+	}
+	*led = all_led(&s);
+	control_status_free(&s);
+	return rc;
+}
+
+/* Until something happens, but at most a second; events that queue up are one. */
+static int pause_for_event(int fd)
+{
+	union rf_ctl_packet p;
+	int rc = rf_ctl_receive(fd, &p, REDRAW_MS);
+
+	while (rc > 0)
+		rc = rf_ctl_receive(fd, &p, 0);
+	return rc < 0 ? control_lost(rc) : 0;
+}
+
+static int live(void)
+{
+	bool clear = !tool.json && isatty(STDOUT_FILENO);
+	int rc = 0, fd = control_open(RF_CTL_WATCH, "");
+	bool led;
+
+	if (fd < 0)
+		return -fd;
+	while (!rc) {
+		if (clear)
+			fputs("\033[H\033[2J", stdout);
+		rc = once(&led);
+		fflush(stdout);
+		if (!rc)
+			rc = ferror(stdout) ? RF_EXIT_IO : pause_for_event(fd);
+	}
+	close(fd);
+	return rc;
+}
+
+static int run(int argc, char **argv)
+{
+	bool led = true;
+	int rc;
+
+	(void)argc;
+	(void)argv;
+	rc = watch ? live() : once(&led);
+	return rc || led ? rc : RF_EXIT_NOBODY_LEADS;
+}
+
+const struct handler cmd_status = {.opts = opts, .run = run};

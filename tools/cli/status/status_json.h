@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Rows and events of the control socket as JSON objects. */
+#ifndef RF_TOOLS_CLUSTER_STATUS_JSON_H
+#define RF_TOOLS_CLUSTER_STATUS_JSON_H
+
+#include "tools/common/control_client.h"
+#include "daemon/lib/format/codec.h"
+
+struct json_object;
+
+/* The timings in it, as the core has them. */
+struct rf_timing json_timing(const struct rf_ctl_area *a);
+void json_volume(struct json_object *o, const struct rf_ctl_volume *v);
+void json_node(struct json_object *o, const struct control_status *s,
+	       const struct rf_ctl_node *n);
+/* For people, a line each: the keys of this host by their fingerprints, and who has others. */
+void json_key_remarks(const struct control_status *s);
+/* "node 3 (san-c) at 192.0.2.3", of a row that says whose datagrams are refused. */
+#define JSON_OWNER_BYTES (RF_HOST_BYTES + 80)
+void json_key_owner(char text[JSON_OWNER_BYTES], const struct control_status *s,
+		    const struct rf_ctl_key *k);
+/* The document of `ringfence status`; out_print() frees it. */
+struct json_object *json_status(const struct control_status *s);
+/* Since this node's own slot was last written, as the daemon watches it; -1 = not known. */
+int64_t json_heartbeat_age_ms(const struct control_status *s, unsigned area);
+void json_event(struct json_object *o, const struct rf_ctl_event *e);
+
+#endif

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * ringfence timing: every timing, where it comes from, which inequality it must
+ * meet, and the worst failover that follows. From a device, or from the daemon.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "tools/common/control_client.h"
+#include "tools/cli/disk/disk.h"
+#include "tools/cli/output.h"
+#include "tools/cli/status/status_json.h"
+#include "tools/cli/timing_text.h"
+#include "tools/common/tool.h"
+#include "tools/cli/names.h"
+
+#define MEASURE_READS 64u
+
+static bool explain;
+static uint32_t rtt_ms;
+static bool rtt_given;
+
+static const struct opt opts[] = {
+	{"explain", NULL, "also what each value means and every inequality", OPT_FLAG, &explain,
+	 NULL},
+	{"rtt", "TIME", "round trip of the network to count with; default: as measured, or 1ms",
+	 OPT_MS, &rtt_ms, &rtt_given},
+	{0},
+};
+
+struct source {
+	struct rf_timing timing;
+	char cluster[RF_NAME_BYTES];
+	char from[320];   /* where the values come from */
+	char r_from[160]; /* and the round trip */
+	uint32_t r_us, rtt_us;
+	const char *rtt_from;
+};
+
+/* ---- text ---- */
+
+static void show_text(const struct source *s, struct json_object *doc)
+{
+	char text[TIMING_TEXT_BYTES];
+
+	printf("Cluster '%s', values from %s\n\n", s->cluster, s->from);
+	for (int v = 0; v < RF_DRIFT; v++) {
+		const struct timing_time *time = &timing_times[v];
+
+		snprintf(text, sizeof(text), "%s%s", time->symbol, time->name);
+		printf("%-14s %8u ms%s%s\n", text, rf_timing_get(&s->timing, v),
+		       explain ? "   " : "", explain ? time->meaning : "");
+	}
+	printf("%-14s %8.4g %%\n", "epsilon", (double)s->timing.epsilon_ppm / 10000);
+	printf("%-14s %8.3f ms   %s\n", "R round trip", (double)s->r_us / 1000, s->r_from);
+	printf("%-14s %8.3f ms   %s\n\n", "network", (double)s->rtt_us / 1000, s->rtt_from);
+	for (int rule = RF_TIMING_ZERO; explain && rule < RF_TIMING_RULES; rule++) {
+		timing_rule_text(text, rule, &s->timing, s->r_us);
+		printf("%-4s %s\n     %s\n",
+		       rf_timing_holds(rule, &s->timing, s->r_us) ? "ok" : "NOT", text,
+		       rf_timing_rules[rule].reason);
+	}
+	printf("%sworst failover after a crash, by expiry:           %lld ms\n",
+	       explain ? "\n" : "",
+	       (long long)json_object_get_int64(
+		       json_object_object_get(doc, "failover_expiry_ms")));
+	printf("worst failover after a crash, target-side fence:   %lld ms\n",
+	       (long long)json_object_get_int64(
+		       json_object_object_get(doc, "failover_target_ms")));
+}
+
+/* ---- JSON ---- */
+
+static struct json_object *doc_of(const struct source *s)
+{
+	struct json_object *doc = out_doc();
+
+	out_text(doc, "cluster", s->cluster);
+	out_text(doc, "source", s->from);
+	words_add_timing(doc, &s->timing);
+	out_int(doc, "r_us", s->r_us);
+	out_text(doc, "r_source", s->r_from);
+	out_int(doc, "rtt_ms", (s->rtt_us + 999) / 1000);
+	out_int(doc, "rtt_us", s->rtt_us);
+	out_text(doc, "rtt_source", s->rtt_from);
+	words_add_failover(doc, &s->timing, s->r_us, s->rtt_us);
+	words_add_inequalities(doc, &s->timing, s->r_us);
+	return doc;
+}
+
+/* What was asked for, what was measured, or a guess. */
+static void set_rtt(struct source *s, uint32_t measured_us)
+{
+	s->rtt_us = rtt_given ? rtt_ms * 1000 : measured_us ? measured_us : RTT_ASSUMED_US;
+	s->rtt_from = rtt_given     ? "as told by --rtt"
+		      : measured_us ? "worst latest round trip of a heartbeat"
+				    : "assumed: nothing was measured";
+}
+
+static int show(const struct source *s)
+{
+	enum rf_timing_rule rule = rf_timing_check(&s->timing, s->r_us);
+	struct json_object *doc = doc_of(s);
+	char text[TIMING_TEXT_BYTES];
+
+	if (tool.json) {
+		out_print(doc);
+	} else {
+		show_text(s, doc);
+		json_object_put(doc);
+	}
+	if (rule == RF_TIMING_OK)
+		return 0;
+	timing_rule_text(text, rule, NULL, 0);
+	return fail(RF_EXIT_NO, "%s does not hold: leadership may be lost without a fault",
+		    text);
+}
+
+/* ---- where the values come from ---- */
+
+static int from_disk(int argc, char **argv, struct source *s)
+{
+	struct disk_set set;
+	uint32_t us;
+	unsigned i;
+	int rc = disk_set_open_some(&set, argc, argv);
+
+	if (rc)
+		return rc;
+	s->timing = set.super.timing;
+	memcpy(s->cluster, set.super.cluster_name, sizeof(s->cluster));
+	snprintf(s->from, sizeof(s->from), "the superblock on %.200s", argv[0]);
+	snprintf(s->r_from, sizeof(s->r_from), "worst of %u reads now; writes may be slower",
+		 MEASURE_READS);
+	for (i = 0; i < set.count && !rc; i++) {
+		rc = disk_measure(&set.disk[i], set.disk[i].base_bytes, MEASURE_READS, &us);
+		if (rc)
+			rc = disk_failed(&set.disk[i], rc, "cannot be read");
+		else if (us > s->r_us)
+			s->r_us = us;
+	}
+	disk_set_close(&set);
+	return rc;
+}
+
+static void from_area(const struct rf_ctl_area *a, struct source *s)
+{
+	memset(s, 0, sizeof(*s));
+	s->timing = json_timing(a);
+	memcpy(s->cluster, a->cluster, sizeof(s->cluster));
+	snprintf(s->from, sizeof(s->from),
+		 "the superblock, as the daemon of this host read it");
+	snprintf(s->r_from, sizeof(s->r_from), "worst operation the daemon has seen");
+	s->r_us = a->worst_us;
+}
+
+static uint32_t worst_rtt_us(const struct control_status *status, uint32_t area)
+{
+	uint32_t worst = 0;
+
+	for (unsigned i = 0; i < status->nodes; i++)
+		if (status->node[i].area == area && status->node[i].rtt_us > worst)
+			worst = status->node[i].rtt_us;
+	return worst;
+}
+
+static int from_daemon(void)
+{
+	struct control_status status;
+	struct source s;
+	unsigned i;
+	int rc = control_status(&status), one;
+
+	for (i = 0; i < status.areas; i++) {
+		from_area(&status.area[i], &s);
+		set_rtt(&s, worst_rtt_us(&status, i));
+		one = show(&s);
+		rc = rc ? rc : one;
+	}
+	control_status_free(&status);
+	return rc;
+}
+
+static int run(int argc, char **argv)
+{
+	struct source s = {.r_us = 0};
+	int rc;
+
+	if (!argc)
+		return from_daemon();
+	set_rtt(&s, 0);
+	rc = from_disk(argc, argv, &s);
+	return rc ? rc : show(&s);
+}
+
+const struct handler cmd_timing = {.opts = opts, .run = run};

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What every subcommand shares: the global options, and messages on stderr. */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "daemon/lib/format/assert.h"
+#include "ringfence/error.h"
+#include "tool.h"
+
+struct tool tool = {.program = "ringfence", .socket = RF_CTL_PATH, .color = "auto"};
+
+static const char *find_m(const char *fmt)
+{
+	while ((fmt = strchr(fmt, '%')) && fmt[1] != 'm')
+		fmt += 2; /* %% too */
+	return fmt;
+}
+
+/* %m comes in our words, not in those of the C library. */
+static void say(const char *fmt, va_list ap)
+{
+	const char *why = rf_error_text(errno), *m = find_m(fmt);
+	char *ours = NULL;
+
+	if (m && asprintf(&ours, "%.*s%s%s", (int)(m - fmt), fmt, why, m + 2) < 0)
+		ours = NULL;
+	fflush(stdout);
+	fprintf(stderr, "%s%s%s: ", tool.program, tool.command ? " " : "",
+		tool.command ? tool.command : "");
+	vfprintf(stderr, ours ? ours : fmt, ap);
+	fputc('\n', stderr);
+	free(ours);
+}
+
+int fail(int code, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	say(fmt, ap);
+	va_end(ap);
+	return code;
+}
+
+void note(const char *fmt, ...)
+{
+	va_list ap;
+
+	if (tool.quiet)
+		return;
+	va_start(ap, fmt);
+	say(fmt, ap);
+	va_end(ap);
+}
+
+void chat(const char *fmt, ...)
+{
+	va_list ap;
+
+	if (!tool.verbose || tool.quiet)
+		return;
+	va_start(ap, fmt);
+	say(fmt, ap);
+	va_end(ap);
+}
+
+bool asks(bool yes)
+{
+	return !yes && !tool.json && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+}
+
+int ask_yes(bool yes, const char *fmt, ...)
+{
+	char answer[8] = "";
+	va_list ap;
+
+	if (!asks(yes))
+		return 0;
+	va_start(ap, fmt);
+	vfprintf(stderr, fmt, ap);
+	va_end(ap);
+	fputs(" Type yes: ", stderr);
+	if (fgets(answer, sizeof(answer), stdin) && !strcmp(answer, "yes\n"))
+		return 0;
+	return fail(RF_EXIT_NO, "nothing was written");
+}
+
+void rest_ms(uint32_t ms)
+{
+	nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000l}, NULL);
+}
+
+void *need(void *p)
+{
+	if (!p)
+		exit(fail(RF_EXIT_AGAIN, "out of memory"));
+	return p;
+}
+
+/* The codec's assertions end here: a bug of this tool, never bad input. */
+void rf_assert_failed(const char *what, const char *file, int line)
+{
+	fprintf(stderr, "%s: bug: %s at %s:%d\n", tool.program, what, file, line);
+	abort();
+}
