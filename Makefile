@@ -70,16 +70,14 @@ endif
 # $(call rf_sources,DIRECTORIES) lists the C files of these directories.
 # ARCHIVES are NAMEs of rf_archive, PKGS names of pkg-config. An object belongs
 # to its source: however many programs list it, it is compiled once.
-# A level of `make check` is a target: append its name to CHECK_LEVELS, and what
-# it builds beyond `all` and `tests` to CHECK_BUILDS.
+# A test suite is a target that is listed in tests/build.mk. If a system suite needs
+# more than `all` and `tests`, it appends those files to CHECK_BUILDS.
 
 PROGRAMS :=
 PLUGINS :=
 ARCHIVES :=
 UNIT_TESTS :=
-CHECK_LEVELS :=
 CHECK_BUILDS :=
-FAST_LEVELS :=
 RF_OBJECTS :=
 
 # The archives of daemon/lib, which every program can link.
@@ -134,13 +132,15 @@ $(B)/obj/tests/unit/%.o: RF_PKGS += cmocka
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all help check check-fast check-unit check-install lint install clean dist tests
+.PHONY: all help check-unit check-install lint install clean dist tests
 
 # ---- on a fresh machine, these goals install the package groups of tools/packaging/bootstrap ----
 
 rf_packages_demo := demo
 rf_packages_demo-db := services
-rf_packages_check := all
+rf_packages_check := check
+rf_packages_check-system := all
+rf_packages_check-long := long
 rf_package_groups := $(strip $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal))))
 
 ifneq ($(rf_package_groups),)
@@ -167,32 +167,7 @@ include tools/demo/build.mk
 include tools/libringfence/build.mk
 include tools/integration/systemd/build.mk
 include tools/integration/firewall/build.mk
-include tests/lint/build.mk
-include tests/unit/build.mk
-include tests/sim/scenario/build.mk
-include tests/sim/core/build.mk
-include tests/sim/daemon/build.mk
-include tests/sim/reservation/build.mk
-include tests/model/build.mk
-include tests/fuzz/build.mk
-include tests/e2e/build.mk
-include tests/e2e/cli.mk
-include tests/e2e/change/build.mk
-include tests/e2e/permissions/build.mk
-include tests/unit/nbdkit/build.mk
-include tests/system/agents/build.mk
-include tests/system/alerts/build.mk
-include tests/system/deb/build.mk
-include tests/system/services/build.mk
-include tests/system/manual/build.mk
-include tests/e2e/upgrade/build.mk
-include tests/vm/build.mk
-include tests/system/integrity/build.mk
-include tests/system/arch/build.mk
-include tests/system/hosts/build.mk
-include tests/bench/build.mk
-include tests/bench/soak/build.mk
-include tests/coverage.mk
+include tests/build.mk
 
 # Core and format are freestanding (`make lint` reads their symbols): no call may be
 # added by the compiler's hardening.
@@ -250,19 +225,6 @@ check-unit: $(rf_tests)
 
 lint: all
 	@CC="$(CC)" tests/lint/run
-
-check-fast:
-	+@$(rf_make) all tests
-	$(rf_with_make) tests/lib/levels lint check-unit $(FAST_LEVELS)
-
-# These keep no real time, and run beside the others.
-IDLE_LEVELS ?= check-sim check-sim-days check-reserve check-model
-
-# All is built before the levels begin. What does not build fails in its level.
-check:
-	+@$(rf_make) all
-	+@$(rf_make) -k tests $(CHECK_BUILDS) || :
-	$(rf_with_make) RF_IDLE_LEVELS='$(IDLE_LEVELS)' tests/lib/levels lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS)
 
 # What is installed, all of it by name.
 HEADERS := blob claim control drivers error fence flight format gate key limits metrics notice reservation restart rule wire
@@ -340,8 +302,6 @@ install: all install-lib
 check-install: all
 	$(rf_with_make) tests/lib/run install tests/lint/install.sh
 
-CHECK_LEVELS += check-install
-
 clean:
 	@rm -rf build
 
@@ -351,16 +311,16 @@ dist:
 	$(call say,DIST,build/ringfence-$(VERSION).tar.gz)
 
 help:
-	@echo 'all            daemon, tool, fencer, plugin (default)'
-	@echo 'demo           three nodes, three faults and a handover, no stale write (root)'
-	@echo 'demo-db        PostgreSQL on two hosts, six faults, no acknowledged row missing (root)'
-	@echo 'check-fast     lint, unit and scenario tests'
-	@echo 'check          every test this machine can run'
-	@echo 'lint           structure, style, static analysis'
-	@echo 'coverage       lines and branches of core and format that fast tests reach'
-	@echo 'install        DESTDIR= PREFIX= SBINDIR= LIBEXECDIR= PLUGINDIR= …'
-	@echo 'deb            Debian packages, in build/deb'
-	@echo 'rpm            RPM packages, in build/rpm'
-	@echo 'dist clean'
-	@echo 'variables      CC=clang SAN=address,undefined VARIANT= EXTRA_CFLAGS='
-	@echo 'levels         $(strip lint check-unit $(FAST_LEVELS) $(CHECK_LEVELS))'
+	@echo 'all            Build the daemon, the tools, the fencer and the nbdkit plugin (default)'
+	@echo 'install        Install them (DESTDIR, PREFIX, SBINDIR, LIBEXECDIR, PLUGINDIR)'
+	@echo 'deb, rpm       Build packages in build/deb or build/rpm'
+	@echo 'demo           Show three nodes surviving three faults (root); demo-db does so with PostgreSQL'
+	@echo 'lint           Check structure, style and the manual, and run static analysis'
+	@echo 'check-fast     Run the unit tests and short simulations'
+	@echo 'check          Run lint and all tests that need no cluster manager, database or VM (root)'
+	@echo 'check-system   Test with real packages, service managers and VMs (root)'
+	@echo 'check-long     Run every remaining suite, which takes hours (root)'
+	@echo 'clean          Remove the build directory'
+	@echo
+	@echo 'Build variants: CC=clang SAN=address,undefined VARIANT=NAME EXTRA_CFLAGS=FLAGS'
+	@echo 'For single suites and benchmarks, see "make list-suites" and ringfence-hacking(7).'

@@ -97,8 +97,6 @@ E2E_TESTS := \
 	tests/e2e/verdict.sh \
 	tests/e2e/waiting.sh
 
-CHECK_LEVELS += check-e2e
-
 .PHONY: check-e2e
 
 check-e2e: all $(RF_E2E_EXTRA)

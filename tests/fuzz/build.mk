@@ -55,4 +55,3 @@ check-fuzz: $(addprefix $(FUZZ_DIR)/,$(FUZZERS)) | $(FUZZ_DIR)/seeds
 	@tests/fuzz/run 5 $^
 
 CHECK_BUILDS += $(addprefix $(FUZZ_DIR)/,$(FUZZERS))
-CHECK_LEVELS += check-fuzz

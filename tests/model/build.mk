@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The Promela model. `make check-model` is exhaustive for two nodes.
 
-CHECK_LEVELS += check-model
-
 .PHONY: check-model model-change model-full
 
 check-model:

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Who may do what, tried as each of them: the table of ringfence-security(7).
 
-CHECK_LEVELS += check-permissions
-
 .PHONY: check-permissions
 
 check-permissions: all

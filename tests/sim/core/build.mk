@@ -77,6 +77,3 @@ check-mutants: $(B)/bin/rf-sim $(B)/bin/rf-scenario
 		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim" \
 		build/mutant/bin/rf-sim build/mutant/bin/rf-scenario
 	@JOBS=$(JOBS) tests/sim/core/check-mutants build/mutant/bin/rf-sim $(B)/bin/rf-sim
-
-FAST_LEVELS += check-sim-short
-CHECK_LEVELS += check-sim

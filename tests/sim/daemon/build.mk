@@ -60,5 +60,3 @@ sim-days: $(B)/bin/rf-days $(B)/lib/rf-days.so $(B)/bin/ringfence
 check-sim-days: $(B)/bin/rf-days $(B)/lib/rf-days.so $(B)/bin/ringfence
 	@tests/sim/daemon/plants $(B)/bin/rf-days
 	@$(B)/bin/rf-days --days 1
-
-CHECK_LEVELS += check-sim-days

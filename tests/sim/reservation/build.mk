@@ -33,5 +33,3 @@ check-reserve: $(B)/bin/rf-reserve reserve-mutants
 	@$(B)/bin/rf-reserve --seeds 1..10000 --jobs 2
 	@$(B)/bin/rf-reserve --seeds 1..4000 --jobs 2 --luns
 	@$(B)/bin/rf-reserve --seeds 1..1000 --jobs 2 --queues
-
-CHECK_LEVELS += check-reserve

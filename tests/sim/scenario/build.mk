@@ -22,6 +22,3 @@ check-scenario-kills:
 	+@$(rf_make) VARIANT=mutant EXTRA_CFLAGS='-DRF_MUTANT=rf_mutant -Itests/sim' \
 		build/mutant/bin/rf-scenario
 	@build/mutant/bin/rf-scenario --kills tests/sim/scenario/*.txt
-
-FAST_LEVELS += check-scenario
-CHECK_LEVELS += check-scenario-kills

@@ -11,12 +11,7 @@ AGENT_TESTS := \
 E2E_TESTS += \
 	tests/e2e/fence-agent.sh
 
-CHECK_LEVELS += check-agents
-
-.PHONY: check-agents check-pacemaker
+.PHONY: check-agents
 
 check-agents: all
 	$(rf_with_make) tests/lib/run agents $(AGENT_TESTS)
-
-check-pacemaker: all
-	$(rf_with_make) tests/lib/run pacemaker tests/system/agents/volume.sh

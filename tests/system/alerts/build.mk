@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What Prometheus makes of the alert rules, and of the dashboard's queries.
 
-CHECK_LEVELS += check-alerts
-
-CHECK_LEVELS += check-told-quick
-
 .PHONY: check-alerts check-told check-told-quick
 
 check-alerts:

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Debian packages: built, judged by lintian, installed, used, removed.
 
-CHECK_LEVELS += check-deb
-
 .PHONY: deb check-deb
 
 deb: all

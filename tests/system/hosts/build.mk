@@ -3,15 +3,13 @@
 # part of `make check`; the others need root, and fetch what they need.
 #
 #   make check-threads      where io_uring is refused; the demo both ways
-#   make check-next         on the current Debian stable. SUITE= another, LEVELS= other levels
+#   make check-next         on the current Debian stable. RELEASE= another, SUITES= other suites
 #   make check-rpm          RPM packages: linted, installed, upgraded, removed
 #   make check-firewall     under a running firewalld, and ufw
 #   make check-container    the page's example under Podman
 #   make check-oldest       a failover on Linux 5.10
 
-SUITE ?= stable
-
-CHECK_LEVELS += check-threads
+RELEASE ?= stable
 
 .PHONY: rpm check-threads check-next check-rpm check-firewall check-container check-oldest
 
@@ -23,7 +21,7 @@ check-threads: all $(addprefix $(B)/tests/,loop disk net fencer)
 
 check-next:
 	@tools/packaging/bootstrap roots
-	@tests/system/hosts/next $(SUITE) $(LEVELS)
+	@tests/system/hosts/next $(RELEASE) $(SUITES)
 
 check-rpm: deb
 	@tools/packaging/bootstrap unit lab packages rpm

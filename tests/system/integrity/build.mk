@@ -19,6 +19,3 @@ check-integrity: $(B)/bin/rf-load $(if $(TREE),,$(vm_programs) $(B)/lib/nbdkit-r
 
 check-integrity-checker:
 	@PYTHONDONTWRITEBYTECODE=1 tests/lib/run integrity-checker tests/system/integrity/test_checker.py
-
-FAST_LEVELS += check-integrity-checker
-CHECK_LEVELS += check-integrity

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The manual: compared with sources and programs, its examples run, and both counted.
 
-CHECK_LEVELS += check-manual
-
 .PHONY: check-manual
 
 # The two clusters mostly wait.

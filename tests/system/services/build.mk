@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The recipes of ringfence-services(7) under a real systemd.
 
-CHECK_LEVELS += check-services
-
 .PHONY: check-services check-services-examples check-services-upgrade check-services-vm check-services-zfs
 
 check-services: all

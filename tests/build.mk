@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The test suites, and the entry point that runs each one. The fragment beside a suite defines
+# its target. `make lint` fails if a check-* target is missing from these lists.
+#
+# SUITES="a b" makes an entry point run only those suites, for example to repeat the failed ones.
+
+include tests/lint/build.mk
+include tests/unit/build.mk
+include tests/unit/nbdkit/build.mk
+include tests/sim/core/build.mk
+include tests/sim/scenario/build.mk
+include tests/sim/daemon/build.mk
+include tests/sim/reservation/build.mk
+include tests/model/build.mk
+include tests/fuzz/build.mk
+include tests/e2e/build.mk
+include tests/e2e/cli.mk
+include tests/e2e/change/build.mk
+include tests/e2e/permissions/build.mk
+include tests/e2e/upgrade/build.mk
+include tests/vm/build.mk
+include tests/system/agents/build.mk
+include tests/system/alerts/build.mk
+include tests/system/arch/build.mk
+include tests/system/deb/build.mk
+include tests/system/hosts/build.mk
+include tests/system/integrity/build.mk
+include tests/system/manual/build.mk
+include tests/system/services/build.mk
+include tests/bench/build.mk
+include tests/bench/soak/build.mk
+include tests/coverage.mk
+
+# make check-fast: no daemon runs.
+FAST_SUITES := check-unit check-scenario check-sim-short check-integrity-checker
+
+# make check: at most 10 minutes on two cores, without a cluster manager, a database or a VM.
+CHECK_SUITES := $(FAST_SUITES) check-e2e check-permissions check-install lint
+
+# make check-system: real packages, service managers and VMs. These suites mostly wait, so the
+# long simulations run beside them.
+SYSTEM_SUITES := check-fuzz check-threads check-agents check-alerts check-told-quick check-deb \
+	check-services check-manual check-vm-quick check-integrity \
+	check-scenario-kills check-sim check-sim-days check-reserve check-model
+
+# make check-long: everything else.
+LONG_SUITES := check-change check-upgrade check-told demo-db check-rpm check-firewall \
+	check-container check-services-upgrade check-services-examples check-services-vm \
+	check-services-zfs check-vm check-san check-luns check-stale check-nvme check-oldest \
+	check-vm-debug check-next torture torture-lab torture-storm soak \
+	check-mutants check-arch coverage model-change model-full
+
+# Shortcuts for a part of another suite.
+PARTIAL_SUITES := check-san-quick check-vm-stock
+
+# These suites do not depend on the clock. They use the processor time that the others leave.
+IDLE_SUITES := lint check-scenario-kills check-sim check-sim-days check-reserve check-model \
+	check-mutants check-arch coverage model-change model-full
+
+# $(call rf_run_suites,SUITES)
+rf_run_suites = $(rf_with_make) RF_IDLE_SUITES='$(IDLE_SUITES)' tests/lib/run-suites $(or $(SUITES),$(1))
+
+.PHONY: check check-fast check-system check-long list-suites
+
+# Everything is built first, because compiling would disturb the suites that depend on the clock.
+# A test that does not build fails in its own suite.
+check check-fast: rf_prebuild = tests
+check-system check-long: rf_prebuild = tests $(CHECK_BUILDS)
+check-fast: rf_suites = $(FAST_SUITES)
+check: rf_suites = $(CHECK_SUITES)
+check-system: rf_suites = $(SYSTEM_SUITES)
+check-long: rf_suites = $(LONG_SUITES)
+
+check check-fast check-system check-long:
+	+@$(rf_make) all
+	+@$(rf_make) -k $(rf_prebuild) || :
+	$(call rf_run_suites,$(rf_suites))
+
+list-suites:
+	@printf '%s: %s\n' check '$(CHECK_SUITES)' check-system '$(SYSTEM_SUITES)' \
+		check-long '$(LONG_SUITES)' partial '$(PARTIAL_SUITES)'
