@@ -11,7 +11,7 @@ FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
 # A fuzzer's sources and libraries, by its name.
 FUZZ_CODEC := $(call rf_sources,daemon/lib/format)
-FUZZ_SRC_fuzz_config := daemon/lib/config/validate.c daemon/lib/config/diagnostics.c daemon/lib/config/config.c daemon/lib/config/given.c daemon/lib/config/keys.c daemon/lib/config/normalize.c daemon/lib/config/value.c daemon/lib/config/validate_volumes.c daemon/lib/sys/file_permissions.c $(FUZZ_CODEC)
+FUZZ_SRC_fuzz_config := daemon/lib/config/validate.c daemon/lib/config/diagnostics.c daemon/lib/config/config.c daemon/lib/config/keys.c daemon/lib/config/normalize.c daemon/lib/config/value.c daemon/lib/sys/file_permissions.c $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_config := -linih
 FUZZ_SRC_fuzz_control := daemon/control/server.c daemon/control/state_requests.c \
 	daemon/control/replies.c daemon/control/client.c daemon/control/commands.c \

@@ -17,7 +17,6 @@
 #include "daemon/lib/sys/file_permissions.h"
 #include "parse.h"
 #include "ringfence/error.h"
-#include "normalize.h"
 
 #define LINE_MAX_BYTES 198 /* inih's line buffer, newline and NUL off */
 

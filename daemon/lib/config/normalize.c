@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lines as people write them, see normalize.h. */
+/*
+ * Normalizes configuration lines that were written by other editors or on other systems.
+ * Ambiguous input is left unchanged, so that the value parser rejects it.
+ */
 #include <string.h>
 
-#include "normalize.h"
+#include "parse.h"
 
 /* inih cuts at a ; behind a blank, within quotes, too: there it is this for a while. */
 #define HIDDEN '\x01'

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Inside the configuration: what its files share while they parse. */
+/* Internal interface of the configuration parser. */
 #ifndef RF_CONFIG_PARSE_H
 #define RF_CONFIG_PARSE_H
 
@@ -52,6 +52,21 @@ void rf_parse_warn(struct parse *p, struct rf_config_where at, const char *forma
 #define bad_at(p, ...) rf_parse_bad(p, __VA_ARGS__)
 #define bad(p, ...) rf_parse_bad(p, (p)->at, __VA_ARGS__)
 
+/* ---- normalize.c: input from other editors and systems ---- */
+
+/* Returns the reason why the text cannot be read line by line, or NULL if it can. */
+const char *rf_typed_refuse(const char *text, size_t len);
+/*
+ * Normalizes a line in place. Replaces Unicode spaces and typographic quotes, and removes a
+ * trailing carriage return and a trailing comment. Escapes semicolons, at which inih would cut
+ * the line. Returns true if the removed comment began with a semicolon and was not empty.
+ */
+bool rf_typed_clean(char *line);
+/* Restores the escaped semicolons in a value that inih has returned. */
+void rf_typed_show(char *value);
+/* Removes a pair of quotes that encloses the whole value. */
+void rf_typed_unquote(char *value);
+
 /* ---- keys ---- */
 
 typedef int (*each_word)(struct parse *p, const char *key, const char *word);
@@ -100,8 +115,6 @@ int rf_value_name(struct parse *p, const char *key, const char *value, char *to,
 struct rf_config_where *rf_parse_given(struct parse *p, const struct rf_config_volume *v,
 				       size_t i);
 
-/* What must hold among the volumes, once each has its area and fences (validate_volumes.c). */
-int rf_parse_volumes(struct parse *p);
 /* What must hold of the whole; fills in defaults that depend on others. */
 int rf_parse_finish(struct parse *p);
 

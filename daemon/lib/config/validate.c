@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What must hold of a configuration as a whole, and against the disk. */
+/*
+ * Resolves the areas, fences and devices of each volume, and validates a parsed configuration
+ * as a whole and against the superblock of an area.
+ */
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
@@ -8,6 +11,7 @@
 #include <string.h>
 
 #include "parse.h"
+#include "daemon/lib/device_label.h"
 #include "daemon/lib/log/log.h"
 
 /* ---- what must hold of the whole ---- */
@@ -317,6 +321,103 @@ static int finish_fence(struct parse *p, struct rf_config_volume *v)
 	return r;
 }
 
+/* ---- devices and groups ---- */
+
+const char *rf_config_device(const struct rf_config *c, const struct rf_config_volume *v,
+			     uint32_t i)
+{
+	return i ? c->further[v->further[i - 1]] : v->device;
+}
+
+const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *name,
+			   size_t bytes)
+{
+	return rf_name_of_device(name, bytes, v->gate, i + 1);
+}
+
+const char *rf_config_setting(const struct rf_config_volume *v, const char *setting)
+{
+	for (uint32_t i = 0; i < v->settings; i++)
+		if (!strcmp(v->setting[i].key, setting))
+			return v->setting[i].value;
+	return "";
+}
+
+static bool is_quorum_disk(const struct rf_config *c, const char *path)
+{
+	for (uint32_t a = 0; a < c->areas; a++)
+		for (uint32_t i = 0; i < c->area[a].disks; i++)
+			if (!strcmp(c->area[a].disk[i], path))
+				return true;
+	return false;
+}
+
+/* A device behind the first is written from its first byte to its last, by its volume alone. */
+static int check_further(struct parse *p, const struct rf_config_volume *v, uint32_t i)
+{
+	const struct rf_config *c = p->c;
+	const char *path = rf_config_device(c, v, i);
+	char gate[RF_CONFIG_GATE_BYTES];
+
+	rf_config_gate(v, i, gate, sizeof(gate));
+	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++) {
+		for (uint32_t k = 0; k < (w == v ? i : w->devices); k++)
+			if (!strcmp(rf_config_device(c, w, k), path))
+				return bad_at(p, v->where,
+					      "volume %s: %s is already device %u of volume %s",
+					      v->name, path, k + 1, w->name);
+		if (!strcmp(w->gate, gate))
+			return bad_at(p, v->where,
+				      "volume %s: the gate of %s and that of volume %s are "
+				      "both called %s: set gate = NAME for one of them",
+				      v->name, path, w->name, gate);
+	}
+	if (is_quorum_disk(c, path))
+		return bad_at(p, v->where,
+			      "volume %s: %s is a quorum disk: only the first device of a "
+			      "volume may carry an area",
+			      v->name, path);
+	return 0;
+}
+
+/* In one area all have the same voters and timings, and the same order on every host. */
+static int check_group(struct parse *p, const struct rf_config_volume *v)
+{
+	const struct rf_config *c = p->c;
+	bool alone = true;
+
+	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++) {
+		if (w == v || strcmp(w->group, v->group))
+			continue;
+		if (w->area != v->area)
+			return bad_at(p, w->where,
+				      "group %s: volumes %s and %s are in different areas: "
+				      "those of a group are formatted into one",
+				      v->group, v->name, w->name);
+		alone = false;
+	}
+	if (alone)
+		rf_parse_warn(p, v->where, "volume %s: no other volume has group = %s", v->name,
+			      v->group);
+	return 0;
+}
+
+static int check_volumes(struct parse *p)
+{
+	const struct rf_config *c = p->c;
+	int r = 0;
+
+	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes && !r;
+	     v++) {
+		r = *v->group ? check_group(p, v) : 0;
+		for (uint32_t i = 1; i < v->devices && !r; i++)
+			r = check_further(p, v, i);
+	}
+	return r;
+}
+
+/* ---- the whole configuration ---- */
+
 static const enum rf_log_level level_values[] = {RF_LOG_ERR, RF_LOG_WARNING, RF_LOG_INFO,
 						 RF_LOG_DEBUG};
 
@@ -371,7 +472,7 @@ int rf_parse_finish(struct parse *p)
 	for (uint32_t i = 0; i < c->volumes; i++)
 		if (finish_area(p, &c->volume[i]) < 0 || finish_fence(p, &c->volume[i]) < 0)
 			return -EINVAL;
-	return rf_parse_volumes(p);
+	return check_volumes(p);
 }
 
 /* ---- the disk counts (CASES 14, 15) ---- */

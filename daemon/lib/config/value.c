@@ -8,7 +8,6 @@
 #include <strings.h>
 
 #include "parse.h"
-#include "normalize.h"
 
 /* ---- values ---- */
 
