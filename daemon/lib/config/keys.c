@@ -26,14 +26,14 @@ const char *const rf_quorum_words[] = {"majority", "survivors", NULL};
 #define AT(field) offsetof(struct rf_config, field), sizeof(((struct rf_config *)0)->field)
 #define VAT(field) \
 	offsetof(struct rf_config_volume, field), sizeof(((struct rf_config_volume *)0)->field)
-#define FACT(which) RF_FACT_##which, 0
+#define FACT(which) (which), 0
 #define HOUR_MS 3600000u
 
 const struct key rf_parse_keys[] = {
 	{IN_CLUSTER, "name", NAME, AT(cluster), 0, 0, NULL, NULL},
 	{IN_CLUSTER, "node-id", NUMBER, AT(node), 1, RF_NODES_MAX, NULL, NULL},
-	{IN_CLUSTER, "nodes", FACT_NUMBER, FACT(NODES), 1, RF_NODES_MAX, NULL, NULL},
-	{IN_CLUSTER, "quorum", FACT_WORD, FACT(QUORUM), 0, 0, NULL, rf_quorum_words},
+	{IN_CLUSTER, "nodes", FACT_NUMBER, FACT(RF_FACT_NODES), 1, RF_NODES_MAX, NULL, NULL},
+	{IN_CLUSTER, "quorum", FACT_WORD, FACT(RF_FACT_QUORUM), 0, 0, NULL, rf_quorum_words},
 	{IN_NETWORK, "multicast", LIST, 0, 0, 0, 0, rf_value_group, NULL},
 	{IN_NETWORK, "interface", LIST, 0, 0, 0, 0, rf_value_interface, NULL},
 	{IN_NETWORK, "peers", LIST, 0, 0, 0, 0, rf_value_peer, NULL},
@@ -77,14 +77,15 @@ const struct key rf_parse_keys[] = {
 	 NULL},
 	{IN_LOG, "level", WORD8, AT(log_level), 0, 0, NULL, level_words},
 	{IN_LOG, "file", PATH, AT(log_file), 0, 0, NULL, NULL},
-	{IN_TIMING, "heartbeat", FACT_MS, FACT(HEARTBEAT), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "suspect", FACT_MS, FACT(SUSPECT), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "lease", FACT_MS, FACT(LEASE), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "grace", FACT_MS, FACT(GRACE), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "hold", FACT_MS, FACT(HOLD), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "isolation", FACT_MS, FACT(ISOLATION), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "slot-timeout", FACT_MS, FACT(SLOT_TIMEOUT), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "in-flight", FACT_MS, FACT(INFLIGHT), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "drift-ppm", FACT_NUMBER, FACT(EPSILON), 0, 1000000, NULL, NULL},
+	{IN_TIMING, "heartbeat", FACT_MS, FACT(RF_FACT_HEARTBEAT), 1, HOUR_MS, NULL, NULL},
+	{IN_TIMING, "suspect", FACT_MS, FACT(RF_FACT_SUSPECT), 1, HOUR_MS, NULL, NULL},
+	{IN_TIMING, "lease", FACT_MS, FACT(RF_FACT_LEASE), 1, HOUR_MS, NULL, NULL},
+	{IN_TIMING, "grace", FACT_MS, FACT(RF_FACT_GRACE), 1, HOUR_MS, NULL, NULL},
+	{IN_TIMING, "hold", FACT_MS, FACT(RF_FACT_HOLD), 1, HOUR_MS, NULL, NULL},
+	{IN_TIMING, "isolation", FACT_MS, FACT(RF_FACT_ISOLATION), 1, HOUR_MS, NULL, NULL},
+	{IN_TIMING, "slot-timeout", FACT_MS, FACT(RF_FACT_SLOT_TIMEOUT), 1, HOUR_MS, NULL,
+	 NULL},
+	{IN_TIMING, "in-flight", FACT_MS, FACT(RF_FACT_INFLIGHT), 1, HOUR_MS, NULL, NULL},
+	{IN_TIMING, "drift-ppm", FACT_NUMBER, FACT(RF_FACT_EPSILON), 0, 1000000, NULL, NULL},
 };
 const size_t rf_parse_keys_count = sizeof(rf_parse_keys) / sizeof(*rf_parse_keys);
