@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who pets the watchdog, see policy.h. */
+/* Arms the watchdog, and pets it while every volume has a valid lease or a drained gate. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -16,6 +17,32 @@
 #define PET_MAX_NS 1000000000ull
 
 /* ---- when is it petted ---- */
+
+bool rf_policy_safe(const struct rf_policy_volume *v, uint64_t now_ns,
+		    char text[RF_GUARD_TEXT_BYTES])
+{
+	if (v->target_side)
+		return true;
+	if (v->draining_ns && now_ns - v->draining_ns > v->grace_ns) {
+		snprintf(text, RF_GUARD_TEXT_BYTES, "%s did not drain within %" PRIu64 " ms",
+			 v->name, (uint64_t)(v->grace_ns / RF_MS_NS));
+		return false;
+	}
+	if (v->lease_ns && now_ns > v->lease_ns + v->hold_ns + v->grace_ns) {
+		snprintf(text, RF_GUARD_TEXT_BYTES,
+			 "%s is held without a lease for %" PRIu64 " ms", v->name,
+			 (uint64_t)((now_ns - v->lease_ns) / RF_MS_NS));
+		return false;
+	}
+	return true;
+}
+
+uint32_t rf_policy_timeout_s(uint32_t lease_ms, uint32_t grace_ms)
+{
+	uint32_t s = (lease_ms + grace_ms + 999) / 1000;
+
+	return s < 2 ? 2 : s; /* 1 s is a hiccup */
+}
 
 static struct rf_policy_gate *gate_of(const struct managed *m)
 {

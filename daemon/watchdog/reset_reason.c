@@ -1,44 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The verdict of policy.h, and what is written down before a reset. */
+/*
+ * Saves the reason for a watchdog reset in a local file, and reads it after the next boot.
+ * The file holds one line: the boot ID and the reason.
+ */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "policy.h"
-
-#define MS 1000000u
-
-bool rf_policy_safe(const struct rf_policy_volume *v, uint64_t now_ns,
-		    char text[RF_GUARD_TEXT_BYTES])
-{
-	if (v->target_side)
-		return true;
-	if (v->draining_ns && now_ns - v->draining_ns > v->grace_ns) {
-		snprintf(text, RF_GUARD_TEXT_BYTES, "%s did not drain within %" PRIu64 " ms",
-			 v->name, v->grace_ns / MS);
-		return false;
-	}
-	if (v->lease_ns && now_ns > v->lease_ns + v->hold_ns + v->grace_ns) {
-		snprintf(text, RF_GUARD_TEXT_BYTES,
-			 "%s is held without a lease for %" PRIu64 " ms", v->name,
-			 (now_ns - v->lease_ns) / MS);
-		return false;
-	}
-	return true;
-}
-
-uint32_t rf_policy_timeout_s(uint32_t lease_ms, uint32_t grace_ms)
-{
-	uint32_t s = (lease_ms + grace_ms + 999) / 1000;
-
-	return s < 2 ? 2 : s; /* 1 s is a hiccup */
-}
-
-/* ---- the record: boot id and one line ---- */
 
 static int write_all(int fd, const char *boot, const char *text)
 {
