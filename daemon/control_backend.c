@@ -19,10 +19,9 @@
 #include "daemon/reload/reload.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
-#include "events.h"
+#include "ringfenced.h"
 #include "daemon/node/handover.h"
 #include "daemon/health/key_mismatch.h"
-#include "control_backend.h"
 #include "daemon/health/sd_status.h"
 #include "daemon/migrate/migrate.h"
 

@@ -19,9 +19,8 @@
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
-#include "events.h"
+#include "ringfenced.h"
 #include "fencer_respawn.h"
-#include "effects.h"
 #include "daemon/health/vm_rollback.h"
 
 static int port_io(void *world, const struct rf_effect *e)

@@ -18,7 +18,7 @@
 #include "daemon/faults/fault_list.h"
 #include "daemon/faults/fence_mismatch.h"
 #include "daemon/watchdog/policy.h"
-#include "events.h"
+#include "ringfenced.h"
 #include "fencer_respawn.h"
 #include "daemon/health/key_mismatch.h"
 #include "daemon/health/failover.h"

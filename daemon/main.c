@@ -34,7 +34,7 @@
 #include "daemon/reload/reload.h"
 #include "daemon/restart/restart.h"
 #include "daemon/watchdog/policy.h"
-#include "events.h"
+#include "ringfenced.h"
 #include "fencer_respawn.h"
 #include "daemon/storage/startup_wait.h"
 #include "daemon/health/fault_notify.h"
@@ -42,7 +42,6 @@
 #include "daemon/health/vm_rollback.h"
 #include "ringfence/error.h"
 #include "daemon/health/sd_status.h"
-#include "start.h"
 #include "daemon/health/unicast_fallback.h"
 #include "daemon/migrate/migrate.h"
 
