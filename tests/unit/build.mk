@@ -63,7 +63,7 @@ $(call rf_unit_test,daemon,test_seen_epochs.c)
 $(call rf_unit_test,daemon,test_status.c support.c)
 $(call rf_unit_test,daemon,test_troubles.c core_joined.c support.c)
 $(call rf_unit_test,daemon,test_waiting.c core_joined.c support.c)
-$(call rf_unit_test,daemon,test_watchdog.c)
+$(call rf_unit_test,daemon,test_watchdog.c support.c)
 $(call rf_unit_test,daemon,test_watchdog_policy.c)
 $(B)/tests/watchdog-policy: private LDLIBS += -Wl,--wrap=unlink
 
