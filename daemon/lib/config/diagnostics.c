@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reports configuration errors and warnings, and tracks the file and line of each key. */
+/* Reports configuration errors and warnings with their file and line. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -36,16 +36,4 @@ void rf_parse_warn(struct parse *p, struct rf_config_where at, const char *forma
 	vsnprintf(line + n, sizeof(line) - (size_t)n, format, ap);
 	va_end(ap);
 	p->warn(p->warn_arg, line);
-}
-
-struct rf_config_where *rf_parse_given(struct parse *p, const struct rf_config_volume *v,
-				       size_t i)
-{
-	size_t first = 0;
-
-	if (rf_parse_keys[i].section != IN_VOLUME)
-		return &p->given[i];
-	while (rf_parse_keys[first].section != IN_VOLUME)
-		first++;
-	return &p->volume_given[v - p->c->volume][i - first];
 }

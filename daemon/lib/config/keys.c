@@ -89,3 +89,15 @@ const struct key rf_parse_keys[] = {
 	{IN_TIMING, "drift-ppm", FACT_NUMBER, FACT(RF_FACT_EPSILON), 0, 1000000, NULL, NULL},
 };
 const size_t rf_parse_keys_count = sizeof(rf_parse_keys) / sizeof(*rf_parse_keys);
+
+struct rf_config_where *rf_parse_given(struct parse *p, const struct rf_config_volume *v,
+				       size_t i)
+{
+	size_t first = 0;
+
+	if (rf_parse_keys[i].section != IN_VOLUME)
+		return &p->given[i];
+	while (rf_parse_keys[first].section != IN_VOLUME)
+		first++;
+	return &p->volume_given[v - p->c->volume][i - first];
+}
