@@ -18,6 +18,7 @@ include tests/e2e/cli.mk
 include tests/e2e/change/build.mk
 include tests/e2e/permissions/build.mk
 include tests/e2e/upgrade/build.mk
+include tests/compat/build.mk
 include tests/vm/build.mk
 include tests/system/agents/build.mk
 include tests/system/alerts/build.mk
@@ -35,7 +36,7 @@ include tests/coverage.mk
 FAST_SUITES := check-unit check-scenario check-sim-short check-integrity-checker
 
 # make check: at most 10 minutes on two cores, without a cluster manager, a database or a VM.
-CHECK_SUITES := $(FAST_SUITES) check-e2e check-permissions check-install lint
+CHECK_SUITES := $(FAST_SUITES) check-compat check-e2e check-permissions check-install lint
 
 # make check-system: real packages, service managers and VMs. These suites mostly wait, so the
 # long simulations run beside them.

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Compatibility of this build with the stored releases. See README.md.
 
-CHECK_LEVELS += check-compat
-
 .PHONY: check-compat
 check-compat: all
 	@CC='$(CC) $(SANFLAGS)' tests/lib/run compat tests/compat/released-interfaces tests/compat/detects-regressions
