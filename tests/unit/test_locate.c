@@ -21,7 +21,7 @@
 #include "daemon/lib/format/timing.h"
 #include "ringfence/control.h"
 #include "tools/cli/disk/disk.h"
-#include "tools/cli/repair/identity.h"
+#include "tools/cli/repair/repair.h"
 
 #define MIB (1ull << 20)
 #define GIB (1ull << 30)

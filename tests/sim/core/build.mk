@@ -41,7 +41,7 @@ RF_SIM_SOURCES := \
 	daemon/migrate/switch.c \
 	daemon/lib/area/store.c \
 	daemon/lib/area/records.c \
-	tools/cli/repair/later_epoch.c \
+	tools/cli/repair/new_epoch.c \
 	tools/cli/repair/resync.c
 
 $(eval $(call rf_archive,librf-sim,$(RF_SIM_SOURCES),libsodium))

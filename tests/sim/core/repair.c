@@ -2,12 +2,12 @@
 /*
  * Records of a claim region that are lost for good, and what an operator does about it: all
  * nodes are stopped, what they had under way lands or dies, and a later epoch is opened by
- * the tool's own judgement (tools/cli/repair/later_epoch.c). Gates of the dead stay as they
+ * the tool's own judgement (tools/cli/repair/new_epoch.c). Gates of the dead stay as they
  * are.
  */
 #include <string.h>
 
-#include "tools/cli/repair/later_epoch.h"
+#include "tools/cli/repair/new_epoch.h"
 #include "sim.h"
 
 static bool readable(const struct world *w, uint32_t disk, const struct record *r)

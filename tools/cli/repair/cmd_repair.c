@@ -11,9 +11,7 @@
 
 #include "tools/cli/fence/node_alive.h"
 #include "tools/cli/output.h"
-#include "identity.h"
 #include "repair.h"
-#include "replace.h"
 #include "ringfence/reservation.h"
 #include "tools/common/tool.h"
 

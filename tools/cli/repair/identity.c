@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "daemon/lib/area/device_id.h"
-#include "identity.h"
+#include "repair.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 

@@ -2,7 +2,7 @@
 /*
  * All that `ringfence repair` has to do: record by record what is certain, then, where the
  * claim region of a volume cannot be made good from what is left, a later epoch
- * (later_epoch.h).
+ * (new_epoch.h).
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,10 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence repair`: what can be proven of a record that is lost, and from what. */
+/*
+ * Interfaces between the files of `ringfence repair`:
+ *
+ *   plan.c             builds the list of repairs for a whole area
+ *   repair.c           decides how one record can be repaired
+ *   rebuild_epoch.c    derives a lost epoch record from the ballots
+ *   rebuild_history.c  derives a lost history entry from other records
+ *   out_of_range.c     resets counters that are near their maximum
+ *   new_epoch.c        starts a higher epoch if the claim region cannot be rebuilt
+ *   identity.c         implements --accept-identity
+ *   replace.c          implements --replace, with the rules of resync.c
+ */
 #ifndef RF_TOOLS_REPAIR_REPAIR_H
 #define RF_TOOLS_REPAIR_REPAIR_H
 
 #include "tools/cli/disk/disk.h"
-#include "later_epoch.h"
+#include "new_epoch.h"
 
 enum repair_verdict {
 	REPAIR_NOTHING = 0, /* the record is good */
@@ -68,5 +79,12 @@ struct repair_wish {
 void repairs_make(struct repairs *out, const struct disk_set *set, struct merge *g,
 		  const struct repair_wish *wish);
 void repairs_free(struct repairs *r);
+
+/* Record the current device IDs in the area and print what changed. Returns an exit code. */
+int identity_accept(struct disk_set *set, bool dry_run);
+
+/* Turn the blank device at `path` into the missing quorum disk. `set` holds the remaining
+ * disks, which must be a majority. Prints any error and returns an exit code. */
+int replace_disk(const struct disk_set *set, const char *path, bool dry_run);
 
 #endif

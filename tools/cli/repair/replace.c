@@ -16,7 +16,7 @@
 #include "daemon/lib/format/timing.h"
 #include "tools/cli/output.h"
 #include "resync.h"
-#include "replace.h"
+#include "repair.h"
 #include "tools/common/tool.h"
 
 #define POLL_MS 50

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What `ringfence verify` has found, as a list. */
+/* Maintains the list of problems that `ringfence verify` has found. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A later epoch, when nobody runs.
+ * Chooses and encodes a new, higher epoch for a volume while all nodes are stopped.
  *
  * A ballot that is nowhere else takes the promises of its node with it: in the instance it
  * was in, and in any that may have been entered, nobody can go on. (Its node makes that good
@@ -31,7 +31,7 @@
  * (rule JOIN_WAIT). One that came later still would turn one record back; any other one that
  * says F is enough.
  */
-#include "later_epoch.h"
+#include "new_epoch.h"
 #include "ringfence/reservation.h"
 
 /* A lost record may have had a higher one, on a disk that comes back one day. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the ballots prove of the epoch sector, when nobody writes.
+ * Rebuilds the epoch record of a volume from its ballots while all nodes are stopped.
  *
  * Let x be the largest instance in any ballot, all ballots readable. The sector never names
  * an epoch above x: who writes it has a ballot of that epoch, or of a later one.

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opening a later epoch of a volume whose claim region has lost a record. Pure: the
- * simulator runs the same code. */
-#ifndef RF_TOOLS_REPAIR_LATER_EPOCH_H
-#define RF_TOOLS_REPAIR_LATER_EPOCH_H
+/* Starts a higher epoch for a volume whose claim region has lost a record. The code does no
+ * I/O, so that the simulator can run it. */
+#ifndef RF_TOOLS_REPAIR_NEW_EPOCH_H
+#define RF_TOOLS_REPAIR_NEW_EPOCH_H
 
 #include "daemon/lib/area/records.h"
 

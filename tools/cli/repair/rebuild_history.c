@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What is certain of a history entry that is lost on every disk, when nobody writes.
+ * Rebuilds a history entry that is lost on every disk while all nodes are stopped.
  *
  * An entry is written by whoever led, when it became active. So
  *
