@@ -9,7 +9,6 @@
 
 #include "daemon/lib/area/device_id.h"
 #include "daemon/lib/format/voters.h"
-#include "inflight_note.h"
 #include "format.h"
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"

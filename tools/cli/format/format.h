@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `ringfence format` in three steps: refuse, plan, write. */
-#ifndef RF_TOOLS_SETUP_FORMAT_H
-#define RF_TOOLS_SETUP_FORMAT_H
+#ifndef RF_TOOLS_FORMAT_FORMAT_H
+#define RF_TOOLS_FORMAT_FORMAT_H
 
 #include "tools/cli/disk/disk.h"
 
@@ -48,6 +48,9 @@ void format_timing_default(struct plan *p);
 /* Good enough, or is it worth measuring again? One hiccup of a busy machine is not the disk. */
 bool format_timing_content(const struct plan *p, uint32_t worst_us);
 int format_timing_judge(const struct rf_timing *t, uint32_t worst_us);
+/* Print a warning if the kernel may hold a write on one of the disks for longer than
+ * `grace_ms`. */
+void flight_note(const struct disk *disk, unsigned disks, uint32_t grace_ms);
 void format_show(const struct plan *p);
 
 /* Writes everything, superblock last, then reads all of it back. */

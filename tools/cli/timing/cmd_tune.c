@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/cli/format/inflight_note.h"
+#include "tools/cli/format/format.h"
 #include "measure.h"
 #include "tools/cli/output.h"
 #include "recommend.h"
@@ -26,7 +26,7 @@ static const struct opt opts[] = {
 	{0},
 };
 
-struct plan {
+struct tuning {
 	struct rf_timing now, to;
 	char now_from[160]; /* where `now` is from */
 	uint32_t r_us, rtt_us;
@@ -37,7 +37,7 @@ struct plan {
 
 static void now_from_area(void *arg, const union rf_ctl_packet *row)
 {
-	struct plan *p = arg;
+	struct tuning *p = arg;
 	const struct rf_ctl_area *a = &row->area;
 
 	if (row->h.kind != RF_CTL_ROW_AREA || p->now_from[0])
@@ -47,7 +47,7 @@ static void now_from_area(void *arg, const union rf_ctl_packet *row)
 		 a->cluster);
 }
 
-static int now_of(struct plan *p, const struct disk *disk, unsigned disks)
+static int now_of(struct tuning *p, const struct disk *disk, unsigned disks)
 {
 	struct rf_ctl_request request = {.verb = RF_CTL_STATUS};
 
@@ -68,7 +68,7 @@ static int now_of(struct plan *p, const struct disk *disk, unsigned disks)
 
 /* ---- saying it ---- */
 
-static void add_timing(struct json_object *doc, const char *key, const struct plan *p,
+static void add_timing(struct json_object *doc, const char *key, const struct tuning *p,
 		       const struct rf_timing *t)
 {
 	struct json_object *o = out_object(doc, key);
@@ -88,7 +88,7 @@ static void add_samples(struct json_object *doc, const char *key, struct samples
 }
 
 /* needless: leaders that would have changed for nothing while this was measured, at most. */
-static void add_profiles(struct json_object *doc, const struct plan *p,
+static void add_profiles(struct json_object *doc, const struct tuning *p,
 			 const struct measured *m)
 {
 	struct json_object *a = out_array(doc, "profiles"), *o;
@@ -109,7 +109,7 @@ static void add_profiles(struct json_object *doc, const struct plan *p,
 	out_bool(doc, "felt_by_daemon", m->felt);
 }
 
-static struct json_object *doc_of(const struct plan *p, struct measured *m)
+static struct json_object *doc_of(const struct tuning *p, struct measured *m)
 {
 	struct json_object *doc = out_doc();
 
@@ -148,7 +148,7 @@ static long long ms_of(struct json_object *doc, const char *part, const char *ke
 }
 
 /* What is said of a value: the first rule that it is part of. */
-static void meets(char text[TIMING_TEXT_BYTES], enum rf_timing_value v, const struct plan *p)
+static void meets(char text[TIMING_TEXT_BYTES], enum rf_timing_value v, const struct tuning *p)
 {
 	for (int rule = RF_TIMING_LEASE; rule < RF_TIMING_RULES; rule++)
 		if (rf_timing_rules[rule].left == v || rf_timing_rules[rule].right == v) {
@@ -159,7 +159,7 @@ static void meets(char text[TIMING_TEXT_BYTES], enum rf_timing_value v, const st
 		 "not measured: longest that a write can be under way");
 }
 
-static void show_values(struct json_object *doc, const struct plan *p)
+static void show_values(struct json_object *doc, const struct tuning *p)
 {
 	char text[TIMING_TEXT_BYTES];
 
@@ -207,7 +207,7 @@ static void show_profiles(struct json_object *doc, const struct measured *m)
 	       "host.\n\n");
 }
 
-static void show_text(const struct plan *p, struct measured *m)
+static void show_text(const struct tuning *p, struct measured *m)
 {
 	struct json_object *doc = doc_of(p, m);
 
@@ -230,7 +230,7 @@ static void show_text(const struct plan *p, struct measured *m)
 
 /* ---- running ---- */
 
-static int conclude(struct plan *p, struct measured *m)
+static int conclude(struct tuning *p, struct measured *m)
 {
 	uint32_t worst =
 		m->reads.worst_us > m->disk.worst_us ? m->reads.worst_us : m->disk.worst_us;
@@ -261,7 +261,7 @@ static int conclude(struct plan *p, struct measured *m)
 static int run(int argc, char **argv)
 {
 	struct disk disk[RF_DISKS_MAX];
-	struct plan p = {.r_us = 0};
+	struct tuning p = {.r_us = 0};
 	struct measured m = {.daemon = false};
 	unsigned opened = 0;
 	int rc = 0;

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Timings for who names none. Who follows them are hosts and a network that this command
- * does not see, so it is only bold where it can prove something: disks that are no storage
- * network's, and quick in reading and writing, get the heartbeat and the patience of profile
- * fast. How long a write may be under way follows from no measurement, and a time that is
- * too short there would cost data, not a leadership: grace and in-flight time stay as in san.
+ * Derives timing advice from the disks: the default timings of `ringfence format`, and a
+ * warning if the grace time is shorter than the time for which the kernel may hold a write.
+ *
+ * The command cannot see the other hosts or the network, so it chooses short timings only with
+ * evidence. Local disks with fast reads and writes get the heartbeat and the timeouts of the
+ * profile "fast". The grace and in-flight times always come from the profile "san", because no
+ * measurement bounds them, and a value that is too short would lose data, not only a
+ * leadership.
  */
 #include <stdio.h>
 
 #include "daemon/lib/format/timing.h"
 #include "format.h"
 #include "ringfence/flight.h"
+#include "tools/common/tool.h"
 
 /* A durable write on a disk that turns takes a revolution, 4 ms and more, and such a disk
  * may repair a sector for seconds. */
@@ -82,4 +86,30 @@ void format_timing_default(struct plan *p)
 				  ? rf_timing_profiles[RF_PROFILE_SAN].timing
 				  : quick();
 	say_why(p, links, worst_us);
+}
+
+void flight_note(const struct disk *disk, unsigned disks, uint32_t grace_ms)
+{
+	struct rf_flight f, worst = {.ms = 0};
+	const char *path = NULL;
+	char time[32], cause[RF_FLIGHT_TEXT_BYTES];
+
+	for (unsigned i = 0; i < disks; i++)
+		if (!rf_flight_of(disk[i].path, &f) && f.ms > worst.ms) {
+			worst = f;
+			path = disk[i].path;
+		}
+	if (worst.ms <= grace_ms)
+		return;
+	if (rf_flight_is_unbounded(&worst)) {
+		const char *remedy = rf_flight_explain_unbounded(&worst, cause, sizeof(cause));
+
+		note("fence = gate alone is unsafe on %s, because %s. %s", path, cause, remedy);
+		return;
+	}
+	rf_flight_time(worst.ms, time, sizeof(time));
+	note("for fence = gate: Linux may hold a write for %s on %s, but the grace time is %u "
+	     "ms. Other nodes wait that long before they take over from an unresponsive host. "
+	     "Run `ringfence doctor` for the settings that shorten this time",
+	     time, path, grace_ms);
 }
