@@ -10,7 +10,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#include "lib.h"
+#include "internal.h"
 #include "ringfence/drivers.h"
 #include "ringfence/error.h"
 

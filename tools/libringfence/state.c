@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib.h"
+#include "internal.h"
 
 _Static_assert(RINGFENCE_STATE_MAX == RF_BLOB_USER_MAX, "one bound");
 _Static_assert(RINGFENCE_WORK_MAX == RF_WORK_MAX, "one bound");

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * `ringfence change`. The command writes a successor beside the area and decides it; the
- * daemons do the rest, with or without it (daemon/migrate).
+ * Interfaces between the files of `ringfence change`. The command writes a new quorum area
+ * beside the old one and records the decision to use it. The daemons complete the change, even
+ * if the command exits (daemon/migrate).
  *
- *   options.c       options -> superblock and volumes of the successor
- *   placement.c      its disks, and where on them there is room
- *   show.c       the plan, and how far a change is
- *   new_area.c  writing it; marking and sealing the predecessor
- *   node_acks.c    what the nodes say
- *   change_record.c     writing the notice, which also keeps two commands apart
- *   steps.c      all that, in order
+ *   options.c        applies the options to the superblock and volumes of the new area
+ *   placement.c      checks the disks of the new area and chooses its offset on each
+ *   report.c         prints the plan and the progress
+ *   new_area.c       writes the new area, and marks and freezes the old one
+ *   node_acks.c      reads the acknowledgements of the nodes from their slots
+ *   change_record.c  writes the change record, which also excludes a concurrent command
+ *   steps.c          runs these steps in order
  *
- * Functions that return int return an exit code, and have said why.
+ * Functions that return int print any error and return an exit code.
  */
 #ifndef RF_TOOLS_CHANGE_CHANGE_H
 #define RF_TOOLS_CHANGE_CHANGE_H

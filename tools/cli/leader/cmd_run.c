@@ -25,7 +25,7 @@
 #include "job.h"
 #include "ringfence/error.h"
 #include "supervisor.h"
-#include "tools/libringfence/lib.h"
+#include "tools/libringfence/internal.h"
 #include "tools/common/tool.h"
 
 #define GRACE_MS 10000

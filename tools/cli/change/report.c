@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a change would do, and how far one is. */
+/* Prints the plan of a change, and the progress of a change that has begun. */
 #include "change.h"
 #include "daemon/lib/format/voters.h"
 #include "tools/cli/output.h"

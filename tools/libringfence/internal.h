@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Inside libringfence. */
-#ifndef RF_TOOLS_LIB_H
-#define RF_TOOLS_LIB_H
+/* Defines the handle of libringfence and its internal functions. This header is not installed.
+ */
+#ifndef RF_TOOLS_LIBRINGFENCE_INTERNAL_H
+#define RF_TOOLS_LIBRINGFENCE_INTERNAL_H
 
 #include <stdbool.h>
 #include <sys/un.h>
