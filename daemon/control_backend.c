@@ -7,6 +7,7 @@
 
 #include "daemon/control/server.h"
 #include "daemon/control/status.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/storage/damage.h"
 #include "daemon/storage/heartbeat_monitor.h"
 #include "daemon/lib/format/timing.h"
@@ -150,31 +151,34 @@ static void fences(const struct daemon *d, rf_control_row row, void *client)
 
 /* Return the fence that determines the path to the data. A LUN is only as safe as the weakest
  * fence that may be in force. */
-static uint32_t data_path_fence(const struct rf_config_volume *v)
+static const struct rf_driver_facts *find_data_path_fence(const struct rf_config_volume *v)
 {
-	if (rf_config_fence(v, RF_FENCE_AT_TARGET))
-		return RF_FENCE_AT_TARGET;
-	if (rf_config_fence(v, RF_FENCE_AT_GATE))
-		return RF_FENCE_AT_GATE;
-	return strstr(v->fence, "expiry") ? 0 : RF_FENCE_AT_RESERVATION;
+	static const uint32_t precedence[] = {RF_CAP_USES_SERVER, RF_CAP_MAPS_DEVICE,
+					      RF_CAP_ADVISORY, RF_CAP_ENFORCES};
+	const struct rf_driver_facts *fence = NULL;
+
+	for (size_t i = 0; !fence && i < sizeof(precedence) / sizeof(*precedence); i++)
+		fence = rf_config_find_fence(v, precedence[i]);
+	return fence;
 }
 
 static void list_devices(void *world, uint32_t volume, rf_control_row row, void *client)
 {
 	const struct rf_config *c = &((struct daemon *)world)->config;
 	const struct rf_config_volume *v = &c->volume[volume];
-	uint32_t at = data_path_fence(v), count = v->devices;
+	const struct rf_driver_facts *fence = find_data_path_fence(v);
+	uint32_t at = fence ? fence->can & RF_FENCE_AT_ANY : 0, count = v->devices;
 	char gate[RF_CONFIG_GATE_BYTES];
 
-	if (!count && at == RF_FENCE_AT_TARGET)
+	if (!count && rf_fencer_has(at, RF_CAP_USES_SERVER))
 		count = 1; /* only the server has the device */
 	for (uint32_t i = 0; i < count; i++) {
 		struct rf_ctl_device r = {
 			.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_DEVICE}, .at = at};
 
-		if (at == RF_FENCE_AT_TARGET)
+		if (rf_fencer_has(at, RF_CAP_USES_SERVER))
 			snprintf(r.path, sizeof(r.path), "%s", rf_config_setting(v, "uri"));
-		else if (at == RF_FENCE_AT_GATE)
+		else if (rf_fencer_has(at, RF_CAP_MAPS_DEVICE))
 			snprintf(r.path, sizeof(r.path), "/dev/mapper/%s",
 				 rf_config_gate(v, i, gate, sizeof(gate)));
 		else

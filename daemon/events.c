@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "daemon/control/status.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/storage/heartbeat_progress.h"
 #include "daemon/storage/reopen.h"
 #include "daemon/storage/timing_monitor.h"
@@ -239,7 +240,7 @@ static void fence_can(void *owner, uint32_t volume, const struct rf_fence_reply 
 
 	snprintf(m->driver, sizeof(m->driver), "%s", driver);
 	m->target_side = rf_status_at_storage(driver, can);
-	m->fence.kind = rf_fenced_kind(can);
+	m->fence.kind = rf_fence_kind_from_can(can);
 	if (hello->identity) /* an unreachable server keeps the identity that was last known */
 		m->fence.id.server = hello->identity;
 	rf_unsafe_set(m, RF_UNSAFE_CONFIG,
@@ -264,7 +265,7 @@ static void fence_failed(void *owner, uint32_t volume, const char *driver, const
 
 	snprintf(m->driver, sizeof(m->driver), "%s", driver);
 	snprintf(m->unfit_text, sizeof(m->unfit_text), "%s", text);
-	m->unfit_then = rf_config_fence(&d->config.volume[volume], RF_FENCE_AT_TARGET)
+	m->unfit_then = rf_config_find_fence(&d->config.volume[volume], RF_CAP_USES_SERVER)
 				? "nobody can write from here until it serves: look at "
 				  "ringfence-target.service there"
 				: "this host cannot lead until then: `ringfence doctor`";

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "daemon/lib/format/fence_verdict.h"
-#include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
 #include "ringfence/drivers.h"
 #include "status.h"
@@ -87,26 +86,26 @@ void rf_status_area(struct rf_ctl_area *row, const struct rf_core *core,
 	waiting(row, &self, now_ns);
 }
 
-/* Where the fence in force refuses: RF_FENCE_AT_*; 0 = nowhere. */
-static uint32_t place_of(const char *driver)
+/* Return true if `driver` names a driver that has one of the capabilities `caps`. */
+static bool driver_has_cap(const char *driver, uint32_t caps)
 {
 	const struct rf_driver_facts *f = driver ? rf_driver_facts(driver) : NULL;
 
-	return f ? f->can & RF_FENCE_AT_ANY : 0;
+	return f && rf_fencer_has(f->can, caps);
 }
 
 /* Of several fences what the gate alone holds is not what others could do. */
 bool rf_status_at_storage(const char *driver, uint32_t can)
 {
-	return place_of(driver) & RF_FENCE_AT_STORAGE && can & RF_FENCE_CAN_EVICT;
+	return driver_has_cap(driver, RF_CAP_ABORTS) && can & RF_FENCE_CAN_EVICT;
 }
 
 const char *rf_status_weakest(const char *driver, uint32_t can)
 {
-	if (!place_of(driver))
+	if (!driver_has_cap(driver, RF_CAP_ENFORCES))
 		return "advisory only: nothing refuses a stale write";
 	if (rf_status_at_storage(driver, can)) {
-		if (place_of(driver) & RF_FENCE_AT_TARGET)
+		if (driver_has_cap(driver, RF_CAP_USES_SERVER))
 			return "target: stale writes are refused by the NBD server";
 		if (can & RF_FENCE_CAN_DRAIN)
 			return "storage and host gate: stale writes are refused by the storage";
@@ -128,7 +127,7 @@ uint16_t rf_status_held_s(uint32_t fenced, uint32_t can, uint64_t compat)
 	bool refuses = compat & RF_COMPAT_HELD || can & RF_FENCE_HOLDS_COUNTS;
 	uint16_t s = (uint16_t)RF_FENCE_HOLDS_S(can);
 
-	if (fenced != RF_FENCED_GATE || can & RF_FENCE_HOLDS_ACCEPTED)
+	if (!rf_fence_has(fenced, RF_CAP_DECLARES_INFLIGHT) || can & RF_FENCE_HOLDS_ACCEPTED)
 		return 0;
 	return s == RF_FENCE_HOLDS_EVER && !refuses ? 0 : s;
 }
@@ -141,10 +140,11 @@ bool rf_status_holds(char *text, size_t bytes, const char *driver, uint32_t can,
 		can & RF_FENCE_DEADLINE_ONLY ? "stock host gate (dm-flakey)" : "host gate";
 	char time[32] = "indefinitely", others[96];
 
-	if (!place_of(driver) || rf_status_at_storage(driver, can))
+	if (!driver_has_cap(driver, RF_CAP_ENFORCES) || rf_status_at_storage(driver, can))
 		return false;
 	/* A gate is unsafe only if the announced time is not a bound. */
-	if (can & RF_FENCE_UNSAFE && can & RF_FENCE_AT_GATE && s != RF_FENCE_HOLDS_EVER) {
+	if (can & RF_FENCE_UNSAFE && rf_fencer_has(can, RF_CAP_MAPS_DEVICE) &&
+	    s != RF_FENCE_HOLDS_EVER) {
 		snprintf(
 			text, bytes,
 			"%s: the kernel may hold a write below it indefinitely; see `ringfence "
@@ -175,12 +175,12 @@ bool rf_status_differs(char *text, size_t bytes, uint32_t node, const char *host
 {
 	bool it_stops = rf_fenced_stops(there, here), stopped = rf_fenced_stops(here, there);
 
-	if (there == here || here == RF_FENCED_EXPIRY || (it_stops && stopped))
+	if (there == here || rf_fence_has(here, RF_CAP_ADVISORY) || (it_stops && stopped))
 		return false;
 	snprintf(text, bytes,
 		 "node %u (%.40s) has fence %s, this host %s: should %s hang, the other cannot "
 		 "stop its writes: configure the same on both",
-		 node, host, rf_fenced_word(there), rf_fenced_word(here),
+		 node, host, rf_fence_kind_name(there), rf_fence_kind_name(here),
 		 !stopped ? "that one" : "this one");
 	return true;
 }

@@ -18,11 +18,6 @@ static bool is_known(const struct rf_fence_identity *id)
 	return id->server || id->device_count;
 }
 
-static bool is_reservation(uint32_t kind)
-{
-	return rf_fenced_traits(kind).aborts_at == RF_FENCE_AT_RESERVATION;
-}
-
 /* ---- this node ---- */
 
 /* Other nodes would evict this epoch at a server that it no longer uses. */
@@ -41,7 +36,7 @@ static void check_server(struct rf_core *c, struct volume *v)
 static bool must_publish_opening(const struct volume *v)
 {
 	rf_assert(v->lease.opened);
-	return is_reservation(v->fence.kind) ||
+	return rf_fence_has(v->fence.kind, RF_CAP_RESERVES_DEVICE) ||
 	       v->exclude.excluded_by & (RF_WAY_ABORTED | RF_WAY_EXPIRED);
 }
 
@@ -105,9 +100,10 @@ static void recheck_leader(struct rf_core *c, struct volume *v)
 	rf_assert(!v->slot_open);
 	if (!is_known(&v->fence.id) || !rf_declaration_of_leader(c, v, &leader))
 		return;
-	if (!is_known(&leader.id) ? c->scan % RECHECK_UNKNOWN_BEATS == 0
-				  : is_reservation(leader.kind) && v->opened_epoch < v->epoch &&
-					    c->scan % RECHECK_BEATS == 0)
+	if (!is_known(&leader.id)
+		    ? c->scan % RECHECK_UNKNOWN_BEATS == 0
+		    : rf_fence_has(leader.kind, RF_CAP_RESERVES_DEVICE) &&
+			      v->opened_epoch < v->epoch && c->scan % RECHECK_BEATS == 0)
 		rf_region_look(c, v);
 }
 

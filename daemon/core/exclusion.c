@@ -106,7 +106,7 @@ static void take_slot(struct rf_core *c, struct volume *v, uint32_t node,
 	x->arrived = !(s->change & RF_CHANGE_COPIED);
 	x->fence.kind = rf_fenced_get(&s->fenced, v->number);
 	/* one number a host: it does not count where the storage refuses what comes late */
-	x->held_s = rf_fenced_at_storage(x->fence.kind) ? 0 : s->held_s;
+	x->held_s = rf_fence_has(x->fence.kind, RF_CAP_ABORTS) ? 0 : s->held_s;
 }
 
 static void update_blocker(struct rf_core *c, struct volume *v, const uint8_t *slots)

@@ -19,7 +19,7 @@ bool rf_renewing(const struct volume *v)
 /* After a restart of the daemon, the slot names the fence until the fencer has reported. */
 bool rf_lease_is_unenforced(const struct volume *v)
 {
-	return (v->fence.kind ? v->fence.kind : v->lease.fenced) == RF_FENCED_EXPIRY;
+	return rf_fence_has(v->fence.kind ? v->fence.kind : v->lease.fenced, RF_CAP_ADVISORY);
 }
 
 bool rf_lease_covers_stop(const struct volume *v)

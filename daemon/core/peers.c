@@ -129,8 +129,8 @@ static void compare_fences(struct rf_core *c, uint32_t node, const struct rf_slo
 		uint32_t now = rf_fenced_get(&s->fenced, v->number), own = v->fence.kind;
 
 		if (now != rf_fenced_get(&p->fenced, v->number) && now && own &&
-		    (rf_fenced_traits(now).aborts_at ^ rf_fenced_traits(own).aborts_at) &
-			    RF_FENCE_AT_TARGET)
+		    rf_fence_has(now, RF_CAP_USES_SERVER) !=
+			    rf_fence_has(own, RF_CAP_USES_SERVER))
 			rf_emit_say(c, v, RF_SAY_FENCE_DIFFERS, node, 0, now, own);
 	}
 	p->fenced = s->fenced;

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "fault_list.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/node/daemon.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/names.h"
@@ -284,8 +285,9 @@ static void of_fence(struct rf_account *a, const struct daemon *d, uint32_t volu
 			 "no answer from %s, or its fencer does not answer; writes may hang: "
 			 "look at %s, and if that works, restart ringfenced",
 			 a->device,
-			 m->can & RF_FENCE_AT_TARGET ? "ringfence-target.service there"
-						     : "the device");
+			 rf_fencer_has(m->can, RF_CAP_USES_SERVER)
+				 ? "ringfence-target.service there"
+				 : "the device");
 }
 
 static void describe_unsafe(struct rf_account *a, const struct daemon *d, uint32_t volume)

@@ -2,8 +2,8 @@
 /* Comparing this node's fence with the leader's; see fence_mismatch.h. */
 #include <stdio.h>
 
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/node/daemon.h"
-#include "daemon/lib/format/names.h"
 #include "fence_mismatch.h"
 
 /* The first reply may describe the device before the leader registered. */
@@ -51,8 +51,8 @@ static void describe(char *text, size_t bytes, const struct managed *m,
 			 "node %u has fence %s and this node has %s, %s. Configure the same "
 			 "fence "
 			 "on all hosts",
-			 v->owner, rf_fenced_word(leader->kind), rf_fenced_word(m->fence.kind),
-			 get_consequence(m));
+			 v->owner, rf_fence_kind_name(leader->kind),
+			 rf_fence_kind_name(m->fence.kind), get_consequence(m));
 }
 
 void rf_mismatch_compare(struct managed *m)
@@ -68,11 +68,6 @@ void rf_mismatch_compare(struct managed *m)
 	rf_unsafe_set(m, RF_UNSAFE_MISMATCH, text);
 }
 
-static bool is_reservation(const struct rf_fence *fence)
-{
-	return rf_fenced_traits(fence->kind).aborts_at == RF_FENCE_AT_RESERVATION;
-}
-
 void rf_mismatch_check_view(struct managed *m, uint64_t visible)
 {
 	struct view *view = &views[m - m->member->daemon->managed];
@@ -80,8 +75,8 @@ void rf_mismatch_check_view(struct managed *m, uint64_t visible)
 	struct rf_core_volume v;
 
 	rf_volume_now(m, &v);
-	if (!v.is_leader_open || !is_reservation(&m->fence) ||
-	    !is_reservation(&v.leader_fence) ||
+	if (!v.is_leader_open || !rf_fence_has(m->fence.kind, RF_CAP_RESERVES_DEVICE) ||
+	    !rf_fence_has(v.leader_fence.kind, RF_CAP_RESERVES_DEVICE) ||
 	    rf_fence_devices_differ(&m->fence.id, &v.leader_fence.id))
 		return;
 	if (visible >= v.epoch || view->epoch != v.epoch)

@@ -56,7 +56,8 @@ static bool better_off(const struct daemon *d, uint32_t volume, uint32_t node, u
 	struct rf_core_peer peer;
 
 	rf_core_peer(rf_node_core(p->node), node, &peer);
-	if (!fit(p, node) || rf_fenced_get(peer.fenced, m->number) == RF_FENCED_UNKNOWN ||
+	if (!fit(p, node) ||
+	    !rf_fence_has(rf_fenced_get(peer.fenced, m->number), RF_CAP_DECLARED) ||
 	    rf_ledger_cause(&u->volume[volume].ledger, node, now_ns) == RF_CAUSE_START_FAILED)
 		return false;
 	return u->volume[volume].led.due ||

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "decision_text.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/format/names.h"
 
 struct entry {
@@ -122,7 +123,7 @@ static void put_field(struct line *l, const char *name, uint64_t value)
 	} else if (starts(name, "role")) {
 		put(l, "%s", rf_role_word(value > UINT32_MAX ? UINT32_MAX : (uint32_t)value));
 	} else if (starts(name, "fenced")) {
-		put(l, "%s", rf_fenced_word((uint32_t)value));
+		put(l, "%s", rf_fence_kind_name((uint32_t)value));
 	} else if (starts(name, "way")) {
 		rf_ways_words(words, sizeof(words), (uint32_t)value);
 		put(l, "%s", words);

@@ -37,7 +37,7 @@ void rf_fencer_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i,
 /* With the fence `target` the data goes to the NBD server, which has the only cache. */
 bool rf_fencer_has_cache(const struct rf_config_volume *v)
 {
-	return v->device[0] && !rf_config_fence(v, RF_FENCE_AT_TARGET);
+	return v->device[0] && !rf_config_find_fence(v, RF_CAP_USES_SERVER);
 }
 
 void rf_fencer_add_cache_args(struct rf_fence_args *a, const struct daemon *d, uint32_t volume)

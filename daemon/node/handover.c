@@ -94,8 +94,8 @@ bool rf_handover_better(const struct managed *m, uint32_t node, uint32_t than)
 
 	rf_core_peer(core, node, &a);
 	rf_core_peer(core, than, &b);
-	serves = rf_fenced_get(a.fenced, m->number) != RF_FENCED_UNKNOWN;
-	if (serves != (rf_fenced_get(b.fenced, m->number) != RF_FENCED_UNKNOWN))
+	serves = rf_fence_has(rf_fenced_get(a.fenced, m->number), RF_CAP_DECLARED);
+	if (serves != rf_fence_has(rf_fenced_get(b.fenced, m->number), RF_CAP_DECLARED))
 		return serves;
 	if (a.priority != b.priority)
 		return a.priority > b.priority;

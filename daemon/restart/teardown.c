@@ -101,7 +101,7 @@ void rf_wind_up_watchdog(struct rf_restart *r)
 static bool can_be_aborted(const struct wind_up *w, uint32_t i)
 {
 	const struct rf_fence own = {
-		.kind = rf_fenced_kind(w->kept->volume[i].fencer.hello.can)};
+		.kind = rf_fence_kind_from_can(w->kept->volume[i].fencer.hello.can)};
 
 	return rf_fence_judge(&own, &(struct rf_fence_evidence){.aborted_by = &own}) ==
 	       RF_EXCLUSION_PROVEN;

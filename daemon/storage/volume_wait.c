@@ -35,7 +35,7 @@ static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_B
 	const struct rf_config_volume *v = &d->config.volume[volume];
 	int rc;
 
-	if (!v->device[0] || rf_config_fence(v, RF_FENCE_AT_TARGET))
+	if (!v->device[0] || rf_config_find_fence(v, RF_CAP_USES_SERVER))
 		return 0;
 	rc = rf_area_volume_devices(&d->config, v,
 				    &d->managed[volume].member->area.desc[volume], text,

@@ -88,7 +88,7 @@ const char *rf_area_reserved(const struct rf_config *c, int fd)
 {
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
 		for (uint32_t i = 0;
-		     i < v->devices && rf_config_fence(v, RF_FENCE_AT_RESERVATION); i++)
+		     i < v->devices && rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE); i++)
 			if (same_device(fd, rf_config_device(c, v, i)))
 				return v->name;
 	return NULL;

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "sections.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/format/codec.h"
 #include "ringfence/drivers.h"
 
@@ -128,9 +129,9 @@ const char *rf_config_device(const struct rf_config *c, const struct rf_config_v
 			     uint32_t i);
 const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *name,
 			   size_t bytes);
-/* The first of the volume's fences that can one of these, RF_FENCE_CAN_* or RF_FENCE_AT_*;
- * or NULL. */
-const struct rf_driver_facts *rf_config_fence(const struct rf_config_volume *v, uint32_t can);
+/* Return the first of the volume's fences that has one of the RF_CAP_* bits `caps`, or NULL. */
+const struct rf_driver_facts *rf_config_find_fence(const struct rf_config_volume *v,
+						   uint32_t caps);
 /* Return the cause and the remedy if the fences of `v` do not protect the same writes, or NULL.
  */
 const char *rf_config_unsafe_fence(const struct rf_config_volume *v);

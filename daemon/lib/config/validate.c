@@ -131,10 +131,11 @@ static bool knows(const struct rf_driver_facts *f, const char *setting)
 	return false;
 }
 
-const struct rf_driver_facts *rf_config_fence(const struct rf_config_volume *v, uint32_t can)
+const struct rf_driver_facts *rf_config_find_fence(const struct rf_config_volume *v,
+						   uint32_t caps)
 {
 	for (uint32_t i = 0; i < v->fences; i++)
-		if (fence_of(v->way[i])->can & can)
+		if (rf_fencer_has(fence_of(v->way[i])->can, caps))
 			return fence_of(v->way[i]);
 	return NULL;
 }
@@ -244,10 +245,10 @@ static int check_flight(struct parse *p, const struct rf_config_volume *v)
 
 static int finish_gate(struct parse *p, struct rf_config_volume *v)
 {
-	if (*v->gate && !rf_config_fence(v, RF_FENCE_AT_GATE))
+	if (*v->gate && !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 		return bad_at(p, at_key(p, v, "gate"),
 			      "volume %s: gate is not used by fence = %s", v->name, v->fence);
-	if (!*v->gate && rf_config_fence(v, RF_FENCE_AT_GATE))
+	if (!*v->gate && rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 		memcpy(v->gate, v->name, sizeof(v->gate));
 	return 0;
 }
@@ -291,8 +292,8 @@ static int check_needs(struct parse *p, const struct rf_config_volume *v,
 
 const char *rf_config_unsafe_fence(const struct rf_config_volume *v)
 {
-	if (!rf_config_fence(v, RF_FENCE_AT_TARGET) ||
-	    !rf_config_fence(v, RF_FENCE_AT_ANY & ~RF_FENCE_AT_TARGET))
+	if (!rf_config_find_fence(v, RF_CAP_USES_SERVER) ||
+	    !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE | RF_CAP_RESERVES_DEVICE))
 		return NULL;
 	return "writes to the NBD server pass no gate or reservation, and other writes do not "
 	       "pass the server. Set fence = target, or remove target from the list";

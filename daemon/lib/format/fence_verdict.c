@@ -3,44 +3,7 @@
 #include "fence_verdict.h"
 
 #include "assert.h"
-#include "ringfence/fence.h"
 #include "ringfence/rule.h"
-
-/* ---- declared properties ---- */
-
-uint32_t rf_fenced_kind(uint32_t can)
-{
-	bool has_gate = can & RF_FENCE_AT_GATE;
-
-	if (can & RF_FENCE_AT_TARGET)
-		return has_gate ? RF_FENCED_TARGET_GATE : RF_FENCED_TARGET;
-	if (can & RF_FENCE_AT_RESERVATION)
-		return has_gate ? RF_FENCED_RESERVATION_GATE : RF_FENCED_RESERVATION;
-	return has_gate ? RF_FENCED_GATE : RF_FENCED_EXPIRY;
-}
-
-struct rf_fence_traits rf_fenced_traits(uint32_t kind)
-{
-#define GATE .has_deadline = true, .holds_writes = true, .drains = true
-	static const struct rf_fence_traits traits[RF_FENCED_LAST + 1] = {
-		[RF_FENCED_GATE] = {GATE},
-		[RF_FENCED_RESERVATION] = {.aborts_at = RF_FENCE_AT_RESERVATION},
-		[RF_FENCED_RESERVATION_GATE] = {.aborts_at = RF_FENCE_AT_RESERVATION, GATE},
-		[RF_FENCED_TARGET] = {.aborts_at = RF_FENCE_AT_TARGET, .drains = true},
-		/* The gate is on the LUN, beside the NBD server and not in front of it. */
-		[RF_FENCED_TARGET_GATE] = {.aborts_at = RF_FENCE_AT_TARGET,
-					   GATE,
-					   .has_two_paths = true},
-	};
-#undef GATE
-
-	return traits[kind <= RF_FENCED_LAST ? kind : RF_FENCED_UNKNOWN];
-}
-
-bool rf_fenced_at_storage(uint32_t kind)
-{
-	return rf_fenced_traits(kind).aborts_at != 0;
-}
 
 /* ---- comparing two fences ---- */
 
@@ -57,18 +20,17 @@ bool rf_fence_devices_differ(const struct rf_fence_identity *a,
 /* Return true if the writes that `old` admits pass the enforcement point of `fence`. */
 static bool shares_point(const struct rf_fence *fence, const struct rf_fence *old)
 {
-	uint32_t place = rf_fenced_traits(fence->kind).aborts_at;
-	bool old_uses_server = rf_fenced_traits(old->kind).aborts_at == RF_FENCE_AT_TARGET;
+	bool uses_server = rf_fence_has(fence->kind, RF_CAP_USES_SERVER);
 
-	if (fence->kind == RF_FENCED_UNKNOWN)
-		return old->kind != RF_FENCED_EXPIRY;
-	if (!place || fence->id.server == RF_SERVER_SEPARATE ||
-	    old->id.server == RF_SERVER_SEPARATE)
+	if (!rf_fence_has(fence->kind, RF_CAP_DECLARED))
+		return !rf_fence_has(old->kind, RF_CAP_ADVISORY);
+	if (!rf_fence_has(fence->kind, RF_CAP_ABORTS) ||
+	    fence->id.server == RF_SERVER_SEPARATE || old->id.server == RF_SERVER_SEPARATE)
 		return false;
-	if (old->kind == RF_FENCED_UNKNOWN)
+	if (!rf_fence_has(old->kind, RF_CAP_DECLARED))
 		return true;
 	/* A reservation rejects every host that writes to the LUN, whatever its fence is. */
-	if (RF_RULE(SAME_METHOD, old_uses_server != (place == RF_FENCE_AT_TARGET)))
+	if (RF_RULE(SAME_METHOD, rf_fence_has(old->kind, RF_CAP_USES_SERVER) != uses_server))
 		return false;
 	return !RF_RULE(SAME_POINT, fence->id.server && old->id.server &&
 					    fence->id.server != old->id.server);
@@ -86,7 +48,8 @@ static bool is_revoked(const struct rf_fence *old, const struct rf_fence *by)
 {
 	if (!by)
 		return false;
-	return rf_fenced_at_storage(old->kind) ? shares_point(by, old) : by->kind == old->kind;
+	return rf_fence_has(old->kind, RF_CAP_ABORTS) ? shares_point(by, old)
+						      : by->kind == old->kind;
 }
 
 /* Return true if the next leader can open although nothing has stopped the old one yet. */
@@ -94,27 +57,33 @@ static bool is_fenced_later(const struct rf_fence *old, const struct rf_fence *n
 {
 	/* A grant at the storage also ends all older epochs there. A node whose fence is
 	 * `expiry` was configured to rely on the lease alone. */
-	return next && (shares_point(next, old) || next->kind == RF_FENCED_EXPIRY);
+	return next && (shares_point(next, old) || rf_fence_has(next->kind, RF_CAP_ADVISORY));
+}
+
+/* Return true if the end of the lease stops all new writes of a host with this kind. */
+static bool deadline_covers_all_writes(uint32_t kind)
+{
+	return rf_fence_has(kind, RF_CAP_DEADLINE) && !rf_fence_has(kind, RF_CAP_TWO_PATHS);
 }
 
 enum rf_exclusion rf_fence_judge(const struct rf_fence *old, const struct rf_fence_evidence *e)
 {
-	const struct rf_fence_traits t = rf_fenced_traits(old->kind);
+	bool has_two_paths = rf_fence_has(old->kind, RF_CAP_TWO_PATHS);
 	bool is_aborted = e->aborted_by && rf_fence_aborts(e->aborted_by, old);
 	bool was_revoked = is_revoked(old, e->revoked_by);
 
-	if (was_revoked && t.drains)
+	if (was_revoked && rf_fence_has(old->kind, RF_CAP_DRAINS))
 		return RF_EXCLUSION_PROVEN;
-	if (is_aborted && (e->is_expired || !RF_RULE(BOTH_PATHS, t.has_two_paths)))
+	if (is_aborted && (e->is_expired || !RF_RULE(BOTH_PATHS, has_two_paths)))
 		return RF_EXCLUSION_PROVEN;
 	if (!e->is_expired)
 		return was_revoked ? RF_EXCLUSION_SUFFICIENT : RF_EXCLUSION_PENDING;
-	/* Only a gate that is the sole fence declares its in-flight time (rule HELD). */
-	if (e->is_host_down || (t.has_deadline && !t.aborts_at && !old->is_unsafe))
+	if (e->is_host_down ||
+	    (rf_fence_has(old->kind, RF_CAP_DECLARES_INFLIGHT) && !old->is_unsafe))
 		return RF_EXCLUSION_PROVEN;
 	if (was_revoked || e->is_superseded || is_fenced_later(old, e->next))
 		return RF_EXCLUSION_SUFFICIENT;
-	if (!t.aborts_at || (t.has_deadline && !t.has_two_paths))
+	if (!rf_fence_has(old->kind, RF_CAP_ABORTS) || deadline_covers_all_writes(old->kind))
 		return RF_EXCLUSION_SUFFICIENT;
 	return RF_EXCLUSION_UNENFORCED;
 }
@@ -130,10 +99,9 @@ enum rf_exclusion rf_fence_judge_takeover(const struct rf_fence *old,
 bool rf_fenced_stops(uint32_t leader, uint32_t hangs)
 {
 	const struct rf_fence old = {.kind = hangs}, next = {.kind = leader};
-	const struct rf_fence_traits t = rf_fenced_traits(hangs);
 
-	if (leader == RF_FENCED_UNKNOWN || hangs == RF_FENCED_UNKNOWN)
+	if (!rf_fence_has(leader, RF_CAP_DECLARED) || !rf_fence_has(hangs, RF_CAP_DECLARED))
 		return true;
-	return (t.has_deadline && !t.has_two_paths) ||
+	return deadline_covers_all_writes(hangs) ||
 	       rf_fence_judge_takeover(&old, &next) == RF_EXCLUSION_PROVEN;
 }

@@ -2,21 +2,13 @@
 /*
  * Is the old leader excluded? rf_fence_judge() is the only place that answers this question.
  * The core, joining, teardown, `ringfence fence`, status and doctor collect the evidence and
- * call it. It depends only on the properties that a fence declares.
+ * call it. It depends only on the capabilities of the declared fences.
  */
 #ifndef RF_FORMAT_FENCED_H
 #define RF_FORMAT_FENCED_H
 
 #include "codec.h"
-
-/* What a kind of fence does to the writes of its host. */
-struct rf_fence_traits {
-	uint32_t aborts_at; /* RF_FENCE_AT_*: where a later leader aborts them; 0 = nowhere */
-	bool has_deadline;  /* it admits no write after the lease has expired */
-	bool holds_writes;  /* it queues writes during the hold time instead of passing them */
-	bool drains;        /* a successful revoke proves that no write is in flight */
-	bool has_two_paths; /* each of its parts sees only some of the writes */
-};
+#include "fence_caps.h"
 
 /* The fence of one node for one volume, as that node declares it. */
 struct rf_fence {
@@ -43,12 +35,6 @@ enum rf_exclusion {
 	RF_EXCLUSION_SUFFICIENT, /* the next leader may open, but the node may still write */
 	RF_EXCLUSION_PROVEN,     /* no write of the node can reach the medium any more */
 };
-
-/* Return the RF_FENCED_* value for the RF_FENCE_AT_* bits of a fencer. */
-uint32_t rf_fenced_kind(uint32_t can);
-struct rf_fence_traits rf_fenced_traits(uint32_t kind);
-/* Return true if a later leader aborts the writes of this kind at the storage. */
-bool rf_fenced_at_storage(uint32_t kind);
 
 /* Return true if an eviction by `leader` stops every write that passes `old` at the storage.
  * A kind or an identity that an earlier release does not declare matches any other. */

@@ -43,20 +43,6 @@ const char *rf_cause_word(uint32_t cause)
 	return cause <= RF_CAUSE_LAST ? causes[cause] : "unknown";
 }
 
-const char *rf_fenced_word(uint32_t what)
-{
-	static const char *const words[RF_FENCED_LAST + 1] = {
-		[RF_FENCED_UNKNOWN] = "unknown",
-		[RF_FENCED_EXPIRY] = "expiry",
-		[RF_FENCED_GATE] = "gate",
-		[RF_FENCED_RESERVATION] = "reservation",
-		[RF_FENCED_RESERVATION_GATE] = "reservation+gate",
-		[RF_FENCED_TARGET] = "target",
-		[RF_FENCED_TARGET_GATE] = "target+gate"};
-
-	return words[what <= RF_FENCED_LAST ? what : RF_FENCED_UNKNOWN];
-}
-
 const char *rf_role_word(uint32_t role)
 {
 	return role <= RF_ROLE_LAST ? roles[role] : "unknown";

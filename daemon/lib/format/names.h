@@ -8,7 +8,6 @@
 /* Constants; "unknown" for a value that does not exist. */
 const char *rf_cause_word(uint32_t cause); /* RF_CAUSE_* */
 const char *rf_role_word(uint32_t role);   /* enum rf_role */
-const char *rf_fenced_word(uint32_t what); /* RF_FENCED_* */
 
 /* By bit of RF_WAY_*: how a node was excluded. */
 #define RF_WAYS 4u

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/lib/format/names.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "scenario.h"
 
 void pass_until(struct script *s, uint64_t at)
@@ -409,7 +409,7 @@ static void writes_by(struct script *s)
 	rf_core_volume(rf_node_core(h->node), e.can.volume, &v);
 	e.can.can = v.can;
 	while (e.can.fence.kind <= RF_FENCED_LAST &&
-	       strcmp(rf_fenced_word(e.can.fence.kind), word))
+	       strcmp(rf_fence_kind_name(e.can.fence.kind), word))
 		e.can.fence.kind++;
 	if (e.can.fence.kind > RF_FENCED_LAST)
 		fail(s, "no such fence: %s", word);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "disk.h"
-#include "daemon/lib/format/names.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 #include "tools/cli/names.h"
@@ -59,7 +59,7 @@ static void add_fences(struct json_object *o, const struct rf_slot *s, uint32_t 
 	size_t n = 0;
 
 	for (uint32_t v = 0; v < volumes; v++) {
-		const char *word = rf_fenced_word(rf_fenced_get(&s->fenced, v));
+		const char *word = rf_fence_kind_name(rf_fenced_get(&s->fenced, v));
 		uint32_t before = 0;
 
 		while (before < v &&

@@ -401,7 +401,7 @@ void doctor_volumes(struct doctor *d)
 		else
 			data_device(v, &desc);
 		further_devices(&d->config, v);
-		if (!rf_config_fence(v, RF_FENCE_AT_ANY))
+		if (!rf_config_find_fence(v, RF_CAP_ENFORCES))
 			doctor_say(DOCTOR_WARN, "fence", v->name, "fence = gate or target",
 				   "advisory only: nothing refuses a stale write");
 	}

@@ -6,7 +6,6 @@
 
 #include "doctor.h"
 #include "daemon/lib/format/fence_verdict.h"
-#include "daemon/lib/format/names.h"
 #include "ringfence/error.h"
 #include "tools/cli/fence/mailbox.h"
 #include "ringfence/flight.h"
@@ -33,7 +32,7 @@ static unsigned hosts_of(const struct disk_set *set, uint32_t volume,
 		host[n].node = i;
 		host[n].fenced = rf_fenced_get(&s.fenced, volume);
 		memcpy(host[n].name, s.host, sizeof(host[n].name));
-		n += host[n].fenced != RF_FENCED_UNKNOWN;
+		n += rf_fence_has(host[n].fenced, RF_CAP_DECLARED);
 	}
 	return n;
 }
@@ -56,12 +55,12 @@ static void compare(const struct disk_set *set, const char *name, uint32_t volum
 
 	for (unsigned i = 0; i < n; i++)
 		doctor_say(DOCTOR_PASS, "fence", name, NULL, "node %u (%s): %s", host[i].node,
-			   host[i].name, rf_fenced_word(host[i].fenced));
+			   host[i].name, rf_fence_kind_name(host[i].fenced));
 	if (differ(host, n, &a, &b))
 		doctor_say(DOCTOR_WARN, "fence", name, "configure the same fence on every host",
 			   "should node %u hang (%s), node %u (%s) cannot stop its writes",
-			   host[b].node, rf_fenced_word(host[b].fenced), host[a].node,
-			   rf_fenced_word(host[a].fenced));
+			   host[b].node, rf_fence_kind_name(host[b].fenced), host[a].node,
+			   rf_fence_kind_name(host[a].fenced));
 }
 
 /* ---- assumption A4: the in-flight time below a gate ---- */
@@ -189,7 +188,8 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 /* What comes late is refused at the storage, if that has a fence, too. */
 static bool gate_alone(const struct rf_config_volume *v)
 {
-	return rf_config_fence(v, RF_FENCE_AT_GATE) && !rf_config_fence(v, RF_FENCE_AT_STORAGE);
+	return rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) &&
+	       !rf_config_find_fence(v, RF_CAP_ABORTS);
 }
 
 void doctor_fences(struct doctor *d)

@@ -122,7 +122,7 @@ static void gates(const struct doctor *d)
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
 
-		if (!rf_config_fence(v, RF_FENCE_AT_GATE))
+		if (!rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 			continue;
 		any = true;
 		needs_module |= !is_stock(v) || !stock_gate(d, v);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "doctor.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/sys/helper.h"
 #include "ringfence/error.h"
 #include "ringfence/reservation.h"
@@ -110,7 +111,7 @@ static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
 	    rf_bit_get(slot.gate_open, volume))
 		fence = rf_fenced_get(&slot.fenced, volume);
 	merge_free(&merge);
-	if (fence != RF_FENCED_RESERVATION && fence != RF_FENCED_RESERVATION_GATE)
+	if (!rf_fence_has(fence, RF_CAP_RESERVES_DEVICE))
 		return 0;
 	return rf_pr_key(rf_pr_tag(rf_super_origin(&set->super), volume), epoch.owner,
 			 epoch.epoch);
@@ -151,7 +152,7 @@ void doctor_reservations(struct doctor *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
-		bool needed = rf_config_fence(v, RF_FENCE_AT_RESERVATION);
+		bool needed = rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
 		const char *attempt = d->in_use ? "always" : "idle";
 		const struct disk_set *set = &d->area[v->area].set;
 		struct rf_volume_desc desc;

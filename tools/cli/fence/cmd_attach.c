@@ -44,7 +44,7 @@ static int find_volume(const char *name, uint32_t *volume)
 	if (i == config.volumes)
 		return fail(RF_EXIT_NO_SUCH, "no volume '%s' in %s", name, config_path);
 	*volume = i;
-	if (!rf_config_fence(&config.volume[i], RF_FENCE_AT_GATE))
+	if (!rf_config_find_fence(&config.volume[i], RF_CAP_MAPS_DEVICE))
 		return fail(RF_EXIT_CONFIG,
 			    "volume %s has fence = %s: only fence = gate makes a device", name,
 			    config.volume[i].fence);
@@ -71,7 +71,7 @@ static int open_area(uint32_t volume)
 static int start_driver(const char *option, uint32_t volume, bool with_area)
 {
 	const struct rf_config_volume *v = &config.volume[volume];
-	const struct rf_driver_facts *f = rf_config_fence(v, RF_FENCE_AT_GATE);
+	const struct rf_driver_facts *f = rf_config_find_fence(v, RF_CAP_MAPS_DEVICE);
 	const char *path = rf_helper_path("ringfence-fencer");
 	static struct rf_fence_args a;
 

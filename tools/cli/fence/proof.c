@@ -66,7 +66,7 @@ bool proof_needs_takeover(uint32_t kind)
 	const struct rf_fence fence = {.kind = kind};
 	const struct rf_fence_evidence closed = {.revoked_by = &fence};
 
-	return rf_fenced_at_storage(kind) &&
+	return rf_fence_has(kind, RF_CAP_ABORTS) &&
 	       rf_fence_judge(&fence, &closed) != RF_EXCLUSION_PROVEN;
 }
 

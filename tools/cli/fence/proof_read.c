@@ -50,7 +50,7 @@ static bool shut_others(const struct reader *r, uint32_t volume, const struct rf
 
 	return h->excluded_by & RF_WAY_ABORTED ||
 	       (mailbox_slot(r->set, h->owner, &owner) && owner.incarnation == h->incarnation &&
-		rf_fenced_at_storage(rf_fenced_get(&owner.fenced, volume)));
+		rf_fence_has(rf_fenced_get(&owner.fenced, volume), RF_CAP_ABORTS));
 }
 
 /* The newest epoch after its own whose leader, another node, has shut others out. */

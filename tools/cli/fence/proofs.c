@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemon/lib/format/names.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
@@ -71,12 +71,12 @@ static void name_of(char name[RF_NAME_BYTES], const struct disk_set *set, uint32
 
 static const char *why(const struct proofs_line *l)
 {
-	if (l->fenced == RF_FENCED_EXPIRY)
+	if (rf_fence_has(l->fenced, RF_CAP_ADVISORY))
 		return "nothing refuses its writes there";
-	if (l->fenced == RF_FENCED_GATE)
+	if (rf_fence_has(l->fenced, RF_CAP_DECLARES_INFLIGHT))
 		return "it reported the fault unsafe-fence, so a write below its gate may "
 		       "still land";
-	if (l->fenced == RF_FENCED_UNKNOWN)
+	if (!rf_fence_has(l->fenced, RF_CAP_DECLARED))
 		return "its release does not say what refuses its writes, and no later leader "
 		       "has shut it out at the storage";
 	return "the lease does not stop all its writes, and no later leader has shut it out at "
@@ -94,7 +94,7 @@ void proofs_complain(const struct proofs *p, const struct disk_set *set, uint32_
 			continue;
 		name_of(name, set, l->volume);
 		fail(RF_EXIT_CANNOT_TELL, "%s: node %u (fence: %s) may be writing: %s", name,
-		     node, rf_fenced_word(l->fenced), why(l));
+		     node, rf_fence_kind_name(l->fenced), why(l));
 	}
 }
 
@@ -111,7 +111,7 @@ void proofs_add(struct json_object *o, const char *key, const struct proofs *p,
 		name_of(name, set, l->volume);
 		out_text(row, "volume", name);
 		out_int(row, "index", l->volume);
-		out_text(row, "fence", rf_fenced_word(l->fenced));
+		out_text(row, "fence", rf_fence_kind_name(l->fenced));
 		out_text(row, "proof", l->proof == PROOF_NONE ? NULL : proof_word(l->proof));
 		if (l->epoch) {
 			out_u64(row, "shut_out_epoch", l->epoch);

@@ -11,6 +11,7 @@
 
 #include "daemon/lib/device_label.h"
 #include "daemon/lib/config/config.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "tools/common/control_client.h"
 #include "tools/cli/output.h"
 #include "ringfence/fence.h"
@@ -163,7 +164,8 @@ static int check_fence(const char *volume)
 	uint32_t at = 0;
 
 	if (control_request(&request, RF_CTL_DEVICES, volume) ||
-	    control_ask_quiet(&request, store_fence, &at) || at == RF_FENCE_AT_TARGET)
+	    control_ask_quiet(&request, store_fence, &at) ||
+	    rf_fencer_has(at, RF_CAP_USES_SERVER))
 		return 0;
 	if (!at) {
 		note("%s: with fence = expiry, a change of leader does not drain the NBD "

@@ -144,7 +144,7 @@ static int ask_server(const struct control_status *s, const struct rf_ctl_volume
 	static struct rf_config on_stdin;
 	uint32_t i = rf_config_volume(&config, row->name);
 	const struct rf_driver_facts *f =
-		i < config.volumes ? rf_config_fence(&config.volume[i], RF_FENCE_AT_TARGET)
+		i < config.volumes ? rf_config_find_fence(&config.volume[i], RF_CAP_USES_SERVER)
 				   : NULL;
 	struct rf_super area = {0};
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/fence_caps.h"
 #include "tools/common/control_client.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
@@ -55,7 +56,7 @@ static bool serves(const struct control_status *s, const struct rf_ctl_node *n,
 	for (unsigned i = 0; i < s->fences; i++)
 		if (s->fence[i].area == v->area && s->fence[i].volume == v->volume &&
 		    s->fence[i].node == n->node)
-			return s->fence[i].fenced != RF_FENCED_UNKNOWN;
+			return rf_fence_has(s->fence[i].fenced, RF_CAP_DECLARED);
 	return !s->fences;
 }
 

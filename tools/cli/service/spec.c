@@ -50,7 +50,7 @@ static int check_lun(const struct recipe *r)
 				    "from "
 				    "a filesystem: use fence = gate",
 				    v->device, v->fence);
-	if (!rf_config_fence(v, RF_FENCE_AT_RESERVATION))
+	if (!rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE))
 		note("volume %s has fence = %s: a paused host or a delayed write can "
 		     "overlap with the next leader, which destroys a filesystem. Use fence = "
 		     "gate",
@@ -76,11 +76,11 @@ static int take_volume(struct recipe *r)
 	r->configured = v = &r->config.volume[i];
 	r->volume = v->name;
 	r->devices = v->devices ?: 1;
-	r->through = rf_config_fence(v, RF_FENCE_AT_TARGET) ? THROUGH_NBD
-		     : rf_config_fence(v, RF_FENCE_AT_GATE) ? THROUGH_GATE
-							    : THROUGH_LUN;
+	r->through = rf_config_find_fence(v, RF_CAP_USES_SERVER)   ? THROUGH_NBD
+		     : rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) ? THROUGH_GATE
+								   : THROUGH_LUN;
 	if (r->through == THROUGH_NBD &&
-	    rf_config_fence(v, RF_FENCE_AT_GATE | RF_FENCE_AT_RESERVATION))
+	    rf_config_find_fence(v, RF_CAP_MAPS_DEVICE | RF_CAP_RESERVES_DEVICE))
 		return fail(
 			RF_EXIT_CONFIG,
 			"volume %s has fence = %s, but writes to the NBD server pass no other "

@@ -2,23 +2,14 @@
 /* ringfence devices: how to reach each device of a volume through its fence. */
 #include <stdio.h>
 
+#include "daemon/lib/format/fence_caps.h"
 #include "tools/common/control_client.h"
-#include "ringfence/fence.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
 static const char *fence_name(uint32_t at)
 {
-	switch (at) {
-	case RF_FENCE_AT_TARGET:
-		return "target";
-	case RF_FENCE_AT_GATE:
-		return "gate";
-	case RF_FENCE_AT_RESERVATION:
-		return "reservation";
-	default:
-		return "expiry";
-	}
+	return rf_fence_kind_name(rf_fence_kind_from_can(at));
 }
 
 static void print_device(void *list, const union rf_ctl_packet *p)

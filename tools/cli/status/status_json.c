@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/format/names.h"
 #include "tools/cli/output.h"
 #include "tools/cli/service/report.h"
@@ -279,7 +280,7 @@ static void add_fences(struct json_object *o, const struct control_status *s,
 			continue;
 		row = out_row(a);
 		out_int(row, "node", f->node);
-		out_text(row, "fence", rf_fenced_word(f->fenced));
+		out_text(row, "fence", rf_fence_kind_name(f->fenced));
 	}
 }
 
