@@ -4,6 +4,7 @@
 #include <string.h>
 #include <stdio.h>
 
+#include "daemon/lib/format/fence_caps.h"
 #include "fence/fencer/driver.h"
 #include "job.h"
 #include "ringfence/rule.h"
@@ -148,8 +149,8 @@ static int find_storage_method(void)
 	for (unsigned i = 0; i < rf_chain.methods; i++) {
 		const struct method *m = &rf_chain.method[i];
 
-		if (rf_method_alive(m) && !m->weak && m->can & RF_FENCE_AT_STORAGE &&
-		    (found < 0 || m->can & RF_FENCE_AT_RESERVATION))
+		if (rf_method_alive(m) && !m->weak && rf_fencer_has(m->can, RF_CAP_ABORTS) &&
+		    (found < 0 || rf_fencer_has(m->can, RF_CAP_RESERVES_DEVICE)))
 			found = (int)i;
 	}
 	return found;
@@ -233,7 +234,7 @@ void rf_job_late(struct job *j)
 		j->reply.error = ETIMEDOUT;
 		/* The reservation may be waiting for an abort, with this host registered. */
 		if (j->request.verb == RF_FENCE_GRANT &&
-		    rf_chain.method[i].can & RF_FENCE_AT_RESERVATION)
+		    rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE))
 			rf_chain.method[i].kept_out = true;
 	}
 	advance(j);
@@ -308,7 +309,8 @@ static bool has_older_gate(const struct rf_fence_request *q)
 	bool has_reservation = false, found = false;
 
 	for (unsigned i = 0; i < rf_chain.methods; i++)
-		has_reservation |= rf_chain.method[i].can & RF_FENCE_AT_RESERVATION;
+		has_reservation |=
+			rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE);
 	for (unsigned i = 0; has_reservation && i < rf_chain.methods; i++) {
 		struct method *m = &rf_chain.method[i];
 

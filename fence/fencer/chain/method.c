@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "method.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "fence/fencer/multi_device.h"
 #include "fence/fencer/driver.h"
 #include "ringfence/error.h"
@@ -65,7 +66,7 @@ bool rf_method_send(struct method *m, const struct rf_fence_request *q)
 	if (!rf_method_alive(m) ||
 	    send(m->fd, q, sizeof(*q), MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof(*q))
 		return false;
-	if (m->can & RF_FENCE_AT_GATE && q->verb == RF_FENCE_GRANT)
+	if (rf_fencer_has(m->can, RF_CAP_MAPS_DEVICE) && q->verb == RF_FENCE_GRANT)
 		m->unrevoked = q->epoch;
 	return true;
 }
@@ -76,7 +77,7 @@ void rf_method_heard(struct method *m, const struct rf_fence_reply *r)
 
 	if (r->verb == RF_FENCE_GRANT)
 		m->kept_out = r->result != RF_FENCE_OK && rf_forbids_leading(r->error);
-	if (r->verb != RF_FENCE_REVOKE || !(m->can & RF_FENCE_AT_GATE))
+	if (r->verb != RF_FENCE_REVOKE || !rf_fencer_has(m->can, RF_CAP_MAPS_DEVICE))
 		return;
 	is_drained = r->result == RF_FENCE_OK || r->result == RF_FENCE_STALE;
 	if (is_drained && (!r->epoch || r->epoch >= m->unrevoked))

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
+#include "daemon/lib/format/fence_caps.h"
 #include "fence/fencer/driver.h"
 #include "job.h"
 
@@ -25,13 +26,13 @@ static uint32_t merge_capabilities(void)
  * matter while the storage rejects late writes. */
 static const struct method *find_unsafe_method(void)
 {
-	bool at_storage = merge_capabilities() & RF_FENCE_AT_STORAGE;
+	bool at_storage = rf_fencer_has(merge_capabilities(), RF_CAP_ABORTS);
 
 	for (unsigned i = 0; i < rf_chain.methods; i++) {
 		const struct method *m = &rf_chain.method[i];
 
 		if (rf_method_alive(m) && m->can & RF_FENCE_UNSAFE &&
-		    !(at_storage && m->can & RF_FENCE_AT_GATE))
+		    !(at_storage && rf_fencer_has(m->can, RF_CAP_MAPS_DEVICE)))
 			return m;
 	}
 	return NULL;
