@@ -14,13 +14,14 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib", ""),
     ("daemon/lib/format", ""),
     ("daemon/lib/sys", ""),
+    ("daemon/lib/status", ""),
     ("daemon/lib/log", "format"),
     ("daemon/lib/inflight", "sys"),
     ("daemon/lib/config", "daemon/lib sys log"),
     ("daemon/lib/area", "config"),
 
     # The protocol, and the I/O that it needs
-    ("daemon/core", "lib/format"),
+    ("daemon/core", "lib/format lib/status"),
     ("daemon/io", "lib/format lib/sys"),
     ("daemon/net", "io lib/config"),
     ("daemon/control", "core lib/sys"),
@@ -54,7 +55,7 @@ _TABLE: list[tuple[str, str]] = [
 
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", ""),
-    ("tools/common", "libringfence daemon/lib/format"),
+    ("tools/common", "libringfence daemon/lib/format daemon/lib/status"),
     ("tools/exporter", "common"),
     ("tools/cli", "common"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),
