@@ -14,7 +14,7 @@
 #include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/rows.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
 #include "daemon/reload/reload.h"

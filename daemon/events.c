@@ -16,7 +16,7 @@
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "daemon/faults/fence_mismatch.h"
 #include "daemon/watchdog/policy.h"
 #include "ringfenced.h"

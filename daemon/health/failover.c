@@ -6,7 +6,7 @@
 #include "daemon/lib/format/fence_verdict.h"
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "handover_history.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"

@@ -7,7 +7,7 @@
 #include "daemon/lib/format/voters.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "fault_notify.h"
 #include "unicast_fallback.h"

@@ -11,7 +11,7 @@
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/io/sd_notify.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "sd_status.h"
 

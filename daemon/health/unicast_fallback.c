@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "daemon/lib/format/timing.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "daemon/reload/settings.h"
 #include "key_mismatch.h"

@@ -17,7 +17,7 @@
 #include "daemon/node/decision_text.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "dispatch.h"
 #include "client.h"
 #include "ringfence/error.h"

@@ -8,7 +8,7 @@
 #include "daemon/storage/heartbeat_monitor.h"
 #include "daemon/storage/scrub.h"
 #include "daemon/lib/format/names.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "daemon/faults/leaderless.h"
 #include "daemon/state/leader_state.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/health/fault_notify.c and faults/fault_list.c: what the log says of a
+/* Unit tests of daemon/health/fault_notify.c and faults/faults.c: what the log says of a
  * volume, and when.
  */
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 #include "daemon/control/server.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
-#include "daemon/faults/fault_list.h"
+#include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "daemon/health/fault_notify.h"
 #include "daemon/health/unicast_fallback.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is wrong with a volume, see fault_list.h. */
+/* What is wrong with a volume, see faults.h. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "fault_list.h"
+#include "faults.h"
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/node/daemon.h"
 #include "daemon/lib/sys/clock.h"
