@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Identifiers and properties of the faults and health flags that fault_table.def lists. */
+#ifndef RF_STATUS_FAULT_TABLE_H
+#define RF_STATUS_FAULT_TABLE_H
+
+#include <stdint.h>
+
+/* Ordered by importance: the lowest value is the most serious fault. */
+enum rf_fault {
+#define FAULT(id, ...) RF_FAULT_##id,
+#include "fault_table.def"
+	RF_FAULT_COUNT
+};
+
+/* A set of faults is a uint64_t of these bits. */
+#define RF_FAULT_BIT(fault) (UINT64_C(1) << (fault))
+_Static_assert(RF_FAULT_COUNT <= 64, "a set of faults must fit in 64 bits");
+
+enum rf_fault_variant {
+#define FAULT_VARIANT(id, ...) RF_FAULT_CAUSE_##id,
+#include "fault_table.def"
+	RF_FAULT_VARIANT_COUNT
+};
+
+enum rf_fault_level { RF_FAULT_LEVEL_ERROR, RF_FAULT_LEVEL_WARNING };
+enum rf_fault_check { RF_FAULT_CHECK_FENCE, RF_FAULT_CHECK_HEALTH };
+
+/* One FAULT row. fault_table.def explains the columns. */
+struct rf_fault_type {
+	const char *cause;
+	enum rf_fault_level level;
+	enum rf_fault_check check;
+	uint32_t health_flag; /* 0 = none */
+	const char *message;  /* NULL = the detector composes the text */
+};
+
+extern const struct rf_fault_type rf_fault_types[RF_FAULT_COUNT];
+extern const char *const rf_fault_variant_causes[RF_FAULT_VARIANT_COUNT];
+
+/* Return the FAULT row with this cause, or NULL. A daemon can also report a variant, a reason
+ * for a missing leader, or a fault of a later release. */
+const struct rf_fault_type *rf_fault_find_type(const char *cause);
+/* Return the name of a single health flag, or NULL if the flag is not defined. */
+const char *rf_health_flag_name(uint32_t flag);
+
+#endif
