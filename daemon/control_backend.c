@@ -89,12 +89,12 @@ static bool row_daemon(struct daemon *d, rf_control_row row, void *client)
 /* The worst of all. */
 static void put_trouble(struct rf_ctl_volume *r, const struct daemon *d, uint32_t volume)
 {
-	uint32_t troubles = rf_troubles(d, volume);
-	struct rf_account a;
+	uint64_t troubles = rf_faults_detect(d, volume);
+	struct rf_fault_report a;
 
 	if (!troubles)
 		return;
-	rf_account(&a, d, volume, (enum rf_trouble)__builtin_ctz(troubles));
+	rf_faults_describe(&a, d, volume, (enum rf_fault)__builtin_ctzll(troubles));
 	snprintf(r->trouble_word, sizeof(r->trouble_word), "%s", a.cause);
 	memcpy(r->trouble_device, a.device, sizeof(r->trouble_device));
 	memcpy(r->trouble, a.text, sizeof(r->trouble));
@@ -120,7 +120,7 @@ static bool row_volume(struct daemon *d, uint32_t volume, rf_control_row row, vo
 		snprintf(r.weakest, sizeof(r.weakest), "%s: %s", r.driver, m->unfit_text);
 	else if (m->fence_silent)
 		snprintf(r.weakest, sizeof(r.weakest), "%s: no answer", r.driver);
-	rf_leaderless_text(r.waiting, sizeof(r.waiting), d, volume, false);
+	rf_faults_format_wait_reason(r.waiting, sizeof(r.waiting), d, volume, false);
 	memcpy(r.group, d->config.volume[volume].group, sizeof(r.group));
 	put_trouble(&r, d, volume);
 	rf_leader_state_status(d, volume, &r);
@@ -210,7 +210,7 @@ static void status(void *world, int volume, rf_control_row row, void *client)
 		rf_status_area(&r, rf_node_core(p->node), &p->area.super, d->config.node, now);
 		if (r.joined)
 			rf_change_status(p, r.waiting, sizeof(r.waiting));
-		r.health = rf_health_of(p);
+		r.health = rf_faults_get_health(p);
 		if (!row(client, &r, sizeof(r)))
 			return;
 	}

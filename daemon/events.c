@@ -302,7 +302,7 @@ static uint64_t look_ns(const struct daemon *d)
 	uint32_t ms = LOOK_MOST_MS;
 
 	for (uint32_t i = 0; i < d->members; i++) {
-		uint32_t look_ms = rf_tell_within_ms(d->member[i]) * 9 / 20;
+		uint32_t look_ms = rf_faults_report_delay_ms(d->member[i]) * 9 / 20;
 
 		ms = look_ms < ms ? look_ms : ms;
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is wrong with a volume, see faults.h. */
+/* Detects and describes the faults of a volume, and computes this node's health flags. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -8,88 +8,21 @@
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/node/daemon.h"
 #include "daemon/lib/sys/clock.h"
-#include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
 #include "leaderless.h"
 
-#define HICCUP_MS 2000u
+#define REPORT_DELAY_MIN_MS 2000u
 
-/* ---- of this node in an area ---- */
-
-uint32_t rf_tell_within_ms(const struct member *p)
+uint32_t rf_faults_report_delay_ms(const struct member *p)
 {
 	uint32_t ms = p->area.super.timing.suspect_ms;
 
-	return ms > HICCUP_MS ? ms : HICCUP_MS;
+	return ms > REPORT_DELAY_MIN_MS ? ms : REPORT_DELAY_MIN_MS;
 }
 
-static bool fence_fails(const struct managed *m)
-{
-	return m->unfit_text[0] || m->fence_silent;
-}
+/* ---- the reason why a volume has no leader ---- */
 
-static bool fruitless(const struct member *p)
-{
-	struct rf_core_wait w;
-
-	for (uint32_t v = 0; v < p->area.super.volumes; v++) {
-		rf_core_wait(rf_node_core(p->node), v, &w);
-		if (w.why == RF_WAIT_HOOK_FAILS || w.why == RF_WAIT_GATE_FAILS)
-			return true;
-	}
-	return false;
-}
-
-/* Return the health bits that describe the fences of all volumes in this area. */
-static uint32_t get_fence_health(const struct member *p)
-{
-	const struct daemon *d = p->daemon;
-	uint32_t health = 0;
-
-	for (const struct managed *m = d->managed; m < d->managed + d->config.volumes; m++) {
-		if (m->member == p && fence_fails(m))
-			health |= RF_CTL_HEALTH_FENCE;
-		if (m->member == p && rf_unsafe_text(m))
-			health |= RF_CTL_HEALTH_UNSAFE;
-	}
-	return health;
-}
-
-/* Without a look at each volume. */
-static uint32_t health_of(const struct member *p)
-{
-	struct rf_core_self self;
-	uint32_t health;
-
-	rf_core_self(rf_node_core(p->node), &self);
-	health = self.health & ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE); /* these are a beat old */
-	if (p->misfit)
-		health |= RF_CTL_HEALTH_MISFIT;
-	if (p->pulse_said)
-		health |= RF_CTL_HEALTH_STILL;
-	if (p->unheard[0])
-		health |= RF_CTL_HEALTH_UNHEARD;
-	if (p->other_key_until_ns > rf_boot_ns())
-		health |= RF_CTL_HEALTH_KEY;
-	if (p->single_path.text[0])
-		health |= RF_CTL_HEALTH_SINGLE_PATH;
-	if (p->daemon->helper_died)
-		health |= RF_CTL_HEALTH_HELPER;
-	return health;
-}
-
-uint32_t rf_health_of(const struct member *p)
-{
-	uint32_t health = health_of(p);
-
-	if (fruitless(p))
-		health |= RF_CTL_HEALTH_FRUITLESS;
-	return health | get_fence_health(p);
-}
-
-/* ---- nobody leads ---- */
-
-void rf_why_leaderless(struct rf_core_wait *w, const struct daemon *d, uint32_t volume)
+void rf_faults_get_wait_reason(struct rf_core_wait *w, const struct daemon *d, uint32_t volume)
 {
 	const struct managed *m = &d->managed[volume];
 
@@ -98,8 +31,8 @@ void rf_why_leaderless(struct rf_core_wait *w, const struct daemon *d, uint32_t 
 		w->why = RF_WAIT_FENCE;
 }
 
-static void kept_by_group(char *text, size_t bytes, const struct daemon *d,
-			  const struct managed *m)
+static void format_group_wait(char *text, size_t bytes, const struct daemon *d,
+			      const struct managed *m)
 {
 	const struct rf_config_volume *by = &d->config.volume[m->group.kept_by - d->managed];
 
@@ -108,8 +41,8 @@ static void kept_by_group(char *text, size_t bytes, const struct daemon *d,
 		 m == m->group.first ? "cannot take now" : "does not lead");
 }
 
-void rf_leaderless_text(char *text, size_t bytes, const struct daemon *d, uint32_t volume,
-			bool lasting)
+void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon *d,
+				  uint32_t volume, bool lasting)
 {
 	const struct managed *m = &d->managed[volume];
 	const struct rf_waiting_about about = {
@@ -133,82 +66,171 @@ void rf_leaderless_text(char *text, size_t bytes, const struct daemon *d, uint32
 		return;
 	}
 	if (w.why == RF_WAIT_ABSTAINS && m->group.kept_by && !m->unfit && !m->abstains) {
-		kept_by_group(text, bytes, d, m);
+		format_group_wait(text, bytes, d, m);
 		return;
 	}
 	rf_waiting_text(text, bytes, rf_node_core(m->member->node), &about);
 }
 
-/* ---- a volume ---- */
-
-static const struct {
-	uint32_t health; /* any of these */
-	const char *cause, *text;
-} kinds[RF_TROUBLES] = {
-	[RF_TROUBLE_LEADERLESS] = {0, "none", NULL}, /* the reason */
-	[RF_TROUBLE_FENCE] = {0, "fence", NULL},
-	[RF_TROUBLE_DISK] = {RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING |
-				     RF_CTL_HEALTH_STILL,
-			     "quorum-disk", NULL},
-	[RF_TROUBLE_WENT_BACK] = {RF_HEALTH_WENT_BACK, "disk-put-back",
-				  "the quorum disks show older records than were written: see "
-				  "DISKS THAT WERE PUT BACK in ringfence-protocol(7)"},
-	[RF_TROUBLE_STOPPED] = {RF_HEALTH_STOPPED, "stopped",
-				"this node obeyed a stop order: find out why, then restart "
-				"ringfenced here"},
-	[RF_TROUBLE_UNSAFE] = {0, "unsafe-fence", NULL},
-	[RF_TROUBLE_UNDRAINED] = {RF_HEALTH_UNDRAINED, "undrained",
-				  "writes hang below a gate that was told to shut: look at "
-				  "the device and its paths; others wait for the lease"},
-	[RF_TROUBLE_SERVICE] = {0, "service-fails",
-				"[health] leader-command fails on this leader: run it by hand"},
-	[RF_TROUBLE_BARRED] = {RF_HEALTH_BARRED, "barred",
-			       "the health command of this node fails, so it does not "
-			       "campaign: run it by hand"},
-	[RF_TROUBLE_DAMAGED] = {RF_HEALTH_DAMAGED, "damaged-record",
-				"a record on the quorum disks cannot be read: `ringfence "
-				"status` names it, and what mends it"},
-	[RF_TROUBLE_SILENT] = {0, "node-silent", NULL},
-	[RF_TROUBLE_SINGLE_PATH] = {RF_CTL_HEALTH_SINGLE_PATH, "single-path", NULL},
-	[RF_TROUBLE_UNHEARD] = {RF_CTL_HEALTH_UNHEARD, "no-multicast", NULL},
-	[RF_TROUBLE_KEY] = {RF_CTL_HEALTH_KEY, "other-key",
-			    "datagrams of a node are refused, for it has another key: "
-			    "`ringfence status` names it, and the file to copy"},
-	[RF_TROUBLE_MISFIT] = {RF_CTL_HEALTH_MISFIT, "timing-misfit",
-			       "the quorum disks are slower than the timings allow: "
-			       "`ringfence tune`"},
-	[RF_TROUBLE_HELPER] = {RF_CTL_HEALTH_HELPER, "helper-died",
-			       "a process that helps ringfenced died: the log names what is "
-			       "not done any more; restart ringfenced when it suits"},
-	[RF_TROUBLE_MAINTENANCE] = {RF_HEALTH_MAINTENANCE, "maintenance", NULL},
-};
-
-const char *rf_trouble_word(enum rf_trouble trouble)
+/* Return true if one of `faults` is the reason for the missing leader, which then needs no
+ * report of its own. */
+static bool is_wait_explained(enum rf_wait_why why, uint64_t faults)
 {
-	return kinds[trouble].cause;
-}
-
-/* Why nobody leads is said once: by the trouble that is the reason, if one is. */
-static bool explained(enum rf_wait_why why, uint32_t troubles)
-{
-	static const uint8_t by[RF_WAIT_COUNT] = {
-		[RF_WAIT_STOPPED] = RF_TROUBLE_STOPPED,
-		[RF_WAIT_BARRED] = RF_TROUBLE_BARRED,
-		[RF_WAIT_WENT_BACK] = RF_TROUBLE_WENT_BACK,
-		[RF_WAIT_DAMAGED] = RF_TROUBLE_DAMAGED,
-		[RF_WAIT_DISK] = RF_TROUBLE_DISK,
-		[RF_WAIT_DRAIN] = RF_TROUBLE_UNDRAINED,
-		[RF_WAIT_FENCE] = RF_TROUBLE_FENCE,
-		[RF_WAIT_GATE_FAILS] = RF_TROUBLE_FENCE,
+	static const uint64_t explained_by[RF_WAIT_COUNT] = {
+		[RF_WAIT_STOPPED] = RF_FAULT_BIT(RF_FAULT_STOPPED),
+		[RF_WAIT_BARRED] = RF_FAULT_BIT(RF_FAULT_HOST_CHECK),
+		[RF_WAIT_WENT_BACK] = RF_FAULT_BIT(RF_FAULT_ROLLBACK),
+		[RF_WAIT_DAMAGED] = RF_FAULT_BIT(RF_FAULT_CORRUPT_RECORD),
+		[RF_WAIT_DISK] = RF_FAULT_BIT(RF_FAULT_QUORUM_DISK),
+		[RF_WAIT_DRAIN] = RF_FAULT_BIT(RF_FAULT_UNDRAINED),
+		[RF_WAIT_FENCE] =
+			RF_FAULT_BIT(RF_FAULT_FENCE) | RF_FAULT_BIT(RF_FAULT_UNSAFE_FENCE),
+		[RF_WAIT_GATE_FAILS] = RF_FAULT_BIT(RF_FAULT_FENCE),
 	};
 
-	if (why == RF_WAIT_FENCE && troubles >> RF_TROUBLE_UNSAFE & 1)
-		return true;
-	return troubles >> by[why] & 1; /* RF_TROUBLE_LEADERLESS, 0, is not there yet */
+	return faults & explained_by[why];
 }
 
-/* The next node behind this one that lived and gives no sign; 0 = none. */
-static uint32_t lost(const struct member *p, uint32_t node)
+/* ---- detectors, in the order of the fault table ---- */
+
+static const struct rf_config_volume *get_volume_config(const struct managed *m)
+{
+	const struct daemon *d = m->member->daemon;
+
+	return &d->config.volume[m - d->managed];
+}
+
+/* Store a path or address. A path that is too long keeps its end, which identifies it best. */
+static void set_report_device(struct rf_fault_report *r, const char *path)
+{
+	size_t length = strlen(path), capacity = sizeof(r->device) - 1;
+
+	snprintf(r->device, sizeof(r->device), "%.*s", (int)capacity,
+		 length > capacity ? path + length - capacity : path);
+}
+
+static bool is_leaderless(const struct managed *m)
+{
+	return m->leaderless != RF_WAIT_NOTHING;
+}
+
+static void describe_leaderless(struct rf_fault_report *r, const struct managed *m)
+{
+	const struct daemon *d = m->member->daemon;
+	size_t n = (size_t)snprintf(r->text, sizeof(r->text), "nobody leads: ");
+
+	r->cause = rf_waiting_word(m->leaderless);
+	rf_faults_format_wait_reason(r->text + n, sizeof(r->text) - n, d,
+				     (uint32_t)(m - d->managed), false);
+	if (!r->text[n])
+		snprintf(r->text + n, sizeof(r->text) - n, "this node tries again");
+}
+
+static bool is_fence_failing(const struct managed *m)
+{
+	return m->unfit_text[0] || m->fence_silent;
+}
+
+static void describe_fence_failure(struct rf_fault_report *r, const struct managed *m)
+{
+	const struct rf_config_volume *v = get_volume_config(m);
+
+	set_report_device(r, v->device);
+	for (uint32_t i = 0; i < v->settings; i++)
+		if (!strcmp(v->setting[i].key, "uri"))
+			set_report_device(r, v->setting[i].value);
+	if (m->unfit_text[0])
+		snprintf(r->text, sizeof(r->text), "%s; %s", m->unfit_text, m->unfit_then);
+	else
+		snprintf(r->text, sizeof(r->text),
+			 "no answer from %s, or its fencer does not answer; writes may hang: "
+			 "look at %s, and if that works, restart ringfenced",
+			 r->device,
+			 rf_fencer_has(m->can, RF_CAP_USES_SERVER)
+				 ? "ringfence-target.service there"
+				 : "the device");
+}
+
+static bool is_quorum_disk_failing(const struct member *p)
+{
+	struct rf_core_self self;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	return self.disks_bad || p->pulse_said ||
+	       self.health & (RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING);
+}
+
+/* Name the first failed disk, or the first disk if none counts as failed. */
+static void describe_quorum_disk(struct rf_fault_report *r, const struct managed *m)
+{
+	const struct member *p = m->member;
+	struct rf_core_self self;
+	uint32_t disk = 0;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	if (self.disks_bad)
+		disk = (uint32_t)__builtin_ctz(self.disks_bad);
+	else
+		r->cause = rf_fault_variant_causes[p->pulse_said ? RF_FAULT_CAUSE_HEARTBEAT
+								 : RF_FAULT_CAUSE_DISK_ERRORS];
+	if (p->area.path[disk] != UINT32_MAX)
+		set_report_device(r, p->area.disks.disk[p->area.path[disk]]);
+	snprintf(
+		r->text, sizeof(r->text),
+		"quorum disk %s %s%s. Look at the device and its path, then `ringfence verify`",
+		r->device,
+		self.health & RF_HEALTH_WRITE_FAILING  ? "takes no writes"
+		: self.health & RF_HEALTH_READ_FAILING ? "cannot be read"
+						       : "does not answer",
+		self.disks_good > self.disks / 2 && self.disks_bad
+			? "; enough others are good"
+			: "; this node leads no longer than its lease");
+}
+
+static bool is_fence_unsafe(const struct managed *m)
+{
+	return rf_unsafe_text(m);
+}
+
+static void describe_unsafe_fence(struct rf_fault_report *r, const struct managed *m)
+{
+	const char *text = rf_unsafe_text(m);
+	size_t length = strlen(text);
+
+	set_report_device(r, get_volume_config(m)->device);
+	if (text == m->unsafe[RF_UNSAFE_MISMATCH]) { /* it states its own consequence */
+		snprintf(r->text, sizeof(r->text), "%s", text);
+		return;
+	}
+	snprintf(r->text, sizeof(r->text), "%.*s. %s",
+		 (int)(length - (text[length - 1] == '.')), text,
+		 rf_unsafe_is_refused(m)
+			 ? "Until then, this node does not campaign"
+			 : "Until then, a stale write can reach the volume after a failover");
+}
+
+static void describe_undrained(struct rf_fault_report *r, const struct managed *m)
+{
+	set_report_device(r, get_volume_config(m)->device);
+}
+
+static bool is_service_check_failing(const struct managed *m)
+{
+	return m->service_fails;
+}
+
+/* Append the reason why the failed check has not caused a handover. */
+static void describe_failed_check(struct rf_fault_report *r, const struct managed *m)
+{
+	size_t n = strlen(r->text);
+
+	if (m->stays)
+		snprintf(r->text + n, sizeof(r->text) - n, ". The volume stays here: %s",
+			 m->stays);
+}
+
+/* Return the first node after `node` that is joined but has stopped its heartbeat, or 0. */
+static uint32_t find_silent_node(const struct member *p, uint32_t node)
 {
 	struct rf_core_peer peer;
 
@@ -220,193 +242,202 @@ static uint32_t lost(const struct member *p, uint32_t node)
 	return 0;
 }
 
-uint32_t rf_area_troubles(const struct member *p)
+static bool has_silent_node(const struct member *p)
 {
-	uint32_t health = health_of(p), troubles = 0;
-	struct rf_core_self self;
-
-	rf_core_self(rf_node_core(p->node), &self);
-	for (uint32_t t = 0; t < RF_TROUBLES; t++)
-		if (health & kinds[t].health)
-			troubles |= 1u << t;
-	if (self.disks_bad)
-		troubles |= 1u << RF_TROUBLE_DISK;
-	if (lost(p, 0))
-		troubles |= 1u << RF_TROUBLE_SILENT;
-	return troubles;
+	return find_silent_node(p, 0);
 }
 
-uint32_t rf_volume_troubles(const struct managed *m, uint32_t of_area)
+static void describe_silent_node(struct rf_fault_report *r, const struct managed *m)
 {
-	uint32_t troubles = of_area;
-
-	if (!m->member->joined || m->member->halted)
-		return 0;
-	if (fence_fails(m))
-		troubles |= 1u << RF_TROUBLE_FENCE;
-	if (rf_unsafe_text(m))
-		troubles |= 1u << RF_TROUBLE_UNSAFE;
-	if (m->service_fails)
-		troubles |= 1u << RF_TROUBLE_SERVICE;
-	if (m->leaderless != RF_WAIT_NOTHING && !explained(m->leaderless, troubles))
-		troubles |= 1u << RF_TROUBLE_LEADERLESS;
-	return troubles;
-}
-
-uint32_t rf_troubles(const struct daemon *d, uint32_t volume)
-{
-	const struct managed *m = &d->managed[volume];
-
-	return rf_volume_troubles(m, rf_area_troubles(m->member));
-}
-
-/* Of a longer one the end. */
-static void device(struct rf_account *a, const char *path)
-{
-	size_t n = strlen(path), most = sizeof(a->device) - 1;
-
-	snprintf(a->device, sizeof(a->device), "%.*s", (int)most,
-		 n > most ? path + n - most : path);
-}
-
-static void of_fence(struct rf_account *a, const struct daemon *d, uint32_t volume)
-{
-	const struct rf_config_volume *v = &d->config.volume[volume];
-	const struct managed *m = &d->managed[volume];
-
-	device(a, v->device);
-	for (uint32_t i = 0; i < v->settings; i++)
-		if (!strcmp(v->setting[i].key, "uri"))
-			device(a, v->setting[i].value);
-	if (m->unfit_text[0])
-		snprintf(a->text, sizeof(a->text), "%s; %s", m->unfit_text, m->unfit_then);
-	else
-		snprintf(a->text, sizeof(a->text),
-			 "no answer from %s, or its fencer does not answer; writes may hang: "
-			 "look at %s, and if that works, restart ringfenced",
-			 a->device,
-			 rf_fencer_has(m->can, RF_CAP_USES_SERVER)
-				 ? "ringfence-target.service there"
-				 : "the device");
-}
-
-static void describe_unsafe(struct rf_account *a, const struct daemon *d, uint32_t volume)
-{
-	const struct managed *m = &d->managed[volume];
-	const char *text = rf_unsafe_text(m);
-	size_t length = strlen(text);
-
-	device(a, d->config.volume[volume].device);
-	if (text == m->unsafe[RF_UNSAFE_MISMATCH]) { /* it states its own consequence */
-		snprintf(a->text, sizeof(a->text), "%s", text);
-		return;
-	}
-	snprintf(a->text, sizeof(a->text), "%.*s. %s",
-		 (int)(length - (text[length - 1] == '.')), text,
-		 rf_unsafe_is_refused(m)
-			 ? "Until then, this node does not campaign"
-			 : "Until then, a stale write can reach the volume after a failover");
-}
-
-/* The first that fails; or, while only the heartbeat stands still, the first. */
-static void of_disk(struct rf_account *a, const struct member *p)
-{
-	uint32_t health = health_of(p), disk = 0;
-	struct rf_core_self self;
-	const char *how = health & RF_HEALTH_WRITE_FAILING  ? "takes no writes"
-			  : health & RF_HEALTH_READ_FAILING ? "cannot be read"
-							    : "does not answer";
-
-	rf_core_self(rf_node_core(p->node), &self);
-	while (self.disks_bad && !(self.disks_bad >> disk & 1))
-		disk++;
-	if (!self.disks_bad)
-		a->cause = health & RF_CTL_HEALTH_STILL ? "heartbeat" : "disk-errors";
-	if (p->area.path[disk] != UINT32_MAX)
-		device(a, p->area.disks.disk[p->area.path[disk]]);
-	snprintf(
-		a->text, sizeof(a->text),
-		"quorum disk %s %s%s. Look at the device and its path, then `ringfence verify`",
-		a->device, how,
-		self.disks_good > self.disks / 2 && self.disks_bad
-			? "; enough others are good"
-			: "; this node leads no longer than its lease");
-}
-
-static void of_silent(struct rf_account *a, const struct member *p)
-{
-	uint32_t node = lost(p, 0);
+	const struct member *p = m->member;
+	uint32_t node = find_silent_node(p, 0);
 	struct rf_core_peer peer;
 
 	rf_core_peer(rf_node_core(p->node), node, &peer);
-	device(a, peer.host);
-	snprintf(a->text, sizeof(a->text),
+	set_report_device(r, peer.host);
+	snprintf(r->text, sizeof(r->text),
 		 "node %u (%s)%s gives no sign, on the network or the quorum disks: look at "
-		 "that "
-		 "host, then at `systemctl status ringfenced` there",
-		 node, peer.host, lost(p, node) ? ", and not it alone," : "");
+		 "that host, then at `systemctl status ringfenced` there",
+		 node, peer.host, find_silent_node(p, node) ? ", and not it alone," : "");
 }
 
-static void of_maintenance(struct rf_account *a, const struct member *p)
+static bool has_single_path(const struct member *p)
+{
+	return p->single_path.text[0];
+}
+
+static void describe_single_path(struct rf_fault_report *r, const struct managed *m)
+{
+	set_report_device(r, m->member->single_path.device);
+	snprintf(r->text, sizeof(r->text), "%s", m->member->single_path.text);
+}
+
+static bool has_multicast_loss(const struct member *p)
+{
+	return p->unheard[0];
+}
+
+static void describe_multicast_loss(struct rf_fault_report *r, const struct managed *m)
+{
+	snprintf(r->text, sizeof(r->text), "%s", m->member->unheard);
+}
+
+static bool has_key_mismatch(const struct member *p)
+{
+	return p->other_key_until_ns > rf_boot_ns();
+}
+
+static bool are_timings_too_short(const struct member *p)
+{
+	return p->misfit;
+}
+
+static bool has_helper_died(const struct member *p)
+{
+	return p->daemon->helper_died;
+}
+
+static void describe_maintenance(struct rf_fault_report *r, const struct managed *m)
 {
 	struct rf_core_self self;
 	char until[32] = "its time is over";
 	struct tm tm;
 	time_t end;
 
-	rf_core_self(rf_node_core(p->node), &self);
+	rf_core_self(rf_node_core(m->member->node), &self);
 	end = (time_t)((self.maintenance->unix_ns / RF_MS_NS + self.maintenance->ms) / 1000);
 	if (localtime_r(&end, &tm))
 		strftime(until, sizeof(until), "%F %T", &tm);
-	snprintf(a->text, sizeof(a->text),
+	snprintf(r->text, sizeof(r->text),
 		 "no failover until %s, or until `ringfence maintenance off`: %s", until,
 		 self.maintenance->reason);
-	for (char *quote = a->text; (quote = strchr(quote, '"'));)
-		*quote = '\''; /* it would end msg="..." in the log */
+	for (char *quote = r->text; (quote = strchr(quote, '"'));)
+		*quote = '\''; /* a double quote would terminate msg="..." in the log */
 }
 
-static void describe_single_path(struct rf_account *a, const struct member *p)
+/*
+ * A fault has one of the two predicates, or none if the core detects the fault and sets its
+ * health flag. `describe` is optional. It receives a report with the cause and the message from
+ * the fault table, and can change or complete it.
+ */
+static const struct fault_detector {
+	bool (*is_active_in_area)(const struct member *p); /* affects all volumes of the area */
+	bool (*is_active_on_volume)(const struct managed *m);
+	void (*describe)(struct rf_fault_report *r, const struct managed *m);
+} detectors[RF_FAULT_COUNT] = {
+	[RF_FAULT_LEADERLESS] = {NULL, is_leaderless, describe_leaderless},
+	[RF_FAULT_FENCE] = {NULL, is_fence_failing, describe_fence_failure},
+	[RF_FAULT_QUORUM_DISK] = {is_quorum_disk_failing, NULL, describe_quorum_disk},
+	[RF_FAULT_UNSAFE_FENCE] = {NULL, is_fence_unsafe, describe_unsafe_fence},
+	[RF_FAULT_UNDRAINED] = {NULL, NULL, describe_undrained},
+	[RF_FAULT_SERVICE_CHECK] = {NULL, is_service_check_failing, describe_failed_check},
+	[RF_FAULT_HOST_CHECK] = {NULL, NULL, describe_failed_check},
+	[RF_FAULT_NODE_SILENT] = {has_silent_node, NULL, describe_silent_node},
+	[RF_FAULT_SINGLE_PATH] = {has_single_path, NULL, describe_single_path},
+	[RF_FAULT_MULTICAST_LOSS] = {has_multicast_loss, NULL, describe_multicast_loss},
+	[RF_FAULT_KEY_MISMATCH] = {has_key_mismatch, NULL, NULL},
+	[RF_FAULT_TIMINGS_TOO_SHORT] = {are_timings_too_short, NULL, NULL},
+	[RF_FAULT_HELPER_DIED] = {has_helper_died, NULL, NULL},
+	[RF_FAULT_MAINTENANCE] = {NULL, NULL, describe_maintenance},
+};
+
+/* ---- sets of faults ---- */
+
+uint64_t rf_faults_detect_area(const struct member *p)
 {
-	device(a, p->single_path.device);
-	snprintf(a->text, sizeof(a->text), "%s", p->single_path.text);
+	struct rf_core_self self;
+	uint64_t faults = 0;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	for (unsigned i = 0; i < RF_FAULT_COUNT; i++) {
+		const struct fault_detector *detector = &detectors[i];
+
+		if (detector->is_active_on_volume)
+			continue;
+		if (detector->is_active_in_area ? detector->is_active_in_area(p)
+						: self.health & rf_fault_types[i].health_flag)
+			faults |= RF_FAULT_BIT(i);
+	}
+	return faults;
 }
 
-void rf_account(struct rf_account *a, const struct daemon *d, uint32_t volume,
-		enum rf_trouble trouble)
+static uint64_t run_volume_detectors(const struct managed *m)
+{
+	uint64_t faults = 0;
+
+	for (unsigned i = 0; i < RF_FAULT_COUNT; i++)
+		if (detectors[i].is_active_on_volume && detectors[i].is_active_on_volume(m))
+			faults |= RF_FAULT_BIT(i);
+	return faults;
+}
+
+uint64_t rf_faults_detect_volume(const struct managed *m, uint64_t area_faults)
+{
+	uint64_t faults;
+
+	if (!m->member->joined || m->member->halted)
+		return 0;
+	faults = area_faults | run_volume_detectors(m);
+	if (is_wait_explained(m->leaderless, faults))
+		faults &= ~RF_FAULT_BIT(RF_FAULT_LEADERLESS);
+	return faults;
+}
+
+uint64_t rf_faults_detect(const struct daemon *d, uint32_t volume)
 {
 	const struct managed *m = &d->managed[volume];
 
-	memset(a, 0, sizeof(*a));
-	a->cause = kinds[trouble].cause;
-	if (trouble == RF_TROUBLE_FENCE) {
-		of_fence(a, d, volume);
-	} else if (trouble == RF_TROUBLE_UNSAFE) {
-		describe_unsafe(a, d, volume);
-	} else if (trouble == RF_TROUBLE_DISK) {
-		of_disk(a, m->member);
-	} else if (trouble == RF_TROUBLE_MAINTENANCE) {
-		of_maintenance(a, m->member);
-	} else if (trouble == RF_TROUBLE_SINGLE_PATH) {
-		describe_single_path(a, m->member);
-	} else if (trouble == RF_TROUBLE_SILENT) {
-		of_silent(a, m->member);
-	} else if (m->stays &&
-		   (trouble == RF_TROUBLE_SERVICE || trouble == RF_TROUBLE_BARRED)) {
-		snprintf(a->text, sizeof(a->text), "%s. The volume stays here: %s",
-			 kinds[trouble].text, m->stays);
-	} else if (trouble == RF_TROUBLE_LEADERLESS) {
-		int n = snprintf(a->text, sizeof(a->text), "nobody leads: ");
+	return rf_faults_detect_volume(m, rf_faults_detect_area(m->member));
+}
 
-		a->cause = rf_waiting_word(m->leaderless);
-		rf_leaderless_text(a->text + n, sizeof(a->text) - (size_t)n, d, volume, false);
-		if (!a->text[n])
-			snprintf(a->text + n, sizeof(a->text) - (size_t)n,
-				 "this node tries again");
-	} else {
-		device(a,
-		       trouble == RF_TROUBLE_UNDRAINED ? d->config.volume[volume].device : "");
-		snprintf(a->text, sizeof(a->text), "%s",
-			 trouble == RF_TROUBLE_UNHEARD ? m->member->unheard
-						       : kinds[trouble].text);
+void rf_faults_describe(struct rf_fault_report *r, const struct daemon *d, uint32_t volume,
+			enum rf_fault fault)
+{
+	const struct rf_fault_type *type = &rf_fault_types[fault];
+
+	*r = (struct rf_fault_report){.cause = type->cause};
+	if (type->message)
+		snprintf(r->text, sizeof(r->text), "%s", type->message);
+	if (detectors[fault].describe)
+		detectors[fault].describe(r, &d->managed[volume]);
+}
+
+/* ---- health flags ---- */
+
+/* Return true if the node backs off on a volume because its reconcile hook or fence failed. */
+static bool has_failed_promotion(const struct member *p)
+{
+	struct rf_core_wait w;
+
+	for (uint32_t v = 0; v < p->area.super.volumes; v++) {
+		rf_core_wait(rf_node_core(p->node), v, &w);
+		if (w.why == RF_WAIT_HOOK_FAILS || w.why == RF_WAIT_GATE_FAILS)
+			return true;
 	}
+	return false;
+}
+
+uint32_t rf_faults_get_health(const struct member *p)
+{
+	const struct daemon *d = p->daemon;
+	uint64_t faults = rf_faults_detect_area(p);
+	struct rf_core_self self;
+	uint32_t health;
+
+	for (const struct managed *m = d->managed; m < d->managed + d->config.volumes; m++)
+		if (m->member == p)
+			faults |= run_volume_detectors(m);
+	rf_core_self(rf_node_core(p->node), &self);
+	/* The core's copies of these two flags can be one heartbeat old. */
+	health = self.health & ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE);
+	for (unsigned i = 0; i < RF_FAULT_COUNT; i++)
+		if (faults & RF_FAULT_BIT(i))
+			health |= rf_fault_types[i].health_flag;
+	if (faults & RF_FAULT_BIT(RF_FAULT_FENCE))
+		health |= RF_CTL_HEALTH_FENCE;
+	if (p->pulse_said)
+		health |= RF_CTL_HEALTH_STILL;
+	if (has_failed_promotion(p))
+		health |= RF_CTL_HEALTH_FRUITLESS;
+	return health;
 }

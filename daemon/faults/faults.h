@@ -1,65 +1,52 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The one account of what is wrong with a volume and with this node's part in its area. Status,
- * log, events, hooks, figures and service manager all read it, so that none of them knows what
- * the others do not.
+ * Detection of the faults that daemon/lib/status/fault_table.def lists. Status, the log,
+ * events, hooks, metrics and the service manager all use these functions, so they always agree.
  */
-#ifndef RF_ACCOUNT_H
-#define RF_ACCOUNT_H
+#ifndef RF_FAULTS_H
+#define RF_FAULTS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "daemon/core/core.h"
+#include "daemon/lib/status/fault_table.h"
 
 struct daemon;
 struct member;
 struct managed;
 
-/* Worst first. One cause is one trouble, whatever follows from it. */
-enum rf_trouble {
-	RF_TROUBLE_LEADERLESS, /* and none of the others is the reason */
-	RF_TROUBLE_FENCE,
-	RF_TROUBLE_DISK,
-	RF_TROUBLE_WENT_BACK,
-	RF_TROUBLE_STOPPED,
-	RF_TROUBLE_UNSAFE,
-	RF_TROUBLE_UNDRAINED,
-	RF_TROUBLE_SERVICE,
-	RF_TROUBLE_BARRED,
-	RF_TROUBLE_DAMAGED,
-	RF_TROUBLE_SILENT,
-	RF_TROUBLE_SINGLE_PATH,
-	RF_TROUBLE_UNHEARD,
-	RF_TROUBLE_KEY,
-	RF_TROUBLE_MISFIT,
-	RF_TROUBLE_HELPER,
-	RF_TROUBLE_MAINTENANCE,
-	RF_TROUBLES
+/* The description of one active fault. */
+struct rf_fault_report {
+	const char *cause;                /* a string constant */
+	char device[RF_CTL_DEVICE_BYTES]; /* path or address, truncated at the front; "" = none
+					   */
+	char text[RF_CTL_TROUBLE_BYTES];  /* the problem and the remedy */
 };
 
-struct rf_account {
-	const char *cause;                /* one word: their set only grows */
-	char device[RF_CTL_DEVICE_BYTES]; /* or address; of a longer one the end. "" = none */
-	char text[RF_CTL_TROUBLE_BYTES];  /* what is wrong, and what to do */
-};
+/* Return the time within which a fault is reported. This is the suspect timeout, but at least
+ * two seconds, so that short interruptions are not reported. */
+uint32_t rf_faults_report_delay_ms(const struct member *member);
+/* Return this node's health flags in an area: RF_HEALTH_* and RF_CTL_HEALTH_*. */
+uint32_t rf_faults_get_health(const struct member *member);
 
-/* The suspect time; but where that is short, people are not told of every hiccup. */
-uint32_t rf_tell_within_ms(const struct member *member);
-uint32_t rf_health_of(const struct member *member); /* RF_HEALTH_*, RF_CTL_HEALTH_* */
-/* Bits 1 << enum rf_trouble. */
-uint32_t rf_troubles(const struct daemon *daemon, uint32_t volume);
-/* The same in two steps, for who asks about all volumes. */
-uint32_t rf_area_troubles(const struct member *p);
-uint32_t rf_volume_troubles(const struct managed *m, uint32_t of_area);
-const char *rf_trouble_word(enum rf_trouble trouble); /* its cause, as a rule */
-/* In words; one of those that rf_troubles() says. */
-void rf_account(struct rf_account *account, const struct daemon *daemon, uint32_t volume,
-		enum rf_trouble trouble);
-/* Why nobody leads it, and the same in words (leaderless.h). */
-void rf_why_leaderless(struct rf_core_wait *why, const struct daemon *daemon, uint32_t volume);
-void rf_leaderless_text(char *text, size_t bytes, const struct daemon *daemon, uint32_t volume,
-			bool lasting);
+/* Return the active faults of a volume as a set of RF_FAULT_BIT(). */
+uint64_t rf_faults_detect(const struct daemon *daemon, uint32_t volume);
+/* Do the same in two steps, so that a loop over all volumes checks each area only once. */
+uint64_t rf_faults_detect_area(const struct member *member);
+uint64_t rf_faults_detect_volume(const struct managed *volume, uint64_t area_faults);
+/* Describe a fault, which must be active on the volume. */
+void rf_faults_describe(struct rf_fault_report *report, const struct daemon *daemon,
+			uint32_t volume, enum rf_fault fault);
+
+/* Get the reason why a volume has no leader. */
+void rf_faults_get_wait_reason(struct rf_core_wait *wait, const struct daemon *daemon,
+			       uint32_t volume);
+/* Format that reason, or "" if there is a leader. `lasting` omits times that change each
+ * second.
+ */
+void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon *daemon,
+				  uint32_t volume, bool lasting);
 
 #endif

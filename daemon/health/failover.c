@@ -111,7 +111,7 @@ static uint32_t successor(struct daemon *d, uint32_t volume)
 	}
 	rf_volume_now(&d->managed[volume], &v);
 	node = best(d, volume, now);
-	if (rf_health_of(d->managed[volume].member) & RF_HEALTH_MAINTENANCE)
+	if (rf_faults_get_health(d->managed[volume].member) & RF_HEALTH_MAINTENANCE)
 		stay(d, volume, "the cluster is in maintenance (`ringfence maintenance`)");
 	else if (!node)
 		stay(d, volume, "no other host is known to be better off (`ringfence nodes`)");

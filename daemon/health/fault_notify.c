@@ -21,9 +21,9 @@ static struct {
 	enum rf_wait_why why; /* of now, and since when */
 	uint64_t since_ns;
 	bool led; /* for a while, since the start */
-	uint32_t told;
+	uint64_t told;
 	enum rf_wait_why told_why;
-	const char *cause[RF_TROUBLES]; /* as told */
+	const char *cause[RF_FAULT_COUNT]; /* as told */
 } seen[RF_CONFIG_VOLUMES_MAX];
 
 /*
@@ -54,7 +54,7 @@ static void judge(struct daemon *d, uint32_t volume, uint64_t now_ns)
 	struct rf_core_wait w;
 	uint64_t lasts_ns;
 
-	rf_why_leaderless(&w, d, volume);
+	rf_faults_get_wait_reason(&w, d, volume);
 	if (w.why != seen[volume].why || !m->member->joined) {
 		seen[volume].why = w.why;
 		seen[volume].since_ns = now_ns;
@@ -66,12 +66,13 @@ static void judge(struct daemon *d, uint32_t volume, uint64_t now_ns)
 		seen[volume].led = true;
 	if (w.why != RF_WAIT_ELECTION && lasts_ns >= patience_ns(m, volume, w.why))
 		m->leaderless = w.why;
-	else if (w.why != m->leaderless && !(seen[volume].told >> RF_TROUBLE_LEADERLESS & 1))
+	else if (w.why != m->leaderless &&
+		 !(seen[volume].told & RF_FAULT_BIT(RF_FAULT_LEADERLESS)))
 		m->leaderless = RF_WAIT_NOTHING; /* another trouble was the reason, and ends */
 }
 
-static void tell(struct daemon *d, uint32_t volume, enum rf_trouble t,
-		 const struct rf_account *a)
+static void tell(struct daemon *d, uint32_t volume, enum rf_fault t,
+		 const struct rf_fault_report *a)
 {
 	const char *name = d->config.volume[volume].name;
 	struct rf_ctl_event e = {.event = RF_CTL_EV_DECISION, .node = d->config.node};
@@ -82,31 +83,33 @@ static void tell(struct daemon *d, uint32_t volume, enum rf_trouble t,
 		 on ? "degraded" : "recovered", name, a->cause, a->device[0] ? " device=" : "",
 		 a->device);
 	if (on)
-		rf_log(t <= RF_TROUBLE_UNSAFE ? RF_LOG_ERR : RF_LOG_WARNING, "%s msg=\"%s\"",
-		       e.text, a->text);
+		rf_log(rf_fault_types[t].level == RF_FAULT_LEVEL_ERROR ? RF_LOG_ERR
+								       : RF_LOG_WARNING,
+		       "%s msg=\"%s\"", e.text, a->text);
 	else
 		rf_log(RF_LOG_INFO, "%s", e.text);
 	rf_control_event(d->control, &e);
 }
 
-static void look_at(struct daemon *d, uint32_t volume, uint32_t of_area)
+static void look_at(struct daemon *d, uint32_t volume, uint64_t of_area)
 {
-	uint32_t is = rf_volume_troubles(&d->managed[volume], of_area), was = seen[volume].told;
+	uint64_t is = rf_faults_detect_volume(&d->managed[volume], of_area),
+		 was = seen[volume].told;
 	enum rf_wait_why why = d->managed[volume].leaderless;
 
 	if (was && !is)
 		rf_hook_event_trouble(d, volume, NULL);
 	if (why != RF_WAIT_NOTHING && why != seen[volume].told_why) /* another reason is news */
-		was &= ~(1u << RF_TROUBLE_LEADERLESS);
+		was &= ~RF_FAULT_BIT(RF_FAULT_LEADERLESS);
 	seen[volume].told = is;
 	seen[volume].told_why = why;
-	for (uint32_t t = 0; t < RF_TROUBLES; t++) {
-		struct rf_account a = {.cause = seen[volume].cause[t]};
+	for (uint32_t t = 0; t < RF_FAULT_COUNT; t++) {
+		struct rf_fault_report a = {.cause = seen[volume].cause[t]};
 
 		if (!((is ^ was) >> t & 1))
 			continue;
 		if (is >> t & 1) {
-			rf_account(&a, d, volume, t);
+			rf_faults_describe(&a, d, volume, t);
 			seen[volume].cause[t] = a.cause;
 			rf_hook_event_trouble(d, volume, &a);
 		}
@@ -114,16 +117,16 @@ static void look_at(struct daemon *d, uint32_t volume, uint32_t of_area)
 	}
 }
 
-static void ask_areas(const struct daemon *d, uint32_t troubles[RF_AREAS_MAX])
+static void ask_areas(const struct daemon *d, uint64_t troubles[RF_AREAS_MAX])
 {
 	for (uint32_t a = 0; a < d->members; a++)
-		troubles[a] = rf_area_troubles(d->member[a]);
+		troubles[a] = rf_faults_detect_area(d->member[a]);
 }
 
 static void look(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
-	uint32_t of_area[RF_AREAS_MAX];
+	uint64_t of_area[RF_AREAS_MAX];
 
 	rf_unheard_look(d, now_ns);
 	ask_areas(d, of_area);
@@ -138,16 +141,16 @@ static void look(struct rf_timer *t, uint64_t now_ns)
 /* Nothing is to be told, and no patience runs out. */
 static bool calm(const struct daemon *d)
 {
-	uint32_t of_area[RF_AREAS_MAX];
+	uint64_t of_area[RF_AREAS_MAX];
 
 	ask_areas(d, of_area);
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct managed *m = &d->managed[i];
 		struct rf_core_wait w;
 
-		rf_why_leaderless(&w, d, i);
+		rf_faults_get_wait_reason(&w, d, i);
 		if (w.why != RF_WAIT_NOTHING || m->leaderless != RF_WAIT_NOTHING ||
-		    rf_volume_troubles(m, of_area[m->member->index]) != seen[i].told)
+		    rf_faults_detect_volume(m, of_area[m->member->index]) != seen[i].told)
 			return false;
 	}
 	return rf_heard_by_all(d);
@@ -165,7 +168,7 @@ static void after_round(void *daemon)
 static uint64_t slack_ns(const struct member *p)
 {
 	return p->area.super.timing.heartbeat_ms * RF_MS_NS > LOOK_NS
-		       ? rf_tell_within_ms(p) * RF_MS_NS / 3
+		       ? rf_faults_report_delay_ms(p) * RF_MS_NS / 3
 		       : 0;
 }
 

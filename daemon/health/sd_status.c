@@ -50,7 +50,7 @@ static void put_follower(struct words *w, const struct daemon *d, uint32_t volum
 {
 	char why[RF_CTL_TEXT_BYTES];
 
-	rf_leaderless_text(why, sizeof(why), d, volume, true);
+	rf_faults_format_wait_reason(why, sizeof(why), d, volume, true);
 	put(w, "%s%s: ", w->used ? "; " : "", d->config.volume[volume].name);
 	if (why[0])
 		put(w, "nobody leads: %s", why);

@@ -51,7 +51,7 @@ static void observe(const struct member *p, uint32_t node, uint64_t away_ns, uin
 	hears = rf_bit_get(is.hears, p->daemon->config.node - 1);
 	stood_still = is.disk_ns - q->moved_ns > (is.seq - q->seq) * beat_ns + suspect_ns / 2;
 	if (is.incarnation != q->incarnation || stood_still ||
-	    away_ns > rf_tell_within_ms(p) * RF_MS_NS / 2)
+	    away_ns > rf_faults_report_delay_ms(p) * RF_MS_NS / 2)
 		q->steady = false;
 	else if (hears && is.seq != q->seq)
 		q->steady = true;
@@ -77,7 +77,8 @@ static bool deaf(const struct member *p, const struct peer *q, uint64_t now_ns)
 	if (!q->deaf_ns)
 		return false;
 	if (q->steady)
-		return now_ns - q->deaf_ns + news_ns(p) >= rf_tell_within_ms(p) * RF_MS_NS;
+		return now_ns - q->deaf_ns + news_ns(p) >=
+		       rf_faults_report_delay_ms(p) * RF_MS_NS;
 	return now_ns - q->deaf_ns >= DOUBT_NS + p->area.super.timing.heartbeat_ms * RF_MS_NS;
 }
 

@@ -163,7 +163,7 @@ void rf_hook_event_refused(struct daemon *d, uint32_t volume, uint64_t refused)
 	known[volume].counted = true;
 }
 
-void rf_hook_event_trouble(struct daemon *d, uint32_t volume, const struct rf_account *a)
+void rf_hook_event_trouble(struct daemon *d, uint32_t volume, const struct rf_fault_report *a)
 {
 	struct rf_hooks_call c;
 

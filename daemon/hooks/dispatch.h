@@ -7,7 +7,7 @@
 
 struct daemon;
 struct member;
-struct rf_account;
+struct rf_fault_report;
 
 enum rf_hook_event { /* numbers follow enum rf_hook */
 		     RF_HOOK_EVENT_LEADER_CHANGE = RF_HOOK_LAST + 1,
@@ -32,7 +32,7 @@ void rf_hook_event_said(struct daemon *daemon, uint32_t volume, const struct rf_
 void rf_hook_event_refused(struct daemon *daemon, uint32_t volume, uint64_t refused);
 /* NULL: nothing is wrong any more. */
 void rf_hook_event_trouble(struct daemon *daemon, uint32_t volume,
-			   const struct rf_account *account);
+			   const struct rf_fault_report *account);
 void rf_hook_event_health(struct daemon *daemon, uint32_t volume);
 /* Asks pre-campaign where nobody leads. */
 void rf_hook_event_look(struct member *member);

@@ -139,7 +139,7 @@ static void put_about(struct table *t, const struct daemon *d, uint32_t volume)
 	const struct rf_super *s = &d->managed[volume].member->area.super;
 	struct rf_core_wait wait;
 
-	rf_why_leaderless(&wait, d, volume);
+	rf_faults_get_wait_reason(&wait, d, volume);
 	put(t, RF_METRIC_WAITING, rf_waiting_word(wait.why), wait.why != RF_WAIT_NOTHING);
 	memcpy(t->area, rf_super_origin(s), sizeof(t->area));
 	t->node = d->config.node;
@@ -157,14 +157,14 @@ static const char *end_of(const char *path, size_t bytes)
 
 static void put_troubles(struct table *t, const struct daemon *d, uint32_t volume)
 {
-	uint32_t troubles = rf_troubles(d, volume);
-	struct rf_account a;
+	uint64_t troubles = rf_faults_detect(d, volume);
+	struct rf_fault_report a;
 
-	put(t, RF_METRIC_FENCE_FAILING, "", troubles >> RF_TROUBLE_FENCE & 1);
-	for (uint32_t i = 0; i < RF_TROUBLES; i++) {
-		a = (struct rf_account){.cause = rf_trouble_word(i)};
+	put(t, RF_METRIC_FENCE_FAILING, "", troubles >> RF_FAULT_FENCE & 1);
+	for (uint32_t i = 0; i < RF_FAULT_COUNT; i++) {
+		a = (struct rf_fault_report){.cause = rf_fault_types[i].cause};
 		if (troubles >> i & 1)
-			rf_account(&a, d, volume, i);
+			rf_faults_describe(&a, d, volume, i);
 		put2(t, RF_METRIC_TROUBLE, a.cause, end_of(a.device, RF_METRIC_LABEL_BYTES),
 		     troubles >> i & 1);
 	}
@@ -228,11 +228,14 @@ static void put_devices(struct table *t, const struct member *p)
 
 static void put_health(struct table *t, const struct member *p)
 {
-	uint32_t health = rf_health_of(p);
+	uint32_t health = rf_faults_get_health(p);
 
-	for (uint32_t i = 0; i < 32; i++)
-		if (rf_health_words[i])
-			put(t, RF_METRIC_HEALTH, rf_health_words[i], health >> i & 1);
+	for (uint32_t i = 0; i < 32; i++) {
+		const char *name = rf_health_flag_name(1u << i);
+
+		if (name)
+			put(t, RF_METRIC_HEALTH, name, health >> i & 1);
+	}
 }
 
 static void put_damaged(struct table *t, const struct member *p)

@@ -26,6 +26,7 @@ static struct rf_timer *timer;
 static uint64_t next_ns;
 static void (*after_round)(void *owner);
 static char said[4096];
+static enum rf_log_level last_level;
 
 /* ---- what the daemon has around it ---- */
 
@@ -59,7 +60,7 @@ void rf_log(enum rf_log_level level, const char *format, ...)
 	size_t used = strlen(said);
 	va_list ap;
 
-	(void)level;
+	last_level = level;
 	va_start(ap, format);
 	vsnprintf(said + used, sizeof(said) - used, format, ap);
 	va_end(ap);
@@ -73,7 +74,7 @@ void rf_control_event(struct rf_control *control, struct rf_ctl_event *event)
 }
 
 void rf_hook_event_trouble(struct daemon *daemon, uint32_t volume,
-			   const struct rf_account *account)
+			   const struct rf_fault_report *account)
 {
 	(void)daemon;
 	(void)volume;
@@ -170,6 +171,19 @@ static void only_a_trouble_wakes_the_daemon(void **state)
 	assert_int_equal(timer->slack_ns, 0);
 }
 
+static void log_level_comes_from_fault_table(void **state)
+{
+	(void)state;
+	managed.service_fails = true;
+	goes_on_for(S_NS / 10);
+	assert_non_null(strstr(said, "cause=service-fails"));
+	assert_int_equal(last_level, RF_LOG_WARNING);
+	managed.fence_silent = true;
+	goes_on_for(S_NS / 10);
+	assert_non_null(strstr(said, "cause=fence"));
+	assert_int_equal(last_level, RF_LOG_ERR);
+}
+
 #define EACH(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
 int main(void)
@@ -178,6 +192,7 @@ int main(void)
 		EACH(a_reason_ends_with_its_trouble),
 		EACH(a_reason_lasts_through_elections),
 		EACH(only_a_trouble_wakes_the_daemon),
+		EACH(log_level_comes_from_fault_table),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

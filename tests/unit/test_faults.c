@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Unit tests of the fault table and daemon/faults/faults.c. They iterate over the table, so
+ * they fail for a row that has no detector or no text. The core is replaced by its three views.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "daemon/faults/faults.h"
+#include "daemon/node/daemon.h"
+#include "support.h"
+
+static struct daemon daemon_state;
+static struct member area;
+static struct managed volumes[2];
+static struct rf_core_self core_self;
+static bool is_peer_lost;
+
+const struct rf_core *rf_node_core(const struct rf_node *node)
+{
+	(void)node;
+	return NULL;
+}
+
+uint64_t rf_loop_clock_ns(void)
+{
+	return 1;
+}
+
+void rf_core_self(const struct rf_core *core, struct rf_core_self *out)
+{
+	(void)core;
+	*out = core_self;
+}
+
+void rf_core_peer(const struct rf_core *core, uint32_t node, struct rf_core_peer *out)
+{
+	(void)core;
+	*out = (struct rf_core_peer){.lost = is_peer_lost && node == 2, .host = "san-b"};
+}
+
+void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wait *out)
+{
+	(void)core;
+	*out = (struct rf_core_wait){.why = volumes[volume].leaderless};
+}
+
+static int reset_daemon(void **state)
+{
+	static const struct rf_maintenance maintenance = {.reason = "new \"switch\""};
+
+	(void)state;
+	is_peer_lost = false;
+	core_self = (struct rf_core_self){.disks = 1, .maintenance = &maintenance};
+	area = (struct member){.daemon = &daemon_state, .joined = true};
+	area.area.super.id.nodes = 3;
+	area.area.path[0] = UINT32_MAX;
+	volumes[0] = (struct managed){.member = &area};
+	volumes[1] = (struct managed){.member = &area, .number = 1};
+	daemon_state.config.volumes = 2;
+	daemon_state.config.node = 1;
+	daemon_state.managed = volumes;
+	daemon_state.helper_died = false;
+	return 0;
+}
+
+/* Create the condition of a fault on volume 1. The default is a flag that the core sets. */
+static void inject_fault(enum rf_fault fault)
+{
+	struct managed *m = &volumes[1];
+
+	switch (fault) {
+	case RF_FAULT_LEADERLESS:
+		m->leaderless = RF_WAIT_PAUSED;
+		break;
+	case RF_FAULT_FENCE:
+		m->fence_silent = true;
+		break;
+	case RF_FAULT_QUORUM_DISK:
+		core_self.disks_bad = 1;
+		break;
+	case RF_FAULT_UNSAFE_FENCE:
+		rf_unsafe_set(m, RF_UNSAFE_CONFIG, "Add a gate.");
+		break;
+	case RF_FAULT_SERVICE_CHECK:
+		m->service_fails = true;
+		break;
+	case RF_FAULT_NODE_SILENT:
+		is_peer_lost = true;
+		break;
+	case RF_FAULT_SINGLE_PATH:
+		strcpy(area.single_path.text, "Use the multipath device.");
+		break;
+	case RF_FAULT_MULTICAST_LOSS:
+		strcpy(area.unheard, "Node 2 does not receive multicast.");
+		break;
+	case RF_FAULT_KEY_MISMATCH:
+		area.other_key_until_ns = UINT64_MAX;
+		break;
+	case RF_FAULT_TIMINGS_TOO_SHORT:
+		area.misfit = true;
+		break;
+	case RF_FAULT_HELPER_DIED:
+		daemon_state.helper_died = true;
+		break;
+	default:
+		if (rf_fault_types[fault].health_flag > UINT16_MAX)
+			fail_msg("%s: add a case to inject_fault()",
+				 rf_fault_types[fault].cause);
+		core_self.health |= rf_fault_types[fault].health_flag;
+	}
+}
+
+static void every_fault_is_detected_and_described(void **state)
+{
+	for (unsigned i = 0; i < RF_FAULT_COUNT; i++) {
+		const struct rf_fault_type *type = &rf_fault_types[i];
+		struct rf_fault_report report;
+
+		reset_daemon(state);
+		assert_int_equal(rf_faults_detect(&daemon_state, 1), 0);
+		assert_int_equal(rf_faults_get_health(&area), 0);
+		inject_fault(i);
+		if (rf_faults_detect(&daemon_state, 1) != RF_FAULT_BIT(i))
+			fail_msg("%s is not detected, or not as the only fault", type->cause);
+		assert_int_equal(rf_faults_get_health(&area),
+				 i == RF_FAULT_FENCE ? RF_CTL_HEALTH_FENCE : type->health_flag);
+
+		rf_faults_describe(&report, &daemon_state, 1, i);
+		assert_string_equal(report.cause,
+				    i == RF_FAULT_LEADERLESS ? "paused" : type->cause);
+		/* The log treats an empty text as recovery, and encloses the text in quotes. */
+		if (!report.text[0] || strchr(report.text, '"'))
+			fail_msg("%s has an invalid text: %s", type->cause, report.text);
+		if (type->message)
+			assert_string_equal(report.text, type->message);
+	}
+}
+
+static void names_and_flags_are_unique(void **state)
+{
+	uint32_t flags = 0;
+
+	(void)state;
+	for (unsigned i = 0; i < RF_FAULT_COUNT; i++)
+		assert_ptr_equal(rf_fault_find_type(rf_fault_types[i].cause),
+				 &rf_fault_types[i]);
+	for (unsigned i = 0; i < RF_FAULT_VARIANT_COUNT; i++)
+		assert_null(rf_fault_find_type(rf_fault_variant_causes[i]));
+#define HEALTH_FLAG(flag, name, manual)                               \
+	if (flag) {                                                   \
+		assert_int_equal(__builtin_popcount(flag), 1);        \
+		assert_false(flags &(flag));                          \
+		assert_string_equal(rf_health_flag_name(flag), name); \
+		flags |= (flag);                                      \
+	}
+#define FAULT(id, cause, level, check, flag, ...) HEALTH_FLAG(flag, cause, "")
+#include "daemon/lib/status/fault_table.def"
+	assert_null(rf_health_flag_name(0));
+}
+
+static void volume_fault_affects_only_its_volume(void **state)
+{
+	(void)state;
+	inject_fault(RF_FAULT_UNSAFE_FENCE);
+	inject_fault(RF_FAULT_NODE_SILENT);
+	core_self.health = RF_HEALTH_UNSAFE; /* the core announces it for the whole node */
+	assert_int_equal(rf_faults_detect(&daemon_state, 0),
+			 RF_FAULT_BIT(RF_FAULT_NODE_SILENT));
+	area.joined = false;
+	assert_int_equal(rf_faults_detect(&daemon_state, 1), 0);
+}
+
+static void fault_that_explains_missing_leader_replaces_it(void **state)
+{
+	(void)state;
+	volumes[1].leaderless = RF_WAIT_FENCE;
+	inject_fault(RF_FAULT_HOST_CHECK);
+	assert_true(rf_faults_detect(&daemon_state, 1) & RF_FAULT_BIT(RF_FAULT_LEADERLESS));
+	inject_fault(RF_FAULT_UNSAFE_FENCE);
+	assert_false(rf_faults_detect(&daemon_state, 1) & RF_FAULT_BIT(RF_FAULT_LEADERLESS));
+}
+
+static void quorum_disk_fault_has_variants(void **state)
+{
+	struct rf_fault_report report;
+
+	(void)state;
+	core_self.health = RF_HEALTH_READ_FAILING;
+	assert_int_equal(rf_faults_detect(&daemon_state, 0),
+			 RF_FAULT_BIT(RF_FAULT_QUORUM_DISK));
+	rf_faults_describe(&report, &daemon_state, 0, RF_FAULT_QUORUM_DISK);
+	assert_string_equal(report.cause, "disk-errors");
+
+	core_self.health = 0;
+	area.pulse_said = true;
+	assert_int_equal(rf_faults_detect(&daemon_state, 0),
+			 RF_FAULT_BIT(RF_FAULT_QUORUM_DISK));
+	assert_int_equal(rf_faults_get_health(&area), RF_CTL_HEALTH_STILL);
+	rf_faults_describe(&report, &daemon_state, 0, RF_FAULT_QUORUM_DISK);
+	assert_string_equal(report.cause, "heartbeat");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(every_fault_is_detected_and_described),
+		cmocka_unit_test(names_and_flags_are_unique),
+		cmocka_unit_test_setup(volume_fault_affects_only_its_volume, reset_daemon),
+		cmocka_unit_test_setup(fault_that_explains_missing_leader_replaces_it,
+				       reset_daemon),
+		cmocka_unit_test_setup(quorum_disk_fault_has_variants, reset_daemon),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
