@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemon/lib/format/names.h"
+#include "daemon/lib/status/fault_table.h"
 #include "output.h"
 #include "ringfence/control.h"
 #include "timing_text.h"
@@ -119,7 +120,11 @@ const char *words_ways(char buf[WORDS_BYTES], uint32_t ways)
 
 const char *words_health(char buf[WORDS_BYTES], uint32_t health)
 {
-	return bits(buf, rf_health_words, 32, health, "good");
+	const char *names[32];
+
+	for (size_t i = 0; i < COUNT(names); i++)
+		names[i] = rf_health_flag_name(1u << i);
+	return bits(buf, names, COUNT(names), health, "good");
 }
 
 void words_add_timing(struct json_object *o, const struct rf_timing *t)

@@ -47,37 +47,3 @@ const char *rf_role_word(uint32_t role)
 {
 	return role <= RF_ROLE_LAST ? roles[role] : "unknown";
 }
-
-const char *const rf_health_words[32] = {"paused",
-					 "barred",
-					 "write-failing",
-					 "read-failing",
-					 "slow-disk",
-					 "stopped",
-					 "undrained",
-					 "damaged-record",
-					 "disk-put-back",
-					 "dead",
-					 "no-link",
-					 "restarting",
-					 [13] = "maintenance",
-					 [23] = "single-path",
-					 [24] = "unsafe-fence",
-					 [25] = "other-key",
-					 [26] = "no-multicast",
-					 [27] = "fence-failing",
-					 [28] = "helper-died",
-					 [29] = "leadership-fails",
-					 [30] = "no-heartbeat",
-					 [31] = "timing-misfit"};
-
-_Static_assert(RF_HEALTH_MAINTENANCE == 1u << 13, "its word");
-_Static_assert(RF_CTL_HEALTH_SINGLE_PATH == 1u << 23, "its word");
-_Static_assert(RF_CTL_HEALTH_UNSAFE == 1u << 24, "its word");
-_Static_assert(RF_CTL_HEALTH_KEY == 1u << 25, "its word");
-_Static_assert(RF_CTL_HEALTH_UNHEARD == 1u << 26, "its word");
-_Static_assert(RF_CTL_HEALTH_FENCE == 1u << 27, "its word");
-_Static_assert(RF_CTL_HEALTH_HELPER == 1u << 28, "its word");
-_Static_assert(RF_CTL_HEALTH_FRUITLESS == 1u << 29, "its word");
-_Static_assert(RF_CTL_HEALTH_STILL == 1u << 30, "its word");
-_Static_assert(RF_CTL_HEALTH_MISFIT == 1u << 31, "its word");

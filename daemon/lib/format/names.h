@@ -13,7 +13,4 @@ const char *rf_role_word(uint32_t role);   /* enum rf_role */
 #define RF_WAYS 4u
 extern const char *const rf_way_words[RF_WAYS];
 
-/* By bit: RF_HEALTH_* and RF_CTL_HEALTH_*; NULL = no such bit. */
-extern const char *const rf_health_words[32];
-
 #endif

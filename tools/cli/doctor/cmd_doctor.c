@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/status/fault_table.h"
 #include "doctor.h"
 #include "ringfence/key.h"
 #include "tools/cli/status/status_json.h"
@@ -95,8 +96,8 @@ static void health(const struct doctor *d, uint32_t area)
 			   words_health(words, is));
 	for (unsigned i = 0; i < d->status.volumes; i++) {
 		const struct rf_ctl_volume *v = &d->status.volume[i];
-		bool fence = !strcmp(v->trouble_word, "fence") ||
-			     !strcmp(v->trouble_word, "unsafe-fence");
+		const struct rf_fault_type *type = rf_fault_find_type(v->trouble_word);
+		bool fence = type && type->check == RF_FAULT_CHECK_FENCE;
 
 		if (control_trouble(v) && v->area == area)
 			doctor_say(fence ? DOCTOR_FAIL : DOCTOR_WARN,

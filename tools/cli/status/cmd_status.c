@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/status/fault_table.h"
 #include "tools/cli/output.h"
 #include "tools/cli/service/report.h"
 #include "status_json.h"
@@ -75,7 +76,7 @@ static void paused_remark(const struct rf_ctl_daemon *d)
  */
 static void fence_remark(const struct rf_ctl_volume *v)
 {
-	bool fails = !strcmp(v->trouble_word, "fence");
+	bool fails = !strcmp(v->trouble_word, rf_fault_types[RF_FAULT_FENCE].cause);
 
 	if (control_trouble(v))
 		printf("%s: %s: %s\n", v->name, v->trouble_word, v->trouble);
