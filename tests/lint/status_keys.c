@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-status-keys: holds tools/cli/status/status_keys.def against what the code prints, then
+ * rf-status-keys: holds daemon/lib/status/status_keys.def against what the code prints, then
  * writes the sections of ringfence-status(8) that come from it. Two findings of one kind need
  * two documents: one where nothing is known, one where all is.
  */
@@ -22,7 +22,7 @@ static struct key {
 } keys[] = {
 #define KEY(object, key, unit, null, meaning) {object, key, unit, null, meaning, false, false},
 #define WORD(of, word, meaning)
-#include "tools/cli/status/status_keys.def"
+#include "daemon/lib/status/status_keys.def"
 #undef KEY
 #undef WORD
 };
@@ -33,7 +33,7 @@ static struct word {
 } words[] = {
 #define KEY(object, key, unit, null, meaning)
 #define WORD(of, word, meaning) {of, word, meaning, false},
-#include "tools/cli/status/status_keys.def"
+#include "daemon/lib/status/status_keys.def"
 #undef KEY
 #undef WORD
 };
