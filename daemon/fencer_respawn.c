@@ -20,19 +20,12 @@
 
 #define PASSED RF_HELPER_FDS /* descriptors: its socket, and itself */
 
-struct started { /* from the helper; rc 0: both descriptors travel with it */
-	uint32_t volume;
-	int32_t rc;
-};
-
 struct rf_fencers {
 	struct daemon *daemon;
-	struct rf_helper helper;
-	struct rf_packets packets;
-	struct started started;
-	struct rf_timer timer;
+	struct rf_helper_client client;
+	struct rf_helper_slot slot[RF_CONFIG_VOLUMES_MAX];
+	int32_t spawn_rc; /* the helper's reply: 0 with both descriptors, or -errno */
 	struct {
-		uint64_t again_ns; /* 0 = nothing to do */
 		uint64_t started_ns;
 		uint32_t wait_ms;
 		bool flush_failure_logged;
@@ -54,32 +47,34 @@ static int spawn(struct daemon *d, uint32_t volume, int fd[PASSED])
 		return -errno;
 	rc = rf_fencer_spawn(a.argv, pair[1], &pid);
 	close(pair[1]);
-	fd[0] = pair[0];
 	if (!rc) {
 		fd[1] = pidfd_open(pid, 0);
 		rc = fd[1] < 0 ? -errno : 0;
 	}
 	if (rc)
 		close(pair[0]); /* which ends it, if it was started */
+	else
+		fd[0] = pair[0];
 	return rc;
 }
 
-static void help(void *daemon, int socket)
+static void handle_spawn_request(struct rf_helper_server *server,
+				 const struct rf_helper_request *q)
 {
-	struct daemon *d = daemon;
-	struct started b = {0};
+	while (waitpid(-1, NULL, WNOHANG) > 0) /* reap earlier fencers */
+		;
+	*(int32_t *)server->reply = spawn(server->ctx, q->key, server->fd);
+}
 
-	while (rf_helper_asked(socket, &b.volume, sizeof(b.volume))) {
-		int fd[PASSED] = {-1, -1};
+static void serve_spawn_requests(void *daemon, int socket)
+{
+	int32_t reply;
 
-		while (waitpid(-1, NULL, WNOHANG) > 0) /* those of before */
-			;
-		b.rc = spawn(d, b.volume, fd);
-		if (rf_helper_send(socket, &b, sizeof(b), fd, b.rc ? 0 : PASSED))
-			return;
-		for (unsigned i = 0; !b.rc && i < PASSED; i++)
-			close(fd[i]);
-	}
+	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
+						   .ctx = daemon,
+						   .reply = &reply,
+						   .reply_bytes = sizeof(reply),
+						   .handle = handle_spawn_request});
 }
 
 /* ---- the page cache ---- */
@@ -130,7 +125,89 @@ void rf_fencers_flushed(struct daemon *d, uint32_t volume, const struct rf_fence
 		rf_member_event(m->member, &e);
 }
 
-/* ---- the daemon: the beginning ---- */
+/* ---- replacing a fencer that has exited ---- */
+
+/* The longer it lived, the sooner. */
+static void later(struct rf_fencers *f, uint32_t volume)
+{
+	uint64_t now = rf_loop_clock_ns();
+	uint32_t *wait = &f->volume[volume].wait_ms;
+
+	*wait = rf_restart_wait_ms(*wait, (now - f->volume[volume].started_ns) / RF_MS_NS);
+	rf_helper_client_submit(&f->client, (struct rf_helper_request){.key = volume},
+				*wait * RF_MS_NS);
+}
+
+void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
+{
+	struct rf_fencer *fencer = d->managed[volume].fencer;
+
+	if (rf_fencer_can_flush(fencer) || d->leaving ||
+	    !rf_helper_client_is_running(&d->fencers->client))
+		return;
+	rf_log(RF_LOG_INFO,
+	       "fencer volume=%s: Replacing the fencer of the previous release, because its "
+	       "leadership has ended.",
+	       d->config.volume[volume].name);
+	d->fencers->volume[volume].is_retired = true;
+	rf_fencer_dismiss(fencer);
+}
+
+bool rf_fencers_died(struct daemon *d, uint32_t volume)
+{
+	struct rf_fencers *f = d->fencers;
+	const char *name = d->config.volume[volume].name;
+
+	if (!rf_helper_client_is_running(&f->client)) {
+		rf_log(RF_LOG_ERR,
+		       "fencer volume=%s: died, and so did who would start it again: nothing "
+		       "can be granted, revoked or evicted; restart ringfenced",
+		       name);
+		return true;
+	}
+	later(f, volume);
+	if (f->volume[volume].is_retired)
+		return false;
+	rf_log(RF_LOG_ERR,
+	       "fencer volume=%s: died: nothing can be granted, revoked or evicted until it is "
+	       "started again, in %u ms",
+	       name, f->volume[volume].wait_ms);
+	return true;
+}
+
+static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[PASSED])
+{
+	struct rf_fencers *f = ctx;
+	struct daemon *d = f->daemon;
+	const char *name = d->config.volume[q->key].name;
+	/* The kernel drops passed descriptors if the daemon has reached its limit. */
+	int rc = !f->spawn_rc && fd[1] < 0 ? -EMFILE : f->spawn_rc;
+
+	if (rc) {
+		rf_log(RF_LOG_ERR, "fencer volume=%s: cannot be started again: %s", name,
+		       rf_error_text(-rc));
+		later(f, q->key);
+		return;
+	}
+	f->volume[q->key].started_ns = rf_loop_clock_ns();
+	rf_fencer_adopt(d->managed[q->key].fencer, fd[0], fd[1]);
+	fd[0] = fd[1] = -1;
+	f->volume[q->key].is_retired = false;
+	reset_cache_state(d, q->key);
+	rf_log(RF_LOG_WARNING, "fencer volume=%s: was started again", name);
+}
+
+static void on_spawn_helper_exit(void *ctx, bool had_pending)
+{
+	struct rf_fencers *f = ctx;
+
+	(void)had_pending;
+	rf_log(RF_LOG_WARNING, "the helper that starts fencers died: one that dies "
+			       "stays dead until ringfenced is restarted");
+	f->daemon->helper_died = true;
+}
+
+/* ---- startup and shutdown ---- */
 
 static int start_one(struct daemon *d, uint32_t i, const struct rf_fencer_ops *from)
 {
@@ -157,14 +234,21 @@ static int start_one(struct daemon *d, uint32_t i, const struct rf_fencer_ops *f
 
 int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 {
+	static const struct rf_helper_ops helper_ops = {.on_reply = on_spawn_reply,
+							.on_exit = on_spawn_helper_exit};
+	struct rf_fencers *f = d->fencers = calloc(1, sizeof(*f));
 	int code = RF_EXIT_YES;
 
-	d->fencers = calloc(1, sizeof(*d->fencers));
-	if (!d->fencers)
+	if (!f)
 		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
-	d->fencers->daemon = d;
-	d->fencers->helper.fd = -1;
-	if (rf_helper_start(&d->fencers->helper, "ringfence-start", help, d) != 0)
+	f->daemon = d;
+	f->client = (struct rf_helper_client){.ops = &helper_ops,
+					      .ctx = f,
+					      .reply = &f->spawn_rc,
+					      .reply_bytes = sizeof(f->spawn_rc),
+					      .slot = f->slot,
+					      .slots = d->config.volumes};
+	if (rf_helper_client_start(&f->client, "ringfence-start", serve_spawn_requests, d) != 0)
 		return rf_give_up(RF_EXIT_AGAIN,
 				  "the helper that starts fencers cannot be forked");
 	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
@@ -174,131 +258,9 @@ int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 	return code;
 }
 
-/* ---- and again ---- */
-
-static void arm(struct rf_fencers *f)
-{
-	uint64_t at = 0;
-
-	for (uint32_t i = 0; i < f->daemon->config.volumes; i++) {
-		uint64_t again = f->volume[i].again_ns;
-
-		if (again && (!at || again < at))
-			at = again;
-	}
-	rf_loop_timer(f->daemon->loop, &f->timer, at);
-}
-
-static void try_again(struct rf_timer *t, uint64_t now_ns)
-{
-	struct rf_fencers *f = t->owner;
-
-	for (uint32_t i = 0; i < f->daemon->config.volumes; i++) {
-		if (!f->volume[i].again_ns || f->volume[i].again_ns > now_ns)
-			continue;
-		f->volume[i].again_ns = 0;
-		if (f->helper.fd >= 0 && !rf_helper_ask(&f->helper, &i, sizeof(i)))
-			f->volume[i].again_ns = now_ns + RF_RESTART_MAX_MS * RF_MS_NS;
-	}
-	arm(f);
-}
-
-/* The longer it lived, the sooner. */
-static void later(struct rf_fencers *f, uint32_t volume)
-{
-	uint64_t now = rf_loop_clock_ns();
-	uint32_t *wait = &f->volume[volume].wait_ms;
-
-	*wait = rf_restart_wait_ms(*wait, (now - f->volume[volume].started_ns) / RF_MS_NS);
-	f->volume[volume].again_ns = now + *wait * RF_MS_NS;
-	arm(f);
-}
-
-void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
-{
-	struct rf_fencer *fencer = d->managed[volume].fencer;
-
-	if (rf_fencer_can_flush(fencer) || d->leaving || d->fencers->helper.fd < 0)
-		return;
-	rf_log(RF_LOG_INFO,
-	       "fencer volume=%s: Replacing the fencer of the previous release, because its "
-	       "leadership has ended.",
-	       d->config.volume[volume].name);
-	d->fencers->volume[volume].is_retired = true;
-	rf_fencer_dismiss(fencer);
-}
-
-bool rf_fencers_died(struct daemon *d, uint32_t volume)
-{
-	struct rf_fencers *f = d->fencers;
-	const char *name = d->config.volume[volume].name;
-
-	if (f->helper.fd < 0) {
-		rf_log(RF_LOG_ERR,
-		       "fencer volume=%s: died, and so did who would start it again: nothing "
-		       "can be granted, revoked or evicted; restart ringfenced",
-		       name);
-		return true;
-	}
-	later(f, volume);
-	if (f->volume[volume].is_retired)
-		return false;
-	rf_log(RF_LOG_ERR,
-	       "fencer volume=%s: died: nothing can be granted, revoked or evicted until it is "
-	       "started again, in %u ms",
-	       name, f->volume[volume].wait_ms);
-	return true;
-}
-
-static void adopt(struct rf_fencers *f, const struct started *b, int fd[PASSED])
-{
-	struct daemon *d = f->daemon;
-	const char *name = d->config.volume[b->volume].name;
-
-	if (b->rc) {
-		rf_log(RF_LOG_ERR, "fencer volume=%s: cannot be started again: %s", name,
-		       rf_error_text(-b->rc));
-		later(f, b->volume);
-		return;
-	}
-	f->volume[b->volume].started_ns = rf_loop_clock_ns();
-	rf_fencer_adopt(d->managed[b->volume].fencer, fd[0], fd[1]);
-	fd[0] = fd[1] = -1;
-	f->volume[b->volume].is_retired = false;
-	reset_cache_state(d, b->volume);
-	rf_log(RF_LOG_WARNING, "fencer volume=%s: was started again", name);
-}
-
-static void packet(void *owner, int fd[RF_HELPER_FDS])
-{
-	struct rf_fencers *f = owner;
-	const struct started *b = &f->started;
-
-	if (b->volume < f->daemon->config.volumes && (b->rc || fd[1] >= 0))
-		adopt(f, b, fd);
-}
-
-static void died(void *owner)
-{
-	struct rf_fencers *f = owner;
-
-	rf_log(RF_LOG_WARNING, "the helper that starts fencers died: one that dies "
-			       "stays dead until ringfenced is restarted");
-	f->daemon->helper_died = true;
-}
-
 void rf_fencers_attach(struct daemon *d)
 {
-	struct rf_fencers *f = d->fencers;
-
-	f->packets = (struct rf_packets){.from = &f->helper,
-					 .packet = &f->started,
-					 .bytes = sizeof(f->started),
-					 .take = packet,
-					 .died = died,
-					 .owner = f};
-	f->timer = (struct rf_timer){.fire = try_again, .owner = f};
-	rf_packets_attach(&f->packets, d->loop);
+	rf_helper_client_attach(&d->fencers->client, d->loop);
 	for (uint32_t i = 0; i < d->config.volumes; i++)
 		rf_fencer_attach(d->managed[i].fencer, d->loop);
 }
@@ -308,7 +270,7 @@ void rf_fencers_stop(struct daemon *d)
 {
 	struct rf_fencers *f = d->fencers;
 
-	rf_helper_end(&f->helper);
+	rf_helper_client_stop(&f->client);
 	for (uint32_t i = 0; i < d->config.volumes; i++)
 		rf_fencer_dismiss(d->managed[i].fencer);
 	for (uint32_t i = 0; i < d->config.volumes; i++)

@@ -1,25 +1,102 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a helper (sys/helper.h) answers, on the loop. */
-#ifndef RF_IO_PACKETS_H
-#define RF_IO_PACKETS_H
+/*
+ * The daemon's side of a helper process: requests, replies, retries and timeouts.
+ *
+ * Each request has a key, and at most one request per key is pending. The client sends a
+ * request when it is due and the socket has space. The helper answers in order, so a reply
+ * belongs to the oldest request that was sent. A request is never sent twice: after a timeout
+ * it stays pending, because the helper is still blocked in it.
+ *
+ * The client allocates no memory. It runs on the event loop after rf_helper_client_attach(),
+ * or in rf_helper_client_poll() while the daemon has no loop. Only that function and
+ * rf_helper_client_stop_and_wait() block.
+ */
+#ifndef RF_IO_HELPER_CLIENT_H
+#define RF_IO_HELPER_CLIENT_H
+
+#include <poll.h>
 
 #include "daemon/lib/sys/helper.h"
 #include "loop.h"
 
-struct rf_packets {
-	struct rf_helper *from;
-	void *packet; /* where each is put; of another size than `bytes` it is passed over */
-	size_t bytes;
-	/* What stays in fd[] is closed afterwards: who keeps one puts -1 there. */
-	void (*take)(void *owner, int fd[RF_HELPER_FDS]);
-	void (*died)(void *owner); /* once; nothing can be asked any more */
-	void *owner;
-	/* its own: */
-	struct rf_loop *loop;
-	struct rf_op op;
+struct rf_helper_ops {
+	/* Handles the packet in the reply buffer. `request` is NULL if no request is
+	 * outstanding. The client closes fd[] afterwards, so set an entry to -1 to keep it. */
+	void (*on_reply)(void *ctx, const struct rf_helper_request *request,
+			 int fd[RF_HELPER_FDS]);
+	/* Called once when the helper has exited. All pending requests are dropped. */
+	void (*on_exit)(void *ctx, bool had_pending);
+	/* Optional. Returns true if more packets for the same request follow this one. */
+	bool (*is_partial)(const void *reply);
+	/* Optional. Called once for a request without a reply timeout_ns after it was sent. */
+	void (*on_timeout)(void *ctx, const struct rf_helper_request *request);
+	uint64_t timeout_ns;
 };
 
-/* Nothing comes from a helper that was never started. */
-void rf_packets_attach(struct rf_packets *packets, struct rf_loop *loop);
+/* The state of one key. Private to the client. */
+struct rf_helper_slot {
+	struct rf_helper_request request;
+	enum { RF_HELPER_IDLE, RF_HELPER_QUEUED, RF_HELPER_SENT } state;
+	uint64_t due_ns;   /* QUEUED: time to send. SENT: timeout, UINT64_MAX = none */
+	uint64_t sequence; /* SENT: position in the order of sending */
+};
+
+struct rf_helper_client {
+	/* Set by the owner, with all other fields zero. */
+	const struct rf_helper_ops *ops;
+	void *ctx;
+	void *reply; /* receives each packet; packets that are too short are ignored */
+	size_t reply_bytes;
+	struct rf_helper_slot *slot; /* zeroed array, indexed by key */
+	uint32_t slots;              /* 0 for a helper that reports without requests */
+
+	/* Private. */
+	struct rf_helper process;
+	bool is_connected;
+	uint64_t sent;     /* number of requests sent */
+	uint64_t retry_ns; /* no send is attempted before this time */
+	uint64_t reap_ns;  /* next attempt to reap a helper that has closed its socket */
+	struct rf_loop *loop;
+	struct rf_op op;
+	struct rf_timer timer;
+};
+
+/* Forks the helper as rf_helper_start() does. Returns 0, -EBUSY if the previous helper of this
+ * client has not exited yet, or -errno. */
+int rf_helper_client_start(struct rf_helper_client *client, const char *name,
+			   void (*work)(void *arg, int socket), void *arg);
+/* Takes over a socket to a process that is not a child. Does nothing if `socket` is -1. */
+void rf_helper_client_adopt(struct rf_helper_client *client, int socket);
+/* Hands the client to the event loop. Call once, before or after the helper is started. */
+void rf_helper_client_attach(struct rf_helper_client *client, struct rf_loop *loop);
+
+/*
+ * Queues a request to be sent after delay_ns, in place of an unsent one with the same key.
+ * Returns 0, -EBUSY if a request with this key awaits its reply, -EPIPE if the helper has
+ * exited, or -EINVAL if the key is out of range.
+ */
+int rf_helper_client_submit(struct rf_helper_client *client, struct rf_helper_request request,
+			    uint64_t delay_ns);
+/* Returns true if a request with this key is queued or awaits its reply. */
+bool rf_helper_client_is_pending(const struct rf_helper_client *client, uint32_t key);
+
+static inline bool rf_helper_client_is_running(const struct rf_helper_client *client)
+{
+	return client->is_connected;
+}
+
+/*
+ * Runs one round of a client that has no event loop. Waits until the client has work, one of
+ * the caller's descriptors is ready, or the boot clock reaches until_ns. fds[0] is reserved for
+ * the client, and the caller fills in the others.
+ */
+void rf_helper_client_poll(struct rf_helper_client *client, struct pollfd *fds, nfds_t count,
+			   uint64_t until_ns);
+
+/* Kills the helper without waiting for it, because it may be blocked in the kernel. The event
+ * loop of an attached client must not run again. */
+void rf_helper_client_stop(struct rf_helper_client *client);
+/* Kills the helper, and waits for its exit unless it is still working on a request. */
+void rf_helper_client_stop_and_wait(struct rf_helper_client *client);
 
 #endif

@@ -15,7 +15,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define LOOK_BEATS 10u
@@ -32,8 +31,7 @@ static struct watch {
 	uint32_t reading;   /* disks */
 	uint64_t known_seq; /* of a notice that a scout has looked into */
 	uint64_t seen_seq;
-	struct rf_helper scout;
-	struct rf_packets packets;
+	struct rf_helper_client scout;
 	struct rf_scouted heard;
 	enum rf_consent answer;
 	uint64_t decided_ns;
@@ -191,10 +189,11 @@ static void go(struct watch *w)
 	}
 }
 
-static void scouted(void *watch, int fd[RF_HELPER_FDS])
+static void scouted(void *watch, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
 {
 	struct watch *w = watch;
 
+	(void)q;
 	(void)fd;
 	if (w->heard.found == RF_SCOUT_NOTHING) {
 		w->known_seq = w->seen_seq;
@@ -212,8 +211,9 @@ static void scouted(void *watch, int fd[RF_HELPER_FDS])
 	}
 }
 
-static void scout_ended(void *watch)
+static void scout_ended(void *watch, bool had_pending)
 {
+	(void)had_pending;
 	((struct watch *)watch)->heard.found = RF_SCOUT_NOTHING;
 }
 
@@ -229,14 +229,12 @@ static void anchor_read(void *member, uint32_t op, uint32_t disk, int status, bo
 	(void)op, (void)wrote;
 	if (status != -ETIME || late)
 		w->reading &= ~(1u << disk);
-	if (status || late || len < RF_STRIDE_MIN || w->scout.pid > 0 ||
-	    !rf_notice_decode(data, &n) ||
+	if (status || late || len < RF_STRIDE_MIN || !rf_notice_decode(data, &n) ||
 	    !rf_uuid_same(n.id.area, rf_super_origin(&p->area.super)) ||
 	    rf_uuid_same(n.to.area, p->area.super.id.area) || n.seq <= w->known_seq)
 		return;
-	w->seen_seq = n.seq;
-	if (rf_helper_start(&w->scout, "ringfence-scout", rf_scout, p) == 0)
-		rf_packets_attach(&w->packets, p->daemon->loop);
+	if (rf_helper_client_start(&w->scout, "ringfence-scout", rf_scout, p) == 0)
+		w->seen_seq = n.seq;
 }
 
 static void read_anchors(struct watch *w, uint64_t now_ns)
@@ -264,8 +262,6 @@ static void look(struct rf_timer *t, uint64_t now_ns)
 	uint32_t ms = LOOK_BEATS * w->member->area.super.timing.heartbeat_ms;
 
 	rf_replace_reap();
-	if (w->scout.pid > 0 && w->scout.fd < 0 && waitpid(w->scout.pid, NULL, WNOHANG) != 0)
-		w->scout.pid = 0;
 	if (w->member->halted || d->leaving)
 		return;
 	for (uint32_t i = 0; i < d->config.volumes; i++)
@@ -279,6 +275,8 @@ static void look(struct rf_timer *t, uint64_t now_ns)
 
 void rf_change_attach(struct daemon *d)
 {
+	static const struct rf_helper_ops ops = {.on_reply = scouted, .on_exit = scout_ended};
+
 	hold = (struct rf_timer){.fire = release_clients, .owner = d};
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_super *s = &d->managed[i].member->area.super;
@@ -291,12 +289,11 @@ void rf_change_attach(struct daemon *d)
 
 		w->member = d->member[i];
 		w->timer = (struct rf_timer){.fire = look, .owner = w};
-		w->packets = (struct rf_packets){.from = &w->scout,
-						 .packet = &w->heard,
-						 .bytes = sizeof(w->heard),
-						 .take = scouted,
-						 .died = scout_ended,
-						 .owner = w};
+		w->scout = (struct rf_helper_client){.ops = &ops,
+						     .ctx = w,
+						     .reply = &w->heard,
+						     .reply_bytes = sizeof(w->heard)};
+		rf_helper_client_attach(&w->scout, d->loop);
 		look(&w->timer, rf_loop_clock_ns());
 	}
 }

@@ -145,7 +145,7 @@ void rf_scout(void *member, int socket)
 				s.answer = rehearse(p->daemon, &running, &r, &s);
 		}
 		rf_route_close(&r);
-		if (rf_helper_send(socket, &s, sizeof(s), NULL, 0) != 0)
+		if (rf_packet_send(socket, &s, sizeof(s), NULL, 0) != 0)
 			return;
 		poll(NULL, 0, rf_boot_ns() - moved_ns < LEFT_NS ? QUICK_MS : SLOW_MS);
 	} while (s.found != RF_SCOUT_NOTHING);

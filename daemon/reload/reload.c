@@ -49,10 +49,10 @@ struct packet {
 struct rf_reload {
 	struct daemon *daemon;
 	const char *path;
-	struct rf_helper helper;
-	bool busy, again;
+	struct rf_helper_client client;
+	struct rf_helper_slot slot; /* one reload runs at a time */
+	bool again;
 	uint32_t applied, waiting; /* changes of the one under way */
-	struct rf_packets packets;
 	struct packet packet;
 };
 
@@ -60,18 +60,17 @@ struct rf_reload {
 
 struct reader {
 	struct daemon *daemon;
-	int socket;
+	struct rf_helper_server server;
 	struct rf_net_config net; /* as it was opened */
 	struct rf_config *was, *is;
 	struct packet p;
 };
 
-static void send_packet(struct reader *h, enum what what, int fd)
+/* Sends a warning or a change ahead of the result. */
+static void send_partial_reply(struct reader *h, enum what what)
 {
 	h->p.what = what;
-	if (rf_helper_send(h->socket, &h->p, sizeof(h->p), &fd, fd >= 0) != 0)
-		_exit(0); /* the daemon is gone */
-	memset(&h->p, 0, sizeof(h->p));
+	rf_helper_send_reply(&h->server);
 }
 
 static void warn(void *arg, const char *line)
@@ -79,7 +78,7 @@ static void warn(void *arg, const char *line)
 	struct reader *h = arg;
 
 	snprintf(h->p.warning, sizeof(h->p.warning), "%s", line);
-	send_packet(h, WARNING, -1);
+	send_partial_reply(h, WARNING);
 }
 
 /* Peers replace each other only on the sockets and in the room of the start; and without
@@ -104,7 +103,7 @@ static void tell_change(void *arg, const struct rf_config_changed *c)
 	snprintf(r->key, sizeof(r->key), "%s", c->key);
 	snprintf(r->from, sizeof(r->from), "%s", c->from);
 	snprintf(r->to, sizeof(r->to), "%s", c->to);
-	send_packet(h, CHANGE, -1);
+	send_partial_reply(h, CHANGE);
 }
 
 static void keys_text(char text[256], const struct rf_keys *keys)
@@ -128,7 +127,7 @@ static void tell_keys(struct reader *h, const struct rf_keys *keys)
 	snprintf(r->key, sizeof(r->key), "[auth] keys in the file");
 	keys_text(r->from, was);
 	keys_text(r->to, keys);
-	send_packet(h, CHANGE, -1);
+	send_partial_reply(h, CHANGE);
 }
 
 static bool has_disk(const struct rf_config_area *a, const char *disk)
@@ -206,12 +205,14 @@ static void adopt(struct reader *h, struct fresh *f)
 	*h->daemon->keys = f->keys;
 }
 
-static void read_again(struct reader *h)
+static void handle_reload_request(struct rf_helper_server *server,
+				  const struct rf_helper_request *q)
 {
-	static struct fresh f;
+	static struct fresh f; /* partial replies overwrite the reply buffer meanwhile */
+	struct reader *h = server->ctx;
 	int fd = -1;
 
-	memset(&f, 0, sizeof(f));
+	(void)q;
 	f.code = check(h, &f, &fd) ? RF_EXIT_CONFIG : RF_EXIT_YES;
 	if (f.code == RF_EXIT_YES) {
 		rf_config_diff(h->was, h->is, tell_change, h);
@@ -219,61 +220,44 @@ static void read_again(struct reader *h)
 		adopt(h, &f);
 	}
 	f.log_to_file = fd >= 0;
+	h->p.what = END;
 	h->p.end = f;
-	send_packet(h, END, fd);
-	explicit_bzero(&f.keys, sizeof(f.keys));
-	explicit_bzero(&h->p.end.keys, sizeof(h->p.end.keys));
-	if (fd >= 0)
-		close(fd);
+	server->fd[0] = fd;
+	explicit_bzero(&f, sizeof(f));
 }
 
-static void help(void *daemon, int socket)
+static void serve_reload_requests(void *daemon, int socket)
 {
 	struct daemon *d = daemon;
 	struct reader *h = calloc(1, sizeof(*h));
-	char go;
 
 	if (!h || !(h->is = calloc(1, sizeof(*h->is))))
 		return;
 	/* to tell whether they change; this process did not inherit any */
 	rf_keys_load(d->keys, d->config.key_file, (char[512]){0}, 512);
 	h->daemon = d;
-	h->socket = socket;
 	h->was = &d->config;
 	h->net = d->config.net;
-	while (rf_helper_asked(socket, &go, sizeof(go)))
-		read_again(h);
-}
-
-int rf_reload_start(struct daemon *d, const char *path)
-{
-	d->reload = calloc(1, sizeof(*d->reload));
-	if (!d->reload)
-		return -ENOMEM;
-	d->reload->daemon = d;
-	d->reload->path = path;
-	return rf_helper_start(&d->reload->helper, "ringfence-conf", help, d);
+	h->server = (struct rf_helper_server){.socket = socket,
+					      .ctx = h,
+					      .reply = &h->p,
+					      .reply_bytes = sizeof(h->p),
+					      .handle = handle_reload_request};
+	rf_helper_serve(&h->server);
 }
 
 /* ---- the daemon ---- */
 
-static void begin(struct rf_reload *r)
-{
-	r->busy = rf_helper_ask(&r->helper, "!", 1);
-	r->again = false;
-	r->applied = r->waiting = 0;
-}
-
 int rf_reload_ask(void *world)
 {
 	struct rf_reload *r = ((struct daemon *)world)->reload;
+	int rc = rf_helper_client_submit(&r->client, (struct rf_helper_request){0}, 0);
 
-	if (r->helper.fd < 0)
-		return -EPIPE;
-	if (r->busy)
-		return -EBUSY;
-	begin(r);
-	return r->busy ? 0 : -EPIPE;
+	if (!rc) {
+		r->again = false;
+		r->applied = r->waiting = 0;
+	}
+	return rc;
 }
 
 void rf_reload_signalled(struct daemon *d)
@@ -340,7 +324,6 @@ static void end(struct rf_reload *r, const struct fresh *f, int log_fd)
 {
 	struct daemon *d = r->daemon;
 
-	r->busy = false;
 	if (f->code == RF_EXIT_YES)
 		take_all(r, f, log_fd);
 	else
@@ -348,7 +331,7 @@ static void end(struct rf_reload *r, const struct fresh *f, int log_fd)
 	explicit_bzero(&r->packet.end.keys, sizeof(r->packet.end.keys));
 	rf_control_reloaded(d->control, f->code, f->text);
 	if (r->again)
-		begin(r);
+		rf_reload_ask(d);
 }
 
 static void change(struct rf_reload *r, const struct rf_ctl_change *c)
@@ -360,26 +343,31 @@ static void change(struct rf_reload *r, const struct rf_ctl_change *c)
 	rf_control_reload_row(r->daemon->control, c);
 }
 
-static void died(void *owner)
+static void on_reload_helper_exit(void *ctx, bool had_pending)
 {
-	struct rf_reload *r = owner;
+	struct rf_reload *r = ctx;
 
 	rf_log(RF_LOG_WARNING,
 	       "the helper that reads the configuration died: it can be reloaded "
 	       "by a restart only");
 	r->daemon->helper_died = true;
-	if (r->busy)
+	if (had_pending)
 		rf_control_reloaded(r->daemon->control, RF_EXIT_AGAIN,
 				    "the helper that reads the configuration died: restart "
 				    "ringfenced");
-	r->busy = false;
 }
 
-static void take_packet(void *owner, int fd[RF_HELPER_FDS])
+static bool is_partial_reply(const void *reply)
 {
-	struct rf_reload *r = owner;
+	return ((const struct packet *)reply)->what != END;
+}
+
+static void on_reload_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
+{
+	struct rf_reload *r = ctx;
 	const struct packet *p = &r->packet;
 
+	(void)q;
 	if (p->what == WARNING)
 		rf_log(RF_LOG_WARNING, "%s", p->warning);
 	if (p->what == CHANGE)
@@ -391,22 +379,34 @@ static void take_packet(void *owner, int fd[RF_HELPER_FDS])
 		fd[0] = -1;
 }
 
+int rf_reload_start(struct daemon *d, const char *path)
+{
+	static const struct rf_helper_ops ops = {.on_reply = on_reload_reply,
+						 .on_exit = on_reload_helper_exit,
+						 .is_partial = is_partial_reply};
+	struct rf_reload *r = d->reload = calloc(1, sizeof(*r));
+
+	if (!r)
+		return -ENOMEM;
+	r->daemon = d;
+	r->path = path;
+	r->client = (struct rf_helper_client){.ops = &ops,
+					      .ctx = r,
+					      .reply = &r->packet,
+					      .reply_bytes = sizeof(r->packet),
+					      .slot = &r->slot,
+					      .slots = 1};
+	return rf_helper_client_start(&r->client, "ringfence-conf", serve_reload_requests, d);
+}
+
 void rf_reload_attach(struct daemon *d)
 {
-	struct rf_reload *r = d->reload;
-
-	r->packets = (struct rf_packets){.from = &r->helper,
-					 .packet = &r->packet,
-					 .bytes = sizeof(r->packet),
-					 .take = take_packet,
-					 .died = died,
-					 .owner = r};
-	rf_packets_attach(&r->packets, d->loop);
+	rf_helper_client_attach(&d->reload->client, d->loop);
 }
 
 /* It may hang in a read: not waited for, the kernel ends it with us. */
 void rf_reload_stop(struct daemon *d)
 {
-	rf_helper_end(&d->reload->helper);
+	rf_helper_client_stop(&d->reload->client);
 	free(d->reload);
 }

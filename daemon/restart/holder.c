@@ -156,7 +156,7 @@ static bool say(const struct standin *s, enum rf_handoff_word word, uint32_t ind
 {
 	const struct rf_handoff m = {.word = word, .index = index};
 
-	return rf_helper_send(s->next.fd, &m, sizeof(m), &fd, fd >= 0) == 0;
+	return rf_packet_send(s->next.fd, &m, sizeof(m), &fd, fd >= 0) == 0;
 }
 
 /* When one does not pass, nothing behind it does. */
@@ -181,7 +181,7 @@ static bool offer(struct standin *s)
 	    who.uid != geteuid() ||
 	    !say(s, RF_HANDOFF_OFFER, RF_KEPT_VERSION, s->shared->file) ||
 	    !rf_readable_by(s->next.fd, s->kept->until_ns) ||
-	    !rf_helper_asked(s->next.fd, &m, sizeof(m)) || m.word != RF_HANDOFF_TAKE)
+	    !rf_packet_receive(s->next.fd, &m, sizeof(m)) || m.word != RF_HANDOFF_TAKE)
 		return false;
 	if (!m.taken.areas)
 		return true;

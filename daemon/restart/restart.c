@@ -28,7 +28,7 @@
 
 static struct {
 	void (*resumed)(struct daemon *d);
-	struct rf_packets packets;
+	struct rf_helper_client last_holder;
 	struct rf_handoff heard;
 	struct rf_timer aside;
 	uint64_t aside_until_ns, quiet_limit_ns, successor;
@@ -179,21 +179,23 @@ static void answer_revoke(struct member *p, uint32_t number, enum rf_fence_resul
 	rf_member_event(p, &e);
 }
 
-static void last_said(void *daemon, int fd[RF_HELPER_FDS])
+static void last_said(void *daemon, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
 {
 	struct daemon *d = daemon;
 	uint32_t index = on_loop.heard.index;
 	uint32_t area = d->restart->area_was[index / RF_VOLUMES_MAX % RF_AREAS_MAX];
 
+	(void)q;
 	(void)fd;
 	if (on_loop.heard.word == RF_HANDOFF_CLOSED && area < d->members)
 		answer_revoke(d->member[area], index % RF_VOLUMES_MAX, RF_FENCE_OK);
 }
 
-static void last_ended(void *daemon)
+static void last_ended(void *daemon, bool had_pending)
 {
 	struct daemon *d = daemon;
 
+	(void)had_pending;
 	for (uint32_t a = 0; a < d->members; a++)
 		for (uint32_t i = 0; i < d->member[a]->area.super.volumes; i++)
 			answer_revoke(d->member[a], i, RF_FENCE_FAILED);
@@ -213,6 +215,8 @@ __attribute__((noreturn)) static void exit_as_it_is(struct daemon *d, int code)
 
 static void when_all_resumed(struct daemon *d)
 {
+	static const struct rf_helper_ops ops = {.on_reply = last_said, .on_exit = last_ended};
+
 	for (uint32_t a = 0; a < d->members; a++)
 		if (d->member[a]->resuming)
 			return;
@@ -220,13 +224,13 @@ static void when_all_resumed(struct daemon *d)
 	d->restart->expected = restarted_after_crash(d);
 	/* the next daemon waits at that door; a watchdog is there to end this very case */
 	d->restart->winds_up = d->restart->listen >= 0 && d->restart->watchdog < 0;
-	on_loop.packets = (struct rf_packets){.from = &d->restart->last,
-					      .packet = &on_loop.heard,
-					      .bytes = sizeof(on_loop.heard),
-					      .take = last_said,
-					      .died = last_ended,
-					      .owner = d};
-	rf_packets_attach(&on_loop.packets, d->loop);
+	on_loop.last_holder = (struct rf_helper_client){.ops = &ops,
+							.ctx = d,
+							.reply = &on_loop.heard,
+							.reply_bytes = sizeof(on_loop.heard)};
+	rf_helper_client_adopt(&on_loop.last_holder, d->restart->last.fd);
+	rf_helper_client_attach(&on_loop.last_holder, d->loop);
+	d->restart->last.fd = -1;
 	rf_control_resumed(d->control);
 	on_loop.resumed(d);
 }

@@ -91,7 +91,9 @@ static uint32_t hear(struct adoption *a, struct rf_handoff *m, int *fd)
 		if (a->daemon->leaving)
 			return 0;
 	}
-	return rf_helper_receive(&a->standin, m, sizeof(*m), fd, 1) == sizeof(*m) ? m->word : 0;
+	return rf_packet_try_receive(a->standin.fd, m, sizeof(*m), fd, 1) == sizeof(*m)
+		       ? m->word
+		       : 0;
 }
 
 static bool in_bounds(const struct rf_kept *k, size_t bytes)
@@ -284,7 +286,7 @@ static int answer(struct adoption *a, const char *why_not)
 
 	if (!why_not)
 		m.taken = a->taken;
-	rf_helper_ask(&a->standin, &m, sizeof(m));
+	rf_packet_try_send(a->standin.fd, &m, sizeof(m));
 	if (why_not) {
 		rf_log(RF_LOG_WARNING, "restart: this node joins anew: %s", why_not);
 		hear(a, &m, &none); /* its end: it writes the slot before that */

@@ -50,7 +50,8 @@ static void shut(struct wind_up *w, uint32_t i)
 					   .volume = v->number};
 
 	w->volume[i].drained = !v->enforced;
-	rf_helper_ask(&(struct rf_helper){.fd = v->fencer.fd}, &q, sizeof(q));
+	if (v->fencer.fd >= 0)
+		rf_packet_try_send(v->fencer.fd, &q, sizeof(q));
 }
 
 /* Rule PROVEN: only its answer counts. */
@@ -61,7 +62,7 @@ static void await_drain(struct wind_up *w, uint32_t i, uint32_t ms)
 
 	while (*fd >= 0 && !w->volume[i].answered &&
 	       rf_readable_by(*fd, w->began_ns + ms * RF_MS_NS)) {
-		bool lives = rf_helper_asked(*fd, &r, sizeof(r));
+		bool lives = rf_packet_receive(*fd, &r, sizeof(r));
 
 		if (lives && (r.verb != RF_FENCE_REVOKE || r.id != w->began_ns))
 			continue;
@@ -82,9 +83,9 @@ static bool flush_cache(struct wind_up *w, uint32_t i, uint32_t ms)
 
 	if (!rf_fencer_has_cache(&w->daemon->config.volume[i]) || !rf_fencer_kept_can_flush(f))
 		return true;
-	if (f->fd < 0 || !rf_helper_ask(&(struct rf_helper){.fd = f->fd}, &q, sizeof(q)))
+	if (f->fd < 0 || rf_packet_try_send(f->fd, &q, sizeof(q)) != 0)
 		return false;
-	while (rf_readable_by(f->fd, until_ns) && rf_helper_asked(f->fd, &r, sizeof(r)))
+	while (rf_readable_by(f->fd, until_ns) && rf_packet_receive(f->fd, &r, sizeof(r)))
 		if (r.verb == RF_FENCE_FLUSH && r.id == q.id)
 			return r.result != RF_FENCE_FAILED;
 	return false;
@@ -139,7 +140,7 @@ static void end_session(struct wind_up *w, struct rf_control_seat *s)
 		return;
 	}
 	snprintf(e.volume, sizeof(e.volume), "%s", w->daemon->config.volume[s->volume].name);
-	rf_helper_ask(&(struct rf_helper){.fd = s->fd}, &e, sizeof(e));
+	rf_packet_try_send(s->fd, &e, sizeof(e));
 }
 
 /* All that a session can say is QUIET, and closing says the same. */

@@ -19,16 +19,14 @@
 #define AGAIN_NS 5000000000ull
 #define LOOK_NS 15000000000ull
 
-struct ask {
-	uint32_t area, path; /* indices into the configuration */
-	bool used;           /* it is open: only looked at */
-	dev_t device;        /* the block device that is open, 0 = none */
-};
+/* A request names a configured path by its key. Its value is the block device that the daemon
+ * has open for that path, or 0. */
+#define REQUEST_KEY(area, path) (RF_DISKS_MAX * (area) + (path))
+#define REQUEST_IN_USE 0x1u /* the disk is open, so the helper only checks it */
 
 #define TEXT_BYTES 400u
 
 struct found {
-	struct ask about;
 	int32_t rc; /* 0: a descriptor travels with this */
 	uint32_t disk;
 	uint64_t offset;
@@ -39,12 +37,11 @@ struct found {
 
 struct rf_reopen {
 	struct daemon *daemon;
-	struct rf_helper helper;
-	struct rf_packets packets;
+	struct rf_helper_client client;
+	struct rf_helper_slot slot[RF_AREAS_MAX * RF_DISKS_MAX];
 	struct found found;
 	struct rf_timer timer;
 	uint8_t failures[RF_AREAS_MAX][RF_DISKS_MAX]; /* by disk, up to GONE */
-	bool asked[RF_AREAS_MAX][RF_DISKS_MAX];       /* by path */
 	struct trouble {
 		int32_t rc; /* 0 = none */
 		char text[TEXT_BYTES];
@@ -54,8 +51,9 @@ struct rf_reopen {
 
 /* ---- the helper ---- */
 
-/* In the helper: sequences of the superblocks it saw, by path. */
+/* The state of the helper: the superblock sequence that it last read from each path. */
 struct seen {
+	struct daemon *daemon;
 	uint64_t seq[RF_AREAS_MAX][RF_DISKS_MAX];
 };
 
@@ -70,8 +68,9 @@ static uint64_t newest(const struct seen *seen, uint32_t area)
 }
 
 /* For the next boot: the daemon itself waits for no disk. */
-static void keep_epochs(struct member *p)
+static void keep_epochs(void *ctx, const struct rf_helper_request *q)
 {
+	struct member *p = ((struct seen *)ctx)->daemon->member[q->key / RF_DISKS_MAX];
 	const struct rf_super *s = &p->area.super;
 	char err[RF_SEEN_PATH_BYTES + 64];
 
@@ -117,47 +116,40 @@ static dev_t get_device_number(int fd)
 	return fd >= 0 && !fstat(fd, &st) && S_ISBLK(st.st_mode) ? st.st_rdev : 0;
 }
 
-static void help(void *daemon, int socket)
+static void handle_open_request(struct rf_helper_server *server,
+				const struct rf_helper_request *q)
 {
-	struct daemon *d = daemon;
-	struct seen seen = {0};
-	struct found f;
-	struct ask q;
+	uint32_t area = q->key / RF_DISKS_MAX, path = q->key % RF_DISKS_MAX;
+	struct seen *seen = server->ctx;
+	struct daemon *d = seen->daemon;
+	struct found *f = server->reply;
+	struct rf_dm_device map;
+	bool is_path = q->value && rf_multipath_find_map("/sys", q->value, &map);
+	struct rf_area_disk disk = {.use = !(q->flags & REQUEST_IN_USE) || is_path, .fd = -1};
 
-	while (rf_helper_asked(socket, &q, sizeof(q))) {
-		struct rf_dm_device map;
-		bool is_path = q.device && rf_multipath_find_map("/sys", q.device, &map);
-		struct rf_area_disk disk = {.use = !q.used || is_path, .fd = -1};
-
-		memset(&f, 0, sizeof(f));
-		f.about = q;
-		f.rc = rf_area_find(&d->member[q.area]->area, &d->config, q.path,
-				    newest(&seen, q.area), &disk, f.text, sizeof(f.text));
-		f.disk = disk.disk;
-		f.offset = disk.offset;
-		f.is_map = is_path && disk.fd >= 0 &&
-			   !rf_multipath_find_map("/sys", get_device_number(disk.fd), &map);
-		find_single_path(d, q.area, &f.single_path);
-		if (!f.rc)
-			seen.seq[q.area][q.path] = disk.seq;
-		if (rf_helper_send(socket, &f, sizeof(f), &disk.fd, disk.fd >= 0) != 0)
-			return;
-		if (disk.fd >= 0)
-			close(disk.fd);
-		keep_epochs(d->member[q.area]);
-	}
+	f->rc = rf_area_find(&d->member[area]->area, &d->config, path, newest(seen, area),
+			     &disk, f->text, sizeof(f->text));
+	f->disk = disk.disk;
+	f->offset = disk.offset;
+	f->is_map = is_path && disk.fd >= 0 &&
+		    !rf_multipath_find_map("/sys", get_device_number(disk.fd), &map);
+	find_single_path(d, area, &f->single_path);
+	if (!f->rc)
+		seen->seq[area][path] = disk.seq;
+	server->fd[0] = disk.fd;
 }
 
-int rf_reopen_start(struct daemon *d)
+static void serve_open_requests(void *daemon, int socket)
 {
-	d->reopen = calloc(1, sizeof(*d->reopen));
-	if (!d->reopen)
-		return -ENOMEM;
-	d->reopen->daemon = d;
-	for (uint32_t i = 0; i < d->members; i++)
-		if (rf_scrub_open(d->member[i]) != 0)
-			return -ENOMEM;
-	return rf_helper_start(&d->reopen->helper, "ringfence-open", help, d);
+	struct seen seen = {.daemon = daemon};
+	struct found reply;
+
+	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
+						   .ctx = &seen,
+						   .reply = &reply,
+						   .reply_bytes = sizeof(reply),
+						   .handle = handle_open_request,
+						   .after_reply = keep_epochs});
 }
 
 /* ---- the daemon ---- */
@@ -191,16 +183,17 @@ static uint32_t used_as(const struct rf_reopen *r, uint32_t area, uint32_t path)
 
 static void ask(struct rf_reopen *r, uint32_t area, uint32_t path, bool used)
 {
-	struct ask q = {.area = area, .path = path, .used = used};
+	struct rf_helper_request q = {.key = REQUEST_KEY(area, path),
+				      .flags = used ? REQUEST_IN_USE : 0};
 	uint32_t disk = used_as(r, area, path);
 	uint64_t offset;
 
-	if (r->asked[area][path])
+	if (rf_helper_client_is_pending(&r->client, q.key))
 		return;
 	if (used && disk != UINT32_MAX)
-		q.device = get_device_number(
+		q.value = get_device_number(
 			rf_disks_device(r->daemon->member[area]->disks, disk, &offset));
-	r->asked[area][path] = rf_helper_ask(&r->helper, &q, sizeof(q));
+	rf_helper_client_submit(&r->client, q, 0);
 }
 
 /* Asks for what is gone; true when something is. */
@@ -270,10 +263,8 @@ static void let_go(struct rf_reopen *r, uint32_t area, uint32_t disk)
 	}
 }
 
-static void note_trouble(struct rf_reopen *r, const struct found *f)
+static void note_trouble(struct trouble *t, const struct found *f)
 {
-	struct trouble *t = &r->trouble[f->about.area][f->about.path];
-
 	if (t->rc != f->rc)
 		rf_log(RF_LOG_WARNING, "disk-missing: %s", f->text);
 	t->rc = f->rc;
@@ -289,23 +280,26 @@ void rf_reopen_try(struct member *p)
 			ask(p->daemon->reopen, p->index, p->area.path[d], true);
 }
 
-static void take(struct rf_reopen *r, const struct found *f, int *fd)
+static void on_open_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
 {
-	const char *path = r->daemon->member[f->about.area]->area.disks.disk[f->about.path];
-	struct member *p = r->daemon->member[f->about.area];
-	uint32_t used = used_as(r, f->about.area, f->about.path);
+	uint32_t area = q->key / RF_DISKS_MAX, path = q->key % RF_DISKS_MAX;
+	struct rf_reopen *r = ctx;
+	const struct found *f = &r->found;
+	struct member *p = r->daemon->member[area];
+	uint32_t used = used_as(r, area, path);
 
-	r->asked[f->about.area][f->about.path] = false;
+	if (f->disk >= p->area.super.disk_count)
+		return;
 	p->single_path = f->single_path;
 	if (f->rc) {
-		note_trouble(r, f);
+		note_trouble(&r->trouble[area][path], f);
 		if (used != UINT32_MAX &&
 		    (f->rc == -ENOMEDIUM || f->rc == -ENOSPC || f->rc == -ESTALE))
 			let_go(r, p->index, used);
 		return;
 	}
-	r->trouble[f->about.area][f->about.path].rc = 0;
-	if (f->about.used && used != UINT32_MAX)
+	r->trouble[area][path].rc = 0;
+	if (q->flags & REQUEST_IN_USE && used != UINT32_MAX)
 		rf_pulse_other(p->pulse, used, rf_loop_clock_ns());
 	if (*fd < 0)
 		return;
@@ -313,10 +307,10 @@ static void take(struct rf_reopen *r, const struct found *f, int *fd)
 	    rf_disks_replace(p->disks, f->disk, *fd, f->offset) != 0)
 		return; /* it works again; or too many requests are stuck: later */
 	*fd = -1;
-	rf_log(RF_LOG_INFO, "quorum disk %u opened again: %s%s", f->disk, path,
-	       f->is_map ? ", through its multipath map" : "");
+	rf_log(RF_LOG_INFO, "quorum disk %u opened again: %s%s", f->disk,
+	       p->area.disks.disk[path], f->is_map ? ", through its multipath map" : "");
 	r->failures[p->index][f->disk] = 0;
-	p->area.path[f->disk] = f->about.path;
+	p->area.path[f->disk] = path;
 	rf_scrub_begin(p);
 }
 
@@ -327,44 +321,43 @@ const char *rf_reopen_trouble(const struct member *p, uint32_t path)
 	return t->rc ? t->text : NULL;
 }
 
-static bool sane(const struct rf_reopen *r, const struct found *f)
+static void on_open_helper_exit(void *ctx, bool had_pending)
 {
-	const struct daemon *d = r->daemon;
+	struct rf_reopen *r = ctx;
 
-	return f->about.area < d->members &&
-	       f->about.path < d->member[f->about.area]->area.super.disk_count &&
-	       f->disk < d->member[f->about.area]->area.super.disk_count;
-}
-
-static void packet(void *owner, int fd[RF_HELPER_FDS])
-{
-	struct rf_reopen *r = owner;
-
-	if (sane(r, &r->found))
-		take(r, &r->found, &fd[0]);
-}
-
-static void died(void *owner)
-{
-	struct rf_reopen *r = owner;
-
+	(void)had_pending;
 	rf_log(RF_LOG_WARNING, "the helper that opens devices died: a quorum disk that "
 			       "is lost stays lost until restart");
 	r->daemon->helper_died = true;
+}
+
+int rf_reopen_start(struct daemon *d)
+{
+	static const struct rf_helper_ops ops = {.on_reply = on_open_reply,
+						 .on_exit = on_open_helper_exit};
+	struct rf_reopen *r = d->reopen = calloc(1, sizeof(*r));
+
+	if (!r)
+		return -ENOMEM;
+	r->daemon = d;
+	r->client = (struct rf_helper_client){.ops = &ops,
+					      .ctx = r,
+					      .reply = &r->found,
+					      .reply_bytes = sizeof(r->found),
+					      .slot = r->slot,
+					      .slots = RF_AREAS_MAX * RF_DISKS_MAX};
+	for (uint32_t i = 0; i < d->members; i++)
+		if (rf_scrub_open(d->member[i]) != 0)
+			return -ENOMEM;
+	return rf_helper_client_start(&r->client, "ringfence-open", serve_open_requests, d);
 }
 
 void rf_reopen_attach(struct daemon *d)
 {
 	struct rf_reopen *r = d->reopen;
 
-	r->packets = (struct rf_packets){.from = &r->helper,
-					 .packet = &r->found,
-					 .bytes = sizeof(r->found),
-					 .take = packet,
-					 .died = died,
-					 .owner = r};
 	r->timer = (struct rf_timer){.fire = look, .owner = r};
-	rf_packets_attach(&r->packets, d->loop);
+	rf_helper_client_attach(&r->client, d->loop);
 	for (uint32_t i = 0; i < d->members; i++) {
 		for (uint32_t k = 0; k < d->member[i]->area.super.disk_count; k++)
 			if (d->member[i]->area.path[k] == UINT32_MAX)
@@ -377,6 +370,6 @@ void rf_reopen_attach(struct daemon *d)
 /* It may hang in an open: not waited for, the kernel ends it with us. */
 void rf_reopen_stop(struct daemon *d)
 {
-	rf_helper_end(&d->reopen->helper);
+	rf_helper_client_stop(&d->reopen->client);
 	free(d->reopen);
 }

@@ -12,11 +12,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/signalfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
-#include "daemon/lib/sys/helper.h"
+#include "daemon/io/helper_client.h"
 #include "daemon/control/server.h"
 #include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/fatal.h"
@@ -25,9 +24,9 @@
 #include "daemon/node/pause.h"
 #include "startup_wait.h"
 
-#define TICK_MS 1000
-#define HANGS_TICKS 15u
-#define ANSWERS_MS 5000
+#define TICK_NS 1000000000ull
+#define HUNG_AFTER_NS (15 * TICK_NS)
+#define FIRST_PROBE_LIMIT_NS (5 * TICK_NS)
 
 struct answer {
 	int32_t rc;
@@ -37,40 +36,40 @@ struct answer {
 struct await {
 	struct daemon *daemon;
 	struct rf_control *control;
-	struct rf_helper helper;
-	unsigned asked; /* ticks since then, 0 = nothing is asked */
+	struct rf_helper_client client;
+	struct rf_helper_slot slot;
+	struct answer answer;
+	bool is_done; /* the areas can be opened, or waiting would not help */
 	char why[400];
 };
 
 /* ---- the helper ---- */
 
-static void look(void *daemon, int socket)
+static void handle_probe_request(struct rf_helper_server *server,
+				 const struct rf_helper_request *q)
 {
 	static struct rf_area area;
-	struct daemon *d = daemon;
-	struct answer a;
-	char go;
+	struct answer *a = server->reply;
+	struct daemon *d = server->ctx;
 
-	rf_log_open("", RF_LOG_ERR); /* what is missing is said once, by the daemon */
-	while (rf_helper_asked(socket, &go, sizeof(go))) {
-		memset(&a, 0, sizeof(a));
-		for (uint32_t i = 0; i < d->config.areas && !a.rc; i++) {
-			a.rc = rf_area_open(&area, &d->config, i, a.text, sizeof(a.text));
-			if (!a.rc)
-				rf_area_close(&area);
-		}
-		if (rf_helper_send(socket, &a, sizeof(a), NULL, 0) != 0)
-			return;
+	(void)q;
+	for (uint32_t i = 0; i < d->config.areas && !a->rc; i++) {
+		a->rc = rf_area_open(&area, &d->config, i, a->text, sizeof(a->text));
+		if (!a->rc)
+			rf_area_close(&area);
 	}
 }
 
-/* It has answered, or is told to end while it looks: then nobody waits for it. */
-static void dismiss(struct rf_helper *h, bool hangs)
+static void serve_probe_requests(void *daemon, int socket)
 {
-	rf_helper_end(h);
-	if (!hangs && h->pid > 0)
-		waitpid(h->pid, NULL, 0);
-	h->fd = -1;
+	struct answer reply;
+
+	rf_log_open("", RF_LOG_ERR); /* only the daemon logs missing disks */
+	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
+						   .ctx = daemon,
+						   .reply = &reply,
+						   .reply_bytes = sizeof(reply),
+						   .handle = handle_probe_request});
 }
 
 /* One that hangs must not keep the pipe of whoever reads what this program prints. */
@@ -83,33 +82,71 @@ static void look_unheard(void *daemon, int socket)
 		if (fd < 0)
 			return;
 	}
-	look(daemon, socket);
+	serve_probe_requests(daemon, socket);
 }
 
-/* False: the look hangs. */
+/* ---- a single probe ---- */
+
+static void init_probe_client(struct await *w, const struct rf_helper_ops *ops)
+{
+	w->client = (struct rf_helper_client){.ops = ops,
+					      .ctx = w,
+					      .reply = &w->answer,
+					      .reply_bytes = sizeof(w->answer),
+					      .slot = &w->slot,
+					      .slots = 1};
+}
+
+/* Starts a helper and its first probe, unless a helper is running. */
+static void start_probing(struct await *w, void (*serve)(void *daemon, int socket))
+{
+	if (rf_helper_client_start(&w->client, "ringfence-look", serve, w->daemon) == 0)
+		rf_helper_client_submit(&w->client, (struct rf_helper_request){0}, 0);
+}
+
+/* Callers detect the exit of the helper from the state of the client. */
+static void ignore_probe_exit(void *ctx, bool had_pending)
+{
+	(void)ctx;
+	(void)had_pending;
+}
+
+/* The caller reads the result from the reply buffer. */
+static void ignore_probe_reply(void *ctx, const struct rf_helper_request *q,
+			       int fd[RF_HELPER_FDS])
+{
+	(void)ctx;
+	(void)q;
+	(void)fd;
+}
+
+/* Probes the quorum disks once and stores the result. Returns false if the probe hangs. */
 static bool look_once(struct daemon *d, void (*how)(void *, int), struct answer *a)
 {
-	struct pollfd p = {.events = POLLIN};
-	struct rf_helper h;
-	const char go = 1;
-	bool answers;
+	static const struct rf_helper_ops ops = {.on_reply = ignore_probe_reply,
+						 .on_exit = ignore_probe_exit};
+	struct await w = {.daemon = d,
+			  .answer = {-EAGAIN, "no process could look at the quorum disks"}};
+	uint64_t until_ns;
+	struct pollfd p;
+	bool is_hung;
 
-	*a = (struct answer){-EAGAIN, "no process could look at the quorum disks"};
-	if (rf_helper_start(&h, "ringfence-look", how, d) != 0)
-		return true; /* who cannot fork finds out soon enough */
-	p.fd = h.fd;
-	answers = !rf_helper_ask(&h, &go, sizeof(go)) || poll(&p, 1, ANSWERS_MS) != 0;
-	if (answers)
-		rf_helper_receive(&h, a, sizeof(*a), NULL, 0);
-	dismiss(&h, !answers);
-	return answers;
+	init_probe_client(&w, &ops);
+	start_probing(&w, how);
+	until_ns = rf_boot_ns() + FIRST_PROBE_LIMIT_NS;
+	while (rf_helper_client_is_pending(&w.client, 0) && rf_boot_ns() < until_ns)
+		rf_helper_client_poll(&w.client, &p, 1, until_ns);
+	is_hung = rf_helper_client_is_pending(&w.client, 0);
+	rf_helper_client_stop_and_wait(&w.client);
+	*a = w.answer;
+	return !is_hung;
 }
 
 bool rf_storage_answers(struct daemon *d)
 {
 	struct answer a;
 
-	return look_once(d, look, &a);
+	return look_once(d, serve_probe_requests, &a);
 }
 
 bool rf_storage_contradicts(struct daemon *d)
@@ -282,37 +319,28 @@ static void because(struct await *w, const char *why)
 
 static void tick(struct await *w)
 {
-	const char go = 1;
-
 	rf_notify_watchdog();
 	rf_notify_status("waiting for storage: %s", w->why);
-	if (w->asked && ++w->asked > HANGS_TICKS)
-		because(w, RF_STORAGE_HANGS);
-	if (!w->asked && w->helper.fd < 0 &&
-	    rf_helper_start(&w->helper, "ringfence-look", look, w->daemon) != 0)
-		w->helper.fd = -1;
-	if (!w->asked)
-		w->asked = rf_helper_ask(&w->helper, &go, sizeof(go));
+	start_probing(w, serve_probe_requests);
 }
 
-/* True: something is there, or what is there is wrong: a start tells. */
-static bool looked(struct await *w)
+static void on_probe_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
 {
-	struct answer a = {0};
-	ssize_t n = rf_helper_receive(&w->helper, &a, sizeof(a), NULL, 0);
+	struct await *w = ctx;
 
-	if (n < 0)
-		return false;
-	w->asked = 0;
-	if (n != (ssize_t)sizeof(a)) {
-		dismiss(&w->helper, false);
-		return false;
-	}
-	a.text[sizeof(a.text) - 1] = 0;
-	if (!rf_area_may_come(a.rc))
-		return true;
-	because(w, a.text);
-	return false;
+	(void)fd;
+	w->answer.text[sizeof(w->answer.text) - 1] = 0;
+	w->is_done = !rf_area_may_come(w->answer.rc);
+	if (w->is_done)
+		return;
+	because(w, w->answer.text);
+	rf_helper_client_submit(&w->client, *q, TICK_NS);
+}
+
+static void on_probe_timeout(void *ctx, const struct rf_helper_request *q)
+{
+	(void)q;
+	because(ctx, RF_STORAGE_HANGS);
 }
 
 static bool told_to_end(struct daemon *d)
@@ -330,31 +358,32 @@ static bool told_to_end(struct daemon *d)
 
 static void await(struct await *w)
 {
-	uint64_t next_ms = 0;
-	bool done = false;
+	static const struct rf_helper_ops ops = {.on_reply = on_probe_reply,
+						 .on_exit = ignore_probe_exit,
+						 .on_timeout = on_probe_timeout,
+						 .timeout_ns = HUNG_AFTER_NS};
+	uint64_t next_ns = 0;
 
-	while (!done) {
-		struct pollfd p[] = {{.fd = w->daemon->signal_fd, .events = POLLIN},
-				     {.fd = rf_control_fd(w->control), .events = POLLIN},
-				     {.fd = w->helper.fd, .events = POLLIN}};
-		uint64_t now_ms = (uint64_t)rf_boot_ms();
+	init_probe_client(w, &ops);
+	while (!w->is_done) {
+		struct pollfd p[] = {[1] = {.fd = w->daemon->signal_fd, .events = POLLIN},
+				     [2] = {.fd = rf_control_fd(w->control), .events = POLLIN}};
 
-		if (now_ms >= next_ms) {
+		if (rf_boot_ns() >= next_ns) {
 			tick(w);
-			next_ms = now_ms + TICK_MS;
-			continue;
+			next_ns = rf_boot_ns() + TICK_NS;
 		}
-		if (poll(p, 3, (int)(next_ms - now_ms)) <= 0)
-			continue;
-		if (p[1].revents)
+		rf_helper_client_poll(&w->client, p, 3, next_ns);
+		if (p[2].revents)
 			rf_control_ready(w->control);
-		done = (p[0].revents && told_to_end(w->daemon)) || (p[2].revents && looked(w));
+		if (p[1].revents && told_to_end(w->daemon))
+			return;
 	}
 }
 
 int rf_storage_await(struct daemon *d, const char *socket, const char *why)
 {
-	struct await w = {.daemon = d, .helper.fd = -1};
+	struct await w = {.daemon = d};
 	int code = answer_others(&w, socket);
 
 	if (code)
@@ -364,7 +393,7 @@ int rf_storage_await(struct daemon *d, const char *socket, const char *why)
 	await(&w);
 	rf_notify_status(d->leaving ? "leaving" : "storage is there: starting");
 	rf_notify_watchdog();
-	dismiss(&w.helper, w.asked);
+	rf_helper_client_stop_and_wait(&w.client);
 	rf_control_close(w.control);
 	return RF_EXIT_YES;
 }

@@ -15,7 +15,6 @@
 #define AGAIN_NS 2000000000ull
 
 struct answer {
-	uint32_t volume;
 	int32_t rc;
 	char text[RF_CTL_TEXT_BYTES];
 	struct rf_fence_identity list;
@@ -23,10 +22,9 @@ struct answer {
 
 struct rf_volume_device {
 	struct daemon *daemon;
-	struct rf_helper helper;
-	struct rf_packets packets;
+	struct rf_helper_client client;
 	struct answer answer;
-	struct rf_timer timer;
+	struct rf_helper_slot slot[]; /* by volume */
 };
 
 static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_BYTES],
@@ -46,17 +44,26 @@ static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_B
 	return rc;
 }
 
-static void help(void *daemon, int socket)
+static void handle_device_request(struct rf_helper_server *server,
+				  const struct rf_helper_request *q)
 {
-	struct answer a = {0};
+	struct answer *a = server->reply;
 
-	while (rf_helper_asked(socket, &a.volume, sizeof(a.volume))) {
-		memset(a.text, 0, sizeof(a.text));
-		a.rc = look(daemon, a.volume, a.text, &a.list);
-		if (rf_helper_send(socket, &a, sizeof(a), NULL, 0) != 0)
-			return;
-	}
+	a->rc = look(server->ctx, q->key, a->text, &a->list);
 }
+
+static void serve_device_requests(void *daemon, int socket)
+{
+	struct answer reply;
+
+	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
+						   .ctx = daemon,
+						   .reply = &reply,
+						   .reply_bytes = sizeof(reply),
+						   .handle = handle_device_request});
+}
+
+/* ---- the daemon ---- */
 
 static void missing(struct daemon *d, uint32_t volume, const char *text)
 {
@@ -71,9 +78,48 @@ static void missing(struct daemon *d, uint32_t volume, const char *text)
 	       text);
 }
 
+static void found(const struct rf_config_volume *v)
+{
+	if (v->devices > 1)
+		rf_log(RF_LOG_INFO, "volume %s: its %u devices are there", v->name, v->devices);
+	else
+		rf_log(RF_LOG_INFO, "volume %s: its device is there: %s", v->name, v->device);
+}
+
+static void on_device_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
+{
+	struct rf_volume_device *w = ctx;
+	struct answer *a = &w->answer;
+	struct daemon *d = w->daemon;
+	struct managed *m = &d->managed[q->key];
+
+	(void)fd;
+	a->text[sizeof(a->text) - 1] = 0;
+	if (a->rc) {
+		missing(d, q->key, a->text);
+		rf_helper_client_submit(&w->client, *q, AGAIN_NS);
+	} else {
+		m->device_missing[0] = 0;
+		m->fence.id = a->list;
+		found(&d->config.volume[q->key]);
+		rf_volume_can(m);
+	}
+}
+
+static void on_device_helper_exit(void *ctx, bool had_pending)
+{
+	(void)ctx;
+	(void)had_pending;
+	rf_log(RF_LOG_WARNING, "the helper that looks for devices of volumes died: one "
+			       "that comes is not noticed until restart");
+}
+
 int rf_volume_device_start(struct daemon *d)
 {
+	static const struct rf_helper_ops ops = {.on_reply = on_device_reply,
+						 .on_exit = on_device_helper_exit};
 	char text[RF_CTL_TEXT_BYTES] = "";
+	struct rf_volume_device *w;
 	bool any = false;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++)
@@ -83,76 +129,17 @@ int rf_volume_device_start(struct daemon *d)
 		}
 	if (!any)
 		return 0;
-	d->volume_device = calloc(1, sizeof(*d->volume_device));
-	if (!d->volume_device)
+	w = d->volume_device = calloc(1, sizeof(*w) + d->config.volumes * sizeof(*w->slot));
+	if (!w)
 		return -ENOMEM;
-	d->volume_device->daemon = d;
-	return rf_helper_start(&d->volume_device->helper, "ringfence-data", help, d);
-}
-
-/* ---- the daemon ---- */
-
-static uint32_t next_missing(const struct daemon *d, uint32_t from)
-{
-	while (from < d->config.volumes && !d->managed[from].device_missing[0])
-		from++;
-	return from;
-}
-
-/* One at a time: the next one when this is answered. */
-static void ask(struct rf_volume_device *w, uint32_t from)
-{
-	struct daemon *d = w->daemon;
-
-	from = next_missing(d, from);
-	if (w->helper.fd < 0 || next_missing(d, 0) == d->config.volumes)
-		return;
-	if (from == d->config.volumes || !rf_helper_ask(&w->helper, &from, sizeof(from)))
-		rf_loop_timer(d->loop, &w->timer, rf_loop_clock_ns() + AGAIN_NS);
-}
-
-static void found(const struct rf_config_volume *v)
-{
-	if (v->devices > 1)
-		rf_log(RF_LOG_INFO, "volume %s: its %u devices are there", v->name, v->devices);
-	else
-		rf_log(RF_LOG_INFO, "volume %s: its device is there: %s", v->name, v->device);
-}
-
-static void take(void *owner, int fd[RF_HELPER_FDS])
-{
-	struct rf_volume_device *w = owner;
-	struct answer *a = &w->answer;
-	struct daemon *d = w->daemon;
-	struct managed *m;
-
-	(void)fd;
-	if (a->volume >= d->config.volumes)
-		return;
-	m = &d->managed[a->volume];
-	a->text[sizeof(a->text) - 1] = 0;
-	if (a->rc) {
-		missing(d, a->volume, a->text);
-	} else {
-		m->device_missing[0] = 0;
-		m->fence.id = a->list;
-		found(&d->config.volume[a->volume]);
-		rf_volume_can(m);
-	}
-	ask(w, a->volume + 1);
-}
-
-static void died(void *owner)
-{
-	(void)owner;
-	rf_log(RF_LOG_WARNING, "the helper that looks for devices of volumes died: one "
-			       "that comes is not noticed until restart");
-}
-
-static void again(struct rf_timer *t, uint64_t now_ns)
-{
-	(void)now_ns;
-	ask(t->owner, 0);
+	w->daemon = d;
+	w->client = (struct rf_helper_client){.ops = &ops,
+					      .ctx = w,
+					      .reply = &w->answer,
+					      .reply_bytes = sizeof(w->answer),
+					      .slot = w->slot,
+					      .slots = d->config.volumes};
+	return rf_helper_client_start(&w->client, "ringfence-data", serve_device_requests, d);
 }
 
 void rf_volume_device_attach(struct daemon *d)
@@ -161,21 +148,17 @@ void rf_volume_device_attach(struct daemon *d)
 
 	if (!w)
 		return;
-	w->packets = (struct rf_packets){.from = &w->helper,
-					 .packet = &w->answer,
-					 .bytes = sizeof(w->answer),
-					 .take = take,
-					 .died = died,
-					 .owner = w};
-	w->timer = (struct rf_timer){.fire = again, .owner = w};
-	rf_packets_attach(&w->packets, d->loop);
-	ask(w, 0);
+	rf_helper_client_attach(&w->client, d->loop);
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		if (d->managed[i].device_missing[0])
+			rf_helper_client_submit(&w->client,
+						(struct rf_helper_request){.key = i}, 0);
 }
 
 void rf_volume_device_stop(struct daemon *d)
 {
 	if (d->volume_device)
-		rf_helper_end(&d->volume_device->helper);
+		rf_helper_client_stop(&d->volume_device->client);
 	free(d->volume_device);
 	d->volume_device = NULL;
 }

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Programs and processes that help the daemon, see helper.h. */
+/* Creates helper processes, transfers their packets and runs their serving loop. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "helper.h"
@@ -58,50 +57,26 @@ int rf_helper_start(struct rf_helper *h, const char *name, void (*work)(void *ar
 	return rc;
 }
 
-void rf_helper_died(struct rf_helper *h)
-{
-	close(h->fd);
-	h->fd = -1;
-}
-
-void rf_helper_end(struct rf_helper *h)
-{
-	if (h->fd >= 0) {
-		shutdown(h->fd, SHUT_RDWR);
-		close(h->fd);
-	}
-	if (h->pid > 0) { /* anything else would mean many */
-		kill(h->pid, SIGKILL);
-		waitpid(h->pid, NULL, WNOHANG);
-	}
-}
-
 /* ---- packets ---- */
 
 union control {
-	char room[CMSG_SPACE(RF_HELPER_FDS * sizeof(int))];
+	char buffer[CMSG_SPACE(RF_HELPER_FDS * sizeof(int))];
 	struct cmsghdr align;
 };
 
-bool rf_helper_ask(const struct rf_helper *h, const void *question, size_t bytes)
+int rf_packet_try_send(int socket, const void *packet, size_t bytes)
 {
-	return h->fd >= 0 &&
-	       send(h->fd, question, bytes, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)bytes;
+	return send(socket, packet, bytes, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
-bool rf_helper_asked(int socket, void *question, size_t bytes)
-{
-	return recv(socket, question, bytes, 0) == (ssize_t)bytes;
-}
-
-int rf_helper_send(int socket, const void *packet, size_t bytes, const int *fd, unsigned fds)
+int rf_packet_send(int socket, const void *packet, size_t bytes, const int *fd, unsigned fds)
 {
 	struct iovec iov = {(void *)packet, bytes};
 	struct msghdr m = {.msg_iov = &iov, .msg_iovlen = 1};
-	union control c = {.room = {0}};
+	union control c = {.buffer = {0}};
 
 	if (fds) {
-		m.msg_control = c.room;
+		m.msg_control = c.buffer;
 		m.msg_controllen = CMSG_SPACE(fds * sizeof(int));
 		c.align.cmsg_level = SOL_SOCKET;
 		c.align.cmsg_type = SCM_RIGHTS;
@@ -111,16 +86,17 @@ int rf_helper_send(int socket, const void *packet, size_t bytes, const int *fd, 
 	return sendmsg(socket, &m, MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
-ssize_t rf_helper_receive(const struct rf_helper *helper, void *packet, size_t bytes, int *fd,
-			  unsigned fds)
+ssize_t rf_packet_try_receive(int socket, void *packet, size_t bytes, int *fd, unsigned fds)
 {
-	union control c = {.room = {0}};
+	union control c = {.buffer = {0}};
 	struct iovec iov = {packet, bytes};
+	/* CMSG_SPACE() rounds up, which would let the kernel pass more than `fds` descriptors.
+	 */
 	struct msghdr m = {.msg_iov = &iov,
 			   .msg_iovlen = 1,
-			   .msg_control = c.room,
-			   .msg_controllen = CMSG_SPACE(fds * sizeof(int))};
-	ssize_t n = recvmsg(helper->fd, &m, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+			   .msg_control = c.buffer,
+			   .msg_controllen = CMSG_LEN(fds * sizeof(int))};
+	ssize_t n = recvmsg(socket, &m, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
 	const struct cmsghdr *h = n > 0 ? CMSG_FIRSTHDR(&m) : NULL;
 
 	for (unsigned i = 0; i < fds; i++)
@@ -128,4 +104,45 @@ ssize_t rf_helper_receive(const struct rf_helper *helper, void *packet, size_t b
 	if (h && h->cmsg_type == SCM_RIGHTS)
 		memcpy(fd, CMSG_DATA(h), h->cmsg_len - CMSG_LEN(0));
 	return n;
+}
+
+bool rf_packet_receive(int socket, void *packet, size_t bytes)
+{
+	return recv(socket, packet, bytes, 0) == (ssize_t)bytes;
+}
+
+/* ---- the serving loop ---- */
+
+static void clear_reply(struct rf_helper_server *s)
+{
+	explicit_bzero(s->reply, s->reply_bytes); /* a reply may contain keys */
+	for (unsigned i = 0; i < RF_HELPER_FDS; i++)
+		s->fd[i] = -1;
+}
+
+void rf_helper_send_reply(struct rf_helper_server *s)
+{
+	unsigned fds = 0;
+
+	while (fds < RF_HELPER_FDS && s->fd[fds] >= 0)
+		fds++;
+	if (!s->has_failed)
+		s->has_failed =
+			rf_packet_send(s->socket, s->reply, s->reply_bytes, s->fd, fds) != 0;
+	while (fds)
+		close(s->fd[--fds]);
+	clear_reply(s);
+}
+
+void rf_helper_serve(struct rf_helper_server *s)
+{
+	struct rf_helper_request request;
+
+	clear_reply(s);
+	while (!s->has_failed && rf_packet_receive(s->socket, &request, sizeof(request))) {
+		s->handle(s, &request);
+		rf_helper_send_reply(s);
+		if (s->after_reply && !s->has_failed)
+			s->after_reply(s->ctx, &request);
+	}
 }

@@ -1,45 +1,78 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Programs and processes that help the daemon. What can block (opening a device, reading
- * a file, asking a name service) is done by a process of its own, forked at the start:
- * packets go over a SOCK_SEQPACKET pair, and it dies with the daemon.
+ * Helper processes: creation, packet transport and the serving loop.
+ *
+ * The daemon's event loop must not block, so a helper process runs each operation that can,
+ * such as opening a device or reading a file. The two processes exchange packets over a
+ * SOCK_SEQPACKET socket pair. The daemon's side is in daemon/io/helper_client.h.
  */
-#ifndef RF_COMMON_HELPER_H
-#define RF_COMMON_HELPER_H
+#ifndef RF_SYS_HELPER_H
+#define RF_SYS_HELPER_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
-/* Where a program of ours lies: beside the running one (a build tree), or in libexec;
- * else its bare name. The result is good until the next call. */
+/* Returns the path of a ringfence program beside the running one (in a build tree) or in
+ * libexec, or else the bare name. The result is valid until the next call. */
 const char *rf_helper_path(const char *name);
 
+/* ---- processes ---- */
+
 struct rf_helper {
-	pid_t pid;
-	int fd; /* -1: it died */
+	pid_t pid; /* 0 = there is no child process to reap */
+	int fd;    /* the daemon's end of the socket pair, -1 = closed */
 };
 
-/* Forks one that does work(arg, socket) and ends with it; it has no other descriptor
- * beyond the standard ones. 0 or -errno. */
+/*
+ * Forks a process that calls work(arg, socket) and then exits. The process inherits only the
+ * standard descriptors, and the kernel kills it when the daemon exits. Returns 0 or -errno.
+ */
 int rf_helper_start(struct rf_helper *h, const char *name, void (*work)(void *arg, int socket),
 		    void *arg);
-/* It died: it is asked for nothing more. */
-void rf_helper_died(struct rf_helper *h);
-/* Does not wait for it: it may hang. */
-void rf_helper_end(struct rf_helper *h);
 
-#define RF_HELPER_FDS 2u /* descriptors that travel with a packet, at most */
+/* ---- packets ---- */
 
-/* Asks it, without waiting. False: it is gone, or has no room for a question now. */
-bool rf_helper_ask(const struct rf_helper *h, const void *question, size_t bytes);
-/* In the helper: waits for the next question. False: the daemon is gone. */
-bool rf_helper_asked(int socket, void *question, size_t bytes);
-/* From the helper. 0 or -errno; the descriptors stay open here. */
-int rf_helper_send(int socket, const void *packet, size_t bytes, const int *fd, unsigned fds);
-/* In the daemon, without waiting: recv()'s result, and the descriptors that came along;
- * the rest of fd[] is -1. */
-ssize_t rf_helper_receive(const struct rf_helper *h, void *packet, size_t bytes, int *fd,
-			  unsigned fds);
+#define RF_HELPER_FDS 2u /* maximum number of descriptors in one packet */
+
+/* Sends a packet without blocking. Returns 0, -EAGAIN if the socket is full, or -errno. */
+int rf_packet_try_send(int socket, const void *packet, size_t bytes);
+/* Sends a packet with descriptors, which stay open. May block. Returns 0 or -errno. */
+int rf_packet_send(int socket, const void *packet, size_t bytes, const int *fd, unsigned fds);
+/* Receives a packet without blocking and returns the result of recvmsg(2). Entries of fd[] for
+ * which no descriptor arrived are set to -1. */
+ssize_t rf_packet_try_receive(int socket, void *packet, size_t bytes, int *fd, unsigned fds);
+/* Waits for a packet. Returns false if the peer closed the socket or the packet is short. */
+bool rf_packet_receive(int socket, void *packet, size_t bytes);
+
+/* ---- the serving loop, in the helper process ---- */
+
+struct rf_helper_request {
+	uint32_t key;   /* the object that the request is about, such as a volume index */
+	uint32_t flags; /* defined by each helper */
+	uint64_t value; /* defined by each helper */
+};
+
+struct rf_helper_server {
+	/* Set by the caller. */
+	int socket;
+	void *ctx;
+	void *reply; /* zeroed before each request and after each packet */
+	size_t reply_bytes;
+	/* Fills in `reply` and, from index 0, `fd`. */
+	void (*handle)(struct rf_helper_server *server,
+		       const struct rf_helper_request *request);
+	/* Optional. Does work that must not delay the reply. */
+	void (*after_reply)(void *ctx, const struct rf_helper_request *request);
+
+	int fd[RF_HELPER_FDS]; /* sent with the reply and then closed, -1 = none */
+	bool has_failed;       /* a packet could not be sent */
+};
+
+/* Answers requests in order, until the daemon closes the socket or a reply cannot be sent. */
+void rf_helper_serve(struct rf_helper_server *server);
+/* Sends the reply buffer now. A handler calls this for each part of a reply except the last. */
+void rf_helper_send_reply(struct rf_helper_server *server);
 
 #endif
