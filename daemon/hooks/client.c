@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The daemon's end of the hook runner. */
+/*
+ * The daemon's side of the hook runner. It does not use the helper client, because the runner
+ * answers out of order, outlives the daemon, and may be of an earlier release.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -15,6 +18,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/nofile_limit.h"
 #include "dispatch.h"
 #include "protocol.h"
@@ -251,19 +255,18 @@ int rf_hooks_fd(const struct rf_hooks *h)
 	return h->fd;
 }
 
-/* Converts the result of a send to 0 or -errno. A runner that has just died is not an error if
+/* Returns the result of a send, 0 or -errno. A runner that has just died is not an error if
  * it will be restarted, because its replacement receives the request. */
-static int check_sent(const struct rf_hooks *h, ssize_t sent)
+static int check_sent(const struct rf_hooks *h, int rc)
 {
-	return sent >= 0 || (h->capacity && (errno == EPIPE || errno == ECONNRESET)) ? 0
-										     : -errno;
+	return h->capacity && (rc == -EPIPE || rc == -ECONNRESET) ? 0 : rc;
 }
 
 static int ask(struct rf_hooks *h, const void *packet, size_t bytes)
 {
 	if (h->died)
 		return -EPIPE;
-	return check_sent(h, send(h->fd, packet, bytes, MSG_NOSIGNAL | MSG_DONTWAIT));
+	return check_sent(h, rf_packet_try_send(h->fd, packet, bytes));
 }
 
 static int send_request(struct rf_hooks *h, const struct hook_request *q)
@@ -306,7 +309,7 @@ int rf_hooks_keep(struct rf_hooks *h, uint32_t volume, const void *state, uint32
 		return -EPIPE;
 	if (state_bytes > RF_HOOKS_KEEP_MAX || work_bytes > RF_HOOKS_KEEP_MAX - state_bytes)
 		return -EMSGSIZE;
-	return check_sent(h, sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT));
+	return check_sent(h, sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0);
 }
 
 void rf_hooks_ending(struct rf_hooks *h, uint32_t volume, const char *name, uint64_t epoch)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What queue and events of the hook runner share: its state, its clock, its answers. */
 #include <errno.h>
-#include <sys/socket.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/helper.h"
 #include "runner.h"
 
 struct rf_runner rf_runner;
@@ -20,12 +20,11 @@ uint64_t rf_runner_after_ms(uint32_t ms)
 
 bool rf_runner_reply(const struct hook_reply *r)
 {
-	if (rf_runner.daemon_gone)
-		return true;
-	if (send(rf_runner.fd, r, sizeof(*r), MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof(*r))
-		return true;
-	if (errno == EAGAIN || errno == ENOBUFS)
+	int rc = rf_runner.daemon_gone ? 0 : rf_packet_try_send(rf_runner.fd, r, sizeof(*r));
+
+	if (rc == -EAGAIN || rc == -ENOBUFS)
 		return false;
-	rf_runner.daemon_gone = true;
+	if (rc)
+		rf_runner.daemon_gone = true;
 	return true;
 }
