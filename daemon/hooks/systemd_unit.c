@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <systemd/sd-bus.h>
 
 #include "systemd_unit.h"
 #include "runner.h"
@@ -19,24 +20,21 @@
 #define SYSTEMD "org.freedesktop.systemd1"
 #define SYSTEMD_PATH "/org/freedesktop/systemd1"
 
-/* sd-bus(3), whose ABI is stable; errors are not asked for. */
+/* The functions of sd-bus(3), resolved with dlsym(3). The header supplies only their types. */
+#define SD_BUS_FUNCTION(name) typeof(sd_bus_##name) *name
 static struct {
-	int (*open_system)(void **bus);
-	int (*set_method_call_timeout)(void *bus, uint64_t us);
-	int (*is_ready)(void *bus);
-	int (*process)(void *bus, void **message);
-	int (*wait)(void *bus, uint64_t us);
-	int (*path_encode)(const char *prefix, const char *name, char **path);
-	int (*get_property_strv)(void *bus, const char *service, const char *path,
-				 const char *interface, const char *name, void *error,
-				 char ***values);
-	int (*call_method)(void *bus, const char *service, const char *path,
-			   const char *interface, const char *name, void *error, void **reply,
-			   const char *types, ...);
-	void *(*close_unref)(void *bus);
+	SD_BUS_FUNCTION(open_system);
+	SD_BUS_FUNCTION(set_method_call_timeout);
+	SD_BUS_FUNCTION(is_ready);
+	SD_BUS_FUNCTION(process);
+	SD_BUS_FUNCTION(wait);
+	SD_BUS_FUNCTION(path_encode);
+	SD_BUS_FUNCTION(get_property_strv);
+	SD_BUS_FUNCTION(call_method);
+	SD_BUS_FUNCTION(close_unref);
 } sd;
 
-static void *bus; /* stays open: nobody sends to a client that has subscribed to nothing */
+static sd_bus *bus; /* stays open: nobody sends to a client that has subscribed to nothing */
 static uint64_t again_ns;
 
 /* ---- the connection ---- */
