@@ -24,6 +24,7 @@ BuildRequires:  pkgconfig(json-c)
 BuildRequires:  pkgconfig(libmicrohttpd)
 BuildRequires:  pkgconfig(libnbd)
 BuildRequires:  pkgconfig(libsodium)
+BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(liburing) >= 2.3
 BuildRequires:  pkgconfig(nbdkit)
 BuildRequires:  pkgconfig(smartcols)
