@@ -1,23 +1,71 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One event in the hook runner: what its scripts get, what they say, how it ends. */
+/*
+ * Jobs of the hook runner. A job is one running event or health check. This file starts it,
+ * forwards its output, enforces its time limit and reports its result to the daemon.
+ */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/nofile_limit.h"
 #include "runner.h"
-#include "permission_hint.h"
 
 #define LINES_A_SECOND 200
 
+struct rf_runner rf_runner;
+
+bool rf_runner_reply(const struct hook_reply *r)
+{
+	int rc = rf_runner.daemon_gone ? 0 : rf_packet_try_send(rf_runner.fd, r, sizeof(*r));
+
+	if (rc == -EAGAIN || rc == -ENOBUFS)
+		return false;
+	if (rc)
+		rf_runner.daemon_gone = true;
+	return true;
+}
+
 /* ---- output ---- */
 
-void rf_job_say(struct job *j, bool warning, const char *text)
+/*
+ * Explains an EPERM in a script's output. ringfenced.service removes some capabilities that
+ * only a few hooks need. Returns true and fills in `advice` if the line reports EPERM and this
+ * process lacks one of them.
+ */
+static bool format_permission_hint(const char *line, char *advice, size_t bytes)
+{
+	static const struct {
+		int capability;
+		const char *file;
+	} rights[] = {
+		{CAP_SYS_CHROOT, " hooks-chroot.conf"},
+		{CAP_SYS_MODULE, " hooks-modules.conf"},
+		{CAP_SYS_BOOT, " hooks-reboot.conf"},
+	};
+	char files[80] = "";
+
+	if (!strstr(line, "Operation not permitted"))
+		return false;
+	for (size_t i = 0; i < sizeof(rights) / sizeof(rights[0]); i++)
+		if (prctl(PR_CAPBSET_READ, rights[i].capability, 0, 0, 0) == 0)
+			strcat(files, rights[i].file);
+	snprintf(advice, bytes,
+		 "for chroot, modprobe or reboot in a hook see RIGHTS OF HOOKS in "
+		 "ringfenced(8), files%s",
+		 files);
+	return *files;
+}
+
+static void rf_job_say(struct job *j, bool warning, const char *text)
 {
 	struct hook_reply r = {.kind = HOOK_LINE, .status = warning};
 
@@ -31,13 +79,13 @@ static void advise(struct job *j)
 {
 	char text[RF_HOOKS_LINE_BYTES];
 
-	if (j->advised || !rf_hooks_withheld(j->line, text, sizeof(text)))
+	if (j->advised || !format_permission_hint(j->line, text, sizeof(text)))
 		return;
 	j->advised = true;
 	rf_job_say(j, true, text);
 }
 
-void rf_job_line_end(struct job *j)
+static void rf_job_line_end(struct job *j)
 {
 	uint64_t now = rf_runner_now_ns();
 
@@ -76,7 +124,7 @@ static void take_output(struct job *j, const char *data, size_t n)
 
 /* At most a few pipes full a turn: a hook that never stops writing must not keep
  * us from its limit. */
-void rf_job_read_output(struct job *j)
+static void rf_job_read_output(struct job *j)
 {
 	char data[4096];
 
@@ -217,7 +265,7 @@ static int open_ends(struct job *j, struct ends *e, const struct rf_hooks_call *
 	return 0;
 }
 
-void rf_job_close(struct job *j)
+static void rf_job_close(struct job *j)
 {
 	close_all((int[]){j->out, j->told, j->lease}, 3);
 	j->out = j->told = j->lease = -1;
@@ -299,7 +347,7 @@ void rf_job_end(struct job *j, int32_t why)
 	rf_tree_signal(&j->tree, j->keeper, 0, SIGTERM);
 }
 
-void rf_job_hear_keeper(struct job *j)
+static void rf_job_hear_keeper(struct job *j)
 {
 	int status;
 
@@ -307,4 +355,105 @@ void rf_job_hear_keeper(struct job *j)
 		return;
 	j->exited = true;
 	j->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+/* ---- time limits and results ---- */
+
+bool rf_job_report(struct job *j, int32_t status)
+{
+	struct hook_reply r = {
+		.kind = HOOK_DONE,
+		.volume = j->volume,
+		.hook = j->hook,
+		.epoch = j->epoch,
+		.status = status,
+	};
+
+	return j->hook == HOOK_ANSWERED || rf_runner_reply(&r);
+}
+
+bool rf_runner_report_health(bool good)
+{
+	struct hook_reply r = {.kind = HOOK_HEALTH, .status = good};
+
+	return rf_runner_reply(&r);
+}
+
+static void check_limits(struct job *j, bool health)
+{
+	uint64_t now = rf_runner_now_ns();
+
+	if (!j->ended && now >= j->limit_ns) {
+		rf_job_say(j, true,
+			   j->exited ? "left processes behind: ending them"
+				     : "took longer than its limit: ending it");
+		if (health && !rf_runner.health_said)
+			rf_runner.health_said =
+				rf_runner_report_health(false); /* also if it never ends */
+		rf_job_end(j, -ETIME);
+	}
+	if (j->ended && !j->killed && now >= j->kill_ns) {
+		rf_job_say(j, true, "did not end at SIGTERM: SIGKILL");
+		j->killed = true;
+	}
+	/* Again and again: it may have forked in between. And a keeper that somebody
+	 * killed cannot keep what the cgroup still names: by its number nobody is found. */
+	if (j->kept ? !rf_tree_empty(&j->tree) : j->killed)
+		rf_tree_signal(&j->tree, j->kept ? 0 : j->keeper, 0, SIGKILL);
+}
+
+static void finish(struct job *j, bool health)
+{
+	int32_t status = j->ended ? j->ended : j->status;
+
+	if (!j->gone) {
+		if (!j->kept || !rf_tree_empty(&j->tree))
+			return;
+		j->gone = true;
+		rf_job_read_output(j);
+		rf_job_line_end(j);
+		rf_job_close(j);
+	}
+	if (health ? !rf_runner.health_said && !rf_runner_report_health(status == 0)
+		   : !rf_job_report(j, status))
+		return;
+	j->keeper = 0;
+}
+
+void rf_jobs_reap(void)
+{
+	struct signalfd_siginfo info;
+	pid_t pid;
+
+	while (read(rf_runner.signals, &info, sizeof(info)) > 0)
+		;
+	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
+		for (int i = 0; i < JOBS_MAX; i++) {
+			struct job *j = &rf_runner.job[i];
+
+			if (j->keeper != pid || j->kept)
+				continue;
+			j->kept = true;
+			rf_job_hear_keeper(j);
+			if (!j->exited)
+				j->status = 128 + SIGKILL; /* whoever ended the keeper */
+			j->exited = true;
+		}
+	}
+}
+
+void rf_jobs_tend(void)
+{
+	for (int i = 0; i < JOBS_MAX; i++) {
+		struct job *j = &rf_runner.job[i];
+
+		if (!j->keeper)
+			continue;
+		rf_job_read_output(j);
+		if (!j->exited)
+			rf_job_hear_keeper(j);
+		if (!j->gone)
+			check_limits(j, i == HEALTH);
+		finish(j, i == HEALTH);
+	}
 }

@@ -19,7 +19,6 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
-#include "systemd_unit.h"
 #include "runner.h"
 
 #define CHECK_MS 20 /* how often one that is being killed is looked at */

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Inside the hook runner: its queue and loop (runner.c), one event (job.c, supervise.c). */
+/* Internal interface of the hook runner: runner.c, job.c and systemd_unit.c. */
 #ifndef RF_HOOKS_RUNNER_H
 #define RF_HOOKS_RUNNER_H
 
 #include "protocol.h"
+#include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/process_tree.h"
 
 /* Seats: events of leaderships, those that only tell, leaders' checks, the health command. */
@@ -50,7 +51,7 @@ struct rf_runner {
 	uint16_t order[QUEUE_MAX]; /* entries in use, oldest first */
 	bool used[QUEUE_MAX];
 	bool ready[QUEUE_MAX]; /* it is its turn, and it has scripts: it only needs a seat */
-	bool tried[QUEUE_MAX]; /* to do without them: systemd_unit.h */
+	bool tried[QUEUE_MAX]; /* to do without them: systemd_unit.c */
 	struct hook_request
 		*entry; /* QUEUE_MAX; not static, or the daemon would lock them, too */
 	struct kept {
@@ -63,8 +64,18 @@ struct rf_runner {
 };
 extern struct rf_runner rf_runner;
 
-uint64_t rf_runner_now_ns(void);
-uint64_t rf_runner_after_ms(uint32_t ms);
+static inline uint64_t rf_runner_now_ns(void)
+{
+	return rf_clock_ns(CLOCK_MONOTONIC);
+}
+
+static inline uint64_t rf_runner_after_ms(uint32_t ms)
+{
+	return rf_runner_now_ns() + ms * 1000000ull;
+}
+
+/* ---- job.c ---- */
+
 /* False: no room now. What must not be lost is tried again. */
 bool rf_runner_reply(const struct hook_reply *r);
 
@@ -72,18 +83,25 @@ bool rf_runner_reply(const struct hook_reply *r);
 int rf_job_start(struct job *j, const struct rf_hooks_call *call);
 /* SIGTERM to all of it; SIGKILL comes at kill_ns. */
 void rf_job_end(struct job *j, int32_t why);
-/* Pipes and cgroup; nothing of it is alive. */
-void rf_job_close(struct job *j);
-void rf_job_hear_keeper(struct job *j);
-void rf_job_read_output(struct job *j);
-void rf_job_line_end(struct job *j);
-void rf_job_say(struct job *j, bool warning, const char *text);
 
-/* ---- supervise.c ---- */
 /* As rf_runner_reply(). */
 bool rf_job_report(struct job *j, int32_t status);
 bool rf_runner_report_health(bool good);
 void rf_jobs_reap(void); /* keepers that have ended */
 void rf_jobs_tend(void); /* output, limits, and who is through */
+
+/* ---- systemd_unit.c ---- */
+
+/*
+ * `template` is a unit name such as "ringfence-leader@.target". If one of these functions
+ * returns false, the caller runs the hook script instead, which also reports any error.
+ */
+
+/* Return true if systemd has queued the job. */
+bool rf_leader_unit_start(const char *template, const struct rf_hooks_call *call);
+bool rf_leader_unit_stop(const char *template, const struct rf_hooks_call *call);
+/* Returns true if no unit is ordered after this one, so that its stop need not be awaited. The
+ * result is cached for a second, so it can be requested while the gate drains. */
+bool rf_leader_unit_alone(const char *template, const struct rf_hooks_call *call);
 
 #endif

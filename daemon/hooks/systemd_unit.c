@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * See systemd_unit.h; the calls are those of org.freedesktop.systemd1(5). libsystemd is loaded
- * here, in the runner, and only where systemd runs: the daemon would lock all of it in memory.
+ * Starts and stops the leader unit of a volume over D-Bus (org.freedesktop.systemd1(5)),
+ * because a shell and systemctl(1) take longer than the rest of a handover. Only the runner
+ * loads libsystemd, and only under systemd, because the daemon would lock the library in
+ * memory.
  */
 #include <ctype.h>
 #include <dlfcn.h>
@@ -10,7 +12,6 @@
 #include <string.h>
 #include <systemd/sd-bus.h>
 
-#include "systemd_unit.h"
 #include "runner.h"
 
 #define LIMIT_MS 100u /* the runner does nothing else meanwhile */
