@@ -120,12 +120,9 @@ __attribute__((noreturn)) void rf_replace_exec(struct rf_restart *r, uint64_t su
 /* Into d->restart; nothing is taken when there is none. RF_EXIT_YES, or the exit code. */
 int rf_adopt(struct daemon *d);
 
-/* ---- in the stand-in: holder.c, holder_slot.c, teardown.c ---- */
+/* ---- in the state holder: holder.c, teardown.c ---- */
 
 pid_t rf_standin_start(struct daemon *d); /* or -errno */
-/* In the areas that these bits name. False: a write has not ended by then. */
-bool rf_standin_say_restarting(struct daemon *d, uint32_t areas, uint64_t until_ns);
-void rf_standin_say_free(struct daemon *d, uint32_t areas, bool died, uint64_t until_ns);
 /* Ends the leaderships that were not taken. Those that are proven over are no longer `open`. */
 void rf_wind_up(struct daemon *d, const struct rf_taken *taken, enum rf_cause cause);
 /* Every gate is drained, or has a daemon again. */

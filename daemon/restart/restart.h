@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A restart that costs nothing: the incarnation, its leaderships and sessions pass from one
- * daemon to the next.
+ * Restart without failover: the incarnation, its leaderships and its sessions pass from one
+ * daemon to the next. ringfence-internals(7) describes the design.
  *
- *   restart.c   the running daemon keeps what the next one needs (checkpoint.h), and steps
- * aside holder.c   a process that outlives it holds that, tells the other nodes, and passes it
- * on teardown.c   or ends what nobody takes: gates, sessions, hooks, slot restore.c     the
- * next daemon takes it; core/resume.c goes on from there
+ *   restart.c     updates the checkpoint in the running daemon and chooses when to exit
+ *   checkpoint.c  lays out the checkpoint
+ *   holder.c      holds the checkpoint between two daemons and notifies the other nodes
+ *   teardown.c    closes the gates, sessions and hooks that no daemon takes over
+ *   restore.c     takes over the checkpoint in the next daemon; core/resume.c continues
+ *   reexec.c      restarts the daemon in its own process, for a migration
  *
- * Without rf_restart_begin() all of this does nothing.
+ * These functions have no effect unless rf_restart_begin() was called.
  */
 #ifndef RF_RESTART_RESTART_H
 #define RF_RESTART_RESTART_H
