@@ -27,7 +27,6 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/reload/reload.h"
-#include "daemon/reload/settings.h"
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading the configuration again, see reload.h. */
+/*
+ * Reloads the configuration. The helper process ringfence-conf reads and validates the file,
+ * and the daemon applies the settings that can change at run time.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -10,15 +13,14 @@
 #include <unistd.h>
 
 #include "daemon/control/server.h"
-#include "daemon/storage/scrub.h"
-#include "daemon/hooks/dispatch.h"
 #include "daemon/hooks/client.h"
+#include "daemon/hooks/dispatch.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
+#include "daemon/storage/scrub.h"
 #include "reload.h"
 #include "ringfence/error.h"
-#include "settings.h"
 
 enum what { WARNING = 1, CHANGE, END };
 
@@ -409,4 +411,25 @@ void rf_reload_stop(struct daemon *d)
 {
 	rf_helper_client_stop(&d->reload->client);
 	free(d->reload);
+}
+
+/* ---- derived settings, also used at startup ---- */
+
+void rf_settings_copies(struct daemon *d)
+{
+	const struct rf_net_config *c = &d->config.net;
+	uint32_t interfaces = c->interfaces ? c->interfaces : 1;
+
+	rf_seal_copies(d->seal, c->groups * interfaces + (c->peers != 0) > 1);
+}
+
+uint32_t rf_settings_priority(const struct member *p)
+{
+	const struct rf_config *c = &p->daemon->config;
+	uint32_t most = 0;
+
+	for (uint32_t i = 0; i < c->volumes; i++)
+		if (p->area.number[i] != UINT32_MAX && c->volume[i].priority > most)
+			most = c->volume[i].priority;
+	return most;
 }

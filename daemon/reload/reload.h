@@ -11,7 +11,10 @@
 #ifndef RF_RELOAD_RELOAD_H
 #define RF_RELOAD_RELOAD_H
 
+#include <stdint.h>
+
 struct daemon;
+struct member;
 
 /* Areas are open, the loop is not. Forks. 0 or -errno. */
 int rf_reload_start(struct daemon *daemon, const char *config_path);
@@ -23,5 +26,10 @@ int rf_reload_ask(void *daemon);
 /* For a signal: after the one that is under way, if one is. */
 void rf_reload_signalled(struct daemon *daemon);
 void rf_reload_stop(struct daemon *daemon);
+
+/* Sets in the encryption layer whether each datagram is sent on more than one path. */
+void rf_settings_copies(struct daemon *daemon);
+/* Returns this node's priority in an area, which is the highest of its volumes there. */
+uint32_t rf_settings_priority(const struct member *member);
 
 #endif
