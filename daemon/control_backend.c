@@ -8,7 +8,7 @@
 #include "daemon/control/server.h"
 #include "daemon/control/status.h"
 #include "daemon/lib/format/fence_caps.h"
-#include "daemon/storage/damage.h"
+#include "daemon/storage/scrub.h"
 #include "daemon/storage/heartbeat_monitor.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/io/sd_notify.h"

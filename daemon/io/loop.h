@@ -83,6 +83,9 @@ int rf_loop_register(struct rf_loop *loop, const struct iovec *memory, unsigned 
  * the process is gone before that. Once. 0 or -errno. */
 int rf_loop_hold(struct rf_loop *loop, int fd);
 
+/* Gives all I/O threads this SCHED_RR priority, and checks for new threads every second. */
+void rf_submitters_attach(struct rf_loop *loop, int priority);
+
 /* One part of a disk chain; buffer lies in registered memory number `memory`. */
 struct rf_disk_part {
 	struct rf_op *op;

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "daemon/control/server.h"
+#include "daemon/control/server.h"
 #include "daemon/io/loop.h"
 #include "daemon/lib/area/records.h"
 
@@ -61,5 +62,8 @@ uint32_t rf_scrub_count(const struct member *member, uint32_t disk);
 void rf_scrub_text(const struct rf_scrub_found *found, char *text, size_t bytes);
 bool rf_scrub_sure(const struct rf_scrub_found *found);
 const char *rf_scrub_device(const struct member *member, uint32_t disk);
+
+/* Sends one row for each unusable disk and each corrupt record (damage_report.c). */
+void rf_damage_rows(void *daemon, rf_control_row row, void *client);
 
 #endif

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* All that is wrong on the quorum disks, as rows of the control socket. */
+/* Lists unusable quorum disks and corrupt records as rows for the control socket. */
 #include <stdio.h>
 
 #include "daemon/node/daemon.h"
-#include "damage.h"
 #include "reopen.h"
 #include "scrub.h"
 

@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Gives the daemon's I/O threads its real-time priority.
+ *
+ * io_uring submits from worker threads to devices without DM_TARGET_NOWAIT, such as
+ * dm-multipath and dm-crypt. New threads have normal priority because of SCHED_RESET_ON_FORK,
+ * so a busy host would delay a lease renewal.
+ */
 #include <dirent.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "submitters.h"
+#include "loop.h"
 
 #define LOOK_NS 1000000000u
 
