@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Inside the chain:
+ * Internal interface of the fence chain.
  *
- *   method.c, start.c  one of its fences, in a process of its own
- *   report.c           what the daemon hears of all of them
- *   job.c              one request of the daemon, passed on until it is answered
- *   chain.c            sockets, time, start and end
+ *   chain.c         the event loop, startup and shutdown
+ *   job.c           forwards one request of the daemon until it is answered
+ *   capabilities.c  combines the capabilities of all fences
+ *   method.c        tracks the state of one fence
+ *   process.c       starts and stops the process of one fence
  */
 #ifndef RF_FENCE_CHAIN_JOB_H
 #define RF_FENCE_CHAIN_JOB_H
@@ -38,7 +39,7 @@ struct chain {
 };
 extern struct chain rf_chain;
 
-/* ---- report.c ---- */
+/* ---- capabilities.c ---- */
 
 /* With what the chain can, and who is in force. */
 void rf_chain_send(struct rf_fence_reply *r);

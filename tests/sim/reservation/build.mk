@@ -13,7 +13,7 @@ $(eval $(call rf_program,rf-reserve,\
 	tests/sim/reservation/fiber.c tests/sim/reservation/host.c \
 	tests/sim/reservation/kernel.c tests/sim/reservation/main.c tests/sim/reservation/oracle.c tests/sim/reservation/scsi.c \
 	tests/sim/reservation/target.c tests/sim/reservation/worker.c tests/sim/reservation/writer.c \
-	fence/fencer/chain/chain.c fence/fencer/chain/job.c fence/fencer/chain/report.c fence/fencer/chain/method.c fence/fencer/multi_device.c fence/fencer/driver.c fence/fencer/params.c fence/fencer/reservation/driver.c fence/fencer/reservation/device.c fence/fencer/reservation/monitor.c fence/fencer/reservation/nvme.c \
+	fence/fencer/chain/chain.c fence/fencer/chain/job.c fence/fencer/chain/capabilities.c fence/fencer/chain/method.c fence/fencer/multi_device.c fence/fencer/driver.c fence/fencer/params.c fence/fencer/reservation/driver.c fence/fencer/reservation/device.c fence/fencer/reservation/monitor.c fence/fencer/reservation/nvme.c \
 	fence/fencer/reservation/parse.c fence/fencer/reservation/scsi.c fence/fencer/reservation/commands.c fence/fencer/reservation/acquire.c fence/fencer/reservation/probe.c \
 	fence/fencer/reservation/aborts.c fence/fencer/reservation/drain.c fence/fencer/reservation/queue_probe.c,librf-format))
 $(B)/bin/rf-reserve: private LDLIBS += $(RF_RESERVE_WRAPS:%=-Wl,--wrap=%)

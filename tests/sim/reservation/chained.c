@@ -121,7 +121,7 @@ static void reservation_asked(const struct rf_fence_request *q)
 	fencer_asked(c.host, q);
 }
 
-/* ---- processes: fence/fencer/chain/start.c ---- */
+/* ---- processes: fence/fencer/chain/process.c ---- */
 
 int rf_method_start(struct method *w)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The processes of a chain's fences; see method.h. */
+/* Starts and stops the process of each fence in a chain. The simulator replaces this file. */
 #include <errno.h>
 #include <poll.h>
 #include <sys/socket.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the daemon hears of all fences of a chain together; see job.h. */
+/* Combines the capabilities and failures of a chain's fences in its replies to the daemon. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
