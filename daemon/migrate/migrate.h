@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's part in `ringfence change`.
+ * The daemon's part of `ringfence change`, which migrates a cluster to a new quorum area.
+ * ringfence-internals(7) describes the design.
  *
- *   monitor.c   notices it, answers, has the core seal, and restarts the daemon in place
- *   preflight.c   a process that does what may block meanwhile
- *   startup.c  the next daemon: its incarnation crosses (switch.c) before it resumes
+ *   monitor.c    detects the change record, answers it, freezes the old area and restarts
+ *   preflight.c  runs the checks that can block, in the helper process ringfence-scout
+ *   startup.c    moves the restarted daemon to the new area before it resumes
+ *   switch.c     writes this node's records to the new area; the simulator runs it too
  */
 #ifndef RF_CHANGE_CHANGE_H
 #define RF_CHANGE_CHANGE_H
@@ -13,6 +15,9 @@
 
 /* After rf_restart_begin(). What cannot cross starts over, and then this does not return. */
 void rf_change_arrive(struct daemon *d, const char *config_path);
+/* Excludes an area's disk buffers from the fork of ringfence-scout. Otherwise a direct read in
+ * flight could complete into the child's copy (O_DIRECT in open(2)). Returns 0 or -errno. */
+int rf_migrate_protect_buffers(const struct daemon *d, const struct iovec *buffers);
 /* After the fencers are attached, before the first grant. */
 void rf_change_attach(struct daemon *d);
 void rf_change_fence_said(struct daemon *d, uint32_t volume, const struct rf_fence_reply *r);

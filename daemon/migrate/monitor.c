@@ -15,6 +15,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #define LOOK_BEATS 10u
@@ -271,6 +272,13 @@ static void look(struct rf_timer *t, uint64_t now_ns)
 	read_anchors(w, now_ns);
 	ms = ms < LOOK_LEAST_MS ? LOOK_LEAST_MS : ms > LOOK_MOST_MS ? LOOK_MOST_MS : ms;
 	rf_loop_timer(d->loop, t, now_ns + ms * RF_MS_NS);
+}
+
+int rf_migrate_protect_buffers(const struct daemon *d, const struct iovec *buffers)
+{
+	return d->restart && madvise(buffers->iov_base, buffers->iov_len, MADV_DONTFORK)
+		       ? -errno
+		       : 0;
 }
 
 void rf_change_attach(struct daemon *d)

@@ -32,6 +32,8 @@ static struct {
 	struct rf_handoff heard;
 	struct rf_timer aside;
 	uint64_t aside_until_ns, quiet_limit_ns, successor;
+	bool is_requested;        /* SIGUSR2 was received */
+	bool expects_stop_signal; /* and no stop signal has followed yet */
 } on_loop;
 
 /* ---- the start ---- */
@@ -365,12 +367,23 @@ const char *rf_restart_impossible(struct daemon *d)
 	return spent(d);
 }
 
+bool rf_restart_absorb_stop_signal(void)
+{
+	bool was_expected = on_loop.expects_stop_signal;
+
+	on_loop.expects_stop_signal = false;
+	return was_expected;
+}
+
 bool rf_restart_step_aside(struct daemon *d)
 {
-	const char *why = !d->restart || d->restart->listen < 0
-				  ? "nothing is kept, see [restart] within"
-				  : rf_restart_impossible(d);
+	const char *why;
 
+	if (d->leaving || on_loop.is_requested)
+		return true;
+	on_loop.is_requested = on_loop.expects_stop_signal = true;
+	why = !d->restart || d->restart->listen < 0 ? "nothing is kept, see [restart] within"
+						    : rf_restart_impossible(d);
 	if (why) {
 		rf_log(RF_LOG_WARNING, "restart: leaving instead: %s", why);
 		return false;

@@ -43,8 +43,12 @@ bool rf_restart_left_behind(const struct member *p, uint32_t number);
 
 /* ---- at the end ---- */
 
-/* Exits at the next quiet moment, and leaves all as it is. False: that cannot be done. */
+/* Handles SIGUSR2: exits at the next idle moment and leaves all state to the holder. Returns
+ * false if that is impossible, and the caller then shuts down. Repeated calls are ignored. */
 bool rf_restart_step_aside(struct daemon *d);
+/* Returns true for the first stop signal after SIGUSR2. The caller ignores that signal, because
+ * a service manager sends both. */
+bool rf_restart_absorb_stop_signal(void);
 /* NULL, or why this incarnation could not go on in another process. */
 const char *rf_restart_impossible(struct daemon *d);
 /* Becomes the next daemon itself, which opens this successor of an area, if not 0. Before there
