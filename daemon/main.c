@@ -54,7 +54,6 @@ static struct {
 	struct rf_op control, hooks, signal, log;
 	struct rf_timer leave, counters;
 	uint64_t leave_until_ns; /* when this daemon ends, whatever is missing */
-	enum { RUNS, RESTARTS, RESTARTS_TOLD_TO_END } restart;
 } on_loop;
 
 /* A failed assertion is safe: renewals end, the gate shuts at its deadline. */
@@ -246,15 +245,6 @@ static void leave(struct daemon *d)
 	rf_members_event(d, &e);
 }
 
-static void restart(struct daemon *d)
-{
-	if (d->leaving || on_loop.restart)
-		return;
-	on_loop.restart = RESTARTS;
-	if (!rf_restart_step_aside(d))
-		leave(d);
-}
-
 static void signalled(struct rf_op *op, int res, bool more)
 {
 	struct daemon *d = op->owner;
@@ -263,11 +253,8 @@ static void signalled(struct rf_op *op, int res, bool more)
 	while (res >= 0 && read(d->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
 		if (info.ssi_signo == SIGHUP)
 			rf_reload_signalled(d);
-		else if (info.ssi_signo == SIGUSR2)
-			restart(d);
-		else if (on_loop.restart == RESTARTS) /* a service manager sends both */
-			on_loop.restart = RESTARTS_TOLD_TO_END;
-		else
+		else if (info.ssi_signo == SIGUSR2 ? !rf_restart_step_aside(d)
+						   : !rf_restart_absorb_stop_signal())
 			leave(d);
 	}
 	if (!more)

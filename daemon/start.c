@@ -11,7 +11,6 @@
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
-#include <sys/mman.h>
 
 #include "daemon/roles/role_notify.h"
 #include "daemon/lib/sys/clock.h"
@@ -289,8 +288,7 @@ static int start_node(struct member *p, const char *socket, struct iovec *memory
 	room = calloc(1, rf_node_bytes(&cfg));
 	if (!room || open_disks(p, memory) != 0)
 		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
-	/* a direct read during the fork of a scout could end in its copy: open(2), O_DIRECT */
-	if (d->restart && madvise(memory->iov_base, memory->iov_len, MADV_DONTFORK) != 0)
+	if (rf_migrate_protect_buffers(d, memory) != 0)
 		return rf_give_up(RF_EXIT_AGAIN, "disk buffers cannot be kept from children");
 	rf_ports_get(p, &ports);
 	if (rf_seal_area(d->seal, s->id.area, d->config.node, s->id.nodes) != 0)
