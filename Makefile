@@ -238,6 +238,7 @@ MANPAGES := \
 	ringfence-hacking.7 \
 	ringfence-health.7 \
 	ringfence-install.7 \
+	ringfence-internals.7 \
 	ringfence-protocol.7 \
 	ringfence-reservation.7 \
 	ringfence-security.7 \
