@@ -14,7 +14,7 @@
 #include <linux/rcupdate.h>
 #include <linux/sched/signal.h>
 
-static int over_error(const struct rf_gate *g)
+static int get_ended_errno(const struct rf_gate *g)
 {
 	return g->why == RF_GATE_WHY_SUPERSEDED ? -ESTALE : -ESHUTDOWN;
 }
@@ -25,16 +25,16 @@ static int over_error(const struct rf_gate *g)
 static void set_deadline(struct rf_gate *g)
 {
 	u64 limit = min(g->granted_ns, g->verified_ns + g->lease_ns);
-	u64 sure = limit - min(limit, g->lease_ns / 4);
+	u64 coarse_limit = limit - min(limit, g->lease_ns / 4);
 
 	WRITE_ONCE(g->deadline_ns, g->state == RF_GATE_OPEN ? limit : 0);
-	WRITE_ONCE(g->sure_ns, g->state == RF_GATE_OPEN ? sure : 0);
+	WRITE_ONCE(g->coarse_limit_ns, g->state == RF_GATE_OPEN ? coarse_limit : 0);
 }
 
-static void shut(struct rf_gate *g, enum rf_gate_why why)
+static void close_gate(struct rf_gate *g, enum rf_gate_why why)
 {
-	g->bequeaths = false;
-	if (rf_gate_is_over(g))
+	g->can_pass_epoch = false;
+	if (rf_gate_has_ended(g))
 		return;
 	g->state = RF_GATE_SHUTTING;
 	g->why = why;
@@ -43,7 +43,7 @@ static void shut(struct rf_gate *g, enum rf_gate_why why)
 	queue_work(g->wq, &g->quiesce);
 	queue_work(g->wq, &g->work);
 	if (!g->dying)
-		trace_rf_shut(disk_devt(rf_gate_disk(g)), g->epoch, g->drain_start_ns, why);
+		trace_rf_shut(disk_devt(rf_gate_get_disk(g)), g->epoch, g->drain_start_ns, why);
 }
 
 /* Rule HOLD: after expiry writes wait a bounded time for a renewal of the same epoch. */
@@ -53,17 +53,17 @@ void rf_gate_expire(struct rf_gate *g, u64 now)
 		return;
 	g->hold_end_ns = g->deadline_ns + g->hold_ns;
 	g->state = RF_GATE_HOLDING;
-	g->fresh_ns = now;
+	g->min_verified_ns = now;
 	set_deadline(g);
 	queue_work(g->wq, &g->work);
 }
 
 /* Opens for the first time, or again for the same epoch, if all is proved. */
-static void try_open(struct rf_gate *g, u64 now, bool owned)
+static void try_open_gate(struct rf_gate *g, u64 now, bool owned)
 {
 	if (g->state != RF_GATE_OPENING && g->state != RF_GATE_HOLDING)
 		return;
-	if (g->verified_ns < g->fresh_ns ||
+	if (g->verified_ns < g->min_verified_ns ||
 	    min(g->granted_ns, g->verified_ns + g->lease_ns) <= now)
 		return;
 	/* claim.h: opening needs the epoch sector of one disk to name us */
@@ -73,7 +73,7 @@ static void try_open(struct rf_gate *g, u64 now, bool owned)
 	set_deadline(g);
 }
 
-static void give_up_opening(struct rf_gate *g, u64 now, int error)
+static void abort_opening(struct rf_gate *g, u64 now, int error)
 {
 	if (g->state != RF_GATE_OPENING && g->state != RF_GATE_HOLDING)
 		return;
@@ -108,7 +108,7 @@ static void finish_drain(struct rf_gate *g, u64 now)
 
 	if (g->state != RF_GATE_SHUTTING || !g->quiesced)
 		return;
-	rf_gate_sum(g, &c);
+	rf_gate_sum_counters(g, &c);
 	if (c.admitted != c.finished)
 		return;
 	g->drain_ns = now - g->drain_start_ns;
@@ -118,8 +118,8 @@ static void finish_drain(struct rf_gate *g, u64 now)
 
 /* ---- the work item ---- */
 
-static void judge_disks(struct rf_gate *g, u64 epoch, u64 incarnation, u64 fresh_ns,
-			struct rf_findings *f)
+static void evaluate_disk_reads(struct rf_gate *g, u64 epoch, u64 incarnation,
+				u64 min_verified_ns, struct rf_claim_summary *f)
 {
 	unsigned int i;
 
@@ -127,41 +127,41 @@ static void judge_disks(struct rf_gate *g, u64 epoch, u64 incarnation, u64 fresh
 	for (i = 0; i < g->disk_count; i++) {
 		struct rf_disk *d = &g->disks[i];
 
-		/* pairs with read_end(): what was read is there */
+		/* pairs with claim_read_end_io(): what was read is there */
 		if (smp_load_acquire(&d->read) == RF_READ_DONE)
-			rf_disk_judge(d, epoch, incarnation, f);
-		f->foreign |= d->foreign && d->judged_ns >= fresh_ns;
-		f->owned |= d->owned && d->good_ns >= fresh_ns;
-		f->complete &= !d->dev || d->judged_ns >= fresh_ns;
+			rf_disk_evaluate_read(d, epoch, incarnation, f);
+		f->foreign |= d->foreign && d->evaluated_ns >= min_verified_ns;
+		f->owned |= d->owned && d->confirmed_ns >= min_verified_ns;
+		f->complete &= !d->dev || d->evaluated_ns >= min_verified_ns;
 	}
 }
 
 /* A verdict on our epoch. With the lock held. */
-static void apply(struct rf_gate *g, u64 now, const struct rf_findings *f)
+static void apply_claim_summary(struct rf_gate *g, u64 now, const struct rf_claim_summary *f)
 {
-	g->verified_ns = rf_disks_verified(g->disks, g->disk_count);
+	g->verified_ns = rf_disks_get_verified_ns(g->disks, g->disk_count);
 	if (f->superseded || f->foreign) {
 		if (g->state == RF_GATE_OPENING)
-			give_up_opening(g, now, f->superseded ? -ESTALE : -EPERM);
+			abort_opening(g, now, f->superseded ? -ESTALE : -EPERM);
 		else if (g->state != RF_GATE_CLOSED)
-			shut(g, RF_GATE_WHY_SUPERSEDED);
+			close_gate(g, RF_GATE_WHY_SUPERSEDED);
 		return;
 	}
 	set_deadline(g);
 	rf_gate_expire(g, now);
-	try_open(g, now, f->owned);
+	try_open_gate(g, now, f->owned);
 	if (f->complete && g->granted_ns > now)
-		give_up_opening(g, now, g->verified_ns >= g->fresh_ns ? -EPERM : -EIO);
+		abort_opening(g, now, g->verified_ns >= g->min_verified_ns ? -EPERM : -EIO);
 	if (g->state == RF_GATE_HOLDING && now >= g->hold_end_ns)
-		shut(g, RF_GATE_WHY_EXPIRED);
+		close_gate(g, RF_GATE_WHY_EXPIRED);
 }
 
 /* Starts the reads that are due; says when the next one is. */
-static u64 start_reads(struct rf_gate *g, u64 now, enum rf_gate_state state, u64 fresh_ns,
-		       bool at_once)
+static u64 start_reads(struct rf_gate *g, u64 now, enum rf_gate_state state,
+		       u64 min_verified_ns, bool read_now)
 {
-	bool wanting = state == RF_GATE_OPENING || state == RF_GATE_HOLDING;
-	bool active = wanting || state == RF_GATE_OPEN;
+	bool needs_fresh_read = state == RF_GATE_OPENING || state == RF_GATE_HOLDING;
+	bool active = needs_fresh_read || state == RF_GATE_OPEN;
 	u64 next = U64_MAX;
 	unsigned int i;
 
@@ -172,12 +172,13 @@ static u64 start_reads(struct rf_gate *g, u64 now, enum rf_gate_state state, u64
 		if (!d->dev)
 			continue;
 		if (READ_ONCE(d->read) == RF_READ_BUSY) {
-			g->check_errors += due && !d->stuck;
-			d->stuck |= due;
-		} else if (at_once || (active && due) || (wanting && d->judged_ns < fresh_ns)) {
+			g->check_errors += due && !d->timeout_counted;
+			d->timeout_counted |= due;
+		} else if (read_now || (active && due) ||
+			   (needs_fresh_read && d->evaluated_ns < min_verified_ns)) {
 			rf_disk_submit(d, now);
 		}
-		if (active && !d->stuck)
+		if (active && !d->timeout_counted)
 			next = min(next, d->submitted_ns + g->interval_ns);
 	}
 	return next;
@@ -186,41 +187,42 @@ static u64 start_reads(struct rf_gate *g, u64 now, enum rf_gate_state state, u64
 static void gate_work(struct work_struct *work)
 {
 	struct rf_gate *g = container_of(work, struct rf_gate, work);
-	u64 now, next, epoch, incarnation, fresh_ns;
-	struct rf_findings f = {};
+	u64 now, next, epoch, incarnation, min_verified_ns;
+	struct rf_claim_summary f = {};
 	enum rf_gate_state state;
-	bool at_once;
+	bool read_now;
 
 	spin_lock_irq(&g->lock);
 	epoch = g->epoch;
 	incarnation = g->incarnation;
-	fresh_ns = g->fresh_ns;
+	min_verified_ns = g->min_verified_ns;
 	spin_unlock_irq(&g->lock);
-	judge_disks(g, epoch, incarnation, fresh_ns, &f);
+	evaluate_disk_reads(g, epoch, incarnation, min_verified_ns, &f);
 
 	spin_lock_irq(&g->lock);
 	now = ktime_get_boottime_ns();
-	g->seen = max(g->seen, f.seen);
+	g->highest_epoch = max(g->highest_epoch, f.highest_epoch);
 	g->checks += f.finished;
 	g->check_errors += f.errors;
-	if (epoch == g->epoch && incarnation == g->incarnation && fresh_ns == g->fresh_ns)
-		apply(g, now, &f);
+	if (epoch == g->epoch && incarnation == g->incarnation &&
+	    min_verified_ns == g->min_verified_ns)
+		apply_claim_summary(g, now, &f);
 	finish_drain(g, now);
 	state = g->state;
-	fresh_ns = g->fresh_ns;
-	at_once = g->check_now && !g->dying; /* who ends waited for the reads already */
+	min_verified_ns = g->min_verified_ns;
+	read_now = g->check_now && !g->dying; /* who ends waited for the reads already */
 	g->check_now = false;
 	next = state == RF_GATE_OPEN      ? g->deadline_ns
 	       : state == RF_GATE_HOLDING ? g->hold_end_ns
 					  : U64_MAX;
-	if (g->held_count && state != RF_GATE_HOLDING)
-		queue_work(g->slow_wq, &g->settle);
-	if (state != g->announced)
-		queue_work(g->slow_wq, &g->announce);
+	if (g->deferred_count && state != RF_GATE_HOLDING)
+		queue_work(g->slow_wq, &g->release_work);
+	if (state != g->reported_state)
+		queue_work(g->slow_wq, &g->event_work);
 	spin_unlock_irq(&g->lock);
 
 	wake_up_all(&g->wait);
-	next = min(next, start_reads(g, now, state, fresh_ns, at_once));
+	next = min(next, start_reads(g, now, state, min_verified_ns, read_now));
 	if (next != U64_MAX)
 		hrtimer_start(&g->timer, ns_to_ktime(next), HRTIMER_MODE_ABS);
 }
@@ -235,10 +237,10 @@ static enum hrtimer_restart gate_timer(struct hrtimer *timer)
 
 /* ---- orders ---- */
 
-static int may_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u64 incarnation)
+static int check_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u64 incarnation)
 {
-	if (rf_gate_is_over(g))
-		return over_error(g);
+	if (rf_gate_has_ended(g))
+		return get_ended_errno(g);
 	if (g->suspended)
 		return -EAGAIN;
 	if (deadline_ns <= now)
@@ -250,14 +252,15 @@ static int may_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u64
 	if (g->state != RF_GATE_CLOSED)
 		return epoch == g->epoch && incarnation == g->incarnation ? 0 : -EBUSY;
 	/* rule ONE_EPOCH: who had an earlier instance open may still be there */
-	if (g->inherited && disk_openers(rf_gate_disk(g)))
+	if (g->has_old_openers && disk_openers(rf_gate_get_disk(g)))
 		return -EBUSY;
-	g->inherited = false;
+	g->has_old_openers = false;
 	return 0;
 }
 
 /* True if the claim region must be read first. */
-static bool take_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u64 incarnation)
+static bool accept_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns,
+			 u64 incarnation)
 {
 	g->granted_ns = max(g->granted_ns, deadline_ns);
 	queue_work(g->wq, &g->work);
@@ -265,7 +268,7 @@ static bool take_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u
 		set_deadline(g);
 		return false;
 	}
-	g->fresh_ns = now;
+	g->min_verified_ns = now;
 	if (g->state == RF_GATE_CLOSED) {
 		g->state = RF_GATE_OPENING;
 		g->epoch = epoch;
@@ -275,33 +278,33 @@ static bool take_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u
 }
 
 /* Is the grant of `since` decided? 1: no. */
-static int grant_result(struct rf_gate *g, u64 since)
+static int get_grant_result(struct rf_gate *g, u64 since)
 {
 	int r = 1;
 
 	spin_lock_irq(&g->lock);
 	if (g->state == RF_GATE_OPEN)
 		r = 0;
-	else if (rf_gate_is_over(g)) /* opened, and expired before we looked? */
-		r = g->why == RF_GATE_WHY_EXPIRED ? -ETIME : over_error(g);
+	else if (rf_gate_has_ended(g)) /* opened, and expired before we looked? */
+		r = g->why == RF_GATE_WHY_EXPIRED ? -ETIME : get_ended_errno(g);
 	else if (g->failed_ns >= since)
 		r = g->failed_error;
 	spin_unlock_irq(&g->lock);
 	return r;
 }
 
-static int wait_grant(struct rf_gate *g, u64 since, u64 deadline_ns)
+static int wait_for_grant(struct rf_gate *g, u64 since, u64 deadline_ns)
 {
 	unsigned long limit = nsecs_to_jiffies(deadline_ns - since) + 1;
 	int r = 1;
 
-	wait_event_killable_timeout(g->wait, (r = grant_result(g, since)) <= 0, limit);
+	wait_event_killable_timeout(g->wait, (r = get_grant_result(g, since)) <= 0, limit);
 	if (r <= 0)
 		return r;
 	spin_lock_irq(&g->lock);
-	give_up_opening(g, ktime_get_boottime_ns(), -ETIME);
+	abort_opening(g, ktime_get_boottime_ns(), -ETIME);
 	spin_unlock_irq(&g->lock);
-	r = grant_result(g, since);
+	r = get_grant_result(g, since);
 	return r <= 0 ? r : -ETIME;
 }
 
@@ -314,27 +317,27 @@ int rf_gate_grant(struct rf_gate *g, u64 epoch, u64 deadline_ns, u64 incarnation
 	spin_lock_irq(&g->lock);
 	now = ktime_get_boottime_ns();
 	rf_gate_expire(g, now);
-	r = may_grant(g, now, epoch, deadline_ns, incarnation);
+	r = check_grant(g, now, epoch, deadline_ns, incarnation);
 	if (!r)
-		wait = take_grant(g, now, epoch, deadline_ns, incarnation);
+		wait = accept_grant(g, now, epoch, deadline_ns, incarnation);
 	spin_unlock_irq(&g->lock);
 	if (wait)
-		r = wait_grant(g, now, deadline_ns);
-	trace_rf_grant(disk_devt(rf_gate_disk(g)), epoch, deadline_ns, r);
+		r = wait_for_grant(g, now, deadline_ns);
+	trace_rf_grant(disk_devt(rf_gate_get_disk(g)), epoch, deadline_ns, r);
 	return r;
 }
 
 bool rf_gate_revoke(struct rf_gate *g, unsigned int wait_ms)
 {
 	spin_lock_irq(&g->lock);
-	shut(g, RF_GATE_WHY_REVOKED);
+	close_gate(g, RF_GATE_WHY_REVOKED);
 	spin_unlock_irq(&g->lock);
 	wait_event_killable_timeout(g->wait, READ_ONCE(g->state) == RF_GATE_SHUT,
 				    msecs_to_jiffies(wait_ms) + 1);
 	return READ_ONCE(g->state) == RF_GATE_SHUT;
 }
 
-void rf_gate_check(struct rf_gate *g)
+void rf_gate_request_check(struct rf_gate *g)
 {
 	spin_lock_irq(&g->lock);
 	g->check_now = true;
@@ -352,9 +355,9 @@ void rf_gate_presuspend(struct dm_target *ti)
 	spin_lock_irq(&g->lock);
 	g->suspended = true;
 	if (g->state == RF_GATE_OPENING)
-		give_up_opening(g, ktime_get_boottime_ns(), -EAGAIN);
+		abort_opening(g, ktime_get_boottime_ns(), -EAGAIN);
 	if (g->state == RF_GATE_HOLDING)
-		shut(g, RF_GATE_WHY_SUSPENDED);
+		close_gate(g, RF_GATE_WHY_SUSPENDED);
 	queue_work(g->wq, &g->work);
 	spin_unlock_irq(&g->lock);
 }
@@ -368,8 +371,8 @@ void rf_gate_postsuspend(struct dm_target *ti)
 	spin_lock_irq(&g->lock);
 	open = ktime_get_boottime_ns() < g->deadline_ns;
 	if (g->state != RF_GATE_CLOSED)
-		shut(g, RF_GATE_WHY_SUSPENDED);
-	g->bequeaths = open;
+		close_gate(g, RF_GATE_WHY_SUSPENDED);
+	g->can_pass_epoch = open;
 	spin_unlock_irq(&g->lock);
 }
 
@@ -379,19 +382,19 @@ void rf_gate_resume(struct dm_target *ti)
 	struct rf_gate *g = ti->private;
 
 	if (!g->resumed)
-		rf_gate_inherit(g);
+		rf_gate_inherit_epoch(g);
 	spin_lock_irq(&g->lock);
 	g->suspended = false;
-	g->bequeaths = false;
+	g->can_pass_epoch = false;
 	if (!g->resumed && !g->epoch)
-		g->inherited = disk_openers(rf_gate_disk(g)) > 0;
+		g->has_old_openers = disk_openers(rf_gate_get_disk(g)) > 0;
 	g->resumed = true;
 	spin_unlock_irq(&g->lock);
 }
 
 /* ---- life ---- */
 
-static void free_parts(struct rf_gate *g)
+static void free_gate_resources(struct rf_gate *g)
 {
 	if (g->wq)
 		destroy_workqueue(g->wq);
@@ -403,11 +406,11 @@ static void free_parts(struct rf_gate *g)
 int rf_gate_init(struct rf_gate *g)
 {
 	spin_lock_init(&g->lock);
-	bio_list_init(&g->held);
+	bio_list_init(&g->deferred);
 	INIT_WORK(&g->work, gate_work);
 	INIT_WORK(&g->quiesce, quiesce_work);
-	INIT_WORK(&g->settle, rf_gate_settle);
-	INIT_WORK(&g->announce, rf_gate_announce);
+	INIT_WORK(&g->release_work, rf_gate_release_deferred);
+	INIT_WORK(&g->event_work, rf_gate_send_event);
 	init_waitqueue_head(&g->wait);
 	init_completion(&g->drained);
 	rf_hrtimer_setup(&g->timer, gate_timer, CLOCK_BOOTTIME);
@@ -417,7 +420,7 @@ int rf_gate_init(struct rf_gate *g)
 	g->slow_wq = alloc_workqueue("rf_gate_io", WQ_MEM_RECLAIM | WQ_UNBOUND, 0);
 	if (g->counters && g->wq && g->slow_wq)
 		return 0;
-	free_parts(g);
+	free_gate_resources(g);
 	return -ENOMEM;
 }
 
@@ -427,7 +430,7 @@ void rf_gate_exit(struct rf_gate *g)
 
 	spin_lock_irq(&g->lock);
 	g->dying = true;
-	shut(g, RF_GATE_WHY_REMOVED);
+	close_gate(g, RF_GATE_WHY_REMOVED);
 	spin_unlock_irq(&g->lock);
 	wait_for_completion(&g->drained);
 	for (i = 0; i < g->disk_count; i++)
@@ -435,5 +438,5 @@ void rf_gate_exit(struct rf_gate *g)
 			rf_disk_wait(&g->disks[i]);
 	/* the run that found it drained was the last that could have set the timer */
 	hrtimer_cancel(&g->timer);
-	free_parts(g);
+	free_gate_resources(g);
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Inside the module: the gate, its counters, and its view of the claim regions.
+ * Internal declarations of the module: the gate, its counters and its claim region reads.
  *
- *   target.c  device-mapper's callbacks: arguments, map, end_io, status, messages
- *   gate.c    the latch: who may open it, and everything that shuts it
- *   table_swap.c    an epoch passes to the table of a changed area
- *   deferred_bios.c    bios that were not admitted
- *   events.c  events and counters
- *   region.c  reading the claim regions and judging them
+ *   target.c         device-mapper callbacks: table arguments, map, end_io, status, messages
+ *   gate.c           the state machine that opens and closes the gate
+ *   table_swap.c     passes an open epoch to the new table after the quorum area has changed
+ *   deferred_bios.c  defers or rejects the bios that were not admitted
+ *   events.c         uevents and the sums of the per-CPU counters
+ *   region.c         reads and evaluates the claim regions
  */
 #ifndef RF_DM_GATE_H
 #define RF_DM_GATE_H
@@ -66,57 +66,57 @@ struct rf_disk {
 	unsigned int bio_count, page_count;
 	atomic_t pending; /* bios of the read that is on its way */
 	atomic_t failed;
-	int read;         /* enum rf_disk_read; DONE is set by the last bio */
-	bool stuck;       /* told about it */
-	bool owned;       /* the last good read names us in the epoch sector */
-	bool foreign;     /* the last read gives our epoch to somebody else */
-	u64 submitted_ns; /* rule TIME_BEFORE */
-	u64 good_ns;      /* submission of the last read that was not superseded */
-	u64 judged_ns;    /* submission of the last read that came back, good or bad */
+	int read;             /* enum rf_disk_read; DONE is set by the last bio */
+	bool timeout_counted; /* told about it */
+	bool owned;           /* the last good read names us in the epoch sector */
+	bool foreign;         /* the last read gives our epoch to somebody else */
+	u64 submitted_ns;     /* rule TIME_BEFORE */
+	u64 confirmed_ns;     /* submission of the last read that was not superseded */
+	u64 evaluated_ns;     /* submission of the last read that came back, good or bad */
 };
 
 static_assert(sizeof(long) == sizeof(u64)); /* a deadline is read in one go */
 
 struct rf_gate {
 	/* Read by every bio; written by grants and at the end, never by a bio. */
-	u64 deadline_ns; /* 0: shut */
-	u64 sure_ns;     /* a quarter of the lease earlier; 0: shut */
+	u64 deadline_ns;     /* 0: shut */
+	u64 coarse_limit_ns; /* a quarter of the lease earlier; 0: shut */
 	struct block_device *bdev;
 	sector_t offset;
 	sector_t begin;
 	struct rf_counters __percpu *counters;
-	blk_status_t refusal;
+	blk_status_t refusal_status;
 	bool gate_reads;
 
-	spinlock_t lock ____cacheline_aligned; /* irq-safe; guards down to `held` */
+	spinlock_t lock ____cacheline_aligned; /* irq-safe; guards down to `deferred` */
 	enum rf_gate_state state;
 	enum rf_gate_why why;
 	u64 epoch, incarnation;
-	u64 granted_ns;  /* what the daemon asked for */
-	u64 verified_ns; /* a majority was good in reads submitted then or later */
-	u64 fresh_ns;    /* to open, verified_ns must have reached this */
-	u64 failed_ns;   /* when a fresh read last did not suffice to open, */
+	u64 granted_ns;      /* what the daemon asked for */
+	u64 verified_ns;     /* a majority was good in reads submitted then or later */
+	u64 min_verified_ns; /* to open, verified_ns must have reached this */
+	u64 failed_ns;       /* when a fresh read last did not suffice to open, */
 	int failed_error;
 	u64 hold_end_ns;
 	u64 drain_start_ns, drain_ns;
-	u64 seen;
-	bool suspended, inherited, resumed, dying, check_now;
-	bool bequeaths; /* a suspend has shut it while it was open, and nothing since */
-	bool quiesced;  /* shut, and nothing is being admitted any more */
-	enum rf_gate_state announced;
-	unsigned int held_count;
-	struct bio_list held;
+	u64 highest_epoch;
+	bool suspended, has_old_openers, resumed, dying, check_now;
+	bool can_pass_epoch; /* a suspend has shut it while it was open, and nothing since */
+	bool quiesced;       /* shut, and nothing is being admitted any more */
+	enum rf_gate_state reported_state;
+	unsigned int deferred_count;
+	struct bio_list deferred;
 
 	u64 checks, check_errors; /* only the work item counts */
 	u64 lease_ns, interval_ns, hold_ns;
 	u32 node, volume;
 	struct rf_area_id id;
-	struct list_head all; /* table_swap.c */
+	struct list_head list; /* table_swap.c */
 	struct dm_target *ti;
 	struct dm_dev *dev;
 	struct workqueue_struct *wq;      /* what must never block */
 	struct workqueue_struct *slow_wq; /* what may: reads, issuing, events */
-	struct work_struct work, quiesce, settle, announce;
+	struct work_struct work, quiesce, release_work, event_work;
 	struct hrtimer timer;
 	wait_queue_head_t wait;
 	struct completion drained;
@@ -134,42 +134,42 @@ void rf_gate_exit(struct rf_gate *g);
 int rf_gate_grant(struct rf_gate *g, u64 epoch, u64 deadline_ns, u64 incarnation);
 /* May sleep for wait_ms. True when drained. */
 bool rf_gate_revoke(struct rf_gate *g, unsigned int wait_ms);
-void rf_gate_check(struct rf_gate *g);
+void rf_gate_request_check(struct rf_gate *g);
 void rf_gate_presuspend(struct dm_target *ti);
 void rf_gate_postsuspend(struct dm_target *ti);
 void rf_gate_resume(struct dm_target *ti);
 /* Past its deadline it holds. With the lock held. */
 void rf_gate_expire(struct rf_gate *g, u64 now);
 
-static inline struct gendisk *rf_gate_disk(const struct rf_gate *g)
+static inline struct gendisk *rf_gate_get_disk(const struct rf_gate *g)
 {
 	return dm_disk(dm_table_get_md(g->ti->table));
 }
 
-static inline bool rf_gate_is_over(const struct rf_gate *g)
+static inline bool rf_gate_has_ended(const struct rf_gate *g)
 {
 	return g->state == RF_GATE_SHUTTING || g->state == RF_GATE_SHUT;
 }
 
 /* ---- table_swap.c; all may sleep ---- */
 
-void rf_gate_list(struct rf_gate *g);
-void rf_gate_unlist(struct rf_gate *g);
+void rf_gate_register(struct rf_gate *g);
+void rf_gate_unregister(struct rf_gate *g);
 /* At its first resume: goes on with the epoch of the table before it, if it may. */
-void rf_gate_inherit(struct rf_gate *g);
+void rf_gate_inherit_epoch(struct rf_gate *g);
 
 /* ---- deferred_bios.c ---- */
 
 /* Hold, refuse or submit a bio that was not admitted at the first attempt. */
-void rf_gate_slow(struct rf_gate *g, struct bio *bio);
-void rf_gate_settle(struct work_struct *work);
+void rf_gate_map_slow(struct rf_gate *g, struct bio *bio);
+void rf_gate_release_deferred(struct work_struct *work);
 
 /* ---- events.c ---- */
 
-extern const char *const rf_gate_states[];
-extern const char *const rf_gate_whys[];
-void rf_gate_announce(struct work_struct *work);
-void rf_gate_sum(struct rf_gate *g, struct rf_counters *sum);
+extern const char *const rf_gate_state_names[];
+extern const char *const rf_gate_reason_names[];
+void rf_gate_send_event(struct work_struct *work);
+void rf_gate_sum_counters(struct rf_gate *g, struct rf_counters *sum);
 
 /* ---- the way of a bio ---- */
 
@@ -201,15 +201,15 @@ static inline bool rf_gate_enter(struct rf_gate *g)
 static inline bool rf_gate_leave(struct rf_gate *g)
 {
 	bool late = false;
-	u64 sure;
+	u64 coarse_limit;
 
 	preempt_disable();
-	sure = READ_ONCE(g->sure_ns);
-	if (unlikely(ktime_get_coarse_boottime_ns() >= sure))
+	coarse_limit = READ_ONCE(g->coarse_limit_ns);
+	if (unlikely(ktime_get_coarse_boottime_ns() >= coarse_limit))
 		late = ktime_get_boottime_ns() >= READ_ONCE(g->deadline_ns);
 	this_cpu_inc(g->counters->finished);
 	preempt_enable();
-	if (unlikely(!sure)) /* a drain may be waiting for this one */
+	if (unlikely(!coarse_limit)) /* a drain may be waiting for this one */
 		queue_work(g->wq, &g->work);
 	return late;
 }
@@ -249,16 +249,17 @@ void rf_disk_exit(struct rf_disk *d);
 void rf_disk_submit(struct rf_disk *d, u64 now_ns);
 
 /* What the disks say, together. */
-struct rf_findings {
-	u64 seen;
+struct rf_claim_summary {
+	u64 highest_epoch;
 	unsigned int finished, errors;
 	bool superseded, foreign, owned, complete;
 };
 
 /* Judges a read that came back for `epoch` of `incarnation`, and adds it to f. */
-void rf_disk_judge(struct rf_disk *d, u64 epoch, u64 incarnation, struct rf_findings *f);
+void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
+			   struct rf_claim_summary *f);
 /* Since when has a majority of the disks been good? 0: never. */
-u64 rf_disks_verified(const struct rf_disk *disks, unsigned int count);
+u64 rf_disks_get_verified_ns(const struct rf_disk *disks, unsigned int count);
 
 /* ---- selftest.c, in debug builds ---- */
 

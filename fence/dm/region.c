@@ -20,7 +20,7 @@ static size_t region_bytes(const struct rf_gate *g)
 }
 
 /* Any context. The gate outlives this: rf_disk_wait() waits for read != BUSY. */
-static void read_end(struct bio *bio)
+static void claim_read_end_io(struct bio *bio)
 {
 	struct rf_disk *d = bio->bi_private;
 	struct rf_gate *g = d->gate;
@@ -39,7 +39,7 @@ static void read_end(struct bio *bio)
 	spin_unlock_irqrestore(&g->wait.lock, flags);
 }
 
-static void fill(struct rf_disk *d, struct bio *bio, size_t at)
+static void fill_claim_bio(struct rf_disk *d, struct bio *bio, size_t at)
 {
 	size_t left = region_bytes(d->gate) - at;
 	unsigned int n = bio->bi_max_vecs;
@@ -68,8 +68,8 @@ static void submit_work(struct work_struct *work)
 		bio_reset(bio, d->dev->bdev, opf);
 		bio->bi_iter.bi_sector = d->sector + (i * step >> SECTOR_SHIFT);
 		bio->bi_private = d;
-		bio->bi_end_io = read_end;
-		fill(d, bio, i * step);
+		bio->bi_end_io = claim_read_end_io;
+		fill_claim_bio(d, bio, i * step);
 		submit_bio(bio);
 	}
 }
@@ -79,7 +79,7 @@ void rf_disk_submit(struct rf_disk *d, u64 now_ns)
 	if (d->read != RF_READ_IDLE)
 		return;
 	d->read = RF_READ_BUSY;
-	d->stuck = false;
+	d->timeout_counted = false;
 	d->submitted_ns = now_ns;
 	atomic_set(&d->failed, 0);
 	atomic_set(&d->pending, d->bio_count);
@@ -108,9 +108,9 @@ int rf_disk_init(struct rf_gate *g, struct rf_disk *d)
 /* The bios and the buffer belong to the device below until they have come back. */
 void rf_disk_wait(struct rf_disk *d)
 {
-	/* pairs with read_end() */
+	/* pairs with claim_read_end_io() */
 	wait_event(d->gate->wait, smp_load_acquire(&d->read) != RF_READ_BUSY);
-	/* read_end() may still be on its way out */
+	/* claim_read_end_io() may still be on its way out */
 	spin_lock_irq(&d->gate->wait.lock);
 	spin_unlock_irq(&d->gate->wait.lock);
 }
@@ -126,7 +126,8 @@ void rf_disk_exit(struct rf_disk *d)
 	vfree(d->region);
 }
 
-void rf_disk_judge(struct rf_disk *d, u64 epoch, u64 incarnation, struct rf_findings *out)
+void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
+			   struct rf_claim_summary *out)
 {
 	struct rf_gate *g = d->gate;
 	enum rf_claim_verdict verdict = RF_CLAIM_UNREADABLE;
@@ -137,15 +138,15 @@ void rf_disk_judge(struct rf_disk *d, u64 epoch, u64 incarnation, struct rf_find
 		verdict = rf_claim_check(d->region, &g->id, g->volume, epoch, g->node,
 					 incarnation, &f);
 	out->finished++;
-	out->seen = max(out->seen, f.highest_decided);
+	out->highest_epoch = max(out->highest_epoch, f.highest_decided);
 	out->errors += verdict == RF_CLAIM_UNREADABLE;
 	out->superseded |= verdict == RF_CLAIM_SUPERSEDED || verdict == RF_CLAIM_RELEASED;
 	d->owned = verdict == RF_CLAIM_OWNED;
 	/* an epoch has one owner for ever; an older one in the sector is only late */
 	d->foreign = verdict == RF_CLAIM_OTHER && f.sector_epoch == epoch;
 	if (d->owned || (verdict == RF_CLAIM_OTHER && !d->foreign))
-		d->good_ns = d->submitted_ns;
-	d->judged_ns = d->submitted_ns;
+		d->confirmed_ns = d->submitted_ns;
+	d->evaluated_ns = d->submitted_ns;
 	d->read = RF_READ_IDLE;
 }
 
@@ -155,18 +156,18 @@ void rf_disk_judge(struct rf_disk *d, u64 epoch, u64 incarnation, struct rf_find
  * later, nothing had superseded us at t. The newest such t is the majority-th
  * newest of the disks' own times.
  */
-u64 rf_disks_verified(const struct rf_disk *disks, unsigned int count)
+u64 rf_disks_get_verified_ns(const struct rf_disk *disks, unsigned int count)
 {
 	u64 best = 0;
 	unsigned int i, k;
 
 	for (i = 0; i < count; i++) {
-		unsigned int as_new = 0;
+		unsigned int at_least_as_new = 0;
 
 		for (k = 0; k < count; k++)
-			as_new += disks[k].good_ns >= disks[i].good_ns;
-		if (as_new > count / 2)
-			best = max(best, disks[i].good_ns);
+			at_least_as_new += disks[k].confirmed_ns >= disks[i].confirmed_ns;
+		if (at_least_as_new > count / 2)
+			best = max(best, disks[i].confirmed_ns);
 	}
 	return best;
 }

@@ -9,12 +9,12 @@
 
 #define NODES 3u
 #define EPOCH 0xffffffffull /* the next ones need more than 32 bits */
-#define LIFE 0x1122334455667788ull
+#define INCARNATION 0x1122334455667788ull
 
 static const struct rf_area_id id = {
 	.cluster = {1, 2, 3}, .area = {4, 5, 6}, .nodes = NODES, .stride_bytes = 4096};
 
-static void seal(void *record, u16 kind, u32 index)
+static void finish_record(void *record, u16 kind, u32 index)
 {
 	struct rf_disk_header *h = record;
 
@@ -27,15 +27,15 @@ static void seal(void *record, u16 kind, u32 index)
 	*(__le32 *)(record + RF_CRC_OFFSET) = cpu_to_le32(RF_CRC32C(record, RF_CRC_OFFSET));
 }
 
-static void put_sector(void *region, u64 epoch, u32 owner, u64 life, u32 state)
+static void put_epoch_record(void *region, u64 epoch, u32 owner, u64 incarnation, u32 state)
 {
 	struct rf_disk_epoch *e = region;
 
 	e->epoch = cpu_to_le64(epoch);
 	e->owner = cpu_to_le32(owner);
-	e->incarnation = cpu_to_le64(life);
+	e->incarnation = cpu_to_le64(incarnation);
 	e->state = cpu_to_le32(state);
-	seal(e, RF_KIND_EPOCH, 0);
+	finish_record(e, RF_KIND_EPOCH, 0);
 }
 
 static void put_ballot(void *region, u32 node, u64 instance, u64 bal)
@@ -44,50 +44,51 @@ static void put_ballot(void *region, u32 node, u64 instance, u64 bal)
 
 	b->instance = cpu_to_le64(instance);
 	b->bal = cpu_to_le64(bal);
-	seal(b, RF_KIND_BALLOT, node);
+	finish_record(b, RF_KIND_BALLOT, node);
 }
 
-static void put_owned(void *region)
+static void put_owned_region(void *region)
 {
 	u32 i;
 
-	put_sector(region, EPOCH, 2, LIFE, RF_EPOCH_CLAIMED);
+	put_epoch_record(region, EPOCH, 2, INCARNATION, RF_EPOCH_CLAIMED);
 	for (i = 1; i <= NODES; i++)
 		put_ballot(region, i, EPOCH, 0);
 }
 
-static bool is(const void *region, enum rf_claim_verdict want, const char *what)
+static bool expect_verdict(const void *region, enum rf_claim_verdict expected, const char *name)
 {
-	enum rf_claim_verdict got = rf_claim_check(region, &id, 0, EPOCH, 2, LIFE, NULL);
+	enum rf_claim_verdict actual =
+		rf_claim_check(region, &id, 0, EPOCH, 2, INCARNATION, NULL);
 
-	if (got != want)
-		DMERR("self-test: %s: verdict %d, not %d", what, got, want);
-	return got == want;
+	if (actual != expected)
+		DMERR("self-test: %s: verdict %d, not %d", name, actual, expected);
+	return actual == expected;
 }
 
 static bool test_claims(void *region)
 {
 	bool ok = true;
 
-	ok &= is(region, RF_CLAIM_UNREADABLE, "all zero bytes");
-	put_owned(region);
-	ok &= is(region, RF_CLAIM_OWNED, "owned");
+	ok &= expect_verdict(region, RF_CLAIM_UNREADABLE, "all zero bytes");
+	put_owned_region(region);
+	ok &= expect_verdict(region, RF_CLAIM_OWNED, "owned");
 	put_ballot(region, 3, EPOCH + 1, 0);
-	ok &= is(region, RF_CLAIM_OWNED, "an attempt at e+1");
+	ok &= expect_verdict(region, RF_CLAIM_OWNED, "an attempt at e+1");
 	put_ballot(region, 3, EPOCH + 1, 1);
-	ok &= is(region, RF_CLAIM_SUPERSEDED, "a vote for e+1");
+	ok &= expect_verdict(region, RF_CLAIM_SUPERSEDED, "a vote for e+1");
 	put_ballot(region, 3, EPOCH + 2, 0);
-	ok &= is(region, RF_CLAIM_SUPERSEDED, "an attempt at e+2");
-	put_owned(region);
-	put_sector(region, EPOCH + 1, 1, 5, RF_EPOCH_CLAIMED);
-	ok &= is(region, RF_CLAIM_SUPERSEDED, "a later sector");
-	put_sector(region, EPOCH, 2, LIFE + 1, RF_EPOCH_CLAIMED);
-	ok &= is(region, RF_CLAIM_OTHER, "another incarnation");
-	put_sector(region, EPOCH, 2, LIFE, RF_EPOCH_RELEASED);
-	ok &= is(region, RF_CLAIM_RELEASED, "released");
-	put_owned(region);
+	ok &= expect_verdict(region, RF_CLAIM_SUPERSEDED, "an attempt at e+2");
+	put_owned_region(region);
+	put_epoch_record(region, EPOCH + 1, 1, 5, RF_EPOCH_CLAIMED);
+	ok &= expect_verdict(region, RF_CLAIM_SUPERSEDED, "a later sector");
+	put_epoch_record(region, EPOCH, 2, INCARNATION + 1, RF_EPOCH_CLAIMED);
+	ok &= expect_verdict(region, RF_CLAIM_OTHER, "another incarnation");
+	put_epoch_record(region, EPOCH, 2, INCARNATION, RF_EPOCH_RELEASED);
+	ok &= expect_verdict(region, RF_CLAIM_RELEASED, "released");
+	put_owned_region(region);
 	((u8 *)region)[100] ^= 1;
-	ok &= is(region, RF_CLAIM_UNREADABLE, "a flipped bit");
+	ok &= expect_verdict(region, RF_CLAIM_UNREADABLE, "a flipped bit");
 	return ok;
 }
 
@@ -98,14 +99,14 @@ static bool test_majority(void)
 
 	if (!d)
 		return false;
-	d[0].good_ns = 50;
-	ok = rf_disks_verified(d, 1) == 50 && rf_disks_verified(d, 3) == 0;
-	d[1].good_ns = 30;
-	ok &= rf_disks_verified(d, 3) == 30;
-	d[2].good_ns = 40;
-	ok &= rf_disks_verified(d, 3) == 40 && rf_disks_verified(d, 5) == 30;
-	d[4].good_ns = 50;
-	ok &= rf_disks_verified(d, 5) == 40;
+	d[0].confirmed_ns = 50;
+	ok = rf_disks_get_verified_ns(d, 1) == 50 && rf_disks_get_verified_ns(d, 3) == 0;
+	d[1].confirmed_ns = 30;
+	ok &= rf_disks_get_verified_ns(d, 3) == 30;
+	d[2].confirmed_ns = 40;
+	ok &= rf_disks_get_verified_ns(d, 3) == 40 && rf_disks_get_verified_ns(d, 5) == 30;
+	d[4].confirmed_ns = 50;
+	ok &= rf_disks_get_verified_ns(d, 5) == 40;
 	if (!ok)
 		DMERR("self-test: majority of the disks");
 	kfree(d);

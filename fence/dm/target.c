@@ -10,7 +10,7 @@
 
 /* ---- table arguments ---- */
 
-static int fail(struct dm_target *ti, char *why)
+static int reject_table(struct dm_target *ti, char *why)
 {
 	ti->error = why;
 	return -EINVAL;
@@ -18,25 +18,25 @@ static int fail(struct dm_target *ti, char *why)
 
 static int parse_number(struct dm_arg_set *as, u64 min, u64 max, u64 *out)
 {
-	const char *word = dm_shift_arg(as);
+	const char *arg = dm_shift_arg(as);
 
-	return !word || kstrtou64(word, 10, out) || *out < min || *out > max ? -EINVAL : 0;
+	return !arg || kstrtou64(arg, 10, out) || *out < min || *out > max ? -EINVAL : 0;
 }
 
 /* A number of the table, its bounds, and what to say if it is not within. */
-struct rf_word {
+struct rf_number_arg {
 	u32 *out, min, max;
 	char *error;
 };
 
-static int parse_words(struct dm_target *ti, struct dm_arg_set *as, const struct rf_word *w,
-		       unsigned int count)
+static int parse_number_args(struct dm_target *ti, struct dm_arg_set *as,
+			     const struct rf_number_arg *w, unsigned int count)
 {
 	u64 v;
 
 	for (; count--; w++) {
 		if (parse_number(as, w->min, w->max, &v))
-			return fail(ti, w->error);
+			return reject_table(ti, w->error);
 		*w->out = v;
 	}
 	return 0;
@@ -44,10 +44,10 @@ static int parse_words(struct dm_target *ti, struct dm_arg_set *as, const struct
 
 static int parse_uuid(struct dm_arg_set *as, u8 *out)
 {
-	const char *word = dm_shift_arg(as);
+	const char *arg = dm_shift_arg(as);
 	uuid_t uuid;
 
-	if (!word || strlen(word) != UUID_STRING_LEN || uuid_parse(word, &uuid))
+	if (!arg || strlen(arg) != UUID_STRING_LEN || uuid_parse(arg, &uuid))
 		return -EINVAL;
 	export_uuid(out, &uuid);
 	return 0;
@@ -62,23 +62,24 @@ static int parse_device(struct dm_target *ti, struct dm_arg_set *as, sector_t se
 	int r;
 
 	if (parse_number(as, 0, U64_MAX >> SECTOR_SHIFT, &at))
-		return fail(ti, "Offset is not a number of sectors");
+		return reject_table(ti, "Offset is not a number of sectors");
 	r = dm_get_device(ti, path, dm_table_get_mode(ti->table), dev);
 	if (r) {
 		ti->error = "Device lookup failed";
 		return r;
 	}
 	if (at > bdev_nr_sectors((*dev)->bdev) || sectors > bdev_nr_sectors((*dev)->bdev) - at)
-		return fail(ti, "Device is too small for offset and length");
+		return reject_table(ti, "Device is too small for offset and length");
 	if (at << SECTOR_SHIFT & (bdev_logical_block_size((*dev)->bdev) - 1))
-		return fail(ti, "Offset is not a multiple of the device's logical block size");
+		return reject_table(
+			ti, "Offset is not a multiple of the device's logical block size");
 	*offset = at;
 	return 0;
 }
 
 static int parse_identity(struct dm_target *ti, struct dm_arg_set *as, struct rf_gate *g)
 {
-	const struct rf_word words[] = {
+	const struct rf_number_arg args[] = {
 		{&g->node, 1, RF_NODES_MAX, "Node must be 1 to 128"},
 		{&g->volume, 0, RF_VOLUMES_MAX - 1, "Volume must be below 256"},
 		{&g->id.nodes, 1, RF_NODES_MAX, "Number of nodes must be 1 to 128"},
@@ -86,23 +87,23 @@ static int parse_identity(struct dm_target *ti, struct dm_arg_set *as, struct rf
 		 "Stride must be a power of two from 4096 to 65536"},
 	};
 
-	if (parse_words(ti, as, words, ARRAY_SIZE(words)))
+	if (parse_number_args(ti, as, args, ARRAY_SIZE(args)))
 		return -EINVAL;
 	if (g->node > g->id.nodes)
-		return fail(ti, "Node must be one of the nodes");
+		return reject_table(ti, "Node must be one of the nodes");
 	if (!is_power_of_2(g->id.stride_bytes))
-		return fail(ti, words[3].error);
+		return reject_table(ti, args[3].error);
 	if (parse_uuid(as, g->id.cluster))
-		return fail(ti, "Cluster is not a UUID");
+		return reject_table(ti, "Cluster is not a UUID");
 	if (parse_uuid(as, g->id.area))
-		return fail(ti, "Area is not a UUID");
+		return reject_table(ti, "Area is not a UUID");
 	return 0;
 }
 
 static int parse_times(struct dm_target *ti, struct dm_arg_set *as, struct rf_gate *g)
 {
 	u32 lease_ms, check_ms, hold_ms;
-	const struct rf_word words[] = {
+	const struct rf_number_arg args[] = {
 		{&lease_ms, RF_GATE_LEASE_MS_MIN, RF_GATE_LEASE_MS_MAX,
 		 "Lease must be 100 to 600000 ms"},
 		{&check_ms, RF_GATE_CHECK_MS_MIN, RF_GATE_LEASE_MS_MAX,
@@ -110,10 +111,10 @@ static int parse_times(struct dm_target *ti, struct dm_arg_set *as, struct rf_ga
 		{&hold_ms, 0, RF_GATE_HOLD_MS_MAX, "Hold time must be at most 600000 ms"},
 	};
 
-	if (parse_words(ti, as, words, ARRAY_SIZE(words)))
+	if (parse_number_args(ti, as, args, ARRAY_SIZE(args)))
 		return -EINVAL;
 	if (check_ms > lease_ms)
-		return fail(ti, words[1].error);
+		return reject_table(ti, args[1].error);
 	g->lease_ns = (u64)lease_ms * NSEC_PER_MSEC;
 	g->interval_ns = (u64)check_ms * NSEC_PER_MSEC;
 	g->hold_ns = (u64)hold_ms * NSEC_PER_MSEC;
@@ -128,9 +129,9 @@ static int parse_regions(struct dm_target *ti, struct dm_arg_set *as, struct rf_
 	int r;
 
 	if (parse_number(as, 1, RF_DISKS_MAX, &disks) || !(disks & 1))
-		return fail(ti, "Number of claim regions must be 1, 3 or 5");
+		return reject_table(ti, "Number of claim regions must be 1, 3 or 5");
 	if (as->argc < 2 * disks)
-		return fail(ti, "A claim region lacks its device or offset");
+		return reject_table(ti, "A claim region lacks its device or offset");
 	for (i = 0; i < disks; i++) {
 		struct rf_disk *d = &g->disks[i];
 
@@ -143,39 +144,40 @@ static int parse_regions(struct dm_target *ti, struct dm_arg_set *as, struct rf_
 		if (r)
 			return r;
 		if (g->id.stride_bytes & (bdev_logical_block_size(d->dev->bdev) - 1))
-			return fail(ti, "Stride is below a claim device's logical block size");
+			return reject_table(
+				ti, "Stride is below a claim device's logical block size");
 		if (d->dev->bdev == g->bdev && d->sector < g->offset + ti->len &&
 		    g->offset < d->sector + sectors)
-			return fail(ti, "A claim region overlaps the data");
+			return reject_table(ti, "A claim region overlaps the data");
 		for (k = 0; k < i; k++)
 			if (g->disks[k].dev && g->disks[k].dev->bdev == d->dev->bdev)
-				return fail(ti, "Two claim regions on one device");
+				return reject_table(ti, "Two claim regions on one device");
 		r = rf_disk_init(g, d);
 		if (r)
 			return r;
 		present++;
 	}
-	return present > disks / 2 ? 0 : fail(ti, "Most claim regions are absent");
+	return present > disks / 2 ? 0 : reject_table(ti, "Most claim regions are absent");
 }
 
 static int parse_features(struct dm_target *ti, struct dm_arg_set *as, struct rf_gate *g)
 {
 	u64 count = 0;
 
-	g->refusal = BLK_STS_OFFLINE;
+	g->refusal_status = BLK_STS_OFFLINE;
 	if (as->argc && parse_number(as, 0, as->argc - 1, &count))
-		return fail(ti, "Number of features does not fit the arguments");
+		return reject_table(ti, "Number of features does not fit the arguments");
 	if (as->argc != count)
-		return fail(ti, "Too many arguments");
+		return reject_table(ti, "Too many arguments");
 	while (count--) {
-		const char *word = dm_shift_arg(as);
+		const char *arg = dm_shift_arg(as);
 
-		if (!strcmp(word, RF_GATE_FEATURE_READS))
+		if (!strcmp(arg, RF_GATE_FEATURE_READS))
 			g->gate_reads = true;
-		else if (!strcmp(word, RF_GATE_FEATURE_CONFLICT))
-			g->refusal = RF_STS_CONFLICT;
+		else if (!strcmp(arg, RF_GATE_FEATURE_CONFLICT))
+			g->refusal_status = RF_STS_CONFLICT;
 		else
-			return fail(ti, "Unknown feature (gate_reads, conflict)");
+			return reject_table(ti, "Unknown feature (gate_reads, conflict)");
 	}
 	return 0;
 }
@@ -201,7 +203,7 @@ static int target_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 	int r;
 
 	if (argc < RF_GATE_WORDS_MIN)
-		return fail(ti, "Too few arguments");
+		return reject_table(ti, "Too few arguments");
 	ti->error = "No memory for the gate"; /* whatever else is wrong says so */
 	g = kzalloc(sizeof(*g), GFP_KERNEL);
 	if (!g)
@@ -229,7 +231,7 @@ static int target_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 	ti->num_write_zeroes_bios = 1;
 	ti->per_io_data_size = sizeof(struct rf_io);
 	ti->private = g;
-	rf_gate_list(g);
+	rf_gate_register(g);
 	return 0;
 }
 
@@ -237,7 +239,7 @@ static void target_dtr(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;
 
-	rf_gate_unlist(g);
+	rf_gate_unregister(g);
 	rf_gate_exit(g);
 	free_gate(ti, g);
 }
@@ -260,7 +262,7 @@ static int target_map(struct dm_target *ti, struct bio *bio)
 		rf_gate_remap(g, bio);
 		rf_gate_submit(bio);
 	} else {
-		rf_gate_slow(g, bio);
+		rf_gate_map_slow(g, bio);
 	}
 	return DM_MAPIO_SUBMITTED;
 }
@@ -275,7 +277,7 @@ static int target_end_io(struct dm_target *ti, struct bio *bio, blk_status_t *er
 	io->counted = false;
 	/* rule DEADLINE: what completes after it must not be believed */
 	if (unlikely(rf_gate_leave(g)) && !*error) {
-		*error = g->refusal;
+		*error = g->refusal_status;
 		this_cpu_inc(g->counters->late);
 	}
 	return DM_ENDIO_DONE;
@@ -289,28 +291,28 @@ static void status_info(struct rf_gate *g, char *result, unsigned int maxlen)
 	u64 now = ktime_get_boottime_ns(), end;
 	unsigned int sz = 0;
 
-	rf_gate_sum(g, &c);
+	rf_gate_sum_counters(g, &c);
 	spin_lock_irq(&g->lock);
 	end = g->state == RF_GATE_HOLDING ? g->hold_end_ns : g->deadline_ns;
-	DMEMIT("state=%s why=%s epoch=%llu left_ms=%llu seen=%llu", rf_gate_states[g->state],
-	       rf_gate_whys[g->why], g->epoch, end > now ? (end - now) / NSEC_PER_MSEC : 0,
-	       g->seen);
-	DMEMIT(" in_flight=%llu held=%u admitted=%llu", c.admitted - c.finished, g->held_count,
-	       c.admitted);
+	DMEMIT("state=%s why=%s epoch=%llu left_ms=%llu seen=%llu",
+	       rf_gate_state_names[g->state], rf_gate_reason_names[g->why], g->epoch,
+	       end > now ? (end - now) / NSEC_PER_MSEC : 0, g->highest_epoch);
+	DMEMIT(" in_flight=%llu held=%u admitted=%llu", c.admitted - c.finished,
+	       g->deferred_count, c.admitted);
 	DMEMIT(" refused_closed=%llu refused_expired=%llu", c.refused[RF_REFUSED_CLOSED],
 	       c.refused[RF_REFUSED_EXPIRED]);
 	DMEMIT(" refused_superseded=%llu refused_revoked=%llu",
 	       c.refused[RF_REFUSED_SUPERSEDED], c.refused[RF_REFUSED_REVOKED]);
 	DMEMIT(" late=%llu drain_us=%llu checks=%llu check_errors=%llu inherited=%u", c.late,
 	       DIV_ROUND_UP_ULL(g->drain_ns, NSEC_PER_USEC), g->checks, g->check_errors,
-	       g->inherited);
+	       g->has_old_openers);
 	spin_unlock_irq(&g->lock);
 }
 
 /* The arguments of the constructor, exactly. */
 static void status_table(struct rf_gate *g, char *result, unsigned int maxlen)
 {
-	bool conflict = g->refusal == RF_STS_CONFLICT;
+	bool conflict = g->refusal_status == RF_STS_CONFLICT;
 	unsigned int i, sz = 0;
 
 	DMEMIT("%s %llu %u %u %u %u %pUb %pUb %llu %llu %llu %u", g->dev->name,
@@ -373,7 +375,7 @@ static int message_revoke(struct rf_gate *g, unsigned int argc, char **argv, cha
 		return -EINVAL;
 	if (rf_gate_revoke(g, min(wait_ms, RF_GATE_REVOKE_WAIT_MS_MAX)))
 		return DMEMIT(RF_GATE_DRAINED), 1;
-	rf_gate_sum(g, &c);
+	rf_gate_sum_counters(g, &c);
 	return DMEMIT(RF_GATE_DRAINING " %llu", c.admitted - c.finished), 1;
 }
 
@@ -387,7 +389,7 @@ static int target_message(struct dm_target *ti, unsigned int argc, char **argv, 
 	if (argc && !strcasecmp(argv[0], RF_GATE_REVOKE))
 		return message_revoke(g, argc, argv, result, maxlen);
 	if (argc == 1 && !strcasecmp(argv[0], RF_GATE_CHECK)) {
-		rf_gate_check(g);
+		rf_gate_request_check(g);
 		return 0;
 	}
 	if (argc == 1 && !strcasecmp(argv[0], RF_GATE_MOVABLE))
