@@ -47,7 +47,7 @@ _TABLE: list[tuple[str, str]] = [
     ("fence/nbdkit", "daemon/lib/area"),
     ("fence/fencer", ""),
     ("fence/fencer/cache", "fence/fencer daemon/lib/sys"),
-    ("fence/fencer/chain", "cache"),
+    ("fence/fencer/chain", "cache daemon/lib/format"),
     ("fence/fencer/gate", "fence/fencer fence/nbdkit daemon/lib/inflight"),
     ("fence/fencer/reservation", "fence/fencer daemon/lib/format daemon/lib/sys"),
     ("fence/fencer/target", "fence/fencer daemon/lib daemon/lib/sys"),
