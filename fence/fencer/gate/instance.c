@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The gate of one volume in this host's kernel: what it is given, made and drained; see
- * instance.h. */
+/* Manage the gate device of one volume: parse its parameters, choose its device-mapper target,
+ * load its table and drain it. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "daemon/lib/device_label.h"
+#include "daemon/lib/inflight/flakey_limits.h"
+#include "daemon/lib/sys/errmsg.h"
 #include "fence/fencer/driver.h"
 #include "fence/fencer/params.h"
 #include "disk_probe.h"
@@ -182,6 +185,33 @@ bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence
 	return false;
 }
 
+/* To ask the kernel runs modprobe: not again in every failover. Where it knows neither target,
+ * or cannot be asked, loading the module's table tells. */
+static bool lacks_module(bool lacked)
+{
+	if (lacked)
+		return access("/sys/module/dm_ringfence", F_OK) != 0;
+	return !rf_dm_has_target(RF_GATE_TARGET) && rf_dm_has_target(RF_GATE_STOCK_TARGET);
+}
+
+/* Choose between the module and dm-flakey. `*stock` holds the previous choice and receives the
+ * new one. Returns 0, or -errno and a message if the chosen target cannot be used. */
+static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_table *t,
+			      bool *stock, char *err, size_t err_bytes)
+{
+	const char *why;
+
+	*stock = wanted == RF_MODULE_AUTO ? lacks_module(*stock) : wanted == RF_MODULE_FLAKEY;
+	why = *stock ? rf_stock_gate_unfit(t->device, t->lease_ms, t->conflict) : NULL;
+	if (!why)
+		return 0;
+	*stock = false;
+	return rf_because(err, err_bytes, -EOPNOTSUPP, "gate: dm-flakey %s: %s " RF_GATE_MODULE,
+			  why,
+			  wanted == RF_MODULE_AUTO ? "install the module"
+						   : "take gate-module out and use");
+}
+
 /* The old ones may be taken away while this fencer runs. */
 static void remember_disks(struct gate *g, const struct rf_area *found)
 {
@@ -219,7 +249,7 @@ bool rf_gate_make_table(struct gate *g, uint64_t successor, struct rf_fence_repl
 	if (!r && area.way.routed && !area.way.local && !successor)
 		remember_disks(g, &area);
 	rf_area_close(&area);
-	r = r ? r : rf_gate_choose(g->module, &g->table, &g->is_stock, err, sizeof(err));
+	r = r ? r : choose_gate_target(g->module, &g->table, &g->is_stock, err, sizeof(err));
 	if (r)
 		rf_gate_say(reply, r, err);
 	return !r;

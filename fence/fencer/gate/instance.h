@@ -3,13 +3,14 @@
 #ifndef RF_FENCE_GATE_INSTANCE_H
 #define RF_FENCE_GATE_INSTANCE_H
 
-#include "choice.h"
 #include "dm.h"
 #include "inflight.h"
 #include "flakey_gate.h"
 #include "table.h"
 
 #define RF_GATE_NAME_MAX 100u /* as given: there is room for what is put behind it */
+
+enum rf_gate_module { RF_MODULE_AUTO, RF_MODULE_RINGFENCE, RF_MODULE_FLAKEY };
 
 struct gate {
 	const char *first_name;        /* of the gate over the volume's first device */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The texts of dm.h: status words, as ringfence/gate.h lists them, and tables. */
+/* Parse the status line and the message responses of a gate, and format table lines. This file
+ * does not need libdevmapper. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
