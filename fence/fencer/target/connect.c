@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connecting to a server that may have several addresses: the next one is tried when one has
- * not answered for a moment, or refuses, and the first that speaks NBD is taken (as RFC 8305
- * does it, section 5).
+ * Connect to an NBD server that may have several addresses. The next address is tried when an
+ * attempt fails or does not complete quickly, and the first one that starts the NBD handshake
+ * is used (RFC 8305, section 5). TLS connections require a certificate authority.
  */
 #include <errno.h>
 #include <libnbd.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
-#include "certificates.h"
 #include "fence/fencer/driver.h"
 #include "resolve.h"
 #include "nbd_client.h"
@@ -119,12 +120,40 @@ static bool wait_for_name(struct rf_link *l)
 	return true;
 }
 
+static bool is_in(const char *above, const char *directory)
+{
+	char path[512];
+
+	return above &&
+	       snprintf(path, sizeof(path), "%s%s/ca-cert.pem", above, directory) <
+		       (int)sizeof(path) &&
+	       !access(path, R_OK);
+}
+
+/*
+ * Return false if libnbd would accept any certificate for `uri`, because it finds no
+ * certificate authority (nbd_set_tls_certificates(3)). An impostor could then confirm an
+ * eviction that did not happen.
+ */
+static bool can_verify_server(const char *uri)
+{
+	const char *home = getenv("HOME");
+
+	if (strncasecmp(uri, "nbds://", 7) != 0) /* in clear, or a socket of this host */
+		return true;
+	if (strstr(uri, "tls-certificates=") || strstr(uri, "tls-psk-file="))
+		return true;
+	if (!geteuid())
+		return is_in("", "/etc/pki/libnbd");
+	return is_in(home, "/.pki/libnbd") || is_in(home, "/.config/pki/libnbd");
+}
+
 enum rf_link_result rf_link_dial(struct rf_link *l, const char *uri)
 {
 	struct race r = {.all = 1};
 	int first = -1;
 
-	if (!rf_certificates_checked(uri)) {
+	if (!can_verify_server(uri)) {
 		l->error = EACCES;
 		snprintf(l->text, sizeof(l->text),
 			 "no /etc/pki/libnbd/ca-cert.pem to check its certificate with");
