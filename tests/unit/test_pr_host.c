@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "fence/fencer/reservation/host.h"
+#include "fence/fencer/reservation/host_activity.h"
 
 static char root[32];
 

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "fence/fencer/reservation/device.h"
-#include "fence/fencer/reservation/host.h"
+#include "fence/fencer/reservation/host_activity.h"
 #include "pr_target.h"
 
 #define PATHS 6u

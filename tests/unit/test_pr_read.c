@@ -12,7 +12,6 @@
 
 #include <cmocka.h>
 
-#include "fence/fencer/reservation/arrivals.h"
 #include "fence/fencer/reservation/reservation.h"
 
 /* ---- what targets send ---- */

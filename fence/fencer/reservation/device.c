@@ -19,8 +19,7 @@
 
 #include "device.h"
 #include "fence/fencer/worker.h"
-#include "host.h"
-#include "queue_probe.h"
+#include "host_activity.h"
 #include "ringfence/error.h"
 
 #define MOMENT_MS 200u

@@ -16,7 +16,6 @@
 
 #include "fence/fencer/multi_device.h"
 #include "fence/fencer/params.h"
-#include "arrivals.h"
 #include "daemon/lib/sys/uevents.h"
 #include "reservation.h"
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The path devices below a device. A reservation command never goes through
- * device-mapper: it drops the abort of PREEMPT AND ABORT, and nobody can say on which
- * path a registration was made. So dm devices are followed down through sysfs.
+ * Find the path devices below a device through sysfs, and detect new ones from uevents.
+ *
+ * Reservation commands are never sent through device-mapper, because it drops the abort of
+ * PREEMPT AND ABORT and does not report on which path a registration was made.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -10,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/sys/uevents.h"
 #include "reservation.h"
 
 #define DEPTH_MAX 6u
@@ -204,4 +206,19 @@ int rf_pr_find_alike(const char *sysfs, struct rf_pr_node node[RF_PR_PATHS_MAX],
 	if (d)
 		closedir(d);
 	return f.count;
+}
+
+/* ---- disks that appear ---- */
+
+bool rf_pr_is_arrival(const char *event, size_t bytes)
+{
+	return rf_uevent_says(event, bytes, "ACTION=add", true) &&
+	       rf_uevent_says(event, bytes, "SUBSYSTEM=block", true) &&
+	       rf_uevent_says(event, bytes, "DEVTYPE=disk", true) &&
+	       rf_uevent_says(event, bytes, "DEVNAME=sd", false);
+}
+
+bool rf_pr_arrived(int fd)
+{
+	return rf_uevents_take(fd, rf_pr_is_arrival, true); /* lost ones may be of any disk */
 }

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests whether the queues of a block device are moving; see queue_probe.h. */
+/* Test whether the queues of a block device are moving, with a read in a worker thread. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "fence/fencer/driver.h"
 #include "fence/fencer/worker.h"
-#include "host.h"
-#include "queue_probe.h"
+#include "host_activity.h"
 
 #define URGENT_MS 50u /* between two checks for a more urgent request */
 

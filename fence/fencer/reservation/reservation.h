@@ -217,6 +217,12 @@ int rf_pr_find(const char *sysfs, uint32_t major, uint32_t minor,
  * device (yet): the new count. */
 int rf_pr_find_alike(const char *sysfs, struct rf_pr_node node[RF_PR_PATHS_MAX], int count);
 
+/* Return true if a SCSI disk has appeared since the last call. `fd` is from rf_uevents_open().
+ * The kernel's event arrives before multipathd can add the disk to a device. */
+bool rf_pr_arrived(int fd);
+/* Return true if the uevent announces a new SCSI disk. */
+bool rf_pr_is_arrival(const char *event, size_t bytes);
+
 /* ---- device.c: the real thing ---- */
 
 struct rf_pr_dev;

@@ -19,7 +19,6 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/uevents.h"
-#include "fence/fencer/reservation/arrivals.h"
 #include "fence/fencer/reservation/commands.h"
 #include "world.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Writers that never ask for permission, and the host's block layer below them. This file
- * replaces fence/fencer/reservation/host.c.
+ * replaces fence/fencer/reservation/host_activity.c.
  *
  * A writer pauses while all its writes would be rejected, and resumes as soon as its host is
  * registered. While the host's queue is stalled, writes wait there without being counted, as in
@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "fence/fencer/reservation/host.h"
+#include "fence/fencer/reservation/host_activity.h"
 #include "world.h"
 
 #define QUEUED_MAX 4u
@@ -101,7 +101,7 @@ void writers_wake(struct host *h)
 	h->writes = true;
 }
 
-/* ---- fence/fencer/reservation/host.h ---- */
+/* ---- fence/fencer/reservation/host_activity.h ---- */
 
 void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_activity *activity)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writes and aborts that this host's kernel still has under way; see host.h.
+ * Writes and aborts that this host's kernel still has under way; see host_activity.h.
  *
  * No single counter shows all writes. For a request-based device, `inflight` counts only the
  * requests that the driver has started (blk_mq_check_inflight() in block/blk-mq.c). It omits
@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/sysfs.h"
-#include "host.h"
+#include "host_activity.h"
 
 #define DEPTH_MAX 8u
 #define BLOCK_BYTES 65536u /* a multiple of every logical block size */

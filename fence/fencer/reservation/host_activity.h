@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Writes and aborts that this host's kernel still has under way for a device. */
-#ifndef RF_FENCE_RESERVATION_HOST_H
-#define RF_FENCE_RESERVATION_HOST_H
+#ifndef RF_FENCE_RESERVATION_HOST_ACTIVITY_H
+#define RF_FENCE_RESERVATION_HOST_ACTIVITY_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -29,5 +29,17 @@ int rf_pr_set_read_only(const char *device, bool is_read_only);
 void rf_pr_mark_abort(int fd, bool is_pending);
 /* Return true if the mark was set through another open file description. */
 bool rf_pr_is_abort_marked(int fd);
+
+/* ---- queue_probe.c: test whether the queues move, with a read in a worker thread ---- */
+
+struct rf_pr_queue_probe;
+
+/* Return NULL if there is no memory or no thread. */
+struct rf_pr_queue_probe *rf_pr_queue_probe_create(const char *device);
+/* Return true if a new read completes within `limit_ms` and before `is_urgent` returns true. */
+bool rf_pr_queue_probe_run(struct rf_pr_queue_probe *probe, unsigned limit_ms,
+			   bool (*is_urgent)(void));
+/* Free the probe as soon as its last read has completed. Does not block. */
+void rf_pr_queue_probe_destroy(struct rf_pr_queue_probe *probe);
 
 #endif
