@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The in-flight time of the devices of this host; see ringfence/flight.h. */
+/* Look up the in-flight time of a device of this host by its path; see ringfence/flight.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/dm-ioctl.h>
