@@ -13,7 +13,7 @@
 #include "daemon/lib/config/config.h"
 #include "daemon/lib/format/timing.h"
 #include "tools/cli/output.h"
-#include "areas.h"
+#include "stop_request.h"
 #include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
 

@@ -10,7 +10,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/format/utf8.h"
-#include "areas.h"
+#include "stop_request.h"
 #include "tools/cli/disk/worker.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"

@@ -46,10 +46,4 @@ bool proof_needs_takeover(uint32_t kind);
 /* "aborted" and so on; "none". */
 const char *proof_word(enum proof p);
 
-/* Reads what is missing in f, from the claims and the history of f->volume. */
-void proof_read(const struct disk_set *set, uint32_t node, struct proof_facts *f);
-/* Return false only if the disks show that another node has led the volume after `node`, or
- * that no node has led it yet. */
-bool proof_read_was_last_leader(const struct disk_set *set, uint32_t node, uint32_t volume);
-
 #endif

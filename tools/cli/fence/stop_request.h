@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One area in which a node is told to stop: the order, and what became of it. */
+/* The state of a request that a node stop, for one quorum area and for all areas of a command.
+ */
 #ifndef RF_TOOLS_FENCING_SCENE_H
 #define RF_TOOLS_FENCING_SCENE_H
 
+#include "daemon/lib/config/config.h"
 #include "mailbox.h"
 #include "node_stopped.h"
 #include "proofs.h"
@@ -29,5 +31,14 @@ int scene_order(struct scene *s, uint32_t order, uint64_t incarnation);
 /* Orders the incarnation that has the slot to stop, unless it has. */
 int scene_stop(struct scene *s);
 int scene_wait_stopped(struct scene *s, uint64_t until_ns);
+
+struct scenes {
+	unsigned count;
+	struct scene area[RF_AREAS_MAX];
+};
+
+/* In a worker (worker.h). The one area on these devices; without any, all of the
+ * configuration. 0 or an exit code; says why. */
+int scenes_open(struct scenes *all, const char *config_path, int argc, char **argv);
 
 #endif
