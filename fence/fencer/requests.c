@@ -10,7 +10,7 @@
 
 #define QUEUE_MAX 32u
 
-static struct {
+static struct request_queue {
 	struct rf_fence_request request[QUEUE_MAX];
 	unsigned count;
 	bool ended; /* no daemon any more */

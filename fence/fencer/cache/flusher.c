@@ -31,7 +31,7 @@ struct orders {
 	uint64_t next_pass_ns;          /* of the writeback for that lease; 0 = none */
 };
 
-static struct {
+static struct flusher_state {
 	const char *device[RF_DEVICES_MAX];
 	unsigned devices;
 	pthread_t thread;

@@ -19,7 +19,7 @@ typedef int resolve_fn(const char *, const char *, const struct addrinfo *, stru
 typedef char address[64]; /* as text, with the scope of a link-local one */
 
 /* A fencer has one server. */
-static struct {
+static struct resolver_state {
 	pthread_mutex_t lock; /* of what the thread writes: known, count, asking, again_ms */
 	char name[NI_MAXHOST];
 	address known[KNOWN_MAX];
