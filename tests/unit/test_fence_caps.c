@@ -128,6 +128,21 @@ static void an_eviction_by_a_kind_of_a_later_release_proves_nothing(void **state
 		assert_false(rf_fence_aborts(&later, &(struct rf_fence){.kind = kind}));
 }
 
+static void a_node_with_a_kind_of_a_later_release_is_waited_for(void **state)
+{
+	const struct rf_fence later = {.kind = LATER_KIND};
+
+	(void)state;
+	for (uint32_t kind = 0; kind <= RF_FENCED_LAST; kind++) {
+		const struct rf_fence next = {.kind = kind};
+		const struct rf_fence_evidence evicted = {.aborted_by = &next, .next = &next};
+
+		assert_int_equal(rf_fence_judge(&later, &evicted), RF_EXCLUSION_PENDING);
+		assert_int_equal(rf_fence_judge_takeover(&later, &next),
+				 RF_EXCLUSION_SUFFICIENT);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -137,6 +152,7 @@ int main(void)
 		cmocka_unit_test(a_chain_declares_the_combined_kind),
 		cmocka_unit_test(a_kind_of_a_later_release_is_only_declared),
 		cmocka_unit_test(an_eviction_by_a_kind_of_a_later_release_proves_nothing),
+		cmocka_unit_test(a_node_with_a_kind_of_a_later_release_is_waited_for),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,6 +22,10 @@ static bool shares_point(const struct rf_fence *fence, const struct rf_fence *ol
 {
 	bool uses_server = rf_fence_has(fence->kind, RF_CAP_USES_SERVER);
 
+	/* Only a later release knows which path the writes of its own kinds take. */
+	if (rf_fence_has(old->kind, RF_CAP_DECLARED) &&
+	    !rf_fence_has(old->kind, RF_CAP_ADVISORY | RF_CAP_ENFORCES))
+		return false;
 	if (!rf_fence_has(fence->kind, RF_CAP_DECLARED))
 		return !rf_fence_has(old->kind, RF_CAP_ADVISORY);
 	if (!rf_fence_has(fence->kind, RF_CAP_ABORTS) ||
