@@ -79,13 +79,17 @@ struct rf_ctl_request {
 	/* RESIGN, HANDOVER: give up waiting; 0 = do not wait. STATE_PUT, WORK_BEGIN,
 	 * WORK_END, RELOAD: answer at the latest then; 0 = as long as it takes. */
 	__u32 timeout_ms;
-	__u64 epoch; /* QUIET, STATE_PUT, WORK_BEGIN, WORK_END */
+	__u64 epoch; /* QUIET, STATE_PUT, WORK_BEGIN, WORK_END; STATUS, VOLUME:
+			RF_CTL_WITH_VALUES */
 	char volume[RF_NAME_BYTES];
 };
 
 /* Programs in use have a client of the first release, which refuses a row that has grown.
  * Only who asks for whole rows gets what was added behind RF_CTL_VOLUME_FIRST_BYTES. */
 #define RF_CTL_WHOLE_ROWS 1u
+/* Request VALUE rows as well. Released clients reject an unknown kind of row, so the daemon
+ * sends them only on request. A daemon that predates them ignores the request. */
+#define RF_CTL_WITH_VALUES (~0ull)
 
 struct rf_ctl_work_arg {
 	char id[RF_WORK_ID_BYTES];
@@ -108,6 +112,7 @@ enum rf_ctl_kind {
 	RF_CTL_ROW_FENCE = 12,
 	RF_CTL_ROW_KEY = 13,
 	RF_CTL_ROW_DEVICE = 14,
+	RF_CTL_ROW_VALUE = 15,
 };
 
 struct rf_ctl_head {
@@ -285,6 +290,21 @@ struct rf_ctl_node {
 	__u32 hears;      /* number of nodes it says it hears */
 };
 
+/* One status value of an area, a volume or a node, identified by its JSON key. New status
+ * fields are sent this way, so the other rows keep their size. A client ignores unknown keys.
+ */
+#define RF_CTL_VALUE_KEY_BYTES 48u
+struct rf_ctl_value {
+	struct rf_ctl_head h;
+	__u32 row_kind; /* what it belongs to: RF_CTL_ROW_AREA, _VOLUME or _NODE */
+	__u32 area;     /* index of the AREA row */
+	__u32 index;    /* volume number or node ID; 0 for an area */
+	__u32 is_known; /* 0 = null */
+	__u64 number;   /* two's complement if the key is signed; 0 for a text */
+	char key[RF_CTL_VALUE_KEY_BYTES];
+	char text[RF_CTL_TEXT_BYTES]; /* "" for a number */
+};
+
 struct rf_ctl_fence {
 	struct rf_ctl_head h;
 	__u32 area, volume, node;
@@ -390,6 +410,7 @@ _Static_assert(sizeof(struct rf_ctl_request) == 88, "request");
 _Static_assert(sizeof(struct rf_ctl_done) == 16 + RF_CTL_TEXT_BYTES, "done");
 _Static_assert(offsetof(struct rf_ctl_volume, waiting) == RF_CTL_VOLUME_FIRST_BYTES, "volume");
 _Static_assert(sizeof(struct rf_ctl_event) == 344, "event");
+_Static_assert(sizeof(struct rf_ctl_value) == 280, "value");
 _Static_assert(sizeof(struct rf_ctl_data) == 4112, "data");
 _Static_assert(sizeof(struct rf_ctl_work) == 168, "work");
 

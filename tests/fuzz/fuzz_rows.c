@@ -91,7 +91,8 @@ static size_t bytes_of(uint16_t kind)
 	static const size_t bytes[] = {[RF_CTL_DONE] = sizeof(struct rf_ctl_done),
 				       [RF_CTL_ROW_VOLUME] = sizeof(struct rf_ctl_volume),
 				       [RF_CTL_ROW_WORK] = sizeof(struct rf_ctl_work),
-				       [RF_CTL_ROW_KEY] = sizeof(struct rf_ctl_key)};
+				       [RF_CTL_ROW_KEY] = sizeof(struct rf_ctl_key),
+				       [RF_CTL_ROW_VALUE] = sizeof(struct rf_ctl_value)};
 
 	return kind < sizeof(bytes) / sizeof(*bytes) ? bytes[kind] : 0;
 }
@@ -107,6 +108,10 @@ static void taken(const union rf_ctl_packet *p)
 	if (p->h.kind == RF_CTL_ROW_WORK) {
 		ENDS(p->work.id);
 		ENDS(p->work.text);
+	}
+	if (p->h.kind == RF_CTL_ROW_VALUE) {
+		ENDS(p->value.key);
+		ENDS(p->value.text);
 	}
 	if (p->h.kind == RF_CTL_ROW_KEY) {
 		ENDS(p->key.print);

@@ -217,6 +217,9 @@ static void status_row(void *arg, const union rf_ctl_packet *row)
 	case RF_CTL_ROW_KEY:
 		s->key = append(s->key, &s->keys, sizeof(*s->key), &row->key);
 		break;
+	case RF_CTL_ROW_VALUE:
+		s->value = append(s->value, &s->values, sizeof(*s->value), &row->value);
+		break;
 	case RF_CTL_ROW_FENCE:
 		s->fence = append(s->fence, &s->fences, sizeof(*s->fence), &row->fence);
 		break;
@@ -231,6 +234,7 @@ int control_status(struct control_status *s)
 	memset(s, 0, sizeof(*s));
 	control_request(&request, RF_CTL_STATUS, "");
 	request.node = RF_CTL_WHOLE_ROWS;
+	request.epoch = RF_CTL_WITH_VALUES;
 	rc = control_ask(&request, status_row, s);
 	if (rc)
 		return rc;
@@ -239,6 +243,21 @@ int control_status(struct control_status *s)
 	control_request(&request, RF_CTL_KEYS, "");
 	control_ask_quiet(&request, status_row, s);
 	return 0;
+}
+
+int control_volume_status(const char *name, struct control_status *s)
+{
+	struct rf_ctl_request request;
+	int rc = control_request(&request, RF_CTL_VOLUME, name);
+
+	memset(s, 0, sizeof(*s));
+	request.node = RF_CTL_WHOLE_ROWS;
+	request.epoch = RF_CTL_WITH_VALUES;
+	if (!rc)
+		rc = control_ask(&request, status_row, s);
+	if (!rc && !s->volumes)
+		return fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", name);
+	return rc;
 }
 
 bool control_trouble(const struct rf_ctl_volume *v)
@@ -262,5 +281,6 @@ void control_status_free(struct control_status *s)
 	free(s->damage);
 	free(s->key);
 	free(s->fence);
+	free(s->value);
 	memset(s, 0, sizeof(*s));
 }

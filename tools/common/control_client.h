@@ -41,17 +41,20 @@ void control_note_waiting(const char *name);
 /* All that STATUS says. Free with control_status_free(). */
 struct control_status {
 	struct rf_ctl_daemon daemon;
-	unsigned areas, volumes, nodes, damages, fences, keys;
+	unsigned areas, volumes, nodes, damages, fences, keys, values;
 	struct rf_ctl_area *area;
 	struct rf_ctl_volume *volume;
 	struct rf_ctl_node *node;
 	struct rf_ctl_damage *damage; /* none of a daemon that does not know the question */
 	struct rf_ctl_key *key;       /* the same */
 	struct rf_ctl_fence *fence;   /* by control_fences(); none from an older daemon */
+	struct rf_ctl_value *value;   /* none from an older daemon */
 	unsigned services; /* not of the daemon: who wants them asks service_reports() */
 	struct service_report *service;
 };
 int control_status(struct control_status *s);
+/* Get only s->volume[0] and its values. Returns an exit code. */
+int control_volume_status(const char *name, struct control_status *s);
 /* It has a trouble that is not said already by `waiting`. */
 bool control_trouble(const struct rf_ctl_volume *v);
 /* Adds what the writes of each node pass, if the daemon can say it. */

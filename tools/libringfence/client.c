@@ -128,6 +128,8 @@ static const struct {
 				TEXT(rf_ctl_damage, text)}},
 	[RF_CTL_ROW_FENCE] = {sizeof(struct rf_ctl_fence), {{0}}},
 	[RF_CTL_ROW_DEVICE] = {sizeof(struct rf_ctl_device), {TEXT(rf_ctl_device, path)}},
+	[RF_CTL_ROW_VALUE] = {sizeof(struct rf_ctl_value),
+			      {TEXT(rf_ctl_value, key), TEXT(rf_ctl_value, text)}},
 	[RF_CTL_ROW_KEY] = {sizeof(struct rf_ctl_key),
 			    {TEXT(rf_ctl_key, print), TEXT(rf_ctl_key, from),
 			     TEXT(rf_ctl_key, text)}},

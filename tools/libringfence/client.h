@@ -29,6 +29,7 @@ union rf_ctl_packet {
 	struct rf_ctl_fence fence;
 	struct rf_ctl_key key;
 	struct rf_ctl_device device;
+	struct rf_ctl_value value;
 };
 
 /* The boot clock, on which leases count. */
