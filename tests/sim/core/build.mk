@@ -74,6 +74,6 @@ sim-scale: $(B)/bin/rf-sim
 # One build carries all mutants: the rule that is gone is chosen at run time.
 check-mutants: $(B)/bin/rf-sim $(B)/bin/rf-scenario
 	@$(MAKE) --no-print-directory VARIANT=mutant \
-		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim" \
+		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim/core" \
 		build/mutant/bin/rf-sim build/mutant/bin/rf-scenario
 	@JOBS=$(JOBS) tests/sim/core/check-mutants build/mutant/bin/rf-sim $(B)/bin/rf-sim

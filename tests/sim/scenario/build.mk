@@ -19,6 +19,6 @@ check-scenario: $(B)/bin/rf-scenario
 	@tests/lib/run scenario tests/sim/scenario/scripts.sh
 
 check-scenario-kills:
-	+@$(rf_make) VARIANT=mutant EXTRA_CFLAGS='-DRF_MUTANT=rf_mutant -Itests/sim' \
+	+@$(rf_make) VARIANT=mutant EXTRA_CFLAGS='-DRF_MUTANT=rf_mutant -Itests/sim/core' \
 		build/mutant/bin/rf-scenario
 	@build/mutant/bin/rf-scenario --kills tests/sim/scenario/*.txt
