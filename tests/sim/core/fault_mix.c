@@ -2,6 +2,7 @@
 /* Drawing the mix of a seed; the rules are in fault_mix.h. */
 #include "fault_mix.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "daemon/lib/format/timing.h"
@@ -639,6 +640,13 @@ static void add_moves(struct fault_mix *a)
 	a->weight[F_FORMAT] = a->weight[F_IMPOSTOR] = 0;
 	a->weight[F_PUT] += 4;
 	memset(a->torn_disk, 0, sizeof(a->torn_disk));
+}
+
+void fault_mix_print_profiles(void)
+{
+	puts("swarm\nrestarts\nmoves");
+	for (uint32_t i = 0; i < PROFILES; i++)
+		puts(profiles[i].name);
 }
 
 int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)

@@ -146,6 +146,8 @@ struct fault_mix {
 
 /* Draw the mix of a seed. profile NULL: the whole swarm. 0, or -1: no such one. */
 int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile);
+/* Print the name of each profile that fault_mix_draw() accepts, one per line. */
+void fault_mix_print_profiles(void);
 void fault_mix_calm(struct fault_mix *a, uint32_t nodes, uint32_t disks, uint32_t volumes);
 const char *fault_name(enum fault f);
 

@@ -28,7 +28,7 @@ struct options {
 	uint64_t first, last;
 	uint32_t jobs, nodes, disks, volumes;
 	const char *profile, *mutant;
-	bool trace, stop, scale, mutants, outcomes;
+	bool trace, stop, scale, profiles, mutants, outcomes;
 };
 
 struct sums { /* shared by the jobs */
@@ -51,7 +51,7 @@ static void usage(void)
 	fprintf(stderr,
 		"usage: rf-sim --seeds A..B [--jobs N] [--profile NAME] [--trace]\n"
 		"              [--nodes N] [--disks N] [--volumes N] [--stop] [--outcomes]\n"
-		"       rf-sim --scale\n"
+		"       rf-sim --scale | --profiles\n"
 #ifdef RF_MUTANT
 		"              [--mutant NAME | --mutants]\n"
 #endif
@@ -207,6 +207,8 @@ static int parse(struct options *o, int argc, char **argv)
 			o->trace = true;
 		else if (!strcmp(name, "--scale"))
 			o->scale = true;
+		else if (!strcmp(name, "--profiles"))
+			o->profiles = true;
 		else if (!strcmp(name, "--outcomes"))
 			o->outcomes = true;
 		else if (!strcmp(name, "--mutants"))
@@ -277,10 +279,15 @@ int main(int argc, char **argv)
 {
 	struct options o = {.first = 1, .last = 0, .jobs = 1};
 
-	if (parse(&o, argc, argv) < 0 || (!o.scale && !o.mutants && o.last < o.first))
+	if (parse(&o, argc, argv) < 0 ||
+	    (!o.scale && !o.profiles && !o.mutants && o.last < o.first))
 		usage();
 	if (o.mutants)
 		return list_mutants();
+	if (o.profiles) {
+		fault_mix_print_profiles();
+		return 0;
+	}
 	if (o.scale)
 		return scale_run();
 	if (o.mutant)
