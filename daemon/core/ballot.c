@@ -10,22 +10,112 @@
 
 #include "state.h"
 
-static void enter(struct rf_core *c, struct volume *v, enum phase phase)
-{
-	struct ballot_step *s = &v->step;
+/* Ballot sequences: each generation has its own range. A lost generation continues from the
+ * seconds since 1970, so 2^32 generations last until 2106. */
+#define SEQUENCE_BASE (1ull << 60)
+#define SEQUENCE_SPAN (1ull << 28)
+#define GENERATIONS (1ull << 32)
 
-	rf_assert(v->role == RF_ROLE_CLAIMING && !v->own_unreadable);
-	rf_assert(v->mine.mbal == s->number && v->mine.bal <= v->mine.mbal);
-	v->mine.seq++;
-	v->ballot.version++;
-	s->phase = phase;
-	s->id = v->ballot.version;
-	s->done = s->failed = 0;
-	rf_own_ballot_encode(c, v);
-	rf_emit_say(c, v, RF_SAY_BALLOT, c->me, v->mine.instance, s->number, phase);
+/* ---- this node's ballot record ---- */
+
+static void encode_own_ballot(struct rf_core *c, struct volume *v)
+{
+	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
+
+	rf_assert(!v->ballot.is_lost);
+	rf_ballot_encode(record, &c->super.id, v->number, c->me, &v->ballot.record);
+	if (c->migration.is_frozen)
+		rf_ballot_seal(record, c->migration.new_area);
+	rf_push_update(c, v, OP_BALLOT, 0, record);
+}
+
+void rf_ballot_update(struct rf_core *c, struct volume *v)
+{
+	v->ballot.record.seq++;
+	encode_own_ballot(c, v);
+}
+
+void rf_ballot_declare_open(struct volume *v, struct rf_fence_identity fence)
+{
+	rf_assert(v->role == RF_ROLE_ACTIVE &&
+		  v->ballot.record.opened_epoch <= v->leadership.epoch);
+	v->ballot.record.opened_epoch = v->leadership.epoch;
+	v->ballot.record.fence = fence;
+}
+
+bool rf_ballot_recover(struct rf_core *c, struct volume *v, const uint8_t *record)
+{
+	struct rf_ballot b;
+	const uint8_t *new_area = rf_ballot_sealed(record, &c->super.id, v->number, c->me, &b);
+
+	rf_assert(c->join.stage != JOIN_DONE);
+	if (new_area)
+		rf_migrate_restore_freeze(c, new_area);
+	else if (rf_ballot_decode(record, &c->super.id, v->number, c->me, &b) != RF_RECORD_OK)
+		return false;
+	if (RF_RULE(BALLOT_REREAD, b.seq >= v->ballot.record.seq))
+		v->ballot.record = b;
+#ifdef RF_MUTANT
+	if (!RF_RULE(BALLOT_REREAD, true))
+		v->ballot.record.seq = b.seq;
+#endif
+	return true;
+}
+
+/*
+ * The highest sequence counts (rule NEWEST), even against a ballot of an earlier incarnation
+ * that reached only a minority or a disk that has not answered yet. The sequences of an
+ * incarnation therefore follow from its generation, which is unique and is durable on a
+ * majority before the node votes. The base is above the sequences of releases without this
+ * rule.
+ */
+void rf_ballot_begin_incarnation(struct rf_core *c, struct volume *v, bool is_lost)
+{
+	uint64_t generation =
+		RF_RULE(SEQUENCE_RANGE, true) ? c->join.generation % GENERATIONS : 0;
+
+	v->ballot.is_lost = is_lost;
+	v->ballot.record.seq = rf_max_u64(v->ballot.record.seq + SEQUENCE_JUMP,
+					  SEQUENCE_BASE + SEQUENCE_SPAN * generation);
+}
+
+void rf_ballot_replace_lost(struct rf_core *c, struct volume *v, uint64_t instance)
+{
+	rf_assert(v->ballot.is_lost && instance <= RF_COUNT_MAX);
+	v->ballot.is_lost = false;
+	v->ballot.record = (struct rf_ballot){
+		.seq = rf_max_u64(v->ballot.record.seq, rf_seq_after_loss(c)),
+		.instance = instance,
+		.mbal = 1ull << RF_BALLOT_NODE_BITS | c->me};
+	encode_own_ballot(c, v);
+}
+
+void rf_ballot_restore(struct volume *v, const struct rf_life_ballot *saved)
+{
+	v->ballot.record = (struct rf_ballot){.seq = saved->seq,
+					      .instance = saved->instance,
+					      .mbal = saved->mbal,
+					      .bal = saved->bal,
+					      .value_incarnation = saved->value_incarnation,
+					      .value_node = saved->value_node};
 }
 
 /* ---- phases ---- */
+
+static void enter(struct rf_core *c, struct volume *v, enum phase phase)
+{
+	struct ballot_step *s = &v->ballot.step;
+
+	rf_assert(v->role == RF_ROLE_CLAIMING && !v->ballot.is_lost);
+	rf_assert(v->ballot.record.mbal == s->number &&
+		  v->ballot.record.bal <= v->ballot.record.mbal);
+	rf_ballot_update(c, v);
+	s->phase = phase;
+	s->id = v->io.ballot.version;
+	s->done = s->failed = 0;
+	rf_emit_decision(c, v, RF_SAY_BALLOT, c->me, v->ballot.record.instance, s->number,
+			 phase);
+}
 
 /* Unique to this node, and larger than every mbal seen in the instance. */
 static uint64_t ballot_above(const struct rf_core *c, uint64_t seen)
@@ -38,61 +128,64 @@ static uint64_t ballot_above(const struct rf_core *c, uint64_t seen)
 static void phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 {
 	uint64_t epoch = v->campaign.epoch;
-	struct ballot_step *s = &v->step;
+	struct ballot_step *s = &v->ballot.step;
 
-	rf_assert(epoch > v->epoch);
-	if (v->mine.instance == epoch && v->mine.mbal > seen)
-		seen = v->mine.mbal;
-	if (v->mine.instance != epoch || !RF_RULE(KEEP_VALUE, true)) {
+	rf_assert(epoch > v->claim.epoch);
+	if (v->ballot.record.instance == epoch && v->ballot.record.mbal > seen)
+		seen = v->ballot.record.mbal;
+	if (v->ballot.record.instance != epoch || !RF_RULE(KEEP_VALUE, true)) {
 		/* bal and value are kept only within one instance */
-		rf_assert(v->mine.instance <= epoch);
-		v->mine = (struct rf_ballot){.seq = v->mine.seq,
-					     .instance = epoch,
-					     .opened_epoch = v->mine.opened_epoch};
+		rf_assert(v->ballot.record.instance <= epoch);
+		v->ballot.record =
+			(struct rf_ballot){.seq = v->ballot.record.seq,
+					   .instance = epoch,
+					   .opened_epoch = v->ballot.record.opened_epoch};
 	}
-	v->mine.fence = v->fence.id; /* rule SAME_POINT */
+	v->ballot.record.fence = v->local.fence.id; /* rule SAME_POINT */
 	s->number = ballot_above(c, seen);
-	rf_assert(s->number > v->mine.mbal || !RF_RULE(BALLOT_UNIQUE, true));
-	v->mine.mbal = s->number;
-	s->best = v->mine;
+	rf_assert(s->number > v->ballot.record.mbal || !RF_RULE(BALLOT_UNIQUE, true));
+	v->ballot.record.mbal = s->number;
+	s->best = v->ballot.record;
 	s->highest_mbal = 0;
 	enter(c, v, PHASE_ONE);
 }
 
 static void phase_two(struct rf_core *c, struct volume *v)
 {
-	struct ballot_step *s = &v->step;
+	struct ballot_step *s = &v->ballot.step;
 
-	rf_assert(s->phase == PHASE_ONE && rf_most(c, s->done));
+	rf_assert(s->phase == PHASE_ONE && rf_is_majority(c, s->done));
 	/* the value of the largest ballot; mine only if there is none */
 	if (RF_RULE(ADOPT, s->best.bal > 0)) {
-		v->mine.value_node = s->best.value_node;
-		v->mine.value_incarnation = s->best.value_incarnation;
+		v->ballot.record.value_node = s->best.value_node;
+		v->ballot.record.value_incarnation = s->best.value_incarnation;
 	} else {
-		v->mine.value_node = c->me;
-		v->mine.value_incarnation = c->incarnation;
+		v->ballot.record.value_node = c->me;
+		v->ballot.record.value_incarnation = c->incarnation;
 	}
-	v->mine.bal = s->number;
-	v->phase2 = 0;
+	v->ballot.record.bal = s->number;
+	v->ballot.phase2_disks = 0;
 	enter(c, v, PHASE_TWO);
 }
 
 static void decided(struct rf_core *c, struct volume *v)
 {
-	uint32_t node = v->mine.value_node;
-	uint64_t life = v->mine.value_incarnation;
+	uint32_t node = v->ballot.record.value_node;
+	uint64_t life = v->ballot.record.value_incarnation;
 
-	rf_assert(v->step.phase == PHASE_TWO && v->mine.bal == v->step.number);
+	rf_assert(v->ballot.step.phase == PHASE_TWO &&
+		  v->ballot.record.bal == v->ballot.step.number);
 	rf_assert(node >= 1 && node <= c->nodes && life); /* the codec saw to it */
-	v->step.phase = PHASE_NONE;
-	rf_emit_say(c, v, RF_SAY_DECIDED, node, v->mine.instance, life, v->step.number);
-	rf_decided_learn(c, v, v->mine.instance, node, life);
+	v->ballot.step.phase = PHASE_NONE;
+	rf_emit_decision(c, v, RF_SAY_DECIDED, node, v->ballot.record.instance, life,
+			 v->ballot.step.number);
+	rf_claim_learn_decided(c, v, v->ballot.record.instance, node, life);
 	if (!RF_RULE(DECIDED, node != c->me || life != c->incarnation)) {
 		rf_exclusion_begin(c, v);
 		return;
 	}
 	/* It owns e whether it lives or not. If it gives no sign, campaign for e+1. */
-	v->seen_ns = c->peer[node].incarnation == life ? c->peer[node].moved_ns : 0;
+	rf_detector_on_adopted_owner(c, v);
 	rf_campaign_abandon(c, v, 0);
 }
 
@@ -104,7 +197,7 @@ enum finding { FIND_GOOD, FIND_HIGHER, FIND_UNREADABLE };
  * (A later instance -> learn and stop: overtaken().) */
 static enum finding examine(struct rf_core *c, struct volume *v, const uint8_t *region)
 {
-	struct ballot_step *s = &v->step;
+	struct ballot_step *s = &v->ballot.step;
 	enum finding found = FIND_GOOD;
 	struct rf_epoch sector;
 	struct rf_ballot b;
@@ -119,9 +212,9 @@ static enum finding examine(struct rf_core *c, struct volume *v, const uint8_t *
 				return FIND_UNREADABLE;
 			continue;
 		}
-		if (j == c->me || b.instance != v->mine.instance)
+		if (j == c->me || b.instance != v->ballot.record.instance)
 			continue;
-		s->highest_mbal = rf_later(s->highest_mbal, b.mbal);
+		s->highest_mbal = rf_max_u64(s->highest_mbal, b.mbal);
 		if (b.bal > s->best.bal)
 			s->best = b;
 		if (b.mbal > s->number)
@@ -132,14 +225,16 @@ static enum finding examine(struct rf_core *c, struct volume *v, const uint8_t *
 
 static void phase_done(struct rf_core *c, struct volume *v)
 {
-	if (v->step.phase == PHASE_TWO) {
+	if (v->ballot.step.phase == PHASE_TWO) {
 		decided(c, v);
-	} else if (rf_campaign_early(c, v)) {
-		v->campaign_ns = v->step.began_ns = c->now; /* the wait is the leader's time */
-		if (!RF_RULE(AWAIT_RELEASE, !rf_leaderless(c, v)))
+	} else if (rf_campaign_is_early(c, v)) {
+		v->ballot.step.began_ns = c->now; /* the wait is the leader's time */
+		rf_campaign_on_waiting(c, v);
+		if (!RF_RULE(AWAIT_RELEASE, !rf_is_leaderless(c, v)))
 			phase_two(c, v);
-	} else if (!rf_leaderless(c, v) || c->paused) { /* no longer warranted */
-		rf_emit_say(c, v, RF_SAY_CAMPAIGN_OVER, c->me, v->mine.instance, 0, 0);
+	} else if (!rf_is_leaderless(c, v) || c->admin.is_paused) { /* no longer warranted */
+		rf_emit_decision(c, v, RF_SAY_CAMPAIGN_OVER, c->me, v->ballot.record.instance,
+				 0, 0);
 		rf_campaign_abandon(c, v, c->hb_ns);
 	} else {
 		phase_two(c, v);
@@ -162,19 +257,19 @@ static bool checked(const struct ballot_step *s, enum finding found)
 	return found == FIND_GOOD;
 }
 
-void rf_ballot_done(struct rf_core *c, struct volume *v, const struct op *op,
-		    const uint8_t *region)
+void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct op *op,
+			  const uint8_t *region)
 {
-	struct ballot_step *s = &v->step;
-	bool second =
-		v->mine.bal && v->mine.bal == v->mine.mbal && op->tag == v->ballot.version;
+	struct ballot_step *s = &v->ballot.step;
+	bool second = v->ballot.record.bal && v->ballot.record.bal == v->ballot.record.mbal &&
+		      op->tag == v->io.ballot.version;
 	enum finding found;
 
 	if (op->wrote && second) /* rule PHASE2_DISKS */
-		v->phase2 |= DISK_BIT(op->disk);
+		v->ballot.phase2_disks |= DISK_BIT(op->disk);
 	if (region)
-		rf_region_judge(c, v, op, region, v->my_epoch);
-	if (!rf_rollback_counts(c, op->disk))
+		rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
+	if (!rf_rollback_is_disk_usable(c, op->disk))
 		return;
 	if (v->role != RF_ROLE_CLAIMING || op->tag != s->id)
 		return;
@@ -186,8 +281,8 @@ void rf_ballot_done(struct rf_core *c, struct volume *v, const struct op *op,
 	} else if (checked(s, found)) {
 		s->done |= DISK_BIT(op->disk);
 	} else {
-		rf_emit_say(c, v, RF_SAY_BALLOT_LOST, c->me, v->mine.instance, s->number,
-			    s->highest_mbal);
+		rf_emit_decision(c, v, RF_SAY_BALLOT_LOST, c->me, v->ballot.record.instance,
+				 s->number, s->highest_mbal);
 		lose_ballot(c, v);
 	}
 }
@@ -195,29 +290,42 @@ void rf_ballot_done(struct rf_core *c, struct volume *v, const struct op *op,
 void rf_ballot_begin(struct rf_core *c, struct volume *v)
 {
 	rf_assert(v->role == RF_ROLE_CANDIDATE);
-	rf_assert(!v->own_unreadable);
+	rf_assert(!v->ballot.is_lost);
 	rf_role_set(v, RF_ROLE_CLAIMING);
-	v->step.began_ns = c->now;
-	phase_one(c, v, v->step.highest_mbal);
+	v->ballot.step.began_ns = c->now;
+	phase_one(c, v, v->ballot.step.highest_mbal);
+}
+
+void rf_ballot_abort(struct volume *v)
+{
+	v->ballot.step.phase = PHASE_NONE;
+}
+
+void rf_ballot_discard_disk(struct volume *v, uint32_t disk)
+{
+	v->ballot.phase2_disks &= (uint8_t)~DISK_BIT(disk);
+	v->ballot.step.done &= (uint8_t)~DISK_BIT(disk);
+	v->ballot.step.failed |= DISK_BIT(disk);
 }
 
 /* The instance is decided, by whatever read that was learnt. */
 static bool overtaken(const struct volume *v)
 {
-	return v->epoch >= v->mine.instance && v->my_epoch != v->mine.instance;
+	return v->claim.epoch >= v->ballot.record.instance &&
+	       v->leadership.epoch != v->ballot.record.instance;
 }
 
 static void run_ballot(struct rf_core *c, struct volume *v)
 {
-	struct ballot_step *s = &v->step;
+	struct ballot_step *s = &v->ballot.step;
 	enum rf_verdict verdict;
 
 	if (v->role != RF_ROLE_CLAIMING)
 		return;
 	verdict = rf_disks_verdict(c, s->done, s->failed);
 	if (RF_RULE(LATER_STOP, overtaken(v))) {
-		rf_emit_say(c, v, RF_SAY_LEARNED, v->owner, v->epoch, v->owner,
-			    v->owner_incarnation);
+		rf_emit_decision(c, v, RF_SAY_LEARNED, v->claim.owner, v->claim.epoch,
+				 v->claim.owner, v->claim.owner_incarnation);
 		lose_ballot(c, v);
 	} else if (verdict == RF_WON)
 		phase_done(c, v);
@@ -230,5 +338,5 @@ void rf_ballot_advance(struct rf_core *c, struct volume *v)
 	run_ballot(c, v);
 	/* after the run: disks that were busy get the newest, too */
 	if (!RF_RULE(LATER_STOP, overtaken(v)))
-		rf_push(c, &v->ballot);
+		rf_push(c, v, OP_BALLOT);
 }

@@ -20,7 +20,7 @@ static bool needs_flush(const struct volume *v)
 {
 	switch (get_stage(v)) {
 	case RF_ROLE_EXCLUDING:
-		return RF_RULE(CACHE_EVICT, v->can & RF_FENCE_CAN_EVICT);
+		return RF_RULE(CACHE_EVICT, v->local.can & RF_FENCE_CAN_EVICT);
 	case RF_ROLE_LOADING:
 		return RF_RULE(CACHE_OPEN, true);
 	case RF_ROLE_CLOSING:
@@ -32,12 +32,12 @@ static bool needs_flush(const struct volume *v)
 
 static bool is_current(const struct volume *v)
 {
-	return v->flush.epoch == v->my_epoch && v->flush.stage == get_stage(v);
+	return v->flush.epoch == v->leadership.epoch && v->flush.stage == get_stage(v);
 }
 
 bool rf_cache_is_flushed(const struct volume *v)
 {
-	return !v->has_cache || !needs_flush(v) || (is_current(v) && v->flush.is_done);
+	return !v->local.has_cache || !needs_flush(v) || (is_current(v) && v->flush.is_done);
 }
 
 void rf_cache_advance(struct rf_core *c, struct volume *v)
@@ -49,11 +49,11 @@ void rf_cache_advance(struct rf_core *c, struct volume *v)
 		return;
 	if (v->role == RF_ROLE_CLOSING && (!v->closing.quiet || v->closing.hooks))
 		return;
-	v->flush =
-		(struct flush){.epoch = v->my_epoch, .stage = get_stage(v), .is_pending = true};
+	v->flush = (struct flush){
+		.epoch = v->leadership.epoch, .stage = get_stage(v), .is_pending = true};
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;
-	e->fence.epoch = v->my_epoch;
+	e->fence.epoch = v->leadership.epoch;
 	e->fence.flags = v->role == RF_ROLE_LOADING ? RF_FENCE_FLUSH_INVALIDATE : 0;
 }
 
@@ -62,7 +62,7 @@ void rf_cache_advance(struct rf_core *c, struct volume *v)
  * daemon reports that as a fault, and in an area of an earlier release the node leads anyway.
  * A failed flush is repeated, unless the node already renews a lease that it cannot use.
  */
-void rf_cache_flushed(struct rf_core *c, struct volume *v, uint32_t result)
+void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 {
 	if (!v->flush.is_pending)
 		return;
@@ -75,7 +75,7 @@ void rf_cache_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 		rf_leadership_report_drain(c, v, v->flush.is_done);
 	} else if ((result == RF_FENCE_BUSY && c->super.compat & RF_COMPAT_STRICT) ||
 		   (!v->flush.is_done && v->role == RF_ROLE_LOADING)) {
-		rf_say_own(c, v, RF_SAY_GATE_FAILED, RF_FENCE_FLUSH, result);
+		rf_emit_own_decision(c, v, RF_SAY_GATE_FAILED, RF_FENCE_FLUSH, result);
 		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 	}
 }
@@ -89,13 +89,13 @@ void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
 {
 	struct rf_effect *e;
 
-	if (!RF_RULE(CACHE_DEADLINE, v->has_cache && rf_lease_is_unenforced(v)))
+	if (!RF_RULE(CACHE_DEADLINE, v->local.has_cache && rf_lease_is_unenforced(v)))
 		return;
 	if (v->role == RF_ROLE_CLOSING && is_current(v))
 		return; /* the last flush has been requested */
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;
-	e->fence.epoch = v->my_epoch;
+	e->fence.epoch = v->leadership.epoch;
 	e->fence.grace_ns = c->grace_ns;
 	e->fence.deadline_ns = v->lease.deadline_ns;
 }

@@ -12,23 +12,25 @@
 /* Rule NEXT_EPOCH. An instance above m+1 proves m+1 decided (claim.h). */
 static uint64_t next_epoch(const struct volume *v)
 {
-	rf_assert(v->instance <= v->epoch + 1 || !RF_RULE(BALLOT_BEYOND, true));
-	return rf_later(v->instance, v->epoch + 1);
+	rf_assert(v->claim.instance <= v->claim.epoch + 1 || !RF_RULE(BALLOT_BEYOND, true));
+	return rf_max_u64(v->claim.instance, v->claim.epoch + 1);
 }
 
 /* After the last epoch that a record can name there is none. */
 static bool able(const struct rf_core *c, const struct volume *v)
 {
-	return v->candidate && !RF_RULE(ABSTAINS, v->abstains) && !v->own_unreadable &&
-	       !v->blocker && !v->earlier.is_open && rf_region_knows(v, v->floor) &&
-	       !(c->health & RF_HEALTH_WENT_BACK) && !c->paused && !c->barred && !c->stopped &&
-	       !c->leaving && v->epoch < RF_COUNT_MAX && c->now >= v->holdoff_ns;
+	return v->is_candidate && !RF_RULE(ABSTAINS, v->local.abstains) && !v->ballot.is_lost &&
+	       !v->exclusion.blocker && !v->earlier.is_open &&
+	       rf_claim_knows_epoch(v, v->claim.floor) && !c->rollback.is_fatal &&
+	       !c->admin.is_paused && !c->admin.is_unhealthy && !c->admin.is_stopped &&
+	       !c->admin.is_leaving && v->claim.epoch < RF_COUNT_MAX &&
+	       c->now >= v->holdoff.until_ns;
 }
 
 /* An operator's handover goes through a maintenance. */
 static bool willing(const struct rf_core *c, const struct volume *v)
 {
-	return able(c, v) && (v->campaign.mandate || !rf_maintenance_bars(c, v, c->me));
+	return able(c, v) && (v->campaign.mandate || !rf_maintenance_excludes(c, v, c->me));
 }
 
 static uint32_t hears_count(const struct rf_core *c)
@@ -36,7 +38,7 @@ static uint32_t hears_count(const struct rf_core *c)
 	uint32_t n = 1;
 
 	rf_each_other (c, j)
-		n += rf_peer_hears(c, j);
+		n += rf_peer_is_heard(c, j);
 	return n;
 }
 
@@ -46,7 +48,7 @@ static void answer(struct rf_core *c, const struct volume *v, const struct reque
 		   bool granted)
 {
 	struct rf_msg m = {.kind = RF_WIRE_VOTE,
-			   .vote = {r->epoch, v->epoch, r->round, (uint16_t)v->number,
+			   .vote = {r->epoch, v->claim.epoch, r->round, (uint16_t)v->number,
 				    (uint16_t)r->candidate, granted}};
 
 	rf_emit_send(c, r->candidate, &m);
@@ -54,10 +56,11 @@ static void answer(struct rf_core *c, const struct volume *v, const struct reque
 
 static void grant(struct rf_core *c, struct volume *v, const struct request *r)
 {
-	v->vote = (struct vote){.candidate = r->candidate,
-				.epoch = r->epoch,
-				.round = r->round,
-				.until_ns = c->now + rf_later(c->suspect_ns / 2, 2 * c->hb_ns)};
+	v->vote =
+		(struct vote){.candidate = r->candidate,
+			      .epoch = r->epoch,
+			      .round = r->round,
+			      .until_ns = c->now + rf_max_u64(c->suspect_ns / 2, 2 * c->hb_ns)};
 	answer(c, v, r, true);
 }
 
@@ -73,20 +76,20 @@ static bool voted(const struct rf_core *c, const struct volume *v, uint32_t node
 
 static bool refused(const struct rf_core *c, const struct volume *v, const struct request *r)
 {
-	if (r->epoch <= v->epoch) /* it is older in what it has seen */
+	if (r->epoch <= v->claim.epoch) /* it is older in what it has seen */
 		return true;
 	/* or the disks are, and it would believe them (rollback.c) */
-	if (!rf_region_knows(v, v->floor) || c->health & RF_HEALTH_WENT_BACK)
+	if (!rf_claim_knows_epoch(v, v->claim.floor) || c->rollback.is_fatal)
 		return true;
 	if (v->role >= RF_ROLE_CLAIMING && v->role <= RF_ROLE_ACTIVE)
 		return true;
-	if (rf_maintenance_bars(c, v, r->candidate))
+	if (rf_maintenance_excludes(c, v, r->candidate))
 		return true;
 	if (RF_RULE(ONE_VOTE, voted(c, v, r->candidate, r->epoch)))
 		return true;
 	/* Somebody who hears more should lead; but only if I could. Not judged while I take the
 	 * leader for alive: it is the one more that I hear, for another moment. */
-	return r->hears < hears_count(c) && willing(c, v) && rf_leaderless(c, v);
+	return r->hears < hears_count(c) && willing(c, v) && rf_is_leaderless(c, v);
 }
 
 static void voters_count(const struct rf_core *c, const struct volume *v, uint32_t *n,
@@ -98,7 +101,7 @@ static void voters_count(const struct rf_core *c, const struct volume *v, uint32
 	for (uint32_t j = 1; j <= c->nodes; j++) {
 		if (RF_RULE(QUORUM, !rf_bit_get(c->super.voters, j - 1)))
 			continue;
-		if (survivors && j != c->me && !rf_peer_beats(c, j))
+		if (survivors && j != c->me && !rf_peer_may_be_alive(c, j))
 			continue; /* only those whose slots still beat */
 		(*n)++;
 		*yes += rf_bit_get(v->campaign.votes, j - 1);
@@ -115,8 +118,8 @@ static bool better(const struct rf_core *c, const struct volume *v)
 	rf_assert(r->candidate && r->candidate != c->me && r->candidate <= c->nodes);
 	if (r->hears != mine)
 		return r->hears > mine;
-	if (priority != c->cfg.priority)
-		return priority > c->cfg.priority;
+	if (priority != c->admin.priority)
+		return priority > c->admin.priority;
 	return (r->candidate < c->me) != (v->number & 1);
 }
 
@@ -136,7 +139,7 @@ static void make_way(struct rf_core *c, struct volume *v)
 	voters_count(c, v, &n, &yes);
 	if (yes >= rf_majority(n))
 		return;
-	rf_emit_say(c, v, RF_SAY_CAMPAIGN_OVER, c->me, a->epoch, yes, rf_majority(n));
+	rf_emit_decision(c, v, RF_SAY_CAMPAIGN_OVER, c->me, a->epoch, yes, rf_majority(n));
 	rf_campaign_abandon(c, v, 0);
 }
 
@@ -149,27 +152,27 @@ static void consider(struct rf_core *c, struct volume *v)
 	make_way(c, v);
 	if (refused(c, v, r)) {
 		/* all must read a refusal: only one that tells of a later epoch is worth it */
-		if (r->epoch <= v->epoch)
+		if (r->epoch <= v->claim.epoch)
 			answer(c, v, r, false);
 		r->candidate = 0;
 		return;
 	}
 	/* A steady leader is never displaced. Not suspected yet: the request
 	 * waits for my own suspicion, which is due any moment if it is right. */
-	if (RF_RULE(STEADY, !rf_leaderless(c, v))) {
+	if (RF_RULE(STEADY, !rf_is_leaderless(c, v))) {
 		if (c->now >= r->until_ns)
 			r->candidate = 0;
 		return;
 	}
-	rf_emit_say(c, v, RF_SAY_GRANT_VOTE, r->candidate, r->epoch, r->round, 0);
+	rf_emit_decision(c, v, RF_SAY_GRANT_VOTE, r->candidate, r->epoch, r->round, 0);
 	grant(c, v, r);
 	if (r->by_slot)
-		rf_slot_change(c);
+		rf_slot_mark_dirty(c);
 	r->candidate = 0;
 }
 
-void rf_campaign_prevote(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
-			 uint32_t round, uint32_t hears, bool by_slot)
+void rf_campaign_on_prevote(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
+			    uint32_t round, uint32_t hears, bool by_slot)
 {
 	const struct request asked = {.candidate = from,
 				      .epoch = epoch,
@@ -194,58 +197,89 @@ void rf_campaign_prevote(struct rf_core *c, struct volume *v, uint32_t from, uin
 
 /* ---- a handover ---- */
 
-void rf_campaign_mandate(struct rf_core *c, struct volume *v)
+static void accept_handover(struct rf_core *c, struct volume *v)
 {
 	if (!RF_RULE(HANDOVER, v->role == RF_ROLE_FOLLOWER))
 		return;
-	v->handover_epoch = v->epoch;
-	v->holdoff_ns = 0; /* asked by name: nobody is to go first */
+	v->handover.epoch = v->claim.epoch;
+	rf_holdoff_on_handover(c, v, c->me);
 	if (!able(c, v))
 		return;
 	v->campaign.mandate = true;
 	v->campaign.at_ns = c->now;
 }
 
-/* A vote that nobody asked for. No campaign has round 0: older daemons pass over it. */
-void rf_campaign_name(struct rf_core *c, struct volume *v)
+void rf_campaign_on_released(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
+			     uint32_t to)
 {
-	const struct request unasked = {.candidate = v->closing.to, .epoch = v->my_epoch + 1};
+	rf_claim_request_read(c, v);
+	if (to == c->me && epoch > v->claim.epoch) {
+		v->handover.early_epoch = epoch;
+		v->handover.early_from = from;
+	}
+	if (epoch != v->claim.epoch || v->claim.owner != from)
+		return;
+	rf_claim_on_released(v); /* This is only a hint. The ballot reads the disks. */
+	if (to == c->me)
+		accept_handover(c, v);
+	else if (to)
+		rf_holdoff_on_handover(c, v, to);
+}
+
+void rf_campaign_check_handover(struct rf_core *c, struct volume *v)
+{
+	struct handover *h = &v->handover;
+
+	if (!h->early_epoch || h->early_epoch > v->claim.epoch)
+		return;
+	if (h->early_epoch == v->claim.epoch && v->claim.owner == h->early_from &&
+	    v->claim.state == RF_EPOCH_RELEASED)
+		accept_handover(c, v);
+	h->early_epoch = 0;
+}
+
+/* A vote that nobody asked for. No campaign has round 0: older daemons pass over it. */
+void rf_campaign_nominate(struct rf_core *c, struct volume *v)
+{
+	const struct request unasked = {.candidate = v->closing.to,
+					.epoch = v->leadership.epoch + 1};
 
 	rf_assert(v->role == RF_ROLE_CLOSING && unasked.candidate);
-	if (RF_RULE(EARLY_BALLOT, v->my_epoch < RF_COUNT_MAX))
+	if (RF_RULE(EARLY_BALLOT, v->leadership.epoch < RF_COUNT_MAX))
 		grant(c, v, &unasked);
 }
 
 /* If the leader needs more than a lease to close, its release names this node again. */
 static void named(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch)
 {
-	if (v->role != RF_ROLE_FOLLOWER || v->owner != from || epoch != v->epoch + 1)
+	if (v->role != RF_ROLE_FOLLOWER || v->claim.owner != from ||
+	    epoch != v->claim.epoch + 1)
 		return;
-	rf_campaign_mandate(c, v);
+	accept_handover(c, v);
 	v->campaign.early_epoch = epoch;
 	v->campaign.early_ns = c->now + c->lease_ns + c->suspect_ns;
 }
 
-bool rf_campaign_early(const struct rf_core *c, const struct volume *v)
+bool rf_campaign_is_early(const struct rf_core *c, const struct volume *v)
 {
 	const struct campaign *a = &v->campaign;
 
-	return a->mandate && a->early_epoch == v->epoch + 1 && c->now < a->early_ns &&
+	return a->mandate && a->early_epoch == v->claim.epoch + 1 && c->now < a->early_ns &&
 	       able(c, v);
 }
 
 static bool warranted(const struct rf_core *c, const struct volume *v)
 {
-	return (rf_leaderless(c, v) || rf_campaign_early(c, v)) && willing(c, v);
+	return (rf_is_leaderless(c, v) || rf_campaign_is_early(c, v)) && willing(c, v);
 }
 
 /* ---- the candidate ---- */
 
-void rf_campaign_vote(struct rf_core *c, struct volume *v, uint32_t from, bool granted,
-		      uint64_t epoch, uint32_t round, uint64_t known)
+void rf_campaign_on_vote(struct rf_core *c, struct volume *v, uint32_t from, bool granted,
+			 uint64_t epoch, uint32_t round, uint64_t known)
 {
-	if (known > v->epoch)
-		rf_region_look(c, v);
+	if (known > v->claim.epoch)
+		rf_claim_request_read(c, v);
 	if (granted && !round)
 		named(c, v, from, epoch);
 	if (!granted || v->role != RF_ROLE_CANDIDATE || epoch != v->campaign.epoch ||
@@ -255,11 +289,33 @@ void rf_campaign_vote(struct rf_core *c, struct volume *v, uint32_t from, bool g
 	rf_bit_set(v->campaign.votes, from - 1, true);
 }
 
+void rf_campaign_on_region_read(struct volume *v, uint32_t disk)
+{
+	if (v->role == RF_ROLE_CANDIDATE)
+		v->campaign.read_done |= DISK_BIT(disk);
+}
+
+void rf_campaign_discard_disk(struct volume *v, uint32_t disk)
+{
+	v->campaign.read_done &= (uint8_t)~DISK_BIT(disk);
+}
+
+void rf_campaign_on_waiting(const struct rf_core *c, struct volume *v)
+{
+	rf_assert(v->role == RF_ROLE_CLAIMING && v->campaign.mandate);
+	v->campaign.began_ns = c->now;
+}
+
+void rf_campaign_on_closed(struct volume *v)
+{
+	v->campaign.at_ns = 0;
+}
+
 void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns)
 {
 	rf_assert(v->role == RF_ROLE_CANDIDATE || v->role == RF_ROLE_CLAIMING);
 	rf_role_set(v, RF_ROLE_FOLLOWER);
-	v->step.phase = PHASE_NONE;
+	rf_ballot_abort(v);
 	v->campaign.mandate = false;
 	v->campaign.at_ns = c->now + wait_ns + 1;
 	if (v->vote.candidate == c->me)
@@ -270,7 +326,7 @@ void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns)
 static bool needs_slots(const struct rf_core *c)
 {
 	rf_each_other (c, j)
-		if (rf_peer_moves(c, j) && !rf_peer_hears(c, j))
+		if (rf_peer_is_alive(c, j) && !rf_peer_is_heard(c, j))
 			return true;
 	return false;
 }
@@ -293,32 +349,12 @@ static uint64_t back_off(struct rf_core *c, const struct volume *v)
 static void ask(struct rf_core *c, struct volume *v)
 {
 	struct rf_msg m = {.kind = RF_WIRE_PREVOTE,
-			   .prevote = {v->campaign.epoch, v->campaign.round, c->cfg.priority,
+			   .prevote = {v->campaign.epoch, v->campaign.round, c->admin.priority,
 				       (uint16_t)v->number, (uint16_t)hears_count(c)}};
 
 	v->campaign.again_ns = c->now + c->hb_ns / 2;
 	if (!v->campaign.mandate)
 		rf_emit_send(c, 0, &m);
-}
-
-/* For the history: why this leadership, if it becomes one, began. */
-static void note_cause(struct rf_core *c, struct volume *v)
-{
-	bool released =
-		v->epoch == 0 || v->epoch_state == RF_EPOCH_RELEASED || v->campaign.mandate;
-
-	if (v->campaign.mandate && v->owner != c->me)
-		v->handover_from = v->owner;
-	else if (v->owner != c->me || v->history.start_unix_ns)
-		v->handover_from = 0;
-	v->history = (struct rf_history){
-		.prev_epoch = v->epoch,
-		.prev_owner = v->owner,
-		.cause = v->epoch == 0         ? RF_CAUSE_FIRST
-			 : v->campaign.mandate ? RF_CAUSE_HANDOVER
-			 : released            ? RF_CAUSE_RELEASED
-					       : RF_CAUSE_SILENCE,
-		.suspect_us = released || !v->seen_ns ? 0 : rf_us(c->now - v->seen_ns)};
 }
 
 /* Too few voters are there, whatever they would say. */
@@ -330,7 +366,7 @@ static bool futile(const struct rf_core *c)
 		if (!rf_bit_get(c->super.voters, j - 1))
 			continue;
 		n++;
-		there += j == c->me || rf_peer_hears(c, j) || rf_peer_beats(c, j);
+		there += j == c->me || rf_peer_is_heard(c, j) || rf_peer_may_be_alive(c, j);
 	}
 	return c->super.quorum != RF_QUORUM_SURVIVORS && there < rf_majority(n);
 }
@@ -338,8 +374,8 @@ static bool futile(const struct rf_core *c)
 /* Then one volume at a time tries: hundreds would keep a real-time process busy for nothing. */
 static bool another_tries(const struct rf_core *c, const struct volume *v)
 {
-	return c->now < c->futile_ns && v->number != c->futile_volume && !v->campaign.mandate &&
-	       futile(c);
+	return c->now < c->no_quorum.until_ns && v->number != c->no_quorum.volume &&
+	       !v->campaign.mandate && futile(c);
 }
 
 static void begin(struct rf_core *c, struct volume *v)
@@ -353,15 +389,19 @@ static void begin(struct rf_core *c, struct volume *v)
 		return;
 	}
 	rf_role_set(v, RF_ROLE_CANDIDATE);
-	v->campaign_ns = c->now;
-	note_cause(c, v);
+	v->campaign.began_ns = c->now;
+	if (a->mandate && v->claim.owner != c->me)
+		v->handover.from = v->claim.owner;
+	else if (v->claim.owner != c->me || v->leadership.history.start_unix_ns)
+		v->handover.from = 0;
+	rf_leadership_on_campaign(c, v);
 	a->epoch = next_epoch(v);
 	a->round += a->round == UINT32_MAX ? 2 : 1; /* 0 in a slot: nobody asks */
 	a->read_done = 0;
 	a->until_ns = c->now + (slots ? 6 : 2) * c->hb_ns;
 	if (futile(c)) {
-		c->futile_ns = a->until_ns;
-		c->futile_volume = v->number;
+		c->no_quorum.until_ns = a->until_ns;
+		c->no_quorum.volume = v->number;
 	}
 	memset(a->votes, 0, sizeof(a->votes));
 	rf_bit_set(a->votes, c->me - 1, true);
@@ -369,15 +409,15 @@ static void begin(struct rf_core *c, struct volume *v)
 				.epoch = a->epoch,
 				.round = a->round,
 				.until_ns = a->until_ns};
-	rf_emit_say(c, v, RF_SAY_CAMPAIGN, c->me, a->epoch, a->round, 0);
+	rf_emit_decision(c, v, RF_SAY_CAMPAIGN, c->me, a->epoch, a->round, 0);
 	ask(c, v);
-	rf_read(c, OP_REGION, v->number, 0, 0);
+	rf_op_read(c, OP_REGION, v->number, 0, 0);
 	if (slots)
-		rf_slot_change(c);
+		rf_slot_mark_dirty(c);
 	/* whose slots still beat: one that has just left in order is not waited for */
 	if (c->super.quorum == RF_QUORUM_SURVIVORS)
 		rf_each_other (c, j)
-			rf_peer_read(c, j);
+			rf_peer_read_slot(c, j);
 }
 
 static void run(struct rf_core *c, struct volume *v)
@@ -392,20 +432,21 @@ static void run(struct rf_core *c, struct volume *v)
 	/* votes in time, but the disk is slow: asking again would not make it faster */
 	limit = a->until_ns + (won ? c->suspect_ns : 0);
 	if (!warranted(c, v) || c->now >= limit) {
-		rf_emit_say(c, v, RF_SAY_CAMPAIGN_OVER, c->me, a->epoch, yes, rf_majority(n));
+		rf_emit_decision(c, v, RF_SAY_CAMPAIGN_OVER, c->me, a->epoch, yes,
+				 rf_majority(n));
 		rf_campaign_abandon(c, v, back_off(c, v));
 		return;
 	}
 	/* a datagram was lost, or came to a node that had only just joined */
 	if (RF_RULE(ASK_AGAIN, !won && c->now >= a->again_ns))
 		ask(c, v);
-	if (!rf_most(c, a->read_done) || !won)
+	if (!rf_is_majority(c, a->read_done) || !won)
 		return;
 	if (a->epoch != next_epoch(v)) { /* the read taught a later epoch: ask anew */
 		rf_campaign_abandon(c, v, c->hb_ns / 8);
 		return;
 	}
-	rf_emit_say(c, v, RF_SAY_QUORUM, c->me, a->epoch, yes, rf_majority(n));
+	rf_emit_decision(c, v, RF_SAY_QUORUM, c->me, a->epoch, yes, rf_majority(n));
 	rf_ballot_begin(c, v);
 }
 
@@ -414,15 +455,16 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 	struct campaign *a = &v->campaign;
 
 	/* somebody else goes on leading: what this node's leaderships failed of is over */
-	if (!rf_leaderless(c, v) && v->leader_said && c->now - v->led_ns >= 10 * c->suspect_ns)
-		rf_leadership_retry(v);
+	if (!rf_is_leaderless(c, v) && v->detector.leader &&
+	    c->now - v->detector.leader_since_ns >= 10 * c->suspect_ns)
+		rf_holdoff_on_recovery(v);
 	a->mandate |= rf_maintenance_has_handover(c, v);
 	if (!warranted(c, v) || another_tries(c, v)) {
 		a->at_ns = 0;
 		a->mandate = false;
 		return;
 	}
-	if (!a->at_ns && c->now < c->joined_ns + 2 * c->hb_ns)
+	if (!a->at_ns && c->now < c->join.joined_ns + 2 * c->hb_ns)
 		return; /* hear the others first: whose turn it is, is not known yet */
 	if (!a->at_ns)
 		a->at_ns = c->now + (a->mandate ? 0 : rank_delay(c, v));
@@ -430,21 +472,11 @@ static void wait_turn(struct rf_core *c, struct volume *v)
 		begin(c, v);
 }
 
-/* Rule RANK: this node gave way, another has led since, and is suspected or dead. */
-static bool successor_failed(const struct rf_core *c, const struct volume *v)
-{
-	return (v->closing.cause == RF_CAUSE_RESIGNED ||
-		v->closing.cause == RF_CAUSE_HANDOVER) &&
-	       v->owner != c->me && v->epoch > v->my_epoch &&
-	       v->epoch_state == RF_EPOCH_CLAIMED && rf_leaderless(c, v);
-}
-
 void rf_campaign_advance(struct rf_core *c, struct volume *v)
 {
-	if (c->succession.sealed)
+	if (c->migration.is_frozen)
 		return;
-	if (c->now < v->holdoff_ns && successor_failed(c, v))
-		v->holdoff_ns = 0;
+	rf_holdoff_advance(c, v);
 	consider(c, v);
 	if (v->role == RF_ROLE_FOLLOWER)
 		wait_turn(c, v);

@@ -7,7 +7,7 @@
 /* The life is given out before the effects of this step: the hook may never be asked for. */
 static bool promotes_now(const struct rf_core *c, const struct volume *v)
 {
-	for (const struct rf_effect *e = c->queue; e < c->queue + c->count; e++)
+	for (const struct rf_effect *e = c->step.queue; e < c->step.queue + c->step.count; e++)
 		if (e->kind == RF_DO_HOOK && e->hook.volume == v->number)
 			return true;
 	return false;
@@ -17,18 +17,18 @@ static struct rf_life_volume volume_life(const struct rf_core *c, const struct v
 {
 	bool closing = v->role == RF_ROLE_CLOSING;
 
-	rf_assert(!v->slot_open || v->my_epoch);
+	rf_assert(!v->leadership.is_slot_open || v->leadership.epoch);
 	return (struct rf_life_volume){
-		.epoch = v->my_epoch,
+		.epoch = v->leadership.epoch,
 		.deadline_ns = v->lease.deadline_ns,
 		.sector_seq = v->sector_record.seq,
 		.state_seq = v->commit.id,
 		.state_tried = v->commit.version,
 		.state_committed = v->commit.committed,
-		.ballot = rf_life_ballot_of(&v->mine),
-		.history = v->history,
+		.ballot = rf_life_ballot_of(&v->ballot.record),
+		.history = v->leadership.history,
 		.cause = closing ? v->closing.cause : 0,
-		.open = v->slot_open,
+		.open = v->leadership.is_slot_open,
 		.worked = closing ? v->closing.worked : v->role >= RF_ROLE_RECONCILING,
 		.active = v->role == RF_ROLE_ACTIVE && !promotes_now(c, v),
 	};
@@ -40,24 +40,25 @@ bool rf_core_life(const struct rf_core *c, struct rf_life *life)
 
 	if (j->stage != JOIN_DONE)
 		return false;
-	rf_assert(c->slot.version);
+	rf_assert(c->io.slot.version);
 	*life = (struct rf_life){
 		.incarnation = c->incarnation,
 		/* what holds "until the daemon is restarted" ends with the incarnation */
-		.resumable = !c->halted && !c->leaving && !c->stopped && !c->back &&
-			     !(c->health & (RF_HEALTH_WENT_BACK | RF_HEALTH_UNDRAINED)),
-		.slot_in_flight = c->busy[OP_SLOT] | rf_resume_haunted(c),
-		.rest_in_flight = rf_resume_haunted(c),
+		.resumable = !c->admin.is_halted && !c->admin.is_leaving &&
+			     !c->admin.is_stopped && !c->rollback.disks &&
+			     !c->rollback.is_fatal && !c->is_undrained,
+		.slot_in_flight = c->io.busy[OP_SLOT] | rf_resume_pending_disks(c),
+		.rest_in_flight = rf_resume_pending_disks(c),
 		.old_incarnation = j->old_incarnation,
 		.old_seq = j->old_seq,
 		.old_generation = j->old_generation,
 	};
-	memcpy(life->durable, c->slot.done, sizeof(life->durable));
-	memcpy(life->slot, c->slot.bytes, sizeof(life->slot));
+	memcpy(life->durable, c->io.slot.done, sizeof(life->durable));
+	memcpy(life->slot, c->io.slot.bytes, sizeof(life->slot));
 	rf_each_volume (c, v) {
 		life->volume[v->number] = volume_life(c, v);
-		life->rest_in_flight |= rf_volume_writes(v);
-		life->resumable &= !v->own_unreadable && !v->earlier.is_open;
+		life->rest_in_flight |= rf_op_pending_writes(v);
+		life->resumable &= !v->ballot.is_lost && !v->earlier.is_open;
 	}
 	return true;
 }

@@ -55,6 +55,10 @@ static inline size_t rf_life_bytes(uint32_t volumes)
 	return sizeof(struct rf_life) + volumes * sizeof(struct rf_life_volume);
 }
 
+/* Return the decoded slot record of the checkpoint. */
+struct rf_slot rf_life_slot(const struct rf_life *life, const struct rf_super *super,
+			    uint32_t node);
+
 /* When the first lease of it runs out; UINT64_MAX: it leads nothing. */
 uint64_t rf_life_deadline_ns(const struct rf_life *life, uint32_t volumes);
 

@@ -1,113 +1,134 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What claim regions teach: who owns the highest epoch, and is anybody leading?
+ * Reads and evaluates the claim region of a volume, which shows the highest decided epoch and
+ * its owner.
  */
 #include "state.h"
 
-void rf_decided_learn(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
-		      uint64_t incarnation)
+void rf_claim_init(const struct rf_core *c, struct volume *v)
 {
-	rf_assert(epoch > v->epoch || !RF_RULE(LATER_STOP, true));
-	v->epoch = epoch;
-	v->owner = owner;
-	v->owner_incarnation = incarnation;
-	v->epoch_state = RF_EPOCH_CLAIMED;
-	v->seen_ns = c->now;
+	v->claim.floor = c->cfg.seen[v->number];
+	v->claim.stale_reads = 1; /* the first read must show what was seen before the start */
+	v->claim.read_since_ns = c->now;
+}
+
+void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
+			    uint64_t incarnation)
+{
+	rf_assert(epoch > v->claim.epoch || !RF_RULE(LATER_STOP, true));
+	v->claim.epoch = epoch;
+	v->claim.owner = owner;
+	v->claim.owner_incarnation = incarnation;
+	v->claim.state = RF_EPOCH_CLAIMED;
+	rf_detector_on_new_epoch(c, v);
+}
+
+/* Not behind a seal: the successor may never hear of it, and would seem an old copy (rule
+ * FLOOR). */
+void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v)
+{
+	if (c->migration.is_frozen || v->ballot.record.instance <= v->claim.epoch + 1)
+		return;
+	v->claim.instance = v->ballot.record.instance;
+	rf_claim_learn_decided(c, v, v->claim.instance - 1, 0, 0);
+}
+
+void rf_claim_on_released(struct volume *v)
+{
+	v->claim.state = RF_EPOCH_RELEASED;
+}
+
+void rf_claim_on_closed(struct volume *v)
+{
+	rf_assert(v->role == RF_ROLE_CLOSING);
+	if (!v->closing.by_epoch)
+		rf_claim_on_released(v);
+	v->claim.last_cause = v->closing.cause;
 }
 
 /* Epochs are learnt only from disks, never from datagrams. */
 static void learn_sector(struct rf_core *c, struct volume *v, const struct rf_claim_facts *f)
 {
-	if (f->sector_epoch < v->epoch)
+	if (f->sector_epoch < v->claim.epoch)
 		return;
-	if (f->sector_epoch > v->epoch) {
-		rf_decided_learn(c, v, f->sector_epoch, f->sector_owner, f->sector_incarnation);
-		v->last_cause = RF_CAUSE_NONE;
-		v->hint_epoch = 0;
+	if (f->sector_epoch > v->claim.epoch) {
+		rf_claim_learn_decided(c, v, f->sector_epoch, f->sector_owner,
+				       f->sector_incarnation);
+		v->claim.last_cause = RF_CAUSE_NONE;
+		rf_detector_on_epoch_sector(v);
 	}
 	/* an owner learnt from ballots stays; the sector adds what it knows */
-	if (v->owner == 0) {
-		v->owner = f->sector_owner;
-		v->owner_incarnation = f->sector_incarnation;
+	if (v->claim.owner == 0) {
+		v->claim.owner = f->sector_owner;
+		v->claim.owner_incarnation = f->sector_incarnation;
 	}
-	if (v->epoch == 0 || v->epoch_state != RF_EPOCH_RELEASED)
-		v->epoch_state = f->sector_state;
+	if (v->claim.epoch == 0 || v->claim.state != RF_EPOCH_RELEASED)
+		v->claim.state = f->sector_state;
 }
 
-/* A handover whose datagram was quicker than the look at the disk. */
-static void keep_promise(struct rf_core *c, struct volume *v)
-{
-	if (!v->promised_epoch || v->promised_epoch > v->epoch)
-		return;
-	if (v->promised_epoch == v->epoch && v->owner == v->promised_by &&
-	    v->epoch_state == RF_EPOCH_RELEASED)
-		rf_campaign_mandate(c, v);
-	v->promised_epoch = 0;
-}
-
-enum rf_claim_verdict rf_region_judge(struct rf_core *c, struct volume *v, const struct op *op,
-				      const uint8_t *region, uint64_t epoch)
+enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
+					const struct op *op, const uint8_t *region,
+					uint64_t epoch)
 {
 	uint32_t disk = op->disk;
 	struct rf_claim_facts f;
 	enum rf_claim_verdict verdict;
-	uint8_t was = v->unreadable;
+	uint8_t was = v->claim.unreadable;
 	bool damaged;
 
 	if (!region)
 		return RF_CLAIM_UNREADABLE;
 	verdict = rf_claim_check(region, &c->super.id, v->number, epoch, c->me, c->incarnation,
 				 &f);
-	v->unreadable &= (uint8_t)~DISK_BIT(disk);
-	v->unreadable |= f.unreadable ? DISK_BIT(disk) : 0;
-	v->sector_seen &= (uint8_t)~DISK_BIT(disk);
-	v->sector_seen |= f.sector_state ? DISK_BIT(disk) : 0;
-	damaged = f.unreadable && !rf_succession_seen(c, v, region);
-	if (damaged && v->unreadable & ~was) /* once a disk, not at each renewal */
-		rf_emit_say(c, v, RF_SAY_UNREADABLE, 0, epoch, disk,
-			    f.sector_state ? RF_KIND_BALLOT : RF_KIND_EPOCH);
+	v->claim.unreadable &= (uint8_t)~DISK_BIT(disk);
+	v->claim.unreadable |= f.unreadable ? DISK_BIT(disk) : 0;
+	v->claim.sector_readable &= (uint8_t)~DISK_BIT(disk);
+	v->claim.sector_readable |= f.sector_state ? DISK_BIT(disk) : 0;
+	damaged = f.unreadable && !rf_migrate_detect_freeze(c, v, region);
+	if (damaged && v->claim.unreadable & ~was) /* once a disk, not at each renewal */
+		rf_emit_decision(c, v, RF_SAY_UNREADABLE, 0, epoch, disk,
+				 f.sector_state ? RF_KIND_BALLOT : RF_KIND_EPOCH);
 	learn_sector(c, v, &f);
 	rf_declarations_learn(c, v, region);
-	v->instance = rf_later(v->instance, f.highest_instance);
+	v->claim.instance = rf_max_u64(v->claim.instance, f.highest_instance);
 	/* a ballot of e+2 proves that e+1 was decided, though not for whom */
-	if (f.highest_decided > v->epoch)
-		rf_decided_learn(c, v, f.highest_decided, 0, 0);
-	rf_assert(v->my_epoch <= v->epoch);
-	keep_promise(c, v);
-	if (v->own_unreadable && c->join.stage == JOIN_DONE)
-		rf_mend_promise(c, v);
+	if (f.highest_decided > v->claim.epoch)
+		rf_claim_learn_decided(c, v, f.highest_decided, 0, 0);
+	rf_assert(v->leadership.epoch <= v->claim.epoch);
+	rf_campaign_check_handover(c, v);
+	if (v->ballot.is_lost && c->join.stage == JOIN_DONE)
+		rf_self_repair_lost_ballot(c, v);
 	if (damaged)
-		rf_mend_region(c, v, disk, !f.sector_state);
+		rf_self_repair_on_damage(c, v, disk, !f.sector_state);
 	else
-		rf_mend_whole(v);
-	return rf_rollback_region(c, v, op, region) ? verdict : RF_CLAIM_UNREADABLE;
+		rf_self_repair_on_intact(v);
+	return rf_rollback_check_region(c, v, op, region) ? verdict : RF_CLAIM_UNREADABLE;
 }
 
-void rf_region_read(struct rf_core *c, struct volume *v, const struct op *op,
-		    const uint8_t *region)
+void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct op *op,
+		      const uint8_t *region)
 {
-	rf_region_judge(c, v, op, region, 0);
-	if (!rf_rollback_counts(c, op->disk))
+	rf_claim_evaluate(c, v, op, region, 0);
+	if (!rf_rollback_is_disk_usable(c, op->disk))
 		return;
 	if (c->join.stage == JOIN_BALLOTS || c->join.stage == JOIN_RESUME)
-		rf_join_region(c, v, op->disk, region);
-	v->look_done |= DISK_BIT(op->disk);
-	if (v->role == RF_ROLE_CANDIDATE)
-		v->campaign.read_done |= DISK_BIT(op->disk);
+		rf_join_on_region(c, v, op->disk, region);
+	v->claim.read_done |= DISK_BIT(op->disk);
+	rf_campaign_on_region_read(v, op->disk);
 }
 
 /* Most disks show it whole, so that a claim can succeed (rule UNREADABLE_STOP). */
-bool rf_region_whole(const struct rf_core *c, const struct volume *v)
+bool rf_claim_is_readable(const struct rf_core *c, const struct volume *v)
 {
-	return rf_most(c, (uint8_t)((DISK_BIT(c->disks) - 1) & ~v->unreadable));
+	return rf_is_majority(c, (uint8_t)((DISK_BIT(c->disks) - 1) & ~v->claim.unreadable));
 }
 
 /* Decided and perhaps never announced: then a ballot has a value for it. (An attempt has
  * none: an old copy shows it, and so does whoever begins that epoch again.) */
-bool rf_region_knows(const struct volume *v, uint64_t epoch)
+bool rf_claim_knows_epoch(const struct volume *v, uint64_t epoch)
 {
-	rf_assert(epoch <= RF_COUNT_MAX && v->voted <= v->instance);
-	return !RF_RULE(FLOOR, epoch > rf_later(v->epoch, v->voted));
+	rf_assert(epoch <= RF_COUNT_MAX && v->rollback.voted <= v->claim.instance);
+	return !RF_RULE(FLOOR, epoch > rf_max_u64(v->claim.epoch, v->rollback.voted));
 }
 
 /*
@@ -117,106 +138,66 @@ bool rf_region_knows(const struct volume *v, uint64_t epoch)
  */
 static void judge_floor(struct rf_core *c, struct volume *v)
 {
-	if (rf_region_knows(v, v->floor)) {
-		v->behind = 0;
+	if (rf_claim_knows_epoch(v, v->claim.floor)) {
+		v->claim.stale_reads = 0;
 		return;
 	}
-	if (v->unreadable) { /* it may stand in what cannot be read */
-		rf_region_look(c, v);
+	if (v->claim.unreadable) { /* it may stand in what cannot be read */
+		rf_claim_request_read(c, v);
 		return;
 	}
 	/* the first of these looks may have begun before that epoch was written */
-	if (v->behind == 1) {
-		rf_emit_say(c, v, RF_SAY_DISK_BEHIND, 0, v->epoch, v->floor, 0);
-		rf_rollback_refuse(c);
+	if (v->claim.stale_reads == 1) {
+		rf_emit_decision(c, v, RF_SAY_DISK_BEHIND, 0, v->claim.epoch, v->claim.floor,
+				 0);
+		rf_rollback_stop_leading(c);
 	}
-	if (v->behind < 2) {
-		v->behind++;
-		rf_region_look(c, v);
+	if (v->claim.stale_reads < 2) {
+		v->claim.stale_reads++;
+		rf_claim_request_read(c, v);
 	}
 }
 
 /* ---- looking again, when something hints at a change ---- */
 
-void rf_region_look(struct rf_core *c, struct volume *v)
+void rf_claim_request_read(struct rf_core *c, struct volume *v)
 {
-	if (v->look_ns)
+	if (v->claim.read_since_ns)
 		return;
-	v->look_ns = c->now;
-	v->look_done = 0;
+	v->claim.read_since_ns = c->now;
+	v->claim.read_done = 0;
 }
 
-void rf_region_look_advance(struct rf_core *c, struct volume *v)
+void rf_claim_on_joined(struct rf_core *c, struct volume *v)
 {
-	if (!v->look_ns)
+	v->claim.read_since_ns = 0;
+	rf_claim_request_read(c, v);
+}
+
+void rf_claim_raise_floor(struct rf_core *c, struct volume *v, uint64_t epoch)
+{
+	if (epoch <= v->claim.floor || epoch > RF_COUNT_MAX)
 		return;
-	if (rf_most(c, v->look_done)) {
-		v->look_ns = 0;
+	v->claim.floor = epoch;
+	rf_claim_request_read(c, v);
+}
+
+void rf_claim_discard_disk(struct volume *v, uint32_t disk)
+{
+	v->claim.read_done &= (uint8_t)~DISK_BIT(disk);
+}
+
+void rf_claim_advance(struct rf_core *c, struct volume *v)
+{
+	if (!v->claim.read_since_ns)
+		return;
+	if (rf_is_majority(c, v->claim.read_done)) {
+		v->claim.read_since_ns = 0;
 		judge_floor(c, v);
 		return;
 	}
 	/* once at the wish, then once a beat, while disks do not answer */
-	if (v->look_ns != c->now && c->now < c->beat_ns)
+	if (v->claim.read_since_ns != c->now && c->now < c->heartbeat.next_ns)
 		return;
-	rf_read(c, OP_REGION, v->number, 0, v->look_done);
-}
-
-/* ---- is anybody leading? ---- */
-
-/*
- * Nobody leads when no epoch was ever owned, the owner released, its incarnation is
- * over (its slot names another one), or it is suspected: neither network
- * nor slot gave a life sign on this volume for the suspect time.
- */
-bool rf_leaderless(const struct rf_core *c, const struct volume *v)
-{
-	const struct peer *p;
-
-	if (v->epoch == 0 || v->epoch_state == RF_EPOCH_RELEASED)
-		return c->now - v->hint_ns >= c->suspect_ns || v->hint_epoch <= v->epoch;
-	if (rf_owning(v))
-		return false;
-	if (v->owner == c->me) /* an earlier incarnation of mine, or one that I left */
-		return true;
-	if (v->owner) {
-		p = &c->peer[v->owner];
-		if (p->state == RF_SLOT_FREE ||
-		    (p->state == RF_SLOT_JOINED && p->incarnation != v->owner_incarnation))
-			return c->now - v->seen_ns >= c->hb_ns;
-		if (rf_peer_died(p))
-			return true;
-	}
-	return !RF_RULE(SUSPECT, c->now - v->seen_ns < c->suspect_ns);
-}
-
-/* Say when the leader, as this node knows it, changes. */
-void rf_leader_say(struct rf_core *c, struct volume *v)
-{
-	uint32_t leader = rf_leaderless(c, v) ? 0 : v->owner;
-	bool released = v->epoch == 0 || v->epoch_state == RF_EPOCH_RELEASED;
-
-	if (!leader && !released && v->owner && v->owner != c->me && !v->suspected) {
-		v->suspected = true;
-		if (!rf_peer_died(&c->peer[v->owner]))
-			rf_emit_say(c, v, RF_SAY_SUSPECT, v->owner, v->epoch,
-				    c->now - v->seen_ns, 0);
-	} else if (leader) {
-		v->suspected = false;
-	}
-	if (v->hint_epoch > v->epoch && c->now - v->hint_ns < c->suspect_ns)
-		return; /* a change is under way: said when the disk names the owner */
-	if (leader == v->leader_said && (v->epoch == v->leader_epoch_said || !leader))
-		return;
-	if (leader != v->leader_said)
-		v->led_ns = c->now;
-	v->leader_said = leader;
-	v->leader_epoch_said = v->epoch;
-	if (leader)
-		rf_emit_say(c, v, RF_SAY_LEADER, leader, v->epoch, v->owner_incarnation, 0);
-	else
-		rf_emit_say(c, v, RF_SAY_NO_LEADER, v->owner, v->epoch,
-			    released                     ? RF_CAUSE_RELEASED
-			    : v->role == RF_ROLE_CLOSING ? v->closing.cause
-							 : RF_CAUSE_SILENCE,
-			    0);
+	rf_op_read(c, OP_REGION, v->number, 0, v->claim.read_done);
 }

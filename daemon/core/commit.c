@@ -21,7 +21,7 @@
 
 static void refuse(struct rf_core *c, struct volume *v)
 {
-	rf_say_own(c, v, RF_SAY_STATE_REFUSED, v->commit.version, 0);
+	rf_emit_own_decision(c, v, RF_SAY_STATE_REFUSED, v->commit.version, 0);
 }
 
 static bool newer(struct stamp a, struct stamp b)
@@ -47,13 +47,13 @@ static void write_to(struct rf_core *c, struct volume *v, uint32_t disk)
 			.volume = v->number,
 			.index = half,
 			.tag = k->id,
-			.data = v->half + half * rf_geo_half_bytes(&c->super),
+			.data = v->commit.halves + half * rf_geo_half_bytes(&c->super),
 			.data_len = RF_RECORD_BYTES + k->length};
 
 	rf_assert(k->writing && !(k->given & DISK_BIT(disk)));
 	rf_assert(io.data_len <= rf_geo_half_bytes(&c->super));
 	/* it has a later one of mine (the other disks went back), or is busy with an older */
-	if (!newer((struct stamp){v->my_epoch, k->version}, k->own[disk][!half]) ||
+	if (!newer((struct stamp){v->leadership.epoch, k->version}, k->own[disk][!half]) ||
 	    !rf_op_start(c, disk, &io)) {
 		k->failed |= DISK_BIT(disk);
 		return;
@@ -71,32 +71,32 @@ static void give(struct rf_core *c, struct volume *v)
 	for (uint32_t d = 0; d < c->disks; d++)
 		if (known & (uint8_t) ~(k->given | k->failed) & DISK_BIT(d))
 			write_to(c, v, d);
-	rf_read(c, OP_STATES, v->number, 0, known | k->failed);
+	rf_op_read(c, OP_STATES, v->number, 0, known | k->failed);
 }
 
 static void write_state(struct rf_core *c, struct volume *v)
 {
 	struct commit *k = &v->commit;
 	struct rf_state s = {.seq = ++k->id,
-			     .epoch = v->my_epoch,
+			     .epoch = v->leadership.epoch,
 			     .version = k->version,
 			     .length_bytes = k->length,
-			     .payload_crc = rf_crc32c(v->payload, k->length)};
+			     .payload_crc = rf_crc32c(v->commit.payload, k->length)};
 
 	rf_assert(!k->writing && v->role >= RF_ROLE_LOADING && v->role <= RF_ROLE_ACTIVE);
 	k->writing = true;
 	k->done = k->failed = k->given = 0;
 	for (uint32_t h = 0; h < 2; h++) {
-		uint8_t *at = v->half + h * rf_geo_half_bytes(&c->super);
+		uint8_t *at = v->commit.halves + h * rf_geo_half_bytes(&c->super);
 
 		rf_state_encode(at, &c->super.id, v->number, c->me, h, &s);
-		memcpy(at + RF_RECORD_BYTES, v->payload, k->length);
+		memcpy(at + RF_RECORD_BYTES, v->commit.payload, k->length);
 	}
 	give(c, v);
 }
 
-void rf_commit_wrote(struct rf_core *c, struct volume *v, const struct op *op,
-		     const uint8_t *region)
+void rf_commit_on_written(struct rf_core *c, struct volume *v, const struct op *op,
+			  const uint8_t *region)
 {
 	struct commit *k = &v->commit;
 	enum rf_claim_verdict verdict;
@@ -104,15 +104,15 @@ void rf_commit_wrote(struct rf_core *c, struct volume *v, const struct op *op,
 	if (op->tag != k->id || !(k->given & DISK_BIT(op->disk)))
 		return;
 	if (op->wrote)
-		k->own[op->disk][op->index] = (struct stamp){v->my_epoch, k->version};
+		k->own[op->disk][op->index] = (struct stamp){v->leadership.epoch, k->version};
 	if (!k->writing)
 		return;
 	rf_assert(v->role >= RF_ROLE_LOADING && v->role <= RF_ROLE_ACTIVE);
-	verdict = rf_region_judge(c, v, op, region, v->my_epoch);
+	verdict = rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
 	if (!k->writing)
 		return; /* the disks went back: nothing is led any more */
 	if (RF_RULE(COMMIT_CHECK, verdict == RF_CLAIM_SUPERSEDED))
-		rf_leadership_superseded(c, v);
+		rf_leadership_on_superseded(c, v);
 	else if (verdict == RF_CLAIM_UNREADABLE)
 		k->failed |= DISK_BIT(op->disk);
 	else
@@ -129,7 +129,7 @@ void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uin
 		refuse(c, v);
 		return;
 	}
-	memcpy(v->payload, data, len);
+	memcpy(v->commit.payload, data, len);
 	k->length = len;
 	k->version++;
 	k->is_put = true;
@@ -138,15 +138,27 @@ void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uin
 
 /* ---- loading ---- */
 
-void rf_commit_load(struct rf_core *c, struct volume *v)
+void rf_commit_init(struct volume *v, uint8_t *payload, uint8_t *halves)
+{
+	v->commit.payload = payload;
+	v->commit.halves = halves;
+}
+
+void rf_commit_restore(struct volume *v, const struct rf_life_volume *saved)
+{
+	v->commit.id = saved->state_seq;
+	v->commit.version = saved->state_tried;
+	v->commit.committed = saved->state_committed;
+}
+
+void rf_commit_load(struct volume *v)
 {
 	struct commit *k = &v->commit;
 
-	rf_assert(v->lease.opened);
-	rf_role_set(v, RF_ROLE_LOADING);
-	v->mark_ns = c->now;
-	*k = (struct commit){.id = k->id, .loading = true};
-	v->read_retry_ns = 0;
+	rf_assert(v->role == RF_ROLE_LOADING);
+	*k = (struct commit){
+		.id = k->id, .loading = true, .payload = k->payload, .halves = k->halves};
+	rf_op_reset_read_backoff(v);
 }
 
 /* False: torn; such a write was never acknowledged. */
@@ -166,13 +178,13 @@ static void weigh_half(struct rf_core *c, struct volume *v, uint32_t node, uint3
 	if (!readable(c, v, node, half, bytes, &s))
 		return;
 	if (node == c->me)
-		k->id = rf_later(k->id, s.seq);
+		k->id = rf_max_u64(k->id, s.seq);
 	if (!newer((struct stamp){s.epoch, s.version}, k->best))
 		return;
 	rf_assert(s.length_bytes <= rf_geo_payload_bytes(&c->super));
 	k->best = (struct stamp){s.epoch, s.version};
 	k->length = s.length_bytes;
-	memcpy(v->payload, bytes + RF_RECORD_BYTES, s.length_bytes);
+	memcpy(v->commit.payload, bytes + RF_RECORD_BYTES, s.length_bytes);
 }
 
 /* What this disk has in my own halves, before anything is written there. */
@@ -195,28 +207,29 @@ static void recall(struct rf_core *c, struct volume *v, uint32_t disk, const uin
 	const struct stamp *own = v->commit.own[disk];
 
 	for (uint32_t h = 0; h < 2; h++)
-		if (own[h].epoch == v->my_epoch && own[h].version == v->commit.committed)
+		if (own[h].epoch == v->leadership.epoch &&
+		    own[h].version == v->commit.committed)
 			weigh_half(c, v, c->me, h, halves + h * rf_geo_half_bytes(&c->super));
 }
 
-bool rf_commit_recalled(const struct volume *v)
+bool rf_commit_is_restored(const struct volume *v)
 {
-	rf_assert(v->my_epoch && !v->commit.loading);
-	return v->commit.best.epoch == v->my_epoch;
+	rf_assert(v->leadership.epoch && !v->commit.loading);
+	return v->commit.best.epoch == v->leadership.epoch;
 }
 
-void rf_commit_states(struct rf_core *c, struct volume *v, const struct op *op,
-		      const uint8_t *states)
+void rf_commit_on_read(struct rf_core *c, struct volume *v, const struct op *op,
+		       const uint8_t *states)
 {
 	struct commit *k = &v->commit;
 	uint64_t half = rf_geo_half_bytes(&c->super);
 
 	/* what was read under an earlier epoch of mine is older than what came between */
 	rf_assert(!k->loading || v->role == RF_ROLE_LOADING);
-	if (RF_RULE(STATES_EPOCH, op->tag != v->my_epoch))
+	if (RF_RULE(STATES_EPOCH, op->tag != v->leadership.epoch))
 		return;
 	if (!states) {
-		v->read_retry_ns = c->now + c->hb_ns / 2;
+		rf_op_back_off_reads(c, v);
 		k->failed |= DISK_BIT(op->disk);
 		return;
 	}
@@ -235,10 +248,10 @@ static void read_states(struct rf_core *c, struct volume *v)
 {
 	/* Only disks that have my ballot: a put of an older leader that reaches such a
 	 * disk after this read, reads the ballot there and is not acknowledged. */
-	uint8_t never = RF_RULE(STATES_DISKS, true) ? (uint8_t)~v->phase2 : 0;
+	uint8_t never = RF_RULE(STATES_DISKS, true) ? (uint8_t)~v->ballot.phase2_disks : 0;
 
-	if (c->now >= v->read_retry_ns)
-		rf_read(c, OP_STATES, v->number, 0, v->commit.done | never);
+	if (c->now >= v->io.read_retry_ns)
+		rf_op_read(c, OP_STATES, v->number, 0, v->commit.done | never);
 }
 
 static void loaded(struct rf_core *c, struct volume *v)
@@ -248,8 +261,9 @@ static void loaded(struct rf_core *c, struct volume *v)
 	k->loading = false;
 	/* Epoch 0: nothing was ever committed. That is written, too: else a late write
 	 * of an older leader would come to light under the next one. */
-	if (k->best.epoch >= v->my_epoch) { /* a later leader has been at work already */
-		rf_leadership_superseded(c, v);
+	if (k->best.epoch >=
+	    v->leadership.epoch) { /* a later leader has been at work already */
+		rf_leadership_on_superseded(c, v);
 		return;
 	}
 	k->version = k->best.version;
@@ -257,8 +271,8 @@ static void loaded(struct rf_core *c, struct volume *v)
 	k->id += SEQUENCE_JUMP;
 #ifdef RF_MUTANT
 	if (!RF_RULE(RECOMMIT, true)) {
-		rf_say_own(c, v, RF_SAY_LOADED, k->version, k->length);
-		rf_leadership_loaded(c, v);
+		rf_emit_own_decision(c, v, RF_SAY_LOADED, k->version, k->length);
+		rf_leadership_on_loaded(c, v);
 		return;
 	}
 #endif
@@ -267,11 +281,17 @@ static void loaded(struct rf_core *c, struct volume *v)
 
 /* ---- going on, and ending ---- */
 
-void rf_commit_lost(struct rf_core *c, struct volume *v)
+void rf_commit_abort(struct rf_core *c, struct volume *v)
 {
 	if (v->commit.writing && v->commit.is_put)
 		refuse(c, v);
 	v->commit.loading = v->commit.writing = false;
+}
+
+void rf_commit_discard_disk(struct volume *v, uint32_t disk)
+{
+	v->commit.done &= (uint8_t)~DISK_BIT(disk);
+	v->commit.failed |= DISK_BIT(disk);
 }
 
 static void settle(struct rf_core *c, struct volume *v)
@@ -284,10 +304,10 @@ static void settle(struct rf_core *c, struct volume *v)
 	k->writing = false;
 	if (verdict == RF_WON) {
 		k->committed = k->version;
-		rf_say_own(c, v, k->is_put ? RF_SAY_STATE_COMMITTED : RF_SAY_LOADED, k->version,
-			   k->length);
+		rf_emit_own_decision(c, v, k->is_put ? RF_SAY_STATE_COMMITTED : RF_SAY_LOADED,
+				     k->version, k->length);
 		if (!k->is_put)
-			rf_leadership_loaded(c, v);
+			rf_leadership_on_loaded(c, v);
 	} else if (k->is_put) {
 		refuse(c, v); /* it may still come to light; the version is not used again */
 	} else {
@@ -299,7 +319,7 @@ void rf_commit_advance(struct rf_core *c, struct volume *v)
 {
 	struct commit *k = &v->commit;
 
-	if (k->loading && rf_most(c, k->done)) {
+	if (k->loading && rf_is_majority(c, k->done)) {
 		loaded(c, v);
 	} else if (k->loading) {
 		read_states(c, v);

@@ -276,7 +276,7 @@ struct rf_core_self {
 	uint32_t health, disks, disks_good, write_us, read_us, worst_us;
 	uint32_t disks_bad;     /* which: bit 0 is the first */
 	uint64_t join_until_ns; /* while joining: when the present wait ends, 0 = on I/O */
-	uint32_t join_stage;    /* enum join_stage (state.h), 0 = begin */
+	uint32_t join_stage;    /* enum join_stage (join.h), 0 = begin */
 	const struct rf_maintenance *maintenance; /* with RF_HEALTH_MAINTENANCE */
 };
 

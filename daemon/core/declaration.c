@@ -20,14 +20,32 @@ static bool is_known(const struct rf_fence_identity *id)
 
 /* ---- this node ---- */
 
+void rf_declaration_init(const struct rf_core *c, struct volume *v, struct declaration *nodes)
+{
+	v->local.can = c->cfg.can[v->number];
+	v->declarations.node = nodes;
+}
+
+void rf_declaration_on_report(struct rf_core *c, struct volume *v, const struct rf_event *e)
+{
+	rf_assert(e->can.fence.kind <= RF_FENCED_LAST);
+	v->local = (struct local_fence){.fence = e->can.fence,
+					.can = e->can.can,
+					.held_s = e->can.held_s,
+					.abstains = e->can.abstains,
+					.is_failing = e->can.fails,
+					.has_cache = e->can.has_cache};
+	rf_lease_on_fence_report(c, v);
+}
+
 /* Other nodes would evict this epoch at a server that it no longer uses. */
 static void check_server(struct rf_core *c, struct volume *v)
 {
-	uint64_t declared = v->mine.fence.server, now = v->fence.id.server;
+	uint64_t declared = v->ballot.record.fence.server, now = v->local.fence.id.server;
 
-	if (!rf_owning(v) || !declared || !now || declared == now)
+	if (!rf_owns_epoch(v) || !declared || !now || declared == now)
 		return;
-	rf_say_own(c, v, RF_SAY_SERVER_CHANGED, 0, 0);
+	rf_emit_own_decision(c, v, RF_SAY_SERVER_CHANGED, 0, 0);
 	rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 }
 
@@ -36,60 +54,62 @@ static void check_server(struct rf_core *c, struct volume *v)
 static bool must_publish_opening(const struct volume *v)
 {
 	rf_assert(v->lease.opened);
-	return rf_fence_has(v->fence.kind, RF_CAP_RESERVES_DEVICE) ||
-	       v->exclude.excluded_by & (RF_WAY_ABORTED | RF_WAY_EXPIRED);
+	return rf_fence_has(v->local.fence.kind, RF_CAP_RESERVES_DEVICE) ||
+	       v->exclusion.excluded_by & (RF_WAY_ABORTED | RF_WAY_EXPIRED);
 }
 
 static void update_own_ballot(struct rf_core *c, struct volume *v)
 {
-	bool is_new_epoch = v->mine.opened_epoch != v->my_epoch;
+	bool is_new_epoch = v->ballot.record.opened_epoch != v->leadership.epoch;
+	bool is_declared = is_known(&v->ballot.record.fence);
 
-	if (v->own_unreadable || !is_known(&v->fence.id))
+	if (v->ballot.is_lost || !is_known(&v->local.fence.id))
 		return;
-	rf_assert(v->role == RF_ROLE_ACTIVE && v->mine.opened_epoch <= v->my_epoch);
-	v->mine.opened_epoch = v->my_epoch;
-	if (is_known(&v->mine.fence) && !(is_new_epoch && must_publish_opening(v)))
+	rf_ballot_declare_open(v, is_declared ? v->ballot.record.fence : v->local.fence.id);
+	if (is_declared && !(is_new_epoch && must_publish_opening(v)))
 		return;
-	if (!is_known(&v->mine.fence))
-		v->mine.fence = v->fence.id;
-	v->mine.seq++;
-	v->ballot.version++;
-	rf_own_ballot_encode(c, v);
-	rf_push(c, &v->ballot);
+	rf_ballot_update(c, v);
+	rf_push(c, v, OP_BALLOT);
 }
 
 /* ---- the other nodes ---- */
+
+void rf_declarations_forget(const struct rf_core *c, struct volume *v)
+{
+	memset(v->declarations.node, 0, sizeof(*v->declarations.node) * (c->nodes + 1));
+}
 
 void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *region)
 {
 	struct rf_ballot b;
 
-	if (rf_renewing(v))
+	if (rf_lease_is_active(v))
 		return;
 	rf_each_other (c, j) {
 		const uint8_t *record = region + (uint64_t)j * c->super.id.stride_bytes;
-		struct exclusion *x = &v->exclusion[j];
+		struct declaration *x = &v->declarations.node[j];
 
 		if (rf_ballot_decode(record, &c->super.id, v->number, j, &b) != RF_RECORD_OK ||
 		    b.seq < x->ballot_seq)
 			continue;
 		x->ballot_seq = b.seq;
 		x->ballot_epoch = b.instance;
-		x->fence.id = b.fence;
-		v->opened_epoch = rf_later(v->opened_epoch, b.opened_epoch);
+		x->fence = b.fence;
+		v->declarations.opened_epoch =
+			rf_max_u64(v->declarations.opened_epoch, b.opened_epoch);
 	}
 }
 
 bool rf_declaration_of_leader(const struct rf_core *c, const struct volume *v,
 			      struct rf_fence *fence)
 {
-	const struct peer *p = &c->peer[v->owner];
+	const struct peer *p = &c->peer[v->claim.owner];
 
-	rf_assert(v->owner <= c->nodes);
-	if (!v->owner || v->owner == c->me || !rf_bit_get(p->gate_open, v->number))
+	rf_assert(v->claim.owner <= c->nodes);
+	if (!v->claim.owner || v->claim.owner == c->me || !rf_bit_get(p->gate_open, v->number))
 		return false;
 	*fence = (struct rf_fence){.kind = rf_fenced_get(&p->fenced, v->number),
-				   .id = v->exclusion[v->owner].fence.id};
+				   .id = v->declarations.node[v->claim.owner].fence};
 	return true;
 }
 
@@ -97,14 +117,14 @@ static void recheck_leader(struct rf_core *c, struct volume *v)
 {
 	struct rf_fence leader;
 
-	rf_assert(!v->slot_open);
-	if (!is_known(&v->fence.id) || !rf_declaration_of_leader(c, v, &leader))
+	rf_assert(!v->leadership.is_slot_open);
+	if (!is_known(&v->local.fence.id) || !rf_declaration_of_leader(c, v, &leader))
 		return;
-	if (!is_known(&leader.id)
-		    ? c->scan % RECHECK_UNKNOWN_BEATS == 0
-		    : rf_fence_has(leader.kind, RF_CAP_RESERVES_DEVICE) &&
-			      v->opened_epoch < v->epoch && c->scan % RECHECK_BEATS == 0)
-		rf_region_look(c, v);
+	if (!is_known(&leader.id) ? c->heartbeat.count % RECHECK_UNKNOWN_BEATS == 0
+				  : rf_fence_has(leader.kind, RF_CAP_RESERVES_DEVICE) &&
+					    v->declarations.opened_epoch < v->claim.epoch &&
+					    c->heartbeat.count % RECHECK_BEATS == 0)
+		rf_claim_request_read(c, v);
 }
 
 void rf_declaration_advance(struct rf_core *c, struct volume *v)
@@ -112,6 +132,6 @@ void rf_declaration_advance(struct rf_core *c, struct volume *v)
 	check_server(c, v);
 	if (v->role == RF_ROLE_ACTIVE)
 		update_own_ballot(c, v);
-	else if (v->role == RF_ROLE_FOLLOWER && c->now >= c->beat_ns)
+	else if (v->role == RF_ROLE_FOLLOWER && c->now >= c->heartbeat.next_ns)
 		recheck_leader(c, v);
 }

@@ -8,8 +8,21 @@
  * bounded the same way, so that a stuck disk cannot eat all operations.
  */
 #include <errno.h>
+#include <string.h>
 
 #include "state.h"
+
+void rf_op_init(struct rf_core *c, struct op *ops, uint32_t count)
+{
+	c->io.op = ops;
+	c->io.op_count = count;
+	c->io.slot.purpose = OP_SLOT;
+	rf_each_volume (c, v) {
+		v->io.ballot = (struct push){.purpose = OP_BALLOT, .volume = v->number};
+		v->io.sector = (struct push){.purpose = OP_EPOCH, .volume = v->number};
+		v->io.history = (struct push){.purpose = OP_HISTORY, .volume = v->number};
+	}
+}
 
 /* Which disks are busy with operations of this purpose. */
 static uint8_t *busy_mask(struct rf_core *c, enum purpose purpose, uint32_t volume,
@@ -17,17 +30,17 @@ static uint8_t *busy_mask(struct rf_core *c, enum purpose purpose, uint32_t volu
 {
 	rf_assert(purpose > OP_NONE && purpose <= OP_LAST);
 	if (purpose == OP_PEER)
-		return &c->peer[index].busy;
+		return &c->io.peer_busy[index];
 	if (purpose == OP_SLOT || volume == RF_NO_VOLUME)
-		return &c->busy[purpose];
+		return &c->io.busy[purpose];
 	rf_assert(volume < c->volumes);
-	return &c->volume[volume].busy[purpose];
+	return &c->volume[volume].io.busy[purpose];
 }
 
-uint8_t rf_volume_writes(const struct volume *v)
+uint8_t rf_op_pending_writes(const struct volume *v)
 {
-	return v->busy[OP_BALLOT] | v->busy[OP_EPOCH] | v->busy[OP_HISTORY] |
-	       v->busy[OP_COMMIT];
+	return v->io.busy[OP_BALLOT] | v->io.busy[OP_EPOCH] | v->io.busy[OP_HISTORY] |
+	       v->io.busy[OP_COMMIT];
 }
 
 /*
@@ -101,11 +114,11 @@ static struct op *op_free(struct rf_core *c)
 	uint32_t i, n = 0;
 
 	do {
-		rf_assert(n < c->ops);
-		i = (c->op_hint + n++) % c->ops;
-	} while (c->op[i].purpose != OP_NONE);
-	c->op_hint = i + 1;
-	return &c->op[i];
+		rf_assert(n < c->io.op_count);
+		i = (c->io.next_op + n++) % c->io.op_count;
+	} while (c->io.op[i].purpose != OP_NONE);
+	c->io.next_op = i + 1;
+	return &c->io.op[i];
 }
 
 bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io)
@@ -115,11 +128,11 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io)
 	struct op *op;
 
 	rf_assert(disk < c->disks);
-	if (RF_RULE(DOUBT, c->doubt_ns && io->data_len))
+	if (RF_RULE(DOUBT, c->slot.verify_since_ns && io->data_len))
 		return false;
 	if (RF_RULE(BUSY, *busy & DISK_BIT(disk)))
 		return false;
-	if (!rf_rollback_counts(c, disk) || rf_resume_haunted(c) & DISK_BIT(disk))
+	if (!rf_rollback_is_disk_usable(c, disk) || rf_resume_pending_disks(c) & DISK_BIT(disk))
 		return false;
 	op = op_free(c);
 	*busy |= DISK_BIT(disk);
@@ -140,23 +153,33 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io)
 		.tag = io->tag,
 	};
 	rf_assert(op->counts_ns <= c->now);
-	e->io.op = (uint32_t)op->generation << 16 | (uint32_t)(op - c->op + 1);
+	e->io.op = (uint32_t)op->generation << 16 | (uint32_t)(op - c->io.op + 1);
 	e->io.disk = disk;
 	/* a renewal that took a whole lease would be over when it came */
 	e->io.deadline_ns = c->now + c->lease_ns;
 	return true;
 }
 
-void rf_read(struct rf_core *c, enum purpose purpose, uint32_t volume, uint32_t index,
-	     uint8_t done)
+void rf_op_read(struct rf_core *c, enum purpose purpose, uint32_t volume, uint32_t index,
+		uint8_t done)
 {
 	struct io io = {.purpose = purpose, .volume = volume, .index = index};
 
 	if (volume != RF_NO_VOLUME)
-		io.tag = c->volume[volume].my_epoch;
+		io.tag = c->volume[volume].leadership.epoch;
 	for (uint32_t d = 0; d < c->disks; d++)
 		if (!(done & DISK_BIT(d)))
 			rf_op_start(c, d, &io);
+}
+
+void rf_op_back_off_reads(const struct rf_core *c, struct volume *v)
+{
+	v->io.read_retry_ns = c->now + c->hb_ns / 2;
+}
+
+void rf_op_reset_read_backoff(struct volume *v)
+{
+	v->io.read_retry_ns = 0;
 }
 
 /*
@@ -167,7 +190,7 @@ void rf_read(struct rf_core *c, enum purpose purpose, uint32_t volume, uint32_t 
 static struct op *op_find(struct rf_core *c, uint32_t id)
 {
 	uint32_t index = id & 0xffff;
-	struct op *op = index && index <= c->ops ? &c->op[index - 1] : NULL;
+	struct op *op = index && index <= c->io.op_count ? &c->io.op[index - 1] : NULL;
 
 	return op && op->purpose != OP_NONE && op->generation == id >> 16 ? op : NULL;
 }
@@ -178,41 +201,42 @@ static void note_latency(struct rf_core *c, const struct op *op)
 {
 	uint64_t took = c->now - op->begun_ns;
 
-	*(op->writes ? &c->write_us : &c->read_us) = rf_us(took);
-	c->worst_us = (uint32_t)rf_later(c->worst_us, rf_us(took));
+	*(op->writes ? &c->io.write_us : &c->io.read_us) = rf_ns_to_us(took);
+	c->io.worst_us = (uint32_t)rf_max_u64(c->io.worst_us, rf_ns_to_us(took));
 	if (took > c->lease_ns / 3) {
-		c->health |= RF_HEALTH_SLOW_DISK;
-		c->slow_ns = c->now;
-	} else if (c->now - c->slow_ns >= SLOW_LASTS_NS)
-		c->health &= ~RF_HEALTH_SLOW_DISK;
+		c->io.health |= RF_HEALTH_SLOW_DISK;
+		c->io.slow_ns = c->now;
+	} else if (c->now - c->io.slow_ns >= SLOW_LASTS_NS)
+		c->io.health &= ~RF_HEALTH_SLOW_DISK;
 }
 
 /* Failing and back again: said once each, published as health. */
 static void note_status(struct rf_core *c, const struct op *op, int status)
 {
-	bool failing = c->failing & DISK_BIT(op->disk);
+	bool failing = c->io.failing & DISK_BIT(op->disk);
 
 	if (status == 0) {
 		if (op->writes)
-			c->health &= ~RF_HEALTH_WRITE_FAILING;
-		c->health &= ~RF_HEALTH_READ_FAILING;
+			c->io.health &= ~RF_HEALTH_WRITE_FAILING;
+		c->io.health &= ~RF_HEALTH_READ_FAILING;
 		/* one sector that fails among many that do not is one trouble, not one a beat
 		 */
-		if (failing && (op->writes || !(c->health & RF_HEALTH_WRITE_FAILING)) &&
-		    c->now - c->failed_ns[op->disk] >= 2 * c->hb_ns) {
-			c->failing &= (uint8_t)~DISK_BIT(op->disk);
-			rf_emit_say(c, NULL, RF_SAY_DISK_BACK, 0, 0, op->disk, 0);
+		if (failing && (op->writes || !(c->io.health & RF_HEALTH_WRITE_FAILING)) &&
+		    c->now - c->io.failed_ns[op->disk] >= 2 * c->hb_ns) {
+			c->io.failing &= (uint8_t)~DISK_BIT(op->disk);
+			rf_emit_decision(c, NULL, RF_SAY_DISK_BACK, 0, 0, op->disk, 0);
 		}
 		return;
 	}
-	c->failing |= DISK_BIT(op->disk);
-	c->failed_ns[op->disk] = c->now;
-	c->health |=
+	c->io.failing |= DISK_BIT(op->disk);
+	c->io.failed_ns[op->disk] = c->now;
+	c->io.health |=
 		op->writes && !op->wrote ? RF_HEALTH_WRITE_FAILING : RF_HEALTH_READ_FAILING;
 	if (!failing && status == -ETIME)
-		rf_emit_say(c, NULL, RF_SAY_DISK_SLOW, 0, 0, op->disk, c->now - op->begun_ns);
+		rf_emit_decision(c, NULL, RF_SAY_DISK_SLOW, 0, 0, op->disk,
+				 c->now - op->begun_ns);
 	else if (!failing)
-		rf_emit_say(c, NULL, RF_SAY_DISK_ERROR, 0, 0, op->disk, (uint64_t)-status);
+		rf_emit_decision(c, NULL, RF_SAY_DISK_ERROR, 0, 0, op->disk, (uint64_t)-status);
 }
 
 static void push_wrote(const struct rf_core *c, struct push *p, uint32_t disk, uint64_t version,
@@ -230,33 +254,38 @@ static void slots_read(struct rf_core *c, struct volume *v, const struct op *op,
 		       const uint8_t *slots)
 {
 	if (v)
-		rf_exclusion_slots(c, v, op, slots);
+		rf_exclusion_on_slots(c, v, op, slots);
 	else if (slots)
-		rf_join_slots(c, op->disk, slots);
+		rf_join_on_slots(c, op->disk, slots);
 }
 
 static void peer_read(struct rf_core *c, struct volume *v, const struct op *op,
 		      const uint8_t *record)
 {
 	(void)v;
-	rf_peer_slot(c, op->index, op->disk, record);
+	rf_peer_on_slot(c, op->index, op->disk, record);
 }
 
 static void dispatch(struct rf_core *c, const struct op *op, const uint8_t *read)
 {
 	static void (*const heard[OP_LAST + 1])(struct rf_core * c, struct volume * v,
 						const struct op *op, const uint8_t *read) = {
-		[OP_OWN] = rf_own_read,        [OP_PEER] = peer_read,
-		[OP_CHECK] = rf_mend_checked,  [OP_REGION] = rf_region_read,
-		[OP_RENEW] = rf_lease_observe, [OP_SLOT] = rf_slot_wrote,
-		[OP_SLOTS] = slots_read,       [OP_FRESH] = rf_exclusion_region,
-		[OP_BALLOT] = rf_ballot_done,  [OP_STATES] = rf_commit_states,
-		[OP_COMMIT] = rf_commit_wrote};
+		[OP_OWN] = rf_slot_on_read,
+		[OP_PEER] = peer_read,
+		[OP_CHECK] = rf_self_repair_on_ballot_read,
+		[OP_REGION] = rf_claim_on_read,
+		[OP_RENEW] = rf_lease_on_renewal,
+		[OP_SLOT] = rf_slot_on_written,
+		[OP_SLOTS] = slots_read,
+		[OP_FRESH] = rf_exclusion_on_region,
+		[OP_BALLOT] = rf_ballot_on_written,
+		[OP_STATES] = rf_commit_on_read,
+		[OP_COMMIT] = rf_commit_on_written};
 	struct volume *v = op->volume != RF_NO_VOLUME ? &c->volume[op->volume] : NULL;
 	bool only_reads = op->purpose <= OP_RENEW; /* has nothing to say when that failed */
 
 	if (op->purpose != OP_SLOT && op->purpose != OP_SLOTS) /* slots speak of all volumes */
-		c->only = v;
+		rf_step_set_scope(c, v);
 	if (op->push)
 		push_wrote(c, op->push, op->disk, op->tag, op->wrote);
 	if (heard[op->purpose] && (read || !only_reads))
@@ -302,7 +331,7 @@ static void release(struct rf_core *c, struct op *op, int status)
 	}
 }
 
-void rf_op_event(struct rf_core *c, const struct rf_event *e)
+void rf_op_on_event(struct rf_core *c, const struct rf_event *e)
 {
 	struct op *op = op_find(c, e->io.op), was;
 	int status = e->io.status;
@@ -314,7 +343,7 @@ void rf_op_event(struct rf_core *c, const struct rf_event *e)
 	if (status == 0 && e->io.len < op->read_len)
 		status = -EIO; /* half a record is none */
 	if (status == 0)
-		rf_isolation_sign(c);
+		rf_detector_on_input(c);
 	was = *op;
 	if (op->late) { /* RF_EV_IO_LATE: only now may the record be written again */
 		release(c, op, status);
@@ -326,7 +355,8 @@ void rf_op_event(struct rf_core *c, const struct rf_event *e)
 		op->late = true;
 	else
 		release(c, op, status);
-	if (!rf_rollback_counts(c, was.disk)) { /* it went back while this was under way */
+	if (!rf_rollback_is_disk_usable(c,
+					was.disk)) { /* it went back while this was under way */
 		was.wrote = false;
 		status = -ESTALE;
 	}
@@ -340,16 +370,16 @@ static bool push_due(struct rf_core *c, const struct push *p, uint32_t disk)
 	uint8_t busy = *busy_mask(c, p->purpose, p->volume, 0);
 
 	/* what was put back is seen only until it is written over (rollback.c) */
-	if (RF_RULE(LOOK_FIRST,
-		    p == &c->slot && c->now < c->look_ns && c->busy[OP_OWN] & DISK_BIT(disk)))
+	if (RF_RULE(LOOK_FIRST, p == &c->io.slot && c->now < c->heartbeat.write_after_ns &&
+					c->io.busy[OP_OWN] & DISK_BIT(disk)))
 		return false;
 	return p->version != p->given[disk] && RF_RULE(BUSY, !(busy & DISK_BIT(disk)));
 }
 
-bool rf_push_wanted(struct rf_core *c, const struct push *p)
+bool rf_push_slot_is_due(struct rf_core *c)
 {
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (push_due(c, p, d))
+		if (push_due(c, &c->io.slot, d))
 			return true;
 	return false;
 }
@@ -375,13 +405,80 @@ static void push(struct rf_core *c, struct push *p)
 }
 
 /* Called for each record at each step, and nearly always for nothing. */
-void rf_push(struct rf_core *c, struct push *p)
+static void push_if_changed(struct rf_core *c, struct push *p)
 {
 	for (uint32_t d = 0; d < c->disks; d++)
 		if (p->given[d] != p->version) {
 			push(c, p);
 			return;
 		}
+}
+
+static struct push *get_push(struct volume *v, enum purpose purpose)
+{
+	if (purpose == OP_BALLOT)
+		return &v->io.ballot;
+	if (purpose == OP_EPOCH)
+		return &v->io.sector;
+	rf_assert(purpose == OP_HISTORY);
+	return &v->io.history;
+}
+
+void rf_push_update(const struct rf_core *c, struct volume *v, enum purpose purpose,
+		    uint32_t index, const uint8_t *record)
+{
+	struct push *p = get_push(v, purpose);
+
+	rf_assert(index < c->super.history);
+	p->version++;
+	p->index = index;
+	memcpy(p->bytes, record, sizeof(p->bytes));
+}
+
+void rf_push(struct rf_core *c, struct volume *v, enum purpose purpose)
+{
+	push_if_changed(c, get_push(v, purpose));
+}
+
+void rf_push_rewrite(struct rf_core *c, struct volume *v, enum purpose purpose, uint32_t disk)
+{
+	struct push *p = get_push(v, purpose);
+
+	rf_assert(p->version && disk < c->disks);
+	p->given[disk] = 0;
+	push_if_changed(c, p);
+}
+
+void rf_push_assume_durable(const struct rf_core *c, struct volume *v, enum purpose purpose)
+{
+	struct push *p = get_push(v, purpose);
+
+	for (uint32_t d = 0; d < c->disks; d++)
+		p->given[d] = p->done[d] = p->version;
+}
+
+void rf_push_slot_request(struct rf_core *c, uint64_t seq)
+{
+	c->io.slot.version = seq;
+}
+
+void rf_push_slot_update(struct rf_core *c, const uint8_t *record)
+{
+	c->io.slot.since_ns = c->now;
+	memcpy(c->io.slot.bytes, record, sizeof(c->io.slot.bytes));
+}
+
+void rf_push_slot_restore(struct rf_core *c, const uint8_t *record, const uint64_t *durable)
+{
+	rf_assert(!c->io.slot.version);
+	memcpy(c->io.slot.bytes, record, sizeof(c->io.slot.bytes));
+	memcpy(c->io.slot.done, durable, sizeof(c->io.slot.done));
+}
+
+void rf_push_slot(struct rf_core *c, uint32_t volume)
+{
+	c->io.slot.volume = volume;
+	push_if_changed(c, &c->io.slot);
 }
 
 static void push_again(struct rf_core *c, struct push *p)
@@ -398,23 +495,23 @@ static void push_again(struct rf_core *c, struct push *p)
  * that may have a ghost, when that is gone. */
 void rf_push_retry(struct rf_core *c)
 {
-	for (uint32_t i = 0; i < c->ops; i++) {
-		struct op *op = &c->op[i];
+	for (uint32_t i = 0; i < c->io.op_count; i++) {
+		struct op *op = &c->io.op[i];
 
 		if (op->purpose != OP_NONE && op->until_ns && c->now >= op->until_ns)
 			set_free(c, op);
 	}
-	push_again(c, &c->slot);
+	push_again(c, &c->io.slot);
 	rf_each_volume (c, v) {
-		if (rf_owning(v)) /* what it reads counts only where its ballot is */
-			push_again(c, &v->ballot);
-		push_again(c, &v->sector);
-		push_again(c, &v->history_push);
+		if (rf_owns_epoch(v)) /* what it reads counts only where its ballot is */
+			push_again(c, &v->io.ballot);
+		push_again(c, &v->io.sector);
+		push_again(c, &v->io.history);
 	}
 }
 
-bool rf_push_settled(const struct rf_core *c, const struct push *p)
+bool rf_push_is_durable(const struct rf_core *c, const struct push *p)
 {
 	rf_assert(p->version);
-	return rf_majority_reaches(p->done, c->disks) >= p->version;
+	return rf_majority_value(p->done, c->disks) >= p->version;
 }

@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Operations on the quorum disks (disk_ops.c); a part of state.h. */
+/*
+ * Operations on the quorum disks.
+ *
+ * A record that must reach every disk is "pushed". Its content has a version, and each disk
+ * tracks the version last submitted to it. A disk whose record is busy receives the newest
+ * content when the record is free again (rule BUSY).
+ */
 #ifndef RF_CORE_DISK_OPS_H
 #define RF_CORE_DISK_OPS_H
 
@@ -65,19 +71,68 @@ struct io {
 	const uint8_t *data; /* what else is written, */
 	uint32_t data_len;   /* 0 = nothing */
 };
-/* Start an operation; false when the record is busy or the same read already runs
- * on that disk (the caller tries again later). */
+
+struct disk_io {
+	struct op *op;
+	uint32_t op_count, next_op;
+	uint8_t busy[OP_LAST + 1]; /* by purpose: disks with an operation for no volume */
+	uint8_t peer_busy[RF_NODES_MAX + 1]; /* by node ID: disks that are reading its slot */
+	struct push slot;                    /* its version is the sequence of the record */
+	uint32_t write_us, read_us, worst_us;
+	uint32_t health; /* the RF_HEALTH_* flags for slow and failing disks */
+	uint8_t failing; /* disks where an operation recently failed or timed out */
+	uint64_t failed_ns[RF_DISKS_MAX];
+	uint64_t slow_ns; /* when an operation last took more than a third of the lease */
+};
+
+struct volume_io {
+	uint8_t busy[OP_LAST + 1]; /* by purpose: disks with an operation in the kernel */
+	uint64_t read_retry_ns;    /* a new leader does not repeat a failed read before */
+	struct push ballot, sector, history;
+};
+
+void rf_op_init(struct rf_core *c, struct op *ops, uint32_t count);
+/* Start an operation. Returns false if the record is busy or the same read is in flight on
+ * that disk. The caller then retries later. */
 bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io);
-/* Read from every disk that is not among those done. */
-void rf_read(struct rf_core *c, enum purpose purpose, uint32_t volume, uint32_t index,
-	     uint8_t done);
-void rf_op_event(struct rf_core *c, const struct rf_event *e);
-uint8_t rf_volume_writes(const struct volume *v); /* disks where one of its may yet land */
-/* Give the record to every disk that is free and does not have it yet. */
-void rf_push(struct rf_core *c, struct push *p);
-bool rf_push_wanted(struct rf_core *c, const struct push *p); /* by any disk */
-void rf_push_retry(struct rf_core *c);                        /* once a beat: all that failed */
-/* The present version is durable on a majority. */
-bool rf_push_settled(const struct rf_core *c, const struct push *p);
+/* Read from every disk that is not in `done`. */
+void rf_op_read(struct rf_core *c, enum purpose purpose, uint32_t volume, uint32_t index,
+		uint8_t done);
+void rf_op_back_off_reads(const struct rf_core *c, struct volume *v);
+void rf_op_reset_read_backoff(struct volume *v);
+void rf_op_on_event(struct rf_core *c, const struct rf_event *e);
+/* Return the disks on which a write for the volume may still complete. */
+uint8_t rf_op_pending_writes(const struct volume *v);
+
+/* ---- pushed records of a volume: `purpose` is OP_BALLOT, OP_EPOCH or OP_HISTORY ---- */
+
+/* Store a new version of the record. `index` is the history entry, and otherwise 0. */
+void rf_push_update(const struct rf_core *c, struct volume *v, enum purpose purpose,
+		    uint32_t index, const uint8_t *record);
+/* Submit the record to every disk that is free and does not have this version. */
+void rf_push(struct rf_core *c, struct volume *v, enum purpose purpose);
+/* Submit the record again to a disk that has lost it. */
+void rf_push_rewrite(struct rf_core *c, struct volume *v, enum purpose purpose, uint32_t disk);
+/* Treat the current version as written, because the previous process wrote it. */
+void rf_push_assume_durable(const struct rf_core *c, struct volume *v, enum purpose purpose);
+
+/* ---- the slot, which is encoded only when a disk can take it ---- */
+
+void rf_push_slot_request(struct rf_core *c, uint64_t seq);
+/* Return true if a disk is free and does not have the requested sequence. */
+bool rf_push_slot_is_due(struct rf_core *c);
+void rf_push_slot_update(struct rf_core *c, const uint8_t *record);
+/* Submit the slot, followed by a read of the claim region of `volume` unless that is
+ * RF_NO_VOLUME. */
+void rf_push_slot(struct rf_core *c, uint32_t volume);
+/* Take over the record and its durable sequence on each disk from a checkpoint. */
+void rf_push_slot_restore(struct rf_core *c, const uint8_t *record, const uint64_t *durable);
+
+/* ---- all pushed records ---- */
+
+/* Schedule the failed writes again. Call this once per heartbeat. */
+void rf_push_retry(struct rf_core *c);
+/* Return true if the current version is durable on a majority of the disks. */
+bool rf_push_is_durable(const struct rf_core *c, const struct push *p);
 
 #endif

@@ -10,12 +10,13 @@
 
 #include "state.h"
 
-void rf_earlier_gates_read(struct rf_core *c, const struct rf_slot *s, const uint8_t *mailbox)
+void rf_earlier_gates_on_slot(struct rf_core *c, const struct rf_slot *s,
+			      const uint8_t *mailbox)
 {
 	rf_assert(c->join.stage == JOIN_READ);
-	c->join.is_host_down = rf_is_confirmed_off(c, c->me, mailbox, s->incarnation) ||
-			       (memcmp(s->boot_id, c->cfg.boot_id, sizeof(s->boot_id)) &&
-				!memcmp(s->host, c->cfg.host, sizeof(s->host)));
+	c->is_old_host_down = rf_is_confirmed_off(c, c->me, mailbox, s->incarnation) ||
+			      (memcmp(s->boot_id, c->cfg.boot_id, sizeof(s->boot_id)) &&
+			       !memcmp(s->host, c->cfg.host, sizeof(s->host)));
 	rf_each_volume (c, v)
 		v->earlier.kind = rf_bit_get(s->gate_open, v->number)
 					  ? rf_fenced_get(&s->fenced, v->number)
@@ -29,7 +30,7 @@ void rf_earlier_gates_begin(struct rf_core *c)
 		v->earlier.is_revoked = false;
 }
 
-void rf_earlier_gate_revoked(struct volume *v, uint32_t result)
+void rf_earlier_gate_on_revoked(struct volume *v, uint32_t result)
 {
 	v->earlier.is_revoking = false;
 	if (result == RF_FENCE_OK || result == RF_FENCE_STALE)
@@ -38,9 +39,9 @@ void rf_earlier_gate_revoked(struct volume *v, uint32_t result)
 
 static void revoke(struct rf_core *c, struct volume *v)
 {
-	if (!v->candidate || v->earlier.is_revoked || v->earlier.is_revoking)
+	if (!v->is_candidate || v->earlier.is_revoked || v->earlier.is_revoking)
 		return;
-	rf_assert(!v->my_epoch);
+	rf_assert(!v->leadership.epoch);
 	v->earlier.is_revoking = true;
 	rf_emit_fence(c, RF_DO_REVOKE, v, 0);
 }
@@ -50,7 +51,7 @@ bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due)
 	bool are_revoked = true;
 
 	rf_each_volume (c, v) {
-		are_revoked &= !v->candidate || v->earlier.is_revoked;
+		are_revoked &= !v->is_candidate || v->earlier.is_revoked;
 		if (is_due)
 			revoke(c, v);
 	}
@@ -60,28 +61,28 @@ bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due)
 /* The watch at the start of joining has outlasted every lease of the earlier incarnation. */
 static bool may_be_open(const struct rf_core *c, const struct volume *v)
 {
-	const struct rf_fence old = {.kind = v->earlier.kind, .id = v->mine.fence};
+	const struct rf_fence old = {.kind = v->earlier.kind, .id = v->ballot.record.fence};
 	const struct rf_fence_evidence evidence = {
-		.revoked_by = v->earlier.is_revoked ? &v->fence : NULL,
+		.revoked_by = v->earlier.is_revoked ? &v->local.fence : NULL,
 		.is_expired = true,
-		.is_superseded = v->opened_epoch > v->mine.instance,
-		.is_host_down = c->join.is_host_down};
+		.is_superseded = v->declarations.opened_epoch > v->ballot.record.instance,
+		.is_host_down = c->is_old_host_down};
 
 	if (rf_fence_judge(&old, &evidence) != RF_EXCLUSION_UNENFORCED)
 		return false;
 	/* The fence that is configured now cannot reach the old enforcement point. */
-	if (v->earlier.is_revoked || !v->candidate)
+	if (v->earlier.is_revoked || !v->is_candidate)
 		return c->super.compat & RF_COMPAT_STRICT;
 	return true;
 }
 
-void rf_earlier_gates_judge(struct rf_core *c)
+void rf_earlier_gates_evaluate(struct rf_core *c)
 {
-	rf_assert(c->join.stage == JOIN_WRITE && !c->slot.version);
+	rf_assert(c->join.stage == JOIN_WRITE && !c->io.slot.version);
 	rf_each_volume (c, v) {
 		v->earlier.is_open = RF_RULE(EARLIER_OPEN, may_be_open(c, v));
 		if (v->earlier.is_open)
-			rf_say_own(c, v, RF_SAY_EARLIER_OPEN, v->earlier.kind, 0);
+			rf_emit_own_decision(c, v, RF_SAY_EARLIER_OPEN, v->earlier.kind, 0);
 	}
 }
 
@@ -97,18 +98,18 @@ void rf_earlier_gate_advance(struct rf_core *c, struct volume *v)
 {
 	if (!v->earlier.is_open)
 		return;
-	rf_assert(!v->slot_open && !rf_owning(v));
+	rf_assert(!v->leadership.is_slot_open && !rf_owns_epoch(v));
 	if (may_be_open(c, v)) {
-		c->health |= RF_HEALTH_UNDRAINED;
-		if (c->now < c->beat_ns)
+		rf_leadership_set_undrained(c, true);
+		if (c->now < c->heartbeat.next_ns)
 			return;
 		revoke(c, v);
-		rf_region_look(c, v); /* a later leader may have excluded it */
+		rf_claim_request_read(c, v); /* a later leader may have excluded it */
 		return;
 	}
 	rf_assert(c->join.stage == JOIN_DONE);
 	v->earlier.is_open = false;
-	c->health &= ~RF_HEALTH_UNDRAINED;
-	rf_say_own(c, v, RF_SAY_DRAINED, c->now - c->join.began_ns, 0);
-	rf_slot_change(c);
+	rf_leadership_set_undrained(c, false);
+	rf_emit_own_decision(c, v, RF_SAY_DRAINED, c->now - c->join.began_ns, 0);
+	rf_slot_mark_dirty(c);
 }

@@ -9,74 +9,98 @@
 
 /* ---- epoch sector ---- */
 
-void rf_sector_set(struct rf_core *c, struct volume *v, uint32_t state)
+void rf_epoch_sector_update(struct rf_core *c, struct volume *v, uint32_t state)
 {
 	struct rf_epoch *r = &v->sector_record;
+	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
 
 	/* claimed while it is mine; released when the slot no longer says OPEN */
-	rf_assert(v->my_epoch != 0);
-	rf_assert(state == RF_EPOCH_CLAIMED ? rf_owning(v)
-					    : v->role == RF_ROLE_CLOSING && !v->slot_open);
-	v->sector.version++;
+	rf_assert(v->leadership.epoch != 0);
+	rf_assert(state == RF_EPOCH_CLAIMED
+			  ? rf_owns_epoch(v)
+			  : v->role == RF_ROLE_CLOSING && !v->leadership.is_slot_open);
 	*r = (struct rf_epoch){.seq = r->seq + 1,
-			       .epoch = v->my_epoch,
+			       .epoch = v->leadership.epoch,
 			       .incarnation = c->incarnation,
 			       .unix_ns = c->unix_ns,
 			       .owner = c->me,
 			       .state = state};
-	rf_epoch_encode(v->sector.bytes, &c->super.id, v->number, r);
+	rf_epoch_encode(record, &c->super.id, v->number, r);
+	rf_push_update(c, v, OP_EPOCH, 0, record);
 }
 
-/* ---- beginning ---- */
+/* ---- beginning and end ---- */
+
+void rf_exclusion_init(struct volume *v, struct node_exclusion *nodes)
+{
+	v->exclusion.node = nodes;
+}
+
+void rf_exclusion_restore(struct volume *v, const struct rf_life_volume *saved)
+{
+	v->exclusion.excluded_by = saved->history.excluded_by;
+	v->sector_record.seq = saved->sector_seq;
+}
 
 void rf_exclusion_begin(struct rf_core *c, struct volume *v)
 {
-	rf_assert(v->mine.instance > v->my_epoch && v->mine.instance <= v->epoch);
-	rf_assert(
-		(v->mine.value_node == c->me && v->mine.value_incarnation == c->incarnation) ||
-		!RF_RULE(DECIDED, true));
-	rf_assert(rf_most(c, v->phase2));
-	rf_assert(!v->slot_open);
-	rf_role_set(v, RF_ROLE_EXCLUDING);
-	v->my_epoch = v->mine.instance;
-	v->mark_ns = c->now;
-	v->read_retry_ns = 0;
-	memset(v->exclusion, 0, sizeof(*v->exclusion) * (c->nodes + 1));
-	v->exclude = (struct excluding){.phase2_ns = c->now, .poll_ns = c->now};
-	v->lease = (struct lease){0};
-	v->closing = (struct closing){0};
-	rf_sector_set(c, v, RF_EPOCH_CLAIMED);
+	rf_assert(v->ballot.record.instance > v->leadership.epoch &&
+		  v->ballot.record.instance <= v->claim.epoch);
+	rf_assert((v->ballot.record.value_node == c->me &&
+		   v->ballot.record.value_incarnation == c->incarnation) ||
+		  !RF_RULE(DECIDED, true));
+	rf_assert(rf_is_majority(c, v->ballot.phase2_disks));
+	rf_leadership_begin(c, v);
+	rf_op_reset_read_backoff(v);
+	rf_declarations_forget(c, v);
+	memset(v->exclusion.node, 0, sizeof(*v->exclusion.node) * (c->nodes + 1));
+	v->exclusion = (struct exclusion){.node = v->exclusion.node,
+					  .blocker = v->exclusion.blocker,
+					  .phase2_ns = c->now,
+					  .poll_ns = c->now};
+	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 	rf_heartbeat_send(c); /* a hint for others: do not campaign against me now */
 }
 
+void rf_exclusion_abort(struct volume *v)
+{
+	v->exclusion.evicting = false;
+}
+
 /* ---- the fresh read ---- */
+
+void rf_exclusion_discard_disk(struct volume *v, uint32_t disk)
+{
+	v->exclusion.fresh_region &= (uint8_t)~DISK_BIT(disk);
+	v->exclusion.fresh_slots &= (uint8_t)~DISK_BIT(disk);
+}
 
 /* Only disks on which my phase 2 write is durable: three unrelated majorities need
  * not share a disk. */
 static void read_fresh(struct rf_core *c, struct volume *v)
 {
-	uint8_t never = RF_RULE(PHASE2_DISKS, true) ? (uint8_t)~v->phase2 : 0;
+	uint8_t never = RF_RULE(PHASE2_DISKS, true) ? (uint8_t)~v->ballot.phase2_disks : 0;
 
-	if (c->now < v->read_retry_ns)
+	if (c->now < v->io.read_retry_ns)
 		return;
-	rf_read(c, OP_FRESH, v->number, 0, v->exclude.fresh_region | never);
-	rf_read(c, OP_SLOTS, v->number, 0, v->exclude.fresh_slots | never);
+	rf_op_read(c, OP_FRESH, v->number, 0, v->exclusion.fresh_region | never);
+	rf_op_read(c, OP_SLOTS, v->number, 0, v->exclusion.fresh_slots | never);
 }
 
-void rf_exclusion_region(struct rf_core *c, struct volume *v, const struct op *op,
-			 const uint8_t *region)
+void rf_exclusion_on_region(struct rf_core *c, struct volume *v, const struct op *op,
+			    const uint8_t *region)
 {
 	enum rf_claim_verdict verdict;
 
-	if (v->role != RF_ROLE_EXCLUDING || op->tag != v->my_epoch)
+	if (v->role != RF_ROLE_EXCLUDING || op->tag != v->leadership.epoch)
 		return;
-	verdict = rf_region_judge(c, v, op, region, v->my_epoch);
+	verdict = rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
 	if (RF_RULE(FRESH_REGION, verdict == RF_CLAIM_SUPERSEDED)) {
-		rf_leadership_superseded(c, v);
+		rf_leadership_on_superseded(c, v);
 	} else if (verdict == RF_CLAIM_UNREADABLE) {
-		v->read_retry_ns = c->now + c->hb_ns / 2;
+		rf_op_back_off_reads(c, v);
 	} else {
-		v->exclude.fresh_region |= DISK_BIT(op->disk);
+		v->exclusion.fresh_region |= DISK_BIT(op->disk);
 	}
 }
 
@@ -92,7 +116,7 @@ bool rf_is_confirmed_off(const struct rf_core *c, uint32_t node, const uint8_t *
 static void take_slot(struct rf_core *c, struct volume *v, uint32_t node,
 		      const struct rf_slot *s, const uint8_t *record)
 {
-	struct exclusion *x = &v->exclusion[node];
+	struct node_exclusion *x = &v->exclusion.node[node];
 
 	if (s->seq < x->seq)
 		return;
@@ -104,30 +128,32 @@ static void take_slot(struct rf_core *c, struct volume *v, uint32_t node,
 	x->seq = s->seq;
 	x->incarnation = s->incarnation;
 	x->arrived = !(s->change & RF_CHANGE_COPIED);
-	x->fence.kind = rf_fenced_get(&s->fenced, v->number);
+	x->fence_kind = rf_fenced_get(&s->fenced, v->number);
 	/* one number a host: it does not count where the storage refuses what comes late */
-	x->held_s = rf_fence_has(x->fence.kind, RF_CAP_ABORTS) ? 0 : s->held_s;
+	x->held_s = rf_fence_has(x->fence_kind, RF_CAP_ABORTS) ? 0 : s->held_s;
 }
 
 static void update_blocker(struct rf_core *c, struct volume *v, const uint8_t *slots)
 {
-	const uint8_t *record = slots + 2ull * (v->blocker - 1) * c->super.id.stride_bytes;
+	const uint8_t *record =
+		slots + 2ull * (v->exclusion.blocker - 1) * c->super.id.stride_bytes;
 	struct rf_slot s;
 
-	rf_assert(v->blocker != c->me && v->blocker <= c->nodes);
-	if (rf_slot_decode(record, &c->super.id, v->blocker, &s) == RF_RECORD_OK)
-		take_slot(c, v, v->blocker, &s, record);
+	rf_assert(v->exclusion.blocker != c->me && v->exclusion.blocker <= c->nodes);
+	if (rf_slot_decode(record, &c->super.id, v->exclusion.blocker, &s) == RF_RECORD_OK)
+		take_slot(c, v, v->exclusion.blocker, &s, record);
 }
 
 /* The newest record by sequence; a copy that cannot be read does not count. */
 static void merge_slot(struct rf_core *c, struct volume *v, uint32_t node, uint32_t disk,
 		       const uint8_t *record)
 {
-	struct exclusion *x = &v->exclusion[node];
+	struct node_exclusion *x = &v->exclusion.node[node];
 	struct rf_slot s;
 
 	if (rf_slot_decode(record, &c->super.id, node, &s) != RF_RECORD_OK) {
-		rf_emit_say(c, v, RF_SAY_UNREADABLE, node, v->my_epoch, disk, RF_KIND_SLOT);
+		rf_emit_decision(c, v, RF_SAY_UNREADABLE, node, v->leadership.epoch, disk,
+				 RF_KIND_SLOT);
 		return;
 	}
 	rf_assert(!(x->readable & DISK_BIT(disk)));
@@ -135,40 +161,40 @@ static void merge_slot(struct rf_core *c, struct volume *v, uint32_t node, uint3
 	take_slot(c, v, node, &s, record);
 }
 
-void rf_exclusion_slots(struct rf_core *c, struct volume *v, const struct op *op,
-			const uint8_t *slots)
+void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct op *op,
+			   const uint8_t *slots)
 {
-	if (v->blocker && slots)
+	if (v->exclusion.blocker && slots)
 		update_blocker(c, v, slots);
-	if (v->role != RF_ROLE_EXCLUDING || op->tag != v->my_epoch)
+	if (v->role != RF_ROLE_EXCLUDING || op->tag != v->leadership.epoch)
 		return;
 	if (!slots) {
-		v->read_retry_ns = c->now + c->hb_ns / 2;
+		rf_op_back_off_reads(c, v);
 		return;
 	}
-	rf_rollback_slot(c, op, slots + 2ull * (c->me - 1) * c->super.id.stride_bytes);
-	if (v->role != RF_ROLE_EXCLUDING || !rf_rollback_counts(c, op->disk))
+	rf_rollback_check_slot(c, op, slots + 2ull * (c->me - 1) * c->super.id.stride_bytes);
+	if (v->role != RF_ROLE_EXCLUDING || !rf_rollback_is_disk_usable(c, op->disk))
 		return;
 	rf_each_other (c, j) {
 		const uint8_t *record = slots + 2ull * (j - 1) * c->super.id.stride_bytes;
 
-		rf_peer_slot(c, j, op->disk, record);
+		rf_peer_on_slot(c, j, op->disk, record);
 		merge_slot(c, v, j, op->disk, record);
 	}
-	v->exclude.fresh_slots |= DISK_BIT(op->disk);
+	v->exclusion.fresh_slots |= DISK_BIT(op->disk);
 }
 
 /* ---- one node out ---- */
 
 static void out(struct rf_core *c, struct volume *v, uint32_t node, uint32_t way)
 {
-	struct exclusion *x = &v->exclusion[node];
+	struct node_exclusion *x = &v->exclusion.node[node];
 
 	rf_assert(node != c->me && v->role == RF_ROLE_EXCLUDING && !x->way);
 	x->way = way;
-	v->exclude.excluded_by |= way;
+	v->exclusion.excluded_by |= way;
 	if (way != RF_WAY_CLOSED)
-		rf_emit_say(c, v, RF_SAY_OUT, node, v->my_epoch, way, 0);
+		rf_emit_decision(c, v, RF_SAY_OUT, node, v->leadership.epoch, way, 0);
 }
 
 #ifdef RF_MUTANT
@@ -176,7 +202,7 @@ static void out(struct rf_core *c, struct volume *v, uint32_t node, uint32_t way
 static void believe_old_readings(struct rf_core *c, struct volume *v)
 {
 	for (uint32_t j = 1; j <= c->nodes && !RF_RULE(FRESH_READ, true); j++) {
-		struct exclusion *x = &v->exclusion[j];
+		struct node_exclusion *x = &v->exclusion.node[j];
 
 		x->open = rf_bit_get(c->peer[j].gate_open, v->number);
 		x->seq = c->peer[j].disk_seq;
@@ -187,7 +213,7 @@ static void believe_old_readings(struct rf_core *c, struct volume *v)
 #endif
 
 /* For how long beyond the grace a write may come that a host held below its gate. */
-uint64_t rf_held_ns(const struct rf_core *c, uint16_t held_s)
+uint64_t rf_extra_inflight_ns(const struct rf_core *c, uint16_t held_s)
 {
 	uint64_t ns = RF_RULE(HELD, true) ? held_s * 1000 * RF_MS_NS : 0;
 
@@ -197,13 +223,14 @@ uint64_t rf_held_ns(const struct rf_core *c, uint16_t held_s)
 /* When its lease and the grace after it have passed, on any clock. */
 static uint64_t expiry_of(struct rf_core *c, struct volume *v, uint32_t node)
 {
-	const struct exclusion *x = &v->exclusion[node];
+	const struct node_exclusion *x = &v->exclusion.node[node];
 	const struct peer *p = &c->peer[node];
-	bool readable = rf_most(c, x->readable);
+	bool readable = rf_is_majority(c, x->readable);
 	/* Unreadable: the moment phase 2 completed. That bound holds for every node:
 	 * a renewal that did not read my ballot began before it was durable. */
-	uint64_t read_ns = v->exclude.phase2_ns;
-	uint64_t wait = c->expiry_ns + rf_held_ns(c, readable ? x->held_s : p->held_s);
+	uint64_t read_ns = v->exclusion.phase2_ns;
+	uint64_t wait =
+		c->expiry_ns + rf_extra_inflight_ns(c, readable ? x->held_s : p->held_s);
 
 	if (readable && p->disk_seq == x->seq && p->incarnation == x->incarnation &&
 	    p->disk_seq_ns < read_ns)
@@ -217,11 +244,11 @@ static uint64_t expiry_of(struct rf_core *c, struct volume *v, uint32_t node)
 		wait = c->lease_ns + c->grace_ns;
 #endif
 	/* never before a lease that could have been granted when phase 2 had not begun */
-	rf_assert(read_ns <= v->exclude.phase2_ns || !RF_RULE(SEQUENCE_RESTART, true));
-	return rf_later(read_ns + wait, rf_old_lease_ends(c, node));
+	rf_assert(read_ns <= v->exclusion.phase2_ns || !RF_RULE(SEQUENCE_RESTART, true));
+	return rf_max_u64(read_ns + wait, rf_migrate_old_lease_end(c, node));
 }
 
-static bool waits_for(const struct volume *v, const struct exclusion *x)
+static bool waits_for(const struct volume *v, const struct node_exclusion *x)
 {
 	return v->role == RF_ROLE_EXCLUDING && x->until_ns && !x->way;
 }
@@ -229,8 +256,8 @@ static bool waits_for(const struct volume *v, const struct exclusion *x)
 static void judge_nodes(struct rf_core *c, struct volume *v)
 {
 	rf_each_other (c, j) {
-		struct exclusion *x = &v->exclusion[j];
-		bool readable = rf_most(c, x->readable);
+		struct node_exclusion *x = &v->exclusion.node[j];
+		bool readable = rf_is_majority(c, x->readable);
 		/* older than what this node has seen there: it says nothing of today */
 		bool old = RF_RULE(SLOT_BACK, x->seq < c->peer[j].disk_seq);
 
@@ -241,8 +268,8 @@ static void judge_nodes(struct rf_core *c, struct volume *v)
 			continue;
 		}
 		x->until_ns = expiry_of(c, v, j);
-		rf_emit_say(c, v, RF_SAY_EXCLUDE, j, v->my_epoch, x->incarnation,
-			    x->until_ns > c->now ? x->until_ns - c->now : 0);
+		rf_emit_decision(c, v, RF_SAY_EXCLUDE, j, v->leadership.epoch, x->incarnation,
+				 x->until_ns > c->now ? x->until_ns - c->now : 0);
 	}
 }
 
@@ -253,97 +280,106 @@ static void judge_nodes(struct rf_core *c, struct volume *v)
  * the newest of the fresh read: to open again that node would have to read my
  * ballot first. An older copy on a disk that missed a write proves nothing.
  */
-void rf_exclusion_seen(struct rf_core *c, uint32_t node, const struct rf_slot *s)
+void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s)
 {
 	rf_each_volume (c, v) {
-		struct exclusion *x = &v->exclusion[node];
+		struct node_exclusion *x = &v->exclusion.node[node];
 
-		if (waits_for(v, x) && s->seq > x->seq && rf_most(c, x->readable) &&
+		if (waits_for(v, x) && s->seq > x->seq && rf_is_majority(c, x->readable) &&
 		    !rf_bit_get(s->gate_open, v->number))
 			out(c, v, node, RF_WAY_ACKNOWLEDGED);
 	}
 }
 
 /* Acknowledged by an authenticated message that names e. */
-void rf_exclusion_closed(struct rf_core *c, struct volume *v, uint32_t node, uint64_t epoch)
+void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, uint64_t epoch)
 {
-	struct exclusion *x = &v->exclusion[node];
+	struct node_exclusion *x = &v->exclusion.node[node];
 
 	if (waits_for(v, x) &&
-	    !RF_RULE(ACKNOWLEDGED,
-		     epoch != v->my_epoch || x->incarnation != c->peer[node].incarnation))
+	    !RF_RULE(ACKNOWLEDGED, epoch != v->leadership.epoch ||
+					   x->incarnation != c->peer[node].incarnation))
 		out(c, v, node, RF_WAY_ACKNOWLEDGED);
 }
 
 /* Aborted at the target. A fence that failed is never counted as done. */
-void rf_exclusion_evicted(struct rf_core *c, struct volume *v, uint32_t result)
+void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t result)
 {
-	v->exclude.evicting = false;
+	v->exclusion.evicting = false;
 	if (v->role != RF_ROLE_EXCLUDING)
 		return;
 	if (!RF_RULE(PROVEN, result != RF_FENCE_OK)) {
-		v->exclude.evicted = true;
+		v->exclusion.evicted = true;
 		return;
 	}
-	v->exclude.evict_retry_ns = c->now + c->hb_ns;
-	rf_say_own(c, v, RF_SAY_EVICT_FAILED, result, 0);
+	v->exclusion.evict_retry_ns = c->now + c->hb_ns;
+	rf_emit_own_decision(c, v, RF_SAY_EVICT_FAILED, result, 0);
 	/* Either somebody is newer: look. Or the target found an older epoch in the
 	 * sector, turned back by a slow winner: write ours again. */
-	rf_region_look(c, v);
-	rf_sector_set(c, v, RF_EPOCH_CLAIMED);
+	rf_claim_request_read(c, v);
+	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 }
 
 static void evict(struct rf_core *c, struct volume *v)
 {
-	if (!(v->can & RF_FENCE_CAN_EVICT) || v->exclude.evicting || v->exclude.evicted ||
-	    c->now < v->exclude.evict_retry_ns)
+	if (!(v->local.can & RF_FENCE_CAN_EVICT) || v->exclusion.evicting ||
+	    v->exclusion.evicted || c->now < v->exclusion.evict_retry_ns)
 		return;
 	/* the target checks the epoch sector itself */
-	if (!rf_push_settled(c, &v->sector) || !rf_cache_is_flushed(v))
+	if (!rf_push_is_durable(c, &v->io.sector) || !rf_cache_is_flushed(v))
 		return;
-	v->exclude.evicting = true;
+	v->exclusion.evicting = true;
 	rf_emit_fence(c, RF_DO_EVICT, v, 0);
+}
+
+/* Return the fence of `node`. Its slot declares the kind, and its ballot the identity. */
+static struct rf_fence get_node_fence(const struct volume *v, uint32_t node)
+{
+	return (struct rf_fence){.kind = v->exclusion.node[node].fence_kind,
+				 .id = v->declarations.node[node].fence};
 }
 
 static enum rf_exclusion judge_node(const struct rf_core *c, const struct volume *v,
 				    uint32_t node, bool is_expired)
 {
-	const struct exclusion *x = &v->exclusion[node];
+	const struct node_exclusion *x = &v->exclusion.node[node];
+	const struct rf_fence fence = get_node_fence(v, node);
 	const struct rf_fence_evidence evidence = {
-		.aborted_by = v->exclude.evicted ? &v->fence : NULL,
-		.next = &v->fence,
+		.aborted_by = v->exclusion.evicted ? &v->local.fence : NULL,
+		.next = &v->local.fence,
 		.is_expired = is_expired,
-		.is_superseded =
-			rf_later(v->opened_epoch, v->mine.opened_epoch) > x->ballot_epoch,
+		.is_superseded = rf_max_u64(v->declarations.opened_epoch,
+					    v->ballot.record.opened_epoch) >
+				 v->declarations.node[node].ballot_epoch,
 		.is_host_down = x->is_confirmed_off};
 
 	rf_assert(node != c->me);
-	return rf_fence_judge(&x->fence, &evidence);
+	return rf_fence_judge(&fence, &evidence);
 }
 
 /* Release the epoch, so that a node that shares the fence of `node` can take over. */
 static void give_up(struct rf_core *c, struct volume *v, uint32_t node)
 {
-	rf_assert(v->role == RF_ROLE_EXCLUDING && !v->slot_open);
-	v->blocker = node;
-	rf_emit_say(c, v, RF_SAY_CANNOT_FENCE, node, v->my_epoch, v->exclusion[node].fence.kind,
-		    v->fence.kind);
+	rf_assert(v->role == RF_ROLE_EXCLUDING && !v->leadership.is_slot_open);
+	v->exclusion.blocker = node;
+	rf_emit_decision(c, v, RF_SAY_CANNOT_FENCE, node, v->leadership.epoch,
+			 v->exclusion.node[node].fence_kind, v->local.fence.kind);
 	rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 }
 
-void rf_blocker_advance(struct rf_core *c, struct volume *v)
+void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v)
 {
-	if (!v->blocker)
+	if (!v->exclusion.blocker)
 		return;
-	rf_assert(!rf_owning(v));
+	rf_assert(!rf_owns_epoch(v));
 	/* This only permits a campaign. The next claim judges the node again. */
-	if (!v->exclusion[v->blocker].open ||
-	    judge_node(c, v, v->blocker, true) != RF_EXCLUSION_UNENFORCED) {
-		v->blocker = 0;
-		rf_leadership_retry(v);
-	} else if (c->now >= c->beat_ns) {
-		rf_read(c, OP_SLOTS, v->number, 0, 0);
-		rf_region_look(c, v);
+	if (!v->exclusion.node[v->exclusion.blocker].open ||
+	    judge_node(c, v, v->exclusion.blocker, true) != RF_EXCLUSION_UNENFORCED) {
+		v->exclusion.blocker = 0;
+		rf_holdoff_on_recovery(v);
+	} else if (c->now >= c->heartbeat.next_ns) {
+		rf_op_read(c, OP_SLOTS, v->number, 0, 0);
+		rf_claim_request_read(c, v);
 	}
 }
 
@@ -352,8 +388,9 @@ static bool everybody_out(struct rf_core *c, struct volume *v)
 	bool all = true;
 
 	rf_each_other (c, j) {
-		struct exclusion *x = &v->exclusion[j];
+		struct node_exclusion *x = &v->exclusion.node[j];
 		enum rf_exclusion result;
+		struct rf_fence fence;
 
 		if (x->way)
 			continue;
@@ -367,8 +404,9 @@ static bool everybody_out(struct rf_core *c, struct volume *v)
 			give_up(c, v, j);
 			return false;
 		}
+		fence = get_node_fence(v, j);
 		out(c, v, j,
-		    v->exclude.evicted && rf_fence_aborts(&v->fence, &x->fence)
+		    v->exclusion.evicted && rf_fence_aborts(&v->local.fence, &fence)
 			    ? RF_WAY_ABORTED
 			    : RF_WAY_EXPIRED);
 	}
@@ -378,22 +416,22 @@ static bool everybody_out(struct rf_core *c, struct volume *v)
 /* While waiting: has somebody answered meanwhile? */
 static void poll(struct rf_core *c, struct volume *v)
 {
-	if (c->now < v->exclude.poll_ns)
+	if (c->now < v->exclusion.poll_ns)
 		return;
-	v->exclude.poll_ns = c->now + c->hb_ns / 2;
+	v->exclusion.poll_ns = c->now + c->hb_ns / 2;
 	rf_each_other (c, j)
-		if (waits_for(v, &v->exclusion[j]))
-			rf_peer_read(c, j);
+		if (waits_for(v, &v->exclusion.node[j]))
+			rf_peer_read_slot(c, j);
 }
 
 void rf_exclusion_advance(struct rf_core *c, struct volume *v)
 {
-	rf_push(c, &v->sector);
+	rf_push(c, v, OP_EPOCH);
 	if (v->role != RF_ROLE_EXCLUDING)
 		return;
 	evict(c, v);
 	if (RF_RULE(FRESH_READ, true) &&
-	    !rf_most(c, v->exclude.fresh_slots & v->exclude.fresh_region)) {
+	    !rf_is_majority(c, v->exclusion.fresh_slots & v->exclusion.fresh_region)) {
 		read_fresh(c, v);
 		return;
 	}
@@ -401,12 +439,13 @@ void rf_exclusion_advance(struct rf_core *c, struct volume *v)
 	believe_old_readings(c, v);
 #endif
 	judge_nodes(c, v);
-	if (!everybody_out(c, v) || rf_old_lease_holder(c, v)) {
+	if (!everybody_out(c, v) || rf_migrate_old_lease_holder(c, v)) {
 		poll(c, v);
 		return;
 	}
-	if (RF_RULE(ANNOUNCE, !rf_push_settled(c, &v->sector)))
+	if (RF_RULE(ANNOUNCE, !rf_push_is_durable(c, &v->io.sector)))
 		return;
-	rf_say_own(c, v, RF_SAY_EXCLUDED, v->exclude.excluded_by, c->now - v->mark_ns);
-	rf_lease_open(c, v);
+	rf_emit_own_decision(c, v, RF_SAY_EXCLUDED, v->exclusion.excluded_by,
+			     c->now - v->leadership.stage_ns);
+	rf_leadership_on_excluded(c, v);
 }

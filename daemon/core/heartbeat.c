@@ -13,6 +13,16 @@
 
 /* ---- own slot: content ---- */
 
+uint32_t rf_health_flags(const struct rf_core *c)
+{
+	return c->heartbeat.health | c->io.health |
+	       (c->admin.is_stopped ? RF_HEALTH_STOPPED : 0) |
+	       (c->maintenance.is_active ? RF_HEALTH_MAINTENANCE : 0) |
+	       (c->rollback.is_fatal ? RF_HEALTH_WENT_BACK : 0) |
+	       (c->is_damaged ? RF_HEALTH_DAMAGED : 0) |
+	       (c->is_undrained ? RF_HEALTH_UNDRAINED : 0);
+}
+
 static void fill_grants(const struct rf_core *c, struct rf_slot *s)
 {
 	uint32_t n = 0;
@@ -34,7 +44,7 @@ static void fill_grants(const struct rf_core *c, struct rf_slot *s)
 static void fill_want(const struct rf_core *c, struct rf_slot *s)
 {
 	for (uint32_t n = 0; n < c->volumes; n++) {
-		const struct volume *v = &c->volume[(n + c->scan) % c->volumes];
+		const struct volume *v = &c->volume[(n + c->heartbeat.count) % c->volumes];
 
 		if (v->role != RF_ROLE_CANDIDATE)
 			continue;
@@ -57,19 +67,18 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 	bool first = RF_RULE(FIRST_OPEN, c->join.stage != JOIN_DONE);
 
 	rf_each_volume (c, v) {
-		bool open = v->slot_open;
+		bool open = v->leadership.is_slot_open;
 
-		rf_assert(!open || (v->my_epoch && v->role >= RF_ROLE_OPENING));
-		if (open && !v->lease.open_seq)
-			v->lease.open_seq = c->seq;
-		if (!open && v->role == RF_ROLE_CLOSING && !v->closing.close_seq)
-			v->closing.close_seq = c->seq;
+		rf_assert(!open || (v->leadership.epoch && v->role >= RF_ROLE_OPENING));
+		rf_lease_on_slot_encoded(v, c->slot.seq);
+		rf_leadership_on_slot_encoded(v, c->slot.seq);
 		/* the slot says OPEN before the gate opens */
 		rf_bit_set(s->gate_open, v->number,
 			   first || v->earlier.is_open ||
 				   (open && (RF_RULE(OPEN_BEFORE, true) || v->lease.opened)));
 		rf_bit_set(s->leads, v->number,
-			   rf_announced(c, v) && (open || v->role != RF_ROLE_CLOSING));
+			   rf_heartbeat_announces(c, v) &&
+				   (open || v->role != RF_ROLE_CLOSING));
 	}
 }
 
@@ -77,14 +86,14 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 static void fill_fences(const struct rf_core *c, struct rf_slot *s)
 {
 	rf_each_volume (c, v) {
-		bool earlier =
-			v->slot_open && v->lease.fenced && (!v->fence.kind || !rf_owning(v));
-		uint16_t held_s = earlier ? v->lease.held_s : v->held_s;
+		bool earlier = v->leadership.is_slot_open && v->lease.fenced &&
+			       (!v->local.fence.kind || !rf_owns_epoch(v));
+		uint16_t held_s = earlier ? v->lease.held_s : v->local.held_s;
 
 		rf_fenced_set(&s->fenced, v->number,
 			      v->earlier.is_open ? v->earlier.kind
 			      : earlier          ? v->lease.fenced
-						 : v->fence.kind);
+						 : v->local.fence.kind);
 		if (held_s > s->held_s)
 			s->held_s = held_s;
 	}
@@ -93,11 +102,11 @@ static void fill_fences(const struct rf_core *c, struct rf_slot *s)
 static bool idle(const struct rf_core *c)
 {
 	rf_each_volume (c, v) {
-		if (v->slot_open || v->role == RF_ROLE_CLOSING ||
-		    RF_RULE(FREE_IDLE, rf_volume_writes(v)))
+		if (v->leadership.is_slot_open || v->role == RF_ROLE_CLOSING ||
+		    RF_RULE(FREE_IDLE, rf_op_pending_writes(v)))
 			return false;
 	}
-	return !rf_resume_haunted(c);
+	return !rf_resume_pending_disks(c);
 }
 
 /*
@@ -107,7 +116,7 @@ static bool idle(const struct rf_core *c)
  */
 static bool went_back(const struct rf_core *c)
 {
-	return RF_RULE(FREE_INTACT, c->health & RF_HEALTH_WENT_BACK);
+	return RF_RULE(FREE_INTACT, c->rollback.is_fatal);
 }
 
 /* FREE promises the next incarnation that nothing of this one will land any more. */
@@ -118,45 +127,60 @@ static bool must_stay_joined(const struct rf_core *c)
 
 static bool may_free(const struct rf_core *c)
 {
-	return c->leaving && !must_stay_joined(c) && idle(c);
+	return c->admin.is_leaving && !must_stay_joined(c) && idle(c);
 }
 
 static void encode_slot(struct rf_core *c)
 {
-	struct rf_slot *s = &c->slot_record;
+	struct rf_slot *s = &c->slot.record;
+	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
 
-	rf_assert(c->slot.version == c->seq + 1);
+	rf_assert(c->io.slot.version == c->slot.seq + 1);
 	memset(s, 0, sizeof(*s));
-	s->seq = c->seq = c->slot.version;
-	c->slot.since_ns = c->now;
+	s->seq = c->slot.seq = c->io.slot.version;
 	s->incarnation = c->incarnation;
-	s->generation = c->generation;
+	s->generation = c->join.generation;
 	s->unix_ns = c->unix_ns;
-	s->order_seq = c->order_seq;
+	s->order_seq = c->admin.stop_seq;
 	memcpy(s->boot_id, c->cfg.boot_id, sizeof(s->boot_id));
 	memcpy(s->host, c->cfg.host, sizeof(s->host));
-	rf_mend_fill(c, s);
+	rf_self_repair_fill_slot(c, s);
 	s->state = may_free(c) ? RF_SLOT_FREE : RF_SLOT_JOINED;
-	s->health = c->health;
-	s->priority = c->cfg.priority;
-	s->write_us = c->write_us;
-	s->read_us = c->read_us;
-	s->worst_us = c->worst_us;
-	rf_peers_fill(c, s->hears);
+	s->health = rf_health_flags(c);
+	s->priority = c->admin.priority;
+	s->write_us = c->io.write_us;
+	s->read_us = c->io.read_us;
+	s->worst_us = c->io.worst_us;
+	rf_peers_fill_heard(c, s->hears);
 	fill_gates(c, s);
 	fill_grants(c, s);
 	fill_want(c, s);
 	fill_fences(c, s);
-	rf_succession_fill(c, s);
+	rf_migrate_fill_slot(c, s);
 	rf_assert(s->state == RF_SLOT_JOINED || !rf_map_count(s->gate_open, c->volumes));
-	rf_slot_encode(c->slot.bytes, &c->super.id, c->me, s);
+	rf_slot_encode(record, &c->super.id, c->me, s);
+	rf_push_slot_update(c, record);
+}
+
+void rf_slot_continue_after(struct rf_core *c, uint64_t seq)
+{
+	rf_assert(!c->io.slot.version);
+	c->slot.seq = seq;
+}
+
+void rf_slot_restore(struct rf_core *c, const struct rf_life *saved)
+{
+	c->slot.record = rf_life_slot(saved, &c->super, c->me);
+	/* The exit message of the old process names the next sequence. */
+	rf_slot_continue_after(c, c->slot.record.seq + 1);
+	rf_push_slot_restore(c, saved->slot, saved->durable);
 }
 
 /* Behind a record that says free comes none: it would land on the next incarnation's. */
-void rf_slot_change(struct rf_core *c)
+void rf_slot_mark_dirty(struct rf_core *c)
 {
-	if (!RF_RULE(FREE_LAST, c->slot_record.state == RF_SLOT_FREE))
-		c->slot.version = c->seq + 1;
+	if (!RF_RULE(FREE_LAST, c->slot.record.state == RF_SLOT_FREE))
+		rf_push_slot_request(c, c->slot.seq + 1);
 }
 
 /* ---- own slot: writing ---- */
@@ -178,19 +202,18 @@ static uint32_t chained_volume(const struct rf_core *c)
 
 void rf_slot_push(struct rf_core *c)
 {
-	if (!rf_push_wanted(c, &c->slot))
+	if (!rf_push_slot_is_due(c))
 		return;
-	c->slot.volume = chained_volume(c);
-	if (c->seq != c->slot.version) {
+	if (c->slot.seq != c->io.slot.version) {
 		encode_slot(c);
-		rf_will_make(c);
+		rf_heartbeat_prepare_exit(c);
 	}
-	rf_push(c, &c->slot); /* [write own slot -> read claim region] */
+	rf_push_slot(c, chained_volume(c)); /* [write own slot -> read claim region] */
 }
 
-uint64_t rf_slot_majority(const struct rf_core *c)
+uint64_t rf_slot_durable_seq(const struct rf_core *c)
 {
-	return rf_majority_reaches(c->slot.done, c->disks);
+	return rf_majority_value(c->io.slot.done, c->disks);
 }
 
 static void renew_others(struct rf_core *c, const struct op *op)
@@ -202,32 +225,24 @@ static void renew_others(struct rf_core *c, const struct op *op)
 			rf_op_start(c, op->disk, &io);
 }
 
-void rf_slot_wrote(struct rf_core *c, struct volume *v, const struct op *op,
-		   const uint8_t *region)
+void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct op *op,
+			const uint8_t *region)
 {
-	rf_assert(op->tag <= c->seq);
+	rf_assert(op->tag <= c->slot.seq);
 	if (!op->wrote || c->join.stage != JOIN_DONE)
 		return;
 	if (region)
-		rf_lease_observe(c, v, op, region);
+		rf_lease_on_renewal(c, v, op, region);
 	renew_others(c, op);
-	if ((c->beat_unsent && rf_slot_majority(c) >= op->tag) ||
-	    (c->damage_seq && rf_slot_majority(c) >= c->damage_seq))
-		rf_heartbeat_send(c);
+	rf_heartbeat_send_on_written(c, op->tag);
 }
 
 /* ---- own slot and mailbox: reading ---- */
 
-static void obey_mailbox(struct rf_core *c, const struct rf_mailbox *m)
+void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns)
 {
-	if (m->order != RF_ORDER_STOP || RF_RULE(ORDER, m->incarnation != c->incarnation) ||
-	    m->seq <= c->order_seq || c->order_pending)
-		return;
-	c->order_pending = m->seq;
-	c->order_from = m->from;
-	c->stopped = true;
-	c->health |= RF_HEALTH_STOPPED;
-	rf_say_own(c, NULL, RF_SAY_ORDERED, m->from, m->seq);
+	c->slot.verify_since_ns = since_ns;
+	c->slot.verified_disks = 0;
 }
 
 /* Another incarnation in my slot. A disk that missed my join still shows an older
@@ -235,20 +250,21 @@ static void obey_mailbox(struct rf_core *c, const struct rf_mailbox *m)
  * neither is theft. One who lives keeps up with my sequence, beat for beat. */
 static bool stolen(const struct rf_core *c, const struct rf_slot *s)
 {
-	return s->incarnation != c->incarnation && s->generation >= c->generation &&
-	       s->seq + STOLEN_BEATS > c->seq;
+	return s->incarnation != c->incarnation && s->generation >= c->join.generation &&
+	       s->seq + STOLEN_BEATS > c->slot.seq;
 }
 
 /* The mailbox is never this node's to write. When it is a good one of another area,
  * somebody formatted this one under its daemons: their records must not come back. */
 static bool formatted(struct rf_core *c, uint32_t disk, enum rf_record_verdict mailbox)
 {
-	c->foreign &= (uint8_t)~DISK_BIT(disk);
-	c->foreign |= mailbox == RF_RECORD_FOREIGN ? DISK_BIT(disk) : 0;
-	return RF_RULE(FORMATTED, rf_most(c, c->foreign));
+	c->slot.foreign_disks &= (uint8_t)~DISK_BIT(disk);
+	c->slot.foreign_disks |= mailbox == RF_RECORD_FOREIGN ? DISK_BIT(disk) : 0;
+	return RF_RULE(FORMATTED, rf_is_majority(c, c->slot.foreign_disks));
 }
 
-void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const uint8_t *read)
+void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct op *op,
+		     const uint8_t *read)
 {
 	const uint8_t *box = read + c->super.id.stride_bytes;
 	struct rf_mailbox m;
@@ -258,29 +274,29 @@ void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const
 
 	(void)v;
 	if (formatted(c, op->disk, mailbox)) {
-		rf_over(c, RF_SAY_FORMATTED, 0, 0);
+		rf_halt_on_conflict(c, RF_SAY_FORMATTED, 0, 0);
 		return;
 	}
 	if (mailbox == RF_RECORD_OK)
-		rf_maintenance_read(c, &m.maintenance);
+		rf_maintenance_on_read(c, &m.maintenance);
 	if (c->join.stage != JOIN_DONE) {
-		rf_join_own(c, op, read);
+		rf_join_on_own_slot(c, op, read);
 		return;
 	}
 	readable = rf_slot_decode(read, &c->super.id, c->me, &s) == RF_RECORD_OK;
 	if (RF_RULE(STOLEN, readable && stolen(c, &s))) {
-		rf_over(c, RF_SAY_STOLEN, s.incarnation, s.generation);
+		rf_halt_on_conflict(c, RF_SAY_STOLEN, s.incarnation, s.generation);
 		return;
 	}
-	rf_rollback_slot(c, op, read);
+	rf_rollback_check_slot(c, op, read);
 	/* where a changed area lay, any part of a later one may lie now */
-	if (op->begun_ns >= c->doubt_ns &&
+	if (op->begun_ns >= c->slot.verify_since_ns &&
 	    (!c->super.changes || readable || mailbox == RF_RECORD_OK))
-		c->doubt_seen |= DISK_BIT(op->disk);
-	if (c->doubt_ns && rf_most(c, c->doubt_seen))
-		c->doubt_ns = 0;
+		c->slot.verified_disks |= DISK_BIT(op->disk);
+	if (c->slot.verify_since_ns && rf_is_majority(c, c->slot.verified_disks))
+		c->slot.verify_since_ns = 0;
 	if (mailbox == RF_RECORD_OK)
-		obey_mailbox(c, &m);
+		rf_admin_on_mailbox(c, &m);
 }
 
 /*
@@ -290,30 +306,31 @@ void rf_own_read(struct rf_core *c, struct volume *v, const struct op *op, const
  */
 static bool heard_enough(const struct rf_core *c, const struct volume *v)
 {
-	const struct peer *p = &c->peer[v->owner];
+	const struct peer *p = &c->peer[v->claim.owner];
 	struct rf_fence leader;
 
-	return v->can & RF_FENCE_CAN_EVICT && rf_declaration_of_leader(c, v, &leader) &&
-	       rf_fence_aborts(&v->fence, &leader) && rf_peer_answers(c, p) &&
-	       c->now - p->net_ns < c->hb_ns && c->now - v->seen_ns < c->hb_ns &&
+	return v->local.can & RF_FENCE_CAN_EVICT && rf_declaration_of_leader(c, v, &leader) &&
+	       rf_fence_aborts(&v->local.fence, &leader) && rf_peer_has_echoed(c, p) &&
+	       c->now - p->net_ns < c->hb_ns && c->now - v->detector.seen_ns < c->hb_ns &&
 	       c->now - p->read_ns < HEARD_BEATS * c->hb_ns;
 }
 
 static void read_leaders(struct rf_core *c)
 {
 	rf_each_volume (c, v)
-		if (v->owner && v->owner != c->me && v->epoch_state == RF_EPOCH_CLAIMED &&
-		    c->peer[v->owner].asked_ns != c->now && !heard_enough(c, v))
-			rf_peer_read(c, v->owner);
+		if (v->claim.owner && v->claim.owner != c->me &&
+		    v->claim.state == RF_EPOCH_CLAIMED &&
+		    c->peer[v->claim.owner].asked_ns != c->now && !heard_enough(c, v))
+			rf_peer_read_slot(c, v->claim.owner);
 }
 
 /* ---- the beat ---- */
 
 static void leave(struct rf_core *c)
 {
-	bool freed = c->slot_record.state == RF_SLOT_FREE;
+	bool freed = c->slot.record.state == RF_SLOT_FREE;
 
-	if (!c->leaving)
+	if (!c->admin.is_leaving)
 		return;
 	if (must_stay_joined(c) && idle(c)) {
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
@@ -322,49 +339,61 @@ static void leave(struct rf_core *c)
 	/* as soon as it may be said, and once: a write that hangs must not make this
 	 * node write its slot as fast as the disk can */
 	if (!freed && may_free(c))
-		rf_slot_change(c);
-	if (!freed || rf_slot_majority(c) < c->slot_record.seq)
+		rf_slot_mark_dirty(c);
+	if (!freed || rf_slot_durable_seq(c) < c->slot.record.seq)
 		return;
-	rf_say_own(c, NULL, RF_SAY_LEFT, c->generation, 0);
+	rf_emit_own_decision(c, NULL, RF_SAY_LEFT, c->join.generation, 0);
 	rf_halt(c, RF_CAUSE_SHUTDOWN);
+}
+
+/* Return the health flags that are published only once per heartbeat. */
+static uint32_t sample_health(const struct rf_core *c)
+{
+	uint32_t flags = (c->isolation.no_carrier_ns ? RF_HEALTH_NO_LINK : 0) |
+			 (c->admin.is_paused ? RF_HEALTH_PAUSED : 0) |
+			 (c->admin.is_unhealthy ? RF_HEALTH_BARRED : 0);
+
+	rf_each_volume (c, v) {
+		flags |= v->local.is_failing ? RF_HEALTH_FENCE : 0;
+		flags |= v->local.fence.is_unsafe ? RF_HEALTH_UNSAFE : 0;
+	}
+	return flags;
+}
+
+void rf_heartbeat_start(struct rf_core *c)
+{
+	c->heartbeat.next_ns = c->now;
 }
 
 static void beat(struct rf_core *c)
 {
-	rf_announce_beat(c, c->beat_ns);
-	c->beat_ns += c->hb_ns;
-	if (c->beat_ns <= c->now)
-		c->beat_ns = c->now + c->hb_ns;
-	rf_assert(c->join.stage == JOIN_DONE && c->beat_ns > c->now);
-	c->health &= ~(RF_HEALTH_PAUSED | RF_HEALTH_BARRED | RF_HEALTH_NO_LINK);
-	c->health &= ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE);
-	rf_each_volume (c, v) {
-		c->health |= v->fence_fails ? RF_HEALTH_FENCE : 0;
-		c->health |= v->fence.is_unsafe ? RF_HEALTH_UNSAFE : 0;
-	}
-	c->health |= c->unplugged_ns ? RF_HEALTH_NO_LINK : 0;
-	c->health |= (c->paused ? RF_HEALTH_PAUSED : 0) | (c->barred ? RF_HEALTH_BARRED : 0);
-	rf_maintenance_beat(c);
+	rf_heartbeat_send_schedule(c, c->heartbeat.next_ns);
+	c->heartbeat.next_ns += c->hb_ns;
+	if (c->heartbeat.next_ns <= c->now)
+		c->heartbeat.next_ns = c->now + c->hb_ns;
+	rf_assert(c->join.stage == JOIN_DONE && c->heartbeat.next_ns > c->now);
+	c->heartbeat.health = sample_health(c);
+	rf_maintenance_tick(c);
 	rf_push_retry(c);
-	rf_slot_change(c);
-	c->look_ns = c->now + c->hb_ns / 16;
-	rf_read(c, OP_OWN, RF_NO_VOLUME, 0, 0);
-	rf_will_beat(c);
+	rf_slot_mark_dirty(c);
+	c->heartbeat.write_after_ns = c->now + c->hb_ns / 16;
+	rf_op_read(c, OP_OWN, RF_NO_VOLUME, 0, 0);
+	rf_peers_extend_restarting(c);
 	read_leaders(c);
 	rf_peers_scan(c);
-	rf_isolation_beat(c);
-	rf_mend_beat(c);
-	c->scan++;
+	rf_isolation_tick(c);
+	rf_self_repair_tick(c);
+	c->heartbeat.count++;
 }
 
 void rf_heartbeat_advance(struct rf_core *c)
 {
-	rf_assert(!c->halted && c->join.stage == JOIN_DONE);
+	rf_assert(!c->admin.is_halted && c->join.stage == JOIN_DONE);
 	leave(c);
-	if (c->halted)
+	if (c->admin.is_halted)
 		return;
-	if (c->now >= c->beat_ns)
+	if (c->now >= c->heartbeat.next_ns)
 		beat(c);
 	rf_slot_push(c);
-	rf_announce_advance(c);
+	rf_heartbeat_send_advance(c);
 }

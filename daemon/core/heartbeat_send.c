@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The datagram of the heartbeat: what it says, and when it leaves. That is behind the slot
- * write of its beat, so that it can say what the slot does; a leader is never silent for that.
+ * Builds and sends heartbeat datagrams. A heartbeat normally follows the slot write, so that it
+ * can report the new sequence, but a slow disk never keeps a leader silent. This file also
+ * prepares the exit messages, which the host sends after the daemon has exited.
  */
 #include "state.h"
 
@@ -10,17 +11,17 @@
  * not keep the others waiting. A voluntary close is announced for one lease, or for as long as
  * its lease is renewed. If its gate has not drained by then, the others take over.
  */
-bool rf_announced(const struct rf_core *c, const struct volume *v)
+bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
 {
 	if (v->role == RF_ROLE_CLOSING)
-		return rf_lease_covers_stop(v) || (rf_leadership_voluntary(v->closing.cause) &&
+		return rf_lease_covers_stop(v) || (rf_cause_is_voluntary(v->closing.cause) &&
 						   c->now - v->closing.since_ns < c->lease_ns);
-	return rf_owning(v);
+	return rf_owns_epoch(v);
 }
 
 /* What others send back, to show that they live. The boot clock alone begins anew with each
  * boot, and what was recorded in an earlier one would fit again. */
-uint64_t rf_clock_of_life(const struct rf_core *c)
+uint64_t rf_heartbeat_clock(const struct rf_core *c)
 {
 	return c->now + (RF_RULE(CLOCK_OF_LIFE, true) ? c->incarnation >> 1 : 0);
 }
@@ -28,14 +29,14 @@ uint64_t rf_clock_of_life(const struct rf_core *c)
 static void choose_echo(struct rf_core *c, struct rf_msg *m)
 {
 	for (uint32_t n = 1; n <= c->nodes; n++) {
-		uint32_t j = 1 + (c->scan + n) % c->nodes;
+		uint32_t j = 1 + (c->heartbeat.count + n) % c->nodes;
 		const struct peer *p = &c->peer[j];
 
-		if (!rf_peer_hears(c, j) || !p->clock_at_ns)
+		if (!rf_peer_is_heard(c, j) || !p->clock_at_ns)
 			continue;
 		m->heartbeat.echo = (uint16_t)j;
 		m->heartbeat.echo_ns = p->clock_ns;
-		m->heartbeat.echo_held_us = rf_us(c->now - p->clock_at_ns);
+		m->heartbeat.echo_held_us = rf_ns_to_us(c->now - p->clock_at_ns);
 		return;
 	}
 }
@@ -45,7 +46,7 @@ static uint32_t led_count(const struct rf_core *c)
 	uint32_t n = 0;
 
 	rf_each_volume (c, v)
-		n += rf_announced(c, v);
+		n += rf_heartbeat_announces(c, v);
 	return n;
 }
 
@@ -54,19 +55,19 @@ static void send(struct rf_core *c)
 	struct rf_msg m = {.kind = RF_WIRE_HEARTBEAT};
 	uint32_t parts = (led_count(c) + RF_HEARTBEAT_ENTRIES - 1) / RF_HEARTBEAT_ENTRIES;
 
-	c->sent_ns = c->now;
-	c->send_ns = 0;
-	if (rf_slot_majority(c) >= c->damage_seq)
-		c->damage_seq = 0;
-	m.heartbeat.slot_seq = rf_slot_majority(c);
-	m.heartbeat.clock_ns = rf_clock_of_life(c);
-	m.heartbeat.health = c->health;
-	m.heartbeat.priority = c->cfg.priority;
+	c->sender.sent_ns = c->now;
+	c->sender.due_ns = 0;
+	if (rf_slot_durable_seq(c) >= c->sender.urgent_seq)
+		c->sender.urgent_seq = 0;
+	m.heartbeat.slot_seq = rf_slot_durable_seq(c);
+	m.heartbeat.clock_ns = rf_heartbeat_clock(c);
+	m.heartbeat.health = rf_health_flags(c);
+	m.heartbeat.priority = c->admin.priority;
 	m.heartbeat.parts = (uint8_t)(parts ? parts : 1);
-	rf_peers_fill(c, m.heartbeat.hears);
+	rf_peers_fill_heard(c, m.heartbeat.hears);
 	choose_echo(c, &m);
 	rf_each_volume (c, v) {
-		if (!rf_announced(c, v))
+		if (!rf_heartbeat_announces(c, v))
 			continue;
 		if (m.heartbeat.count == RF_HEARTBEAT_ENTRIES) {
 			rf_emit_send(c, 0, &m);
@@ -74,45 +75,88 @@ static void send(struct rf_core *c)
 			m.heartbeat.count = 0;
 		}
 		m.heartbeat.entries[m.heartbeat.count++] = (struct rf_msg_entry){
-			.epoch = v->my_epoch,
+			.epoch = v->leadership.epoch,
 			.volume = (uint16_t)v->number,
-			.role = v->slot_open ? RF_WIRE_ROLE_LEADER : RF_WIRE_ROLE_CLAIMED};
+			.role = v->leadership.is_slot_open ? RF_WIRE_ROLE_LEADER
+							   : RF_WIRE_ROLE_CLAIMED};
 	}
 	rf_emit_send(c, 0, &m);
 }
 
 void rf_heartbeat_send(struct rf_core *c)
 {
-	c->beat_unsent = false;
+	c->sender.is_pending = false;
 	send(c);
+}
+
+void rf_heartbeat_send_after_write(struct rf_core *c)
+{
+	c->sender.is_pending = true;
+}
+
+void rf_heartbeat_send_on_fault(struct rf_core *c, uint64_t seq)
+{
+	c->sender.urgent_seq = seq;
+}
+
+void rf_heartbeat_send_on_written(struct rf_core *c, uint64_t seq)
+{
+	const struct heartbeat_sender *s = &c->sender;
+
+	if ((s->is_pending && rf_slot_durable_seq(c) >= seq) ||
+	    (s->urgent_seq && rf_slot_durable_seq(c) >= s->urgent_seq))
+		rf_heartbeat_send(c);
 }
 
 static void send_by(struct rf_core *c, uint64_t at_ns)
 {
 	rf_assert(at_ns && c->join.stage == JOIN_DONE);
-	if (!c->send_ns || at_ns < c->send_ns)
-		c->send_ns = at_ns;
+	if (!c->sender.due_ns || at_ns < c->sender.due_ns)
+		c->sender.due_ns = at_ns;
 }
 
-void rf_announce_beat(struct rf_core *c, uint64_t due_ns)
+void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns)
 {
 	/* the disk was slower than a beat: say so, with the old sequence */
-	if (c->beat_unsent)
+	if (c->sender.is_pending)
 		send(c);
 	else if (RF_RULE(OVERDUE, led_count(c)))
 		send_by(c, due_ns + c->hb_ns / 4);
-	c->beat_unsent = true;
+	c->sender.is_pending = true;
 }
 
 /* Once for all volumes and candidates that ask at the same moment. */
-void rf_announce_suspected(struct rf_core *c, const struct volume *v)
+void rf_heartbeat_send_on_prevote(struct rf_core *c, const struct volume *v)
 {
-	if (RF_RULE(ANSWER, rf_announced(c, v)))
-		send_by(c, c->sent_ns + c->hb_ns / 8);
+	if (RF_RULE(ANSWER, rf_heartbeat_announces(c, v)))
+		send_by(c, c->sender.sent_ns + c->hb_ns / 8);
 }
 
-void rf_announce_advance(struct rf_core *c)
+void rf_heartbeat_send_advance(struct rf_core *c)
 {
-	if (c->send_ns && c->now >= c->send_ns)
+	if (c->sender.due_ns && c->now >= c->sender.due_ns)
 		send(c);
+}
+
+/* With each write of the slot anew: one that lands after the death is no life sign, and
+ * neither is the stand-in's behind it. */
+void rf_heartbeat_prepare_exit(struct rf_core *c)
+{
+	struct rf_msg m = {.kind = RF_WIRE_HEARTBEAT};
+
+	if (c->join.stage != JOIN_DONE || c->admin.is_leaving)
+		return;
+	rf_assert(c->slot.seq == c->io.slot.version);
+	m.heartbeat.slot_seq = c->slot.seq + (c->cfg.restart_ms != 0);
+	m.heartbeat.clock_ns = rf_heartbeat_clock(c);
+	m.heartbeat.health = rf_health_flags(c) | RF_HEALTH_DIED;
+	m.heartbeat.priority = c->admin.priority;
+	m.heartbeat.parts = 1;
+	rf_emit_exit_message(c, RF_WILL_DIED, &m);
+	if (!c->cfg.restart_ms)
+		return;
+	m.heartbeat.health = rf_health_flags(c) | RF_HEALTH_RESTARTING;
+	m.heartbeat.echo_held_us = rf_ns_to_us(c->cfg.restart_ms * RF_MS_NS);
+	rf_peers_fill_heard(c, m.heartbeat.hears);
+	rf_emit_exit_message(c, RF_WILL_RESTARTS, &m);
 }

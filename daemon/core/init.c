@@ -28,70 +28,76 @@ static size_t arena_bytes(const struct rf_core_config *cfg)
 	return 5 * RF_MESSAGE_BYTES + 48 * (size_t)cfg->super.volumes + RF_MESSAGE_BYTES;
 }
 
-static size_t up(size_t n)
+/* Byte offsets of the arrays in the memory of a core. */
+struct layout {
+	size_t peers, volumes, ops, queue, arena, first_volume;
+	/* Each volume has a block of `volume_bytes` with these arrays. */
+	size_t exclusions, declarations, payload, halves, volume_bytes;
+	size_t bytes; /* of the whole core */
+};
+
+/* Return the offset `*end`, and advance `*end` by `bytes`, rounded up to a cache line. */
+static size_t reserve_bytes(size_t *end, size_t bytes)
 {
-	return (n + 63) & ~(size_t)63;
+	size_t offset = *end;
+
+	*end += (bytes + 63) & ~(size_t)63;
+	return offset;
 }
 
-/* Carve the memory: with base NULL only the size is computed. */
-static size_t carve(const struct rf_core_config *cfg, uint8_t *base, struct rf_core *c)
+static struct layout plan_layout(const struct rf_core_config *cfg)
 {
 	const struct rf_super *s = &cfg->super;
-	size_t at = up(sizeof(struct rf_core)), half = (size_t)rf_geo_half_bytes(s);
+	size_t nodes = s->id.nodes + 1, half = (size_t)rf_geo_half_bytes(s);
+	struct layout l = {0};
 
-#define TAKE(field, count, type)                               \
-	do {                                                   \
-		if (base)                                      \
-			(field) = (type *)(void *)(base + at); \
-		at += up((size_t)(count) * sizeof(type));      \
-	} while (0)
-	TAKE(c->peer, s->id.nodes + 1, struct peer);
-	TAKE(c->volume, s->volumes, struct volume);
-	TAKE(c->op, ops_max(cfg), struct op);
-	TAKE(c->queue, rf_core_effects_max(cfg), struct rf_effect);
-	TAKE(c->arena, arena_bytes(cfg), uint8_t);
-	for (uint32_t i = 0; i < s->volumes; i++) {
-		TAKE(c->volume[i].exclusion, s->id.nodes + 1, struct exclusion);
-		TAKE(c->volume[i].payload, half, uint8_t);
-		TAKE(c->volume[i].half, 2 * half, uint8_t);
-	}
-#undef TAKE
-	return at;
+	l.exclusions = reserve_bytes(&l.volume_bytes, nodes * sizeof(struct node_exclusion));
+	l.declarations = reserve_bytes(&l.volume_bytes, nodes * sizeof(struct declaration));
+	l.payload = reserve_bytes(&l.volume_bytes, half);
+	l.halves = reserve_bytes(&l.volume_bytes, 2 * half);
+
+	reserve_bytes(&l.bytes, sizeof(struct rf_core));
+	l.peers = reserve_bytes(&l.bytes, nodes * sizeof(struct peer));
+	l.volumes = reserve_bytes(&l.bytes, s->volumes * sizeof(struct volume));
+	l.ops = reserve_bytes(&l.bytes, ops_max(cfg) * sizeof(struct op));
+	l.queue = reserve_bytes(&l.bytes, rf_core_effects_max(cfg) * sizeof(struct rf_effect));
+	l.arena = reserve_bytes(&l.bytes, arena_bytes(cfg));
+	l.first_volume = reserve_bytes(&l.bytes, s->volumes * l.volume_bytes);
+	return l;
 }
 
 size_t rf_core_bytes(const struct rf_core_config *cfg)
 {
-	struct rf_core unused;
-
-	return carve(cfg, NULL, &unused);
+	return plan_layout(cfg).bytes;
 }
 
 size_t rf_core_io_max(const struct rf_core_config *cfg)
 {
 	const struct rf_super *s = &cfg->super;
-	uint64_t most = rf_later(rf_geo_slots_bytes(s), rf_geo_region_bytes(s));
+	uint64_t most = rf_max_u64(rf_geo_slots_bytes(s), rf_geo_region_bytes(s));
 
-	return (size_t)rf_later(most, 2 * rf_geo_half_bytes(s) * s->id.nodes);
+	return (size_t)rf_max_u64(most, 2 * rf_geo_half_bytes(s) * s->id.nodes);
 }
 
 /* ---- init ---- */
 
-static void init_volumes(struct rf_core *c)
+static void init_volumes(struct rf_core *c, uint8_t *base, const struct layout *l)
 {
+	uint8_t *block = base + l->first_volume;
+
+	c->volume = (void *)(base + l->volumes);
 	rf_each_volume (c, v) {
 		v->number = (uint32_t)(v - c->volume);
-		v->candidate = rf_bit_get(c->cfg.candidate, v->number);
-		v->can = c->cfg.can[v->number];
-		v->floor = c->cfg.seen[v->number];
-		v->behind = 1; /* what was seen before the start, the first look must show */
-		v->role = RF_ROLE_JOINING;
-		v->look_ns = c->now;
-		v->leader_said = UINT32_MAX;
-		v->ballot.purpose = OP_BALLOT;
-		v->sector.purpose = OP_EPOCH;
-		v->history_push.purpose = OP_HISTORY;
-		v->ballot.volume = v->sector.volume = v->history_push.volume = v->number;
+		v->is_candidate = rf_bit_get(c->cfg.candidate, v->number);
+		rf_leadership_init(v);
+		rf_claim_init(c, v);
+		rf_detector_init(v);
+		rf_declaration_init(c, v, (void *)(block + l->declarations));
+		rf_exclusion_init(v, (void *)(block + l->exclusions));
+		rf_commit_init(v, block + l->payload, block + l->halves);
+		block += l->volume_bytes;
 	}
+	rf_assert(block == base + l->bytes);
 }
 
 static void init_times(struct rf_core *c)
@@ -106,12 +112,13 @@ static void init_times(struct rf_core *c)
 	c->hold_ns = t->hold_ms * RF_MS_NS;
 	c->isolation_ns = t->isolation_ms * RF_MS_NS;
 	c->expiry_ns = rf_timing_expiry_ns(t);
-	c->beat_ns = c->now;
 }
 
 struct rf_core *rf_core_init(void *memory, const struct rf_core_config *cfg)
 {
 	struct rf_core *c = memory;
+	uint8_t *base = memory;
+	struct layout l;
 	const struct rf_super *s = &cfg->super;
 
 	rf_assert(s->id.nodes >= 1 && s->id.nodes <= RF_NODES_MAX);
@@ -120,26 +127,23 @@ struct rf_core *rf_core_init(void *memory, const struct rf_core_config *cfg)
 	rf_assert(cfg->node >= 1 && cfg->node <= s->id.nodes);
 	rf_assert(cfg->incarnation != 0);
 
-	memset(memory, 0, rf_core_bytes(cfg));
+	l = plan_layout(cfg);
+	memset(memory, 0, l.bytes);
 	c->cfg = *cfg;
 	c->super = *s;
 	c->nodes = s->id.nodes;
 	c->volumes = s->volumes;
 	c->disks = s->disk_count;
 	c->me = cfg->node;
-	c->now = cfg->now_ns;
-	c->unix_ns = cfg->unix_ns;
-	c->random = (cfg->seed ^ 0x9e3779b97f4a7c15ull) | 1; /* never 0 */
 	c->incarnation = cfg->incarnation;
-	c->ops = ops_max(cfg);
-	c->count_max = rf_core_effects_max(cfg);
-	c->say_max = 48 + 6 * c->volumes + 3 * c->nodes;
-	c->arena_max = arena_bytes(cfg);
-	carve(cfg, memory, c);
 	init_times(c);
-	init_volumes(c);
-	c->slot.purpose = OP_SLOT;
-	c->join.began_ns = c->now;
+	rf_step_init(c, (void *)(base + l.queue), base + l.arena, arena_bytes(cfg));
+	init_volumes(c, base, &l);
+	rf_op_init(c, (void *)(base + l.ops), ops_max(cfg));
+	rf_peers_init(c, (void *)(base + l.peers));
+	rf_admin_init(c);
+	rf_heartbeat_start(c);
+	rf_join_init(c);
 	if (cfg->life)
 		rf_resume_begin(c);
 	return c;

@@ -24,7 +24,8 @@ struct sides {
  */
 static bool better_linked(const struct rf_core *c, const struct peer *p)
 {
-	return RF_RULE(CARRIER, c->unplugged_ns && !(p->health & UNFIT) && p->priority);
+	return RF_RULE(CARRIER,
+		       c->isolation.no_carrier_ns && !(p->health & UNFIT) && p->priority);
 }
 
 static struct sides look(const struct rf_core *c)
@@ -33,17 +34,17 @@ static struct sides look(const struct rf_core *c)
 
 	rf_each_other (c, j) {
 		/* seen to move: of what is not known yet there is no side */
-		bool beats = rf_peer_beats(c, j) && c->peer[j].moved_ns;
+		bool beats = rf_peer_may_be_alive(c, j) && c->peer[j].moved_ns;
 
 		s.beating += beats;
-		s.heard += beats && rf_peer_hears(c, j);
+		s.heard += beats && rf_peer_is_heard(c, j);
 	}
 	rf_each_other (c, j) {
 		const struct peer *p = &c->peer[j];
 
-		if (rf_peer_beats(c, j) && !rf_peer_hears(c, j) &&
+		if (rf_peer_may_be_alive(c, j) && !rf_peer_is_heard(c, j) &&
 		    (rf_map_count(p->hears, c->nodes) > s.heard || better_linked(c, p)))
-			s.larger_ns = rf_later(s.larger_ns, p->disk_seq_ns);
+			s.larger_ns = rf_max_u64(s.larger_ns, p->disk_seq_ns);
 	}
 	return s;
 }
@@ -56,44 +57,42 @@ static struct sides look(const struct rf_core *c)
 static bool of_before(const struct rf_core *c, const struct sides *s)
 {
 	return RF_RULE(SIDE_LIVES,
-		       s->larger_ns && s->larger_ns < c->isolated_ns + 2 * c->hb_ns);
+		       s->larger_ns && s->larger_ns < c->isolation.since_ns + 2 * c->hb_ns);
 }
 
-void rf_isolation_beat(struct rf_core *c)
+void rf_isolation_tick(struct rf_core *c)
 {
 	struct sides s = look(c);
-	bool unplugged = RF_RULE(CARRIER, c->unplugged_ns), fewer = 2 * s.heard < s.beating;
+	bool unplugged = RF_RULE(CARRIER, c->isolation.no_carrier_ns),
+	     fewer = 2 * s.heard < s.beating;
 	bool alone = (fewer || unplugged) && !RF_RULE(ISOLATION, !s.larger_ns);
 	/* when this beat was due: a microsecond of delay would cost a whole one more */
-	uint64_t due_ns = c->beat_ns - c->hb_ns;
+	uint64_t due_ns = c->heartbeat.next_ns - c->hb_ns;
 
-	if (c->health & RF_HEALTH_MAINTENANCE)
+	if (c->maintenance.is_active)
 		alone = false; /* nobody would take what it gives up */
-	c->isolated_ns = !alone ? 0 : c->isolated_ns ? c->isolated_ns : due_ns;
+	c->isolation.since_ns = !alone                  ? 0
+				: c->isolation.since_ns ? c->isolation.since_ns
+							: due_ns;
 	if (!alone || of_before(c, &s) ||
-	    (!unplugged && c->now - c->isolated_ns < c->isolation_ns))
+	    (!unplugged && c->now - c->isolation.since_ns < c->isolation_ns))
 		return;
 	rf_each_volume (c, v) {
-		if (!rf_owning(v))
+		if (!rf_owns_epoch(v))
 			continue;
-		rf_say_own(c, v, RF_SAY_ISOLATED, s.heard, s.beating);
+		rf_emit_own_decision(c, v, RF_SAY_ISOLATED, s.heard, s.beating);
 		rf_leadership_lose(c, v, RF_CAUSE_ISOLATED, 0);
 	}
 }
 
-/*
- * Rule CUT_OFF: nothing came from anywhere, neither a datagram nor an answer of a disk: this
- * node was away, not its leader. That one is owed the suspect time, but only once, or a disk
- * that always takes so long would keep a dead leader.
- */
-void rf_isolation_sign(struct rf_core *c)
+void rf_isolation_on_link(struct rf_core *c, bool is_up)
 {
-	bool away = c->now - c->sign_ns > c->hb_ns + c->suspect_ns / 2;
+	c->isolation.no_carrier_ns = is_up ? 0 : c->now;
+}
 
-	c->sign_ns = c->now;
-	if (!RF_RULE(CUT_OFF, away && c->join.stage == JOIN_DONE))
-		return;
-	rf_each_volume (c, v)
-		if (v->seen_ns != v->excused_ns)
-			v->seen_ns = v->excused_ns = c->now;
+/* A datagram right after the loss of the carrier may have been queued in the socket. */
+void rf_isolation_on_datagram(struct rf_core *c)
+{
+	if (c->now - c->isolation.no_carrier_ns > c->hb_ns)
+		c->isolation.no_carrier_ns = 0;
 }

@@ -7,6 +7,29 @@
 
 #include "state.h"
 
+void rf_join_init(struct rf_core *c)
+{
+	c->join.began_ns = c->now;
+}
+
+void rf_join_restore(struct rf_core *c, const struct rf_life *saved, uint64_t until_ns)
+{
+	struct join *j = &c->join;
+
+	rf_assert(j->stage == JOIN_READ);
+	j->stage = JOIN_RESUME;
+	j->generation = c->slot.record.generation;
+	j->old_incarnation = saved->old_incarnation;
+	j->old_seq = saved->old_seq;
+	j->old_generation = saved->old_generation;
+	j->until_ns = until_ns;
+}
+
+void rf_join_schedule_read(struct rf_core *c, uint64_t at_ns)
+{
+	c->join.look_ns = at_ns;
+}
+
 static void enter(struct rf_core *c, enum join_stage stage)
 {
 	struct join *j = &c->join;
@@ -68,11 +91,11 @@ static void own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 	j->gone = is_gone(c, &s);
 	/* on this host the gate is drained instead (rule EARLIER_GATES) */
 	j->held_s = memcmp(s.host, c->cfg.host, sizeof(s.host)) ? s.held_s : 0;
-	c->order_seq = s.order_seq;
-	rf_earlier_gates_read(c, &s, record + c->super.id.stride_bytes);
+	rf_admin_restore_stop_seq(c, s.order_seq);
+	rf_earlier_gates_on_slot(c, &s, record + c->super.id.stride_bytes);
 }
 
-void rf_join_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
+void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 {
 	if (c->join.stage != JOIN_READ && c->join.stage != JOIN_RESUME)
 		return;
@@ -80,9 +103,9 @@ void rf_join_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 		const uint8_t *record = slots + 2ull * (n - 1) * c->super.id.stride_bytes;
 
 		if (n != c->me)
-			rf_peer_slot(c, n, disk, record);
+			rf_peer_on_slot(c, n, disk, record);
 		else if (c->join.stage == JOIN_RESUME)
-			rf_resume_slot(c, record);
+			rf_resume_check_slot(c, record);
 		else
 			own_slot(c, disk, record);
 	}
@@ -97,21 +120,23 @@ void rf_join_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 static uint64_t watch_ns(const struct rf_core *c)
 {
 	const struct rf_timing *t = &c->super.timing;
-	uint64_t ms = rf_later(t->slot_timeout_ms, t->inflight_ms);
+	uint64_t ms = rf_max_u64(t->slot_timeout_ms, t->inflight_ms);
 
 	if (!RF_RULE(JOIN_WAIT, true))
 		return 0;
-	return rf_later(c->expiry_ns + rf_held_ns(c, c->join.held_s), ms * RF_MS_NS);
+	return rf_max_u64(c->expiry_ns + rf_extra_inflight_ns(c, c->join.held_s),
+			  ms * RF_MS_NS);
 }
 
 static void begin_watch(struct rf_core *c)
 {
-	uint64_t wait = rf_later(watch_ns(c), RF_RULE(SETTLE, true) ? rf_settle_left_ns(c) : 0);
+	uint64_t wait =
+		rf_max_u64(watch_ns(c), RF_RULE(SETTLE, true) ? rf_migrate_wait_left_ns(c) : 0);
 
-	rf_assert(!c->slot.version); /* while nothing of this incarnation is written */
+	rf_assert(!c->io.slot.version); /* while nothing of this incarnation is written */
 	c->join.until_ns = c->now + wait;
 	enter(c, JOIN_WATCH);
-	rf_say_own(c, NULL, RF_SAY_JOIN_WAIT, wait, c->join.old_generation);
+	rf_emit_own_decision(c, NULL, RF_SAY_JOIN_WAIT, wait, c->join.old_generation);
 }
 
 static void begin_ballots(struct rf_core *c)
@@ -119,20 +144,20 @@ static void begin_ballots(struct rf_core *c)
 	enter(c, JOIN_BALLOTS);
 	c->join.until_ns = c->now + c->hb_ns;
 	rf_each_volume (c, v)
-		v->join_done = v->own_readable = 0;
+		v->join.done = v->join.readable = 0;
 }
 
 static void slots_read(struct rf_core *c)
 {
 	struct join *j = &c->join;
-	bool known = rf_most(c, j->own_found);
+	bool known = rf_is_majority(c, j->own_found);
 
 	if (!known) { /* unreadable is not free; and its sequence is lost */
 		j->unclean = true;
 		j->gone = false;
-		rf_say_own(c, NULL, RF_SAY_UNREADABLE, 0, RF_KIND_SLOT);
-		j->old_seq = rf_later(j->old_seq, rf_seq_beyond(c));
-		j->old_generation = rf_later(j->old_generation, c->cfg.unix_ns / 1000000000);
+		rf_emit_own_decision(c, NULL, RF_SAY_UNREADABLE, 0, RF_KIND_SLOT);
+		j->old_seq = rf_max_u64(j->old_seq, rf_seq_after_loss(c));
+		j->old_generation = rf_max_u64(j->old_generation, c->cfg.unix_ns / 1000000000);
 	}
 	/* Of an earlier incarnation that died while it joined a free slot shows nothing.
 	 * Of this boot the daemon knows; those of earlier boots are over by and by. */
@@ -141,9 +166,9 @@ static void slots_read(struct rf_core *c)
 		j->unclean = true;
 	/* A disk that does not show the last record may have it, or an older one,
 	 * still to come: the earlier incarnation left when a majority had it. */
-	if (RF_RULE(FREE_EVERYWHERE, rf_count(j->agree) < c->disks))
+	if (RF_RULE(FREE_EVERYWHERE, rf_count_disks(j->agree) < c->disks))
 		j->unclean = true;
-	if (j->unclean || RF_RULE(SETTLE, rf_settle_left_ns(c)))
+	if (j->unclean || RF_RULE(SETTLE, rf_migrate_wait_left_ns(c)))
 		begin_watch(c);
 	else
 		begin_ballots(c);
@@ -154,7 +179,7 @@ static void slots_read(struct rf_core *c)
 static void read_own(struct rf_core *c)
 {
 	if (again(c, &c->join.look_ns))
-		rf_read(c, OP_OWN, RF_NO_VOLUME, 0, 0);
+		rf_op_read(c, OP_OWN, RF_NO_VOLUME, 0, 0);
 }
 
 /*
@@ -172,19 +197,19 @@ static void look_watching(struct rf_core *c, uint32_t disk, const struct rf_slot
 	if (w->seq == s->seq && w->incarnation == s->incarnation)
 		return;
 	*w = (struct watched){.seq = s->seq, .incarnation = s->incarnation};
-	j->old_seq = rf_later(j->old_seq, s->seq);
+	j->old_seq = rf_max_u64(j->old_seq, s->seq);
 	if (RF_RULE(GENERATION, s->generation > j->old_generation))
 		j->old_generation = s->generation;
 	if (first)
 		return;
 	j->gone = is_gone(c, s);
 	if (j->moved & DISK_BIT(disk)) {
-		rf_over(c, RF_SAY_JOIN_REFUSED, s->incarnation, s->generation);
+		rf_halt_on_conflict(c, RF_SAY_JOIN_REFUSED, s->incarnation, s->generation);
 		return;
 	}
 	/* it may have been a renewal of somebody who died since: all waits begin anew */
 	j->moved |= DISK_BIT(disk);
-	j->until_ns = rf_later(j->until_ns, c->now + watch_ns(c));
+	j->until_ns = rf_max_u64(j->until_ns, c->now + watch_ns(c));
 	j->done = 0;
 }
 
@@ -199,10 +224,10 @@ static void look_again(struct rf_core *c, const struct op *op, const struct rf_s
 	const struct watched *w = &j->watched[op->disk];
 	bool same = !s || (w->seq == s->seq && w->incarnation == s->incarnation);
 
-	rf_assert(!c->slot.version);
+	rf_assert(!c->io.slot.version);
 	if (RF_RULE(JOIN_LOOK, !same)) {
 		look_watching(c, op->disk, s);
-		if (!c->halted && j->moved & DISK_BIT(op->disk))
+		if (!c->admin.is_halted && j->moved & DISK_BIT(op->disk))
 			begin_watch(c);
 		return;
 	}
@@ -222,7 +247,7 @@ static uint64_t outlived_ns(const struct rf_core *c, uint32_t disk)
 	uint64_t taken = j->taken_ns[disk];
 	bool quick = j->gone && taken - j->looked_ns[disk] <= c->hb_ns;
 
-	rf_assert(taken >= j->looked_ns[disk] && c->slot.done[disk] == c->slot.version);
+	rf_assert(taken >= j->looked_ns[disk] && c->io.slot.done[disk] == c->io.slot.version);
 	return taken + (RF_RULE(JOIN_OUTLIVE, !quick) ? c->expiry_ns : 2 * c->hb_ns);
 }
 
@@ -235,12 +260,12 @@ static void look_settled(struct rf_core *c, const struct op *op, const struct rf
 	if (!taken || op->begun_ns < taken)
 		return;
 	if (RF_RULE(JOIN_CHECK, s->incarnation != c->incarnation))
-		rf_over(c, RF_SAY_JOIN_REFUSED, s->incarnation, s->generation);
+		rf_halt_on_conflict(c, RF_SAY_JOIN_REFUSED, s->incarnation, s->generation);
 	else if (op->begun_ns >= outlived_ns(c, op->disk))
 		j->done |= DISK_BIT(op->disk);
 }
 
-void rf_join_own(struct rf_core *c, const struct op *op, const uint8_t *record)
+void rf_join_on_own_slot(struct rf_core *c, const struct op *op, const uint8_t *record)
 {
 	struct join *j = &c->join;
 	bool readable;
@@ -248,7 +273,7 @@ void rf_join_own(struct rf_core *c, const struct op *op, const uint8_t *record)
 
 	readable = rf_slot_decode(record, &c->super.id, c->me, &s) == RF_RECORD_OK;
 	if (readable) /* who holds it, if not I */
-		memcpy(c->peer[c->me].host, s.host, sizeof(s.host));
+		memcpy(j->host, s.host, sizeof(s.host));
 	if (readable && j->stage == JOIN_WATCH && RF_RULE(JOIN_WATCH, j->own_found))
 		look_watching(c, op->disk, &s);
 	/* a watch that slept through its time has seen nothing: it ends with a look */
@@ -278,28 +303,20 @@ static void revoke_old(struct rf_core *c)
 	if (RF_RULE(EARLIER_GATES, !are_revoked && c->now < j->until_ns))
 		return;
 	if (!are_revoked)
-		rf_say_own(c, NULL, RF_SAY_UNDRAINED, c->now - j->began_ns, 0);
+		rf_emit_own_decision(c, NULL, RF_SAY_UNDRAINED, c->now - j->began_ns, 0);
 	begin_ballots(c);
 }
 
 /* ---- own promises ---- */
 
-void rf_join_region(struct rf_core *c, struct volume *v, uint32_t disk, const uint8_t *region)
+void rf_join_on_region(struct rf_core *c, struct volume *v, uint32_t disk,
+		       const uint8_t *region)
 {
 	const uint8_t *at = region + (uint64_t)c->me * c->super.id.stride_bytes;
-	struct rf_ballot b;
 
-	v->join_done |= DISK_BIT(disk);
-	if (!rf_own_ballot_decode(c, v, at, &b))
-		return;
-	v->own_readable |= DISK_BIT(disk);
-	/* promises survive restarts */
-	if (RF_RULE(BALLOT_REREAD, b.seq >= v->mine.seq))
-		v->mine = b;
-#ifdef RF_MUTANT
-	if (!RF_RULE(BALLOT_REREAD, true))
-		v->mine.seq = b.seq;
-#endif
+	v->join.done |= DISK_BIT(disk);
+	if (rf_ballot_recover(c, v, at))
+		v->join.readable |= DISK_BIT(disk);
 }
 
 /*
@@ -308,8 +325,9 @@ void rf_join_region(struct rf_core *c, struct volume *v, uint32_t disk, const ui
  */
 static bool promises_known(const struct rf_core *c, const struct volume *v)
 {
-	return rf_most(c, v->own_readable) || rf_count(v->join_done) == c->disks ||
-	       (rf_most(c, v->join_done) && c->now >= c->join.until_ns);
+	return rf_is_majority(c, v->join.readable) ||
+	       rf_count_disks(v->join.done) == c->disks ||
+	       (rf_is_majority(c, v->join.done) && c->now >= c->join.until_ns);
 }
 
 static void read_ballots(struct rf_core *c)
@@ -321,7 +339,7 @@ static void read_ballots(struct rf_core *c)
 			continue;
 		all = false;
 		if (due)
-			rf_read(c, OP_REGION, v->number, 0, v->join_done);
+			rf_op_read(c, OP_REGION, v->number, 0, v->join.done);
 	}
 	if (!all)
 		return;
@@ -329,30 +347,17 @@ static void read_ballots(struct rf_core *c)
 	c->join.until_ns = c->now; /* no earlier look counts */
 }
 
-/*
- * The highest sequence counts (rule NEWEST), also over ballots of an earlier incarnation that
- * reached only a minority, or a disk that has not answered yet. So the numbers of each follow
- * from its generation alone: that was on a majority of disks before it voted, and no later one
- * has the same. (The base lies above what was counted before there was this rule.)
- */
-static uint64_t sequence_of_life(const struct rf_core *c, uint64_t seen)
-{
-	uint64_t generation = RF_RULE(SEQUENCE_RANGE, true) ? c->generation % GENERATIONS : 0;
-
-	return rf_later(seen + SEQUENCE_JUMP, SEQUENCE_BASE + SEQUENCE_SPAN * generation);
-}
-
 static void adopt_promises(struct rf_core *c)
 {
-	rf_assert(c->generation > c->join.old_generation);
+	rf_assert(c->join.generation > c->join.old_generation);
 	rf_each_volume (c, v) {
-		v->own_unreadable = RF_RULE(PROMISE_LOST, !rf_most(c, v->own_readable));
-		if (v->own_unreadable)
-			rf_emit_say(c, v, RF_SAY_UNREADABLE, c->me, v->epoch, 0,
-				    RF_KIND_BALLOT);
-		v->mine.seq = sequence_of_life(c, v->mine.seq);
-		if (v->own_unreadable)
-			rf_mend_promise(c, v);
+		rf_ballot_begin_incarnation(
+			c, v, RF_RULE(PROMISE_LOST, !rf_is_majority(c, v->join.readable)));
+		if (!v->ballot.is_lost)
+			continue;
+		rf_emit_decision(c, v, RF_SAY_UNREADABLE, c->me, v->claim.epoch, 0,
+				 RF_KIND_BALLOT);
+		rf_self_repair_lost_ballot(c, v);
 	}
 }
 
@@ -364,7 +369,7 @@ static void push_life(struct rf_core *c)
 		rf_push_retry(c);
 	rf_slot_push(c);
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (!c->join.taken_ns[d] && c->slot.done[d] == c->slot.version)
+		if (!c->join.taken_ns[d] && c->io.slot.done[d] == c->io.slot.version)
 			c->join.taken_ns[d] = c->now;
 }
 
@@ -372,39 +377,38 @@ static void write_life(struct rf_core *c)
 {
 	struct join *j = &c->join;
 
-	rf_assert(c->slot.version || c->seq == 0);
-	if (c->slot.version == 0) {
-		c->generation = j->old_generation + 1;
-		rf_earlier_gates_judge(c);
+	rf_assert(c->io.slot.version || c->slot.seq == 0);
+	if (c->io.slot.version == 0) {
+		c->join.generation = j->old_generation + 1;
+		rf_earlier_gates_evaluate(c);
 		adopt_promises(c);
-		c->seq = j->old_seq + SEQUENCE_JUMP;
-		rf_slot_change(c);
+		rf_slot_continue_after(c, j->old_seq + SEQUENCE_JUMP);
+		rf_slot_mark_dirty(c);
 	}
 	push_life(c);
-	rf_assert(c->generation > j->old_generation && c->seq > j->old_seq);
-	if (rf_push_settled(c, &c->slot))
+	rf_assert(c->join.generation > j->old_generation && c->slot.seq > j->old_seq);
+	if (rf_push_is_durable(c, &c->io.slot))
 		enter(c, JOIN_SETTLE);
 }
 
-void rf_join_done(struct rf_core *c)
+void rf_join_complete(struct rf_core *c)
 {
-	rf_assert(rf_most(c, c->join.done));
+	rf_assert(rf_is_majority(c, c->join.done));
 	enter(c, JOIN_DONE);
-	c->joined_ns = c->now;
-	c->beat_ns = c->now;
+	c->join.joined_ns = c->now;
+	rf_heartbeat_start(c);
+	rf_detector_on_joined(c);
 	rf_each_volume (c, v) {
 		rf_role_set(v, RF_ROLE_FOLLOWER);
-		v->seen_ns = c->now; /* whoever leads is owed the suspect time */
-		v->look_ns = 0;
-		rf_region_look(c, v);
+		rf_claim_on_joined(c, v);
 	}
 }
 
 static void joined(struct rf_core *c)
 {
-	rf_assert(rf_push_settled(c, &c->slot));
-	rf_join_done(c);
-	rf_say_own(c, NULL, RF_SAY_JOINED, c->generation, c->incarnation);
+	rf_assert(rf_push_is_durable(c, &c->io.slot));
+	rf_join_complete(c);
+	rf_emit_own_decision(c, NULL, RF_SAY_JOINED, c->join.generation, c->incarnation);
 }
 
 /* ---- the stages ---- */
@@ -413,23 +417,23 @@ static void read_slots(struct rf_core *c)
 {
 	struct join *j = &c->join;
 
-	if (rf_count(j->done) == c->disks ||
-	    (rf_most(c, j->done) && c->now - j->began_ns >= c->hb_ns))
+	if (rf_count_disks(j->done) == c->disks ||
+	    (rf_is_majority(c, j->done) && c->now - j->began_ns >= c->hb_ns))
 		slots_read(c);
 	else if (again(c, &j->look_ns))
-		rf_read(c, OP_SLOTS, RF_NO_VOLUME, 0, j->done);
+		rf_op_read(c, OP_SLOTS, RF_NO_VOLUME, 0, j->done);
 }
 
 static void watch(struct rf_core *c)
 {
 	read_own(c);
-	if (c->now >= c->join.until_ns && rf_most(c, c->join.done))
+	if (c->now >= c->join.until_ns && rf_is_majority(c, c->join.done))
 		begin_revoke(c);
 }
 
 static void look(struct rf_core *c)
 {
-	if (rf_most(c, c->join.done))
+	if (rf_is_majority(c, c->join.done))
 		enter(c, JOIN_WRITE);
 	else
 		read_own(c);
@@ -453,9 +457,9 @@ static void settle(struct rf_core *c)
 		else if (!j->until_ns || at < j->until_ns)
 			j->until_ns = at;
 	}
-	if (rf_most(c, j->done))
+	if (rf_is_majority(c, j->done))
 		joined(c);
-	else if (rf_most(c, ripe))
+	else if (rf_is_majority(c, ripe))
 		read_own(c);
 }
 

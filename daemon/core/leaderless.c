@@ -21,12 +21,13 @@ static void votes(const struct rf_core *c, struct rf_core_wait *w)
 	w->votes = all;
 	rf_each_other (c, j) {
 		const struct peer *p = &c->peer[j];
-		bool there = rf_peer_hears(c, j) || rf_peer_moves(c, j);
-		uint64_t seen = rf_later(p->net_ns, p->moved_ns);
+		bool there = rf_peer_is_heard(c, j) || rf_peer_is_alive(c, j);
+		uint64_t seen = rf_max_u64(p->net_ns, p->moved_ns);
 
 		if (!voter(c, j))
 			continue;
-		if (c->super.quorum == RF_QUORUM_SURVIVORS && !there && !rf_peer_beats(c, j))
+		if (c->super.quorum == RF_QUORUM_SURVIVORS && !there &&
+		    !rf_peer_may_be_alive(c, j))
 			continue; /* not waited for */
 		all++;
 		w->votes += there;
@@ -44,7 +45,7 @@ static void votes(const struct rf_core *c, struct rf_core_wait *w)
 static void exclusion(const struct rf_core *c, const struct volume *v, struct rf_core_wait *w)
 {
 	rf_each_other (c, j) {
-		const struct exclusion *x = &v->exclusion[j];
+		const struct node_exclusion *x = &v->exclusion.node[j];
 
 		if (!x->way && x->until_ns > w->until_ns) {
 			w->node = j;
@@ -57,60 +58,61 @@ static void exclusion(const struct rf_core *c, const struct volume *v, struct rf
 /* What keeps this node from trying: the operator's reasons last, others can do without it. */
 static enum rf_wait_why kept(const struct rf_core *c, const struct volume *v)
 {
-	if (c->health & RF_HEALTH_WENT_BACK || !rf_region_knows(v, v->floor))
+	if (c->rollback.is_fatal || !rf_claim_knows_epoch(v, v->claim.floor))
 		return RF_WAIT_WENT_BACK;
-	if (v->own_unreadable || !rf_region_whole(c, v))
+	if (v->ballot.is_lost || !rf_claim_is_readable(c, v))
 		return RF_WAIT_DAMAGED;
-	if (v->epoch >= RF_COUNT_MAX)
+	if (v->claim.epoch >= RF_COUNT_MAX)
 		return RF_WAIT_LAST_EPOCH;
-	if (c->stopped)
+	if (c->admin.is_stopped)
 		return RF_WAIT_STOPPED;
-	if (c->leaving)
+	if (c->admin.is_leaving)
 		return RF_WAIT_LEAVING;
 	if (!v->campaign.mandate && !rf_maintenance_has_handover(c, v) &&
-	    rf_maintenance_bars(c, v, c->me))
+	    rf_maintenance_excludes(c, v, c->me))
 		return RF_WAIT_MAINTENANCE;
-	if (c->paused)
+	if (c->admin.is_paused)
 		return RF_WAIT_PAUSED;
-	if (c->barred)
+	if (c->admin.is_unhealthy)
 		return RF_WAIT_BARRED;
-	if (!v->candidate || v->abstains)
+	if (!v->is_candidate || v->local.abstains)
 		return RF_WAIT_ABSTAINS;
 	if (v->earlier.is_open)
 		return RF_WAIT_DRAIN;
-	if (v->blocker)
+	if (v->exclusion.blocker)
 		return RF_WAIT_CANNOT_FENCE;
-	if (c->now >= v->holdoff_ns)
+	if (c->now >= v->holdoff.until_ns)
 		return RF_WAIT_NOTHING;
-	if (v->fruitless && v->closing.cause == RF_CAUSE_RECONCILE)
+	if (v->holdoff.failures && v->closing.cause == RF_CAUSE_RECONCILE)
 		return RF_WAIT_HOOK_FAILS;
-	return v->fruitless && v->closing.cause == RF_CAUSE_GATE ? RF_WAIT_GATE_FAILS
-								 : RF_WAIT_HOLDOFF;
+	return v->holdoff.failures && v->closing.cause == RF_CAUSE_GATE ? RF_WAIT_GATE_FAILS
+									: RF_WAIT_HOLDOFF;
 }
 
 /* Without them no vote is worth anything. */
 static bool disks_answer(const struct rf_core *c)
 {
-	return rf_most(c, (uint8_t)((DISK_BIT(c->disks) - 1) & ~c->failing));
+	return rf_is_majority(c, (uint8_t)((DISK_BIT(c->disks) - 1) & ~c->io.failing));
 }
 
 static void idle(const struct rf_core *c, const struct volume *v, struct rf_core_wait *w)
 {
-	rf_assert(v->role < RF_ROLE_EXCLUDING && !c->halted);
+	rf_assert(v->role < RF_ROLE_EXCLUDING && !c->admin.is_halted);
 	w->why = kept(c, v);
 	if (w->why == RF_WAIT_NOTHING && !disks_answer(c))
 		w->why = RF_WAIT_DISK;
 	else if (w->why == RF_WAIT_NOTHING)
 		votes(c, w);
 	else if (w->why == RF_WAIT_STOPPED)
-		w->node = c->order_from;
+		w->node = c->admin.stop_from;
 	else if (w->why == RF_WAIT_CANNOT_FENCE)
-		w->node = v->blocker;
+		w->node = v->exclusion.blocker;
 	else if (w->why == RF_WAIT_MAINTENANCE)
-		*w = (struct rf_core_wait){
-			.why = w->why, .node = v->owner, .until_ns = c->maintenance_until_ns};
+		*w = (struct rf_core_wait){.why = w->why,
+					   .node = v->claim.owner,
+					   .until_ns = c->maintenance.until_ns};
 	else if (w->why >= RF_WAIT_HOLDOFF)
-		w->until_ns = v->holdoff_ns;
+		w->until_ns = v->holdoff.until_ns;
 }
 
 /* Last of all its slot has to say that its gate is shut. */
@@ -118,7 +120,7 @@ static enum rf_wait_why ending(const struct volume *v)
 {
 	const struct closing *k = &v->closing;
 
-	rf_assert(v->role == RF_ROLE_CLOSING && v->my_epoch);
+	rf_assert(v->role == RF_ROLE_CLOSING && v->leadership.epoch);
 	if (!k->drained)
 		return RF_WAIT_DRAIN;
 	return k->quiet && !k->hooks ? RF_WAIT_DISK : RF_WAIT_ENDS;
@@ -131,7 +133,7 @@ void rf_core_wait(const struct rf_core *c, uint32_t volume, struct rf_core_wait 
 	rf_assert(volume < c->volumes);
 	v = &c->volume[volume];
 	*w = (struct rf_core_wait){.why = RF_WAIT_NOTHING};
-	if (c->join.stage != JOIN_DONE || c->halted)
+	if (c->join.stage != JOIN_DONE || c->admin.is_halted)
 		return; /* it does not look at others now: somebody may lead */
 	if (v->role == RF_ROLE_EXCLUDING)
 		exclusion(c, v, w);
@@ -139,8 +141,8 @@ void rf_core_wait(const struct rf_core *c, uint32_t volume, struct rf_core_wait 
 		w->why = RF_WAIT_DISK;
 	else if (v->role == RF_ROLE_OPENING)
 		w->why = RF_WAIT_FENCE;
-	else if (v->role == RF_ROLE_CLOSING && rf_leaderless(c, v))
+	else if (v->role == RF_ROLE_CLOSING && rf_is_leaderless(c, v))
 		w->why = ending(v);
-	else if (v->role < RF_ROLE_OPENING && rf_leaderless(c, v))
+	else if (v->role < RF_ROLE_OPENING && rf_is_leaderless(c, v))
 		idle(c, v, w);
 }

@@ -8,23 +8,24 @@
  */
 #include "state.h"
 
-bool rf_renewing(const struct volume *v)
+bool rf_lease_is_active(const struct volume *v)
 {
 	bool renewing = v->role >= RF_ROLE_OPENING && v->role <= RF_ROLE_ACTIVE;
 
-	rf_assert(!renewing || (v->slot_open && v->my_epoch));
+	rf_assert(!renewing || (v->leadership.is_slot_open && v->leadership.epoch));
 	return renewing;
 }
 
 /* After a restart of the daemon, the slot names the fence until the fencer has reported. */
 bool rf_lease_is_unenforced(const struct volume *v)
 {
-	return rf_fence_has(v->fence.kind ? v->fence.kind : v->lease.fenced, RF_CAP_ADVISORY);
+	return rf_fence_has(v->local.fence.kind ? v->local.fence.kind : v->lease.fenced,
+			    RF_CAP_ADVISORY);
 }
 
 bool rf_lease_covers_stop(const struct volume *v)
 {
-	return v->role == RF_ROLE_CLOSING && v->closing.renews && v->slot_open;
+	return v->role == RF_ROLE_CLOSING && v->lease.covers_stop && v->leadership.is_slot_open;
 }
 
 /* Rule HOLD_ENFORCED. A leader may wait for a late renewal only while a fence keeps its writes
@@ -34,22 +35,51 @@ static uint64_t get_hold_ns(const struct rf_core *c, const struct volume *v)
 	return RF_RULE(HOLD_ENFORCED, rf_lease_is_unenforced(v)) ? 0 : c->hold_ns;
 }
 
+bool rf_lease_is_renewed(const struct volume *v)
+{
+	return rf_lease_is_active(v) || rf_lease_covers_stop(v);
+}
+
+void rf_lease_reset(struct volume *v)
+{
+	v->lease = (struct lease){0};
+}
+
+void rf_lease_restore(const struct rf_core *c, struct volume *v, uint64_t deadline_ns)
+{
+	v->lease = (struct lease){
+		.deadline_ns = RF_RULE(RESUME_RENEW, true) ? deadline_ns : c->now + c->lease_ns,
+		.fenced_ns = v->local.can & RF_FENCE_CAN_DEADLINE ? deadline_ns : 0,
+		.opened = true,
+		.fenced = rf_fenced_get(&c->slot.record.fenced, v->number),
+		.held_s = c->slot.record.held_s,
+		.margin_min_ns = (int64_t)c->lease_ns};
+}
+
+void rf_lease_on_slot_encoded(struct volume *v, uint64_t seq)
+{
+	if (v->leadership.is_slot_open && !v->lease.open_seq)
+		v->lease.open_seq = seq;
+}
+
+void rf_lease_on_closing(struct volume *v)
+{
+	rf_assert(v->role == RF_ROLE_CLOSING);
+	v->lease.covers_stop = RF_RULE(
+		STOP_RENEWS, v->closing.worked && rf_cause_is_voluntary(v->closing.cause) &&
+				     rf_lease_is_unenforced(v));
+}
+
 /* The first grant is a renewal too; the slot says OPEN before the gate opens. */
 void rf_lease_open(struct rf_core *c, struct volume *v)
 {
-	rf_assert(v->role == RF_ROLE_EXCLUDING);
-	rf_assert(v->my_epoch <= v->epoch);
-	rf_assert(rf_push_settled(c, &v->sector) || !RF_RULE(ANNOUNCE, true));
-	v->history.claim_us = rf_us(v->exclude.phase2_ns - v->step.began_ns);
-	v->history.prevote_us = rf_us(v->step.began_ns - v->campaign_ns);
-	v->history.exclude_us = rf_us(c->now - v->exclude.phase2_ns);
-	rf_role_set(v, RF_ROLE_OPENING);
-	v->slot_open = true;
-	v->mark_ns = c->now;
+	rf_assert(v->role == RF_ROLE_OPENING);
+	rf_assert(v->leadership.epoch <= v->claim.epoch);
+	rf_assert(rf_push_is_durable(c, &v->io.sector) || !RF_RULE(ANNOUNCE, true));
 	v->lease = (struct lease){.margin_min_ns = (int64_t)c->lease_ns};
 	/* who looked at the first hint may have been before the epoch sector */
-	c->beat_unsent = true;
-	rf_slot_change(c);
+	rf_heartbeat_send_after_write(c);
+	rf_slot_mark_dirty(c);
 }
 
 static void grant(struct rf_core *c, struct volume *v)
@@ -61,9 +91,10 @@ static void grant(struct rf_core *c, struct volume *v)
 		return;
 	/* a fence without deadlines is told once (who aborts needs no lease), and once more
 	 * when it was away: what it was told it has forgotten */
-	if (l->opened && !(v->can & RF_FENCE_CAN_DEADLINE) && (!l->again || !v->can))
+	if (l->opened && !(v->local.can & RF_FENCE_CAN_DEADLINE) &&
+	    (!l->again || !v->local.can))
 		return;
-	rf_assert(rf_renewing(v) && l->deadline_ns <= c->now + c->lease_ns);
+	rf_assert(rf_lease_is_active(v) && l->deadline_ns <= c->now + c->lease_ns);
 	l->granting = true;
 	l->again = false;
 	l->sent_ns = l->deadline_ns;
@@ -73,7 +104,7 @@ static void grant(struct rf_core *c, struct volume *v)
 static void extend(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 {
 	struct lease *l = &v->lease;
-	uint64_t deadline = rf_majority_reaches(l->renewed_ns, c->disks);
+	uint64_t deadline = rf_majority_value(l->renewed_ns, c->disks);
 	int64_t margin = (int64_t)(l->deadline_ns - c->now);
 
 	if (!deadline)
@@ -85,13 +116,14 @@ static void extend(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 	if (l->opened && margin < l->margin_min_ns)
 		l->margin_min_ns = margin;
 	if (l->opened && margin < 0)
-		rf_say_own(c, v, RF_SAY_RENEW_LATE, (uint64_t)-margin, 0);
+		rf_emit_own_decision(c, v, RF_SAY_RENEW_LATE, (uint64_t)-margin, 0);
 	else if (l->opened && c->now - begun_ns > c->lease_ns / 3 * 2)
-		rf_say_own(c, v, RF_SAY_MARGIN, c->lease_ns - (c->now - begun_ns), c->lease_ns);
+		rf_emit_own_decision(c, v, RF_SAY_MARGIN, c->lease_ns - (c->now - begun_ns),
+				     c->lease_ns);
 	l->deadline_ns = deadline;
 	l->held_said = false;
 	rf_cache_set_deadline(c, v);
-	if (rf_renewing(v))
+	if (rf_lease_is_active(v))
 		grant(c, v);
 }
 
@@ -102,15 +134,15 @@ static void restore_sector(struct rf_core *c, struct volume *v, uint32_t disk,
 {
 	struct rf_epoch found = {0};
 
-	if (!RF_RULE(REWRITE, true) || v->sector.done[disk] != v->sector.version)
+	if (!RF_RULE(REWRITE, true) || v->io.sector.done[disk] != v->io.sector.version)
 		return;
 	rf_epoch_decode(region, &c->super.id, v->number, &found);
-	rf_say_own(c, v, RF_SAY_REWRITE_EPOCH, found.epoch, 0);
-	rf_sector_set(c, v, RF_EPOCH_CLAIMED);
+	rf_emit_own_decision(c, v, RF_SAY_REWRITE_EPOCH, found.epoch, 0);
+	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 }
 
-void rf_lease_observe(struct rf_core *c, struct volume *v, const struct op *op,
-		      const uint8_t *region)
+void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct op *op,
+			 const uint8_t *region)
 {
 	struct lease *l = &v->lease;
 	enum rf_claim_verdict verdict;
@@ -118,59 +150,58 @@ void rf_lease_observe(struct rf_core *c, struct volume *v, const struct op *op,
 
 	if (!rf_lease_is_renewed(v) || !l->open_seq || op->tag < l->open_seq)
 		return;
-	verdict = rf_region_judge(c, v, op, region, v->my_epoch);
+	verdict = rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
 	if (!rf_lease_is_renewed(v))
 		return;
 	if (RF_RULE(RENEW_CHECK, verdict == RF_CLAIM_SUPERSEDED)) {
-		if (rf_renewing(v))
-			rf_leadership_superseded(c, v);
-		v->closing.renews = false;
+		if (rf_lease_is_active(v))
+			rf_leadership_on_superseded(c, v);
+		v->lease.covers_stop = false;
 		return;
 	}
 	/* unreadable: cannot tell, so no renewal; released: never mine again */
 	if (verdict == RF_CLAIM_UNREADABLE || verdict == RF_CLAIM_RELEASED)
 		return;
-	if (verdict == RF_CLAIM_OTHER && rf_renewing(v))
+	if (verdict == RF_CLAIM_OTHER && rf_lease_is_active(v))
 		restore_sector(c, v, op->disk, region);
-	l->renewed_ns[op->disk] = rf_later(l->renewed_ns[op->disk], at);
+	l->renewed_ns[op->disk] = rf_max_u64(l->renewed_ns[op->disk], at);
 	extend(c, v, op->counts_ns);
 }
 
 /* The fence says what it can do: perhaps it died, and another is in its place. One without
  * deadlines has two leases to hear what is led, as at the beginning. */
-void rf_lease_fence_said(struct rf_core *c, struct volume *v)
+void rf_lease_on_fence_report(struct rf_core *c, struct volume *v)
 {
 	struct lease *l = &v->lease;
 
-	if (!rf_renewing(v))
+	if (!rf_lease_is_active(v))
 		return;
 	l->again = true;
-	if (v->can && !(v->can & RF_FENCE_CAN_DEADLINE) && !l->fenced_ns)
+	if (v->local.can && !(v->local.can & RF_FENCE_CAN_DEADLINE) && !l->fenced_ns)
 		l->fenced_ns = c->now + 2 * c->lease_ns;
 	grant(c, v);
 }
 
-void rf_lease_granted(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t result)
+void rf_lease_on_granted(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t result)
 {
 	struct lease *l = &v->lease;
 
-	if (!rf_renewing(v) || epoch != v->my_epoch || !l->granting)
+	if (!rf_lease_is_active(v) || epoch != v->leadership.epoch || !l->granting)
 		return;
 	l->granting = false;
 	if (result == RF_FENCE_OK)
-		l->fenced_ns = v->can & RF_FENCE_CAN_DEADLINE ? l->sent_ns : 0;
+		l->fenced_ns = v->local.can & RF_FENCE_CAN_DEADLINE ? l->sent_ns : 0;
 	if (result == RF_FENCE_OK && !l->opened) {
 		l->opened = true;
-		v->history.open_us = rf_us(c->now - v->mark_ns);
-		rf_say_own(c, v, RF_SAY_OPENED, l->deadline_ns - c->now, 0);
-		rf_commit_load(c, v);
+		rf_emit_own_decision(c, v, RF_SAY_OPENED, l->deadline_ns - c->now, 0);
+		rf_leadership_on_opened(c, v);
 	} else if (result == RF_FENCE_OK) {
 		grant(c, v);
 	} else if (result == RF_FENCE_STALE) {
-		rf_emit_say(c, v, RF_SAY_SUPERSEDED, 0, v->my_epoch, 0, 0);
+		rf_emit_decision(c, v, RF_SAY_SUPERSEDED, 0, v->leadership.epoch, 0, 0);
 		rf_leadership_lose(c, v, RF_CAUSE_SUPERSEDED, 0);
 	} else {
-		rf_say_own(c, v, RF_SAY_GATE_FAILED, RF_FENCE_GRANT, result);
+		rf_emit_own_decision(c, v, RF_SAY_GATE_FAILED, RF_FENCE_GRANT, result);
 		if (!l->opened)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 		l->again = true; /* an open gate runs out by itself; try at the next renewal */
@@ -182,13 +213,13 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 	struct lease *l = &v->lease;
 
 	if (rf_lease_covers_stop(v) &&
-	    (c->now >= l->deadline_ns || v->epoch > v->my_epoch ||
+	    (c->now >= l->deadline_ns || v->claim.epoch > v->leadership.epoch ||
 	     RF_RULE(STOP_BOUND, c->now - v->closing.since_ns >= RF_STOP_MAX_MS * RF_MS_NS)))
-		v->closing.renews = false;
-	if (!rf_renewing(v))
+		v->lease.covers_stop = false;
+	if (!rf_lease_is_active(v))
 		return;
 	if (!l->opened) {
-		if (c->now - v->mark_ns >= 2 * c->lease_ns)
+		if (c->now - v->leadership.stage_ns >= 2 * c->lease_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
 		else
 			grant(c, v); /* it may have waited for the flush */
@@ -202,7 +233,7 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 	}
 	if (!l->held_said && get_hold_ns(c, v)) {
 		l->held_said = true;
-		rf_say_own(c, v, RF_SAY_LEASE_HELD, c->now - l->deadline_ns, 0);
+		rf_emit_own_decision(c, v, RF_SAY_LEASE_HELD, c->now - l->deadline_ns, 0);
 	}
 	if (RF_RULE(EXPIRE, c->now - l->deadline_ns >= get_hold_ns(c, v)))
 		rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);

@@ -14,33 +14,33 @@ static void sooner(const struct rf_core *c, uint64_t *at, uint64_t when)
 static void wake_volume(const struct rf_core *c, const struct volume *v, uint64_t *at)
 {
 	const struct campaign *a = &v->campaign;
-	const uint64_t times[] = {/* a follower, a candidate */
-				  v->seen_ns + c->suspect_ns, v->holdoff_ns, a->at_ns,
-				  a->again_ns, a->until_ns, a->until_ns + c->suspect_ns,
-				  /* excluding, loading, opening */
-				  v->read_retry_ns, v->exclude.poll_ns,
-				  v->exclude.evict_retry_ns, v->mark_ns + 2 * c->lease_ns,
-				  /* leading, closing */
-				  v->lease.deadline_ns, v->lease.deadline_ns + c->hold_ns,
-				  v->flush.retry_ns, v->closing.retry_ns,
-				  v->closing.since_ns + c->grace_ns};
+	const uint64_t times[] = {
+		/* a follower, a candidate */
+		v->detector.seen_ns + c->suspect_ns, v->holdoff.until_ns, a->at_ns, a->again_ns,
+		a->until_ns, a->until_ns + c->suspect_ns,
+		/* excluding, loading, opening */
+		v->io.read_retry_ns, v->exclusion.poll_ns, v->exclusion.evict_retry_ns,
+		v->leadership.stage_ns + 2 * c->lease_ns,
+		/* leading, closing */
+		v->lease.deadline_ns, v->lease.deadline_ns + c->hold_ns, v->flush.retry_ns,
+		v->closing.retry_ns, v->closing.since_ns + c->grace_ns};
 
 	for (uint32_t i = 0; i < sizeof(times) / sizeof(times[0]); i++)
 		sooner(c, at, times[i]);
 	if (v->role == RF_ROLE_EXCLUDING)
 		rf_each_other (c, j)
-			sooner(c, at, v->exclusion[j].until_ns);
+			sooner(c, at, v->exclusion.node[j].until_ns);
 }
 
-void rf_wake_plan(struct rf_core *c)
+void rf_next_timeout_update(struct rf_core *c)
 {
-	if (c->only) {
-		wake_volume(c, c->only, &c->volumes_ns);
+	if (c->step.volume) {
+		wake_volume(c, c->step.volume, &c->volume_timeout_ns);
 		return;
 	}
-	c->volumes_ns = UINT64_MAX;
+	c->volume_timeout_ns = UINT64_MAX;
 	rf_each_volume (c, v)
-		wake_volume(c, v, &c->volumes_ns);
+		wake_volume(c, v, &c->volume_timeout_ns);
 }
 
 static uint64_t wake_joining(const struct rf_core *c)
@@ -56,15 +56,15 @@ static uint64_t wake_joining(const struct rf_core *c)
 
 uint64_t rf_core_wake_ns(const struct rf_core *c)
 {
-	uint64_t at = c->beat_ns;
+	uint64_t at = c->heartbeat.next_ns;
 
-	if (c->halted)
+	if (c->admin.is_halted)
 		return UINT64_MAX;
 	if (c->join.stage != JOIN_DONE)
 		return wake_joining(c);
-	if (c->busy[OP_OWN])
-		sooner(c, &at, c->look_ns);
-	sooner(c, &at, c->send_ns);
-	sooner(c, &at, c->volumes_ns);
+	if (c->io.busy[OP_OWN])
+		sooner(c, &at, c->heartbeat.write_after_ns);
+	sooner(c, &at, c->sender.due_ns);
+	sooner(c, &at, c->volume_timeout_ns);
 	return at;
 }

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The other nodes, as their slots and their datagrams show them.
+ * Tracks the other nodes from their slots, their datagrams and their exit messages.
  *
- * The two sources differ in weight. What a slot says is a fact; what a datagram
- * says is a hint (it only moves suspicion, campaigns and the order of reads).
- * A datagram counts only when its incarnation is the one in the sender's slot:
- * replays of earlier incarnations do nothing (CASES 22).
+ * A slot is authoritative. A datagram is only a hint, which affects suspicion, campaigns and
+ * the order of reads. A datagram counts only if its incarnation matches the sender's slot, so a
+ * replay from an earlier incarnation has no effect (CASES 22).
  */
 #include <string.h>
 
@@ -13,14 +12,27 @@
 
 #define SCAN_A_BEAT 4u /* unheard nodes whose slots are read in one beat */
 
+void rf_peers_init(struct rf_core *c, struct peer *peers)
+{
+	c->peer = peers;
+}
+
+/* Rule GAP: the time without a daemon does not count as silence of the peers. */
+void rf_peers_on_resumed(struct rf_core *c)
+{
+	rf_each_other (c, j)
+		if (rf_bit_get(c->slot.record.hears, j - 1))
+			c->peer[j].net_ns = c->now;
+}
+
 /* ---- verdicts ---- */
 
-bool rf_peer_hears(const struct rf_core *c, uint32_t node)
+bool rf_peer_is_heard(const struct rf_core *c, uint32_t node)
 {
 	const struct peer *p = &c->peer[node];
 
-	return p->net_ns && c->now - p->net_ns < c->suspect_ns && !c->unplugged_ns &&
-	       !rf_peer_died(p);
+	return p->net_ns && c->now - p->net_ns < c->suspect_ns && !c->isolation.no_carrier_ns &&
+	       !rf_peer_has_died(p);
 }
 
 /*
@@ -28,18 +40,18 @@ bool rf_peer_hears(const struct rf_core *c, uint32_t node)
  * instant nor endless (CASES 19): a slot that was never seen to move, or whose
  * node fell silent on the network and which nobody has looked at since.
  */
-bool rf_peer_beats(const struct rf_core *c, uint32_t node)
+bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 {
 	const struct peer *p = &c->peer[node];
 	uint64_t since = p->moved_ns ? p->moved_ns : p->first_ns, quiet;
 	bool looked;
 
-	if (since < c->awake_ns)
-		since = c->awake_ns;
+	if (since < c->last_input.wakeup_ns)
+		since = c->last_input.wakeup_ns;
 	quiet = c->now - since;
 	looked = p->moved_ns && p->read_ns >= since + c->suspect_ns;
 
-	if (p->state != RF_SLOT_JOINED || rf_peer_died(p))
+	if (p->state != RF_SLOT_JOINED || rf_peer_has_died(p))
 		return false;
 	if (p->moved_ns && quiet < c->suspect_ns)
 		return true;
@@ -54,26 +66,102 @@ bool rf_peer_beats(const struct rf_core *c, uint32_t node)
  * may yet be found beating by the next look: when votes are counted that matters, but
  * nobody is to hold back for it, or to ask through the slots because of it.
  */
-bool rf_peer_moves(const struct rf_core *c, uint32_t node)
+bool rf_peer_is_alive(const struct rf_core *c, uint32_t node)
 {
 	const struct peer *p = &c->peer[node];
 
-	return rf_peer_beats(c, node) && (!p->moved_ns || c->now - p->moved_ns < c->suspect_ns);
+	return rf_peer_may_be_alive(c, node) &&
+	       (!p->moved_ns || c->now - p->moved_ns < c->suspect_ns);
 }
 
-void rf_peers_fill(struct rf_core *c, uint8_t *hears)
+void rf_peers_fill_heard(struct rf_core *c, uint8_t *hears)
 {
 	for (uint32_t j = 1; j <= c->nodes; j++)
-		rf_bit_set(hears, j - 1, j == c->me || rf_peer_hears(c, j));
+		rf_bit_set(hears, j - 1, j == c->me || rf_peer_is_heard(c, j));
+}
+
+/* ---- exit messages ---- */
+
+/* Its own host said so, and nothing that it wrote since shows the contrary. */
+bool rf_peer_has_died(const struct peer *p)
+{
+	return RF_RULE(LAST_WILL, p->died_seq && p->seq <= p->died_seq);
+}
+
+bool rf_peer_is_restarting(const struct rf_core *c, const struct peer *p)
+{
+	return RF_RULE(RESTARTING, p->restart_seq && p->seq <= p->restart_seq) &&
+	       !RF_RULE(RESTART_ENDS, c->now >= p->restart_ns) && !rf_peer_has_died(p) &&
+	       p->state == RF_SLOT_JOINED;
+}
+
+/* No sign of life, and no silence either: whoever it led needs another leader now. */
+static void handle_peer_death(struct rf_core *c, uint32_t node, uint64_t seq)
+{
+	struct peer *p = &c->peer[node];
+
+	rf_assert(node != c->me);
+	if (seq < p->seq)
+		return;
+	if (!rf_peer_has_died(p) && c->join.stage == JOIN_DONE)
+		rf_emit_decision(c, NULL, RF_SAY_PEER_DIED, node, 0, p->incarnation, 0);
+	p->seq = p->died_seq = seq;
+}
+
+/* As if its heartbeat had come. What was silent before stays so. */
+static void excuse(struct rf_core *c, uint32_t node)
+{
+	struct peer *p = &c->peer[node];
+
+	if (!rf_peer_is_restarting(c, p))
+		return;
+	if (rf_peer_is_heard(c, node))
+		p->net_ns = c->now;
+	p->moved_ns = c->now;
+	rf_detector_on_peer_restarting(c, node);
+}
+
+/* Datagram and slot say it with the same sequence: it counts once. */
+static void handle_peer_restart(struct rf_core *c, uint32_t node, uint64_t seq, uint64_t ns)
+{
+	struct peer *p = &c->peer[node];
+
+	rf_assert(node != c->me);
+	if (seq < p->seq || seq <= p->restart_seq)
+		return;
+	ns = ns < c->lease_ns ? ns : c->lease_ns;
+	p->restart_seq = seq;
+	p->restart_ns = c->now + ns;
+	rf_emit_decision(c, NULL, RF_SAY_PEER_RESTARTS, node, 0, ns, 0);
+	excuse(c, node);
+}
+
+static bool handle_exit_message(struct rf_core *c, uint32_t from, const struct rf_msg *m)
+{
+	uint32_t health = m->kind == RF_WIRE_HEARTBEAT ? m->heartbeat.health : 0;
+
+	rf_assert(from != c->me);
+	if (health & RF_HEALTH_DIED)
+		handle_peer_death(c, from, m->heartbeat.slot_seq);
+	else if (health & RF_HEALTH_RESTARTING)
+		handle_peer_restart(c, from, m->heartbeat.slot_seq,
+				    m->heartbeat.echo_held_us * 1000ull);
+	return health & (RF_HEALTH_DIED | RF_HEALTH_RESTARTING);
+}
+
+void rf_peers_extend_restarting(struct rf_core *c)
+{
+	rf_each_other (c, j)
+		excuse(c, j);
 }
 
 /* ---- slots ---- */
 
-void rf_peer_read(struct rf_core *c, uint32_t node)
+void rf_peer_read_slot(struct rf_core *c, uint32_t node)
 {
 	rf_assert(node >= 1 && node <= c->nodes && node != c->me);
 	c->peer[node].asked_ns = c->now;
-	rf_read(c, OP_PEER, RF_NO_VOLUME, node, 0);
+	rf_op_read(c, OP_PEER, RF_NO_VOLUME, node, 0);
 }
 
 static void begin_life(struct rf_core *c, uint32_t node, const struct rf_slot *s)
@@ -87,10 +175,10 @@ static void begin_life(struct rf_core *c, uint32_t node, const struct rf_slot *s
 			   .disk_seq_ns = c->now,
 			   .seq = s->seq,
 			   .first_ns = c->now,
-			   .asked_ns = p->asked_ns,
-			   .busy = p->busy};
+			   .asked_ns = p->asked_ns};
 	if (known && c->join.stage == JOIN_DONE && s->state == RF_SLOT_JOINED)
-		rf_emit_say(c, NULL, RF_SAY_PEER_LIFE, node, 0, s->incarnation, s->generation);
+		rf_emit_decision(c, NULL, RF_SAY_PEER_LIFE, node, 0, s->incarnation,
+				 s->generation);
 }
 
 /* A sequence was read or heard: a life sign if it is a new one. */
@@ -107,8 +195,7 @@ static bool moves(const struct rf_core *c, struct peer *p, uint64_t seq)
 static void copy_slot(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
-	p->health =
-		s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED); /* see exit_message.c */
+	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED); /* exit messages */
 	p->priority = s->priority;
 	p->held_s = s->held_s;
 	p->copied = s->change & RF_CHANGE_COPIED;
@@ -126,32 +213,14 @@ static void compare_fences(struct rf_core *c, uint32_t node, const struct rf_slo
 	if (!memcmp(&p->fenced, &s->fenced, sizeof(p->fenced)))
 		return;
 	rf_each_volume (c, v) {
-		uint32_t now = rf_fenced_get(&s->fenced, v->number), own = v->fence.kind;
+		uint32_t now = rf_fenced_get(&s->fenced, v->number), own = v->local.fence.kind;
 
 		if (now != rf_fenced_get(&p->fenced, v->number) && now && own &&
 		    rf_fence_has(now, RF_CAP_USES_SERVER) !=
 			    rf_fence_has(own, RF_CAP_USES_SERVER))
-			rf_emit_say(c, v, RF_SAY_FENCE_DIFFERS, node, 0, now, own);
+			rf_emit_decision(c, v, RF_SAY_FENCE_DIFFERS, node, 0, now, own);
 	}
 	p->fenced = s->fenced;
-}
-
-/* What its slot says of the volumes it owns: a life sign, or a reason to look. */
-static void slot_on_volumes(struct rf_core *c, uint32_t node, const struct rf_slot *s,
-			    bool moved)
-{
-	rf_each_volume (c, v) {
-		bool same = v->owner == node && v->owner_incarnation == s->incarnation;
-
-		if (v->owner != node || v->epoch_state != RF_EPOCH_CLAIMED)
-			continue;
-		if (same && rf_bit_get(s->leads, v->number)) {
-			if (moved)
-				v->seen_ns = c->now;
-		} else if (moved) {
-			rf_region_look(c, v);
-		}
-	}
 }
 
 static void slot_on_campaigns(struct rf_core *c, uint32_t node, const struct rf_slot *s)
@@ -163,14 +232,14 @@ static void slot_on_campaigns(struct rf_core *c, uint32_t node, const struct rf_
 		const struct rf_grant *g = &s->grants[k];
 
 		if (g->candidate == c->me && g->volume < c->volumes)
-			rf_campaign_vote(c, &c->volume[g->volume], node, true, g->epoch,
-					 g->round, 0);
+			rf_campaign_on_vote(c, &c->volume[g->volume], node, true, g->epoch,
+					    g->round, 0);
 	}
 	if (s->want_round == 0 || s->want_volume >= c->volumes || want == p->want_round_seen)
 		return;
 	p->want_round_seen = want;
-	rf_campaign_prevote(c, &c->volume[s->want_volume], node, s->want_epoch, s->want_round,
-			    rf_map_count(s->hears, c->nodes), true);
+	rf_campaign_on_prevote(c, &c->volume[s->want_volume], node, s->want_epoch,
+			       s->want_round, rf_map_count(s->hears, c->nodes), true);
 }
 
 /*
@@ -189,7 +258,7 @@ static bool earlier_life(const struct peer *p, const struct rf_slot *s)
 	return s->incarnation < p->incarnation;
 }
 
-void rf_peer_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint8_t *record)
+void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint8_t *record)
 {
 	struct peer *p = &c->peer[node];
 	struct rf_slot s;
@@ -218,58 +287,39 @@ void rf_peer_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint8_t
 		p->seq_disk = (uint8_t)disk;
 	}
 	if (s.health & RF_HEALTH_DIED) /* rule LAST_WORD */
-		rf_will_died(c, node, s.seq);
+		handle_peer_death(c, node, s.seq);
 	moved = moves(c, p, s.seq);
 	rf_assert(p->incarnation == s.incarnation && p->seq >= p->disk_seq);
 	copy_slot(p, &s);
 	if (c->join.stage != JOIN_DONE)
 		return;
-	rf_rollback_heard(c, node, s.health);
+	rf_rollback_on_peer_health(c, node, s.health);
 	compare_fences(c, node, &s);
-	if (s.damaged && s.damaged <= c->volumes && rf_peer_moves(c, node))
-		rf_mend_look(c, &c->volume[s.damaged - 1]);
-	slot_on_volumes(c, node, &s, moved || p->first_ns == c->now);
+	if (s.damaged && s.damaged <= c->volumes && rf_peer_is_alive(c, node))
+		rf_self_repair_check_ballot(c, &c->volume[s.damaged - 1]);
+	if (moved || p->first_ns == c->now)
+		rf_detector_on_slot(c, node, &s);
 	if (moved && s.health & RF_HEALTH_RESTARTING)
-		rf_will_restarts(c, node, s.seq, s.restart_ms * RF_MS_NS);
+		handle_peer_restart(c, node, s.seq, s.restart_ms * RF_MS_NS);
 	slot_on_campaigns(c, node, &s);
-	rf_exclusion_seen(c, node, &s);
+	rf_exclusion_on_peer_slot(c, node, &s);
 }
 
 /* ---- datagrams ---- */
 
-static void heartbeat_entry(struct rf_core *c, uint32_t from, const struct rf_msg_entry *e)
-{
-	struct volume *v = &c->volume[e->volume];
-
-	if (e->epoch > v->epoch) {
-		/* A hint: look at the disk; until the look it is a life sign, but one
-		 * that the disk never confirms stops counting. */
-		if (v->hint_epoch != e->epoch) {
-			v->hint_epoch = e->epoch;
-			v->hint_ns = c->now;
-		}
-		if (!RF_RULE(HINT, c->now - v->hint_ns >= c->suspect_ns))
-			v->seen_ns = c->now;
-		rf_region_look(c, v);
-	} else if (e->epoch == v->epoch && v->owner == from &&
-		   v->owner_incarnation == c->peer[from].incarnation) {
-		v->seen_ns = c->now;
-	}
-}
-
 /* It sends my clock back: it has heard me a moment ago. */
 static void echoed(struct rf_core *c, struct peer *p, const struct rf_msg *m)
 {
-	uint64_t ns = rf_clock_of_life(c) - m->heartbeat.echo_ns,
+	uint64_t ns = rf_heartbeat_clock(c) - m->heartbeat.echo_ns,
 		 held = m->heartbeat.echo_held_us * 1000ull;
 
 	if (m->heartbeat.echo != c->me || ns < held || ns - held >= c->lease_ns)
 		return;
-	p->rtt_us = rf_us(ns - held);
+	p->rtt_us = rf_ns_to_us(ns - held);
 	p->echo_at_ns = c->now;
 }
 
-bool rf_peer_answers(const struct rf_core *c, const struct peer *p)
+bool rf_peer_has_echoed(const struct rf_core *c, const struct peer *p)
 {
 	return c->now - p->echo_at_ns < c->nodes * c->hb_ns + c->suspect_ns;
 }
@@ -283,7 +333,7 @@ static bool is_old(const struct rf_core *c, const struct peer *p, const struct r
 {
 	const uint64_t late = c->suspect_ns / c->hb_ns + 1;
 
-	return !rf_peer_answers(c, p) &&
+	return !rf_peer_has_echoed(c, p) &&
 	       RF_RULE(BEHIND_SLOT, m->heartbeat.slot_seq + late < p->disk_seq);
 }
 
@@ -297,30 +347,12 @@ static void heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 	p->clock_ns = m->heartbeat.clock_ns;
 	p->clock_at_ns = c->now;
 	moves(c, p, m->heartbeat.slot_seq);
-	rf_rollback_heard(c, from, p->health);
+	rf_rollback_on_peer_health(c, from, p->health);
 	/* of which volume, its slot says */
 	if (p->health & RF_HEALTH_DAMAGED && m->heartbeat.slot_seq > p->disk_seq)
-		rf_peer_read(c, from);
+		rf_peer_read_slot(c, from);
 	for (uint32_t k = 0; k < m->heartbeat.count; k++)
-		heartbeat_entry(c, from, &m->heartbeat.entries[k]);
-}
-
-static void released(struct rf_core *c, uint32_t from, const struct rf_msg *m)
-{
-	struct volume *v = &c->volume[m->released.volume];
-
-	rf_region_look(c, v);
-	if (m->released.to == c->me && m->released.epoch > v->epoch) {
-		v->promised_epoch = m->released.epoch; /* quicker than my look at the disk */
-		v->promised_by = from;
-	}
-	if (m->released.epoch != v->epoch || v->owner != from)
-		return;
-	v->epoch_state = RF_EPOCH_RELEASED; /* a hint; the ballot will read the truth */
-	if (m->released.to == c->me)
-		rf_campaign_mandate(c, v);
-	else if (m->released.to && v->holdoff_ns < c->now + c->suspect_ns / 2)
-		v->holdoff_ns = c->now + c->suspect_ns / 2; /* it is meant for another */
+		rf_detector_on_heartbeat(c, from, &m->heartbeat.entries[k]);
 }
 
 /*
@@ -334,7 +366,7 @@ static bool is_unheard(const struct rf_core *c, const struct peer *p, const stru
 	       RF_RULE(HEARD_FIRST, !p->net_ns || c->now - p->net_ns >= c->suspect_ns);
 }
 
-void rf_peer_message(struct rf_core *c, const struct rf_event *e)
+void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 {
 	uint32_t from = e->message.from;
 	struct rf_msg m;
@@ -342,53 +374,55 @@ void rf_peer_message(struct rf_core *c, const struct rf_event *e)
 
 	if (from < 1 || from > c->nodes || from == c->me ||
 	    rf_msg_decode(e->message.data, e->message.len, c->nodes, c->volumes, &m) != 0) {
-		rf_emit_say(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_FORM, 0);
+		rf_emit_decision(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_FORM, 0);
 		return;
 	}
 	p = &c->peer[from];
 	if (c->join.stage != JOIN_DONE)
 		return;
 	if (RF_RULE(INCARNATION, e->message.incarnation != p->incarnation)) {
-		rf_emit_say(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_LIFE, m.kind);
+		rf_emit_decision(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_LIFE,
+				 m.kind);
 		if (c->now - p->asked_ns >= c->hb_ns / 2)
-			rf_peer_read(c, from);
+			rf_peer_read_slot(c, from);
 		return;
 	}
-	if (rf_will_heard(c, from, &m))
+	if (handle_exit_message(c, from, &m))
 		return;
 	if (m.kind == RF_WIRE_HEARTBEAT)
 		echoed(c, p, &m);
 	if (m.kind == RF_WIRE_HEARTBEAT ? is_old(c, p, &m) : is_unheard(c, p, &m)) {
-		rf_emit_say(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_REPLAY, m.kind);
+		rf_emit_decision(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_REPLAY,
+				 m.kind);
 		return;
 	}
 	if (m.kind == RF_WIRE_HEARTBEAT)
 		p->net_ns = c->now;
-	if (c->now - c->unplugged_ns > c->hb_ns) /* what came before lay in the socket */
-		c->unplugged_ns = 0;
-	rf_isolation_sign(c);
+	rf_isolation_on_datagram(c);
+	rf_detector_on_input(c);
 	switch ((enum rf_wire_kind)m.kind) {
 	case RF_WIRE_HEARTBEAT:
 		heartbeat(c, from, &m);
 		break;
 	case RF_WIRE_PREVOTE:
-		c->only = &c->volume[m.prevote.volume];
-		rf_announce_suspected(c, c->only);
-		rf_campaign_prevote(c, c->only, from, m.prevote.epoch, m.prevote.round,
-				    m.prevote.hears, false);
+		rf_step_set_scope(c, &c->volume[m.prevote.volume]);
+		rf_heartbeat_send_on_prevote(c, c->step.volume);
+		rf_campaign_on_prevote(c, c->step.volume, from, m.prevote.epoch,
+				       m.prevote.round, m.prevote.hears, false);
 		break;
 	case RF_WIRE_VOTE:
-		c->only = &c->volume[m.vote.volume];
+		rf_step_set_scope(c, &c->volume[m.vote.volume]);
 		if (m.vote.candidate == c->me)
-			rf_campaign_vote(c, c->only, from, m.vote.granted, m.vote.epoch,
-					 m.vote.round, m.vote.known);
+			rf_campaign_on_vote(c, c->step.volume, from, m.vote.granted,
+					    m.vote.epoch, m.vote.round, m.vote.known);
 		break;
 	case RF_WIRE_CLOSED:
-		rf_exclusion_closed(c, &c->volume[m.closed.volume], from, m.closed.epoch);
+		rf_exclusion_on_closed(c, &c->volume[m.closed.volume], from, m.closed.epoch);
 		break;
 	case RF_WIRE_RELEASED:
 	default: /* no other kind is decoded */
-		released(c, from, &m);
+		rf_campaign_on_released(c, &c->volume[m.released.volume], from,
+					m.released.epoch, m.released.to);
 		break;
 	}
 }
@@ -404,9 +438,9 @@ static bool worth_scanning(const struct rf_core *c, uint32_t node, bool searchin
 	if (node == c->me || p->asked_ns == c->now)
 		return false;
 	/* heard, and its datagrams carry a sequence that moves: no replays */
-	if (rf_peer_hears(c, node) && c->now - p->moved_ns < c->suspect_ns)
+	if (rf_peer_is_heard(c, node) && c->now - p->moved_ns < c->suspect_ns)
 		return false;
-	if (searching || rf_peer_beats(c, node) || p->state <= 1)
+	if (searching || rf_peer_may_be_alive(c, node) || p->state <= 1)
 		return true;
 	return p->state == RF_SLOT_JOINED && p->moved_ns &&
 	       c->now - p->moved_ns < 2 * c->suspect_ns;
@@ -415,12 +449,12 @@ static bool worth_scanning(const struct rf_core *c, uint32_t node, bool searchin
 static bool searching(const struct rf_core *c)
 {
 	rf_each_volume (c, v)
-		if (v->role <= RF_ROLE_CANDIDATE && rf_leaderless(c, v))
+		if (v->role <= RF_ROLE_CANDIDATE && rf_is_leaderless(c, v))
 			return true;
 	/* Somebody beats whom I do not hear: who else does? One that was dead may have
 	 * come back on that side of a cut, and make it the larger one. */
 	rf_each_other (c, j)
-		if (rf_peer_beats(c, j) && !rf_peer_hears(c, j))
+		if (rf_peer_may_be_alive(c, j) && !rf_peer_is_heard(c, j))
 			return true;
 	return false;
 }
@@ -431,17 +465,18 @@ void rf_peers_scan(struct rf_core *c)
 	uint32_t reads = 0;
 
 	for (uint32_t n = 0; n < c->nodes; n++) {
-		uint32_t j = 1 + (c->scan * SCAN_A_BEAT + n) % c->nodes;
+		uint32_t j = 1 + (c->heartbeat.count * SCAN_A_BEAT + n) % c->nodes;
 		struct peer *p = &c->peer[j];
 
-		if (!p->lost_said && p->moved_ns && !rf_peer_beats(c, j) &&
-		    !rf_peer_hears(c, j)) {
+		if (!p->lost_said && p->moved_ns && !rf_peer_may_be_alive(c, j) &&
+		    !rf_peer_is_heard(c, j)) {
 			p->lost_said = true;
-			rf_emit_say(c, NULL, RF_SAY_PEER_LOST, j, 0,
-				    p->net_ns ? c->now - p->net_ns : 0, c->now - p->moved_ns);
+			rf_emit_decision(c, NULL, RF_SAY_PEER_LOST, j, 0,
+					 p->net_ns ? c->now - p->net_ns : 0,
+					 c->now - p->moved_ns);
 		}
 		if (reads < SCAN_A_BEAT && worth_scanning(c, j, all)) {
-			rf_peer_read(c, j);
+			rf_peer_read_slot(c, j);
 			reads++;
 		}
 	}
@@ -454,8 +489,8 @@ static uint32_t hears_living(const struct rf_core *c, uint32_t j)
 	uint32_t n = 0;
 
 	for (uint32_t k = 1; k <= c->nodes; k++) {
-		bool lives = k == c->me || k == j || rf_peer_moves(c, k);
-		bool heard = j == c->me ? k == c->me || rf_peer_hears(c, k)
+		bool lives = k == c->me || k == j || rf_peer_is_alive(c, k);
+		bool heard = j == c->me ? k == c->me || rf_peer_is_heard(c, k)
 					: rf_bit_get(c->peer[j].hears, k - 1);
 
 		n += lives && heard;
@@ -475,14 +510,14 @@ uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v)
 		const struct peer *p = &c->peer[j];
 		uint32_t hears;
 
-		if (!rf_peer_moves(c, j) || rf_peer_restarts(c, p) ||
+		if (!rf_peer_is_alive(c, j) || rf_peer_is_restarting(c, p) ||
 		    p->health & (RF_HEALTH_PAUSED | RF_HEALTH_BARRED | RF_HEALTH_STOPPED))
 			continue;
 		hears = hears_living(c, j);
 		if (hears != mine) {
 			better += hears > mine;
-		} else if (p->priority != c->cfg.priority) {
-			better += p->priority > c->cfg.priority;
+		} else if (p->priority != c->admin.priority) {
+			better += p->priority > c->admin.priority;
 		} else {
 			equals++;
 			place += j < c->me;

@@ -2,13 +2,13 @@
 /* Quorum arithmetic: pure and three-valued. */
 #include "state.h"
 
-uint32_t rf_count(uint8_t disks)
+uint32_t rf_count_disks(uint8_t disks)
 {
 	return rf_map_count(&disks, 8);
 }
 
 /* Zero when no majority has anything. */
-uint64_t rf_majority_reaches(const uint64_t *of, uint32_t n)
+uint64_t rf_majority_value(const uint64_t *of, uint32_t n)
 {
 	uint64_t best = 0;
 
@@ -23,18 +23,18 @@ uint64_t rf_majority_reaches(const uint64_t *of, uint32_t n)
 	return best;
 }
 
-bool rf_most(const struct rf_core *c, uint8_t disks)
+bool rf_is_majority(const struct rf_core *c, uint8_t disks)
 {
 	rf_assert(disks >> c->disks == 0);
-	return rf_count(disks) >= rf_majority(c->disks);
+	return rf_count_disks(disks) >= rf_majority(c->disks);
 }
 
 enum rf_verdict rf_disks_verdict(const struct rf_core *c, uint8_t done, uint8_t failed)
 {
-	uint32_t lost = rf_count(failed & (uint8_t)~done);
+	uint32_t lost = rf_count_disks(failed & (uint8_t)~done);
 
 	rf_assert((done | failed) >> c->disks == 0);
-	if (rf_most(c, done))
+	if (rf_is_majority(c, done))
 		return RF_WON;
 	return lost + rf_majority(c->disks) > c->disks ? RF_LOST : RF_PENDING;
 }

@@ -12,57 +12,52 @@
  */
 #include "state.h"
 
-void rf_rollback_refuse(struct rf_core *c)
+void rf_rollback_stop_leading(struct rf_core *c)
 {
-	if (c->health & RF_HEALTH_WENT_BACK)
+	if (c->rollback.is_fatal)
 		return;
-	c->health |= RF_HEALTH_WENT_BACK;
+	c->rollback.is_fatal = true;
 	rf_each_volume (c, v)
 		rf_leadership_lose(c, v, RF_CAUSE_STOLEN, 0);
-	c->damage_seq = c->seq + 1; /* told at once (heartbeat.c) */
-	rf_slot_change(c);
+	rf_heartbeat_send_on_fault(c, c->slot.seq + 1);
+	rf_slot_mark_dirty(c);
 }
 
 static bool is_back(const struct rf_core *c, uint32_t disk)
 {
-	return RF_RULE(ONE_WENT_BACK, c->back & DISK_BIT(disk));
+	return RF_RULE(ONE_WENT_BACK, c->rollback.disks & DISK_BIT(disk));
 }
 
 /* What was done on this disk in steps that still go on is not done any more. */
-static void undo(struct rf_core *c, struct volume *v, uint8_t disk)
+static void undo(struct rf_core *c, struct volume *v, uint32_t disk)
 {
-	uint8_t others = (uint8_t)~disk;
-
-	rf_assert(disk >> c->disks == 0);
-	v->phase2 &= others;
-	v->look_done &= others;
-	v->campaign.read_done &= others;
-	v->step.done &= others;
-	v->step.failed |= disk;
-	v->exclude.fresh_region &= others;
-	v->exclude.fresh_slots &= others;
-	v->commit.done &= others;
-	v->commit.failed |= disk;
+	rf_assert(disk < c->disks);
+	rf_claim_discard_disk(v, disk);
+	rf_campaign_discard_disk(v, disk);
+	rf_ballot_discard_disk(v, disk);
+	rf_exclusion_discard_disk(v, disk);
+	rf_commit_discard_disk(v, disk);
 }
 
 static void went_back(struct rf_core *c, struct volume *about, uint32_t disk, uint64_t behind)
 {
 	rf_assert(behind && disk < c->disks);
-	if (c->join.stage != JOIN_DONE || !RF_RULE(WENT_BACK, !(c->back & DISK_BIT(disk))))
+	if (c->join.stage != JOIN_DONE ||
+	    !RF_RULE(WENT_BACK, !(c->rollback.disks & DISK_BIT(disk))))
 		return;
-	c->back |= DISK_BIT(disk);
-	rf_say_own(c, about, RF_SAY_WENT_BACK, disk, behind);
+	c->rollback.disks |= DISK_BIT(disk);
+	rf_emit_own_decision(c, about, RF_SAY_WENT_BACK, disk, behind);
 	rf_each_volume (c, v)
 		if (is_back(c, disk))
-			undo(c, v, DISK_BIT(disk));
-	if (rf_most(c, c->back))
-		rf_rollback_refuse(c);
+			undo(c, v, disk);
+	if (rf_is_majority(c, c->rollback.disks))
+		rf_rollback_stop_leading(c);
 }
 
 /* When most went back they are read and written on: the slot says so. */
-bool rf_rollback_counts(const struct rf_core *c, uint32_t disk)
+bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
 {
-	return !is_back(c, disk) || c->health & RF_HEALTH_WENT_BACK;
+	return !is_back(c, disk) || c->rollback.is_fatal;
 }
 
 /*
@@ -80,9 +75,9 @@ static bool never_lay_there(const struct rf_core *c, const struct rf_slot *s)
 	       (s->generation == j->old_generation && s->incarnation != j->old_incarnation);
 }
 
-void rf_rollback_slot(struct rf_core *c, const struct op *op, const uint8_t *record)
+void rf_rollback_check_slot(struct rf_core *c, const struct op *op, const uint8_t *record)
 {
-	uint64_t wrote = c->slot.done[op->disk];
+	uint64_t wrote = c->io.slot.done[op->disk];
 	struct rf_slot s;
 
 	if (rf_slot_decode(record, &c->super.id, c->me, &s) != RF_RECORD_OK)
@@ -90,7 +85,7 @@ void rf_rollback_slot(struct rf_core *c, const struct op *op, const uint8_t *rec
 	if (RF_RULE(LATE_SLOT, never_lay_there(c, &s)))
 		return;
 	/* was it known to be durable before this read was submitted? */
-	if (s.seq < wrote && c->slot.done_ns[op->disk] <= op->begun_ns)
+	if (s.seq < wrote && c->io.slot.done_ns[op->disk] <= op->begun_ns)
 		went_back(c, NULL, op->disk, wrote - s.seq);
 }
 
@@ -99,13 +94,13 @@ void rf_rollback_slot(struct rf_core *c, const struct op *op, const uint8_t *rec
 static void note_vote(struct volume *v, const struct rf_ballot *b)
 {
 	if (b->instance)
-		v->voted = rf_later(v->voted, b->instance - !b->bal);
+		v->rollback.voted = rf_max_u64(v->rollback.voted, b->instance - !b->bal);
 }
 
 static void judge_mine(struct rf_core *c, struct volume *v, const struct op *op,
 		       const struct rf_ballot *b)
 {
-	struct shown *s = &v->shown[op->disk];
+	struct newest_ballots *s = &v->rollback.newest[op->disk];
 
 	note_vote(v, b);
 	if (b->seq > s->mine) {
@@ -123,7 +118,7 @@ static void judge_mine(struct rf_core *c, struct volume *v, const struct op *op,
 static void judge_others(struct rf_core *c, struct volume *v, const struct op *op,
 			 const uint8_t *region)
 {
-	struct shown *s = &v->shown[op->disk];
+	struct newest_ballots *s = &v->rollback.newest[op->disk];
 	uint64_t instance = 0, seqs = 0;
 	struct rf_ballot b;
 	bool whole = true;
@@ -136,7 +131,7 @@ static void judge_others(struct rf_core *c, struct volume *v, const struct op *o
 			continue;
 		}
 		note_vote(v, &b);
-		instance = rf_later(instance, b.instance);
+		instance = rf_max_u64(instance, b.instance);
 		seqs += b.seq;
 	}
 	if (!whole) {
@@ -151,8 +146,8 @@ static void judge_others(struct rf_core *c, struct volume *v, const struct op *o
 	}
 }
 
-bool rf_rollback_region(struct rf_core *c, struct volume *v, const struct op *op,
-			const uint8_t *region)
+bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct op *op,
+			      const uint8_t *region)
 {
 	const uint8_t *at = region + (uint64_t)c->me * c->super.id.stride_bytes;
 	bool renews = op->purpose == OP_SLOT || op->purpose == OP_RENEW;
@@ -165,12 +160,12 @@ bool rf_rollback_region(struct rf_core *c, struct volume *v, const struct op *op
 	return !is_back(c, op->disk);
 }
 
-void rf_rollback_heard(struct rf_core *c, uint32_t node, uint32_t health)
+void rf_rollback_on_peer_health(struct rf_core *c, uint32_t node, uint32_t health)
 {
 	rf_assert(node != c->me);
-	if (!(health & RF_HEALTH_WENT_BACK) || c->health & RF_HEALTH_WENT_BACK ||
-	    !rf_peer_moves(c, node))
+	if (!(health & RF_HEALTH_WENT_BACK) || c->rollback.is_fatal ||
+	    !rf_peer_is_alive(c, node))
 		return;
-	rf_emit_say(c, NULL, RF_SAY_WENT_BACK_HEARD, node, 0, 0, 0);
-	rf_rollback_refuse(c);
+	rf_emit_decision(c, NULL, RF_SAY_WENT_BACK_HEARD, node, 0, 0, 0);
+	rf_rollback_stop_leading(c);
 }

@@ -18,21 +18,20 @@
 
 static bool damaged(const struct rf_core *c, const struct volume *v)
 {
-	return v->unreadable && v->damaged_ns && c->now - v->damaged_ns < c->suspect_ns;
+	return v->claim.unreadable && v->repair.damaged_ns &&
+	       c->now - v->repair.damaged_ns < c->suspect_ns;
 }
 
-void rf_mend_fill(struct rf_core *c, struct rf_slot *s)
+void rf_self_repair_fill_slot(struct rf_core *c, struct rf_slot *s)
 {
-	c->health &= ~RF_HEALTH_DAMAGED;
 	s->damaged = 0;
 	for (uint32_t n = 0; n < c->volumes && !s->damaged; n++) {
-		const struct volume *v = &c->volume[(n + c->scan) % c->volumes];
+		const struct volume *v = &c->volume[(n + c->heartbeat.count) % c->volumes];
 
 		if (damaged(c, v))
 			s->damaged = (uint16_t)(v->number + 1);
 	}
-	if (s->damaged)
-		c->health |= RF_HEALTH_DAMAGED;
+	c->is_damaged = s->damaged != 0;
 }
 
 /* ---- writing again ---- */
@@ -40,42 +39,37 @@ void rf_mend_fill(struct rf_core *c, struct rf_slot *s)
 /* Once: a sector that stays bad is written at each beat, and said by the disk's errors. */
 static void say_mended(struct rf_core *c, struct volume *v, uint32_t disk, uint32_t kind)
 {
-	uint8_t *said = kind == RF_KIND_EPOCH ? &v->mended_sector : &v->mended_ballot;
+	uint8_t *said =
+		kind == RF_KIND_EPOCH ? &v->repair.sector_logged : &v->repair.ballot_logged;
 
 	if (!(*said & DISK_BIT(disk)))
-		rf_say_own(c, v, RF_SAY_MENDED, disk, kind);
+		rf_emit_own_decision(c, v, RF_SAY_MENDED, disk, kind);
 	*said |= DISK_BIT(disk);
 }
 
 static void write_ballot(struct rf_core *c, struct volume *v, uint32_t disk)
 {
-	struct push *p = &v->ballot;
-
 	rf_assert(c->join.stage == JOIN_DONE);
-	if (v->own_unreadable || v->busy[OP_BALLOT] & DISK_BIT(disk))
-		return;    /* not known what it said; or a write of it is under way */
-	if (!p->version) { /* this incarnation has not voted: what it found, or a blank one */
-		v->mine.seq++;
-		p->version++;
-		rf_own_ballot_encode(c, v);
-	}
-	p->given[disk] = 0;
+	if (v->ballot.is_lost || v->io.busy[OP_BALLOT] & DISK_BIT(disk))
+		return; /* not known what it said; or a write of it is under way */
+	/* If this incarnation has not voted, write the ballot that it found, or a blank one. */
+	if (!v->io.ballot.version)
+		rf_ballot_update(c, v);
 	say_mended(c, v, disk, RF_KIND_BALLOT);
-	rf_push(c, p);
+	rf_push_rewrite(c, v, OP_BALLOT, disk);
 }
 
 /* An old one that comes late, over that of a later owner, is known by the ballots. */
 static void write_sector(struct rf_core *c, struct volume *v, uint32_t disk)
 {
-	struct push *p = &v->sector;
+	const struct push *p = &v->io.sector;
 
 	rf_assert(disk < c->disks);
-	if (!v->my_epoch || v->my_epoch != v->epoch || !p->version ||
+	if (!v->leadership.epoch || v->leadership.epoch != v->claim.epoch || !p->version ||
 	    p->given[disk] != p->done[disk])
 		return;
-	p->given[disk] = 0;
 	say_mended(c, v, disk, RF_KIND_EPOCH);
-	rf_push(c, p);
+	rf_push_rewrite(c, v, OP_EPOCH, disk);
 }
 
 /*
@@ -89,70 +83,66 @@ static void write_sector(struct rf_core *c, struct volume *v, uint32_t disk)
  * Whoever leads at that moment is superseded: one change of leader, where none was
  * possible as long as the record was unreadable.
  */
-void rf_mend_promise(struct rf_core *c, struct volume *v)
+void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v)
 {
-	uint64_t seen = rf_later(v->instance, v->epoch);
+	uint64_t seen = rf_max_u64(v->claim.instance, v->claim.epoch);
 	uint64_t first = rf_epoch_beyond(seen, c->unix_ns);
 
-	rf_assert(v->own_unreadable && !v->ballot.version);
-	if (!rf_most(c, v->sector_seen) || first > RF_COUNT_MAX ||
+	rf_assert(v->ballot.is_lost && !v->io.ballot.version);
+	if (!rf_is_majority(c, v->claim.sector_readable) || first > RF_COUNT_MAX ||
 	    rf_epoch_time_comes(seen, c->unix_ns))
 		return;
-	v->own_unreadable = false;
-	v->mine = (struct rf_ballot){.seq = rf_later(v->mine.seq, rf_seq_beyond(c)),
-				     .instance = first,
-				     .mbal = 1ull << RF_BALLOT_NODE_BITS | c->me};
-	v->ballot.version = 1;
-	rf_own_ballot_encode(c, v);
-	rf_own_ballot_learn(c, v);
-	rf_say_own(c, v, RF_SAY_PROMISE_LOST, first, 0);
+	rf_ballot_replace_lost(c, v, first);
+	rf_claim_learn_own_ballot(c, v);
+	rf_emit_own_decision(c, v, RF_SAY_PROMISE_LOST, first, 0);
 }
 
 /* ---- looking ---- */
 
-void rf_mend_look(struct rf_core *c, struct volume *v)
+void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
 {
-	if (c->join.stage != JOIN_DONE || c->succession.sealed ||
-	    (v->checked_ns && c->now - v->checked_ns < c->hb_ns / 4))
+	if (c->join.stage != JOIN_DONE || c->migration.is_frozen ||
+	    (v->repair.checked_ns && c->now - v->repair.checked_ns < c->hb_ns / 4))
 		return;
-	v->checked_ns = c->now;
-	rf_read(c, OP_CHECK, v->number, 0, 0);
+	v->repair.checked_ns = c->now;
+	rf_op_read(c, OP_CHECK, v->number, 0, 0);
 }
 
 /* Once a beat: who may not campaign for want of his promises reads on until he may. So does
  * who found a record lost where nobody renews: else he would soon say that all is well. */
-void rf_mend_beat(struct rf_core *c)
+void rf_self_repair_tick(struct rf_core *c)
 {
 	rf_each_volume (c, v)
-		if (v->own_unreadable || (damaged(c, v) && rf_leaderless(c, v)))
-			rf_region_look(c, v);
+		if (v->ballot.is_lost || (damaged(c, v) && rf_is_leaderless(c, v)))
+			rf_claim_request_read(c, v);
 }
 
-void rf_mend_region(struct rf_core *c, struct volume *v, uint32_t disk, bool sector_lost)
+void rf_self_repair_on_damage(struct rf_core *c, struct volume *v, uint32_t disk,
+			      bool sector_lost)
 {
-	if (c->join.stage != JOIN_DONE || c->foreign & DISK_BIT(disk))
+	if (c->join.stage != JOIN_DONE || c->slot.foreign_disks & DISK_BIT(disk))
 		return; /* formatted anew: nothing there is this area's */
-	v->unreadable |= DISK_BIT(disk);
+	rf_assert(v->claim.unreadable & DISK_BIT(disk));
 	if (!damaged(c, v)) { /* said at once: the lease is running */
-		rf_slot_change(c);
-		c->damage_seq = c->slot.version;
+		rf_slot_mark_dirty(c);
+		rf_heartbeat_send_on_fault(c, c->io.slot.version);
 	}
-	v->damaged_ns = c->now;
-	rf_mend_look(c, v);
+	v->repair.damaged_ns = c->now;
+	rf_self_repair_check_ballot(c, v);
 	if (sector_lost)
 		write_sector(c, v, disk);
 }
 
 /* The next loss is news, however soon it comes. */
-void rf_mend_whole(struct volume *v)
+void rf_self_repair_on_intact(struct volume *v)
 {
-	v->mended_ballot = v->mended_sector = 0;
-	if (!v->unreadable)
-		v->damaged_ns = 0;
+	v->repair.ballot_logged = v->repair.sector_logged = 0;
+	if (!v->claim.unreadable)
+		v->repair.damaged_ns = 0;
 }
 
-void rf_mend_checked(struct rf_core *c, struct volume *v, const struct op *op,
-		     const uint8_t *record)
+void rf_self_repair_on_ballot_read(struct rf_core *c, struct volume *v, const struct op *op,
+				   const uint8_t *record)
 {
 	enum rf_record_verdict found;
 	struct rf_ballot b;

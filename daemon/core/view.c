@@ -6,24 +6,24 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 {
 	*out = (struct rf_core_self){
 		.joined = c->join.stage == JOIN_DONE,
-		.halted = c->halted,
-		.paused = c->paused,
-		.sealed = c->succession.sealed,
-		.settling = rf_settle_left_ns(c) != 0,
+		.halted = c->admin.is_halted,
+		.paused = c->admin.is_paused,
+		.sealed = c->migration.is_frozen,
+		.settling = rf_migrate_wait_left_ns(c) != 0,
 		.incarnation = c->incarnation,
-		.generation = c->generation,
-		.seq = c->seq,
-		.durable = rf_slot_majority(c),
-		.health = c->health,
+		.generation = c->join.generation,
+		.seq = c->slot.seq,
+		.durable = rf_slot_durable_seq(c),
+		.health = rf_health_flags(c),
 		.disks = c->disks,
-		.disks_good = c->disks - rf_count(c->failing | c->back),
-		.disks_bad = c->failing | c->back,
-		.write_us = c->write_us,
-		.read_us = c->read_us,
-		.worst_us = c->worst_us,
+		.disks_good = c->disks - rf_count_disks(c->io.failing | c->rollback.disks),
+		.disks_bad = c->io.failing | c->rollback.disks,
+		.write_us = c->io.write_us,
+		.read_us = c->io.read_us,
+		.worst_us = c->io.worst_us,
 		.join_until_ns = c->join.stage == JOIN_DONE ? 0 : c->join.until_ns,
 		.join_stage = c->join.stage,
-		.maintenance = &c->maintenance,
+		.maintenance = &c->maintenance.request,
 	};
 }
 
@@ -37,15 +37,16 @@ static bool undrained(const struct volume *v)
 }
 
 /*
- * As rf_leader_say() told it last. Between the first word of a later epoch and the look at the
- * disk that names its owner, the old one is no leader: it has just left, or fallen silent.
+ * As rf_detector_report_leader() told it last. Between the first word of a later epoch and the
+ * look at the disk that names its owner, the old one is no leader: it has just left, or fallen
+ * silent.
  */
 static bool led(const struct rf_core *c, const struct volume *v)
 {
-	if (v->leader_said == UINT32_MAX) /* nothing was said yet */
-		return !rf_leaderless(c, v);
-	rf_assert(v->leader_said <= c->nodes);
-	return v->leader_said && v->leader_said == v->owner;
+	if (v->detector.leader == LEADER_NOT_REPORTED) /* nothing was said yet */
+		return !rf_is_leaderless(c, v);
+	rf_assert(v->detector.leader <= c->nodes);
+	return v->detector.leader && v->detector.leader == v->claim.owner;
 }
 
 static bool unwritten(const struct volume *v)
@@ -63,43 +64,43 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 
 	rf_assert(volume < c->volumes);
 	v = &c->volume[volume];
-	mine = rf_renewing(v);
+	mine = rf_lease_is_active(v);
 	*out = (struct rf_core_volume){
 		.role = v->role,
-		.epoch = v->epoch,
-		.owner = v->owner,
-		.owner_incarnation = v->owner_incarnation,
+		.epoch = v->claim.epoch,
+		.owner = v->claim.owner,
+		.owner_incarnation = v->claim.owner_incarnation,
 		.has_leader = mine || led(c, v),
-		.suspected = v->suspected,
+		.suspected = v->detector.is_suspected,
 		.undrained = undrained(v),
 		.unwritten = unwritten(v),
-		.unreadable = !rf_region_whole(c, v) || v->own_unreadable,
+		.unreadable = !rf_claim_is_readable(c, v) || v->ballot.is_lost,
 		.lease_ns = rf_lease_is_renewed(v) ? v->lease.deadline_ns : 0,
 		.margin_min_ns = v->lease.margin_min_ns,
-		.silent_since_ns = v->seen_ns,
-		.since_unix_ns = mine ? v->history.start_unix_ns : 0,
-		.cause = mine ? v->history.cause : v->last_cause,
-		.excluded_by = mine ? v->exclude.excluded_by : 0,
-		.can = v->can,
+		.silent_since_ns = v->detector.seen_ns,
+		.since_unix_ns = mine ? v->leadership.history.start_unix_ns : 0,
+		.cause = mine ? v->leadership.history.cause : v->claim.last_cause,
+		.excluded_by = mine ? v->exclusion.excluded_by : 0,
+		.can = v->local.can,
 		.handed_to = v->role == RF_ROLE_CLOSING ? v->closing.to : 0,
-		.backs_off = v->fruitless && c->now < v->holdoff_ns,
-		.state = v->payload,
+		.backs_off = v->holdoff.failures && c->now < v->holdoff.until_ns,
+		.state = v->commit.payload,
 		.state_bytes = v->commit.length,
 	};
 	out->is_leader_open = out->has_leader &&
 			      rf_declaration_of_leader(c, v, &out->leader_fence) &&
-			      v->opened_epoch == v->epoch;
+			      v->declarations.opened_epoch == v->claim.epoch;
 }
 
 static uint32_t health_of(const struct rf_core *c, const struct peer *p)
 {
-	return p->health | (rf_peer_died(p) ? RF_HEALTH_DIED : 0) |
-	       (rf_peer_restarts(c, p) ? RF_HEALTH_RESTARTING : 0);
+	return p->health | (rf_peer_has_died(p) ? RF_HEALTH_DIED : 0) |
+	       (rf_peer_is_restarting(c, p) ? RF_HEALTH_RESTARTING : 0);
 }
 
 void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *out)
 {
-	const struct rf_slot *s = &c->slot_record;
+	const struct rf_slot *s = &c->slot.record;
 	const struct peer *p;
 	bool me;
 
@@ -110,11 +111,11 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.state = !me        ? p->state
 			 : s->state ? s->state
 				    : RF_SLOT_FREE,
-		.health = me ? c->health : health_of(c, p),
-		.priority = me ? c->cfg.priority : p->priority,
+		.health = me ? rf_health_flags(c) : health_of(c, p),
+		.priority = me ? c->admin.priority : p->priority,
 		.rtt_us = p->rtt_us,
 		.incarnation = me ? c->incarnation : p->incarnation,
-		.seq = me ? c->seq : p->seq,
+		.seq = me ? c->slot.seq : p->seq,
 		.net_ns = me ? c->now : p->net_ns,
 		.disk_ns = me ? c->now : p->moved_ns,
 		.lost = p->lost_said && p->state == RF_SLOT_JOINED,
@@ -127,5 +128,5 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 
 const char *rf_core_holder(const struct rf_core *c)
 {
-	return c->peer[c->me].host;
+	return c->join.host;
 }

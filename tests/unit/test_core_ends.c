@@ -14,12 +14,12 @@
 /* So many heartbeats later this node still leads, and its slot went on with each. */
 static void beats_on(struct world *w)
 {
-	uint64_t seq = w->core->seq;
+	uint64_t seq = w->core->slot.seq;
 
 	forget(w);
-	for (int i = 0; i < STEPS_MAX && w->core->seq < seq + BEATS; i++)
+	for (int i = 0; i < STEPS_MAX && w->core->slot.seq < seq + BEATS; i++)
 		go_on(w);
-	assert_true(w->core->seq >= seq + BEATS);
+	assert_true(w->core->slot.seq >= seq + BEATS);
 	assert_int_equal(role(w), RF_ROLE_ACTIVE);
 	assert_false(w->said[RF_SAY_LEASE_HELD] || w->said[RF_SAY_LOSING]);
 }
@@ -30,13 +30,13 @@ static void generations_of_operations_wrap(void **state)
 	struct rf_core *c = w->core;
 	uint32_t wrapped = 0;
 
-	for (uint32_t i = 0; i < c->ops; i++)
-		if (c->op[i].purpose == OP_NONE)
-			c->op[i].generation = UINT16_MAX - 1;
+	for (uint32_t i = 0; i < c->io.op_count; i++)
+		if (c->io.op[i].purpose == OP_NONE)
+			c->io.op[i].generation = UINT16_MAX - 1;
 	beats_on(w);
-	for (uint32_t i = 0; i < c->ops; i++)
-		wrapped += c->op[i].generation < 2 * BEATS;
-	assert_int_equal(wrapped, c->ops);
+	for (uint32_t i = 0; i < c->io.op_count; i++)
+		wrapped += c->io.op[i].generation < 2 * BEATS;
+	assert_int_equal(wrapped, c->io.op_count);
 }
 
 /* An end that is told twice is believed once, also when the generation has wrapped. */
@@ -48,8 +48,8 @@ static void an_operation_ends_once(void **state)
 
 	while (w->pendings)
 		answer_io(w);
-	for (uint32_t i = 0; i < c->ops; i++)
-		c->op[i].generation = UINT16_MAX;
+	for (uint32_t i = 0; i < c->io.op_count; i++)
+		c->io.op[i].generation = UINT16_MAX;
 	while (!w->pendings)
 		go_on(w);
 	twice.io.op = w->pending[w->pendings - 1].io.op;
@@ -89,9 +89,9 @@ static void counts_pass_four_billion(void **state)
 
 	while (w->pendings)
 		answer_io(w);
-	c->seq = UINT32_MAX - BEATS / 2;
-	c->slot.version = c->seq + 1; /* to be written */
-	c->scan = UINT32_MAX - BEATS / 2;
+	c->slot.seq = UINT32_MAX - BEATS / 2;
+	c->io.slot.version = c->slot.seq + 1; /* to be written */
+	c->heartbeat.count = UINT32_MAX - BEATS / 2;
 	beats_on(w);
 	assert_int_equal(rf_slot_decode(w->disk + rf_geo_slot(&w->cfg.super, 1),
 					&w->cfg.super.id, 1, &slot),

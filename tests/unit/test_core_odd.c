@@ -160,16 +160,16 @@ static void what_is_said_and_sent_is_bounded(void **state)
 	struct rf_msg m = {.kind = RF_WIRE_CLOSED, .closed = {.epoch = 1}};
 	struct rf_core *c = w->core;
 
-	c->count = c->says = 0;
-	for (uint32_t i = 0; i < c->say_max + 9; i++)
-		rf_emit_say(c, NULL, RF_SAY_LEFT, 0, 0, 0, 0);
-	assert_int_equal(c->count, c->say_max);
-	c->count = 0;
-	c->arena_used = 0;
-	for (uint32_t i = 0; i < c->arena_max; i++)
+	c->step.count = c->step.decisions = 0;
+	for (uint32_t i = 0; i < c->step.decisions_max + 9; i++)
+		rf_emit_decision(c, NULL, RF_SAY_LEFT, 0, 0, 0, 0);
+	assert_int_equal(c->step.count, c->step.decisions_max);
+	c->step.count = 0;
+	c->step.arena_used = 0;
+	for (uint32_t i = 0; i < c->step.arena_bytes; i++)
 		rf_emit_send(c, 0, &m);
-	assert_true(c->count > 4 && c->arena_used <= c->arena_max);
-	c->count = 0;
+	assert_true(c->step.count > 4 && c->step.arena_used <= c->step.arena_bytes);
+	c->step.count = 0;
 }
 
 /* ---- an incarnation that begins after one that crashed ---- */

@@ -9,11 +9,11 @@
 
 static uint64_t epochs_within(struct world *w, uint64_t seconds)
 {
-	uint64_t first = w->core->volume[0].epoch, end = w->now_ns + seconds * S_NS;
+	uint64_t first = w->core->volume[0].claim.epoch, end = w->now_ns + seconds * S_NS;
 
 	while (w->now_ns < end)
 		go_on(w);
-	return w->core->volume[0].epoch - first;
+	return w->core->volume[0].claim.epoch - first;
 }
 
 static void resign(struct world *w)
@@ -39,7 +39,7 @@ static void a_hook_that_fails_costs_few_epochs(void **state)
 	assert_false(w->said[RF_SAY_HOLDOFF]); /* once */
 	forget(w);
 	until_said(w, RF_SAY_RECONCILE_FAILED);
-	assert_in_range(v->holdoff_ns - w->now_ns, longest, longest + longest / 8);
+	assert_in_range(v->holdoff.until_ns - w->now_ns, longest, longest + longest / 8);
 
 	/* The cause is mended, and somebody says so. */
 	w->hook_status = 0;
@@ -47,7 +47,7 @@ static void a_hook_that_fails_costs_few_epochs(void **state)
 	step(w, &resume);
 	assert_true(epochs_within(w, 2) > 0);
 	assert_int_equal(role(w), RF_ROLE_ACTIVE);
-	assert_int_equal(v->fruitless, 0);
+	assert_int_equal(v->holdoff.failures, 0);
 }
 
 /* `resume` ends no courtesy: who resigned lets others go first. */
@@ -58,10 +58,10 @@ static void resume_takes_nothing_back(void **state)
 	uint64_t until;
 
 	resign(w);
-	until = w->core->volume[0].holdoff_ns;
+	until = w->core->volume[0].holdoff.until_ns;
 	assert_true(until > w->now_ns);
 	step(w, &resume);
-	assert_int_equal(w->core->volume[0].holdoff_ns, until);
+	assert_int_equal(w->core->volume[0].holdoff.until_ns, until);
 }
 
 static void a_disk_is_slow_for_a_minute(void **state)
@@ -72,11 +72,11 @@ static void a_disk_is_slow_for_a_minute(void **state)
 		go_on(w);
 	w->now_ns += w->core->lease_ns / 2;
 	answer_io(w);
-	assert_true(w->core->health & RF_HEALTH_SLOW_DISK);
+	assert_true(rf_health_flags(w->core) & RF_HEALTH_SLOW_DISK);
 	epochs_within(w, 50);
-	assert_true(w->core->health & RF_HEALTH_SLOW_DISK);
+	assert_true(rf_health_flags(w->core) & RF_HEALTH_SLOW_DISK);
 	epochs_within(w, 15);
-	assert_false(w->core->health & RF_HEALTH_SLOW_DISK);
+	assert_false(rf_health_flags(w->core) & RF_HEALTH_SLOW_DISK);
 }
 
 int main(void)

@@ -72,12 +72,12 @@ static void a_ballot_that_no_disk_shows_is_kept(void **state)
 	resign(w);
 	life = life_of(w);
 	life->volume[0].ballot =
-		(struct rf_life_ballot){.seq = w->core->volume[0].mine.seq + 1,
+		(struct rf_life_ballot){.seq = w->core->volume[0].ballot.record.seq + 1,
 					.instance = 7,
 					.mbal = 1ull << RF_BALLOT_NODE_BITS | 1};
 	start_again(w);
 	until_role(w, RF_ROLE_ACTIVE);
-	assert_int_equal(w->core->volume[0].my_epoch, 7);
+	assert_int_equal(w->core->volume[0].leadership.epoch, 7);
 	free(life);
 }
 
@@ -94,8 +94,8 @@ static void a_promise_lost_behind_the_seal_is_no_epoch(void **state)
 	start_again(w);
 	step(w, &sealed);
 	until_said(w, RF_SAY_PROMISE_LOST);
-	assert_true(w->core->volume[0].mine.instance > 2);
-	assert_int_equal(w->core->volume[0].epoch, 1);
+	assert_true(w->core->volume[0].ballot.record.instance > 2);
+	assert_int_equal(w->core->volume[0].claim.epoch, 1);
 }
 
 int main(void)

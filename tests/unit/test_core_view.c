@@ -48,7 +48,7 @@ static void who_released_is_not_named_again(void **state)
 	rf_core_volume(w->core, 0, &v);
 	assert_false(v.has_leader);
 	hears_a_later_epoch(w, v.epoch + 1);
-	assert_int_equal(w->core->volume[0].hint_epoch, v.epoch + 1);
+	assert_int_equal(w->core->volume[0].detector.hint_epoch, v.epoch + 1);
 	rf_core_volume(w->core, 0, &v);
 	assert_false(v.has_leader);
 }

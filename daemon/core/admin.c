@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The administrative state of this node: commands of an operator, the result of the health
+ * check, stop requests from the mailbox, shutdown and halt.
+ */
+#include "state.h"
+
+void rf_admin_init(struct rf_core *c)
+{
+	c->admin.priority = c->cfg.priority;
+}
+
+void rf_admin_on_health(struct rf_core *c, bool is_healthy)
+{
+	c->admin.is_unhealthy = !is_healthy;
+}
+
+void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_event *e)
+{
+	bool leads = v && rf_owns_epoch(v);
+
+	/* who lets go while nobody can claim leaves the volume to nobody */
+	if (leads && !rf_claim_is_readable(c, v) && e->admin.verb <= RF_ADMIN_HANDOVER) {
+		rf_emit_own_decision(c, v, RF_SAY_KEPT, v->claim.unreadable, 0);
+		return;
+	}
+
+	switch ((enum rf_admin)e->admin.verb) {
+	case RF_ADMIN_RESIGN:
+		if (leads)
+			rf_leadership_lose(c, v, RF_CAUSE_RESIGNED, 0);
+		break;
+	case RF_ADMIN_HANDOVER:
+		if (leads && e->admin.node - 1 < c->nodes && e->admin.node != c->me)
+			rf_leadership_lose(c, v,
+					   rf_cause_of_health(e->admin.cause)
+						   ? e->admin.cause
+						   : RF_CAUSE_HANDOVER,
+					   e->admin.node);
+		break;
+	case RF_ADMIN_PAUSE:
+	case RF_ADMIN_RESUME:
+		c->admin.is_paused = e->admin.verb == RF_ADMIN_PAUSE;
+		rf_each_volume (c, u)
+			if (!c->admin.is_paused)
+				rf_holdoff_on_recovery(u);
+		rf_emit_own_decision(c, NULL, RF_SAY_PAUSED, c->admin.is_paused, 0);
+		break;
+	case RF_ADMIN_SHUTDOWN:
+		c->admin.is_leaving = true;
+		break;
+	case RF_ADMIN_PRIORITY:
+		c->admin.priority = e->admin.node;
+		break;
+	case RF_ADMIN_STATE_PUT:
+		if (v)
+			rf_commit_put(c, v, e->admin.data, e->admin.len);
+		break;
+	}
+}
+
+/* ---- stop requests, shutdown and halt ---- */
+
+void rf_admin_restore_stop_seq(struct rf_core *c, uint64_t seq)
+{
+	rf_assert(c->join.stage != JOIN_DONE);
+	c->admin.stop_seq = seq;
+}
+
+void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m)
+{
+	if (m->order != RF_ORDER_STOP || RF_RULE(ORDER, m->incarnation != c->incarnation) ||
+	    m->seq <= c->admin.stop_seq || c->admin.pending_stop_seq)
+		return;
+	c->admin.pending_stop_seq = m->seq;
+	c->admin.stop_from = m->from;
+	c->admin.is_stopped = true;
+	rf_emit_own_decision(c, NULL, RF_SAY_ORDERED, m->from, m->seq);
+}
+
+/* Shutdown, and a stop order (rule ORDER): what ends every leadership at once. */
+void rf_admin_advance(struct rf_core *c)
+{
+	bool busy = false;
+
+	if (!c->admin.is_leaving && !c->admin.pending_stop_seq)
+		return;
+	rf_each_volume (c, v) {
+		rf_leadership_lose(
+			c, v, c->admin.is_leaving ? RF_CAUSE_SHUTDOWN : RF_CAUSE_ORDERED, 0);
+		busy |= v->role == RF_ROLE_CLOSING || v->earlier.is_open;
+	}
+	if (busy || !c->admin.pending_stop_seq)
+		return;
+	c->admin.stop_seq = c->admin.pending_stop_seq; /* every gate is shut and drained */
+	c->admin.pending_stop_seq = 0;
+	rf_slot_mark_dirty(c);
+}
+
+/* All gates shut, then this incarnation is over. */
+void rf_halt(struct rf_core *c, uint32_t reason)
+{
+	rf_assert(!c->admin.is_halted);
+	c->admin.is_halted = true;
+	rf_each_volume (c, v) {
+		if (v->role >= RF_ROLE_OPENING) {
+			rf_emit_fence(c, RF_DO_REVOKE, v, 0);
+			rf_emit(c, RF_DO_CANCEL)->cancel.volume = v->number;
+		}
+		rf_role_set(v, RF_ROLE_STOPPED);
+	}
+	rf_emit(c, RF_DO_HALT)->halt.reason = reason;
+}
+
+void rf_halt_on_conflict(struct rf_core *c, enum rf_say why, uint64_t a, uint64_t b)
+{
+	rf_emit_own_decision(c, NULL, why, a, b);
+	rf_halt(c, RF_CAUSE_STOLEN);
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Flushes of the host's page cache. */
+#ifndef RF_CORE_CACHE_H
+#define RF_CORE_CACHE_H
+
+#include "core.h"
+
+struct volume;
+
+/* The last flush that was requested. */
+struct flush {
+	uint64_t epoch, retry_ns;
+	enum rf_role stage;
+	bool is_pending, is_done;
+};
+
+/* Return true if the current role needs no further flush. */
+bool rf_cache_is_flushed(const struct volume *v);
+void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result);
+void rf_cache_set_deadline(struct rf_core *c, const struct volume *v);
+void rf_cache_advance(struct rf_core *c, struct volume *v);
+
+#endif

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Failure detection: decides for each volume whether its leader is alive (rule SUSPECT).
+ *
+ * The other modules report what they observe. This file alone decides what counts as a sign of
+ * life of the leader, and when the suspect timeout restarts without one. A wrong decision costs
+ * a failover or delays one, but never affects safety.
+ */
+#include "state.h"
+
+static void restart_timeout(const struct rf_core *c, struct volume *v)
+{
+	v->detector.seen_ns = c->now;
+}
+
+void rf_detector_init(struct volume *v)
+{
+	v->detector.leader = LEADER_NOT_REPORTED;
+}
+
+/* ---- signs of life of the leader ---- */
+
+void rf_detector_on_new_epoch(const struct rf_core *c, struct volume *v)
+{
+	restart_timeout(c, v);
+}
+
+void rf_detector_on_epoch_sector(struct volume *v)
+{
+	v->detector.hint_epoch = 0;
+}
+
+void rf_detector_on_adopted_owner(const struct rf_core *c, struct volume *v)
+{
+	const struct peer *p = &c->peer[v->claim.owner];
+
+	rf_assert(v->claim.owner && v->role == RF_ROLE_CLAIMING);
+	v->detector.seen_ns = p->incarnation == v->claim.owner_incarnation ? p->moved_ns : 0;
+}
+
+void rf_detector_on_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s)
+{
+	rf_assert(node != c->me);
+	rf_each_volume (c, v) {
+		if (v->claim.owner != node || v->claim.state != RF_EPOCH_CLAIMED)
+			continue;
+		if (v->claim.owner_incarnation == s->incarnation &&
+		    rf_bit_get(s->leads, v->number))
+			restart_timeout(c, v);
+		else
+			rf_claim_request_read(c, v);
+	}
+}
+
+void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg_entry *e)
+{
+	struct volume *v = &c->volume[e->volume];
+	struct failure_detector *d = &v->detector;
+
+	rf_assert(e->volume < c->volumes);
+	if (e->epoch > v->claim.epoch) {
+		/* An epoch that no disk confirms is a sign of life for one suspect timeout. */
+		if (d->hint_epoch != e->epoch) {
+			d->hint_epoch = e->epoch;
+			d->hint_ns = c->now;
+		}
+		if (!RF_RULE(HINT, c->now - d->hint_ns >= c->suspect_ns))
+			restart_timeout(c, v);
+		rf_claim_request_read(c, v);
+	} else if (e->epoch == v->claim.epoch && v->claim.owner == from &&
+		   v->claim.owner_incarnation == c->peer[from].incarnation) {
+		restart_timeout(c, v);
+	}
+}
+
+/* ---- expected silence of the leader ---- */
+
+void rf_detector_on_peer_restarting(struct rf_core *c, uint32_t node)
+{
+	rf_each_volume (c, v)
+		if (v->claim.owner == node && !rf_is_leaderless(c, v))
+			restart_timeout(c, v);
+}
+
+void rf_detector_on_peer_migrating(struct rf_core *c, uint32_t node)
+{
+	rf_each_volume (c, v)
+		if (!v->claim.owner || v->claim.owner == node)
+			restart_timeout(c, v);
+}
+
+/* ---- periods in which this node could not observe the leader ---- */
+
+void rf_detector_on_joined(struct rf_core *c)
+{
+	rf_each_volume (c, v)
+		restart_timeout(c, v);
+}
+
+void rf_detector_on_resumed(struct rf_core *c)
+{
+	c->last_input.received_ns = c->now;
+}
+
+void rf_detector_check_stall(struct rf_core *c, uint64_t now)
+{
+	if (now - c->now < c->hb_ns + c->suspect_ns / 2)
+		return;
+	c->last_input.wakeup_ns = now;
+	/* Rule DOUBT: another host may have taken this node's ID during so long a stall. */
+	if (now - c->now >= c->super.timing.slot_timeout_ms * RF_MS_NS)
+		rf_slot_require_verification(c, now);
+	rf_each_volume (c, v)
+		v->detector.seen_ns = now;
+}
+
+/*
+ * Rule CUT_OFF. If neither a datagram nor a disk completion has arrived for a long time, this
+ * node was disconnected, not the leader. The timeout restarts only once per sign of life,
+ * because a disk that is always this slow would otherwise keep a dead leader in place.
+ */
+void rf_detector_on_input(struct rf_core *c)
+{
+	bool was_cut_off = c->now - c->last_input.received_ns > c->hb_ns + c->suspect_ns / 2;
+
+	c->last_input.received_ns = c->now;
+	if (!RF_RULE(CUT_OFF, was_cut_off && c->join.stage == JOIN_DONE))
+		return;
+	rf_each_volume (c, v)
+		if (v->detector.seen_ns != v->detector.extended_ns)
+			v->detector.seen_ns = v->detector.extended_ns = c->now;
+}
+
+/* ---- the result ---- */
+
+/*
+ * Nobody leads when no epoch was ever owned, the owner released, its incarnation is
+ * over (its slot names another one), or it is suspected: neither network
+ * nor slot gave a life sign on this volume for the suspect time.
+ */
+bool rf_is_leaderless(const struct rf_core *c, const struct volume *v)
+{
+	const struct peer *p;
+
+	if (v->claim.epoch == 0 || v->claim.state == RF_EPOCH_RELEASED)
+		return c->now - v->detector.hint_ns >= c->suspect_ns ||
+		       v->detector.hint_epoch <= v->claim.epoch;
+	if (rf_owns_epoch(v))
+		return false;
+	if (v->claim.owner == c->me) /* an earlier incarnation of mine, or one that I left */
+		return true;
+	if (v->claim.owner) {
+		p = &c->peer[v->claim.owner];
+		if (p->state == RF_SLOT_FREE || (p->state == RF_SLOT_JOINED &&
+						 p->incarnation != v->claim.owner_incarnation))
+			return c->now - v->detector.seen_ns >= c->hb_ns;
+		if (rf_peer_has_died(p))
+			return true;
+	}
+	return !RF_RULE(SUSPECT, c->now - v->detector.seen_ns < c->suspect_ns);
+}
+
+/* Say when the leader, as this node knows it, changes. */
+void rf_detector_report_leader(struct rf_core *c, struct volume *v)
+{
+	uint32_t leader = rf_is_leaderless(c, v) ? 0 : v->claim.owner;
+	bool released = v->claim.epoch == 0 || v->claim.state == RF_EPOCH_RELEASED;
+
+	if (!leader && !released && v->claim.owner && v->claim.owner != c->me &&
+	    !v->detector.is_suspected) {
+		v->detector.is_suspected = true;
+		if (!rf_peer_has_died(&c->peer[v->claim.owner]))
+			rf_emit_decision(c, v, RF_SAY_SUSPECT, v->claim.owner, v->claim.epoch,
+					 c->now - v->detector.seen_ns, 0);
+	} else if (leader) {
+		v->detector.is_suspected = false;
+	}
+	if (v->detector.hint_epoch > v->claim.epoch &&
+	    c->now - v->detector.hint_ns < c->suspect_ns)
+		return; /* a change is under way: said when the disk names the owner */
+	if (leader == v->detector.leader &&
+	    (v->claim.epoch == v->detector.leader_epoch || !leader))
+		return;
+	if (leader != v->detector.leader)
+		v->detector.leader_since_ns = c->now;
+	v->detector.leader = leader;
+	v->detector.leader_epoch = v->claim.epoch;
+	if (leader)
+		rf_emit_decision(c, v, RF_SAY_LEADER, leader, v->claim.epoch,
+				 v->claim.owner_incarnation, 0);
+	else
+		rf_emit_decision(c, v, RF_SAY_NO_LEADER, v->claim.owner, v->claim.epoch,
+				 released                     ? RF_CAUSE_RELEASED
+				 : v->role == RF_ROLE_CLOSING ? v->closing.cause
+							      : RF_CAUSE_SILENCE,
+				 0);
+}

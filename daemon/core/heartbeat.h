@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The heartbeat timer and this node's slot. */
+#ifndef RF_CORE_HEARTBEAT_H
+#define RF_CORE_HEARTBEAT_H
+
+#include "core.h"
+
+struct op;
+struct volume;
+
+struct heartbeat {
+	uint64_t next_ns;
+	uint64_t write_after_ns; /* the slot write waits for the slot read until then */
+	uint32_t count;          /* of heartbeats; selects nodes and volumes round robin */
+	uint32_t health; /* the RF_HEALTH_* flags that were sampled at the last heartbeat */
+};
+
+struct own_slot {
+	uint64_t seq;          /* the last sequence used; the next record has seq + 1 */
+	struct rf_slot record; /* as last encoded */
+	uint64_t
+		verify_since_ns; /* writes wait for a read from this time on; 0 = they do not */
+	uint8_t verified_disks;  /* disks that have answered that read */
+	uint8_t foreign_disks;   /* disks that hold another area now */
+};
+
+/* Make the next heartbeat due now. */
+void rf_heartbeat_start(struct rf_core *c);
+void rf_heartbeat_advance(struct rf_core *c);
+/* Return the RF_HEALTH_* flags that this node publishes. */
+uint32_t rf_health_flags(const struct rf_core *c);
+
+/* Give the first record of this process the sequence `seq` + 1. */
+void rf_slot_continue_after(struct rf_core *c, uint64_t seq);
+void rf_slot_restore(struct rf_core *c, const struct rf_life *saved);
+/* Write the slot as soon as possible, because its content has changed. */
+void rf_slot_mark_dirty(struct rf_core *c);
+void rf_slot_push(struct rf_core *c);
+/* Block all writes until a majority shows that the slot is still this node's (rule DOUBT). */
+void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns);
+void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct op *op,
+			const uint8_t *region);
+void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct op *op,
+		     const uint8_t *read);
+/* Return the highest sequence that is durable on a majority of the disks. */
+uint64_t rf_slot_durable_seq(const struct rf_core *c);
+
+#endif

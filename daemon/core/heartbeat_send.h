@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Heartbeat datagrams and exit messages. */
+#ifndef RF_CORE_HEARTBEAT_SEND_H
+#define RF_CORE_HEARTBEAT_SEND_H
+
+#include "core.h"
+
+struct volume;
+
+struct heartbeat_sender {
+	bool is_pending;     /* no datagram has reported the current slot write yet */
+	uint64_t sent_ns;    /* the last datagram */
+	uint64_t due_ns;     /* the latest time for the next one; 0 = none */
+	uint64_t urgent_seq; /* send another when this slot sequence is durable; 0 = none */
+};
+
+/* Return true if the heartbeats name this node as the leader of the volume. */
+bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v);
+uint64_t rf_heartbeat_clock(const struct rf_core *c);
+void rf_heartbeat_send(struct rf_core *c);
+/* Schedule the datagram of the heartbeat that was due at `due_ns`. */
+void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns);
+void rf_heartbeat_send_after_write(struct rf_core *c);
+/* Send a datagram as soon as the slot record `seq`, which reports a fault, is durable. */
+void rf_heartbeat_send_on_fault(struct rf_core *c, uint64_t seq);
+void rf_heartbeat_send_on_written(struct rf_core *c, uint64_t seq);
+void rf_heartbeat_send_on_prevote(struct rf_core *c, const struct volume *v);
+void rf_heartbeat_send_advance(struct rf_core *c);
+void rf_heartbeat_prepare_exit(struct rf_core *c);
+
+#endif

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The hold-off: the time for which this node does not campaign for a volume, so that another
+ * node can take over first (rules RANK and HANDOVER).
+ */
+#include "state.h"
+
+/* Limits on doubling the hold-off. A gate that works again must not wait long for this node. */
+#define GATE_DOUBLINGS 3u
+#define HOOK_DOUBLINGS 5u
+
+/*
+ * How long this node lets others campaign first after it left by itself. Each leadership
+ * costs an epoch: while they end before they are active, the next is tried half as often, and
+ * not at the same moment as on the other nodes, where it may be no better.
+ */
+static uint64_t holdoff(struct rf_core *c, const struct volume *v, enum rf_cause cause)
+{
+	static const uint8_t suspects[RF_CAUSE_LAST + 1] = {
+		[RF_CAUSE_RESIGNED] = 4,   [RF_CAUSE_HANDOVER] = 4, [RF_CAUSE_ISOLATED] = 2,
+		[RF_CAUSE_RECONCILE] = 10, [RF_CAUSE_GATE] = 2,     [RF_CAUSE_EXPIRED] = 2};
+
+	uint32_t most = cause == RF_CAUSE_RECONCILE ? HOOK_DOUBLINGS : GATE_DOUBLINGS;
+	uint32_t doublings = v->holdoff.failures < most ? v->holdoff.failures : most;
+	uint64_t wait;
+
+	rf_assert(cause <= RF_CAUSE_LAST && v->holdoff.failures <= HOOK_DOUBLINGS);
+	wait = suspects[cause] * c->suspect_ns +
+	       (cause == RF_CAUSE_ISOLATED ? c->isolation_ns : 0);
+	wait <<= doublings;
+	return wait + (doublings ? wait / 64 * rf_random(c, 8) : 0);
+}
+
+static void count_fruitless(struct rf_core *c, struct volume *v, enum rf_cause cause)
+{
+	if ((cause != RF_CAUSE_GATE && cause != RF_CAUSE_RECONCILE) ||
+	    v->holdoff.failures == HOOK_DOUBLINGS)
+		return;
+	rf_assert(v->role == RF_ROLE_CLOSING && v->holdoff.until_ns > c->now);
+	if (++v->holdoff.failures == 2)
+		rf_emit_own_decision(c, v, RF_SAY_HOLDOFF, cause, v->holdoff.until_ns - c->now);
+}
+
+void rf_holdoff_on_closing(struct rf_core *c, struct volume *v)
+{
+	rf_assert(v->role == RF_ROLE_CLOSING);
+	v->holdoff.until_ns = c->now + holdoff(c, v, v->leadership.history.end_cause);
+	count_fruitless(c, v, v->closing.cause);
+}
+
+/* The drain and the hooks may have used up the hold-off, and other nodes can begin only now. */
+void rf_holdoff_on_closed(const struct rf_core *c, struct volume *v)
+{
+	struct holdoff *h = &v->holdoff;
+
+	if (h->until_ns > v->closing.since_ns)
+		h->until_ns = rf_max_u64(h->until_ns,
+					 c->now + (h->until_ns - v->closing.since_ns) / 2);
+}
+
+void rf_holdoff_on_active(struct volume *v)
+{
+	v->holdoff.failures = 0;
+}
+
+void rf_holdoff_on_recovery(struct volume *v)
+{
+	if (v->holdoff.failures)
+		v->holdoff.until_ns = v->holdoff.failures = 0;
+}
+
+void rf_holdoff_on_handover(const struct rf_core *c, struct volume *v, uint32_t to)
+{
+	rf_assert(to);
+	if (to == c->me)
+		v->holdoff.until_ns = 0;
+	else
+		v->holdoff.until_ns =
+			rf_max_u64(v->holdoff.until_ns, c->now + c->suspect_ns / 2);
+}
+
+/* Rule RANK: this node gave way, another has led since, and is suspected or dead. */
+static bool successor_failed(const struct rf_core *c, const struct volume *v)
+{
+	return (v->closing.cause == RF_CAUSE_RESIGNED ||
+		v->closing.cause == RF_CAUSE_HANDOVER) &&
+	       v->claim.owner != c->me && v->claim.epoch > v->leadership.epoch &&
+	       v->claim.state == RF_EPOCH_CLAIMED && rf_is_leaderless(c, v);
+}
+
+void rf_holdoff_advance(const struct rf_core *c, struct volume *v)
+{
+	if (c->now < v->holdoff.until_ns && successor_failed(c, v))
+		v->holdoff.until_ns = 0;
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Detection of quorum disks that were rolled back. */
+#ifndef RF_CORE_ROLLBACK_H
+#define RF_CORE_ROLLBACK_H
+
+#include "core.h"
+
+struct op;
+struct volume;
+
+struct rollback {
+	uint8_t disks; /* that show older records than this incarnation has seen there */
+	bool is_fatal; /* a majority was rolled back, so this node must not lead or vote */
+};
+
+/* The newest ballots of a volume that one disk has shown. */
+struct newest_ballots {
+	uint64_t mine;             /* sequence of this node's ballot */
+	uint64_t instance, seqs;   /* other nodes: the highest instance, the sum of sequences */
+	uint64_t mine_ns, rest_ns; /* when each was first read */
+};
+
+struct volume_rollback {
+	struct newest_ballots newest[RF_DISKS_MAX];
+	uint64_t voted; /* the highest instance for which some ballot had a value */
+};
+
+bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk);
+void rf_rollback_check_slot(struct rf_core *c, const struct op *op, const uint8_t *record);
+/* Return false if the disk of this claim region was rolled back and no longer counts. */
+bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct op *op,
+			      const uint8_t *region);
+void rf_rollback_on_peer_health(struct rf_core *c, uint32_t node, uint32_t health);
+/* Close all gates, stop claiming and notify the other nodes. */
+void rf_rollback_stop_leading(struct rf_core *c);
+
+#endif

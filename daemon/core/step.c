@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The current step of the core: its time, its scope, and the queue of its effects. */
+#include <string.h>
+
+#include "state.h"
+
+void rf_step_init(struct rf_core *c, struct rf_effect *queue, uint8_t *arena,
+		  size_t arena_bytes)
+{
+	c->now = c->cfg.now_ns;
+	c->unix_ns = c->cfg.unix_ns;
+	c->step = (struct step){
+		.queue = queue,
+		.capacity = rf_core_effects_max(&c->cfg),
+		.decisions_max = 48 + 6 * c->volumes + 3 * c->nodes,
+		.arena = arena,
+		.arena_bytes = arena_bytes,
+		.random = (c->cfg.seed ^ 0x9e3779b97f4a7c15ull) | 1, /* never 0 */
+	};
+}
+
+void rf_step_begin(struct rf_core *c, const struct rf_event *e)
+{
+	c->now = e->now_ns;
+	if (e->unix_ns)
+		c->unix_ns = e->unix_ns;
+	c->step.count = 0;
+	c->step.decisions = 0;
+	c->step.arena_used = 0;
+	c->step.volume = NULL;
+}
+
+void rf_step_set_scope(struct rf_core *c, struct volume *v)
+{
+	rf_assert(!v || v == &c->volume[v->number]);
+	c->step.volume = v;
+}
+
+/* What would give rights to a leadership that was lost later in the same step. */
+static bool withdrawn(const struct rf_core *c, const struct rf_effect *e)
+{
+	return (e->kind == RF_DO_GRANT || e->kind == RF_DO_EVICT) &&
+	       !rf_owns_epoch(&c->volume[e->fence.volume]);
+}
+
+void rf_step_finish(struct rf_core *c, struct rf_effects *out)
+{
+	out->count = 0;
+	out->volume = c->step.volume ? c->step.volume->number : RF_NO_VOLUME;
+	for (int kind = RF_DO_REVOKE; kind <= RF_DO_LAST; kind++)
+		for (uint32_t i = 0; i < c->step.count; i++)
+			if ((int)c->step.queue[i].kind == kind &&
+			    !withdrawn(c, &c->step.queue[i]))
+				out->effect[out->count++] = c->step.queue[i];
+	rf_assert(out->count <= c->step.count);
+	rf_assert(c->step.arena_used <= c->step.arena_bytes &&
+		  c->step.decisions <= c->step.decisions_max);
+}
+
+/* xorshift64*: back-off and jitter only. */
+uint32_t rf_random(struct rf_core *c, uint32_t below)
+{
+	rf_assert(below > 0);
+	c->step.random ^= c->step.random >> 12;
+	c->step.random ^= c->step.random << 25;
+	c->step.random ^= c->step.random >> 27;
+	return (uint32_t)((c->step.random * 0x2545f4914f6cdd1dull) >> 33) % below;
+}
+
+/* ---- effects ---- */
+
+struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind)
+{
+	struct rf_effect *e;
+
+	rf_assert(c->step.count < c->step.capacity);
+	e = &c->step.queue[c->step.count++];
+	memset(e, 0, sizeof(*e));
+	e->kind = kind;
+	return e;
+}
+
+/* Saying is never worth more than acting: above its share it is dropped. */
+void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_say code,
+		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b)
+{
+	rf_assert(code < RF_SAY_COUNT);
+	if (c->step.decisions >= c->step.decisions_max)
+		return;
+	c->step.decisions++;
+	rf_emit(c, RF_DO_SAY)->say =
+		(struct rf_decision){code, v ? v->number : RF_NO_VOLUME, node, epoch, a, b};
+}
+
+void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_say code,
+			  uint64_t a, uint64_t b)
+{
+	rf_emit_decision(c, v, code, c->me, v ? v->leadership.epoch : 0, a, b);
+}
+
+/* Messages are hints: one that does not fit is dropped. */
+static void emit_message(struct rf_core *c, enum rf_effect_kind kind, uint32_t to,
+			 enum rf_will will, const struct rf_msg *m)
+{
+	uint8_t *at = c->step.arena + c->step.arena_used;
+	struct rf_effect *e;
+
+	if (c->step.arena_used + RF_MESSAGE_BYTES > c->step.arena_bytes)
+		return;
+	rf_assert(to <= c->nodes && to != c->me);
+	e = rf_emit(c, kind);
+	e->send.to = to;
+	e->send.will = will;
+	e->send.data = at;
+	e->send.len = rf_msg_encode(at, m);
+	c->step.arena_used += e->send.len;
+	rf_assert(e->send.len <= RF_MESSAGE_BYTES);
+}
+
+void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m)
+{
+	emit_message(c, RF_DO_SEND, to, 0, m);
+}
+
+void rf_emit_exit_message(struct rf_core *c, enum rf_will which, const struct rf_msg *m)
+{
+	emit_message(c, RF_DO_WILL, 0, which, m);
+}
+
+void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
+		   uint64_t deadline_ns)
+{
+	uint64_t life = v->leadership.epoch ? c->incarnation : c->join.old_incarnation;
+
+	rf_assert(kind == RF_DO_REVOKE || (rf_owns_epoch(v) && v->leadership.epoch));
+	rf_assert((kind == RF_DO_GRANT) == (deadline_ns > c->now));
+	*rf_emit(c, kind) = (struct rf_effect){
+		.kind = kind, .fence = {v->number, v->leadership.epoch, {life}, deadline_ns}};
+}
+
+void rf_emit_hook(struct rf_core *c, struct volume *v, enum rf_hook hook)
+{
+	uint32_t cause =
+		v->role == RF_ROLE_CLOSING ? v->closing.cause : v->leadership.history.cause;
+
+	*rf_emit(c, RF_DO_HOOK) = (struct rf_effect){
+		.kind = RF_DO_HOOK,
+		.hook = {v->number, hook, v->leadership.epoch, v->leadership.history.prev_epoch,
+			 v->lease.deadline_ns, v->leadership.history.prev_owner, cause}};
+}
