@@ -130,13 +130,13 @@ static void goes_on_for(uint64_t ns)
 static void a_reason_ends_with_its_trouble(void **state)
 {
 	(void)state;
-	managed.unfit = core->volume[0].abstains = true;
+	managed.unfit = core->volume[0].local.abstains = true;
 	strcpy(managed.unfit_text, "no answer from nbd://san/");
 	managed.unfit_then = "look there";
 	goes_on_for(9 * S_NS);
 	assert_string_equal(said, "degraded volume=vol0 cause=fence msg=\"no answer from "
 				  "nbd://san/; look there\"\n");
-	managed.unfit = core->volume[0].abstains = false;
+	managed.unfit = core->volume[0].local.abstains = false;
 	managed.unfit_text[0] = 0;
 	goes_on_for(S_NS);
 	assert_string_equal(said, "recovered volume=vol0 cause=fence\n");
@@ -146,13 +146,13 @@ static void a_reason_ends_with_its_trouble(void **state)
 static void a_reason_lasts_through_elections(void **state)
 {
 	(void)state;
-	core->volume[0].abstains = true;
+	core->volume[0].local.abstains = true;
 	goes_on_for(9 * S_NS);
 	assert_string_equal(said, "degraded volume=vol0 cause=abstains msg=\"nobody leads: the "
 				  "hook pre-campaign of this node says no\"\n");
-	core->volume[0].abstains = false;
+	core->volume[0].local.abstains = false;
 	goes_on_for(S_NS);
-	core->volume[0].abstains = true;
+	core->volume[0].local.abstains = true;
 	goes_on_for(S_NS);
 	assert_string_equal(said, "");
 }

@@ -70,7 +70,7 @@ static void disks_that_fail(void **state)
 {
 	struct rf_core *c = *state;
 
-	c->failing = 1;
+	c->io.failing = 1;
 	says(c, "disk", DISK);
 	c->disks = 3;
 	says(c, "election", "an election is under way");
@@ -83,10 +83,10 @@ static void an_exclusion_until_when(void **state)
 
 	v->role = RF_ROLE_EXCLUDING;
 	says(c, "disk", DISK);
-	v->exclusion[3].until_ns = c->now + 5 * S_NS;
-	v->exclusion[2].until_ns = c->now + 9 * S_NS;
+	v->exclusion.node[3].until_ns = c->now + 5 * S_NS;
+	v->exclusion.node[2].until_ns = c->now + 9 * S_NS;
 	says(c, "exclusion", "node 2 may still write until 00:53:30");
-	v->exclusion[2].way = RF_WAY_ACKNOWLEDGED;
+	v->exclusion.node[2].way = RF_WAY_ACKNOWLEDGED;
 	says(c, "exclusion", "node 3 may still write until 00:53:26");
 }
 
@@ -98,7 +98,7 @@ static void the_fence(void **state)
 	v->role = RF_ROLE_OPENING;
 	says(c, "fence", "the fence (target) has not let this node in yet");
 	v->role = RF_ROLE_FOLLOWER;
-	v->abstains = true;
+	v->local.abstains = true;
 	about.unfit = "";
 	says(c, "abstains",
 	     "the fence (target) cannot let this node in: it has not answered yet");
@@ -110,10 +110,10 @@ static void the_fence(void **state)
 	about.priority = 0;
 	says(c, "abstains", "this node does not want to lead it (priority = 0)");
 	about.priority = 1;
-	v->abstains = false;
-	v->fruitless = 2;
+	v->local.abstains = false;
+	v->holdoff.failures = 2;
 	v->closing.cause = RF_CAUSE_GATE;
-	v->holdoff_ns = c->now + 60 * S_NS;
+	v->holdoff.until_ns = c->now + 60 * S_NS;
 	says(c, "fence-fails",
 	     "the fence (target) of this node fails, see the log: it tries again at 00:54:21, "
 	     "or "
@@ -125,9 +125,9 @@ static void a_hook_that_fails(void **state)
 	struct rf_core *c = *state;
 	struct volume *v = &c->volume[0];
 
-	v->holdoff_ns = c->now + 60 * S_NS;
+	v->holdoff.until_ns = c->now + 60 * S_NS;
 	says(c, "others-first", "this node resigned and lets others go first until 00:54:21");
-	v->fruitless = 1;
+	v->holdoff.failures = 1;
 	v->closing.cause = RF_CAUSE_RECONCILE;
 	says(c, "hook-fails",
 	     "the hook reconcile of this node fails, see the log: it tries again at 00:54:21, "
@@ -140,15 +140,16 @@ static void records_on_the_disks(void **state)
 	struct rf_core *c = *state;
 	struct volume *v = &c->volume[0];
 
-	v->unreadable = 1;
+	v->claim.unreadable = 1;
 	says(c, "damaged-record",
 	     "a record on the quorum disks cannot be read: see `ringfence verify`");
-	c->health |= RF_HEALTH_WENT_BACK;
+	c->rollback.is_fatal = true;
 	says(c, "disk-put-back",
 	     "the quorum disks show less than was written: see `ringfence doctor`");
-	c->health = v->unreadable = 0;
-	v->epoch = RF_COUNT_MAX;
-	v->epoch_state = RF_EPOCH_RELEASED;
+	c->rollback.is_fatal = false;
+	v->claim.unreadable = 0;
+	v->claim.epoch = RF_COUNT_MAX;
+	v->claim.state = RF_EPOCH_RELEASED;
 	says(c, "last-epoch",
 	     "its epoch is the last that a record can name: see `ringfence repair`");
 }
@@ -157,12 +158,12 @@ static void a_stop_order_and_who_gave_it(void **state)
 {
 	struct rf_core *c = *state;
 
-	c->stopped = true;
+	c->admin.is_stopped = true;
 	says(c, "stopped",
 	     "this node obeyed a stop order of somebody's `ringfence fence`: find out why, "
 	     "then "
 	     "restart ringfenced here");
-	c->order_from = 2;
+	c->admin.stop_from = 2;
 	says(c, "stopped",
 	     "this node obeyed a stop order of node 2 (san-b): find out why, then restart "
 	     "ringfenced here");
@@ -172,13 +173,13 @@ static void what_an_operator_wants(void **state)
 {
 	struct rf_core *c = *state;
 
-	c->barred = true;
+	c->admin.is_unhealthy = true;
 	says(c, "barred", "the health command of this node keeps it from leading");
-	c->paused = true;
+	c->admin.is_paused = true;
 	says(c, "paused", "this node is paused: `ringfence resume`");
-	c->leaving = true;
+	c->admin.is_leaving = true;
 	says(c, "leaving", "ringfenced is ending on this host");
-	c->halted = true;
+	c->admin.is_halted = true;
 	says(c, "none", ""); /* it does not look any more */
 }
 
@@ -188,9 +189,9 @@ static void a_leadership_that_does_not_end(void **state)
 	struct volume *v = &c->volume[0];
 
 	v->role = RF_ROLE_CLOSING;
-	v->epoch = v->my_epoch = 3;
-	v->epoch_state = RF_EPOCH_CLAIMED;
-	v->owner = 1;
+	v->claim.epoch = v->leadership.epoch = 3;
+	v->claim.state = RF_EPOCH_CLAIMED;
+	v->claim.owner = 1;
 	says(c, "drain",
 	     "this node led until now, and its last writes are still in flight: look at the "
 	     "device "
@@ -200,9 +201,9 @@ static void a_leadership_that_does_not_end(void **state)
 	     "this node led until now: hooks and commands under its leadership still end");
 	v->closing.quiet = true;
 	says(c, "disk", DISK); /* its slot does not say yet that its gate is shut */
-	v->owner = 2;          /* another one leads already */
-	v->seen_ns = c->now;
-	c->peer[2].incarnation = v->owner_incarnation = 5;
+	v->claim.owner = 2;    /* another one leads already */
+	v->detector.seen_ns = c->now;
+	c->peer[2].incarnation = v->claim.owner_incarnation = 5;
 	says(c, "none", "");
 }
 
