@@ -314,7 +314,7 @@ struct rf_core_peer {
 	const char *host;
 };
 
-/* Why nobody leads a volume, as far as this node knows (leaderless.c). */
+/* Why nobody leads a volume, as far as this node knows (wait_reason.c). */
 enum rf_wait_why {
 	RF_WAIT_NOTHING = 0, /* somebody leads, or this node does not know */
 	RF_WAIT_STOPPED,     /* it obeyed a stop order of node, 0 = of a tool */
