@@ -10,14 +10,7 @@ ringfence keygen /tmp/at/key 2>/dev/null
 ringfence format --cluster vm --nodes 1 --volume vol --yes $(timing) /dev/ram0 >/tmp/at/format 2>&1 ||
 	{ not_ok "format"; cat /tmp/at/format; }
 conf() { # FENCE CLUSTER
-	cat >/tmp/at/conf <<-END
-		[cluster]
-		name = $2
-		node-id = 1
-		[network]
-		peers = 127.0.0.9
-		[auth]
-		key-file = /tmp/at/key
+	node_conf "$2" 1 127.0.0.9 /tmp/at/key >/tmp/at/conf <<-END
 		[volume vol]
 		device = /dev/ram0
 		area = ${AREAS:-/dev/ram0}

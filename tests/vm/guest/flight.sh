@@ -15,14 +15,7 @@ mkdir -p /tmp/at
 ringfence keygen /tmp/at/key 2>/dev/null
 
 conf() { # DEVICE
-	cat >/tmp/at/conf <<-END
-		[cluster]
-		name = vm
-		node-id = 1
-		[network]
-		peers = 127.0.0.9
-		[auth]
-		key-file = /tmp/at/key
+	node_conf vm 1 127.0.0.9 /tmp/at/key >/tmp/at/conf <<-END
 		[volume vol]
 		device = $1
 		fence = gate

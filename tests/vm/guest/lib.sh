@@ -149,16 +149,20 @@ timing() {
 	done
 }
 
-# node_conf CLUSTER NODE INTERFACE KEY-FILE: the configuration of a daemon, with what stands
-# on standard input as the rest of it.
+# node_conf CLUSTER NODE NETWORK KEY-FILE: print the configuration of a daemon, followed by standard
+# input. NETWORK is the name of an interface for multicast, or the IPv4 address of a peer.
 node_conf() {
+	local network="interface = $3
+multicast = 239.255.74.11"
+	case $3 in
+	[0-9]*) network="peers = $3" ;;
+	esac
 	cat <<-END
 		[cluster]
 		name = $1
 		node-id = $2
 		[network]
-		interface = $3
-		multicast = 239.255.74.11
+		$network
 		[auth]
 		key-file = $4
 	END

@@ -17,14 +17,7 @@ echo +io >$CGROUP/cgroup.subtree_control
 mkdir $CGROUP/service
 
 configure() { # DEVICE [SETTING]
-	cat >/tmp/un/conf <<-END
-		[cluster]
-		name = vm
-		node-id = 1
-		[network]
-		peers = 127.0.0.9
-		[auth]
-		key-file = /tmp/un/key
+	node_conf vm 1 127.0.0.9 /tmp/un/key >/tmp/un/conf <<-END
 		[volume vol]
 		device = $1
 		area = /dev/ram0
