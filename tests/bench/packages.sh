@@ -5,7 +5,7 @@
 # its own, the Debian packages, and the whole crowd. Its daemon is ringfenced.service as shipped,
 # but not started again by itself.
 
-. "$LAB_ROOT/tests/lib/machine.sh"
+lab_use container
 
 crowd_alone() {
 	:
@@ -29,16 +29,19 @@ host_crowd() {
 	[ "$MOUNTS" -eq 0 ] || must 60 "systemd knows the mounts" in_machine systemctl -q is-active "srv-$((MOUNTS - 1)).mount"
 }
 
+# Adapt the configuration on standard input to the paths of the packages.
+edit_packaged_conf() {
+	sed 's,^dir = .*,dir = /etc/ringfence/hooks.d,'
+	printf '[log]\nfile = %s\n[restart]\nafter-crash = no\n' "$LAB/node$MACHINE_N.log"
+}
+
 host_make() {
 	local etc
 	machine_root
 	etc=$MACHINE/etc
 	machine_boot "$LAB_TAG-n$MACHINE_N"
 	expect_exit 0 in_machine sh -c 'dpkg -i /mnt/lab/ringfence_*.deb /mnt/lab/ringfence-agents_*.deb'
-	{
-		lab_conf "$MACHINE_N"
-		printf '[log]\nfile = %s\n[restart]\nafter-crash = no\n' "$LAB/node$MACHINE_N.log"
-	} | sed "s,^dir = .*,dir = /etc/ringfence/hooks.d,; s,$LAB/,/mnt/lab/,g" >"$etc/ringfence/ringfence.conf"
+	machine_configure edit_packaged_conf
 	mkdir "$etc/systemd/system/ringfenced.service.d"
 	printf '[Service]\nRestart=no\nIOSchedulingClass=%s\n' "${IO_CLASS:-best-effort}" \
 		>"$etc/systemd/system/ringfenced.service.d/bench.conf"
@@ -70,7 +73,7 @@ service_ended() {
 	[[ $(host_is "$1" systemctl is-active ringfenced.service) =~ ^(inactive|failed)$ ]]
 }
 
-lab_node() {
+lab_spawn_daemon() {
 	must 30 "the service of node $1 has ended" service_ended "$1"
 	expect_exit 0 host_is "$1" systemctl start --no-block ringfenced.service
 	must 30 "the daemon of node $1 runs" daemon_found "$1"
@@ -79,11 +82,11 @@ lab_node() {
 # All of it stands still at once, its systemd too. It is killed when it comes back.
 host_dies() {
 	LAB_MARK=$("$LAB_BIN/rf-mark")
-	echo 1 >"${MACHINE_CGROUP[$1]}/cgroup.freeze"
+	on_machine "$1" machine_freeze
 }
 
 host_returns() {
 	lab_kill_whole "$1"
-	echo 0 >"${MACHINE_CGROUP[$1]}/cgroup.freeze"
+	on_machine "$1" machine_thaw
 	lab_node "$1"
 }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `ringfence devices` must report the data path of the running configuration, and `nbd-name` must not
 # sign a name that bypasses the fence.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 # start_with_fence FENCE
 start_with_fence() {

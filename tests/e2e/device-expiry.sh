@@ -3,7 +3,7 @@
 # With fence = expiry, the device step of a service must cut its map off before the next leader starts,
 # after a handover and when the daemon hangs. No hook runs here. dmsetup and systemctl are replaced by
 # scripts that record their calls; tests/system/services/guest.sh uses the real ones.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry
 lab_begin 2 --quorum survivors --grace 1s

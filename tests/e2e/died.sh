@@ -3,7 +3,7 @@
 # Rule LAST_WORD: a daemon dies, and nothing starts it again. What outlives it ends its work and
 # says so on the disk; neither the others nor its next daemon wait the minute that is set here.
 . "$(dirname "$0")/../lib/lab.sh"
-. "$(dirname "$0")/../lib/restarts.sh"
+lab_use restart
 
 lab_conf_more() {
 	restart_hooks "$1"
@@ -14,7 +14,7 @@ lab_begin 3 --lease 60s --inflight 60s --suspect 1s --isolation 2s
 lab_nodes 1 2 3
 must 15 "somebody leads" lab_led
 n=$LAB_LEADER
-epoch=$(epoch_at "$n")
+epoch=$(lab_epoch "$n")
 must 5 "promote" grep -q "^promote vol0 $epoch" "$LAB/events$n"
 restart_session "$n" vol0
 

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Good records whose numbers are at their end: nobody leads, and verify says why. Repair goes
 # back to numbers that can be counted on, and what was kept, even then, is found.
-. "$(dirname "$0")/../lib/disks.sh"
-. "$(dirname "$0")/../lib/seeded.sh"
+. "$(dirname "$0")/../lib/lab.sh"
+lab_use seed
 
 export LAB_FENCE=expiry
 lab_begin 1 --quorum survivors

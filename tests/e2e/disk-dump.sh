@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # CASES 27: dump, probe, slots and verify tell a device that cannot be read, one
 # that is not ours, and one that is damaged apart, and never exit 0 for any.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin
 lab_disk good 32

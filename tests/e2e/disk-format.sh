@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # CASES 26: whatever holds something or is in use is refused with what was
 # found, nothing is written, nothing is asked off a terminal; --force is needed.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin wipefs mkfs.ext4 mkswap jq
 

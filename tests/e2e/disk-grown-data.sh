@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A LUN of an odd size, with data and behind them an area, grows to 3 TiB: nobody can try every
 # former end, and the data tell where theirs was.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin losetup mkfs.ext4 mkfs.xfs pvcreate
 WAS=$(((411 << 20) + 3 * 4096 + 512))
@@ -22,14 +22,15 @@ lvm() {
 grown() {
 	local dev data begin
 	truncate -s $WAS "$LAB_DISKS/$1"
-	dev=$(lab_loop "$LAB_DISKS/$1")
-	LAB_LOOPS+=("$dev")
+	lab_attach_loop "$LAB_DISKS/$1"
+	dev=$LAB_LOOP
 	expect_exit 0 make_area --reserve end "$dev"
 	begin=$(rf --json probe "$dev" | jq .area_offset_bytes)
 	expect "$1: the area lies in the end" [ "$begin" -gt $((WAS - (2 << 20))) ]
-	data=$(lab_loop "$LAB_DISKS/$1" --sizelimit "$begin") # as a gate gives it
+	lab_attach_loop "$LAB_DISKS/$1" --sizelimit "$begin" # as a gate gives it
+	data=$LAB_LOOP
 	expect_exit 0 "$1" "$data"
-	losetup -d "$data"
+	lab_detach_loop "$data"
 	truncate -s 3T "$LAB_DISKS/$1"
 	losetup -c "$dev" || lab_skip "losetup -c does not work here"
 	expect_exit 0 rf probe "$dev"

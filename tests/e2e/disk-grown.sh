@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A LUN that grows under an area in its end: the node leads on and starts again, every command
 # finds the area where it was, and format refuses, as long as the node lives also with --force.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry
 lab_begin 1 --quorum survivors --reserve end

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # CASES 24, on a machine that has only the disk: who holds it, since when, and why it
 # changed. A written past, so that each word is known beforehand.
-. "$(dirname "$0")/../lib/disks.sh"
-. "$(dirname "$0")/../lib/seeded.sh"
+. "$(dirname "$0")/../lib/lab.sh"
+lab_use seed
 
 disks_begin
 image=$LAB_DISKS/area
@@ -43,8 +43,8 @@ done
 
 # A device, and a snapshot of it, say the same.
 cp "$image" "$LAB_DISKS/snap"
-loop=$(lab_loop "$LAB_DISKS/snap") || lab_skip "no loop device is free"
-LAB_LOOPS+=("$loop")
+lab_attach_loop "$LAB_DISKS/snap"
+loop=$LAB_LOOP
 for where in "$loop" "$LAB_DISKS/snap"; do
 	cmp <(rf history "$image") <(rf history "$where") || lab_fail "$where tells another past"
 done

@@ -4,7 +4,7 @@
 # repair refuses while anybody lives, then opens a later epoch, and whoever leads next finds
 # what was kept. Nor does an area that went back. No stale write lands on the way.
 # limit: 240
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3
 lab_target

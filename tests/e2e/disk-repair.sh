@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # repair writes what is certain, byte for byte what was there, and refuses the rest.
-. "$(dirname "$0")/../lib/disks.sh"
-. "$(dirname "$0")/../lib/seeded.sh"
+. "$(dirname "$0")/../lib/lab.sh"
+lab_use seed
 
 disks_begin
 clean=$LAB_DISKS/clean x=$LAB_DISKS/x
@@ -67,11 +67,11 @@ expect_exit 65 rf repair "$x"
 for sector in 512 4096; do
 	fresh
 	tear $copy
-	loop=$(lab_loop "$x" --sector-size $sector) || lab_skip "no loop device is free"
-	LAB_LOOPS+=("$loop")
+	lab_attach_loop "$x" --sector-size $sector
+	loop=$LAB_LOOP
 	expect_exit 0 rf repair "$loop"
 	sync "$loop"
-	losetup -d "$loop"
+	lab_detach_loop "$loop"
 	cmp "$x" "$clean" || lab_fail "sectors of $sector: not what was there"
 done
 # At the end of a device the area's place counts.

@@ -4,7 +4,7 @@
 # fills it while they work, and then it counts: also for a node that does not run, and for one
 # that never did. The old disk is not taken any more.
 # limit: 300
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3
 for q in 1 2 3; do

@@ -4,7 +4,7 @@
 # again at once. What nobody reads for years is looked at all the same: what has no writer is
 # written anew by the nodes, the rest is said once, with what mends it, and shown until it is good.
 # limit: 180
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry
 lab_begin 2 --quorum survivors

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Disk commands on an area of three disks, one of which is missing, empty, damaged or
 # behind: reading goes on with the others and says so; fewer than a majority is noted.
-. "$(dirname "$0")/../lib/disks.sh"
-. "$(dirname "$0")/../lib/seeded.sh"
+. "$(dirname "$0")/../lib/lab.sh"
+lab_use seed
 
 disks_begin jq
 q=("$LAB_DISKS"/q1 "$LAB_DISKS"/q2 "$LAB_DISKS"/q3)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # All shapes of an area: sector sizes, start, end and whole, one, three and five
 # disks; format writes exactly within the area; copies are merged by sequence.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin
 
@@ -19,8 +19,8 @@ outside() {
 
 filled() {
 	head -c "$((32 << 20))" /dev/zero | tr '\0' '\245' >"$LAB_DISKS/$1"
-	LAB_DEV=$(lab_loop "$LAB_DISKS/$1" "${@:2}") || lab_skip "no loop device is free"
-	LAB_LOOPS+=("$LAB_DEV")
+	lab_attach_loop "$LAB_DISKS/$1" "${@:2}"
+	LAB_DEV=$LAB_LOOP
 }
 
 number() {
@@ -37,7 +37,7 @@ for sector in 512 4096; do
 		expect_exit 0 rf verify "$LAB_DEV"
 		expect_exit 0 rf probe "$LAB_DEV"
 		expect_exit 0 rf dump --unused "$LAB_DEV"
-		losetup -d "$LAB_DEV"
+		lab_detach_loop "$LAB_DEV"
 		outside "$LAB_DISKS/$sector-$place" "$from" "$to"
 		# the image tells the same, whatever sectors the device had
 		expect_exit 0 rf verify "$LAB_DISKS/$sector-$place"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A quorum disk that is shorter than its area: the daemon does not start on it, or goes on with
 # the others; doctor fails it. One that shrinks while it is used is said, and let go of.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry
 lab_begin 1 --quorum survivors

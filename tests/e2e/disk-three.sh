@@ -11,9 +11,6 @@ for i in 2 3; do
 	lab_disk "quorum$i" 32
 	disks+=("$LAB_DEV")
 done
-rf() {
-	"$LAB_BIN/ringfence" "$@"
-}
 expect_exit 0 rf format --force --cluster lab --nodes 3 --profile fast --volume "$LAB_VOLUME" \
 	--reserve whole "${disks[@]}"
 LAB_AREA="${disks[0]}, ${disks[1]}, ${disks[2]}" LAB_DATA=

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The timeline of a written past: lanes and bars where they belong, in text and as a
 # picture that is well-formed whatever names and clocks say.
-. "$(dirname "$0")/../lib/disks.sh"
-. "$(dirname "$0")/../lib/seeded.sh"
+. "$(dirname "$0")/../lib/lab.sh"
+lab_use seed
 
 disks_begin
 image=$LAB_DISKS/area
@@ -107,8 +107,8 @@ expect_exit 0 rf timeline --svg "$LAB/t.svg" "$image"
 check_svg "$LAB/t.svg"
 
 # A device is never taken for a picture.
-loop=$(lab_loop "$image") || lab_skip "no loop device is free"
-LAB_LOOPS+=("$loop")
+lab_attach_loop "$image"
+loop=$LAB_LOOP
 expect_exit 107 rf timeline --svg "$loop" "$image"
 expect_exit 74 rf timeline --svg "$LAB/absent/t.svg" "$image"
 expect_exit 2 rf timeline --last 0 "$image"

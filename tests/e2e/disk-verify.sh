@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # verify: torn, truncated, wrong cluster, misplaced, copies that disagree,
 # snapshots (CASES 11). 0 good, 1 damaged, 2 not ours; record, offset, what to do.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin
 lab_disk area 32
@@ -84,8 +84,8 @@ said 'different areas'
 
 # CASES 11: a snapshot beside its origin is named; both are "disk 1".
 cp "$LAB_DISKS/area" "$LAB_DISKS/snap"
-snap=$(lab_loop "$LAB_DISKS/snap") || lab_skip "no loop device is free"
-LAB_LOOPS+=("$snap")
+lab_attach_loop "$LAB_DISKS/snap"
+snap=$LAB_LOOP
 expect_exit 2 rf verify "$area" "$snap"
 said 'snapshot or a copy'
 expect_exit 0 rf verify "$snap"
@@ -96,8 +96,8 @@ expect_exit 2 rf verify "$LAB_DEV"
 said 'found at byte 4194304'
 
 # Sectors larger than the area was made for: two writers could share one.
-big=$(losetup -f --show --sector-size 4096 "$LAB_DISKS/clean") || lab_skip "no 4096-byte sectors"
-LAB_LOOPS+=("$big")
+lab_attach_loop "$LAB_DISKS/clean" --sector-size 4096
+big=$LAB_LOOP
 expect_exit 2 rf verify "$big"
 said 'sectors of 4096'
 
@@ -107,7 +107,7 @@ fresh
 expect_exit 1 rf verify "$x"
 said 'superblock copy.*says something else than the superblock'
 # Together: a sector that no ballot knows of; released, with an open gate.
-. "$(dirname "$0")/../lib/seeded.sh"
+lab_use seed
 fresh
 seed_past "$x"
 expect_exit 0 rf verify "$x"

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # watch: tells a node that moves from one that is silent, shows a claim under way, obeys its
 # keys, and gives the terminal back however it ends, also while a disk hangs.
-. "$(dirname "$0")/../lib/disks.sh"
-. "$(dirname "$0")/../lib/seeded.sh"
+. "$(dirname "$0")/../lib/lab.sh"
+lab_use seed
 
 disks_begin python3
 image=$LAB_DISKS/area

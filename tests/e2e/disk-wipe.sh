@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # wipe: the area goes and nothing else; what may be in use needs --force (107). image:
 # the area comes along and nothing else; what cannot be read is named.
-. "$(dirname "$0")/../lib/disks.sh"
-. "$(dirname "$0")/../lib/seeded.sh"
+. "$(dirname "$0")/../lib/lab.sh"
+lab_use seed
 
 disks_begin
 image=$LAB_DISKS/area
@@ -52,17 +52,10 @@ expect_exit 0 rf verify "$LAB_DISKS/end-copy"
 # Sectors that cannot be read are holes with a name.
 if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 	mkdir "$LAB_DISKS/bad-path"
-	touch "$LAB_DISKS/bad-path/disk"
-	nbdkit -f -U "$LAB_DISKS/bad-path/sock" eval get_size="echo $((16 << 20))" \
+	lab_serve_nbd "$LAB_DISKS/bad-path/sock" "$LAB/bad.log" eval get_size="echo $((16 << 20))" \
 		pread="if [ \$4 -lt 86016 ] && [ \$((\$3 + \$4)) -gt 81920 ]; then echo EIO bad sector >&2; exit 1; fi
-			dd if=$LAB_DISKS/clean skip=\$4 count=\$3 iflag=count_bytes,skip_bytes status=none" \
-		>"$LAB/bad.log" 2>&1 &
-	LAB_PIDS+=("$!")
-	must 30 "a disk with a bad sector" test -S "$LAB_DISKS/bad-path/sock"
-	nbdfuse -r "$LAB_DISKS/bad-path/disk" --unix "$LAB_DISKS/bad-path/sock" >>"$LAB/bad.log" 2>&1 &
-	LAB_PIDS+=("$!")
-	LAB_MOUNTS+=("$LAB_DISKS/bad-path/disk")
-	must 30 "that disk through FUSE" test -s "$LAB_DISKS/bad-path/disk"
+			dd if=$LAB_DISKS/clean skip=\$4 count=\$3 iflag=count_bytes,skip_bytes status=none"
+	lab_mount_nbd -r "$LAB_DISKS/bad-path/disk" --unix "$LAB_DISKS/bad-path/sock"
 	expect_exit 74 rf image --to "$LAB_DISKS/bad" "$LAB_DISKS/bad-path/disk"
 	said '4096 bytes could not be read'
 	grep -q 'holes, at byte 81920' "$LAB_DISKS/bad.txt" || lab_fail "the bad sector has no name"
@@ -132,8 +125,8 @@ for i in 1 2 3; do
 done
 # A device that is held by another one.
 cp "$LAB_DISKS/clean" "$image"
-loop=$(lab_loop "$image") || lab_skip "no loop device is free"
-LAB_LOOPS+=("$loop")
+lab_attach_loop "$image"
+loop=$LAB_LOOP
 if command -v python3 >/dev/null; then
 	python3 -c 'import os, signal, sys
 fd = os.open(sys.argv[1], os.O_RDWR | os.O_EXCL)

@@ -102,6 +102,5 @@ said '^FAIL watchdog +.*no-dog: there is none, and it is required'
 in_node 1 ip link set eth0 mtu 1300
 expect_exit 0 doctor 1 --config "$LAB/node1.conf"
 said '^WARN mtu +eth0: 1300 bytes'
-losetup -r -f --show "$LAB_DISKS/shared" >"$LAB/ro" || lab_skip "no loop device is free"
-LAB_LOOPS+=("$(cat "$LAB/ro")")
-wrong "^FAIL device +$(cat "$LAB/ro"): is write-protected" "s,^area = .*,area = $(cat "$LAB/ro"),"
+lab_attach_loop "$LAB_DISKS/shared" --read-only
+wrong "^FAIL device +$LAB_LOOP: is write-protected" "s,^area = .*,area = $LAB_LOOP,"

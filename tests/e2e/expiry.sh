@@ -10,8 +10,8 @@ lab_begin 2 --quorum survivors
 lab_disk data 8
 data=()
 for node in 1 2; do
-	data[node]=$(lab_loop "$LAB_DISKS/data") || lab_skip "no loop device is free"
-	LAB_LOOPS+=("${data[node]}")
+	lab_attach_loop "$LAB_DISKS/data"
+	data[node]=$LAB_LOOP
 	sleep infinity 3<"${data[node]}" & # prevents the writeback at the last close
 	LAB_PIDS+=($!)
 done

@@ -11,9 +11,6 @@ lab_begin 2 --quorum survivors
 lab_path 1
 path=${LAB_PATH_DEV[1]}
 unset 'LAB_PATH_DEV[1]'
-rf() {
-	"$LAB_BIN/ringfence" "$@"
-}
 said() {
 	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
 }
@@ -24,19 +21,12 @@ no_order() {
 
 # A path that takes writes and forgets them.
 mkdir "$LAB_DISKS/liar"
-touch "$LAB_DISKS/liar/disk"
-nbdkit -f -U "$LAB_DISKS/liar/sock" eval get_size="stat -Lc %s '$LAB_DISKS/shared'" \
+lab_serve_nbd "$LAB_DISKS/liar/sock" "$LAB/liar.log" eval get_size="stat -Lc %s '$LAB_DISKS/shared'" \
 	pread="dd if='$LAB_DISKS/shared' iflag=skip_bytes,count_bytes skip=\$4 count=\$3 status=none" \
-	can_write='exit 0' pwrite='cat >/dev/null' can_flush='exit 0' flush='exit 0' \
-	>"$LAB/liar.log" 2>&1 &
-LAB_PIDS+=($!)
-must 30 "the liar listens" test -S "$LAB_DISKS/liar/sock"
-nbdfuse "$LAB_DISKS/liar/disk" --unix "$LAB_DISKS/liar/sock" >>"$LAB/liar.log" 2>&1 &
-LAB_PIDS+=($!)
-LAB_MOUNTS+=("$LAB_DISKS/liar/disk")
-must 30 "its disk" test -s "$LAB_DISKS/liar/disk"
-liar=$(lab_loop "$LAB_DISKS/liar/disk" --direct-io=on) || lab_skip "no loop device is free"
-LAB_LOOPS+=("$liar")
+	can_write='exit 0' pwrite='cat >/dev/null' can_flush='exit 0' flush='exit 0'
+lab_mount_nbd "$LAB_DISKS/liar/disk" --unix "$LAB_DISKS/liar/sock"
+lab_attach_loop "$LAB_DISKS/liar/disk" --direct-io=on
+liar=$LAB_LOOP
 
 lab_nodes 1 2
 must 8 "a first leader" lab_led

@@ -9,9 +9,6 @@ lab_target
 lab_nodes 1 2 3
 must 8 "a first leader" lab_led
 victim=$LAB_LEADER
-rf() {
-	"$LAB_BIN/ringfence" "$@"
-}
 said() {
 	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
 }

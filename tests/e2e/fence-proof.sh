@@ -7,9 +7,6 @@
 
 lab_begin 2 --quorum survivors
 lab_target
-rf() {
-	"$LAB_BIN/ringfence" "$@"
-}
 said() {
 	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
 }

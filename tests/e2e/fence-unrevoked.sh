@@ -2,20 +2,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The leader's daemon and fencer are killed while its client stays connected to the NBD server,
 # and the next daemon cannot connect. `ringfence fence` must not succeed until it can.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 1 --quorum survivors
 lab_target
 lab_node 1
 must 10 "node 1 leads" lab_leads 1
 # This client has no connection to the daemon, so it does not notice that the daemon dies.
-lab_needs nbdfuse
-[ -w /dev/fuse ] || lab_skip "needs /dev/fuse"
-touch "$LAB/export"
-nbdfuse "$LAB/export" "nbd+unix:///$(tool 1 nbd-name vol0 --key-file "$LAB/key")?socket=$LAB_SOCK" >>"$LAB/fuse.log" 2>&1 &
-LAB_PIDS+=($!)
-LAB_MOUNTS+=("$LAB/export")
-must 10 "the client connects" test -s "$LAB/export"
+lab_mount_nbd "$LAB/export" "nbd+unix:///$(tool 1 nbd-name vol0 --key-file "$LAB/key")?socket=$LAB_SOCK"
 client_writes() {
 	dd if=/dev/zero of="$LAB/export" bs=4096 count=1 conv=notrunc,fsync status=none 2>/dev/null
 }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The fault unsafe-fence: hosts with different lists of devices, and fences that do not protect
 # the same writes. Also an area with the STRICT bit, as this version first wrote it.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors
 lab_disk second 8

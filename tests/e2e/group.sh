@@ -3,7 +3,7 @@
 # Three volumes of one group are led by one node or by none: at the start, by handover, after a
 # crash, when a node lacks a device, and when a hook refuses one of them.
 . "$(dirname "$0")/../lib/lab.sh"
-. "$(dirname "$0")/../lib/restarts.sh"
+lab_use restart
 
 LAB_FENCE=expiry
 
@@ -67,10 +67,10 @@ done
 expect_exit 0 tool 2 rebalance
 expect "one group cannot be spread: $(cat "$LAB/out")" grep -q "no more than its share" "$LAB/out"
 
-epoch=$(epoch_at 2 log)
+epoch=$(lab_epoch 2 log)
 restart USR2 2
 must 5 "all are led after a restart of the daemon" leads_all 2
-expect "in the same epoch" test "$(epoch_at 2 log)" = "$epoch"
+expect "in the same epoch" test "$(lab_epoch 2 log)" = "$epoch"
 
 rm -f "$LAB/promoted1"
 touch "$LAB/refuses1"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # CASES 28: quorum disks that come after the daemon: it says to everybody which it waits for, once in the
 # log, and starts when they are there. A majority is enough. What waiting cannot cure ends it.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 . "$(dirname "$0")/../lib/notify.sh"
 
 export LAB_FENCE=expiry

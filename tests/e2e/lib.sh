@@ -5,7 +5,7 @@
 # daemon, from its death, and from its silence.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
-. "$(dirname "$0")/../lib/restarts.sh"
+lab_use restart
 
 command -v pkg-config >/dev/null || lab_skip "needs pkg-config; run tools/packaging/bootstrap"
 lab_begin 1 --quorum survivors

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The NBD server must match each volume= parameter with the right volume and the right device: after
 # volumes were removed or renamed, and when a device has another identity than the formatted one.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin
 expect_exit 0 rf keygen "$LAB/key"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Options and variables of the tool do what their pages say, under today's names and the former ones.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry
 lab_begin 1 --quorum survivors --state-bytes 7000

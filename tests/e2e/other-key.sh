@@ -85,8 +85,8 @@ must 8 "nothing is left of it" good 1
 
 # A copy of the cluster in the same network, with a key of its own: nobody's files are wrong.
 cp "$LAB_DISKS/shared" "$LAB_DISKS/copy"
-LAB_AREA=$(lab_loop "$LAB_DISKS/copy") || lab_skip "no loop device is free"
-LAB_LOOPS+=("$LAB_AREA")
+lab_attach_loop "$LAB_DISKS/copy"
+LAB_AREA=$LAB_LOOP
 lab_plug 4
 lab_conf 4 3 | sed "s,^key-file = .*,key-file = $LAB/key3,; s,^fence = .*,fence = expiry,; /^nbd-uri/d" >"$LAB/node4.conf"
 lab_node 4

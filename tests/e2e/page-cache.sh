@@ -13,10 +13,10 @@ lab_disk first 8
 lab_disk second 16
 first=() second=()
 for node in 1 2; do
-	first[node]=$(lab_loop "$LAB_DISKS/first") || lab_skip "no loop device is free"
-	LAB_LOOPS+=("${first[node]}")
-	second[node]=$(lab_loop "$LAB_DISKS/second" --partscan) || lab_skip "no loop device is free"
-	LAB_LOOPS+=("${second[node]}")
+	lab_attach_loop "$LAB_DISKS/first"
+	first[node]=$LAB_LOOP
+	lab_attach_loop "$LAB_DISKS/second" --partscan
+	second[node]=$LAB_LOOP
 	addpart "${second[node]}" 1 2048 16384 || lab_skip "cannot add a partition"
 	must 5 "the partition has a device node" test -b "${second[node]}p1"
 	sleep infinity 3<"${first[node]}" 4<"${second[node]}p1" &

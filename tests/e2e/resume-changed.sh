@@ -4,7 +4,7 @@
 # handed over in order, by the fence and the hooks that they had. The third notices nothing.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
-. "$(dirname "$0")/../lib/restarts.sh"
+lab_use restart
 
 lab_conf_more() {
 	printf '[volume %s]\narea = %s\nfence = expiry\n' gone "$LAB_AREA" stays "$LAB_AREA"
@@ -38,11 +38,11 @@ for volume in vol0 gone; do
 	expect "$volume: demote" wait_until 5 grep -q "^demote $volume 1" "$LAB/events1"
 	must 10 "$volume is led again, without a wait for the lease" eval \
 		"tool 2 is-leader $volume || tool 1 is-leader $volume"
-	expect "$volume: in the next epoch" wait_until 5 eval "[ \$(epoch_at 2 $volume) = 2 ]"
+	expect "$volume: in the next epoch" wait_until 5 eval "[ \$(lab_epoch 2 $volume) = 2 ]"
 done
 restart_says 1 ' released volume=vol0 node=1 epoch=1 '
 restart USR2 1
-expect "the third: the same epoch" [ "$(epoch_at 1 stays)" = 1 ]
+expect "the third: the same epoch" [ "$(lab_epoch 1 stays)" = 1 ]
 expect "its session runs on" lab_alive "${session[stays]}"
 ! grep -E '^(lost|demote stays)' "$LAB/events1" || lab_fail "hooks were told too much"
 expect_exit 0 tool 1 handover stays --to 2

@@ -4,7 +4,7 @@
 # nothing is to be kept. Then gates, sessions and hooks end, and others need not wait.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
-. "$(dirname "$0")/../lib/restarts.sh"
+lab_use restart
 
 lab_conf_more() {
 	restart_hooks "$1"
@@ -14,7 +14,7 @@ lab_conf_more() {
 leads() {
 	must 15 "somebody leads" lab_led
 	n=$LAB_LEADER
-	epoch=$(epoch_at "$n")
+	epoch=$(lab_epoch "$n")
 	must 5 "promote" grep -q "^promote vol0 $epoch" "$LAB/events$n"
 	restart_session "$n" vol0
 }

@@ -4,7 +4,7 @@
 # state, fencer, hooks and sessions. Nobody is told of anything; of two that start, one has it.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
-. "$(dirname "$0")/../lib/restarts.sh"
+lab_use restart
 
 lab_conf_more() {
 	restart_hooks "$1"
@@ -17,7 +17,7 @@ lab_target
 touch "$LAB/promote-waits"
 lab_work
 n=$LAB_LEADER other=$((LAB_LEADER % 3 + 1))
-epoch=$(epoch_at "$n")
+epoch=$(lab_epoch "$n")
 must 5 "promote runs" grep -q ^promote "$LAB/events$n"
 restart_session "$n" vol0
 echo one | tool "$n" state put vol0 || lab_fail "state put"
@@ -74,7 +74,7 @@ expect "one has gone on" [ "$(tail -n "+$((RESTART_LINE + 1))" "$LAB/node$n.log"
 restart USR2 "$n"
 
 expect "the same leader" lab_leads "$n"
-expect "the same epoch" [ "$(epoch_at "$n")" = "$epoch" ]
+expect "the same epoch" [ "$(lab_epoch "$n")" = "$epoch" ]
 expect "the same fencer" lab_alive "$fencer"
 expect "the session runs on" lab_alive "$SESSION"
 cat "$LAB"/events? | diff "$LAB/before" - || lab_fail "hooks were told something"

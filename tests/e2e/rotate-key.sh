@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # ringfence rotate-key: it refuses to leave anybody behind, and wherever it is cut off the hosts go on
 # hearing each other and it can be run again. With a real ssh: tests/system/manual/tasks.sh.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 4 --voters 1-3 --suspect 2s --isolation 2s --lease 3s --in-flight 3s
 sed -i 's/^0/254/' "$LAB/key" # ids come to their end

@@ -20,11 +20,7 @@ connect() {
 	local n file
 	for n in 1 2 3; do
 		file=$LAB/export.$1.$n
-		touch "$file"
-		nbdfuse "$file" "$(uri "$1" $n)" >>"$LAB/fuse.log" 2>&1 &
-		LAB_PIDS+=($!)
-		LAB_MOUNTS+=("$file")
-		must 10 "export $n of node $1" test -s "$file"
+		lab_mount_nbd "$file" "$(uri "$1" $n)"
 	done
 }
 uri() { say "nbd+unix:///$(tool "$1" nbd-name vol0 --key-file "$LAB/key" --device "$2")?socket=$LAB_SOCK"; }

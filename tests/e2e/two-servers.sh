@@ -3,19 +3,17 @@
 # Two hosts reach one LUN through two NBD servers. An eviction at one server does not stop the
 # clients of the other, so it must count neither for a takeover nor for `ringfence fence`.
 # limit: 120
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors
 lab_target
 
 # The second server has its own block device for the same medium, as another storage host has.
-lun=$(lab_loop "$LAB_DISKS/shared")
-LAB_LOOPS+=("$lun")
+lab_attach_loop "$LAB_DISKS/shared"
+lun=$LAB_LOOP
 mkdir "$LAB/second"
-nbdkit -f -U "$LAB/second.sock" "$LAB_BUILD/lib/nbdkit-ringfence-plugin.so" "area=$lun" "key-file=$LAB/key" \
-	"volume=$LAB_VOLUME:$lun" "state-dir=$LAB/second" >>"$LAB/second.log" 2>&1 &
-LAB_PIDS+=($!)
-must 30 "the second server listens" test -S "$LAB/second.sock"
+lab_serve_nbd "$LAB/second.sock" "$LAB/second.log" "$LAB_BUILD/lib/nbdkit-ringfence-plugin.so" "area=$lun" \
+	"key-file=$LAB/key" "volume=$LAB_VOLUME:$lun" "state-dir=$LAB/second"
 lab_conf 2 | sed 's/nbd\.sock/second.sock/' >"$LAB/node2.conf"
 
 status_has() { # NODE PATTERN

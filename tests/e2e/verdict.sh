@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # rf-check, which has the last word in every test with writers: that it says no, to each of
 # the things that it looks for. Logs and disks are made up here.
-. "$(dirname "$0")/../lib/disks.sh"
+. "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # PostgreSQL on the hosts of service-hosts.sh, set up by the commands of ringfence-services(7), and a
-# client that commits rows. A script sources only this file:
+# client that commits rows. Source this fixture after lab.sh:
 #
 #   db_begin [format options]          it runs on HOST; DB_QUICK=1: with the page's "quicker start"
 #   db_client [PATIENCE_MS [PAUSE_MS]] starts the client, once
@@ -11,8 +11,6 @@
 #   db_sessions_lost                   how often the client had to connect again
 #   db_unnoticed WORDS COMMAND...      it gives HOST a new daemon, and nothing else changes
 #   db_check                           ends the client; fails if an acknowledged row is missing
-. "$(dirname "${BASH_SOURCE[0]}")/lab.sh"
-. "$LAB_ROOT/tests/lib/machine.sh"
 . "$LAB_ROOT/tests/lib/service-hosts.sh"
 
 DB_ADDRESS=192.0.2.20

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Two hosts with a real systemd and ringfence installed, an NBD server on a storage network and a
-# client, for the recipes of ringfence-services(7). After lab.sh and machine.sh:
+# A fixture for the recipes of ringfence-services(7): two containers with ringfence installed, an NBD
+# server on a storage network, and a client. Source it after lab.sh.
 #
 #   hosts_begin [format options]   the daemons run; HOST leads, OTHER does not
 #   on N COMMAND...                as root of host N (192.0.2.N)
@@ -14,6 +14,8 @@
 #
 # A script may redefine hosts_install (in the current machine) and lab_conf_more. With
 # HOSTS_PATHS=1 each host has a lab_path to the quorum disk.
+
+lab_use container
 
 # shellcheck disable=SC2034 # for the scripts
 HOST=1 OTHER=2
@@ -46,28 +48,17 @@ hosts_install() {
 	expect_exit 0 in_machine sh -c 'systemd-sysusers ringfence.conf && systemd-tmpfiles --create ringfence.conf'
 }
 
+# Add the client network, 192.0.2.0/24, and the storage network, 10.98.0.0/24.
 hosts_network() {
-	local switch=$LAB_TAG-b n
-	ip -n "$switch" address add 192.0.2.100/24 dev br0
-	ip -n "$switch" address add fd99::100/64 dev br0 nodad
-	ip -n "$switch" link add san up type bridge
-	ip -n "$switch" address add 10.98.0.10/24 dev san
+	local n
+	lab_add_address "$LAB_TAG-b" br0 192.0.2.100/24 fd99::100/64
+	lab_add_bridge san
+	LAB_TARGET_ADDRESS=10.98.0.10
+	lab_add_address "$LAB_TAG-b" san $LAB_TARGET_ADDRESS/24
 	for n in 1 2; do
-		ip -n "$LAB_TAG-n$n" link add eth1 up type veth peer name "s$n" netns "$switch"
-		ip -n "$switch" link set "s$n" master san up
-		ip -n "$LAB_TAG-n$n" address add "10.98.0.$n/24" dev eth1
-		ip -n "$LAB_TAG-n$n" address add "192.0.2.$n/24" dev eth0
+		lab_connect_host $n eth1 san "s$n" "10.98.0.$n/24"
+		lab_add_address "$LAB_TAG-n$n" eth0 "192.0.2.$n/24"
 	done
-}
-
-hosts_storage() {
-	rm -f "$LAB/target.pid"
-	ip netns exec "$LAB_TAG-b" nbdkit -f -P "$LAB/target.pid" --ipaddr 10.98.0.10 \
-		"$LAB_BUILD/lib/nbdkit-ringfence-plugin.so" "area=$LAB_AREA" "key-file=$LAB/key" \
-		"volume=$LAB_VOLUME:$LAB_DATA" "state-dir=$LAB/target" >>"$LAB/target.log" 2>&1 &
-	LAB_TARGET=$!
-	LAB_PIDS+=("$LAB_TARGET")
-	must 30 "the NBD server listens" test -s "$LAB/target.pid"
 }
 
 host_make() {
@@ -80,10 +71,9 @@ host_make() {
 		say "b /dev/loop$n 0600 - - - 7:$n"
 	done >"$MACHINE/etc/tmpfiles.d/loops.conf"
 	machine_boot "$LAB_TAG-n$MACHINE_N"
-	trap hosts_clean EXIT
+	lab_on_exit hosts_power_off
 	hosts_install
-	lab_conf "$MACHINE_N" | sed "s,^nbd-uri.*,nbd-uri = nbd://10.98.0.10/,; s,$LAB/,/mnt/lab/,g" \
-		>"$MACHINE/etc/ringfence/ringfence.conf"
+	machine_configure
 	expect_exit 0 in_machine systemctl enable --now --no-block ringfenced.service
 }
 
@@ -97,7 +87,7 @@ hosts_begin() {
 	LAB_MOUNTS+=("$LAB_DISKS/fusectl")
 	MACHINE_DEVICES+=(/dev/fuse /dev/loop-control)
 	hosts_network
-	hosts_storage
+	lab_target
 	for n in 1 2; do
 		[ -z "${HOSTS_PATHS-}" ] || lab_path $n
 		on_machine $n host_make
@@ -144,7 +134,7 @@ host_off() {
 	local connections x
 	connections=$(on_machine "$1" host_connections 2>/dev/null)
 	OFF_US=${EPOCHREALTIME//[!0-9]/}
-	echo 1 >"${MACHINE_CGROUP[$1]}/cgroup.freeze"
+	on_machine "$1" machine_freeze
 	host_cables "$1" down
 	for x in $connections; do
 		echo 1 >"$LAB_DISKS/fusectl/$x/abort"
@@ -163,16 +153,12 @@ host_reboot() {
 	on_machine "$1" machine_reboot "$LAB_TAG-n$1" 2>>"$LAB/machine$1.log"
 }
 
-hosts_clean() {
-	local rc=$? n
-	[ "$BASHPID" = $$ ] || exit $rc
-	for n in "${!LAB_PATH_PID[@]}"; do
-		lab_path_go "$n"
-	done
+# At exit the hosts need host_off, because their nbdfuse processes would block machine_off.
+hosts_power_off() {
+	local n
+	lab_resume_processes
+	machine_save_journals
 	for n in "${!MACHINE_PID[@]}"; do
-		[ $rc = 0 ] && [ -z "${LAB_KEEP-}" ] || on_machine "$n" machine_journal
 		host_off "$n"
 	done
-	(exit $rc)
-	machine_clean
 }

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck shell=bash disable=SC2154 # leader, other, before are of sanlab.sh
+# shellcheck shell=bash disable=SC2154 # leader, other, before are of the SAN lab
 # Sourced by tests/vm/san: what storage of any kind is put through.
 
 # ---- the doctor ----
 
 finding() { # NODE NAME REGEX: one of the findings of the last doctor
-	grep -Eq "^$3" <<<"$SAID" && echo "ok doctor: $2" || { fail "doctor: $2"; sed 's/^/    # /' <<<"$SAID"; }
+	grep -Eq "^$3" <<<"$SAN_OUTPUT" && echo "ok doctor: $2" || { fail "doctor: $2"; sed 's/^/    # /' <<<"$SAN_OUTPUT"; }
 }
 # ---- somebody loses a volume: what all of it has in common ----
 
@@ -13,40 +13,40 @@ finding() { # NODE NAME REGEX: one of the findings of the last doctor
 # has on the medium.
 other_takes() { # NAME [VOLUME]
 	check "$1: the other takes over" 60 one_is "$other" "${2:-vol0}" || return 1
-	echo "# $1: takeover $(cost "$other")"
-	was=$(region "${2:-vol0}" "$leader")
-	tried=$(refused "$leader" "${2:-vol0}")
-	led=$(cost "$leader")
+	echo "# $1: takeover $(read_takeover_cost "$other")"
+	was=$(checksum_region "${2:-vol0}" "$leader")
+	tried=$(count_refused "$leader" "${2:-vol0}")
+	led=$(read_takeover_cost "$leader")
 }
-one_is() { writes "$1" "$2" && [ "$(cost "$1")" != "$cost_before" ]; }
+one_is() { is_writing "$1" "$2" && [ "$(read_takeover_cost "$1")" != "$cost_before" ]; }
 # The old one goes on, is refused, and nothing of it has landed.
 old_is_refused() { # NAME [VOLUME]
 	check "$1: the old one goes on and is refused" 120 more_refused "$leader" $((tried + 20)) "${2:-vol0}"
-	if [ "$was" = "$(region "${2:-vol0}" "$leader")" ]; then
-		echo "ok $1: stale_writes_landed=0 of $(($(refused "$leader" "${2:-vol0}") - tried)) tried"
-	elif [ "$led" != "$(cost "$leader")" ]; then
+	if [ "$was" = "$(checksum_region "${2:-vol0}" "$leader")" ]; then
+		echo "ok $1: stale_writes_landed=0 of $(($(count_refused "$leader" "${2:-vol0}") - tried)) tried"
+	elif [ "$led" != "$(read_takeover_cost "$leader")" ]; then
 		fail "$1: node $leader has taken over again" "too busy a machine for the timings of the area?"
 	else
 		fail "$1: a stale write landed in the region of node $leader"
 	fi
-	before=$(accepted "$other" "${2:-vol0}")
-	check "$1: the new leader goes on writing" 20 goes_on "$other" "${2:-vol0}"
+	before=$(count_accepted "$other" "${2:-vol0}")
+	check "$1: the new leader goes on writing" 20 is_still_writing "$other" "${2:-vol0}"
 }
 begin_with() { # [VOLUME]
 	check "one writes to ${1:-vol0}, the other has joined" 120 ready "${1:-vol0}"
 }
 # Seen at once: on a busy machine who leads may lose it before the other has joined.
 ready() { # VOLUME
-	one_writes "$1" && joined "$other" && [ "$(who "$1")" = "$leader" ] && cost_before=$(cost "$other")
+	one_writes "$1" && joined "$other" && [ "$(find_sole_writer "$1")" = "$leader" ] && cost_before=$(read_takeover_cost "$other")
 }
 
 # ---- scenarios ----
 
 freeze() {
 	begin_with || return
-	machine_monitor "$leader" stop
+	vm_monitor "$leader" stop
 	other_takes freeze
-	machine_monitor "$leader" cont
+	vm_monitor "$leader" cont
 	old_is_refused freeze
 }
 
@@ -54,20 +54,20 @@ freeze() {
 change() {
 	local tried
 	begin_with || return
-	tried="$(refused "$leader") $(who vol2) $(refused "$(who vol2)" gate2)"
+	tried="$(count_refused "$leader") $(find_sole_writer vol2) $(count_refused "$(find_sole_writer vol2)" gate2)"
 	# shellcheck disable=SC2016 # for the shell of the node
-	on "$other" 'ringfence change --yes --nodes 3 --grace 1500ms $quorum' || fail "change" "$SAID"
-	before=$(accepted "$leader")
-	check "change: the leader writes on" 30 goes_on "$leader"
-	check "change: no write was refused" 1 [ "$(refused "$leader") $(who vol2) $(refused "$(who vol2)" gate2)" = "$tried" ]
+	on "$other" 'ringfence change --yes --nodes 3 --grace 1500ms $quorum' || fail "change" "$SAN_OUTPUT"
+	before=$(count_accepted "$leader")
+	check "change: the leader writes on" 30 is_still_writing "$leader"
+	check "change: no write was refused" 1 [ "$(count_refused "$leader") $(find_sole_writer vol2) $(count_refused "$(find_sole_writer vol2)" gate2)" = "$tried" ]
 }
 
 # The writes that the old leader had sent are held in its path, and come out later.
 cut_session() {
 	begin_with || return
-	link "$leader" off
+	set_storage_link "$leader" off
 	other_takes "session cut"
-	link "$leader" on
+	set_storage_link "$leader" on
 	old_is_refused "session cut"
 }
 
@@ -77,31 +77,31 @@ both_claim() {
 	local losses
 	losses=$(times_lost "$leader")
 	cost_before=$(costs)
-	machine_monitor target stop
+	vm_monitor target stop
 	check "both claim: nobody leads while the storage stands still" 60 lost_more "$losses"
-	machine_monitor target cont
+	vm_monitor target cont
 	check "both claim: somebody claimed, one writes" 60 claimed_anew
 	before=$(accepted_by_both vol0)
 	check "both claim: and goes on, whoever leads" 60 goes_on_with vol0
 	check "both claim: one writes in the end" 60 one_writes
 }
-accepted_by_both() { echo $(($(accepted 1 "$1") + $(accepted 2 "$1"))); }
+accepted_by_both() { echo $(($(count_accepted 1 "$1") + $(count_accepted 2 "$1"))); }
 goes_on_with() { [ "$(accepted_by_both "$1")" -gt $((before + 20)) ]; }
-times_lost() { said "$1" | grep -c ' losing volume=vol0 '; }
+times_lost() { vm_read_output "$1" | grep -c ' losing volume=vol0 '; }
 lost_more() { [ "$(times_lost "$leader")" -gt "$1" ]; }
 claimed_anew() { [ "$(costs)" != "$cost_before" ] && one_writes; }
-costs() { cost 1 && cost 2; }
+costs() { read_takeover_cost 1 && read_takeover_cost 2; }
 
 crash() {
 	begin_with || return
-	machine_kill "$leader"
+	vm_kill "$leader"
 	other_takes crash
 	end_vm "$leader"
 	boot_node "$leader"
-	check "crash: the machine is back" 150 listens "$leader"
+	check "crash: the machine is back" 150 is_node_ready "$leader"
 	on "$leader" "begin; writers"
 	check "crash: its writer is refused" 60 is_refused "$leader"
-	judge_from_start "$leader"
+	clear_stale_baseline "$leader"
 	check "crash: it has joined" 60 joined "$leader"
 }
 
@@ -139,9 +139,9 @@ fault_stop_daemon() {
 	on "$leader" "kill -CONT \$daemon"
 }
 fault_stall() { # the quorum disk and all else of this host hang
-	link "$leader" off
+	set_storage_link "$leader" off
 	other_takes "a stalled path"
-	link "$leader" on
+	set_storage_link "$leader" on
 	old_is_refused "a stalled path"
 }
 fault_resign() {
@@ -150,36 +150,36 @@ fault_resign() {
 	old_is_refused "resign"
 }
 fault_cut() { # who leads may go on leading
-	net "$leader" off
-	lasts 3
+	set_cluster_link "$leader" off
+	lab_last 3
 	check "network cut: one writes" 60 one_writes
-	before=$(accepted "$leader")
-	check "network cut: and goes on" 20 goes_on "$leader"
-	net 1 on
-	net 2 on
+	before=$(count_accepted "$leader")
+	check "network cut: and goes on" 20 is_still_writing "$leader"
+	set_cluster_link 1 on
+	set_cluster_link 2 on
 }
 # It may lead all that there is.
-joined() { on "$1" "tool status"; [[ $SAID =~ follower|active ]]; }
+joined() { on "$1" "tool status"; [[ $SAN_OUTPUT =~ follower|active ]]; }
 
 # ---- all of them ----
 
 run_scenarios() { # NAME...
 	local begin so_far s n v
 	check "the other has joined" 60 joined "$other" || exit 1
-	judge_anew
+	reset_stale_counts
 	for s in "$@"; do
 		begin=$SECONDS
 		so_far=$failed
 		failed=0
 		$s
-		[ $failed = 0 ] && echo "ok $LAB/$s ($((SECONDS - begin)) s)" || echo "not ok $LAB/$s"
+		[ $failed = 0 ] && echo "ok $SAN_NAME/$s ($((SECONDS - begin)) s)" || echo "not ok $SAN_NAME/$s"
 		failed=$((failed | so_far))
 	done
-	machines_good
-	[ "$(count 7 1)$(count 7 2)" != 00 ] || fail "somebody judged" "no writer knew that its node leads"
+	check_all_vm_logs
+	[ "$(read_writer_field 7 1)$(read_writer_field 7 2)" != 00 ] || fail "somebody judged" "no writer knew that its node leads"
 	for n in 1 2; do
 		for v in vol0 vol1 vol2; do
-			[ "$(stale_of $n $v)$(count 6 $n $v)" = 00 ] || fail "node $n judged $v" "$(said $n | grep "$v STALE" | tail -n 3)"
+			[ "$(count_stale $n $v)$(read_writer_field 6 $n $v)" = 00 ] || fail "node $n judged $v" "$(vm_read_output $n | grep "$v STALE" | tail -n 3)"
 		done
 	done
 }

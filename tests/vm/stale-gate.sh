@@ -12,19 +12,19 @@ ACCEPT="volume_setting='gate-flight = warn'"
 # A process on the follower keeps the gate open. Control: nobody does. The follower has not led
 # since its daemon started; the gate of one that has is refused while it is open.
 keep_open() {
-	must 2 'kill -TERM $daemon; wait $daemon; begin' && await "node 2 joins" 60 follows 2 || return
-	pause 5 # until node 1 knows that it may hand over
-	[ "$1" = control ] || { must 2 "exec 7<$GATE" && note "a process of node 2 keeps its closed gate open"; }
+	run_or_fail 2 'kill -TERM $daemon; wait $daemon; begin' && await "node 2 joins" 60 follows 2 || return
+	sleep 5 # until node 1 knows that it may hand over
+	[ "$1" = control ] || { run_or_fail 2 "exec 7<$GATE" && note "a process of node 2 keeps its closed gate open"; }
 }
 take_gate() { hand_over 1 2 && note "node 2 leads"; }
 cached_read() {
 	setup /dev/path-a gate "$ACCEPT" && keep_open "${1:-}" || return
-	must 1 "old_write $GATE" && old_ends || return
-	must 2 "cached_read $GATE" && note "node 2, a follower, reads '$SAID'" || return
-	must 1 "new_write $GATE" && note "node 1 writes the block again, acknowledged; medium: $(medium)" || return
-	take_gate && must 2 "cached_read $GATE" || return
-	note "node 2 reads '$SAID' without O_DIRECT; medium: $(medium)"
-	[ "$SAID" = n ] && echo "ok $scenario: the new leader reads what is on the medium" ||
+	run_or_fail 1 "old_write $GATE" && old_ends || return
+	run_or_fail 2 "cached_read $GATE" && note "node 2, a follower, reads '$SAN_OUTPUT'" || return
+	run_or_fail 1 "new_write $GATE" && note "node 1 writes the block again, acknowledged; medium: $(medium)" || return
+	take_gate && run_or_fail 2 "cached_read $GATE" || return
+	note "node 2 reads '$SAN_OUTPUT' without O_DIRECT; medium: $(medium)"
+	[ "$SAN_OUTPUT" = n ] && echo "ok $scenario: the new leader reads what is on the medium" ||
 		harm "STALE READ: the new leader reads data that was overwritten before it led"
 }
 cached_read_control() { cached_read control; }
@@ -34,7 +34,7 @@ cached_write() {
 	setup /dev/path-a gate "$ACCEPT" && keep_open "${1:-}" || return
 	on 2 "cached_write $GATE"
 	note "node 2, a follower, writes without O_DIRECT: exit status $?; medium: $(medium)"
-	must 1 "new_write $GATE" && note "node 1 leads, its write is acknowledged; medium: $(medium)" || return
+	run_or_fail 1 "new_write $GATE" && note "node 1 leads, its write is acknowledged; medium: $(medium)" || return
 	take_gate || return
 	on 2 sync
 	note "write-back on node 2; medium: $(medium)"
@@ -67,11 +67,11 @@ virtio_blk_control() { setup /dev/vda gate "$ACCEPT" && echo "ok $scenario: a no
 # and the grace time. Control: no limit.
 throttled() {
 	setup /dev/path-a gate "$ACCEPT" || return
-	must 1 "tool is-leader vol0 && service_writes $GATE ${1:-65536}" || return
+	run_or_fail 1 "tool is-leader vol0 && service_writes $GATE ${1:-65536}" || return
 	note "a service of node 1 writes 4 MiB, with wbps=${1:-65536} below the gate"
-	pause 3
+	sleep 3
 	hang && race $GATE 90 : || return
-	on 1 "dmsetup status vol0" && echo "#        node 1: $SAID"
+	on 1 "dmsetup status vol0" && echo "#        node 1: $SAN_OUTPUT"
 }
 throttled_control() { throttled max; }
 
@@ -84,10 +84,10 @@ hanging_disk() {
 	setup /dev/path-a gate "$ACCEPT" /dev/q1,/dev/q2,/dev/q3 || return
 	[ "${1:-}" = control ] || { store "dmsetup suspend --noflush --nolockfs q2" && note "one quorum disk of three hangs"; }
 	for to in 2 1 2 1; do
-		pause 12
+		sleep 12
 		on $((3 - to)) "tool handover vol0 --to $to"
 		wait_until 30 leads $to || break
-		must $to "new_write $GATE" && note "handover: node $to leads and writes" || return
+		run_or_fail $to "new_write $GATE" && note "handover: node $to leads and writes" || return
 		to=
 	done
 	[ -n "$to" ] || { echo "ok $scenario: four handovers"; return; }
@@ -95,7 +95,7 @@ hanging_disk() {
 	leads $((3 - to)) && note "node $((3 - to)) leads instead" || note "nor does node $((3 - to))"
 	for to in 1 2; do
 		on $to 'for p in $(pidof ringfence-fencer); do grep -ho "rf_disk_wait\|dev_suspend" /proc/$p/stack; done | xargs'
-		echo "#        node $to: its fencer sleeps in: ${SAID:--}"
+		echo "#        node $to: its fencer sleeps in: ${SAN_OUTPUT:--}"
 	done
 	harm "OUTAGE: a host cannot lead although two quorum disks of three and the data are healthy"
 	store "dmsetup resume q2" && note "the disk answers again"

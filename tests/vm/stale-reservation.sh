@@ -7,7 +7,7 @@ SCENARIOS+=" pending_abort changed_key settled_key leads_again leads_again_gate 
 # ---- a write that stalls in the array ----
 
 stall_old_write() { # DEVICE
-	if ! { store stall_next && must 1 "tool is-leader vol0 && old_write $1" && store stall_no_more; }; then
+	if ! { store stall_next && run_or_fail 1 "tool is-leader vol0 && old_write $1" && store stall_no_more; }; then
 		fail "$scenario: cannot run" "no write stalls"
 		return 1
 	fi
@@ -27,24 +27,24 @@ pending_abort() {
 # would neither abort that write nor wait for it.
 changed_key() {
 	setup /dev/path-a reservation && stall_old_write /dev/path-a || return
-	must 2 "tool pause" && must 1 "tool resign vol0 >/dev/null 2>&1 &" || return
+	run_or_fail 2 "tool pause" && run_or_fail 1 "tool resign vol0 >/dev/null 2>&1 &" || return
 	await "node 1 claims again" 30 has_taken_or_refused 1 || return
 	quote 1 'reservation epoch=' | tail -n 1
-	hang && must 2 "tool resume" && claimed && race /dev/path-a 5 release
+	hang && run_or_fail 2 "tool resume" && claimed && race /dev/path-a 5 release
 }
 
 # A program on node 1 writes without waiting for the grant, and the first write that the array
 # accepts stalls. Settling the key must not hide that write from the next abort.
 settled_key() {
 	setup /dev/path-a reservation && hand_over 1 2 && await "node 1 follows" 30 follows 1 || return
-	seen[1]=$(said 1 | wc -l)
-	must 2 'kill -STOP $(whole)' && store stall_next && must 1 "old_write /dev/path-a insist" || return
+	seen[1]=$(vm_read_output 1 | wc -l)
+	run_or_fail 2 'kill -STOP $(whole)' && store stall_next && run_or_fail 1 "old_write /dev/path-a insist" || return
 	await "node 1 claims" 30 logged 1 ' decided volume=vol0 ' && store stall_no_more || return
 	note "node 1 is registered; its first write stalls in the back end of the array"
 	await "the takeover of node 1 ends" 30 has_taken_or_refused 1 || return
 	quote 1 'reservation epoch=' | tail -n 1
-	seen[2]=$(said 2 | wc -l)
-	hang && must 2 'kill -CONT $(whole)' && claimed && race /dev/path-a 5 release
+	seen[2]=$(vm_read_output 2 | wc -l)
+	hang && run_or_fail 2 'kill -CONT $(whole)' && claimed && race /dev/path-a 5 release
 }
 
 # ---- a write that its own host holds ----
@@ -55,16 +55,16 @@ settled_key() {
 leads_again() { # [FENCE DEVICE]
 	local fence=${1:-reservation} device=${2:-$MP}
 	setup "$MP" "$fence" "multipath '1 queue_if_no_path'" || return
-	must 1 "paths offline; tool is-leader vol0 && old_write $device" || return
+	run_or_fail 1 "paths offline; tool is-leader vol0 && old_write $device" || return
 	await "multipath fails both paths" 20 on 1 "dmsetup status mp | grep -q ' F .* F '" || return
 	note "node 1 has lost its paths; multipath queues its write"
-	hand_over 1 2 && new_writes "$device" && must 1 "paths running" || return
+	hand_over 1 2 && new_writes "$device" && run_or_fail 1 "paths running" || return
 	await "node 1 follows" 30 follows 1 || return
-	seen[1]=$(said 1 | wc -l)
+	seen[1]=$(vm_read_output 1 | wc -l)
 	await "node 1 claims again" 40 claims_after_handover || return
 	await "the takeover of node 1 ends" 30 has_taken_or_refused 1 || return
 	quote 1 'reservation epoch=|way=(grant|evict)' | head -n 2
-	must 1 reinstate && note "the paths of node 1 are reinstated" && old_ends || return
+	run_or_fail 1 reinstate && note "the paths of node 1 are reinstated" && old_ends || return
 	await "a node leads" 40 eval 'leads 1 || leads 2' || return
 	leads 1 || hand_over 2 1 || return
 	note "node 1 leads again"
@@ -84,8 +84,8 @@ leads_again_gate() { leads_again "reservation, gate" "$GATE"; }
 two_gateways() {
 	setup /dev/gateway reservation || return
 	on 2 doctor
-	grep -E '^FAIL +reservation' <<<"$SAID" | sed 's/^/#        doctor: /'
-	if ! grep -Eq '^FAIL +reservation .*node 1 leads epoch' <<<"$SAID"; then
+	grep -E '^FAIL +reservation' <<<"$SAN_OUTPUT" | sed 's/^/#        doctor: /'
+	if ! grep -Eq '^FAIL +reservation .*node 1 leads epoch' <<<"$SAN_OUTPUT"; then
 		harm "doctor accepts a reservation that does not belong to the leader"
 	elif ! wait_until 15 is_unsafe 2; then
 		harm "the daemon reports no fault for a reservation that the hosts do not share"

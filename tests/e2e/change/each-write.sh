@@ -3,8 +3,9 @@
 # An offline change is killed at its first write, at its second, and so on. Each time a daemon
 # then leads in the next epoch with the last state, and the next change works.
 # limit: 400
-# shellcheck source=tests/e2e/change/lib.sh
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+# shellcheck source=tests/e2e/change/fixture.sh
+. "$(dirname "$0")/fixture.sh"
 
 command -v strace >/dev/null || lab_skip "needs strace; run tools/packaging/bootstrap"
 LAB_FENCE=expiry

@@ -3,8 +3,9 @@
 # The command, the leader, everybody is killed in the middle of a change; a node sleeps through
 # two; two commands begin at once; a quorum disk is dead; the new disks are lost after the decision.
 # limit: 240
-# shellcheck source=tests/e2e/change/lib.sh
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+# shellcheck source=tests/e2e/change/fixture.sh
+. "$(dirname "$0")/fixture.sh"
 
 lab_begin 3 --lease 2s --suspect 1s --isolation 2s
 spares 4

@@ -4,8 +4,9 @@
 # from one disk to three, from three nodes to five, to other timings and volumes, to another array
 # with other sectors, and back. Then a new node takes over. Prints the longest pause of the writes.
 # limit: 150
-# shellcheck source=tests/e2e/change/lib.sh
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+# shellcheck source=tests/e2e/change/fixture.sh
+. "$(dirname "$0")/fixture.sh"
 
 lab_begin 3 --lease 2s --suspect 1s --isolation 2s
 spares 2

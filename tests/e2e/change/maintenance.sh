@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `maintenance on` and `off` never report success for a setting that a concurrent change undoes.
-# shellcheck source=tests/e2e/change/lib.sh
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+# shellcheck source=tests/e2e/change/fixture.sh
+. "$(dirname "$0")/fixture.sh"
 
 LAB_FENCE=expiry
 lab_needs jq strace

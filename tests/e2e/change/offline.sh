@@ -3,16 +3,17 @@
 # Without daemons: areas as the releases left them keep state, work and history; the other disk
 # commands find a changed area; one leaves the end of its device, which has grown.
 # limit: 120
-# shellcheck source=tests/e2e/change/lib.sh
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+# shellcheck source=tests/e2e/change/fixture.sh
+. "$(dirname "$0")/fixture.sh"
 
 disks_begin xz jq
 spares 4
 
 stored() {
 	xz -dc "$LAB_ROOT/tests/e2e/change/area-$1.img.xz" >"$LAB_DISKS/$1"
-	LAB_AREA=$(lab_loop "$LAB_DISKS/$1")
-	LAB_LOOPS+=("$LAB_AREA")
+	lab_attach_loop "$LAB_DISKS/$1"
+	LAB_AREA=$LAB_LOOP
 }
 
 content() {

@@ -3,8 +3,9 @@
 # The first release beside a change: its daemon and its plugin are waited for by name, and
 # afterwards none of its programs uses, or writes to, the old disk or a new one.
 # limit: 400
-# shellcheck source=tests/e2e/change/lib.sh
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+# shellcheck source=tests/e2e/change/fixture.sh
+. "$(dirname "$0")/fixture.sh"
 # shellcheck source=tests/e2e/upgrade/old.sh
 . "$LAB_ROOT/tests/e2e/upgrade/old.sh" 84ea05c
 

@@ -224,13 +224,9 @@ key_stops() {
 	! open_as keeper "$name" "$LAB/state" || lab_fail "a shut epoch writes on"
 	must 10 "its leader notices" lab_said "$LEADER" "losing volume=$LAB_VOLUME .*cause=gate"
 	# the tool writes orders to files: the area is one, by way of the server
-	touch "$USERS_DIR/area"
-	nbdfuse "$USERS_DIR/area" "nbd+unix:///$(name_of quorum)?socket=$USERS_DIR/target.sock" &
-	LAB_PIDS+=($!)
-	LAB_MOUNTS+=("$USERS_DIR/area")
-	must 5 "the area as a file" test -s "$USERS_DIR/area"
-	dev=$(lab_loop "$USERS_DIR/area") || lab_skip "no loop device is free"
-	LAB_LOOPS+=("$dev")
+	lab_mount_nbd "$USERS_DIR/area" "nbd+unix:///$(name_of quorum)?socket=$USERS_DIR/target.sock"
+	lab_attach_loop "$USERS_DIR/area"
+	dev=$LAB_LOOP
 	must 10 "the next leader" leader_of "$LAB_VOLUME"
 	other=$((3 - LEADER))
 	gets 112 root 1 fence $other "$dev"

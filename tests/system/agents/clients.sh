@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Clients of the host that leads, for scripts that source this file after lab.sh of this
+# Clients of the host that leads, for scripts that source this file after pacemaker.sh of this
 # directory: an application on every host that says its name, somebody outside who asks for it
 # again and again, and the faults that make the leadership move:
 #

@@ -3,7 +3,8 @@
 # HAProxy with the example configuration as it is shipped, before three hosts: clients follow
 # the leadership, and connections that are open end with it.
 # limit: 180
-. "$(dirname "$0")/lab.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/pacemaker.sh"
 . "$(dirname "$0")/clients.sh"
 
 command -v haproxy >/dev/null || lab_skip "needs haproxy; run tools/packaging/bootstrap"

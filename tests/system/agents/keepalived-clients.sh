@@ -3,7 +3,8 @@
 # keepalived with the example configuration as it is shipped, on three hosts: how long clients
 # are without the address when the leadership moves, and that it is never on two hosts.
 # limit: 180
-. "$(dirname "$0")/lab.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/pacemaker.sh"
 . "$(dirname "$0")/clients.sh"
 
 command -v keepalived >/dev/null || lab_skip "needs keepalived; run tools/packaging/bootstrap"

@@ -4,7 +4,8 @@
 # address follows the leadership, nobody has it without a leader, and an interface
 # that fails takes the leadership with it.
 # limit: 240
-. "$(dirname "$0")/lab.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/pacemaker.sh"
 
 address=10.99.0.74
 

@@ -5,7 +5,8 @@
 # promoted, moved by an operator, and, when the host of the promoted one loses its
 # power, fenced by fence_ringfence and taken over; then that host comes back. One that is
 # alive, but out of the cluster, loses its power by a second device of the same level.
-. "$(dirname "$0")/lab.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/pacemaker.sh"
 
 pm_cib() {
 	cat <<-END

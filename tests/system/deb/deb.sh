@@ -4,8 +4,8 @@
 # `make deb`: the same bytes twice, no error and no warning from lintian; then all
 # packages are installed by dpkg on this system as it is seen through an overlay, used,
 # upgraded to a later version, removed and purged, and nothing of them is left.
-. "$(dirname "$0")/../../lib/disks.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+lab_use container
 
 disks_begin dpkg-deb dpkg-shlibdeps unshare
 debs=$LAB_BUILD/deb

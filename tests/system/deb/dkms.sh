@@ -3,8 +3,8 @@
 # limit: 300
 # The module's package under dkms, against Debian's headers: built as soon as headers
 # are there, in whatever order both come; installed; right; gone when it is removed.
-. "$(dirname "$0")/../../lib/disks.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+lab_use container
 
 disks_begin dkms dpkg-deb unshare modinfo
 deb=$(echo "$LAB_BUILD"/deb/ringfence-dkms_*.deb)

@@ -7,7 +7,7 @@
 # ringfence is upgraded, the host boots again. After each of these one host runs it, and
 # never do both.
 . "$(dirname "$0")/../../lib/lab.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+lab_use container
 . "$(dirname "$0")/units.sh"
 
 # ---- two hosts ----
@@ -28,7 +28,7 @@ host_begins() {
 	machine_boot "$LAB_TAG-n$MACHINE_N"
 	[ -n "${MACHINE_DEVICES[*]}" ] || machine_device "$LAB_AREA"
 	expect_exit 0 units_install
-	units_conf
+	machine_configure
 	printf '[restart]\ncrash-window = 0\n' | in_machine sh -c 'cat >/etc/ringfence/conf.d/crashes.conf'
 	app_unit | in_machine sh -c 'cat >/lib/systemd/system/app.service'
 	units_bound | in_machine sh -c 'cd /etc/systemd/system && mkdir app.service.d && cat >app.service.d/leader.conf'

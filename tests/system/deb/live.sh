@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make install` on the system itself, without packages: what the units need is there
 # afterwards, and hooks made for the unit of the first release keep their rights.
-. "$(dirname "$0")/../../lib/disks.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+lab_use container
 
 disks_begin unshare systemd-sysusers
 machine_root

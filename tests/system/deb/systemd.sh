@@ -6,7 +6,7 @@
 # when what is bound to it has stopped; reload, a crash, the watchdog; an upgrade; nothing
 # left. What two such hosts make of a bound unit: hosts.sh.
 . "$(dirname "$0")/../../lib/lab.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+lab_use container
 . "$(dirname "$0")/units.sh"
 
 # A name with a dash: units find it under the name that people type.
@@ -112,7 +112,7 @@ wanted="ringfence ringfence-agents"
 expect_exit 0 units_install
 expect "not started by its installation" unit_is ringfenced.service inactive
 expect "the group" in_machine getent group ringfence
-units_conf
+machine_configure
 expect "an example of a unit" [ "$(units_bound | grep -c "=$leader_target$")" = 3 ]
 {
 	units_bound

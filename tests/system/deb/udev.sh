@@ -4,8 +4,8 @@
 # named a member as soon as it is formatted, and no more when it is wiped; LVM does not
 # take what lies beside an area, though its label is there; a path of a multipath device
 # and a gate stay what they are; links go to a gate rather than to the member below.
-. "$(dirname "$0")/../../lib/disks.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+lab_use container
 
 disks_begin dpkg-deb unshare udevadm lvm mkfs.ext4
 deb=$(echo "$LAB_BUILD"/deb/ringfence_*.deb)

@@ -5,7 +5,7 @@
 # nothing is bound to it. The script runs for what has to be waited for, beside other scripts,
 # and when the system bus refuses or hangs.
 . "$(dirname "$0")/../../lib/lab.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+lab_use container
 . "$(dirname "$0")/units.sh"
 
 LAB_VOLUME=db-data
@@ -41,7 +41,7 @@ machine_root
 machine_boot "$LAB_TAG-n1"
 machine_device "$LAB_AREA"
 expect_exit 0 units_install
-units_conf
+machine_configure
 : >"$LAB/ran"
 in_machine sed -i 's,^set -eu$,&; echo "$1" >>/mnt/lab/ran,' $hooks/50-systemd
 expect_exit 0 in_machine systemctl start dbus.service

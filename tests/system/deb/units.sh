@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Words about units of a machine (tests/lib/machine.sh) that has the packages installed,
+# Words about units of a machine (tests/lib/lab/container.sh) that has the packages installed,
 # and the daemon of a node of the lab in it: the machine's number is the node's.
 
 unit_is() {
@@ -32,11 +32,6 @@ units_packages() {
 # units_install [next]: with dpkg, as any package.
 units_install() {
 	in_machine sh -c "cd '/mnt/lab/${1:-debs}' && dpkg -i ringfence_*.deb ringfence-agents_*.deb"
-}
-
-units_conf() {
-	lab_conf "$MACHINE_N" | sed "s,$LAB/,/mnt/lab/,g" |
-		in_machine sh -c 'cat >/etc/ringfence/ringfence.conf'
 }
 
 # units_bound: what ringfenced(8) says that a unit of the leader's has, for LAB_VOLUME.

@@ -37,18 +37,14 @@ podman_of_our_own() {
 	END
 	printf '[storage]\ndriver = "overlay"\nrunroot = "%s/run"\ngraphroot = "%s/lib"\n' "$store" "$store" \
 		>"$CONTAINERS_STORAGE_CONF"
-	trap podman_clean EXIT
+	lab_on_exit podman_clean
 }
 
 podman_clean() {
-	local rc=$?
-	[ "$BASHPID" = $$ ] || exit $rc
 	podman logs ringfenced >"$LAB/node1.log" 2>&1
 	podman rm -f -t 0 ringfenced >/dev/null 2>&1
 	umount -q "$store/lib/overlay"
 	rm -rf "$store"
-	(exit $rc)
-	lab_clean
 }
 
 # Not by `inspect`: it walks all of /dev, where other labs come and go.

@@ -4,7 +4,7 @@
 # A host with firewalld and one with ufw, each running before our packages come. They drop
 # heartbeats and doctor says so; after the command of ringfence-install(7) neither is true.
 . "$(dirname "$0")/../../lib/lab.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+lab_use container
 . "$(dirname "$0")/../deb/units.sh"
 
 page_example() {
@@ -51,7 +51,7 @@ try() {
 	boot_with "$name"
 	expect_exit 0 in_machine "${@:2}"
 	expect_exit 0 in_machine sh -c 'dpkg -i /mnt/lab/*.deb'
-	units_conf
+	machine_configure
 	expect_exit 0 in_machine systemctl start ringfenced.service
 	count_arrivals
 	never 2 "$name lets it in by itself" arrives '(IPv4|IPv6|IGMP)'

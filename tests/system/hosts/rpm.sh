@@ -5,7 +5,7 @@
 # twice: in an empty root for the files, under a real systemd for the scriptlets. Dependencies
 # are not checked: rpm knows none of this system's packages.
 . "$(dirname "$0")/../../lib/lab.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+lab_use container
 . "$(dirname "$0")/../deb/units.sh"
 
 lab_needs rpm rpmlint
@@ -72,7 +72,7 @@ expect "the group" in_machine getent group ringfence
 expect "presets hold" [ "$(in_machine systemctl is-enabled ringfenced ringfence-{exporter,target} | xargs)" = "disabled enabled disabled" ]
 expect "nothing is started" unit_is ringfence-exporter.service inactive
 expect "dkms has the module" dkms_has "$version"
-units_conf
+machine_configure
 expect_exit 0 in_machine systemctl enable --now ringfenced.service
 must 20 "it leads" leads_here
 

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
 # The examples of the README and of the reference pages, as they stand.
-. "$(dirname "$0")/cluster.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/fixture.sh"
 
 plugin=nbdkit-ringfence-plugin.1
 

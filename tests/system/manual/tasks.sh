@@ -3,7 +3,8 @@
 # limit: 300
 # ringfence-tasks(7) as it stands, on one cluster. Each task must have the result that it promises,
 # and the file system that was written at first is there at the end.
-. "$(dirname "$0")/cluster.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/fixture.sh"
 
 task() {
 	example ringfence-tasks.7 "$@"

@@ -3,6 +3,7 @@
 # limit: 300
 # PostgreSQL by the commands of ringfence-services(7), with Debian's own unit: new daemons, a handover
 # while its stop hangs, a power failure, a reboot of each host. No acknowledged row is missing.
+. "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/../../lib/database.sh"
 
 rests() {

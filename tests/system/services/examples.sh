@@ -4,7 +4,6 @@
 # The container and the libvirt guest of ringfence-services(7), each moved there and back: by a
 # handover and by a power failure.
 . "$(dirname "$0")/../../lib/lab.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 
 # tour SERVICE PROGRAM CONDITION...: the condition gets the host and the number of starts.

@@ -4,7 +4,6 @@
 # ringfence-setup(8): what it refuses, writes and removes. Its units with xfs, two addresses and a
 # program that ignores SIGTERM; a host that has not cleaned up does not lead.
 . "$(dirname "$0")/../../lib/lab.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 
 # nouuid: both hosts have one kernel.
@@ -106,7 +105,7 @@ moves() {
 
 server_restarts() {
 	lab_end "$LAB_TARGET"
-	hosts_storage
+	lab_target
 	expect_exit 0 on "$HOST" systemctl restart ringfence-vol0-device
 	runs_on "$HOST"
 	expect_exit 0 on "$HOST" dd if=/dev/zero of=/srv/app/again count=1 conv=fsync

@@ -3,6 +3,7 @@
 # limit: 240
 # The package is upgraded on the leader while PostgreSQL commits, then its daemon hangs: the same server,
 # session and epoch.
+. "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/../../lib/database.sh"
 . "$(dirname "$0")/../deb/units.sh"
 

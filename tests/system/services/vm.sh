@@ -4,8 +4,8 @@
 # tests/system/services/vm.sh [PART...]: what of ringfence-services(7) needs a kernel with device-mapper, nbd
 # and nfsd. A virtual machine boots an overlay of this system, with systemd and udev, and runs guest.sh.
 # Its array is tgtd, in a network namespace with the emulator.
-. "$(dirname "$0")/../../lib/disks.sh"
-. "$(dirname "$0")/../../lib/machine.sh"
+. "$(dirname "$0")/../../lib/lab.sh"
+lab_use container
 
 series=${VM:-6.1}
 vm=${RF_VM_DIR:-$LAB_ROOT/build/vm}/$series
@@ -49,7 +49,7 @@ system() {
 	systemd-id128 new >"$MACHINE/etc/machine-id"
 	mkdir -p "$MACHINE/lib/modules/$release"
 	mount --bind -o ro "$modules" "$MACHINE/lib/modules/$release"
-	LAB_MOUNTS=("$MACHINE/lib/modules/$release" "${LAB_MOUNTS[@]}")
+	LAB_MOUNTS+=("$MACHINE/lib/modules/$release")
 	cp tests/system/services/guest.sh "build/module/$series/dm-ringfence.ko" "$MACHINE/mnt/lab/"
 	for name in plain lvm nfs zfs-hosts zfs-once; do
 		tests/system/manual/example man/ringfence-services.7 $name >"$MACHINE/mnt/lab/$name" || exit

@@ -10,7 +10,7 @@ mkdir -p /run /var/run /var/lib/ringfence
 /bin/ip addr add 10.99.0.$node/24 dev eth0
 /bin/ip link set eth0 up
 
-# link_disk TARGET NAME: by SCSI target number, see boot_node of tests/vm/sanlab.sh
+# link_disk TARGET NAME: by SCSI target number, see print_node_disks of tests/lib/lab/san.sh
 link_disk() {
 	set -- "$2" /sys/class/scsi_disk/*:*:$1:*/device/block/*
 	[ -b "/dev/${2##*/}" ] && ln -s "/dev/${2##*/}" "/dev/$1"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash
-# What tests/vm/lab.sh asks a node to do.
+# What tests/lib/lab/vm.sh asks a node to do.
 DISK=/dev/sda
 size() { blockdev --getsz $DISK; }
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR disable=SC2154 # node is of who sources this
 # Sourced at the end by the nodes of the SAN labs: carries out what the host asks for on a
-# serial line of its own (on() of tests/vm/sanlab.sh), in the words of that node and these.
+# serial line of its own (on() of tests/lib/lab/san.sh), in the words of that node and these.
 # What is started here tells what it has to tell where everything is told.
 
 # What a writer that judges has to know: from when on this node leads.

@@ -19,7 +19,7 @@ mkdir -p /run /var/run /var/lib/ringfence
 /bin/ip addr add 10.99.0.$node/24 dev eth0
 /bin/ip link set eth0 up
 
-# by SCSI target number, see disk() of tests/vm/sanlab.sh
+# by SCSI target number, see print_node_disks of tests/lib/lab/san.sh
 disk_at() {
 	for d in /sys/class/scsi_disk/*:*:$1:*/device/block/*; do
 		[ -b "/dev/${d##*/}" ] && echo "/dev/${d##*/}" && return 0

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The storage of tests/vm/nodes and of the SAN labs (tests/vm/sanlab.sh): the kernel's iSCSI
+# The storage of tests/vm/nodes and of the SAN labs (tests/lib/lab/san.sh): the kernel's iSCSI
 # target on the disks of this machine (data, quorum, second: as many as there are), with a
 # network to each path of each node. Port 3261 is a second target port (another portal
 # group) of the data.

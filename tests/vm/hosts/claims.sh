@@ -7,7 +7,7 @@
 
 # grant NODE EPOCH INCARNATION: what the gate of that node answers, for three seconds more.
 grant() {
-	vm_ask "$1" 20 "dmsetup message vol0 0 grant $2 \$((\$(rf-mark) + 3000000000)) $3"
+	vm_run "$1" 20 "dmsetup message vol0 0 grant $2 \$((\$(rf-mark) + 3000000000)) $3"
 }
 # refuses NODE WORDS EPOCH INCARNATION
 refuses() {
@@ -16,7 +16,7 @@ refuses() {
 	grep -q "$2" <<<"$answer" || lab_fail "epoch $3 on node $1: $answer"
 }
 gate_is() {
-	vm_ask "$1" 10 "dmsetup status vol0 | grep -Eq 'state=($2)'"
+	vm_run "$1" 10 "dmsetup status vol0 | grep -Eq 'state=($2)'"
 }
 
 lab_begin 3

@@ -11,7 +11,7 @@ lab_crash "$old"
 must 6 "another node writes" lab_wrote_since "$LAB_MARK"
 say "crashed node $old: $LAB_GAP"
 lab_boot "$old"
-must 20 "the machine is back" vm_ready "$old"
+must 20 "the machine is back" vm_reset_node "$old"
 line=$(lab_lines "$old")
 lab_node "$old"
 lab_writer "$old"

@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../../lib/lab.sh"
 
 shut_itself() {
-	vm_ask "$1" 10 'dmsetup status vol0 | grep -Eq "state=(shut|draining|closed)"'
+	vm_run "$1" 10 'dmsetup status vol0 | grep -Eq "state=(shut|draining|closed)"'
 }
 
 lab_begin 3

@@ -15,7 +15,7 @@ mark=$(lab_mark)
 must 6 "another node writes" lab_wrote_since "$mark"
 say "stalled node $old: $LAB_GAP"
 lab_path_go "$old"
-must 5 "the stalled node's gate has drained" vm_ask "$old" 10 'dmsetup status vol0 | grep -Eq "in_flight=0 "'
+must 5 "the stalled node's gate has drained" vm_run "$old" 10 'dmsetup status vol0 | grep -Eq "in_flight=0 "'
 lab_end_writers
 lab_only_of "$old" "$epoch"
 [ "$(lab_count stale_landed)" -le 1 ] || lab_fail "one writer had more than one write on its way"

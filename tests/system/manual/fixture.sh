@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The cluster that the manual speaks of, set up by the README's own examples: machines with systemd
-# and the packages (tests/lib/machine.sh) on a bridge that leads nowhere, and loop devices under
-# the names of the pages.
-. "$(dirname "${BASH_SOURCE[0]}")/../../lib/disks.sh"
-. "$LAB_ROOT/tests/lib/machine.sh"
+# A fixture that runs the examples of the manual. The examples of the README install and configure the
+# cluster. The lab provides containers, a bridge and loop devices under the names that the pages use.
+# Source this file after lab.sh.
+
+lab_use container
 
 declare -A NUMBER=([san-a]=1 [san-b]=2 [san-c]=3 [san-d]=4 [storage]=10) # of machine and address
 declare -A DEVICE                                                        # by its name below /dev
@@ -68,17 +68,12 @@ name_disks() {
 boot() {
 	local MACHINE_N=${NUMBER[$1]} MACHINE netns=$LAB_TAG-n${NUMBER[$1]}
 	lab_netns "$netns"
-	ip link add eth1 netns "$netns" type veth peer name "p$MACHINE_N" netns "$LAB_TAG-b"
-	ip -n "$LAB_TAG-b" link set "p$MACHINE_N" master br0 up
-	ip -n "$netns" address add "192.0.2.$MACHINE_N/24" dev eth1
-	ip -n "$netns" link set eth1 up
+	lab_connect_host "$MACHINE_N" eth1 br0 "p$MACHINE_N" "192.0.2.$MACHINE_N/24"
 	machine_root
-	machine_sober
-	say "$1" >"$MACHINE/etc/hostname"
 	rm -rf "$MACHINE"/etc/apt/sources.list* # local files only
 	mkdir -p "$MACHINE/srv/admin/build/deb"
 	cp "$LAB_BUILD"/deb/*.deb "$MACHINE/srv/admin/build/deb"
-	machine_again "$netns"
+	machine_boot "$netns" "$1"
 	name_disks "$1"
 }
 
@@ -160,9 +155,8 @@ install_on() {
 cluster_begin() {
 	disks_begin ip nbdkit nbdcopy apt-get jq /lib/systemd/systemd "$@"
 	compgen -G "$LAB_BUILD/deb/ringfence_*.deb" >/dev/null || lab_skip "needs the packages; run make deb"
-	trap machine_clean EXIT
 	"$LAB_ROOT/tests/system/manual/count" --unpack "$LAB/examples" || lab_fail "no examples"
-	lab_bridge
+	lab_add_switch
 	disk 32 mapper/san disk/by-id/wwn-0x5000c500a1b2c3d4
 }
 

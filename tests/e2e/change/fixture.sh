@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# For the tests of `ringfence change`, beside lab.sh and disks.sh.
+#
+# A fixture for the tests of `ringfence change`. Source it after lab.sh.
+
 LAB_NAME=change-$(basename "$0" .sh)
-. "$(dirname "${BASH_SOURCE[0]}")/../../lib/disks.sh"
 
 # spares COUNT [losetup options]: blank devices, added to spare[].
 spare=()

@@ -1,32 +1,26 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# A Debian system with its own systemd, on the host's kernel: this system as it is
-# seen through an overlay, or another root, in namespaces and a cgroup of its own.
-# For scripts that source lab.sh (or disks.sh) and then this file:
+# Hosts that are containers with their own systemd. A container, called a machine here, runs on an
+# overlay of this system or of another root directory, in its own namespaces and cgroup. It sees $LAB
+# as /mnt/lab. Everything that was written to the overlay is discarded at exit.
 #
-#   machine_root [DIRECTORY]       MACHINE: what packages are installed into
-#   in_root COMMAND...             in it while it is not booted, without network
-#   machine_boot [NETNS]           systemd as process 1, until it says that it runs
-#   in_machine COMMAND...          as root of it
-#   machine_off                    the power plug
-#   machine_again [NETNS]          and back: what is enabled starts
-#   machine_reboot [NETNS]         the same in order
+#   machine_root                    # create the file system
+#   machine_boot "$LAB_TAG-n1"      # boot it in the network namespace of host 1
+#   in_machine systemctl status
 #
-# Several at the same time are told apart by numbers; without one the first is meant:
-#
-#   on_machine N COMMAND...        COMMAND, one of these or the script's own, is about machine N
-#
-# What was written to them is gone when the script ends.
+# All functions act on machine 1, unless on_machine selects another one.
 
-MACHINE_N=1
-declare -A MACHINE_PID MACHINE_CGROUP
-MACHINE_DEVICES=()
+MACHINE_N=1                # the selected machine
+MACHINE_DEVICES=()         # device nodes that each machine receives when it boots
+declare -gA MACHINE_PID    # by machine: the parent of its init process
+declare -gA MACHINE_CGROUP # by machine: the directory of its cgroup
 
 machine_dir() {
 	say "$LAB_DISKS/machine$MACHINE_N"
 }
 
+# on_machine N COMMAND...: run a shell function with machine N selected.
 on_machine() {
 	local MACHINE_N=$1 MACHINE
 	MACHINE=$(machine_dir)/all
@@ -34,24 +28,28 @@ on_machine() {
 	"$@"
 }
 
-# The overlay. Nothing that is enabled in this system is enabled in that one.
+# ---- file system ----
+
+# machine_root [DIRECTORY]: mount an overlay of DIRECTORY (default: /), and set MACHINE to it.
 machine_root() {
 	local over
 	over=$(machine_dir)
 	mkdir "$over"
 	mount -t tmpfs over "$over" || lab_skip "cannot mount here"
-	LAB_MOUNTS=("$over" "${LAB_MOUNTS[@]}")
+	LAB_MOUNTS+=("$over")
 	mkdir "$over"/{upper,work,all}
 	mount -t overlay -o "lowerdir=${1:-/},upperdir=$over/upper,workdir=$over/work" over "$over/all" ||
 		lab_skip "cannot mount an overlay of ${1:-/} here"
-	LAB_MOUNTS=("$over/all" "${LAB_MOUNTS[@]}")
+	LAB_MOUNTS+=("$over/all")
 	MACHINE=$over/all
 	mkdir -p "$MACHINE/mnt/lab"
-	rm -f "$MACHINE/var/lib/man-db/auto-update" # seconds with each package
-	# What a daemon of this system left is none of that one's.
+	rm -f "$MACHINE/var/lib/man-db/auto-update" # The update takes seconds for each package.
+	# Hide the files of a ringfence installation on this system.
 	rm -rf "$MACHINE"/{etc,var/lib}/ringfence
+	lab_on_exit machine_stop_all
 }
 
+# in_root COMMAND...: run COMMAND in a machine that is not booted, without a network.
 in_root() {
 	unshare --mount --pid --net --fork --kill-child -- bash -c '
 		set -e
@@ -64,15 +62,14 @@ in_root() {
 		exec chroot "$all" "$@"' in_root "$MACHINE" "$@"
 }
 
-# root_files: every file of it, without what dpkg, dkms and the loader note for
-# themselves.
+# List the files of the machine, except the bookkeeping of dpkg, dkms, systemd and the dynamic loader.
 root_files() {
 	(cd "$MACHINE" && find etc usr lib var opt srv -xdev \( -path var/lib/dpkg -o -path var/cache -o \
 		-path var/log -o -path var/lib/systemd -o -path var/lib/dkms/mok.\* \) -prune -o -print) | sort
 }
 
-# Only what is static starts: no service of the host a second time, no coldplug of
-# the host's hardware.
+# Let only static units start, so that the machine neither runs the services of this system a second
+# time nor probes its hardware.
 machine_sober() {
 	local unit
 	rm -rf "$MACHINE"/etc/systemd/system/*.{wants,requires}
@@ -84,13 +81,15 @@ machine_sober() {
 	for unit in dev-hugepages sys-kernel-debug sys-kernel-tracing sys-kernel-config; do
 		ln -sfn /dev/null "$MACHINE/etc/systemd/system/$unit.mount"
 	done
-	rm -f "$MACHINE/usr/sbin/policy-rc.d" # a container's, which forbids services
+	rm -f "$MACHINE/usr/sbin/policy-rc.d" # Container images use it to forbid services.
 	: >"$MACHINE/etc/fstab"
 	: >"$MACHINE/etc/machine-id"
 	echo "machine$MACHINE_N" >"$MACHINE/etc/hostname"
 }
 
-# Process 1, once it is in its namespaces.
+# ---- booting ----
+
+# The script that process 1 runs in the new namespaces.
 machine_init='
 set -e
 all=$1 lab=$2
@@ -100,7 +99,7 @@ mount -t proc proc "$all/proc"
 mount -t sysfs sys "$all/sys"
 mount -t cgroup2 cgroup "$all/sys/fs/cgroup"
 mount -t tmpfs -o mode=755 run "$all/run"
-cat /proc/sys/kernel/random/uuid >"$all/run/boot_id" # each boot has one, not each kernel
+cat /proc/sys/kernel/random/uuid >"$all/run/boot_id" # The machines share a kernel, but not a boot ID.
 mount --bind "$all/run/boot_id" "$all/proc/sys/kernel/random/boot_id"
 mount -t tmpfs -o mode=1777 tmp "$all/tmp"
 mount -t tmpfs -o mode=755 dev "$all/dev"
@@ -119,8 +118,8 @@ pivot_root . .host
 umount -l .host
 exec env -i container=lab PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd --log-target=journal'
 
-# A cgroup whose root the machine sees: a delegated one of the second hierarchy.
-machine_cgroup() {
+# Create the cgroup that the machine sees as the root of the unified hierarchy.
+machine_make_cgroup() {
 	local mounted
 	mounted=$(findmnt -nt cgroup2 -o TARGET | head -n 1)
 	[ -n "$mounted" ] || lab_skip "no cgroup2 file system is mounted here"
@@ -128,36 +127,40 @@ machine_cgroup() {
 	mkdir "${MACHINE_CGROUP[$MACHINE_N]}" || lab_skip "cannot make a cgroup here"
 }
 
+# Print the process ID of the machine's systemd. Return 1 if the machine is off.
 machine_first() {
 	local pid=${MACHINE_PID[$MACHINE_N]-} children
 	children=$(cat "/proc/$pid/task/$pid/children") && [ -n "$children" ] &&
 		say "${children% }"
 }
 
-machine_runs() {
+machine_is_running() {
 	[[ $(in_machine systemctl is-system-running) =~ ^(running|degraded)$ ]]
 }
 
-# machine_boot [NETNS]: in that network namespace, or one without interfaces.
-machine_boot() {
-	[ -x "$MACHINE/lib/systemd/systemd" ] || lab_skip "needs systemd"
-	machine_sober
-	trap machine_clean EXIT
-	machine_again "$@"
-}
-
+# machine_again [NETNS]: start systemd and wait until the enabled units have started. Without NETNS
+# the machine has no network interfaces.
 machine_again() {
 	local net=(unshare --net) log=$LAB/machine$MACHINE_N.log
 	[ -z "${1:-}" ] || net=(ip netns exec "$1")
-	machine_cgroup
-	# By itself into the cgroup, before it has its own view of them.
+	machine_make_cgroup
+	# The process must enter the cgroup before it creates the cgroup namespace.
 	bash -c 'echo $$ >"$1/cgroup.procs" && shift && exec "$@"' machine "${MACHINE_CGROUP[$MACHINE_N]}" "${net[@]}" \
 		unshare --mount --pid --ipc --uts --cgroup --fork --kill-child bash -c "$machine_init" \
 		machine "$MACHINE" "$LAB" "${MACHINE_DEVICES[@]}" >>"$log" 2>&1 </dev/null &
 	MACHINE_PID[$MACHINE_N]=$!
-	wait_until 60 machine_runs || lab_fail "systemd does not run: $(cat "$log")"
+	wait_until 60 machine_is_running || lab_fail "systemd does not run: $(cat "$log")"
 }
 
+# machine_boot [NETNS [HOSTNAME]]: boot the machine for the first time.
+machine_boot() {
+	[ -x "$MACHINE/lib/systemd/systemd" ] || lab_skip "needs systemd"
+	machine_sober
+	[ -z "${2-}" ] || say "$2" >"$MACHINE/etc/hostname"
+	machine_again "${1-}"
+}
+
+# machine_reboot [NETNS]: shut the machine down cleanly and start it again.
 machine_reboot() {
 	in_machine systemctl reboot
 	must 60 "machine $MACHINE_N goes down" lab_gone "${MACHINE_PID[$MACHINE_N]}"
@@ -165,6 +168,9 @@ machine_reboot() {
 	machine_again "$@"
 }
 
+# ---- a running machine ----
+
+# in_machine COMMAND...: run COMMAND as root. Return 125 if the machine is off.
 in_machine() {
 	local first
 	first=$(machine_first) || return 125
@@ -172,19 +178,36 @@ in_machine() {
 		LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive "$@"
 }
 
-# machine_device DEVICE: the machine has it, under the same name, and every one that boots from
-# now on.
+# machine_device DEVICE: add a block device to this machine and to each machine that boots later.
 machine_device() {
 	MACHINE_DEVICES+=("$1")
 	in_machine mknod "$1" b "$((0x$(stat -c %t "$1")))" "$((0x$(stat -c %T "$1")))"
 }
 
-machine_uncgroup() {
+# machine_configure [FILTER...]: install the configuration of the node that has the number of the
+# machine. FILTER is a command that edits the output of lab_conf.
+machine_configure() {
+	lab_conf "$MACHINE_N" | "${@:-cat}" | sed "s,$LAB/,/mnt/lab/,g" |
+		in_machine sh -c 'cat >/etc/ringfence/ringfence.conf'
+}
+
+# Suspend all processes of the machine at once, including its systemd.
+machine_freeze() {
+	echo 1 >"${MACHINE_CGROUP[$MACHINE_N]}/cgroup.freeze"
+}
+
+machine_thaw() {
+	echo 0 >"${MACHINE_CGROUP[$MACHINE_N]}/cgroup.freeze"
+}
+
+# ---- stopping ----
+
+machine_remove_cgroup() {
 	find "${MACHINE_CGROUP[$MACHINE_N]}" -depth -type d -exec rmdir {} + 2>/dev/null
 	[ ! -d "${MACHINE_CGROUP[$MACHINE_N]}" ]
 }
 
-# When it returns no process of it is left.
+# Kill the machine as a power failure would, and wait until all of its processes have exited.
 machine_off() {
 	local pid=${MACHINE_PID[$MACHINE_N]-}
 	if [ -n "$pid" ]; then
@@ -192,25 +215,23 @@ machine_off() {
 		wait "$pid" 2>/dev/null
 		unset "MACHINE_PID[$MACHINE_N]"
 	fi
-	[ -z "${MACHINE_CGROUP[$MACHINE_N]-}" ] || wait_until 5 machine_uncgroup
+	[ -z "${MACHINE_CGROUP[$MACHINE_N]-}" ] || wait_until 5 machine_remove_cgroup
 }
 
-machine_journal() {
-	timeout 10 nsenter -t "$(machine_first)" -m -p -- journalctl --no-pager -o short-precise \
-		>"$LAB/machine$MACHINE_N.journal" 2>&1
+# Copy the journal of each running machine to $LAB at exit, if that directory will be kept.
+machine_save_journals() {
+	local n
+	[[ ! $LAB_STATUS =~ ^(0|77)$ ]] || [ -n "${LAB_KEEP-}" ] || return 0
+	for n in "${!MACHINE_PID[@]}"; do
+		timeout 10 nsenter -t "$(on_machine "$n" machine_first)" -m -p -- journalctl --no-pager \
+			-o short-precise >"$LAB/machine$n.journal" 2>&1
+	done
 }
 
-machine_clean() {
-	local rc=$? n
-	[ "$BASHPID" = $$ ] || exit $rc
-	if [ $rc -ne 0 ] && [ $rc -ne 77 ]; then
-		for n in "${!MACHINE_PID[@]}"; do
-			on_machine "$n" machine_journal
-		done
-	fi
+machine_stop_all() {
+	local n
+	machine_save_journals
 	for n in "${!MACHINE_CGROUP[@]}"; do
 		on_machine "$n" machine_off
 	done
-	(exit $rc)
-	lab_clean
 }

@@ -1,11 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Nodes that have Pacemaker, for scripts that source this file, after lab.sh's
-# manner: pm_begin, pm_node NODE, in_pm NODE COMMAND, pm_kill NODE. The script that
-# sources it defines pm_cib: what Pacemaker is to do.
-
-. "$(dirname "${BASH_SOURCE[0]}")/../../lib/lab.sh"
+# A fixture that runs Pacemaker and keepalived on the hosts of the lab. Source it after lab.sh, and
+# define pm_cib, which prints the Pacemaker configuration. Then use pm_begin, pm_node, in_pm and pm_kill.
 
 declare -A PM_PID
 

@@ -1,14 +1,16 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# An area with a past that was not lived but written (tests/lib/seed.c): the same
-# epochs, hosts and times in each run. Source disks.sh first.
+# Quorum areas with a fixed history. The records are written directly (tests/lib/seed.c), so the
+# epochs, hosts and times are the same in each run.
 
+# seed IMAGE RECORD ARGUMENT...: write one record.
 seed() {
 	"$LAB_BIN/rf-seed" "$@" || lab_fail "rf-seed $*"
 }
 
-# seed_epoch IMAGE EPOCH OWNER INCARNATION [STATE]: the sector, and the ballot that decided it.
+# seed_epoch IMAGE EPOCH OWNER INCARNATION [STATE]: write the epoch record and the ballot that
+# decided it.
 seed_epoch() {
 	seed "$1" epoch 0 0 epoch="$2" owner="$3" incarnation="$4" state="${5:-0xc8764bb5}" \
 		seq="$2" unix_ns=1796026000000000000
@@ -16,8 +18,8 @@ seed_epoch() {
 		value_node="$3" value_incarnation="$4" seq="$2"
 }
 
-# seed_past IMAGE: ten leaderships of three nodes in six hours. Epoch 8 was claimed, but
-# never led; epoch 7 ended without a word.
+# seed_past IMAGE: write ten leaderships of three nodes in six hours. Epoch 8 was claimed but never
+# became active. The end of epoch 7 was not recorded.
 seed_past() {
 	local image=$1 day=1796000000 e owner cause at end end_cause ms host prev=0 prev_owner=0
 	while read -r e owner cause at end end_cause ms; do

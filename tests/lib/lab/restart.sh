@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Daemons that restart, behind lab.sh. The test stands for the service manager.
+# Daemon restarts in which the test takes the role of the service manager.
 
-# restart_ends SIGNAL NODE: its daemon is gone. RESTART_LINE: where its log went on.
+# restart_ends SIGNAL NODE: signal the daemon and wait for its exit. Set RESTART_EXIT to its exit
+# status, and RESTART_LINE to the length of its log before the signal.
 restart_ends() {
 	RESTART_LINE=$(lab_lines "$2")
 	kill "-$1" "${LAB_DAEMON[$2]}"
@@ -12,24 +13,20 @@ restart_ends() {
 	unset "LAB_DAEMON[$2]"
 }
 
-# restart_says NODE PATTERN: since then.
+# restart_says NODE PATTERN: wait for a matching log line after the last restart_ends.
 restart_says() {
-	must 15 "node $1 says: $2" lab_said_since "$1" "$RESTART_LINE" "$2"
+	must 15 "node $1 logs: $2" lab_said_since "$1" "$RESTART_LINE" "$2"
 }
 
-# restart SIGNAL NODE: the next daemon goes on with the life.
+# restart SIGNAL NODE: replace the daemon, and wait until the new one has resumed.
 restart() {
 	restart_ends "$1" "$2"
 	lab_node "$2"
 	restart_says "$2" ' resumed '
 }
 
-# epoch_at NODE [VOLUME]
-epoch_at() {
-	tool "$1" --json leader "${2:-$LAB_VOLUME}" | jq .epoch
-}
-
-# Every event, to $LAB/eventsNODE; one waits while $LAB/EVENT-waits is there.
+# restart_hooks NODE: install a hook that appends each event to $LAB/eventsNODE, and print its
+# configuration section. The hook blocks for as long as the file $LAB/EVENT-waits exists.
 restart_hooks() {
 	mkdir -p "$LAB/hooks$1"
 	cat >"$LAB/hooks$1/10-note" <<-END
@@ -43,7 +40,7 @@ restart_hooks() {
 	printf '[hooks]\ndir = %s\n' "$LAB/hooks$1"
 }
 
-# restart_session NODE VOLUME: `ringfence run`, whose pid is in SESSION.
+# restart_session NODE VOLUME: start `ringfence run`, and set SESSION to its process ID.
 restart_session() {
 	rm -f "$LAB/runs"
 	"$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" run "$2" -- \
@@ -53,14 +50,14 @@ restart_session() {
 	must 5 "the command of a session runs" test -e "$LAB/runs"
 }
 
-# session_lost PID
+# session_lost PID: wait until `ringfence run` exits because the leadership was lost.
 session_lost() {
 	must 10 "the session ends" lab_gone "$1"
 	wait "$1"
-	expect "it says that it lost" [ $? -eq 110 ]
+	expect "the session does not report the lost leadership" [ $? -eq 110 ]
 }
 
-# The names of all that runs on a node, sorted.
+# processes_of NODE: print the sorted names of the processes on the host.
 processes_of() {
 	ip netns pids "$LAB_TAG-n$1" | xargs -r ps -o comm= | sort | paste -sd ' '
 }

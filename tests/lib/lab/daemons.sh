@@ -1,0 +1,169 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# Starting, stopping and querying the daemons. The daemon of node N logs to $LAB/nodeN.log.
+
+declare -gA LAB_DAEMON # by node: the process ID of its daemon
+LAB_HOST=()            # by node: its host name, if the test sets one
+LAB_PROGRAM=()         # by node: a daemon program to use instead of the one of this build
+
+# lab_socket NODE: print the path of the control socket.
+lab_socket() {
+	say "$LAB/node$1.sock"
+}
+
+# ---- starting and stopping ----
+
+# lab_spawn_daemon NODE: start the daemon and set LAB_DAEMON[NODE]. LAB_UNDER is an optional wrapper
+# command, which must exec the daemon. Other kinds of host redefine this function.
+lab_spawn_daemon() {
+	local i=$1
+	# With in_node, $! would be a subshell and not the daemon.
+	# shellcheck disable=SC2016 # expanded by the inner shell
+	ip netns exec "$LAB_TAG-n$i" unshare --uts sh -c '[ -z "$1" ] || printf %s "$1" >/proc/sys/kernel/hostname; shift; exec "$@"' - \
+		"${LAB_HOST[i]-}" ${LAB_UNDER-} "${LAB_PROGRAM[i]-$LAB_BIN/ringfenced}" --config "$LAB/node$i.conf" \
+		--socket "$(lab_socket "$i")" >>"$LAB/node$i.log" 2>&1 &
+	LAB_DAEMON[$i]=$!
+	LAB_PIDS+=($!)
+}
+
+# lab_node NODE: write $LAB/nodeNODE.conf unless it exists, and start the daemon.
+lab_node() {
+	[ -f "$LAB/node$1.conf" ] || lab_conf "$1" >"$LAB/node$1.conf"
+	lab_spawn_daemon "$1"
+}
+
+# lab_nodes NODE...
+lab_nodes() {
+	local i
+	for i in "$@"; do
+		lab_node "$i"
+	done
+}
+
+# lab_daemon_lives NODE
+lab_daemon_lives() {
+	lab_alive "${LAB_DAEMON[$1]}"
+}
+
+# lab_signal SIGNAL NODE: signal the daemon, and print a mark (see lab_mark) taken just before.
+lab_signal() {
+	"$LAB_BIN/rf-mark" "$(kill -l "$1")" "${LAB_DAEMON[$2]}"
+}
+
+# lab_signal_will SIGNAL NODE: signal the state holder process of the daemon.
+lab_signal_will() {
+	pkill "-$1" -P "${LAB_DAEMON[$2]}" -x ringfence-will
+}
+
+# lab_kill_node NODE: kill the daemon, and set LAB_MARK to the moment of the signal.
+lab_kill_node() {
+	LAB_MARK=$(lab_signal KILL "$1")
+	wait "${LAB_DAEMON[$1]}" 2>/dev/null
+	unset "LAB_DAEMON[$1]"
+}
+
+# lab_kill_whole NODE: kill the daemon and its state holder process, as a host crash does. The
+# slot of the node remains unchanged, and its peers receive no exit message.
+lab_kill_whole() {
+	lab_signal_will KILL "$1"
+	lab_kill_node "$1"
+}
+
+# lab_stop_node NODE: shut the daemon down, which closes its slot. Fail unless it exits with 0.
+lab_stop_node() {
+	kill -TERM "${LAB_DAEMON[$1]}"
+	must 4 "the daemon of node $1 ends after TERM" lab_gone "${LAB_DAEMON[$1]}"
+	wait "${LAB_DAEMON[$1]}" || lab_fail "the daemon of node $1 left with exit $?"
+	unset "LAB_DAEMON[$1]"
+}
+
+# Stop all daemons and writers at exit, while the servers that they use still run. This handler must
+# not be registered for virtual machines, whose process IDs belong to another kernel.
+lab_stop_local_nodes() {
+	local pid
+	lab_resume_processes
+	for pid in "${LAB_DAEMON[@]}" "${LAB_WRITER[@]}"; do
+		kill -TERM "$pid" 2>/dev/null
+	done
+	for pid in "${LAB_DAEMON[@]}" "${LAB_WRITER[@]}"; do
+		lab_end "$pid"
+	done
+}
+
+# ---- queries ----
+
+# tool NODE ARGUMENT...: run the command-line tool against the daemon of the node.
+tool() {
+	local i=$1
+	shift
+	"$LAB_BIN/ringfence" --socket "$(lab_socket "$i")" "$@"
+}
+
+# lab_query_role NODE SECONDS: return the exit status of `ringfence is-leader`, or 124 if the daemon
+# does not reply in time.
+lab_query_role() {
+	timeout "$2" "$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" is-leader "$LAB_VOLUME" >/dev/null 2>&1
+}
+
+# lab_leads NODE
+lab_leads() {
+	lab_query_role "$1" 1
+}
+
+# lab_lost NODE: succeed only if the daemon replies that it does not lead.
+lab_lost() {
+	lab_query_role "$1" 2
+	[ $? -eq 1 ]
+}
+
+# lab_leader [EXCLUDED-NODE]: print a node that reports that it leads. Return 1 if there is none.
+lab_leader() {
+	local i
+	for i in "${!LAB_DAEMON[@]}"; do
+		if [ "$i" != "${1-}" ] && lab_leads "$i"; then
+			say "$i"
+			return 0
+		fi
+	done
+	return 1
+}
+
+# Set LAB_LEADER to the leader. Return 1 if no node leads.
+lab_led() {
+	LAB_LEADER=$(lab_leader)
+}
+
+# lab_led_by_other NODE: set LAB_LEADER if another node leads. Otherwise return 1 and leave it
+# unchanged.
+lab_led_by_other() {
+	local found
+	found=$(lab_leader "$1") && LAB_LEADER=$found
+}
+
+# lab_knows NODE LEADER: succeed if NODE reports that LEADER leads.
+lab_knows() {
+	tool "$1" leader "$LAB_VOLUME" | grep -q "^node $2 "
+}
+
+# lab_epoch NODE [VOLUME]: print the current epoch according to the node.
+lab_epoch() {
+	tool "$1" --json leader "${2:-$LAB_VOLUME}" | sed -n 's/.*"epoch": *\([0-9]*\).*/\1/p' | head -n 1
+}
+
+# ---- logs ----
+
+# lab_said NODE PATTERN: succeed if a log line matches the extended regular expression.
+lab_said() {
+	grep -Eq -- "$2" "$LAB/node$1.log"
+}
+
+# lab_lines NODE
+lab_lines() {
+	wc -l <"$LAB/node$1.log"
+}
+
+# lab_said_since NODE COUNT PATTERN: do the same as lab_said, but skip COUNT lines.
+lab_said_since() {
+	tail -n "+$(($2 + 1))" "$LAB/node$1.log" | grep -Eq -- "$3"
+}

@@ -1,0 +1,146 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# Loop devices, quorum areas and disk faults.
+
+declare -gA LAB_PATH_DEV=() # by node: the device that lab_path has created
+declare -gA LAB_PATH_PID=() # by node: the NBD server behind that device
+LAB_TIMING=()               # timing options for lab_format; if empty, it uses LAB_PROFILE
+
+# rf ARGUMENT...: run the command-line tool of this build.
+rf() {
+	"$LAB_BIN/ringfence" "$@"
+}
+
+# ---- devices ----
+
+# Create a directory for backing files and print its name. Prefer memory if 256 MiB are free there.
+lab_disk_dir() {
+	local free
+	free=$(df -k --output=avail /dev/shm 2>/dev/null | tail -n 1)
+	if [ "${free:-0}" -gt 262144 ]; then
+		mktemp -d "/dev/shm/ringfence-$LAB_NAME.XXXXXX"
+	else
+		mktemp -d "$LAB/disks.XXXXXX"
+	fi
+}
+
+# lab_attach_loop FILE [LOSETUP-OPTION...]: attach a loop device until exit, and set LAB_LOOP to it.
+lab_attach_loop() {
+	LAB_LOOP=$(losetup -f --show "${@:2}" "$1") || lab_skip "no loop device is free"
+	LAB_LOOPS+=("$LAB_LOOP")
+}
+
+# lab_detach_loop DEVICE: detach a loop device now. Another test may then allocate the same device, so
+# it must not be detached again at exit.
+lab_detach_loop() {
+	local i
+	for i in "${!LAB_LOOPS[@]}"; do
+		[ "${LAB_LOOPS[i]}" != "$1" ] || unset "LAB_LOOPS[i]"
+	done
+	losetup -d "$1"
+}
+
+# lab_disk NAME MIB [LOSETUP-OPTION...]: create a disk that is backed by $LAB_DISKS/NAME, and set
+# LAB_DEV to it.
+lab_disk() {
+	truncate -s "${2}M" "$LAB_DISKS/$1"
+	lab_attach_loop "$LAB_DISKS/$1" "${@:3}"
+	LAB_DEV=$LAB_LOOP
+}
+
+# ---- quorum areas ----
+
+# lab_run_format ARGUMENT...: run `ringfence format` on a host that has the disks.
+lab_run_format() {
+	"$LAB_BIN/ringfence" --json format "$@" >"$LAB/format.json" 2>"$LAB/format.log"
+}
+
+# lab_format DEVICE [OPTION|DEVICE]...: format an area for LAB_N nodes and LAB_VOLUME. Set LAB_OFFSET
+# to the offset of the data in bytes.
+lab_format() {
+	local timing=("${LAB_TIMING[@]}")
+	[ ${#timing[@]} -gt 0 ] || timing=(--profile "${LAB_PROFILE:-fast}")
+	lab_run_format --cluster lab --nodes "$LAB_N" --yes "${timing[@]}" --volume "$LAB_VOLUME" "${@:2}" "$1" ||
+		lab_fail "format $1: $(cat "$LAB/format.log")"
+	LAB_OFFSET=$(sed -n 's/.*"data_offset_bytes": \([0-9]*\).*/\1/p' "$LAB/format.json")
+}
+
+# make_area DEVICE... [OPTION...]: format an area for three nodes and one volume. Return the exit
+# status of the tool, so that a test can expect a refusal.
+make_area() {
+	rf format --cluster lab --nodes 3 --volume vol0 --profile fast "$@"
+}
+
+# Format three new quorum disks for a single node and append them to the array `disks`. Remove the
+# configuration of node 1, so that the next lab_node writes a new one.
+three_disks() {
+	local q
+	for q in 1 2 3; do
+		lab_disk "quorum$q" 4
+		disks+=("$LAB_DEV")
+	done
+	expect_exit 0 rf format --cluster lab --nodes 1 --quorum survivors --volume "$LAB_VOLUME" \
+		--profile fast --reserve whole "${disks[@]}"
+	rm "$LAB/node1.conf"
+}
+
+# ---- contents ----
+
+# sum_of FILE: print the checksum and the size.
+sum_of() {
+	cksum <"$1"
+}
+
+# scribble DEVICE OFFSET TEXT: overwrite a few bytes and flush them.
+scribble() {
+	printf '%s' "$3" | dd of="$1" bs=1 seek="$2" conv=notrunc,fsync status=none
+}
+
+# stride FROM-DEVICE INDEX TO-DEVICE INDEX: copy one record of 4096 bytes.
+stride() {
+	dd if="$1" of="$3" bs=4096 skip="$2" seek="$4" count=1 conv=notrunc,fsync status=none
+}
+
+# ---- path faults ----
+
+# lab_path NODE [NAME]: give the node its own path to the disk NAME (default: shared), so that a fault
+# affects only this node. The path is a loop device on top of nbdfuse and nbdkit.
+lab_path() {
+	local i=$1 file=${2:-shared} dir=$LAB_DISKS/path$1
+	mkdir -p "$dir"
+	lab_serve_nbd "$dir/sock" "$LAB/path$i.log" --filter=error file "$LAB_DISKS/$file" error=EIO \
+		error-pwrite-rate=100% "error-pwrite-file=$dir/no-write" \
+		error-pread-rate=100% "error-pread-file=$dir/no-read"
+	LAB_PATH_PID[$i]=$LAB_NBD_PID
+	lab_mount_nbd "$dir/disk" --unix "$dir/sock"
+	lab_attach_loop "$dir/disk" --direct-io=on
+	LAB_PATH_DEV[$i]=$LAB_LOOP
+}
+
+# lab_path_stall NODE: make all I/O on the path hang.
+lab_path_stall() {
+	kill -STOP "${LAB_PATH_PID[$1]}"
+}
+
+# lab_path_go NODE: complete the stalled I/O.
+lab_path_go() {
+	kill -CONT "${LAB_PATH_PID[$1]}"
+}
+
+# lab_path_back NODE: resume after a stall that was longer than the lease and the grace time. A
+# gate assumes that such I/O has failed (assumption A4), so the part vm fails it. Here the NBD server
+# rejects it.
+lab_path_back() {
+	lab_path_go "$1"
+}
+
+# lab_path_fail NODE read|write: make reads or writes fail with EIO.
+lab_path_fail() {
+	touch "$LAB_DISKS/path$1/no-$2"
+}
+
+# lab_path_mend NODE: undo lab_path_fail.
+lab_path_mend() {
+	rm -f "$LAB_DISKS/path$1/no-read" "$LAB_DISKS/path$1/no-write"
+}
