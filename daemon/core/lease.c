@@ -64,10 +64,10 @@ void rf_lease_on_slot_encoded(struct volume *v, uint64_t seq)
 
 void rf_lease_on_closing(struct volume *v)
 {
+	bool is_graceful = v->closing.worked && rf_cause_is_voluntary(v->closing.cause);
+
 	rf_assert(v->role == RF_ROLE_CLOSING);
-	v->lease.covers_stop = RF_RULE(
-		STOP_RENEWS, v->closing.worked && rf_cause_is_voluntary(v->closing.cause) &&
-				     rf_lease_is_unenforced(v));
+	v->lease.covers_stop = RF_RULE(STOP_RENEWS, is_graceful && rf_lease_is_unenforced(v));
 }
 
 /* The first grant is a renewal too; the slot says OPEN before the gate opens. */
