@@ -66,6 +66,7 @@ check-sim: $(B)/bin/rf-sim
 
 check-sim-short: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2
+	@tests/sim/core/test-compare-traces $(B)/bin/rf-sim
 
 # Growth on paper: what 3 to 128 nodes and 1 to 256 volumes cost.
 sim-scale: $(B)/bin/rf-sim
