@@ -90,11 +90,11 @@ static int add_member(struct daemon *d, struct member *p)
 	for (uint32_t i = 0; i < RF_VOLUMES_MAX; i++)
 		p->config_of[i] = UINT32_MAX;
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		if (p->area.number[i] == UINT32_MAX)
+		if (p->volumes.number[i] == UINT32_MAX)
 			continue;
-		p->config_of[p->area.number[i]] = i;
+		p->config_of[p->volumes.number[i]] = i;
 		d->managed[i].member = p;
-		d->managed[i].number = p->area.number[i];
+		d->managed[i].number = p->volumes.number[i];
 	}
 	for (uint32_t i = 0; i < d->members; i++)
 		if (!memcmp(d->member[i]->area.super.id.area, p->area.super.id.area,
@@ -131,12 +131,12 @@ static int open_area(struct daemon *d, uint32_t index, bool *late, char *err, si
 	p->timer = (struct rf_timer){.fire = rf_events_wake, .owner = p};
 	rf_leader_state_look_open(p);
 	*err = 0;
-	rc = rf_area_open_successor(&p->area, &d->config, index, rf_replaced_for(), err,
-				    err_bytes);
+	rc = rf_area_open_configured(&p->area, &p->volumes, &d->config, index,
+				     rf_replaced_for(), err, err_bytes);
 	if (!rc)
 		return add_member(d, p);
 	free(p);
-	*late = rf_area_may_come(rc);
+	*late = rf_area_error_is_transient(rc);
 	return *late ? RF_EXIT_YES : cannot_open(rc, err);
 }
 
@@ -210,7 +210,7 @@ static void recall_epochs(struct member *p, const char *socket, uint64_t *seen)
 	rf_seen_save(&p->seen);
 	for (uint32_t d = 0; d < s->disk_count && p->seen.lasting[0]; d++)
 		if (p->area.fd[d] >= 0 && p->area.offset[d] && !s->changes)
-			rf_former_area_note(p->area.offset[d]);
+			rf_grown_save_offset(p->area.offset[d]);
 }
 
 /*

@@ -11,7 +11,7 @@ $(B)/lib/nbdkit-ringfence-plugin.so: private LDLIBS += -Wl,-z,undefs
 RF_FENCER_SOURCES := $(call rf_sources,fence/fencer $(addprefix fence/fencer/,\
 	cache chain gate reservation target))
 
-$(eval $(call rf_program,ringfence-fencer,$(RF_FENCER_SOURCES),librf-nbdkit $(RF_LIB),libnbd libsodium devmapper))
+$(eval $(call rf_program,ringfence-fencer,$(RF_FENCER_SOURCES),$(RF_LIB),libnbd libsodium devmapper))
 
 # For unit tests.
 $(eval $(call rf_archive,librf-nbdkit,$(RF_PLUGIN_SOURCES)))

@@ -8,7 +8,7 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/restart/checkpoint.h"
-#include "daemon/lib/area/devices.h"
+#include "daemon/lib/area/volumes.h"
 
 #include <poll.h>
 #include <string.h>
@@ -41,6 +41,7 @@ static bool runs_as_configured(const struct daemon *d, const struct rf_config *w
 
 static enum rf_consent try_start(struct daemon *d, struct rf_scouted *s)
 {
+	static struct rf_area_volumes volumes;
 	struct rf_area area = {0};
 	static struct rf_keys keys;
 	bool opened = false;
@@ -50,8 +51,9 @@ static enum rf_consent try_start(struct daemon *d, struct rf_scouted *s)
 	rc = rc ? rc : rf_keys_load(&keys, d->config.key_file, s->why, sizeof(s->why));
 	explicit_bzero(&keys, sizeof(keys));
 	for (uint32_t i = 0; !rc && i < d->config.areas; i++) {
-		rc = rf_area_open_successor(&area, &d->config, i, rf_uuid_short(s->successor),
-					    s->why, sizeof(s->why));
+		rc = rf_area_open_configured(&area, &volumes, &d->config, i,
+					     rf_uuid_short(s->successor), s->why,
+					     sizeof(s->why));
 		if (rc)
 			break;
 		opened |= rf_uuid_same(area.super.id.area, s->successor);
@@ -71,16 +73,16 @@ static enum rf_consent rehearse(struct daemon *d, const struct rf_config *runnin
 	uint32_t lease_ms = r->from.store.super.timing.lease_ms;
 
 	for (uint32_t i = 0; i < RF_DISKS_MAX; i++)
-		if (r->notice.to.path[i][0] && !(r->to.disks >> i & 1))
+		if (r->notice.to.path[i][0] && !(r->to.present >> i & 1))
 			return NO(s, RF_CONSENT_NO_DISKS,
 				  "%s is not the new quorum disk on this host: attach it, or "
 				  "link it in " RF_DISK_LINKS,
 				  r->notice.to.path[i]);
-	if (!r->from.disks || !rf_cross_readable(&r->from.store, RF_ALL_DISKS, s->successor))
+	if (!r->from.present || !rf_cross_readable(&r->from.store, RF_ALL_DISKS, s->successor))
 		return NO(s, RF_CONSENT_NO_DISKS, "the present quorum disks cannot be read");
 	if (try_start(d, s) != RF_CONSENT_YES)
 		return RF_CONSENT_NO_CONFIG;
-	rf_each_disk (&r->to.store, r->to.disks, i)
+	rf_each_disk (&r->to.store, r->to.present, i)
 		if (rf_area_reserved(running, r->to.fd[i]))
 			return NO(s, RF_CONSENT_NO_CONFIG,
 				  "%s is reserved for the leader of volume %s",
@@ -115,7 +117,7 @@ static void judge(const struct member *p, struct rf_route *r, struct rf_scouted 
 				   : RF_SCOUT_FOUNDED;
 	else if (n->stage != RF_STAGE_DECIDED)
 		s->found = RF_SCOUT_PROPOSED;
-	else if (r->from.disks && rf_store_most(&r->to.store, r->to.disks) &&
+	else if (r->from.present && rf_store_most(&r->to.store, r->to.present) &&
 		 rf_cross_readable(&r->from.store, rf_legacy_sealed(&r->from.store, n->to.area),
 				   n->to.area))
 		s->found = RF_SCOUT_SEALED;
@@ -136,7 +138,7 @@ void rf_scout(void *member, int socket)
 	rf_log_async(NULL, NULL);
 	rf_log_open("", RF_LOG_ERR);
 	do {
-		rf_area_route(&r, &p->area.disks, 0);
+		rf_route_find_listed(&r, &p->area.disks, 0);
 		judge(p, &r, &s);
 		if (r.notice.seq != seq) {
 			seq = r.notice.seq;
@@ -159,7 +161,8 @@ void rf_change_catch_up(struct daemon *d)
 		struct rf_scouted s = {.answer = RF_CONSENT_NONE};
 		const struct member *p = d->member[i];
 
-		if (p->reason != RF_CAUSE_STOLEN || !rf_area_route(&r, &p->area.disks, 0))
+		if (p->reason != RF_CAUSE_STOLEN ||
+		    !rf_route_find_listed(&r, &p->area.disks, 0))
 			continue;
 		judge(p, &r, &s);
 		rf_route_close(&r);

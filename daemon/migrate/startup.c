@@ -14,7 +14,7 @@
 static void note_leases(struct member *p, struct rf_route *r)
 {
 	uint32_t sealed =
-		r->from.disks ? rf_legacy_sealed(&r->from.store, p->area.super.id.area) : 0;
+		r->from.present ? rf_legacy_sealed(&r->from.store, p->area.super.id.area) : 0;
 
 	memset(p->old.open, 0xff, sizeof(p->old.open));
 	p->old.expiry_ms = p->old.settle_ms = r->notice.settle_ms;
@@ -26,7 +26,7 @@ static const char *arrive(struct member *p, struct rf_route *r)
 {
 	const struct daemon *d = p->daemon;
 
-	if (!rf_uuid_same(r->notice.to.area, p->area.super.id.area) || !r->to.disks)
+	if (!rf_uuid_same(r->notice.to.area, p->area.super.id.area) || !r->to.present)
 		return "the notice of the change is not what it was a moment ago";
 	if (r->progress == RF_PROGRESS_SETTLED)
 		return p->crosses ? "the change is over" : NULL;
@@ -34,10 +34,10 @@ static const char *arrive(struct member *p, struct rf_route *r)
 	if (!p->crosses)
 		return r->progress == RF_PROGRESS_COPY ? "it has no incarnation to bring"
 						       : NULL;
-	if (!r->from.disks)
+	if (!r->from.present)
 		return "the old area cannot be read";
 	/* rule DOUBT: who joins under this id, or takes this place, waits for longer */
-	r->to.until_ns = rf_boot_ns() + p->old.settle_ms * RF_MS_NS;
+	r->to.write_deadline_ns = rf_boot_ns() + p->old.settle_ms * RF_MS_NS;
 	return rf_cross(&r->from.store, &r->to.store, d->config.node,
 			rf_kept_life(d->restart->kept, p->index), rf_boot_ns());
 }
@@ -62,12 +62,12 @@ void rf_change_arrive(struct daemon *d, const char *config_path)
 		struct rf_route r;
 		const char *why;
 
-		if (p->area.elsewhere)
+		if (p->area.is_relocated)
 			warn_of_paths(p);
-		if (!p->area.arriving)
+		if (!p->area.is_migrating)
 			continue;
 		/* as configured: what this host calls the old disks */
-		rf_area_route(&r, &d->config.area[i], p->crosses ? RF_ROUTE_WRITE : 0);
+		rf_route_find_listed(&r, &d->config.area[i], p->crosses ? RF_ROUTE_WRITE : 0);
 		why = arrive(p, &r);
 		rf_route_close(&r);
 		if (why) {

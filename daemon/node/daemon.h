@@ -11,7 +11,7 @@
 #define RF_NODE_DAEMON_H
 
 #include "daemon/lib/area/multipath.h"
-#include "daemon/lib/area/open.h"
+#include "daemon/lib/area/configured.h"
 #include "daemon/lib/config/config.h"
 #include "crash_marker.h"
 #include "seen_epochs.h"
@@ -30,6 +30,7 @@ struct member {
 	struct daemon *daemon;
 	uint32_t index;
 	struct rf_area area;
+	struct rf_area_volumes volumes;
 	struct rf_node *node;
 	struct rf_disks *disks;
 	struct rf_timer timer;

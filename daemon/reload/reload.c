@@ -429,7 +429,7 @@ uint32_t rf_settings_priority(const struct member *p)
 	uint32_t most = 0;
 
 	for (uint32_t i = 0; i < c->volumes; i++)
-		if (p->area.number[i] != UINT32_MAX && c->volume[i].priority > most)
+		if (p->volumes.number[i] != UINT32_MAX && c->volume[i].priority > most)
 			most = c->volume[i].priority;
 	return most;
 }

@@ -128,7 +128,7 @@ static bool read_kept(struct adoption *a, int file)
 
 static bool succeeds(const struct member *p, const struct rf_kept_area *was)
 {
-	return p->area.arriving && rf_uuid_same(p->area.super.predecessor, was->id) &&
+	return p->area.is_migrating && rf_uuid_same(p->area.super.predecessor, was->id) &&
 	       was->volumes <= p->area.super.volumes;
 }
 

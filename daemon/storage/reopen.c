@@ -125,17 +125,19 @@ static void handle_open_request(struct rf_helper_server *server,
 	struct found *f = server->reply;
 	struct rf_dm_device map;
 	bool is_path = q->value && rf_multipath_find_map("/sys", q->value, &map);
-	struct rf_area_disk disk = {.use = !(q->flags & REQUEST_IN_USE) || is_path, .fd = -1};
+	bool keep_open = !(q->flags & REQUEST_IN_USE) || is_path;
+	struct rf_area_disk disk;
 
-	f->rc = rf_area_find(&d->member[area]->area, &d->config, path, newest(seen, area),
-			     &disk, f->text, sizeof(f->text));
-	f->disk = disk.disk;
+	f->rc = rf_area_probe_configured(&d->member[area]->area, &d->config, path,
+					 newest(seen, area), keep_open, &disk, f->text,
+					 sizeof(f->text));
+	f->disk = f->rc ? 0 : disk.super.disk_index;
 	f->offset = disk.offset;
 	f->is_map = is_path && disk.fd >= 0 &&
 		    !rf_multipath_find_map("/sys", get_device_number(disk.fd), &map);
 	find_single_path(d, area, &f->single_path);
 	if (!f->rc)
-		seen->seq[area][path] = disk.seq;
+		seen->seq[area][path] = disk.super.seq;
 	server->fd[0] = disk.fd;
 }
 

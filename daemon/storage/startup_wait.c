@@ -48,13 +48,15 @@ struct await {
 static void handle_probe_request(struct rf_helper_server *server,
 				 const struct rf_helper_request *q)
 {
+	static struct rf_area_volumes volumes;
 	static struct rf_area area;
 	struct answer *a = server->reply;
 	struct daemon *d = server->ctx;
 
 	(void)q;
 	for (uint32_t i = 0; i < d->config.areas && !a->rc; i++) {
-		a->rc = rf_area_open(&area, &d->config, i, a->text, sizeof(a->text));
+		a->rc = rf_area_open_configured(&area, &volumes, &d->config, i, 0, a->text,
+						sizeof(a->text));
 		if (!a->rc)
 			rf_area_close(&area);
 	}
@@ -330,7 +332,7 @@ static void on_probe_reply(void *ctx, const struct rf_helper_request *q, int fd[
 
 	(void)fd;
 	w->answer.text[sizeof(w->answer.text) - 1] = 0;
-	w->is_done = !rf_area_may_come(w->answer.rc);
+	w->is_done = !rf_area_error_is_transient(w->answer.rc);
 	if (w->is_done)
 		return;
 	because(w, w->answer.text);

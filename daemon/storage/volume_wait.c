@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "daemon/lib/area/device_list.h"
-#include "daemon/lib/area/devices.h"
+#include "daemon/lib/area/volumes.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
@@ -36,7 +36,7 @@ static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_B
 	if (!v->device[0] || rf_config_find_fence(v, RF_CAP_USES_SERVER))
 		return 0;
 	rc = rf_area_volume_devices(&d->config, v,
-				    &d->managed[volume].member->area.desc[volume], text,
+				    &d->managed[volume].member->volumes.desc[volume], text,
 				    RF_CTL_TEXT_BYTES);
 	*list = (struct rf_fence_identity){0};
 	for (uint32_t i = 0; !rc && i < v->devices; i++)

@@ -24,7 +24,8 @@ struct copy {
 /* One question to all disks. Owned by its asker and by every reader of a disk:
  * a reader that hangs keeps it alive, and the last one frees it. */
 struct question {
-	struct rf_area *area;
+	struct rf_served_area *served;
+	const struct rf_area *area; /* &served->area */
 	uint32_t volume;
 	struct rf_owner owner;
 	bool need_open;
@@ -46,7 +47,8 @@ static void judge_slot(const struct question *q, const void *record, struct copy
 	const struct rf_disk_slot *s = record;
 	uint32_t v = q->volume;
 
-	if (rf_record_check(s, &q->area->id, RF_KIND_SLOT, 0, q->owner.node) != RF_RECORD_OK)
+	if (rf_record_check(s, &q->area->super.id, RF_KIND_SLOT, 0, q->owner.node) !=
+	    RF_RECORD_OK)
 		return;
 	c->slot_good = true;
 	c->slot_seq = rf_get64(s->h.seq);
@@ -55,37 +57,46 @@ static void judge_slot(const struct question *q, const void *record, struct copy
 		       (s->gate_open[v / 8] >> v % 8 & 1);
 }
 
-static int read_disk(const struct question *q, const struct rf_area_disk *d, struct copy *c)
+static int read_disk(const struct question *q, uint32_t d, struct copy *c)
 {
 	const struct rf_area *a = q->area;
-	size_t bytes = rf_claim_region_bytes(&a->id);
-	void *buf = rf_area_buffer(bytes);
+	size_t bytes = rf_claim_region_bytes(&a->super.id);
+	void *buf = rf_blockdev_alloc(bytes);
 	int rc;
 
 	if (!buf)
 		return -ENOMEM;
-	rc = rf_area_read_records(a, d, buf, bytes, rf_area_region(a, q->volume));
+	rc = rf_served_read_records(a, d, buf, bytes, rf_geo_region(&a->super, q->volume));
 	if (!rc)
-		c->verdict = rf_claim_check(buf, &a->id, q->volume, q->owner.epoch,
+		c->verdict = rf_claim_check(buf, &a->super.id, q->volume, q->owner.epoch,
 					    q->owner.node, q->owner.incarnation, &c->facts);
 	/* a seal; or a later area in its place, where nothing of this one is left */
-	c->moved =
-		!rc && c->facts.unreadable &&
-		(rf_region_sealed(buf, &a->id, q->volume) || c->facts.unreadable > a->id.nodes);
-	if (!rc && q->need_open && q->owner.node >= 1 && q->owner.node <= a->id.nodes &&
-	    !rf_area_read(d, buf, a->sector_bytes, rf_area_slot(a, q->owner.node)))
+	c->moved = !rc && c->facts.unreadable &&
+		   (rf_region_sealed(buf, &a->super.id, q->volume) ||
+		    c->facts.unreadable > a->super.id.nodes);
+	if (!rc && q->need_open && q->owner.node >= 1 && q->owner.node <= a->super.id.nodes &&
+	    !rf_area_read(a, d, buf, a->super.sector_bytes,
+			  rf_geo_slot(&a->super, q->owner.node)))
 		judge_slot(q, buf, c);
 	free(buf);
 	return rc;
 }
 
-static void copy_read(const struct question *q, struct rf_area_disk *d, struct copy *c)
+static void copy_read(const struct question *q, uint32_t path, struct copy *c)
 {
+	atomic_uint *reading = &q->served->path[path].reading;
+
 	c->verdict = RF_CLAIM_UNREADABLE;
 	c->error = -EBUSY;
-	if (atomic_fetch_add(&d->reading, 1) < DISK_READS_MAX)
-		c->error = rf_area_disk_ready(q->area, d) ? read_disk(q, d, c) : -ENODEV;
-	atomic_fetch_sub(&d->reading, 1);
+	if (atomic_fetch_add(reading, 1) < DISK_READS_MAX) {
+		int disk = rf_served_open_path(q->served, path);
+
+		/* A new area is read from disk, so it may lack a volume of the old one. */
+		c->error = disk >= 0 && q->volume < q->area->super.volumes
+				   ? read_disk(q, (uint32_t)disk, c)
+				   : -ENODEV;
+	}
+	atomic_fetch_sub(reading, 1);
 }
 
 /* ---- judging what has come in ---- */
@@ -102,7 +113,7 @@ static struct tally count(const struct question *q)
 	uint64_t newest = 0;
 	unsigned i;
 
-	for (i = 0; i < q->area->disks; i++) {
+	for (i = 0; i < q->area->disks.disks; i++) {
 		const struct copy *c = &q->copies[i];
 
 		if (!c->done)
@@ -149,8 +160,8 @@ static bool settled(const struct question *q)
 	struct tally t = count(q);
 	enum rf_claim_answer r = answer(q, &t);
 
-	return t.done == q->area->disks || r == RF_ANSWER_OWNED || r == RF_ANSWER_SUPERSEDED ||
-	       r == RF_ANSWER_RELEASED;
+	return t.done == q->area->disks.disks || r == RF_ANSWER_OWNED ||
+	       r == RF_ANSWER_SUPERSEDED || r == RF_ANSWER_RELEASED;
 }
 
 /*
@@ -173,7 +184,7 @@ static void report(const struct question *q, struct rf_claim_read *out)
 	memset(out, 0, sizeof(*out));
 	out->answer = answer(q, &t);
 	out->majority = rf_area_majority(q->area);
-	for (i = 0; i < q->area->disks; i++) {
+	for (i = 0; i < q->area->disks.disks; i++) {
 		const struct copy *c = &q->copies[i];
 		const struct rf_claim_facts *f = &c->facts;
 
@@ -225,7 +236,7 @@ static void *reader_run(void *arg)
 	struct reader *r = arg;
 	struct copy c = {0};
 
-	copy_read(r->q, &r->q->area->disk[r->disk], &c);
+	copy_read(r->q, r->disk, &c);
 	question_done(r->q, r->disk, &c);
 	question_put(r->q);
 	free(r);
@@ -277,7 +288,7 @@ static void ask_all(struct question *q)
 	unsigned i;
 	int rc = 0;
 
-	for (i = 0; i < q->area->disks; i++)
+	for (i = 0; i < q->area->disks.disks; i++)
 		reader_start(q, i);
 	pthread_mutex_lock(&q->lock);
 	while (!settled(q) && rc != ETIMEDOUT) {
@@ -290,7 +301,7 @@ static void ask_all(struct question *q)
 	pthread_mutex_unlock(&q->lock);
 }
 
-static struct question *question_new(struct rf_area *a, uint32_t volume,
+static struct question *question_new(struct rf_served_area *a, uint32_t volume,
 				     const struct rf_owner *o, bool need_open)
 {
 	struct question *q = calloc(1, sizeof(*q));
@@ -298,7 +309,8 @@ static struct question *question_new(struct rf_area *a, uint32_t volume,
 
 	if (!q)
 		return NULL;
-	q->area = a;
+	q->served = a;
+	q->area = &a->area;
 	q->volume = volume;
 	q->owner = *o;
 	q->need_open = need_open;
@@ -311,14 +323,14 @@ static struct question *question_new(struct rf_area *a, uint32_t volume,
 	return q;
 }
 
-void rf_claim_read(struct rf_area *a, uint32_t volume, const struct rf_owner *o, bool need_open,
-		   struct rf_claim_read *out)
+void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_owner *o,
+		   bool need_open, struct rf_claim_read *out)
 {
 	struct question *q = question_new(a, volume, o, need_open);
 
 	memset(out, 0, sizeof(*out));
 	out->answer = RF_ANSWER_UNREADABLE;
-	out->majority = rf_area_majority(a);
+	out->majority = rf_area_majority(&a->area);
 	if (!q)
 		return;
 	ask_all(q);
@@ -328,7 +340,7 @@ void rf_claim_read(struct rf_area *a, uint32_t volume, const struct rf_owner *o,
 	question_put(q);
 }
 
-void rf_claim_look(struct rf_area *a, uint32_t volume, struct rf_claim_read *out)
+void rf_claim_look(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out)
 {
 	/* An epoch that no record can supersede: no early answer, all facts. */
 	const struct rf_owner nobody = {.epoch = UINT64_MAX};

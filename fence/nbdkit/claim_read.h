@@ -6,7 +6,7 @@
 #ifndef RF_NBD_CLAIMREAD_H
 #define RF_NBD_CLAIMREAD_H
 
-#include "area.h"
+#include "served_area.h"
 #include "epoch_lock.h"
 
 enum rf_claim_answer {
@@ -38,9 +38,9 @@ struct rf_claim_read {
  * the gate of this volume open.
  * A disk that hangs is waited for only as long as the others cannot decide, and 3 s.
  */
-void rf_claim_read(struct rf_area *a, uint32_t volume, const struct rf_owner *o, bool need_open,
-		   struct rf_claim_read *out);
+void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_owner *o,
+		   bool need_open, struct rf_claim_read *out);
 /* The facts alone, for nobody's epoch; from all disks that answer in time. */
-void rf_claim_look(struct rf_area *a, uint32_t volume, struct rf_claim_read *out);
+void rf_claim_look(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out);
 
 #endif

@@ -12,19 +12,18 @@
 #include "state_dir.h"
 #include "plugin.h"
 
-static bool read_descriptor(struct rf_area *a, uint32_t number, struct rf_volume_desc *out)
+static bool read_descriptor(const struct rf_area *a, uint32_t number,
+			    struct rf_volume_desc *out)
 {
-	void *buf = rf_area_buffer(a->id.stride_bytes);
+	void *buf = rf_blockdev_alloc(a->super.id.stride_bytes);
 	struct rf_volume_desc desc;
 	bool found = false;
 
-	for (unsigned i = 0; buf && i < a->disks && !found; i++) {
-		const struct rf_area_disk *d = &a->disk[i];
-
-		if (d->fd < 0 ||
-		    rf_area_read(d, buf, a->id.stride_bytes, rf_area_volume(a, number)))
+	for (uint32_t d = 0; buf && d < a->super.disk_count && !found; d++) {
+		if (!rf_area_has_disk(a, d) || rf_area_read(a, d, buf, a->super.id.stride_bytes,
+							    rf_geo_volume(&a->super, number)))
 			continue;
-		found = rf_volume_decode(buf, &a->id, number, &desc) == RF_RECORD_OK;
+		found = rf_volume_decode(buf, &a->super.id, number, &desc) == RF_RECORD_OK;
 		if (found)
 			*out = desc;
 	}
@@ -53,8 +52,8 @@ int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volum
 	const struct rf_volume_desc *match = NULL;
 	int rc = -ENOENT;
 
-	for (uint32_t n = 0; n < t->area.volumes; n++) {
-		if (!known[n].name[0] && !read_descriptor(&t->area, n, &known[n])) {
+	for (uint32_t n = 0; n < t->initial.area.super.volumes; n++) {
+		if (!known[n].name[0] && !read_descriptor(&t->initial.area, n, &known[n])) {
 			rc = -EIO;
 		} else if (!is_removed(&known[n]) && rf_memory_is_bound(t, v, n)) {
 			match = &known[n];

@@ -206,27 +206,27 @@ static struct rf_volume *find_volume(struct rf_target *t, uint32_t number)
 
 /* VOLUME of a quorum name is the number of the quorum disk. With one disk in
  * the area there is nothing to choose, and any number means it. */
-static const struct rf_area_disk *find_disk(struct rf_area *a, uint32_t number)
+static bool bind_quorum_disk(struct rf_export *e, struct rf_served_area *a, uint32_t number)
 {
-	return rf_area_disk_by_index(a, a->disk_count == 1 ? 0 : number);
+	e->disk = a->area.super.disk_count == 1 ? 0 : number;
+	return rf_served_open_disk(a, e->disk);
 }
 
 static enum rf_refusal bind_export(struct rf_target *t, struct rf_export *e, uint32_t device)
 {
 	const struct rf_conn *c = &e->conn;
-	struct rf_area *a = rf_area_now(t);
+	struct rf_served_area *a = rf_area_now(t);
 
-	if (memcmp(c->area, a->origin, RF_UUID_BYTES))
+	if (memcmp(c->area, rf_super_origin(&a->area.super), RF_UUID_BYTES))
 		return RF_REFUSE_AREA;
-	if (c->node > a->id.nodes)
+	if (c->node > a->area.super.id.nodes)
 		rf_area_renew(t);
-	e->area = a = rf_area_now(t);
-	if (c->node > a->id.nodes)
+	a = rf_area_now(t);
+	e->area = &a->area;
+	if (c->node > a->area.super.id.nodes)
 		return RF_REFUSE_NODE;
-	if (c->kind == RF_CONN_QUORUM) {
-		e->disk = find_disk(a, c->volume);
-		return e->disk ? RF_REFUSE_NONE : RF_REFUSE_VOLUME;
-	}
+	if (c->kind == RF_CONN_QUORUM)
+		return bind_quorum_disk(e, a, c->volume) ? RF_REFUSE_NONE : RF_REFUSE_VOLUME;
 	e->volume = find_volume(t, c->volume);
 	if (!e->volume || device > e->volume->devices)
 		return RF_REFUSE_VOLUME;

@@ -14,32 +14,32 @@
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/lib/area/redirect.h"
+
 #define WAIT_S 2 /* for another thread that looks: its disk may hang */
 
 struct successor {
-	struct rf_area area;
-	struct rf_area *before; /* never freed: a read may hang in it */
+	struct rf_served_area served;
+	struct rf_served_area *before; /* never freed: a read may hang in it */
 };
 
 static pthread_mutex_t looking = PTHREAD_MUTEX_INITIALIZER;
 
-struct rf_area *rf_area_now(struct rf_target *t)
+struct rf_served_area *rf_area_now(struct rf_target *t)
 {
-	struct rf_area *a = atomic_load(&t->successor);
+	struct rf_served_area *a = atomic_load(&t->successor);
 
-	return a ? a : &t->area;
+	return a ? a : &t->initial;
 }
 
-static bool open_from(const struct rf_area *now, struct rf_area *a, uint64_t successor)
+static bool open_from(const struct rf_area *now, struct rf_served_area *a, uint64_t successor)
 {
 	char err[512];
 
-	a->way.successor = successor;
-	for (unsigned i = 0; i < now->disks; i++)
-		rf_area_add(a, now->disk[i].path, err, sizeof(err));
-	if (rf_area_open(a, err, sizeof(err)) == 0)
-		return rf_uuid_same(a->origin, now->origin);
-	if (a->way.routed)
+	if (rf_served_open(a, &now->disks, successor, err, sizeof(err)) == 0)
+		return rf_uuid_same(rf_super_origin(&a->area.super),
+				    rf_super_origin(&now->super));
+	if (a->area.is_redirected)
 		nbdkit_error(
 			"%s; attach the new quorum disks here, or link them in " RF_DISK_LINKS,
 			err);
@@ -47,15 +47,19 @@ static bool open_from(const struct rf_area *now, struct rf_area *a, uint64_t suc
 }
 
 /* Other threads may still use the descriptors: those stay, and lead nowhere. */
-static void let_go(struct rf_area *a)
+static void let_go(struct rf_served_area *a)
 {
 	int nowhere = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	uint32_t present;
 
-	for (unsigned i = 0; i < a->disks && nowhere >= 0; i++)
-		if (a->disk[i].fd >= 0)
-			dup3(nowhere, a->disk[i].fd, O_CLOEXEC);
-	if (nowhere >= 0)
-		close(nowhere);
+	if (nowhere < 0)
+		return;
+	pthread_mutex_lock(&a->lock);
+	present = a->area.present;
+	pthread_mutex_unlock(&a->lock);
+	rf_each_disk (&a->area.store, present, d)
+		dup3(nowhere, a->area.fd[d], O_CLOEXEC);
+	close(nowhere);
 }
 
 static void renew(struct rf_target *t)
@@ -65,13 +69,14 @@ static void renew(struct rf_target *t)
 	if (!s)
 		return;
 	s->before = rf_area_now(t);
-	if (open_from(s->before, &s->area, 0) && s->area.changes > s->before->changes) {
-		nbdkit_debug("the area has moved to %s", s->area.disk[0].path);
-		atomic_store(&t->successor, &s->area);
+	if (open_from(&s->before->area, &s->served, 0) &&
+	    s->served.area.super.changes > s->before->area.super.changes) {
+		nbdkit_debug("the area has moved to %s", s->served.area.disks.disk[0]);
+		atomic_store(&t->successor, &s->served);
 		let_go(s->before);
 		return;
 	}
-	rf_area_close(&s->area);
+	rf_area_close(&s->served.area);
 	free(s);
 }
 
@@ -85,27 +90,31 @@ void rf_area_renew(struct rf_target *t)
 	pthread_mutex_unlock(&looking);
 }
 
+static uint64_t short_area_id(const struct rf_served_area *a)
+{
+	return rf_uuid_short(a->area.super.id.area);
+}
+
 bool rf_area_reached(struct rf_target *t, uint64_t area)
 {
-	struct rf_area proposed = {.known = false};
+	struct rf_served_area proposed;
 	bool all;
 
-	if (rf_uuid_short(rf_area_now(t)->id.area) != area)
+	if (short_area_id(rf_area_now(t)) != area)
 		rf_area_renew(t);
-	if (rf_uuid_short(rf_area_now(t)->id.area) == area)
+	if (short_area_id(rf_area_now(t)) == area)
 		return true;
-	all = open_from(rf_area_now(t), &proposed, area) &&
-	      rf_uuid_short(proposed.id.area) == area;
-	for (unsigned i = 0; i < proposed.disks; i++)
-		all &= proposed.disk[i].fd >= 0;
-	rf_area_close(&proposed);
+	all = open_from(&rf_area_now(t)->area, &proposed, area) &&
+	      short_area_id(&proposed) == area &&
+	      __builtin_popcount(proposed.area.present) == proposed.area.super.disk_count;
+	rf_area_close(&proposed.area);
 	return all;
 }
 
 void rf_claim_now(struct rf_target *t, uint32_t volume, const struct rf_owner *o,
 		  bool need_open, struct rf_claim_read *out)
 {
-	struct rf_area *a;
+	struct rf_served_area *a;
 
 	do {
 		a = rf_area_now(t);

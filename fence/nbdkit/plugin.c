@@ -78,14 +78,17 @@ static int add_area(const char *value)
 	while (*value) {
 		size_t len = strcspn(value, ",");
 		char *one = strndup(value, len);
-		const char *path = one && len ? nbdkit_absolute_path(one) : NULL;
+		char *path = one && len ? nbdkit_absolute_path(one) : NULL;
+		int rc;
 
 		free(one);
 		if (!path) {
 			nbdkit_error("area: empty path; expected PATH[,PATH…]");
 			return -1;
 		}
-		if (rf_area_add(&target.area, path, err, sizeof(err))) {
+		rc = rf_area_append_path(&target.area_paths, path, err, sizeof(err));
+		free(path);
+		if (rc) {
 			nbdkit_error("%s", err);
 			return -1;
 		}
@@ -149,7 +152,7 @@ static int plugin_config(const char *key, const char *value)
 
 static int plugin_config_complete(void)
 {
-	if (!target.area.disks) {
+	if (!target.area_paths.disks) {
 		nbdkit_error("area=PATH[,PATH…] is missing: the quorum disks");
 		return -1;
 	}
@@ -184,7 +187,7 @@ static int plugin_get_ready(void)
 		return -1;
 	}
 	if (rf_key_file_open(&target, err, sizeof(err)) ||
-	    rf_area_open(&target.area, err, sizeof(err))) {
+	    rf_served_open(&target.initial, &target.area_paths, 0, err, sizeof(err))) {
 		nbdkit_error("%s", err);
 		return -1;
 	}
@@ -197,7 +200,7 @@ static int plugin_get_ready(void)
 static int plugin_after_fork(void)
 {
 	if (getpid() != starter)
-		rf_area_forked(&target.area);
+		rf_served_reset_locks(&target.initial);
 	if (rf_key_file_settle(&target))
 		return -1;
 	rf_keepalive_begin();
@@ -220,7 +223,7 @@ static void plugin_unload(void)
 	rf_farewell_end();
 	for (i = 0; i < target.volumes; i++)
 		rf_volume_stop(&target.volume[i]);
-	rf_area_close(&target.area);
+	rf_area_close(&target.initial.area);
 	rf_key_file_close();
 	free(target.volume);
 	target.volume = NULL;
@@ -289,8 +292,8 @@ static int plugin_block_size(void *handle, uint32_t *minimum, uint32_t *preferre
 
 	*minimum = *preferred = *maximum = 0;
 	if (e->conn.kind == RF_CONN_QUORUM) {
-		*minimum = e->area->sector_bytes;
-		*preferred = e->area->id.stride_bytes;
+		*minimum = e->area->super.sector_bytes;
+		*preferred = e->area->super.id.stride_bytes;
 		*maximum = 32u << 20;
 	}
 	return 0;
@@ -305,7 +308,8 @@ static int plugin_can_write(void *handle)
 {
 	const struct rf_export *e = handle;
 
-	return is_data(e) || (e->conn.kind == RF_CONN_QUORUM && !e->disk->read_only);
+	return is_data(e) ||
+	       (e->conn.kind == RF_CONN_QUORUM && !e->area->is_read_only[e->disk]);
 }
 
 static int plugin_can_flush(void *handle)

@@ -35,7 +35,7 @@
 #include "daemon/lib/format/codec.h"
 #include "ringfence/key.h"
 
-#include "area.h"
+#include "served_area.h"
 #include "claim_read.h"
 #include "sync.h"
 #include "epoch_lock.h"
@@ -126,8 +126,9 @@ struct rf_volume {
 };
 
 struct rf_target {
-	struct rf_area area;               /* as it was at the start */
-	struct rf_area *_Atomic successor; /* the newest since; NULL = none */
+	struct rf_config_area area_paths;         /* from area= */
+	struct rf_served_area initial;            /* the area as it was at the start */
+	struct rf_served_area *_Atomic successor; /* the newest since; NULL = none */
 	const char *key_path, *state_dir;
 	bool reads_refused;    /* reads of a stale connection */
 	bool silent;           /* at the start no majority of the disks answered */
@@ -139,6 +140,12 @@ struct rf_target {
 	struct rf_tally refused; /* before a volume was known, and quorum */
 };
 
+/* Return true if the area requires that unsafe setups are refused. */
+static inline bool rf_target_is_strict(const struct rf_target *t)
+{
+	return t->initial.area.super.compat & RF_COMPAT_STRICT;
+}
+
 /* An open export. */
 struct rf_export {
 	struct rf_target *target;
@@ -147,8 +154,8 @@ struct rf_export {
 	struct rf_volume *volume;   /* data, shut, stat */
 	struct rf_device *device;   /* of that */
 	const struct rf_area *area; /* quorum */
-	const struct rf_area_disk *disk;
-	struct rf_writer writer; /* data */
+	uint32_t disk;              /* quorum: the index of the disk */
+	struct rf_writer writer;    /* data */
 };
 
 /* export.c. NULL: refused, counted and logged. */
@@ -157,7 +164,7 @@ void rf_export_close(struct rf_export *e);
 
 /* migrate.c. The area of now; good for ever. Looks for a founded successor and takes it. Is the
  * one with this rf_uuid_short() that of now, or could it be? */
-struct rf_area *rf_area_now(struct rf_target *t);
+struct rf_served_area *rf_area_now(struct rf_target *t);
 void rf_area_renew(struct rf_target *t);
 bool rf_area_reached(struct rf_target *t, uint64_t area);
 /* rf_claim_read() there; o NULL: rf_claim_look(). */

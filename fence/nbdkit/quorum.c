@@ -103,7 +103,7 @@ static bool ballot_good(const struct rf_area *a, const struct rf_disk_ballot *b,
 
 	if (bal > mbal || (mbal && (mbal & mask) != node))
 		return false;
-	return !bal || ((bal & mask) == node && value >= 1 && value <= a->id.nodes);
+	return !bal || ((bal & mask) == node && value >= 1 && value <= a->super.id.nodes);
 }
 
 static enum rf_quorum_verdict judge_ballot(const struct change *c)
@@ -157,7 +157,7 @@ static enum rf_quorum_verdict judge_history(const struct change *c)
 {
 	const struct rf_disk_history *new = c->new;
 
-	return judge_owned(c, rf_get64(new->epoch) % c->area->history == c->place->index);
+	return judge_owned(c, rf_get64(new->epoch) % c->area->super.history == c->place->index);
 }
 
 static judge_fn *const judges[RF_KIND_LAST + 1] = {
@@ -171,8 +171,8 @@ enum rf_quorum_verdict rf_quorum_shape(const struct rf_area *a, const struct rf_
 {
 	if (!judges[p->kind])
 		return RF_QUORUM_READONLY;
-	if (offset_bytes != p->base_bytes || bytes < a->sector_bytes ||
-	    bytes % a->sector_bytes || bytes > p->room_bytes)
+	if (offset_bytes != p->base_bytes || bytes < a->super.sector_bytes ||
+	    bytes % a->super.sector_bytes || bytes > p->room_bytes)
 		return RF_QUORUM_SHAPE;
 	return RF_QUORUM_OK;
 }
@@ -182,7 +182,8 @@ static bool record_good(const struct rf_area *a, const struct rf_area_place *p,
 {
 	const struct rf_disk_header *h = record;
 
-	return rf_record_check(record, &a->id, p->kind, p->volume, p->index) == RF_RECORD_OK &&
+	return rf_record_check(record, &a->super.id, p->kind, p->volume, p->index) ==
+		       RF_RECORD_OK &&
 	       rf_get32(h->part) == p->part && rf_get32(h->zero) == 0;
 }
 
@@ -227,22 +228,22 @@ enum rf_quorum_verdict rf_quorum_judge(const struct rf_area *a, const struct rf_
 /* An unreadable epoch sector tells no epoch to compare with: the ballots must. Who is
  * superseded by one does not write its own again (rule RELEASE); a mere attempt at the next
  * epoch supersedes nobody, or the first damage would be the last. */
-static enum rf_quorum_verdict judge_rotten_sector(const struct rf_area *a,
-						  const struct rf_area_disk *d,
+static enum rf_quorum_verdict judge_rotten_sector(const struct rf_area *a, uint32_t d,
 						  const struct rf_area_place *p,
 						  const void *buf, const void *old)
 {
 	const struct rf_disk_epoch *new = buf;
 	enum rf_claim_verdict verdict = RF_CLAIM_SUPERSEDED;
-	size_t bytes = rf_claim_region_bytes(&a->id);
+	size_t bytes = rf_claim_region_bytes(&a->super.id);
 	void *region;
 
 	if (p->kind != RF_KIND_EPOCH || record_good(a, p, old))
 		return RF_QUORUM_OK;
-	region = rf_area_buffer(bytes);
-	if (region && !rf_area_read_records(a, d, region, bytes, rf_area_region(a, p->volume)))
+	region = rf_blockdev_alloc(bytes);
+	if (region &&
+	    !rf_served_read_records(a, d, region, bytes, rf_geo_region(&a->super, p->volume)))
 		verdict =
-			rf_claim_check(region, &a->id, p->volume, rf_get64(new->epoch),
+			rf_claim_check(region, &a->super.id, p->volume, rf_get64(new->epoch),
 				       rf_get32(new->owner), rf_get64(new->incarnation), NULL);
 	free(region);
 	return verdict == RF_CLAIM_SUPERSEDED ? RF_QUORUM_LOWER : RF_QUORUM_OK;
@@ -252,50 +253,50 @@ static pthread_mutex_t record_locks[64] = {
 	[0 ... 63] = PTHREAD_MUTEX_INITIALIZER,
 };
 
-static pthread_mutex_t *record_lock(const struct rf_area *a, const struct rf_area_disk *d,
+static pthread_mutex_t *record_lock(const struct rf_area *a, uint32_t d,
 				    const struct rf_area_place *p)
 {
 	/* Without direct I/O an error of one write can be told to another (sync.h). */
-	uint64_t record = d->cached ? 0 : p->base_bytes / a->id.stride_bytes;
+	uint64_t record = a->is_buffered[d] ? 0 : p->base_bytes / a->super.id.stride_bytes;
 
-	return &record_locks[(record * RF_DISKS_MAX + d->index) % 64];
+	return &record_locks[(record * RF_DISKS_MAX + d) % 64];
 }
 
-static int write_locked(const struct rf_area *a, const struct rf_area_disk *d,
-			const struct rf_conn *conn, const struct rf_area_place *p,
-			const void *buf, size_t bytes, enum rf_quorum_verdict *verdict)
+static int write_locked(const struct rf_area *a, uint32_t d, const struct rf_conn *conn,
+			const struct rf_area_place *p, const void *buf, size_t bytes,
+			enum rf_quorum_verdict *verdict)
 {
-	void *old = rf_area_buffer(a->sector_bytes);
-	int rc = old ? rf_area_read(d, old, a->sector_bytes, p->base_bytes) : -ENOMEM;
+	void *old = rf_blockdev_alloc(a->super.sector_bytes);
+	int rc = old ? rf_area_read(a, d, old, a->super.sector_bytes, p->base_bytes) : -ENOMEM;
 
 	/* A sector the disk cannot read is unreadable like any other: its writer
 	 * may write it anew. */
-	if (rf_area_bad_sector(rc)) {
-		memset(old, 0, a->sector_bytes);
+	if (rf_served_is_bad_sector(rc)) {
+		memset(old, 0, a->super.sector_bytes);
 		rc = 0;
 	}
 	if (!rc) {
 		*verdict = rf_quorum_judge(a, conn, p, buf, bytes, old);
 		if (*verdict == RF_QUORUM_OK)
 			*verdict = judge_rotten_sector(a, d, p, buf, old);
-		rc = *verdict ? -EPERM : rf_area_write(d, buf, bytes, p->base_bytes);
+		rc = *verdict ? -EPERM : rf_area_write(a, d, buf, bytes, p->base_bytes);
 	}
 	free(old);
 	return rc;
 }
 
-int rf_quorum_write(const struct rf_area *a, const struct rf_area_disk *d,
-		    const struct rf_conn *conn, const void *buf, size_t bytes,
-		    uint64_t offset_bytes, enum rf_quorum_verdict *verdict)
+int rf_quorum_write(const struct rf_area *a, uint32_t d, const struct rf_conn *conn,
+		    const void *buf, size_t bytes, uint64_t offset_bytes,
+		    enum rf_quorum_verdict *verdict)
 {
-	struct rf_area_place p = rf_area_locate(a, offset_bytes);
+	struct rf_area_place p = rf_served_record_at(&a->super, offset_bytes);
 	void *bounce;
 	int rc;
 
 	*verdict = rf_quorum_shape(a, &p, offset_bytes, bytes);
 	if (*verdict)
 		return -EPERM;
-	bounce = rf_area_buffer(bytes);
+	bounce = rf_blockdev_alloc(bytes);
 	if (!bounce)
 		return -ENOMEM;
 	memcpy(bounce, buf, bytes);
@@ -306,18 +307,19 @@ int rf_quorum_write(const struct rf_area *a, const struct rf_area_disk *d,
 	return rc;
 }
 
-int rf_quorum_read(const struct rf_area *a, const struct rf_area_disk *d, void *buf,
-		   size_t bytes, uint64_t offset_bytes)
+int rf_quorum_read(const struct rf_area *a, uint32_t d, void *buf, size_t bytes,
+		   uint64_t offset_bytes)
 {
-	uint64_t first = offset_bytes / a->sector_bytes * a->sector_bytes;
-	uint64_t end = (offset_bytes + bytes + a->sector_bytes - 1) / a->sector_bytes;
-	size_t whole = (size_t)(end * a->sector_bytes - first);
-	void *bounce = rf_area_buffer(whole);
+	uint64_t first = offset_bytes / a->super.sector_bytes * a->super.sector_bytes;
+	uint64_t end =
+		(offset_bytes + bytes + a->super.sector_bytes - 1) / a->super.sector_bytes;
+	size_t whole = (size_t)(end * a->super.sector_bytes - first);
+	void *bounce = rf_blockdev_alloc(whole);
 	int rc;
 
 	if (!bounce)
 		return -ENOMEM;
-	rc = rf_area_read(d, bounce, whole, first);
+	rc = rf_area_read(a, d, bounce, whole, first);
 	if (!rc)
 		memcpy(buf, (char *)bounce + (offset_bytes - first), bytes);
 	free(bounce);

@@ -22,7 +22,7 @@
 #ifndef RF_NBD_QUORUM_H
 #define RF_NBD_QUORUM_H
 
-#include "area.h"
+#include "served_area.h"
 #include "ringfence/key.h"
 
 enum rf_quorum_verdict {
@@ -44,11 +44,11 @@ enum rf_quorum_verdict rf_quorum_shape(const struct rf_area *a, const struct rf_
 
 /* Judge and write; other writers of the same record wait. Durable on 0.
  * 0, -EPERM with *verdict, or -errno of the disk (verdict RF_QUORUM_OK). */
-int rf_quorum_write(const struct rf_area *a, const struct rf_area_disk *d,
-		    const struct rf_conn *conn, const void *buf, size_t bytes,
-		    uint64_t offset_bytes, enum rf_quorum_verdict *verdict);
+int rf_quorum_write(const struct rf_area *a, uint32_t d, const struct rf_conn *conn,
+		    const void *buf, size_t bytes, uint64_t offset_bytes,
+		    enum rf_quorum_verdict *verdict);
 /* Any range: bounced through whole sectors. */
-int rf_quorum_read(const struct rf_area *a, const struct rf_area_disk *d, void *buf,
-		   size_t bytes, uint64_t offset_bytes);
+int rf_quorum_read(const struct rf_area *a, uint32_t d, void *buf, size_t bytes,
+		   uint64_t offset_bytes);
 
 #endif

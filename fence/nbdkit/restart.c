@@ -59,7 +59,7 @@ bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *
 		return epoch == v->synced_epoch;
 	/* A server without state-dir and the first release keep no record. Their epochs
 	 * continue in existing areas, so that an upgrade does not stop a service. */
-	return !t->area.is_strict;
+	return !rf_target_is_strict(t);
 }
 
 void rf_restart_prepare(const struct rf_target *t, struct rf_volume *v)

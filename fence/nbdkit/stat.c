@@ -33,7 +33,7 @@ static void put_area(struct text *t, const struct rf_area *a)
 
 	line(t, "stat=1\narea=");
 	for (i = 0; i < RF_UUID_BYTES; i++)
-		line(t, "%02x", a->origin[i]);
+		line(t, "%02x", rf_super_origin(&a->super)[i]);
 	line(t, "\n");
 }
 
@@ -107,7 +107,7 @@ static void put_unsafe(struct text *t, const struct rf_target *target,
 		line(t, "unsafe=The NBD server's device is not the one that was formatted. "
 			"Correct "
 			"volume= there, or add accept-device= as its log shows.\n");
-	else if (!target->state_dir && !target->area.is_strict)
+	else if (!target->state_dir && !rf_target_is_strict(target))
 		line(t, "unsafe=The NBD server has no state-dir, so it cannot detect writes "
 			"lost in "
 			"a crash or power cut. Restart it with state-dir=DIR.\n");
@@ -131,7 +131,7 @@ size_t rf_stat_text(struct rf_target *target, struct rf_volume *v, const struct 
 {
 	struct text t = {text, RF_STAT_BYTES};
 
-	put_area(&t, &target->area);
+	put_area(&t, &target->initial.area);
 	put_owner(&t, v);
 	put_lost(&t, target, v);
 	put_unsafe(&t, target, v);

@@ -39,7 +39,7 @@ static bool format_path(const struct rf_target *t, uint32_t number, const char *
 	if (!t->state_dir)
 		return false;
 	for (i = 0; i < RF_UUID_BYTES; i++)
-		snprintf(area + 2 * i, 3, "%02x", t->area.origin[i]);
+		snprintf(area + 2 * i, 3, "%02x", rf_super_origin(&t->initial.area.super)[i]);
 	return (size_t)snprintf(path, RF_MEMORY_PATH_BYTES, "%s/%s-%u.%s", t->state_dir, area,
 				number, suffix) < RF_MEMORY_PATH_BYTES;
 }

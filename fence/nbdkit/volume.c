@@ -66,17 +66,13 @@ static bool same_device(int a, int b)
 /* Data that reached into the area would let any writer rewrite the rules. */
 static bool overlaps_area(const struct rf_target *t, const struct rf_device *d)
 {
-	uint64_t area_bytes = rf_area_bytes(&t->area);
-	unsigned i;
+	const struct rf_area *a = &t->initial.area;
 
-	for (i = 0; i < t->area.disks; i++) {
-		const struct rf_area_disk *q = &t->area.disk[i];
-
-		if (q->fd >= 0 && same_device(q->fd, d->fd) &&
-		    d->offset_bytes < q->offset_bytes + area_bytes &&
-		    q->offset_bytes < d->offset_bytes + d->bytes)
+	rf_each_disk (&a->store, a->present, i)
+		if (same_device(a->fd[i], d->fd) &&
+		    d->offset_bytes < a->offset[i] + rf_area_bytes(a) &&
+		    a->offset[i] < d->offset_bytes + d->bytes)
 			return true;
-	}
 	return false;
 }
 
@@ -153,7 +149,7 @@ static int check_identity(const struct rf_target *t, struct rf_volume *v,
 		  "snapshot, a clone or the wrong LUN. Correct the path, or add "
 		  "accept-device=%s if this is the right device",
 		  id, desc->device_id, id);
-	if (t->area.is_strict)
+	if (rf_target_is_strict(t))
 		return -EMEDIUMTYPE;
 	nbdkit_error("%s (serving it because the area predates this check)", err);
 	v->is_wrong_device = true;
@@ -257,8 +253,8 @@ static int set_floor(struct rf_target *t, struct rf_volume *v, char *err, size_t
 		ended = served;
 	}
 	if (!t->silent)
-		rf_claim_look(&t->area, v->number, &r);
-	t->silent = r.disks_read < rf_area_majority(&t->area);
+		rf_claim_look(&t->initial, v->number, &r);
+	t->silent = r.disks_read < rf_area_majority(&t->initial.area);
 	atomic_store(&v->before_start, UINT64_MAX);
 	set_bound(v, &r);
 	view.owner.epoch = r.highest_decided;
@@ -302,7 +298,7 @@ static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, siz
 	struct rf_volume_desc desc;
 	int rc = rf_descriptor_find(t, v, &desc);
 
-	if (rc == -ENOENT && t->area.changes)
+	if (rc == -ENOENT && t->initial.area.super.changes)
 		return VOLUME_ABSENT;
 	if (rc)
 		return refuse(v, err, err_bytes, rc, "the area has no volume of that name%s",

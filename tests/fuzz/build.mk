@@ -23,9 +23,8 @@ FUZZ_LIB_fuzz_datagram := -lsodium
 FUZZ_SRC_fuzz_message := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_name := daemon/lib/key.c
 FUZZ_LIB_fuzz_name := -lsodium
-FUZZ_SRC_fuzz_plugin := fence/nbdkit/area.c fence/nbdkit/claim_read.c fence/nbdkit/sync.c \
-	fence/nbdkit/epoch_lock.c fence/nbdkit/quorum.c fence/nbdkit/superblock.c daemon/lib/area/grown_device.c \
-	daemon/lib/area/redirect.c daemon/lib/area/disk_set.c daemon/lib/area/store.c $(FUZZ_CODEC)
+FUZZ_SRC_fuzz_plugin := $(addprefix fence/nbdkit/,claim_read.c epoch_lock.c quorum.c served_area.c sync.c) \
+	$(addprefix daemon/lib/area/,area.c blockdev.c grown_device.c locate.c open.c redirect.c store.c) $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_plugin := -Wl,--wrap=pthread_create
 FUZZ_SRC_fuzz_record := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_rows := daemon/lib/area/state_payload.c daemon/lib/format/utf8.c tools/libringfence/client.c

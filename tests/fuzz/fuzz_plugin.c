@@ -33,7 +33,7 @@
 static struct {
 	struct feed feed;
 	struct rf_super super;
-	struct rf_area area;
+	struct rf_served_area served;
 	struct rf_durable durable; /* of any file: the latch only syncs it */
 	uint32_t disks;
 	int fd[3];
@@ -166,18 +166,19 @@ static void restore(uint32_t disk, const uint8_t *clean)
 
 static void open_area(uint32_t disks)
 {
+	struct rf_config_area paths = {0};
 	char err[256] = "";
 
 	if (w.disks != disks)
 		memset(w.dirty, 1, sizeof(w.dirty));
 	w.disks = disks;
 	config(&w.super, disks);
-	memset(&w.area, 0, sizeof(w.area));
 	for (uint32_t i = 0; i < disks; i++) {
 		restore(i, w.clean[disks == 1 ? ALONE : i]);
-		need(!rf_area_add(&w.area, w.path[i], err, sizeof(err)), "disk is added");
+		need(!rf_area_append_path(&paths, w.path[i], err, sizeof(err)),
+		     "disk is added");
 	}
-	need(!rf_area_open(&w.area, err, sizeof(err)), err);
+	need(!rf_served_open(&w.served, &paths, 0, err, sizeof(err)), err);
 }
 
 /* ---- records of the fuzzer's making ---- */
@@ -369,7 +370,7 @@ static void check_write(uint32_t disk, const struct rf_conn *c, uint64_t at, siz
 			const uint8_t *old, const uint8_t *asked, int rc)
 {
 	static uint8_t now[WRITE_MAX];
-	struct rf_area_place p = rf_area_locate(&w.area, at);
+	struct rf_area_place p = rf_served_record_at(&w.super, at);
 
 	if (at + bytes > w.area_bytes) {
 		need(rc != 0, "nothing beyond the area");
@@ -379,7 +380,7 @@ static void check_write(uint32_t disk, const struct rf_conn *c, uint64_t at, siz
 	need(!memcmp(now, rc ? old : asked, bytes), rc ? "refused, and unchanged" : "written");
 	if (rc)
 		return;
-	need(at == p.base_bytes && bytes <= p.room_bytes && bytes % w.area.sector_bytes == 0,
+	need(at == p.base_bytes && bytes <= p.room_bytes && bytes % w.super.sector_bytes == 0,
 	     "one record, whole sectors");
 	need(good(now, &p), "a good record of its place");
 	owned_by_writer(&p, c, now);
@@ -399,18 +400,17 @@ static void do_write(void)
 	size_t bytes = sizes[who >> 5];
 	struct rf_conn c = {
 		.kind = RF_CONN_QUORUM, .node = 1 + who % NODES, .incarnation = (who >> 3) % 4};
-	struct rf_area_place p = rf_area_locate(&w.area, at);
-	struct rf_area_disk *d = rf_area_disk_by_index(&w.area, disk);
+	struct rf_area_place p = rf_served_record_at(&w.super, at);
 	enum rf_quorum_verdict verdict;
 	int rc;
 
 	make(record, &p);
 	if ((record[20] & 15) == 15)
 		at += feed_u8(&w.feed);
-	need(d && d->index == disk, "disk is there");
+	need(rf_served_open_disk(&w.served, disk), "disk is there");
 	if (at + bytes <= w.area_bytes)
 		get(disk, old, bytes, at);
-	rc = rf_quorum_write(&w.area, d, &c, record, bytes, at, &verdict);
+	rc = rf_quorum_write(&w.served.area, disk, &c, record, bytes, at, &verdict);
 	memset(&w.dirty[disk][at / RF_STRIDE_MIN], 1, 3);
 	need((rc == -EPERM) == (verdict != RF_QUORUM_OK), "refused with a verdict");
 	check_write(disk, &c, at, bytes, old, record, rc);
@@ -437,8 +437,7 @@ static void do_read(void)
 	uint64_t at = feed_u32(&w.feed) % (w.area_bytes - bytes);
 
 	get(disk, want, bytes, at);
-	need(!rf_quorum_read(&w.area, rf_area_disk_by_index(&w.area, disk), out, bytes, at),
-	     "reads");
+	need(!rf_quorum_read(&w.served.area, disk, out, bytes, at), "reads");
 	need(!memcmp(out, want, bytes), "what stands there");
 }
 
@@ -482,7 +481,7 @@ static bool claim(uint32_t volume, const struct rf_owner *o, bool need_open)
 	uint32_t says = 0, open = 0;
 
 	w.asking = true;
-	rf_claim_read(&w.area, volume, o, need_open, &r);
+	rf_claim_read(&w.served, volume, o, need_open, &r);
 	w.asking = false;
 	for (uint32_t i = 0; i < w.disks; i++) {
 		says += disk_says(i, volume, o);
@@ -575,13 +574,15 @@ static void do_latch(void)
 static void any_super(void)
 {
 	uint8_t record[RF_STRIDE_MIN];
-	struct rf_area a = {0};
+	const struct rf_area_options options = {.flags = RF_AREA_ANY_ACCESS};
+	struct rf_config_area paths = {0};
+	struct rf_area a;
 	char err[256] = "";
 	uint32_t patches = 1 + feed_u8(&w.feed) % 4;
 
 	if (w.disks != 1)
 		open_area(1);
-	rf_area_close(&w.area);
+	rf_area_close(&w.served.area);
 	memcpy(record, w.clean[ALONE], sizeof(record));
 	while (patches--) {
 		uint32_t at = feed_u32(&w.feed) % (RF_CRC_OFFSET - 8);
@@ -591,14 +592,15 @@ static void any_super(void)
 	sign(record);
 	put(0, record, sizeof(record), 0);
 	put(0, "x", 1, rf_geo_copy(&w.super)); /* the copy is no help */
-	need(!rf_area_add(&a, w.path[0], err, sizeof(err)), "disk is added");
-	if (rf_area_open(&a, err, sizeof(err))) {
+	need(!rf_area_append_path(&paths, w.path[0], err, sizeof(err)), "disk is added");
+	if (rf_area_open(&a, &paths, &options, err, sizeof(err))) {
 		need(err[0], "a refusal says why");
 	} else {
 		need(rf_area_bytes(&a) <= w.area_bytes, "it lies on its device");
-		need(a.id.nodes >= 1 && a.id.nodes <= RF_NODES_MAX, "nodes");
-		for (uint64_t s = 0; s < a.strides; s++) {
-			struct rf_area_place p = rf_area_locate(&a, s * a.id.stride_bytes);
+		need(a.super.id.nodes >= 1 && a.super.id.nodes <= RF_NODES_MAX, "nodes");
+		for (uint64_t s = 0; s < a.super.area_strides; s++) {
+			struct rf_area_place p =
+				rf_served_record_at(&a.super, s * a.super.id.stride_bytes);
 
 			need(p.kind >= 1 && p.kind <= RF_KIND_LAST, "a place for each stride");
 			need(p.base_bytes + p.room_bytes <= rf_area_bytes(&a), "inside");
@@ -625,6 +627,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	open_area(how & 0x40 ? 3 : 1);
 	while (!feed_end(&w.feed))
 		todo[feed_u8(&w.feed) & 7]();
-	rf_area_close(&w.area);
+	rf_area_close(&w.served.area);
 	return 0;
 }

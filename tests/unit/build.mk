@@ -6,7 +6,7 @@
 rf_unit_archives_lib := $(RF_LIB)
 rf_unit_archives_core := librf-core librf-format
 rf_unit_archives_daemon := librf-daemon librf-core libringfence $(RF_LIB)
-rf_unit_archives_fencer := librf-fencer librf-nbdkit $(RF_LIB)
+rf_unit_archives_fencer := librf-fencer $(RF_LIB)
 rf_unit_archives_cli := librf-cli librf-tools libringfence $(RF_LIB)
 rf_unit_archives_library := libringfence
 
@@ -92,7 +92,7 @@ $(call rf_unit_test,fencer,test_pr_try.c pr_target.c)
 $(call rf_unit_test,cli,test_cli.c)
 $(call rf_unit_test,cli,test_device_stack.c)
 $(call rf_unit_test,cli,test_locate.c)
-$(B)/tests/locate: private LDLIBS += -Wl,--wrap=pread
+$(B)/tests/locate: private LDLIBS += -Wl,--wrap=pread,--wrap=fstat,--wrap=ioctl
 $(call rf_unit_test,cli,test_messages.c)
 $(call rf_unit_test,cli,test_nft_packet.c)
 $(call rf_unit_test,cli,test_node_stopped.c)

@@ -1,21 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finding the area on a device: one that has grown since, one with a sector that cannot be
- * read. The tool and the daemon look each for themselves; both are asked.
+ * The search for a quorum area on a device, and the assembly of several disks. Each case checks
+ * the result for the tool, for a node and for a fence.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
-#include "daemon/lib/area/superblock.h"
+#include "daemon/lib/area/open.h"
 #include "daemon/lib/area/grown_device.h"
 #include "daemon/lib/format/former_end.h"
 #include "daemon/lib/format/timing.h"
@@ -31,6 +33,7 @@ static char path[] = "/tmp/rf-locate.XXXXXX";
 /* ---- a device whose medium is bad in one place ---- */
 
 static uint64_t bad_at = UINT64_MAX;
+static unsigned sector_size; /* if not 0, every file appears as a block device */
 
 ssize_t __real_pread(int fd, void *buf, size_t n, off_t at);
 ssize_t __wrap_pread(int fd, void *buf, size_t n, off_t at);
@@ -41,7 +44,35 @@ ssize_t __wrap_pread(int fd, void *buf, size_t n, off_t at)
 		errno = ENODATA; /* BLK_STS_MEDIUM, block/blk-core.c */
 		return -1;
 	}
+	if (sector_size && ((uint64_t)at | n | (uintptr_t)buf) % sector_size) {
+		errno = EINVAL;
+		return -1;
+	}
 	return __real_pread(fd, buf, n, at);
+}
+
+int __real_fstat(int fd, struct stat *st);
+int __wrap_fstat(int fd, struct stat *st);
+int __wrap_ioctl(int fd, unsigned long request, void *arg);
+
+int __wrap_fstat(int fd, struct stat *st)
+{
+	int rc = __real_fstat(fd, st);
+
+	if (!rc && sector_size)
+		st->st_mode = S_IFBLK | 0600;
+	return rc;
+}
+
+int __wrap_ioctl(int fd, unsigned long request, void *arg)
+{
+	if (request == BLKGETSIZE64)
+		*(uint64_t *)arg = (uint64_t)lseek(fd, 0, SEEK_END);
+	else if (request == BLKSSZGET || request == BLKPBSZGET)
+		*(unsigned *)arg = sector_size;
+	else
+		fail_msg("unexpected ioctl %#lx", request);
+	return 0;
 }
 
 /* ---- areas ---- */
@@ -67,20 +98,27 @@ static void area(struct rf_super *s, uint8_t place, uint64_t end, uint8_t id)
 		s->area_offset_bytes = end - s->area_strides * 4096;
 }
 
-static void put(const struct rf_super *s)
+static void write_record(const char *file, const void *record, uint64_t at)
 {
-	uint8_t raw[RF_RECORD_BYTES];
-	int fd = open(path, O_WRONLY);
+	int fd = open(file, O_WRONLY);
 
 	assert_true(fd >= 0);
-	for (uint32_t part = 0; part < 2; part++) {
-		rf_super_encode(raw, s, part);
-		assert_int_equal(
-			pwrite(fd, raw, sizeof(raw),
-			       (off_t)(s->area_offset_bytes + (part ? rf_geo_copy(s) : 0))),
-			sizeof(raw));
-	}
+	assert_int_equal(pwrite(fd, record, RF_RECORD_BYTES, (off_t)at), RF_RECORD_BYTES);
 	close(fd);
+}
+
+static void write_superblock(const char *file, const struct rf_super *s, uint32_t part)
+{
+	uint8_t raw[RF_RECORD_BYTES];
+
+	rf_super_encode(raw, s, part);
+	write_record(file, raw, s->area_offset_bytes + (part ? rf_geo_copy(s) : 0));
+}
+
+static void put(const struct rf_super *s)
+{
+	write_superblock(path, s, 0);
+	write_superblock(path, s, 1);
 }
 
 static void resize(uint64_t bytes)
@@ -92,6 +130,7 @@ static int fresh(void **state)
 {
 	(void)state;
 	bad_at = UINT64_MAX;
+	sector_size = 0;
 	resize(0);
 	return 0;
 }
@@ -105,18 +144,47 @@ static enum found tool_finds(struct disk *d, bool deep)
 	return d->found;
 }
 
-/* What the daemon finds: where the area begins, or -errno. */
+/* Like the daemon's options, but /tmp may lack direct I/O. */
+static int open_without_direct_io(const char *file, int flags, bool *is_buffered)
+{
+	int fd = open(file, flags);
+
+	(void)is_buffered;
+	return fd < 0 ? -errno : fd;
+}
+
+static const struct rf_area_options node_options = {.flags = RF_AREA_EXACT,
+						    .open_device = open_without_direct_io};
+static const struct rf_area_options fence_options = {.flags = RF_AREA_ANY_ACCESS};
+
+/* Return the offset of the area or -errno. With `known`, probe the disk of an open area. */
+static int64_t open_with(const struct rf_area_options *options, const struct rf_super *known,
+			 char text[200])
+{
+	struct rf_area a = {.present = 0};
+	struct rf_area_disk disk;
+	int rc = rf_area_append_path(&a.disks, path, text, 200);
+
+	assert_int_equal(rc, 0);
+	if (!known) {
+		rc = rf_area_open(&a, &a.disks, options, text, 200);
+		rf_area_close(&a);
+		return rc ? rc : (int64_t)a.offset[0];
+	}
+	a.super = *known;
+	rc = rf_area_probe_disk(&a, 0, 0, options, &disk, text, 200);
+	if (!rc)
+		close(disk.fd);
+	return rc ? rc : (int64_t)disk.offset;
+}
+
+/* Return the result of open_with(), which must be the same for a node and a fence. */
 static int64_t daemon_finds(const struct rf_super *known, char text[200])
 {
-	struct rf_area_message m = {text, 200};
-	int fd = open(path, O_RDONLY), rc;
-	struct rf_super s;
-	uint64_t base;
+	int64_t result = open_with(&fence_options, known, text);
 
-	assert_true(fd >= 0);
-	rc = rf_super_find(fd, "disk", known, 0, &s, &base, &m);
-	close(fd);
-	return rc ? rc : (int64_t)base;
+	assert_int_equal(open_with(&node_options, known, text), result);
+	return result;
 }
 
 /* ---- grown ---- */
@@ -189,17 +257,17 @@ static void remembered(void **state)
 	(void)state;
 	assert_true(fd >= 0);
 	close(fd);
-	rf_former_area_file = file;
+	rf_grown_offsets_file = file;
 	area(&s, RF_PLACE_END, was, 1);
 	resize(3000 * GIB);
 	put(&s);
 	assert_int_equal(tool_finds(&d, false), FOUND_NOTHING);
 	assert_int_equal(daemon_finds(NULL, text), -ENOMEDIUM);
 	for (uint64_t other = 1; other < 40; other++)
-		rf_former_area_note(other * MIB);
-	rf_former_area_note(s.area_offset_bytes);
+		rf_grown_save_offset(other * MIB);
+	rf_grown_save_offset(s.area_offset_bytes);
 	for (uint64_t other = 1; other < 40; other += 3)
-		rf_former_area_note(other % 9 * MIB);
+		rf_grown_save_offset(other % 9 * MIB);
 	assert_int_equal(tool_finds(&d, false), FOUND_GOOD);
 	assert_int_equal(daemon_finds(NULL, text), s.area_offset_bytes);
 	unlink(file);
@@ -277,6 +345,327 @@ static void nothing_but_a_bad_sector(void **state)
 	disk_close(&d);
 }
 
+/* ---- one of the two superblocks is lost ---- */
+
+static void assert_all_find(const struct rf_super *s, enum found expected)
+{
+	struct disk d;
+	char text[200];
+
+	assert_int_equal(tool_finds(&d, true), expected);
+	assert_int_equal(d.base_bytes, s->area_offset_bytes);
+	assert_int_equal(d.super.id.area[0], s->id.area[0]);
+	assert_int_equal(daemon_finds(NULL, text), s->area_offset_bytes);
+	assert_int_equal(daemon_finds(s, text), s->area_offset_bytes);
+}
+
+static void either_superblock_is_enough(void **state)
+{
+	const uint64_t size = 9 * MIB + 12288; /* not round, so no former end matches */
+	struct rf_super s;
+
+	for (uint32_t part = 0; part < 2; part++)
+		for (unsigned at_end = 0; at_end < 2; at_end++) {
+			fresh(state);
+			area(&s, at_end ? RF_PLACE_END : RF_PLACE_START, size, 1);
+			resize(size);
+			write_superblock(path, &s, part);
+			assert_all_find(&s, part ? FOUND_COPY : FOUND_GOOD);
+		}
+}
+
+/* The backup of an area at the end is read first, but `repair --replace` updates it earlier. */
+static void primary_takes_precedence(void **state)
+{
+	struct rf_super s;
+	struct disk d;
+
+	(void)state;
+	area(&s, RF_PLACE_END, 8 * MIB, 1);
+	resize(8 * MIB);
+	put(&s);
+	s.seq = 2;
+	write_superblock(path, &s, 1);
+	assert_int_equal(tool_finds(&d, false), FOUND_GOOD);
+	assert_int_equal(d.super.seq, 1);
+}
+
+static void start_precedes_end(void **state)
+{
+	struct rf_super first, last;
+
+	(void)state;
+	area(&first, RF_PLACE_START, 0, 1);
+	area(&last, RF_PLACE_END, 8 * MIB, 2);
+	resize(8 * MIB);
+	put(&first);
+	put(&last);
+	assert_all_find(&first, FOUND_GOOD);
+	/* After growth, the backup of the first area still wins over the former end. */
+	resize(16 * MIB);
+	bad_at = 0;
+	assert_all_find(&first, FOUND_COPY);
+}
+
+static void bad_data_sector_does_not_hide_area(void **state)
+{
+	struct rf_super s;
+
+	(void)state;
+	area(&s, RF_PLACE_END, 8 * MIB, 1);
+	resize(8 * MIB);
+	put(&s);
+	bad_at = 0;
+	assert_all_find(&s, FOUND_GOOD);
+}
+
+static void lost_superblocks_are_not_blank(void **state)
+{
+	const struct rf_volume_desc desc = {.seq = 1, .name = "v"};
+	uint8_t raw[RF_RECORD_BYTES];
+	struct rf_super s;
+	struct disk d;
+	char text[200];
+
+	(void)state;
+	area(&s, RF_PLACE_END, 8 * MIB, 1);
+	resize(8 * MIB);
+	assert_int_equal(daemon_finds(&s, text), -ENOMEDIUM);
+	rf_volume_encode(raw, &s.id, 0, &desc);
+	write_record(path, raw, s.area_offset_bytes + rf_geo_volume(&s, 0));
+	assert_int_equal(daemon_finds(&s, text), -EBADMSG);
+	rf_super_encode(raw, &s, 1);
+	raw[200] ^= 1;
+	write_record(path, raw, 8 * MIB - 4096);
+	assert_int_equal(tool_finds(&d, true), FOUND_DAMAGED);
+	assert_int_equal(d.verdict_at_bytes, 8 * MIB - 4096);
+	assert_int_equal(daemon_finds(NULL, text), -EBADMSG);
+}
+
+/* ---- areas that only the tool may read ---- */
+
+static void displaced_area_is_only_inspected(void **state)
+{
+	uint8_t raw[RF_RECORD_BYTES];
+	struct rf_super s;
+	struct disk d;
+	char text[200];
+
+	area(&s, RF_PLACE_END, 64 * MIB, 1);
+	rf_super_encode(raw, &s, 0);
+	resize(s.area_strides * 4096); /* an image of the area alone */
+	write_record(path, raw, 0);
+	assert_int_equal(tool_finds(&d, false), FOUND_GOOD);
+	assert_int_equal(d.base_bytes, 0);
+	assert_int_equal(daemon_finds(NULL, text), -EMEDIUMTYPE);
+	fresh(state);
+	resize(8 * MIB); /* the same image as a file in a file system */
+	write_record(path, raw, 3 * MIB);
+	assert_int_equal(tool_finds(&d, true), FOUND_GOOD);
+	assert_int_equal(d.base_bytes, 3 * MIB);
+	assert_int_equal(daemon_finds(NULL, text), -ENOMEDIUM);
+}
+
+static void truncated_area_is_only_inspected(void **state)
+{
+	struct rf_super s;
+	struct disk d;
+	char text[200];
+
+	(void)state;
+	area(&s, RF_PLACE_WHOLE, 0, 1);
+	put(&s);
+	resize(65536 + 512);
+	assert_int_equal(tool_finds(&d, true), FOUND_GOOD);
+	assert_int_equal(daemon_finds(NULL, text), -ENOSPC);
+}
+
+static void sector_sizes(void **state)
+{
+	struct rf_super s;
+	struct disk d;
+	char text[200];
+
+	for (unsigned size = 512; size <= 16384; size *= 2) {
+		fresh(state);
+		area(&s, RF_PLACE_START, 0, 1);
+		resize(8 * MIB);
+		write_superblock(path, &s, 1);
+		sector_size = size;
+		assert_int_equal(tool_finds(&d, true), FOUND_COPY);
+		assert_int_equal(daemon_finds(NULL, text), size == 512 ? 0 : -EINVAL);
+		s.sector_bytes = size;
+		s.id.stride_bytes = size > 4096 ? size : 4096;
+		put(&s);
+		assert_all_find(&s, FOUND_GOOD);
+	}
+}
+
+/* The valid backup must not be used: it may predate the feature. */
+static void unknown_feature_ends_search(void **state)
+{
+	struct rf_super s;
+	struct disk d;
+	char text[200];
+
+	for (unsigned at_end = 0; at_end < 2; at_end++) {
+		fresh(state);
+		area(&s, at_end ? RF_PLACE_END : RF_PLACE_WHOLE, 8 * MIB, 1);
+		resize(8 * MIB);
+		put(&s);
+		s.incompat = 1ull << 40;
+		write_superblock(path, &s, 0);
+		assert_int_equal(tool_finds(&d, true), FOUND_DAMAGED);
+		assert_int_equal(d.verdict, RF_RECORD_BAD_VERSION);
+		assert_int_equal(daemon_finds(NULL, text), -EBADMSG);
+		assert_non_null(strstr(text, "newer ringfence"));
+	}
+}
+
+/* ---- several disks ---- */
+
+static char set_path[3][sizeof(path) + 2];
+
+static struct rf_super set_superblock(uint8_t index)
+{
+	struct rf_super s;
+
+	area(&s, RF_PLACE_WHOLE, 0, 1);
+	s.disk_count = 3;
+	s.disk_index = index;
+	return s;
+}
+
+static void write_set_disk(unsigned position, const struct rf_super *s)
+{
+	write_superblock(set_path[position], s, 0);
+	write_superblock(set_path[position], s, 1);
+}
+
+static int create_set(void **state)
+{
+	fresh(state);
+	for (uint8_t i = 0; i < 3; i++) {
+		const struct rf_super s = set_superblock(i);
+
+		snprintf(set_path[i], sizeof(set_path[i]), "%s.%c", path, '0' + i);
+		close(open(set_path[i], O_WRONLY | O_CREAT, 0600));
+		assert_int_equal(truncate(set_path[i], MIB), 0);
+		write_set_disk(i, &s);
+	}
+	return 0;
+}
+
+static int remove_set(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < 3; i++)
+		unlink(set_path[i]);
+	return 0;
+}
+
+/* Open the first `count` paths. Return one bit for each open disk, or -errno. */
+static int open_set(const struct rf_area_options *options, unsigned count)
+{
+	struct rf_config_area paths = {.disks = 0};
+	struct rf_area a;
+	char text[400];
+	int rc, present;
+
+	for (unsigned i = 0; i < count; i++)
+		assert_int_equal(rf_area_append_path(&paths, set_path[i], text, sizeof(text)),
+				 0);
+	rc = rf_area_open(&a, &paths, options, text, sizeof(text));
+	present = (int)a.present;
+	assert_true(!rc || (!present && text[0]));
+	rf_area_close(&a);
+	return rc ? rc : present;
+}
+
+static void assert_set_opens(int for_node, int for_fence)
+{
+	assert_int_equal(open_set(&node_options, 3), for_node);
+	assert_int_equal(open_set(&fence_options, 3), for_fence);
+}
+
+static void majority_is_required(void **state)
+{
+	(void)state;
+	assert_set_opens(0x7, 0x7);
+	assert_int_equal(open_set(&node_options, 2), -EINVAL);
+	assert_int_equal(open_set(&fence_options, 2), 0x3);
+	assert_int_equal(open_set(&fence_options, 1), -EINVAL);
+	unlink(set_path[0]);
+	assert_set_opens(0x6, 0x6);
+	/* The disk that may still appear decides the error, so that the daemon waits for it. */
+	assert_int_equal(truncate(set_path[2], 0), 0);
+	assert_set_opens(-ENOENT, -ENOENT);
+}
+
+static void wrong_disk_never_counts(void **state)
+{
+	struct rf_super s = set_superblock(2);
+
+	(void)state;
+	s.id.area[0] = 9;
+	write_set_disk(2, &s);
+	assert_set_opens(-EMEDIUMTYPE, 0x3);
+	s = set_superblock(2);
+	s.voters[0] = 3;
+	write_set_disk(2, &s);
+	assert_set_opens(-EMEDIUMTYPE, 0x3);
+	s = set_superblock(1);
+	write_set_disk(2, &s);
+	assert_set_opens(-EMEDIUMTYPE, -EMEDIUMTYPE);
+}
+
+static void replaced_disk_never_counts(void **state)
+{
+	struct rf_super s;
+
+	(void)state;
+	for (uint8_t i = 1; i < 3; i++) {
+		s = set_superblock(i);
+		s.seq = 2;
+		write_superblock(set_path[i], &s, 1);
+	}
+	assert_set_opens(0x7, 0x7);
+	write_superblock(set_path[2], &s, 0);
+	assert_set_opens(0x6, 0x6); /* disk 1 has the new sequence only in its backup */
+}
+
+static void moved_disk_needs_change_record(void **state)
+{
+	struct rf_super s;
+
+	(void)state;
+	for (uint8_t i = 1; i < 3; i++) {
+		s = set_superblock(i);
+		s.incompat = RF_INCOMPAT_MOVED;
+		write_set_disk(i, &s);
+	}
+	assert_set_opens(-EBADMSG, -EBADMSG);
+}
+
+static void read_only_feature_prevents_writes(void **state)
+{
+	struct rf_config_area paths = {.disks = 0};
+	struct rf_super s;
+	struct rf_area a;
+	char text[200];
+
+	(void)state;
+	area(&s, RF_PLACE_WHOLE, 0, 1);
+	s.ro_compat = 1;
+	resize(MIB);
+	put(&s);
+	assert_int_equal(open_with(&node_options, NULL, text), -EROFS);
+	assert_int_equal(rf_area_append_path(&paths, path, text, sizeof(text)), 0);
+	assert_int_equal(rf_area_open(&a, &paths, &fence_options, text, sizeof(text)), 0);
+	assert_true(a.is_read_only[0]);
+	rf_area_close(&a);
+}
+
 /* ---- another device in the place of the one it was made on ---- */
 
 static void another_device_is_accepted(void **state)
@@ -341,6 +730,23 @@ int main(void)
 		cmocka_unit_test_setup(a_bad_sector_is_no_end, fresh),
 		cmocka_unit_test_setup(a_superblock_in_a_bad_sector, fresh),
 		cmocka_unit_test_setup(nothing_but_a_bad_sector, fresh),
+		cmocka_unit_test_setup(either_superblock_is_enough, fresh),
+		cmocka_unit_test_setup(primary_takes_precedence, fresh),
+		cmocka_unit_test_setup(start_precedes_end, fresh),
+		cmocka_unit_test_setup(bad_data_sector_does_not_hide_area, fresh),
+		cmocka_unit_test_setup(lost_superblocks_are_not_blank, fresh),
+		cmocka_unit_test_setup(displaced_area_is_only_inspected, fresh),
+		cmocka_unit_test_setup(truncated_area_is_only_inspected, fresh),
+		cmocka_unit_test_setup(sector_sizes, fresh),
+		cmocka_unit_test_setup(unknown_feature_ends_search, fresh),
+		cmocka_unit_test_setup(read_only_feature_prevents_writes, fresh),
+		cmocka_unit_test_setup_teardown(majority_is_required, create_set, remove_set),
+		cmocka_unit_test_setup_teardown(wrong_disk_never_counts, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(replaced_disk_never_counts, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(moved_disk_needs_change_record, create_set,
+						remove_set),
 		cmocka_unit_test_setup(another_device_is_accepted, fresh),
 	};
 

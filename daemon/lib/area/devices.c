@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The devices that the data of a volume lie on; see devices.h. */
+/* The devices that the data of a volume lie on; see volumes.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -7,8 +7,8 @@
 
 #include "daemon/lib/sys/errmsg.h"
 #include "device_id.h"
-#include "devices.h"
 #include "ringfence/error.h"
+#include "volumes.h"
 
 /* By another link, or another path to the same LUN. The other one is not opened: it may be a
  * quorum disk that hangs. */

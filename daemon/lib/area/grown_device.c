@@ -1,171 +1,172 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The area of a device that has grown, see grown_device.h. */
+/* Finding an area at the former end of a device that has grown. */
+#include "grown_device.h"
+
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/format/codec.h"
 #include "daemon/lib/format/data_end.h"
 #include "daemon/lib/format/former_end.h"
-#include "grown_device.h"
-#include "ringfence/format.h"
+#include "daemon/lib/sys/clock.h"
 
-#define LIMIT_MS 10000   /* of a slow device */
-#define BAD_READS_MAX 4u /* each may take as long as a time-out of the device */
+#define SEARCH_TIMEOUT_MS 10000 /* limits the search on a slow device */
+#define BAD_READS_MAX 4u        /* each can take a full device timeout */
 #define CHUNK_BYTES (1u << 20)
-#define PLACES_MAX 16u
-#define ROUNDEST 256u
+#define SAVED_OFFSETS_MAX 16u
+#define READS_AFTER_MATCH 256u
 
-/* mke2fs leaves out a last group, mkfs.xfs a last allocation group that would be too small:
- * less than 16 MiB of the device each. */
-#define BEHIND_DATA_BYTES (32u << 20)
+/* mke2fs omits a last block group, and mkfs.xfs a last allocation group, that would be too
+ * small. Each leaves less than 16 MiB of the device unused. */
+#define AFTER_DATA_BYTES (32u << 20)
 
-const char *rf_former_area_file = "/var/lib/ringfence/places";
+const char *rf_grown_offsets_file = "/var/lib/ringfence/places";
 
-struct search {
-	int fd;
-	uint64_t device_bytes;
-	rf_former_area_end *end;
-	uint8_t *buffer; /* CHUNK_BYTES */
-	void *record;
-	uint64_t *at;
-	uint64_t last; /* where the last one ends */
-	int64_t until_ms;
-	unsigned bad;
-	int *error;
+struct grown_search {
+	const struct rf_blockdev *dev;
+	uint8_t *buffer;   /* CHUNK_BYTES */
+	uint64_t found_at; /* offset of the superblock of the last area so far */
+	uint64_t area_end; /* where that area ends; 0 if none was found */
+	int64_t deadline_ms;
+	unsigned bad_reads;
+	int error; /* -errno of the last failed read */
 };
 
-/* What was read, 0 where nothing could be. */
-static size_t read_at(struct search *s, size_t bytes, uint64_t at)
+/* Return the number of bytes read into the buffer, or 0 after an error. */
+static size_t fill_search_buffer(struct grown_search *s, size_t bytes, uint64_t at)
 {
-	ssize_t n = pread(s->fd, s->buffer, bytes, (off_t)at);
+	ssize_t n = rf_blockdev_read(s->dev, s->buffer, bytes, at);
 
 	if (n >= 0)
 		return (size_t)n;
-	*s->error = errno;
-	s->bad++;
+	s->error = (int)n;
+	s->bad_reads++;
 	return 0;
 }
 
-static bool is_over(const struct search *s)
+static bool is_search_exhausted(const struct grown_search *s)
 {
-	return s->bad >= BAD_READS_MAX || rf_boot_ms() > s->until_ms;
+	return s->bad_reads >= BAD_READS_MAX || rf_boot_ms() > s->deadline_ms;
 }
 
-static void look(struct search *s, const uint8_t *record, uint64_t at)
+/* Select `record` if it is a superblock at its own offset and its area is the last so far. */
+static void consider_record(struct grown_search *s, const uint8_t *record, uint64_t at)
 {
-	uint64_t end = s->end(record, at);
+	struct rf_super super;
+	uint64_t backup, end;
 
-	if (end <= s->last || end > s->device_bytes)
+	if (rf_super_decode(record, &super) != RF_RECORD_OK || super.place != RF_PLACE_END)
 		return;
-	s->last = end;
-	*s->at = at;
-	memcpy(s->record, record, RF_RECORD_BYTES);
+	backup = super.area_offset_bytes + rf_geo_copy(&super);
+	end = backup + super.id.stride_bytes;
+	if ((at != backup && at != super.area_offset_bytes) || end <= s->area_end ||
+	    end > s->dev->size_bytes)
+		return;
+	s->area_end = end;
+	s->found_at = at;
 }
 
-/* ---- behind the data ---- */
+/* ---- after the data ---- */
 
-static void behind_data(struct search *s)
+static void search_after_data(struct grown_search *s)
 {
+	const uint64_t size = s->dev->size_bytes;
 	uint64_t from, to, at;
 
-	if (read_at(s, RF_DATA_HEAD_BYTES, 0) != RF_DATA_HEAD_BYTES)
+	if (fill_search_buffer(s, RF_DATA_HEAD_BYTES, 0) != RF_DATA_HEAD_BYTES)
 		return;
 	from = rf_data_end(s->buffer) / RF_STRIDE_MIN * RF_STRIDE_MIN;
-	if (!from || from >= s->device_bytes)
+	if (!from || from >= size)
 		return;
-	to = s->device_bytes - from > BEHIND_DATA_BYTES ? from + BEHIND_DATA_BYTES
-							: s->device_bytes;
-	for (at = from; at < to && !s->last && !is_over(s); at += CHUNK_BYTES) {
-		size_t n = read_at(s, to - at < CHUNK_BYTES ? to - at : CHUNK_BYTES, at);
+	to = size - from > AFTER_DATA_BYTES ? from + AFTER_DATA_BYTES : size;
+	for (at = from; at < to && !s->area_end && !is_search_exhausted(s); at += CHUNK_BYTES) {
+		size_t n = fill_search_buffer(s, to - at < CHUNK_BYTES ? to - at : CHUNK_BYTES,
+					      at);
 
-		for (size_t i = 0; i + RF_RECORD_BYTES <= n && !s->last; i += RF_STRIDE_MIN)
-			look(s, s->buffer + i, at + i);
+		for (size_t i = 0; i + RF_RECORD_BYTES <= n && !s->area_end; i += RF_STRIDE_MIN)
+			consider_record(s, s->buffer + i, at + i);
 	}
 }
 
-/* ---- where this host has used one ---- */
+/* ---- saved offsets ---- */
 
-static unsigned remembered(uint64_t place[PLACES_MAX])
+static unsigned load_saved_offsets(uint64_t offsets[SAVED_OFFSETS_MAX])
 {
-	FILE *f = fopen(rf_former_area_file, "re");
+	FILE *f = fopen(rf_grown_offsets_file, "re");
 	unsigned n = 0;
 
-	while (f && n < PLACES_MAX && fscanf(f, "%" SCNu64, &place[n]) == 1)
+	while (f && n < SAVED_OFFSETS_MAX && fscanf(f, "%" SCNu64, &offsets[n]) == 1)
 		n++;
 	if (f)
 		fclose(f);
 	return n;
 }
 
-/* The newest first; more than PLACES_MAX areas in the end of devices has no host. */
-void rf_former_area_note(uint64_t begin_bytes)
+/* The newest offset is first. If the file is full, the oldest is dropped. */
+void rf_grown_save_offset(uint64_t offset)
 {
-	uint64_t place[PLACES_MAX];
-	unsigned n = remembered(place);
+	uint64_t offsets[SAVED_OFFSETS_MAX];
+	unsigned n = load_saved_offsets(offsets);
 	FILE *f;
 
 	for (unsigned i = 0; i < n; i++)
-		if (place[i] == begin_bytes)
+		if (offsets[i] == offset)
 			return;
-	f = fopen(rf_former_area_file, "we");
+	f = fopen(rf_grown_offsets_file, "we");
 	if (!f)
-		return; /* the other ways are left */
-	fprintf(f, "%" PRIu64 "\n", begin_bytes);
-	for (unsigned i = 0; i < n && i < PLACES_MAX - 1; i++)
-		fprintf(f, "%" PRIu64 "\n", place[i]);
+		return; /* the other two sources still work */
+	fprintf(f, "%" PRIu64 "\n", offset);
+	for (unsigned i = 0; i < n && i < SAVED_OFFSETS_MAX - 1; i++)
+		fprintf(f, "%" PRIu64 "\n", offsets[i]);
 	fclose(f);
 }
 
-static void where_used(struct search *s)
+static void search_saved_offsets(struct grown_search *s)
 {
-	uint64_t place[PLACES_MAX];
-	unsigned n = remembered(place);
+	uint64_t offsets[SAVED_OFFSETS_MAX];
+	unsigned n = load_saved_offsets(offsets);
 
-	for (unsigned i = 0; i < n && !is_over(s); i++)
-		if (place[i] < s->device_bytes && !(place[i] % RF_STRIDE_MIN) &&
-		    read_at(s, RF_STRIDE_MIN, place[i]) >= RF_RECORD_BYTES)
-			look(s, s->buffer, place[i]);
+	for (unsigned i = 0; i < n && !is_search_exhausted(s); i++)
+		if (offsets[i] < s->dev->size_bytes && !(offsets[i] % RF_STRIDE_MIN) &&
+		    fill_search_buffer(s, RF_STRIDE_MIN, offsets[i]) >= RF_RECORD_BYTES)
+			consider_record(s, s->buffer, offsets[i]);
 }
 
-/* ---- where devices end ---- */
+/* ---- round sizes ---- */
 
-static void round_ends(struct search *s, unsigned reads)
+static void search_round_sizes(struct grown_search *s, unsigned reads)
 {
-	struct rf_former_end e = {.size_bytes = s->device_bytes};
+	struct rf_former_end e = {.size_bytes = s->dev->size_bytes};
 
-	for (; reads && !is_over(s) && rf_former_end_next(&e); reads--) {
+	for (; reads && !is_search_exhausted(s) && rf_former_end_next(&e); reads--) {
 		const uint64_t from = e.at_bytes - RF_STRIDE_MAX;
 
-		if (e.at_bytes <= s->last || read_at(s, RF_STRIDE_MAX, from) != RF_STRIDE_MAX)
+		if (e.at_bytes <= s->area_end ||
+		    fill_search_buffer(s, RF_STRIDE_MAX, from) != RF_STRIDE_MAX)
 			continue;
 		for (uint32_t i = 0; i < RF_STRIDE_MAX; i += RF_STRIDE_MIN)
-			look(s, s->buffer + i, from + i);
+			consider_record(s, s->buffer + i, from + i);
 	}
 }
 
-bool rf_former_area(int fd, uint64_t device_bytes, unsigned reads, rf_former_area_end *end,
-		    void *record, uint64_t *at, int *error)
+int rf_grown_find_superblock(const struct rf_blockdev *dev, unsigned max_reads, uint64_t *at)
 {
-	struct search s = {.fd = fd,
-			   .device_bytes = device_bytes,
-			   .end = end,
-			   .buffer = aligned_alloc(RF_STRIDE_MIN, CHUNK_BYTES),
-			   .record = record,
-			   .at = at,
-			   .until_ms = rf_boot_ms() + LIMIT_MS,
-			   .error = error};
+	struct grown_search s = {.dev = dev,
+				 .buffer = aligned_alloc(RF_STRIDE_MIN, CHUNK_BYTES),
+				 .deadline_ms = rf_boot_ms() + SEARCH_TIMEOUT_MS};
 
 	if (!s.buffer)
-		return false;
-	behind_data(&s);
-	where_used(&s);
-	/* one is found: a later one, of whoever did not see it, is where somebody would look */
-	round_ends(&s, s.last && reads > ROUNDEST ? ROUNDEST : reads);
+		return -ENOMEM;
+	search_after_data(&s);
+	search_saved_offsets(&s);
+	/* After a match, only the roundest sizes are checked for a later area. */
+	if (s.area_end && max_reads > READS_AFTER_MATCH)
+		max_reads = READS_AFTER_MATCH;
+	search_round_sizes(&s, max_reads);
 	free(s.buffer);
-	return s.last != 0;
+	*at = s.found_at;
+	return s.area_end ? 1 : s.error;
 }

@@ -1,33 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The area of a device that has grown: it stays in the end which the device had when it was
- * made, and nothing at the new end tells where that is.
+ * Finding an area at the former end of a device that has grown. The area stays where it was
+ * formatted, and nothing at the new end points to it. Three sources suggest where to read:
  *
- * Three ways lead there: the data in front of it knows its own size (format/data_end.h); a host
- * that has used it remembers; and sizes are seldom odd (format/former_end.h).
+ *   - the file system or LVM label at the start of the device records its own size;
+ *   - a host that has used the area has saved its offset in a file;
+ *   - most devices have a round size.
  */
-#ifndef RF_COMMON_FORMER_AREA_H
-#define RF_COMMON_FORMER_AREA_H
+#ifndef RF_AREA_GROWN_DEVICE_H
+#define RF_AREA_GROWN_DEVICE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-/* Is `record`, read at `at`, a superblock or the copy of one, of an area that lies there in the
- * end of a device? Where that area ends, or 0. */
-typedef uint64_t rf_former_area_end(const void *record, uint64_t at);
+#include "blockdev.h"
 
 /*
- * The last one of all: whoever formatted a grown device anew may have left an older area in
- * front of it. record: RF_RECORD_BYTES, what was read; at: where. reads: how many former ends
- * are tried. What could not be read is left in *error.
+ * Search for a primary or backup superblock of an area that was formatted at the end of `dev`,
+ * and try at most `max_reads` round sizes. If there are several areas, select the last, because
+ * a later format may have left an older area before it. Return 1 and set *at to the offset of
+ * the superblock. If there is none, return 0, or -errno if a read failed.
  */
-bool rf_former_area(int fd, uint64_t device_bytes, unsigned reads, rf_former_area_end *end,
-		    void *record, uint64_t *at, int *error);
+int rf_grown_find_superblock(const struct rf_blockdev *dev, unsigned max_reads, uint64_t *at);
 
-/* This host uses an area that begins there: to be remembered from one boot to the next. */
-void rf_former_area_note(uint64_t begin_bytes);
+/* Save the offset of an area that this host uses, so that it is known after a reboot. */
+void rf_grown_save_offset(uint64_t offset);
 
-/* Where it is remembered; tests have a file of their own. */
-extern const char *rf_former_area_file;
+/* The file that holds the saved offsets. Tests use their own. */
+extern const char *rf_grown_offsets_file;
 
 #endif

@@ -1,335 +1,63 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opening the quorum disks of an area, see open.h. */
+/* Opening a quorum area: validate each disk, follow change records, and require a majority. */
+#include "open.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/fs.h>
+#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "open.h"
-#include "daemon/lib/format/timing.h"
-#include "device_id.h"
-#include "daemon/lib/log/log.h"
-#include "multipath.h"
+#include "daemon/lib/sys/errmsg.h"
+#include "redirect.h"
 #include "ringfence/error.h"
-#include "superblock.h"
 
-/* ---- one disk ---- */
+_Static_assert(RF_CONFIG_PATH_BYTES == RF_NOTICE_PATH_BYTES, "paths are copied");
 
-static uint32_t sector_bytes(int fd)
-{
-	int bytes = 0;
+/* Internal result: a superblock shows a change, so the change records must be read first. */
+#define NEEDS_REDIRECT (-EXDEV)
 
-	return ioctl(fd, BLKSSZGET, &bytes) == 0 && bytes >= 512 ? (uint32_t)bytes : 512;
-}
-
-/* What lies beyond the end of a device cannot be written, and was there once. */
-static int check_size(const char *path, int fd, const struct rf_super *s, uint64_t base,
-		      struct rf_area_message *m)
-{
-	uint64_t end = base + s->area_strides * s->id.stride_bytes, size = rf_device_bytes(fd);
-
-	if (size >= end)
-		return 0;
-	return rf_area_refuse(
-		m, -ENOSPC,
-		"%s: has %llu bytes, its area needs %llu: the device shrank, or is a part "
-		"of the one it was made on; give it its size back",
-		path, (unsigned long long)size, (unsigned long long)end);
-}
-
-static int check_disk(const struct rf_config *c, const char *path, int fd,
-		      const struct rf_super *s, uint64_t base, struct rf_area_message *m)
-{
-	char id[RF_DEVICE_ID_BYTES];
-
-	if (strcmp(s->cluster_name, c->cluster) != 0)
-		return rf_area_refuse(
-			m, -EMEDIUMTYPE,
-			"%s: belongs to cluster '%s', the configuration says '%s': wrong "
-			"device, or a LUN of another cluster",
-			path, s->cluster_name, c->cluster);
-	/* a quorum export shows a changed area alone, wherever that lies */
-	if (base != s->area_offset_bytes &&
-	    !(s->changes && !base &&
-	      rf_device_bytes(fd) == s->area_strides * s->id.stride_bytes))
-		return rf_area_refuse(
-			m, -EMEDIUMTYPE,
-			"%s: the area was made for offset %llu of its device and lies at "
-			"%llu: a copy, or the device was resized",
-			path, (unsigned long long)s->area_offset_bytes,
-			(unsigned long long)base);
-	if (sector_bytes(fd) > s->sector_bytes)
-		return rf_area_refuse(
-			m, -EINVAL,
-			"%s: sectors of %u bytes, the area was made for %u: format it anew",
-			path, sector_bytes(fd), s->sector_bytes);
-	rf_device_id(id, fd);
-	if (!rf_device_is(fd, id, s->device_id))
-		return rf_area_refuse(
-			m, -EMEDIUMTYPE,
-			"%s: is device '%s', the area was made on '%s': a snapshot, a clone "
-			"or a wrong LUN. If it has taken the place of that one: `ringfence "
-			"repair --accept-identity`",
-			path, id, s->device_id);
-	return check_size(path, fd, s, base, m);
-}
-
-/* Disks of one area agree on everything but their index. */
-static int same_area(const char *path, const struct rf_super *a, const struct rf_super *b,
-		     struct rf_area_message *m)
-{
-	struct rf_super x = *a, y = *b;
-
-	x.disk_index = y.disk_index = 0;
-	x.area_offset_bytes = y.area_offset_bytes = 0;
-	x.place = y.place = 0;
-	x.seq = y.seq = 0;
-	x.incompat |= RF_INCOMPAT_MOVED;
-	y.incompat |= RF_INCOMPAT_MOVED;
-	memset(x.device_id, 0, sizeof(x.device_id));
-	memset(y.device_id, 0, sizeof(y.device_id));
-	if (memcmp(x.id.area, y.id.area, RF_UUID_BYTES) != 0)
-		return rf_area_refuse(m, -EMEDIUMTYPE, "%s: a quorum disk of another area",
-				      path);
-	if (memcmp(&x, &y, sizeof(x)) != 0)
-		return rf_area_refuse(
-			m, -EMEDIUMTYPE,
-			"%s: its superblock differs from that of the other quorum disks: "
-			"compare with `ringfence dump --record superblock`",
-			path);
-	return 0;
-}
-
-/* What was found under a path. */
-struct found {
-	int fd;
-	bool changed; /* it has a superblock with an incompat bit */
-	struct rf_super super;
-	uint64_t base;
-	uint64_t seq; /* the higher one of its two superblocks */
+enum open_stage {
+	STAGE_GIVEN_PATHS,    /* change records have not been read yet */
+	STAGE_RESOLVED_PATHS, /* change records were followed, if there are any */
+	STAGE_AREA_OPEN,      /* one disk of an open area is probed */
 };
 
-/*
- * `ringfence repair --replace` gives the superblocks of all other disks a new sequence: first
- * their copies, then themselves. So a disk of which neither has it, while another shows it, was
- * replaced. What it has missed since is not like a missed write: others count with the new one.
- */
-static int check_replaced(const struct found *f, const char *path, uint64_t newest,
-			  struct rf_area_message *m)
+struct open_context {
+	const struct rf_area *area;
+	const struct rf_area_options *options;
+	enum open_stage stage;
+	char *err;
+	size_t err_bytes;
+};
+
+#define open_error(ctx, rc, ...) rf_because((ctx)->err, (ctx)->err_bytes, rc, __VA_ARGS__)
+
+int rf_area_append_path(struct rf_config_area *paths, const char *path, char *err,
+			size_t err_bytes)
 {
-	if (f->seq >= newest)
-		return 0;
-	return rf_area_refuse(
-		m, -ESTALE,
-		"%s: was quorum disk %u of '%s' until it was replaced: not used any more", path,
-		f->super.disk_index + 1u, f->super.cluster_name);
-}
-
-static void read_copy(struct found *f)
-{
-	uint8_t *buffer = aligned_alloc(RF_STRIDE_MIN, RF_STRIDE_MIN);
-	struct rf_super copy;
-	int error;
-
-	f->seq = f->super.seq;
-	if (buffer &&
-	    rf_super_try(f->fd, buffer, f->base + rf_geo_copy(&f->super), &copy, &error) ==
-		    RF_RECORD_OK &&
-	    copy.seq > f->seq && !memcmp(copy.id.area, f->super.id.area, RF_UUID_BYTES))
-		f->seq = copy.seq;
-	free(buffer);
-}
-
-/* nbd without a server, loop without a file: the device is there before its bytes are. */
-static bool no_medium(int fd)
-{
-	struct stat st;
-
-	return fstat(fd, &st) == 0 && S_ISBLK(st.st_mode) && !rf_device_bytes(fd);
-}
-
-/* What is found first on a changed disk may be an earlier area. */
-static int find_changed(const struct rf_area *a, const char *path, const struct rf_super *known,
-			struct found *f, struct rf_area_message *m)
-{
-	const uint8_t *wanted = known ? known->id.area : a->routed ? a->where.area : NULL;
-
-	if ((wanted && rf_uuid_same(wanted, f->super.id.area)) ||
-	    (a->routed && rf_site_locate(f->fd, &a->where, &f->super, &f->base)) ||
-	    (!f->super.incompat && !a->routed))
-		return 0;
-	if (a->routed)
-		return rf_area_refuse(
-			m, -ESTALE,
-			"%s: no quorum disk of this area any more: see `ringfence change %s`",
-			path, path);
-	if (!known && rf_site_stands_alone(f->fd, &f->super, f->base))
-		return 0;
-	return rf_area_refuse(m, -EBADMSG,
-			      "%s: its area was changed, and the notice of that is lost: name "
-			      "the disks that it has now in `area`",
-			      path);
-}
-
-/* Opens a quorum disk, or its multipath map if `path` is a single path. Both are the same LUN,
- * and all I/O is direct, so the daemon can use either. Returns a descriptor, or -1 with errno.
- */
-static int open_disk(const char *path, int flags)
-{
-	dev_t device = rf_block_device_number(path);
-	struct rf_dm_device map;
-	char node[sizeof("/dev/") + sizeof(map.node)];
-	int fd = -1;
-
-	flags |= O_DIRECT | O_CLOEXEC;
-	if (device && rf_multipath_find_map("/sys", device, &map)) {
-		snprintf(node, sizeof(node), "/dev/%s", map.node);
-		fd = open(node, flags);
-	}
-	return fd >= 0 ? fd : open(path, flags);
-}
-
-/* known: the superblock of a disk of the same area, or NULL. was: see rf_super_find(). flags:
- * to open it with. */
-static int find_disk(const struct rf_area *a, const struct rf_config *c, const char *path,
-		     int flags, const struct rf_super *known, uint64_t was, struct found *f,
-		     struct rf_area_message *m)
-{
-	int rc;
-
-	f->changed = false;
-	f->fd = open_disk(path, flags);
-	if (f->fd < 0)
-		return rf_area_refuse(m, -errno, "%s: cannot be opened: %s", path,
-				      rf_error_text(errno));
-	rc = no_medium(f->fd) ? rf_area_refuse(m, -ENXIO, "%s: has no medium (0 bytes)", path)
-			      : rf_super_find(f->fd, path, known, was, &f->super, &f->base, m);
-	f->changed = !rc && f->super.incompat;
-	if (!rc)
-		rc = find_changed(a, path, known, f, m);
-	if (!rc)
-		rc = check_disk(c, path, f->fd, &f->super, f->base, m);
-	if (!rc && known)
-		rc = same_area(path, known, &f->super, m);
-	if (rc)
-		close(f->fd);
-	else
-		read_copy(f);
-	return rc;
-}
-
-static int take_disk(struct rf_area *a, const struct rf_config *c, uint32_t path,
-		     uint32_t *good, struct found *f, struct rf_area_message *m)
-{
-	const char *name = a->disks.disk[path];
-	uint32_t disk;
-	int rc;
-
-	rc = find_disk(a, c, name, O_RDWR, *good ? &a->super : NULL, 0, f, m);
-	if (rc)
-		return rc;
-	disk = f->super.disk_index;
-	if (a->fd[disk] >= 0) {
-		close(f->fd);
-		return rf_area_refuse(m, -EMEDIUMTYPE, "%s: quorum disk %u is given twice",
-				      name, disk);
-	}
-	if (!*good)
-		a->super = f->super;
-	a->fd[disk] = f->fd;
-	a->offset[disk] = f->base;
-	a->path[disk] = path;
-	(*good)++;
+	if (paths->disks == RF_DISKS_MAX)
+		return rf_because(err, err_bytes, -EINVAL, "area: more than %u disks",
+				  RF_DISKS_MAX);
+	if (strlen(path) >= RF_CONFIG_PATH_BYTES)
+		return rf_because(
+			err, err_bytes, -EINVAL,
+			"area: the path %.60s... is longer than %u bytes. Use a shorter "
+			"path or a symbolic link",
+			path, RF_CONFIG_PATH_BYTES - 1);
+	strcpy(paths->disk[paths->disks++], path);
 	return 0;
 }
 
-/* Once all are known: those that were replaced are none. */
-static void drop_replaced(struct rf_area *a, const struct found *found, uint32_t *good,
-			  struct rf_area_message *m)
-{
-	uint64_t newest = 0;
-
-	for (uint32_t d = 0; d < RF_DISKS_MAX; d++)
-		if (a->fd[d] >= 0 && found[a->path[d]].super.seq > newest)
-			newest = found[a->path[d]].super.seq;
-	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
-		if (a->fd[d] < 0 ||
-		    !check_replaced(&found[a->path[d]], a->disks.disk[a->path[d]], newest, m))
-			continue;
-		rf_log(RF_LOG_WARNING, "disk-missing: %s", m->text);
-		close(a->fd[d]);
-		a->fd[d] = -1;
-		a->path[d] = UINT32_MAX;
-		(*good)--;
-	}
-}
-
-/* Where the area on this path began, as it was used; 0 = at the start, or never used. */
-static uint64_t was_at(const struct rf_area *a, uint32_t path)
-{
-	for (uint32_t d = 0; d < a->super.disk_count; d++)
-		if (a->path[d] == path)
-			return a->offset[d];
-	return 0;
-}
-
-int rf_area_find(const struct rf_area *a, const struct rf_config *c, uint32_t path,
-		 uint64_t newest, struct rf_area_disk *disk, char *err, size_t err_bytes)
-{
-	struct rf_area_message m = {err, err_bytes};
-	const char *name = a->disks.disk[path];
-	struct found f;
-	int rc;
-
-	/* udev takes every end of writing for a change, and probes the device */
-	rc = find_disk(a, c, name, disk->use ? O_RDWR : O_RDONLY, &a->super, was_at(a, path),
-		       &f, &m);
-	if (rc)
-		return rc;
-	rc = check_replaced(&f, name, newest, &m);
-	disk->fd = f.fd;
-	disk->disk = f.super.disk_index;
-	disk->offset = f.base;
-	disk->seq = f.super.seq;
-	if (rc || !disk->use) {
-		close(f.fd);
-		disk->fd = -1;
-	}
-	return rc;
-}
-
-/* ---- the area ---- */
-
-static int check_area(const struct rf_area *a, const struct rf_config *c, uint32_t index,
-		      struct rf_area_message *m)
-{
-	const struct rf_super *s = &a->super;
-
-	if (a->disks.disks != s->disk_count)
-		return rf_area_refuse(
-			m, -EINVAL,
-			"%s: the area has %u quorum disks, the configuration names %u",
-			a->disks.disk[0], s->disk_count, a->disks.disks);
-	if (c->node > s->id.nodes)
-		return rf_area_refuse(m, -EINVAL,
-				      "node-id %u: the area on %s was made for nodes 1 to %u",
-				      c->node, a->disks.disk[0], s->id.nodes);
-	return rf_config_compare(c, index, s, m->text, m->bytes);
-}
-
-bool rf_area_may_come(int rc)
+bool rf_area_error_is_transient(int rc)
 {
 	switch (rc) {
 	case 0:
-	case -EBADMSG:     /* damaged */
-	case -ENOMEDIUM:   /* blank */
-	case -EMEDIUMTYPE: /* somebody else's */
-	case -EINVAL:      /* the configuration */
+	case -EBADMSG:
+	case -ENOMEDIUM:
+	case -EMEDIUMTYPE:
+	case -EINVAL:
 	case -ESRCH:
 	case -ENOSPC:
 	case -ESTALE:
@@ -343,88 +71,401 @@ bool rf_area_may_come(int rc)
 	}
 }
 
-/* Of the disks that are not there: why each may come later; else why one never does. */
-struct missing {
-	int rc; /* 0 = none */
+/* ---- one disk ---- */
+
+static const struct rf_super *known_superblock(const struct open_context *ctx)
+{
+	return ctx->area->super.disk_count ? &ctx->area->super : NULL;
+}
+
+static int open_disk_device(const struct open_context *ctx, const char *path,
+			    struct rf_area_disk *disk)
+{
+	const struct rf_area_options *o = ctx->options;
+	int (*open_device)(const char *, int, bool *) =
+		o->open_device ? o->open_device : rf_blockdev_open;
+	bool *is_buffered = o->flags & RF_AREA_ANY_ACCESS ? &disk->is_buffered : NULL;
+	int fd;
+
+	disk->is_read_only = o->flags & RF_AREA_READ_ONLY;
+	fd = open_device(path, disk->is_read_only ? O_RDONLY : O_RDWR, is_buffered);
+	if (o->flags & RF_AREA_ANY_ACCESS && (fd == -EROFS || fd == -EACCES || fd == -EPERM)) {
+		disk->is_read_only = true;
+		fd = open_device(path, O_RDONLY, is_buffered);
+	}
+	if (fd < 0)
+		return open_error(ctx, fd == -ENOTBLK ? -EINVAL : fd,
+				  "%s: cannot be opened: %s", path, rf_error_text(-fd));
+	disk->fd = fd;
+	return 0;
+}
+
+static int report_read_error(const struct open_context *ctx, const char *path, int rc)
+{
+	return open_error(ctx, rc, "%s: cannot be read: %s", path, rf_error_text(-rc));
+}
+
+static int report_no_superblock(const struct open_context *ctx, const char *path,
+				enum rf_locate_status status)
+{
+	if (status == RF_LOCATE_UNSUPPORTED)
+		return open_error(ctx, -EBADMSG,
+				  "%s: the quorum area has features that this release does not "
+				  "support. Use a newer ringfence",
+				  path);
+	if (status == RF_LOCATE_CORRUPT)
+		return open_error(ctx, -EBADMSG,
+				  "%s: its superblock is damaged; see `ringfence verify %s`",
+				  path, path);
+	if (!known_superblock(ctx))
+		return open_error(
+			ctx, -ENOMEDIUM,
+			"%s: no ringfence area here (wrong device, or not formatted); "
+			"see `ringfence verify %s`",
+			path, path);
+	return open_error(
+		ctx, -ENOMEDIUM,
+		"%s: blank: no ringfence area here. A new device in the place of a "
+		"quorum disk is filled by `ringfence repair --replace %s` and the other "
+		"disks",
+		path, path);
+}
+
+/* Return where the area started when this path was last used, or 0 if it was never used. */
+static uint64_t last_offset_of_path(const struct rf_area *area, uint32_t path)
+{
+	for (uint32_t d = 0; d < area->super.disk_count; d++)
+		if (area->path[d] == path)
+			return area->offset[d];
+	return 0;
+}
+
+/* A changed disk can hold earlier areas, so the place in the change record is tried first. */
+static int locate_on_disk(const struct open_context *ctx, const char *path,
+			  const struct rf_blockdev *dev, struct rf_area_disk *disk)
+{
+	const struct rf_area *area = ctx->area;
+	const struct rf_locate_hints hints = {.known = known_superblock(ctx),
+					      .last_offset =
+						      last_offset_of_path(area, disk->path)};
+	struct rf_location loc = {.status = RF_LOCATE_NONE};
+	int rc = area->is_redirected ? rf_locate_named_area(dev, &area->where, &loc) : 0;
+
+	if (!rc && !rf_location_is_valid(&loc))
+		rc = rf_locate_area(dev, &hints, &loc);
+	if (rc)
+		return report_read_error(ctx, path, rc);
+	if (!rf_location_is_valid(&loc))
+		return report_no_superblock(ctx, path, loc.status);
+	disk->super = loc.super;
+	disk->offset = loc.offset;
+	return 0;
+}
+
+/* Reject a superblock that a change has made obsolete, or that is not known to be current. */
+static int check_area_is_current(const struct open_context *ctx, const char *path,
+				 const struct rf_area_disk *disk)
+{
+	const struct rf_super *super = &disk->super, *known = known_superblock(ctx);
+
+	if (ctx->area->is_redirected)
+		return rf_uuid_same(super->id.area, ctx->area->where.area)
+			       ? 0
+			       : open_error(ctx, -ESTALE,
+					    "%s: no quorum disk of this area any more: see "
+					    "`ringfence change %s`",
+					    path, path);
+	if (!super->incompat)
+		return 0;
+	if (ctx->stage == STAGE_GIVEN_PATHS)
+		return NEEDS_REDIRECT;
+	/* A program keeps using an open area until it switches to the new one. */
+	if (known && rf_uuid_same(known->id.area, super->id.area) &&
+	    (ctx->stage == STAGE_AREA_OPEN || !(super->incompat & RF_INCOMPAT_MOVED)))
+		return 0;
+	if (!known && rf_area_is_standalone(disk->fd, super, disk->offset))
+		return 0;
+	return open_error(ctx, -EBADMSG,
+			  "%s: its area was changed, and the notice of that is lost: name the "
+			  "disks that it has now in `area`",
+			  path);
+}
+
+static int check_device_fits(const struct open_context *ctx, const char *path,
+			     const struct rf_blockdev *dev, const struct rf_area_disk *disk)
+{
+	const struct rf_super *super = &disk->super;
+	const uint64_t area_bytes = super->area_strides * super->id.stride_bytes;
+	/* A quorum export presents only the area, wherever a change has put it. */
+	const bool is_export = super->changes && !disk->offset && dev->size_bytes == area_bytes;
+
+	if (disk->offset != super->area_offset_bytes && !is_export)
+		return open_error(ctx, -EMEDIUMTYPE,
+				  "%s: the area was made for offset %" PRIu64
+				  " of its device and lies at %" PRIu64
+				  ": a copy, or the device was resized",
+				  path, super->area_offset_bytes, disk->offset);
+	if (dev->sector_bytes > super->sector_bytes)
+		return open_error(
+			ctx, -EINVAL,
+			"%s: sectors of %u bytes, the area was made for %u: format it anew",
+			path, dev->sector_bytes, super->sector_bytes);
+	if (dev->size_bytes < disk->offset + area_bytes)
+		return open_error(
+			ctx, -ENOSPC,
+			"%s: has %" PRIu64 " bytes, its area needs %" PRIu64
+			": the device shrank, or is a part of the one it was made on; "
+			"give it its size back",
+			path, dev->size_bytes, disk->offset + area_bytes);
+	return 0;
+}
+
+static int check_same_area(const struct open_context *ctx, const char *path,
+			   const struct rf_super *super)
+{
+	const struct rf_super *known = known_superblock(ctx);
+	const enum rf_area_match match = known ? rf_area_compare(known, super) : RF_AREA_SAME;
+
+	if (match == RF_AREA_OTHER)
+		return open_error(ctx, -EMEDIUMTYPE, "%s: a quorum disk of another area", path);
+	if (match == RF_AREA_DIFFERENT)
+		return open_error(ctx, -EMEDIUMTYPE,
+				  "%s: its superblock differs from that of the other quorum "
+				  "disks: compare with `ringfence dump --record superblock`",
+				  path);
+	return 0;
+}
+
+static int check_write_features(const struct open_context *ctx, const char *path,
+				struct rf_area_disk *disk)
+{
+	if (!disk->super.ro_compat)
+		return 0;
+	disk->is_read_only = true;
+	if (ctx->options->flags & RF_AREA_ANY_ACCESS)
+		return 0;
+	return open_error(ctx, -EROFS,
+			  "%s: the quorum area has features %#" PRIx64
+			  " that this release can only read. Use a newer ringfence",
+			  path, disk->super.ro_compat);
+}
+
+static int validate_disk(const struct open_context *ctx, const char *path,
+			 struct rf_area_disk *disk)
+{
+	const struct rf_area_options *o = ctx->options;
+	struct rf_blockdev dev;
+	int rc = rf_blockdev_init(&dev, disk->fd);
+
+	if (rc)
+		return report_read_error(ctx, path, rc);
+	/* An nbd or loop device exists before it is connected. */
+	if (!dev.is_file && !dev.size_bytes)
+		return open_error(ctx, -ENXIO, "%s: has no medium (0 bytes)", path);
+	rc = locate_on_disk(ctx, path, &dev, disk);
+	if (!rc)
+		rc = check_area_is_current(ctx, path, disk);
+	if (!rc && o->check_disk)
+		rc = o->check_disk(o->ctx, path, disk, ctx->err, ctx->err_bytes);
+	if (!rc)
+		rc = check_device_fits(ctx, path, &dev, disk);
+	if (!rc)
+		rc = check_same_area(ctx, path, &disk->super);
+	return rc ? rc : check_write_features(ctx, path, disk);
+}
+
+static void discard_disk(struct rf_area_disk *disk)
+{
+	if (disk->fd >= 0)
+		close(disk->fd);
+	disk->fd = -1;
+}
+
+static int open_valid_disk(const struct open_context *ctx, uint32_t path,
+			   struct rf_area_disk *disk)
+{
+	const char *name = ctx->area->disks.disk[path];
+	int rc;
+
+	*disk = (struct rf_area_disk){.fd = -1, .path = path};
+	rc = open_disk_device(ctx, name, disk);
+	if (!rc)
+		rc = validate_disk(ctx, name, disk);
+	if (rc)
+		discard_disk(disk);
+	return rc;
+}
+
+static int report_replaced(const struct open_context *ctx, const char *path, uint32_t disk)
+{
+	return open_error(
+		ctx, -ESTALE,
+		"%s: was quorum disk %u of '%s' until it was replaced: not used any more", path,
+		disk + 1, ctx->area->super.cluster_name);
+}
+
+int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newest_seq,
+		       const struct rf_area_options *options, struct rf_area_disk *disk,
+		       char *err, size_t err_bytes)
+{
+	const struct open_context ctx = {area, options, STAGE_AREA_OPEN, err, err_bytes};
+	int rc = open_valid_disk(&ctx, path, disk);
+
+	if (rc || !rf_area_disk_is_replaced(disk, newest_seq))
+		return rc;
+	discard_disk(disk);
+	return report_replaced(&ctx, area->disks.disk[path], disk->super.disk_index);
+}
+
+/* ---- all disks ---- */
+
+/* The reasons of all disks that may still appear, or else the last permanent reason. */
+struct missing_disks {
+	int rc; /* 0 if no disk is missing */
 	char text[400];
 };
 
-static void note_missing(struct missing *x, int rc, const char *text)
+static void record_missing_disk(const struct open_context *ctx, struct missing_disks *missing,
+				int rc)
 {
-	bool late = rf_area_may_come(rc), before = rf_area_may_come(x->rc);
-	size_t used = late && before ? strlen(x->text) : 0;
+	const bool is_transient = rf_area_error_is_transient(rc);
+	const bool has_transient = rf_area_error_is_transient(missing->rc);
+	const size_t used = is_transient && has_transient ? strlen(missing->text) : 0;
 
-	rf_log(RF_LOG_WARNING, "disk-missing: %s", text);
-	if (before && !late)
+	if (ctx->options->on_missing_disk && ctx->area->disks.disks > 1)
+		ctx->options->on_missing_disk(ctx->err);
+	if (has_transient && !is_transient)
 		return;
-	snprintf(x->text + used, sizeof(x->text) - used, "%s%s", used ? "; " : "", text);
-	x->rc = rc;
+	snprintf(missing->text + used, sizeof(missing->text) - used, "%s%s", used ? "; " : "",
+		 ctx->err);
+	missing->rc = rc;
 }
 
-/* -EXDEV: it was changed, and notices have not been followed yet. */
-static int open_disks(struct rf_area *a, const struct rf_config *c, uint32_t index,
-		      bool followed, char *err, size_t err_bytes)
+static int add_listed_disks(struct rf_area *area, const struct open_context *ctx,
+			    struct missing_disks *missing)
 {
-	struct rf_area_message m = {err, err_bytes};
-	struct found found[RF_DISKS_MAX];
-	struct missing missing = {.rc = 0};
-	uint32_t good = 0;
+	for (uint32_t path = 0; path < area->disks.disks; path++) {
+		const char *name = area->disks.disk[path];
+		struct rf_area_disk disk;
+		int rc = open_valid_disk(ctx, path, &disk);
+
+		if (rc == NEEDS_REDIRECT || (rc && area->disks.disks == 1) ||
+		    (rc == -EMEDIUMTYPE && ctx->options->flags & RF_AREA_EXACT))
+			return rc;
+		if (rc) {
+			record_missing_disk(ctx, missing, rc);
+		} else if (rf_area_add_disk(area, &disk, name) != RF_AREA_SAME) {
+			discard_disk(&disk);
+			return open_error(ctx, -EMEDIUMTYPE,
+					  "%s: quorum disk %u is given twice", name,
+					  disk.super.disk_index);
+		}
+	}
+	return 0;
+}
+
+static int check_path_count(const struct open_context *ctx)
+{
+	const struct rf_area *area = ctx->area;
+	const uint32_t listed = area->disks.disks, count = area->super.disk_count;
+	const uint32_t needed =
+		ctx->options->flags & RF_AREA_EXACT ? count : rf_area_majority(area);
+
+	if (listed >= needed && listed <= count)
+		return 0;
+	return open_error(ctx, -EINVAL,
+			  "%s: the area has %u quorum disks, the configuration names %u",
+			  area->disks.disk[0], count, listed);
+}
+
+static int assemble_area(struct rf_area *area, const struct open_context *ctx)
+{
+	struct missing_disks missing = {.rc = 0};
+	int rc = add_listed_disks(area, ctx, &missing);
+	const uint32_t replaced = rc ? 0 : rf_area_drop_replaced(area);
+
+	rf_each_disk (&area->store, replaced, d)
+		record_missing_disk(ctx, &missing,
+				    report_replaced(ctx, area->where.path[d], d));
+	if (!rc && area->present)
+		rc = check_path_count(ctx);
+	if (!rc)
+		rc = open_error(ctx, rf_area_has_majority(area) ? 0 : missing.rc, "%s",
+				missing.text);
+	if (rc)
+		rf_area_close(area);
+	return rc;
+}
+
+/* ---- change records ---- */
+
+/* If the given paths name all disks that were found, they also name the missing ones best. */
+static bool paths_name_area(const struct rf_config_area *paths, const struct rf_area *found)
+{
+	uint32_t named = 0;
+
+	rf_each_disk (&found->store, found->present, d)
+		for (uint32_t i = 0; i < paths->disks; i++)
+			named |= (uint32_t)!strcmp(paths->disk[i], found->where.path[d]) << d;
+	return named == found->present && paths->disks == found->super.disk_count;
+}
+
+static void adopt_paths(struct rf_area *area, const struct rf_area *found, uint32_t disks)
+{
+	area->is_relocated = true;
+	area->disks = (struct rf_config_area){.disks = 0};
+	rf_each_disk (&found->store, disks, d)
+		memcpy(area->disks.disk[area->disks.disks++], found->where.path[d],
+		       RF_CONFIG_PATH_BYTES);
+}
+
+int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *options,
+			  char *err, size_t err_bytes)
+{
+	struct rf_route route = {.progress = RF_PROGRESS_COPY};
+	const bool given_suffice =
+		options->flags & RF_AREA_PREFER_GIVEN &&
+		rf_route_find_listed(&route, &area->disks, RF_ROUTE_LOCAL) &&
+		rf_area_has_majority(rf_route_site(&route, options->new_area));
+	const struct rf_area *found;
 	int rc = 0;
 
-	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
-		a->fd[d] = -1;
-		a->path[d] = UINT32_MAX;
+	if (!given_suffice) {
+		rf_route_close(&route);
+		if (!rf_route_find_listed(&route, &area->disks, 0))
+			return 0;
 	}
-	for (uint32_t d = 0; d < a->disks.disks && !rc; d++) {
-		rc = take_disk(a, c, d, &good, &found[d], &m);
-		if (found[d].changed && !followed) {
-			rf_area_close(a);
-			return -EXDEV;
-		}
-		/* a disk that is missing is tolerated in a set, a wrong one is not */
-		if (rc && rc != -EMEDIUMTYPE && a->disks.disks > 1) {
-			note_missing(&missing, rc, err);
-			rc = 0;
-		}
-	}
-	if (!rc)
-		drop_replaced(a, found, &good, &m);
-	if (!rc && good < a->disks.disks / 2 + 1)
-		rc = missing.rc ? rf_area_refuse(&m, missing.rc, "%s", missing.text) : -ESTALE;
-	if (!rc)
-		rc = check_area(a, c, index, &m);
-	if (!rc)
-		rc = rf_area_find_volumes(a, c, index, &m);
-	if (rc)
-		rf_area_close(a);
-	return rc == -ENOMEDIUM ? -EBADMSG : rc;
+	found = rf_route_site(&route, options->new_area);
+	area->is_redirected = true;
+	area->where = found->where;
+	area->is_migrating = found == &route.to && route.progress != RF_PROGRESS_SETTLED;
+	if (!found->present)
+		rc = rf_because(
+			err, err_bytes, -ENOENT,
+			"%s: its area has moved to %s, where this host does not find it: "
+			"name the disks that it has now in `area`",
+			area->disks.disk[0], found->where.path[0]);
+	else if (!paths_name_area(&area->disks, found))
+		adopt_paths(area, found, given_suffice ? found->present : RF_ALL_DISKS);
+	rf_route_close(&route);
+	return rc;
 }
 
-int rf_area_open_successor(struct rf_area *a, const struct rf_config *c, uint32_t index,
-			   uint64_t successor, char *err, size_t err_bytes)
+int rf_area_open(struct rf_area *area, const struct rf_config_area *paths,
+		 const struct rf_area_options *options, char *err, size_t err_bytes)
 {
+	struct open_context ctx = {area, options, STAGE_GIVEN_PATHS, err, err_bytes};
+	const struct rf_config_area given = *paths; /* `paths` may point into `area` */
 	int rc;
 
-	memset(a, 0, sizeof(*a));
-	a->disks = c->area[index];
-	rc = successor ? -EXDEV : open_disks(a, c, index, false, err, err_bytes);
-	if (rc != -EXDEV)
+	*area = (struct rf_area){.disks = given};
+	if (!given.disks)
+		return open_error(&ctx, -EINVAL, "no area= given");
+	rc = options->new_area ? NEEDS_REDIRECT : assemble_area(area, &ctx);
+	if (rc != NEEDS_REDIRECT)
 		return rc;
-	rc = rf_area_follow(a, successor, err, err_bytes);
-	return rc ? rc : open_disks(a, c, index, true, err, err_bytes);
-}
-
-int rf_area_open(struct rf_area *a, const struct rf_config *c, uint32_t index, char *err,
-		 size_t err_bytes)
-{
-	return rf_area_open_successor(a, c, index, 0, err, err_bytes);
-}
-
-void rf_area_close(struct rf_area *a)
-{
-	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
-		if (a->fd[d] >= 0)
-			close(a->fd[d]);
-		a->fd[d] = -1;
-	}
+	*area = (struct rf_area){.disks = given};
+	ctx.stage = STAGE_RESOLVED_PATHS;
+	rc = rf_area_resolve_paths(area, options, err, err_bytes);
+	return rc ? rc : assemble_area(area, &ctx);
 }

@@ -1,67 +1,76 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opening the quorum disks of an area at start: find, read, believe nothing. */
+/* Opening a quorum area from a list of paths, for every program that uses the area. */
 #ifndef RF_AREA_OPEN_H
 #define RF_AREA_OPEN_H
 
-#include "daemon/lib/config/config.h"
-#include "daemon/lib/format/codec.h"
-#include "redirect.h"
+#include "area.h"
 
-struct rf_area {
-	struct rf_config_area disks; /* as configured, or where a change has put it */
-	bool elsewhere;              /* the latter */
-	bool routed;                 /* it was found by way of a notice, */
-	bool arriving;               /* which says that its predecessor still matters */
-	struct rf_notice_site where;
-	struct rf_super super;         /* of any good disk; disk_index means nothing here */
-	int fd[RF_DISKS_MAX];          /* by disk index; -1 = that disk is missing */
-	uint64_t offset[RF_DISKS_MAX]; /* bytes: stride 0 on that device */
-	uint32_t path[RF_DISKS_MAX];   /* which of the configured ones; UINT32_MAX */
-	/* Number in the area of each volume of the configuration that names this
-	 * area, by index in rf_config.volume; UINT32_MAX = another area's. */
-	uint32_t number[RF_CONFIG_VOLUMES_MAX];
-	struct rf_volume_desc desc[RF_CONFIG_VOLUMES_MAX];
+/* Fail unless the paths name every disk, and fail if one of them holds a wrong disk. Without
+ * this flag, a majority of paths is enough, and a wrong disk counts as missing. */
+#define RF_AREA_EXACT 0x1u
+/* Accept a disk that can only be read, and a file without direct I/O. */
+#define RF_AREA_ANY_ACCESS 0x2u
+/* Do not open for writing. udev probes a device again whenever a writer closes it. */
+#define RF_AREA_READ_ONLY 0x4u
+/* A disk hangs. Do not open the paths in a change record if the given paths are a majority. */
+#define RF_AREA_PREFER_GIVEN 0x8u
+
+/* All members may be zero. */
+struct rf_area_options {
+	unsigned flags;
+	/* Open the new area of a running change, populated or not, if its rf_uuid_short() has
+	 * this value. */
+	uint64_t new_area;
+	/* Replaces rf_blockdev_open(). */
+	int (*open_device)(const char *path, int flags, bool *is_buffered);
+	/* Checks a disk in addition to the common checks. Returns 0, or -errno and a message.
+	 */
+	int (*check_disk)(const void *ctx, const char *path, const struct rf_area_disk *disk,
+			  char *err, size_t err_bytes);
+	const void *ctx;
+	/* Receives the reason for each missing disk of an area with several disks. */
+	void (*on_missing_disk)(const char *reason);
 };
 
-/*
- * Opens area `index` of the configuration. 0, or -errno and one line in err that
- * names device, what was found there and what was expected: -EBADMSG (no readable
- * superblock), -EMEDIUMTYPE (another cluster, area or device than expected), -ESRCH (no
- * such volume), -EINVAL (timings, ids); else what kept a disk from being opened or read.
- */
-int rf_area_open(struct rf_area *area, const struct rf_config *config, uint32_t index,
-		 char *err, size_t err_bytes);
-/* The same; but its successor, founded or not, if that has this rf_uuid_short(). */
-int rf_area_open_successor(struct rf_area *area, const struct rf_config *config, uint32_t index,
-			   uint64_t successor, char *err, size_t err_bytes);
-void rf_area_close(struct rf_area *area);
-
-/* volumes.c. Sets `number` and `desc`. */
-struct rf_area_message;
-int rf_area_find_volumes(struct rf_area *area, const struct rf_config *config, uint32_t index,
-			 struct rf_area_message *m);
-
-/* moved.c. rf_route_find() from these disks. */
-bool rf_area_route(struct rf_route *r, const struct rf_config_area *disks, unsigned flags);
-/* Sets the first members of `area`. 0, also where there is no notice; else as above. */
-int rf_area_follow(struct rf_area *area, uint64_t successor, char *err, size_t err_bytes);
-/* Such an answer may be another one later, without anybody changing what the devices hold or
- * what the configuration says. */
-bool rf_area_may_come(int rc);
+/* Append a path to a list. Return 0, or -EINVAL and a message. */
+int rf_area_append_path(struct rf_config_area *paths, const char *path, char *err,
+			size_t err_bytes);
 
 /*
- * Looks at the disk at `path` (an index into area->disks): does it belong to `area`, which is
- * open or was? newest: the highest sequence of a superblock that another disk of it shows, 0 =
- * not known. 0, or -errno and one line in err as above. Besides: -ENOMEDIUM (blank), -ENOSPC
- * (it is shorter than its area), -ESTALE (it was replaced by another one).
+ * Open the area that `paths` hold, or to which their change records lead. Return 0 if a
+ * majority of its disks is open. `err` then explains the missing disks, and is empty if there
+ * are none. Otherwise close all disks, and return a message and the error of open() or read(),
+ * or:
+ *
+ *   -ENOMEDIUM    the device holds no area
+ *   -EBADMSG      the superblocks are corrupt or unsupported, or the change record is lost
+ *   -EMEDIUMTYPE  the disk belongs to another area, is a copy, or is listed twice
+ *   -ESTALE       the disk was replaced, or the area has left it
+ *   -ENOSPC       the device is shorter than the area
+ *   -EROFS        the area has features that this release may only read
+ *   -EINVAL       the device type, the sector size or the number of paths is wrong
  */
-struct rf_area_disk {
-	bool use; /* in: it is opened for use, else only looked at */
-	int fd;   /* -1: not opened */
-	uint32_t disk;
-	uint64_t offset, seq;
-};
-int rf_area_find(const struct rf_area *area, const struct rf_config *config, uint32_t path,
-		 uint64_t newest, struct rf_area_disk *disk, char *err, size_t err_bytes);
+int rf_area_open(struct rf_area *area, const struct rf_config_area *paths,
+		 const struct rf_area_options *options, char *err, size_t err_bytes);
+
+/*
+ * Open area->disks.disk[path] again, and check that it is a disk of `area`, which is not
+ * modified. See rf_area_disk_is_replaced() for `newest_seq`. Return as rf_area_open(). After
+ * success, the caller owns disk->fd. After failure, disk->fd is -1.
+ */
+int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newest_seq,
+		       const struct rf_area_options *options, struct rf_area_disk *disk,
+		       char *err, size_t err_bytes);
+
+/*
+ * Follow the change records on area->disks, and update `disks`, `where` and the flags below
+ * them. No disk stays open. Return 0, also if there is no change record, or -ENOENT and a
+ * message if this host finds none of the disks.
+ */
+int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *options,
+			  char *err, size_t err_bytes);
+
+/* Return true if a retry can succeed without a change to the disks or the configuration. */
+bool rf_area_error_is_transient(int rc);
 
 #endif

@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Following notices, see redirect.h. */
+/* Following change records from any disk of an area to its current disks. */
 #include "redirect.h"
-#include "grown_device.h"
 
+#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define DEVICES_MAX 48u
-#define FORMER_READS 4096u
 
-struct search {
-	struct rf_notice *newest; /* sequence 0: none yet */
+struct redirect_search {
+	struct rf_notice *newest; /* its sequence is 0 until one is found */
 	unsigned flags, devices;
 	struct {
 		int fd;
@@ -20,61 +19,56 @@ struct search {
 	} device[DEVICES_MAX];
 };
 
-/* ---- the notice of one device ---- */
+/* ---- the change record of one device ---- */
 
-static bool read_at(int fd, void *buf, uint64_t at)
+/* The paths in a change record have no checksum. The size check excludes files in /proc and
+ * /sys, whose reads can block or have side effects. Return a negative number on failure. */
+static int open_named_device(const char *path, int flags)
 {
-	return pread(fd, buf, RF_STRIDE_MIN, (off_t)at) == RF_STRIDE_MIN;
+	bool is_buffered;
+	struct stat st;
+
+	if (stat(path, &st) != 0 || (S_ISREG(st.st_mode) && st.st_size <= RF_STRIDE_MIN))
+		return -1;
+	return rf_blockdev_open(path, flags, &is_buffered);
 }
 
-static uint64_t end_of_area(const void *record, uint64_t at)
+static bool read_device_header(const struct rf_blockdev *dev, struct rf_disk_anchor *header,
+			       uint64_t at)
 {
-	struct rf_super s;
-
-	if (rf_super_decode(record, &s) != RF_RECORD_OK || s.place != RF_PLACE_END ||
-	    (at != s.area_offset_bytes && at != s.area_offset_bytes + rf_geo_copy(&s)))
-		return 0;
-	return s.area_offset_bytes + rf_geo_copy(&s) + s.id.stride_bytes;
+	return rf_blockdev_read(dev, header, sizeof(*header), at) == sizeof(*header);
 }
 
-/* In the end of the device, or where that was before it grew. */
-static bool read_last_anchor(int fd, void *buf)
+/*
+ * The change record follows the superblock at the start of the device, or the backup superblock
+ * of an area at its end. Only `ringfence format` puts an area at the end, so that place matters
+ * only on a device that the caller has given.
+ */
+static bool read_change_record(int fd, bool is_given, struct rf_notice *n)
 {
-	off_t size = lseek(fd, 0, SEEK_END);
-	struct rf_super s;
-	uint64_t at;
-	int error;
+	const struct rf_locate_hints hints = {.effort = RF_LOCATE_NO_SCAN};
+	struct rf_disk_anchor header;
+	struct rf_blockdev dev;
+	struct rf_location loc;
 
-	for (off_t stride = RF_STRIDE_MIN; stride <= RF_STRIDE_MAX && stride < size;
-	     stride *= 2) {
-		at = (uint64_t)(size / stride * stride - stride);
-		if (read_at(fd, buf, at) && end_of_area(buf, at))
+	if (rf_blockdev_init(&dev, fd) != 0)
+		return false;
+	if (read_device_header(&dev, &header, 0)) {
+		if (rf_notice_decode(&header, n))
 			return true;
+		if (rf_get32(header.super.h.magic) == RF_DISK_MAGIC)
+			return false;
 	}
-	return size > 0 &&
-	       rf_former_area(fd, (uint64_t)size, FORMER_READS, end_of_area, buf, &at,
-			      &error) &&
-	       rf_super_decode(buf, &s) == RF_RECORD_OK &&
-	       read_at(fd, buf, s.area_offset_bytes + rf_geo_copy(&s));
-}
-
-/* Only `format` puts an area into an end, so no notice leads there. */
-static bool read_notice(int fd, bool given, struct rf_notice *n)
-{
-	struct rf_disk_anchor *a = rf_store_buffer(sizeof(*a));
-	bool found = false;
-
-	if (a && read_at(fd, a, 0))
-		found = rf_notice_decode(a, n) ||
-			(given && rf_get32(a->super.h.magic) != RF_DISK_MAGIC &&
-			 read_last_anchor(fd, a) && rf_notice_decode(a, n));
-	free(a);
-	return found;
+	return is_given && rf_locate_area(&dev, &hints, &loc) == 0 &&
+	       rf_location_is_valid(&loc) && loc.super.place == RF_PLACE_END &&
+	       loc.offset == loc.super.area_offset_bytes &&
+	       read_device_header(&dev, &header, loc.offset + rf_geo_copy(&loc.super)) &&
+	       rf_notice_decode(&header, n);
 }
 
 /* ---- from device to device ---- */
 
-static void visit(struct search *s, const char *path, bool given)
+static void visit_device(struct redirect_search *s, const char *path, bool is_given)
 {
 	struct rf_notice n;
 	int fd;
@@ -82,100 +76,113 @@ static void visit(struct search *s, const char *path, bool given)
 	for (unsigned i = 0; i < s->devices; i++)
 		if (!strcmp(s->device[i].path, path))
 			return;
-	fd = s->devices < DEVICES_MAX ? rf_site_open(path, false) : -1;
+	fd = s->devices < DEVICES_MAX ? open_named_device(path, O_RDONLY) : -1;
 	if (fd < 0)
 		return;
 	s->device[s->devices].fd = fd;
 	snprintf(s->device[s->devices++].path, RF_NOTICE_PATH_BYTES, "%s", path);
-	if (read_notice(fd, given, &n) && n.seq > s->newest->seq &&
+	if (read_change_record(fd, is_given, &n) && n.seq > s->newest->seq &&
 	    (!s->newest->seq || rf_uuid_same(n.id.area, s->newest->id.area)))
 		*s->newest = n;
 }
 
-/* Those that are at hand are not looked for: a copy of a disk must not lead to the original. */
-static uint32_t at_hand(const struct search *s, const struct rf_notice_site *site)
+/* Return the disks of an area that were already visited. Their paths in the change record are
+ * not opened, because a copy of a disk must not lead to the original. */
+static uint32_t find_visited_disks(const struct redirect_search *s,
+				   const struct rf_notice_site *where)
 {
 	struct rf_super super;
 	uint32_t disks = 0;
 	uint64_t base;
 
 	for (unsigned i = 0; i < s->devices; i++)
-		if (rf_site_locate(s->device[i].fd, site, &super, &base))
+		if (rf_locate_confirm_area(s->device[i].fd, where, &super, &base))
 			disks |= 1u << super.disk_index;
 	return disks;
 }
 
-static void visit_hints(struct search *s, const struct rf_notice_site *site)
+static void visit_named_paths(struct redirect_search *s, const struct rf_notice_site *where)
 {
 	char link[sizeof(RF_DISK_LINKS) + RF_NOTICE_PATH_BYTES];
-	uint32_t have = at_hand(s, site);
+	uint32_t have = find_visited_disks(s, where);
 
 	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
-		if (have >> d & 1 || site->path[d][0] != '/')
+		if (have >> d & 1 || where->path[d][0] != '/')
 			continue;
-		snprintf(link, sizeof(link), RF_DISK_LINKS "%s", strrchr(site->path[d], '/'));
-		visit(s, access(link, F_OK) == 0 ? link : site->path[d], false);
+		snprintf(link, sizeof(link), RF_DISK_LINKS "%s", strrchr(where->path[d], '/'));
+		visit_device(s, access(link, F_OK) == 0 ? link : where->path[d], false);
 	}
 }
 
-static void follow(struct search *s)
+static void follow_change_records(struct redirect_search *s)
 {
 	struct rf_notice n = {.seq = 0};
 
 	while (n.seq != s->newest->seq) {
 		n = *s->newest;
-		visit_hints(s, &n.to);
+		visit_named_paths(s, &n.to);
 		if (n.stage != RF_STAGE_DONE)
-			visit_hints(s, &n.from);
+			visit_named_paths(s, &n.from);
 	}
 }
 
-/* Nothing is opened for writing before it has shown the area. */
-static void gather(const struct search *s, const struct rf_notice_site *where,
-		   struct rf_site *site)
+/* A device is opened for writing only after it was found to hold the area. */
+static void collect_area_disks(const struct redirect_search *s,
+			       const struct rf_notice_site *where, struct rf_area *area)
 {
 	struct rf_super super;
 	uint64_t base;
 
-	site->where = *where;
+	area->where = *where;
 	for (unsigned i = 0; i < s->devices; i++) {
 		int fd = s->device[i].fd;
 
-		if (!rf_site_locate(fd, where, &super, &base))
+		if (!rf_locate_confirm_area(fd, where, &super, &base))
 			continue;
 		if (s->flags & RF_ROUTE_WRITE)
-			fd = rf_site_open(s->device[i].path, true);
-		rf_site_add(site, fd, s->device[i].path, &super, base);
+			fd = open_named_device(s->device[i].path, O_RDWR);
+		rf_area_add_device(area, fd, s->device[i].path, &super, base);
 		if (s->flags & RF_ROUTE_WRITE && fd >= 0)
 			close(fd);
 	}
-	rf_site_drop_replaced(site);
+	rf_area_drop_replaced(area);
 }
 
 bool rf_route_find(struct rf_route *r, const char *const *paths, unsigned count, unsigned flags)
 {
-	struct search s = {.newest = &r->notice, .flags = flags};
+	struct redirect_search s = {.newest = &r->notice, .flags = flags};
 
 	memset(r, 0, sizeof(*r));
 	for (unsigned i = 0; i < count; i++)
-		visit(&s, paths[i], true);
+		visit_device(&s, paths[i], true);
 	if (!(flags & RF_ROUTE_LOCAL))
-		follow(&s);
+		follow_change_records(&s);
 	if (r->notice.seq) {
-		gather(&s, &r->notice.to, &r->to);
+		collect_area_disks(&s, &r->notice.to, &r->to);
 		r->progress = RF_PROGRESS_SETTLED;
 	}
 	if (r->notice.seq && r->notice.stage != RF_STAGE_DONE) {
-		gather(&s, &r->notice.from, &r->from);
-		r->progress = r->to.disks ? rf_store_progress(&r->to.store) : RF_PROGRESS_COPY;
+		collect_area_disks(&s, &r->notice.from, &r->from);
+		r->progress =
+			r->to.present ? rf_store_progress(&r->to.store) : RF_PROGRESS_COPY;
 	}
 	while (s.devices)
 		close(s.device[--s.devices].fd);
 	return r->notice.seq != 0;
 }
 
+bool rf_route_find_listed(struct rf_route *r, const struct rf_config_area *paths,
+			  unsigned flags)
+{
+	const char *list[RF_DISKS_MAX] = {NULL};
+
+	for (uint32_t i = 0; i < paths->disks; i++)
+		list[i] = paths->disk[i];
+	return rf_route_find(r, list, paths->disks, flags);
+}
+
 void rf_route_close(struct rf_route *r)
 {
-	rf_site_close(&r->from);
-	rf_site_close(&r->to);
+	rf_area_close(&r->from);
+	rf_area_close(&r->to);
 }

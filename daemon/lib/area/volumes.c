@@ -1,60 +1,57 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The configured volumes in an area that is open, see open.h. */
-#include "devices.h"
-#include "open.h"
-#include "superblock.h"
+/* The configured volumes: their descriptors in a quorum area, and their data devices. */
+#include "volumes.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-static bool read_volume(const struct rf_area *a, uint32_t d, uint32_t v, uint8_t *buffer,
-			struct rf_volume_desc *desc)
+#include "daemon/lib/sys/errmsg.h"
+
+static bool read_volume_descriptor(const struct rf_area *a, uint32_t d, uint32_t v,
+				   uint8_t *buffer, struct rf_volume_desc *desc)
 {
-	off_t at = (off_t)(a->offset[d] + rf_geo_volume(&a->super, v));
-
-	return a->fd[d] >= 0 &&
-	       pread(a->fd[d], buffer, RF_STRIDE_MIN, at) == (ssize_t)RF_STRIDE_MIN &&
+	return rf_area_has_disk(a, d) &&
+	       !rf_area_read(a, d, buffer, a->super.id.stride_bytes,
+			     rf_geo_volume(&a->super, v)) &&
 	       rf_volume_decode(buffer, &a->super.id, v, desc) == RF_RECORD_OK;
 }
 
 /* From any disk: they are written by `format` only, so copies are equal. One that is lost has
  * no name. For free(); NULL: no memory. */
-static struct rf_volume_desc *read_volumes(const struct rf_area *a)
+static struct rf_volume_desc *read_volume_descriptors(const struct rf_area *a)
 {
-	uint8_t *buffer = aligned_alloc(RF_STRIDE_MIN, RF_STRIDE_MIN);
+	uint8_t *buffer = rf_blockdev_alloc(a->super.id.stride_bytes);
 	struct rf_volume_desc desc,
 		*all = buffer ? calloc(a->super.volumes, sizeof(*all)) : NULL;
 
 	for (uint32_t v = 0; all && v < a->super.volumes; v++)
 		for (uint32_t d = 0; d < a->super.disk_count && !all[v].name[0]; d++)
-			if (read_volume(a, d, v, buffer, &desc))
+			if (read_volume_descriptor(a, d, v, buffer, &desc))
 				all[v] = desc;
 	free(buffer);
 	return all;
 }
 
-static int no_volume(const struct rf_area *a, const char *disk, const char *name,
-		     const struct rf_volume_desc *all, struct rf_area_message *m)
+static int report_missing_volume(const struct rf_area *a, const char *disk, const char *name,
+				 const struct rf_volume_desc *all, char *err, size_t err_bytes)
 {
 	for (uint32_t v = 0; v < a->super.volumes; v++)
 		if (!all[v].name[0])
-			return rf_area_refuse(
-				m, -ESRCH,
-				"%s: no readable volume '%s' in this area, and the "
-				"descriptor of volume %u is lost: if it is that one, "
-				"`ringfence repair --name %u=%s %s`",
-				disk, name, v, v, name, disk);
-	return rf_area_refuse(
-		m, -ESRCH,
+			return rf_because(err, err_bytes, -ESRCH,
+					  "%s: no readable volume '%s' in this area, and the "
+					  "descriptor of volume %u is lost: if it is that one, "
+					  "`ringfence repair --name %u=%s %s`",
+					  disk, name, v, v, name, disk);
+	return rf_because(
+		err, err_bytes, -ESRCH,
 		"%s: no volume '%s' in this area; `ringfence dump` lists what is there", disk,
 		name);
 }
 
-static bool find_volume(const struct rf_area *a, const char *name,
-			const struct rf_volume_desc *all, uint32_t *number,
-			struct rf_volume_desc *desc)
+static bool find_volume_by_name(const struct rf_area *a, const char *name,
+				const struct rf_volume_desc *all, uint32_t *number,
+				struct rf_volume_desc *desc)
 {
 	for (uint32_t v = 0; v < a->super.volumes; v++)
 		if (!strcmp(all[v].name, name) || !strcmp(all[v].former_name, name)) {
@@ -67,35 +64,39 @@ static bool find_volume(const struct rf_area *a, const char *name,
 
 /* One that cannot be opened is not judged here: with a fence at the target this host may not
  * have it at all, and else it may come. */
-static int check_device(const struct rf_config *c, const struct rf_config_volume *v,
-			const struct rf_volume_desc *desc, struct rf_area_message *m)
+static int check_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
+				const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
 	if (!v->device[0] || (!desc->device_id[0] && v->devices == 1) ||
-	    rf_area_volume_devices(c, v, desc, m->text, m->bytes) != -EMEDIUMTYPE)
+	    rf_area_volume_devices(c, v, desc, err, err_bytes) != -EMEDIUMTYPE)
 		return 0;
 	return -EMEDIUMTYPE;
 }
 
-int rf_area_find_volumes(struct rf_area *a, const struct rf_config *c, uint32_t index,
-			 struct rf_area_message *m)
+int rf_area_find_volumes(const struct rf_area *a, struct rf_area_volumes *volumes,
+			 const struct rf_config *c, uint32_t index, char *err, size_t err_bytes)
 {
-	struct rf_volume_desc *all = read_volumes(a);
-	int rc = all ? 0 : rf_area_refuse(m, -ENOMEM, "out of memory");
+	struct rf_volume_desc *all = read_volume_descriptors(a);
+	int rc = all ? 0 : rf_because(err, err_bytes, -ENOMEM, "out of memory");
 
 	for (uint32_t i = 0; i < c->volumes && !rc; i++) {
-		a->number[i] = UINT32_MAX;
+		volumes->number[i] = UINT32_MAX;
 		if (c->volume[i].area == index &&
-		    !find_volume(a, c->volume[i].name, all, &a->number[i], &a->desc[i]))
-			rc = no_volume(a, a->disks.disk[0], c->volume[i].name, all, m);
+		    !find_volume_by_name(a, c->volume[i].name, all, &volumes->number[i],
+					 &volumes->desc[i]))
+			rc = report_missing_volume(a, a->disks.disk[0], c->volume[i].name, all,
+						   err, err_bytes);
 		else if (c->volume[i].area == index)
-			rc = check_device(c, &c->volume[i], &a->desc[i], m);
+			rc = check_volume_devices(c, &c->volume[i], &volumes->desc[i], err,
+						  err_bytes);
 		for (uint32_t k = 0; k < i && !rc; k++)
-			if (a->number[i] != UINT32_MAX && a->number[k] == a->number[i])
-				rc = rf_area_refuse(m, -EINVAL,
-						    "'%s' and '%s' are one volume, which was "
-						    "renamed: keep '%s'",
-						    c->volume[k].name, c->volume[i].name,
-						    a->desc[i].name);
+			if (volumes->number[i] != UINT32_MAX &&
+			    volumes->number[k] == volumes->number[i])
+				rc = rf_because(err, err_bytes, -EINVAL,
+						"'%s' and '%s' are one volume, which was "
+						"renamed: keep '%s'",
+						c->volume[k].name, c->volume[i].name,
+						volumes->desc[i].name);
 	}
 	free(all);
 	return rc;

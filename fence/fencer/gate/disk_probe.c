@@ -51,7 +51,7 @@ static struct rf_worker *begin(const char *path)
 	if (!q)
 		return NULL;
 	q->path = strdup(path);
-	q->data = rf_area_buffer(READ_BYTES);
+	q->data = rf_blockdev_alloc(READ_BYTES);
 	if (q->path && q->data)
 		w = rf_worker_hire(ask, end, q);
 	if (w)
@@ -92,7 +92,8 @@ static void keep_if_pending(const char *path, struct rf_worker *w)
 	rf_worker_dismiss(w);
 }
 
-void rf_gate_ask_disks(const struct rf_area *a, uint32_t lease_ms, bool answers[RF_DISKS_MAX])
+void rf_gate_ask_disks(const struct rf_config_area *a, uint32_t lease_ms,
+		       bool answers[RF_DISKS_MAX])
 {
 	unsigned wait_ms = lease_ms && lease_ms / 4 < WAIT_MS_MAX ? lease_ms / 4 : WAIT_MS_MAX;
 	uint64_t until_ms = rf_fencer_now_ms() + wait_ms;
@@ -100,10 +101,10 @@ void rf_gate_ask_disks(const struct rf_area *a, uint32_t lease_ms, bool answers[
 	bool was_pending[RF_DISKS_MAX];
 
 	for (unsigned i = 0; i < a->disks; i++) {
-		w[i] = take_pending(a->disk[i].path);
+		w[i] = take_pending(a->disk[i]);
 		was_pending[i] = w[i] != NULL;
 		if (!w[i])
-			w[i] = begin(a->disk[i].path);
+			w[i] = begin(a->disk[i]);
 	}
 	for (;;) {
 		uint64_t now_ms = rf_fencer_now_ms();
@@ -120,5 +121,5 @@ void rf_gate_ask_disks(const struct rf_area *a, uint32_t lease_ms, bool answers[
 	}
 	for (unsigned i = 0; i < a->disks; i++)
 		if (w[i])
-			keep_if_pending(a->disk[i].path, w[i]);
+			keep_if_pending(a->disk[i], w[i]);
 }

@@ -2,7 +2,7 @@
 #ifndef RF_FENCE_GATE_ANSWERING_H
 #define RF_FENCE_GATE_ANSWERING_H
 
-#include "fence/nbdkit/area.h"
+#include "daemon/lib/area/area.h"
 
 /*
  * Find the quorum disks that complete a read, even if with an error. Linux may keep a request
@@ -10,6 +10,7 @@
  * `lease_ms` (0 = unknown), and at most a second. A disk whose read from an earlier call is
  * still pending gets no extra time.
  */
-void rf_gate_ask_disks(const struct rf_area *a, uint32_t lease_ms, bool answers[RF_DISKS_MAX]);
+void rf_gate_ask_disks(const struct rf_config_area *a, uint32_t lease_ms,
+		       bool answers[RF_DISKS_MAX]);
 
 #endif

@@ -32,7 +32,7 @@ static bool take_disk(void *owner, const char *value)
 {
 	char err[256];
 
-	return !rf_area_add(&((struct gate *)owner)->area, value, err, sizeof(err));
+	return !rf_area_append_path(&((struct gate *)owner)->disks, value, err, sizeof(err));
 }
 
 static bool take_word(bool *is, const char *value, const char *yes, const char *no)
@@ -212,42 +212,35 @@ static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_t
 						   : "take gate-module out and use");
 }
 
-/* The old ones may be taken away while this fencer runs. */
-static void remember_disks(struct gate *g, const struct rf_area *found)
-{
-	g->area.way.where = found->way.where;
-	g->area.disks = 0;
-	for (unsigned i = 0; i < found->disks; i++)
-		take_disk(g, g->area.way.where.path[i]);
-}
-
 /* Fresh each time: disks come and go, an area may have been made anew. One that hangs gets a
  * name that cannot be opened, and so counts as absent. */
 bool rf_gate_make_table(struct gate *g, uint64_t successor, struct rf_fence_reply *reply)
 {
 	char err[RF_FENCE_TEXT_BYTES] = "";
-	struct rf_area area = {.way.successor = successor};
-	char silent[RF_DISKS_MAX][128];
+	struct rf_area_options options = {.flags = RF_AREA_ANY_ACCESS, .new_area = successor};
+	struct rf_config_area paths = g->disks;
 	bool answers[RF_DISKS_MAX];
-	unsigned i;
-	int r = 0;
+	struct rf_area area;
+	int r;
 
-	rf_gate_ask_disks(&g->area, g->table.lease_ms, answers);
-	for (i = 0; i < g->area.disks && !r; i++) {
-		const char *path = g->area.disk[i].path;
-
-		snprintf(silent[i], sizeof(silent[i]), "%.100s (does not answer)", path);
-		area.way.local |= !answers[i];
-		r = rf_area_add(&area, answers[i] ? path : silent[i], err, sizeof(err));
+	rf_gate_ask_disks(&g->disks, g->table.lease_ms, answers);
+	for (unsigned i = 0; i < paths.disks; i++) {
+		if (answers[i])
+			continue;
+		snprintf(paths.disk[i], sizeof(paths.disk[i]), "%.100s (does not answer)",
+			 g->disks.disk[i]);
+		options.flags |= RF_AREA_PREFER_GIVEN;
 	}
+	r = rf_area_open(&area, &paths, &options, err, sizeof(err));
 	r = r ? r : rf_gate_table_make(&g->table, &area, err, sizeof(err));
-	if (!r && memcmp(area.origin, g->area_uuid, RF_UUID_BYTES)) {
+	if (!r && !rf_uuid_same(rf_super_origin(&area.super), g->area_uuid)) {
 		snprintf(err, sizeof(err), "gate: %.80s carries another area than the daemon's",
-			 area.disk[0].path);
+			 area.disks.disk[0]);
 		r = -EINVAL;
 	}
-	if (!r && area.way.routed && !area.way.local && !successor)
-		remember_disks(g, &area);
+	/* The old disks may be removed while this fencer runs. */
+	if (!r && area.is_relocated && !(options.flags & RF_AREA_PREFER_GIVEN) && !successor)
+		g->disks = area.disks;
 	rf_area_close(&area);
 	r = r ? r : choose_gate_target(g->module, &g->table, &g->is_stock, err, sizeof(err));
 	if (r)

@@ -16,7 +16,7 @@ struct gate {
 	const char *first_name;        /* of the gate over the volume's first device */
 	char name[RF_GATE_NAME_BYTES]; /* of the dm device */
 	struct rf_gate_table table;
-	struct rf_area area;
+	struct rf_config_area disks; /* the paths of the quorum disks */
 	struct rf_gate_flight flight;
 	uint8_t area_uuid[RF_UUID_BYTES];
 	uint64_t epoch, incarnation; /* what was granted last; 0 = nothing */

@@ -30,32 +30,25 @@ static int device_bytes(const char *path, uint64_t *bytes)
 	return r;
 }
 
-/* A record from the first disk that has a good one. */
-static int read_record(struct rf_area *a, void *record, uint64_t at, uint16_t kind,
-		       uint32_t volume)
+/* Read the descriptor of a volume from the first disk that has a valid one. */
+static int read_record(const struct rf_area *a, void *record, uint32_t volume)
 {
-	unsigned i;
+	const struct rf_super *s = &a->super;
 
-	for (i = 0; i < a->disks; i++)
-		if (a->disk[i].fd >= 0 && !rf_area_read(&a->disk[i], record, 4096, at) &&
-		    rf_record_check(record, &a->id, kind, volume, 0) == RF_RECORD_OK)
+	rf_each_disk (&a->store, a->present, d)
+		if (!rf_area_read(a, d, record, s->id.stride_bytes, rf_geo_volume(s, volume)) &&
+		    rf_record_check(record, &s->id, RF_KIND_VOLUME, volume, 0) == RF_RECORD_OK)
 			return 0;
 	return -ENODATA;
 }
 
-static int take_super(struct rf_gate_table *t, struct rf_area *a, void *record, char *err,
+static int take_super(struct rf_gate_table *t, const struct rf_super *super, char *err,
 		      size_t err_bytes)
 {
-	const struct rf_disk_superblock *sb = record;
-
-	if (read_record(a, record, 0, RF_KIND_SUPERBLOCK, 0))
-		return rf_because(err, err_bytes, -ENODATA,
-				  "gate: the area's superblock is unreadable: see `ringfence "
-				  "verify`");
-	t->area = rf_uuid_short(a->id.area);
-	t->lease_ms = rf_get32(sb->lease_ms);
-	t->hold_ms = rf_get32(sb->hold_ms);
-	t->grace_ms = rf_get32(sb->grace_ms);
+	t->area = rf_uuid_short(super->id.area);
+	t->lease_ms = super->timing.lease_ms;
+	t->hold_ms = super->timing.hold_ms;
+	t->grace_ms = super->timing.grace_ms;
 	t->check_by_lease |= !t->check_ms;
 	if (t->check_by_lease)
 		t->check_ms = t->lease_ms / 4;
@@ -71,29 +64,28 @@ static bool covers_area(const struct rf_gate_table *t, const struct rf_area *a, 
 {
 	struct stat data, disk;
 
-	for (const struct rf_area_disk *d = a->disk; d < a->disk + a->disks; d++)
-		if (d->fd >= 0 && !fstat(d->fd, &disk) && !stat(t->device, &data) &&
-		    data.st_rdev == disk.st_rdev &&
-		    offset < d->offset_bytes + rf_area_bytes(a) &&
-		    d->offset_bytes < offset + t->sectors * SECTOR)
+	rf_each_disk (&a->store, a->present, d)
+		if (!fstat(a->fd[d], &disk) && !stat(t->device, &data) &&
+		    data.st_rdev == disk.st_rdev && offset < a->offset[d] + rf_area_bytes(a) &&
+		    a->offset[d] < offset + t->sectors * SECTOR)
 			return true;
 	return false;
 }
 
-static int take_volume(struct rf_gate_table *t, struct rf_area *a, void *record,
+static int take_volume(struct rf_gate_table *t, const struct rf_area *a, void *record,
 		       uint64_t *offset, char *err, size_t err_bytes)
 {
 	const struct rf_disk_volume *v = record;
 	uint64_t size, bytes;
 	int r;
 
-	if (t->volume >= a->volumes || t->node > a->id.nodes)
+	if (t->volume >= a->super.volumes || t->node > a->super.id.nodes)
 		return rf_because(
 			err, err_bytes, -EINVAL,
 			"gate: the area has %u volumes and %u nodes; this is volume %u, "
 			"node %u",
-			a->volumes, a->id.nodes, t->volume, t->node);
-	if (read_record(a, record, rf_area_volume(a, t->volume), RF_KIND_VOLUME, t->volume))
+			a->super.volumes, a->super.id.nodes, t->volume, t->node);
+	if (read_record(a, record, t->volume))
 		return rf_because(err, err_bytes, -ENODATA,
 				  "gate: the record of volume %u is unreadable: see `ringfence "
 				  "verify`",
@@ -147,6 +139,22 @@ static void add_uuid(struct rf_gate_table *t, const __u8 *u)
 	    u[14], u[15]);
 }
 
+/*
+ * The disks are in the order of the given paths, or in index order after a change. A fencer
+ * must reproduce that order to recognize a table that an earlier fencer has loaded.
+ */
+static void append_claim_region(struct rf_gate_table *t, const struct rf_area *a,
+				uint32_t position)
+{
+	int d = a->is_redirected ? (int)position : rf_area_disk_of_path(a, position);
+
+	if (d >= 0 && rf_area_has_disk(a, (uint32_t)d))
+		add_device(t, a->where.path[d],
+			   a->offset[d] + rf_geo_region(&a->super, t->volume));
+	else /* the kernel's majority is counted over all disks */
+		add(t, RF_GATE_ABSENT " 0 ");
+}
+
 static void write_line(struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
 {
 	unsigned i, features = t->gate_reads + t->conflict;
@@ -154,35 +162,31 @@ static void write_line(struct rf_gate_table *t, const struct rf_area *a, uint64_
 	t->params[0] = 0;
 	add_device(t, t->device, offset);
 	snprintf(t->data, sizeof(t->data), "%.*s", (int)strlen(t->params) - 1, t->params);
-	add(t, "%u %u %u %u ", t->node, t->volume, a->id.nodes, a->id.stride_bytes);
-	add_uuid(t, a->id.cluster);
-	add_uuid(t, a->id.area);
-	add(t, "%u %u %u %u ", t->lease_ms, t->check_ms, t->hold_ms, a->disk_count);
-	for (i = 0; i < a->disk_count; i++)
-		if (i < a->disks && a->disk[i].fd >= 0)
-			add_device(t, a->disk[i].path,
-				   a->disk[i].offset_bytes + rf_area_region(a, t->volume));
-		else /* the kernel's majority is counted over all disks */
-			add(t, RF_GATE_ABSENT " 0 ");
+	add(t, "%u %u %u %u ", t->node, t->volume, a->super.id.nodes, a->super.id.stride_bytes);
+	add_uuid(t, a->super.id.cluster);
+	add_uuid(t, a->super.id.area);
+	add(t, "%u %u %u %u ", t->lease_ms, t->check_ms, t->hold_ms, a->super.disk_count);
+	for (i = 0; i < a->super.disk_count; i++)
+		append_claim_region(t, a, i);
 	t->params[strlen(t->params) - 1] = 0;
 	if (features)
 		add(t, " %u%s%s", features, t->gate_reads ? " " RF_GATE_FEATURE_READS : "",
 		    t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
 	snprintf(t->uuid, sizeof(t->uuid), RF_GATE_UUID_PREFIX);
 	for (i = 0; i < RF_UUID_BYTES; i++)
-		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", a->origin[i]);
+		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", rf_super_origin(&a->super)[i]);
 	snprintf(t->uuid + strlen(t->uuid), 12, "-%u-%u", t->volume, t->node);
 	if (t->position > 1)
 		snprintf(t->uuid + strlen(t->uuid), 12, ".%u", t->position);
 }
 
-int rf_gate_table_make(struct rf_gate_table *t, struct rf_area *a, char *err, size_t err_bytes)
+int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *a, char *err,
+		       size_t err_bytes)
 {
-	void *record = rf_area_buffer(4096);
+	void *record = rf_blockdev_alloc(a->super.id.stride_bytes);
 	uint64_t offset = 0;
-	int r = record ? rf_area_open(a, err, err_bytes) : -ENOMEM;
+	int r = record ? take_super(t, &a->super, err, err_bytes) : -ENOMEM;
 
-	r = r ? r : take_super(t, a, record, err, err_bytes);
 	r = r ? r : take_volume(t, a, record, &offset, err, err_bytes);
 	if (!r)
 		write_line(t, a, offset);

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "fence/nbdkit/area.h"
+#include "daemon/lib/area/open.h"
 #include "ringfence/gate.h"
 
 #define RF_GATE_PARAMS_BYTES 4096u
@@ -29,9 +29,9 @@ struct rf_gate_table {
 	char params[RF_GATE_PARAMS_BYTES];
 };
 
-/* Opens the area's disks (already added) and fills in what is found. May block as
- * long as a disk does. 0, or -errno and one line in err. */
-int rf_gate_table_make(struct rf_gate_table *t, struct rf_area *area, char *err,
+/* Fill in the table from an open area. This blocks as long as a disk does. Return 0, or -errno
+ * and a message. */
+int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *area, char *err,
 		       size_t err_bytes);
 
 /* May a gate that was loaded with a line, and never opened, stay with another one made now? If

@@ -86,25 +86,26 @@ static void test_farewell(void **state)
  * not. */
 static void test_forked(void **state)
 {
-	struct rf_area area = {0};
+	struct rf_config_area paths = {0};
+	struct rf_served_area area;
 	struct rf_claim_read r;
 	char err[512];
 
 	(void)state;
 	for (unsigned i = 0; i < 3; i++)
-		assert_int_equal(rf_area_add(&area, lab.area[i], err, sizeof(err)), 0);
-	assert_int_equal(rf_area_open(&area, err, sizeof(err)), 0);
+		assert_int_equal(rf_area_append_path(&paths, lab.area[i], err, sizeof(err)), 0);
+	assert_int_equal(rf_served_open(&area, &paths, 0, err, sizeof(err)), 0);
 	for (unsigned i = 0; i < 2; i++) { /* what such threads hold */
-		pthread_mutex_lock(&area.disk[i].open_lock);
-		atomic_store(&area.disk[i].reading, 1000);
+		pthread_mutex_lock(&area.path[i].open_lock);
+		atomic_store(&area.path[i].reading, 1000);
 	}
 	rf_claim_look(&area, 0, &r);
 	assert_int_equal(r.disks_read, 1);
-	rf_area_forked(&area);
+	rf_served_reset_locks(&area);
 	rf_claim_look(&area, 0, &r);
 	assert_true(r.disks_read >= 2);
 	assert_int_equal(r.answer, RF_ANSWER_OTHER);
-	rf_area_close(&area);
+	rf_area_close(&area.area);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup_three, teardown)

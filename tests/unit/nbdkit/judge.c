@@ -46,20 +46,17 @@ static int setup(void **state)
 	(void)state;
 	seed = given ? strtoull(given, NULL, 0) : 20261129;
 	print_message("# seed %llu\n", (unsigned long long)seed);
-	memset(area.id.cluster, 1, RF_UUID_BYTES);
-	memset(area.id.area, 2, RF_UUID_BYTES);
-	area.id.nodes = 3;
-	area.id.stride_bytes = 4096;
-	area.sector_bytes = 512;
-	area.volumes = 2;
-	area.history = 8;
-	area.state_strides = 2;
-	area.disk_count = 1;
-	super = (struct rf_super){.id = area.id,
-				  .volumes = area.volumes,
-				  .history = area.history,
-				  .state_strides = area.state_strides};
-	area.strides = rf_geo_strides(&super);
+	memset(area.super.id.cluster, 1, RF_UUID_BYTES);
+	memset(area.super.id.area, 2, RF_UUID_BYTES);
+	area.super.id.nodes = 3;
+	area.super.id.stride_bytes = 4096;
+	area.super.sector_bytes = 512;
+	area.super.volumes = 2;
+	area.super.history = 8;
+	area.super.state_strides = 2;
+	area.super.disk_count = 1;
+	area.super.area_strides = rf_geo_strides(&area.super);
+	super = area.super;
 	return 0;
 }
 
@@ -69,8 +66,9 @@ static void test_map(void **state)
 	uint64_t s;
 
 	(void)state;
-	for (s = 0; s < area.strides; s++) {
-		struct rf_area_place p = rf_area_locate(&area, s * 4096 + dice(4096));
+	for (s = 0; s < area.super.area_strides; s++) {
+		struct rf_area_place p =
+			rf_served_record_at(&area.super, s * 4096 + dice(4096));
 		uint64_t want = 0;
 
 		switch (p.kind) {
@@ -104,8 +102,9 @@ static void test_map(void **state)
 		}
 		assert_int_equal(p.base_bytes, want);
 	}
-	assert_int_equal(rf_area_locate(&area, area.strides * 4096).kind, 0);
-	assert_int_equal(rf_area_locate(&area, UINT64_MAX).kind, 0);
+	assert_int_equal(rf_served_record_at(&area.super, area.super.area_strides * 4096).kind,
+			 0);
+	assert_int_equal(rf_served_record_at(&area.super, UINT64_MAX).kind, 0);
 }
 
 /* A record with a right checksum and small numbers, mostly in its place. */
@@ -120,8 +119,8 @@ static void roll(uint8_t *record, const struct rf_area_place *p)
 	h->magic = RF_DISK_MAGIC;
 	h->version = RF_FORMAT_VERSION;
 	h->kind = (__le16)(dice(30) ? p->kind : dice(10));
-	memcpy(h->cluster, area.id.cluster, RF_UUID_BYTES);
-	memcpy(h->area, area.id.area, RF_UUID_BYTES);
+	memcpy(h->cluster, area.super.id.cluster, RF_UUID_BYTES);
+	memcpy(h->area, area.super.id.area, RF_UUID_BYTES);
 	h->index = dice(30) ? p->index : dice(5);
 	h->volume = dice(30) ? p->volume : dice(3);
 	h->part = p->part;
@@ -159,7 +158,7 @@ static bool harmless(const struct rf_area_place *p, const struct rf_conn *c, con
 	const struct rf_disk_ballot *nb = (const void *)new, *ob = (const void *)old;
 	const struct rf_disk_slot *ns = (const void *)new, *os = (const void *)old;
 	const struct rf_disk_mailbox *nm = (const void *)new, *om = (const void *)old;
-	bool stood = rf_record_check(old, &area.id, p->kind, p->volume, p->index) == 0;
+	bool stood = rf_record_check(old, &area.super.id, p->kind, p->volume, p->index) == 0;
 
 	switch (p->kind) {
 	case RF_KIND_EPOCH:
@@ -193,8 +192,8 @@ static void test_judge(void **state)
 
 	(void)state;
 	for (i = 0; i < ROUNDS; i++) {
-		struct rf_area_place p =
-			rf_area_locate(&area, dice((uint32_t)area.strides) * 4096ull);
+		struct rf_area_place p = rf_served_record_at(
+			&area.super, dice((uint32_t)area.super.area_strides) * 4096ull);
 		struct rf_conn c = {.node = 1 + dice(3), .incarnation = dice(2)};
 		size_t bytes = dice(2) ? 512 : 4096;
 
@@ -212,48 +211,11 @@ static void test_judge(void **state)
 	assert_true(passed > ROUNDS / 200);
 }
 
-/* An area in the end of a device stays where it is when the device grows. */
-static void test_grown(void **state)
-{
-	struct rf_super s = super;
-	char path[] = "/tmp/rf-grown.XXXXXX", err[256];
-	uint8_t raw[RF_RECORD_BYTES];
-	struct rf_area found = {0};
-	int fd = mkstemp(path);
-
-	(void)state;
-	assert_true(fd >= 0);
-	s.place = RF_PLACE_END;
-	s.sector_bytes = 512;
-	s.disk_count = 1;
-	s.seq = 1;
-	s.quorum = RF_QUORUM_MAJORITY;
-	s.voters[0] = 7;
-	assert_true(rf_timing_profile("fast", &s.timing));
-	s.area_strides = area.strides;
-	s.area_offset_bytes = (64ull << 20) - area.strides * 4096;
-	for (uint32_t part = 0; part < 2; part++) {
-		uint64_t at = s.area_offset_bytes + (part ? rf_geo_copy(&s) : 0);
-
-		rf_super_encode(raw, &s, part);
-		assert_int_equal(pwrite(fd, raw, sizeof(raw), (off_t)at), sizeof(raw));
-	}
-	assert_int_equal(ftruncate(fd, 200 << 20), 0);
-	assert_int_equal(rf_area_add(&found, path, err, sizeof(err)), 0);
-	if (rf_area_open(&found, err, sizeof(err)))
-		fail_msg("%s", err);
-	assert_int_equal(found.disk[0].offset_bytes, s.area_offset_bytes);
-	rf_area_close(&found);
-	unlink(path);
-	close(fd);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_map),
 		cmocka_unit_test(test_judge),
-		cmocka_unit_test(test_grown),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);

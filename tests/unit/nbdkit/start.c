@@ -226,7 +226,7 @@ static void test_cut(void **state)
 	assert_int_equal(truncate(lab.data, LAB_DATA_BYTES), 0);
 	assert_int_equal(truncate(lab.area[0], 65536), 0);
 	assert_false(lab_serve(&lab, NULL, false));
-	assert_true(lab_said(&lab, "the device has 65536 bytes, its area needs"));
+	assert_true(lab_said(&lab, "has 65536 bytes, its area needs"));
 }
 
 static void test_cut_on_one(void **state)
@@ -234,7 +234,7 @@ static void test_cut_on_one(void **state)
 	(void)state;
 	assert_int_equal(truncate(lab.area[2], 65536), 0);
 	assert_true(lab_serve(&lab, NULL, false));
-	assert_true(lab_said(&lab, "the device has 65536 bytes, its area needs"));
+	assert_true(lab_said(&lab, "has 65536 bytes, its area needs"));
 	assert_int_equal(truncate(lab.area[1], 65536), 0);
 	lab_stop(&lab);
 	assert_false(lab_serve(&lab, NULL, false));

@@ -72,13 +72,13 @@ int notice_write(struct change *c, uint32_t stage);
 int notice_keep(struct change *c);
 /* Refuses when the notice moves within that time. */
 int notice_await(struct change *c, uint32_t ms);
-uint64_t notice_anchor(const struct rf_site *site, uint32_t disk);
+uint64_t notice_anchor(const struct rf_area *site, uint32_t disk);
 
 int successor_write(struct change *c);
 /* Sets or clears RF_INCOMPAT_MOVED. */
 int successor_mark(struct change *c, bool moved);
 /* No search is to find it. keep_anchor: that one leads on. */
-void successor_erase(struct rf_site *site, bool keep_anchor);
+void successor_erase(struct rf_area *site, bool keep_anchor);
 /* With no daemon running: seals, and founds the successor; or takes all seals back. */
 int successor_found(struct change *c);
 int successor_unseal(struct change *c);
@@ -86,7 +86,7 @@ int successor_unseal(struct change *c);
 int consent_possible(struct change *c); /* by the slots as they are */
 int consent_no_straggler(struct change *c);
 int consent_await(struct change *c);
-int consent_nobody_runs(struct change *c, struct rf_site *site);
+int consent_nobody_runs(struct change *c, struct rf_area *site);
 int consent_await_settled(struct change *c);
 
 int steps_change(struct change *c);

@@ -18,14 +18,14 @@
 #define SEQUENCE_JUMP (1u << 20) /* beyond what reached a minority only */
 #define RACE_MS 200u
 
-uint64_t notice_anchor(const struct rf_site *site, uint32_t disk)
+uint64_t notice_anchor(const struct rf_area *site, uint32_t disk)
 {
 	return site->place[disk] == RF_PLACE_END
 		       ? site->where.offset_bytes[disk] + site->where.copy_bytes
 		       : 0;
 }
 
-static bool read_anchor(const struct rf_site *site, uint32_t disk, void *anchor)
+static bool read_anchor(const struct rf_area *site, uint32_t disk, void *anchor)
 {
 	return pread(site->fd[disk], anchor, RF_STRIDE_MIN, (off_t)notice_anchor(site, disk)) ==
 	       RF_STRIDE_MIN;
@@ -34,12 +34,12 @@ static bool read_anchor(const struct rf_site *site, uint32_t disk, void *anchor)
 /* Refuses if a disk has a notice from this sequence on that is not of this command. */
 static int undisturbed(struct change *c, uint64_t from_seq, uint64_t command)
 {
-	const struct rf_site *sites[] = {&c->route.from, &c->route.to};
+	const struct rf_area *sites[] = {&c->route.from, &c->route.to};
 	void *anchor = disk_buffer(RF_STRIDE_MIN);
 	struct rf_notice n;
 
 	for (unsigned i = 0; i < 2; i++)
-		rf_each_disk (&sites[i]->store, sites[i]->disks, d)
+		rf_each_disk (&sites[i]->store, sites[i]->present, d)
 			if (!c->displaced && read_anchor(sites[i], d, anchor) &&
 			    rf_notice_decode(anchor, &n) && n.seq >= from_seq &&
 			    n.command != command)
@@ -53,7 +53,7 @@ static int undisturbed(struct change *c, uint64_t from_seq, uint64_t command)
 
 /* Readers come to the notice by way of a superblock. In the place of a lost one: any that says
  * so. */
-static void mend_anchor(const struct rf_site *site, uint32_t disk, void *anchor)
+static void mend_anchor(const struct rf_area *site, uint32_t disk, void *anchor)
 {
 	struct rf_super s = site->store.super;
 
@@ -68,12 +68,12 @@ static void mend_anchor(const struct rf_site *site, uint32_t disk, void *anchor)
 	rf_super_encode(anchor, &s, 0);
 }
 
-static bool write_on(const struct rf_site *site, const struct rf_notice *n)
+static bool write_on(const struct rf_area *site, const struct rf_notice *n)
 {
 	const struct iovec io = {disk_buffer(RF_STRIDE_MIN), RF_STRIDE_MIN};
 	uint32_t good = 0;
 
-	rf_each_disk (&site->store, site->disks, d) {
+	rf_each_disk (&site->store, site->present, d) {
 		if (!read_anchor(site, d, io.iov_base))
 			continue;
 		mend_anchor(site, d, io.iov_base);

@@ -90,19 +90,20 @@ static int find_unnoticed(struct rf_route *r, bool write)
 	for (struct disk *d = set.disk; !rc && d < set.disk + set.count; d++) {
 		if (d->base_bytes != d->super.area_offset_bytes ||
 		    (d->super.incompat &&
-		     !rf_site_stands_alone(d->fd, &d->super, d->base_bytes)))
+		     !rf_area_is_standalone(d->fd, &d->super, d->base_bytes)))
 			rc = fail(RF_EXIT_BAD_DATA,
 				  "%s: holds a copy or an export of the area: name the disk "
 				  "itself",
 				  d->path);
 		if (!rc && write)
 			rc = disk_writable(d, false);
-		if (!rc && !rf_site_add(&r->to, d->fd, d->path, &d->super, d->base_bytes))
+		if (!rc &&
+		    !rf_area_add_device(&r->to, d->fd, d->path, &d->super, d->base_bytes))
 			rc = fail(RF_EXIT_BAD_VALUE, "%s: this quorum disk is given twice",
 				  d->path);
 	}
 	disk_set_close(&set);
-	rf_site_drop_replaced(&r->to);
+	rf_area_drop_replaced(&r->to);
 	r->notice.stage = RF_STAGE_DONE;
 	r->progress = RF_PROGRESS_SETTLED;
 	return rc;
@@ -110,7 +111,7 @@ static int find_unnoticed(struct rf_route *r, bool write)
 
 static int find(struct rf_route *r, bool write)
 {
-	const struct rf_site *site;
+	const struct rf_area *site;
 	int rc = 0;
 
 	rf_route_close(r);
@@ -120,15 +121,15 @@ static int find(struct rf_route *r, bool write)
 	site = rf_route_site(r, 0);
 	if (rc)
 		return rc;
-	if (!site->disks)
+	if (!site->present)
 		return fail(RF_EXIT_IO,
 			    "%s: its area lies on %s, where this host cannot open it: name the "
 			    "disks that it has now",
 			    given.path[0], site->where.path[0]);
-	if ((write || wished) && !rf_store_most(&site->store, site->disks))
+	if ((write || wished) && !rf_store_most(&site->store, site->present))
 		return fail(RF_EXIT_IO,
 			    "%d of the area's %u quorum disks are here: a majority is needed",
-			    __builtin_popcount(site->disks), site->store.super.disk_count);
+			    __builtin_popcount(site->present), site->store.super.disk_count);
 	if (write && site->store.super.ro_compat)
 		return fail(RF_EXIT_BAD_DATA, "the area has features that this version may "
 					      "only read: use a newer one");
@@ -143,7 +144,7 @@ static int plan_and_change(struct change *c)
 		return fail(RF_EXIT_AGAIN,
 			    "an earlier change is not over: `ringfence change --finish`");
 	c->route.from = c->route.to;
-	c->route.to = (struct rf_site){.disks = 0};
+	c->route.to = (struct rf_area){.present = 0};
 	rc = wish_take(c);
 	rc = rc ? rc : place_find(c);
 	rc = rc || w.offline ? rc : consent_possible(c);

@@ -63,19 +63,20 @@ static int write_disk(struct change *c, unsigned i, uint8_t *image)
 		end -= bytes;
 		rc = put(c, d, image + end, bytes, s.area_offset_bytes + end);
 	}
-	if (!rc && !rf_site_add(&c->route.to, d->fd, d->path, &s, s.area_offset_bytes))
+	if (!rc && !rf_area_add_device(&c->route.to, d->fd, d->path, &s, s.area_offset_bytes))
 		return fail(RF_EXIT_AGAIN, "%s: %m", d->path);
 	return rc;
 }
 
 /* One device under two names would count twice. */
-static int distinct(const struct rf_site *to)
+static int distinct(const struct rf_area *to)
 {
 	struct rf_super s;
 	uint64_t base;
 
-	rf_each_disk (&to->store, to->disks, d)
-		if (!rf_site_locate(to->fd[d], &to->where, &s, &base) || s.disk_index != d)
+	rf_each_disk (&to->store, to->present, d)
+		if (!rf_locate_confirm_area(to->fd[d], &to->where, &s, &base) ||
+		    s.disk_index != d)
 			return fail(RF_EXIT_BAD_VALUE,
 				    "%s is the same device as another of the new disks",
 				    to->where.path[d]);
@@ -101,12 +102,12 @@ int successor_write(struct change *c)
 /* ---- superblocks ---- */
 
 /* What else the stride holds stays: a notice. */
-static bool mark_one(struct rf_site *site, uint32_t disk, uint32_t part, bool moved)
+static bool mark_one(struct rf_area *site, uint32_t disk, uint32_t part, bool moved)
 {
 	uint64_t at = part ? site->where.copy_bytes : 0, base;
 	void *buf = disk_buffer(RF_STRIDE_MIN);
 	struct rf_super s;
-	bool good = rf_site_locate(site->fd[disk], &site->where, &s, &base) &&
+	bool good = rf_locate_confirm_area(site->fd[disk], &site->where, &s, &base) &&
 		    site->store.read(&site->store, disk, at, buf, RF_STRIDE_MIN);
 
 	if (good) {
@@ -121,13 +122,13 @@ static bool mark_one(struct rf_site *site, uint32_t disk, uint32_t part, bool mo
 
 int successor_mark(struct change *c, bool moved)
 {
-	struct rf_site *from = &c->route.from;
+	struct rf_area *from = &c->route.from;
 	uint32_t good = 0;
 	int rc = notice_keep(c);
 
 	if (rc)
 		return rc;
-	rf_each_disk (&from->store, from->disks, d)
+	rf_each_disk (&from->store, from->present, d)
 		good |= (uint32_t)(mark_one(from, d, 1, moved) && mark_one(from, d, 0, moved))
 			<< d;
 	return rf_store_most(&from->store, good)
@@ -136,12 +137,12 @@ int successor_mark(struct change *c, bool moved)
 			      "the superblocks cannot be written on most quorum disks");
 }
 
-void successor_erase(struct rf_site *site, bool keep_anchor)
+void successor_erase(struct rf_area *site, bool keep_anchor)
 {
 	const uint64_t at[] = {site->where.copy_bytes, 0};
 	void *zeros = disk_buffer(RF_STRIDE_MIN);
 
-	rf_each_disk (&site->store, site->disks, d)
+	rf_each_disk (&site->store, site->present, d)
 		for (unsigned i = 0; i < 2; i++)
 			if (!keep_anchor ||
 			    site->where.offset_bytes[d] + at[i] != notice_anchor(site, d))
@@ -152,12 +153,12 @@ void successor_erase(struct rf_site *site, bool keep_anchor)
 /* ---- in the place of the nodes, when none runs ---- */
 
 /* Each copy keeps what it says. One that is unreadable stays so. */
-static void seal_ballot(struct rf_site *from, const struct record *r, const uint8_t *successor,
+static void seal_ballot(struct rf_area *from, const struct record *r, const uint8_t *successor,
 			void *buf)
 {
 	struct rf_store *s = &from->store;
 
-	rf_each_disk (s, from->disks, d) {
+	rf_each_disk (s, from->present, d) {
 		if (!s->read(s, d, r->offset_bytes, buf, r->room_bytes) ||
 		    record_verdict(buf, &s->super, r) != RF_RECORD_OK)
 			continue;
@@ -184,7 +185,7 @@ int successor_found(struct change *c)
 	const struct rf_super *s = change_old(c);
 	struct rf_route *r = &c->route;
 	void *buf = disk_buffer(s->id.stride_bytes);
-	bool current = r->to.disks;
+	bool current = r->to.present;
 	uint32_t sealed;
 	union rf_twin t;
 

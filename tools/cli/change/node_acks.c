@@ -19,7 +19,7 @@ struct slots {
 
 static struct slots seen;
 
-static void read_slots(struct rf_site *site)
+static void read_slots(struct rf_area *site)
 {
 	union rf_twin t;
 
@@ -34,13 +34,13 @@ static void read_slots(struct rf_site *site)
 	}
 }
 
-static void begin(struct rf_site *site)
+static void begin(struct rf_area *site)
 {
 	seen = (struct slots){.nodes = site->store.super.id.nodes, .began_ns = rf_boot_ns()};
 	read_slots(site);
 }
 
-static int again(struct change *c, struct rf_site *site)
+static int again(struct change *c, struct rf_area *site)
 {
 	rest_ms(POLL_MS);
 	read_slots(site);
@@ -191,7 +191,7 @@ int consent_await(struct change *c)
 }
 
 /* Of a node that did not leave, leases and writes are waited out (rules JOIN_WAIT, HELD). */
-int consent_nobody_runs(struct change *c, struct rf_site *site)
+int consent_nobody_runs(struct change *c, struct rf_area *site)
 {
 	uint32_t ms = 4 * site->store.super.timing.heartbeat_ms;
 	struct rf_old_leases old;
@@ -218,7 +218,7 @@ int consent_await_settled(struct change *c)
 	struct rf_route *r = &c->route;
 	int rc = 0;
 
-	if (!r->to.disks)
+	if (!r->to.present)
 		return fail(RF_EXIT_IO,
 			    "%s: the new area is not found there: attach its disks, or see "
 			    "--abandon in ringfence-change(8)",

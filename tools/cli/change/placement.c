@@ -33,14 +33,14 @@ int place_absolute(char to[RF_NOTICE_PATH_BYTES], const char *path)
 
 static int take_paths(struct change *c)
 {
-	const struct rf_site *from = &c->route.from;
+	const struct rf_area *from = &c->route.from;
 	char *list, *rest;
 	unsigned n = 0;
 	int rc = 0;
 
 	if (!c->wish->disks) {
 		memcpy(c->path, from->where.path, sizeof(c->path));
-		return __builtin_popcount(from->disks) == change_old(c)->disk_count
+		return __builtin_popcount(from->present) == change_old(c)->disk_count
 			       ? 0
 			       : fail(RF_EXIT_IO,
 				      "not all %u quorum disks are here: name them all, or "
@@ -92,15 +92,15 @@ static int judge_ours(const struct disk *d)
 }
 
 /* A clone among them would be sealed in the place of the disk that the nodes use. */
-static int judge_identity(const struct rf_site *from)
+static int judge_identity(const struct rf_area *from)
 {
 	char id[RF_DEVICE_ID_BYTES];
 	struct rf_super s;
 	uint64_t base;
 
-	rf_each_disk (&from->store, from->disks, d) {
+	rf_each_disk (&from->store, from->present, d) {
 		rf_device_id(id, from->fd[d]);
-		if (rf_site_locate(from->fd[d], &from->where, &s, &base) &&
+		if (rf_locate_confirm_area(from->fd[d], &from->where, &s, &base) &&
 		    !rf_device_is(from->fd[d], id, s.device_id))
 			return fail(RF_EXIT_UNSAFE,
 				    "%s: is not the device that the area was made on. If it "
@@ -156,7 +156,7 @@ static int place_on(struct change *c, unsigned i)
 	if (c->place[i] == RF_PLACE_START && c->was[0].data_offset_bytes < end)
 		end = c->was[0].data_offset_bytes;
 	used = behind = end = end / stride * stride;
-	if (rf_site_locate(d->fd, &c->route.from.where, &there, &used))
+	if (rf_locate_confirm_area(d->fd, &c->route.from.where, &there, &used))
 		behind = (used + change_bytes(&there) + stride - 1) / stride * stride;
 	before = used > first ? used - first : 0;
 	after = end > behind ? end - behind : 0;

@@ -96,7 +96,7 @@ unsigned show_differences(const struct change *c)
 
 	json_object_put(doc);
 	return (unsigned)n +
-	       (__builtin_popcount(c->route.from.disks) != change_old(c)->disk_count);
+	       (__builtin_popcount(c->route.from.present) != change_old(c)->disk_count);
 }
 
 static void say_costs(const struct change *c, uint32_t settle_ms)
@@ -125,7 +125,7 @@ void show_plan(const struct change *c, bool dry_run)
 	static const struct out_col cols[] = {
 		{"WHAT", "what", 0, 0}, {"BEFORE", "before", 0, 0}, {"AFTER", "after", 0, 0}};
 	struct json_object *doc = plan_doc(c);
-	struct rf_site from = c->route.from;
+	struct rf_area from = c->route.from;
 	struct rf_old_leases old;
 
 	rf_legacy_leases(&from.store, RF_ALL_DISKS, &old);
@@ -155,7 +155,7 @@ void show_state(struct rf_route *r)
 		{"Changes made", "changes", 0, 0}, {"Under way", "under_way", 0, 0},
 		{"Last command on", "host", 0, 0},
 	};
-	const struct rf_site *site = rf_route_site(r, 0);
+	const struct rf_area *site = rf_route_site(r, 0);
 	struct json_object *doc = out_doc();
 
 	out_text(doc, "cluster", site->store.super.cluster_name);

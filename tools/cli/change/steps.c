@@ -96,10 +96,10 @@ static bool is_decided(struct rf_route *r)
 static int finish_offline(struct change *c)
 {
 	struct rf_route *r = &c->route;
-	int rc = r->from.disks ? consent_nobody_runs(c, &r->from)
-			       : notice_await(c, r->notice.settle_ms);
+	int rc = r->from.present ? consent_nobody_runs(c, &r->from)
+				 : notice_await(c, r->notice.settle_ms);
 
-	if (!rc && r->to.disks)
+	if (!rc && r->to.present)
 		rc = consent_nobody_runs(c, &r->to);
 	return rc ? rc : successor_found(c);
 }

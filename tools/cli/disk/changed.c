@@ -7,20 +7,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* By this device alone: the notice on an image must not lead to the disks that are in use. */
-void disk_follow(struct disk *d)
+static bool locate_redirected(const struct rf_blockdev *dev, const struct rf_area *area,
+			      struct rf_location *loc)
+{
+	struct rf_location found;
+
+	if (rf_locate_named_area(dev, &area->where, &found) != 0 ||
+	    !rf_location_is_valid(&found))
+		return false;
+	*loc = found;
+	return true;
+}
+
+/* Only this device is read, because an image must not lead to the disks that are in use. */
+bool disk_follow(const struct disk *d, const struct rf_blockdev *dev, struct rf_location *loc)
 {
 	struct rf_route r;
+	bool is_here;
 
-	if (!rf_route_find(&r, &d->path, 1, RF_ROUTE_LOCAL)) {
-		d->left = d->super.incompat & RF_INCOMPAT_MOVED;
-		return;
-	}
-	d->left = !rf_site_locate(d->fd, &rf_route_site(&r, 0)->where, &d->super,
-				  &d->base_bytes) &&
-		  !rf_site_locate(d->fd, &r.to.where, &d->super, &d->base_bytes);
-	d->found = FOUND_COPY; /* until the superblock itself is confirmed */
+	if (!rf_route_find(&r, &d->path, 1, RF_ROUTE_LOCAL))
+		return !(loc->super.incompat & RF_INCOMPAT_MOVED);
+	is_here = locate_redirected(dev, rf_route_site(&r, 0), loc) ||
+		  locate_redirected(dev, &r.to, loc);
 	rf_route_close(&r);
+	return is_here;
 }
 
 bool disk_has_notice(const char *path)
@@ -40,15 +50,15 @@ const char *const *disk_paths_now(const char *const *paths, unsigned *count)
 		const char *path[RF_DISKS_MAX];
 	} * last;
 	struct found_paths *now = need(calloc(1, sizeof(*now)));
-	const struct rf_site *site;
+	const struct rf_area *area;
 	unsigned n = 0;
 
 	now->before = last;
 	last = now;
 	rf_route_find(&now->route, paths, *count, 0);
-	site = rf_route_site(&now->route, 0);
-	rf_each_disk (&site->store, site->disks, d)
-		now->path[n++] = site->where.path[d];
+	area = rf_route_site(&now->route, 0);
+	rf_each_disk (&area->store, area->present, d)
+		now->path[n++] = area->where.path[d];
 	rf_route_close(&now->route);
 	*count = n ? n : *count;
 	return n ? now->path : paths;

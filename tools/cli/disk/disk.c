@@ -93,30 +93,20 @@ static int shape(struct disk *d)
 	return not_a_disk(d->path);
 }
 
-/* A pipe would have to be opened from its other end first, and a device of another kind
- * may do something when it is opened. */
-static bool may_be_disk(const char *path)
-{
-	struct stat st;
-
-	return stat(path, &st) != 0 || S_ISBLK(st.st_mode) || S_ISREG(st.st_mode) ||
-	       S_ISDIR(st.st_mode);
-}
-
 int disk_open(struct disk *d, const char *path, int flags)
 {
-	int rc;
+	bool is_buffered;
+	int rc = rf_blockdev_open(path, flags, &is_buffered);
 
-	*d = (struct disk){.path = path, .direct = true, .fd = -1};
-	if (!may_be_disk(path))
+	*d = (struct disk){.path = path, .fd = -1};
+	if (rc == -ENOTBLK)
 		return not_a_disk(path);
-	d->fd = open(path, flags | O_DIRECT | O_CLOEXEC);
-	if (d->fd < 0 && errno == EINVAL) {
-		d->direct = false;
-		d->fd = open(path, flags | O_CLOEXEC);
-	}
-	if (d->fd < 0)
+	if (rc < 0) {
+		errno = -rc;
 		return open_failed(path);
+	}
+	d->fd = rc;
+	d->direct = !is_buffered;
 	rc = shape(d);
 	if (rc)
 		disk_close(d);

@@ -9,13 +9,14 @@
 #ifndef RF_TOOLS_DISK_DISK_H
 #define RF_TOOLS_DISK_DISK_H
 
+#include "daemon/lib/area/locate.h"
 #include "daemon/lib/area/records.h"
 
 enum found {
-	FOUND_NOTHING = 0, /* not ours: no superblock anywhere */
-	FOUND_GOOD,        /* superblock at its place */
-	FOUND_COPY,        /* only one of superblock and copy is readable */
-	FOUND_DAMAGED,     /* a superblock is there, none is readable */
+	FOUND_NOTHING = RF_LOCATE_NONE,    /* not ours: no superblock anywhere */
+	FOUND_GOOD = RF_LOCATE_PRIMARY,    /* superblock at its place */
+	FOUND_COPY = RF_LOCATE_BACKUP,     /* only one of superblock and copy is readable */
+	FOUND_DAMAGED = RF_LOCATE_CORRUPT, /* a superblock is there, none is readable */
 };
 
 struct disk {
@@ -89,8 +90,9 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv);
 /* The same for whoever only reads: goes on with those that are there, if any is, and notes
  * what is missing. */
 int disk_set_open_some(struct disk_set *set, int argc, char **argv);
-/* changed.c. Of a disk whose superblock has an incompat bit: the area that counts there now. */
-void disk_follow(struct disk *d);
+/* changed.c. Update *loc, whose superblock has an incompatible feature bit, to the current area
+ * on this device. Return false if the area has left the device. */
+bool disk_follow(const struct disk *d, const struct rf_blockdev *dev, struct rf_location *loc);
 bool disk_has_notice(const char *path);
 /* The disks that the area has now, where notices lead away from those given; else these. */
 const char *const *disk_paths_now(const char *const *paths, unsigned *count);

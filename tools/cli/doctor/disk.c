@@ -12,14 +12,14 @@
 #include "device_stack.h"
 #include "doctor.h"
 #include "daemon/lib/area/device_id.h"
-#include "daemon/lib/area/devices.h"
+#include "daemon/lib/area/volumes.h"
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/format/voters.h"
 #include "ringfence/error.h"
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
-#include "daemon/lib/area/open.h"
+#include "daemon/lib/area/configured.h"
 
 #define OFTEN_MS 100u /* heartbeats that are shorter */
 #define READS 64u
@@ -311,9 +311,10 @@ static struct rf_config_area disks_now(const struct rf_config_area *configured)
 		worker_doing(configured->disk[i], "reading it");
 		noticed = disk_has_notice(configured->disk[i]);
 	}
-	if (noticed && rf_area_follow(&area, 0, err, sizeof(err)) != 0)
+	if (noticed &&
+	    rf_area_resolve_paths(&area, &(struct rf_area_options){0}, err, sizeof(err)) != 0)
 		doctor_say(DOCTOR_FAIL, "area", NULL, NULL, "%s", err);
-	else if (area.elsewhere)
+	else if (area.is_relocated)
 		doctor_say(DOCTOR_WARN, "area", configured->disk[0],
 			   "write the disks that `ringfence change` shows into `area`",
 			   "has moved, and is found by way of its old disks only");

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/area/open.h"
+#include "daemon/lib/area/configured.h"
 #include "daemon/lib/config/fence_args.h"
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/log/log.h"
@@ -19,6 +19,7 @@
 static const char *config_path = RF_CONFIG_PATH;
 static struct rf_config config; /* too large for the stack */
 static struct rf_area area;
+static struct rf_area_volumes volumes;
 
 static const struct opt opts[] = {
 	{"config", "FILE", "configuration of this node; default " RF_CONFIG_PATH, OPT_TEXT,
@@ -57,7 +58,8 @@ static int open_area(uint32_t volume)
 	int rc;
 
 	rf_log_open("", RF_LOG_WARNING);
-	rc = rf_area_open(&area, &config, config.volume[volume].area, err, sizeof(err));
+	rc = rf_area_open_configured(&area, &volumes, &config, config.volume[volume].area, 0,
+				     err, sizeof(err));
 	if (!rc)
 		return 0;
 	return fail(rc == -EBADMSG || rc == -EMEDIUMTYPE             ? RF_EXIT_BAD_DATA
@@ -79,7 +81,7 @@ static int start_driver(const char *option, uint32_t volume, bool with_area)
 	rf_fence_arg(&a, "%s", option);
 	rf_fence_arg(&a, "%s", f->name);
 	if (with_area)
-		rf_fence_args_driver(&a, &config, v, f, &area.super, area.number[volume]);
+		rf_fence_args_driver(&a, &config, v, f, &area.super, volumes.number[volume]);
 	else
 		rf_fence_arg(&a, "name=%s", v->gate);
 	for (uint32_t i = 0; !with_area && i < v->devices; i++)

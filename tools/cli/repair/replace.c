@@ -38,7 +38,7 @@ struct job {
 /* ---- is it the right device, and one that may be written? ---- */
 
 /* Newer than those of all others: that is how a disk that was replaced is known
- * (daemon/lib/area/open.c). */
+ * (daemon/lib/area/area.c). */
 static uint64_t next_seq(const struct disk_set *set)
 {
 	uint64_t seq = 0;
@@ -229,7 +229,7 @@ static int put_super(const struct disk *d, const struct rf_super *s, uint32_t pa
 }
 
 /* All copies first: cut off between two disks, each that belongs to the area shows the new
- * sequence in one of its superblocks before any shows it in the first (daemon/lib/area/open.c).
+ * sequence in one of its superblocks before any shows it in the first (daemon/lib/area/area.c).
  */
 static int mark_others(struct job *j)
 {

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * An open quorum area: its superblock and the disks that hold it. The daemon, the tool, the
+ * nbdkit plugin and the gate driver all use this type. open.h fills it from a list of paths.
+ * All I/O in this directory blocks.
+ */
+#ifndef RF_AREA_AREA_H
+#define RF_AREA_AREA_H
+
+#include "daemon/lib/config/config.h"
+#include "locate.h"
+#include "store.h"
+
+#define RF_AREA_NO_PATH UINT32_MAX
+
+/* One open device that holds a disk of an area. */
+struct rf_area_disk {
+	int fd;
+	uint32_t path; /* index into rf_area.disks, or RF_AREA_NO_PATH */
+	bool is_read_only, is_buffered;
+	uint64_t offset; /* the byte at which the area starts */
+	struct rf_super super;
+};
+
+/* A zeroed structure is an area without disks. */
+struct rf_area {
+	union {
+		/* From the first disk. Its index, offset, place, device ID and sequence
+		 * describe only that disk. disk_count is 0 until a disk has been added. */
+		struct rf_super super;
+		struct rf_store store; /* the same superblock, with read and write operations */
+	};
+
+	/* The arrays are indexed by rf_super.disk_index. */
+	uint32_t present;              /* one bit for each open disk */
+	int fd[RF_DISKS_MAX];          /* -1 if the disk is missing */
+	uint64_t offset[RF_DISKS_MAX]; /* the byte at which the area starts */
+	uint32_t path[RF_DISKS_MAX];   /* index into `disks`, or RF_AREA_NO_PATH */
+	uint64_t seq[RF_DISKS_MAX];    /* sequence of the superblock */
+	uint8_t place[RF_DISKS_MAX];   /* RF_PLACE_* */
+	bool is_read_only[RF_DISKS_MAX];
+	bool is_buffered[RF_DISKS_MAX]; /* a file that was opened without O_DIRECT */
+
+	/* The location as a change record stores it. For a missing disk, it holds what the
+	 * change record that led here contained. */
+	struct rf_notice_site where;
+	uint64_t write_deadline_ns; /* no write starts later (boot clock); 0 means no limit */
+
+	/* Set by rf_area_open(). */
+	struct rf_config_area disks; /* the paths as given, or as a change record names them */
+	bool is_redirected;          /* a change record led to this area */
+	bool is_relocated;           /* `disks` differs from the paths that were given */
+	bool is_migrating;           /* leases of the old area may still be running */
+};
+
+enum rf_area_match {
+	RF_AREA_SAME,
+	RF_AREA_OTHER,     /* another area, or another geometry */
+	RF_AREA_DIFFERENT, /* the same area, but settings such as the timings differ */
+	RF_AREA_DUPLICATE, /* the same area, and a disk with that index is already present */
+};
+
+/* Compare the superblocks of two disks. The result is never RF_AREA_DUPLICATE. */
+enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_super *b);
+
+/* Add a disk if the result is RF_AREA_SAME. The area then owns disk->fd. */
+enum rf_area_match rf_area_add_disk(struct rf_area *area, const struct rf_area_disk *disk,
+				    const char *path);
+/* Add a disk with a duplicate of `fd`. Return false if it was not added. */
+bool rf_area_add_device(struct rf_area *area, int fd, const char *path,
+			const struct rf_super *super, uint64_t offset);
+
+/* Return the highest superblock sequence of the disks that are present. */
+uint64_t rf_area_newest_seq(const struct rf_area *area);
+/* Return true if `ringfence repair --replace` has replaced this disk. `newest_seq` is the
+ * highest superblock sequence of the other disks, or 0 if it is unknown. */
+bool rf_area_disk_is_replaced(const struct rf_area_disk *disk, uint64_t newest_seq);
+/* Close the disks that were replaced. Call this after adding all disks. Return one bit for each
+ * disk that was closed. */
+uint32_t rf_area_drop_replaced(struct rf_area *area);
+
+/* Close all disks. The superblock and the paths remain valid. */
+void rf_area_close(struct rf_area *area);
+
+/* Return true if this disk proves that the change that created its area is complete. Such an
+ * area may be used without its change record. */
+bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset);
+
+static inline bool rf_area_has_disk(const struct rf_area *area, uint32_t disk)
+{
+	return area->present >> disk & 1;
+}
+
+static inline unsigned rf_area_majority(const struct rf_area *area)
+{
+	return area->super.disk_count / 2u + 1;
+}
+
+static inline bool rf_area_has_majority(const struct rf_area *area)
+{
+	return rf_store_most(&area->store, area->present);
+}
+
+static inline uint64_t rf_area_bytes(const struct rf_area *area)
+{
+	return area->super.area_strides * area->super.id.stride_bytes;
+}
+
+/* Return the index of the open disk at area->disks.disk[path], or -1 if there is none. */
+int rf_area_disk_of_path(const struct rf_area *area, uint32_t path);
+
+/*
+ * Read or write whole sectors of an open disk. `offset` is relative to the start of the area,
+ * and `buf` comes from rf_blockdev_alloc(). A write is durable when it returns (rule DURABLE).
+ * Return 0 or -errno.
+ */
+int rf_area_read(const struct rf_area *area, uint32_t disk, void *buf, size_t bytes,
+		 uint64_t offset);
+int rf_area_write(const struct rf_area *area, uint32_t disk, const void *buf, size_t bytes,
+		  uint64_t offset);
+
+#endif

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Blocking direct I/O on a block device or an image file that may hold a quorum area. */
+#include "blockdev.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ringfence/format.h"
+
+#define DIRECT_ALIGN 4096u
+
+static size_t align_up(size_t bytes, size_t unit)
+{
+	return (bytes + unit - 1) / unit * unit;
+}
+
+int rf_blockdev_open(const char *path, int flags, bool *is_buffered)
+{
+	struct stat st;
+	bool exists = stat(path, &st) == 0;
+	int fd;
+
+	/* Opening a FIFO can block, and opening a character device can have side effects. */
+	if (exists && !S_ISBLK(st.st_mode) && !S_ISREG(st.st_mode))
+		return -ENOTBLK;
+	fd = open(path, flags | O_DIRECT | O_CLOEXEC);
+	if (is_buffered) {
+		/* Other hosts write to a block device, so its page cache is never used. */
+		*is_buffered = fd < 0 && errno == EINVAL && exists && S_ISREG(st.st_mode);
+		if (*is_buffered)
+			fd = open(path, flags | O_CLOEXEC);
+	}
+	return fd < 0 ? -errno : fd;
+}
+
+int rf_blockdev_init(struct rf_blockdev *dev, int fd)
+{
+	int sector_bytes = RF_RECORD_BYTES;
+	struct stat st;
+
+	*dev = (struct rf_blockdev){.fd = fd, .sector_bytes = RF_RECORD_BYTES};
+	if (fstat(fd, &st) != 0)
+		return -errno;
+	dev->is_file = !S_ISBLK(st.st_mode);
+	if (dev->is_file)
+		dev->size_bytes = (uint64_t)st.st_size;
+	else if (ioctl(fd, BLKGETSIZE64, &dev->size_bytes) != 0 ||
+		 ioctl(fd, BLKSSZGET, &sector_bytes) != 0)
+		return -errno;
+	if (sector_bytes > (int)RF_RECORD_BYTES)
+		dev->sector_bytes = (uint32_t)sector_bytes;
+	return 0;
+}
+
+void *rf_blockdev_alloc(size_t bytes)
+{
+	size_t aligned_bytes = align_up(bytes ? bytes : 1, DIRECT_ALIGN);
+	void *buf = aligned_alloc(DIRECT_ALIGN, aligned_bytes);
+
+	return buf ? memset(buf, 0, aligned_bytes) : NULL;
+}
+
+static ssize_t read_aligned(const struct rf_blockdev *dev, uint8_t *buf, size_t bytes,
+			    uint64_t offset)
+{
+	size_t done = 0;
+
+	while (done < bytes && offset + done < dev->size_bytes) {
+		ssize_t n = pread(dev->fd, buf + done, bytes - done, (off_t)(offset + done));
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n < 0)
+			return -errno;
+		if (n == 0)
+			break;
+		done += (size_t)n;
+	}
+	return (ssize_t)done;
+}
+
+ssize_t rf_blockdev_read(const struct rf_blockdev *dev, void *buf, size_t bytes,
+			 uint64_t offset)
+{
+	const size_t unit = dev->sector_bytes > DIRECT_ALIGN ? dev->sector_bytes : DIRECT_ALIGN;
+	const size_t skip = offset % unit, aligned_bytes = align_up(skip + bytes, unit);
+	uint8_t *bounce;
+	ssize_t n;
+
+	if (!skip && aligned_bytes == bytes && (uintptr_t)buf % unit == 0)
+		return read_aligned(dev, buf, bytes, offset);
+	bounce = aligned_alloc(unit, aligned_bytes);
+	if (!bounce)
+		return -ENOMEM;
+	n = read_aligned(dev, bounce, aligned_bytes, offset - skip);
+	if (n > 0) {
+		size_t available = (size_t)n > skip ? (size_t)n - skip : 0;
+
+		n = (ssize_t)(available < bytes ? available : bytes);
+		memcpy(buf, bounce + skip, (size_t)n);
+	}
+	free(bounce);
+	return n;
+}

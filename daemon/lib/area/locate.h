@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The search for the quorum area on one device. Every program uses this search, so that the
+ * daemon, the fences and the tool find the same area.
+ *
+ * An area has a primary superblock in its first stride and a backup in its last. The search
+ * uses the first valid superblock in these places:
+ *
+ *   1. the places that the caller's hints name;
+ *   2. the start of the device, then its last stride;
+ *   3. the places where the device may have ended before it grew (grown_device.h);
+ *   4. the first and the last 64 MiB. The first 64 MiB are scanned before step 3 if the
+ *      device starts with remains of an area.
+ *
+ * If that superblock is a backup and its primary is valid, the primary is used.
+ */
+#ifndef RF_AREA_LOCATE_H
+#define RF_AREA_LOCATE_H
+
+#include "blockdev.h"
+#include "daemon/lib/format/change_record.h"
+
+enum rf_locate_effort {
+	RF_LOCATE_NORMAL,  /* all steps: for a program that uses the area */
+	RF_LOCATE_NO_SCAN, /* omit step 4 */
+	RF_LOCATE_QUICK,   /* omit step 4 and shorten step 3: udev probes every device */
+	RF_LOCATE_INSPECT, /* lengthen step 3, and accept any superblock as a last resort */
+};
+
+struct rf_locate_hints {
+	enum rf_locate_effort effort;
+	const struct rf_super *known; /* from another disk of the area; NULL if unknown */
+	uint64_t last_offset;         /* where the area started when last used; 0 if unknown */
+};
+
+enum rf_locate_status {
+	RF_LOCATE_NONE,        /* the device holds no area */
+	RF_LOCATE_PRIMARY,     /* the primary superblock is valid */
+	RF_LOCATE_BACKUP,      /* only the backup superblock is valid */
+	RF_LOCATE_CORRUPT,     /* there are remains of an area, but no valid superblock */
+	RF_LOCATE_UNSUPPORTED, /* a superblock has incompatible features of a later release */
+};
+
+struct rf_location {
+	enum rf_locate_status status;
+	/* PRIMARY, BACKUP: the superblock, and the byte at which the area starts. The offset
+	 * differs from super.area_offset_bytes if the device is a copy or an export. */
+	struct rf_super super;
+	uint64_t offset;
+	/* CORRUPT, UNSUPPORTED: why a superblock was rejected, and its byte offset. */
+	enum rf_record_verdict verdict;
+	uint64_t verdict_offset;
+};
+
+static inline bool rf_location_is_valid(const struct rf_location *loc)
+{
+	return loc->status == RF_LOCATE_PRIMARY || loc->status == RF_LOCATE_BACKUP;
+}
+
+/*
+ * Search `dev` for an area. Return 0, or -errno if no superblock was found and a read failed,
+ * because the unreadable sector may hold one.
+ */
+int rf_locate_area(const struct rf_blockdev *dev, const struct rf_locate_hints *hints,
+		   struct rf_location *loc);
+
+/* Search only for the area that a change record names. The status is NONE, PRIMARY or BACKUP.
+ * Return as rf_locate_area(). */
+int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_notice_site *where,
+			 struct rf_location *loc);
+
+/* Call rf_locate_named_area() for `fd`. Return true and set *super and *offset if it finds the
+ * area. Return false if it does not, also after a read error. */
+bool rf_locate_confirm_area(int fd, const struct rf_notice_site *where, struct rf_super *super,
+			    uint64_t *offset);
+
+#endif

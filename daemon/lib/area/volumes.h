@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The configured volumes: their descriptors in a quorum area, and their data devices. */
+#ifndef RF_AREA_VOLUMES_H
+#define RF_AREA_VOLUMES_H
+
+#include "area.h"
+
+/* The configured volumes in one area. Both arrays are indexed like rf_config.volume. */
+struct rf_area_volumes {
+	uint32_t number[RF_CONFIG_VOLUMES_MAX]; /* UINT32_MAX if it belongs to another area */
+	struct rf_volume_desc desc[RF_CONFIG_VOLUMES_MAX];
+};
+
+/* Look up the volumes of config->area[index] in `area`. Return 0, or -errno and a message. */
+int rf_area_find_volumes(const struct rf_area *area, struct rf_area_volumes *volumes,
+			 const struct rf_config *config, uint32_t index, char *err,
+			 size_t err_bytes);
+
+/*
+ * Check that all data devices of a volume exist, that the first is the one on which the volume
+ * was formatted, and that no other is an earlier device or a quorum disk under another name.
+ * Return 0, or -errno and a message. -EMEDIUMTYPE means that a device is the wrong one.
+ */
+int rf_area_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
+			   const struct rf_volume_desc *desc, char *err, size_t err_bytes);
+
+/* Return the name of the volume whose reservation covers device `fd`, or NULL. Only the leader
+ * of that volume can write to the device. */
+const char *rf_area_reserved(const struct rf_config *c, int fd);
+
+#endif

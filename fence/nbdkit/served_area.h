@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A quorum area that the threads of the plugin share. A disk that was missing at the start is
+ * opened when a thread needs it. Only the superblock is cached, and all other data read from
+ * the disks is untrusted until it has been checked.
+ */
+#ifndef RF_NBDKIT_SERVED_AREA_H
+#define RF_NBDKIT_SERVED_AREA_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "daemon/lib/area/open.h"
+
+struct rf_served_path {
+	pthread_mutex_t open_lock; /* held while the path is opened, which can hang */
+	atomic_uint reading; /* reads in flight; limits the threads that a hung disk blocks */
+};
+
+struct rf_served_area {
+	struct rf_area area;
+	pthread_mutex_t lock; /* protects the set of open disks; never held during I/O */
+	struct rf_served_path path[RF_DISKS_MAX]; /* indexed like area.disks */
+};
+
+/* Open the area. See rf_area_open() for the result and rf_area_options for `new_area`. */
+int rf_served_open(struct rf_served_area *served, const struct rf_config_area *paths,
+		   uint64_t new_area, char *err, size_t err_bytes);
+/* Reset the locks and counters. After a fork, the threads that held them no longer exist
+ * (nbdkit-plugin(3), .after_fork). */
+void rf_served_reset_locks(struct rf_served_area *served);
+
+/* Return the index of the disk at this path, and open it if necessary. Return -1 if the disk is
+ * not usable. */
+int rf_served_open_path(struct rf_served_area *served, uint32_t path);
+/* Return true if the disk with this index is open or could be opened now. */
+bool rf_served_open_disk(struct rf_served_area *served, uint32_t disk);
+
+/* The record to which a stride of the area belongs. */
+struct rf_area_place {
+	uint16_t kind; /* RF_KIND_*; 0 if the offset is outside the area */
+	uint32_t volume, index, part;
+	uint64_t base_bytes; /* first byte of the record, from the start of the area */
+	uint64_t room_bytes; /* one stride, or one half of a state */
+};
+
+struct rf_area_place rf_served_record_at(const struct rf_super *super, uint64_t offset_bytes);
+
+/* Return true if the error concerns the medium and not the path to the device. */
+bool rf_served_is_bad_sector(int rc);
+/* Read adjacent records. A record in a bad sector is returned as zeros, so it fails its check
+ * like a corrupt one. Return 0, or -errno if too few records were readable. */
+int rf_served_read_records(const struct rf_area *area, uint32_t disk, void *buf, size_t bytes,
+			   uint64_t offset_bytes);
+
+#endif
