@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-status-keys: holds daemon/lib/status/status_keys.def against what the code prints, then
- * writes the sections of ringfence-status(8) that come from it. Two findings of one kind need
- * two documents: one where nothing is known, one where all is.
+ * rf-status-keys: print the sections WORDS and KEYS of ringfence-status(8) from the status key
+ * table and the fault table. It first checks the documentation columns against the JSON of two
+ * sets of sample rows, one in which every value is unknown and one in which every value is
+ * known.
+ *
+ * rf-status-keys --faults: print the cause and the alert of each fault, for tests/lint/faults.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "daemon/lib/format/names.h"
+#include "daemon/lib/status/status_keys.h"
 #include "tools/cli/status/status_json.h"
 #include "tools/cli/output.h"
 #include "tools/cli/service/report.h"
@@ -16,26 +20,51 @@
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
+static const char *const object_paths[RF_STATUS_OBJECT_COUNT] = {
+	[RF_STATUS_ROOT] = "",
+	[RF_STATUS_DAEMON] = "daemon",
+	[RF_STATUS_REJECTED] = "daemon.rejected_by_reason",
+	[RF_STATUS_AREAS] = "areas",
+	[RF_STATUS_VOLUMES] = "volumes",
+	[RF_STATUS_FENCES] = "volumes.fences",
+	[RF_STATUS_NODES] = "nodes",
+	[RF_STATUS_DAMAGE] = "damage",
+	[RF_STATUS_KEYS] = "keys",
+	[RF_STATUS_REFUSED] = "refused",
+	[RF_STATUS_SERVICES] = "services",
+	[RF_STATUS_EVENT] = "event",
+};
+
 static struct key {
-	const char *object, *key, *unit, *null, *meaning;
+	enum rf_status_object object;
+	enum rf_status_type type;
+	const char *key, *unit, *null, *meaning;
+	bool is_from_core;
 	bool was_null, had_value;
 } keys[] = {
-#define KEY(object, key, unit, null, meaning) {object, key, unit, null, meaning, false, false},
-#define WORD(of, word, meaning)
+#define KEY_ROW(of, key, type, unit, null, meaning, core) \
+	{RF_STATUS_##of, RF_STATUS_TYPE_##type, key, unit, null, meaning, .is_from_core = core},
+#define KEY(of, key, type, value, condition, ...) KEY_ROW(of, key, type, __VA_ARGS__, false)
+#define CORE_KEY(of, key, type, value, condition, ...) KEY_ROW(of, key, type, __VA_ARGS__, true)
 #include "daemon/lib/status/status_keys.def"
-#undef KEY
-#undef WORD
 };
 
 static struct word {
 	const char *of, *word, *meaning;
 	bool seen;
 } words[] = {
-#define KEY(object, key, unit, null, meaning)
 #define WORD(of, word, meaning) {of, word, meaning, false},
 #include "daemon/lib/status/status_keys.def"
-#undef KEY
-#undef WORD
+};
+
+static const struct fault {
+	const char *cause, *alert, *manual;
+	uint32_t health_flag;
+} faults[] = {
+#define FAULT(id, cause, level, check, flag, alert, message, manual) \
+	{cause, alert, manual, flag},
+#define FAULT_VARIANT(id, cause, alert, manual) {cause, alert, manual, 0},
+#include "daemon/lib/status/fault_table.def"
 };
 
 static int findings;
@@ -61,15 +90,6 @@ static bool is_twin(struct json_object *o, const char *key)
 	return json_object_object_get_ex(o, base, NULL);
 }
 
-static bool fits(const char *unit, enum json_type type)
-{
-	return !strcmp(unit, "text")     ? type == json_type_string
-	       : !strcmp(unit, "bool")   ? type == json_type_boolean
-	       : !strcmp(unit, "object") ? type == json_type_object
-	       : !strcmp(unit, "list")   ? type == json_type_array
-					 : type == json_type_int;
-}
-
 static void look(const char *object, struct json_object *o);
 
 static void look_at(const char *object, const char *key, struct json_object *value)
@@ -78,14 +98,12 @@ static void look_at(const char *object, const char *key, struct json_object *val
 	size_t i;
 
 	for (i = 0; i < COUNT(keys); i++)
-		if (!strcmp(keys[i].object, object) && !strcmp(keys[i].key, key))
+		if (!strcmp(object_paths[keys[i].object], object) && !strcmp(keys[i].key, key))
 			break;
 	if (i == COUNT(keys)) {
 		found(object, key, "is printed and has no line in the table");
 		return;
 	}
-	if (value && !fits(keys[i].unit, json_object_get_type(value)))
-		found(object, key, "is of another type than the table says");
 	keys[i].was_null |= !value;
 	keys[i].had_value |= value != NULL;
 	snprintf(below, sizeof(below), "%s%s%s", object, object[0] ? "." : "", key);
@@ -108,6 +126,31 @@ static void look_and_free(const char *object, struct json_object *o)
 {
 	look(object, o);
 	json_object_put(o);
+}
+
+/* Add the VALUE rows that a daemon sends for the sample rows in which every value is known. */
+static void add_core_values(struct control_status *s)
+{
+	static struct rf_ctl_value values[COUNT(keys)];
+
+	s->value = values;
+	for (const struct key *k = keys; k < keys + COUNT(keys); k++) {
+		struct rf_ctl_value *v = &values[s->values];
+
+		if (!k->is_from_core)
+			continue;
+		if (!rf_status_row_kind(k->object) || !rf_status_type_is_sendable(k->type)) {
+			found(object_paths[k->object], k->key,
+			      "has an object or a type that CORE_KEY does not support");
+			continue;
+		}
+		*v = (struct rf_ctl_value){.row_kind = rf_status_row_kind(k->object),
+					   .area = 1,
+					   .index = k->object == RF_STATUS_NODES,
+					   .is_known = 1};
+		snprintf(v->key, sizeof(v->key), "%s", k->key);
+		s->values++;
+	}
 }
 
 /* One row of each kind that knows nothing, and one that knows all. */
@@ -156,6 +199,7 @@ static void look_at_status(void)
 				   .damage = damage,
 				   .fence = &fence};
 
+	add_core_values(&s);
 	look_and_free("", json_status(&s));
 	s.daemon = (struct rf_ctl_daemon){
 		.paused_unix_ns = 1, .watchdog_text = "x", .watchdog_last = "x"};
@@ -184,14 +228,14 @@ static void judge_keys(void)
 {
 	for (size_t i = 0; i < COUNT(keys); i++) {
 		const struct key *k = &keys[i];
+		const char *object = object_paths[k->object];
 
 		if (!k->was_null && !k->had_value)
-			found(k->object, k->key, "is in the table and never printed");
-		else if (k->was_null && !k->null[0])
-			found(k->object, k->key, "can be null: say when");
+			found(object, k->key, "is in the table and never printed");
+		else if (k->was_null && !k->null[0] && !k->is_from_core)
+			found(object, k->key, "can be null: say when");
 		else if (k->null[0] && !(k->was_null && k->had_value))
-			found(k->object, k->key,
-			      "the table says when it is null, and it is not");
+			found(object, k->key, "the table says when it is null, and it is not");
 	}
 }
 
@@ -216,8 +260,6 @@ static void judge_words(void)
 	uint32_t i;
 
 	look_at_word("health", words_health(buf, 0));
-	for (i = 0; i < 32; i++)
-		look_at_word("health", words_health(buf, 1u << i));
 	for (i = 0; i <= RF_ROLE_LAST; i++)
 		look_at_word("role", rf_role_word(i));
 	for (i = 0; i <= RF_CAUSE_LAST; i++)
@@ -249,6 +291,46 @@ static void item(const char *head, const char *unit, const char *text)
 	troff(text);
 }
 
+static void print_health_flags(void)
+{
+#define HEALTH_FLAG(flag, name, manual) item(name, "", manual "\n");
+#include "daemon/lib/status/fault_table.def"
+	for (size_t i = 0; i < COUNT(faults); i++)
+		if (faults[i].health_flag)
+			item(faults[i].cause, "", "See the same name under trouble_cause.\n");
+}
+
+static void print_faults(void)
+{
+	puts(".SS trouble_cause\n"
+	     "These are the faults of a volume, with the most serious first. The same names "
+	     "appear in\n"
+	     "the log lines degraded and recovered, in the hook of the event degraded, and in "
+	     "the\n"
+	     "metric trouble. Later releases can add faults.");
+	for (size_t i = 0; i < COUNT(faults); i++) {
+		item(faults[i].cause, "", faults[i].manual);
+		printf("\nAlert: %s.\n", faults[i].alert);
+	}
+}
+
+static const char *get_unit_name(const struct key *k)
+{
+	switch (k->type) {
+	case RF_STATUS_TYPE_BOOL:
+		return "bool";
+	case RF_STATUS_TYPE_TEXT:
+	case RF_STATUS_TYPE_UUID:
+		return "text";
+	case RF_STATUS_TYPE_OBJECT:
+		return "object";
+	case RF_STATUS_TYPE_LIST:
+		return "list";
+	default:
+		return k->unit[0] ? k->unit : "number";
+	}
+}
+
 static void print_page(void)
 {
 	const char *group = "";
@@ -259,25 +341,37 @@ static void print_page(void)
 			printf(".SS %s\n", group = words[i].of);
 		item(words[i].word, "", words[i].meaning);
 		putchar('\n');
+		if (!strcmp(group, "health")) {
+			print_health_flags();
+			print_faults();
+		}
 	}
 	puts(".SH KEYS");
 	for (size_t i = 0; i < COUNT(keys); i++) {
 		const struct key *k = &keys[i];
 
-		if (strcmp(group, k->object) && k->object[0])
-			printf(".SS %s\n", group = k->object);
-		item(k->key, k->unit, k->meaning);
+		if (k->object != RF_STATUS_ROOT && strcmp(group, object_paths[k->object]))
+			printf(".SS %s\n", group = object_paths[k->object]);
+		item(k->key, get_unit_name(k), k->meaning);
 		if (k->null[0]) {
 			fputs(". Null when ", stdout);
 			troff(k->null);
 			putchar('.');
 		}
+		if (k->is_from_core)
+			printf("%s Null if the daemon is older than this key.",
+			       k->null[0] ? "" : ".");
 		putchar('\n');
 	}
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+	if (argc == 2 && !strcmp(argv[1], "--faults")) {
+		for (size_t i = 0; i < COUNT(faults); i++)
+			printf("%s %s\n", faults[i].cause, faults[i].alert);
+		return 0;
+	}
 	look_at_status();
 	look_at_events();
 	judge_keys();

@@ -14,35 +14,42 @@ static int leader_verdict(const struct rf_ctl_volume *v)
 	return v->role == RF_ROLE_JOINING || v->unreadable ? RF_EXIT_CANNOT_TELL : RF_EXIT_NO;
 }
 
-static void print_json(const struct rf_ctl_volume *v)
+static void print_volume_json(const struct control_status *s)
 {
 	struct json_object *doc = out_doc();
 
-	json_volume(doc, v);
+	json_volume(doc, s, s->volume);
 	out_print(doc);
+}
+
+static void print_leader(const char *name, const struct rf_ctl_volume *v)
+{
+	if (v->has_leader)
+		printf("node %u (%s) epoch %llu\n", v->owner,
+		       v->owner_host[0] ? v->owner_host : "host unknown",
+		       (unsigned long long)v->epoch);
+	else if (leader_verdict(v) == RF_EXIT_CANNOT_TELL)
+		note("%s: cannot tell: %s", name,
+		     v->role == RF_ROLE_JOINING ? "this node has not joined yet"
+						: "the claim region cannot be read");
+	else
+		puts("no leader");
 }
 
 static int run_leader(int argc, char **argv)
 {
-	struct rf_ctl_volume v;
-	int rc = control_volume(argv[0], &v);
+	struct control_status s;
+	int rc = control_volume_status(argv[0], &s);
 
 	(void)argc;
-	if (rc)
-		return rc;
-	rc = leader_verdict(&v);
-	if (tool.json)
-		print_json(&v);
-	else if (v.has_leader)
-		printf("node %u (%s) epoch %llu\n", v.owner,
-		       v.owner_host[0] ? v.owner_host : "host unknown",
-		       (unsigned long long)v.epoch);
-	else if (rc == RF_EXIT_CANNOT_TELL)
-		note("%s: cannot tell: %s", argv[0],
-		     v.role == RF_ROLE_JOINING ? "this node has not joined yet"
-					       : "the claim region cannot be read");
-	else
-		puts("no leader");
+	if (!rc) {
+		if (tool.json)
+			print_volume_json(&s);
+		else
+			print_leader(argv[0], s.volume);
+		rc = leader_verdict(s.volume);
+	}
+	control_status_free(&s);
 	return rc;
 }
 
@@ -55,15 +62,17 @@ static bool leads_now(const struct rf_ctl_volume *v)
 
 static int run_is_leader(int argc, char **argv)
 {
-	struct rf_ctl_volume v;
-	int rc = control_volume(argv[0], &v);
+	struct control_status s;
+	int rc = control_volume_status(argv[0], &s);
 
 	(void)argc;
-	if (rc)
-		return rc;
-	if (tool.json)
-		print_json(&v);
-	return leads_now(&v) ? RF_EXIT_YES : RF_EXIT_NO;
+	if (!rc) {
+		if (tool.json)
+			print_volume_json(&s);
+		rc = leads_now(s.volume) ? RF_EXIT_YES : RF_EXIT_NO;
+	}
+	control_status_free(&s);
+	return rc;
 }
 
 const struct handler cmd_leader = {.run = run_leader};

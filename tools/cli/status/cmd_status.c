@@ -103,7 +103,7 @@ static void remarks(const struct control_status *s)
 			printf("node %u of '%s': its own heartbeat has not reached the quorum "
 			       "disks for %" PRId64 " ms\n",
 			       s->area[i].node, s->area[i].cluster,
-			       json_heartbeat_age_ms(s, i));
+			       json_heartbeat_age_ms(s, &s->area[i]));
 	}
 	for (i = 0; i < s->volumes; i++)
 		if (s->volume[i].waiting[0])

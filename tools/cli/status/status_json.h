@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rows and events of the control socket as JSON objects. */
+/* The JSON of status and events, as daemon/lib/status/status_keys.def defines it. */
 #ifndef RF_TOOLS_CLUSTER_STATUS_JSON_H
 #define RF_TOOLS_CLUSTER_STATUS_JSON_H
 
@@ -10,7 +10,9 @@ struct json_object;
 
 /* The timings in it, as the core has them. */
 struct rf_timing json_timing(const struct rf_ctl_area *a);
-void json_volume(struct json_object *o, const struct rf_ctl_volume *v);
+/* Add the keys of one row of `s` to `o`. A volume is added without its list of fences. */
+void json_volume(struct json_object *o, const struct control_status *s,
+		 const struct rf_ctl_volume *v);
 void json_node(struct json_object *o, const struct control_status *s,
 	       const struct rf_ctl_node *n);
 /* For people, a line each: the keys of this host by their fingerprints, and who has others. */
@@ -22,7 +24,7 @@ void json_key_owner(char text[JSON_OWNER_BYTES], const struct control_status *s,
 /* The document of `ringfence status`; out_print() frees it. */
 struct json_object *json_status(const struct control_status *s);
 /* Since this node's own slot was last written, as the daemon watches it; -1 = not known. */
-int64_t json_heartbeat_age_ms(const struct control_status *s, unsigned area);
+int64_t json_heartbeat_age_ms(const struct control_status *s, const struct rf_ctl_area *a);
 void json_event(struct json_object *o, const struct rf_ctl_event *e);
 
 #endif

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Types for the columns of status_keys.def, shared by the core, the daemon and the tool. */
+#ifndef RF_STATUS_KEYS_H
+#define RF_STATUS_KEYS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "ringfence/control.h"
+
+/* The kinds of JSON object. An element of a list has the name of the list. */
+enum rf_status_object {
+	RF_STATUS_ROOT,
+	RF_STATUS_DAEMON,
+	RF_STATUS_REJECTED,
+	RF_STATUS_AREAS,
+	RF_STATUS_VOLUMES,
+	RF_STATUS_FENCES,
+	RF_STATUS_NODES,
+	RF_STATUS_DAMAGE,
+	RF_STATUS_KEYS,
+	RF_STATUS_REFUSED,
+	RF_STATUS_SERVICES,
+	RF_STATUS_EVENT,
+	RF_STATUS_OBJECT_COUNT
+};
+
+enum rf_status_type {
+	RF_STATUS_TYPE_INT,
+	RF_STATUS_TYPE_U64,         /* also printed as the string KEY_str */
+	RF_STATUS_TYPE_INCARNATION, /* also printed as the strings KEY_str and KEY_hex */
+	RF_STATUS_TYPE_BOOL,
+	RF_STATUS_TYPE_TEXT,
+	RF_STATUS_TYPE_UUID,
+	RF_STATUS_TYPE_OBJECT, /* the value is an enum rf_status_object */
+	RF_STATUS_TYPE_LIST,   /* the value is the enum rf_status_object of the elements */
+	RF_STATUS_TYPE_SCHEMA, /* the schema version, which out_doc() adds to every document */
+};
+
+/* Return true if a VALUE row of the control socket can carry this type. */
+static inline bool rf_status_type_is_sendable(enum rf_status_type type)
+{
+	return type <= RF_STATUS_TYPE_TEXT;
+}
+
+/* The value of one key. The type of the key determines which member is used. */
+struct rf_status_value {
+	const char *key;
+	bool is_known;   /* false = null */
+	uint64_t number; /* a negative INT is stored in two's complement */
+	const char *text;
+	const uint8_t *uuid;
+};
+
+#define RF_STATUS_MEMBER_INT number
+#define RF_STATUS_MEMBER_U64 number
+#define RF_STATUS_MEMBER_INCARNATION number
+#define RF_STATUS_MEMBER_BOOL number
+#define RF_STATUS_MEMBER_TEXT text
+#define RF_STATUS_MEMBER_UUID uuid
+#define RF_STATUS_MEMBER_OBJECT number
+#define RF_STATUS_MEMBER_LIST number
+#define RF_STATUS_MEMBER_SCHEMA number
+
+/* Return rf_ctl_value.row_kind for an object, or 0 if the object cannot have core values. */
+static inline uint32_t rf_status_row_kind(enum rf_status_object object)
+{
+	return object == RF_STATUS_AREAS     ? RF_CTL_ROW_AREA
+	       : object == RF_STATUS_VOLUMES ? RF_CTL_ROW_VOLUME
+	       : object == RF_STATUS_NODES   ? RF_CTL_ROW_NODE
+					     : 0;
+}
+
+/* Return true if a node in this role holds a lease, so that its lease values are meaningful. */
+static inline bool rf_status_has_lease(enum rf_role role)
+{
+	return role >= RF_ROLE_LOADING && role <= RF_ROLE_ACTIVE;
+}
+
+/* Evaluate the columns of a table row. `value` is evaluated only if `condition` is true. */
+#define RF_STATUS_VALUE(name, type, value, condition)                               \
+	((condition) ? (struct rf_status_value){.key = (name),                      \
+						.is_known = true,                   \
+						.RF_STATUS_MEMBER_##type = (value)} \
+		     : (struct rf_status_value){.key = (name)})
+
+#endif
