@@ -124,7 +124,9 @@ static bool row_volume(struct daemon *d, uint32_t volume, rf_control_row row, vo
 	memcpy(r.group, d->config.volume[volume].group, sizeof(r.group));
 	put_trouble(&r, d, volume);
 	rf_leader_state_status(d, volume, &r);
-	return row(client, &r, sizeof(r));
+	return row(client, &r, sizeof(r)) &&
+	       rf_status_send_values(rf_node_core(m->member->node), RF_STATUS_VOLUMES,
+				     about.area, about.volume, row, client);
 }
 
 /* What the writes of each node pass. */
@@ -211,7 +213,9 @@ static void status(void *world, int volume, rf_control_row row, void *client)
 		if (r.joined)
 			rf_change_status(p, r.waiting, sizeof(r.waiting));
 		r.health = rf_faults_get_health(p);
-		if (!row(client, &r, sizeof(r)))
+		if (!row(client, &r, sizeof(r)) ||
+		    !rf_status_send_values(rf_node_core(p->node), RF_STATUS_AREAS, i, 0, row,
+					   client))
 			return;
 	}
 	for (uint32_t i = 0; i < d->config.volumes; i++)
@@ -226,7 +230,9 @@ static void status(void *world, int volume, rf_control_row row, void *client)
 			rf_status_node(&r, rf_node_core(p->node), &p->area.super, i, n, now);
 			if (n == d->config.node)
 				r.disk_age_ms = (int64_t)(rf_heartbeat_age_ns(p) / RF_MS_NS);
-			if (!row(client, &r, sizeof(r)))
+			if (!row(client, &r, sizeof(r)) ||
+			    !rf_status_send_values(rf_node_core(p->node), RF_STATUS_NODES, i, n,
+						   row, client))
 				return;
 		}
 	}

@@ -54,6 +54,8 @@ bool rf_client_row(void *client, void *row, size_t bytes)
 
 	h->magic = RF_CTL_MAGIC;
 	h->version = RF_CTL_VERSION;
+	if (h->kind == RF_CTL_ROW_VALUE && !k->wants_values)
+		return !k->gone;
 	if (h->kind == RF_CTL_ROW_VOLUME && !k->whole)
 		bytes = RF_CTL_VOLUME_FIRST_BYTES;
 	if (k->gone || rf_client_push(k, row, bytes) < 0) {

@@ -12,8 +12,9 @@ struct client {
 	int volume;        /* of WATCH (-1 = all) or RUN */
 	uint64_t heard_ns; /* when it came, or asked last */
 	uint32_t lost, rows;
-	bool gone;  /* a send failed for good */
-	bool whole; /* knows RF_CTL_WHOLE_ROWS */
+	bool gone;         /* a send failed for good */
+	bool whole;        /* knows RF_CTL_WHOLE_ROWS */
+	bool wants_values; /* its last status request had RF_CTL_WITH_VALUES */
 	/* RESIGN, HANDOVER: waiting for the role to leave; STATE_PUT, WORK_*: for the
 	 * commit, or for what the disks say; RELOAD: for the configuration */
 	uint32_t waiting; /* verb, 0 = not */

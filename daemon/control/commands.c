@@ -131,6 +131,7 @@ static void serve_status(struct rf_control *c, struct client *k, const struct rf
 	int v = q->verb == RF_CTL_FENCES ? RF_CONTROL_FENCES : -1;
 
 	k->whole = q->node == RF_CTL_WHOLE_ROWS;
+	k->wants_values = q->epoch == RF_CTL_WITH_VALUES;
 	if (q->verb == RF_CTL_VOLUME) {
 		v = rf_client_find(c, k, q);
 		if (v < 0)

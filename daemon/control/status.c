@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/core/status_values.h"
 #include "daemon/lib/format/fence_verdict.h"
 #include "daemon/lib/format/timing.h"
 #include "ringfence/drivers.h"
@@ -278,4 +279,48 @@ void rf_status_node(struct rf_ctl_node *row, const struct rf_core *core,
 	row->priority = p.priority;
 	row->gates_open = rf_map_count(p.gate_open, super->volumes);
 	row->hears = rf_map_count(p.hears, super->id.nodes);
+}
+
+/* ---- values that are sent by name ---- */
+
+#define CORE_VALUE(object, key, ...)                          \
+	_Static_assert(sizeof(key) <= RF_CTL_VALUE_KEY_BYTES, \
+		       key " is too long for a VALUE row");
+#include "daemon/lib/status/status_keys.def"
+
+struct value_sender {
+	struct rf_ctl_value packet;
+	rf_control_row row;
+	void *client;
+	bool is_connected;
+};
+
+static void send_value_row(void *ctx, struct rf_status_value value)
+{
+	struct value_sender *sender = ctx;
+	struct rf_ctl_value packet = sender->packet;
+
+	packet.is_known = value.is_known;
+	packet.number = value.number;
+	text(packet.key, sizeof(packet.key), value.key);
+	text(packet.text, sizeof(packet.text), value.text);
+	if (sender->is_connected)
+		sender->is_connected = sender->row(sender->client, &packet, sizeof(packet));
+}
+
+bool rf_status_send_values(const struct rf_core *core, enum rf_status_object object,
+			   uint32_t area, uint32_t index, rf_control_row row, void *client)
+{
+	struct value_sender sender = {
+		.packet = {.h.kind = RF_CTL_ROW_VALUE,
+			   .row_kind = rf_status_row_kind(object),
+			   .area = area,
+			   .index = index},
+		.row = row,
+		.client = client,
+		.is_connected = true,
+	};
+
+	rf_core_visit_status(core, object, index, send_value_row, &sender);
+	return sender.is_connected;
 }

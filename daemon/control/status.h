@@ -4,7 +4,8 @@
 #define RF_CONTROL_STATUS_H
 
 #include "daemon/core/core.h"
-#include "ringfence/control.h"
+#include "daemon/lib/status/status_keys.h"
+#include "server.h"
 
 /* What only the daemon knows of a volume. */
 struct rf_status_volume {
@@ -24,6 +25,10 @@ void rf_status_volume(struct rf_ctl_volume *row, const struct rf_core *core,
 void rf_status_node(struct rf_ctl_node *row, const struct rf_core *core,
 		    const struct rf_super *super, uint32_t area, uint32_t node,
 		    uint64_t now_ns);
+/* Pass one VALUE row to `row` for each core value that the key table lists for the object.
+ * `index` is as for rf_core_visit_status(). Returns false if the client is gone. */
+bool rf_status_send_values(const struct rf_core *core, enum rf_status_object object,
+			   uint32_t area, uint32_t index, rf_control_row row, void *client);
 /* A count for a field of 32 bits: it stays at the largest, it does not begin anew. */
 uint32_t rf_status_count(uint64_t count);
 /* Does the fence in force, of those that together `can`, refuse at the storage? */

@@ -69,11 +69,12 @@ static uint32_t handover_best(void *w, uint32_t volume, uint32_t *n,
 static void status(void *w, int volume, rf_control_row row, void *client)
 {
 	struct rf_ctl_volume v = {.h.kind = RF_CTL_ROW_VOLUME};
+	struct rf_ctl_value value = {.h.kind = RF_CTL_ROW_VALUE};
 
 	(void)w;
 	for (unsigned i = 0; i < (volume < 0 ? world.rows : 1); i++) {
 		v.volume = volume < 0 ? i : (unsigned)volume;
-		if (!row(client, &v, sizeof(v)))
+		if (!row(client, &v, sizeof(v)) || !row(client, &value, sizeof(value)))
 			return;
 	}
 }

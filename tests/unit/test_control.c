@@ -136,6 +136,29 @@ static void a_row_grows_for_who_knows_it(void **state)
 	close(fd);
 }
 
+/* Released clients reject a kind of row that they do not know. */
+static void value_rows_are_sent_only_on_request(void **state)
+{
+	static const uint64_t epochs[] = {0, RF_CTL_WITH_VALUES, 7};
+	struct rf_ctl_request q = control_request(RF_CTL_VOLUME, "b");
+	int fd = control_dial();
+
+	(void)state;
+	q.node = RF_CTL_WHOLE_ROWS;
+	for (size_t i = 0; i < sizeof(epochs) / sizeof(epochs[0]); i++) {
+		bool wants_values = epochs[i] == RF_CTL_WITH_VALUES;
+
+		q.epoch = epochs[i];
+		control_ask(fd, &q);
+		assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
+		if (wants_values)
+			assert_int_equal(control_next(fd), RF_CTL_ROW_VALUE);
+		assert_int_equal(control_next(fd), RF_CTL_DONE);
+		assert_int_equal(got.done.rows, 1 + wants_values);
+	}
+	close(fd);
+}
+
 static void refuses_hostile_packets(void **state)
 {
 	static const char junk[3000];
@@ -548,6 +571,7 @@ int main(void)
 		SERVED(replaces_a_stale_socket_only),
 		SERVED(answers_status),
 		SERVED(a_row_grows_for_who_knows_it),
+		SERVED(value_rows_are_sent_only_on_request),
 		SERVED(gives_figures),
 		SERVED(refuses_hostile_packets),
 		SERVED(only_root_changes_anything),

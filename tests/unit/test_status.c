@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "core_world.h"
 #include "ringfence/fence.h"
 #include "daemon/control/status.h"
 
@@ -140,9 +141,50 @@ static void hosts_with_different_fences(void **state)
 	}
 }
 
+static bool save_margin_value(void *saved, void *row, size_t bytes)
+{
+	const struct rf_ctl_value *value = row;
+
+	assert_int_equal(bytes, sizeof(*value));
+	if (!strcmp(value->key, "margin_min_ms"))
+		*(struct rf_ctl_value *)saved = *value;
+	return true;
+}
+
+/* Current tools read the margin from its VALUE row, and released tools from the VOLUME row. */
+static void core_value_matches_fixed_row(void **state)
+{
+	const struct rf_status_volume about = {.name = "vol0", .node = 1, .area = 3};
+	struct rf_core *core = core_joined();
+	struct volume *v = &core->volume[0];
+	struct rf_ctl_value value = {.is_known = true};
+	struct rf_ctl_volume row;
+
+	(void)state;
+	assert_true(rf_status_send_values(core, RF_STATUS_VOLUMES, 3, 0, save_margin_value,
+					  &value));
+	assert_false(value.is_known);
+
+	v->role = RF_ROLE_ACTIVE;
+	v->slot_open = true;
+	v->my_epoch = 1;
+	v->lease.deadline_ns = core->now;
+	v->lease.margin_min_ns = -7000000;
+	assert_true(rf_status_send_values(core, RF_STATUS_VOLUMES, 3, 0, save_margin_value,
+					  &value));
+	rf_status_volume(&row, core, &core->super, &about, core->now);
+	assert_true(value.is_known);
+	assert_int_equal(value.row_kind, RF_CTL_ROW_VOLUME);
+	assert_int_equal(value.area, 3);
+	assert_int_equal(value.number, -7);
+	assert_int_equal(row.margin_min_ms, -7);
+	free(core);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(core_value_matches_fixed_row),
 		cmocka_unit_test(the_weakest_link),
 		cmocka_unit_test(not_more_than_is_in_force),
 		cmocka_unit_test(counts_end_at_the_largest),
