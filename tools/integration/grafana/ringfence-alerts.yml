@@ -290,8 +290,8 @@ groups:
           description: "Volumes can be written while their leaders live. `ringfence maintenance` says why and until when; `ringfence maintenance off` ends it."
 
       - alert: RingfenceTrouble
-        # What has no alert of its own.
-        expr: ringfence_trouble{cause=~"stopped|unsafe-fence|undrained|disk-put-back|barred|single-path|other-key|timing-misfit|helper-died"} == 1
+        # Faults without a specific alert. `tests/lint/faults --write` generates the list.
+        expr: ringfence_trouble{cause=~"disk-put-back|stopped|unsafe-fence|undrained|barred|single-path|other-key|timing-misfit|helper-died"} == 1
         for: 30s
         labels:
           severity: warning
