@@ -55,9 +55,9 @@ _TABLE: list[tuple[str, str]] = [
 
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", ""),
-    ("tools/common", "libringfence daemon/lib/format daemon/lib/status"),
+    ("tools/common", "libringfence daemon/lib/format"),
     ("tools/exporter", "common"),
-    ("tools/cli", "common"),
+    ("tools/cli", "daemon/lib/status common"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),
     ("tools/cli/history", "disk"),
     ("tools/cli/fence", "disk"),
