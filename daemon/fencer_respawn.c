@@ -10,7 +10,6 @@
 #include "daemon/lib/sys/pidfd.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/io/helper_client.h"
-#include "daemon/lib/log/fatal.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/fencer_args.h"
 #include "daemon/restart/restart.h"

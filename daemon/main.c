@@ -26,7 +26,6 @@
 #include "daemon/hooks/client.h"
 #include "daemon/lib/sys/nofile_limit.h"
 #include "daemon/io/sd_notify.h"
-#include "daemon/lib/log/fatal.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"

@@ -22,7 +22,6 @@
 #include "daemon/storage/volume_wait.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/net/exit_message.h"
-#include "daemon/lib/log/fatal.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/reload/reload.h"

@@ -14,7 +14,6 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/hooks/client.h"
 #include "daemon/io/sd_notify.h"
-#include "daemon/lib/log/fatal.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"

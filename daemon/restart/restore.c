@@ -16,7 +16,6 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/hooks/client.h"
 #include "daemon/io/sd_notify.h"
-#include "daemon/lib/log/fatal.h"
 #include "daemon/lib/log/log.h"
 #include "checkpoint.h"
 

@@ -18,7 +18,6 @@
 #include "daemon/io/helper_client.h"
 #include "daemon/control/server.h"
 #include "daemon/io/sd_notify.h"
-#include "daemon/lib/log/fatal.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"

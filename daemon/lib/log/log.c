@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One line per fact, through a ring that never waits. */
+/* The daemon's log: formats lines and writes them through a ring buffer that never blocks. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,6 +16,7 @@
 #include "daemon/lib/format/utf8.h"
 #include "journal.h"
 #include "log.h"
+#include "ringfence/control.h"
 
 #define DIRECT_WRITE_TIMEOUT_MS 1000
 
@@ -468,4 +469,22 @@ void rf_log_written(ssize_t result)
 	report_lost_lines();
 	if (result != 0)
 		pump();
+}
+
+/* ---- failure to start ---- */
+
+int rf_give_up(int code, const char *text)
+{
+	rf_log(RF_LOG_ERR, "%s", text);
+	if (rf_log_in_file())
+		fprintf(stderr, "ringfenced: %s\n", text);
+	return code;
+}
+
+int rf_give_up_on(int rc, const char *text)
+{
+	bool no_room = rc == -EAGAIN || rc == -ENOMEM || rc == -ENOBUFS || rc == -EMFILE ||
+		       rc == -ENFILE;
+
+	return rf_give_up(no_room ? RF_EXIT_AGAIN : RF_EXIT_CONFIG, text);
 }

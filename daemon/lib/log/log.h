@@ -60,4 +60,11 @@ void rf_vlog(enum rf_log_level level, const char *format, va_list ap);
 bool rf_log_idle(void);   /* no line is on its way */
 void rf_log_forget(void); /* its descriptor was closed by somebody else: standard error */
 
+/* Log why the daemon cannot start, also to standard error if the log is a file. Returns `code`.
+ */
+int rf_give_up(int code, const char *text);
+/* Do the same for a negative errno. Returns RF_EXIT_AGAIN for a lack of resources, after which
+ * the service manager retries, and RF_EXIT_CONFIG otherwise. */
+int rf_give_up_on(int rc, const char *text);
+
 #endif
