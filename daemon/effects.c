@@ -15,7 +15,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/node/decision_text.h"
-#include "daemon/node/log_repeats.h"
+#include "daemon/node/decision_log.h"
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"

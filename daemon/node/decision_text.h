@@ -29,11 +29,4 @@ bool rf_decision_of_disk(uint32_t code); /* `a` is the number of a quorum disk *
 /* Ways as words joined by '+', "none" for 0. */
 void rf_ways_words(char *out, size_t bytes, uint32_t ways);
 
-/* The line of a decision; also puts it into text (may be NULL) for events. where: more fields,
- * as " device=/dev/sda", or NULL. repeats: of the volume, or NULL; what only repeats is for who
- * debugs. */
-struct rf_repeats;
-void rf_log_decision(const struct rf_decision *d, const char *volume, const char *where,
-		     struct rf_repeats *repeats, char *text, size_t text_bytes);
-
 #endif

@@ -19,7 +19,7 @@
 #include "daemon/node/decision_text.h"
 #include "daemon/lib/log/journal.h"
 #include "daemon/lib/log/log.h"
-#include "daemon/node/log_repeats.h"
+#include "daemon/node/decision_log.h"
 
 #define MS 1000000ull
 

@@ -7,7 +7,7 @@
 #include "daemon/lib/sys/helper.h"
 #include "daemon/net/exit_message.h"
 #include "daemon/node/decision_text.h"
-#include "daemon/node/log_repeats.h"
+#include "daemon/node/decision_log.h"
 
 #pragma GCC visibility push(default)
 /* It is built, and about to run. */

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Logging of the core's decisions.
+ *
+ * Without a quorum, a node campaigns several times a second. Only the first round is logged at
+ * its normal level. Further rounds are counted, and the count is logged with the next other
+ * decision.
+ */
+#ifndef RF_NODE_DECISION_LOG_H
+#define RF_NODE_DECISION_LOG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "decision_text.h"
+
+#define RF_REPEATS_KINDS 5u
+
+/* The repeated decisions of one volume. */
+struct rf_repeats {
+	uint32_t times[RF_REPEATS_KINDS]; /* count by kind since the last other decision */
+};
+
+/* Count a decision, and return true if it is a repetition. If the decision ends a series of
+ * repeated campaigns, *rounds is their number, otherwise 0. */
+bool rf_repeats(struct rf_repeats *r, const struct rf_decision *d, uint32_t *rounds);
+
+/* Log a decision, and copy its line to `text`. `where` contains additional fields, such as
+ * " device=/dev/sda". Repetitions are logged at debug level. `where`, `repeats` and `text` can
+ * be NULL. */
+void rf_log_decision(const struct rf_decision *d, const char *volume, const char *where,
+		     struct rf_repeats *repeats, char *text, size_t text_bytes);
+
+#endif
