@@ -23,7 +23,7 @@
 #include "ringfenced.h"
 #include "daemon/node/handover.h"
 #include "daemon/health/key_mismatch.h"
-#include "daemon/health/sd_status.h"
+#include "daemon/health/health.h"
 #include "daemon/migrate/migrate.h"
 
 static int find(void *world, const char *name)

@@ -21,7 +21,7 @@
 #include "daemon/watchdog/policy.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
-#include "daemon/health/vm_rollback.h"
+#include "daemon/health/health.h"
 
 static int port_io(void *world, const struct rf_effect *e)
 {

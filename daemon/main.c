@@ -35,11 +35,9 @@
 #include "ringfenced.h"
 #include "fencer_respawn.h"
 #include "daemon/storage/startup_wait.h"
-#include "daemon/health/fault_notify.h"
+#include "daemon/health/health.h"
 #include "daemon/health/failover.h"
-#include "daemon/health/vm_rollback.h"
 #include "ringfence/error.h"
-#include "daemon/health/sd_status.h"
 #include "daemon/health/unicast_fallback.h"
 #include "daemon/migrate/migrate.h"
 

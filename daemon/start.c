@@ -12,7 +12,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "daemon/roles/role_notify.h"
+#include "daemon/roles/roles.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/area/grown_device.h"
 #include "daemon/storage/heartbeat_progress.h"
@@ -31,7 +31,6 @@
 #include "ringfenced.h"
 #include "fencer_respawn.h"
 #include "daemon/storage/startup_wait.h"
-#include "daemon/roles/next_leader.h"
 #include "daemon/health/failover.h"
 #include "daemon/migrate/migrate.h"
 

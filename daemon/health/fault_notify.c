@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Troubles that come and go, see fault_notify.h. */
+/* Reports each fault to the log, events and hooks once when it begins and once when it clears.
+ */
 #include <stdio.h>
 
 #include "daemon/control/server.h"
@@ -9,7 +10,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
-#include "fault_notify.h"
+#include "health.h"
 #include "unicast_fallback.h"
 
 #define LOOK_NS 100000000ull

@@ -13,7 +13,7 @@
 #include "daemon/io/sd_notify.h"
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
-#include "sd_status.h"
+#include "health.h"
 
 #define EVERY_NS 1000000000ull
 #define PATIENCE_MS 15000ull /* for the next word, beyond what is known to be waited for */

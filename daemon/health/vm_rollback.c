@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A machine that was put back with its memory, see vm_rollback.h. */
+/*
+ * Handles a virtual machine that was restored from a snapshot with its memory (sys/vmgen.h).
+ *
+ * The daemon's memory is then older than its promises on the quorum disks, and later epochs may
+ * exist. The daemon therefore writes, sends and grants nothing more, not even to leave the
+ * area. It closes all gates and exits, and the service manager starts a new incarnation.
+ */
 #include "daemon/lib/sys/vmgen.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
-#include "vm_rollback.h"
+#include "health.h"
 
 static struct rf_vmgen vmgen;
 static struct rf_op changed;

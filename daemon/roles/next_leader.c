@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who leads after a handover, see next_leader.h. A leader writes the history entry of its epoch
+ * Who leads after a handover. A leader writes the history entry of its epoch
  * when it becomes active, not before; heartbeats tell only that its gate may be open, and its
  * reconcile hook may still refuse.
  */
@@ -10,7 +10,7 @@
 #include "daemon/control/server.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/node/daemon.h"
-#include "next_leader.h"
+#include "roles.h"
 
 #define LOOK_NS (10 * RF_MS_NS)
 #define READ_NS (500 * RF_MS_NS)

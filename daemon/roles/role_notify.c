@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What an event changed, told to whoever has to know; see role_notify.h. */
-#include "role_notify.h"
+/*
+ * After each event of the core, reports changes of role, leader and join state to control
+ * clients, hooks, metrics and the service manager.
+ */
+#include "roles.h"
 #include "daemon/control/server.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/hooks/dispatch.h"
@@ -8,8 +11,7 @@
 #include "daemon/metrics/counters.h"
 #include "daemon/node/daemon.h"
 #include "daemon/restart/restart.h"
-#include "daemon/health/sd_status.h"
-#include "next_leader.h"
+#include "daemon/health/health.h"
 #include "daemon/health/failover.h"
 
 static void tell(struct daemon *d, uint32_t volume, const struct rf_core_volume *v,

@@ -13,7 +13,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
-#include "daemon/health/fault_notify.h"
+#include "daemon/health/health.h"
 #include "daemon/health/unicast_fallback.h"
 
 #define S_NS 1000000000ull

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Entry points of the small modules in daemon/health. Each source file describes its job. */
+#ifndef RF_HEALTH_H
+#define RF_HEALTH_H
+
+#include <stdbool.h>
+
+struct daemon;
+
+/* ---- fault_notify.c ---- */
+
+/* Start the periodic check for faults. */
+void rf_troubles_attach(struct daemon *daemon);
+
+/* ---- sd_status.c: both functions do nothing without a service manager ---- */
+
+/* Start sending the status to the service manager every second. */
+void rf_service_attach(struct daemon *daemon);
+/* Send the status now. */
+void rf_service_tell(struct daemon *daemon);
+
+/* ---- vm_rollback.c ---- */
+
+/* Start watching for a restore of the virtual machine. */
+void rf_restored_attach(struct daemon *daemon);
+/* Return true if the machine was restored. Call this before acting on any state in memory. */
+bool rf_restored(struct daemon *daemon);
+
+#endif

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Notifications about changes of role and leader. */
+#ifndef RF_ROLES_H
+#define RF_ROLES_H
+
+#include <stdint.h>
+
+struct daemon;
+struct member;
+
+/* ---- role_notify.c ---- */
+
+/* Report what an event of the core changed. `volume` can be RF_NO_VOLUME, which means all. */
+void rf_changes_tell(struct member *member, uint32_t volume);
+
+/* ---- next_leader.c ---- */
+
+/* Allocate the state of each volume. Returns 0 or -ENOMEM. */
+int rf_successor_open(struct daemon *daemon);
+/* Call this after the node has released a volume. If a client waits for a handover, this polls
+ * until the next leader is active, because success must mean that the volume is usable there.
+ */
+void rf_successor_look(struct daemon *daemon, uint32_t volume);
+
+#endif
