@@ -166,8 +166,8 @@ static void core_value_matches_fixed_row(void **state)
 	assert_false(value.is_known);
 
 	v->role = RF_ROLE_ACTIVE;
-	v->slot_open = true;
-	v->my_epoch = 1;
+	v->leadership.is_slot_open = true;
+	v->leadership.epoch = 1;
 	v->lease.deadline_ns = core->now;
 	v->lease.margin_min_ns = -7000000;
 	assert_true(rf_status_send_values(core, RF_STATUS_VOLUMES, 3, 0, save_margin_value,
