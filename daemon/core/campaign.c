@@ -9,7 +9,7 @@
 
 #include "state.h"
 
-/* Rule NEXT_EPOCH. An instance above m+1 proves m+1 decided (claim.h). */
+/* Rule NEXT_EPOCH. An instance above m+1 proves m+1 decided (ringfence/claim.h). */
 static uint64_t next_epoch(const struct volume *v)
 {
 	rf_assert(v->claim.instance <= v->claim.epoch + 1 || !RF_RULE(BALLOT_BEYOND, true));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A node that is cut off, from the others or from everything.
+ * Makes a leader resign when it is on the smaller side of a network partition.
  *
  * Rule ISOLATION: a leader that hears fewer than half of the nodes whose slots beat resigns
  * after the isolation time, so that the larger side can go on. When no unheard
