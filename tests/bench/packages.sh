@@ -46,7 +46,7 @@ host_make() {
 	printf '[Service]\nRestart=no\nIOSchedulingClass=%s\n' "${IO_CLASS:-best-effort}" \
 		>"$etc/systemd/system/ringfenced.service.d/bench.conf"
 	expect_exit 0 in_machine sh -c 'systemctl daemon-reload && systemctl start dbus.service'
-	ln -s "/proc/$(machine_first)/root"/run/ringfence/ringfenced.sock "$(lab_socket "$MACHINE_N")"
+	ln -s "/proc/$(machine_find_init)/root"/run/ringfence/ringfenced.sock "$(lab_socket "$MACHINE_N")"
 	host_crowd
 }
 
@@ -63,7 +63,7 @@ crowd_begin() {
 daemon_found() {
 	local pid
 	while read -r pid; do
-		[ "$(ps -o ppid= -p "$pid")" -eq "$(on_machine "$1" machine_first)" ] &&
+		[ "$(ps -o ppid= -p "$pid")" -eq "$(on_machine "$1" machine_find_init)" ] &&
 			[ "$(cat "/proc/$pid/comm")" = ringfenced ] && LAB_DAEMON[$1]=$pid && return
 	done <"${MACHINE_CGROUP[$1]}/system.slice/ringfenced.service/cgroup.procs"
 	return 1
@@ -86,7 +86,7 @@ host_dies() {
 }
 
 host_returns() {
-	lab_kill_whole "$1"
+	lab_kill_with_holder "$1"
 	on_machine "$1" machine_thaw
 	lab_node "$1"
 }

@@ -6,11 +6,11 @@
 
 lab_begin 2 --quorum survivors
 lab_target
-lab_work
+lab_start_workload
 dead=$LAB_LEADER
 other=$((3 - dead))
-lab_kill_whole $other
-lab_kill_whole "$dead"
+lab_kill_with_holder $other
+lab_kill_with_holder "$dead"
 mark=$(lab_mark)
 lab_node $other
 must 10 "the node that came back writes" lab_wrote_since "$mark"

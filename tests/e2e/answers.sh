@@ -8,7 +8,7 @@
 lab_begin 1
 lab_target
 lab_nodes 1
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 printf 'blob' >"$LAB/blob"
 expect_exit 0 tool 1 state put "$LAB_VOLUME" "$LAB/blob"
 
@@ -24,7 +24,7 @@ LAB_PIDS+=($!)
 must 5 "first picture" grep -q '"role":"active"' "$LAB/live"
 must 10 "it is drawn again" eval '[ "$(wc -l <"$LAB/live")" -ge 3 ]'
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
-must 8 "it leads again" lab_leads 1
+must 8 "it leads again" lab_is_leader 1
 must 5 "the change is in the events" grep -q '"event":"leader"' "$LAB/events"
 must 5 "and in the picture" grep -q '"epoch":2,' "$LAB/live"
 jq -es 'all(.[]; .schema == 1) and any(.[]; .text // "" | test("released volume=vol0")) and
@@ -52,5 +52,5 @@ for ((i = 0; i < ${#asked[@]}; i++)); do
 done
 must 5 "the live status ends and says why" grep -Eq 'did not answer|does not accept' "$LAB/live"
 lab_signal CONT 1 >/dev/null
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 say "answers: healthy, live, hanging"

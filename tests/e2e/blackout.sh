@@ -9,18 +9,18 @@ for i in 1 2 3; do
 	lab_path $i
 done
 lab_target
-lab_work
+lab_start_workload
 for i in 1 2 3; do
 	lab_path_stall $i
 done
-lab_last 3 # three leases: longer than any of them may hold
+lab_hold_fault 3 # three leases: longer than any of them may hold
 for i in 1 2 3; do
-	lab_daemon_lives $i || lab_fail "daemon of node $i died without its disk"
-	lab_leads $i && lab_fail "node $i says that it leads, three leases without a disk"
+	lab_is_daemon_running $i || lab_fail "daemon of node $i died without its disk"
+	lab_is_leader $i && lab_fail "node $i says that it leads, three leases without a disk"
 done
 mark=$(lab_mark)
 for i in 1 2 3; do
-	lab_path_go $i
+	lab_path_resume $i
 done
 must 6 "somebody writes after the disk is back" lab_wrote_since "$mark"
 say "after the blackout: $LAB_GAP"

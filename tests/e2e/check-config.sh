@@ -15,43 +15,43 @@ checked() {
 }
 
 checked 0 "[health]" "command = test -e /a # b"
-said "conf: good"
-said "^\[health\] command = test -e /a$"
+expect_output "conf: good"
+expect_output "^\[health\] command = test -e /a$"
 checked 0 "[health]" 'command = "test -e /a ; test -e /b"'
-said "^\[health\] command = .*test -e /a ; test -e /b"
+expect_output "^\[health\] command = .*test -e /a ; test -e /b"
 checked 1 "[health]" "command = test -e /a ; test -e /b"
-said "conf:10: command: what follows the ;"
-said "conf: not good"
+expect_output "conf:10: command: what follows the ;"
+expect_output "conf: not good"
 checked 78 "[health]" "interval = sometimes"
-said "conf:10: interval"
+expect_output "conf:10: interval"
 
 checked 0 "[health]" "interval = 1.5s" "[hooks]" "timeout = 1h"
-said "^\[health\] timeout = 1500 ms$"
+expect_output "^\[health\] timeout = 1500 ms$"
 checked 78 "[hooks]" "timeout = 1e3 ms"
 
 # The disks are asked where they are there.
 checked 0
-said "not compared with the quorum disks: $LAB/disk: cannot be opened"
+expect_output "not compared with the quorum disks: $LAB/disk: cannot be opened"
 lab_disk area 8
 ln -s "$LAB_DEV" "$LAB/disk"
 checked 0
-said "not compared"
+expect_output "not compared"
 expect_exit 0 make_area "$LAB_DEV"
 checked 78
-said "no volume 'db'"
+expect_output "no volume 'db'"
 expect_exit 0 make_area --force --volume db "$LAB_DEV"
 checked 0 "[cluster]" "nodes = 3"
 grep "not compared" "$LAB/out" && lab_fail "the disk is there"
 checked 78 "[cluster]" "nodes = 4"
-said "conf:10: .*nodes"
+expect_output "conf:10: .*nodes"
 checked 78 "[timing]" "heartbeat = 1 s"
-said "conf:10: .*heartbeat"
+expect_output "conf:10: .*heartbeat"
 expect_exit 0 make_area --force --volume db --cluster other "$LAB_DEV"
 checked 78
-said "belongs to cluster 'other'"
+expect_output "belongs to cluster 'other'"
 
 # What ends a start is said to who started it, also where the log is a file.
 chmod 640 "$LAB/key"
 checked 78 "[log]" "file = $LAB/log"
-said "mode 640"
+expect_output "mode 640"
 say "good, refused, and neither"

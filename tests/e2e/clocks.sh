@@ -18,18 +18,18 @@ ip netns exec "$LAB_TAG-n1" env LD_PRELOAD="$shift_lib" RF_CLOCKSHIFT="$LAB/hour
 LAB_DAEMON[1]=$!
 LAB_PIDS+=($!)
 lab_writer 1
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 ip netns exec "$LAB_TAG-n2" unshare --time --boottime 3600 --monotonic 3600 \
 	"$LAB_BIN/ringfenced" --config "$LAB/node2.conf" --socket "$(lab_socket 2)" \
 	>>"$LAB/node2.log" 2>&1 &
 LAB_DAEMON[2]=$!
 LAB_PIDS+=($!)
-must 8 "node 2 joins" lab_said 2 ' joined '
+must 8 "node 2 joins" lab_has_logged 2 ' joined '
 
 touch "$LAB/hour"
-never 2 "an hour forth ended a leadership" lab_lost 1
+never 2 "an hour forth ended a leadership" lab_is_not_leader 1
 rm "$LAB/hour"
-never 2 "an hour back ended a leadership" lab_lost 1
+never 2 "an hour back ended a leadership" lab_is_not_leader 1
 lab_kill_node 1
-must 6 "node 2, an hour ahead, leads after a crash" lab_leads 2
+must 6 "node 2, an hour ahead, leads after a crash" lab_is_leader 2
 lab_check

@@ -6,7 +6,7 @@
 
 # start_with_fence FENCE
 start_with_fence() {
-	[ -z "${LAB_DAEMON[1]-}" ] || lab_end "${LAB_DAEMON[1]}"
+	[ -z "${LAB_DAEMON[1]-}" ] || lab_stop_process "${LAB_DAEMON[1]}"
 	LAB_FENCE=$1 lab_conf 1 >"$LAB/node1.conf"
 	lab_node 1
 	must 20 "the daemon answers" tool 1 devices vol0
@@ -27,12 +27,12 @@ expect_exit 105 tool 1 devices other
 
 start_with_fence expiry
 devices_are "expiry $LAB_DATA"
-must 20 "a leader" lab_led
+must 20 "a leader" lab_find_leader
 expect_exit 0 tool 1 nbd-name --key-file "$LAB/key" vol0
-said 'Set fence = target'
+expect_output 'Set fence = target'
 
 start_with_fence gate
 devices_are "gate /dev/mapper/vol0"
 expect_exit 78 tool 1 nbd-name --key-file "$LAB/key" vol0
-said 'would bypass its fence'
+expect_output 'would bypass its fence'
 expect_exit 0 tool 1 nbd-name --key-file "$LAB/key" --kind quorum vol0

@@ -38,7 +38,7 @@ start_device() {
 # check_cut_before_next_leader COMMAND...: the command ends the leadership.
 check_cut_before_next_leader() {
 	local next
-	must 20 "a leader" lab_led
+	must 20 "a leader" lab_find_leader
 	start_device
 	tool $((3 - LAB_LEADER)) run --timeout 20s vol0 -- grep -q wipe_table "$LAB/calls" &
 	next=$!

@@ -12,37 +12,37 @@ last=$((1 << 62))
 damaged() {
 	local kind=$1 words=$2
 	shift 2
-	lab_kill_whole 1
+	lab_kill_with_holder 1
 	seed "$LAB_AREA" "$kind" 0 "$@"
 	expect_exit 1 rf verify "$LAB_AREA"
-	said "$words.* is $last, which no counting reaches"
-	said 'repair --all-stopped'
+	expect_output "$words.* is $last, which no counting reaches"
+	expect_output 'repair --all-stopped'
 }
 mended() {
-	[ -z "${LAB_DAEMON[1]:-}" ] || lab_kill_whole 1
+	[ -z "${LAB_DAEMON[1]:-}" ] || lab_kill_with_holder 1
 	expect_exit 0 rf repair --all-stopped "$LAB_AREA"
 	expect_exit 0 rf verify "$LAB_AREA"
 	lab_nodes 1
-	must 10 "node 1 leads after $1" lab_leads 1
+	must 10 "node 1 leads after $1" lab_is_leader 1
 	[ "$(tool 1 state get "$LAB_VOLUME")" = "$2" ] || lab_fail "after $1 the state is not $2"
 }
 
 lab_nodes 1
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 echo one | tool 1 state put "$LAB_VOLUME" || lab_fail "state put"
 
 damaged epoch 'epoch of volume 0.*its epoch' 0 epoch=$last
 lab_nodes 1
-must 8 "node 1 joins" lab_said 1 ' joined .*generation=2'
-must 20 "the log says why nobody leads" lab_said 1 'damaged .*no counting reaches its epoch'
-expect "no epoch comes after the last one" lab_lost 1
+must 8 "node 1 joins" lab_has_logged 1 ' joined .*generation=2'
+must 20 "the log says why nobody leads" lab_has_logged 1 'damaged .*no counting reaches its epoch'
+expect "no epoch comes after the last one" lab_is_not_leader 1
 mended "the last epoch in the sector" one
 
 # The last but one is decided, so the last one can be claimed, once.
 damaged ballot 'ballot of node 1.*its instance' 1 instance=$last mbal=257 \
 	bal=0 value_node=0 value_incarnation=0
 lab_nodes 1
-must 10 "node 1 leads in the last epoch" lab_leads 1
+must 10 "node 1 leads in the last epoch" lab_is_leader 1
 echo two | tool 1 state put "$LAB_VOLUME" || lab_fail "state put"
 mended "the last epoch in a ballot" two
 

@@ -7,7 +7,7 @@
 lab_begin 3
 lab_target
 lab_nodes 1 2 3
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 
 disk() {
 	"$LAB_BIN/ringfence" "$@"
@@ -20,7 +20,7 @@ grep -q joined "$LAB/out" || lab_fail "no slot says joined: $(cat "$LAB/out")"
 
 expect_exit 107 disk format --force --cluster lab --nodes 3 --volume v --profile fast "$LAB_AREA"
 grep -q 'is alive and writes its slot' "$LAB/out" || lab_fail "does not say why: $(cat "$LAB/out")"
-lab_led || must 5 "a leader after the refusal" lab_led
+lab_find_leader || must 5 "a leader after the refusal" lab_find_leader
 
 for i in 1 2 3; do
 	lab_stop_node $i

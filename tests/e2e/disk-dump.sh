@@ -13,7 +13,7 @@ expect_exit 0 make_area "$good"
 for command in dump slots verify probe timing history timeline repair wipe 'watch --once' "image --to $LAB_DISKS/to"; do
 	# shellcheck disable=SC2086 # options of its own
 	expect_exit 74 rf $command "$LAB_DISKS/absent"
-	said 'No such file'
+	expect_output 'No such file'
 	expect_exit 74 rf $command "$LAB_DISKS"
 	expect_exit 74 rf $command /dev/null
 done
@@ -23,7 +23,7 @@ if command -v setpriv >/dev/null; then
 	for command in dump slots verify probe; do
 		expect_exit 77 setpriv --reuid 65534 --clear-groups "$LAB_BIN/ringfence" \
 			"$command" "$good"
-		said 'run as root'
+		expect_output 'run as root'
 	done
 fi
 
@@ -32,7 +32,7 @@ lab_disk zeros 32
 for command in dump slots verify probe timing history timeline repair wipe 'watch --once' "image --to $LAB_DISKS/to"; do
 	# shellcheck disable=SC2086 # options of its own
 	expect_exit 2 rf $command "$LAB_DEV"
-	said 'not ours'
+	expect_output 'not ours'
 done
 dd if=/dev/urandom of="$LAB_DEV" bs=1M count=32 conv=fsync status=none
 expect_exit 2 rf verify "$LAB_DEV"
@@ -50,11 +50,11 @@ for where in "$good" "$LAB_DISKS/good" "$LAB_DISKS/snapshot"; do
 		expect_exit 0 rf dump --record "$kind" "$where"
 		expect_exit 0 rf dump --record "$kind" --hex "$where"
 		expect_exit 0 rf dump --record "$kind" --json "$where"
-		said '"schema": 1'
+		expect_output '"schema": 1'
 	done
 done
 expect_exit 0 rf probe --export "$good"
-said '^ID_FS_TYPE=ringfence_member$'
+expect_output '^ID_FS_TYPE=ringfence_member$'
 expect_exit 2 rf dump --record everything "$good"
 # Every byte of every record has a name in the hex dump, once.
 rf dump --unused --hex "$good" |
@@ -63,39 +63,39 @@ rf dump --unused --hex "$good" |
 	     END { exit at != 512 }' || lab_fail "the hex dump leaves bytes out"
 
 # Damaged: said, shown, and not 0.
-scribble "$good" $((4096 + 70)) rot
+write_bytes "$good" $((4096 + 70)) rot
 expect_exit 65 rf dump "$good"
-said 'slot of node 1.*UNREADABLE: torn or damaged'
+expect_output 'slot of node 1.*UNREADABLE: torn or damaged'
 expect_exit 0 rf dump --record claims "$good"
 expect_exit 65 rf slots "$good"
 expect_exit 1 rf verify "$good"
 # Only the copy of the superblock is left: still readable, but not good.
 dd if=/dev/zero of="$good" bs=4096 count=1 conv=notrunc,fsync status=none
 expect_exit 0 rf probe "$good"
-said 'superblock damaged, copy good'
+expect_output 'superblock damaged, copy good'
 expect_exit 65 rf dump --record superblock "$good"
-said 'superblock copy'
+expect_output 'superblock copy'
 expect_exit 0 rf dump --record claims "$good"
 # None is left.
 cp "$LAB_DISKS/snapshot" "$LAB_DISKS/lost"
 copy=$(rf dump --json --record superblock "$LAB_DISKS/snapshot" |
 	sed -n 's/.*"offset_bytes": \([0-9]*\).*/\1/p' | sort -n | tail -n 1)
-scribble "$LAB_DISKS/lost" 80 rot
-scribble "$LAB_DISKS/lost" $((copy + 80)) rot
+write_bytes "$LAB_DISKS/lost" 80 rot
+write_bytes "$LAB_DISKS/lost" $((copy + 80)) rot
 expect_exit 65 rf dump "$LAB_DISKS/lost"
-said 'no readable copy'
+expect_output 'no readable copy'
 expect_exit 65 rf probe "$LAB_DISKS/lost"
 expect_exit 1 rf verify "$LAB_DISKS/lost"
 
 # No daemon: at once, and said.
 expect_exit 69 rf --socket "$LAB/none.sock" status
-said 'is ringfenced running'
+expect_output 'is ringfenced running'
 # Key files: 0600, never overwritten.
 expect_exit 0 rf keygen "$LAB/key"
 [ "$(stat -c %a "$LAB/key")" = 600 ] || lab_fail "mode of the key file"
-before=$(sum_of "$LAB/key")
+before=$(checksum_file "$LAB/key")
 expect_exit 107 rf keygen "$LAB/key"
-[ "$(sum_of "$LAB/key")" = "$before" ] || lab_fail "keygen overwrote a key"
+[ "$(checksum_file "$LAB/key")" = "$before" ] || lab_fail "keygen overwrote a key"
 expect_exit 74 rf keygen "$LAB/absent/key"
 # Output that cannot be written is not success.
 if [ -w /dev/full ]; then

@@ -9,11 +9,11 @@ disks_begin wipefs mkfs.ext4 mkswap jq
 # refused NAME PATTERN: exit 107, says PATTERN, and not one byte changed.
 refused() {
 	local before
-	before=$(sum_of "$LAB_DISKS/$1")
+	before=$(checksum_file "$LAB_DISKS/$1")
 	expect_exit 107 make_area "$LAB_DEV"
-	said "$2"
-	said 'nothing was written'
-	[ "$(sum_of "$LAB_DISKS/$1")" = "$before" ] || lab_fail "$1: format changed it"
+	expect_output "$2"
+	expect_output 'nothing was written'
+	[ "$(checksum_file "$LAB_DISKS/$1")" = "$before" ] || lab_fail "$1: format changed it"
 	say "$1: $(grep refused "$LAB/out" | head -n 1)"
 }
 
@@ -69,7 +69,7 @@ lab_disk both 32
 mkfs.ext4 -q "$LAB_DEV"
 lvm_label
 refused both 'ext4'
-said 'LVM2_member'
+expect_output 'LVM2_member'
 
 # In use: mounted, then held exclusively by a program, then as a backing file.
 lab_disk mounted 32
@@ -78,7 +78,7 @@ mkdir "$LAB/mnt"
 if mount "$LAB_DEV" "$LAB/mnt" 2>/dev/null; then
 	LAB_MOUNTS+=("$LAB/mnt")
 	expect_exit 107 make_area "$LAB_DEV"
-	said "in use: mounted on .*/mnt"
+	expect_output "in use: mounted on .*/mnt"
 	umount "$LAB/mnt"
 fi
 
@@ -91,34 +91,34 @@ signal.pause()' "$LAB_DEV" >"$LAB/held" &
 	LAB_PIDS+=($!)
 	must 5 "the device is held" grep -q held "$LAB/held"
 	refused held 'in use: .*exclusively'
-	lab_end "${LAB_PIDS[-1]}"
+	lab_stop_process "${LAB_PIDS[-1]}"
 fi
 
 lab_disk backing 32
 expect_exit 107 make_area "$LAB_DISKS/backing"
-said "in use: backing file of $LAB_DEV"
+expect_output "in use: backing file of $LAB_DEV"
 
 # An area of ours, also one whose superblock is damaged.
 lab_disk ours 32
 expect_exit 0 make_area "$LAB_DEV"
 refused ours "ringfence area already: cluster 'lab'"
-scribble "$LAB_DEV" 100 rot
+write_bytes "$LAB_DEV" 100 rot
 refused ours 'ringfence'
 forced ours
 
 # Nothing is written by --dry-run, and the plan says everything.
 lab_disk plan 32
-before=$(sum_of "$LAB_DISKS/plan")
+before=$(checksum_file "$LAB_DISKS/plan")
 expect_exit 0 make_area --dry-run "$LAB_DEV"
-[ "$(sum_of "$LAB_DISKS/plan")" = "$before" ] || lab_fail "--dry-run wrote"
+[ "$(checksum_file "$LAB_DISKS/plan")" = "$before" ] || lab_fail "--dry-run wrote"
 for word in Stride Area Lease Isolation Slot In-flight 'Worst failover, expiry' \
 	'Worst failover, target' 'superblock copy' 'claim regions' DATA-FROM; do
-	said "$word"
+	expect_output "$word"
 done
 expect_exit 0 make_area --dry-run --voters 1,3 "$LAB_DEV"
-said 'Voters +1,3$'
+expect_output 'Voters +1,3$'
 expect_exit 0 make_area --dry-run --json "$LAB_DEV"
-said '"failover_expiry_ms": [0-9]+'
+expect_output '"failover_expiry_ms": [0-9]+'
 
 # Who names no timings gets those that the disks prove; a grace cannot be proved.
 lead=(rf --json format --dry-run --cluster lab --nodes 3 --volume vol0)
@@ -138,7 +138,7 @@ grep -q 'as in profile fast.*--profile san' "$LAB/note" || lab_fail "$(cat "$LAB
 while IFS='|' read -r code pattern options; do
 	# shellcheck disable=SC2086
 	expect_exit "$code" rf format --cluster lab --nodes 3 --volume vol0 $options "$LAB_DEV"
-	said "$pattern"
+	expect_output "$pattern"
 done <<-END
 	2|lease 250 ms >= 3 \* heartbeat 100 ms|--profile fast --lease 250ms --hold 100ms --suspect 250ms
 	2|suspect 150 ms >= 2 \*|--profile fast --suspect 150ms
@@ -162,9 +162,9 @@ done <<-END
 	2|volume name|--volume a/b
 END
 expect_exit 64 rf format --cluster lab --nodes 3 --volume vol0 "$LAB_DEV" "$LAB_DEV"
-said '1, 3 or 5 devices'
+expect_output '1, 3 or 5 devices'
 expect_exit 2 make_area "$LAB_DEV" "$LAB_DEV" "$LAB_DEV"
-said 'same device'
+expect_output 'same device'
 expect_exit 64 rf format --cluster lab --volume vol0 "$LAB_DEV"
 expect_exit 64 rf format --nodes 3 --volume vol0 "$LAB_DEV"
 expect_exit 64 rf format --cluster lab --nodes 3 "$LAB_DEV"
@@ -172,4 +172,4 @@ expect_exit 74 make_area "$LAB_DISKS/absent"
 expect_exit 74 make_area /dev/null
 lab_disk small 1
 expect_exit 2 make_area "$LAB_DEV"
-said 'too small'
+expect_output 'too small'

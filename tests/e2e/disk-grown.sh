@@ -8,7 +8,7 @@ export LAB_FENCE=expiry
 lab_begin 1 --quorum survivors --reserve end
 dev=$LAB_AREA was=$(blockdev --getsize64 "$LAB_AREA")
 lab_nodes 1
-must 5 "node 1 leads" lab_leads 1
+must 5 "node 1 leads" lab_is_leader 1
 truncate -s $((was + (300 << 20))) "$LAB_DISKS/shared"
 losetup -c "$dev" || lab_skip "losetup -c does not work here"
 expect "the device has grown" [ "$(blockdev --getsize64 "$dev")" -gt "$was" ]
@@ -17,24 +17,24 @@ another() {
 	rf format --cluster new --nodes 2 --volume v --profile fast --reserve end "$@" "$dev"
 }
 expect_exit 0 rf probe "$dev"
-said "area of cluster 'lab'"
+expect_output "area of cluster 'lab'"
 expect_exit 0 rf verify "$dev"
 expect_exit 107 another
-said "is a ringfence area already: cluster 'lab'"
+expect_output "is a ringfence area already: cluster 'lab'"
 expect_exit 107 another --force
-said 'is alive and writes its slot'
+expect_output 'is alive and writes its slot'
 expect_exit 0 tool 1 doctor --config "$LAB/node1.conf"
-expect "it leads on" lab_leads 1
+expect "it leads on" lab_is_leader 1
 
 lab_stop_node 1
 lab_nodes 1
-must 5 "it leads after a restart" lab_leads 1
+must 5 "it leads after a restart" lab_is_leader 1
 ! grep -E 'disk-missing|blank' "$LAB/node1.log" || lab_fail "it lost sight of the area"
 lab_stop_node 1
 
 # Once it may be overwritten nothing of it is left.
 expect_exit 0 another --force
 expect_exit 0 rf probe "$dev"
-said "area of cluster 'new'"
+expect_output "area of cluster 'new'"
 [ "$(grep -c "is a ringfence area already" <(another 2>&1))" = 1 ] || lab_fail "two areas"
 say "grown by 300 MiB: leads on, starts again, not formatted"

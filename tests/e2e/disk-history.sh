@@ -12,29 +12,29 @@ expect_exit 0 rf format --cluster lab --nodes 3 --volumes 2:vol0,spare --profile
 
 # Nobody ever led.
 expect_exit 0 rf history "$image"
-said '^vol0: nobody ever led$'
-said '^spare: nobody ever led$'
+expect_output '^vol0: nobody ever led$'
+expect_output '^spare: nobody ever led$'
 
 seed_past "$image"
 expect_exit 0 rf verify "$image"
 expect_exit 0 rf history "$image"
-said '^vol0: epoch 11, claimed by node 1$'
-said '^ *1 +1 san-a .*first +resigned +64.000 ms none'
-said '^ *5 +2 san-b .*silence +superseded +1879.000 ms expired'
-said '^ *7 +1 san-a .*released +no-word'
-said '^ *11 +1 san-a +2026-11-30 06:43:21Z +- released +leads'
-said '^1 epochs in between have no entry'
+expect_output '^vol0: epoch 11, claimed by node 1$'
+expect_output '^ *1 +1 san-a .*first +resigned +64.000 ms none'
+expect_output '^ *5 +2 san-b .*silence +superseded +1879.000 ms expired'
+expect_output '^ *7 +1 san-a .*released +no-word'
+expect_output '^ *11 +1 san-a +2026-11-30 06:43:21Z +- released +leads'
+expect_output '^1 epochs in between have no entry'
 expect_exit 0 rf history --phases --volume vol0 "$image"
-said '^ *5 +2 silence +1879.000 ms 361.000 ms 388.000 ms 55.000 ms 1043.000 ms 6.000 ms +26.000 ms'
+expect_output '^ *5 +2 silence +1879.000 ms 361.000 ms 388.000 ms 55.000 ms 1043.000 ms 6.000 ms +26.000 ms'
 ! grep -q spare "$LAB/out" || lab_fail "--volume shows the other one"
 expect_exit 0 rf history --last 2 --volume 0 "$image"
 [ "$(grep -c san- "$LAB/out")" = 2 ] || lab_fail "--last 2: $(cat "$LAB/out")"
 expect_exit 105 rf history --volume nowhere "$image"
-said "no volume 'nowhere'"
+expect_output "no volume 'nowhere'"
 
 # JSON has every key in every row, null where nothing is known.
 expect_exit 0 rf --json history "$image"
-said '"end_unix_ms": null'
+expect_output '"end_unix_ms": null'
 for key in epoch epoch_str owner host incarnation_hex cause start_unix_ms end_unix_ms ended \
 	led_ms prev_epoch prev_owner change_us suspect_us prevote_us claim_us exclude_us \
 	open_us reconcile_us excluded_by; do
@@ -51,10 +51,10 @@ done
 
 # A damaged entry is counted, the others are shown, and it is not success.
 # 3 nodes, 2 volumes: the rings begin at stride 17.
-scribble "$image" $(((17 + 4) * 4096 + 100)) rot
+write_bytes "$image" $(((17 + 4) * 4096 + 100)) rot
 expect_exit 65 rf history "$image"
-said '^1 entries are unreadable'
-said '1 records are unreadable'
+expect_output '^1 entries are unreadable'
+expect_output '1 records are unreadable'
 [ "$(grep -c ' san-' "$LAB/out")" = 9 ] || lab_fail "not 9 of 10 are shown"
 
 # A node that was frozen writes its end when it wakes up: it did not lead until then.
@@ -71,9 +71,9 @@ seed "$LAB_DISKS/late" history 0 1 start_unix_ns=12000000000
 seed "$LAB_DISKS/late" history 0 5 start_unix_ns=12000000000 end_unix_ns=99000000000
 seed "$LAB_DISKS/late" history 0 10 start_unix_ns=$((4070908800 * 1000000000))
 expect_exit 0 rf history "$LAB_DISKS/late"
-said '^ *5 +2 san-b +- +- silence +superseded'
-said '^epoch 5, node 2: its clock was wrong when it began, it said 1970-01-01'
-said '^epoch 10, node 3: its clock was wrong when it began, it said 2099-01-01'
+expect_output '^ *5 +2 san-b +- +- silence +superseded'
+expect_output '^epoch 5, node 2: its clock was wrong when it began, it said 1970-01-01'
+expect_output '^epoch 10, node 3: its clock was wrong when it began, it said 2099-01-01'
 expect_exit 0 rf --json timeline "$LAB_DISKS/late"
 json_true '.volumes[0].stretches | all(.[]; .from_unix_ms > 1795000000000 and .to_unix_ms < 1797000000000) and
 	([.[].from_unix_ms] | . == sort)' "$LAB/out" >/dev/null || lab_fail "times: $(cat "$LAB/out")"

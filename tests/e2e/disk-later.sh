@@ -10,7 +10,7 @@ lab_begin 3
 lab_target
 epoch=8 ballot=8 # strides: the sector, and ballot of node N behind it
 tear() {
-	scribble "$LAB_AREA" $(($1 * 4096 + 300)) torn
+	write_bytes "$LAB_AREA" $(($1 * 4096 + 300)) torn
 }
 epoch_of() {
 	tool "$1" leader "$LAB_VOLUME" | sed 's/.* epoch //'
@@ -19,29 +19,29 @@ nobody_leads() {
 	! lab_leader >/dev/null
 }
 
-lab_work
+lab_start_workload
 echo kept | tool "$LAB_LEADER" state put "$LAB_VOLUME" || lab_fail "state put"
 for lost in ballot both; do
 	leader=$LAB_LEADER was=$(epoch_of "$LAB_LEADER")
-	lab_kill_whole "$leader"
+	lab_kill_with_holder "$leader"
 	tear $((ballot + leader))
 	expect_exit 1 rf verify "$LAB_AREA"
-	said 'ringfence repair --all-stopped'
+	expect_output 'ringfence repair --all-stopped'
 	grep -q 'format' "$LAB/out" && lab_fail "verify says format: $(cat "$LAB/out")"
 	expect_exit 107 rf repair --all-stopped "$LAB_AREA"
-	said "alive: node [1-3] \(.*stop ringfenced there first"
+	expect_output "alive: node [1-3] \(.*stop ringfenced there first"
 	for i in "${!LAB_DAEMON[@]}"; do
-		lab_kill_whole "$i"
+		lab_kill_with_holder "$i"
 	done
 	[ $lost = ballot ] || tear $epoch
 	expect_exit 1 rf repair "$LAB_AREA"
-	said '--all-stopped opens a later epoch'
+	expect_output '--all-stopped opens a later epoch'
 	mark=$(lab_mark)
 	expect_exit 0 rf repair --all-stopped "$LAB_AREA"
-	said 'opens epoch [1-9][0-9]{9},'
+	expect_output 'opens epoch [1-9][0-9]{9},'
 	expect_exit 0 rf verify "$LAB_AREA"
 	lab_nodes 1 2 3
-	must 10 "somebody leads after repair ($lost)" lab_led
+	must 10 "somebody leads after repair ($lost)" lab_find_leader
 	now=$(epoch_of "$LAB_LEADER")
 	[ "$now" -gt "$was" ] || lab_fail "epoch $now after $was"
 	must 5 "the next leader writes ($lost)" lab_wrote_since "$mark"
@@ -59,14 +59,14 @@ head -c $area_bytes "$LAB_AREA" >"$LAB_DISKS/snapshot"
 for _ in 1 2; do
 	lab_nodes 1
 	lab_nodes 2
-	must 10 "somebody leads" lab_led
+	must 10 "somebody leads" lab_find_leader
 	was=$(epoch_of "$LAB_LEADER")
 	lab_stop_node 1
 	lab_stop_node 2
 done
 dd if="$LAB_DISKS/snapshot" of="$LAB_AREA" bs=4096 conv=notrunc,fsync status=none
 expect_exit 0 rf repair --all-stopped "$LAB_AREA"
-said 'nothing to repair'
+expect_output 'nothing to repair'
 expect_exit 64 rf repair --above "$was" "$LAB_AREA"
 expect_exit 0 rf repair --all-stopped --above "$was" "$LAB_AREA"
 expect_exit 0 rf verify "$LAB_AREA"

@@ -16,30 +16,30 @@ fresh() {
 	cp "$clean" "$x"
 }
 tear() {
-	scribble "$x" $(($1 * 4096 + 300)) torn
+	write_bytes "$x" $(($1 * 4096 + 300)) torn
 }
 repaired() {
 	expect_exit 0 rf repair "$@" "$x"
-	said "records? written and read back"
+	expect_output "records? written and read back"
 	cmp "$x" "$clean" || lab_fail "not what was there: $*"
 }
 refused() {
 	cp "$x" "$LAB_DISKS/before"
 	expect_exit 1 rf repair ${2:-} "$x"
-	said "^refused: .*$1"
+	expect_output "^refused: .*$1"
 	cmp "$x" "$LAB_DISKS/before" || lab_fail "wrote although refused: $1"
 }
 beyond='[1-9][0-9]{9}' # the time, in sixteenths of a second
 # What nobody can know costs an epoch, and that is said first.
 later() {
 	refused "$1"
-	said "$2"
-	said 'When ringfenced runs nowhere, --all-stopped opens a later epoch'
+	expect_output "$2"
+	expect_output 'When ringfenced runs nowhere, --all-stopped opens a later epoch'
 	expect_exit 0 rf repair --dry-run --all-stopped "$x"
-	said "opens epoch $3,"
+	expect_output "opens epoch $3,"
 	cmp "$x" "$LAB_DISKS/before" || lab_fail "--dry-run wrote: $1"
 	expect_exit 0 rf repair --all-stopped "$x"
-	said '4 records written'
+	expect_output '4 records written'
 	rf verify "$x" >"$LAB/out"
 	grep -E 'epoch of|ballot of' "$LAB/out" && lab_fail "not good after that: $1"
 	[[ $(sector) =~ ^' epoch '$3'; incarnation 0x7265706169720000; owner 1; state released;'$ ]] ||
@@ -48,7 +48,7 @@ later() {
 
 fresh
 expect_exit 0 rf repair "$x"
-said 'nothing to repair'
+expect_output 'nothing to repair'
 
 # Superblock and copy, each from the other; both: nothing can be known.
 for stride in 0 $copy; do
@@ -56,7 +56,7 @@ for stride in 0 $copy; do
 	tear "$stride"
 	cp "$x" "$LAB_DISKS/before"
 	expect_exit 0 rf repair --dry-run "$x"
-	said '1 records would be written'
+	expect_output '1 records would be written'
 	cmp "$x" "$LAB_DISKS/before" || lab_fail "--dry-run wrote"
 	repaired
 done
@@ -78,7 +78,7 @@ done
 truncate -s 16M "$LAB_DISKS/end"
 expect_exit 0 make_area --reserve end "$LAB_DISKS/end"
 cp "$LAB_DISKS/end" "$LAB_DISKS/end-clean"
-scribble "$LAB_DISKS/end" $(((16 << 20) - 89 * 4096 + 300)) torn
+write_bytes "$LAB_DISKS/end" $(((16 << 20) - 89 * 4096 + 300)) torn
 expect_exit 0 rf repair "$LAB_DISKS/end"
 cmp "$LAB_DISKS/end" "$LAB_DISKS/end-clean" || lab_fail "at the end: not what was there"
 
@@ -107,7 +107,7 @@ fresh
 was=$(sector)
 tear $epoch
 expect_exit 0 rf repair "$x"
-said 'the ballot of node 1 decides epoch 11 for node 1'
+expect_output 'the ballot of node 1 decides epoch 11 for node 1'
 [ "$(sector)" = "$was" ] || lab_fail "the sector says $(sector), it said $was"
 expect_exit 0 rf verify "$x"
 # Turned back by a slow winner: the same.
@@ -119,7 +119,7 @@ fresh
 seed "$x" ballot 0 1 instance=12 mbal=257 bal=0 value_node=0 value_incarnation=0
 tear $epoch
 expect_exit 0 rf repair "$x"
-said 'attempts at epoch 12 prove that 11 was decided'
+expect_output 'attempts at epoch 12 prove that 11 was decided'
 [ "$(sector)" = "$was" ] || lab_fail "with an attempt, then $(sector)"
 # The same without the entry; a ballot above the vote; a lost ballot: not certain.
 tear $epoch
@@ -139,7 +139,7 @@ later 'ballot of node 1' 'promised is nowhere else' "$beyond"
 fresh
 tear $volume
 refused 'volume of volume 0' --all-stopped
-said 'say --name 0=NAME'
+expect_output 'say --name 0=NAME'
 expect_exit 2 rf repair --name vol0 "$x"
 expect_exit 0 rf repair --name 0=vol0 "$x"
 expect_exit 0 rf verify "$x"
@@ -154,7 +154,7 @@ tear $((slot1 + 1))
 tear 76
 expect_exit 0 rf repair "$x"
 [ "$(grep -c '^left' "$LAB/out")" = 2 ] || lab_fail "not two left: $(cat "$LAB/out")"
-said '^repair: .*mailbox of node 1'
+expect_output '^repair: .*mailbox of node 1'
 
 # A lost history entry: one that no epoch has reached was never used. The last one follows
 # from the sector, if its owner committed in that epoch; else it is unknown whether it led.
@@ -166,13 +166,13 @@ for n in 13 63 0; do
 	fresh
 	tear $((history + n))
 	repaired
-	said 'it was never used'
+	expect_output 'it was never used'
 done
 fresh
 tear $((history + 12)) # somebody tried 12, and may have led: a ballot names it
 seed "$x" ballot 0 2 instance=12 mbal=258 bal=0 value_node=0 value_incarnation=0
 expect_exit 0 rf repair "$x"
-said '^left: .*history 12'
+expect_output '^left: .*history 12'
 fresh
 tear $((history + 11))
 tear $((history + 5))
@@ -184,18 +184,18 @@ seed "$x" state 0 1 epoch=11 version=3 seq=9
 was=$(entry 11)
 tear $((history + 11))
 expect_exit 0 rf repair --all-stopped "$x"
-said 'state was committed in it; cause and durations are lost'
+expect_output 'state was committed in it; cause and durations are lost'
 [ "$(entry 11)" = "$was" ] || lab_fail "history 11: $(entry 11), it was $was"
 expect_exit 0 rf verify "$x"
 expect_exit 0 rf history "$x"
-said '^ *11 +1 san-a '
+expect_output '^ *11 +1 san-a '
 # A record of another cluster is evidence, not damage.
 truncate -s 4M "$LAB_DISKS/other"
 expect_exit 0 rf format --cluster prod --nodes 3 --volume vol0 --profile fast "$LAB_DISKS/other"
 fresh
-stride "$LAB_DISKS/other" $epoch "$x" $epoch
+copy_record "$LAB_DISKS/other" $epoch "$x" $epoch
 refused 'epoch of volume 0' --all-stopped
-said 'another cluster writes here'
+expect_output 'another cluster writes here'
 
 # Somebody may be alive: what only format writes is repaired, the rest is not.
 fresh
@@ -203,9 +203,9 @@ seed "$x" slot 0 2 state=0x892f902b incarnation=77 host=san-b generation=1
 tear $copy
 tear $epoch
 expect_exit 107 rf repair "$x"
-said '^repair: .*superblock copy'
-said '^refused: .*epoch of volume 0'
-said 'perhaps alive: node 2 \(san-b\)'
+expect_output '^repair: .*superblock copy'
+expect_output '^refused: .*epoch of volume 0'
+expect_output 'perhaps alive: node 2 \(san-b\)'
 expect_exit 0 rf repair --all-stopped "$x"
 expect_exit 0 rf verify "$x"
 
@@ -218,38 +218,38 @@ for q in "${three[@]}"; do
 	cp "$q" "$q-clean"
 done
 for stride in $volume $epoch $ballot1 $slot1 $((slot1 + 3)) $((history + 5)); do
-	scribble "${three[1]}" $((stride * 4096 + 300)) torn
+	write_bytes "${three[1]}" $((stride * 4096 + 300)) torn
 done
 expect_exit 1 rf repair "${three[0]}" "${three[1]}"
-said 'name *all of them'
+expect_output 'name *all of them'
 expect_exit 0 rf repair "${three[@]}"
-said '6 records written'
+expect_output '6 records written'
 for q in "${three[@]}"; do
 	cmp "$q" "$q-clean" || lab_fail "$q: not what was there"
 done
 # The same disk, or a snapshot of it, twice: that is one witness.
 cp "${three[0]}" "$LAB_DISKS/twin"
-scribble "${three[1]}" $((ballot1 * 4096 + 300)) torn
+write_bytes "${three[1]}" $((ballot1 * 4096 + 300)) torn
 expect_exit 2 rf repair "${three[0]}" "$LAB_DISKS/twin" "${three[1]}"
-said 'are both disk 1 of the area'
+expect_output 'are both disk 1 of the area'
 cp "${three[1]}-clean" "${three[1]}"
 # The newest copy, not any: disk 1 missed the last vote.
 seed "${three[1]}" ballot 0 1 seq=12 instance=12 mbal=513 bal=0 value_node=0 value_incarnation=0
 cp "${three[1]}" "${three[2]}"
 cp "${three[2]}-clean" "$LAB_DISKS/super3"
-stride "$LAB_DISKS/super3" 0 "${three[2]}" 0
-stride "$LAB_DISKS/super3" $copy "${three[2]}" $copy
-scribble "${three[2]}" $((ballot1 * 4096 + 300)) torn
+copy_record "$LAB_DISKS/super3" 0 "${three[2]}" 0
+copy_record "$LAB_DISKS/super3" $copy "${three[2]}" $copy
+write_bytes "${three[2]}" $((ballot1 * 4096 + 300)) torn
 expect_exit 0 rf repair "${three[@]}"
 [ "$(cmp -l "${three[1]}" "${three[2]}" | awk '$1 > 4096 && $1 <= 88 * 4096' | wc -l)" = 0 ] ||
 	lab_fail "not the newest copy"
-scribble "${three[1]}" $((ballot1 * 4096 + 300)) torn
-scribble "${three[2]}" $((ballot1 * 4096 + 300)) torn
+write_bytes "${three[1]}" $((ballot1 * 4096 + 300)) torn
+write_bytes "${three[2]}" $((ballot1 * 4096 + 300)) torn
 expect_exit 1 rf repair "${three[@]}"
-said 'lost on most disks'
+expect_output 'lost on most disks'
 expect_exit 1 rf repair --all-stopped "${three[0]}" "${three[1]}"
 expect_exit 0 rf repair --all-stopped "${three[@]}"
-said '12 records written'
+expect_output '12 records written'
 expect_exit 0 rf verify "${three[@]}"
 
 # A slot that one disk has lost, of a node that may be alive: it writes it anew itself, and
@@ -259,15 +259,15 @@ for q in "${three[@]}"; do
 	seed "$q" slot 0 2 state=0x892f902b incarnation=77 host=san-b generation=1 seq=3
 	cp "$q" "$q-clean"
 done
-scribble "${three[0]}" $(((slot1 + 2) * 4096 + 300)) torn
+write_bytes "${three[0]}" $(((slot1 + 2) * 4096 + 300)) torn
 expect_exit 0 rf repair "${three[@]}"
-said '^left: .*slot of node 2'
+expect_output '^left: .*slot of node 2'
 expect_exit 0 rf repair --all-stopped "${three[@]}"
 cmp "${three[0]}" "${three[0]}-clean" || lab_fail "slot 2: not what was there"
 # Lost on two: not certain, and still no failure.
 for q in "${three[0]}" "${three[1]}"; do
-	scribble "$q" $(((slot1 + 2) * 4096 + 300)) torn
-	scribble "$q" $(((history + 5) * 4096 + 300)) torn
+	write_bytes "$q" $(((slot1 + 2) * 4096 + 300)) torn
+	write_bytes "$q" $(((history + 5) * 4096 + 300)) torn
 done
 expect_exit 0 rf repair --all-stopped "${three[@]}"
 [ "$(grep -c '^left' "$LAB/out")" = 4 ] || lab_fail "not four left: $(cat "$LAB/out")"

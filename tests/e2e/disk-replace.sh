@@ -27,26 +27,26 @@ good() {
 	done
 }
 
-lab_work
+lab_start_workload
 echo kept | tool "$LAB_LEADER" state put "$LAB_VOLUME" || lab_fail "state put"
 lab_stop_node 3
-must 30 "somebody leads" lab_led
+must 30 "somebody leads" lab_find_leader
 expect_exit 2 rf repair --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
-said "nodes use it again by themselves"
+expect_output "nodes use it again by themselves"
 
 blank 2
 must 90 "the nodes let go of it" good 2
 expect_exit 0 tool 1 status
-said "${disk[2]}: blank: .*ringfence repair --replace ${disk[2]}"
+expect_output "${disk[2]}: blank: .*ringfence repair --replace ${disk[2]}"
 expect_exit 1 tool 1 doctor --config "$LAB/node1.conf"
-said "FAIL damage .*blank"
+expect_output "FAIL damage .*blank"
 expect_exit 2 rf verify "${disk[@]}"
-said "no disk of this area"
+expect_output "no disk of this area"
 expect_exit 0 rf repair --dry-run --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
-said "would become disk 2"
+expect_output "would become disk 2"
 expect_exit 2 rf verify "${disk[@]}"
 expect_exit 0 rf repair --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
-said "is disk 2 of cluster 'lab'"
+expect_output "is disk 2 of cluster 'lab'"
 grep -q 'does not use' "$LAB/out" && lab_fail "somebody does not take it: $(cat "$LAB/out")"
 must 60 "all three are used" good 3
 must 60 "every record is good again" rf verify "${disk[@]}"
@@ -57,7 +57,7 @@ must 90 "the nodes let go of the first one" good 2
 lab_kill_node "$LAB_LEADER"
 lab_nodes 3
 must 30 "another node writes, on the new disk and the third" lab_wrote_since "$LAB_MARK"
-must 30 "it leads" lab_led
+must 30 "it leads" lab_find_leader
 [ "$(tool "$LAB_LEADER" state get "$LAB_VOLUME")" = kept ] || lab_fail "the state is lost"
 say "$LAB_GAP"
 

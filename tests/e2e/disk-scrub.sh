@@ -11,7 +11,7 @@ lab_begin 2 --quorum survivors
 mailbox2=4 volume=5 epoch=6 ballot=6 history=9 states=73 # strides
 copy=$(rf dump --record superblock "$LAB_AREA" | sed -n 's/^superblock copy, at byte \([0-9]*\).*/\1/p')
 tear() {
-	scribble "$LAB_AREA" $(($1 + 300)) torn
+	write_bytes "$LAB_AREA" $(($1 + 300)) torn
 }
 # A look at everything takes hours, but the first one, and the one after a reload, seconds.
 look_anew() {
@@ -28,12 +28,12 @@ metric() {
 }
 
 lab_nodes 1 2
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 for at in 0 $((volume * 4096)) "$copy"; do
 	tear "$at"
 	look_anew
 	must 20 "what lies at byte $at is written anew" good
-	must 2 "and said" lab_said 2 'damaged disk=0 record=(superblock|volume) device='
+	must 2 "and said" lab_has_logged 2 'damaged disk=0 record=(superblock|volume) device='
 done
 # Both superblocks at once: from memory.
 tear 0
@@ -47,9 +47,9 @@ must 20 "a lost mailbox is shown" shown "^$LAB_AREA: mailbox of node 2: torn .*r
 expect "one record counts" metric 1
 [ "$(grep -c 'damaged .*mailbox of node 2' "$LAB/node2.log")" = 1 ] || lab_fail "not said once"
 expect_exit 1 tool 2 doctor --config "$LAB/node2.conf"
-said "FAIL damage .*mailbox of node 2"
+expect_output "FAIL damage .*mailbox of node 2"
 expect_exit 0 tool 2 --json status
-said '"record": "mailbox of node 2"'
+expect_output '"record": "mailbox of node 2"'
 expect_exit 0 rf repair "$LAB_AREA"
 look_anew
 must 20 "it is good again" metric 0
@@ -62,7 +62,7 @@ put one
 put two # now both halves hold something
 half=$((states + 4 * (LAB_LEADER - 1)))
 for at in $half $((half + 2)); do
-	scribble "$LAB_AREA" $((at * 4096 + 512)) torn
+	write_bytes "$LAB_AREA" $((at * 4096 + 512)) torn
 done
 tear $(((history + 50) * 4096))
 look_anew
@@ -89,16 +89,16 @@ must 5 "node $LAB_LEADER sees that" whole "$LAB_LEADER" # or it says nothing new
 cat "$LAB"/node?.log | grep ' losing ' && lab_fail "a leadership was lost"
 
 # Of a node that is gone nobody knows what it promised: no claim can succeed before it is back.
-lab_kill_whole $other
-log=$(lab_lines "$LAB_LEADER")
+lab_kill_with_holder $other
+log=$(lab_count_log_lines "$LAB_LEADER")
 tear $(((ballot + other) * 4096))
-must 5 "node $LAB_LEADER knows" lab_said_since "$LAB_LEADER" "$log" ' unreadable .*record=6 '
+must 5 "node $LAB_LEADER knows" lab_has_logged_since "$LAB_LEADER" "$log" ' unreadable .*record=6 '
 tool "$LAB_LEADER" resign "$LAB_VOLUME" >"$LAB/out" 2>&1
 case $? in
-75) said 'nobody could take it: it stays here' ;;
+75) expect_output 'nobody could take it: it stays here' ;;
 1) say "too late: the lease was over" ;; # on a busy machine
 *) lab_fail "it let go, and nobody can follow: $(cat "$LAB/out")" ;;
 esac
 lab_node $other
-must 30 "the next claim succeeds" eval 'lab_led && tool "$LAB_LEADER" resign "$LAB_VOLUME"'
+must 30 "the next claim succeeds" eval 'lab_find_leader && tool "$LAB_LEADER" resign "$LAB_VOLUME"'
 say "superblocks, descriptor, mailbox, history, state, sector and ballot"

@@ -34,14 +34,14 @@ readers() {
 	[ "$(history_of "$@")" = "$whole" ] || lab_fail "history of $*: $(history_of "$@")"
 	expect_exit 0 rf history "$@"
 	expect_exit 0 rf timeline "$@"
-	said 'epoch 11'
+	expect_output 'epoch 11'
 	expect_exit 0 rf timeline --svg "$LAB/t.svg" "$@"
 	expect_exit 0 rf slots "$@"
-	said '^ *2 san-b +joined '
+	expect_output '^ *2 san-b +joined '
 	expect_exit 0 rf dump --record claims "$@"
-	said '^  epoch +11'
+	expect_output '^  epoch +11'
 	expect_exit 0 rf watch --once "$@"
-	said 'san-b'
+	expect_output 'san-b'
 	expect_exit 0 rf image --force --to "$LAB_DISKS/image" "$@"
 	expect_exit "$code" rf verify "$@"
 }
@@ -49,14 +49,14 @@ readers() {
 readers 0 "${q[@]}"
 readers 0 "${q[0]}" "${q[2]}" # two are a majority: nothing to note but in verify
 ! grep -q 'may lie on the others' "$LAB/out" || lab_fail "a majority is noted: $(cat "$LAB/out")"
-said 'the area has 3 disks, 2 were given'
+expect_output 'the area has 3 disks, 2 were given'
 
 # Behind: the newest of each record counts. Alone it is no majority, and that is noted.
 seed "${q[2]}" epoch 0 0 epoch=10 owner=3 incarnation=1058 seq=10
 seed "${q[2]}" slot 0 2 state=0x892f902b incarnation=70 host=san-x generation=1 seq=2
 for c in history timeline slots dump; do
 	expect_exit 0 rf $c "${q[2]}"
-	said 'the area has 3 disks and this is 1 of them: the newest may lie on the others'
+	expect_output 'the area has 3 disks and this is 1 of them: the newest may lie on the others'
 done
 dd if=/dev/zero of="${q[2]}" bs=4096 seek=23 count=1 conv=notrunc status=none
 readers 1 "${q[2]}" "${q[0]}" "${q[1]}" # its history 11 is torn
@@ -64,27 +64,27 @@ fresh
 
 # Not there; empty; without superblocks; truncated.
 readers 74 "$LAB_DISKS/none" "${q[1]}" "${q[2]}"
-said 'none: cannot be opened: No such file'
-said 'none: cannot be read'
+expect_output 'none: cannot be opened: No such file'
+expect_output 'none: cannot be read'
 expect_exit 0 rf history "${q[0]}" "$LAB_DISKS/none" "${q[2]}"
-said 'going on without it: 2 of the 3 disks given'
+expect_output 'going on without it: 2 of the 3 disks given'
 dd if=/dev/zero of="${q[0]}" bs=1M count=4 conv=notrunc status=none
 readers 2 "${q[@]}"
-said 'q1: is no disk of this area'
+expect_output 'q1: is no disk of this area'
 fresh
-scribble "${q[1]}" 300 torn
-scribble "${q[1]}" $((88 * 4096 + 300)) torn
+write_bytes "${q[1]}" 300 torn
+write_bytes "${q[1]}" $((88 * 4096 + 300)) torn
 readers 1 "${q[@]}"
-said 'q2: superblock, byte 0: .*no readable copy was found'
+expect_output 'q2: superblock, byte 0: .*no readable copy was found'
 rf --json verify "${q[@]}" | json_true --arg q "${q[1]}" '.verdict == 1 and
 	any(.findings[]; .device == $q and .record == "superblock" and .offset_bytes == 0)' >/dev/null ||
 	lab_fail "verify --json of a lost superblock"
 fresh
 truncate -s 100K "${q[1]}"
 expect_exit 0 rf history "${q[@]}"
-said 'epoch 11'
+expect_output 'epoch 11'
 expect_exit 1 rf verify "${q[@]}"
-said 'truncated'
+expect_output 'truncated'
 fresh
 
 # A pipe as a device: opening it would wait for its other end.
@@ -92,7 +92,7 @@ mkfifo "$LAB/pipe"
 for c in history verify dump "watch --once" probe repair "wipe --yes" "image --to $LAB_DISKS/p"; do
 	# shellcheck disable=SC2086 # words
 	expect_exit 74 timeout 5 "$LAB_BIN/ringfence" $c "$LAB/pipe"
-	said 'neither a block device nor an image file'
+	expect_output 'neither a block device nor an image file'
 done
 
 # One of another area was not meant; what writes wants all of them.

@@ -56,10 +56,10 @@ expect_exit 0 rf format --cluster big --nodes 128 --volumes 16 --history 16 --pr
 	--reserve whole "$LAB_DEV"
 expect_exit 0 rf verify "$LAB_DEV"
 expect_exit 2 rf format --force --cluster big --nodes 128 --volumes 256 --reserve whole "$LAB_DEV"
-said 'too small'
+expect_output 'too small'
 expect_exit 0 rf format --force --cluster few --nodes 1 --volumes 3:a,b,c --reserve whole "$LAB_DEV"
 expect_exit 0 rf dump --record superblock "$LAB_DEV"
-said 'name +c$'
+expect_output 'name +c$'
 
 # Three and five disks: one area, each its own index.
 for count in 3 5; do
@@ -70,25 +70,25 @@ for count in 3 5; do
 	done
 	expect_exit 0 make_area --reserve whole "${disks[@]}"
 	expect_exit 0 rf verify "${disks[@]}"
-	said "on $count disks"
+	expect_output "on $count disks"
 	for ((i = 0; i < count; i++)); do
 		expect_exit 0 rf probe "${disks[i]}"
-		said "disk $((i + 1)) of $count"
+		expect_output "disk $((i + 1)) of $count"
 	done
 	# a subset is an area too; that others exist is said, not held against it
 	expect_exit 0 rf verify "${disks[0]}" "${disks[1]}"
-	said "has $count disks, 2 were given"
+	expect_output "has $count disks, 2 were given"
 done
 
 # One disk of five rots: the others count, the difference is shown.
-scribble "${disks[2]}" $((4096 + 70)) rot
+write_bytes "${disks[2]}" $((4096 + 70)) rot
 expect_exit 65 rf dump --record slots "${disks[@]}"
-said 'DISKS DIFFER'
-said 'disk 2 .*torn or damaged'
+expect_output 'DISKS DIFFER'
+expect_output 'disk 2 .*torn or damaged'
 grep -q 'UNREADABLE' "$LAB/out" && lab_fail "four good copies were not enough"
 expect_exit 1 rf verify "${disks[@]}"
-said "${disks[2]}: slot of node 1"
+expect_output "${disks[2]}: slot of node 1"
 expect_exit 0 rf slots --all "${disks[@]}"
 # The same disk of two areas, and one disk twice.
 expect_exit 2 rf verify "${disks[0]}" "${disks[0]}"
-said 'snapshot or a copy'
+expect_output 'snapshot or a copy'

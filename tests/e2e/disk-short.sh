@@ -17,28 +17,28 @@ one=$LAB_AREA
 cp --sparse=always "$LAB_DISKS/shared" "$LAB_DISKS/whole"
 shrink shared "$one"
 lab_nodes 1
-must 5 "the daemon ends" lab_gone "${LAB_DAEMON[1]}"
+must 5 "the daemon ends" lab_has_exited "${LAB_DAEMON[1]}"
 wait "${LAB_DAEMON[1]}"
 [ $? -eq 74 ] || lab_fail "another exit than 74"
 unset "LAB_DAEMON[1]"
-expect "it says why" lab_said 1 "error $one: $short"
+expect "it says why" lab_has_logged 1 "error $one: $short"
 expect_exit 1 tool 1 doctor --config "$LAB/node1.conf"
-said "FAIL size .*$one: has $area_bytes bytes"
+expect_output "FAIL size .*$one: has $area_bytes bytes"
 
 # Of three, one shrinks under a leader, and grows again.
 disks=()
-three_disks
+make_three_quorum_disks
 LAB_AREA="${disks[0]}, ${disks[1]}, ${disks[2]}" LAB_DATA=
 disks_good() {
 	tool 1 --json status | grep -q "\"disks_good\": $1"
 }
 lab_nodes 1
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 shrink quorum2 "${disks[1]}"
 must 30 "the node lets go of it" disks_good 2
 expect_exit 0 tool 1 status
-said "${disks[1]}: $short"
-expect "it leads on" lab_leads 1
+expect_output "${disks[1]}: $short"
+expect "it leads on" lab_is_leader 1
 truncate -s 4M "$LAB_DISKS/quorum2"
 losetup -c "${disks[1]}"
 must 30 "the disk is used again" disks_good 3

@@ -15,11 +15,11 @@ expect_exit 0 rf format --force --cluster lab --nodes 3 --profile fast --volume 
 	--reserve whole "${disks[@]}"
 LAB_AREA="${disks[0]}, ${disks[1]}, ${disks[2]}" LAB_DATA=
 lab_nodes 1 2 3
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 for _ in 1 2 3; do
 	expect_exit 0 rf verify "${disks[@]}"
 	expect_exit 0 tool "$LAB_LEADER" resign --wait 5s "$LAB_VOLUME"
-	must 8 "another leader" lab_led
+	must 8 "another leader" lab_find_leader
 done
 epoch=$(tool "$LAB_LEADER" leader "$LAB_VOLUME" | sed 's/.* epoch //')
 expect_exit 0 rf dump --record claims "${disks[@]}"

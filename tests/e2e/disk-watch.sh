@@ -17,7 +17,7 @@ seed "$image" slot 0 3 generation=9 host=san-c
 
 # No terminal.
 expect_exit 64 rf watch "$image"
-said 'no terminal: say --once'
+expect_output 'no terminal: say --once'
 expect_exit 2 rf watch --sort size "$image"
 expect_exit 2 rf watch --interval 5ms "$image"
 (
@@ -28,19 +28,19 @@ expect_exit 2 rf watch --interval 5ms "$image"
 ) &
 LAB_PIDS+=("$!")
 expect_exit 0 rf watch --once "$image"
-said '^vol0 +11 claimed +1 san-a .* 1 +settled'
-said '^ *1 san-a alive +[0-9]+ ms +[0-9]+ ms 0 +0 '
-said '^ *2 san-b silent'
-said '^ *3 san-c free +- '
+expect_output '^vol0 +11 claimed +1 san-a .* 1 +settled'
+expect_output '^ *1 san-a alive +[0-9]+ ms +[0-9]+ ms 0 +0 '
+expect_output '^ *2 san-b silent'
+expect_output '^ *3 san-c free +- '
 seed "$image" ballot 0 3 instance=12 mbal=259 bal=0 value_node=0 value_incarnation=0
 expect_exit 0 rf watch --once --interval 100ms "$image"
-said 'node 3 tries 12'
+expect_output 'node 3 tries 12'
 seed "$image" ballot 0 3 bal=259 value_node=3 value_incarnation=7
 expect_exit 0 rf --json watch --once --interval 100ms --sort worst "$image"
-said '"claim": "node 3 votes in 12"'
+expect_output '"claim": "node 3 votes in 12"'
 for key in volume state epoch epoch_str owner host gates_open_on changed_ms node age_ms \
 	age_is_lower_bound beat_ms sequence leads hears write_us worst_us health order waiting_ms; do
-	said "\"$key\":"
+	expect_output "\"$key\":"
 done
 rf --json watch --interval 100ms "$image" | head -n 2 >"$LAB/out"
 [ "$(grep -c '"schema":1' "$LAB/out")" = 2 ] || lab_fail "not one object a line"
@@ -75,7 +75,7 @@ if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 		must 60 "the picture to be there" test -e "$LAB/there"
 		lab_path_stall 1
 		wait_until 60 test -e "$LAB/ended"
-		lab_path_go 1
+		lab_path_resume 1
 	) &
 	helper=$!
 	"$LAB_ROOT/tests/lib/terminal" 'see san-a' "touch $LAB/there" \

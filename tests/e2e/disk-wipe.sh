@@ -32,16 +32,16 @@ for command in verify history slots 'dump --unused'; do
 		lab_fail "$command: the copy says something else"
 done
 expect_exit 107 rf image --to "$LAB_DISKS/copy" "$image"
-said 'is there already'
+expect_output 'is there already'
 expect_exit 0 rf image --force --to "$LAB_DISKS/copy" "$image"
 ln -s "$LAB_DISKS/clean" "$LAB_DISKS/link"
 expect_exit 74 rf image --force --to "$LAB_DISKS/link" "$image"
 cmp "$image" "$LAB_DISKS/clean" || lab_fail "image followed a link"
 # A damaged area is what it is for; at the end of a device; all keys in JSON.
-scribble "$image" 80 rot
+write_bytes "$image" 80 rot
 expect_exit 0 rf --json image --to "$LAB_DISKS/hurt" "$image"
 for key in schema images device image copied_bytes unreadable_bytes report; do
-	said "\"$key\":"
+	expect_output "\"$key\":"
 done
 grep -q 'damaged:.*superblock' "$LAB_DISKS/hurt.txt" || lab_fail "the report knows no damage"
 truncate -s 16M "$LAB_DISKS/end"
@@ -57,17 +57,17 @@ if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 			dd if=$LAB_DISKS/clean skip=\$4 count=\$3 iflag=count_bytes,skip_bytes status=none"
 	lab_mount_nbd -r "$LAB_DISKS/bad-path/disk" --unix "$LAB_DISKS/bad-path/sock"
 	expect_exit 74 rf image --to "$LAB_DISKS/bad" "$LAB_DISKS/bad-path/disk"
-	said '4096 bytes could not be read'
+	expect_output '4096 bytes could not be read'
 	grep -q 'holes, at byte 81920' "$LAB_DISKS/bad.txt" || lab_fail "the bad sector has no name"
 	cmp -n 81920 "$LAB_DISKS/clean" "$LAB_DISKS/bad" || lab_fail "what was good is not there"
 	cmp -i 86016 -n $((bytes - 86016)) "$LAB_DISKS/clean" "$LAB_DISKS/bad" ||
 		lab_fail "what was good behind it is not there"
 	# Records are read many at a time: the one that is bad is found all the same, and it alone.
 	expect_exit 74 rf verify "$LAB_DISKS/bad-path/disk"
-	said 'history 8 of volume 0'
+	expect_output 'history 8 of volume 0'
 	[ "$(grep -c 'of volume\|of node' "$LAB/out")" -eq 1 ] || lab_fail "more is bad: $(cat "$LAB/out")"
 	expect_exit 65 rf dump --record history "$LAB_DISKS/bad-path/disk"
-	said 'dump: 1 records are unreadable'
+	expect_output 'dump: 1 records are unreadable'
 	expect_exit 0 rf slots "$LAB_DISKS/bad-path/disk"
 fi
 
@@ -77,14 +77,14 @@ unchanged() {
 	cmp "$image" "$LAB_DISKS/clean" || lab_fail "written by: $1"
 }
 expect_exit 0 rf wipe --dry-run "$image"
-said "bytes 0 to $((bytes - 1)) would be erased"
+expect_output "bytes 0 to $((bytes - 1)) would be erased"
 unchanged --dry-run
 expect_exit 2 rf wipe --cluster prod "$image"
 unchanged --cluster
 # A slot that a crash left, as long as it is silent: perhaps alive.
 seed "$image" slot 0 2 state=0x892f902b incarnation=77 host=san-b generation=1
 expect_exit 107 rf wipe "$image"
-said 'node 2 \(san-b\): its slot was not left cleanly'
+expect_output 'node 2 \(san-b\): its slot was not left cleanly'
 expect_exit 0 rf verify "$image"
 # Two readings: a slot that moves is alive.
 (
@@ -98,15 +98,15 @@ LAB_PIDS+=("$writer")
 expect_exit 107 rf wipe "$image"
 kill $writer
 wait $writer 2>/dev/null
-said 'alive, and writing to this area: node 2 \(san-b\)'
+expect_output 'alive, and writing to this area: node 2 \(san-b\)'
 expect_exit 0 rf verify "$image"
 # An unreadable slot may be anybody's.
 seed "$image" slot 0 2 state=0x59c3a61d
-scribble "$image" $((4096 + 300)) torn
+write_bytes "$image" $((4096 + 300)) torn
 expect_exit 107 rf wipe "$image"
-said 'node 1: its slot is unreadable'
+expect_output 'node 1: its slot is unreadable'
 expect_exit 0 rf wipe --force "$image"
-said 'erased$'
+expect_output 'erased$'
 expect_exit 2 rf verify "$image"
 cmp -n "$bytes" "$image" /dev/zero || lab_fail "not all of the area was erased"
 cmp <(tail -c +$((bytes + 1)) "$image") <(tail -c +$((bytes + 1)) "$LAB_DISKS/clean") ||
@@ -136,7 +136,7 @@ signal.pause()' "$loop" >"$LAB/held" &
 	LAB_PIDS+=("$holder")
 	must 5 "the device is held" grep -q held "$LAB/held"
 	expect_exit 107 rf wipe "$loop"
-	said 'in use'
+	expect_output 'in use'
 	expect_exit 0 rf verify "$loop"
 	kill $holder
 	wait $holder 2>/dev/null

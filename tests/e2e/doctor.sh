@@ -35,7 +35,7 @@ said '^WARN watchdog +off'
 
 # With both: both directions, then one that fails, seen from either end.
 lab_nodes 1 2
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 must 8 "both ways, seen by node 1" hears 1 2
 must 8 "both ways, seen by node 2" hears 2 1
 expect_exit 0 doctor 1 --config "$LAB/node1.conf"

@@ -40,9 +40,9 @@ chmod +x "$LAB/old" "$LAB/new"
 
 # start_old SECONDS: starts the old command on the leader. Sets old, new, run and writer.
 start_old() {
-	must 10 "a node leads" lab_led
+	must 10 "a node leads" lab_find_leader
 	old=$LAB_LEADER new=$((3 - LAB_LEADER))
-	must 10 "the other node follows" lab_knows $new "$old"
+	must 10 "the other node follows" lab_knows_leader $new "$old"
 	rm -f "$LAB"/old.*
 	"$LAB_BIN/ringfence" --socket "$(lab_socket "$old")" run --kill-after 60s "$LAB_VOLUME" -- \
 		"$LAB/old" "${data[old]}" "$1" 2>"$LAB/run.log" &
@@ -98,6 +98,6 @@ expect_run_exit 137
 expect "the detached process is killed with the supervisor" is_dead "$writer"
 
 start_old 60
-lab_kill_whole "$old"
+lab_kill_with_holder "$old"
 expect_clean_takeover "daemon and state holder are killed"
 expect_run_exit 110

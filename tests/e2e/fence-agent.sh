@@ -43,7 +43,7 @@ rm -r "$LAB/conf.d"
 expect_exit 0 fence 1 action=validate-all
 
 lab_nodes 1 2
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 expect_exit 0 fence 1 action=list
 [ "$(sort "$LAB/out" | paste -sd ' ')" = "SAN-B,2 san-a,1 san-a.example.org,1" ] ||
 	lab_fail "list: $(cat "$LAB/out")"
@@ -60,7 +60,7 @@ expect_exit 0 fence 1 action=on plug=2
 # A node that is alive obeys; it stays off until its daemon is restarted.
 expect_exit 0 fence 1 $'\xef\xbb\xbfAction = "OFF"\r' $'plug = 2\r'
 grep -q 'it obeyed' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
-expect "the node was told" lab_said 2 ' stop-ordered '
+expect "the node was told" lab_has_logged 2 ' stop-ordered '
 expect_exit 2 fence 1 action=status plug=2
 expect_exit 1 fence 1 action=on plug=2
 lab_stop_node 2
@@ -73,7 +73,7 @@ expect_exit 0 fence 1 action=status plug=2
 # leases run out proves nothing, its application may write on; off is success when another
 # node has shut it out at the target.
 lab_stop_node 1
-must 8 "node 2 leads" lab_leads 2
+must 8 "node 2 leads" lab_is_leader 2
 lab_signal STOP 2 >/dev/null
 expect_exit 1 fence 1 action=off port=2 timeout=100ms
 grep -q 'not verified to have stopped' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
@@ -83,7 +83,7 @@ lab_node 1
 expect_exit 0 fence 1 action=off port=2 timeout=20
 grep -q 'shut it out at the storage' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
 kill -CONT "${LAB_DAEMON[2]}"
-must 5 "it obeys when it wakes up" lab_said 2 ' stop-ordered '
+must 5 "it obeys when it wakes up" lab_has_logged 2 ' stop-ordered '
 
 # Disks that are not there: no.
 expect_exit 1 fence 1 action=off plug=2 "devices=$LAB/absent"

@@ -26,7 +26,7 @@ slot_says() { # NODE FENCE
 }
 
 lab_nodes 1 2
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 follower=$((3 - LAB_LEADER))
 must 8 "the follower lists both" lists $follower target target
 expect "with equal fences it has nothing to say of the other" says $follower '^vol0: target: stale writes are refused'
@@ -35,16 +35,16 @@ must 8 "doctor lists node 2" doctor_says 1 '^PASS fence +vol0: node 2 .*: target
 
 # Node 2 gets another one, and leads.
 lab_stop_node 2
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 sed -i 's/^fence = .*/fence = expiry/; /^nbd-uri/d' "$LAB/node2.conf"
 lab_node 2
 must 8 "its slot says so" slot_says 2 expiry
 expect "that of node 1, too" slot_says 1 target
 must 8 "doctor names the pair" doctor_says 1 \
 	'^WARN fence +vol0: should node 2 hang \(expiry\), node 1 \(target\) cannot stop its writes'
-must 15 "node 2 leads" eval 'tool 1 handover "$LAB_VOLUME" --to 2 >/dev/null 2>&1; lab_leads 2'
+must 15 "node 2 leads" eval 'tool 1 handover "$LAB_VOLUME" --to 2 >/dev/null 2>&1; lab_is_leader 2'
 must 8 "node 1 names it" says 1 '^vol0: node 2 \(.*\) has fence expiry, this host target: should that one hang'
 expect "and lists it" lists 1 target expiry
-expect "its log has it" lab_said 1 ' fence-differs .*node=2'
+expect "its log has it" lab_has_logged 1 ' fence-differs .*node=2'
 expect "of node 2 its own is the weakest" says 2 '^vol0: advisory only'
 say "fences: equal, different, named"

@@ -29,7 +29,7 @@ lab_attach_loop "$LAB_DISKS/liar/disk" --direct-io=on
 liar=$LAB_LOOP
 
 lab_nodes 1 2
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 victim=$LAB_LEADER
 
 lab_path_fail 1 write
@@ -37,20 +37,20 @@ expect_exit 74 rf fence "$victim" --wait "$path"
 said "^ringfence fence: $path: mailbox of node $victim at byte [0-9]+: the order could not be written: "
 said "NOT stopped"
 no_order
-lab_path_mend 1
+lab_path_repair 1
 expect_exit 74 rf fence "$victim" --wait "$liar"
 said "^ringfence fence: $liar: mailbox of node $victim at byte [0-9]+: what is read back is not the order"
 no_order
 lab_path_fail 1 read
 expect_exit 74 rf fence "$victim" --wait "$path"
 said "$path"
-lab_path_mend 1
+lab_path_repair 1
 lab_path_stall 1
 expect_exit 124 rf unfence --timeout 300ms "$victim" "$path"
 said "no answer from the disk while $path"
-lab_path_go 1
+lab_path_resume 1
 no_order
-expect "it leads on" lab_leads "$victim"
+expect "it leads on" lab_is_leader "$victim"
 
 # Over the same path, mended.
 expect_exit 0 rf --json fence "$victim" --wait "$path"
@@ -68,7 +68,7 @@ lab_stop_node 2
 # A node that hangs with no proof, and reads of its slot that fail now and then: what was
 # missing before the failure is missing after it.
 lab_node 1
-must 10 "node 1 leads" lab_leads 1
+must 10 "node 1 leads" lab_is_leader 1
 lab_signal STOP 1 >/dev/null
 ordered() {
 	rf --json slots "$LAB_AREA" | grep -q '"order": "stop"'
@@ -76,15 +76,15 @@ ordered() {
 (wait_until 10 ordered
 while [ ! -e "$LAB/enough" ]; do
 	lab_path_fail 1 read
-	lab_last 0.03
-	lab_path_mend 1
-	lab_last 0.05
+	lab_hold_fault 0.03
+	lab_path_repair 1
+	lab_hold_fault 0.05
 done) &
 LAB_PIDS+=($!)
 expect_exit 112 rf fence 1 --wait --timeout 8 "$path"
 touch "$LAB/enough"
 kill -CONT "${LAB_DAEMON[1]}"
-must 5 "it obeys when it wakes up" lab_said 1 ' stop-ordered '
+must 5 "it obeys when it wakes up" lab_has_logged 1 ' stop-ordered '
 lab_stop_node 1
 
 # Three disks: one that is gone is said, two are enough; one of three is not.
@@ -98,7 +98,7 @@ expect_exit 0 rf format --cluster lab --nodes 2 --quorum survivors --profile fas
 LAB_AREA="${disks[0]}, ${disks[1]}, ${disks[2]}" LAB_DATA=
 rm "$LAB"/node?.conf
 lab_nodes 1 2
-must 8 "a first leader of three disks" lab_led
+must 8 "a first leader of three disks" lab_find_leader
 expect_exit 2 rf fence "$LAB_LEADER" --wait "${disks[0]}"
 expect_exit 2 rf fence "$LAB_LEADER" --wait "${disks[0]}" "${disks[0]}"
 expect_exit 0 rf --json fence "$LAB_LEADER" --wait "${disks[0]}" "$LAB/none" "${disks[2]}"

@@ -7,7 +7,7 @@
 lab_begin 3
 lab_target
 lab_nodes 1 2 3
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 victim=$LAB_LEADER
 said() {
 	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
@@ -20,7 +20,7 @@ slots() {
 }
 other=$((victim % 3 + 1))
 expect "the volume is named: $(slots "$victim")" eval 'slots "$victim" | grep -q " 0:$LAB_VOLUME "'
-lab_kill_whole $other
+lab_kill_with_holder $other
 must 5 "a killed node is silent" eval 'tool "$victim" nodes | grep -Eq "^ *$other .* joined,silent "'
 expect_exit 112 rf fence $other "$LAB_AREA"
 expect "an order stands: $(slots $other)" eval 'slots $other | grep -Eq "joined .* stop *$"'
@@ -37,9 +37,9 @@ said 'lives'
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
 said '"way": "answered"'
 said '"verified": true'
-expect "the node says that it was ordered" lab_said "$victim" ' stop-ordered '
-must 5 "another node leads" lab_led_by_other "$victim"
-never 1 "a node that was told to stop leads" lab_leads "$victim"
+expect "the node says that it was ordered" lab_has_logged "$victim" ' stop-ordered '
+must 5 "another node leads" lab_find_other_leader "$victim"
+never 1 "a node that was told to stop leads" lab_is_leader "$victim"
 # Once more: there is nothing left to do, and it says the same.
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
 said '"order_sequence": null'
@@ -53,7 +53,7 @@ lab_node "$victim"
 # A stopped process cannot answer. Without --wait nothing is claimed; the order cannot
 # be taken back; when its slot has rested for long enough its leases are over, and by then
 # another node has shut it out at the target.
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 victim=$LAB_LEADER
 lab_signal STOP "$victim" >"$LAB/mark"
 expect_exit 112 rf fence "$victim" "$LAB_AREA"
@@ -65,18 +65,18 @@ said '"way": "aborted"'
 said '"proof": "aborted"'
 expect_exit 0 rf confirm-fenced --force "$victim" "$LAB_AREA"
 said 'not verified'
-lines=$(lab_lines "$victim")
+lines=$(lab_count_log_lines "$victim")
 kill -CONT "${LAB_DAEMON[$victim]}"
-must 5 "it obeys when it wakes up" lab_said_since "$victim" "$lines" ' stop-ordered '
-! lab_said_since "$victim" "$lines" ' opened ' || lab_fail "it opened its gate after it was fenced"
+must 5 "it obeys when it wakes up" lab_has_logged_since "$victim" "$lines" ' stop-ordered '
+! lab_has_logged_since "$victim" "$lines" ' opened ' || lab_fail "it opened its gate after it was fenced"
 
 # CASES 18: a victim that is killed and is back at once.
-must 8 "a leader" lab_led_by_other "$victim"
+must 8 "a leader" lab_find_other_leader "$victim"
 victim=$LAB_LEADER
-lab_kill_whole "$victim"
+lab_kill_with_holder "$victim"
 rf --json fence "$victim" --wait "$LAB_AREA" >"$LAB/fenced" 2>"$LAB/fenced.log" &
 fencing=$!
-lines=$(lab_lines "$victim")
+lines=$(lab_count_log_lines "$victim")
 lab_node "$victim"
 wait $fencing || lab_fail "fence: $(cat "$LAB/fenced" "$LAB/fenced.log")"
 grep -Eq '"way": "(expired|aborted)"' "$LAB/fenced" || lab_fail "fenced how? $(cat "$LAB/fenced")"
@@ -84,7 +84,7 @@ waited=$(sed -n 's/.*"waited_ms": \([0-9]*\).*/\1/p' "$LAB/fenced")
 [ "$waited" -ge 1715 ] || lab_fail "its next incarnation shortened the wait to $waited ms"
 
 # A node that left cleanly needs no order.
-must 8 "it is back" lab_said_since "$victim" "$lines" ' joined '
+must 8 "it is back" lab_has_logged_since "$victim" "$lines" ' joined '
 lab_stop_node "$victim"
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
 said '"way": "left"'

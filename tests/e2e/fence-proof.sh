@@ -19,7 +19,7 @@ writes_on() {
 
 lab_nodes 1
 lab_writer 1 --stale
-must 10 "node 1 leads" lab_leads 1
+must 10 "node 1 leads" lab_is_leader 1
 must 3 "it writes" lab_wrote
 lab_signal STOP 1 >/dev/null
 
@@ -36,11 +36,11 @@ lab_node 2
 expect_exit 0 rf --json fence 1 --wait --timeout 20 "$LAB_AREA"
 mark=$(lab_mark)
 said '"way": "aborted"'
-expect "node 2 has shut it out" lab_said 2 ' out .*way=aborted'
+expect "node 2 has shut it out" lab_has_logged 2 ' out .*way=aborted'
 never 1 "an application wrote after its node was reported fenced" writes_on "$mark"
-expect "it tried to" lab_alive "${LAB_WRITER[1]}"
+expect "it tried to" lab_is_running "${LAB_WRITER[1]}"
 lab_signal CONT 1 >/dev/null
-must 5 "the daemon obeys when it wakes up" lab_said 1 ' stop-ordered '
+must 5 "the daemon obeys when it wakes up" lab_has_logged 1 ' stop-ordered '
 lab_check
 
 # With fence = expiry nothing refuses a write: another leader proves nothing, either.
@@ -49,10 +49,10 @@ lab_stop_node 2
 LAB_FENCE=expiry
 rm "$LAB"/node?.conf
 lab_node 1
-must 10 "node 1 leads by expiry" lab_leads 1
+must 10 "node 1 leads by expiry" lab_is_leader 1
 lab_signal STOP 1 >/dev/null
 lab_node 2
-must 15 "node 2 takes over" lab_leads 2
+must 15 "node 2 takes over" lab_is_leader 2
 expect_exit 112 rf fence 1 --wait --timeout 4 "$LAB_AREA"
 said 'vol0: node 1 \(fence: expiry\) may be writing: nothing refuses its writes there'
 kill -CONT "${LAB_DAEMON[1]}"

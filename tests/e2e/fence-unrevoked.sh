@@ -7,7 +7,7 @@
 lab_begin 1 --quorum survivors
 lab_target
 lab_node 1
-must 10 "node 1 leads" lab_leads 1
+must 10 "node 1 leads" lab_is_leader 1
 # This client has no connection to the daemon, so it does not notice that the daemon dies.
 lab_mount_nbd "$LAB/export" "nbd+unix:///$(tool 1 nbd-name vol0 --key-file "$LAB/key")?socket=$LAB_SOCK"
 client_writes() {
@@ -18,11 +18,11 @@ mv "$LAB_SOCK" "$LAB/hidden.sock"
 mapfile -t pids < <(ip netns pids "$LAB_TAG-n1")
 kill -STOP "${pids[@]}"
 kill -KILL "${pids[@]}"
-must 5 "the daemon is gone" lab_gone "${LAB_DAEMON[1]}"
+must 5 "the daemon is gone" lab_has_exited "${LAB_DAEMON[1]}"
 lab_node 1
-must 20 "the next daemon keeps the gate open" lab_said 1 ' earlier-open '
+must 20 "the next daemon keeps the gate open" lab_has_logged 1 ' earlier-open '
 expect_exit 124 rf fence 1 --wait --timeout 4 "$LAB_AREA"
-said 'writes may still land'
+expect_output 'writes may still land'
 expect "the client can still write" client_writes
 
 mv "$LAB/hidden.sock" "$LAB_SOCK"

@@ -13,14 +13,14 @@ status_has() { # NODE PATTERN
 LAB_FENCE=expiry
 LAB_DATA="$LAB_AREA, $LAB_DEV" lab_conf 1 >"$LAB/node1.conf"
 lab_node 1
-must 10 "node 1 leads" lab_leads 1
+must 10 "node 1 leads" lab_is_leader 1
 lab_node 2
 must 10 "node 2 reports the lists" status_has 2 'unsafe-fence: node 1 lists other devices .*\(2 there, 1 here\)'
-expect "its log has the fault" lab_said 2 ' degraded .*cause=unsafe-fence'
+expect "its log has the fault" lab_has_logged 2 ' degraded .*cause=unsafe-fence'
 lab_stop_node 2
 LAB_DATA="$LAB_AREA, $LAB_DEV" lab_conf 2 >"$LAB/node2.conf"
 lab_node 2
-must 10 "node 2 follows" lab_knows 2 1
+must 10 "node 2 follows" lab_knows_leader 2 1
 never 2 "equal lists are reported" status_has 2 unsafe-fence
 lab_stop_node 2
 lab_stop_node 1
@@ -30,21 +30,21 @@ lab_stop_node 1
 lab_target
 LAB_FENCE=target lab_conf 1 | sed 's/^fence = .*/fence = target, gate/' >"$LAB/node1.conf"
 in_node 1 "$LAB_BIN/ringfenced" --check-config --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-said 'fence = target, gate is unsafe: .*Set fence = target'
+expect_output 'fence = target, gate is unsafe: .*Set fence = target'
 lab_node 1
 must 10 "the combination is refused" status_has 1 'unsafe-fence: writes to the NBD server pass no gate.*does not campaign'
-expect "node 1 does not lead" lab_lost 1
+expect "node 1 does not lead" lab_is_not_leader 1
 lab_stop_node 1
 "$LAB_BIN/rf-seed" "$LAB_AREA" compat 0 1
-lines=$(lab_lines 1)
+lines=$(lab_count_log_lines 1)
 lab_node 1
-must 10 "node 1 campaigns in an area of an earlier release" lab_said_since 1 "$lines" ' decided '
-must 10 "the fault lasts" lab_said_since 1 "$lines" 'cause=unsafe-fence .*a stale write can reach the volume'
+must 10 "node 1 campaigns in an area of an earlier release" lab_has_logged_since 1 "$lines" ' decided '
+must 10 "the fault lasts" lab_has_logged_since 1 "$lines" 'cause=unsafe-fence .*a stale write can reach the volume'
 must 5 "the slot has the fault" eval 'rf slots "$LAB_AREA" | grep -q unsafe-fence'
 
 xz -dc "$LAB_ROOT/tests/e2e/change/area-strict.img.xz" >"$LAB/stored"
 expect_exit 0 rf verify "$LAB/stored"
 expect_exit 0 rf dump --record claims "$LAB/stored"
-said 'device_count +2'
+expect_output 'device_count +2'
 expect_exit 0 rf dump --record superblock "$LAB/stored"
-said ' compat +(0x)?0*3$'
+expect_output ' compat +(0x)?0*3$'

@@ -7,23 +7,23 @@
 
 lab_begin 3
 lab_target
-lab_work --stale
+lab_start_workload --stale
 leader=$LAB_LEADER
 kill -STOP "$LAB_TARGET"
-lab_kill_whole "$leader"
-never 1 "a takeover was reported without the target" lab_led_by_other "$leader"
+lab_kill_with_holder "$leader"
+never 1 "a takeover was reported without the target" lab_find_other_leader "$leader"
 kill -CONT "$LAB_TARGET"
 must 8 "somebody writes when the target is back" lab_wrote_since "$LAB_MARK"
 say "$LAB_GAP"
 
-line=$(lab_lines "$leader")
+line=$(lab_count_log_lines "$leader")
 lab_node "$leader"
-must 8 "the killed node joins again" lab_said_since "$leader" "$line" ' joined '
-lab_end "$LAB_TARGET"
+must 8 "the killed node joins again" lab_has_logged_since "$leader" "$line" ' joined '
+lab_stop_process "$LAB_TARGET"
 lab_target
-must 8 "somebody leads after the target restarted" lab_led
+must 8 "somebody leads after the target restarted" lab_find_leader
 mark=$(lab_mark)
-lab_kill_whole "$LAB_LEADER"
+lab_kill_with_holder "$LAB_LEADER"
 must 8 "the restarted target serves the next epoch" lab_wrote_since "$mark"
 say "$LAB_GAP"
 lab_check

@@ -20,7 +20,7 @@ has_fencer() { [ -n "$(fencer_of "${LAB_DAEMON[$1]}")" ]; }
 
 lab_begin 3
 lab_target
-lab_work
+lab_start_workload
 
 first=$LAB_LEADER
 grants() {
@@ -30,37 +30,37 @@ grants() {
 # It is started again while the leadership goes on, and told of it: it can shut the gate.
 before=$(grants)
 kill -KILL "$(fencer_of "${LAB_DAEMON[$first]}")"
-must 8 "another fencer is started" lab_said "$first" 'fencer .*was started again'
+must 8 "another fencer is started" lab_has_logged "$first" 'fencer .*was started again'
 told() { [ "$(grants)" -gt "$before" ]; }
 must 8 "and is told what is led" told
-expect "who led leads on" lab_leads "$first"
-line=$(lab_lines "$first")
+expect "who led leads on" lab_is_leader "$first"
+line=$(lab_count_log_lines "$first")
 mark=$(lab_mark)
 tool "$first" resign "$LAB_VOLUME" >/dev/null 2>&1
-must 8 "the gate that it did not open is shut" lab_said_since "$first" "$line" ' closed '
+must 8 "the gate that it did not open is shut" lab_has_logged_since "$first" "$line" ' closed '
 must 8 "somebody writes" lab_wrote_since "$mark"
-expect "nothing was left undrained" eval '! lab_said "$first" " undrained "'
-must 8 "somebody leads" lab_led
+expect "nothing was left undrained" eval '! lab_has_logged "$first" " undrained "'
+must 8 "somebody leads" lab_find_leader
 first=$LAB_LEADER
 
 # It dies, and the leadership has to end before another one is there.
 fencer=$(fencer_of "${LAB_DAEMON[$first]}")
 expect "the leader has a fencer" [ -n "$fencer" ]
 kill -KILL "$fencer"
-must 3 "the daemon says that its fencer died" lab_said "$first" 'fencer .*died'
+must 3 "the daemon says that its fencer died" lab_has_logged "$first" 'fencer .*died'
 mark=$(lab_mark)
 tool "$first" resign "$LAB_VOLUME" >/dev/null 2>&1
 must 8 "somebody else writes" lab_wrote_since "$mark"
 say "after the resignation: $LAB_GAP"
-expect "the gate that could not be shut was said" lab_said "$first" ' (undrained|superseded|closed) '
+expect "the gate that could not be shut was said" lab_has_logged "$first" ' (undrained|superseded|closed) '
 must 8 "another fencer is there" has_fencer "$first"
-expect "the log says so" lab_said "$first" 'fencer .*was started again'
+expect "the log says so" lab_has_logged "$first" 'fencer .*was started again'
 
 # It leads again, with the other one.
 drained() { ! tool "$first" status | grep -q undrained; }
 must 15 "what was open is revoked by the new one" drained
 mark=$("$LAB_BIN/rf-mark")
-must 15 "it may lead again" eval 'lab_led; tool "$LAB_LEADER" handover "$LAB_VOLUME" --to "$first" >/dev/null 2>&1; sleep 0.2; lab_leads "$first"'
+must 15 "it may lead again" eval 'lab_find_leader; tool "$LAB_LEADER" handover "$LAB_VOLUME" --to "$first" >/dev/null 2>&1; sleep 0.2; lab_is_leader "$first"'
 LAB_LEADER=$first
 must 8 "and writes" lab_wrote_since "$mark"
 
@@ -82,9 +82,9 @@ expect "and no fencer stays" eval '! grep -q "^State:.[^Z]" "/proc/$last/status"
 lab_check
 
 # The target goes away for good: a gate that cannot be drained is said, in words, and not at each try.
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 first=$LAB_LEADER
-lab_end "$LAB_TARGET"
+lab_stop_process "$LAB_TARGET"
 troubles() {
 	grep -c 'fencer volume=.* way=[a-z]* epoch=[0-9]* result=\(failed\|uncertain\) ' "$LAB/node$first.log"
 }
@@ -102,4 +102,4 @@ say "fencer: $(($(tries) - begun)) tries without a target, said $said times"
 
 # Who stops does not wait for it either: the target refuses what is late by itself.
 kill -TERM "${LAB_DAEMON[$first]}"
-must 10 "its daemon ends without the target" lab_gone "${LAB_DAEMON[$first]}"
+must 10 "its daemon ends without the target" lab_has_exited "${LAB_DAEMON[$first]}"

@@ -32,7 +32,7 @@ ticks() {
 none_lives() {
 	local p
 	for p in "$@"; do
-		lab_gone "$p" || return 1
+		lab_has_exited "$p" || return 1
 	done
 }
 
@@ -46,10 +46,10 @@ lab_conf 1 >"$LAB/node1.conf"
 
 node 30
 wait "${LAB_DAEMON[1]}"
-expect "it names the limit" lab_said 1 '30 files may be open, [0-9]+ are needed'
+expect "it names the limit" lab_has_logged 1 '30 files may be open, [0-9]+ are needed'
 
 node 50:64
-must 8 "it leads" lab_leads 1
+must 8 "it leads" lab_is_leader 1
 must 3 "the hook runs, with the limit that was given" grep -q '^promote with 50$' "$LAB/events"
 mapfile -t helpers < <(below "${LAB_DAEMON[1]}")
 for p in "${helpers[@]}"; do
@@ -80,7 +80,7 @@ health() {
 health helper-died && lab_fail "all helpers live"
 kill -KILL "${opener:?}"
 must 5 "status tells that a helper died" health helper-died
-expect "it leads on" lab_leads 1
+expect "it leads on" lab_is_leader 1
 
 lab_kill_node 1
 must 5 "nothing outlives the daemon" none_lives "${helpers[@]}"

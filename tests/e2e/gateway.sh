@@ -26,23 +26,23 @@ barred() {
 lab_begin 2 --quorum survivors
 gateway add
 lab_target
-lab_work
+lab_start_workload
 first=$LAB_LEADER other=$((3 - LAB_LEADER))
 
 gateway del
 must 10 "both miss the gateway" barred 2
-must 10 "the leader says why it stays" lab_said "$first" 'stays here: no other host'
-never 1 "it leaves though nobody is better off" lab_said "$first" ' losing '
+must 10 "the leader says why it stays" lab_has_logged "$first" 'stays here: no other host'
+never 1 "it leaves though nobody is better off" lab_has_logged "$first" ' losing '
 gateway add
 must 10 "both have it again" barred 0
-expect "it has not left to who saw it first" eval '! lab_said "$first" " losing "'
+expect "it has not left to who saw it first" eval '! lab_has_logged "$first" " losing "'
 
 mark=$(lab_mark)
 lab_cut "$first"
 must 15 "the other one writes" lab_wrote_since "$mark"
 say "node $first cut off: $LAB_GAP"
-expect "the leader says why" lab_said "$first" " unhealthy .*to=$other "
+expect "the leader says why" lab_has_logged "$first" " unhealthy .*to=$other "
 lab_heal "$first"
 must 10 "it has the gateway again" barred 0
-expect "the volume stays where it is" lab_leads $other
+expect "the volume stays where it is" lab_is_leader $other
 lab_check

@@ -27,7 +27,7 @@ is_on_disk() {
 }
 
 lab_nodes 1 2
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 old=$LAB_LEADER
 put "$old" first
 is_on_disk first || lab_fail "the leader's write: '$(on_disk)'"
@@ -36,12 +36,12 @@ is_on_disk first || lab_fail "the leader's write: '$(on_disk)'"
 lab_path_stall "$old"
 put "$old" ghost &
 LAB_PIDS+=($!)
-must 10 "another node leads" lab_led_by_other "$old"
+must 10 "another node leads" lab_find_other_leader "$old"
 new=$LAB_LEADER
-must 5 "the old leader knows that its lease is over" lab_lost "$old"
+must 5 "the old leader knows that its lease is over" lab_is_not_leader "$old"
 put "$new" second
 is_on_disk second || lab_fail "the next leader's write: '$(on_disk)'"
-lab_path_go "$old"
+lab_path_resume "$old"
 must 10 "the ghost lands: nothing refuses it" is_on_disk ghost
 
 # It is not hidden: every node says what its fence cannot do.

@@ -28,7 +28,7 @@ for i in 1 2 3; do
 	chmod 755 "$LAB/hooks$i/check"
 done
 lab_nodes 1 2 3
-must 10 "a node leads" lab_led
+must 10 "a node leads" lab_find_leader
 old=$LAB_LEADER
 must 5 "it leads the group" leads_both "$old"
 expect_exit 0 "$LAB_BIN/ringfence" maintenance on --for 1h --reason test "$LAB_AREA"
@@ -44,7 +44,7 @@ for volume in vol0 log; do
 	new=$((new % 3 + 1))
 	touch "$LAB/fails$new-reconcile-$volume"
 	tool "$old" handover vol0 --to $new >"$LAB/out" 2>&1 && lab_fail "the handover reports success: $(cat "$LAB/out")"
-	expect "the hook failed on node $new" lab_said $new "reconcile-failed volume=$volume"
+	expect "the hook failed on node $new" lab_has_logged $new "reconcile-failed volume=$volume"
 	must 5 "the group returns after a failure of $volume" leads_both "$old"
 done
 say "group-maintenance: the handover and the failback succeeded"

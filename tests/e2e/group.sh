@@ -56,7 +56,7 @@ never 1 "one is promoted while another is not reconciled" test -e "$LAB/promoted
 rm "$LAB/slow"
 must 5 "then all are" leads_all 2
 
-must 10 "node 1 has its device" lab_said 1 "its device is there"
+must 10 "node 1 has its device" lab_has_logged 1 "its device is there"
 from=2
 for volume in index vol0 log index; do
 	must 5 "the other node has closed all" has $((3 - from)) follower 3
@@ -68,15 +68,15 @@ expect_exit 0 tool 2 rebalance
 expect "one group cannot be spread: $(cat "$LAB/out")" grep -q "no more than its share" "$LAB/out"
 
 epoch=$(lab_epoch 2 log)
-restart USR2 2
+restart_daemon USR2 2
 must 5 "all are led after a restart of the daemon" leads_all 2
 expect "in the same epoch" test "$(lab_epoch 2 log)" = "$epoch"
 
 rm -f "$LAB/promoted1"
 touch "$LAB/refuses1"
-line=$(lab_lines 1)
+line=$(lab_count_log_lines 1)
 expect_exit 0 tool 2 resign index
-must 10 "a hook that refuses one ends all" lab_said_since 1 "$line" "vol0 is given up with log"
+must 10 "a hook that refuses one ends all" lab_has_logged_since 1 "$line" "vol0 is given up with log"
 must 15 "they go back" leads_all 2
 expect "none was promoted where one was refused" test ! -e "$LAB/promoted1"
 

@@ -24,14 +24,14 @@ lab_begin 3
 expect_exit 0 in_node 1 sh -c 'PATH=$0:$PATH ringfence repair --all-stopped --above $1 "$2"' \
 	"$LAB_BIN" $(((1 << 32) - (1 << 16) - 6)) "$LAB_AREA"
 lab_target
-lab_work
+lab_start_workload
 [ "$(epoch)" -lt $((1 << 32)) ] || lab_fail "epoch $(epoch) is beyond 2^32 already"
 
 for i in 1 2 3 4 5; do
 	from=$LAB_LEADER
 	to=$((from % 3 + 1))
 	expect_exit 0 tool "$from" handover "$LAB_VOLUME" --to $to
-	expect "node $to leads as soon as that is over" lab_leads $to
+	expect "node $to leads as soon as that is over" lab_is_leader $to
 	LAB_LEADER=$to
 done
 
@@ -39,7 +39,7 @@ done
 refused() {
 	expect_exit 75 tool "$LAB_LEADER" handover "$LAB_VOLUME" --to "$1"
 	expect "'$2' is said" grep -q "node $1 $2" "$LAB/out"
-	expect "node $LAB_LEADER leads on" lab_leads "$LAB_LEADER"
+	expect "node $LAB_LEADER leads on" lab_is_leader "$LAB_LEADER"
 }
 knows() {
 	tool "$LAB_LEADER" nodes | grep -Eq "^ *$1 .*$2"
@@ -48,7 +48,7 @@ knows() {
 best() {
 	expect_exit 0 tool "$LAB_LEADER" handover "$LAB_VOLUME"
 	expect "node $1 is said: $(cat "$LAB/out")" grep -q "to node $1 (" "$LAB/out"
-	expect "node $1 leads" lab_leads "$1"
+	expect "node $1 leads" lab_is_leader "$1"
 	LAB_LEADER=$1
 }
 paused() {
@@ -63,16 +63,16 @@ best 1
 paused 2
 expect_exit 75 tool 1 handover "$LAB_VOLUME"
 expect "why nobody can" grep -q "nobody else can lead it; node 2 is paused.*; node 3 is paused" "$LAB/out"
-expect "node 1 leads on" lab_leads 1
+expect "node 1 leads on" lab_is_leader 1
 expect_exit 0 tool 2 resume
 expect_exit 0 tool 3 resume
 to=2
 lab_kill_node $to
-must 5 "node $to is missed" lab_said "$LAB_LEADER" " peer-lost node=$to "
+must 5 "node $to is missed" lab_has_logged "$LAB_LEADER" " peer-lost node=$to "
 refused $to "is silent"
 lab_node $to
 must 15 "node $to is good again" tool "$LAB_LEADER" handover "$LAB_VOLUME" --to $to
-must 3 "node $to leads, nobody else does" lab_leads $to
+must 3 "node $to leads, nobody else does" lab_is_leader $to
 LAB_LEADER=$to
 
 # Two resignations at once, one of them by a node that does not lead.
@@ -82,12 +82,12 @@ a=$!
 tool $((from % 3 + 1)) resign "$LAB_VOLUME" >/dev/null 2>&1 &
 b=$!
 wait $a $b
-must 5 "a leader after resignations" lab_led
+must 5 "a leader after resignations" lab_find_leader
 
 from=$LAB_LEADER
 lab_stop_node "$from"
-expect "its slot was closed" lab_said "$from" ' left '
-must 3 "another leader after TERM" lab_led_by_other "$from"
+expect "its slot was closed" lab_has_logged "$from" ' left '
+must 3 "another leader after TERM" lab_find_other_leader "$from"
 must 3 "its slot is seen to be free" eval '! knows "$from" joined'
 refused "$from" "has not joined"
 must 3 "it writes" lab_wrote_last "$LAB_LEADER"

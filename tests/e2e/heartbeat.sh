@@ -19,7 +19,7 @@ node() {
 		"$LAB_BIN/ringfenced" --config "$LAB/node1.conf" --socket "$(lab_socket 1)" >>"$LAB/node1.log" 2>&1 &
 	LAB_DAEMON[1]=$!
 	LAB_PIDS+=($!)
-	must 12 "it leads" lab_leads 1
+	must 12 "it leads" lab_is_leader 1
 	must 3 "its heart beats" beats
 }
 
@@ -41,7 +41,7 @@ stops() {
 	local ms
 	"$@"
 	must 5 "$*: health says so" stands_still
-	must 2 "$*: the log says so" lab_said_since 1 "$log" ' error heartbeat-stopped '
+	must 2 "$*: the log says so" lab_has_logged_since 1 "$log" ' error heartbeat-stopped '
 	ms=$(sed -n 's/.* heartbeat-stopped .*silent_ms=\([0-9]*\) .*/\1/p' "$LAB/node1.log" | tail -n 1)
 	[ "$ms" -lt $((2 * SUSPECT_MS)) ] || lab_fail "$*: said after $ms ms"
 	say "$*: said after $ms ms"
@@ -62,7 +62,7 @@ doctor_fails() {
 
 # For so long the manager goes on hearing that the daemon lives.
 lives_on() {
-	never $((2 * PATIENCE_S + 1)) "$1: it wants to be started again" lab_said_since 1 "$log" restart-needed
+	never $((2 * PATIENCE_S + 1)) "$1: it wants to be started again" lab_has_logged_since 1 "$log" restart-needed
 	from=$(heard_lines)
 	must 2 "$1: the manager hears of it" heard_since "$from" '^WATCHDOG=1$'
 }
@@ -75,33 +75,33 @@ lab_conf 1 >"$LAB/node1.conf"
 
 node
 [ "$(age_ms)" -lt $SUSPECT_MS ] || lab_fail "a heartbeat that is too old"
-log=$(lab_lines 1)
+log=$(lab_count_log_lines 1)
 stops lab_path_stall 1
 all_say
 lives_on "a disk that hangs"
-lab_path_go 1
+lab_path_resume 1
 must 5 "it beats again" beats
-must 2 "and says so" lab_said_since 1 "$log" ' heartbeat-moves '
+must 2 "and says so" lab_has_logged_since 1 "$log" ' heartbeat-moves '
 
-must 12 "it leads again" lab_leads 1
-log=$(lab_lines 1)
+must 12 "it leads again" lab_is_leader 1
+log=$(lab_count_log_lines 1)
 stops touch "$LAB/swallow.writes"
 lives_on "writes that hang"
 rm "$LAB/swallow.writes"
-lab_kill_whole 1
+lab_kill_with_holder 1
 
 node
-log=$(lab_lines 1)
+log=$(lab_count_log_lines 1)
 stops touch "$LAB/swallow"
 all_say
 doctor_fails
-must $((3 * PATIENCE_S)) "it wants to be started again" lab_said_since 1 "$log" ' error restart-needed: '
+must $((3 * PATIENCE_S)) "it wants to be started again" lab_has_logged_since 1 "$log" ' error restart-needed: '
 from=$(heard_lines)
 never 2 "the manager hears that it lives" heard_since "$from" '^WATCHDOG=1$'
 rm "$LAB/swallow"
-lab_kill_whole 1 # as the manager does
+lab_kill_with_holder 1 # as the manager does
 
-log=$(lab_lines 1)
+log=$(lab_count_log_lines 1)
 node
 expect "the next incarnation beats" beats
 from=$(heard_lines)

@@ -26,13 +26,13 @@ cat >"$LAB/hooks/note" <<-END
 END
 chmod 755 "$LAB/hooks/note"
 lab_nodes 1 2
-must 10 "a node leads" lab_led
+must 10 "a node leads" lab_find_leader
 old=$LAB_LEADER new=$((3 - LAB_LEADER))
-must 5 "the other node knows the leader" lab_knows $new "$old"
+must 5 "the other node knows the leader" lab_knows_leader $new "$old"
 printf kept | tool "$old" state put "$LAB_VOLUME" >/dev/null
 
 kill_runner "$old"
-must 5 "the log reports the restart" lab_said "$old" "hook-runner: died and was restarted"
+must 5 "the log reports the restart" lab_has_logged "$old" "hook-runner: died and was restarted"
 expect_exit 0 tool "$old" is-leader "$LAB_VOLUME"
 
 touch "$LAB/hold-demote"
@@ -41,6 +41,6 @@ must 5 "demote runs in the new runner" has_run "demote $old kept" 1
 kill_runner "$old"
 must 5 "the interrupted demote runs again" has_run "demote $old kept" 2
 rm "$LAB/hold-demote"
-must 10 "the other node leads" lab_leads $new
-must 5 "the epoch is released" lab_said "$old" " released "
+must 10 "the other node leads" lab_is_leader $new
+must 5 "the epoch is released" lab_has_logged "$old" " released "
 say "hooks-runner: restarted while idle and during demote"

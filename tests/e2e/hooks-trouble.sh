@@ -33,15 +33,15 @@ for i in 1 2; do
 	lab_path $i
 done
 lab_target
-lab_work --stale
+lab_start_workload --stale
 old=$LAB_LEADER
 new=$((3 - old))
 
 lab_path_fail "$old" write
 must 10 "degraded is told" told "$old" degraded "quorum-disk: .*degraded"
-must 10 "the other node leads" lab_leads "$new"
+must 10 "the other node leads" lab_is_leader "$new"
 expect "no recovery before it recovered" eval "! told $old recovered"
-lab_path_mend "$old"
+lab_path_repair "$old"
 must 10 "recovered is told" told "$old" recovered "none: .*good again"
 
 # The old leader's writer goes on, on its connection and by a new one under the old

@@ -71,14 +71,14 @@ lab_target
 lab_nodes 1 2
 
 # A health command that never returns: this node does not campaign.
-must 15 "node 1 leads" lab_leads 1
+must 15 "node 1 leads" lab_is_leader 1
 must 10 "reconcile, then promote" heard 1 reconcile promote
 expect "arguments" grep -q "^promote $LAB_VOLUME leader 1 first$" "$LAB/events1"
-must 10 "output in the log" lab_said 1 "hook promote $LAB_VOLUME: heard promote"
+must 10 "output in the log" lab_has_logged 1 "hook promote $LAB_VOLUME: heard promote"
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
 must 10 "demote" heard 1 reconcile promote demote
-never 2 "node 2 leads though its check fails" lab_leads 2
-must 12 "node 1 leads again" lab_leads 1
+never 2 "node 2 leads though its check fails" lab_is_leader 2
+must 12 "node 1 leads again" lab_is_leader 1
 must 10 "its hooks ran" promoted 1
 rm "$LAB/sick2"
 forget
@@ -87,7 +87,7 @@ forget
 # handed over with it.
 expect_exit 0 tool 1 work begin "$LAB_VOLUME" move:3 "segment 3"
 must 12 "handover" tool 1 handover "$LAB_VOLUME" --to 2
-must 10 "node 2 leads" lab_leads 2
+must 10 "node 2 leads" lab_is_leader 2
 must 10 "demote, nothing lost" heard 1 demote
 must 10 "reconcile, then promote" heard 2 reconcile promote
 grep -Pq '^move:3\t\d+\t1\t1\t\d+\tsegment 3$' "$LAB/unfinished2" ||
@@ -104,8 +104,8 @@ forget
 touch "$LAB/reconcile-fails1"
 expect_exit 75 tool 2 handover "$LAB_VOLUME" --to 1
 expect "the one who leads after all is named" grep -q "but node 2 leads now, not node 1" "$LAB/out"
-must 12 "it says so" lab_said 1 "reconcile-failed .* status=5"
-must 12 "node 2 leads again" lab_leads 2
+must 12 "it says so" lab_has_logged 1 "reconcile-failed .* status=5"
+must 12 "node 2 leads again" lab_is_leader 2
 must 10 "its hooks ran" promoted 2
 expect "never promoted" heard 1 reconcile lost demote
 
@@ -113,15 +113,15 @@ expect "never promoted" heard 1 reconcile lost demote
 # mended `resume` tries at once.
 touch "$LAB/reconcile-fails2"
 must 12 "resigned" tool 2 resign "$LAB_VOLUME"
-must 20 "it tries less often" lab_said 1 ' warning holdoff .* cause=reconcile'
+must 20 "it tries less often" lab_has_logged 1 ' warning holdoff .* cause=reconcile'
 must 10 "status says why" eval 'tool 1 status | grep -q "nobody leads: the hook reconcile of this node fails"'
 must 10 "and so does its health" eval 'tool 1 --json status | json_true ".areas[0].health | test(\"leadership-fails\")"'
 rm "$LAB"/reconcile-fails[12]
 must 10 "mended" tool 1 resume
-must 3 "node 1 leads at once" lab_leads 1
+must 3 "node 1 leads at once" lab_is_leader 1
 [ "$(grep -c ' warning holdoff ' "$LAB/node1.log")" = 1 ] || lab_fail "not said once"
 must 12 "back" tool 1 handover "$LAB_VOLUME" --to 2
-must 10 "node 2 leads" lab_leads 2
+must 10 "node 2 leads" lab_is_leader 2
 must 10 "its hooks ran" promoted 2
 forget
 
@@ -129,22 +129,22 @@ forget
 # when it is gone.
 touch "$LAB/promote-hangs1"
 must 12 "handover" tool 2 handover "$LAB_VOLUME" --to 1
-must 10 "node 1 leads" lab_leads 1
+must 10 "node 1 leads" lab_is_leader 1
 must 10 "it hangs" heard 1 reconcile promote
 must 10 "something of it went away" test -s "$LAB/away1"
 start=${EPOCHREALTIME//[!0-9]/}
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
 took=$(((${EPOCHREALTIME//[!0-9]/} - start) / 1000))
 [ $took -ge 200 ] || lab_fail "released after $took ms, before SIGKILL"
-expect "what went away is gone before the release" lab_gone "$(cat "$LAB/away1")"
-must 10 "SIGKILL" lab_said 1 "hook promote $LAB_VOLUME: did not end at SIGTERM: SIGKILL"
+expect "what went away is gone before the release" lab_has_exited "$(cat "$LAB/away1")"
+must 10 "SIGKILL" lab_has_logged 1 "hook promote $LAB_VOLUME: did not end at SIGTERM: SIGKILL"
 rm "$LAB/promote-hangs1"
-must 12 "a leader" lab_led
+must 12 "a leader" lab_find_leader
 must 12 "its hooks ran" promoted "$LAB_LEADER"
 forget
 
 # Work that ignores SIGTERM: the epoch is released when it is gone, not before.
-must 12 "node 1 or 2 leads" lab_led
+must 12 "node 1 or 2 leads" lab_find_leader
 leader=$LAB_LEADER
 other=$((3 - leader))
 tool "$leader" run "$LAB_VOLUME" --grace 1 -- \
@@ -155,18 +155,18 @@ must 10 "the work runs" test -s "$LAB/work"
 expect_exit 0 tool "$leader" resign "$LAB_VOLUME"
 wait $run
 [ $? -eq 110 ] || lab_fail "run did not say that the lease was lost: $(cat "$LAB/run.log")"
-expect "the work is gone" lab_gone "$(cat "$LAB/work")"
-must 12 "the other node leads" lab_leads $other
+expect "the work is gone" lab_has_exited "$(cat "$LAB/work")"
+must 12 "the other node leads" lab_is_leader $other
 must 12 "its hooks ran" promoted $other
 forget
 
 # Superseded while stopped: lost comes before demote.
 leader=$LAB_LEADER
-lab_led && leader=$LAB_LEADER
+lab_find_leader && leader=$LAB_LEADER
 : >"$LAB/tells1"
 : >"$LAB/tells2"
 lab_signal STOP "$leader" >/dev/null
-must 12 "another leader" lab_led_by_other "$leader"
+must 12 "another leader" lab_find_other_leader "$leader"
 must 12 "a hook hears that it was fenced" grep -q "^fenced . $leader aborted" "$LAB/tells$((3 - leader))"
 lab_signal CONT "$leader" >/dev/null
 must 12 "lost, then demote" heard "$leader" lost demote
@@ -179,8 +179,8 @@ done
 : >"$LAB/tells1"
 lab_nodes 1
 must 15 "it is asked" grep -q ^pre-campaign "$LAB/tells1"
-must 12 "it abstains" lab_said 1 "pre-campaign volume=$LAB_VOLUME status=1"
+must 12 "it abstains" lab_has_logged 1 "pre-campaign volume=$LAB_VOLUME status=1"
 expect_exit 124 tool 1 wait --leader --timeout 1s "$LAB_VOLUME"
 rm "$LAB/pre-campaign-fails1"
-must 15 "it leads with consent" lab_leads 1
+must 15 "it leads with consent" lab_is_leader 1
 say "hooks: reconcile promote demote lost, run, health"

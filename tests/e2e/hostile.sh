@@ -14,7 +14,7 @@ throw() {
 
 lab_begin 3
 lab_target
-lab_work
+lab_start_workload
 leader=$LAB_LEADER
 before=$(rejected)
 for n in 0 1 7 16 63 200 1400 1401 9000; do
@@ -25,8 +25,8 @@ seen() {
 	[ "$(rejected)" -ge $((${before:-0} + 8)) ]
 }
 must 3 "hostile datagrams are counted" seen
-never 1 "hostile datagrams ended a leadership" lab_lost "$leader"
+never 1 "hostile datagrams ended a leadership" lab_is_not_leader "$leader"
 for i in 1 2 3; do
-	lab_alive "${LAB_DAEMON[$i]}" || lab_fail "daemon $i died"
+	lab_is_running "${LAB_DAEMON[$i]}" || lab_fail "daemon $i died"
 done
 lab_check

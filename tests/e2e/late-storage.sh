@@ -15,16 +15,16 @@ missing="waiting for storage: $LAB/late: cannot be opened: No such file"
 must 8 "the service manager hears it" heard "^STATUS=$missing"
 expect "others may start" heard '^READY=1$'
 expect_exit 113 tool 1 --json status
-said "$missing"
+expect_output "$missing"
 tool 1 status >"$LAB/out" 2>&1
-said "$missing"
+expect_output "$missing"
 tool 1 is-leader "$LAB_VOLUME" && lab_fail "it says that it leads"
 expect_exit 75 tool 1 state get "$LAB_VOLUME"
 from=$(heard_lines)
 must 8 "the watchdog is fed" heard_since "$from" '^WATCHDOG=1$'
 [ "$(grep -c 'late: cannot be opened' "$LAB/node1.log")" = 1 ] || lab_fail "not said once"
 ln -s "$disk" "$LAB/late"
-must 8 "it starts when the disk is there" lab_leads 1
+must 8 "it starts when the disk is there" lab_is_leader 1
 lab_stop_node 1
 
 # A device that is there, and its bytes are not: nbd without a server.
@@ -35,17 +35,17 @@ lab_nodes 1
 must 8 "it waits for the medium" heard_since "$from" '^STATUS=waiting for storage: .*late: has no medium'
 cp --sparse=always "$LAB_DISKS/shared" "$LAB_DISKS/medium"
 losetup -c "$LAB_DEV" || lab_skip "losetup -c does not work here"
-must 8 "it starts with the medium" lab_leads 1
+must 8 "it starts with the medium" lab_is_leader 1
 disk=$LAB_DEV
 lab_stop_node 1
 
 # It ends in order also while it waits; nothing was started.
 rm "$LAB/late"
-lines=$(lab_lines 1)
+lines=$(lab_count_log_lines 1)
 lab_nodes 1
-must 8 "it waits again" lab_said_since 1 "$lines" 'storage-missing'
+must 8 "it waits again" lab_has_logged_since 1 "$lines" 'storage-missing'
 lab_signal TERM 1 >/dev/null
-must 5 "it ends" lab_gone "${LAB_DAEMON[1]}"
+must 5 "it ends" lab_has_exited "${LAB_DAEMON[1]}"
 wait "${LAB_DAEMON[1]}" || lab_fail "exit $? of a daemon that was told to end"
 unset "LAB_DAEMON[1]"
 [ ! -e "$(lab_socket 1)" ] || lab_fail "its socket is left"
@@ -53,7 +53,7 @@ unset "LAB_DAEMON[1]"
 # The device of the volume is late: the node joins, and leads when it is there.
 rm "$LAB/node1.conf"
 data=$LAB_DATA LAB_AREA=$disk LAB_DATA=$LAB/data
-lines=$(lab_lines 1)
+lines=$(lab_count_log_lines 1)
 lab_nodes 1
 says_why() {
 	tool 1 status >"$LAB/out" 2>&1
@@ -63,18 +63,18 @@ must 8 "status names the device" says_why
 [ "$(grep -c "data: cannot be opened" <(tail -n "+$((lines + 1))" "$LAB/node1.log"))" -le 2 ] ||
 	lab_fail "said again and again"
 ln -s "$data" "$LAB/data"
-must 8 "it leads when the device is there" lab_leads 1
+must 8 "it leads when the device is there" lab_is_leader 1
 lab_stop_node 1
 
 # Two of three are late: it waits for one of them.
 disks=()
-three_disks
+make_three_quorum_disks
 LAB_AREA="${disks[0]}, $LAB/second, $LAB/third" LAB_DATA=
 from=$(heard_lines)
 lab_nodes 1
 must 8 "it names both" heard_since "$from" "^STATUS=waiting for storage: $LAB/second: .*; $LAB/third: "
 ln -s "${disks[2]}" "$LAB/third"
-must 8 "a majority is enough" lab_leads 1
+must 8 "a majority is enough" lab_is_leader 1
 lab_stop_node 1
 
 # A volume that the area does not have is no matter of time.
@@ -83,7 +83,7 @@ sed -i "s/\[volume $LAB_VOLUME\]/[volume other]/" "$LAB/node1.conf"
 lab_nodes 1
 must 8 "it waits" test -S "$(lab_socket 1)"
 ln -s "${disks[2]}" "$LAB/third"
-must 8 "it ends" lab_gone "${LAB_DAEMON[1]}"
+must 8 "it ends" lab_has_exited "${LAB_DAEMON[1]}"
 wait "${LAB_DAEMON[1]}"
 [ $? -eq 78 ] || lab_fail "another exit than 78"
 unset "LAB_DAEMON[1]"
@@ -99,7 +99,7 @@ if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 	lab_nodes 1
 	must 25 "it says that the disk hangs" heard_since "$from" '^STATUS=waiting for storage: .*a look at it hangs'
 	expect_exit 113 tool 1 status
-	lab_path_go 1
-	must 15 "it leads when the disk answers" lab_leads 1
+	lab_path_resume 1
+	must 15 "it leads when the disk answers" lab_is_leader 1
 fi
 say "late: one of one, two of three; told to end; a wrong configuration"

@@ -37,7 +37,7 @@ example() {
 
 ended() {
 	local rc
-	must 8 "$1 hears that it lost" lab_gone "$EXAMPLE"
+	must 8 "$1 hears that it lost" lab_has_exited "$EXAMPLE"
 	wait "$EXAMPLE"
 	rc=$?
 	[ $rc -eq 110 ] || lab_fail "$1 exits $rc: $(cat "$LAB/$1.out")"
@@ -46,7 +46,7 @@ ended() {
 
 expect_exit 1 "$LAB/shared" "$LAB_VOLUME" "$LAB/no-such-socket"
 lab_nodes 1
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 expect_exit 1 "$LAB/shared" other "$(lab_socket 1)"
 expect_exit 0 tool 1 work begin "$LAB_VOLUME" left "by somebody"
 
@@ -54,22 +54,22 @@ expect_exit 0 tool 1 work begin "$LAB_VOLUME" left "by somebody"
 example shared
 must 5 "it leads" grep -q "^leadership 1$" "$LAB/shared.out"
 grep -q "^unfinished left of node 1: by somebody$" "$LAB/shared.out" || lab_fail "unfinished work"
-restart USR2 1
-lab_last 1.5 # beyond the lease that the first daemon has told it
-expect "it leads on over a restart" lab_alive "$EXAMPLE"
+restart_daemon USR2 1
+lab_hold_fault 1.5 # beyond the lease that the first daemon has told it
+expect "it leads on over a restart" lab_is_running "$EXAMPLE"
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
 ended shared "lost: $LAB_VOLUME: the leadership ended"
-must 8 "node 1 leads again" lab_leads 1
+must 8 "node 1 leads again" lab_is_leader 1
 
 # It dies.
 example static
 must 5 "it leads, and counts on" grep -q "^leadership 2$" "$LAB/static.out"
-lab_kill_whole 1
+lab_kill_with_holder 1
 ended static "connection to the daemon is lost"
 
 # It hangs: the lease runs out.
 lab_nodes 1
-must 10 "node 1 leads again" lab_leads 1
+must 10 "node 1 leads again" lab_is_leader 1
 example shared
 must 5 "it leads, and counts on" grep -q "^leadership 3$" "$LAB/shared.out"
 kill -STOP "${LAB_DAEMON[1]}"

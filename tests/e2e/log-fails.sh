@@ -20,7 +20,7 @@ start_with() {
 
 stop_daemon() {
 	kill -TERM "${LAB_DAEMON[1]}"
-	must 10 "$1: the daemon exits" lab_gone "${LAB_DAEMON[1]}"
+	must 10 "$1: the daemon exits" lab_has_exited "${LAB_DAEMON[1]}"
 	wait "${LAB_DAEMON[1]}" || lab_fail "$1: the daemon exited with status $?"
 }
 
@@ -28,7 +28,7 @@ check_idle() {
 	local ticks
 	expect_exit 0 tool 1 reload
 	ticks=$(cpu_ticks)
-	lab_last 0.5
+	lab_hold_fault 0.5
 	expect "$1: the daemon uses the CPU" [ $(($(cpu_ticks) - ticks)) -lt 10 ]
 	expect "$1: $(lines_lost) lines are counted as lost" [ "$(lines_lost)" -gt 0 -a "$(lines_lost)" -lt 100 ]
 	expect_exit 0 tool 1 is-leader "$LAB_VOLUME"

@@ -15,32 +15,32 @@ epoch() { tool 1 --json status | sed -n 's/.*"epoch": *\([0-9]*\).*/\1/p' | sort
 all_know() {
 	local i
 	for i in 1 2 3; do
-		lab_said "$i" ' (fencer|degraded) .*device lost writes' || return
+		lab_has_logged "$i" ' (fencer|degraded) .*device lost writes' || return
 	done
 }
 serve
-lab_work
+lab_start_workload
 begun=$(epoch)
 
 lab_path_fail 9 write
 tool "$LAB_LEADER" resign "$LAB_VOLUME" --wait 100ms >/dev/null 2>&1 # cannot be drained
 must 20 "the target says what happened" grep -q "the device lost writes" "$LAB/target.log"
-lab_path_mend 9 # too late: what was to be written is gone
+lab_path_repair 9 # too late: what was to be written is gone
 must 30 "every node hears of it" all_know
 spent=$(epoch)
 [ "$spent" -le $((begun + 3)) ] || lab_fail "epochs $begun to $spent were spent in vain"
 
 marker=$(ls "$LAB"/target/*.failed)
 grep -qF "$marker" "$LAB/target.log" || lab_fail "the log does not name $marker"
-lab_end "$LAB_TARGET"
+lab_stop_process "$LAB_TARGET"
 serve
 mark=$(lab_mark)
 sleep 5 # longer than the nodes wait between two looks at the target
-expect "a restart alone does not clear it" eval '! lab_led'
+expect "a restart alone does not clear it" eval '! lab_find_leader'
 expect "no epoch is spent on it" [ "$(epoch)" -eq "$spent" ]
 
 rm "$marker"
-lab_end "$LAB_TARGET"
+lab_stop_process "$LAB_TARGET"
 serve
 must 30 "somebody writes" lab_wrote_since "$mark"
 say "lost writes: epochs $begun to $spent, then $LAB_GAP"

@@ -12,7 +12,7 @@ shows() { grep -Eq -- "$3" <<<"$(tool "$1" "$2")"; }
 lab_begin 3
 lab_target
 lab_nodes 1 2 3
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 leader=$LAB_LEADER other=$((LAB_LEADER % 3 + 1))
 lab_writers --stale
 
@@ -28,17 +28,17 @@ expect_exit 0 ringfence maintenance --json
 expect "all agree" [ "$(grep -c '"agrees"' "$LAB/out")" = 3 ]
 must 5 "status says why" shows $other status "maintenance: no failover until .*: new switch"
 expect "a metric" shows $other metrics '^ringfence_health\{area=.*reason="maintenance"\} 1'
-must 5 "the log says why" lab_said $other "new switch"
+must 5 "the log says why" lab_has_logged $other "new switch"
 expect_exit 75 ringfence fence "$leader"
 said "new switch"
 
 lab_kill_node "$leader"
 must 5 "the volume waits" shows $other status "nobody leads: it is kept for node $leader "
 lab_node "$leader"
-must 15 "its leader is back" lab_leads "$leader"
+must 15 "its leader is back" lab_is_leader "$leader"
 expect "nobody led between" shows "$leader" metrics '^ringfence_epoch\{.*\} 2$'
 expect_exit 0 tool "$leader" handover "$LAB_VOLUME" --to $other
-must 5 "a handover goes through" lab_leads $other
+must 5 "a handover goes through" lab_is_leader $other
 expect_exit 0 example off
 said "no maintenance"
 
@@ -49,12 +49,12 @@ expect_exit 0 ringfence maintenance ON --for 1h --reason $'50% "a"\n\e[2Jü'
 said "node $leader is silent"
 said '50% "a"??[2Jü'
 lab_signal CONT "$leader" >/dev/null
-must 5 "it obeys" lab_said "$leader" stop-ordered
+must 5 "it obeys" lab_has_logged "$leader" stop-ordered
 lab_stop_node "$leader"
 lab_node "$leader"
 
 lab_kill_node $other
 must 10 "who starts later knows" shows "$leader" status "it is kept for node $other "
 expect_exit 0 ringfence maintenance on --for 2s --reason "nearly done"
-must 10 "it ends by itself" lab_led_by_other $other
+must 10 "it ends by itself" lab_find_other_leader $other
 lab_check

@@ -57,7 +57,7 @@ chmod 755 "$LAB/hooks/10-good"
 lab_target
 lab_nodes 1 2 3
 lab_writers --stale
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 first=$LAB_LEADER
 must 3 "it writes" lab_wrote
 v="{volume=\"$LAB_VOLUME\""
@@ -140,7 +140,7 @@ expect_exit 0 "$LAB_ROOT/tests/system/alerts/asked" "$LAB/scrape" \
 
 # A death: the next leader knows how long it took, and that stale writes were refused.
 lab_signal STOP "$first" >/dev/null
-must 8 "somebody else leads" lab_led_by_other "$first"
+must 8 "somebody else leads" lab_find_other_leader "$first"
 second=$LAB_LEADER
 expect "200 at the new leader" code "$second" "/leader/$LAB_VOLUME" 200
 expect "failover" above "$second" "ringfence_failover_duration_seconds_sum$v" 0.05

@@ -14,7 +14,7 @@ health() {
 lab_begin 3
 lab_target
 lab_nodes 1 2 3
-must 10 "a leader" lab_led
+must 10 "a leader" lab_find_leader
 for i in 1 2 3; do
 	must 5 "node $i hears all" hears $i 3
 	lab_filter $i "chain in { type filter hook input priority 0; ip daddr 224.0.0.0/4 drop; ip6 daddr ff00::/8 udp dport 7411 drop; }"
@@ -27,8 +27,8 @@ done
 for i in 1 2 3; do
 	[ "$(grep -c ' warning degraded .*cause=no-multicast ' "$LAB/node$i.log")" = 1 ] || lab_fail "not said once"
 done
-lab_led
+lab_find_leader
 lab_kill_node "$LAB_LEADER"
-must 5 "a failover" lab_led
-expect "by votes over the network" lab_said "$LAB_LEADER" ' quorum .* votes=2 '
+must 5 "a failover" lab_find_leader
+expect "by votes over the network" lab_has_logged "$LAB_LEADER" ' quorum .* votes=2 '
 say "multicast died: heard by unicast, said once"

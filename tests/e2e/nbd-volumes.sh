@@ -36,13 +36,13 @@ removed_and_renamed_volumes() {
 	expect_exit 0 rf change --yes --offline --volume-remove old --volume-rename a=b "$area"
 	rm "$LAB/old"
 	expect_exit 0 start_server "${parameters[@]}"
-	said 'volume old: the area has no volume of that name'
+	expect_output 'volume old: the area has no volume of that name'
 
 	# The second rename frees the name. The device must not become the data of the new volume.
 	expect_exit 0 rf change --yes --offline --volume-rename b=c "$area"
 	expect_exit 0 rf change --yes --offline --volume-add a "$area"
 	expect_exit 0 start_server "${parameters[@]}"
-	said 'volume a: the volume was renamed to c'
+	expect_output 'volume a: the volume was renamed to c'
 	volume_is 1 "a:$LAB/a"
 	expect "the new volume got the old device" [ -z "$(find "$LAB/state" -name '*-2.name')" ]
 
@@ -74,7 +74,7 @@ device_identities() {
 
 	set_identity wwid naa.6001405bbbb
 	expect_exit 1 start_server "volume=vol0:$area"
-	said 'has identity naa.6001405bbbb, but the volume was formatted on naa.6001405aaaa'
+	expect_output 'has identity naa.6001405bbbb, but the volume was formatted on naa.6001405aaaa'
 	expect_exit 0 start_server "volume=vol0:$area" accept-device=naa.6001405bbbb
 }
 

@@ -29,33 +29,33 @@ told() {
 }
 
 changed() {
-	lab_led_by_other "$1"
+	lab_find_other_leader "$1"
 }
 
 lab_begin 3
 rm -f "$transcript" "$picture"
 lab_nodes 1 2 3
-must 10 "a first leader" lab_led
+must 10 "a first leader" lab_find_leader
 
 # The night: a planned handover, a host that dies, a host that freezes.
 first=$LAB_LEADER
 second=$((first % 3 + 1))
-must 10 "node $second knows the leader" lab_knows $second "$first"
+must 10 "node $second knows the leader" lab_knows_leader $second "$first"
 must 8 "a handover" tool "$first" handover "$LAB_VOLUME" --to $second
-must 10 "node $second to lead" lab_leads $second
-lab_kill_whole $second
+must 10 "node $second to lead" lab_is_leader $second
+lab_kill_with_holder $second
 must 15 "a leader after the crash" changed $second
 third=$LAB_LEADER
-line=$(lab_lines $second)
+line=$(lab_count_log_lines $second)
 lab_node $second
-must 15 "the host is back" lab_said_since $second "$line" ' joined '
-must 15 "node $third leads" lab_leads "$third"
+must 15 "the host is back" lab_has_logged_since $second "$line" ' joined '
+must 15 "node $third leads" lab_is_leader "$third"
 lab_signal STOP "$third" >/dev/null
 must 15 "a leader after the freeze" changed "$third"
 fourth=$LAB_LEADER
 lab_signal CONT "$third" >/dev/null
-must 15 "the frozen host notices" lab_lost "$third"
-must 15 "node $fourth leads" lab_leads "$fourth"
+must 15 "the frozen host notices" lab_is_not_leader "$third"
+must 15 "node $fourth leads" lab_is_leader "$fourth"
 
 # The alert (RingfenceDaemonSilent), and what the others have counted.
 expect_exit 0 tool "$fourth" metrics

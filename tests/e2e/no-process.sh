@@ -32,13 +32,13 @@ said_times() { [ "$(grep -c "$1" "$LAB/node1.log")" -ge "$2" ]; }
 cannot_wait() {
 	touch "$LAB/no"
 	kill -KILL "$(fencer target)"
-	must 8 "$1: it says that nobody can be started" lab_said 1 "$2"
+	must 8 "$1: it says that nobody can be started" lab_has_logged 1 "$2"
 	must 8 "$1: and tries again" said_times "$2" 2
 	expect_exit 0 tool 1 status
 	has_fencer target && lab_fail "$1: there is one all the same"
 	rm "$LAB/no"
 	must 15 "$1: another fencer" has_fencer target
-	must 15 "$1: it leads" lab_leads 1
+	must 15 "$1: it leads" lab_is_leader 1
 }
 
 lab_begin 1
@@ -50,19 +50,19 @@ node
 wait "${LAB_DAEMON[1]}"
 rc=$?
 [ $rc -eq 75 ] || lab_fail "started without processes: exit $rc: $(cat "$LAB/node1.log")"
-lab_said 1 'cannot start the hook runner: Resource temporarily unavailable' || lab_fail "says: $(cat "$LAB/node1.log")"
+lab_has_logged 1 'cannot start the hook runner: Resource temporarily unavailable' || lab_fail "says: $(cat "$LAB/node1.log")"
 rm "$LAB/no"
 
 node
-must 8 "it leads" lab_leads 1
+must 8 "it leads" lab_is_leader 1
 cannot_wait "one fence" 'fencer volume=.*: cannot be started again: Resource temporarily unavailable'
 lab_stop_node 1
 
 sed -i 's/^\( *fence = \)target$/\1target, expiry/' "$LAB/node1.conf"
 : >"$LAB/node1.log"
 node
-must 8 "it leads with two" lab_leads 1
+must 8 "it leads with two" lab_is_leader 1
 expect "with a chain" has_fencer chain
 cannot_wait "a chain" 'chain: the fencer of target cannot be started: Resource temporarily unavailable'
-expect "the same chain" lab_said 1 'chain: the fencer of target was started again'
+expect "the same chain" lab_has_logged 1 'chain: the fencer of target was started again'
 say "no-process: said at the start, tried again and again after it"

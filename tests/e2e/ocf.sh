@@ -55,7 +55,7 @@ grep -q 'ocf-exit-reason:.*does not answer' "$LAB/out" || lab_fail "start: $(cat
 
 lab_target
 lab_nodes 1
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 expect_exit 2 ocf 1 start OCF_RESKEY_volume=absent
 if command -v ocf-tester >/dev/null; then
 	# ocf-tester asks as nobody whether the agent may be run
@@ -74,11 +74,11 @@ lab_node 2
 must 8 "node 2 follows" tool 2 leader "$LAB_VOLUME"
 expect_exit 0 ocf 1 start
 expect_exit 0 ocf 2 start
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 expect_exit 0 ocf 1 monitor
 expect_exit 0 ocf 2 monitor
-lab_leads 1 || must 8 "a handover to node 1" tool 2 handover "$LAB_VOLUME" --to 1
-must 5 "node 1 leads" lab_leads 1
+lab_is_leader 1 || must 8 "a handover to node 1" tool 2 handover "$LAB_VOLUME" --to 1
+must 5 "node 1 leads" lab_is_leader 1
 expect_exit 0 ocf 1 promote
 expect_exit 8 ocf 1 monitor
 
@@ -91,7 +91,7 @@ expect_exit 0 ocf 1 monitor
 
 # Promoted elsewhere than ringfence leads: the notification moves the leadership.
 expect_exit 0 ocf 2 demote
-must 8 "a leader" lab_led
+must 8 "a leader" lab_find_leader
 from=$LAB_LEADER
 to=$((3 - from))
 names=(x one two)
@@ -109,12 +109,12 @@ expect_exit 0 ocf "$to" demote
 expect_exit 0 ocf "$to" monitor
 
 # Lost and won again is lost: what stood on the volume was cut off in between.
-must 8 "node $from leads" lab_leads "$from"
+must 8 "node $from leads" lab_is_leader "$from"
 expect_exit 0 ocf "$from" promote
 must 8 "a handover to node $to" tool "$from" handover "$LAB_VOLUME" --to "$to"
-must 8 "node $to leads" lab_leads "$to"
+must 8 "node $to leads" lab_is_leader "$to"
 must 8 "a handover to node $from" tool "$to" handover "$LAB_VOLUME" --to "$from"
-must 8 "node $from leads again" lab_leads "$from"
+must 8 "node $from leads again" lab_is_leader "$from"
 expect_exit 9 ocf "$from" monitor
 expect_exit 0 ocf "$from" demote
 
@@ -127,7 +127,7 @@ expect_exit 0 ocf 1 stop OCF_RESKEY_node_map=one
 wait $other || lab_fail "stop of the other volume: $(cat "$LAB/other")"
 expect_exit 7 ocf 1 monitor
 expect "node 1 campaigns for none" [ -e "$(lab_socket 1).paused" ]
-must 8 "node 2 leads" lab_leads 2
+must 8 "node 2 leads" lab_is_leader 2
 must 8 "and the other volume" tool 2 is-leader other
 expect_exit 0 ocf 2 promote
 # One after the other: between the two this host campaigns for both, and is alone.
@@ -136,13 +136,13 @@ expect_exit 0 ocf 2 stop OCF_RESKEY_volume=other
 must 8 "node 2 leads the other volume again" tool 2 is-leader other
 expect_exit 0 ocf 2 stop
 must 5 "the other volume is given up, too" eval "tool 2 is-leader other; [ \$? -eq 1 ]"
-never 2 "a stopped volume is led" eval "lab_led || tool 2 is-leader other"
+never 2 "a stopped volume is led" eval "lab_find_leader || tool 2 is-leader other"
 lab_stop_node 2
 lab_node 2
 must 8 "the daemon of node 2 is back" eval "tool 2 leader '$LAB_VOLUME'; [ \$? -eq 1 ]"
-never 2 "a stopped volume is led after its daemon's restart" lab_led
+never 2 "a stopped volume is led after its daemon's restart" lab_find_leader
 expect_exit 0 ocf 1 start
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 expect_exit 0 ocf 1 promote
 
 # A daemon that dies: failed where promoted; demote and stop go through.

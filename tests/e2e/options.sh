@@ -39,7 +39,7 @@ planned() {
 }
 expect "the default" [ "$(planned .state_max_bytes)" = 5088 ]
 expect "the most" [ "$(planned .state_max_bytes --state-bytes 261632)" = 65536 ]
-said "at most 65536"
+expect_output "at most 65536"
 for names in "--in-flight 7s --drift 2%" "--inflight 7s --epsilon 2%"; do
 	expect "$names" [ "$(planned '[.inflight_ms, .epsilon_ppm]' $names)" = "[7000,20000]" ]
 done
@@ -55,12 +55,12 @@ grep "no volume" "$LAB/out" && lab_fail "reload complains of its own question"
 
 # A name is signed with the key that the daemon would take, or not at all.
 expect_exit 78 tool 1 nbd-name --config "$LAB/none" vol0
-said "$LAB/none: cannot read"
+expect_output "$LAB/none: cannot read"
 mkdir -p "$LAB/etc/conf.d"
 grep -v ^key-file "$LAB/node1.conf" >"$LAB/etc/conf"
 printf '[auth]\nkey-file = "%s"\n' "$LAB/key" >"$LAB/etc/conf.d/key.conf"
 printf '[auth]\nkey-file = %s\n' "$LAB/key" >"$LAB/only-key"
 for file in etc/conf only-key; do
 	expect_exit 0 tool 1 nbd-name --config "$LAB/$file" vol0
-	said "^$(tool 1 nbd-name --key-file "$LAB/key" vol0)\$"
+	expect_output "^$(tool 1 nbd-name --key-file "$LAB/key" vol0)\$"
 done

@@ -13,7 +13,7 @@ for i in 1 2 3; do
 	lab_conf $i | sed "s,^key-file = .*,key-file = $LAB/own$i," >"$LAB/node$i.conf"
 done
 lab_nodes 1 2 3
-must 10 "a leader: the disk carries votes, too" lab_led
+must 10 "a leader: the disk carries votes, too" lab_find_leader
 
 refused() {
 	grep -Ec " datagrams-refused node=$2 host=\"[^\"]+\" from=(10.99.0.|fd99::)$2 .*$3.*takes part" "$LAB/node$1.log"
@@ -87,7 +87,7 @@ must 8 "nothing is left of it" good 1
 cp "$LAB_DISKS/shared" "$LAB_DISKS/copy"
 lab_attach_loop "$LAB_DISKS/copy"
 LAB_AREA=$LAB_LOOP
-lab_plug 4
+lab_add_host 4
 lab_conf 4 3 | sed "s,^key-file = .*,key-file = $LAB/key3,; s,^fence = .*,fence = expiry,; /^nbd-uri/d" >"$LAB/node4.conf"
 lab_node 4
-must 20 "node 1 says that it is not node 3" lab_said 1 'datagrams-refused node=3 .* from=(10.99.0.|fd99::)4 .*not of that node'
+must 20 "node 1 says that it is not node 3" lab_has_logged 1 'datagrams-refused node=3 .* from=(10.99.0.|fd99::)4 .*not of that node'

@@ -40,7 +40,7 @@ write_byte() {
 
 hand_to() {
 	must 10 "node $1 takes over" tool $((3 - $1)) handover --to "$1" "$LAB_VOLUME"
-	must 10 "node $1 leads" lab_leads "$1"
+	must 10 "node $1 leads" lab_is_leader "$1"
 }
 
 has_fault() {
@@ -48,11 +48,11 @@ has_fault() {
 }
 
 lab_node 1
-must 10 "node 1 leads" lab_leads 1
+must 10 "node 1 leads" lab_is_leader 1
 write_byte "${first[1]}" 0
 write_byte "${second[1]}p1" 0
 lab_node 2
-must 10 "node 2 follows" lab_knows 2 1
+must 10 "node 2 follows" lab_knows_leader 2 1
 
 # Each leader increments a counter without a sync, and the follower reads it in the meantime.
 leader=1
@@ -100,11 +100,11 @@ hand_to 1
 mkdir "$LAB/mnt"
 mount -o ro "${second[2]}p1" "$LAB/mnt" || lab_skip "cannot mount ext4"
 LAB_MOUNTS+=("$LAB/mnt")
-lines=$(lab_lines 2)
+lines=$(lab_count_log_lines 2)
 tool 1 handover --to 2 "$LAB_VOLUME" >/dev/null 2>&1
 must 10 "node 2 reports the mounted file system" has_fault 2
-must 10 "node 1 leads again" lab_leads 1
-lab_said_since 2 "$lines" ' active volume=' && lab_fail "node 2 led with a mounted file system"
+must 10 "node 1 leads again" lab_is_leader 1
+lab_has_logged_since 2 "$lines" ' active volume=' && lab_fail "node 2 led with a mounted file system"
 umount "$LAB/mnt"
 must 10 "the fault is cleared" eval '! has_fault 2'
 hand_to 2

@@ -11,13 +11,13 @@ epoch() {
 
 lab_begin 3
 lab_target
-lab_work --stale
+lab_start_workload --stale
 leader=$LAB_LEADER
 follower=$((leader % 3 + 1))
 before=$(epoch "$leader")
 
 moved() {
-	[ "$(epoch "$leader")" != "$before" ] || lab_lost "$leader"
+	[ "$(epoch "$leader")" != "$before" ] || lab_is_not_leader "$leader"
 }
 
 lab_cut $follower in
@@ -33,5 +33,5 @@ mark=$(lab_mark)
 must 6 "the larger side writes" lab_wrote_since "$mark"
 say "cut node $leader: $LAB_GAP"
 lab_heal "$leader"
-must 5 "one leader" lab_led
+must 5 "one leader" lab_find_leader
 lab_check

@@ -21,23 +21,23 @@ all_say_behind() {
 lab_begin 3 --profile fast
 command -v jq >/dev/null || lab_skip "needs jq; run tools/packaging/bootstrap"
 lab_nodes 1 2 3
-must 20 "a first leader" lab_led
+must 20 "a first leader" lab_find_leader
 stop_all
 dd if="$LAB_AREA" of="$LAB/copy" bs=1M count=1 status=none
 lab_nodes 1 2 3
-must 20 "a second leader" lab_led
+must 20 "a second leader" lab_find_leader
 stop_all
 
 dd if="$LAB/copy" of="$LAB_AREA" bs=1M oflag=direct conv=notrunc status=none
 lab_nodes 1 2 3
 must 20 "each node says that the disk is behind" all_say_behind
-! lab_led || lab_fail "node $LAB_LEADER leads on a disk that went back"
+! lab_find_leader || lab_fail "node $LAB_LEADER leads on a disk that went back"
 stop_all
 
 # Who was stopped first has seen least.
 seen=$(sed -n 's/.* disk-behind .*seen=\([0-9]*\).*/\1/p' "$LAB"/node?.log | sort -n | tail -n 1)
 expect_exit 0 "$LAB_BIN/ringfence" repair --all-stopped --above "$seen" "$LAB_AREA"
 lab_nodes 1 2 3
-must 20 "a leader after the repair" lab_led
+must 20 "a leader after the repair" lab_find_leader
 now=$(tool "$LAB_LEADER" --json status | json_true '.volumes[0].epoch')
 [ "$now" -gt "$seen" ] || lab_fail "epoch $now is not above $seen"

@@ -35,7 +35,7 @@ all_said() {
 }
 
 lab_nodes 1 2 3
-must 8 "a leader on two of three disks" lab_led
+must 8 "a leader on two of three disks" lab_find_leader
 all_said "disk-missing: $LAB/link: cannot be opened" || lab_fail "nobody said what is missing"
 all_have 2 || lab_fail "status does not show two good disks"
 
@@ -48,5 +48,5 @@ must 8 "the disk is opened again" all_said "opened again: $LAB/link"
 must 3 "all three count" all_have 3
 
 lab_stop_node "$LAB_LEADER"
-must 5 "another leader, with all three" lab_led
+must 5 "another leader, with all three" lab_find_leader
 say "led with two of three quorum disks, then with three"

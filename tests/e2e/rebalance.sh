@@ -32,7 +32,7 @@ expect_exit 0 tool 1 rebalance
 expect "alone it has no more than its share" grep -q "no more than its share" "$LAB/out"
 
 lab_node 2
-must 10 "node 2 knows the leader" lab_knows 2 1
+must 10 "node 2 knows the leader" lab_knows_leader 2 1
 # Node 1 hears node 2, and has read in its slot what fences its volumes have there.
 planned() {
 	tool 1 --json rebalance --dry-run >"$LAB/out" &&

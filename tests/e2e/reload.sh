@@ -62,9 +62,9 @@ LAB_FENCE=expiry
 hooks=$LAB/none
 write_conf
 lab_nodes 1
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 lab_node 2
-must 8 "node 2 follows" lab_knows 2 1
+must 8 "node 2 follows" lab_knows_leader 2 1
 
 # Nothing differs: nothing is told.
 expect_exit 0 tool 2 reload
@@ -157,10 +157,10 @@ chmod 755 "$LAB/hooks/50-note"
 reload
 shown '[hooks] dir' | grep -q ' yes$' || lab_fail "hooks: $(cat "$LAB/out")"
 lab_kill_node 1
-never 3 "a node of priority 0 leads" lab_leads 2
+never 3 "a node of priority 0 leads" lab_is_leader 2
 priority=50
 reload
-must 8 "node 2 leads once it may" lab_leads 2
+must 8 "node 2 leads once it may" lab_is_leader 2
 must 5 "and says what only debug says" said2 ' debug '
 must 5 "the new hooks run" grep -q promote "$LAB/events"
 
@@ -192,5 +192,5 @@ kill -KILL "$helper"
 must 5 "it misses its helper" said2 'helper that reads the configuration died'
 expect_exit 75 tool 2 reload
 says 'restart ringfenced'
-lab_leads 2 || lab_fail "it does not lead without its helper"
+lab_is_leader 2 || lab_fail "it does not lead without its helper"
 say "reload: refused whole, taken over, named; no wait for a file system"

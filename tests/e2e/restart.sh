@@ -17,19 +17,19 @@ lab_begin 2 --quorum survivors
 lab_target
 lab_nodes 1 2
 lab_writers
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 
 for round in 1 2; do
-	lab_kill_whole 1
-	lab_kill_whole 2
+	lab_kill_with_holder 1
+	lab_kill_with_holder 2
 	top=$(epochs) # only now: node 2 may have taken over between the two kills
-	line=$(lab_lines 1)
+	line=$(lab_count_log_lines 1)
 	lab_nodes 1 2
-	must 3 "round $round: it says that it waits" lab_said_since 1 "$line" ' join-wait '
+	must 3 "round $round: it says that it waits" lab_has_logged_since 1 "$line" ' join-wait '
 	# In the middle of the election: the claim begins, and its node dies.
-	must 8 "round $round: somebody claims" lab_said_since 1 "$line" ' (quorum|decided|learned|leader) '
+	must 8 "round $round: somebody claims" lab_has_logged_since 1 "$line" ' (quorum|decided|learned|leader) '
 	if [ "$round" = 1 ]; then
-		lab_kill_whole 1
+		lab_kill_with_holder 1
 		lab_node 1
 	fi
 	must 8 "round $round: somebody writes in a newer epoch than $top" wrote_after "$top"

@@ -45,27 +45,27 @@ generation 07
 
 lab_conf 1 >"$LAB/node1.conf"
 node
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 lab_node 2
-must 8 "node 2 follows" lab_knows 2 1
+must 8 "node 2 follows" lab_knows_leader 2 1
 must 5 "it knows this incarnation" incarnation
 life=$(incarnation)
 lab_writer 1
 must 5 "it writes" lab_wrote
 
 generation 08
-must 3 "the daemon ends" lab_gone "${LAB_DAEMON[1]}"
+must 3 "the daemon ends" lab_has_exited "${LAB_DAEMON[1]}"
 wait "${LAB_DAEMON[1]}"
 rc=$?
 [ $rc -eq 75 ] || lab_fail "exit $rc, not 75"
-expect "it says why" lab_said 1 ' error restored: '
-lab_said 1 ' (left|released) ' && lab_fail "it left with what it remembered"
+expect "it says why" lab_has_logged 1 ' error restored: '
+lab_has_logged 1 ' (left|released) ' && lab_fail "it left with what it remembered"
 unset 'LAB_DAEMON[1]'
 must 5 "its gate is shut" grep -q ' refused reason=write volume=vol0 node=1 epoch=1 ' "$LAB/target.log"
-must 8 "node 2 leads" lab_leads 2
+must 8 "node 2 leads" lab_is_leader 2
 
 node
-must 12 "it joins as after a crash" lab_said 1 ' join-wait '
-must 12 "as another incarnation" eval "[ \"\$(incarnation)\" != $life ] && lab_knows 1 2"
+must 12 "it joins as after a crash" lab_has_logged 1 ' join-wait '
+must 12 "as another incarnation" eval "[ \"\$(incarnation)\" != $life ] && lab_knows_leader 1 2"
 lab_check
 say "restored: an incarnation that was put back does nothing more"

@@ -8,7 +8,7 @@ lab_use restart
 
 lab_conf_more() {
 	printf '[volume %s]\narea = %s\nfence = expiry\n' gone "$LAB_AREA" stays "$LAB_AREA"
-	restart_hooks "$1"
+	restart_install_hook "$1"
 }
 
 lab_begin 2 --quorum survivors
@@ -22,29 +22,29 @@ lab_node 1
 declare -A session
 for volume in vol0 gone stays; do
 	must 15 "node 1 leads $volume" tool 1 is-leader $volume
-	restart_session 1 $volume
+	restart_open_session 1 $volume
 	session[$volume]=$SESSION
 done
 lab_writer 1 --stale
 must 5 "it writes" lab_wrote
 lab_node 2
 lab_writer 2
-must 10 "node 2 follows" lab_knows 2 1
+must 10 "node 2 follows" lab_knows_leader 2 1
 
 sed -i -e '/^\[volume gone\]/,+2d' -e '/^nbd-uri/d' -e 's/^fence = target/fence = expiry/' "$LAB/node1.conf"
-restart USR2 1
+restart_daemon USR2 1
 for volume in vol0 gone; do
-	session_lost "${session[$volume]}"
+	expect_session_lost "${session[$volume]}"
 	expect "$volume: demote" wait_until 5 grep -q "^demote $volume 1" "$LAB/events1"
 	must 10 "$volume is led again, without a wait for the lease" eval \
 		"tool 2 is-leader $volume || tool 1 is-leader $volume"
 	expect "$volume: in the next epoch" wait_until 5 eval "[ \$(lab_epoch 2 $volume) = 2 ]"
 done
-restart_says 1 ' released volume=vol0 node=1 epoch=1 '
-restart USR2 1
+restart_await_log 1 ' released volume=vol0 node=1 epoch=1 '
+restart_daemon USR2 1
 expect "the third: the same epoch" [ "$(lab_epoch 1 stays)" = 1 ]
-expect "its session runs on" lab_alive "${session[stays]}"
+expect "its session runs on" lab_is_running "${session[stays]}"
 ! grep -E '^(lost|demote stays)' "$LAB/events1" || lab_fail "hooks were told too much"
 expect_exit 0 tool 1 handover stays --to 2
-session_lost "${session[stays]}"
+expect_session_lost "${session[stays]}"
 lab_check

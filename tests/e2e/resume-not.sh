@@ -7,23 +7,23 @@
 lab_use restart
 
 lab_conf_more() {
-	restart_hooks "$1"
+	restart_install_hook "$1"
 	printf '[restart]\nafter-crash = yes\nwithin = 2s\n'
 }
 
 leads() {
-	must 15 "somebody leads" lab_led
+	must 15 "somebody leads" lab_find_leader
 	n=$LAB_LEADER
 	epoch=$(lab_epoch "$n")
 	must 5 "promote" grep -q "^promote vol0 $epoch" "$LAB/events$n"
-	restart_session "$n" vol0
+	restart_open_session "$n" vol0
 }
 
 # given_away WHY
 given_away() {
-	restart_says "$n" " restart-failed .*$1"
-	session_lost "$SESSION"
-	restart_says "$n" " closed volume=vol0 node=$n epoch=$epoch "
+	restart_await_log "$n" " restart-failed .*$1"
+	expect_session_lost "$SESSION"
+	restart_await_log "$n" " closed volume=vol0 node=$n epoch=$epoch "
 	expect "lost, then demote" [ "$(grep -E "^(lost|demote) vol0 $epoch\$" "$LAB/events$n" |
 		cut -d ' ' -f 1 | paste -sd ' ')" = "lost demote" ]
 }
@@ -35,28 +35,28 @@ lab_path 1
 lab_nodes 1 2 3
 
 leads
-restart_ends KILL "$n"
+restart_end_daemon KILL "$n"
 given_away "did not come in time"
-must 10 "another leads" lab_led_by_other "$n"
-must 5 "nothing stays behind" eval "[ -z \"\$(processes_of $n)\" ]"
+must 10 "another leads" lab_find_other_leader "$n"
+must 5 "nothing stays behind" eval "[ -z \"\$(list_node_processes $n)\" ]"
 lab_node "$n"
-restart_says "$n" ' joined '
+restart_await_log "$n" ' joined '
 
 leads
-restart KILL "$n"
-restart USR2 "$n"
+restart_daemon KILL "$n"
+restart_daemon USR2 "$n"
 touch "$LAB/demote-waits"
-restart_ends KILL "$n"
+restart_end_daemon KILL "$n"
 lab_node "$n"
-restart_says "$n" 'waiting for ringfence-will'
-expect "nobody leads while a hook runs" eval '! lab_led'
+restart_await_log "$n" 'waiting for ringfence-will'
+expect "nobody leads while a hook runs" eval '! lab_find_leader'
 rm "$LAB/demote-waits"
 given_away "crashed for the second time"
-restart_says "$n" ' joined '
+restart_await_log "$n" ' joined '
 
 # Rule ONE_PROCESS: the process is gone, and its write is not.
 to_first() {
-	lab_leads 1 || { lab_led && tool "$LAB_LEADER" handover vol0 --to 1; }
+	lab_is_leader 1 || { lab_find_leader && tool "$LAB_LEADER" handover vol0 --to 1; }
 }
 writes_hang() {
 	[ "$(awk '{ print $2 }' "/sys/block/${LAB_PATH_DEV[1]##*/}/inflight")" -gt 0 ]
@@ -65,20 +65,20 @@ must 15 "node 1 leads" to_first
 leads
 lab_path_stall 1
 must 5 "a write hangs" writes_hang
-RESTART_LINE=$(lab_lines 1)
+RESTART_LINE=$(lab_count_log_lines 1)
 kill -KILL "${LAB_DAEMON[1]}"
-lab_last 2.5
+lab_hold_fault 2.5
 expect "nothing is said of the slot" eval "! '$LAB_BIN/ringfence' slots '$LAB_AREA' | grep restarting"
-lab_path_go 1
+lab_path_resume 1
 wait "${LAB_DAEMON[1]}" 2>/dev/null
 sed -i 's/^within.*/within = 0/' "$LAB/node1.conf"
 given_away ""
 lab_node 1
-restart_says 1 ' joined '
+restart_await_log 1 ' joined '
 
 must 15 "node 1 leads" to_first
 leads
-restart_ends USR2 1
-restart_says 1 'leaving instead: nothing is kept'
-restart_says 1 " released volume=vol0 node=1 epoch=$epoch "
-session_lost "$SESSION"
+restart_end_daemon USR2 1
+restart_await_log 1 'leaving instead: nothing is kept'
+restart_await_log 1 " released volume=vol0 node=1 epoch=$epoch "
+expect_session_lost "$SESSION"

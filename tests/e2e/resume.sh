@@ -7,7 +7,7 @@
 lab_use restart
 
 lab_conf_more() {
-	restart_hooks "$1"
+	restart_install_hook "$1"
 	printf '[restart]\nafter-crash = yes\ncrash-window = 0\n'
 }
 
@@ -15,11 +15,11 @@ ulimit -c 0
 lab_begin 3 --lease 5s --inflight 5s --suspect 1s --isolation 2s
 lab_target
 touch "$LAB/promote-waits"
-lab_work
+lab_start_workload
 n=$LAB_LEADER other=$((LAB_LEADER % 3 + 1))
 epoch=$(lab_epoch "$n")
 must 5 "promote runs" grep -q ^promote "$LAB/events$n"
-restart_session "$n" vol0
+restart_open_session "$n" vol0
 echo one | tool "$n" state put vol0 || lab_fail "state put"
 fencer=$(pgrep -P "${LAB_DAEMON[$n]}" ringfence-fence) || lab_fail "no fencer"
 for i in 1 2 3; do
@@ -27,66 +27,66 @@ for i in 1 2 3; do
 done
 cat "$LAB"/events? >"$LAB/before"
 
-restart KILL "$n"
+restart_daemon KILL "$n"
 rm "$LAB/promote-waits"
-restart_says "$n" 'hook promote vol0: waited'
+restart_await_log "$n" 'hook promote vol0: waited'
 for signal in USR2 ABRT KILL; do
-	restart $signal "$n"
+	restart_daemon $signal "$n"
 	[ $signal != USR2 ] || expect "stepping aside is a success" [ "$RESTART_EXIT" = 0 ]
 	expect "$signal: the state is there" [ "$(tool "$n" state get vol0)" = "${state:-one}" ]
 	state=$signal
 	echo $signal | tool "$n" state put vol0 || lab_fail "$signal: state put"
-	restart $signal $other
+	restart_daemon $signal $other
 done
-LAB_UNDER=$LAB_BIN/rf-no-uring restart USR2 "$n"
-restart KILL "$n"
+LAB_UNDER=$LAB_BIN/rf-no-uring restart_daemon USR2 "$n"
+restart_daemon KILL "$n"
 
 # Longer than the suspect time, with a start that fails. A node that hears nothing reads it.
 lab_cut $other in
-line=$(lab_lines $other)
-restart_ends KILL "$n"
-must 3 "the slot says it" lab_said_since $other "$line" " peer-restarts node=$n "
+line=$(lab_count_log_lines $other)
+restart_end_daemon KILL "$n"
+must 3 "the slot says it" lab_has_logged_since $other "$line" " peer-restarts node=$n "
 lab_heal $other
 expect "nodes show it" eval "tool $other nodes | grep -Eq '^ *$n .*restarting'"
 printf '[watchdog]\nmode = required\ndevice = /dev/null\n' | cat "$LAB/node$n.conf" - >"$LAB/bad.conf"
 expect_exit 78 in_node "$n" "$LAB_BIN/ringfenced" -c "$LAB/bad.conf" -s "$(lab_socket "$n")"
-lab_last 1.2
+lab_hold_fault 1.2
 lab_node "$n"
-restart_says "$n" ' resumed '
+restart_await_log "$n" ' resumed '
 
 # Rule ONE_PROCESS: beside one that only stands still, and two at once.
 one_ended() {
-	lab_gone "$first" || lab_gone "${LAB_DAEMON[$n]}"
+	lab_has_exited "$first" || lab_has_exited "${LAB_DAEMON[$n]}"
 }
 kill -STOP "${LAB_DAEMON[$n]}"
-(lab_last 0.5 && kill -CONT "${LAB_DAEMON[$n]}") &
+(lab_hold_fault 0.5 && kill -CONT "${LAB_DAEMON[$n]}") &
 expect_exit 78 in_node "$n" "$LAB_BIN/ringfenced" -c "$LAB/node$n.conf" -s "$(lab_socket "$n")"
 wait $!
-restart_ends KILL "$n"
+restart_end_daemon KILL "$n"
 lab_node "$n"
 first=${LAB_DAEMON[$n]}
 lab_node "$n"
 must 10 "one of two gives way" one_ended
-lab_gone "$first" || LAB_DAEMON[$n]=$first
-restart_says "$n" ' resumed '
-restart_says "$n" 'another ringfenced answers'
+lab_has_exited "$first" || LAB_DAEMON[$n]=$first
+restart_await_log "$n" ' resumed '
+restart_await_log "$n" 'another ringfenced answers'
 expect "one has gone on" [ "$(tail -n "+$((RESTART_LINE + 1))" "$LAB/node$n.log" | grep -c ' resumed ')" = 1 ]
-restart USR2 "$n"
+restart_daemon USR2 "$n"
 
-expect "the same leader" lab_leads "$n"
+expect "the same leader" lab_is_leader "$n"
 expect "the same epoch" [ "$(lab_epoch "$n")" = "$epoch" ]
-expect "the same fencer" lab_alive "$fencer"
-expect "the session runs on" lab_alive "$SESSION"
+expect "the same fencer" lab_is_running "$fencer"
+expect "the session runs on" lab_is_running "$SESSION"
 cat "$LAB"/events? | diff "$LAB/before" - || lab_fail "hooks were told something"
 ! grep -E ' (suspect|degraded|peer-lost|lease-held) ' "$LAB"/node?.log || lab_fail "somebody noticed"
-must 5 "nothing piles up" eval "[ \"\$(processes_of $n)\" = \"\$(processes_of $((other % 3 + 1)))\" ]"
+must 5 "nothing piles up" eval "[ \"\$(list_node_processes $n)\" = \"\$(list_node_processes $((other % 3 + 1)))\" ]"
 lab_check
 expect "no write was refused" [ "$(lab_count refused)" = 0 ]
 
 # It ends like any other.
 lab_stop_node "$n"
-session_lost "$SESSION"
+expect_session_lost "$SESSION"
 expect "demote" grep -q "^demote vol0 $epoch" "$LAB/events$n"
-must 5 "nothing stays behind" eval "[ -z \"\$(processes_of $n)\" ]"
-must 5 "another leads" lab_led_by_other "$n"
+must 5 "nothing stays behind" eval "[ -z \"\$(list_node_processes $n)\" ]"
+must 5 "another leads" lab_find_other_leader "$n"
 expect "and finds the state" [ "$(tool "$LAB_LEADER" state get vol0)" = KILL ]

@@ -6,16 +6,16 @@
 
 lab_begin 3
 lab_target
-lab_work --stale
+lab_start_workload --stale
 leader=$LAB_LEADER
 silent=$((leader % 3 + 1))
 lab_signal STOP $silent >/dev/null
-must 3 "the silent node is missed" lab_said "$leader" " peer-lost node=$silent"
-lab_last 0.8 # more than two suspect times: nobody looks at its slot any more
+must 3 "the silent node is missed" lab_has_logged "$leader" " peer-lost node=$silent"
+lab_hold_fault 0.8 # more than two suspect times: nobody looks at its slot any more
 lab_cut "$leader"
 mark=$(lab_mark)
 lab_signal CONT $silent >/dev/null
 must 6 "the side with the node that came back writes" lab_wrote_since "$mark"
 say "$LAB_GAP"
-expect "the leader did not resign by itself" lab_said "$leader" ' isolated '
+expect "the leader did not resign by itself" lab_has_logged "$leader" ' isolated '
 lab_check

@@ -42,7 +42,7 @@ all_have() {
 # unchanged EXIT WORDS ARGUMENT...
 unchanged() {
 	expect_exit "$1" rotate "${@:3}"
-	said "$2"
+	expect_output "$2"
 	all_have "$LAB/first"
 }
 
@@ -60,7 +60,7 @@ unchanged 78 "3: its daemon has other keys" "$two" "3:$LAB/copy" "$storage"
 # Three steps on three other hosts.
 for cut in 2 4 6 7 9; do
 	CUT=$cut expect_exit 74 rotate "1:$LAB/own 1" "$two" "$three" "$storage"
-	said "not finished"
+	expect_output "not finished"
 	for sealer in "$LAB"/own*; do
 		lacking=$(grep -LxF "$(head -n 1 "$sealer")" "$LAB"/own* "$LAB/key")
 		expect "cut $cut: $lacking lacks the key of $sealer" [ -z "$lacking" ]
@@ -83,5 +83,5 @@ lab_stop_node 3
 expect_exit 69 rotate "$two" "$three" "$storage"
 expect_exit 107 rotate "$two" "$storage"
 expect_exit 0 rotate "$two" "$storage" --without 3
-must 20 "a leader" lab_led
+must 20 "a leader" lab_find_leader
 must 20 "a handover under the new key" tool "$LAB_LEADER" handover vol0

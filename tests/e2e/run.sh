@@ -9,7 +9,7 @@
 lab_begin 2 --quorum survivors
 lab_target
 lab_nodes 1
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 
 # A command with a child that left group and session, and one that ignores TERM.
 cat >"$LAB/work" <<-'END'
@@ -46,7 +46,7 @@ ended() {
 	rc=$?
 	[ $rc -eq "$2" ] || lab_fail "$1: run exits $rc, not $2: $(cat "$LAB/$1.out")"
 	for pid in $(cat "$LAB/$1.main" "$LAB/$1.stray"); do
-		lab_alive "$pid" && lab_fail "$1: process $pid outlived run"
+		lab_is_running "$pid" && lab_fail "$1: process $pid outlived run"
 	done
 	return 0
 }
@@ -64,7 +64,7 @@ begin=${EPOCHREALTIME//[!0-9]/}
 expect_exit 0 tool 1 run --grace 200ms "$LAB_VOLUME" -- \
 	bash -c "setsid bash -c 'trap \"\" TERM; sleep 60' & echo \$! >$LAB/left"
 [ $((${EPOCHREALTIME//[!0-9]/} - begin)) -lt 5000000 ] || lab_fail "run waited for a stray"
-lab_alive "$(cat "$LAB/left")" && lab_fail "a stray outlived run"
+lab_is_running "$(cat "$LAB/left")" && lab_fail "a stray outlived run"
 
 # Signals are passed on.
 work 1 forwarded
@@ -131,7 +131,7 @@ ended killed 110
 expect_exit 69 tool 2 status
 
 # A daemon that hangs: nothing is said, and the lease runs out all the same.
-must 10 "node 1 leads again" lab_leads 1
+must 10 "node 1 leads again" lab_is_leader 1
 work 1 hung
 kill -STOP "${LAB_DAEMON[1]}"
 ended hung 110

@@ -8,7 +8,7 @@ lab_begin 1 --quorum survivors
 command -v python3 >/dev/null || lab_skip "needs python3; run tools/packaging/bootstrap"
 lab_target
 lab_nodes 1
-must 5 "node 1 leads" lab_leads 1
+must 5 "node 1 leads" lab_is_leader 1
 
 # Who has it: the name of a process, and whether the kernel leaves those pages out of a dump.
 cat >"$LAB/find.py" <<'END'

@@ -27,7 +27,7 @@ expect "only known assignments" [ -z "$(grep -vE \
 	'^(READY=1|STOPPING=1|WATCHDOG=1|STATUS=[^|]*|EXTEND_TIMEOUT_USEC=[0-9]+)$' "$LAB/heard")" ]
 
 # It dies; the next incarnation says what it waits for, is given time, and is not ready before.
-lab_kill_whole 1
+lab_kill_with_holder 1
 from=$(heard_lines)
 lab_node 1
 must 8 "a start that waits says for what" heard_since "$from" \

@@ -9,7 +9,7 @@ command -v nbdcopy >/dev/null || lab_skip "needs nbdcopy; run tools/packaging/bo
 lab_begin 3
 lab_target
 lab_nodes 1 2 3
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 
 # put NAME: writes to the volume through a connection of this name.
 put() {
@@ -32,21 +32,21 @@ fenced=$LAB_LEADER
 old=$(name_of "$fenced") || lab_fail "no name for the leader"
 expect_exit 0 put "$old"
 expect_exit 0 "$LAB_BIN/ringfence" fence "$fenced" --wait "$LAB_AREA"
-must 8 "another node leads" lab_led_by_other "$fenced"
+must 8 "another node leads" lab_find_other_leader "$fenced"
 leader=$LAB_LEADER
 epoch=$(epoch_of "$leader")
 name=$(name_of "$leader") || lab_fail "no name for the next leader"
 expect_exit 0 put "$name"
 
 for round in 1 2; do
-	lab_end "$LAB_TARGET"
+	lab_stop_process "$LAB_TARGET"
 	lab_target
 	must 5 "the leader writes after session $round" put "$name"
-	expect "node $leader still leads" lab_leads "$leader"
+	expect "node $leader still leads" lab_is_leader "$leader"
 	[ "$(epoch_of "$leader")" = "$epoch" ] || lab_fail "not with its epoch any more"
 	expect_exit 1 put "$old"
 	expect_exit 1 name_of "$fenced"
-	expect "the fenced node does not lead" eval '! lab_leads "$fenced"'
+	expect "the fenced node does not lead" eval '! lab_is_leader "$fenced"'
 done
 tool "$fenced" --json status >"$LAB/status"
 grep -q '"health": ".*stopped' "$LAB/status" || lab_fail "the fenced node is not stopped any more"
@@ -54,12 +54,12 @@ grep -q '"health": ".*stopped' "$LAB/status" || lab_fail "the fenced node is not
 # Restarted it takes part again; what it had before is refused all the same.
 expect_exit 0 "$LAB_BIN/ringfence" unfence "$fenced" "$LAB_AREA"
 lab_stop_node "$fenced"
-lines=$(lab_lines "$fenced")
+lines=$(lab_count_log_lines "$fenced")
 lab_node "$fenced"
-must 8 "it joins again" lab_said_since "$fenced" "$lines" ' joined '
+must 8 "it joins again" lab_has_logged_since "$fenced" "$lines" ' joined '
 must 8 "the leader sees its new incarnation" knows_joined "$leader" "$fenced"
 must 8 "a handover to it" tool "$leader" handover "$LAB_VOLUME" --to "$fenced"
-must 8 "it leads" lab_leads "$fenced"
+must 8 "it leads" lab_is_leader "$fenced"
 expect_exit 0 put "$(name_of "$fenced")"
 expect_exit 1 put "$old"
 expect_exit 1 put "$name"

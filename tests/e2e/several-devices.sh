@@ -39,10 +39,10 @@ LAB_DATA=$LAB_AREA,$second lab_target
 LAB_DATA=$LAB_AREA,$second,$third
 lab_nodes 1 2
 must 10 "status says what the server lacks" eval 'tool 1 status | grep -q "serves 2 of the 3 devices"'
-never 1 "somebody leads two devices of three" lab_led
-lab_end "$LAB_TARGET"
+never 1 "somebody leads two devices of three" lab_find_leader
+lab_stop_process "$LAB_TARGET"
 lab_target
-must 15 "a leader" lab_led
+must 15 "a leader" lab_find_leader
 old=$LAB_LEADER
 connect "$old"
 expect "a further device is served whole" test "$(stat -c %s "$LAB/export.$old.2")" -eq $((8 << 20))
@@ -54,7 +54,7 @@ tool "$old" doctor --config "$LAB/node$old.conf" >"$LAB/out" 2>&1
 expect "doctor looks at each: $(cat "$LAB/out")" grep -q "$third, device 3 of 3" "$LAB/out"
 
 lab_signal STOP "$old" >/dev/null
-must 10 "a takeover" lab_led_by_other "$old"
+must 10 "a takeover" lab_find_other_leader "$old"
 for n in 1 2 3; do
 	expect_exit 1 writes "$old" $n stale
 	expect "device $n has what was acknowledged" holds $n "first$n"
@@ -68,5 +68,5 @@ done
 lab_path_fail 9 write
 expect_exit 1 writes "$LAB_LEADER" 3 lost
 expect_exit 1 writes "$LAB_LEADER" 1 after
-must 10 "the leadership ends with one device" lab_lost "$LAB_LEADER"
+must 10 "the leadership ends with one device" lab_is_not_leader "$LAB_LEADER"
 say "several devices: three exports, one epoch"

@@ -27,7 +27,7 @@ port=$(sed -n 's/.*, port //p' "$LAB/exporter.log")
 slow alone 127.0.0.3 1
 lab_target
 lab_node 1
-must 10 "it leads" lab_leads 1
+must 10 "it leads" lab_is_leader 1
 slow patient 127.0.0.2 1 4
 slow crowd 127.0.0.1 100
 for ((i = 0; i < 10; i++)); do
@@ -35,7 +35,7 @@ for ((i = 0; i < 10; i++)); do
 		got=$(code "$path")
 		[ "$got" = 200 ] || lab_fail "$path among slow clients, try $i: $got"
 	done
-	lab_last 0.1
+	lab_hold_fault 0.1
 done
 must 5 "a slow one of another address is not thrown out for the crowd" grep -q '^HTTP/1.1 200' "$LAB/patient"
 must 13 "no request takes for ever" grep -q '^ended after' "$LAB/alone"

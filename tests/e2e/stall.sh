@@ -10,29 +10,29 @@ for i in 1 2 3; do
 	lab_path $i
 done
 lab_target
-lab_work
+lab_start_workload
 leader=$LAB_LEADER
 
 # stalled MS: the leader's path hangs for so long.
 stalled() {
 	lab_path_stall "$leader"
-	lab_last "$1"
-	lab_path_go "$leader"
+	lab_hold_fault "$1"
+	lab_path_resume "$leader"
 }
 
 stalled 0.5
-never 1 "half a lease without disk ended a leadership" lab_lost "$leader"
+never 1 "half a lease without disk ended a leadership" lab_is_not_leader "$leader"
 stalled 0.75
-never 1 "0.75 leases without disk ended a leadership" lab_lost "$leader"
-expect "no warning about the margin" lab_said "$leader" ' (margin|disk-slow|renew-late) '
+never 1 "0.75 leases without disk ended a leadership" lab_is_not_leader "$leader"
+expect "no warning about the margin" lab_has_logged "$leader" ' (margin|disk-slow|renew-late) '
 
 lab_path_stall "$leader"
 mark=$(lab_mark)
 must 2 "status answers while the disk hangs" tool "$leader" status
 must 6 "another node writes" lab_wrote_since "$mark"
 say "stalled node $leader: $LAB_GAP"
-lab_path_back "$leader"
-must 5 "the stalled node knows" lab_said "$leader" ' (superseded|losing|lease-held) '
+lab_path_resume_late "$leader"
+must 5 "the stalled node knows" lab_has_logged "$leader" ' (superseded|losing|lease-held) '
 lab_check
 
 # Storage that hangs for good holds up no shutdown: neither who leads nor who follows waits for it.
@@ -41,6 +41,6 @@ for i in 1 2 3; do
 	kill -TERM "${LAB_DAEMON[$i]}"
 done
 for i in 1 2 3; do
-	must 8 "the daemon of node $i ends while its disk hangs" lab_gone "${LAB_DAEMON[$i]}"
-	lab_path_go $i
+	must 8 "the daemon of node $i ends while its disk hangs" lab_has_exited "${LAB_DAEMON[$i]}"
+	lab_path_resume $i
 done

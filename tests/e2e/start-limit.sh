@@ -26,12 +26,12 @@ told() {
 }
 
 lab_node 1
-must 8 "it leads" lab_leads 1
-lab_kill_whole 1
+must 8 "it leads" lab_is_leader 1
+lab_kill_with_holder 1
 # Between two words of an incarnation, a mark beside the socket: as after a crash.
 listen
 export NOTIFY_SOCKET=$LAB/notify
-lines=$(lab_lines 1)
+lines=$(lab_count_log_lines 1)
 lab_node 1
 unset NOTIFY_SOCKET
 must 5 "it extends its start limit" told '^EXTEND_TIMEOUT_USEC=[1-9]'
@@ -39,8 +39,8 @@ must 5 "it says what it waits for" told '^STATUS=.*wait'
 must 10 "ready" told '^READY=1'
 expect "READY before the wait was over" eval \
 	'[ "$(grep -n EXTEND_TIMEOUT "$LAB/told" | head -n 1 | cut -d: -f1)" -lt "$(grep -n READY "$LAB/told" | cut -d: -f1)" ]'
-expect "the log says it" lab_said_since 1 "$lines" 'wait'
-must 8 "it leads again" lab_leads 1
+expect "the log says it" lab_has_logged_since 1 "$lines" 'wait'
+must 8 "it leads again" lab_is_leader 1
 must 5 "the status says that" told '^STATUS=.*lead'
 lab_stop_node 1
 must 5 "STOPPING" told '^STOPPING=1'

@@ -30,7 +30,7 @@ END
 chmod 755 "$LAB/hooks/10-end"
 lab_target
 lab_nodes 1
-must 8 "node 1 leads" lab_leads 1
+must 8 "node 1 leads" lab_is_leader 1
 
 # Nothing yet; then bytes of any kind come back as they were.
 expect_exit 0 tool 1 state get "$LAB_VOLUME"
@@ -80,7 +80,7 @@ done
 
 # A follower reads the disks, and says so when asked; as the leader it can not speak.
 lab_node 2
-must 8 "node 2 follows" lab_knows 2 1
+must 8 "node 2 follows" lab_knows_leader 2 1
 [ "$(tool 2 state get "$LAB_VOLUME")" = short ] || lab_fail "state by a follower"
 tool 2 -v state get "$LAB_VOLUME" 2>&1 | grep -q 'read from the quorum disks' || lab_fail "does not say whence"
 [ "$(keys 2 id)" = copy:7 ] || lab_fail "work by a follower: $(keys 2 id)"
@@ -114,13 +114,13 @@ expect_exit 0 tool 1 work begin "$LAB_VOLUME" left:1
 
 # The leader dies over its work: the next one finds both, and begins it again.
 lab_kill_node 1
-must 8 "node 2 leads" lab_leads 2
+must 8 "node 2 leads" lab_is_leader 2
 [ "$(tool 2 state get "$LAB_VOLUME")" = short ] || lab_fail "the next leader has another state"
 [ "$(keys 2 node) $(keys 2 times)" = "1 1" ] || lab_fail "work of node 1: $(keys 2 node)"
 [ "$(tool 2 work begin "$LAB_VOLUME" copy:7)" = repeated ] || lab_fail "not counted as repeated"
 [ "$(keys 2 node) $(keys 2 times)" = "2 2" ] || lab_fail "now node 2's: $(keys 2 times)"
 [ "$(keys 2 text)" = "copy of segment 7" ] || lab_fail "its text: $(keys 2 text)"
-expect "in the log" lab_said 2 "id=copy:7: begun again"
+expect "in the log" lab_has_logged 2 "id=copy:7: begun again"
 tool 2 metrics >"$LAB/figures"
 grep -q "^ringfence_work_repeated_total{volume=\"$LAB_VOLUME\"} 1\$" "$LAB/figures" || lab_fail "not in the figures"
 grep -q "^ringfence_work_unfinished{volume=\"$LAB_VOLUME\"} 1\$" "$LAB/figures" || lab_fail "not unfinished"

@@ -9,7 +9,7 @@
 lab_begin 3
 lab_target
 command -v jq >/dev/null || lab_skip "needs jq; run tools/packaging/bootstrap"
-lab_work
+lab_start_workload
 epoch() { tool 1 --json status | jq '.volumes[0].epoch'; }
 all_know() { [ "$(grep -lE ' (disk-behind|went-back-heard) ' "$LAB"/node?.log | wc -l)" = 3 ]; }
 
@@ -19,11 +19,11 @@ while [ "$(epoch)" -lt $((old + 5)) ]; do
 	mark=$(lab_mark)
 	tool "$LAB_LEADER" resign "$LAB_VOLUME" >/dev/null 2>&1
 	must 10 "the next one writes" lab_wrote_since "$mark"
-	must 5 "a leader" lab_led
+	must 5 "a leader" lab_find_leader
 done
 served=$(sed -n 's/^rf-served-1 \([0-9]*\) .*/\1/p' "$LAB"/target/*.served)
 
-for i in 1 2 3; do lab_kill_whole $i; done
+for i in 1 2 3; do lab_kill_with_holder $i; done
 rm "$LAB"/epochs-*
 dd if="$LAB/copy" of="$LAB_AREA" bs=1M oflag=direct conv=notrunc status=none
 lab_nodes 1 2 3

@@ -19,7 +19,7 @@ LAB_AREA=$(IFS=,; say "${devs[*]}")
 lab_format "${devs[0]}" "${devs[1]}" "${devs[2]}" --reserve whole
 LAB_OFFSET=${LAB_OFFSET:-0}
 lab_target
-lab_work
+lab_start_workload
 leader=$LAB_LEADER
 
 other=$((leader % 3 + 1))
@@ -29,7 +29,7 @@ reads() {
 echo kept | tool "$leader" state put "$LAB_VOLUME" || lab_fail "state put"
 expect "node $other reads the state" reads
 lab_path_stall 3
-never 2 "one of three disks hangs, and the leader lost" lab_lost "$leader"
+never 2 "one of three disks hangs, and the leader lost" lab_is_not_leader "$leader"
 for ((i = 0; i < 40; i++)); do # more than there are buffers: each disk has one at most
 	expect "node $other reads the state on two disks" reads
 done
@@ -39,13 +39,13 @@ say "two disks: $LAB_GAP"
 
 lab_path_stall 2
 second=$(sed -n 's/.*node=\([0-9]*\).*/\1/p' <<<"$LAB_GAP")
-must 4 "nobody leads on one disk of three" lab_said "$second" ' losing .*cause=expired'
+must 4 "nobody leads on one disk of three" lab_has_logged "$second" ' losing .*cause=expired'
 third=$((6 - second - leader))
 expect_exit 74 tool "$third" state get "$LAB_VOLUME"
 grep -q 'most quorum disks cannot be read' "$LAB/out" || lab_fail "says: $(cat "$LAB/out")"
 mark=$(lab_mark)
-lab_path_go 2
-lab_path_go 3
+lab_path_resume 2
+lab_path_resume 3
 must 6 "somebody writes when the disks are back" lab_wrote_since "$mark"
 say "back: $LAB_GAP"
 
@@ -55,9 +55,9 @@ foreign=$LAB_DEV
 	--profile fast "$foreign" >/dev/null 2>&1 || lab_fail "format of another area"
 sed "s|^area = .*|area = ${devs[0]},${devs[1]},$foreign|" <(lab_conf "$leader") >"$LAB/node$leader.conf"
 lab_node "$leader"
-must 5 "a daemon with a disk of another area ends" lab_gone "${LAB_DAEMON[$leader]}"
+must 5 "a daemon with a disk of another area ends" lab_has_exited "${LAB_DAEMON[$leader]}"
 wait "${LAB_DAEMON[$leader]}" && lab_fail "a disk of another area: exit 0"
 tail -n 1 "$LAB/node$leader.log"
-lab_said "$leader" "error .*$foreign" || lab_fail "it does not name $foreign"
+lab_has_logged "$leader" "error .*$foreign" || lab_fail "it does not name $foreign"
 unset "LAB_DAEMON[$leader]"
 lab_check

@@ -39,7 +39,7 @@ grep -q '\[#*\.*\] . of 1 s' "$LAB/terminal" || lab_fail "no bar: $(cat "$LAB/te
 # With daemons: disk and network as they measure them.
 lab_path 1
 lab_nodes 1 2
-must 12 "a leader" lab_led
+must 12 "a leader" lab_find_leader
 must 8 "node 1 hears node 2" eval 'tool 1 --json nodes | json_true "any(.nodes[]; .rtt_us > 0)"'
 expect_exit 0 tool 1 --json tune --for 2
 [ "$(of '.daemon_disk.count > 10 and .network.count > 0 and .rtt_measured and .felt_by_daemon and (.profiles | all(.network != null))')" = true ] ||
@@ -52,9 +52,9 @@ grep -q 'worst operation the daemon has seen' "$LAB/out" && grep -q '^ok ' "$LAB
 expect "healthy" [ "$(tool 1 --json status | jq '[.areas[].health | contains("timing-misfit")] | any')" = false ]
 slow() {
 	lab_path_stall 1
-	lab_last 0.6
-	lab_path_go 1
-	wait_until 6 lab_said 1 ' timing-misfit .*measured_ms='
+	lab_hold_fault 0.6
+	lab_path_resume 1
+	wait_until 6 lab_has_logged 1 ' timing-misfit .*measured_ms='
 }
 must 30 "it says that the timings do not fit" slow
 must 5 "health says so" eval 'tool 1 status | grep -q timing-misfit'

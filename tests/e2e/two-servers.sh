@@ -21,34 +21,34 @@ status_has() { # NODE PATTERN
 }
 start_with_node_1_leading() {
 	lab_node 1
-	must 20 "node 1 leads" lab_leads 1
+	must 20 "node 1 leads" lab_is_leader 1
 	lab_node 2
 	must 20 "node 2 reports the other server" status_has 2 "unsafe-fence: node 1 writes through another NBD server, $1"
 }
 
 start_with_node_1_leading 'so this node cannot take over'
 expect_exit 1 in_node 2 "$LAB_BIN/ringfence" --socket "$(lab_socket 2)" doctor --config "$LAB/node2.conf"
-said '^FAIL fence +vol0: node 1 writes through another NBD server'
+expect_output '^FAIL fence +vol0: node 1 writes through another NBD server'
 
 # A clean handover drains the old server, so it is safe.
 expect_exit 0 tool 1 handover vol0 --to 2
-must 10 "node 2 leads after a handover" lab_leads 2
-must 10 "the volume moves back" eval 'tool 2 handover vol0 --to 1 >/dev/null 2>&1; lab_leads 1'
+must 10 "node 2 leads after a handover" lab_is_leader 2
+must 10 "the volume moves back" eval 'tool 2 handover vol0 --to 1 >/dev/null 2>&1; lab_is_leader 1'
 
-lab_kill_whole 1
-must 10 "node 2 refuses to take over" lab_said 2 ' cannot-fence .*node=1'
+lab_kill_with_holder 1
+must 10 "node 2 refuses to take over" lab_has_logged 2 ' cannot-fence .*node=1'
 must 5 "status names the remedy" status_has 2 'confirm-fenced --force 1'
 expect_exit 112 rf fence 1 --wait --timeout 3 "$LAB_AREA"
-expect "node 2 still does not lead" lab_lost 2
+expect "node 2 still does not lead" lab_is_not_leader 2
 expect_exit 0 rf confirm-fenced --force 1 "$LAB_AREA"
-must 10 "node 2 leads when node 1 is confirmed to be off" lab_leads 2
+must 10 "node 2 leads when node 1 is confirmed to be off" lab_is_leader 2
 lab_stop_node 2
 
 # In an area of an earlier release the failover still happens, but it proves nothing.
 "$LAB_BIN/rf-seed" "$LAB_AREA" compat 0 1
 start_with_node_1_leading 'so its writes can continue'
-lines=$(lab_lines 2)
-lab_kill_whole 1
-must 10 "node 2 takes over" lab_leads 2
-expect "node 2 has waited for the lease" lab_said_since 2 "$lines" ' out .*node=1 .*way=expired'
+lines=$(lab_count_log_lines 2)
+lab_kill_with_holder 1
+must 10 "node 2 takes over" lab_is_leader 2
+expect "node 2 has waited for the lease" lab_has_logged_since 2 "$lines" ' out .*node=1 .*way=expired'
 expect_exit 112 rf fence 1 --wait --timeout 3 "$LAB_AREA"

@@ -42,7 +42,7 @@ checks() {
 checked() {
 	local until=$(($(checks "$1" "$2") + $3))
 	must 15 "$3 more checks of node $1: $2" eval "[ \$(checks $1 $2) -ge $until ]"
-	expect "node $1 leads on" lab_leads "$1"
+	expect "node $1 leads on" lab_is_leader "$1"
 }
 
 says() {
@@ -64,7 +64,7 @@ chmod 755 "$LAB/check" "$LAB/hooks/note"
 service 1 true
 service 2 true
 lab_target
-lab_work
+lab_start_workload
 a=$LAB_LEADER b=$((3 - LAB_LEADER))
 checked "$a" ok 1
 expect "a standby is not checked" [ "$(checks $b ok)" = 0 ]
@@ -83,7 +83,7 @@ must 5 "status says why it stays" says "$a" 'stays here: no other host'
 
 say "somebody is"
 expect_exit 0 tool $b resume
-must 10 "node $b leads" lab_leads $b
+must 10 "node $b leads" lab_is_leader $b
 expect "the hook has the reason" grep -qx "$a demote unhealthy" "$LAB/tells"
 expect "the metrics have" eval 'tool "$a" metrics | grep -q "^ringfence_health_handovers_total.*\"unhealthy\"} 1$"'
 must 3 "the history has" ended unhealthy
@@ -92,7 +92,7 @@ say "a service has time to start"
 checked $b failed 5
 service "$a" true
 configure start-period 100ms
-must 10 "node $a leads again" lab_leads "$a"
+must 10 "node $a leads again" lab_is_leader "$a"
 must 3 "the history says that it never started" ended "start-failed unhealthy"
 
 say "not back to where it did not start; a check that hangs has failed"

@@ -17,7 +17,7 @@ for i in 1 2 3; do
 	END
 done
 lab_target
-lab_work
+lab_start_workload
 lab_kill_node "$LAB_LEADER"
 must 5 "somebody else writes after the kill" lab_wrote_since "$LAB_MARK"
 say "killed: $LAB_GAP"

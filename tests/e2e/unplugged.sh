@@ -10,23 +10,23 @@ plug() {
 
 lab_begin 2 --quorum survivors
 lab_target
-lab_work
+lab_start_workload
 
 first=$LAB_LEADER other=$((3 - LAB_LEADER))
 mark=$("$LAB_BIN/rf-mark")
 plug "$first" down
 must 5 "the other one writes" lab_wrote_since "$mark"
 say "unplugged node $first: $LAB_GAP"
-expect "the leader says why" lab_said "$first" ' isolated .*hears=1 beating=2'
+expect "the leader says why" lab_has_logged "$first" ' isolated .*hears=1 beating=2'
 must 3 "nodes show it" eval 'tool "$other" nodes | grep -Eq "^ *$first .*no-link"'
 plug "$first" up
-must 5 "there is a carrier again" lab_said "$first" "there is a carrier again"
-never 1 "it takes the volume back" lab_leads "$first"
+must 5 "there is a carrier again" lab_has_logged "$first" "there is a carrier again"
+never 1 "it takes the volume back" lab_is_leader "$first"
 
 LAB_LEADER=$other
-lines=$(lab_lines "$other")
+lines=$(lab_count_log_lines "$other")
 plug 1 down
 plug 2 down
-must 3 "both have no carrier" eval 'lab_said_since "$other" "$lines" "has a carrier: "'
-never 2 "the leader leaves though nobody is better off" lab_said_since "$other" "$lines" ' losing '
+must 3 "both have no carrier" eval 'lab_has_logged_since "$other" "$lines" "has a carrier: "'
+never 2 "the leader leaves though nobody is better off" lab_has_logged_since "$other" "$lines" ' losing '
 lab_check

@@ -26,8 +26,8 @@ grep -q "no-watchdog: does not say what it can do" "$LAB/out" || lab_fail "why? 
 mode=automatic
 lab_conf 1 >"$LAB/node1.conf"
 lab_nodes 1
-must 8 "it leads" lab_led
-expect "the log says that there is none" lab_said 1 'watchdog: .*no watchdog behind this node'
+must 8 "it leads" lab_find_leader
+expect "the log says that there is none" lab_has_logged 1 'watchdog: .*no watchdog behind this node'
 expect_exit 0 tool 1 status
 grep -q "^watchdog: none: .*no-watchdog" "$LAB/out" || lab_fail "status: $(cat "$LAB/out")"
 expect_exit 0 tool 1 --json status
@@ -49,21 +49,21 @@ ended() { # how the history says that the leadership of an epoch ended
 	sed -n 's/^epoch \([0-9]*\), node 1: reset by watchdog: vol0 did not drain$/\1/p' "$LAB/history"
 }
 one_life
-must 8 "it leads again" lab_led
+must 8 "it leads again" lab_find_leader
 stuck=$("$LAB_BIN/ringfence" history "$LAB_DEV" | sed -n 's/^vol0: epoch \([0-9]*\),.*/\1/p')
 expect "no leadership was ended by a watchdog yet" [ -z "$(ended)" ]
-lab_kill_whole 1
+lab_kill_with_holder 1
 printf '%s vol0 did not drain within 500 ms\n' 0000-another-boot >"$LAB/var/watchdog"
 one_life
-must 20 "the next incarnation leads" lab_led
-expect "the log says why" lab_said 1 'watchdog: it has reset this host: vol0 did not drain within 500 ms'
+must 20 "the next incarnation leads" lab_find_leader
+expect "the log says why" lab_has_logged 1 'watchdog: it has reset this host: vol0 did not drain within 500 ms'
 expect_exit 0 tool 1 status
 grep -q '^reset by watchdog: vol0 did not drain' "$LAB/out" || lab_fail "status: $(cat "$LAB/out")"
 expect "the history says which leadership that was" [ "$(ended)" = "$stuck" ]
 expect "and the area is good" "$LAB_BIN/ringfence" -q verify "$LAB_DEV"
 # The next incarnation crashes: that was no watchdog.
-lab_kill_whole 1
+lab_kill_with_holder 1
 one_life
-must 20 "and the one after it" lab_led
+must 20 "and the one after it" lab_find_leader
 expect "one leadership only" [ "$(ended)" = "$stuck" ]
 lab_stop_node 1

@@ -10,11 +10,11 @@ LAB_HOST[1]=$'b\xfcro'
 LAB_HOST[2]=$'\e[31ma' # a terminal would obey
 lab_target
 lab_nodes 1 2 3
-must 8 "a first leader" lab_led
+must 8 "a first leader" lab_find_leader
 leader=$LAB_LEADER
 
 for i in 1 2 3; do
-	must 3 "node $i knows the leader" lab_knows $i "$leader"
+	must 3 "node $i knows the leader" lab_knows_leader $i "$leader"
 	expect_exit 0 tool $i leader "$LAB_VOLUME"
 	grep -q "\b$leader\b" "$LAB/out" || lab_fail "node $i does not name node $leader: $(cat "$LAB/out")"
 	expect_exit 0 tool $i status

@@ -104,7 +104,7 @@ db_count() {
 }
 
 db_check() {
-	lab_end "$DB_CLIENT"
+	lab_stop_process "$DB_CLIENT"
 	db_count
 	expect "no row was acknowledged" [ "$DB_ACKNOWLEDGED" -gt 0 ]
 	expect "$DB_MISSING of $DB_ACKNOWLEDGED acknowledged rows are missing" [ "$DB_MISSING" = 0 ]

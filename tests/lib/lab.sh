@@ -7,7 +7,7 @@
 #   . "$(dirname "$0")/../lib/lab.sh"
 #   lab_begin 3             # three hosts on a bridge, a key, and a formatted loop device
 #   lab_target              # the NBD server
-#   lab_work      # a daemon and a writer on each node; waits for a leader
+#   lab_start_workload      # a daemon and a writer on each node; waits for a leader
 #   lab_kill_node "$LAB_LEADER"
 #   must 10 "another node writes" lab_wrote_since "$LAB_MARK"
 #   lab_check               # no stale write has landed, and no acknowledged write is lost
@@ -100,7 +100,7 @@ lab_begin() {
 	disks_begin
 	lab_add_switch
 	for ((i = 1; i <= LAB_N; i++)); do
-		lab_plug "$i"
+		lab_add_host "$i"
 	done
 	lab_make_key "$LAB/key"
 	lab_disk shared "${LAB_MIB:-32}" ${LAB_LOSETUP:-}

@@ -125,7 +125,7 @@ host_cables() {
 
 # The numbers of the current machine's FUSE connections.
 host_connections() {
-	awk '$5 ~ "^/run/ringfence-devices/" { print substr($3, 3) }' "/proc/$(machine_first)/mountinfo"
+	awk '$5 ~ "^/run/ringfence-devices/" { print substr($3, 3) }' "/proc/$(machine_find_init)/mountinfo"
 }
 
 # Nobody hears of it: the cables go with the processes. OFF_US is when. A killed nbdfuse would wait
@@ -139,21 +139,21 @@ host_off() {
 	for x in $connections; do
 		echo 1 >"$LAB_DISKS/fusectl/$x/abort"
 	done
-	on_machine "$1" machine_off
+	on_machine "$1" machine_power_off
 }
 
 host_on() {
 	ip -n "$LAB_TAG-n$1" -4 address flush dev eth0 secondary
 	ip -n "$LAB_TAG-n$1" -6 address flush dev eth0 deprecated
 	host_cables "$1" up
-	on_machine "$1" machine_again "$LAB_TAG-n$1"
+	on_machine "$1" machine_power_on "$LAB_TAG-n$1"
 }
 
 host_reboot() {
 	on_machine "$1" machine_reboot "$LAB_TAG-n$1" 2>>"$LAB/machine$1.log"
 }
 
-# At exit the hosts need host_off, because their nbdfuse processes would block machine_off.
+# At exit the hosts need host_off, because their nbdfuse processes would block machine_power_off.
 hosts_power_off() {
 	local n
 	lab_resume_processes

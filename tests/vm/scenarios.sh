@@ -151,7 +151,7 @@ fault_resign() {
 }
 fault_cut() { # who leads may go on leading
 	set_cluster_link "$leader" off
-	lab_last 3
+	lab_hold_fault 3
 	check "network cut: one writes" 60 one_writes
 	before=$(count_accepted "$leader")
 	check "network cut: and goes on" 20 is_still_writing "$leader"

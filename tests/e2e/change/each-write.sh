@@ -14,7 +14,7 @@ kills=0
 
 for ((n = 0; ; n++)); do
 	lab_node 1
-	must 15 "write $n: it leads" lab_leads 1
+	must 15 "write $n: it leads" lab_is_leader 1
 	expect "write $n: the next epoch" [ "$(epoch 1)" = $((n + 1)) ]
 	[ "$n" = 0 ] || expect "write $n: the last state" state_is 1 $((n - 1))
 	expect_exit 0 put 1 "$n"

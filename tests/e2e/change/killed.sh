@@ -10,7 +10,7 @@
 lab_begin 3 --lease 2s --suspect 1s --isolation 2s
 spares 4
 lab_target
-lab_work
+lab_start_workload
 expect_exit 0 put "$LAB_LEADER" kept
 
 all_are() {
@@ -18,7 +18,7 @@ all_are() {
 	for i in 1 2 3; do
 		must 30 "node $i: $1" node_is "$i" "$1"
 	done
-	must 15 "a leader" lab_led
+	must 15 "a leader" lab_find_leader
 	expect "the state is kept" state_is "$LAB_LEADER" kept
 }
 
@@ -33,7 +33,7 @@ decide_without() {
 	kill -STOP "${LAB_TARGET}" # nobody agrees before the target does
 	change_begin "${@:2}"
 	must 10 "it is proposed" grep -q 'asking the nodes' "$LAB/change.out"
-	lab_last 0.5 # it sees who lives
+	lab_hold_fault 0.5 # it sees who lives
 	kill -STOP "$CHANGE"
 	kill -CONT "${LAB_TARGET}"
 	must 15 "all agree" agreed
@@ -64,7 +64,7 @@ expect "in the same epoch" [ "$(epoch 1)" = "$before" ]
 say "the leader, too"
 dead=$LAB_LEADER
 decide_without "$dead" --hold 300ms
-lab_kill_whole "$dead"
+lab_kill_with_holder "$dead"
 must 15 "another one writes" lab_wrote_since "$LAB_MARK"
 lab_node "$dead"
 all_are '.hold_ms == 300'
@@ -72,7 +72,7 @@ all_are '.hold_ms == 300'
 say "everybody"
 decide_without "1 2 3" --disks "${spare[0]},${spare[1]},${spare[2]}"
 for i in 1 2 3; do
-	lab_kill_whole "$i"
+	lab_kill_with_holder "$i"
 done
 expect "nobody has crossed" area_is '.under_way == "decided"'
 lab_nodes 1 2 3
@@ -82,9 +82,9 @@ say "the leader sleeps through two changes"
 asleep=$LAB_LEADER
 kill -STOP "${LAB_DAEMON[$asleep]}"
 expect_exit 0 change --history 16
-said "node $asleep .* is silent"
+expect_output "node $asleep .* is silent"
 expect_exit 107 change --history 8
-said "node $asleep .* has missed the last change"
+expect_output "node $asleep .* has missed the last change"
 expect_exit 0 change --history 8 --hold 200ms --force
 kill -CONT "${LAB_DAEMON[$asleep]}"
 all_are '.hold_ms == 200'
@@ -96,8 +96,8 @@ kill -STOP "${LAB_DAEMON[$asleep]}"
 expect_exit 0 change --history 16
 expect_exit 0 rf fence --wait "$asleep" "$LAB_AREA"
 kill -CONT "${LAB_DAEMON[$asleep]}"
-must 15 "it leaves" lab_gone "${LAB_DAEMON[$asleep]}"
-expect "and says why" lab_said "$asleep" 'was told to stop'
+must 15 "it leaves" lab_has_exited "${LAB_DAEMON[$asleep]}"
+expect "and says why" lab_has_logged "$asleep" 'was told to stop'
 lab_node "$asleep"
 all_are true
 
@@ -124,7 +124,7 @@ dd if=/dev/zero of="${spare[3]}" bs=1M count=1 oflag=direct status=none
 for i in 1 2 3; do
 	kill -CONT "${LAB_DAEMON[$i]}"
 done
-must 10 "nobody leads in a sealed area" lab_lost "$LAB_LEADER"
+must 10 "nobody leads in a sealed area" lab_is_not_leader "$LAB_LEADER"
 expect_exit 74 change --finish
 for i in 1 2 3; do
 	lab_stop_node "$i"

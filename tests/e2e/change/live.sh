@@ -12,7 +12,7 @@ lab_begin 3 --lease 2s --suspect 1s --isolation 2s
 spares 2
 spares 3 --sector-size 4096
 lab_target
-lab_work
+lab_start_workload
 leader=$LAB_LEADER
 first=$(epoch "$leader")
 steps=0
@@ -23,7 +23,7 @@ service=$!
 	for ((n = 1; ; n++)); do
 		[ ! -e "$LAB/enough" ] || exit
 		put "$leader" "$n" 2>>"$LAB/refused" && say "$n" >"$LAB/committed"
-		lab_last 0.02
+		lab_hold_fault 0.02
 	done
 ) &
 putter=$!
@@ -36,22 +36,22 @@ step() {
 	for i in "${!LAB_DAEMON[@]}"; do
 		must 5 "${*:2}: node $i has it" node_is "$i" "$1"
 	done
-	expect "${*:2}: the leader stays" lab_leads "$leader"
+	expect "${*:2}: the leader stays" lab_is_leader "$leader"
 	expect "${*:2}: so does its epoch" [ "$(epoch "$leader")" = "$first" ]
-	expect "${*:2}: its command runs on" lab_alive "$service"
+	expect "${*:2}: its command runs on" lab_is_running "$service"
 	steps=$((steps + 1))
 }
 
 step '.disks == 3' --disks "$LAB_DATA,${spare[0]},${spare[1]}"
 expect_exit 0 rf maintenance on --for 10m --reason moving "$LAB_AREA"
 step '.nodes == 5' --nodes 5
-lab_plug 4
+lab_add_host 4
 lab_node 4 # with the configuration of the first day
 lab_writer 4
 must 10 "a fourth node joins" node_is 4 '.health | test("maintenance")'
 expect_exit 0 rf maintenance off "$LAB_AREA"
 in_node 4 "$LAB_BIN/ringfence" --socket "$(lab_socket 4)" doctor --config "$LAB/node4.conf" >"$LAB/out" 2>&1
-said 'has moved'
+expect_output 'has moved'
 step '.lease_ms == 3000' --lease 3s --heartbeat 200ms --history 16 --volume-add logs --volume-rename vol0=data
 step '.lease_ms == 2000' --lease 2s --heartbeat 100ms --disks "${spare[2]},${spare[3]},${spare[4]}"
 expect_exit 0 rf wipe --yes "${spare[0]}"
@@ -66,7 +66,7 @@ expect "no helper is left unreaped" [ "$(ps -o stat= --ppid "${LAB_DAEMON[$leade
 mark=$(lab_mark)
 expect_exit 0 tool "$leader" handover --to 4 "$LAB_VOLUME"
 must 10 "the new node writes" lab_wrote_since "$mark"
-must 5 "and leads" lab_leads 4
+must 5 "and leads" lab_is_leader 4
 expect "in the next epoch" [ "$(epoch 4)" = $((first + 1)) ]
 expect "with the last state" state_is 4 "$(cat "$LAB/committed")"
 lab_kill_node 4

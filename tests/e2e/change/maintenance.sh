@@ -27,12 +27,12 @@ finish_change() {
 
 lab_begin 2 --quorum survivors --lease 2s --inflight 2s
 lab_nodes 1 2
-must 10 "a node leads" lab_led
+must 10 "a node leads" lab_find_leader
 must 10 "node 2 has joined" node_is 2 true
 
 pause_change 8
 expect_exit 75 rf "${turn_on[@]}" "$LAB_AREA"
-said "is being changed"
+expect_output "is being changed"
 expect "status works during a change" maintenance_is false
 finish_change
 expect_exit 0 rf "${turn_on[@]}" "$LAB_AREA"

@@ -36,7 +36,7 @@ dd if=/dev/zero of="${spare[2]}" bs=1M count=2 oflag=direct status=none
 expect_exit 0 rf repair --yes --replace "${spare[2]}" "${spare[0]}" "${spare[1]}"
 same_content "on three disks"
 expect_exit 2 rf slots "$LAB_AREA"
-said 'has moved'
+expect_output 'has moved'
 expect_exit 107 make_area "$LAB_AREA"
 expect_exit 0 change --offline --disks "$LAB_AREA" --state-bytes 4096 --nodes 3 --force # its daemons were killed
 same_content "back"
@@ -44,14 +44,14 @@ expect "the data are untouched" [ "$(tail -c +$((1 + (1 << 20))) "$LAB_AREA" | c
 
 expect_exit 0 rf image --to "$LAB/image" "$LAB_AREA"
 expect_exit 0 rf history "$LAB/image"
-stride /dev/zero 0 "$LAB_AREA" 0
+copy_record /dev/zero 0 "$LAB_AREA" 0
 expect_exit 0 change --finish
 expect "a lost anchor is written again" area_is '.host != null'
-stride /dev/zero 0 "$LAB_AREA" 1 # its superblock
-stride /dev/zero 0 "$LAB_AREA" 8 # its volume
+copy_record /dev/zero 0 "$LAB_AREA" 1 # its superblock
+copy_record /dev/zero 0 "$LAB_AREA" 8 # its volume
 expect_exit 0 rf repair --yes --name 0=vol0 "$LAB_AREA"
 expect_exit 0 rf dump --record all "$LAB_AREA"
-said 'data_offset_bytes.*1048576'
+expect_output 'data_offset_bytes.*1048576'
 same_content repaired
 expect_exit 0 rf wipe --yes --force "$LAB_AREA"
 expect_exit 2 change
@@ -65,7 +65,7 @@ verified
 LAB_AREA=${spare[3]}
 expect_exit 0 make_area --reserve end "$LAB_AREA"
 expect_exit 107 change --offline --nodes 4
-said 'move it to other devices'
+expect_output 'move it to other devices'
 expect_exit 0 rf wipe --yes "${spare[0]}"
 truncate -s 16M "$LAB_DISKS/spare3"
 losetup -c "$LAB_AREA"

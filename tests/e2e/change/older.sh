@@ -17,12 +17,12 @@ LAB_PLUGIN=$plugin lab_target
 LAB_PROGRAM[3]=$old/build/bin/ringfenced
 LAB_HOST[3]=elder
 lab_nodes 1 2 3
-must 10 "the old daemon joins" lab_said 3 ' joined '
+must 10 "the old daemon joins" lab_has_logged 3 ' joined '
 expect_exit 107 change --nodes 4
-said 'node 3 \(elder\) is joined with a release'
+expect_output 'node 3 \(elder\) is joined with a release'
 lab_stop_node 3
 expect_exit 107 change --hold 100ms
-said 'one of its fences'
+expect_output 'one of its fences'
 lab_node 3
 must 10 "a change that was given up keeps nobody out" node_is 3 true
 for i in 1 2 3; do
@@ -32,10 +32,10 @@ done
 # Its plugin runs on through an offline change, and lets nobody in.
 expect_exit 0 change --offline --hold 100ms
 lab_nodes 1 2
-never 4 "the old plugin admits a leader by the sealed area" lab_led
-lab_end "${LAB_DAEMON[1]}"
-lab_end "${LAB_DAEMON[2]}"
-lab_end "$LAB_TARGET"
+never 4 "the old plugin admits a leader by the sealed area" lab_find_leader
+lab_stop_process "${LAB_DAEMON[1]}"
+lab_stop_process "${LAB_DAEMON[2]}"
+lab_stop_process "$LAB_TARGET"
 
 fails() {
 	timeout 20 "$@" >"$LAB/out" 2>&1 </dev/null
@@ -44,18 +44,18 @@ fails() {
 
 untouched() {
 	local sum words
-	sum=$(sum_of "$1")
+	sum=$(checksum_file "$1")
 	LAB_AREA=$1 lab_conf 3 >"$LAB/old.conf"
 	fails ip netns exec "$LAB_TAG-n3" "${LAB_PROGRAM[3]}" --config "$LAB/old.conf" --socket "$LAB/old.sock"
-	said superblock
+	expect_output superblock
 	fails nbdkit -f -U "$LAB/old.nbd" "$plugin" "area=$1" "key-file=$LAB/key"
-	said 'use a newer ringfence'
+	expect_output 'use a newer ringfence'
 	for words in slots history verify "repair --yes" "wipe --yes" "fence 1" "format --cluster x --nodes 1 --volume v"; do
 		# shellcheck disable=SC2086 # words
 		fails "$old/build/bin/ringfence" $words "$1"
-		said superblock
+		expect_output superblock
 	done
-	expect "$1 is as it was" [ "$(sum_of "$1")" = "$sum" ]
+	expect "$1 is as it was" [ "$(checksum_file "$1")" = "$sum" ]
 }
 
 untouched "$LAB_AREA"

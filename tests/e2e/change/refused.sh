@@ -10,14 +10,14 @@ lab_begin 3 --lease 2s --suspect 1s --isolation 2s
 spares 2
 lab_target
 expect_exit 107 change --nodes 4
-said 'no daemon runs: say --offline'
-lab_work
+expect_output 'no daemon runs: say --offline'
+lab_start_workload
 first=$(epoch "$LAB_LEADER")
 
 # refused CODE PATTERN OPTION...
 refused() {
 	expect_exit "$1" change "${@:3}"
-	said "$2"
+	expect_output "$2"
 	expect "${*:3}: nothing has happened" area_is '.changes == 0 and .under_way == "none"'
 }
 
@@ -40,7 +40,7 @@ refused 107 '3 of 7 voters' --nodes 7 --disks "${spare[0]}"
 refused 107 'configuration does not fit' --volume-remove vol0 --disks "${spare[0]}"
 say "nonsense" >>"$LAB/node2.conf"
 refused 107 'node 2 .* configuration does not fit' --nodes 4
-must 5 "its log says why" lab_said 2 'cannot follow: .*node2.conf'
+must 5 "its log says why" lab_has_logged 2 'cannot follow: .*node2.conf'
 expect "the leader stays" [ "$(epoch "$LAB_LEADER")" = "$first" ]
 lab_check
 verified

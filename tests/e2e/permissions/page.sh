@@ -143,7 +143,7 @@ member_stops() {
 	said 'too many clients: try again'
 	gets 0 root "$LEADER" leader db
 	pkill -TERM -P "${LAB_PIDS[-1]}" # the shell that waits for it would leave it there
-	lab_end "${LAB_PIDS[-1]}"
+	lab_stop_process "${LAB_PIDS[-1]}"
 	must 5 "the seats are free again" asks member "$LEADER" leader db
 }
 
@@ -194,7 +194,7 @@ disk_changes() {
 # whoever can write the quorum disk, stops: every node, by an order
 disk_stops() {
 	gets 112 operator 1 fence 3 "$USERS_DIR/disk" # does not wait for proof
-	must 5 "node 3 obeys" lab_said 3 ' stop-ordered '
+	must 5 "node 3 obeys" lab_has_logged 3 ' stop-ordered '
 }
 
 # ---- whoever has the key, and reaches a storage host ----
@@ -222,7 +222,7 @@ key_stops() {
 	name=$(name_of data) && shut=$(name_of shut) || lab_fail "$name $shut"
 	as keeper nbdinfo "nbd+unix:///$shut?socket=$USERS_DIR/target.sock" >"$LAB/out" 2>&1
 	! open_as keeper "$name" "$LAB/state" || lab_fail "a shut epoch writes on"
-	must 10 "its leader notices" lab_said "$LEADER" "losing volume=$LAB_VOLUME .*cause=gate"
+	must 10 "its leader notices" lab_has_logged "$LEADER" "losing volume=$LAB_VOLUME .*cause=gate"
 	# the tool writes orders to files: the area is one, by way of the server
 	lab_mount_nbd "$USERS_DIR/area" "nbd+unix:///$(name_of quorum)?socket=$USERS_DIR/target.sock"
 	lab_attach_loop "$USERS_DIR/area"
@@ -230,7 +230,7 @@ key_stops() {
 	must 10 "the next leader" leader_of "$LAB_VOLUME"
 	other=$((3 - LEADER))
 	gets 112 root 1 fence $other "$dev"
-	must 5 "node $other obeys" lab_said $other ' stop-ordered '
+	must 5 "node $other obeys" lab_has_logged $other ' stop-ordered '
 	lab_stop_node $other # until it is restarted
 	lab_node $other
 }
@@ -284,7 +284,7 @@ lab_socket() {
 }
 
 lab_begin 3 --volume db
-lab_plug 9
+lab_add_host 9
 mknod -m 660 "$USERS_DIR/disk" b $((0x$(stat -c %t "$LAB_AREA"))) $((0x$(stat -c %T "$LAB_AREA")))
 chgrp disk "$USERS_DIR/disk"
 install -m 600 -o keeper "$LAB/key" "$USERS_DIR/keeper.key"
@@ -293,7 +293,7 @@ chmod 666 "$LAB_SOCK"
 touch "$USERS_DIR/target.sock"
 mount --bind "$LAB_SOCK" "$USERS_DIR/target.sock" || lab_skip "cannot mount a socket"
 lab_nodes 1 2
-must 10 "a leader" lab_led
+must 10 "a leader" lab_find_leader
 must 10 "a leader of db" leader_of db
 
 # Another host that sees the disk, with a key of its own. Its socket is where everybody may write.
@@ -302,7 +302,7 @@ lab_conf 3 | sed "s,^key-file = .*,key-file = $LAB/key3," >"$LAB/node3.conf"
 mkdir -m 1777 "$USERS_DIR/node3"
 as anybody touch "$(lab_socket 3).paused"
 lab_nodes 3
-must 10 "node 3 joins" lab_said 3 ' joined '
+must 10 "node 3 joins" lab_has_logged 3 ' joined '
 
 n=0
 for cell in $(sed -nE 's/^([a-z]+_(sees|changes|stops))\(\) \{$/\1/p' "$0"); do

@@ -5,7 +5,7 @@
 
 LAB_POLL_S=0.02     # interval at which wait_until checks its condition
 LAB_TIMEOUT_FACTOR= # replaces RF_LIMIT_FACTOR if it is not empty
-LAB_FAULT_FACTOR=1  # multiplies the durations of lab_last
+LAB_FAULT_FACTOR=1  # multiplies the durations of lab_hold_fault
 
 say() {
 	printf '%s\n' "$*"
@@ -58,8 +58,8 @@ never() {
 	! wait_until "$limit" "$@" || lab_fail "$words"
 }
 
-# lab_last SECONDS: let an injected fault last that long. Do not use it to wait for a result.
-lab_last() {
+# lab_hold_fault SECONDS: let an injected fault last that long. Do not use it to wait for a result.
+lab_hold_fault() {
 	if [ "$LAB_FAULT_FACTOR" = 1 ]; then
 		sleep "$1"
 	else
@@ -86,9 +86,9 @@ expect_exit() {
 	[ $rc -eq "$code" ] || lab_fail "exit $rc, not $code: $* : $(cat "$LAB/out")"
 }
 
-# said PATTERN: fail the test unless the output of the last expect_exit matches the extended
+# expect_output PATTERN: fail the test unless the output of the last expect_exit matches the extended
 # regular expression. Case is ignored.
-said() {
+expect_output() {
 	grep -Eqi -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
 }
 

@@ -51,23 +51,23 @@ lab_make_tempdir() {
 
 # ---- processes ----
 
-# lab_alive PID
-lab_alive() {
+# lab_is_running PID
+lab_is_running() {
 	kill -0 "$1" 2>/dev/null
 }
 
-# lab_gone PID
-lab_gone() {
-	! lab_alive "$1"
+# lab_has_exited PID
+lab_has_exited() {
+	! lab_is_running "$1"
 }
 
-# lab_end PID: send SIGTERM, and SIGKILL if the process has not exited after two seconds.
-lab_end() {
+# lab_stop_process PID: send SIGTERM, and SIGKILL if the process has not exited after two seconds.
+lab_stop_process() {
 	local pid=$1
-	lab_alive "$pid" || return 0
+	lab_is_running "$pid" || return 0
 	kill -CONT "$pid" 2>/dev/null
 	kill -TERM "$pid" 2>/dev/null
-	wait_until 2 lab_gone "$pid" || kill -KILL "$pid" 2>/dev/null
+	wait_until 2 lab_has_exited "$pid" || kill -KILL "$pid" 2>/dev/null
 	wait "$pid" 2>/dev/null
 }
 
@@ -85,7 +85,7 @@ lab_release_resources() {
 	local i x
 	lab_resume_processes
 	for ((i = ${#LAB_PIDS[@]} - 1; i >= 0; i--)); do
-		lab_end "${LAB_PIDS[i]}"
+		lab_stop_process "${LAB_PIDS[i]}"
 	done
 	for x in "${LAB_LOOPS[@]}"; do
 		losetup -d "$x" 2>/dev/null

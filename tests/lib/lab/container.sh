@@ -70,7 +70,7 @@ root_files() {
 
 # Let only static units start, so that the machine neither runs the services of this system a second
 # time nor probes its hardware.
-machine_sober() {
+machine_mask_units() {
 	local unit
 	rm -rf "$MACHINE"/etc/systemd/system/*.{wants,requires}
 	mkdir "$MACHINE/etc/systemd/system/multi-user.target.wants"
@@ -128,7 +128,7 @@ machine_make_cgroup() {
 }
 
 # Print the process ID of the machine's systemd. Return 1 if the machine is off.
-machine_first() {
+machine_find_init() {
 	local pid=${MACHINE_PID[$MACHINE_N]-} children
 	children=$(cat "/proc/$pid/task/$pid/children") && [ -n "$children" ] &&
 		say "${children% }"
@@ -138,9 +138,9 @@ machine_is_running() {
 	[[ $(in_machine systemctl is-system-running) =~ ^(running|degraded)$ ]]
 }
 
-# machine_again [NETNS]: start systemd and wait until the enabled units have started. Without NETNS
+# machine_power_on [NETNS]: start systemd and wait until the enabled units have started. Without NETNS
 # the machine has no network interfaces.
-machine_again() {
+machine_power_on() {
 	local net=(unshare --net) log=$LAB/machine$MACHINE_N.log
 	[ -z "${1:-}" ] || net=(ip netns exec "$1")
 	machine_make_cgroup
@@ -155,17 +155,17 @@ machine_again() {
 # machine_boot [NETNS [HOSTNAME]]: boot the machine for the first time.
 machine_boot() {
 	[ -x "$MACHINE/lib/systemd/systemd" ] || lab_skip "needs systemd"
-	machine_sober
+	machine_mask_units
 	[ -z "${2-}" ] || say "$2" >"$MACHINE/etc/hostname"
-	machine_again "${1-}"
+	machine_power_on "${1-}"
 }
 
 # machine_reboot [NETNS]: shut the machine down cleanly and start it again.
 machine_reboot() {
 	in_machine systemctl reboot
-	must 60 "machine $MACHINE_N goes down" lab_gone "${MACHINE_PID[$MACHINE_N]}"
-	machine_off
-	machine_again "$@"
+	must 60 "machine $MACHINE_N goes down" lab_has_exited "${MACHINE_PID[$MACHINE_N]}"
+	machine_power_off
+	machine_power_on "$@"
 }
 
 # ---- a running machine ----
@@ -173,7 +173,7 @@ machine_reboot() {
 # in_machine COMMAND...: run COMMAND as root. Return 125 if the machine is off.
 in_machine() {
 	local first
-	first=$(machine_first) || return 125
+	first=$(machine_find_init) || return 125
 	nsenter -t "$first" -m -p -i -u -n -C -- env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin \
 		LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive "$@"
 }
@@ -208,7 +208,7 @@ machine_remove_cgroup() {
 }
 
 # Kill the machine as a power failure would, and wait until all of its processes have exited.
-machine_off() {
+machine_power_off() {
 	local pid=${MACHINE_PID[$MACHINE_N]-}
 	if [ -n "$pid" ]; then
 		kill -KILL "$pid" 2>/dev/null
@@ -223,7 +223,7 @@ machine_save_journals() {
 	local n
 	[[ ! $LAB_STATUS =~ ^(0|77)$ ]] || [ -n "${LAB_KEEP-}" ] || return 0
 	for n in "${!MACHINE_PID[@]}"; do
-		timeout 10 nsenter -t "$(on_machine "$n" machine_first)" -m -p -- journalctl --no-pager \
+		timeout 10 nsenter -t "$(on_machine "$n" machine_find_init)" -m -p -- journalctl --no-pager \
 			-o short-precise >"$LAB/machine$n.journal" 2>&1
 	done
 }
@@ -232,6 +232,6 @@ machine_stop_all() {
 	local n
 	machine_save_journals
 	for n in "${!MACHINE_CGROUP[@]}"; do
-		on_machine "$n" machine_off
+		on_machine "$n" machine_power_off
 	done
 }

@@ -41,9 +41,9 @@ lab_nodes() {
 	done
 }
 
-# lab_daemon_lives NODE
-lab_daemon_lives() {
-	lab_alive "${LAB_DAEMON[$1]}"
+# lab_is_daemon_running NODE
+lab_is_daemon_running() {
+	lab_is_running "${LAB_DAEMON[$1]}"
 }
 
 # lab_signal SIGNAL NODE: signal the daemon, and print a mark (see lab_mark) taken just before.
@@ -51,8 +51,8 @@ lab_signal() {
 	"$LAB_BIN/rf-mark" "$(kill -l "$1")" "${LAB_DAEMON[$2]}"
 }
 
-# lab_signal_will SIGNAL NODE: signal the state holder process of the daemon.
-lab_signal_will() {
+# lab_signal_holder SIGNAL NODE: signal the state holder process of the daemon.
+lab_signal_holder() {
 	pkill "-$1" -P "${LAB_DAEMON[$2]}" -x ringfence-will
 }
 
@@ -63,17 +63,17 @@ lab_kill_node() {
 	unset "LAB_DAEMON[$1]"
 }
 
-# lab_kill_whole NODE: kill the daemon and its state holder process, as a host crash does. The
+# lab_kill_with_holder NODE: kill the daemon and its state holder process, as a host crash does. The
 # slot of the node remains unchanged, and its peers receive no exit message.
-lab_kill_whole() {
-	lab_signal_will KILL "$1"
+lab_kill_with_holder() {
+	lab_signal_holder KILL "$1"
 	lab_kill_node "$1"
 }
 
 # lab_stop_node NODE: shut the daemon down, which closes its slot. Fail unless it exits with 0.
 lab_stop_node() {
 	kill -TERM "${LAB_DAEMON[$1]}"
-	must 4 "the daemon of node $1 ends after TERM" lab_gone "${LAB_DAEMON[$1]}"
+	must 4 "the daemon of node $1 ends after TERM" lab_has_exited "${LAB_DAEMON[$1]}"
 	wait "${LAB_DAEMON[$1]}" || lab_fail "the daemon of node $1 left with exit $?"
 	unset "LAB_DAEMON[$1]"
 }
@@ -87,7 +87,7 @@ lab_stop_local_nodes() {
 		kill -TERM "$pid" 2>/dev/null
 	done
 	for pid in "${LAB_DAEMON[@]}" "${LAB_WRITER[@]}"; do
-		lab_end "$pid"
+		lab_stop_process "$pid"
 	done
 }
 
@@ -106,13 +106,13 @@ lab_query_role() {
 	timeout "$2" "$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" is-leader "$LAB_VOLUME" >/dev/null 2>&1
 }
 
-# lab_leads NODE
-lab_leads() {
+# lab_is_leader NODE
+lab_is_leader() {
 	lab_query_role "$1" 1
 }
 
-# lab_lost NODE: succeed only if the daemon replies that it does not lead.
-lab_lost() {
+# lab_is_not_leader NODE: succeed only if the daemon replies that it does not lead.
+lab_is_not_leader() {
 	lab_query_role "$1" 2
 	[ $? -eq 1 ]
 }
@@ -121,7 +121,7 @@ lab_lost() {
 lab_leader() {
 	local i
 	for i in "${!LAB_DAEMON[@]}"; do
-		if [ "$i" != "${1-}" ] && lab_leads "$i"; then
+		if [ "$i" != "${1-}" ] && lab_is_leader "$i"; then
 			say "$i"
 			return 0
 		fi
@@ -130,19 +130,19 @@ lab_leader() {
 }
 
 # Set LAB_LEADER to the leader. Return 1 if no node leads.
-lab_led() {
+lab_find_leader() {
 	LAB_LEADER=$(lab_leader)
 }
 
-# lab_led_by_other NODE: set LAB_LEADER if another node leads. Otherwise return 1 and leave it
+# lab_find_other_leader NODE: set LAB_LEADER if another node leads. Otherwise return 1 and leave it
 # unchanged.
-lab_led_by_other() {
+lab_find_other_leader() {
 	local found
 	found=$(lab_leader "$1") && LAB_LEADER=$found
 }
 
-# lab_knows NODE LEADER: succeed if NODE reports that LEADER leads.
-lab_knows() {
+# lab_knows_leader NODE LEADER: succeed if NODE reports that LEADER leads.
+lab_knows_leader() {
 	tool "$1" leader "$LAB_VOLUME" | grep -q "^node $2 "
 }
 
@@ -153,17 +153,17 @@ lab_epoch() {
 
 # ---- logs ----
 
-# lab_said NODE PATTERN: succeed if a log line matches the extended regular expression.
-lab_said() {
+# lab_has_logged NODE PATTERN: succeed if a log line matches the extended regular expression.
+lab_has_logged() {
 	grep -Eq -- "$2" "$LAB/node$1.log"
 }
 
-# lab_lines NODE
-lab_lines() {
+# lab_count_log_lines NODE
+lab_count_log_lines() {
 	wc -l <"$LAB/node$1.log"
 }
 
-# lab_said_since NODE COUNT PATTERN: do the same as lab_said, but skip COUNT lines.
-lab_said_since() {
+# lab_has_logged_since NODE COUNT PATTERN: do the same as lab_has_logged, but skip COUNT lines.
+lab_has_logged_since() {
 	tail -n "+$(($2 + 1))" "$LAB/node$1.log" | grep -Eq -- "$3"
 }

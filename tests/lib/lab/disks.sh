@@ -74,7 +74,7 @@ make_area() {
 
 # Format three new quorum disks for a single node and append them to the array `disks`. Remove the
 # configuration of node 1, so that the next lab_node writes a new one.
-three_disks() {
+make_three_quorum_disks() {
 	local q
 	for q in 1 2 3; do
 		lab_disk "quorum$q" 4
@@ -87,18 +87,18 @@ three_disks() {
 
 # ---- contents ----
 
-# sum_of FILE: print the checksum and the size.
-sum_of() {
+# checksum_file FILE: print the checksum and the size.
+checksum_file() {
 	cksum <"$1"
 }
 
-# scribble DEVICE OFFSET TEXT: overwrite a few bytes and flush them.
-scribble() {
+# write_bytes DEVICE OFFSET TEXT: overwrite a few bytes and flush them.
+write_bytes() {
 	printf '%s' "$3" | dd of="$1" bs=1 seek="$2" conv=notrunc,fsync status=none
 }
 
-# stride FROM-DEVICE INDEX TO-DEVICE INDEX: copy one record of 4096 bytes.
-stride() {
+# copy_record FROM-DEVICE INDEX TO-DEVICE INDEX: copy one record of 4096 bytes.
+copy_record() {
 	dd if="$1" of="$3" bs=4096 skip="$2" seek="$4" count=1 conv=notrunc,fsync status=none
 }
 
@@ -123,16 +123,16 @@ lab_path_stall() {
 	kill -STOP "${LAB_PATH_PID[$1]}"
 }
 
-# lab_path_go NODE: complete the stalled I/O.
-lab_path_go() {
+# lab_path_resume NODE: complete the stalled I/O.
+lab_path_resume() {
 	kill -CONT "${LAB_PATH_PID[$1]}"
 }
 
-# lab_path_back NODE: resume after a stall that was longer than the lease and the grace time. A
+# lab_path_resume_late NODE: resume after a stall that was longer than the lease and the grace time. A
 # gate assumes that such I/O has failed (assumption A4), so the part vm fails it. Here the NBD server
 # rejects it.
-lab_path_back() {
-	lab_path_go "$1"
+lab_path_resume_late() {
+	lab_path_resume "$1"
 }
 
 # lab_path_fail NODE read|write: make reads or writes fail with EIO.
@@ -140,7 +140,7 @@ lab_path_fail() {
 	touch "$LAB_DISKS/path$1/no-$2"
 }
 
-# lab_path_mend NODE: undo lab_path_fail.
-lab_path_mend() {
+# lab_path_repair NODE: undo lab_path_fail.
+lab_path_repair() {
 	rm -f "$LAB_DISKS/path$1/no-read" "$LAB_DISKS/path$1/no-write"
 }

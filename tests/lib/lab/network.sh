@@ -6,8 +6,8 @@
 # The bridges are in the namespace $LAB_TAG-b, which is called the switch. Host N has the namespace
 # $LAB_TAG-nN. No interface is connected to the network of the machine that runs the test.
 
-# lab_netns NAME: create a namespace whose loopback interface is up.
-lab_netns() {
+# lab_add_netns NAME: create a namespace whose loopback interface is up.
+lab_add_netns() {
 	ip netns add "$1" 2>/dev/null || lab_skip "cannot make network namespaces here"
 	LAB_NETNS+=("$1")
 	ip -n "$1" link set lo up
@@ -21,7 +21,7 @@ lab_add_bridge() {
 
 # Create the switch with the bridge br0, which carries the cluster network.
 lab_add_switch() {
-	lab_netns "$LAB_TAG-b"
+	lab_add_netns "$LAB_TAG-b"
 	lab_add_bridge br0
 }
 
@@ -47,9 +47,9 @@ lab_connect_host() {
 	ip -n "$ns" link set "$2" up
 }
 
-# lab_plug NODE: create the namespace of a host, and connect its eth0 to the port pNODE of br0.
-lab_plug() {
-	lab_netns "$LAB_TAG-n$1"
+# lab_add_host NODE: create the namespace of a host, and connect its eth0 to the port pNODE of br0.
+lab_add_host() {
+	lab_add_netns "$LAB_TAG-n$1"
 	lab_connect_host "$1" eth0 br0 "p$1" "10.99.0.$1/24" "fd99::$1/64"
 }
 

@@ -64,7 +64,7 @@ vm_print_log_path() {
 
 # vm_has_launched NAME: succeed once QEMU has a PID file or tests/vm/boot has failed.
 vm_has_launched() {
-	[ -s "$(vm_print_log_path "$1" pid)" ] || lab_gone "$(cat "$RF_MACHINES/$1.job")"
+	[ -s "$(vm_print_log_path "$1" pid)" ] || lab_has_exited "$(cat "$RF_MACHINES/$1.job")"
 }
 
 # vm_boot NAME SCRIPT MEGABYTES KERNEL-ARGUMENTS QEMU-ARGUMENTS: start a VM that runs
@@ -111,7 +111,7 @@ vm_print_disk_args() {
 
 # vm_is_running NAME
 vm_is_running() {
-	[ -e "$RF_MACHINES/$1.log" ] && lab_alive "$(cat "$(vm_print_log_path "$1" pid)")"
+	[ -e "$RF_MACHINES/$1.log" ] && lab_is_running "$(cat "$(vm_print_log_path "$1" pid)")"
 }
 
 # vm_has_exited NAME

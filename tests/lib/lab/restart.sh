@@ -3,31 +3,31 @@
 #
 # Daemon restarts in which the test takes the role of the service manager.
 
-# restart_ends SIGNAL NODE: signal the daemon and wait for its exit. Set RESTART_EXIT to its exit
+# restart_end_daemon SIGNAL NODE: signal the daemon and wait for its exit. Set RESTART_EXIT to its exit
 # status, and RESTART_LINE to the length of its log before the signal.
-restart_ends() {
-	RESTART_LINE=$(lab_lines "$2")
+restart_end_daemon() {
+	RESTART_LINE=$(lab_count_log_lines "$2")
 	kill "-$1" "${LAB_DAEMON[$2]}"
 	wait "${LAB_DAEMON[$2]}" 2>/dev/null
 	RESTART_EXIT=$?
 	unset "LAB_DAEMON[$2]"
 }
 
-# restart_says NODE PATTERN: wait for a matching log line after the last restart_ends.
-restart_says() {
-	must 15 "node $1 logs: $2" lab_said_since "$1" "$RESTART_LINE" "$2"
+# restart_await_log NODE PATTERN: wait for a matching log line after the last restart_end_daemon.
+restart_await_log() {
+	must 15 "node $1 logs: $2" lab_has_logged_since "$1" "$RESTART_LINE" "$2"
 }
 
-# restart SIGNAL NODE: replace the daemon, and wait until the new one has resumed.
-restart() {
-	restart_ends "$1" "$2"
+# restart_daemon SIGNAL NODE: replace the daemon, and wait until the new one has resumed.
+restart_daemon() {
+	restart_end_daemon "$1" "$2"
 	lab_node "$2"
-	restart_says "$2" ' resumed '
+	restart_await_log "$2" ' resumed '
 }
 
-# restart_hooks NODE: install a hook that appends each event to $LAB/eventsNODE, and print its
+# restart_install_hook NODE: install a hook that appends each event to $LAB/eventsNODE, and print its
 # configuration section. The hook blocks for as long as the file $LAB/EVENT-waits exists.
-restart_hooks() {
+restart_install_hook() {
 	mkdir -p "$LAB/hooks$1"
 	cat >"$LAB/hooks$1/10-note" <<-END
 		#!/bin/sh
@@ -40,8 +40,8 @@ restart_hooks() {
 	printf '[hooks]\ndir = %s\n' "$LAB/hooks$1"
 }
 
-# restart_session NODE VOLUME: start `ringfence run`, and set SESSION to its process ID.
-restart_session() {
+# restart_open_session NODE VOLUME: start `ringfence run`, and set SESSION to its process ID.
+restart_open_session() {
 	rm -f "$LAB/runs"
 	"$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" run "$2" -- \
 		sh -c "touch $LAB/runs; exec sleep 1000" 2>>"$LAB/run.log" &
@@ -50,14 +50,14 @@ restart_session() {
 	must 5 "the command of a session runs" test -e "$LAB/runs"
 }
 
-# session_lost PID: wait until `ringfence run` exits because the leadership was lost.
-session_lost() {
-	must 10 "the session ends" lab_gone "$1"
+# expect_session_lost PID: wait until `ringfence run` exits because the leadership was lost.
+expect_session_lost() {
+	must 10 "the session ends" lab_has_exited "$1"
 	wait "$1"
 	expect "the session does not report the lost leadership" [ $? -eq 110 ]
 }
 
-# processes_of NODE: print the sorted names of the processes on the host.
-processes_of() {
+# list_node_processes NODE: print the sorted names of the processes on the host.
+list_node_processes() {
 	ip netns pids "$LAB_TAG-n$1" | xargs -r ps -o comm= | sort | paste -sd ' '
 }

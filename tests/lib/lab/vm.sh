@@ -84,11 +84,11 @@ vm_reset_node() {
 	vm_run "$1" 60 node_reset || lab_fail "machine of node $1 cannot be used"
 }
 
-# lab_only_of NODE EPOCH: fail the test unless every error on the medium is a write of
+# lab_expect_only_stale_epoch NODE EPOCH: fail the test unless every error on the medium is a write of
 # that expired epoch which was not reported as refused.
-lab_only_of() {
+lab_expect_only_stale_epoch() {
 	local wrong
-	lab_verdict
+	lab_verify_writes
 	[ "$(lab_count acknowledged)" -gt 0 ] 2>/dev/null || lab_fail "no verdict: $LAB_COUNTS"
 	wrong=$(grep -E '^[a-z]+: ' <<<"$LAB_COUNTS" |
 		grep -Ev "^stale: node=$1 epoch=$2 |^lost: offset.* epoch=$2 seq=[0-9]* stands there")
@@ -130,7 +130,7 @@ lab_spawn_daemon() {
 	LAB_DAEMON[$1]=$(vm_run "$1" 30 "node_daemon $LAB/node$1") || lab_fail "node $1 starts no daemon"
 }
 
-lab_daemon_lives() {
+lab_is_daemon_running() {
 	vm_run "$1" 10 "kill -0 ${LAB_DAEMON[$1]}"
 }
 
@@ -139,7 +139,7 @@ lab_signal() {
 	vm_run "$2" 10 "kill -$1 ${LAB_DAEMON[$2]}" || lab_fail "no signal $1 to the daemon of node $2"
 }
 
-lab_signal_will() {
+lab_signal_holder() {
 	vm_run "$2" 10 "kill -$1 \$(pidof ringfence-will)"
 }
 
@@ -181,11 +181,11 @@ lab_path_stall() {
 	vm_run "$1" 20 'dmsetup suspend --noflush --nolockfs low' || lab_fail "node $1: suspend"
 }
 
-lab_path_go() {
+lab_path_resume() {
 	vm_run "$1" 20 'dmsetup resume low' || lab_fail "node $1: resume"
 }
 
-lab_path_back() {
+lab_path_resume_late() {
 	vm_run "$1" 20 'node_no_reads && node_good' || lab_fail "node $1: the path comes back"
 }
 
@@ -193,7 +193,7 @@ lab_path_fail() {
 	vm_run "$1" 20 "node_no_${2}s" || lab_fail "node $1: no ${2}s"
 }
 
-lab_path_mend() {
+lab_path_repair() {
 	vm_run "$1" 20 node_good || lab_fail "node $1: mend"
 }
 
@@ -206,11 +206,11 @@ lab_target() {
 lab_writer() {
 	local i=$1
 	shift
-	vm_run "$i" 20 "node_writer $LAB/write$i --blocks $lab_blocks --pause-us 5000 $*" || lab_fail "writer of node $i"
+	vm_run "$i" 20 "node_writer $LAB/write$i --blocks $LAB_BLOCKS --pause-us 5000 $*" || lab_fail "writer of node $i"
 	LAB_WRITER[$i]=1
 }
 
-lab_end_writers() {
+lab_stop_writers() {
 	local i
 	for i in "${!LAB_WRITER[@]}"; do
 		vm_run "$i" 20 'node_signal TERM rf-writer'
@@ -229,11 +229,11 @@ lab_gap() {
 	echo "$after about_ms=$(((${EPOCHREALTIME//[!0-9]/} - ${1#*:}) / 1000))"
 }
 
-lab_verdict() {
+lab_verify_writes() {
 	local rc
 	vm_monitor target stop # Pausing the storage completes its log.
 	LAB_COUNTS=$("$LAB_BIN/rf-check" --device "$LAB_VM/disk" --offset "$LAB_OFFSET" \
-		--blocks $lab_blocks --medium "$LAB_VM/medium" --mark "$LAB " "$@" "$LAB"/write[0-9]*.log 2>&1)
+		--blocks $LAB_BLOCKS --medium "$LAB_VM/medium" --mark "$LAB " "$@" "$LAB"/write[0-9]*.log 2>&1)
 	rc=$?
 	vm_monitor target cont
 	return $rc

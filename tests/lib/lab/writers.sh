@@ -5,7 +5,7 @@
 # and logs each result. lab_check compares these logs with the disk (check.c).
 
 declare -gA LAB_WRITER # by node: the process ID of its writer
-lab_blocks=64          # the number of blocks that the writers use
+LAB_BLOCKS=64          # the number of blocks that the writers use
 
 # lab_writer NODE [OPTION...]: start a writer, which writes while its node leads.
 lab_writer() {
@@ -13,7 +13,7 @@ lab_writer() {
 	shift
 	"$LAB_BIN/rf-writer" --socket "$(lab_socket "$i")" --volume "$LAB_VOLUME" \
 		--to "$(lab_print_target_uri)" --key-file "$LAB/key" \
-		--log "$LAB/write$i.log" --blocks $lab_blocks "$@" \
+		--log "$LAB/write$i.log" --blocks $LAB_BLOCKS "$@" \
 		>>"$LAB/writer$i.log" 2>&1 &
 	LAB_WRITER[$i]=$!
 	LAB_PIDS+=($!)
@@ -27,23 +27,23 @@ lab_writers() {
 	done
 }
 
-lab_end_writers() {
+lab_stop_writers() {
 	local i
 	for i in "${!LAB_WRITER[@]}"; do
-		lab_end "${LAB_WRITER[$i]}"
+		lab_stop_process "${LAB_WRITER[$i]}"
 	done
 	LAB_WRITER=()
 }
 
-# lab_work [WRITER-OPTION...]: start a daemon and a writer on each node. Wait until a node
+# lab_start_workload [WRITER-OPTION...]: start a daemon and a writer on each node. Wait until a node
 # leads and writes, and set LAB_LEADER.
-lab_work() {
+lab_start_workload() {
 	local i
 	for ((i = 1; i <= LAB_N; i++)); do
 		lab_node "$i"
 	done
 	lab_writers "$@"
-	must 10 "a first leader" lab_led
+	must 10 "a first leader" lab_find_leader
 	must 3 "the leader writes" lab_wrote
 }
 
@@ -72,18 +72,18 @@ lab_wrote() {
 
 # ---- verification ----
 
-# lab_verdict [OPTION...]: succeed if the disk agrees with the logs of the writers. Store the
+# lab_verify_writes [OPTION...]: succeed if the disk agrees with the logs of the writers. Store the
 # report in LAB_COUNTS.
-lab_verdict() {
+lab_verify_writes() {
 	LAB_COUNTS=$("$LAB_BIN/rf-check" --device "$LAB_DATA" --offset "$LAB_OFFSET" \
-		--blocks $lab_blocks "$@" "$LAB"/write[0-9]*.log)
+		--blocks $LAB_BLOCKS "$@" "$LAB"/write[0-9]*.log)
 }
 
 # lab_check [OPTION...]: stop the writers, and fail the test if a stale write has landed or an
 # acknowledged write is lost.
 lab_check() {
-	lab_end_writers
-	lab_verdict "$@" || lab_fail "stamps and logs: $LAB_COUNTS"
+	lab_stop_writers
+	lab_verify_writes "$@" || lab_fail "stamps and logs: $LAB_COUNTS"
 	say "$LAB_COUNTS"
 }
 

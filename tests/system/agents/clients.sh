@@ -77,7 +77,7 @@ clients_try() {
 		must 20 "$what: another leader" a_leader "$from"
 		since=$(led_since "$LEADER")
 		must 20 "$name, $what: clients reach node $LEADER" served_by "$LEADER"
-		lab_last $((both / 1000 + 1))
+		lab_hold_fault $((both / 1000 + 1))
 		# shellcheck disable=SC2086 # words
 		text=$($CLIENTS gap "$LAB/clients" "$since" "host$LEADER" "$both")
 		rc=$?

@@ -101,7 +101,7 @@ strip() {
 			pid=$(cat "$LAB/plugs/$node")
 			first=$(cat "/proc/$pid/task/$pid/children" 2>/dev/null)
 			kill -KILL "$pid" 2>/dev/null
-			[ -z "$first" ] || wait_until 10 lab_gone "${first% }"
+			[ -z "$first" ] || wait_until 10 lab_has_exited "${first% }"
 			touch "$LAB/plugs/$node.dark"
 		done
 		sleep 0.1
@@ -200,6 +200,6 @@ here=$((6 - last - third))
 in_pm "$last" sh -c 'kill -KILL $(pidof corosync)'
 must 60 "promoted again" other_promoted "$here" "$last"
 expect "the power of node $last was cut" [ -e "$LAB/plugs/pm$last.dark" ]
-expect "nothing of it is left" lab_gone "${PM_PID[$last]}"
+expect "nothing of it is left" lab_has_exited "${PM_PID[$last]}"
 expect "it had obeyed the order before" grep -q ' stop-ordered ' "$LAB/pm$last/ringfenced.log"
 say "pacemaker: promoted, moved, fenced, taken over, unfenced, off"

@@ -33,7 +33,7 @@ in_status() {
 	tool "$1" status 2>&1 | grep -Eq -- "^vol0: .*$3" &&
 		tool "$1" --json status | json_true --arg c "$2" '.volumes[0] | .trouble_cause == $c'
 }
-in_log() { lab_said_since "$1" "${LINES[$1]}" " degraded volume=vol0 cause=$2 .*$3"; }
+in_log() { lab_has_logged_since "$1" "${LINES[$1]}" " degraded volume=vol0 cause=$2 .*$3"; }
 in_hooks() { tail -n "+$((TELLS + 1))" "$LAB/tells" | grep -Eq -- "^$1 degraded vol0 $2: .*$3"; }
 in_metrics() { tool "$1" metrics 2>&1 | grep -Eq "^ringfence_trouble\{.*cause=\"$2\".* 1$"; }
 in_exporter() { in_node 3 curl -s -m 2 "http://10.99.0.$1:9847/metrics" | grep -Eq "^ringfence_trouble\{.*cause=\"$2\".* 1$"; }
@@ -41,7 +41,7 @@ in_agents() { ocf "$1" monitor 2>&1 | grep -Eq -- "$AGENTS"; }
 # It goes on to look at the disks, and hangs where one does: what it has said by then counts.
 in_doctor() {
 	grep -Eqs -- "^(WARN|FAIL) .*vol0: .*$3" "$LAB/doctor" && return 0
-	{ [ -z "${DOCTOR:-}" ] || lab_gone "$DOCTOR"; } && in_status "$@" || return 1
+	{ [ -z "${DOCTOR:-}" ] || lab_has_exited "$DOCTOR"; } && in_status "$@" || return 1
 	ip netns exec "$LAB_TAG-n$1" "$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" doctor --config "$LAB/node$1.conf" >"$LAB/doctor" 2>&1 &
 	DOCTOR=$!
 	return 1
@@ -68,11 +68,11 @@ now_ms() {
 # The leader, promoted as Pacemaker would; what was said until now does not count.
 before() {
 	local i
-	must 30 "a leader" lab_led
+	must 30 "a leader" lab_find_leader
 	must 10 "Pacemaker promotes it" ocf "$LAB_LEADER" start
 	must 10 "Pacemaker promotes it" ocf "$LAB_LEADER" promote
 	for i in $ALL; do
-		LINES[i]=$(lab_lines "$i")
+		LINES[i]=$(lab_count_log_lines "$i")
 	done
 	TELLS=$(wc -l <"$LAB/tells")
 	OTHER=$((LAB_LEADER % 3 + 1))
@@ -201,7 +201,7 @@ disk_fails() {
 	lab_path_fail 1 write
 	told "quorum disk fails" "$LAB_LEADER" quorum-disk "quorum disk ${LAB_PATH_DEV[1]} .*Look at the device" \
 		"RingfenceQuorumDisksTooFew .*${LAB_PATH_DEV[1]}" "$LEASE"
-	lab_path_mend 1
+	lab_path_repair 1
 }
 
 disk_hangs() {
@@ -209,7 +209,7 @@ disk_hangs() {
 	lab_path_stall 1
 	told "quorum disk hangs" "$LAB_LEADER" heartbeat "quorum disk ${LAB_PATH_DEV[1]} .*Look at the device" \
 		"RingfenceHeartbeatStopped " "$LEASE"
-	lab_path_go 1
+	lab_path_resume 1
 }
 
 multicast_dies() {

@@ -107,9 +107,9 @@ daemon_crashes() {
 }
 power_fails() {
 	local down=$HOST
-	on_machine "$down" machine_off
+	on_machine "$down" machine_power_off
 	must 20 "the other host runs it meanwhile" on_machine "$OTHER" runs_here
-	on_machine "$down" machine_again "$LAB_TAG-n$down"
+	on_machine "$down" machine_power_on "$LAB_TAG-n$down"
 }
 runs_on() {
 	one_runs && [ "$HOST" = "$1" ]

@@ -53,13 +53,13 @@ process_status() {
 	in_machine sed -n "s/^$1:[[:space:]]*//p" "/proc/$(daemon_pid)/status"
 }
 led() {
-	leads_here || lab_leads 2
+	leads_here || lab_is_leader 2
 }
 # The other node leads, whoever did: this host is a standby.
 lead_there() {
 	must 20 "$1: somebody leads" led
 	! leads_here || must 15 "$1: a handover" in_machine ringfence handover "$LAB_VOLUME" --to 2
-	must 15 "$1: node 2 leads" lab_leads 2
+	must 15 "$1: node 2 leads" lab_is_leader 2
 	down_here "$1"
 }
 # Wherever it is led now.
@@ -227,7 +227,7 @@ must 10 "what is bound is told to stop" unit_is app.service deactivating
 expect "the gate is shut meanwhile" leads_not_here
 never 1 "released before what was bound to it had stopped" said_in_journal 'released volume=.* epoch=1 '
 let_go
-must 10 "then node 2 leads" lab_leads 2
+must 10 "then node 2 leads" lab_is_leader 2
 down_here "handed over"
 
 # What asks for the leader's target fails on a host that does not lead, under either name.
@@ -280,7 +280,7 @@ say "EXTEND_TIMEOUT_USEC: a start of $took ms with a limit of 1500 ms"
 expect "longer than the limit" [ $took -gt 1500 ]
 lead_here "after a long start"
 n=$(property ringfenced.service NRestarts)
-lab_last 6
+lab_hold_fault 6
 expect "petted" [ "$(property ringfenced.service NRestarts)" = "$n" ]
 dies STOP "standing still"
 must 5 "by the watchdog" eval "in_machine journalctl --no-pager -u ringfenced.service |
@@ -371,7 +371,7 @@ expect_exit 0 in_machine dpkg -P nbdkit-plugin-ringfence
 
 # shellcheck disable=SC2086
 expect_exit 0 in_machine dpkg -r $wanted
-must 10 "node 2 leads" lab_leads 2
+must 10 "node 2 leads" lab_is_leader 2
 for x in ringfenced ringfence-exporter; do
 	expect "$x is gone" [ "$(property $x.service ActiveState)" = inactive ]
 	expect "no process of $x" [ -z "$(in_machine sh -c "cat /proc/[0-9]*/comm | grep -x $x")" ]

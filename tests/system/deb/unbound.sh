@@ -46,7 +46,7 @@ machine_configure
 in_machine sed -i 's,^set -eu$,&; echo "$1" >>/mnt/lab/ran,' $hooks/50-systemd
 expect_exit 0 in_machine systemctl start dbus.service
 lab_node 2
-must 15 "node 2 leads" lab_leads 2
+must 15 "node 2 leads" lab_is_leader 2
 expect_exit 0 in_machine systemctl start ringfenced.service
 
 must 30 "nothing is bound: no script runs" without_a_process
@@ -58,9 +58,9 @@ expect_exit 0 in_machine systemd-run --unit app -p "BindsTo=${targets[0]}" -p "A
 in_machine ringfence handover "$LAB_VOLUME" --to 2 --timeout 0
 must 15 "it is told to stop" unit_is app.service deactivating
 must 15 "the script waits for it" grep -qx demote "$LAB/ran"
-expect "node 2 does not lead before it has stopped" lab_lost 2
+expect "node 2 does not lead before it has stopped" lab_is_not_leader 2
 in_machine touch /run/let-go
-must 15 "then node 2 leads" lab_leads 2
+must 15 "then node 2 leads" lab_is_leader 2
 must 15 "the targets are down" targets_are inactive
 : >"$LAB/ran"
 

@@ -53,7 +53,7 @@ state() {
 }
 
 bring_here() {
-	lab_leads 1 || { lab_led && tool "$LAB_LEADER" handover "$LAB_VOLUME" --to 1; }
+	lab_is_leader 1 || { lab_find_leader && tool "$LAB_LEADER" handover "$LAB_VOLUME" --to 1; }
 }
 
 lab_needs podman runc debootstrap

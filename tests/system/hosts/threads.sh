@@ -9,7 +9,7 @@ for test in loop disk net fencer; do
 done
 LAB_UNDER=$under
 . "$(dirname "$0")/../../e2e/kill.sh"
-expect "the log says why" lab_said "$LAB_LEADER" "threads reach the disks instead: "
+expect "the log says why" lab_has_logged "$LAB_LEADER" "threads reach the disks instead: "
 expect "status says it" eval '[ "$(tool "$LAB_LEADER" --json status | jq -r .daemon.disk_access)" = threads ]'
 expect "to people, too" eval 'tool "$LAB_LEADER" status | grep -q "reached by threads"'
 expect "a metric says it" eval 'tool "$LAB_LEADER" metrics | grep -q "^ringfence_disk_access_info.*by=\"threads\""'

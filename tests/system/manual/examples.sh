@@ -27,22 +27,22 @@ done 4<"$LAB/examples/unnamed"
 # ---- watching ----
 
 example ringfenced.8 journal
-said "active volume=vol0"
+expect_output "active volume=vol0"
 does san-a "mkdir -p /var/lib/prometheus/node-exporter"
 example ringfence-metrics.8 textfile
 does san-a "grep ^ringfence_epoch /var/lib/prometheus/node-exporter/ringfence.prom"
 example ringfence-exporter.8 start
-said "^ringfence_epoch"
+expect_output "^ringfence_epoch"
 lead san-a
 example ringfence-exporter.8 leads
-said "^200$"
+expect_output "^200$"
 text ringfence-exporter.8 prometheus >"$LAB/prometheus.yml"
 expect_exit 0 "$LAB_ROOT/tests/system/alerts/promtool" check config "$LAB/prometheus.yml"
 saved ringfence-exporter.8 haproxy san-a haproxy.cfg
 does san-a "printf 'frontend f\nbind :7000\ndefault_backend leader_of_vol0\n' >>haproxy.cfg; haproxy -c -f haproxy.cfg"
 cp "$LAB_ROOT/tests/lib/terminal" "$LAB"
 does san-a "TERM=xterm /mnt/lab/terminal 'see san-c' 'key q' -- $(text ringfence-watch.8 watch)"
-said "^0"
+expect_output "^0"
 
 # ---- programs, hooks, and a leadership that moves ----
 
@@ -69,7 +69,7 @@ expect_exit 1 leads san-a
 must 10 "the program has let go" on san-a "[ -e released ]"
 must 10 "events" on san-a "grep '\"event\":\"role\"' example.out"
 example ringfence-troubleshooting.7 hook
-said "10-fails|hook-failed"
+expect_output "10-fails|hook-failed"
 does san-a "grep -x demote /run/events; ! grep -vx -e promote -e demote /run/events"
 does san-a "systemctl stop example; rm /etc/ringfence/hooks.d/10-fails; ringfence resume"
 example ringfenced.8 rights
@@ -100,22 +100,22 @@ example ringfence-fence.8 take-back
 lead san-c
 example ringfence-troubleshooting.7 stop
 expect_exit 1 leads san-c
-on_machine 3 machine_off
+on_machine 3 machine_power_off
 NODES=(san-a san-b)
 example ringfence-fence.8 confirm
 example fence_ringfence.8 status
-said "^0$"
+expect_output "^0$"
 does san-a "systemctl stop ringfenced"
 example ringfence-fence.8 by-device
 does san-a "set +e; $(text fence_ringfence.8 status)"
-said "^2$"
+expect_output "^2$"
 
 # ---- with the daemons stopped ----
 
 does each "systemctl stop ringfenced"
 does storage "systemctl disable --now ringfence-target"
 does san-a "epoch=100; $(text $plugin above)"
-on_machine 3 machine_again "$LAB_TAG-n3"
+on_machine 3 machine_power_on "$LAB_TAG-n3"
 name_disks san-c
 must 30 "san-c joins" on san-c "(ringfence --json status || :) | jq -en 'input.areas[0].joined'"
 does san-c "systemctl stop ringfenced"

@@ -25,7 +25,7 @@ on() {
 	fi
 }
 
-# does HOST SCRIPT: it succeeds; `said` looks at its output.
+# does HOST SCRIPT: it succeeds; expect_output checks its output.
 does() {
 	expect_exit 0 on "$@"
 }
@@ -67,7 +67,7 @@ name_disks() {
 
 boot() {
 	local MACHINE_N=${NUMBER[$1]} MACHINE netns=$LAB_TAG-n${NUMBER[$1]}
-	lab_netns "$netns"
+	lab_add_netns "$netns"
 	lab_connect_host "$MACHINE_N" eth1 br0 "p$MACHINE_N" "192.0.2.$MACHINE_N/24"
 	machine_root
 	rm -rf "$MACHINE"/etc/apt/sources.list* # local files only
@@ -111,7 +111,7 @@ attempt() {
 	fi
 }
 
-# example PAGE NAME [HOST]: it succeeds; `said` looks at its output.
+# example PAGE NAME [HOST]: it succeeds; expect_output checks its output.
 example() {
 	say "$SECONDS s: $*"
 	expect_exit 0 attempt "$@"

@@ -51,7 +51,7 @@ task upgrade
 does san-c "[ \$(systemctl show -P MainPID ringfenced) != $before ]"
 later nbdkit-plugin-ringfence storage
 task upgrade-storage
-said "Setting up nbdkit-plugin-ringfence .*\+1"
+expect_output "Setting up nbdkit-plugin-ringfence .*\+1"
 data_is_whole san-c
 
 ssh_from_san_a
@@ -73,19 +73,19 @@ does san-a "ringfence --json leader vol0 | jq -en 'input | [.. | .epoch? | numbe
 
 # The worst order: nodes first, then their disks, the storage host last.
 for host in "${NODES[@]}" storage; do
-	on_machine "${NUMBER[$host]}" machine_off
+	on_machine "${NUMBER[$host]}" machine_power_off
 done
 for host in "${NODES[@]}" storage; do
-	on_machine "${NUMBER[$host]}" machine_again "$LAB_TAG-n${NUMBER[$host]}"
+	on_machine "${NUMBER[$host]}" machine_power_on "$LAB_TAG-n${NUMBER[$host]}"
 	name_disks "$host"
 done
 task power
-said no-word
+expect_output no-word
 data_is_whole san-a
 
 task plan
-said "data_offset_bytes +1048576"
-said "vol0 .* 1048576 +$(sed -n 's/^ *data_bytes *//p' "$LAB/out")\$"
+expect_output "data_offset_bytes +1048576"
+expect_output "vol0 .* 1048576 +$(sed -n 's/^ *data_bytes *//p' "$LAB/out")\$"
 does san-a "dd if=/dev/zero of=/dev/mapper/san bs=1M count=1 oflag=direct"
 task anew
 data_is_whole san-a
@@ -93,7 +93,7 @@ task state
 does san-a "ringfence state get vol0 | grep -x kept"
 
 task free-ids
-said "^ *4 .*free"
+expect_output "^ *4 .*free"
 boot san-d
 side_by_side install_on san-d
 copy san-a san-d /etc/ringfence
@@ -102,7 +102,7 @@ data_is_whole san-d
 does san-d "systemctl disable --now ringfenced"
 
 task remove
-said 'LABEL="precious"'
+expect_output 'LABEL="precious"'
 expect_exit 2 on san-a "ringfence probe /dev/mapper/san"
 expect "the data" cmp -n 4M -i 1M:0 "$LAB_DISKS/san" "$LAB/data"
 cluster_end

@@ -104,7 +104,7 @@ moves() {
 }
 
 server_restarts() {
-	lab_end "$LAB_TARGET"
+	lab_stop_process "$LAB_TARGET"
 	lab_target
 	expect_exit 0 on "$HOST" systemctl restart ringfence-vol0-device
 	runs_on "$HOST"

@@ -37,7 +37,7 @@ initramfs() {
 system() {
 	local name
 	machine_root
-	machine_sober
+	machine_mask_units
 	rm -f "$MACHINE/.dockerenv"
 	expect_exit 0 make -s -o all install B="$LAB_BUILD" DESTDIR="$MACHINE" PREFIX=/usr
 	expect_exit 0 in_root systemd-sysusers
@@ -101,7 +101,7 @@ expect_exit 0 tests/vm/fetch "$series"
 expect_exit 0 fence/dm/make-module "$series" "$vm/headers" RF_SELFTEST=1
 release=$(cat "$vm/release")
 modules=$(readlink -f "$vm/modules")
-lab_netns "$LAB_TAG"
+lab_add_netns "$LAB_TAG"
 initramfs
 system
 qemu="-virtfs local,path=$MACHINE,mount_tag=root,security_model=passthrough,multidevs=remap,readonly=on"

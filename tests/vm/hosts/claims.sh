@@ -20,7 +20,7 @@ gate_is() {
 }
 
 lab_begin 3
-lab_work
+lab_start_workload
 leader=$LAB_LEADER
 other=$((leader % 3 + 1))
 epoch=$(lab_epoch "$leader")
@@ -34,8 +34,8 @@ mark=$(lab_mark)
 must 6 "another node writes" lab_wrote_since "$mark"
 say "node $leader cannot read: $LAB_GAP"
 must 5 "its gate shut by itself" gate_is "$leader" "shut|draining|closed"
-lab_path_mend "$leader"
-must 5 "a leader" lab_led_by_other "$leader"
+lab_path_repair "$leader"
+must 5 "a leader" lab_find_other_leader "$leader"
 third=$((6 - leader - LAB_LEADER))
 refuses $third "Stale file handle" "$epoch" 4711
 refuses $third "not permitted" "$(lab_epoch "$LAB_LEADER")" 4711

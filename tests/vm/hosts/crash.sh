@@ -5,18 +5,18 @@
 . "$(dirname "$0")/../../lib/lab.sh"
 
 lab_begin 3
-lab_work
+lab_start_workload
 old=$LAB_LEADER
 lab_crash "$old"
 must 6 "another node writes" lab_wrote_since "$LAB_MARK"
 say "crashed node $old: $LAB_GAP"
 lab_boot "$old"
 must 20 "the machine is back" vm_reset_node "$old"
-line=$(lab_lines "$old")
+line=$(lab_count_log_lines "$old")
 lab_node "$old"
 lab_writer "$old"
-must 10 "its daemon joins" lab_said_since "$old" "$line" ' joined '
-must 5 "a leader" lab_led
+must 10 "its daemon joins" lab_has_logged_since "$old" "$line" ' joined '
+must 5 "a leader" lab_find_leader
 second=$LAB_LEADER
 lab_crash "$second"
 must 6 "somebody writes after the second crash" lab_wrote_since "$LAB_MARK"

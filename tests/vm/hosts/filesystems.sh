@@ -10,7 +10,7 @@ has_files() {
 	[ "$(wc -l <"$1" 2>/dev/null || echo 0)" -ge "$2" ]
 }
 leader_opens() {
-	lab_led && vm_run "$LAB_LEADER" 10 'dmsetup status vol0 | grep -q state=open'
+	lab_find_leader && vm_run "$LAB_LEADER" 10 'dmsetup status vol0 | grep -q state=open'
 }
 
 failover() { # FS MKFS CHECK FAULT
@@ -21,7 +21,7 @@ failover() { # FS MKFS CHECK FAULT
 	vm_run "$old" 10 "node_files $files"
 	must 10 "$fs: 10 files are safe" has_files "$files" 10
 	"$4" "$old"
-	must 10 "$fs: another leads" lab_led_by_other "$old"
+	must 10 "$fs: another leads" lab_find_other_leader "$old"
 	must 10 "$fs: its gate is open" vm_run "$LAB_LEADER" 10 'dmsetup status vol0 | grep -q state=open'
 	vm_run "$LAB_LEADER" 60 "modprobe $fs && mount -t $fs /dev/mapper/vol0 /mnt" || lab_fail "$fs: node $LAB_LEADER cannot mount"
 	vm_run "$LAB_LEADER" 60 "node_files_good $files" >"$LAB/lost" || lab_fail "$fs: $(cat "$LAB/lost")"
@@ -43,7 +43,7 @@ stand_still() {
 }
 back_from_stand_still() {
 	vm_run "$1" 60 'node_signal CONT ringfence-fencer ringfenced; umount /mnt || umount -l /mnt'
-	must 10 "node $1 follows again" lab_lost "$1"
+	must 10 "node $1 follows again" lab_is_not_leader "$1"
 }
 
 lab_begin 3

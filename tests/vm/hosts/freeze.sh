@@ -11,7 +11,7 @@ shut_itself() {
 }
 
 lab_begin 3
-lab_work --stale
+lab_start_workload --stale
 old=$LAB_LEADER
 epoch=$(lab_epoch "$old")
 mark=$(lab_mark)
@@ -20,10 +20,10 @@ must 6 "another node writes" lab_wrote_since "$mark"
 say "frozen node $old: $LAB_GAP"
 lab_thaw "$old"
 must 6 "the frozen machine's gate shuts by itself" shut_itself "$old"
-must 6 "its daemon learns that it lost" lab_lost "$old"
-must 5 "the new leader goes on" lab_led_by_other "$old"
+must 6 "its daemon learns that it lost" lab_is_not_leader "$old"
+must 5 "the new leader goes on" lab_find_other_leader "$old"
 
-lab_end_writers
-lab_only_of "$old" "$epoch"
+lab_stop_writers
+lab_expect_only_stale_epoch "$old" "$epoch"
 say "# $(lab_count stale_landed) writes of the frozen machine landed after the takeover, until its next claim read"
 say "# a gate at the host cannot prevent these: such machines need a fence at the target"
