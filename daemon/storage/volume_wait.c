@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/lib/area/device_list.h"
+#include "daemon/lib/area/device_id.h"
 #include "daemon/lib/area/volumes.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/log/log.h"

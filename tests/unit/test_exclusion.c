@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/lib/area/device_list.h"
+#include "daemon/lib/area/device_id.h"
 #include "daemon/lib/format/fence_verdict.h"
 
 enum {

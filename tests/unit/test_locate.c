@@ -19,7 +19,6 @@
 
 #include "daemon/lib/area/open.h"
 #include "daemon/lib/area/grown_device.h"
-#include "daemon/lib/format/former_end.h"
 #include "daemon/lib/format/timing.h"
 #include "ringfence/control.h"
 #include "tools/cli/disk/disk.h"

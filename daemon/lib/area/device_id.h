@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who a block device says it is: WWID, UUID or serial number from sysfs. */
+/* The identity of a block device: its WWID, UUID or serial number from sysfs. */
 #ifndef RF_AREA_DEVICE_ID_H
 #define RF_AREA_DEVICE_ID_H
 
@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "ringfence/limits.h"
+#include "daemon/lib/format/codec.h"
 
 /* Of an open block device; "" when it says nothing (loop devices, files). A
  * partition is told from its disk. Printable, no spaces. */
@@ -29,5 +29,10 @@ bool rf_device_whole(char disk[RF_DEVICE_ID_BYTES], const char *made, const char
 
 /* Is one of the names in page 0x83 of a SCSI device `made`? model: vendor and product. */
 bool rf_device_page83(const uint8_t *page, size_t bytes, const char *model, const char *made);
+
+/* Add a device by its result of rf_device_id(). One without a global name is only counted. */
+void rf_device_list_add(struct rf_fence_identity *list, const char *id);
+/* Add the device at `path`. Reads sysfs, so it may block. */
+void rf_device_list_add_path(struct rf_fence_identity *list, const char *path);
 
 #endif

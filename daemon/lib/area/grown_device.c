@@ -1,17 +1,129 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finding an area at the former end of a device that has grown. */
-#include "grown_device.h"
-
 #include <errno.h>
 #include <inttypes.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/bytes.h"
 #include "daemon/lib/format/codec.h"
-#include "daemon/lib/format/data_end.h"
-#include "daemon/lib/format/former_end.h"
 #include "daemon/lib/sys/clock.h"
+#include "grown_device.h"
+
+/* ---- the size that the data records ---- */
+
+/* libblkid reports this size from version 2.39 on (FSLASTBLOCK), but hosts have older ones. */
+#define DATA_HEAD_BYTES 4096u
+
+/* fs/ext4/ext4.h, struct ext4_super_block */
+#define EXT_AT 1024
+#define EXT_BLOCKS 0x4
+#define EXT_LOG_BLOCK 0x18
+#define EXT_MAGIC_AT 0x38
+#define EXT_MAGIC 0xef53
+#define EXT_INCOMPAT 0x60
+#define EXT_INCOMPAT_64BIT 0x80u
+#define EXT_BLOCKS_HIGH 0x150
+
+/* fs/xfs/libxfs/xfs_format.h, struct xfs_dsb: big-endian */
+#define XFS_BLOCK_BYTES 4
+#define XFS_BLOCKS 8
+
+/* lib/format_text/layout.h of LVM2: a label in one of the first sectors tells where in it the
+ * header of the physical volume is, which begins with an id of 32 bytes and its size. */
+#define LVM_SECTORS 4
+#define LVM_HEADER 20
+#define LVM_TYPE 24
+#define LVM_ID_BYTES 32
+
+static uint64_t blocks_to_bytes(uint64_t blocks, uint64_t block_bytes)
+{
+	return block_bytes && blocks <= INT64_MAX / block_bytes ? blocks * block_bytes : 0;
+}
+
+static uint64_t parse_ext_end(const uint8_t *s)
+{
+	uint64_t blocks = rf_little_endian(s + EXT_BLOCKS, 4);
+	uint64_t log = rf_little_endian(s + EXT_LOG_BLOCK, 4);
+
+	if (rf_little_endian(s + EXT_MAGIC_AT, 2) != EXT_MAGIC || log > 6)
+		return 0;
+	if (rf_little_endian(s + EXT_INCOMPAT, 4) & EXT_INCOMPAT_64BIT)
+		blocks |= rf_little_endian(s + EXT_BLOCKS_HIGH, 4) << 32;
+	return blocks_to_bytes(blocks, 1024ull << log);
+}
+
+static uint64_t parse_lvm_end(const uint8_t *label)
+{
+	uint64_t header = rf_little_endian(label + LVM_HEADER, 4);
+
+	if (memcmp(label, "LABELONE", 8) || memcmp(label + LVM_TYPE, "LVM2 001", 8) ||
+	    header > 512 - LVM_ID_BYTES - 8)
+		return 0;
+	return rf_little_endian(label + header + LVM_ID_BYTES, 8);
+}
+
+/* Return where the ext or XFS file system or the LVM volume in `head` ends, or 0 if unknown. */
+static uint64_t parse_data_end(const uint8_t *head)
+{
+	uint64_t end = parse_ext_end(head + EXT_AT);
+
+	if (!end && !memcmp(head, "XFSB", 4))
+		end = blocks_to_bytes(rf_big_endian(head + XFS_BLOCKS, 8),
+				      rf_big_endian(head + XFS_BLOCK_BYTES, 4));
+	for (unsigned sector = 0; sector < LVM_SECTORS && !end; sector++)
+		end = parse_lvm_end(head + sector * 512);
+	return end <= INT64_MAX ? end : 0;
+}
+
+/* ---- likely former sizes ---- */
+
+#define GIB (1ull << 30)
+
+/* LVM gives "all that is free" without an extent of metadata (4 MiB), partitions begin at
+ * 1 MiB and leave as much for the second table. */
+static const uint64_t less_bytes[] = {0, 1ull << 20, 2ull << 20, 4ull << 20};
+
+/* Odd multiples of a unit, which no larger one has; then those of half of it. */
+static bool next_round_size(struct rf_former_end *e)
+{
+	if (!e->unit_bytes) {
+		for (e->unit_bytes = RF_FORMER_END_ALIGN; e->unit_bytes <= e->size_bytes / 2;)
+			e->unit_bytes *= 2;
+		e->round_bytes = e->unit_bytes;
+	} else {
+		e->round_bytes += 2 * e->unit_bytes;
+	}
+	while (e->round_bytes >= e->size_bytes) {
+		if (e->unit_bytes == RF_FORMER_END_ALIGN)
+			return false;
+		e->unit_bytes /= 2;
+		e->round_bytes = e->unit_bytes;
+	}
+	return true;
+}
+
+bool rf_former_end_next(struct rf_former_end *e)
+{
+	const unsigned variants =
+		e->unit_bytes >= GIB ? sizeof(less_bytes) / sizeof(less_bytes[0]) : 1;
+
+	if (e->size_bytes > INT64_MAX || e->size_bytes <= RF_FORMER_END_ALIGN)
+		return false;
+	if (e->round_bytes && e->less + 1 < variants) {
+		e->less++;
+	} else {
+		e->less = 0;
+		if (!next_round_size(e))
+			return false;
+	}
+	e->at_bytes = e->round_bytes - less_bytes[e->less];
+	return true;
+}
+
+/* ---- the search ---- */
 
 #define SEARCH_TIMEOUT_MS 10000 /* limits the search on a slow device */
 #define BAD_READS_MAX 4u        /* each can take a full device timeout */
@@ -76,9 +188,9 @@ static void search_after_data(struct grown_search *s)
 	const uint64_t size = s->dev->size_bytes;
 	uint64_t from, to, at;
 
-	if (fill_search_buffer(s, RF_DATA_HEAD_BYTES, 0) != RF_DATA_HEAD_BYTES)
+	if (fill_search_buffer(s, DATA_HEAD_BYTES, 0) != DATA_HEAD_BYTES)
 		return;
-	from = rf_data_end(s->buffer) / RF_STRIDE_MIN * RF_STRIDE_MIN;
+	from = parse_data_end(s->buffer) / RF_STRIDE_MIN * RF_STRIDE_MIN;
 	if (!from || from >= size)
 		return;
 	to = size - from > AFTER_DATA_BYTES ? from + AFTER_DATA_BYTES : size;

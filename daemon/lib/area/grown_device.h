@@ -26,4 +26,17 @@ void rf_grown_save_offset(uint64_t offset);
 /* The file that holds the saved offsets. Tests use their own. */
 extern const char *rf_grown_offsets_file;
 
+#define RF_FORMER_END_ALIGN (1ull << 20)
+
+/* An iterator over likely former sizes of a device, the roundest first. */
+struct rf_former_end {
+	uint64_t size_bytes; /* the present size; initialize the other members to 0 */
+	uint64_t unit_bytes, round_bytes;
+	unsigned less;
+	uint64_t at_bytes; /* the result: a multiple of RF_FORMER_END_ALIGN below size_bytes */
+};
+
+/* Advance the iterator. Return false after the last size. */
+bool rf_former_end_next(struct rf_former_end *e);
+
 #endif
