@@ -20,8 +20,7 @@
  *   quorum.c     which write to the quorum area may pass
  *   area.c       disks and geometry of the quorum area
  *   migrate.c     an area that is changed meanwhile
- *   keepalive.c  connections of hosts that are gone
- *   shutdown.c   connections, when the server ends
+ *   connection.c TCP keepalive, and closing connections at shutdown
  *   reject_log.c     counters of refusals and their log lines
  *   stat.c       the text of the stat export
  */
@@ -237,13 +236,13 @@ int rf_data_zero(struct rf_export *e, uint32_t count, uint64_t offset, bool may_
 int rf_data_trim(struct rf_export *e, uint32_t count, uint64_t offset, bool fua);
 int rf_data_flush(struct rf_export *e);
 
-/* keepalive.c. Of the server's sockets, and of all connections that they accept. */
+/* connection.c. Of the server's sockets, and of all connections that they accept. */
 void rf_keepalive_begin(void);
 void rf_keepalive_opened(void);
 bool rf_is_tcp(int fd);
 void rf_each_descriptor(void (*call)(int fd));
 
-/* shutdown.c: once the server serves; before the plugin is unloaded. */
+/* connection.c: once the server serves; before the plugin is unloaded. */
 void rf_farewell_begin(void);
 void rf_farewell_end(void);
 
