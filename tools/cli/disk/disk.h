@@ -90,9 +90,7 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv);
 /* The same for whoever only reads: goes on with those that are there, if any is, and notes
  * what is missing. */
 int disk_set_open_some(struct disk_set *set, int argc, char **argv);
-/* changed.c. Update *loc, whose superblock has an incompatible feature bit, to the current area
- * on this device. Return false if the area has left the device. */
-bool disk_follow(const struct disk *d, const struct rf_blockdev *dev, struct rf_location *loc);
+/* Return true if the device has a change record. */
 bool disk_has_notice(const char *path);
 /* The disks that the area has now, where notices lead away from those given; else these. */
 const char *const *disk_paths_now(const char *const *paths, unsigned *count);

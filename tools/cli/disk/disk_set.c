@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The devices that a command inspects. The search for the area is in daemon/lib/area. A set
+ * here keeps the order of the command line, and may hold disks that a node would reject:
+ * images, duplicates, replaced disks and a minority.
+ */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon/lib/area/redirect.h"
+#include "disk.h"
+#include "tools/common/tool.h"
+
+/* ---- change records ---- */
+
+static bool locate_redirected(const struct rf_blockdev *dev, const struct rf_area *area,
+			      struct rf_location *loc)
+{
+	struct rf_location found;
+
+	if (rf_locate_named_area(dev, &area->where, &found) != 0 ||
+	    !rf_location_is_valid(&found))
+		return false;
+	*loc = found;
+	return true;
+}
+
+/*
+ * Update *loc to the current area on this device. Return false if the area has left the device.
+ * Only this device is read, because an image must not lead to the disks that are in use.
+ */
+static bool disk_follow(const struct disk *d, const struct rf_blockdev *dev,
+			struct rf_location *loc)
+{
+	struct rf_route r;
+	bool is_here;
+
+	if (!rf_route_find(&r, &d->path, 1, RF_ROUTE_LOCAL))
+		return !(loc->super.incompat & RF_INCOMPAT_MOVED);
+	is_here = locate_redirected(dev, rf_route_site(&r, 0), loc) ||
+		  locate_redirected(dev, &r.to, loc);
+	rf_route_close(&r);
+	return is_here;
+}
+
+bool disk_has_notice(const char *path)
+{
+	struct rf_route r;
+	bool has = rf_route_find(&r, &path, 1, RF_ROUTE_LOCAL);
+
+	rf_route_close(&r);
+	return has;
+}
+
+const char *const *disk_paths_now(const char *const *paths, unsigned *count)
+{
+	static struct found_paths {
+		struct found_paths *before; /* disks point into them until the program ends */
+		struct rf_route route;
+		const char *path[RF_DISKS_MAX];
+	} * last;
+	struct found_paths *now = need(calloc(1, sizeof(*now)));
+	const struct rf_area *area;
+	unsigned n = 0;
+
+	now->before = last;
+	last = now;
+	rf_route_find(&now->route, paths, *count, 0);
+	area = rf_route_site(&now->route, 0);
+	rf_each_disk (&area->store, area->present, d)
+		now->path[n++] = area->where.path[d];
+	rf_route_close(&now->route);
+	*count = n ? n : *count;
+	return n ? now->path : paths;
+}
+
+int disk_set_steady(const struct disk_set *set)
+{
+	const char *paths[RF_DISKS_MAX] = {NULL};
+	struct rf_route r;
+	bool steady;
+
+	for (unsigned i = 0; i < set->count; i++)
+		paths[i] = set->disk[i].path;
+	steady = !rf_route_find(&r, paths, set->count, RF_ROUTE_LOCAL) ||
+		 (rf_uuid_same(rf_route_site(&r, 0)->where.area, set->super.id.area) &&
+		  (r.notice.stage != RF_STAGE_DECIDED || r.progress == RF_PROGRESS_SETTLED));
+	rf_route_close(&r);
+	return steady ? 0
+		      : fail(RF_EXIT_AGAIN,
+			     "%s: its area is being changed: try again when `ringfence change "
+			     "--finish` has returned",
+			     paths[0]);
+}
+
+/* Reads the newest notice of the set; its sequence is 0 if there is none. Returns the number of
+ * disks that could be read. */
+static unsigned read_newest_notice(const struct disk_set *set, struct rf_notice *newest)
+{
+	void *anchor = disk_buffer(RF_STRIDE_MIN);
+	unsigned readable = 0;
+	struct rf_notice n;
+
+	newest->seq = 0;
+	for (const struct disk *d = set->disk; d < set->disk + set->count; d++) {
+		uint64_t at = d->super.place == RF_PLACE_END
+				      ? d->base_bytes + rf_geo_copy(&d->super)
+				      : 0;
+
+		if (disk_read(d, anchor, RF_STRIDE_MIN, at))
+			continue;
+		readable++;
+		if (rf_notice_decode(anchor, &n) && n.seq > newest->seq)
+			*newest = n;
+	}
+	free(anchor);
+	return readable;
+}
+
+/*
+ * `change` writes its notice to a majority of the disks before it copies the area. So if a
+ * majority shows no such notice after a write has completed, every later copy contains that
+ * write.
+ */
+int disk_set_check_not_copied(const struct disk_set *set)
+{
+	struct rf_notice n;
+	unsigned readable = read_newest_notice(set, &n);
+
+	if (readable < set->count && readable <= set->super.disk_count / 2u)
+		return fail(RF_EXIT_IO,
+			    "%s: failed to read the change record from a majority of the "
+			    "quorum disks, "
+			    "so a concurrent `ringfence change` could undo this command. Fix "
+			    "the disks "
+			    "and run the command again",
+			    set->disk[0].path);
+	if (!n.seq || (n.stage == RF_STAGE_DONE && rf_uuid_same(n.to.area, set->super.id.area)))
+		return 0;
+	if (n.stage == RF_STAGE_DECIDED && rf_uuid_same(n.to.area, set->super.id.area))
+		return disk_set_steady(set);
+	return fail(RF_EXIT_AGAIN,
+		    "%s: the quorum area is being changed, and the change can undo this "
+		    "command. Run "
+		    "the command again after `ringfence change --finish` has returned",
+		    set->disk[0].path);
+}
+
+/* ---- one device ---- */
+
+int disk_locate(struct disk *d, bool deep)
+{
+	const struct rf_locate_hints hints = {.effort = deep ? RF_LOCATE_INSPECT
+							     : RF_LOCATE_QUICK};
+	struct rf_location loc;
+	struct rf_blockdev dev;
+	int rc = rf_blockdev_init(&dev, d->fd);
+
+	if (!rc)
+		rc = rf_locate_area(&dev, &hints, &loc);
+	if (rc)
+		return disk_failed(d, rc, "read error while looking for the quorum area");
+	if (rf_location_is_valid(&loc) && loc.super.incompat)
+		d->left = !disk_follow(d, &dev, &loc);
+	d->found = loc.status == RF_LOCATE_UNSUPPORTED ? FOUND_DAMAGED : (enum found)loc.status;
+	d->super = loc.super;
+	d->base_bytes = loc.offset;
+	d->verdict = loc.verdict;
+	d->verdict_at_bytes = loc.verdict_offset;
+	return 0;
+}
+
+/* ---- sets ---- */
+
+bool disk_same_area(const struct disk_set *set, const struct disk *d)
+{
+	return rf_area_compare(&set->super, &d->super) != RF_AREA_OTHER;
+}
+
+int disk_unfit(const struct disk *d)
+{
+	if (d->found == FOUND_NOTHING)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: not ours: no ringfence area at its start or end", d->path);
+	if (d->left)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: no quorum disk any more: its area has moved, `ringfence "
+			    "change %s` says where",
+			    d->path, d->path);
+	if (d->found == FOUND_DAMAGED)
+		return fail(
+			RF_EXIT_BAD_DATA,
+			"%s: superblock at byte %llu is %s, and no readable copy was found: "
+			"`ringfence verify` says more",
+			d->path, (unsigned long long)d->verdict_at_bytes,
+			record_verdict_words(d->verdict));
+	return 0;
+}
+
+static int set_judge(struct disk_set *set, const struct disk *d)
+{
+	int rc = set->any && d->left ? 0 : disk_unfit(d);
+
+	if (rc)
+		return rc;
+	if (d == set->disk)
+		set->super = d->super;
+	if (!disk_same_area(set, d))
+		return fail(RF_EXIT_BAD_DATA,
+			    "%s and %s hold different areas (clusters '%s' and '%s'): "
+			    "look at one at a time",
+			    set->disk[0].path, d->path, set->super.cluster_name,
+			    d->super.cluster_name);
+	return 0;
+}
+
+/* One more disk. Exit code; it said why. */
+static int set_add(struct disk_set *set, const char *path)
+{
+	struct disk *d = &set->disk[set->count];
+	int rc = disk_open(d, path, O_RDONLY);
+
+	if (rc)
+		return rc;
+	rc = disk_locate(d, true);
+	if (!rc)
+		rc = set_judge(set, d);
+	if (rc)
+		disk_close(d);
+	else
+		set->count++;
+	return rc;
+}
+
+static int open_all(struct disk_set *set, int argc, char **argv, bool any)
+{
+	int i, rc = 0;
+
+	*set = (struct disk_set){.any = any};
+	for (i = 0; i < argc && !rc; i++)
+		rc = set_add(set, argv[i]);
+	if (rc)
+		disk_set_close(set);
+	return rc;
+}
+
+int disk_set_open(struct disk_set *set, int argc, char **argv)
+{
+	return open_all(set, argc, argv, false);
+}
+
+int disk_set_open_any(struct disk_set *set, int argc, char **argv)
+{
+	return open_all(set, argc, argv, true);
+}
+
+/* What counted is on a majority of the disks: fewer may all have missed it. */
+void disk_set_note(const struct disk_set *set)
+{
+	unsigned disks = set->super.disk_count;
+
+	if (set->count && set->count < disks / 2 + 1)
+		note("the area has %u disks and this is %u of them: the newest may lie on the "
+		     "others",
+		     disks, set->count);
+}
+
+int disk_set_open_some(struct disk_set *set, int argc, char **argv)
+{
+	int i, rc, first = 0;
+
+	*set = (struct disk_set){.count = 0};
+	for (i = 0; i < argc; i++) {
+		rc = set_add(set, argv[i]);
+		first = first ? first : rc;
+		/* one of another area is not missing: it was not meant */
+		if (rc == RF_EXIT_BAD_DATA && set->disk[set->count].found != FOUND_DAMAGED) {
+			disk_set_close(set);
+			return rc;
+		}
+	}
+	if (!set->count)
+		return first;
+	if (first)
+		note("going on without it: %u of the %d disks given", set->count, argc);
+	disk_set_note(set);
+	return 0;
+}
+
+void disk_set_close(struct disk_set *set)
+{
+	while (set->count)
+		disk_close(&set->disk[--set->count]);
+}
