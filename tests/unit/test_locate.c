@@ -620,6 +620,8 @@ static void wrong_disk_never_counts(void **state)
 
 static void replaced_disk_never_counts(void **state)
 {
+	char *argv[] = {set_path[0], set_path[1], set_path[2]};
+	struct disk_set set;
 	struct rf_super s;
 
 	(void)state;
@@ -631,6 +633,12 @@ static void replaced_disk_never_counts(void **state)
 	assert_set_opens(0x7, 0x7);
 	write_superblock(set_path[2], &s, 0);
 	assert_set_opens(0x6, 0x6); /* disk 1 has the new sequence only in its backup */
+	assert_int_equal(disk_set_open(&set, 3, argv), 0);
+	assert_int_equal(set.count, 3);
+	disk_set_drop_replaced(&set);
+	assert_int_equal(set.count, 2);
+	assert_string_equal(set.disk[0].path, set_path[1]);
+	disk_set_close(&set);
 }
 
 static void moved_disk_needs_change_record(void **state)

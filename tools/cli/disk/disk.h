@@ -102,6 +102,9 @@ int disk_set_steady(const struct disk_set *set);
 int disk_set_check_not_copied(const struct disk_set *set);
 /* Notes that what is given is no majority. */
 void disk_set_note(const struct disk_set *set);
+/* Close the disks that `ringfence repair --replace` has replaced, and print a note for each.
+ * Call this before counting a write toward a majority. */
+void disk_set_drop_replaced(struct disk_set *set);
 void disk_set_close(struct disk_set *set);
 /* The disk is of the same area and shape as the set's superblock. */
 bool disk_same_area(const struct disk_set *set, const struct disk *d);

@@ -288,6 +288,30 @@ int disk_set_open_some(struct disk_set *set, int argc, char **argv)
 	return 0;
 }
 
+void disk_set_drop_replaced(struct disk_set *set)
+{
+	uint64_t newest = 0;
+	unsigned kept = 0;
+
+	for (unsigned i = 0; i < set->count; i++)
+		if (set->disk[i].super.seq > newest)
+			newest = set->disk[i].super.seq;
+	for (struct disk *d = set->disk; d < set->disk + set->count; d++) {
+		const struct rf_area_disk disk = {
+			.fd = d->fd, .offset = d->base_bytes, .super = d->super};
+
+		if (!rf_area_disk_is_replaced(&disk, newest)) {
+			set->disk[kept++] = *d;
+			continue;
+		}
+		note("%s: ignoring this quorum disk, because it was replaced and the nodes no "
+		     "longer read it",
+		     d->path);
+		disk_close(d);
+	}
+	set->count = kept;
+}
+
 void disk_set_close(struct disk_set *set)
 {
 	while (set->count)

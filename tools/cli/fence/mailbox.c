@@ -98,6 +98,7 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 		if (rc && rc != RF_EXIT_IO)
 			break;
 	}
+	disk_set_drop_replaced(set);
 	if (i == count && set->count && set->count >= mailbox_majority(set))
 		return disk_set_steady(set);
 	if (!last)
