@@ -2,27 +2,27 @@
 /*
  * The target plugin, inside. One file per noun:
  *
- *   plugin.c     nbdkit's callbacks, parameters, start
- *   export.c     opening and closing exports: who may have which connection
- *   volume.c     a volume's devices, its floor at the start, its shut memory
- *   descriptor.c which volume of the area a parameter names, and its device's identity
- *   restart.c    whether an epoch continues after a restart
- *   cache.c      when the page cache is dropped
- *   reconnect.c  late writes of a connection that was replaced
- *   monitor.c    ending an epoch that the claim region shows to be over
- *   data.c       reads, writes, zeroes, trims, flushes of a volume
- *   sync.c    syncs, and that one of them failed
- *   write_loss.c       what is said and remembered of that
- *   state_dir.c     the files of state-dir
- *   identity.c   the identity that distinguishes this server from others
- *   epoch_lock.c      which epoch may write; the lock that proves a switch
- *   claim_read.c  what the disks say about an epoch
- *   quorum.c     which write to the quorum area may pass
- *   area.c       disks and geometry of the quorum area
- *   migrate.c     an area that is changed meanwhile
- *   connection.c TCP keepalive, and closing connections at shutdown
- *   reject_log.c     counters of refusals and their log lines
- *   stat.c       the text of the stat export
+ *   plugin.c       nbdkit's callbacks, parameters, start
+ *   export.c       opening and closing exports: who may have which connection
+ *   volume.c       a volume's devices, its floor at the start, its shut memory
+ *   descriptor.c   which volume of the area a parameter names, and its device's identity
+ *   restart.c      whether an epoch continues after a restart
+ *   cache.c        when the page cache is dropped
+ *   reconnect.c    late writes of a connection that was replaced
+ *   monitor.c      ending an epoch that the claim region shows to be over
+ *   data.c         reads, writes, zeroes, trims, flushes of a volume
+ *   sync.c         syncs, and that one of them failed
+ *   write_loss.c   what is said and remembered of that
+ *   state_dir.c    the files of state-dir
+ *   identity.c     the identity that distinguishes this server from others
+ *   epoch_lock.c   which epoch may write; the lock that proves a switch
+ *   claim_read.c   what the disks say about an epoch
+ *   quorum.c       which write to the quorum area may pass
+ *   served_area.c  the quorum area that the threads share
+ *   migrate.c      an area that is changed meanwhile
+ *   connection.c   TCP keepalive, and closing connections at shutdown
+ *   reject_log.c   counters of refusals and their log lines
+ *   stat.c         the text of the stat export
  */
 #ifndef RF_NBD_PLUGIN_H
 #define RF_NBD_PLUGIN_H
