@@ -26,125 +26,126 @@
 #include "daemon/health/health.h"
 #include "daemon/migrate/migrate.h"
 
-static int find(void *world, const char *name)
+static int backend_find_volume(void *ctx, const char *name)
 {
-	const struct rf_config *c = &((struct daemon *)world)->config;
-	uint32_t volume = rf_config_volume(c, name);
+	const struct rf_config *c = &((struct daemon *)ctx)->config;
+	uint32_t volume = rf_config_find_volume(c, name);
 
 	return volume < c->volumes ? (int)volume : -ENOENT;
 }
 
-static const char *name_of(void *world, uint32_t volume)
+static const char *backend_volume_name(void *ctx, uint32_t volume)
 {
-	return ((struct daemon *)world)->config.volume[volume].name;
+	return ((struct daemon *)ctx)->config.volume[volume].name;
 }
 
-static void now_of(void *world, uint32_t volume, struct rf_control_now *now)
+static void backend_get_role(void *ctx, uint32_t volume, struct rf_control_role_info *now)
 {
-	struct daemon *d = world;
-	struct managed *m = &d->managed[volume];
+	struct daemon *d = ctx;
+	struct volume_state *m = &d->volume_state[volume];
 	struct rf_core_volume v;
 
-	rf_volume_now(m, &v);
-	*now = (struct rf_control_now){.role = v.role,
-				       .node = d->config.node,
-				       .cause = v.cause,
-				       .epoch = v.epoch,
-				       .incarnation = m->member->incarnation,
-				       .deadline_ns = v.lease_ns};
+	rf_volume_core_view(m, &v);
+	*now = (struct rf_control_role_info){.role = v.role,
+					     .node = d->config.node,
+					     .cause = v.cause,
+					     .epoch = v.epoch,
+					     .incarnation = m->area_state->incarnation,
+					     .deadline_ns = v.lease_ns};
 }
 
 /* ---- rows ---- */
 
-static bool row_daemon(struct daemon *d, rf_control_row row, void *client)
+static bool send_daemon_row(struct daemon *d, rf_control_row_fn row, void *client)
 {
 	struct rf_ctl_daemon r = {
 		.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_DAEMON},
 		.now_ns = rf_loop_clock_ns(),
 		.started_ns = d->started_ns,
 		.datagrams_received = d->received,
-		.log_lost = rf_log_lost(),
+		.log_lost = rf_log_lost_lines(),
 		.pid = (uint32_t)getpid(),
 		.memory_locked = d->memory_locked,
 		.realtime = d->realtime,
 		.threads = !strcmp(rf_loop_engine_name(d->loop), "threads"),
-		.loop_delay_max_us = rf_loop_delay_us(d->loop),
+		.loop_delay_max_us = rf_loop_max_delay_us(d->loop),
 		.paused_unix_ns = d->pause.since_unix_ns,
 		.release = RF_VERSION,
 	};
 	struct rf_net_counts net;
 
-	rf_net_counts(d->net, &net);
-	rf_policy_show(d, &r);
+	rf_net_get_counts(d->net, &net);
+	rf_watchdog_fill_status(d, &r);
 	r.datagrams_sent = net.sent;
 	for (uint32_t i = 0; i < RF_REJECT_COUNT; i++) {
-		r.rejected_by_reason[i] = rf_status_count(d->rejected[i]);
+		r.rejected_by_reason[i] = rf_status_clamp_count(d->rejected[i]);
 		r.datagrams_rejected += d->rejected[i];
 	}
-	for (uint32_t i = 0; i < d->members; i++)
-		r.disk_ops += rf_disks_count(d->member[i]->disks);
+	for (uint32_t i = 0; i < d->areas; i++)
+		r.disk_ops += rf_disks_submitted_count(d->area_state[i]->disks);
 	return row(client, &r, sizeof(r));
 }
 
 /* The worst of all. */
-static void put_trouble(struct rf_ctl_volume *r, const struct daemon *d, uint32_t volume)
+static void fill_worst_fault(struct rf_ctl_volume *r, const struct daemon *d, uint32_t volume)
 {
-	uint64_t troubles = rf_faults_detect(d, volume);
+	uint64_t faults = rf_faults_detect(d, volume);
 	struct rf_fault_report a;
 
-	if (!troubles)
+	if (!faults)
 		return;
-	rf_faults_describe(&a, d, volume, (enum rf_fault)__builtin_ctzll(troubles));
+	rf_faults_describe(&a, d, volume, (enum rf_fault)__builtin_ctzll(faults));
 	snprintf(r->trouble_word, sizeof(r->trouble_word), "%s", a.cause);
 	memcpy(r->trouble_device, a.device, sizeof(r->trouble_device));
 	memcpy(r->trouble, a.text, sizeof(r->trouble));
 }
 
-static bool row_volume(struct daemon *d, uint32_t volume, rf_control_row row, void *client)
+static bool send_volume_row(struct daemon *d, uint32_t volume, rf_control_row_fn row,
+			    void *client)
 {
-	struct managed *m = &d->managed[volume];
-	struct rf_status_volume about = {
+	struct volume_state *m = &d->volume_state[volume];
+	struct rf_status_volume_info context = {
 		.name = d->config.volume[volume].name,
 		.driver = m->driver[0] ? m->driver : d->config.volume[volume].fence,
 		.node = d->config.node,
-		.area = m->member->index,
+		.area = m->area_state->index,
 		.volume = m->number,
 		.refused = m->refused,
-		.held_s = m->held_s,
+		.max_inflight_s = m->max_inflight_s,
 	};
 	struct rf_ctl_volume r;
 
-	rf_status_volume(&r, rf_node_core(m->member->node), &m->member->area.super, &about,
-			 rf_loop_clock_ns());
-	if (m->unfit_text[0])
-		snprintf(r.weakest, sizeof(r.weakest), "%s: %s", r.driver, m->unfit_text);
-	else if (m->fence_silent)
+	rf_status_fill_volume(&r, rf_node_core(m->area_state->node), &m->area_state->area.super,
+			      &context, rf_loop_clock_ns());
+	if (m->fence_error[0])
+		snprintf(r.weakest, sizeof(r.weakest), "%s: %s", r.driver, m->fence_error);
+	else if (m->fence_status_overdue)
 		snprintf(r.weakest, sizeof(r.weakest), "%s: no answer", r.driver);
 	rf_faults_format_wait_reason(r.waiting, sizeof(r.waiting), d, volume, false);
 	memcpy(r.group, d->config.volume[volume].group, sizeof(r.group));
-	put_trouble(&r, d, volume);
-	rf_leader_state_status(d, volume, &r);
+	fill_worst_fault(&r, d, volume);
+	rf_leader_state_fill_status(d, volume, &r);
 	return row(client, &r, sizeof(r)) &&
-	       rf_status_send_values(rf_node_core(m->member->node), RF_STATUS_VOLUMES,
-				     about.area, about.volume, row, client);
+	       rf_status_send_values(rf_node_core(m->area_state->node), RF_STATUS_VOLUMES,
+				     context.area, context.volume, row, client);
 }
 
 /* What the writes of each node pass. */
-static void fences(const struct daemon *d, rf_control_row row, void *client)
+static void send_fence_rows(const struct daemon *d, rf_control_row_fn row, void *client)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		const struct managed *m = &d->managed[i];
+		const struct volume_state *m = &d->volume_state[i];
 
-		for (uint32_t n = 1; n <= m->member->area.super.id.nodes; n++) {
+		for (uint32_t n = 1; n <= m->area_state->area.super.id.nodes; n++) {
 			struct rf_ctl_fence r = {
 				.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_FENCE},
-				.area = m->member->index,
+				.area = m->area_state->index,
 				.volume = m->number,
 				.node = n};
 			struct rf_core_peer p;
 
-			rf_core_peer(rf_node_core(m->member->node), n, &p);
-			r.fenced = rf_fenced_get(p.fenced, m->number);
+			rf_core_peer(rf_node_core(m->area_state->node), n, &p);
+			r.fenced = rf_fence_kinds_get(p.fenced, m->number);
 			if (p.state == RF_SLOT_JOINED && !row(client, &r, sizeof(r)))
 				return;
 		}
@@ -164,9 +165,9 @@ static const struct rf_driver_facts *find_data_path_fence(const struct rf_config
 	return fence;
 }
 
-static void list_devices(void *world, uint32_t volume, rf_control_row row, void *client)
+static void send_device_rows(void *ctx, uint32_t volume, rf_control_row_fn row, void *client)
 {
-	const struct rf_config *c = &((struct daemon *)world)->config;
+	const struct rf_config *c = &((struct daemon *)ctx)->config;
 	const struct rf_config_volume *v = &c->volume[volume];
 	const struct rf_driver_facts *fence = find_data_path_fence(v);
 	uint32_t at = fence ? fence->can & RF_FENCE_AT_ANY : 0, count = v->devices;
@@ -190,28 +191,29 @@ static void list_devices(void *world, uint32_t volume, rf_control_row row, void 
 	}
 }
 
-static void status(void *world, int volume, rf_control_row row, void *client)
+static void backend_send_status(void *ctx, int volume, rf_control_row_fn row, void *client)
 {
-	struct daemon *d = world;
+	struct daemon *d = ctx;
 	uint64_t now = rf_loop_clock_ns();
 
 	if (volume == RF_CONTROL_FENCES) {
-		fences(d, row, client);
+		send_fence_rows(d, row, client);
 		return;
 	}
 	if (volume >= 0) {
-		row_volume(d, (uint32_t)volume, row, client);
+		send_volume_row(d, (uint32_t)volume, row, client);
 		return;
 	}
-	if (!row_daemon(d, row, client))
+	if (!send_daemon_row(d, row, client))
 		return;
-	for (uint32_t i = 0; i < d->members; i++) {
-		struct member *p = d->member[i];
+	for (uint32_t i = 0; i < d->areas; i++) {
+		struct area_state *p = d->area_state[i];
 		struct rf_ctl_area r;
 
-		rf_status_area(&r, rf_node_core(p->node), &p->area.super, d->config.node, now);
+		rf_status_fill_area(&r, rf_node_core(p->node), &p->area.super, d->config.node,
+				    now);
 		if (r.joined)
-			rf_change_status(p, r.waiting, sizeof(r.waiting));
+			rf_migrate_describe_status(p, r.waiting, sizeof(r.waiting));
 		r.health = rf_faults_get_health(p);
 		if (!row(client, &r, sizeof(r)) ||
 		    !rf_status_send_values(rf_node_core(p->node), RF_STATUS_AREAS, i, 0, row,
@@ -219,15 +221,16 @@ static void status(void *world, int volume, rf_control_row row, void *client)
 			return;
 	}
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (!row_volume(d, i, row, client))
+		if (!send_volume_row(d, i, row, client))
 			return;
-	for (uint32_t i = 0; i < d->members; i++) {
-		struct member *p = d->member[i];
+	for (uint32_t i = 0; i < d->areas; i++) {
+		struct area_state *p = d->area_state[i];
 
 		for (uint32_t n = 1; n <= p->area.super.id.nodes; n++) {
 			struct rf_ctl_node r;
 
-			rf_status_node(&r, rf_node_core(p->node), &p->area.super, i, n, now);
+			rf_status_fill_node(&r, rf_node_core(p->node), &p->area.super, i, n,
+					    now);
 			if (n == d->config.node)
 				r.disk_age_ms = (int64_t)(rf_heartbeat_age_ns(p) / RF_MS_NS);
 			if (!row(client, &r, sizeof(r)) ||
@@ -240,9 +243,9 @@ static void status(void *world, int volume, rf_control_row row, void *client)
 
 /* ---- orders ---- */
 
-static int admin(void *world, uint32_t verb, uint32_t volume, uint32_t node)
+static int backend_handle_admin(void *ctx, uint32_t verb, uint32_t volume, uint32_t node)
 {
-	struct daemon *d = world;
+	struct daemon *d = ctx;
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 
 	switch (verb) {
@@ -258,24 +261,25 @@ static int admin(void *world, uint32_t verb, uint32_t volume, uint32_t node)
 	default:
 		return -EINVAL;
 	}
-	e.admin.volume = d->managed[volume].number;
+	e.admin.volume = d->volume_state[volume].number;
 	e.admin.node = node;
-	rf_member_event(d->managed[volume].member, &e);
+	rf_area_dispatch(d->volume_state[volume].area_state, &e);
 	return 0;
 }
 
-const struct rf_control_ops rf_requests_control_ops = {.find = find,
-						       .name = name_of,
-						       .now = now_of,
-						       .handover_target = rf_handover_target,
-						       .handover_best = rf_handover_best,
-						       .status = status,
-						       .admin = admin,
-						       .quiet = rf_events_control_quiet,
-						       .read = rf_leader_state_read,
-						       .change = rf_leader_state_change,
-						       .reload = rf_reload_ask,
-						       .metrics = rf_metrics_rows,
-						       .damage = rf_damage_rows,
-						       .keys = rf_refused_rows,
-						       .devices = list_devices};
+const struct rf_control_ops rf_control_backend_ops = {
+	.find_volume = backend_find_volume,
+	.volume_name = backend_volume_name,
+	.get_role = backend_get_role,
+	.check_handover_target = rf_handover_check_target,
+	.pick_handover_target = rf_handover_pick_target,
+	.status = backend_send_status,
+	.admin = backend_handle_admin,
+	.on_quiet = rf_events_on_control_quiet,
+	.read_state = rf_leader_state_read,
+	.change_state = rf_leader_state_change,
+	.reload = rf_reload_request,
+	.metrics = rf_metrics_send_rows,
+	.damage = rf_scrub_send_damage_rows,
+	.keys = rf_key_mismatch_send_rows,
+	.devices = send_device_rows};

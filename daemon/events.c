@@ -27,41 +27,41 @@
 #include "daemon/migrate/migrate.h"
 #include "daemon/state/leader_state.h"
 
-#define JUDGE_NS 5000000000ull /* between two looks at the timings */
+#define TIMING_CHECK_NS 5000000000ull /* between two looks at the timings */
 /* Between two looks at a fence: its counters, and whether it answers at all. */
-#define LOOK_MOST_MS 5000u
-#define LOOK_LIMIT_NS                                                           \
+#define FENCE_POLL_MAX_MS 5000u
+#define FENCE_POLL_TIMEOUT_NS                                                   \
 	7000000000ull /* for its answer: a fencer gives up a target before that \
 		       */
-#define TROUBLE_AGAIN_NS 10000000000ull
+#define FENCE_ERROR_LOG_INTERVAL_NS 10000000000ull
 
 /* ---- timer, disks, network ---- */
 
-void rf_events_wake(struct rf_timer *t, uint64_t now_ns)
+void rf_events_on_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_event e = {.kind = RF_EV_TICK};
 
 	(void)now_ns;
-	rf_member_event(t->owner, &e);
+	rf_area_dispatch(t->owner, &e);
 }
 
-void rf_events_disk_noted(void *owner, uint32_t disk, int status, bool late, uint64_t took_ns)
+void rf_events_observe_disk(void *owner, uint32_t disk, int status, bool late, uint64_t took_ns)
 {
-	struct member *p = owner;
+	struct area_state *p = owner;
 	struct rf_metrics_area *a = &p->daemon->metrics->area[p->index];
 
-	rf_pulse_disk(p->pulse, disk, status, late, rf_loop_clock_ns());
+	rf_heartbeat_progress_on_io(p->heartbeat, disk, status, late, rf_loop_clock_ns());
 	if (!late)
-		rf_metrics_disk(a, disk, status);
+		rf_metrics_on_disk_io(a, disk, status);
 	if (took_ns)
 		rf_histogram_add(&a->operation, took_ns);
 	if (status == 0 && !late) /* one that hung or failed is another trouble */
-		rf_timing_monitor_took(p, took_ns);
-	rf_reopen_note(p, disk, status);
+		rf_timing_monitor_add_latency(p, took_ns);
+	rf_reopen_on_io_result(p, disk, status);
 }
 
-void rf_events_disk(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
-		    const uint8_t *data, size_t len, bool late)
+void rf_events_on_disk_done(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
+			    const uint8_t *data, size_t len, bool late)
 {
 	struct rf_event e = {.kind = late ? RF_EV_IO_LATE : RF_EV_IO};
 
@@ -71,12 +71,13 @@ void rf_events_disk(void *owner, uint32_t op, uint32_t disk, int status, bool wr
 	e.io.wrote = wrote;
 	e.io.data = data;
 	e.io.len = len;
-	rf_member_event(owner, &e);
-	rf_timing_monitor_note(owner);
+	rf_area_dispatch(owner, &e);
+	rf_timing_monitor_on_io(owner);
 }
 
 /* They go to everybody, and are most of what a large cluster hears in a failover. */
-static bool vote_for_another(const struct member *p, const uint8_t *message, size_t len)
+static bool is_vote_for_other_node(const struct area_state *p, const uint8_t *message,
+				   size_t len)
 {
 	const struct rf_super *s = &p->area.super;
 	struct rf_msg m;
@@ -85,59 +86,59 @@ static bool vote_for_another(const struct member *p, const uint8_t *message, siz
 	       m.kind == RF_WIRE_VOTE && m.vote.candidate != p->daemon->config.node;
 }
 
-void rf_events_datagram(void *owner, const uint8_t *data, size_t len)
+void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 {
 	struct daemon *d = owner;
 	uint8_t message[RF_MESSAGE_BYTES];
 	struct rf_event e = {.kind = RF_EV_MESSAGE};
 	struct rf_core_peer peer;
-	struct rf_unsealed u;
+	struct rf_datagram_info u;
 	enum rf_reject why;
-	struct member *p;
+	struct area_state *p;
 	int rc;
 
 	d->received++;
-	rc = rf_seal_unseal(d->seal, data, len, message, &u, &why);
+	rc = rf_aead_decrypt(d->aead, data, len, message, &u, &why);
 	if (rc < 0)
 		d->rejected[why]++;
 	if (rc < 0 && (why == RF_REJECT_KEY || why == RF_REJECT_SEAL))
-		rf_refused_note(d, &u, why);
+		rf_key_mismatch_on_rejected(d, &u, why);
 	if (rc != 0)
 		return;
-	rf_unheard_note(d, u.area, u.from);
-	p = d->member[u.area];
-	if (vote_for_another(p, message, u.len))
+	rf_unicast_fallback_on_datagram(d, u.area, u.from);
+	p = d->area_state[u.area];
+	if (is_vote_for_other_node(p, message, u.len))
 		return;
 	e.message.from = u.from;
 	e.message.incarnation = u.incarnation;
 	e.message.data = message;
 	e.message.len = u.len;
-	rf_member_event(p, &e);
+	rf_area_dispatch(p, &e);
 	rf_core_peer(rf_node_core(p->node), u.from, &peer);
-	rf_seal_life(d->seal, u.area, u.from, peer.incarnation);
-	rf_refused_heard(d, &u);
-	rf_metrics_heard(&d->metrics->area[p->index].heard[u.from], &peer);
-	rf_metrics_message(&d->metrics->area[p->index], &p->area.super, d->config.node, u.from,
-			   message, u.len, peer.rtt_us);
+	rf_aead_set_incarnation(d->aead, u.area, u.from, peer.incarnation);
+	rf_key_mismatch_on_accepted(d, &u);
+	rf_metrics_on_datagram(&d->metrics->area[p->index].peer[u.from], &peer);
+	rf_metrics_on_message(&d->metrics->area[p->index], &p->area.super, d->config.node,
+			      u.from, message, u.len, peer.rtt_us);
 }
 
 /* ---- fencers ---- */
 
-static const char *word(const char *const *words, uint32_t count, uint32_t i)
+static const char *name_or_unknown(const char *const *names, uint32_t count, uint32_t i)
 {
-	return i < count ? words[i] : "unknown";
+	return i < count ? names[i] : "unknown";
 }
 
 /* The same again and again, as while a target is away, is one line in ten seconds. */
-static void say_trouble(struct daemon *d, uint32_t volume, const struct rf_fence_reply *r)
+static void log_fence_error(struct daemon *d, uint32_t volume, const struct rf_fence_reply *r)
 {
 	static struct {
 		uint32_t verb, result, repeated;
 		uint64_t epoch, again_ns;
-	} said[RF_CONFIG_VOLUMES_MAX], *last;
+	} logged[RF_CONFIG_VOLUMES_MAX], *last;
 	uint64_t now = rf_loop_clock_ns();
 
-	last = &said[volume];
+	last = &logged[volume];
 	if (r->verb != last->verb || r->result != last->result || r->epoch != last->epoch)
 		last->again_ns = last->repeated = 0;
 	if (now < last->again_ns) {
@@ -146,264 +147,271 @@ static void say_trouble(struct daemon *d, uint32_t volume, const struct rf_fence
 	}
 	rf_log(RF_LOG_WARNING,
 	       "fencer volume=%s driver=%s way=%s epoch=%llu result=%s repeated=%u msg=\"%s\"",
-	       d->config.volume[volume].name, d->managed[volume].driver,
-	       word(rf_metrics_verbs, RF_METRICS_VERBS, r->verb), (unsigned long long)r->epoch,
-	       word(rf_metrics_results, RF_METRICS_RESULTS, r->result), last->repeated,
-	       r->text);
+	       d->config.volume[volume].name, d->volume_state[volume].driver,
+	       name_or_unknown(rf_metrics_verbs, RF_METRICS_VERBS, r->verb),
+	       (unsigned long long)r->epoch,
+	       name_or_unknown(rf_metrics_results, RF_METRICS_RESULTS, r->result),
+	       last->repeated, r->text);
 	last->verb = r->verb;
 	last->result = r->result;
 	last->epoch = r->epoch;
 	last->repeated = 0;
-	last->again_ns = now + TROUBLE_AGAIN_NS;
+	last->again_ns = now + FENCE_ERROR_LOG_INTERVAL_NS;
 }
 
-static uint64_t rules[RF_CONFIG_VOLUMES_MAX]; /* at the fence, when it last said STALE */
+static uint64_t
+	fence_newest_epoch[RF_CONFIG_VOLUMES_MAX]; /* at the fence, when it last said STALE */
 
-static void fence_rules(void *owner, uint32_t volume, uint64_t epoch)
+static void on_fence_newer_epoch(void *owner, uint32_t volume, uint64_t epoch)
 {
 	(void)owner;
-	rules[volume] = epoch;
+	fence_newest_epoch[volume] = epoch;
 }
 
-static bool looked_at[RF_CONFIG_VOLUMES_MAX]; /* its fencer has not answered yet */
+static bool fence_poll_pending[RF_CONFIG_VOLUMES_MAX]; /* its fencer has not answered yet */
 
 /* It is asked on: the next answer takes this back. */
-static void fencer_hangs(struct managed *m, bool hangs)
+static void set_fencer_hung(struct volume_state *m, bool is_hung)
 {
 	static const char text[] = "its fencer does not answer";
 
-	m->fencer_hangs = hangs;
-	if (hangs && !m->unfit_text[0]) {
-		memcpy(m->unfit_text, text, sizeof(text));
-		m->unfit_then =
+	m->is_fencer_hung = is_hung;
+	if (is_hung && !m->fence_error[0]) {
+		memcpy(m->fence_error, text, sizeof(text));
+		m->fence_advice =
 			"no leadership can begin or end in order here: restart ringfenced";
-	} else if (!hangs && !strcmp(m->unfit_text, text)) {
-		m->unfit_text[0] = 0;
+	} else if (!is_hung && !strcmp(m->fence_error, text)) {
+		m->fence_error[0] = 0;
 	}
 }
 
-static void fence_answer(void *owner, uint32_t volume, const struct rf_fence_reply *r)
+static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_reply *r)
 {
 	struct daemon *d = owner;
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	struct rf_event e = {.kind = RF_EV_FENCE};
 
 	if (r->verb == RF_FENCE_FLUSH) {
-		rf_fencers_flushed(d, volume, r);
+		rf_fencers_handle_flush_reply(d, volume, r);
 		return;
 	}
 	if (r->verb > RF_FENCE_VERB_LAST) {
-		rf_change_fence_said(d, volume, r);
+		rf_migrate_on_fence_reply(d, volume, r);
 		return;
 	}
-	rf_metrics_answer(&d->metrics->volume[volume], r);
-	rf_policy_answered(m, r->verb, r->result);
+	rf_metrics_on_fence_reply(&d->metrics->volume[volume], r);
+	rf_watchdog_on_fence_reply(m, r->verb, r->result);
 	if (r->verb == RF_FENCE_STATUS) { /* for people: its failure decides nothing */
-		looked_at[volume] = false;
-		m->fence_silent &= r->result != RF_FENCE_OK;
-		fencer_hangs(m, r->result == RF_FENCE_FAILED && r->error == ETIMEDOUT);
+		fence_poll_pending[volume] = false;
+		m->fence_status_overdue &= r->result != RF_FENCE_OK;
+		set_fencer_hung(m, r->result == RF_FENCE_FAILED && r->error == ETIMEDOUT);
 		if (r->result != RF_FENCE_OK)
 			return;
-		rf_hook_event_refused(d, volume, r->refused);
+		rf_hook_dispatch_gate_refused(d, volume, r->refused);
 		if (rf_fencer_can_flush(m->fencer)) /* an older fencer reports no epoch */
-			rf_mismatch_check_view(m, r->epoch);
+			rf_fence_mismatch_check_view(m, r->epoch);
 		return;
 	}
 	if (r->result != RF_FENCE_OK || r->verb == 0)
-		say_trouble(d, volume, r);
+		log_fence_error(d, volume, r);
 	e.fence.volume = m->number;
 	e.fence.verb = r->verb;
 	e.fence.epoch = r->epoch;
 	e.fence.result = r->result;
-	e.fence.rules = r->result == RF_FENCE_STALE ? rules[volume] : 0;
-	rf_member_event(m->member, &e);
+	e.fence.ruling_epoch = r->result == RF_FENCE_STALE ? fence_newest_epoch[volume] : 0;
+	rf_area_dispatch(m->area_state, &e);
 }
 
 /* Should this host fall silent, nobody could follow: it leads on, and does not begin. */
-static void lasts_for_ever(struct managed *m)
+static void set_unbounded_inflight_fault(struct volume_state *m)
 {
-	m->unfit = true;
+	m->fence_unavailable = true;
 	snprintf(
-		m->unfit_text, sizeof(m->unfit_text),
+		m->fence_error, sizeof(m->fence_error),
 		"the kernel may hold a write below it for ever, so nobody could take over from "
 		"this host");
-	m->unfit_then = "see `ringfence doctor`, or gate-flight = warn";
+	m->fence_advice = "see `ringfence doctor`, or gate-flight = warn";
 }
 
-static void fence_can(void *owner, uint32_t volume, const struct rf_fence_reply *hello)
+static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_reply *hello)
 {
 	const char *driver = hello->driver;
-	uint32_t can = hello->can;
+	uint32_t capabilities = hello->can;
 	bool ready = hello->result == RF_FENCE_OK;
 	struct daemon *d = owner;
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 
 	snprintf(m->driver, sizeof(m->driver), "%s", driver);
-	m->target_side = rf_status_at_storage(driver, can);
-	m->fence.kind = rf_fence_kind_from_can(can);
+	m->fences_at_storage = rf_status_fences_at_storage(driver, capabilities);
+	m->fence.kind = rf_fence_kind_from_can(capabilities);
 	if (hello->identity) /* an unreachable server keeps the identity that was last known */
 		m->fence.id.server = hello->identity;
 	rf_unsafe_set(m, RF_UNSAFE_CONFIG,
 		      rf_config_unsafe_fence(&d->config.volume[volume]) ?: "");
-	m->held_s = rf_status_held_s(m->fence.kind, can, m->member->area.super.compat);
-	m->fence_silent = false;
-	m->unfit = !ready;
-	m->can = ready ? can : 0;
-	if (m->held_s == RF_FENCE_HOLDS_EVER)
-		lasts_for_ever(m);
+	m->max_inflight_s = rf_status_max_inflight_s(m->fence.kind, capabilities,
+						     m->area_state->area.super.compat);
+	m->fence_status_overdue = false;
+	m->fence_unavailable = !ready;
+	m->capabilities = ready ? capabilities : 0;
+	if (m->max_inflight_s == RF_FENCE_HOLDS_EVER)
+		set_unbounded_inflight_fault(m);
 	else if (ready)
-		m->unfit_text[0] = 0;
+		m->fence_error[0] = 0;
 	if (ready)
-		rf_unsafe_set(m, RF_UNSAFE_DRIVER, can & RF_FENCE_UNSAFE ? hello->text : "");
-	rf_volume_can(m);
+		rf_unsafe_set(m, RF_UNSAFE_DRIVER,
+			      capabilities & RF_FENCE_UNSAFE ? hello->text : "");
+	rf_volume_update_eligibility(m);
 }
 
-static void fence_failed(void *owner, uint32_t volume, const char *driver, const char *text)
+static void on_fencer_failure(void *owner, uint32_t volume, const char *driver,
+			      const char *text)
 {
 	struct daemon *d = owner;
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 
 	snprintf(m->driver, sizeof(m->driver), "%s", driver);
-	snprintf(m->unfit_text, sizeof(m->unfit_text), "%s", text);
-	m->unfit_then = rf_config_find_fence(&d->config.volume[volume], RF_CAP_USES_SERVER)
-				? "nobody can write from here until it serves: look at "
-				  "ringfence-target.service there"
-				: "this host cannot lead until then: `ringfence doctor`";
-	m->unfit = true; /* a claim would cost an epoch and end at the grant */
-	m->can = 0;
-	rf_volume_can(m);
+	snprintf(m->fence_error, sizeof(m->fence_error), "%s", text);
+	m->fence_advice = rf_config_find_fence(&d->config.volume[volume], RF_CAP_USES_SERVER)
+				  ? "nobody can write from here until it serves: look at "
+				    "ringfence-target.service there"
+				  : "this host cannot lead until then: `ringfence doctor`";
+	m->fence_unavailable = true; /* a claim would cost an epoch and end at the grant */
+	m->capabilities = 0;
+	rf_volume_update_eligibility(m);
 }
 
-static void fence_died(void *owner, uint32_t volume)
+static void on_fencer_exit(void *owner, uint32_t volume)
 {
 	struct daemon *d = owner;
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 
-	if (rf_fencers_died(d, volume))
-		snprintf(m->unfit_text, sizeof(m->unfit_text), "its fencer died");
-	m->unfit_then = "it is started again by itself";
-	m->unfit = true; /* until the next one has said what it can */
-	m->can = 0;
-	rf_volume_can(m);
+	if (rf_fencers_handle_exit(d, volume))
+		snprintf(m->fence_error, sizeof(m->fence_error), "its fencer died");
+	m->fence_advice = "it is started again by itself";
+	m->fence_unavailable = true; /* until the next one has said what it can */
+	m->capabilities = 0;
+	rf_volume_update_eligibility(m);
 }
 
 /* Nothing urgent is to wait behind this. */
-static bool settled(const struct managed *m)
+static bool is_role_stable(const struct volume_state *m)
 {
 	struct rf_core_volume v;
 
-	rf_volume_now(m, &v);
+	rf_volume_core_view(m, &v);
 	return v.role == RF_ROLE_ACTIVE || (v.role == RF_ROLE_FOLLOWER && v.has_leader);
 }
 
 /* One that hangs is told at the second look after it: that is within the time to tell. */
-static uint64_t look_ns(const struct daemon *d)
+static uint64_t fence_poll_interval_ns(const struct daemon *d)
 {
-	uint32_t ms = LOOK_MOST_MS;
+	uint32_t ms = FENCE_POLL_MAX_MS;
 
-	for (uint32_t i = 0; i < d->members; i++) {
-		uint32_t look_ms = rf_faults_report_delay_ms(d->member[i]) * 9 / 20;
+	for (uint32_t i = 0; i < d->areas; i++) {
+		uint32_t poll_ms = rf_faults_report_delay_ms(d->area_state[i]) * 9 / 20;
 
-		ms = look_ms < ms ? look_ms : ms;
+		ms = poll_ms < ms ? poll_ms : ms;
 	}
 	return ms * RF_MS_NS;
 }
 
-void rf_events_counters(struct rf_timer *t, uint64_t now_ns)
+void rf_events_on_poll_timer(struct rf_timer *t, uint64_t now_ns)
 {
-	static uint64_t judged_ns;
+	static uint64_t timing_checked_ns;
 	struct daemon *d = t->owner;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		struct managed *m = &d->managed[i];
+		struct volume_state *m = &d->volume_state[i];
 		struct rf_fence_request r = {
 			.verb = RF_FENCE_STATUS, .node = d->config.node, .volume = m->number};
 
-		rf_mismatch_compare(m);
-		m->fence_silent |= looked_at[i];
-		if (m->can && !looked_at[i] && settled(m))
-			looked_at[i] = rf_fencer_ask(m->fencer, &r, LOOK_LIMIT_NS) == 0;
+		rf_fence_mismatch_check(m);
+		m->fence_status_overdue |= fence_poll_pending[i];
+		if (m->capabilities && !fence_poll_pending[i] && is_role_stable(m))
+			fence_poll_pending[i] =
+				rf_fencer_send_request(m->fencer, &r, FENCE_POLL_TIMEOUT_NS) ==
+				0;
 	}
-	for (uint32_t i = 0; i < d->members && now_ns - judged_ns >= JUDGE_NS; i++)
-		rf_timing_monitor_judge(d->member[i]);
-	if (now_ns - judged_ns >= JUDGE_NS)
-		judged_ns = now_ns;
-	rf_loop_timer(d->loop, t, now_ns + look_ns(d));
+	for (uint32_t i = 0; i < d->areas && now_ns - timing_checked_ns >= TIMING_CHECK_NS; i++)
+		rf_timing_monitor_check(d->area_state[i]);
+	if (now_ns - timing_checked_ns >= TIMING_CHECK_NS)
+		timing_checked_ns = now_ns;
+	rf_loop_set_timer(d->loop, t, now_ns + fence_poll_interval_ns(d));
 }
 
-const struct rf_fencer_ops rf_events_fencer_ops = {.answer = fence_answer,
-						   .rules = fence_rules,
-						   .can = fence_can,
-						   .failed = fence_failed,
-						   .died = fence_died};
+const struct rf_fencer_ops rf_events_fencer_ops = {.on_reply = on_fencer_reply,
+						   .on_newer_epoch = on_fence_newer_epoch,
+						   .on_hello = on_fencer_hello,
+						   .on_failure = on_fencer_failure,
+						   .on_exit = on_fencer_exit};
 
 /* ---- hooks ---- */
 
-static void maybe_quiet(struct daemon *d, uint32_t volume)
+static void dispatch_quiet_if_done(struct daemon *d, uint32_t volume)
 {
-	struct managed *m = &d->managed[volume];
-	struct rf_event e = {.kind = RF_EV_QUIET};
+	struct volume_state *m = &d->volume_state[volume];
+	struct rf_event e = {.kind = RF_EV_WORK_STOPPED};
 
 	if (!m->cancel_epoch || !m->control_quiet || !m->hooks_quiet)
 		return;
 	e.quiet.volume = m->number;
 	e.quiet.epoch = m->cancel_epoch;
 	m->cancel_epoch = 0;
-	rf_member_event(m->member, &e);
+	rf_area_dispatch(m->area_state, &e);
 }
 
-static void hook_done(void *owner, uint32_t volume, uint32_t hook, uint64_t epoch,
-		      int32_t status)
+static void on_hook_done(void *owner, uint32_t volume, uint32_t hook, uint64_t epoch,
+			 int32_t status)
 {
 	struct daemon *d = owner;
 	struct rf_event e = {.kind = RF_EV_HOOK};
 
-	rf_metrics_hook(&d->metrics->volume[volume], rf_hook_event_name(hook), status);
+	rf_metrics_on_hook(&d->metrics->volume[volume], rf_hook_event_name(hook), status);
 	if (hook == RF_HOOK_EVENT_HEALTH)
-		rf_unhealthy_service(d, volume, epoch, status);
+		rf_failover_on_service_check(d, volume, epoch, status);
 	if (hook > RF_HOOK_LAST) {
-		rf_hook_event_done(d, volume, hook, status);
+		rf_hook_on_notification_done(d, volume, hook, status);
 		return;
 	}
 	if (hook == RF_HOOK_RECONCILE && !status &&
-	    rf_group_reconciled(&d->managed[volume], epoch))
+	    rf_group_handle_reconciled(&d->volume_state[volume], epoch))
 		return;
-	e.hook.volume = d->managed[volume].number;
+	e.hook.volume = d->volume_state[volume].number;
 	e.hook.hook = hook;
 	e.hook.epoch = epoch;
 	e.hook.status = status;
-	rf_member_event(d->managed[volume].member, &e);
+	rf_area_dispatch(d->volume_state[volume].area_state, &e);
 }
 
-static void hooks_quiet(void *owner, uint32_t volume, uint64_t epoch)
+static void on_hooks_quiet(void *owner, uint32_t volume, uint64_t epoch)
 {
 	struct daemon *d = owner;
 
-	if (d->managed[volume].cancel_epoch == epoch)
-		d->managed[volume].hooks_quiet = true;
-	maybe_quiet(d, volume);
+	if (d->volume_state[volume].cancel_epoch == epoch)
+		d->volume_state[volume].hooks_quiet = true;
+	dispatch_quiet_if_done(d, volume);
 }
 
-void rf_events_control_quiet(void *owner, uint32_t volume, uint64_t epoch)
+void rf_events_on_control_quiet(void *owner, uint32_t volume, uint64_t epoch)
 {
 	struct daemon *d = owner;
 
-	if (d->managed[volume].cancel_epoch == epoch)
-		d->managed[volume].control_quiet = true;
-	maybe_quiet(d, volume);
+	if (d->volume_state[volume].cancel_epoch == epoch)
+		d->volume_state[volume].control_quiet = true;
+	dispatch_quiet_if_done(d, volume);
 }
 
-static void health(void *owner, bool good)
+static void on_health_result(void *owner, bool passed)
 {
 	struct daemon *d = owner;
 	struct rf_event e = {.kind = RF_EV_HEALTH};
 
-	e.health.good = good;
-	rf_members_event(d, &e);
-	rf_unhealthy_host(d, good);
+	e.health.is_healthy = passed;
+	rf_dispatch_to_all_areas(d, &e);
+	rf_failover_on_host_check(d, passed);
 }
 
-static void hooks_died(void *owner)
+static void on_hook_runner_exit(void *owner)
 {
 	((struct daemon *)owner)->helper_died = true;
 	rf_log(RF_LOG_ERR,
@@ -412,21 +420,21 @@ static void hooks_died(void *owner)
 	       "wait for the lease when this node gives up a volume. Restart ringfenced");
 }
 
-static void hooks_restarted(void *owner)
+static void on_hook_runner_restart(void *owner)
 {
 	struct daemon *d = owner;
 
 	rf_log(RF_LOG_WARNING,
 	       "hook-runner: died and was restarted. Interrupted hooks run again");
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		d->managed[i].state->untold = true;
-		rf_leader_state_tell(d, i);
+		d->volume_state[i].state->needs_hook_update = true;
+		rf_leader_state_sync_hooks(d, i);
 	}
 }
 
-const struct rf_hooks_ops rf_events_hooks_ops = {.done = hook_done,
-						 .quiet = hooks_quiet,
-						 .line = rf_hook_event_line,
-						 .health = health,
-						 .died = hooks_died,
-						 .restarted = hooks_restarted};
+const struct rf_hooks_ops rf_events_hooks_ops = {.on_done = on_hook_done,
+						 .on_quiet = on_hooks_quiet,
+						 .on_line = rf_hook_log_output,
+						 .on_health = on_health_result,
+						 .on_runner_exit = on_hook_runner_exit,
+						 .on_runner_restart = on_hook_runner_restart};

@@ -17,7 +17,7 @@
 #include "ringfence/error.h"
 #include "ringfence/restart.h"
 
-#define PASSED RF_HELPER_FDS /* descriptors: its socket, and itself */
+#define FENCER_FDS RF_HELPER_FDS /* descriptors: its socket, and itself */
 
 struct rf_fencers {
 	struct daemon *daemon;
@@ -26,7 +26,7 @@ struct rf_fencers {
 	int32_t spawn_rc; /* the helper's reply: 0 with both descriptors, or -errno */
 	struct {
 		uint64_t started_ns;
-		uint32_t wait_ms;
+		uint32_t backoff_ms;
 		bool flush_failure_logged;
 		bool is_retired; /* its fencer was told to exit, to be replaced */
 	} volume[RF_CONFIG_VOLUMES_MAX];
@@ -34,13 +34,13 @@ struct rf_fencers {
 
 /* ---- the helper ---- */
 
-static int spawn(struct daemon *d, uint32_t volume, int fd[PASSED])
+static int spawn_fencer(struct daemon *d, uint32_t volume, int fd[FENCER_FDS])
 {
 	static struct rf_fence_args a;
 	int pair[2], rc;
 	pid_t pid;
 
-	rf_fencer_args(&a, d, volume, false);
+	rf_fencer_build_args(&a, d, volume, false);
 	rf_fencer_add_cache_args(&a, d, volume);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		return -errno;
@@ -62,7 +62,7 @@ static void handle_spawn_request(struct rf_helper_server *server,
 {
 	while (waitpid(-1, NULL, WNOHANG) > 0) /* reap earlier fencers */
 		;
-	*(int32_t *)server->reply = spawn(server->ctx, q->key, server->fd);
+	*(int32_t *)server->reply = spawn_fencer(server->ctx, q->key, server->fd);
 }
 
 static void serve_spawn_requests(void *daemon, int socket)
@@ -81,7 +81,7 @@ static void serve_spawn_requests(void *daemon, int socket)
 /* Call when the volume has a new fencer. The core is notified with the fencer's HELLO. */
 static void reset_cache_state(struct daemon *d, uint32_t volume)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 
 	m->has_cache = rf_fencer_has_cache(&d->config.volume[volume]) &&
 		       rf_fencer_can_flush(m->fencer);
@@ -90,18 +90,20 @@ static void reset_cache_state(struct daemon *d, uint32_t volume)
 
 int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request)
 {
-	const struct managed *m = &d->managed[volume];
+	const struct volume_state *m = &d->volume_state[volume];
 
 	if (!request->deadline_ns)
-		return rf_fencer_ask(m->fencer, request,
-				     m->member->area.super.timing.lease_ms * RF_MS_NS);
-	rf_fencer_hint(m->fencer, request);
+		return rf_fencer_send_request(m->fencer, request,
+					      m->area_state->area.super.timing.lease_ms *
+						      RF_MS_NS);
+	rf_fencer_send_hint(m->fencer, request);
 	return 0;
 }
 
-void rf_fencers_flushed(struct daemon *d, uint32_t volume, const struct rf_fence_reply *reply)
+void rf_fencers_handle_flush_reply(struct daemon *d, uint32_t volume,
+				   const struct rf_fence_reply *reply)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	bool *was_logged = &d->fencers->volume[volume].flush_failure_logged;
 	bool has_failed = reply->result == RF_FENCE_FAILED;
 	struct rf_event e = {.kind = RF_EV_FENCE,
@@ -119,18 +121,18 @@ void rf_fencers_flushed(struct daemon *d, uint32_t volume, const struct rf_fence
 	*was_logged = has_failed;
 	if (!has_failed && rf_unsafe_set(m, RF_UNSAFE_CACHE,
 					 reply->result == RF_FENCE_BUSY ? reply->text : ""))
-		rf_volume_can(m);
+		rf_volume_update_eligibility(m);
 	if (reply->id)
-		rf_member_event(m->member, &e);
+		rf_area_dispatch(m->area_state, &e);
 }
 
 /* ---- replacing a fencer that has exited ---- */
 
 /* The longer it lived, the sooner. */
-static void later(struct rf_fencers *f, uint32_t volume)
+static void schedule_respawn(struct rf_fencers *f, uint32_t volume)
 {
 	uint64_t now = rf_loop_clock_ns();
-	uint32_t *wait = &f->volume[volume].wait_ms;
+	uint32_t *wait = &f->volume[volume].backoff_ms;
 
 	*wait = rf_restart_wait_ms(*wait, (now - f->volume[volume].started_ns) / RF_MS_NS);
 	rf_helper_client_submit(&f->client, (struct rf_helper_request){.key = volume},
@@ -139,7 +141,7 @@ static void later(struct rf_fencers *f, uint32_t volume)
 
 void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
 {
-	struct rf_fencer *fencer = d->managed[volume].fencer;
+	struct rf_fencer *fencer = d->volume_state[volume].fencer;
 
 	if (rf_fencer_can_flush(fencer) || d->leaving ||
 	    !rf_helper_client_is_running(&d->fencers->client))
@@ -149,10 +151,10 @@ void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
 	       "leadership has ended.",
 	       d->config.volume[volume].name);
 	d->fencers->volume[volume].is_retired = true;
-	rf_fencer_dismiss(fencer);
+	rf_fencer_shutdown(fencer);
 }
 
-bool rf_fencers_died(struct daemon *d, uint32_t volume)
+bool rf_fencers_handle_exit(struct daemon *d, uint32_t volume)
 {
 	struct rf_fencers *f = d->fencers;
 	const char *name = d->config.volume[volume].name;
@@ -164,17 +166,17 @@ bool rf_fencers_died(struct daemon *d, uint32_t volume)
 		       name);
 		return true;
 	}
-	later(f, volume);
+	schedule_respawn(f, volume);
 	if (f->volume[volume].is_retired)
 		return false;
 	rf_log(RF_LOG_ERR,
 	       "fencer volume=%s: died: nothing can be granted, revoked or evicted until it is "
 	       "started again, in %u ms",
-	       name, f->volume[volume].wait_ms);
+	       name, f->volume[volume].backoff_ms);
 	return true;
 }
 
-static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[PASSED])
+static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[FENCER_FDS])
 {
 	struct rf_fencers *f = ctx;
 	struct daemon *d = f->daemon;
@@ -185,11 +187,11 @@ static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[
 	if (rc) {
 		rf_log(RF_LOG_ERR, "fencer volume=%s: cannot be started again: %s", name,
 		       rf_error_text(-rc));
-		later(f, q->key);
+		schedule_respawn(f, q->key);
 		return;
 	}
 	f->volume[q->key].started_ns = rf_loop_clock_ns();
-	rf_fencer_adopt(d->managed[q->key].fencer, fd[0], fd[1]);
+	rf_fencer_adopt(d->volume_state[q->key].fencer, fd[0], fd[1]);
 	fd[0] = fd[1] = -1;
 	f->volume[q->key].is_retired = false;
 	reset_cache_state(d, q->key);
@@ -208,26 +210,26 @@ static void on_spawn_helper_exit(void *ctx, bool had_pending)
 
 /* ---- startup and shutdown ---- */
 
-static int start_one(struct daemon *d, uint32_t i, const struct rf_fencer_ops *from)
+static int start_volume_fencer(struct daemon *d, uint32_t i, const struct rf_fencer_ops *from)
 {
 	struct rf_fencer_ops ops = *from;
-	struct rf_fencer_kept *kept = rf_restart_fencer(d, i);
+	struct rf_fencer_checkpoint *checkpoint = rf_restart_fencer_checkpoint(d, i);
 	struct rf_fence_args a;
 	char err[512];
 	int rc;
 
 	ops.owner = d;
-	d->managed[i].unfit = true;
-	if (kept && kept->fd >= 0)
-		return rf_fencer_resume(&d->managed[i].fencer, kept, i, &ops)
-			       ? rf_give_up(RF_EXIT_AGAIN, "out of memory")
+	d->volume_state[i].fence_unavailable = true;
+	if (checkpoint && checkpoint->fd >= 0)
+		return rf_fencer_resume(&d->volume_state[i].fencer, checkpoint, i, &ops)
+			       ? rf_log_fatal(RF_EXIT_AGAIN, "out of memory")
 			       : RF_EXIT_YES;
-	rf_fencer_args(&a, d, i, !rf_restart_was_open(d, i));
+	rf_fencer_build_args(&a, d, i, !rf_restart_gate_was_open(d, i));
 	rf_fencer_add_cache_args(&a, d, i);
-	rc = rf_fencer_start(&d->managed[i].fencer, a.argv, i, &ops, err, sizeof(err));
+	rc = rf_fencer_start(&d->volume_state[i].fencer, a.argv, i, &ops, err, sizeof(err));
 	if (rc)
-		return rf_give_up_on(rc, err);
-	rf_fencer_keep(d->managed[i].fencer, kept);
+		return rf_log_fatal_errno(rc, err);
+	rf_fencer_set_checkpoint(d->volume_state[i].fencer, checkpoint);
 	return RF_EXIT_YES;
 }
 
@@ -239,7 +241,7 @@ int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 	int code = RF_EXIT_YES;
 
 	if (!f)
-		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
+		return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
 	f->daemon = d;
 	f->client = (struct rf_helper_client){.ops = &helper_ops,
 					      .ctx = f,
@@ -248,10 +250,10 @@ int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 					      .slot = f->slot,
 					      .slots = d->config.volumes};
 	if (rf_helper_client_start(&f->client, "ringfence-start", serve_spawn_requests, d) != 0)
-		return rf_give_up(RF_EXIT_AGAIN,
-				  "the helper that starts fencers cannot be forked");
+		return rf_log_fatal(RF_EXIT_AGAIN,
+				    "the helper that starts fencers cannot be forked");
 	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
-		code = start_one(d, i, ops);
+		code = start_volume_fencer(d, i, ops);
 	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
 		reset_cache_state(d, i);
 	return code;
@@ -261,7 +263,7 @@ void rf_fencers_attach(struct daemon *d)
 {
 	rf_helper_client_attach(&d->fencers->client, d->loop);
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		rf_fencer_attach(d->managed[i].fencer, d->loop);
+		rf_fencer_attach(d->volume_state[i].fencer, d->loop);
 }
 
 /* First of all who would start them again. */
@@ -271,8 +273,8 @@ void rf_fencers_stop(struct daemon *d)
 
 	rf_helper_client_stop(&f->client);
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		rf_fencer_dismiss(d->managed[i].fencer);
+		rf_fencer_shutdown(d->volume_state[i].fencer);
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		rf_fencer_stop(d->managed[i].fencer);
+		rf_fencer_stop(d->volume_state[i].fencer);
 	free(f);
 }

@@ -25,7 +25,7 @@ struct rf_fencer_ops;
 int rf_fencers_start(struct daemon *daemon, const struct rf_fencer_ops *ops);
 void rf_fencers_attach(struct daemon *daemon); /* the loop looks after them */
 /* Plan the start of another fencer. Returns false if the exit was requested and is no fault. */
-bool rf_fencers_died(struct daemon *daemon, uint32_t volume);
+bool rf_fencers_handle_exit(struct daemon *daemon, uint32_t volume);
 void rf_fencers_stop(struct daemon *daemon);
 /* Call when a leadership is closed. A fencer that survived an upgrade is replaced then, so that
  * the next leadership has the protection of this release. */
@@ -33,6 +33,7 @@ void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume);
 /* Send RF_FENCE_FLUSH to the fencer of a volume. Returns 0 or -errno. */
 int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request);
 /* Pass the reply to the core, and set or clear the fault for a mounted file system. */
-void rf_fencers_flushed(struct daemon *d, uint32_t volume, const struct rf_fence_reply *reply);
+void rf_fencers_handle_flush_reply(struct daemon *d, uint32_t volume,
+				   const struct rf_fence_reply *reply);
 
 #endif

@@ -42,21 +42,21 @@
 #include "daemon/migrate/migrate.h"
 
 #define RR_PRIORITY 1
-#define LEAVE_LOOK_NS 200000000u
-#define LAST_LINES_NS 1000000000u
-#define FILES_LEAST 38u
+#define SHUTDOWN_POLL_NS 200000000u
+#define LOG_FLUSH_TIMEOUT_NS 1000000000u
+#define BASE_FILES 38u
 
-static struct daemon daemon_;
+static struct daemon the_daemon;
 static struct {
 	struct rf_op control, hooks, signal, log;
-	struct rf_timer leave, counters;
-	uint64_t leave_until_ns; /* when this daemon ends, whatever is missing */
-} on_loop;
+	struct rf_timer shutdown_timer, poll_timer;
+	uint64_t shutdown_deadline_ns; /* when this daemon ends, whatever is missing */
+} main_loop;
 
 /* A failed assertion is safe: renewals end, the gate shuts at its deadline. */
 void rf_assert_failed(const char *what, const char *file, int line)
 {
-	rf_log_async(NULL, NULL);
+	rf_log_set_async_writer(NULL, NULL);
 	rf_log(RF_LOG_ERR,
 	       "assertion failed: %s (%s:%d): ending; gates shut at their deadlines. Please "
 	       "report this line",
@@ -71,7 +71,7 @@ struct options {
 	bool check;
 };
 
-static void usage(FILE *f)
+static void print_usage(FILE *f)
 {
 	fputs("Usage: ringfenced [-c FILE] [--socket PATH] [--check-config]\n"
 	      "Protects shared block devices: elects one leader a volume and fences the rest.\n"
@@ -89,7 +89,7 @@ static void usage(FILE *f)
 	      f);
 }
 
-static void parse(int argc, char **argv, struct options *o)
+static void parse_options(int argc, char **argv, struct options *o)
 {
 	static const struct option options[] = {
 		{"config", required_argument, NULL, 'c'},
@@ -114,23 +114,23 @@ static void parse(int argc, char **argv, struct options *o)
 			o->check = true;
 			break;
 		case 'h':
-			usage(stdout);
+			print_usage(stdout);
 			exit(RF_EXIT_YES);
 		case 'V':
 			puts("ringfenced " RF_VERSION);
 			exit(RF_EXIT_YES);
 		default:
-			usage(stderr);
+			print_usage(stderr);
 			exit(RF_EXIT_USAGE);
 		}
 	}
 	if (optind != argc) {
-		usage(stderr);
+		print_usage(stderr);
 		exit(RF_EXIT_USAGE);
 	}
 }
 
-static void warn_config(void *arg, const char *line)
+static void log_config_warning(void *arg, const char *line)
 {
 	(void)arg;
 	rf_log(RF_LOG_WARNING, "%s", line);
@@ -138,54 +138,56 @@ static void warn_config(void *arg, const char *line)
 
 /* ---- configuration, keys ---- */
 
-static int load(struct daemon *d, const struct options *o)
+static int load_config_and_keys(struct daemon *d, const struct options *o)
 {
 	char err[512];
 
-	if (rf_config_load(&d->config, o->config, warn_config, NULL, err, sizeof(err)) != 0)
-		return rf_give_up(RF_EXIT_CONFIG, err);
+	if (rf_config_load(&d->config, o->config, log_config_warning, NULL, err, sizeof(err)) !=
+	    0)
+		return rf_log_fatal(RF_EXIT_CONFIG, err);
 	d->keys = rf_secret_new(sizeof(*d->keys));
 	if (!d->keys)
-		return rf_give_up(RF_EXIT_AGAIN, "no memory for keys");
+		return rf_log_fatal(RF_EXIT_AGAIN, "no memory for keys");
 	if (rf_keys_load(d->keys, d->config.key_file, err, sizeof(err)) != 0)
-		return rf_give_up(RF_EXIT_CONFIG, err);
+		return rf_log_fatal(RF_EXIT_CONFIG, err);
 	if (rf_log_open(d->config.log_file, d->config.log_level) != 0)
-		return rf_give_up(RF_EXIT_CONFIG, "the log file cannot be opened");
+		return rf_log_fatal(RF_EXIT_CONFIG, "the log file cannot be opened");
 	return RF_EXIT_YES;
 }
 
-static void show_key(void *arg, const struct rf_config_changed *key)
+static void print_config_key(void *arg, const struct rf_config_key_change *key)
 {
 	(void)arg;
 	printf("%s = %s\n", key->key, key->to);
 }
 
 /* A file that released daemons have started with still starts this one; it is not good. */
-static int checked(struct daemon *d, const struct options *o)
+static int run_config_check(struct daemon *d, const struct options *o)
 {
-	if (rf_storage_contradicts(d))
+	if (rf_storage_contradicts_config(d))
 		return RF_EXIT_CONFIG;
-	rf_config_show(&d->config, show_key, NULL);
+	rf_config_show(&d->config, print_config_key, NULL);
 	printf("%s: %s\n", o->config,
-	       d->config.cut_short ? "not good: a line says more than is done, see the warning"
-				   : "good");
-	return d->config.cut_short ? RF_EXIT_NO : RF_EXIT_YES;
+	       d->config.has_truncated_command
+		       ? "not good: a line says more than is done, see the warning"
+		       : "good");
+	return d->config.has_truncated_command ? RF_EXIT_NO : RF_EXIT_YES;
 }
 
 /* ---- control socket, hooks, signals ---- */
 
-static void ready(struct rf_op *op, int res, bool more)
+static void on_control_or_hooks_ready(struct rf_op *op, int res, bool more)
 {
 	struct daemon *d = op->owner;
-	bool control = op == &on_loop.control;
+	bool control = op == &main_loop.control;
 
-	if (control && !more && rf_change_holds_clients(op))
+	if (control && !more && rf_migrate_defer_clients(op))
 		return;
 	if (res >= 0) {
 		if (control)
-			rf_control_ready(d->control);
+			rf_control_dispatch(d->control);
 		else
-			rf_hooks_ready(d->hooks);
+			rf_hooks_dispatch(d->hooks);
 	}
 	if (!more)
 		rf_loop_poll(d->loop, op,
@@ -194,26 +196,26 @@ static void ready(struct rf_op *op, int res, bool more)
 
 /* All that is missing is the answer of targets, which refuse whatever is late themselves, or of
  * the quorum disks, which may never come: the others wait for the lease then. */
-static bool only_storage_missing(const struct daemon *d)
+static bool waits_only_for_storage(const struct daemon *d)
 {
 	struct rf_core_volume v;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		rf_volume_now(&d->managed[i], &v);
+		rf_volume_core_view(&d->volume_state[i], &v);
 		if (v.role != RF_ROLE_FOLLOWER && !v.unwritten &&
-		    !(v.undrained && d->managed[i].target_side))
+		    !(v.undrained && d->volume_state[i].fences_at_storage))
 			return false;
 	}
 	return true;
 }
 
 /* A gate that does not drain, or work that does not end, must not hold the host up. */
-static void leave_anyway(struct rf_timer *t, uint64_t now_ns)
+static void on_shutdown_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
 
-	if (now_ns < on_loop.leave_until_ns && !only_storage_missing(d)) {
-		rf_loop_timer(d->loop, t, now_ns + LEAVE_LOOK_NS);
+	if (now_ns < main_loop.shutdown_deadline_ns && !waits_only_for_storage(d)) {
+		rf_loop_set_timer(d->loop, t, now_ns + SHUTDOWN_POLL_NS);
 		return;
 	}
 	rf_log(RF_LOG_ERR,
@@ -222,7 +224,7 @@ static void leave_anyway(struct rf_timer *t, uint64_t now_ns)
 	rf_loop_stop(d->loop);
 }
 
-static void leave(struct daemon *d)
+static void begin_shutdown(struct daemon *d)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 
@@ -231,34 +233,35 @@ static void leave(struct daemon *d)
 		return;
 	}
 	d->leaving = true;
-	on_loop.leave = (struct rf_timer){.fire = leave_anyway, .owner = d};
-	on_loop.leave_until_ns = rf_loop_clock_ns() + rf_members_leave_ms(d) * RF_MS_NS;
-	rf_loop_timer(d->loop, &on_loop.leave,
-		      rf_loop_clock_ns() + rf_members_expiry_ms(d) * RF_MS_NS);
-	rf_notify_stopping();
-	rf_notify_extend(rf_members_leave_ms(d) + 5000);
-	rf_service_tell(d);
+	main_loop.shutdown_timer = (struct rf_timer){.fire = on_shutdown_timer, .owner = d};
+	main_loop.shutdown_deadline_ns =
+		rf_loop_clock_ns() + rf_shutdown_timeout_ms(d) * RF_MS_NS;
+	rf_loop_set_timer(d->loop, &main_loop.shutdown_timer,
+			  rf_loop_clock_ns() + rf_max_lease_expiry_ms(d) * RF_MS_NS);
+	rf_sd_notify_stopping();
+	rf_sd_notify_extend_timeout(rf_shutdown_timeout_ms(d) + 5000);
+	rf_sd_status_update(d);
 	e.admin.verb = RF_ADMIN_SHUTDOWN;
-	rf_members_event(d, &e);
+	rf_dispatch_to_all_areas(d, &e);
 }
 
-static void signalled(struct rf_op *op, int res, bool more)
+static void on_daemon_signal(struct rf_op *op, int res, bool more)
 {
 	struct daemon *d = op->owner;
 	struct signalfd_siginfo info;
 
 	while (res >= 0 && read(d->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
 		if (info.ssi_signo == SIGHUP)
-			rf_reload_signalled(d);
-		else if (info.ssi_signo == SIGUSR2 ? !rf_restart_step_aside(d)
+			rf_reload_on_signal(d);
+		else if (info.ssi_signo == SIGUSR2 ? !rf_restart_request_exit(d)
 						   : !rf_restart_absorb_stop_signal())
-			leave(d);
+			begin_shutdown(d);
 	}
 	if (!more)
 		rf_loop_poll(d->loop, op, d->signal_fd);
 }
 
-static int open_signals(struct daemon *d)
+static int open_daemon_signalfd(struct daemon *d)
 {
 	sigset_t set;
 
@@ -270,7 +273,8 @@ static int open_signals(struct daemon *d)
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	d->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	return d->signal_fd < 0 ? rf_give_up(RF_EXIT_AGAIN, rf_error_text(errno)) : RF_EXIT_YES;
+	return d->signal_fd < 0 ? rf_log_fatal(RF_EXIT_AGAIN, rf_error_text(errno))
+				: RF_EXIT_YES;
 }
 
 /* ---- the machine: memory, priority, out-of-memory killer ---- */
@@ -279,12 +283,12 @@ static int check_kernel(void)
 {
 	char err[256];
 
-	return rf_kernel_lacks(err, sizeof(err)) ? rf_give_up(RF_EXIT_CONFIG, err)
-						 : RF_EXIT_YES;
+	return rf_kernel_lacks_syscall(err, sizeof(err)) ? rf_log_fatal(RF_EXIT_CONFIG, err)
+							 : RF_EXIT_YES;
 }
 
 /* All of it, code too: the disk it would be read from may be the one that hangs. */
-static void take_memory(struct daemon *d)
+static void lock_memory(struct daemon *d)
 {
 	d->memory_locked = mlockall(MCL_CURRENT | MCL_FUTURE) == 0;
 	if (!d->memory_locked)
@@ -294,7 +298,7 @@ static void take_memory(struct daemon *d)
 		       rf_error_text(errno));
 }
 
-static void take_priority(struct daemon *d)
+static void set_realtime_priority(struct daemon *d)
 {
 	struct sched_param p = {.sched_priority = RR_PRIORITY};
 	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
@@ -315,160 +319,161 @@ static void take_priority(struct daemon *d)
 
 /* Its own, and for each disk and each fencer the old one beside the new one. The rest is for
  * those who ask. */
-static int take_files(const struct daemon *d)
+static int raise_file_limit(const struct daemon *d)
 {
-	unsigned need = FILES_LEAST + 3 * d->config.volumes;
+	unsigned need = BASE_FILES + 3 * d->config.volumes;
 	char err[128];
 
 	for (uint32_t i = 0; i < d->config.areas; i++)
 		need += 1 + 2 * d->config.area[i].disks;
-	return rf_descriptors_raise(need, err, sizeof(err)) ? rf_give_up(RF_EXIT_AGAIN, err)
-							    : RF_EXIT_YES;
+	return rf_nofile_limit_raise(need, err, sizeof(err)) ? rf_log_fatal(RF_EXIT_AGAIN, err)
+							     : RF_EXIT_YES;
 }
 
 /* ---- running ---- */
 
-static int log_start(void *arg, int fd, const void *data, size_t len)
+static int start_log_write(void *arg, int fd, const void *data, size_t len)
 {
 	struct daemon *d = arg;
 
-	rf_loop_write(d->loop, &on_loop.log, fd, data, len);
+	rf_loop_write(d->loop, &main_loop.log, fd, data, len);
 	return 0;
 }
 
-static void log_done(struct rf_op *op, int res, bool more)
+static void on_log_written(struct rf_op *op, int res, bool more)
 {
 	(void)op;
 	(void)more;
-	rf_log_written(res);
+	rf_log_complete_write(res);
 }
 
 /* A machine that was brought back sends nothing more, and waiting would submit it. */
-static void log_end(struct daemon *d)
+static void flush_log(struct daemon *d)
 {
-	uint64_t until_ns = rf_loop_clock_ns() + LAST_LINES_NS;
+	uint64_t until_ns = rf_loop_clock_ns() + LOG_FLUSH_TIMEOUT_NS;
 
-	while (!d->restored && !rf_log_idle() &&
-	       rf_loop_finish(d->loop, &on_loop.log, until_ns))
+	while (!d->vm_rolled_back && !rf_log_is_idle() &&
+	       rf_loop_wait_for_op(d->loop, &main_loop.log, until_ns))
 		;
-	rf_log_async(NULL, NULL);
+	rf_log_set_async_writer(NULL, NULL);
 }
 
-static void serve_clients(struct daemon *d)
+static void poll_control_socket(struct daemon *d)
 {
-	rf_loop_poll(d->loop, &on_loop.control, rf_control_fd(d->control));
+	rf_loop_poll(d->loop, &main_loop.control, rf_control_fd(d->control));
 }
 
-static void attach(struct daemon *d)
+static void attach_to_loop(struct daemon *d)
 {
-	on_loop.control = (struct rf_op){.done = ready, .owner = d};
-	on_loop.hooks = (struct rf_op){.done = ready, .owner = d};
-	on_loop.signal = (struct rf_op){.done = signalled, .owner = d};
-	on_loop.log = (struct rf_op){.done = log_done, .owner = d};
-	rf_restart_attach(d, serve_clients);
-	rf_loop_poll(d->loop, &on_loop.hooks, rf_hooks_fd(d->hooks));
-	rf_loop_poll(d->loop, &on_loop.signal, d->signal_fd);
+	main_loop.control = (struct rf_op){.done = on_control_or_hooks_ready, .owner = d};
+	main_loop.hooks = (struct rf_op){.done = on_control_or_hooks_ready, .owner = d};
+	main_loop.signal = (struct rf_op){.done = on_daemon_signal, .owner = d};
+	main_loop.log = (struct rf_op){.done = on_log_written, .owner = d};
+	rf_restart_attach(d, poll_control_socket);
+	rf_loop_poll(d->loop, &main_loop.hooks, rf_hooks_fd(d->hooks));
+	rf_loop_poll(d->loop, &main_loop.signal, d->signal_fd);
 	rf_fencers_attach(d);
-	rf_change_attach(d);
+	rf_migrate_attach(d);
 	rf_reopen_attach(d);
-	rf_volume_device_attach(d);
+	rf_volume_wait_attach(d);
 	rf_reload_attach(d);
-	on_loop.counters = (struct rf_timer){.fire = rf_events_counters, .owner = d};
-	rf_loop_timer(d->loop, &on_loop.counters, rf_loop_clock_ns());
-	rf_policy_attach(d);
-	rf_service_attach(d);
+	main_loop.poll_timer = (struct rf_timer){.fire = rf_events_on_poll_timer, .owner = d};
+	rf_loop_set_timer(d->loop, &main_loop.poll_timer, rf_loop_clock_ns());
+	rf_watchdog_attach(d);
+	rf_sd_status_attach(d);
 	rf_heartbeat_attach(d);
-	rf_troubles_attach(d);
-	rf_unhealthy_attach(d);
-	rf_unheard_attach(d);
-	rf_restored_attach(d);
+	rf_fault_notify_attach(d);
+	rf_failover_attach(d);
+	rf_unicast_fallback_attach(d);
+	rf_vm_rollback_attach(d);
 }
 
 /* Everything is there; from here on nothing is allocated. */
-static int run(struct daemon *d)
+static int run_daemon(struct daemon *d)
 {
 	struct rf_event e = {.kind = RF_EV_TICK};
 	int rc, code = RF_EXIT_YES;
 
-	attach(d);
-	take_memory(d);
-	take_priority(d);
+	attach_to_loop(d);
+	lock_memory(d);
+	set_realtime_priority(d);
 	if (d->realtime)
-		rf_submitters_attach(d->loop, RR_PRIORITY);
+		rf_uring_set_worker_priority(d->loop, RR_PRIORITY);
 	rf_log(RF_LOG_INFO, "ringfenced %s node=%u cluster=%s areas=%u volumes=%u", RF_VERSION,
-	       d->config.node, d->config.cluster, d->members, d->config.volumes);
-	rf_log_room(d->config.volumes * 4096ul); /* all may fail over in one round */
-	rf_log_async(log_start, d);
-	rf_hook_event_start(d);
-	rf_pause_start(d);
-	rf_members_event(d, &e);
+	       d->config.node, d->config.cluster, d->areas, d->config.volumes);
+	rf_log_grow_ring(d->config.volumes * 4096ul); /* all may fail over in one round */
+	rf_log_set_async_writer(start_log_write, d);
+	rf_hook_init_pre_campaign(d);
+	rf_pause_restore(d);
+	rf_dispatch_to_all_areas(d, &e);
 	rc = rf_loop_run(d->loop);
-	log_end(d);
+	flush_log(d);
 	if (rc < 0)
-		return rf_give_up(RF_EXIT_IO, "the event loop failed: io_uring gave an error");
-	if (d->restored)
+		return rf_log_fatal(RF_EXIT_IO,
+				    "the event loop failed: io_uring gave an error");
+	if (d->vm_rolled_back)
 		return RF_EXIT_AGAIN;
-	for (uint32_t i = 0; i < d->members; i++)
-		if (d->member[i]->reason != RF_CAUSE_SHUTDOWN)
+	for (uint32_t i = 0; i < d->areas; i++)
+		if (d->area_state[i]->halt_reason != RF_CAUSE_SHUTDOWN)
 			code = RF_EXIT_UNSAFE;
 	return code;
 }
 
 /* What this host remembers: the marks of incarnations that left cleanly, or did not even begin,
  * go. */
-static void end_lives(struct daemon *d)
+static void save_host_state(struct daemon *d)
 {
-	for (uint32_t i = 0; i < d->members; i++) {
-		if (d->member[i]->left)
-			rf_crash_marker_end(d->member[i]->marker);
-		rf_seen_save(&d->member[i]->seen);
+	for (uint32_t i = 0; i < d->areas; i++) {
+		if (d->area_state[i]->left_cleanly)
+			rf_crash_marker_remove(d->area_state[i]->crash_marker);
+		rf_seen_epochs_save(&d->area_state[i]->seen_epochs);
 	}
 }
 
 /* Rule GATE_FIRST, should any still be open. */
-static void end(struct daemon *d)
+static void stop_subsystems(struct daemon *d)
 {
 	rf_fencers_stop(d);
 	rf_control_close(d->control);
 	rf_hooks_stop(d->hooks);
 	rf_reopen_stop(d);
-	rf_volume_device_stop(d);
+	rf_volume_wait_stop(d);
 	rf_reload_stop(d);
 	rf_loop_close(d->loop);
-	rf_notify_close();
+	rf_sd_notify_close();
 }
 
 int main(int argc, char **argv)
 {
-	struct daemon *d = &daemon_;
+	struct daemon *d = &the_daemon;
 	struct options o;
 	int code;
 
-	rf_replace_begin(argv);
-	parse(argc, argv, &o);
+	rf_reexec_init(argv);
+	parse_options(argc, argv, &o);
 	rf_log_open("", RF_LOG_INFO);
-	code = load(d, &o);
+	code = load_config_and_keys(d, &o);
 	if (code || o.check)
-		return code ? code : checked(d, &o);
+		return code ? code : run_config_check(d, &o);
 	d->started_ns = rf_loop_clock_ns();
 	rf_pause_open(d, o.socket);
-	rf_notify_open();
-	code = open_signals(d);
+	rf_sd_notify_open();
+	code = open_daemon_signalfd(d);
 	if (!code)
 		code = check_kernel();
 	if (!code)
-		code = take_files(d);
+		code = raise_file_limit(d);
 	if (!code)
-		code = rf_start(d, o.config, o.socket);
+		code = rf_daemon_start(d, o.config, o.socket);
 	if (code || d->leaving) {
-		end_lives(d);
+		save_host_state(d);
 		return code;
 	}
-	code = run(d);
-	rf_restart_end(d);
-	rf_policy_stop(d);
-	end_lives(d);
-	end(d);
-	rf_change_catch_up(d);
+	code = run_daemon(d);
+	rf_restart_discard(d);
+	rf_watchdog_stop(d);
+	save_host_state(d);
+	stop_subsystems(d);
+	rf_migrate_rejoin_if_moved(d);
 	return code;
 }

@@ -15,34 +15,35 @@
  * logs the error and returns an exit code. If daemon->leaving is set afterwards, the daemon was
  * asked to exit while it waited, and nothing was started.
  */
-int rf_start(struct daemon *daemon, const char *config_path, const char *socket);
+int rf_daemon_start(struct daemon *daemon, const char *config_path, const char *socket);
 
 /* ---- events.c: callbacks that turn completions and replies into events of the core ---- */
 
 /* Handles the wake-up timer of one area. */
-void rf_events_wake(struct rf_timer *timer, uint64_t now_ns);
+void rf_events_on_timer(struct rf_timer *timer, uint64_t now_ns);
 /* Polls the status of the fences and checks the timings. Rearms its own timer. */
-void rf_events_counters(struct rf_timer *timer, uint64_t now_ns);
+void rf_events_on_poll_timer(struct rf_timer *timer, uint64_t now_ns);
 /* Completes a disk request of the core. See struct rf_disk_request. */
-void rf_events_disk(void *member, uint32_t op, uint32_t disk, int status, bool wrote,
-		    const uint8_t *data, size_t len, bool late);
+void rf_events_on_disk_done(void *area_state, uint32_t op, uint32_t disk, int status,
+			    bool wrote, const uint8_t *data, size_t len, bool late);
 /* Updates the metrics and the disk monitors after any disk request. */
-void rf_events_disk_noted(void *member, uint32_t disk, int status, bool late, uint64_t took_ns);
+void rf_events_observe_disk(void *area_state, uint32_t disk, int status, bool late,
+			    uint64_t took_ns);
 /* Decrypts a datagram and passes its message to the core. */
-void rf_events_datagram(void *daemon, const uint8_t *data, size_t len);
+void rf_events_on_datagram(void *daemon, const uint8_t *data, size_t len);
 /* Records that all RUN clients of a cancelled epoch have stopped. */
-void rf_events_control_quiet(void *daemon, uint32_t volume, uint64_t epoch);
+void rf_events_on_control_quiet(void *daemon, uint32_t volume, uint64_t epoch);
 extern const struct rf_fencer_ops rf_events_fencer_ops;
 extern const struct rf_hooks_ops rf_events_hooks_ops;
 
 /* ---- effects.c ---- */
 
 /* Fills in the callbacks that apply the effects of the core in one area. */
-void rf_ports_get(struct member *member, struct rf_ports *ports);
+void rf_effects_get_ops(struct area_state *area_state, struct rf_effect_ops *ops);
 
 /* ---- control_backend.c ---- */
 
 /* The callbacks that serve the control socket. Their context must be the daemon. */
-extern const struct rf_control_ops rf_requests_control_ops;
+extern const struct rf_control_ops rf_control_backend_ops;
 
 #endif

@@ -38,14 +38,14 @@
 
 /* ---- areas and their nodes ---- */
 
-static void read_host(struct rf_core_config *cfg)
+static void read_host_identity(struct rf_core_config *cfg)
 {
 	char text[64] = "";
 	FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
 	unsigned n = 0;
 
 	gethostname(cfg->host, sizeof(cfg->host) - 1);
-	rf_shown(cfg->host); /* as it will be read */
+	rf_utf8_make_printable(cfg->host); /* as it will be read */
 	if (f && fgets(text, sizeof(text), f))
 		for (char *c = text; *c && n < 2 * RF_UUID_BYTES; c++) {
 			int digit = *c >= '0' && *c <= '9'   ? *c - '0'
@@ -63,150 +63,152 @@ static void read_host(struct rf_core_config *cfg)
 }
 
 /* A member, and what the rooms keep of it. NULL: out of memory. */
-static struct member *new_member(void)
+static struct area_state *alloc_area_state(void)
 {
 	struct {
-		struct member member;
+		struct area_state member;
 		struct rf_timing_monitor timing;
-		struct rf_pulse pulse;
+		struct rf_heartbeat_progress pulse;
 		struct rf_scrub scrub;
-		struct rf_leader_state_look look;
+		struct rf_state_reader look;
 	} *all = calloc(1, sizeof(*all));
 
 	if (!all)
 		return NULL;
 	all->member.timing = &all->timing;
-	all->member.pulse = &all->pulse;
+	all->member.heartbeat = &all->pulse;
 	all->member.scrub = &all->scrub;
-	all->member.look = &all->look;
+	all->member.state_reader = &all->look;
 	return &all->member;
 }
 
 /* What an area is, once it is open: the volumes of the configuration that it has. */
-static int add_member(struct daemon *d, struct member *p)
+static int register_area(struct daemon *d, struct area_state *p)
 {
 	for (uint32_t i = 0; i < RF_VOLUMES_MAX; i++)
-		p->config_of[i] = UINT32_MAX;
+		p->config_index[i] = UINT32_MAX;
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		if (p->volumes.number[i] == UINT32_MAX)
 			continue;
-		p->config_of[p->volumes.number[i]] = i;
-		d->managed[i].member = p;
-		d->managed[i].number = p->volumes.number[i];
+		p->config_index[p->volumes.number[i]] = i;
+		d->volume_state[i].area_state = p;
+		d->volume_state[i].number = p->volumes.number[i];
 	}
-	for (uint32_t i = 0; i < d->members; i++)
-		if (!memcmp(d->member[i]->area.super.id.area, p->area.super.id.area,
+	for (uint32_t i = 0; i < d->areas; i++)
+		if (!memcmp(d->area_state[i]->area.super.id.area, p->area.super.id.area,
 			    RF_UUID_BYTES))
-			return rf_give_up(
+			return rf_log_fatal(
 				RF_EXIT_CONFIG,
 				"two areas of the configuration are the same area: give "
 				"both volumes the same `area`");
 	if (p->area.super.id.nodes > d->config.net.peers_max)
 		d->config.net.peers_max = p->area.super.id.nodes;
-	d->member[d->members++] = p;
+	d->area_state[d->areas++] = p;
 	return RF_EXIT_YES;
 }
 
-static int cannot_open(int rc, const char *err)
+static int fail_area_open(int rc, const char *err)
 {
-	return rf_give_up(rc == -EBADMSG || rc == -EMEDIUMTYPE ? RF_EXIT_BAD_DATA
-			  : rc == -EACCES || rc == -EPERM      ? RF_EXIT_PERMISSION
-			  : rc == -EINVAL || rc == -ESRCH      ? RF_EXIT_CONFIG
-							       : RF_EXIT_IO,
-			  err);
+	return rf_log_fatal(rc == -EBADMSG || rc == -EMEDIUMTYPE ? RF_EXIT_BAD_DATA
+			    : rc == -EACCES || rc == -EPERM      ? RF_EXIT_PERMISSION
+			    : rc == -EINVAL || rc == -ESRCH      ? RF_EXIT_CONFIG
+								 : RF_EXIT_IO,
+			    err);
 }
 
 /* late: it cannot be opened yet, err says why. */
-static int open_area(struct daemon *d, uint32_t index, bool *late, char *err, size_t err_bytes)
+static int open_area(struct daemon *d, uint32_t index, bool *must_wait, char *err,
+		     size_t err_bytes)
 {
-	struct member *p = new_member();
+	struct area_state *p = alloc_area_state();
 	int rc;
 
 	if (!p)
-		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
+		return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
 	p->daemon = d;
 	p->index = index;
-	p->timer = (struct rf_timer){.fire = rf_events_wake, .owner = p};
-	rf_leader_state_look_open(p);
+	p->timer = (struct rf_timer){.fire = rf_events_on_timer, .owner = p};
+	rf_follower_state_init(p);
 	*err = 0;
 	rc = rf_area_open_configured(&p->area, &p->volumes, &d->config, index,
-				     rf_replaced_for(), err, err_bytes);
+				     rf_reexec_new_area_id(), err, err_bytes);
 	if (!rc)
-		return add_member(d, p);
+		return register_area(d, p);
 	free(p);
-	*late = rf_area_error_is_transient(rc);
-	return *late ? RF_EXIT_YES : cannot_open(rc, err);
+	*must_wait = rf_area_error_is_transient(rc);
+	return *must_wait ? RF_EXIT_YES : fail_area_open(rc, err);
 }
 
 static void close_areas(struct daemon *d)
 {
-	while (d->members) {
-		struct member *p = d->member[--d->members];
+	while (d->areas) {
+		struct area_state *p = d->area_state[--d->areas];
 
 		rf_area_close(&p->area);
 		free(p);
 	}
 }
 
-static int await_storage(struct daemon *d, const char *socket, const char *why)
+static int wait_for_storage(struct daemon *d, const char *socket, const char *why)
 {
 	int code = rf_restart_decline(d);
 
-	return code || d->leaving ? code : rf_storage_await(d, socket, why);
+	return code || d->leaving ? code : rf_storage_wait(d, socket, why);
 }
 
 /* All of them, however long that takes. */
 static int open_areas(struct daemon *d, const char *socket)
 {
-	bool late = true;
+	bool must_wait = true;
 	int code = RF_EXIT_YES;
 	char err[512];
 
-	if (!rf_storage_answers(d))
-		code = await_storage(d, socket, RF_STORAGE_HANGS);
-	while (late && !code && !d->leaving) {
-		late = false;
-		for (uint32_t i = 0; i < d->config.areas && !code && !late; i++)
-			code = open_area(d, i, &late, err, sizeof(err));
-		if (!late)
+	if (!rf_storage_is_responding(d))
+		code = wait_for_storage(d, socket, RF_STORAGE_HUNG_TEXT);
+	while (must_wait && !code && !d->leaving) {
+		must_wait = false;
+		for (uint32_t i = 0; i < d->config.areas && !code && !must_wait; i++)
+			code = open_area(d, i, &must_wait, err, sizeof(err));
+		if (!must_wait)
 			break;
 		close_areas(d);
-		code = await_storage(d, socket, err);
+		code = wait_for_storage(d, socket, err);
 	}
 	return code;
 }
 
 /* What the disk cannot tell of an earlier incarnation, this host can (rule CRASHED). */
-static bool begin_incarnation(struct member *p, const char *socket)
+static bool begin_incarnation(struct area_state *p, const char *socket)
 {
 	char err[512];
-	bool crashed = rf_crash_marker_begin(p->marker, socket, rf_super_origin(&p->area.super),
-					     p->daemon->config.node, err, sizeof(err));
+	bool crashed =
+		rf_crash_marker_create(p->crash_marker, socket, rf_super_origin(&p->area.super),
+				       p->daemon->config.node, err, sizeof(err));
 
 	if (err[0])
 		rf_log(RF_LOG_WARNING,
 		       "%s: an earlier incarnation counts as crashed, the start takes longer",
 		       err);
 	p->crashed = crashed;
-	p->left = !crashed; /* nothing of this one was written yet */
+	p->left_cleanly = !crashed; /* nothing of this one was written yet */
 	return crashed;
 }
 
 /* After begin_incarnation(), which makes the directory. */
-static void recall_epochs(struct member *p, const char *socket, uint64_t *seen)
+static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t *seen)
 {
 	const struct rf_super *s = &p->area.super;
 	char err[512];
 
-	rf_seen_open(&p->seen, socket, rf_super_origin(s), p->daemon->config.node, s->volumes,
-		     err, sizeof(err));
+	rf_seen_epochs_open(&p->seen_epochs, socket, rf_super_origin(s), p->daemon->config.node,
+			    s->volumes, err, sizeof(err));
 	if (err[0])
 		rf_log(RF_LOG_WARNING,
 		       "%s: a later start will not notice a quorum disk that was put back",
 		       err);
-	memcpy(seen, p->seen.epoch, sizeof(p->seen.epoch));
-	rf_seen_save(&p->seen);
-	for (uint32_t d = 0; d < s->disk_count && p->seen.lasting[0]; d++)
+	memcpy(seen, p->seen_epochs.epoch, sizeof(p->seen_epochs.epoch));
+	rf_seen_epochs_save(&p->seen_epochs);
+	for (uint32_t d = 0; d < s->disk_count && p->seen_epochs.persistent_path[0]; d++)
 		if (p->area.fd[d] >= 0 && p->area.offset[d] && !s->changes)
 			rf_grown_save_offset(p->area.offset[d]);
 }
@@ -218,44 +220,46 @@ static void recall_epochs(struct member *p, const char *socket, uint64_t *seen)
  * many nodes and volumes memory bounds them: the least is one of each kind a disk for one
  * volume, and what finds no room fails with -EBUSY and is tried again with the next beat.
  */
-#define MIDDLE_BUDGET_BYTES (64u << 20)
+#define MEDIUM_BUDGET_BYTES (64u << 20)
 #define LARGE_BUDGET_BYTES (32u << 20)
 
-static uint32_t bounded(uint32_t wanted, uint32_t least, uint32_t bytes, uint32_t budget)
+static uint32_t clamp_to_budget(uint32_t wanted, uint32_t min, uint32_t bytes, uint32_t budget)
 {
 	uint32_t fits = budget / bytes;
 
-	return wanted <= fits ? wanted : fits > least ? fits : least;
+	return wanted <= fits ? wanted : fits > min ? fits : min;
 }
 
-static int open_disks(struct member *p, struct iovec *memory)
+static int create_disk_queue(struct area_state *p, struct iovec *memory)
 {
 	const struct rf_super *s = &p->area.super;
 	const uint32_t disks = s->disk_count, volumes = s->volumes;
 	const uint32_t write = (uint32_t)rf_geo_half_bytes(s);
 	const struct rf_core_config cfg = {.super = *s};
-	struct rf_disks_shape shape = {
+	struct rf_disks_config disk_config = {
 		.disks = disks,
 		.record_bytes = s->id.stride_bytes,
 		.small_bytes = 2 * s->id.stride_bytes,
 		/* one of a volume each for next_leader.c and health/handover_history.c */
 		.small = disks * (5 + s->id.nodes + 5 * volumes),
-		.middle_bytes = (uint32_t)rf_geo_region_bytes(s),
+		.medium_bytes = (uint32_t)rf_geo_region_bytes(s),
 		.large_bytes = (uint32_t)rf_core_io_max(&cfg),
 		.write_bytes = write,
 	};
 
-	shape.middle = bounded(disks * (2 + 5 * volumes), 7 * disks, shape.middle_bytes + write,
-			       MIDDLE_BUDGET_BYTES);
-	shape.large = bounded(disks * (2 * volumes + 1), 3 * disks, shape.large_bytes + write,
-			      LARGE_BUDGET_BYTES);
-	memcpy(shape.fd, p->area.fd, sizeof(shape.fd));
-	memcpy(shape.offset, p->area.offset, sizeof(shape.offset));
-	return rf_disks_open(&p->disks, p->daemon->loop, &shape, p->index, rf_events_disk_noted,
-			     p, memory);
+	disk_config.medium =
+		clamp_to_budget(disks * (2 + 5 * volumes), 7 * disks,
+				disk_config.medium_bytes + write, MEDIUM_BUDGET_BYTES);
+	disk_config.large =
+		clamp_to_budget(disks * (2 * volumes + 1), 3 * disks,
+				disk_config.large_bytes + write, LARGE_BUDGET_BYTES);
+	memcpy(disk_config.fd, p->area.fd, sizeof(disk_config.fd));
+	memcpy(disk_config.offset, p->area.offset, sizeof(disk_config.offset));
+	return rf_disks_open(&p->disks, p->daemon->loop, &disk_config, p->index,
+			     rf_events_observe_disk, p, memory);
 }
 
-static int start_node(struct member *p, const char *socket, struct iovec *memory)
+static int start_node(struct area_state *p, const char *socket, struct iovec *memory)
 {
 	struct daemon *d = p->daemon;
 	const struct rf_super *s = &p->area.super;
@@ -263,37 +267,37 @@ static int start_node(struct member *p, const char *socket, struct iovec *memory
 				     .node = d->config.node,
 				     .incarnation = d->incarnation,
 				     .now_ns = rf_loop_clock_ns()};
-	struct rf_ports ports;
-	void *room;
+	struct rf_effect_ops ops;
+	void *node_memory;
 
 	cfg.unix_ns = rf_unix_ns();
 	cfg.seed = d->incarnation ^ p->index;
-	read_host(&cfg);
+	read_host_identity(&cfg);
 	cfg.crashed = begin_incarnation(p, socket);
-	recall_epochs(p, socket, cfg.seen);
-	cfg.priority = rf_settings_priority(p);
-	cfg.old = p->old;
+	load_seen_epochs(p, socket, cfg.seen_epochs);
+	cfg.priority = rf_area_priority(p);
+	cfg.old_leases = p->old_leases;
 	for (uint32_t i = 0; i < s->volumes; i++) {
-		uint32_t volume = p->config_of[i];
+		uint32_t volume = p->config_index[i];
 
 		if (volume == UINT32_MAX)
 			continue;
 		rf_bit_set(cfg.candidate, i, true); /* priority 0 abstains: hooks/dispatch.c */
-		if (rf_leader_state_open(d->managed[volume].state, rf_geo_payload_bytes(s)) !=
-		    0)
-			return rf_give_up(RF_EXIT_AGAIN, "out of memory");
+		if (rf_leader_state_open(d->volume_state[volume].state,
+					 rf_geo_payload_bytes(s)) != 0)
+			return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
 	}
-	room = calloc(1, rf_node_bytes(&cfg));
-	if (!room || open_disks(p, memory) != 0)
-		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
+	node_memory = calloc(1, rf_node_bytes(&cfg));
+	if (!node_memory || create_disk_queue(p, memory) != 0)
+		return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
 	if (rf_migrate_protect_buffers(d, memory) != 0)
-		return rf_give_up(RF_EXIT_AGAIN, "disk buffers cannot be kept from children");
-	rf_ports_get(p, &ports);
-	if (rf_seal_area(d->seal, s->id.area, d->config.node, s->id.nodes) != 0)
-		return rf_give_up(RF_EXIT_CONFIG, "too many areas");
-	rf_restart_member(p, &cfg);
+		return rf_log_fatal(RF_EXIT_AGAIN, "disk buffers cannot be kept from children");
+	rf_effects_get_ops(p, &ops);
+	if (rf_aead_add_area(d->aead, s->id.area, d->config.node, s->id.nodes) != 0)
+		return rf_log_fatal(RF_EXIT_CONFIG, "too many areas");
+	rf_restart_restore_area(p, &cfg);
 	p->incarnation = cfg.incarnation;
-	p->node = rf_node_init(room, &cfg, &ports);
+	p->node = rf_node_init(node_memory, &cfg, &ops);
 	return RF_EXIT_YES;
 }
 
@@ -305,39 +309,39 @@ static int start_hooks(struct daemon *d)
 	char err[512];
 	int rc;
 
-	ops.world = d;
+	ops.ctx = d;
 	rc = rf_hooks_start(&d->hooks, &d->config.hooks, &ops, err, sizeof(err));
 	if (!rc && rf_hooks_enable_restart(d->hooks, d->config.volumes) != 0)
-		return rf_give_up_on(-ENOMEM,
-				     "cannot start the hook runner: Cannot allocate memory");
-	return rc ? rf_give_up_on(rc, err) : RF_EXIT_YES;
+		return rf_log_fatal_errno(
+			-ENOMEM, "cannot start the hook runner: Cannot allocate memory");
+	return rc ? rf_log_fatal_errno(rc, err) : RF_EXIT_YES;
 }
 
 static int start_helpers(struct daemon *d, const char *config_path)
 {
 	int code = start_hooks(d);
 
-	if (!code &&
-	    (rf_reopen_start(d) != 0 || rf_volume_device_start(d) != 0 ||
-	     rf_reload_start(d, config_path) != 0 || rf_last_will_start(&d->will) != 0))
-		code = rf_give_up(RF_EXIT_AGAIN, "the helpers cannot be forked");
+	if (!code && (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
+		      rf_reload_start(d, config_path) != 0 ||
+		      rf_exit_message_create(&d->exit_messages) != 0))
+		code = rf_log_fatal(RF_EXIT_AGAIN, "the helpers cannot be forked");
 
 	if (!code)
 		code = rf_restart_begin(d);
 	if (!code && !d->leaving)
-		rf_change_arrive(d, config_path);
+		rf_migrate_switch_areas(d, config_path);
 	return code || d->leaving ? code : rf_fencers_start(d, &rf_events_fencer_ops);
 }
 
 /* ---- network, control socket ---- */
 
-static void net_said(void *owner, bool warning, const char *line)
+static void log_network_event(void *owner, bool warning, const char *line)
 {
 	(void)owner;
 	rf_log(warning ? RF_LOG_WARNING : RF_LOG_INFO, "network: %s", line);
 }
 
-static void net_link(void *owner, bool up)
+static void on_link_change(void *owner, bool up)
 {
 	struct rf_event e = {.kind = RF_EV_LINK, .link.up = up};
 
@@ -345,41 +349,43 @@ static void net_link(void *owner, bool up)
 	       up ? "there is a carrier again"
 		  : "no interface of the heartbeats has a carrier: whoever has one may lead "
 		    "instead; look at cable and switch");
-	rf_members_event(owner, &e);
+	rf_dispatch_to_all_areas(owner, &e);
 }
 
 static int open_net(struct daemon *d)
 {
-	struct rf_net_ops ops = {
-		.owner = d, .got = rf_events_datagram, .said = net_said, .link = net_link};
+	struct rf_net_ops ops = {.owner = d,
+				 .on_datagram = rf_events_on_datagram,
+				 .log = log_network_event,
+				 .on_link_change = on_link_change};
 	char err[512];
 	int rc;
 
 	rc = rf_net_open(&d->net, d->loop, &d->config.net, &ops, err, sizeof(err));
 	if (rc)
-		return rf_give_up_on(rc, err);
-	rf_settings_copies(d);
-	rf_last_will_net(d->will, d->net);
+		return rf_log_fatal_errno(rc, err);
+	rf_update_duplicate_filter(d);
+	rf_exit_message_set_net(d->exit_messages, d->net);
 	return RF_EXIT_YES;
 }
 
 static int open_control(struct daemon *d, const char *path)
 {
-	struct rf_control_ops ops = rf_requests_control_ops;
+	struct rf_control_ops ops = rf_control_backend_ops;
 	struct group *group = getgrnam("ringfence");
 	char err[512];
 	int rc;
 
-	ops.world = d;
-	ops.kept = rf_restart_control(d);
+	ops.ctx = d;
+	ops.checkpoint = rf_restart_control_checkpoint(d);
 	rc = rf_control_open(&d->control, path, group ? group->gr_gid : getgid(), &ops, err,
 			     sizeof(err));
-	return rc ? rf_give_up_on(rc, err) : RF_EXIT_YES;
+	return rc ? rf_log_fatal_errno(rc, err) : RF_EXIT_YES;
 }
 
-static struct managed *new_volumes(uint32_t count)
+static struct volume_state *alloc_volume_states(uint32_t count)
 {
-	struct managed *m = calloc(count, sizeof(*m));
+	struct volume_state *m = calloc(count, sizeof(*m));
 	struct rf_leader_state *state = calloc(count, sizeof(*state));
 
 	for (uint32_t i = 0; i < count && m && state; i++)
@@ -387,27 +393,27 @@ static struct managed *new_volumes(uint32_t count)
 	return state ? m : NULL;
 }
 
-int rf_start(struct daemon *d, const char *config_path, const char *socket)
+int rf_daemon_start(struct daemon *d, const char *config_path, const char *socket)
 {
 	static struct rf_metrics metrics;
-	static struct rf_policy policy;
+	static struct rf_watchdog_policy policy;
 	struct iovec memory[RF_AREAS_MAX];
 	char err[512];
 	uint64_t salt;
 	int code;
 
 	d->socket = socket;
-	d->stepped = rf_changes_tell;
+	d->after_step = rf_role_notify;
 	d->metrics = &metrics;
-	d->policy = &policy;
+	d->watchdog = &policy;
 	gethostname(d->host, sizeof(d->host) - 1);
-	rf_shown(d->host);
-	d->managed = new_volumes(d->config.volumes);
-	if (!d->managed || rf_successor_open(d) != 0 || rf_unhealthy_open(d) != 0 ||
+	rf_utf8_make_printable(d->host);
+	d->volume_state = alloc_volume_states(d->config.volumes);
+	if (!d->volume_state || rf_next_leader_init(d) != 0 || rf_failover_init(d) != 0 ||
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||
 	    getrandom(&salt, sizeof(salt), 0) != 8)
-		return rf_give_up(RF_EXIT_AGAIN, "out of memory");
+		return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
 	d->incarnation |= 1; /* never 0 */
 	code = open_areas(d, socket);
 	if (!code && !d->leaving)
@@ -415,24 +421,24 @@ int rf_start(struct daemon *d, const char *config_path, const char *socket)
 	if (d->leaving)
 		return code;
 	if (!code && rf_loop_open(&d->loop, LOOP_ENTRIES, err, sizeof(err)) != 0)
-		code = rf_give_up(RF_EXIT_UNREACHABLE, err);
+		code = rf_log_fatal(RF_EXIT_UNREACHABLE, err);
 	if (!code && err[0])
 		rf_log(RF_LOG_INFO, "threads reach the disks instead: %s", err);
-	if (!code && rf_seal_open(&d->seal, d->incarnation, salt) != 0)
-		code = rf_give_up(RF_EXIT_AGAIN, "libsodium cannot be used");
+	if (!code && rf_aead_create(&d->aead, d->incarnation, salt) != 0)
+		code = rf_log_fatal(RF_EXIT_AGAIN, "libsodium cannot be used");
 	if (!code)
-		rf_seal_keys(d->seal, d->keys);
-	for (uint32_t i = 0; i < d->members && !code; i++)
-		code = start_node(d->member[i], socket, &memory[i]);
-	if (!code && rf_loop_register(d->loop, memory, d->members) != 0)
-		code = rf_give_up(RF_EXIT_AGAIN,
-				  "disk buffers cannot be registered with io_uring: "
-				  "raise LimitMEMLOCK");
+		rf_aead_set_keys(d->aead, d->keys);
+	for (uint32_t i = 0; i < d->areas && !code; i++)
+		code = start_node(d->area_state[i], socket, &memory[i]);
+	if (!code && rf_loop_register_memory(d->loop, memory, d->areas) != 0)
+		code = rf_log_fatal(RF_EXIT_AGAIN,
+				    "disk buffers cannot be registered with io_uring: "
+				    "raise LimitMEMLOCK");
 	if (!code)
 		code = open_net(d);
 	if (!code)
 		code = open_control(d, socket);
 	if (!code) /* last: what does not start must not leave it armed */
-		code = rf_policy_start(d);
+		code = rf_watchdog_start(d);
 	return code;
 }

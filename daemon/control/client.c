@@ -15,12 +15,12 @@ void rf_control_wake(struct rf_control *c)
 {
 	uint64_t one = 1;
 
-	(void)!write(c->defer, &one, sizeof(one));
+	(void)!write(c->wake_fd, &one, sizeof(one));
 }
 
 /* ---- to it ---- */
 
-int rf_client_push(struct client *k, const void *packet, size_t bytes)
+int rf_client_send(struct client *k, const void *packet, size_t bytes)
 {
 	ssize_t n = send(k->fd, packet, bytes, MSG_NOSIGNAL | MSG_DONTWAIT);
 
@@ -28,11 +28,11 @@ int rf_client_push(struct client *k, const void *packet, size_t bytes)
 		return 0;
 	if (n < 0 && (errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM))
 		return -EAGAIN;
-	k->gone = true;
+	k->is_disconnected = true;
 	return -EPIPE;
 }
 
-void rf_client_done(struct client *k, uint32_t code, const char *format, ...)
+void rf_client_send_done(struct client *k, uint32_t code, const char *format, ...)
 {
 	struct rf_ctl_done d = {.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_DONE},
 				.code = code,
@@ -43,11 +43,11 @@ void rf_client_done(struct client *k, uint32_t code, const char *format, ...)
 	vsnprintf(d.text, sizeof(d.text), format, ap);
 	va_end(ap);
 	k->rows = 0;
-	if (rf_client_push(k, &d, sizeof(d)) < 0)
-		k->gone = true; /* asked, but does not read the answer */
+	if (rf_client_send(k, &d, sizeof(d)) < 0)
+		k->is_disconnected = true; /* asked, but does not read the answer */
 }
 
-bool rf_client_row(void *client, void *row, size_t bytes)
+bool rf_client_send_row(void *client, void *row, size_t bytes)
 {
 	struct client *k = client;
 	struct rf_ctl_head *h = row;
@@ -55,36 +55,41 @@ bool rf_client_row(void *client, void *row, size_t bytes)
 	h->magic = RF_CTL_MAGIC;
 	h->version = RF_CTL_VERSION;
 	if (h->kind == RF_CTL_ROW_VALUE && !k->wants_values)
-		return !k->gone;
-	if (h->kind == RF_CTL_ROW_VOLUME && !k->whole)
+		return !k->is_disconnected;
+	if (h->kind == RF_CTL_ROW_VOLUME && !k->wants_full_rows)
 		bytes = RF_CTL_VOLUME_FIRST_BYTES;
-	if (k->gone || rf_client_push(k, row, bytes) < 0) {
-		k->gone = true;
+	if (k->is_disconnected || rf_client_send(k, row, bytes) < 0) {
+		k->is_disconnected = true;
 		return false;
 	}
 	k->rows++;
 	return true;
 }
 
-static void want(struct rf_control *c, struct client *k, uint32_t events)
+static void set_client_epoll_events(struct rf_control *c, struct client *k, uint32_t events)
 {
 	struct epoll_event e = {.events = events, .data.u32 = (uint32_t)(k - c->client)};
 
 	epoll_ctl(c->epoll, EPOLL_CTL_MOD, k->fd, &e);
 }
 
-void rf_client_pay(struct rf_control *c, struct client *k)
+void rf_client_flush_pending(struct rf_control *c, struct client *k)
 {
-	int r = k->owes ? rf_client_push(k, &k->owed, sizeof(k->owed)) : 0;
+	int r = k->has_pending_event
+			? rf_client_send(k, &k->pending_event, sizeof(k->pending_event))
+			: 0;
 
-	k->owes = r == -EAGAIN;
-	rf_client_note(c, k);
-	want(c, k, k->owes ? EPOLLIN | EPOLLOUT : k->held ? 0 : EPOLLIN);
+	k->has_pending_event = r == -EAGAIN;
+	rf_client_save_checkpoint(c, k);
+	set_client_epoll_events(c, k,
+				k->has_pending_event ? EPOLLIN | EPOLLOUT
+				: k->is_deferred     ? 0
+						     : EPOLLIN);
 }
 
 /* ---- what it waits for ---- */
 
-void rf_control_arm(struct rf_control *c)
+void rf_control_arm_timer(struct rf_control *c)
 {
 	struct itimerspec t = {0};
 	uint64_t first = 0;
@@ -92,32 +97,33 @@ void rf_control_arm(struct rf_control *c)
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		const struct client *k = &c->client[i];
 
-		if (k->fd >= 0 && k->waiting && k->wait_until_ns &&
-		    (!first || k->wait_until_ns < first))
-			first = k->wait_until_ns;
+		if (k->fd >= 0 && k->waiting_verb && k->wait_deadline_ns &&
+		    (!first || k->wait_deadline_ns < first))
+			first = k->wait_deadline_ns;
 	}
 	t.it_value.tv_sec = (time_t)(first / 1000000000u);
 	t.it_value.tv_nsec = (long)(first % 1000000000u);
 	timerfd_settime(c->timer, TFD_TIMER_ABSTIME, &t, NULL);
 }
 
-void rf_client_wait(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
-		    int volume)
+void rf_client_start_wait(struct rf_control *c, struct client *k,
+			  const struct rf_ctl_request *q, int volume)
 {
-	k->waiting = q->verb;
+	k->waiting_verb = q->verb;
 	k->wait_volume = (uint32_t)volume;
-	k->released = 0;
-	k->wait_until_ns = q->timeout_ms ? rf_boot_ns() + q->timeout_ms * 1000000ull : 0;
-	rf_control_arm(c);
+	k->released_epoch = 0;
+	k->wait_deadline_ns = q->timeout_ms ? rf_boot_ns() + q->timeout_ms * 1000000ull : 0;
+	rf_control_arm_timer(c);
 }
 
-int rf_client_find(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
+int rf_client_find_volume(struct rf_control *c, struct client *k,
+			  const struct rf_ctl_request *q)
 {
-	int v = c->ops.find(c->ops.world, q->volume);
+	int v = c->ops.find_volume(c->ops.ctx, q->volume);
 
 	if (v >= 0 && (uint32_t)v < RF_CONTROL_VOLUMES_MAX)
 		return v;
-	rf_client_done(k, RF_EXIT_NO_SUCH, "no volume \"%s\" here: see `ringfence status`",
-		       q->volume);
+	rf_client_send_done(k, RF_EXIT_NO_SUCH, "no volume \"%s\" here: see `ringfence status`",
+			    q->volume);
 	return -1;
 }

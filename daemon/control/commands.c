@@ -7,168 +7,173 @@
 #include "client.h"
 #include "ringfence/error.h"
 
-static bool may_stay(const struct rf_control *c, struct client *k)
+static bool check_subscriber_limit(const struct rf_control *c, struct client *k)
 {
-	if (rf_client_may_stay(c))
+	if (rf_client_can_subscribe(c))
 		return true;
-	rf_client_done(k, RF_EXIT_AGAIN,
-		       "too many clients watch and run already (%u): end some of them",
-		       RF_CONTROL_STAY_MAX);
+	rf_client_send_done(k, RF_EXIT_AGAIN,
+			    "too many clients watch and run already (%u): end some of them",
+			    RF_CONTROL_SUBSCRIBERS_MAX);
 	return false;
 }
 
 static void serve_watch(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
-	if (!may_stay(c, k))
+	if (!check_subscriber_limit(c, k))
 		return;
 	k->volume = -1;
 	if (*q->volume) {
-		k->volume = rf_client_find(c, k, q);
+		k->volume = rf_client_find_volume(c, k, q);
 		if (k->volume < 0)
 			return;
 	}
 	k->watch = true;
-	rf_client_note(c, k);
-	rf_client_done(k, RF_EXIT_YES, "%s", "");
+	rf_client_save_checkpoint(c, k);
+	rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
 
 static void serve_run(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
-	if (!may_stay(c, k))
+	if (!check_subscriber_limit(c, k))
 		return;
-	k->volume = rf_client_find(c, k, q);
+	k->volume = rf_client_find_volume(c, k, q);
 	if (k->volume < 0)
 		return;
 	k->run = true;
-	rf_client_note(c, k);
-	rf_client_done(k, RF_EXIT_YES, "%s", "");
-	rf_client_begin_if_led(c, k);
+	rf_client_save_checkpoint(c, k);
+	rf_client_send_done(k, RF_EXIT_YES, "%s", "");
+	rf_client_begin_if_leader(c, k);
 }
 
 static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
 	if (!k->run || q->epoch != k->epoch) {
-		rf_client_done(k, RF_EXIT_BAD_VALUE,
-			       "QUIET of epoch %llu, which was not begun here",
-			       (unsigned long long)q->epoch);
+		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
+				    "QUIET of epoch %llu, which was not begun here",
+				    (unsigned long long)q->epoch);
 		return;
 	}
 	k->begun = false;
-	rf_client_note(c, k);
-	rf_client_done(k, RF_EXIT_YES, "%s", "");
+	rf_client_save_checkpoint(c, k);
+	rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 	rf_control_wake(c);
 }
 
-static void serve_leave(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
+static void serve_resign_or_handover(struct rf_control *c, struct client *k,
+				     const struct rf_ctl_request *q)
 {
-	struct rf_control_now now = {0};
+	struct rf_control_role_info now = {0};
 	char text[RF_CTL_TEXT_BYTES] = "";
-	int v = rf_client_find(c, k, q), r;
-	uint32_t no = 0, node = q->node;
-	bool best = q->verb == RF_CTL_HANDOVER && !node;
+	int v = rf_client_find_volume(c, k, q), r;
+	uint32_t code = 0, node = q->node;
+	bool picks_target = q->verb == RF_CTL_HANDOVER && !node;
 
 	if (v < 0)
 		return;
-	c->ops.now(c->ops.world, (uint32_t)v, &now);
-	if (!rf_role_leads(now.role)) {
-		rf_client_done(k, RF_EXIT_NO, "this node does not lead %s", q->volume);
+	c->ops.get_role(c->ops.ctx, (uint32_t)v, &now);
+	if (!rf_role_holds_epoch(now.role)) {
+		rf_client_send_done(k, RF_EXIT_NO, "this node does not lead %s", q->volume);
 		return;
 	}
-	if (best)
-		no = c->ops.handover_best(c->ops.world, (uint32_t)v, &node, text);
+	if (picks_target)
+		code = c->ops.pick_handover_target(c->ops.ctx, (uint32_t)v, &node, text);
 	else
-		no = c->ops.handover_target(c->ops.world, (uint32_t)v,
-					    q->verb == RF_CTL_HANDOVER ? node : 0, text);
-	if (no) {
-		rf_client_done(k, no, "%s", text);
+		code = c->ops.check_handover_target(
+			c->ops.ctx, (uint32_t)v, q->verb == RF_CTL_HANDOVER ? node : 0, text);
+	if (code) {
+		rf_client_send_done(k, code, "%s", text);
 		return;
 	}
-	snprintf(k->to, sizeof(k->to), "%s%.80s", best ? " to " : "", best ? text : "");
+	snprintf(k->target_name, sizeof(k->target_name), "%s%.80s", picks_target ? " to " : "",
+		 picks_target ? text : "");
 	/* Waits before asking: the answer may come from within the asking. */
 	if (q->timeout_ms)
-		rf_client_wait(c, k, q, v);
+		rf_client_start_wait(c, k, q, v);
 	k->handover_target = node;
-	r = c->ops.admin(c->ops.world, q->verb, (uint32_t)v, node);
+	r = c->ops.admin(c->ops.ctx, q->verb, (uint32_t)v, node);
 	if (r < 0) {
-		k->waiting = 0;
-		rf_client_done(k, RF_EXIT_AGAIN, "refused: %s", rf_error_text(-r));
+		k->waiting_verb = 0;
+		rf_client_send_done(k, RF_EXIT_AGAIN, "refused: %s", rf_error_text(-r));
 	} else if (!q->timeout_ms) {
-		rf_client_done(k, RF_EXIT_YES, "%s%s", best ? "being released" : "", k->to);
+		rf_client_send_done(k, RF_EXIT_YES, "%s%s",
+				    picks_target ? "being released" : "", k->target_name);
 	}
-	rf_control_arm(c);
+	rf_control_arm_timer(c);
 }
 
 static void serve_pause(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
-	int r = c->ops.admin(c->ops.world, q->verb, 0, 0);
+	int r = c->ops.admin(c->ops.ctx, q->verb, 0, 0);
 
 	if (r < 0)
-		rf_client_done(k, RF_EXIT_IO,
-			       "this node is %s now, but a restart of the daemon will not know "
-			       "it: the mark beside the control socket: %s",
-			       q->verb == RF_CTL_PAUSE ? "paused" : "not paused any more",
-			       rf_error_text(-r));
+		rf_client_send_done(
+			k, RF_EXIT_IO,
+			"this node is %s now, but a restart of the daemon will not know "
+			"it: the mark beside the control socket: %s",
+			q->verb == RF_CTL_PAUSE ? "paused" : "not paused any more",
+			rf_error_text(-r));
 	else
-		rf_client_done(k, RF_EXIT_YES, "%s", "");
+		rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
 
 static void serve_reload(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
-	int r = c->ops.reload(c->ops.world);
+	int r = c->ops.reload(c->ops.ctx);
 
 	if (r < 0)
-		rf_client_done(k, RF_EXIT_AGAIN, "%s",
-			       r == -EBUSY
-				       ? "the configuration is being read already: try again"
-				       : "the helper that reads the configuration is gone: "
-					 "restart ringfenced");
+		rf_client_send_done(
+			k, RF_EXIT_AGAIN, "%s",
+			r == -EBUSY ? "the configuration is being read already: try again"
+				    : "the helper that reads the configuration is gone: "
+				      "restart ringfenced");
 	else
-		rf_client_wait(c, k, q, 0);
+		rf_client_start_wait(c, k, q, 0);
 }
 
 static void serve_status(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
 	int v = q->verb == RF_CTL_FENCES ? RF_CONTROL_FENCES : -1;
 
-	k->whole = q->node == RF_CTL_WHOLE_ROWS;
+	k->wants_full_rows = q->node == RF_CTL_WHOLE_ROWS;
 	k->wants_values = q->epoch == RF_CTL_WITH_VALUES;
 	if (q->verb == RF_CTL_VOLUME) {
-		v = rf_client_find(c, k, q);
+		v = rf_client_find_volume(c, k, q);
 		if (v < 0)
 			return;
 	}
-	c->ops.status(c->ops.world, v, rf_client_row, k);
-	if (!k->gone)
-		rf_client_done(k, RF_EXIT_YES, "%s", "");
+	c->ops.status(c->ops.ctx, v, rf_client_send_row, k);
+	if (!k->is_disconnected)
+		rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
 
-static void serve_rows(const struct rf_control *c, struct client *k, rf_control_rows *rows)
+static void serve_rows(const struct rf_control *c, struct client *k, rf_control_rows_fn *rows)
 {
 	if (rows)
-		rows(c->ops.world, rf_client_row, k);
-	if (!k->gone)
-		rf_client_done(k, RF_EXIT_YES, "%s", "");
+		rows(c->ops.ctx, rf_client_send_row, k);
+	if (!k->is_disconnected)
+		rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
 
 static void serve_devices(struct rf_control *c, struct client *k,
 			  const struct rf_ctl_request *q)
 {
-	int v = rf_client_find(c, k, q);
+	int v = rf_client_find_volume(c, k, q);
 
 	if (v < 0)
 		return;
 	if (c->ops.devices)
-		c->ops.devices(c->ops.world, (uint32_t)v, rf_client_row, k);
-	if (!k->gone)
-		rf_client_done(k, RF_EXIT_YES, "%s", "");
+		c->ops.devices(c->ops.ctx, (uint32_t)v, rf_client_send_row, k);
+	if (!k->is_disconnected)
+		rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
 
-const char *rf_request_wrong(const struct rf_ctl_request *q, ssize_t n)
+const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t n)
 {
-	bool more = n > (ssize_t)sizeof(*q) && n <= (ssize_t)(sizeof(*q) + RF_BLOB_USER_MAX) &&
-		    rf_verb_changes(q->verb);
+	bool has_payload = n > (ssize_t)sizeof(*q) &&
+			   n <= (ssize_t)(sizeof(*q) + RF_BLOB_USER_MAX) &&
+			   rf_verb_modifies_state(q->verb);
 
-	if ((n != sizeof(*q) && !more) || q->magic != RF_CTL_MAGIC)
+	if ((n != sizeof(*q) && !has_payload) || q->magic != RF_CTL_MAGIC)
 		return "not a request of the control protocol";
 	if (q->version != RF_CTL_VERSION)
 		return "tool and daemon are of different versions: restart the older one";
@@ -179,7 +184,7 @@ const char *rf_request_wrong(const struct rf_ctl_request *q, ssize_t n)
 	return NULL;
 }
 
-static bool reads_only(uint32_t verb)
+static bool is_read_only_verb(uint32_t verb)
 {
 	return verb == RF_CTL_STATUS || verb == RF_CTL_VOLUME || verb == RF_CTL_WATCH ||
 	       verb == RF_CTL_WORK_LIST || verb == RF_CTL_METRICS || verb == RF_CTL_DAMAGE ||
@@ -189,18 +194,18 @@ static bool reads_only(uint32_t verb)
 void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
 		      size_t data_bytes)
 {
-	if (!k->root && !reads_only(q->verb)) {
-		rf_client_done(k, RF_EXIT_PERMISSION, "only root may do this: use sudo");
+	if (!k->is_root && !is_read_only_verb(q->verb)) {
+		rf_client_send_done(k, RF_EXIT_PERMISSION, "only root may do this: use sudo");
 		return;
 	}
-	if (k->waiting || ((k->watch || k->run) && q->verb != RF_CTL_QUIET)) {
-		rf_client_done(k, RF_EXIT_BAD_VALUE,
-			       "this connection is in use: open another one");
-		k->gone = true;
+	if (k->waiting_verb || ((k->watch || k->run) && q->verb != RF_CTL_QUIET)) {
+		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
+				    "this connection is in use: open another one");
+		k->is_disconnected = true;
 		return;
 	}
-	if (rf_verb_keeps(q->verb)) {
-		rf_client_keep(c, k, q, data_bytes);
+	if (rf_verb_uses_state(q->verb)) {
+		rf_client_serve_state_request(c, k, q, data_bytes);
 		return;
 	}
 	switch (q->verb) {
@@ -226,7 +231,7 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 		break;
 	case RF_CTL_RESIGN:
 	case RF_CTL_HANDOVER:
-		serve_leave(c, k, q);
+		serve_resign_or_handover(c, k, q);
 		break;
 	case RF_CTL_RUN:
 		serve_run(c, k, q);

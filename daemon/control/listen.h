@@ -14,6 +14,6 @@
  * level). A stale socket is replaced; a live one (-EADDRINUSE) and anything else
  * (-EEXIST) are refused. The descriptor, or -errno and one line in err.
  */
-int rf_listen(const char *path, gid_t gid, char *err, size_t err_bytes);
+int rf_control_listen(const char *path, gid_t gid, char *err, size_t err_bytes);
 
 #endif

@@ -9,20 +9,20 @@
 
 /* ---- work under leadership ---- */
 
-static void stamp(struct rf_control *c, struct rf_ctl_event *e)
+static void fill_event_header(struct rf_control *c, struct rf_ctl_event *e)
 {
 	e->h = (struct rf_ctl_head){RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_EVENT};
 	e->sequence = ++c->sequence;
-	if (c->ops.kept)
-		c->ops.kept->sequence = c->sequence;
+	if (c->ops.checkpoint)
+		c->ops.checkpoint->sequence = c->sequence;
 	e->unix_ns = rf_unix_ns();
 	e->lost = 0;
 }
 
-static void begin(struct rf_control *c, struct client *k, const struct rf_control_now *now,
-		  const char *name)
+static void send_begin_event(struct rf_control *c, struct client *k,
+			     const struct rf_control_role_info *now, const char *name)
 {
-	struct rf_ctl_event *e = &k->owed;
+	struct rf_ctl_event *e = &k->pending_event;
 
 	if (k->begun || k->epoch == now->epoch)
 		return; /* one BEGIN an epoch, also after an early QUIET */
@@ -36,46 +36,48 @@ static void begin(struct rf_control *c, struct client *k, const struct rf_contro
 	e->incarnation = now->incarnation;
 	e->deadline_ns = now->deadline_ns;
 	snprintf(e->volume, sizeof(e->volume), "%s", name);
-	stamp(c, e);
+	fill_event_header(c, e);
 	k->begun = true;
 	k->epoch = now->epoch;
-	k->owes = true;
-	rf_client_pay(c, k);
+	k->has_pending_event = true;
+	rf_client_flush_pending(c, k);
 }
 
-void rf_client_begin_if_led(struct rf_control *c, struct client *k)
+void rf_client_begin_if_leader(struct rf_control *c, struct client *k)
 {
-	struct rf_control_now now = {0};
+	struct rf_control_role_info now = {0};
 
-	c->ops.now(c->ops.world, (uint32_t)k->volume, &now);
-	if (now.role == RF_ROLE_ACTIVE && !k->gone)
-		begin(c, k, &now, c->ops.name(c->ops.world, (uint32_t)k->volume));
+	c->ops.get_role(c->ops.ctx, (uint32_t)k->volume, &now);
+	if (now.role == RF_ROLE_ACTIVE && !k->is_disconnected)
+		send_begin_event(c, k, &now,
+				 c->ops.volume_name(c->ops.ctx, (uint32_t)k->volume));
 }
 
-void rf_control_resumed(struct rf_control *c)
+void rf_control_on_resumed(struct rf_control *c)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
 		if (c->client[i].fd >= 0 && c->client[i].run)
-			rf_client_begin_if_led(c, &c->client[i]);
+			rf_client_begin_if_leader(c, &c->client[i]);
 }
 
-static void end(struct rf_control *c, struct client *k)
+static void send_end_event(struct rf_control *c, struct client *k)
 {
-	struct rf_ctl_event *e = &k->owed;
+	struct rf_ctl_event *e = &k->pending_event;
 
-	if (k->owes && e->event == RF_CTL_EV_BEGIN) { /* never heard that it began */
-		k->owes = k->begun = false;
-		rf_client_pay(c, k);
+	if (k->has_pending_event &&
+	    e->event == RF_CTL_EV_BEGIN) { /* never heard that it began */
+		k->has_pending_event = k->begun = false;
+		rf_client_flush_pending(c, k);
 		return;
 	}
 	e->event = RF_CTL_EV_END;
 	e->role = RF_ROLE_CLOSING;
-	stamp(c, e);
-	k->owes = true;
-	rf_client_pay(c, k);
+	fill_event_header(c, e);
+	k->has_pending_event = true;
+	rf_client_flush_pending(c, k);
 }
 
-static bool working(const struct rf_control *c, uint32_t volume)
+static bool has_running_client(const struct rf_control *c, uint32_t volume)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		const struct client *k = &c->client[i];
@@ -89,10 +91,10 @@ static bool working(const struct rf_control *c, uint32_t volume)
 void rf_control_report_quiet(struct rf_control *c)
 {
 	for (uint32_t v = 0; v < RF_CONTROL_VOLUMES_MAX; v++) {
-		if (!c->volume[v].cancelled || working(c, v))
+		if (!c->volume[v].cancelled || has_running_client(c, v))
 			continue;
 		c->volume[v].cancelled = false;
-		c->ops.quiet(c->ops.world, v, c->volume[v].epoch);
+		c->ops.on_quiet(c->ops.ctx, v, c->volume[v].epoch);
 	}
 }
 
@@ -104,134 +106,139 @@ void rf_control_cancel(struct rf_control *c, uint32_t volume, uint64_t epoch)
 		struct client *k = &c->client[i];
 
 		if (k->fd >= 0 && k->run && k->begun && (uint32_t)k->volume == volume)
-			end(c, k);
+			send_end_event(c, k);
 	}
 	rf_control_wake(c);
 }
 
 /* ---- what was reloaded ---- */
 
-void rf_control_reload_row(struct rf_control *c, const struct rf_ctl_change *row)
+void rf_control_send_reload_row(struct rf_control *c, const struct rf_ctl_change *row)
 {
 	struct rf_ctl_change r = *row;
 
 	r.h.kind = RF_CTL_ROW_CHANGE;
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		if (c->client[i].fd >= 0 && c->client[i].waiting == RF_CTL_RELOAD)
-			rf_client_row(&c->client[i], &r, sizeof(r));
+		if (c->client[i].fd >= 0 && c->client[i].waiting_verb == RF_CTL_RELOAD)
+			rf_client_send_row(&c->client[i], &r, sizeof(r));
 	rf_control_wake(c);
 }
 
-void rf_control_reloaded(struct rf_control *c, uint32_t code, const char *text)
+void rf_control_finish_reload(struct rf_control *c, uint32_t code, const char *text)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		struct client *k = &c->client[i];
 
-		if (k->fd < 0 || k->waiting != RF_CTL_RELOAD)
+		if (k->fd < 0 || k->waiting_verb != RF_CTL_RELOAD)
 			continue;
-		k->waiting = 0;
-		rf_client_done(k, code, "%s", text);
+		k->waiting_verb = 0;
+		rf_client_send_done(k, code, "%s", text);
 	}
-	rf_control_arm(c);
+	rf_control_arm_timer(c);
 	rf_control_wake(c);
 }
 
 /* ---- events ---- */
 
-void rf_control_event(struct rf_control *c, struct rf_ctl_event *e)
+void rf_control_broadcast_event(struct rf_control *c, struct rf_ctl_event *e)
 {
-	stamp(c, e);
+	fill_event_header(c, e);
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		struct client *k = &c->client[i];
 
-		if (k->fd < 0 || !k->watch || k->gone)
+		if (k->fd < 0 || !k->watch || k->is_disconnected)
 			continue;
 		if (k->volume >= 0 &&
-		    strcmp(c->ops.name(c->ops.world, (uint32_t)k->volume), e->volume))
+		    strcmp(c->ops.volume_name(c->ops.ctx, (uint32_t)k->volume), e->volume))
 			continue;
-		e->lost = k->lost;
-		if (!rf_client_push(k, e, sizeof(*e)))
-			k->lost = 0;
+		e->lost = k->lost_events;
+		if (!rf_client_send(k, e, sizeof(*e)))
+			k->lost_events = 0;
 		else
-			k->lost += k->lost < UINT32_MAX;
+			k->lost_events += k->lost_events < UINT32_MAX;
 	}
 }
 
 /* Owns or still uses an epoch: a resignation has something to give up. */
-bool rf_role_leads(enum rf_role role)
+bool rf_role_holds_epoch(enum rf_role role)
 {
 	return role >= RF_ROLE_EXCLUDING && role <= RF_ROLE_CLOSING;
 }
 
-static void answer_waiting(struct rf_control *c, const struct rf_control_change *ch)
+static void reply_to_released(struct rf_control *c, const struct rf_control_role_change *ch)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd < 0 || k->wait_volume != ch->volume)
 			continue;
-		if (k->waiting == RF_CTL_HANDOVER && !k->released)
-			k->released = ch->prev_epoch;
-		if (k->waiting != RF_CTL_RESIGN)
+		if (k->waiting_verb == RF_CTL_HANDOVER && !k->released_epoch)
+			k->released_epoch = ch->prev_epoch;
+		if (k->waiting_verb != RF_CTL_RESIGN)
 			continue;
-		k->waiting = 0;
-		rf_client_done(k, RF_EXIT_YES, "released epoch %llu",
-			       (unsigned long long)ch->prev_epoch);
+		k->waiting_verb = 0;
+		rf_client_send_done(k, RF_EXIT_YES, "released epoch %llu",
+				    (unsigned long long)ch->prev_epoch);
 	}
 }
 
-static bool awaits(const struct client *k, uint32_t volume)
+static bool is_awaiting_next_leader(const struct client *k, uint32_t volume)
 {
-	return k->fd >= 0 && k->waiting == RF_CTL_HANDOVER && k->wait_volume == volume &&
-	       k->released;
+	return k->fd >= 0 && k->waiting_verb == RF_CTL_HANDOVER && k->wait_volume == volume &&
+	       k->released_epoch;
 }
 
-bool rf_control_awaits_successor(const struct rf_control *c, uint32_t volume)
+bool rf_control_awaits_next_leader(const struct rf_control *c, uint32_t volume)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		if (awaits(&c->client[i], volume))
+		if (is_awaiting_next_leader(&c->client[i], volume))
 			return true;
 	return false;
 }
 
 /* Nobody was named: any other node will do. */
-static bool as_asked(const struct client *k, uint32_t node, uint32_t me)
+static bool is_requested_leader(const struct client *k, uint32_t node, uint32_t own_node)
 {
-	return node == k->handover_target || (*k->to && node != me);
+	return node == k->handover_target || (*k->target_name && node != own_node);
 }
 
-void rf_control_led(struct rf_control *c, uint32_t volume, uint32_t node, uint64_t epoch)
+void rf_control_on_next_leader(struct rf_control *c, uint32_t volume, uint32_t node,
+			       uint64_t epoch)
 {
-	struct rf_control_now now = {0};
+	struct rf_control_role_info now = {0};
 
-	c->ops.now(c->ops.world, volume, &now);
+	c->ops.get_role(c->ops.ctx, volume, &now);
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		struct client *k = &c->client[i];
 
-		if (!awaits(k, volume) || epoch <= k->released)
+		if (!is_awaiting_next_leader(k, volume) || epoch <= k->released_epoch)
 			continue;
-		k->waiting = 0;
+		k->waiting_verb = 0;
 		if (node == k->handover_target)
-			rf_client_done(k, RF_EXIT_YES, "released epoch %llu%s",
-				       (unsigned long long)k->released, k->to);
+			rf_client_send_done(k, RF_EXIT_YES, "released epoch %llu%s",
+					    (unsigned long long)k->released_epoch,
+					    k->target_name);
 		else
-			rf_client_done(
-				k, as_asked(k, node, now.node) ? RF_EXIT_YES : RF_EXIT_AGAIN,
+			rf_client_send_done(
+				k,
+				is_requested_leader(k, node, now.node) ? RF_EXIT_YES
+								       : RF_EXIT_AGAIN,
 				"released epoch %llu, but node %u leads now, not node %u",
-				(unsigned long long)k->released, node, k->handover_target);
+				(unsigned long long)k->released_epoch, node,
+				k->handover_target);
 	}
-	rf_control_arm(c);
+	rf_control_arm_timer(c);
 }
 
-void rf_control_role(struct rf_control *c, const struct rf_control_change *ch)
+void rf_control_on_role_change(struct rf_control *c, const struct rf_control_role_change *ch)
 {
-	const char *name = c->ops.name(c->ops.world, ch->volume);
-	struct rf_control_now now = {.role = ch->role,
-				     .node = ch->node,
-				     .cause = ch->cause,
-				     .epoch = ch->epoch,
-				     .incarnation = ch->incarnation,
-				     .deadline_ns = ch->deadline_ns};
+	const char *name = c->ops.volume_name(c->ops.ctx, ch->volume);
+	struct rf_control_role_info now = {.role = ch->role,
+					   .node = ch->node,
+					   .cause = ch->cause,
+					   .epoch = ch->epoch,
+					   .incarnation = ch->incarnation,
+					   .deadline_ns = ch->deadline_ns};
 	struct rf_ctl_event e = {
 		.epoch = ch->epoch,
 		.prev_epoch = ch->prev_epoch,
@@ -245,18 +252,18 @@ void rf_control_role(struct rf_control *c, const struct rf_control_change *ch)
 	snprintf(e.volume, sizeof(e.volume), "%s", name);
 	if (ch->role != ch->prev_role) {
 		e.event = RF_CTL_EV_ROLE;
-		rf_control_event(c, &e);
+		rf_control_broadcast_event(c, &e);
 	}
 	if (ch->node != ch->prev_node) {
 		e.event = RF_CTL_EV_LEADER;
-		rf_control_event(c, &e);
+		rf_control_broadcast_event(c, &e);
 	}
-	if (rf_role_leads(ch->prev_role) && !rf_role_leads(ch->role))
-		answer_waiting(c, ch);
+	if (rf_role_holds_epoch(ch->prev_role) && !rf_role_holds_epoch(ch->role))
+		reply_to_released(c, ch);
 	for (uint32_t i = 0; ch->role == RF_ROLE_ACTIVE && i < RF_CONTROL_CLIENTS_MAX; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd >= 0 && k->run && (uint32_t)k->volume == ch->volume)
-			begin(c, k, &now, name);
+			send_begin_event(c, k, &now, name);
 	}
 }

@@ -21,22 +21,22 @@
 #include "ringfence/error.h"
 
 #define TURNS_MAX 32
-#define PACKETS_A_TURN 8 /* a talkative client does not keep the loop */
+#define PACKETS_PER_TURN 8 /* a talkative client does not keep the loop */
 #define TAG_LISTEN RF_CONTROL_CLIENTS_MAX
 #define TAG_TIMER (TAG_LISTEN + 1)
-#define TAG_DEFER (TAG_LISTEN + 2)
+#define TAG_WAKE (TAG_LISTEN + 2)
 
 /* ---- too late ---- */
 
-static const char *too_late(const struct client *k)
+static const char *timeout_message(const struct client *k)
 {
-	uint32_t verb = k->waiting;
+	uint32_t verb = k->waiting_verb;
 
-	if (k->released)
+	if (k->released_epoch)
 		return "released, but nobody is known to lead it yet: see `ringfence status`";
-	if (rf_verb_changes(verb))
+	if (rf_verb_modifies_state(verb))
 		return "not committed in time; it may still be: read it before you decide";
-	if (rf_verb_keeps(verb))
+	if (rf_verb_uses_state(verb))
 		return "the quorum disks could not be read in time";
 	if (verb == RF_CTL_RELOAD)
 		return "the configuration could not be read in time: does the file system "
@@ -44,7 +44,7 @@ static const char *too_late(const struct client *k)
 	return "not released in time; it goes on: see `ringfence status`";
 }
 
-static void expire(struct rf_control *c)
+static void expire_waiting_clients(struct rf_control *c)
 {
 	uint64_t now = rf_boot_ns(), ticks;
 
@@ -52,38 +52,40 @@ static void expire(struct rf_control *c)
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		struct client *k = &c->client[i];
 
-		if (k->fd < 0 || !k->waiting || !k->wait_until_ns || k->wait_until_ns > now)
+		if (k->fd < 0 || !k->waiting_verb || !k->wait_deadline_ns ||
+		    k->wait_deadline_ns > now)
 			continue;
-		rf_client_done(k, RF_EXIT_TIMED_OUT, "%s", too_late(k));
-		k->waiting = 0;
+		rf_client_send_done(k, RF_EXIT_TIMED_OUT, "%s", timeout_message(k));
+		k->waiting_verb = 0;
 	}
-	rf_control_arm(c);
+	rf_control_arm_timer(c);
 }
 
 /* ---- requests ---- */
 
-static void hear(struct rf_control *c, struct client *k)
+static void read_client_requests(struct rf_control *c, struct client *k)
 {
-	for (int i = 0; i < PACKETS_A_TURN && !k->gone && !rf_client_held(c, k); i++) {
-		struct rf_ctl_request *q = &c->in.q;
-		const char *wrong;
+	for (int i = 0;
+	     i < PACKETS_PER_TURN && !k->is_disconnected && !rf_client_must_defer(c, k); i++) {
+		struct rf_ctl_request *q = &c->request.q;
+		const char *problem;
 		ssize_t n;
 
 		memset(q, 0, sizeof(*q));
-		n = recv(k->fd, &c->in, sizeof(c->in), MSG_DONTWAIT | MSG_TRUNC);
+		n = recv(k->fd, &c->request, sizeof(c->request), MSG_DONTWAIT | MSG_TRUNC);
 		if (n < 0 && (errno == EAGAIN || errno == EINTR))
 			return;
 		if (n <= 0) {
-			k->gone = true;
+			k->is_disconnected = true;
 			return;
 		}
-		k->heard_ns = rf_boot_ns();
-		wrong = rf_request_wrong(q, n);
-		if (!wrong) {
+		k->last_request_ns = rf_boot_ns();
+		problem = rf_request_validate(q, n);
+		if (!problem) {
 			rf_request_serve(c, k, q, (size_t)n - sizeof(*q));
 		} else {
-			rf_client_done(k, RF_EXIT_BAD_VALUE, "%s", wrong);
-			k->gone = true;
+			rf_client_send_done(k, RF_EXIT_BAD_VALUE, "%s", problem);
+			k->is_disconnected = true;
 		}
 	}
 }
@@ -95,27 +97,27 @@ int rf_control_fd(const struct rf_control *c)
 	return c->epoll;
 }
 
-static void on_client(struct rf_control *c, struct client *k, uint32_t events)
+static void handle_client_events(struct rf_control *c, struct client *k, uint32_t events)
 {
 	if (k->fd < 0)
 		return; /* left earlier in this turn */
 	if (events & EPOLLOUT)
-		rf_client_pay(c, k);
-	if (k->held)
-		k->gone |= (events & (EPOLLHUP | EPOLLERR)) != 0;
+		rf_client_flush_pending(c, k);
+	if (k->is_deferred)
+		k->is_disconnected |= (events & (EPOLLHUP | EPOLLERR)) != 0;
 	else if (events & (EPOLLIN | EPOLLHUP | EPOLLERR))
-		hear(c, k);
+		read_client_requests(c, k);
 }
 
-static void sweep(struct rf_control *c)
+static void close_disconnected_clients(struct rf_control *c)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		if (c->client[i].fd >= 0 && c->client[i].gone)
-			rf_client_leave(c, &c->client[i]);
+		if (c->client[i].fd >= 0 && c->client[i].is_disconnected)
+			rf_client_close(c, &c->client[i]);
 }
 
 /* All that epoll has to say at one time; false: nothing. */
-static bool turn(struct rf_control *c)
+static bool poll_control_once(struct rf_control *c)
 {
 	struct epoll_event e[16];
 	uint64_t count;
@@ -123,26 +125,26 @@ static bool turn(struct rf_control *c)
 
 	for (int i = 0; i < n; i++) {
 		if (e[i].data.u32 < RF_CONTROL_CLIENTS_MAX)
-			on_client(c, &c->client[e[i].data.u32], e[i].events);
+			handle_client_events(c, &c->client[e[i].data.u32], e[i].events);
 		else if (e[i].data.u32 == TAG_TIMER)
-			expire(c);
-		else if (e[i].data.u32 == TAG_DEFER)
-			(void)!read(c->defer, &count, sizeof(count));
+			expire_waiting_clients(c);
+		else if (e[i].data.u32 == TAG_WAKE)
+			(void)!read(c->wake_fd, &count, sizeof(count));
 	}
-	sweep(c); /* before newcomers, so that a seat freed now is free */
+	close_disconnected_clients(c); /* before newcomers, so that a seat freed now is free */
 	for (int i = 0; i < n; i++)
 		if (e[i].data.u32 == TAG_LISTEN)
-			rf_client_seat(c);
+			rf_client_accept(c);
 	return n > 0;
 }
 
 /* The loop may tell us of changes only: nothing may be left readable, unless we
  * wake ourselves. */
-void rf_control_ready(struct rf_control *c)
+void rf_control_dispatch(struct rf_control *c)
 {
 	int turns = TURNS_MAX;
 
-	while (turns && turn(c))
+	while (turns && poll_control_once(c))
 		turns--;
 	rf_control_report_quiet(c);
 	if (!turns)
@@ -151,7 +153,7 @@ void rf_control_ready(struct rf_control *c)
 
 /* ---- open and close ---- */
 
-static int add(struct rf_control *c, int fd, uint32_t tag)
+static int add_to_epoll(struct rf_control *c, int fd, uint32_t tag)
 {
 	struct epoll_event e = {.events = EPOLLIN, .data.u32 = tag};
 
@@ -172,21 +174,23 @@ int rf_control_open(struct rf_control **control, const char *path, gid_t gid,
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
 		c->client[i].fd = -1;
 	c->listen = -1;
-	c->spare = eventfd(0, EFD_CLOEXEC);
+	c->spare_fd = eventfd(0, EFD_CLOEXEC);
 	c->epoll = epoll_create1(EPOLL_CLOEXEC);
 	c->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
-	c->defer = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	c->listen = ops->kept && ops->kept->listen >= 0 ? ops->kept->listen
-							: rf_listen(path, gid, err, bytes);
+	c->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	c->listen = ops->checkpoint && ops->checkpoint->listen >= 0
+			    ? ops->checkpoint->listen
+			    : rf_control_listen(path, gid, err, bytes);
 	r = c->listen < 0 ? c->listen : 0;
 	if (!r)
 		snprintf(c->path, sizeof(c->path), "%s", path);
-	if (!r && (add(c, c->timer, TAG_TIMER) < 0 || add(c, c->defer, TAG_DEFER) < 0 ||
-		   add(c, c->listen, TAG_LISTEN) < 0))
+	if (!r && (add_to_epoll(c, c->timer, TAG_TIMER) < 0 ||
+		   add_to_epoll(c, c->wake_fd, TAG_WAKE) < 0 ||
+		   add_to_epoll(c, c->listen, TAG_LISTEN) < 0))
 		r = -errno;
-	if (!r && ops->kept) {
-		ops->kept->listen = c->listen;
-		r = rf_clients_adopt(c);
+	if (!r && ops->checkpoint) {
+		ops->checkpoint->listen = c->listen;
+		r = rf_clients_restore(c);
 	}
 	if (r < 0) {
 		if (!*err)
@@ -209,10 +213,10 @@ void rf_control_close(struct rf_control *c)
 		unlink(c->path);
 	if (c->listen >= 0)
 		close(c->listen);
-	if (c->spare >= 0)
-		close(c->spare);
-	if (c->defer >= 0)
-		close(c->defer);
+	if (c->spare_fd >= 0)
+		close(c->spare_fd);
+	if (c->wake_fd >= 0)
+		close(c->wake_fd);
 	if (c->timer >= 0)
 		close(c->timer);
 	if (c->epoll >= 0)

@@ -10,7 +10,7 @@
 #include "ringfence/drivers.h"
 #include "status.h"
 
-static void text(char *to, size_t bytes, const char *from)
+static void copy_status_text(char *to, size_t bytes, const char *from)
 {
 	snprintf(to, bytes, "%s", from ? from : "");
 }
@@ -25,7 +25,7 @@ static int64_t age_ms(uint64_t now_ns, uint64_t at_ns)
 	return at_ns ? ms_between(now_ns, at_ns) : -1;
 }
 
-static void timings(struct rf_ctl_area *row, const struct rf_timing *t)
+static void fill_timings(struct rf_ctl_area *row, const struct rf_timing *t)
 {
 	row->heartbeat_ms = t->heartbeat_ms;
 	row->suspect_ms = t->suspect_ms;
@@ -38,36 +38,38 @@ static void timings(struct rf_ctl_area *row, const struct rf_timing *t)
 	row->epsilon_ppm = t->epsilon_ppm;
 }
 
-uint32_t rf_status_count(uint64_t count)
+uint32_t rf_status_clamp_count(uint64_t count)
 {
 	return count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
 }
 
 /* CASES 28: whoever waits at start says for what and until when. */
-static void waiting(struct rf_ctl_area *row, const struct rf_core_self *self, uint64_t now_ns)
+static void describe_join_wait(struct rf_ctl_area *row, const struct rf_core_self *self,
+			       uint64_t now_ns)
 {
 	if (self->joined)
 		return;
 	if (self->halted)
-		text(row->waiting, sizeof(row->waiting), "stopped: restart the daemon");
+		copy_status_text(row->waiting, sizeof(row->waiting),
+				 "stopped: restart the daemon");
 	else if (self->join_until_ns > now_ns)
 		snprintf(row->waiting, sizeof(row->waiting),
 			 "joining: watching this node's slot for %" PRId64 " ms more",
 			 ms_between(self->join_until_ns, now_ns));
 	else
-		text(row->waiting, sizeof(row->waiting),
-		     "joining: waiting for the quorum disk");
+		copy_status_text(row->waiting, sizeof(row->waiting),
+				 "joining: waiting for the quorum disk");
 }
 
-void rf_status_area(struct rf_ctl_area *row, const struct rf_core *core,
-		    const struct rf_super *super, uint32_t node, uint64_t now_ns)
+void rf_status_fill_area(struct rf_ctl_area *row, const struct rf_core *core,
+			 const struct rf_super *super, uint32_t node, uint64_t now_ns)
 {
 	struct rf_core_self self;
 
 	rf_core_self(core, &self);
 	memset(row, 0, sizeof(*row));
 	row->h.kind = RF_CTL_ROW_AREA;
-	text(row->cluster, sizeof(row->cluster), super->cluster_name);
+	copy_status_text(row->cluster, sizeof(row->cluster), super->cluster_name);
 	memcpy(row->cluster_uuid, super->id.cluster, RF_UUID_BYTES);
 	memcpy(row->area_uuid, rf_super_origin(super), RF_UUID_BYTES);
 	row->incarnation = self.incarnation;
@@ -79,12 +81,12 @@ void rf_status_area(struct rf_ctl_area *row, const struct rf_core *core,
 	row->disks_good = (uint8_t)self.disks_good;
 	row->joined = self.joined;
 	row->quorum_rule = super->quorum;
-	timings(row, &super->timing);
+	fill_timings(row, &super->timing);
 	row->health = self.health;
 	row->write_us = self.write_us;
 	row->read_us = self.read_us;
 	row->worst_us = self.worst_us;
-	waiting(row, &self, now_ns);
+	describe_join_wait(row, &self, now_ns);
 }
 
 /* Return true if `driver` names a driver that has one of the capabilities `caps`. */
@@ -96,16 +98,16 @@ static bool driver_has_cap(const char *driver, uint32_t caps)
 }
 
 /* Of several fences what the gate alone holds is not what others could do. */
-bool rf_status_at_storage(const char *driver, uint32_t can)
+bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 {
 	return driver_has_cap(driver, RF_CAP_ABORTS) && can & RF_FENCE_CAN_EVICT;
 }
 
-const char *rf_status_weakest(const char *driver, uint32_t can)
+const char *rf_status_describe_fence(const char *driver, uint32_t can)
 {
 	if (!driver_has_cap(driver, RF_CAP_ENFORCES))
 		return "advisory only: nothing refuses a stale write";
-	if (rf_status_at_storage(driver, can)) {
+	if (rf_status_fences_at_storage(driver, can)) {
 		if (driver_has_cap(driver, RF_CAP_USES_SERVER))
 			return "target: stale writes are refused by the NBD server";
 		if (can & RF_FENCE_CAN_DRAIN)
@@ -123,7 +125,7 @@ const char *rf_status_weakest(const char *driver, uint32_t can)
 	return "the fencer has not said what it can do: waiting for leases only";
 }
 
-uint16_t rf_status_held_s(uint32_t fenced, uint32_t can, uint64_t compat)
+uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat)
 {
 	bool refuses = compat & RF_COMPAT_HELD || can & RF_FENCE_HOLDS_COUNTS;
 	uint16_t s = (uint16_t)RF_FENCE_HOLDS_S(can);
@@ -133,15 +135,16 @@ uint16_t rf_status_held_s(uint32_t fenced, uint32_t can, uint64_t compat)
 	return s == RF_FENCE_HOLDS_EVER && !refuses ? 0 : s;
 }
 
-bool rf_status_holds(char *text, size_t bytes, const char *driver, uint32_t can, bool waited,
-		     uint32_t grace_ms)
+bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, uint32_t can,
+				 bool peers_wait, uint32_t grace_ms)
 {
 	uint32_t s = RF_FENCE_HOLDS_S(can);
 	const char *gate =
 		can & RF_FENCE_DEADLINE_ONLY ? "stock host gate (dm-flakey)" : "host gate";
 	char time[32] = "indefinitely", others[96];
 
-	if (!driver_has_cap(driver, RF_CAP_ENFORCES) || rf_status_at_storage(driver, can))
+	if (!driver_has_cap(driver, RF_CAP_ENFORCES) ||
+	    rf_status_fences_at_storage(driver, can))
 		return false;
 	/* A gate is unsafe only if the announced time is not a bound. */
 	if (can & RF_FENCE_UNSAFE && rf_fencer_has(can, RF_CAP_MAPS_DEVICE) &&
@@ -157,7 +160,7 @@ bool rf_status_holds(char *text, size_t bytes, const char *driver, uint32_t can,
 		return false;
 	if (s != RF_FENCE_HOLDS_EVER)
 		snprintf(time, sizeof(time), "for %u s", s);
-	if (!waited)
+	if (!peers_wait)
 		snprintf(others, sizeof(others), "others wait only %u ms (grace)", grace_ms);
 	else if (s == RF_FENCE_HOLDS_EVER)
 		snprintf(others, sizeof(others), "this node does not campaign");
@@ -171,42 +174,46 @@ bool rf_status_holds(char *text, size_t bytes, const char *driver, uint32_t can,
 	return true;
 }
 
-bool rf_status_differs(char *text, size_t bytes, uint32_t node, const char *host,
-		       uint32_t there, uint32_t here)
+bool rf_status_describe_mismatch(char *text, size_t bytes, uint32_t node, const char *host,
+				 uint32_t peer_fence, uint32_t local_fence)
 {
-	bool it_stops = rf_fenced_stops(there, here), stopped = rf_fenced_stops(here, there);
+	bool peer_stops_local = rf_fenced_stops(peer_fence, local_fence),
+	     local_stops_peer = rf_fenced_stops(local_fence, peer_fence);
 
-	if (there == here || rf_fence_has(here, RF_CAP_ADVISORY) || (it_stops && stopped))
+	if (peer_fence == local_fence || rf_fence_has(local_fence, RF_CAP_ADVISORY) ||
+	    (peer_stops_local && local_stops_peer))
 		return false;
 	snprintf(text, bytes,
 		 "node %u (%.40s) has fence %s, this host %s: should %s hang, the other cannot "
 		 "stop its writes: configure the same on both",
-		 node, host, rf_fence_kind_name(there), rf_fence_kind_name(here),
-		 !stopped ? "that one" : "this one");
+		 node, host, rf_fence_kind_name(peer_fence), rf_fence_kind_name(local_fence),
+		 !local_stops_peer ? "that one" : "this one");
 	return true;
 }
 
 /* The weakest of all nodes that take part decides what the fence is worth. */
-static bool others_differ(struct rf_ctl_volume *row, const struct rf_core *core,
-			  const struct rf_super *super, const struct rf_status_volume *about)
+static bool describe_peer_fence_mismatch(struct rf_ctl_volume *row, const struct rf_core *core,
+					 const struct rf_super *super,
+					 const struct rf_status_volume_info *info)
 {
-	struct rf_core_peer me, peer;
-	uint32_t here;
+	struct rf_core_peer self, peer;
+	uint32_t local_fence;
 
-	rf_core_peer(core, about->node, &me);
-	here = rf_fenced_get(me.fenced, about->volume);
+	rf_core_peer(core, info->node, &self);
+	local_fence = rf_fence_kinds_get(self.fenced, info->volume);
 	for (uint32_t n = 1; n <= super->id.nodes; n++) {
 		rf_core_peer(core, n, &peer);
-		if (n != about->node && peer.state == RF_SLOT_JOINED &&
-		    rf_status_differs(row->weakest, sizeof(row->weakest), n, peer.host,
-				      rf_fenced_get(peer.fenced, about->volume), here))
+		if (n != info->node && peer.state == RF_SLOT_JOINED &&
+		    rf_status_describe_mismatch(
+			    row->weakest, sizeof(row->weakest), n, peer.host,
+			    rf_fence_kinds_get(peer.fenced, info->volume), local_fence))
 			return true;
 	}
 	return false;
 }
 
-static const char *host_of(const struct rf_core *core, const struct rf_super *super,
-			   uint32_t node)
+static const char *node_host_name(const struct rf_core *core, const struct rf_super *super,
+				  uint32_t node)
 {
 	struct rf_core_peer peer;
 
@@ -216,29 +223,29 @@ static const char *host_of(const struct rf_core *core, const struct rf_super *su
 	return peer.host;
 }
 
-void rf_status_volume(struct rf_ctl_volume *row, const struct rf_core *core,
-		      const struct rf_super *super, const struct rf_status_volume *about,
-		      uint64_t now_ns)
+void rf_status_fill_volume(struct rf_ctl_volume *row, const struct rf_core *core,
+			   const struct rf_super *super,
+			   const struct rf_status_volume_info *info, uint64_t now_ns)
 {
 	struct rf_core_volume v;
-	bool mine;
+	bool holds_lease;
 
-	rf_core_volume(core, about->volume, &v);
-	mine = v.lease_ns != 0;
+	rf_core_volume(core, info->volume, &v);
+	holds_lease = v.lease_ns != 0;
 	memset(row, 0, sizeof(*row));
 	row->h.kind = RF_CTL_ROW_VOLUME;
-	text(row->name, sizeof(row->name), about->name);
+	copy_status_text(row->name, sizeof(row->name), info->name);
 	row->epoch = v.epoch;
 	row->owner_incarnation = v.owner_incarnation;
 	row->since_unix_ns = v.since_unix_ns;
-	row->lease_left_ms = mine ? ms_between(v.lease_ns, now_ns) : 0;
-	row->margin_min_ms = mine ? v.margin_min_ns / (int64_t)RF_MS_NS : 0;
-	if (!mine && v.silent_since_ns)
+	row->lease_left_ms = holds_lease ? ms_between(v.lease_ns, now_ns) : 0;
+	row->margin_min_ms = holds_lease ? v.margin_min_ns / (int64_t)RF_MS_NS : 0;
+	if (!holds_lease && v.silent_since_ns)
 		row->silent_ms = (uint64_t)ms_between(now_ns, v.silent_since_ns);
 	if (v.role == RF_ROLE_ACTIVE)
 		row->grace_ms = super->timing.grace_ms;
-	row->area = about->area;
-	row->volume = about->volume;
+	row->area = info->area;
+	row->volume = info->volume;
 	row->owner = v.owner;
 	row->cause = v.cause;
 	row->excluded_by = v.excluded_by;
@@ -247,26 +254,29 @@ void rf_status_volume(struct rf_ctl_volume *row, const struct rf_core *core,
 	row->suspected = v.suspected;
 	row->unreadable = v.unreadable;
 	row->has_leader = v.has_leader;
-	row->refused_hi = (uint32_t)(about->refused >> 32);
-	row->refused_lo = (uint32_t)about->refused;
-	text(row->owner_host, sizeof(row->owner_host), host_of(core, super, v.owner));
-	text(row->driver, sizeof(row->driver), about->driver);
-	if (!others_differ(row, core, super, about) &&
-	    !rf_status_holds(row->weakest, sizeof(row->weakest), about->driver, v.can,
-			     about->held_s != 0, super->timing.grace_ms))
-		text(row->weakest, sizeof(row->weakest),
-		     rf_status_weakest(about->driver, v.can));
+	row->refused_hi = (uint32_t)(info->refused >> 32);
+	row->refused_lo = (uint32_t)info->refused;
+	copy_status_text(row->owner_host, sizeof(row->owner_host),
+			 node_host_name(core, super, v.owner));
+	copy_status_text(row->driver, sizeof(row->driver), info->driver);
+	if (!describe_peer_fence_mismatch(row, core, super, info) &&
+	    !rf_status_describe_inflight(row->weakest, sizeof(row->weakest), info->driver,
+					 v.can, info->max_inflight_s != 0,
+					 super->timing.grace_ms))
+		copy_status_text(row->weakest, sizeof(row->weakest),
+				 rf_status_describe_fence(info->driver, v.can));
 }
 
-void rf_status_node(struct rf_ctl_node *row, const struct rf_core *core,
-		    const struct rf_super *super, uint32_t area, uint32_t node, uint64_t now_ns)
+void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
+			 const struct rf_super *super, uint32_t area, uint32_t node,
+			 uint64_t now_ns)
 {
 	struct rf_core_peer p;
 
 	rf_core_peer(core, node, &p);
 	memset(row, 0, sizeof(*row));
 	row->h.kind = RF_CTL_ROW_NODE;
-	text(row->host, sizeof(row->host), p.host);
+	copy_status_text(row->host, sizeof(row->host), p.host);
 	row->incarnation = p.incarnation;
 	row->seq = p.seq;
 	row->area = area;
@@ -277,8 +287,8 @@ void rf_status_node(struct rf_ctl_node *row, const struct rf_core *core,
 	row->disk_age_ms = age_ms(now_ns, p.disk_ns);
 	row->rtt_us = p.rtt_us;
 	row->priority = p.priority;
-	row->gates_open = rf_map_count(p.gate_open, super->volumes);
-	row->hears = rf_map_count(p.hears, super->id.nodes);
+	row->gates_open = rf_bitmap_count(p.gate_open, super->volumes);
+	row->hears = rf_bitmap_count(p.hears, super->id.nodes);
 }
 
 /* ---- values that are sent by name ---- */
@@ -290,7 +300,7 @@ void rf_status_node(struct rf_ctl_node *row, const struct rf_core *core,
 
 struct value_sender {
 	struct rf_ctl_value packet;
-	rf_control_row row;
+	rf_control_row_fn row;
 	void *client;
 	bool is_connected;
 };
@@ -302,14 +312,14 @@ static void send_value_row(void *ctx, struct rf_status_value value)
 
 	packet.is_known = value.is_known;
 	packet.number = value.number;
-	text(packet.key, sizeof(packet.key), value.key);
-	text(packet.text, sizeof(packet.text), value.text);
+	copy_status_text(packet.key, sizeof(packet.key), value.key);
+	copy_status_text(packet.text, sizeof(packet.text), value.text);
 	if (sender->is_connected)
 		sender->is_connected = sender->row(sender->client, &packet, sizeof(packet));
 }
 
 bool rf_status_send_values(const struct rf_core *core, enum rf_status_object object,
-			   uint32_t area, uint32_t index, rf_control_row row, void *client)
+			   uint32_t area, uint32_t index, rf_control_row_fn row, void *client)
 {
 	struct value_sender sender = {
 		.packet = {.h.kind = RF_CTL_ROW_VALUE,

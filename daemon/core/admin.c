@@ -21,7 +21,7 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 
 	/* who lets go while nobody can claim leaves the volume to nobody */
 	if (leads && !rf_claim_is_readable(c, v) && e->admin.verb <= RF_ADMIN_HANDOVER) {
-		rf_emit_own_decision(c, v, RF_SAY_KEPT, v->claim.unreadable, 0);
+		rf_emit_own_decision(c, v, RF_DECISION_RELEASE_REFUSED, v->claim.unreadable, 0);
 		return;
 	}
 
@@ -33,7 +33,7 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	case RF_ADMIN_HANDOVER:
 		if (leads && e->admin.node - 1 < c->nodes && e->admin.node != c->me)
 			rf_leadership_lose(c, v,
-					   rf_cause_of_health(e->admin.cause)
+					   rf_cause_is_health(e->admin.cause)
 						   ? e->admin.cause
 						   : RF_CAUSE_HANDOVER,
 					   e->admin.node);
@@ -41,10 +41,10 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	case RF_ADMIN_PAUSE:
 	case RF_ADMIN_RESUME:
 		c->admin.is_paused = e->admin.verb == RF_ADMIN_PAUSE;
-		rf_each_volume (c, u)
+		rf_each_volume (c, other)
 			if (!c->admin.is_paused)
-				rf_holdoff_on_recovery(u);
-		rf_emit_own_decision(c, NULL, RF_SAY_PAUSED, c->admin.is_paused, 0);
+				rf_holdoff_on_recovery(other);
+		rf_emit_own_decision(c, NULL, RF_DECISION_PAUSED, c->admin.is_paused, 0);
 		break;
 	case RF_ADMIN_SHUTDOWN:
 		c->admin.is_leaving = true;
@@ -75,7 +75,7 @@ void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m)
 	c->admin.pending_stop_seq = m->seq;
 	c->admin.stop_from = m->from;
 	c->admin.is_stopped = true;
-	rf_emit_own_decision(c, NULL, RF_SAY_ORDERED, m->from, m->seq);
+	rf_emit_own_decision(c, NULL, RF_DECISION_STOP_REQUESTED, m->from, m->seq);
 }
 
 /* Shutdown, and a stop order (rule ORDER): what ends every leadership at once. */
@@ -112,7 +112,7 @@ void rf_halt(struct rf_core *c, uint32_t reason)
 	rf_emit(c, RF_DO_HALT)->halt.reason = reason;
 }
 
-void rf_halt_on_conflict(struct rf_core *c, enum rf_say why, uint64_t a, uint64_t b)
+void rf_halt_on_conflict(struct rf_core *c, enum rf_decision_code why, uint64_t a, uint64_t b)
 {
 	rf_emit_own_decision(c, NULL, why, a, b);
 	rf_halt(c, RF_CAUSE_STOLEN);

@@ -29,6 +29,6 @@ void rf_admin_restore_stop_seq(struct rf_core *c, uint64_t seq);
 void rf_admin_advance(struct rf_core *c);
 void rf_halt(struct rf_core *c, uint32_t reason);
 /* Log `why` and halt, because the slot or the area does not belong to this incarnation. */
-void rf_halt_on_conflict(struct rf_core *c, enum rf_say why, uint64_t a, uint64_t b);
+void rf_halt_on_conflict(struct rf_core *c, enum rf_decision_code why, uint64_t a, uint64_t b);
 
 #endif

@@ -25,7 +25,7 @@ static void encode_own_ballot(struct rf_core *c, struct volume *v)
 	rf_assert(!v->ballot.is_lost);
 	rf_ballot_encode(record, &c->super.id, v->number, c->me, &v->ballot.record);
 	if (c->migration.is_frozen)
-		rf_ballot_seal(record, c->migration.new_area);
+		rf_ballot_freeze(record, c->migration.new_area);
 	rf_push_update(c, v, OP_BALLOT, 0, record);
 }
 
@@ -46,7 +46,8 @@ void rf_ballot_declare_open(struct volume *v, struct rf_fence_identity fence)
 bool rf_ballot_recover(struct rf_core *c, struct volume *v, const uint8_t *record)
 {
 	struct rf_ballot b;
-	const uint8_t *new_area = rf_ballot_sealed(record, &c->super.id, v->number, c->me, &b);
+	const uint8_t *new_area =
+		rf_ballot_decode_frozen(record, &c->super.id, v->number, c->me, &b);
 
 	rf_assert(c->join.stage != JOIN_DONE);
 	if (new_area)
@@ -90,7 +91,7 @@ void rf_ballot_replace_lost(struct rf_core *c, struct volume *v, uint64_t instan
 	encode_own_ballot(c, v);
 }
 
-void rf_ballot_restore(struct volume *v, const struct rf_life_ballot *saved)
+void rf_ballot_restore(struct volume *v, const struct rf_checkpoint_ballot *saved)
 {
 	v->ballot.record = (struct rf_ballot){.seq = saved->seq,
 					      .instance = saved->instance,
@@ -102,7 +103,7 @@ void rf_ballot_restore(struct volume *v, const struct rf_life_ballot *saved)
 
 /* ---- phases ---- */
 
-static void enter(struct rf_core *c, struct volume *v, enum phase phase)
+static void enter_phase(struct rf_core *c, struct volume *v, enum ballot_phase phase)
 {
 	struct ballot_step *s = &v->ballot.step;
 
@@ -113,19 +114,19 @@ static void enter(struct rf_core *c, struct volume *v, enum phase phase)
 	s->phase = phase;
 	s->id = v->io.ballot.version;
 	s->done = s->failed = 0;
-	rf_emit_decision(c, v, RF_SAY_BALLOT, c->me, v->ballot.record.instance, s->number,
+	rf_emit_decision(c, v, RF_DECISION_BALLOT, c->me, v->ballot.record.instance, s->number,
 			 phase);
 }
 
 /* Unique to this node, and larger than every mbal seen in the instance. */
-static uint64_t ballot_above(const struct rf_core *c, uint64_t seen)
+static uint64_t next_ballot_number(const struct rf_core *c, uint64_t seen)
 {
 	uint64_t round = (seen >> RF_BALLOT_NODE_BITS) + 1;
 
 	return round << RF_BALLOT_NODE_BITS | (RF_RULE(BALLOT_UNIQUE, true) ? c->me : 0);
 }
 
-static void phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
+static void start_phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 {
 	uint64_t epoch = v->campaign.epoch;
 	struct ballot_step *s = &v->ballot.step;
@@ -142,15 +143,15 @@ static void phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 					   .opened_epoch = v->ballot.record.opened_epoch};
 	}
 	v->ballot.record.fence = v->local.fence.id; /* rule SAME_POINT */
-	s->number = ballot_above(c, seen);
+	s->number = next_ballot_number(c, seen);
 	rf_assert(s->number > v->ballot.record.mbal || !RF_RULE(BALLOT_UNIQUE, true));
 	v->ballot.record.mbal = s->number;
 	s->best = v->ballot.record;
 	s->highest_mbal = 0;
-	enter(c, v, PHASE_ONE);
+	enter_phase(c, v, PHASE_ONE);
 }
 
-static void phase_two(struct rf_core *c, struct volume *v)
+static void start_phase_two(struct rf_core *c, struct volume *v)
 {
 	struct ballot_step *s = &v->ballot.step;
 
@@ -165,22 +166,22 @@ static void phase_two(struct rf_core *c, struct volume *v)
 	}
 	v->ballot.record.bal = s->number;
 	v->ballot.phase2_disks = 0;
-	enter(c, v, PHASE_TWO);
+	enter_phase(c, v, PHASE_TWO);
 }
 
-static void decided(struct rf_core *c, struct volume *v)
+static void handle_epoch_decided(struct rf_core *c, struct volume *v)
 {
 	uint32_t node = v->ballot.record.value_node;
-	uint64_t life = v->ballot.record.value_incarnation;
+	uint64_t incarnation = v->ballot.record.value_incarnation;
 
 	rf_assert(v->ballot.step.phase == PHASE_TWO &&
 		  v->ballot.record.bal == v->ballot.step.number);
-	rf_assert(node >= 1 && node <= c->nodes && life); /* the codec saw to it */
+	rf_assert(node >= 1 && node <= c->nodes && incarnation); /* the codec saw to it */
 	v->ballot.step.phase = PHASE_NONE;
-	rf_emit_decision(c, v, RF_SAY_DECIDED, node, v->ballot.record.instance, life,
-			 v->ballot.step.number);
-	rf_claim_learn_decided(c, v, v->ballot.record.instance, node, life);
-	if (!RF_RULE(DECIDED, node != c->me || life != c->incarnation)) {
+	rf_emit_decision(c, v, RF_DECISION_DECIDED, node, v->ballot.record.instance,
+			 incarnation, v->ballot.step.number);
+	rf_claim_learn_decided(c, v, v->ballot.record.instance, node, incarnation);
+	if (!RF_RULE(DECIDED, node != c->me || incarnation != c->incarnation)) {
 		rf_exclusion_begin(c, v);
 		return;
 	}
@@ -191,25 +192,26 @@ static void decided(struct rf_core *c, struct volume *v)
 
 /* ---- reading what the region says of this instance ---- */
 
-enum finding { FIND_GOOD, FIND_HIGHER, FIND_UNREADABLE };
+enum ballot_result { BALLOT_ACCEPTED, BALLOT_OUTBID, BALLOT_REGION_UNREADABLE };
 
 /* After the read of either phase: an unreadable record -> stop; a higher mbal -> back off.
- * (A later instance -> learn and stop: overtaken().) */
-static enum finding examine(struct rf_core *c, struct volume *v, const uint8_t *region)
+ * (A later instance -> learn and stop: is_instance_decided().) */
+static enum ballot_result examine_ballots(struct rf_core *c, struct volume *v,
+					  const uint8_t *region)
 {
 	struct ballot_step *s = &v->ballot.step;
-	enum finding found = FIND_GOOD;
+	enum ballot_result found = BALLOT_ACCEPTED;
 	struct rf_epoch sector;
 	struct rf_ballot b;
 
 	if (rf_epoch_decode(region, &c->super.id, v->number, &sector) != RF_RECORD_OK)
-		return FIND_UNREADABLE;
+		return BALLOT_REGION_UNREADABLE;
 	for (uint32_t j = 1; j <= c->nodes; j++) {
 		const uint8_t *at = region + (uint64_t)j * c->super.id.stride_bytes;
 
 		if (rf_ballot_decode(at, &c->super.id, v->number, j, &b) != RF_RECORD_OK) {
 			if (RF_RULE(UNREADABLE_STOP, true))
-				return FIND_UNREADABLE;
+				return BALLOT_REGION_UNREADABLE;
 			continue;
 		}
 		if (j == c->me || b.instance != v->ballot.record.instance)
@@ -218,26 +220,26 @@ static enum finding examine(struct rf_core *c, struct volume *v, const uint8_t *
 		if (b.bal > s->best.bal)
 			s->best = b;
 		if (b.mbal > s->number)
-			found = FIND_HIGHER;
+			found = BALLOT_OUTBID;
 	}
 	return found;
 }
 
-static void phase_done(struct rf_core *c, struct volume *v)
+static void handle_phase_done(struct rf_core *c, struct volume *v)
 {
 	if (v->ballot.step.phase == PHASE_TWO) {
-		decided(c, v);
+		handle_epoch_decided(c, v);
 	} else if (rf_campaign_is_early(c, v)) {
 		v->ballot.step.began_ns = c->now; /* the wait is the leader's time */
 		rf_campaign_on_waiting(c, v);
 		if (!RF_RULE(AWAIT_RELEASE, !rf_is_leaderless(c, v)))
-			phase_two(c, v);
+			start_phase_two(c, v);
 	} else if (!rf_is_leaderless(c, v) || c->admin.is_paused) { /* no longer warranted */
-		rf_emit_decision(c, v, RF_SAY_CAMPAIGN_OVER, c->me, v->ballot.record.instance,
-				 0, 0);
+		rf_emit_decision(c, v, RF_DECISION_CAMPAIGN_OVER, c->me,
+				 v->ballot.record.instance, 0, 0);
 		rf_campaign_abandon(c, v, c->hb_ns);
 	} else {
-		phase_two(c, v);
+		start_phase_two(c, v);
 	}
 }
 
@@ -246,26 +248,27 @@ static void lose_ballot(struct rf_core *c, struct volume *v)
 	rf_campaign_abandon(c, v, c->hb_ns / 8 + c->hb_ns / 64 * rf_random(c, 64));
 }
 
-static bool checked(const struct ballot_step *s, enum finding found)
+static bool passes_phase_check(const struct ballot_step *s, enum ballot_result found)
 {
 #ifdef RF_MUTANT
-	if (found == FIND_HIGHER && !(s->phase == PHASE_TWO ? RF_RULE(PHASE2_CHECK, true)
-							    : RF_RULE(PHASE1_CHECK, true)))
+	if (found == BALLOT_OUTBID && !(s->phase == PHASE_TWO ? RF_RULE(PHASE2_CHECK, true)
+							      : RF_RULE(PHASE1_CHECK, true)))
 		return true;
 #endif
 	rf_assert(s->phase != PHASE_NONE);
-	return found == FIND_GOOD;
+	return found == BALLOT_ACCEPTED;
 }
 
-void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			  const uint8_t *region)
 {
 	struct ballot_step *s = &v->ballot.step;
-	bool second = v->ballot.record.bal && v->ballot.record.bal == v->ballot.record.mbal &&
-		      op->tag == v->io.ballot.version;
-	enum finding found;
+	bool is_phase_two = v->ballot.record.bal &&
+			    v->ballot.record.bal == v->ballot.record.mbal &&
+			    op->tag == v->io.ballot.version;
+	enum ballot_result found;
 
-	if (op->wrote && second) /* rule PHASE2_DISKS */
+	if (op->wrote && is_phase_two) /* rule PHASE2_DISKS */
 		v->ballot.phase2_disks |= DISK_BIT(op->disk);
 	if (region)
 		rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
@@ -273,16 +276,16 @@ void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct op *
 		return;
 	if (v->role != RF_ROLE_CLAIMING || op->tag != s->id)
 		return;
-	found = region                       ? examine(c, v, region)
-		: RF_RULE(WHOLE_CHAIN, true) ? FIND_UNREADABLE
-					     : FIND_GOOD;
-	if (found == FIND_UNREADABLE) {
+	found = region                       ? examine_ballots(c, v, region)
+		: RF_RULE(WHOLE_CHAIN, true) ? BALLOT_REGION_UNREADABLE
+					     : BALLOT_ACCEPTED;
+	if (found == BALLOT_REGION_UNREADABLE) {
 		s->failed |= DISK_BIT(op->disk);
-	} else if (checked(s, found)) {
+	} else if (passes_phase_check(s, found)) {
 		s->done |= DISK_BIT(op->disk);
 	} else {
-		rf_emit_decision(c, v, RF_SAY_BALLOT_LOST, c->me, v->ballot.record.instance,
-				 s->number, s->highest_mbal);
+		rf_emit_decision(c, v, RF_DECISION_BALLOT_LOST, c->me,
+				 v->ballot.record.instance, s->number, s->highest_mbal);
 		lose_ballot(c, v);
 	}
 }
@@ -293,7 +296,7 @@ void rf_ballot_begin(struct rf_core *c, struct volume *v)
 	rf_assert(!v->ballot.is_lost);
 	rf_role_set(v, RF_ROLE_CLAIMING);
 	v->ballot.step.began_ns = c->now;
-	phase_one(c, v, v->ballot.step.highest_mbal);
+	start_phase_one(c, v, v->ballot.step.highest_mbal);
 }
 
 void rf_ballot_abort(struct volume *v)
@@ -309,7 +312,7 @@ void rf_ballot_discard_disk(struct volume *v, uint32_t disk)
 }
 
 /* The instance is decided, by whatever read that was learnt. */
-static bool overtaken(const struct volume *v)
+static bool is_instance_decided(const struct volume *v)
 {
 	return v->claim.epoch >= v->ballot.record.instance &&
 	       v->leadership.epoch != v->ballot.record.instance;
@@ -318,18 +321,18 @@ static bool overtaken(const struct volume *v)
 static void run_ballot(struct rf_core *c, struct volume *v)
 {
 	struct ballot_step *s = &v->ballot.step;
-	enum rf_verdict verdict;
+	enum rf_quorum_result verdict;
 
 	if (v->role != RF_ROLE_CLAIMING)
 		return;
-	verdict = rf_disks_verdict(c, s->done, s->failed);
-	if (RF_RULE(LATER_STOP, overtaken(v))) {
-		rf_emit_decision(c, v, RF_SAY_LEARNED, v->claim.owner, v->claim.epoch,
+	verdict = rf_disk_quorum_result(c, s->done, s->failed);
+	if (RF_RULE(LATER_STOP, is_instance_decided(v))) {
+		rf_emit_decision(c, v, RF_DECISION_LEARNED, v->claim.owner, v->claim.epoch,
 				 v->claim.owner, v->claim.owner_incarnation);
 		lose_ballot(c, v);
-	} else if (verdict == RF_WON)
-		phase_done(c, v);
-	else if (verdict == RF_LOST || c->now - s->began_ns > 2 * c->lease_ns)
+	} else if (verdict == RF_QUORUM_REACHED)
+		handle_phase_done(c, v);
+	else if (verdict == RF_QUORUM_FAILED || c->now - s->began_ns > 2 * c->lease_ns)
 		rf_campaign_abandon(c, v, c->hb_ns);
 }
 
@@ -337,6 +340,6 @@ void rf_ballot_advance(struct rf_core *c, struct volume *v)
 {
 	run_ballot(c, v);
 	/* after the run: disks that were busy get the newest, too */
-	if (!RF_RULE(LATER_STOP, overtaken(v)))
+	if (!RF_RULE(LATER_STOP, is_instance_decided(v)))
 		rf_push(c, v, OP_BALLOT);
 }

@@ -5,13 +5,13 @@
 
 #include "core.h"
 
-struct op;
+struct disk_op;
 struct volume;
 
-enum phase { PHASE_NONE = 0, PHASE_ONE, PHASE_TWO };
+enum ballot_phase { PHASE_NONE = 0, PHASE_ONE, PHASE_TWO };
 
 struct ballot_step {
-	enum phase phase;
+	enum ballot_phase phase;
 	uint64_t id;           /* push version of the ballot of this phase */
 	uint64_t number;       /* the ballot number */
 	uint8_t done, failed;  /* disks */
@@ -35,10 +35,10 @@ void rf_ballot_declare_open(struct volume *v, struct rf_fence_identity fence);
 bool rf_ballot_recover(struct rf_core *c, struct volume *v, const uint8_t *record);
 void rf_ballot_begin_incarnation(struct rf_core *c, struct volume *v, bool is_lost);
 void rf_ballot_replace_lost(struct rf_core *c, struct volume *v, uint64_t instance);
-void rf_ballot_restore(struct volume *v, const struct rf_life_ballot *saved);
+void rf_ballot_restore(struct volume *v, const struct rf_checkpoint_ballot *saved);
 
 void rf_ballot_begin(struct rf_core *c, struct volume *v);
-void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			  const uint8_t *region);
 void rf_ballot_abort(struct volume *v);
 void rf_ballot_discard_disk(struct volume *v, uint32_t disk);

@@ -11,33 +11,34 @@
  */
 #include "state.h"
 
-static enum rf_role get_stage(const struct volume *v)
+static enum rf_role get_flush_stage(const struct volume *v)
 {
 	return v->role == RF_ROLE_OPENING ? RF_ROLE_EXCLUDING : v->role;
 }
 
 static bool needs_flush(const struct volume *v)
 {
-	switch (get_stage(v)) {
+	switch (get_flush_stage(v)) {
 	case RF_ROLE_EXCLUDING:
 		return RF_RULE(CACHE_EVICT, v->local.can & RF_FENCE_CAN_EVICT);
 	case RF_ROLE_LOADING:
 		return RF_RULE(CACHE_OPEN, true);
 	case RF_ROLE_CLOSING:
-		return RF_RULE(CACHE_CLOSE, v->closing.worked);
+		return RF_RULE(CACHE_CLOSE, v->closing.work_started);
 	default:
 		return false;
 	}
 }
 
-static bool is_current(const struct volume *v)
+static bool is_flush_current(const struct volume *v)
 {
-	return v->flush.epoch == v->leadership.epoch && v->flush.stage == get_stage(v);
+	return v->flush.epoch == v->leadership.epoch && v->flush.stage == get_flush_stage(v);
 }
 
 bool rf_cache_is_flushed(const struct volume *v)
 {
-	return !v->local.has_cache || !needs_flush(v) || (is_current(v) && v->flush.is_done);
+	return !v->local.has_cache || !needs_flush(v) ||
+	       (is_flush_current(v) && v->flush.is_done);
 }
 
 void rf_cache_advance(struct rf_core *c, struct volume *v)
@@ -45,12 +46,12 @@ void rf_cache_advance(struct rf_core *c, struct volume *v)
 	struct rf_effect *e;
 
 	if (rf_cache_is_flushed(v) || v->flush.is_pending ||
-	    (is_current(v) && c->now < v->flush.retry_ns))
+	    (is_flush_current(v) && c->now < v->flush.retry_ns))
 		return;
-	if (v->role == RF_ROLE_CLOSING && (!v->closing.quiet || v->closing.hooks))
+	if (v->role == RF_ROLE_CLOSING && (!v->closing.work_stopped || v->closing.hooks))
 		return;
-	v->flush = (struct flush){
-		.epoch = v->leadership.epoch, .stage = get_stage(v), .is_pending = true};
+	v->flush = (struct cache_flush){
+		.epoch = v->leadership.epoch, .stage = get_flush_stage(v), .is_pending = true};
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;
 	e->fence.epoch = v->leadership.epoch;
@@ -67,7 +68,7 @@ void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 	if (!v->flush.is_pending)
 		return;
 	v->flush.is_pending = false;
-	if (!is_current(v))
+	if (!is_flush_current(v))
 		return;
 	v->flush.is_done = result == RF_FENCE_OK || result == RF_FENCE_BUSY;
 	v->flush.retry_ns = c->now + c->hb_ns;
@@ -75,7 +76,7 @@ void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 		rf_leadership_report_drain(c, v, v->flush.is_done);
 	} else if ((result == RF_FENCE_BUSY && c->super.compat & RF_COMPAT_STRICT) ||
 		   (!v->flush.is_done && v->role == RF_ROLE_LOADING)) {
-		rf_emit_own_decision(c, v, RF_SAY_GATE_FAILED, RF_FENCE_FLUSH, result);
+		rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, RF_FENCE_FLUSH, result);
 		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 	}
 }
@@ -91,7 +92,7 @@ void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
 
 	if (!RF_RULE(CACHE_DEADLINE, v->local.has_cache && rf_lease_is_unenforced(v)))
 		return;
-	if (v->role == RF_ROLE_CLOSING && is_current(v))
+	if (v->role == RF_ROLE_CLOSING && is_flush_current(v))
 		return; /* the last flush has been requested */
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;

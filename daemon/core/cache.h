@@ -8,7 +8,7 @@
 struct volume;
 
 /* The last flush that was requested. */
-struct flush {
+struct cache_flush {
 	uint64_t epoch, retry_ns;
 	enum rf_role stage;
 	bool is_pending, is_done;

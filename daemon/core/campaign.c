@@ -10,14 +10,14 @@
 #include "state.h"
 
 /* Rule NEXT_EPOCH. An instance above m+1 proves m+1 decided (ringfence/claim.h). */
-static uint64_t next_epoch(const struct volume *v)
+static uint64_t get_next_epoch(const struct volume *v)
 {
 	rf_assert(v->claim.instance <= v->claim.epoch + 1 || !RF_RULE(BALLOT_BEYOND, true));
 	return rf_max_u64(v->claim.instance, v->claim.epoch + 1);
 }
 
 /* After the last epoch that a record can name there is none. */
-static bool able(const struct rf_core *c, const struct volume *v)
+static bool is_eligible(const struct rf_core *c, const struct volume *v)
 {
 	return v->is_candidate && !RF_RULE(ABSTAINS, v->local.abstains) && !v->ballot.is_lost &&
 	       !v->exclusion.blocker && !v->earlier.is_open &&
@@ -28,12 +28,13 @@ static bool able(const struct rf_core *c, const struct volume *v)
 }
 
 /* An operator's handover goes through a maintenance. */
-static bool willing(const struct rf_core *c, const struct volume *v)
+static bool may_campaign(const struct rf_core *c, const struct volume *v)
 {
-	return able(c, v) && (v->campaign.mandate || !rf_maintenance_excludes(c, v, c->me));
+	return is_eligible(c, v) &&
+	       (v->campaign.is_handover_target || !rf_maintenance_excludes(c, v, c->me));
 }
 
-static uint32_t hears_count(const struct rf_core *c)
+static uint32_t count_heard_nodes(const struct rf_core *c)
 {
 	uint32_t n = 1;
 
@@ -44,8 +45,8 @@ static uint32_t hears_count(const struct rf_core *c)
 
 /* ---- the voter ---- */
 
-static void answer(struct rf_core *c, const struct volume *v, const struct request *r,
-		   bool granted)
+static void send_vote(struct rf_core *c, const struct volume *v,
+		      const struct prevote_request *r, bool granted)
 {
 	struct rf_msg m = {.kind = RF_WIRE_VOTE,
 			   .vote = {r->epoch, v->claim.epoch, r->round, (uint16_t)v->number,
@@ -54,27 +55,28 @@ static void answer(struct rf_core *c, const struct volume *v, const struct reque
 	rf_emit_send(c, r->candidate, &m);
 }
 
-static void grant(struct rf_core *c, struct volume *v, const struct request *r)
+static void grant_vote(struct rf_core *c, struct volume *v, const struct prevote_request *r)
 {
 	v->vote =
 		(struct vote){.candidate = r->candidate,
 			      .epoch = r->epoch,
 			      .round = r->round,
 			      .until_ns = c->now + rf_max_u64(c->suspect_ns / 2, 2 * c->hb_ns)};
-	answer(c, v, r, true);
+	send_vote(c, v, r, true);
 }
 
 /* Is my vote for this epoch, or for a later one, with another than this node? */
-static bool voted(const struct rf_core *c, const struct volume *v, uint32_t node,
-		  uint64_t epoch)
+static bool has_voted_for_other(const struct rf_core *c, const struct volume *v, uint32_t node,
+				uint64_t epoch)
 {
-	const struct vote *w = &v->vote;
+	const struct vote *vote = &v->vote;
 
-	return w->candidate && w->candidate != node && w->until_ns > c->now &&
-	       w->epoch >= epoch;
+	return vote->candidate && vote->candidate != node && vote->until_ns > c->now &&
+	       vote->epoch >= epoch;
 }
 
-static bool refused(const struct rf_core *c, const struct volume *v, const struct request *r)
+static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
+				const struct prevote_request *r)
 {
 	if (r->epoch <= v->claim.epoch) /* it is older in what it has seen */
 		return true;
@@ -85,39 +87,40 @@ static bool refused(const struct rf_core *c, const struct volume *v, const struc
 		return true;
 	if (rf_maintenance_excludes(c, v, r->candidate))
 		return true;
-	if (RF_RULE(ONE_VOTE, voted(c, v, r->candidate, r->epoch)))
+	if (RF_RULE(ONE_VOTE, has_voted_for_other(c, v, r->candidate, r->epoch)))
 		return true;
 	/* Somebody who hears more should lead; but only if I could. Not judged while I take the
 	 * leader for alive: it is the one more that I hear, for another moment. */
-	return r->hears < hears_count(c) && willing(c, v) && rf_is_leaderless(c, v);
+	return r->heard_nodes < count_heard_nodes(c) && may_campaign(c, v) &&
+	       rf_is_leaderless(c, v);
 }
 
-static void voters_count(const struct rf_core *c, const struct volume *v, uint32_t *n,
-			 uint32_t *yes)
+static void count_votes(const struct rf_core *c, const struct volume *v, uint32_t *n,
+			uint32_t *votes)
 {
 	bool survivors = c->super.quorum == RF_QUORUM_SURVIVORS;
 
-	*n = *yes = 0;
+	*n = *votes = 0;
 	for (uint32_t j = 1; j <= c->nodes; j++) {
 		if (RF_RULE(QUORUM, !rf_bit_get(c->super.voters, j - 1)))
 			continue;
 		if (survivors && j != c->me && !rf_peer_may_be_alive(c, j))
 			continue; /* only those whose slots still beat */
 		(*n)++;
-		*yes += rf_bit_get(v->campaign.votes, j - 1);
+		*votes += rf_bit_get(v->campaign.votes, j - 1);
 	}
 }
 
 /* By the order of rule RANK, of what both say themselves: both must come to the same answer,
  * whoever else they know. */
-static bool better(const struct rf_core *c, const struct volume *v)
+static bool is_better_candidate(const struct rf_core *c, const struct volume *v)
 {
-	const struct request *r = &v->request;
-	uint32_t mine = hears_count(c), priority = c->peer[r->candidate].priority;
+	const struct prevote_request *r = &v->request;
+	uint32_t own_heard = count_heard_nodes(c), priority = c->peer[r->candidate].priority;
 
 	rf_assert(r->candidate && r->candidate != c->me && r->candidate <= c->nodes);
-	if (r->hears != mine)
-		return r->hears > mine;
+	if (r->heard_nodes != own_heard)
+		return r->heard_nodes > own_heard;
 	if (priority != c->admin.priority)
 		return priority > c->admin.priority;
 	return (r->candidate < c->me) != (v->number & 1);
@@ -126,34 +129,36 @@ static bool better(const struct rf_core *c, const struct volume *v)
 /*
  * Two candidates have each their own vote, and perhaps neither a majority: when they have
  * not begun at the same time, one always asks while the other still hopes. The worse one
- * makes way, unless it has won already (rule MAKE_WAY).
+ * makes way, unless it has won already (rule YIELD_VOTE).
  */
-static void make_way(struct rf_core *c, struct volume *v)
+static void yield_to_better_candidate(struct rf_core *c, struct volume *v)
 {
-	const struct campaign *a = &v->campaign;
-	uint32_t n, yes;
+	const struct campaign *campaign = &v->campaign;
+	uint32_t n, votes;
 
-	if (v->role != RF_ROLE_CANDIDATE || a->mandate || v->request.epoch < a->epoch ||
-	    !RF_RULE(MAKE_WAY, better(c, v)))
+	if (v->role != RF_ROLE_CANDIDATE || campaign->is_handover_target ||
+	    v->request.epoch < campaign->epoch ||
+	    !RF_RULE(YIELD_VOTE, is_better_candidate(c, v)))
 		return;
-	voters_count(c, v, &n, &yes);
-	if (yes >= rf_majority(n))
+	count_votes(c, v, &n, &votes);
+	if (votes >= rf_majority(n))
 		return;
-	rf_emit_decision(c, v, RF_SAY_CAMPAIGN_OVER, c->me, a->epoch, yes, rf_majority(n));
+	rf_emit_decision(c, v, RF_DECISION_CAMPAIGN_OVER, c->me, campaign->epoch, votes,
+			 rf_majority(n));
 	rf_campaign_abandon(c, v, 0);
 }
 
-static void consider(struct rf_core *c, struct volume *v)
+static void process_prevote(struct rf_core *c, struct volume *v)
 {
-	struct request *r = &v->request;
+	struct prevote_request *r = &v->request;
 
 	if (!r->candidate)
 		return;
-	make_way(c, v);
-	if (refused(c, v, r)) {
+	yield_to_better_candidate(c, v);
+	if (must_refuse_prevote(c, v, r)) {
 		/* all must read a refusal: only one that tells of a later epoch is worth it */
 		if (r->epoch <= v->claim.epoch)
-			answer(c, v, r, false);
+			send_vote(c, v, r, false);
 		r->candidate = 0;
 		return;
 	}
@@ -164,8 +169,8 @@ static void consider(struct rf_core *c, struct volume *v)
 			r->candidate = 0;
 		return;
 	}
-	rf_emit_decision(c, v, RF_SAY_GRANT_VOTE, r->candidate, r->epoch, r->round, 0);
-	grant(c, v, r);
+	rf_emit_decision(c, v, RF_DECISION_GRANT_VOTE, r->candidate, r->epoch, r->round, 0);
+	grant_vote(c, v, r);
 	if (r->by_slot)
 		rf_slot_mark_dirty(c);
 	r->candidate = 0;
@@ -174,25 +179,27 @@ static void consider(struct rf_core *c, struct volume *v)
 void rf_campaign_on_prevote(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
 			    uint32_t round, uint32_t hears, bool by_slot)
 {
-	const struct request asked = {.candidate = from,
-				      .epoch = epoch,
-				      .round = round,
-				      .hears = hears,
-				      .by_slot = by_slot,
-				      .until_ns = c->now + c->hb_ns};
-	const struct vote *w = &v->vote;
-	struct request *r = &v->request;
+	const struct prevote_request prevote = {.candidate = from,
+						.epoch = epoch,
+						.round = round,
+						.heard_nodes = hears,
+						.by_slot = by_slot,
+						.until_ns = c->now + c->hb_ns};
+	const struct vote *vote = &v->vote;
+	struct prevote_request *r = &v->request;
 
-	/* Rule ASK_AGAIN: the same answer, while that vote binds for long enough to claim. */
-	if (!by_slot && w->candidate == from && w->epoch == epoch && w->round == round) {
-		if (w->until_ns > c->now + c->hb_ns + c->hb_ns / 4)
-			answer(c, v, &asked, true);
+	/* Rule PREVOTE_RETRY: the same answer, while that vote binds for long enough to claim.
+	 */
+	if (!by_slot && vote->candidate == from && vote->epoch == epoch &&
+	    vote->round == round) {
+		if (vote->until_ns > c->now + c->hb_ns + c->hb_ns / 4)
+			send_vote(c, v, &prevote, true);
 		return;
 	}
-	if (r->candidate && r->candidate != from && r->hears >= hears)
+	if (r->candidate && r->candidate != from && r->heard_nodes >= hears)
 		return; /* a better one waits already */
-	*r = asked;
-	consider(c, v);
+	*r = prevote;
+	process_prevote(c, v);
 }
 
 /* ---- a handover ---- */
@@ -203,10 +210,10 @@ static void accept_handover(struct rf_core *c, struct volume *v)
 		return;
 	v->handover.epoch = v->claim.epoch;
 	rf_holdoff_on_handover(c, v, c->me);
-	if (!able(c, v))
+	if (!is_eligible(c, v))
 		return;
-	v->campaign.mandate = true;
-	v->campaign.at_ns = c->now;
+	v->campaign.is_handover_target = true;
+	v->campaign.start_ns = c->now;
 }
 
 void rf_campaign_on_released(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
@@ -241,36 +248,37 @@ void rf_campaign_check_handover(struct rf_core *c, struct volume *v)
 /* A vote that nobody asked for. No campaign has round 0: older daemons pass over it. */
 void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 {
-	const struct request unasked = {.candidate = v->closing.to,
-					.epoch = v->leadership.epoch + 1};
+	const struct prevote_request nomination = {.candidate = v->closing.handover_to,
+						   .epoch = v->leadership.epoch + 1};
 
-	rf_assert(v->role == RF_ROLE_CLOSING && unasked.candidate);
+	rf_assert(v->role == RF_ROLE_CLOSING && nomination.candidate);
 	if (RF_RULE(EARLY_BALLOT, v->leadership.epoch < RF_COUNT_MAX))
-		grant(c, v, &unasked);
+		grant_vote(c, v, &nomination);
 }
 
 /* If the leader needs more than a lease to close, its release names this node again. */
-static void named(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch)
+static void handle_nomination(struct rf_core *c, struct volume *v, uint32_t from,
+			      uint64_t epoch)
 {
 	if (v->role != RF_ROLE_FOLLOWER || v->claim.owner != from ||
 	    epoch != v->claim.epoch + 1)
 		return;
 	accept_handover(c, v);
 	v->campaign.early_epoch = epoch;
-	v->campaign.early_ns = c->now + c->lease_ns + c->suspect_ns;
+	v->campaign.early_until_ns = c->now + c->lease_ns + c->suspect_ns;
 }
 
 bool rf_campaign_is_early(const struct rf_core *c, const struct volume *v)
 {
-	const struct campaign *a = &v->campaign;
+	const struct campaign *campaign = &v->campaign;
 
-	return a->mandate && a->early_epoch == v->claim.epoch + 1 && c->now < a->early_ns &&
-	       able(c, v);
+	return campaign->is_handover_target && campaign->early_epoch == v->claim.epoch + 1 &&
+	       c->now < campaign->early_until_ns && is_eligible(c, v);
 }
 
-static bool warranted(const struct rf_core *c, const struct volume *v)
+static bool is_campaign_justified(const struct rf_core *c, const struct volume *v)
 {
-	return (rf_is_leaderless(c, v) || rf_campaign_is_early(c, v)) && willing(c, v);
+	return (rf_is_leaderless(c, v) || rf_campaign_is_early(c, v)) && may_campaign(c, v);
 }
 
 /* ---- the candidate ---- */
@@ -281,7 +289,7 @@ void rf_campaign_on_vote(struct rf_core *c, struct volume *v, uint32_t from, boo
 	if (known > v->claim.epoch)
 		rf_claim_request_read(c, v);
 	if (granted && !round)
-		named(c, v, from, epoch);
+		handle_nomination(c, v, from, epoch);
 	if (!granted || v->role != RF_ROLE_CANDIDATE || epoch != v->campaign.epoch ||
 	    round != v->campaign.round)
 		return;
@@ -302,13 +310,13 @@ void rf_campaign_discard_disk(struct volume *v, uint32_t disk)
 
 void rf_campaign_on_waiting(const struct rf_core *c, struct volume *v)
 {
-	rf_assert(v->role == RF_ROLE_CLAIMING && v->campaign.mandate);
+	rf_assert(v->role == RF_ROLE_CLAIMING && v->campaign.is_handover_target);
 	v->campaign.began_ns = c->now;
 }
 
 void rf_campaign_on_closed(struct volume *v)
 {
-	v->campaign.at_ns = 0;
+	v->campaign.start_ns = 0;
 }
 
 void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns)
@@ -316,14 +324,14 @@ void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns)
 	rf_assert(v->role == RF_ROLE_CANDIDATE || v->role == RF_ROLE_CLAIMING);
 	rf_role_set(v, RF_ROLE_FOLLOWER);
 	rf_ballot_abort(v);
-	v->campaign.mandate = false;
-	v->campaign.at_ns = c->now + wait_ns + 1;
+	v->campaign.is_handover_target = false;
+	v->campaign.start_ns = c->now + wait_ns + 1;
 	if (v->vote.candidate == c->me)
 		v->vote.candidate = 0;
 }
 
 /* Votes of nodes that the network does not reach come through the slots. */
-static bool needs_slots(const struct rf_core *c)
+static bool needs_slot_votes(const struct rf_core *c)
 {
 	rf_each_other (c, j)
 		if (rf_peer_is_alive(c, j) && !rf_peer_is_heard(c, j))
@@ -333,86 +341,87 @@ static bool needs_slots(const struct rf_core *c)
 
 /* How long a better candidate needs to be heard of, for each step in rank: a
  * datagram's time on the network, some beats through the slots. */
-static uint64_t rank_delay(struct rf_core *c, const struct volume *v)
+static uint64_t get_rank_delay_ns(struct rf_core *c, const struct volume *v)
 {
-	uint64_t step = needs_slots(c) ? 3 * c->hb_ns : c->hb_ns / 4;
+	uint64_t step = needs_slot_votes(c) ? 3 * c->hb_ns : c->hb_ns / 4;
 
 	return (RF_RULE(RANK, true) ? rf_peers_rank(c, v) : 0) * step +
 	       c->hb_ns / 512 * rf_random(c, 64);
 }
 
-static uint64_t back_off(struct rf_core *c, const struct volume *v)
+static uint64_t get_backoff_ns(struct rf_core *c, const struct volume *v)
 {
-	return c->hb_ns / 4 + c->hb_ns / 64 * rf_random(c, 64) + rank_delay(c, v);
+	return c->hb_ns / 4 + c->hb_ns / 64 * rf_random(c, 64) + get_rank_delay_ns(c, v);
 }
 
-static void ask(struct rf_core *c, struct volume *v)
+static void send_prevote(struct rf_core *c, struct volume *v)
 {
 	struct rf_msg m = {.kind = RF_WIRE_PREVOTE,
 			   .prevote = {v->campaign.epoch, v->campaign.round, c->admin.priority,
-				       (uint16_t)v->number, (uint16_t)hears_count(c)}};
+				       (uint16_t)v->number, (uint16_t)count_heard_nodes(c)}};
 
-	v->campaign.again_ns = c->now + c->hb_ns / 2;
-	if (!v->campaign.mandate)
+	v->campaign.resend_ns = c->now + c->hb_ns / 2;
+	if (!v->campaign.is_handover_target)
 		rf_emit_send(c, 0, &m);
 }
 
 /* Too few voters are there, whatever they would say. */
-static bool futile(const struct rf_core *c)
+static bool is_quorum_unreachable(const struct rf_core *c)
 {
-	uint32_t n = 0, there = 0;
+	uint32_t n = 0, reachable = 0;
 
 	for (uint32_t j = 1; j <= c->nodes; j++) {
 		if (!rf_bit_get(c->super.voters, j - 1))
 			continue;
 		n++;
-		there += j == c->me || rf_peer_is_heard(c, j) || rf_peer_may_be_alive(c, j);
+		reachable += j == c->me || rf_peer_is_heard(c, j) || rf_peer_may_be_alive(c, j);
 	}
-	return c->super.quorum != RF_QUORUM_SURVIVORS && there < rf_majority(n);
+	return c->super.quorum != RF_QUORUM_SURVIVORS && reachable < rf_majority(n);
 }
 
 /* Then one volume at a time tries: hundreds would keep a real-time process busy for nothing. */
-static bool another_tries(const struct rf_core *c, const struct volume *v)
+static bool is_other_volume_probing(const struct rf_core *c, const struct volume *v)
 {
 	return c->now < c->no_quorum.until_ns && v->number != c->no_quorum.volume &&
-	       !v->campaign.mandate && futile(c);
+	       !v->campaign.is_handover_target && is_quorum_unreachable(c);
 }
 
-static void begin(struct rf_core *c, struct volume *v)
+static void start_campaign(struct rf_core *c, struct volume *v)
 {
-	struct campaign *a = &v->campaign;
-	bool slots = needs_slots(c);
+	struct campaign *campaign = &v->campaign;
+	bool via_slots = needs_slot_votes(c);
 
-	if (voted(c, v, c->me, next_epoch(v))) {
+	if (has_voted_for_other(c, v, c->me, get_next_epoch(v))) {
 		/* promised to somebody; then in order of rank, or all begin at once for ever */
-		a->at_ns = v->vote.until_ns + rank_delay(c, v);
+		campaign->start_ns = v->vote.until_ns + get_rank_delay_ns(c, v);
 		return;
 	}
 	rf_role_set(v, RF_ROLE_CANDIDATE);
 	v->campaign.began_ns = c->now;
-	if (a->mandate && v->claim.owner != c->me)
+	if (campaign->is_handover_target && v->claim.owner != c->me)
 		v->handover.from = v->claim.owner;
 	else if (v->claim.owner != c->me || v->leadership.history.start_unix_ns)
 		v->handover.from = 0;
 	rf_leadership_on_campaign(c, v);
-	a->epoch = next_epoch(v);
-	a->round += a->round == UINT32_MAX ? 2 : 1; /* 0 in a slot: nobody asks */
-	a->read_done = 0;
-	a->until_ns = c->now + (slots ? 6 : 2) * c->hb_ns;
-	if (futile(c)) {
-		c->no_quorum.until_ns = a->until_ns;
+	campaign->epoch = get_next_epoch(v);
+	campaign->round += campaign->round == UINT32_MAX ? 2 : 1; /* 0 in a slot: nobody asks */
+	campaign->read_done = 0;
+	campaign->until_ns = c->now + (via_slots ? 6 : 2) * c->hb_ns;
+	if (is_quorum_unreachable(c)) {
+		c->no_quorum.until_ns = campaign->until_ns;
 		c->no_quorum.volume = v->number;
 	}
-	memset(a->votes, 0, sizeof(a->votes));
-	rf_bit_set(a->votes, c->me - 1, true);
+	memset(campaign->votes, 0, sizeof(campaign->votes));
+	rf_bit_set(campaign->votes, c->me - 1, true);
 	v->vote = (struct vote){.candidate = c->me,
-				.epoch = a->epoch,
-				.round = a->round,
-				.until_ns = a->until_ns};
-	rf_emit_decision(c, v, RF_SAY_CAMPAIGN, c->me, a->epoch, a->round, 0);
-	ask(c, v);
+				.epoch = campaign->epoch,
+				.round = campaign->round,
+				.until_ns = campaign->until_ns};
+	rf_emit_decision(c, v, RF_DECISION_CAMPAIGN, c->me, campaign->epoch, campaign->round,
+			 0);
+	send_prevote(c, v);
 	rf_op_read(c, OP_REGION, v->number, 0, 0);
-	if (slots)
+	if (via_slots)
 		rf_slot_mark_dirty(c);
 	/* whose slots still beat: one that has just left in order is not waited for */
 	if (c->super.quorum == RF_QUORUM_SURVIVORS)
@@ -420,56 +429,59 @@ static void begin(struct rf_core *c, struct volume *v)
 			rf_peer_read_slot(c, j);
 }
 
-static void run(struct rf_core *c, struct volume *v)
+static void run_campaign(struct rf_core *c, struct volume *v)
 {
-	struct campaign *a = &v->campaign;
+	struct campaign *campaign = &v->campaign;
 	uint64_t limit;
-	uint32_t n, yes;
+	uint32_t n, votes;
 	bool won;
 
-	voters_count(c, v, &n, &yes);
-	won = a->mandate || yes >= rf_majority(n);
+	count_votes(c, v, &n, &votes);
+	won = campaign->is_handover_target || votes >= rf_majority(n);
 	/* votes in time, but the disk is slow: asking again would not make it faster */
-	limit = a->until_ns + (won ? c->suspect_ns : 0);
-	if (!warranted(c, v) || c->now >= limit) {
-		rf_emit_decision(c, v, RF_SAY_CAMPAIGN_OVER, c->me, a->epoch, yes,
+	limit = campaign->until_ns + (won ? c->suspect_ns : 0);
+	if (!is_campaign_justified(c, v) || c->now >= limit) {
+		rf_emit_decision(c, v, RF_DECISION_CAMPAIGN_OVER, c->me, campaign->epoch, votes,
 				 rf_majority(n));
-		rf_campaign_abandon(c, v, back_off(c, v));
+		rf_campaign_abandon(c, v, get_backoff_ns(c, v));
 		return;
 	}
 	/* a datagram was lost, or came to a node that had only just joined */
-	if (RF_RULE(ASK_AGAIN, !won && c->now >= a->again_ns))
-		ask(c, v);
-	if (!rf_is_majority(c, a->read_done) || !won)
+	if (RF_RULE(PREVOTE_RETRY, !won && c->now >= campaign->resend_ns))
+		send_prevote(c, v);
+	if (!rf_is_majority(c, campaign->read_done) || !won)
 		return;
-	if (a->epoch != next_epoch(v)) { /* the read taught a later epoch: ask anew */
+	if (campaign->epoch !=
+	    get_next_epoch(v)) { /* the read taught a later epoch: ask anew */
 		rf_campaign_abandon(c, v, c->hb_ns / 8);
 		return;
 	}
-	rf_emit_decision(c, v, RF_SAY_QUORUM, c->me, a->epoch, yes, rf_majority(n));
+	rf_emit_decision(c, v, RF_DECISION_QUORUM, c->me, campaign->epoch, votes,
+			 rf_majority(n));
 	rf_ballot_begin(c, v);
 }
 
-static void wait_turn(struct rf_core *c, struct volume *v)
+static void schedule_campaign(struct rf_core *c, struct volume *v)
 {
-	struct campaign *a = &v->campaign;
+	struct campaign *campaign = &v->campaign;
 
 	/* somebody else goes on leading: what this node's leaderships failed of is over */
 	if (!rf_is_leaderless(c, v) && v->detector.leader &&
 	    c->now - v->detector.leader_since_ns >= 10 * c->suspect_ns)
 		rf_holdoff_on_recovery(v);
-	a->mandate |= rf_maintenance_has_handover(c, v);
-	if (!warranted(c, v) || another_tries(c, v)) {
-		a->at_ns = 0;
-		a->mandate = false;
+	campaign->is_handover_target |= rf_maintenance_has_handover(c, v);
+	if (!is_campaign_justified(c, v) || is_other_volume_probing(c, v)) {
+		campaign->start_ns = 0;
+		campaign->is_handover_target = false;
 		return;
 	}
-	if (!a->at_ns && c->now < c->join.joined_ns + 2 * c->hb_ns)
+	if (!campaign->start_ns && c->now < c->join.joined_ns + 2 * c->hb_ns)
 		return; /* hear the others first: whose turn it is, is not known yet */
-	if (!a->at_ns)
-		a->at_ns = c->now + (a->mandate ? 0 : rank_delay(c, v));
-	if (c->now >= a->at_ns)
-		begin(c, v);
+	if (!campaign->start_ns)
+		campaign->start_ns =
+			c->now + (campaign->is_handover_target ? 0 : get_rank_delay_ns(c, v));
+	if (c->now >= campaign->start_ns)
+		start_campaign(c, v);
 }
 
 void rf_campaign_advance(struct rf_core *c, struct volume *v)
@@ -477,9 +489,9 @@ void rf_campaign_advance(struct rf_core *c, struct volume *v)
 	if (c->migration.is_frozen)
 		return;
 	rf_holdoff_advance(c, v);
-	consider(c, v);
+	process_prevote(c, v);
 	if (v->role == RF_ROLE_FOLLOWER)
-		wait_turn(c, v);
+		schedule_campaign(c, v);
 	if (v->role == RF_ROLE_CANDIDATE)
-		run(c, v);
+		run_campaign(c, v);
 }

@@ -8,18 +8,19 @@
 struct volume;
 
 struct campaign {
-	uint64_t at_ns; /* when to begin; 0 = not planned */
+	uint64_t start_ns; /* when to begin; 0 = not planned */
 	uint64_t began_ns;
-	uint64_t until_ns; /* when this round times out */
-	uint64_t again_ns; /* when the prevote is repeated */
-	uint64_t epoch;    /* to be claimed */
+	uint64_t until_ns;  /* when this round times out */
+	uint64_t resend_ns; /* when the prevote is repeated */
+	uint64_t epoch;     /* to be claimed */
 	uint32_t round;
 	uint8_t read_done; /* disks whose claim region was read before the ballot */
 	uint8_t votes[RF_NODES_MAX / 8];
-	bool mandate; /* this node is the target of a handover and needs no prevotes */
+	bool is_handover_target; /* this node is the target of a handover and needs no prevotes
+				  */
 	/* While the leader is still closing, the claim of this epoch waits before phase 2,
 	 * at most until this time. */
-	uint64_t early_epoch, early_ns;
+	uint64_t early_epoch, early_until_ns;
 };
 
 /* The vote that this node has granted. */
@@ -30,10 +31,10 @@ struct vote {
 };
 
 /* A prevote that this node has not answered yet. */
-struct request {
+struct prevote_request {
 	uint32_t candidate; /* 0 = none */
 	uint64_t epoch, until_ns;
-	uint32_t round, hears;
+	uint32_t round, heard_nodes;
 	bool by_slot;
 };
 

@@ -7,7 +7,7 @@
 
 void rf_claim_init(const struct rf_core *c, struct volume *v)
 {
-	v->claim.floor = c->cfg.seen[v->number];
+	v->claim.floor = c->cfg.seen_epochs[v->number];
 	v->claim.stale_reads = 1; /* the first read must show what was seen before the start */
 	v->claim.read_since_ns = c->now;
 }
@@ -41,13 +41,14 @@ void rf_claim_on_released(struct volume *v)
 void rf_claim_on_closed(struct volume *v)
 {
 	rf_assert(v->role == RF_ROLE_CLOSING);
-	if (!v->closing.by_epoch)
+	if (!v->closing.superseded_by)
 		rf_claim_on_released(v);
 	v->claim.last_cause = v->closing.cause;
 }
 
 /* Epochs are learnt only from disks, never from datagrams. */
-static void learn_sector(struct rf_core *c, struct volume *v, const struct rf_claim_facts *f)
+static void learn_epoch_sector(struct rf_core *c, struct volume *v,
+			       const struct rf_claim_facts *f)
 {
 	if (f->sector_epoch < v->claim.epoch)
 		return;
@@ -67,13 +68,13 @@ static void learn_sector(struct rf_core *c, struct volume *v, const struct rf_cl
 }
 
 enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
-					const struct op *op, const uint8_t *region,
+					const struct disk_op *op, const uint8_t *region,
 					uint64_t epoch)
 {
 	uint32_t disk = op->disk;
 	struct rf_claim_facts f;
 	enum rf_claim_verdict verdict;
-	uint8_t was = v->claim.unreadable;
+	uint8_t was_unreadable = v->claim.unreadable;
 	bool damaged;
 
 	if (!region)
@@ -85,10 +86,11 @@ enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 	v->claim.sector_readable &= (uint8_t)~DISK_BIT(disk);
 	v->claim.sector_readable |= f.sector_state ? DISK_BIT(disk) : 0;
 	damaged = f.unreadable && !rf_migrate_detect_freeze(c, v, region);
-	if (damaged && v->claim.unreadable & ~was) /* once a disk, not at each renewal */
-		rf_emit_decision(c, v, RF_SAY_UNREADABLE, 0, epoch, disk,
+	if (damaged &&
+	    v->claim.unreadable & ~was_unreadable) /* once a disk, not at each renewal */
+		rf_emit_decision(c, v, RF_DECISION_UNREADABLE, 0, epoch, disk,
 				 f.sector_state ? RF_KIND_BALLOT : RF_KIND_EPOCH);
-	learn_sector(c, v, &f);
+	learn_epoch_sector(c, v, &f);
 	rf_declarations_learn(c, v, region);
 	v->claim.instance = rf_max_u64(v->claim.instance, f.highest_instance);
 	/* a ballot of e+2 proves that e+1 was decided, though not for whom */
@@ -105,7 +107,7 @@ enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 	return rf_rollback_check_region(c, v, op, region) ? verdict : RF_CLAIM_UNREADABLE;
 }
 
-void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		      const uint8_t *region)
 {
 	rf_claim_evaluate(c, v, op, region, 0);
@@ -136,7 +138,7 @@ bool rf_claim_knows_epoch(const struct volume *v, uint64_t epoch)
  * look at a majority of disks shows, the disks are not what they were: an old copy, another
  * area. Claiming there would burn epoch after epoch, or hand one out twice.
  */
-static void judge_floor(struct rf_core *c, struct volume *v)
+static void check_epoch_floor(struct rf_core *c, struct volume *v)
 {
 	if (rf_claim_knows_epoch(v, v->claim.floor)) {
 		v->claim.stale_reads = 0;
@@ -148,8 +150,8 @@ static void judge_floor(struct rf_core *c, struct volume *v)
 	}
 	/* the first of these looks may have begun before that epoch was written */
 	if (v->claim.stale_reads == 1) {
-		rf_emit_decision(c, v, RF_SAY_DISK_BEHIND, 0, v->claim.epoch, v->claim.floor,
-				 0);
+		rf_emit_decision(c, v, RF_DECISION_DISK_BEHIND, 0, v->claim.epoch,
+				 v->claim.floor, 0);
 		rf_rollback_stop_leading(c);
 	}
 	if (v->claim.stale_reads < 2) {
@@ -193,7 +195,7 @@ void rf_claim_advance(struct rf_core *c, struct volume *v)
 		return;
 	if (rf_is_majority(c, v->claim.read_done)) {
 		v->claim.read_since_ns = 0;
-		judge_floor(c, v);
+		check_epoch_floor(c, v);
 		return;
 	}
 	/* once at the wish, then once a beat, while disks do not answer */

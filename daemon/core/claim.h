@@ -5,7 +5,7 @@
 
 #include "core.h"
 
-struct op;
+struct disk_op;
 struct volume;
 
 struct claim {
@@ -27,7 +27,7 @@ void rf_claim_init(const struct rf_core *c, struct volume *v);
 /* Learn from one copy of the region, and return its verdict on `epoch`, which is this node's
  * epoch or 0. `region` is NULL if the read failed. */
 enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
-					const struct op *op, const uint8_t *region,
+					const struct disk_op *op, const uint8_t *region,
 					uint64_t epoch);
 void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
 			    uint64_t incarnation);
@@ -42,7 +42,7 @@ void rf_claim_raise_floor(struct rf_core *c, struct volume *v, uint64_t epoch);
 void rf_claim_request_read(struct rf_core *c, struct volume *v);
 /* Request a read that ignores the answers from before the join. */
 void rf_claim_on_joined(struct rf_core *c, struct volume *v);
-void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		      const uint8_t *region);
 void rf_claim_discard_disk(struct volume *v, uint32_t disk);
 void rf_claim_advance(struct rf_core *c, struct volume *v);

@@ -5,19 +5,19 @@
  */
 #include "state.h"
 
-static struct volume *volume_of(struct rf_core *c, uint32_t number)
+static struct volume *find_volume(struct rf_core *c, uint32_t number)
 {
 	return number < c->volumes ? &c->volume[number] : NULL;
 }
 
-static void fence_event(struct rf_core *c, struct volume *v, const struct rf_event *e)
+static void handle_fence_event(struct rf_core *c, struct volume *v, const struct rf_event *e)
 {
-	rf_assert(!e->fence.rules || e->fence.result == RF_FENCE_STALE);
-	rf_claim_raise_floor(c, v, e->fence.rules);
+	rf_assert(!e->fence.ruling_epoch || e->fence.result == RF_FENCE_STALE);
+	rf_claim_raise_floor(c, v, e->fence.ruling_epoch);
 	switch (e->fence.verb) {
 	case 0: /* the gate shut by itself; STALE: a newer epoch rules */
 		if (e->fence.epoch == v->leadership.epoch && rf_lease_is_active(v)) {
-			rf_emit_own_decision(c, v, RF_SAY_GATE_FAILED, 0, e->fence.result);
+			rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, 0, e->fence.result);
 			rf_leadership_lose(c, v,
 					   e->fence.result == RF_FENCE_STALE
 						   ? RF_CAUSE_SUPERSEDED
@@ -44,12 +44,12 @@ static void fence_event(struct rf_core *c, struct volume *v, const struct rf_eve
 	}
 }
 
-static void note(struct rf_core *c, const struct rf_event *e)
+static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 {
 	/* of FENCE, HOOK, QUIET and CAN, which all begin with it */
-	struct volume *v = volume_of(c, e->fence.volume);
+	struct volume *v = find_volume(c, e->fence.volume);
 
-	if (e->kind == RF_EV_FENCE || e->kind == RF_EV_HOOK || e->kind == RF_EV_QUIET)
+	if (e->kind == RF_EV_FENCE || e->kind == RF_EV_HOOK || e->kind == RF_EV_WORK_STOPPED)
 		rf_step_set_scope(c, v);
 	switch (e->kind) {
 	case RF_EV_TICK:
@@ -63,22 +63,22 @@ static void note(struct rf_core *c, const struct rf_event *e)
 		break;
 	case RF_EV_FENCE:
 		if (v)
-			fence_event(c, v, e);
+			handle_fence_event(c, v, e);
 		break;
 	case RF_EV_HOOK:
 		if (v)
 			rf_leadership_on_hook(c, v, e->hook.hook, e->hook.epoch,
 					      e->hook.status);
 		break;
-	case RF_EV_QUIET:
+	case RF_EV_WORK_STOPPED:
 		if (v)
 			rf_leadership_on_quiet(v, e->quiet.epoch);
 		break;
 	case RF_EV_ADMIN:
-		rf_admin_on_command(c, volume_of(c, e->admin.volume), e);
+		rf_admin_on_command(c, find_volume(c, e->admin.volume), e);
 		break;
 	case RF_EV_HEALTH:
-		rf_admin_on_health(c, e->health.good);
+		rf_admin_on_health(c, e->health.is_healthy);
 		break;
 	case RF_EV_LINK:
 		rf_isolation_on_link(c, e->link.up);
@@ -86,7 +86,7 @@ static void note(struct rf_core *c, const struct rf_event *e)
 	case RF_EV_CHANGE:
 		rf_migrate_on_event(c, e);
 		break;
-	default: /* RF_EV_CAN */
+	default: /* RF_EV_CAPABILITIES */
 		if (v)
 			rf_declaration_on_report(c, v, e);
 		break;
@@ -115,7 +115,7 @@ static void advance_volume(struct rf_core *c, struct volume *v)
  * else a beat would cost the square of their number. Not when a time has come, or when
  * something ends them all.
  */
-static bool concerns_all(const struct rf_core *c)
+static bool must_advance_all_volumes(const struct rf_core *c)
 {
 	return c->volumes == 1 || c->now >= c->volume_timeout_ns ||
 	       c->now >= c->heartbeat.next_ns || c->admin.is_halted || c->admin.is_leaving ||
@@ -123,7 +123,7 @@ static bool concerns_all(const struct rf_core *c)
 	       c->rollback.is_fatal;
 }
 
-static void advance(struct rf_core *c)
+static void advance_core(struct rf_core *c)
 {
 	if (c->admin.is_leaving && c->join.stage < JOIN_RESUME) { /* once joined: FREE first */
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
@@ -151,10 +151,10 @@ void rf_core_step(struct rf_core *c, const struct rf_event *e, struct rf_effects
 		rf_detector_check_stall(c, e->now_ns);
 	rf_step_begin(c, e);
 	if (!c->admin.is_halted)
-		note(c, e);
-	if (concerns_all(c))
+		dispatch_event(c, e);
+	if (must_advance_all_volumes(c))
 		rf_step_set_scope(c, NULL);
 	if (!c->admin.is_halted)
-		advance(c);
+		advance_core(c);
 	rf_step_finish(c, out);
 }

@@ -34,8 +34,8 @@ struct rf_core_config {
 	uint64_t seed;         /* of the generator: back-off only, no secrets */
 	uint64_t unix_ns;      /* wall clock at start: floor for a lost sequence */
 	uint64_t now_ns;       /* boot clock at start */
-	/* An earlier incarnation of this boot did not end with RF_SAY_LEFT. It may have died
-	 * in its very first write: then the slot still says free, but is not. */
+	/* An earlier incarnation of this boot did not end with RF_DECISION_LEFT. It may have
+	 * died in its very first write: then the slot still says free, but is not. */
 	bool crashed;
 	uint8_t boot_id[RF_UUID_BYTES];
 	char host[RF_HOST_BYTES];
@@ -44,29 +44,29 @@ struct rf_core_config {
 	uint8_t candidate[RF_VOLUMES_MAX / 8];
 	uint32_t can[RF_VOLUMES_MAX]; /* RF_FENCE_CAN_* known at start, by volume */
 	/* Epochs that this host has seen owned, by volume: the disk must know them, too. */
-	uint64_t seen[RF_VOLUMES_MAX];
+	uint64_t seen_epochs[RF_VOLUMES_MAX];
 	/* For so long a stand-in may wait for the next daemon; 0 = there is none. */
 	uint32_t restart_ms;
 	/* Of this incarnation, which goes on; good until it has. NULL: it joins. */
-	const struct rf_life *life;
-	struct rf_old_leases old; /* of the area that this one succeeds */
+	const struct rf_core_checkpoint *checkpoint;
+	struct rf_old_leases old_leases; /* of the area that this one succeeds */
 };
 
 /* ---- events ---- */
 
 enum rf_event_kind {
-	RF_EV_TICK = 1, /* the time asked for by rf_core_wake_ns() has come */
-	RF_EV_IO,       /* an io effect ended, or its deadline passed */
-	RF_EV_IO_LATE,  /* an io that had passed its deadline is off the kernel now */
-	RF_EV_MESSAGE,  /* an authenticated message arrived */
-	RF_EV_FENCE,    /* a fence effect was answered, or SHUT came unasked */
-	RF_EV_HOOK,     /* a hook effect ended */
-	RF_EV_QUIET,    /* all that ran under the leadership is gone (cancel effect) */
-	RF_EV_ADMIN,    /* an operator or the daemon's end */
-	RF_EV_HEALTH,   /* verdict of the user's health check */
-	RF_EV_CAN,      /* what fencer and user let this node do */
-	RF_EV_LINK,     /* the host's way to the network went down, or is back */
-	RF_EV_CHANGE,   /* a successor of the area is proposed, or decided */
+	RF_EV_TICK = 1,     /* the time asked for by rf_core_next_timeout_ns() has come */
+	RF_EV_IO,           /* an io effect ended, or its deadline passed */
+	RF_EV_IO_LATE,      /* an io that had passed its deadline is off the kernel now */
+	RF_EV_MESSAGE,      /* an authenticated message arrived */
+	RF_EV_FENCE,        /* a fence effect was answered, or SHUT came unasked */
+	RF_EV_HOOK,         /* a hook effect ended */
+	RF_EV_WORK_STOPPED, /* all that ran under the leadership is gone (cancel effect) */
+	RF_EV_ADMIN,        /* an operator or the daemon's end */
+	RF_EV_HEALTH,       /* verdict of the user's health check */
+	RF_EV_CAPABILITIES, /* what fencer and user let this node do */
+	RF_EV_LINK,         /* the host's way to the network went down, or is back */
+	RF_EV_CHANGE,       /* a successor of the area is proposed, or decided */
 	RF_EV_LAST = RF_EV_CHANGE,
 };
 
@@ -77,7 +77,7 @@ enum rf_admin {
 	RF_ADMIN_RESUME = 4,
 	RF_ADMIN_SHUTDOWN = 5,  /* leave all volumes, free the slot, then HALT */
 	RF_ADMIN_STATE_PUT = 6, /* volume, data, len: commit a state blob; answered by
-				 * RF_SAY_STATE_COMMITTED or RF_SAY_STATE_REFUSED */
+				 * RF_DECISION_STATE_COMMITTED or RF_DECISION_STATE_REFUSED */
 	RF_ADMIN_PRIORITY = 7,  /* node: this node's priority from now on */
 	RF_ADMIN_LAST = 7,
 };
@@ -105,8 +105,9 @@ struct rf_event {
 			uint32_t volume;
 			uint32_t verb; /* RF_FENCE_*; 0 = SHUT by itself */
 			uint64_t epoch;
-			uint32_t result; /* enum rf_fence_result */
-			uint64_t rules;  /* STALE: the epoch that rules there; 0 = not said */
+			uint32_t result;       /* enum rf_fence_result */
+			uint64_t ruling_epoch; /* STALE: the epoch that rules there; 0 = not
+						  said */
 		} fence;
 		struct {
 			uint32_t volume, hook; /* enum rf_hook */
@@ -124,20 +125,20 @@ struct rf_event {
 			uint32_t cause; /* of a handover for bad health, else 0 */
 		} admin;
 		struct {
-			bool good;
+			bool is_healthy;
 		} health;
 		struct {
 			bool up;
 		} link;
 		struct {
-			uint8_t successor[RF_UUID_BYTES];
+			uint8_t new_area[RF_UUID_BYTES];
 			uint8_t answer; /* enum rf_consent, for the slot */
 			bool decided;   /* seal */
 		} change;
 		struct {
 			uint32_t volume, can;
-			bool abstains; /* this node does not campaign for it now */
-			bool fails;    /* its fence or its device does: told to the others */
+			bool abstains;   /* this node does not campaign for it now */
+			bool is_failing; /* its fence or its device does: told to the others */
 			struct rf_fence fence; /* declared in the slot and the ballot */
 			uint16_t held_s;       /* rule HELD; told to the others */
 			bool has_cache;        /* the data can pass this host's page cache */
@@ -148,18 +149,18 @@ struct rf_event {
 /* ---- effects ---- */
 
 enum rf_effect_kind {
-	RF_DO_REVOKE = 1, /* fence: shut and drain; answered by RF_EV_FENCE */
-	RF_DO_HALT,       /* this incarnation is over: all gates were told to shut */
-	RF_DO_IO,         /* disk: write, read, or write then read as a linked chain */
-	RF_DO_EVICT,      /* fence: abort everything older at the target */
-	RF_DO_GRANT,      /* fence: open or extend; answered by RF_EV_FENCE */
-	RF_DO_CANCEL,     /* end all that runs under this leadership; RF_EV_QUIET */
-	RF_DO_HOOK,       /* run the user's hooks of one kind; RF_EV_HOOK */
-	RF_DO_SEND,       /* datagram */
-	RF_DO_WILL,       /* datagram to everybody, for when this process has died */
-	RF_DO_FLUSH, /* fence: flush the page cache; RF_EV_FENCE unless it has a deadline */
-	RF_DO_SAY,   /* one decision, for log, events and tests */
-	RF_DO_LAST = RF_DO_SAY,
+	RF_DO_REVOKE = 1,   /* fence: shut and drain; answered by RF_EV_FENCE */
+	RF_DO_HALT,         /* this incarnation is over: all gates were told to shut */
+	RF_DO_IO,           /* disk: write, read, or write then read as a linked chain */
+	RF_DO_EVICT,        /* fence: abort everything older at the target */
+	RF_DO_GRANT,        /* fence: open or extend; answered by RF_EV_FENCE */
+	RF_DO_CANCEL,       /* end all that runs under this leadership; RF_EV_WORK_STOPPED */
+	RF_DO_HOOK,         /* run the user's hooks of one kind; RF_EV_HOOK */
+	RF_DO_SEND,         /* datagram */
+	RF_DO_EXIT_MESSAGE, /* datagram to everybody, for when this process has died */
+	RF_DO_FLUSH,    /* fence: flush the page cache; RF_EV_FENCE unless it has a deadline */
+	RF_DO_DECISION, /* one decision, for log, events and tests */
+	RF_DO_LAST = RF_DO_DECISION,
 };
 
 enum rf_hook {
@@ -170,7 +171,7 @@ enum rf_hook {
 	RF_HOOK_LAST = 4,
 };
 
-enum rf_will { RF_WILL_DIED, RF_WILL_RESTARTS, RF_WILLS };
+enum rf_exit_message { RF_EXIT_MESSAGE_DIED, RF_EXIT_MESSAGE_RESTARTING, RF_EXIT_MESSAGES };
 
 struct rf_effect {
 	enum rf_effect_kind kind;
@@ -210,29 +211,29 @@ struct rf_effect {
 			uint32_t to;         /* node id, 0 = everybody */
 			const uint8_t *data; /* valid until the next step */
 			size_t len;
-			enum rf_will will;
+			enum rf_exit_message exit_message;
 		} send; /* SEND, WILL */
 		struct {
 			uint32_t reason; /* RF_CAUSE_* */
 		} halt;
 		struct rf_decision {
-			uint32_t code;   /* enum rf_say */
+			uint32_t code;   /* enum rf_decision_code */
 			uint32_t volume; /* RF_NO_VOLUME: about the node or the area */
 			uint32_t node;   /* whom it is about, 0 = nobody */
 			uint64_t epoch;
 			uint64_t a, b; /* meaning by code, see decision.def */
-		} say;
+		} decision;
 	};
 };
 
 #define RF_NO_VOLUME 0xffffffffu
 
 /* Decisions: decision.def names each with its fields. */
-enum rf_say {
-#define RF_DECISION(code, name, level, a, b, words) RF_SAY_##code,
+enum rf_decision_code {
+#define RF_DECISION(code, name, level, a, b, words) RF_DECISION_##code,
 #include "decision.def"
 #undef RF_DECISION
-	RF_SAY_COUNT
+	RF_DECISION_COUNT
 };
 
 struct rf_effects {
@@ -262,16 +263,18 @@ void rf_core_step(struct rf_core *core, const struct rf_event *event,
 		  struct rf_effects *effects);
 
 /* When the core wants RF_EV_TICK at the latest. Never 0; may be in the past. */
-uint64_t rf_core_wake_ns(const struct rf_core *core);
+uint64_t rf_core_next_timeout_ns(const struct rf_core *core);
 
-/* life: rf_life_bytes(). False: it has not joined, or not resumed yet; nothing is stored. */
-bool rf_core_life(const struct rf_core *core, struct rf_life *life);
+/* life: rf_core_checkpoint_bytes(). False: it has not joined, or not resumed yet; nothing is
+ * stored. */
+bool rf_core_checkpoint(const struct rf_core *core, struct rf_core_checkpoint *life);
 
 /* ---- looking inside (status, metrics, tests) ---- */
 
 struct rf_core_self {
 	bool joined, halted, paused;
-	bool sealed, settling; /* the area has a successor; waits for its predecessor */
+	bool frozen,
+		waits_for_old_area; /* the area has a successor; waits for its predecessor */
 	uint64_t incarnation, generation, seq, durable; /* of its slot: last, on a majority */
 	uint32_t health, disks, disks_good, write_us, read_us, worst_us;
 	uint32_t disks_bad;     /* which: bit 0 is the first */
@@ -310,19 +313,19 @@ struct rf_core_peer {
 	bool lost;                /* it lived, did not leave, and gives no sign */
 	const uint8_t *gate_open; /* bitmaps inside the core */
 	const uint8_t *hears;
-	const struct rf_fenced *fenced; /* by volume; what it says itself */
+	const struct rf_fence_kinds *fenced; /* by volume; what it says itself */
 	const char *host;
 };
 
 /* Why nobody leads a volume, as far as this node knows (wait_reason.c). */
-enum rf_wait_why {
+enum rf_wait_reason {
 	RF_WAIT_NOTHING = 0, /* somebody leads, or this node does not know */
 	RF_WAIT_STOPPED,     /* it obeyed a stop order of node, 0 = of a tool */
 	RF_WAIT_LEAVING,
 	RF_WAIT_PAUSED,       /* by an operator */
-	RF_WAIT_BARRED,       /* by its health command */
+	RF_WAIT_UNHEALTHY,    /* by its health command */
 	RF_WAIT_ABSTAINS,     /* by its configuration */
-	RF_WAIT_WENT_BACK,    /* the quorum disks show less than was written */
+	RF_WAIT_ROLLBACK,     /* the quorum disks show less than was written */
 	RF_WAIT_DAMAGED,      /* a record that a claim needs cannot be read */
 	RF_WAIT_LAST_EPOCH,   /* a record cannot name a later one */
 	RF_WAIT_MAINTENANCE,  /* it is kept for node, until */
@@ -335,12 +338,12 @@ enum rf_wait_why {
 	RF_WAIT_EXCLUSION,    /* node may write, until */
 	RF_WAIT_FENCE,        /* it was told to let this node in */
 	RF_WAIT_DRAIN,        /* this node led: its writes are still in flight */
-	RF_WAIT_ENDS,         /* and then what runs under its leadership */
+	RF_WAIT_WORK_STOP,    /* and then what runs under its leadership */
 	RF_WAIT_CANNOT_FENCE, /* `node` may write, and the fence of this node cannot stop it */
 	RF_WAIT_COUNT,
 };
 struct rf_core_wait {
-	enum rf_wait_why why;
+	enum rf_wait_reason reason;
 	uint32_t node, votes, needed;
 	uint64_t since_ns, until_ns; /* 0 = not known */
 };
@@ -350,6 +353,6 @@ void rf_core_self(const struct rf_core *core, struct rf_core_self *out);
 void rf_core_volume(const struct rf_core *core, uint32_t volume, struct rf_core_volume *out);
 void rf_core_peer(const struct rf_core *core, uint32_t node, struct rf_core_peer *out);
 /* Host that this node's slot named when it was last read while joining. */
-const char *rf_core_holder(const struct rf_core *core);
+const char *rf_core_slot_host(const struct rf_core *core);
 
 #endif

@@ -13,7 +13,7 @@
 #define RECHECK_BEATS 8u
 #define RECHECK_UNKNOWN_BEATS 64u
 
-static bool is_known(const struct rf_fence_identity *id)
+static bool is_identity_known(const struct rf_fence_identity *id)
 {
 	return id->server || id->device_count;
 }
@@ -33,19 +33,19 @@ void rf_declaration_on_report(struct rf_core *c, struct volume *v, const struct 
 					.can = e->can.can,
 					.held_s = e->can.held_s,
 					.abstains = e->can.abstains,
-					.is_failing = e->can.fails,
+					.is_failing = e->can.is_failing,
 					.has_cache = e->can.has_cache};
 	rf_lease_on_fence_report(c, v);
 }
 
 /* Other nodes would evict this epoch at a server that it no longer uses. */
-static void check_server(struct rf_core *c, struct volume *v)
+static void check_server_unchanged(struct rf_core *c, struct volume *v)
 {
-	uint64_t declared = v->ballot.record.fence.server, now = v->local.fence.id.server;
+	uint64_t declared = v->ballot.record.fence.server, current = v->local.fence.id.server;
 
-	if (!rf_owns_epoch(v) || !declared || !now || declared == now)
+	if (!rf_owns_epoch(v) || !declared || !current || declared == current)
 		return;
-	rf_emit_own_decision(c, v, RF_SAY_SERVER_CHANGED, 0, 0);
+	rf_emit_own_decision(c, v, RF_DECISION_SERVER_CHANGED, 0, 0);
 	rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 }
 
@@ -61,9 +61,9 @@ static bool must_publish_opening(const struct volume *v)
 static void update_own_ballot(struct rf_core *c, struct volume *v)
 {
 	bool is_new_epoch = v->ballot.record.opened_epoch != v->leadership.epoch;
-	bool is_declared = is_known(&v->ballot.record.fence);
+	bool is_declared = is_identity_known(&v->ballot.record.fence);
 
-	if (v->ballot.is_lost || !is_known(&v->local.fence.id))
+	if (v->ballot.is_lost || !is_identity_known(&v->local.fence.id))
 		return;
 	rf_ballot_declare_open(v, is_declared ? v->ballot.record.fence : v->local.fence.id);
 	if (is_declared && !(is_new_epoch && must_publish_opening(v)))
@@ -87,14 +87,14 @@ void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *r
 		return;
 	rf_each_other (c, j) {
 		const uint8_t *record = region + (uint64_t)j * c->super.id.stride_bytes;
-		struct declaration *x = &v->declarations.node[j];
+		struct declaration *declaration = &v->declarations.node[j];
 
 		if (rf_ballot_decode(record, &c->super.id, v->number, j, &b) != RF_RECORD_OK ||
-		    b.seq < x->ballot_seq)
+		    b.seq < declaration->ballot_seq)
 			continue;
-		x->ballot_seq = b.seq;
-		x->ballot_epoch = b.instance;
-		x->fence = b.fence;
+		declaration->ballot_seq = b.seq;
+		declaration->ballot_epoch = b.instance;
+		declaration->fence = b.fence;
 		v->declarations.opened_epoch =
 			rf_max_u64(v->declarations.opened_epoch, b.opened_epoch);
 	}
@@ -108,7 +108,7 @@ bool rf_declaration_of_leader(const struct rf_core *c, const struct volume *v,
 	rf_assert(v->claim.owner <= c->nodes);
 	if (!v->claim.owner || v->claim.owner == c->me || !rf_bit_get(p->gate_open, v->number))
 		return false;
-	*fence = (struct rf_fence){.kind = rf_fenced_get(&p->fenced, v->number),
+	*fence = (struct rf_fence){.kind = rf_fence_kinds_get(&p->fenced, v->number),
 				   .id = v->declarations.node[v->claim.owner].fence};
 	return true;
 }
@@ -118,18 +118,19 @@ static void recheck_leader(struct rf_core *c, struct volume *v)
 	struct rf_fence leader;
 
 	rf_assert(!v->leadership.is_slot_open);
-	if (!is_known(&v->local.fence.id) || !rf_declaration_of_leader(c, v, &leader))
+	if (!is_identity_known(&v->local.fence.id) || !rf_declaration_of_leader(c, v, &leader))
 		return;
-	if (!is_known(&leader.id) ? c->heartbeat.count % RECHECK_UNKNOWN_BEATS == 0
-				  : rf_fence_has(leader.kind, RF_CAP_RESERVES_DEVICE) &&
-					    v->declarations.opened_epoch < v->claim.epoch &&
-					    c->heartbeat.count % RECHECK_BEATS == 0)
+	if (!is_identity_known(&leader.id)
+		    ? c->heartbeat.count % RECHECK_UNKNOWN_BEATS == 0
+		    : rf_fence_has(leader.kind, RF_CAP_RESERVES_DEVICE) &&
+			      v->declarations.opened_epoch < v->claim.epoch &&
+			      c->heartbeat.count % RECHECK_BEATS == 0)
 		rf_claim_request_read(c, v);
 }
 
 void rf_declaration_advance(struct rf_core *c, struct volume *v)
 {
-	check_server(c, v);
+	check_server_unchanged(c, v);
 	if (v->role == RF_ROLE_ACTIVE)
 		update_own_ballot(c, v);
 	else if (v->role == RF_ROLE_FOLLOWER && c->now >= c->heartbeat.next_ns)

@@ -7,7 +7,7 @@
 
 struct volume;
 
-/* The last RF_EV_CAN. */
+/* The last RF_EV_CAPABILITIES. */
 struct local_fence {
 	struct rf_fence fence;
 	uint32_t can;    /* RF_FENCE_CAN_* */

@@ -12,24 +12,26 @@
 
 #include "state.h"
 
-void rf_op_init(struct rf_core *c, struct op *ops, uint32_t count)
+void rf_op_init(struct rf_core *c, struct disk_op *ops, uint32_t count)
 {
 	c->io.op = ops;
 	c->io.op_count = count;
 	c->io.slot.purpose = OP_SLOT;
 	rf_each_volume (c, v) {
-		v->io.ballot = (struct push){.purpose = OP_BALLOT, .volume = v->number};
-		v->io.sector = (struct push){.purpose = OP_EPOCH, .volume = v->number};
-		v->io.history = (struct push){.purpose = OP_HISTORY, .volume = v->number};
+		v->io.ballot =
+			(struct pushed_record){.purpose = OP_BALLOT, .volume = v->number};
+		v->io.sector = (struct pushed_record){.purpose = OP_EPOCH, .volume = v->number};
+		v->io.history =
+			(struct pushed_record){.purpose = OP_HISTORY, .volume = v->number};
 	}
 }
 
 /* Which disks are busy with operations of this purpose. */
-static uint8_t *busy_mask(struct rf_core *c, enum purpose purpose, uint32_t volume,
-			  uint32_t index)
+static uint8_t *get_busy_mask(struct rf_core *c, enum op_purpose purpose, uint32_t volume,
+			      uint32_t index)
 {
 	rf_assert(purpose > OP_NONE && purpose <= OP_LAST);
-	if (purpose == OP_PEER)
+	if (purpose == OP_PEER_SLOT)
 		return &c->io.peer_busy[index];
 	if (purpose == OP_SLOT || volume == RF_NO_VOLUME)
 		return &c->io.busy[purpose];
@@ -47,7 +49,8 @@ uint8_t rf_op_pending_writes(const struct volume *v)
  * The map of all I/O: what is written, and what is read (behind it: rule WRITE_THEN_READ). Of a
  * volume that is the claim region, unless said otherwise.
  */
-static void place(const struct rf_core *c, const struct io *io, struct rf_effect *e)
+static void set_io_offsets(const struct rf_core *c, const struct disk_request *io,
+			   struct rf_effect *e)
 {
 	const struct rf_super *s = &c->super;
 	bool on_volume = io->volume != RF_NO_VOLUME;
@@ -72,16 +75,17 @@ static void place(const struct rf_core *c, const struct io *io, struct rf_effect
 		write = rf_geo_history(s, io->volume, io->index);
 		length = 0;
 		break;
-	case OP_OWN: /* and the mailbox behind it */
+	case OP_OWN_SLOT: /* and the mailbox behind it */
 		read = rf_geo_slot(s, c->me);
 		length = 2 * s->id.stride_bytes;
 		break;
-	case OP_CHECK: /* and what is behind it: a disk that fails loses both, else one is lost
-			*/
+	case OP_OWN_BALLOT: /* and what is behind it: a disk that fails loses both, else one is
+			     * lost
+			     */
 		read = rf_geo_ballot(s, io->volume, c->me);
 		length = 2 * s->id.stride_bytes;
 		break;
-	case OP_PEER:
+	case OP_PEER_SLOT:
 		read = rf_geo_slot(s, io->index);
 		length = s->sector_bytes;
 		break;
@@ -93,7 +97,7 @@ static void place(const struct rf_core *c, const struct io *io, struct rf_effect
 		read = rf_geo_state(s, io->volume, 1, 0);
 		length = 2 * rf_geo_half_bytes(s) * c->nodes;
 		break;
-	default: /* OP_REGION, OP_RENEW, OP_FRESH */
+	default: /* OP_REGION, OP_RENEW, OP_FRESH_REGION */
 		break;
 	}
 	e->io.write_offset = write;
@@ -108,8 +112,8 @@ static void place(const struct rf_core *c, const struct io *io, struct rf_effect
 	rf_assert((write != 0) == (io->data_len != 0) && (write || length));
 }
 
-/* There is one for each record and each kind of read (ops_max), so one is free. */
-static struct op *op_free(struct rf_core *c)
+/* There is one for each record and each kind of read (count_ops), so one is free. */
+static struct disk_op *alloc_op(struct rf_core *c)
 {
 	uint32_t i, n = 0;
 
@@ -121,24 +125,24 @@ static struct op *op_free(struct rf_core *c)
 	return &c->io.op[i];
 }
 
-bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io)
+bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io)
 {
-	uint8_t *busy = busy_mask(c, io->purpose, io->volume, io->index);
+	uint8_t *busy = get_busy_mask(c, io->purpose, io->volume, io->index);
 	struct rf_effect *e;
-	struct op *op;
+	struct disk_op *op;
 
 	rf_assert(disk < c->disks);
-	if (RF_RULE(DOUBT, c->slot.verify_since_ns && io->data_len))
+	if (RF_RULE(VERIFY_AFTER_STALL, c->slot.verify_since_ns && io->data_len))
 		return false;
 	if (RF_RULE(BUSY, *busy & DISK_BIT(disk)))
 		return false;
 	if (!rf_rollback_is_disk_usable(c, disk) || rf_resume_pending_disks(c) & DISK_BIT(disk))
 		return false;
-	op = op_free(c);
+	op = alloc_op(c);
 	*busy |= DISK_BIT(disk);
 	e = rf_emit(c, RF_DO_IO);
-	place(c, io, e);
-	*op = (struct op){
+	set_io_offsets(c, io, e);
+	*op = (struct disk_op){
 		.purpose = (uint8_t)io->purpose,
 		.disk = (uint8_t)disk,
 		.writes = io->data_len != 0,
@@ -148,11 +152,11 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io)
 		.read_len = e->io.read_len,
 		.push = io->push,
 		/* rule TIME_BEFORE */
-		.begun_ns = c->now,
-		.counts_ns = io->begun_ns ? io->begun_ns : c->now,
+		.submitted_ns = c->now,
+		.lease_start_ns = io->lease_start_ns ? io->lease_start_ns : c->now,
 		.tag = io->tag,
 	};
-	rf_assert(op->counts_ns <= c->now);
+	rf_assert(op->lease_start_ns <= c->now);
 	e->io.op = (uint32_t)op->generation << 16 | (uint32_t)(op - c->io.op + 1);
 	e->io.disk = disk;
 	/* a renewal that took a whole lease would be over when it came */
@@ -160,10 +164,10 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct io *io)
 	return true;
 }
 
-void rf_op_read(struct rf_core *c, enum purpose purpose, uint32_t volume, uint32_t index,
+void rf_op_read(struct rf_core *c, enum op_purpose purpose, uint32_t volume, uint32_t index,
 		uint8_t done)
 {
-	struct io io = {.purpose = purpose, .volume = volume, .index = index};
+	struct disk_request io = {.purpose = purpose, .volume = volume, .index = index};
 
 	if (volume != RF_NO_VOLUME)
 		io.tag = c->volume[volume].leadership.epoch;
@@ -187,31 +191,31 @@ void rf_op_reset_read_backoff(struct volume *v)
  * told, so no more than one of its ids is ever under way. It is there for an end that is
  * told twice.
  */
-static struct op *op_find(struct rf_core *c, uint32_t id)
+static struct disk_op *find_op(struct rf_core *c, uint32_t id)
 {
 	uint32_t index = id & 0xffff;
-	struct op *op = index && index <= c->io.op_count ? &c->io.op[index - 1] : NULL;
+	struct disk_op *op = index && index <= c->io.op_count ? &c->io.op[index - 1] : NULL;
 
 	return op && op->purpose != OP_NONE && op->generation == id >> 16 ? op : NULL;
 }
 
-#define SLOW_LASTS_NS (60 * 1000 * RF_MS_NS) /* for people: long enough to be seen */
+#define SLOW_FLAG_HOLD_NS (60 * 1000 * RF_MS_NS) /* for people: long enough to be seen */
 
-static void note_latency(struct rf_core *c, const struct op *op)
+static void record_latency(struct rf_core *c, const struct disk_op *op)
 {
-	uint64_t took = c->now - op->begun_ns;
+	uint64_t latency_ns = c->now - op->submitted_ns;
 
-	*(op->writes ? &c->io.write_us : &c->io.read_us) = rf_ns_to_us(took);
-	c->io.worst_us = (uint32_t)rf_max_u64(c->io.worst_us, rf_ns_to_us(took));
-	if (took > c->lease_ns / 3) {
+	*(op->writes ? &c->io.write_us : &c->io.read_us) = rf_ns_to_us(latency_ns);
+	c->io.worst_us = (uint32_t)rf_max_u64(c->io.worst_us, rf_ns_to_us(latency_ns));
+	if (latency_ns > c->lease_ns / 3) {
 		c->io.health |= RF_HEALTH_SLOW_DISK;
 		c->io.slow_ns = c->now;
-	} else if (c->now - c->io.slow_ns >= SLOW_LASTS_NS)
+	} else if (c->now - c->io.slow_ns >= SLOW_FLAG_HOLD_NS)
 		c->io.health &= ~RF_HEALTH_SLOW_DISK;
 }
 
 /* Failing and back again: said once each, published as health. */
-static void note_status(struct rf_core *c, const struct op *op, int status)
+static void record_io_status(struct rf_core *c, const struct disk_op *op, int status)
 {
 	bool failing = c->io.failing & DISK_BIT(op->disk);
 
@@ -224,7 +228,8 @@ static void note_status(struct rf_core *c, const struct op *op, int status)
 		if (failing && (op->writes || !(c->io.health & RF_HEALTH_WRITE_FAILING)) &&
 		    c->now - c->io.failed_ns[op->disk] >= 2 * c->hb_ns) {
 			c->io.failing &= (uint8_t)~DISK_BIT(op->disk);
-			rf_emit_decision(c, NULL, RF_SAY_DISK_BACK, 0, 0, op->disk, 0);
+			rf_emit_decision(c, NULL, RF_DECISION_DISK_RECOVERED, 0, 0, op->disk,
+					 0);
 		}
 		return;
 	}
@@ -233,25 +238,26 @@ static void note_status(struct rf_core *c, const struct op *op, int status)
 	c->io.health |=
 		op->writes && !op->wrote ? RF_HEALTH_WRITE_FAILING : RF_HEALTH_READ_FAILING;
 	if (!failing && status == -ETIME)
-		rf_emit_decision(c, NULL, RF_SAY_DISK_SLOW, 0, 0, op->disk,
-				 c->now - op->begun_ns);
+		rf_emit_decision(c, NULL, RF_DECISION_DISK_SLOW, 0, 0, op->disk,
+				 c->now - op->submitted_ns);
 	else if (!failing)
-		rf_emit_decision(c, NULL, RF_SAY_DISK_ERROR, 0, 0, op->disk, (uint64_t)-status);
+		rf_emit_decision(c, NULL, RF_DECISION_DISK_ERROR, 0, 0, op->disk,
+				 (uint64_t)-status);
 }
 
-static void push_wrote(const struct rf_core *c, struct push *p, uint32_t disk, uint64_t version,
-		       bool wrote)
+static void record_push_result(const struct rf_core *c, struct pushed_record *p, uint32_t disk,
+			       uint64_t version, bool wrote)
 {
 	rf_assert(version <= p->version);
-	if (wrote && version > p->done[disk]) {
-		p->done[disk] = version;
-		p->done_ns[disk] = c->now;
+	if (wrote && version > p->durable[disk]) {
+		p->durable[disk] = version;
+		p->durable_ns[disk] = c->now;
 	} else if (!wrote)
 		p->retry |= DISK_BIT(disk);
 }
 
-static void slots_read(struct rf_core *c, struct volume *v, const struct op *op,
-		       const uint8_t *slots)
+static void on_slots_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
+			  const uint8_t *slots)
 {
 	if (v)
 		rf_exclusion_on_slots(c, v, op, slots);
@@ -259,37 +265,38 @@ static void slots_read(struct rf_core *c, struct volume *v, const struct op *op,
 		rf_join_on_slots(c, op->disk, slots);
 }
 
-static void peer_read(struct rf_core *c, struct volume *v, const struct op *op,
-		      const uint8_t *record)
+static void on_peer_slot_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
+			      const uint8_t *record)
 {
 	(void)v;
 	rf_peer_on_slot(c, op->index, op->disk, record);
 }
 
-static void dispatch(struct rf_core *c, const struct op *op, const uint8_t *read)
+static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
+				const uint8_t *read)
 {
-	static void (*const heard[OP_LAST + 1])(struct rf_core * c, struct volume * v,
-						const struct op *op, const uint8_t *read) = {
-		[OP_OWN] = rf_slot_on_read,
-		[OP_PEER] = peer_read,
-		[OP_CHECK] = rf_self_repair_on_ballot_read,
-		[OP_REGION] = rf_claim_on_read,
-		[OP_RENEW] = rf_lease_on_renewal,
-		[OP_SLOT] = rf_slot_on_written,
-		[OP_SLOTS] = slots_read,
-		[OP_FRESH] = rf_exclusion_on_region,
-		[OP_BALLOT] = rf_ballot_on_written,
-		[OP_STATES] = rf_commit_on_read,
-		[OP_COMMIT] = rf_commit_on_written};
+	static void (*const handlers[OP_LAST + 1])(
+		struct rf_core * c, struct volume * v, const struct disk_op *op,
+		const uint8_t *read) = {[OP_OWN_SLOT] = rf_slot_on_read,
+					[OP_PEER_SLOT] = on_peer_slot_read,
+					[OP_OWN_BALLOT] = rf_self_repair_on_ballot_read,
+					[OP_REGION] = rf_claim_on_read,
+					[OP_RENEW] = rf_lease_on_renewal,
+					[OP_SLOT] = rf_slot_on_written,
+					[OP_SLOTS] = on_slots_read,
+					[OP_FRESH_REGION] = rf_exclusion_on_region,
+					[OP_BALLOT] = rf_ballot_on_written,
+					[OP_STATES] = rf_commit_on_read,
+					[OP_COMMIT] = rf_commit_on_written};
 	struct volume *v = op->volume != RF_NO_VOLUME ? &c->volume[op->volume] : NULL;
 	bool only_reads = op->purpose <= OP_RENEW; /* has nothing to say when that failed */
 
 	if (op->purpose != OP_SLOT && op->purpose != OP_SLOTS) /* slots speak of all volumes */
 		rf_step_set_scope(c, v);
 	if (op->push)
-		push_wrote(c, op->push, op->disk, op->tag, op->wrote);
-	if (heard[op->purpose] && (read || !only_reads))
-		heard[op->purpose](c, v, op, read);
+		record_push_result(c, op->push, op->disk, op->tag, op->wrote);
+	if (handlers[op->purpose] && (read || !only_reads))
+		handlers[op->purpose](c, v, op, read);
 }
 
 /*
@@ -298,16 +305,16 @@ static void dispatch(struct rf_core *c, const struct op *op, const uint8_t *read
  * deleted (drivers/scsi/scsi_lib.c, scsi_queue_rq). ENXIO comes from io/disk.c for a disk that
  * is not open; the block layer has no status that maps to it (block/blk-core.c, blk_errors).
  */
-static bool never_left(int status)
+static bool was_never_submitted(int status)
 {
 	return status == -EBUSY || status == -EAGAIN || status == -EBADF || status == -EROFS ||
 	       status == -EPERM || status == -EINVAL || status == -ECANCELED ||
 	       status == -ENXIO;
 }
 
-static void set_free(struct rf_core *c, struct op *op)
+static void free_op(struct rf_core *c, struct disk_op *op)
 {
-	uint8_t *busy = busy_mask(c, op->purpose, op->volume, op->index);
+	uint8_t *busy = get_busy_mask(c, op->purpose, op->volume, op->index);
 
 	rf_assert(*busy & DISK_BIT(op->disk) || !RF_RULE(BUSY, true));
 	*busy &= (uint8_t)~DISK_BIT(op->disk);
@@ -319,21 +326,21 @@ static void set_free(struct rf_core *c, struct op *op)
  * let it go within the grace time (A4). Its record stays busy for so long, or what is
  * written next could be overtaken by its ghost.
  */
-static void release(struct rf_core *c, struct op *op, int status)
+static void release_op(struct rf_core *c, struct disk_op *op, int status)
 {
-	bool unknown = op->writes && !op->wrote && !never_left(status);
+	bool unknown = op->writes && !op->wrote && !was_never_submitted(status);
 
-	if (RF_RULE(ERROR_GHOST, unknown)) {
-		op->late = true;
-		op->until_ns = c->now + c->grace_ns;
+	if (RF_RULE(FAILED_WRITE_BUSY, unknown)) {
+		op->timed_out = true;
+		op->busy_until_ns = c->now + c->grace_ns;
 	} else {
-		set_free(c, op);
+		free_op(c, op);
 	}
 }
 
 void rf_op_on_event(struct rf_core *c, const struct rf_event *e)
 {
-	struct op *op = op_find(c, e->io.op), was;
+	struct disk_op *op = find_op(c, e->io.op), completed;
 	int status = e->io.status;
 
 	if (!op)
@@ -344,77 +351,80 @@ void rf_op_on_event(struct rf_core *c, const struct rf_event *e)
 		status = -EIO; /* half a record is none */
 	if (status == 0)
 		rf_detector_on_input(c);
-	was = *op;
-	if (op->late) { /* RF_EV_IO_LATE: only now may the record be written again */
-		release(c, op, status);
+	completed = *op;
+	if (op->timed_out) { /* RF_EV_IO_LATE: only now may the record be written again */
+		release_op(c, op, status);
 		return;
 	}
-	note_latency(c, op);
-	note_status(c, op, status);
+	record_latency(c, op);
+	record_io_status(c, op, status);
 	if (status == -ETIME)
-		op->late = true;
+		op->timed_out = true;
 	else
-		release(c, op, status);
-	if (!rf_rollback_is_disk_usable(c,
-					was.disk)) { /* it went back while this was under way */
-		was.wrote = false;
+		release_op(c, op, status);
+	if (!rf_rollback_is_disk_usable(
+		    c, completed.disk)) { /* it went back while this was under way */
+		completed.wrote = false;
 		status = -ESTALE;
 	}
-	dispatch(c, &was, status == 0 && was.read_len ? e->io.data : NULL);
+	dispatch_completion(c, &completed,
+			    status == 0 && completed.read_len ? e->io.data : NULL);
 }
 
 /* ---- pushed records ---- */
 
-static bool push_due(struct rf_core *c, const struct push *p, uint32_t disk)
+static bool is_push_due(struct rf_core *c, const struct pushed_record *p, uint32_t disk)
 {
-	uint8_t busy = *busy_mask(c, p->purpose, p->volume, 0);
+	uint8_t busy = *get_busy_mask(c, p->purpose, p->volume, 0);
 
 	/* what was put back is seen only until it is written over (rollback.c) */
-	if (RF_RULE(LOOK_FIRST, p == &c->io.slot && c->now < c->heartbeat.write_after_ns &&
-					c->io.busy[OP_OWN] & DISK_BIT(disk)))
+	if (RF_RULE(READ_BEFORE_WRITE, p == &c->io.slot &&
+					       c->now < c->heartbeat.write_after_ns &&
+					       c->io.busy[OP_OWN_SLOT] & DISK_BIT(disk)))
 		return false;
-	return p->version != p->given[disk] && RF_RULE(BUSY, !(busy & DISK_BIT(disk)));
+	return p->version != p->submitted[disk] && RF_RULE(BUSY, !(busy & DISK_BIT(disk)));
 }
 
 bool rf_push_slot_is_due(struct rf_core *c)
 {
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (push_due(c, &c->io.slot, d))
+		if (is_push_due(c, &c->io.slot, d))
 			return true;
 	return false;
 }
 
-static void push(struct rf_core *c, struct push *p)
+static void submit_push(struct rf_core *c, struct pushed_record *p)
 {
-	struct io io = {.purpose = p->purpose,
-			.volume = p->volume,
-			.index = p->index,
-			.tag = p->version,
-			.push = p,
-			/* a peer may first read this sequence on the disk that got
-			 * it first; on a disk that was busy then it counts from there too */
-			.begun_ns = RF_RULE(FIRST_SUBMIT, p->since_ns) ? p->since_ns : 0,
-			.data = p->bytes,
-			.data_len = RF_RECORD_BYTES};
+	struct disk_request io = {
+		.purpose = p->purpose,
+		.volume = p->volume,
+		.index = p->index,
+		.tag = p->version,
+		.push = p,
+		/* a peer may first read this sequence on the disk that got
+		 * it first; on a disk that was busy then it counts from there too */
+		.lease_start_ns = RF_RULE(FIRST_SUBMIT, p->since_ns) ? p->since_ns : 0,
+		.data = p->bytes,
+		.data_len = RF_RECORD_BYTES};
 
 	for (uint32_t d = 0; d < c->disks; d++) {
-		rf_assert(p->given[d] <= p->version && p->done[d] <= p->version);
-		if (push_due(c, p, d) && rf_op_start(c, d, &io))
-			p->given[d] = p->version;
+		rf_assert(p->submitted[d] <= p->version && p->durable[d] <= p->version);
+		if (is_push_due(c, p, d) && rf_op_start(c, d, &io))
+			p->submitted[d] = p->version;
 	}
 }
 
 /* Called for each record at each step, and nearly always for nothing. */
-static void push_if_changed(struct rf_core *c, struct push *p)
+static void push_if_changed(struct rf_core *c, struct pushed_record *p)
 {
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (p->given[d] != p->version) {
-			push(c, p);
+		if (p->submitted[d] != p->version) {
+			submit_push(c, p);
 			return;
 		}
 }
 
-static struct push *get_push(struct volume *v, enum purpose purpose)
+static struct pushed_record *get_push(struct volume *v, enum op_purpose purpose)
 {
 	if (purpose == OP_BALLOT)
 		return &v->io.ballot;
@@ -424,10 +434,10 @@ static struct push *get_push(struct volume *v, enum purpose purpose)
 	return &v->io.history;
 }
 
-void rf_push_update(const struct rf_core *c, struct volume *v, enum purpose purpose,
+void rf_push_update(const struct rf_core *c, struct volume *v, enum op_purpose purpose,
 		    uint32_t index, const uint8_t *record)
 {
-	struct push *p = get_push(v, purpose);
+	struct pushed_record *p = get_push(v, purpose);
 
 	rf_assert(index < c->super.history);
 	p->version++;
@@ -435,26 +445,27 @@ void rf_push_update(const struct rf_core *c, struct volume *v, enum purpose purp
 	memcpy(p->bytes, record, sizeof(p->bytes));
 }
 
-void rf_push(struct rf_core *c, struct volume *v, enum purpose purpose)
+void rf_push(struct rf_core *c, struct volume *v, enum op_purpose purpose)
 {
 	push_if_changed(c, get_push(v, purpose));
 }
 
-void rf_push_rewrite(struct rf_core *c, struct volume *v, enum purpose purpose, uint32_t disk)
+void rf_push_rewrite(struct rf_core *c, struct volume *v, enum op_purpose purpose,
+		     uint32_t disk)
 {
-	struct push *p = get_push(v, purpose);
+	struct pushed_record *p = get_push(v, purpose);
 
 	rf_assert(p->version && disk < c->disks);
-	p->given[disk] = 0;
+	p->submitted[disk] = 0;
 	push_if_changed(c, p);
 }
 
-void rf_push_assume_durable(const struct rf_core *c, struct volume *v, enum purpose purpose)
+void rf_push_assume_durable(const struct rf_core *c, struct volume *v, enum op_purpose purpose)
 {
-	struct push *p = get_push(v, purpose);
+	struct pushed_record *p = get_push(v, purpose);
 
 	for (uint32_t d = 0; d < c->disks; d++)
-		p->given[d] = p->done[d] = p->version;
+		p->submitted[d] = p->durable[d] = p->version;
 }
 
 void rf_push_slot_request(struct rf_core *c, uint64_t seq)
@@ -472,7 +483,7 @@ void rf_push_slot_restore(struct rf_core *c, const uint8_t *record, const uint64
 {
 	rf_assert(!c->io.slot.version);
 	memcpy(c->io.slot.bytes, record, sizeof(c->io.slot.bytes));
-	memcpy(c->io.slot.done, durable, sizeof(c->io.slot.done));
+	memcpy(c->io.slot.durable, durable, sizeof(c->io.slot.durable));
 }
 
 void rf_push_slot(struct rf_core *c, uint32_t volume)
@@ -481,13 +492,13 @@ void rf_push_slot(struct rf_core *c, uint32_t volume)
 	push_if_changed(c, &c->io.slot);
 }
 
-static void push_again(struct rf_core *c, struct push *p)
+static void retry_failed_push(struct rf_core *c, struct pushed_record *p)
 {
-	uint8_t free = (uint8_t) ~*busy_mask(c, p->purpose, p->volume, 0);
+	uint8_t free = (uint8_t) ~*get_busy_mask(c, p->purpose, p->volume, 0);
 
 	for (uint32_t d = 0; d < c->disks; d++)
 		if (p->retry & free & DISK_BIT(d))
-			p->given[d] = 0;
+			p->submitted[d] = 0;
 	p->retry &= (uint8_t)~free;
 }
 
@@ -496,22 +507,22 @@ static void push_again(struct rf_core *c, struct push *p)
 void rf_push_retry(struct rf_core *c)
 {
 	for (uint32_t i = 0; i < c->io.op_count; i++) {
-		struct op *op = &c->io.op[i];
+		struct disk_op *op = &c->io.op[i];
 
-		if (op->purpose != OP_NONE && op->until_ns && c->now >= op->until_ns)
-			set_free(c, op);
+		if (op->purpose != OP_NONE && op->busy_until_ns && c->now >= op->busy_until_ns)
+			free_op(c, op);
 	}
-	push_again(c, &c->io.slot);
+	retry_failed_push(c, &c->io.slot);
 	rf_each_volume (c, v) {
 		if (rf_owns_epoch(v)) /* what it reads counts only where its ballot is */
-			push_again(c, &v->io.ballot);
-		push_again(c, &v->io.sector);
-		push_again(c, &v->io.history);
+			retry_failed_push(c, &v->io.ballot);
+		retry_failed_push(c, &v->io.sector);
+		retry_failed_push(c, &v->io.history);
 	}
 }
 
-bool rf_push_is_durable(const struct rf_core *c, const struct push *p)
+bool rf_push_is_durable(const struct rf_core *c, const struct pushed_record *p)
 {
 	rf_assert(p->version);
-	return rf_majority_value(p->done, c->disks) >= p->version;
+	return rf_majority_value(p->durable, c->disks) >= p->version;
 }

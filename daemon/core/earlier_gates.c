@@ -19,7 +19,7 @@ void rf_earlier_gates_on_slot(struct rf_core *c, const struct rf_slot *s,
 			       !memcmp(s->host, c->cfg.host, sizeof(s->host)));
 	rf_each_volume (c, v)
 		v->earlier.kind = rf_bit_get(s->gate_open, v->number)
-					  ? rf_fenced_get(&s->fenced, v->number)
+					  ? rf_fence_kinds_get(&s->fenced, v->number)
 					  : RF_FENCED_UNKNOWN;
 }
 
@@ -37,7 +37,7 @@ void rf_earlier_gate_on_revoked(struct volume *v, uint32_t result)
 		v->earlier.is_revoked = true;
 }
 
-static void revoke(struct rf_core *c, struct volume *v)
+static void revoke_earlier_gate(struct rf_core *c, struct volume *v)
 {
 	if (!v->is_candidate || v->earlier.is_revoked || v->earlier.is_revoking)
 		return;
@@ -53,13 +53,13 @@ bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due)
 	rf_each_volume (c, v) {
 		are_revoked &= !v->is_candidate || v->earlier.is_revoked;
 		if (is_due)
-			revoke(c, v);
+			revoke_earlier_gate(c, v);
 	}
 	return are_revoked;
 }
 
 /* The watch at the start of joining has outlasted every lease of the earlier incarnation. */
-static bool may_be_open(const struct rf_core *c, const struct volume *v)
+static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volume *v)
 {
 	const struct rf_fence old = {.kind = v->earlier.kind, .id = v->ballot.record.fence};
 	const struct rf_fence_evidence evidence = {
@@ -68,7 +68,7 @@ static bool may_be_open(const struct rf_core *c, const struct volume *v)
 		.is_superseded = v->declarations.opened_epoch > v->ballot.record.instance,
 		.is_host_down = c->is_old_host_down};
 
-	if (rf_fence_judge(&old, &evidence) != RF_EXCLUSION_UNENFORCED)
+	if (rf_fence_evaluate(&old, &evidence) != RF_EXCLUSION_UNENFORCED)
 		return false;
 	/* The fence that is configured now cannot reach the old enforcement point. */
 	if (v->earlier.is_revoked || !v->is_candidate)
@@ -80,9 +80,10 @@ void rf_earlier_gates_evaluate(struct rf_core *c)
 {
 	rf_assert(c->join.stage == JOIN_WRITE && !c->io.slot.version);
 	rf_each_volume (c, v) {
-		v->earlier.is_open = RF_RULE(EARLIER_OPEN, may_be_open(c, v));
+		v->earlier.is_open = RF_RULE(EARLIER_OPEN, may_earlier_gate_be_open(c, v));
 		if (v->earlier.is_open)
-			rf_emit_own_decision(c, v, RF_SAY_EARLIER_OPEN, v->earlier.kind, 0);
+			rf_emit_own_decision(c, v, RF_DECISION_EARLIER_OPEN, v->earlier.kind,
+					     0);
 	}
 }
 
@@ -99,17 +100,17 @@ void rf_earlier_gate_advance(struct rf_core *c, struct volume *v)
 	if (!v->earlier.is_open)
 		return;
 	rf_assert(!v->leadership.is_slot_open && !rf_owns_epoch(v));
-	if (may_be_open(c, v)) {
+	if (may_earlier_gate_be_open(c, v)) {
 		rf_leadership_set_undrained(c, true);
 		if (c->now < c->heartbeat.next_ns)
 			return;
-		revoke(c, v);
+		revoke_earlier_gate(c, v);
 		rf_claim_request_read(c, v); /* a later leader may have excluded it */
 		return;
 	}
 	rf_assert(c->join.stage == JOIN_DONE);
 	v->earlier.is_open = false;
 	rf_leadership_set_undrained(c, false);
-	rf_emit_own_decision(c, v, RF_SAY_DRAINED, c->now - c->join.began_ns, 0);
+	rf_emit_own_decision(c, v, RF_DECISION_DRAINED, c->now - c->join.began_ns, 0);
 	rf_slot_mark_dirty(c);
 }

@@ -36,7 +36,7 @@ void rf_exclusion_init(struct volume *v, struct node_exclusion *nodes)
 	v->exclusion.node = nodes;
 }
 
-void rf_exclusion_restore(struct volume *v, const struct rf_life_volume *saved)
+void rf_exclusion_restore(struct volume *v, const struct rf_checkpoint_volume *saved)
 {
 	v->exclusion.excluded_by = saved->history.excluded_by;
 	v->sector_record.seq = saved->sector_seq;
@@ -77,17 +77,18 @@ void rf_exclusion_discard_disk(struct volume *v, uint32_t disk)
 
 /* Only disks on which my phase 2 write is durable: three unrelated majorities need
  * not share a disk. */
-static void read_fresh(struct rf_core *c, struct volume *v)
+static void submit_fresh_reads(struct rf_core *c, struct volume *v)
 {
-	uint8_t never = RF_RULE(PHASE2_DISKS, true) ? (uint8_t)~v->ballot.phase2_disks : 0;
+	uint8_t skipped_disks =
+		RF_RULE(PHASE2_DISKS, true) ? (uint8_t)~v->ballot.phase2_disks : 0;
 
 	if (c->now < v->io.read_retry_ns)
 		return;
-	rf_op_read(c, OP_FRESH, v->number, 0, v->exclusion.fresh_region | never);
-	rf_op_read(c, OP_SLOTS, v->number, 0, v->exclusion.fresh_slots | never);
+	rf_op_read(c, OP_FRESH_REGION, v->number, 0, v->exclusion.fresh_region | skipped_disks);
+	rf_op_read(c, OP_SLOTS, v->number, 0, v->exclusion.fresh_slots | skipped_disks);
 }
 
-void rf_exclusion_on_region(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_exclusion_on_region(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			    const uint8_t *region)
 {
 	enum rf_claim_verdict verdict;
@@ -113,22 +114,22 @@ bool rf_is_confirmed_off(const struct rf_core *c, uint32_t node, const uint8_t *
 	       m.order == RF_ORDER_STOP && m.confirmed_off && m.incarnation == incarnation;
 }
 
-static void take_slot(struct rf_core *c, struct volume *v, uint32_t node,
-		      const struct rf_slot *s, const uint8_t *record)
+static void record_node_slot(struct rf_core *c, struct volume *v, uint32_t node,
+			     const struct rf_slot *s, const uint8_t *record)
 {
 	struct node_exclusion *x = &v->exclusion.node[node];
 
 	if (s->seq < x->seq)
 		return;
-	x->open = (s->seq == x->seq && x->open) || rf_bit_get(s->gate_open, v->number);
+	x->is_open = (s->seq == x->seq && x->is_open) || rf_bit_get(s->gate_open, v->number);
 	x->is_confirmed_off =
-		x->open && ((s->seq == x->seq && x->is_confirmed_off) ||
-			    rf_is_confirmed_off(c, node, record + c->super.id.stride_bytes,
-						s->incarnation));
+		x->is_open && ((s->seq == x->seq && x->is_confirmed_off) ||
+			       rf_is_confirmed_off(c, node, record + c->super.id.stride_bytes,
+						   s->incarnation));
 	x->seq = s->seq;
 	x->incarnation = s->incarnation;
-	x->arrived = !(s->change & RF_CHANGE_COPIED);
-	x->fence_kind = rf_fenced_get(&s->fenced, v->number);
+	x->has_switched = !(s->change & RF_CHANGE_COPIED);
+	x->fence_kind = rf_fence_kinds_get(&s->fenced, v->number);
 	/* one number a host: it does not count where the storage refuses what comes late */
 	x->held_s = rf_fence_has(x->fence_kind, RF_CAP_ABORTS) ? 0 : s->held_s;
 }
@@ -141,27 +142,27 @@ static void update_blocker(struct rf_core *c, struct volume *v, const uint8_t *s
 
 	rf_assert(v->exclusion.blocker != c->me && v->exclusion.blocker <= c->nodes);
 	if (rf_slot_decode(record, &c->super.id, v->exclusion.blocker, &s) == RF_RECORD_OK)
-		take_slot(c, v, v->exclusion.blocker, &s, record);
+		record_node_slot(c, v, v->exclusion.blocker, &s, record);
 }
 
 /* The newest record by sequence; a copy that cannot be read does not count. */
-static void merge_slot(struct rf_core *c, struct volume *v, uint32_t node, uint32_t disk,
-		       const uint8_t *record)
+static void merge_slot_copy(struct rf_core *c, struct volume *v, uint32_t node, uint32_t disk,
+			    const uint8_t *record)
 {
 	struct node_exclusion *x = &v->exclusion.node[node];
 	struct rf_slot s;
 
 	if (rf_slot_decode(record, &c->super.id, node, &s) != RF_RECORD_OK) {
-		rf_emit_decision(c, v, RF_SAY_UNREADABLE, node, v->leadership.epoch, disk,
+		rf_emit_decision(c, v, RF_DECISION_UNREADABLE, node, v->leadership.epoch, disk,
 				 RF_KIND_SLOT);
 		return;
 	}
 	rf_assert(!(x->readable & DISK_BIT(disk)));
 	x->readable |= DISK_BIT(disk);
-	take_slot(c, v, node, &s, record);
+	record_node_slot(c, v, node, &s, record);
 }
 
-void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			   const uint8_t *slots)
 {
 	if (v->exclusion.blocker && slots)
@@ -179,32 +180,33 @@ void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct op 
 		const uint8_t *record = slots + 2ull * (j - 1) * c->super.id.stride_bytes;
 
 		rf_peer_on_slot(c, j, op->disk, record);
-		merge_slot(c, v, j, op->disk, record);
+		merge_slot_copy(c, v, j, op->disk, record);
 	}
 	v->exclusion.fresh_slots |= DISK_BIT(op->disk);
 }
 
 /* ---- one node out ---- */
 
-static void out(struct rf_core *c, struct volume *v, uint32_t node, uint32_t way)
+static void mark_excluded(struct rf_core *c, struct volume *v, uint32_t node, uint32_t method)
 {
 	struct node_exclusion *x = &v->exclusion.node[node];
 
-	rf_assert(node != c->me && v->role == RF_ROLE_EXCLUDING && !x->way);
-	x->way = way;
-	v->exclusion.excluded_by |= way;
-	if (way != RF_WAY_CLOSED)
-		rf_emit_decision(c, v, RF_SAY_OUT, node, v->leadership.epoch, way, 0);
+	rf_assert(node != c->me && v->role == RF_ROLE_EXCLUDING && !x->method);
+	x->method = method;
+	v->exclusion.excluded_by |= method;
+	if (method != RF_WAY_CLOSED)
+		rf_emit_decision(c, v, RF_DECISION_NODE_EXCLUDED, node, v->leadership.epoch,
+				 method, 0);
 }
 
 #ifdef RF_MUTANT
 /* The mutant without the fresh read: what was read before the ballot must do. */
-static void believe_old_readings(struct rf_core *c, struct volume *v)
+static void use_stale_slot_reads(struct rf_core *c, struct volume *v)
 {
 	for (uint32_t j = 1; j <= c->nodes && !RF_RULE(FRESH_READ, true); j++) {
 		struct node_exclusion *x = &v->exclusion.node[j];
 
-		x->open = rf_bit_get(c->peer[j].gate_open, v->number);
+		x->is_open = rf_bit_get(c->peer[j].gate_open, v->number);
 		x->seq = c->peer[j].disk_seq;
 		x->incarnation = c->peer[j].incarnation;
 		x->readable = (uint8_t)(DISK_BIT(c->disks) - 1);
@@ -221,7 +223,7 @@ uint64_t rf_extra_inflight_ns(const struct rf_core *c, uint16_t held_s)
 }
 
 /* When its lease and the grace after it have passed, on any clock. */
-static uint64_t expiry_of(struct rf_core *c, struct volume *v, uint32_t node)
+static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_t node)
 {
 	const struct node_exclusion *x = &v->exclusion.node[node];
 	const struct peer *p = &c->peer[node];
@@ -248,27 +250,28 @@ static uint64_t expiry_of(struct rf_core *c, struct volume *v, uint32_t node)
 	return rf_max_u64(read_ns + wait, rf_migrate_old_lease_end(c, node));
 }
 
-static bool waits_for(const struct volume *v, const struct node_exclusion *x)
+static bool is_waiting_for_node(const struct volume *v, const struct node_exclusion *x)
 {
-	return v->role == RF_ROLE_EXCLUDING && x->until_ns && !x->way;
+	return v->role == RF_ROLE_EXCLUDING && x->until_ns && !x->method;
 }
 
-static void judge_nodes(struct rf_core *c, struct volume *v)
+static void classify_nodes(struct rf_core *c, struct volume *v)
 {
 	rf_each_other (c, j) {
 		struct node_exclusion *x = &v->exclusion.node[j];
 		bool readable = rf_is_majority(c, x->readable);
 		/* older than what this node has seen there: it says nothing of today */
-		bool old = RF_RULE(SLOT_BACK, x->seq < c->peer[j].disk_seq);
+		bool is_stale = RF_RULE(SLOT_ROLLBACK, x->seq < c->peer[j].disk_seq);
 
-		if (x->way || x->until_ns)
+		if (x->method || x->until_ns)
 			continue;
-		if (readable ? !x->open && !old : !RF_RULE(UNREADABLE_OPEN, true)) {
-			out(c, v, j, RF_WAY_CLOSED);
+		if (readable ? !x->is_open && !is_stale : !RF_RULE(UNREADABLE_OPEN, true)) {
+			mark_excluded(c, v, j, RF_WAY_CLOSED);
 			continue;
 		}
-		x->until_ns = expiry_of(c, v, j);
-		rf_emit_decision(c, v, RF_SAY_EXCLUDE, j, v->leadership.epoch, x->incarnation,
+		x->until_ns = get_lease_expiry_ns(c, v, j);
+		rf_emit_decision(c, v, RF_DECISION_EXCLUDE, j, v->leadership.epoch,
+				 x->incarnation,
 				 x->until_ns > c->now ? x->until_ns - c->now : 0);
 	}
 }
@@ -285,9 +288,9 @@ void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf
 	rf_each_volume (c, v) {
 		struct node_exclusion *x = &v->exclusion.node[node];
 
-		if (waits_for(v, x) && s->seq > x->seq && rf_is_majority(c, x->readable) &&
-		    !rf_bit_get(s->gate_open, v->number))
-			out(c, v, node, RF_WAY_ACKNOWLEDGED);
+		if (is_waiting_for_node(v, x) && s->seq > x->seq &&
+		    rf_is_majority(c, x->readable) && !rf_bit_get(s->gate_open, v->number))
+			mark_excluded(c, v, node, RF_WAY_ACKNOWLEDGED);
 	}
 }
 
@@ -296,10 +299,10 @@ void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, 
 {
 	struct node_exclusion *x = &v->exclusion.node[node];
 
-	if (waits_for(v, x) &&
+	if (is_waiting_for_node(v, x) &&
 	    !RF_RULE(ACKNOWLEDGED, epoch != v->leadership.epoch ||
 					   x->incarnation != c->peer[node].incarnation))
-		out(c, v, node, RF_WAY_ACKNOWLEDGED);
+		mark_excluded(c, v, node, RF_WAY_ACKNOWLEDGED);
 }
 
 /* Aborted at the target. A fence that failed is never counted as done. */
@@ -313,14 +316,14 @@ void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t resul
 		return;
 	}
 	v->exclusion.evict_retry_ns = c->now + c->hb_ns;
-	rf_emit_own_decision(c, v, RF_SAY_EVICT_FAILED, result, 0);
+	rf_emit_own_decision(c, v, RF_DECISION_EVICT_FAILED, result, 0);
 	/* Either somebody is newer: look. Or the target found an older epoch in the
 	 * sector, turned back by a slow winner: write ours again. */
 	rf_claim_request_read(c, v);
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 }
 
-static void evict(struct rf_core *c, struct volume *v)
+static void request_eviction(struct rf_core *c, struct volume *v)
 {
 	if (!(v->local.can & RF_FENCE_CAN_EVICT) || v->exclusion.evicting ||
 	    v->exclusion.evicted || c->now < v->exclusion.evict_retry_ns)
@@ -339,8 +342,8 @@ static struct rf_fence get_node_fence(const struct volume *v, uint32_t node)
 				 .id = v->declarations.node[node].fence};
 }
 
-static enum rf_exclusion judge_node(const struct rf_core *c, const struct volume *v,
-				    uint32_t node, bool is_expired)
+static enum rf_exclusion evaluate_exclusion(const struct rf_core *c, const struct volume *v,
+					    uint32_t node, bool is_expired)
 {
 	const struct node_exclusion *x = &v->exclusion.node[node];
 	const struct rf_fence fence = get_node_fence(v, node);
@@ -354,15 +357,15 @@ static enum rf_exclusion judge_node(const struct rf_core *c, const struct volume
 		.is_host_down = x->is_confirmed_off};
 
 	rf_assert(node != c->me);
-	return rf_fence_judge(&fence, &evidence);
+	return rf_fence_evaluate(&fence, &evidence);
 }
 
 /* Release the epoch, so that a node that shares the fence of `node` can take over. */
-static void give_up(struct rf_core *c, struct volume *v, uint32_t node)
+static void abandon_exclusion(struct rf_core *c, struct volume *v, uint32_t node)
 {
 	rf_assert(v->role == RF_ROLE_EXCLUDING && !v->leadership.is_slot_open);
 	v->exclusion.blocker = node;
-	rf_emit_decision(c, v, RF_SAY_CANNOT_FENCE, node, v->leadership.epoch,
+	rf_emit_decision(c, v, RF_DECISION_CANNOT_FENCE, node, v->leadership.epoch,
 			 v->exclusion.node[node].fence_kind, v->local.fence.kind);
 	rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 }
@@ -373,8 +376,8 @@ void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v)
 		return;
 	rf_assert(!rf_owns_epoch(v));
 	/* This only permits a campaign. The next claim judges the node again. */
-	if (!v->exclusion.node[v->exclusion.blocker].open ||
-	    judge_node(c, v, v->exclusion.blocker, true) != RF_EXCLUSION_UNENFORCED) {
+	if (!v->exclusion.node[v->exclusion.blocker].is_open ||
+	    evaluate_exclusion(c, v, v->exclusion.blocker, true) != RF_EXCLUSION_UNENFORCED) {
 		v->exclusion.blocker = 0;
 		rf_holdoff_on_recovery(v);
 	} else if (c->now >= c->heartbeat.next_ns) {
@@ -383,7 +386,7 @@ void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v)
 	}
 }
 
-static bool everybody_out(struct rf_core *c, struct volume *v)
+static bool are_all_excluded(struct rf_core *c, struct volume *v)
 {
 	bool all = true;
 
@@ -392,35 +395,35 @@ static bool everybody_out(struct rf_core *c, struct volume *v)
 		enum rf_exclusion result;
 		struct rf_fence fence;
 
-		if (x->way)
+		if (x->method)
 			continue;
-		result = judge_node(c, v, j, !RF_RULE(EXCLUSION, c->now < x->until_ns));
+		result = evaluate_exclusion(c, v, j, !RF_RULE(EXCLUSION, c->now < x->until_ns));
 		if (result == RF_EXCLUSION_PENDING) {
 			all = false;
 			continue;
 		}
 		if (RF_RULE(UNENFORCED, result == RF_EXCLUSION_UNENFORCED &&
 						c->super.compat & RF_COMPAT_STRICT)) {
-			give_up(c, v, j);
+			abandon_exclusion(c, v, j);
 			return false;
 		}
 		fence = get_node_fence(v, j);
-		out(c, v, j,
-		    v->exclusion.evicted && rf_fence_aborts(&v->local.fence, &fence)
-			    ? RF_WAY_ABORTED
-			    : RF_WAY_EXPIRED);
+		mark_excluded(c, v, j,
+			      v->exclusion.evicted && rf_fence_aborts(&v->local.fence, &fence)
+				      ? RF_WAY_ABORTED
+				      : RF_WAY_EXPIRED);
 	}
 	return all;
 }
 
 /* While waiting: has somebody answered meanwhile? */
-static void poll(struct rf_core *c, struct volume *v)
+static void poll_open_nodes(struct rf_core *c, struct volume *v)
 {
 	if (c->now < v->exclusion.poll_ns)
 		return;
 	v->exclusion.poll_ns = c->now + c->hb_ns / 2;
 	rf_each_other (c, j)
-		if (waits_for(v, &v->exclusion.node[j]))
+		if (is_waiting_for_node(v, &v->exclusion.node[j]))
 			rf_peer_read_slot(c, j);
 }
 
@@ -429,23 +432,23 @@ void rf_exclusion_advance(struct rf_core *c, struct volume *v)
 	rf_push(c, v, OP_EPOCH);
 	if (v->role != RF_ROLE_EXCLUDING)
 		return;
-	evict(c, v);
+	request_eviction(c, v);
 	if (RF_RULE(FRESH_READ, true) &&
 	    !rf_is_majority(c, v->exclusion.fresh_slots & v->exclusion.fresh_region)) {
-		read_fresh(c, v);
+		submit_fresh_reads(c, v);
 		return;
 	}
 #ifdef RF_MUTANT
-	believe_old_readings(c, v);
+	use_stale_slot_reads(c, v);
 #endif
-	judge_nodes(c, v);
-	if (!everybody_out(c, v) || rf_migrate_old_lease_holder(c, v)) {
-		poll(c, v);
+	classify_nodes(c, v);
+	if (!are_all_excluded(c, v) || rf_migrate_old_lease_holder(c, v)) {
+		poll_open_nodes(c, v);
 		return;
 	}
 	if (RF_RULE(ANNOUNCE, !rf_push_is_durable(c, &v->io.sector)))
 		return;
-	rf_emit_own_decision(c, v, RF_SAY_EXCLUDED, v->exclusion.excluded_by,
+	rf_emit_own_decision(c, v, RF_DECISION_EXCLUDED, v->exclusion.excluded_by,
 			     c->now - v->leadership.stage_ns);
 	rf_leadership_on_excluded(c, v);
 }

@@ -5,18 +5,18 @@
 
 #include "core.h"
 
-struct op;
+struct disk_op;
 struct volume;
 
 struct node_exclusion {
 	uint64_t seq, incarnation; /* of its newest slot record in the fresh read */
 	uint8_t readable;          /* disks on which the fresh read could decode its slot */
-	bool open;
-	bool arrived;          /* its slot is not a copy from the old area */
+	bool is_open;
+	bool has_switched;     /* its slot is not a copy from the old area */
 	bool is_confirmed_off; /* by an administrator, in its mailbox */
 	uint16_t held_s;       /* its maximum in-flight time (rule HELD) */
 	uint32_t fence_kind;   /* RF_FENCED_* */
-	uint32_t way;          /* RF_WAY_*; 0 = not excluded yet */
+	uint32_t method;       /* RF_WAY_*; 0 = not excluded yet */
 	uint64_t until_ns;     /* when its lease has expired, if its gate is open */
 };
 
@@ -30,12 +30,12 @@ struct exclusion {
 };
 
 void rf_exclusion_init(struct volume *v, struct node_exclusion *nodes);
-void rf_exclusion_restore(struct volume *v, const struct rf_life_volume *saved);
+void rf_exclusion_restore(struct volume *v, const struct rf_checkpoint_volume *saved);
 void rf_exclusion_begin(struct rf_core *c, struct volume *v);
 void rf_exclusion_abort(struct volume *v);
-void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			   const uint8_t *slots);
-void rf_exclusion_on_region(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_exclusion_on_region(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			    const uint8_t *region);
 void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s);
 void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, uint64_t epoch);

@@ -35,7 +35,7 @@ void rf_detector_on_adopted_owner(const struct rf_core *c, struct volume *v)
 	const struct peer *p = &c->peer[v->claim.owner];
 
 	rf_assert(v->claim.owner && v->role == RF_ROLE_CLAIMING);
-	v->detector.seen_ns = p->incarnation == v->claim.owner_incarnation ? p->moved_ns : 0;
+	v->detector.seen_ns = p->incarnation == v->claim.owner_incarnation ? p->progress_ns : 0;
 }
 
 void rf_detector_on_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s)
@@ -107,7 +107,8 @@ void rf_detector_check_stall(struct rf_core *c, uint64_t now)
 	if (now - c->now < c->hb_ns + c->suspect_ns / 2)
 		return;
 	c->last_input.wakeup_ns = now;
-	/* Rule DOUBT: another host may have taken this node's ID during so long a stall. */
+	/* Rule VERIFY_AFTER_STALL: another host may have taken this node's ID during so long a
+	 * stall. */
 	if (now - c->now >= c->super.timing.slot_timeout_ms * RF_MS_NS)
 		rf_slot_require_verification(c, now);
 	rf_each_volume (c, v)
@@ -170,8 +171,8 @@ void rf_detector_report_leader(struct rf_core *c, struct volume *v)
 	    !v->detector.is_suspected) {
 		v->detector.is_suspected = true;
 		if (!rf_peer_has_died(&c->peer[v->claim.owner]))
-			rf_emit_decision(c, v, RF_SAY_SUSPECT, v->claim.owner, v->claim.epoch,
-					 c->now - v->detector.seen_ns, 0);
+			rf_emit_decision(c, v, RF_DECISION_SUSPECT, v->claim.owner,
+					 v->claim.epoch, c->now - v->detector.seen_ns, 0);
 	} else if (leader) {
 		v->detector.is_suspected = false;
 	}
@@ -186,10 +187,10 @@ void rf_detector_report_leader(struct rf_core *c, struct volume *v)
 	v->detector.leader = leader;
 	v->detector.leader_epoch = v->claim.epoch;
 	if (leader)
-		rf_emit_decision(c, v, RF_SAY_LEADER, leader, v->claim.epoch,
+		rf_emit_decision(c, v, RF_DECISION_LEADER, leader, v->claim.epoch,
 				 v->claim.owner_incarnation, 0);
 	else
-		rf_emit_decision(c, v, RF_SAY_NO_LEADER, v->claim.owner, v->claim.epoch,
+		rf_emit_decision(c, v, RF_DECISION_NO_LEADER, v->claim.owner, v->claim.epoch,
 				 released                     ? RF_CAUSE_RELEASED
 				 : v->role == RF_ROLE_CLOSING ? v->closing.cause
 							      : RF_CAUSE_SILENCE,

@@ -8,8 +8,8 @@
 
 #include "state.h"
 
-#define STOLEN_BEATS 8u
-#define HEARD_BEATS 8u /* between two reads of a leader that is heard */
+#define STOLEN_SEQ_WINDOW 8u
+#define LEADER_READ_HEARTBEATS 8u /* between two reads of a leader that is heard */
 
 /* ---- own slot: content ---- */
 
@@ -28,20 +28,20 @@ static void fill_grants(const struct rf_core *c, struct rf_slot *s)
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < c->volumes && n < RF_SLOT_GRANTS; i++) {
-		const struct vote *w = &c->volume[i].vote;
+		const struct vote *vote = &c->volume[i].vote;
 
-		if (!w->candidate || w->candidate == c->me || !w->round ||
-		    w->until_ns <= c->now)
+		if (!vote->candidate || vote->candidate == c->me || !vote->round ||
+		    vote->until_ns <= c->now)
 			continue;
-		s->grants[n++] = (struct rf_grant){.epoch = w->epoch,
-						   .round = w->round,
+		s->grants[n++] = (struct rf_grant){.epoch = vote->epoch,
+						   .round = vote->round,
 						   .volume = (uint16_t)i,
-						   .candidate = (uint8_t)w->candidate};
+						   .candidate = (uint8_t)vote->candidate};
 	}
 }
 
 /* A prevote asked through the disk, for one volume at a time. */
-static void fill_want(const struct rf_core *c, struct rf_slot *s)
+static void fill_prevote(const struct rf_core *c, struct rf_slot *s)
 {
 	for (uint32_t n = 0; n < c->volumes; n++) {
 		const struct volume *v = &c->volume[(n + c->heartbeat.count) % c->volumes];
@@ -86,20 +86,20 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 static void fill_fences(const struct rf_core *c, struct rf_slot *s)
 {
 	rf_each_volume (c, v) {
-		bool earlier = v->leadership.is_slot_open && v->lease.fenced &&
+		bool earlier = v->leadership.is_slot_open && v->lease.restored_fence_kind &&
 			       (!v->local.fence.kind || !rf_owns_epoch(v));
-		uint16_t held_s = earlier ? v->lease.held_s : v->local.held_s;
+		uint16_t held_s = earlier ? v->lease.restored_held_s : v->local.held_s;
 
-		rf_fenced_set(&s->fenced, v->number,
-			      v->earlier.is_open ? v->earlier.kind
-			      : earlier          ? v->lease.fenced
-						 : v->local.fence.kind);
+		rf_fence_kinds_set(&s->fenced, v->number,
+				   v->earlier.is_open ? v->earlier.kind
+				   : earlier          ? v->lease.restored_fence_kind
+						      : v->local.fence.kind);
 		if (held_s > s->held_s)
 			s->held_s = held_s;
 	}
 }
 
-static bool idle(const struct rf_core *c)
+static bool are_volumes_idle(const struct rf_core *c)
 {
 	rf_each_volume (c, v) {
 		if (v->leadership.is_slot_open || v->role == RF_ROLE_CLOSING ||
@@ -114,7 +114,7 @@ static bool idle(const struct rf_core *c)
  * incarnation knows, the next one does not: but where the slot was not left free that one
  * waits out any lease.
  */
-static bool went_back(const struct rf_core *c)
+static bool is_rolled_back(const struct rf_core *c)
 {
 	return RF_RULE(FREE_INTACT, c->rollback.is_fatal);
 }
@@ -122,12 +122,12 @@ static bool went_back(const struct rf_core *c)
 /* FREE promises the next incarnation that nothing of this one will land any more. */
 static bool must_stay_joined(const struct rf_core *c)
 {
-	return went_back(c) || rf_earlier_gates_are_open(c);
+	return is_rolled_back(c) || rf_earlier_gates_are_open(c);
 }
 
-static bool may_free(const struct rf_core *c)
+static bool may_free_slot(const struct rf_core *c)
 {
-	return c->admin.is_leaving && !must_stay_joined(c) && idle(c);
+	return c->admin.is_leaving && !must_stay_joined(c) && are_volumes_idle(c);
 }
 
 static void encode_slot(struct rf_core *c)
@@ -145,7 +145,7 @@ static void encode_slot(struct rf_core *c)
 	memcpy(s->boot_id, c->cfg.boot_id, sizeof(s->boot_id));
 	memcpy(s->host, c->cfg.host, sizeof(s->host));
 	rf_self_repair_fill_slot(c, s);
-	s->state = may_free(c) ? RF_SLOT_FREE : RF_SLOT_JOINED;
+	s->state = may_free_slot(c) ? RF_SLOT_FREE : RF_SLOT_JOINED;
 	s->health = rf_health_flags(c);
 	s->priority = c->admin.priority;
 	s->write_us = c->io.write_us;
@@ -154,10 +154,10 @@ static void encode_slot(struct rf_core *c)
 	rf_peers_fill_heard(c, s->hears);
 	fill_gates(c, s);
 	fill_grants(c, s);
-	fill_want(c, s);
+	fill_prevote(c, s);
 	fill_fences(c, s);
 	rf_migrate_fill_slot(c, s);
-	rf_assert(s->state == RF_SLOT_JOINED || !rf_map_count(s->gate_open, c->volumes));
+	rf_assert(s->state == RF_SLOT_JOINED || !rf_bitmap_count(s->gate_open, c->volumes));
 	rf_slot_encode(record, &c->super.id, c->me, s);
 	rf_push_slot_update(c, record);
 }
@@ -168,9 +168,9 @@ void rf_slot_continue_after(struct rf_core *c, uint64_t seq)
 	c->slot.seq = seq;
 }
 
-void rf_slot_restore(struct rf_core *c, const struct rf_life *saved)
+void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved)
 {
-	c->slot.record = rf_life_slot(saved, &c->super, c->me);
+	c->slot.record = rf_checkpoint_decode_slot(saved, &c->super, c->me);
 	/* The exit message of the old process names the next sequence. */
 	rf_slot_continue_after(c, c->slot.record.seq + 1);
 	rf_push_slot_restore(c, saved->slot, saved->durable);
@@ -187,7 +187,7 @@ void rf_slot_mark_dirty(struct rf_core *c)
 
 /* The volume whose region is read behind the slot write: one that opens comes
  * first, for it waits. The others are read when the write is done. */
-static uint32_t chained_volume(const struct rf_core *c)
+static uint32_t choose_chained_volume(const struct rf_core *c)
 {
 	uint32_t found = RF_NO_VOLUME;
 
@@ -208,24 +208,25 @@ void rf_slot_push(struct rf_core *c)
 		encode_slot(c);
 		rf_heartbeat_prepare_exit(c);
 	}
-	rf_push_slot(c, chained_volume(c)); /* [write own slot -> read claim region] */
+	rf_push_slot(c, choose_chained_volume(c)); /* [write own slot -> read claim region] */
 }
 
 uint64_t rf_slot_durable_seq(const struct rf_core *c)
 {
-	return rf_majority_value(c->io.slot.done, c->disks);
+	return rf_majority_value(c->io.slot.durable, c->disks);
 }
 
-static void renew_others(struct rf_core *c, const struct op *op)
+static void renew_other_volumes(struct rf_core *c, const struct disk_op *op)
 {
-	struct io io = {.purpose = OP_RENEW, .tag = op->tag, .begun_ns = op->counts_ns};
+	struct disk_request io = {
+		.purpose = OP_RENEW, .tag = op->tag, .lease_start_ns = op->lease_start_ns};
 
 	for (io.volume = 0; io.volume < c->volumes; io.volume++)
 		if (io.volume != op->volume && rf_lease_is_renewed(&c->volume[io.volume]))
 			rf_op_start(c, op->disk, &io);
 }
 
-void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			const uint8_t *region)
 {
 	rf_assert(op->tag <= c->slot.seq);
@@ -233,7 +234,7 @@ void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct op *op
 		return;
 	if (region)
 		rf_lease_on_renewal(c, v, op, region);
-	renew_others(c, op);
+	renew_other_volumes(c, op);
 	rf_heartbeat_send_on_written(c, op->tag);
 }
 
@@ -248,33 +249,34 @@ void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns)
 /* Another incarnation in my slot. A disk that missed my join still shows an older
  * generation, and a ghost of an incarnation that died while it joined an older sequence:
  * neither is theft. One who lives keeps up with my sequence, beat for beat. */
-static bool stolen(const struct rf_core *c, const struct rf_slot *s)
+static bool is_slot_stolen(const struct rf_core *c, const struct rf_slot *s)
 {
 	return s->incarnation != c->incarnation && s->generation >= c->join.generation &&
-	       s->seq + STOLEN_BEATS > c->slot.seq;
+	       s->seq + STOLEN_SEQ_WINDOW > c->slot.seq;
 }
 
 /* The mailbox is never this node's to write. When it is a good one of another area,
  * somebody formatted this one under its daemons: their records must not come back. */
-static bool formatted(struct rf_core *c, uint32_t disk, enum rf_record_verdict mailbox)
+static bool detect_reformat(struct rf_core *c, uint32_t disk, enum rf_record_verdict mailbox)
 {
 	c->slot.foreign_disks &= (uint8_t)~DISK_BIT(disk);
 	c->slot.foreign_disks |= mailbox == RF_RECORD_FOREIGN ? DISK_BIT(disk) : 0;
 	return RF_RULE(FORMATTED, rf_is_majority(c, c->slot.foreign_disks));
 }
 
-void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		     const uint8_t *read)
 {
-	const uint8_t *box = read + c->super.id.stride_bytes;
+	const uint8_t *mailbox_record = read + c->super.id.stride_bytes;
 	struct rf_mailbox m;
 	struct rf_slot s;
 	bool readable;
-	enum rf_record_verdict mailbox = rf_mailbox_decode(box, &c->super.id, c->me, &m);
+	enum rf_record_verdict mailbox =
+		rf_mailbox_decode(mailbox_record, &c->super.id, c->me, &m);
 
 	(void)v;
-	if (formatted(c, op->disk, mailbox)) {
-		rf_halt_on_conflict(c, RF_SAY_FORMATTED, 0, 0);
+	if (detect_reformat(c, op->disk, mailbox)) {
+		rf_halt_on_conflict(c, RF_DECISION_FORMATTED, 0, 0);
 		return;
 	}
 	if (mailbox == RF_RECORD_OK)
@@ -284,13 +286,13 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct op *op,
 		return;
 	}
 	readable = rf_slot_decode(read, &c->super.id, c->me, &s) == RF_RECORD_OK;
-	if (RF_RULE(STOLEN, readable && stolen(c, &s))) {
-		rf_halt_on_conflict(c, RF_SAY_STOLEN, s.incarnation, s.generation);
+	if (RF_RULE(STOLEN, readable && is_slot_stolen(c, &s))) {
+		rf_halt_on_conflict(c, RF_DECISION_STOLEN, s.incarnation, s.generation);
 		return;
 	}
 	rf_rollback_check_slot(c, op, read);
 	/* where a changed area lay, any part of a later one may lie now */
-	if (op->begun_ns >= c->slot.verify_since_ns &&
+	if (op->submitted_ns >= c->slot.verify_since_ns &&
 	    (!c->super.changes || readable || mailbox == RF_RECORD_OK))
 		c->slot.verified_disks |= DISK_BIT(op->disk);
 	if (c->slot.verify_since_ns && rf_is_majority(c, c->slot.verified_disks))
@@ -304,45 +306,46 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct op *op,
  * cluster grow with the square of its nodes. Who cannot evict reads all the same: the wait for
  * a lease begins at a read (exclusion.c).
  */
-static bool heard_enough(const struct rf_core *c, const struct volume *v)
+static bool can_skip_leader_read(const struct rf_core *c, const struct volume *v)
 {
 	const struct peer *p = &c->peer[v->claim.owner];
 	struct rf_fence leader;
 
 	return v->local.can & RF_FENCE_CAN_EVICT && rf_declaration_of_leader(c, v, &leader) &&
 	       rf_fence_aborts(&v->local.fence, &leader) && rf_peer_has_echoed(c, p) &&
-	       c->now - p->net_ns < c->hb_ns && c->now - v->detector.seen_ns < c->hb_ns &&
-	       c->now - p->read_ns < HEARD_BEATS * c->hb_ns;
+	       c->now - p->heard_ns < c->hb_ns && c->now - v->detector.seen_ns < c->hb_ns &&
+	       c->now - p->read_ns < LEADER_READ_HEARTBEATS * c->hb_ns;
 }
 
-static void read_leaders(struct rf_core *c)
+static void read_leader_slots(struct rf_core *c)
 {
 	rf_each_volume (c, v)
 		if (v->claim.owner && v->claim.owner != c->me &&
 		    v->claim.state == RF_EPOCH_CLAIMED &&
-		    c->peer[v->claim.owner].asked_ns != c->now && !heard_enough(c, v))
+		    c->peer[v->claim.owner].read_submitted_ns != c->now &&
+		    !can_skip_leader_read(c, v))
 			rf_peer_read_slot(c, v->claim.owner);
 }
 
 /* ---- the beat ---- */
 
-static void leave(struct rf_core *c)
+static void advance_shutdown(struct rf_core *c)
 {
 	bool freed = c->slot.record.state == RF_SLOT_FREE;
 
 	if (!c->admin.is_leaving)
 		return;
-	if (must_stay_joined(c) && idle(c)) {
+	if (must_stay_joined(c) && are_volumes_idle(c)) {
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
 		return;
 	}
 	/* as soon as it may be said, and once: a write that hangs must not make this
 	 * node write its slot as fast as the disk can */
-	if (!freed && may_free(c))
+	if (!freed && may_free_slot(c))
 		rf_slot_mark_dirty(c);
 	if (!freed || rf_slot_durable_seq(c) < c->slot.record.seq)
 		return;
-	rf_emit_own_decision(c, NULL, RF_SAY_LEFT, c->join.generation, 0);
+	rf_emit_own_decision(c, NULL, RF_DECISION_LEFT, c->join.generation, 0);
 	rf_halt(c, RF_CAUSE_SHUTDOWN);
 }
 
@@ -365,7 +368,7 @@ void rf_heartbeat_start(struct rf_core *c)
 	c->heartbeat.next_ns = c->now;
 }
 
-static void beat(struct rf_core *c)
+static void run_heartbeat(struct rf_core *c)
 {
 	rf_heartbeat_send_schedule(c, c->heartbeat.next_ns);
 	c->heartbeat.next_ns += c->hb_ns;
@@ -377,9 +380,9 @@ static void beat(struct rf_core *c)
 	rf_push_retry(c);
 	rf_slot_mark_dirty(c);
 	c->heartbeat.write_after_ns = c->now + c->hb_ns / 16;
-	rf_op_read(c, OP_OWN, RF_NO_VOLUME, 0, 0);
+	rf_op_read(c, OP_OWN_SLOT, RF_NO_VOLUME, 0, 0);
 	rf_peers_extend_restarting(c);
-	read_leaders(c);
+	read_leader_slots(c);
 	rf_peers_scan(c);
 	rf_isolation_tick(c);
 	rf_self_repair_tick(c);
@@ -389,11 +392,11 @@ static void beat(struct rf_core *c)
 void rf_heartbeat_advance(struct rf_core *c)
 {
 	rf_assert(!c->admin.is_halted && c->join.stage == JOIN_DONE);
-	leave(c);
+	advance_shutdown(c);
 	if (c->admin.is_halted)
 		return;
 	if (c->now >= c->heartbeat.next_ns)
-		beat(c);
+		run_heartbeat(c);
 	rf_slot_push(c);
 	rf_heartbeat_send_advance(c);
 }

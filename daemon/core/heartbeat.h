@@ -5,7 +5,7 @@
 
 #include "core.h"
 
-struct op;
+struct disk_op;
 struct volume;
 
 struct heartbeat {
@@ -32,15 +32,16 @@ uint32_t rf_health_flags(const struct rf_core *c);
 
 /* Give the first record of this process the sequence `seq` + 1. */
 void rf_slot_continue_after(struct rf_core *c, uint64_t seq);
-void rf_slot_restore(struct rf_core *c, const struct rf_life *saved);
+void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved);
 /* Write the slot as soon as possible, because its content has changed. */
 void rf_slot_mark_dirty(struct rf_core *c);
 void rf_slot_push(struct rf_core *c);
-/* Block all writes until a majority shows that the slot is still this node's (rule DOUBT). */
+/* Block all writes until a majority shows that the slot is still this node's (rule
+ * VERIFY_AFTER_STALL). */
 void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns);
-void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			const uint8_t *region);
-void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		     const uint8_t *read);
 /* Return the highest sequence that is durable on a majority of the disks. */
 uint64_t rf_slot_durable_seq(const struct rf_core *c);

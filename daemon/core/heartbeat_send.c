@@ -23,10 +23,10 @@ bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
  * boot, and what was recorded in an earlier one would fit again. */
 uint64_t rf_heartbeat_clock(const struct rf_core *c)
 {
-	return c->now + (RF_RULE(CLOCK_OF_LIFE, true) ? c->incarnation >> 1 : 0);
+	return c->now + (RF_RULE(INCARNATION_CLOCK, true) ? c->incarnation >> 1 : 0);
 }
 
-static void choose_echo(struct rf_core *c, struct rf_msg *m)
+static void choose_echo_peer(struct rf_core *c, struct rf_msg *m)
 {
 	for (uint32_t n = 1; n <= c->nodes; n++) {
 		uint32_t j = 1 + (c->heartbeat.count + n) % c->nodes;
@@ -41,7 +41,7 @@ static void choose_echo(struct rf_core *c, struct rf_msg *m)
 	}
 }
 
-static uint32_t led_count(const struct rf_core *c)
+static uint32_t count_announced_volumes(const struct rf_core *c)
 {
 	uint32_t n = 0;
 
@@ -50,10 +50,11 @@ static uint32_t led_count(const struct rf_core *c)
 	return n;
 }
 
-static void send(struct rf_core *c)
+static void emit_heartbeat(struct rf_core *c)
 {
 	struct rf_msg m = {.kind = RF_WIRE_HEARTBEAT};
-	uint32_t parts = (led_count(c) + RF_HEARTBEAT_ENTRIES - 1) / RF_HEARTBEAT_ENTRIES;
+	uint32_t parts =
+		(count_announced_volumes(c) + RF_HEARTBEAT_ENTRIES - 1) / RF_HEARTBEAT_ENTRIES;
 
 	c->sender.sent_ns = c->now;
 	c->sender.due_ns = 0;
@@ -65,7 +66,7 @@ static void send(struct rf_core *c)
 	m.heartbeat.priority = c->admin.priority;
 	m.heartbeat.parts = (uint8_t)(parts ? parts : 1);
 	rf_peers_fill_heard(c, m.heartbeat.hears);
-	choose_echo(c, &m);
+	choose_echo_peer(c, &m);
 	rf_each_volume (c, v) {
 		if (!rf_heartbeat_announces(c, v))
 			continue;
@@ -86,7 +87,7 @@ static void send(struct rf_core *c)
 void rf_heartbeat_send(struct rf_core *c)
 {
 	c->sender.is_pending = false;
-	send(c);
+	emit_heartbeat(c);
 }
 
 void rf_heartbeat_send_after_write(struct rf_core *c)
@@ -108,7 +109,7 @@ void rf_heartbeat_send_on_written(struct rf_core *c, uint64_t seq)
 		rf_heartbeat_send(c);
 }
 
-static void send_by(struct rf_core *c, uint64_t at_ns)
+static void set_send_deadline(struct rf_core *c, uint64_t at_ns)
 {
 	rf_assert(at_ns && c->join.stage == JOIN_DONE);
 	if (!c->sender.due_ns || at_ns < c->sender.due_ns)
@@ -119,9 +120,9 @@ void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns)
 {
 	/* the disk was slower than a beat: say so, with the old sequence */
 	if (c->sender.is_pending)
-		send(c);
-	else if (RF_RULE(OVERDUE, led_count(c)))
-		send_by(c, due_ns + c->hb_ns / 4);
+		emit_heartbeat(c);
+	else if (RF_RULE(OVERDUE, count_announced_volumes(c)))
+		set_send_deadline(c, due_ns + c->hb_ns / 4);
 	c->sender.is_pending = true;
 }
 
@@ -129,13 +130,13 @@ void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns)
 void rf_heartbeat_send_on_prevote(struct rf_core *c, const struct volume *v)
 {
 	if (RF_RULE(ANSWER, rf_heartbeat_announces(c, v)))
-		send_by(c, c->sender.sent_ns + c->hb_ns / 8);
+		set_send_deadline(c, c->sender.sent_ns + c->hb_ns / 8);
 }
 
 void rf_heartbeat_send_advance(struct rf_core *c)
 {
 	if (c->sender.due_ns && c->now >= c->sender.due_ns)
-		send(c);
+		emit_heartbeat(c);
 }
 
 /* With each write of the slot anew: one that lands after the death is no life sign, and
@@ -152,11 +153,11 @@ void rf_heartbeat_prepare_exit(struct rf_core *c)
 	m.heartbeat.health = rf_health_flags(c) | RF_HEALTH_DIED;
 	m.heartbeat.priority = c->admin.priority;
 	m.heartbeat.parts = 1;
-	rf_emit_exit_message(c, RF_WILL_DIED, &m);
+	rf_emit_exit_message(c, RF_EXIT_MESSAGE_DIED, &m);
 	if (!c->cfg.restart_ms)
 		return;
 	m.heartbeat.health = rf_health_flags(c) | RF_HEALTH_RESTARTING;
 	m.heartbeat.echo_held_us = rf_ns_to_us(c->cfg.restart_ms * RF_MS_NS);
 	rf_peers_fill_heard(c, m.heartbeat.hears);
-	rf_emit_exit_message(c, RF_WILL_RESTARTS, &m);
+	rf_emit_exit_message(c, RF_EXIT_MESSAGE_RESTARTING, &m);
 }

@@ -14,38 +14,42 @@
  * costs an epoch: while they end before they are active, the next is tried half as often, and
  * not at the same moment as on the other nodes, where it may be no better.
  */
-static uint64_t holdoff(struct rf_core *c, const struct volume *v, enum rf_cause cause)
+static uint64_t compute_holdoff_ns(struct rf_core *c, const struct volume *v,
+				   enum rf_cause cause)
 {
-	static const uint8_t suspects[RF_CAUSE_LAST + 1] = {
+	static const uint8_t suspect_timeouts[RF_CAUSE_LAST + 1] = {
 		[RF_CAUSE_RESIGNED] = 4,   [RF_CAUSE_HANDOVER] = 4, [RF_CAUSE_ISOLATED] = 2,
 		[RF_CAUSE_RECONCILE] = 10, [RF_CAUSE_GATE] = 2,     [RF_CAUSE_EXPIRED] = 2};
 
-	uint32_t most = cause == RF_CAUSE_RECONCILE ? HOOK_DOUBLINGS : GATE_DOUBLINGS;
-	uint32_t doublings = v->holdoff.failures < most ? v->holdoff.failures : most;
+	uint32_t max_doublings = cause == RF_CAUSE_RECONCILE ? HOOK_DOUBLINGS : GATE_DOUBLINGS;
+	uint32_t doublings =
+		v->holdoff.failures < max_doublings ? v->holdoff.failures : max_doublings;
 	uint64_t wait;
 
 	rf_assert(cause <= RF_CAUSE_LAST && v->holdoff.failures <= HOOK_DOUBLINGS);
-	wait = suspects[cause] * c->suspect_ns +
+	wait = suspect_timeouts[cause] * c->suspect_ns +
 	       (cause == RF_CAUSE_ISOLATED ? c->isolation_ns : 0);
 	wait <<= doublings;
 	return wait + (doublings ? wait / 64 * rf_random(c, 8) : 0);
 }
 
-static void count_fruitless(struct rf_core *c, struct volume *v, enum rf_cause cause)
+static void count_failed_promotion(struct rf_core *c, struct volume *v, enum rf_cause cause)
 {
 	if ((cause != RF_CAUSE_GATE && cause != RF_CAUSE_RECONCILE) ||
 	    v->holdoff.failures == HOOK_DOUBLINGS)
 		return;
 	rf_assert(v->role == RF_ROLE_CLOSING && v->holdoff.until_ns > c->now);
 	if (++v->holdoff.failures == 2)
-		rf_emit_own_decision(c, v, RF_SAY_HOLDOFF, cause, v->holdoff.until_ns - c->now);
+		rf_emit_own_decision(c, v, RF_DECISION_HOLDOFF, cause,
+				     v->holdoff.until_ns - c->now);
 }
 
 void rf_holdoff_on_closing(struct rf_core *c, struct volume *v)
 {
 	rf_assert(v->role == RF_ROLE_CLOSING);
-	v->holdoff.until_ns = c->now + holdoff(c, v, v->leadership.history.end_cause);
-	count_fruitless(c, v, v->closing.cause);
+	v->holdoff.until_ns =
+		c->now + compute_holdoff_ns(c, v, v->leadership.history.end_cause);
+	count_failed_promotion(c, v, v->closing.cause);
 }
 
 /* The drain and the hooks may have used up the hold-off, and other nodes can begin only now. */
@@ -80,7 +84,7 @@ void rf_holdoff_on_handover(const struct rf_core *c, struct volume *v, uint32_t 
 }
 
 /* Rule RANK: this node gave way, another has led since, and is suspected or dead. */
-static bool successor_failed(const struct rf_core *c, const struct volume *v)
+static bool has_next_leader_failed(const struct rf_core *c, const struct volume *v)
 {
 	return (v->closing.cause == RF_CAUSE_RESIGNED ||
 		v->closing.cause == RF_CAUSE_HANDOVER) &&
@@ -90,6 +94,6 @@ static bool successor_failed(const struct rf_core *c, const struct volume *v)
 
 void rf_holdoff_advance(const struct rf_core *c, struct volume *v)
 {
-	if (c->now < v->holdoff.until_ns && successor_failed(c, v))
+	if (c->now < v->holdoff.until_ns && has_next_leader_failed(c, v))
 		v->holdoff.until_ns = 0;
 }

@@ -6,7 +6,7 @@
 
 /* ---- memory ---- */
 
-static uint32_t ops_max(const struct rf_core_config *cfg)
+static uint32_t count_ops(const struct rf_core_config *cfg)
 {
 	const struct rf_super *s = &cfg->super;
 
@@ -20,10 +20,10 @@ uint32_t rf_core_effects_max(const struct rf_core_config *cfg)
 {
 	const struct rf_super *s = &cfg->super;
 
-	return ops_max(cfg) + 512 + 20 * s->volumes + 4 * s->id.nodes;
+	return count_ops(cfg) + 512 + 20 * s->volumes + 4 * s->id.nodes;
 }
 
-static size_t arena_bytes(const struct rf_core_config *cfg)
+static size_t get_arena_bytes(const struct rf_core_config *cfg)
 {
 	return 5 * RF_MESSAGE_BYTES + 48 * (size_t)cfg->super.volumes + RF_MESSAGE_BYTES;
 }
@@ -59,9 +59,9 @@ static struct layout plan_layout(const struct rf_core_config *cfg)
 	reserve_bytes(&l.bytes, sizeof(struct rf_core));
 	l.peers = reserve_bytes(&l.bytes, nodes * sizeof(struct peer));
 	l.volumes = reserve_bytes(&l.bytes, s->volumes * sizeof(struct volume));
-	l.ops = reserve_bytes(&l.bytes, ops_max(cfg) * sizeof(struct op));
+	l.ops = reserve_bytes(&l.bytes, count_ops(cfg) * sizeof(struct disk_op));
 	l.queue = reserve_bytes(&l.bytes, rf_core_effects_max(cfg) * sizeof(struct rf_effect));
-	l.arena = reserve_bytes(&l.bytes, arena_bytes(cfg));
+	l.arena = reserve_bytes(&l.bytes, get_arena_bytes(cfg));
 	l.first_volume = reserve_bytes(&l.bytes, s->volumes * l.volume_bytes);
 	return l;
 }
@@ -74,14 +74,14 @@ size_t rf_core_bytes(const struct rf_core_config *cfg)
 size_t rf_core_io_max(const struct rf_core_config *cfg)
 {
 	const struct rf_super *s = &cfg->super;
-	uint64_t most = rf_max_u64(rf_geo_slots_bytes(s), rf_geo_region_bytes(s));
+	uint64_t largest = rf_max_u64(rf_geo_slots_bytes(s), rf_geo_region_bytes(s));
 
-	return (size_t)rf_max_u64(most, 2 * rf_geo_half_bytes(s) * s->id.nodes);
+	return (size_t)rf_max_u64(largest, 2 * rf_geo_half_bytes(s) * s->id.nodes);
 }
 
 /* ---- init ---- */
 
-static void init_volumes(struct rf_core *c, uint8_t *base, const struct layout *l)
+static void init_core_volumes(struct rf_core *c, uint8_t *base, const struct layout *l)
 {
 	uint8_t *block = base + l->first_volume;
 
@@ -100,7 +100,7 @@ static void init_volumes(struct rf_core *c, uint8_t *base, const struct layout *
 	rf_assert(block == base + l->bytes);
 }
 
-static void init_times(struct rf_core *c)
+static void init_timeouts(struct rf_core *c)
 {
 	const struct rf_timing *t = &c->super.timing;
 
@@ -136,15 +136,15 @@ struct rf_core *rf_core_init(void *memory, const struct rf_core_config *cfg)
 	c->disks = s->disk_count;
 	c->me = cfg->node;
 	c->incarnation = cfg->incarnation;
-	init_times(c);
-	rf_step_init(c, (void *)(base + l.queue), base + l.arena, arena_bytes(cfg));
-	init_volumes(c, base, &l);
-	rf_op_init(c, (void *)(base + l.ops), ops_max(cfg));
+	init_timeouts(c);
+	rf_step_init(c, (void *)(base + l.queue), base + l.arena, get_arena_bytes(cfg));
+	init_core_volumes(c, base, &l);
+	rf_op_init(c, (void *)(base + l.ops), count_ops(cfg));
 	rf_peers_init(c, (void *)(base + l.peers));
 	rf_admin_init(c);
 	rf_heartbeat_start(c);
 	rf_join_init(c);
-	if (cfg->life)
+	if (cfg->checkpoint)
 		rf_resume_begin(c);
 	return c;
 }

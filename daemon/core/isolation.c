@@ -9,78 +9,82 @@
  */
 #include "state.h"
 
-#define UNFIT                                                                          \
+#define INELIGIBLE_HEALTH                                                              \
 	(RF_HEALTH_NO_LINK | RF_HEALTH_PAUSED | RF_HEALTH_BARRED | RF_HEALTH_STOPPED | \
 	 RF_HEALTH_WRITE_FAILING)
 
-struct sides {
-	uint32_t beating, heard; /* nodes whose slots beat, those I hear; with me */
-	uint64_t larger_ns; /* the last word of an unheard node that hears more; 0 = none */
+struct partition {
+	uint32_t alive, heard; /* nodes whose slots beat, those I hear; with me */
+	uint64_t
+		larger_side_ns; /* the last word of an unheard node that hears more; 0 = none */
 };
 
 /*
  * Rule CARRIER: a node without a carrier knows which side is cut. No client reaches it, so that
  * any other that could lead, and has one, is the larger side: of two nodes, too.
  */
-static bool better_linked(const struct rf_core *c, const struct peer *p)
+static bool has_better_link(const struct rf_core *c, const struct peer *p)
 {
-	return RF_RULE(CARRIER,
-		       c->isolation.no_carrier_ns && !(p->health & UNFIT) && p->priority);
+	return RF_RULE(CARRIER, c->isolation.no_carrier_ns &&
+					!(p->health & INELIGIBLE_HEALTH) && p->priority);
 }
 
-static struct sides look(const struct rf_core *c)
+static struct partition survey_partition(const struct rf_core *c)
 {
-	struct sides s = {.beating = 1, .heard = 1};
+	struct partition s = {.alive = 1, .heard = 1};
 
 	rf_each_other (c, j) {
 		/* seen to move: of what is not known yet there is no side */
-		bool beats = rf_peer_may_be_alive(c, j) && c->peer[j].moved_ns;
+		bool is_alive = rf_peer_may_be_alive(c, j) && c->peer[j].progress_ns;
 
-		s.beating += beats;
-		s.heard += beats && rf_peer_is_heard(c, j);
+		s.alive += is_alive;
+		s.heard += is_alive && rf_peer_is_heard(c, j);
 	}
 	rf_each_other (c, j) {
 		const struct peer *p = &c->peer[j];
 
 		if (rf_peer_may_be_alive(c, j) && !rf_peer_is_heard(c, j) &&
-		    (rf_map_count(p->hears, c->nodes) > s.heard || better_linked(c, p)))
-			s.larger_ns = rf_max_u64(s.larger_ns, p->disk_seq_ns);
+		    (rf_bitmap_count(p->hears, c->nodes) > s.heard || has_better_link(c, p)))
+			s.larger_side_ns = rf_max_u64(s.larger_side_ns, p->disk_seq_ns);
 	}
 	return s;
 }
 
 /*
- * Rule SIDE_LIVES: what a slot said before the network went is no larger side. Where it went
- * with the disk (one switch for both) nothing newer is read, and nobody can take over either.
- * A slot that was written after the silence began is read two beats later at the latest.
+ * Rule PARTITION_ALIVE: what a slot said before the network went is no larger side. Where it
+ * went with the disk (one switch for both) nothing newer is read, and nobody can take over
+ * either. A slot that was written after the silence began is read two beats later at the
+ * latest.
  */
-static bool of_before(const struct rf_core *c, const struct sides *s)
+static bool is_survey_stale(const struct rf_core *c, const struct partition *s)
 {
-	return RF_RULE(SIDE_LIVES,
-		       s->larger_ns && s->larger_ns < c->isolation.since_ns + 2 * c->hb_ns);
+	return RF_RULE(PARTITION_ALIVE,
+		       s->larger_side_ns &&
+			       s->larger_side_ns < c->isolation.since_ns + 2 * c->hb_ns);
 }
 
 void rf_isolation_tick(struct rf_core *c)
 {
-	struct sides s = look(c);
-	bool unplugged = RF_RULE(CARRIER, c->isolation.no_carrier_ns),
-	     fewer = 2 * s.heard < s.beating;
-	bool alone = (fewer || unplugged) && !RF_RULE(ISOLATION, !s.larger_ns);
+	struct partition s = survey_partition(c);
+	bool has_no_carrier = RF_RULE(CARRIER, c->isolation.no_carrier_ns),
+	     is_minority = 2 * s.heard < s.alive;
+	bool is_isolated =
+		(is_minority || has_no_carrier) && !RF_RULE(ISOLATION, !s.larger_side_ns);
 	/* when this beat was due: a microsecond of delay would cost a whole one more */
 	uint64_t due_ns = c->heartbeat.next_ns - c->hb_ns;
 
 	if (c->maintenance.is_active)
-		alone = false; /* nobody would take what it gives up */
-	c->isolation.since_ns = !alone                  ? 0
+		is_isolated = false; /* nobody would take what it gives up */
+	c->isolation.since_ns = !is_isolated            ? 0
 				: c->isolation.since_ns ? c->isolation.since_ns
 							: due_ns;
-	if (!alone || of_before(c, &s) ||
-	    (!unplugged && c->now - c->isolation.since_ns < c->isolation_ns))
+	if (!is_isolated || is_survey_stale(c, &s) ||
+	    (!has_no_carrier && c->now - c->isolation.since_ns < c->isolation_ns))
 		return;
 	rf_each_volume (c, v) {
 		if (!rf_owns_epoch(v))
 			continue;
-		rf_emit_own_decision(c, v, RF_SAY_ISOLATED, s.heard, s.beating);
+		rf_emit_own_decision(c, v, RF_DECISION_ISOLATED, s.heard, s.alive);
 		rf_leadership_lose(c, v, RF_CAUSE_ISOLATED, 0);
 	}
 }

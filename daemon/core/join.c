@@ -12,7 +12,8 @@ void rf_join_init(struct rf_core *c)
 	c->join.began_ns = c->now;
 }
 
-void rf_join_restore(struct rf_core *c, const struct rf_life *saved, uint64_t until_ns)
+void rf_join_restore(struct rf_core *c, const struct rf_core_checkpoint *saved,
+		     uint64_t until_ns)
 {
 	struct join *j = &c->join;
 
@@ -27,21 +28,21 @@ void rf_join_restore(struct rf_core *c, const struct rf_life *saved, uint64_t un
 
 void rf_join_schedule_read(struct rf_core *c, uint64_t at_ns)
 {
-	c->join.look_ns = at_ns;
+	c->join.next_read_ns = at_ns;
 }
 
-static void enter(struct rf_core *c, enum join_stage stage)
+static void enter_join_stage(struct rf_core *c, enum join_stage stage)
 {
 	struct join *j = &c->join;
 
 	rf_assert(stage > j->stage || stage == JOIN_WATCH);
 	j->stage = stage;
 	j->done = j->failed = 0;
-	j->look_ns = c->now;
+	j->next_read_ns = c->now;
 }
 
 /* Once a beat. */
-static bool again(struct rf_core *c, uint64_t *at_ns)
+static bool is_retry_due(struct rf_core *c, uint64_t *at_ns)
 {
 	if (c->now < *at_ns)
 		return false;
@@ -52,9 +53,9 @@ static bool again(struct rf_core *c, uint64_t *at_ns)
 /* ---- reading the slots ---- */
 
 /* A stand-in says that the daemon died where it could say free. */
-static bool is_closed(const struct rf_slot *s)
+static bool is_slot_closed(const struct rf_slot *s)
 {
-	return s->state == RF_SLOT_FREE || RF_RULE(LAST_WORD, s->health & RF_HEALTH_DIED);
+	return s->state == RF_SLOT_FREE || RF_RULE(CRASH_RECORD, s->health & RF_HEALTH_DIED);
 }
 
 /*
@@ -62,13 +63,13 @@ static bool is_closed(const struct rf_slot *s)
  * boot of this host, where one daemon at a time has this node id and the last one is
  * known to have died. Of another boot nothing is known: a twin may only stand still.
  */
-static bool is_gone(const struct rf_core *c, const struct rf_slot *s)
+static bool is_slot_writer_gone(const struct rf_core *c, const struct rf_slot *s)
 {
-	return is_closed(s) ||
+	return is_slot_closed(s) ||
 	       (c->cfg.crashed && !memcmp(s->boot_id, c->cfg.boot_id, sizeof(s->boot_id)));
 }
 
-static void own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
+static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 {
 	struct join *j = &c->join;
 	struct rf_slot s;
@@ -77,18 +78,18 @@ static void own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 		j->unreadable = true;
 		return;
 	}
-	j->own_found |= DISK_BIT(disk);
-	j->watched[disk] = (struct watched){.seq = s.seq, .incarnation = s.incarnation};
+	j->readable_disks |= DISK_BIT(disk);
+	j->watched[disk] = (struct watched_slot){.seq = s.seq, .incarnation = s.incarnation};
 	if (s.seq < j->old_seq)
 		return;
 	if (s.seq > j->old_seq)
-		j->agree = 0;
-	j->agree |= DISK_BIT(disk);
+		j->newest_disks = 0;
+	j->newest_disks |= DISK_BIT(disk);
 	j->old_seq = s.seq;
 	j->old_incarnation = s.incarnation;
 	j->old_generation = s.generation;
-	j->unclean = !is_closed(&s);
-	j->gone = is_gone(c, &s);
+	j->unclean = !is_slot_closed(&s);
+	j->is_writer_gone = is_slot_writer_gone(c, &s);
 	/* on this host the gate is drained instead (rule EARLIER_GATES) */
 	j->held_s = memcmp(s.host, c->cfg.host, sizeof(s.host)) ? s.held_s : 0;
 	rf_admin_restore_stop_seq(c, s.order_seq);
@@ -107,7 +108,7 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 		else if (c->join.stage == JOIN_RESUME)
 			rf_resume_check_slot(c, record);
 		else
-			own_slot(c, disk, record);
+			record_own_slot(c, disk, record);
 	}
 	c->join.done |= DISK_BIT(disk);
 }
@@ -117,7 +118,7 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
  * wait until no write of the earlier incarnation can land any more; and until its
  * gates are shut and drained by themselves, should they not answer (rule EARLIER_GATES).
  */
-static uint64_t watch_ns(const struct rf_core *c)
+static uint64_t get_watch_time_ns(const struct rf_core *c)
 {
 	const struct rf_timing *t = &c->super.timing;
 	uint64_t ms = rf_max_u64(t->slot_timeout_ms, t->inflight_ms);
@@ -131,31 +132,32 @@ static uint64_t watch_ns(const struct rf_core *c)
 static void begin_watch(struct rf_core *c)
 {
 	uint64_t wait =
-		rf_max_u64(watch_ns(c), RF_RULE(SETTLE, true) ? rf_migrate_wait_left_ns(c) : 0);
+		rf_max_u64(get_watch_time_ns(c),
+			   RF_RULE(OLD_AREA_WAIT, true) ? rf_migrate_wait_left_ns(c) : 0);
 
 	rf_assert(!c->io.slot.version); /* while nothing of this incarnation is written */
 	c->join.until_ns = c->now + wait;
-	enter(c, JOIN_WATCH);
-	rf_emit_own_decision(c, NULL, RF_SAY_JOIN_WAIT, wait, c->join.old_generation);
+	enter_join_stage(c, JOIN_WATCH);
+	rf_emit_own_decision(c, NULL, RF_DECISION_JOIN_WAIT, wait, c->join.old_generation);
 }
 
-static void begin_ballots(struct rf_core *c)
+static void begin_ballot_reads(struct rf_core *c)
 {
-	enter(c, JOIN_BALLOTS);
+	enter_join_stage(c, JOIN_BALLOTS);
 	c->join.until_ns = c->now + c->hb_ns;
 	rf_each_volume (c, v)
 		v->join.done = v->join.readable = 0;
 }
 
-static void slots_read(struct rf_core *c)
+static void finish_slot_reads(struct rf_core *c)
 {
 	struct join *j = &c->join;
-	bool known = rf_is_majority(c, j->own_found);
+	bool known = rf_is_majority(c, j->readable_disks);
 
 	if (!known) { /* unreadable is not free; and its sequence is lost */
 		j->unclean = true;
-		j->gone = false;
-		rf_emit_own_decision(c, NULL, RF_SAY_UNREADABLE, 0, RF_KIND_SLOT);
+		j->is_writer_gone = false;
+		rf_emit_own_decision(c, NULL, RF_DECISION_UNREADABLE, 0, RF_KIND_SLOT);
 		j->old_seq = rf_max_u64(j->old_seq, rf_seq_after_loss(c));
 		j->old_generation = rf_max_u64(j->old_generation, c->cfg.unix_ns / 1000000000);
 	}
@@ -166,20 +168,20 @@ static void slots_read(struct rf_core *c)
 		j->unclean = true;
 	/* A disk that does not show the last record may have it, or an older one,
 	 * still to come: the earlier incarnation left when a majority had it. */
-	if (RF_RULE(FREE_EVERYWHERE, rf_count_disks(j->agree) < c->disks))
+	if (RF_RULE(FREE_EVERYWHERE, rf_count_disks(j->newest_disks) < c->disks))
 		j->unclean = true;
-	if (j->unclean || RF_RULE(SETTLE, rf_migrate_wait_left_ns(c)))
+	if (j->unclean || RF_RULE(OLD_AREA_WAIT, rf_migrate_wait_left_ns(c)))
 		begin_watch(c);
 	else
-		begin_ballots(c);
+		begin_ballot_reads(c);
 }
 
 /* ---- watching, and looking again ---- */
 
-static void read_own(struct rf_core *c)
+static void poll_own_slot(struct rf_core *c)
 {
-	if (again(c, &c->join.look_ns))
-		rf_op_read(c, OP_OWN, RF_NO_VOLUME, 0, 0);
+	if (is_retry_due(c, &c->join.next_read_ns))
+		rf_op_read(c, OP_OWN_SLOT, RF_NO_VOLUME, 0, 0);
 }
 
 /*
@@ -188,28 +190,28 @@ static void read_own(struct rf_core *c)
  * on different disks are never compared: what a dead incarnation left on some of them only is
  * no movement.
  */
-static void look_watching(struct rf_core *c, uint32_t disk, const struct rf_slot *s)
+static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf_slot *s)
 {
 	struct join *j = &c->join;
-	struct watched *w = &j->watched[disk];
+	struct watched_slot *w = &j->watched[disk];
 	bool first = w->seq == 0; /* format writes sequence 1 */
 
 	if (w->seq == s->seq && w->incarnation == s->incarnation)
 		return;
-	*w = (struct watched){.seq = s->seq, .incarnation = s->incarnation};
+	*w = (struct watched_slot){.seq = s->seq, .incarnation = s->incarnation};
 	j->old_seq = rf_max_u64(j->old_seq, s->seq);
 	if (RF_RULE(GENERATION, s->generation > j->old_generation))
 		j->old_generation = s->generation;
 	if (first)
 		return;
-	j->gone = is_gone(c, s);
-	if (j->moved & DISK_BIT(disk)) {
-		rf_halt_on_conflict(c, RF_SAY_JOIN_REFUSED, s->incarnation, s->generation);
+	j->is_writer_gone = is_slot_writer_gone(c, s);
+	if (j->changed_disks & DISK_BIT(disk)) {
+		rf_halt_on_conflict(c, RF_DECISION_JOIN_REFUSED, s->incarnation, s->generation);
 		return;
 	}
 	/* it may have been a renewal of somebody who died since: all waits begin anew */
-	j->moved |= DISK_BIT(disk);
-	j->until_ns = rf_max_u64(j->until_ns, c->now + watch_ns(c));
+	j->changed_disks |= DISK_BIT(disk);
+	j->until_ns = rf_max_u64(j->until_ns, c->now + get_watch_time_ns(c));
 	j->done = 0;
 }
 
@@ -218,21 +220,22 @@ static void look_watching(struct rf_core *c, uint32_t disk, const struct rf_slot
  * read, and that may have taken long. Who took the slot meanwhile is watched like any
  * other. What cannot be read now could a little while ago: somebody may be at it.
  */
-static void look_again(struct rf_core *c, const struct op *op, const struct rf_slot *s)
+static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *op,
+				      const struct rf_slot *s)
 {
 	struct join *j = &c->join;
-	const struct watched *w = &j->watched[op->disk];
+	const struct watched_slot *w = &j->watched[op->disk];
 	bool same = !s || (w->seq == s->seq && w->incarnation == s->incarnation);
 
 	rf_assert(!c->io.slot.version);
-	if (RF_RULE(JOIN_LOOK, !same)) {
-		look_watching(c, op->disk, s);
-		if (!c->admin.is_halted && j->moved & DISK_BIT(op->disk))
+	if (RF_RULE(JOIN_RECHECK, !same)) {
+		check_watched_slot(c, op->disk, s);
+		if (!c->admin.is_halted && j->changed_disks & DISK_BIT(op->disk))
 			begin_watch(c);
 		return;
 	}
-	j->gone &= s != NULL;
-	j->looked_ns[op->disk] = op->begun_ns;
+	j->is_writer_gone &= s != NULL;
+	j->checked_ns[op->disk] = op->submitted_ns;
 	j->done |= DISK_BIT(op->disk);
 }
 
@@ -241,31 +244,33 @@ static void look_again(struct rf_core *c, const struct op *op, const struct rf_s
  * this disk? One who joins as I do needs two beats until his last look, and that sees my
  * write, if it followed my look within one. Any other may have renewed just before it.
  */
-static uint64_t outlived_ns(const struct rf_core *c, uint32_t disk)
+static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 {
 	const struct join *j = &c->join;
-	uint64_t taken = j->taken_ns[disk];
-	bool quick = j->gone && taken - j->looked_ns[disk] <= c->hb_ns;
+	uint64_t written_ns = j->written_ns[disk];
+	bool quick = j->is_writer_gone && written_ns - j->checked_ns[disk] <= c->hb_ns;
 
-	rf_assert(taken >= j->looked_ns[disk] && c->io.slot.done[disk] == c->io.slot.version);
-	return taken + (RF_RULE(JOIN_OUTLIVE, !quick) ? c->expiry_ns : 2 * c->hb_ns);
+	rf_assert(written_ns >= j->checked_ns[disk] &&
+		  c->io.slot.durable[disk] == c->io.slot.version);
+	return written_ns + (RF_RULE(JOIN_LEASE_WAIT, !quick) ? c->expiry_ns : 2 * c->hb_ns);
 }
 
 /* The last look: nothing was written here since, so that no renewal hides behind it. */
-static void look_settled(struct rf_core *c, const struct op *op, const struct rf_slot *s)
+static void verify_new_slot(struct rf_core *c, const struct disk_op *op,
+			    const struct rf_slot *s)
 {
 	struct join *j = &c->join;
-	uint64_t taken = j->taken_ns[op->disk];
+	uint64_t written_ns = j->written_ns[op->disk];
 
-	if (!taken || op->begun_ns < taken)
+	if (!written_ns || op->submitted_ns < written_ns)
 		return;
 	if (RF_RULE(JOIN_CHECK, s->incarnation != c->incarnation))
-		rf_halt_on_conflict(c, RF_SAY_JOIN_REFUSED, s->incarnation, s->generation);
-	else if (op->begun_ns >= outlived_ns(c, op->disk))
+		rf_halt_on_conflict(c, RF_DECISION_JOIN_REFUSED, s->incarnation, s->generation);
+	else if (op->submitted_ns >= get_old_lease_end_ns(c, op->disk))
 		j->done |= DISK_BIT(op->disk);
 }
 
-void rf_join_on_own_slot(struct rf_core *c, const struct op *op, const uint8_t *record)
+void rf_join_on_own_slot(struct rf_core *c, const struct disk_op *op, const uint8_t *record)
 {
 	struct join *j = &c->join;
 	bool readable;
@@ -274,37 +279,37 @@ void rf_join_on_own_slot(struct rf_core *c, const struct op *op, const uint8_t *
 	readable = rf_slot_decode(record, &c->super.id, c->me, &s) == RF_RECORD_OK;
 	if (readable) /* who holds it, if not I */
 		memcpy(j->host, s.host, sizeof(s.host));
-	if (readable && j->stage == JOIN_WATCH && RF_RULE(JOIN_WATCH, j->own_found))
-		look_watching(c, op->disk, &s);
+	if (readable && j->stage == JOIN_WATCH && RF_RULE(JOIN_WATCH, j->readable_disks))
+		check_watched_slot(c, op->disk, &s);
 	/* a watch that slept through its time has seen nothing: it ends with a look */
-	if (j->stage == JOIN_WATCH && op->begun_ns >= j->until_ns)
+	if (j->stage == JOIN_WATCH && op->submitted_ns >= j->until_ns)
 		j->done |= DISK_BIT(op->disk);
-	else if (j->stage == JOIN_LOOK && op->begun_ns >= j->until_ns)
-		look_again(c, op, readable ? &s : NULL);
-	else if (j->stage == JOIN_SETTLE && readable)
-		look_settled(c, op, &s);
+	else if (j->stage == JOIN_RECHECK && op->submitted_ns >= j->until_ns)
+		recheck_slot_before_write(c, op, readable ? &s : NULL);
+	else if (j->stage == JOIN_VERIFY && readable)
+		verify_new_slot(c, op, &s);
 }
 
 /* ---- gates of an earlier incarnation ---- */
 
 static void begin_revoke(struct rf_core *c)
 {
-	enter(c, JOIN_REVOKE);
+	enter_join_stage(c, JOIN_REVOKE);
 	c->join.until_ns = c->now + c->lease_ns + c->grace_ns;
 	c->join.retry_ns = c->now;
 	rf_earlier_gates_begin(c);
 }
 
-static void revoke_old(struct rf_core *c)
+static void run_revoke_stage(struct rf_core *c)
 {
 	struct join *j = &c->join;
-	bool are_revoked = rf_earlier_gates_revoke(c, again(c, &j->retry_ns));
+	bool are_revoked = rf_earlier_gates_revoke(c, is_retry_due(c, &j->retry_ns));
 
 	if (RF_RULE(EARLIER_GATES, !are_revoked && c->now < j->until_ns))
 		return;
 	if (!are_revoked)
-		rf_emit_own_decision(c, NULL, RF_SAY_UNDRAINED, c->now - j->began_ns, 0);
-	begin_ballots(c);
+		rf_emit_own_decision(c, NULL, RF_DECISION_UNDRAINED, c->now - j->began_ns, 0);
+	begin_ballot_reads(c);
 }
 
 /* ---- own promises ---- */
@@ -323,19 +328,19 @@ void rf_join_on_region(struct rf_core *c, struct volume *v, uint32_t disk,
  * Read on a majority. Where one copy is torn (A1) that is not enough at once: a disk
  * that answers a little later may have the promise that makes the majority.
  */
-static bool promises_known(const struct rf_core *c, const struct volume *v)
+static bool are_promises_known(const struct rf_core *c, const struct volume *v)
 {
 	return rf_is_majority(c, v->join.readable) ||
 	       rf_count_disks(v->join.done) == c->disks ||
 	       (rf_is_majority(c, v->join.done) && c->now >= c->join.until_ns);
 }
 
-static void read_ballots(struct rf_core *c)
+static void run_ballots_stage(struct rf_core *c)
 {
-	bool due = again(c, &c->join.look_ns), all = true;
+	bool due = is_retry_due(c, &c->join.next_read_ns), all = true;
 
 	rf_each_volume (c, v) {
-		if (promises_known(c, v))
+		if (are_promises_known(c, v))
 			continue;
 		all = false;
 		if (due)
@@ -343,7 +348,7 @@ static void read_ballots(struct rf_core *c)
 	}
 	if (!all)
 		return;
-	enter(c, JOIN_LOOK);
+	enter_join_stage(c, JOIN_RECHECK);
 	c->join.until_ns = c->now; /* no earlier look counts */
 }
 
@@ -355,7 +360,7 @@ static void adopt_promises(struct rf_core *c)
 			c, v, RF_RULE(PROMISE_LOST, !rf_is_majority(c, v->join.readable)));
 		if (!v->ballot.is_lost)
 			continue;
-		rf_emit_decision(c, v, RF_SAY_UNREADABLE, c->me, v->claim.epoch, 0,
+		rf_emit_decision(c, v, RF_DECISION_UNREADABLE, c->me, v->claim.epoch, 0,
 				 RF_KIND_BALLOT);
 		rf_self_repair_lost_ballot(c, v);
 	}
@@ -363,17 +368,17 @@ static void adopt_promises(struct rf_core *c)
 
 /* ---- the new incarnation ---- */
 
-static void push_life(struct rf_core *c)
+static void push_first_slot(struct rf_core *c)
 {
-	if (again(c, &c->join.retry_ns))
+	if (is_retry_due(c, &c->join.retry_ns))
 		rf_push_retry(c);
 	rf_slot_push(c);
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (!c->join.taken_ns[d] && c->io.slot.done[d] == c->io.slot.version)
-			c->join.taken_ns[d] = c->now;
+		if (!c->join.written_ns[d] && c->io.slot.durable[d] == c->io.slot.version)
+			c->join.written_ns[d] = c->now;
 }
 
-static void write_life(struct rf_core *c)
+static void run_write_stage(struct rf_core *c)
 {
 	struct join *j = &c->join;
 
@@ -385,16 +390,16 @@ static void write_life(struct rf_core *c)
 		rf_slot_continue_after(c, j->old_seq + SEQUENCE_JUMP);
 		rf_slot_mark_dirty(c);
 	}
-	push_life(c);
+	push_first_slot(c);
 	rf_assert(c->join.generation > j->old_generation && c->slot.seq > j->old_seq);
 	if (rf_push_is_durable(c, &c->io.slot))
-		enter(c, JOIN_SETTLE);
+		enter_join_stage(c, JOIN_VERIFY);
 }
 
 void rf_join_complete(struct rf_core *c)
 {
 	rf_assert(rf_is_majority(c, c->join.done));
-	enter(c, JOIN_DONE);
+	enter_join_stage(c, JOIN_DONE);
 	c->join.joined_ns = c->now;
 	rf_heartbeat_start(c);
 	rf_detector_on_joined(c);
@@ -404,73 +409,73 @@ void rf_join_complete(struct rf_core *c)
 	}
 }
 
-static void joined(struct rf_core *c)
+static void finish_join(struct rf_core *c)
 {
 	rf_assert(rf_push_is_durable(c, &c->io.slot));
 	rf_join_complete(c);
-	rf_emit_own_decision(c, NULL, RF_SAY_JOINED, c->join.generation, c->incarnation);
+	rf_emit_own_decision(c, NULL, RF_DECISION_JOINED, c->join.generation, c->incarnation);
 }
 
 /* ---- the stages ---- */
 
-static void read_slots(struct rf_core *c)
+static void run_read_stage(struct rf_core *c)
 {
 	struct join *j = &c->join;
 
 	if (rf_count_disks(j->done) == c->disks ||
 	    (rf_is_majority(c, j->done) && c->now - j->began_ns >= c->hb_ns))
-		slots_read(c);
-	else if (again(c, &j->look_ns))
+		finish_slot_reads(c);
+	else if (is_retry_due(c, &j->next_read_ns))
 		rf_op_read(c, OP_SLOTS, RF_NO_VOLUME, 0, j->done);
 }
 
-static void watch(struct rf_core *c)
+static void run_watch_stage(struct rf_core *c)
 {
-	read_own(c);
+	poll_own_slot(c);
 	if (c->now >= c->join.until_ns && rf_is_majority(c, c->join.done))
 		begin_revoke(c);
 }
 
-static void look(struct rf_core *c)
+static void run_recheck_stage(struct rf_core *c)
 {
 	if (rf_is_majority(c, c->join.done))
-		enter(c, JOIN_WRITE);
+		enter_join_stage(c, JOIN_WRITE);
 	else
-		read_own(c);
+		poll_own_slot(c);
 }
 
-static void settle(struct rf_core *c)
+static void run_verify_stage(struct rf_core *c)
 {
 	struct join *j = &c->join;
-	uint8_t ripe = 0;
+	uint8_t due_disks = 0;
 
-	push_life(c);
+	push_first_slot(c);
 	j->until_ns = 0;
 	for (uint32_t d = 0; d < c->disks; d++) {
 		uint64_t at;
 
-		if (!j->taken_ns[d])
+		if (!j->written_ns[d])
 			continue;
-		at = outlived_ns(c, d);
+		at = get_old_lease_end_ns(c, d);
 		if (c->now >= at)
-			ripe |= DISK_BIT(d);
+			due_disks |= DISK_BIT(d);
 		else if (!j->until_ns || at < j->until_ns)
 			j->until_ns = at;
 	}
 	if (rf_is_majority(c, j->done))
-		joined(c);
-	else if (rf_is_majority(c, ripe))
-		read_own(c);
+		finish_join(c);
+	else if (rf_is_majority(c, due_disks))
+		poll_own_slot(c);
 }
 
 /* A stage that begins does its first work at once: nothing else may wake it. */
 void rf_join_advance(struct rf_core *c)
 {
 	static void (*const stage[JOIN_DONE])(struct rf_core *) = {
-		[JOIN_READ] = read_slots,   [JOIN_WATCH] = watch,
-		[JOIN_REVOKE] = revoke_old, [JOIN_BALLOTS] = read_ballots,
-		[JOIN_LOOK] = look,         [JOIN_WRITE] = write_life,
-		[JOIN_SETTLE] = settle,     [JOIN_RESUME] = rf_resume_advance};
+		[JOIN_READ] = run_read_stage,       [JOIN_WATCH] = run_watch_stage,
+		[JOIN_REVOKE] = run_revoke_stage,   [JOIN_BALLOTS] = run_ballots_stage,
+		[JOIN_RECHECK] = run_recheck_stage, [JOIN_WRITE] = run_write_stage,
+		[JOIN_VERIFY] = run_verify_stage,   [JOIN_RESUME] = rf_resume_advance};
 	enum join_stage before = JOIN_DONE;
 
 	while (c->join.stage != before && c->join.stage != JOIN_DONE) {

@@ -13,7 +13,7 @@
 
 /* ---- history ---- */
 
-static void history_change(struct rf_core *c, struct volume *v)
+static void write_history_entry(struct rf_core *c, struct volume *v)
 {
 	struct rf_history *h = &v->leadership.history;
 	uint32_t index = (uint32_t)(v->leadership.epoch % c->super.history);
@@ -39,29 +39,29 @@ void rf_leadership_init(struct volume *v)
 	v->role = RF_ROLE_JOINING;
 }
 
-void rf_leadership_restore(struct volume *v, const struct rf_life_volume *saved)
+void rf_leadership_restore(struct volume *v, const struct rf_checkpoint_volume *saved)
 {
 	v->leadership.epoch = saved->epoch;
 	v->leadership.history = saved->history;
 }
 
-void rf_leadership_resume(struct volume *v, const struct rf_life_volume *saved)
+void rf_leadership_resume(struct volume *v, const struct rf_checkpoint_volume *saved)
 {
 	rf_assert(v->role == RF_ROLE_FOLLOWER && v->leadership.epoch &&
 		  v->leadership.epoch <= v->claim.epoch);
-	v->role = saved->worked ? RF_ROLE_ACTIVE : RF_ROLE_OPENING;
+	v->role = saved->work_started ? RF_ROLE_ACTIVE : RF_ROLE_OPENING;
 	v->leadership.is_slot_open = true;
 }
 
 /* Roles are numbered in the order of a leadership: a step up, or one of the ways out. */
 void rf_role_set(struct volume *v, enum rf_role role)
 {
-	enum rf_role was = v->role;
+	enum rf_role old_role = v->role;
 
-	rf_assert((role == was + 1 && role <= RF_ROLE_ACTIVE) || role == RF_ROLE_STOPPED ||
+	rf_assert((role == old_role + 1 && role <= RF_ROLE_ACTIVE) || role == RF_ROLE_STOPPED ||
 		  (role == RF_ROLE_FOLLOWER &&
-		   (was == RF_ROLE_CANDIDATE || was == RF_ROLE_CLAIMING ||
-		    was == RF_ROLE_CLOSING)) ||
+		   (old_role == RF_ROLE_CANDIDATE || old_role == RF_ROLE_CLAIMING ||
+		    old_role == RF_ROLE_CLOSING)) ||
 		  (role == RF_ROLE_CLOSING && rf_owns_epoch(v)));
 	rf_assert(role != RF_ROLE_FOLLOWER ||
 		  !v->leadership.is_slot_open); /* CLOSED is said first */
@@ -74,15 +74,15 @@ void rf_role_set(struct volume *v, enum rf_role role)
 void rf_leadership_on_campaign(struct rf_core *c, struct volume *v)
 {
 	bool released = v->claim.epoch == 0 || v->claim.state == RF_EPOCH_RELEASED ||
-			v->campaign.mandate;
+			v->campaign.is_handover_target;
 
 	v->leadership.history = (struct rf_history){
 		.prev_epoch = v->claim.epoch,
 		.prev_owner = v->claim.owner,
-		.cause = v->claim.epoch == 0   ? RF_CAUSE_FIRST
-			 : v->campaign.mandate ? RF_CAUSE_HANDOVER
-			 : released            ? RF_CAUSE_RELEASED
-					       : RF_CAUSE_SILENCE,
+		.cause = v->claim.epoch == 0              ? RF_CAUSE_FIRST
+			 : v->campaign.is_handover_target ? RF_CAUSE_HANDOVER
+			 : released                       ? RF_CAUSE_RELEASED
+							  : RF_CAUSE_SILENCE,
 		.suspect_us = released || !v->detector.seen_ns
 				      ? 0
 				      : rf_ns_to_us(c->now - v->detector.seen_ns)};
@@ -143,8 +143,8 @@ static void become_active(struct rf_core *c, struct volume *v)
 	rf_holdoff_on_active(v);
 	v->leadership.history.reconcile_us = rf_ns_to_us(c->now - v->leadership.stage_ns);
 	v->leadership.history.start_unix_ns = c->unix_ns;
-	history_change(c, v);
-	rf_emit_own_decision(c, v, RF_SAY_ACTIVE, v->leadership.history.cause,
+	write_history_entry(c, v);
+	rf_emit_own_decision(c, v, RF_DECISION_ACTIVE, v->leadership.history.cause,
 			     c->now - v->campaign.began_ns);
 	rf_emit_hook(c, v, RF_HOOK_PROMOTE);
 }
@@ -161,8 +161,8 @@ void rf_leadership_on_hook(struct rf_core *c, struct volume *v, uint32_t hook, u
 			become_active(c, v);
 			return;
 		}
-		rf_emit_own_decision(c, v, RF_SAY_RECONCILE_FAILED, (uint64_t)(int64_t)status,
-				     0);
+		rf_emit_own_decision(c, v, RF_DECISION_RECONCILE_FAILED,
+				     (uint64_t)(int64_t)status, 0);
 		rf_leadership_lose(c, v, RF_CAUSE_RECONCILE, 0);
 	}
 }
@@ -172,10 +172,10 @@ void rf_leadership_on_hook(struct rf_core *c, struct volume *v, uint32_t hook, u
 bool rf_cause_is_voluntary(enum rf_cause cause)
 {
 	return cause == RF_CAUSE_RESIGNED || cause == RF_CAUSE_HANDOVER ||
-	       cause == RF_CAUSE_SHUTDOWN || rf_cause_of_health(cause);
+	       cause == RF_CAUSE_SHUTDOWN || rf_cause_is_health(cause);
 }
 
-static void revoke(struct rf_core *c, struct volume *v)
+static void revoke_epoch(struct rf_core *c, struct volume *v)
 {
 	v->closing.revoking = true;
 	rf_emit_fence(c, RF_DO_REVOKE, v, 0);
@@ -186,7 +186,7 @@ static void revoke(struct rf_core *c, struct volume *v)
  * supersedes before it is known to be decided, so it is named by its instance; a
  * superseded owner never writes the epoch sector again (it would turn it back).
  */
-static uint64_t ended_by(const struct volume *v, enum rf_cause cause)
+static uint64_t get_superseding_epoch(const struct volume *v, enum rf_cause cause)
 {
 	rf_assert(v->role == RF_ROLE_CLOSING && v->leadership.epoch);
 	if (RF_RULE(RELEASE, v->claim.epoch > v->leadership.epoch))
@@ -204,34 +204,34 @@ void rf_leadership_check(struct rf_core *c, struct volume *v)
 void rf_leadership_on_superseded(struct rf_core *c, struct volume *v)
 {
 	rf_assert(rf_owns_epoch(v) && v->claim.epoch >= v->leadership.epoch);
-	rf_emit_decision(c, v, RF_SAY_SUPERSEDED, v->claim.owner, v->leadership.epoch,
+	rf_emit_decision(c, v, RF_DECISION_SUPERSEDED, v->claim.owner, v->leadership.epoch,
 			 v->claim.epoch, 0);
 	rf_leadership_lose(c, v, RF_CAUSE_SUPERSEDED, 0);
 }
 
 void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause, uint32_t to)
 {
-	bool worked = v->role >= RF_ROLE_RECONCILING;
+	bool work_started = v->role >= RF_ROLE_RECONCILING;
 
 	if (v->role == RF_ROLE_CLAIMING) /* a candidate has given up by itself */
 		rf_campaign_abandon(c, v, c->hb_ns);
 	if (!rf_owns_epoch(v))
 		return;
-	rf_emit_own_decision(c, v, RF_SAY_LOSING, cause, 0);
+	rf_emit_own_decision(c, v, RF_DECISION_LOSING, cause, 0);
 	rf_commit_abort(c, v);
 	rf_role_set(v, RF_ROLE_CLOSING);
 	rf_exclusion_abort(v);
 	v->closing = (struct closing){.cause = cause,
-				      .to = to,
+				      .handover_to = to,
 				      .since_ns = c->now,
-				      .worked = worked,
-				      .quiet = !worked,
-				      .by_epoch = ended_by(v, cause)};
-	v->leadership.history.end_reason = rf_cause_of_health(cause) ? cause : RF_CAUSE_NONE;
-	v->leadership.history.end_cause = rf_cause_of_health(cause) ? RF_CAUSE_HANDOVER : cause;
+				      .work_started = work_started,
+				      .work_stopped = !work_started,
+				      .superseded_by = get_superseding_epoch(v, cause)};
+	v->leadership.history.end_reason = rf_cause_is_health(cause) ? cause : RF_CAUSE_NONE;
+	v->leadership.history.end_cause = rf_cause_is_health(cause) ? RF_CAUSE_HANDOVER : cause;
 	rf_lease_on_closing(v);
 	rf_holdoff_on_closing(c, v);
-	revoke(c, v); /* rule GATE_FIRST */
+	revoke_epoch(c, v); /* rule GATE_FIRST */
 	if (to)
 		rf_campaign_nominate(c, v);
 	/* else the slot has no news yet, and its write would be in the way of the drain */
@@ -244,17 +244,18 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
 			      uint32_t result)
 {
-	struct closing *k = &v->closing;
+	struct closing *closing = &v->closing;
 
-	if (v->role != RF_ROLE_CLOSING || epoch != v->leadership.epoch || k->drained)
+	if (v->role != RF_ROLE_CLOSING || epoch != v->leadership.epoch || closing->drained)
 		return;
-	k->revoking = false;
-	k->drained = result == RF_FENCE_OK || result == RF_FENCE_STALE;
-	if (k->drained)
-		rf_emit_decision(c, v, RF_SAY_DRAINED, c->me, epoch, c->now - k->since_ns, 0);
+	closing->revoking = false;
+	closing->drained = result == RF_FENCE_OK || result == RF_FENCE_STALE;
+	if (closing->drained)
+		rf_emit_decision(c, v, RF_DECISION_DRAINED, c->me, epoch,
+				 c->now - closing->since_ns, 0);
 	else
-		k->retry_ns = c->now + c->hb_ns;
-	rf_leadership_report_drain(c, v, k->drained);
+		closing->retry_ns = c->now + c->hb_ns;
+	rf_leadership_report_drain(c, v, closing->drained);
 }
 
 void rf_leadership_set_undrained(struct rf_core *c, bool is_undrained)
@@ -265,45 +266,46 @@ void rf_leadership_set_undrained(struct rf_core *c, bool is_undrained)
 /* Publish whether the last revoke or flush has left writes of the epoch behind. */
 void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_drained)
 {
-	struct closing *k = &v->closing;
+	struct closing *closing = &v->closing;
 
 	if (is_drained) {
-		if (k->drained)
+		if (closing->drained)
 			c->is_undrained = false;
 		return;
 	}
 	c->is_undrained = true;
-	if (!k->undrained_said)
-		rf_emit_decision(c, v, RF_SAY_UNDRAINED, c->me, v->leadership.epoch,
-				 c->now - k->since_ns, 0);
-	k->undrained_said = true;
+	if (!closing->undrained_logged)
+		rf_emit_decision(c, v, RF_DECISION_UNDRAINED, c->me, v->leadership.epoch,
+				 c->now - closing->since_ns, 0);
+	closing->undrained_logged = true;
 }
 
 /* The work is cancelled after the drain, but a stuck device must not keep it alive. Without an
  * enforcing fence there is nothing to drain, and only the cancellation stops its writes. */
-static void cancel(struct rf_core *c, struct volume *v)
+static void cancel_work(struct rf_core *c, struct volume *v)
 {
-	struct closing *k = &v->closing;
+	struct closing *closing = &v->closing;
 
-	if (k->cancelled || !k->worked)
+	if (closing->cancelled || !closing->work_started)
 		return;
-	if (!k->drained && !rf_lease_is_unenforced(v) && c->now - k->since_ns < c->grace_ns)
+	if (!closing->drained && !rf_lease_is_unenforced(v) &&
+	    c->now - closing->since_ns < c->grace_ns)
 		return;
-	k->cancelled = true;
+	closing->cancelled = true;
 	*rf_emit(c, RF_DO_CANCEL) = (struct rf_effect){
 		.kind = RF_DO_CANCEL, .cancel = {v->number, v->leadership.epoch}};
-	if (!rf_cause_is_voluntary(k->cause)) {
-		k->hooks |= HOOK_BIT(RF_HOOK_LOST);
+	if (!rf_cause_is_voluntary(closing->cause)) {
+		closing->hooks |= HOOK_BIT(RF_HOOK_LOST);
 		rf_emit_hook(c, v, RF_HOOK_LOST);
 	}
-	k->hooks |= HOOK_BIT(RF_HOOK_DEMOTE);
+	closing->hooks |= HOOK_BIT(RF_HOOK_DEMOTE);
 	rf_emit_hook(c, v, RF_HOOK_DEMOTE);
 }
 
 void rf_leadership_on_quiet(struct volume *v, uint64_t epoch)
 {
 	if (v->role == RF_ROLE_CLOSING && epoch == v->leadership.epoch)
-		v->closing.quiet = true;
+		v->closing.work_stopped = true;
 }
 
 void rf_leadership_on_slot_encoded(struct volume *v, uint64_t seq)
@@ -312,70 +314,72 @@ void rf_leadership_on_slot_encoded(struct volume *v, uint64_t seq)
 		v->closing.close_seq = seq;
 }
 
-static void tell(struct rf_core *c, struct volume *v)
+static void send_close_message(struct rf_core *c, struct volume *v)
 {
-	struct closing *k = &v->closing;
+	struct closing *closing = &v->closing;
 	/* rule ACKNOWLEDGED: it names the claim it saw */
 	struct rf_msg m = {.kind = RF_WIRE_CLOSED,
-			   .closed = {k->by_epoch, (uint16_t)v->number}};
+			   .closed = {closing->superseded_by, (uint16_t)v->number}};
 
-	if (!k->by_epoch) {
-		rf_emit_own_decision(c, v, RF_SAY_RELEASED, k->to, 0);
+	if (!closing->superseded_by) {
+		rf_emit_own_decision(c, v, RF_DECISION_RELEASED, closing->handover_to, 0);
 		m = (struct rf_msg){.kind = RF_WIRE_RELEASED,
 				    .released = {v->leadership.epoch, (uint16_t)v->number,
-						 (uint16_t)k->to}};
+						 (uint16_t)closing->handover_to}};
 	}
 	rf_emit_send(c, 0, &m);
 }
 
-static void finish(struct rf_core *c, struct volume *v)
+static void finish_closing(struct rf_core *c, struct volume *v)
 {
-	struct closing *k = &v->closing;
+	struct closing *closing = &v->closing;
 
-	rf_emit_own_decision(c, v, RF_SAY_CLOSED, k->cause, c->now - k->since_ns);
+	rf_emit_own_decision(c, v, RF_DECISION_CLOSED, closing->cause,
+			     c->now - closing->since_ns);
 	rf_claim_on_closed(v);
 	rf_holdoff_on_closed(c, v);
 	rf_role_set(v, RF_ROLE_FOLLOWER);
 	rf_campaign_on_closed(v);
 	v->leadership.history.end_unix_ns = c->unix_ns;
 	if (v->leadership.history.start_unix_ns)
-		history_change(c, v);
-	tell(c, v);
+		write_history_entry(c, v);
+	send_close_message(c, v);
 }
 
 static void close_slot(struct rf_core *c, struct volume *v)
 {
-	struct closing *k = &v->closing;
+	struct closing *closing = &v->closing;
 
 	/* CLOSED only when drained and all work under it is gone */
-	if (RF_RULE(DRAIN, !k->drained) || !k->quiet || k->hooks || !rf_cache_is_flushed(v))
+	if (RF_RULE(DRAIN, !closing->drained) || !closing->work_stopped || closing->hooks ||
+	    !rf_cache_is_flushed(v))
 		return;
-	k->by_epoch = ended_by(v, k->cause);
+	closing->superseded_by = get_superseding_epoch(v, closing->cause);
 	if (v->leadership.is_slot_open) {
 		v->leadership.is_slot_open = false;
 		rf_slot_mark_dirty(c);
 	}
-	if (!k->by_epoch && v->sector_record.state != RF_EPOCH_RELEASED) {
+	if (!closing->superseded_by && v->sector_record.state != RF_EPOCH_RELEASED) {
 		rf_epoch_sector_update(c, v, RF_EPOCH_RELEASED);
 		rf_push(c, v, OP_EPOCH);
 	}
-	if (!k->close_seq || rf_slot_durable_seq(c) < k->close_seq)
+	if (!closing->close_seq || rf_slot_durable_seq(c) < closing->close_seq)
 		return;
-	if (!k->by_epoch && !rf_push_is_durable(c, &v->io.sector))
+	if (!closing->superseded_by && !rf_push_is_durable(c, &v->io.sector))
 		return;
-	finish(c, v);
+	finish_closing(c, v);
 }
 
 void rf_leadership_advance(struct rf_core *c, struct volume *v)
 {
-	struct closing *k = &v->closing;
+	struct closing *closing = &v->closing;
 
 	rf_push(c, v, OP_HISTORY);
 	begin_work(c, v);
 	if (v->role != RF_ROLE_CLOSING)
 		return;
-	if (!k->drained && !k->revoking && c->now >= k->retry_ns)
-		revoke(c, v);
-	cancel(c, v);
+	if (!closing->drained && !closing->revoking && c->now >= closing->retry_ns)
+		revoke_epoch(c, v);
+	cancel_work(c, v);
 	close_slot(c, v);
 }

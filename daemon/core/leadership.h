@@ -16,23 +16,23 @@ struct leadership {
 };
 
 struct closing {
-	uint32_t cause; /* RF_CAUSE_* */
-	uint32_t to;    /* the target of a handover; 0 = none */
-	bool revoking, drained, cancelled, quiet, undrained_said;
-	bool worked;        /* hooks or clients may have run under this leadership */
+	uint32_t cause;       /* RF_CAUSE_* */
+	uint32_t handover_to; /* the target of a handover; 0 = none */
+	bool revoking, drained, cancelled, work_stopped, undrained_logged;
+	bool work_started;  /* hooks or clients may have run under this leadership */
 	uint8_t hooks;      /* demote and lost hooks that are still running */
 	uint64_t close_seq; /* the first slot sequence that shows CLOSED; 0 = none yet */
 	uint64_t since_ns, retry_ns;
-	uint64_t by_epoch; /* the epoch that superseded it; 0 = none */
+	uint64_t superseded_by; /* the epoch that superseded it; 0 = none */
 };
 
 void rf_leadership_init(struct volume *v);
 /* Change the role. Only the transitions of the protocol are allowed. */
 void rf_role_set(struct volume *v, enum rf_role role);
 /* Take over the epoch and the history entry from a checkpoint. */
-void rf_leadership_restore(struct volume *v, const struct rf_life_volume *saved);
+void rf_leadership_restore(struct volume *v, const struct rf_checkpoint_volume *saved);
 /* Return to the role of the checkpoint, without passing the roles before it. */
-void rf_leadership_resume(struct volume *v, const struct rf_life_volume *saved);
+void rf_leadership_resume(struct volume *v, const struct rf_checkpoint_volume *saved);
 
 void rf_leadership_on_campaign(struct rf_core *c, struct volume *v);
 /* Take the epoch that this node's ballot has won. */

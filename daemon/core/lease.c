@@ -19,7 +19,8 @@ bool rf_lease_is_active(const struct volume *v)
 /* After a restart of the daemon, the slot names the fence until the fencer has reported. */
 bool rf_lease_is_unenforced(const struct volume *v)
 {
-	return rf_fence_has(v->local.fence.kind ? v->local.fence.kind : v->lease.fenced,
+	return rf_fence_has(v->local.fence.kind ? v->local.fence.kind
+						: v->lease.restored_fence_kind,
 			    RF_CAP_ADVISORY);
 }
 
@@ -49,10 +50,10 @@ void rf_lease_restore(const struct rf_core *c, struct volume *v, uint64_t deadli
 {
 	v->lease = (struct lease){
 		.deadline_ns = RF_RULE(RESUME_RENEW, true) ? deadline_ns : c->now + c->lease_ns,
-		.fenced_ns = v->local.can & RF_FENCE_CAN_DEADLINE ? deadline_ns : 0,
+		.fence_deadline_ns = v->local.can & RF_FENCE_CAN_DEADLINE ? deadline_ns : 0,
 		.opened = true,
-		.fenced = rf_fenced_get(&c->slot.record.fenced, v->number),
-		.held_s = c->slot.record.held_s,
+		.restored_fence_kind = rf_fence_kinds_get(&c->slot.record.fenced, v->number),
+		.restored_held_s = c->slot.record.held_s,
 		.margin_min_ns = (int64_t)c->lease_ns};
 }
 
@@ -64,7 +65,7 @@ void rf_lease_on_slot_encoded(struct volume *v, uint64_t seq)
 
 void rf_lease_on_closing(struct volume *v)
 {
-	bool is_graceful = v->closing.worked && rf_cause_is_voluntary(v->closing.cause);
+	bool is_graceful = v->closing.work_started && rf_cause_is_voluntary(v->closing.cause);
 
 	rf_assert(v->role == RF_ROLE_CLOSING);
 	v->lease.covers_stop = RF_RULE(STOP_RENEWS, is_graceful && rf_lease_is_unenforced(v));
@@ -82,26 +83,26 @@ void rf_lease_open(struct rf_core *c, struct volume *v)
 	rf_slot_mark_dirty(c);
 }
 
-static void grant(struct rf_core *c, struct volume *v)
+static void send_grant(struct rf_core *c, struct volume *v)
 {
 	struct lease *l = &v->lease;
 
-	if (l->granting || (l->sent_ns >= l->deadline_ns && !l->again) ||
+	if (l->granting || (l->sent_deadline_ns >= l->deadline_ns && !l->needs_regrant) ||
 	    l->deadline_ns <= c->now || (!l->opened && !rf_cache_is_flushed(v)))
 		return;
 	/* a fence without deadlines is told once (who aborts needs no lease), and once more
 	 * when it was away: what it was told it has forgotten */
 	if (l->opened && !(v->local.can & RF_FENCE_CAN_DEADLINE) &&
-	    (!l->again || !v->local.can))
+	    (!l->needs_regrant || !v->local.can))
 		return;
 	rf_assert(rf_lease_is_active(v) && l->deadline_ns <= c->now + c->lease_ns);
 	l->granting = true;
-	l->again = false;
-	l->sent_ns = l->deadline_ns;
+	l->needs_regrant = false;
+	l->sent_deadline_ns = l->deadline_ns;
 	rf_emit_fence(c, RF_DO_GRANT, v, l->deadline_ns);
 }
 
-static void extend(struct rf_core *c, struct volume *v, uint64_t begun_ns)
+static void extend_lease(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 {
 	struct lease *l = &v->lease;
 	uint64_t deadline = rf_majority_value(l->renewed_ns, c->disks);
@@ -116,37 +117,37 @@ static void extend(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 	if (l->opened && margin < l->margin_min_ns)
 		l->margin_min_ns = margin;
 	if (l->opened && margin < 0)
-		rf_emit_own_decision(c, v, RF_SAY_RENEW_LATE, (uint64_t)-margin, 0);
+		rf_emit_own_decision(c, v, RF_DECISION_RENEW_LATE, (uint64_t)-margin, 0);
 	else if (l->opened && c->now - begun_ns > c->lease_ns / 3 * 2)
-		rf_emit_own_decision(c, v, RF_SAY_MARGIN, c->lease_ns - (c->now - begun_ns),
-				     c->lease_ns);
+		rf_emit_own_decision(c, v, RF_DECISION_MARGIN,
+				     c->lease_ns - (c->now - begun_ns), c->lease_ns);
 	l->deadline_ns = deadline;
-	l->held_said = false;
+	l->hold_logged = false;
 	rf_cache_set_deadline(c, v);
 	if (rf_lease_is_active(v))
-		grant(c, v);
+		send_grant(c, v);
 }
 
 /* A slow winner turned the sector back. The owner of the highest decided epoch
  * writes its own again; once the present write has reached that disk. */
-static void restore_sector(struct rf_core *c, struct volume *v, uint32_t disk,
-			   const uint8_t *region)
+static void restore_epoch_sector(struct rf_core *c, struct volume *v, uint32_t disk,
+				 const uint8_t *region)
 {
 	struct rf_epoch found = {0};
 
-	if (!RF_RULE(REWRITE, true) || v->io.sector.done[disk] != v->io.sector.version)
+	if (!RF_RULE(REWRITE, true) || v->io.sector.durable[disk] != v->io.sector.version)
 		return;
 	rf_epoch_decode(region, &c->super.id, v->number, &found);
-	rf_emit_own_decision(c, v, RF_SAY_REWRITE_EPOCH, found.epoch, 0);
+	rf_emit_own_decision(c, v, RF_DECISION_REWRITE_EPOCH, found.epoch, 0);
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 }
 
-void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			 const uint8_t *region)
 {
 	struct lease *l = &v->lease;
 	enum rf_claim_verdict verdict;
-	uint64_t at = RF_RULE(TIME_BEFORE, true) ? op->counts_ns : c->now;
+	uint64_t at = RF_RULE(TIME_BEFORE, true) ? op->lease_start_ns : c->now;
 
 	if (!rf_lease_is_renewed(v) || !l->open_seq || op->tag < l->open_seq)
 		return;
@@ -163,9 +164,9 @@ void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct op *o
 	if (verdict == RF_CLAIM_UNREADABLE || verdict == RF_CLAIM_RELEASED)
 		return;
 	if (verdict == RF_CLAIM_OTHER && rf_lease_is_active(v))
-		restore_sector(c, v, op->disk, region);
+		restore_epoch_sector(c, v, op->disk, region);
 	l->renewed_ns[op->disk] = rf_max_u64(l->renewed_ns[op->disk], at);
-	extend(c, v, op->counts_ns);
+	extend_lease(c, v, op->lease_start_ns);
 }
 
 /* The fence says what it can do: perhaps it died, and another is in its place. One without
@@ -176,10 +177,10 @@ void rf_lease_on_fence_report(struct rf_core *c, struct volume *v)
 
 	if (!rf_lease_is_active(v))
 		return;
-	l->again = true;
-	if (v->local.can && !(v->local.can & RF_FENCE_CAN_DEADLINE) && !l->fenced_ns)
-		l->fenced_ns = c->now + 2 * c->lease_ns;
-	grant(c, v);
+	l->needs_regrant = true;
+	if (v->local.can && !(v->local.can & RF_FENCE_CAN_DEADLINE) && !l->fence_deadline_ns)
+		l->fence_deadline_ns = c->now + 2 * c->lease_ns;
+	send_grant(c, v);
 }
 
 void rf_lease_on_granted(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t result)
@@ -190,21 +191,23 @@ void rf_lease_on_granted(struct rf_core *c, struct volume *v, uint64_t epoch, ui
 		return;
 	l->granting = false;
 	if (result == RF_FENCE_OK)
-		l->fenced_ns = v->local.can & RF_FENCE_CAN_DEADLINE ? l->sent_ns : 0;
+		l->fence_deadline_ns =
+			v->local.can & RF_FENCE_CAN_DEADLINE ? l->sent_deadline_ns : 0;
 	if (result == RF_FENCE_OK && !l->opened) {
 		l->opened = true;
-		rf_emit_own_decision(c, v, RF_SAY_OPENED, l->deadline_ns - c->now, 0);
+		rf_emit_own_decision(c, v, RF_DECISION_OPENED, l->deadline_ns - c->now, 0);
 		rf_leadership_on_opened(c, v);
 	} else if (result == RF_FENCE_OK) {
-		grant(c, v);
+		send_grant(c, v);
 	} else if (result == RF_FENCE_STALE) {
-		rf_emit_decision(c, v, RF_SAY_SUPERSEDED, 0, v->leadership.epoch, 0, 0);
+		rf_emit_decision(c, v, RF_DECISION_SUPERSEDED, 0, v->leadership.epoch, 0, 0);
 		rf_leadership_lose(c, v, RF_CAUSE_SUPERSEDED, 0);
 	} else {
-		rf_emit_own_decision(c, v, RF_SAY_GATE_FAILED, RF_FENCE_GRANT, result);
+		rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, RF_FENCE_GRANT, result);
 		if (!l->opened)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
-		l->again = true; /* an open gate runs out by itself; try at the next renewal */
+		l->needs_regrant =
+			true; /* an open gate runs out by itself; try at the next renewal */
 	}
 }
 
@@ -222,18 +225,18 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 		if (c->now - v->leadership.stage_ns >= 2 * c->lease_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
 		else
-			grant(c, v); /* it may have waited for the flush */
+			send_grant(c, v); /* it may have waited for the flush */
 		return;
 	}
 	if (c->now < l->deadline_ns) {
 		/* the disks renew, but the fence has not heard of it: shut for good */
-		if (l->fenced_ns && c->now >= l->fenced_ns + c->hold_ns)
+		if (l->fence_deadline_ns && c->now >= l->fence_deadline_ns + c->hold_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 		return;
 	}
-	if (!l->held_said && get_hold_ns(c, v)) {
-		l->held_said = true;
-		rf_emit_own_decision(c, v, RF_SAY_LEASE_HELD, c->now - l->deadline_ns, 0);
+	if (!l->hold_logged && get_hold_ns(c, v)) {
+		l->hold_logged = true;
+		rf_emit_own_decision(c, v, RF_DECISION_LEASE_HELD, c->now - l->deadline_ns, 0);
 	}
 	if (RF_RULE(EXPIRE, c->now - l->deadline_ns >= get_hold_ns(c, v)))
 		rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);

@@ -5,23 +5,23 @@
 
 #include "core.h"
 
-struct op;
+struct disk_op;
 struct volume;
 
 struct lease {
 	uint64_t open_seq;                 /* the first slot sequence that shows OPEN */
 	uint64_t renewed_ns[RF_DISKS_MAX]; /* start of the last successful renewal */
 	uint64_t deadline_ns;              /* 0 = none yet */
-	uint64_t sent_ns;                  /* the deadline last sent to the fence */
-	uint64_t fenced_ns; /* the deadline that the fence accepted; 0 = unlimited */
-	bool granting, opened, held_said;
-	bool again;       /* repeat the grant, even to a fence without deadlines */
-	bool covers_stop; /* rule STOP_RENEWS */
+	uint64_t sent_deadline_ns;         /* the deadline last sent to the fence */
+	uint64_t fence_deadline_ns; /* the deadline that the fence accepted; 0 = unlimited */
+	bool granting, opened, hold_logged;
+	bool needs_regrant; /* repeat the grant, even to a fence without deadlines */
+	bool covers_stop;   /* rule STOP_RENEWS */
 	int64_t margin_min_ns;
 	/* After a restart: the fence that the slot declared when the gate opened. This process
 	 * may be configured with another one. */
-	uint32_t fenced;
-	uint16_t held_s;
+	uint32_t restored_fence_kind;
+	uint16_t restored_held_s;
 };
 
 /* Return true if this node owns the epoch, its slot shows OPEN, and it renews the lease. */
@@ -37,7 +37,7 @@ void rf_lease_reset(struct volume *v);
 void rf_lease_restore(const struct rf_core *c, struct volume *v, uint64_t deadline_ns);
 void rf_lease_open(struct rf_core *c, struct volume *v);
 void rf_lease_on_slot_encoded(struct volume *v, uint64_t seq);
-void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct op *op,
+void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			 const uint8_t *region);
 void rf_lease_on_fence_report(struct rf_core *c, struct volume *v);
 void rf_lease_on_granted(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t result);

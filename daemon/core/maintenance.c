@@ -6,7 +6,7 @@
  */
 #include "state.h"
 
-static bool lasts(const struct rf_core *c)
+static bool is_in_maintenance(const struct rf_core *c)
 {
 	return c->now < c->maintenance.until_ns;
 }
@@ -19,7 +19,7 @@ void rf_maintenance_on_read(struct rf_core *c, const struct rf_maintenance *m)
 		return;
 	c->maintenance.request = *m;
 	c->maintenance.until_ns = c->now + rf_maintenance_left_ns(m, c->unix_ns);
-	c->maintenance.is_active = lasts(c);
+	c->maintenance.is_active = is_in_maintenance(c);
 }
 
 /*
@@ -32,8 +32,8 @@ static uint32_t find_handover_target(const struct rf_core *c, const struct volum
 	if (v->role != RF_ROLE_FOLLOWER || !v->leadership.epoch ||
 	    v->claim.epoch != v->leadership.epoch || v->claim.state != RF_EPOCH_RELEASED)
 		return 0;
-	if (v->closing.to)
-		return v->closing.to;
+	if (v->closing.handover_to)
+		return v->closing.handover_to;
 	if (!RF_RULE(HAND_BACK, !v->leadership.history.start_unix_ns))
 		return 0;
 	/* A handover cancels the hold-off of its target. After repeated failures, wait for half
@@ -59,8 +59,8 @@ static void repeat_handover(struct rf_core *c, const struct volume *v)
 
 void rf_maintenance_tick(struct rf_core *c)
 {
-	c->maintenance.is_active = lasts(c);
-	if (!lasts(c))
+	c->maintenance.is_active = is_in_maintenance(c);
+	if (!is_in_maintenance(c))
 		return;
 	rf_each_volume (c, v)
 		repeat_handover(c, v);
@@ -69,12 +69,14 @@ void rf_maintenance_tick(struct rf_core *c)
 /* Rule HANDOVER_PENDING. Without a maintenance an ordinary election follows instead. */
 bool rf_maintenance_has_handover(const struct rf_core *c, const struct volume *v)
 {
-	return RF_RULE(HANDOVER_PENDING, lasts(c) && v->handover.epoch == v->claim.epoch &&
+	return RF_RULE(HANDOVER_PENDING, is_in_maintenance(c) &&
+						 v->handover.epoch == v->claim.epoch &&
 						 v->claim.state == RF_EPOCH_RELEASED);
 }
 
 bool rf_maintenance_excludes(const struct rf_core *c, const struct volume *v, uint32_t node)
 {
 	rf_assert(node >= 1 && node <= c->nodes);
-	return RF_RULE(MAINTENANCE, lasts(c) && v->claim.owner && v->claim.owner != node);
+	return RF_RULE(MAINTENANCE,
+		       is_in_maintenance(c) && v->claim.owner && v->claim.owner != node);
 }

@@ -9,30 +9,30 @@
 
 /* ---- sealing ---- */
 
-static void seal(struct rf_core *c, const uint8_t *successor)
+static void freeze_old_area(struct rf_core *c, const uint8_t *new_area)
 {
 	if (c->migration.is_frozen)
 		return;
 	c->migration.is_frozen = true;
-	memcpy(c->migration.new_area, successor, RF_UUID_BYTES);
+	memcpy(c->migration.new_area, new_area, RF_UUID_BYTES);
 }
 
 void rf_migrate_on_event(struct rf_core *c, const struct rf_event *e)
 {
 	rf_assert(e->kind == RF_EV_CHANGE);
-	c->migration.proposal = e->change.answer ? rf_uuid_short(e->change.successor) : 0;
+	c->migration.proposal = e->change.answer ? rf_uuid_short(e->change.new_area) : 0;
 	c->migration.answer = e->change.answer;
 	if (e->change.decided)
-		seal(c, e->change.successor);
+		freeze_old_area(c, e->change.new_area);
 }
 
 bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const uint8_t *region)
 {
-	const uint8_t *successor = rf_region_sealed(region, &c->super.id, v->number);
+	const uint8_t *new_area = rf_region_find_freeze(region, &c->super.id, v->number);
 
-	if (successor)
-		seal(c, successor);
-	return successor != NULL;
+	if (new_area)
+		freeze_old_area(c, new_area);
+	return new_area != NULL;
 }
 
 void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area)
@@ -43,7 +43,7 @@ void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area)
 }
 
 /* Anew with each beat, for disks that missed or lost them. */
-static void write_seals(struct rf_core *c)
+static void write_frozen_ballots(struct rf_core *c)
 {
 	bool due = c->now >= c->migration.write_ns && !c->admin.is_leaving;
 
@@ -62,22 +62,22 @@ static void write_seals(struct rf_core *c)
 
 uint64_t rf_migrate_wait_left_ns(const struct rf_core *c)
 {
-	uint64_t at = c->cfg.now_ns + c->cfg.old.settle_ms * RF_MS_NS;
+	uint64_t at = c->cfg.now_ns + c->cfg.old_leases.quiesce_ms * RF_MS_NS;
 
-	rf_assert(c->cfg.old.settle_ms >= c->cfg.old.expiry_ms);
+	rf_assert(c->cfg.old_leases.quiesce_ms >= c->cfg.old_leases.expiry_ms);
 	return at > c->now ? at - c->now : 0;
 }
 
-static bool old_leases_run(const struct rf_core *c)
+static bool are_old_leases_running(const struct rf_core *c)
 {
-	return c->now < c->cfg.now_ns + c->cfg.old.expiry_ms * RF_MS_NS;
+	return c->now < c->cfg.now_ns + c->cfg.old_leases.expiry_ms * RF_MS_NS;
 }
 
 /* A lease of this area may be the shorter one. */
 uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node)
 {
-	return RF_RULE(OLD_LEASES, rf_bit_get(c->cfg.old.open, node - 1))
-		       ? c->cfg.now_ns + c->cfg.old.expiry_ms * RF_MS_NS
+	return RF_RULE(OLD_LEASES, rf_bit_get(c->cfg.old_leases.open, node - 1))
+		       ? c->cfg.now_ns + c->cfg.old_leases.expiry_ms * RF_MS_NS
 		       : 0;
 }
 
@@ -85,18 +85,18 @@ uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node)
 uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volume *v)
 {
 	rf_assert(v->role == RF_ROLE_EXCLUDING);
-	for (uint32_t j = 1; j <= RF_NODES_MAX && old_leases_run(c); j++)
+	for (uint32_t j = 1; j <= RF_NODES_MAX && are_old_leases_running(c); j++)
 		if (j != c->me && rf_migrate_old_lease_end(c, j) &&
-		    (j > c->nodes || !v->exclusion.node[j].arrived))
+		    (j > c->nodes || !v->exclusion.node[j].has_switched))
 			return j;
 	return 0;
 }
 
 /* An owner that has yet to cross is not silent: nobody could take its place sooner anyway. */
-static void await_owners(struct rf_core *c)
+static void wait_for_migrating_owners(struct rf_core *c)
 {
 	rf_each_other (c, j)
-		if (c->peer[j].copied && rf_bit_get(c->cfg.old.open, j - 1))
+		if (c->peer[j].copied && rf_bit_get(c->cfg.old_leases.open, j - 1))
 			rf_detector_on_peer_migrating(c, j);
 }
 
@@ -104,9 +104,9 @@ void rf_migrate_advance(struct rf_core *c)
 {
 	rf_assert(c->join.stage == JOIN_DONE);
 	if (c->migration.is_frozen)
-		write_seals(c);
-	else if (old_leases_run(c))
-		await_owners(c);
+		write_frozen_ballots(c);
+	else if (are_old_leases_running(c))
+		wait_for_migrating_owners(c);
 }
 
 void rf_migrate_fill_slot(const struct rf_core *c, struct rf_slot *s)

@@ -5,19 +5,19 @@
  */
 #include "state.h"
 
-static void sooner(const struct rf_core *c, uint64_t *at, uint64_t when)
+static void take_earlier_time(const struct rf_core *c, uint64_t *at, uint64_t when)
 {
 	if (when > c->now && when < *at)
 		*at = when;
 }
 
-static void wake_volume(const struct rf_core *c, const struct volume *v, uint64_t *at)
+static void scan_volume_timeouts(const struct rf_core *c, const struct volume *v, uint64_t *at)
 {
-	const struct campaign *a = &v->campaign;
+	const struct campaign *campaign = &v->campaign;
 	const uint64_t times[] = {
 		/* a follower, a candidate */
-		v->detector.seen_ns + c->suspect_ns, v->holdoff.until_ns, a->at_ns, a->again_ns,
-		a->until_ns, a->until_ns + c->suspect_ns,
+		v->detector.seen_ns + c->suspect_ns, v->holdoff.until_ns, campaign->start_ns,
+		campaign->resend_ns, campaign->until_ns, campaign->until_ns + c->suspect_ns,
 		/* excluding, loading, opening */
 		v->io.read_retry_ns, v->exclusion.poll_ns, v->exclusion.evict_retry_ns,
 		v->leadership.stage_ns + 2 * c->lease_ns,
@@ -26,45 +26,45 @@ static void wake_volume(const struct rf_core *c, const struct volume *v, uint64_
 		v->closing.retry_ns, v->closing.since_ns + c->grace_ns};
 
 	for (uint32_t i = 0; i < sizeof(times) / sizeof(times[0]); i++)
-		sooner(c, at, times[i]);
+		take_earlier_time(c, at, times[i]);
 	if (v->role == RF_ROLE_EXCLUDING)
 		rf_each_other (c, j)
-			sooner(c, at, v->exclusion.node[j].until_ns);
+			take_earlier_time(c, at, v->exclusion.node[j].until_ns);
 }
 
 void rf_next_timeout_update(struct rf_core *c)
 {
 	if (c->step.volume) {
-		wake_volume(c, c->step.volume, &c->volume_timeout_ns);
+		scan_volume_timeouts(c, c->step.volume, &c->volume_timeout_ns);
 		return;
 	}
 	c->volume_timeout_ns = UINT64_MAX;
 	rf_each_volume (c, v)
-		wake_volume(c, v, &c->volume_timeout_ns);
+		scan_volume_timeouts(c, v, &c->volume_timeout_ns);
 }
 
-static uint64_t wake_joining(const struct rf_core *c)
+static uint64_t get_join_timeout_ns(const struct rf_core *c)
 {
 	const struct join *j = &c->join;
 	uint64_t at = UINT64_MAX;
 
-	sooner(c, &at, j->retry_ns);
-	sooner(c, &at, j->look_ns);
-	sooner(c, &at, j->until_ns);
+	take_earlier_time(c, &at, j->retry_ns);
+	take_earlier_time(c, &at, j->next_read_ns);
+	take_earlier_time(c, &at, j->until_ns);
 	return at == UINT64_MAX ? c->now + RF_MS_NS : at;
 }
 
-uint64_t rf_core_wake_ns(const struct rf_core *c)
+uint64_t rf_core_next_timeout_ns(const struct rf_core *c)
 {
 	uint64_t at = c->heartbeat.next_ns;
 
 	if (c->admin.is_halted)
 		return UINT64_MAX;
 	if (c->join.stage != JOIN_DONE)
-		return wake_joining(c);
-	if (c->io.busy[OP_OWN])
-		sooner(c, &at, c->heartbeat.write_after_ns);
-	sooner(c, &at, c->sender.due_ns);
-	sooner(c, &at, c->volume_timeout_ns);
+		return get_join_timeout_ns(c);
+	if (c->io.busy[OP_OWN_SLOT])
+		take_earlier_time(c, &at, c->heartbeat.write_after_ns);
+	take_earlier_time(c, &at, c->sender.due_ns);
+	take_earlier_time(c, &at, c->volume_timeout_ns);
 	return at;
 }

@@ -10,7 +10,7 @@
 
 #include "state.h"
 
-#define SCAN_A_BEAT 4u /* unheard nodes whose slots are read in one beat */
+#define SCANS_PER_HEARTBEAT 4u /* unheard nodes whose slots are read in one beat */
 
 void rf_peers_init(struct rf_core *c, struct peer *peers)
 {
@@ -22,7 +22,7 @@ void rf_peers_on_resumed(struct rf_core *c)
 {
 	rf_each_other (c, j)
 		if (rf_bit_get(c->slot.record.hears, j - 1))
-			c->peer[j].net_ns = c->now;
+			c->peer[j].heard_ns = c->now;
 }
 
 /* ---- verdicts ---- */
@@ -31,8 +31,8 @@ bool rf_peer_is_heard(const struct rf_core *c, uint32_t node)
 {
 	const struct peer *p = &c->peer[node];
 
-	return p->net_ns && c->now - p->net_ns < c->suspect_ns && !c->isolation.no_carrier_ns &&
-	       !rf_peer_has_died(p);
+	return p->heard_ns && c->now - p->heard_ns < c->suspect_ns &&
+	       !c->isolation.no_carrier_ns && !rf_peer_has_died(p);
 }
 
 /*
@@ -43,22 +43,22 @@ bool rf_peer_is_heard(const struct rf_core *c, uint32_t node)
 bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 {
 	const struct peer *p = &c->peer[node];
-	uint64_t since = p->moved_ns ? p->moved_ns : p->first_ns, quiet;
-	bool looked;
+	uint64_t since = p->progress_ns ? p->progress_ns : p->first_ns, silent_ns;
+	bool was_read;
 
 	if (since < c->last_input.wakeup_ns)
 		since = c->last_input.wakeup_ns;
-	quiet = c->now - since;
-	looked = p->moved_ns && p->read_ns >= since + c->suspect_ns;
+	silent_ns = c->now - since;
+	was_read = p->progress_ns && p->read_ns >= since + c->suspect_ns;
 
 	if (p->state != RF_SLOT_JOINED || rf_peer_has_died(p))
 		return false;
-	if (p->moved_ns && quiet < c->suspect_ns)
+	if (p->progress_ns && silent_ns < c->suspect_ns)
 		return true;
-	if (p->moved_ns && !RF_RULE(BEATS_LOOK, !looked))
+	if (p->progress_ns && !RF_RULE(ALIVE_UNTIL_READ, !was_read))
 		return false;
-	return quiet <
-	       c->super.timing.slot_timeout_ms * RF_MS_NS + (p->moved_ns ? c->suspect_ns : 0);
+	return silent_ns < c->super.timing.slot_timeout_ms * RF_MS_NS +
+				   (p->progress_ns ? c->suspect_ns : 0);
 }
 
 /*
@@ -71,7 +71,7 @@ bool rf_peer_is_alive(const struct rf_core *c, uint32_t node)
 	const struct peer *p = &c->peer[node];
 
 	return rf_peer_may_be_alive(c, node) &&
-	       (!p->moved_ns || c->now - p->moved_ns < c->suspect_ns);
+	       (!p->progress_ns || c->now - p->progress_ns < c->suspect_ns);
 }
 
 void rf_peers_fill_heard(struct rf_core *c, uint8_t *hears)
@@ -85,7 +85,7 @@ void rf_peers_fill_heard(struct rf_core *c, uint8_t *hears)
 /* Its own host said so, and nothing that it wrote since shows the contrary. */
 bool rf_peer_has_died(const struct peer *p)
 {
-	return RF_RULE(LAST_WILL, p->died_seq && p->seq <= p->died_seq);
+	return RF_RULE(EXIT_MESSAGE, p->died_seq && p->seq <= p->died_seq);
 }
 
 bool rf_peer_is_restarting(const struct rf_core *c, const struct peer *p)
@@ -104,20 +104,20 @@ static void handle_peer_death(struct rf_core *c, uint32_t node, uint64_t seq)
 	if (seq < p->seq)
 		return;
 	if (!rf_peer_has_died(p) && c->join.stage == JOIN_DONE)
-		rf_emit_decision(c, NULL, RF_SAY_PEER_DIED, node, 0, p->incarnation, 0);
+		rf_emit_decision(c, NULL, RF_DECISION_PEER_DIED, node, 0, p->incarnation, 0);
 	p->seq = p->died_seq = seq;
 }
 
 /* As if its heartbeat had come. What was silent before stays so. */
-static void excuse(struct rf_core *c, uint32_t node)
+static void extend_restarting_peer(struct rf_core *c, uint32_t node)
 {
 	struct peer *p = &c->peer[node];
 
 	if (!rf_peer_is_restarting(c, p))
 		return;
 	if (rf_peer_is_heard(c, node))
-		p->net_ns = c->now;
-	p->moved_ns = c->now;
+		p->heard_ns = c->now;
+	p->progress_ns = c->now;
 	rf_detector_on_peer_restarting(c, node);
 }
 
@@ -132,8 +132,8 @@ static void handle_peer_restart(struct rf_core *c, uint32_t node, uint64_t seq, 
 	ns = ns < c->lease_ns ? ns : c->lease_ns;
 	p->restart_seq = seq;
 	p->restart_ns = c->now + ns;
-	rf_emit_decision(c, NULL, RF_SAY_PEER_RESTARTS, node, 0, ns, 0);
-	excuse(c, node);
+	rf_emit_decision(c, NULL, RF_DECISION_PEER_RESTARTS, node, 0, ns, 0);
+	extend_restarting_peer(c, node);
 }
 
 static bool handle_exit_message(struct rf_core *c, uint32_t from, const struct rf_msg *m)
@@ -152,7 +152,7 @@ static bool handle_exit_message(struct rf_core *c, uint32_t from, const struct r
 void rf_peers_extend_restarting(struct rf_core *c)
 {
 	rf_each_other (c, j)
-		excuse(c, j);
+		extend_restarting_peer(c, j);
 }
 
 /* ---- slots ---- */
@@ -160,11 +160,11 @@ void rf_peers_extend_restarting(struct rf_core *c)
 void rf_peer_read_slot(struct rf_core *c, uint32_t node)
 {
 	rf_assert(node >= 1 && node <= c->nodes && node != c->me);
-	c->peer[node].asked_ns = c->now;
-	rf_op_read(c, OP_PEER, RF_NO_VOLUME, node, 0);
+	c->peer[node].read_submitted_ns = c->now;
+	rf_op_read(c, OP_PEER_SLOT, RF_NO_VOLUME, node, 0);
 }
 
-static void begin_life(struct rf_core *c, uint32_t node, const struct rf_slot *s)
+static void start_peer_incarnation(struct rf_core *c, uint32_t node, const struct rf_slot *s)
 {
 	struct peer *p = &c->peer[node];
 	bool known = p->incarnation != 0;
@@ -175,24 +175,24 @@ static void begin_life(struct rf_core *c, uint32_t node, const struct rf_slot *s
 			   .disk_seq_ns = c->now,
 			   .seq = s->seq,
 			   .first_ns = c->now,
-			   .asked_ns = p->asked_ns};
+			   .read_submitted_ns = p->read_submitted_ns};
 	if (known && c->join.stage == JOIN_DONE && s->state == RF_SLOT_JOINED)
-		rf_emit_decision(c, NULL, RF_SAY_PEER_LIFE, node, 0, s->incarnation,
+		rf_emit_decision(c, NULL, RF_DECISION_PEER_INCARNATION, node, 0, s->incarnation,
 				 s->generation);
 }
 
 /* A sequence was read or heard: a life sign if it is a new one. */
-static bool moves(const struct rf_core *c, struct peer *p, uint64_t seq)
+static bool record_progress(const struct rf_core *c, struct peer *p, uint64_t seq)
 {
 	if (seq <= p->seq)
 		return false;
 	p->seq = seq;
-	p->moved_ns = c->now;
-	p->lost_said = false;
+	p->progress_ns = c->now;
+	p->loss_logged = false;
 	return true;
 }
 
-static void copy_slot(struct peer *p, const struct rf_slot *s)
+static void copy_slot_fields(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
 	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED); /* exit messages */
@@ -213,20 +213,21 @@ static void compare_fences(struct rf_core *c, uint32_t node, const struct rf_slo
 	if (!memcmp(&p->fenced, &s->fenced, sizeof(p->fenced)))
 		return;
 	rf_each_volume (c, v) {
-		uint32_t now = rf_fenced_get(&s->fenced, v->number), own = v->local.fence.kind;
+		uint32_t now = rf_fence_kinds_get(&s->fenced, v->number),
+			 own = v->local.fence.kind;
 
-		if (now != rf_fenced_get(&p->fenced, v->number) && now && own &&
+		if (now != rf_fence_kinds_get(&p->fenced, v->number) && now && own &&
 		    rf_fence_has(now, RF_CAP_USES_SERVER) !=
 			    rf_fence_has(own, RF_CAP_USES_SERVER))
-			rf_emit_decision(c, v, RF_SAY_FENCE_DIFFERS, node, 0, now, own);
+			rf_emit_decision(c, v, RF_DECISION_FENCE_DIFFERS, node, 0, now, own);
 	}
 	p->fenced = s->fenced;
 }
 
-static void slot_on_campaigns(struct rf_core *c, uint32_t node, const struct rf_slot *s)
+static void handle_slot_votes(struct rf_core *c, uint32_t node, const struct rf_slot *s)
 {
 	struct peer *p = &c->peer[node];
-	uint64_t want = (uint64_t)s->want_volume << 32 | s->want_round;
+	uint64_t prevote = (uint64_t)s->want_volume << 32 | s->want_round;
 
 	for (uint32_t k = 0; k < RF_SLOT_GRANTS; k++) {
 		const struct rf_grant *g = &s->grants[k];
@@ -235,11 +236,12 @@ static void slot_on_campaigns(struct rf_core *c, uint32_t node, const struct rf_
 			rf_campaign_on_vote(c, &c->volume[g->volume], node, true, g->epoch,
 					    g->round, 0);
 	}
-	if (s->want_round == 0 || s->want_volume >= c->volumes || want == p->want_round_seen)
+	if (s->want_round == 0 || s->want_volume >= c->volumes ||
+	    prevote == p->last_slot_prevote)
 		return;
-	p->want_round_seen = want;
+	p->last_slot_prevote = prevote;
 	rf_campaign_on_prevote(c, &c->volume[s->want_volume], node, s->want_epoch,
-			       s->want_round, rf_map_count(s->hears, c->nodes), true);
+			       s->want_round, rf_bitmap_count(s->hears, c->nodes), true);
 }
 
 /*
@@ -249,7 +251,7 @@ static void slot_on_campaigns(struct rf_core *c, uint32_t node, const struct rf_
  * the generation decides, whatever the order in which the disks answer, or each look would seem
  * a life sign for ever.
  */
-static bool earlier_life(const struct peer *p, const struct rf_slot *s)
+static bool is_earlier_incarnation(const struct peer *p, const struct rf_slot *s)
 {
 	if (s->seq != p->disk_seq)
 		return s->seq < p->disk_seq;
@@ -262,7 +264,7 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 {
 	struct peer *p = &c->peer[node];
 	struct rf_slot s;
-	bool moved;
+	bool has_progressed;
 
 	rf_assert(node != c->me);
 	if (rf_slot_decode(record, &c->super.id, node, &s) != RF_RECORD_OK) {
@@ -273,9 +275,9 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 	if (s.incarnation != p->incarnation || p->state <= 1) {
 		/* But on the disk that showed the newer one it came later. (A second host
 		 * took the id, saw that it is in use, and left; its owner goes on.) */
-		if (p->state > 1 && earlier_life(p, &s) && disk != p->seq_disk)
+		if (p->state > 1 && is_earlier_incarnation(p, &s) && disk != p->seq_disk)
 			return;
-		begin_life(c, node, &s);
+		start_peer_incarnation(c, node, &s);
 		p->seq_disk = (uint8_t)disk;
 	}
 	if (s.seq < p->disk_seq)
@@ -283,32 +285,32 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 	p->read_ns = c->now;
 	if (s.seq > p->disk_seq) {
 		p->disk_seq = s.seq;
-		p->disk_seq_ns = RF_RULE(TIME_AFTER, true) ? c->now : p->asked_ns;
+		p->disk_seq_ns = RF_RULE(TIME_AFTER, true) ? c->now : p->read_submitted_ns;
 		p->seq_disk = (uint8_t)disk;
 	}
-	if (s.health & RF_HEALTH_DIED) /* rule LAST_WORD */
+	if (s.health & RF_HEALTH_DIED) /* rule CRASH_RECORD */
 		handle_peer_death(c, node, s.seq);
-	moved = moves(c, p, s.seq);
+	has_progressed = record_progress(c, p, s.seq);
 	rf_assert(p->incarnation == s.incarnation && p->seq >= p->disk_seq);
-	copy_slot(p, &s);
+	copy_slot_fields(p, &s);
 	if (c->join.stage != JOIN_DONE)
 		return;
 	rf_rollback_on_peer_health(c, node, s.health);
 	compare_fences(c, node, &s);
 	if (s.damaged && s.damaged <= c->volumes && rf_peer_is_alive(c, node))
 		rf_self_repair_check_ballot(c, &c->volume[s.damaged - 1]);
-	if (moved || p->first_ns == c->now)
+	if (has_progressed || p->first_ns == c->now)
 		rf_detector_on_slot(c, node, &s);
-	if (moved && s.health & RF_HEALTH_RESTARTING)
+	if (has_progressed && s.health & RF_HEALTH_RESTARTING)
 		handle_peer_restart(c, node, s.seq, s.restart_ms * RF_MS_NS);
-	slot_on_campaigns(c, node, &s);
+	handle_slot_votes(c, node, &s);
 	rf_exclusion_on_peer_slot(c, node, &s);
 }
 
 /* ---- datagrams ---- */
 
 /* It sends my clock back: it has heard me a moment ago. */
-static void echoed(struct rf_core *c, struct peer *p, const struct rf_msg *m)
+static void record_echo(struct rf_core *c, struct peer *p, const struct rf_msg *m)
 {
 	uint64_t ns = rf_heartbeat_clock(c) - m->heartbeat.echo_ns,
 		 held = m->heartbeat.echo_held_us * 1000ull;
@@ -329,15 +331,16 @@ bool rf_peer_has_echoed(const struct rf_core *c, const struct peer *p)
  * would take a dead leader for a living one. Who lives answers me, each in turn; or its slot
  * is no further than the patience of its receiver from what it says.
  */
-static bool is_old(const struct rf_core *c, const struct peer *p, const struct rf_msg *m)
+static bool is_replayed_heartbeat(const struct rf_core *c, const struct peer *p,
+				  const struct rf_msg *m)
 {
-	const uint64_t late = c->suspect_ns / c->hb_ns + 1;
+	const uint64_t max_lag = c->suspect_ns / c->hb_ns + 1;
 
 	return !rf_peer_has_echoed(c, p) &&
-	       RF_RULE(BEHIND_SLOT, m->heartbeat.slot_seq + late < p->disk_seq);
+	       RF_RULE(BEHIND_SLOT, m->heartbeat.slot_seq + max_lag < p->disk_seq);
 }
 
-static void heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg *m)
+static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 {
 	struct peer *p = &c->peer[from];
 
@@ -346,7 +349,7 @@ static void heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 	memcpy(p->hears, m->heartbeat.hears, sizeof(p->hears));
 	p->clock_ns = m->heartbeat.clock_ns;
 	p->clock_at_ns = c->now;
-	moves(c, p, m->heartbeat.slot_seq);
+	record_progress(c, p, m->heartbeat.slot_seq);
 	rf_rollback_on_peer_health(c, from, p->health);
 	/* of which volume, its slot says */
 	if (p->health & RF_HEALTH_DAMAGED && m->heartbeat.slot_seq > p->disk_seq)
@@ -360,10 +363,11 @@ static void heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg *m)
  * candidate that is long dead gets the votes of nodes that have just started. "Closed" names an
  * epoch that this node claimed a moment ago.
  */
-static bool is_unheard(const struct rf_core *c, const struct peer *p, const struct rf_msg *m)
+static bool is_from_unheard_peer(const struct rf_core *c, const struct peer *p,
+				 const struct rf_msg *m)
 {
 	return m->kind != RF_WIRE_CLOSED &&
-	       RF_RULE(HEARD_FIRST, !p->net_ns || c->now - p->net_ns >= c->suspect_ns);
+	       RF_RULE(HEARD_FIRST, !p->heard_ns || c->now - p->heard_ns >= c->suspect_ns);
 }
 
 void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
@@ -374,35 +378,37 @@ void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 
 	if (from < 1 || from > c->nodes || from == c->me ||
 	    rf_msg_decode(e->message.data, e->message.len, c->nodes, c->volumes, &m) != 0) {
-		rf_emit_decision(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_FORM, 0);
+		rf_emit_decision(c, NULL, RF_DECISION_MESSAGE_REFUSED, from, 0, RF_REJECT_FORM,
+				 0);
 		return;
 	}
 	p = &c->peer[from];
 	if (c->join.stage != JOIN_DONE)
 		return;
 	if (RF_RULE(INCARNATION, e->message.incarnation != p->incarnation)) {
-		rf_emit_decision(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_LIFE,
+		rf_emit_decision(c, NULL, RF_DECISION_MESSAGE_REFUSED, from, 0, RF_REJECT_LIFE,
 				 m.kind);
-		if (c->now - p->asked_ns >= c->hb_ns / 2)
+		if (c->now - p->read_submitted_ns >= c->hb_ns / 2)
 			rf_peer_read_slot(c, from);
 		return;
 	}
 	if (handle_exit_message(c, from, &m))
 		return;
 	if (m.kind == RF_WIRE_HEARTBEAT)
-		echoed(c, p, &m);
-	if (m.kind == RF_WIRE_HEARTBEAT ? is_old(c, p, &m) : is_unheard(c, p, &m)) {
-		rf_emit_decision(c, NULL, RF_SAY_MESSAGE_REFUSED, from, 0, RF_REJECT_REPLAY,
-				 m.kind);
+		record_echo(c, p, &m);
+	if (m.kind == RF_WIRE_HEARTBEAT ? is_replayed_heartbeat(c, p, &m)
+					: is_from_unheard_peer(c, p, &m)) {
+		rf_emit_decision(c, NULL, RF_DECISION_MESSAGE_REFUSED, from, 0,
+				 RF_REJECT_REPLAY, m.kind);
 		return;
 	}
 	if (m.kind == RF_WIRE_HEARTBEAT)
-		p->net_ns = c->now;
+		p->heard_ns = c->now;
 	rf_isolation_on_datagram(c);
 	rf_detector_on_input(c);
 	switch ((enum rf_wire_kind)m.kind) {
 	case RF_WIRE_HEARTBEAT:
-		heartbeat(c, from, &m);
+		handle_heartbeat(c, from, &m);
 		break;
 	case RF_WIRE_PREVOTE:
 		rf_step_set_scope(c, &c->volume[m.prevote.volume]);
@@ -431,22 +437,22 @@ void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 
 /* Nodes that the network does not show are watched on the disk. Those that seem
  * dead or were never there only while somebody may need their votes. */
-static bool worth_scanning(const struct rf_core *c, uint32_t node, bool searching)
+static bool needs_slot_scan(const struct rf_core *c, uint32_t node, bool is_full_scan)
 {
 	const struct peer *p = &c->peer[node];
 
-	if (node == c->me || p->asked_ns == c->now)
+	if (node == c->me || p->read_submitted_ns == c->now)
 		return false;
 	/* heard, and its datagrams carry a sequence that moves: no replays */
-	if (rf_peer_is_heard(c, node) && c->now - p->moved_ns < c->suspect_ns)
+	if (rf_peer_is_heard(c, node) && c->now - p->progress_ns < c->suspect_ns)
 		return false;
-	if (searching || rf_peer_may_be_alive(c, node) || p->state <= 1)
+	if (is_full_scan || rf_peer_may_be_alive(c, node) || p->state <= 1)
 		return true;
-	return p->state == RF_SLOT_JOINED && p->moved_ns &&
-	       c->now - p->moved_ns < 2 * c->suspect_ns;
+	return p->state == RF_SLOT_JOINED && p->progress_ns &&
+	       c->now - p->progress_ns < 2 * c->suspect_ns;
 }
 
-static bool searching(const struct rf_core *c)
+static bool needs_full_scan(const struct rf_core *c)
 {
 	rf_each_volume (c, v)
 		if (v->role <= RF_ROLE_CANDIDATE && rf_is_leaderless(c, v))
@@ -461,21 +467,21 @@ static bool searching(const struct rf_core *c)
 
 void rf_peers_scan(struct rf_core *c)
 {
-	bool all = searching(c);
+	bool all = needs_full_scan(c);
 	uint32_t reads = 0;
 
 	for (uint32_t n = 0; n < c->nodes; n++) {
-		uint32_t j = 1 + (c->heartbeat.count * SCAN_A_BEAT + n) % c->nodes;
+		uint32_t j = 1 + (c->heartbeat.count * SCANS_PER_HEARTBEAT + n) % c->nodes;
 		struct peer *p = &c->peer[j];
 
-		if (!p->lost_said && p->moved_ns && !rf_peer_may_be_alive(c, j) &&
+		if (!p->loss_logged && p->progress_ns && !rf_peer_may_be_alive(c, j) &&
 		    !rf_peer_is_heard(c, j)) {
-			p->lost_said = true;
-			rf_emit_decision(c, NULL, RF_SAY_PEER_LOST, j, 0,
-					 p->net_ns ? c->now - p->net_ns : 0,
-					 c->now - p->moved_ns);
+			p->loss_logged = true;
+			rf_emit_decision(c, NULL, RF_DECISION_PEER_LOST, j, 0,
+					 p->heard_ns ? c->now - p->heard_ns : 0,
+					 c->now - p->progress_ns);
 		}
-		if (reads < SCAN_A_BEAT && worth_scanning(c, j, all)) {
+		if (reads < SCANS_PER_HEARTBEAT && needs_slot_scan(c, j, all)) {
 			rf_peer_read_slot(c, j);
 			reads++;
 		}
@@ -484,16 +490,16 @@ void rf_peers_scan(struct rf_core *c)
 
 /* Of the nodes that beat now, how many does j hear? A node that just died still
  * stands in what others published last, and must not make them look better. */
-static uint32_t hears_living(const struct rf_core *c, uint32_t j)
+static uint32_t count_heard_live_nodes(const struct rf_core *c, uint32_t j)
 {
 	uint32_t n = 0;
 
 	for (uint32_t k = 1; k <= c->nodes; k++) {
-		bool lives = k == c->me || k == j || rf_peer_is_alive(c, k);
+		bool is_alive = k == c->me || k == j || rf_peer_is_alive(c, k);
 		bool heard = j == c->me ? k == c->me || rf_peer_is_heard(c, k)
 					: rf_bit_get(c->peer[j].hears, k - 1);
 
-		n += lives && heard;
+		n += is_alive && heard;
 	}
 	return n;
 }
@@ -504,7 +510,8 @@ static uint32_t hears_living(const struct rf_core *c, uint32_t j)
  */
 uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v)
 {
-	uint32_t better = 0, equals = 1, place = 0, mine = hears_living(c, c->me);
+	uint32_t better = 0, equals = 1, place = 0,
+		 own_heard = count_heard_live_nodes(c, c->me);
 
 	rf_each_other (c, j) {
 		const struct peer *p = &c->peer[j];
@@ -513,9 +520,9 @@ uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v)
 		if (!rf_peer_is_alive(c, j) || rf_peer_is_restarting(c, p) ||
 		    p->health & (RF_HEALTH_PAUSED | RF_HEALTH_BARRED | RF_HEALTH_STOPPED))
 			continue;
-		hears = hears_living(c, j);
-		if (hears != mine) {
-			better += hears > mine;
+		hears = count_heard_live_nodes(c, j);
+		if (hears != own_heard) {
+			better += hears > own_heard;
 		} else if (p->priority != c->admin.priority) {
 			better += p->priority > c->admin.priority;
 		} else {

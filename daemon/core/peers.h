@@ -15,22 +15,22 @@ struct peer {
 	uint8_t seq_disk;                 /* the disk that showed it */
 	uint64_t disk_seq_ns;             /* when it was first read */
 	uint64_t seq;                     /* the newest sequence from a disk or the network */
-	uint64_t moved_ns;                /* when that last advanced; 0 = never */
+	uint64_t progress_ns;             /* when that last advanced; 0 = never */
 	uint64_t first_ns;                /* when this incarnation was first read */
-	uint64_t net_ns;                  /* its last accepted heartbeat; 0 = never */
+	uint64_t heard_ns;                /* its last accepted heartbeat; 0 = never */
 	uint64_t died_seq;                /* from its exit message; 0 = none */
 	uint64_t restart_seq, restart_ns; /* from its restart message, and the deadline */
-	uint64_t asked_ns;                /* when the last read of its slot was submitted */
+	uint64_t read_submitted_ns;       /* when the last read of its slot was submitted */
 	uint64_t read_ns;                 /* when a read last completed */
 	uint64_t clock_ns, clock_at_ns;   /* its clock, to be echoed, and when that arrived */
 	uint64_t echo_at_ns;              /* when it last echoed this node's clock; 0 = never */
-	uint64_t want_round_seen;         /* volume and round of the last prevote in its slot */
+	uint64_t last_slot_prevote;       /* volume and round of the last prevote in its slot */
 	uint8_t gate_open[RF_VOLUMES_MAX / 8];
 	uint8_t hears[RF_NODES_MAX / 8];
-	struct rf_fenced fenced;
+	struct rf_fence_kinds fenced;
 	uint16_t held_s;
 	char host[RF_HOST_BYTES];
-	bool lost_said;
+	bool loss_logged;
 	bool copied; /* RF_CHANGE_COPIED */
 };
 

@@ -23,13 +23,13 @@ void rf_rollback_stop_leading(struct rf_core *c)
 	rf_slot_mark_dirty(c);
 }
 
-static bool is_back(const struct rf_core *c, uint32_t disk)
+static bool is_disk_rolled_back(const struct rf_core *c, uint32_t disk)
 {
-	return RF_RULE(ONE_WENT_BACK, c->rollback.disks & DISK_BIT(disk));
+	return RF_RULE(MINORITY_ROLLBACK, c->rollback.disks & DISK_BIT(disk));
 }
 
 /* What was done on this disk in steps that still go on is not done any more. */
-static void undo(struct rf_core *c, struct volume *v, uint32_t disk)
+static void discard_disk_results(struct rf_core *c, struct volume *v, uint32_t disk)
 {
 	rf_assert(disk < c->disks);
 	rf_claim_discard_disk(v, disk);
@@ -39,17 +39,18 @@ static void undo(struct rf_core *c, struct volume *v, uint32_t disk)
 	rf_commit_discard_disk(v, disk);
 }
 
-static void went_back(struct rf_core *c, struct volume *about, uint32_t disk, uint64_t behind)
+static void handle_disk_rollback(struct rf_core *c, struct volume *about, uint32_t disk,
+				 uint64_t behind)
 {
 	rf_assert(behind && disk < c->disks);
 	if (c->join.stage != JOIN_DONE ||
-	    !RF_RULE(WENT_BACK, !(c->rollback.disks & DISK_BIT(disk))))
+	    !RF_RULE(DISK_ROLLBACK, !(c->rollback.disks & DISK_BIT(disk))))
 		return;
 	c->rollback.disks |= DISK_BIT(disk);
-	rf_emit_own_decision(c, about, RF_SAY_WENT_BACK, disk, behind);
+	rf_emit_own_decision(c, about, RF_DECISION_DISK_ROLLBACK, disk, behind);
 	rf_each_volume (c, v)
-		if (is_back(c, disk))
-			undo(c, v, disk);
+		if (is_disk_rolled_back(c, disk))
+			discard_disk_results(c, v, disk);
 	if (rf_is_majority(c, c->rollback.disks))
 		rf_rollback_stop_leading(c);
 }
@@ -57,7 +58,7 @@ static void went_back(struct rf_core *c, struct volume *about, uint32_t disk, ui
 /* When most went back they are read and written on: the slot says so. */
 bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
 {
-	return !is_back(c, disk) || c->rollback.is_fatal;
+	return !is_disk_rolled_back(c, disk) || c->rollback.is_fatal;
 }
 
 /*
@@ -65,7 +66,7 @@ bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
  * generation, of which only one incarnation was followed by the next. So it is a late write, of
  * another host that had this id, or of an incarnation that died in its first one.
  */
-static bool never_lay_there(const struct rf_core *c, const struct rf_slot *s)
+static bool is_late_foreign_write(const struct rf_core *c, const struct rf_slot *s)
 {
 	const struct join *j = &c->join;
 
@@ -75,39 +76,39 @@ static bool never_lay_there(const struct rf_core *c, const struct rf_slot *s)
 	       (s->generation == j->old_generation && s->incarnation != j->old_incarnation);
 }
 
-void rf_rollback_check_slot(struct rf_core *c, const struct op *op, const uint8_t *record)
+void rf_rollback_check_slot(struct rf_core *c, const struct disk_op *op, const uint8_t *record)
 {
-	uint64_t wrote = c->io.slot.done[op->disk];
+	uint64_t wrote = c->io.slot.durable[op->disk];
 	struct rf_slot s;
 
 	if (rf_slot_decode(record, &c->super.id, c->me, &s) != RF_RECORD_OK)
 		return;
-	if (RF_RULE(LATE_SLOT, never_lay_there(c, &s)))
+	if (RF_RULE(LATE_SLOT, is_late_foreign_write(c, &s)))
 		return;
 	/* was it known to be durable before this read was submitted? */
-	if (s.seq < wrote && c->io.slot.done_ns[op->disk] <= op->begun_ns)
-		went_back(c, NULL, op->disk, wrote - s.seq);
+	if (s.seq < wrote && c->io.slot.durable_ns[op->disk] <= op->submitted_ns)
+		handle_disk_rollback(c, NULL, op->disk, wrote - s.seq);
 }
 
 /* ---- claim regions: no ballot goes back, whoever's it is ---- */
 
-static void note_vote(struct volume *v, const struct rf_ballot *b)
+static void record_voted_instance(struct volume *v, const struct rf_ballot *b)
 {
 	if (b->instance)
 		v->rollback.voted = rf_max_u64(v->rollback.voted, b->instance - !b->bal);
 }
 
-static void judge_mine(struct rf_core *c, struct volume *v, const struct op *op,
-		       const struct rf_ballot *b)
+static void check_own_ballot(struct rf_core *c, struct volume *v, const struct disk_op *op,
+			     const struct rf_ballot *b)
 {
 	struct newest_ballots *s = &v->rollback.newest[op->disk];
 
-	note_vote(v, b);
-	if (b->seq > s->mine) {
-		s->mine = b->seq;
-		s->mine_ns = c->now;
-	} else if (b->seq < s->mine && s->mine_ns <= op->begun_ns) {
-		went_back(c, v, op->disk, s->mine - b->seq);
+	record_voted_instance(v, b);
+	if (b->seq > s->own_seq) {
+		s->own_seq = b->seq;
+		s->own_ns = c->now;
+	} else if (b->seq < s->own_seq && s->own_ns <= op->submitted_ns) {
+		handle_disk_rollback(c, v, op->disk, s->own_seq - b->seq);
 	}
 }
 
@@ -115,38 +116,40 @@ static void judge_mine(struct rf_core *c, struct volume *v, const struct op *op,
  * All others together: a sequence grows with each write of a ballot. Where one cannot be
  * read its writer may have lost it, and begins it anew beyond all instances (self_repair.c).
  */
-static void judge_others(struct rf_core *c, struct volume *v, const struct op *op,
-			 const uint8_t *region)
+static void check_other_ballots(struct rf_core *c, struct volume *v, const struct disk_op *op,
+				const uint8_t *region)
 {
 	struct newest_ballots *s = &v->rollback.newest[op->disk];
 	uint64_t instance = 0, seqs = 0;
 	struct rf_ballot b;
-	bool whole = true;
+	bool all_readable = true;
 
 	rf_each_other (c, j) {
 		const uint8_t *at = region + (uint64_t)j * c->super.id.stride_bytes;
 
 		if (rf_ballot_decode(at, &c->super.id, v->number, j, &b) != RF_RECORD_OK) {
-			whole = false;
+			all_readable = false;
 			continue;
 		}
-		note_vote(v, &b);
+		record_voted_instance(v, &b);
 		instance = rf_max_u64(instance, b.instance);
 		seqs += b.seq;
 	}
-	if (!whole) {
-		s->instance = s->seqs = 0;
-	} else if (instance > s->instance || (instance == s->instance && seqs > s->seqs)) {
+	if (!all_readable) {
+		s->instance = s->seq_sum = 0;
+	} else if (instance > s->instance || (instance == s->instance && seqs > s->seq_sum)) {
 		s->instance = instance;
-		s->seqs = seqs;
-		s->rest_ns = c->now;
-	} else if (s->rest_ns <= op->begun_ns && (instance < s->instance || seqs < s->seqs)) {
-		went_back(c, v, op->disk,
-			  instance < s->instance ? s->instance - instance : s->seqs - seqs);
+		s->seq_sum = seqs;
+		s->others_ns = c->now;
+	} else if (s->others_ns <= op->submitted_ns &&
+		   (instance < s->instance || seqs < s->seq_sum)) {
+		handle_disk_rollback(c, v, op->disk,
+				     instance < s->instance ? s->instance - instance
+							    : s->seq_sum - seqs);
 	}
 }
 
-bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct op *op,
+bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			      const uint8_t *region)
 {
 	const uint8_t *at = region + (uint64_t)c->me * c->super.id.stride_bytes;
@@ -154,10 +157,10 @@ bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct 
 	struct rf_ballot b;
 
 	if (rf_ballot_decode(at, &c->super.id, v->number, c->me, &b) == RF_RECORD_OK)
-		judge_mine(c, v, op, &b);
+		check_own_ballot(c, v, op, &b);
 	if (!renews) /* often, and the leader has voted for his epoch there */
-		judge_others(c, v, op, region);
-	return !is_back(c, op->disk);
+		check_other_ballots(c, v, op, region);
+	return !is_disk_rolled_back(c, op->disk);
 }
 
 void rf_rollback_on_peer_health(struct rf_core *c, uint32_t node, uint32_t health)
@@ -166,6 +169,6 @@ void rf_rollback_on_peer_health(struct rf_core *c, uint32_t node, uint32_t healt
 	if (!(health & RF_HEALTH_WENT_BACK) || c->rollback.is_fatal ||
 	    !rf_peer_is_alive(c, node))
 		return;
-	rf_emit_decision(c, NULL, RF_SAY_WENT_BACK_HEARD, node, 0, 0, 0);
+	rf_emit_decision(c, NULL, RF_DECISION_PEER_ROLLBACK, node, 0, 0, 0);
 	rf_rollback_stop_leading(c);
 }

@@ -5,7 +5,7 @@
 
 #include "core.h"
 
-struct op;
+struct disk_op;
 struct volume;
 
 struct rollback {
@@ -15,9 +15,10 @@ struct rollback {
 
 /* The newest ballots of a volume that one disk has shown. */
 struct newest_ballots {
-	uint64_t mine;             /* sequence of this node's ballot */
-	uint64_t instance, seqs;   /* other nodes: the highest instance, the sum of sequences */
-	uint64_t mine_ns, rest_ns; /* when each was first read */
+	uint64_t own_seq; /* sequence of this node's ballot */
+	uint64_t instance,
+		seq_sum; /* other nodes: the highest instance, the sum of sequences */
+	uint64_t own_ns, others_ns; /* when each was first read */
 };
 
 struct volume_rollback {
@@ -26,9 +27,9 @@ struct volume_rollback {
 };
 
 bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk);
-void rf_rollback_check_slot(struct rf_core *c, const struct op *op, const uint8_t *record);
+void rf_rollback_check_slot(struct rf_core *c, const struct disk_op *op, const uint8_t *record);
 /* Return false if the disk of this claim region was rolled back and no longer counts. */
-bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct op *op,
+bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			      const uint8_t *region);
 void rf_rollback_on_peer_health(struct rf_core *c, uint32_t node, uint32_t health);
 /* Close all gates, stop claiming and notify the other nodes. */

@@ -16,7 +16,7 @@
 
 /* ---- saying that a region cannot be read whole ---- */
 
-static bool damaged(const struct rf_core *c, const struct volume *v)
+static bool is_region_damaged(const struct rf_core *c, const struct volume *v)
 {
 	return v->claim.unreadable && v->repair.damaged_ns &&
 	       c->now - v->repair.damaged_ns < c->suspect_ns;
@@ -28,7 +28,7 @@ void rf_self_repair_fill_slot(struct rf_core *c, struct rf_slot *s)
 	for (uint32_t n = 0; n < c->volumes && !s->damaged; n++) {
 		const struct volume *v = &c->volume[(n + c->heartbeat.count) % c->volumes];
 
-		if (damaged(c, v))
+		if (is_region_damaged(c, v))
 			s->damaged = (uint16_t)(v->number + 1);
 	}
 	c->is_damaged = s->damaged != 0;
@@ -37,17 +37,18 @@ void rf_self_repair_fill_slot(struct rf_core *c, struct rf_slot *s)
 /* ---- writing again ---- */
 
 /* Once: a sector that stays bad is written at each beat, and said by the disk's errors. */
-static void say_mended(struct rf_core *c, struct volume *v, uint32_t disk, uint32_t kind)
+static void log_record_repaired(struct rf_core *c, struct volume *v, uint32_t disk,
+				uint32_t kind)
 {
-	uint8_t *said =
+	uint8_t *logged =
 		kind == RF_KIND_EPOCH ? &v->repair.sector_logged : &v->repair.ballot_logged;
 
-	if (!(*said & DISK_BIT(disk)))
-		rf_emit_own_decision(c, v, RF_SAY_MENDED, disk, kind);
-	*said |= DISK_BIT(disk);
+	if (!(*logged & DISK_BIT(disk)))
+		rf_emit_own_decision(c, v, RF_DECISION_RECORD_REPAIRED, disk, kind);
+	*logged |= DISK_BIT(disk);
 }
 
-static void write_ballot(struct rf_core *c, struct volume *v, uint32_t disk)
+static void rewrite_own_ballot(struct rf_core *c, struct volume *v, uint32_t disk)
 {
 	rf_assert(c->join.stage == JOIN_DONE);
 	if (v->ballot.is_lost || v->io.busy[OP_BALLOT] & DISK_BIT(disk))
@@ -55,20 +56,20 @@ static void write_ballot(struct rf_core *c, struct volume *v, uint32_t disk)
 	/* If this incarnation has not voted, write the ballot that it found, or a blank one. */
 	if (!v->io.ballot.version)
 		rf_ballot_update(c, v);
-	say_mended(c, v, disk, RF_KIND_BALLOT);
+	log_record_repaired(c, v, disk, RF_KIND_BALLOT);
 	rf_push_rewrite(c, v, OP_BALLOT, disk);
 }
 
 /* An old one that comes late, over that of a later owner, is known by the ballots. */
-static void write_sector(struct rf_core *c, struct volume *v, uint32_t disk)
+static void rewrite_epoch_sector(struct rf_core *c, struct volume *v, uint32_t disk)
 {
-	const struct push *p = &v->io.sector;
+	const struct pushed_record *p = &v->io.sector;
 
 	rf_assert(disk < c->disks);
 	if (!v->leadership.epoch || v->leadership.epoch != v->claim.epoch || !p->version ||
-	    p->given[disk] != p->done[disk])
+	    p->submitted[disk] != p->durable[disk])
 		return;
-	say_mended(c, v, disk, RF_KIND_EPOCH);
+	log_record_repaired(c, v, disk, RF_KIND_EPOCH);
 	rf_push_rewrite(c, v, OP_EPOCH, disk);
 }
 
@@ -86,15 +87,15 @@ static void write_sector(struct rf_core *c, struct volume *v, uint32_t disk)
 void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v)
 {
 	uint64_t seen = rf_max_u64(v->claim.instance, v->claim.epoch);
-	uint64_t first = rf_epoch_beyond(seen, c->unix_ns);
+	uint64_t first = rf_epoch_after_loss(seen, c->unix_ns);
 
 	rf_assert(v->ballot.is_lost && !v->io.ballot.version);
 	if (!rf_is_majority(c, v->claim.sector_readable) || first > RF_COUNT_MAX ||
-	    rf_epoch_time_comes(seen, c->unix_ns))
+	    rf_epoch_must_wait_for_clock(seen, c->unix_ns))
 		return;
 	rf_ballot_replace_lost(c, v, first);
 	rf_claim_learn_own_ballot(c, v);
-	rf_emit_own_decision(c, v, RF_SAY_PROMISE_LOST, first, 0);
+	rf_emit_own_decision(c, v, RF_DECISION_PROMISE_LOST, first, 0);
 }
 
 /* ---- looking ---- */
@@ -105,7 +106,7 @@ void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
 	    (v->repair.checked_ns && c->now - v->repair.checked_ns < c->hb_ns / 4))
 		return;
 	v->repair.checked_ns = c->now;
-	rf_op_read(c, OP_CHECK, v->number, 0, 0);
+	rf_op_read(c, OP_OWN_BALLOT, v->number, 0, 0);
 }
 
 /* Once a beat: who may not campaign for want of his promises reads on until he may. So does
@@ -113,7 +114,7 @@ void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
 void rf_self_repair_tick(struct rf_core *c)
 {
 	rf_each_volume (c, v)
-		if (v->ballot.is_lost || (damaged(c, v) && rf_is_leaderless(c, v)))
+		if (v->ballot.is_lost || (is_region_damaged(c, v) && rf_is_leaderless(c, v)))
 			rf_claim_request_read(c, v);
 }
 
@@ -123,14 +124,14 @@ void rf_self_repair_on_damage(struct rf_core *c, struct volume *v, uint32_t disk
 	if (c->join.stage != JOIN_DONE || c->slot.foreign_disks & DISK_BIT(disk))
 		return; /* formatted anew: nothing there is this area's */
 	rf_assert(v->claim.unreadable & DISK_BIT(disk));
-	if (!damaged(c, v)) { /* said at once: the lease is running */
+	if (!is_region_damaged(c, v)) { /* said at once: the lease is running */
 		rf_slot_mark_dirty(c);
 		rf_heartbeat_send_on_fault(c, c->io.slot.version);
 	}
 	v->repair.damaged_ns = c->now;
 	rf_self_repair_check_ballot(c, v);
 	if (sector_lost)
-		write_sector(c, v, disk);
+		rewrite_epoch_sector(c, v, disk);
 }
 
 /* The next loss is news, however soon it comes. */
@@ -141,15 +142,15 @@ void rf_self_repair_on_intact(struct volume *v)
 		v->repair.damaged_ns = 0;
 }
 
-void rf_self_repair_on_ballot_read(struct rf_core *c, struct volume *v, const struct op *op,
-				   const uint8_t *record)
+void rf_self_repair_on_ballot_read(struct rf_core *c, struct volume *v,
+				   const struct disk_op *op, const uint8_t *record)
 {
 	enum rf_record_verdict found;
 	struct rf_ballot b;
 
 	found = rf_ballot_decode(record, &c->super.id, v->number, c->me, &b);
 	/* one of another area is not lost: somebody formatted this one */
-	if (RF_RULE(WRITE_AGAIN, c->join.stage == JOIN_DONE && found != RF_RECORD_OK &&
+	if (RF_RULE(SELF_REPAIR, c->join.stage == JOIN_DONE && found != RF_RECORD_OK &&
 					 found != RF_RECORD_FOREIGN))
-		write_ballot(c, v, op->disk);
+		rewrite_own_ballot(c, v, op->disk);
 }

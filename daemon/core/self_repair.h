@@ -5,7 +5,7 @@
 
 #include "core.h"
 
-struct op;
+struct disk_op;
 struct volume;
 
 struct self_repair {
@@ -22,8 +22,8 @@ void rf_self_repair_on_intact(struct volume *v);
 void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v);
 /* Read this node's ballot, because some node could not read the whole claim region. */
 void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v);
-void rf_self_repair_on_ballot_read(struct rf_core *c, struct volume *v, const struct op *op,
-				   const uint8_t *record);
+void rf_self_repair_on_ballot_read(struct rf_core *c, struct volume *v,
+				   const struct disk_op *op, const uint8_t *record);
 void rf_self_repair_tick(struct rf_core *c);
 
 #endif

@@ -68,12 +68,12 @@ struct volume {
 	struct earlier_gate earlier; /* earlier_gates.c */
 
 	/* The election. */
-	struct holdoff holdoff;   /* holdoff.c */
-	struct campaign campaign; /* campaign.c */
-	struct vote vote;         /* campaign.c */
-	struct request request;   /* campaign.c */
-	struct handover handover; /* campaign.c */
-	struct ballot ballot;     /* ballot.c */
+	struct holdoff holdoff;         /* holdoff.c */
+	struct campaign campaign;       /* campaign.c */
+	struct vote vote;               /* campaign.c */
+	struct prevote_request request; /* campaign.c */
+	struct handover handover;       /* campaign.c */
+	struct ballot ballot;           /* ballot.c */
 
 	/* This node's leadership. */
 	enum rf_role role;             /* leadership.c */
@@ -82,7 +82,7 @@ struct volume {
 	struct exclusion exclusion;    /* exclusion.c */
 	struct rf_epoch sector_record; /* exclusion.c */
 	struct lease lease;            /* lease.c */
-	struct flush flush;            /* cache.c */
+	struct cache_flush flush;      /* cache.c */
 	struct commit commit;          /* commit.c */
 };
 

@@ -37,7 +37,7 @@ void rf_step_set_scope(struct rf_core *c, struct volume *v)
 }
 
 /* What would give rights to a leadership that was lost later in the same step. */
-static bool withdrawn(const struct rf_core *c, const struct rf_effect *e)
+static bool is_effect_withdrawn(const struct rf_core *c, const struct rf_effect *e)
 {
 	return (e->kind == RF_DO_GRANT || e->kind == RF_DO_EVICT) &&
 	       !rf_owns_epoch(&c->volume[e->fence.volume]);
@@ -50,7 +50,7 @@ void rf_step_finish(struct rf_core *c, struct rf_effects *out)
 	for (int kind = RF_DO_REVOKE; kind <= RF_DO_LAST; kind++)
 		for (uint32_t i = 0; i < c->step.count; i++)
 			if ((int)c->step.queue[i].kind == kind &&
-			    !withdrawn(c, &c->step.queue[i]))
+			    !is_effect_withdrawn(c, &c->step.queue[i]))
 				out->effect[out->count++] = c->step.queue[i];
 	rf_assert(out->count <= c->step.count);
 	rf_assert(c->step.arena_used <= c->step.arena_bytes &&
@@ -81,18 +81,18 @@ struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind)
 }
 
 /* Saying is never worth more than acting: above its share it is dropped. */
-void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_say code,
+void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b)
 {
-	rf_assert(code < RF_SAY_COUNT);
+	rf_assert(code < RF_DECISION_COUNT);
 	if (c->step.decisions >= c->step.decisions_max)
 		return;
 	c->step.decisions++;
-	rf_emit(c, RF_DO_SAY)->say =
+	rf_emit(c, RF_DO_DECISION)->decision =
 		(struct rf_decision){code, v ? v->number : RF_NO_VOLUME, node, epoch, a, b};
 }
 
-void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_say code,
+void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 			  uint64_t a, uint64_t b)
 {
 	rf_emit_decision(c, v, code, c->me, v ? v->leadership.epoch : 0, a, b);
@@ -100,7 +100,7 @@ void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_say
 
 /* Messages are hints: one that does not fit is dropped. */
 static void emit_message(struct rf_core *c, enum rf_effect_kind kind, uint32_t to,
-			 enum rf_will will, const struct rf_msg *m)
+			 enum rf_exit_message exit_message, const struct rf_msg *m)
 {
 	uint8_t *at = c->step.arena + c->step.arena_used;
 	struct rf_effect *e;
@@ -110,7 +110,7 @@ static void emit_message(struct rf_core *c, enum rf_effect_kind kind, uint32_t t
 	rf_assert(to <= c->nodes && to != c->me);
 	e = rf_emit(c, kind);
 	e->send.to = to;
-	e->send.will = will;
+	e->send.exit_message = exit_message;
 	e->send.data = at;
 	e->send.len = rf_msg_encode(at, m);
 	c->step.arena_used += e->send.len;
@@ -122,20 +122,21 @@ void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m)
 	emit_message(c, RF_DO_SEND, to, 0, m);
 }
 
-void rf_emit_exit_message(struct rf_core *c, enum rf_will which, const struct rf_msg *m)
+void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which, const struct rf_msg *m)
 {
-	emit_message(c, RF_DO_WILL, 0, which, m);
+	emit_message(c, RF_DO_EXIT_MESSAGE, 0, which, m);
 }
 
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
 		   uint64_t deadline_ns)
 {
-	uint64_t life = v->leadership.epoch ? c->incarnation : c->join.old_incarnation;
+	uint64_t incarnation = v->leadership.epoch ? c->incarnation : c->join.old_incarnation;
 
 	rf_assert(kind == RF_DO_REVOKE || (rf_owns_epoch(v) && v->leadership.epoch));
 	rf_assert((kind == RF_DO_GRANT) == (deadline_ns > c->now));
 	*rf_emit(c, kind) = (struct rf_effect){
-		.kind = kind, .fence = {v->number, v->leadership.epoch, {life}, deadline_ns}};
+		.kind = kind,
+		.fence = {v->number, v->leadership.epoch, {incarnation}, deadline_ns}};
 }
 
 void rf_emit_hook(struct rf_core *c, struct volume *v, enum rf_hook hook)

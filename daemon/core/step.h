@@ -11,7 +11,7 @@ struct step {
 	struct volume *volume; /* the only volume that the event concerns; NULL = all */
 	struct rf_effect *queue;
 	uint32_t count, capacity;          /* of the queue */
-	uint32_t decisions, decisions_max; /* RF_DO_SAY effects in the queue */
+	uint32_t decisions, decisions_max; /* RF_DO_DECISION effects in the queue */
 	uint8_t *arena;                    /* storage for the datagrams of this step */
 	size_t arena_used, arena_bytes;
 	uint64_t random; /* state of the generator */
@@ -29,13 +29,14 @@ uint32_t rf_random(struct rf_core *c, uint32_t below);
 
 /* Queue a zeroed effect and return it, for the caller to fill in. */
 struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind);
-void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_say code,
+void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b);
 /* Queue a decision about this node, with its own epoch if `v` is not NULL. */
-void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_say code,
+void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 			  uint64_t a, uint64_t b);
 void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m);
-void rf_emit_exit_message(struct rf_core *c, enum rf_will which, const struct rf_msg *m);
+void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which,
+			  const struct rf_msg *m);
 /* Queue a fence request for this node's epoch. Epoch 0 means the earlier incarnation. */
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
 		   uint64_t deadline_ns);

@@ -8,8 +8,8 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.joined = c->join.stage == JOIN_DONE,
 		.halted = c->admin.is_halted,
 		.paused = c->admin.is_paused,
-		.sealed = c->migration.is_frozen,
-		.settling = rf_migrate_wait_left_ns(c) != 0,
+		.frozen = c->migration.is_frozen,
+		.waits_for_old_area = rf_migrate_wait_left_ns(c) != 0,
 		.incarnation = c->incarnation,
 		.generation = c->join.generation,
 		.seq = c->slot.seq,
@@ -27,13 +27,13 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 	};
 }
 
-static bool undrained(const struct volume *v)
+static bool is_waiting_for_drain(const struct volume *v)
 {
-	const struct closing *k = &v->closing;
+	const struct closing *closing = &v->closing;
 
-	return v->role == RF_ROLE_CLOSING && k->quiet && !k->hooks &&
-	       (!k->drained || (!rf_cache_is_flushed(v) && k->undrained_said)) &&
-	       (k->cancelled || !k->worked);
+	return v->role == RF_ROLE_CLOSING && closing->work_stopped && !closing->hooks &&
+	       (!closing->drained || (!rf_cache_is_flushed(v) && closing->undrained_logged)) &&
+	       (closing->cancelled || !closing->work_started);
 }
 
 /*
@@ -41,7 +41,7 @@ static bool undrained(const struct volume *v)
  * look at the disk that names its owner, the old one is no leader: it has just left, or fallen
  * silent.
  */
-static bool led(const struct rf_core *c, const struct volume *v)
+static bool has_reported_leader(const struct rf_core *c, const struct volume *v)
 {
 	if (v->detector.leader == LEADER_NOT_REPORTED) /* nothing was said yet */
 		return !rf_is_leaderless(c, v);
@@ -49,40 +49,40 @@ static bool led(const struct rf_core *c, const struct volume *v)
 	return v->detector.leader && v->detector.leader == v->claim.owner;
 }
 
-static bool unwritten(const struct volume *v)
+static bool is_waiting_for_slot_write(const struct volume *v)
 {
-	const struct closing *k = &v->closing;
+	const struct closing *closing = &v->closing;
 
-	return v->role == RF_ROLE_CLOSING && k->drained && k->quiet && !k->hooks &&
-	       rf_cache_is_flushed(v);
+	return v->role == RF_ROLE_CLOSING && closing->drained && closing->work_stopped &&
+	       !closing->hooks && rf_cache_is_flushed(v);
 }
 
 void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_volume *out)
 {
 	const struct volume *v;
-	bool mine;
+	bool is_own;
 
 	rf_assert(volume < c->volumes);
 	v = &c->volume[volume];
-	mine = rf_lease_is_active(v);
+	is_own = rf_lease_is_active(v);
 	*out = (struct rf_core_volume){
 		.role = v->role,
 		.epoch = v->claim.epoch,
 		.owner = v->claim.owner,
 		.owner_incarnation = v->claim.owner_incarnation,
-		.has_leader = mine || led(c, v),
+		.has_leader = is_own || has_reported_leader(c, v),
 		.suspected = v->detector.is_suspected,
-		.undrained = undrained(v),
-		.unwritten = unwritten(v),
+		.undrained = is_waiting_for_drain(v),
+		.unwritten = is_waiting_for_slot_write(v),
 		.unreadable = !rf_claim_is_readable(c, v) || v->ballot.is_lost,
 		.lease_ns = rf_lease_is_renewed(v) ? v->lease.deadline_ns : 0,
 		.margin_min_ns = v->lease.margin_min_ns,
 		.silent_since_ns = v->detector.seen_ns,
-		.since_unix_ns = mine ? v->leadership.history.start_unix_ns : 0,
-		.cause = mine ? v->leadership.history.cause : v->claim.last_cause,
-		.excluded_by = mine ? v->exclusion.excluded_by : 0,
+		.since_unix_ns = is_own ? v->leadership.history.start_unix_ns : 0,
+		.cause = is_own ? v->leadership.history.cause : v->claim.last_cause,
+		.excluded_by = is_own ? v->exclusion.excluded_by : 0,
 		.can = v->local.can,
-		.handed_to = v->role == RF_ROLE_CLOSING ? v->closing.to : 0,
+		.handed_to = v->role == RF_ROLE_CLOSING ? v->closing.handover_to : 0,
 		.backs_off = v->holdoff.failures && c->now < v->holdoff.until_ns,
 		.state = v->commit.payload,
 		.state_bytes = v->commit.length,
@@ -92,7 +92,7 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 			      v->declarations.opened_epoch == v->claim.epoch;
 }
 
-static uint32_t health_of(const struct rf_core *c, const struct peer *p)
+static uint32_t get_peer_health(const struct rf_core *c, const struct peer *p)
 {
 	return p->health | (rf_peer_has_died(p) ? RF_HEALTH_DIED : 0) |
 	       (rf_peer_is_restarting(c, p) ? RF_HEALTH_RESTARTING : 0);
@@ -111,14 +111,14 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.state = !me        ? p->state
 			 : s->state ? s->state
 				    : RF_SLOT_FREE,
-		.health = me ? rf_health_flags(c) : health_of(c, p),
+		.health = me ? rf_health_flags(c) : get_peer_health(c, p),
 		.priority = me ? c->admin.priority : p->priority,
 		.rtt_us = p->rtt_us,
 		.incarnation = me ? c->incarnation : p->incarnation,
 		.seq = me ? c->slot.seq : p->seq,
-		.net_ns = me ? c->now : p->net_ns,
-		.disk_ns = me ? c->now : p->moved_ns,
-		.lost = p->lost_said && p->state == RF_SLOT_JOINED,
+		.net_ns = me ? c->now : p->heard_ns,
+		.disk_ns = me ? c->now : p->progress_ns,
+		.lost = p->loss_logged && p->state == RF_SLOT_JOINED,
 		.gate_open = me ? s->gate_open : p->gate_open,
 		.hears = me ? s->hears : p->hears,
 		.fenced = me ? &s->fenced : &p->fenced,
@@ -126,7 +126,7 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 	};
 }
 
-const char *rf_core_holder(const struct rf_core *c)
+const char *rf_core_slot_host(const struct rf_core *c)
 {
 	return c->join.host;
 }

@@ -7,59 +7,62 @@
  */
 #include "state.h"
 
-static bool voter(const struct rf_core *c, uint32_t node)
+static bool is_voter(const struct rf_core *c, uint32_t node)
 {
 	return rf_bit_get(c->super.voters, node - 1);
 }
 
 /* Voters that are there, and one that is not: the one that was there last. */
-static void votes(const struct rf_core *c, struct rf_core_wait *w)
+static void explain_votes(const struct rf_core *c, struct rf_core_wait *w)
 {
 	uint64_t last = 0;
-	uint32_t all = voter(c, c->me);
+	uint32_t all = is_voter(c, c->me);
 
 	w->votes = all;
 	rf_each_other (c, j) {
 		const struct peer *p = &c->peer[j];
-		bool there = rf_peer_is_heard(c, j) || rf_peer_is_alive(c, j);
-		uint64_t seen = rf_max_u64(p->net_ns, p->moved_ns);
+		bool is_reachable = rf_peer_is_heard(c, j) || rf_peer_is_alive(c, j);
+		uint64_t seen = rf_max_u64(p->heard_ns, p->progress_ns);
 
-		if (!voter(c, j))
+		if (!is_voter(c, j))
 			continue;
-		if (c->super.quorum == RF_QUORUM_SURVIVORS && !there &&
+		if (c->super.quorum == RF_QUORUM_SURVIVORS && !is_reachable &&
 		    !rf_peer_may_be_alive(c, j))
 			continue; /* not waited for */
 		all++;
-		w->votes += there;
-		if (!there && (!w->node || seen > last)) {
+		w->votes += is_reachable;
+		if (!is_reachable && (!w->node || seen > last)) {
 			w->node = j;
 			last = seen;
 		}
 	}
 	w->needed = rf_majority(all);
 	w->since_ns = last;
-	w->why = w->votes < w->needed ? RF_WAIT_VOTES : RF_WAIT_ELECTION;
+	w->reason = w->votes < w->needed ? RF_WAIT_VOTES : RF_WAIT_ELECTION;
 }
 
 /* Whose gate may be open for longest. */
-static void exclusion(const struct rf_core *c, const struct volume *v, struct rf_core_wait *w)
+static void explain_exclusion(const struct rf_core *c, const struct volume *v,
+			      struct rf_core_wait *w)
 {
 	rf_each_other (c, j) {
 		const struct node_exclusion *x = &v->exclusion.node[j];
 
-		if (!x->way && x->until_ns > w->until_ns) {
+		if (!x->method && x->until_ns > w->until_ns) {
 			w->node = j;
 			w->until_ns = x->until_ns;
 		}
 	}
-	w->why = w->node ? RF_WAIT_EXCLUSION : RF_WAIT_DISK; /* the fresh read is under way */
+	w->reason =
+		w->node ? RF_WAIT_EXCLUSION : RF_WAIT_DISK; /* the fresh read is under way */
 }
 
 /* What keeps this node from trying: the operator's reasons last, others can do without it. */
-static enum rf_wait_why kept(const struct rf_core *c, const struct volume *v)
+static enum rf_wait_reason find_campaign_obstacle(const struct rf_core *c,
+						  const struct volume *v)
 {
 	if (c->rollback.is_fatal || !rf_claim_knows_epoch(v, v->claim.floor))
-		return RF_WAIT_WENT_BACK;
+		return RF_WAIT_ROLLBACK;
 	if (v->ballot.is_lost || !rf_claim_is_readable(c, v))
 		return RF_WAIT_DAMAGED;
 	if (v->claim.epoch >= RF_COUNT_MAX)
@@ -68,13 +71,13 @@ static enum rf_wait_why kept(const struct rf_core *c, const struct volume *v)
 		return RF_WAIT_STOPPED;
 	if (c->admin.is_leaving)
 		return RF_WAIT_LEAVING;
-	if (!v->campaign.mandate && !rf_maintenance_has_handover(c, v) &&
+	if (!v->campaign.is_handover_target && !rf_maintenance_has_handover(c, v) &&
 	    rf_maintenance_excludes(c, v, c->me))
 		return RF_WAIT_MAINTENANCE;
 	if (c->admin.is_paused)
 		return RF_WAIT_PAUSED;
 	if (c->admin.is_unhealthy)
-		return RF_WAIT_BARRED;
+		return RF_WAIT_UNHEALTHY;
 	if (!v->is_candidate || v->local.abstains)
 		return RF_WAIT_ABSTAINS;
 	if (v->earlier.is_open)
@@ -90,40 +93,41 @@ static enum rf_wait_why kept(const struct rf_core *c, const struct volume *v)
 }
 
 /* Without them no vote is worth anything. */
-static bool disks_answer(const struct rf_core *c)
+static bool are_disks_responding(const struct rf_core *c)
 {
 	return rf_is_majority(c, (uint8_t)((DISK_BIT(c->disks) - 1) & ~c->io.failing));
 }
 
-static void idle(const struct rf_core *c, const struct volume *v, struct rf_core_wait *w)
+static void explain_follower(const struct rf_core *c, const struct volume *v,
+			     struct rf_core_wait *w)
 {
 	rf_assert(v->role < RF_ROLE_EXCLUDING && !c->admin.is_halted);
-	w->why = kept(c, v);
-	if (w->why == RF_WAIT_NOTHING && !disks_answer(c))
-		w->why = RF_WAIT_DISK;
-	else if (w->why == RF_WAIT_NOTHING)
-		votes(c, w);
-	else if (w->why == RF_WAIT_STOPPED)
+	w->reason = find_campaign_obstacle(c, v);
+	if (w->reason == RF_WAIT_NOTHING && !are_disks_responding(c))
+		w->reason = RF_WAIT_DISK;
+	else if (w->reason == RF_WAIT_NOTHING)
+		explain_votes(c, w);
+	else if (w->reason == RF_WAIT_STOPPED)
 		w->node = c->admin.stop_from;
-	else if (w->why == RF_WAIT_CANNOT_FENCE)
+	else if (w->reason == RF_WAIT_CANNOT_FENCE)
 		w->node = v->exclusion.blocker;
-	else if (w->why == RF_WAIT_MAINTENANCE)
-		*w = (struct rf_core_wait){.why = w->why,
+	else if (w->reason == RF_WAIT_MAINTENANCE)
+		*w = (struct rf_core_wait){.reason = w->reason,
 					   .node = v->claim.owner,
 					   .until_ns = c->maintenance.until_ns};
-	else if (w->why >= RF_WAIT_HOLDOFF)
+	else if (w->reason >= RF_WAIT_HOLDOFF)
 		w->until_ns = v->holdoff.until_ns;
 }
 
 /* Last of all its slot has to say that its gate is shut. */
-static enum rf_wait_why ending(const struct volume *v)
+static enum rf_wait_reason explain_closing(const struct volume *v)
 {
-	const struct closing *k = &v->closing;
+	const struct closing *closing = &v->closing;
 
 	rf_assert(v->role == RF_ROLE_CLOSING && v->leadership.epoch);
-	if (!k->drained)
+	if (!closing->drained)
 		return RF_WAIT_DRAIN;
-	return k->quiet && !k->hooks ? RF_WAIT_DISK : RF_WAIT_ENDS;
+	return closing->work_stopped && !closing->hooks ? RF_WAIT_DISK : RF_WAIT_WORK_STOP;
 }
 
 void rf_core_wait(const struct rf_core *c, uint32_t volume, struct rf_core_wait *w)
@@ -132,17 +136,17 @@ void rf_core_wait(const struct rf_core *c, uint32_t volume, struct rf_core_wait 
 
 	rf_assert(volume < c->volumes);
 	v = &c->volume[volume];
-	*w = (struct rf_core_wait){.why = RF_WAIT_NOTHING};
+	*w = (struct rf_core_wait){.reason = RF_WAIT_NOTHING};
 	if (c->join.stage != JOIN_DONE || c->admin.is_halted)
 		return; /* it does not look at others now: somebody may lead */
 	if (v->role == RF_ROLE_EXCLUDING)
-		exclusion(c, v, w);
+		explain_exclusion(c, v, w);
 	else if (v->role == RF_ROLE_CLAIMING)
-		w->why = RF_WAIT_DISK;
+		w->reason = RF_WAIT_DISK;
 	else if (v->role == RF_ROLE_OPENING)
-		w->why = RF_WAIT_FENCE;
+		w->reason = RF_WAIT_FENCE;
 	else if (v->role == RF_ROLE_CLOSING && rf_is_leaderless(c, v))
-		w->why = ending(v);
+		w->reason = explain_closing(v);
 	else if (v->role < RF_ROLE_OPENING && rf_is_leaderless(c, v))
-		idle(c, v, w);
+		explain_follower(c, v, w);
 }

@@ -13,7 +13,7 @@
 
 #define REPORT_DELAY_MIN_MS 2000u
 
-uint32_t rf_faults_report_delay_ms(const struct member *p)
+uint32_t rf_faults_report_delay_ms(const struct area_state *p)
 {
 	uint32_t ms = p->area.super.timing.suspect_ms;
 
@@ -24,17 +24,18 @@ uint32_t rf_faults_report_delay_ms(const struct member *p)
 
 void rf_faults_get_wait_reason(struct rf_core_wait *w, const struct daemon *d, uint32_t volume)
 {
-	const struct managed *m = &d->managed[volume];
+	const struct volume_state *m = &d->volume_state[volume];
 
-	rf_core_wait(rf_node_core(m->member->node), m->number, w);
-	if (w->why == RF_WAIT_ABSTAINS && (m->unfit || rf_unsafe_is_refused(m)))
-		w->why = RF_WAIT_FENCE;
+	rf_core_wait(rf_node_core(m->area_state->node), m->number, w);
+	if (w->reason == RF_WAIT_ABSTAINS && (m->fence_unavailable || rf_unsafe_is_refused(m)))
+		w->reason = RF_WAIT_FENCE;
 }
 
 static void format_group_wait(char *text, size_t bytes, const struct daemon *d,
-			      const struct managed *m)
+			      const struct volume_state *m)
 {
-	const struct rf_config_volume *by = &d->config.volume[m->group.kept_by - d->managed];
+	const struct rf_config_volume *by =
+		&d->config.volume[m->group.blocked_by - d->volume_state];
 
 	snprintf(text, bytes, "it is led together with %s (group %s), which this node %s",
 		 by->name, by->group,
@@ -42,44 +43,45 @@ static void format_group_wait(char *text, size_t bytes, const struct daemon *d,
 }
 
 void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon *d,
-				  uint32_t volume, bool lasting)
+				  uint32_t volume, bool stable_text)
 {
-	const struct managed *m = &d->managed[volume];
-	const struct rf_waiting_about about = {
+	const struct volume_state *m = &d->volume_state[volume];
+	const struct rf_leaderless_context context = {
 		.volume = m->number,
 		.driver = m->driver[0] ? m->driver : d->config.volume[volume].fence,
-		.unfit = m->unfit ? m->unfit_text : NULL,
+		.fence_error = m->fence_unavailable ? m->fence_error : NULL,
 		.priority = d->config.volume[volume].priority,
 		.now_ns = rf_loop_clock_ns(),
 		.unix_ns = rf_unix_ns(),
-		.lasting = lasting,
+		.stable_text = stable_text,
 	};
 	struct rf_core_wait w;
 
-	rf_core_wait(rf_node_core(m->member->node), m->number, &w);
-	if (w.why == RF_WAIT_ABSTAINS && m->device_missing[0]) {
+	rf_core_wait(rf_node_core(m->area_state->node), m->number, &w);
+	if (w.reason == RF_WAIT_ABSTAINS && m->device_missing[0]) {
 		snprintf(text, bytes, "waiting for storage: %.170s", m->device_missing);
 		return;
 	}
-	if (w.why == RF_WAIT_ABSTAINS && !m->unfit && rf_unsafe_is_refused(m)) {
+	if (w.reason == RF_WAIT_ABSTAINS && !m->fence_unavailable && rf_unsafe_is_refused(m)) {
 		snprintf(text, bytes, "the fence is unsafe: %.178s", rf_unsafe_text(m));
 		return;
 	}
-	if (w.why == RF_WAIT_ABSTAINS && m->group.kept_by && !m->unfit && !m->abstains) {
+	if (w.reason == RF_WAIT_ABSTAINS && m->group.blocked_by && !m->fence_unavailable &&
+	    !m->abstains) {
 		format_group_wait(text, bytes, d, m);
 		return;
 	}
-	rf_waiting_text(text, bytes, rf_node_core(m->member->node), &about);
+	rf_leaderless_describe(text, bytes, rf_node_core(m->area_state->node), &context);
 }
 
 /* Return true if one of `faults` is the reason for the missing leader, which then needs no
  * report of its own. */
-static bool is_wait_explained(enum rf_wait_why why, uint64_t faults)
+static bool is_wait_explained(enum rf_wait_reason why, uint64_t faults)
 {
 	static const uint64_t explained_by[RF_WAIT_COUNT] = {
 		[RF_WAIT_STOPPED] = RF_FAULT_BIT(RF_FAULT_STOPPED),
-		[RF_WAIT_BARRED] = RF_FAULT_BIT(RF_FAULT_HOST_CHECK),
-		[RF_WAIT_WENT_BACK] = RF_FAULT_BIT(RF_FAULT_ROLLBACK),
+		[RF_WAIT_UNHEALTHY] = RF_FAULT_BIT(RF_FAULT_HOST_CHECK),
+		[RF_WAIT_ROLLBACK] = RF_FAULT_BIT(RF_FAULT_ROLLBACK),
 		[RF_WAIT_DAMAGED] = RF_FAULT_BIT(RF_FAULT_CORRUPT_RECORD),
 		[RF_WAIT_DISK] = RF_FAULT_BIT(RF_FAULT_QUORUM_DISK),
 		[RF_WAIT_DRAIN] = RF_FAULT_BIT(RF_FAULT_UNDRAINED),
@@ -93,11 +95,11 @@ static bool is_wait_explained(enum rf_wait_why why, uint64_t faults)
 
 /* ---- detectors, in the order of the fault table ---- */
 
-static const struct rf_config_volume *get_volume_config(const struct managed *m)
+static const struct rf_config_volume *get_volume_config(const struct volume_state *m)
 {
-	const struct daemon *d = m->member->daemon;
+	const struct daemon *d = m->area_state->daemon;
 
-	return &d->config.volume[m - d->managed];
+	return &d->config.volume[m - d->volume_state];
 }
 
 /* Store a path or address. A path that is too long keeps its end, which identifies it best. */
@@ -109,29 +111,29 @@ static void set_report_device(struct rf_fault_report *r, const char *path)
 		 length > capacity ? path + length - capacity : path);
 }
 
-static bool is_leaderless(const struct managed *m)
+static bool is_leaderless(const struct volume_state *m)
 {
-	return m->leaderless != RF_WAIT_NOTHING;
+	return m->leaderless_reason != RF_WAIT_NOTHING;
 }
 
-static void describe_leaderless(struct rf_fault_report *r, const struct managed *m)
+static void describe_leaderless(struct rf_fault_report *r, const struct volume_state *m)
 {
-	const struct daemon *d = m->member->daemon;
+	const struct daemon *d = m->area_state->daemon;
 	size_t n = (size_t)snprintf(r->text, sizeof(r->text), "nobody leads: ");
 
-	r->cause = rf_waiting_word(m->leaderless);
+	r->cause = rf_leaderless_reason_name(m->leaderless_reason);
 	rf_faults_format_wait_reason(r->text + n, sizeof(r->text) - n, d,
-				     (uint32_t)(m - d->managed), false);
+				     (uint32_t)(m - d->volume_state), false);
 	if (!r->text[n])
 		snprintf(r->text + n, sizeof(r->text) - n, "this node tries again");
 }
 
-static bool is_fence_failing(const struct managed *m)
+static bool is_fence_failing(const struct volume_state *m)
 {
-	return m->unfit_text[0] || m->fence_silent;
+	return m->fence_error[0] || m->fence_status_overdue;
 }
 
-static void describe_fence_failure(struct rf_fault_report *r, const struct managed *m)
+static void describe_fence_failure(struct rf_fault_report *r, const struct volume_state *m)
 {
 	const struct rf_config_volume *v = get_volume_config(m);
 
@@ -139,31 +141,31 @@ static void describe_fence_failure(struct rf_fault_report *r, const struct manag
 	for (uint32_t i = 0; i < v->settings; i++)
 		if (!strcmp(v->setting[i].key, "uri"))
 			set_report_device(r, v->setting[i].value);
-	if (m->unfit_text[0])
-		snprintf(r->text, sizeof(r->text), "%s; %s", m->unfit_text, m->unfit_then);
+	if (m->fence_error[0])
+		snprintf(r->text, sizeof(r->text), "%s; %s", m->fence_error, m->fence_advice);
 	else
 		snprintf(r->text, sizeof(r->text),
 			 "no answer from %s, or its fencer does not answer; writes may hang: "
 			 "look at %s, and if that works, restart ringfenced",
 			 r->device,
-			 rf_fencer_has(m->can, RF_CAP_USES_SERVER)
+			 rf_fencer_has(m->capabilities, RF_CAP_USES_SERVER)
 				 ? "ringfence-target.service there"
 				 : "the device");
 }
 
-static bool is_quorum_disk_failing(const struct member *p)
+static bool is_quorum_disk_failing(const struct area_state *p)
 {
 	struct rf_core_self self;
 
 	rf_core_self(rf_node_core(p->node), &self);
-	return self.disks_bad || p->pulse_said ||
+	return self.disks_bad || p->heartbeat_stall_logged ||
 	       self.health & (RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING);
 }
 
 /* Name the first failed disk, or the first disk if none counts as failed. */
-static void describe_quorum_disk(struct rf_fault_report *r, const struct managed *m)
+static void describe_quorum_disk(struct rf_fault_report *r, const struct volume_state *m)
 {
-	const struct member *p = m->member;
+	const struct area_state *p = m->area_state;
 	struct rf_core_self self;
 	uint32_t disk = 0;
 
@@ -171,8 +173,9 @@ static void describe_quorum_disk(struct rf_fault_report *r, const struct managed
 	if (self.disks_bad)
 		disk = (uint32_t)__builtin_ctz(self.disks_bad);
 	else
-		r->cause = rf_fault_variant_causes[p->pulse_said ? RF_FAULT_CAUSE_HEARTBEAT
-								 : RF_FAULT_CAUSE_DISK_ERRORS];
+		r->cause = rf_fault_variant_causes[p->heartbeat_stall_logged
+							   ? RF_FAULT_CAUSE_HEARTBEAT
+							   : RF_FAULT_CAUSE_DISK_ERRORS];
 	if (p->area.path[disk] != UINT32_MAX)
 		set_report_device(r, p->area.disks.disk[p->area.path[disk]]);
 	snprintf(
@@ -187,12 +190,12 @@ static void describe_quorum_disk(struct rf_fault_report *r, const struct managed
 			: "; this node leads no longer than its lease");
 }
 
-static bool is_fence_unsafe(const struct managed *m)
+static bool is_fence_unsafe(const struct volume_state *m)
 {
 	return rf_unsafe_text(m);
 }
 
-static void describe_unsafe_fence(struct rf_fault_report *r, const struct managed *m)
+static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume_state *m)
 {
 	const char *text = rf_unsafe_text(m);
 	size_t length = strlen(text);
@@ -209,28 +212,28 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct manage
 			 : "Until then, a stale write can reach the volume after a failover");
 }
 
-static void describe_undrained(struct rf_fault_report *r, const struct managed *m)
+static void describe_undrained(struct rf_fault_report *r, const struct volume_state *m)
 {
 	set_report_device(r, get_volume_config(m)->device);
 }
 
-static bool is_service_check_failing(const struct managed *m)
+static bool is_service_check_failing(const struct volume_state *m)
 {
-	return m->service_fails;
+	return m->is_service_failing;
 }
 
 /* Append the reason why the failed check has not caused a handover. */
-static void describe_failed_check(struct rf_fault_report *r, const struct managed *m)
+static void describe_failed_check(struct rf_fault_report *r, const struct volume_state *m)
 {
 	size_t n = strlen(r->text);
 
-	if (m->stays)
+	if (m->no_handover_reason)
 		snprintf(r->text + n, sizeof(r->text) - n, ". The volume stays here: %s",
-			 m->stays);
+			 m->no_handover_reason);
 }
 
 /* Return the first node after `node` that is joined but has stopped its heartbeat, or 0. */
-static uint32_t find_silent_node(const struct member *p, uint32_t node)
+static uint32_t find_silent_node(const struct area_state *p, uint32_t node)
 {
 	struct rf_core_peer peer;
 
@@ -242,14 +245,14 @@ static uint32_t find_silent_node(const struct member *p, uint32_t node)
 	return 0;
 }
 
-static bool has_silent_node(const struct member *p)
+static bool has_silent_node(const struct area_state *p)
 {
 	return find_silent_node(p, 0);
 }
 
-static void describe_silent_node(struct rf_fault_report *r, const struct managed *m)
+static void describe_silent_node(struct rf_fault_report *r, const struct volume_state *m)
 {
-	const struct member *p = m->member;
+	const struct area_state *p = m->area_state;
 	uint32_t node = find_silent_node(p, 0);
 	struct rf_core_peer peer;
 
@@ -261,50 +264,50 @@ static void describe_silent_node(struct rf_fault_report *r, const struct managed
 		 node, peer.host, find_silent_node(p, node) ? ", and not it alone," : "");
 }
 
-static bool has_single_path(const struct member *p)
+static bool has_single_path(const struct area_state *p)
 {
 	return p->single_path.text[0];
 }
 
-static void describe_single_path(struct rf_fault_report *r, const struct managed *m)
+static void describe_single_path(struct rf_fault_report *r, const struct volume_state *m)
 {
-	set_report_device(r, m->member->single_path.device);
-	snprintf(r->text, sizeof(r->text), "%s", m->member->single_path.text);
+	set_report_device(r, m->area_state->single_path.device);
+	snprintf(r->text, sizeof(r->text), "%s", m->area_state->single_path.text);
 }
 
-static bool has_multicast_loss(const struct member *p)
+static bool has_multicast_loss(const struct area_state *p)
 {
-	return p->unheard[0];
+	return p->multicast_fault[0];
 }
 
-static void describe_multicast_loss(struct rf_fault_report *r, const struct managed *m)
+static void describe_multicast_loss(struct rf_fault_report *r, const struct volume_state *m)
 {
-	snprintf(r->text, sizeof(r->text), "%s", m->member->unheard);
+	snprintf(r->text, sizeof(r->text), "%s", m->area_state->multicast_fault);
 }
 
-static bool has_key_mismatch(const struct member *p)
+static bool has_key_mismatch(const struct area_state *p)
 {
-	return p->other_key_until_ns > rf_boot_ns();
+	return p->key_mismatch_until_ns > rf_boot_ns();
 }
 
-static bool are_timings_too_short(const struct member *p)
+static bool are_timings_too_short(const struct area_state *p)
 {
-	return p->misfit;
+	return p->timings_too_short;
 }
 
-static bool has_helper_died(const struct member *p)
+static bool has_helper_died(const struct area_state *p)
 {
 	return p->daemon->helper_died;
 }
 
-static void describe_maintenance(struct rf_fault_report *r, const struct managed *m)
+static void describe_maintenance(struct rf_fault_report *r, const struct volume_state *m)
 {
 	struct rf_core_self self;
 	char until[32] = "its time is over";
 	struct tm tm;
 	time_t end;
 
-	rf_core_self(rf_node_core(m->member->node), &self);
+	rf_core_self(rf_node_core(m->area_state->node), &self);
 	end = (time_t)((self.maintenance->unix_ns / RF_MS_NS + self.maintenance->ms) / 1000);
 	if (localtime_r(&end, &tm))
 		strftime(until, sizeof(until), "%F %T", &tm);
@@ -321,9 +324,10 @@ static void describe_maintenance(struct rf_fault_report *r, const struct managed
  * the fault table, and can change or complete it.
  */
 static const struct fault_detector {
-	bool (*is_active_in_area)(const struct member *p); /* affects all volumes of the area */
-	bool (*is_active_on_volume)(const struct managed *m);
-	void (*describe)(struct rf_fault_report *r, const struct managed *m);
+	bool (*is_active_in_area)(
+		const struct area_state *p); /* affects all volumes of the area */
+	bool (*is_active_on_volume)(const struct volume_state *m);
+	void (*describe)(struct rf_fault_report *r, const struct volume_state *m);
 } detectors[RF_FAULT_COUNT] = {
 	[RF_FAULT_LEADERLESS] = {NULL, is_leaderless, describe_leaderless},
 	[RF_FAULT_FENCE] = {NULL, is_fence_failing, describe_fence_failure},
@@ -343,7 +347,7 @@ static const struct fault_detector {
 
 /* ---- sets of faults ---- */
 
-uint64_t rf_faults_detect_area(const struct member *p)
+uint64_t rf_faults_detect_area(const struct area_state *p)
 {
 	struct rf_core_self self;
 	uint64_t faults = 0;
@@ -361,7 +365,7 @@ uint64_t rf_faults_detect_area(const struct member *p)
 	return faults;
 }
 
-static uint64_t run_volume_detectors(const struct managed *m)
+static uint64_t run_volume_detectors(const struct volume_state *m)
 {
 	uint64_t faults = 0;
 
@@ -371,23 +375,23 @@ static uint64_t run_volume_detectors(const struct managed *m)
 	return faults;
 }
 
-uint64_t rf_faults_detect_volume(const struct managed *m, uint64_t area_faults)
+uint64_t rf_faults_detect_volume(const struct volume_state *m, uint64_t area_faults)
 {
 	uint64_t faults;
 
-	if (!m->member->joined || m->member->halted)
+	if (!m->area_state->joined || m->area_state->halted)
 		return 0;
 	faults = area_faults | run_volume_detectors(m);
-	if (is_wait_explained(m->leaderless, faults))
+	if (is_wait_explained(m->leaderless_reason, faults))
 		faults &= ~RF_FAULT_BIT(RF_FAULT_LEADERLESS);
 	return faults;
 }
 
 uint64_t rf_faults_detect(const struct daemon *d, uint32_t volume)
 {
-	const struct managed *m = &d->managed[volume];
+	const struct volume_state *m = &d->volume_state[volume];
 
-	return rf_faults_detect_volume(m, rf_faults_detect_area(m->member));
+	return rf_faults_detect_volume(m, rf_faults_detect_area(m->area_state));
 }
 
 void rf_faults_describe(struct rf_fault_report *r, const struct daemon *d, uint32_t volume,
@@ -399,33 +403,34 @@ void rf_faults_describe(struct rf_fault_report *r, const struct daemon *d, uint3
 	if (type->message)
 		snprintf(r->text, sizeof(r->text), "%s", type->message);
 	if (detectors[fault].describe)
-		detectors[fault].describe(r, &d->managed[volume]);
+		detectors[fault].describe(r, &d->volume_state[volume]);
 }
 
 /* ---- health flags ---- */
 
 /* Return true if the node backs off on a volume because its reconcile hook or fence failed. */
-static bool has_failed_promotion(const struct member *p)
+static bool has_failed_promotion(const struct area_state *p)
 {
 	struct rf_core_wait w;
 
 	for (uint32_t v = 0; v < p->area.super.volumes; v++) {
 		rf_core_wait(rf_node_core(p->node), v, &w);
-		if (w.why == RF_WAIT_HOOK_FAILS || w.why == RF_WAIT_GATE_FAILS)
+		if (w.reason == RF_WAIT_HOOK_FAILS || w.reason == RF_WAIT_GATE_FAILS)
 			return true;
 	}
 	return false;
 }
 
-uint32_t rf_faults_get_health(const struct member *p)
+uint32_t rf_faults_get_health(const struct area_state *p)
 {
 	const struct daemon *d = p->daemon;
 	uint64_t faults = rf_faults_detect_area(p);
 	struct rf_core_self self;
 	uint32_t health;
 
-	for (const struct managed *m = d->managed; m < d->managed + d->config.volumes; m++)
-		if (m->member == p)
+	for (const struct volume_state *m = d->volume_state;
+	     m < d->volume_state + d->config.volumes; m++)
+		if (m->area_state == p)
 			faults |= run_volume_detectors(m);
 	rf_core_self(rf_node_core(p->node), &self);
 	/* The core's copies of these two flags can be one heartbeat old. */
@@ -435,7 +440,7 @@ uint32_t rf_faults_get_health(const struct member *p)
 			health |= rf_fault_types[i].health_flag;
 	if (faults & RF_FAULT_BIT(RF_FAULT_FENCE))
 		health |= RF_CTL_HEALTH_FENCE;
-	if (p->pulse_said)
+	if (p->heartbeat_stall_logged)
 		health |= RF_CTL_HEALTH_STILL;
 	if (has_failed_promotion(p))
 		health |= RF_CTL_HEALTH_FRUITLESS;

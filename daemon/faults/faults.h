@@ -14,8 +14,8 @@
 #include "daemon/lib/status/fault_table.h"
 
 struct daemon;
-struct member;
-struct managed;
+struct area_state;
+struct volume_state;
 
 /* The description of one active fault. */
 struct rf_fault_report {
@@ -27,15 +27,15 @@ struct rf_fault_report {
 
 /* Return the time within which a fault is reported. This is the suspect timeout, but at least
  * two seconds, so that short interruptions are not reported. */
-uint32_t rf_faults_report_delay_ms(const struct member *member);
+uint32_t rf_faults_report_delay_ms(const struct area_state *area_state);
 /* Return this node's health flags in an area: RF_HEALTH_* and RF_CTL_HEALTH_*. */
-uint32_t rf_faults_get_health(const struct member *member);
+uint32_t rf_faults_get_health(const struct area_state *area_state);
 
 /* Return the active faults of a volume as a set of RF_FAULT_BIT(). */
 uint64_t rf_faults_detect(const struct daemon *daemon, uint32_t volume);
 /* Do the same in two steps, so that a loop over all volumes checks each area only once. */
-uint64_t rf_faults_detect_area(const struct member *member);
-uint64_t rf_faults_detect_volume(const struct managed *volume, uint64_t area_faults);
+uint64_t rf_faults_detect_area(const struct area_state *area_state);
+uint64_t rf_faults_detect_volume(const struct volume_state *volume, uint64_t area_faults);
 /* Describe a fault, which must be active on the volume. */
 void rf_faults_describe(struct rf_fault_report *report, const struct daemon *daemon,
 			uint32_t volume, enum rf_fault fault);
@@ -43,10 +43,10 @@ void rf_faults_describe(struct rf_fault_report *report, const struct daemon *dae
 /* Get the reason why a volume has no leader. */
 void rf_faults_get_wait_reason(struct rf_core_wait *wait, const struct daemon *daemon,
 			       uint32_t volume);
-/* Format that reason, or "" if there is a leader. `lasting` omits times that change each
+/* Format that reason, or "" if there is a leader. `stable_text` omits times that change each
  * second.
  */
 void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon *daemon,
-				  uint32_t volume, bool lasting);
+				  uint32_t volume, bool stable_text);
 
 #endif

@@ -10,20 +10,20 @@
 #define MISSES_MAX 3u
 
 /* By volume: how many replies in a row lacked the reservation of the leader of `epoch`. */
-static struct view {
+static struct reservation_view {
 	uint64_t epoch;
 	uint32_t misses;
-} views[RF_CONFIG_VOLUMES_MAX];
+} reservation_views[RF_CONFIG_VOLUMES_MAX];
 
-static const char *get_consequence(const struct managed *m)
+static const char *get_consequence(const struct volume_state *m)
 {
-	return m->member->area.super.compat & RF_COMPAT_STRICT
+	return m->area_state->area.super.compat & RF_COMPAT_STRICT
 		       ? "so this node cannot take over if that node fails"
 		       : "so its writes can continue after a failover";
 }
 
-static void describe(char *text, size_t bytes, const struct managed *m,
-		     const struct rf_core_volume *v)
+static void describe_fence_mismatch(char *text, size_t bytes, const struct volume_state *m,
+				    const struct rf_core_volume *v)
 {
 	const struct rf_fence *leader = &v->leader_fence;
 
@@ -33,7 +33,7 @@ static void describe(char *text, size_t bytes, const struct managed *m,
 			 "this node cannot fence all of them. List the same devices on all "
 			 "hosts",
 			 v->owner, leader->id.device_count, m->fence.id.device_count);
-	else if (rf_fence_judge_takeover(leader, &m->fence) != RF_EXCLUSION_UNENFORCED)
+	else if (rf_fence_evaluate_takeover(leader, &m->fence) != RF_EXCLUSION_UNENFORCED)
 		*text = 0;
 	else if (leader->id.server == RF_SERVER_SEPARATE)
 		snprintf(text, bytes,
@@ -55,32 +55,33 @@ static void describe(char *text, size_t bytes, const struct managed *m,
 			 rf_fence_kind_name(m->fence.kind), get_consequence(m));
 }
 
-void rf_mismatch_compare(struct managed *m)
+void rf_fence_mismatch_check(struct volume_state *m)
 {
 	char text[RF_CTL_TEXT_BYTES] = "";
 	struct rf_core_volume v;
 
-	rf_volume_now(m, &v);
+	rf_volume_core_view(m, &v);
 	if (!v.has_leader)
 		return; /* the last result explains why this node does not take over */
 	if (v.leader_fence.kind && m->fence.id.server != RF_SERVER_SEPARATE)
-		describe(text, sizeof(text), m, &v);
+		describe_fence_mismatch(text, sizeof(text), m, &v);
 	rf_unsafe_set(m, RF_UNSAFE_MISMATCH, text);
 }
 
-void rf_mismatch_check_view(struct managed *m, uint64_t visible)
+void rf_fence_mismatch_check_view(struct volume_state *m, uint64_t visible)
 {
-	struct view *view = &views[m - m->member->daemon->managed];
+	struct reservation_view *view =
+		&reservation_views[m - m->area_state->daemon->volume_state];
 	char text[RF_CTL_TEXT_BYTES] = "";
 	struct rf_core_volume v;
 
-	rf_volume_now(m, &v);
+	rf_volume_core_view(m, &v);
 	if (!v.is_leader_open || !rf_fence_has(m->fence.kind, RF_CAP_RESERVES_DEVICE) ||
 	    !rf_fence_has(v.leader_fence.kind, RF_CAP_RESERVES_DEVICE) ||
 	    rf_fence_devices_differ(&m->fence.id, &v.leader_fence.id))
 		return;
 	if (visible >= v.epoch || view->epoch != v.epoch)
-		*view = (struct view){.epoch = v.epoch};
+		*view = (struct reservation_view){.epoch = v.epoch};
 	if (visible < v.epoch && ++view->misses < MISSES_MAX)
 		return;
 	m->fence.id.server = visible < v.epoch ? RF_SERVER_SEPARATE : 0;
@@ -91,5 +92,5 @@ void rf_mismatch_check_view(struct managed *m, uint64_t visible)
 			 "gateway",
 			 v.owner);
 	if (rf_unsafe_set(m, RF_UNSAFE_SEPARATE, text))
-		rf_volume_can(m);
+		rf_volume_update_eligibility(m);
 }

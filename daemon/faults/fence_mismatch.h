@@ -8,15 +8,15 @@
 
 #include <stdint.h>
 
-struct managed;
+struct volume_state;
 
 /* Compare the declared kinds, NBD servers and device lists. */
-void rf_mismatch_compare(struct managed *m);
+void rf_fence_mismatch_check(struct volume_state *m);
 /*
  * Check that the leader's reservation is visible from this host. Two gateways to one LUN report
  * the same device identity but keep separate reservations. `visible` is the epoch in the
  * fencer's reply to RF_FENCE_STATUS.
  */
-void rf_mismatch_check_view(struct managed *m, uint64_t visible);
+void rf_fence_mismatch_check_view(struct volume_state *m, uint64_t visible);
 
 #endif

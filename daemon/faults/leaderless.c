@@ -10,8 +10,8 @@
 #define CLOCK_BYTES 16u
 
 /* A moment of the boot clock as people read it on the wall. */
-static const char *clock_of(char out[CLOCK_BYTES], const struct rf_waiting_about *a,
-			    uint64_t at_ns)
+static const char *format_wall_time(char out[CLOCK_BYTES],
+				    const struct rf_leaderless_context *a, uint64_t at_ns)
 {
 	time_t s = (time_t)((a->unix_ns + (at_ns - a->now_ns)) / 1000000000u) + 1;
 	struct tm tm;
@@ -21,16 +21,16 @@ static const char *clock_of(char out[CLOCK_BYTES], const struct rf_waiting_about
 	return out;
 }
 
-const char *rf_waiting_word(enum rf_wait_why why)
+const char *rf_leaderless_reason_name(enum rf_wait_reason why)
 {
-	static const char *const words[RF_WAIT_COUNT] = {
+	static const char *const names[RF_WAIT_COUNT] = {
 		[RF_WAIT_NOTHING] = "none",
 		[RF_WAIT_STOPPED] = "stopped",
 		[RF_WAIT_LEAVING] = "leaving",
 		[RF_WAIT_PAUSED] = "paused",
-		[RF_WAIT_BARRED] = "barred",
+		[RF_WAIT_UNHEALTHY] = "barred",
 		[RF_WAIT_ABSTAINS] = "abstains",
-		[RF_WAIT_WENT_BACK] = "disk-put-back",
+		[RF_WAIT_ROLLBACK] = "disk-put-back",
 		[RF_WAIT_DAMAGED] = "damaged-record",
 		[RF_WAIT_LAST_EPOCH] = "last-epoch",
 		[RF_WAIT_MAINTENANCE] = "kept",
@@ -43,23 +43,24 @@ const char *rf_waiting_word(enum rf_wait_why why)
 		[RF_WAIT_EXCLUSION] = "exclusion",
 		[RF_WAIT_FENCE] = "fence",
 		[RF_WAIT_DRAIN] = "drain",
-		[RF_WAIT_ENDS] = "ending",
+		[RF_WAIT_WORK_STOP] = "ending",
 		[RF_WAIT_CANNOT_FENCE] = "cannot-fence",
 	};
 
-	rf_assert(why < RF_WAIT_COUNT && words[why]);
-	return words[why];
+	rf_assert(why < RF_WAIT_COUNT && names[why]);
+	return names[why];
 }
 
-static const char *state_of(const struct rf_core_peer *peer)
+static const char *describe_voter_state(const struct rf_core_peer *peer)
 {
 	if (peer->health & RF_HEALTH_STOPPED)
 		return "stopped by an order: restart its ringfenced";
 	return peer->state == RF_SLOT_JOINED ? "silent" : "not there";
 }
 
-static void votes(char *text, size_t bytes, const struct rf_core *core,
-		  const struct rf_core_wait *w, const struct rf_waiting_about *a)
+static void describe_missing_votes(char *text, size_t bytes, const struct rf_core *core,
+				   const struct rf_core_wait *w,
+				   const struct rf_leaderless_context *a)
 {
 	struct rf_core_peer peer;
 	int n = snprintf(text, bytes, "%u of %u votes are there", w->votes, w->needed);
@@ -69,23 +70,23 @@ static void votes(char *text, size_t bytes, const struct rf_core *core,
 	rf_core_peer(core, w->node, &peer);
 	n += snprintf(text + n, bytes - (size_t)n, "; node %u%s%.40s%s is %s", w->node,
 		      peer.host[0] ? " (" : "", peer.host, peer.host[0] ? ")" : "",
-		      state_of(&peer));
-	if (!a->lasting && !(peer.health & RF_HEALTH_STOPPED) && w->since_ns &&
+		      describe_voter_state(&peer));
+	if (!a->stable_text && !(peer.health & RF_HEALTH_STOPPED) && w->since_ns &&
 	    w->since_ns < a->now_ns && n > 0 && (size_t)n < bytes)
 		snprintf(text + n, bytes - (size_t)n, " for %" PRIu64 " s",
 			 (a->now_ns - w->since_ns) / 1000000000u);
 }
 
-static const char *plain(enum rf_wait_why why)
+static const char *fixed_reason_text(enum rf_wait_reason why)
 {
 	switch (why) {
 	case RF_WAIT_LEAVING:
 		return "ringfenced is ending on this host";
 	case RF_WAIT_PAUSED:
 		return "this node is paused: `ringfence resume`";
-	case RF_WAIT_BARRED:
+	case RF_WAIT_UNHEALTHY:
 		return "the health command of this node keeps it from leading";
-	case RF_WAIT_WENT_BACK:
+	case RF_WAIT_ROLLBACK:
 		return "the quorum disks show less than was written: see `ringfence doctor`";
 	case RF_WAIT_DAMAGED:
 		return "a record on the quorum disks cannot be read: see `ringfence verify`";
@@ -101,7 +102,7 @@ static const char *plain(enum rf_wait_why why)
 		return "this node led until now, and its last writes are still in flight: look "
 		       "at "
 		       "the device of the volume";
-	case RF_WAIT_ENDS:
+	case RF_WAIT_WORK_STOP:
 		return "this node led until now: hooks and commands under its leadership still "
 		       "end";
 	default:
@@ -109,7 +110,8 @@ static const char *plain(enum rf_wait_why why)
 	}
 }
 
-static void ordered(char *text, size_t bytes, const struct rf_core *core, uint32_t from)
+static void describe_stop_request(char *text, size_t bytes, const struct rf_core *core,
+				  uint32_t from)
 {
 	struct rf_core_peer peer = {.host = ""};
 	char by[64] = "somebody's `ringfence fence`";
@@ -125,19 +127,19 @@ static void ordered(char *text, size_t bytes, const struct rf_core *core, uint32
 		 by);
 }
 
-static void abstains(char *text, size_t bytes, const struct rf_waiting_about *a)
+static void describe_abstention(char *text, size_t bytes, const struct rf_leaderless_context *a)
 {
-	if (a->unfit)
+	if (a->fence_error)
 		snprintf(text, bytes, "the fence (%s) cannot let this node in: %s", a->driver,
-			 *a->unfit ? a->unfit : "it has not answered yet");
+			 *a->fence_error ? a->fence_error : "it has not answered yet");
 	else
 		snprintf(text, bytes, "%s",
 			 a->priority ? "the hook pre-campaign of this node says no"
 				     : "this node does not want to lead it (priority = 0)");
 }
 
-void rf_waiting_text(char *text, size_t bytes, const struct rf_core *core,
-		     const struct rf_waiting_about *a)
+void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core,
+			    const struct rf_leaderless_context *a)
 {
 	char at[CLOCK_BYTES];
 	struct rf_core_wait w;
@@ -145,40 +147,40 @@ void rf_waiting_text(char *text, size_t bytes, const struct rf_core *core,
 	rf_core_wait(core, a->volume, &w);
 	if (w.until_ns < a->now_ns)
 		w.until_ns = a->now_ns;
-	switch (w.why) {
+	switch (w.reason) {
 	case RF_WAIT_VOTES:
-		votes(text, bytes, core, &w, a);
+		describe_missing_votes(text, bytes, core, &w, a);
 		break;
 	case RF_WAIT_STOPPED:
-		ordered(text, bytes, core, w.node);
+		describe_stop_request(text, bytes, core, w.node);
 		break;
 	case RF_WAIT_HOOK_FAILS:
 		snprintf(text, bytes,
 			 "the hook reconcile of this node fails, see the log: it tries again "
 			 "at %s, "
 			 "or at `ringfence resume`",
-			 clock_of(at, a, w.until_ns));
+			 format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_GATE_FAILS:
 		snprintf(text, bytes,
 			 "the fence (%s) of this node fails, see the log: it tries again at "
 			 "%s, or "
 			 "at `ringfence resume`",
-			 a->driver, clock_of(at, a, w.until_ns));
+			 a->driver, format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_MAINTENANCE:
 		snprintf(
 			text, bytes,
 			"it is kept for node %u until %s, or until `ringfence maintenance off`",
-			w.node, clock_of(at, a, w.until_ns));
+			w.node, format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_HOLDOFF:
 		snprintf(text, bytes, "this node resigned and lets others go first until %s",
-			 clock_of(at, a, w.until_ns));
+			 format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_EXCLUSION:
 		snprintf(text, bytes, "node %u may still write until %s", w.node,
-			 clock_of(at, a, w.until_ns));
+			 format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_CANNOT_FENCE:
 		snprintf(text, bytes,
@@ -191,9 +193,9 @@ void rf_waiting_text(char *text, size_t bytes, const struct rf_core *core,
 		snprintf(text, bytes, "the fence (%s) has not let this node in yet", a->driver);
 		break;
 	case RF_WAIT_ABSTAINS:
-		abstains(text, bytes, a);
+		describe_abstention(text, bytes, a);
 		break;
 	default:
-		snprintf(text, bytes, "%s", plain(w.why));
+		snprintf(text, bytes, "%s", fixed_reason_text(w.reason));
 	}
 }

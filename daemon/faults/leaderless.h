@@ -6,19 +6,20 @@
 #include "daemon/core/core.h"
 
 /* What only the daemon knows. */
-struct rf_waiting_about {
+struct rf_leaderless_context {
 	uint32_t volume; /* its number in the area */
 	const char *driver;
-	const char *unfit; /* its fence cannot let this node in: why, "" = not said; or NULL */
-	uint32_t priority; /* as configured; 0: this node does not want to lead */
+	const char *fence_error; /* its fence cannot let this node in: why, "" = not said; or
+				    NULL */
+	uint32_t priority;       /* as configured; 0: this node does not want to lead */
 	uint64_t now_ns, unix_ns;
-	bool lasting; /* without what changes each second: the text is compared */
+	bool stable_text; /* without what changes each second: the text is compared */
 };
 
 /* One word for each reason, for programs: its set only grows. "none": somebody leads. */
-const char *rf_waiting_word(enum rf_wait_why why);
+const char *rf_leaderless_reason_name(enum rf_wait_reason why);
 /* "" when somebody leads. */
-void rf_waiting_text(char *text, size_t bytes, const struct rf_core *core,
-		     const struct rf_waiting_about *about);
+void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core,
+			    const struct rf_leaderless_context *context);
 
 #endif

@@ -12,14 +12,14 @@
 struct daemon;
 
 /* 0 or -ENOMEM */
-int rf_unhealthy_open(struct daemon *daemon);
+int rf_failover_init(struct daemon *daemon);
 /* From now on `leader-command` is run for the volumes that this node leads. */
-void rf_unhealthy_attach(struct daemon *daemon);
+void rf_failover_attach(struct daemon *daemon);
 /* The role of this node is another now. */
-void rf_unhealthy_role(struct daemon *daemon, uint32_t volume);
+void rf_failover_on_role_change(struct daemon *daemon, uint32_t volume);
 /* `command` has ended; `leader-command` has, with the status of a hook. */
-void rf_unhealthy_host(struct daemon *daemon, bool good);
-void rf_unhealthy_service(struct daemon *daemon, uint32_t volume, uint64_t epoch,
-			  int32_t status);
+void rf_failover_on_host_check(struct daemon *daemon, bool passed);
+void rf_failover_on_service_check(struct daemon *daemon, uint32_t volume, uint64_t epoch,
+				  int32_t status);
 
 #endif

@@ -7,28 +7,30 @@
 #include "daemon/node/daemon.h"
 #include "handover_history.h"
 
-static struct walk {
-	struct rf_ledger *ledger; /* NULL = none is under way */
-	rf_last_hour_done done;
+static struct history_scan {
+	struct rf_handover_history *handovers; /* NULL = none is under way */
+	rf_handover_history_done_fn done;
 	uint64_t epoch;
-	uint32_t left;        /* records of the ring */
-	uint32_t disk, stuck; /* the one in use; those where the kernel has a read of ours */
-} walks[RF_CONFIG_VOLUMES_MAX];
+	uint32_t left; /* records of the ring */
+	uint32_t disk,
+		busy_disks; /* the one in use; those where the kernel has a read of ours */
+} history_scans[RF_CONFIG_VOLUMES_MAX];
 
-static void read_record(struct daemon *d, uint32_t volume);
+static void submit_history_read(struct daemon *d, uint32_t volume);
 
-static void end(struct daemon *d, uint32_t volume, int status)
+static void finish_history_scan(struct daemon *d, uint32_t volume, int status)
 {
-	struct walk *w = &walks[volume];
+	struct history_scan *w = &history_scans[volume];
 
 	if (status)
-		w->disk = (w->disk + 1) % d->managed[volume].member->area.super.disk_count;
-	w->ledger = NULL;
+		w->disk = (w->disk + 1) %
+			  d->volume_state[volume].area_state->area.super.disk_count;
+	w->handovers = NULL;
 	w->done(d, volume, status);
 }
 
 /* What a clock that is ahead wrote has happened just now. */
-static uint64_t age_ns(uint64_t unix_ns)
+static uint64_t wall_clock_age_ns(uint64_t unix_ns)
 {
 	uint64_t now = rf_unix_ns();
 
@@ -36,54 +38,56 @@ static uint64_t age_ns(uint64_t unix_ns)
 }
 
 /* False: all before this one ended more than an hour ago. */
-static bool note(struct walk *w, const struct managed *m, const uint8_t *record)
+static bool count_history_entry(struct history_scan *w, const struct volume_state *m,
+				const uint8_t *record)
 {
-	const struct rf_super *super = &m->member->area.super;
-	struct rf_ledger_entry e = {w->epoch, rf_loop_clock_ns() + RF_HOUR_NS, 0,
-				    RF_CAUSE_NONE};
+	const struct rf_super *super = &m->area_state->area.super;
+	struct rf_handover_entry e = {w->epoch, rf_loop_clock_ns() + RF_HOUR_NS, 0,
+				      RF_CAUSE_NONE};
 	struct rf_history h;
 
 	if (rf_history_decode(record, &super->id, m->number,
 			      (uint32_t)(w->epoch % super->history), &h) != RF_RECORD_OK) {
-		rf_ledger_add(w->ledger, e); /* it may have been one */
+		rf_handover_history_add(w->handovers, e); /* it may have been one */
 		return true;
 	}
 	if (h.epoch != w->epoch) /* its owner never became active */
 		return true;
-	if (rf_cause_of_health(h.end_reason) && age_ns(h.end_unix_ns) < RF_HOUR_NS) {
-		e.until_ns -= age_ns(h.end_unix_ns);
+	if (rf_cause_is_health(h.end_reason) && wall_clock_age_ns(h.end_unix_ns) < RF_HOUR_NS) {
+		e.until_ns -= wall_clock_age_ns(h.end_unix_ns);
 		e.node = h.owner;
 		e.cause = h.end_reason;
-		rf_ledger_add(w->ledger, e);
+		rf_handover_history_add(w->handovers, e);
 	}
-	return age_ns(h.start_unix_ns) < RF_HOUR_NS;
+	return wall_clock_age_ns(h.start_unix_ns) < RF_HOUR_NS;
 }
 
-static void record_read(void *owner, uint32_t volume, uint32_t disk, int status, bool wrote,
-			const uint8_t *data, size_t len, bool late)
+static void on_history_entry_read(void *owner, uint32_t volume, uint32_t disk, int status,
+				  bool wrote, const uint8_t *data, size_t len, bool late)
 {
-	struct daemon *d = ((struct member *)owner)->daemon;
-	struct walk *w = &walks[volume];
+	struct daemon *d = ((struct area_state *)owner)->daemon;
+	struct history_scan *w = &history_scans[volume];
 
 	(void)wrote;
 	(void)len;
 	if (status != -ETIME || late)
-		w->stuck &= ~(1u << disk);
+		w->busy_disks &= ~(1u << disk);
 	if (late)
 		return;
-	if (!status && note(w, &d->managed[volume], data) && --w->left && --w->epoch)
-		read_record(d, volume);
+	if (!status && count_history_entry(w, &d->volume_state[volume], data) && --w->left &&
+	    --w->epoch)
+		submit_history_read(d, volume);
 	else
-		end(d, volume, status);
+		finish_history_scan(d, volume, status);
 }
 
-static void read_record(struct daemon *d, uint32_t volume)
+static void submit_history_read(struct daemon *d, uint32_t volume)
 {
-	const struct managed *m = &d->managed[volume];
-	const struct rf_super *super = &m->member->area.super;
-	struct walk *w = &walks[volume];
+	const struct volume_state *m = &d->volume_state[volume];
+	const struct rf_super *super = &m->area_state->area.super;
+	struct history_scan *w = &history_scans[volume];
 	struct rf_disk_request r = {
-		.done = record_read,
+		.done = on_history_entry_read,
 		.op = volume,
 		.disk = w->disk,
 		.read_offset =
@@ -91,26 +95,28 @@ static void read_record(struct daemon *d, uint32_t volume)
 		.read_len = super->sector_bytes,
 		.deadline_ns = rf_loop_clock_ns() + super->timing.lease_ms * RF_MS_NS,
 	};
-	int rc = w->stuck & 1u << w->disk ? -ETIME : rf_disks_submit(m->member->disks, &r);
+	int rc = w->busy_disks & 1u << w->disk ? -ETIME
+					       : rf_disks_submit(m->area_state->disks, &r);
 
 	if (rc)
-		end(d, volume, rc);
+		finish_history_scan(d, volume, rc);
 	else
-		w->stuck |= 1u << w->disk;
+		w->busy_disks |= 1u << w->disk;
 }
 
-void rf_last_hour_read(struct daemon *d, uint32_t volume, struct rf_ledger *ledger,
-		       rf_last_hour_done done)
+void rf_handover_history_read(struct daemon *d, uint32_t volume,
+			      struct rf_handover_history *handovers,
+			      rf_handover_history_done_fn done)
 {
-	struct walk *w = &walks[volume];
+	struct history_scan *w = &history_scans[volume];
 	struct rf_core_volume v;
 
-	if (w->ledger)
+	if (w->handovers)
 		return;
-	rf_volume_now(&d->managed[volume], &v);
-	w->ledger = ledger;
+	rf_volume_core_view(&d->volume_state[volume], &v);
+	w->handovers = handovers;
 	w->done = done;
 	w->epoch = v.epoch;
-	w->left = d->managed[volume].member->area.super.history;
-	read_record(d, volume);
+	w->left = d->volume_state[volume].area_state->area.super.history;
+	submit_history_read(d, volume);
 }

@@ -11,10 +11,11 @@
 struct daemon;
 
 /* status: 0, or the -errno of a disk; the next try takes another. */
-typedef void (*rf_last_hour_done)(struct daemon *daemon, uint32_t volume, int status);
+typedef void (*rf_handover_history_done_fn)(struct daemon *daemon, uint32_t volume, int status);
 
 /* Adds them to the ledger. While a read is under way, that one answers. */
-void rf_last_hour_read(struct daemon *daemon, uint32_t volume, struct rf_ledger *ledger,
-		       rf_last_hour_done done);
+void rf_handover_history_read(struct daemon *daemon, uint32_t volume,
+			      struct rf_handover_history *handovers,
+			      rf_handover_history_done_fn done);
 
 #endif

@@ -10,20 +10,20 @@ struct daemon;
 /* ---- fault_notify.c ---- */
 
 /* Start the periodic check for faults. */
-void rf_troubles_attach(struct daemon *daemon);
+void rf_fault_notify_attach(struct daemon *daemon);
 
 /* ---- sd_status.c: both functions do nothing without a service manager ---- */
 
 /* Start sending the status to the service manager every second. */
-void rf_service_attach(struct daemon *daemon);
+void rf_sd_status_attach(struct daemon *daemon);
 /* Send the status now. */
-void rf_service_tell(struct daemon *daemon);
+void rf_sd_status_update(struct daemon *daemon);
 
 /* ---- vm_rollback.c ---- */
 
 /* Start watching for a restore of the virtual machine. */
-void rf_restored_attach(struct daemon *daemon);
+void rf_vm_rollback_attach(struct daemon *daemon);
 /* Return true if the machine was restored. Call this before acting on any state in memory. */
-bool rf_restored(struct daemon *daemon);
+bool rf_vm_rollback_detected(struct daemon *daemon);
 
 #endif

@@ -10,13 +10,14 @@
 #include "daemon/node/daemon.h"
 
 /* A datagram that claims to be `from` was refused; within the loop's callback for it. */
-void rf_refused_note(struct daemon *d, const struct rf_unsealed *from, enum rf_reject why);
+void rf_key_mismatch_on_rejected(struct daemon *d, const struct rf_datagram_info *from,
+				 enum rf_reject why);
 /* One was good: does its sender hear this host, too, or lack the key that this one seals with?
  */
-void rf_refused_heard(struct daemon *d, const struct rf_unsealed *from);
+void rf_key_mismatch_on_accepted(struct daemon *d, const struct rf_datagram_info *from);
 /* One of the two refuses the other: the network is not to blame. */
-bool rf_refused_lately(const struct member *p, uint32_t node);
+bool rf_key_mismatch_is_recent(const struct area_state *p, uint32_t node);
 /* One KEY row for each key of this host, then one for each node that is refused. */
-void rf_refused_rows(void *daemon, rf_control_row row, void *client);
+void rf_key_mismatch_send_rows(void *daemon, rf_control_row_fn row, void *client);
 
 #endif

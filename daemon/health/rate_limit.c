@@ -8,45 +8,48 @@
 
 /* ---- failures ---- */
 
-bool rf_verdicts_add(struct rf_verdicts *v, const struct rf_hooks_config *c, bool good,
-		     uint64_t now_ns)
+bool rf_check_results_add(struct rf_check_results *v, const struct rf_hooks_config *c,
+			  bool passed, uint64_t now_ns)
 {
 	uint64_t first_ns;
 
-	if (good) {
-		v->failing_ns = 0;
+	if (passed) {
+		v->failing_since_ns = 0;
 	} else {
 		memmove(v->failed_ns + 1, v->failed_ns, sizeof(v->failed_ns) - sizeof(now_ns));
 		v->failed_ns[0] = now_ns;
-		if (!v->failing_ns)
-			v->failing_ns = now_ns;
+		if (!v->failing_since_ns)
+			v->failing_since_ns = now_ns;
 	}
 	first_ns = c->health_failures ? v->failed_ns[c->health_failures - 1] : 0;
 	if (!first_ns || now_ns - first_ns > c->health_window_ms * RF_MS_NS)
-		v->enough_ns = 0;
-	else if (!v->enough_ns)
-		v->enough_ns = v->failing_ns;
-	return !good && v->enough_ns;
+		v->threshold_since_ns = 0;
+	else if (!v->threshold_since_ns)
+		v->threshold_since_ns = v->failing_since_ns;
+	return !passed && v->threshold_since_ns;
 }
 
 /*
  * Hosts do not check at the same moment. When a gateway goes for all, the other one looks
  * better until its next check has ended; when it comes back, until the next one here has.
  */
-bool rf_verdicts_worse(const struct rf_verdicts *v, const struct rf_hooks_config *c,
-		       uint64_t unfit_ns, uint64_t news_ns, uint64_t now_ns)
+bool rf_check_results_are_worse(const struct rf_check_results *v,
+				const struct rf_hooks_config *c, uint64_t peer_unhealthy_ns,
+				uint64_t propagation_ns, uint64_t now_ns)
 {
-	uint64_t lag_ns = (c->health_interval_ms + c->health_timeout_ms) * RF_MS_NS + news_ns;
+	uint64_t lag_ns =
+		(c->health_interval_ms + c->health_timeout_ms) * RF_MS_NS + propagation_ns;
 
-	return c->health_failures && now_ns - v->enough_ns >= lag_ns &&
-	       now_ns - unfit_ns >= lag_ns && unfit_ns < v->failed_ns[c->health_failures - 1];
+	return c->health_failures && now_ns - v->threshold_since_ns >= lag_ns &&
+	       now_ns - peer_unhealthy_ns >= lag_ns &&
+	       peer_unhealthy_ns < v->failed_ns[c->health_failures - 1];
 }
 
 /* ---- handovers ---- */
 
-void rf_ledger_add(struct rf_ledger *l, struct rf_ledger_entry entry)
+void rf_handover_history_add(struct rf_handover_history *l, struct rf_handover_entry entry)
 {
-	struct rf_ledger_entry *oldest = l->entry;
+	struct rf_handover_entry *oldest = l->entry;
 
 	for (uint32_t i = 0; i < RF_HEALTH_HANDOVERS_MAX; i++) {
 		if (l->entry[i].epoch == entry.epoch)
@@ -58,7 +61,7 @@ void rf_ledger_add(struct rf_ledger *l, struct rf_ledger_entry entry)
 		*oldest = entry;
 }
 
-uint32_t rf_ledger_count(const struct rf_ledger *l, uint64_t now_ns)
+uint32_t rf_handover_history_count(const struct rf_handover_history *l, uint64_t now_ns)
 {
 	uint32_t n = 0;
 
@@ -67,12 +70,13 @@ uint32_t rf_ledger_count(const struct rf_ledger *l, uint64_t now_ns)
 	return n;
 }
 
-uint32_t rf_ledger_cause(const struct rf_ledger *l, uint32_t node, uint64_t now_ns)
+uint32_t rf_handover_history_cause(const struct rf_handover_history *l, uint32_t node,
+				   uint64_t now_ns)
 {
-	struct rf_ledger_entry last = {.cause = RF_CAUSE_NONE};
+	struct rf_handover_entry last = {.cause = RF_CAUSE_NONE};
 
 	for (uint32_t i = 0; i < RF_HEALTH_HANDOVERS_MAX; i++) {
-		const struct rf_ledger_entry *e = &l->entry[i];
+		const struct rf_handover_entry *e = &l->entry[i];
 
 		if (e->node == node && e->until_ns > now_ns && e->epoch > last.epoch)
 			last = *e;

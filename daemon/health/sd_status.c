@@ -15,17 +15,19 @@
 #include "daemon/node/daemon.h"
 #include "health.h"
 
-#define EVERY_NS 1000000000ull
-#define PATIENCE_MS 15000ull /* for the next word, beyond what is known to be waited for */
+#define STATUS_INTERVAL_NS 1000000000ull
+#define START_MARGIN_MS 15000ull /* for the next word, beyond what is known to be waited for \
+				  */
 
-static struct rf_timer service, watchdog;
+static struct rf_timer status_timer, watchdog_timer;
 
-struct words {
+struct status_text {
 	char text[200];
 	size_t used;
 };
 
-__attribute__((format(printf, 2, 3))) static void put(struct words *w, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append_status(struct status_text *w,
+								const char *format, ...)
 {
 	va_list ap;
 	int n;
@@ -39,108 +41,114 @@ __attribute__((format(printf, 2, 3))) static void put(struct words *w, const cha
 		w->used += (size_t)n;
 }
 
-static void put_leader(struct words *w, const char *name, const struct rf_core_volume *v)
+static void append_leader_status(struct status_text *w, const char *name,
+				 const struct rf_core_volume *v)
 {
-	put(w, "%sleader of %s, epoch %" PRIu64 ", margin %" PRId64 " ms", w->used ? "; " : "",
-	    name, v->epoch, v->margin_min_ns / (int64_t)RF_MS_NS);
+	append_status(w, "%sleader of %s, epoch %" PRIu64 ", margin %" PRId64 " ms",
+		      w->used ? "; " : "", name, v->epoch,
+		      v->margin_min_ns / (int64_t)RF_MS_NS);
 }
 
-static void put_follower(struct words *w, const struct daemon *d, uint32_t volume,
-			 const struct rf_core_volume *v)
+static void append_follower_status(struct status_text *w, const struct daemon *d,
+				   uint32_t volume, const struct rf_core_volume *v)
 {
 	char why[RF_CTL_TEXT_BYTES];
 
 	rf_faults_format_wait_reason(why, sizeof(why), d, volume, true);
-	put(w, "%s%s: ", w->used ? "; " : "", d->config.volume[volume].name);
+	append_status(w, "%s%s: ", w->used ? "; " : "", d->config.volume[volume].name);
 	if (why[0])
-		put(w, "nobody leads: %s", why);
+		append_status(w, "nobody leads: %s", why);
 	else if (v->role == RF_ROLE_STOPPED)
-		put(w, "stopped");
+		append_status(w, "stopped");
 	else if (v->role > RF_ROLE_FOLLOWER)
-		put(w, "%s", rf_role_word(v->role));
+		append_status(w, "%s", rf_role_name(v->role));
 	else if (v->has_leader)
-		put(w, "node %u leads, epoch %" PRIu64, v->owner, v->epoch);
+		append_status(w, "node %u leads, epoch %" PRIu64, v->owner, v->epoch);
 	else
-		put(w, "no leader");
+		append_status(w, "no leader");
 }
 
 /* What this node leads comes first: the text may end before all is said. */
-static void put_volumes(struct words *w, struct daemon *d)
+static void append_volume_statuses(struct status_text *w, struct daemon *d)
 {
 	for (int leads = 1; leads >= 0; leads--) {
 		for (uint32_t i = 0; i < d->config.volumes; i++) {
-			const struct managed *m = &d->managed[i];
+			const struct volume_state *m = &d->volume_state[i];
 			struct rf_core_volume v;
 
-			rf_volume_now(m, &v);
+			rf_volume_core_view(m, &v);
 			if ((v.role == RF_ROLE_ACTIVE) != leads)
 				continue;
 			if (leads)
-				put_leader(w, d->config.volume[i].name, &v);
+				append_leader_status(w, d->config.volume[i].name, &v);
 			else
-				put_follower(w, d, i, &v);
+				append_follower_status(w, d, i, &v);
 		}
 	}
 }
 
 /* The first area that has not joined: its words. Milliseconds it is known to wait. */
-static uint64_t put_waiting(struct words *w, struct daemon *d, const struct member *p)
+static uint64_t append_join_status(struct status_text *w, struct daemon *d,
+				   const struct area_state *p)
 {
 	uint64_t now = rf_loop_clock_ns();
 	struct rf_core_self self;
 	struct rf_ctl_area row;
 
 	rf_core_self(rf_node_core(p->node), &self);
-	rf_status_area(&row, rf_node_core(p->node), &p->area.super, d->config.node, now);
-	put(w, "%s", row.waiting);
+	rf_status_fill_area(&row, rf_node_core(p->node), &p->area.super, d->config.node, now);
+	append_status(w, "%s", row.waiting);
 	return self.join_until_ns > now ? (self.join_until_ns - now) / RF_MS_NS : 0;
 }
 
-void rf_service_tell(struct daemon *d)
+void rf_sd_status_update(struct daemon *d)
 {
-	struct words w = {.used = 0};
+	struct status_text w = {.used = 0};
 
-	if (!rf_notify_wanted())
+	if (!rf_sd_notify_is_enabled())
 		return;
 	if (d->leaving)
-		put(&w, "leaving");
-	for (uint32_t i = 0; i < d->members && !d->leaving; i++) {
-		if (d->member[i]->joined || d->member[i]->halted)
+		append_status(&w, "leaving");
+	for (uint32_t i = 0; i < d->areas && !d->leaving; i++) {
+		if (d->area_state[i]->joined || d->area_state[i]->halted)
 			continue;
-		rf_notify_extend(put_waiting(&w, d, d->member[i]) + PATIENCE_MS);
-		rf_notify_status("%s", w.text);
+		rf_sd_notify_extend_timeout(append_join_status(&w, d, d->area_state[i]) +
+					    START_MARGIN_MS);
+		rf_sd_notify_status("%s", w.text);
 		return;
 	}
-	put_volumes(&w, d);
-	rf_notify_status("%s", w.text);
+	append_volume_statuses(&w, d);
+	rf_sd_notify_status("%s", w.text);
 }
 
-static void again(struct rf_timer *t, uint64_t now_ns)
+static void on_status_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
 
-	rf_service_tell(d);
-	rf_loop_timer(d->loop, t, now_ns + EVERY_NS);
+	rf_sd_status_update(d);
+	rf_loop_set_timer(d->loop, t, now_ns + STATUS_INTERVAL_NS);
 }
 
 /* A loop that stands still does not come here; a heartbeat that only another incarnation can
  * bring back must not be covered by a loop that goes on. */
-static void live(struct rf_timer *t, uint64_t now_ns)
+static void on_sd_watchdog_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
 
 	if (!d->heartbeat_lost)
-		rf_notify_watchdog();
-	rf_loop_timer(d->loop, t, now_ns + d->watchdog_ns);
+		rf_sd_notify_watchdog();
+	rf_loop_set_timer(d->loop, t, now_ns + d->sd_watchdog_ns);
 }
 
-void rf_service_attach(struct daemon *d)
+void rf_sd_status_attach(struct daemon *d)
 {
-	service = (struct rf_timer){.fire = again, .owner = d, .slack_ns = EVERY_NS};
-	watchdog = (struct rf_timer){.fire = live, .owner = d};
-	d->watchdog_ns = rf_notify_watchdog_ns();
-	if (rf_notify_wanted())
-		rf_loop_timer(d->loop, &service, rf_loop_clock_ns());
-	if (d->watchdog_ns)
-		rf_loop_timer(d->loop, &watchdog, rf_loop_clock_ns() + d->watchdog_ns);
+	status_timer = (struct rf_timer){
+		.fire = on_status_timer, .owner = d, .slack_ns = STATUS_INTERVAL_NS};
+	watchdog_timer = (struct rf_timer){.fire = on_sd_watchdog_timer, .owner = d};
+	d->sd_watchdog_ns = rf_sd_notify_watchdog_ns();
+	if (rf_sd_notify_is_enabled())
+		rf_loop_set_timer(d->loop, &status_timer, rf_loop_clock_ns());
+	if (d->sd_watchdog_ns)
+		rf_loop_set_timer(d->loop, &watchdog_timer,
+				  rf_loop_clock_ns() + d->sd_watchdog_ns);
 }

@@ -12,12 +12,12 @@
 
 struct daemon;
 
-void rf_unheard_attach(struct daemon *daemon);
+void rf_unicast_fallback_attach(struct daemon *daemon);
 /* Several times a second. */
-void rf_unheard_look(struct daemon *daemon, uint64_t now_ns);
+void rf_unicast_fallback_poll(struct daemon *daemon, uint64_t now_ns);
 /* A datagram of this node was believed: the loop knows where it came from. */
-void rf_unheard_note(const struct daemon *daemon, uint32_t area, uint32_t node);
+void rf_unicast_fallback_on_datagram(const struct daemon *daemon, uint32_t area, uint32_t node);
 /* True: the next look is in no hurry. */
-bool rf_heard_by_all(const struct daemon *d);
+bool rf_unicast_fallback_is_idle(const struct daemon *d);
 
 #endif

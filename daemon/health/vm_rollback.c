@@ -11,42 +11,43 @@
 #include "daemon/node/daemon.h"
 #include "health.h"
 
-static struct rf_vmgen vmgen;
-static struct rf_op changed;
+static struct rf_vmgen vm_generation;
+static struct rf_op uevent_op;
 
-static bool over(struct daemon *d)
+static bool stop_after_rollback(struct daemon *d)
 {
-	if (!d->restored)
+	if (!d->vm_rolled_back)
 		rf_log(RF_LOG_ERR,
 		       "restored: this virtual machine was put back to an earlier state with "
 		       "its "
 		       "memory: all gates are shut, ringfenced ends and has to be started "
 		       "again%s",
-		       d->watchdog_ns ? ", which the service manager does" : "");
-	d->restored = true;
+		       d->sd_watchdog_ns ? ", which the service manager does" : "");
+	d->vm_rolled_back = true;
 	rf_loop_stop(d->loop);
 	return true;
 }
 
-bool rf_restored(struct daemon *d)
+bool rf_vm_rollback_detected(struct daemon *d)
 {
-	return (d->restored || rf_vmgen_changed(&vmgen)) && over(d);
+	return (d->vm_rolled_back || rf_vmgen_has_changed(&vm_generation)) &&
+	       stop_after_rollback(d);
 }
 
-static void heard(struct rf_op *op, int res, bool more)
+static void on_vmgen_uevent(struct rf_op *op, int res, bool more)
 {
 	struct daemon *d = op->owner;
 
-	if (res >= 0 && rf_vmgen_heard(&vmgen))
-		over(d);
+	if (res >= 0 && rf_vmgen_drain_uevents(&vm_generation))
+		stop_after_rollback(d);
 	if (!more)
-		rf_loop_poll(d->loop, op, vmgen.events);
+		rf_loop_poll(d->loop, op, vm_generation.uevent_fd);
 }
 
-void rf_restored_attach(struct daemon *d)
+void rf_vm_rollback_attach(struct daemon *d)
 {
-	rf_vmgen_open(&vmgen, RF_VMGEN_CLOCK);
-	changed = (struct rf_op){.done = heard, .owner = d};
-	if (vmgen.events >= 0)
-		rf_loop_poll(d->loop, &changed, vmgen.events);
+	rf_vmgen_open(&vm_generation, RF_VMGEN_CLOCK);
+	uevent_op = (struct rf_op){.done = on_vmgen_uevent, .owner = d};
+	if (vm_generation.uevent_fd >= 0)
+		rf_loop_poll(d->loop, &uevent_op, vm_generation.uevent_fd);
 }

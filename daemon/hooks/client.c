@@ -24,7 +24,7 @@
 #include "protocol.h"
 #include "ringfence/error.h"
 
-#define ROOM_BYTES (4 << 20)
+#define SEND_BUFFER_BYTES (4 << 20)
 /* A runner that dies within STABLE_NS of a restart is replaced after a delay. */
 #define STABLE_NS 10000000000ull
 #define RESTART_DELAY_MS 500
@@ -55,7 +55,7 @@ struct rf_hooks {
 	pid_t dead_pid;                /* the previous runner until it is reaped, 0 = none */
 };
 
-static int find_user(struct rf_hooks_setup *s, char *err, size_t bytes)
+static int resolve_hook_user(struct rf_hooks_setup *s, char *err, size_t bytes)
 {
 	const struct passwd *p;
 
@@ -76,9 +76,9 @@ static int find_user(struct rf_hooks_setup *s, char *err, size_t bytes)
 	return 0;
 }
 
-static void set_room(int fd)
+static void set_runner_send_buffer(int fd)
 {
-	int bytes = ROOM_BYTES;
+	int bytes = SEND_BUFFER_BYTES;
 
 	if (setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes)) < 0)
 		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
@@ -91,7 +91,7 @@ __attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup 
 		dup2(fd, RF_HOOKS_SOCKET_FD);
 	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
 	poll(NULL, 0, delay_ms);
-	rf_hooks_runner(setup, RF_HOOKS_SOCKET_FD);
+	rf_hooks_runner_main(setup, RF_HOOKS_SOCKET_FD);
 }
 
 /* Forks a runner that begins to work after delay_ms. Returns its socket, or -errno. */
@@ -102,8 +102,8 @@ static int fork_runner(struct rf_hooks *h, const struct rf_hooks_setup *setup, i
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
-	set_room(pair[0]);
-	set_room(pair[1]);
+	set_runner_send_buffer(pair[0]);
+	set_runner_send_buffer(pair[1]);
 	pid = fork();
 	if (pid == 0)
 		become_runner(setup, pair[1], delay_ms);
@@ -120,7 +120,7 @@ int rf_hooks_prepare(struct rf_hooks_setup *setup, const struct rf_hooks_config 
 		     char *err, size_t bytes)
 {
 	*setup = (struct rf_hooks_setup){.config = *config};
-	return find_user(setup, err, bytes);
+	return resolve_hook_user(setup, err, bytes);
 }
 
 int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config,
@@ -132,7 +132,7 @@ int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config
 
 	*hooks = NULL;
 	if (!r)
-		r = rf_descriptors_raise(RF_HOOKS_FILES, err, bytes);
+		r = rf_nofile_limit_raise(RF_HOOKS_FILES, err, bytes);
 	if (r < 0)
 		return r;
 	h = calloc(1, sizeof(*h));
@@ -162,7 +162,7 @@ int rf_hooks_enable_restart(struct rf_hooks *h, uint32_t volumes)
 
 /* The runner ends all groups, then itself. Closing would not tell it: the ring may hold the
  * file a while longer. */
-static void end_runner(struct rf_hooks *h)
+static void stop_runner(struct rf_hooks *h)
 {
 	struct hook_reply r;
 
@@ -178,7 +178,7 @@ void rf_hooks_stop(struct rf_hooks *h)
 {
 	if (!h)
 		return;
-	end_runner(h);
+	stop_runner(h);
 	free(h->unanswered);
 	free(h);
 }
@@ -188,14 +188,14 @@ void rf_hooks_stop(struct rf_hooks *h)
 uint32_t rf_hooks_version(void)
 {
 	return HOOK_PACKETS_VERSION << 24 ^ sizeof(struct hook_request) << 12 ^
-	       sizeof(struct hook_reply) << 6 ^ sizeof(struct hook_change);
+	       sizeof(struct hook_reply) << 6 ^ sizeof(struct hook_setup_packet);
 }
 
 void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 {
 	kill(h->pid,
 	     SIGKILL); /* it has nothing to end but a health check, which dies with it */
-	end_runner(h);
+	stop_runner(h);
 	h->fd = fd;
 	h->pid = 0;
 	h->pending = pending;
@@ -208,12 +208,12 @@ void rf_hooks_redirect(struct rf_hooks *h, const struct rf_hooks_ops *ops)
 	h->capacity = h->count = 0;
 }
 
-uint32_t rf_hooks_pending(const struct rf_hooks *h)
+uint32_t rf_hooks_pending_count(const struct rf_hooks *h)
 {
 	return h->pending;
 }
 
-bool rf_hooks_live(const struct rf_hooks *h)
+bool rf_hooks_is_alive(const struct rf_hooks *h)
 {
 	return !h->died;
 }
@@ -226,7 +226,7 @@ static void remember_request(struct rf_hooks *h, const struct hook_request *q)
 		h->unanswered[i].is_cancelled |=
 			h->unanswered[i].request.verb == HOOK_RUN &&
 			h->unanswered[i].request.call.volume == q->call.volume;
-	if (!q->call.tells && h->count < h->capacity)
+	if (!q->call.is_notification && h->count < h->capacity)
 		h->unanswered[h->count++] = (struct unanswered){.request = *q, .attempts = 1};
 }
 
@@ -262,7 +262,7 @@ static int check_sent(const struct rf_hooks *h, int rc)
 	return h->capacity && (rc == -EPIPE || rc == -ECONNRESET) ? 0 : rc;
 }
 
-static int ask(struct rf_hooks *h, const void *packet, size_t bytes)
+static int send_to_runner(struct rf_hooks *h, const void *packet, size_t bytes)
 {
 	if (h->died)
 		return -EPIPE;
@@ -271,7 +271,7 @@ static int ask(struct rf_hooks *h, const void *packet, size_t bytes)
 
 static int send_request(struct rf_hooks *h, const struct hook_request *q)
 {
-	int rc = ask(h, q, sizeof(*q));
+	int rc = send_to_runner(h, q, sizeof(*q));
 
 	if (!rc)
 		remember_request(h, q);
@@ -280,8 +280,8 @@ static int send_request(struct rf_hooks *h, const struct hook_request *q)
 
 int rf_hooks_configure(struct rf_hooks *h, const struct rf_hooks_setup *setup)
 {
-	struct hook_change q = {.verb = HOOK_SETUP, .setup = *setup};
-	int rc = ask(h, &q, sizeof(q));
+	struct hook_setup_packet q = {.verb = HOOK_SETUP, .setup = *setup};
+	int rc = send_to_runner(h, &q, sizeof(q));
 
 	if (!rc)
 		h->setup = q.setup;
@@ -293,31 +293,33 @@ int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 	struct hook_request q = {.verb = HOOK_RUN, .call = *call};
 	int rc = send_request(h, &q);
 
-	h->pending += !rc && !call->checks; /* the next daemon makes its own */
+	h->pending += !rc && !call->is_health_check; /* the next daemon makes its own */
 	return rc;
 }
 
-int rf_hooks_keep(struct rf_hooks *h, uint32_t volume, const void *state, uint32_t state_bytes,
-		  const void *work, uint32_t work_bytes)
+int rf_hooks_set_state(struct rf_hooks *h, uint32_t volume, const void *state,
+		       uint32_t state_bytes, const void *work, uint32_t work_bytes)
 {
-	struct hook_keep k = {HOOK_KEEP, volume, state_bytes, work_bytes};
+	struct hook_state_packet k = {HOOK_SET_STATE, volume, state_bytes, work_bytes};
 	struct iovec part[3] = {
 		{&k, sizeof(k)}, {(void *)state, state_bytes}, {(void *)work, work_bytes}};
 	struct msghdr m = {.msg_iov = part, .msg_iovlen = 3};
 
 	if (h->died)
 		return -EPIPE;
-	if (state_bytes > RF_HOOKS_KEEP_MAX || work_bytes > RF_HOOKS_KEEP_MAX - state_bytes)
+	if (state_bytes > RF_HOOKS_STATE_MAX || work_bytes > RF_HOOKS_STATE_MAX - state_bytes)
 		return -EMSGSIZE;
 	return check_sent(h, sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0);
 }
 
-void rf_hooks_ending(struct rf_hooks *h, uint32_t volume, const char *name, uint64_t epoch)
+void rf_hooks_prepare_demote(struct rf_hooks *h, uint32_t volume, const char *name,
+			     uint64_t epoch)
 {
-	struct hook_ending q = {.verb = HOOK_ENDING, .volume = volume, .epoch = epoch};
+	struct hook_demote_hint q = {
+		.verb = HOOK_PREPARE_DEMOTE, .volume = volume, .epoch = epoch};
 
 	snprintf(q.volume_name, sizeof(q.volume_name), "%s", name);
-	ask(h, &q, sizeof(q));
+	send_to_runner(h, &q, sizeof(q));
 }
 
 int rf_hooks_cancel(struct rf_hooks *h, uint32_t volume, uint64_t epoch)
@@ -329,7 +331,7 @@ int rf_hooks_cancel(struct rf_hooks *h, uint32_t volume, uint64_t epoch)
 	return send_request(h, &q);
 }
 
-static void take(struct rf_hooks *h, const struct hook_reply *r)
+static void handle_runner_reply(struct rf_hooks *h, const struct hook_reply *r)
 {
 	const struct rf_hooks_ops *o = &h->ops;
 
@@ -337,17 +339,17 @@ static void take(struct rf_hooks *h, const struct hook_reply *r)
 	switch (r->kind) {
 	case HOOK_DONE:
 		h->pending -= h->pending && r->hook != RF_HOOK_EVENT_HEALTH;
-		o->done(o->world, r->volume, r->hook, r->epoch, r->status);
+		o->on_done(o->ctx, r->volume, r->hook, r->epoch, r->status);
 		break;
 	case HOOK_QUIET:
-		o->quiet(o->world, r->volume, r->epoch);
+		o->on_quiet(o->ctx, r->volume, r->epoch);
 		break;
 	case HOOK_LINE:
-		o->line(o->world, r->status != 0, r->from, r->text);
+		o->on_line(o->ctx, r->status != 0, r->from, r->text);
 		break;
 	case HOOK_HEALTH:
-		if (o->health)
-			o->health(o->world, r->status != 0);
+		if (o->on_health)
+			o->on_health(o->ctx, r->status != 0);
 		break;
 	}
 }
@@ -362,7 +364,7 @@ static void repeat_unanswered(struct rf_hooks *h)
 
 		h->pending += is_event;
 		u->is_dropped = is_event && (u->is_cancelled || u->attempts++ >= ATTEMPTS_MAX);
-		if (!u->is_dropped && ask(h, &u->request, sizeof(u->request)) != 0)
+		if (!u->is_dropped && send_to_runner(h, &u->request, sizeof(u->request)) != 0)
 			u->is_dropped = is_event;
 	}
 }
@@ -375,11 +377,12 @@ static void report_dropped(struct rf_hooks *h)
 
 		if (!u->is_dropped)
 			continue;
-		take(h, &(struct hook_reply){.kind = HOOK_DONE,
-					     .volume = u->request.call.volume,
-					     .hook = u->request.call.hook,
-					     .epoch = u->request.call.epoch,
-					     .status = u->is_cancelled ? -ECANCELED : -EIO});
+		handle_runner_reply(
+			h, &(struct hook_reply){.kind = HOOK_DONE,
+						.volume = u->request.call.volume,
+						.hook = u->request.call.hook,
+						.epoch = u->request.call.epoch,
+						.status = u->is_cancelled ? -ECANCELED : -EIO});
 		i = 0;
 	}
 }
@@ -404,7 +407,7 @@ static bool restart_runner(struct rf_hooks *h)
 	dup3(fd, h->fd, O_CLOEXEC);
 	close(fd);
 	h->restarted_ns = now_ns;
-	h->ops.restarted(h->ops.world);
+	h->ops.on_runner_restart(h->ops.ctx);
 	repeat_unanswered(h);
 	report_dropped(h);
 	return true;
@@ -417,7 +420,7 @@ static void reap_dead_runner(struct rf_hooks *h)
 }
 
 /* A dead end is readable for ever: nobody shall be woken by it again. */
-static void silence(struct rf_hooks *h)
+static void replace_dead_socket(struct rf_hooks *h)
 {
 	int never = eventfd(0, EFD_CLOEXEC);
 
@@ -427,7 +430,7 @@ static void silence(struct rf_hooks *h)
 	close(never);
 }
 
-void rf_hooks_ready(struct rf_hooks *h)
+void rf_hooks_dispatch(struct rf_hooks *h)
 {
 	struct hook_reply r;
 	ssize_t n;
@@ -439,12 +442,12 @@ void rf_hooks_ready(struct rf_hooks *h)
 	while ((n = recv(h->fd, &r, sizeof(r), MSG_DONTWAIT)) > 0 ||
 	       (n < 0 && errno == ECONNRESET))
 		if (n == sizeof(r))
-			take(h, &r);
+			handle_runner_reply(h, &r);
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	if (h->capacity && restart_runner(h))
 		return;
 	h->died = true;
-	silence(h);
-	h->ops.died(h->ops.world);
+	replace_dead_socket(h);
+	h->ops.on_runner_exit(h->ops.ctx);
 }

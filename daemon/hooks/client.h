@@ -7,10 +7,10 @@
  * Per volume the events of a leadership run one after the other in the order asked,
  * so do those that only tell; volumes in parallel. An event is over when every
  * process that came of it is gone. rf_hooks_cancel() ends what was asked before it:
- * SIGTERM to all of them, SIGKILL after kill_ms, and `quiet` when they are gone.
+ * SIGTERM to all of them, SIGKILL after kill_ms, and `on_quiet` when they are gone.
  *
  * If the runner dies, its scripts are killed. After rf_hooks_enable_restart(), a new runner
- * then repeats the unfinished events of leaderships. If no runner can be started, `quiet` is
+ * then repeats the unfinished events of leaderships. If no runner can be started, `on_quiet` is
  * never reported, so the slot stays open and peers wait for the lease.
  *
  * When neither a daemon nor its stand-in is left, it ends all events and exits.
@@ -42,10 +42,12 @@ struct rf_hooks_setup {
 
 /* One event. Text fields are NUL-terminated; they become RINGFENCE_*. */
 struct rf_hooks_call {
-	uint32_t volume; /* index of the owner's choice */
-	uint32_t hook;   /* the owner's number, given back */
-	bool tells;      /* only tells: beside the events of a leadership, never cancelled */
-	bool checks;     /* with `tells`: no scripts but leader-command, beside both */
+	uint32_t volume;      /* index of the owner's choice */
+	uint32_t hook;        /* the owner's number, given back */
+	bool is_notification; /* only tells: beside the events of a leadership, never cancelled
+			       */
+	bool is_health_check; /* with `is_notification`: no scripts but leader-command, beside
+				 both */
 	uint32_t node, leader, prev_leader; /* ids, 0 = none */
 	uint64_t epoch, prev_epoch, sequence, unix_ns;
 	uint64_t deadline_ns; /* lease deadline on the boot clock, 0 = none */
@@ -56,19 +58,19 @@ struct rf_hooks_call {
 };
 
 struct rf_hooks_ops {
-	void *world;
+	void *ctx;
 	/* status: exit code of the first script that failed, 0 = all well;
 	 * < 0: -ETIME killed at its limit, -ECANCELED, -EIO not run. */
-	void (*done)(void *world, uint32_t volume, uint32_t hook, uint64_t epoch,
-		     int32_t status);
+	void (*on_done)(void *ctx, uint32_t volume, uint32_t hook, uint64_t epoch,
+			int32_t status);
 	/* All that was asked before rf_hooks_cancel() is gone. */
-	void (*quiet)(void *world, uint32_t volume, uint64_t epoch);
+	void (*on_quiet)(void *ctx, uint32_t volume, uint64_t epoch);
 	/* One line of output or complaint; `from`: "EVENT VOLUME". */
-	void (*line)(void *world, bool warning, const char *from, const char *text);
-	void (*health)(void *world, bool good);
-	void (*died)(void *world); /* the runner died and was not restarted */
-	/* A new runner has started. Call rf_hooks_keep() again for each volume. */
-	void (*restarted)(void *world);
+	void (*on_line)(void *ctx, bool warning, const char *from, const char *text);
+	void (*on_health)(void *ctx, bool passed);
+	void (*on_runner_exit)(void *ctx); /* the runner died and was not restarted */
+	/* A new runner has started. Call rf_hooks_set_state() again for each volume. */
+	void (*on_runner_restart)(void *ctx);
 };
 
 /* 0, or -errno and one line in err: there is no such user. */
@@ -86,24 +88,25 @@ int rf_hooks_enable_restart(struct rf_hooks *hooks, uint32_t volumes);
 int rf_hooks_configure(struct rf_hooks *hooks, const struct rf_hooks_setup *setup);
 /* Ends the runner (and with it all groups) and waits for it. */
 void rf_hooks_stop(struct rf_hooks *hooks);
-/* Readable: call rf_hooks_ready(), which calls ops. */
+/* Readable: call rf_hooks_dispatch(), which calls ops. */
 int rf_hooks_fd(const struct rf_hooks *hooks);
-void rf_hooks_ready(struct rf_hooks *hooks);
+void rf_hooks_dispatch(struct rf_hooks *hooks);
 /* Never call ops from inside. 0, or -errno: not started. */
 int rf_hooks_run(struct rf_hooks *hooks, const struct rf_hooks_call *call);
 /* State and unfinished work for the events that are asked from here on. 0 or -errno. */
-int rf_hooks_keep(struct rf_hooks *hooks, uint32_t volume, const void *state,
-		  uint32_t state_bytes, const void *work, uint32_t work_bytes);
-#define RF_HOOKS_KEEP_MAX 131072u /* of both together */
+int rf_hooks_set_state(struct rf_hooks *hooks, uint32_t volume, const void *state,
+		       uint32_t state_bytes, const void *work, uint32_t work_bytes);
+#define RF_HOOKS_STATE_MAX 131072u /* of both together */
 /* demote will come when the gate has drained: what has to be known then is asked meanwhile. */
-void rf_hooks_ending(struct rf_hooks *hooks, uint32_t volume, const char *name, uint64_t epoch);
+void rf_hooks_prepare_demote(struct rf_hooks *hooks, uint32_t volume, const char *name,
+			     uint64_t epoch);
 int rf_hooks_cancel(struct rf_hooks *hooks, uint32_t volume, uint64_t epoch);
 
 /* ---- over a restart of the daemon ---- */
 
-uint32_t rf_hooks_version(void);                         /* of the packets */
-uint32_t rf_hooks_pending(const struct rf_hooks *hooks); /* events that are not over */
-bool rf_hooks_live(const struct rf_hooks *hooks);
+uint32_t rf_hooks_version(void);                               /* of the packets */
+uint32_t rf_hooks_pending_count(const struct rf_hooks *hooks); /* events that are not over */
+bool rf_hooks_is_alive(const struct rf_hooks *hooks);
 /* The runner of an earlier daemon takes the place of this one, which was asked nothing yet. */
 void rf_hooks_adopt(struct rf_hooks *hooks, int fd, uint32_t pending);
 /* In the stand-in: it hears the answers now. ops->health may be NULL. */

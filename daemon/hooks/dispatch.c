@@ -22,28 +22,29 @@
 #include "client.h"
 #include "ringfence/error.h"
 
-#define ASK_AGAIN_NS 2000000000u
+#define PRE_CAMPAIGN_RETRY_NS 2000000000u
 
 static struct {
-	bool counted;         /* what was refused was read at least once */
-	bool asking, willing; /* pre-campaign: asked and not answered; it was agreed to */
-	uint64_t ask_again_ns;
-} known[RF_CONFIG_VOLUMES_MAX];
+	bool counted; /* what was refused was read at least once */
+	bool is_pending,
+		is_approved; /* pre-campaign: asked and not answered; it was agreed to */
+	uint64_t retry_at_ns;
+} hook_state[RF_CONFIG_VOLUMES_MAX];
 
 /* ---- one event ---- */
 
 /* What is the same in all of them; the caller adds what it knows better. */
-static void prepare(struct rf_hooks_call *c, struct daemon *d, uint32_t volume,
-		    enum rf_hook_event event, const char *reason)
+static void init_hook_call(struct rf_hooks_call *c, struct daemon *d, uint32_t volume,
+			   enum rf_hook_event event, const char *reason)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	struct rf_core_volume v;
 
-	rf_volume_now(m, &v);
+	rf_volume_core_view(m, &v);
 	*c = (struct rf_hooks_call){
 		.volume = volume,
 		.hook = event,
-		.tells = true,
+		.is_notification = true,
 		.node = d->config.node,
 		.leader = v.has_leader ? v.owner : 0,
 		.prev_leader = m->leader,
@@ -63,8 +64,9 @@ static void prepare(struct rf_hooks_call *c, struct daemon *d, uint32_t volume,
 	snprintf(c->host, sizeof(c->host), "%s", d->host);
 }
 
-__attribute__((format(printf, 3, 4))) static int run(struct daemon *d, struct rf_hooks_call *c,
-						     const char *format, ...)
+__attribute__((format(printf, 3, 4))) static int submit_hook_call(struct daemon *d,
+								  struct rf_hooks_call *c,
+								  const char *format, ...)
 {
 	va_list ap;
 	int rc;
@@ -79,14 +81,14 @@ __attribute__((format(printf, 3, 4))) static int run(struct daemon *d, struct rf
 	return rc;
 }
 
-int rf_hook_event_leadership(struct daemon *d, uint32_t volume, const struct rf_effect *e)
+int rf_hook_dispatch_leadership(struct daemon *d, uint32_t volume, const struct rf_effect *e)
 {
-	bool down = e->hook.hook == RF_HOOK_DEMOTE || e->hook.hook == RF_HOOK_LOST;
+	bool is_demotion = e->hook.hook == RF_HOOK_DEMOTE || e->hook.hook == RF_HOOK_LOST;
 	struct rf_hooks_call c = {
 		.volume = volume,
 		.hook = e->hook.hook,
 		.node = d->config.node,
-		.leader = down ? 0 : d->config.node,
+		.leader = is_demotion ? 0 : d->config.node,
 		.prev_leader = e->hook.prev_owner,
 		.epoch = e->hook.epoch,
 		.prev_epoch = e->hook.prev_epoch,
@@ -94,11 +96,11 @@ int rf_hook_event_leadership(struct daemon *d, uint32_t volume, const struct rf_
 		.deadline_ns = e->hook.deadline_ns,
 	};
 
-	c.sequence = ++d->managed[volume].sequence;
+	c.sequence = ++d->volume_state[volume].sequence;
 	snprintf(c.event, sizeof(c.event), "%s", rf_hook_event_name(e->hook.hook));
-	snprintf(c.role, sizeof(c.role), "%s", down ? "follower" : "leader");
-	snprintf(c.prev_role, sizeof(c.prev_role), "%s", down ? "leader" : "follower");
-	snprintf(c.reason, sizeof(c.reason), "%s", rf_cause_word(e->hook.cause));
+	snprintf(c.role, sizeof(c.role), "%s", is_demotion ? "follower" : "leader");
+	snprintf(c.prev_role, sizeof(c.prev_role), "%s", is_demotion ? "leader" : "follower");
+	snprintf(c.reason, sizeof(c.reason), "%s", rf_cause_name(e->hook.cause));
 	snprintf(c.cluster, sizeof(c.cluster), "%s", d->config.cluster);
 	snprintf(c.host, sizeof(c.host), "%s", d->host);
 	snprintf(c.volume_name, sizeof(c.volume_name), "%s", d->config.volume[volume].name);
@@ -108,7 +110,7 @@ int rf_hook_event_leadership(struct daemon *d, uint32_t volume, const struct rf_
 	return rf_hooks_run(d->hooks, &c);
 }
 
-void rf_hook_event_line(void *owner, bool warning, const char *from, const char *text)
+void rf_hook_log_output(void *owner, bool warning, const char *from, const char *text)
 {
 	(void)owner;
 	/* a script that is not obeyed can end every leadership */
@@ -118,130 +120,137 @@ void rf_hook_event_line(void *owner, bool warning, const char *from, const char 
 
 /* ---- those that only tell ---- */
 
-void rf_hook_event_leader(struct daemon *d, uint32_t volume, const struct rf_core_volume *now,
-			  uint32_t leader)
+void rf_hook_dispatch_leader_change(struct daemon *d, uint32_t volume,
+				    const struct rf_core_volume *now, uint32_t leader)
 {
 	struct rf_hooks_call c;
 
-	prepare(&c, d, volume, RF_HOOK_EVENT_LEADER_CHANGE, rf_cause_word(now->cause));
+	init_hook_call(&c, d, volume, RF_HOOK_EVENT_LEADER_CHANGE, rf_cause_name(now->cause));
 	c.leader = leader;
 	if (leader)
-		run(d, &c, "node %u leads %s in epoch %" PRIu64, leader, c.volume_name,
-		    c.epoch);
+		submit_hook_call(d, &c, "node %u leads %s in epoch %" PRIu64, leader,
+				 c.volume_name, c.epoch);
 	else
-		run(d, &c, "%s has no leader, after node %u", c.volume_name, c.prev_leader);
+		submit_hook_call(d, &c, "%s has no leader, after node %u", c.volume_name,
+				 c.prev_leader);
 }
 
-void rf_hook_event_said(struct daemon *d, uint32_t volume, const struct rf_decision *s)
+void rf_hook_dispatch_decision(struct daemon *d, uint32_t volume, const struct rf_decision *s)
 {
 	struct rf_hooks_call c;
-	char way[32];
+	char methods[32];
 
-	if (s->code == RF_SAY_LOSING)
-		rf_hooks_ending(d->hooks, volume, d->config.volume[volume].name, s->epoch);
+	if (s->code == RF_DECISION_LOSING)
+		rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
+					s->epoch);
 	/* who shut his gate himself was not fenced */
-	if (s->code != RF_SAY_OUT || !(s->a & (RF_WAY_ABORTED | RF_WAY_EXPIRED)))
+	if (s->code != RF_DECISION_NODE_EXCLUDED || !(s->a & (RF_WAY_ABORTED | RF_WAY_EXPIRED)))
 		return;
-	rf_ways_words(way, sizeof(way), (uint32_t)s->a);
-	prepare(&c, d, volume, RF_HOOK_EVENT_FENCED, way);
+	rf_format_exclusion_methods(methods, sizeof(methods), (uint32_t)s->a);
+	init_hook_call(&c, d, volume, RF_HOOK_EVENT_FENCED, methods);
 	c.prev_leader = s->node;
-	run(d, &c, "node %u can no longer write to %s under an older epoch than %" PRIu64,
-	    s->node, c.volume_name, s->epoch);
+	submit_hook_call(d, &c,
+			 "node %u can no longer write to %s under an older epoch than %" PRIu64,
+			 s->node, c.volume_name, s->epoch);
 }
 
-void rf_hook_event_refused(struct daemon *d, uint32_t volume, uint64_t refused)
+void rf_hook_dispatch_gate_refused(struct daemon *d, uint32_t volume, uint64_t refused)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	uint64_t more = refused - m->refused;
 	struct rf_hooks_call c;
 
-	if (known[volume].counted && refused > m->refused) {
-		prepare(&c, d, volume, RF_HOOK_EVENT_GATE_REFUSED, "stale");
-		run(d, &c, "%" PRIu64 " stale writes to %s were refused", more, c.volume_name);
+	if (hook_state[volume].counted && refused > m->refused) {
+		init_hook_call(&c, d, volume, RF_HOOK_EVENT_GATE_REFUSED, "stale");
+		submit_hook_call(d, &c, "%" PRIu64 " stale writes to %s were refused", more,
+				 c.volume_name);
 	}
 	m->refused = refused;
-	known[volume].counted = true;
+	hook_state[volume].counted = true;
 }
 
-void rf_hook_event_trouble(struct daemon *d, uint32_t volume, const struct rf_fault_report *a)
+void rf_hook_dispatch_fault(struct daemon *d, uint32_t volume, const struct rf_fault_report *a)
 {
 	struct rf_hooks_call c;
 
-	prepare(&c, d, volume, a ? RF_HOOK_EVENT_DEGRADED : RF_HOOK_EVENT_RECOVERED,
-		a ? a->cause : "none");
-	run(d, &c, "this node's part in %s is %s%s", c.volume_name,
-	    a ? "degraded: " : "good again", a ? a->text : "");
+	init_hook_call(&c, d, volume, a ? RF_HOOK_EVENT_DEGRADED : RF_HOOK_EVENT_RECOVERED,
+		       a ? a->cause : "none");
+	submit_hook_call(d, &c, "this node's part in %s is %s%s", c.volume_name,
+			 a ? "degraded: " : "good again", a ? a->text : "");
 }
 
-void rf_hook_event_health(struct daemon *d, uint32_t volume)
+void rf_hook_dispatch_health(struct daemon *d, uint32_t volume)
 {
 	struct rf_hooks_call c;
 
-	prepare(&c, d, volume, RF_HOOK_EVENT_HEALTH, "none");
-	c.checks = true;
+	init_hook_call(&c, d, volume, RF_HOOK_EVENT_HEALTH, "none");
+	c.is_health_check = true;
 	rf_hooks_run(d->hooks, &c); /* of a runner that is gone the log has told once */
 }
 
 /* ---- pre-campaign ---- */
 
 /* Priority 0: never campaigns here, whatever a hook says. */
-static void abstain(struct daemon *d, uint32_t volume, bool on)
+static void set_abstaining(struct daemon *d, uint32_t volume, bool on)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 
 	m->abstains = on || !d->config.volume[volume].priority;
-	rf_volume_can(m);
+	rf_volume_update_eligibility(m);
 }
 
-void rf_hook_event_start(struct daemon *d)
+void rf_hook_init_pre_campaign(struct daemon *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		abstain(d, i, d->config.hooks.ask && !known[i].willing);
+		set_abstaining(d, i,
+			       d->config.hooks.pre_campaign && !hook_state[i].is_approved);
 }
 
-static void ask(struct daemon *d, uint32_t volume)
+static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	uint64_t now = rf_loop_clock_ns();
 	struct rf_core_volume v;
 	struct rf_hooks_call c;
 
-	rf_volume_now(m, &v);
-	if (v.has_leader && known[volume].willing) { /* consent was for that time */
-		known[volume].willing = false;
-		abstain(d, volume, true);
+	rf_volume_core_view(m, &v);
+	if (v.has_leader && hook_state[volume].is_approved) { /* consent was for that time */
+		hook_state[volume].is_approved = false;
+		set_abstaining(d, volume, true);
 	}
-	if (v.has_leader || v.role != RF_ROLE_FOLLOWER || known[volume].asking ||
-	    known[volume].willing || now < known[volume].ask_again_ns ||
+	if (v.has_leader || v.role != RF_ROLE_FOLLOWER || hook_state[volume].is_pending ||
+	    hook_state[volume].is_approved || now < hook_state[volume].retry_at_ns ||
 	    !d->config.volume[volume].priority)
 		return;
-	known[volume].asking = true;
-	prepare(&c, d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, rf_cause_word(v.cause));
-	c.tells = false; /* nothing of an earlier leadership may still run */
-	if (run(d, &c, "%s has no leader: may this node campaign?", c.volume_name) != 0)
-		rf_hook_event_done(d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, -EIO);
+	hook_state[volume].is_pending = true;
+	init_hook_call(&c, d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, rf_cause_name(v.cause));
+	c.is_notification = false; /* nothing of an earlier leadership may still run */
+	if (submit_hook_call(d, &c, "%s has no leader: may this node campaign?",
+			     c.volume_name) != 0)
+		rf_hook_on_notification_done(d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, -EIO);
 }
 
-void rf_hook_event_done(struct daemon *d, uint32_t volume, uint32_t hook, int32_t status)
+void rf_hook_on_notification_done(struct daemon *d, uint32_t volume, uint32_t hook,
+				  int32_t status)
 {
 	if (hook != RF_HOOK_EVENT_PRE_CAMPAIGN)
 		return; /* its output and status are in the log */
-	known[volume].asking = false;
-	known[volume].ask_again_ns = rf_loop_clock_ns() + ASK_AGAIN_NS;
+	hook_state[volume].is_pending = false;
+	hook_state[volume].retry_at_ns = rf_loop_clock_ns() + PRE_CAMPAIGN_RETRY_NS;
 	if (status) {
 		rf_log(RF_LOG_INFO, "pre-campaign volume=%s status=%d: this node abstains",
 		       d->config.volume[volume].name, status);
 		return;
 	}
-	known[volume].willing = true;
-	abstain(d, volume, false);
+	hook_state[volume].is_approved = true;
+	set_abstaining(d, volume, false);
 }
 
-void rf_hook_event_look(struct member *p)
+void rf_hook_poll_pre_campaign(struct area_state *p)
 {
 	struct daemon *d = p->daemon;
 
-	for (uint32_t i = 0; i < d->config.volumes && d->config.hooks.ask; i++)
-		if (d->managed[i].member == p && p->joined && !p->halted)
-			ask(d, i);
+	for (uint32_t i = 0; i < d->config.volumes && d->config.hooks.pre_campaign; i++)
+		if (d->volume_state[i].area_state == p && p->joined && !p->halted)
+			run_pre_campaign_hook(d, i);
 }

@@ -19,7 +19,7 @@
 #include "daemon/lib/sys/nofile_limit.h"
 #include "runner.h"
 
-#define LINES_A_SECOND 200
+#define LINES_PER_SECOND 200
 
 struct rf_runner rf_runner;
 
@@ -65,7 +65,7 @@ static bool format_permission_hint(const char *line, char *advice, size_t bytes)
 	return *files;
 }
 
-static void rf_job_say(struct job *j, bool warning, const char *text)
+static void rf_job_say(struct hook_job *j, bool warning, const char *text)
 {
 	struct hook_reply r = {.kind = HOOK_LINE, .status = warning};
 
@@ -75,22 +75,22 @@ static void rf_job_say(struct job *j, bool warning, const char *text)
 		j->dropped++;
 }
 
-static void advise(struct job *j)
+static void log_permission_hint(struct hook_job *j)
 {
 	char text[RF_HOOKS_LINE_BYTES];
 
-	if (j->advised || !format_permission_hint(j->line, text, sizeof(text)))
+	if (j->hint_logged || !format_permission_hint(j->line, text, sizeof(text)))
 		return;
-	j->advised = true;
+	j->hint_logged = true;
 	rf_job_say(j, true, text);
 }
 
-static void rf_job_line_end(struct job *j)
+static void rf_job_line_end(struct hook_job *j)
 {
 	uint64_t now = rf_runner_now_ns();
 
 	j->line[j->len] = 0;
-	if (now >= j->second_ns) {
+	if (now >= j->rate_window_end_ns) {
 		char text[64];
 
 		snprintf(text, sizeof(text), "%u lines of output dropped", j->dropped);
@@ -98,19 +98,19 @@ static void rf_job_line_end(struct job *j)
 			j->dropped = 0;
 			rf_job_say(j, true, text);
 		}
-		j->second_ns = now + 1000000000u;
+		j->rate_window_end_ns = now + 1000000000u;
 		j->lines = 0;
 	}
-	if (j->len && j->lines++ < LINES_A_SECOND) {
+	if (j->len && j->lines++ < LINES_PER_SECOND) {
 		rf_job_say(j, false, j->line);
-		advise(j);
+		log_permission_hint(j);
 	} else if (j->len) {
 		j->dropped++;
 	}
 	j->len = 0;
 }
 
-static void take_output(struct job *j, const char *data, size_t n)
+static void split_output_lines(struct hook_job *j, const char *data, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		if (data[i] == '\n' || data[i] == '\r') /* of Windows, of a progress bar */
@@ -124,28 +124,28 @@ static void take_output(struct job *j, const char *data, size_t n)
 
 /* At most a few pipes full a turn: a hook that never stops writing must not keep
  * us from its limit. */
-static void rf_job_read_output(struct job *j)
+static void rf_job_read_output(struct hook_job *j)
 {
 	char data[4096];
 
-	for (int i = 0; i < 32 && j->out >= 0; i++) {
-		ssize_t n = read(j->out, data, sizeof(data));
+	for (int i = 0; i < 32 && j->output_fd >= 0; i++) {
+		ssize_t n = read(j->output_fd, data, sizeof(data));
 
 		if (n < 0)
 			return;
 		if (n == 0) {
-			close(j->out);
-			j->out = -1;
+			close(j->output_fd);
+			j->output_fd = -1;
 			return;
 		}
-		take_output(j, data, (size_t)n);
+		split_output_lines(j, data, (size_t)n);
 	}
 }
 
 /* ---- start ---- */
 
 /* A file without a name that nobody can change any more. -1: none could be made. */
-static int sealed(const char *name, const void *bytes, uint32_t n)
+static int create_sealed_memfd(const char *name, const void *bytes, uint32_t n)
 {
 	int fd = memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
 
@@ -161,20 +161,20 @@ static int sealed(const char *name, const void *bytes, uint32_t n)
 }
 
 /* What the event's process gets; -1 = none. */
-struct ends {
+struct job_fds {
 	const struct rf_hooks_call *call;
-	int out, told, lease, state, work;
+	int out, status, lease, state, work;
 };
 
-static void place(int fd, int at)
+static void dup_to_fd(int fd, int at)
 {
 	if (fd >= 0)
 		dup2(fd, at);
 }
 
-static void event(void *arg)
+static void run_event_process(void *arg)
 {
-	const struct ends *e = arg;
+	const struct job_fds *e = arg;
 	int null = open("/dev/null", O_RDONLY);
 	sigset_t none;
 
@@ -183,23 +183,23 @@ static void event(void *arg)
 	dup2(e->out, 1);
 	dup2(e->out, 2);
 	/* ours are all above: the numbers that scripts see are free to be taken */
-	place(e->lease, RF_HOOKS_LEASE_FD);
-	place(e->state, RF_HOOKS_STATE_FD);
-	place(e->work, RF_HOOKS_WORK_FD);
+	dup_to_fd(e->lease, RF_HOOKS_LEASE_FD);
+	dup_to_fd(e->state, RF_HOOKS_STATE_FD);
+	dup_to_fd(e->work, RF_HOOKS_WORK_FD);
 	close_range(RF_HOOKS_LEASE_FD + 1, RF_HOOKS_STATE_FD - 1, 0);
 	close_range(RF_HOOKS_WORK_FD + 1, ~0u, 0);
-	rf_descriptors_restore();
+	rf_nofile_limit_restore();
 	signal(SIGTERM, SIG_DFL);
 	signal(SIGINT, SIG_DFL);
 	signal(SIGPIPE, SIG_DFL);
 	signal(SIGXFSZ, SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	rf_hooks_event(rf_runner.setup, e->call);
+	rf_hooks_event_main(rf_runner.setup, e->call);
 }
 
 /* Out of the way of the numbers that scripts see. */
-static int high(int fd)
+static int move_fd_up(int fd)
 {
 	int to = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, RF_HOOKS_STATUS_FD + 1);
 
@@ -208,7 +208,7 @@ static int high(int fd)
 	return to;
 }
 
-static void close_all(const int *fd, int n)
+static void close_fds(const int *fd, int n)
 {
 	for (int i = 0; i < n; i++)
 		if (fd[i] >= 0)
@@ -216,142 +216,145 @@ static void close_all(const int *fd, int n)
 }
 
 /* What the runner has open for this event and for others: their numbers are needed. */
-static void forget(const struct job *own)
+static void close_job_pipes(const struct hook_job *own)
 {
-	for (const struct job *j = rf_runner.job; j < rf_runner.job + JOBS_MAX; j++)
-		if (j->keeper || j == own)
-			close_all((int[]){j->out, j->told, j->lease}, 3);
+	for (const struct hook_job *j = rf_runner.job; j < rf_runner.job + JOBS_MAX; j++)
+		if (j->reaper || j == own)
+			close_fds((int[]){j->output_fd, j->status_fd, j->lease_fd}, 3);
 }
 
-__attribute__((noreturn)) static void child(struct job *own, struct ends *e, pid_t runner)
+__attribute__((noreturn)) static void run_job_child(struct hook_job *own, struct job_fds *e,
+						    pid_t runner)
 {
-	forget(own);
-	e->out = high(e->out);
-	e->lease = high(e->lease);
-	e->state = high(e->state);
-	e->work = high(e->work);
-	dup2(e->told, RF_HOOKS_STATUS_FD);
-	rf_hooks_keeper(runner, &own->tree, event, e);
+	close_job_pipes(own);
+	e->out = move_fd_up(e->out);
+	e->lease = move_fd_up(e->lease);
+	e->state = move_fd_up(e->state);
+	e->work = move_fd_up(e->work);
+	dup2(e->status, RF_HOOKS_STATUS_FD);
+	rf_hooks_reaper_main(runner, &own->tree, run_event_process, e);
 }
 
 /* Pipes for output, status and lease; 0 or -errno. The scripts' ends are in e. */
-static int open_ends(struct job *j, struct ends *e, const struct rf_hooks_call *call)
+static int open_job_fds(struct hook_job *j, struct job_fds *e, const struct rf_hooks_call *call)
 {
-	const struct kept *k = call ? &rf_runner.keep[call->volume % RF_VOLUMES_MAX] : NULL;
+	const struct hook_volume_state *k =
+		call ? &rf_runner.volume_state[call->volume % RF_VOLUMES_MAX] : NULL;
 	int pipes[6] = {-1, -1, -1, -1, -1, -1};
 
-	*e = (struct ends){.out = -1, .told = -1, .lease = -1, .state = -1, .work = -1};
+	*e = (struct job_fds){.out = -1, .status = -1, .lease = -1, .state = -1, .work = -1};
 	if (pipe2(pipes, O_CLOEXEC) < 0 || pipe2(pipes + 2, O_CLOEXEC) < 0 ||
 	    pipe2(pipes + 4, O_CLOEXEC) < 0) {
 		int err = errno;
 
-		close_all(pipes, 6);
+		close_fds(pipes, 6);
 		return -err;
 	}
-	j->out = pipes[0];
-	j->told = pipes[2];
-	j->lease = pipes[5];
-	fcntl(j->out, F_SETFL, O_NONBLOCK);
-	fcntl(j->told, F_SETFL, O_NONBLOCK);
-	*e = (struct ends){.call = call,
-			   .out = pipes[1],
-			   .told = pipes[3],
-			   .lease = pipes[4],
-			   .state =
-				   k ? sealed("ringfence-state", k->state, k->state_bytes) : -1,
-			   .work = k ? sealed("ringfence-work", k->work, k->work_bytes) : -1};
+	j->output_fd = pipes[0];
+	j->status_fd = pipes[2];
+	j->lease_fd = pipes[5];
+	fcntl(j->output_fd, F_SETFL, O_NONBLOCK);
+	fcntl(j->status_fd, F_SETFL, O_NONBLOCK);
+	*e = (struct job_fds){
+		.call = call,
+		.out = pipes[1],
+		.status = pipes[3],
+		.lease = pipes[4],
+		.state = k ? create_sealed_memfd("ringfence-state", k->state, k->state_bytes)
+			   : -1,
+		.work = k ? create_sealed_memfd("ringfence-work", k->work, k->work_bytes) : -1};
 	if (k && (e->state < 0 || e->work < 0))
 		return -EMFILE; /* not without what it may have to go on with */
 	return 0;
 }
 
-static void rf_job_close(struct job *j)
+static void rf_job_close(struct hook_job *j)
 {
-	close_all((int[]){j->out, j->told, j->lease}, 3);
-	j->out = j->told = j->lease = -1;
-	rf_tree_end(&j->tree);
+	close_fds((int[]){j->output_fd, j->status_fd, j->lease_fd}, 3);
+	j->output_fd = j->status_fd = j->lease_fd = -1;
+	rf_tree_destroy(&j->tree);
 }
 
-static void lose_lease(struct job *j)
+static void signal_lease_lost(struct hook_job *j)
 {
-	if (j->lease < 0)
+	if (j->lease_fd < 0)
 		return;
-	(void)!write(j->lease, "", 1);
-	close(j->lease); /* readable, and end of file after that byte */
-	j->lease = -1;
+	(void)!write(j->lease_fd, "", 1);
+	close(j->lease_fd); /* readable, and end of file after that byte */
+	j->lease_fd = -1;
 }
 
-static bool under_lease(const struct rf_hooks_call *c)
+static bool runs_under_lease(const struct rf_hooks_call *c)
 {
 	return !strcmp(c->event, "reconcile") || !strcmp(c->event, "promote");
 }
 
-static void describe(struct job *j, const struct rf_hooks_call *call)
+static void init_job_from_call(struct hook_job *j, const struct rf_hooks_call *call)
 {
 	const struct rf_hooks_config *c = &rf_runner.setup->config;
 
-	j->limit_ns = rf_runner_after_ms(call && !call->checks ? c->timeout_ms
-							       : c->health_timeout_ms);
+	j->deadline_ns = rf_runner_deadline_ns(
+		call && !call->is_health_check ? c->timeout_ms : c->health_timeout_ms);
 	snprintf(j->from, sizeof(j->from), "health");
 	if (!call)
 		return;
 	j->volume = call->volume;
 	j->hook = call->hook;
-	j->tells = call->tells;
+	j->is_notification = call->is_notification;
 	j->epoch = call->epoch;
 	snprintf(j->from, sizeof(j->from), "%s %s", call->event, call->volume_name);
-	if (!under_lease(call))
-		lose_lease(j);
+	if (!runs_under_lease(call))
+		signal_lease_lost(j);
 }
 
 /* call NULL: the health command. */
-int rf_job_start(struct job *j, const struct rf_hooks_call *call)
+int rf_job_start(struct hook_job *j, const struct rf_hooks_call *call)
 {
 	pid_t runner = getpid(), pid = -1;
 	char name[64];
-	struct ends e;
+	struct job_fds e;
 	int err;
 
 	memset(j, 0, sizeof(*j));
-	j->out = j->told = j->lease = -1;
-	err = -open_ends(j, &e, call);
+	j->output_fd = j->status_fd = j->lease_fd = -1;
+	err = -open_job_fds(j, &e, call);
 	if (!err) {
 		snprintf(name, sizeof(name), "ringfence-hooks.%d.%d", (int)runner,
 			 (int)(j - rf_runner.job));
-		rf_tree_begin(&j->tree, name);
+		rf_tree_create(&j->tree, name);
 		fflush(NULL);
 		pid = fork();
 		if (pid == 0)
-			child(j, &e, runner);
+			run_job_child(j, &e, runner);
 		err = errno;
 	}
-	close_all((int[]){e.out, e.told, e.lease, e.state, e.work}, 5);
+	close_fds((int[]){e.out, e.status, e.lease, e.state, e.work}, 5);
 	if (pid < 0) {
 		rf_job_close(j);
 		return -err;
 	}
-	j->keeper = pid;
-	describe(j, call);
+	j->reaper = pid;
+	init_job_from_call(j, call);
 	return 0;
 }
 
 /* ---- end ---- */
 
-void rf_job_end(struct job *j, int32_t why)
+void rf_job_terminate(struct hook_job *j, int32_t why)
 {
-	if (j->ended || j->gone)
+	if (j->kill_reason || j->is_finished)
 		return;
-	j->ended = why;
-	j->kill_ns = rf_runner_after_ms(rf_runner.setup->config.kill_ms);
-	lose_lease(j);
-	rf_tree_signal(&j->tree, j->keeper, 0, SIGTERM);
+	j->kill_reason = why;
+	j->kill_ns = rf_runner_deadline_ns(rf_runner.setup->config.kill_ms);
+	signal_lease_lost(j);
+	rf_tree_signal(&j->tree, j->reaper, 0, SIGTERM);
 }
 
-static void rf_job_hear_keeper(struct job *j)
+static void rf_job_hear_keeper(struct hook_job *j)
 {
 	int status;
 
-	if (j->told < 0 || read(j->told, &status, sizeof(status)) != sizeof(status))
+	if (j->status_fd < 0 || read(j->status_fd, &status, sizeof(status)) != sizeof(status))
 		return;
 	j->exited = true;
 	j->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
@@ -359,7 +362,7 @@ static void rf_job_hear_keeper(struct job *j)
 
 /* ---- time limits and results ---- */
 
-bool rf_job_report(struct job *j, int32_t status)
+bool rf_job_report(struct hook_job *j, int32_t status)
 {
 	struct hook_reply r = {
 		.kind = HOOK_DONE,
@@ -372,52 +375,52 @@ bool rf_job_report(struct job *j, int32_t status)
 	return j->hook == HOOK_ANSWERED || rf_runner_reply(&r);
 }
 
-bool rf_runner_report_health(bool good)
+bool rf_runner_report_health(bool passed)
 {
-	struct hook_reply r = {.kind = HOOK_HEALTH, .status = good};
+	struct hook_reply r = {.kind = HOOK_HEALTH, .status = passed};
 
 	return rf_runner_reply(&r);
 }
 
-static void check_limits(struct job *j, bool health)
+static void enforce_job_timeouts(struct hook_job *j, bool health)
 {
 	uint64_t now = rf_runner_now_ns();
 
-	if (!j->ended && now >= j->limit_ns) {
+	if (!j->kill_reason && now >= j->deadline_ns) {
 		rf_job_say(j, true,
 			   j->exited ? "left processes behind: ending them"
 				     : "took longer than its limit: ending it");
-		if (health && !rf_runner.health_said)
-			rf_runner.health_said =
+		if (health && !rf_runner.health_reported)
+			rf_runner.health_reported =
 				rf_runner_report_health(false); /* also if it never ends */
-		rf_job_end(j, -ETIME);
+		rf_job_terminate(j, -ETIME);
 	}
-	if (j->ended && !j->killed && now >= j->kill_ns) {
+	if (j->kill_reason && !j->killed && now >= j->kill_ns) {
 		rf_job_say(j, true, "did not end at SIGTERM: SIGKILL");
 		j->killed = true;
 	}
 	/* Again and again: it may have forked in between. And a keeper that somebody
 	 * killed cannot keep what the cgroup still names: by its number nobody is found. */
-	if (j->kept ? !rf_tree_empty(&j->tree) : j->killed)
-		rf_tree_signal(&j->tree, j->kept ? 0 : j->keeper, 0, SIGKILL);
+	if (j->reaper_exited ? !rf_tree_is_empty(&j->tree) : j->killed)
+		rf_tree_signal(&j->tree, j->reaper_exited ? 0 : j->reaper, 0, SIGKILL);
 }
 
-static void finish(struct job *j, bool health)
+static void finish_job(struct hook_job *j, bool health)
 {
-	int32_t status = j->ended ? j->ended : j->status;
+	int32_t status = j->kill_reason ? j->kill_reason : j->status;
 
-	if (!j->gone) {
-		if (!j->kept || !rf_tree_empty(&j->tree))
+	if (!j->is_finished) {
+		if (!j->reaper_exited || !rf_tree_is_empty(&j->tree))
 			return;
-		j->gone = true;
+		j->is_finished = true;
 		rf_job_read_output(j);
 		rf_job_line_end(j);
 		rf_job_close(j);
 	}
-	if (health ? !rf_runner.health_said && !rf_runner_report_health(status == 0)
+	if (health ? !rf_runner.health_reported && !rf_runner_report_health(status == 0)
 		   : !rf_job_report(j, status))
 		return;
-	j->keeper = 0;
+	j->reaper = 0;
 }
 
 void rf_jobs_reap(void)
@@ -429,11 +432,11 @@ void rf_jobs_reap(void)
 		;
 	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
 		for (int i = 0; i < JOBS_MAX; i++) {
-			struct job *j = &rf_runner.job[i];
+			struct hook_job *j = &rf_runner.job[i];
 
-			if (j->keeper != pid || j->kept)
+			if (j->reaper != pid || j->reaper_exited)
 				continue;
-			j->kept = true;
+			j->reaper_exited = true;
 			rf_job_hear_keeper(j);
 			if (!j->exited)
 				j->status = 128 + SIGKILL; /* whoever ended the keeper */
@@ -442,18 +445,18 @@ void rf_jobs_reap(void)
 	}
 }
 
-void rf_jobs_tend(void)
+void rf_jobs_supervise(void)
 {
 	for (int i = 0; i < JOBS_MAX; i++) {
-		struct job *j = &rf_runner.job[i];
+		struct hook_job *j = &rf_runner.job[i];
 
-		if (!j->keeper)
+		if (!j->reaper)
 			continue;
 		rf_job_read_output(j);
 		if (!j->exited)
 			rf_job_hear_keeper(j);
-		if (!j->gone)
-			check_limits(j, i == HEALTH);
-		finish(j, i == HEALTH);
+		if (!j->is_finished)
+			enforce_job_timeouts(j, i == HEALTH_JOB);
+		finish_job(j, i == HEALTH_JOB);
 	}
 }

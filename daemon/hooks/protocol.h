@@ -17,9 +17,9 @@
 enum hook_verb {
 	HOOK_RUN = 1,
 	HOOK_CANCEL = 2,
-	HOOK_KEEP = 3,
+	HOOK_SET_STATE = 3,
 	HOOK_SETUP = 4,
-	HOOK_ENDING = 5
+	HOOK_PREPARE_DEMOTE = 5
 };
 
 struct hook_request {
@@ -28,25 +28,25 @@ struct hook_request {
 };
 
 /* KEEP: what the leader of a volume keeps now, for the events that begin from here on. */
-struct hook_keep {
+struct hook_state_packet {
 	uint32_t verb, volume;
 	uint32_t state_bytes, work_bytes; /* what follows, the state first */
 };
 
 /* SETUP: for the events and health checks that begin from here on. */
-struct hook_change {
+struct hook_setup_packet {
 	uint32_t verb;
 	struct rf_hooks_setup setup;
 };
 
 /* ENDING: a hint. Earlier runners pass over a packet of this size. */
-struct hook_ending {
+struct hook_demote_hint {
 	uint32_t verb, volume;
 	uint64_t epoch;
 	char volume_name[RF_NAME_BYTES];
 };
 
-enum hook_kind { HOOK_DONE = 1, HOOK_QUIET = 2, HOOK_LINE = 3, HOOK_HEALTH = 4 };
+enum hook_reply_kind { HOOK_DONE = 1, HOOK_QUIET = 2, HOOK_LINE = 3, HOOK_HEALTH = 4 };
 
 struct hook_reply {
 	uint32_t kind, volume, hook;
@@ -76,40 +76,41 @@ struct hook_reply {
  * never returns.
  */
 struct rf_tree;
-__attribute__((noreturn)) void rf_hooks_keeper(pid_t runner, struct rf_tree *tree,
-					       void (*event)(void *arg), void *arg);
+__attribute__((noreturn)) void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree,
+						    void (*event)(void *arg), void *arg);
 
 /* The runner: serves fd until its other end closes, then ends everything. */
-__attribute__((noreturn)) void rf_hooks_runner(const struct rf_hooks_setup *setup, int fd);
+__attribute__((noreturn)) void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd);
 
 /*
  * In the process of one event (leader of its group, output already in place): runs
  * the scripts in order. call NULL: the health command. Exits with the first
  * non-zero status, 126 when a script or directory was refused.
  */
-__attribute__((noreturn)) void rf_hooks_event(const struct rf_hooks_setup *setup,
-					      const struct rf_hooks_call *call);
+__attribute__((noreturn)) void rf_hooks_event_main(const struct rf_hooks_setup *setup,
+						   const struct rf_hooks_call *call);
 
 /* Of a file in a directory of scripts: by its name, its mode, and what it says itself. */
 struct dirent;
-int rf_hooks_script_name(const struct dirent *entry);
-bool rf_hooks_script_runs(const char *path);
-bool rf_hooks_script_wants(const char *path, const char *event);
+int rf_hooks_is_script_name(const struct dirent *entry);
+bool rf_hooks_is_executable(const char *path);
+bool rf_hooks_script_handles(const char *path, const char *event);
 
 /* There is no script for this call: nothing needs to be started. */
-bool rf_hooks_none(const struct rf_hooks_setup *setup, const struct rf_hooks_call *call);
+bool rf_hooks_has_no_script(const struct rf_hooks_setup *setup,
+			    const struct rf_hooks_call *call);
 /* There is one, and it says that all it does is to start and stop units of this template. */
-bool rf_hooks_only_unit(const struct rf_hooks_setup *setup, const struct rf_hooks_call *call,
-			char template[NAME_MAX + 1]);
+bool rf_hooks_is_unit_only(const struct rf_hooks_setup *setup, const struct rf_hooks_call *call,
+			   char template[NAME_MAX + 1]);
 
 /*
  * A script, or directory of scripts, is obeyed only when it and every directory
  * above it belong to root (or to this process's user) and nobody else can write
  * there. 0, or -errno and one line in err that names path and bit.
  */
-static inline int rf_hooks_trusted(const char *path, char *err, size_t err_bytes)
+static inline int rf_hooks_check_permissions(const char *path, char *err, size_t err_bytes)
 {
-	return rf_writers(path, err, err_bytes) == RF_WRITERS_ROOT ? 0 : -EPERM;
+	return rf_check_file_writers(path, err, err_bytes) == RF_WRITERS_ROOT ? 0 : -EPERM;
 }
 
 #endif

@@ -10,10 +10,10 @@
 #include "protocol.h"
 #include "daemon/lib/sys/process_tree.h"
 
-#define KILL_AGAIN_NS 20000000
+#define KILL_RETRY_NS 20000000
 
 /* Takes in everybody who ended. False: nobody is left. */
-static bool reap(pid_t event)
+static bool reap_hook_children(pid_t event)
 {
 	int status;
 	pid_t pid;
@@ -24,34 +24,35 @@ static bool reap(pid_t event)
 	return pid == 0 || errno != ECHILD;
 }
 
-__attribute__((noreturn)) static void keep(pid_t event, struct rf_tree *tree,
-					   const sigset_t *heard)
+__attribute__((noreturn)) static void reap_until_empty(pid_t event, struct rf_tree *tree,
+						       const sigset_t *signals)
 {
-	const struct timespec again = {.tv_nsec = KILL_AGAIN_NS};
+	const struct timespec retry = {.tv_nsec = KILL_RETRY_NS};
 	bool runner_gone = false;
 
-	while (reap(event)) {
+	while (reap_hook_children(event)) {
 		if (runner_gone)
 			rf_tree_signal(tree, getpid(), 0, SIGKILL);
 		if (runner_gone)
-			sigtimedwait(heard, NULL, &again);
+			sigtimedwait(signals, NULL, &retry);
 		else
-			runner_gone = sigwaitinfo(heard, NULL) == SIGHUP;
+			runner_gone = sigwaitinfo(signals, NULL) == SIGHUP;
 	}
 	if (runner_gone)
-		rf_tree_end(tree);
+		rf_tree_destroy(tree);
 	_exit(0);
 }
 
-void rf_hooks_keeper(pid_t runner, struct rf_tree *tree, void (*event)(void *arg), void *arg)
+void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree, void (*event)(void *arg),
+			  void *arg)
 {
-	sigset_t heard, before;
+	sigset_t signals, before;
 	pid_t pid;
 
-	sigemptyset(&heard);
-	sigaddset(&heard, SIGCHLD);
-	sigaddset(&heard, SIGHUP);
-	sigprocmask(SIG_SETMASK, &heard, &before);
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGCHLD);
+	sigaddset(&signals, SIGHUP);
+	sigprocmask(SIG_SETMASK, &signals, &before);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	prctl(PR_SET_PDEATHSIG, SIGHUP);
 	if (getppid() != runner)
@@ -69,5 +70,5 @@ void rf_hooks_keeper(pid_t runner, struct rf_tree *tree, void (*event)(void *arg
 	close_range(RF_HOOKS_SOCKET_FD + 1, RF_HOOKS_STATUS_FD - 1, 0);
 	close_range(RF_HOOKS_STATUS_FD + 1, ~0u, 0);
 	setpgid(0, 0); /* what is sent to the runner's group is not for us */
-	keep(pid, tree, &heard);
+	reap_until_empty(pid, tree, &signals);
 }

@@ -25,12 +25,12 @@
 
 /* ---- the queue ---- */
 
-static struct hook_request *at(uint32_t i)
+static struct hook_request *queue_entry(uint32_t i)
 {
 	return &rf_runner.entry[rf_runner.order[i]];
 }
 
-static void drop(uint32_t i)
+static void queue_remove(uint32_t i)
 {
 	rf_runner.used[rf_runner.order[i]] = false;
 	rf_runner.count--;
@@ -38,313 +38,318 @@ static void drop(uint32_t i)
 		(rf_runner.count - i) * sizeof(rf_runner.order[0]));
 }
 
-static void put(const struct hook_request *q)
+static void queue_append(const struct hook_request *q)
 {
 	uint16_t slot = 0;
 
 	while (rf_runner.used[slot])
 		slot++;
 	rf_runner.used[slot] = true;
-	rf_runner.ready[slot] = rf_runner.tried[slot] = false;
+	rf_runner.ready[slot] = rf_runner.tried_systemd[slot] = false;
 	rf_runner.entry[slot] = *q;
 	rf_runner.order[rf_runner.count++] = slot;
 }
 
 /* Events of a leadership are one after the other; so are, beside them, those that tell. */
-static bool same_row(const struct rf_hooks_call *a, const struct rf_hooks_call *b)
+static bool is_same_lane(const struct rf_hooks_call *a, const struct rf_hooks_call *b)
 {
-	return a->volume == b->volume && a->tells == b->tells && a->checks == b->checks;
+	return a->volume == b->volume && a->is_notification == b->is_notification &&
+	       a->is_health_check == b->is_health_check;
 }
 
-static int seats_begin(const struct rf_hooks_call *c)
+static int first_job_index(const struct rf_hooks_call *c)
 {
-	return c->checks ? CHECKS : c->tells ? TELLS : 0;
+	return c->is_health_check ? FIRST_CHECK_JOB : c->is_notification ? FIRST_NOTIFY_JOB : 0;
 }
 
-static int seats_end(const struct rf_hooks_call *c)
+static int end_job_index(const struct rf_hooks_call *c)
 {
-	return c->checks ? HEALTH : c->tells ? CHECKS : TELLS;
+	return c->is_health_check   ? HEALTH_JOB
+	       : c->is_notification ? FIRST_CHECK_JOB
+				    : FIRST_NOTIFY_JOB;
 }
 
-static struct job *running(const struct rf_hooks_call *c)
+static struct hook_job *find_running_job(const struct rf_hooks_call *c)
 {
-	for (int i = seats_begin(c); i < seats_end(c); i++)
-		if (rf_runner.job[i].keeper && rf_runner.job[i].volume == c->volume)
+	for (int i = first_job_index(c); i < end_job_index(c); i++)
+		if (rf_runner.job[i].reaper && rf_runner.job[i].volume == c->volume)
 			return &rf_runner.job[i];
 	return NULL;
 }
 
-static bool any_runs(void)
+static bool has_running_jobs(void)
 {
 	for (int i = 0; i < JOBS_MAX; i++)
-		if (rf_runner.job[i].keeper)
+		if (rf_runner.job[i].reaper)
 			return true;
 	return false;
 }
 
-static bool not_run(const struct rf_hooks_call *c, int32_t why)
+static bool report_without_running(const struct rf_hooks_call *c, int32_t why)
 {
-	struct job j = {.volume = c->volume, .hook = c->hook, .epoch = c->epoch};
+	struct hook_job j = {.volume = c->volume, .hook = c->hook, .epoch = c->epoch};
 
 	return rf_job_report(&j, why);
 }
 
-static void cancel(const struct hook_request *q)
+static void cancel_volume_hooks(const struct hook_request *q)
 {
-	struct job *j = running(&q->call);
-	struct job *check =
-		running(&(struct rf_hooks_call){.volume = q->call.volume, .checks = true});
+	struct hook_job *j = find_running_job(&q->call);
+	struct hook_job *check = find_running_job(
+		&(struct rf_hooks_call){.volume = q->call.volume, .is_health_check = true});
 
 	if (check) /* it may keep the filesystem busy */
-		rf_job_end(check, -ECANCELED);
+		rf_job_terminate(check, -ECANCELED);
 	if (j)
-		rf_job_end(j, -ECANCELED);
+		rf_job_terminate(j, -ECANCELED);
 	for (uint32_t i = 0; i < rf_runner.count;) {
-		struct hook_request *e = at(i);
+		struct hook_request *e = queue_entry(i);
 
-		if (!same_row(&e->call, &q->call)) {
+		if (!is_same_lane(&e->call, &q->call)) {
 			i++;
 		} else if (e->verb == HOOK_CANCEL) { /* this one answers for it too */
-			drop(i);
+			queue_remove(i);
 		} else {
-			not_run(&e->call, -ECANCELED);
-			drop(i);
+			report_without_running(&e->call, -ECANCELED);
+			queue_remove(i);
 		}
 	}
-	put(q);
+	queue_append(q);
 }
 
 /* Checks do not pile up. While one cannot be ended, each further one has failed. */
-static bool check_is_spare(const struct rf_hooks_call *c)
+static bool is_check_redundant(const struct rf_hooks_call *c)
 {
-	const struct job *j = running(c);
+	const struct hook_job *j = find_running_job(c);
 
-	if (j && j->ended) {
-		not_run(c, -ETIME);
+	if (j && j->kill_reason) {
+		report_without_running(c, -ETIME);
 		return true;
 	}
 	for (uint32_t i = 0; i < rf_runner.count; i++)
-		if (same_row(&at(i)->call, c))
+		if (is_same_lane(&queue_entry(i)->call, c))
 			return true;
 	return false;
 }
 
-static void take(const struct hook_request *q)
+static void enqueue_request(const struct hook_request *q)
 {
-	if (q->call.checks && check_is_spare(&q->call))
+	if (q->call.is_health_check && is_check_redundant(&q->call))
 		return;
 	if (q->verb == HOOK_CANCEL)
-		cancel(q);
-	else if (rf_runner.count < (q->call.tells ? QUEUE_TELLS_MAX : QUEUE_RUNS_MAX))
-		put(q);
+		cancel_volume_hooks(q);
+	else if (rf_runner.count <
+		 (q->call.is_notification ? QUEUE_NOTIFY_MAX : QUEUE_RUNS_MAX))
+		queue_append(q);
 	else
-		not_run(&q->call, -EIO);
+		report_without_running(&q->call, -EIO);
 }
 
-static bool earlier_waits(uint32_t i)
+static bool has_earlier_entry(uint32_t i)
 {
 	for (uint32_t k = 0; k < i; k++)
-		if (same_row(&at(k)->call, &at(i)->call))
+		if (is_same_lane(&queue_entry(k)->call, &queue_entry(i)->call))
 			return true;
 	return false;
 }
 
 /* True when entry i is through without a process. */
-static bool answer(uint32_t i)
+static bool try_complete_without_job(uint32_t i)
 {
-	struct hook_request *e = at(i);
+	struct hook_request *e = queue_entry(i);
 	struct hook_reply quiet = {
 		.kind = HOOK_QUIET, .volume = e->call.volume, .epoch = e->call.epoch};
 	bool *ready = &rf_runner.ready[rf_runner.order[i]];
 
-	if (*ready || running(&e->call) || earlier_waits(i))
+	if (*ready || find_running_job(&e->call) || has_earlier_entry(i))
 		return false;
 	if (e->verb == HOOK_CANCEL)
 		return rf_runner_reply(&quiet);
-	*ready = !rf_hooks_none(rf_runner.setup, &e->call);
-	return !*ready && not_run(&e->call, 0);
+	*ready = !rf_hooks_has_no_script(rf_runner.setup, &e->call);
+	return !*ready && report_without_running(&e->call, 0);
 }
 
-static bool start(const struct rf_hooks_call *c)
+static bool try_start_job(const struct rf_hooks_call *c)
 {
-	int free = seats_begin(c), end = seats_end(c), r;
+	int index = first_job_index(c), end = end_job_index(c), r;
 
-	while (free < end && rf_runner.job[free].keeper)
-		free++;
-	if (free == end)
+	while (index < end && rf_runner.job[index].reaper)
+		index++;
+	if (index == end)
 		return false;
-	r = rf_job_start(&rf_runner.job[free], c);
-	if (r == -EMFILE && any_runs())
+	r = rf_job_start(&rf_runner.job[index], c);
+	if (r == -EMFILE && has_running_jobs())
 		return false; /* as when no seat is free */
-	return r == 0 || not_run(c, -EIO);
+	return r == 0 || report_without_running(c, -EIO);
 }
 
 /* Once for each entry: hundreds may wait for a seat. */
-static bool done_by_systemd(uint32_t i)
+static bool try_systemd_shortcut(uint32_t i)
 {
-	struct rf_hooks_call *c = &at(i)->call;
-	bool *tried = &rf_runner.tried[rf_runner.order[i]];
+	struct rf_hooks_call *c = &queue_entry(i)->call;
+	bool *tried = &rf_runner.tried_systemd[rf_runner.order[i]];
 	char template[NAME_MAX + 1];
 
-	if (*tried || c->tells)
+	if (*tried || c->is_notification)
 		return false;
 	*tried = true;
-	if (!rf_hooks_only_unit(rf_runner.setup, c, template))
+	if (!rf_hooks_is_unit_only(rf_runner.setup, c, template))
 		return false;
 	if (!strcmp(c->event, "promote"))
-		return rf_leader_unit_start(template, c) && not_run(c, 0);
+		return rf_systemd_unit_start(template, c) && report_without_running(c, 0);
 	if ((strcmp(c->event, "demote") != 0 && strcmp(c->event, "lost") != 0) ||
-	    !rf_leader_unit_alone(template, c) || !not_run(c, 0))
+	    !rf_systemd_unit_is_independent(template, c) || !report_without_running(c, 0))
 		return false;
 	c->hook = HOOK_ANSWERED; /* the release goes on beside the stop */
-	return rf_leader_unit_stop(template, c);
+	return rf_systemd_unit_stop(template, c);
 }
 
-static void take_ending(const struct hook_ending *q)
+static void handle_demote_hint(const struct hook_demote_hint *q)
 {
 	struct rf_hooks_call c = {.volume = q->volume, .epoch = q->epoch, .event = "demote"};
 	char template[NAME_MAX + 1];
 
 	memcpy(c.volume_name, q->volume_name, sizeof(c.volume_name));
-	if (rf_hooks_only_unit(rf_runner.setup, &c, template))
-		rf_leader_unit_alone(template, &c);
+	if (rf_hooks_is_unit_only(rf_runner.setup, &c, template))
+		rf_systemd_unit_is_independent(template, &c);
 }
 
 /* One process at most, and then true: what needs none is not to wait behind a hundred forks. */
-static bool advance(void)
+static bool advance_queue(void)
 {
 	for (uint32_t i = 0; i < rf_runner.count;) {
-		if (answer(i))
-			drop(i);
+		if (try_complete_without_job(i))
+			queue_remove(i);
 		else
 			i++;
 	}
 	for (uint32_t i = 0; i < rf_runner.count; i++)
 		if (rf_runner.ready[rf_runner.order[i]] &&
-		    (done_by_systemd(i) || start(&at(i)->call))) {
-			drop(i);
+		    (try_systemd_shortcut(i) || try_start_job(&queue_entry(i)->call))) {
+			queue_remove(i);
 			return true;
 		}
 	return false;
 }
 
 /* A copy; without memory the old one is not kept either: the event does not begin. */
-static void replace(void **old, uint32_t *bytes, const void *with, uint32_t n)
+static void replace_buffer(void **old, uint32_t *bytes, const void *data, uint32_t n)
 {
 	void *copy = n ? malloc(n) : NULL;
 
 	free(*old);
 	if (copy)
-		memcpy(copy, with, n);
+		memcpy(copy, data, n);
 	*old = copy;
 	*bytes = n; /* without memory: makes sealed() fail */
 }
 
-static void take_keep(const struct hook_keep *k, size_t n)
+static void handle_state_packet(const struct hook_state_packet *k, size_t n)
 {
-	struct kept *to = &rf_runner.keep[k->volume % RF_VOLUMES_MAX];
+	struct hook_volume_state *to = &rf_runner.volume_state[k->volume % RF_VOLUMES_MAX];
 	const uint8_t *bytes = (const void *)(k + 1);
 
-	if (n < sizeof(*k) || k->state_bytes > RF_HOOKS_KEEP_MAX ||
+	if (n < sizeof(*k) || k->state_bytes > RF_HOOKS_STATE_MAX ||
 	    n != sizeof(*k) + (size_t)k->state_bytes + k->work_bytes)
 		return;
-	replace(&to->state, &to->state_bytes, bytes, k->state_bytes);
-	replace(&to->work, &to->work_bytes, bytes + k->state_bytes, k->work_bytes);
+	replace_buffer(&to->state, &to->state_bytes, bytes, k->state_bytes);
+	replace_buffer(&to->work, &to->work_bytes, bytes + k->state_bytes, k->work_bytes);
 }
 
-static void take_setup(const struct rf_hooks_setup *setup)
+static void handle_setup_packet(const struct rf_hooks_setup *setup)
 {
 	static struct rf_hooks_setup now; /* an event that runs has a copy of the old one */
-	const char *was = rf_runner.setup->config.health_command;
-	bool gone = *was && !*setup->config.health_command;
+	const char *old_command = rf_runner.setup->config.health_command;
+	bool removed = *old_command && !*setup->config.health_command;
 
 	now = *setup;
 	rf_runner.setup = &now;
 	rf_runner.health_ns = rf_runner_now_ns();
-	rf_runner.health_said |= gone; /* one that still runs has nothing to say any more */
-	rf_runner.health_lift |= gone;
+	rf_runner.health_reported |=
+		removed; /* one that still runs has nothing to say any more */
+	rf_runner.health_needs_reset |= removed;
 }
 
-static void hear(void)
+static void read_daemon_requests(void)
 {
 	static union {
 		struct hook_request q;
-		struct hook_change change;
-		struct hook_keep keep;
-		struct hook_ending ending;
-		uint8_t room[sizeof(struct hook_keep) + RF_HOOKS_KEEP_MAX];
+		struct hook_setup_packet change;
+		struct hook_state_packet volume_state;
+		struct hook_demote_hint ending;
+		uint8_t room[sizeof(struct hook_state_packet) + RF_HOOKS_STATE_MAX];
 	} in;
-	struct hook_ending ending = {0};
+	struct hook_demote_hint hint = {0};
 	ssize_t n;
 
 	while ((n = recv(rf_runner.fd, &in, sizeof(in), MSG_DONTWAIT)) > 0)
-		if (in.keep.verb == HOOK_KEEP)
-			take_keep(&in.keep, (size_t)n);
+		if (in.volume_state.verb == HOOK_SET_STATE)
+			handle_state_packet(&in.volume_state, (size_t)n);
 		else if (in.change.verb == HOOK_SETUP && n == sizeof(in.change))
-			take_setup(&in.change.setup);
-		else if (in.ending.verb == HOOK_ENDING && n == sizeof(in.ending))
-			ending = in.ending;
+			handle_setup_packet(&in.change.setup);
+		else if (in.ending.verb == HOOK_PREPARE_DEMOTE && n == sizeof(in.ending))
+			hint = in.ending;
 		else if (n == sizeof(in.q))
-			take(&in.q);
+			enqueue_request(&in.q);
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))
 		rf_runner.daemon_gone = true;
-	else if (ending.verb && !rf_runner.count) /* not before work that waits */
-		take_ending(&ending);
+	else if (hint.verb && !rf_runner.count) /* not before work that waits */
+		handle_demote_hint(&hint);
 }
 
 /* ---- health ---- */
 
-static void advance_health(void)
+static void run_health_check_if_due(void)
 {
 	const struct rf_hooks_config *c = &rf_runner.setup->config;
-	struct job *j = &rf_runner.job[HEALTH];
+	struct hook_job *j = &rf_runner.job[HEALTH_JOB];
 	int r;
 
-	if (rf_runner.health_lift)
-		rf_runner.health_lift = !rf_runner_report_health(true);
-	if (!*c->health_command || j->keeper || rf_runner_now_ns() < rf_runner.health_ns)
+	if (rf_runner.health_needs_reset)
+		rf_runner.health_needs_reset = !rf_runner_report_health(true);
+	if (!*c->health_command || j->reaper || rf_runner_now_ns() < rf_runner.health_ns)
 		return;
-	rf_runner.health_ns = rf_runner_after_ms(c->health_interval_ms);
-	rf_runner.health_said = false;
+	rf_runner.health_ns = rf_runner_deadline_ns(c->health_interval_ms);
+	rf_runner.health_reported = false;
 	r = rf_job_start(j, NULL);
-	if (r == -EMFILE && any_runs())
-		rf_runner.health_ns = rf_runner_after_ms(CHECK_MS); /* no verdict yet */
+	if (r == -EMFILE && has_running_jobs())
+		rf_runner.health_ns = rf_runner_deadline_ns(CHECK_MS); /* no verdict yet */
 	else if (r < 0)
 		rf_runner_report_health(false);
 }
 
 /* ---- the loop ---- */
 
-static uint64_t sooner(uint64_t a, uint64_t b)
+static uint64_t earlier_ns(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
 }
 
-static int wait_ms(void)
+static int poll_timeout_ms(void)
 {
 	uint64_t at_ns = UINT64_MAX, now = rf_runner_now_ns();
 
-	if (*rf_runner.setup->config.health_command && !rf_runner.job[HEALTH].keeper)
+	if (*rf_runner.setup->config.health_command && !rf_runner.job[HEALTH_JOB].reaper)
 		at_ns = rf_runner.health_ns;
 	for (int i = 0; i < JOBS_MAX; i++) {
-		const struct job *j = &rf_runner.job[i];
+		const struct hook_job *j = &rf_runner.job[i];
 
-		if (!j->keeper)
+		if (!j->reaper)
 			continue;
-		at_ns = sooner(at_ns, j->ended ? j->kill_ns : j->limit_ns);
-		if (j->kept || j->killed)
-			at_ns = sooner(at_ns, now + CHECK_MS * 1000000ull);
+		at_ns = earlier_ns(at_ns, j->kill_reason ? j->kill_ns : j->deadline_ns);
+		if (j->reaper_exited || j->killed)
+			at_ns = earlier_ns(at_ns, now + CHECK_MS * 1000000ull);
 	}
 	for (uint32_t i = 0; i < rf_runner.count; i++) /* an answer that found no room */
-		if (!running(&at(i)->call))
-			at_ns = sooner(at_ns, now + CHECK_MS * 1000000ull);
+		if (!find_running_job(&queue_entry(i)->call))
+			at_ns = earlier_ns(at_ns, now + CHECK_MS * 1000000ull);
 	if (at_ns == UINT64_MAX)
 		return -1;
 	return at_ns <= now ? 0 : (int)((at_ns - now) / 1000000u) + 1;
 }
 
 /* Only what is open: poll(2) takes no more entries than files may be open (EINVAL). */
-static nfds_t gather(struct pollfd p[2 * JOBS_MAX + 2])
+static nfds_t collect_poll_fds(struct pollfd p[2 * JOBS_MAX + 2])
 {
 	nfds_t n = 0;
 
@@ -352,48 +357,48 @@ static nfds_t gather(struct pollfd p[2 * JOBS_MAX + 2])
 	if (!rf_runner.daemon_gone)
 		p[n++] = (struct pollfd){.fd = rf_runner.fd, .events = POLLIN};
 	for (int i = 0; i < JOBS_MAX; i++) {
-		const struct job *j = &rf_runner.job[i];
+		const struct hook_job *j = &rf_runner.job[i];
 
-		if (j->keeper && j->out >= 0)
-			p[n++] = (struct pollfd){.fd = j->out, .events = POLLIN};
-		if (j->keeper && !j->exited && j->told >= 0)
-			p[n++] = (struct pollfd){.fd = j->told, .events = POLLIN};
+		if (j->reaper && j->output_fd >= 0)
+			p[n++] = (struct pollfd){.fd = j->output_fd, .events = POLLIN};
+		if (j->reaper && !j->exited && j->status_fd >= 0)
+			p[n++] = (struct pollfd){.fd = j->status_fd, .events = POLLIN};
 	}
 	return n;
 }
 
-static void wait_for_something(void)
+static void wait_for_runner_events(void)
 {
 	struct pollfd p[2 * JOBS_MAX + 2];
 
-	if (poll(p, gather(p), wait_ms()) < 0 && errno != EINTR)
+	if (poll(p, collect_poll_fds(p), poll_timeout_ms()) < 0 && errno != EINTR)
 		poll(NULL, 0, CHECK_MS); /* no memory, or a limit lowered meanwhile */
 	if (!rf_runner.daemon_gone)
-		hear();
+		read_daemon_requests();
 	rf_jobs_reap();
 }
 
 /* The daemon is gone: nothing it asked for may live on. */
-__attribute__((noreturn)) static void end_all(void)
+__attribute__((noreturn)) static void terminate_all_and_exit(void)
 {
 	bool alive = true;
 
 	rf_runner.count = 0;
 	for (int i = 0; i < JOBS_MAX; i++)
-		if (rf_runner.job[i].keeper)
-			rf_job_end(&rf_runner.job[i], -ECANCELED);
+		if (rf_runner.job[i].reaper)
+			rf_job_terminate(&rf_runner.job[i], -ECANCELED);
 	while (alive) {
 		alive = false;
-		rf_jobs_tend();
+		rf_jobs_supervise();
 		for (int i = 0; i < JOBS_MAX; i++)
-			alive = alive || rf_runner.job[i].keeper;
+			alive = alive || rf_runner.job[i].reaper;
 		if (alive)
-			wait_for_something();
+			wait_for_runner_events();
 	}
 	_exit(0);
 }
 
-static void become_ordinary(void)
+static void init_runner_process(void)
 {
 	struct sched_param none = {0};
 	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
@@ -407,13 +412,13 @@ static void become_ordinary(void)
 	prctl(PR_SET_CHILD_SUBREAPER, 1); /* orphans of a script stay ours to wait for */
 }
 
-void rf_hooks_runner(const struct rf_hooks_setup *setup, int fd)
+void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
 {
 	sigset_t chld;
 
 	rf_runner.setup = setup;
 	rf_runner.fd = fd;
-	become_ordinary();
+	init_runner_process();
 	signal(SIGTERM, SIG_IGN); /* the end of the daemon ends us, and only that */
 	signal(SIGINT, SIG_IGN);
 	signal(SIGPIPE, SIG_IGN);
@@ -425,12 +430,12 @@ void rf_hooks_runner(const struct rf_hooks_setup *setup, int fd)
 	if (rf_runner.signals < 0 || !rf_runner.entry)
 		_exit(1);
 	while (!rf_runner.daemon_gone) {
-		rf_jobs_tend();
-		while (!rf_runner.daemon_gone && advance())
-			hear();
-		advance_health();
+		rf_jobs_supervise();
+		while (!rf_runner.daemon_gone && advance_queue())
+			read_daemon_requests();
+		run_health_check_if_due();
 		if (!rf_runner.daemon_gone) /* an answer may have found nobody */
-			wait_for_something();
+			wait_for_runner_events();
 	}
-	end_all();
+	terminate_all_and_exit();
 }

@@ -19,11 +19,11 @@
 #include "protocol.h"
 #include "ringfence/error.h"
 
-#define REFUSED 126
+#define EXIT_CANNOT_RUN 126
 
 /* ---- what a script gets ---- */
 
-static void env_text(const char *name, const char *value)
+static void set_env_text(const char *name, const char *value)
 {
 	char full[48];
 
@@ -32,32 +32,32 @@ static void env_text(const char *name, const char *value)
 }
 
 /* What scripts pass on to people and to other programs; a path stays as it is. */
-static void env_words(const char *name, const char *bytes)
+static void set_env_utf8(const char *name, const char *bytes)
 {
 	char text[256];
 
 	snprintf(text, sizeof(text), "%s", bytes);
-	env_text(name, rf_utf8(text));
+	set_env_text(name, rf_utf8_sanitize(text));
 }
 
-static void env_number(const char *name, uint64_t value)
+static void set_env_number(const char *name, uint64_t value)
 {
 	char text[24];
 
 	snprintf(text, sizeof(text), "%" PRIu64, value);
-	env_text(name, text);
+	set_env_text(name, text);
 }
 
 /* A file without a name: there is none to be cleaned up, or to be found by others. */
-static void env_path(const char *name, int fd)
+static void set_env_fd_path(const char *name, int fd)
 {
 	char text[32];
 
 	snprintf(text, sizeof(text), "/proc/self/fd/%d", fd);
-	env_text(name, text);
+	set_env_text(name, text);
 }
 
-static void env_time(const char *name, uint64_t unix_ns)
+static void set_env_time(const char *name, uint64_t unix_ns)
 {
 	time_t s = (time_t)(unix_ns / 1000000000u);
 	char text[40];
@@ -65,44 +65,45 @@ static void env_time(const char *name, uint64_t unix_ns)
 
 	gmtime_r(&s, &tm);
 	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &tm);
-	env_text(name, text);
+	set_env_text(name, text);
 }
 
-static void environment(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
+static void build_hook_environment(const struct rf_hooks_setup *setup,
+				   const struct rf_hooks_call *c)
 {
 	clearenv();
 	setenv("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", 1);
 	setenv("LC_ALL", "C.UTF-8", 1);
-	env_number("HOOK_API", 1);
+	set_env_number("HOOK_API", 1);
 	if (!c)
 		return;
-	env_text("EVENT", c->event);
-	env_text("CLUSTER", c->cluster);
-	env_text("VOLUME", c->volume_name);
-	env_text("DEVICE", c->device);
-	env_words("NODE", c->host);
-	env_number("NODE_ID", c->node);
-	env_text("ROLE", c->role);
-	env_text("PREV_ROLE", c->prev_role);
-	env_number("EPOCH", c->epoch);
-	env_number("PREV_EPOCH", c->prev_epoch);
-	env_number("LEADER", c->leader);
-	env_number("PREV_LEADER", c->prev_leader);
-	env_text("REASON", c->reason);
-	env_words("DESC", c->desc);
-	env_number("DEADLINE_MS",
-		   c->checks ? setup->config.health_timeout_ms : setup->config.timeout_ms);
-	env_number("LEASE_FD", RF_HOOKS_LEASE_FD);
-	env_path("STATE_FILE", RF_HOOKS_STATE_FD);
-	env_path("WORK_FILE", RF_HOOKS_WORK_FD);
-	env_number("SEQUENCE", c->sequence);
-	env_time("TIMESTAMP", c->unix_ns);
+	set_env_text("EVENT", c->event);
+	set_env_text("CLUSTER", c->cluster);
+	set_env_text("VOLUME", c->volume_name);
+	set_env_text("DEVICE", c->device);
+	set_env_utf8("NODE", c->host);
+	set_env_number("NODE_ID", c->node);
+	set_env_text("ROLE", c->role);
+	set_env_text("PREV_ROLE", c->prev_role);
+	set_env_number("EPOCH", c->epoch);
+	set_env_number("PREV_EPOCH", c->prev_epoch);
+	set_env_number("LEADER", c->leader);
+	set_env_number("PREV_LEADER", c->prev_leader);
+	set_env_text("REASON", c->reason);
+	set_env_utf8("DESC", c->desc);
+	set_env_number("DEADLINE_MS", c->is_health_check ? setup->config.health_timeout_ms
+							 : setup->config.timeout_ms);
+	set_env_number("LEASE_FD", RF_HOOKS_LEASE_FD);
+	set_env_fd_path("STATE_FILE", RF_HOOKS_STATE_FD);
+	set_env_fd_path("WORK_FILE", RF_HOOKS_WORK_FD);
+	set_env_number("SEQUENCE", c->sequence);
+	set_env_time("TIMESTAMP", c->unix_ns);
 	/* the same in `ringfence run`, where ROLE and TIMESTAMP are others */
-	env_number("LEADS", !strcmp(c->role, "leader"));
-	env_number("UNIX_TIME", c->unix_ns / 1000000000u);
+	set_env_number("LEADS", !strcmp(c->role, "leader"));
+	set_env_number("UNIX_TIME", c->unix_ns / 1000000000u);
 }
 
-static void become_user(const struct rf_hooks_setup *s)
+static void switch_to_hook_user(const struct rf_hooks_setup *s)
 {
 	if (!s->change_user)
 		return;
@@ -110,29 +111,29 @@ static void become_user(const struct rf_hooks_setup *s)
 	    setuid(s->uid) < 0) {
 		fprintf(stderr, "cannot become user %s: %s\n", s->config.user,
 			rf_error_text(errno));
-		_exit(REFUSED);
+		_exit(EXIT_CANNOT_RUN);
 	}
 }
 
 /* ---- one after the other ---- */
 
 /* Exit code of a command; one that a signal ended counts as 128 + signal. */
-static int run(char *const argv[])
+static int spawn_and_wait(char *const argv[])
 {
 	pid_t pid;
 	int status, error = posix_spawn(&pid, argv[0], NULL, NULL, argv, environ);
 
 	if (error) {
 		fprintf(stderr, "%s: %s\n", argv[0], rf_error_text(error));
-		return REFUSED;
+		return EXIT_CANNOT_RUN;
 	}
 	while (waitpid(pid, &status, 0) < 0)
 		if (errno != EINTR)
-			return REFUSED;
+			return EXIT_CANNOT_RUN;
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-static int by_name(const struct dirent **a, const struct dirent **b)
+static int compare_script_names(const struct dirent **a, const struct dirent **b)
 {
 	return strcmp((*a)->d_name, (*b)->d_name);
 }
@@ -145,84 +146,84 @@ static int run_script(const char *path, const struct rf_hooks_call *c)
 		NULL};
 	int status;
 
-	if (!rf_hooks_script_runs(path))
+	if (!rf_hooks_is_executable(path))
 		return 0; /* not meant to run, as with run-parts(8) */
-	if (rf_hooks_trusted(path, err, sizeof(err)) < 0) {
+	if (rf_hooks_check_permissions(path, err, sizeof(err)) < 0) {
 		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", err);
-		return REFUSED;
+		return EXIT_CANNOT_RUN;
 	}
-	if (!rf_hooks_script_wants(path, c->event))
+	if (!rf_hooks_script_handles(path, c->event))
 		return 0;
 	snprintf(epoch, sizeof(epoch), "%" PRIu64, c->epoch);
-	status = run(argv);
+	status = spawn_and_wait(argv);
 	if (status)
 		fprintf(stderr, "%s ended with status %d\n", path, status);
 	return status;
 }
 
 /* A reconcile that failed is not gone on with: the leadership is given up. */
-static bool stops(const struct rf_hooks_call *c, int status)
+static bool should_stop_scripts(const struct rf_hooks_call *c, int status)
 {
 	return status && !strcmp(c->event, "reconcile");
 }
 
-static int run_dir(const char *dir, const struct rf_hooks_call *c)
+static int run_script_directory(const char *dir, const struct rf_hooks_call *c)
 {
 	char err[PATH_MAX + 128], path[PATH_MAX];
 	struct dirent **list;
-	int n, first = 0;
+	int n, first_failure = 0;
 
-	n = scandir(dir, &list, rf_hooks_script_name, by_name);
+	n = scandir(dir, &list, rf_hooks_is_script_name, compare_script_names);
 	if (n < 0 && (errno == ENOENT || errno == ENOTDIR))
 		return 0;
-	if (n < 0 || rf_hooks_trusted(dir, err, sizeof(err)) < 0) {
+	if (n < 0 || rf_hooks_check_permissions(dir, err, sizeof(err)) < 0) {
 		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", n < 0 ? rf_error_text(errno) : err);
-		return REFUSED;
+		return EXIT_CANNOT_RUN;
 	}
-	for (int i = 0; i < n && !stops(c, first); i++) {
+	for (int i = 0; i < n && !should_stop_scripts(c, first_failure); i++) {
 		int status;
 
 		snprintf(path, sizeof(path), "%s/%s", dir, list[i]->d_name);
 		status = run_script(path, c);
-		if (!first)
-			first = status;
+		if (!first_failure)
+			first_failure = status;
 	}
-	return first; /* the list dies with the process */
+	return first_failure; /* the list dies with the process */
 }
 
-static void end_group(int sig)
+static void kill_own_group(int sig)
 {
 	(void)sig;
 	kill(0, SIGKILL);
 }
 
-void rf_hooks_event(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
+void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
 {
 	char dir[PATH_MAX];
 	char *health[] = {"/bin/sh", "-c", (char *)setup->config.health_command, NULL};
-	int first;
+	int first_failure;
 
 	/* A runner that was killed must not leave its scripts behind. */
-	signal(SIGHUP, end_group);
+	signal(SIGHUP, kill_own_group);
 	prctl(PR_SET_PDEATHSIG, SIGHUP);
 	if (chdir("/") < 0)
-		_exit(REFUSED);
-	environment(setup, c);
-	become_user(setup);
+		_exit(EXIT_CANNOT_RUN);
+	build_hook_environment(setup, c);
+	switch_to_hook_user(setup);
 	prctl(PR_SET_PDEATHSIG, SIGHUP); /* a change of user clears it */
 	if (!c)
-		_exit(run(health));
-	if (c->checks)
-		_exit(run((char *[]){"/bin/sh", "-c", (char *)setup->config.leader_command,
-				     NULL}));
-	first = run_dir(setup->config.dir, c);
-	if (!stops(c, first)) {
+		_exit(spawn_and_wait(health));
+	if (c->is_health_check)
+		_exit(spawn_and_wait((char *[]){"/bin/sh", "-c",
+						(char *)setup->config.leader_command, NULL}));
+	first_failure = run_script_directory(setup->config.dir, c);
+	if (!should_stop_scripts(c, first_failure)) {
 		int status;
 
 		snprintf(dir, sizeof(dir), "%s/%s", setup->config.dir, c->volume_name);
-		status = run_dir(dir, c);
-		if (!first)
-			first = status;
+		status = run_script_directory(dir, c);
+		if (!first_failure)
+			first_failure = status;
 	}
-	_exit(first);
+	_exit(first_failure);
 }

@@ -20,10 +20,10 @@
 #include "dispatch.h"
 #include "protocol.h"
 
-#define EVENTS "\n# ringfence-events:"
-#define NEEDS "\n# ringfence-needs:"
-#define UNIT "\n# ringfence-unit:"
-#define HEAD_BYTES 1024
+#define EVENTS_TAG "\n# ringfence-events:"
+#define NEEDS_TAG "\n# ringfence-needs:"
+#define UNIT_TAG "\n# ringfence-unit:"
+#define HEADER_BYTES 1024
 
 const char *rf_hook_event_name(uint32_t hook)
 {
@@ -44,22 +44,22 @@ const char *rf_hook_event_name(uint32_t hook)
 	return hook >= 1 && hook <= RF_HOOK_EVENT_HEALTH ? names[hook] : "";
 }
 
-static bool is_event(const char *word)
+static bool is_event_name(const char *name)
 {
 	for (uint32_t i = 1; i <= RF_HOOK_EVENT_LAST; i++)
-		if (!strcmp(word, rf_hook_event_name(i)))
+		if (!strcmp(name, rf_hook_event_name(i)))
 			return true;
 	return false;
 }
 
 /* A list with a word that nobody knows is no list: better one run too many. */
-static bool in_list(char *list, const char *event)
+static bool is_event_listed(char *list, const char *event)
 {
 	bool in = false;
 	char *rest;
 
 	for (char *w = strtok_r(list, " \t\r", &rest); w; w = strtok_r(NULL, " \t\r", &rest)) {
-		if (!is_event(w))
+		if (!is_event_name(w))
 			return true;
 		in = in || !strcmp(w, event);
 	}
@@ -67,7 +67,7 @@ static bool in_list(char *list, const char *event)
 }
 
 /* One absolute path; anything else is no reason not to run. */
-static bool missing(char *line)
+static bool is_required_path_missing(char *line)
 {
 	char *rest, *path = strtok_r(line, " \t\r", &rest);
 
@@ -76,40 +76,40 @@ static bool missing(char *line)
 }
 
 /* The rest of the line that begins so. False: there is none, or it is cut off. */
-static bool says(const char *head, const char *begin, char line[HEAD_BYTES])
+static bool find_header_tag(const char *header, const char *tag, char line[HEADER_BYTES])
 {
-	const char *at = strstr(head, begin), *end = at ? strchr(at + 1, '\n') : NULL;
+	const char *at = strstr(header, tag), *end = at ? strchr(at + 1, '\n') : NULL;
 
 	if (!end)
 		return false;
-	at += strlen(begin);
-	snprintf(line, HEAD_BYTES, "%.*s", (int)(end - at), at);
+	at += strlen(tag);
+	snprintf(line, HEADER_BYTES, "%.*s", (int)(end - at), at);
 	return true;
 }
 
 /* Of what cannot be read it is empty. */
-static void read_head(const char *path, char head[HEAD_BYTES + 1])
+static void read_script_header(const char *path, char header[HEADER_BYTES + 1])
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	ssize_t n = fd < 0 ? 0 : read(fd, head, HEAD_BYTES);
+	ssize_t n = fd < 0 ? 0 : read(fd, header, HEADER_BYTES);
 
 	if (fd >= 0)
 		close(fd);
-	head[n > 0 ? n : 0] = 0;
+	header[n > 0 ? n : 0] = 0;
 }
 
-bool rf_hooks_script_wants(const char *path, const char *event)
+bool rf_hooks_script_handles(const char *path, const char *event)
 {
-	char head[HEAD_BYTES + 1], line[HEAD_BYTES];
+	char header[HEADER_BYTES + 1], line[HEADER_BYTES];
 
-	read_head(path, head);
-	if (says(head, EVENTS, line) && !in_list(line, event))
+	read_script_header(path, header);
+	if (find_header_tag(header, EVENTS_TAG, line) && !is_event_listed(line, event))
 		return false;
-	return !says(head, NEEDS, line) || !missing(line);
+	return !find_header_tag(header, NEEDS_TAG, line) || !is_required_path_missing(line);
 }
 
 /* Left-overs of editors and package managers are no scripts. */
-int rf_hooks_script_name(const struct dirent *e)
+int rf_hooks_is_script_name(const struct dirent *e)
 {
 	const char *n = e->d_name;
 	size_t len = strlen(n);
@@ -117,7 +117,7 @@ int rf_hooks_script_name(const struct dirent *e)
 	return *n != '.' && n[len - 1] != '~' && !strstr(n, ".dpkg-") && !strstr(n, ".rpm");
 }
 
-bool rf_hooks_script_runs(const char *path)
+bool rf_hooks_is_executable(const char *path)
 {
 	struct stat st;
 
@@ -127,30 +127,30 @@ bool rf_hooks_script_runs(const char *path)
 /* The scripts of an event, counted up to MANY; what cannot be read or is not trusted is that
  * many, for the event to refuse it. */
 #define MANY 2u
-struct wanting {
+struct script_matches {
 	unsigned count;
 	char last[PATH_MAX];
 };
 
-static void count_script(struct wanting *w, const char *dir, const char *name,
+static void count_script(struct script_matches *w, const char *dir, const char *name,
 			 const char *event)
 {
 	char err[PATH_MAX + 128], path[PATH_MAX];
 	bool fits = snprintf(path, sizeof(path), "%s/%s", dir, name) < (int)sizeof(path);
 
-	if (!fits || rf_hooks_trusted(dir, err, sizeof(err))) {
+	if (!fits || rf_hooks_check_permissions(dir, err, sizeof(err))) {
 		w->count = MANY;
-	} else if (!rf_hooks_script_runs(path)) {
+	} else if (!rf_hooks_is_executable(path)) {
 		return;
-	} else if (rf_hooks_trusted(path, err, sizeof(err))) {
+	} else if (rf_hooks_check_permissions(path, err, sizeof(err))) {
 		w->count = MANY;
-	} else if (rf_hooks_script_wants(path, event)) {
+	} else if (rf_hooks_script_handles(path, event)) {
 		w->count++;
 		strcpy(w->last, path);
 	}
 }
 
-static void count_in(struct wanting *w, const char *dir, const char *event)
+static void count_scripts_in_dir(struct script_matches *w, const char *dir, const char *event)
 {
 	const struct dirent *e;
 	DIR *d = opendir(dir);
@@ -158,40 +158,40 @@ static void count_in(struct wanting *w, const char *dir, const char *event)
 	if (!d && errno != ENOENT && errno != ENOTDIR)
 		w->count = MANY;
 	while (d && w->count < MANY && (e = readdir(d)))
-		if (rf_hooks_script_name(e))
+		if (rf_hooks_is_script_name(e))
 			count_script(w, dir, e->d_name, event);
 	if (d)
 		closedir(d);
 }
 
-static unsigned count_scripts(struct wanting *w, const struct rf_hooks_setup *setup,
+static unsigned count_scripts(struct script_matches *w, const struct rf_hooks_setup *setup,
 			      const struct rf_hooks_call *c)
 {
 	char dir[PATH_MAX];
 
-	w->count = c->checks ? MANY : 0;
+	w->count = c->is_health_check ? MANY : 0;
 	snprintf(dir, sizeof(dir), "%s/%s", setup->config.dir, c->volume_name);
-	count_in(w, setup->config.dir, c->event);
-	count_in(w, dir, c->event);
+	count_scripts_in_dir(w, setup->config.dir, c->event);
+	count_scripts_in_dir(w, dir, c->event);
 	return w->count;
 }
 
-bool rf_hooks_none(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
+bool rf_hooks_has_no_script(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
 {
-	struct wanting w;
+	struct script_matches w;
 
 	return !count_scripts(&w, setup, c);
 }
 
-bool rf_hooks_only_unit(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c,
-			char template[NAME_MAX + 1])
+bool rf_hooks_is_unit_only(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c,
+			   char template[NAME_MAX + 1])
 {
-	char head[HEAD_BYTES + 1], line[HEAD_BYTES];
-	struct wanting w;
+	char header[HEADER_BYTES + 1], line[HEADER_BYTES];
+	struct script_matches w;
 
 	/* another user would do it with other rights */
 	if (setup->change_user || count_scripts(&w, setup, c) != 1)
 		return false;
-	read_head(w.last, head);
-	return says(head, UNIT, line) && sscanf(line, "%255s", template) == 1;
+	read_script_header(w.last, header);
+	return find_header_tag(header, UNIT_TAG, line) && sscanf(line, "%255s", template) == 1;
 }

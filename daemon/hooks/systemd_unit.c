@@ -14,9 +14,9 @@
 
 #include "runner.h"
 
-#define LIMIT_MS 100u /* the runner does nothing else meanwhile */
-#define REST_MS 5000u /* after a failure: each volume would wait for it again */
-#define ALONE_MS 1000u
+#define BUS_TIMEOUT_MS 100u  /* the runner does nothing else meanwhile */
+#define BUS_BACKOFF_MS 5000u /* after a failure: each volume would wait for it again */
+#define DEPENDENCY_CACHE_MS 1000u
 #define UNIT_BYTES 256u
 #define SYSTEMD "org.freedesktop.systemd1"
 #define SYSTEMD_PATH "/org/freedesktop/systemd1"
@@ -35,14 +35,15 @@ static struct {
 	SD_BUS_FUNCTION(close_unref);
 } sd;
 
-static sd_bus *bus; /* stays open: nobody sends to a client that has subscribed to nothing */
-static uint64_t again_ns;
+static sd_bus
+	*system_bus; /* stays open: nobody sends to a client that has subscribed to nothing */
+static uint64_t retry_at_ns;
 
 /* ---- the connection ---- */
 
 #define FIND(library, name) (sd.name = dlsym(library, "sd_bus_" #name))
 
-static bool load(void)
+static bool load_libsystemd(void)
 {
 	void *l = sd.close_unref ? NULL : dlopen("libsystemd.so.0", RTLD_NOW);
 
@@ -53,27 +54,28 @@ static bool load(void)
 	       FIND(l, get_property_strv) && FIND(l, call_method) && FIND(l, close_unref);
 }
 
-static bool give_up(void)
+static bool disconnect_bus(void)
 {
-	if (bus)
-		bus = sd.close_unref(bus);
-	again_ns = rf_runner_after_ms(REST_MS);
+	if (system_bus)
+		system_bus = sd.close_unref(system_bus);
+	retry_at_ns = rf_runner_deadline_ns(BUS_BACKOFF_MS);
 	return false;
 }
 
 /* A call would wait for the greeting of the bus beyond its own limit. */
-static bool connected(void)
+static bool connect_bus(void)
 {
-	uint64_t until_ns = rf_runner_after_ms(LIMIT_MS), now;
+	uint64_t until_ns = rf_runner_deadline_ns(BUS_TIMEOUT_MS), now;
 	int r;
 
-	if (!bus && (!load() || sd.open_system(&bus) < 0 ||
-		     sd.set_method_call_timeout(bus, LIMIT_MS * 1000) < 0))
+	if (!system_bus && (!load_libsystemd() || sd.open_system(&system_bus) < 0 ||
+			    sd.set_method_call_timeout(system_bus, BUS_TIMEOUT_MS * 1000) < 0))
 		return false;
-	while ((r = sd.process(bus, NULL)) >= 0 && (now = rf_runner_now_ns()) < until_ns) {
-		if (!r && sd.is_ready(bus) > 0)
+	while ((r = sd.process(system_bus, NULL)) >= 0 &&
+	       (now = rf_runner_now_ns()) < until_ns) {
+		if (!r && sd.is_ready(system_bus) > 0)
 			return true;
-		if (!r && sd.wait(bus, (until_ns - now) / 1000) < 0)
+		if (!r && sd.wait(system_bus, (until_ns - now) / 1000) < 0)
 			break;
 	}
 	return false;
@@ -86,14 +88,14 @@ static bool connected(void)
  * (systemd.unit(5), Before=); every target has shutdown.target there (systemd.target(5)).
  * 1: there are some; < 0: not known.
  */
-static int has_followers(const char *unit)
+static int has_dependent_units(const char *unit)
 {
 	char *path = NULL, **before = NULL;
 	int r = sd.path_encode(SYSTEMD_PATH "/unit", unit, &path), any = 0;
 
 	if (r >= 0)
-		r = sd.get_property_strv(bus, SYSTEMD, path, SYSTEMD ".Unit", "Before", NULL,
-					 &before);
+		r = sd.get_property_strv(system_bus, SYSTEMD, path, SYSTEMD ".Unit", "Before",
+					 NULL, &before);
 	for (char **name = before; name && *name; name++) {
 		any |= strcmp(*name, "shutdown.target") != 0;
 		free(*name);
@@ -104,28 +106,28 @@ static int has_followers(const char *unit)
 }
 
 /* 0: systemd has the job. */
-static int ask(const char *method, const char *unit)
+static int call_manager(const char *method, const char *unit)
 {
-	int r = sd.call_method(bus, SYSTEMD, SYSTEMD_PATH, SYSTEMD ".Manager", method, NULL,
-			       NULL, "ss", unit, "replace");
+	int r = sd.call_method(system_bus, SYSTEMD, SYSTEMD_PATH, SYSTEMD ".Manager", method,
+			       NULL, NULL, "ss", unit, "replace");
 
 	return r < 0 ? r : 0;
 }
 
-static int start(const char *unit)
+static int start_unit(const char *unit)
 {
-	return ask("StartUnit", unit);
+	return call_manager("StartUnit", unit);
 }
 
-static int stop(const char *unit)
+static int stop_unit(const char *unit)
 {
-	return ask("StopUnit", unit);
+	return call_manager("StopUnit", unit);
 }
 
 /* ---- the units of a volume ---- */
 
 /* systemd.unit(5), "String Escaping for Inclusion in Unit Names"; a name has no slash. */
-static void escape(char *to, const char *name)
+static void escape_unit_name(char *to, const char *name)
 {
 	for (const unsigned char *c = (const void *)name; *c; c++)
 		if (isalnum(*c) || *c == ':' || *c == '_' || (*c == '.' && (char *)c != name))
@@ -135,8 +137,8 @@ static void escape(char *to, const char *name)
 	*to = 0;
 }
 
-static bool with_instance(int (*step)(const char *unit), const char *template,
-			  const char *instance)
+static bool apply_to_instance(int (*action)(const char *unit), const char *template,
+			      const char *instance)
 {
 	const char *type = strchr(template, '@') + 1;
 	char unit[UNIT_BYTES];
@@ -145,64 +147,65 @@ static bool with_instance(int (*step)(const char *unit), const char *template,
 	if (snprintf(unit, sizeof(unit), "%.*s%s%s", (int)(type - template), template, instance,
 		     type) >= (int)sizeof(unit))
 		return false;
-	r = step(unit);
-	return r < 0 ? give_up() : !r;
+	r = action(unit);
+	return r < 0 ? disconnect_bus() : !r;
 }
 
 /* True: it gave 0 for both names, for units may be bound to either. */
-static bool with_units(int (*step)(const char *unit), const char *template,
-		       const struct rf_hooks_call *call)
+static bool apply_to_units(int (*action)(const char *unit), const char *template,
+			   const struct rf_hooks_call *call)
 {
 	char escaped[4 * RF_NAME_BYTES];
 
-	if (!strchr(template, '@') || rf_runner_now_ns() < again_ns)
+	if (!strchr(template, '@') || rf_runner_now_ns() < retry_at_ns)
 		return false;
-	if (!connected())
-		return give_up();
-	escape(escaped, call->volume_name);
-	return with_instance(step, template, call->volume_name) &&
-	       (!strcmp(escaped, call->volume_name) || with_instance(step, template, escaped));
+	if (!connect_bus())
+		return disconnect_bus();
+	escape_unit_name(escaped, call->volume_name);
+	return apply_to_instance(action, template, call->volume_name) &&
+	       (!strcmp(escaped, call->volume_name) ||
+		apply_to_instance(action, template, escaped));
 }
 
-static struct ending {
+static struct unit_stop_state {
 	uint64_t epoch;
-	uint64_t until_ns; /* so long it is believed that nobody follows */
-	bool stopped;      /* at lost: for demote systemd would load the unit again */
-} endings[RF_VOLUMES_MAX];
+	uint64_t independent_until_ns; /* so long it is believed that nobody follows */
+	bool stopped; /* at lost: for demote systemd would load the unit again */
+} stop_states[RF_VOLUMES_MAX];
 
-static struct ending *ending_of(const struct rf_hooks_call *call)
+static struct unit_stop_state *get_stop_state(const struct rf_hooks_call *call)
 {
-	struct ending *e = &endings[call->volume % RF_VOLUMES_MAX];
+	struct unit_stop_state *e = &stop_states[call->volume % RF_VOLUMES_MAX];
 
 	if (e->epoch != call->epoch)
-		*e = (struct ending){.epoch = call->epoch};
+		*e = (struct unit_stop_state){.epoch = call->epoch};
 	return e;
 }
 
-bool rf_leader_unit_start(const char *template, const struct rf_hooks_call *call)
+bool rf_systemd_unit_start(const char *template, const struct rf_hooks_call *call)
 {
-	*ending_of(call) = (struct ending){0};
-	return with_units(start, template, call);
+	*get_stop_state(call) = (struct unit_stop_state){0};
+	return apply_to_units(start_unit, template, call);
 }
 
-bool rf_leader_unit_alone(const char *template, const struct rf_hooks_call *call)
+bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_call *call)
 {
-	struct ending *e = ending_of(call);
+	struct unit_stop_state *e = get_stop_state(call);
 
-	if (e->stopped || rf_runner_now_ns() < e->until_ns)
+	if (e->stopped || rf_runner_now_ns() < e->independent_until_ns)
 		return true;
-	if (!with_units(has_followers, template, call))
+	if (!apply_to_units(has_dependent_units, template, call))
 		return false;
-	e->until_ns = rf_runner_after_ms(ALONE_MS);
+	e->independent_until_ns = rf_runner_deadline_ns(DEPENDENCY_CACHE_MS);
 	return true;
 }
 
-bool rf_leader_unit_stop(const char *template, const struct rf_hooks_call *call)
+bool rf_systemd_unit_stop(const char *template, const struct rf_hooks_call *call)
 {
-	struct ending *e = ending_of(call);
-	bool done = e->stopped || with_units(stop, template, call);
+	struct unit_stop_state *e = get_stop_state(call);
+	bool done = e->stopped || apply_to_units(stop_unit, template, call);
 
-	*e = (struct ending){.epoch = e->epoch,
-			     .stopped = done && !strcmp(call->event, "lost")};
+	*e = (struct unit_stop_state){.epoch = e->epoch,
+				      .stopped = done && !strcmp(call->event, "lost")};
 	return done;
 }

@@ -8,227 +8,231 @@
 
 #include "disk.h"
 
-struct request {
+struct disk_io {
 	struct rf_disks *disks;
 	struct rf_op write_op, read_op, record_op;
-	struct device *device;
+	struct disk_device *device;
 	uint8_t *write_data, *read_data;
-	uint32_t read_room;
-	rf_disks_done done;
+	uint32_t read_capacity;
+	rf_disks_done_fn done;
 	uint32_t op, disk, write_len, read_len;
-	uint64_t begun_ns, deadline_ns;
-	uint8_t pending;   /* parts the kernel owns */
-	uint32_t at, lost; /* read record by record: bytes done, of these lost */
+	uint64_t start_ns, deadline_ns;
+	uint8_t pending; /* parts the kernel owns */
+	uint32_t retry_offset,
+		lost_bytes; /* read record by record: bytes done, of these lost */
 	uint64_t read_offset;
-	bool used, late, wrote;
+	bool in_use, timed_out, wrote;
 	int status;
 };
 
 /* A descriptor lives as long as a request on it: the kernel looks the number up when
  * the read of a chain begins, and by then it could mean another disk. */
-struct device {
+struct disk_device {
 	int fd; /* -1 = none */
 	uint32_t in_flight;
-	bool old; /* replaced: close it when nothing is in flight */
+	bool is_replaced; /* replaced: close it when nothing is in flight */
 };
-#define OLD_MAX 8u
+#define REPLACED_DEVICES_MAX 8u
 
 /* Failed before it began; told in the next turn of the loop. */
-struct refusal {
-	rf_disks_done done;
+struct rejected_request {
+	rf_disks_done_fn done;
 	uint32_t op, disk;
 	int status;
 };
-#define REFUSALS 512u
+#define REJECTED_MAX 512u
 
 struct rf_disks {
 	struct rf_loop *loop;
-	struct rf_disks_shape shape;
-	struct device device[RF_DISKS_MAX + OLD_MAX], *now[RF_DISKS_MAX];
-	unsigned memory;
-	rf_disks_note note;
+	struct rf_disks_config config;
+	struct disk_device device[RF_DISKS_MAX + REPLACED_DEVICES_MAX], *current[RF_DISKS_MAX];
+	unsigned memory_index;
+	rf_disks_observer_fn observer;
 	void *owner;
-	struct request *request; /* small ones first, then middle, then large */
-	uint32_t requests, busy;
+	struct disk_io *request; /* small ones first, then middle, then large */
+	uint32_t requests, inflight;
 	uint8_t *base;
-	struct rf_timer timer, refuse;
-	struct refusal refusal[REFUSALS];
-	uint32_t refusals;
-	uint64_t count;
+	struct rf_timer timer, reject_timer;
+	struct rejected_request rejected[REJECTED_MAX];
+	uint32_t rejected_count;
+	uint64_t submitted;
 };
 
-static void tell(struct rf_disks *d, uint32_t disk, int status, bool late, uint64_t took_ns)
+static void notify_observer(struct rf_disks *d, uint32_t disk, int status, bool late,
+			    uint64_t took_ns)
 {
-	if (d->note)
-		d->note(d->owner, disk, status, late, took_ns);
+	if (d->observer)
+		d->observer(d->owner, disk, status, late, took_ns);
 }
 
 /* ---- deadlines ---- */
 
 /* For the earliest deadline, or before it: a request that ends in time costs no search. */
-static void arm(struct rf_disks *d, const struct request *r)
+static void arm_disk_deadline(struct rf_disks *d, const struct disk_io *r)
 {
 	if (!d->timer.at_ns || r->deadline_ns < d->timer.at_ns)
-		rf_loop_timer(d->loop, &d->timer, r->deadline_ns);
+		rf_loop_set_timer(d->loop, &d->timer, r->deadline_ns);
 }
 
-static void expire(struct rf_timer *t, uint64_t now_ns)
+static void on_disk_deadline(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_disks *d = t->owner;
 
 	for (uint32_t i = 0; i < d->requests; i++) {
-		struct request *r = &d->request[i];
+		struct disk_io *r = &d->request[i];
 
-		if (!r->used || r->late)
+		if (!r->in_use || r->timed_out)
 			continue;
 		if (r->deadline_ns > now_ns) {
-			arm(d, r);
+			arm_disk_deadline(d, r);
 			continue;
 		}
-		r->late = true; /* the buffer stays the kernel's */
-		tell(d, r->disk, -ETIME, false, 0);
+		r->timed_out = true; /* the buffer stays the kernel's */
+		notify_observer(d, r->disk, -ETIME, false, 0);
 		r->done(d->owner, r->op, r->disk, -ETIME, r->wrote, NULL, 0, false);
 	}
 }
 
 /* ---- completions ---- */
 
-static void leave_device(struct device *v)
+static void release_device(struct disk_device *v)
 {
-	if (--v->in_flight || !v->old)
+	if (--v->in_flight || !v->is_replaced)
 		return;
 	close(v->fd);
-	*v = (struct device){.fd = -1};
+	*v = (struct disk_device){.fd = -1};
 }
 
-static void part_done(struct request *r)
+static void complete_request_part(struct disk_io *r)
 {
 	struct rf_disks *d = r->disks;
-	bool late = r->late;
+	bool late = r->timed_out;
 	int status = r->status;
 	bool good = status == 0 && r->read_len;
 
 	if (--r->pending)
 		return;
-	leave_device(r->device);
+	release_device(r->device);
 	/* the callback may submit: this request is free only after it */
-	tell(d, r->disk, status, late, rf_loop_clock_ns() - r->begun_ns);
+	notify_observer(d, r->disk, status, late, rf_loop_clock_ns() - r->start_ns);
 	r->done(d->owner, r->op, r->disk, status, r->wrote, good ? r->read_data : NULL,
 		good ? r->read_len : 0, late);
-	r->used = false;
-	if (!--d->busy)
-		rf_loop_timer(d->loop, &d->timer, 0);
+	r->in_use = false;
+	if (!--d->inflight)
+		rf_loop_set_timer(d->loop, &d->timer, 0);
 }
 
-static void write_done(struct rf_op *op, int res, bool more)
+static void on_disk_write_done(struct rf_op *op, int res, bool more)
 {
-	struct request *r = op->owner;
+	struct disk_io *r = op->owner;
 
 	(void)more;
 	if (res == (int)r->write_len)
 		r->wrote = true;
 	else
 		r->status = res < 0 ? res : -EIO; /* short: the chain is broken too */
-	part_done(r);
+	complete_request_part(r);
 }
 
 /* BLK_STS_MEDIUM, _PROTECTION and _IOERR of the kernel (block/blk-core.c). */
-static bool medium_error(int res)
+static bool is_medium_error(int res)
 {
 	return res == -ENODATA || res == -EILSEQ || res == -EIO;
 }
 
-static uint32_t next_record(const struct request *r)
+static uint32_t next_record_bytes(const struct disk_io *r)
 {
-	uint32_t left = r->read_len - r->at, unit = r->disks->shape.record_bytes;
+	uint32_t left = r->read_len - r->retry_offset, unit = r->disks->config.record_bytes;
 
 	return left < unit ? left : unit;
 }
 
-static void read_record(struct request *r)
+static void read_single_record(struct disk_io *r)
 {
-	struct rf_disk_part read = {&r->record_op, r->read_data + r->at, next_record(r),
-				    r->read_offset + r->at};
+	struct rf_disk_part read = {&r->record_op, r->read_data + r->retry_offset,
+				    next_record_bytes(r), r->read_offset + r->retry_offset};
 
-	r->disks->count++;
-	rf_loop_chain(r->disks->loop, r->device->fd, r->disks->memory, NULL, &read);
+	r->disks->submitted++;
+	rf_loop_submit_chain(r->disks->loop, r->device->fd, r->disks->memory_index, NULL,
+			     &read);
 }
 
-static void record_done(struct rf_op *op, int res, bool more)
+static void on_record_read_done(struct rf_op *op, int res, bool more)
 {
-	struct request *r = op->owner;
-	uint32_t bytes = next_record(r);
+	struct disk_io *r = op->owner;
+	uint32_t bytes = next_record_bytes(r);
 
 	(void)more;
-	if (medium_error(res)) {
-		memset(r->read_data + r->at, 0, bytes);
-		r->lost += bytes;
+	if (is_medium_error(res)) {
+		memset(r->read_data + r->retry_offset, 0, bytes);
+		r->lost_bytes += bytes;
 	} else if (res != (int)bytes) {
 		r->status = res < 0 ? res : -EIO;
 	}
-	r->at += bytes;
-	if (!r->status && r->at < r->read_len) {
-		read_record(r);
+	r->retry_offset += bytes;
+	if (!r->status && r->retry_offset < r->read_len) {
+		read_single_record(r);
 		return;
 	}
-	if (r->lost == r->read_len)
+	if (r->lost_bytes == r->read_len)
 		r->status = -EIO;
-	part_done(r);
+	complete_request_part(r);
 }
 
-static void read_done(struct rf_op *op, int res, bool more)
+static void on_disk_read_done(struct rf_op *op, int res, bool more)
 {
-	struct request *r = op->owner;
+	struct disk_io *r = op->owner;
 
 	(void)more;
-	if (medium_error(res) && !r->status && r->read_len > r->disks->shape.record_bytes) {
-		r->at = r->lost = 0;
-		read_record(r);
+	if (is_medium_error(res) && !r->status && r->read_len > r->disks->config.record_bytes) {
+		r->retry_offset = r->lost_bytes = 0;
+		read_single_record(r);
 		return;
 	}
 	if (res != (int)r->read_len && !r->status)
 		r->status = res < 0 ? res : -EIO;
-	part_done(r);
+	complete_request_part(r);
 }
 
 /* ---- submitting ---- */
 
-static void tell_refusals(struct rf_timer *t, uint64_t now_ns)
+static void complete_rejected_requests(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_disks *d = t->owner;
-	uint32_t n = d->refusals;
+	uint32_t n = d->rejected_count;
 
 	(void)now_ns;
 	for (uint32_t i = 0; i < n; i++) { /* a callback may add some behind these */
-		struct refusal r = d->refusal[i];
+		struct rejected_request r = d->rejected[i];
 
-		tell(d, r.disk, r.status, false, 0);
+		notify_observer(d, r.disk, r.status, false, 0);
 		r.done(d->owner, r.op, r.disk, r.status, false, NULL, 0, false);
 	}
-	d->refusals -= n;
-	memmove(d->refusal, d->refusal + n, d->refusals * sizeof(d->refusal[0]));
-	if (d->refusals)
-		rf_loop_timer(d->loop, t, rf_loop_clock_ns());
+	d->rejected_count -= n;
+	memmove(d->rejected, d->rejected + n, d->rejected_count * sizeof(d->rejected[0]));
+	if (d->rejected_count)
+		rf_loop_set_timer(d->loop, t, rf_loop_clock_ns());
 }
 
-static int refuse(struct rf_disks *d, const struct rf_disk_request *q, int status)
+static int reject_disk_request(struct rf_disks *d, const struct rf_disk_request *q, int status)
 {
-	if (d->refusals == REFUSALS)
+	if (d->rejected_count == REJECTED_MAX)
 		return status;
-	d->refusal[d->refusals++] = (struct refusal){q->done, q->op, q->disk, status};
-	if (!d->refuse.at_ns)
-		rf_loop_timer(d->loop, &d->refuse, rf_loop_clock_ns());
+	d->rejected[d->rejected_count++] =
+		(struct rejected_request){q->done, q->op, q->disk, status};
+	if (!d->reject_timer.at_ns)
+		rf_loop_set_timer(d->loop, &d->reject_timer, rf_loop_clock_ns());
 	return 0;
 }
 
-static struct request *take(struct rf_disks *d, const struct rf_disk_request *q)
+static struct disk_io *find_free_request(struct rf_disks *d, const struct rf_disk_request *q)
 {
-	uint32_t first = q->read_len > d->shape.small_bytes ? d->shape.small : 0;
+	uint32_t first = q->read_len > d->config.small_bytes ? d->config.small : 0;
 
 	for (uint32_t i = first; i < d->requests; i++) {
-		struct request *r = &d->request[i];
+		struct disk_io *r = &d->request[i];
 
-		if (!r->used && r->read_room >= q->read_len)
+		if (!r->in_use && r->read_capacity >= q->read_len)
 			return r;
 	}
 	return NULL;
@@ -237,33 +241,33 @@ static struct request *take(struct rf_disks *d, const struct rf_disk_request *q)
 int rf_disks_submit(struct rf_disks *d, const struct rf_disk_request *q)
 {
 	struct rf_disk_part write, read;
-	struct request *r;
+	struct disk_io *r;
 	uint64_t base;
 
-	if (!q->done || q->disk >= d->shape.disks || q->write_len > d->shape.write_bytes ||
+	if (!q->done || q->disk >= d->config.disks || q->write_len > d->config.write_bytes ||
 	    q->data_len > q->write_len || (!q->write_len && !q->read_len))
 		return -EINVAL;
-	if (d->now[q->disk]->fd < 0)
-		return refuse(d, q, -ENXIO);
-	r = take(d, q);
+	if (d->current[q->disk]->fd < 0)
+		return reject_disk_request(d, q, -ENXIO);
+	r = find_free_request(d, q);
 	if (!r)
-		return refuse(d, q, -EBUSY);
-	base = d->shape.offset[q->disk];
+		return reject_disk_request(d, q, -EBUSY);
+	base = d->config.offset[q->disk];
 	r->done = q->done;
 	r->op = q->op;
 	r->disk = q->disk;
-	r->device = d->now[q->disk];
+	r->device = d->current[q->disk];
 	r->device->in_flight++;
 	r->write_len = q->write_len;
 	r->read_len = q->read_len;
-	r->begun_ns = rf_loop_clock_ns();
+	r->start_ns = rf_loop_clock_ns();
 	r->deadline_ns = q->deadline_ns;
-	r->used = true;
-	d->busy++;
-	r->late = r->wrote = false;
+	r->in_use = true;
+	d->inflight++;
+	r->timed_out = r->wrote = false;
 	r->status = 0;
 	r->pending = (uint8_t)(!!q->write_len + !!q->read_len);
-	d->count += r->pending;
+	d->submitted += r->pending;
 	if (q->write_len) {
 		memcpy(r->write_data, q->data, q->data_len);
 		memset(r->write_data + q->data_len, 0, q->write_len - q->data_len);
@@ -272,56 +276,58 @@ int rf_disks_submit(struct rf_disks *d, const struct rf_disk_request *q)
 	}
 	r->read_offset = base + q->read_offset;
 	read = (struct rf_disk_part){&r->read_op, r->read_data, q->read_len, r->read_offset};
-	rf_loop_chain(d->loop, r->device->fd, d->memory, q->write_len ? &write : NULL,
-		      q->read_len ? &read : NULL);
-	arm(d, r);
+	rf_loop_submit_chain(d->loop, r->device->fd, d->memory_index,
+			     q->write_len ? &write : NULL, q->read_len ? &read : NULL);
+	arm_disk_deadline(d, r);
 	return 0;
 }
 
 /* ---- opening ---- */
 
-static size_t page(size_t n)
+static size_t round_up_to_page(size_t n)
 {
 	return (n + 4095) & ~(size_t)4095;
 }
 
-static size_t memory_bytes(const struct rf_disks_shape *s)
+static size_t buffer_pool_bytes(const struct rf_disks_config *s)
 {
-	size_t write = page(s->write_bytes);
+	size_t write = round_up_to_page(s->write_bytes);
 
-	return s->small * (page(s->small_bytes) + write) +
-	       s->middle * (page(s->middle_bytes) + write) +
-	       s->large * (page(s->large_bytes) + write);
+	return s->small * (round_up_to_page(s->small_bytes) + write) +
+	       s->medium * (round_up_to_page(s->medium_bytes) + write) +
+	       s->large * (round_up_to_page(s->large_bytes) + write);
 }
 
-static uint8_t *carve(struct rf_disks *d, uint8_t *at, uint32_t count, uint32_t bytes)
+static uint8_t *assign_request_buffers(struct rf_disks *d, uint8_t *at, uint32_t count,
+				       uint32_t bytes)
 {
 	for (uint32_t i = 0; i < count; i++) {
-		struct request *r = &d->request[d->requests++];
+		struct disk_io *r = &d->request[d->requests++];
 
 		r->disks = d;
-		r->write_op = (struct rf_op){.done = write_done, .owner = r};
-		r->read_op = (struct rf_op){.done = read_done, .owner = r};
-		r->record_op = (struct rf_op){.done = record_done, .owner = r};
-		r->read_room = bytes;
+		r->write_op = (struct rf_op){.done = on_disk_write_done, .owner = r};
+		r->read_op = (struct rf_op){.done = on_disk_read_done, .owner = r};
+		r->record_op = (struct rf_op){.done = on_record_read_done, .owner = r};
+		r->read_capacity = bytes;
 		r->read_data = at;
-		at += page(bytes);
+		at += round_up_to_page(bytes);
 		r->write_data = at;
-		at += page(d->shape.write_bytes);
+		at += round_up_to_page(d->config.write_bytes);
 	}
 	return at;
 }
 
-int rf_disks_open(struct rf_disks **disks, struct rf_loop *loop, const struct rf_disks_shape *s,
-		  unsigned index, rf_disks_note note, void *owner, struct iovec *memory)
+int rf_disks_open(struct rf_disks **disks, struct rf_loop *loop,
+		  const struct rf_disks_config *s, unsigned index,
+		  rf_disks_observer_fn observer, void *owner, struct iovec *memory)
 {
 	struct rf_disks *d = calloc(1, sizeof(*d));
-	size_t bytes = memory_bytes(s);
+	size_t bytes = buffer_pool_bytes(s);
 	uint8_t *at =
 		mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
 	if (d)
-		d->request = calloc(s->small + s->middle + s->large, sizeof(*d->request));
+		d->request = calloc(s->small + s->medium + s->large, sizeof(*d->request));
 	if (!d || !d->request || at == MAP_FAILED) {
 		if (at != MAP_FAILED)
 			munmap(at, bytes);
@@ -331,75 +337,75 @@ int rf_disks_open(struct rf_disks **disks, struct rf_loop *loop, const struct rf
 		return -ENOMEM;
 	}
 	d->loop = loop;
-	d->shape = *s;
-	d->memory = index;
-	d->note = note;
+	d->config = *s;
+	d->memory_index = index;
+	d->observer = observer;
 	d->owner = owner;
-	d->timer = (struct rf_timer){.fire = expire, .owner = d};
-	d->refuse = (struct rf_timer){.fire = tell_refusals, .owner = d};
-	for (uint32_t i = 0; i < RF_DISKS_MAX + OLD_MAX; i++)
+	d->timer = (struct rf_timer){.fire = on_disk_deadline, .owner = d};
+	d->reject_timer = (struct rf_timer){.fire = complete_rejected_requests, .owner = d};
+	for (uint32_t i = 0; i < RF_DISKS_MAX + REPLACED_DEVICES_MAX; i++)
 		d->device[i].fd = i < s->disks ? s->fd[i] : -1;
 	for (uint32_t i = 0; i < s->disks; i++)
-		d->now[i] = &d->device[i];
+		d->current[i] = &d->device[i];
 	d->base = at;
 	*memory = (struct iovec){at, bytes};
-	at = carve(d, at, s->small, s->small_bytes);
-	at = carve(d, at, s->middle, s->middle_bytes);
-	carve(d, at, s->large, s->large_bytes);
+	at = assign_request_buffers(d, at, s->small, s->small_bytes);
+	at = assign_request_buffers(d, at, s->medium, s->medium_bytes);
+	assign_request_buffers(d, at, s->large, s->large_bytes);
 	*disks = d;
 	return 0;
 }
 
 void rf_disks_close(struct rf_disks *d)
 {
-	for (uint32_t i = 0; i < RF_DISKS_MAX + OLD_MAX; i++)
+	for (uint32_t i = 0; i < RF_DISKS_MAX + REPLACED_DEVICES_MAX; i++)
 		if (d->device[i].fd >= 0)
 			close(d->device[i].fd);
-	munmap(d->base, memory_bytes(&d->shape));
+	munmap(d->base, buffer_pool_bytes(&d->config));
 	free(d->request);
 	free(d);
 }
 
-static bool is_current(const struct rf_disks *d, const struct device *v)
+static bool is_current_device(const struct rf_disks *d, const struct disk_device *v)
 {
-	for (uint32_t i = 0; i < d->shape.disks; i++)
-		if (d->now[i] == v)
+	for (uint32_t i = 0; i < d->config.disks; i++)
+		if (d->current[i] == v)
 			return true;
 	return false;
 }
 
 int rf_disks_replace(struct rf_disks *d, uint32_t disk, int fd, uint64_t offset)
 {
-	struct device *was = d->now[disk], *v = NULL;
+	struct disk_device *old_device = d->current[disk], *v = NULL;
 
-	for (uint32_t i = 0; i < RF_DISKS_MAX + OLD_MAX && !v; i++)
-		if (d->device[i].fd < 0 && !is_current(d, &d->device[i]))
+	for (uint32_t i = 0; i < RF_DISKS_MAX + REPLACED_DEVICES_MAX && !v; i++)
+		if (d->device[i].fd < 0 && !is_current_device(d, &d->device[i]))
 			v = &d->device[i];
-	if (!was->in_flight)
-		v = was;
+	if (!old_device->in_flight)
+		v = old_device;
 	if (!v)
 		return -EBUSY;
-	if (v == was && was->fd >= 0)
-		close(was->fd);
-	was->old = v != was;
-	*v = (struct device){.fd = fd};
-	d->now[disk] = v;
-	d->shape.offset[disk] = offset;
+	if (v == old_device && old_device->fd >= 0)
+		close(old_device->fd);
+	old_device->is_replaced = v != old_device;
+	*v = (struct disk_device){.fd = fd};
+	d->current[disk] = v;
+	d->config.offset[disk] = offset;
 	return 0;
 }
 
 int rf_disks_device(const struct rf_disks *d, uint32_t disk, uint64_t *offset)
 {
-	*offset = d->shape.offset[disk];
-	return d->now[disk]->fd;
+	*offset = d->config.offset[disk];
+	return d->current[disk]->fd;
 }
 
-uint64_t rf_disks_count(const struct rf_disks *d)
+uint64_t rf_disks_submitted_count(const struct rf_disks *d)
 {
-	return d->count;
+	return d->submitted;
 }
 
-uint32_t rf_disks_busy(const struct rf_disks *d)
+uint32_t rf_disks_inflight_count(const struct rf_disks *d)
 {
-	return d->busy;
+	return d->inflight;
 }

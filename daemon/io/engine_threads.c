@@ -22,26 +22,26 @@
 #include "loop_engine.h"
 #include "ringfence/limits.h"
 
-#define OF_ONE_FILE 8u
+#define THREADS_PER_FILE 8u
 /* Every disk, beside it the descriptor that it had before it was opened anew; the log. */
-#define THREADS_MAX ((2 * RF_AREAS_MAX * RF_DISKS_MAX + 1) * OF_ONE_FILE)
+#define THREADS_MAX ((2 * RF_AREAS_MAX * RF_DISKS_MAX + 1) * THREADS_PER_FILE)
 /* Locked with all the rest. Less than the least is refused, which is 128 KiB on arm64. */
 #define STACK_BYTES ((size_t)MAX(65536, PTHREAD_STACK_MIN))
-#define EVENTS 32
-#define AT_ONCE 64 /* datagrams of one socket before anything else has its turn */
+#define EPOLL_EVENTS_MAX 32
+#define RECEIVE_BATCH 64 /* datagrams of one socket before anything else has its turn */
 
-enum kind { READ, WRITE, LOG };
+enum job_kind { JOB_READ, JOB_WRITE, JOB_LOG };
 
-struct list {
+struct op_list {
 	struct rf_op *first, **last;
 };
 
-struct threads {
+struct thread_pool {
 	int epoll, event;
-	struct list ready;    /* of the loop's own thread */
+	struct op_list ready; /* of the loop's own thread */
 	pthread_mutex_t lock; /* for all below */
-	pthread_cond_t work;
-	struct list asked, ended;
+	pthread_cond_t work_available;
+	struct op_list pending, completed;
 	unsigned count;
 	unsigned needed; /* one for each operation that runs or may begin */
 	bool stop;
@@ -53,19 +53,19 @@ struct threads {
 
 /* ---- lists ---- */
 
-static void list_init(struct list *l)
+static void list_init(struct op_list *l)
 {
-	*l = (struct list){.last = &l->first};
+	*l = (struct op_list){.last = &l->first};
 }
 
-static void append(struct list *l, struct rf_op *op)
+static void list_append(struct op_list *l, struct rf_op *op)
 {
 	op->job.next = NULL;
 	*l->last = op;
 	l->last = &op->job.next;
 }
 
-static struct rf_op *take(struct list *l, struct rf_op **at)
+static struct rf_op *list_remove(struct op_list *l, struct rf_op **at)
 {
 	struct rf_op *op = *at;
 
@@ -77,25 +77,26 @@ static struct rf_op *take(struct list *l, struct rf_op **at)
 
 /* ---- the threads ---- */
 
-static int result(ssize_t n)
+static int result_or_errno(ssize_t n)
 {
 	return n < 0 ? -errno : (int)n;
 }
 
-static int do_it(const struct rf_job *j)
+static int run_job(const struct rf_job *j)
 {
-	switch ((enum kind)j->kind) {
-	case READ:
-		return result(preadv2(j->fd, &j->data, 1, (off_t)j->offset, 0));
-	case WRITE:
-		return result(pwritev2(j->fd, &j->data, 1, (off_t)j->offset, RWF_DSYNC));
-	case LOG:
+	switch ((enum job_kind)j->kind) {
+	case JOB_READ:
+		return result_or_errno(preadv2(j->fd, &j->data, 1, (off_t)j->offset, 0));
+	case JOB_WRITE:
+		return result_or_errno(
+			pwritev2(j->fd, &j->data, 1, (off_t)j->offset, RWF_DSYNC));
+	case JOB_LOG:
 	default:
-		return result(write(j->fd, j->data.iov_base, j->data.iov_len));
+		return result_or_errno(write(j->fd, j->data.iov_base, j->data.iov_len));
 	}
 }
 
-static unsigned busy_with(const struct threads *t, int fd)
+static unsigned count_threads_on_fd(const struct thread_pool *t, int fd)
 {
 	unsigned n = 0;
 
@@ -105,69 +106,70 @@ static unsigned busy_with(const struct threads *t, int fd)
 }
 
 /* Whether it has work for all the threads that one file gets. */
-static bool saturated(const struct threads *t, int fd)
+static bool is_fd_saturated(const struct thread_pool *t, int fd)
 {
-	unsigned n = busy_with(t, fd);
+	unsigned n = count_threads_on_fd(t, fd);
 
-	for (const struct rf_op *op = t->asked.first; op && n < OF_ONE_FILE; op = op->job.next)
+	for (const struct rf_op *op = t->pending.first; op && n < THREADS_PER_FILE;
+	     op = op->job.next)
 		n += op->job.fd == fd;
-	return n >= OF_ONE_FILE;
+	return n >= THREADS_PER_FILE;
 }
 
 /* The oldest that may begin. NULL: none. */
-static struct rf_op *next_work(struct threads *t)
+static struct rf_op *dequeue_job(struct thread_pool *t)
 {
-	for (struct rf_op **at = &t->asked.first; *at; at = &(*at)->job.next)
-		if (busy_with(t, (*at)->job.fd) < OF_ONE_FILE)
-			return take(&t->asked, at);
+	for (struct rf_op **at = &t->pending.first; *at; at = &(*at)->job.next)
+		if (count_threads_on_fd(t, (*at)->job.fd) < THREADS_PER_FILE)
+			return list_remove(&t->pending, at);
 	return NULL;
 }
 
-static void end(struct threads *t, struct rf_op *op, int res)
+static void post_completion(struct thread_pool *t, struct rf_op *op, int res)
 {
 	static const uint64_t one = 1;
 
 	op->job.res = res;
-	append(&t->ended, op);
+	list_append(&t->completed, op);
 	(void)!write(t->event, &one, sizeof(one)); /* full: it is readable */
 }
 
 /* Rule WRITE_THEN_READ: the read behind a write, when that was whole. */
-static struct rf_op *done(struct threads *t, struct rf_op *op, int res)
+static struct rf_op *complete_job(struct thread_pool *t, struct rf_op *op, int res)
 {
-	struct rf_op *then = op->job.then;
-	bool whole = res == (int)op->job.data.iov_len;
+	struct rf_op *linked = op->job.linked;
+	bool is_complete = res == (int)op->job.data.iov_len;
 
-	end(t, op, res); /* it may be used again from here on */
-	if (then && !whole)
-		end(t, then, -ECANCELED);
-	return whole ? then : NULL;
+	post_completion(t, op, res); /* it may be used again from here on */
+	if (linked && !is_complete)
+		post_completion(t, linked, -ECANCELED);
+	return is_complete ? linked : NULL;
 }
 
-static void *work(void *arg)
+static void *worker_thread_main(void *arg)
 {
-	struct threads *t = arg;
+	struct thread_pool *t = arg;
 	struct rf_op *op = NULL;
-	unsigned me;
+	unsigned self;
 
 	pthread_mutex_lock(&t->lock);
-	for (me = 0; !pthread_equal(t->thread[me].id, pthread_self());)
-		me++;
+	for (self = 0; !pthread_equal(t->thread[self].id, pthread_self());)
+		self++;
 	while (!t->stop) {
 		int res, fd;
 
-		op = op ? op : next_work(t);
+		op = op ? op : dequeue_job(t);
 		if (!op) {
-			pthread_cond_wait(&t->work, &t->lock);
+			pthread_cond_wait(&t->work_available, &t->lock);
 			continue;
 		}
-		t->thread[me].fd = fd = op->job.fd;
+		t->thread[self].fd = fd = op->job.fd;
 		pthread_mutex_unlock(&t->lock);
-		res = do_it(&op->job);
+		res = run_job(&op->job);
 		pthread_mutex_lock(&t->lock);
-		t->thread[me].fd = -1;
-		op = done(t, op, res);
-		if (!op && !saturated(t, fd))
+		t->thread[self].fd = -1;
+		op = complete_job(t, op, res);
+		if (!op && !is_fd_saturated(t, fd))
 			t->needed--;
 	}
 	pthread_mutex_unlock(&t->lock);
@@ -175,7 +177,7 @@ static void *work(void *arg)
 }
 
 /* They hear no signal, and have the priority of who starts them (main.c). */
-static int start_thread(struct threads *t)
+static int start_thread(struct thread_pool *t)
 {
 	struct sched_param priority;
 	int policy = sched_getscheduler(0), rc;
@@ -187,7 +189,7 @@ static int start_thread(struct threads *t)
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	pthread_attr_init(&small);
 	pthread_attr_setstacksize(&small, STACK_BYTES);
-	rc = pthread_create(&id, &small, work, t);
+	rc = pthread_create(&id, &small, worker_thread_main, t);
 	pthread_attr_destroy(&small);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (rc)
@@ -200,42 +202,42 @@ static int start_thread(struct threads *t)
 }
 
 /* One that cannot be started is done without: others are there, since the loop was opened. */
-static void ask(struct threads *t, struct rf_op *op)
+static void submit_job(struct thread_pool *t, struct rf_op *op)
 {
 	pthread_mutex_lock(&t->lock);
-	if (!saturated(t, op->job.fd))
+	if (!is_fd_saturated(t, op->job.fd))
 		t->needed++;
-	append(&t->asked, op);
+	list_append(&t->pending, op);
 	if (t->count < t->needed && t->count < THREADS_MAX)
 		start_thread(t);
-	pthread_cond_signal(&t->work);
+	pthread_cond_signal(&t->work_available);
 	pthread_mutex_unlock(&t->lock);
 }
 
 /* ---- opening ---- */
 
-static bool stop_threads(struct threads *t)
+static bool stop_threads(struct thread_pool *t)
 {
-	bool hang = false;
+	bool has_busy_thread = false;
 	unsigned count;
 
 	pthread_mutex_lock(&t->lock);
 	t->stop = true;
 	count = t->count;
 	for (unsigned i = 0; i < count; i++)
-		hang |= t->thread[i].fd >= 0;
-	pthread_cond_broadcast(&t->work);
+		has_busy_thread |= t->thread[i].fd >= 0;
+	pthread_cond_broadcast(&t->work_available);
 	pthread_mutex_unlock(&t->lock);
-	for (unsigned i = 0; i < count && !hang; i++)
+	for (unsigned i = 0; i < count && !has_busy_thread; i++)
 		pthread_join(t->thread[i].id, NULL);
-	return !hang;
+	return !has_busy_thread;
 }
 
 /* What a disk does not let go of keeps its thread, and what that needs, until the process
  * ends. */
 static void threads_close(struct rf_loop *l)
 {
-	struct threads *t = l->state;
+	struct thread_pool *t = l->state;
 
 	if (!stop_threads(t))
 		return;
@@ -246,8 +248,8 @@ static void threads_close(struct rf_loop *l)
 
 static int threads_open(struct rf_loop *l, unsigned entries)
 {
-	struct threads *t = calloc(1, sizeof(*t));
-	struct epoll_event ended = {.events = EPOLLIN};
+	struct thread_pool *t = calloc(1, sizeof(*t));
+	struct epoll_event completion_event = {.events = EPOLLIN};
 	int rc;
 
 	l->queue_max = 8 * entries;
@@ -259,13 +261,13 @@ static int threads_open(struct rf_loop *l, unsigned entries)
 	}
 	l->state = t;
 	list_init(&t->ready);
-	list_init(&t->asked);
-	list_init(&t->ended);
+	list_init(&t->pending);
+	list_init(&t->completed);
 	pthread_mutex_init(&t->lock, NULL);
-	pthread_cond_init(&t->work, NULL);
+	pthread_cond_init(&t->work_available, NULL);
 	t->epoll = epoll_create1(EPOLL_CLOEXEC);
 	t->event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	rc = epoll_ctl(t->epoll, EPOLL_CTL_ADD, t->event, &ended) != 0 ? -errno : 0;
+	rc = epoll_ctl(t->epoll, EPOLL_CTL_ADD, t->event, &completion_event) != 0 ? -errno : 0;
 	pthread_mutex_lock(&t->lock);
 	rc = rc ? rc : start_thread(t);
 	pthread_mutex_unlock(&t->lock);
@@ -278,7 +280,7 @@ static int threads_open(struct rf_loop *l, unsigned entries)
 
 /* ---- starting operations ---- */
 
-static struct rf_op *part(int fd, const struct rf_disk_part *p, enum kind kind)
+static struct rf_op *prepare_disk_job(int fd, const struct rf_disk_part *p, enum job_kind kind)
 {
 	p->op->job = (struct rf_job){
 		.kind = (int)kind, .fd = fd, .data = {p->data, p->bytes}, .offset = p->offset};
@@ -288,81 +290,83 @@ static struct rf_op *part(int fd, const struct rf_disk_part *p, enum kind kind)
 static void threads_chain(struct rf_loop *l, int fd, unsigned memory,
 			  const struct rf_disk_part *write, const struct rf_disk_part *read)
 {
-	struct rf_op *second = read ? part(fd, read, READ) : NULL;
-	struct rf_op *first = write ? part(fd, write, WRITE) : second;
+	struct rf_op *second = read ? prepare_disk_job(fd, read, JOB_READ) : NULL;
+	struct rf_op *first = write ? prepare_disk_job(fd, write, JOB_WRITE) : second;
 
 	(void)memory;
 	if (write)
-		first->job.then = second;
-	ask(l->state, first);
+		first->job.linked = second;
+	submit_job(l->state, first);
 }
 
-static void end_now(struct rf_loop *l, struct rf_op *op, int res)
+static void complete_immediately(struct rf_loop *l, struct rf_op *op, int res)
 {
 	op->job.res = res;
-	append(&((struct threads *)l->state)->ready, op);
+	list_append(&((struct thread_pool *)l->state)->ready, op);
 }
 
 /* Once: a descriptor stays known to epoll, and is armed again. */
 static void threads_poll(struct rf_loop *l, struct rf_op *op, int fd)
 {
 	struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = op};
-	int epoll = ((struct threads *)l->state)->epoll;
+	int epoll = ((struct thread_pool *)l->state)->epoll;
 
 	if (epoll_ctl(epoll, EPOLL_CTL_MOD, fd, &e) == 0 ||
 	    (errno == ENOENT && epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &e) == 0))
 		return;
-	end_now(l, op, errno == EPERM ? POLLIN : -errno); /* a regular file is always ready */
+	complete_immediately(
+		l, op, errno == EPERM ? POLLIN : -errno); /* a regular file is always ready */
 }
 
 static void threads_write(struct rf_loop *l, struct rf_op *op, int fd, const void *data,
 			  size_t len)
 {
-	op->job = (struct rf_job){.kind = LOG, .fd = fd, .data = {(void *)data, len}};
-	ask(l->state, op);
+	op->job = (struct rf_job){.kind = JOB_LOG, .fd = fd, .data = {(void *)data, len}};
+	submit_job(l->state, op);
 }
 
 /* ---- receiving datagrams ---- */
 
 static void threads_receive(struct rf_receiver *r);
 
-static void readable(struct rf_op *op, int res, bool more)
+static void on_socket_readable(struct rf_op *op, int res, bool more)
 {
 	struct rf_receiver *r = op->owner;
 
 	(void)more;
-	for (int i = 0; i < AT_ONCE && res >= 0; i++) {
+	for (int i = 0; i < RECEIVE_BATCH && res >= 0; i++) {
 		socklen_t len = sizeof(r->from);
-		ssize_t n = recvfrom(r->fd, r->single, sizeof(r->single), MSG_DONTWAIT,
+		ssize_t n = recvfrom(r->fd, r->buffer, sizeof(r->buffer), MSG_DONTWAIT,
 				     (struct sockaddr *)&r->from, &len);
 
 		if (n < 0 && errno != EAGAIN && errno != EINTR)
 			res = -errno;
 		if (n < 0)
 			break;
-		rf_loop_give(r, len ? (struct sockaddr *)&r->from : NULL, r->single, (size_t)n);
+		rf_loop_deliver_datagram(r, len ? (struct sockaddr *)&r->from : NULL, r->buffer,
+					 (size_t)n);
 	}
 	if (res < 0)
-		rf_loop_receive_later(r);
+		rf_loop_retry_receive(r);
 	else
 		threads_receive(r);
 }
 
 static void threads_receive(struct rf_receiver *r)
 {
-	r->op = (struct rf_op){.done = readable, .owner = r};
+	r->op = (struct rf_op){.done = on_socket_readable, .owner = r};
 	threads_poll(r->loop, &r->op, r->fd);
 }
 
 /* ---- waiting ---- */
 
 /* False: the queue is full, and the rest has its turn after it. */
-static bool hand_on(struct rf_loop *l, struct list *from)
+static bool deliver_completions(struct rf_loop *l, struct op_list *from)
 {
 	while (from->first) {
-		if (!rf_loop_ended(l, from->first, from->first->job.res, 0))
+		if (!rf_loop_queue_completion(l, from->first, from->first->job.res, 0))
 			return false;
-		take(from, &from->first);
+		list_remove(from, &from->first);
 	}
 	return true;
 }
@@ -370,22 +374,22 @@ static bool hand_on(struct rf_loop *l, struct list *from)
 static int threads_wait(struct rf_loop *l, const struct timespec *limit)
 {
 	static const struct timespec now;
-	struct threads *t = l->state;
+	struct thread_pool *t = l->state;
 	struct pollfd any = {.fd = t->epoll, .events = POLLIN};
-	struct epoll_event event[EVENTS];
+	struct epoll_event event[EPOLL_EVENTS_MAX];
 	uint64_t count;
 	bool all;
 	int n;
 
 	if (ppoll(&any, 1, t->ready.first ? &now : limit, NULL) < 0 && errno != EINTR)
 		return -errno;
-	n = epoll_wait(t->epoll, event, EVENTS, 0);
+	n = epoll_wait(t->epoll, event, EPOLL_EVENTS_MAX, 0);
 	for (int i = 0; i < n; i++)
 		if (event[i].data.ptr)
-			rf_loop_ended(l, event[i].data.ptr, (int)event[i].events, 0);
-	all = hand_on(l, &t->ready);
+			rf_loop_queue_completion(l, event[i].data.ptr, (int)event[i].events, 0);
+	all = deliver_completions(l, &t->ready);
 	pthread_mutex_lock(&t->lock);
-	if (all && hand_on(l, &t->ended))
+	if (all && deliver_completions(l, &t->completed))
 		(void)!read(t->event, &count, sizeof(count));
 	pthread_mutex_unlock(&t->lock);
 	return n < 0 && errno != EINTR ? -errno : 0;
@@ -395,7 +399,7 @@ const struct rf_loop_engine rf_engine_threads = {
 	.name = "threads",
 	.open = threads_open,
 	.close = threads_close,
-	.chain = threads_chain,
+	.submit_chain = threads_chain,
 	.poll = threads_poll,
 	.write = threads_write,
 	.receive = threads_receive,

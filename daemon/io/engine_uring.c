@@ -9,9 +9,9 @@
 #include "loop_engine.h"
 
 #define RECEIVE_BUFFERS 64u /* a power of two */
-#define GROUP 1
+#define BUFFER_GROUP 1
 
-_Static_assert(RF_ENDED_MORE == IORING_CQE_F_MORE, "flags of a completion are passed on");
+_Static_assert(RF_COMPLETION_MORE == IORING_CQE_F_MORE, "flags of a completion are passed on");
 
 struct uring {
 	struct io_uring ring;
@@ -20,26 +20,27 @@ struct uring {
 	uint8_t *buffer_memory;
 };
 
-static struct io_uring *ring_of(const struct rf_loop *l)
+static struct io_uring *get_ring(const struct rf_loop *l)
 {
 	return &((struct uring *)l->state)->ring;
 }
 
 /* ---- opening ---- */
 
-static void buffer_back(struct uring *u, uint32_t id)
+static void recycle_buffer(struct uring *u, uint32_t id)
 {
-	io_uring_buf_ring_add(u->buffers, u->buffer_memory + (size_t)id * RF_DATAGRAM_ROOM,
-			      RF_DATAGRAM_ROOM, (unsigned short)id,
+	io_uring_buf_ring_add(u->buffers,
+			      u->buffer_memory + (size_t)id * RF_RECEIVE_BUFFER_BYTES,
+			      RF_RECEIVE_BUFFER_BYTES, (unsigned short)id,
 			      io_uring_buf_ring_mask(RECEIVE_BUFFERS), 0);
 	io_uring_buf_ring_advance(u->buffers, 1);
 }
 
 /* A ring of provided buffers: kernels since 5.19; multishot receive since 6.0. */
-static void open_buffers(struct uring *u)
+static void setup_buffer_ring(struct uring *u)
 {
 	size_t bytes = RECEIVE_BUFFERS * sizeof(struct io_uring_buf);
-	struct io_uring_buf_reg reg = {.ring_entries = RECEIVE_BUFFERS, .bgid = GROUP};
+	struct io_uring_buf_reg reg = {.ring_entries = RECEIVE_BUFFERS, .bgid = BUFFER_GROUP};
 	void *ring = aligned_alloc(4096, (bytes + 4095) & ~(size_t)4095);
 
 	if (!ring)
@@ -53,7 +54,7 @@ static void open_buffers(struct uring *u)
 	u->buffers = ring;
 	io_uring_buf_ring_init(u->buffers);
 	for (uint32_t i = 0; i < RECEIVE_BUFFERS; i++)
-		buffer_back(u, i);
+		recycle_buffer(u, i);
 	u->multishot = true;
 }
 
@@ -82,7 +83,7 @@ static int uring_open(struct rf_loop *l, unsigned entries)
 	l->state = u;
 	l->queue_max = 2 * p.cq_entries;
 	l->queue = calloc(l->queue_max, sizeof(*l->queue));
-	u->buffer_memory = calloc(RECEIVE_BUFFERS, RF_DATAGRAM_ROOM);
+	u->buffer_memory = calloc(RECEIVE_BUFFERS, RF_RECEIVE_BUFFER_BYTES);
 	if (!(p.features & IORING_FEAT_EXT_ARG) || !(p.features & IORING_FEAT_NODROP))
 		rc = -ENOSYS;
 	else if (!l->queue || !u->buffer_memory)
@@ -92,61 +93,62 @@ static int uring_open(struct rf_loop *l, unsigned entries)
 		uring_close(l);
 		return rc;
 	}
-	open_buffers(u);
+	setup_buffer_ring(u);
 	return 0;
 }
 
-static int uring_memory(struct rf_loop *l, const struct iovec *memory, unsigned count)
+static int uring_register_memory(struct rf_loop *l, const struct iovec *memory, unsigned count)
 {
-	return io_uring_register_buffers(ring_of(l), memory, count);
+	return io_uring_register_buffers(get_ring(l), memory, count);
 }
 
 /* A process can be reaped with direct I/O in flight. Its ring lets go of registered files only
  * behind the last request: io_ring_exit_work(), then io_ring_ctx_free(), io_uring/io_uring.c.
  */
-static int uring_hold(struct rf_loop *l, int fd)
+static int uring_hold_file(struct rf_loop *l, int fd)
 {
-	return io_uring_register_files(ring_of(l), &fd, 1);
+	return io_uring_register_files(get_ring(l), &fd, 1);
 }
 
 /* ---- submitting ---- */
 
 /* Copy what is finished; nothing is called back from here. */
-static void collect(struct rf_loop *l)
+static void reap_completions(struct rf_loop *l)
 {
 	struct io_uring_cqe *cqe;
 	unsigned head, n = 0;
 
-	io_uring_for_each_cqe(ring_of(l), head, cqe)
+	io_uring_for_each_cqe(get_ring(l), head, cqe)
 	{
-		if (!rf_loop_ended(l, io_uring_cqe_get_data(cqe), cqe->res, cqe->flags))
+		if (!rf_loop_queue_completion(l, io_uring_cqe_get_data(cqe), cqe->res,
+					      cqe->flags))
 			break;
 		n++;
 	}
-	io_uring_cq_advance(ring_of(l), n);
+	io_uring_cq_advance(get_ring(l), n);
 }
 
 /* `count` entries that will not be torn apart: linked ones go in one submission.
  * A kernel that is short of memory, or wants completions taken first, is asked again. */
-static void room(struct rf_loop *l, unsigned count)
+static void reserve_sqes(struct rf_loop *l, unsigned count)
 {
-	while (io_uring_sq_space_left(ring_of(l)) < count)
-		if (io_uring_submit(ring_of(l)) < 0)
-			collect(l);
+	while (io_uring_sq_space_left(get_ring(l)) < count)
+		if (io_uring_submit(get_ring(l)) < 0)
+			reap_completions(l);
 }
 
-static struct io_uring_sqe *entry(struct rf_loop *l, struct rf_op *op)
+static struct io_uring_sqe *get_sqe(struct rf_loop *l, struct rf_op *op)
 {
 	struct io_uring_sqe *sqe;
 
-	room(l, 1);
-	sqe = io_uring_get_sqe(ring_of(l));
+	reserve_sqes(l, 1);
+	sqe = io_uring_get_sqe(get_ring(l));
 	io_uring_sqe_set_data(sqe, op);
 	return sqe;
 }
 
 /* Preparing helpers of later liburings clear the user data: set it behind them. */
-static void owned(struct io_uring_sqe *sqe, struct rf_op *op)
+static void set_sqe_op(struct io_uring_sqe *sqe, struct rf_op *op)
 {
 	io_uring_sqe_set_data(sqe, op);
 }
@@ -156,80 +158,80 @@ static void uring_chain(struct rf_loop *l, int fd, unsigned memory,
 {
 	struct io_uring_sqe *sqe;
 
-	room(l, 2);
+	reserve_sqes(l, 2);
 	if (write) {
-		sqe = entry(l, write->op);
+		sqe = get_sqe(l, write->op);
 		io_uring_prep_write_fixed(sqe, fd, write->data, write->bytes, write->offset,
 					  (int)memory);
 		sqe->rw_flags = RWF_DSYNC; /* rule DURABLE */
-		owned(sqe, write->op);
+		set_sqe_op(sqe, write->op);
 		if (read) /* rule WRITE_THEN_READ */
 			io_uring_sqe_set_flags(sqe, IOSQE_IO_LINK);
 	}
 	if (read) {
-		sqe = entry(l, read->op);
+		sqe = get_sqe(l, read->op);
 		io_uring_prep_read_fixed(sqe, fd, read->data, read->bytes, read->offset,
 					 (int)memory);
-		owned(sqe, read->op);
+		set_sqe_op(sqe, read->op);
 	}
 }
 
 static void uring_poll(struct rf_loop *l, struct rf_op *op, int fd)
 {
-	struct io_uring_sqe *sqe = entry(l, op);
+	struct io_uring_sqe *sqe = get_sqe(l, op);
 
 	/* one shot: armed again it sees what is still there, a multishot one would not */
 	io_uring_prep_poll_add(sqe, fd, POLLIN);
-	owned(sqe, op);
+	set_sqe_op(sqe, op);
 }
 
 static void uring_write(struct rf_loop *l, struct rf_op *op, int fd, const void *data,
 			size_t len)
 {
-	struct io_uring_sqe *sqe = entry(l, op);
+	struct io_uring_sqe *sqe = get_sqe(l, op);
 
 	io_uring_prep_write(sqe, fd, data, (unsigned)len, (uint64_t)-1);
-	owned(sqe, op);
+	set_sqe_op(sqe, op);
 }
 
 /* ---- receiving datagrams ---- */
 
-static void received(struct rf_op *op, int res, bool more);
+static void on_uring_receive(struct rf_op *op, int res, bool more);
 
 static void uring_receive(struct rf_receiver *r)
 {
 	struct io_uring_sqe *sqe;
 
-	r->op = (struct rf_op){.done = received, .owner = r};
-	sqe = entry(r->loop, &r->op);
+	r->op = (struct rf_op){.done = on_uring_receive, .owner = r};
+	sqe = get_sqe(r->loop, &r->op);
 	if (((struct uring *)r->loop->state)->multishot) {
 		/* the name lies in the buffer, between a header and the datagram */
 		r->msg = (struct msghdr){.msg_namelen = sizeof(r->from)};
 		io_uring_prep_recvmsg_multishot(sqe, r->fd, &r->msg, 0);
-		sqe->buf_group = GROUP;
+		sqe->buf_group = BUFFER_GROUP;
 		io_uring_sqe_set_flags(sqe, IOSQE_BUFFER_SELECT);
 	} else {
-		r->iov = (struct iovec){r->single, sizeof(r->single)};
+		r->iov = (struct iovec){r->buffer, sizeof(r->buffer)};
 		r->msg = (struct msghdr){.msg_name = &r->from,
 					 .msg_namelen = sizeof(r->from),
 					 .msg_iov = &r->iov,
 					 .msg_iovlen = 1};
 		io_uring_prep_recvmsg(sqe, r->fd, &r->msg, 0);
 	}
-	owned(sqe, &r->op);
+	set_sqe_op(sqe, &r->op);
 }
 
-static void give_filled(struct rf_receiver *r, void *buffer, int len)
+static void deliver_multishot_datagram(struct rf_receiver *r, void *buffer, int len)
 {
 	struct io_uring_recvmsg_out *o = io_uring_recvmsg_validate(buffer, len, &r->msg);
 
 	if (o)
-		rf_loop_give(r, o->namelen ? io_uring_recvmsg_name(o) : NULL,
-			     io_uring_recvmsg_payload(o, &r->msg),
-			     io_uring_recvmsg_payload_length(o, len, &r->msg));
+		rf_loop_deliver_datagram(r, o->namelen ? io_uring_recvmsg_name(o) : NULL,
+					 io_uring_recvmsg_payload(o, &r->msg),
+					 io_uring_recvmsg_payload_length(o, len, &r->msg));
 }
 
-static void received(struct rf_op *op, int res, bool more)
+static void on_uring_receive(struct rf_op *op, int res, bool more)
 {
 	struct rf_receiver *r = op->owner;
 	struct uring *u = r->loop->state;
@@ -238,12 +240,14 @@ static void received(struct rf_op *op, int res, bool more)
 		uint32_t buffer = op->flags >> IORING_CQE_BUFFER_SHIFT;
 
 		if (res >= 0)
-			give_filled(r, u->buffer_memory + (size_t)buffer * RF_DATAGRAM_ROOM,
-				    res);
-		buffer_back(u, buffer);
+			deliver_multishot_datagram(
+				r, u->buffer_memory + (size_t)buffer * RF_RECEIVE_BUFFER_BYTES,
+				res);
+		recycle_buffer(u, buffer);
 	} else if (res >= 0) {
-		rf_loop_give(r, r->msg.msg_namelen ? (struct sockaddr *)&r->from : NULL,
-			     r->single, (size_t)res);
+		rf_loop_deliver_datagram(
+			r, r->msg.msg_namelen ? (struct sockaddr *)&r->from : NULL, r->buffer,
+			(size_t)res);
 	}
 	if (more)
 		return;
@@ -252,7 +256,7 @@ static void received(struct rf_op *op, int res, bool more)
 	if (res >= 0 || res == -ENOBUFS || res == -EINVAL || res == -EINTR)
 		uring_receive(r);
 	else
-		rf_loop_receive_later(r);
+		rf_loop_retry_receive(r);
 }
 
 /* ---- waiting ---- */
@@ -262,16 +266,16 @@ static int uring_wait(struct rf_loop *l, const struct timespec *limit)
 	struct __kernel_timespec ts = {.tv_sec = limit ? limit->tv_sec : 0,
 				       .tv_nsec = limit ? limit->tv_nsec : 0};
 	struct io_uring_cqe *cqe;
-	int rc =
-		io_uring_submit_and_wait_timeout(ring_of(l), &cqe, 1, limit ? &ts : NULL, NULL);
+	int rc = io_uring_submit_and_wait_timeout(get_ring(l), &cqe, 1, limit ? &ts : NULL,
+						  NULL);
 
 	/* short of memory, or completions must be taken first: not in a busy loop, at real-time
 	 * priority it would keep from memory whoever frees some */
-	if ((rc == -EAGAIN || rc == -EBUSY) && !io_uring_cq_ready(ring_of(l)))
+	if ((rc == -EAGAIN || rc == -EBUSY) && !io_uring_cq_ready(get_ring(l)))
 		nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
 	if (rc < 0 && rc != -ETIME && rc != -EINTR && rc != -EAGAIN && rc != -EBUSY)
 		return rc;
-	collect(l);
+	reap_completions(l);
 	return 0;
 }
 
@@ -279,9 +283,9 @@ const struct rf_loop_engine rf_engine_uring = {
 	.name = "io_uring",
 	.open = uring_open,
 	.close = uring_close,
-	.memory = uring_memory,
-	.hold = uring_hold,
-	.chain = uring_chain,
+	.register_memory = uring_register_memory,
+	.hold_file = uring_hold_file,
+	.submit_chain = uring_chain,
 	.poll = uring_poll,
 	.write = uring_write,
 	.receive = uring_receive,

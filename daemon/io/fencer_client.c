@@ -16,15 +16,15 @@
 #include "fencer_client.h"
 #include "ringfence/error.h"
 
-#define ASKED_MAX 16u
-#define STOP_MS 4000
+#define PENDING_REQUESTS_MAX 16u
+#define STOP_TIMEOUT_MS 4000
 /* Marks the saved HELLO of a fencer that knows RF_FENCE_FLUSH. A HELLO does not use the field
  * `refused`, and the layout of the saved state cannot change. */
-#define KEPT_CAN_FLUSH 1u
+#define CHECKPOINT_CAN_FLUSH 1u
 
-struct asked {
+struct pending_request {
 	uint64_t id; /* 0 = free */
-	uint64_t until_ns, epoch;
+	uint64_t deadline_ns, epoch;
 	uint32_t verb;
 };
 
@@ -33,21 +33,21 @@ struct rf_fencer {
 	struct rf_loop *loop;
 	struct rf_op op;
 	struct rf_timer timer;
-	struct asked asked[ASKED_MAX];
+	struct pending_request pending[PENDING_REQUESTS_MAX];
 	uint64_t next_id;
 	uint32_t volume;
 	pid_t pid; /* a child; 0 = adopted, */
 	int pidfd; /* then this is it */
 	int fd;
-	bool is_outdated;            /* started by a release that has no RF_FENCE_FLUSH */
-	struct rf_fencer_kept *kept; /* or NULL */
+	bool is_outdated; /* started by a release that has no RF_FENCE_FLUSH */
+	struct rf_fencer_checkpoint *checkpoint; /* or NULL */
 };
 
 extern char **environ;
 
 /* ---- starting ---- */
 
-int rf_fencer_spawn(char *const *argv, int theirs, pid_t *pid)
+int rf_fencer_spawn(char *const *argv, int child_fd, pid_t *pid)
 {
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attr;
@@ -56,7 +56,7 @@ int rf_fencer_spawn(char *const *argv, int theirs, pid_t *pid)
 
 	sigemptyset(&none);
 	posix_spawn_file_actions_init(&files);
-	posix_spawn_file_actions_adddup2(&files, theirs, RF_FENCE_FD);
+	posix_spawn_file_actions_adddup2(&files, child_fd, RF_FENCE_FD);
 	posix_spawnattr_init(&attr);
 	posix_spawnattr_setsigmask(&attr, &none);
 	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
@@ -96,8 +96,8 @@ int rf_fencer_start(struct rf_fencer **fencer, char *const *argv, uint32_t volum
 	return 0;
 }
 
-int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_kept *kept, uint32_t volume,
-		     const struct rf_fencer_ops *ops)
+int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *checkpoint,
+		     uint32_t volume, const struct rf_fencer_ops *ops)
 {
 	struct rf_fencer *f = calloc(1, sizeof(*f));
 
@@ -105,19 +105,19 @@ int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_kept *kept, uin
 		return -ENOMEM;
 	*f = (struct rf_fencer){.ops = *ops,
 				.volume = volume,
-				.fd = kept->fd,
-				.pidfd = kept->pidfd,
-				.kept = kept,
-				.is_outdated = !rf_fencer_kept_can_flush(kept),
+				.fd = checkpoint->fd,
+				.pidfd = checkpoint->pidfd,
+				.checkpoint = checkpoint,
+				.is_outdated = !rf_fencer_checkpoint_can_flush(checkpoint),
 				/* above all that it may still answer */
 				.next_id = rf_loop_clock_ns()};
 	*fencer = f;
 	return 0;
 }
 
-bool rf_fencer_kept_can_flush(const struct rf_fencer_kept *kept)
+bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoint)
 {
-	return kept->hello.refused == KEPT_CAN_FLUSH;
+	return checkpoint->hello.refused == CHECKPOINT_CAN_FLUSH;
 }
 
 bool rf_fencer_can_flush(const struct rf_fencer *f)
@@ -125,29 +125,30 @@ bool rf_fencer_can_flush(const struct rf_fencer *f)
 	return !f->is_outdated;
 }
 
-void rf_fencer_keep(struct rf_fencer *f, struct rf_fencer_kept *kept)
+void rf_fencer_set_checkpoint(struct rf_fencer *f, struct rf_fencer_checkpoint *checkpoint)
 {
-	f->kept = kept;
-	if (!kept)
+	f->checkpoint = checkpoint;
+	if (!checkpoint)
 		return;
 	if (f->pid && f->pidfd < 0)
 		f->pidfd = pidfd_open(f->pid, 0);
-	*kept = (struct rf_fencer_kept){.fd = f->fd, .pidfd = f->pidfd};
+	*checkpoint = (struct rf_fencer_checkpoint){.fd = f->fd, .pidfd = f->pidfd};
 }
 
 /* ---- requests and their limits ---- */
 
-static void arm(struct rf_fencer *f)
+static void arm_request_timeout(struct rf_fencer *f)
 {
 	uint64_t at = 0;
 
-	for (uint32_t i = 0; i < ASKED_MAX; i++)
-		if (f->asked[i].id && (!at || f->asked[i].until_ns < at))
-			at = f->asked[i].until_ns;
-	rf_loop_timer(f->loop, &f->timer, at);
+	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
+		if (f->pending[i].id && (!at || f->pending[i].deadline_ns < at))
+			at = f->pending[i].deadline_ns;
+	rf_loop_set_timer(f->loop, &f->timer, at);
 }
 
-static void fail(struct rf_fencer *f, struct asked *a, int error, const char *text)
+static void fail_fencer_request(struct rf_fencer *f, struct pending_request *a, int error,
+				const char *text)
 {
 	struct rf_fence_reply r = {.magic = RF_FENCE_MAGIC,
 				   .verb = a->verb,
@@ -158,45 +159,46 @@ static void fail(struct rf_fencer *f, struct asked *a, int error, const char *te
 
 	a->id = 0;
 	snprintf(r.text, sizeof(r.text), "%s", text);
-	f->ops.answer(f->ops.owner, f->volume, &r);
+	f->ops.on_reply(f->ops.owner, f->volume, &r);
 }
 
-static void expire(struct rf_timer *t, uint64_t now_ns)
+static void on_fencer_timeout(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_fencer *f = t->owner;
 
-	for (uint32_t i = 0; i < ASKED_MAX; i++)
-		if (f->asked[i].id && f->asked[i].until_ns <= now_ns)
-			fail(f, &f->asked[i], ETIMEDOUT, "the fencer did not answer in time");
-	arm(f);
+	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
+		if (f->pending[i].id && f->pending[i].deadline_ns <= now_ns)
+			fail_fencer_request(f, &f->pending[i], ETIMEDOUT,
+					    "the fencer did not answer in time");
+	arm_request_timeout(f);
 }
 
-int rf_fencer_ask(struct rf_fencer *f, const struct rf_fence_request *request,
-		  uint64_t limit_ns)
+int rf_fencer_send_request(struct rf_fencer *f, const struct rf_fence_request *request,
+			   uint64_t timeout_ns)
 {
 	struct rf_fence_request r = *request;
-	struct asked *a = NULL;
+	struct pending_request *a = NULL;
 
 	if (f->fd < 0)
 		return -EPIPE;
-	for (uint32_t i = 0; i < ASKED_MAX && !a; i++)
-		if (!f->asked[i].id)
-			a = &f->asked[i];
+	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX && !a; i++)
+		if (!f->pending[i].id)
+			a = &f->pending[i];
 	if (!a)
 		return -EAGAIN;
 	r.magic = RF_FENCE_MAGIC;
 	r.id = f->next_id++;
 	if (send(f->fd, &r, sizeof(r), MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof(r))
 		return errno == EAGAIN ? -EAGAIN : -EPIPE;
-	*a = (struct asked){.id = r.id,
-			    .until_ns = rf_loop_clock_ns() + limit_ns,
-			    .epoch = r.epoch,
-			    .verb = r.verb};
-	arm(f);
+	*a = (struct pending_request){.id = r.id,
+				      .deadline_ns = rf_loop_clock_ns() + timeout_ns,
+				      .epoch = r.epoch,
+				      .verb = r.verb};
+	arm_request_timeout(f);
 	return 0;
 }
 
-void rf_fencer_hint(struct rf_fencer *f, const struct rf_fence_request *request)
+void rf_fencer_send_hint(struct rf_fencer *f, const struct rf_fence_request *request)
 {
 	struct rf_fence_request r = *request;
 
@@ -207,53 +209,53 @@ void rf_fencer_hint(struct rf_fencer *f, const struct rf_fence_request *request)
 
 /* ---- answers ---- */
 
-static void take(struct rf_fencer *f, struct rf_fence_reply *r)
+static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 {
 	bool expected = false;
 
 	r->driver[sizeof(r->driver) - 1] = 0;
 	r->text[sizeof(r->text) - 1] = 0;
-	rf_shown(r->text); /* a server or an array may have said it */
+	rf_utf8_make_printable(r->text); /* a server or an array may have said it */
 	if (r->verb == 0 && r->id == RF_FENCE_HELLO_ID) {
-		r->refused = f->is_outdated ? 0 : KEPT_CAN_FLUSH;
-		if (f->kept)
-			f->kept->hello = *r;
+		r->refused = f->is_outdated ? 0 : CHECKPOINT_CAN_FLUSH;
+		if (f->checkpoint)
+			f->checkpoint->hello = *r;
 		if (r->result == RF_FENCE_OK || r->result == RF_FENCE_BUSY)
-			f->ops.can(f->ops.owner, f->volume, r);
+			f->ops.on_hello(f->ops.owner, f->volume, r);
 		else
-			f->ops.failed(f->ops.owner, f->volume, r->driver, r->text);
+			f->ops.on_failure(f->ops.owner, f->volume, r->driver, r->text);
 		return;
 	}
-	for (uint32_t i = 0; i < ASKED_MAX; i++)
-		if (f->asked[i].id == r->id && f->asked[i].verb == r->verb) {
+	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
+		if (f->pending[i].id == r->id && f->pending[i].verb == r->verb) {
 			/* who asked waits for an answer about the epoch it named: not about
 			 * the newer one of a STALE, nor one that lay there before */
-			if (r->result == RF_FENCE_STALE && f->ops.rules)
-				f->ops.rules(f->ops.owner, f->volume, r->epoch);
+			if (r->result == RF_FENCE_STALE && f->ops.on_newer_epoch)
+				f->ops.on_newer_epoch(f->ops.owner, f->volume, r->epoch);
 			if (r->verb != RF_FENCE_STATUS)
-				r->epoch = f->asked[i].epoch;
-			f->asked[i].id = 0;
+				r->epoch = f->pending[i].epoch;
+			f->pending[i].id = 0;
 			expected = true;
 		}
 	/* late: only "drained" still means something */
 	if (expected || r->verb == 0 || (r->verb == RF_FENCE_FLUSH && !r->id) ||
 	    (r->verb == RF_FENCE_REVOKE && r->result == RF_FENCE_OK))
-		f->ops.answer(f->ops.owner, f->volume, r);
+		f->ops.on_reply(f->ops.owner, f->volume, r);
 }
 
-static void die(struct rf_fencer *f)
+static void handle_fencer_exit(struct rf_fencer *f)
 {
 	close(f->fd);
 	f->fd = -1;
-	rf_fencer_keep(f, f->kept);
-	f->ops.died(f->ops.owner, f->volume);
-	for (uint32_t i = 0; i < ASKED_MAX; i++)
-		if (f->asked[i].id)
-			fail(f, &f->asked[i], EPIPE, "the fencer died");
-	arm(f);
+	rf_fencer_set_checkpoint(f, f->checkpoint);
+	f->ops.on_exit(f->ops.owner, f->volume);
+	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
+		if (f->pending[i].id)
+			fail_fencer_request(f, &f->pending[i], EPIPE, "the fencer died");
+	arm_request_timeout(f);
 }
 
-static void readable(struct rf_op *op, int res, bool more)
+static void on_fencer_readable(struct rf_op *op, int res, bool more)
 {
 	struct rf_fencer *f = op->owner;
 	struct rf_fence_reply r;
@@ -263,12 +265,12 @@ static void readable(struct rf_op *op, int res, bool more)
 		return;
 	while ((n = recv(f->fd, &r, sizeof(r), MSG_DONTWAIT)) > 0)
 		if (n == (ssize_t)sizeof(r) && r.magic == RF_FENCE_MAGIC)
-			take(f, &r);
+			handle_fencer_reply(f, &r);
 	if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR) || res < 0) {
-		die(f);
+		handle_fencer_exit(f);
 		return;
 	}
-	arm(f);
+	arm_request_timeout(f);
 	if (!more)
 		rf_loop_poll(f->loop, &f->op, f->fd);
 }
@@ -276,11 +278,11 @@ static void readable(struct rf_op *op, int res, bool more)
 void rf_fencer_attach(struct rf_fencer *f, struct rf_loop *loop)
 {
 	f->loop = loop;
-	f->op = (struct rf_op){.done = readable, .owner = f};
-	f->timer = (struct rf_timer){.fire = expire, .owner = f};
+	f->op = (struct rf_op){.done = on_fencer_readable, .owner = f};
+	f->timer = (struct rf_timer){.fire = on_fencer_timeout, .owner = f};
 	rf_loop_poll(loop, &f->op, f->fd);
-	if (f->kept && f->kept->hello.magic)
-		take(f, &f->kept->hello);
+	if (f->checkpoint && f->checkpoint->hello.magic)
+		handle_fencer_reply(f, &f->checkpoint->hello);
 }
 
 void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
@@ -299,18 +301,18 @@ void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 	f->fd = fd;
 	f->is_outdated = false;
 	fcntl(fd, F_SETFL, O_NONBLOCK);
-	rf_fencer_keep(f, f->kept);
+	rf_fencer_set_checkpoint(f, f->checkpoint);
 	rf_loop_poll(f->loop, &f->op, fd);
 }
 
-static bool gone(const struct rf_fencer *f)
+static bool has_fencer_exited(const struct rf_fencer *f)
 {
 	struct pollfd p = {.fd = f->pidfd, .events = POLLIN};
 
 	return f->pid ? waitpid(f->pid, NULL, WNOHANG) != 0 : poll(&p, 1, 0) != 0;
 }
 
-void rf_fencer_dismiss(struct rf_fencer *f)
+void rf_fencer_shutdown(struct rf_fencer *f)
 {
 	if (f->fd >= 0)
 		shutdown(f->fd, SHUT_RDWR); /* the ring may hold the file a while longer */
@@ -319,12 +321,12 @@ void rf_fencer_dismiss(struct rf_fencer *f)
 /* The loop has ended: a bounded wait, then the hard way. */
 void rf_fencer_stop(struct rf_fencer *f)
 {
-	rf_fencer_dismiss(f);
+	rf_fencer_shutdown(f);
 	if (f->fd >= 0)
 		close(f->fd);
-	for (int ms = 0; ms < STOP_MS && !gone(f); ms += 10)
+	for (int ms = 0; ms < STOP_TIMEOUT_MS && !has_fencer_exited(f); ms += 10)
 		poll(NULL, 0, 10);
-	if (!gone(f) && f->pid) {
+	if (!has_fencer_exited(f) && f->pid) {
 		kill(f->pid, SIGKILL);
 		waitpid(f->pid, NULL, 0);
 	} else if (!f->pid) {

@@ -23,18 +23,18 @@ struct rf_fencer;
 struct rf_fencer_ops {
 	void *owner;
 	/* verb 0: SHUT by itself. result: enum rf_fence_result. */
-	void (*answer)(void *owner, uint32_t volume, const struct rf_fence_reply *reply);
+	void (*on_reply)(void *owner, uint32_t volume, const struct rf_fence_reply *reply);
 	/* Before an answer STALE: the epoch that rules there. May be NULL. */
-	void (*rules)(void *owner, uint32_t volume, uint64_t epoch);
+	void (*on_newer_epoch)(void *owner, uint32_t volume, uint64_t epoch);
 	/* A HELLO with the result OK, or BUSY if another one will follow. */
-	void (*can)(void *owner, uint32_t volume, const struct rf_fence_reply *hello);
+	void (*on_hello)(void *owner, uint32_t volume, const struct rf_fence_reply *hello);
 	/* It is of no use now; text says why. One that could not start dies right after. */
-	void (*failed)(void *owner, uint32_t volume, const char *driver, const char *text);
-	void (*died)(void *owner, uint32_t volume);
+	void (*on_failure)(void *owner, uint32_t volume, const char *driver, const char *text);
+	void (*on_exit)(void *owner, uint32_t volume);
 };
 
 /* What the next daemon needs to go on with a fencer. */
-struct rf_fencer_kept {
+struct rf_fencer_checkpoint {
 	int32_t fd, pidfd;           /* -1 = it has died */
 	struct rf_fence_reply hello; /* the last; magic 0 = none */
 };
@@ -42,29 +42,31 @@ struct rf_fencer_kept {
 /* Return false for a fencer of an earlier release, which survived an upgrade of the daemon and
  * must not get RF_FENCE_FLUSH. */
 bool rf_fencer_can_flush(const struct rf_fencer *fencer);
-bool rf_fencer_kept_can_flush(const struct rf_fencer_kept *kept);
-/* From now on `kept` is as the fencer is. */
-void rf_fencer_keep(struct rf_fencer *fencer, struct rf_fencer_kept *kept);
+bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoint);
+/* From now on `checkpoint` is as the fencer is. */
+void rf_fencer_set_checkpoint(struct rf_fencer *fencer,
+			      struct rf_fencer_checkpoint *checkpoint);
 /* One that an earlier daemon started; its last HELLO is told again. 0 or -ENOMEM. */
-int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_kept *kept, uint32_t volume,
-		     const struct rf_fencer_ops *ops);
+int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *checkpoint,
+		     uint32_t volume, const struct rf_fencer_ops *ops);
 /* argv: program, driver, KEY=VALUE…, NULL. volume: given back in ops. */
 int rf_fencer_start(struct rf_fencer **fencer, char *const *argv, uint32_t volume,
 		    const struct rf_fencer_ops *ops, char *err, size_t err_bytes);
-/* As rf_fencer_start, but only the process: `theirs` becomes its descriptor 3. 0 or -errno. */
-int rf_fencer_spawn(char *const *argv, int theirs, pid_t *pid);
+/* As rf_fencer_start, but only the process: `child_fd` becomes its descriptor 3. 0 or -errno.
+ */
+int rf_fencer_spawn(char *const *argv, int child_fd, pid_t *pid);
 /* In the place of one that died: its socket, and a pidfd of it. Takes both. */
 void rf_fencer_adopt(struct rf_fencer *fencer, int fd, int pidfd);
 /* From now on answers are read by the loop. */
 void rf_fencer_attach(struct rf_fencer *fencer, struct rf_loop *loop);
-/* limit_ns: after that the core hears FAILED. 0, -EPIPE (dead), -EAGAIN (full). */
-int rf_fencer_ask(struct rf_fencer *fencer, const struct rf_fence_request *request,
-		  uint64_t limit_ns);
+/* timeout_ns: after that the core hears FAILED. 0, -EPIPE (dead), -EAGAIN (full). */
+int rf_fencer_send_request(struct rf_fencer *fencer, const struct rf_fence_request *request,
+			   uint64_t timeout_ns);
 /* What has no reply, and may be lost. */
-void rf_fencer_hint(struct rf_fencer *fencer, const struct rf_fence_request *request);
+void rf_fencer_send_hint(struct rf_fencer *fencer, const struct rf_fence_request *request);
 /* Close the socket: the fencer revokes what it can and exits; waits, bounded. */
 /* It shuts what it has open, and ends; not waited for. */
-void rf_fencer_dismiss(struct rf_fencer *fencer);
+void rf_fencer_shutdown(struct rf_fencer *fencer);
 void rf_fencer_stop(struct rf_fencer *fencer);
 
 #endif

@@ -35,7 +35,7 @@ static void arm_client_timer(struct rf_helper_client *c)
 	uint64_t next_ns = get_next_due_ns(c);
 
 	if (c->loop)
-		rf_loop_timer(c->loop, &c->timer, next_ns == NEVER ? 0 : next_ns);
+		rf_loop_set_timer(c->loop, &c->timer, next_ns == NEVER ? 0 : next_ns);
 }
 
 /* Returns true if the client has no child process any more. */

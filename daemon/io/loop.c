@@ -6,7 +6,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "loop_engine.h"
 
-#define RECEIVE_AGAIN_NS 100000000u
+#define RECEIVE_RETRY_NS 100000000u
 
 uint64_t rf_loop_clock_ns(void)
 {
@@ -25,22 +25,22 @@ const char *rf_loop_engine_name(const struct rf_loop *l)
 	return l->engine->name;
 }
 
-int rf_loop_hold(struct rf_loop *l, int fd)
+int rf_loop_hold_file(struct rf_loop *l, int fd)
 {
-	return l->engine->hold ? l->engine->hold(l, fd) : 0;
+	return l->engine->hold_file ? l->engine->hold_file(l, fd) : 0;
 }
 
-int rf_loop_register(struct rf_loop *l, const struct iovec *memory, unsigned count)
+int rf_loop_register_memory(struct rf_loop *l, const struct iovec *memory, unsigned count)
 {
-	return l->engine->memory ? l->engine->memory(l, memory, count) : 0;
+	return l->engine->register_memory ? l->engine->register_memory(l, memory, count) : 0;
 }
 
 /* ---- starting operations ---- */
 
-void rf_loop_chain(struct rf_loop *l, int fd, unsigned memory, const struct rf_disk_part *write,
-		   const struct rf_disk_part *read)
+void rf_loop_submit_chain(struct rf_loop *l, int fd, unsigned memory,
+			  const struct rf_disk_part *write, const struct rf_disk_part *read)
 {
-	l->engine->chain(l, fd, memory, write, read);
+	l->engine->submit_chain(l, fd, memory, write, read);
 }
 
 void rf_loop_poll(struct rf_loop *l, struct rf_op *op, int fd)
@@ -56,27 +56,29 @@ void rf_loop_write(struct rf_loop *l, struct rf_op *op, int fd, const void *data
 /* ---- receiving datagrams ---- */
 
 int rf_loop_receive(struct rf_loop *l, int fd,
-		    void (*got)(void *owner, const uint8_t *data, size_t len), void *owner)
+		    void (*on_datagram)(void *owner, const uint8_t *data, size_t len),
+		    void *owner)
 {
 	struct rf_receiver *r;
 
 	if (l->receivers == RF_RECEIVERS_MAX)
 		return -ENOSPC;
 	r = &l->receiver[l->receivers++];
-	*r = (struct rf_receiver){.loop = l, .fd = fd, .got = got, .owner = owner};
+	*r = (struct rf_receiver){
+		.loop = l, .fd = fd, .on_datagram = on_datagram, .owner = owner};
 	l->engine->receive(r);
 	return 0;
 }
 
-void rf_loop_give(struct rf_receiver *r, const struct sockaddr *from, const void *data,
-		  size_t len)
+void rf_loop_deliver_datagram(struct rf_receiver *r, const struct sockaddr *from,
+			      const void *data, size_t len)
 {
 	r->loop->sender = from;
-	r->got(r->owner, data, len);
+	r->on_datagram(r->owner, data, len);
 	r->loop->sender = NULL;
 }
 
-static void receive_again(struct rf_timer *t, uint64_t now_ns)
+static void on_receive_retry(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_receiver *r = t->owner;
 
@@ -85,10 +87,10 @@ static void receive_again(struct rf_timer *t, uint64_t now_ns)
 }
 
 /* An interface went down, say: not worth a busy loop. */
-void rf_loop_receive_later(struct rf_receiver *r)
+void rf_loop_retry_receive(struct rf_receiver *r)
 {
-	r->again = (struct rf_timer){.fire = receive_again, .owner = r};
-	rf_loop_timer(r->loop, &r->again, rf_loop_clock_ns() + RECEIVE_AGAIN_NS);
+	r->retry_timer = (struct rf_timer){.fire = on_receive_retry, .owner = r};
+	rf_loop_set_timer(r->loop, &r->retry_timer, rf_loop_clock_ns() + RECEIVE_RETRY_NS);
 }
 
 const struct sockaddr *rf_loop_sender(const struct rf_loop *l)
@@ -109,7 +111,7 @@ static void unlink_timer(struct rf_loop *l, struct rf_timer *t)
 	t->at_ns = 0;
 }
 
-void rf_loop_timer(struct rf_loop *l, struct rf_timer *t, uint64_t at_ns)
+void rf_loop_set_timer(struct rf_loop *l, struct rf_timer *t, uint64_t at_ns)
 {
 	struct rf_timer **at = &l->timers;
 	uint64_t now;
@@ -132,13 +134,13 @@ void rf_loop_timer(struct rf_loop *l, struct rf_timer *t, uint64_t at_ns)
 	*at = t;
 }
 
-static void note_late(struct rf_loop *l, uint64_t late_ns)
+static void record_timer_delay(struct rf_loop *l, uint64_t late_ns)
 {
 	uint64_t us = late_ns / 1000;
 
 	rf_histogram_add(&l->delays, late_ns);
-	if (us > l->delay_us)
-		l->delay_us = us > UINT32_MAX ? UINT32_MAX : (uint32_t)us;
+	if (us > l->max_delay_us)
+		l->max_delay_us = us > UINT32_MAX ? UINT32_MAX : (uint32_t)us;
 }
 
 static void fire_timers(struct rf_loop *l)
@@ -150,39 +152,39 @@ static void fire_timers(struct rf_loop *l)
 		uint64_t now = rf_loop_clock_ns();
 
 		if (!t->slack_ns)
-			note_late(l, now - t->at_ns);
+			record_timer_delay(l, now - t->at_ns);
 		unlink_timer(l, t);
 		t->fire(t, now);
 	}
 }
 
-uint32_t rf_loop_delay_us(struct rf_loop *l)
+uint32_t rf_loop_max_delay_us(struct rf_loop *l)
 {
-	return l->delay_us;
+	return l->max_delay_us;
 }
 
-const struct rf_histogram *rf_loop_delays(const struct rf_loop *l)
+const struct rf_histogram *rf_loop_delay_histogram(const struct rf_loop *l)
 {
 	return &l->delays;
 }
 
 /* ---- running ---- */
 
-bool rf_loop_ended(struct rf_loop *l, struct rf_op *op, int res, uint32_t flags)
+bool rf_loop_queue_completion(struct rf_loop *l, struct rf_op *op, int res, uint32_t flags)
 {
 	if (l->queued == l->queue_max)
 		return false;
-	l->queue[l->queued++] = (struct rf_ended){op, res, flags};
+	l->queue[l->queued++] = (struct rf_completion){op, res, flags};
 	return true;
 }
 
-void rf_loop_after_round(struct rf_loop *l, void (*call)(void *owner), void *owner)
+void rf_loop_set_after_round(struct rf_loop *l, void (*call)(void *owner), void *owner)
 {
 	l->after_round = call;
 	l->after_round_owner = owner;
 }
 
-static uint64_t wake_ns(const struct rf_loop *l)
+static uint64_t next_wakeup_ns(const struct rf_loop *l)
 {
 	uint64_t at = UINT64_MAX;
 
@@ -193,7 +195,7 @@ static uint64_t wake_ns(const struct rf_loop *l)
 }
 
 /* at_ns UINT64_MAX: for ever. */
-static int wait_some(struct rf_loop *l, uint64_t at_ns)
+static int wait_for_events(struct rf_loop *l, uint64_t at_ns)
 {
 	struct timespec ts, *limit = NULL;
 
@@ -210,13 +212,13 @@ static int wait_some(struct rf_loop *l, uint64_t at_ns)
 
 /* Call back what is in the queue now. What is collected meanwhile, by a submission
  * that found no room, comes behind it and has its turn in the same pass. */
-static void call_back(struct rf_loop *l)
+static void dispatch_completions(struct rf_loop *l)
 {
 	for (unsigned i = 0; i < l->queued; i++) {
-		struct rf_ended e = l->queue[i];
+		struct rf_completion e = l->queue[i];
 
 		e.op->flags = e.flags;
-		e.op->done(e.op, e.res, e.flags & RF_ENDED_MORE);
+		e.op->done(e.op, e.res, e.flags & RF_COMPLETION_MORE);
 	}
 	l->queued = 0;
 }
@@ -225,11 +227,11 @@ int rf_loop_run(struct rf_loop *l)
 {
 	l->running = true;
 	while (l->running) {
-		int rc = wait_some(l, wake_ns(l));
+		int rc = wait_for_events(l, next_wakeup_ns(l));
 
 		if (rc < 0)
 			return rc;
-		call_back(l);
+		dispatch_completions(l);
 		fire_timers(l);
 		if (l->after_round)
 			l->after_round(l->after_round_owner);
@@ -242,9 +244,9 @@ void rf_loop_stop(struct rf_loop *l)
 	l->running = false;
 }
 
-bool rf_loop_finish(struct rf_loop *l, struct rf_op *op, uint64_t until_ns)
+bool rf_loop_wait_for_op(struct rf_loop *l, struct rf_op *op, uint64_t deadline_ns)
 {
-	while (rf_loop_clock_ns() < until_ns && wait_some(l, until_ns) >= 0) {
+	while (rf_loop_clock_ns() < deadline_ns && wait_for_events(l, deadline_ns) >= 0) {
 		unsigned queued = l->queued;
 
 		l->queued = 0;

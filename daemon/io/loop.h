@@ -24,16 +24,16 @@ struct rf_loop;
 struct rf_op;
 
 /* res: >= 0 result, or -errno. more: a multishot op that stays armed. */
-typedef void (*rf_op_done)(struct rf_op *op, int res, bool more);
+typedef void (*rf_op_done_fn)(struct rf_op *op, int res, bool more);
 
-#define RF_ENDED_MORE 2u
+#define RF_COMPLETION_MORE 2u
 
 struct rf_op {
-	rf_op_done done;
+	rf_op_done_fn done;
 	void *owner;
 	uint32_t flags; /* the engine's, as is all below */
 	struct rf_job {
-		struct rf_op *next, *then; /* then: to be done when this one went well */
+		struct rf_op *next, *linked; /* then: to be done when this one went well */
 		int kind, fd, res;
 		struct iovec data;
 		uint64_t offset;
@@ -62,29 +62,29 @@ int rf_loop_run(struct rf_loop *loop);
 void rf_loop_stop(struct rf_loop *loop);
 /* After the last run: waits for this one and calls it back, and no other. False: not in time.
  */
-bool rf_loop_finish(struct rf_loop *loop, struct rf_op *op, uint64_t until_ns);
+bool rf_loop_wait_for_op(struct rf_loop *loop, struct rf_op *op, uint64_t deadline_ns);
 
 uint64_t rf_loop_clock_ns(void);
 /* Worst lateness of a timer since the loop was opened. */
-uint32_t rf_loop_delay_us(struct rf_loop *loop);
-const struct rf_histogram *rf_loop_delays(const struct rf_loop *loop);
+uint32_t rf_loop_max_delay_us(struct rf_loop *loop);
+const struct rf_histogram *rf_loop_delay_histogram(const struct rf_loop *loop);
 
 /* Arm or move a timer; at_ns 0 disarms, a time in the past is as soon as possible:
  * after the completions that are there by then, never within the present round. */
-void rf_loop_timer(struct rf_loop *loop, struct rf_timer *timer, uint64_t at_ns);
+void rf_loop_set_timer(struct rf_loop *loop, struct rf_timer *timer, uint64_t at_ns);
 /* Called after each round, before the loop sleeps. One a loop. */
-void rf_loop_after_round(struct rf_loop *loop, void (*call)(void *owner), void *owner);
+void rf_loop_set_after_round(struct rf_loop *loop, void (*call)(void *owner), void *owner);
 
 /* Register memory for disk operations: once, before the first. 0 or -errno (-ENOMEM:
  * more than may be locked, see RLIMIT_MEMLOCK). */
-int rf_loop_register(struct rf_loop *loop, const struct iovec *memory, unsigned count);
+int rf_loop_register_memory(struct rf_loop *loop, const struct iovec *memory, unsigned count);
 
 /* The file stays open until the kernel has completed all that this loop submitted, also when
  * the process is gone before that. Once. 0 or -errno. */
-int rf_loop_hold(struct rf_loop *loop, int fd);
+int rf_loop_hold_file(struct rf_loop *loop, int fd);
 
 /* Gives all I/O threads this SCHED_RR priority, and checks for new threads every second. */
-void rf_submitters_attach(struct rf_loop *loop, int priority);
+void rf_uring_set_worker_priority(struct rf_loop *loop, int priority);
 
 /* One part of a disk chain; buffer lies in registered memory number `memory`. */
 struct rf_disk_part {
@@ -97,8 +97,8 @@ struct rf_disk_part {
  * Write durably (RWF_DSYNC), then read; either may be NULL. With both, the read is
  * submitted only when the whole write completed; otherwise it ends with -ECANCELED.
  */
-void rf_loop_chain(struct rf_loop *loop, int fd, unsigned memory,
-		   const struct rf_disk_part *write, const struct rf_disk_part *read);
+void rf_loop_submit_chain(struct rf_loop *loop, int fd, unsigned memory,
+			  const struct rf_disk_part *write, const struct rf_disk_part *read);
 
 /* Once, when fd is readable (res: poll events) or broken; arm it again in the callback. */
 void rf_loop_poll(struct rf_loop *loop, struct rf_op *op, int fd);
@@ -110,8 +110,9 @@ void rf_loop_write(struct rf_loop *loop, struct rf_op *op, int fd, const void *d
  * it, otherwise one at a time. `data` is valid until the callback returns.
  */
 int rf_loop_receive(struct rf_loop *loop, int fd,
-		    void (*got)(void *owner, const uint8_t *data, size_t len), void *owner);
-/* Within `got`: who sent it, as the packet says. NULL: not known. */
+		    void (*on_datagram)(void *owner, const uint8_t *data, size_t len),
+		    void *owner);
+/* Within `on_datagram`: who sent it, as the packet says. NULL: not known. */
 const struct sockaddr *rf_loop_sender(const struct rf_loop *loop);
 
 #endif

@@ -19,10 +19,10 @@ int rf_loop_open(struct rf_loop **loop, unsigned entries, char *err, size_t n)
 		rc = l->engine->open(l, entries);
 	}
 	if (l && rc) {
-		struct rf_ring_host host;
+		struct rf_uring_policy host;
 
-		rf_ring_host(&host);
-		rf_ring_refused(rc, &host, err, n);
+		rf_uring_probe_policy(&host);
+		rf_uring_explain_error(rc, &host, err, n);
 		l->engine = &rf_engine_threads;
 		rc = l->engine->open(l, entries);
 	}

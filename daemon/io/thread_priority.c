@@ -13,38 +13,39 @@
 
 #include "loop.h"
 
-#define LOOK_NS 1000000000u
+#define WORKER_SCAN_NS 1000000000u
 
 static struct {
 	struct rf_loop *loop;
 	struct rf_timer timer;
 	DIR *tasks;
 	int priority;
-} s;
+} io_workers;
 
 /* All tasks but the first are io_uring's, or those of engine_threads.c. What they start in turn
  * is to have the priority, too. */
-static void look(struct rf_timer *t, uint64_t now_ns)
+static void on_worker_scan_timer(struct rf_timer *t, uint64_t now_ns)
 {
-	const struct sched_param p = {.sched_priority = s.priority};
+	const struct sched_param p = {.sched_priority = io_workers.priority};
 	struct dirent *e;
 
-	rewinddir(s.tasks);
-	while ((e = readdir(s.tasks))) {
+	rewinddir(io_workers.tasks);
+	while ((e = readdir(io_workers.tasks))) {
 		pid_t task = (pid_t)strtol(e->d_name, NULL, 10);
 
 		if (task > 0 && task != getpid())
 			sched_setscheduler(task, SCHED_RR, &p);
 	}
-	rf_loop_timer(s.loop, t, now_ns + LOOK_NS);
+	rf_loop_set_timer(io_workers.loop, t, now_ns + WORKER_SCAN_NS);
 }
 
-void rf_submitters_attach(struct rf_loop *loop, int priority)
+void rf_uring_set_worker_priority(struct rf_loop *loop, int priority)
 {
-	s.loop = loop;
-	s.priority = priority;
-	s.timer = (struct rf_timer){.fire = look, .slack_ns = LOOK_NS};
-	s.tasks = opendir("/proc/self/task");
-	if (s.tasks)
-		rf_loop_timer(loop, &s.timer, rf_loop_clock_ns());
+	io_workers.loop = loop;
+	io_workers.priority = priority;
+	io_workers.timer =
+		(struct rf_timer){.fire = on_worker_scan_timer, .slack_ns = WORKER_SCAN_NS};
+	io_workers.tasks = opendir("/proc/self/task");
+	if (io_workers.tasks)
+		rf_loop_set_timer(loop, &io_workers.timer, rf_loop_clock_ns());
 }

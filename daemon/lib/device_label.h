@@ -7,8 +7,8 @@
 
 /* What is called `first` for device 1 of a volume, a gate or an export, is `first.N` for
  * device N. */
-static inline const char *rf_name_of_device(char *name, size_t bytes, const char *first,
-					    unsigned number)
+static inline const char *rf_numbered_device_name(char *name, size_t bytes, const char *first,
+						  unsigned number)
 {
 	int n = snprintf(name, bytes, "%s", first);
 

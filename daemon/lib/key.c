@@ -31,15 +31,15 @@ static const char *const kind_names[] = {
 
 /* ---- key files ---- */
 
-struct key_text {
+struct key_file_parser {
 	const char *path;
 	unsigned line;
 	char *err;
 	size_t err_bytes;
 };
 
-__attribute__((format(printf, 3, 4))) static int refuse(const struct key_text *t, int error,
-							const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static int report_key_file_error(
+	const struct key_file_parser *t, int error, const char *fmt, ...)
 {
 	va_list ap;
 	int n;
@@ -56,25 +56,29 @@ __attribute__((format(printf, 3, 4))) static int refuse(const struct key_text *t
 	return error;
 }
 
-static int check_access(const struct key_text *t, const struct stat *st)
+static int check_key_file_access(const struct key_file_parser *t, const struct stat *st)
 {
 	if (!S_ISREG(st->st_mode))
-		return refuse(t, -EINVAL, "not a regular file; name the key file itself");
+		return report_key_file_error(t, -EINVAL,
+					     "not a regular file; name the key file itself");
 	if (st->st_uid != 0 && st->st_uid != geteuid())
-		return refuse(t, -EACCES, "owned by uid %u; chown it to root or to uid %u",
-			      (unsigned)st->st_uid, (unsigned)geteuid());
+		return report_key_file_error(t, -EACCES,
+					     "owned by uid %u; chown it to root or to uid %u",
+					     (unsigned)st->st_uid, (unsigned)geteuid());
 	if (st->st_mode & 077)
-		return refuse(t, -EACCES, "mode %03o lets others at the key; chmod 600 it",
-			      (unsigned)st->st_mode & 0777);
+		return report_key_file_error(t, -EACCES,
+					     "mode %03o lets others at the key; chmod 600 it",
+					     (unsigned)st->st_mode & 0777);
 	if (st->st_size == 0)
-		return refuse(t, -ENODATA, "empty; make one with `ringfence keygen`");
+		return report_key_file_error(t, -ENODATA,
+					     "empty; make one with `ringfence keygen`");
 	if (st->st_size > KEY_FILE_BYTES)
-		return refuse(t, -EINVAL, "larger than %u bytes; not a key file",
-			      KEY_FILE_BYTES);
+		return report_key_file_error(t, -EINVAL, "larger than %u bytes; not a key file",
+					     KEY_FILE_BYTES);
 	return 0;
 }
 
-static int hex_digit(char c)
+static int parse_hex_digit(char c)
 {
 	if (c >= '0' && c <= '9')
 		return c - '0';
@@ -85,13 +89,13 @@ static int hex_digit(char c)
 	return -1;
 }
 
-static bool blank(char c)
+static bool is_blank_char(char c)
 {
 	return c == ' ' || c == '\t' || c == '\r';
 }
 
 /* A number of at most 3 digits; -1 when there is none or it does not fit. */
-static int parse_id(const char **p)
+static int parse_key_id(const char **p)
 {
 	unsigned id = 0, digits = 0;
 
@@ -105,8 +109,8 @@ static bool parse_key_hex(const char **p, __u8 bytes[RF_KEY_BYTES])
 	unsigned i;
 
 	for (i = 0; i < RF_KEY_BYTES; i++, *p += 2) {
-		int high = hex_digit((*p)[0]);
-		int low = high < 0 ? -1 : hex_digit((*p)[1]);
+		int high = parse_hex_digit((*p)[0]);
+		int low = high < 0 ? -1 : parse_hex_digit((*p)[1]);
 
 		if (low < 0)
 			return false;
@@ -115,36 +119,40 @@ static bool parse_key_hex(const char **p, __u8 bytes[RF_KEY_BYTES])
 	return true;
 }
 
-static int add_key(const struct key_text *t, struct rf_keys *keys, const char *p)
+static int add_key(const struct key_file_parser *t, struct rf_keys *keys, const char *p)
 {
 	struct rf_key *key = &keys->key[keys->count];
-	int id = parse_id(&p);
+	int id = parse_key_id(&p);
 
-	if (id < 0 || !blank(*p))
-		return refuse(t, -EINVAL, "expected `ID HEX` with ID 0..255");
-	while (blank(*p))
+	if (id < 0 || !is_blank_char(*p))
+		return report_key_file_error(t, -EINVAL, "expected `ID HEX` with ID 0..255");
+	while (is_blank_char(*p))
 		p++;
 	if (keys->count == RF_KEYS_MAX)
-		return refuse(t, -EINVAL, "more than %u keys; drop the oldest", RF_KEYS_MAX);
+		return report_key_file_error(t, -EINVAL, "more than %u keys; drop the oldest",
+					     RF_KEYS_MAX);
 	if (rf_keys_find(keys, (__u8)id))
-		return refuse(t, -EINVAL, "key id %d stands here twice; give one another id",
-			      id);
+		return report_key_file_error(
+			t, -EINVAL, "key id %d stands here twice; give one another id", id);
 	if (!parse_key_hex(&p, key->bytes))
-		return refuse(t, -EINVAL, "key %d is not %u hex digits", id, 2 * RF_KEY_BYTES);
-	while (blank(*p))
+		return report_key_file_error(t, -EINVAL, "key %d is not %u hex digits", id,
+					     2 * RF_KEY_BYTES);
+	while (is_blank_char(*p))
 		p++;
 	if (*p && *p != '#')
-		return refuse(t, -EINVAL, "something follows the %u hex digits of key %d",
-			      2 * RF_KEY_BYTES, id);
+		return report_key_file_error(t, -EINVAL,
+					     "something follows the %u hex digits of key %d",
+					     2 * RF_KEY_BYTES, id);
 	if (sodium_is_zero(key->bytes, RF_KEY_BYTES))
-		return refuse(t, -EINVAL,
-			      "key %d is all zeros; make one with `ringfence keygen`", id);
+		return report_key_file_error(
+			t, -EINVAL, "key %d is all zeros; make one with `ringfence keygen`",
+			id);
 	key->id = (__u8)id;
 	keys->count++;
 	return 0;
 }
 
-static int parse_lines(struct key_text *t, struct rf_keys *keys, char *text)
+static int parse_key_lines(struct key_file_parser *t, struct rf_keys *keys, char *text)
 {
 	/* editors on Windows begin a file with a byte order mark */
 	char *next = text + (strncmp(text, "\xef\xbb\xbf", 3) ? 0 : 3);
@@ -157,7 +165,7 @@ static int parse_lines(struct key_text *t, struct rf_keys *keys, char *text)
 		if (next)
 			*next++ = 0;
 		t->line++;
-		while (blank(*p))
+		while (is_blank_char(*p))
 			p++;
 		if (*p && *p != '#')
 			rc = add_key(t, keys, p);
@@ -166,55 +174,59 @@ static int parse_lines(struct key_text *t, struct rf_keys *keys, char *text)
 		return rc;
 	t->line = 0;
 	if (!keys->count)
-		return refuse(t, -EINVAL, "no key in it; make one with `ringfence keygen`");
+		return report_key_file_error(t, -EINVAL,
+					     "no key in it; make one with `ringfence keygen`");
 	return 0;
 }
 
-static int read_text(const struct key_text *t, int fd, char *text, size_t bytes)
+static int read_key_file(const struct key_file_parser *t, int fd, char *text, size_t bytes)
 {
-	size_t have = 0;
+	size_t used = 0;
 	const char *cr;
 
-	while (have < bytes) {
-		ssize_t n = read(fd, text + have, bytes - have);
+	while (used < bytes) {
+		ssize_t n = read(fd, text + used, bytes - used);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
-			return refuse(t, -errno, "cannot read: %s", rf_error_text(errno));
+			return report_key_file_error(t, -errno, "cannot read: %s",
+						     rf_error_text(errno));
 		if (n == 0)
 			break;
-		have += (size_t)n;
+		used += (size_t)n;
 	}
-	text[have] = 0;
-	if (strlen(text) != have)
-		return refuse(t, -EINVAL,
-			      "holds a NUL byte; not a key file, or saved as UTF-16");
+	text[used] = 0;
+	if (strlen(text) != used)
+		return report_key_file_error(
+			t, -EINVAL, "holds a NUL byte; not a key file, or saved as UTF-16");
 	cr = strchr(text, '\r');
 	if (cr && cr[1] && !strchr(text, '\n')) /* one line: perhaps all a comment */
-		return refuse(t, -EINVAL,
-			      "its lines end with a carriage return only; save it with Unix "
-			      "line ends");
+		return report_key_file_error(
+			t, -EINVAL,
+			"its lines end with a carriage return only; save it with Unix "
+			"line ends");
 	return 0;
 }
 
-static int load_open(struct key_text *t, struct rf_keys *keys, int fd)
+static int load_keys_from_fd(struct key_file_parser *t, struct rf_keys *keys, int fd)
 {
 	struct stat st;
 	char *text;
 	int rc;
 
 	if (fstat(fd, &st))
-		return refuse(t, -errno, "cannot stat: %s", rf_error_text(errno));
-	rc = check_access(t, &st);
+		return report_key_file_error(t, -errno, "cannot stat: %s",
+					     rf_error_text(errno));
+	rc = check_key_file_access(t, &st);
 	if (rc)
 		return rc;
 	text = malloc(KEY_FILE_BYTES + 1);
 	if (!text)
-		return refuse(t, -ENOMEM, "out of memory");
-	rc = read_text(t, fd, text, KEY_FILE_BYTES);
+		return report_key_file_error(t, -ENOMEM, "out of memory");
+	rc = read_key_file(t, fd, text, KEY_FILE_BYTES);
 	if (!rc)
-		rc = parse_lines(t, keys, text);
+		rc = parse_key_lines(t, keys, text);
 	sodium_memzero(text, KEY_FILE_BYTES + 1);
 	free(text);
 	return rc;
@@ -222,18 +234,19 @@ static int load_open(struct key_text *t, struct rf_keys *keys, int fd)
 
 int rf_keys_load(struct rf_keys *keys, const char *path, char *err, size_t err_bytes)
 {
-	struct key_text t = {.path = path, .err = err, .err_bytes = err_bytes};
+	struct key_file_parser t = {.path = path, .err = err, .err_bytes = err_bytes};
 	int fd, rc;
 
 	memset(keys, 0, sizeof(*keys));
 	if (sodium_init() < 0)
-		return refuse(&t, -EIO, "libsodium does not start");
+		return report_key_file_error(&t, -EIO, "libsodium does not start");
 	/* O_NONBLOCK: a FIFO of that name must not hang the opener. */
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0)
-		return refuse(&t, -errno, "cannot open: %s%s", rf_error_text(errno),
-			      errno == ENOENT ? "; make one with `ringfence keygen`" : "");
-	rc = load_open(&t, keys, fd);
+		return report_key_file_error(
+			&t, -errno, "cannot open: %s%s", rf_error_text(errno),
+			errno == ENOENT ? "; make one with `ringfence keygen`" : "");
+	rc = load_keys_from_fd(&t, keys, fd);
 	close(fd);
 	if (rc)
 		sodium_memzero(keys, sizeof(*keys));
@@ -261,8 +274,8 @@ void rf_key_print(char text[RF_KEY_PRINT_BYTES], const struct rf_key *key)
 
 /* ---- connection names ---- */
 
-static void name_mac(__u8 mac[MAC_BYTES], const char *text, size_t len,
-		     const struct rf_key *key)
+static void compute_name_mac(__u8 mac[MAC_BYTES], const char *text, size_t len,
+			     const struct rf_key *key)
 {
 	__u8 subkey[RF_KEY_BYTES];
 
@@ -286,13 +299,13 @@ void rf_conn_name(char name[RF_CONN_NAME_BYTES], const struct rf_conn *conn,
 		       "rf1.%s.%u.%s.%" PRIu32 ".%" PRIu32 ".%016" PRIx64 ".%" PRIu64,
 		       kind_names[conn->kind], key->id, area, conn->volume, conn->node,
 		       (uint64_t)conn->incarnation, (uint64_t)conn->epoch);
-	name_mac(mac, name, (size_t)len, key);
+	compute_name_mac(mac, name, (size_t)len, key);
 	sodium_bin2hex(hex, sizeof(hex), mac, sizeof(mac));
 	snprintf(name + len, RF_CONN_NAME_BYTES - (size_t)len, ".%s", hex);
 }
 
 /* Cut the next field off: its start, or NULL when there is none. */
-static const char *field(const char **next, size_t *len)
+static const char *next_name_field(const char **next, size_t *len)
 {
 	const char *start = *next;
 
@@ -304,10 +317,10 @@ static const char *field(const char **next, size_t *len)
 }
 
 /* One spelling per number: digits only, no leading zero, at most max. */
-static bool field_decimal(const char **next, uint64_t max, uint64_t *out)
+static bool parse_decimal_field(const char **next, uint64_t max, uint64_t *out)
 {
 	size_t len, i;
-	const char *p = field(next, &len);
+	const char *p = next_name_field(next, &len);
 	uint64_t v = 0;
 
 	if (!p || !len || (len > 1 && *p == '0'))
@@ -324,28 +337,28 @@ static bool field_decimal(const char **next, uint64_t max, uint64_t *out)
 }
 
 /* Exactly 2 * bytes lower-case hex digits. */
-static bool field_hex(const char **next, __u8 *out, size_t bytes)
+static bool parse_hex_field(const char **next, __u8 *out, size_t bytes)
 {
 	size_t len, i;
-	const char *p = field(next, &len);
+	const char *p = next_name_field(next, &len);
 
 	if (!p || len != 2 * bytes)
 		return false;
 	for (i = 0; i < len; i++) {
-		if (hex_digit(p[i]) < 0 || (p[i] >= 'A' && p[i] <= 'F'))
+		if (parse_hex_digit(p[i]) < 0 || (p[i] >= 'A' && p[i] <= 'F'))
 			return false;
 		if (i % 2)
-			out[i / 2] |= (__u8)hex_digit(p[i]);
+			out[i / 2] |= (__u8)parse_hex_digit(p[i]);
 		else
-			out[i / 2] = (__u8)(hex_digit(p[i]) << 4);
+			out[i / 2] = (__u8)(parse_hex_digit(p[i]) << 4);
 	}
 	return true;
 }
 
-static bool field_kind(const char **next, enum rf_conn_kind *kind)
+static bool parse_kind_field(const char **next, enum rf_conn_kind *kind)
 {
 	size_t len;
-	const char *p = field(next, &len);
+	const char *p = next_name_field(next, &len);
 	unsigned k;
 
 	for (k = RF_CONN_DATA; p && k <= RF_CONN_STAT; k++) {
@@ -357,21 +370,21 @@ static bool field_kind(const char **next, enum rf_conn_kind *kind)
 	return false;
 }
 
-static bool parse_fields(struct rf_conn *conn, const char **next, uint64_t *key_id)
+static bool parse_name_fields(struct rf_conn *conn, const char **next, uint64_t *key_id)
 {
 	uint64_t volume, node, epoch;
 	__u8 incarnation[8];
 	size_t len, i;
-	const char *p = field(next, &len);
+	const char *p = next_name_field(next, &len);
 
 	if (!p || len != 3 || memcmp(p, "rf1", 3))
 		return false;
-	if (!field_kind(next, &conn->kind) || !field_decimal(next, 255, key_id) ||
-	    !field_hex(next, conn->area, RF_UUID_BYTES) ||
-	    !field_decimal(next, RF_VOLUMES_MAX - 1, &volume) ||
-	    !field_decimal(next, RF_NODES_MAX, &node) || node == 0 ||
-	    !field_hex(next, incarnation, sizeof(incarnation)) ||
-	    !field_decimal(next, UINT64_MAX, &epoch))
+	if (!parse_kind_field(next, &conn->kind) || !parse_decimal_field(next, 255, key_id) ||
+	    !parse_hex_field(next, conn->area, RF_UUID_BYTES) ||
+	    !parse_decimal_field(next, RF_VOLUMES_MAX - 1, &volume) ||
+	    !parse_decimal_field(next, RF_NODES_MAX, &node) || node == 0 ||
+	    !parse_hex_field(next, incarnation, sizeof(incarnation)) ||
+	    !parse_decimal_field(next, UINT64_MAX, &epoch))
 		return false;
 	conn->volume = (__u32)volume;
 	conn->node = (__u32)node;
@@ -384,7 +397,7 @@ static bool parse_fields(struct rf_conn *conn, const char **next, uint64_t *key_
 
 int rf_conn_parse(struct rf_conn *conn, const char *name, const struct rf_keys *keys)
 {
-	__u8 mac[MAC_BYTES], want[MAC_BYTES];
+	__u8 mac[MAC_BYTES], expected[MAC_BYTES];
 	const char *next = name;
 	const struct rf_key *key;
 	struct rf_conn c;
@@ -394,16 +407,16 @@ int rf_conn_parse(struct rf_conn *conn, const char *name, const struct rf_keys *
 	if (strnlen(name, RF_CONN_NAME_BYTES) >= RF_CONN_NAME_BYTES)
 		return -EINVAL;
 	memset(&c, 0, sizeof(c));
-	if (!parse_fields(&c, &next, &key_id) || !next)
+	if (!parse_name_fields(&c, &next, &key_id) || !next)
 		return -EINVAL;
 	signed_len = (size_t)(next - name) - 1;
-	if (!field_hex(&next, mac, sizeof(mac)) || next)
+	if (!parse_hex_field(&next, mac, sizeof(mac)) || next)
 		return -EINVAL;
 	key = rf_keys_find(keys, (__u8)key_id);
 	if (!key)
 		return -ENOKEY;
-	name_mac(want, name, signed_len, key);
-	if (sodium_memcmp(mac, want, sizeof(mac)))
+	compute_name_mac(expected, name, signed_len, key);
+	if (sodium_memcmp(mac, expected, sizeof(mac)))
 		return -EBADMSG;
 	*conn = c;
 	return 0;

@@ -6,6 +6,6 @@
 #include "daemon/control/server.h"
 
 /* As in struct rf_control_ops. */
-void rf_metrics_rows(void *daemon, rf_control_row row, void *client);
+void rf_metrics_send_rows(void *daemon, rf_control_row_fn row, void *client);
 
 #endif

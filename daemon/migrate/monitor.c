@@ -18,45 +18,45 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define LOOK_BEATS 10u
-#define LOOK_LEAST_MS 500u
-#define LOOK_MOST_MS 5000u
-#define LIMIT_NS (10000 * RF_MS_NS)
-#define SEAL_AFTER_NS \
+#define POLL_HEARTBEATS 10u
+#define POLL_MIN_MS 500u
+#define POLL_MAX_MS 5000u
+#define REQUEST_TIMEOUT_NS (10000 * RF_MS_NS)
+#define FREEZE_DELAY_NS \
 	(40 * RF_MS_NS) /* all have seen the decision, and their puts have ended */
-#define HOLD_NS (300 * RF_MS_NS)
+#define DEFER_CLIENTS_NS (300 * RF_MS_NS)
 
-static struct watch {
-	struct member *member;
+static struct change_monitor {
+	struct area_state *area_state;
 	struct rf_timer timer;
-	uint32_t reading;   /* disks */
-	uint64_t known_seq; /* of a notice that a scout has looked into */
+	uint32_t busy_disks; /* disks */
+	uint64_t known_seq;  /* of a notice that a scout has looked into */
 	uint64_t seen_seq;
-	struct rf_helper_client scout;
-	struct rf_scouted heard;
-	enum rf_consent answer;
+	struct rf_helper_client preflight;
+	struct rf_preflight_report report;
+	enum rf_consent ack;
 	uint64_t decided_ns;
-	bool ends; /* the daemon was told to; a second time would mean at once */
-} watches[RF_AREAS_MAX];
+	bool is_stopping; /* the daemon was told to; a second time would mean at once */
+} monitors[RF_AREAS_MAX];
 
-static struct fence {
+static struct fence_migration {
 	uint32_t verb; /* what it has yet to say OK to; 0 = nothing */
 	uint64_t area; /* about which */
-	bool asked;
+	bool is_pending;
 	char refusal[RF_FENCE_TEXT_BYTES];
-} fences[RF_CONFIG_VOLUMES_MAX];
+} fence_migrations[RF_CONFIG_VOLUMES_MAX];
 
-static struct rf_timer hold;
-static bool holding;
-static struct rf_op *held;
+static struct rf_timer defer_timer;
+static bool is_deferring;
+static struct rf_op *deferred_poll;
 
 /* ---- fences ---- */
 
-static void ask_fence(const struct daemon *d, uint32_t volume)
+static void send_fence_migration(const struct daemon *d, uint32_t volume)
 {
-	const struct managed *m = &d->managed[volume];
-	const struct rf_timing *t = &m->member->area.super.timing;
-	struct fence *f = &fences[volume];
+	const struct volume_state *m = &d->volume_state[volume];
+	const struct rf_timing *t = &m->area_state->area.super.timing;
+	struct fence_migration *f = &fence_migrations[volume];
 	struct rf_fence_request q = {.verb = f->verb,
 				     .incarnation = f->area,
 				     .node = d->config.node,
@@ -64,41 +64,43 @@ static void ask_fence(const struct daemon *d, uint32_t volume)
 
 	if (f->verb == RF_FENCE_MOVE) {
 		q.deadline_ns = t->grace_ms * RF_MS_NS;
-		q.epoch = (uint64_t)t->lease_ms << 32 | rf_timing_answer_ms(t);
+		q.epoch = (uint64_t)t->lease_ms << 32 | rf_timing_response_timeout_ms(t);
 	}
-	if (f->verb && !f->asked)
-		f->asked = rf_fencer_ask(m->fencer, &q, LIMIT_NS) == 0;
+	if (f->verb && !f->is_pending)
+		f->is_pending = rf_fencer_send_request(m->fencer, &q, REQUEST_TIMEOUT_NS) == 0;
 }
 
-void rf_change_fence_said(struct daemon *d, uint32_t volume, const struct rf_fence_reply *r)
+void rf_migrate_on_fence_reply(struct daemon *d, uint32_t volume,
+			       const struct rf_fence_reply *r)
 {
-	struct fence *f = &fences[volume];
+	struct fence_migration *f = &fence_migrations[volume];
 
-	f->asked = false;
+	f->is_pending = false;
 	if (r->result == RF_FENCE_OK) {
-		*f = (struct fence){.area = f->area};
+		*f = (struct fence_migration){.area = f->area};
 		return;
 	}
-	if (r->verb == RF_FENCE_MOVE && !f->refusal[0] && rf_restart_was_open(d, volume))
+	if (r->verb == RF_FENCE_MOVE && !f->refusal[0] && rf_restart_gate_was_open(d, volume))
 		rf_log(RF_LOG_ERR, "change: the fence of volume %s does not follow: %s",
 		       d->config.volume[volume].name, r->text);
 	snprintf(f->refusal, sizeof(f->refusal), "%s", r->text);
 }
 
-static enum rf_consent fences_consent(struct watch *w, const char **why)
+static enum rf_consent collect_fence_acks(struct change_monitor *w, const char **why)
 {
-	const struct daemon *d = w->member->daemon;
-	uint64_t successor = rf_uuid_short(w->heard.successor);
+	const struct daemon *d = w->area_state->daemon;
+	uint64_t new_area_id = rf_uuid_short(w->report.new_area);
 	enum rf_consent all = RF_CONSENT_YES;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		struct fence *f = &fences[i];
+		struct fence_migration *f = &fence_migrations[i];
 
-		if (d->managed[i].member != w->member)
+		if (d->volume_state[i].area_state != w->area_state)
 			continue;
-		if (f->area != successor && f->verb != RF_FENCE_MOVE && !f->asked) {
-			*f = (struct fence){.verb = RF_FENCE_PREPARE, .area = successor};
-			ask_fence(d, i);
+		if (f->area != new_area_id && f->verb != RF_FENCE_MOVE && !f->is_pending) {
+			*f = (struct fence_migration){.verb = RF_FENCE_PREPARE,
+						      .area = new_area_id};
+			send_fence_migration(d, i);
 		}
 		*why = f->refusal;
 		if (f->refusal[0])
@@ -111,167 +113,171 @@ static enum rf_consent fences_consent(struct watch *w, const char **why)
 
 /* ---- what the scout finds ---- */
 
-static void tell_core(struct watch *w, bool decided)
+static void dispatch_change_event(struct change_monitor *w, bool decided)
 {
 	struct rf_event e = {.kind = RF_EV_CHANGE,
-			     .change = {.answer = w->answer, .decided = decided}};
+			     .change = {.answer = w->ack, .decided = decided}};
 
-	memcpy(e.change.successor, w->heard.successor, RF_UUID_BYTES);
-	rf_member_event(w->member, &e);
+	memcpy(e.change.new_area, w->report.new_area, RF_UUID_BYTES);
+	rf_area_dispatch(w->area_state, &e);
 }
 
-static void proposed(struct watch *w)
+static void handle_change_proposed(struct change_monitor *w)
 {
-	const char *impossible = rf_restart_impossible(w->member->daemon), *why = w->heard.why;
-	enum rf_consent answer = w->heard.answer;
+	const char *blocker = rf_restart_blocker(w->area_state->daemon),
+		   *why = w->report.reason;
+	enum rf_consent ack = w->report.ack;
 
-	if (answer == RF_CONSENT_YES)
-		answer = fences_consent(w, &why);
-	if (answer == RF_CONSENT_YES && impossible) {
-		answer = RF_CONSENT_NO_STATE;
-		why = impossible;
+	if (ack == RF_CONSENT_YES)
+		ack = collect_fence_acks(w, &why);
+	if (ack == RF_CONSENT_YES && blocker) {
+		ack = RF_CONSENT_NO_STATE;
+		why = blocker;
 	}
-	if (answer != w->answer && answer > RF_CONSENT_YES)
+	if (ack != w->ack && ack > RF_CONSENT_YES)
 		rf_log(RF_LOG_WARNING, "change: this node cannot follow: %s", why);
-	w->answer = answer;
-	tell_core(w, false);
+	w->ack = ack;
+	dispatch_change_event(w, false);
 }
 
-static void release_clients(struct rf_timer *t, uint64_t now_ns)
+static void on_defer_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
 
 	(void)now_ns;
-	holding = false;
-	if (held)
-		rf_loop_poll(d->loop, held, rf_control_fd(d->control));
-	held = NULL;
+	is_deferring = false;
+	if (deferred_poll)
+		rf_loop_poll(d->loop, deferred_poll, rf_control_fd(d->control));
+	deferred_poll = NULL;
 }
 
-bool rf_change_holds_clients(struct rf_op *poll)
+bool rf_migrate_defer_clients(struct rf_op *poll)
 {
-	held = holding ? poll : NULL;
-	return holding;
+	deferred_poll = is_deferring ? poll : NULL;
+	return is_deferring;
 }
 
-static void decided(struct watch *w)
+static void handle_change_decided(struct change_monitor *w)
 {
-	struct daemon *d = w->member->daemon;
+	struct daemon *d = w->area_state->daemon;
 	uint64_t now = rf_loop_clock_ns();
 
 	if (!w->decided_ns) {
 		rf_log(RF_LOG_INFO, "change: decided: sealing the area on %s",
-		       w->member->area.disks.disk[0]);
+		       w->area_state->area.disks.disk[0]);
 		w->decided_ns = now;
-		holding = true;
-		rf_loop_timer(d->loop, &hold, now + HOLD_NS);
+		is_deferring = true;
+		rf_loop_set_timer(d->loop, &defer_timer, now + DEFER_CLIENTS_NS);
 	}
-	if (now - w->decided_ns >= SEAL_AFTER_NS)
-		tell_core(w, true);
+	if (now - w->decided_ns >= FREEZE_DELAY_NS)
+		dispatch_change_event(w, true);
 }
 
 /* Rule ORDER: a node that was told to stop does not come back by itself. */
-static void go(struct watch *w)
+static void restart_into_new_area(struct change_monitor *w)
 {
-	struct daemon *d = w->member->daemon;
+	struct daemon *d = w->area_state->daemon;
 	struct rf_core_self self;
 
-	rf_core_self(rf_node_core(w->member->node), &self);
-	if (self.health & RF_HEALTH_STOPPED || w->heard.found == RF_SCOUT_FENCED) {
-		w->ends = true;
+	rf_core_self(rf_node_core(w->area_state->node), &self);
+	if (self.health & RF_HEALTH_STOPPED || w->report.stage == RF_PREFLIGHT_FENCED) {
+		w->is_stopping = true;
 		rf_log(RF_LOG_WARNING,
 		       "change: the area has moved, and this node was told to stop: it leaves");
 		kill(getpid(), SIGTERM);
-	} else if (w->heard.found == RF_SCOUT_FOUNDED) {
+	} else if (w->report.stage == RF_PREFLIGHT_POPULATED) {
 		rf_restart_in_place(d, 0);
 	} else if (self.joined) {
 		rf_restart_in_place(
-			d, rf_restart_impossible(d) ? 0 : rf_uuid_short(w->heard.successor));
+			d, rf_restart_blocker(d) ? 0 : rf_uuid_short(w->report.new_area));
 	}
 }
 
-static void scouted(void *watch, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
+static void on_preflight_report(void *ctx, const struct rf_helper_request *q,
+				int fd[RF_HELPER_FDS])
 {
-	struct watch *w = watch;
+	struct change_monitor *w = ctx;
 
 	(void)q;
 	(void)fd;
-	if (w->heard.found == RF_SCOUT_NOTHING) {
+	if (w->report.stage == RF_PREFLIGHT_NONE) {
 		w->known_seq = w->seen_seq;
-		w->answer = RF_CONSENT_NONE;
-		tell_core(w, false);
-	} else if (w->ends || w->member->daemon->leaving || w->member->resuming ||
-		   w->member->halted) {
+		w->ack = RF_CONSENT_NONE;
+		dispatch_change_event(w, false);
+	} else if (w->is_stopping || w->area_state->daemon->leaving ||
+		   w->area_state->resuming || w->area_state->halted) {
 		return;
-	} else if (w->heard.found == RF_SCOUT_PROPOSED) {
-		proposed(w);
-	} else if (w->heard.found == RF_SCOUT_DECIDED) {
-		decided(w);
+	} else if (w->report.stage == RF_PREFLIGHT_PROPOSED) {
+		handle_change_proposed(w);
+	} else if (w->report.stage == RF_PREFLIGHT_DECIDED) {
+		handle_change_decided(w);
 	} else {
-		go(w);
+		restart_into_new_area(w);
 	}
 }
 
-static void scout_ended(void *watch, bool had_pending)
+static void on_preflight_exit(void *ctx, bool had_pending)
 {
 	(void)had_pending;
-	((struct watch *)watch)->heard.found = RF_SCOUT_NOTHING;
+	((struct change_monitor *)ctx)->report.stage = RF_PREFLIGHT_NONE;
 }
 
 /* ---- noticing ---- */
 
-static void anchor_read(void *member, uint32_t op, uint32_t disk, int status, bool wrote,
-			const uint8_t *data, size_t len, bool late)
+static void on_device_header_read(void *area_state, uint32_t op, uint32_t disk, int status,
+				  bool wrote, const uint8_t *data, size_t len, bool late)
 {
-	struct member *p = member;
-	struct watch *w = &watches[p->index];
-	struct rf_notice n;
+	struct area_state *p = area_state;
+	struct change_monitor *w = &monitors[p->index];
+	struct rf_change_record n;
 
 	(void)op, (void)wrote;
 	if (status != -ETIME || late)
-		w->reading &= ~(1u << disk);
-	if (status || late || len < RF_STRIDE_MIN || !rf_notice_decode(data, &n) ||
-	    !rf_uuid_same(n.id.area, rf_super_origin(&p->area.super)) ||
-	    rf_uuid_same(n.to.area, p->area.super.id.area) || n.seq <= w->known_seq)
+		w->busy_disks &= ~(1u << disk);
+	if (status || late || len < RF_STRIDE_MIN || !rf_change_record_decode(data, &n) ||
+	    !rf_uuid_equal(n.id.area, rf_super_origin(&p->area.super)) ||
+	    rf_uuid_equal(n.to.area, p->area.super.id.area) || n.seq <= w->known_seq)
 		return;
-	if (rf_helper_client_start(&w->scout, "ringfence-scout", rf_scout, p) == 0)
+	if (rf_helper_client_start(&w->preflight, "ringfence-scout", rf_preflight_main, p) == 0)
 		w->seen_seq = n.seq;
 }
 
-static void read_anchors(struct watch *w, uint64_t now_ns)
+static void read_device_headers(struct change_monitor *w, uint64_t now_ns)
 {
-	const struct rf_super *s = &w->member->area.super;
-	struct rf_disk_request q = {.done = anchor_read,
+	const struct rf_super *s = &w->area_state->area.super;
+	struct rf_disk_request q = {.done = on_device_header_read,
 				    .read_len = s->id.stride_bytes,
-				    .deadline_ns = now_ns + LIMIT_NS};
+				    .deadline_ns = now_ns + REQUEST_TIMEOUT_NS};
 	uint64_t base;
 
 	for (q.disk = 0; q.disk < s->disk_count; q.disk++) {
-		if (w->reading >> q.disk & 1 ||
-		    rf_disks_device(w->member->disks, q.disk, &base) < 0)
+		if (w->busy_disks >> q.disk & 1 ||
+		    rf_disks_device(w->area_state->disks, q.disk, &base) < 0)
 			continue;
-		q.read_offset = s->place == RF_PLACE_END ? rf_geo_copy(s)
+		q.read_offset = s->place == RF_PLACE_END ? rf_geo_backup_super(s)
 							 : 0 - base; /* from the area */
-		w->reading |= (uint32_t)(rf_disks_submit(w->member->disks, &q) == 0) << q.disk;
+		w->busy_disks |= (uint32_t)(rf_disks_submit(w->area_state->disks, &q) == 0)
+				 << q.disk;
 	}
 }
 
-static void look(struct rf_timer *t, uint64_t now_ns)
+static void on_change_poll_timer(struct rf_timer *t, uint64_t now_ns)
 {
-	struct watch *w = t->owner;
-	const struct daemon *d = w->member->daemon;
-	uint32_t ms = LOOK_BEATS * w->member->area.super.timing.heartbeat_ms;
+	struct change_monitor *w = t->owner;
+	const struct daemon *d = w->area_state->daemon;
+	uint32_t ms = POLL_HEARTBEATS * w->area_state->area.super.timing.heartbeat_ms;
 
-	rf_replace_reap();
-	if (w->member->halted || d->leaving)
+	rf_reexec_reap_children();
+	if (w->area_state->halted || d->leaving)
 		return;
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (d->managed[i].member == w->member &&
-		    (fences[i].verb == RF_FENCE_MOVE || w->heard.found == RF_SCOUT_PROPOSED))
-			ask_fence(d, i);
-	read_anchors(w, now_ns);
-	ms = ms < LOOK_LEAST_MS ? LOOK_LEAST_MS : ms > LOOK_MOST_MS ? LOOK_MOST_MS : ms;
-	rf_loop_timer(d->loop, t, now_ns + ms * RF_MS_NS);
+		if (d->volume_state[i].area_state == w->area_state &&
+		    (fence_migrations[i].verb == RF_FENCE_MOVE ||
+		     w->report.stage == RF_PREFLIGHT_PROPOSED))
+			send_fence_migration(d, i);
+	read_device_headers(w, now_ns);
+	ms = ms < POLL_MIN_MS ? POLL_MIN_MS : ms > POLL_MAX_MS ? POLL_MAX_MS : ms;
+	rf_loop_set_timer(d->loop, t, now_ns + ms * RF_MS_NS);
 }
 
 int rf_migrate_protect_buffers(const struct daemon *d, const struct iovec *buffers)
@@ -281,46 +287,48 @@ int rf_migrate_protect_buffers(const struct daemon *d, const struct iovec *buffe
 		       : 0;
 }
 
-void rf_change_attach(struct daemon *d)
+void rf_migrate_attach(struct daemon *d)
 {
-	static const struct rf_helper_ops ops = {.on_reply = scouted, .on_exit = scout_ended};
+	static const struct rf_helper_ops ops = {.on_reply = on_preflight_report,
+						 .on_exit = on_preflight_exit};
 
-	hold = (struct rf_timer){.fire = release_clients, .owner = d};
+	defer_timer = (struct rf_timer){.fire = on_defer_timer, .owner = d};
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		const struct rf_super *s = &d->managed[i].member->area.super;
+		const struct rf_super *s = &d->volume_state[i].area_state->area.super;
 
-		fences[i] = (struct fence){.verb = s->changes ? RF_FENCE_MOVE : 0,
-					   .area = rf_uuid_short(s->id.area)};
+		fence_migrations[i] =
+			(struct fence_migration){.verb = s->changes ? RF_FENCE_MOVE : 0,
+						 .area = rf_uuid_short(s->id.area)};
 	}
-	for (uint32_t i = 0; i < d->members && d->restart; i++) {
-		struct watch *w = &watches[i];
+	for (uint32_t i = 0; i < d->areas && d->restart; i++) {
+		struct change_monitor *w = &monitors[i];
 
-		w->member = d->member[i];
-		w->timer = (struct rf_timer){.fire = look, .owner = w};
-		w->scout = (struct rf_helper_client){.ops = &ops,
-						     .ctx = w,
-						     .reply = &w->heard,
-						     .reply_bytes = sizeof(w->heard)};
-		rf_helper_client_attach(&w->scout, d->loop);
-		look(&w->timer, rf_loop_clock_ns());
+		w->area_state = d->area_state[i];
+		w->timer = (struct rf_timer){.fire = on_change_poll_timer, .owner = w};
+		w->preflight = (struct rf_helper_client){.ops = &ops,
+							 .ctx = w,
+							 .reply = &w->report,
+							 .reply_bytes = sizeof(w->report)};
+		rf_helper_client_attach(&w->preflight, d->loop);
+		on_change_poll_timer(&w->timer, rf_loop_clock_ns());
 	}
 }
 
-void rf_change_status(const struct member *p, char *text, size_t bytes)
+void rf_migrate_describe_status(const struct area_state *p, char *text, size_t bytes)
 {
-	const struct watch *w = &watches[p->index];
+	const struct change_monitor *w = &monitors[p->index];
 	struct rf_core_self self;
 
 	rf_core_self(rf_node_core(p->node), &self);
-	if (self.sealed || w->heard.found >= RF_SCOUT_DECIDED)
+	if (self.frozen || w->report.stage >= RF_PREFLIGHT_DECIDED)
 		snprintf(text, bytes,
 			 "a change is decided, and this node has yet to reach the new area: "
 			 "see `ringfence change`");
-	else if (w->heard.found == RF_SCOUT_PROPOSED)
+	else if (w->report.stage == RF_PREFLIGHT_PROPOSED)
 		snprintf(text, bytes, "a change is proposed and not begun%s",
-			 w->answer > RF_CONSENT_YES ? "; this node cannot follow: see its log"
-						    : "");
-	else if (self.settling)
+			 w->ack > RF_CONSENT_YES ? "; this node cannot follow: see its log"
+						 : "");
+	else if (self.waits_for_old_area)
 		snprintf(text, bytes,
 			 "a change is made; leases of the old area are running out");
 }

@@ -11,38 +11,41 @@
 #include <string.h>
 
 /* Where the predecessor cannot be read, anybody may have had a lease. */
-static void note_leases(struct member *p, struct rf_route *r)
+static void load_old_leases(struct area_state *p, struct rf_redirect *r)
 {
-	uint32_t sealed =
-		r->from.present ? rf_legacy_sealed(&r->from.store, p->area.super.id.area) : 0;
+	uint32_t frozen = r->old_area.present ? rf_migrate_frozen_disks(&r->old_area.store,
+									p->area.super.id.area)
+					      : 0;
 
-	memset(p->old.open, 0xff, sizeof(p->old.open));
-	p->old.expiry_ms = p->old.settle_ms = r->notice.settle_ms;
-	if (sealed)
-		rf_legacy_leases(&r->from.store, sealed, &p->old);
+	memset(p->old_leases.open, 0xff, sizeof(p->old_leases.open));
+	p->old_leases.expiry_ms = p->old_leases.quiesce_ms = r->record.settle_ms;
+	if (frozen)
+		rf_migrate_read_leases(&r->old_area.store, frozen, &p->old_leases);
 }
 
-static const char *arrive(struct member *p, struct rf_route *r)
+static const char *switch_area_at_startup(struct area_state *p, struct rf_redirect *r)
 {
 	const struct daemon *d = p->daemon;
 
-	if (!rf_uuid_same(r->notice.to.area, p->area.super.id.area) || !r->to.present)
+	if (!rf_uuid_equal(r->record.to.area, p->area.super.id.area) || !r->new_area.present)
 		return "the notice of the change is not what it was a moment ago";
-	if (r->progress == RF_PROGRESS_SETTLED)
-		return p->crosses ? "the change is over" : NULL;
-	note_leases(p, r);
-	if (!p->crosses)
-		return r->progress == RF_PROGRESS_COPY ? "it has no incarnation to bring"
-						       : NULL;
-	if (!r->from.present)
+	if (r->progress == RF_PROGRESS_COMPLETE)
+		return p->is_switching ? "the change is over" : NULL;
+	load_old_leases(p, r);
+	if (!p->is_switching)
+		return r->progress == RF_PROGRESS_COPIED ? "it has no incarnation to bring"
+							 : NULL;
+	if (!r->old_area.present)
 		return "the old area cannot be read";
-	/* rule DOUBT: who joins under this id, or takes this place, waits for longer */
-	r->to.write_deadline_ns = rf_boot_ns() + p->old.settle_ms * RF_MS_NS;
-	return rf_cross(&r->from.store, &r->to.store, d->config.node,
-			rf_kept_life(d->restart->kept, p->index), rf_boot_ns());
+	/* rule VERIFY_AFTER_STALL: who joins under this id, or takes this place, waits for
+	 * longer */
+	r->new_area.write_deadline_ns = rf_boot_ns() + p->old_leases.quiesce_ms * RF_MS_NS;
+	return rf_switch_area(&r->old_area.store, &r->new_area.store, d->config.node,
+			      rf_checkpoint_current_core(d->restart->checkpoint, p->index),
+			      rf_boot_ns());
 }
 
-static void warn_of_paths(const struct member *p)
+static void warn_about_moved_area(const struct area_state *p)
 {
 	char list[RF_DISKS_MAX * (RF_CONFIG_PATH_BYTES + 2)] = "", *at = list;
 
@@ -51,30 +54,31 @@ static void warn_of_paths(const struct member *p)
 	rf_log(RF_LOG_WARNING,
 	       "change: the area of %s has moved: write `area = %s` into %s before an old disk "
 	       "is taken away",
-	       p->daemon->config.area[p->index].disk[0], list, rf_scout_config);
+	       p->daemon->config.area[p->index].disk[0], list, rf_preflight_config_path);
 }
 
-void rf_change_arrive(struct daemon *d, const char *config_path)
+void rf_migrate_switch_areas(struct daemon *d, const char *config_path)
 {
-	rf_scout_config = config_path;
-	for (uint32_t i = 0; i < d->members; i++) {
-		struct member *p = d->member[i];
-		struct rf_route r;
+	rf_preflight_config_path = config_path;
+	for (uint32_t i = 0; i < d->areas; i++) {
+		struct area_state *p = d->area_state[i];
+		struct rf_redirect r;
 		const char *why;
 
 		if (p->area.is_relocated)
-			warn_of_paths(p);
+			warn_about_moved_area(p);
 		if (!p->area.is_migrating)
 			continue;
 		/* as configured: what this host calls the old disks */
-		rf_route_find_listed(&r, &d->config.area[i], p->crosses ? RF_ROUTE_WRITE : 0);
-		why = arrive(p, &r);
-		rf_route_close(&r);
+		rf_route_find_listed(&r, &d->config.area[i],
+				     p->is_switching ? RF_REDIRECT_WRITE : 0);
+		why = switch_area_at_startup(p, &r);
+		rf_redirect_close(&r);
 		if (why) {
 			rf_log(RF_LOG_ERR,
 			       "change: this node does not cross, and joins anew: %s", why);
 			rf_restart_in_place(d, 0);
-		} else if (p->crosses) {
+		} else if (p->is_switching) {
 			rf_log(RF_LOG_INFO, "change: crossed to the new area on %s",
 			       p->area.disks.disk[0]);
 		}

@@ -5,63 +5,66 @@
 
 #include <stdlib.h>
 
-struct crossing {
+struct area_switch {
 	struct rf_store *from, *to;
 	uint32_t node;
-	struct rf_life *life;
-	uint32_t sealed; /* disks of `from` */
-	uint32_t good;   /* disks of `to` on which nothing has failed */
+	struct rf_core_checkpoint *checkpoint;
+	uint32_t frozen_disks; /* disks of `from` */
+	uint32_t good_disks;   /* disks of `to` on which nothing has failed */
 };
 
-bool rf_cross_readable(struct rf_store *from, uint32_t disks, const uint8_t *successor)
+bool rf_switch_can_read_old_area(struct rf_store *from, uint32_t disks,
+				 const uint8_t *new_area_id)
 {
-	struct rf_legacy l;
+	struct rf_migrated_state l;
 	bool good = true;
 
 	for (uint32_t v = 0; v < from->super.volumes && good; v++) {
-		good = rf_legacy_volume(from, disks, successor, v, &l);
+		good = rf_migrate_read_volume(from, disks, new_area_id, v, &l);
 		free(l.state.payload);
 	}
 	return good;
 }
 
 /* An earlier incarnation may have come this far, and no ballot goes back. */
-static void carry_epoch(struct crossing *x, uint32_t volume, uint64_t epoch)
+static void migrate_epoch(struct area_switch *x, uint32_t volume, uint64_t epoch)
 {
-	const struct rf_place at = {RF_KIND_BALLOT, volume, x->node, 0};
-	union rf_twin there;
-	struct rf_ballot *mine = &there.ballot;
+	const struct rf_record_id at = {RF_KIND_BALLOT, volume, x->node, 0};
+	union rf_decoded_record stored;
+	struct rf_ballot *ballot = &stored.ballot;
 
-	x->good &= rf_store_get(x->to, at, &there);
-	if (RF_RULE(CARRY_EPOCH, epoch >= mine->instance))
-		*mine = rf_legacy_ballot(epoch, x->node, mine->seq + 1);
-	x->good = rf_store_put(x->to, x->good, at, mine);
-	x->life->volume[volume].ballot = rf_life_ballot_of(mine);
+	x->good_disks &= rf_store_get(x->to, at, &stored);
+	if (RF_RULE(MIGRATE_EPOCH, epoch >= ballot->instance))
+		*ballot = rf_migrate_make_ballot(epoch, x->node, ballot->seq + 1);
+	x->good_disks = rf_store_put(x->to, x->good_disks, at, ballot);
+	x->checkpoint->volume[volume].ballot = rf_checkpoint_pack_ballot(ballot);
 }
 
 /* Half 0 may hold the copy. A put that the seal cut off comes to light here, or never. */
-static void carry_state(struct crossing *x, uint32_t volume, const struct rf_newest *state)
+static void migrate_state(struct area_switch *x, uint32_t volume,
+			  const struct rf_newest_state *state)
 {
-	struct rf_life_volume *l = &x->life->volume[volume];
+	struct rf_checkpoint_volume *l = &x->checkpoint->volume[volume];
 
-	if (!RF_RULE(CARRY_STATE, state->epoch))
+	if (!RF_RULE(MIGRATE_STATE, state->epoch))
 		return;
-	x->good = rf_store_put_state(
-		x->to, x->good, (struct rf_place){RF_KIND_STATE, volume, x->node, 1}, state);
+	x->good_disks = rf_store_put_state(
+		x->to, x->good_disks, (struct rf_record_id){RF_KIND_STATE, volume, x->node, 1},
+		state);
 	if (state->epoch == l->epoch && state->version > l->state_committed)
 		l->state_committed = state->version;
 }
 
 /* It may have begun or ended since the copy was made. */
-static void carry_leadership(struct crossing *x, uint32_t volume, uint64_t newest)
+static void migrate_leadership(struct area_switch *x, uint32_t volume, uint64_t newest)
 {
-	struct rf_life_volume *l = &x->life->volume[volume];
+	struct rf_checkpoint_volume *l = &x->checkpoint->volume[volume];
 	const struct rf_super *s = &x->to->super;
-	const struct rf_place entry = {RF_KIND_HISTORY, volume,
-				       (uint32_t)(l->epoch % s->history), 0};
+	const struct rf_record_id entry = {RF_KIND_HISTORY, volume,
+					   (uint32_t)(l->epoch % s->history), 0};
 	const struct rf_epoch sector = {.seq = ++l->sector_seq,
 					.epoch = l->epoch,
-					.incarnation = x->life->incarnation,
+					.incarnation = x->checkpoint->incarnation,
 					.unix_ns = l->history.start_unix_ns,
 					.owner = x->node,
 					.state = RF_EPOCH_CLAIMED};
@@ -69,21 +72,23 @@ static void carry_leadership(struct crossing *x, uint32_t volume, uint64_t newes
 	if (l->history.prev_owner > s->id.nodes)
 		l->history.prev_owner = 0;
 	if (l->open && l->epoch == newest)
-		x->good = rf_store_put(x->to, x->good,
-				       (struct rf_place){RF_KIND_EPOCH, volume, 0, 0}, &sector);
+		x->good_disks = rf_store_put(x->to, x->good_disks,
+					     (struct rf_record_id){RF_KIND_EPOCH, volume, 0, 0},
+					     &sector);
 	if (l->epoch && l->history.epoch == l->epoch && l->epoch + s->history > newest)
-		x->good = rf_store_put(x->to, x->good, entry, &l->history);
+		x->good_disks = rf_store_put(x->to, x->good_disks, entry, &l->history);
 }
 
-static bool carry_volume(struct crossing *x, uint32_t volume)
+static bool migrate_volume(struct area_switch *x, uint32_t volume)
 {
-	struct rf_legacy l;
-	bool read = rf_legacy_volume(x->from, x->sealed, x->to->super.id.area, volume, &l);
+	struct rf_migrated_state l;
+	bool read = rf_migrate_read_volume(x->from, x->frozen_disks, x->to->super.id.area,
+					   volume, &l);
 
 	if (read) {
-		carry_epoch(x, volume, l.epoch);
-		carry_state(x, volume, &l.state);
-		carry_leadership(x, volume, l.epoch);
+		migrate_epoch(x, volume, l.epoch);
+		migrate_state(x, volume, &l.state);
+		migrate_leadership(x, volume, l.epoch);
 	}
 	free(l.state.payload);
 	return read;
@@ -91,61 +96,63 @@ static bool carry_volume(struct crossing *x, uint32_t volume)
 
 /* Counted on from the copy: whoever joins later may find nothing else, and must get beyond it.
  */
-static void carry_slot(struct crossing *x, const struct rf_slot *copy)
+static void migrate_slot(struct area_switch *x, const struct rf_slot *copy)
 {
-	struct rf_life *life = x->life;
+	struct rf_core_checkpoint *checkpoint = x->checkpoint;
 	struct rf_slot s = {0};
 
-	rf_slot_decode(life->slot, &x->from->super.id, x->node, &s);
-	rf_legacy_slot(&s, &x->to->super);
+	rf_slot_decode(checkpoint->slot, &x->from->super.id, x->node, &s);
+	rf_migrate_convert_slot(&s, &x->to->super);
 	s.seq = copy->seq + 1;
 	s.generation = copy->generation + (copy->incarnation != s.incarnation);
-	rf_slot_encode(life->slot, &x->to->super.id, x->node, &s);
-	x->good = rf_store_put(x->to, x->good, (struct rf_place){RF_KIND_SLOT, 0, x->node, 0},
-			       &s);
-	life->old_incarnation = copy->incarnation;
-	life->old_generation = copy->generation;
-	life->old_seq = copy->seq;
+	rf_slot_encode(checkpoint->slot, &x->to->super.id, x->node, &s);
+	x->good_disks = rf_store_put(x->to, x->good_disks,
+				     (struct rf_record_id){RF_KIND_SLOT, 0, x->node, 0}, &s);
+	checkpoint->old_incarnation = copy->incarnation;
+	checkpoint->old_generation = copy->generation;
+	checkpoint->old_seq = copy->seq;
 	for (uint32_t d = 0; d < RF_DISKS_MAX; d++)
-		life->durable[d] = x->good >> d & 1 ? s.seq : 0;
-	life->slot_in_flight = (uint8_t)(((1u << x->to->super.disk_count) - 1) & ~x->good);
-	life->rest_in_flight = life->slot_in_flight; /* rule ERROR_GHOST */
+		checkpoint->durable[d] = x->good_disks >> d & 1 ? s.seq : 0;
+	checkpoint->slot_in_flight =
+		(uint8_t)(((1u << x->to->super.disk_count) - 1) & ~x->good_disks);
+	checkpoint->other_in_flight = checkpoint->slot_in_flight; /* rule FAILED_WRITE_BUSY */
 }
 
-bool rf_told_to_stop(struct rf_store *s, uint32_t node, uint64_t incarnation)
+bool rf_has_stop_request(struct rf_store *s, uint32_t node, uint64_t incarnation)
 {
-	union rf_twin t;
+	union rf_decoded_record t;
 
 	return node <= s->super.id.nodes &&
-	       rf_store_get(s, (struct rf_place){RF_KIND_MAILBOX, 0, node, 0}, &t) &&
+	       rf_store_get(s, (struct rf_record_id){RF_KIND_MAILBOX, 0, node, 0}, &t) &&
 	       t.mailbox.order == RF_ORDER_STOP && t.mailbox.incarnation == incarnation;
 }
 
-const char *rf_cross(struct rf_store *from, struct rf_store *to, uint32_t node,
-		     struct rf_life *life, uint64_t now_ns)
+const char *rf_switch_area(struct rf_store *from, struct rf_store *to, uint32_t node,
+			   struct rf_core_checkpoint *checkpoint, uint64_t now_ns)
 {
-	struct crossing x = {from, to, node, life, rf_legacy_sealed(from, to->super.id.area),
-			     0};
+	struct area_switch x = {
+		from, to, node, checkpoint, rf_migrate_frozen_disks(from, to->super.id.area),
+		0};
 	uint64_t latest_ns = now_ns + to->super.timing.lease_ms * RF_MS_NS;
-	union rf_twin copy;
+	union rf_decoded_record copy;
 
-	life->resumable = false;
-	if (rf_told_to_stop(from, node, life->incarnation))
+	checkpoint->resumable = false;
+	if (rf_has_stop_request(from, node, checkpoint->incarnation))
 		return "it was told to stop";
-	x.good = rf_store_get(to, (struct rf_place){RF_KIND_SLOT, 0, node, 0}, &copy);
-	if (!rf_store_most(to, x.good))
+	x.good_disks = rf_store_get(to, (struct rf_record_id){RF_KIND_SLOT, 0, node, 0}, &copy);
+	if (!rf_store_is_majority(to, x.good_disks))
 		return "its slot in the new area cannot be read. If that lasts, start another "
 		       "node, or see --abandon in ringfence-change(8)";
 	if (!(copy.slot.change & RF_CHANGE_COPIED))
 		return "its slot in the new area is in use";
 	for (uint32_t v = 0; v < from->super.volumes; v++) {
-		if (!carry_volume(&x, v))
+		if (!migrate_volume(&x, v))
 			return "the old area cannot be read";
-		if (life->volume[v].deadline_ns > latest_ns)
-			life->volume[v].deadline_ns = latest_ns;
+		if (checkpoint->volume[v].deadline_ns > latest_ns)
+			checkpoint->volume[v].deadline_ns = latest_ns;
 	}
-	if (rf_store_most(to, x.good))
-		carry_slot(&x, &copy.slot);
-	life->resumable = rf_store_most(to, x.good);
-	return life->resumable ? NULL : "the new area cannot be written in time";
+	if (rf_store_is_majority(to, x.good_disks))
+		migrate_slot(&x, &copy.slot);
+	checkpoint->resumable = rf_store_is_majority(to, x.good_disks);
+	return checkpoint->resumable ? NULL : "the new area cannot be written in time";
 }

@@ -10,38 +10,38 @@
 #include "daemon/lib/sys/secret.h"
 #include "aead.h"
 
-#define WINDOW 64u
+#define REPLAY_WINDOW 64u
 #define KEYS_BYTES (RF_KEYS_MAX * sizeof(struct rf_key))
 
 /* Counters of one incarnation: the highest seen, and the 64 below it. */
-struct window {
+struct replay_window {
 	uint64_t incarnation, highest, seen;
 };
 
 /* The incarnation that the disk names, and the newest other one: replays of old incarnations
  * can only push each other out, never the window of the present one. */
-struct sender {
-	struct window now, other;
+struct sender_windows {
+	struct replay_window current, other;
 };
 
-struct area {
+struct aead_area {
 	uint8_t uuid[RF_UUID_BYTES];
 	uint32_t node, nodes;
 	uint64_t incarnation; /* mine */
-	struct sender sender[RF_NODES_MAX + 1];
+	struct sender_windows sender[RF_NODES_MAX + 1];
 };
 
-struct rf_seal {
+struct rf_aead {
 	unsigned keys, areas;
 	struct rf_key *key; /* subkeys, KEYS_BYTES of sys/secret.h */
 	uint64_t incarnation, counter, salt;
-	struct area *area;
-	bool copies;
+	struct aead_area *area;
+	bool expects_duplicates;
 };
 
-int rf_seal_open(struct rf_seal **seal, uint64_t incarnation, uint64_t salt)
+int rf_aead_create(struct rf_aead **aead, uint64_t incarnation, uint64_t salt)
 {
-	struct rf_seal *s;
+	struct rf_aead *s;
 
 	_Static_assert(crypto_aead_xchacha20poly1305_ietf_ABYTES == RF_WIRE_TAG_BYTES, "tag");
 	_Static_assert(crypto_aead_xchacha20poly1305_ietf_NPUBBYTES == 24, "nonce");
@@ -53,16 +53,16 @@ int rf_seal_open(struct rf_seal **seal, uint64_t incarnation, uint64_t salt)
 	s->area = calloc(RF_AREAS_MAX, sizeof(*s->area));
 	s->key = rf_secret_new(KEYS_BYTES);
 	if (!s->area || !s->key) {
-		rf_seal_free(s);
+		rf_aead_free(s);
 		return -ENOMEM;
 	}
 	s->incarnation = incarnation;
 	s->salt = salt;
-	*seal = s;
+	*aead = s;
 	return 0;
 }
 
-void rf_seal_free(struct rf_seal *s)
+void rf_aead_free(struct rf_aead *s)
 {
 	if (s->key)
 		rf_secret_free(s->key, KEYS_BYTES);
@@ -70,7 +70,7 @@ void rf_seal_free(struct rf_seal *s)
 	free(s);
 }
 
-void rf_seal_keys(struct rf_seal *s, const struct rf_keys *keys)
+void rf_aead_set_keys(struct rf_aead *s, const struct rf_keys *keys)
 {
 	s->keys = keys->count;
 	for (unsigned i = 0; i < keys->count; i++) {
@@ -80,15 +80,15 @@ void rf_seal_keys(struct rf_seal *s, const struct rf_keys *keys)
 	}
 }
 
-void rf_seal_copies(struct rf_seal *s, bool expected)
+void rf_aead_expect_duplicates(struct rf_aead *s, bool expected)
 {
-	s->copies = expected;
+	s->expects_duplicates = expected;
 }
 
-int rf_seal_area(struct rf_seal *s, const uint8_t area[RF_UUID_BYTES], uint32_t node,
-		 uint32_t nodes)
+int rf_aead_add_area(struct rf_aead *s, const uint8_t area[RF_UUID_BYTES], uint32_t node,
+		     uint32_t nodes)
 {
-	struct area *a;
+	struct aead_area *a;
 
 	if (s->areas == RF_AREAS_MAX)
 		return -ENOSPC;
@@ -100,31 +100,32 @@ int rf_seal_area(struct rf_seal *s, const uint8_t area[RF_UUID_BYTES], uint32_t 
 	return 0;
 }
 
-void rf_seal_resume(struct rf_seal *s, unsigned area, uint64_t incarnation, uint64_t count)
+void rf_aead_resume(struct rf_aead *s, unsigned area, uint64_t incarnation, uint64_t count)
 {
 	s->area[area].incarnation = incarnation;
 	s->counter = count;
 }
 
-uint64_t rf_seal_count(const struct rf_seal *s)
+uint64_t rf_aead_counter(const struct rf_aead *s)
 {
 	return s->counter;
 }
 
-void rf_seal_life(struct rf_seal *s, unsigned area, uint32_t node, uint64_t incarnation)
+void rf_aead_set_incarnation(struct rf_aead *s, unsigned area, uint32_t node,
+			     uint64_t incarnation)
 {
-	struct sender *x = &s->area[area].sender[node];
+	struct sender_windows *x = &s->area[area].sender[node];
 
-	if (x->now.incarnation == incarnation)
+	if (x->current.incarnation == incarnation)
 		return;
 	if (x->other.incarnation == incarnation) {
-		struct window w = x->now;
+		struct replay_window w = x->current;
 
-		x->now = x->other;
+		x->current = x->other;
 		x->other = w;
 	} else {
-		x->other = x->now;
-		x->now = (struct window){.incarnation = incarnation};
+		x->other = x->current;
+		x->current = (struct replay_window){.incarnation = incarnation};
 	}
 }
 
@@ -135,18 +136,18 @@ void rf_seal_life(struct rf_seal *s, unsigned area, uint32_t node, uint64_t inca
  * its nonces a second time. The kernel's random numbers do not come again: it hears of that
  * from the hypervisor by itself (vmgenid, since 5.18), whatever it tells user space.
  */
-static uint64_t fresh_salt(const struct rf_seal *s)
+static uint64_t random_salt(const struct rf_aead *s)
 {
 	uint64_t salt;
 
 	return getrandom(&salt, sizeof(salt), GRND_NONBLOCK) == sizeof(salt) ? salt : s->salt;
 }
 
-size_t rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
-		     const uint8_t *message, size_t len)
+size_t rf_aead_encrypt(struct rf_aead *s, unsigned area, uint8_t *datagram,
+		       const uint8_t *message, size_t len)
 {
 	struct rf_wire_envelope e = {0};
-	unsigned long long sealed;
+	unsigned long long encrypted_len;
 
 	if (len > RF_MESSAGE_BYTES || area >= s->areas || !s->keys)
 		return 0;
@@ -156,18 +157,19 @@ size_t rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
 	memcpy(e.area, s->area[area].uuid, RF_UUID_BYTES);
 	e.incarnation = htole64(s->area[area].incarnation);
 	e.counter = htole64(++s->counter);
-	e.salt = htole64(fresh_salt(s));
+	e.salt = htole64(random_salt(s));
 	memcpy(datagram, &e, sizeof(e));
 	crypto_aead_xchacha20poly1305_ietf_encrypt(
-		datagram + sizeof(e), &sealed, message, len, (const uint8_t *)&e, sizeof(e),
-		NULL, (const uint8_t *)&e + offsetof(struct rf_wire_envelope, incarnation),
+		datagram + sizeof(e), &encrypted_len, message, len, (const uint8_t *)&e,
+		sizeof(e), NULL,
+		(const uint8_t *)&e + offsetof(struct rf_wire_envelope, incarnation),
 		s->key[0].bytes);
-	return sizeof(e) + (size_t)sealed;
+	return sizeof(e) + (size_t)encrypted_len;
 }
 
 /* ---- opening ---- */
 
-static const struct rf_key *key_of(const struct rf_seal *s, uint8_t id)
+static const struct rf_key *find_subkey(const struct rf_aead *s, uint8_t id)
 {
 	for (unsigned i = 0; i < s->keys; i++)
 		if (s->key[i].id == id)
@@ -175,7 +177,7 @@ static const struct rf_key *key_of(const struct rf_seal *s, uint8_t id)
 	return NULL;
 }
 
-static int area_of(const struct rf_seal *s, const struct rf_wire_envelope *e)
+static int find_envelope_area(const struct rf_aead *s, const struct rf_wire_envelope *e)
 {
 	uint32_t sender = le16toh(e->sender);
 
@@ -185,87 +187,88 @@ static int area_of(const struct rf_seal *s, const struct rf_wire_envelope *e)
 	return -1;
 }
 
-enum freshness { NEW, SEEN, TOO_OLD };
+enum replay_status { COUNTER_NEW, COUNTER_SEEN, COUNTER_TOO_OLD };
 
 /* Is the counter new in this window? Then it is not any more. */
-static enum freshness fresh(struct window *w, uint64_t counter)
+static enum replay_status check_replay_window(struct replay_window *w, uint64_t counter)
 {
-	uint64_t back;
+	uint64_t behind;
 
 	if (counter > w->highest) {
 		uint64_t ahead = counter - w->highest;
 
-		w->seen = ahead >= WINDOW ? 0 : w->seen << ahead;
+		w->seen = ahead >= REPLAY_WINDOW ? 0 : w->seen << ahead;
 		w->seen |= 1;
 		w->highest = counter;
-		return NEW;
+		return COUNTER_NEW;
 	}
-	back = w->highest - counter;
-	if (back >= WINDOW)
-		return TOO_OLD;
-	if (w->seen >> back & 1)
-		return SEEN;
-	w->seen |= 1ull << back;
-	return NEW;
+	behind = w->highest - counter;
+	if (behind >= REPLAY_WINDOW)
+		return COUNTER_TOO_OLD;
+	if (w->seen >> behind & 1)
+		return COUNTER_SEEN;
+	w->seen |= 1ull << behind;
+	return COUNTER_NEW;
 }
 
-static enum freshness fresh_of(struct sender *x, uint64_t incarnation, uint64_t counter)
+static enum replay_status check_replay(struct sender_windows *x, uint64_t incarnation,
+				       uint64_t counter)
 {
-	if (x->now.incarnation == incarnation)
-		return fresh(&x->now, counter);
+	if (x->current.incarnation == incarnation)
+		return check_replay_window(&x->current, counter);
 	if (x->other.incarnation != incarnation)
-		x->other = (struct window){.incarnation = incarnation};
-	return fresh(&x->other, counter);
+		x->other = (struct replay_window){.incarnation = incarnation};
+	return check_replay_window(&x->other, counter);
 }
 
-static int reject_as(enum rf_reject *reject, enum rf_reject why)
+static int reject_datagram(enum rf_reject *reject, enum rf_reject why)
 {
 	*reject = why;
 	return -1;
 }
 
-int rf_seal_unseal(struct rf_seal *s, const uint8_t *datagram, size_t len, uint8_t *message,
-		   struct rf_unsealed *out, enum rf_reject *reject)
+int rf_aead_decrypt(struct rf_aead *s, const uint8_t *datagram, size_t len, uint8_t *message,
+		    struct rf_datagram_info *out, enum rf_reject *reject)
 {
-	const size_t least = sizeof(struct rf_wire_envelope) + RF_WIRE_TAG_BYTES;
+	const size_t min_len = sizeof(struct rf_wire_envelope) + RF_WIRE_TAG_BYTES;
 	struct rf_wire_envelope e;
-	unsigned long long opened;
+	unsigned long long decrypted_len;
 	const struct rf_key *key;
 	int area;
 
-	if (len < least || len > least + RF_MESSAGE_BYTES)
-		return reject_as(reject, RF_REJECT_SHORT);
+	if (len < min_len || len > min_len + RF_MESSAGE_BYTES)
+		return reject_datagram(reject, RF_REJECT_SHORT);
 	memcpy(&e, datagram, sizeof(e));
 	if (le32toh(e.magic) != RF_WIRE_MAGIC || e.zero)
-		return reject_as(reject, RF_REJECT_MAGIC);
-	area = area_of(s, &e);
+		return reject_datagram(reject, RF_REJECT_MAGIC);
+	area = find_envelope_area(s, &e);
 	if (area < 0)
-		return reject_as(reject, RF_REJECT_AREA);
+		return reject_datagram(reject, RF_REJECT_AREA);
 	out->area = (unsigned)area;
 	out->from = le16toh(e.sender);
 	out->key_id = e.key_id;
-	key = key_of(s, e.key_id);
+	key = find_subkey(s, e.key_id);
 	if (!key)
-		return reject_as(reject, RF_REJECT_KEY);
+		return reject_datagram(reject, RF_REJECT_KEY);
 	if (crypto_aead_xchacha20poly1305_ietf_decrypt(
-		    message, &opened, NULL, datagram + sizeof(e), len - sizeof(e),
+		    message, &decrypted_len, NULL, datagram + sizeof(e), len - sizeof(e),
 		    (const uint8_t *)&e, sizeof(e),
 		    (const uint8_t *)&e + offsetof(struct rf_wire_envelope, incarnation),
 		    key->bytes) != 0)
-		return reject_as(reject, RF_REJECT_SEAL);
+		return reject_datagram(reject, RF_REJECT_SEAL);
 	out->incarnation = le64toh(e.incarnation);
-	out->len = (size_t)opened;
+	out->len = (size_t)decrypted_len;
 	if (out->incarnation == s->area[area].incarnation)
 		return 1;                    /* my own, come back by multicast */
 	if (out->from == s->area[area].node) /* an earlier incarnation of mine */
-		return reject_as(reject, RF_REJECT_LIFE);
-	switch (fresh_of(&s->area[area].sender[out->from], out->incarnation,
-			 le64toh(e.counter))) {
-	case NEW:
+		return reject_datagram(reject, RF_REJECT_LIFE);
+	switch (check_replay(&s->area[area].sender[out->from], out->incarnation,
+			     le64toh(e.counter))) {
+	case COUNTER_NEW:
 		return 0;
-	case SEEN:
-		return s->copies ? 1 : reject_as(reject, RF_REJECT_REPLAY);
+	case COUNTER_SEEN:
+		return s->expects_duplicates ? 1 : reject_datagram(reject, RF_REJECT_REPLAY);
 	default:
-		return reject_as(reject, RF_REJECT_REPLAY);
+		return reject_datagram(reject, RF_REJECT_REPLAY);
 	}
 }

@@ -9,19 +9,19 @@
 
 #include "net.h"
 
-#define RF_LAST_WILLS 2u /* of an area, to choose from */
+#define RF_EXIT_MESSAGE_KINDS 2u /* of an area, to choose from */
 
-struct rf_last_will;
+struct rf_exit_messages;
 
 /* Before the stand-in is started. 0 or -errno. */
-int rf_last_will_start(struct rf_last_will **will);
+int rf_exit_message_create(struct rf_exit_messages **messages);
 /* From here on they can be sent. */
-void rf_last_will_net(struct rf_last_will *will, const struct rf_net *net);
+void rf_exit_message_set_net(struct rf_exit_messages *messages, const struct rf_net *net);
 /* The newest counts. len 0: none, this node has left. */
-void rf_last_will_set(struct rf_last_will *will, unsigned area, unsigned which,
-		      const uint8_t *datagram, size_t len);
+void rf_exit_message_set(struct rf_exit_messages *messages, unsigned area, unsigned kind,
+			 const uint8_t *datagram, size_t len);
 /* In the stand-in. The two sockets: IPv4, IPv6; -1 = none. */
-int *rf_last_will_sockets(struct rf_last_will *will);
-void rf_last_will_send(struct rf_last_will *will, unsigned area, unsigned which);
+int *rf_exit_message_sockets(struct rf_exit_messages *messages);
+void rf_exit_message_send(struct rf_exit_messages *messages, unsigned area, unsigned kind);
 
 #endif

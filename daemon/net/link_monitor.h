@@ -5,19 +5,20 @@
 
 #include "daemon/io/loop.h"
 
-struct rf_links {
+struct rf_link_monitor {
 	struct rf_loop *loop;
 	struct rf_op op;
 	int fd;
 	/* ifindex 0: an address changed, or it is not known what did */
-	void (*noted)(void *owner, unsigned ifindex, bool carrier);
+	void (*on_change)(void *owner, unsigned ifindex, bool carrier);
 	void *owner;
 };
 
-/* 0 or -errno. `links` stays where it is. */
-int rf_links_open(struct rf_links *links, struct rf_loop *loop,
-		  void (*noted)(void *owner, unsigned ifindex, bool carrier), void *owner);
+/* 0 or -errno. `monitor` stays where it is. */
+int rf_link_monitor_open(struct rf_link_monitor *monitor, struct rf_loop *loop,
+			 void (*on_change)(void *owner, unsigned ifindex, bool carrier),
+			 void *owner);
 /* Only when the loop is closed already. */
-void rf_links_close(struct rf_links *links);
+void rf_link_monitor_close(struct rf_link_monitor *monitor);
 
 #endif

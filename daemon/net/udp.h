@@ -13,10 +13,10 @@
 #include "net.h"
 
 struct rf_udp {
-	int fd, claim; /* -1 = none */
+	int fd, claim_fd; /* -1 = none */
 };
 
-#define RF_UDP_TAKEN                                                                       \
+#define RF_UDP_PORT_IN_USE                                                                 \
 	"UDP port %u: another ringfenced on this host hears its peers there: give one of " \
 	"the two another [network] port"
 
@@ -25,7 +25,7 @@ struct rf_udp {
 int rf_udp_open(struct rf_udp *udp, int family, const struct rf_net_config *config, bool peers,
 		char *err, size_t err_bytes);
 /* There are peers now. False: another process has the claim. */
-bool rf_udp_claim(struct rf_udp *udp, int family, uint16_t port);
+bool rf_udp_claim_unicast(struct rf_udp *udp, int family, uint16_t port);
 void rf_udp_close(struct rf_udp *udp);
 
 #endif

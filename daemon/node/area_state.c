@@ -3,58 +3,59 @@
 #include "daemon.h"
 #include "daemon/lib/sys/clock.h"
 
-void rf_member_event(struct member *p, struct rf_event *e)
+void rf_area_dispatch(struct area_state *p, struct rf_event *e)
 {
 	e->now_ns = rf_loop_clock_ns(); /* rule TIME_AFTER */
 	e->unix_ns = rf_unix_ns();
-	p->daemon->stepped(p, rf_node_event(p->node, e));
+	p->daemon->after_step(p, rf_node_dispatch(p->node, e));
 }
 
-void rf_members_event(struct daemon *d, const struct rf_event *event)
+void rf_dispatch_to_all_areas(struct daemon *d, const struct rf_event *event)
 {
-	for (uint32_t i = 0; i < d->members; i++) {
+	for (uint32_t i = 0; i < d->areas; i++) {
 		struct rf_event e = *event;
 
-		rf_member_event(d->member[i], &e);
+		rf_area_dispatch(d->area_state[i], &e);
 	}
 }
 
-void rf_volume_can(struct managed *m)
+void rf_volume_update_eligibility(struct volume_state *m)
 {
-	struct rf_event e = {.kind = RF_EV_CAN};
+	struct rf_event e = {.kind = RF_EV_CAPABILITIES};
 
 	e.can.volume = m->number;
-	e.can.can = m->can;
+	e.can.can = m->capabilities;
 	e.can.fence = m->fence;
 	e.can.fence.is_unsafe = rf_unsafe_is_local(m);
-	e.can.held_s = m->held_s;
+	e.can.held_s = m->max_inflight_s;
 	e.can.has_cache = m->has_cache;
-	e.can.fails = (m->unfit && m->unfit_text[0]) || m->device_missing[0] ||
-		      rf_unsafe_is_refused(m);
-	e.can.abstains = m->abstains || m->group.kept_by || m->unfit || e.can.fails;
-	rf_member_event(m->member, &e);
+	e.can.is_failing = (m->fence_unavailable && m->fence_error[0]) ||
+			   m->device_missing[0] || rf_unsafe_is_refused(m);
+	e.can.abstains =
+		m->abstains || m->group.blocked_by || m->fence_unavailable || e.can.is_failing;
+	rf_area_dispatch(m->area_state, &e);
 }
 
-void rf_volume_now(const struct managed *m, struct rf_core_volume *now)
+void rf_volume_core_view(const struct volume_state *m, struct rf_core_volume *view)
 {
-	rf_core_volume(rf_node_core(m->member->node), m->number, now);
+	rf_core_volume(rf_node_core(m->area_state->node), m->number, view);
 }
 
-uint64_t rf_members_expiry_ms(const struct daemon *d)
+uint64_t rf_max_lease_expiry_ms(const struct daemon *d)
 {
-	uint64_t most = 0;
+	uint64_t max_ms = 0;
 
-	for (uint32_t i = 0; i < d->members; i++) {
-		const struct rf_timing *t = &d->member[i]->area.super.timing;
+	for (uint32_t i = 0; i < d->areas; i++) {
+		const struct rf_timing *t = &d->area_state[i]->area.super.timing;
 		uint64_t ms = (uint64_t)t->lease_ms + t->hold_ms + t->grace_ms;
 
-		most = ms > most ? ms : most;
+		max_ms = ms > max_ms ? ms : max_ms;
 	}
-	return most;
+	return max_ms;
 }
 
-uint64_t rf_members_leave_ms(const struct daemon *d)
+uint64_t rf_shutdown_timeout_ms(const struct daemon *d)
 {
-	return rf_members_expiry_ms(d) + 2ull * d->config.hooks.timeout_ms +
+	return rf_max_lease_expiry_ms(d) + 2ull * d->config.hooks.timeout_ms +
 	       d->config.hooks.kill_ms + 5000;
 }

@@ -27,7 +27,7 @@ bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 
 /* -EEXIST: the mark is there. The directory is the control socket's, which may be
  * made later than this. */
-static int make_mark(const char *path)
+static int create_marker_file(const char *path)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	char dir[RF_CRASH_MARKER_BYTES];
@@ -37,7 +37,7 @@ static int make_mark(const char *path)
 		*strrchr(dir, '/') = 0;
 		/* whatever the mask: who may open the socket must be able to reach it */
 		if (mkdir(dir, 0755) == 0 && chmod(dir, 0755) == 0)
-			return make_mark(path);
+			return create_marker_file(path);
 	}
 	if (fd < 0)
 		return -errno;
@@ -45,9 +45,9 @@ static int make_mark(const char *path)
 	return 0;
 }
 
-bool rf_crash_marker_begin(char path[RF_CRASH_MARKER_BYTES], const char *socket,
-			   const uint8_t area[RF_UUID_BYTES], uint32_t node, char *err,
-			   size_t err_len)
+bool rf_crash_marker_create(char path[RF_CRASH_MARKER_BYTES], const char *socket,
+			    const uint8_t area[RF_UUID_BYTES], uint32_t node, char *err,
+			    size_t err_len)
 {
 	int rc;
 
@@ -58,7 +58,7 @@ bool rf_crash_marker_begin(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 		path[0] = 0;
 		return true;
 	}
-	rc = make_mark(path);
+	rc = create_marker_file(path);
 	if (rc == 0 || rc == -EEXIST)
 		return rc != 0;
 	snprintf(err, err_len, "%s cannot be made: %s", path, rf_error_text(-rc));
@@ -66,7 +66,7 @@ bool rf_crash_marker_begin(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 	return true;
 }
 
-void rf_crash_marker_end(const char *path)
+void rf_crash_marker_remove(const char *path)
 {
 	if (path[0])
 		unlink(path);

@@ -23,13 +23,13 @@
 /* Makes the mark of (area, node) beside `socket` and stores its path. True when it was
  * there already or cannot be made (what is unknown counts as a crash; `err` is then not
  * empty and says why). */
-bool rf_crash_marker_begin(char path[RF_CRASH_MARKER_BYTES], const char *socket,
-			   const uint8_t area[RF_UUID_BYTES], uint32_t node, char *err,
-			   size_t err_len);
+bool rf_crash_marker_create(char path[RF_CRASH_MARKER_BYTES], const char *socket,
+			    const uint8_t area[RF_UUID_BYTES], uint32_t node, char *err,
+			    size_t err_len);
 /* Only its path. False: too long. */
 bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 			  const uint8_t area[RF_UUID_BYTES], uint32_t node);
 /* The incarnation left cleanly: its mark goes. */
-void rf_crash_marker_end(const char *path);
+void rf_crash_marker_remove(const char *path);
 
 #endif

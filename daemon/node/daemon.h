@@ -26,7 +26,7 @@
 
 struct daemon;
 
-struct member {
+struct area_state {
 	struct daemon *daemon;
 	uint32_t index;
 	struct rf_area area;
@@ -35,47 +35,50 @@ struct member {
 	struct rf_disks *disks;
 	struct rf_timer timer;
 	struct rf_timing_monitor *timing; /* disks/ */
-	struct rf_pulse *pulse;
+	struct rf_heartbeat_progress *heartbeat;
 	struct rf_scrub *scrub;
-	struct rf_leader_state_look *look;  /* state/ */
-	bool pulse_said;                    /* that it stopped */
-	char unheard[RF_CTL_TROUBLE_BYTES]; /* by multicast, by a node that lives; "" = heard */
+	struct rf_state_reader *state_reader;       /* state/ */
+	bool heartbeat_stall_logged;                /* that it stopped */
+	char multicast_fault[RF_CTL_TROUBLE_BYTES]; /* by multicast, by a node that lives; "" =
+						       heard */
 	struct rf_single_path single_path;
-	uint64_t other_key_until_ns; /* a node has one, key_mismatch.h; boot clock */
-	bool misfit;                 /* the timings are too short for what is measured */
+	uint64_t key_mismatch_until_ns; /* a node has one, key_mismatch.h; boot clock */
+	bool timings_too_short;         /* the timings are too short for what is measured */
 	bool joined, halted;
 	uint64_t incarnation; /* the daemon's, or one that goes on from the last daemon: */
 	bool resuming;        /* then nobody is told anything until it does */
 	bool crashed;         /* the incarnation before it did not leave, or may not have */
-	bool left;    /* nothing of it can land: its slot says FREE, or was never written */
-	bool crosses; /* its life is still that of the predecessor of the area */
-	struct rf_old_leases old;
-	struct rf_seen seen;
-	char marker[RF_CRASH_MARKER_BYTES]; /* that it has not left yet */
-	uint32_t reason;                    /* of the halt, RF_CAUSE_* */
-	uint32_t config_of[RF_VOLUMES_MAX]; /* configuration index by number; UINT32_MAX */
+	bool left_cleanly; /* nothing of it can land: its slot says FREE, or was never written
+			    */
+	bool is_switching; /* its life is still that of the predecessor of the area */
+	struct rf_old_leases old_leases;
+	struct rf_seen_epochs seen_epochs;
+	char crash_marker[RF_CRASH_MARKER_BYTES]; /* that it has not left yet */
+	uint32_t halt_reason;                     /* of the halt, RF_CAUSE_* */
+	uint32_t config_index[RF_VOLUMES_MAX]; /* configuration index by number; UINT32_MAX */
 };
 
-struct managed { /* a volume of the configuration */
+struct volume_state { /* a volume of the configuration */
 	struct rf_fencer *fencer;
-	struct member *member;
+	struct area_state *area_state;
 	uint32_t number;
-	uint32_t can;          /* RF_FENCE_CAN_*, from the last HELLO of the fencer */
-	struct rf_fence fence; /* as declared to the other nodes */
-	uint16_t held_s;       /* others wait for so long, beyond its lease: rule HELD */
+	uint32_t capabilities;   /* RF_FENCE_CAN_*, from the last HELLO of the fencer */
+	struct rf_fence fence;   /* as declared to the other nodes */
+	uint16_t max_inflight_s; /* others wait for so long, beyond its lease: rule HELD */
 	char driver[16];
 	uint64_t refused;
-	bool fencer_hangs;
-	bool has_cache;   /* its fencer flushes the page cache of its devices */
-	bool target_side; /* what is in force refuses at the storage, or did while it lived */
-	bool unfit;       /* has not said yet, or denies, that it would grant a claim, */
-	char unfit_text[RF_FENCE_TEXT_BYTES]; /* and why; "" = not said */
-	const char *unfit_then;               /* what to do */
+	bool is_fencer_hung;
+	bool has_cache;         /* its fencer flushes the page cache of its devices */
+	bool fences_at_storage; /* what is in force refuses at the storage, or did while it
+				   lived */
+	bool fence_unavailable; /* has not said yet, or denies, that it would grant a claim, */
+	char fence_error[RF_FENCE_TEXT_BYTES]; /* and why; "" = not said */
+	const char *fence_advice;              /* what to do */
 	char unsafe[RF_UNSAFE_SOURCES]
-		   [RF_CTL_TEXT_BYTES]; /* see unsafe_fence.h; "" = no fault */
-	bool fence_silent;              /* a look at it is overdue: told, and no more */
-	enum rf_wait_why leaderless;    /* for longer than a failover takes: why */
-	enum rf_role role;              /* as last told */
+		   [RF_CTL_TEXT_BYTES];        /* see unsafe_fence.h; "" = no fault */
+	bool fence_status_overdue;             /* a look at it is overdue: told, and no more */
+	enum rf_wait_reason leaderless_reason; /* for longer than a failover takes: why */
+	enum rf_role role;                     /* as last told */
 	uint64_t epoch;
 	uint32_t leader;
 	/* a cancel under way: quiet only when both are */
@@ -84,10 +87,11 @@ struct managed { /* a volume of the configuration */
 	uint64_t sequence; /* of hook events */
 	struct rf_leader_state *state;
 	char device_missing[RF_CTL_TEXT_BYTES]; /* storage/volume_wait.h; "" = it is there */
-	bool abstains;      /* it was not agreed to that this node campaigns now */
-	bool service_fails; /* [health] leader-command, in this leadership */
-	const char *stays;  /* why, though a health check says go; NULL = none does */
-	struct rf_grouped group;
+	bool abstains;           /* it was not agreed to that this node campaigns now */
+	bool is_service_failing; /* [health] leader-command, in this leadership */
+	const char
+		*no_handover_reason; /* why, though a health check says go; NULL = none does */
+	struct rf_group_link group;
 };
 
 struct daemon {
@@ -98,47 +102,47 @@ struct daemon {
 	const char *socket; /* for control; what this host remembers lies beside it */
 	struct rf_loop *loop;
 	struct rf_net *net;
-	struct rf_seal *seal;
-	struct rf_last_will *will;
+	struct rf_aead *aead;
+	struct rf_exit_messages *exit_messages;
 	struct rf_restart *restart;
 	struct rf_control *control;
 	struct rf_hooks *hooks;
 	struct rf_reload *reload;
 	struct rf_reopen *reopen;
-	struct rf_volume_device *volume_device; /* NULL: all were there */
+	struct rf_volume_wait *volume_wait; /* NULL: all were there */
 	struct rf_fencers *fencers;
-	struct rf_successor *successor; /* by configuration index */
-	struct rf_unhealthy *unhealthy;
+	struct rf_next_leader_watch *next_leader; /* by configuration index */
+	struct rf_failover *failover;
 	struct rf_metrics *metrics;
-	struct rf_policy *policy; /* of the watchdog */
-	uint64_t watchdog_ns;     /* the service manager's, not the device */
-	bool heartbeat_lost;      /* only another incarnation has one again */
-	bool restored;            /* nothing that is remembered may be used any more */
+	struct rf_watchdog_policy *watchdog; /* of the watchdog */
+	uint64_t sd_watchdog_ns;             /* the service manager's, not the device */
+	bool heartbeat_lost;                 /* only another incarnation has one again */
+	bool vm_rolled_back; /* nothing that is remembered may be used any more */
 	struct {
 		char path[RF_CRASH_MARKER_BYTES]; /* of the mark, pause.h */
 		uint64_t since_unix_ns;           /* 0 = not paused */
 	} pause;
 	int signal_fd;
-	uint32_t members;
-	struct member *member[RF_AREAS_MAX];
-	struct managed *managed; /* by configuration index */
+	uint32_t areas;
+	struct area_state *area_state[RF_AREAS_MAX];
+	struct volume_state *volume_state; /* by configuration index */
 	uint64_t received, rejected[RF_REJECT_COUNT];
 	bool memory_locked, realtime, leaving;
 	bool helper_died; /* only a restart brings it back */
-	/* after each event, with what rf_node_event() says: who has to hear of it? */
-	void (*stepped)(struct member *member, uint32_t volume);
+	/* after each event, with what rf_node_dispatch() says: who has to hear of it? */
+	void (*after_step)(struct area_state *area_state, uint32_t volume);
 };
 
-/* The way into the core: fills in the time, applies the effects, then calls `stepped`. */
-void rf_member_event(struct member *member, struct rf_event *event);
-void rf_members_event(struct daemon *daemon, const struct rf_event *event); /* to all */
+/* The way into the core: fills in the time, applies the effects, then calls `after_step`. */
+void rf_area_dispatch(struct area_state *area_state, struct rf_event *event);
+void rf_dispatch_to_all_areas(struct daemon *daemon, const struct rf_event *event); /* to all */
 /* Tells the core what fence and user let this node do. */
-void rf_volume_can(struct managed *volume);
+void rf_volume_update_eligibility(struct volume_state *volume);
 /* What the core knows of it now. */
-void rf_volume_now(const struct managed *volume, struct rf_core_volume *now);
+void rf_volume_core_view(const struct volume_state *volume, struct rf_core_volume *view);
 /* After which no gate of this node is open any more, by the clocks of all. */
-uint64_t rf_members_expiry_ms(const struct daemon *daemon);
+uint64_t rf_max_lease_expiry_ms(const struct daemon *daemon);
 /* What a clean end may take: a gate to expire, then every hook with its limits. */
-uint64_t rf_members_leave_ms(const struct daemon *daemon);
+uint64_t rf_shutdown_timeout_ms(const struct daemon *daemon);
 
 #endif

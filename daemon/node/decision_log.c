@@ -6,16 +6,17 @@
 #include "daemon/lib/log/log.h"
 #include "decision_log.h"
 
-bool rf_repeats(struct rf_repeats *r, const struct rf_decision *d, uint32_t *rounds)
+bool rf_decision_is_repeat(struct rf_repeat_filter *r, const struct rf_decision *d,
+			   uint32_t *rounds)
 {
 	/* the first is what a round is counted by; a quorum whose ballot fails ends nothing */
-	static const uint32_t kinds[RF_REPEATS_KINDS] = {RF_SAY_CAMPAIGN, RF_SAY_CAMPAIGN_OVER,
-							 RF_SAY_GRANT_VOTE, RF_SAY_BALLOT_LOST,
-							 RF_SAY_QUORUM};
+	static const uint32_t kinds[RF_REPEATS_KINDS] = {
+		RF_DECISION_CAMPAIGN, RF_DECISION_CAMPAIGN_OVER, RF_DECISION_GRANT_VOTE,
+		RF_DECISION_BALLOT_LOST, RF_DECISION_QUORUM};
 
 	*rounds = 0;
 	for (unsigned i = 0; i < RF_REPEATS_KINDS; i++) {
-		uint32_t *n = &r->times[i];
+		uint32_t *n = &r->count[i];
 
 		if (d->code != kinds[i])
 			continue;
@@ -24,12 +25,12 @@ bool rf_repeats(struct rf_repeats *r, const struct rf_decision *d, uint32_t *rou
 	}
 	if (rf_decision_level(d->code) == 'd')
 		return false;
-	*rounds = r->times[0] > 1 ? r->times[0] : 0;
-	*r = (struct rf_repeats){{0}};
+	*rounds = r->count[0] > 1 ? r->count[0] : 0;
+	*r = (struct rf_repeat_filter){{0}};
 	return false;
 }
 
-static enum rf_log_level level_of(uint32_t code)
+static enum rf_log_level decision_log_level(uint32_t code)
 {
 	switch (rf_decision_level(code)) {
 	case 'e':
@@ -43,12 +44,12 @@ static enum rf_log_level level_of(uint32_t code)
 	}
 }
 
-void rf_log_decision(const struct rf_decision *d, const char *volume, const char *where,
-		     struct rf_repeats *repeats, char *text, size_t text_bytes)
+void rf_log_decision(const struct rf_decision *d, const char *volume, const char *extra_fields,
+		     struct rf_repeat_filter *repeats, char *text, size_t text_bytes)
 {
 	uint32_t rounds = 0;
-	bool again = repeats && rf_repeats(repeats, d, &rounds);
-	enum rf_log_level level = again ? RF_LOG_DEBUG : level_of(d->code);
+	bool is_repeat = repeats && rf_decision_is_repeat(repeats, d, &rounds);
+	enum rf_log_level level = is_repeat ? RF_LOG_DEBUG : decision_log_level(d->code);
 	char line[RF_DECISION_BYTES];
 	size_t n = rf_decision_format(line, sizeof(line), d, volume);
 
@@ -56,12 +57,12 @@ void rf_log_decision(const struct rf_decision *d, const char *volume, const char
 		rf_log(RF_LOG_INFO,
 		       "campaigns volume=%s rounds=%u: over, only the first was said", volume,
 		       rounds);
-	if (where)
-		snprintf(line + n, sizeof(line) - n, "%s", where);
+	if (extra_fields)
+		snprintf(line + n, sizeof(line) - n, "%s", extra_fields);
 	if (text)
 		snprintf(text, text_bytes, "%s", line);
 	if (level <= RF_LOG_WARNING)
-		rf_log(level, "%s msg=\"%s\"", line, rf_decision_words(d->code));
+		rf_log(level, "%s msg=\"%s\"", line, rf_decision_description(d->code));
 	else
 		rf_log(level, "%s", line);
 }

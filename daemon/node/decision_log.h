@@ -17,18 +17,19 @@
 #define RF_REPEATS_KINDS 5u
 
 /* The repeated decisions of one volume. */
-struct rf_repeats {
-	uint32_t times[RF_REPEATS_KINDS]; /* count by kind since the last other decision */
+struct rf_repeat_filter {
+	uint32_t count[RF_REPEATS_KINDS]; /* count by kind since the last other decision */
 };
 
 /* Count a decision, and return true if it is a repetition. If the decision ends a series of
  * repeated campaigns, *rounds is their number, otherwise 0. */
-bool rf_repeats(struct rf_repeats *r, const struct rf_decision *d, uint32_t *rounds);
+bool rf_decision_is_repeat(struct rf_repeat_filter *r, const struct rf_decision *d,
+			   uint32_t *rounds);
 
-/* Log a decision, and copy its line to `text`. `where` contains additional fields, such as
- * " device=/dev/sda". Repetitions are logged at debug level. `where`, `repeats` and `text` can
- * be NULL. */
-void rf_log_decision(const struct rf_decision *d, const char *volume, const char *where,
-		     struct rf_repeats *repeats, char *text, size_t text_bytes);
+/* Log a decision, and copy its line to `text`. `extra_fields` contains additional fields, such
+ * as " device=/dev/sda". Repetitions are logged at debug level. `extra_fields`, `repeats` and
+ * `text` can be NULL. */
+void rf_log_decision(const struct rf_decision *d, const char *volume, const char *extra_fields,
+		     struct rf_repeat_filter *repeats, char *text, size_t text_bytes);
 
 #endif

@@ -24,9 +24,9 @@ const char *rf_decision_name(uint32_t code); /* a constant */
 /* 'd', 'i', 'w' or 'e'. */
 char rf_decision_level(uint32_t code);
 /* What it means and, for w and e, what to do. A constant. */
-const char *rf_decision_words(uint32_t code);
-bool rf_decision_of_disk(uint32_t code); /* `a` is the number of a quorum disk */
+const char *rf_decision_description(uint32_t code);
+bool rf_decision_has_disk(uint32_t code); /* `a` is the number of a quorum disk */
 /* Ways as words joined by '+', "none" for 0. */
-void rf_ways_words(char *out, size_t bytes, uint32_t ways);
+void rf_format_exclusion_methods(char *out, size_t bytes, uint32_t methods);
 
 #endif

@@ -4,33 +4,36 @@
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/format/timing.h"
 
-bool rf_fencer_needed(const struct rf_config_volume *v)
+bool rf_fencer_is_needed(const struct rf_config_volume *v)
 {
-	return v->fences > 1 || rf_driver_facts(v->way[0])->can;
+	return v->fences > 1 || rf_driver_facts(v->fence_name[0])->can;
 }
 
 /* One fence: its driver itself. Several: the chain, which has a process for each. */
-void rf_fencer_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i, bool first)
+void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i,
+			  bool first)
 {
 	const struct rf_config_volume *v = &d->config.volume[i];
-	const struct rf_super *super = &d->managed[i].member->area.super;
+	const struct rf_super *super = &d->volume_state[i].area_state->area.super;
 	bool chain = v->fences > 1;
 
-	a->n = 0;
-	rf_fence_arg(a, "%s", rf_helper_path("ringfence-fencer"));
+	a->count = 0;
+	rf_fence_args_add(a, "%s", rf_helper_path("ringfence-fencer"));
 	if (chain) { /* as long as is waited for the answer, see port_fence */
-		rf_fence_arg(a, "chain");
-		rf_fence_arg(a, "evict-ms=%u", rf_timing_answer_ms(&super->timing));
-		rf_fence_arg(a, "grant-ms=%u", super->timing.lease_ms);
+		rf_fence_args_add(a, "chain");
+		rf_fence_args_add(a, "evict-ms=%u",
+				  rf_timing_response_timeout_ms(&super->timing));
+		rf_fence_args_add(a, "grant-ms=%u", super->timing.lease_ms);
 	}
 	for (uint32_t w = 0; w < v->fences; w++) {
-		const struct rf_driver_facts *f = rf_driver_facts(v->way[w]);
+		const struct rf_driver_facts *f = rf_driver_facts(v->fence_name[w]);
 
-		rf_fence_arg(a, chain ? "driver=%s" : "%s", f->name);
+		rf_fence_args_add(a, chain ? "driver=%s" : "%s", f->name);
 		if (f->can)
-			rf_fence_args_driver(a, &d->config, v, f, super, d->managed[i].number);
+			rf_fence_args_add_driver(a, &d->config, v, f, super,
+						 d->volume_state[i].number);
 		if (first && !chain && f->takes & RF_TAKES_FIRST)
-			rf_fence_arg(a, "first=1");
+			rf_fence_args_add(a, "first=1");
 	}
 }
 
@@ -45,5 +48,5 @@ void rf_fencer_add_cache_args(struct rf_fence_args *a, const struct daemon *d, u
 	const struct rf_config_volume *v = &d->config.volume[volume];
 
 	for (uint32_t i = 0; rf_fencer_has_cache(v) && i < v->devices; i++)
-		rf_fence_arg(a, "cache=%s", rf_config_device(&d->config, v, i));
+		rf_fence_args_add(a, "cache=%s", rf_config_device(&d->config, v, i));
 }

@@ -6,50 +6,53 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
 
-#define each_of_group(first, m) for (struct managed *m = (first); m; m = m->group.next)
+#define for_each_in_group(first, m) for (struct volume_state *m = (first); m; m = m->group.next)
 
 /* Of each kind the first volume that is so, or NULL. */
-struct survey {
-	const struct managed *unable, *lacking, *unready, *closing, *active;
+struct group_summary {
+	const struct volume_state *ineligible, *not_owned, *not_ready, *closing, *active;
 	uint32_t handed_to;
 };
 
-static const struct rf_config_volume *config_of(const struct managed *m)
+static const struct rf_config_volume *volume_config(const struct volume_state *m)
 {
-	return &m->member->daemon->config.volume[m->member->config_of[m->number]];
+	return &m->area_state->daemon->config.volume[m->area_state->config_index[m->number]];
 }
 
-static bool owns(const struct rf_core_volume *v)
+static bool owns_volume(const struct rf_core_volume *v)
 {
 	return v->role >= RF_ROLE_EXCLUDING && v->role <= RF_ROLE_ACTIVE;
 }
 
-static bool could_take(const struct managed *m, const struct rf_core_volume *v)
+static bool can_campaign_for(const struct volume_state *m, const struct rf_core_volume *v)
 {
-	return !m->abstains && !m->unfit && !m->device_missing[0] && !v->backs_off &&
-	       !rf_unsafe_is_refused(m);
+	return !m->abstains && !m->fence_unavailable && !m->device_missing[0] &&
+	       !v->backs_off && !rf_unsafe_is_refused(m);
 }
 
-static void note(const struct managed **first, const struct managed *m, bool is_so)
+static void set_first_match(const struct volume_state **first, const struct volume_state *m,
+			    bool matches)
 {
-	if (is_so && !*first)
+	if (matches && !*first)
 		*first = m;
 }
 
-static struct survey survey(struct managed *first)
+static struct group_summary summarize_group(struct volume_state *first)
 {
-	struct survey s = {0};
+	struct group_summary s = {0};
 	struct rf_core_volume v;
 
-	each_of_group (first, m) {
-		rf_volume_now(m, &v);
-		note(&s.unable, m, v.role < RF_ROLE_CLAIMING && !could_take(m, &v));
-		note(&s.lacking, m, !owns(&v));
-		note(&s.closing, m, v.role == RF_ROLE_CLOSING);
-		note(&s.active, m, v.role == RF_ROLE_ACTIVE);
-		note(&s.unready, m,
-		     v.role != RF_ROLE_ACTIVE &&
-			     (v.role != RF_ROLE_RECONCILING || m->group.reconciled != v.epoch));
+	for_each_in_group (first, m) {
+		rf_volume_core_view(m, &v);
+		set_first_match(&s.ineligible, m,
+				v.role < RF_ROLE_CLAIMING && !can_campaign_for(m, &v));
+		set_first_match(&s.not_owned, m, !owns_volume(&v));
+		set_first_match(&s.closing, m, v.role == RF_ROLE_CLOSING);
+		set_first_match(&s.active, m, v.role == RF_ROLE_ACTIVE);
+		set_first_match(&s.not_ready, m,
+				v.role != RF_ROLE_ACTIVE &&
+					(v.role != RF_ROLE_RECONCILING ||
+					 m->group.reconciled_epoch != v.epoch));
 		if (v.handed_to)
 			s.handed_to = v.handed_to;
 	}
@@ -57,112 +60,117 @@ static struct survey survey(struct managed *first)
 }
 
 /* Because of which volume this node is to lead none of them; NULL: it may, or may yet. */
-static const struct managed *spoiled_by(const struct managed *first, const struct survey *s)
+static const struct volume_state *find_group_blocker(const struct volume_state *first,
+						     const struct group_summary *s)
 {
 	if (s->closing)
 		return s->closing;
-	return s->lacking == first || s->active ? s->lacking : s->unable;
+	return s->not_owned == first || s->active ? s->not_owned : s->ineligible;
 }
 
-static void keep_back(struct managed *m, const struct managed *by)
+static void set_blocked_by(struct volume_state *m, const struct volume_state *by)
 {
-	bool changes = !by != !m->group.kept_by;
+	bool changed = !by != !m->group.blocked_by;
 
-	m->group.kept_by = by;
-	if (changes)
-		rf_volume_can(m);
+	m->group.blocked_by = by;
+	if (changed)
+		rf_volume_update_eligibility(m);
 }
 
-static void give_up(struct managed *m, const struct managed *because, uint32_t to)
+static void release_grouped_volume(struct volume_state *m, const struct volume_state *blocker,
+				   uint32_t to)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 	struct rf_core_volume v;
 
-	rf_volume_now(m, &v);
-	if (!owns(&v) || v.unreadable) /* the core keeps what nobody could claim */
+	rf_volume_core_view(m, &v);
+	if (!owns_volume(&v) || v.unreadable) /* the core keeps what nobody could claim */
 		return;
-	rf_log(RF_LOG_INFO, "group %s: %s is given up with %s", config_of(m)->group,
-	       config_of(m)->name, config_of(because)->name);
+	rf_log(RF_LOG_INFO, "group %s: %s is given up with %s", volume_config(m)->group,
+	       volume_config(m)->name, volume_config(blocker)->name);
 	e.admin.verb = to ? RF_ADMIN_HANDOVER : RF_ADMIN_RESIGN;
 	e.admin.volume = m->number;
 	e.admin.node = to;
-	rf_member_event(m->member, &e);
+	rf_area_dispatch(m->area_state, &e);
 }
 
-static void activate(struct managed *m)
+static void activate_grouped_volume(struct volume_state *m)
 {
 	struct rf_event e = {.kind = RF_EV_HOOK};
 
 	e.hook.volume = m->number;
 	e.hook.hook = RF_HOOK_RECONCILE;
-	e.hook.epoch = m->group.reconciled;
-	m->group.reconciled = 0;
+	e.hook.epoch = m->group.reconciled_epoch;
+	m->group.reconciled_epoch = 0;
 	if (e.hook.epoch)
-		rf_member_event(m->member, &e);
+		rf_area_dispatch(m->area_state, &e);
 }
 
 /* To resign would not bring it: the next node would wait for it, too. */
-static void wait_for(struct managed *first, const struct managed *lacking)
+static void warn_if_group_incomplete(struct volume_state *first,
+				     const struct volume_state *not_owned)
 {
-	uint64_t now = rf_loop_clock_ns(), *at = &first->group.complain_ns;
+	uint64_t now = rf_loop_clock_ns(), *at = &first->group.warn_at_ns;
 
-	if (!lacking) {
+	if (!not_owned) {
 		*at = 0;
 	} else if (!*at) {
-		*at = now + 2 * rf_timing_expiry_ns(&first->member->area.super.timing);
+		*at = now + 2 * rf_timing_expiry_ns(&first->area_state->area.super.timing);
 	} else if (now >= *at) {
 		*at = UINT64_MAX;
 		rf_log(RF_LOG_WARNING,
 		       "group %s: %s is not promoted before this node has %s: see `ringfence "
 		       "status`; has every host the same group?",
-		       config_of(first)->group, config_of(first)->name,
-		       config_of(lacking)->name);
+		       volume_config(first)->group, volume_config(first)->name,
+		       volume_config(not_owned)->name);
 	}
 }
 
-static void look(struct managed *first)
+static void update_group(struct volume_state *first)
 {
-	const struct managed *spoiled;
-	struct survey s;
+	const struct volume_state *blocker;
+	struct group_summary s;
 
-	if (first->group.looking) /* what is done here is an event, too */
+	if (first->group.is_updating) /* what is done here is an event, too */
 		return;
-	first->group.looking = true;
-	s = survey(first);
-	spoiled = spoiled_by(first, &s);
-	keep_back(first, s.closing ? s.closing : s.unable == first ? NULL : s.unable);
-	each_of_group (first->group.next, m)
-		keep_back(m, spoiled ? first : NULL);
-	each_of_group (first, m) {
-		if (spoiled)
-			give_up(m, spoiled, s.handed_to);
-		else if (!s.unready)
-			activate(m);
+	first->group.is_updating = true;
+	s = summarize_group(first);
+	blocker = find_group_blocker(first, &s);
+	set_blocked_by(first, s.closing               ? s.closing
+			      : s.ineligible == first ? NULL
+						      : s.ineligible);
+	for_each_in_group (first->group.next, m)
+		set_blocked_by(m, blocker ? first : NULL);
+	for_each_in_group (first, m) {
+		if (blocker)
+			release_grouped_volume(m, blocker, s.handed_to);
+		else if (!s.not_ready)
+			activate_grouped_volume(m);
 	}
-	wait_for(first, spoiled ? NULL : s.lacking);
-	first->group.looking = false;
+	warn_if_group_incomplete(first, blocker ? NULL : s.not_owned);
+	first->group.is_updating = false;
 }
 
 /* NULL: this host has no such volume, or it is in no group. */
-static struct managed *grouped(const struct member *p, uint32_t number)
+static struct volume_state *find_grouped_volume(const struct area_state *p, uint32_t number)
 {
-	uint32_t volume = p->config_of[number];
+	uint32_t volume = p->config_index[number];
 
 	return volume != UINT32_MAX && *p->daemon->config.volume[volume].group
-		       ? &p->daemon->managed[volume]
+		       ? &p->daemon->volume_state[volume]
 		       : NULL;
 }
 
-static void gather(struct managed *first)
+static void link_group(struct volume_state *first)
 {
-	const struct member *p = first->member;
-	struct managed *last = first;
+	const struct area_state *p = first->area_state;
+	struct volume_state *last = first;
 
 	first->group.first = first;
 	for (uint32_t n = first->number + 1; n < p->area.super.volumes; n++) {
-		struct managed *m = grouped(p, n);
+		struct volume_state *m = find_grouped_volume(p, n);
 
-		if (!m || strcmp(config_of(m)->group, config_of(first)->group))
+		if (!m || strcmp(volume_config(m)->group, volume_config(first)->group))
 			continue;
 		m->group.first = first;
 		last->group.next = m;
@@ -170,23 +178,23 @@ static void gather(struct managed *first)
 	}
 }
 
-void rf_groups_look(struct member *p)
+void rf_groups_update(struct area_state *p)
 {
 	for (uint32_t n = 0; n < p->area.super.volumes && !p->halted; n++) {
-		struct managed *m = grouped(p, n);
+		struct volume_state *m = find_grouped_volume(p, n);
 
 		if (m && !m->group.first)
-			gather(m);
+			link_group(m);
 		if (m && m->group.first == m)
-			look(m);
+			update_group(m);
 	}
 }
 
-bool rf_group_reconciled(struct managed *m, uint64_t epoch)
+bool rf_group_handle_reconciled(struct volume_state *m, uint64_t epoch)
 {
 	if (!m->group.first)
 		return false;
-	m->group.reconciled = epoch;
-	look(m->group.first);
+	m->group.reconciled_epoch = epoch;
+	update_group(m->group.first);
 	return true;
 }

@@ -14,21 +14,23 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct managed;
-struct member;
+struct volume_state;
+struct area_state;
 
-struct rf_grouped {
-	struct managed *first, *next;  /* first: NULL = in no group */
-	const struct managed *kept_by; /* because of that one this node does not campaign */
-	uint64_t reconciled; /* the epoch whose hook has agreed; the core has not heard yet */
+struct rf_group_link {
+	struct volume_state *first, *next; /* first: NULL = in no group */
+	const struct volume_state
+		*blocked_by;       /* because of that one this node does not campaign */
+	uint64_t reconciled_epoch; /* the epoch whose hook has agreed; the core has not heard
+				      yet */
 	/* of the first */
-	uint64_t complain_ns; /* that the others have not come; 0 = nothing is waited for */
-	bool looking;
+	uint64_t warn_at_ns; /* that the others have not come; 0 = nothing is waited for */
+	bool is_updating;
 };
 
 /* After each event in an area. */
-void rf_groups_look(struct member *member);
+void rf_groups_update(struct area_state *area_state);
 /* Its hook reconcile has agreed. True: the core hears of it from here, when it is time. */
-bool rf_group_reconciled(struct managed *volume, uint64_t epoch);
+bool rf_group_handle_reconciled(struct volume_state *volume, uint64_t epoch);
 
 #endif

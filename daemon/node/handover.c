@@ -7,16 +7,17 @@
 #include "daemon.h"
 #include "handover.h"
 
-static const char *name_of(const struct managed *m)
+static const char *volume_name(const struct volume_state *m)
 {
-	return m->member->daemon->config.volume[m->member->config_of[m->number]].name;
+	return m->area_state->daemon->config.volume[m->area_state->config_index[m->number]]
+		.name;
 }
 
 /*
  * Why a node that exists could not take a volume over now, or NULL. Only what is known
  * here: a release to a node that is gone would leave the volume to whoever is next.
  */
-const char *rf_handover_unfit(const struct member *p, uint32_t node)
+const char *rf_handover_ineligible_reason(const struct area_state *p, uint32_t node)
 {
 	uint64_t now = rf_loop_clock_ns(), last;
 	struct rf_core_peer peer;
@@ -42,70 +43,74 @@ const char *rf_handover_unfit(const struct member *p, uint32_t node)
 	return NULL;
 }
 
-uint32_t rf_handover_target(void *world, uint32_t volume, uint32_t node,
-			    char text[RF_CTL_TEXT_BYTES])
+uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
+				  char text[RF_CTL_TEXT_BYTES])
 {
-	const struct managed *m = &((struct daemon *)world)->managed[volume];
-	const struct member *p = m->member;
+	const struct volume_state *m = &((struct daemon *)ctx)->volume_state[volume];
+	const struct area_state *p = m->area_state;
 	struct rf_core_volume v;
 	const char *why;
 
-	rf_volume_now(m, &v);
+	rf_volume_core_view(m, &v);
 	if (v.unreadable) {
 		snprintf(text, RF_CTL_TEXT_BYTES,
 			 "a record that every claim of %s needs cannot be read, so that nobody "
 			 "could take it: it stays here; see `ringfence verify`",
-			 name_of(m));
+			 volume_name(m));
 		return RF_EXIT_AGAIN;
 	}
 	if (!node)
 		return RF_EXIT_YES;
 	if (node > p->area.super.id.nodes || node == p->daemon->config.node) {
 		snprintf(text, RF_CTL_TEXT_BYTES,
-			 "node %u cannot take %s: see `ringfence nodes`", node, name_of(m));
+			 "node %u cannot take %s: see `ringfence nodes`", node, volume_name(m));
 		return RF_EXIT_NO_SUCH;
 	}
-	why = rf_handover_unfit(p, node);
+	why = rf_handover_ineligible_reason(p, node);
 	if (!why)
 		return RF_EXIT_YES;
-	snprintf(text, RF_CTL_TEXT_BYTES, "node %u %s; %s stays here", node, why, name_of(m));
+	snprintf(text, RF_CTL_TEXT_BYTES, "node %u %s; %s stays here", node, why,
+		 volume_name(m));
 	return RF_EXIT_AGAIN;
 }
 
 /* ---- the best one ---- */
 
 /* Volumes of this area that a node leads, as it was told last. */
-static uint32_t leads(const struct member *p, uint32_t node)
+static uint32_t count_volumes_led_by(const struct area_state *p, uint32_t node)
 {
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < p->daemon->config.volumes; i++)
-		n += p->daemon->managed[i].member == p && p->daemon->managed[i].leader == node;
+		n += p->daemon->volume_state[i].area_state == p &&
+		     p->daemon->volume_state[i].leader == node;
 	return n;
 }
 
 /* Which of two that are fit? An older daemon, or one that does not serve the volume, says
  * nothing of its fence: only if there is no other. Several volumes go to several nodes. */
-bool rf_handover_better(const struct managed *m, uint32_t node, uint32_t than)
+bool rf_handover_is_better(const struct volume_state *m, uint32_t node, uint32_t other)
 {
-	const struct rf_core *core = rf_node_core(m->member->node);
+	const struct rf_core *core = rf_node_core(m->area_state->node);
 	struct rf_core_peer a, b;
 	bool serves;
 
 	rf_core_peer(core, node, &a);
-	rf_core_peer(core, than, &b);
-	serves = rf_fence_has(rf_fenced_get(a.fenced, m->number), RF_CAP_DECLARED);
-	if (serves != rf_fence_has(rf_fenced_get(b.fenced, m->number), RF_CAP_DECLARED))
+	rf_core_peer(core, other, &b);
+	serves = rf_fence_has(rf_fence_kinds_get(a.fenced, m->number), RF_CAP_DECLARED);
+	if (serves != rf_fence_has(rf_fence_kinds_get(b.fenced, m->number), RF_CAP_DECLARED))
 		return serves;
 	if (a.priority != b.priority)
 		return a.priority > b.priority;
 	if (!a.health != !b.health)
 		return !a.health;
-	return leads(m->member, node) < leads(m->member, than);
+	return count_volumes_led_by(m->area_state, node) <
+	       count_volumes_led_by(m->area_state, other);
 }
 
 /* One more reason, as long as there is room. */
-static void add_reason(char text[RF_CTL_TEXT_BYTES], size_t *n, uint32_t node, const char *why)
+static void append_reason(char text[RF_CTL_TEXT_BYTES], size_t *n, uint32_t node,
+			  const char *why)
 {
 	int more = snprintf(text + *n, RF_CTL_TEXT_BYTES - *n, "; node %u %s", node, why);
 
@@ -115,33 +120,33 @@ static void add_reason(char text[RF_CTL_TEXT_BYTES], size_t *n, uint32_t node, c
 		text[*n] = 0;
 }
 
-uint32_t rf_handover_best(void *world, uint32_t volume, uint32_t *node,
-			  char text[RF_CTL_TEXT_BYTES])
+uint32_t rf_handover_pick_target(void *ctx, uint32_t volume, uint32_t *node,
+				 char text[RF_CTL_TEXT_BYTES])
 {
-	const struct managed *m = &((struct daemon *)world)->managed[volume];
-	const struct rf_core *core = rf_node_core(m->member->node);
-	uint32_t nodes = m->member->area.super.id.nodes;
-	uint32_t no = rf_handover_target(world, volume, 0, text);
+	const struct volume_state *m = &((struct daemon *)ctx)->volume_state[volume];
+	const struct rf_core *core = rf_node_core(m->area_state->node);
+	uint32_t nodes = m->area_state->area.super.id.nodes;
+	uint32_t code = rf_handover_check_target(ctx, volume, 0, text);
 	struct rf_core_peer peer;
 	size_t n;
 
 	*node = 0;
-	if (no)
-		return no;
+	if (code)
+		return code;
 	n = (size_t)snprintf(text, RF_CTL_TEXT_BYTES, "%s stays here, nobody else can lead it",
-			     name_of(m));
+			     volume_name(m));
 	for (uint32_t i = 1; i <= nodes; i++) {
-		const char *why = rf_handover_unfit(m->member, i);
+		const char *why = rf_handover_ineligible_reason(m->area_state, i);
 
 		rf_core_peer(core, i, &peer);
-		if (i == m->member->daemon->config.node ||
+		if (i == m->area_state->daemon->config.node ||
 		    (peer.state == RF_SLOT_FREE && !peer.incarnation))
 			continue; /* nobody has this id */
 		if (!why && !peer.priority)
 			why = "does not want to (priority = 0)";
 		if (why)
-			add_reason(text, &n, i, why);
-		else if (!*node || rf_handover_better(m, i, *node))
+			append_reason(text, &n, i, why);
+		else if (!*node || rf_handover_is_better(m, i, *node))
 			*node = i;
 	}
 	if (!*node)

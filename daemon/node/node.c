@@ -13,7 +13,7 @@
 #include "node.h"
 
 struct rf_node {
-	struct rf_ports ports;
+	struct rf_effect_ops ops;
 	struct rf_core *core;
 	struct rf_effects effects;
 	struct rf_event *failed; /* events of effects that could not be started */
@@ -21,7 +21,7 @@ struct rf_node {
 	uint64_t wake_ns;
 };
 
-static size_t up(size_t n)
+static size_t align_to_cache_line(size_t n)
 {
 	return (n + 63) & ~(size_t)63;
 }
@@ -30,24 +30,26 @@ size_t rf_node_bytes(const struct rf_core_config *cfg)
 {
 	size_t max = 2 * (size_t)rf_core_effects_max(cfg);
 
-	return up(sizeof(struct rf_node)) + up(max * sizeof(struct rf_effect)) +
-	       up(max * sizeof(struct rf_event)) + up(rf_core_bytes(cfg));
+	return align_to_cache_line(sizeof(struct rf_node)) +
+	       align_to_cache_line(max * sizeof(struct rf_effect)) +
+	       align_to_cache_line(max * sizeof(struct rf_event)) +
+	       align_to_cache_line(rf_core_bytes(cfg));
 }
 
 struct rf_node *rf_node_init(void *memory, const struct rf_core_config *cfg,
-			     const struct rf_ports *ports)
+			     const struct rf_effect_ops *ops)
 {
 	uint32_t max = 2 * rf_core_effects_max(cfg); /* room for failures of failures */
 	struct rf_node *n = memory;
-	uint8_t *at = (uint8_t *)memory + up(sizeof(*n));
+	uint8_t *at = (uint8_t *)memory + align_to_cache_line(sizeof(*n));
 
 	memset(n, 0, sizeof(*n));
-	n->ports = *ports;
+	n->ops = *ops;
 	n->effects.effect = (void *)at;
-	at += up(max * sizeof(struct rf_effect));
+	at += align_to_cache_line(max * sizeof(struct rf_effect));
 	n->failed = (void *)at;
 	n->failed_max = max;
-	at += up(max * sizeof(struct rf_event));
+	at += align_to_cache_line(max * sizeof(struct rf_event));
 	n->core = rf_core_init(at, cfg);
 	return n;
 }
@@ -59,7 +61,7 @@ const struct rf_core *rf_node_core(const struct rf_node *n)
 
 /* ---- one effect ---- */
 
-static uint32_t verb_of(enum rf_effect_kind kind)
+static uint32_t effect_fence_verb(enum rf_effect_kind kind)
 {
 	return kind == RF_DO_REVOKE  ? RF_FENCE_REVOKE
 	       : kind == RF_DO_EVICT ? RF_FENCE_EVICT
@@ -68,53 +70,53 @@ static uint32_t verb_of(enum rf_effect_kind kind)
 }
 
 /* Takes rights away, or tells only this host: applied whatever failed before. */
-static bool unconditional(enum rf_effect_kind kind)
+static bool is_unconditional_effect(enum rf_effect_kind kind)
 {
 	return kind == RF_DO_REVOKE || kind == RF_DO_HALT || kind == RF_DO_IO ||
-	       kind == RF_DO_CANCEL || kind == RF_DO_FLUSH || kind == RF_DO_SAY;
+	       kind == RF_DO_CANCEL || kind == RF_DO_FLUSH || kind == RF_DO_DECISION;
 }
 
-static int apply(struct rf_node *n, const struct rf_effect *e)
+static int apply_effect(struct rf_node *n, const struct rf_effect *e)
 {
-	void *world = n->ports.world;
+	void *ctx = n->ops.ctx;
 
 	switch (e->kind) {
 	case RF_DO_REVOKE:
 	case RF_DO_EVICT:
 	case RF_DO_GRANT:
 	case RF_DO_FLUSH:
-		return n->ports.fence(world, verb_of(e->kind), e);
+		return n->ops.fence(ctx, effect_fence_verb(e->kind), e);
 	case RF_DO_HALT:
-		n->ports.halt(world, e->halt.reason);
+		n->ops.halt(ctx, e->halt.reason);
 		return 0;
 	case RF_DO_IO:
-		return n->ports.io(world, e);
+		return n->ops.io(ctx, e);
 	case RF_DO_CANCEL:
-		return n->ports.cancel(world, e);
+		return n->ops.cancel(ctx, e);
 	case RF_DO_HOOK:
-		return n->ports.hook(world, e);
+		return n->ops.hook(ctx, e);
 	case RF_DO_SEND:
-		n->ports.send(world, e); /* a hint: its loss fails nothing */
+		n->ops.send(ctx, e); /* a hint: its loss fails nothing */
 		return 0;
-	case RF_DO_WILL:
-		n->ports.will(world, e);
+	case RF_DO_EXIT_MESSAGE:
+		n->ops.set_exit_message(ctx, e);
 		return 0;
-	case RF_DO_SAY:
-		n->ports.say(world, &e->say);
+	case RF_DO_DECISION:
+		n->ops.log_decision(ctx, &e->decision);
 		return 0;
 	}
 	return -EINVAL;
 }
 
 /* The event that tells the core its effect did not happen. */
-static void fail(struct rf_node *n, const struct rf_effect *e, const struct rf_event *cause,
-		 int error)
+static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
+				const struct rf_event *cause, int error)
 {
 	struct rf_event *ev;
 
 	/* A cancel that could not start is not quiet: the slot stays OPEN, peers wait. */
-	if (e->kind == RF_DO_SEND || e->kind == RF_DO_WILL || e->kind == RF_DO_SAY ||
-	    e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL ||
+	if (e->kind == RF_DO_SEND || e->kind == RF_DO_EXIT_MESSAGE ||
+	    e->kind == RF_DO_DECISION || e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL ||
 	    (e->kind == RF_DO_FLUSH && e->fence.deadline_ns))
 		return;
 	rf_assert(n->failed_count < n->failed_max);
@@ -138,7 +140,7 @@ static void fail(struct rf_node *n, const struct rf_effect *e, const struct rf_e
 	default:
 		ev->kind = RF_EV_FENCE;
 		ev->fence.volume = e->fence.volume;
-		ev->fence.verb = verb_of(e->kind);
+		ev->fence.verb = effect_fence_verb(e->kind);
 		ev->fence.epoch = e->fence.epoch;
 		ev->fence.result = RF_FENCE_FAILED;
 		break;
@@ -148,45 +150,46 @@ static void fail(struct rf_node *n, const struct rf_effect *e, const struct rf_e
 /* ---- one step ---- */
 
 /* A write begins or has ended, a leadership ends, or work begins under it. */
-static bool changes_life(const struct rf_node *n, const struct rf_event *event)
+static bool needs_checkpoint(const struct rf_node *n, const struct rf_event *event)
 {
-	bool changes =
+	bool needed =
 		(event->kind == RF_EV_IO || event->kind == RF_EV_IO_LATE) && event->io.wrote;
 
-	for (uint32_t i = 0; i < n->effects.count && !changes; i++) {
+	for (uint32_t i = 0; i < n->effects.count && !needed; i++) {
 		const struct rf_effect *e = &n->effects.effect[i];
 
-		changes = RF_RULE(LIFE_FIRST,
-				  e->kind == RF_DO_REVOKE || e->kind == RF_DO_HALT ||
-					  e->kind == RF_DO_HOOK || e->kind == RF_DO_WILL ||
-					  (e->kind == RF_DO_IO && e->io.write_len));
+		needed = RF_RULE(CHECKPOINT_FIRST,
+				 e->kind == RF_DO_REVOKE || e->kind == RF_DO_HALT ||
+					 e->kind == RF_DO_HOOK ||
+					 e->kind == RF_DO_EXIT_MESSAGE ||
+					 (e->kind == RF_DO_IO && e->io.write_len));
 	}
-	return changes;
+	return needed;
 }
 
-static void step(struct rf_node *n, const struct rf_event *event)
+static void step_and_apply(struct rf_node *n, const struct rf_event *event)
 {
-	bool clean = true;
+	bool all_started = true;
 
 	rf_core_step(n->core, event, &n->effects);
-	if (n->ports.keep && changes_life(n, event))
-		n->ports.keep(n->ports.world);
+	if (n->ops.save_checkpoint && needs_checkpoint(n, event))
+		n->ops.save_checkpoint(n->ops.ctx);
 	for (uint32_t i = 0; i < n->effects.count; i++) {
 		const struct rf_effect *e = &n->effects.effect[i];
 		int err = -ECANCELED;
 
-		if (clean || unconditional(e->kind))
-			err = apply(n, e);
+		if (all_started || is_unconditional_effect(e->kind))
+			err = apply_effect(n, e);
 		if (err < 0) {
-			clean = false;
-			fail(n, e, event, err);
+			all_started = false;
+			queue_failure_event(n, e, event, err);
 		}
 	}
 }
 
 /* Failed events are fed back at once, but a world in which everything fails must
  * not keep us here: what is left after a few rounds waits for the next event. */
-static void feed_failures(struct rf_node *n, uint64_t now_ns)
+static void dispatch_failure_events(struct rf_node *n, uint64_t now_ns)
 {
 	uint32_t done = 0;
 
@@ -194,25 +197,25 @@ static void feed_failures(struct rf_node *n, uint64_t now_ns)
 		struct rf_event failed = n->failed[done++];
 
 		failed.now_ns = now_ns;
-		step(n, &failed);
+		step_and_apply(n, &failed);
 	}
 	n->failed_count -= done;
 	memmove(n->failed, n->failed + done, n->failed_count * sizeof(*n->failed));
 }
 
-uint32_t rf_node_event(struct rf_node *n, const struct rf_event *event)
+uint32_t rf_node_dispatch(struct rf_node *n, const struct rf_event *event)
 {
 	uint32_t volume;
 	uint64_t wake;
 
-	step(n, event);
+	step_and_apply(n, event);
 	volume = n->failed_count ? RF_NO_VOLUME : n->effects.volume;
 	if (n->failed_count)
-		feed_failures(n, event->now_ns);
-	wake = rf_core_wake_ns(n->core);
-	if (n->ports.wake && (wake != n->wake_ns || wake <= event->now_ns)) {
+		dispatch_failure_events(n, event->now_ns);
+	wake = rf_core_next_timeout_ns(n->core);
+	if (n->ops.set_wakeup && (wake != n->wake_ns || wake <= event->now_ns)) {
 		n->wake_ns = wake;
-		n->ports.wake(n->ports.world, wake);
+		n->ops.set_wakeup(n->ops.ctx, wake);
 	}
 	return volume;
 }

@@ -12,7 +12,7 @@
 #include "pause.h"
 
 /* Since when: the mark's own time. */
-static uint64_t read_mark(const char *path)
+static uint64_t read_pause_marker(const char *path)
 {
 	struct stat st;
 
@@ -24,7 +24,7 @@ static uint64_t read_mark(const char *path)
 }
 
 /* One that is there keeps its time: paused twice is paused since the first time. */
-static int make_mark(const char *path)
+static int create_pause_marker(const char *path)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 
@@ -34,7 +34,7 @@ static int make_mark(const char *path)
 	return 0;
 }
 
-static int remove_mark(const char *path)
+static int remove_pause_marker(const char *path)
 {
 	return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
 }
@@ -45,34 +45,35 @@ void rf_pause_open(struct daemon *d, const char *socket)
 
 	if (n < 0 || (size_t)n >= sizeof(d->pause.path))
 		d->pause.path[0] = 0; /* open() and unlink() say so when it is needed */
-	d->pause.since_unix_ns = read_mark(d->pause.path);
+	d->pause.since_unix_ns = read_pause_marker(d->pause.path);
 }
 
-static void tell(struct daemon *d, bool paused)
+static void dispatch_pause_event(struct daemon *d, bool paused)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 
 	e.admin.verb = paused ? RF_ADMIN_PAUSE : RF_ADMIN_RESUME;
-	rf_members_event(d, &e);
+	rf_dispatch_to_all_areas(d, &e);
 }
 
 int rf_pause_set(struct daemon *d, bool paused)
 {
-	int rc = paused ? make_mark(d->pause.path) : remove_mark(d->pause.path);
+	int rc = paused ? create_pause_marker(d->pause.path)
+			: remove_pause_marker(d->pause.path);
 
 	if (!paused)
 		d->pause.since_unix_ns = 0;
 	else if (!d->pause.since_unix_ns)
 		d->pause.since_unix_ns = rf_unix_ns();
-	tell(d, paused);
+	dispatch_pause_event(d, paused);
 	return rc;
 }
 
-void rf_pause_start(struct daemon *d)
+void rf_pause_restore(struct daemon *d)
 {
 	if (!d->pause.since_unix_ns)
 		return;
 	rf_log(RF_LOG_WARNING,
 	       "this node is still paused: it does not campaign until `ringfence resume`");
-	tell(d, true);
+	dispatch_pause_event(d, true);
 }

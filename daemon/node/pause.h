@@ -20,6 +20,6 @@ void rf_pause_open(struct daemon *daemon, const char *socket);
  * paused or not all the same, but the next incarnation of the daemon does not know it. */
 int rf_pause_set(struct daemon *daemon, bool paused);
 /* In the first step of an incarnation: as the last one was. */
-void rf_pause_start(struct daemon *daemon);
+void rf_pause_restore(struct daemon *daemon);
 
 #endif

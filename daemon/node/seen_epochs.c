@@ -13,12 +13,12 @@
 #include "ringfence/reservation.h"
 #include "seen_epochs.h"
 
-#define LASTING_DIR "/var/lib/ringfence"
+#define PERSISTENT_DIR "/var/lib/ringfence"
 /* "VOLUME EPOCH", one line a volume, each in its place: one write changes one. */
 #define LINE_BYTES 25u
-#define FORMAT "%03" PRIu32 " %020" PRIu64 "\n"
+#define LINE_FORMAT "%03" PRIu32 " %020" PRIu64 "\n"
 
-static void read_epochs(struct rf_seen *s, int fd)
+static void read_epochs(struct rf_seen_epochs *s, int fd)
 {
 	char line[LINE_BYTES + 1];
 
@@ -40,14 +40,14 @@ static int write_epoch(int fd, uint32_t volume, uint64_t epoch)
 {
 	char line[LINE_BYTES + 1];
 
-	snprintf(line, sizeof(line), FORMAT, volume, epoch);
+	snprintf(line, sizeof(line), LINE_FORMAT, volume, epoch);
 	if (pwrite(fd, line, LINE_BYTES, (off_t)volume * LINE_BYTES) == (ssize_t)LINE_BYTES)
 		return 0;
 	return errno ? -errno : -EIO;
 }
 
-static void name(char path[RF_SEEN_PATH_BYTES], const char *dir, int dir_length,
-		 const uint8_t area[RF_UUID_BYTES], uint32_t node)
+static void format_epochs_path(char path[RF_SEEN_PATH_BYTES], const char *dir, int dir_length,
+			       const uint8_t area[RF_UUID_BYTES], uint32_t node)
 {
 	char id[2 * RF_UUID_BYTES + 1];
 
@@ -58,30 +58,34 @@ static void name(char path[RF_SEEN_PATH_BYTES], const char *dir, int dir_length,
 		path[0] = 0;
 }
 
-void rf_seen_open(struct rf_seen *s, const char *socket, const uint8_t area[RF_UUID_BYTES],
-		  uint32_t node, uint32_t volumes, char *err, size_t err_bytes)
+void rf_seen_epochs_open(struct rf_seen_epochs *s, const char *socket,
+			 const uint8_t area[RF_UUID_BYTES], uint32_t node, uint32_t volumes,
+			 char *err, size_t err_bytes)
 {
 	const char *slash = strrchr(socket, '/');
 	int fd;
 
-	*s = (struct rf_seen){.volumes = volumes};
+	*s = (struct rf_seen_epochs){.volumes = volumes};
 	err[0] = 0;
 	if (!strcmp(socket, RF_CTL_PATH))
-		name(s->lasting, LASTING_DIR, (int)strlen(LASTING_DIR), area, node);
-	fd = s->lasting[0] ? open(s->lasting, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
+		format_epochs_path(s->persistent_path, PERSISTENT_DIR,
+				   (int)strlen(PERSISTENT_DIR), area, node);
+	fd = s->persistent_path[0] ? open(s->persistent_path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+				   : -1;
 	if (fd >= 0) {
 		read_epochs(s, fd);
 		close(fd);
 	}
-	name(s->beside, slash ? socket : ".", slash ? (int)(slash - socket) : 1, area, node);
-	s->fd = open(s->beside, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	format_epochs_path(s->runtime_path, slash ? socket : ".",
+			   slash ? (int)(slash - socket) : 1, area, node);
+	s->fd = open(s->runtime_path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (s->fd >= 0)
 		read_epochs(s, s->fd);
 	else
-		snprintf(err, err_bytes, "%s: %s", s->beside, rf_error_text(errno));
+		snprintf(err, err_bytes, "%s: %s", s->runtime_path, rf_error_text(errno));
 }
 
-void rf_seen_note(struct rf_seen *s, uint32_t volume, uint64_t epoch)
+void rf_seen_epochs_update(struct rf_seen_epochs *s, uint32_t volume, uint64_t epoch)
 {
 	if (volume >= s->volumes || epoch <= s->epoch[volume])
 		return;
@@ -93,14 +97,14 @@ void rf_seen_note(struct rf_seen *s, uint32_t volume, uint64_t epoch)
 }
 
 /* suffix: two that save at once do not write one file. */
-static int save(const struct rf_seen *s, const char *suffix)
+static int write_persistent_file(const struct rf_seen_epochs *s, const char *suffix)
 {
 	char path[RF_SEEN_PATH_BYTES + 8];
 	int fd, rc = 0;
 
-	if (!s->lasting[0])
+	if (!s->persistent_path[0])
 		return 0;
-	snprintf(path, sizeof(path), "%s%s", s->lasting, suffix);
+	snprintf(path, sizeof(path), "%s%s", s->persistent_path, suffix);
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -errno;
@@ -109,25 +113,28 @@ static int save(const struct rf_seen *s, const char *suffix)
 	if (!rc && fsync(fd))
 		rc = -errno;
 	close(fd);
-	if (!rc && rename(path, s->lasting))
+	if (!rc && rename(path, s->persistent_path))
 		rc = -errno;
 	return rc;
 }
 
-int rf_seen_save(const struct rf_seen *s)
+int rf_seen_epochs_save(const struct rf_seen_epochs *s)
 {
-	return save(s, ".new");
+	return write_persistent_file(s, ".new");
 }
 
-void rf_seen_keep(struct rf_seen *s)
+void rf_seen_epochs_sync(struct rf_seen_epochs *s)
 {
-	struct rf_seen now = *s;
-	int fd = s->lasting[0] ? open(s->beside, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
+	struct rf_seen_epochs current = *s;
+	int fd = s->persistent_path[0]
+			 ? open(s->runtime_path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+			 : -1;
 
 	if (fd < 0)
 		return;
-	read_epochs(&now, fd);
+	read_epochs(&current, fd);
 	close(fd);
-	if (memcmp(now.epoch, s->epoch, sizeof(now.epoch)) != 0 && !save(&now, ".next"))
-		*s = now;
+	if (memcmp(current.epoch, s->epoch, sizeof(current.epoch)) != 0 &&
+	    !write_persistent_file(&current, ".next"))
+		*s = current;
 }

@@ -19,21 +19,22 @@
 
 #define RF_SEEN_PATH_BYTES 256u
 
-struct rf_seen {
+struct rf_seen_epochs {
 	uint64_t epoch[RF_VOLUMES_MAX]; /* by number in the area; 0 = none */
 	uint32_t volumes;
-	int fd;                           /* beside the socket; -1 = cannot be written */
-	char beside[RF_SEEN_PATH_BYTES];  /* its name */
-	char lasting[RF_SEEN_PATH_BYTES]; /* "" = none */
+	int fd;                                /* beside the socket; -1 = cannot be written */
+	char runtime_path[RF_SEEN_PATH_BYTES]; /* its name */
+	char persistent_path[RF_SEEN_PATH_BYTES]; /* "" = none */
 };
 
 /* Reads what there is. err is empty, or says what will not be remembered. */
-void rf_seen_open(struct rf_seen *seen, const char *socket, const uint8_t area[RF_UUID_BYTES],
-		  uint32_t node, uint32_t volumes, char *err, size_t err_bytes);
-void rf_seen_note(struct rf_seen *seen, uint32_t volume, uint64_t epoch);
+void rf_seen_epochs_open(struct rf_seen_epochs *seen, const char *socket,
+			 const uint8_t area[RF_UUID_BYTES], uint32_t node, uint32_t volumes,
+			 char *err, size_t err_bytes);
+void rf_seen_epochs_update(struct rf_seen_epochs *seen, uint32_t volume, uint64_t epoch);
 /* To the next boot. May wait for a disk: not while the loop runs. 0 or -errno. */
-int rf_seen_save(const struct rf_seen *seen);
+int rf_seen_epochs_save(const struct rf_seen_epochs *seen);
 /* The same by a helper, whose copy is of when it was forked: reads what was noted since. */
-void rf_seen_keep(struct rf_seen *seen);
+void rf_seen_epochs_sync(struct rf_seen_epochs *seen);
 
 #endif

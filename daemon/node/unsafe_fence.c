@@ -5,7 +5,7 @@
 #include "daemon.h"
 #include "unsafe_fence.h"
 
-bool rf_unsafe_set(struct managed *m, enum rf_unsafe_source source, const char *text)
+bool rf_unsafe_set(struct volume_state *m, enum rf_unsafe_source source, const char *text)
 {
 	bool was_set = m->unsafe[source][0];
 
@@ -13,7 +13,7 @@ bool rf_unsafe_set(struct managed *m, enum rf_unsafe_source source, const char *
 	return was_set != (*text != 0);
 }
 
-const char *rf_unsafe_text(const struct managed *m)
+const char *rf_unsafe_text(const struct volume_state *m)
 {
 	for (unsigned i = 0; i < RF_UNSAFE_SOURCES; i++)
 		if (m->unsafe[i][0])
@@ -21,14 +21,14 @@ const char *rf_unsafe_text(const struct managed *m)
 	return NULL;
 }
 
-bool rf_unsafe_is_local(const struct managed *m)
+bool rf_unsafe_is_local(const struct volume_state *m)
 {
 	const char *text = rf_unsafe_text(m);
 
 	return text && text != m->unsafe[RF_UNSAFE_MISMATCH];
 }
 
-bool rf_unsafe_is_refused(const struct managed *m)
+bool rf_unsafe_is_refused(const struct volume_state *m)
 {
-	return rf_unsafe_is_local(m) && m->member->area.super.compat & RF_COMPAT_STRICT;
+	return rf_unsafe_is_local(m) && m->area_state->area.super.compat & RF_COMPAT_STRICT;
 }

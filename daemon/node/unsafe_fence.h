@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-struct managed;
+struct volume_state;
 
 /* The check that found the fault. Each check sets and clears only its own entry. */
 enum rf_unsafe_source {
@@ -26,14 +26,15 @@ enum rf_unsafe_source {
 };
 
 /* Store the cause and the remedy that `source` found, or clear them if `text` is empty.
- * Returns true if the entry was set or cleared; the caller then calls rf_volume_can(). */
-bool rf_unsafe_set(struct managed *m, enum rf_unsafe_source source, const char *text);
+ * Returns true if the entry was set or cleared; the caller then calls
+ * rf_volume_update_eligibility(). */
+bool rf_unsafe_set(struct volume_state *m, enum rf_unsafe_source source, const char *text);
 /* Return the cause and the remedy of the first fault, or NULL if the setup is safe. */
-const char *rf_unsafe_text(const struct managed *m);
+const char *rf_unsafe_text(const struct volume_state *m);
 /* Return true if the fault is in the fence of this node, and not only a difference to another.
  */
-bool rf_unsafe_is_local(const struct managed *m);
+bool rf_unsafe_is_local(const struct volume_state *m);
 /* Return true if an unsafe setup prevents this node from campaigning for the volume. */
-bool rf_unsafe_is_refused(const struct managed *m);
+bool rf_unsafe_is_refused(const struct volume_state *m);
 
 #endif

@@ -8,26 +8,27 @@
 #include "daemon/lib/config/parse.h"
 #include "daemon/lib/log/log.h"
 
-struct diff {
-	const struct rf_config *was, *is;
-	rf_config_change tell;
+struct config_diff {
+	const struct rf_config *old_config, *new_config;
+	rf_config_change_fn report;
 	void *arg;
-	bool all; /* also what does not differ */
+	bool include_unchanged; /* also what does not differ */
 };
 
 /* Everything else is built into what was made at the start: sockets, buffers, fencers,
  * the watchdog, and this node's place on the disk. */
-static bool lives(const struct key *k)
+static bool is_key_reloadable(const struct config_key *k)
 {
-	return k->section == IN_HOOKS || k->section == IN_HEALTH || k->section == IN_LOG ||
-	       (k->section == IN_NETWORK && !strcmp(k->name, "peers")) ||
-	       (k->section == IN_VOLUME && !strcmp(k->name, "priority"));
+	return k->section == SECTION_HOOKS || k->section == SECTION_HEALTH ||
+	       k->section == SECTION_LOG ||
+	       (k->section == SECTION_NETWORK && !strcmp(k->name, "peers")) ||
+	       (k->section == SECTION_VOLUME && !strcmp(k->name, "priority"));
 }
 
-static void tell(const struct diff *d, const struct key *k, const char *volume,
-		 const char *from, const char *to)
+static void report_key(const struct config_diff *d, const struct config_key *k,
+		       const char *volume, const char *from, const char *to)
 {
-	struct rf_config_changed c = {.live = k && lives(k)};
+	struct rf_config_key_change c = {.is_reloadable = k && is_key_reloadable(k)};
 	const char *name = k ? k->name : "volume";
 
 	if (volume)
@@ -37,83 +38,83 @@ static void tell(const struct diff *d, const struct key *k, const char *volume,
 		snprintf(c.key, sizeof(c.key), "[%s] %s", rf_section_names[k->section], name);
 	snprintf(c.from, sizeof(c.from), "%s", *from ? from : "none");
 	snprintf(c.to, sizeof(c.to), "%s", *to ? to : "none");
-	d->tell(d->arg, &c);
+	d->report(d->arg, &c);
 }
 
 /* ---- lists ---- */
 
-struct words {
+struct list_buffer {
 	char text[RF_CONFIG_VALUE_BYTES];
 	size_t used;
 	/* or each by itself, told to this one: then none is cut off */
-	const struct diff *each;
-	const struct key *key;
+	const struct config_diff *report_each;
+	const struct config_key *key;
 	const char *volume;
 };
 
-static void add(struct words *w, const char *word)
+static void append_list_item(struct list_buffer *w, const char *item)
 {
-	size_t room = sizeof(w->text) - w->used;
+	size_t capacity = sizeof(w->text) - w->used;
 	int n;
 
-	if (w->each) {
-		tell(w->each, w->key, w->volume, word, word);
+	if (w->report_each) {
+		report_key(w->report_each, w->key, w->volume, item, item);
 		w->used = 1;
 		return;
 	}
-	n = snprintf(w->text + w->used, room, "%s%s", w->used ? ", " : "", word);
+	n = snprintf(w->text + w->used, capacity, "%s%s", w->used ? ", " : "", item);
 
 	if (n > 0)
-		w->used += (size_t)n < room ? (size_t)n : room - 1;
+		w->used += (size_t)n < capacity ? (size_t)n : capacity - 1;
 }
 
-static void add_addresses(struct words *w, const union rf_net_addr *a, uint32_t count)
+static void append_addresses(struct list_buffer *w, const union rf_net_addr *a, uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++) {
-		bool six = a[i].sa.sa_family == AF_INET6;
-		char host[INET6_ADDRSTRLEN] = "?", word[INET6_ADDRSTRLEN + 8];
+		bool is_ipv6 = a[i].sa.sa_family == AF_INET6;
+		char host[INET6_ADDRSTRLEN] = "?", item[INET6_ADDRSTRLEN + 8];
 
 		inet_ntop(a[i].sa.sa_family,
-			  six ? (const void *)&a[i].in6.sin6_addr
-			      : (const void *)&a[i].in.sin_addr,
+			  is_ipv6 ? (const void *)&a[i].in6.sin6_addr
+				  : (const void *)&a[i].in.sin_addr,
 			  host, sizeof(host));
-		snprintf(word, sizeof(word), six ? "[%s]:%u" : "%s:%u", host,
-			 ntohs(six ? a[i].in6.sin6_port : a[i].in.sin_port));
-		add(w, word);
+		snprintf(item, sizeof(item), is_ipv6 ? "[%s]:%u" : "%s:%u", host,
+			 ntohs(is_ipv6 ? a[i].in6.sin6_port : a[i].in.sin_port));
+		append_list_item(w, item);
 	}
 }
 
-static void list_text(struct words *w, const struct rf_config *c, const struct key *k,
-		      const struct rf_config_volume *v)
+static void format_list(struct list_buffer *w, const struct rf_config *c,
+			const struct config_key *k, const struct rf_config_volume *v)
 {
-	if (v && k->take == rf_value_device)
+	if (v && k->parse_item == rf_value_add_device)
 		for (uint32_t i = 0; i < v->devices; i++)
-			add(w, rf_config_device(c, v, i));
+			append_list_item(w, rf_config_device(c, v, i));
 	else if (v)
 		for (uint32_t i = 0; i < c->area[v->area].disks; i++)
-			add(w, c->area[v->area].disk[i]);
+			append_list_item(w, c->area[v->area].disk[i]);
 	else if (!strcmp(k->name, "peers"))
-		add_addresses(w, c->net.peer, c->net.peers);
+		append_addresses(w, c->net.peer, c->net.peers);
 	else if (!strcmp(k->name, "multicast"))
-		add_addresses(w, c->net.group, c->net.groups);
+		append_addresses(w, c->net.group, c->net.groups);
 	else
 		for (uint32_t i = 0; i < c->net.interfaces; i++)
-			add(w, c->net.interface[i]);
+			append_list_item(w, c->net.interface[i]);
 }
 
-static void show_list(const struct diff *d, const struct key *k,
-		      const struct rf_config_volume *v)
+static void show_list_key(const struct config_diff *d, const struct config_key *k,
+			  const struct rf_config_volume *v)
 {
-	struct words w = {.each = d, .key = k, .volume = v ? v->name : NULL};
+	struct list_buffer w = {.report_each = d, .key = k, .volume = v ? v->name : NULL};
 
-	list_text(&w, d->is, k, v);
+	format_list(&w, d->new_config, k, v);
 	if (!w.used)
-		tell(d, k, w.volume, "", "");
+		report_key(d, k, w.volume, "", "");
 }
 
 /* Longer than what can be shown of them, lists may differ all the same. */
-static bool same_list(const struct rf_net_config *a, const struct rf_net_config *b,
-		      const struct key *k)
+static bool is_same_net_list(const struct rf_net_config *a, const struct rf_net_config *b,
+			     const struct config_key *k)
 {
 	if (!strcmp(k->name, "peers"))
 		return a->peers == b->peers && !memcmp(a->peer, b->peer, sizeof(a->peer));
@@ -123,25 +124,26 @@ static bool same_list(const struct rf_net_config *a, const struct rf_net_config 
 	       !memcmp(a->interface, b->interface, sizeof(a->interface));
 }
 
-static bool same_area(const struct rf_config_area *a, const struct rf_config_area *b)
+static bool is_same_disk_list(const struct rf_config_area *a, const struct rf_config_area *b)
 {
 	return a->disks == b->disks && !memcmp(a->disk, b->disk, sizeof(a->disk));
 }
 
-static bool same_devices(const struct diff *d, const struct rf_config_volume *was,
-			 const struct rf_config_volume *is)
+static bool is_same_device_list(const struct config_diff *d,
+				const struct rf_config_volume *before,
+				const struct rf_config_volume *after)
 {
-	bool same = was->devices == is->devices;
+	bool same = before->devices == after->devices;
 
-	for (uint32_t i = 0; same && i < is->devices; i++)
-		same = !strcmp(rf_config_device(d->was, was, i),
-			       rf_config_device(d->is, is, i));
+	for (uint32_t i = 0; same && i < after->devices; i++)
+		same = !strcmp(rf_config_device(d->old_config, before, i),
+			       rf_config_device(d->new_config, after, i));
 	return same;
 }
 
 /* ---- values ---- */
 
-static uint32_t number(const char *at, size_t bytes)
+static uint32_t load_integer(const char *at, size_t bytes)
 {
 	uint8_t b;
 	uint16_t h;
@@ -158,142 +160,149 @@ static uint32_t number(const char *at, size_t bytes)
 }
 
 /* One that was not given is the first of its words. */
-static const char *setting(const struct rf_config_volume *v, const struct key *k)
+static const char *fence_setting_value(const struct rf_config_volume *v,
+				       const struct config_key *k)
 {
 	for (uint32_t i = 0; i < v->settings; i++)
 		if (!strcmp(v->setting[i].key, strchr(k->name, '-') + 1))
 			return v->setting[i].value;
-	return k->words && rf_config_uses(v, strchr(k->name, '-') + 1) ? k->words[0] : "";
+	return k->choices && rf_config_has_fence_setting(v, strchr(k->name, '-') + 1)
+		       ? k->choices[0]
+		       : "";
 }
 
-static void fact_text(char text[RF_CONFIG_PATH_BYTES], const struct key *k,
-		      const struct rf_config *c)
+static void format_disk_param_key(char text[RF_CONFIG_PATH_BYTES], const struct config_key *k,
+				  const struct rf_config *c)
 {
-	uint32_t value = c->fact[k->offset].value;
+	uint32_t value = c->disk_param[k->offset].value;
 
-	if (!c->fact[k->offset].where.line)
+	if (!c->disk_param[k->offset].location.line)
 		snprintf(text, RF_CONFIG_PATH_BYTES, "as on the disk");
-	else if (k->kind == FACT_WORD)
-		snprintf(text, RF_CONFIG_PATH_BYTES, "%s", k->words[value - 1]);
+	else if (k->type == TYPE_DISK_CHOICE)
+		snprintf(text, RF_CONFIG_PATH_BYTES, "%s", k->choices[value - 1]);
 	else
 		snprintf(text, RF_CONFIG_PATH_BYTES, "%u%s", value,
-			 k->kind == FACT_MS ? " ms" : "");
+			 k->type == TYPE_DISK_MS ? " ms" : "");
 }
 
 /* at: the configuration, or the volume whose key it is. */
-static void value_text(char text[RF_CONFIG_PATH_BYTES], const struct key *k, const void *at)
+static void format_key_value(char text[RF_CONFIG_PATH_BYTES], const struct config_key *k,
+			     const void *at)
 {
 	const char *from = (const char *)at + k->offset;
 
-	if (k->kind == NUMBER)
-		snprintf(text, RF_CONFIG_PATH_BYTES, "%u", number(from, k->bytes));
-	else if (k->kind == DURATION)
-		snprintf(text, RF_CONFIG_PATH_BYTES, "%u ms", number(from, k->bytes));
-	else if (k->kind == WORD8 && k->section == IN_LOG)
+	if (k->type == TYPE_NUMBER)
+		snprintf(text, RF_CONFIG_PATH_BYTES, "%u", load_integer(from, k->bytes));
+	else if (k->type == TYPE_DURATION)
+		snprintf(text, RF_CONFIG_PATH_BYTES, "%u ms", load_integer(from, k->bytes));
+	else if (k->type == TYPE_CHOICE && k->section == SECTION_LOG)
 		snprintf(text, RF_CONFIG_PATH_BYTES, "%s",
-			 rf_log_level_word((enum rf_log_level)(uint8_t)*from));
-	else if (k->kind == WORD8)
-		snprintf(text, RF_CONFIG_PATH_BYTES, "%s", k->words[(uint8_t)*from]);
-	else if (k->kind == SETTING)
-		snprintf(text, RF_CONFIG_PATH_BYTES, "%s", setting(at, k));
+			 rf_log_level_name((enum rf_log_level)(uint8_t)*from));
+	else if (k->type == TYPE_CHOICE)
+		snprintf(text, RF_CONFIG_PATH_BYTES, "%s", k->choices[(uint8_t)*from]);
+	else if (k->type == TYPE_FENCE_SETTING)
+		snprintf(text, RF_CONFIG_PATH_BYTES, "%s", fence_setting_value(at, k));
 	else
 		snprintf(text, RF_CONFIG_PATH_BYTES, "%s", from);
 }
 
-static void compare_list(const struct diff *d, const struct key *k)
+static void compare_list(const struct config_diff *d, const struct config_key *k)
 {
-	struct words a = {.used = 0}, b = {.used = 0};
+	struct list_buffer a = {.used = 0}, b = {.used = 0};
 
-	if (same_list(&d->was->net, &d->is->net, k))
+	if (is_same_net_list(&d->old_config->net, &d->new_config->net, k))
 		return;
-	list_text(&a, d->was, k, NULL);
-	list_text(&b, d->is, k, NULL);
-	tell(d, k, NULL, a.text, b.text);
+	format_list(&a, d->old_config, k, NULL);
+	format_list(&b, d->new_config, k, NULL);
+	report_key(d, k, NULL, a.text, b.text);
 }
 
-static void compare_key(const struct diff *d, const struct key *k)
+static void compare_key(const struct config_diff *d, const struct config_key *k)
 {
 	char a[RF_CONFIG_PATH_BYTES], b[RF_CONFIG_PATH_BYTES];
 
-	if (k->kind == FACT_MS || k->kind == FACT_NUMBER || k->kind == FACT_WORD) {
-		fact_text(b, k, d->is);
-		if (d->all) /* the disk counts: rf_config_compare() */
-			tell(d, k, NULL, b, b);
+	if (k->type == TYPE_DISK_MS || k->type == TYPE_DISK_NUMBER ||
+	    k->type == TYPE_DISK_CHOICE) {
+		format_disk_param_key(b, k, d->new_config);
+		if (d->include_unchanged) /* the disk counts: rf_config_check_superblock() */
+			report_key(d, k, NULL, b, b);
 		return;
 	}
-	if (k->kind == LIST) {
-		d->all ? show_list(d, k, NULL) : compare_list(d, k);
+	if (k->type == TYPE_LIST) {
+		d->include_unchanged ? show_list_key(d, k, NULL) : compare_list(d, k);
 		return;
 	}
-	value_text(a, k, d->was);
-	value_text(b, k, d->is);
-	if (d->all || strcmp(a, b))
-		tell(d, k, NULL, a, b);
+	format_key_value(a, k, d->old_config);
+	format_key_value(b, k, d->new_config);
+	if (d->include_unchanged || strcmp(a, b))
+		report_key(d, k, NULL, a, b);
 }
 
-static void compare_volume_key(const struct diff *d, const struct key *k,
-			       const struct rf_config_volume *was,
-			       const struct rf_config_volume *is)
+static void compare_volume_key(const struct config_diff *d, const struct config_key *k,
+			       const struct rf_config_volume *before,
+			       const struct rf_config_volume *after)
 {
 	char a[RF_CONFIG_PATH_BYTES], b[RF_CONFIG_PATH_BYTES];
-	struct words wa = {.used = 0}, wb = {.used = 0};
+	struct list_buffer wa = {.used = 0}, wb = {.used = 0};
 
-	if (k->kind == LIST && d->all) {
-		show_list(d, k, is);
+	if (k->type == TYPE_LIST && d->include_unchanged) {
+		show_list_key(d, k, after);
 		return;
 	}
-	if (k->kind == LIST) {
-		if (k->take == rf_value_device
-			    ? same_devices(d, was, is)
-			    : same_area(&d->was->area[was->area], &d->is->area[is->area]))
+	if (k->type == TYPE_LIST) {
+		if (k->parse_item == rf_value_add_device
+			    ? is_same_device_list(d, before, after)
+			    : is_same_disk_list(&d->old_config->area[before->area],
+						&d->new_config->area[after->area]))
 			return;
-		list_text(&wa, d->was, k, was);
-		list_text(&wb, d->is, k, is);
-		tell(d, k, is->name, wa.text, wb.text);
+		format_list(&wa, d->old_config, k, before);
+		format_list(&wb, d->new_config, k, after);
+		report_key(d, k, after->name, wa.text, wb.text);
 		return;
 	}
-	value_text(a, k, was);
-	value_text(b, k, is);
-	if (d->all ? k->kind != SETTING || *b : strcmp(a, b))
-		tell(d, k, is->name, a, b);
+	format_key_value(a, k, before);
+	format_key_value(b, k, after);
+	if (d->include_unchanged ? k->type != TYPE_FENCE_SETTING || *b : strcmp(a, b))
+		report_key(d, k, after->name, a, b);
 }
 
-static void compare_volume(const struct diff *d, const struct rf_config_volume *is)
+static void compare_volume(const struct config_diff *d, const struct rf_config_volume *after)
 {
-	uint32_t before = rf_config_volume(d->was, is->name);
+	uint32_t old_index = rf_config_find_volume(d->old_config, after->name);
 
-	if (before == d->was->volumes) {
-		tell(d, NULL, is->name, "", "added");
+	if (old_index == d->old_config->volumes) {
+		report_key(d, NULL, after->name, "", "added");
 		return;
 	}
 	for (size_t i = 0; i < rf_parse_keys_count; i++)
-		if (rf_parse_keys[i].section == IN_VOLUME)
-			compare_volume_key(d, &rf_parse_keys[i], &d->was->volume[before], is);
+		if (rf_parse_keys[i].section == SECTION_VOLUME)
+			compare_volume_key(d, &rf_parse_keys[i],
+					   &d->old_config->volume[old_index], after);
 }
 
-static void compare(const struct diff *d)
+static void compare_configs(const struct config_diff *d)
 {
 	for (size_t i = 0; i < rf_parse_keys_count; i++)
-		if (rf_parse_keys[i].section != IN_VOLUME)
+		if (rf_parse_keys[i].section != SECTION_VOLUME)
 			compare_key(d, &rf_parse_keys[i]);
-	for (uint32_t i = 0; i < d->is->volumes; i++)
-		compare_volume(d, &d->is->volume[i]);
+	for (uint32_t i = 0; i < d->new_config->volumes; i++)
+		compare_volume(d, &d->new_config->volume[i]);
 }
 
-void rf_config_show(const struct rf_config *c, rf_config_change tell_key, void *arg)
+void rf_config_show(const struct rf_config *c, rf_config_change_fn report, void *arg)
 {
-	struct diff d = {c, c, tell_key, arg, true};
+	struct config_diff d = {c, c, report, arg, true};
 
-	compare(&d);
+	compare_configs(&d);
 }
 
-void rf_config_diff(const struct rf_config *was, const struct rf_config *is,
-		    rf_config_change change, void *arg)
+void rf_config_diff(const struct rf_config *before, const struct rf_config *after,
+		    rf_config_change_fn change, void *arg)
 {
-	struct diff d = {was, is, change, arg, false};
+	struct config_diff d = {before, after, change, arg, false};
 
-	compare(&d);
-	for (uint32_t i = 0; i < was->volumes; i++)
-		if (rf_config_volume(is, was->volume[i].name) == is->volumes)
-			tell(&d, NULL, was->volume[i].name, "there", "removed");
+	compare_configs(&d);
+	for (uint32_t i = 0; i < before->volumes; i++)
+		if (rf_config_find_volume(after, before->volume[i].name) == after->volumes)
+			report_key(&d, NULL, before->volume[i].name, "there", "removed");
 }

@@ -22,16 +22,16 @@
 #include "reload.h"
 #include "ringfence/error.h"
 
-enum what { WARNING = 1, CHANGE, END };
+enum reload_packet_kind { RELOAD_WARNING = 1, RELOAD_CHANGE, RELOAD_END };
 
 /* Everything a running daemon can take over. */
-struct fresh {
+struct reloaded_config {
 	uint32_t code; /* RF_EXIT_*; not YES: text says why, the rest is nothing */
 	char text[512];
 	uint8_t log_level;
 	bool log_to_file; /* its descriptor travels with this */
 	char log_file[RF_CONFIG_PATH_BYTES];
-	bool peers_live;
+	bool peers_reloadable;
 	uint32_t peers;
 	union rf_net_addr peer[RF_NET_PEERS_MAX];
 	uint32_t priority[RF_CONFIG_VOLUMES_MAX]; /* by the volumes of the start */
@@ -39,12 +39,12 @@ struct fresh {
 	struct rf_keys keys;
 };
 
-struct packet {
-	uint32_t what;
+struct reload_packet {
+	uint32_t kind;
 	union {
 		char warning[512];
 		struct rf_ctl_change change;
-		struct fresh end;
+		struct reloaded_config result;
 	};
 };
 
@@ -53,62 +53,63 @@ struct rf_reload {
 	const char *path;
 	struct rf_helper_client client;
 	struct rf_helper_slot slot; /* one reload runs at a time */
-	bool again;
-	uint32_t applied, waiting; /* changes of the one under way */
-	struct packet packet;
+	bool is_queued;
+	uint32_t applied, needs_restart; /* changes of the one under way */
+	struct reload_packet packet;
 };
 
 /* ---- the helper ---- */
 
-struct reader {
+struct reload_helper {
 	struct daemon *daemon;
 	struct rf_helper_server server;
 	struct rf_net_config net; /* as it was opened */
-	struct rf_config *was, *is;
-	struct packet p;
+	struct rf_config *running, *loaded;
+	struct reload_packet packet;
 };
 
 /* Sends a warning or a change ahead of the result. */
-static void send_partial_reply(struct reader *h, enum what what)
+static void send_partial_reply(struct reload_helper *h, enum reload_packet_kind kind)
 {
-	h->p.what = what;
+	h->packet.kind = kind;
 	rf_helper_send_reply(&h->server);
 }
 
-static void warn(void *arg, const char *line)
+static void send_config_warning(void *arg, const char *line)
 {
-	struct reader *h = arg;
+	struct reload_helper *h = arg;
 
-	snprintf(h->p.warning, sizeof(h->p.warning), "%s", line);
-	send_partial_reply(h, WARNING);
+	snprintf(h->packet.warning, sizeof(h->packet.warning), "%s", line);
+	send_partial_reply(h, RELOAD_WARNING);
 }
 
 /* Peers replace each other only on the sockets and in the room of the start; and without
  * the rest of [network] they could leave this node deaf until it restarts. */
-static bool peers_live(const struct reader *h)
+static bool are_peers_reloadable(const struct reload_helper *h)
 {
-	const struct rf_net_config *was = &h->was->net, *is = &h->is->net;
+	const struct rf_net_config *running = &h->running->net, *loaded = &h->loaded->net;
 
-	return is->port == was->port && is->groups == was->groups &&
-	       is->interfaces == was->interfaces &&
-	       !memcmp(is->group, was->group, sizeof(is->group)) &&
-	       !memcmp(is->interface, was->interface, sizeof(is->interface)) &&
-	       rf_net_can(&h->net, is->peer, is->peers);
+	return loaded->port == running->port && loaded->groups == running->groups &&
+	       loaded->interfaces == running->interfaces &&
+	       !memcmp(loaded->group, running->group, sizeof(loaded->group)) &&
+	       !memcmp(loaded->interface, running->interface, sizeof(loaded->interface)) &&
+	       rf_net_can_set_peers(&h->net, loaded->peer, loaded->peers);
 }
 
-static void tell_change(void *arg, const struct rf_config_changed *c)
+static void send_key_change(void *arg, const struct rf_config_key_change *c)
 {
-	struct rf_ctl_change *r = &((struct reader *)arg)->p.change;
-	struct reader *h = arg;
+	struct rf_ctl_change *r = &((struct reload_helper *)arg)->packet.change;
+	struct reload_helper *h = arg;
 
-	r->applied = c->live && (strcmp(c->key, "[network] peers") || peers_live(h));
+	r->applied = c->is_reloadable &&
+		     (strcmp(c->key, "[network] peers") || are_peers_reloadable(h));
 	snprintf(r->key, sizeof(r->key), "%s", c->key);
 	snprintf(r->from, sizeof(r->from), "%s", c->from);
 	snprintf(r->to, sizeof(r->to), "%s", c->to);
-	send_partial_reply(h, CHANGE);
+	send_partial_reply(h, RELOAD_CHANGE);
 }
 
-static void keys_text(char text[256], const struct rf_keys *keys)
+static void format_key_ids(char text[256], const struct rf_keys *keys)
 {
 	int n = snprintf(text, 256, "%u seals, accepted", keys->key[0].id);
 
@@ -117,22 +118,22 @@ static void keys_text(char text[256], const struct rf_keys *keys)
 			      keys->key[i].id);
 }
 
-static void tell_keys(struct reader *h, const struct rf_keys *keys)
+static void send_auth_key_change(struct reload_helper *h, const struct rf_keys *keys)
 {
-	struct rf_ctl_change *r = &h->p.change;
-	const struct rf_keys *was = h->daemon->keys;
+	struct rf_ctl_change *r = &h->packet.change;
+	const struct rf_keys *running = h->daemon->keys;
 
-	if (keys->count == was->count &&
-	    !memcmp(keys->key, was->key, keys->count * sizeof(keys->key[0])))
+	if (keys->count == running->count &&
+	    !memcmp(keys->key, running->key, keys->count * sizeof(keys->key[0])))
 		return;
 	r->applied = true;
 	snprintf(r->key, sizeof(r->key), "[auth] keys in the file");
-	keys_text(r->from, was);
-	keys_text(r->to, keys);
-	send_partial_reply(h, CHANGE);
+	format_key_ids(r->from, running);
+	format_key_ids(r->to, keys);
+	send_partial_reply(h, RELOAD_CHANGE);
 }
 
-static bool has_disk(const struct rf_config_area *a, const char *disk)
+static bool area_has_disk(const struct rf_config_area *a, const char *disk)
 {
 	for (uint32_t i = 0; i < a->disks; i++)
 		if (!strcmp(a->disk[i], disk))
@@ -141,21 +142,22 @@ static bool has_disk(const struct rf_config_area *a, const char *disk)
 }
 
 /* The disks that are open say what the file may only repeat. */
-static int check_facts(const struct reader *h, char *err, size_t bytes)
+static int check_disk_params(const struct reload_helper *h, char *err, size_t bytes)
 {
 	const struct daemon *d = h->daemon;
 
-	for (uint32_t i = 0; i < d->members; i++)
-		for (uint32_t a = 0; a < h->is->areas; a++)
-			if (has_disk(&h->is->area[a], h->was->area[i].disk[0]) &&
-			    rf_config_compare(h->is, a, &d->member[i]->area.super, err, bytes))
+	for (uint32_t i = 0; i < d->areas; i++)
+		for (uint32_t a = 0; a < h->loaded->areas; a++)
+			if (area_has_disk(&h->loaded->area[a], h->running->area[i].disk[0]) &&
+			    rf_config_check_superblock(
+				    h->loaded, a, &d->area_state[i]->area.super, err, bytes))
 				return -EINVAL;
 	return 0;
 }
 
-static int open_log(const struct rf_config *c, char *err, size_t bytes)
+static int open_new_log_file(const struct rf_config *c, char *err, size_t bytes)
 {
-	int fd = rf_log_file(c->log_file);
+	int fd = rf_log_open_file(c->log_file);
 
 	if (fd < 0)
 		snprintf(err, bytes, "[log] file = %s: %s", c->log_file, rf_error_text(-fd));
@@ -163,67 +165,68 @@ static int open_log(const struct rf_config *c, char *err, size_t bytes)
 }
 
 /* The whole, or the first thing that is wrong with it. */
-static int check(struct reader *h, struct fresh *f, int *log_fd)
+static int load_and_validate(struct reload_helper *h, struct reloaded_config *f, int *log_fd)
 {
-	int rc = rf_config_load(h->is, h->daemon->reload->path, warn, h, f->text,
-				sizeof(f->text));
+	int rc = rf_config_load(h->loaded, h->daemon->reload->path, send_config_warning, h,
+				f->text, sizeof(f->text));
 
 	if (!rc)
-		rc = check_facts(h, f->text, sizeof(f->text));
+		rc = check_disk_params(h, f->text, sizeof(f->text));
 	if (!rc)
-		rc = rf_keys_load(&f->keys, h->was->key_file, f->text, sizeof(f->text));
+		rc = rf_keys_load(&f->keys, h->running->key_file, f->text, sizeof(f->text));
 	if (!rc)
-		rc = rf_hooks_prepare(&f->hooks, &h->is->hooks, f->text, sizeof(f->text));
-	if (!rc && *h->is->log_file) {
-		*log_fd = open_log(h->is, f->text, sizeof(f->text));
+		rc = rf_hooks_prepare(&f->hooks, &h->loaded->hooks, f->text, sizeof(f->text));
+	if (!rc && *h->loaded->log_file) {
+		*log_fd = open_new_log_file(h->loaded, f->text, sizeof(f->text));
 		rc = *log_fd < 0 ? *log_fd : 0;
 	}
 	return rc;
 }
 
-/* What the daemon will run with: `was` with all that lives replaced. */
-static void adopt(struct reader *h, struct fresh *f)
+/* What the daemon will run with: `running` with all that lives replaced. */
+static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_config *f)
 {
-	struct rf_config *was = h->was, *is = h->is;
+	struct rf_config *running = h->running, *loaded = h->loaded;
 
-	for (uint32_t i = 0; i < was->volumes; i++) {
-		uint32_t now = rf_config_volume(is, was->volume[i].name);
+	for (uint32_t i = 0; i < running->volumes; i++) {
+		uint32_t now = rf_config_find_volume(loaded, running->volume[i].name);
 
-		if (now < is->volumes)
-			was->volume[i].priority = is->volume[now].priority;
-		f->priority[i] = was->volume[i].priority;
+		if (now < loaded->volumes)
+			running->volume[i].priority = loaded->volume[now].priority;
+		f->priority[i] = running->volume[i].priority;
 	}
-	f->peers_live = peers_live(h);
-	f->peers = is->net.peers;
-	memcpy(f->peer, is->net.peer, sizeof(f->peer));
-	if (f->peers_live) {
-		was->net.peers = is->net.peers;
-		memcpy(was->net.peer, is->net.peer, sizeof(was->net.peer));
+	f->peers_reloadable = are_peers_reloadable(h);
+	f->peers = loaded->net.peers;
+	memcpy(f->peer, loaded->net.peer, sizeof(f->peer));
+	if (f->peers_reloadable) {
+		running->net.peers = loaded->net.peers;
+		memcpy(running->net.peer, loaded->net.peer, sizeof(running->net.peer));
 	}
-	f->log_level = was->log_level = is->log_level;
-	was->hooks = is->hooks;
-	memcpy(f->log_file, is->log_file, sizeof(f->log_file));
-	memcpy(was->log_file, is->log_file, sizeof(was->log_file));
+	f->log_level = running->log_level = loaded->log_level;
+	running->hooks = loaded->hooks;
+	memcpy(f->log_file, loaded->log_file, sizeof(f->log_file));
+	memcpy(running->log_file, loaded->log_file, sizeof(running->log_file));
 	*h->daemon->keys = f->keys;
 }
 
 static void handle_reload_request(struct rf_helper_server *server,
 				  const struct rf_helper_request *q)
 {
-	static struct fresh f; /* partial replies overwrite the reply buffer meanwhile */
-	struct reader *h = server->ctx;
+	static struct reloaded_config
+		f; /* partial replies overwrite the reply buffer meanwhile */
+	struct reload_helper *h = server->ctx;
 	int fd = -1;
 
 	(void)q;
-	f.code = check(h, &f, &fd) ? RF_EXIT_CONFIG : RF_EXIT_YES;
+	f.code = load_and_validate(h, &f, &fd) ? RF_EXIT_CONFIG : RF_EXIT_YES;
 	if (f.code == RF_EXIT_YES) {
-		rf_config_diff(h->was, h->is, tell_change, h);
-		tell_keys(h, &f.keys);
-		adopt(h, &f);
+		rf_config_diff(h->running, h->loaded, send_key_change, h);
+		send_auth_key_change(h, &f.keys);
+		merge_reloadable_keys(h, &f);
 	}
 	f.log_to_file = fd >= 0;
-	h->p.what = END;
-	h->p.end = f;
+	h->packet.kind = RELOAD_END;
+	h->packet.result = f;
 	server->fd[0] = fd;
 	explicit_bzero(&f, sizeof(f));
 }
@@ -231,70 +234,70 @@ static void handle_reload_request(struct rf_helper_server *server,
 static void serve_reload_requests(void *daemon, int socket)
 {
 	struct daemon *d = daemon;
-	struct reader *h = calloc(1, sizeof(*h));
+	struct reload_helper *h = calloc(1, sizeof(*h));
 
-	if (!h || !(h->is = calloc(1, sizeof(*h->is))))
+	if (!h || !(h->loaded = calloc(1, sizeof(*h->loaded))))
 		return;
 	/* to tell whether they change; this process did not inherit any */
 	rf_keys_load(d->keys, d->config.key_file, (char[512]){0}, 512);
 	h->daemon = d;
-	h->was = &d->config;
+	h->running = &d->config;
 	h->net = d->config.net;
 	h->server = (struct rf_helper_server){.socket = socket,
 					      .ctx = h,
-					      .reply = &h->p,
-					      .reply_bytes = sizeof(h->p),
+					      .reply = &h->packet,
+					      .reply_bytes = sizeof(h->packet),
 					      .handle = handle_reload_request};
 	rf_helper_serve(&h->server);
 }
 
 /* ---- the daemon ---- */
 
-int rf_reload_ask(void *world)
+int rf_reload_request(void *ctx)
 {
-	struct rf_reload *r = ((struct daemon *)world)->reload;
+	struct rf_reload *r = ((struct daemon *)ctx)->reload;
 	int rc = rf_helper_client_submit(&r->client, (struct rf_helper_request){0}, 0);
 
 	if (!rc) {
-		r->again = false;
-		r->applied = r->waiting = 0;
+		r->is_queued = false;
+		r->applied = r->needs_restart = 0;
 	}
 	return rc;
 }
 
-void rf_reload_signalled(struct daemon *d)
+void rf_reload_on_signal(struct daemon *d)
 {
-	int rc = rf_reload_ask(d);
+	int rc = rf_reload_request(d);
 
-	d->reload->again = rc == -EBUSY;
+	d->reload->is_queued = rc == -EBUSY;
 	if (rc == -EPIPE)
 		rf_log(RF_LOG_ERR, "reload-failed: the helper that reads it is "
 				   "gone; restart ringfenced");
 }
 
-static void take_priorities(struct daemon *d, const struct fresh *f)
+static void apply_priorities(struct daemon *d, const struct reloaded_config *f)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++)
 		d->config.volume[i].priority = f->priority[i];
-	for (uint32_t i = 0; i < d->members; i++) {
+	for (uint32_t i = 0; i < d->areas; i++) {
 		struct rf_event e = {.kind = RF_EV_ADMIN};
 
 		e.admin.verb = RF_ADMIN_PRIORITY;
-		e.admin.node = rf_settings_priority(d->member[i]);
-		rf_member_event(d->member[i], &e);
+		e.admin.node = rf_area_priority(d->area_state[i]);
+		rf_area_dispatch(d->area_state[i], &e);
 	}
-	rf_hook_event_start(d);
+	rf_hook_init_pre_campaign(d);
 }
 
-static void take_peers(struct daemon *d, const struct fresh *f)
+static void apply_peers(struct daemon *d, const struct reloaded_config *f)
 {
 	d->config.net.peers = f->peers;
 	memcpy(d->config.net.peer, f->peer, sizeof(d->config.net.peer));
-	rf_net_peers(d->net, f->peer, f->peers);
-	rf_settings_copies(d);
+	rf_net_set_peers(d->net, f->peer, f->peers);
+	rf_update_duplicate_filter(d);
 }
 
-static void take_hooks(struct daemon *d, const struct fresh *f)
+static void apply_hook_config(struct daemon *d, const struct reloaded_config *f)
 {
 	int rc = rf_hooks_configure(d->hooks, &f->hooks);
 
@@ -306,43 +309,43 @@ static void take_hooks(struct daemon *d, const struct fresh *f)
 		       rf_error_text(-rc));
 }
 
-static void take_all(struct rf_reload *r, const struct fresh *f, int log_fd)
+static void apply_reload(struct rf_reload *r, const struct reloaded_config *f, int log_fd)
 {
 	struct daemon *d = r->daemon;
 
 	rf_log_redirect(f->log_to_file ? log_fd : -1, f->log_level);
 	*d->keys = f->keys;
-	rf_seal_keys(d->seal, &f->keys);
-	if (f->peers_live)
-		take_peers(d, f);
-	take_hooks(d, f);
-	take_priorities(d, f);
-	for (uint32_t i = 0; i < d->members; i++) /* what an operator mended counts at once */
-		rf_scrub_begin(d->member[i]);
-	rf_log(RF_LOG_INFO, "reloaded applied=%u restart=%u", r->applied, r->waiting);
+	rf_aead_set_keys(d->aead, &f->keys);
+	if (f->peers_reloadable)
+		apply_peers(d, f);
+	apply_hook_config(d, f);
+	apply_priorities(d, f);
+	for (uint32_t i = 0; i < d->areas; i++) /* what an operator mended counts at once */
+		rf_scrub_restart(d->area_state[i]);
+	rf_log(RF_LOG_INFO, "reloaded applied=%u restart=%u", r->applied, r->needs_restart);
 }
 
-static void end(struct rf_reload *r, const struct fresh *f, int log_fd)
+static void finish_reload(struct rf_reload *r, const struct reloaded_config *f, int log_fd)
 {
 	struct daemon *d = r->daemon;
 
 	if (f->code == RF_EXIT_YES)
-		take_all(r, f, log_fd);
+		apply_reload(r, f, log_fd);
 	else
 		rf_log(RF_LOG_ERR, "reload-failed: nothing changed: %s", f->text);
-	explicit_bzero(&r->packet.end.keys, sizeof(r->packet.end.keys));
-	rf_control_reloaded(d->control, f->code, f->text);
-	if (r->again)
-		rf_reload_ask(d);
+	explicit_bzero(&r->packet.result.keys, sizeof(r->packet.result.keys));
+	rf_control_finish_reload(d->control, f->code, f->text);
+	if (r->is_queued)
+		rf_reload_request(d);
 }
 
-static void change(struct rf_reload *r, const struct rf_ctl_change *c)
+static void report_reload_change(struct rf_reload *r, const struct rf_ctl_change *c)
 {
 	r->applied += c->applied;
-	r->waiting += !c->applied;
+	r->needs_restart += !c->applied;
 	rf_log(c->applied ? RF_LOG_INFO : RF_LOG_WARNING, "reload: %s = %s, was %s%s", c->key,
 	       c->to, c->from, c->applied ? "" : ": only a restart takes it over");
-	rf_control_reload_row(r->daemon->control, c);
+	rf_control_send_reload_row(r->daemon->control, c);
 }
 
 static void on_reload_helper_exit(void *ctx, bool had_pending)
@@ -354,30 +357,31 @@ static void on_reload_helper_exit(void *ctx, bool had_pending)
 	       "by a restart only");
 	r->daemon->helper_died = true;
 	if (had_pending)
-		rf_control_reloaded(r->daemon->control, RF_EXIT_AGAIN,
-				    "the helper that reads the configuration died: restart "
-				    "ringfenced");
+		rf_control_finish_reload(
+			r->daemon->control, RF_EXIT_AGAIN,
+			"the helper that reads the configuration died: restart "
+			"ringfenced");
 }
 
 static bool is_partial_reply(const void *reply)
 {
-	return ((const struct packet *)reply)->what != END;
+	return ((const struct reload_packet *)reply)->kind != RELOAD_END;
 }
 
 static void on_reload_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
 {
 	struct rf_reload *r = ctx;
-	const struct packet *p = &r->packet;
+	const struct reload_packet *p = &r->packet;
 
 	(void)q;
-	if (p->what == WARNING)
+	if (p->kind == RELOAD_WARNING)
 		rf_log(RF_LOG_WARNING, "%s", p->warning);
-	if (p->what == CHANGE)
-		change(r, &p->change);
-	if (p->what != END)
+	if (p->kind == RELOAD_CHANGE)
+		report_reload_change(r, &p->change);
+	if (p->kind != RELOAD_END)
 		return;
-	end(r, &p->end, fd[0]);
-	if (p->end.log_to_file && p->end.code == RF_EXIT_YES)
+	finish_reload(r, &p->result, fd[0]);
+	if (p->result.log_to_file && p->result.code == RF_EXIT_YES)
 		fd[0] = -1;
 }
 
@@ -415,21 +419,21 @@ void rf_reload_stop(struct daemon *d)
 
 /* ---- derived settings, also used at startup ---- */
 
-void rf_settings_copies(struct daemon *d)
+void rf_update_duplicate_filter(struct daemon *d)
 {
 	const struct rf_net_config *c = &d->config.net;
 	uint32_t interfaces = c->interfaces ? c->interfaces : 1;
 
-	rf_seal_copies(d->seal, c->groups * interfaces + (c->peers != 0) > 1);
+	rf_aead_expect_duplicates(d->aead, c->groups * interfaces + (c->peers != 0) > 1);
 }
 
-uint32_t rf_settings_priority(const struct member *p)
+uint32_t rf_area_priority(const struct area_state *p)
 {
 	const struct rf_config *c = &p->daemon->config;
-	uint32_t most = 0;
+	uint32_t highest = 0;
 
 	for (uint32_t i = 0; i < c->volumes; i++)
-		if (p->volumes.number[i] != UINT32_MAX && c->volume[i].priority > most)
-			most = c->volume[i].priority;
-	return most;
+		if (p->volumes.number[i] != UINT32_MAX && c->volume[i].priority > highest)
+			highest = c->volume[i].priority;
+	return highest;
 }

@@ -14,138 +14,150 @@
 #include "checkpoint.h"
 
 /* A fencer follows its area by itself (RF_FENCE_MOVE). */
-static bool of_area(const char *arg)
+static bool is_area_argument(const char *arg)
 {
 	return !strncmp(arg, "disk=", 5) || !strncmp(arg, "grace-ms=", 9) ||
 	       !strncmp(arg, "evict-ms=", 9) || !strncmp(arg, "grant-ms=", 9);
 }
 
-void rf_kept_digest_fence(const struct daemon *d, uint32_t volume, struct rf_kept_volume *v)
+void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
+				struct rf_saved_volume *v)
 {
 	const char *device = d->config.volume[volume].device;
 	crypto_generichash_state state;
 	struct rf_fence_args a;
 
-	rf_fencer_args(&a, d, volume, false);
-	crypto_generichash_init(&state, NULL, 0, sizeof(v->fence));
+	rf_fencer_build_args(&a, d, volume, false);
+	crypto_generichash_init(&state, NULL, 0, sizeof(v->fence_digest));
 	crypto_generichash_update(&state, (const uint8_t *)device, strlen(device) + 1);
-	for (unsigned i = 1; i < a.n; i++) /* wherever the program lies */
-		if (!of_area(a.argv[i]))
+	for (unsigned i = 1; i < a.count; i++) /* wherever the program lies */
+		if (!is_area_argument(a.argv[i]))
 			crypto_generichash_update(&state, (uint8_t *)a.argv[i],
 						  strlen(a.argv[i]) + 1);
-	crypto_generichash_final(&state, v->fence, sizeof(v->fence));
+	crypto_generichash_final(&state, v->fence_digest, sizeof(v->fence_digest));
 }
 
 /* Where the lives of an area begin; behind the last one: the size of all. */
-static size_t lives_at(const struct daemon *d, uint32_t area)
+static size_t core_checkpoint_offset(const struct daemon *d, uint32_t area)
 {
-	size_t at = sizeof(struct rf_kept) + d->config.volumes * sizeof(struct rf_kept_volume);
+	size_t at = sizeof(struct rf_daemon_checkpoint) +
+		    d->config.volumes * sizeof(struct rf_saved_volume);
 
 	for (uint32_t a = 0; a < area; a++)
-		at += 2 * rf_life_bytes(d->member[a]->area.super.volumes);
+		at += 2 * rf_core_checkpoint_bytes(d->area_state[a]->area.super.volumes);
 	return at;
 }
 
-static void describe(struct rf_kept *k, const struct daemon *d)
+static void init_checkpoint(struct rf_daemon_checkpoint *k, const struct daemon *d)
 {
 	k->node = d->config.node;
-	k->areas = d->members;
+	k->areas = d->areas;
 	k->volumes = d->config.volumes;
 	k->hooks = k->control.listen = -1;
 	for (uint32_t a = 0; a < k->areas; a++) {
-		memcpy(k->area[a].id, d->member[a]->area.super.id.area, RF_UUID_BYTES);
-		k->area[a].at = lives_at(d, a);
-		k->area[a].volumes = d->member[a]->area.super.volumes;
+		memcpy(k->area[a].id, d->area_state[a]->area.super.id.area, RF_UUID_BYTES);
+		k->area[a].offset = core_checkpoint_offset(d, a);
+		k->area[a].volumes = d->area_state[a]->area.super.volumes;
 	}
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		k->control.seat[i].fd = -1;
+		k->control.client[i].fd = -1;
 	for (uint32_t i = 0; i < k->volumes; i++) {
-		k->volume[i] = (struct rf_kept_volume){
-			.area = d->managed[i].member->index,
-			.number = d->managed[i].number,
-			.enforced = rf_fencer_needed(&d->config.volume[i]),
+		k->volume[i] = (struct rf_saved_volume){
+			.area = d->volume_state[i].area_state->index,
+			.number = d->volume_state[i].number,
+			.enforced = rf_fencer_is_needed(&d->config.volume[i]),
 			.fencer = {.fd = -1, .pidfd = -1}};
-		rf_kept_digest_fence(d, i, &k->volume[i]);
+		rf_checkpoint_digest_fence(d, i, &k->volume[i]);
 	}
 }
 
-struct rf_restart *rf_kept_open(const struct daemon *d)
+struct rf_restart *rf_checkpoint_create(const struct daemon *d)
 {
-	const int use = PROT_READ | PROT_WRITE;
-	struct rf_restart *r = mmap(NULL, sizeof(*r), use, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	size_t bytes = lives_at(d, d->members);
+	const int protection = PROT_READ | PROT_WRITE;
+	struct rf_restart *r =
+		mmap(NULL, sizeof(*r), protection, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	size_t bytes = core_checkpoint_offset(d, d->areas);
 
 	if (r == MAP_FAILED)
 		return NULL;
-	r->listen = r->lock = r->watchdog = r->last.fd = -1;
-	r->file = memfd_create("ringfence-life", MFD_CLOEXEC);
-	r->kept = r->file >= 0 && ftruncate(r->file, (off_t)bytes) == 0
-			  ? mmap(NULL, bytes, use, MAP_SHARED, r->file, 0)
-			  : MAP_FAILED;
-	if (r->kept == MAP_FAILED) {
-		if (r->file >= 0)
-			close(r->file);
+	r->listen = r->lock = r->watchdog = r->old_holder.fd = -1;
+	r->checkpoint_fd = memfd_create("ringfence-life", MFD_CLOEXEC);
+	r->checkpoint = r->checkpoint_fd >= 0 && ftruncate(r->checkpoint_fd, (off_t)bytes) == 0
+				? mmap(NULL, bytes, protection, MAP_SHARED, r->checkpoint_fd, 0)
+				: MAP_FAILED;
+	if (r->checkpoint == MAP_FAILED) {
+		if (r->checkpoint_fd >= 0)
+			close(r->checkpoint_fd);
 		munmap(r, sizeof(*r));
 		return NULL;
 	}
-	describe(r->kept, d);
-	for (uint32_t a = 0; a < d->members; a++)
-		for (uint32_t i = 0; i < d->member[a]->area.super.disk_count; i++)
-			r->disk[a][i] = (struct rf_restart_disk){d->member[a]->area.fd[i],
-								 d->member[a]->area.offset[i]};
+	init_checkpoint(r->checkpoint, d);
+	for (uint32_t a = 0; a < d->areas; a++)
+		for (uint32_t i = 0; i < d->area_state[a]->area.super.disk_count; i++)
+			r->disk[a][i] = (struct rf_restart_disk){
+				d->area_state[a]->area.fd[i], d->area_state[a]->area.offset[i]};
 	return r;
 }
 
-static struct rf_life *copy_of(const struct rf_kept *k, uint32_t area, unsigned copy)
+static struct rf_core_checkpoint *core_checkpoint_copy(const struct rf_daemon_checkpoint *k,
+						       uint32_t area, unsigned copy)
 {
-	const struct rf_kept_area *a = &k->area[area];
+	const struct rf_saved_area *a = &k->area[area];
 
-	return (void *)((char *)k + a->at + copy % 2 * rf_life_bytes(a->volumes));
+	return (void *)((char *)k + a->offset +
+			copy % 2 * rf_core_checkpoint_bytes(a->volumes));
 }
 
-struct rf_life *rf_kept_life(const struct rf_kept *k, uint32_t area)
+struct rf_core_checkpoint *rf_checkpoint_current_core(const struct rf_daemon_checkpoint *k,
+						      uint32_t area)
 {
-	return copy_of(k, area, k->area[area].newest);
+	return core_checkpoint_copy(k, area, k->area[area].newest);
 }
 
-struct rf_life *rf_kept_next_life(const struct rf_kept *k, uint32_t area)
+struct rf_core_checkpoint *rf_checkpoint_next_core(const struct rf_daemon_checkpoint *k,
+						   uint32_t area)
 {
-	return copy_of(k, area, k->area[area].newest + 1);
+	return core_checkpoint_copy(k, area, k->area[area].newest + 1);
 }
 
-struct rf_life_volume *rf_kept_leadership(const struct rf_kept *k, uint32_t volume)
+struct rf_checkpoint_volume *rf_checkpoint_leadership(const struct rf_daemon_checkpoint *k,
+						      uint32_t volume)
 {
-	return &rf_kept_life(k, k->volume[volume].area)->volume[k->volume[volume].number];
+	return &rf_checkpoint_current_core(k, k->volume[volume].area)
+			->volume[k->volume[volume].number];
 }
 
-static bool goes(const struct rf_taken *taken, int32_t volume)
+static bool is_volume_taken(const struct rf_handoff_set *taken, int32_t volume)
 {
 	return !taken || volume < 0 || rf_bit_get(taken->volumes, (uint32_t)volume);
 }
 
-void rf_kept_each_fd(struct rf_kept *k, const struct rf_taken *taken,
-		     void (*each)(int32_t *fd, void *arg), void *arg)
+void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
+			       const struct rf_handoff_set *taken,
+			       void (*callback)(int32_t *fd, void *arg), void *arg)
 {
 	if (k->control.listen >= 0)
-		each(&k->control.listen, arg);
+		callback(&k->control.listen, arg);
 	if (k->hooks >= 0 && (!taken || taken->hooks))
-		each(&k->hooks, arg);
+		callback(&k->hooks, arg);
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		if (k->control.seat[i].fd >= 0 && goes(taken, k->control.seat[i].volume))
-			each(&k->control.seat[i].fd, arg);
+		if (k->control.client[i].fd >= 0 &&
+		    is_volume_taken(taken, k->control.client[i].volume))
+			callback(&k->control.client[i].fd, arg);
 	/* where no gate is open the next daemon starts a fencer of its own release */
 	for (uint32_t i = 0; i < k->volumes; i++) {
-		struct rf_fencer_kept *f = &k->volume[i].fencer;
+		struct rf_fencer_checkpoint *f = &k->volume[i].fencer;
 
-		if (f->fd < 0 || !goes(taken, (int32_t)i) || !rf_kept_leadership(k, i)->open)
+		if (f->fd < 0 || !is_volume_taken(taken, (int32_t)i) ||
+		    !rf_checkpoint_leadership(k, i)->open)
 			continue;
-		each(&f->fd, arg);
+		callback(&f->fd, arg);
 		if (f->pidfd >= 0)
-			each(&f->pidfd, arg);
+			callback(&f->pidfd, arg);
 	}
 }
 
-const char *rf_kept_path(const struct daemon *d, const char *suffix)
+const char *rf_restart_path(const struct daemon *d, const char *suffix)
 {
 	static char path[PATH_MAX];
 
@@ -153,7 +165,7 @@ const char *rf_kept_path(const struct daemon *d, const char *suffix)
 	return path;
 }
 
-bool rf_readable_by(int fd, uint64_t until_ns)
+bool rf_wait_readable(int fd, uint64_t until_ns)
 {
 	struct pollfd p = {.fd = fd, .events = POLLIN};
 

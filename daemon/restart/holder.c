@@ -33,53 +33,58 @@
 
 /* ---- slot writes, in one process per disk because any disk can hang ---- */
 
-enum outcome { WRITTEN, NOT_TRIED, UNKNOWN, HANGS };
+enum slot_write_result { SLOT_WRITTEN, SLOT_NOT_TRIED, SLOT_RESULT_UNKNOWN, SLOT_WRITE_HUNG };
 
 /* In the process of one disk. before: the life as that disk may know it. */
-static enum outcome write_slot(const struct member *p, uint32_t disk,
-			       const struct rf_life *before, const uint8_t *record)
+static enum slot_write_result write_slot_to_disk(const struct area_state *p, uint32_t disk,
+						 const struct rf_core_checkpoint *last_crash_ns,
+						 const uint8_t *record)
 {
-	const struct rf_restart_disk *on = &p->daemon->restart->disk[p->index][disk];
+	const struct rf_restart_disk *device = &p->daemon->restart->disk[p->index][disk];
 	const struct rf_super *s = &p->area.super;
 	const uint32_t node = p->daemon->config.node;
-	const off_t at = (off_t)(on->offset + rf_geo_slot(s, node));
+	const off_t at = (off_t)(device->offset + rf_geo_slot(s, node));
 	struct iovec io = {aligned_alloc(s->id.stride_bytes, s->id.stride_bytes),
 			   s->sector_bytes};
 
-	if (!io.iov_base || dup2(on->fd, 3) < 0)
-		return NOT_TRIED;
+	if (!io.iov_base || dup2(device->fd, 3) < 0)
+		return SLOT_NOT_TRIED;
 	close_range(4, ~0u, 0);
 	if (preadv(3, &io, 1, at) != (ssize_t)io.iov_len ||
-	    !rf_life_slot_writable(before, s, node, disk, io.iov_base))
-		return NOT_TRIED;
+	    !rf_checkpoint_can_write_slot(last_crash_ns, s, node, disk, io.iov_base))
+		return SLOT_NOT_TRIED;
 	memset(io.iov_base, 0, io.iov_len);
 	memcpy(io.iov_base, record, RF_RECORD_BYTES);
 	/* rule DURABLE */
-	return pwritev2(3, &io, 1, at, RWF_DSYNC) == (ssize_t)io.iov_len ? WRITTEN : UNKNOWN;
+	return pwritev2(3, &io, 1, at, RWF_DSYNC) == (ssize_t)io.iov_len ? SLOT_WRITTEN
+									 : SLOT_RESULT_UNKNOWN;
 }
 
-static enum outcome await(pid_t pid, uint64_t until_ns)
+static enum slot_write_result wait_for_slot_writer(pid_t pid, uint64_t until_ns)
 {
 	int fd = pid < 0 ? -1 : pidfd_open(pid, 0), status = 0;
 
 	if (pid < 0)
-		return NOT_TRIED;
-	rf_readable_by(fd, until_ns);
+		return SLOT_NOT_TRIED;
+	rf_wait_readable(fd, until_ns);
 	if (fd >= 0)
 		close(fd);
 	if (waitpid(pid, &status, WNOHANG) == pid)
-		return WIFEXITED(status) ? (enum outcome)WEXITSTATUS(status) : UNKNOWN;
+		return WIFEXITED(status) ? (enum slot_write_result)WEXITSTATUS(status)
+					 : SLOT_RESULT_UNKNOWN;
 	kill(pid, SIGKILL); /* no write is to follow a read that comes back late */
-	return HANGS;
+	return SLOT_WRITE_HUNG;
 }
 
 /* The slot of the life as it is now. How many disks have it; -1: one hangs. */
-static int write_everywhere(const struct member *p, const struct rf_life *before,
-			    uint64_t until_ns)
+static int write_slot_to_all_disks(const struct area_state *p,
+				   const struct rf_core_checkpoint *last_crash_ns,
+				   uint64_t until_ns)
 {
-	struct rf_life *life = rf_kept_life(p->daemon->restart->kept, p->index);
-	pid_t pid[RF_DISKS_MAX], standin = getpid();
-	bool hangs = false;
+	struct rf_core_checkpoint *core_checkpoint =
+		rf_checkpoint_current_core(p->daemon->restart->checkpoint, p->index);
+	pid_t pid[RF_DISKS_MAX], holder = getpid();
+	bool is_hung = false;
 	int written = 0;
 
 	for (uint32_t i = 0; i < p->area.super.disk_count; i++) {
@@ -87,52 +92,59 @@ static int write_everywhere(const struct member *p, const struct rf_life *before
 		if (pid[i])
 			continue;
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		_exit(getppid() == standin ? (int)write_slot(p, i, before, life->slot)
-					   : NOT_TRIED);
+		_exit(getppid() == holder ? (int)write_slot_to_disk(p, i, last_crash_ns,
+								    core_checkpoint->slot)
+					  : SLOT_NOT_TRIED);
 	}
 	for (uint32_t i = 0; i < p->area.super.disk_count; i++) {
-		enum outcome how = await(pid[i], until_ns);
+		enum slot_write_result result = wait_for_slot_writer(pid[i], until_ns);
 
-		if (how != NOT_TRIED)
-			rf_bit_set(&life->slot_in_flight, i, how != WRITTEN);
-		written += how == WRITTEN;
-		hangs |= how == HANGS;
+		if (result != SLOT_NOT_TRIED)
+			rf_bit_set(&core_checkpoint->slot_in_flight, i, result != SLOT_WRITTEN);
+		written += result == SLOT_WRITTEN;
+		is_hung |= result == SLOT_WRITE_HUNG;
 	}
-	return hangs ? -1 : written;
+	return is_hung ? -1 : written;
 }
 
 /* Records the restart in the slot of each area in the bit set. Returns false if a write has not
  * completed by until_ns. */
-static bool rf_standin_say_restarting(struct daemon *d, uint32_t areas, uint64_t until_ns)
+static bool rf_holder_mark_restarting(struct daemon *d, uint32_t areas, uint64_t until_ns)
 {
-	for (uint32_t a = 0; a < d->members; a++) {
-		struct rf_life *life = rf_kept_life(d->restart->kept, a), before = *life;
+	for (uint32_t a = 0; a < d->areas; a++) {
+		struct rf_core_checkpoint *core_checkpoint = rf_checkpoint_current_core(
+						  d->restart->checkpoint, a),
+					  last_crash_ns = *core_checkpoint;
 		uint64_t now = rf_boot_ns();
 
 		if (!(areas >> a & 1) || now >= until_ns)
 			continue;
-		rf_life_slot_restarting(life, &d->member[a]->area.super, d->config.node,
-					(uint32_t)((until_ns - now) / RF_MS_NS), rf_unix_ns());
-		if (write_everywhere(d->member[a], &before, until_ns) < 0)
+		rf_checkpoint_mark_restarting(
+			core_checkpoint, &d->area_state[a]->area.super, d->config.node,
+			(uint32_t)((until_ns - now) / RF_MS_NS), rf_unix_ns());
+		if (write_slot_to_all_disks(d->area_state[a], &last_crash_ns, until_ns) < 0)
 			return false;
 	}
 	return true;
 }
 
-static void rf_standin_say_free(struct daemon *d, uint32_t areas, bool died, uint64_t until_ns)
+static void rf_holder_mark_free(struct daemon *d, uint32_t areas, bool died, uint64_t until_ns)
 {
-	for (uint32_t a = 0; a < d->members; a++) {
-		struct rf_life *life = rf_kept_life(d->restart->kept, a), before = *life;
-		struct member *p = d->member[a];
+	for (uint32_t a = 0; a < d->areas; a++) {
+		struct rf_core_checkpoint *core_checkpoint = rf_checkpoint_current_core(
+						  d->restart->checkpoint, a),
+					  last_crash_ns = *core_checkpoint;
+		struct area_state *p = d->area_state[a];
 		const struct rf_super *s = &p->area.super;
 
-		if (!(areas >> a & 1) || !life->resumable ||
-		    !rf_life_slot_free(life, s, d->config.node, died, rf_unix_ns()) ||
-		    write_everywhere(p, &before, until_ns) != (int)s->disk_count)
+		if (!(areas >> a & 1) || !core_checkpoint->resumable ||
+		    !rf_checkpoint_release_slot(core_checkpoint, s, d->config.node, died,
+						rf_unix_ns()) ||
+		    write_slot_to_all_disks(p, &last_crash_ns, until_ns) != (int)s->disk_count)
 			continue;
-		if (rf_crash_marker_path(p->marker, d->socket, rf_super_origin(s),
+		if (rf_crash_marker_path(p->crash_marker, d->socket, rf_super_origin(s),
 					 d->config.node))
-			rf_crash_marker_end(p->marker);
+			rf_crash_marker_remove(p->crash_marker);
 		rf_log(RF_LOG_INFO, "left node=%u area=%s", d->config.node,
 		       d->config.area[a].disk[0]);
 	}
@@ -142,30 +154,30 @@ static void rf_standin_say_free(struct daemon *d, uint32_t areas, bool died, uin
 
 #define STACK_BYTES (1u << 20)
 
-struct standin {
+struct state_holder {
 	struct daemon *daemon; /* as it was at its start */
 	struct rf_restart *shared;
-	struct rf_kept *kept;
-	int ended;             /* pidfd of the daemon */
-	uint32_t areas;        /* that it had joined */
-	uint32_t told_died;    /* to which of them the last will has gone */
-	bool writing;          /* a write of the stand-in hangs */
-	struct rf_helper next; /* the daemon that took over, */
-	struct rf_taken taken; /* and what */
+	struct rf_daemon_checkpoint *checkpoint;
+	int daemon_pidfd;             /* pidfd of the daemon */
+	uint32_t areas;               /* that it had joined */
+	uint32_t death_announced;     /* to which of them the last will has gone */
+	bool has_hung_write;          /* a write of the stand-in hangs */
+	struct rf_helper next_daemon; /* the daemon that took over, */
+	struct rf_handoff_set taken;  /* and what */
 };
 
 /* ---- descriptors ---- */
 
-struct held {
+struct fd_list {
 	int fd[RF_CONTROL_CLIENTS_MAX + 2 * RF_CONFIG_VOLUMES_MAX +
 	       RF_AREAS_MAX * RF_DISKS_MAX + 16];
 	size_t count;
 };
 
 /* The daemon may have died between closing one and noting that. */
-static void hold(int32_t *fd, void *held)
+static void add_held_fd(int32_t *fd, void *list)
 {
-	struct held *h = held;
+	struct fd_list *h = list;
 
 	if (*fd >= 0 && fcntl(*fd, F_GETFD) >= 0)
 		h->fd[h->count++] = *fd;
@@ -173,28 +185,28 @@ static void hold(int32_t *fd, void *held)
 		*fd = -1;
 }
 
-static int by_number(const void *a, const void *b)
+static int compare_fds(const void *a, const void *b)
 {
 	return *(const int *)a - *(const int *)b;
 }
 
 /* What the end of the daemon would have closed, its io_uring too. */
-static void close_the_rest(struct standin *s)
+static void close_unheld_fds(struct state_holder *s)
 {
 	struct rf_restart *r = s->shared;
-	int *sockets = rf_last_will_sockets(s->daemon->will);
-	int *own[] = {&r->file,     &r->listen,  &r->lock,   &r->completed[0],
-		      &r->watchdog, &sockets[0], &sockets[1]};
-	struct held h = {.count = 0};
+	int *sockets = rf_exit_message_sockets(s->daemon->exit_messages);
+	int *own[] = {&r->checkpoint_fd, &r->listen,  &r->lock,   &r->io_done_pipe[0],
+		      &r->watchdog,      &sockets[0], &sockets[1]};
+	struct fd_list h = {.count = 0};
 	int from = STDERR_FILENO + 1;
 
 	for (size_t i = 0; i < sizeof(own) / sizeof(*own); i++)
-		hold(own[i], &h);
-	for (uint32_t a = 0; a < s->kept->areas; a++)
-		for (uint32_t i = 0; i < s->daemon->member[a]->area.super.disk_count; i++)
-			hold(&r->disk[a][i].fd, &h);
-	rf_kept_each_fd(s->kept, NULL, hold, &h);
-	qsort(h.fd, h.count, sizeof(*h.fd), by_number);
+		add_held_fd(own[i], &h);
+	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
+		for (uint32_t i = 0; i < s->daemon->area_state[a]->area.super.disk_count; i++)
+			add_held_fd(&r->disk[a][i].fd, &h);
+	rf_checkpoint_for_each_fd(s->checkpoint, NULL, add_held_fd, &h);
+	qsort(h.fd, h.count, sizeof(*h.fd), compare_fds);
 	for (size_t i = 0; i < h.count; i++) {
 		if (h.fd[i] > from)
 			close_range((unsigned)from, (unsigned)h.fd[i] - 1, 0);
@@ -203,7 +215,7 @@ static void close_the_rest(struct standin *s)
 	close_range((unsigned)from, ~0u, 0);
 }
 
-static void let_go(int32_t *fd, void *unused)
+static void close_held_fd(int32_t *fd, void *unused)
 {
 	(void)unused;
 	close(*fd);
@@ -212,125 +224,134 @@ static void let_go(int32_t *fd, void *unused)
 
 /* ---- may it go on, and until when? ---- */
 
-static void tell(struct standin *s, uint32_t areas, enum rf_will which)
+static void send_exit_messages(struct state_holder *s, uint32_t areas,
+			       enum rf_exit_message kind)
 {
-	areas &= ~s->told_died; /* twice is a replay */
-	s->told_died |= which == RF_WILL_DIED ? areas : 0;
-	for (uint32_t a = 0; a < s->kept->areas; a++)
+	areas &= ~s->death_announced; /* twice is a replay */
+	s->death_announced |= kind == RF_EXIT_MESSAGE_DIED ? areas : 0;
+	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
 		if (areas >> a & 1)
-			rf_last_will_send(s->daemon->will, a, which);
+			rf_exit_message_send(s->daemon->exit_messages, a, kind);
 }
 
 /* A start that fails is no crash, and does not make the time longer. */
-static const char *judge_end(struct standin *s)
+static const char *check_resumable(struct state_holder *s)
 {
 	const struct rf_config *c = &s->daemon->config;
-	struct rf_kept *k = s->kept;
-	uint64_t now = rf_boot_ns(), before = k->crashed_ns;
+	struct rf_daemon_checkpoint *k = s->checkpoint;
+	uint64_t now = rf_boot_ns(), last_crash_ns = k->crashed_ns;
 
 	for (uint32_t a = 0; a < k->areas; a++)
-		if (s->areas >> a & 1 && !rf_kept_life(k, a)->resumable)
+		if (s->areas >> a & 1 && !rf_checkpoint_current_core(k, a)->resumable)
 			return "this incarnation cannot go on";
-	if (!s->shared->expected)
+	if (!s->shared->restart_expected)
 		return "nothing starts it again, see [restart] after-crash";
-	if (s->shared->spent || k->until_ns)
-		return s->shared->spent;
-	k->until_ns = s->shared->in_place ? UINT64_MAX : now + c->restart.within_ms * RF_MS_NS;
+	if (s->shared->no_resume_reason || k->restart_deadline_ns)
+		return s->shared->no_resume_reason;
+	k->restart_deadline_ns =
+		s->shared->in_place ? UINT64_MAX : now + c->restart.within_ms * RF_MS_NS;
 	for (uint32_t a = 0; a < k->areas; a++) {
-		uint64_t end = rf_life_deadline_ns(rf_kept_life(k, a), k->area[a].volumes);
+		uint64_t end = rf_checkpoint_deadline_ns(rf_checkpoint_current_core(k, a),
+							 k->area[a].volumes);
 
 		if (end == UINT64_MAX)
-			end = now + s->daemon->member[a]->area.super.timing.lease_ms * RF_MS_NS;
-		k->until_ns = end < k->until_ns ? end : k->until_ns;
+			end = now +
+			      s->daemon->area_state[a]->area.super.timing.lease_ms * RF_MS_NS;
+		k->restart_deadline_ns =
+			end < k->restart_deadline_ns ? end : k->restart_deadline_ns;
 	}
-	if (k->until_ns <= now)
+	if (k->restart_deadline_ns <= now)
 		return "its lease has run out";
 	if (s->shared->planned)
 		return NULL;
 	k->crashed_ns = now;
-	return before && now - before < c->restart.crash_window_ms * RF_MS_NS
+	return last_crash_ns && now - last_crash_ns < c->restart.crash_window_ms * RF_MS_NS
 		       ? "it crashed for the second time within [restart] crash-window"
 		       : NULL;
 }
 
 /* Rule ONE_PROCESS. Waits for the kernel only where a write was in flight. */
-static bool at_rest_by(const struct standin *s, uint64_t until_ns)
+static bool wait_for_daemon_io(const struct state_holder *s, uint64_t until_ns)
 {
-	for (uint32_t a = 0; a < s->kept->areas; a++)
-		if (!rf_life_at_rest(rf_kept_life(s->kept, a), false))
-			return !s->shared->unproven &&
-			       rf_readable_by(s->shared->completed[0], until_ns);
+	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
+		if (!rf_checkpoint_is_quiescent(rf_checkpoint_current_core(s->checkpoint, a),
+						false))
+			return !s->shared->io_done_unreliable &&
+			       rf_wait_readable(s->shared->io_done_pipe[0], until_ns);
 	return true;
 }
 
 /* ---- passing it on ---- */
 
-static bool say(const struct standin *s, enum rf_handoff_word word, uint32_t index, int fd)
+static bool send_handoff(const struct state_holder *s, enum rf_handoff_type type,
+			 uint32_t index, int fd)
 {
-	const struct rf_handoff m = {.word = word, .index = index};
+	const struct rf_handoff m = {.type = type, .index = index};
 
-	return rf_packet_send(s->next.fd, &m, sizeof(m), &fd, fd >= 0) == 0;
+	return rf_packet_send(s->next_daemon.fd, &m, sizeof(m), &fd, fd >= 0) == 0;
 }
 
 /* When one does not pass, nothing behind it does. */
-static void pass(int32_t *fd, void *standin)
+static void send_handoff_fd(int32_t *fd, void *holder)
 {
-	struct standin *s = standin;
+	struct state_holder *s = holder;
 
-	if (!say(s, RF_HANDOFF_FD, (uint32_t)*fd, *fd))
-		shutdown(s->next.fd, SHUT_RDWR);
+	if (!send_handoff(s, RF_HANDOFF_FD, (uint32_t)*fd, *fd))
+		shutdown(s->next_daemon.fd, SHUT_RDWR);
 }
 
 /* False: it went away, or is not who may have this; another may come. */
-static bool offer(struct standin *s)
+static bool offer_checkpoint(struct state_holder *s)
 {
 	const struct timeval limit = {.tv_sec = 1};
-	struct ucred who;
-	socklen_t bytes = sizeof(who);
+	struct ucred credentials;
+	socklen_t bytes = sizeof(credentials);
 	struct rf_handoff m;
 
-	setsockopt(s->next.fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
-	if (getsockopt(s->next.fd, SOL_SOCKET, SO_PEERCRED, &who, &bytes) != 0 ||
-	    who.uid != geteuid() ||
-	    !say(s, RF_HANDOFF_OFFER, RF_KEPT_VERSION, s->shared->file) ||
-	    !rf_readable_by(s->next.fd, s->kept->until_ns) ||
-	    !rf_packet_receive(s->next.fd, &m, sizeof(m)) || m.word != RF_HANDOFF_TAKE)
+	setsockopt(s->next_daemon.fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
+	if (getsockopt(s->next_daemon.fd, SOL_SOCKET, SO_PEERCRED, &credentials, &bytes) != 0 ||
+	    credentials.uid != geteuid() ||
+	    !send_handoff(s, RF_HANDOFF_OFFER, RF_CHECKPOINT_VERSION,
+			  s->shared->checkpoint_fd) ||
+	    !rf_wait_readable(s->next_daemon.fd, s->checkpoint->restart_deadline_ns) ||
+	    !rf_packet_receive(s->next_daemon.fd, &m, sizeof(m)) || m.type != RF_HANDOFF_TAKE)
 		return false;
 	if (!m.taken.areas)
 		return true;
-	rf_kept_each_fd(s->kept, &m.taken, pass, s);
-	rf_wind_up_watchdog(s->shared); /* one opener at a time, and that one may want none */
-	if (!say(s, RF_HANDOFF_YOURS, 0, -1))
+	rf_checkpoint_for_each_fd(s->checkpoint, &m.taken, send_handoff_fd, s);
+	rf_teardown_disarm_watchdog(
+		s->shared); /* one opener at a time, and that one may want none */
+	if (!send_handoff(s, RF_HANDOFF_COMPLETE, 0, -1))
 		return false;
 	s->taken = m.taken; /* rule ONE_PROCESS: it is offered to nobody else */
-	let_go(&s->shared->listen, NULL);
-	let_go(&s->shared->lock, NULL);
-	rf_kept_each_fd(s->kept, &s->taken, let_go, NULL);
+	close_held_fd(&s->shared->listen, NULL);
+	close_held_fd(&s->shared->lock, NULL);
+	rf_checkpoint_for_each_fd(s->checkpoint, &s->taken, close_held_fd, NULL);
 	return true;
 }
 
 /* NULL: a daemon has taken over. Else why none has. */
-static const char *await_daemon(struct standin *s)
+static const char *wait_for_next_daemon(struct state_holder *s)
 {
-	const uint64_t until = s->kept->until_ns;
+	const uint64_t until = s->checkpoint->restart_deadline_ns;
 
 	rf_log(s->shared->planned ? RF_LOG_INFO : RF_LOG_WARNING,
 	       "restarting node=%u wait_ms=%" PRId64
 	       " msg=\"ringfenced %s: all goes on as it is, "
 	       "if the next one is there by then\"",
-	       s->kept->node, (int64_t)(until - rf_boot_ns()) / (int64_t)RF_MS_NS,
+	       s->checkpoint->node, (int64_t)(until - rf_boot_ns()) / (int64_t)RF_MS_NS,
 	       s->shared->planned ? "has stepped aside" : "has died");
-	if (!at_rest_by(s, until))
+	if (!wait_for_daemon_io(s, until))
 		return "a quorum disk has not answered its last write";
-	s->writing = !rf_standin_say_restarting(s->daemon, s->areas, until);
-	if (s->writing)
+	s->has_hung_write = !rf_holder_mark_restarting(s->daemon, s->areas, until);
+	if (s->has_hung_write)
 		return "a quorum disk does not answer";
-	while (rf_readable_by(s->shared->listen, until) && rf_boot_ns() < until) {
+	while (rf_wait_readable(s->shared->listen, until) && rf_boot_ns() < until) {
 		/* cppcheck-suppress nullPointer ; nobody asks for the address, accept(2) */
-		s->next.fd = accept4(s->shared->listen, NULL, NULL, SOCK_CLOEXEC);
-		if (offer(s))
+		s->next_daemon.fd = accept4(s->shared->listen, NULL, NULL, SOCK_CLOEXEC);
+		if (offer_checkpoint(s))
 			return s->taken.areas ? NULL : "the next one cannot go on with it";
-		let_go(&s->next.fd, NULL);
+		close_held_fd(&s->next_daemon.fd, NULL);
 	}
 	return "the next one did not come in time";
 }
@@ -338,101 +359,110 @@ static const char *await_daemon(struct standin *s)
 /* ---- ending what is left ---- */
 
 /* Rule FREE_IDLE: a write whose end nobody heard may land for the grace time after it. */
-static void free_slots(struct standin *s, uint32_t areas)
+static void release_slots(struct state_holder *s, uint32_t areas)
 {
-	uint64_t expiry_ns = rf_members_expiry_ms(s->daemon) * RF_MS_NS, completed_ns;
+	uint64_t expiry_ns = rf_max_lease_expiry_ms(s->daemon) * RF_MS_NS, completed_ns;
 
-	if (!areas || s->writing || s->shared->left_behind ||
-	    !at_rest_by(s, rf_boot_ns() + expiry_ns))
+	if (!areas || s->has_hung_write || s->shared->holder_volume_count ||
+	    !wait_for_daemon_io(s, rf_boot_ns() + expiry_ns))
 		return;
 	completed_ns = rf_boot_ns();
-	for (uint32_t a = 0; a < s->kept->areas; a++) {
-		struct rf_life *life = rf_kept_life(s->kept, a);
-		uint32_t grace_ms = s->daemon->member[a]->area.super.timing.grace_ms;
+	for (uint32_t a = 0; a < s->checkpoint->areas; a++) {
+		struct rf_core_checkpoint *core_checkpoint =
+			rf_checkpoint_current_core(s->checkpoint, a);
+		uint32_t grace_ms = s->daemon->area_state[a]->area.super.timing.grace_ms;
 
-		if (!(areas >> a & 1) || rf_life_at_rest(life, false))
+		if (!(areas >> a & 1) || rf_checkpoint_is_quiescent(core_checkpoint, false))
 			continue;
-		rf_readable_by(-1, completed_ns + grace_ms * RF_MS_NS);
-		life->slot_in_flight = life->rest_in_flight = 0;
+		rf_wait_readable(-1, completed_ns + grace_ms * RF_MS_NS);
+		core_checkpoint->slot_in_flight = core_checkpoint->other_in_flight = 0;
 	}
-	rf_standin_say_free(s->daemon, areas, !s->shared->planned && !s->taken.areas,
+	rf_holder_mark_free(s->daemon, areas, !s->shared->planned && !s->taken.areas,
 			    rf_boot_ns() + expiry_ns);
 }
 
-static void wind_up(struct standin *s)
+static void teardown_remaining(struct state_holder *s)
 {
-	int *sockets = rf_last_will_sockets(s->daemon->will);
+	int *sockets = rf_exit_message_sockets(s->daemon->exit_messages);
 	uint32_t rest = s->areas & ~s->taken.areas;
-	const struct rf_kept *k = s->kept;
+	const struct rf_daemon_checkpoint *k = s->checkpoint;
 
-	tell(s, rest, RF_WILL_DIED);
-	let_go(&sockets[0], NULL);
-	let_go(&sockets[1], NULL);
-	let_go(&s->kept->control.listen, NULL);
-	rf_wind_up(s->daemon, &s->taken, s->taken.areas ? RF_CAUSE_SHUTDOWN : RF_CAUSE_EXPIRED);
+	send_exit_messages(s, rest, RF_EXIT_MESSAGE_DIED);
+	close_held_fd(&sockets[0], NULL);
+	close_held_fd(&sockets[1], NULL);
+	close_held_fd(&s->checkpoint->control.listen, NULL);
+	rf_teardown(s->daemon, &s->taken,
+		    s->taken.areas ? RF_CAUSE_SHUTDOWN : RF_CAUSE_EXPIRED);
 	for (uint32_t i = 0; i < k->volumes && s->taken.areas; i++)
-		if (!rf_bit_get(s->taken.volumes, i) && !rf_kept_leadership(k, i)->open)
-			say(s, RF_HANDOFF_CLOSED,
-			    k->volume[i].area * RF_VOLUMES_MAX + k->volume[i].number, -1);
-	free_slots(s, rest);
+		if (!rf_bit_get(s->taken.volumes, i) && !rf_checkpoint_leadership(k, i)->open)
+			send_handoff(s, RF_HANDOFF_CLOSED,
+				     k->volume[i].area * RF_VOLUMES_MAX + k->volume[i].number,
+				     -1);
+	release_slots(s, rest);
 }
 
-static void stand_in(struct standin *s)
+static void hold_daemon_state(struct state_holder *s)
 {
 	const struct rf_config *c = &s->daemon->config;
-	const char *why = judge_end(s);
+	const char *why = check_resumable(s);
 
-	tell(s, s->areas, why ? RF_WILL_DIED : RF_WILL_RESTARTS);
-	close_the_rest(s);
-	rf_log_forget();
+	send_exit_messages(s, s->areas,
+			   why ? RF_EXIT_MESSAGE_DIED : RF_EXIT_MESSAGE_RESTARTING);
+	close_unheld_fds(s);
+	rf_log_reset_to_stderr();
 	rf_log_open(c->log_file, c->log_level);
 	rf_watchdog_pet(
 		&(struct rf_watchdog){.ops = &rf_watchdog_kernel, .fd = s->shared->watchdog});
 	if (!why)
-		why = await_daemon(s);
+		why = wait_for_next_daemon(s);
 	if (why)
 		rf_log(RF_LOG_ERR,
 		       "restart-failed node=%u msg=\"ringfenced has ended, and %s: gates are "
 		       "shut "
 		       "and its leaderships given away; the next start joins anew\"",
-		       s->kept->node, why);
-	wind_up(s);
+		       s->checkpoint->node, why);
+	teardown_remaining(s);
 }
 
-static int outlive(void *standin)
+static int holder_main(void *holder)
 {
-	const struct sched_param first = {.sched_priority = 1};
-	struct standin *s = standin;
-	struct pollfd end[] = {{s->ended, POLLIN, 0}, {s->shared->replaced, POLLIN, 0}};
+	const struct sched_param priority = {.sched_priority = 1};
+	struct state_holder *s = holder;
+	struct pollfd end[] = {{s->daemon_pidfd, POLLIN, 0}, {s->shared->reexec_fd, POLLIN, 0}};
 
 	prctl(PR_SET_NAME, "ringfence-will");
-	sched_setscheduler(0, SCHED_RR, &first); /* a busy host: it wakes for one thing only */
+	sched_setscheduler(0, SCHED_RR,
+			   &priority); /* a busy host: it wakes for one thing only */
 	while (poll(end, 2, -1) <= 0)
 		;
-	for (uint32_t a = 0; a < s->kept->areas; a++)
-		s->areas |= (uint32_t)(rf_kept_life(s->kept, a)->incarnation != 0) << a;
-	if (s->areas && (s->shared->expected || s->shared->winds_up))
-		stand_in(s);
+	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
+		s->areas |=
+			(uint32_t)(rf_checkpoint_current_core(s->checkpoint, a)->incarnation !=
+				   0)
+			<< a;
+	if (s->areas && (s->shared->restart_expected || s->shared->needs_teardown))
+		hold_daemon_state(s);
 	else
-		tell(s, s->areas, RF_WILL_DIED);
-	let_go(&s->kept->control.listen, NULL); /* before the next daemon hears of this end */
+		send_exit_messages(s, s->areas, RF_EXIT_MESSAGE_DIED);
+	close_held_fd(&s->checkpoint->control.listen,
+		      NULL); /* before the next daemon hears of this end */
 	_exit(0);
 }
 
-pid_t rf_standin_start(struct daemon *d)
+pid_t rf_holder_start(struct daemon *d)
 {
-	struct standin s = {.daemon = d,
-			    .shared = d->restart,
-			    .kept = d->restart->kept,
-			    .ended = pidfd_open(getpid(), 0),
-			    .next.fd = -1};
+	struct state_holder s = {.daemon = d,
+				 .shared = d->restart,
+				 .checkpoint = d->restart->checkpoint,
+				 .daemon_pidfd = pidfd_open(getpid(), 0),
+				 .next_daemon.fd = -1};
 	char *stack = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
 			   MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
 	pid_t pid;
 
-	if (s.ended < 0 || stack == MAP_FAILED)
+	if (s.daemon_pidfd < 0 || stack == MAP_FAILED)
 		return -errno;
-	pid = clone(outlive, stack + STACK_BYTES, CLONE_FILES | SIGCHLD, &s);
+	pid = clone(holder_main, stack + STACK_BYTES, CLONE_FILES | SIGCHLD, &s);
 	pid = pid < 0 ? -errno : pid;
 	munmap(stack, STACK_BYTES);
 	return pid;

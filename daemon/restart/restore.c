@@ -19,15 +19,15 @@
 #include "daemon/lib/log/log.h"
 #include "checkpoint.h"
 
-#define DYING_NS (300 * RF_MS_NS) /* from a signal to the end of a process */
+#define EXIT_WAIT_NS (300 * RF_MS_NS) /* from a signal to the end of a process */
 #define TICK_NS (500 * RF_MS_NS)
-#define NONE UINT32_MAX
+#define NO_INDEX UINT32_MAX
 
-struct adoption {
+struct restore_context {
 	struct daemon *daemon;
-	struct rf_helper standin;
-	struct rf_kept *old; /* a copy */
-	struct rf_taken taken;
+	struct rf_helper holder;
+	struct rf_daemon_checkpoint *old; /* a copy */
+	struct rf_handoff_set taken;
 	uint32_t area[RF_AREAS_MAX], volume[RF_CONFIG_VOLUMES_MAX]; /* mine, by the old index */
 	bool broken; /* a descriptor did not come */
 };
@@ -35,29 +35,30 @@ struct adoption {
 /* ---- finding it ---- */
 
 /* The daemon has called listen(2), so that the credentials are its own: unix(7). */
-static bool daemon_lives(int fd)
+static bool is_old_daemon_alive(int fd)
 {
-	struct ucred who = {0};
-	socklen_t bytes = sizeof(who);
-	bool lives;
+	struct ucred credentials = {0};
+	socklen_t bytes = sizeof(credentials);
+	bool is_alive;
 	int daemon;
 
-	getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &bytes);
-	if (who.uid != geteuid())
+	getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &bytes);
+	if (credentials.uid != geteuid())
 		return true; /* nothing of another user's is taken */
-	daemon = who.pid == getpid() ? -1 : pidfd_open(who.pid, 0); /* reexec.c */
+	daemon = credentials.pid == getpid() ? -1
+					     : pidfd_open(credentials.pid, 0); /* reexec.c */
 	if (daemon < 0)
 		return false;
-	lives = !rf_readable_by(daemon, rf_boot_ns() + DYING_NS);
+	is_alive = !rf_wait_readable(daemon, rf_boot_ns() + EXIT_WAIT_NS);
 	close(daemon);
-	return lives;
+	return is_alive;
 }
 
 /* -1: none waits. That a daemon runs, the control socket will say. */
-static int find_standin(const struct daemon *d)
+static int connect_to_holder(const struct daemon *d)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
-	const char *path = rf_kept_path(d, "restart");
+	const char *path = rf_restart_path(d, "restart");
 	int fd;
 
 	if (strlen(path) >= sizeof(to.sun_path))
@@ -65,54 +66,54 @@ static int find_standin(const struct daemon *d)
 	strcpy(to.sun_path, path);
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0 ||
-	    (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0 && !daemon_lives(fd)))
+	    (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0 && !is_old_daemon_alive(fd)))
 		return fd;
 	close(fd);
 	return -1;
 }
 
 /* Its next word; 0: it has ended, or this daemon is to. Its own waits have their limits. */
-static uint32_t hear(struct adoption *a, struct rf_handoff *m, int *fd)
+static uint32_t receive_handoff(struct restore_context *a, struct rf_handoff *m, int *fd)
 {
-	static const char waits[] =
+	static const char status_text[] =
 		"waiting for ringfence-will, which ends what the last daemon led";
 	struct signalfd_siginfo info;
 
 	*fd = -1;
-	for (unsigned ticks = 0; !rf_readable_by(a->standin.fd, rf_boot_ns() + TICK_NS);
+	for (unsigned ticks = 0; !rf_wait_readable(a->holder.fd, rf_boot_ns() + TICK_NS);
 	     ticks++) {
 		if (!ticks)
-			rf_log(RF_LOG_INFO, "restart: %s", waits);
-		rf_notify_status("%s", waits);
-		rf_notify_extend(10000);
+			rf_log(RF_LOG_INFO, "restart: %s", status_text);
+		rf_sd_notify_status("%s", status_text);
+		rf_sd_notify_extend_timeout(10000);
 		while (read(a->daemon->signal_fd, &info, sizeof(info)) > 0)
 			a->daemon->leaving |= info.ssi_signo != SIGHUP;
 		if (a->daemon->leaving)
 			return 0;
 	}
-	return rf_packet_try_receive(a->standin.fd, m, sizeof(*m), fd, 1) == sizeof(*m)
-		       ? m->word
-		       : 0;
+	return rf_packet_try_receive(a->holder.fd, m, sizeof(*m), fd, 1) == sizeof(*m) ? m->type
+										       : 0;
 }
 
-static bool in_bounds(const struct rf_kept *k, size_t bytes)
+static bool is_checkpoint_valid(const struct rf_daemon_checkpoint *k, size_t bytes)
 {
 	bool good = k->areas <= RF_AREAS_MAX && k->volumes <= RF_CONFIG_VOLUMES_MAX &&
 		    sizeof(*k) + k->volumes * sizeof(*k->volume) <= bytes;
 
 	for (uint32_t i = 0; good && i < k->areas; i++)
-		good = k->area[i].volumes <= RF_VOLUMES_MAX && k->area[i].at < bytes &&
-		       k->area[i].at + 2 * rf_life_bytes(k->area[i].volumes) <= bytes;
+		good = k->area[i].volumes <= RF_VOLUMES_MAX && k->area[i].offset < bytes &&
+		       k->area[i].offset + 2 * rf_core_checkpoint_bytes(k->area[i].volumes) <=
+			       bytes;
 	for (uint32_t i = 0; good && i < k->volumes; i++)
 		good = k->volume[i].area < k->areas &&
 		       k->volume[i].number < k->area[k->volume[i].area].volumes;
 	for (uint32_t i = 0; good && i < RF_CONTROL_CLIENTS_MAX; i++)
-		good = k->control.seat[i].fd < 0 ||
-		       k->control.seat[i].volume < (int32_t)k->volumes;
+		good = k->control.client[i].fd < 0 ||
+		       k->control.client[i].volume < (int32_t)k->volumes;
 	return good;
 }
 
-static bool read_kept(struct adoption *a, int file)
+static bool read_checkpoint(struct restore_context *a, int file)
 {
 	struct stat st;
 
@@ -120,48 +121,50 @@ static bool read_kept(struct adoption *a, int file)
 		return false;
 	a->old = malloc((size_t)st.st_size);
 	return a->old && pread(file, a->old, (size_t)st.st_size, 0) == st.st_size &&
-	       in_bounds(a->old, (size_t)st.st_size);
+	       is_checkpoint_valid(a->old, (size_t)st.st_size);
 }
 
 /* ---- what fits this configuration ---- */
 
-static bool succeeds(const struct member *p, const struct rf_kept_area *was)
+static bool is_new_area_of(const struct area_state *p, const struct rf_saved_area *saved)
 {
-	return p->area.is_migrating && rf_uuid_same(p->area.super.predecessor, was->id) &&
-	       was->volumes <= p->area.super.volumes;
+	return p->area.is_migrating && rf_uuid_equal(p->area.super.predecessor, saved->id) &&
+	       saved->volumes <= p->area.super.volumes;
 }
 
-static void match_areas(struct adoption *a, const struct rf_kept *mine)
+static void match_areas(struct restore_context *a, const struct rf_daemon_checkpoint *current)
 {
 	for (uint32_t i = 0; i < a->old->areas; i++) {
-		const struct rf_kept_area *was = &a->old->area[i];
+		const struct rf_saved_area *saved = &a->old->area[i];
 
-		a->area[i] = NONE;
-		for (uint32_t k = 0; k < mine->areas; k++)
-			if ((rf_uuid_same(was->id, mine->area[k].id) &&
-			     was->volumes == mine->area[k].volumes) ||
-			    succeeds(a->daemon->member[k], was))
+		a->area[i] = NO_INDEX;
+		for (uint32_t k = 0; k < current->areas; k++)
+			if ((rf_uuid_equal(saved->id, current->area[k].id) &&
+			     saved->volumes == current->area[k].volumes) ||
+			    is_new_area_of(a->daemon->area_state[k], saved))
 				a->area[i] = k;
-		a->taken.areas |= (uint32_t)(a->area[i] != NONE) << i;
+		a->taken.areas |= (uint32_t)(a->area[i] != NO_INDEX) << i;
 	}
 }
 
 /* A gate that is open stays with the fence that opened it. True: all keep their places. */
-static bool match_volumes(struct adoption *a, const struct rf_kept *mine)
+static bool match_volumes(struct restore_context *a, const struct rf_daemon_checkpoint *current)
 {
 	bool same = true;
 
 	for (uint32_t i = 0; i < a->old->volumes; i++) {
-		const struct rf_kept_volume *was = &a->old->volume[i];
-		uint32_t area = a->area[was->area];
-		uint32_t k =
-			area == NONE ? NONE : a->daemon->member[area]->config_of[was->number];
+		const struct rf_saved_volume *saved = &a->old->volume[i];
+		uint32_t area = a->area[saved->area];
+		uint32_t k = area == NO_INDEX
+				     ? NO_INDEX
+				     : a->daemon->area_state[area]->config_index[saved->number];
 
-		if (k != NONE && rf_kept_leadership(a->old, i)->open &&
-		    memcmp(was->fence, mine->volume[k].fence, sizeof(was->fence)))
-			k = NONE;
+		if (k != NO_INDEX && rf_checkpoint_leadership(a->old, i)->open &&
+		    memcmp(saved->fence_digest, current->volume[k].fence_digest,
+			   sizeof(saved->fence_digest)))
+			k = NO_INDEX;
 		a->volume[i] = k;
-		rf_bit_set(a->taken.volumes, i, k != NONE);
+		rf_bit_set(a->taken.volumes, i, k != NO_INDEX);
 		same &= k == i;
 	}
 	return same;
@@ -169,21 +172,22 @@ static bool match_volumes(struct adoption *a, const struct rf_kept *mine)
 
 /* NULL, or why nothing can be taken. An idle hook runner is replaced: new program, new rights.
  */
-static const char *choose(struct adoption *a, uint32_t version, int file)
+static const char *select_restorable_state(struct restore_context *a, uint32_t version,
+					   int file)
 {
 	const struct rf_restart *r = a->daemon->restart;
 	bool same;
 
 	if (!r)
 		return "the quorum disks cannot be opened now";
-	if (version != RF_KEPT_VERSION)
+	if (version != RF_CHECKPOINT_VERSION)
 		return "the last daemon kept it in a version that this release does not know";
-	if (!read_kept(a, file))
+	if (!read_checkpoint(a, file))
 		return "what the last daemon kept cannot be read";
-	if (a->old->node != r->kept->node)
+	if (a->old->node != r->checkpoint->node)
 		return "the node-id is another one now";
-	match_areas(a, r->kept);
-	same = match_volumes(a, r->kept);
+	match_areas(a, r->checkpoint);
+	same = match_volumes(a, r->checkpoint);
 	a->taken.hooks = a->old->hooks_pending != 0;
 	if (a->taken.hooks && (!same || a->old->hooks_version != rf_hooks_version()))
 		return "hooks still run, for other volumes or of another release";
@@ -194,124 +198,127 @@ static const char *choose(struct adoption *a, uint32_t version, int file)
 
 /* ---- taking it ---- */
 
-static void receive(int32_t *fd, void *adoption)
+static void receive_handoff_fd(int32_t *fd, void *ctx)
 {
-	struct adoption *a = adoption;
-	uint32_t theirs = (uint32_t)*fd;
+	struct restore_context *a = ctx;
+	uint32_t holder_fd = (uint32_t)*fd;
 	struct rf_handoff m;
 
 	*fd = -1;
-	a->broken =
-		a->broken || hear(a, &m, fd) != RF_HANDOFF_FD || m.index != theirs || *fd < 0;
+	a->broken = a->broken || receive_handoff(a, &m, fd) != RF_HANDOFF_FD ||
+		    m.index != holder_fd || *fd < 0;
 }
 
-static void take_volume(struct adoption *a, uint32_t i)
+static void restore_volume(struct restore_context *a, uint32_t i)
 {
-	const struct rf_kept_volume *was = &a->old->volume[i];
-	const struct rf_life_volume *l = rf_kept_leadership(a->old, i);
-	struct rf_kept_volume *is = &a->daemon->restart->kept->volume[a->volume[i]];
-	struct managed *m = &a->daemon->managed[a->volume[i]];
+	const struct rf_saved_volume *saved = &a->old->volume[i];
+	const struct rf_checkpoint_volume *l = rf_checkpoint_leadership(a->old, i);
+	struct rf_saved_volume *restored =
+		&a->daemon->restart->checkpoint->volume[a->volume[i]];
+	struct volume_state *m = &a->daemon->volume_state[a->volume[i]];
 
 	if (l->open)
-		is->fencer = was->fencer;
-	m->sequence = is->sequence = was->sequence;
-	if (!rf_kept_life(a->old, was->area)->incarnation)
+		restored->fencer = saved->fencer;
+	m->sequence = restored->sequence = saved->sequence;
+	if (!rf_checkpoint_current_core(a->old, saved->area)->incarnation)
 		return;
 	/* nobody is told again what is so since before */
-	m->leader = is->leader = was->leader;
+	m->leader = restored->leader = saved->leader;
 	m->role = l->active ? RF_ROLE_ACTIVE : RF_ROLE_FOLLOWER;
 }
 
 /* The core ends it as one under which nothing runs; the stand-in answers its revoke. */
-static void leave_behind(struct adoption *a, uint32_t i)
+static void leave_volume_to_holder(struct restore_context *a, uint32_t i)
 {
 	struct rf_restart *r = a->daemon->restart;
 	uint32_t area = a->area[a->old->volume[i].area], number = a->old->volume[i].number;
-	struct rf_life_volume *l;
+	struct rf_checkpoint_volume *l;
 
-	if (area == NONE || !rf_kept_leadership(a->old, i)->open)
+	if (area == NO_INDEX || !rf_checkpoint_leadership(a->old, i)->open)
 		return;
-	l = &rf_kept_life(r->kept, area)->volume[number];
-	l->active = l->worked = false;
-	rf_bit_set(r->left[area], number, true);
-	r->left_behind++;
+	l = &rf_checkpoint_current_core(r->checkpoint, area)->volume[number];
+	l->active = l->work_started = false;
+	rf_bit_set(r->holder_volumes[area], number, true);
+	r->holder_volume_count++;
 }
 
-static void take_life(struct adoption *a, uint32_t i)
+static void restore_area_checkpoint(struct restore_context *a, uint32_t i)
 {
-	struct rf_life *life = rf_kept_life(a->daemon->restart->kept, a->area[i]);
-	struct member *p = a->daemon->member[a->area[i]];
+	struct rf_core_checkpoint *core_checkpoint =
+		rf_checkpoint_current_core(a->daemon->restart->checkpoint, a->area[i]);
+	struct area_state *p = a->daemon->area_state[a->area[i]];
 
-	memcpy(life, rf_kept_life(a->old, i), rf_life_bytes(a->old->area[i].volumes));
-	p->crosses = life->incarnation && succeeds(p, &a->old->area[i]);
-	life->resumable &= !p->crosses; /* until it has */
+	memcpy(core_checkpoint, rf_checkpoint_current_core(a->old, i),
+	       rf_core_checkpoint_bytes(a->old->area[i].volumes));
+	p->is_switching = core_checkpoint->incarnation && is_new_area_of(p, &a->old->area[i]);
+	core_checkpoint->resumable &= !p->is_switching; /* until it has */
 }
 
-static void take(struct adoption *a)
+static void restore_checkpoint(struct restore_context *a)
 {
 	struct rf_restart *r = a->daemon->restart;
-	const struct rf_kept *old = a->old;
-	struct rf_kept *k = r->kept;
+	const struct rf_daemon_checkpoint *old = a->old;
+	struct rf_daemon_checkpoint *k = r->checkpoint;
 
 	k->crashed_ns = old->crashed_ns;
-	k->until_ns = old->until_ns;
+	k->restart_deadline_ns = old->restart_deadline_ns;
 	k->datagrams = old->datagrams;
 	k->control = old->control;
 	for (uint32_t i = 0; i < old->areas; i++) {
-		r->area_was[i] = a->area[i];
-		if (a->area[i] != NONE)
-			take_life(a, i);
+		r->area_by_old_index[i] = a->area[i];
+		if (a->area[i] != NO_INDEX)
+			restore_area_checkpoint(a, i);
 	}
 	for (uint32_t i = 0; i < old->volumes; i++)
-		(a->volume[i] == NONE ? leave_behind : take_volume)(a, i);
+		(a->volume[i] == NO_INDEX ? leave_volume_to_holder : restore_volume)(a, i);
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
-		struct rf_control_seat *s = &k->control.seat[i];
+		struct rf_client_checkpoint *s = &k->control.client[i];
 
-		if (s->fd >= 0 && s->volume >= 0 && a->volume[s->volume] == NONE)
+		if (s->fd >= 0 && s->volume >= 0 && a->volume[s->volume] == NO_INDEX)
 			s->fd = -1;
 		else if (s->fd >= 0 && s->volume >= 0)
 			s->volume = (int32_t)a->volume[s->volume];
 	}
 	if (a->taken.hooks)
 		rf_hooks_adopt(a->daemon->hooks, old->hooks, old->hooks_pending);
-	r->last = a->standin;
-	a->standin.fd = -1;
+	r->old_holder = a->holder;
+	a->holder.fd = -1;
 }
 
-static int answer(struct adoption *a, const char *why_not)
+static int reply_to_offer(struct restore_context *a, const char *refusal)
 {
-	struct rf_handoff m = {.word = RF_HANDOFF_TAKE};
+	struct rf_handoff m = {.type = RF_HANDOFF_TAKE};
 	int none;
 
-	if (!why_not)
+	if (!refusal)
 		m.taken = a->taken;
-	rf_packet_try_send(a->standin.fd, &m, sizeof(m));
-	if (why_not) {
-		rf_log(RF_LOG_WARNING, "restart: this node joins anew: %s", why_not);
-		hear(a, &m, &none); /* its end: it writes the slot before that */
+	rf_packet_try_send(a->holder.fd, &m, sizeof(m));
+	if (refusal) {
+		rf_log(RF_LOG_WARNING, "restart: this node joins anew: %s", refusal);
+		receive_handoff(a, &m, &none); /* its end: it writes the slot before that */
 		return RF_EXIT_YES;
 	}
-	rf_kept_each_fd(a->old, &a->taken, receive, a);
-	if (a->broken || hear(a, &m, &none) != RF_HANDOFF_YOURS)
-		return rf_give_up(RF_EXIT_AGAIN,
-				  "restart: what the last daemon left was not passed "
-				  "on in time: the next start joins anew");
-	take(a);
+	rf_checkpoint_for_each_fd(a->old, &a->taken, receive_handoff_fd, a);
+	if (a->broken || receive_handoff(a, &m, &none) != RF_HANDOFF_COMPLETE)
+		return rf_log_fatal(RF_EXIT_AGAIN,
+				    "restart: what the last daemon left was not passed "
+				    "on in time: the next start joins anew");
+	restore_checkpoint(a);
 	return RF_EXIT_YES;
 }
 
-int rf_adopt(struct daemon *d)
+int rf_restore_from_holder(struct daemon *d)
 {
-	struct adoption a = {.daemon = d, .standin.fd = find_standin(d)};
+	struct restore_context a = {.daemon = d, .holder.fd = connect_to_holder(d)};
 	int code = RF_EXIT_YES, file = -1;
 	struct rf_handoff m;
 
-	if (a.standin.fd >= 0 && hear(&a, &m, &file) == RF_HANDOFF_OFFER)
-		code = answer(&a, choose(&a, m.index, file));
+	if (a.holder.fd >= 0 && receive_handoff(&a, &m, &file) == RF_HANDOFF_OFFER)
+		code = reply_to_offer(&a, select_restorable_state(&a, m.index, file));
 	if (file >= 0)
 		close(file);
-	if (a.standin.fd >= 0)
-		close(a.standin.fd);
+	if (a.holder.fd >= 0)
+		close(a.holder.fd);
 	free(a.old);
 	return code;
 }

@@ -14,11 +14,11 @@
 #include "daemon/health/health.h"
 #include "daemon/health/failover.h"
 
-static void tell(struct daemon *d, uint32_t volume, const struct rf_core_volume *v,
-		 uint32_t leader)
+static void notify_role_change(struct daemon *d, uint32_t volume,
+			       const struct rf_core_volume *v, uint32_t leader)
 {
-	struct managed *m = &d->managed[volume];
-	struct rf_control_change c = {
+	struct volume_state *m = &d->volume_state[volume];
+	struct rf_control_role_change c = {
 		.volume = volume,
 		.node = leader,
 		.prev_node = m->leader,
@@ -27,61 +27,61 @@ static void tell(struct daemon *d, uint32_t volume, const struct rf_core_volume 
 		.prev_role = m->role,
 		.epoch = v->epoch,
 		.prev_epoch = m->epoch,
-		.incarnation = m->member->incarnation,
+		.incarnation = m->area_state->incarnation,
 		.deadline_ns = v->lease_ns,
 	};
 
-	rf_control_role(d->control, &c);
-	rf_successor_look(d, volume);
+	rf_control_on_role_change(d->control, &c);
+	rf_next_leader_start_watch(d, volume);
 	if (leader != m->leader) {
-		rf_metrics_leader(&d->metrics->volume[volume], leader, v->epoch);
-		rf_hook_event_leader(d, volume, v, leader);
+		rf_metrics_on_leader(&d->metrics->volume[volume], leader, v->epoch);
+		rf_hook_dispatch_leader_change(d, volume, v, leader);
 	}
 	m->role = v->role;
 	m->epoch = v->epoch;
 	m->leader = leader;
-	rf_unhealthy_role(d, volume);
-	rf_service_tell(d);
+	rf_failover_on_role_change(d, volume);
+	rf_sd_status_update(d);
 }
 
-static void look_at(struct member *p, uint32_t number, uint64_t now_ns)
+static void check_volume_role(struct area_state *p, uint32_t number, uint64_t now_ns)
 {
 	struct daemon *d = p->daemon;
-	uint32_t volume = p->config_of[number], leader;
+	uint32_t volume = p->config_index[number], leader;
 	struct rf_core_volume v;
 
 	if (volume == UINT32_MAX)
 		return;
-	rf_volume_now(&d->managed[volume], &v);
+	rf_volume_core_view(&d->volume_state[volume], &v);
 	leader = v.has_leader ? v.owner : 0;
-	rf_seen_note(&p->seen, number, v.epoch);
-	rf_metrics_lease(&d->metrics->volume[volume], v.lease_ns,
-			 p->area.super.timing.lease_ms * RF_MS_NS, now_ns);
-	if (v.role != d->managed[volume].role || leader != d->managed[volume].leader)
-		tell(d, volume, &v, leader);
+	rf_seen_epochs_update(&p->seen_epochs, number, v.epoch);
+	rf_metrics_on_lease(&d->metrics->volume[volume], v.lease_ns,
+			    p->area.super.timing.lease_ms * RF_MS_NS, now_ns);
+	if (v.role != d->volume_state[volume].role || leader != d->volume_state[volume].leader)
+		notify_role_change(d, volume, &v, leader);
 }
 
-void rf_changes_tell(struct member *p, uint32_t volume)
+void rf_role_notify(struct area_state *p, uint32_t volume)
 {
 	struct daemon *d = p->daemon;
 	uint64_t now_ns = rf_loop_clock_ns();
 	struct rf_core_self self;
 
-	rf_restart_stepped(p);
+	rf_restart_after_step(p);
 	if (p->resuming)
 		return;
 	for (uint32_t i = 0; i < p->area.super.volumes; i++)
 		if (volume == RF_NO_VOLUME || volume == i)
-			look_at(p, i, now_ns);
+			check_volume_role(p, i, now_ns);
 	rf_core_self(rf_node_core(p->node), &self);
-	rf_hook_event_look(p);
-	rf_groups_look(p);
+	rf_hook_poll_pre_campaign(p);
+	rf_groups_update(p);
 	if (!self.joined || p->joined)
 		return;
 	p->joined = true;
-	for (uint32_t i = 0; i < d->members; i++)
-		if (!d->member[i]->joined)
+	for (uint32_t i = 0; i < d->areas; i++)
+		if (!d->area_state[i]->joined)
 			return;
-	rf_notify_ready();
-	rf_service_tell(d);
+	rf_sd_notify_ready();
+	rf_sd_status_update(d);
 }

@@ -10,123 +10,123 @@
 #include "daemon/node/daemon.h"
 #include "leader_state.h"
 
-#define LIMIT_MS 600u /* the tool gives an answer up after 900 */
+#define STATE_READ_TIMEOUT_MS 600u /* the tool gives an answer up after 900 */
 
-static uint32_t count(uint32_t disks)
+static uint32_t count_disks(uint32_t disks)
 {
 	return (uint32_t)__builtin_popcount(disks);
 }
 
-static void look_done(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
-		      const uint8_t *data, size_t len, bool late);
+static void on_state_read(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
+			  const uint8_t *data, size_t len, bool late);
 
 /* A disk that still has a read of before is not given another: it may hang for ever. */
-static void submit(struct member *p, uint32_t disk)
+static void submit_state_read(struct area_state *p, uint32_t disk)
 {
 	const struct rf_super *s = &p->area.super;
-	struct rf_leader_state_look *l = p->look;
+	struct rf_state_reader *l = p->state_reader;
 	struct rf_disk_request r = {
-		.done = look_done,
-		.op = l->turn,
+		.done = on_state_read,
+		.op = l->read_id,
 		.disk = disk,
 		.read_offset = rf_geo_state(s, l->number, 1, 0),
 		.read_len = (uint32_t)(2 * rf_geo_half_bytes(s) * s->id.nodes),
-		.deadline_ns = rf_loop_clock_ns() + LIMIT_MS * RF_MS_NS,
+		.deadline_ns = rf_loop_clock_ns() + STATE_READ_TIMEOUT_MS * RF_MS_NS,
 	};
 
-	if (!(l->stuck & 1u << disk) && rf_disks_submit(p->disks, &r) == 0)
-		l->stuck |= 1u << disk;
+	if (!(l->busy_disks & 1u << disk) && rf_disks_submit(p->disks, &r) == 0)
+		l->busy_disks |= 1u << disk;
 	else
-		l->failed |= 1u << disk;
+		l->failed_disks |= 1u << disk;
 }
 
-static void begin(struct member *p, uint32_t volume)
+static void start_state_read(struct area_state *p, uint32_t volume)
 {
-	struct rf_leader_state *k = p->daemon->managed[volume].state;
-	struct rf_leader_state_look *l = p->look;
+	struct rf_leader_state *k = p->daemon->volume_state[volume].state;
+	struct rf_state_reader *l = p->state_reader;
 
-	k->wanted = false;
-	k->newest = (struct rf_newest){.payload = k->seen};
+	k->read_queued = false;
+	k->newest = (struct rf_newest_state){.payload = k->disk_payload};
 	l->busy = true;
-	l->turn++;
+	l->read_id++;
 	l->volume = volume;
-	l->number = p->daemon->managed[volume].number;
-	l->done = l->failed = 0;
+	l->number = p->daemon->volume_state[volume].number;
+	l->done_disks = l->failed_disks = 0;
 	for (uint32_t d = 0; d < p->area.super.disk_count; d++)
-		submit(p, d);
+		submit_state_read(p, d);
 	/* what failed at once is told from the loop's next turn */
-	rf_loop_timer(p->daemon->loop, &l->timer, rf_loop_clock_ns());
+	rf_loop_set_timer(p->daemon->loop, &l->timer, rf_loop_clock_ns());
 }
 
-void rf_leader_state_look(struct daemon *d, uint32_t volume)
+void rf_follower_state_read(struct daemon *d, uint32_t volume)
 {
-	struct member *p = d->managed[volume].member;
+	struct area_state *p = d->volume_state[volume].area_state;
 
-	if (p->look->busy)
-		d->managed[volume].state->wanted = true;
+	if (p->state_reader->busy)
+		d->volume_state[volume].state->read_queued = true;
 	else
-		begin(p, volume);
+		start_state_read(p, volume);
 }
 
-static void answer(struct member *p, int rc)
+static void finish_state_read(struct area_state *p, int rc)
 {
-	uint32_t volume = p->look->volume;
+	uint32_t volume = p->state_reader->volume;
 	struct daemon *d = p->daemon;
-	struct rf_leader_state *k = d->managed[volume].state;
+	struct rf_leader_state *k = d->volume_state[volume].state;
 
-	p->look->busy = false;
+	p->state_reader->busy = false;
 	if (!rc)
-		rc = rf_blob_decode(&k->seen_blob, k->seen, k->newest.bytes);
-	k->seen_bad = rc;
-	k->fresh = true;
-	rf_control_read(d->control, volume);
-	k->fresh = false;
-	for (uint32_t i = 0; i < d->config.volumes && !p->look->busy; i++)
-		if (d->managed[i].member == p && d->managed[i].state->wanted)
-			begin(p, i);
+		rc = rf_blob_decode(&k->disk_blob, k->disk_payload, k->newest.bytes);
+	k->disk_error = rc;
+	k->is_replying = true;
+	rf_control_finish_read(d->control, volume);
+	k->is_replying = false;
+	for (uint32_t i = 0; i < d->config.volumes && !p->state_reader->busy; i++)
+		if (d->volume_state[i].area_state == p && d->volume_state[i].state->read_queued)
+			start_state_read(p, i);
 }
 
-static void settle(struct member *p)
+static void check_state_read_majority(struct area_state *p)
 {
-	const struct rf_leader_state_look *l = p->look;
+	const struct rf_state_reader *l = p->state_reader;
 	uint32_t disks = p->area.super.disk_count;
 
-	if (l->busy && count(l->done) > disks / 2)
-		answer(p, 0);
-	else if (l->busy && count(l->failed) >= disks - disks / 2)
-		answer(p, -EIO);
+	if (l->busy && count_disks(l->done_disks) > disks / 2)
+		finish_state_read(p, 0);
+	else if (l->busy && count_disks(l->failed_disks) >= disks - disks / 2)
+		finish_state_read(p, -EIO);
 }
 
-static void again(struct rf_timer *t, uint64_t now_ns)
+static void on_state_read_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	(void)now_ns;
-	settle(t->owner);
+	check_state_read_majority(t->owner);
 }
 
-void rf_leader_state_look_open(struct member *p)
+void rf_follower_state_init(struct area_state *p)
 {
-	p->look->timer = (struct rf_timer){.fire = again, .owner = p};
+	p->state_reader->timer = (struct rf_timer){.fire = on_state_read_timer, .owner = p};
 }
 
 /* A read of an earlier turn may end at any time: it only gives its disk back. */
-static void look_done(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
-		      const uint8_t *data, size_t len, bool late)
+static void on_state_read(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
+			  const uint8_t *data, size_t len, bool late)
 {
-	struct member *p = owner;
-	struct rf_leader_state_look *l = p->look;
+	struct area_state *p = owner;
+	struct rf_state_reader *l = p->state_reader;
 
 	(void)wrote;
 	(void)len;
 	if (status != -ETIME || late) /* off the kernel */
-		l->stuck &= ~(1u << disk);
-	if (!l->busy || op != l->turn || late)
+		l->busy_disks &= ~(1u << disk);
+	if (!l->busy || op != l->read_id || late)
 		return;
 	if (status == 0) {
-		rf_newest_disk(&p->daemon->managed[l->volume].state->newest, &p->area.super,
-			       l->number, data);
-		l->done |= 1u << disk;
+		rf_newest_state_scan_disk(&p->daemon->volume_state[l->volume].state->newest,
+					  &p->area.super, l->number, data);
+		l->done_disks |= 1u << disk;
 	} else {
-		l->failed |= 1u << disk;
+		l->failed_disks |= 1u << disk;
 	}
-	settle(p);
+	check_state_read_majority(p);
 }

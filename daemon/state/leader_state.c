@@ -13,84 +13,85 @@
 #include "daemon/node/daemon.h"
 #include "leader_state.h"
 
-#define answer(text, code, ...) rf_because(text, RF_CTL_TEXT_BYTES, code, __VA_ARGS__)
+#define answer(text, code, ...) rf_errmsg(text, RF_CTL_TEXT_BYTES, code, __VA_ARGS__)
 
 int rf_leader_state_open(struct rf_leader_state *k, uint32_t payload_bytes)
 {
-	k->room = payload_bytes < RF_BLOB_MAX ? payload_bytes : (uint32_t)RF_BLOB_MAX;
-	k->now = calloc(1, k->room);
-	k->next = calloc(1, k->room);
-	k->seen = calloc(1, payload_bytes); /* whatever lies there */
-	return k->now && k->next && k->seen ? 0 : -ENOMEM;
+	k->capacity = payload_bytes < RF_BLOB_MAX ? payload_bytes : (uint32_t)RF_BLOB_MAX;
+	k->committed = calloc(1, k->capacity);
+	k->next = calloc(1, k->capacity);
+	k->disk_payload = calloc(1, payload_bytes); /* whatever lies there */
+	return k->committed && k->next && k->disk_payload ? 0 : -ENOMEM;
 }
 
 /* ---- what is committed ---- */
 
-static void take(struct daemon *d, uint32_t volume, uint32_t bytes)
+static void decode_committed_state(struct daemon *d, uint32_t volume, uint32_t bytes)
 {
-	struct rf_leader_state *k = d->managed[volume].state;
+	struct rf_leader_state *k = d->volume_state[volume].state;
 
-	k->bad = bytes > k->room ? -EBADMSG : rf_blob_decode(&k->blob, k->now, bytes);
-	if (k->bad)
+	k->decode_error =
+		bytes > k->capacity ? -EBADMSG : rf_blob_decode(&k->blob, k->committed, bytes);
+	if (k->decode_error)
 		memset(&k->blob, 0, sizeof(k->blob));
-	k->untold = true;
-	rf_leader_state_tell(d, volume); /* if not now, before the next hook */
+	k->needs_hook_update = true;
+	rf_leader_state_sync_hooks(d, volume); /* if not now, before the next hook */
 }
 
-int rf_leader_state_tell(struct daemon *d, uint32_t volume)
+int rf_leader_state_sync_hooks(struct daemon *d, uint32_t volume)
 {
-	struct rf_leader_state *k = d->managed[volume].state;
+	struct rf_leader_state *k = d->volume_state[volume].state;
 	char lines[RF_WORK_LINES_BYTES];
 	int rc;
 
-	if (!k->untold)
+	if (!k->needs_hook_update)
 		return 0;
-	rc = rf_hooks_keep(d->hooks, volume, k->blob.user, k->blob.user_bytes, lines,
-			   (uint32_t)rf_work_lines(&k->blob, lines, sizeof(lines)));
-	k->untold = rc != 0;
+	rc = rf_hooks_set_state(d->hooks, volume, k->blob.user, k->blob.user_bytes, lines,
+				(uint32_t)rf_work_format_lines(&k->blob, lines, sizeof(lines)));
+	k->needs_hook_update = rc != 0;
 	return rc;
 }
 
 void rf_leader_state_load(struct daemon *d, uint32_t volume, uint64_t epoch)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	struct rf_leader_state *k = m->state;
 	struct rf_core_volume v;
 
-	rf_volume_now(m, &v);
-	if (v.state_bytes <= k->room)
-		memcpy(k->now, v.state, v.state_bytes);
-	take(d, volume, v.state_bytes);
+	rf_volume_core_view(m, &v);
+	if (v.state_bytes <= k->capacity)
+		memcpy(k->committed, v.state, v.state_bytes);
+	decode_committed_state(d, volume, v.state_bytes);
 	k->epoch = epoch;
-	if (k->bad)
+	if (k->decode_error)
 		rf_log(RF_LOG_ERR,
 		       "state volume=%s epoch=%" PRIu64
 		       ": %u bytes that %s: hooks see an empty "
 		       "state, and it is not written over; upgrade this node, or look at "
 		       "`ringfence dump --record state`",
 		       d->config.volume[volume].name, epoch, v.state_bytes,
-		       k->bad == -EPROTONOSUPPORT ? "a newer version wrote"
-						  : "are no state of ringfence");
+		       k->decode_error == -EPROTONOSUPPORT ? "a newer version wrote"
+							   : "are no state of ringfence");
 }
 
-static bool leads(struct daemon *d, uint32_t volume, struct rf_core_volume *v)
+static bool is_state_leader(struct daemon *d, uint32_t volume, struct rf_core_volume *v)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 
-	rf_volume_now(m, v);
+	rf_volume_core_view(m, v);
 	return v->role >= RF_ROLE_RECONCILING && v->role <= RF_ROLE_ACTIVE &&
 	       m->state->epoch == v->epoch;
 }
 
 /* Whether this node may speak for the leader now, in the epoch asked for. */
-static uint32_t may(struct daemon *d, uint32_t volume, uint64_t epoch,
-		    char text[RF_CTL_TEXT_BYTES])
+static uint32_t check_state_access(struct daemon *d, uint32_t volume, uint64_t epoch,
+				   char text[RF_CTL_TEXT_BYTES])
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	const char *name = d->config.volume[volume].name;
 	struct rf_core_volume v;
 
-	if (!leads(d, volume, &v))
+	if (!is_state_leader(d, volume, &v))
 		return answer(text, RF_EXIT_LEASE_LOST,
 			      "this node does not lead %s: ask the leader (`ringfence leader "
 			      "%s`), or read the disk with --device",
@@ -105,7 +106,7 @@ static uint32_t may(struct daemon *d, uint32_t volume, uint64_t epoch,
 			      "the lease of %s has run out and is not renewed yet: the quorum "
 			      "disk is slow",
 			      name);
-	if (m->state->bad)
+	if (m->state->decode_error)
 		return answer(text, RF_EXIT_BAD_DATA,
 			      "the committed state of %s is not understood by this version: "
 			      "see the log",
@@ -113,20 +114,20 @@ static uint32_t may(struct daemon *d, uint32_t volume, uint64_t epoch,
 	return RF_EXIT_YES;
 }
 
-void rf_leader_state_status(struct daemon *d, uint32_t volume, struct rf_ctl_volume *row)
+void rf_leader_state_fill_status(struct daemon *d, uint32_t volume, struct rf_ctl_volume *row)
 {
-	const struct rf_leader_state *k = d->managed[volume].state;
+	const struct rf_leader_state *k = d->volume_state[volume].state;
 	bool known = row->role >= RF_ROLE_RECONCILING && row->role <= RF_ROLE_ACTIVE &&
-		     k->epoch == row->epoch && !k->bad;
+		     k->epoch == row->epoch && !k->decode_error;
 
-	row->work_unfinished = known ? k->blob.works : RF_CTL_UNKNOWN;
+	row->work_unfinished = known ? k->blob.work_count : RF_CTL_UNKNOWN;
 	row->state_bytes = known ? k->blob.user_bytes : RF_CTL_UNKNOWN;
 	row->work_repeated = known ? k->blob.repeated : 0;
 }
 
 /* ---- reading ---- */
 
-static void give_state(const struct rf_blob *b, rf_control_row row, void *client)
+static void send_state_rows(const struct rf_blob *b, rf_control_row_fn row, void *client)
 {
 	struct rf_ctl_data r = {.h.kind = RF_CTL_ROW_DATA};
 
@@ -142,15 +143,15 @@ static void give_state(const struct rf_blob *b, rf_control_row row, void *client
 	}
 }
 
-static void give_work(const struct rf_blob *b, rf_control_row row, void *client)
+static void send_work_rows(const struct rf_blob *b, rf_control_row_fn row, void *client)
 {
-	for (uint32_t i = 0; i < b->works; i++) {
+	for (uint32_t i = 0; i < b->work_count; i++) {
 		const struct rf_work *w = &b->work[i];
 		struct rf_ctl_work r = {.h.kind = RF_CTL_ROW_WORK,
 					.epoch = w->epoch,
 					.unix_ns = w->unix_ns,
 					.node = w->node,
-					.times = w->times};
+					.times = w->attempts};
 
 		memcpy(r.id, w->id, sizeof(r.id));
 		memcpy(r.text, w->text, sizeof(r.text));
@@ -160,21 +161,22 @@ static void give_work(const struct rf_blob *b, rf_control_row row, void *client)
 }
 
 /* What lies on the disks, for a node that does not lead. */
-static uint32_t read_seen(struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_BYTES])
+static uint32_t read_state_as_follower(struct daemon *d, uint32_t volume,
+				       char text[RF_CTL_TEXT_BYTES])
 {
-	const struct rf_leader_state *k = d->managed[volume].state;
+	const struct rf_leader_state *k = d->volume_state[volume].state;
 	const char *name = d->config.volume[volume].name;
 
-	if (!k->fresh) {
-		rf_leader_state_look(d, volume);
+	if (!k->is_replying) {
+		rf_follower_state_read(d, volume);
 		return RF_CONTROL_PENDING;
 	}
-	if (k->seen_bad == -EIO)
+	if (k->disk_error == -EIO)
 		return answer(text, RF_EXIT_IO,
 			      "%s: this node does not lead, and most quorum disks cannot be "
 			      "read, or not in time",
 			      name);
-	if (k->seen_bad)
+	if (k->disk_error)
 		return answer(text, RF_EXIT_BAD_DATA,
 			      "%s: the state on the quorum disks is not understood by this "
 			      "version",
@@ -185,73 +187,75 @@ static uint32_t read_seen(struct daemon *d, uint32_t volume, char text[RF_CTL_TE
 		      name);
 }
 
-uint32_t rf_leader_state_read(void *world, const struct rf_ctl_request *q, uint32_t volume,
-			      rf_control_row row, void *client, char text[RF_CTL_TEXT_BYTES])
+uint32_t rf_leader_state_read(void *ctx, const struct rf_ctl_request *q, uint32_t volume,
+			      rf_control_row_fn row, void *client, char text[RF_CTL_TEXT_BYTES])
 {
-	struct daemon *d = world;
-	struct rf_leader_state *k = d->managed[volume].state;
+	struct daemon *d = ctx;
+	struct rf_leader_state *k = d->volume_state[volume].state;
 	struct rf_core_volume v;
-	bool mine = q->epoch || leads(d, volume, &v);
-	const struct rf_blob *b = mine ? &k->blob : &k->seen_blob;
-	uint32_t code = mine ? may(d, volume, q->epoch, text) : read_seen(d, volume, text);
+	bool as_leader = q->epoch || is_state_leader(d, volume, &v);
+	const struct rf_blob *b = as_leader ? &k->blob : &k->disk_blob;
+	uint32_t code = as_leader ? check_state_access(d, volume, q->epoch, text)
+				  : read_state_as_follower(d, volume, text);
 
 	if (code)
 		return code;
 	if (q->verb == RF_CTL_STATE_GET)
-		give_state(b, row, client);
+		send_state_rows(b, row, client);
 	else
-		give_work(b, row, client);
+		send_work_rows(b, row, client);
 	return RF_EXIT_YES;
 }
 
 /* ---- changing ---- */
 
-static uint32_t commit(struct daemon *d, uint32_t volume, const struct rf_blob *b,
-		       char text[RF_CTL_TEXT_BYTES])
+static uint32_t commit_state(struct daemon *d, uint32_t volume, const struct rf_blob *b,
+			     char text[RF_CTL_TEXT_BYTES])
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	struct rf_leader_state *k = m->state;
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 
-	k->next_bytes = (uint32_t)rf_blob_encode(k->next, k->room, b);
+	k->next_bytes = (uint32_t)rf_blob_encode(k->next, k->capacity, b);
 	if (!k->next_bytes) /* cannot be: checked before */
 		return answer(text, RF_EXIT_BAD_VALUE, "does not fit into the state record");
-	k->busy = true;
+	k->is_committing = true;
 	e.admin.verb = RF_ADMIN_STATE_PUT;
 	e.admin.volume = m->number;
 	e.admin.data = k->next;
 	e.admin.len = k->next_bytes;
-	rf_member_event(m->member, &e); /* rf_leader_state_settled() may come from within */
+	rf_area_dispatch(m->area_state,
+			 &e); /* rf_leader_state_finish_commit() may come from within */
 	return RF_CONTROL_PENDING;
 }
 
-static uint32_t put(struct daemon *d, uint32_t volume, const void *data, size_t bytes,
-		    char text[RF_CTL_TEXT_BYTES])
+static uint32_t put_user_state(struct daemon *d, uint32_t volume, const void *data,
+			       size_t bytes, char text[RF_CTL_TEXT_BYTES])
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 	struct rf_blob b = m->state->blob;
-	uint32_t most = rf_blob_user_max(rf_geo_payload_bytes(&m->member->area.super));
+	uint32_t max_bytes = rf_blob_user_max(rf_geo_payload_bytes(&m->area_state->area.super));
 
-	if (bytes > most)
+	if (bytes > max_bytes)
 		return answer(text, RF_EXIT_BAD_VALUE,
 			      "%zu bytes: this area has room for a state of %u bytes (see "
 			      "`ringfence format --state-bytes`)",
-			      bytes, most);
+			      bytes, max_bytes);
 	b.user = data;
 	b.user_bytes = (uint32_t)bytes;
-	return commit(d, volume, &b, text);
+	return commit_state(d, volume, &b, text);
 }
 
-static uint32_t begin(struct daemon *d, uint32_t volume, const struct rf_ctl_work_arg *arg,
-		      char text[RF_CTL_TEXT_BYTES])
+static uint32_t begin_work_item(struct daemon *d, uint32_t volume,
+				const struct rf_ctl_work_arg *arg, char text[RF_CTL_TEXT_BYTES])
 {
-	struct rf_leader_state *k = d->managed[volume].state;
-	const char *wrong = rf_work_text_wrong(arg->text, sizeof(arg->text));
+	struct rf_leader_state *k = d->volume_state[volume].state;
+	const char *problem = rf_work_validate_text(arg->text, sizeof(arg->text));
 	struct rf_work w = {.epoch = k->epoch, .unix_ns = rf_unix_ns(), .node = d->config.node};
 	struct rf_blob b = k->blob;
 
-	if (wrong)
-		return answer(text, RF_EXIT_BAD_VALUE, "%s", wrong);
+	if (problem)
+		return answer(text, RF_EXIT_BAD_VALUE, "%s", problem);
 	memcpy(w.id, arg->id, sizeof(w.id));
 	memcpy(w.text, arg->text, sizeof(w.text));
 	switch (rf_work_begin(&b, &w)) {
@@ -261,13 +265,13 @@ static uint32_t begin(struct daemon *d, uint32_t volume, const struct rf_ctl_wor
 			"%u work items are unfinished, more cannot be kept: end some first "
 			"(`ringfence work list`)",
 			RF_WORK_MAX);
-	case RF_WORK_AGAIN:
+	case RF_WORK_ALREADY_BEGUN:
 		return answer(text, RF_EXIT_YES, "begun before");
 	case RF_WORK_NEW:
-		snprintf(k->said, sizeof(k->said), "begun");
+		snprintf(k->reply_text, sizeof(k->reply_text), "begun");
 		break;
 	case RF_WORK_REPEATED:
-		snprintf(k->said, sizeof(k->said), "repeated");
+		snprintf(k->reply_text, sizeof(k->reply_text), "repeated");
 		rf_log(RF_LOG_WARNING,
 		       "work-repeated volume=%s epoch=%" PRIu64
 		       " id=%s: begun again, a former leader "
@@ -275,49 +279,49 @@ static uint32_t begin(struct daemon *d, uint32_t volume, const struct rf_ctl_wor
 		       d->config.volume[volume].name, k->epoch, w.id);
 		break;
 	}
-	return commit(d, volume, &b, text);
+	return commit_state(d, volume, &b, text);
 }
 
-static uint32_t finish(struct daemon *d, uint32_t volume, const struct rf_ctl_work_arg *arg,
-		       char text[RF_CTL_TEXT_BYTES])
+static uint32_t end_work_item(struct daemon *d, uint32_t volume,
+			      const struct rf_ctl_work_arg *arg, char text[RF_CTL_TEXT_BYTES])
 {
-	struct rf_blob b = d->managed[volume].state->blob;
+	struct rf_blob b = d->volume_state[volume].state->blob;
 
 	if (!rf_work_end(&b, arg->id))
 		return answer(text, RF_EXIT_NO, "no unfinished work \"%s\" on %s", arg->id,
 			      d->config.volume[volume].name);
-	return commit(d, volume, &b, text);
+	return commit_state(d, volume, &b, text);
 }
 
-uint32_t rf_leader_state_change(void *world, const struct rf_ctl_request *q, uint32_t volume,
+uint32_t rf_leader_state_change(void *ctx, const struct rf_ctl_request *q, uint32_t volume,
 				const void *data, size_t bytes, char text[RF_CTL_TEXT_BYTES])
 {
 	const struct rf_ctl_work_arg *arg = data;
-	struct daemon *d = world;
-	const char *wrong = NULL;
-	uint32_t code = may(d, volume, q->epoch, text);
+	struct daemon *d = ctx;
+	const char *problem = NULL;
+	uint32_t code = check_state_access(d, volume, q->epoch, text);
 
 	if (code)
 		return code;
-	*d->managed[volume].state->said = 0;
+	*d->volume_state[volume].state->reply_text = 0;
 	if (q->verb == RF_CTL_STATE_PUT)
-		return put(d, volume, data, bytes, text);
-	wrong = rf_work_id_wrong(arg->id, sizeof(arg->id));
-	if (wrong)
-		return answer(text, RF_EXIT_BAD_VALUE, "%s", wrong);
-	return q->verb == RF_CTL_WORK_BEGIN ? begin(d, volume, arg, text)
-					    : finish(d, volume, arg, text);
+		return put_user_state(d, volume, data, bytes, text);
+	problem = rf_work_validate_id(arg->id, sizeof(arg->id));
+	if (problem)
+		return answer(text, RF_EXIT_BAD_VALUE, "%s", problem);
+	return q->verb == RF_CTL_WORK_BEGIN ? begin_work_item(d, volume, arg, text)
+					    : end_work_item(d, volume, arg, text);
 }
 
 /* Acknowledged only under a valid lease: nobody else may have begun to lead. */
-static uint32_t verdict(struct daemon *d, uint32_t volume, bool committed,
-			char text[RF_CTL_TEXT_BYTES])
+static uint32_t commit_exit_code(struct daemon *d, uint32_t volume, bool committed,
+				 char text[RF_CTL_TEXT_BYTES])
 {
-	struct rf_leader_state *k = d->managed[volume].state;
-	uint32_t code = may(d, volume, k->epoch, text);
+	struct rf_leader_state *k = d->volume_state[volume].state;
+	uint32_t code = check_state_access(d, volume, k->epoch, text);
 
 	if (committed && !code)
-		return answer(text, RF_EXIT_YES, "%s", k->said);
+		return answer(text, RF_EXIT_YES, "%s", k->reply_text);
 	if (code)
 		return answer(text, RF_EXIT_LEASE_LOST,
 			      "the leadership ended before this was acknowledged: the next "
@@ -327,22 +331,22 @@ static uint32_t verdict(struct daemon *d, uint32_t volume, bool committed,
 		      "leader may still find it; try again");
 }
 
-void rf_leader_state_settled(struct daemon *d, uint32_t volume, bool committed)
+void rf_leader_state_finish_commit(struct daemon *d, uint32_t volume, bool committed)
 {
-	struct rf_leader_state *k = d->managed[volume].state;
+	struct rf_leader_state *k = d->volume_state[volume].state;
 	char text[RF_CTL_TEXT_BYTES];
 	uint32_t code;
 
-	if (!k->busy)
+	if (!k->is_committing)
 		return;
-	k->busy = false;
+	k->is_committing = false;
 	if (committed) {
-		uint8_t *old = k->now;
+		uint8_t *old = k->committed;
 
-		k->now = k->next;
+		k->committed = k->next;
 		k->next = old;
-		take(d, volume, k->next_bytes);
+		decode_committed_state(d, volume, k->next_bytes);
 	}
-	code = verdict(d, volume, committed, text);
-	rf_control_committed(d->control, volume, code, text);
+	code = commit_exit_code(d, volume, committed, text);
+	rf_control_finish_commit(d->control, volume, code, text);
 }

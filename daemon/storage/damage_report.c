@@ -6,7 +6,8 @@
 #include "reopen.h"
 #include "scrub.h"
 
-static struct rf_ctl_damage row_of(const struct member *p, uint32_t disk, const char *device)
+static struct rf_ctl_damage make_damage_row(const struct area_state *p, uint32_t disk,
+					    const char *device)
 {
 	struct rf_ctl_damage r = {.h.kind = RF_CTL_ROW_DAMAGE,
 				  .area = p->index,
@@ -17,15 +18,16 @@ static struct rf_ctl_damage row_of(const struct member *p, uint32_t disk, const 
 	return r;
 }
 
-static bool disk_rows(const struct member *p, rf_control_row row, void *client)
+static bool send_disk_error_rows(const struct area_state *p, rf_control_row_fn row,
+				 void *client)
 {
 	for (uint32_t path = 0; path < p->area.super.disk_count; path++) {
-		const char *text = rf_reopen_trouble(p, path);
+		const char *text = rf_reopen_disk_error(p, path);
 		struct rf_ctl_damage r;
 
 		if (!text)
 			continue;
-		r = row_of(p, RF_CTL_UNKNOWN, p->area.disks.disk[path]);
+		r = make_damage_row(p, RF_CTL_UNKNOWN, p->area.disks.disk[path]);
 		for (uint32_t d = 0; d < p->area.super.disk_count; d++)
 			if (p->area.path[d] == path)
 				r.disk = d;
@@ -36,29 +38,31 @@ static bool disk_rows(const struct member *p, rf_control_row row, void *client)
 	return true;
 }
 
-static bool record_rows(const struct member *p, rf_control_row row, void *client)
+static bool send_bad_record_rows(const struct area_state *p, rf_control_row_fn row,
+				 void *client)
 {
-	for (uint32_t i = 0; i < p->scrub->found; i++) {
-		const struct rf_scrub_found *f = &p->scrub->list[i];
-		struct rf_ctl_damage r = row_of(p, f->disk, rf_scrub_device(p, f->disk));
+	for (uint32_t i = 0; i < p->scrub->findings; i++) {
+		const struct rf_scrub_finding *f = &p->scrub->finding[i];
+		struct rf_ctl_damage r =
+			make_damage_row(p, f->disk, rf_scrub_device_path(p, f->disk));
 
-		if (!rf_scrub_sure(f))
+		if (!rf_scrub_is_confirmed(f))
 			continue;
 		r.offset_bytes = p->area.offset[f->disk] + f->record.offset_bytes;
 		record_name(r.record, &f->record);
-		rf_scrub_text(f, r.text, sizeof(r.text));
+		rf_scrub_describe(f, r.text, sizeof(r.text));
 		if (!row(client, &r, sizeof(r)))
 			return false;
 	}
 	return true;
 }
 
-void rf_damage_rows(void *world, rf_control_row row, void *client)
+void rf_scrub_send_damage_rows(void *ctx, rf_control_row_fn row, void *client)
 {
-	const struct daemon *d = world;
+	const struct daemon *d = ctx;
 
-	for (uint32_t i = 0; i < d->members; i++)
-		if (!disk_rows(d->member[i], row, client) ||
-		    !record_rows(d->member[i], row, client))
+	for (uint32_t i = 0; i < d->areas; i++)
+		if (!send_disk_error_rows(d->area_state[i], row, client) ||
+		    !send_bad_record_rows(d->area_state[i], row, client))
 			return;
 }

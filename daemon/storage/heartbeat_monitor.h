@@ -8,11 +8,11 @@
 #include <stdint.h>
 
 struct daemon;
-struct member;
+struct area_state;
 
 void rf_heartbeat_attach(struct daemon *daemon);
 /* Since it last moved. Nothing is owed by a node that has not joined: 0. */
-uint64_t rf_heartbeat_age_ns(const struct member *member);
-bool rf_heartbeat_stopped(const struct member *member);
+uint64_t rf_heartbeat_age_ns(const struct area_state *area_state);
+bool rf_heartbeat_is_stalled(const struct area_state *area_state);
 
 #endif

@@ -7,69 +7,74 @@
 #define MS_NS 1000000ull
 
 /* An operation on a disk that hangs is told after a lease: by then it is known. */
-void rf_pulse_begin(struct rf_pulse *p, uint32_t disks, uint32_t suspect_ms, uint32_t lease_ms)
+void rf_heartbeat_progress_init(struct rf_heartbeat_progress *p, uint32_t disks,
+				uint32_t suspect_ms, uint32_t lease_ms)
 {
-	*p = (struct rf_pulse){.disks = disks,
-			       .suspect_ns = suspect_ms * MS_NS,
-			       .patience_ns = 2 * lease_ms * MS_NS};
+	*p = (struct rf_heartbeat_progress){.disks = disks,
+					    .suspect_ns = suspect_ms * MS_NS,
+					    .restart_threshold_ns = 2 * lease_ms * MS_NS};
 }
 
-static void forget_others(struct rf_pulse *p)
+static void clear_probe_results(struct rf_heartbeat_progress *p)
 {
 	for (uint32_t d = 0; d < p->disks; d++)
-		p->disk[d].other_ns = 0;
+		p->disk[d].probe_ok_ns = 0;
 }
 
-void rf_pulse_rest(struct rf_pulse *p, uint64_t now_ns)
+void rf_heartbeat_progress_reset(struct rf_heartbeat_progress *p, uint64_t now_ns)
 {
-	p->moved_ns = now_ns;
-	forget_others(p);
+	p->advanced_ns = now_ns;
+	clear_probe_results(p);
 }
 
-void rf_pulse_beat(struct rf_pulse *p, uint64_t durable_seq, uint64_t now_ns)
+void rf_heartbeat_progress_advance(struct rf_heartbeat_progress *p, uint64_t durable_seq,
+				   uint64_t now_ns)
 {
 	if (durable_seq == p->seq)
 		return;
 	p->seq = durable_seq;
-	rf_pulse_rest(p, now_ns);
+	rf_heartbeat_progress_reset(p, now_ns);
 }
 
-void rf_pulse_disk(struct rf_pulse *p, uint32_t disk, int status, bool late, uint64_t now_ns)
+void rf_heartbeat_progress_on_io(struct rf_heartbeat_progress *p, uint32_t disk, int status,
+				 bool late, uint64_t now_ns)
 {
-	struct rf_pulse_disk *d = &p->disk[disk];
+	struct rf_heartbeat_progress_disk *d = &p->disk[disk];
 
-	if (late && d->stuck)
-		d->stuck--;
+	if (late && d->overdue_ops)
+		d->overdue_ops--;
 	if (status == -ETIME && !late)
-		d->stuck++;
+		d->overdue_ops++;
 	if (status == 0)
-		d->good_ns = now_ns;
+		d->last_success_ns = now_ns;
 	/* one that comes back from beyond its deadline: until now it was in trouble. Refused
 	 * here is not refused by the disk. */
 	if (late || (status != 0 && status != -EBUSY && status != -ECANCELED))
-		d->bad_ns = now_ns;
+		d->last_failure_ns = now_ns;
 }
 
-void rf_pulse_other(struct rf_pulse *p, uint32_t disk, uint64_t now_ns)
+void rf_heartbeat_progress_on_probe(struct rf_heartbeat_progress *p, uint32_t disk,
+				    uint64_t now_ns)
 {
-	if (!p->disk[disk].other_ns)
-		p->disk[disk].other_ns = now_ns;
+	if (!p->disk[disk].probe_ok_ns)
+		p->disk[disk].probe_ok_ns = now_ns;
 }
 
-uint64_t rf_pulse_age_ns(const struct rf_pulse *p, uint64_t now_ns)
+uint64_t rf_heartbeat_progress_age_ns(const struct rf_heartbeat_progress *p, uint64_t now_ns)
 {
-	return now_ns > p->moved_ns ? now_ns - p->moved_ns : 0;
+	return now_ns > p->advanced_ns ? now_ns - p->advanced_ns : 0;
 }
 
-bool rf_pulse_stopped(const struct rf_pulse *p, uint64_t now_ns)
+bool rf_heartbeat_progress_is_stalled(const struct rf_heartbeat_progress *p, uint64_t now_ns)
 {
-	return rf_pulse_age_ns(p, now_ns) >= p->suspect_ns;
+	return rf_heartbeat_progress_age_ns(p, now_ns) >= p->suspect_ns;
 }
 
-bool rf_pulse_asks(const struct rf_pulse *p, uint32_t disk, uint64_t now_ns)
+bool rf_heartbeat_needs_probe(const struct rf_heartbeat_progress *p, uint32_t disk,
+			      uint64_t now_ns)
 {
-	return rf_pulse_age_ns(p, now_ns) >= p->patience_ns && p->disk[disk].stuck &&
-	       !p->disk[disk].other_ns;
+	return rf_heartbeat_progress_age_ns(p, now_ns) >= p->restart_threshold_ns &&
+	       p->disk[disk].overdue_ops && !p->disk[disk].probe_ok_ns;
 }
 
 /*
@@ -78,19 +83,21 @@ bool rf_pulse_asks(const struct rf_pulse *p, uint32_t disk, uint64_t now_ns)
  * are lost on their way to us. (Where reads succeed and writes hang, as when a pool is
  * full, they are not.)
  */
-static bool answers(const struct rf_pulse *p, const struct rf_pulse_disk *d, uint64_t now_ns)
+static bool is_disk_responsive(const struct rf_heartbeat_progress *p,
+			       const struct rf_heartbeat_progress_disk *d, uint64_t now_ns)
 {
-	if (!d->stuck)
-		return now_ns - d->bad_ns >= p->patience_ns;
-	return now_ns - d->good_ns >= p->patience_ns && d->other_ns &&
-	       now_ns - d->other_ns >= p->patience_ns;
+	if (!d->overdue_ops)
+		return now_ns - d->last_failure_ns >= p->restart_threshold_ns;
+	return now_ns - d->last_success_ns >= p->restart_threshold_ns && d->probe_ok_ns &&
+	       now_ns - d->probe_ok_ns >= p->restart_threshold_ns;
 }
 
-bool rf_pulse_lost(const struct rf_pulse *p, uint64_t now_ns)
+bool rf_heartbeat_progress_is_lost(const struct rf_heartbeat_progress *p, uint64_t now_ns)
 {
 	uint32_t good = 0;
 
 	for (uint32_t d = 0; d < p->disks; d++)
-		good += answers(p, &p->disk[d], now_ns);
-	return rf_pulse_age_ns(p, now_ns) >= p->patience_ns && good > p->disks / 2;
+		good += is_disk_responsive(p, &p->disk[d], now_ns);
+	return rf_heartbeat_progress_age_ns(p, now_ns) >= p->restart_threshold_ns &&
+	       good > p->disks / 2;
 }

@@ -15,9 +15,9 @@
 #include "reopen.h"
 #include "scrub.h"
 
-#define GONE 3u /* this many failures in a row */
-#define AGAIN_NS 5000000000ull
-#define LOOK_NS 15000000000ull
+#define FAILURES_UNTIL_LOST 3u /* this many failures in a row */
+#define REOPEN_RETRY_NS 5000000000ull
+#define RECHECK_INTERVAL_NS 15000000000ull
 
 /* A request names a configured path by its key. Its value is the block device that the daemon
  * has open for that path, or 0. */
@@ -26,7 +26,7 @@
 
 #define TEXT_BYTES 400u
 
-struct found {
+struct reopen_reply {
 	int32_t rc; /* 0: a descriptor travels with this */
 	uint32_t disk;
 	uint64_t offset;
@@ -39,49 +39,50 @@ struct rf_reopen {
 	struct daemon *daemon;
 	struct rf_helper_client client;
 	struct rf_helper_slot slot[RF_AREAS_MAX * RF_DISKS_MAX];
-	struct found found;
+	struct reopen_reply reply;
 	struct rf_timer timer;
 	uint8_t failures[RF_AREAS_MAX][RF_DISKS_MAX]; /* by disk, up to GONE */
-	struct trouble {
+	struct disk_error {
 		int32_t rc; /* 0 = none */
 		char text[TEXT_BYTES];
-	} trouble[RF_AREAS_MAX][RF_DISKS_MAX]; /* by path */
-	uint64_t look_ns;                      /* next look at those in use */
+	} error[RF_AREAS_MAX][RF_DISKS_MAX]; /* by path */
+	uint64_t next_check_ns;              /* next look at those in use */
 };
 
 /* ---- the helper ---- */
 
 /* The state of the helper: the superblock sequence that it last read from each path. */
-struct seen {
+struct superblock_seqs {
 	struct daemon *daemon;
 	uint64_t seq[RF_AREAS_MAX][RF_DISKS_MAX];
 };
 
-static uint64_t newest(const struct seen *seen, uint32_t area)
+static uint64_t newest_superblock_seq(const struct superblock_seqs *seen, uint32_t area)
 {
-	uint64_t most = 0;
+	uint64_t newest_seq = 0;
 
 	for (uint32_t p = 0; p < RF_DISKS_MAX; p++)
-		if (seen->seq[area][p] > most)
-			most = seen->seq[area][p];
-	return most;
+		if (seen->seq[area][p] > newest_seq)
+			newest_seq = seen->seq[area][p];
+	return newest_seq;
 }
 
 /* For the next boot: the daemon itself waits for no disk. */
-static void keep_epochs(void *ctx, const struct rf_helper_request *q)
+static void persist_seen_epochs(void *ctx, const struct rf_helper_request *q)
 {
-	struct member *p = ((struct seen *)ctx)->daemon->member[q->key / RF_DISKS_MAX];
+	struct area_state *p =
+		((struct superblock_seqs *)ctx)->daemon->area_state[q->key / RF_DISKS_MAX];
 	const struct rf_super *s = &p->area.super;
 	char err[RF_SEEN_PATH_BYTES + 64];
 
-	if (p->seen.volumes) {
-		rf_seen_keep(&p->seen);
+	if (p->seen_epochs.volumes) {
+		rf_seen_epochs_sync(&p->seen_epochs);
 		return;
 	}
 	/* forked before the node had begun */
-	rf_seen_open(&p->seen, p->daemon->socket, rf_super_origin(s), p->daemon->config.node,
-		     s->volumes, err, sizeof(err));
-	rf_seen_save(&p->seen);
+	rf_seen_epochs_open(&p->seen_epochs, p->daemon->socket, rf_super_origin(s),
+			    p->daemon->config.node, s->volumes, err, sizeof(err));
+	rf_seen_epochs_save(&p->seen_epochs);
 }
 
 static void check_single_path(const char *name, struct rf_single_path *fault)
@@ -99,7 +100,7 @@ static void check_single_path(const char *name, struct rf_single_path *fault)
 static void find_single_path(const struct daemon *d, uint32_t area,
 			     struct rf_single_path *fault)
 {
-	const struct rf_config_area *disks = &d->member[area]->area.disks;
+	const struct rf_config_area *disks = &d->area_state[area]->area.disks;
 	const struct rf_config *c = &d->config;
 
 	for (uint32_t i = 0; i < disks->disks; i++)
@@ -120,17 +121,17 @@ static void handle_open_request(struct rf_helper_server *server,
 				const struct rf_helper_request *q)
 {
 	uint32_t area = q->key / RF_DISKS_MAX, path = q->key % RF_DISKS_MAX;
-	struct seen *seen = server->ctx;
+	struct superblock_seqs *seen = server->ctx;
 	struct daemon *d = seen->daemon;
-	struct found *f = server->reply;
+	struct reopen_reply *f = server->reply;
 	struct rf_dm_device map;
 	bool is_path = q->value && rf_multipath_find_map("/sys", q->value, &map);
 	bool keep_open = !(q->flags & REQUEST_IN_USE) || is_path;
 	struct rf_area_disk disk;
 
-	f->rc = rf_area_probe_configured(&d->member[area]->area, &d->config, path,
-					 newest(seen, area), keep_open, &disk, f->text,
-					 sizeof(f->text));
+	f->rc = rf_area_probe_configured(&d->area_state[area]->area, &d->config, path,
+					 newest_superblock_seq(seen, area), keep_open, &disk,
+					 f->text, sizeof(f->text));
 	f->disk = f->rc ? 0 : disk.super.disk_index;
 	f->offset = disk.offset;
 	f->is_map = is_path && disk.fd >= 0 &&
@@ -143,26 +144,26 @@ static void handle_open_request(struct rf_helper_server *server,
 
 static void serve_open_requests(void *daemon, int socket)
 {
-	struct seen seen = {.daemon = daemon};
-	struct found reply;
+	struct superblock_seqs seen = {.daemon = daemon};
+	struct reopen_reply reply;
 
 	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
 						   .ctx = &seen,
 						   .reply = &reply,
 						   .reply_bytes = sizeof(reply),
 						   .handle = handle_open_request,
-						   .after_reply = keep_epochs});
+						   .after_reply = persist_seen_epochs});
 }
 
 /* ---- the daemon ---- */
 
-static bool is_gone(const struct rf_reopen *r, uint32_t area, uint32_t disk)
+static bool is_disk_lost(const struct rf_reopen *r, uint32_t area, uint32_t disk)
 {
-	return r->failures[area][disk] >= GONE;
+	return r->failures[area][disk] >= FAILURES_UNTIL_LOST;
 }
 
 /* The path that was this disk, or any that was none yet. */
-static bool may_be(const struct rf_area *a, uint32_t path, uint32_t disk)
+static bool path_may_be_disk(const struct rf_area *a, uint32_t path, uint32_t disk)
 {
 	if (a->path[disk] != UINT32_MAX)
 		return a->path[disk] == path;
@@ -173,66 +174,67 @@ static bool may_be(const struct rf_area *a, uint32_t path, uint32_t disk)
 }
 
 /* The disk that a path is used as, or UINT32_MAX. */
-static uint32_t used_as(const struct rf_reopen *r, uint32_t area, uint32_t path)
+static uint32_t disk_index_of_path(const struct rf_reopen *r, uint32_t area, uint32_t path)
 {
-	const struct rf_area *a = &r->daemon->member[area]->area;
+	const struct rf_area *a = &r->daemon->area_state[area]->area;
 
 	for (uint32_t d = 0; d < a->super.disk_count; d++)
-		if (a->path[d] == path && !is_gone(r, area, d))
+		if (a->path[d] == path && !is_disk_lost(r, area, d))
 			return d;
 	return UINT32_MAX;
 }
 
-static void ask(struct rf_reopen *r, uint32_t area, uint32_t path, bool used)
+static void request_disk_probe(struct rf_reopen *r, uint32_t area, uint32_t path, bool used)
 {
 	struct rf_helper_request q = {.key = REQUEST_KEY(area, path),
 				      .flags = used ? REQUEST_IN_USE : 0};
-	uint32_t disk = used_as(r, area, path);
+	uint32_t disk = disk_index_of_path(r, area, path);
 	uint64_t offset;
 
 	if (rf_helper_client_is_pending(&r->client, q.key))
 		return;
 	if (used && disk != UINT32_MAX)
 		q.value = get_device_number(
-			rf_disks_device(r->daemon->member[area]->disks, disk, &offset));
+			rf_disks_device(r->daemon->area_state[area]->disks, disk, &offset));
 	rf_helper_client_submit(&r->client, q, 0);
 }
 
 /* Asks for what is gone; true when something is. */
-static bool ask_area(struct rf_reopen *r, uint32_t area)
+static bool probe_lost_disks(struct rf_reopen *r, uint32_t area)
 {
-	const struct rf_area *a = &r->daemon->member[area]->area;
+	const struct rf_area *a = &r->daemon->area_state[area]->area;
 	bool any = false;
 
 	for (uint32_t d = 0; d < a->super.disk_count; d++) {
-		if (!is_gone(r, area, d))
+		if (!is_disk_lost(r, area, d))
 			continue;
 		any = true;
 		for (uint32_t p = 0; p < a->super.disk_count; p++)
-			if (may_be(a, p, d))
-				ask(r, area, p, false);
+			if (path_may_be_disk(a, p, d))
+				request_disk_probe(r, area, p, false);
 	}
 	return any;
 }
 
-static void look(struct rf_timer *t, uint64_t now_ns)
+static void on_reopen_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_reopen *r = t->owner;
-	bool any = false, due = now_ns >= r->look_ns;
+	bool any = false, due = now_ns >= r->next_check_ns;
 
-	for (uint32_t area = 0; area < r->daemon->members; area++) {
-		any |= ask_area(r, area);
-		for (uint32_t p = 0; due && p < r->daemon->member[area]->area.super.disk_count;
-		     p++)
-			if (used_as(r, area, p) != UINT32_MAX)
-				ask(r, area, p, true);
+	for (uint32_t area = 0; area < r->daemon->areas; area++) {
+		any |= probe_lost_disks(r, area);
+		for (uint32_t p = 0;
+		     due && p < r->daemon->area_state[area]->area.super.disk_count; p++)
+			if (disk_index_of_path(r, area, p) != UINT32_MAX)
+				request_disk_probe(r, area, p, true);
 	}
 	if (due)
-		r->look_ns = now_ns + LOOK_NS;
-	rf_loop_timer(r->daemon->loop, t, any ? now_ns + AGAIN_NS : r->look_ns);
+		r->next_check_ns = now_ns + RECHECK_INTERVAL_NS;
+	rf_loop_set_timer(r->daemon->loop, t,
+			  any ? now_ns + REOPEN_RETRY_NS : r->next_check_ns);
 }
 
-void rf_reopen_note(struct member *p, uint32_t disk, int status)
+void rf_reopen_on_io_result(struct area_state *p, uint32_t disk, int status)
 {
 	struct rf_reopen *r = p->daemon->reopen;
 	uint8_t *failures = &r->failures[p->index][disk];
@@ -242,8 +244,8 @@ void rf_reopen_note(struct member *p, uint32_t disk, int status)
 	/* slow is not gone, and what was refused here never reached the device */
 	if (status == 0 || status == -ETIME || status == -ECANCELED || status == -EBUSY)
 		return;
-	if (*failures < GONE && ++*failures == GONE)
-		rf_loop_timer(p->daemon->loop, &r->timer, rf_loop_clock_ns());
+	if (*failures < FAILURES_UNTIL_LOST && ++*failures == FAILURES_UNTIL_LOST)
+		rf_loop_set_timer(p->daemon->loop, &r->timer, rf_loop_clock_ns());
 }
 
 /*
@@ -251,21 +253,21 @@ void rf_reopen_note(struct member *p, uint32_t disk, int status)
  * One that is too short loses what is written behind its end. With a majority of others the
  * node goes on without it, as if it were gone; else it is only said.
  */
-static void let_go(struct rf_reopen *r, uint32_t area, uint32_t disk)
+static void drop_invalid_disk(struct rf_reopen *r, uint32_t area, uint32_t disk)
 {
-	struct member *p = r->daemon->member[area];
+	struct area_state *p = r->daemon->area_state[area];
 	uint32_t others = 0;
 
 	for (uint32_t d = 0; d < p->area.super.disk_count; d++)
-		others += d != disk && !is_gone(r, area, d);
+		others += d != disk && !is_disk_lost(r, area, d);
 	if (others > p->area.super.disk_count / 2 &&
 	    rf_disks_replace(p->disks, disk, -1, 0) == 0) {
-		r->failures[area][disk] = GONE;
-		rf_scrub_forget(p, disk);
+		r->failures[area][disk] = FAILURES_UNTIL_LOST;
+		rf_scrub_forget_disk(p, disk);
 	}
 }
 
-static void note_trouble(struct trouble *t, const struct found *f)
+static void record_disk_error(struct disk_error *t, const struct reopen_reply *f)
 {
 	if (t->rc != f->rc)
 		rf_log(RF_LOG_WARNING, "disk-missing: %s", f->text);
@@ -273,39 +275,40 @@ static void note_trouble(struct trouble *t, const struct found *f)
 	memcpy(t->text, f->text, sizeof(t->text));
 }
 
-void rf_reopen_try(struct member *p)
+void rf_reopen_probe_hung_disks(struct area_state *p)
 {
 	uint64_t now = rf_loop_clock_ns();
 
 	for (uint32_t d = 0; d < p->area.super.disk_count; d++)
-		if (p->area.path[d] != UINT32_MAX && rf_pulse_asks(p->pulse, d, now))
-			ask(p->daemon->reopen, p->index, p->area.path[d], true);
+		if (p->area.path[d] != UINT32_MAX &&
+		    rf_heartbeat_needs_probe(p->heartbeat, d, now))
+			request_disk_probe(p->daemon->reopen, p->index, p->area.path[d], true);
 }
 
 static void on_open_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
 {
 	uint32_t area = q->key / RF_DISKS_MAX, path = q->key % RF_DISKS_MAX;
 	struct rf_reopen *r = ctx;
-	const struct found *f = &r->found;
-	struct member *p = r->daemon->member[area];
-	uint32_t used = used_as(r, area, path);
+	const struct reopen_reply *f = &r->reply;
+	struct area_state *p = r->daemon->area_state[area];
+	uint32_t used = disk_index_of_path(r, area, path);
 
 	if (f->disk >= p->area.super.disk_count)
 		return;
 	p->single_path = f->single_path;
 	if (f->rc) {
-		note_trouble(&r->trouble[area][path], f);
+		record_disk_error(&r->error[area][path], f);
 		if (used != UINT32_MAX &&
 		    (f->rc == -ENOMEDIUM || f->rc == -ENOSPC || f->rc == -ESTALE))
-			let_go(r, p->index, used);
+			drop_invalid_disk(r, p->index, used);
 		return;
 	}
-	r->trouble[area][path].rc = 0;
+	r->error[area][path].rc = 0;
 	if (q->flags & REQUEST_IN_USE && used != UINT32_MAX)
-		rf_pulse_other(p->pulse, used, rf_loop_clock_ns());
+		rf_heartbeat_progress_on_probe(p->heartbeat, used, rf_loop_clock_ns());
 	if (*fd < 0)
 		return;
-	if (!(is_gone(r, p->index, f->disk) || (f->is_map && f->disk == used)) ||
+	if (!(is_disk_lost(r, p->index, f->disk) || (f->is_map && f->disk == used)) ||
 	    rf_disks_replace(p->disks, f->disk, *fd, f->offset) != 0)
 		return; /* it works again; or too many requests are stuck: later */
 	*fd = -1;
@@ -313,12 +316,12 @@ static void on_open_reply(void *ctx, const struct rf_helper_request *q, int fd[R
 	       p->area.disks.disk[path], f->is_map ? ", through its multipath map" : "");
 	r->failures[p->index][f->disk] = 0;
 	p->area.path[f->disk] = path;
-	rf_scrub_begin(p);
+	rf_scrub_restart(p);
 }
 
-const char *rf_reopen_trouble(const struct member *p, uint32_t path)
+const char *rf_reopen_disk_error(const struct area_state *p, uint32_t path)
 {
-	const struct trouble *t = &p->daemon->reopen->trouble[p->index][path];
+	const struct disk_error *t = &p->daemon->reopen->error[p->index][path];
 
 	return t->rc ? t->text : NULL;
 }
@@ -344,12 +347,12 @@ int rf_reopen_start(struct daemon *d)
 	r->daemon = d;
 	r->client = (struct rf_helper_client){.ops = &ops,
 					      .ctx = r,
-					      .reply = &r->found,
-					      .reply_bytes = sizeof(r->found),
+					      .reply = &r->reply,
+					      .reply_bytes = sizeof(r->reply),
 					      .slot = r->slot,
 					      .slots = RF_AREAS_MAX * RF_DISKS_MAX};
-	for (uint32_t i = 0; i < d->members; i++)
-		if (rf_scrub_open(d->member[i]) != 0)
+	for (uint32_t i = 0; i < d->areas; i++)
+		if (rf_scrub_open(d->area_state[i]) != 0)
 			return -ENOMEM;
 	return rf_helper_client_start(&r->client, "ringfence-open", serve_open_requests, d);
 }
@@ -358,15 +361,15 @@ void rf_reopen_attach(struct daemon *d)
 {
 	struct rf_reopen *r = d->reopen;
 
-	r->timer = (struct rf_timer){.fire = look, .owner = r};
+	r->timer = (struct rf_timer){.fire = on_reopen_timer, .owner = r};
 	rf_helper_client_attach(&r->client, d->loop);
-	for (uint32_t i = 0; i < d->members; i++) {
-		for (uint32_t k = 0; k < d->member[i]->area.super.disk_count; k++)
-			if (d->member[i]->area.path[k] == UINT32_MAX)
-				r->failures[i][k] = GONE;
-		rf_scrub_begin(d->member[i]);
+	for (uint32_t i = 0; i < d->areas; i++) {
+		for (uint32_t k = 0; k < d->area_state[i]->area.super.disk_count; k++)
+			if (d->area_state[i]->area.path[k] == UINT32_MAX)
+				r->failures[i][k] = FAILURES_UNTIL_LOST;
+		rf_scrub_restart(d->area_state[i]);
 	}
-	rf_loop_timer(d->loop, &r->timer, rf_loop_clock_ns());
+	rf_loop_set_timer(d->loop, &r->timer, rf_loop_clock_ns());
 }
 
 /* It may hang in an open: not waited for, the kernel ends it with us. */

@@ -20,18 +20,18 @@
 #include <stdint.h>
 
 struct daemon;
-struct member;
+struct area_state;
 
 /* Areas are open, the disks are not handed to the loop yet. Forks. 0 or -errno. */
 int rf_reopen_start(struct daemon *daemon);
 /* From now on the loop looks after it: what is missing is tried at once. */
 void rf_reopen_attach(struct daemon *daemon);
 /* How an operation ended; a disk that only fails is opened again. */
-void rf_reopen_note(struct member *member, uint32_t disk, int status);
+void rf_reopen_on_io_result(struct area_state *area_state, uint32_t disk, int status);
 /* What is wrong with the configured disk at `path` (an index), or NULL. */
-const char *rf_reopen_trouble(const struct member *member, uint32_t path);
+const char *rf_reopen_disk_error(const struct area_state *area_state, uint32_t path);
 /* Another process tries to read the disks that the pulse asks about, and tells it. */
-void rf_reopen_try(struct member *member);
+void rf_reopen_probe_hung_disks(struct area_state *area_state);
 void rf_reopen_stop(struct daemon *daemon);
 
 #endif

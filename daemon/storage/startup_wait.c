@@ -27,19 +27,19 @@
 #define HUNG_AFTER_NS (15 * TICK_NS)
 #define FIRST_PROBE_LIMIT_NS (5 * TICK_NS)
 
-struct answer {
+struct probe_reply {
 	int32_t rc;
 	char text[400];
 };
 
-struct await {
+struct startup_wait {
 	struct daemon *daemon;
 	struct rf_control *control;
 	struct rf_helper_client client;
 	struct rf_helper_slot slot;
-	struct answer answer;
+	struct probe_reply answer;
 	bool is_done; /* the areas can be opened, or waiting would not help */
-	char why[400];
+	char reason[400];
 };
 
 /* ---- the helper ---- */
@@ -49,7 +49,7 @@ static void handle_probe_request(struct rf_helper_server *server,
 {
 	static struct rf_area_volumes volumes;
 	static struct rf_area area;
-	struct answer *a = server->reply;
+	struct probe_reply *a = server->reply;
 	struct daemon *d = server->ctx;
 
 	(void)q;
@@ -63,7 +63,7 @@ static void handle_probe_request(struct rf_helper_server *server,
 
 static void serve_probe_requests(void *daemon, int socket)
 {
-	struct answer reply;
+	struct probe_reply reply;
 
 	rf_log_open("", RF_LOG_ERR); /* only the daemon logs missing disks */
 	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
@@ -74,7 +74,7 @@ static void serve_probe_requests(void *daemon, int socket)
 }
 
 /* One that hangs must not keep the pipe of whoever reads what this program prints. */
-static void look_unheard(void *daemon, int socket)
+static void silent_probe_helper_main(void *daemon, int socket)
 {
 	close(STDOUT_FILENO);
 	close(STDERR_FILENO);
@@ -88,7 +88,7 @@ static void look_unheard(void *daemon, int socket)
 
 /* ---- a single probe ---- */
 
-static void init_probe_client(struct await *w, const struct rf_helper_ops *ops)
+static void init_probe_client(struct startup_wait *w, const struct rf_helper_ops *ops)
 {
 	w->client = (struct rf_helper_client){.ops = ops,
 					      .ctx = w,
@@ -99,7 +99,7 @@ static void init_probe_client(struct await *w, const struct rf_helper_ops *ops)
 }
 
 /* Starts a helper and its first probe, unless a helper is running. */
-static void start_probing(struct await *w, void (*serve)(void *daemon, int socket))
+static void start_probing(struct startup_wait *w, void (*serve)(void *daemon, int socket))
 {
 	if (rf_helper_client_start(&w->client, "ringfence-look", serve, w->daemon) == 0)
 		rf_helper_client_submit(&w->client, (struct rf_helper_request){0}, 0);
@@ -122,18 +122,19 @@ static void ignore_probe_reply(void *ctx, const struct rf_helper_request *q,
 }
 
 /* Probes the quorum disks once and stores the result. Returns false if the probe hangs. */
-static bool look_once(struct daemon *d, void (*how)(void *, int), struct answer *a)
+static bool probe_storage_once(struct daemon *d, void (*helper_main)(void *, int),
+			       struct probe_reply *a)
 {
 	static const struct rf_helper_ops ops = {.on_reply = ignore_probe_reply,
 						 .on_exit = ignore_probe_exit};
-	struct await w = {.daemon = d,
-			  .answer = {-EAGAIN, "no process could look at the quorum disks"}};
+	struct startup_wait w = {
+		.daemon = d, .answer = {-EAGAIN, "no process could look at the quorum disks"}};
 	uint64_t until_ns;
 	struct pollfd p;
 	bool is_hung;
 
 	init_probe_client(&w, &ops);
-	start_probing(&w, how);
+	start_probing(&w, helper_main);
 	until_ns = rf_boot_ns() + FIRST_PROBE_LIMIT_NS;
 	while (rf_helper_client_is_pending(&w.client, 0) && rf_boot_ns() < until_ns)
 		rf_helper_client_poll(&w.client, &p, 1, until_ns);
@@ -143,19 +144,19 @@ static bool look_once(struct daemon *d, void (*how)(void *, int), struct answer 
 	return !is_hung;
 }
 
-bool rf_storage_answers(struct daemon *d)
+bool rf_storage_is_responding(struct daemon *d)
 {
-	struct answer a;
+	struct probe_reply a;
 
-	return look_once(d, serve_probe_requests, &a);
+	return probe_storage_once(d, serve_probe_requests, &a);
 }
 
-bool rf_storage_contradicts(struct daemon *d)
+bool rf_storage_contradicts_config(struct daemon *d)
 {
-	struct answer a;
+	struct probe_reply a;
 
-	if (!look_once(d, look_unheard, &a))
-		a = (struct answer){-ETIMEDOUT, RF_STORAGE_HANGS};
+	if (!probe_storage_once(d, silent_probe_helper_main, &a))
+		a = (struct probe_reply){-ETIMEDOUT, RF_STORAGE_HUNG_TEXT};
 	if (a.rc == -EINVAL || a.rc == -ESRCH || a.rc == -EMEDIUMTYPE) {
 		fprintf(stderr, "%s\n", a.text);
 		return true;
@@ -167,27 +168,29 @@ bool rf_storage_contradicts(struct daemon *d)
 
 /* ---- who asks meanwhile ---- */
 
-static int find(void *world, const char *name)
+static int startup_find_volume(void *ctx, const char *name)
 {
-	const struct rf_config *c = &((struct await *)world)->daemon->config;
-	uint32_t volume = rf_config_volume(c, name);
+	const struct rf_config *c = &((struct startup_wait *)ctx)->daemon->config;
+	uint32_t volume = rf_config_find_volume(c, name);
 
 	return volume < c->volumes ? (int)volume : -ENOENT;
 }
 
-static const char *name_of(void *world, uint32_t volume)
+static const char *startup_volume_name(void *ctx, uint32_t volume)
 {
-	return ((struct await *)world)->daemon->config.volume[volume].name;
+	return ((struct startup_wait *)ctx)->daemon->config.volume[volume].name;
 }
 
-static void now_of(void *world, uint32_t volume, struct rf_control_now *now)
+static void startup_get_role(void *ctx, uint32_t volume, struct rf_control_role_info *now)
 {
 	(void)volume;
-	*now = (struct rf_control_now){.role = RF_ROLE_JOINING,
-				       .node = ((struct await *)world)->daemon->config.node};
+	*now = (struct rf_control_role_info){
+		.role = RF_ROLE_JOINING,
+		.node = ((struct startup_wait *)ctx)->daemon->config.node};
 }
 
-static bool row_volume(const struct await *w, uint32_t volume, rf_control_row row, void *client)
+static bool send_startup_volume_row(const struct startup_wait *w, uint32_t volume,
+				    rf_control_row_fn row, void *client)
 {
 	const struct rf_config_volume *v = &w->daemon->config.volume[volume];
 	struct rf_ctl_volume r = {
@@ -204,7 +207,8 @@ static bool row_volume(const struct await *w, uint32_t volume, rf_control_row ro
 	return row(client, &r, sizeof(r));
 }
 
-static bool row_area(const struct await *w, uint32_t area, rf_control_row row, void *client)
+static bool send_startup_area_row(const struct startup_wait *w, uint32_t area,
+				  rf_control_row_fn row, void *client)
 {
 	const struct rf_config *c = &w->daemon->config;
 	struct rf_ctl_area r = {
@@ -215,13 +219,13 @@ static bool row_area(const struct await *w, uint32_t area, rf_control_row row, v
 	};
 
 	memcpy(r.cluster, c->cluster, sizeof(r.cluster));
-	snprintf(r.waiting, sizeof(r.waiting), "waiting for storage: %.170s", w->why);
+	snprintf(r.waiting, sizeof(r.waiting), "waiting for storage: %.170s", w->reason);
 	return row(client, &r, sizeof(r));
 }
 
-static void status(void *world, int volume, rf_control_row row, void *client)
+static void startup_send_status(void *ctx, int volume, rf_control_row_fn row, void *client)
 {
-	const struct await *w = world;
+	const struct startup_wait *w = ctx;
 	const struct daemon *d = w->daemon;
 	struct rf_ctl_daemon r = {
 		.h.kind = RF_CTL_ROW_DAEMON,
@@ -231,120 +235,122 @@ static void status(void *world, int volume, rf_control_row row, void *client)
 		.paused_unix_ns = d->pause.since_unix_ns,
 		.release = RF_VERSION,
 	};
-	bool reads = true;
+	bool is_connected = true;
 
 	if (volume >= 0)
-		row_volume(w, (uint32_t)volume, row, client);
+		send_startup_volume_row(w, (uint32_t)volume, row, client);
 	if (volume != -1)
 		return;
-	reads = row(client, &r, sizeof(r));
-	for (uint32_t i = 0; i < d->config.areas && reads; i++)
-		reads = row_area(w, i, row, client);
-	for (uint32_t i = 0; i < d->config.volumes && reads; i++)
-		reads = row_volume(w, i, row, client);
+	is_connected = row(client, &r, sizeof(r));
+	for (uint32_t i = 0; i < d->config.areas && is_connected; i++)
+		is_connected = send_startup_area_row(w, i, row, client);
+	for (uint32_t i = 0; i < d->config.volumes && is_connected; i++)
+		is_connected = send_startup_volume_row(w, i, row, client);
 }
 
-static int admin(void *world, uint32_t verb, uint32_t volume, uint32_t node)
+static int startup_handle_admin(void *ctx, uint32_t verb, uint32_t volume, uint32_t node)
 {
 	(void)volume;
 	(void)node;
-	return rf_pause_set(((struct await *)world)->daemon, verb == RF_CTL_PAUSE);
+	return rf_pause_set(((struct startup_wait *)ctx)->daemon, verb == RF_CTL_PAUSE);
 }
 
-static uint32_t refuse(void *world, char text[RF_CTL_TEXT_BYTES])
+static uint32_t reject_while_waiting(void *ctx, char text[RF_CTL_TEXT_BYTES])
 {
 	snprintf(text, RF_CTL_TEXT_BYTES, "waiting for storage: %.170s",
-		 ((struct await *)world)->why);
+		 ((struct startup_wait *)ctx)->reason);
 	return RF_EXIT_AGAIN;
 }
 
-static uint32_t no_read(void *world, const struct rf_ctl_request *request, uint32_t volume,
-			rf_control_row row, void *client, char text[RF_CTL_TEXT_BYTES])
+static uint32_t reject_state_read(void *ctx, const struct rf_ctl_request *request,
+				  uint32_t volume, rf_control_row_fn row, void *client,
+				  char text[RF_CTL_TEXT_BYTES])
 {
 	(void)request;
 	(void)volume;
 	(void)row;
 	(void)client;
-	return refuse(world, text);
+	return reject_while_waiting(ctx, text);
 }
 
-static uint32_t no_change(void *world, const struct rf_ctl_request *request, uint32_t volume,
-			  const void *data, size_t bytes, char text[RF_CTL_TEXT_BYTES])
+static uint32_t reject_state_change(void *ctx, const struct rf_ctl_request *request,
+				    uint32_t volume, const void *data, size_t bytes,
+				    char text[RF_CTL_TEXT_BYTES])
 {
 	(void)request;
 	(void)volume;
 	(void)data;
 	(void)bytes;
-	return refuse(world, text);
+	return reject_while_waiting(ctx, text);
 }
 
-static int no_reload(void *world)
+static int reject_reload(void *ctx)
 {
-	(void)world;
+	(void)ctx;
 	return -EBUSY;
 }
 
 /* What only a leader can be asked never comes here. */
-static int answer_others(struct await *w, const char *socket)
+static int open_startup_control(struct startup_wait *w, const char *socket)
 {
-	const struct rf_control_ops ops = {.world = w,
-					   .find = find,
-					   .name = name_of,
-					   .now = now_of,
-					   .status = status,
-					   .admin = admin,
-					   .read = no_read,
-					   .change = no_change,
-					   .reload = no_reload};
+	const struct rf_control_ops ops = {.ctx = w,
+					   .find_volume = startup_find_volume,
+					   .volume_name = startup_volume_name,
+					   .get_role = startup_get_role,
+					   .status = startup_send_status,
+					   .admin = startup_handle_admin,
+					   .read_state = reject_state_read,
+					   .change_state = reject_state_change,
+					   .reload = reject_reload};
 	struct group *group = getgrnam("ringfence");
 	char err[512];
 	int rc = rf_control_open(&w->control, socket, group ? group->gr_gid : getgid(), &ops,
 				 err, sizeof(err));
 
-	return rc ? rf_give_up_on(rc, err) : RF_EXIT_YES;
+	return rc ? rf_log_fatal_errno(rc, err) : RF_EXIT_YES;
 }
 
 /* ---- waiting ---- */
 
 /* Each cause once, not each look. */
-static void because(struct await *w, const char *why)
+static void set_wait_reason(struct startup_wait *w, const char *why)
 {
-	if (!strcmp(w->why, why))
+	if (!strcmp(w->reason, why))
 		return;
-	snprintf(w->why, sizeof(w->why), "%s", why);
+	snprintf(w->reason, sizeof(w->reason), "%s", why);
 	rf_log(RF_LOG_WARNING,
 	       "storage-missing: %s: ringfenced waits for it, and goes on by "
 	       "itself",
-	       w->why);
+	       w->reason);
 }
 
-static void tick(struct await *w)
+static void on_wait_tick(struct startup_wait *w)
 {
-	rf_notify_watchdog();
-	rf_notify_status("waiting for storage: %s", w->why);
+	rf_sd_notify_watchdog();
+	rf_sd_notify_status("waiting for storage: %s", w->reason);
 	start_probing(w, serve_probe_requests);
 }
 
 static void on_probe_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
 {
-	struct await *w = ctx;
+	struct startup_wait *w = ctx;
 
 	(void)fd;
 	w->answer.text[sizeof(w->answer.text) - 1] = 0;
 	w->is_done = !rf_area_error_is_transient(w->answer.rc);
 	if (w->is_done)
 		return;
-	because(w, w->answer.text);
+	set_wait_reason(w, w->answer.text);
 	rf_helper_client_submit(&w->client, *q, TICK_NS);
 }
 
 static void on_probe_timeout(void *ctx, const struct rf_helper_request *q)
 {
 	(void)q;
-	because(ctx, RF_STORAGE_HANGS);
+	set_wait_reason(ctx, RF_STORAGE_HUNG_TEXT);
 }
 
-static bool told_to_end(struct daemon *d)
+static bool handle_startup_signals(struct daemon *d)
 {
 	struct signalfd_siginfo info;
 
@@ -357,7 +363,7 @@ static bool told_to_end(struct daemon *d)
 	return d->leaving;
 }
 
-static void await(struct await *w)
+static void run_wait_loop(struct startup_wait *w)
 {
 	static const struct rf_helper_ops ops = {.on_reply = on_probe_reply,
 						 .on_exit = ignore_probe_exit,
@@ -371,29 +377,29 @@ static void await(struct await *w)
 				     [2] = {.fd = rf_control_fd(w->control), .events = POLLIN}};
 
 		if (rf_boot_ns() >= next_ns) {
-			tick(w);
+			on_wait_tick(w);
 			next_ns = rf_boot_ns() + TICK_NS;
 		}
 		rf_helper_client_poll(&w->client, p, 3, next_ns);
 		if (p[2].revents)
-			rf_control_ready(w->control);
-		if (p[1].revents && told_to_end(w->daemon))
+			rf_control_dispatch(w->control);
+		if (p[1].revents && handle_startup_signals(w->daemon))
 			return;
 	}
 }
 
-int rf_storage_await(struct daemon *d, const char *socket, const char *why)
+int rf_storage_wait(struct daemon *d, const char *socket, const char *why)
 {
-	struct await w = {.daemon = d};
-	int code = answer_others(&w, socket);
+	struct startup_wait w = {.daemon = d};
+	int code = open_startup_control(&w, socket);
 
 	if (code)
 		return code;
-	because(&w, why);
-	rf_notify_ready(); /* others may start: what they wait for may bring the storage */
-	await(&w);
-	rf_notify_status(d->leaving ? "leaving" : "storage is there: starting");
-	rf_notify_watchdog();
+	set_wait_reason(&w, why);
+	rf_sd_notify_ready(); /* others may start: what they wait for may bring the storage */
+	run_wait_loop(&w);
+	rf_sd_notify_status(d->leaving ? "leaving" : "storage is there: starting");
+	rf_sd_notify_watchdog();
 	rf_helper_client_stop_and_wait(&w.client);
 	rf_control_close(w.control);
 	return RF_EXIT_YES;

@@ -10,18 +10,18 @@
 
 struct daemon;
 
-#define RF_STORAGE_HANGS "a quorum disk does not answer: a look at it hangs"
+#define RF_STORAGE_HUNG_TEXT "a quorum disk does not answer: a look at it hangs"
 
 /* Before the first look at them, which would hang as well: do the quorum disks answer at all,
  * whatever they say? */
-bool rf_storage_answers(struct daemon *daemon);
+bool rf_storage_is_responding(struct daemon *daemon);
 
 /* For --check-config: do the disks say something else than the configuration? Says what on
  * stderr, also when they cannot be asked: a file may be written before its disks are there. */
-bool rf_storage_contradicts(struct daemon *daemon);
+bool rf_storage_contradicts_config(struct daemon *daemon);
 
 /* why: what rf_area_open() said. Returns when there is something new, RF_EXIT_YES, or with the
  * exit code of a start that ends here; daemon->leaving: it was told to. */
-int rf_storage_await(struct daemon *daemon, const char *socket, const char *why);
+int rf_storage_wait(struct daemon *daemon, const char *socket, const char *why);
 
 #endif

@@ -13,17 +13,17 @@
 #include "heartbeat_progress.h"
 #include "timing_monitor.h"
 
-#define GOOD_AGAIN 12u /* looks */
+#define CHECKS_TO_RECOVER 12u /* looks */
 
-void rf_timing_monitor_note(struct member *p)
+void rf_timing_monitor_on_io(struct area_state *p)
 {
 	struct rf_core_self self;
 
 	rf_core_self(rf_node_core(p->node), &self);
-	rf_pulse_beat(p->pulse, self.durable, rf_loop_clock_ns());
+	rf_heartbeat_progress_advance(p->heartbeat, self.durable, rf_loop_clock_ns());
 }
 
-void rf_timing_monitor_took(struct member *p, uint64_t took_ns)
+void rf_timing_monitor_add_latency(struct area_state *p, uint64_t took_ns)
 {
 	uint32_t us = (uint32_t)(took_ns / 1000);
 
@@ -31,7 +31,7 @@ void rf_timing_monitor_took(struct member *p, uint64_t took_ns)
 		p->timing->worst_us = us;
 }
 
-static void tell(struct member *p, const char *name, const char *what)
+static void report_timing_state(struct area_state *p, const char *name, const char *message)
 {
 	const struct rf_timing *t = &p->area.super.timing;
 	const char *disk = p->area.disks.disk[0];
@@ -40,27 +40,29 @@ static void tell(struct member *p, const char *name, const char *what)
 	snprintf(ev.text, sizeof(ev.text), "%s measured_ms=%u.%03u lease_ms=%u heartbeat_ms=%u",
 		 name, p->timing->worst_us / 1000, p->timing->worst_us % 1000, t->lease_ms,
 		 t->heartbeat_ms);
-	rf_log(p->misfit ? RF_LOG_WARNING : RF_LOG_INFO, "%s area=%s msg=\"%s\"", ev.text, disk,
-	       what);
-	rf_control_event(p->daemon->control, &ev);
+	rf_log(p->timings_too_short ? RF_LOG_WARNING : RF_LOG_INFO, "%s area=%s msg=\"%s\"",
+	       ev.text, disk, message);
+	rf_control_broadcast_event(p->daemon->control, &ev);
 }
 
-void rf_timing_monitor_judge(struct member *p)
+void rf_timing_monitor_check(struct area_state *p)
 {
 	struct rf_timing_monitor *f = p->timing;
 	bool fits = rf_timing_check(&p->area.super.timing, f->worst_us) == RF_TIMING_OK;
 
-	f->good = fits ? f->good + 1 : 0;
-	if (!fits && !p->misfit) {
-		p->misfit = true;
-		tell(p, "timing-misfit",
-		     "the quorum disk is slower than the timings allow (lease >= 3 heartbeats "
-		     "+ "
-		     "2 round trips): leadership may be lost without a fault; see `ringfence "
-		     "tune`");
-	} else if (p->misfit && f->good >= GOOD_AGAIN) {
-		p->misfit = false;
-		tell(p, "timing-fits", "the quorum disk is fast enough again");
+	f->good_checks = fits ? f->good_checks + 1 : 0;
+	if (!fits && !p->timings_too_short) {
+		p->timings_too_short = true;
+		report_timing_state(p, "timing-misfit",
+				    "the quorum disk is slower than the timings allow (lease "
+				    ">= 3 heartbeats "
+				    "+ "
+				    "2 round trips): leadership may be lost without a fault; "
+				    "see `ringfence "
+				    "tune`");
+	} else if (p->timings_too_short && f->good_checks >= CHECKS_TO_RECOVER) {
+		p->timings_too_short = false;
+		report_timing_state(p, "timing-fits", "the quorum disk is fast enough again");
 	}
 	f->worst_us = 0;
 }

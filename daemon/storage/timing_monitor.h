@@ -6,15 +6,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct member;
+struct area_state;
 
 struct rf_timing_monitor {
-	uint32_t worst_us; /* since the last look */
-	uint32_t good;     /* looks in a row that were good */
+	uint32_t worst_us;    /* since the last look */
+	uint32_t good_checks; /* looks in a row that were good */
 };
 
-void rf_timing_monitor_note(struct member *member); /* an operation of its disks ended */
-void rf_timing_monitor_took(struct member *member, uint64_t took_ns); /* a good one, in time */
-void rf_timing_monitor_judge(struct member *member);                  /* every now and then */
+void rf_timing_monitor_on_io(
+	struct area_state *area_state); /* an operation of its disks ended */
+void rf_timing_monitor_add_latency(struct area_state *area_state,
+				   uint64_t took_ns);        /* a good one, in time */
+void rf_timing_monitor_check(struct area_state *area_state); /* every now and then */
 
 #endif

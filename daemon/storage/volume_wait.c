@@ -12,32 +12,32 @@
 #include "daemon/node/daemon.h"
 #include "volume_wait.h"
 
-#define AGAIN_NS 2000000000ull
+#define DEVICE_RETRY_NS 2000000000ull
 
-struct answer {
+struct device_check_reply {
 	int32_t rc;
 	char text[RF_CTL_TEXT_BYTES];
 	struct rf_fence_identity list;
 };
 
-struct rf_volume_device {
+struct rf_volume_wait {
 	struct daemon *daemon;
 	struct rf_helper_client client;
-	struct answer answer;
+	struct device_check_reply reply;
 	struct rf_helper_slot slot[]; /* by volume */
 };
 
-static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_BYTES],
-		struct rf_fence_identity *list)
+static int check_volume_devices(const struct daemon *d, uint32_t volume,
+				char text[RF_CTL_TEXT_BYTES], struct rf_fence_identity *list)
 {
 	const struct rf_config_volume *v = &d->config.volume[volume];
 	int rc;
 
 	if (!v->device[0] || rf_config_find_fence(v, RF_CAP_USES_SERVER))
 		return 0;
-	rc = rf_area_volume_devices(&d->config, v,
-				    &d->managed[volume].member->volumes.desc[volume], text,
-				    RF_CTL_TEXT_BYTES);
+	rc = rf_area_check_volume_devices(
+		&d->config, v, &d->volume_state[volume].area_state->volumes.desc[volume], text,
+		RF_CTL_TEXT_BYTES);
 	*list = (struct rf_fence_identity){0};
 	for (uint32_t i = 0; !rc && i < v->devices; i++)
 		rf_device_list_add_path(list, rf_config_device(&d->config, v, i));
@@ -47,14 +47,14 @@ static int look(const struct daemon *d, uint32_t volume, char text[RF_CTL_TEXT_B
 static void handle_device_request(struct rf_helper_server *server,
 				  const struct rf_helper_request *q)
 {
-	struct answer *a = server->reply;
+	struct device_check_reply *a = server->reply;
 
-	a->rc = look(server->ctx, q->key, a->text, &a->list);
+	a->rc = check_volume_devices(server->ctx, q->key, a->text, &a->list);
 }
 
 static void serve_device_requests(void *daemon, int socket)
 {
-	struct answer reply;
+	struct device_check_reply reply;
 
 	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
 						   .ctx = daemon,
@@ -65,9 +65,9 @@ static void serve_device_requests(void *daemon, int socket)
 
 /* ---- the daemon ---- */
 
-static void missing(struct daemon *d, uint32_t volume, const char *text)
+static void set_device_missing(struct daemon *d, uint32_t volume, const char *text)
 {
-	struct managed *m = &d->managed[volume];
+	struct volume_state *m = &d->volume_state[volume];
 
 	if (!strcmp(m->device_missing, text))
 		return;
@@ -78,7 +78,7 @@ static void missing(struct daemon *d, uint32_t volume, const char *text)
 	       text);
 }
 
-static void found(const struct rf_config_volume *v)
+static void log_devices_present(const struct rf_config_volume *v)
 {
 	if (v->devices > 1)
 		rf_log(RF_LOG_INFO, "volume %s: its %u devices are there", v->name, v->devices);
@@ -88,21 +88,21 @@ static void found(const struct rf_config_volume *v)
 
 static void on_device_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
 {
-	struct rf_volume_device *w = ctx;
-	struct answer *a = &w->answer;
+	struct rf_volume_wait *w = ctx;
+	struct device_check_reply *a = &w->reply;
 	struct daemon *d = w->daemon;
-	struct managed *m = &d->managed[q->key];
+	struct volume_state *m = &d->volume_state[q->key];
 
 	(void)fd;
 	a->text[sizeof(a->text) - 1] = 0;
 	if (a->rc) {
-		missing(d, q->key, a->text);
-		rf_helper_client_submit(&w->client, *q, AGAIN_NS);
+		set_device_missing(d, q->key, a->text);
+		rf_helper_client_submit(&w->client, *q, DEVICE_RETRY_NS);
 	} else {
 		m->device_missing[0] = 0;
 		m->fence.id = a->list;
-		found(&d->config.volume[q->key]);
-		rf_volume_can(m);
+		log_devices_present(&d->config.volume[q->key]);
+		rf_volume_update_eligibility(m);
 	}
 }
 
@@ -114,51 +114,51 @@ static void on_device_helper_exit(void *ctx, bool had_pending)
 			       "that comes is not noticed until restart");
 }
 
-int rf_volume_device_start(struct daemon *d)
+int rf_volume_wait_start(struct daemon *d)
 {
 	static const struct rf_helper_ops ops = {.on_reply = on_device_reply,
 						 .on_exit = on_device_helper_exit};
 	char text[RF_CTL_TEXT_BYTES] = "";
-	struct rf_volume_device *w;
+	struct rf_volume_wait *w;
 	bool any = false;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (look(d, i, text, &d->managed[i].fence.id) != 0) {
-			missing(d, i, text);
+		if (check_volume_devices(d, i, text, &d->volume_state[i].fence.id) != 0) {
+			set_device_missing(d, i, text);
 			any = true;
 		}
 	if (!any)
 		return 0;
-	w = d->volume_device = calloc(1, sizeof(*w) + d->config.volumes * sizeof(*w->slot));
+	w = d->volume_wait = calloc(1, sizeof(*w) + d->config.volumes * sizeof(*w->slot));
 	if (!w)
 		return -ENOMEM;
 	w->daemon = d;
 	w->client = (struct rf_helper_client){.ops = &ops,
 					      .ctx = w,
-					      .reply = &w->answer,
-					      .reply_bytes = sizeof(w->answer),
+					      .reply = &w->reply,
+					      .reply_bytes = sizeof(w->reply),
 					      .slot = w->slot,
 					      .slots = d->config.volumes};
 	return rf_helper_client_start(&w->client, "ringfence-data", serve_device_requests, d);
 }
 
-void rf_volume_device_attach(struct daemon *d)
+void rf_volume_wait_attach(struct daemon *d)
 {
-	struct rf_volume_device *w = d->volume_device;
+	struct rf_volume_wait *w = d->volume_wait;
 
 	if (!w)
 		return;
 	rf_helper_client_attach(&w->client, d->loop);
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (d->managed[i].device_missing[0])
+		if (d->volume_state[i].device_missing[0])
 			rf_helper_client_submit(&w->client,
 						(struct rf_helper_request){.key = i}, 0);
 }
 
-void rf_volume_device_stop(struct daemon *d)
+void rf_volume_wait_stop(struct daemon *d)
 {
-	if (d->volume_device)
-		rf_helper_client_stop(&d->volume_device->client);
-	free(d->volume_device);
-	d->volume_device = NULL;
+	if (d->volume_wait)
+		rf_helper_client_stop(&d->volume_wait->client);
+	free(d->volume_wait);
+	d->volume_wait = NULL;
 }

@@ -10,8 +10,8 @@
 struct daemon;
 
 /* Areas are open. Forks when one is missing. 0 or -errno. */
-int rf_volume_device_start(struct daemon *daemon);
-void rf_volume_device_attach(struct daemon *daemon);
-void rf_volume_device_stop(struct daemon *daemon);
+int rf_volume_wait_start(struct daemon *daemon);
+void rf_volume_wait_attach(struct daemon *daemon);
+void rf_volume_wait_stop(struct daemon *daemon);
 
 #endif

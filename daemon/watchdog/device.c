@@ -41,45 +41,46 @@ static ssize_t kernel_write(int fd, const void *data, size_t len)
 
 /* /dev/watchdog is the first one under its old name, which sysfs does not know; or that of
  * ipmi_watchdog, which has no directory there, but tells the parameters of its module. */
-static bool kernel_attribute(const char *device, const char *name, char *out, size_t bytes)
+static bool kernel_read_attribute(const char *device, const char *name, char *out, size_t bytes)
 {
 	struct stat st;
 
 	if (stat(device, &st) != 0 || !S_ISCHR(st.st_mode))
 		return false;
 	if (st.st_rdev == makedev(10, 130))
-		return rf_sysfs_line(out, bytes, "/sys/class/watchdog/watchdog0/%s", name) ||
-		       rf_sysfs_line(out, bytes, "/sys/module/ipmi_watchdog/parameters/%s",
-				     name);
-	return rf_sysfs_line(out, bytes, "/sys/dev/char/%u:%u/%s", major(st.st_rdev),
-			     minor(st.st_rdev), name);
+		return rf_sysfs_read_line(out, bytes, "/sys/class/watchdog/watchdog0/%s",
+					  name) ||
+		       rf_sysfs_read_line(out, bytes, "/sys/module/ipmi_watchdog/parameters/%s",
+					  name);
+	return rf_sysfs_read_line(out, bytes, "/sys/dev/char/%u:%u/%s", major(st.st_rdev),
+				  minor(st.st_rdev), name);
 }
 
 const struct rf_watchdog_ops rf_watchdog_kernel = {.open = kernel_open,
 						   .ioctl = kernel_ioctl,
 						   .write = kernel_write,
 						   .close = close,
-						   .attribute = kernel_attribute};
+						   .read_attribute = kernel_read_attribute};
 
 /* ---- opening ---- */
 
-struct message {
+struct error_buffer {
 	const char *device;
 	char *text;
 	size_t bytes;
 };
 
-#define refuse(m, rc, format, ...) \
-	rf_because((m)->text, (m)->bytes, rc, "%s: " format, (m)->device, ##__VA_ARGS__)
+#define watchdog_error(m, rc, format, ...) \
+	rf_errmsg((m)->text, (m)->bytes, rc, "%s: " format, (m)->device, ##__VA_ARGS__)
 
-static bool is_soft(const char *identity)
+static bool is_software_watchdog(const char *identity)
 {
 	return !strncasecmp(identity, "soft", 4);
 }
 
-static int refuse_soft(const struct rf_watchdog *w, const struct message *m)
+static int reject_software_watchdog(const struct rf_watchdog *w, const struct error_buffer *m)
 {
-	return refuse(
+	return watchdog_error(
 		m, -ENOTSUP,
 		"\"%s\" is a timer of this kernel: it does not fire when the kernel hangs",
 		w->identity);
@@ -91,37 +92,41 @@ static int refuse_soft(const struct rf_watchdog *w, const struct message *m)
  * (ipmi_watchdog) that nobody has open was off, or this host would have been reset; without
  * the magic character it would be armed by our closing it.
  */
-static int look(struct rf_watchdog *w, const struct message *m, bool hard)
+static int read_watchdog_sysfs(struct rf_watchdog *w, const struct error_buffer *m,
+			       bool needs_hardware)
 {
 	char text[64];
 
-	if (w->ops->attribute(m->device, "state", text, sizeof(text)))
+	if (w->ops->read_attribute(m->device, "state", text, sizeof(text)))
 		w->was_active = strcmp(text, "inactive") != 0;
-	if (w->ops->attribute(m->device, "nowayout", text, sizeof(text)))
-		w->stays = !strcmp(text, "1") || !strcmp(text, "Y");
-	if (!w->ops->attribute(m->device, "identity", text, sizeof(text)))
+	if (w->ops->read_attribute(m->device, "nowayout", text, sizeof(text)))
+		w->cannot_disarm = !strcmp(text, "1") || !strcmp(text, "Y");
+	if (!w->ops->read_attribute(m->device, "identity", text, sizeof(text)))
 		return 0;
 	snprintf(w->identity, sizeof(w->identity), "%.32s", text);
-	w->soft = is_soft(text);
-	return hard && w->soft ? refuse_soft(w, m) : 0;
+	w->is_software = is_software_watchdog(text);
+	return needs_hardware && w->is_software ? reject_software_watchdog(w, m) : 0;
 }
 
 /* What it can do shows when it is asked: ipmi_watchdog can all of it, and its options say
  * that it can nothing. */
-static int support(struct rf_watchdog *w, const struct message *m, bool hard)
+static int query_watchdog_support(struct rf_watchdog *w, const struct error_buffer *m,
+				  bool needs_hardware)
 {
 	struct watchdog_info info = {0};
 	int rc = w->ops->ioctl(w->fd, WDIOC_GETSUPPORT, &info);
 
 	if (rc)
-		return refuse(m, rc, "does not say what it can do: %s", rf_error_text(-rc));
+		return watchdog_error(m, rc, "does not say what it can do: %s",
+				      rf_error_text(-rc));
 	snprintf(w->identity, sizeof(w->identity), "%.32s", (const char *)info.identity);
-	w->soft = is_soft(w->identity);
-	w->stays |= info.options && !(info.options & WDIOF_MAGICCLOSE);
-	return hard && w->soft ? refuse_soft(w, m) : 0;
+	w->is_software = is_software_watchdog(w->identity);
+	w->cannot_disarm |= info.options && !(info.options & WDIOF_MAGICCLOSE);
+	return needs_hardware && w->is_software ? reject_software_watchdog(w, m) : 0;
 }
 
-static int set_time(struct rf_watchdog *w, const struct message *m, uint32_t want_s)
+static int set_watchdog_timeout(struct rf_watchdog *w, const struct error_buffer *m,
+				uint32_t want_s)
 {
 	int s = (int)want_s, rc;
 
@@ -129,38 +134,40 @@ static int set_time(struct rf_watchdog *w, const struct message *m, uint32_t wan
 	if (!rc)
 		rc = w->ops->ioctl(w->fd, WDIOC_GETTIMEOUT, &s);
 	if (rc == -ENOTTY || rc == -EOPNOTSUPP)
-		return refuse(m, -ENOTSUP, "\"%s\" cannot be given another time", w->identity);
+		return watchdog_error(m, -ENOTSUP, "\"%s\" cannot be given another time",
+				      w->identity);
 	if (rc || s <= 0)
-		return refuse(m, rc ? rc : -EINVAL, "\"%s\" does not take %u s: %s",
-			      w->identity, want_s, rc ? rf_error_text(-rc) : "it says 0 s");
+		return watchdog_error(m, rc ? rc : -EINVAL, "\"%s\" does not take %u s: %s",
+				      w->identity, want_s,
+				      rc ? rf_error_text(-rc) : "it says 0 s");
 	w->timeout_s = (uint32_t)s;
 	rc = rf_watchdog_pet(w);
-	return rc ? refuse(m, rc, "cannot be petted: %s", rf_error_text(-rc)) : 0;
+	return rc ? watchdog_error(m, rc, "cannot be petted: %s", rf_error_text(-rc)) : 0;
 }
 
 int rf_watchdog_open(struct rf_watchdog *w, const struct rf_watchdog_ops *ops,
-		     const char *device, uint32_t timeout_s, bool hard, char *err,
+		     const char *device, uint32_t timeout_s, bool needs_hardware, char *err,
 		     size_t err_bytes)
 {
-	const struct message m = {device, err, err_bytes};
+	const struct error_buffer m = {device, err, err_bytes};
 	int rc;
 
 	*w = (struct rf_watchdog){.ops = ops, .fd = -1};
-	rc = look(w, &m, hard);
+	rc = read_watchdog_sysfs(w, &m, needs_hardware);
 	if (rc)
 		return rc;
 	w->fd = ops->open(device);
 	if (w->fd < 0) {
 		rc = w->fd;
 		w->fd = -1;
-		return refuse(&m, rc, "%s",
-			      rc == -EBUSY ? "in use by another program (systemd's "
-					     "RuntimeWatchdogSec, watchdogd?)"
-					   : rf_error_text(-rc));
+		return watchdog_error(&m, rc, "%s",
+				      rc == -EBUSY ? "in use by another program (systemd's "
+						     "RuntimeWatchdogSec, watchdogd?)"
+						   : rf_error_text(-rc));
 	}
-	rc = support(w, &m, hard);
+	rc = query_watchdog_support(w, &m, needs_hardware);
 	if (!rc)
-		rc = set_time(w, &m, timeout_s);
+		rc = set_watchdog_timeout(w, &m, timeout_s);
 	if (rc) /* CASES 16: one that was running before goes on running */
 		rf_watchdog_close(w, !w->was_active);
 	return rc;

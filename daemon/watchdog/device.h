@@ -20,7 +20,7 @@ struct rf_watchdog_ops {
 	ssize_t (*write)(int fd, const void *data, size_t len);
 	int (*close)(int fd);
 	/* One line of the device's directory in sysfs; false: there is none. */
-	bool (*attribute)(const char *device, const char *name, char *out, size_t bytes);
+	bool (*read_attribute)(const char *device, const char *name, char *out, size_t bytes);
 };
 extern const struct rf_watchdog_ops rf_watchdog_kernel;
 
@@ -28,9 +28,9 @@ struct rf_watchdog {
 	const struct rf_watchdog_ops *ops;
 	int fd; /* -1: none */
 	uint32_t timeout_s;
-	bool soft;       /* a timer of the kernel that it is to guard against */
-	bool was_active; /* running before it was opened */
-	bool stays;      /* cannot be disarmed (nowayout, no magic close) */
+	bool is_software;   /* a timer of the kernel that it is to guard against */
+	bool was_active;    /* running before it was opened */
+	bool cannot_disarm; /* cannot be disarmed (nowayout, no magic close) */
 	char identity[33];
 };
 
@@ -40,7 +40,7 @@ struct rf_watchdog {
  * w->fd is -1. hard: a soft one will not do.
  */
 int rf_watchdog_open(struct rf_watchdog *w, const struct rf_watchdog_ops *ops,
-		     const char *device, uint32_t timeout_s, bool hard, char *err,
+		     const char *device, uint32_t timeout_s, bool needs_hardware, char *err,
 		     size_t err_bytes);
 int rf_watchdog_pet(struct rf_watchdog *w); /* 0 or -errno */
 /* disarm: the magic close; otherwise it goes on running and fires. */

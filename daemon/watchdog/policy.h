@@ -23,57 +23,57 @@
 #include "device.h"
 
 struct daemon;
-struct managed;
+struct volume_state;
 struct rf_ctl_daemon;
 
-#define RF_GUARD_TEXT_BYTES 160u
-#define RF_GUARD_RECORD "/var/lib/ringfence/watchdog"
+#define RF_WATCHDOG_TEXT_BYTES 160u
+#define RF_WATCHDOG_RESET_FILE "/var/lib/ringfence/watchdog"
 
-struct rf_policy {
-	struct rf_watchdog dog;
+struct rf_watchdog_policy {
+	struct rf_watchdog device;
 	struct rf_timer timer;
-	uint64_t every_ns;
-	bool unsafe; /* not petted now, for what text says */
-	bool said;   /* that it cannot be petted */
-	char boot[40];
-	char text[RF_GUARD_TEXT_BYTES], last[RF_GUARD_TEXT_BYTES];
-	struct rf_policy_gate {
+	uint64_t interval_ns;
+	bool unsafe;             /* not petted now, for what text says */
+	bool pet_failure_logged; /* that it cannot be petted */
+	char boot_id[40];
+	char text[RF_WATCHDOG_TEXT_BYTES], last_reset[RF_WATCHDOG_TEXT_BYTES];
+	struct rf_watchdog_gate {
 		bool maybe_open;      /* granted, and no revoke of that was answered */
 		uint64_t draining_ns; /* a revoke was asked then; 0 = none is unanswered */
 	} gate[RF_CONFIG_VOLUMES_MAX];
 };
 
 /* What the verdict rests on, for one volume. */
-struct rf_policy_volume {
+struct rf_watchdog_volume {
 	const char *name;
-	bool target_side;     /* stale writes are refused at the target */
-	uint64_t draining_ns; /* a revoke was asked then and is not answered; 0 = none */
-	uint64_t lease_ns;    /* deadline of the lease; 0 = does not lead */
+	bool fences_at_storage; /* stale writes are refused at the target */
+	uint64_t draining_ns;   /* a revoke was asked then and is not answered; 0 = none */
+	uint64_t lease_ns;      /* deadline of the lease; 0 = does not lead */
 	uint64_t grace_ns, hold_ns;
 };
 
 /* Pure: may it be petted now? false: why is in text. */
-bool rf_policy_safe(const struct rf_policy_volume *v, uint64_t now_ns,
-		    char text[RF_GUARD_TEXT_BYTES]);
+bool rf_watchdog_is_volume_safe(const struct rf_watchdog_volume *v, uint64_t now_ns,
+				char text[RF_WATCHDOG_TEXT_BYTES]);
 
 /* The record. Durable when it returns. 0 or -errno. */
-int rf_policy_record(const char *path, const char *boot, const char *text);
+int rf_watchdog_save_reset_reason(const char *path, const char *boot_id, const char *text);
 /* What an earlier boot wrote down, and when; false: nothing, or by this boot. */
-bool rf_policy_recall(const char *path, const char *boot, char text[RF_GUARD_TEXT_BYTES],
-		      uint64_t *unix_ns);
+bool rf_watchdog_load_reset_reason(const char *path, const char *boot_id,
+				   char text[RF_WATCHDOG_TEXT_BYTES], uint64_t *unix_ns);
 /* Into the history, of the volume that `why` names: what ended its last leadership here.
  * Before the nodes run. */
-void rf_policy_past(struct daemon *d, const char *why, uint64_t unix_ns);
+void rf_watchdog_record_in_history(struct daemon *d, const char *why, uint64_t unix_ns);
 /* Lease and grace of the slowest area, in seconds as a watchdog counts, rounded up. */
-uint32_t rf_policy_timeout_s(uint32_t lease_ms, uint32_t grace_ms);
+uint32_t rf_watchdog_timeout_s(uint32_t lease_ms, uint32_t grace_ms);
 
 /* Opens the watchdog as the configuration says. RF_EXIT_YES or the exit code. */
-int rf_policy_start(struct daemon *d);
-void rf_policy_attach(struct daemon *d); /* petting begins */
+int rf_watchdog_start(struct daemon *d);
+void rf_watchdog_attach(struct daemon *d); /* petting begins */
 /* Told what is asked of the fence of a volume, and what it answered. */
-void rf_policy_asked(const struct managed *m, uint32_t verb, uint64_t now_ns);
-void rf_policy_answered(const struct managed *m, uint32_t verb, uint32_t result);
-void rf_policy_stop(struct daemon *d); /* disarms only when every gate is shut and drained */
-void rf_policy_show(const struct daemon *d, struct rf_ctl_daemon *row);
+void rf_watchdog_on_fence_request(const struct volume_state *m, uint32_t verb, uint64_t now_ns);
+void rf_watchdog_on_fence_reply(const struct volume_state *m, uint32_t verb, uint32_t result);
+void rf_watchdog_stop(struct daemon *d); /* disarms only when every gate is shut and drained */
+void rf_watchdog_fill_status(const struct daemon *d, struct rf_ctl_daemon *row);
 
 #endif

@@ -13,13 +13,13 @@
 #include "daemon/node/daemon.h"
 #include "policy.h"
 
-struct ring {
+struct history_ring {
 	const struct rf_area *area;
 	uint32_t disk, volume, node;
 	uint8_t *buffer;
 };
 
-static bool read_entry(const struct ring *r, uint32_t index, struct rf_history *h)
+static bool read_ring_entry(const struct history_ring *r, uint32_t index, struct rf_history *h)
 {
 	const struct rf_area *a = r->area;
 	off_t at = (off_t)(a->offset[r->disk] + rf_geo_history(&a->super, r->volume, index));
@@ -30,7 +30,7 @@ static bool read_entry(const struct ring *r, uint32_t index, struct rf_history *
 	       h->epoch;
 }
 
-static bool write_entry(const struct ring *r, const struct rf_history *h)
+static bool write_ring_entry(const struct history_ring *r, const struct rf_history *h)
 {
 	const struct rf_area *a = r->area;
 	uint32_t index = (uint32_t)(h->epoch % a->super.history);
@@ -44,30 +44,31 @@ static bool write_entry(const struct ring *r, const struct rf_history *h)
 
 /* The newest leadership of this node, if it is without an end and began before the
  * reset: an incarnation after that may have crashed, too. */
-static bool open_end(const struct ring *r, uint64_t unix_ns, struct rf_history *newest)
+static bool find_unfinished_leadership(const struct history_ring *r, uint64_t unix_ns,
+				       struct rf_history *newest)
 {
 	struct rf_history h;
 
 	newest->epoch = 0;
 	for (uint32_t i = 0; i < r->area->super.history; i++)
-		if (read_entry(r, i, &h) && h.owner == r->node && h.epoch > newest->epoch)
+		if (read_ring_entry(r, i, &h) && h.owner == r->node && h.epoch > newest->epoch)
 			*newest = h;
 	return newest->epoch && !newest->end_unix_ns && newest->start_unix_ns <= unix_ns;
 }
 
-static void end_volume(struct ring *r, const char *name, uint64_t unix_ns)
+static void mark_ended_by_watchdog(struct history_ring *r, const char *name, uint64_t unix_ns)
 {
 	const struct rf_area *a = r->area;
 	uint64_t epoch = 0;
 	struct rf_history h;
 
 	for (r->disk = 0; r->disk < a->super.disk_count; r->disk++) {
-		if (a->fd[r->disk] < 0 || !open_end(r, unix_ns, &h))
+		if (a->fd[r->disk] < 0 || !find_unfinished_leadership(r, unix_ns, &h))
 			continue;
 		h.end_cause = RF_CAUSE_WATCHDOG;
 		h.end_unix_ns = unix_ns;
 		h.seq++;
-		if (write_entry(r, &h))
+		if (write_ring_entry(r, &h))
 			epoch = h.epoch;
 	}
 	if (epoch)
@@ -75,22 +76,22 @@ static void end_volume(struct ring *r, const char *name, uint64_t unix_ns)
 		       (unsigned long long)epoch);
 }
 
-void rf_policy_past(struct daemon *d, const char *why, uint64_t unix_ns)
+void rf_watchdog_record_in_history(struct daemon *d, const char *why, uint64_t unix_ns)
 {
 	uint8_t *buffer = aligned_alloc(RF_STRIDE_MIN, RF_STRIDE_MIN);
 
 	for (uint32_t i = 0; i < d->config.volumes && buffer; i++) {
 		const char *name = d->config.volume[i].name;
-		struct managed *m = &d->managed[i];
-		struct ring r = {.area = &m->member->area,
-				 .volume = m->number,
-				 .node = d->config.node,
-				 .buffer = buffer};
+		struct volume_state *m = &d->volume_state[i];
+		struct history_ring r = {.area = &m->area_state->area,
+					 .volume = m->number,
+					 .node = d->config.node,
+					 .buffer = buffer};
 		size_t n = strlen(name);
 
 		/* the reason begins with the volume that was stuck */
 		if (!strncmp(why, name, n) && why[n] == ' ')
-			end_volume(&r, name, unix_ns);
+			mark_ended_by_watchdog(&r, name, unix_ns);
 	}
 	free(buffer);
 }

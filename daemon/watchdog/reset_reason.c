@@ -12,10 +12,10 @@
 
 #include "policy.h"
 
-static int write_all(int fd, const char *boot, const char *text)
+static int write_reset_line(int fd, const char *boot_id, const char *text)
 {
-	char line[64 + RF_GUARD_TEXT_BYTES];
-	int n = snprintf(line, sizeof(line), "%s %s\n", boot, text);
+	char line[64 + RF_WATCHDOG_TEXT_BYTES];
+	int n = snprintf(line, sizeof(line), "%s %s\n", boot_id, text);
 
 	if (n < 0 || n >= (int)sizeof(line))
 		return -EOVERFLOW;
@@ -24,7 +24,7 @@ static int write_all(int fd, const char *boot, const char *text)
 	return fsync(fd) ? -errno : 0;
 }
 
-static int sync_dir(const char *path)
+static int sync_parent_directory(const char *path)
 {
 	char dir[256];
 	char *slash;
@@ -43,7 +43,7 @@ static int sync_dir(const char *path)
 	return rc;
 }
 
-static int make(const char *path)
+static int create_reset_file(const char *path)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
 	char dir[256];
@@ -63,29 +63,29 @@ static int make(const char *path)
 	return fd;
 }
 
-int rf_policy_record(const char *path, const char *boot, const char *text)
+int rf_watchdog_save_reset_reason(const char *path, const char *boot_id, const char *text)
 {
-	int fd = make(path), rc;
+	int fd = create_reset_file(path), rc;
 
 	if (fd < 0)
 		return fd;
-	rc = write_all(fd, boot, text);
+	rc = write_reset_line(fd, boot_id, text);
 	close(fd);
-	return rc ? rc : sync_dir(path);
+	return rc ? rc : sync_parent_directory(path);
 }
 
 /* Root's file, but a torn or edited one must not end up in a terminal. */
-static void printable(char *text)
+static void replace_unprintable(char *text)
 {
 	for (; *text; text++)
 		if (*text < 0x20 || *text > 0x7e)
 			*text = '?';
 }
 
-bool rf_policy_recall(const char *path, const char *boot, char text[RF_GUARD_TEXT_BYTES],
-		      uint64_t *unix_ns)
+bool rf_watchdog_load_reset_reason(const char *path, const char *boot_id,
+				   char text[RF_WATCHDOG_TEXT_BYTES], uint64_t *unix_ns)
 {
-	char line[64 + RF_GUARD_TEXT_BYTES];
+	char line[64 + RF_WATCHDOG_TEXT_BYTES];
 	struct stat st = {0};
 	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	ssize_t n;
@@ -106,9 +106,10 @@ bool rf_policy_recall(const char *path, const char *boot, char text[RF_GUARD_TEX
 	if (!space || !space[1])
 		return false;
 	*space = 0;
-	if (!strcmp(line, boot)) /* this boot: there was no reset */
+	if (!strcmp(line, boot_id)) /* this boot: there was no reset */
 		return false;
-	snprintf(text, RF_GUARD_TEXT_BYTES, "%.*s", (int)RF_GUARD_TEXT_BYTES - 1, space + 1);
-	printable(text);
+	snprintf(text, RF_WATCHDOG_TEXT_BYTES, "%.*s", (int)RF_WATCHDOG_TEXT_BYTES - 1,
+		 space + 1);
+	replace_unprintable(text);
 	return true;
 }

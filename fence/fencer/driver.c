@@ -14,7 +14,7 @@ uint64_t rf_fencer_now_ms(void)
 	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
 }
 
-void rf_reply_text(struct rf_fence_reply *reply, const char *fmt, ...)
+void rf_reply_set_text(struct rf_fence_reply *reply, const char *fmt, ...)
 {
 	va_list ap;
 

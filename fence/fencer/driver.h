@@ -27,10 +27,10 @@ struct rf_driver {
 	void (*begin)(void *state);
 	/* Optional. After begin, and after each STATUS: what it can do here after all. Not
 	 * `can` itself, and why: the daemon hears it in another HELLO. */
-	uint32_t (*able)(void *state, char *text, size_t bytes);
+	uint32_t (*get_caps)(void *state, char *text, size_t bytes);
 	/* Optional. Return the identity of the enforcement point, or 0 if it is unknown. Called
-	 * after each call of `able`. Must not block. */
-	uint64_t (*identity)(void *state);
+	 * after each call of `get_caps`. Must not block. */
+	uint64_t (*get_identity)(void *state);
 	/* Optional. Before serve, of a volume on several devices: begin what has to be waited
 	 * for, so that the waits of all overlap. It proves nothing. False: that failed. */
 	bool (*prepare)(void *state, const struct rf_fence_request *request);
@@ -45,7 +45,7 @@ struct rf_driver {
 	 * filled in, when it shut (the SHUT packet of fence.h), or id, result and can, when
 	 * what it can do has changed (HELLO). */
 	int (*event_fd)(void *state);
-	bool (*event)(void *state, struct rf_fence_reply *reply);
+	bool (*read_event)(void *state, struct rf_fence_reply *reply);
 	/* The daemon is gone: revoke what can be revoked within a few seconds. */
 	void (*stop)(void *state);
 	/* Optional. For people, with no daemon behind it: make the volume's device, or
@@ -67,15 +67,15 @@ RF_DRIVERS(RF_DRIVER_DECLARE)
 /* For drivers, while they serve: true when a REVOKE or the end of the daemon
  * waits behind the request being served. A driver that waits polls
  * RF_FENCE_FD for input as well, asks this, and gives up a GRANT or VERIFY. */
-bool rf_fencer_urgent(void);
+bool rf_fencer_has_urgent_request(void);
 /* The same for what nobody waits for: true when anything at all was asked. */
-bool rf_fencer_wanted(void);
+bool rf_fencer_has_request(void);
 
 /* Monotonic clock, for bounds. */
 uint64_t rf_fencer_now_ms(void);
 
 /* Text of a reply, cut to fit. */
-void rf_reply_text(struct rf_fence_reply *reply, const char *fmt, ...)
+void rf_reply_set_text(struct rf_fence_reply *reply, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 
 #endif

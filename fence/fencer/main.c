@@ -23,20 +23,20 @@
 #include "ringfence/control.h"
 #include "ringfence/error.h"
 
-#define ABLE_MS 60000 /* idle for so long: does the device still offer the same? */
+#define CAPS_RECHECK_MS 60000 /* idle for so long: does the device still offer the same? */
 
 static const struct rf_driver *const drivers[] = {
 #define DRIVER(name, ...) &rf_driver_##name,
 	RF_DRIVERS(DRIVER)};
 
-#define NOT_SAID UINT32_MAX
+#define CAPS_NOT_SENT UINT32_MAX
 
-static uint32_t said_can;      /* in the last HELLO */
+static uint32_t sent_caps;     /* in the last HELLO */
 static uint64_t sent_identity; /* in the last HELLO */
 
 /* ---- serving ---- */
 
-static struct rf_fence_reply reply_begin(const struct rf_driver *d)
+static struct rf_fence_reply make_driver_reply(const struct rf_driver *d)
 {
 	struct rf_fence_reply r;
 
@@ -47,79 +47,79 @@ static struct rf_fence_reply reply_begin(const struct rf_driver *d)
 	return r;
 }
 
-static void say_hello(const struct rf_driver *d, uint32_t can, enum rf_fence_result result,
-		      int error, const char *text)
+static void send_hello(const struct rf_driver *d, uint32_t can, enum rf_fence_result result,
+		       int error, const char *text)
 {
-	struct rf_fence_reply r = reply_begin(d);
+	struct rf_fence_reply r = make_driver_reply(d);
 
-	said_can = can;
+	sent_caps = can;
 	r.id = RF_FENCE_HELLO_ID;
 	r.can = can;
 	r.identity = sent_identity;
 	r.result = result;
 	r.error = -error;
-	rf_reply_text(&r, "%s", text);
-	rf_requests_answer(&r);
+	rf_reply_set_text(&r, "%s", text);
+	rf_requests_send_reply(&r);
 }
 
 /* The enforcement point may have shut by itself: the daemon must hear of it. */
-static void tell_event(const struct rf_driver *d, void *state)
+static void forward_driver_event(const struct rf_driver *d, void *state)
 {
-	struct rf_fence_reply r = reply_begin(d);
+	struct rf_fence_reply r = make_driver_reply(d);
 
 	r.id = RF_FENCE_SHUT_ID;
-	if (!d->event(state, &r))
+	if (!d->read_event(state, &r))
 		return;
-	if (r.id == RF_FENCE_HELLO_ID && d->identity)
-		r.identity = sent_identity = d->identity(state);
-	rf_requests_answer(&r);
+	if (r.id == RF_FENCE_HELLO_ID && d->get_identity)
+		r.identity = sent_identity = d->get_identity(state);
+	rf_requests_send_reply(&r);
 }
 
 /* The device may offer less than the driver could use: say so once it is known, and when
  * it changes. */
-static void say_able(const struct rf_driver *d, void *state)
+static void send_hello_if_changed(const struct rf_driver *d, void *state)
 {
 	char text[RF_FENCE_TEXT_BYTES] = "";
-	uint32_t can = d->able ? d->able(state, text, sizeof(text)) : said_can;
-	uint64_t identity = d->identity ? d->identity(state) : 0;
+	uint32_t can = d->get_caps ? d->get_caps(state, text, sizeof(text)) : sent_caps;
+	uint64_t identity = d->get_identity ? d->get_identity(state) : 0;
 
-	if (can == said_can && identity == sent_identity)
+	if (can == sent_caps && identity == sent_identity)
 		return;
 	sent_identity = identity;
-	say_hello(d, can, can ? RF_FENCE_OK : RF_FENCE_FAILED, can ? 0 : -EOPNOTSUPP, text);
+	send_hello(d, can, can ? RF_FENCE_OK : RF_FENCE_FAILED, can ? 0 : -EOPNOTSUPP, text);
 }
 
-static void wait_input(const struct rf_driver *d, void *state, int limit_ms)
+static void wait_for_input(const struct rf_driver *d, void *state, int limit_ms)
 {
 	struct pollfd p[2] = {{.fd = RF_FENCE_FD, .events = POLLIN},
 			      {.fd = d->event_fd ? d->event_fd(state) : -1, .events = POLLIN}};
 	int n = poll(p, 2, limit_ms);
 
 	if (n > 0 && p[1].revents)
-		tell_event(d, state);
+		forward_driver_event(d, state);
 	if (!n && limit_ms)
-		say_able(d, state);
+		send_hello_if_changed(d, state);
 }
 
-static bool next_request(const struct rf_driver *d, void *state, struct rf_fence_request *r)
+static bool wait_for_request(const struct rf_driver *d, void *state, struct rf_fence_request *r)
 {
-	while (!rf_requests_next(r)) {
-		if (rf_requests_ended())
+	while (!rf_requests_dequeue(r)) {
+		if (rf_requests_at_eof())
 			return false;
-		wait_input(d, state, ABLE_MS);
+		wait_for_input(d, state, CAPS_RECHECK_MS);
 	}
 	return true;
 }
 
-static void serve(const struct rf_driver *d, void *state,
-		  const struct rf_fence_request *request)
+static void serve_request(const struct rf_driver *d, void *state,
+			  const struct rf_fence_request *request)
 {
-	struct rf_fence_reply r = reply_begin(d);
+	struct rf_fence_reply r = make_driver_reply(d);
 
-	if (rf_flusher_take(request))
+	if (rf_flusher_handle_request(request))
 		return;
 	if (request->verb == RF_FENCE_EXPECT) {
-		if (d->expect && !rf_fencer_wanted())
+		if (d->expect && !rf_fencer_has_request())
 			d->expect(state);
 		return;
 	}
@@ -129,38 +129,38 @@ static void serve(const struct rf_driver *d, void *state,
 	r.result = RF_FENCE_FAILED;
 	d->serve(state, request, &r);
 	/* The daemon must know which enforcement point has answered. */
-	if (d->identity && d->identity(state) != sent_identity)
-		say_able(d, state);
-	rf_requests_answer(&r);
+	if (d->get_identity && d->get_identity(state) != sent_identity)
+		send_hello_if_changed(d, state);
+	rf_requests_send_reply(&r);
 }
 
-static int run(const struct rf_driver *d, char *const *params)
+static int run_driver(const struct rf_driver *d, char *const *params)
 {
 	struct rf_fence_request request;
 	char err[RF_FENCE_TEXT_BYTES] = "";
 	void *state = NULL;
 	int rc = d->start(&state, params, err, sizeof(err));
 
-	say_hello(d, d->can,
-		  rc         ? RF_FENCE_FAILED
-		  : d->begin ? RF_FENCE_BUSY
-			     : RF_FENCE_OK,
-		  rc, err);
+	send_hello(d, d->can,
+		   rc         ? RF_FENCE_FAILED
+		   : d->begin ? RF_FENCE_BUSY
+			      : RF_FENCE_OK,
+		   rc, err);
 	if (rc) {
 		fprintf(stderr, "ringfence-fencer: %s\n", err);
 		return 1;
 	}
 	if (d->begin) {
-		said_can = NOT_SAID;
+		sent_caps = CAPS_NOT_SENT;
 		d->begin(state);
 	}
-	say_able(d, state);
-	while (next_request(d, state, &request)) {
-		serve(d, state, &request);
+	send_hello_if_changed(d, state);
+	while (wait_for_request(d, state, &request)) {
+		serve_request(d, state, &request);
 		if (request.verb != RF_FENCE_STATUS)
 			continue;
-		say_able(d, state); /* nothing urgent is under way */
-		wait_input(d, state, 0);
+		send_hello_if_changed(d, state); /* nothing urgent is under way */
+		wait_for_input(d, state, 0);
 	}
 	d->stop(state);
 	return 0;
@@ -168,7 +168,7 @@ static int run(const struct rf_driver *d, char *const *params)
 
 /* ---- start ---- */
 
-static void usage(FILE *f)
+static void print_fencer_usage(FILE *f)
 {
 	unsigned i;
 
@@ -209,7 +209,7 @@ static const struct rf_driver *find_driver(const char *name)
 	return NULL;
 }
 
-static bool socket_there(void)
+static bool has_daemon_socket(void)
 {
 	int type = 0;
 	socklen_t len = sizeof(type);
@@ -221,7 +221,7 @@ static bool socket_there(void)
 /* The end of descriptor 3 ends a fencer, nothing else: a signal to the whole
  * group (Ctrl-C, a service manager) must not take it away from a daemon that
  * still has something to revoke. */
-static void set_signals(void)
+static void ignore_signals(void)
 {
 	struct sigaction ignored = {.sa_handler = SIG_IGN};
 
@@ -233,7 +233,7 @@ static void set_signals(void)
 
 /* ---- by hand: ringfence attach, detach, doctor ---- */
 
-static int exit_code(int r)
+static int errno_to_exit_code(int r)
 {
 	switch (-r) {
 	case 0:
@@ -252,90 +252,93 @@ static int exit_code(int r)
 	}
 }
 
-typedef int (*order)(char *const *params, struct rf_fence_reply *reply);
+typedef int (*command_fn)(char *const *params, struct rf_fence_reply *reply);
 
-static order attach_of(const struct rf_driver *d)
+static command_fn get_attach_command(const struct rf_driver *d)
 {
 	return d->attach;
 }
 
-static order detach_of(const struct rf_driver *d)
+static command_fn get_detach_command(const struct rf_driver *d)
 {
 	return d->detach;
 }
 
-static order examine_of(const struct rf_driver *d)
+static command_fn get_examine_command(const struct rf_driver *d)
 {
 	return d->examine;
 }
 
-static const struct by_hand {
+static const struct manual_command {
 	const char *option;
-	order (*of)(const struct rf_driver *d);
-	const char *lacks;
-} orders[] = {
-	{"--attach", attach_of, "makes no device"},
-	{"--detach", detach_of, "makes no device"},
-	{"--examine", examine_of, "has nothing to try"},
+	command_fn (*get_handler)(const struct rf_driver *d);
+	const char *unsupported_text;
+} manual_commands[] = {
+	{"--attach", get_attach_command, "makes no device"},
+	{"--detach", get_detach_command, "makes no device"},
+	{"--examine", get_examine_command, "has nothing to try"},
 };
 
-static const struct by_hand *find_order(int argc, char **argv)
+static const struct manual_command *find_manual_command(int argc, char **argv)
 {
-	for (unsigned i = 0; argc > 2 && i < sizeof(orders) / sizeof(*orders); i++)
-		if (!strcmp(argv[1], orders[i].option))
-			return &orders[i];
+	for (unsigned i = 0; argc > 2 && i < sizeof(manual_commands) / sizeof(*manual_commands);
+	     i++)
+		if (!strcmp(argv[1], manual_commands[i].option))
+			return &manual_commands[i];
 	return NULL;
 }
 
-static int by_hand(const struct rf_driver *d, const struct by_hand *what, char *const *params)
+static int run_manual_command(const struct rf_driver *d, const struct manual_command *command,
+			      char *const *params)
 {
-	struct rf_fence_reply r = reply_begin(d);
+	struct rf_fence_reply r = make_driver_reply(d);
 	int rc;
 
-	if (!what->of(d)) {
-		fprintf(stderr, "ringfence-fencer: driver %s %s\n", d->name, what->lacks);
+	if (!command->get_handler(d)) {
+		fprintf(stderr, "ringfence-fencer: driver %s %s\n", d->name,
+			command->unsupported_text);
 		return RF_EXIT_CONFIG;
 	}
-	set_signals(); /* begun is ended: half of it would have to be undone by hand */
-	rc = what->of(d)(params, &r);
+	ignore_signals(); /* begun is ended: half of it would have to be undone by hand */
+	rc = command->get_handler(d)(params, &r);
 	if (*r.text)
 		fprintf(rc ? stderr : stdout, "%s\n", r.text);
-	return exit_code(rc);
+	return errno_to_exit_code(rc);
 }
 
 int main(int argc, char **argv)
 {
-	const struct by_hand *what = find_order(argc, argv);
+	const struct manual_command *command = find_manual_command(argc, argv);
 	const struct rf_driver *d;
 	bool chain;
 	int rc;
 
 	if (argc == 2 && !strcmp(argv[1], "--help")) {
-		usage(stdout);
+		print_fencer_usage(stdout);
 		return 0;
 	}
 	if (argc == 2 && !strcmp(argv[1], "--version")) {
 		puts("ringfence-fencer " RF_VERSION);
 		return 0;
 	}
-	argv += what != NULL;
-	argc -= what != NULL;
+	argv += command != NULL;
+	argc -= command != NULL;
 	chain = argc >= 2 && !strcmp(argv[1], "chain");
 	d = argc >= 2 ? find_driver(argv[1]) : NULL;
 	if (!d && !chain) {
-		usage(stderr);
+		print_fencer_usage(stderr);
 		return 2;
 	}
-	if (what && d)
-		return by_hand(d, what, argv + 2);
-	if (!socket_there()) {
+	if (command && d)
+		return run_manual_command(d, command, argv + 2);
+	if (!has_daemon_socket()) {
 		fprintf(stderr,
 			"ringfence-fencer: descriptor %d is no SOCK_SEQPACKET socket; "
 			"ringfenced starts this program, not people\n",
 			RF_FENCE_FD);
 		return 2;
 	}
-	set_signals();
+	ignore_signals();
 	rc = rf_flusher_start(argv + 2);
 	if (rc) {
 		fprintf(stderr,
@@ -344,7 +347,7 @@ int main(int argc, char **argv)
 			rf_error_text(-rc));
 		return 1;
 	}
-	rc = chain ? rf_chain_run(argv + 2) : run(d, argv + 2);
+	rc = chain ? rf_chain_run(argv + 2) : run_driver(d, argv + 2);
 	rf_flusher_stop();
 	return rc;
 }

@@ -11,28 +11,28 @@
 #include "ringfence/error.h"
 
 #define PARAMS_MAX 64u
-#define DEVICE "device="
-#define CAN_BITS ((1u << RF_FENCE_HOLDS_SHIFT) - 1)
+#define DEVICE_PARAM "device="
+#define CAPABILITY_MASK ((1u << RF_FENCE_HOLDS_SHIFT) - 1)
 
-struct device {
+struct device_instance {
 	void *state;
 	char *params[PARAMS_MAX + 2];
 	char position[24];
 };
 
-struct devices {
-	const struct rf_driver *one;
+struct multi_device {
+	const struct rf_driver *driver;
 	unsigned count;
-	struct device device[RF_DEVICES_MAX];
-	uint64_t granted; /* the epoch that all have been opened for; 0 = none */
-	int events;       /* those of several devices in one descriptor */
+	struct device_instance device[RF_DEVICES_MAX];
+	uint64_t granted_epoch; /* the epoch that all have been opened for; 0 = none */
+	int epoll_fd;           /* those of several devices in one descriptor */
 };
 
 /* ---- parameters ---- */
 
-static bool is_device(const char *param)
+static bool is_device_param(const char *param)
 {
-	return !strncmp(param, DEVICE, strlen(DEVICE));
+	return !strncmp(param, DEVICE_PARAM, strlen(DEVICE_PARAM));
 }
 
 /* At least one: that there is none, the driver says itself. 0: too many, and that is said. */
@@ -41,7 +41,7 @@ static unsigned count_devices(char *const *params, char *err, size_t err_bytes)
 	unsigned count = 0, all = 0;
 
 	for (; params[all]; all++)
-		count += is_device(params[all]);
+		count += is_device_param(params[all]);
 	if (count <= RF_DEVICES_MAX && all <= PARAMS_MAX)
 		return count ? count : 1;
 	snprintf(err, err_bytes, "more than %u devices or %u parameters", RF_DEVICES_MAX,
@@ -50,12 +50,13 @@ static unsigned count_devices(char *const *params, char *err, size_t err_bytes)
 }
 
 /* All but the other devices. */
-static char *const *params_of(struct device *d, unsigned i, char *const *params)
+static char *const *build_device_params(struct device_instance *d, unsigned i,
+					char *const *params)
 {
 	unsigned n = 0, seen = 0;
 
 	for (; *params; params++)
-		if (!is_device(*params) || seen++ == i)
+		if (!is_device_param(*params) || seen++ == i)
 			d->params[n++] = *params;
 	snprintf(d->position, sizeof(d->position), "position=%u", i + 1);
 	d->params[n++] = d->position;
@@ -63,34 +64,35 @@ static char *const *params_of(struct device *d, unsigned i, char *const *params)
 	return d->params;
 }
 
-int rf_devices_order(int (*order)(char *const *params, struct rf_fence_reply *reply),
-		     char *const *params, struct rf_fence_reply *reply)
+int rf_multi_device_run_command(int (*command)(char *const *params,
+					       struct rf_fence_reply *reply),
+				char *const *params, struct rf_fence_reply *reply)
 {
 	unsigned count = count_devices(params, reply->text, sizeof(reply->text));
 	int rc = count ? 0 : -EINVAL;
-	struct device d;
+	struct device_instance d;
 
 	for (unsigned i = 0; i < count && !rc; i++) {
 		if (i)
 			puts(reply->text);
-		rc = order(params_of(&d, i, params), reply);
+		rc = command(build_device_params(&d, i, params), reply);
 	}
 	return rc;
 }
 
 /* ---- beginning and end ---- */
 
-static int listen_to_all(struct devices *all, char *err, size_t err_bytes)
+static int create_device_epoll(struct multi_device *all, char *err, size_t err_bytes)
 {
 	int rc;
 
-	all->events = epoll_create1(EPOLL_CLOEXEC);
-	rc = all->events < 0 ? -errno : 0;
+	all->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	rc = all->epoll_fd < 0 ? -errno : 0;
 	for (unsigned i = 0; i < all->count && !rc; i++) {
 		struct epoll_event in = {.events = EPOLLIN, .data.u32 = i};
 
-		if (epoll_ctl(all->events, EPOLL_CTL_ADD,
-			      all->one->event_fd(all->device[i].state), &in))
+		if (epoll_ctl(all->epoll_fd, EPOLL_CTL_ADD,
+			      all->driver->event_fd(all->device[i].state), &in))
 			rc = -errno;
 	}
 	if (rc)
@@ -99,112 +101,115 @@ static int listen_to_all(struct devices *all, char *err, size_t err_bytes)
 	return rc;
 }
 
-int rf_devices_start(const struct rf_driver *one, void **state, char *const *params, char *err,
-		     size_t err_bytes)
+int rf_multi_device_start(const struct rf_driver *driver, void **state, char *const *params,
+			  char *err, size_t err_bytes)
 {
 	unsigned count = count_devices(params, err, err_bytes);
-	struct devices *all = calloc(1, sizeof(*all));
+	struct multi_device *all = calloc(1, sizeof(*all));
 	int rc = count ? 0 : -EINVAL;
 
 	if (!all)
 		return -ENOMEM;
-	all->one = one;
-	all->events = -1;
+	all->driver = driver;
+	all->epoll_fd = -1;
 	while (all->count < count && !rc) {
-		struct device *d = &all->device[all->count];
+		struct device_instance *d = &all->device[all->count];
 
-		rc = one->start(&d->state, params_of(d, all->count, params), err, err_bytes);
+		rc = driver->start(&d->state, build_device_params(d, all->count, params), err,
+				   err_bytes);
 		all->count += !rc;
 	}
 	if (!rc && count > 1)
-		rc = listen_to_all(all, err, err_bytes);
+		rc = create_device_epoll(all, err, err_bytes);
 	if (rc)
-		rf_devices_stop(all);
+		rf_multi_device_stop(all);
 	else
 		*state = all;
 	return rc;
 }
 
-void rf_devices_begin(void *state)
+void rf_multi_device_begin(void *state)
 {
-	struct devices *all = state;
+	struct multi_device *all = state;
 
 	for (unsigned i = 0; i < all->count; i++)
-		all->one->begin(all->device[i].state);
+		all->driver->begin(all->device[i].state);
 }
 
-void rf_devices_stop(void *state)
+void rf_multi_device_stop(void *state)
 {
-	struct devices *all = state;
+	struct multi_device *all = state;
 
 	for (unsigned i = 0; i < all->count; i++)
-		all->one->stop(all->device[i].state);
-	if (all->events >= 0)
-		close(all->events);
+		all->driver->stop(all->device[i].state);
+	if (all->epoll_fd >= 0)
+		close(all->epoll_fd);
 	free(all);
 }
 
 /* A driver is of use on a device or it is not. Others wait for as long as the slowest device
  * may hold a write (rule HELD). */
-uint32_t rf_devices_able(void *state, char *text, size_t bytes)
+uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes)
 {
-	struct devices *all = state;
+	struct multi_device *all = state;
 	uint32_t bits = 0, holds_s = 0;
 
 	for (unsigned i = 0; i < all->count; i++) {
-		char said[RF_FENCE_TEXT_BYTES] = "";
-		uint32_t can = all->one->able(all->device[i].state, said, sizeof(said));
+		char device_text[RF_FENCE_TEXT_BYTES] = "";
+		uint32_t can = all->driver->get_caps(all->device[i].state, device_text,
+						     sizeof(device_text));
 		bool is_slowest = RF_FENCE_HOLDS_S(can) > holds_s;
 
 		if (is_slowest)
 			holds_s = RF_FENCE_HOLDS_S(can);
 		if (!can ||
 		    (!(bits & RF_FENCE_UNSAFE) && (is_slowest || can & RF_FENCE_UNSAFE)))
-			snprintf(text, bytes, "%s", said);
+			snprintf(text, bytes, "%s", device_text);
 		if (!can)
 			return 0;
-		bits |= can & CAN_BITS;
+		bits |= can & CAPABILITY_MASK;
 	}
 	return bits | holds_s << RF_FENCE_HOLDS_SHIFT;
 }
 
 /* ---- requests ---- */
 
-static void tell_of(const struct devices *all, unsigned i, const struct rf_fence_reply *r,
-		    struct rf_fence_reply *reply)
+static void copy_device_reply(const struct multi_device *all, unsigned i,
+			      const struct rf_fence_reply *r, struct rf_fence_reply *reply)
 {
 	reply->result = r->result;
 	reply->error = r->error;
 	reply->epoch = r->epoch;
 	if (all->count > 1)
-		rf_reply_text(reply, "device %u of %u: %s", i + 1, all->count, r->text);
+		rf_reply_set_text(reply, "device %u of %u: %s", i + 1, all->count, r->text);
 	else
-		rf_reply_text(reply, "%s", r->text);
+		rf_reply_set_text(reply, "%s", r->text);
 }
 
 /*
  * The answer that weighs most is that of all. STALE to a revoke counts as a proof, so there it
- * must not cover a device that has none. The errors of rf_forbids_leading() must reach a
+ * must not cover a device that has none. The errors of rf_error_forbids_leading() must reach a
  * chain, which would else lead with its next fence.
  */
-static unsigned weight(uint32_t verb, const struct rf_fence_reply *r)
+static unsigned get_reply_severity(uint32_t verb, const struct rf_fence_reply *r)
 {
 	if (r->result == RF_FENCE_OK)
 		return 0;
 	if (r->result == RF_FENCE_STALE)
 		return verb == RF_FENCE_REVOKE ? 1 : 4;
-	return rf_forbids_leading(r->error) ? 3 : 2;
+	return rf_error_forbids_leading(r->error) ? 3 : 2;
 }
 
-static void ask(struct devices *all, unsigned i, const struct rf_fence_request *q,
-		struct rf_fence_reply *reply)
+static void serve_device(struct multi_device *all, unsigned i,
+			 const struct rf_fence_request *request, struct rf_fence_reply *reply)
 {
-	struct rf_fence_reply r = {.epoch = q->epoch, .result = RF_FENCE_FAILED};
+	struct rf_fence_reply r = {.epoch = request->epoch, .result = RF_FENCE_FAILED};
 
-	all->one->serve(all->device[i].state, q, &r);
-	if (!i || weight(q->verb, &r) > weight(q->verb, reply))
-		tell_of(all, i, &r, reply);
-	if (q->verb == RF_FENCE_STATUS && r.epoch < reply->epoch)
+	all->driver->serve(all->device[i].state, request, &r);
+	if (!i ||
+	    get_reply_severity(request->verb, &r) > get_reply_severity(request->verb, reply))
+		copy_device_reply(all, i, &r, reply);
+	if (request->verb == RF_FENCE_STATUS && r.epoch < reply->epoch)
 		reply->epoch = r.epoch; /* An epoch counts only if every device has it. */
 	if (__builtin_add_overflow(reply->in_flight, r.in_flight, &reply->in_flight))
 		reply->in_flight = UINT32_MAX;
@@ -215,79 +220,79 @@ static void ask(struct devices *all, unsigned i, const struct rf_fence_request *
 }
 
 /* What the data passes through opens for all devices, or is shut again. */
-static void open_all(struct devices *all, const struct rf_fence_request *q,
-		     struct rf_fence_reply *reply)
+static void grant_all_devices(struct multi_device *all, const struct rf_fence_request *request,
+			      struct rf_fence_reply *reply)
 {
-	struct rf_fence_request back = *q;
-	struct rf_fence_reply unheard = {
+	struct rf_fence_request revoke_request = *request;
+	struct rf_fence_reply ignored_reply = {
 		0}; /* the daemon revokes for itself, to have a proof */
 	unsigned opened;
 
 	for (opened = 0; opened < all->count; opened++) {
-		ask(all, opened, q, reply);
+		serve_device(all, opened, request, reply);
 		if (reply->result != RF_FENCE_OK)
 			break;
 	}
-	all->granted = opened == all->count ? q->epoch : 0;
-	back.verb = RF_FENCE_REVOKE;
-	for (unsigned i = 0; i < opened && !all->granted; i++)
-		ask(all, i, &back, &unheard);
+	all->granted_epoch = opened == all->count ? request->epoch : 0;
+	revoke_request.verb = RF_FENCE_REVOKE;
+	for (unsigned i = 0; i < opened && !all->granted_epoch; i++)
+		serve_device(all, i, &revoke_request, &ignored_reply);
 }
 
-bool rf_devices_prepare(void *state, const struct rf_fence_request *q)
+bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request)
 {
-	struct devices *all = state;
+	struct multi_device *all = state;
 
-	for (unsigned i = 0; all->one->prepare && i < all->count; i++)
-		if (!all->one->prepare(all->device[i].state, q))
+	for (unsigned i = 0; all->driver->prepare && i < all->count; i++)
+		if (!all->driver->prepare(all->device[i].state, request))
 			return false;
 	return true;
 }
 
 /* A device that fails does not keep the others from being shut, renewed, or taken from an
  * older epoch. Who is stale at one takes no further. */
-void rf_devices_serve(void *state, const struct rf_fence_request *q,
-		      struct rf_fence_reply *reply)
+void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
+			   struct rf_fence_reply *reply)
 {
-	struct devices *all = state;
+	struct multi_device *all = state;
 
-	if (q->verb == RF_FENCE_GRANT && q->epoch != all->granted &&
-	    all->one->can & RF_FENCE_CAN_DRAIN) {
-		open_all(all, q, reply);
+	if (request->verb == RF_FENCE_GRANT && request->epoch != all->granted_epoch &&
+	    all->driver->can & RF_FENCE_CAN_DRAIN) {
+		grant_all_devices(all, request, reply);
 		return;
 	}
-	if (q->verb == RF_FENCE_REVOKE)
-		all->granted = 0;
+	if (request->verb == RF_FENCE_REVOKE)
+		all->granted_epoch = 0;
 	if (all->count > 1)
-		rf_devices_prepare(all, q);
+		rf_multi_device_prepare(all, request);
 	for (unsigned i = 0; i < all->count; i++) {
-		ask(all, i, q, reply);
-		if (reply->result == RF_FENCE_STALE && q->verb != RF_FENCE_REVOKE)
+		serve_device(all, i, request, reply);
+		if (reply->result == RF_FENCE_STALE && request->verb != RF_FENCE_REVOKE)
 			return;
 	}
 }
 
 /* ---- events ---- */
 
-int rf_devices_event_fd(void *state)
+int rf_multi_device_event_fd(void *state)
 {
-	struct devices *all = state;
+	struct multi_device *all = state;
 
-	return all->count > 1 ? all->events : all->one->event_fd(all->device[0].state);
+	return all->count > 1 ? all->epoll_fd : all->driver->event_fd(all->device[0].state);
 }
 
 /* One at a time, in turns (epoll_wait(2)): a request does not wait for looks at all of them. */
-bool rf_devices_event(void *state, struct rf_fence_reply *reply)
+bool rf_multi_device_read_event(void *state, struct rf_fence_reply *reply)
 {
-	struct devices *all = state;
+	struct multi_device *all = state;
 	struct rf_fence_reply r;
 	struct epoll_event e = {0};
 
-	if (all->count > 1 && epoll_wait(all->events, &e, 1, 0) != 1)
+	if (all->count > 1 && epoll_wait(all->epoll_fd, &e, 1, 0) != 1)
 		return false;
-	if (!all->one->event(all->device[e.data.u32].state, reply))
+	if (!all->driver->read_event(all->device[e.data.u32].state, reply))
 		return false;
 	r = *reply;
-	tell_of(all, e.data.u32, &r, reply);
+	copy_device_reply(all, e.data.u32, &r, reply);
 	return true;
 }

@@ -14,28 +14,29 @@
 
 #include "driver.h"
 
-/* `one` has all of start, begin, able, serve, event_fd, event and stop. */
-int rf_devices_start(const struct rf_driver *one, void **state, char *const *params, char *err,
-		     size_t err_bytes);
+/* `driver` has all of start, begin, able, serve, event_fd, event and stop. */
+int rf_multi_device_start(const struct rf_driver *driver, void **state, char *const *params,
+			  char *err, size_t err_bytes);
 /* As in struct rf_driver, with that state. */
-void rf_devices_begin(void *state);
-uint32_t rf_devices_able(void *state, char *text, size_t bytes);
-bool rf_devices_prepare(void *state, const struct rf_fence_request *q);
-void rf_devices_serve(void *state, const struct rf_fence_request *q,
-		      struct rf_fence_reply *reply);
-int rf_devices_event_fd(void *state);
-bool rf_devices_event(void *state, struct rf_fence_reply *reply);
-void rf_devices_stop(void *state);
+void rf_multi_device_begin(void *state);
+uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes);
+bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request);
+void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
+			   struct rf_fence_reply *reply);
+int rf_multi_device_event_fd(void *state);
+bool rf_multi_device_read_event(void *state, struct rf_fence_reply *reply);
+void rf_multi_device_stop(void *state);
 
 /* An order by hand, for one device after the other until it fails. What is said of the last is
  * in the reply, of those before it on stdout. */
-int rf_devices_order(int (*order)(char *const *params, struct rf_fence_reply *reply),
-		     char *const *params, struct rf_fence_reply *reply);
+int rf_multi_device_run_command(int (*command)(char *const *params,
+					       struct rf_fence_reply *reply),
+				char *const *params, struct rf_fence_reply *reply);
 
 /* Return true if a failed GRANT with this error rules out leading with another fence of the
  * chain. EBADE means that a reservation rejects this host's writes. EINPROGRESS means that a
  * write of an older epoch is known or suspected to be under way. */
-static inline bool rf_forbids_leading(int error)
+static inline bool rf_error_forbids_leading(int error)
 {
 	return error == EBADE || error == EINPROGRESS;
 }

@@ -27,12 +27,12 @@ static void none_serve(void *state, const struct rf_fence_request *request,
 	if (request->verb == RF_FENCE_EVICT) {
 		reply->result = RF_FENCE_UNSUPPORTED;
 		reply->error = EOPNOTSUPP;
-		rf_reply_text(reply,
-			      "driver none enforces nothing: older writers can still write");
+		rf_reply_set_text(
+			reply, "driver none enforces nothing: older writers can still write");
 		return;
 	}
 	reply->result = RF_FENCE_OK;
-	rf_reply_text(reply, "driver none enforces nothing");
+	rf_reply_set_text(reply, "driver none enforces nothing");
 }
 
 static void none_stop(void *state)

@@ -19,7 +19,7 @@
 
 /* A write error is not a failure here: the page is clean afterwards, and the program that
  * dirtied it gets the error from its own fsync(2). */
-static void write_back(int fd)
+static void write_back_pages(int fd)
 {
 	sync_file_range(fd, 0, 0,
 			SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
@@ -32,7 +32,7 @@ int rf_page_cache_write_back(const char *path)
 
 	if (fd < 0)
 		return -errno;
-	write_back(fd);
+	write_back_pages(fd);
 	close(fd);
 	return 0;
 }
@@ -45,7 +45,7 @@ int rf_page_cache_drop(const char *path)
 		return -errno;
 	rc = ioctl(fd, BLKFLSBUF) ? -errno : 0;
 	if (rc == -EACCES) { /* BLKFLSBUF needs CAP_SYS_ADMIN */
-		write_back(fd);
+		write_back_pages(fd);
 		rc = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	}
 	close(fd);

@@ -8,7 +8,7 @@
 #include "params.h"
 #include "ringfence/limits.h"
 
-static bool take_number(const struct rf_param *p, const char *text)
+static bool parse_number_param(const struct rf_param *p, const char *text)
 {
 	unsigned long v;
 	char *end;
@@ -23,7 +23,7 @@ static bool take_number(const struct rf_param *p, const char *text)
 	return true;
 }
 
-static bool take_uuid(uint8_t *uuid, const char *text)
+static bool parse_uuid_param(uint8_t *uuid, const char *text)
 {
 	if (strlen(text) != 2 * RF_UUID_BYTES ||
 	    strspn(text, "0123456789abcdefABCDEF") != 2 * RF_UUID_BYTES)
@@ -36,51 +36,52 @@ static bool take_uuid(uint8_t *uuid, const char *text)
 	return true;
 }
 
-static bool take(const struct rf_param *p, void *owner, const char *value)
+static bool parse_param_value(const struct rf_param *p, void *ctx, const char *value)
 {
 	if (p->text)
 		return *(*p->text = value);
 	if (p->path)
 		return *(*p->path = value) == '/';
 	if (p->uuid)
-		return take_uuid(p->uuid, value);
+		return parse_uuid_param(p->uuid, value);
 	if (p->number)
-		return take_number(p, value);
-	return !p->take || p->take(owner, value);
+		return parse_number_param(p, value);
+	return !p->parse || p->parse(ctx, value);
 }
 
-static bool take_one(struct rf_param *table, void *owner, const char *param)
+static bool parse_one_param(struct rf_param *table, void *ctx, const char *param)
 {
 	for (struct rf_param *p = table; p->key; p++) {
 		size_t n = strlen(p->key);
 
 		if (!strncmp(param, p->key, n) && param[n] == '=')
-			return p->given = take(p, owner, param + n + 1);
+			return p->given = parse_param_value(p, ctx, param + n + 1);
 	}
 	return false;
 }
 
-static int say_needed(const char *driver, const struct rf_param *table, char *err, size_t bytes)
+static int report_required_params(const char *driver, const struct rf_param *table, char *err,
+				  size_t bytes)
 {
 	int n = snprintf(err, bytes, "driver %s needs", driver);
 
 	for (; table->key; table++)
-		if (table->needed && n >= 0 && (size_t)n < bytes)
+		if (table->required && n >= 0 && (size_t)n < bytes)
 			n += snprintf(err + n, bytes - (size_t)n, " %s=", table->key);
 	return -EINVAL;
 }
 
-int rf_params_take(const char *driver, struct rf_param *table, void *owner, char *const *params,
-		   char *err, size_t err_bytes)
+int rf_params_parse(const char *driver, struct rf_param *table, void *ctx, char *const *params,
+		    char *err, size_t err_bytes)
 {
 	for (; *params; params++)
-		if (!take_one(table, owner, *params)) {
+		if (!parse_one_param(table, ctx, *params)) {
 			snprintf(err, err_bytes, "driver %s: bad parameter %.80s", driver,
 				 *params);
 			return -EINVAL;
 		}
 	for (const struct rf_param *p = table; p->key; p++)
-		if (p->needed && !p->given)
-			return say_needed(driver, table, err, err_bytes);
+		if (p->required && !p->given)
+			return report_required_params(driver, table, err, err_bytes);
 	return 0;
 }

@@ -13,31 +13,31 @@
 static struct request_queue {
 	struct rf_fence_request request[QUEUE_MAX];
 	unsigned count;
-	bool ended; /* no daemon any more */
+	bool at_eof; /* no daemon any more */
 } queue;
 
-static bool request_good(const struct rf_fence_request *r, ssize_t bytes)
+static bool is_valid_request(const struct rf_fence_request *r, ssize_t bytes)
 {
 	return bytes == (ssize_t)sizeof(*r) && r->magic == RF_FENCE_MAGIC &&
 	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_FLUSH;
 }
 
 /* One packet into the queue. false: none was there, or no room. */
-static bool receive(int flags)
+static bool receive_request(int flags)
 {
 	struct rf_fence_request r;
 	ssize_t n;
 
-	if (queue.ended || queue.count == QUEUE_MAX)
+	if (queue.at_eof || queue.count == QUEUE_MAX)
 		return false;
 	n = recv(RF_FENCE_FD, &r, sizeof(r), flags | MSG_TRUNC);
 	if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
 		return false;
 	if (n <= 0) {
-		queue.ended = true;
+		queue.at_eof = true;
 		return false;
 	}
-	if (request_good(&r, n))
+	if (is_valid_request(&r, n))
 		queue.request[queue.count++] = r;
 	else
 		fprintf(stderr,
@@ -47,24 +47,24 @@ static bool receive(int flags)
 	return true;
 }
 
-bool rf_fencer_urgent(void)
+bool rf_fencer_has_urgent_request(void)
 {
 	unsigned i;
 
-	while (receive(MSG_DONTWAIT))
+	while (receive_request(MSG_DONTWAIT))
 		;
 	for (i = 0; i < queue.count; i++)
 		if (queue.request[i].verb == RF_FENCE_REVOKE)
 			return true;
-	return queue.ended;
+	return queue.at_eof;
 }
 
-bool rf_fencer_wanted(void)
+bool rf_fencer_has_request(void)
 {
-	return rf_fencer_urgent() || queue.count;
+	return rf_fencer_has_urgent_request() || queue.count;
 }
 
-void rf_requests_answer(const struct rf_fence_reply *reply)
+void rf_requests_send_reply(const struct rf_fence_reply *reply)
 {
 	ssize_t n;
 
@@ -72,12 +72,12 @@ void rf_requests_answer(const struct rf_fence_reply *reply)
 		n = send(RF_FENCE_FD, reply, sizeof(*reply), MSG_NOSIGNAL);
 	while (n < 0 && errno == EINTR);
 	if (n < 0)
-		queue.ended = true;
+		queue.at_eof = true;
 }
 
-bool rf_requests_next(struct rf_fence_request *r)
+bool rf_requests_dequeue(struct rf_fence_request *r)
 {
-	receive(MSG_DONTWAIT);
+	receive_request(MSG_DONTWAIT);
 	if (!queue.count)
 		return false;
 	*r = queue.request[0];
@@ -86,7 +86,7 @@ bool rf_requests_next(struct rf_fence_request *r)
 	return true;
 }
 
-bool rf_requests_ended(void)
+bool rf_requests_at_eof(void)
 {
-	return queue.ended && !queue.count;
+	return queue.at_eof && !queue.count;
 }

@@ -9,79 +9,79 @@
 #define STACK_BYTES (128u << 10)
 
 struct rf_worker {
-	void (*work)(void *of);
-	void (*end)(void *of);
-	void *of;
-	bool works, dismissed;
+	void (*work)(void *ctx);
+	void (*cleanup)(void *ctx);
+	void *ctx;
+	bool is_busy, should_exit;
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t told = PTHREAD_COND_INITIALIZER; /* the workers */
-static pthread_cond_t rested;                          /* who waits for them */
+static pthread_cond_t work_requested = PTHREAD_COND_INITIALIZER; /* the workers */
+static pthread_cond_t work_completed;                            /* who waits for them */
 static pthread_once_t once = PTHREAD_ONCE_INIT;
-static unsigned rests, rests_seen;
+static unsigned completions, completions_seen;
 
-static void begin(void)
+static void init_completion_cond(void)
 {
 	pthread_condattr_t attr;
 
 	pthread_condattr_init(&attr);
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	pthread_cond_init(&rested, &attr);
+	pthread_cond_init(&work_completed, &attr);
 	pthread_condattr_destroy(&attr);
 }
 
-static void *live(void *who)
+static void *run_worker_thread(void *arg)
 {
-	struct rf_worker *w = who;
+	struct rf_worker *w = arg;
 
 	pthread_mutex_lock(&lock);
 	for (;;) {
-		while (!w->works && !w->dismissed)
-			pthread_cond_wait(&told, &lock);
-		if (!w->works)
+		while (!w->is_busy && !w->should_exit)
+			pthread_cond_wait(&work_requested, &lock);
+		if (!w->is_busy)
 			break;
 		pthread_mutex_unlock(&lock);
-		w->work(w->of);
+		w->work(w->ctx);
 		pthread_mutex_lock(&lock);
-		w->works = false;
-		rests++;
-		pthread_cond_signal(&rested);
+		w->is_busy = false;
+		completions++;
+		pthread_cond_signal(&work_completed);
 	}
 	pthread_mutex_unlock(&lock);
-	w->end(w->of);
+	w->cleanup(w->ctx);
 	free(w);
 	return NULL;
 }
 
-static bool start_thread(struct rf_worker *w)
+static bool start_worker_thread(struct rf_worker *w)
 {
 	sigset_t all, before;
 	pthread_attr_t attr;
 	pthread_t thread;
 	int r;
 
-	pthread_once(&once, begin);
+	pthread_once(&once, init_completion_cond);
 	if (pthread_attr_init(&attr))
 		return false;
 	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
 	pthread_attr_setstacksize(&attr, STACK_BYTES);
 	sigfillset(&all); /* signals are for who waits */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	r = pthread_create(&thread, &attr, live, w);
+	r = pthread_create(&thread, &attr, run_worker_thread, w);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attr);
 	return !r;
 }
 
-struct rf_worker *rf_worker_hire(void (*work)(void *of), void (*end)(void *of), void *of)
+struct rf_worker *rf_worker_create(void (*work)(void *ctx), void (*end)(void *ctx), void *ctx)
 {
 	struct rf_worker *w = calloc(1, sizeof(*w));
 
 	if (!w)
 		return NULL;
-	*w = (struct rf_worker){.work = work, .end = end, .of = of};
-	if (start_thread(w))
+	*w = (struct rf_worker){.work = work, .cleanup = end, .ctx = ctx};
+	if (start_worker_thread(w))
 		return w;
 	free(w);
 	return NULL;
@@ -90,26 +90,26 @@ struct rf_worker *rf_worker_hire(void (*work)(void *of), void (*end)(void *of), 
 void rf_worker_start(struct rf_worker *w)
 {
 	pthread_mutex_lock(&lock);
-	w->works = true;
-	pthread_cond_broadcast(&told);
+	w->is_busy = true;
+	pthread_cond_broadcast(&work_requested);
 	pthread_mutex_unlock(&lock);
 }
 
-bool rf_worker_rests(const struct rf_worker *w)
+bool rf_worker_is_idle(const struct rf_worker *w)
 {
-	bool works;
+	bool is_busy;
 
 	pthread_mutex_lock(&lock);
-	works = w->works;
+	is_busy = w->is_busy;
 	pthread_mutex_unlock(&lock);
-	return !works;
+	return !is_busy;
 }
 
-void rf_worker_dismiss(struct rf_worker *w)
+void rf_worker_destroy(struct rf_worker *w)
 {
 	pthread_mutex_lock(&lock);
-	w->dismissed = true;
-	pthread_cond_broadcast(&told);
+	w->should_exit = true;
+	pthread_cond_broadcast(&work_requested);
 	pthread_mutex_unlock(&lock);
 }
 
@@ -125,8 +125,9 @@ void rf_workers_wait(unsigned ms)
 		end.tv_nsec -= 1000000000;
 	}
 	pthread_mutex_lock(&lock);
-	while (rests == rests_seen && !pthread_cond_timedwait(&rested, &lock, &end))
+	while (completions == completions_seen &&
+	       !pthread_cond_timedwait(&work_completed, &lock, &end))
 		;
-	rests_seen = rests;
+	completions_seen = completions;
 	pthread_mutex_unlock(&lock);
 }

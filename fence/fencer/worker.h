@@ -12,12 +12,12 @@ struct rf_worker;
 
 /* work(of) each time it is started, end(of) when it has been dismissed. NULL: no memory, or
  * no thread to be had. */
-struct rf_worker *rf_worker_hire(void (*work)(void *of), void (*end)(void *of), void *of);
+struct rf_worker *rf_worker_create(void (*work)(void *ctx), void (*end)(void *ctx), void *ctx);
 /* Only who rests can be started. */
 void rf_worker_start(struct rf_worker *w);
-bool rf_worker_rests(const struct rf_worker *w);
+bool rf_worker_is_idle(const struct rf_worker *w);
 /* Ends after what it does now. */
-void rf_worker_dismiss(struct rf_worker *w);
+void rf_worker_destroy(struct rf_worker *w);
 /* Until one has come to rest since the last call, at most so long. */
 void rf_workers_wait(unsigned ms);
 

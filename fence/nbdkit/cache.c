@@ -22,7 +22,7 @@ void rf_cache_init(struct rf_cache *cache)
 
 /* POSIX_FADV_DONTNEED skips pages that are in use (mapping_evict_folio() in mm/truncate.c), so
  * reads on the connections of earlier epochs must wait. */
-static void drop_pages(struct rf_volume *v)
+static void drop_volume_pages(struct rf_volume *v)
 {
 	pthread_rwlock_wrlock(&v->cache.read_lock);
 	for (uint32_t i = 0; i < v->devices; i++)
@@ -41,7 +41,7 @@ void rf_cache_validate(struct rf_volume *v, uint64_t epoch)
 	previous = atomic_load(&cache->epoch);
 	if (previous < epoch) {
 		if (!previous || previous + 1 != epoch)
-			drop_pages(v);
+			drop_volume_pages(v);
 		atomic_store(&cache->epoch, epoch);
 	}
 	pthread_mutex_unlock(&cache->update_lock);

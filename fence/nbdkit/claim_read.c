@@ -9,21 +9,21 @@
 
 #define DISK_READS_MAX 64u
 #define WAIT_MS 3000u
-#define REST_MS 200u /* for the others, once a majority has answered */
+#define MINORITY_WAIT_MS 200u /* for the others, once a majority has answered */
 
 /* One disk's copy of what is needed. */
-struct copy {
+struct disk_result {
 	bool done;
 	int error;
 	enum rf_claim_verdict verdict;
 	struct rf_claim_facts facts;
-	bool moved, slot_good, slot_open;
+	bool may_have_migrated, is_slot_valid, is_slot_open;
 	uint64_t slot_seq;
 };
 
 /* One question to all disks. Owned by its asker and by every reader of a disk:
  * a reader that hangs keeps it alive, and the last one frees it. */
-struct question {
+struct claim_query {
 	struct rf_served_area *served;
 	const struct rf_area *area; /* &served->area */
 	uint32_t volume;
@@ -32,17 +32,18 @@ struct question {
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
 	unsigned refs;
-	struct copy copies[RF_DISKS_MAX];
+	struct disk_result results[RF_DISKS_MAX];
 };
 
-struct reader {
-	struct question *q;
+struct disk_reader {
+	struct claim_query *query;
 	unsigned disk;
 };
 
 /* ---- one disk ---- */
 
-static void judge_slot(const struct question *q, const void *record, struct copy *c)
+static void check_owner_slot(const struct claim_query *q, const void *record,
+			     struct disk_result *c)
 {
 	const struct rf_disk_slot *s = record;
 	uint32_t v = q->volume;
@@ -50,14 +51,14 @@ static void judge_slot(const struct question *q, const void *record, struct copy
 	if (rf_record_check(s, &q->area->super.id, RF_KIND_SLOT, 0, q->owner.node) !=
 	    RF_RECORD_OK)
 		return;
-	c->slot_good = true;
+	c->is_slot_valid = true;
 	c->slot_seq = rf_get64(s->h.seq);
-	c->slot_open = rf_get32(s->state) == RF_SLOT_JOINED &&
-		       rf_get64(s->incarnation) == q->owner.incarnation &&
-		       (s->gate_open[v / 8] >> v % 8 & 1);
+	c->is_slot_open = rf_get32(s->state) == RF_SLOT_JOINED &&
+			  rf_get64(s->incarnation) == q->owner.incarnation &&
+			  (s->gate_open[v / 8] >> v % 8 & 1);
 }
 
-static int read_disk(const struct question *q, uint32_t d, struct copy *c)
+static int read_claim_region(const struct claim_query *q, uint32_t d, struct disk_result *c)
 {
 	const struct rf_area *a = q->area;
 	size_t bytes = rf_claim_region_bytes(&a->super.id);
@@ -71,18 +72,18 @@ static int read_disk(const struct question *q, uint32_t d, struct copy *c)
 		c->verdict = rf_claim_check(buf, &a->super.id, q->volume, q->owner.epoch,
 					    q->owner.node, q->owner.incarnation, &c->facts);
 	/* a seal; or a later area in its place, where nothing of this one is left */
-	c->moved = !rc && c->facts.unreadable &&
-		   (rf_region_sealed(buf, &a->super.id, q->volume) ||
-		    c->facts.unreadable > a->super.id.nodes);
+	c->may_have_migrated = !rc && c->facts.unreadable &&
+			       (rf_region_find_freeze(buf, &a->super.id, q->volume) ||
+				c->facts.unreadable > a->super.id.nodes);
 	if (!rc && q->need_open && q->owner.node >= 1 && q->owner.node <= a->super.id.nodes &&
 	    !rf_area_read(a, d, buf, a->super.sector_bytes,
 			  rf_geo_slot(&a->super, q->owner.node)))
-		judge_slot(q, buf, c);
+		check_owner_slot(q, buf, c);
 	free(buf);
 	return rc;
 }
 
-static void copy_read(const struct question *q, uint32_t path, struct copy *c)
+static void read_disk_result(const struct claim_query *q, uint32_t path, struct disk_result *c)
 {
 	atomic_uint *reading = &q->served->path[path].reading;
 
@@ -93,7 +94,7 @@ static void copy_read(const struct question *q, uint32_t path, struct copy *c)
 
 		/* A new area is read from disk, so it may lack a volume of the old one. */
 		c->error = disk >= 0 && q->volume < q->area->super.volumes
-				   ? read_disk(q, (uint32_t)disk, c)
+				   ? read_claim_region(q, (uint32_t)disk, c)
 				   : -ENODEV;
 	}
 	atomic_fetch_sub(reading, 1);
@@ -101,20 +102,20 @@ static void copy_read(const struct question *q, uint32_t path, struct copy *c)
 
 /* ---- judging what has come in ---- */
 
-struct tally {
+struct claim_tally {
 	unsigned done, superseded, released, owned, other;
 	unsigned slots;
 	bool slot_open;
 };
 
-static struct tally count(const struct question *q)
+static struct claim_tally tally_disk_results(const struct claim_query *q)
 {
-	struct tally t = {0};
+	struct claim_tally t = {0};
 	uint64_t newest = 0;
 	unsigned i;
 
 	for (i = 0; i < q->area->disks.disks; i++) {
-		const struct copy *c = &q->copies[i];
+		const struct disk_result *c = &q->results[i];
 
 		if (!c->done)
 			continue;
@@ -124,44 +125,45 @@ static struct tally count(const struct question *q)
 		t.released += !c->error && c->verdict == RF_CLAIM_RELEASED;
 		t.owned += !c->error && c->verdict == RF_CLAIM_OWNED;
 		t.other += !c->error && c->verdict == RF_CLAIM_OTHER;
-		if (c->error || !c->slot_good)
+		if (c->error || !c->is_slot_valid)
 			continue;
 		if (!t.slots || c->slot_seq > newest) {
 			newest = c->slot_seq;
-			t.slot_open = c->slot_open;
+			t.slot_open = c->is_slot_open;
 		}
 		t.slots++;
 	}
 	return t;
 }
 
-static enum rf_claim_answer answer(const struct question *q, const struct tally *t)
+static enum rf_claim_result decide_claim(const struct claim_query *q,
+					 const struct claim_tally *t)
 {
 	unsigned majority = rf_area_majority(q->area);
 
 	if (t->superseded)
-		return RF_ANSWER_SUPERSEDED;
+		return RF_CLAIM_READ_SUPERSEDED;
 	if (t->released)
-		return RF_ANSWER_RELEASED;
+		return RF_CLAIM_READ_RELEASED;
 	if (t->owned + t->other < majority)
-		return RF_ANSWER_UNREADABLE;
+		return RF_CLAIM_READ_UNREADABLE;
 	if (!t->owned)
-		return RF_ANSWER_OTHER;
+		return RF_CLAIM_READ_OTHER;
 	if (!q->need_open)
-		return RF_ANSWER_OWNED;
+		return RF_CLAIM_READ_OWNED;
 	if (t->slots < majority)
-		return RF_ANSWER_UNREADABLE;
-	return t->slot_open ? RF_ANSWER_OWNED : RF_ANSWER_CLOSED;
+		return RF_CLAIM_READ_UNREADABLE;
+	return t->slot_open ? RF_CLAIM_READ_OWNED : RF_CLAIM_READ_CLOSED;
 }
 
 /* A refusal by proof is final; the rest can change while disks are out. */
-static bool settled(const struct question *q)
+static bool is_query_final(const struct claim_query *q)
 {
-	struct tally t = count(q);
-	enum rf_claim_answer r = answer(q, &t);
+	struct claim_tally t = tally_disk_results(q);
+	enum rf_claim_result r = decide_claim(q, &t);
 
-	return t.done == q->area->disks.disks || r == RF_ANSWER_OWNED ||
-	       r == RF_ANSWER_SUPERSEDED || r == RF_ANSWER_RELEASED;
+	return t.done == q->area->disks.disks || r == RF_CLAIM_READ_OWNED ||
+	       r == RF_CLAIM_READ_SUPERSEDED || r == RF_CLAIM_READ_RELEASED;
 }
 
 /*
@@ -169,30 +171,30 @@ static bool settled(const struct question *q)
  * slot) is durable on a majority, and two of those share a disk: the others can only know of
  * it, too, where a late write has turned one back. They are not waited for as long.
  */
-static bool decidable(const struct question *q)
+static bool has_majority_result(const struct claim_query *q)
 {
-	struct tally t = count(q);
+	struct claim_tally t = tally_disk_results(q);
 
-	return answer(q, &t) != RF_ANSWER_UNREADABLE;
+	return decide_claim(q, &t) != RF_CLAIM_READ_UNREADABLE;
 }
 
-static void report(const struct question *q, struct rf_claim_read *out)
+static void summarize_query(const struct claim_query *q, struct rf_claim_read *out)
 {
-	struct tally t = count(q);
+	struct claim_tally t = tally_disk_results(q);
 	unsigned i;
 
 	memset(out, 0, sizeof(*out));
-	out->answer = answer(q, &t);
+	out->result = decide_claim(q, &t);
 	out->majority = rf_area_majority(q->area);
 	for (i = 0; i < q->area->disks.disks; i++) {
-		const struct copy *c = &q->copies[i];
+		const struct disk_result *c = &q->results[i];
 		const struct rf_claim_facts *f = &c->facts;
 
 		if (!c->done || c->error)
 			continue;
 		out->disks_read++;
-		out->moved |= c->moved;
-		out->disks_whole += !f->unreadable;
+		out->may_have_migrated |= c->may_have_migrated;
+		out->disks_intact += !f->unreadable;
 		if (f->highest_decided > out->highest_decided)
 			out->highest_decided = f->highest_decided;
 		if (f->highest_instance > out->highest_instance)
@@ -208,7 +210,7 @@ static void report(const struct question *q, struct rf_claim_read *out)
 
 /* ---- all disks at once ---- */
 
-static void question_put(struct question *q)
+static void put_claim_query(struct claim_query *q)
 {
 	bool last;
 
@@ -222,55 +224,55 @@ static void question_put(struct question *q)
 	free(q);
 }
 
-static void question_done(struct question *q, unsigned disk, const struct copy *c)
+static void store_disk_result(struct claim_query *q, unsigned disk, const struct disk_result *c)
 {
 	pthread_mutex_lock(&q->lock);
-	q->copies[disk] = *c;
-	q->copies[disk].done = true;
+	q->results[disk] = *c;
+	q->results[disk].done = true;
 	pthread_cond_signal(&q->changed);
 	pthread_mutex_unlock(&q->lock);
 }
 
-static void *reader_run(void *arg)
+static void *run_disk_reader(void *arg)
 {
-	struct reader *r = arg;
-	struct copy c = {0};
+	struct disk_reader *r = arg;
+	struct disk_result c = {0};
 
-	copy_read(r->q, r->disk, &c);
-	question_done(r->q, r->disk, &c);
-	question_put(r->q);
+	read_disk_result(r->query, r->disk, &c);
+	store_disk_result(r->query, r->disk, &c);
+	put_claim_query(r->query);
 	free(r);
 	return NULL;
 }
 
-static void reader_start(struct question *q, unsigned disk)
+static void start_disk_reader(struct claim_query *q, unsigned disk)
 {
-	struct reader *r = malloc(sizeof(*r));
-	struct copy failed = {.error = -EAGAIN, .verdict = RF_CLAIM_UNREADABLE};
+	struct disk_reader *r = malloc(sizeof(*r));
+	struct disk_result failed = {.error = -EAGAIN, .verdict = RF_CLAIM_UNREADABLE};
 	pthread_attr_t attr;
 	pthread_t thread;
 	int rc = ENOMEM;
 
 	if (r) {
-		r->q = q;
+		r->query = q;
 		r->disk = disk;
 		pthread_mutex_lock(&q->lock);
 		q->refs++;
 		pthread_mutex_unlock(&q->lock);
 		pthread_attr_init(&attr);
 		pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-		rc = pthread_create(&thread, &attr, reader_run, r);
+		rc = pthread_create(&thread, &attr, run_disk_reader, r);
 		pthread_attr_destroy(&attr);
 	}
 	if (!rc)
 		return;
-	question_done(q, disk, &failed);
+	store_disk_result(q, disk, &failed);
 	if (r)
-		question_put(q);
+		put_claim_query(q);
 	free(r);
 }
 
-static struct timespec in_ms(unsigned ms)
+static struct timespec make_deadline(unsigned ms)
 {
 	struct timespec t;
 
@@ -281,30 +283,30 @@ static struct timespec in_ms(unsigned ms)
 	return t;
 }
 
-static void ask_all(struct question *q)
+static void query_all_disks(struct claim_query *q)
 {
-	struct timespec until = in_ms(WAIT_MS);
-	bool rest = false;
+	struct timespec until = make_deadline(WAIT_MS);
+	bool has_majority = false;
 	unsigned i;
 	int rc = 0;
 
 	for (i = 0; i < q->area->disks.disks; i++)
-		reader_start(q, i);
+		start_disk_reader(q, i);
 	pthread_mutex_lock(&q->lock);
-	while (!settled(q) && rc != ETIMEDOUT) {
-		if (!rest && decidable(q)) {
-			rest = true;
-			until = in_ms(REST_MS);
+	while (!is_query_final(q) && rc != ETIMEDOUT) {
+		if (!has_majority && has_majority_result(q)) {
+			has_majority = true;
+			until = make_deadline(MINORITY_WAIT_MS);
 		}
 		rc = pthread_cond_timedwait(&q->changed, &q->lock, &until);
 	}
 	pthread_mutex_unlock(&q->lock);
 }
 
-static struct question *question_new(struct rf_served_area *a, uint32_t volume,
-				     const struct rf_owner *o, bool need_open)
+static struct claim_query *create_claim_query(struct rf_served_area *a, uint32_t volume,
+					      const struct rf_owner *o, bool need_open)
 {
-	struct question *q = calloc(1, sizeof(*q));
+	struct claim_query *q = calloc(1, sizeof(*q));
 	pthread_condattr_t attr;
 
 	if (!q)
@@ -326,24 +328,24 @@ static struct question *question_new(struct rf_served_area *a, uint32_t volume,
 void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_owner *o,
 		   bool need_open, struct rf_claim_read *out)
 {
-	struct question *q = question_new(a, volume, o, need_open);
+	struct claim_query *q = create_claim_query(a, volume, o, need_open);
 
 	memset(out, 0, sizeof(*out));
-	out->answer = RF_ANSWER_UNREADABLE;
+	out->result = RF_CLAIM_READ_UNREADABLE;
 	out->majority = rf_area_majority(&a->area);
 	if (!q)
 		return;
-	ask_all(q);
+	query_all_disks(q);
 	pthread_mutex_lock(&q->lock);
-	report(q, out);
+	summarize_query(q, out);
 	pthread_mutex_unlock(&q->lock);
-	question_put(q);
+	put_claim_query(q);
 }
 
-void rf_claim_look(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out)
+void rf_claim_read_facts(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out)
 {
 	/* An epoch that no record can supersede: no early answer, all facts. */
-	const struct rf_owner nobody = {.epoch = UINT64_MAX};
+	const struct rf_owner no_owner = {.epoch = UINT64_MAX};
 
-	rf_claim_read(a, volume, &nobody, false, out);
+	rf_claim_read(a, volume, &no_owner, false, out);
 }

@@ -9,25 +9,25 @@
 #include "served_area.h"
 #include "epoch_lock.h"
 
-enum rf_claim_answer {
-	RF_ANSWER_OWNED = 0,
-	RF_ANSWER_SUPERSEDED,
-	RF_ANSWER_RELEASED,
-	RF_ANSWER_OTHER,      /* decided for another, or not (yet) published */
-	RF_ANSWER_UNREADABLE, /* no majority could be read */
-	RF_ANSWER_CLOSED,     /* owned, but its slot does not say that its gate is open */
+enum rf_claim_result {
+	RF_CLAIM_READ_OWNED = 0,
+	RF_CLAIM_READ_SUPERSEDED,
+	RF_CLAIM_READ_RELEASED,
+	RF_CLAIM_READ_OTHER,      /* decided for another, or not (yet) published */
+	RF_CLAIM_READ_UNREADABLE, /* no majority could be read */
+	RF_CLAIM_READ_CLOSED,     /* owned, but its slot does not say that its gate is open */
 };
 
 struct rf_claim_read {
-	enum rf_claim_answer answer;
+	enum rf_claim_result result;
 	uint64_t highest_decided;  /* over all disks that could be read */
 	uint64_t highest_instance; /* of any ballot, decided or not */
 	struct rf_owner sector;    /* the highest epoch sector */
 	uint32_t sector_state;     /* RF_EPOCH_* of it */
-	bool moved;                /* the area may have a successor */
+	bool may_have_migrated;    /* the area may have a successor */
 	unsigned majority;         /* of the area that was read */
 	unsigned disks_read;
-	unsigned disks_whole; /* of these, with every record of the region readable */
+	unsigned disks_intact; /* of these, with every record of the region readable */
 };
 
 /*
@@ -41,6 +41,6 @@ struct rf_claim_read {
 void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_owner *o,
 		   bool need_open, struct rf_claim_read *out);
 /* The facts alone, for nobody's epoch; from all disks that answer in time. */
-void rf_claim_look(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out);
+void rf_claim_read_facts(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out);
 
 #endif

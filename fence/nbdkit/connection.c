@@ -31,9 +31,9 @@
  */
 
 #define IDLE_S 20
-#define BETWEEN_S 10
+#define PROBE_INTERVAL_S 10
 #define PROBES 4
-#define OPENS 2 /* of one connection: NBD_OPT_INFO, then NBD_OPT_GO */
+#define OPENS_PER_CONNECTION 2 /* of one connection: NBD_OPT_INFO, then NBD_OPT_GO */
 
 bool rf_is_tcp(int fd)
 {
@@ -44,7 +44,7 @@ bool rf_is_tcp(int fd)
 	       protocol == IPPROTO_TCP;
 }
 
-void rf_each_descriptor(void (*call)(int fd))
+void rf_for_each_descriptor(void (*call)(int fd))
 {
 	DIR *fds = opendir("/proc/self/fd");
 	const struct dirent *e;
@@ -57,15 +57,15 @@ void rf_each_descriptor(void (*call)(int fd))
 }
 
 /* Best effort: a kernel that knows less of it keeps a dead connection for longer. */
-static void keep_alive(int fd)
+static void enable_keepalive(int fd)
 {
-	const int on = 1, idle = IDLE_S, between = BETWEEN_S, probes = PROBES;
-	const unsigned unsent_ms = (IDLE_S + BETWEEN_S * PROBES) * 1000;
+	const int on = 1, idle = IDLE_S, interval = PROBE_INTERVAL_S, probes = PROBES;
+	const unsigned unsent_ms = (IDLE_S + PROBE_INTERVAL_S * PROBES) * 1000;
 
 	if (!rf_is_tcp(fd))
 		return;
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &between, sizeof(between));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof(interval));
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof(probes));
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unsent_ms, sizeof(unsent_ms));
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
@@ -77,26 +77,26 @@ static atomic_int early_opens;
 
 /* Of a listening socket tcpi_unacked is the length of its queue (tcp_get_info() in
  * net/ipv4/tcp.c). */
-static void count_early(int fd)
+static void count_early_connections(int fd)
 {
 	struct tcp_info info;
 	socklen_t len = sizeof(info);
 
 	if (!getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) &&
 	    info.tcpi_state == TCP_LISTEN)
-		atomic_fetch_add(&early_opens, OPENS * (int)info.tcpi_unacked);
+		atomic_fetch_add(&early_opens, OPENS_PER_CONNECTION * (int)info.tcpi_unacked);
 }
 
-void rf_keepalive_begin(void)
+void rf_keepalive_init(void)
 {
-	rf_each_descriptor(keep_alive);
-	rf_each_descriptor(count_early);
+	rf_for_each_descriptor(enable_keepalive);
+	rf_for_each_descriptor(count_early_connections);
 }
 
-void rf_keepalive_opened(void)
+void rf_keepalive_on_open(void)
 {
 	if (atomic_load(&early_opens) > 0 && atomic_fetch_sub(&early_opens, 1) > 0)
-		rf_each_descriptor(keep_alive);
+		rf_for_each_descriptor(enable_keepalive);
 }
 
 /* ---- shutdown ---- */
@@ -110,61 +110,61 @@ void rf_keepalive_opened(void)
  * it has no connection in a thread of ours).
  */
 
-#define LONG_S 1000000000u
-#define AGAIN_NS 50000000
+#define FOREVER_S 1000000000u
+#define RETRY_NS 50000000
 
 static pthread_t thread;
-static bool begun;
-static atomic_bool over;
+static bool thread_started;
+static atomic_bool is_unloading;
 
-static bool is_connection(int fd)
+static bool is_client_socket(int fd)
 {
-	int type = 0, listens = 1;
+	int type = 0, is_listening = 1;
 	socklen_t len = sizeof(type);
 
 	return fd > 2 && !getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &len) &&
 	       type == SOCK_STREAM &&
-	       !getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &len) && !listens;
+	       !getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &len) && !is_listening;
 }
 
-static void hang_up(int fd)
+static void shutdown_client_socket(int fd)
 {
-	if (is_connection(fd))
+	if (is_client_socket(fd))
 		shutdown(fd, SHUT_RD);
 }
 
-static void *wait_for_end(void *none)
+static void *run_shutdown_thread(void *unused)
 {
-	const struct timespec again = {.tv_nsec = AGAIN_NS};
+	const struct timespec retry_delay = {.tv_nsec = RETRY_NS};
 
-	while (!nbdkit_nanosleep(LONG_S, 0))
+	while (!nbdkit_nanosleep(FOREVER_S, 0))
 		;
 	if (errno != ESHUTDOWN)
-		return none;
-	while (!atomic_load(&over)) { /* one may have been accepted last */
-		rf_each_descriptor(hang_up);
-		nanosleep(&again, NULL);
+		return unused;
+	while (!atomic_load(&is_unloading)) { /* one may have been accepted last */
+		rf_for_each_descriptor(shutdown_client_socket);
+		nanosleep(&retry_delay, NULL);
 	}
-	return none;
+	return unused;
 }
 
-void rf_farewell_begin(void)
+void rf_shutdown_start_thread(void)
 {
 	sigset_t all, before;
 
 	sigfillset(&all); /* signals are nbdkit's */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	begun = !pthread_create(&thread, NULL, wait_for_end, NULL);
+	thread_started = !pthread_create(&thread, NULL, run_shutdown_thread, NULL);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (!begun)
+	if (!thread_started)
 		nbdkit_error("no thread that ends connections: at SIGTERM this server waits "
 			     "for its clients");
 }
 
-void rf_farewell_end(void)
+void rf_shutdown_stop_thread(void)
 {
-	atomic_store(&over, true);
-	if (begun)
+	atomic_store(&is_unloading, true);
+	if (thread_started)
 		pthread_join(thread, NULL);
-	begun = false;
+	thread_started = false;
 }

@@ -11,51 +11,53 @@
 
 #include "plugin.h"
 
-static int fenced(struct rf_export *e, enum rf_refusal why)
+static int reject_fenced_request(struct rf_export *e, enum rf_refusal why)
 {
 	struct rf_volume *v = e->volume;
 
-	rf_refuse(&v->refused, why, v->name, &e->conn, rf_latch_look(&v->latch).owner.epoch);
+	rf_reject_log(&v->refused, why, v->name, &e->conn,
+		      rf_epoch_lock_get_view(&v->epoch_lock).owner.epoch);
 	return -ESHUTDOWN;
 }
 
-/* Admit a request until leave(). `kind` is the counter to use if the epoch is over. Returns 0
- * or -ESHUTDOWN. */
-static int enter(struct rf_export *e, enum rf_refusal kind)
+/* Admit a request until end_write_request(). `kind` is the counter to use if the epoch is over.
+ * Returns 0 or -ESHUTDOWN. */
+static int begin_write_request(struct rf_export *e, enum rf_refusal kind)
 {
 	struct rf_volume *v = e->volume;
 
 	if (!rf_restart_mark_unsynced(e->target, v, &e->owner))
-		return fenced(e, RF_REFUSE_SYNC);
+		return reject_fenced_request(e, RF_REFUSE_SYNC);
 	rf_cache_validate(v, e->owner.epoch);
-	while (rf_latch_enter(&v->latch, &e->owner)) {
-		if (!rf_durable_error(v->durable) &&
+	while (rf_epoch_lock_enter(&v->epoch_lock, &e->owner)) {
+		if (!rf_sync_get_error(v->sync) &&
 		    rf_writer_is_checked(e, kind != RF_REFUSE_FLUSH)) {
 			atomic_fetch_add_explicit(&v->admitted, 1, memory_order_relaxed);
 			return 0;
 		}
-		rf_latch_leave(&v->latch);
-		if (rf_durable_error(v->durable))
+		rf_epoch_lock_leave(&v->epoch_lock);
+		if (rf_sync_get_error(v->sync))
 			break;
 		if (!rf_writer_check(e))
-			return fenced(e, RF_REFUSE_REPLACED);
+			return reject_fenced_request(e, RF_REFUSE_REPLACED);
 	}
-	return fenced(e, rf_durable_error(v->durable) ? RF_REFUSE_SYNC : kind);
+	return reject_fenced_request(e, rf_sync_get_error(v->sync) ? RF_REFUSE_SYNC : kind);
 }
 
 /* What was lost may be of any request before this one: not an error to try again at. */
-static int leave(struct rf_export *e, int rc)
+static int end_write_request(struct rf_export *e, int rc)
 {
 	struct rf_volume *v = e->volume;
 
-	rf_latch_leave(&v->latch);
-	if (!rc || !rf_durable_error(v->durable))
+	rf_epoch_lock_leave(&v->epoch_lock);
+	if (!rc || !rf_sync_get_error(v->sync))
 		return rc;
-	rf_lost_note(e->target, v);
+	rf_write_loss_report(e->target, v);
 	return -EIO;
 }
 
-static int read_device(const struct rf_device *d, void *buf, uint32_t count, uint64_t offset)
+static int read_volume_device(const struct rf_device *d, void *buf, uint32_t count,
+			      uint64_t offset)
 {
 	uint32_t done = 0;
 
@@ -78,14 +80,14 @@ int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset
 	int rc;
 
 	if (e->target->reads_refused) {
-		struct rf_latch_view view = rf_volume_view(v);
+		struct rf_epoch_lock_view view = rf_volume_get_view(v);
 
-		if (rf_latch_judge(&view, &e->owner) != RF_LATCH_SAME)
-			return fenced(e, RF_REFUSE_READ);
+		if (rf_epoch_lock_compare(&view, &e->owner) != RF_EPOCH_LOCK_SAME)
+			return reject_fenced_request(e, RF_REFUSE_READ);
 	}
 	rf_cache_validate(v, e->owner.epoch);
 	pthread_rwlock_rdlock(&v->cache.read_lock);
-	rc = read_device(e->device, buf, count, offset);
+	rc = read_volume_device(e->device, buf, count, offset);
 	pthread_rwlock_unlock(&v->cache.read_lock);
 	return rc;
 }
@@ -93,47 +95,48 @@ int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset
 int rf_data_write(struct rf_export *e, const void *buf, uint32_t count, uint64_t offset,
 		  bool fua)
 {
-	int rc = enter(e, RF_REFUSE_WRITE);
+	int rc = begin_write_request(e, RF_REFUSE_WRITE);
 
 	if (rc)
 		return rc;
 	offset += e->device->offset_bytes;
-	return leave(e, fua ? rf_durable_write(&e->device->durable, buf, count, offset)
-			    : rf_write_all(e->device->fd, buf, count, offset, 0));
+	return end_write_request(e, fua ? rf_sync_write(&e->device->sync, buf, count, offset)
+					: rf_write_all(e->device->fd, buf, count, offset, 0));
 }
 
 /* Alignment and file system decide whether the kernel can; the caller falls
  * back on plain writes (zero) or on doing nothing (trim). */
-static int allocate(struct rf_export *e, int mode, uint32_t count, uint64_t offset, bool fua)
+static int run_fallocate(struct rf_export *e, int mode, uint32_t count, uint64_t offset,
+			 bool fua)
 {
 	if (fallocate(e->device->fd, mode | FALLOC_FL_KEEP_SIZE,
 		      (off_t)(e->device->offset_bytes + offset), count))
 		return errno == EINVAL || errno == ENOTTY ? -EOPNOTSUPP : -errno;
-	return fua ? rf_durable_sync(&e->device->durable) : 0;
+	return fua ? rf_sync_device(&e->device->sync) : 0;
 }
 
 int rf_data_zero(struct rf_export *e, uint32_t count, uint64_t offset, bool may_trim, bool fua)
 {
 	int mode = may_trim ? FALLOC_FL_PUNCH_HOLE : FALLOC_FL_ZERO_RANGE;
-	int rc = enter(e, RF_REFUSE_ZERO);
+	int rc = begin_write_request(e, RF_REFUSE_ZERO);
 
-	return rc ? rc : leave(e, allocate(e, mode, count, offset, fua));
+	return rc ? rc : end_write_request(e, run_fallocate(e, mode, count, offset, fua));
 }
 
 int rf_data_trim(struct rf_export *e, uint32_t count, uint64_t offset, bool fua)
 {
-	int rc = enter(e, RF_REFUSE_TRIM);
+	int rc = begin_write_request(e, RF_REFUSE_TRIM);
 
 	if (rc)
 		return rc;
-	rc = allocate(e, FALLOC_FL_PUNCH_HOLE, count, offset, fua);
-	return leave(e, rc == -EOPNOTSUPP ? 0 : rc); /* a trim is only advice */
+	rc = run_fallocate(e, FALLOC_FL_PUNCH_HOLE, count, offset, fua);
+	return end_write_request(e, rc == -EOPNOTSUPP ? 0 : rc); /* a trim is only advice */
 }
 
 int rf_data_flush(struct rf_export *e)
 {
 	/* A flush that succeeded would vouch for writes that were refused. */
-	int rc = enter(e, RF_REFUSE_FLUSH);
+	int rc = begin_write_request(e, RF_REFUSE_FLUSH);
 
-	return rc ? rc : leave(e, rf_durable_sync(&e->device->durable));
+	return rc ? rc : end_write_request(e, rf_sync_device(&e->device->sync));
 }

@@ -32,12 +32,12 @@ static bool read_descriptor(const struct rf_area *a, uint32_t number,
 }
 
 /* `ringfence change --volume-remove` appends "(removed:N)". No valid name has a parenthesis. */
-static bool is_removed(const struct rf_volume_desc *desc)
+static bool is_volume_removed(const struct rf_volume_desc *desc)
 {
 	return strchr(desc->name, '(');
 }
 
-static bool has_name(const struct rf_volume_desc *desc, const char *name)
+static bool has_volume_name(const struct rf_volume_desc *desc, const char *name)
 {
 	return !strcmp(desc->name, name) || !strcmp(desc->former_name, name);
 }
@@ -55,10 +55,10 @@ int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volum
 	for (uint32_t n = 0; n < t->initial.area.super.volumes; n++) {
 		if (!known[n].name[0] && !read_descriptor(&t->initial.area, n, &known[n])) {
 			rc = -EIO;
-		} else if (!is_removed(&known[n]) && rf_memory_is_bound(t, v, n)) {
+		} else if (!is_volume_removed(&known[n]) && rf_state_dir_is_bound(t, v, n)) {
 			match = &known[n];
 			break;
-		} else if (!match && has_name(&known[n], v->name)) {
+		} else if (!match && has_volume_name(&known[n], v->name)) {
 			match = &known[n];
 		}
 	}
@@ -66,7 +66,7 @@ int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volum
 		return rc;
 	v->number = (uint32_t)(match - known);
 	*out = *match;
-	if (!has_name(match, v->name))
+	if (!has_volume_name(match, v->name))
 		nbdkit_error("volume %s: the volume was renamed to %s. Change the volume= "
 			     "parameter (serving it under the old name)",
 			     v->name, match->name);
@@ -97,7 +97,7 @@ static enum identity_kind classify_identity(const char *id)
 	return KIND_SERIAL;
 }
 
-static bool is_accepted(const struct rf_target *t, const char *id)
+static bool is_device_accepted(const struct rf_target *t, const char *id)
 {
 	for (unsigned i = 0; i < t->accepted_devices; i++)
 		if (!strcmp(t->accepted_device[i], id))
@@ -113,7 +113,7 @@ bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_vol
 				  int fd, char id[RF_DEVICE_ID_BYTES])
 {
 	rf_device_id(id, fd);
-	return rf_device_is(fd, id, desc->device_id) ||
+	return rf_device_has_id(fd, id, desc->device_id) ||
 	       classify_identity(id) != classify_identity(desc->device_id) ||
-	       is_accepted(t, id);
+	       is_device_accepted(t, id);
 }

@@ -5,7 +5,7 @@
 
 #include "epoch_lock.h"
 
-int rf_latch_init(struct rf_latch *l)
+int rf_epoch_lock_init(struct rf_epoch_lock *l)
 {
 	pthread_rwlockattr_t attr;
 	int rc;
@@ -26,7 +26,7 @@ int rf_latch_init(struct rf_latch *l)
 	return -rc;
 }
 
-void rf_latch_destroy(struct rf_latch *l)
+void rf_epoch_lock_destroy(struct rf_epoch_lock *l)
 {
 	pthread_rwlock_destroy(&l->lock);
 	pthread_mutex_destroy(&l->view_lock);
@@ -37,43 +37,45 @@ bool rf_owner_equal(const struct rf_owner *a, const struct rf_owner *b)
 	return a->epoch == b->epoch && a->node == b->node && a->incarnation == b->incarnation;
 }
 
-enum rf_latch_verdict rf_latch_judge(const struct rf_latch_view *v, const struct rf_owner *o)
+enum rf_epoch_lock_verdict rf_epoch_lock_compare(const struct rf_epoch_lock_view *v,
+						 const struct rf_owner *o)
 {
 	if (o->epoch < v->owner.epoch)
-		return RF_LATCH_STALE;
-	if (o->epoch > v->owner.epoch || v->state == RF_LATCH_IDLE)
-		return RF_LATCH_NEWER;
+		return RF_EPOCH_LOCK_STALE;
+	if (o->epoch > v->owner.epoch || v->state == RF_EPOCH_LOCK_IDLE)
+		return RF_EPOCH_LOCK_NEWER;
 	if (!rf_owner_equal(o, &v->owner))
-		return RF_LATCH_OTHER;
-	return v->state == RF_LATCH_SERVING ? RF_LATCH_SAME : RF_LATCH_OVER;
+		return RF_EPOCH_LOCK_OTHER_OWNER;
+	return v->state == RF_EPOCH_LOCK_SERVING ? RF_EPOCH_LOCK_SAME
+						 : RF_EPOCH_LOCK_ALREADY_ENDED;
 }
 
-bool rf_latch_enter(struct rf_latch *l, const struct rf_owner *o)
+bool rf_epoch_lock_enter(struct rf_epoch_lock *l, const struct rf_owner *o)
 {
 	/* It fails only with more readers than there can be threads; then: no. */
 	if (pthread_rwlock_rdlock(&l->lock))
 		return false;
-	if (l->now.state == RF_LATCH_SERVING && rf_owner_equal(&l->now.owner, o))
+	if (l->current.state == RF_EPOCH_LOCK_SERVING && rf_owner_equal(&l->current.owner, o))
 		return true;
 	pthread_rwlock_unlock(&l->lock);
 	return false;
 }
 
-void rf_latch_leave(struct rf_latch *l)
+void rf_epoch_lock_leave(struct rf_epoch_lock *l)
 {
 	pthread_rwlock_unlock(&l->lock);
 }
 
-void rf_latch_drain(struct rf_latch *l)
+void rf_epoch_lock_drain(struct rf_epoch_lock *l)
 {
 	if (pthread_rwlock_wrlock(&l->lock))
 		abort();
 	pthread_rwlock_unlock(&l->lock);
 }
 
-struct rf_latch_view rf_latch_look(struct rf_latch *l)
+struct rf_epoch_lock_view rf_epoch_lock_get_view(struct rf_epoch_lock *l)
 {
-	struct rf_latch_view v;
+	struct rf_epoch_lock_view v;
 
 	pthread_mutex_lock(&l->view_lock);
 	v = l->view;
@@ -81,65 +83,71 @@ struct rf_latch_view rf_latch_look(struct rf_latch *l)
 	return v;
 }
 
-static void publish(struct rf_latch *l)
+static void publish_epoch_view(struct rf_epoch_lock *l)
 {
 	pthread_mutex_lock(&l->view_lock);
-	l->view = l->now;
+	l->view = l->current;
 	pthread_mutex_unlock(&l->view_lock);
 }
 
-void rf_latch_set(struct rf_latch *l, const struct rf_latch_view *v)
+void rf_epoch_lock_set(struct rf_epoch_lock *l, const struct rf_epoch_lock_view *v)
 {
 	pthread_rwlock_wrlock(&l->lock);
-	l->now = *v;
+	l->current = *v;
 	l->synced = false;
-	publish(l);
+	publish_epoch_view(l);
 	pthread_rwlock_unlock(&l->lock);
 }
 
 /* Older writes are finished; make them durable before anybody is told so. */
-static enum rf_latch_verdict settle(struct rf_latch *l, const struct rf_owner *o,
-				    enum rf_latch_state to, struct rf_durable *d, int *error)
+static enum rf_epoch_lock_verdict sync_and_switch(struct rf_epoch_lock *l,
+						  const struct rf_owner *o,
+						  enum rf_epoch_lock_state to,
+						  struct rf_sync *d, int *error)
 {
 	/* rule SWITCH: behind a drain they are durable already */
-	*error = l->synced ? rf_durable_error(d) : rf_durable_sync_all(d);
-	l->synced = !*error && to == RF_LATCH_ENDED;
+	*error = l->synced ? rf_sync_get_error(d) : rf_sync_all_devices(d);
+	l->synced = !*error && to == RF_EPOCH_LOCK_ENDED;
 	if (*error) {
-		if (l->now.state == RF_LATCH_SERVING)
-			l->now.state = RF_LATCH_ENDED;
+		if (l->current.state == RF_EPOCH_LOCK_SERVING)
+			l->current.state = RF_EPOCH_LOCK_ENDED;
 	} else {
-		l->now.owner = *o;
-		l->now.state = to;
+		l->current.owner = *o;
+		l->current.state = to;
 	}
-	publish(l);
-	return RF_LATCH_SAME;
+	publish_epoch_view(l);
+	return RF_EPOCH_LOCK_SAME;
 }
 
-static enum rf_latch_verdict move_locked(struct rf_latch *l, const struct rf_owner *o,
-					 enum rf_latch_state to, struct rf_durable *d,
-					 int *error)
+static enum rf_epoch_lock_verdict switch_epoch_locked(struct rf_epoch_lock *l,
+						      const struct rf_owner *o,
+						      enum rf_epoch_lock_state to,
+						      struct rf_sync *d, int *error)
 {
-	enum rf_latch_verdict v = rf_latch_judge(&l->now, o);
+	enum rf_epoch_lock_verdict v = rf_epoch_lock_compare(&l->current, o);
 
-	if (v == RF_LATCH_STALE && to == RF_LATCH_ENDED)
-		return RF_LATCH_SAME; /* drained when the newer one was let in */
-	if (v == RF_LATCH_NEWER)
-		return settle(l, o, to, d, error);
-	if ((v == RF_LATCH_SAME || v == RF_LATCH_OVER) && to == RF_LATCH_ENDED)
-		return settle(l, o, to, d, error);
+	if (v == RF_EPOCH_LOCK_STALE && to == RF_EPOCH_LOCK_ENDED)
+		return RF_EPOCH_LOCK_SAME; /* drained when the newer one was let in */
+	if (v == RF_EPOCH_LOCK_NEWER)
+		return sync_and_switch(l, o, to, d, error);
+	if ((v == RF_EPOCH_LOCK_SAME || v == RF_EPOCH_LOCK_ALREADY_ENDED) &&
+	    to == RF_EPOCH_LOCK_ENDED)
+		return sync_and_switch(l, o, to, d, error);
 	return v;
 }
 
-enum rf_latch_verdict rf_latch_move(struct rf_latch *l, const struct rf_owner *o,
-				    enum rf_latch_state to, struct rf_durable *d, int *error)
+enum rf_epoch_lock_verdict rf_epoch_lock_switch(struct rf_epoch_lock *l,
+						const struct rf_owner *o,
+						enum rf_epoch_lock_state to, struct rf_sync *d,
+						int *error)
 {
-	enum rf_latch_verdict v;
+	enum rf_epoch_lock_verdict v;
 
 	*error = 0;
 	atomic_fetch_add(&l->waiting, 1);
 	if (pthread_rwlock_wrlock(&l->lock))
 		abort(); /* no lock, no proof: better no server */
-	v = move_locked(l, o, to, d, error);
+	v = switch_epoch_locked(l, o, to, d, error);
 	pthread_rwlock_unlock(&l->lock);
 	atomic_fetch_sub(&l->waiting, 1);
 	return v;

@@ -28,51 +28,53 @@ struct rf_owner {
 	uint32_t node;
 };
 
-enum rf_latch_state {
-	RF_LATCH_IDLE = 0,
-	RF_LATCH_SERVING,
-	RF_LATCH_ENDED,
+enum rf_epoch_lock_state {
+	RF_EPOCH_LOCK_IDLE = 0,
+	RF_EPOCH_LOCK_SERVING,
+	RF_EPOCH_LOCK_ENDED,
 };
 
-struct rf_latch_view {
-	enum rf_latch_state state;
+struct rf_epoch_lock_view {
+	enum rf_epoch_lock_state state;
 	struct rf_owner owner;
 };
 
-struct rf_latch {
+struct rf_epoch_lock {
 	pthread_rwlock_t lock;
-	struct rf_latch_view now; /* changed on the writer side only */
+	struct rf_epoch_lock_view current; /* changed on the writer side only */
 	bool synced; /* likewise: it ended here, and nothing was let in since the sync */
 	pthread_mutex_t view_lock;
-	struct rf_latch_view view; /* copy for those who must not wait for writes */
-	atomic_uint waiting;       /* changes of epoch that wait for writes */
+	struct rf_epoch_lock_view view; /* copy for those who must not wait for writes */
+	atomic_uint waiting;            /* changes of epoch that wait for writes */
 };
 
-enum rf_latch_verdict {
-	RF_LATCH_SAME,  /* exactly this owner is being served */
-	RF_LATCH_NEWER, /* newer than what is served: the disk must decide */
-	RF_LATCH_STALE, /* a newer epoch rules */
-	RF_LATCH_OTHER, /* this epoch belongs to another node or another incarnation */
-	RF_LATCH_OVER,  /* this epoch of this owner has ended */
+enum rf_epoch_lock_verdict {
+	RF_EPOCH_LOCK_SAME,        /* exactly this owner is being served */
+	RF_EPOCH_LOCK_NEWER,       /* newer than what is served: the disk must decide */
+	RF_EPOCH_LOCK_STALE,       /* a newer epoch rules */
+	RF_EPOCH_LOCK_OTHER_OWNER, /* this epoch belongs to another node or another incarnation
+				    */
+	RF_EPOCH_LOCK_ALREADY_ENDED, /* this epoch of this owner has ended */
 };
 
-int rf_latch_init(struct rf_latch *l);
-void rf_latch_destroy(struct rf_latch *l);
+int rf_epoch_lock_init(struct rf_epoch_lock *l);
+void rf_epoch_lock_destroy(struct rf_epoch_lock *l);
 /* At start only, before anybody connects. */
-void rf_latch_set(struct rf_latch *l, const struct rf_latch_view *v);
+void rf_epoch_lock_set(struct rf_epoch_lock *l, const struct rf_epoch_lock_view *v);
 
 bool rf_owner_equal(const struct rf_owner *a, const struct rf_owner *b);
-enum rf_latch_verdict rf_latch_judge(const struct rf_latch_view *v, const struct rf_owner *o);
+enum rf_epoch_lock_verdict rf_epoch_lock_compare(const struct rf_epoch_lock_view *v,
+						 const struct rf_owner *o);
 
-/* The write path. true: admitted, and no change of epoch until rf_latch_leave. */
-bool rf_latch_enter(struct rf_latch *l, const struct rf_owner *o);
-void rf_latch_leave(struct rf_latch *l);
+/* The write path. true: admitted, and no change of epoch until rf_epoch_lock_leave. */
+bool rf_epoch_lock_enter(struct rf_epoch_lock *l, const struct rf_owner *o);
+void rf_epoch_lock_leave(struct rf_epoch_lock *l);
 
 /* Wait until all requests that were admitted before this call have completed. */
-void rf_latch_drain(struct rf_latch *l);
+void rf_epoch_lock_drain(struct rf_epoch_lock *l);
 
 /* Never waits for a write. */
-struct rf_latch_view rf_latch_look(struct rf_latch *l);
+struct rf_epoch_lock_view rf_epoch_lock_get_view(struct rf_epoch_lock *l);
 
 /*
  * Change to (o, SERVING) or (o, ENDED): waits for all writes in flight, makes them
@@ -82,7 +84,9 @@ struct rf_latch_view rf_latch_look(struct rf_latch *l);
  * what was served has ended then, but o was not taken, nor will be (sync.h).
  * The caller has checked the disk for o when it is newer.
  */
-enum rf_latch_verdict rf_latch_move(struct rf_latch *l, const struct rf_owner *o,
-				    enum rf_latch_state to, struct rf_durable *d, int *error);
+enum rf_epoch_lock_verdict rf_epoch_lock_switch(struct rf_epoch_lock *l,
+						const struct rf_owner *o,
+						enum rf_epoch_lock_state to, struct rf_sync *d,
+						int *error);
 
 #endif

@@ -19,36 +19,36 @@
 
 /* ---- switching and shutting ---- */
 
-static enum rf_refusal refusal_of_answer(enum rf_claim_answer a)
+static enum rf_refusal claim_result_to_refusal(enum rf_claim_result a)
 {
 	switch (a) {
-	case RF_ANSWER_OWNED:
+	case RF_CLAIM_READ_OWNED:
 		return RF_REFUSE_NONE;
-	case RF_ANSWER_SUPERSEDED:
+	case RF_CLAIM_READ_SUPERSEDED:
 		return RF_REFUSE_SUPERSEDED;
-	case RF_ANSWER_RELEASED:
+	case RF_CLAIM_READ_RELEASED:
 		return RF_REFUSE_RELEASED;
-	case RF_ANSWER_OTHER:
+	case RF_CLAIM_READ_OTHER:
 		return RF_REFUSE_NOT_OWNER;
-	case RF_ANSWER_CLOSED:
+	case RF_CLAIM_READ_CLOSED:
 		return RF_REFUSE_CLOSED;
-	case RF_ANSWER_UNREADABLE:
+	case RF_CLAIM_READ_UNREADABLE:
 		break;
 	}
 	return RF_REFUSE_UNREADABLE;
 }
 
-static enum rf_refusal refusal_of_verdict(enum rf_latch_verdict v)
+static enum rf_refusal verdict_to_refusal(enum rf_epoch_lock_verdict v)
 {
 	switch (v) {
-	case RF_LATCH_SAME:
-	case RF_LATCH_NEWER:
+	case RF_EPOCH_LOCK_SAME:
+	case RF_EPOCH_LOCK_NEWER:
 		return RF_REFUSE_NONE;
-	case RF_LATCH_STALE:
+	case RF_EPOCH_LOCK_STALE:
 		return RF_REFUSE_STALE;
-	case RF_LATCH_OVER:
+	case RF_EPOCH_LOCK_ALREADY_ENDED:
 		return RF_REFUSE_ENDED;
-	case RF_LATCH_OTHER:
+	case RF_EPOCH_LOCK_OTHER_OWNER:
 		break;
 	}
 	return RF_REFUSE_OTHER;
@@ -62,26 +62,28 @@ static uint64_t now_us(void)
 	return (uint64_t)ts.tv_sec * 1000000 + (uint64_t)ts.tv_nsec / 1000;
 }
 
-static enum rf_refusal move(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
-			    enum rf_latch_state to)
+static enum rf_refusal switch_volume_epoch(struct rf_target *t, struct rf_volume *v,
+					   const struct rf_owner *o,
+					   enum rf_epoch_lock_state to)
 {
 	uint64_t start = now_us();
 	int error;
-	enum rf_latch_verdict verdict = rf_latch_move(&v->latch, o, to, v->durable, &error);
+	enum rf_epoch_lock_verdict verdict =
+		rf_epoch_lock_switch(&v->epoch_lock, o, to, v->sync, &error);
 
 	if (error) {
-		rf_lost_note(t, v);
+		rf_write_loss_report(t, v);
 		return RF_REFUSE_SYNC;
 	}
-	if (verdict == RF_LATCH_SAME || verdict == RF_LATCH_NEWER)
+	if (verdict == RF_EPOCH_LOCK_SAME || verdict == RF_EPOCH_LOCK_NEWER)
 		atomic_store(&v->last_switch_us, now_us() - start);
-	return refusal_of_verdict(verdict);
+	return verdict_to_refusal(verdict);
 }
 
-static bool remember_shut(const struct rf_target *t, const struct rf_volume *v,
-			  const struct rf_owner *o)
+static bool record_closed_epoch(const struct rf_target *t, const struct rf_volume *v,
+				const struct rf_owner *o)
 {
-	int rc = rf_memory_write(t, v, RF_MEMORY_SHUT, o, 0);
+	int rc = rf_state_dir_write(t, v, RF_STATE_DIR_CLOSED, o, 0);
 
 	if (rc)
 		nbdkit_error("volume %s: cannot remember epoch %" PRIu64
@@ -92,54 +94,57 @@ static bool remember_shut(const struct rf_target *t, const struct rf_volume *v,
 
 /* Another epoch, or another owner of it, rules here. That the disk names this one all the
  * same can only be when it went back, or is another: the target does not follow it. */
-static enum rf_refusal overruled(struct rf_target *t, struct rf_volume *v,
-				 const struct rf_owner *o, enum rf_latch_verdict verdict)
+static enum rf_refusal classify_stale_epoch(struct rf_target *t, struct rf_volume *v,
+					    const struct rf_owner *o,
+					    enum rf_epoch_lock_verdict verdict)
 {
 	struct rf_claim_read r;
 
-	rf_claim_now(t, v->number, o, false, &r);
-	return r.answer == RF_ANSWER_OWNED ? RF_REFUSE_BEHIND : refusal_of_verdict(verdict);
+	rf_migrate_read_claim(t, v->number, o, false, &r);
+	return r.result == RF_CLAIM_READ_OWNED ? RF_REFUSE_DISK_ROLLBACK
+					       : verdict_to_refusal(verdict);
 }
 
 /* Rule SWITCH: the first connection of a newer epoch does, after the disk agreed. */
-static enum rf_refusal open_data(struct rf_target *t, struct rf_volume *v,
-				 const struct rf_owner *o)
+static enum rf_refusal open_data_export(struct rf_target *t, struct rf_volume *v,
+					const struct rf_owner *o)
 {
-	struct rf_latch_view view = rf_volume_view(v);
-	enum rf_latch_verdict verdict = rf_latch_judge(&view, o);
+	struct rf_epoch_lock_view view = rf_volume_get_view(v);
+	enum rf_epoch_lock_verdict verdict = rf_epoch_lock_compare(&view, o);
 	struct rf_claim_read r;
 	enum rf_refusal why;
 
-	if (verdict == RF_LATCH_STALE || (verdict == RF_LATCH_OTHER && view.owner.node))
-		return overruled(t, v, o, verdict);
-	if (rf_durable_error(v->durable))
+	if (verdict == RF_EPOCH_LOCK_STALE ||
+	    (verdict == RF_EPOCH_LOCK_OTHER_OWNER && view.owner.node))
+		return classify_stale_epoch(t, v, o, verdict);
+	if (rf_sync_get_error(v->sync))
 		return RF_REFUSE_SYNC;
-	if (verdict != RF_LATCH_NEWER)
-		return refusal_of_verdict(verdict);
-	rf_volume_ask(t, v, o, &r);
-	if (r.answer != RF_ANSWER_OWNED)
-		return refusal_of_answer(r.answer);
+	if (verdict != RF_EPOCH_LOCK_NEWER)
+		return verdict_to_refusal(verdict);
+	rf_volume_check_claim(t, v, o, &r);
+	if (r.result != RF_CLAIM_READ_OWNED)
+		return claim_result_to_refusal(r.result);
 	/* The owner's fencer finds the epoch ended, and the nodes elect again. */
 	if (!rf_restart_allows_epoch(t, v, o->epoch))
 		return rf_volume_end_epoch(t, v, o) ? RF_REFUSE_ENDED : RF_REFUSE_SYNC;
-	why = move(t, v, o, RF_LATCH_SERVING);
+	why = switch_volume_epoch(t, v, o, RF_EPOCH_LOCK_SERVING);
 	if (why == RF_REFUSE_NONE)
 		atomic_fetch_add(&v->switches, 1);
 	return why;
 }
 
-struct note {
+struct close_record {
 	const struct rf_target *target;
 	const struct rf_volume *volume;
 	const struct rf_owner *owner;
 	bool written;
 };
 
-static void *note_shut(void *note)
+static void *write_close_record(void *arg)
 {
-	struct note *n = note;
+	struct close_record *n = arg;
 
-	n->written = remember_shut(n->target, n->volume, n->owner);
+	n->written = record_closed_epoch(n->target, n->volume, n->owner);
 	return NULL;
 }
 
@@ -147,19 +152,20 @@ static void *note_shut(void *note)
  * The epoch that is served is remembered as shut while its data is synced: every handover waits
  * for both. A server that ends between the two syncs when it is asked again.
  */
-static enum rf_refusal end_epoch(struct rf_target *t, struct rf_volume *v,
-				 const struct rf_owner *o, bool served)
+static enum rf_refusal close_volume_epoch(struct rf_target *t, struct rf_volume *v,
+					  const struct rf_owner *o, bool served)
 {
-	struct note n = {t, v, o, true};
+	struct close_record n = {t, v, o, true};
 	pthread_t thread;
-	bool beside = served && t->state_dir && !pthread_create(&thread, NULL, note_shut, &n);
-	enum rf_refusal why = move(t, v, o, RF_LATCH_ENDED);
-	struct rf_latch_view view = rf_latch_look(&v->latch);
+	bool is_parallel = served && t->state_dir &&
+			   !pthread_create(&thread, NULL, write_close_record, &n);
+	enum rf_refusal why = switch_volume_epoch(t, v, o, RF_EPOCH_LOCK_ENDED);
+	struct rf_epoch_lock_view view = rf_epoch_lock_get_view(&v->epoch_lock);
 
-	if (beside)
+	if (is_parallel)
 		pthread_join(thread, NULL);
 	else if (why == RF_REFUSE_NONE && rf_owner_equal(&view.owner, o))
-		note_shut(&n);
+		write_close_record(&n);
 	return why == RF_REFUSE_NONE && !n.written ? RF_REFUSE_SYNC : why;
 }
 
@@ -169,32 +175,33 @@ static enum rf_refusal end_epoch(struct rf_target *t, struct rf_volume *v,
  * one that its owner owned, or nobody could trust the latch's epoch. One that
  * the disk calls superseded can never be let in: nothing to do.
  */
-static enum rf_refusal open_shut(struct rf_target *t, struct rf_volume *v,
-				 const struct rf_owner *o)
+static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *v,
+					 const struct rf_owner *o)
 {
-	struct rf_latch_view view = rf_volume_view(v);
+	struct rf_epoch_lock_view view = rf_volume_get_view(v);
 	struct rf_claim_read r;
 	enum rf_refusal why;
 
-	if (rf_latch_judge(&view, o) == RF_LATCH_NEWER) {
-		rf_claim_now(t, v->number, o, false, &r);
-		if (r.answer == RF_ANSWER_SUPERSEDED)
+	if (rf_epoch_lock_compare(&view, o) == RF_EPOCH_LOCK_NEWER) {
+		rf_migrate_read_claim(t, v->number, o, false, &r);
+		if (r.result == RF_CLAIM_READ_SUPERSEDED)
 			return RF_REFUSE_NONE;
-		if (r.answer != RF_ANSWER_OWNED && r.answer != RF_ANSWER_RELEASED)
-			return refusal_of_answer(r.answer);
+		if (r.result != RF_CLAIM_READ_OWNED && r.result != RF_CLAIM_READ_RELEASED)
+			return claim_result_to_refusal(r.result);
 		/* What was lost is of older ones: of this one nothing was ever let in. */
-		if (rf_durable_error(v->durable))
-			return remember_shut(t, v, o) ? RF_REFUSE_NONE : RF_REFUSE_SYNC;
+		if (rf_sync_get_error(v->sync))
+			return record_closed_epoch(t, v, o) ? RF_REFUSE_NONE : RF_REFUSE_SYNC;
 	}
-	why = end_epoch(t, v, o, rf_latch_judge(&view, o) == RF_LATCH_SAME);
+	why = close_volume_epoch(t, v, o,
+				 rf_epoch_lock_compare(&view, o) == RF_EPOCH_LOCK_SAME);
 	if (why == RF_REFUSE_NONE)
-		atomic_fetch_add(&v->shuts, 1);
+		atomic_fetch_add(&v->closes, 1);
 	return why;
 }
 
 /* ---- opening ---- */
 
-static struct rf_volume *find_volume(struct rf_target *t, uint32_t number)
+static struct rf_volume *find_served_volume(struct rf_target *t, uint32_t number)
 {
 	unsigned i;
 
@@ -215,19 +222,19 @@ static bool bind_quorum_disk(struct rf_export *e, struct rf_served_area *a, uint
 static enum rf_refusal bind_export(struct rf_target *t, struct rf_export *e, uint32_t device)
 {
 	const struct rf_conn *c = &e->conn;
-	struct rf_served_area *a = rf_area_now(t);
+	struct rf_served_area *a = rf_migrate_current_area(t);
 
 	if (memcmp(c->area, rf_super_origin(&a->area.super), RF_UUID_BYTES))
 		return RF_REFUSE_AREA;
 	if (c->node > a->area.super.id.nodes)
-		rf_area_renew(t);
-	a = rf_area_now(t);
+		rf_migrate_refresh_area(t);
+	a = rf_migrate_current_area(t);
 	e->area = &a->area;
 	if (c->node > a->area.super.id.nodes)
 		return RF_REFUSE_NODE;
 	if (c->kind == RF_CONN_QUORUM)
 		return bind_quorum_disk(e, a, c->volume) ? RF_REFUSE_NONE : RF_REFUSE_VOLUME;
-	e->volume = find_volume(t, c->volume);
+	e->volume = find_served_volume(t, c->volume);
 	if (!e->volume || device > e->volume->devices)
 		return RF_REFUSE_VOLUME;
 	e->device = &e->volume->device[device - 1];
@@ -236,31 +243,31 @@ static enum rf_refusal bind_export(struct rf_target *t, struct rf_export *e, uin
 	return RF_REFUSE_NONE;
 }
 
-static enum rf_refusal admit(struct rf_target *t, struct rf_export *e, uint32_t device)
+static enum rf_refusal admit_export(struct rf_target *t, struct rf_export *e, uint32_t device)
 {
 	enum rf_refusal why = bind_export(t, e, device);
 
 	if (why != RF_REFUSE_NONE)
 		return why;
 	if (e->conn.kind == RF_CONN_DATA)
-		return open_data(t, e->volume, &e->owner);
+		return open_data_export(t, e->volume, &e->owner);
 	if (e->conn.kind == RF_CONN_SHUT)
-		return open_shut(t, e->volume, &e->owner);
+		return open_close_export(t, e->volume, &e->owner);
 	return RF_REFUSE_NONE;
 }
 
-static void refuse_open(struct rf_target *t, struct rf_export *e, enum rf_refusal why)
+static void log_rejected_open(struct rf_target *t, struct rf_export *e, enum rf_refusal why)
 {
 	struct rf_volume *v = e->volume;
 
 	if (v)
-		rf_refuse(&v->refused, why, v->name, &e->conn,
-			  rf_latch_look(&v->latch).owner.epoch);
+		rf_reject_log(&v->refused, why, v->name, &e->conn,
+			      rf_epoch_lock_get_view(&v->epoch_lock).owner.epoch);
 	else
-		rf_refuse(&t->refused, why, NULL, &e->conn, 0);
+		rf_reject_log(&t->refused, why, NULL, &e->conn, 0);
 }
 
-static enum rf_refusal refusal_of_parse(int rc)
+static enum rf_refusal parse_error_to_refusal(int rc)
 {
 	if (rc == -ENOKEY)
 		return RF_REFUSE_KEY;
@@ -269,7 +276,7 @@ static enum rf_refusal refusal_of_parse(int rc)
 
 /* Takes `.N` off a name, and returns N; 1 where there is none. It need not be signed: who owns
  * an epoch owns all devices. A signature is longer than any N. */
-static uint32_t cut_device(char *name)
+static uint32_t strip_device_suffix(char *name)
 {
 	char *dot = strrchr(name, '.');
 	size_t digits = dot ? strspn(dot + 1, "0123456789") : 0;
@@ -294,17 +301,17 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 	}
 	e->target = t;
 	snprintf(signed_name, sizeof(signed_name), "%s", name ? name : "");
-	device = cut_device(signed_name);
-	rc = rf_key_file_judge(t, signed_name, &e->conn);
+	device = strip_device_suffix(signed_name);
+	rc = rf_key_file_verify_name(t, signed_name, &e->conn);
 	if (rc) {
-		rf_refuse(&t->refused, refusal_of_parse(rc), NULL, NULL, 0);
+		rf_reject_log(&t->refused, parse_error_to_refusal(rc), NULL, NULL, 0);
 		free(e);
 		return NULL;
 	}
 	e->owner = (struct rf_owner){e->conn.epoch, e->conn.incarnation, e->conn.node};
-	why = admit(t, e, device);
+	why = admit_export(t, e, device);
 	if (why != RF_REFUSE_NONE) {
-		refuse_open(t, e, why);
+		log_rejected_open(t, e, why);
 		free(e);
 		return NULL;
 	}

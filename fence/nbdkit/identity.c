@@ -58,7 +58,7 @@ static int hash_file(crypto_generichash_state *hash, const char *path, bool with
  * directory. Returns 0, also if another server created the file first, or -errno. */
 static int create_seed(const char *directory, const char *path)
 {
-	char temp[RF_MEMORY_PATH_BYTES + 8], text[2 * SEED_BYTES + 1];
+	char temp[RF_STATE_DIR_PATH_BYTES + 8], text[2 * SEED_BYTES + 1];
 	unsigned char seed[SEED_BYTES];
 	int fd, rc;
 
@@ -80,7 +80,7 @@ static int create_seed(const char *directory, const char *path)
 /* Add the seed file to the hash, and create it if necessary. Returns false if there is none. */
 static bool hash_seed(crypto_generichash_state *hash, const char *directory)
 {
-	char path[RF_MEMORY_PATH_BYTES];
+	char path[RF_STATE_DIR_PATH_BYTES];
 	int rc;
 
 	if (!directory)
@@ -112,7 +112,7 @@ uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v)
 	hash_file(&hash, "/etc/machine-id", false);
 	hash_file(&hash, "/sys/class/dmi/id/product_uuid", false);
 	if (!hash_seed(&hash, t->state_dir)) {
-		hash_text(&hash, uname(&host) ? "" : rf_shown(host.nodename));
+		hash_text(&hash, uname(&host) ? "" : rf_utf8_make_printable(host.nodename));
 		hash_text(&hash, v->path);
 	}
 	crypto_generichash_final(&hash, (void *)digest, sizeof(digest));

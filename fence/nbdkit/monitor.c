@@ -24,15 +24,15 @@ static atomic_bool should_stop;
 static pthread_mutex_t stop_lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t stop_requested = PTHREAD_COND_INITIALIZER;
 
-static void check_volume(struct rf_target *t, struct rf_volume *v)
+static void check_volume_claim(struct rf_target *t, struct rf_volume *v)
 {
-	struct rf_latch_view view = rf_volume_view(v);
+	struct rf_epoch_lock_view view = rf_volume_get_view(v);
 	struct rf_claim_read claim;
 
-	if (view.state != RF_LATCH_SERVING || !atomic_load(&v->connections))
+	if (view.state != RF_EPOCH_LOCK_SERVING || !atomic_load(&v->connections))
 		return;
-	rf_claim_now(t, v->number, &view.owner, false, &claim);
-	if (claim.answer == RF_ANSWER_SUPERSEDED || claim.answer == RF_ANSWER_RELEASED)
+	rf_migrate_read_claim(t, v->number, &view.owner, false, &claim);
+	if (claim.result == RF_CLAIM_READ_SUPERSEDED || claim.result == RF_CLAIM_READ_RELEASED)
 		rf_volume_end_epoch(t, v, &view.owner);
 }
 
@@ -51,13 +51,13 @@ static bool wait_interval(void)
 	return !atomic_load(&should_stop);
 }
 
-static void *run_monitor(void *target)
+static void *run_claim_monitor(void *target)
 {
 	struct rf_target *t = target;
 
 	while (wait_interval())
 		for (unsigned i = 0; i < t->volumes && !atomic_load(&should_stop); i++)
-			check_volume(t, &t->volume[i]);
+			check_volume_claim(t, &t->volume[i]);
 	return NULL;
 }
 
@@ -68,7 +68,7 @@ int rf_monitor_start(struct rf_target *t)
 
 	sigfillset(&all); /* nbdkit handles the signals */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	rc = pthread_create(&thread, NULL, run_monitor, t);
+	rc = pthread_create(&thread, NULL, run_claim_monitor, t);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	is_running = !rc;
 	if (rc)

@@ -17,20 +17,20 @@
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 
 static struct rf_target target;
-static pid_t starter; /* who read the disks before it served */
+static pid_t initial_pid; /* who read the disks before it served */
 
 /* ---- parameters ---- */
 
 /* What exists under the whole text is one device, with a comma in its name. */
-static int add_devices(struct rf_volume *v, const char *paths)
+static int add_volume_devices(struct rf_volume *v, const char *paths)
 {
-	const char *between = access(paths, F_OK) == 0 ? "" : ",";
+	const char *separator = access(paths, F_OK) == 0 ? "" : ",";
 
 	v->device = calloc(RF_DEVICES_MAX, sizeof(*v->device));
 	while (v->device && v->devices < RF_DEVICES_MAX) {
-		size_t len = strcspn(paths, between);
-		const char *one = nbdkit_strndup_intern(paths, len);
-		char *path = one && len ? nbdkit_absolute_path(one) : NULL;
+		size_t len = strcspn(paths, separator);
+		const char *item = nbdkit_strndup_intern(paths, len);
+		char *path = item && len ? nbdkit_absolute_path(item) : NULL;
 
 		if (!path)
 			break;
@@ -44,7 +44,7 @@ static int add_devices(struct rf_volume *v, const char *paths)
 	return -1;
 }
 
-static int add_volume(const char *value)
+static int parse_volume_param(const char *value)
 {
 	const char *colon = strchr(value, ':');
 	struct rf_volume *grown, *v;
@@ -68,20 +68,20 @@ static int add_volume(const char *value)
 	memset(v, 0, sizeof(*v));
 	v->name = nbdkit_strndup_intern(value, (size_t)(colon - value));
 	v->path = nbdkit_absolute_path(colon + 1);
-	return v->name && v->path ? add_devices(v, colon + 1) : -1;
+	return v->name && v->path ? add_volume_devices(v, colon + 1) : -1;
 }
 
-static int add_area(const char *value)
+static int parse_area_param(const char *value)
 {
 	char err[512];
 
 	while (*value) {
 		size_t len = strcspn(value, ",");
-		char *one = strndup(value, len);
-		char *path = one && len ? nbdkit_absolute_path(one) : NULL;
+		char *item = strndup(value, len);
+		char *path = item && len ? nbdkit_absolute_path(item) : NULL;
 		int rc;
 
-		free(one);
+		free(item);
 		if (!path) {
 			nbdkit_error("area: empty path; expected PATH[,PATH…]");
 			return -1;
@@ -130,9 +130,9 @@ static int accept_device(const char *value)
 static int plugin_config(const char *key, const char *value)
 {
 	if (!strcmp(key, "volume"))
-		return add_volume(value);
+		return parse_volume_param(value);
 	if (!strcmp(key, "area"))
-		return add_area(value);
+		return parse_area_param(value);
 	if (!strcmp(key, "reads"))
 		return set_reads(value);
 	if (!strcmp(key, "writers"))
@@ -166,7 +166,7 @@ static int plugin_config_complete(void)
 /* ---- start ---- */
 
 /* Each volume needs some of them (sync.h), each connection one. */
-static void allow_files(void)
+static void raise_nofile_limit(void)
 {
 	struct rlimit r;
 
@@ -180,9 +180,9 @@ static int plugin_get_ready(void)
 {
 	char err[512] = "";
 
-	starter = getpid();
-	allow_files();
-	if (rf_memory_open(&target, err, sizeof(err))) {
+	initial_pid = getpid();
+	raise_nofile_limit();
+	if (rf_state_dir_open(&target, err, sizeof(err))) {
 		nbdkit_error("%s", err);
 		return -1;
 	}
@@ -199,12 +199,12 @@ static int plugin_get_ready(void)
 /* Without -f it is another process, with -u another user. */
 static int plugin_after_fork(void)
 {
-	if (getpid() != starter)
+	if (getpid() != initial_pid)
 		rf_served_reset_locks(&target.initial);
-	if (rf_key_file_settle(&target))
+	if (rf_key_file_after_fork(&target))
 		return -1;
-	rf_keepalive_begin();
-	rf_farewell_begin();
+	rf_keepalive_init();
+	rf_shutdown_start_thread();
 	return rf_monitor_start(&target);
 }
 
@@ -220,7 +220,7 @@ static void plugin_unload(void)
 	unsigned i;
 
 	rf_monitor_stop();
-	rf_farewell_end();
+	rf_shutdown_stop_thread();
 	for (i = 0; i < target.volumes; i++)
 		rf_volume_stop(&target.volume[i]);
 	rf_area_close(&target.initial.area);
@@ -235,7 +235,7 @@ static void plugin_unload(void)
 static void *plugin_open(int readonly)
 {
 	(void)readonly;
-	rf_keepalive_opened();
+	rf_keepalive_on_open();
 	return rf_export_open(&target, nbdkit_export_name());
 }
 
@@ -282,7 +282,7 @@ static const char *plugin_export_description(void *handle)
 	}
 	if (e->conn.kind != RF_CONN_STAT)
 		return NULL;
-	return nbdkit_strndup_intern(text, rf_stat_text(&target, e->volume, &e->owner, text));
+	return nbdkit_strndup_intern(text, rf_stat_format(&target, e->volume, &e->owner, text));
 }
 
 static int plugin_block_size(void *handle, uint32_t *minimum, uint32_t *preferred,
@@ -299,7 +299,7 @@ static int plugin_block_size(void *handle, uint32_t *minimum, uint32_t *preferre
 	return 0;
 }
 
-static bool is_data(const void *handle)
+static bool is_data_export(const void *handle)
 {
 	return ((const struct rf_export *)handle)->conn.kind == RF_CONN_DATA;
 }
@@ -308,7 +308,7 @@ static int plugin_can_write(void *handle)
 {
 	const struct rf_export *e = handle;
 
-	return is_data(e) ||
+	return is_data_export(e) ||
 	       (e->conn.kind == RF_CONN_QUORUM && !e->area->is_read_only[e->disk]);
 }
 
@@ -319,7 +319,7 @@ static int plugin_can_flush(void *handle)
 
 static int plugin_can_trim(void *handle)
 {
-	return is_data(handle);
+	return is_data_export(handle);
 }
 
 static int plugin_can_fua(void *handle)
@@ -331,12 +331,12 @@ static int plugin_can_fua(void *handle)
 /* All connections share one page cache: a flush or FUA on one is seen by all. */
 static int plugin_can_multi_conn(void *handle)
 {
-	return !target.is_single_writer || !is_data(handle);
+	return !target.is_single_writer || !is_data_export(handle);
 }
 
 /* ---- requests ---- */
 
-static int finish(int rc)
+static int finish_nbd_request(int rc)
 {
 	if (!rc)
 		return 0;
@@ -344,11 +344,11 @@ static int finish(int rc)
 	return -1;
 }
 
-static int read_stat(struct rf_export *e, void *buf, uint32_t count, uint64_t offset)
+static int read_stat_text(struct rf_export *e, void *buf, uint32_t count, uint64_t offset)
 {
 	char text[RF_STAT_BYTES];
 
-	rf_stat_text(&target, e->volume, &e->owner, text);
+	rf_stat_format(&target, e->volume, &e->owner, text);
 	memcpy(buf, text + offset, count);
 	return 0;
 }
@@ -361,31 +361,31 @@ static int plugin_pread(void *handle, void *buf, uint32_t count, uint64_t offset
 	(void)flags;
 	switch (e->conn.kind) {
 	case RF_CONN_DATA:
-		return finish(rf_data_read(e, buf, count, offset));
+		return finish_nbd_request(rf_data_read(e, buf, count, offset));
 	case RF_CONN_QUORUM:
-		return finish(rf_quorum_read(e->area, e->disk, buf, count, offset));
+		return finish_nbd_request(rf_quorum_read(e->area, e->disk, buf, count, offset));
 	case RF_CONN_STAT:
-		return finish(read_stat(e, buf, count, offset));
+		return finish_nbd_request(read_stat_text(e, buf, count, offset));
 	case RF_CONN_SHUT:
 		break;
 	}
-	return finish(-EINVAL);
+	return finish_nbd_request(-EINVAL);
 }
 
 static int write_quorum(struct rf_export *e, const void *buf, uint32_t count, uint64_t offset)
 {
-	static const enum rf_refusal whys[] = {
-		[RF_QUORUM_SHAPE] = RF_REFUSE_Q_SHAPE,
-		[RF_QUORUM_READONLY] = RF_REFUSE_Q_READONLY,
-		[RF_QUORUM_NOT_OWN] = RF_REFUSE_Q_NOT_OWN,
-		[RF_QUORUM_BAD] = RF_REFUSE_Q_BAD,
-		[RF_QUORUM_LOWER] = RF_REFUSE_Q_LOWER,
+	static const enum rf_refusal refusals[] = {
+		[RF_QUORUM_SHAPE] = RF_REFUSE_QUORUM_SHAPE,
+		[RF_QUORUM_READONLY] = RF_REFUSE_QUORUM_READONLY,
+		[RF_QUORUM_NOT_OWN] = RF_REFUSE_QUORUM_NOT_OWN,
+		[RF_QUORUM_INVALID] = RF_REFUSE_QUORUM_INVALID,
+		[RF_QUORUM_ROLLBACK] = RF_REFUSE_QUORUM_ROLLBACK,
 	};
 	enum rf_quorum_verdict v;
 	int rc = rf_quorum_write(e->area, e->disk, &e->conn, buf, count, offset, &v);
 
 	if (v != RF_QUORUM_OK)
-		rf_refuse(&target.refused, whys[v], "quorum", &e->conn, 0);
+		rf_reject_log(&target.refused, refusals[v], "quorum", &e->conn, 0);
 	return rc;
 }
 
@@ -394,39 +394,40 @@ static int plugin_pwrite(void *handle, const void *buf, uint32_t count, uint64_t
 {
 	struct rf_export *e = handle;
 
-	if (is_data(e))
-		return finish(rf_data_write(e, buf, count, offset, flags & NBDKIT_FLAG_FUA));
+	if (is_data_export(e))
+		return finish_nbd_request(
+			rf_data_write(e, buf, count, offset, flags & NBDKIT_FLAG_FUA));
 	if (e->conn.kind == RF_CONN_QUORUM)
-		return finish(write_quorum(e, buf, count, offset));
-	return finish(-EPERM);
+		return finish_nbd_request(write_quorum(e, buf, count, offset));
+	return finish_nbd_request(-EPERM);
 }
 
 static int plugin_zero(void *handle, uint32_t count, uint64_t offset, uint32_t flags)
 {
 	/* Not data: nbdkit falls back on plugin_pwrite, which judges the zeroes. */
-	if (!is_data(handle))
-		return finish(-EOPNOTSUPP);
-	return finish(rf_data_zero(handle, count, offset, flags & NBDKIT_FLAG_MAY_TRIM,
-				   flags & NBDKIT_FLAG_FUA));
+	if (!is_data_export(handle))
+		return finish_nbd_request(-EOPNOTSUPP);
+	return finish_nbd_request(rf_data_zero(
+		handle, count, offset, flags & NBDKIT_FLAG_MAY_TRIM, flags & NBDKIT_FLAG_FUA));
 }
 
 static int plugin_can_fast_zero(void *handle)
 {
-	return is_data(handle);
+	return is_data_export(handle);
 }
 
 static int plugin_trim(void *handle, uint32_t count, uint64_t offset, uint32_t flags)
 {
-	if (!is_data(handle))
-		return finish(-EPERM);
-	return finish(rf_data_trim(handle, count, offset, flags & NBDKIT_FLAG_FUA));
+	if (!is_data_export(handle))
+		return finish_nbd_request(-EPERM);
+	return finish_nbd_request(rf_data_trim(handle, count, offset, flags & NBDKIT_FLAG_FUA));
 }
 
 static int plugin_flush(void *handle, uint32_t flags)
 {
 	(void)flags;
 	/* Quorum writes were durable when they were answered. */
-	return is_data(handle) ? finish(rf_data_flush(handle)) : 0;
+	return is_data_export(handle) ? finish_nbd_request(rf_data_flush(handle)) : 0;
 }
 
 static struct nbdkit_plugin plugin = {

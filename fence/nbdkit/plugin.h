@@ -64,17 +64,17 @@ enum rf_refusal {
 	RF_REFUSE_TRIM,
 	RF_REFUSE_FLUSH,
 	RF_REFUSE_READ,
-	RF_REFUSE_Q_SHAPE, /* quorum area: enum rf_quorum_verdict */
-	RF_REFUSE_Q_READONLY,
-	RF_REFUSE_Q_NOT_OWN,
-	RF_REFUSE_Q_BAD,
-	RF_REFUSE_Q_LOWER,
-	RF_REFUSE_BEHIND,   /* stale, and the quorum disk is: it knows no newer epoch */
-	RF_REFUSE_REPLACED, /* a write on a connection that a newer one has replaced */
+	RF_REFUSE_QUORUM_SHAPE, /* quorum area: enum rf_quorum_verdict */
+	RF_REFUSE_QUORUM_READONLY,
+	RF_REFUSE_QUORUM_NOT_OWN,
+	RF_REFUSE_QUORUM_INVALID,
+	RF_REFUSE_QUORUM_ROLLBACK,
+	RF_REFUSE_DISK_ROLLBACK, /* stale, and the quorum disk is: it knows no newer epoch */
+	RF_REFUSE_REPLACED,      /* a write on a connection that a newer one has replaced */
 	RF_REFUSE_COUNT
 };
 
-struct rf_tally {
+struct rf_reject_counters {
 	atomic_ullong count[RF_REFUSE_COUNT];
 	atomic_llong logged_ns[RF_REFUSE_COUNT];
 };
@@ -83,7 +83,7 @@ struct rf_device {
 	char *path;
 	int fd;
 	uint64_t offset_bytes, bytes;
-	struct rf_durable durable;
+	struct rf_sync sync;
 	atomic_ullong newest_writer; /* highest serial of a connection that wrote; 0 = none */
 };
 
@@ -109,34 +109,34 @@ struct rf_volume {
 	uint64_t identity; /* of this server as the volume's enforcement point; never 0 */
 	/* Epochs up to here may have been served, and ended, before this start.
 	 * UINT64_MAX: not known yet, as long as the disks cannot be read in full. */
-	atomic_ullong before_start;
-	atomic_ullong remembered; /* in state-dir, as served */
-	pthread_mutex_t remembering;
+	atomic_ullong pre_start_epoch;
+	atomic_ullong recorded_epoch; /* in state-dir, as served */
+	pthread_mutex_t record_lock;
 	bool has_served_record; /* state-dir had a `.served` file at the start */
 	uint64_t synced_epoch;  /* the epoch that the previous server left synced; 0 = none */
 	bool is_wrong_device;   /* the identity differs, but the area is not strict */
 	struct rf_cache cache;
-	struct rf_latch latch;
-	struct rf_durable *durable; /* of the first device */
-	struct rf_lost lost;
-	atomic_ullong admitted, switches, shuts, last_switch_us;
+	struct rf_epoch_lock epoch_lock;
+	struct rf_sync *sync; /* of the first device */
+	struct rf_write_loss write_loss;
+	atomic_ullong admitted, switches, closes, last_switch_us;
 	atomic_uint connections;
-	struct rf_tally refused;
+	struct rf_reject_counters refused;
 };
 
 struct rf_target {
-	struct rf_config_area area_paths;         /* from area= */
-	struct rf_served_area initial;            /* the area as it was at the start */
-	struct rf_served_area *_Atomic successor; /* the newest since; NULL = none */
+	struct rf_config_area area_paths;        /* from area= */
+	struct rf_served_area initial;           /* the area as it was at the start */
+	struct rf_served_area *_Atomic new_area; /* the newest since; NULL = none */
 	const char *key_path, *state_dir;
-	bool reads_refused;    /* reads of a stale connection */
-	bool silent;           /* at the start no majority of the disks answered */
-	bool is_single_writer; /* writers=one */
+	bool reads_refused;      /* reads of a stale connection */
+	bool disks_unresponsive; /* at the start no majority of the disks answered */
+	bool is_single_writer;   /* writers=one */
 	const char *accepted_device[RF_VOLUMES_MAX]; /* identities from accept-device= */
 	unsigned accepted_devices;
 	unsigned volumes;
 	struct rf_volume *volume;
-	struct rf_tally refused; /* before a volume was known, and quorum */
+	struct rf_reject_counters refused; /* before a volume was known, and quorum */
 };
 
 /* Return true if the area requires that unsafe setups are refused. */
@@ -163,19 +163,19 @@ void rf_export_close(struct rf_export *e);
 
 /* migrate.c. The area of now; good for ever. Looks for a founded successor and takes it. Is the
  * one with this rf_uuid_short() that of now, or could it be? */
-struct rf_served_area *rf_area_now(struct rf_target *t);
-void rf_area_renew(struct rf_target *t);
-bool rf_area_reached(struct rf_target *t, uint64_t area);
-/* rf_claim_read() there; o NULL: rf_claim_look(). */
-void rf_claim_now(struct rf_target *t, uint32_t volume, const struct rf_owner *o,
-		  bool need_open, struct rf_claim_read *out);
+struct rf_served_area *rf_migrate_current_area(struct rf_target *t);
+void rf_migrate_refresh_area(struct rf_target *t);
+bool rf_migrate_can_reach(struct rf_target *t, uint64_t area);
+/* rf_claim_read() there; o NULL: rf_claim_read_facts(). */
+void rf_migrate_read_claim(struct rf_target *t, uint32_t volume, const struct rf_owner *o,
+			   bool need_open, struct rf_claim_read *out);
 
 /* key_file.c. Before nbdkit changes its user: 0 or -errno with a line in err. After that: 0, or
  * -1 when the file is another user's. Then rf_conn_parse() with the keys that are in it now. */
 int rf_key_file_open(const struct rf_target *t, char *err, size_t err_bytes);
-int rf_key_file_settle(const struct rf_target *t);
+int rf_key_file_after_fork(const struct rf_target *t);
 void rf_key_file_close(void);
-int rf_key_file_judge(const struct rf_target *t, const char *name, struct rf_conn *conn);
+int rf_key_file_verify_name(const struct rf_target *t, const char *name, struct rf_conn *conn);
 
 /* identity.c. Return this server's identity for a volume. The result is never 0. */
 uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v);
@@ -220,13 +220,13 @@ void rf_volume_stop(struct rf_volume *v);
 bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
 			 const struct rf_owner *o);
 /* The latch's, where a serving epoch is over once its writes were lost. */
-struct rf_latch_view rf_volume_view(struct rf_volume *v);
+struct rf_epoch_lock_view rf_volume_get_view(struct rf_volume *v);
 /* What the disks say of an epoch that asks to be let in. One that could have been served here
  * before this start needs an open slot, too. */
-void rf_volume_ask(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
-		   struct rf_claim_read *r);
+void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
+			   struct rf_claim_read *r);
 /* Which epochs those are, as far as a read tells. */
-void rf_volume_learn(struct rf_volume *v, const struct rf_claim_read *r);
+void rf_volume_update_bound(struct rf_volume *v, const struct rf_claim_read *r);
 
 /* data.c: 0 or -errno; -ESHUTDOWN = fenced. offset is within the device of the export. */
 int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset);
@@ -237,27 +237,27 @@ int rf_data_trim(struct rf_export *e, uint32_t count, uint64_t offset, bool fua)
 int rf_data_flush(struct rf_export *e);
 
 /* connection.c. Of the server's sockets, and of all connections that they accept. */
-void rf_keepalive_begin(void);
-void rf_keepalive_opened(void);
+void rf_keepalive_init(void);
+void rf_keepalive_on_open(void);
 bool rf_is_tcp(int fd);
-void rf_each_descriptor(void (*call)(int fd));
+void rf_for_each_descriptor(void (*call)(int fd));
 
 /* connection.c: once the server serves; before the plugin is unloaded. */
-void rf_farewell_begin(void);
-void rf_farewell_end(void);
+void rf_shutdown_start_thread(void);
+void rf_shutdown_stop_thread(void);
 
 /* reject_log.c */
 const char *rf_refusal_name(enum rf_refusal why);
 /* Count, and log at most once a second per reason. current: the epoch that rules. */
-void rf_refuse(struct rf_tally *t, enum rf_refusal why, const char *volume,
-	       const struct rf_conn *conn, uint64_t current);
-unsigned long long rf_refused_total(const struct rf_tally *t);
+void rf_reject_log(struct rf_reject_counters *t, enum rf_refusal why, const char *volume,
+		   const struct rf_conn *conn, uint64_t current);
+unsigned long long rf_reject_log_total(const struct rf_reject_counters *t);
 
 /* stat.c: text padded with newlines to RF_STAT_BYTES. asks: epoch 0, or whose epoch the
  * disk is to be asked about. */
 #define RF_STAT_BYTES 4096u
 /* Returns its length; empty lines fill the rest. */
-size_t rf_stat_text(struct rf_target *t, struct rf_volume *v, const struct rf_owner *asks,
-		    char text[RF_STAT_BYTES]);
+size_t rf_stat_format(struct rf_target *t, struct rf_volume *v,
+		      const struct rf_owner *requester, char text[RF_STAT_BYTES]);
 
 #endif

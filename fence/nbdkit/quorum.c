@@ -7,7 +7,7 @@
 #include "quorum.h"
 
 /* A record, before and after. old is NULL where nothing readable stands. */
-struct change {
+struct record_write {
 	const struct rf_area *area;
 	const struct rf_conn *conn;
 	const struct rf_area_place *place;
@@ -16,14 +16,14 @@ struct change {
 	size_t bytes;
 };
 
-typedef enum rf_quorum_verdict judge_fn(const struct change *c);
+typedef enum rf_quorum_verdict write_check_fn(const struct record_write *c);
 
-static bool same_incarnation(const struct change *c, __le64 incarnation)
+static bool is_own_incarnation(const struct record_write *c, __le64 incarnation)
 {
 	return !c->conn->incarnation || rf_get64(incarnation) == c->conn->incarnation;
 }
 
-static enum rf_quorum_verdict judge_slot(const struct change *c)
+static enum rf_quorum_verdict check_slot_write(const struct record_write *c)
 {
 	const struct rf_disk_slot *new = c->new, *old = c->old;
 	uint32_t state = rf_get32(new->state);
@@ -31,28 +31,28 @@ static enum rf_quorum_verdict judge_slot(const struct change *c)
 	if (c->place->index != c->conn->node)
 		return RF_QUORUM_NOT_OWN;
 	if (state != RF_SLOT_FREE && state != RF_SLOT_JOINED)
-		return RF_QUORUM_BAD;
-	if (!same_incarnation(c, new->incarnation))
+		return RF_QUORUM_INVALID;
+	if (!is_own_incarnation(c, new->incarnation))
 		return RF_QUORUM_NOT_OWN;
 	if (!old)
 		return RF_QUORUM_OK;
 	/* A ghost of an earlier incarnation must not bring its slot back. */
 	if (rf_get64(new->generation) < rf_get64(old->generation))
-		return RF_QUORUM_LOWER;
+		return RF_QUORUM_ROLLBACK;
 	return RF_QUORUM_OK;
 }
 
-static enum rf_quorum_verdict judge_mailbox(const struct change *c)
+static enum rf_quorum_verdict check_mailbox_write(const struct record_write *c)
 {
 	const struct rf_disk_mailbox *new = c->new, *old = c->old;
 	uint32_t order = rf_get32(new->order), from = rf_get32(new->from);
 
 	if (order != RF_ORDER_NONE && order != RF_ORDER_STOP)
-		return RF_QUORUM_BAD;
+		return RF_QUORUM_INVALID;
 	if (from && from != c->conn->node)
 		return RF_QUORUM_NOT_OWN;
 	if (old && rf_get32(old->order) == RF_ORDER_STOP && order != RF_ORDER_STOP)
-		return RF_QUORUM_LOWER;
+		return RF_QUORUM_ROLLBACK;
 	return RF_QUORUM_OK;
 }
 
@@ -63,40 +63,41 @@ _Static_assert(offsetof(struct rf_disk_history, owner) == offsetof(struct rf_dis
 	       "owner");
 
 /* good: the rest of the new record says nothing impossible. */
-static enum rf_quorum_verdict judge_owned(const struct change *c, bool good)
+static enum rf_quorum_verdict check_owned_write(const struct record_write *c, bool is_valid)
 {
 	const struct rf_disk_epoch *new = c->new, *old = c->old;
 	uint64_t epoch = rf_get64(new->epoch);
 
-	if (rf_get32(new->owner) != c->conn->node || !same_incarnation(c, new->incarnation))
+	if (rf_get32(new->owner) != c->conn->node || !is_own_incarnation(c, new->incarnation))
 		return RF_QUORUM_NOT_OWN;
-	if (epoch == 0 || !good)
-		return RF_QUORUM_BAD;
+	if (epoch == 0 || !is_valid)
+		return RF_QUORUM_INVALID;
 	if (!old || epoch > rf_get64(old->epoch))
 		return RF_QUORUM_OK;
 	/* The sector alone could be turned back by a slow winner; not here. */
 	if (epoch < rf_get64(old->epoch))
-		return RF_QUORUM_LOWER;
+		return RF_QUORUM_ROLLBACK;
 	return old->owner == new->owner && old->incarnation == new->incarnation
 		       ? RF_QUORUM_OK
 		       : RF_QUORUM_NOT_OWN;
 }
 
-static enum rf_quorum_verdict judge_epoch(const struct change *c)
+static enum rf_quorum_verdict check_epoch_write(const struct record_write *c)
 {
 	const struct rf_disk_epoch *new = c->new, *old = c->old;
 	uint32_t state = rf_get32(new->state);
 	enum rf_quorum_verdict v =
-		judge_owned(c, state == RF_EPOCH_CLAIMED || state == RF_EPOCH_RELEASED);
+		check_owned_write(c, state == RF_EPOCH_CLAIMED || state == RF_EPOCH_RELEASED);
 
 	if (v == RF_QUORUM_OK && old &&
 	    old->epoch == new->epoch &&rf_get32(old->state) == RF_EPOCH_RELEASED &&state !=
 		    RF_EPOCH_RELEASED)
-		return RF_QUORUM_LOWER;
+		return RF_QUORUM_ROLLBACK;
 	return v;
 }
 
-static bool ballot_good(const struct rf_area *a, const struct rf_disk_ballot *b, uint32_t node)
+static bool is_ballot_valid(const struct rf_area *a, const struct rf_disk_ballot *b,
+			    uint32_t node)
 {
 	uint64_t mbal = rf_get64(b->mbal), bal = rf_get64(b->bal);
 	uint32_t mask = (1u << RF_BALLOT_NODE_BITS) - 1, value = rf_get32(b->value_node);
@@ -106,29 +107,29 @@ static bool ballot_good(const struct rf_area *a, const struct rf_disk_ballot *b,
 	return !bal || ((bal & mask) == node && value >= 1 && value <= a->super.id.nodes);
 }
 
-static enum rf_quorum_verdict judge_ballot(const struct change *c)
+static enum rf_quorum_verdict check_ballot_write(const struct record_write *c)
 {
 	const struct rf_disk_ballot *new = c->new, *old = c->old;
 
 	if (c->place->index != c->conn->node)
 		return RF_QUORUM_NOT_OWN;
-	if (!ballot_good(c->area, new, c->conn->node))
-		return RF_QUORUM_BAD;
+	if (!is_ballot_valid(c->area, new, c->conn->node))
+		return RF_QUORUM_INVALID;
 	if (!old || rf_get64(new->instance) > rf_get64(old->instance))
 		return RF_QUORUM_OK;
 	/* Ballots cannot go back, and a promise survives everything. */
 	if (rf_get64(new->instance) < rf_get64(old->instance) ||
 	    rf_get64(new->mbal) < rf_get64(old->mbal) ||
 	    rf_get64(new->bal) < rf_get64(old->bal))
-		return RF_QUORUM_LOWER;
+		return RF_QUORUM_ROLLBACK;
 	if (rf_get64(new->bal) == rf_get64(old->bal) && rf_get64(new->bal) &&
 	    (rf_get32(new->value_node) != rf_get32(old->value_node) ||
 	     rf_get64(new->value_incarnation) != rf_get64(old->value_incarnation)))
-		return RF_QUORUM_LOWER;
+		return RF_QUORUM_ROLLBACK;
 	return RF_QUORUM_OK;
 }
 
-static bool payload_good(const struct change *c, const struct rf_disk_state *s)
+static bool is_payload_valid(const struct record_write *c, const struct rf_disk_state *s)
 {
 	uint32_t length = rf_get32(s->length_bytes);
 
@@ -137,39 +138,41 @@ static bool payload_good(const struct change *c, const struct rf_disk_state *s)
 		       RF_CRC32C((const char *)c->new + RF_RECORD_BYTES, length);
 }
 
-static enum rf_quorum_verdict judge_state(const struct change *c)
+static enum rf_quorum_verdict check_state_write(const struct record_write *c)
 {
 	const struct rf_disk_state *new = c->new, *old = c->old;
 	uint64_t epoch = rf_get64(new->epoch);
 
 	if (c->place->index != c->conn->node)
 		return RF_QUORUM_NOT_OWN;
-	if (!payload_good(c, new))
-		return RF_QUORUM_BAD;
+	if (!is_payload_valid(c, new))
+		return RF_QUORUM_INVALID;
 	if (!old || epoch > rf_get64(old->epoch))
 		return RF_QUORUM_OK;
 	if (epoch < rf_get64(old->epoch) || rf_get64(new->version) < rf_get64(old->version))
-		return RF_QUORUM_LOWER;
+		return RF_QUORUM_ROLLBACK;
 	return RF_QUORUM_OK;
 }
 
-static enum rf_quorum_verdict judge_history(const struct change *c)
+static enum rf_quorum_verdict check_history_write(const struct record_write *c)
 {
 	const struct rf_disk_history *new = c->new;
 
-	return judge_owned(c, rf_get64(new->epoch) % c->area->super.history == c->place->index);
+	return check_owned_write(c, rf_get64(new->epoch) % c->area->super.history ==
+					    c->place->index);
 }
 
-static judge_fn *const judges[RF_KIND_LAST + 1] = {
-	[RF_KIND_SLOT] = judge_slot,   [RF_KIND_MAILBOX] = judge_mailbox,
-	[RF_KIND_EPOCH] = judge_epoch, [RF_KIND_BALLOT] = judge_ballot,
-	[RF_KIND_STATE] = judge_state, [RF_KIND_HISTORY] = judge_history,
+static write_check_fn *const write_checks[RF_KIND_LAST + 1] = {
+	[RF_KIND_SLOT] = check_slot_write,   [RF_KIND_MAILBOX] = check_mailbox_write,
+	[RF_KIND_EPOCH] = check_epoch_write, [RF_KIND_BALLOT] = check_ballot_write,
+	[RF_KIND_STATE] = check_state_write, [RF_KIND_HISTORY] = check_history_write,
 };
 
-enum rf_quorum_verdict rf_quorum_shape(const struct rf_area *a, const struct rf_area_place *p,
-				       uint64_t offset_bytes, size_t bytes)
+enum rf_quorum_verdict rf_quorum_check_shape(const struct rf_area *a,
+					     const struct rf_area_place *p,
+					     uint64_t offset_bytes, size_t bytes)
 {
-	if (!judges[p->kind])
+	if (!write_checks[p->kind])
 		return RF_QUORUM_READONLY;
 	if (offset_bytes != p->base_bytes || bytes < a->super.sector_bytes ||
 	    bytes % a->super.sector_bytes || bytes > p->room_bytes)
@@ -177,8 +180,8 @@ enum rf_quorum_verdict rf_quorum_shape(const struct rf_area *a, const struct rf_
 	return RF_QUORUM_OK;
 }
 
-static bool record_good(const struct rf_area *a, const struct rf_area_place *p,
-			const void *record)
+static bool is_record_valid(const struct rf_area *a, const struct rf_area_place *p,
+			    const void *record)
 {
 	const struct rf_disk_header *h = record;
 
@@ -187,39 +190,41 @@ static bool record_good(const struct rf_area *a, const struct rf_area_place *p,
 	       rf_get32(h->part) == p->part && rf_get32(h->zero) == 0;
 }
 
-static uint64_t record_seq(const void *record)
+static uint64_t get_record_seq(const void *record)
 {
 	return rf_get64(((const struct rf_disk_header *)record)->seq);
 }
 
 /* Within one epoch, or of one writer, sequences grow. An epoch sector and a
  * history entry start afresh with each epoch: other writers, other counters. */
-static bool seq_lower(const struct rf_area_place *p, const void *new, const void *old)
+static bool is_seq_lower(const struct rf_area_place *p, const void *new, const void *old)
 {
-	const struct rf_disk_epoch *e = new, *was = old;
+	const struct rf_disk_epoch *e = new, *previous = old;
 
-	if ((p->kind == RF_KIND_EPOCH || p->kind == RF_KIND_HISTORY) && e->epoch != was->epoch)
+	if ((p->kind == RF_KIND_EPOCH || p->kind == RF_KIND_HISTORY) &&
+	    e->epoch != previous->epoch)
 		return false;
-	return record_seq(new) < record_seq(old);
+	return get_record_seq(new) < get_record_seq(old);
 }
 
-enum rf_quorum_verdict rf_quorum_judge(const struct rf_area *a, const struct rf_conn *conn,
-				       const struct rf_area_place *p, const void *buf,
-				       size_t bytes, const void *old)
+enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
+					     const struct rf_conn *conn,
+					     const struct rf_area_place *p, const void *buf,
+					     size_t bytes, const void *old)
 {
-	struct change c = {a, conn, p, buf, old, bytes};
+	struct record_write c = {a, conn, p, buf, old, bytes};
 	enum rf_quorum_verdict v;
 
-	if (!judges[p->kind])
+	if (!write_checks[p->kind])
 		return RF_QUORUM_READONLY;
-	if (!record_good(a, p, buf))
-		return RF_QUORUM_BAD;
+	if (!is_record_valid(a, p, buf))
+		return RF_QUORUM_INVALID;
 	/* What stands there unreadable binds nobody but by its place. */
-	if (old && !record_good(a, p, old))
+	if (old && !is_record_valid(a, p, old))
 		c.old = NULL;
-	v = judges[p->kind](&c);
-	if (v == RF_QUORUM_OK && c.old && seq_lower(p, buf, c.old))
-		return RF_QUORUM_LOWER;
+	v = write_checks[p->kind](&c);
+	if (v == RF_QUORUM_OK && c.old && is_seq_lower(p, buf, c.old))
+		return RF_QUORUM_ROLLBACK;
 	return v;
 }
 
@@ -228,16 +233,16 @@ enum rf_quorum_verdict rf_quorum_judge(const struct rf_area *a, const struct rf_
 /* An unreadable epoch sector tells no epoch to compare with: the ballots must. Who is
  * superseded by one does not write its own again (rule RELEASE); a mere attempt at the next
  * epoch supersedes nobody, or the first damage would be the last. */
-static enum rf_quorum_verdict judge_rotten_sector(const struct rf_area *a, uint32_t d,
-						  const struct rf_area_place *p,
-						  const void *buf, const void *old)
+static enum rf_quorum_verdict check_corrupt_epoch_write(const struct rf_area *a, uint32_t d,
+							const struct rf_area_place *p,
+							const void *buf, const void *old)
 {
 	const struct rf_disk_epoch *new = buf;
 	enum rf_claim_verdict verdict = RF_CLAIM_SUPERSEDED;
 	size_t bytes = rf_claim_region_bytes(&a->super.id);
 	void *region;
 
-	if (p->kind != RF_KIND_EPOCH || record_good(a, p, old))
+	if (p->kind != RF_KIND_EPOCH || is_record_valid(a, p, old))
 		return RF_QUORUM_OK;
 	region = rf_blockdev_alloc(bytes);
 	if (region &&
@@ -246,15 +251,15 @@ static enum rf_quorum_verdict judge_rotten_sector(const struct rf_area *a, uint3
 			rf_claim_check(region, &a->super.id, p->volume, rf_get64(new->epoch),
 				       rf_get32(new->owner), rf_get64(new->incarnation), NULL);
 	free(region);
-	return verdict == RF_CLAIM_SUPERSEDED ? RF_QUORUM_LOWER : RF_QUORUM_OK;
+	return verdict == RF_CLAIM_SUPERSEDED ? RF_QUORUM_ROLLBACK : RF_QUORUM_OK;
 }
 
 static pthread_mutex_t record_locks[64] = {
 	[0 ... 63] = PTHREAD_MUTEX_INITIALIZER,
 };
 
-static pthread_mutex_t *record_lock(const struct rf_area *a, uint32_t d,
-				    const struct rf_area_place *p)
+static pthread_mutex_t *get_record_lock(const struct rf_area *a, uint32_t d,
+					const struct rf_area_place *p)
 {
 	/* Without direct I/O an error of one write can be told to another (sync.h). */
 	uint64_t record = a->is_buffered[d] ? 0 : p->base_bytes / a->super.id.stride_bytes;
@@ -262,9 +267,9 @@ static pthread_mutex_t *record_lock(const struct rf_area *a, uint32_t d,
 	return &record_locks[(record * RF_DISKS_MAX + d) % 64];
 }
 
-static int write_locked(const struct rf_area *a, uint32_t d, const struct rf_conn *conn,
-			const struct rf_area_place *p, const void *buf, size_t bytes,
-			enum rf_quorum_verdict *verdict)
+static int write_quorum_locked(const struct rf_area *a, uint32_t d, const struct rf_conn *conn,
+			       const struct rf_area_place *p, const void *buf, size_t bytes,
+			       enum rf_quorum_verdict *verdict)
 {
 	void *old = rf_blockdev_alloc(a->super.sector_bytes);
 	int rc = old ? rf_area_read(a, d, old, a->super.sector_bytes, p->base_bytes) : -ENOMEM;
@@ -276,9 +281,9 @@ static int write_locked(const struct rf_area *a, uint32_t d, const struct rf_con
 		rc = 0;
 	}
 	if (!rc) {
-		*verdict = rf_quorum_judge(a, conn, p, buf, bytes, old);
+		*verdict = rf_quorum_check_write(a, conn, p, buf, bytes, old);
 		if (*verdict == RF_QUORUM_OK)
-			*verdict = judge_rotten_sector(a, d, p, buf, old);
+			*verdict = check_corrupt_epoch_write(a, d, p, buf, old);
 		rc = *verdict ? -EPERM : rf_area_write(a, d, buf, bytes, p->base_bytes);
 	}
 	free(old);
@@ -293,16 +298,16 @@ int rf_quorum_write(const struct rf_area *a, uint32_t d, const struct rf_conn *c
 	void *bounce;
 	int rc;
 
-	*verdict = rf_quorum_shape(a, &p, offset_bytes, bytes);
+	*verdict = rf_quorum_check_shape(a, &p, offset_bytes, bytes);
 	if (*verdict)
 		return -EPERM;
 	bounce = rf_blockdev_alloc(bytes);
 	if (!bounce)
 		return -ENOMEM;
 	memcpy(bounce, buf, bytes);
-	pthread_mutex_lock(record_lock(a, d, &p));
-	rc = write_locked(a, d, conn, &p, bounce, bytes, verdict);
-	pthread_mutex_unlock(record_lock(a, d, &p));
+	pthread_mutex_lock(get_record_lock(a, d, &p));
+	rc = write_quorum_locked(a, d, conn, &p, bounce, bytes, verdict);
+	pthread_mutex_unlock(get_record_lock(a, d, &p));
 	free(bounce);
 	return rc;
 }

@@ -30,17 +30,19 @@ enum rf_quorum_verdict {
 	RF_QUORUM_SHAPE,    /* not whole sectors of exactly one record */
 	RF_QUORUM_READONLY, /* superblock, volume, or nothing at all */
 	RF_QUORUM_NOT_OWN,  /* another node's record, or another incarnation's */
-	RF_QUORUM_BAD,      /* not a good record of this kind and place */
-	RF_QUORUM_LOWER,    /* would take back what stands there */
+	RF_QUORUM_INVALID,  /* not a good record of this kind and place */
+	RF_QUORUM_ROLLBACK, /* would take back what stands there */
 };
 
 /* Pure: `old` is the sector that stands at the record now (RF_RECORD_BYTES). */
-enum rf_quorum_verdict rf_quorum_judge(const struct rf_area *a, const struct rf_conn *conn,
-				       const struct rf_area_place *p, const void *buf,
-				       size_t bytes, const void *old);
+enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
+					     const struct rf_conn *conn,
+					     const struct rf_area_place *p, const void *buf,
+					     size_t bytes, const void *old);
 /* Shape only. */
-enum rf_quorum_verdict rf_quorum_shape(const struct rf_area *a, const struct rf_area_place *p,
-				       uint64_t offset_bytes, size_t bytes);
+enum rf_quorum_verdict rf_quorum_check_shape(const struct rf_area *a,
+					     const struct rf_area_place *p,
+					     uint64_t offset_bytes, size_t bytes);
 
 /* Judge and write; other writers of the same record wait. Durable on 0.
  * 0, -EPERM with *verdict, or -errno of the disk (verdict RF_QUORUM_OK). */

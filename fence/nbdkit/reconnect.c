@@ -67,7 +67,7 @@ static bool is_client_connected(void)
 
 	if (!nbdkit_peer_name((struct sockaddr *)&peer, &length) && peer.ss_family == AF_UNIX)
 		return !nbdkit_nanosleep(0, 0);
-	rf_each_descriptor(enlarge_receive_buffer); /* nbdkit does not expose the socket */
+	rf_for_each_descriptor(enlarge_receive_buffer); /* nbdkit does not expose the socket */
 	return !nbdkit_nanosleep(0, CLOSE_WAIT_NS);
 }
 
@@ -80,7 +80,7 @@ static void register_writer(struct rf_export *e)
 	       !atomic_compare_exchange_weak(&e->device->newest_writer, &newest,
 					     e->writer.serial))
 		;
-	rf_latch_drain(&e->volume->latch);
+	rf_epoch_lock_drain(&e->volume->epoch_lock);
 	atomic_store(&e->writer.checked_serial, e->writer.serial);
 }
 

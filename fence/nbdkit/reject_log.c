@@ -10,7 +10,7 @@
 
 #define LOG_INTERVAL_NS 1000000000ll
 
-static const char *const names[RF_REFUSE_COUNT] = {
+static const char *const refusal_names[RF_REFUSE_COUNT] = {
 	[RF_REFUSE_NAME] = "name",
 	[RF_REFUSE_KEY] = "key",
 	[RF_REFUSE_MAC] = "mac",
@@ -31,20 +31,20 @@ static const char *const names[RF_REFUSE_COUNT] = {
 	[RF_REFUSE_TRIM] = "trim",
 	[RF_REFUSE_FLUSH] = "flush",
 	[RF_REFUSE_READ] = "read",
-	[RF_REFUSE_Q_SHAPE] = "quorum_shape",
-	[RF_REFUSE_Q_READONLY] = "quorum_readonly",
-	[RF_REFUSE_Q_NOT_OWN] = "quorum_not_own",
-	[RF_REFUSE_Q_BAD] = "quorum_bad",
-	[RF_REFUSE_Q_LOWER] = "quorum_lower",
-	[RF_REFUSE_BEHIND] = "disk_behind",
+	[RF_REFUSE_QUORUM_SHAPE] = "quorum_shape",
+	[RF_REFUSE_QUORUM_READONLY] = "quorum_readonly",
+	[RF_REFUSE_QUORUM_NOT_OWN] = "quorum_not_own",
+	[RF_REFUSE_QUORUM_INVALID] = "quorum_bad",
+	[RF_REFUSE_QUORUM_ROLLBACK] = "quorum_lower",
+	[RF_REFUSE_DISK_ROLLBACK] = "disk_behind",
 	[RF_REFUSE_REPLACED] = "replaced",
 };
 
 /* What its name does not say. */
-static const char *hint(enum rf_refusal why)
+static const char *get_refusal_hint(enum rf_refusal why)
 {
 	switch (why) {
-	case RF_REFUSE_BEHIND:
+	case RF_REFUSE_DISK_ROLLBACK:
 		return " msg=\"the quorum disk names this epoch: it went back, or another area "
 		       "lies there. Stop all nodes, repair it above the current epoch\"";
 	case RF_REFUSE_UNREADABLE:
@@ -58,11 +58,11 @@ static const char *hint(enum rf_refusal why)
 
 const char *rf_refusal_name(enum rf_refusal why)
 {
-	return why < RF_REFUSE_COUNT && names[why] ? names[why] : "none";
+	return why < RF_REFUSE_COUNT && refusal_names[why] ? refusal_names[why] : "none";
 }
 
 /* Of all threads that are refused in one interval, one gets to log. */
-static bool may_log(struct rf_tally *t, enum rf_refusal why)
+static bool may_log_refusal(struct rf_reject_counters *t, enum rf_refusal why)
 {
 	struct timespec ts;
 	long long now, last = atomic_load_explicit(&t->logged_ns[why], memory_order_relaxed);
@@ -74,26 +74,26 @@ static bool may_log(struct rf_tally *t, enum rf_refusal why)
 	return atomic_compare_exchange_strong(&t->logged_ns[why], &last, now);
 }
 
-void rf_refuse(struct rf_tally *t, enum rf_refusal why, const char *volume,
-	       const struct rf_conn *conn, uint64_t current)
+void rf_reject_log(struct rf_reject_counters *t, enum rf_refusal why, const char *volume,
+		   const struct rf_conn *conn, uint64_t current)
 {
 	unsigned long long n =
 		atomic_fetch_add_explicit(&t->count[why], 1, memory_order_relaxed) + 1;
 
-	if (!may_log(t, why))
+	if (!may_log_refusal(t, why))
 		return;
 	/* Never the name as it came: only what its signature vouches for. */
 	if (conn)
 		nbdkit_error("refused reason=%s volume=%s node=%u epoch=%" PRIu64
 			     " incarnation=%016" PRIx64 " current=%" PRIu64 " count=%llu%s",
-			     names[why], volume ? volume : "-", conn->node,
+			     refusal_names[why], volume ? volume : "-", conn->node,
 			     (uint64_t)conn->epoch, (uint64_t)conn->incarnation, current, n,
-			     hint(why));
+			     get_refusal_hint(why));
 	else
-		nbdkit_error("refused reason=%s count=%llu", names[why], n);
+		nbdkit_error("refused reason=%s count=%llu", refusal_names[why], n);
 }
 
-unsigned long long rf_refused_total(const struct rf_tally *t)
+unsigned long long rf_reject_log_total(const struct rf_reject_counters *t)
 {
 	unsigned long long sum = 0;
 	unsigned i;

@@ -21,7 +21,7 @@
 static bool record_served(const struct rf_target *t, const struct rf_volume *v,
 			  const struct rf_owner *o, int status)
 {
-	int rc = rf_memory_write(t, v, RF_MEMORY_SERVED, o, status);
+	int rc = rf_state_dir_write(t, v, RF_STATE_DIR_SERVED, o, status);
 
 	if (rc)
 		nbdkit_error("volume %s: cannot record epoch %" PRIu64 " in %s: %s. The epoch "
@@ -35,25 +35,25 @@ bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 {
 	bool is_marked = true;
 
-	if (atomic_load(&v->remembered) >= o->epoch)
+	if (atomic_load(&v->recorded_epoch) >= o->epoch)
 		return true;
-	pthread_mutex_lock(&v->remembering);
-	if (atomic_load(&v->remembered) < o->epoch) {
+	pthread_mutex_lock(&v->record_lock);
+	if (atomic_load(&v->recorded_epoch) < o->epoch) {
 		/* A record of an earlier epoch does not let this one continue, so a failure
 		 * matters only if the file claims that this very epoch is synced. */
 		is_marked = record_served(t, v, o, RF_SERVED_UNSYNCED) ||
 			    o->epoch != v->synced_epoch;
 		if (is_marked)
-			atomic_store(&v->remembered, o->epoch);
+			atomic_store(&v->recorded_epoch, o->epoch);
 	}
-	pthread_mutex_unlock(&v->remembering);
+	pthread_mutex_unlock(&v->record_lock);
 	return is_marked;
 }
 
 bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *v,
 			     uint64_t epoch)
 {
-	if (epoch > atomic_load(&v->before_start))
+	if (epoch > atomic_load(&v->pre_start_epoch))
 		return true;
 	if (v->has_served_record)
 		return epoch == v->synced_epoch;
@@ -64,8 +64,8 @@ bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *
 
 void rf_restart_prepare(const struct rf_target *t, struct rf_volume *v)
 {
-	struct rf_latch_view view = rf_volume_view(v);
+	struct rf_epoch_lock_view view = rf_volume_get_view(v);
 
-	if (view.state == RF_LATCH_SERVING && rf_volume_end_epoch(t, v, &view.owner))
+	if (view.state == RF_EPOCH_LOCK_SERVING && rf_volume_end_epoch(t, v, &view.owner))
 		record_served(t, v, &view.owner, 0);
 }

@@ -8,51 +8,53 @@
 #include "plugin.h"
 #include "ringfence/error.h"
 
-struct text {
+struct stat_buffer {
 	char *at;
-	size_t room;
+	size_t capacity;
 };
 
-__attribute__((format(printf, 2, 3))) static void line(struct text *t, const char *fmt, ...)
+__attribute__((format(printf, 2, 3))) static void append_stat(struct stat_buffer *t,
+							      const char *fmt, ...)
 {
 	va_list ap;
 	int n;
 
 	va_start(ap, fmt);
-	n = vsnprintf(t->at, t->room, fmt, ap);
+	n = vsnprintf(t->at, t->capacity, fmt, ap);
 	va_end(ap);
-	if (n < 0 || (size_t)n >= t->room)
-		n = (int)t->room - 1;
+	if (n < 0 || (size_t)n >= t->capacity)
+		n = (int)t->capacity - 1;
 	t->at += n;
-	t->room -= (size_t)n;
+	t->capacity -= (size_t)n;
 }
 
-static void put_area(struct text *t, const struct rf_area *a)
+static void append_area_stat(struct stat_buffer *t, const struct rf_area *a)
 {
 	unsigned i;
 
-	line(t, "stat=1\narea=");
+	append_stat(t, "stat=1\narea=");
 	for (i = 0; i < RF_UUID_BYTES; i++)
-		line(t, "%02x", rf_super_origin(&a->super)[i]);
-	line(t, "\n");
+		append_stat(t, "%02x", rf_super_origin(&a->super)[i]);
+	append_stat(t, "\n");
 }
 
-static void put_owner(struct text *t, struct rf_volume *v)
+static void append_owner_stat(struct stat_buffer *t, struct rf_volume *v)
 {
 	static const char *const states[] = {"idle", "serving", "ended"};
-	struct rf_latch_view view = rf_volume_view(v);
+	struct rf_epoch_lock_view view = rf_volume_get_view(v);
 
-	line(t, "volume=%u\nname=%s\nstate=%s\n", v->number, v->name, states[view.state]);
-	line(t, "epoch=%" PRIu64 "\nnode=%u\nincarnation=%016" PRIx64 "\n", view.owner.epoch,
-	     view.owner.node, view.owner.incarnation);
-	line(t, "devices=%u\nserver=%016" PRIx64 "\n", v->devices, v->identity);
-	line(t, "switching=%u\n", atomic_load(&v->latch.waiting));
+	append_stat(t, "volume=%u\nname=%s\nstate=%s\n", v->number, v->name,
+		    states[view.state]);
+	append_stat(t, "epoch=%" PRIu64 "\nnode=%u\nincarnation=%016" PRIx64 "\n",
+		    view.owner.epoch, view.owner.node, view.owner.incarnation);
+	append_stat(t, "devices=%u\nserver=%016" PRIx64 "\n", v->devices, v->identity);
+	append_stat(t, "switching=%u\n", atomic_load(&v->epoch_lock.waiting));
 }
 
-static const char *const answers[] = {
-	[RF_ANSWER_OWNED] = "owned",       [RF_ANSWER_SUPERSEDED] = "superseded",
-	[RF_ANSWER_RELEASED] = "released", [RF_ANSWER_OTHER] = "other",
-	[RF_ANSWER_CLOSED] = "closed",     [RF_ANSWER_UNREADABLE] = "unreadable",
+static const char *const claim_result_names[] = {
+	[RF_CLAIM_READ_OWNED] = "owned",       [RF_CLAIM_READ_SUPERSEDED] = "superseded",
+	[RF_CLAIM_READ_RELEASED] = "released", [RF_CLAIM_READ_OTHER] = "other",
+	[RF_CLAIM_READ_CLOSED] = "closed",     [RF_CLAIM_READ_UNREADABLE] = "unreadable",
 };
 
 /*
@@ -60,90 +62,97 @@ static const char *const answers[] = {
  * could still come back (fence.h, REVOKE of epoch 0); and when a node asks in the name of
  * its epoch, after a refusal. What only some disks say is left out: it would read as none.
  */
-static void put_disk(struct text *t, struct rf_target *target, struct rf_volume *v,
-		     const struct rf_owner *asks)
+static void append_disk_stat(struct stat_buffer *t, struct rf_target *target,
+			     struct rf_volume *v, const struct rf_owner *requester)
 {
-	bool idle = rf_latch_look(&v->latch).state == RF_LATCH_IDLE;
+	bool idle = rf_epoch_lock_get_view(&v->epoch_lock).state == RF_EPOCH_LOCK_IDLE;
 	struct rf_claim_read r;
 
 	/* asked every few seconds: if the start found the disks unreadable, look again */
-	if (asks->epoch)
-		rf_claim_now(target, v->number, asks, false, &r);
-	else if (idle || atomic_load(&v->before_start) == UINT64_MAX)
-		rf_claim_now(target, v->number, NULL, false, &r);
+	if (requester->epoch)
+		rf_migrate_read_claim(target, v->number, requester, false, &r);
+	else if (idle || atomic_load(&v->pre_start_epoch) == UINT64_MAX)
+		rf_migrate_read_claim(target, v->number, NULL, false, &r);
 	else
 		return;
-	rf_volume_learn(v, &r);
-	if (asks->epoch)
-		line(t, "disk_says=%s\n", answers[r.answer]);
+	rf_volume_update_bound(v, &r);
+	if (requester->epoch)
+		append_stat(t, "disk_says=%s\n", claim_result_names[r.result]);
 	else if (!idle)
 		return;
 	if (r.disks_read < r.majority)
 		return;
 	if (r.sector_state)
-		line(t,
-		     "disk_epoch=%" PRIu64 "\ndisk_node=%u\ndisk_incarnation=%016" PRIx64 "\n",
-		     r.sector.epoch, r.sector.node, r.sector.incarnation);
-	line(t, "disk_decided=%" PRIu64 "\ndisk_instance=%" PRIu64 "\n", r.highest_decided,
-	     r.highest_instance);
+		append_stat(t,
+			    "disk_epoch=%" PRIu64 "\ndisk_node=%u\ndisk_incarnation=%016" PRIx64
+			    "\n",
+			    r.sector.epoch, r.sector.node, r.sector.incarnation);
+	append_stat(t, "disk_decided=%" PRIu64 "\ndisk_instance=%" PRIu64 "\n",
+		    r.highest_decided, r.highest_instance);
 }
 
-static void put_lost(struct text *t, const struct rf_target *target, const struct rf_volume *v)
+static void append_write_loss_stat(struct stat_buffer *t, const struct rf_target *target,
+				   const struct rf_volume *v)
 {
-	int error = rf_durable_error(v->durable);
+	int error = rf_sync_get_error(v->sync);
 	char advice[RF_STAT_BYTES / 2];
 
 	if (!error)
 		return;
-	rf_lost_advice(target, v, advice, sizeof(advice));
-	line(t, "lost_writes=%s\nlost_advice=%s\n", rf_error_text(-error), advice);
+	rf_write_loss_format_advice(target, v, advice, sizeof(advice));
+	append_stat(t, "lost_writes=%s\nlost_advice=%s\n", rf_error_text(-error), advice);
 }
 
 /* The driver passes this text to the daemon, so it must fit RF_FENCE_TEXT_BYTES. */
-static void put_unsafe(struct text *t, const struct rf_target *target,
-		       const struct rf_volume *v)
+static void append_unsafe_stat(struct stat_buffer *t, const struct rf_target *target,
+			       const struct rf_volume *v)
 {
 	if (v->is_wrong_device)
-		line(t, "unsafe=The NBD server's device is not the one that was formatted. "
-			"Correct "
-			"volume= there, or add accept-device= as its log shows.\n");
+		append_stat(t,
+			    "unsafe=The NBD server's device is not the one that was formatted. "
+			    "Correct "
+			    "volume= there, or add accept-device= as its log shows.\n");
 	else if (!target->state_dir && !rf_target_is_strict(target))
-		line(t, "unsafe=The NBD server has no state-dir, so it cannot detect writes "
-			"lost in "
-			"a crash or power cut. Restart it with state-dir=DIR.\n");
+		append_stat(
+			t, "unsafe=The NBD server has no state-dir, so it cannot detect writes "
+			   "lost in "
+			   "a crash or power cut. Restart it with state-dir=DIR.\n");
 }
 
-static void put_refused(struct text *t, const char *prefix, const struct rf_tally *tally)
+static void append_refused_stat(struct stat_buffer *t, const char *prefix,
+				const struct rf_reject_counters *counters)
 {
 	unsigned i;
 
-	line(t, "%s=%llu\n", prefix, rf_refused_total(tally));
+	append_stat(t, "%s=%llu\n", prefix, rf_reject_log_total(counters));
 	for (i = 1; i < RF_REFUSE_COUNT; i++) {
-		unsigned long long n = atomic_load(&tally->count[i]);
+		unsigned long long n = atomic_load(&counters->count[i]);
 
 		if (n)
-			line(t, "%s_%s=%llu\n", prefix, rf_refusal_name(i), n);
+			append_stat(t, "%s_%s=%llu\n", prefix, rf_refusal_name(i), n);
 	}
 }
 
-size_t rf_stat_text(struct rf_target *target, struct rf_volume *v, const struct rf_owner *asks,
-		    char text[RF_STAT_BYTES])
+size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
+		      const struct rf_owner *requester, char text[RF_STAT_BYTES])
 {
-	struct text t = {text, RF_STAT_BYTES};
+	struct stat_buffer t = {text, RF_STAT_BYTES};
 
-	put_area(&t, &target->initial.area);
-	put_owner(&t, v);
-	put_lost(&t, target, v);
-	put_unsafe(&t, target, v);
-	if (!asks->epoch && asks->incarnation) /* RF_FENCE_PREPARE, RF_FENCE_MOVE */
-		line(&t, "reaches=%d\n", rf_area_reached(target, asks->incarnation));
-	put_disk(&t, target, v, asks);
-	line(&t, "connections=%u\nadmitted=%llu\n", atomic_load(&v->connections),
-	     atomic_load(&v->admitted));
-	line(&t, "switches=%llu\nshuts=%llu\nlast_switch_us=%llu\n", atomic_load(&v->switches),
-	     atomic_load(&v->shuts), atomic_load(&v->last_switch_us));
-	put_refused(&t, "refused", &v->refused);
-	put_refused(&t, "target_refused", &target->refused);
-	memset(t.at, '\n', t.room);
-	return RF_STAT_BYTES - t.room;
+	append_area_stat(&t, &target->initial.area);
+	append_owner_stat(&t, v);
+	append_write_loss_stat(&t, target, v);
+	append_unsafe_stat(&t, target, v);
+	if (!requester->epoch && requester->incarnation) /* RF_FENCE_PREPARE, RF_FENCE_MOVE */
+		append_stat(&t, "reaches=%d\n",
+			    rf_migrate_can_reach(target, requester->incarnation));
+	append_disk_stat(&t, target, v, requester);
+	append_stat(&t, "connections=%u\nadmitted=%llu\n", atomic_load(&v->connections),
+		    atomic_load(&v->admitted));
+	append_stat(&t, "switches=%llu\nshuts=%llu\nlast_switch_us=%llu\n",
+		    atomic_load(&v->switches), atomic_load(&v->closes),
+		    atomic_load(&v->last_switch_us));
+	append_refused_stat(&t, "refused", &v->refused);
+	append_refused_stat(&t, "target_refused", &target->refused);
+	memset(t.at, '\n', t.capacity);
+	return RF_STAT_BYTES - t.capacity;
 }

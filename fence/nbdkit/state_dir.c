@@ -17,10 +17,10 @@
 
 #define LINE_BYTES 96u
 
-static const char *const words[] = {
-	[RF_MEMORY_SHUT] = "shut",
-	[RF_MEMORY_SERVED] = "served",
-	[RF_MEMORY_FAILED] = "failed",
+static const char *const file_suffixes[] = {
+	[RF_STATE_DIR_CLOSED] = "shut",
+	[RF_STATE_DIR_SERVED] = "served",
+	[RF_STATE_DIR_FAILED] = "failed",
 };
 
 /* Of each volume: those that fail over together share the commits of the filesystem's journal.
@@ -30,8 +30,8 @@ static struct {
 	bool names_durable; /* no rename has been since the directory was synced */
 } files[RF_VOLUMES_MAX] = {[0 ... RF_VOLUMES_MAX - 1] = {PTHREAD_MUTEX_INITIALIZER, false}};
 
-static bool format_path(const struct rf_target *t, uint32_t number, const char *suffix,
-			char path[RF_MEMORY_PATH_BYTES])
+static bool format_state_path(const struct rf_target *t, uint32_t number, const char *suffix,
+			      char path[RF_STATE_DIR_PATH_BYTES])
 {
 	char area[2 * RF_UUID_BYTES + 1];
 	unsigned i;
@@ -40,20 +40,20 @@ static bool format_path(const struct rf_target *t, uint32_t number, const char *
 		return false;
 	for (i = 0; i < RF_UUID_BYTES; i++)
 		snprintf(area + 2 * i, 3, "%02x", rf_super_origin(&t->initial.area.super)[i]);
-	return (size_t)snprintf(path, RF_MEMORY_PATH_BYTES, "%s/%s-%u.%s", t->state_dir, area,
-				number, suffix) < RF_MEMORY_PATH_BYTES;
+	return (size_t)snprintf(path, RF_STATE_DIR_PATH_BYTES, "%s/%s-%u.%s", t->state_dir,
+				area, number, suffix) < RF_STATE_DIR_PATH_BYTES;
 }
 
-bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
-		    enum rf_memory_kind kind, char path[RF_MEMORY_PATH_BYTES])
+bool rf_state_dir_get_path(const struct rf_target *t, const struct rf_volume *v,
+			   enum rf_state_dir_file kind, char path[RF_STATE_DIR_PATH_BYTES])
 {
-	return format_path(t, v->number, words[kind], path);
+	return format_state_path(t, v->number, file_suffixes[kind], path);
 }
 
 /* With those above it. 0 or -errno. */
-static int make_directory(const char *path)
+static int make_state_directory(const char *path)
 {
-	char part[RF_MEMORY_PATH_BYTES];
+	char part[RF_STATE_DIR_PATH_BYTES];
 	size_t n = (size_t)snprintf(part, sizeof(part), "%s", path);
 
 	if (n >= sizeof(part))
@@ -66,12 +66,12 @@ static int make_directory(const char *path)
 	return mkdir(part, 0700) && errno != EEXIST ? -errno : 0;
 }
 
-int rf_memory_open(const struct rf_target *t, char *err, size_t err_bytes)
+int rf_state_dir_open(const struct rf_target *t, char *err, size_t err_bytes)
 {
 	int rc = 0;
 
 	if (t->state_dir && access(t->state_dir, F_OK))
-		rc = make_directory(t->state_dir);
+		rc = make_state_directory(t->state_dir);
 	if (rc)
 		snprintf(err, err_bytes, "state-dir=%s is not there and cannot be made: %s",
 			 t->state_dir, rf_error_text(-rc));
@@ -93,11 +93,11 @@ int rf_sync_directory(const char *path)
 	return rc;
 }
 
-static size_t first_line(char line[LINE_BYTES], enum rf_memory_kind kind,
-			 const struct rf_owner *o, int error)
+static size_t format_record_line(char line[LINE_BYTES], enum rf_state_dir_file kind,
+				 const struct rf_owner *o, int error)
 {
 	return (size_t)snprintf(line, LINE_BYTES, "rf-%s-1 %" PRIu64 " %u %016" PRIx64 " %d\n",
-				words[kind], o->epoch, o->node, o->incarnation, -error);
+				file_suffixes[kind], o->epoch, o->node, o->incarnation, -error);
 }
 
 /*
@@ -105,11 +105,11 @@ static size_t first_line(char line[LINE_BYTES], enum rf_memory_kind kind,
  * one sector, which a disk writes whole or not at all (assumption A1), and no metadata that
  * fdatasync(2) has to wait for; a new file costs two commits of the filesystem's journal.
  */
-static bool overwrite(const char *path, enum rf_memory_kind kind, const struct rf_owner *o,
-		      int error)
+static bool overwrite_record(const char *path, enum rf_state_dir_file kind,
+			     const struct rf_owner *o, int error)
 {
 	char line[LINE_BYTES];
-	size_t n = first_line(line, kind, o, error);
+	size_t n = format_record_line(line, kind, o, error);
 	int fd = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
 	bool done;
 
@@ -120,14 +120,14 @@ static bool overwrite(const char *path, enum rf_memory_kind kind, const struct r
 	return !close(fd) && done;
 }
 
-static void put(FILE *f, const struct rf_volume *v, enum rf_memory_kind kind,
-		const struct rf_owner *o, int error)
+static void print_state_record(FILE *f, const struct rf_volume *v, enum rf_state_dir_file kind,
+			       const struct rf_owner *o, int error)
 {
 	char line[LINE_BYTES];
-	size_t n = first_line(line, kind, o, error);
+	size_t n = format_record_line(line, kind, o, error);
 
 	fwrite(line, 1, n, f);
-	if (kind == RF_MEMORY_FAILED)
+	if (kind == RF_STATE_DIR_FAILED)
 		fprintf(f,
 			"%s (%s): the device lost writes: %s.\n"
 			"The volume is refused while this file stands. Check the device and\n"
@@ -136,15 +136,15 @@ static void put(FILE *f, const struct rf_volume *v, enum rf_memory_kind kind,
 }
 
 /* A file of its own each time: what a sync failed for is not asked about again. */
-static int write_new(const char *path, const struct rf_volume *v, enum rf_memory_kind kind,
-		     const struct rf_owner *o, int error)
+static int write_new_record(const char *path, const struct rf_volume *v,
+			    enum rf_state_dir_file kind, const struct rf_owner *o, int error)
 {
 	FILE *f = fopen(path, "we");
 	int rc = 0;
 
 	if (!f)
 		return -errno;
-	put(f, v, kind, o, error);
+	print_state_record(f, v, kind, o, error);
 	if (fflush(f) || fsync(fileno(f)))
 		rc = -errno;
 	if (fclose(f) && !rc)
@@ -152,20 +152,21 @@ static int write_new(const char *path, const struct rf_volume *v, enum rf_memory
 	return rc;
 }
 
-static int parse(FILE *f, enum rf_memory_kind kind, struct rf_owner *o, int *error)
+static int parse_state_record(FILE *f, enum rf_state_dir_file kind, struct rf_owner *o,
+			      int *error)
 {
-	char word[16] = "";
-	int n = fscanf(f, "rf-%15[a-z]-1 %" SCNu64 " %u %" SCNx64 " %d", word, &o->epoch,
+	char suffix[16] = "";
+	int n = fscanf(f, "rf-%15[a-z]-1 %" SCNu64 " %u %" SCNx64 " %d", suffix, &o->epoch,
 		       &o->node, &o->incarnation, error);
 
 	*error = n == 5 ? -*error : 0;
-	return n >= 4 && !strcmp(word, words[kind]) ? 1 : -EINVAL;
+	return n >= 4 && !strcmp(suffix, file_suffixes[kind]) ? 1 : -EINVAL;
 }
 
-int rf_memory_read(const struct rf_target *t, const struct rf_volume *v,
-		   enum rf_memory_kind kind, struct rf_owner *o, int *error)
+int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
+		      enum rf_state_dir_file kind, struct rf_owner *o, int *error)
 {
-	char path[RF_MEMORY_PATH_BYTES];
+	char path[RF_STATE_DIR_PATH_BYTES];
 	FILE *f;
 	int rc;
 
@@ -173,33 +174,34 @@ int rf_memory_read(const struct rf_target *t, const struct rf_volume *v,
 	*error = 0;
 	if (!t->state_dir)
 		return 0;
-	if (!rf_memory_path(t, v, kind, path))
+	if (!rf_state_dir_get_path(t, v, kind, path))
 		return -ENAMETOOLONG;
 	f = fopen(path, "re");
 	if (!f)
 		return errno == ENOENT ? 0 : -errno;
-	rc = parse(f, kind, o, error);
+	rc = parse_state_record(f, kind, o, error);
 	fclose(f);
 	return rc;
 }
 
 /* Connections come at once: one file at a time, and the later epoch stays. */
-static int write_locked(const struct rf_target *t, const struct rf_volume *v,
-			enum rf_memory_kind kind, const char *path, const struct rf_owner *o,
-			int error)
+static int write_record_locked(const struct rf_target *t, const struct rf_volume *v,
+			       enum rf_state_dir_file kind, const char *path,
+			       const struct rf_owner *o, int error)
 {
 	bool *names_durable = &files[v->number].names_durable;
-	char temp[RF_MEMORY_PATH_BYTES + 4];
+	char temp[RF_STATE_DIR_PATH_BYTES + 4];
 	struct rf_owner old;
-	int none, rc;
+	int ignored, rc;
 
-	if (rf_memory_read(t, v, kind, &old, &none) == 1 && old.epoch > o->epoch)
+	if (rf_state_dir_read(t, v, kind, &old, &ignored) == 1 && old.epoch > o->epoch)
 		return 0;
-	if (*names_durable && kind != RF_MEMORY_FAILED && overwrite(path, kind, o, error))
+	if (*names_durable && kind != RF_STATE_DIR_FAILED &&
+	    overwrite_record(path, kind, o, error))
 		return 0;
 	snprintf(temp, sizeof(temp), "%s.new", path);
 	unlink(temp);
-	rc = write_new(temp, v, kind, o, error);
+	rc = write_new_record(temp, v, kind, o, error);
 	if (!rc && rename(temp, path))
 		rc = -errno;
 	if (!rc)
@@ -208,18 +210,18 @@ static int write_locked(const struct rf_target *t, const struct rf_volume *v,
 	return rc;
 }
 
-int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,
-		    enum rf_memory_kind kind, const struct rf_owner *o, int error)
+int rf_state_dir_write(const struct rf_target *t, const struct rf_volume *v,
+		       enum rf_state_dir_file kind, const struct rf_owner *o, int error)
 {
-	char path[RF_MEMORY_PATH_BYTES];
+	char path[RF_STATE_DIR_PATH_BYTES];
 	int rc;
 
 	if (!t->state_dir)
 		return 0;
-	if (!rf_memory_path(t, v, kind, path))
+	if (!rf_state_dir_get_path(t, v, kind, path))
 		return -ENAMETOOLONG;
 	pthread_mutex_lock(&files[v->number].lock);
-	rc = write_locked(t, v, kind, path, o, error);
+	rc = write_record_locked(t, v, kind, path, o, error);
 	pthread_mutex_unlock(&files[v->number].lock);
 	return rc;
 }
@@ -228,26 +230,28 @@ int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,
 
 /* The record is a symbolic link with the parameter as its target, because a link is created
  * and read in one system call. */
-static void format_parameter(const struct rf_volume *v, char text[RF_MEMORY_PATH_BYTES])
+static void format_parameter(const struct rf_volume *v, char text[RF_STATE_DIR_PATH_BYTES])
 {
-	snprintf(text, RF_MEMORY_PATH_BYTES, "%s:%s", v->name, v->path);
+	snprintf(text, RF_STATE_DIR_PATH_BYTES, "%s:%s", v->name, v->path);
 }
 
-bool rf_memory_is_bound(const struct rf_target *t, const struct rf_volume *v, uint32_t number)
+bool rf_state_dir_is_bound(const struct rf_target *t, const struct rf_volume *v,
+			   uint32_t number)
 {
-	char path[RF_MEMORY_PATH_BYTES], stored[RF_MEMORY_PATH_BYTES] = "";
-	char parameter[RF_MEMORY_PATH_BYTES];
+	char path[RF_STATE_DIR_PATH_BYTES], stored[RF_STATE_DIR_PATH_BYTES] = "";
+	char parameter[RF_STATE_DIR_PATH_BYTES];
 
 	format_parameter(v, parameter);
-	return format_path(t, number, "name", path) &&
+	return format_state_path(t, number, "name", path) &&
 	       readlink(path, stored, sizeof(stored) - 1) > 0 && !strcmp(stored, parameter);
 }
 
-int rf_memory_bind(const struct rf_target *t, const struct rf_volume *v)
+int rf_state_dir_bind(const struct rf_target *t, const struct rf_volume *v)
 {
-	char path[RF_MEMORY_PATH_BYTES], parameter[RF_MEMORY_PATH_BYTES];
+	char path[RF_STATE_DIR_PATH_BYTES], parameter[RF_STATE_DIR_PATH_BYTES];
 
-	if (!format_path(t, v->number, "name", path) || rf_memory_is_bound(t, v, v->number))
+	if (!format_state_path(t, v->number, "name", path) ||
+	    rf_state_dir_is_bound(t, v, v->number))
 		return 0;
 	format_parameter(v, parameter);
 	unlink(path);

@@ -16,36 +16,37 @@
 struct rf_target;
 struct rf_volume;
 
-enum rf_memory_kind {
-	RF_MEMORY_SHUT = 0,
-	RF_MEMORY_SERVED,
-	RF_MEMORY_FAILED,
+enum rf_state_dir_file {
+	RF_STATE_DIR_CLOSED = 0,
+	RF_STATE_DIR_SERVED,
+	RF_STATE_DIR_FAILED,
 };
 
 /* The `error` of a `.served` record whose epoch may have unsynced writes. Earlier releases
  * ignore this field and write 0. */
 #define RF_SERVED_UNSYNCED (-1)
 
-#define RF_MEMORY_PATH_BYTES 4096u
+#define RF_STATE_DIR_PATH_BYTES 4096u
 
 /* Makes the directory if it is not there: without it no epoch could be ended in order. 0, or
  * -errno with a line in err. */
-int rf_memory_open(const struct rf_target *t, char *err, size_t err_bytes);
+int rf_state_dir_open(const struct rf_target *t, char *err, size_t err_bytes);
 /* Make the entries of a directory durable. Returns 0 or -errno. */
 int rf_sync_directory(const char *path);
 /* false: no state-dir, or too long a path. */
-bool rf_memory_path(const struct rf_target *t, const struct rf_volume *v,
-		    enum rf_memory_kind kind, char path[RF_MEMORY_PATH_BYTES]);
+bool rf_state_dir_get_path(const struct rf_target *t, const struct rf_volume *v,
+			   enum rf_state_dir_file kind, char path[RF_STATE_DIR_PATH_BYTES]);
 /* Durable on 0, this or a later epoch; also 0 without a state-dir. error: of FAILED, -errno. */
-int rf_memory_write(const struct rf_target *t, const struct rf_volume *v,
-		    enum rf_memory_kind kind, const struct rf_owner *o, int error);
+int rf_state_dir_write(const struct rf_target *t, const struct rf_volume *v,
+		       enum rf_state_dir_file kind, const struct rf_owner *o, int error);
 /* 1: there; 0: there is none; or -errno. -EINVAL: there, but damaged. */
-int rf_memory_read(const struct rf_target *t, const struct rf_volume *v,
-		   enum rf_memory_kind kind, struct rf_owner *o, int *error);
+int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
+		      enum rf_state_dir_file kind, struct rf_owner *o, int *error);
 
 /* Record that the volume= parameter of `v` selects v->number. Returns 0 or -errno. */
-int rf_memory_bind(const struct rf_target *t, const struct rf_volume *v);
+int rf_state_dir_bind(const struct rf_target *t, const struct rf_volume *v);
 /* Return true if the volume= parameter of `v` selected this number at an earlier start. */
-bool rf_memory_is_bound(const struct rf_target *t, const struct rf_volume *v, uint32_t number);
+bool rf_state_dir_is_bound(const struct rf_target *t, const struct rf_volume *v,
+			   uint32_t number);
 
 #endif

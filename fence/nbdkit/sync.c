@@ -30,120 +30,120 @@ int rf_write_all(int fd, const void *buf, size_t bytes, uint64_t offset, int fla
 /* ---- open files ---- */
 
 /* By the descriptor, not by the path: that may lead elsewhere by now. */
-static int open_again(int fd)
+static int reopen_descriptor(int fd)
 {
 	struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
 	char path[64];
-	int again, rc;
+	int new_fd, rc;
 
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	again = open(path, O_RDWR | O_CLOEXEC);
-	if (again < 0 || !fcntl(again, F_OFD_SETLK, &shared))
-		return again < 0 ? -errno : again;
+	new_fd = open(path, O_RDWR | O_CLOEXEC);
+	if (new_fd < 0 || !fcntl(new_fd, F_OFD_SETLK, &shared))
+		return new_fd < 0 ? -errno : new_fd;
 	rc = -errno;
-	close(again);
+	close(new_fd);
 	return rc;
 }
 
-int rf_durable_open(struct rf_durable *d, int fd)
+int rf_sync_open(struct rf_sync *d, int fd)
 {
 	struct stat st;
 	unsigned i;
 
 	memset(d, 0, sizeof(*d));
 	d->first = d;
-	d->device = !fstat(fd, &st) && S_ISBLK(st.st_mode);
-	for (i = 0; i <= RF_LANES; i++) {
-		pthread_mutex_init(&d->lane[i].lock, NULL);
-		d->lane[i].fd = -1;
+	d->is_block_device = !fstat(fd, &st) && S_ISBLK(st.st_mode);
+	for (i = 0; i <= RF_SYNC_FILES; i++) {
+		pthread_mutex_init(&d->file[i].lock, NULL);
+		d->file[i].fd = -1;
 	}
-	for (i = 0; i <= RF_LANES; i++) {
-		d->lane[i].fd = open_again(fd);
-		if (d->lane[i].fd < 0)
-			return d->lane[i].fd;
+	for (i = 0; i <= RF_SYNC_FILES; i++) {
+		d->file[i].fd = reopen_descriptor(fd);
+		if (d->file[i].fd < 0)
+			return d->file[i].fd;
 	}
 	return 0;
 }
 
-void rf_durable_close(struct rf_durable *d)
+void rf_sync_close(struct rf_sync *d)
 {
 	unsigned i;
 
-	for (i = 0; i <= RF_LANES; i++) {
-		if (d->lane[i].fd >= 0)
-			close(d->lane[i].fd);
-		d->lane[i].fd = -1;
+	for (i = 0; i <= RF_SYNC_FILES; i++) {
+		if (d->file[i].fd >= 0)
+			close(d->file[i].fd);
+		d->file[i].fd = -1;
 	}
 }
 
-void rf_durable_join(struct rf_durable *last, struct rf_durable *d)
+void rf_sync_link(struct rf_sync *last, struct rf_sync *d)
 {
-	last->further = d;
+	last->next_device = d;
 	d->first = last->first;
 }
 
 /* ---- the first failure ---- */
 
-int rf_durable_error(const struct rf_durable *d)
+int rf_sync_get_error(const struct rf_sync *d)
 {
 	return atomic_load(&d->first->error);
 }
 
-void rf_durable_fail(struct rf_durable *d, int error)
+void rf_sync_set_error(struct rf_sync *d, int error)
 {
-	int none = 0;
+	int expected = 0;
 
-	atomic_compare_exchange_strong(&d->first->error, &none, error);
+	atomic_compare_exchange_strong(&d->first->error, &expected, error);
 }
 
 /* ---- lanes ---- */
 
-static struct rf_lane *take(struct rf_durable *d)
+static struct rf_sync_file *lock_sync_file(struct rf_sync *d)
 {
-	unsigned first = atomic_fetch_add(&d->next, 1), i;
+	unsigned first = atomic_fetch_add(&d->next_file, 1), i;
 
-	for (i = 0; i < RF_LANES; i++) {
-		struct rf_lane *l = &d->lane[(first + i) % RF_LANES];
+	for (i = 0; i < RF_SYNC_FILES; i++) {
+		struct rf_sync_file *l = &d->file[(first + i) % RF_SYNC_FILES];
 
 		if (!pthread_mutex_trylock(&l->lock))
 			return l;
 	}
-	pthread_mutex_lock(&d->lane[first % RF_LANES].lock);
-	return &d->lane[first % RF_LANES];
+	pthread_mutex_lock(&d->file[first % RF_SYNC_FILES].lock);
+	return &d->file[first % RF_SYNC_FILES];
 }
 
 /* A failure is known before the lane is free: its file will not tell of it again. And
  * who saw none, but ends after it, vouches for nothing. */
-static int give(struct rf_durable *d, struct rf_lane *l, int rc)
+static int unlock_sync_file(struct rf_sync *d, struct rf_sync_file *l, int rc)
 {
 	if (rc)
-		rf_durable_fail(d, rc);
+		rf_sync_set_error(d, rc);
 	pthread_mutex_unlock(&l->lock);
-	return rf_durable_error(d);
+	return rf_sync_get_error(d);
 }
 
-int rf_durable_sync(struct rf_durable *d)
+int rf_sync_device(struct rf_sync *d)
 {
-	struct rf_lane *l = take(d);
+	struct rf_sync_file *l = lock_sync_file(d);
 
-	return give(d, l, fdatasync(l->fd) ? -errno : 0);
+	return unlock_sync_file(d, l, fdatasync(l->fd) ? -errno : 0);
 }
 
-int rf_durable_sync_all(struct rf_durable *first)
+int rf_sync_all_devices(struct rf_sync *first)
 {
-	for (struct rf_durable *d = first; d; d = d->further)
-		rf_durable_sync(d);
-	return rf_durable_error(first);
+	for (struct rf_sync *d = first; d; d = d->next_device)
+		rf_sync_device(d);
+	return rf_sync_get_error(first);
 }
 
 /* A full file system refuses the write itself, and nothing is lost by that. The error does
  * not say so; an open file that is told of lost writes for itself does. */
-static bool refused(struct rf_durable *d, int error)
+static bool is_harmless_enospc(struct rf_sync *d, int error)
 {
-	struct rf_lane *witness = &d->lane[RF_LANES];
+	struct rf_sync_file *witness = &d->file[RF_SYNC_FILES];
 	int rc;
 
-	if (d->device || (error != -ENOSPC && error != -EDQUOT))
+	if (d->is_block_device || (error != -ENOSPC && error != -EDQUOT))
 		return false;
 	pthread_mutex_lock(&witness->lock);
 	rc = fdatasync(witness->fd);
@@ -151,11 +151,11 @@ static bool refused(struct rf_durable *d, int error)
 	return !rc;
 }
 
-int rf_durable_write(struct rf_durable *d, const void *buf, size_t bytes, uint64_t offset)
+int rf_sync_write(struct rf_sync *d, const void *buf, size_t bytes, uint64_t offset)
 {
-	struct rf_lane *l = take(d);
+	struct rf_sync_file *l = lock_sync_file(d);
 	int rc = rf_write_all(l->fd, buf, bytes, offset, RWF_DSYNC);
-	int failed = give(d, l, rc && !refused(d, rc) ? rc : 0);
+	int failed = unlock_sync_file(d, l, rc && !is_harmless_enospc(d, rc) ? rc : 0);
 
 	return failed ? failed : rc;
 }

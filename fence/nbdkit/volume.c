@@ -19,10 +19,9 @@
 #include "plugin.h"
 #include "ringfence/error.h"
 
-__attribute__((format(printf, 6, 7))) static int refuse_at(const struct rf_volume *v,
-							   const char *path, char *err,
-							   size_t err_bytes, int error,
-							   const char *fmt, ...)
+__attribute__((format(printf, 6, 7))) static int report_device_error(
+	const struct rf_volume *v, const char *path, char *err, size_t err_bytes, int error,
+	const char *fmt, ...)
 {
 	va_list ap;
 	int n = snprintf(err, err_bytes, "volume %s (%s): ", v->name, path);
@@ -34,11 +33,11 @@ __attribute__((format(printf, 6, 7))) static int refuse_at(const struct rf_volum
 	return error;
 }
 
-#define refuse(v, ...) refuse_at(v, (v)->path, __VA_ARGS__)
+#define REPORT_VOLUME_ERROR(v, ...) report_device_error(v, (v)->path, __VA_ARGS__)
 
 /* ---- the device ---- */
 
-static int device_size(int fd, uint64_t *bytes)
+static int get_backing_size(int fd, uint64_t *bytes)
 {
 	struct stat st;
 
@@ -52,7 +51,7 @@ static int device_size(int fd, uint64_t *bytes)
 	return ioctl(fd, BLKGETSIZE64, bytes) ? -errno : 0;
 }
 
-static bool same_device(int a, int b)
+static bool is_same_backing(int a, int b)
 {
 	struct stat x, y;
 
@@ -68,41 +67,43 @@ static bool overlaps_area(const struct rf_target *t, const struct rf_device *d)
 {
 	const struct rf_area *a = &t->initial.area;
 
-	rf_each_disk (&a->store, a->present, i)
-		if (same_device(a->fd[i], d->fd) &&
+	rf_for_each_disk (&a->store, a->present, i)
+		if (is_same_backing(a->fd[i], d->fd) &&
 		    d->offset_bytes < a->offset[i] + rf_area_bytes(a) &&
 		    a->offset[i] < d->offset_bytes + d->bytes)
 			return true;
 	return false;
 }
 
-static int place_data(struct rf_target *t, struct rf_volume *v, struct rf_device *d,
-		      const struct rf_volume_desc *desc, char *err, size_t err_bytes)
+static int set_data_extent(struct rf_target *t, struct rf_volume *v, struct rf_device *d,
+			   const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
 	uint64_t size = 0, offset = desc->data_offset_bytes;
 	uint64_t bytes = desc->data_bytes;
-	int rc = device_size(d->fd, &size);
+	int rc = get_backing_size(d->fd, &size);
 
 	if (rc)
-		return refuse_at(v, d->path, err, err_bytes, rc,
-				 "neither a block device nor a file");
+		return report_device_error(v, d->path, err, err_bytes, rc,
+					   "neither a block device nor a file");
 	if (offset >= size || bytes > size - offset)
-		return refuse_at(v, d->path, err, err_bytes, -EINVAL,
-				 "its data lies at %" PRIu64 "+%" PRIu64
-				 ", the device has only %" PRIu64
-				 " bytes: it was cut, or is another one",
-				 offset, bytes, size);
+		return report_device_error(v, d->path, err, err_bytes, -EINVAL,
+					   "its data lies at %" PRIu64 "+%" PRIu64
+					   ", the device has only %" PRIu64
+					   " bytes: it was cut, or is another one",
+					   offset, bytes, size);
 	d->offset_bytes = offset;
 	d->bytes = bytes ? bytes : size - offset;
 	if (d->bytes > INT64_MAX - offset)
-		return refuse_at(v, d->path, err, err_bytes, -EFBIG, "too large");
+		return report_device_error(v, d->path, err, err_bytes, -EFBIG, "too large");
 	if (overlaps_area(t, d))
-		return refuse_at(v, d->path, err, err_bytes, -EINVAL,
-				 "its data would overlap the quorum area on the same device");
+		return report_device_error(
+			v, d->path, err, err_bytes, -EINVAL,
+			"its data would overlap the quorum area on the same device");
 	return 0;
 }
 
-static int open_device(struct rf_volume *v, struct rf_device *d, char *err, size_t err_bytes)
+static int open_volume_device(struct rf_volume *v, struct rf_device *d, char *err,
+			      size_t err_bytes)
 {
 	/* Held until the last system call of this process has ended, a killed
 	 * one's stuck writes included: no second server can serve beside them.
@@ -112,43 +113,44 @@ static int open_device(struct rf_volume *v, struct rf_device *d, char *err, size
 
 	d->fd = open(d->path, O_RDWR | O_CLOEXEC);
 	if (d->fd < 0)
-		return refuse_at(v, d->path, err, err_bytes, -errno, "cannot open: %s",
-				 rf_error_text(errno));
+		return report_device_error(v, d->path, err, err_bytes, -errno,
+					   "cannot open: %s", rf_error_text(errno));
 	if (fcntl(d->fd, F_OFD_SETLK, &lock)) {
-		bool twice = false;
+		bool is_listed_twice = false;
 
 		rc = -errno;
 		for (const struct rf_device *before = v->device; before < d; before++)
-			twice |= same_device(before->fd, d->fd);
+			is_listed_twice |= is_same_backing(before->fd, d->fd);
 		close(d->fd);
 		d->fd = -1;
-		return refuse_at(
-			v, d->path, err, err_bytes, rc,
-			twice ? "this device is given twice"
-			      : "locked: another server has it, or a write of a killed one has "
-				"not ended; wait for it");
+		return report_device_error(v, d->path, err, err_bytes, rc,
+					   is_listed_twice ? "this device is given twice"
+							   : "locked: another server has it, "
+							     "or a write of a killed one has "
+							     "not ended; wait for it");
 	}
 	lock.l_type = F_RDLCK;
 	fcntl(d->fd, F_OFD_SETLK, &lock);
-	rc = rf_durable_open(&d->durable, d->fd);
+	rc = rf_sync_open(&d->sync, d->fd);
 	if (rc)
-		return refuse_at(v, d->path, err, err_bytes, rc, "cannot open it again: %s",
-				 rf_error_text(-rc));
+		return report_device_error(v, d->path, err, err_bytes, rc,
+					   "cannot open it again: %s", rf_error_text(-rc));
 	return 0;
 }
 
-static int check_identity(const struct rf_target *t, struct rf_volume *v,
-			  const struct rf_volume_desc *desc, char *err, size_t err_bytes)
+static int check_device_identity(const struct rf_target *t, struct rf_volume *v,
+				 const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
 	char id[RF_DEVICE_ID_BYTES];
 
 	if (rf_descriptor_matches_device(t, desc, v->device->fd, id))
 		return 0;
-	refuse_at(v, v->device->path, err, err_bytes, 0,
-		  "the device has identity %s, but the volume was formatted on %s. It may be a "
-		  "snapshot, a clone or the wrong LUN. Correct the path, or add "
-		  "accept-device=%s if this is the right device",
-		  id, desc->device_id, id);
+	report_device_error(
+		v, v->device->path, err, err_bytes, 0,
+		"the device has identity %s, but the volume was formatted on %s. It may be a "
+		"snapshot, a clone or the wrong LUN. Correct the path, or add "
+		"accept-device=%s if this is the right device",
+		id, desc->device_id, id);
 	if (rf_target_is_strict(t))
 		return -EMEDIUMTYPE;
 	nbdkit_error("%s (serving it because the area predates this check)", err);
@@ -157,23 +159,23 @@ static int check_identity(const struct rf_target *t, struct rf_volume *v,
 }
 
 /* The descriptor is about the first; the others are served whole. */
-static int open_devices(struct rf_target *t, struct rf_volume *v,
-			const struct rf_volume_desc *desc, char *err, size_t err_bytes)
+static int open_volume_devices(struct rf_target *t, struct rf_volume *v,
+			       const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
 	static const struct rf_volume_desc whole;
 	int rc = 0;
 
-	v->durable = &v->device->durable;
+	v->sync = &v->device->sync;
 	for (uint32_t i = 0; i < v->devices && !rc; i++) {
 		struct rf_device *d = &v->device[i];
 
-		rc = open_device(v, d, err, err_bytes);
+		rc = open_volume_device(v, d, err, err_bytes);
 		if (!rc && i)
-			rf_durable_join(&d[-1].durable, &d->durable);
+			rf_sync_link(&d[-1].sync, &d->sync);
 		if (!rc)
-			rc = place_data(t, v, d, i ? &whole : desc, err, err_bytes);
+			rc = set_data_extent(t, v, d, i ? &whole : desc, err, err_bytes);
 	}
-	return rc ? rc : check_identity(t, v, desc, err, err_bytes);
+	return rc ? rc : check_device_identity(t, v, desc, err, err_bytes);
 }
 
 /* ---- what was before ---- */
@@ -185,45 +187,46 @@ static int open_devices(struct rf_target *t, struct rf_volume *v,
  * state-dir remembers that it ended. A record that cannot be read may name any epoch, so
  * the bound waits until none is left.
  */
-static void set_bound(struct rf_volume *v, const struct rf_claim_read *r)
+static void set_pre_start_epoch(struct rf_volume *v, const struct rf_claim_read *r)
 {
 	uint64_t newest = r->highest_instance > r->highest_decided ? r->highest_instance
 								   : r->highest_decided;
 
-	if (r->disks_whole && r->disks_whole >= r->majority)
-		atomic_store(&v->before_start, newest);
+	if (r->disks_intact && r->disks_intact >= r->majority)
+		atomic_store(&v->pre_start_epoch, newest);
 }
 
-void rf_volume_learn(struct rf_volume *v, const struct rf_claim_read *r)
+void rf_volume_update_bound(struct rf_volume *v, const struct rf_claim_read *r)
 {
-	if (atomic_load(&v->before_start) == UINT64_MAX)
-		set_bound(v, r);
+	if (atomic_load(&v->pre_start_epoch) == UINT64_MAX)
+		set_pre_start_epoch(v, r);
 }
 
 /* One read for all that it tells: whoever waits for it has a limit of its own. */
-void rf_volume_ask(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
-		   struct rf_claim_read *r)
+void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
+			   struct rf_claim_read *r)
 {
-	rf_claim_now(t, v->number, o, o->epoch <= atomic_load(&v->before_start), r);
-	rf_volume_learn(v, r);
+	rf_migrate_read_claim(t, v->number, o, o->epoch <= atomic_load(&v->pre_start_epoch), r);
+	rf_volume_update_bound(v, r);
 }
 
-static int recall(const struct rf_target *t, const struct rf_volume *v,
-		  enum rf_memory_kind kind, struct rf_owner *o, int *status, char *err,
-		  size_t err_bytes)
+static int read_state_record(const struct rf_target *t, const struct rf_volume *v,
+			     enum rf_state_dir_file kind, struct rf_owner *o, int *status,
+			     char *err, size_t err_bytes)
 {
-	char path[RF_MEMORY_PATH_BYTES] = "its file in state-dir";
-	int rc = rf_memory_read(t, v, kind, o, status);
+	char path[RF_STATE_DIR_PATH_BYTES] = "its file in state-dir";
+	int rc = rf_state_dir_read(t, v, kind, o, status);
 
 	if (rc >= 0)
 		return 0;
-	rf_memory_path(t, v, kind, path);
+	rf_state_dir_get_path(t, v, kind, path);
 	if (rc == -EINVAL)
-		return refuse(
+		return REPORT_VOLUME_ERROR(
 			v, err, err_bytes, rc,
 			"%s is damaged; remove it once no client of an older epoch is left",
 			path);
-	return refuse(v, err, err_bytes, rc, "cannot read %s: %s", path, rf_error_text(-rc));
+	return REPORT_VOLUME_ERROR(v, err, err_bytes, rc, "cannot read %s: %s", path,
+				   rf_error_text(-rc));
 }
 
 /*
@@ -231,15 +234,18 @@ static int recall(const struct rf_target *t, const struct rf_volume *v,
  * Where the disk is the lower of the two it went back, and is not followed. Disks that do not
  * answer hold up the start once, not for each volume: they are asked again when somebody comes.
  */
-static int set_floor(struct rf_target *t, struct rf_volume *v, char *err, size_t err_bytes)
+static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
+			    size_t err_bytes)
 {
-	struct rf_latch_view view = {.state = RF_LATCH_IDLE};
+	struct rf_epoch_lock_view view = {.state = RF_EPOCH_LOCK_IDLE};
 	struct rf_claim_read r = {0};
 	struct rf_owner ended, served;
-	int status, rc = recall(t, v, RF_MEMORY_SHUT, &ended, &status, err, err_bytes);
+	int status, rc = read_state_record(t, v, RF_STATE_DIR_CLOSED, &ended, &status, err,
+					   err_bytes);
 
 	if (!rc)
-		rc = recall(t, v, RF_MEMORY_SERVED, &served, &status, err, err_bytes);
+		rc = read_state_record(t, v, RF_STATE_DIR_SERVED, &served, &status, err,
+				       err_bytes);
 	if (rc)
 		return rc;
 	v->has_served_record = served.epoch != 0;
@@ -252,28 +258,28 @@ static int set_floor(struct rf_target *t, struct rf_volume *v, char *err, size_t
 			v->name, served.epoch);
 		ended = served;
 	}
-	if (!t->silent)
-		rf_claim_look(&t->initial, v->number, &r);
-	t->silent = r.disks_read < rf_area_majority(&t->initial.area);
-	atomic_store(&v->before_start, UINT64_MAX);
-	set_bound(v, &r);
+	if (!t->disks_unresponsive)
+		rf_claim_read_facts(&t->initial, v->number, &r);
+	t->disks_unresponsive = r.disks_read < rf_area_majority(&t->initial.area);
+	atomic_store(&v->pre_start_epoch, UINT64_MAX);
+	set_pre_start_epoch(v, &r);
 	view.owner.epoch = r.highest_decided;
 	if (served.epoch > view.owner.epoch)
 		view.owner.epoch = served.epoch;
 	if (ended.epoch && ended.epoch >= view.owner.epoch) {
-		view.state = RF_LATCH_ENDED;
+		view.state = RF_EPOCH_LOCK_ENDED;
 		view.owner = ended;
 	}
-	rf_latch_set(&v->latch, &view);
+	rf_epoch_lock_set(&v->epoch_lock, &view);
 	return 0;
 }
 
-struct rf_latch_view rf_volume_view(struct rf_volume *v)
+struct rf_epoch_lock_view rf_volume_get_view(struct rf_volume *v)
 {
-	struct rf_latch_view view = rf_latch_look(&v->latch);
+	struct rf_epoch_lock_view view = rf_epoch_lock_get_view(&v->epoch_lock);
 
-	if (view.state == RF_LATCH_SERVING && rf_durable_error(v->durable))
-		view.state = RF_LATCH_ENDED;
+	if (view.state == RF_EPOCH_LOCK_SERVING && rf_sync_get_error(v->sync))
+		view.state = RF_EPOCH_LOCK_ENDED;
 	return view;
 }
 
@@ -282,9 +288,9 @@ bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
 {
 	int error;
 
-	rf_latch_move(&v->latch, o, RF_LATCH_ENDED, v->durable, &error);
+	rf_epoch_lock_switch(&v->epoch_lock, o, RF_EPOCH_LOCK_ENDED, v->sync, &error);
 	if (error)
-		rf_lost_note(t, v);
+		rf_write_loss_report(t, v);
 	return !error;
 }
 
@@ -301,25 +307,27 @@ static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, siz
 	if (rc == -ENOENT && t->initial.area.super.changes)
 		return VOLUME_ABSENT;
 	if (rc)
-		return refuse(v, err, err_bytes, rc, "the area has no volume of that name%s",
-			      rc == -EIO ? ", but some descriptors are unreadable. Run "
-					   "`ringfence verify`"
-					 : "");
-	rc = open_devices(t, v, &desc, err, err_bytes);
+		return REPORT_VOLUME_ERROR(
+			v, err, err_bytes, rc, "the area has no volume of that name%s",
+			rc == -EIO ? ", but some descriptors are unreadable. Run "
+				     "`ringfence verify`"
+				   : "");
+	rc = open_volume_devices(t, v, &desc, err, err_bytes);
 	if (rc)
 		return rc;
 	rf_cache_init(&v->cache);
 	v->identity = rf_identity_load(t, v);
-	v->remembering = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
-	rc = rf_latch_init(&v->latch);
+	v->record_lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
+	rc = rf_epoch_lock_init(&v->epoch_lock);
 	if (rc)
-		return refuse(v, err, err_bytes, rc, "cannot make its lock: %s",
-			      rf_error_text(-rc));
-	rc = rf_lost_begin(t, v);
+		return REPORT_VOLUME_ERROR(v, err, err_bytes, rc, "cannot make its lock: %s",
+					   rf_error_text(-rc));
+	rc = rf_write_loss_load(t, v);
 	if (rc)
-		return refuse(v, err, err_bytes, rc, "cannot read its files in %s: %s",
-			      t->state_dir, rf_error_text(-rc));
-	return set_floor(t, v, err, err_bytes);
+		return REPORT_VOLUME_ERROR(v, err, err_bytes, rc,
+					   "cannot read its files in %s: %s", t->state_dir,
+					   rf_error_text(-rc));
+	return init_epoch_floor(t, v, err, err_bytes);
 }
 
 /* Remove a volume that was not started from the list. */
@@ -333,7 +341,7 @@ static void skip_volume(struct rf_target *t, struct rf_volume *v)
 	memmove(v, v + 1, (size_t)(t->volume + t->volumes - v) * sizeof(*v));
 }
 
-static bool is_duplicate(const struct rf_target *t, const struct rf_volume *v)
+static bool is_duplicate_volume(const struct rf_target *t, const struct rf_volume *v)
 {
 	for (const struct rf_volume *other = t->volume; other < v; other++)
 		if (other->number == v->number)
@@ -344,7 +352,7 @@ static bool is_duplicate(const struct rf_target *t, const struct rf_volume *v)
 static void bind_volumes(const struct rf_target *t)
 {
 	for (const struct rf_volume *v = t->volume; v < t->volume + t->volumes; v++) {
-		int rc = rf_memory_bind(t, v);
+		int rc = rf_state_dir_bind(t, v);
 
 		if (rc)
 			nbdkit_error("volume %s: cannot record its name in %s: %s. Fix the "
@@ -365,8 +373,9 @@ int rf_volumes_start(struct rf_target *t)
 			skip_volume(t, v);
 			continue;
 		}
-		if (!rc && is_duplicate(t, v))
-			rc = refuse(v, err, sizeof(err), -EINVAL, "the volume is given twice");
+		if (!rc && is_duplicate_volume(t, v))
+			rc = REPORT_VOLUME_ERROR(v, err, sizeof(err), -EINVAL,
+						 "the volume is given twice");
 		if (rc) {
 			nbdkit_error("%s", err);
 			return -1;
@@ -385,7 +394,7 @@ void rf_volume_stop(struct rf_volume *v)
 		free(d->path);
 		if (d->fd < 0)
 			continue;
-		rf_durable_close(&d->durable);
+		rf_sync_close(&d->sync);
 		close(d->fd);
 	}
 	free(v->device);

@@ -11,70 +11,71 @@
 #include "plugin.h"
 #include "ringfence/error.h"
 
-void rf_lost_advice(const struct rf_target *t, const struct rf_volume *v, char *text,
-		    size_t bytes)
+void rf_write_loss_format_advice(const struct rf_target *t, const struct rf_volume *v,
+				 char *text, size_t bytes)
 {
-	char path[RF_MEMORY_PATH_BYTES];
+	char path[RF_STATE_DIR_PATH_BYTES];
 
-	if (v->lost.remembered && rf_memory_path(t, v, RF_MEMORY_FAILED, path))
+	if (v->write_loss.recorded && rf_state_dir_get_path(t, v, RF_STATE_DIR_FAILED, path))
 		snprintf(text, bytes,
 			 "check the device and its data, remove %s, restart this server", path);
 	else
 		snprintf(text, bytes, "check the device and its data, restart this server");
 }
 
-static void tell(const struct rf_target *t, const struct rf_volume *v, const char *when)
+static void log_write_loss(const struct rf_target *t, const struct rf_volume *v,
+			   const char *when)
 {
-	char advice[RF_MEMORY_PATH_BYTES + 100];
+	char advice[RF_STATE_DIR_PATH_BYTES + 100];
 
-	rf_lost_advice(t, v, advice, sizeof(advice));
+	rf_write_loss_format_advice(t, v, advice, sizeof(advice));
 	nbdkit_error("volume %s (%s): %s: the device lost writes%s, at epoch %" PRIu64
 		     ". It is refused until somebody has looked: %s",
-		     v->name, v->path, rf_error_text(-rf_durable_error(v->durable)), when,
-		     v->lost.owner.epoch, advice);
+		     v->name, v->path, rf_error_text(-rf_sync_get_error(v->sync)), when,
+		     v->write_loss.owner.epoch, advice);
 }
 
-static void remember(const struct rf_target *t, struct rf_volume *v)
+static void record_write_loss(const struct rf_target *t, struct rf_volume *v)
 {
-	struct rf_lost *l = &v->lost;
-	int rc = rf_memory_write(t, v, RF_MEMORY_FAILED, &l->owner,
-				 rf_durable_error(v->durable));
+	struct rf_write_loss *l = &v->write_loss;
+	int rc = rf_state_dir_write(t, v, RF_STATE_DIR_FAILED, &l->owner,
+				    rf_sync_get_error(v->sync));
 
-	l->remembered = t->state_dir && !rc;
+	l->recorded = t->state_dir && !rc;
 	if (!rc) /* still over when that file is gone */
-		rc = rf_memory_write(t, v, RF_MEMORY_SHUT, &l->owner, 0);
+		rc = rf_state_dir_write(t, v, RF_STATE_DIR_CLOSED, &l->owner, 0);
 	if (rc)
 		nbdkit_error("volume %s: cannot write to %s: %s; a restart of this server may "
 			     "forget that writes were lost",
 			     v->name, t->state_dir, rf_error_text(-rc));
 }
 
-void rf_lost_note(const struct rf_target *t, struct rf_volume *v)
+void rf_write_loss_report(const struct rf_target *t, struct rf_volume *v)
 {
-	struct rf_lost *l = &v->lost;
+	struct rf_write_loss *l = &v->write_loss;
 
 	pthread_mutex_lock(&l->lock);
-	if (!l->told) {
-		l->owner = rf_latch_look(&v->latch).owner;
-		remember(t, v);
-		tell(t, v, "");
-		l->told = true;
+	if (!l->logged) {
+		l->owner = rf_epoch_lock_get_view(&v->epoch_lock).owner;
+		record_write_loss(t, v);
+		log_write_loss(t, v, "");
+		l->logged = true;
 	}
 	pthread_mutex_unlock(&l->lock);
 }
 
 /* That the file stands is what counts; damaged, it only says less. */
-int rf_lost_begin(const struct rf_target *t, struct rf_volume *v)
+int rf_write_loss_load(const struct rf_target *t, struct rf_volume *v)
 {
-	struct rf_lost *l = &v->lost;
-	int error, rc = rf_memory_read(t, v, RF_MEMORY_FAILED, &l->owner, &error);
+	struct rf_write_loss *l = &v->write_loss;
+	int error, rc = rf_state_dir_read(t, v, RF_STATE_DIR_FAILED, &l->owner, &error);
 
 	pthread_mutex_init(&l->lock, NULL);
 	if (rc == 0 || (rc < 0 && rc != -EINVAL))
 		return rc;
-	rf_durable_fail(v->durable, error < 0 ? error : -EIO);
-	l->told = true;
-	l->remembered = true;
-	tell(t, v, " before this start");
+	rf_sync_set_error(v->sync, error < 0 ? error : -EIO);
+	l->logged = true;
+	l->recorded = true;
+	log_write_loss(t, v, " before this start");
 	return 0;
 }

@@ -15,19 +15,19 @@
 struct rf_target;
 struct rf_volume;
 
-struct rf_lost {
+struct rf_write_loss {
 	pthread_mutex_t lock;
-	bool told;              /* in the log, and remembered where it can be */
-	atomic_bool remembered; /* a file stands in state-dir */
-	struct rf_owner owner;  /* under whose epoch it was noticed */
+	bool logged;           /* in the log, and remembered where it can be */
+	atomic_bool recorded;  /* a file stands in state-dir */
+	struct rf_owner owner; /* under whose epoch it was noticed */
 };
 
 /* Before the volume is served. 0, or -errno: what state-dir says cannot be read. */
-int rf_lost_begin(const struct rf_target *t, struct rf_volume *v);
+int rf_write_loss_load(const struct rf_target *t, struct rf_volume *v);
 /* Whoever is told so by sync.h: remembered before anybody hears of it. */
-void rf_lost_note(const struct rf_target *t, struct rf_volume *v);
+void rf_write_loss_report(const struct rf_target *t, struct rf_volume *v);
 /* One line, what to do now. */
-void rf_lost_advice(const struct rf_target *t, const struct rf_volume *v, char *text,
-		    size_t bytes);
+void rf_write_loss_format_advice(const struct rf_target *t, const struct rf_volume *v,
+				 char *text, size_t bytes);
 
 #endif

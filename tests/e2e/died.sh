@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Rule LAST_WORD: a daemon dies, and nothing starts it again. What outlives it ends its work and
+# Rule CRASH_RECORD: a daemon dies, and nothing starts it again. What outlives it ends its work and
 # says so on the disk; neither the others nor its next daemon wait the minute that is set here.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart

@@ -14,7 +14,7 @@ void rf_assert_failed(const char *what, const char *file, int line)
 	abort();
 }
 
-static void warned(void *arg, const char *line)
+static void on_warning(void *arg, const char *line)
 {
 	(void)arg;
 	if (!line[0])
@@ -28,8 +28,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (size > 8192)
 		return 0;
-	if (rf_config_parse(&config, "fuzz.conf", (const char *)data, size, warned, NULL, err,
-			    sizeof(err)) != 0) {
+	if (rf_config_parse(&config, "fuzz.conf", (const char *)data, size, on_warning, NULL,
+			    err, sizeof(err)) != 0) {
 		if (!err[0] || strlen(err) >= sizeof(err))
 			abort(); /* a refusal says why */
 		return 0;

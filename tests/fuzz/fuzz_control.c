@@ -21,21 +21,22 @@
 #include "daemon/control/client.h"
 
 #define VOLUMES 3u
-#define GUESTS_MAX 40u /* more than there are seats */
+#define TEST_CLIENTS_MAX 40u /* more than there are seats */
 
-struct guest {
+struct test_client {
 	int fd; /* 0 = none */
-	bool ended, works, taken, forfeit;
+	bool ended, works, subscribed, expects_close;
 	uint32_t sent, answered, rows;
-	uint64_t sequence, epoch, said; /* bit e % 64: QUIET of e, maybe before BEGIN came */
+	uint64_t sequence, epoch,
+		quiet_epochs; /* bit e % 64: QUIET of e, maybe before BEGIN came */
 	char watches[RF_NAME_BYTES];
 };
 
 static struct {
 	struct feed feed;
 	struct rf_control *control;
-	struct guest guest[GUESTS_MAX];
-	struct rf_control_now now[VOLUMES];
+	struct test_client clients[TEST_CLIENTS_MAX];
+	struct rf_control_role_info now[VOLUMES];
 	bool cancelled[VOLUMES];
 	uint64_t cancelled_epoch[VOLUMES];
 	bool changing[VOLUMES]; /* a change is being committed */
@@ -45,7 +46,7 @@ static struct {
 
 static const char *const names[VOLUMES] = {"alpha", "beta", "gamma"};
 
-static void need(bool x, const char *what)
+static void require(bool x, const char *what)
 {
 	if (x)
 		return;
@@ -55,42 +56,42 @@ static void need(bool x, const char *what)
 
 /* ---- the owner ---- */
 
-static int op_find(void *world, const char *volume)
+static int op_find(void *ctx, const char *volume)
 {
-	(void)world;
+	(void)ctx;
 	for (uint32_t i = 0; i < VOLUMES; i++)
 		if (!strcmp(names[i], volume))
 			return (int)i;
 	return -ENOENT;
 }
 
-static const char *op_name(void *world, uint32_t volume)
+static const char *op_name(void *ctx, uint32_t volume)
 {
-	(void)world;
-	need(volume < VOLUMES, "volume exists (name)");
+	(void)ctx;
+	require(volume < VOLUMES, "volume exists (name)");
 	return names[volume];
 }
 
-static void op_now(void *world, uint32_t volume, struct rf_control_now *now)
+static void op_now(void *ctx, uint32_t volume, struct rf_control_role_info *now)
 {
-	(void)world;
-	need(volume < VOLUMES, "volume exists (now)");
+	(void)ctx;
+	require(volume < VOLUMES, "volume exists (now)");
 	*now = w.now[volume];
 }
 
-static uint32_t op_heir(void *world, uint32_t volume, uint32_t node,
-			char text[RF_CTL_TEXT_BYTES])
+static uint32_t op_handover_target(void *ctx, uint32_t volume, uint32_t node,
+				   char text[RF_CTL_TEXT_BYTES])
 {
-	(void)world;
-	need(volume < VOLUMES, "volume exists (heir)");
+	(void)ctx;
+	require(volume < VOLUMES, "volume exists (heir)");
 	strcpy(text, "not that one");
 	return node < 1 || node > 3 ? RF_EXIT_NO_SUCH : node == 3 ? RF_EXIT_AGAIN : 0;
 }
 
-static uint32_t op_best(void *world, uint32_t volume, uint32_t *node,
+static uint32_t op_best(void *ctx, uint32_t volume, uint32_t *node,
 			char text[RF_CTL_TEXT_BYTES])
 {
-	(void)world;
+	(void)ctx;
 	*node = volume + 1;
 	strcpy(text, "that one");
 	return volume ? RF_EXIT_AGAIN : RF_EXIT_YES;
@@ -126,7 +127,7 @@ static size_t row_bytes(uint32_t kind)
 	}
 }
 
-static void op_status(void *world, int volume, rf_control_row row, void *client)
+static void op_status(void *ctx, int volume, rf_control_row_fn row, void *client)
 {
 	uint32_t n = volume < 0 ? feed_u8(&w.feed) : 1;
 	union {
@@ -137,8 +138,8 @@ static void op_status(void *world, int volume, rf_control_row row, void *client)
 		struct rf_ctl_node node;
 	} r;
 
-	(void)world;
-	need(volume < (int)VOLUMES, "volume exists (status)");
+	(void)ctx;
+	require(volume < (int)VOLUMES, "volume exists (status)");
 	for (uint32_t i = 0; i < n; i++) {
 		memset(&r, 0, sizeof(r));
 		r.h.kind = volume < 0 ? RF_CTL_ROW_DAEMON + i % 4 : RF_CTL_ROW_VOLUME;
@@ -149,33 +150,33 @@ static void op_status(void *world, int volume, rf_control_row row, void *client)
 
 static void change_role(uint32_t v, enum rf_role role)
 {
-	struct rf_control_now *now = &w.now[v];
-	struct rf_control_change ch = {.volume = v,
-				       .node = 1 + feed_u8(&w.feed) % 3,
-				       .prev_node = now->node,
-				       .role = role,
-				       .prev_role = now->role,
-				       .prev_epoch = now->epoch,
-				       .incarnation = 7,
-				       .deadline_ns = 9};
+	struct rf_control_role_info *now = &w.now[v];
+	struct rf_control_role_change ch = {.volume = v,
+					    .node = 1 + feed_u8(&w.feed) % 3,
+					    .prev_node = now->node,
+					    .role = role,
+					    .prev_role = now->role,
+					    .prev_epoch = now->epoch,
+					    .incarnation = 7,
+					    .deadline_ns = 9};
 
 	ch.epoch = now->epoch + (role == RF_ROLE_CLAIMING);
-	*now = (struct rf_control_now){.role = role,
-				       .node = ch.node,
-				       .epoch = ch.epoch,
-				       .incarnation = 7,
-				       .deadline_ns = 9};
-	rf_control_role(w.control, &ch);
+	*now = (struct rf_control_role_info){.role = role,
+					     .node = ch.node,
+					     .epoch = ch.epoch,
+					     .incarnation = 7,
+					     .deadline_ns = 9};
+	rf_control_on_role_change(w.control, &ch);
 }
 
-static int op_admin(void *world, uint32_t verb, uint32_t volume, uint32_t node)
+static int op_admin(void *ctx, uint32_t verb, uint32_t volume, uint32_t node)
 {
 	uint8_t how = feed_u8(&w.feed);
 
-	(void)world;
-	need(verb >= RF_CTL_RESIGN && verb <= RF_CTL_RESUME, "verb is an order");
-	need(volume < VOLUMES, "volume exists (admin)");
-	need(verb != RF_CTL_HANDOVER || node == 1 || node == 2, "the heir was asked for");
+	(void)ctx;
+	require(verb >= RF_CTL_RESIGN && verb <= RF_CTL_RESUME, "verb is an order");
+	require(volume < VOLUMES, "volume exists (admin)");
+	require(verb != RF_CTL_HANDOVER || node == 1 || node == 2, "the heir was asked for");
 	if (how > 200)
 		return -EBUSY;
 	if (how > 100 && verb <= RF_CTL_HANDOVER)
@@ -183,19 +184,19 @@ static int op_admin(void *world, uint32_t verb, uint32_t volume, uint32_t node)
 	return 0;
 }
 
-static void op_quiet(void *world, uint32_t volume, uint64_t epoch)
+static void op_quiet(void *ctx, uint32_t volume, uint64_t epoch)
 {
-	(void)world;
-	need(volume < VOLUMES && w.cancelled[volume], "quiet only after a cancel");
-	need(epoch == w.cancelled_epoch[volume], "quiet of the epoch that was cancelled");
+	(void)ctx;
+	require(volume < VOLUMES && w.cancelled[volume], "quiet only after a cancel");
+	require(epoch == w.cancelled_epoch[volume], "quiet of the epoch that was cancelled");
 	w.cancelled[volume] = false;
-	for (uint32_t i = 0; i < GUESTS_MAX; i++)
-		need(!w.guest[i].works || strcmp(w.guest[i].watches, names[volume]),
-		     "quiet only when all are");
+	for (uint32_t i = 0; i < TEST_CLIENTS_MAX; i++)
+		require(!w.clients[i].works || strcmp(w.clients[i].watches, names[volume]),
+			"quiet only when all are");
 }
 
-static uint32_t op_read(void *world, const struct rf_ctl_request *q, uint32_t volume,
-			rf_control_row row, void *client, char text[RF_CTL_TEXT_BYTES])
+static uint32_t op_read(void *ctx, const struct rf_ctl_request *q, uint32_t volume,
+			rf_control_row_fn row, void *client, char text[RF_CTL_TEXT_BYTES])
 {
 	uint32_t verb = q->verb;
 	uint32_t n = feed_u8(&w.feed) % 20;
@@ -205,10 +206,10 @@ static uint32_t op_read(void *world, const struct rf_ctl_request *q, uint32_t vo
 		struct rf_ctl_work work;
 	} r;
 
-	(void)world;
-	need(volume < VOLUMES, "volume exists (read)");
-	need(verb == RF_CTL_STATE_GET || verb == RF_CTL_WORK_LIST, "verb reads");
-	need(w.giving || !w.reading[volume], "one is read at a time");
+	(void)ctx;
+	require(volume < VOLUMES, "volume exists (read)");
+	require(verb == RF_CTL_STATE_GET || verb == RF_CTL_WORK_LIST, "verb reads");
+	require(w.giving || !w.reading[volume], "one is read at a time");
 	if (!w.giving && n > 16) {
 		w.reading[volume] = true;
 		return RF_CONTROL_PENDING;
@@ -223,51 +224,51 @@ static uint32_t op_read(void *world, const struct rf_ctl_request *q, uint32_t vo
 	return n ? RF_EXIT_YES : RF_EXIT_LEASE_LOST;
 }
 
-static int op_reload(void *world)
+static int op_reload(void *ctx)
 {
-	static const int32_t says[] = {0, 0, -EBUSY, -EPIPE};
+	static const int32_t results[] = {0, 0, -EBUSY, -EPIPE};
 
-	(void)world;
-	return says[feed_u8(&w.feed) & 3];
+	(void)ctx;
+	return results[feed_u8(&w.feed) & 3];
 }
 
-static void op_metrics(void *world, rf_control_row row, void *client)
+static void op_metrics(void *ctx, rf_control_row_fn row, void *client)
 {
 	uint32_t n = feed_u8(&w.feed);
 	struct rf_ctl_metric m = {.h.kind = RF_CTL_ROW_METRIC};
 
-	(void)world;
+	(void)ctx;
 	while (n-- && row(client, &m, sizeof(m)))
 		;
 }
 
-static void read_through(uint32_t v)
+static void complete_read(uint32_t v)
 {
 	w.reading[v] = false;
 	w.giving = true;
-	rf_control_read(w.control, v);
+	rf_control_finish_read(w.control, v);
 	w.giving = false;
 }
 
-static void committed(uint32_t v)
+static void complete_commit(uint32_t v)
 {
 	if (!w.changing[v])
 		return;
 	w.changing[v] = false;
-	rf_control_committed(w.control, v, RF_EXIT_YES, "committed");
+	rf_control_finish_commit(w.control, v, RF_EXIT_YES, "committed");
 }
 
-static uint32_t op_change(void *world, const struct rf_ctl_request *q, uint32_t volume,
+static uint32_t op_change(void *ctx, const struct rf_ctl_request *q, uint32_t volume,
 			  const void *data, size_t bytes, char text[RF_CTL_TEXT_BYTES])
 {
 	uint8_t how = feed_u8(&w.feed), sum = 0;
 
-	(void)world;
-	need(volume < VOLUMES, "volume exists (change)");
-	need(!w.changing[volume], "one change at a time");
-	need(bytes <= RF_BLOB_USER_MAX, "data are bounded");
-	need(q->verb == RF_CTL_STATE_PUT || bytes == sizeof(struct rf_ctl_work_arg),
-	     "work is whole");
+	(void)ctx;
+	require(volume < VOLUMES, "volume exists (change)");
+	require(!w.changing[volume], "one change at a time");
+	require(bytes <= RF_BLOB_USER_MAX, "data are bounded");
+	require(q->verb == RF_CTL_STATE_PUT || bytes == sizeof(struct rf_ctl_work_arg),
+		"work is whole");
 	for (size_t i = 0; i < bytes; i++)
 		sum ^= ((const uint8_t *)data)[i];
 	if (how < 60) {
@@ -276,7 +277,7 @@ static uint32_t op_change(void *world, const struct rf_ctl_request *q, uint32_t 
 	}
 	w.changing[volume] = true;
 	if (how < 120)
-		committed(volume); /* from within */
+		complete_commit(volume); /* from within */
 	return RF_CONTROL_PENDING;
 }
 
@@ -297,39 +298,39 @@ static bool known_code(uint32_t code)
 	return false;
 }
 
-static void hear_done(struct guest *g, const struct rf_ctl_done *d)
+static void check_done_packet(struct test_client *g, const struct rf_ctl_done *d)
 {
-	need(known_code(d->code), "code is one of control.h");
-	need(memchr(d->text, 0, sizeof(d->text)), "text has an end");
-	need(d->rows == g->rows, "rows are counted");
+	require(known_code(d->code), "code is one of control.h");
+	require(memchr(d->text, 0, sizeof(d->text)), "text has an end");
+	require(d->rows == g->rows, "rows are counted");
 	g->rows = 0;
 	g->answered++;
 	if (d->code == RF_EXIT_PERMISSION)
 		memset(g->watches, 0, sizeof(g->watches)); /* another may be taken */
-	need(g->answered <= g->sent + (d->code == RF_EXIT_AGAIN), "answers have a question");
+	require(g->answered <= g->sent + (d->code == RF_EXIT_AGAIN), "answers have a question");
 }
 
-static void hear_event(struct guest *g, const struct rf_ctl_event *e)
+static void check_event_packet(struct test_client *g, const struct rf_ctl_event *e)
 {
-	need(memchr(e->volume, 0, sizeof(e->volume)) && memchr(e->text, 0, sizeof(e->text)),
-	     "event has ends");
-	need(e->event >= RF_CTL_EV_DECISION && e->event <= RF_CTL_EV_END, "event is known");
-	need(e->sequence > g->sequence, "events are in order");
-	need(!g->sequence || e->lost < e->sequence - g->sequence,
-	     "no more lost than there were");
+	require(memchr(e->volume, 0, sizeof(e->volume)) && memchr(e->text, 0, sizeof(e->text)),
+		"event has ends");
+	require(e->event >= RF_CTL_EV_DECISION && e->event <= RF_CTL_EV_END, "event is known");
+	require(e->sequence > g->sequence, "events are in order");
+	require(!g->sequence || e->lost < e->sequence - g->sequence,
+		"no more lost than there were");
 	g->sequence = e->sequence;
-	need(!g->watches[0] || !strcmp(g->watches, e->volume), "the volume asked for");
+	require(!g->watches[0] || !strcmp(g->watches, e->volume), "the volume asked for");
 	if (e->event == RF_CTL_EV_BEGIN) {
-		need(!g->works && e->epoch > g->epoch, "BEGIN once an epoch");
+		require(!g->works && e->epoch > g->epoch, "BEGIN once an epoch");
 		g->epoch = e->epoch;
-		g->works = !g->forfeit && !(g->said >> g->epoch % 64 & 1);
+		g->works = !g->expects_close && !(g->quiet_epochs >> g->epoch % 64 & 1);
 	}
 	if (e->event == RF_CTL_EV_END)
-		need(e->epoch == g->epoch, "END of what was begun");
+		require(e->epoch == g->epoch, "END of what was begun");
 }
 
 /* false: nothing (more) to read. */
-static bool hear_one(struct guest *g)
+static bool receive_packet(struct test_client *g)
 {
 	union {
 		struct rf_ctl_head h;
@@ -346,32 +347,32 @@ static bool hear_one(struct guest *g)
 		g->works = false;
 		return false;
 	}
-	need((size_t)n >= sizeof(p.h) && p.h.magic == RF_CTL_MAGIC &&
-		     p.h.version == RF_CTL_VERSION,
-	     "head");
-	need(row_bytes(p.h.kind) == (size_t)n ||
-		     (p.h.kind == RF_CTL_ROW_VOLUME && n == RF_CTL_VOLUME_FIRST_BYTES),
-	     "size of the kind");
+	require((size_t)n >= sizeof(p.h) && p.h.magic == RF_CTL_MAGIC &&
+			p.h.version == RF_CTL_VERSION,
+		"head");
+	require(row_bytes(p.h.kind) == (size_t)n ||
+			(p.h.kind == RF_CTL_ROW_VOLUME && n == RF_CTL_VOLUME_FIRST_BYTES),
+		"size of the kind");
 	if (p.h.kind == RF_CTL_DONE)
-		hear_done(g, &p.done);
+		check_done_packet(g, &p.done);
 	else if (p.h.kind == RF_CTL_EVENT)
-		hear_event(g, &p.event);
+		check_event_packet(g, &p.event);
 	else
 		g->rows++;
 	return true;
 }
 
-static void hear(struct guest *g)
+static void receive_packets(struct test_client *g)
 {
-	while (g->fd && !g->ended && hear_one(g))
+	while (g->fd && !g->ended && receive_packet(g))
 		;
 }
 
 /* ---- what may happen next ---- */
 
-static struct guest *any_guest(void)
+static struct test_client *pick_client(void)
 {
-	return &w.guest[feed_u8(&w.feed) % GUESTS_MAX];
+	return &w.clients[feed_u8(&w.feed) % TEST_CLIENTS_MAX];
 }
 
 static void do_ready(void)
@@ -379,15 +380,15 @@ static void do_ready(void)
 	struct pollfd p = {.fd = rf_control_fd(w.control), .events = POLLIN};
 
 	for (int i = 0; poll(&p, 1, 0) > 0; i++) {
-		need(i < 1000, "it comes to rest");
-		rf_control_ready(w.control);
+		require(i < 1000, "it comes to rest");
+		rf_control_dispatch(w.control);
 	}
 }
 
-static void do_come(void)
+static void do_connect(void)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
-	struct guest *g = any_guest();
+	struct test_client *g = pick_client();
 
 	if (g->fd)
 		return;
@@ -395,13 +396,13 @@ static void do_come(void)
 	memset(g, 0, sizeof(*g));
 	strcpy(to.sun_path, w.path);
 	g->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	need(g->fd > 0 && !connect(g->fd, (struct sockaddr *)&to, sizeof(to)), "connects");
+	require(g->fd > 0 && !connect(g->fd, (struct sockaddr *)&to, sizeof(to)), "connects");
 	do_ready();
 }
 
-static void do_leave(void)
+static void do_disconnect(void)
 {
-	struct guest *g = any_guest();
+	struct test_client *g = pick_client();
 
 	if (!g->fd)
 		return;
@@ -410,7 +411,7 @@ static void do_leave(void)
 }
 
 /* WATCH or RUN of something that is there: the connection is for that from now on. */
-static bool takes(const struct rf_ctl_request *q)
+static bool is_subscription(const struct rf_ctl_request *q)
 {
 	if (!memchr(q->volume, 0, sizeof(q->volume)))
 		return false;
@@ -420,16 +421,16 @@ static bool takes(const struct rf_ctl_request *q)
 	       op_find(NULL, q->volume) >= 0;
 }
 
-static void expect(struct guest *g, const struct rf_ctl_request *q)
+static void record_request(struct test_client *g, const struct rf_ctl_request *q)
 {
 	if (q->verb == RF_CTL_QUIET)
-		g->said |= 1ull << q->epoch % 64;
-	else if (g->taken)
-		g->forfeit = true; /* it is for one thing: the daemon ends it */
-	if (g->forfeit || g->said >> g->epoch % 64 & 1)
+		g->quiet_epochs |= 1ull << q->epoch % 64;
+	else if (g->subscribed)
+		g->expects_close = true; /* it is for one thing: the daemon ends it */
+	if (g->expects_close || g->quiet_epochs >> g->epoch % 64 & 1)
 		g->works = false;
-	if (!g->taken && takes(q)) {
-		g->taken = true;
+	if (!g->subscribed && is_subscription(q)) {
+		g->subscribed = true;
 		memcpy(g->watches, q->volume, sizeof(g->watches));
 	}
 	g->sent++;
@@ -439,15 +440,15 @@ static void do_reloaded(void)
 {
 	struct rf_ctl_change c = {.applied = 1};
 
-	read_through(feed_u8(&w.feed) % VOLUMES);
+	complete_read(feed_u8(&w.feed) % VOLUMES);
 	for (uint8_t n = feed_u8(&w.feed); n; n--)
-		rf_control_reload_row(w.control, &c);
-	rf_control_reloaded(w.control, RF_EXIT_YES, "read");
+		rf_control_send_reload_row(w.control, &c);
+	rf_control_finish_reload(w.control, RF_EXIT_YES, "read");
 }
 
 static void do_committed(void)
 {
-	committed(feed_u8(&w.feed) % VOLUMES);
+	complete_commit(feed_u8(&w.feed) % VOLUMES);
 }
 
 /* A change with data behind it. */
@@ -457,7 +458,7 @@ static void do_change(void)
 		struct rf_ctl_request q;
 		uint8_t data[RF_BLOB_USER_MAX];
 	} p;
-	struct guest *g = any_guest();
+	struct test_client *g = pick_client();
 	uint8_t what = feed_u8(&w.feed), how = feed_u8(&w.feed);
 	size_t bytes = what & 0x80 ? (size_t)how * 257 : sizeof(struct rf_ctl_work_arg);
 
@@ -472,16 +473,16 @@ static void do_change(void)
 	if (send(g->fd, &p, sizeof(p.q) + bytes, MSG_NOSIGNAL) !=
 	    (ssize_t)(sizeof(p.q) + bytes))
 		return;
-	expect(g, &p.q);
+	record_request(g, &p.q);
 	if (p.q.verb == RF_CTL_WORK_LIST) { /* that has no data: not a request */
-		g->forfeit = true;
+		g->expects_close = true;
 		g->works = false;
 	}
 }
 
-static void do_ask(void)
+static void do_request(void)
 {
-	struct guest *g = any_guest();
+	struct test_client *g = pick_client();
 	uint8_t what = feed_u8(&w.feed), how = feed_u8(&w.feed);
 	struct rf_ctl_request q = {.magic = RF_CTL_MAGIC,
 				   .version = RF_CTL_VERSION,
@@ -497,13 +498,13 @@ static void do_ask(void)
 	else
 		feed_bytes(&w.feed, q.volume, sizeof(q.volume));
 	if (send(g->fd, &q, sizeof(q), MSG_NOSIGNAL) == (ssize_t)sizeof(q))
-		expect(g, &q);
+		record_request(g, &q);
 }
 
-static void do_nonsense(void)
+static void do_invalid_packet(void)
 {
 	static uint8_t bytes[2 * sizeof(struct rf_ctl_request)];
-	struct guest *g = any_guest();
+	struct test_client *g = pick_client();
 	struct rf_ctl_request q;
 	size_t n = feed_u8(&w.feed) % sizeof(bytes);
 
@@ -512,16 +513,16 @@ static void do_nonsense(void)
 		return;
 	memset(&q, 0, sizeof(q));
 	memcpy(&q, bytes, n < sizeof(q) ? n : sizeof(q));
-	expect(g, &q);
-	g->forfeit = true;
+	record_request(g, &q);
+	g->expects_close = true;
 	g->works = false;
 	if (n == 0)
 		g->sent--; /* an empty packet is the end: no answer */
 }
 
-static void do_hear(void)
+static void do_receive(void)
 {
-	hear(any_guest());
+	receive_packets(pick_client());
 }
 
 static void do_role(void)
@@ -550,11 +551,11 @@ static void do_event(void)
 
 	strcpy(e.volume, names[feed_u8(&w.feed) % VOLUMES]);
 	while (times--)
-		rf_control_event(w.control, &e);
+		rf_control_broadcast_event(w.control, &e);
 }
 
 /* A seat with little room, or without rights. */
-static void do_seat(void)
+static void do_restrict_client(void)
 {
 	uint8_t how = feed_u8(&w.feed);
 	struct client *k = &w.control->client[how % RF_CONTROL_CLIENTS_MAX];
@@ -563,104 +564,106 @@ static void do_seat(void)
 	if (k->fd < 0)
 		return;
 	if (how & 0x80)
-		k->root = false;
+		k->is_root = false;
 	else
 		setsockopt(k->fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
 /* ---- the whole ---- */
 
-static void end(void)
+static void close_server(void)
 {
 	rf_control_close(w.control);
-	need(access(w.path, F_OK) != 0, "the socket is gone");
+	require(access(w.path, F_OK) != 0, "the socket is gone");
 	rmdir(w.dir);
 }
 
-static void begin(void)
+static void open_server(void)
 {
 	static const struct rf_control_ops ops = {.metrics = op_metrics,
 						  .reload = op_reload,
-						  .find = op_find,
-						  .name = op_name,
-						  .now = op_now,
-						  .handover_target = op_heir,
-						  .handover_best = op_best,
+						  .find_volume = op_find,
+						  .volume_name = op_name,
+						  .get_role = op_now,
+						  .check_handover_target = op_handover_target,
+						  .pick_handover_target = op_best,
 						  .status = op_status,
 						  .admin = op_admin,
-						  .quiet = op_quiet,
-						  .read = op_read,
-						  .change = op_change};
+						  .on_quiet = op_quiet,
+						  .read_state = op_read,
+						  .change_state = op_change};
 	char err[256];
 
 	strcpy(w.dir, "/tmp/rf-fuzz-control-XXXXXX");
-	need(mkdtemp(w.dir) != NULL, "a directory");
+	require(mkdtemp(w.dir) != NULL, "a directory");
 	snprintf(w.path, sizeof(w.path), "%s/sock", w.dir);
-	need(!rf_control_open(&w.control, w.path, (gid_t)-1, &ops, err, sizeof(err)), "opens");
-	atexit(end);
+	require(!rf_control_open(&w.control, w.path, (gid_t)-1, &ops, err, sizeof(err)),
+		"opens");
+	atexit(close_server);
 }
 
 /* All that was asked is answered, or waits for a release. */
-static void settle(void)
+static void drain_requests(void)
 {
 	uint32_t open = 0, waiting = 0;
 
-	for (int i = 0; i < 3 + (int)GUESTS_MAX; i++) {
+	for (int i = 0; i < 3 + (int)TEST_CLIENTS_MAX; i++) {
 		do_ready();
-		rf_control_reloaded(w.control, RF_EXIT_YES, "read");
+		rf_control_finish_reload(w.control, RF_EXIT_YES, "read");
 		for (uint32_t v = 0; v < VOLUMES; v++) {
-			committed(v);
-			read_through(v);
+			complete_commit(v);
+			complete_read(v);
 		}
-		for (uint32_t g = 0; g < GUESTS_MAX; g++)
-			hear(&w.guest[g]);
+		for (uint32_t g = 0; g < TEST_CLIENTS_MAX; g++)
+			receive_packets(&w.clients[g]);
 	}
-	for (uint32_t i = 0; i < GUESTS_MAX; i++)
-		if (w.guest[i].fd && !w.guest[i].ended)
-			open += w.guest[i].sent - w.guest[i].answered;
+	for (uint32_t i = 0; i < TEST_CLIENTS_MAX; i++)
+		if (w.clients[i].fd && !w.clients[i].ended)
+			open += w.clients[i].sent - w.clients[i].answered;
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		const struct client *k = &w.control->client[i];
 
-		waiting += k->fd >= 0 && k->waiting;
-		need(k->fd < 0 || !k->owes, "nothing is owed to who reads");
+		waiting += k->fd >= 0 && k->waiting_verb;
+		require(k->fd < 0 || !k->has_pending_event, "nothing is owed to who reads");
 	}
-	need(open == waiting, "each request is answered once");
+	require(open == waiting, "each request is answered once");
 }
 
-static void all_leave(void)
+static void disconnect_all(void)
 {
-	for (uint32_t i = 0; i < GUESTS_MAX; i++)
-		if (w.guest[i].fd)
-			close(w.guest[i].fd);
-	memset(w.guest, 0, sizeof(w.guest));
+	for (uint32_t i = 0; i < TEST_CLIENTS_MAX; i++)
+		if (w.clients[i].fd)
+			close(w.clients[i].fd);
+	memset(w.clients, 0, sizeof(w.clients));
 	do_ready();
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		need(w.control->client[i].fd < 0, "all seats are free again");
+		require(w.control->client[i].fd < 0, "all seats are free again");
 	for (uint32_t v = 0; v < VOLUMES; v++)
-		need(!w.cancelled[v], "quiet when all have left");
+		require(!w.cancelled[v], "quiet when all have left");
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static void (*const todo[])(void) = {
-		do_come,  do_come, do_come,   do_ask,       do_ask,      do_ask,  do_ask,
-		do_ready, do_hear, do_ready,  do_leave,     do_role,     do_role, do_cancel,
-		do_event, do_seat, do_change, do_committed, do_reloaded,
+		do_connect,         do_connect, do_connect,   do_request,  do_request,
+		do_request,         do_request, do_ready,     do_receive,  do_ready,
+		do_disconnect,      do_role,    do_role,      do_cancel,   do_event,
+		do_restrict_client, do_change,  do_committed, do_reloaded,
 	};
 
 	if (!w.control)
-		begin();
+		open_server();
 	w.feed = (struct feed){.data = data, .size = size};
 	memset(w.now, 0, sizeof(w.now));
 	while (!feed_end(&w.feed)) {
 		uint8_t what = feed_u8(&w.feed);
 
 		if (what == 0xff)
-			do_nonsense();
+			do_invalid_packet();
 		else
 			todo[what < 0xc0 ? what & 15 : 16 + what % 3]();
 	}
-	settle();
-	all_leave();
+	drain_requests();
+	disconnect_all();
 	return 0;
 }

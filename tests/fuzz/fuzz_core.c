@@ -28,7 +28,7 @@ struct pending {
 	bool late;
 };
 
-struct world {
+struct fuzz_state {
 	struct feed feed;
 	struct rf_core *core;
 	struct rf_effects effects;
@@ -51,7 +51,7 @@ void rf_assert_failed(const char *what, const char *file, int line)
 	abort();
 }
 
-static void need(bool x, const char *what)
+static void require(bool x, const char *what)
 {
 	if (!x)
 		rf_assert_failed(what, "fuzz_core", 0);
@@ -59,16 +59,16 @@ static void need(bool x, const char *what)
 
 /* ---- disks ---- */
 
-static void disk_write(struct world *w, const struct rf_effect *e)
+static void disk_write(struct fuzz_state *w, const struct rf_effect *e)
 {
-	need(e->io.write_offset + e->io.write_len <= AREA_BYTES, "write inside the area");
-	need(e->io.data_len <= e->io.write_len, "data fits its write");
+	require(e->io.write_offset + e->io.write_len <= AREA_BYTES, "write inside the area");
+	require(e->io.data_len <= e->io.write_len, "data fits its write");
 	memset(&area[e->io.disk][e->io.write_offset], 0, e->io.write_len);
 	memcpy(&area[e->io.disk][e->io.write_offset], e->io.data, e->io.data_len);
 	(void)w;
 }
 
-static void format(struct world *w)
+static void format_disks(struct fuzz_state *w)
 {
 	struct rf_super *s = &w->super;
 	const struct rf_slot slot = {.state = RF_SLOT_FREE};
@@ -98,21 +98,23 @@ static void format(struct world *w)
 
 /* ---- effects ---- */
 
-static void keep(struct world *w, const struct rf_effect *e)
+static void record_effect(struct fuzz_state *w, const struct rf_effect *e)
 {
 	switch (e->kind) {
 	case RF_DO_IO:
-		need(e->io.disk < w->disks, "disk exists");
-		need(e->io.read_offset + e->io.read_len <= AREA_BYTES, "read inside the area");
+		require(e->io.disk < w->disks, "disk exists");
+		require(e->io.read_offset + e->io.read_len <= AREA_BYTES,
+			"read inside the area");
 		if (e->io.write_len && feed_u8(&w->feed) < 250)
 			disk_write(w, e); /* else the write never lands */
-		need(w->pendings < PENDING_MAX, "operations are bounded");
+		require(w->pendings < PENDING_MAX, "operations are bounded");
 		w->pending[w->pendings++].e = *e;
 		w->pending[w->pendings - 1].late = false;
 		break;
 	case RF_DO_GRANT:
-		need(e->fence.epoch > w->revoked[e->fence.volume], "no grant after a revoke");
-		need(e->fence.deadline_ns > w->now_ns, "a grant lies in the future");
+		require(e->fence.epoch > w->revoked[e->fence.volume],
+			"no grant after a revoke");
+		require(e->fence.deadline_ns > w->now_ns, "a grant lies in the future");
 		goto fence;
 	case RF_DO_REVOKE:
 		if (e->fence.epoch > w->revoked[e->fence.volume])
@@ -128,14 +130,14 @@ static void keep(struct world *w, const struct rf_effect *e)
 			w->hook[w->hooks++] = *e;
 		break;
 	case RF_DO_SEND:
-		need(e->send.len > 0 && e->send.len <= RF_MESSAGE_BYTES, "message size");
-		need(e->send.to <= NODES, "receiver exists");
+		require(e->send.len > 0 && e->send.len <= RF_MESSAGE_BYTES, "message size");
+		require(e->send.to <= NODES, "receiver exists");
 		break;
-	case RF_DO_WILL:
-		need(e->send.len > 0 && e->send.len <= RF_MESSAGE_BYTES, "message size");
+	case RF_DO_EXIT_MESSAGE:
+		require(e->send.len > 0 && e->send.len <= RF_MESSAGE_BYTES, "message size");
 		break;
-	case RF_DO_SAY:
-		need(e->say.code < RF_SAY_COUNT, "decision is known");
+	case RF_DO_DECISION:
+		require(e->decision.code < RF_DECISION_COUNT, "decision is known");
 		break;
 	case RF_DO_HALT:
 		w->halted = true;
@@ -146,25 +148,25 @@ static void keep(struct world *w, const struct rf_effect *e)
 	}
 }
 
-static void step(struct world *w, struct rf_event *e)
+static void step_core(struct fuzz_state *w, struct rf_event *e)
 {
 	e->now_ns = w->now_ns;
 	e->unix_ns = w->now_ns;
 	rf_core_step(w->core, e, &w->effects);
 	for (uint32_t i = 0; i < w->effects.count; i++) {
-		need(i == 0 || w->effects.effect[i].kind >= w->effects.effect[i - 1].kind,
-		     "effects are in the order of duty");
-		keep(w, &w->effects.effect[i]);
+		require(i == 0 || w->effects.effect[i].kind >= w->effects.effect[i - 1].kind,
+			"effects are in the order of duty");
+		record_effect(w, &w->effects.effect[i]);
 	}
-	need(w->halted || rf_core_wake_ns(w->core) != 0, "it wakes up");
+	require(w->halted || rf_core_next_timeout_ns(w->core) != 0, "it wakes up");
 }
 
 /* ---- what may happen next ---- */
 
-static void do_time(struct world *w)
+static void do_time(struct fuzz_state *w)
 {
 	static const uint64_t jump_ms[] = {0, 1, 10, 50, 100, 350, 1000, 5000};
-	uint64_t wake = rf_core_wake_ns(w->core);
+	uint64_t wake = rf_core_next_timeout_ns(w->core);
 	uint8_t how = feed_u8(&w->feed);
 	struct rf_event e = {.kind = RF_EV_TICK};
 
@@ -172,10 +174,10 @@ static void do_time(struct world *w)
 		w->now_ns = wake;
 	else
 		w->now_ns += jump_ms[how & 7] * RF_MS_NS;
-	step(w, &e);
+	step_core(w, &e);
 }
 
-static void do_io(struct world *w)
+static void do_io(struct fuzz_state *w)
 {
 	struct rf_event e = {.kind = RF_EV_IO};
 	uint8_t how = feed_u8(&w->feed);
@@ -202,14 +204,14 @@ static void do_io(struct world *w)
 	} else {
 		e.io.status = -ETIME;
 		p->late = true;
-		step(w, &e);
+		step_core(w, &e);
 		return;
 	}
 	*p = w->pending[--w->pendings];
-	step(w, &e);
+	step_core(w, &e);
 }
 
-static void do_fence(struct world *w)
+static void do_fence(struct fuzz_state *w)
 {
 	struct rf_event e = {.kind = RF_EV_FENCE};
 	uint8_t how = feed_u8(&w->feed);
@@ -220,7 +222,7 @@ static void do_fence(struct world *w)
 		e.fence.volume = how & 1;
 		e.fence.verb = how & 3;
 		e.fence.epoch = feed_u8(&w->feed);
-		step(w, &e);
+		step_core(w, &e);
 		return;
 	}
 	if (!w->fences)
@@ -235,19 +237,19 @@ static void do_fence(struct world *w)
 	e.fence.epoch = f.fence.epoch;
 	how = feed_u8(&w->feed);
 	e.fence.result = how < 200 ? RF_FENCE_OK : how % 6;
-	step(w, &e);
+	step_core(w, &e);
 }
 
-static void do_hook(struct world *w)
+static void do_hook(struct fuzz_state *w)
 {
 	struct rf_event e = {.kind = RF_EV_HOOK};
 	struct rf_effect h;
 
 	if (!w->hooks) {
-		e.kind = RF_EV_QUIET;
+		e.kind = RF_EV_WORK_STOPPED;
 		e.quiet.volume = feed_u8(&w->feed) % VOLUMES;
 		e.quiet.epoch = w->revoked[e.quiet.volume];
-		step(w, &e);
+		step_core(w, &e);
 		return;
 	}
 	h = w->hook[--w->hooks];
@@ -255,10 +257,10 @@ static void do_hook(struct world *w)
 	e.hook.hook = h.hook.hook;
 	e.hook.epoch = h.hook.epoch;
 	e.hook.status = feed_u8(&w->feed) < 230 ? 0 : 1;
-	step(w, &e);
+	step_core(w, &e);
 }
 
-static void do_message(struct world *w)
+static void do_message(struct fuzz_state *w)
 {
 	uint8_t bytes[RF_MESSAGE_BYTES];
 	struct rf_event e = {.kind = RF_EV_MESSAGE};
@@ -274,11 +276,11 @@ static void do_message(struct world *w)
 	}
 	e.message.data = bytes;
 	e.message.len = n;
-	step(w, &e);
+	step_core(w, &e);
 }
 
 /* A peer writes: a slot, a ballot or the epoch sector, as its bytes please. */
-static void do_peer(struct world *w)
+static void do_peer(struct fuzz_state *w)
 {
 	struct rf_super *s = &w->super;
 	uint32_t d = feed_u8(&w->feed) % w->disks, node = 2 + feed_u8(&w->feed) % 2;
@@ -318,7 +320,7 @@ static void do_peer(struct world *w)
 	}
 }
 
-static void do_admin(struct world *w)
+static void do_admin(struct fuzz_state *w)
 {
 	static const uint8_t blob[64] = "state";
 	struct rf_event e = {.kind = RF_EV_ADMIN};
@@ -326,9 +328,9 @@ static void do_admin(struct world *w)
 
 	if (how > 240) {
 		e.kind = RF_EV_HEALTH;
-		e.health.good = how & 1;
+		e.health.is_healthy = how & 1;
 	} else if (how > 220) {
-		e.kind = RF_EV_CAN;
+		e.kind = RF_EV_CAPABILITIES;
 		e.can.volume = how & 1;
 		e.can.can = how & 7;
 	} else {
@@ -340,10 +342,10 @@ static void do_admin(struct world *w)
 		e.admin.data = blob;
 		e.admin.len = sizeof(blob);
 	}
-	step(w, &e);
+	step_core(w, &e);
 }
 
-static void config(struct world *w, struct rf_core_config *cfg)
+static void init_core_config(struct fuzz_state *w, struct rf_core_config *cfg)
 {
 	struct rf_super *s = &w->super;
 
@@ -359,9 +361,9 @@ static void config(struct world *w, struct rf_core_config *cfg)
 	s->place = RF_PLACE_WHOLE;
 	s->quorum = feed_u8(&w->feed) & 1 ? RF_QUORUM_MAJORITY : RF_QUORUM_SURVIVORS;
 	s->voters[0] = 7;
-	need(rf_timing_profile("fast", &s->timing), "profile");
+	require(rf_timing_profile("fast", &s->timing), "profile");
 	s->area_strides = rf_geo_strides(s);
-	need(s->area_strides * 4096 <= AREA_BYTES, "area fits");
+	require(s->area_strides * 4096 <= AREA_BYTES, "area fits");
 	cfg->super = *s;
 	cfg->node = 1;
 	cfg->incarnation = 1000;
@@ -375,12 +377,12 @@ static void config(struct world *w, struct rf_core_config *cfg)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static void (*const todo[16])(struct world *) = {
+	static void (*const todo[16])(struct fuzz_state *) = {
 		do_time, do_io,   do_io,    do_io,   do_io,    do_io,   do_time,    do_time,
 		do_peer, do_peer, do_fence, do_hook, do_fence, do_hook, do_message, do_admin,
 	};
-	static struct world world;
-	struct world *w = &world;
+	static struct fuzz_state fuzz;
+	struct fuzz_state *w = &fuzz;
 	struct rf_core_config cfg;
 	void *memory;
 
@@ -388,8 +390,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memset(&cfg, 0, sizeof(cfg));
 	w->feed = (struct feed){.data = data, .size = size};
 	w->disks = feed_u8(&w->feed) & 1 ? 3 : 1;
-	config(w, &cfg);
-	format(w);
+	init_core_config(w, &cfg);
+	format_disks(w);
 	memory = malloc(rf_core_bytes(&cfg));
 	w->effects.effect = calloc(rf_core_effects_max(&cfg), sizeof(struct rf_effect));
 	w->core = rf_core_init(memory, &cfg);

@@ -17,7 +17,7 @@
 static const struct rf_keys keys = {.count = 2, .key = {{7, {1, 2, 3}}, {200, {9}}}};
 static const struct rf_keys others = {.count = 2, .key = {{7, {1, 2, 4}}, {201, {9}}}};
 
-static void need(bool x, const char *what)
+static void require(bool x, const char *what)
 {
 	if (x)
 		return;
@@ -25,7 +25,7 @@ static void need(bool x, const char *what)
 	abort();
 }
 
-static bool same(const struct rf_conn *a, const struct rf_conn *b)
+static bool is_same_connection(const struct rf_conn *a, const struct rf_conn *b)
 {
 	return a->kind == b->kind && !memcmp(a->area, b->area, RF_UUID_BYTES) &&
 	       a->volume == b->volume && a->node == b->node &&
@@ -40,7 +40,8 @@ static uint64_t feed_u64(struct feed *f)
 }
 
 /* Exactly as long as it is: reading beyond its end is seen. */
-static int parse(struct rf_conn *conn, const char *name, size_t len, const struct rf_keys *k)
+static int parse_name(struct rf_conn *conn, const char *name, size_t len,
+		      const struct rf_keys *k)
 {
 	struct rf_conn untouched;
 	char *exact = malloc(len + 1);
@@ -52,8 +53,9 @@ static int parse(struct rf_conn *conn, const char *name, size_t len, const struc
 	untouched = *conn;
 	rc = rf_conn_parse(conn, exact, k);
 	free(exact);
-	need(rc == 0 || rc == -EINVAL || rc == -ENOKEY || rc == -EBADMSG, "answer is known");
-	need(rc == 0 || !memcmp(conn, &untouched, sizeof(untouched)), "refused, and untouched");
+	require(rc == 0 || rc == -EINVAL || rc == -ENOKEY || rc == -EBADMSG, "answer is known");
+	require(rc == 0 || !memcmp(conn, &untouched, sizeof(untouched)),
+		"refused, and untouched");
 	return rc;
 }
 
@@ -71,16 +73,17 @@ static void signed_name(struct feed *f)
 	c.epoch = feed_u64(f);
 	rf_conn_name(name, &c, &keys);
 	len = strlen(name);
-	need(len < sizeof(name), "name fits");
-	need(parse(&out, name, len, &keys) == 0 && same(&c, &out),
-	     "what was signed comes back");
-	need(parse(&out, name, len, &others) != 0, "under these keys only");
+	require(len < sizeof(name), "name fits");
+	require(parse_name(&out, name, len, &keys) == 0 && is_same_connection(&c, &out),
+		"what was signed comes back");
+	require(parse_name(&out, name, len, &others) != 0, "under these keys only");
 	flip = feed_u8(f);
 	if (flip) {
 		size_t at = feed_u8(f) % len;
 
 		name[at] = (char)(name[at] ^ flip);
-		need(parse(&out, name, strlen(name), &keys) != 0, "changed, so not signed");
+		require(parse_name(&out, name, strlen(name), &keys) != 0,
+			"changed, so not signed");
 	}
 }
 
@@ -91,20 +94,21 @@ static void key_file(const uint8_t *data, size_t size)
 	char path[64], err[200];
 	int rc;
 
-	need(fd >= 0 && !fchmod(fd, 0600) && write(fd, data, size) == (ssize_t)size, "a file");
+	require(fd >= 0 && !fchmod(fd, 0600) && write(fd, data, size) == (ssize_t)size,
+		"a file");
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	memset(err, 'x', sizeof(err));
 	err[0] = 0;
 	rc = rf_keys_load(&k, path, err, sizeof(err));
 	close(fd);
 	if (rc) {
-		need(err[0] && memchr(err, 0, sizeof(err)), "a refusal says why");
-		need(k.count == 0, "no key from a bad file");
+		require(err[0] && memchr(err, 0, sizeof(err)), "a refusal says why");
+		require(k.count == 0, "no key from a bad file");
 		return;
 	}
-	need(k.count >= 1 && k.count <= RF_KEYS_MAX, "keys are bounded");
+	require(k.count >= 1 && k.count <= RF_KEYS_MAX, "keys are bounded");
 	for (unsigned i = 0; i < k.count; i++)
-		need(rf_keys_find(&k, k.key[i].id) == &k.key[i], "key ids are unique");
+		require(rf_keys_find(&k, k.key[i].id) == &k.key[i], "key ids are unique");
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -120,8 +124,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		key_file(data + f.at, size - f.at);
 		break;
 	default:
-		need(parse(&out, (const char *)data + f.at, size - f.at, &keys) != 0,
-		     "nobody guesses a signature");
+		require(parse_name(&out, (const char *)data + f.at, size - f.at, &keys) != 0,
+			"nobody guesses a signature");
 	}
 	return 0;
 }

@@ -34,7 +34,7 @@ static struct {
 	struct feed feed;
 	struct rf_super super;
 	struct rf_served_area served;
-	struct rf_durable durable; /* of any file: the latch only syncs it */
+	struct rf_sync durable; /* of any file: the latch only syncs it */
 	uint32_t disks;
 	int fd[3];
 	char path[3][64];
@@ -50,7 +50,7 @@ void rf_assert_failed(const char *what, const char *file, int line)
 	abort();
 }
 
-static void need(bool x, const char *what)
+static void require(bool x, const char *what)
 {
 	if (!x)
 		rf_assert_failed(what, "fuzz_plugin", 0);
@@ -58,7 +58,7 @@ static void need(bool x, const char *what)
 
 /* ---- an area in memory ---- */
 
-static void config(struct rf_super *s, uint32_t disks)
+static void init_superblock(struct rf_super *s, uint32_t disks)
 {
 	memset(s, 0, sizeof(*s));
 	memset(s->id.cluster, 0xc1, RF_UUID_BYTES);
@@ -75,11 +75,11 @@ static void config(struct rf_super *s, uint32_t disks)
 	s->voters[0] = 7;
 	s->seq = 1;
 	snprintf(s->cluster_name, sizeof(s->cluster_name), "fuzz");
-	need(rf_timing_profile("fast", &s->timing), "profile");
+	require(rf_timing_profile("fast", &s->timing), "profile");
 	s->area_strides = rf_geo_strides(s);
 }
 
-static void format(uint8_t *to, const struct rf_super *s)
+static void format_image(uint8_t *to, const struct rf_super *s)
 {
 	const struct rf_slot slot = {.state = RF_SLOT_FREE};
 	const struct rf_mailbox mail = {.order = RF_ORDER_NONE};
@@ -89,7 +89,7 @@ static void format(uint8_t *to, const struct rf_super *s)
 	const struct rf_history history = {0};
 
 	rf_super_encode(to, s, 0);
-	rf_super_encode(to + rf_geo_copy(s), s, 1);
+	rf_super_encode(to + rf_geo_backup_super(s), s, 1);
 	for (uint32_t n = 1; n <= NODES; n++) {
 		rf_slot_encode(to + rf_geo_slot(s, n), &s->id, n, &slot);
 		rf_mailbox_encode(to + rf_geo_mailbox(s, n), &s->id, n, &mail);
@@ -107,23 +107,23 @@ static void format(uint8_t *to, const struct rf_super *s)
 	}
 }
 
-static void begin(void)
+static void create_disks(void)
 {
-	config(&w.super, 1);
-	need(w.super.area_strides <= STRIDES_MAX, "area fits");
+	init_superblock(&w.super, 1);
+	require(w.super.area_strides <= STRIDES_MAX, "area fits");
 	w.area_bytes = w.super.area_strides * RF_STRIDE_MIN;
 	for (uint32_t i = 0; i < 4; i++) {
-		config(&w.super, i == ALONE ? 1 : 3);
+		init_superblock(&w.super, i == ALONE ? 1 : 3);
 		w.super.disk_index = i % ALONE;
 		w.clean[i] = calloc(1, w.area_bytes);
-		format(w.clean[i], &w.super);
+		format_image(w.clean[i], &w.super);
 	}
 	for (uint32_t i = 0; i < 3; i++) {
 		w.fd[i] = memfd_create("disk", MFD_CLOEXEC);
-		need(w.fd[i] >= 0, "memory");
+		require(w.fd[i] >= 0, "memory");
 		snprintf(w.path[i], sizeof(w.path[i]), "/proc/self/fd/%d", w.fd[i]);
 	}
-	need(!rf_durable_open(&w.durable, w.fd[0]), "open again");
+	require(!rf_sync_open(&w.durable, w.fd[0]), "open again");
 }
 
 /* The readers of claim_read.c, one after another: the same input does the same. */
@@ -143,24 +143,25 @@ int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(
 	return 0;
 }
 
-static void put(uint32_t disk, const void *bytes, size_t n, uint64_t at)
+static void write_disk(uint32_t disk, const void *bytes, size_t n, uint64_t at)
 {
 	for (uint64_t s = at / RF_STRIDE_MIN; s * RF_STRIDE_MIN < at + n; s++)
 		w.dirty[disk][s] = true;
-	need(pwrite(w.fd[disk], bytes, n, (off_t)at) == (ssize_t)n, "memory is written");
+	require(pwrite(w.fd[disk], bytes, n, (off_t)at) == (ssize_t)n, "memory is written");
 }
 
-static void get(uint32_t disk, void *bytes, size_t n, uint64_t at)
+static void read_disk(uint32_t disk, void *bytes, size_t n, uint64_t at)
 {
-	need(pread(w.fd[disk], bytes, n, (off_t)at) == (ssize_t)n, "memory is read");
+	require(pread(w.fd[disk], bytes, n, (off_t)at) == (ssize_t)n, "memory is read");
 }
 
 /* As formatted again, where it was written. */
-static void restore(uint32_t disk, const uint8_t *clean)
+static void restore_disk(uint32_t disk, const uint8_t *clean)
 {
 	for (uint64_t s = 0; s * RF_STRIDE_MIN < w.area_bytes; s++)
 		if (w.dirty[disk][s])
-			put(disk, clean + s * RF_STRIDE_MIN, RF_STRIDE_MIN, s * RF_STRIDE_MIN);
+			write_disk(disk, clean + s * RF_STRIDE_MIN, RF_STRIDE_MIN,
+				   s * RF_STRIDE_MIN);
 	memset(w.dirty[disk], 0, sizeof(w.dirty[disk]));
 }
 
@@ -172,25 +173,25 @@ static void open_area(uint32_t disks)
 	if (w.disks != disks)
 		memset(w.dirty, 1, sizeof(w.dirty));
 	w.disks = disks;
-	config(&w.super, disks);
+	init_superblock(&w.super, disks);
 	for (uint32_t i = 0; i < disks; i++) {
-		restore(i, w.clean[disks == 1 ? ALONE : i]);
-		need(!rf_area_append_path(&paths, w.path[i], err, sizeof(err)),
-		     "disk is added");
+		restore_disk(i, w.clean[disks == 1 ? ALONE : i]);
+		require(!rf_area_append_path(&paths, w.path[i], err, sizeof(err)),
+			"disk is added");
 	}
-	need(!rf_served_open(&w.served, &paths, 0, err, sizeof(err)), err);
+	require(!rf_served_open(&w.served, &paths, 0, err, sizeof(err)), err);
 }
 
 /* ---- records of the fuzzer's making ---- */
 
-static void sign(uint8_t *record)
+static void set_checksum(uint8_t *record)
 {
 	uint32_t crc = rf_crc32c(record, RF_CRC_OFFSET);
 
 	memcpy(record + RF_CRC_OFFSET, &crc, sizeof(crc));
 }
 
-static uint32_t code_word(uint16_t kind, uint8_t how)
+static uint32_t pick_state_code(uint16_t kind, uint8_t how)
 {
 	switch (kind) {
 	case RF_KIND_SLOT:
@@ -202,7 +203,7 @@ static uint32_t code_word(uint16_t kind, uint8_t how)
 	}
 }
 
-static void fill(uint8_t *record, const struct rf_area_place *p)
+static void fill_record(uint8_t *record, const struct rf_area_place *p)
 {
 	struct rf_disk_slot *slot = (void *)record;
 	struct rf_disk_mailbox *mail = (void *)record;
@@ -214,17 +215,17 @@ static void fill(uint8_t *record, const struct rf_area_place *p)
 
 	switch (p->kind) {
 	case RF_KIND_SLOT:
-		slot->state = code_word(p->kind, c);
+		slot->state = pick_state_code(p->kind, c);
 		slot->incarnation = 1 + a % 3;
 		slot->generation = b;
 		slot->gate_open[0] = c >> 1;
 		break;
 	case RF_KIND_MAILBOX:
-		mail->order = code_word(p->kind, c);
+		mail->order = pick_state_code(p->kind, c);
 		mail->from = a % (NODES + 1);
 		break;
 	case RF_KIND_EPOCH:
-		epoch->state = code_word(p->kind, c);
+		epoch->state = pick_state_code(p->kind, c);
 		epoch->owner = a % (NODES + 1);
 		epoch->incarnation = 1 + (c >> 1) % 3;
 		epoch->epoch = b % 16;
@@ -250,13 +251,13 @@ static void fill(uint8_t *record, const struct rf_area_place *p)
 	}
 }
 
-static void make(uint8_t *record, const struct rf_area_place *p)
+static void make_record(uint8_t *record, const struct rf_area_place *p)
 {
 	struct rf_disk_header *h = (void *)record;
 	uint8_t how = feed_u8(&w.feed);
 
 	memset(record, 0, WRITE_MAX);
-	fill(record, p);
+	fill_record(record, p);
 	if (how & 0x80) /* some bytes of its own, before the checksum */
 		feed_bytes(&w.feed, record + feed_u32(&w.feed) % 400, 16);
 	h->magic = RF_DISK_MAGIC;
@@ -270,48 +271,49 @@ static void make(uint8_t *record, const struct rf_area_place *p)
 	h->seq = feed_u8(&w.feed);
 	if ((how & 7) == 7)
 		feed_bytes(&w.feed, record + feed_u8(&w.feed) % 60, 4);
-	sign(record);
+	set_checksum(record);
 	if ((how & 0x38) == 0x38)
 		record[feed_u32(&w.feed) % RF_RECORD_BYTES] ^= 1;
 }
 
 /* ---- writes: whose, and not back ---- */
 
-static bool good(const uint8_t *record, const struct rf_area_place *p)
+static bool is_valid_record(const uint8_t *record, const struct rf_area_place *p)
 {
 	return rf_record_check(record, &w.super.id, p->kind, p->volume, p->index) ==
 	       RF_RECORD_OK;
 }
 
-static void owned_by_writer(const struct rf_area_place *p, const struct rf_conn *c,
-			    const uint8_t *new)
+static void check_owned_by_writer(const struct rf_area_place *p, const struct rf_conn *c,
+				  const uint8_t *new)
 {
 	const struct rf_disk_epoch *e = (const void *)new;
 	const struct rf_disk_history *h = (const void *)new;
 	const struct rf_disk_slot *s = (const void *)new;
 	const struct rf_disk_mailbox *m = (const void *)new;
 	bool mine = p->index == c->node;
-	uint64_t life = c->incarnation;
+	uint64_t incarnation = c->incarnation;
 
 	if (p->kind == RF_KIND_SLOT)
-		life = s->incarnation;
+		incarnation = s->incarnation;
 	if (p->kind == RF_KIND_EPOCH) {
 		mine = e->owner == c->node;
-		life = e->incarnation;
+		incarnation = e->incarnation;
 	}
 	if (p->kind == RF_KIND_HISTORY) {
 		mine = h->owner == c->node;
-		life = h->incarnation;
+		incarnation = h->incarnation;
 	}
 	if (p->kind == RF_KIND_MAILBOX)
 		mine = !m->from || m->from == c->node;
-	need(p->kind != RF_KIND_SUPERBLOCK && p->kind != RF_KIND_VOLUME && p->kind,
-	     "format's records are nobody's");
-	need(mine, "its own record");
-	need(!c->incarnation || life == c->incarnation, "of its own life");
+	require(p->kind != RF_KIND_SUPERBLOCK && p->kind != RF_KIND_VOLUME && p->kind,
+		"format's records are nobody's");
+	require(mine, "its own record");
+	require(!c->incarnation || incarnation == c->incarnation, "of its own life");
 }
 
-static void not_back(const struct rf_area_place *p, const uint8_t *new, const uint8_t *old)
+static void check_no_rollback(const struct rf_area_place *p, const uint8_t *new,
+			      const uint8_t *old)
 {
 	const struct rf_disk_epoch *ne = (const void *)new, *oe = (const void *)old;
 	const struct rf_disk_ballot *nb = (const void *)new, *ob = (const void *)old;
@@ -321,48 +323,50 @@ static void not_back(const struct rf_area_place *p, const uint8_t *new, const ui
 
 	switch (p->kind) {
 	case RF_KIND_EPOCH:
-		need(ne->epoch >= oe->epoch, "epoch not lower");
-		need(ne->epoch > oe->epoch ||
-			     (ne->owner == oe->owner && ne->incarnation == oe->incarnation &&
-			      ne->h.seq >= oe->h.seq),
-		     "one owner an epoch");
-		need(ne->epoch > oe->epoch || oe->state != RF_EPOCH_RELEASED ||
-			     ne->state == RF_EPOCH_RELEASED,
-		     "released stays released");
+		require(ne->epoch >= oe->epoch, "epoch not lower");
+		require(ne->epoch > oe->epoch ||
+				(ne->owner == oe->owner && ne->incarnation == oe->incarnation &&
+				 ne->h.seq >= oe->h.seq),
+			"one owner an epoch");
+		require(ne->epoch > oe->epoch || oe->state != RF_EPOCH_RELEASED ||
+				ne->state == RF_EPOCH_RELEASED,
+			"released stays released");
 		return;
 	case RF_KIND_HISTORY:
-		need(nh->epoch >= oh->epoch, "history not lower");
+		require(nh->epoch >= oh->epoch, "history not lower");
 		return;
 	case RF_KIND_SLOT:
-		need(ns->generation >= os->generation, "generation not lower");
+		require(ns->generation >= os->generation, "generation not lower");
 		break;
 	case RF_KIND_BALLOT:
-		need(nb->instance >= ob->instance, "instance not lower");
-		need(nb->instance > ob->instance ||
-			     (nb->mbal >= ob->mbal && nb->bal >= ob->bal),
-		     "ballot not lower");
+		require(nb->instance >= ob->instance, "instance not lower");
+		require(nb->instance > ob->instance ||
+				(nb->mbal >= ob->mbal && nb->bal >= ob->bal),
+			"ballot not lower");
 		break;
 	case RF_KIND_STATE:
-		need(nt->epoch > ot->epoch ||
-			     (nt->epoch == ot->epoch && nt->version >= ot->version),
-		     "state not lower");
+		require(nt->epoch > ot->epoch ||
+				(nt->epoch == ot->epoch && nt->version >= ot->version),
+			"state not lower");
 		break;
 	}
-	need(ns->h.seq >= os->h.seq, "sequence not lower");
+	require(ns->h.seq >= os->h.seq, "sequence not lower");
 }
 
 /* Where no epoch can be read, the ballots say which are over. */
-static void not_superseded(uint32_t disk, const struct rf_area_place *p, const uint8_t *new)
+static void check_not_superseded(uint32_t disk, const struct rf_area_place *p,
+				 const uint8_t *new)
 {
 	const struct rf_disk_epoch *e = (const void *)new;
 	uint8_t record[RF_RECORD_BYTES];
 	struct rf_ballot b;
 
 	for (uint32_t n = 1; n <= NODES; n++) {
-		get(disk, record, sizeof(record), rf_geo_ballot(&w.super, p->volume, n));
+		read_disk(disk, record, sizeof(record), rf_geo_ballot(&w.super, p->volume, n));
 		if (rf_ballot_decode(record, &w.super.id, p->volume, n, &b) == RF_RECORD_OK)
-			need(b.instance <= e->epoch || (b.instance == e->epoch + 1 && !b.bal),
-			     "not superseded by a ballot");
+			require(b.instance <= e->epoch ||
+					(b.instance == e->epoch + 1 && !b.bal),
+				"not superseded by a ballot");
 	}
 }
 
@@ -373,21 +377,23 @@ static void check_write(uint32_t disk, const struct rf_conn *c, uint64_t at, siz
 	struct rf_area_place p = rf_served_record_at(&w.super, at);
 
 	if (at + bytes > w.area_bytes) {
-		need(rc != 0, "nothing beyond the area");
+		require(rc != 0, "nothing beyond the area");
 		return;
 	}
-	get(disk, now, bytes, at);
-	need(!memcmp(now, rc ? old : asked, bytes), rc ? "refused, and unchanged" : "written");
+	read_disk(disk, now, bytes, at);
+	require(!memcmp(now, rc ? old : asked, bytes),
+		rc ? "refused, and unchanged" : "written");
 	if (rc)
 		return;
-	need(at == p.base_bytes && bytes <= p.room_bytes && bytes % w.super.sector_bytes == 0,
-	     "one record, whole sectors");
-	need(good(now, &p), "a good record of its place");
-	owned_by_writer(&p, c, now);
-	if (good(old, &p) && ((const struct rf_disk_header *)old)->part == p.part)
-		not_back(&p, now, old);
+	require(at == p.base_bytes && bytes <= p.room_bytes &&
+			bytes % w.super.sector_bytes == 0,
+		"one record, whole sectors");
+	require(is_valid_record(now, &p), "a good record of its place");
+	check_owned_by_writer(&p, c, now);
+	if (is_valid_record(old, &p) && ((const struct rf_disk_header *)old)->part == p.part)
+		check_no_rollback(&p, now, old);
 	else if (p.kind == RF_KIND_EPOCH)
-		not_superseded(disk, &p, now);
+		check_not_superseded(disk, &p, now);
 }
 
 static void do_write(void)
@@ -404,19 +410,19 @@ static void do_write(void)
 	enum rf_quorum_verdict verdict;
 	int rc;
 
-	make(record, &p);
+	make_record(record, &p);
 	if ((record[20] & 15) == 15)
 		at += feed_u8(&w.feed);
-	need(rf_served_open_disk(&w.served, disk), "disk is there");
+	require(rf_served_open_disk(&w.served, disk), "disk is there");
 	if (at + bytes <= w.area_bytes)
-		get(disk, old, bytes, at);
+		read_disk(disk, old, bytes, at);
 	rc = rf_quorum_write(&w.served.area, disk, &c, record, bytes, at, &verdict);
 	memset(&w.dirty[disk][at / RF_STRIDE_MIN], 1, 3);
-	need((rc == -EPERM) == (verdict != RF_QUORUM_OK), "refused with a verdict");
+	require((rc == -EPERM) == (verdict != RF_QUORUM_OK), "refused with a verdict");
 	check_write(disk, &c, at, bytes, old, record, rc);
 }
 
-static void do_rot(void)
+static void do_corrupt(void)
 {
 	uint64_t at = feed_u32(&w.feed) % w.area_bytes;
 	uint32_t disk = feed_u8(&w.feed) % w.disks;
@@ -424,9 +430,9 @@ static void do_rot(void)
 
 	if (at < RF_STRIDE_MIN)
 		return; /* read once, at the start */
-	get(disk, &byte, 1, at);
+	read_disk(disk, &byte, 1, at);
 	byte ^= 1u << (at % 8);
-	put(disk, &byte, 1, at);
+	write_disk(disk, &byte, 1, at);
 }
 
 static void do_read(void)
@@ -436,27 +442,27 @@ static void do_read(void)
 	size_t bytes = feed_u32(&w.feed) % WRITE_MAX;
 	uint64_t at = feed_u32(&w.feed) % (w.area_bytes - bytes);
 
-	get(disk, want, bytes, at);
-	need(!rf_quorum_read(&w.served.area, disk, out, bytes, at), "reads");
-	need(!memcmp(out, want, bytes), "what stands there");
+	read_disk(disk, want, bytes, at);
+	require(!rf_quorum_read(&w.served.area, disk, out, bytes, at), "reads");
+	require(!memcmp(out, want, bytes), "what stands there");
 }
 
 /* ---- who owns an epoch ---- */
 
 /* Does this disk alone say that o owns its epoch, and that nobody does after it? */
-static bool disk_says(uint32_t disk, uint32_t volume, const struct rf_owner *o)
+static bool disk_shows_owner(uint32_t disk, uint32_t volume, const struct rf_owner *o)
 {
 	uint8_t record[RF_RECORD_BYTES];
 	struct rf_epoch e;
 	struct rf_ballot b;
 
-	get(disk, record, sizeof(record), rf_geo_region(&w.super, volume));
+	read_disk(disk, record, sizeof(record), rf_geo_region(&w.super, volume));
 	if (rf_epoch_decode(record, &w.super.id, volume, &e) != RF_RECORD_OK ||
 	    e.state != RF_EPOCH_CLAIMED || e.epoch != o->epoch || e.owner != o->node ||
 	    e.incarnation != o->incarnation)
 		return false;
 	for (uint32_t n = 1; n <= NODES; n++) {
-		get(disk, record, sizeof(record), rf_geo_ballot(&w.super, volume, n));
+		read_disk(disk, record, sizeof(record), rf_geo_ballot(&w.super, volume, n));
 		if (rf_ballot_decode(record, &w.super.id, volume, n, &b) != RF_RECORD_OK ||
 		    b.instance > o->epoch + 1 || (b.instance == o->epoch + 1 && b.bal))
 			return false;
@@ -469,29 +475,29 @@ static bool disk_shows_open(uint32_t disk, uint32_t volume, const struct rf_owne
 	uint8_t record[RF_RECORD_BYTES];
 	struct rf_slot s;
 
-	get(disk, record, sizeof(record), rf_geo_slot(&w.super, o->node));
+	read_disk(disk, record, sizeof(record), rf_geo_slot(&w.super, o->node));
 	return rf_slot_decode(record, &w.super.id, o->node, &s) == RF_RECORD_OK &&
 	       s.state == RF_SLOT_JOINED && s.incarnation == o->incarnation &&
 	       (s.gate_open[volume / 8] >> volume % 8 & 1);
 }
 
-static bool claim(uint32_t volume, const struct rf_owner *o, bool need_open)
+static bool check_claim(uint32_t volume, const struct rf_owner *o, bool need_open)
 {
 	struct rf_claim_read r;
-	uint32_t says = 0, open = 0;
+	uint32_t owned = 0, open = 0;
 
 	w.asking = true;
 	rf_claim_read(&w.served, volume, o, need_open, &r);
 	w.asking = false;
 	for (uint32_t i = 0; i < w.disks; i++) {
-		says += disk_says(i, volume, o);
+		owned += disk_shows_owner(i, volume, o);
 		open += disk_shows_open(i, volume, o);
 	}
-	if (r.answer != RF_ANSWER_OWNED)
+	if (r.result != RF_CLAIM_READ_OWNED)
 		return false;
-	need(says >= 1, "a disk names the owner");
-	need(!need_open || open >= 1, "a slot shows the open gate");
-	need(w.disks == 1 || r.disks_read * 2 > w.disks, "a majority was read");
+	require(owned >= 1, "a disk names the owner");
+	require(!need_open || open >= 1, "a slot shows the open gate");
+	require(w.disks == 1 || r.disks_read * 2 > w.disks, "a majority was read");
 	return true;
 }
 
@@ -510,68 +516,73 @@ static void do_claim(void)
 	uint8_t how = feed_u8(&w.feed);
 
 	feed_owner(&o);
-	claim(how & 1, &o, how & 2);
+	check_claim(how & 1, &o, how & 2);
 }
 
 /* ---- the latch ---- */
 
-static void check_latch(struct rf_latch *l, const struct rf_latch_view *before)
+static void check_epoch_lock(struct rf_epoch_lock *l, const struct rf_epoch_lock_view *before)
 {
-	struct rf_latch_view now = rf_latch_look(l);
+	struct rf_epoch_lock_view now = rf_epoch_lock_get_view(l);
 	bool same = rf_owner_equal(&now.owner, &before->owner);
 
-	need(now.owner.epoch >= before->owner.epoch, "epochs only grow");
-	need(now.owner.epoch > before->owner.epoch || before->state == RF_LATCH_IDLE || same,
-	     "one owner an epoch");
-	need(!same || before->state != RF_LATCH_ENDED || now.state == RF_LATCH_ENDED,
-	     "an end is for ever");
+	require(now.owner.epoch >= before->owner.epoch, "epochs only grow");
+	require(now.owner.epoch > before->owner.epoch || before->state == RF_EPOCH_LOCK_IDLE ||
+			same,
+		"one owner an epoch");
+	require(!same || before->state != RF_EPOCH_LOCK_ENDED ||
+			now.state == RF_EPOCH_LOCK_ENDED,
+		"an end is for ever");
 }
 
-static void do_latch(void)
+static void do_epoch_lock(void)
 {
-	struct rf_latch l;
-	struct rf_latch_view first = {.state = RF_LATCH_IDLE, .owner = {.epoch = 1}}, before;
+	struct rf_epoch_lock l;
+	struct rf_epoch_lock_view first = {.state = RF_EPOCH_LOCK_IDLE, .owner = {.epoch = 1}},
+				  before;
 	uint32_t steps = feed_u8(&w.feed) % 16;
 
-	need(!rf_latch_init(&l), "latch");
+	require(!rf_epoch_lock_init(&l), "latch");
 	atomic_store(&w.durable.error, 0);
-	rf_latch_set(&l, &first);
+	rf_epoch_lock_set(&l, &first);
 	while (steps--) {
 		struct rf_owner o;
 		uint8_t how = feed_u8(&w.feed);
-		enum rf_latch_verdict v;
+		enum rf_epoch_lock_verdict v;
 		int error = 0;
 
 		feed_owner(&o);
-		before = rf_latch_look(&l);
+		before = rf_epoch_lock_get_view(&l);
 		if (how & 1) {
-			bool in = rf_latch_enter(&l, &o);
+			bool in = rf_epoch_lock_enter(&l, &o);
 
-			need(in == (before.state == RF_LATCH_SERVING &&
-				    rf_owner_equal(&o, &before.owner)),
-			     "only who is served gets in");
+			require(in == (before.state == RF_EPOCH_LOCK_SERVING &&
+				       rf_owner_equal(&o, &before.owner)),
+				"only who is served gets in");
 			if (in)
-				rf_latch_leave(&l);
+				rf_epoch_lock_leave(&l);
 			continue;
 		}
 		if (how & 0x80) /* as after a sync that failed: for good */
-			rf_durable_fail(&w.durable, -EIO);
-		v = rf_latch_move(&l, &o, how & 2 ? RF_LATCH_SERVING : RF_LATCH_ENDED,
-				  &w.durable, &error);
-		check_latch(&l, &before);
-		need(!rf_durable_error(&w.durable) || l.view.state != RF_LATCH_SERVING ||
-			     rf_owner_equal(&l.view.owner, &before.owner),
-		     "nobody is let in after lost writes");
-		need(v != RF_LATCH_NEWER, "a change is done or refused");
-		if (v == RF_LATCH_SAME && !error && how & 2)
-			need(rf_owner_equal(&l.view.owner, &o), "it is served");
+			rf_sync_set_error(&w.durable, -EIO);
+		v = rf_epoch_lock_switch(&l, &o,
+					 how & 2 ? RF_EPOCH_LOCK_SERVING : RF_EPOCH_LOCK_ENDED,
+					 &w.durable, &error);
+		check_epoch_lock(&l, &before);
+		require(!rf_sync_get_error(&w.durable) ||
+				l.view.state != RF_EPOCH_LOCK_SERVING ||
+				rf_owner_equal(&l.view.owner, &before.owner),
+			"nobody is let in after lost writes");
+		require(v != RF_EPOCH_LOCK_NEWER, "a change is done or refused");
+		if (v == RF_EPOCH_LOCK_SAME && !error && how & 2)
+			require(rf_owner_equal(&l.view.owner, &o), "it is served");
 	}
-	rf_latch_destroy(&l);
+	rf_epoch_lock_destroy(&l);
 }
 
 /* ---- superblocks of any content ---- */
 
-static void any_super(void)
+static void fuzz_superblock(void)
 {
 	uint8_t record[RF_STRIDE_MIN];
 	const struct rf_area_options options = {.flags = RF_AREA_ANY_ACCESS};
@@ -589,21 +600,22 @@ static void any_super(void)
 
 		feed_bytes(&w.feed, record + at, 1 + feed_u8(&w.feed) % 8);
 	}
-	sign(record);
-	put(0, record, sizeof(record), 0);
-	put(0, "x", 1, rf_geo_copy(&w.super)); /* the copy is no help */
-	need(!rf_area_append_path(&paths, w.path[0], err, sizeof(err)), "disk is added");
+	set_checksum(record);
+	write_disk(0, record, sizeof(record), 0);
+	write_disk(0, "x", 1, rf_geo_backup_super(&w.super)); /* the copy is no help */
+	require(!rf_area_append_path(&paths, w.path[0], err, sizeof(err)), "disk is added");
 	if (rf_area_open(&a, &paths, &options, err, sizeof(err))) {
-		need(err[0], "a refusal says why");
+		require(err[0], "a refusal says why");
 	} else {
-		need(rf_area_bytes(&a) <= w.area_bytes, "it lies on its device");
-		need(a.super.id.nodes >= 1 && a.super.id.nodes <= RF_NODES_MAX, "nodes");
+		require(rf_area_bytes(&a) <= w.area_bytes, "it lies on its device");
+		require(a.super.id.nodes >= 1 && a.super.id.nodes <= RF_NODES_MAX, "nodes");
 		for (uint64_t s = 0; s < a.super.area_strides; s++) {
 			struct rf_area_place p =
 				rf_served_record_at(&a.super, s * a.super.id.stride_bytes);
 
-			need(p.kind >= 1 && p.kind <= RF_KIND_LAST, "a place for each stride");
-			need(p.base_bytes + p.room_bytes <= rf_area_bytes(&a), "inside");
+			require(p.kind >= 1 && p.kind <= RF_KIND_LAST,
+				"a place for each stride");
+			require(p.base_bytes + p.room_bytes <= rf_area_bytes(&a), "inside");
 		}
 	}
 	rf_area_close(&a);
@@ -612,16 +624,17 @@ static void any_super(void)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static void (*const todo[8])(void) = {
-		do_write, do_write, do_write, do_write, do_rot, do_claim, do_read, do_latch,
+		do_write,   do_write, do_write, do_write,
+		do_corrupt, do_claim, do_read,  do_epoch_lock,
 	};
 	uint8_t how;
 
 	if (!w.clean[0])
-		begin();
+		create_disks();
 	w.feed = (struct feed){.data = data, .size = size};
 	how = feed_u8(&w.feed);
 	if ((how & 7) == 7) {
-		any_super();
+		fuzz_superblock();
 		return 0;
 	}
 	open_area(how & 0x40 ? 3 : 1);

@@ -22,7 +22,7 @@ static const struct rf_area_id id = {
 	.cluster = {1}, .area = {2}, .nodes = 3, .stride_bytes = 4096};
 
 /* Make the checksum and identity good, or nothing would get past the first check. */
-static void sign(uint8_t *r, uint16_t kind, uint32_t index)
+static void set_header_and_checksum(uint8_t *r, uint16_t kind, uint32_t index)
 {
 	struct rf_disk_header *h = (void *)r;
 	uint32_t crc;
@@ -55,18 +55,18 @@ static void sign(uint8_t *r, uint16_t kind, uint32_t index)
 static void try_change(const void *record, const struct rf_area_id *area)
 {
 	static struct rf_disk_anchor anchor;
-	struct rf_notice n;
+	struct rf_change_record n;
 	struct rf_ballot b;
 
-	if (rf_ballot_sealed(record, area, 0, 1, &b) &&
+	if (rf_ballot_decode_frozen(record, area, 0, 1, &b) &&
 	    rf_ballot_decode(record, area, 0, 1, &b) == RF_RECORD_OK)
 		__builtin_trap();
 	memcpy(&anchor.notice, record, RF_RECORD_BYTES);
 	memcpy(anchor.path, record, RF_RECORD_BYTES);
-	if (!rf_notice_decode(&anchor, &n))
+	if (!rf_change_record_decode(&anchor, &n))
 		return;
-	rf_notice_encode(&anchor, &n);
-	if (!rf_notice_decode(&anchor, &n))
+	rf_change_record_encode(&anchor, &n);
+	if (!rf_change_record_decode(&anchor, &n))
 		__builtin_trap();
 }
 
@@ -80,11 +80,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	kind = data[0] % (RF_KIND_LAST + 1);
 	memcpy(record, data + 1, size - 1 < sizeof(record) ? size - 1 : sizeof(record));
 	if (data[0] & 0x80)
-		sign(record, kind,
-		     kind == RF_KIND_SLOT || kind == RF_KIND_MAILBOX ||
-				     kind == RF_KIND_BALLOT || kind == RF_KIND_STATE
-			     ? 1
-			     : 0);
+		set_header_and_checksum(record, kind,
+					kind == RF_KIND_SLOT || kind == RF_KIND_MAILBOX ||
+							kind == RF_KIND_BALLOT ||
+							kind == RF_KIND_STATE
+						? 1
+						: 0);
 #define D1(o) rf_super_decode(record, o)
 #define E1(b, i) rf_super_encode(b, i, 0)
 	TRY(rf_super, D1, E1);

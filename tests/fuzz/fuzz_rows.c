@@ -16,7 +16,7 @@
 
 #define PAYLOAD_MAX 8192u
 
-static void need(bool x, const char *what)
+static void require(bool x, const char *what)
 {
 	if (x)
 		return;
@@ -24,12 +24,12 @@ static void need(bool x, const char *what)
 	abort();
 }
 
-#define ENDS(text) need(memchr(text, 0, sizeof(text)), #text " has an end")
+#define ENDS(text) require(memchr(text, 0, sizeof(text)), #text " has an end")
 
 /* ---- unfinished work ---- */
 
 /* A frame that fits what follows, or nothing would get past the first check. */
-static void frame(uint8_t *payload, size_t len)
+static void write_blob_header(uint8_t *payload, size_t len)
 {
 	struct rf_disk_blob *d = (void *)payload;
 	size_t items = (len - sizeof(*d)) / sizeof(struct rf_disk_work);
@@ -42,23 +42,23 @@ static void frame(uint8_t *payload, size_t len)
 	d->user_bytes = (uint32_t)(len - sizeof(*d) - items * sizeof(struct rf_disk_work));
 }
 
-static void lines(const struct rf_blob *b)
+static void check_work_lines(const struct rf_blob *b)
 {
 	char text[RF_WORK_LINES_BYTES];
-	size_t n = rf_work_lines(b, text, sizeof(text));
+	size_t n = rf_work_format_lines(b, text, sizeof(text));
 	uint32_t ends = 0, tabs = 0;
 
-	need(n == strlen(text), "the length of the lines");
+	require(n == strlen(text), "the length of the lines");
 	for (size_t i = 0; i < n; i++) {
 		ends += text[i] == '\n';
 		tabs += text[i] == '\t';
-		need((unsigned char)text[i] >= ' ' || text[i] == '\n' || text[i] == '\t',
-		     "no control characters");
+		require((unsigned char)text[i] >= ' ' || text[i] == '\n' || text[i] == '\t',
+			"no control characters");
 	}
-	need(ends == b->works && tabs == 5 * ends, "a line an item, with its fields");
+	require(ends == b->work_count && tabs == 5 * ends, "a line an item, with its fields");
 }
 
-static void work(const uint8_t *data, size_t size, bool framed)
+static void fuzz_work_list(const uint8_t *data, size_t size, bool framed)
 {
 	uint8_t *exact = malloc(size ? size : 1); /* exact size: an overrun is seen */
 	static uint8_t back[PAYLOAD_MAX];
@@ -67,19 +67,20 @@ static void work(const uint8_t *data, size_t size, bool framed)
 
 	memcpy(exact, data, size);
 	if (framed && size >= sizeof(struct rf_disk_blob))
-		frame(exact, size);
+		write_blob_header(exact, size);
 	if (size <= sizeof(back) && rf_blob_decode(&b, exact, size) == 0 && size) {
-		lines(&b);
+		check_work_lines(&b);
 		n = rf_blob_encode(back, sizeof(back), &b);
-		need(n == size && rf_blob_decode(&again, back, n) == 0, "accepted again");
-		need(again.works == b.works && !memcmp(again.user, b.user, b.user_bytes),
-		     "all of it");
-		for (uint32_t i = 0; i < b.works; i++)
-			need(!strcmp(again.work[i].id, b.work[i].id) &&
-				     !strcmp(again.work[i].text, b.work[i].text),
-			     "the same work");
-		while (b.works)
-			need(rf_work_end(&b, b.work[b.works / 2].id), "each can end");
+		require(n == size && rf_blob_decode(&again, back, n) == 0, "accepted again");
+		require(again.work_count == b.work_count &&
+				!memcmp(again.user, b.user, b.user_bytes),
+			"all of it");
+		for (uint32_t i = 0; i < b.work_count; i++)
+			require(!strcmp(again.work[i].id, b.work[i].id) &&
+					!strcmp(again.work[i].text, b.work[i].text),
+				"the same work");
+		while (b.work_count)
+			require(rf_work_end(&b, b.work[b.work_count / 2].id), "each can end");
 	}
 	free(exact);
 }
@@ -97,7 +98,7 @@ static size_t bytes_of(uint16_t kind)
 	return kind < sizeof(bytes) / sizeof(*bytes) ? bytes[kind] : 0;
 }
 
-static void taken(const union rf_ctl_packet *p)
+static void check_packet_strings(const union rf_ctl_packet *p)
 {
 	if (p->h.kind == RF_CTL_DONE)
 		ENDS(p->done.text);
@@ -120,7 +121,7 @@ static void taken(const union rf_ctl_packet *p)
 	}
 }
 
-static void packet(struct feed *f)
+static void fuzz_packet(struct feed *f)
 {
 	struct rf_ctl_head h = {RF_CTL_MAGIC, RF_CTL_VERSION, feed_u8(f) % 16};
 	size_t size = bytes_of(h.kind), most = 2 * sizeof(union rf_ctl_packet);
@@ -133,12 +134,12 @@ static void packet(struct feed *f)
 	memset(sent, feed_u8(f), most); /* texts without an end, too */
 	feed_bytes(f, sent, f->size - f->at < most ? f->size - f->at : most);
 	memcpy(sent, &h, sizeof(h));
-	need(!socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, end), "a socket");
-	need(send(end[0], sent, size, MSG_NOSIGNAL) == (ssize_t)size, "sent");
+	require(!socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, end), "a socket");
+	require(send(end[0], sent, size, MSG_NOSIGNAL) == (ssize_t)size, "sent");
 	rc = rf_ctl_receive(end[1], p, 0);
-	need(rc == 1 || rc == -EPROTO, "a packet, or refused");
+	require(rc == 1 || rc == -EPROTO, "a packet, or refused");
 	if (rc == 1)
-		taken(p);
+		check_packet_strings(p);
 	close(end[0]);
 	close(end[1]);
 	free(p);
@@ -151,8 +152,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	uint8_t how = feed_u8(&f) % 4;
 
 	if (how < 2)
-		packet(&f);
+		fuzz_packet(&f);
 	else
-		work(data + f.at, size - f.at, how == 3);
+		fuzz_work_list(data + f.at, size - f.at, how == 3);
 	return 0;
 }

@@ -43,30 +43,30 @@ static struct {
 	uint64_t wrote, refused, unknown, turned_away, landed, lost, corrupt, split;
 } c;
 
-static void die(const char *what)
+static void exit_with_errno(const char *what)
 {
 	fprintf(stderr, "rf-check: %s: %s\n", what, strerror(errno));
 	exit(2);
 }
 
-static void load(const char *path)
+static void load_writer_log(const char *path)
 {
 	struct stat st;
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	size_t n;
 
 	if (fd < 0 || fstat(fd, &st) != 0)
-		die(path);
+		exit_with_errno(path);
 	n = (size_t)st.st_size / sizeof(struct entry);
 	c.entry = realloc(c.entry, (c.count + n + 1) * sizeof(struct entry));
 	if (!c.entry || read(fd, c.entry + c.count, n * sizeof(struct entry)) < 0)
-		die(path);
+		exit_with_errno(path);
 	c.count += n;
 	close(fd);
 }
 
 /* Each node counts its writes of an epoch for itself. */
-static int by_key(const struct entry *a, const struct entry *b)
+static int compare_write_keys(const struct entry *a, const struct entry *b)
 {
 	if (a->epoch != b->epoch)
 		return a->epoch < b->epoch ? -1 : 1;
@@ -77,29 +77,29 @@ static int by_key(const struct entry *a, const struct entry *b)
 	return 0;
 }
 
-static int by_write(const void *x, const void *y)
+static int compare_log_entries(const void *x, const void *y)
 {
 	const struct entry *a = x, *b = y;
-	int r = by_key(a, b);
+	int r = compare_write_keys(a, b);
 
 	return r ? r : (b->ended_ns != 0) - (a->ended_ns != 0); /* with outcome first */
 }
 
 /* One entry a write: its outcome if there is one, else unknown. */
-static void settle(void)
+static void merge_log_entries(void)
 {
 	size_t kept = 0;
 
-	qsort(c.entry, c.count, sizeof(*c.entry), by_write);
+	qsort(c.entry, c.count, sizeof(*c.entry), compare_log_entries);
 	for (size_t i = 0; i < c.count; i++) {
 		const struct entry *e = &c.entry[i];
 		const struct entry *last = kept ? &c.entry[kept - 1] : NULL;
 
-		if (e->outcome == TURNED_AWAY) {
+		if (e->outcome == CONNECT_REFUSED) {
 			c.turned_away++;
 			continue;
 		}
-		if (last && !by_key(last, e))
+		if (last && !compare_write_keys(last, e))
 			continue;
 		c.wrote += e->outcome == WROTE;
 		c.refused += e->outcome == REFUSED;
@@ -109,14 +109,14 @@ static void settle(void)
 	c.count = kept;
 }
 
-static const struct entry *find(const struct stamp *s)
+static const struct entry *find_log_entry(const struct stamp *s)
 {
 	struct entry key = {.epoch = s->epoch, .node = s->node, .seq = s->seq};
 	size_t low = 0, high = c.count;
 
 	while (low < high) {
 		size_t mid = (low + high) / 2;
-		int r = by_key(&c.entry[mid], &key);
+		int r = compare_write_keys(&c.entry[mid], &key);
 
 		if (!r)
 			return &c.entry[mid];
@@ -171,9 +171,9 @@ static void check_order(void)
 
 /* ---- the medium's own order ---- */
 
-static void on_medium(const struct stamp *s)
+static void check_medium_stamp(const struct stamp *s)
 {
-	const struct entry *e = find(s);
+	const struct entry *e = find_log_entry(s);
 
 	if (!e || e->offset != s->offset) {
 		c.corrupt++;
@@ -193,7 +193,7 @@ static void on_medium(const struct stamp *s)
 }
 
 /* Finds the last mark. */
-static void look_for_mark(uint64_t offset, const uint8_t *data, size_t bytes)
+static void find_last_mark(uint64_t offset, const uint8_t *data, size_t bytes)
 {
 	(void)offset;
 	c.write++;
@@ -201,7 +201,7 @@ static void look_for_mark(uint64_t offset, const uint8_t *data, size_t bytes)
 		c.from = c.write;
 }
 
-static void reached(uint64_t offset, const uint8_t *data, size_t bytes)
+static void on_medium_write(uint64_t offset, const uint8_t *data, size_t bytes)
 {
 	uint64_t end = c.offset + c.blocks * BLOCK_BYTES;
 
@@ -214,18 +214,18 @@ static void reached(uint64_t offset, const uint8_t *data, size_t bytes)
 		memcpy(&s, data, sizeof(s));
 		if (offset >= c.offset && offset < end && s.magic == STAMP_MAGIC &&
 		    s.crc == stamp_crc(&s) && s.offset == offset - c.offset)
-			on_medium(&s);
+			check_medium_stamp(&s);
 	}
 }
 
 static void check_medium(void)
 {
 	c.seen = calloc(c.count + 1, sizeof(*c.seen));
-	if (!c.seen || (c.mark && medium_replay(c.medium, look_for_mark) != 0))
-		die(c.medium);
+	if (!c.seen || (c.mark && medium_replay(c.medium, find_last_mark) != 0))
+		exit_with_errno(c.medium);
 	c.write = 0;
-	if (medium_replay(c.medium, reached) != 0)
-		die(c.medium);
+	if (medium_replay(c.medium, on_medium_write) != 0)
+		exit_with_errno(c.medium);
 	for (size_t i = 0; i < c.count; i++) {
 		const struct entry *e = &c.entry[i];
 
@@ -239,7 +239,7 @@ static void check_medium(void)
 	free(c.seen);
 }
 
-static bool newer(const struct entry *a, const struct entry *b)
+static bool is_newer_write(const struct entry *a, const struct entry *b)
 {
 	return a->epoch > b->epoch || (a->epoch == b->epoch && a->seq > b->seq);
 }
@@ -256,7 +256,7 @@ static void check_block(uint64_t offset, const struct stamp *s, const struct ent
 		}
 		return;
 	}
-	e = find(s);
+	e = find_log_entry(s);
 	if (!e || e->offset != offset) {
 		c.corrupt++;
 		printf("unknown: offset=%" PRIu64 " epoch=%" PRIu64 " seq=%" PRIu64
@@ -270,7 +270,7 @@ static void check_block(uint64_t offset, const struct stamp *s, const struct ent
 		       " was refused\n",
 		       offset, s->node, s->epoch, s->seq);
 	}
-	if (must && newer(must, e)) {
+	if (must && is_newer_write(must, e)) {
 		c.lost++;
 		printf("lost: offset=%" PRIu64 " epoch=%" PRIu64 " seq=%" PRIu64
 		       " was acknowledged, epoch=%" PRIu64 " seq=%" PRIu64 " stands there\n",
@@ -285,20 +285,21 @@ static void check_blocks(void)
 	int fd = open(c.device, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0 || !must || !block)
-		die(c.device);
+		exit_with_errno(c.device);
 	/* Writers pass the page cache by: what an earlier reader left there is old. */
 	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	for (size_t i = 0; i < c.count; i++) {
 		const struct entry *e = &c.entry[i];
 		uint64_t b = e->offset / BLOCK_BYTES;
 
-		if (e->outcome == WROTE && b < c.blocks && (!must[b] || newer(e, must[b])))
+		if (e->outcome == WROTE && b < c.blocks &&
+		    (!must[b] || is_newer_write(e, must[b])))
 			must[b] = e;
 	}
 	for (uint64_t b = 0; b < c.blocks; b++) {
 		if (pread(fd, block, BLOCK_BYTES, (off_t)(c.offset + b * BLOCK_BYTES)) !=
 		    (ssize_t)BLOCK_BYTES)
-			die(c.device);
+			exit_with_errno(c.device);
 		check_block(b * BLOCK_BYTES, (struct stamp *)block, must[b]);
 	}
 	free(must);
@@ -317,8 +318,8 @@ static double x_of(uint64_t ns, uint64_t from, uint64_t to)
 	return LEFT + (double)(ns - from) * WIDTH / (double)(to - from + 1);
 }
 
-static void bar(FILE *f, const struct entry *first, const struct entry *last, uint64_t from,
-		uint64_t to)
+static void draw_bar(FILE *f, const struct entry *first, const struct entry *last,
+		     uint64_t from, uint64_t to)
 {
 	static const char *const colour[] = {"#4c78a8", "#f58518", "#54a24b",
 					     "#b279a2", "#e45756", "#72b7b2"};
@@ -355,7 +356,7 @@ static void draw_bars(FILE *f, uint64_t from, uint64_t to)
 		if (e->outcome != WROTE)
 			continue;
 		if (first && (first->epoch != e->epoch || first->node != e->node)) {
-			bar(f, first, last, from, to);
+			draw_bar(f, first, last, from, to);
 			first = NULL;
 		}
 		if (!first)
@@ -363,17 +364,17 @@ static void draw_bars(FILE *f, uint64_t from, uint64_t to)
 		last = e;
 	}
 	if (first)
-		bar(f, first, last, from, to);
+		draw_bar(f, first, last, from, to);
 }
 
-static void draw(void)
+static void draw_svg(void)
 {
 	FILE *f = fopen(c.svg, "w");
 	uint64_t from = UINT64_MAX, to = 0;
 	uint32_t nodes = 1, height;
 
 	if (!f)
-		die(c.svg);
+		exit_with_errno(c.svg);
 	for (size_t i = 0; i < c.count; i++) {
 		if (c.entry[i].begun_ns < from)
 			from = c.entry[i].begun_ns;
@@ -402,10 +403,10 @@ static void draw(void)
 			LEFT + s * WIDTH / 5, height - 14, (double)(to - from) / 5e9 * s);
 	fputs("</svg>\n", f);
 	if (fclose(f) != 0)
-		die(c.svg);
+		exit_with_errno(c.svg);
 }
 
-static void parse(int argc, char **argv)
+static void parse_options(int argc, char **argv)
 {
 	static const struct option options[] = {
 		{"device", 1, NULL, 'd'}, {"offset", 1, NULL, 'o'}, {"blocks", 1, NULL, 'b'},
@@ -446,10 +447,10 @@ static void parse(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-	parse(argc, argv);
+	parse_options(argc, argv);
 	for (int i = optind; i < argc; i++)
-		load(argv[i]);
-	settle();
+		load_writer_log(argv[i]);
+	merge_log_entries();
 	check_owners();
 	if (c.medium)
 		check_medium();
@@ -457,7 +458,7 @@ int main(int argc, char **argv)
 		check_order();
 	check_blocks();
 	if (c.svg)
-		draw();
+		draw_svg();
 	printf("acknowledged=%" PRIu64 " refused=%" PRIu64 " turned_away=%" PRIu64
 	       " unknown=%" PRIu64 " stale_landed=%" PRIu64 " acknowledged_lost=%" PRIu64
 	       " corrupt=%" PRIu64 " split=%" PRIu64 "\n",

@@ -26,7 +26,7 @@ void dm_close(struct dm *d)
 }
 
 /* An empty question; where its arguments go. */
-static void *begin(struct dm *d)
+static void *init_dm_ioctl(struct dm *d)
 {
 	memset(d->bytes, 0, sizeof(d->bytes));
 	d->io.version[0] = DM_VERSION_MAJOR;
@@ -38,7 +38,7 @@ static void *begin(struct dm *d)
 
 int dm_load(struct dm *d, const char *table)
 {
-	struct dm_target_spec *spec = begin(d);
+	struct dm_target_spec *spec = init_dm_ioctl(d);
 	unsigned long long start, length;
 	int at = 0;
 
@@ -49,27 +49,27 @@ int dm_load(struct dm *d, const char *table)
 	d->io.target_count = 1;
 	if (ioctl(d->control, DM_TABLE_LOAD, &d->io))
 		return -errno;
-	begin(d);
+	init_dm_ioctl(d);
 	return ioctl(d->control, DM_DEV_SUSPEND, &d->io) ? -errno : 0; /* no flag: resume */
 }
 
-int dm_message(struct dm *d, const char *text, const char **answer)
+int dm_message(struct dm *d, const char *text, const char **reply)
 {
-	struct dm_target_msg *m = begin(d);
+	struct dm_target_msg *m = init_dm_ioctl(d);
 
 	snprintf(m->message, 256, "%s", text);
 	if (ioctl(d->control, DM_TARGET_MSG, &d->io))
 		return -errno;
-	if (answer)
-		*answer = d->io.flags & DM_DATA_OUT_FLAG ? d->bytes + d->io.data_start : "";
+	if (reply)
+		*reply = d->io.flags & DM_DATA_OUT_FLAG ? d->bytes + d->io.data_start : "";
 	return 0;
 }
 
-int dm_status(struct dm *d, const char **answer)
+int dm_status(struct dm *d, const char **reply)
 {
-	begin(d);
+	init_dm_ioctl(d);
 	if (ioctl(d->control, DM_TABLE_STATUS, &d->io))
 		return -errno;
-	*answer = d->bytes + d->io.data_start + sizeof(struct dm_target_spec);
+	*reply = d->bytes + d->io.data_start + sizeof(struct dm_target_spec);
 	return 0;
 }

@@ -25,7 +25,7 @@ void dm_close(struct dm *d);
 /* A table of one line, in force at once. */
 int dm_load(struct dm *d, const char *table);
 /* answer: what the target said, "" if nothing; stands until the next question. */
-int dm_message(struct dm *d, const char *text, const char **answer);
-int dm_status(struct dm *d, const char **answer);
+int dm_message(struct dm *d, const char *text, const char **reply);
+int dm_status(struct dm *d, const char **reply);
 
 #endif

@@ -34,7 +34,7 @@ static size_t spans;
 static uint64_t after_ns, pause_ns;
 static uint64_t before_epoch; /* newest epoch that wrote until after_ns */
 
-static struct span *of(uint64_t epoch)
+static struct span *get_epoch_span(uint64_t epoch)
 {
 	for (size_t i = spans; i-- > 0;)
 		if (span[i].epoch == epoch)
@@ -53,13 +53,13 @@ static int by_epoch(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static void take(const struct entry *e)
+static void add_log_entry(const struct entry *e)
 {
 	struct span *s;
 
 	if (e->outcome != WROTE)
 		return;
-	s = of(e->epoch);
+	s = get_epoch_span(e->epoch);
 	if (!s->first_ns || e->ended_ns < s->first_ns)
 		s->first_ns = e->ended_ns;
 	if (s->last_ns && e->ended_ns > s->last_ns + pause_ns)
@@ -71,7 +71,7 @@ static void take(const struct entry *e)
 		before_epoch = e->epoch;
 }
 
-static void load(const char *path)
+static void load_writer_log(const char *path)
 {
 	struct entry e;
 	FILE *f = fopen(path, "re");
@@ -83,7 +83,7 @@ static void load(const char *path)
 		exit(2);
 	}
 	while (fread(&e, sizeof(e), 1, f) == 1)
-		take(&e);
+		add_log_entry(&e);
 	fclose(f);
 }
 
@@ -143,7 +143,7 @@ int main(int argc, char **argv)
 	if (newer)
 		before_epoch = strtoull(argv[2], NULL, 10);
 	for (int i = first; i < argc; i++)
-		load(argv[i]);
+		load_writer_log(argv[i]);
 	if (spans)
 		qsort(span, spans, sizeof(*span), by_epoch);
 	if (after || newer)

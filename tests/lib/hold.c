@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-static int all(int signal, int count, char **pid)
+static int signal_all(int signal, int count, char **pid)
 {
 	int failed = 0;
 
@@ -39,10 +39,10 @@ int main(int argc, char **argv)
 		return 64;
 	}
 	left = (struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-	failed = all(SIGSTOP, argc - 2, argv + 2);
+	failed = signal_all(SIGSTOP, argc - 2, argv + 2);
 	while (nanosleep(&left, &left) && errno == EINTR)
 		;
-	failed |= all(SIGCONT, argc - 2, argv + 2);
+	failed |= signal_all(SIGCONT, argc - 2, argv + 2);
 	printf("%lld\n", (long long)(now_us() - begin) / 1000);
 	return failed != 0;
 }

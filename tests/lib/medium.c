@@ -22,7 +22,8 @@ struct record {
 
 /* The number of entries in the head is behind while the disk is in use: the log ends
  * where nothing was written yet. */
-static int replay(FILE *f, uint32_t sector_bytes, uint8_t *data, medium_write_fn *fn)
+static int replay_log_entries(FILE *f, uint32_t sector_bytes, uint8_t *data,
+			      medium_write_fn *fn)
 {
 	uint64_t at = sector_bytes, bytes;
 	struct record r;
@@ -58,7 +59,7 @@ int medium_replay(const char *path, medium_write_fn *fn)
 	else if (le64toh(s.magic) != MAGIC || !s.sector_bytes)
 		errno = EBADMSG;
 	else
-		rc = replay(f, le32toh(s.sector_bytes), data, fn);
+		rc = replay_log_entries(f, le32toh(s.sector_bytes), data, fn);
 	if (f)
 		fclose(f);
 	free(data);

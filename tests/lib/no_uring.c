@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static int refuse(unsigned call, unsigned error)
+static int deny_syscall(unsigned call, unsigned error)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
@@ -27,14 +27,14 @@ static int refuse(unsigned call, unsigned error)
 	return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program);
 }
 
-static int take_away(const char *name)
+static int disable_syscall(const char *name)
 {
 	if (!strcmp(name, "close_range"))
-		return refuse(SYS_close_range, ENOSYS);
+		return deny_syscall(SYS_close_range, ENOSYS);
 	if (!strcmp(name, "pidfd_open"))
-		return refuse(SYS_pidfd_open, ENOSYS);
+		return deny_syscall(SYS_pidfd_open, ENOSYS);
 	if (!strcmp(name, "pidfd_send_signal"))
-		return refuse(SYS_pidfd_send_signal, ENOSYS);
+		return deny_syscall(SYS_pidfd_send_signal, ENOSYS);
 	errno = EINVAL;
 	return -1;
 }
@@ -44,7 +44,8 @@ int main(int argc, char **argv)
 	const char *call = argc > 3 && !strcmp(argv[1], "--without") ? argv[2] : NULL;
 	char **command = argv + (call ? 3 : 1);
 
-	if (argc < 2 || (call ? take_away(call) : refuse(SYS_io_uring_setup, EPERM)) != 0) {
+	if (argc < 2 ||
+	    (call ? disable_syscall(call) : deny_syscall(SYS_io_uring_setup, EPERM)) != 0) {
 		perror("rf-no-uring [--without CALL] COMMAND");
 		return 2;
 	}

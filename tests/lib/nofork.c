@@ -7,7 +7,7 @@
 
 #include <dlfcn.h>
 
-static int refused(void)
+static int is_fork_disabled(void)
 {
 	const char *file = getenv("RF_NOFORK");
 
@@ -18,7 +18,7 @@ __attribute__((visibility("default"))) pid_t fork(void)
 {
 	pid_t (*next)(void) = (pid_t(*)(void))dlsym(RTLD_NEXT, "fork");
 
-	if (!refused())
+	if (!is_fork_disabled())
 		return next();
 	errno = EAGAIN;
 	return -1;
@@ -32,5 +32,5 @@ __attribute__((visibility("default"))) int posix_spawnp(
 		    const posix_spawnattr_t *, char *const[], char *const[]);
 
 	next = (__typeof__(next))dlsym(RTLD_NEXT, "posix_spawnp");
-	return refused() ? EAGAIN : next(pid, file, actions, attr, argv, env);
+	return is_fork_disabled() ? EAGAIN : next(pid, file, actions, attr, argv, env);
 }

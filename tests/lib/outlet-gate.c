@@ -21,24 +21,24 @@
 struct outlet {
 	int fd;
 	struct dm dm;
-	bool shut, stock;
+	bool closed, is_flakey;
 };
 
-const bool outlet_lets_return = false;
+const bool outlet_allows_reopen = false;
 
-static bool is_shut(struct outlet *o)
+static bool is_gate_closed(struct outlet *o)
 {
-	const char *words;
+	const char *status;
 
-	return dm_status(&o->dm, &words) == 0 &&
-	       (!strncmp(words, "state=shut ", 11) || !strncmp(words, "state=draining ", 15));
+	return dm_status(&o->dm, &status) == 0 &&
+	       (!strncmp(status, "state=shut ", 11) || !strncmp(status, "state=draining ", 15));
 }
 
-static bool is_stock(struct outlet *o)
+static bool is_flakey_gate(struct outlet *o)
 {
-	const char *words;
+	const char *status;
 
-	return dm_status(&o->dm, &words) == 0 && !*words;
+	return dm_status(&o->dm, &status) == 0 && !*status;
 }
 
 struct outlet *outlet_open(const struct outlet_spec *spec)
@@ -51,8 +51,8 @@ struct outlet *outlet_open(const struct outlet_spec *spec)
 	r = dm_open(&o->dm, spec->to);
 	o->fd = open(spec->to, O_WRONLY | O_DIRECT | O_CLOEXEC);
 	if (o->fd >= 0 && !r) {
-		o->shut = is_shut(o);
-		o->stock = is_stock(o);
+		o->closed = is_gate_closed(o);
+		o->is_flakey = is_flakey_gate(o);
 		return o;
 	}
 	fprintf(stderr, "rf-writer: node %u epoch %llu: %s: %s\n", spec->conn.node,
@@ -63,12 +63,12 @@ struct outlet *outlet_open(const struct outlet_spec *spec)
 
 enum outcome outlet_write(struct outlet *o, const void *block, uint64_t offset)
 {
-	bool was_shut = o->shut;
+	bool was_closed = o->closed;
 
 	if (pwrite(o->fd, block, BLOCK_BYTES, (off_t)offset) == (ssize_t)BLOCK_BYTES)
 		return WROTE;
-	o->shut = was_shut || is_shut(o);
-	return was_shut || o->stock ? REFUSED : UNKNOWN;
+	o->closed = was_closed || is_gate_closed(o);
+	return was_closed || o->is_flakey ? REFUSED : UNKNOWN;
 }
 
 void outlet_close(struct outlet *o)

@@ -11,7 +11,7 @@ struct outlet {
 	struct nbd_handle *nbd;
 };
 
-const bool outlet_lets_return = true;
+const bool outlet_allows_reopen = true;
 
 static bool load_keys(const char *path, struct rf_keys *keys)
 {

@@ -24,7 +24,7 @@ struct outlet;
 /* Whether a process that lost its leadership may come back to the same outlet. It may
  * not at a gate: what it opens there belongs to the leadership of that moment, and a
  * host's gate does not tell processes apart. */
-extern const bool outlet_lets_return;
+extern const bool outlet_allows_reopen;
 
 /* NULL: not now; stderr says why. */
 struct outlet *outlet_open(const struct outlet_spec *spec);

@@ -36,7 +36,7 @@ static int64_t now_us(void)
 }
 
 /* "7501=10.99.0.1:7411" */
-static int add(const char *text)
+static int add_forwarding_rule(const char *text)
 {
 	struct sockaddr_in here = {.sin_family = AF_INET};
 	unsigned port, there;
@@ -53,13 +53,13 @@ static int add(const char *text)
 		       : -1;
 }
 
-static void go_on(unsigned port, const char *data, ssize_t len)
+static void forward_datagram(unsigned port, const char *data, ssize_t len)
 {
 	sendto(in[port].fd, data, (size_t)len, 0, (struct sockaddr *)&to[port],
 	       sizeof(to[port]));
 }
 
-static void keep(unsigned port, const char *data, ssize_t len, int64_t us)
+static void delay_datagram(unsigned port, const char *data, ssize_t len, int64_t us)
 {
 	for (unsigned i = 0; i < WAITING; i++)
 		if (!waiting[i].at_us) {
@@ -72,7 +72,7 @@ static void keep(unsigned port, const char *data, ssize_t len, int64_t us)
 }
 
 /* How many ms until the next one is due; -1: none waits. */
-static int release(void)
+static int forward_due_datagrams(void)
 {
 	int64_t now = now_us(), next = 0;
 
@@ -80,7 +80,7 @@ static int release(void)
 		struct waiting *w = &waiting[i];
 
 		if (w->at_us && w->at_us <= now) {
-			go_on(w->port, w->data, w->len);
+			forward_datagram(w->port, w->data, w->len);
 			w->at_us = 0;
 		} else if (w->at_us && (!next || w->at_us < next)) {
 			next = w->at_us;
@@ -95,7 +95,7 @@ int main(int argc, char **argv)
 	char data[BYTES];
 
 	for (int i = 4; i < argc; i++)
-		if (add(argv[i]) < 0) {
+		if (add_forwarding_rule(argv[i]) < 0) {
 			fprintf(stderr, "rf-relay: %s: no such way\n", argv[i]);
 			return 1;
 		}
@@ -106,7 +106,7 @@ int main(int argc, char **argv)
 	lost = atol(argv[1]);
 	late = atol(argv[2]);
 	ms = atol(argv[3]);
-	while (poll(in, ports, release()) >= 0)
+	while (poll(in, ports, forward_due_datagrams()) >= 0)
 		for (unsigned p = 0; p < ports; p++) {
 			ssize_t n = in[p].revents ? recv(in[p].fd, data, sizeof(data), 0) : -1;
 			long fate = random() % 1000;
@@ -114,9 +114,9 @@ int main(int argc, char **argv)
 			if (n < 0 || fate < lost)
 				continue;
 			if (fate < lost + late)
-				keep(p, data, n, 1 + random() % (ms * 1000));
+				delay_datagram(p, data, n, 1 + random() % (ms * 1000));
 			else
-				go_on(p, data, n);
+				forward_datagram(p, data, n);
 		}
 	return 1;
 }

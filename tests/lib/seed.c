@@ -83,20 +83,20 @@ static const struct field fields[] = {
 	F("volume", rf_volume_desc, data_offset_bytes),
 };
 
-static void die(const char *what)
+static void exit_with_error(const char *what)
 {
 	fprintf(stderr, "rf-seed: %s\n", what);
 	exit(1);
 }
 
 /* Texts are copied, bitmaps take one hexadecimal byte, the rest is a number. */
-static void set(union any *u, const char *kind, char *text)
+static void set_field(union any *u, const char *kind, char *text)
 {
 	char *value = strchr(text, '=');
 	size_t i;
 
 	if (!value)
-		die("wants FIELD=VALUE");
+		exit_with_error("wants FIELD=VALUE");
 	*value++ = 0;
 	for (i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
 		const struct field *f = &fields[i];
@@ -113,7 +113,7 @@ static void set(union any *u, const char *kind, char *text)
 			memcpy(to, &n, f->bytes < sizeof(n) ? f->bytes : sizeof(n));
 		return;
 	}
-	die("no such field");
+	exit_with_error("no such field");
 }
 
 /* Values that no daemon can write end here. */
@@ -133,22 +133,22 @@ int main(int argc, char **argv)
 	int fd, i;
 
 	if (argc < 5)
-		die("IMAGE KIND VOLUME INDEX [FIELD=VALUE...]");
+		exit_with_error("IMAGE KIND VOLUME INDEX [FIELD=VALUE...]");
 	memset(&u, 0, sizeof(u));
 	fd = open(argv[1], O_RDWR | O_CLOEXEC);
 	if (fd < 0 || pread(fd, record, sizeof(record), 0) != sizeof(record) ||
 	    rf_super_decode(record, &s))
-		die("no area at the start of this image");
+		exit_with_error("no area at the start of this image");
 	volume = (uint32_t)strtoul(argv[3], NULL, 10);
 	index = (uint32_t)strtoul(argv[4], NULL, 10);
 #define ONE(kind, where, ...)                                              \
 	if (!strcmp(argv[2], #kind)) {                                     \
 		at = where;                                                \
 		if (pread(fd, raw, sizeof(raw), (off_t)at) != sizeof(raw)) \
-			die("read");                                       \
+			exit_with_error("read");                           \
 		rf_##kind##_decode(raw, &s.id, __VA_ARGS__, &u.kind);      \
 		for (i = 5; i < argc; i++)                                 \
-			set(&u, argv[2], argv[i]);                         \
+			set_field(&u, argv[2], argv[i]);                   \
 		rf_##kind##_encode(raw, &s.id, __VA_ARGS__, &u.kind);      \
 	} else
 	ONE(slot, rf_geo_slot(&s, index), index)
@@ -159,19 +159,19 @@ int main(int argc, char **argv)
 	ONE(volume, rf_geo_volume(&s, volume), volume)
 	if (!strcmp(argv[2], "copy")) {
 		/* of the superblock, with another lease: INDEX in ms */
-		at = rf_geo_copy(&s);
+		at = rf_geo_backup_super(&s);
 		s.timing.lease_ms = index;
 		rf_super_encode(raw, &s, 1);
 	} else if (!strcmp(argv[2], "compat")) {
 		s.compat = index;
 		rf_super_encode(raw, &s, 1);
-		if (pwrite(fd, raw, sizeof(raw), (off_t)rf_geo_copy(&s)) != sizeof(raw))
-			die("write");
+		if (pwrite(fd, raw, sizeof(raw), (off_t)rf_geo_backup_super(&s)) != sizeof(raw))
+			exit_with_error("write");
 		rf_super_encode(raw, &s, 0);
 	} else {
-		die("no such kind");
+		exit_with_error("no such kind");
 	}
 	if (pwrite(fd, raw, sizeof(raw), (off_t)at) != sizeof(raw) || fsync(fd))
-		die("write");
+		exit_with_error("write");
 	return 0;
 }

@@ -28,10 +28,10 @@ static inline uint32_t stamp_crc(const struct stamp *s)
 
 /* What became of a write. */
 enum outcome {
-	WROTE = 1,       /* acknowledged */
-	REFUSED = 2,     /* the target said no: it must not be on the disk */
-	UNKNOWN = 3,     /* submitted, no answer: it may or may not be there */
-	TURNED_AWAY = 4, /* a connection, not a write: handshake refused */
+	WROTE = 1,           /* acknowledged */
+	REFUSED = 2,         /* the target said no: it must not be on the disk */
+	UNKNOWN = 3,         /* submitted, no answer: it may or may not be there */
+	CONNECT_REFUSED = 4, /* a connection, not a write: handshake refused */
 };
 
 /* Appended twice for a write: as UNKNOWN before it is submitted, then its outcome. */

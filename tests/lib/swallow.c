@@ -18,16 +18,16 @@
 #define READS (1ull << 63) /* no address of a process has these bits */
 #define WRITES (1ull << 62)
 
-static void lost(struct rf_op *op, int res, bool more)
+static void ignore_completion(struct rf_op *op, int res, bool more)
 {
 	(void)op;
 	(void)res;
 	(void)more;
 }
 
-static struct rf_op nobody = {.done = lost};
+static struct rf_op discarded_op = {.done = ignore_completion};
 
-static bool there(const char *suffix)
+static bool trigger_file_exists(const char *suffix)
 {
 	const char *file = getenv("RF_SWALLOW");
 	char path[512];
@@ -36,7 +36,7 @@ static bool there(const char *suffix)
 	return file && access(path, F_OK) == 0;
 }
 
-static void mark(struct io_uring *ring)
+static void mark_disk_sqes(struct io_uring *ring)
 {
 	const struct io_uring_sq *sq = &ring->sq;
 
@@ -50,16 +50,18 @@ static void mark(struct io_uring *ring)
 	}
 }
 
-static void unmark(struct io_uring *ring)
+static void filter_completions(struct io_uring *ring)
 {
-	unsigned long long swallow = there("") ? READS | WRITES : there(".writes") ? WRITES : 0;
+	unsigned long long swallow = trigger_file_exists("")          ? READS | WRITES
+				     : trigger_file_exists(".writes") ? WRITES
+								      : 0;
 	struct io_uring_cqe *cqe;
 	unsigned head;
 
 	io_uring_for_each_cqe(ring, head, cqe)
 	{
 		if (cqe->user_data & swallow)
-			cqe->user_data = (unsigned long)&nobody;
+			cqe->user_data = (unsigned long)&discarded_op;
 		cqe->user_data &= ~(READS | WRITES);
 	}
 }
@@ -74,8 +76,8 @@ __attribute__((visibility("default"))) int io_uring_submit_and_wait_timeout(
 
 	if (!next)
 		next = (__typeof__(next))dlsym(RTLD_NEXT, "io_uring_submit_and_wait_timeout");
-	mark(ring);
+	mark_disk_sqes(ring);
 	rc = next(ring, cqe, n, limit, mask);
-	unmark(ring);
+	filter_completions(ring);
 	return rc;
 }

@@ -60,21 +60,21 @@ static uint64_t clock_ns(void)
 	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-static void die(const char *what, const char *why)
+static void exit_with_error(const char *what, const char *why)
 {
 	fprintf(stderr, "rf-writer: %s: %s\n", what, why);
 	exit(1);
 }
 
-static void note(const struct entry *e)
+static void append_log_entry(const struct entry *e)
 {
 	if (write(w.log_fd, e, sizeof(*e)) != sizeof(*e))
-		die(w.log, strerror(errno));
+		exit_with_error(w.log, strerror(errno));
 }
 
 /* ---- control socket ---- */
 
-static bool ask(uint16_t verb, uint64_t epoch)
+static bool send_request(uint16_t verb, uint64_t epoch)
 {
 	struct rf_ctl_request r = {
 		.magic = RF_CTL_MAGIC, .version = RF_CTL_VERSION, .verb = verb, .epoch = epoch};
@@ -83,7 +83,7 @@ static bool ask(uint16_t verb, uint64_t epoch)
 	return send(w.control, &r, sizeof(r), MSG_NOSIGNAL) == (ssize_t)sizeof(r);
 }
 
-static int dial(void)
+static int connect_control_socket(void)
 {
 	struct sockaddr_un sa = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
@@ -97,7 +97,7 @@ static int dial(void)
 }
 
 /* Node, area and number of the volume stand in the status rows. */
-static bool learn(void)
+static bool query_volume_identity(void)
 {
 	union {
 		struct rf_ctl_head h;
@@ -109,7 +109,7 @@ static bool learn(void)
 	uint32_t n = 0;
 	bool found = false;
 
-	if (!ask(RF_CTL_STATUS, 0))
+	if (!send_request(RF_CTL_STATUS, 0))
 		return false;
 	while (recv(w.control, &u, sizeof(u), 0) > 0 && u.h.kind != RF_CTL_DONE) {
 		if (u.h.kind == RF_CTL_ROW_AREA && n < RF_AREAS_MAX)
@@ -125,11 +125,11 @@ static bool learn(void)
 	return found;
 }
 
-static void attach(void)
+static void attach_to_daemon(void)
 {
 	while (!stop) {
-		w.control = dial();
-		if (w.control >= 0 && learn() && ask(RF_CTL_RUN, 0))
+		w.control = connect_control_socket();
+		if (w.control >= 0 && query_volume_identity() && send_request(RF_CTL_RUN, 0))
 			return;
 		if (w.control >= 0)
 			close(w.control);
@@ -173,25 +173,25 @@ static enum outcome write_block(struct work *c)
 			    .offset = e.offset,
 			    .node = w.node};
 	s->crc = stamp_crc(s);
-	note(&e);
+	append_log_entry(&e);
 	e.outcome = outlet_write(c->outlet, w.block, e.offset);
 	e.ended_ns = clock_ns();
-	note(&e);
+	append_log_entry(&e);
 	return e.outcome;
 }
 
-static void turned_away(const struct work *c)
+static void log_refused_connection(const struct work *c)
 {
 	struct entry e = {.begun_ns = clock_ns(),
 			  .epoch = c->epoch,
 			  .node = w.node,
-			  .outcome = TURNED_AWAY};
+			  .outcome = CONNECT_REFUSED};
 
 	e.ended_ns = e.begun_ns;
-	note(&e);
+	append_log_entry(&e);
 }
 
-static void hang_up(struct work *c)
+static void close_outlet(struct work *c)
 {
 	if (c->outlet)
 		outlet_close(c->outlet);
@@ -199,9 +199,9 @@ static void hang_up(struct work *c)
 }
 
 /* At a gate an error may only mean that the write was late: tries on until refused. */
-static bool gives_up(enum outcome o)
+static bool is_final_outcome(enum outcome o)
 {
-	return o == REFUSED || (o == UNKNOWN && outlet_lets_return);
+	return o == REFUSED || (o == UNKNOWN && outlet_allows_reopen);
 }
 
 /* The stale process: tries where it was connected, then tries to come back. */
@@ -209,32 +209,32 @@ static void try_stale(void)
 {
 	struct work *c = &w.old;
 
-	if (!c->outlet && outlet_lets_return) {
+	if (!c->outlet && outlet_allows_reopen) {
 		c->outlet = open_for(c);
 		if (!c->outlet)
-			turned_away(c);
-	} else if (c->outlet && gives_up(write_block(c))) {
-		hang_up(c);
+			log_refused_connection(c);
+	} else if (c->outlet && is_final_outcome(write_block(c))) {
+		close_outlet(c);
 	}
 }
 
 /* ---- events ---- */
 
-static void begin(const struct rf_ctl_event *ev)
+static void begin_leadership(const struct rf_ctl_event *ev)
 {
-	hang_up(&w.now);
+	close_outlet(&w.now);
 	w.now = (struct work){.epoch = ev->epoch, .incarnation = ev->incarnation};
 	w.now.outlet = open_for(&w.now);
 }
 
-static void end(void)
+static void end_leadership(void)
 {
 	if (w.stale && w.now.epoch) {
-		hang_up(&w.old);
+		close_outlet(&w.old);
 		w.old = w.now;
 		w.now = (struct work){0};
 	}
-	hang_up(&w.now);
+	close_outlet(&w.now);
 	w.now.epoch = 0;
 }
 
@@ -242,11 +242,11 @@ static void lost_daemon(void)
 {
 	close(w.control);
 	w.control = -1;
-	end(); /* a lost daemon is a lost lease */
+	end_leadership(); /* a lost daemon is a lost lease */
 }
 
 /* As an application does, it hears of the end at once, also between two writes. */
-static void hear(uint64_t us)
+static void poll_daemon_events(uint64_t us)
 {
 	const struct timespec limit = {(time_t)(us / 1000000), (long)(us % 1000000) * 1000};
 	struct pollfd p = {.fd = w.control, .events = POLLIN};
@@ -257,7 +257,7 @@ static void hear(uint64_t us)
 	} u;
 
 	if (w.control < 0) {
-		attach();
+		attach_to_daemon();
 		return;
 	}
 	if (ppoll(&p, 1, &limit, NULL) <= 0)
@@ -265,29 +265,29 @@ static void hear(uint64_t us)
 	if (recv(w.control, &u, sizeof(u), 0) <= 0) {
 		lost_daemon();
 	} else if (u.h.kind == RF_CTL_EVENT && u.ev.event == RF_CTL_EV_BEGIN) {
-		begin(&u.ev);
+		begin_leadership(&u.ev);
 	} else if (u.h.kind == RF_CTL_EVENT && u.ev.event == RF_CTL_EV_END) {
-		end();
-		ask(RF_CTL_QUIET, u.ev.epoch);
+		end_leadership();
+		send_request(RF_CTL_QUIET, u.ev.epoch);
 	}
 }
 
-static void work(void)
+static void write_next_blocks(void)
 {
 	if (w.now.epoch && !w.now.outlet)
 		w.now.outlet = open_for(&w.now);
 	if (w.now.outlet) {
 		enum outcome o = write_block(&w.now);
 
-		if (outlet_lets_return && (o == UNKNOWN || (o == REFUSED && !w.stale)))
-			hang_up(&w.now);
+		if (outlet_allows_reopen && (o == UNKNOWN || (o == REFUSED && !w.stale)))
+			close_outlet(&w.now);
 		/* refused while the daemon still says "leader": superseded, it will hear */
 	}
 	if (w.stale)
 		try_stale();
 }
 
-static void usage(int code)
+static void exit_with_usage(int code)
 {
 	fprintf(code ? stderr : stdout,
 		"rf-writer --socket PATH --volume NAME --to URI-OR-GATE --log PATH\n"
@@ -296,7 +296,7 @@ static void usage(int code)
 	exit(code);
 }
 
-static void parse(int argc, char **argv)
+static void parse_options(int argc, char **argv)
 {
 	static const struct option options[] = {
 		{"socket", 1, NULL, 's'},   {"volume", 1, NULL, 'v'}, {"to", 1, NULL, 't'},
@@ -335,34 +335,34 @@ static void parse(int argc, char **argv)
 			w.stale = true;
 			break;
 		case 'h':
-			usage(0);
+			exit_with_usage(0);
 			break;
 		default:
-			usage(64);
+			exit_with_usage(64);
 		}
 	}
 	if (!w.socket || !w.volume || !w.to || !w.log || !w.blocks)
-		usage(64);
+		exit_with_usage(64);
 }
 
 int main(int argc, char **argv)
 {
 	struct sigaction sa = {.sa_handler = on_signal};
 
-	parse(argc, argv);
+	parse_options(argc, argv);
 	sigaction(SIGTERM, &sa, NULL);
 	sigaction(SIGINT, &sa, NULL);
 	w.log_fd = open(w.log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 	w.block = aligned_alloc(BLOCK_BYTES, BLOCK_BYTES);
 	if (w.log_fd < 0 || !w.block)
-		die(w.log, strerror(errno));
+		exit_with_error(w.log, strerror(errno));
 	memset(w.block, 0, BLOCK_BYTES);
 	w.control = -1;
 	while (!stop) {
 		bool busy = w.now.epoch || (w.stale && w.old.epoch);
 
-		hear(busy ? w.pause_us : 20000);
-		work();
+		poll_daemon_events(busy ? w.pause_us : 20000);
+		write_next_blocks();
 	}
 	return 0;
 }

@@ -256,20 +256,20 @@ static void look_at_word(const char *of, const char *word)
 static void judge_words(void)
 {
 	static const uint32_t states[] = {0, 1, RF_SLOT_FREE, RF_SLOT_JOINED};
-	char buf[WORDS_BYTES];
+	char buf[FLAG_NAMES_BYTES];
 	uint32_t i;
 
-	look_at_word("health", words_health(buf, 0));
+	look_at_word("health", format_health_flags(buf, 0));
 	for (i = 0; i <= RF_ROLE_LAST; i++)
-		look_at_word("role", rf_role_word(i));
+		look_at_word("role", rf_role_name(i));
 	for (i = 0; i <= RF_CAUSE_LAST; i++)
-		look_at_word("cause", rf_cause_word(i));
-	for (i = 0; i < RF_WAYS; i++)
-		look_at_word("excluded_by", rf_way_words[i]);
+		look_at_word("cause", rf_cause_name(i));
+	for (i = 0; i < RF_EXCLUSION_METHODS; i++)
+		look_at_word("excluded_by", rf_exclusion_method_names[i]);
 	for (i = 0; i < COUNT(states); i++)
-		look_at_word("state", words_slot_state(states[i]));
+		look_at_word("state", slot_state_name(states[i]));
 	for (i = 0; i <= RF_CTL_WATCHDOG_FIRING; i++)
-		look_at_word("watchdog", words_watchdog(i));
+		look_at_word("watchdog", watchdog_state_name(i));
 	for (i = 0; i < COUNT(words); i++)
 		if (!words[i].seen)
 			found(words[i].of, words[i].word, "is explained and never said");

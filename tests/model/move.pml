@@ -72,12 +72,12 @@ hidden byte k, next_e;
 
 #define LANDED(i) (out[i].kind == 0)
 #define FREE(i, what) (LANDED(i) && ghost[i].kind != (what))
-#define SEALED (seal[0] || seal[1])
-#define FOUNDED (arrived[0] || arrived[1])
+#define AREA_FROZEN (seal[0] || seal[1])
+#define AREA_POPULATED (arrived[0] || arrived[1])
 #ifdef NO_SEAL
 #define UNREADABLE false
 #else
-#define UNREADABLE (area[i] == A && SEALED)
+#define UNREADABLE (area[i] == A && AREA_FROZEN)
 #endif
 #define VOTED(b) (b.inst == 0 -> 0 : b.inst - (b.bal == 0))
 #define SUPERSEDED (sector[area[i]] > epoch[i] || VOTED(MINE) > epoch[i] || VOTED(OTHERS) > epoch[i])
@@ -145,9 +145,9 @@ proctype node(byte i)
 		inc[i]++;
 		if
 #ifdef NO_FOUNDED
-		:: SEALED -> enter_b()
+		:: AREA_FROZEN -> enter_b()
 #else
-		:: FOUNDED -> enter_b()
+		:: AREA_POPULATED -> enter_b()
 #endif
 		:: else -> sealing[i] = seal[i]
 		fi;
@@ -207,7 +207,7 @@ proctype node(byte i)
 #endif
 	:: d_step { (pc[i] == IDLE || pc[i] == LEAD) && area[i] == A && !sealing[i] && MAY_SEAL ->
 		sealing[i] = 1; submit(SEAL, 0) }
-	:: d_step { (pc[i] == IDLE || pc[i] == LEAD) && area[i] == A && SEALED && LANDED(i) ->
+	:: d_step { (pc[i] == IDLE || pc[i] == LEAD) && area[i] == A && AREA_FROZEN && LANDED(i) ->
 		enter_b();
 #ifdef NO_CARRY_VOTES
 		next_e = sector[A];

@@ -21,30 +21,30 @@
 
 char control_dir[64], control_path[96], control_err[256];
 struct rf_control *control;
-struct control_world world;
-union control_got got;
+struct control_fixture test_env;
+union control_packet got;
 
 /* ---- a daemon of two volumes ---- */
 
-static int find(void *w, const char *volume)
+static int mock_find_volume(void *w, const char *volume)
 {
 	(void)w;
 	return !strcmp(volume, "a") ? 0 : !strcmp(volume, "b") ? 1 : -ENOENT;
 }
 
-static const char *name(void *w, uint32_t volume)
+static const char *mock_volume_name(void *w, uint32_t volume)
 {
 	(void)w;
 	return volume ? "b" : "a";
 }
 
-static void now(void *w, uint32_t volume, struct rf_control_now *out)
+static void mock_role_info(void *w, uint32_t volume, struct rf_control_role_info *out)
 {
 	(void)w;
-	*out = (struct rf_control_now){.role = world.role[volume],
-				       .epoch = world.epoch[volume],
-				       .incarnation = 0xabc,
-				       .deadline_ns = 123};
+	*out = (struct rf_control_role_info){.role = test_env.role[volume],
+					     .epoch = test_env.epoch[volume],
+					     .incarnation = 0xabc,
+					     .deadline_ns = 123};
 }
 
 static uint32_t handover_target(void *w, uint32_t volume, uint32_t n,
@@ -61,49 +61,50 @@ static uint32_t handover_best(void *w, uint32_t volume, uint32_t *n,
 {
 	(void)w;
 	(void)volume;
-	*n = world.best;
-	strcpy(text, world.best ? "node 2 (b)" : "nobody can");
-	return world.best ? RF_EXIT_YES : RF_EXIT_AGAIN;
+	*n = test_env.best;
+	strcpy(text, test_env.best ? "node 2 (b)" : "nobody can");
+	return test_env.best ? RF_EXIT_YES : RF_EXIT_AGAIN;
 }
 
-static void status(void *w, int volume, rf_control_row row, void *client)
+static void mock_status(void *w, int volume, rf_control_row_fn row, void *client)
 {
 	struct rf_ctl_volume v = {.h.kind = RF_CTL_ROW_VOLUME};
 	struct rf_ctl_value value = {.h.kind = RF_CTL_ROW_VALUE};
 
 	(void)w;
-	for (unsigned i = 0; i < (volume < 0 ? world.rows : 1); i++) {
+	for (unsigned i = 0; i < (volume < 0 ? test_env.rows : 1); i++) {
 		v.volume = volume < 0 ? i : (unsigned)volume;
 		if (!row(client, &v, sizeof(v)) || !row(client, &value, sizeof(value)))
 			return;
 	}
 }
 
-static int admin(void *w, uint32_t verb, uint32_t volume, uint32_t n)
+static int mock_admin(void *w, uint32_t verb, uint32_t volume, uint32_t n)
 {
 	(void)w;
-	world.verb = verb;
-	world.verb_volume = volume;
-	world.verb_node = n;
-	return world.refuse;
+	test_env.verb = verb;
+	test_env.verb_volume = volume;
+	test_env.verb_node = n;
+	return test_env.refuse;
 }
 
-static void quiet(void *w, uint32_t volume, uint64_t epoch)
+static void mock_quiet(void *w, uint32_t volume, uint64_t epoch)
 {
 	(void)w;
-	world.quiet++;
-	world.quiet_volume = volume;
-	world.quiet_epoch = epoch;
+	test_env.quiet++;
+	test_env.quiet_volume = volume;
+	test_env.quiet_epoch = epoch;
 }
 
-static uint32_t read_kept(void *w, const struct rf_ctl_request *q, uint32_t volume,
-			  rf_control_row row, void *client, char text[RF_CTL_TEXT_BYTES])
+static uint32_t mock_read_state(void *w, const struct rf_ctl_request *q, uint32_t volume,
+				rf_control_row_fn row, void *client,
+				char text[RF_CTL_TEXT_BYTES])
 {
 	struct rf_ctl_data d = {.h.kind = RF_CTL_ROW_DATA, .length = 3, .bytes = "abc"};
 
 	(void)w;
-	world.reads++;
-	if (world.read_pends)
+	test_env.reads++;
+	if (test_env.read_is_pending)
 		return RF_CONTROL_PENDING;
 	if (q->verb == RF_CTL_STATE_GET && volume == 0) {
 		row(client, &d, sizeof(d));
@@ -113,26 +114,26 @@ static uint32_t read_kept(void *w, const struct rf_ctl_request *q, uint32_t volu
 	return RF_EXIT_LEASE_LOST;
 }
 
-static uint32_t change_kept(void *w, const struct rf_ctl_request *q, uint32_t volume,
-			    const void *data, size_t bytes, char text[RF_CTL_TEXT_BYTES])
+static uint32_t mock_change_state(void *w, const struct rf_ctl_request *q, uint32_t volume,
+				  const void *data, size_t bytes, char text[RF_CTL_TEXT_BYTES])
 {
 	(void)w;
 	(void)volume;
-	world.changes++;
-	world.verb = q->verb;
-	world.change_bytes = bytes;
-	world.change_first = bytes ? *(const uint8_t *)data : 0;
+	test_env.changes++;
+	test_env.verb = q->verb;
+	test_env.change_bytes = bytes;
+	test_env.change_first = bytes ? *(const uint8_t *)data : 0;
 	strcpy(text, "said at once");
-	return world.change_says;
+	return test_env.change_result;
 }
 
-static int reload(void *w)
+static int mock_reload(void *w)
 {
 	(void)w;
-	return world.refuse;
+	return test_env.refuse;
 }
 
-static void metrics(void *w, rf_control_row row, void *client)
+static void mock_metrics(void *w, rf_control_row_fn row, void *client)
 {
 	struct rf_ctl_metric m = {.h.kind = RF_CTL_ROW_METRIC, .metric = RF_METRIC_EPOCH};
 
@@ -142,24 +143,24 @@ static void metrics(void *w, rf_control_row row, void *client)
 			return;
 }
 
-const struct rf_control_ops control_ops = {.find = find,
-					   .name = name,
-					   .now = now,
-					   .handover_target = handover_target,
-					   .handover_best = handover_best,
-					   .status = status,
-					   .admin = admin,
-					   .quiet = quiet,
-					   .read = read_kept,
-					   .change = change_kept,
-					   .reload = reload,
-					   .metrics = metrics};
+const struct rf_control_ops control_ops = {.find_volume = mock_find_volume,
+					   .volume_name = mock_volume_name,
+					   .get_role = mock_role_info,
+					   .check_handover_target = handover_target,
+					   .pick_handover_target = handover_best,
+					   .status = mock_status,
+					   .admin = mock_admin,
+					   .on_quiet = mock_quiet,
+					   .read_state = mock_read_state,
+					   .change_state = mock_change_state,
+					   .reload = mock_reload,
+					   .metrics = mock_metrics};
 
 int control_setup(void **state)
 {
 	(void)state;
-	memset(&world, 0, sizeof(world));
-	world.role[0] = world.role[1] = RF_ROLE_FOLLOWER;
+	memset(&test_env, 0, sizeof(test_env));
+	test_env.role[0] = test_env.role[1] = RF_ROLE_FOLLOWER;
 	snprintf(control_dir, sizeof(control_dir), "/tmp/rf-control-XXXXXX");
 	if (!mkdtemp(control_dir))
 		return -1;
@@ -181,7 +182,7 @@ int control_teardown(void **state)
 
 /* ---- a client ---- */
 
-int control_dial(void)
+int control_open_client(void)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET, 0);
@@ -200,7 +201,7 @@ static bool serve_until_readable(int fd)
 
 		poll(p, 2, 20);
 		if (p[1].revents)
-			rf_control_ready(control);
+			rf_control_dispatch(control);
 		if (p[0].revents)
 			return true;
 	}
@@ -221,7 +222,7 @@ unsigned control_next(int fd)
 	return got.h.kind;
 }
 
-struct rf_ctl_request control_request(uint32_t verb, const char *volume)
+struct rf_ctl_request control_init_request(uint32_t verb, const char *volume)
 {
 	struct rf_ctl_request q = {
 		.magic = RF_CTL_MAGIC, .version = RF_CTL_VERSION, .verb = (uint16_t)verb};
@@ -230,16 +231,16 @@ struct rf_ctl_request control_request(uint32_t verb, const char *volume)
 	return q;
 }
 
-void control_ask(int fd, const struct rf_ctl_request *q)
+void control_query(int fd, const struct rf_ctl_request *q)
 {
 	assert_int_equal(send(fd, q, sizeof(*q), 0), sizeof(*q));
 }
 
 unsigned control_code_of(int fd, uint32_t verb, const char *volume)
 {
-	struct rf_ctl_request q = control_request(verb, volume);
+	struct rf_ctl_request q = control_init_request(verb, volume);
 
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	return got.done.code;
 }
@@ -249,6 +250,6 @@ void control_expect_nothing(int fd)
 	struct pollfd p = {.fd = fd, .events = POLLIN};
 
 	while (poll(&(struct pollfd){.fd = rf_control_fd(control), .events = POLLIN}, 1, 0) > 0)
-		rf_control_ready(control);
+		rf_control_dispatch(control);
 	assert_int_equal(poll(&p, 1, 0), 0);
 }

@@ -12,7 +12,7 @@ extern struct rf_control *control;
 extern const struct rf_control_ops control_ops;
 
 /* What the daemon is, and what it was asked. */
-struct control_world {
+struct control_fixture {
 	enum rf_role role[2];
 	uint64_t epoch[2];
 	uint32_t verb, verb_volume, verb_node;
@@ -23,16 +23,16 @@ struct control_world {
 	uint64_t quiet_epoch;
 	unsigned rows;
 	unsigned reads;
-	bool read_pends;
+	bool read_is_pending;
 	unsigned changes;
-	uint32_t change_says; /* of the next change */
+	uint32_t change_result; /* of the next change */
 	size_t change_bytes;
 	uint8_t change_first;
 };
-extern struct control_world world;
+extern struct control_fixture test_env;
 
 /* The last packet that a client got. */
-union control_got {
+union control_packet {
 	struct rf_ctl_metric metric;
 	struct rf_ctl_head h;
 	struct rf_ctl_done done;
@@ -41,15 +41,15 @@ union control_got {
 	struct rf_ctl_data data;
 	char bytes[8192];
 };
-extern union control_got got;
+extern union control_packet got;
 
 int control_setup(void **state);
 int control_teardown(void **state);
-int control_dial(void);
+int control_open_client(void);
 /* Kind of the next packet, 0 = the server closed. */
 unsigned control_next(int fd);
-struct rf_ctl_request control_request(uint32_t verb, const char *volume);
-void control_ask(int fd, const struct rf_ctl_request *q);
+struct rf_ctl_request control_init_request(uint32_t verb, const char *volume);
+void control_query(int fd, const struct rf_ctl_request *q);
 unsigned control_code_of(int fd, uint32_t verb, const char *volume);
 /* The server is at rest, and the client has nothing to read. */
 void control_expect_nothing(int fd);

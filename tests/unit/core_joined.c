@@ -24,6 +24,7 @@ struct rf_core *core_joined(void)
 	c = rf_core_init(malloc(rf_core_bytes(&cfg)), &cfg);
 	c->join.stage = JOIN_DONE;
 	c->volume[0].role = RF_ROLE_FOLLOWER;
-	c->peer[2] = (struct peer){.state = RF_SLOT_JOINED, .net_ns = c->now, .host = "san-b"};
+	c->peer[2] =
+		(struct peer){.state = RF_SLOT_JOINED, .heard_ns = c->now, .host = "san-b"};
 	return c;
 }

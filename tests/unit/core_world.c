@@ -6,19 +6,19 @@
 
 #define STRIDE 4096u
 
-void forget(struct world *w)
+void clear_recorded_effects(struct core_fixture *w)
 {
 	w->grants = w->revokes = w->cancels = w->halts = w->writes = w->lost_hooks = 0;
-	memset(w->said, 0, sizeof(w->said));
+	memset(w->logged, 0, sizeof(w->logged));
 }
 
-static void push(struct rf_effect *to, uint32_t *n, const struct rf_effect *e)
+static void push_effect(struct rf_effect *to, uint32_t *n, const struct rf_effect *e)
 {
 	assert_true(*n < PENDING_MAX);
 	to[(*n)++] = *e;
 }
 
-static void io(struct world *w, const struct rf_effect *e)
+static void start_io(struct core_fixture *w, const struct rf_effect *e)
 {
 	if (e->io.write_len)
 		w->writes++;
@@ -26,29 +26,29 @@ static void io(struct world *w, const struct rf_effect *e)
 		memset(w->disk + e->io.write_offset, 0, e->io.write_len);
 		memcpy(w->disk + e->io.write_offset, e->io.data, e->io.data_len);
 	}
-	push(w->pending, &w->pendings, e);
+	push_effect(w->pending, &w->pendings, e);
 }
 
-static void take(struct world *w, const struct rf_effect *e)
+static void record_effect(struct core_fixture *w, const struct rf_effect *e)
 {
 	switch (e->kind) {
 	case RF_DO_IO:
-		io(w, e);
+		start_io(w, e);
 		break;
 	case RF_DO_REVOKE:
 		w->revokes++;
-		push(w->fence, &w->fences, e);
+		push_effect(w->fence, &w->fences, e);
 		break;
 	case RF_DO_GRANT:
 		w->grants++;
-		push(w->fence, &w->fences, e);
+		push_effect(w->fence, &w->fences, e);
 		break;
 	case RF_DO_EVICT:
-		push(w->fence, &w->fences, e);
+		push_effect(w->fence, &w->fences, e);
 		break;
 	case RF_DO_HOOK:
 		w->lost_hooks += e->hook.hook == RF_HOOK_LOST;
-		push(w->hook, &w->hooks, e);
+		push_effect(w->hook, &w->hooks, e);
 		break;
 	case RF_DO_CANCEL:
 		w->cancels++;
@@ -59,25 +59,25 @@ static void take(struct world *w, const struct rf_effect *e)
 		w->halts++;
 		w->halt_reason = e->halt.reason;
 		break;
-	case RF_DO_SAY:
-		w->said[e->say.code] = true;
+	case RF_DO_DECISION:
+		w->logged[e->decision.code] = true;
 		break;
 	default:
 		break;
 	}
 }
 
-void step(struct world *w, struct rf_event *e)
+void step(struct core_fixture *w, struct rf_event *e)
 {
 	e->now_ns = w->now_ns;
 	e->unix_ns = w->now_ns;
 	rf_core_step(w->core, e, &w->effects);
 	for (uint32_t i = 0; i < w->effects.count; i++)
-		take(w, &w->effects.effect[i]);
+		record_effect(w, &w->effects.effect[i]);
 }
 
 /* The next thing that happens, if all obey. */
-void answer_io(struct world *w)
+void complete_io(struct core_fixture *w)
 {
 	struct rf_effect p = w->pending[--w->pendings];
 	struct rf_event e = {.kind = RF_EV_IO,
@@ -95,7 +95,7 @@ void answer_io(struct world *w)
 	step(w, &e);
 }
 
-static void answer_fence(struct world *w)
+static void complete_fence(struct core_fixture *w)
 {
 	struct rf_effect f = w->fence[--w->fences];
 	struct rf_event e = {.kind = RF_EV_FENCE,
@@ -110,7 +110,7 @@ static void answer_fence(struct world *w)
 	step(w, &e);
 }
 
-static void answer_hook(struct world *w)
+static void complete_hook(struct core_fixture *w)
 {
 	struct rf_effect h = w->hook[--w->hooks];
 	struct rf_event e = {.kind = RF_EV_HOOK,
@@ -122,36 +122,36 @@ static void answer_hook(struct world *w)
 	step(w, &e);
 }
 
-static void answer_cancel(struct world *w)
+static void complete_cancel(struct core_fixture *w)
 {
-	struct rf_event e = {.kind = RF_EV_QUIET, .quiet = {.epoch = w->cancel_epoch}};
+	struct rf_event e = {.kind = RF_EV_WORK_STOPPED, .quiet = {.epoch = w->cancel_epoch}};
 
 	w->cancelled = false;
 	step(w, &e);
 }
 
-void go_on(struct world *w)
+void deliver_next_event(struct core_fixture *w)
 {
 	struct rf_event tick = {.kind = RF_EV_TICK};
 	uint64_t wake;
 
 	if (w->pendings) {
-		answer_io(w);
+		complete_io(w);
 	} else if (w->fences) {
-		answer_fence(w);
+		complete_fence(w);
 	} else if (w->hooks) {
-		answer_hook(w);
+		complete_hook(w);
 	} else if (w->cancelled) {
-		answer_cancel(w);
+		complete_cancel(w);
 	} else {
-		wake = rf_core_wake_ns(w->core);
+		wake = rf_core_next_timeout_ns(w->core);
 		if (wake > w->now_ns)
 			w->now_ns = wake;
 		step(w, &tick);
 	}
 }
 
-enum rf_role role(const struct world *w)
+enum rf_role role(const struct core_fixture *w)
 {
 	struct rf_core_volume v;
 
@@ -159,23 +159,23 @@ enum rf_role role(const struct world *w)
 	return v.role;
 }
 
-void until_role(struct world *w, enum rf_role want)
+void run_until_role(struct core_fixture *w, enum rf_role want)
 {
 	for (int i = 0; i < STEPS_MAX && role(w) != want; i++)
-		go_on(w);
+		deliver_next_event(w);
 	assert_int_equal(role(w), want);
 }
 
-void until_said(struct world *w, enum rf_say code)
+void run_until_logged(struct core_fixture *w, enum rf_decision_code code)
 {
-	for (int i = 0; i < STEPS_MAX && !w->said[code] && !w->halts; i++)
-		go_on(w);
-	assert_true(w->said[code]);
+	for (int i = 0; i < STEPS_MAX && !w->logged[code] && !w->halts; i++)
+		deliver_next_event(w);
+	assert_true(w->logged[code]);
 }
 
 /* ---- a formatted disk ---- */
 
-static void format(struct world *w)
+static void format_disk(struct core_fixture *w)
 {
 	const struct rf_super *s = &w->cfg.super;
 	const struct rf_slot slot = {.state = RF_SLOT_FREE};
@@ -195,7 +195,7 @@ static void format(struct world *w)
 	}
 }
 
-static void config(struct world *w, uint32_t nodes)
+static void init_core_config(struct core_fixture *w, uint32_t nodes)
 {
 	struct rf_super *s = &w->cfg.super;
 
@@ -222,38 +222,38 @@ static void config(struct world *w, uint32_t nodes)
 	w->cfg.can[0] = RF_FENCE_CAN_DEADLINE;
 }
 
-static int begin(void **state, uint32_t nodes)
+static int create_fixture(void **state, uint32_t nodes)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct core_fixture *w = calloc(1, sizeof(*w));
 	size_t bytes;
 
-	config(w, nodes);
+	init_core_config(w, nodes);
 	bytes = w->cfg.super.area_strides * STRIDE;
 	w->disk = calloc(1, bytes);
 	w->read = calloc(1, bytes);
-	format(w);
+	format_disk(w);
 	w->effects.effect = calloc(rf_core_effects_max(&w->cfg), sizeof(struct rf_effect));
 	w->core = rf_core_init(malloc(rf_core_bytes(&w->cfg)), &w->cfg);
 	w->grant_result = w->revoke_result = RF_FENCE_OK;
-	until_role(w, RF_ROLE_ACTIVE);
-	forget(w);
+	run_until_role(w, RF_ROLE_ACTIVE);
+	clear_recorded_effects(w);
 	*state = w;
 	return 0;
 }
 
-int world_begin(void **state)
+int core_setup(void **state)
 {
-	return begin(state, 1);
+	return create_fixture(state, 1);
 }
 
-int world_begin_with_another(void **state)
+int core_setup_two_nodes(void **state)
 {
-	return begin(state, 2);
+	return create_fixture(state, 2);
 }
 
-int world_end(void **state)
+int core_teardown(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 
 	free(w->core);
 	free(w->effects.effect);
@@ -263,11 +263,11 @@ int world_end(void **state)
 	return 0;
 }
 
-void put(struct world *w, const void *data, uint32_t len)
+void put(struct core_fixture *w, const void *data, uint32_t len)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN,
 			     .admin = {.verb = RF_ADMIN_STATE_PUT, .data = data, .len = len}};
 
-	forget(w);
+	clear_recorded_effects(w);
 	step(w, &e);
 }

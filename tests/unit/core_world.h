@@ -12,7 +12,7 @@
 #define PENDING_MAX 64u
 #define STEPS_MAX 20000
 
-struct world {
+struct core_fixture {
 	struct rf_core_config cfg;
 	struct rf_core *core;
 	struct rf_effects effects;
@@ -25,25 +25,25 @@ struct world {
 	uint32_t grant_result, revoke_result;
 	int hook_status;  /* of every hook */
 	int write_status; /* of the next write; such a write does not reach the disk */
-	/* heard since forget() */
+	/* heard since clear_recorded_effects() */
 	uint32_t grants, revokes, cancels, halts, writes, halt_reason, lost_hooks;
-	bool said[RF_SAY_COUNT];
+	bool logged[RF_DECISION_COUNT];
 };
 
 /* It leads when a test begins. */
-int world_begin(void **state);
-int world_begin_with_another(void **state); /* node 2, which never joined and has no vote */
-int world_end(void **state);
-void forget(struct world *w); /* what was heard */
-void step(struct world *w, struct rf_event *e);
-void answer_io(struct world *w); /* the operation that began last */
-void go_on(struct world *w);     /* the next thing that happens, if all obey */
-enum rf_role role(const struct world *w);
-void until_role(struct world *w, enum rf_role want);
-void until_said(struct world *w, enum rf_say code);
-void put(struct world *w, const void *data, uint32_t len);
+int core_setup(void **state);
+int core_setup_two_nodes(void **state); /* node 2, which never joined and has no vote */
+int core_teardown(void **state);
+void clear_recorded_effects(struct core_fixture *w); /* what was heard */
+void step(struct core_fixture *w, struct rf_event *e);
+void complete_io(struct core_fixture *w);        /* the operation that began last */
+void deliver_next_event(struct core_fixture *w); /* the next thing that happens, if all obey */
+enum rf_role role(const struct core_fixture *w);
+void run_until_role(struct core_fixture *w, enum rf_role want);
+void run_until_logged(struct core_fixture *w, enum rf_decision_code code);
+void put(struct core_fixture *w, const void *data, uint32_t len);
 
-#define TEST(f) cmocka_unit_test_setup_teardown(f, world_begin, world_end)
+#define TEST(f) cmocka_unit_test_setup_teardown(f, core_setup, core_teardown)
 
 /* Node 1 of three, which has joined and has just heard node 2; nobody leads. For free(). */
 struct rf_core *core_joined(void);

@@ -19,15 +19,15 @@ struct rf_hooks_config config;
 
 /* ---- what came back ---- */
 
-struct hooks_world world;
+struct hooks_fixture test_env;
 
-__attribute__((format(printf, 1, 2))) static void note(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static void append_output(const char *format, ...)
 {
-	size_t n = strlen(world.text);
+	size_t n = strlen(test_env.text);
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(world.text + n, sizeof(world.text) - n, format, ap);
+	vsnprintf(test_env.text + n, sizeof(test_env.text) - n, format, ap);
 	va_end(ap);
 }
 
@@ -35,40 +35,40 @@ static void on_done(void *w, uint32_t volume, uint32_t hook, uint64_t epoch, int
 {
 	(void)w;
 	(void)volume;
-	note("done %u %u %d\n", hook, (unsigned)epoch, status);
-	world.done++;
+	append_output("done %u %u %d\n", hook, (unsigned)epoch, status);
+	test_env.done++;
 }
 
 static void on_quiet(void *w, uint32_t volume, uint64_t epoch)
 {
 	(void)w;
-	note("quiet %u %u\n", volume, (unsigned)epoch);
-	world.quiet++;
+	append_output("quiet %u %u\n", volume, (unsigned)epoch);
+	test_env.quiet++;
 }
 
 static void on_line(void *w, bool warning, const char *from, const char *text)
 {
 	(void)w;
-	note("%s %s: %s\n", warning ? "warn" : "line", from, text);
+	append_output("%s %s: %s\n", warning ? "warn" : "line", from, text);
 }
 
 static void on_health(void *w, bool good)
 {
 	(void)w;
-	note("health %d\n", good);
-	world.health++;
+	append_output("health %d\n", good);
+	test_env.health++;
 }
 
 static void on_died(void *w)
 {
 	(void)w;
-	world.died++;
+	test_env.died++;
 }
 
 static void on_restarted(void *w)
 {
 	(void)w;
-	note("restarted\n");
+	append_output("restarted\n");
 }
 
 const struct rf_hooks_ops ops = {NULL,      on_done, on_quiet,    on_line,
@@ -83,28 +83,28 @@ uint64_t now_ms(void)
 }
 
 /* Serves until *what reaches count, or a line holds `text`. */
-void until(const unsigned *what, unsigned count, const char *text)
+void wait_for_hooks(const unsigned *what, unsigned count, const char *text)
 {
 	uint64_t limit = now_ms() + LIMIT_MS;
 
-	while (what ? *what < count : !strstr(world.text, text)) {
+	while (what ? *what < count : !strstr(test_env.text, text)) {
 		struct pollfd p = {.fd = rf_hooks_fd(hooks), .events = POLLIN};
 
 		if (now_ms() > limit)
-			fail_msg("waited too long; so far:\n%s", world.text);
+			fail_msg("waited too long; so far:\n%s", test_env.text);
 		if (poll(&p, 1, 20) > 0)
-			rf_hooks_ready(hooks);
+			rf_hooks_dispatch(hooks);
 	}
 }
 
-bool saw(const char *what)
+bool output_contains(const char *what)
 {
-	return strstr(world.text, what) != NULL;
+	return strstr(test_env.text, what) != NULL;
 }
 
 /* ---- scripts ---- */
 
-void script(const char *name, mode_t mode, const char *body)
+void write_hook_script(const char *name, mode_t mode, const char *body)
 {
 	char path[160];
 	FILE *f;
@@ -117,12 +117,12 @@ void script(const char *name, mode_t mode, const char *body)
 	assert_int_equal(chmod(path, mode), 0);
 }
 
-void begin(void)
+void start_hook_runner(void)
 {
 	assert_int_equal(rf_hooks_start(&hooks, &config, &ops, err, sizeof(err)), 0);
 }
 
-void run(uint32_t volume, uint32_t hook, const char *event, uint64_t epoch)
+void run_hook(uint32_t volume, uint32_t hook, const char *event, uint64_t epoch)
 {
 	struct rf_hooks_call c = {
 		.volume = volume,
@@ -151,7 +151,7 @@ void run(uint32_t volume, uint32_t hook, const char *event, uint64_t epoch)
 int setup(void **state)
 {
 	(void)state;
-	memset(&world, 0, sizeof(world));
+	memset(&test_env, 0, sizeof(test_env));
 	snprintf(dir, sizeof(dir), "/tmp/rf-hooks-XXXXXX");
 	if (!mkdtemp(dir))
 		return -1;

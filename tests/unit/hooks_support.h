@@ -16,19 +16,19 @@ extern struct rf_hooks *hooks;
 extern struct rf_hooks_config config;
 extern const struct rf_hooks_ops ops;
 
-extern struct hooks_world {
+extern struct hooks_fixture {
 	char text[65536]; /* "done 3 5 0\n", "quiet 0 5\n", "line FROM: TEXT\n" … */
 	unsigned done, quiet, health, died;
-} world;
+} test_env;
 
 int setup(void **state);
 int teardown(void **state);
 uint64_t now_ms(void);
 /* Serves until *what reaches count, or a line holds `text`. */
-void until(const unsigned *what, unsigned count, const char *text);
-bool saw(const char *what);
-void script(const char *name, mode_t mode, const char *body);
-void begin(void);
-void run(uint32_t volume, uint32_t hook, const char *event, uint64_t epoch);
+void wait_for_hooks(const unsigned *what, unsigned count, const char *text);
+bool output_contains(const char *what);
+void write_hook_script(const char *name, mode_t mode, const char *body);
+void start_hook_runner(void);
+void run_hook(uint32_t volume, uint32_t hook, const char *event, uint64_t epoch);
 
 #endif

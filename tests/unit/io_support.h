@@ -49,7 +49,7 @@ static inline void io_until_poll(struct rf_timer *t, uint64_t now_ns)
 	if (u->is(u->arg))
 		rf_loop_stop(u->loop);
 	else
-		rf_loop_timer(u->loop, t, now_ns + MS);
+		rf_loop_set_timer(u->loop, t, now_ns + MS);
 }
 
 static inline void io_until_limit(struct rf_timer *t, uint64_t now_ns)
@@ -70,11 +70,11 @@ static inline bool io_run(struct rf_loop *loop, bool (*is)(void *arg), void *arg
 
 	u.poll = (struct rf_timer){.fire = io_until_poll, .owner = &u};
 	u.limit = (struct rf_timer){.fire = io_until_limit, .owner = &u};
-	rf_loop_timer(loop, &u.poll, now);
-	rf_loop_timer(loop, &u.limit, now + limit_ns);
+	rf_loop_set_timer(loop, &u.poll, now);
+	rf_loop_set_timer(loop, &u.limit, now + limit_ns);
 	assert_int_equal(rf_loop_run(loop), 0);
-	rf_loop_timer(loop, &u.poll, 0);
-	rf_loop_timer(loop, &u.limit, 0);
+	rf_loop_set_timer(loop, &u.poll, 0);
+	rf_loop_set_timer(loop, &u.limit, 0);
 	return !u.over;
 }
 

@@ -12,7 +12,7 @@ static unsigned nexus_of(uint64_t id)
 	return (unsigned)(id & 0xff);
 }
 
-static void drop(unsigned nexus)
+static void drop_registration(unsigned nexus)
 {
 	t.key[nexus] = 0;
 	t.attention[nexus]++;
@@ -20,11 +20,11 @@ static void drop(unsigned nexus)
 
 static enum rf_pr_status do_register(unsigned n, uint64_t old, uint64_t new)
 {
-	if (t.key[n] != old && !t.careless)
+	if (t.key[n] != old && !t.skips_key_check)
 		return RF_PR_CONFLICT;
 	if (!new &&t.holder == (int)n)
 		t.holder = -1; /* everybody can write now */
-	t.key[n] = t.deaf ? t.key[n] : new;
+	t.key[n] = t.ignores_register ? t.key[n] : new;
 	t.generation++;
 	return RF_PR_OK;
 }
@@ -38,16 +38,16 @@ static enum rf_pr_status do_reserve(unsigned n, uint64_t own)
 	return RF_PR_OK;
 }
 
-static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t node_stopped, bool abort)
+static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t victim_key, bool abort)
 {
 	bool found = false, holder = false;
 
-	if (!own || !node_stopped || t.key[n] != own)
+	if (!own || !victim_key || t.key[n] != own)
 		return RF_PR_CONFLICT;
-	if (t.idle && t.holder == (int)n)
+	if (t.ignores_preempt && t.holder == (int)n)
 		return RF_PR_OK;
 	for (unsigned i = 0; i < NEXUS_MAX; i++) {
-		if (t.key[i] != node_stopped)
+		if (t.key[i] != victim_key)
 			continue;
 		found = true;
 		t.has_locked_up |= t.is_aborting[i] && t.now_ms < t.abort_ends_ms;
@@ -55,7 +55,7 @@ static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t node_stop
 		if (abort)
 			t.in_flight[i] = false;
 		if (i != n)
-			drop(i);
+			drop_registration(i);
 	}
 	if (holder) {
 		t.holder = (int)n;
@@ -64,19 +64,19 @@ static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t node_stop
 	return found ? RF_PR_OK : RF_PR_CONFLICT;
 }
 
-static void happen(void)
+static void run_injected_event(void)
 {
-	void (*what)(void) = t.happens;
+	void (*what)(void) = t.injected_event;
 
-	if (!what || --t.before)
+	if (!what || --t.commands_until_event)
 		return;
-	t.happens = NULL;
+	t.injected_event = NULL;
 	what();
 }
 
-static enum rf_pr_status reach(unsigned n)
+static enum rf_pr_status begin_command(unsigned n)
 {
-	happen();
+	run_injected_event();
 	if (t.no_pr)
 		return RF_PR_UNSUPPORTED;
 	if (t.dead[n])
@@ -97,9 +97,9 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 	(void)dev;
 	if (t.is_aborting[n]) { /* The driver asks again for the response. */
 		t.is_aborting[n] = t.now_ms < t.abort_ends_ms;
-		return t.is_aborting[n] ? RF_PR_WAITS : RF_PR_OK;
+		return t.is_aborting[n] ? RF_PR_PENDING : RF_PR_OK;
 	}
-	s = reach(n);
+	s = begin_command(n);
 	if (s != RF_PR_OK)
 		return s;
 	switch (verb) {
@@ -114,17 +114,17 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 		break;
 	case RF_PR_PREEMPT_ABORT:
 		if (t.no_abort_illegal || t.no_abort_check)
-			return t.no_abort_illegal ? RF_PR_UNSUPPORTED : RF_PR_UNCLEAR;
+			return t.no_abort_illegal ? RF_PR_UNSUPPORTED : RF_PR_AMBIGUOUS;
 		s = do_preempt(n, own, other, true);
 		t.is_aborting[n] = s == RF_PR_OK && t.now_ms < t.abort_ends_ms;
-		s = t.is_aborting[n] ? RF_PR_WAITS : s;
+		s = t.is_aborting[n] ? RF_PR_PENDING : s;
 		break;
 	}
-	if (t.lies && t.lie_verb == verb) {
-		t.lies--;
-		return t.lie;
+	if (t.false_status_count && t.false_status_verb == verb) {
+		t.false_status_count--;
+		return t.false_status;
 	}
-	return t.vague && s == RF_PR_CONFLICT ? RF_PR_UNCLEAR : s;
+	return t.hides_conflicts && s == RF_PR_CONFLICT ? RF_PR_AMBIGUOUS : s;
 }
 
 static void sim_ahead(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own,
@@ -133,35 +133,37 @@ static void sim_ahead(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own
 	(void)dev, (void)id, (void)verb, (void)own, (void)other;
 }
 
-static enum rf_pr_status sim_look(void *dev, uint64_t id, struct rf_pr_look *look,
-				  unsigned *commands)
+static enum rf_pr_status sim_read_state(void *dev, uint64_t id, struct rf_pr_state *state,
+					unsigned *commands)
 {
-	enum rf_pr_status s = reach(nexus_of(id));
+	enum rf_pr_status s = begin_command(nexus_of(id));
 
 	(void)dev;
 	*commands += t.no_full ? 2 : 1;
 	if (s != RF_PR_OK)
 		return s;
-	memset(look, 0, sizeof(*look));
-	look->counted = !t.no_full;
-	look->generation = t.generation;
+	memset(state, 0, sizeof(*state));
+	state->is_per_path = !t.no_full;
+	state->generation = t.generation;
 	for (unsigned i = 0; i < NEXUS_MAX; i++)
-		if (t.key[i] && !t.torn)
-			look->key[look->count++] = t.key[i];
+		if (t.key[i] && !t.has_torn_read)
+			state->key[state->count++] = t.key[i];
 	if (t.holder >= 0) {
-		look->held = true;
-		look->holder = t.key[t.holder];
-		look->type = t.type;
+		state->is_reserved = true;
+		state->holder = t.key[t.holder];
+		state->type = t.type;
 	}
 	return RF_PR_OK;
 }
 
-static enum rf_pr_status sim_able(void *dev, uint64_t id, struct rf_pr_able *able)
+static enum rf_pr_status sim_read_caps(void *dev, uint64_t id, struct rf_pr_caps *caps)
 {
-	enum rf_pr_status s = t.no_able ? RF_PR_UNSUPPORTED : reach(nexus_of(id));
+	enum rf_pr_status s =
+		t.no_capabilities ? RF_PR_UNSUPPORTED : begin_command(nexus_of(id));
 
 	(void)dev;
-	*able = (struct rf_pr_able){.types = true, .type = !t.no_type, .aptpl = !t.no_aptpl};
+	*caps = (struct rf_pr_caps){
+		.reports_types = true, .has_required_type = !t.no_type, .aptpl = !t.no_aptpl};
 	return s;
 }
 
@@ -182,7 +184,7 @@ static uint64_t sim_now(void *dev)
 	return t.now_ms;
 }
 
-static void sim_rest(void *dev, unsigned ms)
+static void sim_sleep(void *dev, unsigned ms)
 {
 	(void)dev;
 	t.now_ms += ms;
@@ -215,14 +217,14 @@ static bool sim_has_orphaned_abort(void *dev)
 	return ((const struct host *)dev)->has_orphaned_abort;
 }
 
-const struct rf_pr_ops sim_ops = {.paths = sim_paths,
-				  .command = sim_command,
-				  .ahead = sim_ahead,
-				  .look = sim_look,
-				  .able = sim_able,
+const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,
+				  .run_command = sim_command,
+				  .submit_command = sim_ahead,
+				  .read_state = sim_read_state,
+				  .read_caps = sim_read_caps,
 				  .now_ms = sim_now,
-				  .rest = sim_rest,
-				  .urgent = sim_urgent,
+				  .sleep_ms = sim_sleep,
+				  .has_urgent_request = sim_urgent,
 				  .probe_queues = sim_probe_queues,
 				  .set_read_only = sim_set_read_only,
 				  .is_idle = sim_is_idle,
@@ -246,21 +248,21 @@ void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths)
 			       .tag = TAG,
 			       .grace_ms = GRACE_MS,
 			       .abort_ms = ABORT_LIMIT_MS,
-			       .fresh_ms = 5000};
+			       .state_max_age_ms = 5000};
 }
 
-enum rf_fence_result take(struct host *h, uint64_t epoch)
+enum rf_fence_result take_reservation(struct host *h, uint64_t epoch)
 {
 	memset(&h->a, 0, sizeof(h->a));
 	h->a.result = RF_FENCE_FAILED;
-	rf_pr_take(&h->pr, epoch, &h->a);
+	rf_pr_acquire(&h->pr, epoch, &h->a);
 	return h->a.result;
 }
 
-bool check(struct host *h)
+bool check_reservation(struct host *h)
 {
 	memset(&h->a, 0, sizeof(h->a));
-	return rf_pr_check(&h->pr, &h->a);
+	return rf_pr_monitor(&h->pr, &h->a);
 }
 
 bool may_write(const struct host *h)

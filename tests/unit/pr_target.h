@@ -20,24 +20,25 @@ struct target {
 	unsigned attention[NEXUS_MAX]; /* unit attentions queued */
 	bool dead[NEXUS_MAX];
 	bool no_abort_illegal, no_abort_check, no_full, no_pr;
-	bool no_able, no_type, no_aptpl;
-	bool deaf;     /* registers nothing, and says that it did */
-	bool careless; /* registers without comparing keys */
-	bool idle;     /* preempts nothing for the holder, and says that it did */
-	bool torn;     /* nobody had registered when the keys were read, before the holder */
+	bool no_capabilities, no_type, no_aptpl;
+	bool ignores_register; /* registers nothing, and says that it did */
+	bool skips_key_check;  /* registers without comparing keys */
+	bool ignores_preempt;  /* preempts nothing for the holder, and says that it did */
+	bool has_torn_read; /* nobody had registered when the keys were read, before the holder
+			     */
 	uint32_t generation;
-	enum rf_pr_verb lie_verb; /* done, but this is reported */
-	enum rf_pr_status lie;
-	unsigned lies;
-	bool vague;             /* conflicts are reported as any error */
+	enum rf_pr_verb false_status_verb; /* done, but this is reported */
+	enum rf_pr_status false_status;
+	unsigned false_status_count;
+	bool hides_conflicts;   /* conflicts are reported as any error */
 	uint64_t abort_ends_ms; /* an abort has no response before then */
 	bool is_aborting[NEXUS_MAX];
 	bool has_locked_up; /* a key was preempted while its abort was pending */
 	uint64_t now_ms;
 	bool urgent;
 	/* something that happens just before the Nth command from now */
-	unsigned before;
-	void (*happens)(void);
+	unsigned commands_until_event;
+	void (*injected_event)(void);
 };
 extern struct target t;
 
@@ -47,7 +48,7 @@ struct host {
 	uint64_t started; /* part of path ids: a path that came back is another */
 	bool is_queueing, has_writes, has_orphaned_abort;
 	struct rf_pr pr;
-	struct rf_pr_answer a;
+	struct rf_pr_result a;
 };
 
 /* Without paths there is no device. */
@@ -64,8 +65,8 @@ static inline uint64_t key(uint32_t node, uint64_t epoch)
 }
 
 void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths);
-enum rf_fence_result take(struct host *h, uint64_t epoch);
-bool check(struct host *h);
+enum rf_fence_result take_reservation(struct host *h, uint64_t epoch);
+bool check_reservation(struct host *h);
 bool may_write(const struct host *h);
 
 #endif

@@ -3,17 +3,17 @@
 
 /* ---- superblock ---- */
 
-static void super_sample(union rf_twin *t)
+static void super_sample(union rf_decoded_record *t)
 {
 	sample_super(&t->super);
 }
 
-static void super_encode(void *record, const union rf_twin *in)
+static void super_encode(void *record, const union rf_decoded_record *in)
 {
 	rf_super_encode(record, &in->super, 1);
 }
 
-static enum rf_record_verdict super_decode(const void *record, union rf_twin *out)
+static enum rf_record_verdict super_decode(const void *record, union rf_decoded_record *out)
 {
 	return rf_super_decode(record, &out->super);
 }
@@ -52,7 +52,7 @@ static const struct field super_fields[] = {
 
 /* ---- slot ---- */
 
-static void slot_sample(union rf_twin *t)
+static void slot_sample(union rf_decoded_record *t)
 {
 	t->slot = (struct rf_slot){
 		.seq = 0x0102030405060708,
@@ -79,12 +79,12 @@ static void slot_sample(union rf_twin *t)
 	t->slot.grants[5] = (struct rf_grant){0x1234567890abcdef, 6, 0, 1};
 }
 
-static void slot_encode(void *record, const union rf_twin *in)
+static void slot_encode(void *record, const union rf_decoded_record *in)
 {
 	rf_slot_encode(record, &sample_id, SAMPLE_NODE, &in->slot);
 }
 
-static enum rf_record_verdict slot_decode(const void *record, union rf_twin *out)
+static enum rf_record_verdict slot_decode(const void *record, union rf_decoded_record *out)
 {
 	return rf_slot_decode(record, &sample_id, SAMPLE_NODE, &out->slot);
 }
@@ -122,7 +122,7 @@ static const struct field slot_fields[] = {
 
 /* ---- mailbox ---- */
 
-static void mailbox_sample(union rf_twin *t)
+static void mailbox_sample(union rf_decoded_record *t)
 {
 	t->mailbox = (struct rf_mailbox){
 		.seq = 0x0102030405060708,
@@ -133,12 +133,12 @@ static void mailbox_sample(union rf_twin *t)
 	};
 }
 
-static void mailbox_encode(void *record, const union rf_twin *in)
+static void mailbox_encode(void *record, const union rf_decoded_record *in)
 {
 	rf_mailbox_encode(record, &sample_id, SAMPLE_NODE, &in->mailbox);
 }
 
-static enum rf_record_verdict mailbox_decode(const void *record, union rf_twin *out)
+static enum rf_record_verdict mailbox_decode(const void *record, union rf_decoded_record *out)
 {
 	return rf_mailbox_decode(record, &sample_id, SAMPLE_NODE, &out->mailbox);
 }
@@ -152,7 +152,7 @@ static const struct field mailbox_fields[] = {
 
 /* ---- volume ---- */
 
-static void volume_sample(union rf_twin *t)
+static void volume_sample(union rf_decoded_record *t)
 {
 	t->volume = (struct rf_volume_desc){
 		.seq = 0x0102030405060708,
@@ -164,12 +164,12 @@ static void volume_sample(union rf_twin *t)
 	};
 }
 
-static void volume_encode(void *record, const union rf_twin *in)
+static void volume_encode(void *record, const union rf_decoded_record *in)
 {
 	rf_volume_encode(record, &sample_id, SAMPLE_VOLUME, &in->volume);
 }
 
-static enum rf_record_verdict volume_decode(const void *record, union rf_twin *out)
+static enum rf_record_verdict volume_decode(const void *record, union rf_decoded_record *out)
 {
 	return rf_volume_decode(record, &sample_id, SAMPLE_VOLUME, &out->volume);
 }
@@ -184,7 +184,7 @@ static const struct field volume_fields[] = {
 
 /* ---- epoch sector ---- */
 
-static void epoch_sample(union rf_twin *t)
+static void epoch_sample(union rf_decoded_record *t)
 {
 	t->epoch = (struct rf_epoch){
 		.seq = 0x0102030405060708,
@@ -196,12 +196,12 @@ static void epoch_sample(union rf_twin *t)
 	};
 }
 
-static void epoch_encode(void *record, const union rf_twin *in)
+static void epoch_encode(void *record, const union rf_decoded_record *in)
 {
 	rf_epoch_encode(record, &sample_id, SAMPLE_VOLUME, &in->epoch);
 }
 
-static enum rf_record_verdict epoch_decode(const void *record, union rf_twin *out)
+static enum rf_record_verdict epoch_decode(const void *record, union rf_decoded_record *out)
 {
 	return rf_epoch_decode(record, &sample_id, SAMPLE_VOLUME, &out->epoch);
 }
@@ -213,7 +213,7 @@ static const struct field epoch_fields[] = {
 
 /* ---- ballot ---- */
 
-static void ballot_sample(union rf_twin *t)
+static void ballot_sample(union rf_decoded_record *t)
 {
 	t->ballot = (struct rf_ballot){
 		.seq = 0x0102030405060708,
@@ -225,12 +225,12 @@ static void ballot_sample(union rf_twin *t)
 	};
 }
 
-static void ballot_encode(void *record, const union rf_twin *in)
+static void ballot_encode(void *record, const union rf_decoded_record *in)
 {
 	rf_ballot_encode(record, &sample_id, SAMPLE_VOLUME, SAMPLE_NODE, &in->ballot);
 }
 
-static enum rf_record_verdict ballot_decode(const void *record, union rf_twin *out)
+static enum rf_record_verdict ballot_decode(const void *record, union rf_decoded_record *out)
 {
 	return rf_ballot_decode(record, &sample_id, SAMPLE_VOLUME, SAMPLE_NODE, &out->ballot);
 }
@@ -242,7 +242,7 @@ static const struct field ballot_fields[] = {
 
 /* ---- state ---- */
 
-static void state_sample(union rf_twin *t)
+static void state_sample(union rf_decoded_record *t)
 {
 	t->state = (struct rf_state){
 		.seq = 0x0102030405060708,
@@ -253,13 +253,13 @@ static void state_sample(union rf_twin *t)
 	};
 }
 
-static void state_encode(void *record, const union rf_twin *in)
+static void state_encode(void *record, const union rf_decoded_record *in)
 {
 	rf_state_encode(record, &sample_id, SAMPLE_VOLUME, SAMPLE_NODE, SAMPLE_HALF,
 			&in->state);
 }
 
-static enum rf_record_verdict state_decode(const void *record, union rf_twin *out)
+static enum rf_record_verdict state_decode(const void *record, union rf_decoded_record *out)
 {
 	return rf_state_decode(record, &sample_id, SAMPLE_VOLUME, SAMPLE_NODE, SAMPLE_HALF,
 			       &out->state);
@@ -274,7 +274,7 @@ static const struct field state_fields[] = {
 
 /* ---- history ---- */
 
-static void history_sample(union rf_twin *t)
+static void history_sample(union rf_decoded_record *t)
 {
 	t->history = (struct rf_history){
 		.seq = 0x0102030405060708,
@@ -298,12 +298,12 @@ static void history_sample(union rf_twin *t)
 	};
 }
 
-static void history_encode(void *record, const union rf_twin *in)
+static void history_encode(void *record, const union rf_decoded_record *in)
 {
 	rf_history_encode(record, &sample_id, SAMPLE_VOLUME, SAMPLE_HISTORY, &in->history);
 }
 
-static enum rf_record_verdict history_decode(const void *record, union rf_twin *out)
+static enum rf_record_verdict history_decode(const void *record, union rf_decoded_record *out)
 {
 	return rf_history_decode(record, &sample_id, SAMPLE_VOLUME, SAMPLE_HISTORY,
 				 &out->history);
@@ -336,26 +336,26 @@ static const struct field history_fields[] = {
 #n, number, n##_sample, n##_encode, n##_decode, n##_fields, COUNT(n##_fields) \
 	}
 
-const struct kind kinds[] = {
+const struct kind fault_table[] = {
 	KIND(super, RF_KIND_SUPERBLOCK), KIND(slot, RF_KIND_SLOT),
 	KIND(mailbox, RF_KIND_MAILBOX),  KIND(volume, RF_KIND_VOLUME),
 	KIND(epoch, RF_KIND_EPOCH),      KIND(ballot, RF_KIND_BALLOT),
 	KIND(state, RF_KIND_STATE),      KIND(history, RF_KIND_HISTORY),
 };
-const size_t kind_count = COUNT(kinds);
+const size_t kind_count = COUNT(fault_table);
 
 const struct kind *kind_named(const char *name)
 {
 	for (size_t i = 0; i < kind_count; i++)
-		if (!strcmp(kinds[i].name, name))
-			return &kinds[i];
+		if (!strcmp(fault_table[i].name, name))
+			return &fault_table[i];
 	fail_msg("no kind %s", name);
 	return NULL;
 }
 
 void sample_record(const struct kind *k, uint8_t record[RF_RECORD_BYTES])
 {
-	union rf_twin t;
+	union rf_decoded_record t;
 
 	memset(&t, 0, sizeof(t));
 	k->sample(&t);

@@ -20,14 +20,14 @@ struct field {
 struct kind {
 	const char *name;
 	uint16_t number;
-	void (*sample)(union rf_twin *t);
-	void (*encode)(void *record, const union rf_twin *in);
-	enum rf_record_verdict (*decode)(const void *record, union rf_twin *out);
+	void (*sample)(union rf_decoded_record *t);
+	void (*encode)(void *record, const union rf_decoded_record *in);
+	enum rf_record_verdict (*decode)(const void *record, union rf_decoded_record *out);
 	const struct field *field; /* of the sample, header left out */
 	size_t fields;
 };
 
-extern const struct kind kinds[];
+extern const struct kind fault_table[];
 extern const size_t kind_count;
 
 const struct kind *kind_named(const char *name);

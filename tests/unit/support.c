@@ -41,7 +41,7 @@ void sample_super(struct rf_super *s)
 	s->area_strides = rf_geo_strides(s);
 }
 
-void reseal(void *record)
+void update_checksum(void *record)
 {
 	uint32_t crc = rf_crc32c(record, RF_CRC_OFFSET);
 
@@ -97,7 +97,7 @@ static void golden_line(const char *line, uint8_t *b, size_t len)
 	}
 }
 
-static size_t golden_read(const char *path, uint8_t *b, size_t room)
+static size_t golden_read(const char *path, uint8_t *b, size_t capacity)
 {
 	FILE *f = fopen(path, "r");
 	char line[128];
@@ -105,10 +105,10 @@ static size_t golden_read(const char *path, uint8_t *b, size_t room)
 
 	if (!f)
 		fail_msg("%s is missing: run from the top of the tree", path);
-	memset(b, 0, room);
+	memset(b, 0, capacity);
 	while (fgets(line, sizeof(line), f)) {
 		if (line[0] != '#')
-			golden_line(line, b, room);
+			golden_line(line, b, capacity);
 		else
 			sscanf(line, "# %zu bytes", &len);
 	}

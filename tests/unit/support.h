@@ -28,7 +28,7 @@ extern const struct rf_area_id sample_id;
 void sample_super(struct rf_super *s);
 
 /* Puts a good checksum on a record whose bytes a test has changed. */
-void reseal(void *record);
+void update_checksum(void *record);
 
 /* Compares with tests/unit/golden/NAME.hex. RF_GOLDEN=write makes the file anew:
  * only when the format version changes. */

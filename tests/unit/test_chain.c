@@ -33,7 +33,7 @@ static int fd = -1;
 static uint64_t next_id;
 
 /* There is no page cache here, so every request is for the drivers. */
-bool rf_flusher_take(const struct rf_fence_request *request)
+bool rf_flusher_handle_request(const struct rf_fence_request *request)
 {
 	(void)request;
 	return false;
@@ -221,7 +221,7 @@ static uint32_t result(uint32_t verb, uint64_t epoch)
 
 /* ---- tests ---- */
 
-static void all_well(void **state)
+static void first_method_succeeds(void **state)
 {
 	struct rf_fence_reply r;
 
@@ -245,7 +245,7 @@ static void all_well(void **state)
 	assert_string_equal(ask(RF_FENCE_GRANT, 5).text, "e: served 7");
 }
 
-static void next_way(void **state)
+static void falls_back_to_next_method(void **state)
 {
 	struct rf_fence_reply r;
 
@@ -260,7 +260,7 @@ static void next_way(void **state)
 }
 
 /* Not verified: not counted, and said. The gate is what is left. */
-static void not_verified(void **state)
+static void unverified_eviction_falls_back(void **state)
 {
 	struct rf_fence_reply r;
 
@@ -278,7 +278,7 @@ static void not_verified(void **state)
 
 /* The data passes through the gate: a reservation does not replace it. */
 /* A gate that opens makes no leader of a host whose writes the device refuses. */
-static void kept_out(void **state)
+static void failed_grant_keeps_node_out(void **state)
 {
 	(void)state;
 	start(EVICTS | GATES, "eK", "g", NULL);
@@ -293,7 +293,7 @@ static void gate_refuses(void **state)
 	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_FAILED);
 }
 
-static void last_resort(void **state)
+static void expiry_is_last_resort(void **state)
 {
 	(void)state;
 	start(EVICTS, "eEG", "n", NULL);
@@ -302,7 +302,7 @@ static void last_resort(void **state)
 }
 
 /* The way that evicts is slow to start: the one that enforces nothing must not do instead. */
-static void first_is_late(void **state)
+static void first_method_times_out(void **state)
 {
 	(void)state;
 	early = 5;
@@ -329,14 +329,14 @@ static void too_early_to_be_drained(void **state)
 	assert_int_equal(result(RF_FENCE_REVOKE, 5), RF_FENCE_FAILED);
 }
 
-static void nothing_left(void **state)
+static void all_methods_fail(void **state)
 {
 	(void)state;
 	start(EVICTS, "eEG", "eG", NULL);
 	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_FAILED);
 }
 
-static void stale_wins(void **state)
+static void stale_result_takes_precedence(void **state)
 {
 	struct rf_fence_reply r;
 
@@ -369,7 +369,7 @@ static void drains_slowly(void **state)
 	assert_int_equal(result(RF_FENCE_REVOKE, 5), RF_FENCE_OK);
 }
 
-static void one_dies(void **state)
+static void one_method_exits(void **state)
 {
 	struct rf_fence_reply r;
 
@@ -392,7 +392,7 @@ static struct rf_fence_reply until_said(uint32_t can, const char *driver)
 }
 
 /* Who refused an epoch is offered it again, is not waited for, and counts once it granted. */
-static void taken_later(void **state)
+static void refusing_method_can_grant_later(void **state)
 {
 	bool granted = false, said = false;
 	struct rf_fence_reply r;
@@ -427,7 +427,7 @@ static void a_newer_epoch_is_found_later(void **state)
 
 /* Also where nobody else has a deadline, so that no later grant would come by itself: said
  * again after a while, which makes the daemon grant again. */
-static void another_try(void **state)
+static void failed_method_is_retried(void **state)
 {
 	(void)state;
 	start(EVICTS, "eO", "n", NULL);
@@ -438,7 +438,7 @@ static void another_try(void **state)
 }
 
 /* Who is of no use here has nothing to say about what is drained. */
-static void useless_ways_drain_nothing(void **state)
+static void unavailable_methods_drain_nothing(void **state)
 {
 	(void)state;
 	start(0, "eF", "n", NULL);
@@ -481,7 +481,7 @@ static void revoked_while_granting(void **state)
 
 /* Started again, it can do what it could, but what is led now it does not hold; said even
  * if another way can do the same. */
-static void back_without_a_part(void **state)
+static void restarted_method_does_not_hold_epoch(void **state)
 {
 	(void)state;
 	start(EVICTS, "eD", "n", NULL);
@@ -497,7 +497,7 @@ static void back_without_a_part(void **state)
 }
 
 /* Started again, it is one of those that count, until it dies again; and later each time. */
-static void the_dead_come_back(void **state)
+static void exited_methods_are_restarted(void **state)
 {
 	struct rf_fence_reply r;
 
@@ -520,7 +520,7 @@ static void the_dead_come_back(void **state)
 }
 
 /* All that can evict has died: the request fails and says why, and so does a HELLO. */
-static void all_died(void **state)
+static void all_methods_exit(void **state)
 {
 	struct rf_fence_reply r;
 
@@ -542,7 +542,7 @@ static void all_died(void **state)
 	assert_string_equal(r.text, "eD: its fencer has failed or died");
 }
 
-static void one_cannot_start(void **state)
+static void one_method_cannot_start(void **state)
 {
 	(void)state;
 	start(GATES, "eF", "g", NULL);
@@ -550,7 +550,7 @@ static void one_cannot_start(void **state)
 	assert_string_equal(ask(RF_FENCE_EVICT, 6).text, "no fence of this volume can do that");
 }
 
-static void none_can_start(void **state)
+static void no_method_can_start(void **state)
 {
 	struct rf_fence_reply r = launch("eF", NULL, NULL);
 
@@ -562,7 +562,7 @@ static void none_can_start(void **state)
 }
 
 /* What it cannot understand about its patience, it does not guess. */
-static void bad_patience(void **state)
+static void invalid_timeout_is_rejected(void **state)
 {
 	static char *const bad[] = {"grant-ms=0", "evict-ms=soon", "evict-ms="};
 
@@ -576,7 +576,7 @@ static void bad_patience(void **state)
 }
 
 /* A stuck fence at a server holds up the gate's grant once, and its renewals never. */
-static void one_hangs(void **state)
+static void one_method_hangs(void **state)
 {
 	struct rf_fence_reply r;
 
@@ -648,38 +648,38 @@ int main(int argc, char **argv)
 {
 #define TEST(f) cmocka_unit_test_teardown(f, end)
 	const struct CMUnitTest tests[] = {
-		TEST(all_well),
-		TEST(next_way),
-		TEST(not_verified),
+		TEST(first_method_succeeds),
+		TEST(falls_back_to_next_method),
+		TEST(unverified_eviction_falls_back),
 		TEST(gate_refuses),
-		TEST(kept_out),
-		TEST(last_resort),
-		TEST(first_is_late),
+		TEST(failed_grant_keeps_node_out),
+		TEST(expiry_is_last_resort),
+		TEST(first_method_times_out),
 		TEST(too_early_to_be_drained),
-		TEST(nothing_left),
-		TEST(stale_wins),
+		TEST(all_methods_fail),
+		TEST(stale_result_takes_precedence),
 		TEST(drained_by_the_gate),
 		TEST(not_drained),
-		TEST(one_dies),
-		TEST(taken_later),
+		TEST(one_method_exits),
+		TEST(refusing_method_can_grant_later),
 		TEST(a_newer_epoch_is_found_later),
-		TEST(another_try),
-		TEST(useless_ways_drain_nothing),
+		TEST(failed_method_is_retried),
+		TEST(unavailable_methods_drain_nothing),
 		TEST(storage_before_gate),
 		TEST(revoked_while_granting),
-		TEST(back_without_a_part),
-		TEST(the_dead_come_back),
-		TEST(one_hangs),
+		TEST(restarted_method_does_not_hold_epoch),
+		TEST(exited_methods_are_restarted),
+		TEST(one_method_hangs),
 		TEST(older_write_prevents_leading),
 		TEST(silent_reservation_prevents_leading),
 		TEST(older_gate_prevents_registration),
 		TEST(status_has_the_epoch_of_the_storage),
 		TEST(status_fails_without_a_fresh_view),
-		cmocka_unit_test(bad_patience),
+		cmocka_unit_test(invalid_timeout_is_rejected),
 		TEST(drains_slowly),
-		TEST(all_died),
-		TEST(one_cannot_start),
-		TEST(none_can_start),
+		TEST(all_methods_exit),
+		TEST(one_method_cannot_start),
+		TEST(no_method_can_start),
 	};
 
 	if (argc > 1 && !strcmp(argv[0], "ringfence-fencer"))

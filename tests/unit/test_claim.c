@@ -160,7 +160,7 @@ static enum rf_claim_verdict judge(const uint8_t *region, struct rf_claim_facts 
 	return rf_claim_check(region, &sample_id, VOLUME, EPOCH, OWNER, LIFE, facts);
 }
 
-static void each_sentence(void **state)
+static void each_superseded_condition(void **state)
 {
 	static uint8_t region[4 * 4096];
 
@@ -176,7 +176,7 @@ static void each_sentence(void **state)
 }
 
 /* The same rules as predicates, at the ends of the number range too. */
-static void the_two_tests_alone(void **state)
+static void supersession_predicates(void **state)
 {
 	(void)state;
 	assert_false(rf_superseded_by_sector(10, 10));
@@ -248,7 +248,7 @@ static void other_regions_prove_nothing(void **state)
 
 /* Sealed well, but no owner writes such a thing: nobody may take it for a later epoch, or
  * its owner for a node that there is. */
-static void a_sector_of_nonsense_is_unreadable(void **state)
+static void corrupt_sector_is_unreadable(void **state)
 {
 	static uint8_t region[4 * 4096];
 	static const struct {
@@ -304,12 +304,12 @@ static void swapped_ballots_are_unreadable(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_sentence),
-		cmocka_unit_test(the_two_tests_alone),
+		cmocka_unit_test(each_superseded_condition),
+		cmocka_unit_test(supersession_predicates),
 		cmocka_unit_test(ballots_only_add_proof),
 		cmocka_unit_test(facts_are_reported),
 		cmocka_unit_test(other_regions_prove_nothing),
-		cmocka_unit_test(a_sector_of_nonsense_is_unreadable),
+		cmocka_unit_test(corrupt_sector_is_unreadable),
 		cmocka_unit_test(swapped_ballots_are_unreadable),
 	};
 

@@ -45,7 +45,7 @@ void note(const char *fmt, ...)
 	(void)fmt;
 }
 
-void chat(const char *fmt, ...)
+void note_verbose(const char *fmt, ...)
 {
 	(void)fmt;
 }
@@ -58,7 +58,7 @@ void rf_assert_failed(const char *what, const char *file, int line)
 
 /* ---- values ---- */
 
-static void durations(void **state)
+static void parses_durations(void **state)
 {
 	static const struct {
 		const char *text;
@@ -87,7 +87,7 @@ static void durations(void **state)
 	}
 }
 
-static void numbers(void **state)
+static void parses_numbers(void **state)
 {
 	uint64_t v;
 
@@ -116,7 +116,7 @@ static void walk_covers_the_area(void **state)
 		struct record r = record_at(&s, n);
 
 		assert_int_equal(r.offset_bytes, at);
-		at += r.room_bytes;
+		at += r.capacity_bytes;
 	}
 	assert_int_equal(at, rf_geo_strides(&s) * s.id.stride_bytes);
 }
@@ -134,7 +134,7 @@ static void rule_as_text(void **state)
 		 "slot timeout 1000, in-flight 2000 ms: each above 0, at most 1 h"},
 		{RF_TIMING_LEASE, "lease >= 3 * heartbeat + 2 * worst measured disk round trip",
 		 "lease 1000 ms >= 3 * heartbeat 100 ms + 2 * R 5.000 ms = 310.000 ms"},
-		{RF_TIMING_PATIENCE, "suspect <= lease", "suspect 350 ms <= lease 1000 ms"},
+		{RF_TIMING_SUSPECT_MAX, "suspect <= lease", "suspect 350 ms <= lease 1000 ms"},
 		{RF_TIMING_SLOT, "slot timeout >= 2 * heartbeat",
 		 "slot timeout 1000 ms >= 2 * heartbeat 100 ms"},
 		{RF_TIMING_EPSILON, "drift <= 10 %", "drift 1 % <= 10 %"},
@@ -145,9 +145,9 @@ static void rule_as_text(void **state)
 	(void)state;
 	assert_true(rf_timing_profile("fast", &fast));
 	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
-		timing_rule_text(text, t[i].rule, NULL, 0);
+		timing_format_rule(text, t[i].rule, NULL, 0);
 		assert_string_equal(text, t[i].words);
-		timing_rule_text(text, t[i].rule, &fast, 5000);
+		timing_format_rule(text, t[i].rule, &fast, 5000);
 		assert_string_equal(text, t[i].numbers);
 	}
 }
@@ -165,7 +165,7 @@ static void the_manual_has_each_rule(void **state)
 	page[n] = 0;
 	fclose(f);
 	for (int rule = RF_TIMING_ZERO; rule < RF_TIMING_RULES; rule++) {
-		timing_rule_text(words, rule, NULL, 0);
+		timing_format_rule(words, rule, NULL, 0);
 		snprintf(entry, sizeof(entry), ".TP\n.B %s\n%s\n", words,
 			 rf_timing_rules[rule].reason);
 		if (!strstr(page, entry))
@@ -266,24 +266,24 @@ static void control_socket(void **state)
 	for (i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
 		pid = serve(path, t[i].kind);
 		said[0] = 0;
-		assert_int_equal(control_volume("vol0", &v), t[i].code);
+		assert_int_equal(control_get_volume("vol0", &v), t[i].code);
 		assert_non_null(strstr(said, t[i].words));
 		assert_int_equal(waitpid(pid, NULL, 0), pid);
 		unlink(path);
 	}
-	assert_int_equal(control_volume("vol0", &v), RF_EXIT_UNREACHABLE);
+	assert_int_equal(control_get_volume("vol0", &v), RF_EXIT_UNREACHABLE);
 	assert_non_null(strstr(said, "is ringfenced running"));
 }
 
 /* Every text of a row ends, whatever was sent. */
-static void json_end(void **state)
+static void status_strings_are_terminated(void **state)
 {
 	struct control_status s;
 	char path[64];
 	pid_t pid = serve(path, ENDLESS_ROW);
 
 	(void)state;
-	assert_int_equal(control_status(&s), 0);
+	assert_int_equal(control_get_status(&s), 0);
 	assert_int_equal(strnlen(s.daemon.release, sizeof(s.daemon.release)),
 			 sizeof(s.daemon.release) - 1);
 	assert_int_equal(strnlen(s.daemon.watchdog_text, RF_CTL_TEXT_BYTES),
@@ -303,75 +303,76 @@ static void long_names(void **state)
 	(void)state;
 	memset(name, 'n', sizeof(name));
 	name[RF_NAME_BYTES] = 0;
-	assert_int_equal(control_request(&request, RF_CTL_VOLUME, name), RF_EXIT_BAD_VALUE);
+	assert_int_equal(control_init_request(&request, RF_CTL_VOLUME, name),
+			 RF_EXIT_BAD_VALUE);
 	name[RF_NAME_BYTES - 1] = 0;
-	assert_int_equal(control_request(&request, RF_CTL_VOLUME, name), 0);
+	assert_int_equal(control_init_request(&request, RF_CTL_VOLUME, name), 0);
 }
 
 /* A fast disk gets the profile fast; every disk up to a limit gets what fits it. */
-static void proposals_fit(void **state)
+static void recommended_timings_are_valid(void **state)
 {
 	struct rf_timing fast, to;
 	uint32_t r_us;
 
 	(void)state;
 	assert_true(rf_timing_profile("fast", &fast));
-	assert_true(proposal_make(&to, &fast, proposal_r_us(1000), 500));
+	assert_true(recommend_timing(&to, &fast, recommend_disk_rtt_us(1000), 500));
 	assert_memory_equal(&to, &fast, sizeof(to));
 	for (r_us = 1; r_us < 60000000; r_us = r_us * 3 / 2 + 1) {
-		assert_true(proposal_make(&to, &fast, r_us, 100000));
+		assert_true(recommend_timing(&to, &fast, r_us, 100000));
 		assert_true(to.heartbeat_ms * 1000ull >= 4ull * r_us);
 		assert_int_equal(to.grace_ms, fast.grace_ms);
 		assert_int_equal(rf_timing_check(&to, r_us), RF_TIMING_OK);
 	}
-	assert_false(proposal_make(&to, &fast, 2000000000, 1000));
-	assert_int_equal(proposal_r_us(UINT32_MAX), UINT32_MAX);
-	assert_int_equal(proposal_r_us(7), 7 * PROPOSAL_HEADROOM);
+	assert_false(recommend_timing(&to, &fast, 2000000000, 1000));
+	assert_int_equal(recommend_disk_rtt_us(UINT32_MAX), UINT32_MAX);
+	assert_int_equal(recommend_disk_rtt_us(7), 7 * RECOMMEND_HEADROOM);
 }
 
 /* What was measured, against what each profile bears. */
-static void needless_changes(void **state)
+static void counts_false_failovers(void **state)
 {
-	struct quiet q = {.peers = true};
+	struct stall_histograms q = {.has_peers = true};
 	struct rf_histogram before;
-	struct needless n;
+	struct false_failovers n;
 
 	(void)state;
 	rf_histogram_add(&q.host, 9000000);
 	rf_histogram_add(&q.disk, 1000000);
-	assert_int_equal(needless_carried(&q, 1000), RF_PROFILE_FLASH);
-	assert_int_equal(needless_carried(&q, 120000),
+	assert_int_equal(recommend_profile(&q, 1000), RF_PROFILE_FLASH);
+	assert_int_equal(recommend_profile(&q, 120000),
 			 RF_PROFILE_FAST); /* lease >= 3 HB + 2 R */
-	q.peers = false;
-	assert_int_equal(needless_carried(&q, 1000), RF_PROFILE_FAST);
+	q.has_peers = false;
+	assert_int_equal(recommend_profile(&q, 1000), RF_PROFILE_FAST);
 	rf_histogram_add(&q.host, 60000000); /* a pause of 60 ms */
 	rf_histogram_add(&q.network, 2000000000);
-	n = needless_with(&rf_timing_profiles[RF_PROFILE_FLASH].timing, &q);
+	n = estimate_false_failovers(&rf_timing_profiles[RF_PROFILE_FLASH].timing, &q);
 	assert_true(n.host == 1 && !n.disk && n.network == 1);
-	n = needless_with(&rf_timing_profiles[RF_PROFILE_FAST].timing, &q);
+	n = estimate_false_failovers(&rf_timing_profiles[RF_PROFILE_FAST].timing, &q);
 	assert_true(!n.host && !n.disk && n.network == 1);
-	assert_int_equal(needless_carried(&q, 1000), RF_PROFILE_SAN);
+	assert_int_equal(recommend_profile(&q, 1000), RF_PROFILE_SAN);
 	before = q.network;
 	rf_histogram_add(&q.network, 300000000000);
-	assert_int_equal(needless_carried(&q, 1000), RF_PROFILES);
-	needless_since(&q.network, &before);
-	assert_false(needless_none(&q.network));
-	needless_since(&q.network, &q.network);
-	assert_true(needless_none(&q.network));
+	assert_int_equal(recommend_profile(&q, 1000), RF_PROFILES);
+	subtract_histogram(&q.network, &before);
+	assert_false(is_histogram_empty(&q.network));
+	subtract_histogram(&q.network, &q.network);
+	assert_true(is_histogram_empty(&q.network));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(durations),
-		cmocka_unit_test(numbers),
+		cmocka_unit_test(parses_durations),
+		cmocka_unit_test(parses_numbers),
 		cmocka_unit_test(walk_covers_the_area),
 		cmocka_unit_test(rule_as_text),
 		cmocka_unit_test(the_manual_has_each_rule),
-		cmocka_unit_test(proposals_fit),
-		cmocka_unit_test(needless_changes),
+		cmocka_unit_test(recommended_timings_are_valid),
+		cmocka_unit_test(counts_false_failovers),
 		cmocka_unit_test(control_socket),
-		cmocka_unit_test(json_end),
+		cmocka_unit_test(status_strings_are_terminated),
 		cmocka_unit_test(long_names),
 	};
 

@@ -77,7 +77,7 @@ static int parse(const char *text)
 	return rf_config_parse(&c, "c", text, strlen(text), collect, NULL, err, sizeof(err));
 }
 
-static void reads_everything(void **state)
+static void parses_every_key(void **state)
 {
 	(void)state;
 	assert_int_equal(parse(EVERYTHING), 0);
@@ -116,7 +116,7 @@ static void reads_everything(void **state)
 	assert_int_equal(c.log_level, 7);
 }
 
-static void as_a_file(void *arg, const struct rf_config_changed *key)
+static void as_a_file(void *arg, const struct rf_config_key_change *key)
 {
 	size_t n = strlen(warnings);
 	const char *end = strchr(key->key, ']') + 1;
@@ -128,7 +128,7 @@ static void as_a_file(void *arg, const struct rf_config_changed *key)
 }
 
 /* What --check-config prints is the whole: read again, it says the same. */
-static void shows_everything(void **state)
+static void prints_every_key(void **state)
 {
 	static char shown[sizeof(warnings)];
 	char name[40];
@@ -156,7 +156,7 @@ static void shows_everything(void **state)
 }
 
 /* Each line in another hand; the same as GOOD says, and more. */
-static void as_people_type_it(void **state)
+static void normalizes_input(void **state)
 {
 	(void)state;
 	assert_int_equal(
@@ -189,7 +189,7 @@ static void as_people_type_it(void **state)
 	assert_int_equal(c.hooks.health_interval_ms, 9000);
 }
 
-static void no_text_file(void **state)
+static void rejects_other_encodings(void **state)
 {
 	static const char utf16[] = "\xff\xfe[\0c\0";
 
@@ -210,15 +210,15 @@ static void fences_in_order(void **state)
 			       "nbd-uri=nbd://h\n"),
 			 0);
 	assert_int_equal(c.volume[0].fences, 4);
-	assert_string_equal(c.volume[0].way[0], "reservation");
-	assert_string_equal(c.volume[0].way[3], "expiry");
+	assert_string_equal(c.volume[0].fence_name[0], "reservation");
+	assert_string_equal(c.volume[0].fence_name[3], "expiry");
 	assert_string_equal(c.volume[0].setting[0].fence, "gate");
 	assert_string_equal(c.volume[0].setting[1].fence, "target");
 	assert_string_equal(c.volume[0].gate, "v");
 }
 
 /* Each is told what it takes, and no setting of another. */
-static void tells_each_fence(void **state)
+static void builds_arguments_of_each_fence(void **state)
 {
 	static const char *const words[] = {
 		"driver reservation device=/a grace-ms=70",
@@ -231,12 +231,12 @@ static void tells_each_fence(void **state)
 
 	fences_in_order(state);
 	for (uint32_t i = 0; i < c.volume[0].fences; i++) {
-		const struct rf_driver_facts *f = rf_driver_facts(c.volume[0].way[i]);
+		const struct rf_driver_facts *f = rf_driver_facts(c.volume[0].fence_name[i]);
 		char told[400] = "driver", want[400];
 
-		a.n = 0;
-		rf_fence_arg(&a, "%s", f->name);
-		rf_fence_args_driver(&a, &c, &c.volume[0], f, &area, 3);
+		a.count = 0;
+		rf_fence_args_add(&a, "%s", f->name);
+		rf_fence_args_add_driver(&a, &c, &c.volume[0], f, &area, 3);
 		for (unsigned w = 0; a.argv[w]; w++)
 			snprintf(told + strlen(told), sizeof(told) - strlen(told), " %s",
 				 a.argv[w]);
@@ -262,7 +262,7 @@ static void has_defaults(void **state)
 	assert_string_equal(c.log_file, "");
 }
 
-static void warns(void **state)
+static void logs_warnings(void **state)
 {
 	(void)state;
 	assert_int_equal(parse("[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/dev/sdb\n"),
@@ -405,7 +405,7 @@ static void names_each_error(void **state)
 	}
 }
 
-static void refuses_what_is_no_text(void **state)
+static void rejects_binary_input(void **state)
 {
 	char line[400];
 
@@ -448,7 +448,7 @@ static int load(void)
 }
 
 /* What it names runs as root. */
-static void who_may_write_it(void **state)
+static void checks_file_permissions(void **state)
 {
 	char path[128];
 
@@ -533,44 +533,44 @@ static void compares_with_the_disk(void **state)
 	assert_int_equal(parse(GOOD "[timing]\nlease = 1 s\nheartbeat=100ms\n[cluster]\n"
 				    "nodes = 3\nquorum = majority\n"),
 			 0);
-	assert_int_equal(rf_config_compare(&c, 0, &s, err, sizeof(err)), 0);
+	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), 0);
 	s.timing.lease_ms = 2000;
-	assert_int_equal(rf_config_compare(&c, 0, &s, err, sizeof(err)), -EINVAL);
+	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
 	assert_string_equal(err,
 			    "c:8: lease = 1000 ms, but the disk /dev/mapper/v says 2000 ms, "
 			    "and the disk counts: remove the line");
 	s.timing.lease_ms = 1000;
 	s.quorum = RF_QUORUM_SURVIVORS;
-	assert_int_equal(rf_config_compare(&c, 0, &s, err, sizeof(err)), -EINVAL);
+	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
 	assert_string_equal(err, "c:12: quorum = majority, but the disk /dev/mapper/v says "
 				 "survivors, and the disk counts: remove the line");
 	s.quorum = RF_QUORUM_MAJORITY;
 	s.id.nodes = 4;
-	assert_int_equal(rf_config_compare(&c, 0, &s, err, sizeof(err)), -EINVAL);
+	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
 	assert_string_equal(err, "c:11: nodes = 3, but the disk /dev/mapper/v says 4, and the "
 				 "disk counts: remove the line");
 	s.id.nodes = 1;
-	assert_int_equal(rf_config_compare(&c, 0, &s, err, sizeof(err)), -EINVAL);
+	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
 	assert_string_equal(err,
 			    "c: node-id is 2, but /dev/mapper/v was made for nodes 1 to 1: "
 			    "give this host a free id of those");
 	s.disk_count = 3;
 	s.id.nodes = 3;
-	assert_int_equal(rf_config_compare(&c, 0, &s, err, sizeof(err)), -EINVAL);
+	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
 	assert_string_equal(err,
 			    "c: the area of /dev/mapper/v has 1 quorum disks here, but 3 on "
 			    "the disk: name them all");
 	strcpy(s.cluster_name, "test");
-	assert_int_equal(rf_config_compare(&c, 0, &s, err, sizeof(err)), -EINVAL);
+	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
 	assert_string_equal(err, "c: cluster is \"prod\", but /dev/mapper/v belongs to cluster "
 				 "\"test\": wrong disk or wrong name");
 }
 
-static void collect_change(void *arg, const struct rf_config_changed *changed)
+static void collect_change(void *arg, const struct rf_config_key_change *changed)
 {
 	(void)arg;
 	snprintf(warnings + strlen(warnings), sizeof(warnings) - strlen(warnings),
-		 "%s %s: %s -> %s\n", changed->live ? "now" : "restart", changed->key,
+		 "%s %s: %s -> %s\n", changed->is_reloadable ? "now" : "restart", changed->key,
 		 changed->from, changed->to);
 }
 
@@ -586,7 +586,7 @@ static const char *differ(const char *before, const char *after)
 	return warnings;
 }
 
-static void names_what_differs(void **state)
+static void reports_changed_keys(void **state)
 {
 	(void)state;
 	assert_string_equal(differ(GOOD, GOOD), "");
@@ -622,20 +622,20 @@ static void names_what_differs(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(reads_everything),
-		cmocka_unit_test(shows_everything),
+		cmocka_unit_test(parses_every_key),
+		cmocka_unit_test(prints_every_key),
 		cmocka_unit_test(has_defaults),
-		cmocka_unit_test(as_people_type_it),
-		cmocka_unit_test(no_text_file),
+		cmocka_unit_test(normalizes_input),
+		cmocka_unit_test(rejects_other_encodings),
 		cmocka_unit_test(fences_in_order),
-		cmocka_unit_test(tells_each_fence),
-		cmocka_unit_test(warns),
+		cmocka_unit_test(builds_arguments_of_each_fence),
+		cmocka_unit_test(logs_warnings),
 		cmocka_unit_test(names_each_error),
-		cmocka_unit_test(refuses_what_is_no_text),
-		cmocka_unit_test_setup_teardown(who_may_write_it, make_dir, remove_dir),
+		cmocka_unit_test(rejects_binary_input),
+		cmocka_unit_test_setup_teardown(checks_file_permissions, make_dir, remove_dir),
 		cmocka_unit_test_setup_teardown(reads_dropins_in_order, make_dir, remove_dir),
 		cmocka_unit_test(compares_with_the_disk),
-		cmocka_unit_test(names_what_differs),
+		cmocka_unit_test(reports_changed_keys),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

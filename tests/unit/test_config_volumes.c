@@ -30,7 +30,7 @@ static void refused(const char *rest, const char *words)
 		fail_msg("\"%s\" does not say \"%s\"", err, words);
 }
 
-static void lists_as_people_type_them(void **state)
+static void parses_device_lists(void **state)
 {
 	static const char *const rows[][2] = {
 		{"device = /a, /b,/c /d\t/e,", "/a|/b|/c|/d|/e|"},
@@ -52,7 +52,7 @@ static void lists_as_people_type_them(void **state)
 	}
 }
 
-static void what_would_overwrite_something(void **state)
+static void rejects_overlapping_devices(void **state)
 {
 	(void)state;
 	refused("device = /a, b", "\"b\": must be an absolute path");
@@ -69,7 +69,7 @@ static void a_group_is_in_one_area(void **state)
 	refused("device = /a\ngroup = g\n[volume w]\narea = /b\ngroup = g", "different areas");
 }
 
-static void limits(void **state)
+static void enforces_device_limits(void **state)
 {
 	static char text[16384];
 	int n = 0;
@@ -80,16 +80,16 @@ static void limits(void **state)
 	assert_int_equal(parse(text), 0);
 	sprintf(text + n, "device = /more");
 	refused(text, "at most 16");
-	for (unsigned i = RF_DEVICES_MAX - 1; i < RF_CONFIG_FURTHER_MAX; i++)
+	for (unsigned i = RF_DEVICES_MAX - 1; i < RF_CONFIG_EXTRA_DEVICES_MAX; i++)
 		n += sprintf(text + n, "[volume w%u]\narea=/q\ndevice=/a%u /b%u\n", i, i, i);
 	assert_int_equal(parse(text), 0);
 	sprintf(text + n, "device = /more");
 	refused(text, "more than 256");
 }
 
-static void changed(void *text, const struct rf_config_changed *what)
+static void changed(void *text, const struct rf_config_key_change *what)
 {
-	assert_false(what->live);
+	assert_false(what->is_reloadable);
 	sprintf(text, "%s: %s", what->key, what->to);
 }
 
@@ -111,10 +111,10 @@ static void a_reload_sees_another_list(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(lists_as_people_type_them),
-		cmocka_unit_test(what_would_overwrite_something),
+		cmocka_unit_test(parses_device_lists),
+		cmocka_unit_test(rejects_overlapping_devices),
 		cmocka_unit_test(a_group_is_in_one_area),
-		cmocka_unit_test(limits),
+		cmocka_unit_test(enforces_device_limits),
 		cmocka_unit_test(a_reload_sees_another_list),
 	};
 

@@ -159,29 +159,29 @@ static void content_is_checked(void **state)
 		const struct kind *k = kind_named(c->kind);
 		uint8_t record[RF_RECORD_BYTES];
 		enum rf_record_verdict verdict;
-		union rf_twin out;
+		union rf_decoded_record out;
 
 		sample_record(k, record);
 		for (size_t f = 0; f < COUNT(c->field); f++)
 			poke(record, &c->field[f]);
-		reseal(record);
+		update_checksum(record);
 		verdict = k->decode(record, &out);
 		if (verdict != (c->good ? RF_RECORD_OK : RF_RECORD_BAD_VERSION))
 			fail_msg("%s, %s: verdict %d", c->kind, c->what, verdict);
 	}
 }
 
-static void numbers_without_a_name(void **state)
+static void unknown_enum_values(void **state)
 {
 	(void)state;
-	assert_string_equal(rf_cause_word(RF_CAUSE_FIRST), "first");
-	assert_string_equal(rf_cause_word(RF_CAUSE_LAST + 1), "unknown");
-	assert_string_equal(rf_role_word(RF_ROLE_ACTIVE), "active");
-	assert_string_equal(rf_role_word(RF_ROLE_LAST + 1), "unknown");
+	assert_string_equal(rf_cause_name(RF_CAUSE_FIRST), "first");
+	assert_string_equal(rf_cause_name(RF_CAUSE_LAST + 1), "unknown");
+	assert_string_equal(rf_role_name(RF_ROLE_ACTIVE), "active");
+	assert_string_equal(rf_role_name(RF_ROLE_LAST + 1), "unknown");
 }
 
 /* Text fields that fill all their bytes have no end. */
-static void texts_end(void **state)
+static void strings_are_terminated(void **state)
 {
 	static const struct {
 		const char *kind;
@@ -189,7 +189,7 @@ static void texts_end(void **state)
 	} texts[] = {{"super", 64, 64},  {"super", 128, 128},  {"slot", 96, 64},
 		     {"volume", 64, 64}, {"volume", 128, 128}, {"history", 148, 64}};
 	uint8_t record[RF_RECORD_BYTES];
-	union rf_twin out;
+	union rf_decoded_record out;
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++) {
@@ -197,10 +197,10 @@ static void texts_end(void **state)
 
 		sample_record(k, record);
 		memset(record + texts[i].offset, 'n', texts[i].bytes);
-		reseal(record);
+		update_checksum(record);
 		assert_int_equal(k->decode(record, &out), RF_RECORD_BAD_VERSION);
 		record[texts[i].offset + texts[i].bytes - 1] = 0;
-		reseal(record);
+		update_checksum(record);
 		assert_int_equal(k->decode(record, &out), RF_RECORD_OK);
 	}
 }
@@ -209,7 +209,7 @@ static void texts_end(void **state)
 static void memory_does_not_leak(void **state)
 {
 	uint8_t clean[RF_RECORD_BYTES], dirty[RF_RECORD_BYTES];
-	union rf_twin t;
+	union rf_decoded_record t;
 
 	(void)state;
 	sample_record(kind_named("slot"), clean);
@@ -222,7 +222,7 @@ static void memory_does_not_leak(void **state)
 static void impossible_requests_are_bugs(void **state)
 {
 	uint8_t record[RF_RECORD_BYTES];
-	union rf_twin t;
+	union rf_decoded_record t;
 
 	(void)state;
 	kind_named("slot")->sample(&t);
@@ -243,7 +243,7 @@ static void impossible_requests_are_bugs(void **state)
 }
 
 /* The payload's own checksum tells a torn one. */
-static void payloads(void **state)
+static void payloads_are_checked(void **state)
 {
 	uint8_t half[2 * 4096];
 	struct rf_state s = {.epoch = 7, .version = 1, .length_bytes = 100};
@@ -251,28 +251,28 @@ static void payloads(void **state)
 	(void)state;
 	memset(half, 0x33, sizeof(half));
 	s.payload_crc = rf_crc32c(half + RF_RECORD_BYTES, 100);
-	assert_true(rf_state_payload_ok(half, sizeof(half), &s));
-	assert_true(rf_state_payload_ok(half, RF_RECORD_BYTES + 100, &s));
-	assert_false(rf_state_payload_ok(half, RF_RECORD_BYTES + 99, &s));
-	assert_false(rf_state_payload_ok(half, 100, &s));
+	assert_true(rf_state_payload_is_valid(half, sizeof(half), &s));
+	assert_true(rf_state_payload_is_valid(half, RF_RECORD_BYTES + 100, &s));
+	assert_false(rf_state_payload_is_valid(half, RF_RECORD_BYTES + 99, &s));
+	assert_false(rf_state_payload_is_valid(half, 100, &s));
 	half[RF_RECORD_BYTES + 99] ^= 1;
-	assert_false(rf_state_payload_ok(half, sizeof(half), &s));
+	assert_false(rf_state_payload_is_valid(half, sizeof(half), &s));
 	half[RF_RECORD_BYTES + 99] ^= 1;
 	half[RF_RECORD_BYTES + 100] ^= 1; /* behind the payload */
-	assert_true(rf_state_payload_ok(half, sizeof(half), &s));
+	assert_true(rf_state_payload_is_valid(half, sizeof(half), &s));
 	s = (struct rf_state){.length_bytes = 0};
-	assert_true(rf_state_payload_ok(half, sizeof(half), &s)); /* none yet */
+	assert_true(rf_state_payload_is_valid(half, sizeof(half), &s)); /* none yet */
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(content_is_checked),
-		cmocka_unit_test(numbers_without_a_name),
-		cmocka_unit_test(texts_end),
+		cmocka_unit_test(unknown_enum_values),
+		cmocka_unit_test(strings_are_terminated),
 		cmocka_unit_test(memory_does_not_leak),
 		cmocka_unit_test(impossible_requests_are_bugs),
-		cmocka_unit_test(payloads),
+		cmocka_unit_test(payloads_are_checked),
 	};
 
 	return cmocka_run_group_tests_name("content", tests, NULL, NULL);

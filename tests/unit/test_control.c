@@ -20,13 +20,13 @@
 #include "control_support.h"
 #include "daemon/control/client.h"
 
-static void gives_figures(void **state)
+static void sends_metrics(void **state)
 {
-	struct rf_ctl_request q = control_request(RF_CTL_METRICS, "");
-	int fd = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_METRICS, "");
+	int fd = control_open_client();
 
 	(void)state;
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	for (int64_t value = 7; value < 9; value++) {
 		assert_int_equal(control_next(fd), RF_CTL_ROW_METRIC);
 		assert_int_equal(got.metric.value, value);
@@ -88,22 +88,22 @@ static void replaces_a_stale_socket_only(void **state)
 
 /* ---- answers ---- */
 
-static void answers_status(void **state)
+static void replies_to_status(void **state)
 {
-	struct rf_ctl_request q = control_request(RF_CTL_STATUS, "");
-	int fd = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_STATUS, "");
+	int fd = control_open_client();
 
 	(void)state;
-	world.rows = 256; /* all at once, before the client reads any */
-	control_ask(fd, &q);
+	test_env.rows = 256; /* all at once, before the client reads any */
+	control_query(fd, &q);
 	for (unsigned i = 0; i < 256; i++) {
 		assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
 		assert_int_equal(got.volume.volume, i);
 	}
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.rows, 256);
-	q = control_request(RF_CTL_VOLUME, "b");
-	control_ask(fd, &q);
+	q = control_init_request(RF_CTL_VOLUME, "b");
+	control_query(fd, &q);
 	assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
 	assert_int_equal(got.volume.volume, 1);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
@@ -111,24 +111,24 @@ static void answers_status(void **state)
 	assert_int_equal(control_code_of(fd, RF_CTL_VOLUME, "zz"), RF_EXIT_NO_SUCH);
 	assert_string_equal(got.done.text, "no volume \"zz\" here: see `ringfence status`");
 	assert_int_equal(control_code_of(fd, RF_CTL_PAUSE, ""), RF_EXIT_YES);
-	assert_int_equal(world.verb, RF_CTL_PAUSE);
+	assert_int_equal(test_env.verb, RF_CTL_PAUSE);
 	assert_int_equal(control_code_of(fd, RF_CTL_RESUME, ""), RF_EXIT_YES);
-	assert_int_equal(world.verb, RF_CTL_RESUME);
+	assert_int_equal(test_env.verb, RF_CTL_RESUME);
 	close(fd);
 }
 
 /* Programs with a client of the first release take rows of that size only. */
-static void a_row_grows_for_who_knows_it(void **state)
+static void sends_full_rows_on_request(void **state)
 {
 	static const uint32_t asks[] = {0, RF_CTL_WHOLE_ROWS, 0};
-	struct rf_ctl_request q = control_request(RF_CTL_VOLUME, "b");
-	int fd = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_VOLUME, "b");
+	int fd = control_open_client();
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(asks) / sizeof(asks[0]); i++) {
 		q.node = asks[i];
 		memset(&got, 'x', sizeof(got)); /* and stays where nothing came */
-		control_ask(fd, &q);
+		control_query(fd, &q);
 		assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
 		assert_int_equal(got.volume.waiting[0], asks[i] ? 0 : 'x');
 		assert_int_equal(control_next(fd), RF_CTL_DONE);
@@ -140,8 +140,8 @@ static void a_row_grows_for_who_knows_it(void **state)
 static void value_rows_are_sent_only_on_request(void **state)
 {
 	static const uint64_t epochs[] = {0, RF_CTL_WITH_VALUES, 7};
-	struct rf_ctl_request q = control_request(RF_CTL_VOLUME, "b");
-	int fd = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_VOLUME, "b");
+	int fd = control_open_client();
 
 	(void)state;
 	q.node = RF_CTL_WHOLE_ROWS;
@@ -149,7 +149,7 @@ static void value_rows_are_sent_only_on_request(void **state)
 		bool wants_values = epochs[i] == RF_CTL_WITH_VALUES;
 
 		q.epoch = epochs[i];
-		control_ask(fd, &q);
+		control_query(fd, &q);
 		assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
 		if (wants_values)
 			assert_int_equal(control_next(fd), RF_CTL_ROW_VALUE);
@@ -167,14 +167,16 @@ static void refuses_hostile_packets(void **state)
 		size_t len;
 		const char *says;
 	} table[] = {
-		{control_request(1, ""), 1, "not a request"},
-		{control_request(1, ""), sizeof(struct rf_ctl_request) - 1, "not a request"},
-		{control_request(1, ""), sizeof(struct rf_ctl_request), "not a request"},
-		{control_request(1, ""), sizeof(struct rf_ctl_request), "different versions"},
-		{control_request(0, ""), sizeof(struct rf_ctl_request), "does not know"},
-		{control_request(RF_CTL_VERB_LAST + 1, ""), sizeof(struct rf_ctl_request),
+		{control_init_request(1, ""), 1, "not a request"},
+		{control_init_request(1, ""), sizeof(struct rf_ctl_request) - 1,
+		 "not a request"},
+		{control_init_request(1, ""), sizeof(struct rf_ctl_request), "not a request"},
+		{control_init_request(1, ""), sizeof(struct rf_ctl_request),
+		 "different versions"},
+		{control_init_request(0, ""), sizeof(struct rf_ctl_request), "does not know"},
+		{control_init_request(RF_CTL_VERB_LAST + 1, ""), sizeof(struct rf_ctl_request),
 		 "does not know"},
-		{control_request(2, ""), sizeof(struct rf_ctl_request), "without an end"},
+		{control_init_request(2, ""), sizeof(struct rf_ctl_request), "without an end"},
 	};
 	int fd;
 
@@ -183,7 +185,7 @@ static void refuses_hostile_packets(void **state)
 	table[3].q.version++;
 	memset(table[6].q.volume, 'x', sizeof(table[6].q.volume));
 	for (size_t i = 0; i < sizeof(table) / sizeof(*table); i++) {
-		fd = control_dial();
+		fd = control_open_client();
 		assert_int_equal(send(fd, &table[i].q, table[i].len, 0), table[i].len);
 		assert_int_equal(control_next(fd), RF_CTL_DONE);
 		assert_int_equal(got.done.code, RF_EXIT_BAD_VALUE);
@@ -191,12 +193,12 @@ static void refuses_hostile_packets(void **state)
 		assert_int_equal(control_next(fd), 0);
 		close(fd);
 	}
-	fd = control_dial();
+	fd = control_open_client();
 	assert_int_equal(send(fd, junk, sizeof(junk), 0), sizeof(junk));
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_BAD_VALUE);
 	close(fd);
-	assert_int_equal(world.verb, 0);
+	assert_int_equal(test_env.verb, 0);
 }
 
 /* A child that is nobody asks; its exit status is the code it got. */
@@ -209,13 +211,13 @@ static unsigned code_for_nobody(uint32_t verb, const char *volume)
 	assert_int_equal(chmod(control_path, 0666), 0);
 	pid = fork();
 	if (pid == 0) {
-		struct rf_ctl_request q = control_request(verb, volume);
+		struct rf_ctl_request q = control_init_request(verb, volume);
 		struct rf_ctl_done d = {0};
 		int fd;
 
 		if (setgid(65534) < 0 || setuid(65534) < 0)
 			_exit(99);
-		fd = control_dial();
+		fd = control_open_client();
 		if (send(fd, &q, sizeof(q), 0) < 0)
 			_exit(98);
 		while (recv(fd, &d, sizeof(d), 0) > 0 && d.h.kind != RF_CTL_DONE)
@@ -226,7 +228,7 @@ static unsigned code_for_nobody(uint32_t verb, const char *volume)
 		struct pollfd p = {.fd = rf_control_fd(control), .events = POLLIN};
 
 		if (poll(&p, 1, 10) > 0)
-			rf_control_ready(control);
+			rf_control_dispatch(control);
 		if (waitpid(pid, &status_, WNOHANG) == pid)
 			return (unsigned)WEXITSTATUS(status_);
 	}
@@ -242,10 +244,10 @@ static void only_root_changes_anything(void **state)
 	(void)state;
 	if (geteuid() != 0)
 		skip();
-	world.role[0] = RF_ROLE_ACTIVE;
+	test_env.role[0] = RF_ROLE_ACTIVE;
 	for (size_t i = 0; i < sizeof(changing) / sizeof(*changing); i++)
 		assert_int_equal(code_for_nobody(changing[i], "a"), RF_EXIT_PERMISSION);
-	assert_int_equal(world.verb, 0);
+	assert_int_equal(test_env.verb, 0);
 	assert_int_equal(code_for_nobody(RF_CTL_STATUS, ""), RF_EXIT_YES);
 	assert_int_equal(code_for_nobody(RF_CTL_WATCH, "a"), RF_EXIT_YES);
 }
@@ -254,27 +256,27 @@ static void only_root_changes_anything(void **state)
 
 static void change(uint32_t volume, enum rf_role to, uint64_t epoch)
 {
-	struct rf_control_change ch = {
+	struct rf_control_role_change ch = {
 		.volume = volume,
 		.node = 1,
 		.prev_node = 1,
 		.cause = RF_CAUSE_FIRST,
 		.role = to,
-		.prev_role = world.role[volume],
+		.prev_role = test_env.role[volume],
 		.epoch = epoch,
-		.prev_epoch = world.epoch[volume],
+		.prev_epoch = test_env.epoch[volume],
 		.incarnation = 0xdef,
 		.deadline_ns = 777,
 	};
 
-	world.role[volume] = to;
-	world.epoch[volume] = epoch;
-	rf_control_role(control, &ch);
+	test_env.role[volume] = to;
+	test_env.epoch[volume] = epoch;
+	rf_control_on_role_change(control, &ch);
 }
 
 static void watchers_see_their_volume(void **state)
 {
-	int all = control_dial(), one = control_dial();
+	int all = control_open_client(), one = control_open_client();
 	struct rf_ctl_event e = {.event = RF_CTL_EV_DECISION};
 
 	(void)state;
@@ -282,7 +284,7 @@ static void watchers_see_their_volume(void **state)
 	assert_int_equal(control_code_of(one, RF_CTL_WATCH, "b"), RF_EXIT_YES);
 	strcpy(e.volume, "a");
 	strcpy(e.text, "quorum votes=2");
-	rf_control_event(control, &e);
+	rf_control_broadcast_event(control, &e);
 	change(1, RF_ROLE_CANDIDATE, 1);
 	assert_int_equal(control_next(all), RF_CTL_EVENT);
 	assert_string_equal(got.event.text, "quorum votes=2");
@@ -301,47 +303,47 @@ static void watchers_see_their_volume(void **state)
 	close(one);
 }
 
-static void slow_readers_are_told(void **state)
+static void slow_readers_get_lost_count(void **state)
 {
 	struct rf_ctl_event e = {.event = RF_CTL_EV_DECISION};
 	unsigned seen = 0, lost = 0;
-	int fd = control_dial();
+	int fd = control_open_client();
 
 	(void)state;
 	assert_int_equal(control_code_of(fd, RF_CTL_WATCH, ""), RF_EXIT_YES);
 	for (int i = 0; i < 30000; i++)
-		rf_control_event(control, &e);
+		rf_control_broadcast_event(control, &e);
 	while (recv(fd, &got, sizeof(got), MSG_DONTWAIT) > 0)
 		seen++;
 	assert_true(seen > 0 && seen < 30000);
-	rf_control_event(control, &e);
+	rf_control_broadcast_event(control, &e);
 	assert_int_equal(control_next(fd), RF_CTL_EVENT);
 	lost = got.event.lost;
 	assert_int_equal(seen + lost, 30000);
 	assert_int_equal(got.event.sequence, 30001);
-	rf_control_event(control, &e);
+	rf_control_broadcast_event(control, &e);
 	assert_int_equal(control_next(fd), RF_CTL_EVENT);
 	assert_int_equal(got.event.lost, 0);
 	close(fd);
 }
 
 /* One that was stopped for months is not told that it lost nothing. */
-static void what_was_lost_ends_at_the_largest(void **state)
+static void lost_count_saturates(void **state)
 {
 	struct rf_ctl_event e = {.event = RF_CTL_EV_DECISION};
 	struct client *k = control->client;
-	int fd = control_dial();
+	int fd = control_open_client();
 
 	(void)state;
 	assert_int_equal(control_code_of(fd, RF_CTL_WATCH, ""), RF_EXIT_YES);
 	while (!k->watch)
 		k++;
-	while (!k->lost)
-		rf_control_event(control, &e);
-	k->lost = UINT32_MAX - 1;
+	while (!k->lost_events)
+		rf_control_broadcast_event(control, &e);
+	k->lost_events = UINT32_MAX - 1;
 	for (int i = 0; i < 3; i++)
-		rf_control_event(control, &e);
-	assert_int_equal(k->lost, UINT32_MAX);
+		rf_control_broadcast_event(control, &e);
+	assert_int_equal(k->lost_events, UINT32_MAX);
 	close(fd);
 }
 
@@ -349,8 +351,8 @@ static void what_was_lost_ends_at_the_largest(void **state)
 
 static void resign_waits_for_the_release(void **state)
 {
-	struct rf_ctl_request q = control_request(RF_CTL_RESIGN, "a");
-	int fd = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_RESIGN, "a");
+	int fd = control_open_client();
 
 	(void)state;
 	assert_int_equal(control_code_of(fd, RF_CTL_RESIGN, "a"), RF_EXIT_NO);
@@ -358,9 +360,9 @@ static void resign_waits_for_the_release(void **state)
 	assert_int_equal(control_code_of(fd, RF_CTL_RESIGN, "x"), RF_EXIT_NO_SUCH);
 	change(0, RF_ROLE_ACTIVE, 5);
 	assert_int_equal(control_code_of(fd, RF_CTL_RESIGN, "a"), RF_EXIT_YES); /* timeout 0 */
-	assert_int_equal(world.verb, RF_CTL_RESIGN);
+	assert_int_equal(test_env.verb, RF_CTL_RESIGN);
 	q.timeout_ms = LIMIT_MS;
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	control_expect_nothing(fd);
 	change(0, RF_ROLE_CLOSING, 5);
 	control_expect_nothing(fd);
@@ -373,55 +375,55 @@ static void resign_waits_for_the_release(void **state)
 
 static void handover_names_a_node(void **state)
 {
-	struct rf_ctl_request q = control_request(RF_CTL_HANDOVER, "b");
-	int fd = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_HANDOVER, "b");
+	int fd = control_open_client();
 
 	(void)state;
 	change(1, RF_ROLE_ACTIVE, 9);
 	q.node = 4;
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_NO_SUCH);
 	q.node = 3;
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_AGAIN);
 	assert_string_equal(got.done.text, "not that one");
-	assert_int_equal(world.verb, 0); /* nothing was told */
+	assert_int_equal(test_env.verb, 0); /* nothing was told */
 	q.node = 2;
 	q.timeout_ms = 1;
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_TIMED_OUT);
-	assert_int_equal(world.verb, RF_CTL_HANDOVER);
-	assert_int_equal(world.verb_volume, 1);
-	assert_int_equal(world.verb_node, 2);
-	world.refuse = -EBUSY;
-	control_ask(fd, &q);
+	assert_int_equal(test_env.verb, RF_CTL_HANDOVER);
+	assert_int_equal(test_env.verb_volume, 1);
+	assert_int_equal(test_env.verb_node, 2);
+	test_env.refuse = -EBUSY;
+	control_query(fd, &q);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_AGAIN);
 	close(fd);
 }
 
-static void handover_to_nobody_finds_the_best(void **state)
+static void handover_without_target_picks_best(void **state)
 {
-	struct rf_ctl_request q = control_request(RF_CTL_HANDOVER, "b");
-	int fd = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_HANDOVER, "b");
+	int fd = control_open_client();
 
 	(void)state;
 	change(1, RF_ROLE_ACTIVE, 9);
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_AGAIN);
 	assert_string_equal(got.done.text, "nobody can");
-	assert_int_equal(world.verb, 0);
-	world.best = 2;
+	assert_int_equal(test_env.verb, 0);
+	test_env.best = 2;
 	q.timeout_ms = LIMIT_MS;
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	control_expect_nothing(fd);
-	assert_int_equal(world.verb_node, 2);
+	assert_int_equal(test_env.verb_node, 2);
 	change(1, RF_ROLE_FOLLOWER, 9);
-	rf_control_led(control, 1, 2, 10);
+	rf_control_on_next_leader(control, 1, 2, 10);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_YES);
 	assert_string_equal(got.done.text, "released epoch 9 to node 2 (b)");
@@ -429,31 +431,31 @@ static void handover_to_nobody_finds_the_best(void **state)
 }
 
 /* "Released" is not the end: the next line of a script uses the volume there. */
-static void handover_ends_when_the_next_one_leads(void **state)
+static void handover_completes_with_next_leader(void **state)
 {
 	static const struct {
 		uint32_t leads, code;
 	} next[] = {{2, RF_EXIT_YES}, {4, RF_EXIT_AGAIN}};
-	struct rf_ctl_request q = control_request(RF_CTL_HANDOVER, "b");
-	int fd = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_HANDOVER, "b");
+	int fd = control_open_client();
 
 	(void)state;
 	q.node = 2;
 	q.timeout_ms = LIMIT_MS;
 	for (size_t i = 0; i < sizeof(next) / sizeof(*next); i++) {
 		change(1, RF_ROLE_ACTIVE, 9);
-		control_ask(fd, &q);
+		control_query(fd, &q);
 		control_expect_nothing(fd);
-		assert_false(rf_control_awaits_successor(control, 1));
+		assert_false(rf_control_awaits_next_leader(control, 1));
 		change(1, RF_ROLE_FOLLOWER, 9);
 		control_expect_nothing(fd);
-		assert_true(rf_control_awaits_successor(control, 1));
-		rf_control_led(control, 1, 2, 9); /* of before */
+		assert_true(rf_control_awaits_next_leader(control, 1));
+		rf_control_on_next_leader(control, 1, 2, 9); /* of before */
 		control_expect_nothing(fd);
-		rf_control_led(control, 1, next[i].leads, 10);
+		rf_control_on_next_leader(control, 1, next[i].leads, 10);
 		assert_int_equal(control_next(fd), RF_CTL_DONE);
 		assert_int_equal(got.done.code, next[i].code);
-		assert_false(rf_control_awaits_successor(control, 1));
+		assert_false(rf_control_awaits_next_leader(control, 1));
 	}
 	close(fd);
 }
@@ -463,16 +465,17 @@ static void handover_ends_when_the_next_one_leads(void **state)
 static void expect_quiet(unsigned count, uint64_t epoch)
 {
 	while (poll(&(struct pollfd){.fd = rf_control_fd(control), .events = POLLIN}, 1, 0) > 0)
-		rf_control_ready(control);
-	assert_int_equal(world.quiet, count);
+		rf_control_dispatch(control);
+	assert_int_equal(test_env.quiet, count);
 	if (count)
-		assert_int_equal(world.quiet_epoch, epoch);
+		assert_int_equal(test_env.quiet_epoch, epoch);
 }
 
 static void run_is_quiet_only_when_all_are(void **state)
 {
-	struct rf_ctl_request q = control_request(RF_CTL_QUIET, "");
-	int early = control_dial(), late = control_dial(), other = control_dial();
+	struct rf_ctl_request q = control_init_request(RF_CTL_QUIET, "");
+	int early = control_open_client(), late = control_open_client(),
+	    other = control_open_client();
 
 	(void)state;
 	assert_int_equal(control_code_of(early, RF_CTL_RUN, "a"), RF_EXIT_YES);
@@ -500,12 +503,12 @@ static void run_is_quiet_only_when_all_are(void **state)
 	assert_int_equal(got.event.event, RF_CTL_EV_END);
 	expect_quiet(0, 0);
 	q.epoch = 4; /* of another epoch: not believed */
-	control_ask(early, &q);
+	control_query(early, &q);
 	assert_int_equal(control_next(early), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_BAD_VALUE);
 	expect_quiet(0, 0);
 	q.epoch = 5;
-	control_ask(early, &q);
+	control_query(early, &q);
 	assert_int_equal(control_next(early), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_YES);
 	expect_quiet(0, 0);
@@ -524,39 +527,40 @@ static void run_is_quiet_only_when_all_are(void **state)
 
 /* ---- the configuration, again ---- */
 
-static void reload_answers_when_it_was_read(void **state)
+static void reload_replies_after_reading(void **state)
 {
-	struct rf_ctl_request q = control_request(RF_CTL_RELOAD, "");
+	struct rf_ctl_request q = control_init_request(RF_CTL_RELOAD, "");
 	struct rf_ctl_change c = {.applied = 1, .key = "[log] level"};
-	int fd = control_dial(), later = control_dial(), resigning = control_dial();
+	int fd = control_open_client(), later = control_open_client(),
+	    resigning = control_open_client();
 
 	(void)state;
-	world.role[0] = RF_ROLE_ACTIVE;
+	test_env.role[0] = RF_ROLE_ACTIVE;
 	q.timeout_ms = LIMIT_MS;
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	control_expect_nothing(fd);
-	world.refuse = -EBUSY;
+	test_env.refuse = -EBUSY;
 	assert_int_equal(control_code_of(later, RF_CTL_RELOAD, ""), RF_EXIT_AGAIN);
-	world.refuse = 0;
-	q = control_request(RF_CTL_RESIGN, "a");
+	test_env.refuse = 0;
+	q = control_init_request(RF_CTL_RESIGN, "a");
 	q.timeout_ms = LIMIT_MS;
-	control_ask(resigning, &q);
-	rf_control_reload_row(control, &c);
-	rf_control_reloaded(control, RF_EXIT_YES, "");
+	control_query(resigning, &q);
+	rf_control_send_reload_row(control, &c);
+	rf_control_finish_reload(control, RF_EXIT_YES, "");
 	assert_int_equal(control_next(fd), RF_CTL_ROW_CHANGE);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_YES);
 	assert_int_equal(got.done.rows, 1);
 	control_expect_nothing(resigning); /* each waits for its own */
-	q = control_request(RF_CTL_RELOAD, "");
+	q = control_init_request(RF_CTL_RELOAD, "");
 	q.timeout_ms = 1;
-	control_ask(fd, &q);
+	control_query(fd, &q);
 	change(0, RF_ROLE_FOLLOWER, 5); /* the release answers who resigned only */
 	assert_int_equal(control_next(resigning), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_YES);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_TIMED_OUT);
-	rf_control_reloaded(control, RF_EXIT_YES, ""); /* nobody waits any more */
+	rf_control_finish_reload(control, RF_EXIT_YES, ""); /* nobody waits any more */
 	control_expect_nothing(fd);
 	close(fd);
 	close(later);
@@ -569,21 +573,21 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SERVED(has_the_right_modes),
 		SERVED(replaces_a_stale_socket_only),
-		SERVED(answers_status),
-		SERVED(a_row_grows_for_who_knows_it),
+		SERVED(replies_to_status),
+		SERVED(sends_full_rows_on_request),
 		SERVED(value_rows_are_sent_only_on_request),
-		SERVED(gives_figures),
+		SERVED(sends_metrics),
 		SERVED(refuses_hostile_packets),
 		SERVED(only_root_changes_anything),
 		SERVED(watchers_see_their_volume),
-		SERVED(slow_readers_are_told),
-		SERVED(what_was_lost_ends_at_the_largest),
+		SERVED(slow_readers_get_lost_count),
+		SERVED(lost_count_saturates),
 		SERVED(resign_waits_for_the_release),
 		SERVED(handover_names_a_node),
-		SERVED(handover_to_nobody_finds_the_best),
-		SERVED(handover_ends_when_the_next_one_leads),
+		SERVED(handover_without_target_picks_best),
+		SERVED(handover_completes_with_next_leader),
 		SERVED(run_is_quiet_only_when_all_are),
-		SERVED(reload_answers_when_it_was_read),
+		SERVED(reload_replies_after_reading),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,9 +14,9 @@
 
 /* Rule STOLEN: whose slot another incarnation took shuts its gates, ends, and writes no more.
  */
-static void a_stolen_slot_ends_this_life(void **state)
+static void stolen_slot_ends_incarnation(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	const struct rf_super *s = &w->cfg.super;
 	uint8_t *record = w->disk + rf_geo_slot(s, 1);
 	struct rf_slot slot;
@@ -31,11 +31,11 @@ static void a_stolen_slot_ends_this_life(void **state)
 			rf_slot_encode(record, &s->id, 1, &slot);
 		}
 		w->writes = 0;
-		go_on(w);
+		deliver_next_event(w);
 	}
 	assert_int_equal(w->halts, 1);
 	assert_int_equal(w->halt_reason, RF_CAUSE_STOLEN);
-	assert_true(w->said[RF_SAY_STOLEN]);
+	assert_true(w->logged[RF_DECISION_STOLEN]);
 	assert_int_equal(w->revokes, 1);
 	assert_int_equal(w->cancels, 1);
 	assert_int_equal(w->writes, 0);
@@ -43,7 +43,7 @@ static void a_stolen_slot_ends_this_life(void **state)
 	for (int i = 0; i < 100; i++) {
 		w->now_ns += 100000000;
 		if (w->pendings || w->fences)
-			go_on(w);
+			deliver_next_event(w);
 		else
 			step(w, &(struct rf_event){.kind = RF_EV_TICK});
 	}
@@ -52,9 +52,9 @@ static void a_stolen_slot_ends_this_life(void **state)
 }
 
 /* An older life's ghost is no theft. */
-static void a_ghost_in_the_slot_is_written_over(void **state)
+static void delayed_slot_write_is_overwritten(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	const struct rf_super *s = &w->cfg.super;
 	uint8_t *record = w->disk + rf_geo_slot(s, 1);
 	struct rf_slot slot;
@@ -65,7 +65,7 @@ static void a_ghost_in_the_slot_is_written_over(void **state)
 	rf_slot_encode(record, &s->id, 1, &slot);
 	w->writes = 0;
 	for (int i = 0; i < STEPS_MAX && w->writes < 5; i++)
-		go_on(w);
+		deliver_next_event(w);
 	assert_int_equal(w->halts, 0);
 	assert_int_equal(role(w), RF_ROLE_ACTIVE);
 	assert_int_equal(rf_slot_decode(record, &s->id, 1, &slot), RF_RECORD_OK);
@@ -75,64 +75,64 @@ static void a_ghost_in_the_slot_is_written_over(void **state)
 /* The enforcement point knows a newer epoch: this leadership is over. */
 static void a_stale_grant_ends_the_leadership(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 
 	w->grant_result = RF_FENCE_STALE;
-	until_said(w, RF_SAY_SUPERSEDED);
+	run_until_logged(w, RF_DECISION_SUPERSEDED);
 	assert_true(role(w) == RF_ROLE_CLOSING || role(w) == RF_ROLE_FOLLOWER);
-	until_role(w, RF_ROLE_FOLLOWER);
+	run_until_role(w, RF_ROLE_FOLLOWER);
 	assert_true(w->revokes >= 1);
 	assert_true(w->cancels >= 1);
 	assert_int_equal(w->halts, 0);
 }
 
 /* A failed renewal of an open gate is told, and the lease decides. */
-static void a_failed_grant_is_told(void **state)
+static void failed_grant_is_reported(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 
 	w->grant_result = RF_FENCE_FAILED;
-	until_said(w, RF_SAY_GATE_FAILED);
+	run_until_logged(w, RF_DECISION_GATE_FAILED);
 	assert_int_equal(w->halts, 0);
 	w->grant_result = RF_FENCE_OK;
-	forget(w);
+	clear_recorded_effects(w);
 	for (int i = 0; i < 200; i++)
-		go_on(w);
+		deliver_next_event(w);
 	assert_int_equal(role(w), RF_ROLE_ACTIVE);
-	assert_false(w->said[RF_SAY_GATE_FAILED]);
+	assert_false(w->logged[RF_DECISION_GATE_FAILED]);
 }
 
-static void a_bad_check_shows_and_keeps_from_campaigning(void **state)
+static void failed_health_check_prevents_campaign(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_event bad = {.kind = RF_EV_HEALTH}, good = {.kind = RF_EV_HEALTH};
 	struct rf_event resign = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_RESIGN}};
 	struct rf_core_self self;
 
-	good.health.good = true;
+	good.health.is_healthy = true;
 	step(w, &bad);
 	for (int i = 0; i < 100; i++)
-		go_on(w);
+		deliver_next_event(w);
 	rf_core_self(w->core, &self);
 	assert_true(self.health & RF_HEALTH_BARRED);
 	step(w, &resign);
-	until_role(w, RF_ROLE_FOLLOWER);
+	run_until_role(w, RF_ROLE_FOLLOWER);
 	for (int i = 0; i < 2000; i++) {
-		go_on(w);
+		deliver_next_event(w);
 		assert_int_equal(role(w), RF_ROLE_FOLLOWER);
 	}
 	step(w, &good);
-	until_role(w, RF_ROLE_ACTIVE);
+	run_until_role(w, RF_ROLE_ACTIVE);
 	for (int i = 0; i < 100; i++)
-		go_on(w); /* the next beat shows it */
+		deliver_next_event(w); /* the next beat shows it */
 	rf_core_self(w->core, &self);
 	assert_false(self.health & RF_HEALTH_BARRED);
 }
 
-static void what_a_fencer_can_is_taken_over(void **state)
+static void fencer_capabilities_are_applied(void **state)
 {
-	struct world *w = *state;
-	struct rf_event e = {.kind = RF_EV_CAN, .can = {.can = RF_FENCE_CAN_DRAIN}};
+	struct core_fixture *w = *state;
+	struct rf_event e = {.kind = RF_EV_CAPABILITIES, .can = {.can = RF_FENCE_CAN_DRAIN}};
 	struct rf_core_volume v;
 
 	step(w, &e);
@@ -145,23 +145,23 @@ static void what_a_fencer_can_is_taken_over(void **state)
 	assert_int_equal(v.can, RF_FENCE_CAN_DRAIN);
 }
 
-static uint32_t grants_while(struct world *w, uint32_t steps)
+static uint32_t grants_while(struct core_fixture *w, uint32_t steps)
 {
 	for (uint32_t i = 0; i < steps; i++)
-		go_on(w);
+		deliver_next_event(w);
 	return w->grants;
 }
 
 /* A fence without deadlines is told once. One that was away has forgotten it: told again,
  * until it has heard it; one that is dead is not asked. */
-static void a_fence_that_was_away_is_told_again(void **state)
+static void returning_fence_is_granted_again(void **state)
 {
-	struct world *w = *state;
-	struct rf_event e = {.kind = RF_EV_CAN, .can = {.can = RF_FENCE_CAN_EVICT}};
+	struct core_fixture *w = *state;
+	struct rf_event e = {.kind = RF_EV_CAPABILITIES, .can = {.can = RF_FENCE_CAN_EVICT}};
 
 	step(w, &e);
 	grants_while(w, 200);
-	forget(w);
+	clear_recorded_effects(w);
 	assert_int_equal(grants_while(w, 200), 0);
 	e.can.can = 0;
 	step(w, &e);
@@ -169,24 +169,24 @@ static void a_fence_that_was_away_is_told_again(void **state)
 	e.can.can = RF_FENCE_CAN_DEADLINE; /* a gate hears it with each renewal */
 	step(w, &e);
 	grants_while(w, 200);
-	forget(w);
+	clear_recorded_effects(w);
 	e.can.can = RF_FENCE_CAN_EVICT;
 	w->grant_result = RF_FENCE_FAILED;
 	step(w, &e);
-	until_said(w, RF_SAY_GATE_FAILED);
+	run_until_logged(w, RF_DECISION_GATE_FAILED);
 	step(w, &e); /* and again, while it is being told */
 	w->grant_result = RF_FENCE_OK;
 	assert_in_range(grants_while(w, 200), 1, 4);
-	forget(w);
+	clear_recorded_effects(w);
 	assert_int_equal(grants_while(w, 200), 0);
 	assert_int_equal(role(w), RF_ROLE_ACTIVE);
 }
 
-static void ends_by_the_gate(struct world *w)
+static void ends_by_the_gate(struct core_fixture *w)
 {
 	struct rf_core_volume v;
 
-	until_role(w, RF_ROLE_FOLLOWER);
+	run_until_role(w, RF_ROLE_FOLLOWER);
 	rf_core_volume(w->core, 0, &v);
 	assert_int_equal(v.cause, RF_CAUSE_GATE);
 	assert_true(w->revokes >= 1);
@@ -194,28 +194,28 @@ static void ends_by_the_gate(struct world *w)
 }
 
 /* The disks renew, but the gate hears nothing of it and has shut: nobody is served. */
-static void a_leader_without_its_gate_ends(void **state)
+static void lost_gate_ends_leadership(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 
 	w->grant_result = RF_FENCE_FAILED;
 	ends_by_the_gate(w);
 }
 
-static void a_leader_whose_fencer_stays_dead_ends(void **state)
+static void dead_fencer_ends_leadership(void **state)
 {
-	struct world *w = *state;
-	struct rf_event dead = {.kind = RF_EV_CAN};
+	struct core_fixture *w = *state;
+	struct rf_event dead = {.kind = RF_EV_CAPABILITIES};
 
 	step(w, &dead);
 	ends_by_the_gate(w);
 }
 
 /* Back, it refuses what it had granted, as a target does where that epoch was shut. */
-static void a_fence_that_takes_nothing_back_ends_it(void **state)
+static void failing_revoke_ends_leadership(void **state)
 {
-	struct world *w = *state;
-	struct rf_event e = {.kind = RF_EV_CAN, .can = {.can = RF_FENCE_CAN_EVICT}};
+	struct core_fixture *w = *state;
+	struct rf_event e = {.kind = RF_EV_CAPABILITIES, .can = {.can = RF_FENCE_CAN_EVICT}};
 
 	step(w, &e);
 	grants_while(w, 200);
@@ -227,30 +227,30 @@ static void a_fence_that_takes_nothing_back_ends_it(void **state)
 }
 
 /* Rule RELEASE: told so by its fence, a superseded owner leaves the epoch sector alone. */
-static void shut_by_a_newer_epoch(void **state)
+static void closed_by_a_newer_epoch(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_event e = {.kind = RF_EV_FENCE,
 			     .fence = {.epoch = 1, .result = RF_FENCE_STALE}};
 	struct rf_core_volume v;
 
 	step(w, &e);
-	until_role(w, RF_ROLE_FOLLOWER);
+	run_until_role(w, RF_ROLE_FOLLOWER);
 	rf_core_volume(w->core, 0, &v);
 	assert_int_equal(v.cause, RF_CAUSE_SUPERSEDED);
-	assert_false(w->said[RF_SAY_RELEASED]);
+	assert_false(w->logged[RF_DECISION_RELEASED]);
 }
 
 /* Answers that belong to nothing: another epoch, another volume, another hook. */
-static void answers_to_nothing_change_nothing(void **state)
+static void unexpected_replies_are_ignored(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_event events[] = {
 		{.kind = RF_EV_HOOK, .hook = {.hook = RF_HOOK_RECONCILE, .epoch = 77}},
 		{.kind = RF_EV_HOOK, .hook = {.hook = 99, .epoch = 1, .status = 1}},
 		{.kind = RF_EV_HOOK, .hook = {.volume = 9, .hook = 1, .epoch = 1}},
-		{.kind = RF_EV_QUIET, .quiet = {.epoch = 1}},
-		{.kind = RF_EV_QUIET, .quiet = {.volume = 9}},
+		{.kind = RF_EV_WORK_STOPPED, .quiet = {.epoch = 1}},
+		{.kind = RF_EV_WORK_STOPPED, .quiet = {.volume = 9}},
 		{.kind = RF_EV_FENCE, .fence = {.volume = 9, .verb = RF_FENCE_GRANT}},
 		{.kind = RF_EV_FENCE, .fence = {.verb = 99, .epoch = 1}},
 		{.kind = RF_EV_FENCE,
@@ -288,26 +288,26 @@ static void answers_to_nothing_change_nothing(void **state)
 		assert_int_equal(w->revokes + w->cancels + w->halts, 0);
 	}
 	for (int i = 0; i < 200; i++)
-		go_on(w);
+		deliver_next_event(w);
 	assert_int_equal(role(w), RF_ROLE_ACTIVE);
 }
 
-/* Rule ERROR_GHOST: what never left the host may be written again at once; what failed
+/* Rule FAILED_WRITE_BUSY: what never left the host may be written again at once; what failed
  * somewhere else may still land. Either way the leadership goes on. */
 static void failed_writes_are_survived(void **state)
 {
 	static const int failures[] = {EBUSY, EAGAIN, ENODEV, ENXIO,     EBADF,
 				       EROFS, EPERM,  EINVAL, ECANCELED, EIO};
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 
 	for (size_t i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
 		uint64_t until = w->now_ns + 300000000;
 		bool may_land = failures[i] == EIO || failures[i] == ENODEV;
 
-		forget(w);
+		clear_recorded_effects(w);
 		w->write_status = -failures[i];
 		while (w->now_ns < until)
-			go_on(w);
+			deliver_next_event(w);
 		assert_int_equal(w->write_status, 0);
 		assert_int_equal(role(w), RF_ROLE_ACTIVE);
 		/* three beats: one lost, and with an error the record rests for the grace */
@@ -320,35 +320,35 @@ static void failed_writes_are_survived(void **state)
  * STALE proves that only a newer epoch is admitted. */
 static void a_drain_is_tried_until_it_is_done(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_event resign = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_RESIGN}};
 	struct rf_event odd[] = {
 		{.kind = RF_EV_FENCE, .fence = {.verb = 0, .epoch = 1}},
 		{.kind = RF_EV_FENCE, .fence = {.verb = RF_FENCE_REVOKE, .epoch = 9}},
 		{.kind = RF_EV_FENCE, .fence = {.verb = RF_FENCE_GRANT, .epoch = 1}},
-		{.kind = RF_EV_QUIET, .quiet = {.epoch = 9}},
+		{.kind = RF_EV_WORK_STOPPED, .quiet = {.epoch = 9}},
 	};
 
 	w->revoke_result = RF_FENCE_FAILED;
 	step(w, &resign);
-	until_said(w, RF_SAY_UNDRAINED);
+	run_until_logged(w, RF_DECISION_UNDRAINED);
 	for (size_t i = 0; i < sizeof(odd) / sizeof(odd[0]); i++)
 		step(w, &odd[i]);
 	for (int i = 0; i < 200; i++)
-		go_on(w);
+		deliver_next_event(w);
 	assert_int_equal(role(w), RF_ROLE_CLOSING);
 	assert_true(w->revokes > 2);
 	w->revoke_result = RF_FENCE_STALE;
-	until_said(w, RF_SAY_DRAINED);
+	run_until_logged(w, RF_DECISION_DRAINED);
 	odd[1].fence.epoch = 1;
 	step(w, &odd[1]); /* said twice: nothing more to do */
-	until_role(w, RF_ROLE_FOLLOWER);
+	run_until_role(w, RF_ROLE_FOLLOWER);
 }
 
 /* Reconciling: what an earlier leader left undone can be ended there, durably. */
 static void a_state_is_put_while_reconciling(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_event resign = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_RESIGN}};
 	struct rf_event put = {.kind = RF_EV_ADMIN,
 			       .admin = {.verb = RF_ADMIN_STATE_PUT,
@@ -356,52 +356,53 @@ static void a_state_is_put_while_reconciling(void **state)
 					 .len = 4}};
 
 	step(w, &put);
-	until_said(w, RF_SAY_STATE_COMMITTED);
+	run_until_logged(w, RF_DECISION_STATE_COMMITTED);
 	step(w, &resign);
-	until_role(w, RF_ROLE_FOLLOWER);
-	forget(w);
+	run_until_role(w, RF_ROLE_FOLLOWER);
+	clear_recorded_effects(w);
 	step(w, &put); /* this node leads no more */
-	assert_true(w->said[RF_SAY_STATE_REFUSED]);
-	until_role(w, RF_ROLE_RECONCILING);
-	forget(w);
+	assert_true(w->logged[RF_DECISION_STATE_REFUSED]);
+	run_until_role(w, RF_ROLE_RECONCILING);
+	clear_recorded_effects(w);
 	step(w, &put);
-	until_said(w, RF_SAY_STATE_COMMITTED); /* the hook has not been answered yet */
+	run_until_logged(w,
+			 RF_DECISION_STATE_COMMITTED); /* the hook has not been answered yet */
 	assert_int_equal(role(w), RF_ROLE_RECONCILING);
-	until_role(w, RF_ROLE_ACTIVE);
+	run_until_role(w, RF_ROLE_ACTIVE);
 }
 
 /* An operator's pause, a shutdown: a claim under way ends, nothing is led. */
 static void a_claim_ends_when_it_is_not_wanted(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_event resign = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_RESIGN}};
 	struct rf_event pause = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_PAUSE}};
 	struct rf_event resume = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_RESUME}};
 	struct rf_event leave = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_SHUTDOWN}};
 
 	step(w, &resign);
-	until_role(w, RF_ROLE_FOLLOWER);
-	until_role(w, RF_ROLE_CLAIMING);
+	run_until_role(w, RF_ROLE_FOLLOWER);
+	run_until_role(w, RF_ROLE_CLAIMING);
 	step(w, &pause);
-	until_said(w, RF_SAY_CAMPAIGN_OVER);
+	run_until_logged(w, RF_DECISION_CAMPAIGN_OVER);
 	assert_int_equal(role(w), RF_ROLE_FOLLOWER);
 	step(w, &resume);
-	until_role(w, RF_ROLE_CLAIMING);
+	run_until_role(w, RF_ROLE_CLAIMING);
 	step(w, &leave);
-	until_said(w, RF_SAY_LEFT);
+	run_until_logged(w, RF_DECISION_LEFT);
 	assert_int_equal(w->halts, 1);
 	/* the kernel may still answer, and time may pass: nothing comes of it */
-	forget(w);
+	clear_recorded_effects(w);
 	while (w->pendings)
-		answer_io(w);
+		complete_io(w);
 	step(w, &resign);
 	assert_int_equal(w->effects.count, 0);
 }
 
 /* What status and metrics see of this node itself. */
-static void a_node_shows_itself(void **state)
+static void node_reports_its_own_state(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_core_peer me;
 	struct rf_core_volume v;
 	struct rf_event plain = {.kind = RF_EV_TICK, .now_ns = w->now_ns};
@@ -411,7 +412,7 @@ static void a_node_shows_itself(void **state)
 	assert_int_equal(me.incarnation, w->cfg.incarnation);
 	assert_true(rf_bit_get(me.gate_open, 0) && rf_bit_get(me.hears, 0));
 	assert_string_equal(me.host, w->cfg.host);
-	assert_string_equal(rf_core_holder(w->core), w->cfg.host);
+	assert_string_equal(rf_core_slot_host(w->core), w->cfg.host);
 	rf_core_volume(w->core, 0, &v);
 	assert_int_equal(v.owner, 1);
 	assert_true(v.has_leader && v.lease_ns > w->now_ns && !v.unreadable);
@@ -424,44 +425,44 @@ static void a_node_shows_itself(void **state)
 /* One state is written at a time; an empty one is a state, too. */
 static void states_are_put_one_by_one(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 
 	put(w, "first", 5);
-	assert_false(w->said[RF_SAY_STATE_REFUSED]);
+	assert_false(w->logged[RF_DECISION_STATE_REFUSED]);
 	put(w, "second", 6);
-	assert_true(w->said[RF_SAY_STATE_REFUSED]);
-	until_said(w, RF_SAY_STATE_COMMITTED);
+	assert_true(w->logged[RF_DECISION_STATE_REFUSED]);
+	run_until_logged(w, RF_DECISION_STATE_COMMITTED);
 	put(w, NULL, 0);
-	assert_false(w->said[RF_SAY_STATE_REFUSED]);
-	until_said(w, RF_SAY_STATE_COMMITTED);
+	assert_false(w->logged[RF_DECISION_STATE_REFUSED]);
+	run_until_logged(w, RF_DECISION_STATE_COMMITTED);
 }
 
 /* ---- the end ---- */
 
 /* A good mailbox of another area: this one was formatted under the daemon. */
-static void a_format_ends_this_life(void **state)
+static void reformat_ends_incarnation(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	const struct rf_super *s = &w->cfg.super;
 	const struct rf_mailbox mail = {.order = RF_ORDER_NONE};
 	struct rf_area_id other = s->id;
 
 	other.area[0] ^= 1;
 	rf_mailbox_encode(w->disk + rf_geo_mailbox(s, 1), &other, 1, &mail);
-	until_said(w, RF_SAY_FORMATTED);
+	run_until_logged(w, RF_DECISION_FORMATTED);
 	assert_int_equal(w->halts, 1);
 	assert_int_equal(w->revokes, 1);
 }
 
 /* What comes after it changes nothing, and nothing is asked for any more. */
-static void nothing_follows_the_end(void **state)
+static void no_effects_after_halt(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_event e = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_SHUTDOWN}};
 
 	step(w, &e);
 	for (int i = 0; i < STEPS_MAX && !w->halts; i++)
-		go_on(w);
+		deliver_next_event(w);
 	assert_int_equal(w->halts, 1);
 	for (uint32_t kind = RF_EV_TICK; kind <= RF_EV_LAST; kind++) {
 		struct rf_event late = {.kind = (enum rf_event_kind)kind};
@@ -470,13 +471,13 @@ static void nothing_follows_the_end(void **state)
 		step(w, &late);
 		assert_int_equal(w->effects.count, 0);
 	}
-	assert_true(rf_core_wake_ns(w->core) == UINT64_MAX);
+	assert_true(rf_core_next_timeout_ns(w->core) == UINT64_MAX);
 }
 
 /* Any seed will do, also the one that would leave the generator at zero. */
-static void every_seed_is_a_seed(void **state)
+static void any_seed_is_valid(void **state)
 {
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_core *other;
 	struct rf_core_peer me;
 
@@ -484,34 +485,34 @@ static void every_seed_is_a_seed(void **state)
 	other = rf_core_init(malloc(rf_core_bytes(&w->cfg)), &w->cfg);
 	rf_core_peer(other, 1, &me);
 	assert_int_equal(me.state, RF_SLOT_FREE); /* it has said nothing yet */
-	assert_true(rf_core_wake_ns(other) > w->cfg.now_ns);
+	assert_true(rf_core_next_timeout_ns(other) > w->cfg.now_ns);
 	free(other);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_stolen_slot_ends_this_life),
-		TEST(a_ghost_in_the_slot_is_written_over),
+		TEST(stolen_slot_ends_incarnation),
+		TEST(delayed_slot_write_is_overwritten),
 		TEST(a_stale_grant_ends_the_leadership),
-		TEST(a_failed_grant_is_told),
-		TEST(a_bad_check_shows_and_keeps_from_campaigning),
-		TEST(what_a_fencer_can_is_taken_over),
-		TEST(a_fence_that_was_away_is_told_again),
-		TEST(a_leader_without_its_gate_ends),
-		TEST(a_leader_whose_fencer_stays_dead_ends),
-		TEST(a_fence_that_takes_nothing_back_ends_it),
-		TEST(shut_by_a_newer_epoch),
-		TEST(answers_to_nothing_change_nothing),
+		TEST(failed_grant_is_reported),
+		TEST(failed_health_check_prevents_campaign),
+		TEST(fencer_capabilities_are_applied),
+		TEST(returning_fence_is_granted_again),
+		TEST(lost_gate_ends_leadership),
+		TEST(dead_fencer_ends_leadership),
+		TEST(failing_revoke_ends_leadership),
+		TEST(closed_by_a_newer_epoch),
+		TEST(unexpected_replies_are_ignored),
 		TEST(failed_writes_are_survived),
 		TEST(a_drain_is_tried_until_it_is_done),
 		TEST(a_state_is_put_while_reconciling),
 		TEST(a_claim_ends_when_it_is_not_wanted),
-		TEST(a_node_shows_itself),
+		TEST(node_reports_its_own_state),
 		TEST(states_are_put_one_by_one),
-		TEST(a_format_ends_this_life),
-		TEST(nothing_follows_the_end),
-		TEST(every_seed_is_a_seed),
+		TEST(reformat_ends_incarnation),
+		TEST(no_effects_after_halt),
+		TEST(any_seed_is_valid),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

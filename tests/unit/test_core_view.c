@@ -5,7 +5,7 @@
 #define LIFE 2000u
 
 /* Node 2 is on the disk, and this node has seen it there. */
-static void another_joins(struct world *w)
+static void another_joins(struct core_fixture *w)
 {
 	const struct rf_super *s = &w->cfg.super;
 	struct rf_slot slot = {
@@ -14,12 +14,12 @@ static void another_joins(struct world *w)
 	for (int i = 0; i < STEPS_MAX && w->core->peer[2].incarnation != LIFE; i++) {
 		slot.seq++;
 		rf_slot_encode(w->disk + rf_geo_slot(s, 2), &s->id, 2, &slot);
-		go_on(w);
+		deliver_next_event(w);
 	}
 	assert_int_equal(w->core->peer[2].incarnation, LIFE);
 }
 
-static void hears_a_later_epoch(struct world *w, uint64_t epoch)
+static void hears_a_later_epoch(struct core_fixture *w, uint64_t epoch)
 {
 	struct rf_msg m = {.kind = RF_WIRE_HEARTBEAT};
 	uint8_t bytes[RF_MESSAGE_BYTES];
@@ -36,14 +36,14 @@ static void hears_a_later_epoch(struct world *w, uint64_t epoch)
 }
 
 /* Its successor is heard before the disk names it: who has left leads no more. */
-static void who_released_is_not_named_again(void **state)
+static void released_leader_is_not_reported(void **state)
 {
 	struct rf_event resign = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_RESIGN}};
-	struct world *w = *state;
+	struct core_fixture *w = *state;
 	struct rf_core_volume v;
 
 	step(w, &resign);
-	until_said(w, RF_SAY_RELEASED);
+	run_until_logged(w, RF_DECISION_RELEASED);
 	another_joins(w);
 	rf_core_volume(w->core, 0, &v);
 	assert_false(v.has_leader);
@@ -56,8 +56,8 @@ static void who_released_is_not_named_again(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(who_released_is_not_named_again,
-						world_begin_with_another, world_end),
+		cmocka_unit_test_setup_teardown(released_leader_is_not_reported,
+						core_setup_two_nodes, core_teardown),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

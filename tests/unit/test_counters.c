@@ -18,8 +18,8 @@ static void a_handover_is_one_more_leader(void **state)
 
 	(void)state;
 	for (unsigned i = 0; i < sizeof(seen) / sizeof(*seen); i++)
-		rf_metrics_leader(&v, seen[i].leader, seen[i].epoch);
-	assert_int_equal(v.leaders, 3);
+		rf_metrics_on_leader(&v, seen[i].leader, seen[i].epoch);
+	assert_int_equal(v.leader_changes, 3);
 }
 
 int main(void)

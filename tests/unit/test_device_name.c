@@ -37,8 +37,8 @@ static void names_of_one_device(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++)
-		if (rf_device_same(pairs[i].a, pairs[i].b) != pairs[i].same ||
-		    rf_device_same(pairs[i].b, pairs[i].a) != pairs[i].same)
+		if (rf_device_ids_equal(pairs[i].a, pairs[i].b) != pairs[i].same ||
+		    rf_device_ids_equal(pairs[i].b, pairs[i].a) != pairs[i].same)
 			fail_msg("%s and %s", pairs[i].a, pairs[i].b);
 }
 
@@ -59,15 +59,15 @@ static void all_names_of_page_83(void **state)
 	size_t n = sizeof(page);
 
 	(void)state;
-	assert_true(rf_device_page83(page, n, model, "mpath-35001405a01020304"));
-	assert_true(rf_device_page83(page, n, model, "naa.5001405a01020304"));
-	assert_true(rf_device_page83(page, n, model, "eui.0025385b01020304"));
-	assert_true(rf_device_page83(page, n, model, "mpath-1LIO_disk"));
-	assert_true(rf_device_page83(page, n, model, "mpath-0LIO-ORG_quorum_quor1"));
-	assert_false(rf_device_page83(page, n, model, "naa.5000000000000001"));
-	assert_false(rf_device_page83(page, n, model, "naa.5001405a01020305"));
+	assert_true(rf_device_page83_has_id(page, n, model, "mpath-35001405a01020304"));
+	assert_true(rf_device_page83_has_id(page, n, model, "naa.5001405a01020304"));
+	assert_true(rf_device_page83_has_id(page, n, model, "eui.0025385b01020304"));
+	assert_true(rf_device_page83_has_id(page, n, model, "mpath-1LIO_disk"));
+	assert_true(rf_device_page83_has_id(page, n, model, "mpath-0LIO-ORG_quorum_quor1"));
+	assert_false(rf_device_page83_has_id(page, n, model, "naa.5000000000000001"));
+	assert_false(rf_device_page83_has_id(page, n, model, "naa.5001405a01020305"));
 	for (n = 0; n < 16; n++) /* cut short */
-		assert_false(rf_device_page83(page, n, model, "naa.5001405a01020304"));
+		assert_false(rf_device_page83_has_id(page, n, model, "naa.5001405a01020304"));
 }
 
 int main(void)

@@ -58,7 +58,7 @@ static const struct {
 	{"san", "multipath", "0 0 1 1 service-time 0 2 2 8:0 1 1 8:16 1 1"},
 };
 
-static bool targets(const char *name, stack_target each, void *arg)
+static bool targets(const char *name, dm_target_callback each, void *arg)
 {
 	for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++)
 		if (!strcmp(name, tables[i].name)) {
@@ -68,7 +68,7 @@ static bool targets(const char *name, stack_target each, void *arg)
 	return false;
 }
 
-static const struct stack stack = {sys, targets};
+static const struct device_stack stack = {sys, targets};
 
 /* ---- tests ---- */
 
@@ -93,13 +93,13 @@ static const struct {
 
 #define LAYERS (sizeof(layers) / sizeof(layers[0]))
 
-static void each_is_judged(void **state)
+static void each_stack_is_classified(void **state)
 {
 	(void)state;
 	for (unsigned i = 0; i <= LAYERS; i++) { /* one more than there are */
 		const char *want = i < LAYERS ? layers[i].want : NULL;
 		char text[256];
-		bool unfit = stack_unfit(&stack, 9, i, text, sizeof(text));
+		bool unfit = device_stack_is_unsafe(&stack, 9, i, text, sizeof(text));
 
 		if (unfit != (want != NULL) || (want && !strstr(text, want)))
 			fail_msg("device %u: '%s', not '%s'", i, text, want ? want : "");
@@ -128,7 +128,7 @@ static int take_away(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(each_is_judged)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(each_stack_is_classified)};
 
 	return cmocka_run_group_tests(tests, make, take_away);
 }

@@ -69,7 +69,7 @@ static bool event(void *state, struct rf_fence_reply *reply)
 {
 	eventfd_t n;
 
-	rf_reply_text(reply, "shut");
+	rf_reply_set_text(reply, "shut");
 	return !eventfd_read(event_fd(state), &n);
 }
 
@@ -79,10 +79,10 @@ static void stop(void *state)
 }
 
 static struct rf_driver one = {.start = start,
-			       .able = able,
+			       .get_caps = able,
 			       .serve = serve,
 			       .event_fd = event_fd,
-			       .event = event,
+			       .read_event = event,
 			       .stop = stop};
 
 static int up(void **state)
@@ -93,13 +93,13 @@ static int up(void **state)
 	(void)state;
 	one.can = rf_can_reservation;
 	one.prepare = NULL;
-	return rf_devices_start(&one, &all, params, err, sizeof(err));
+	return rf_multi_device_start(&one, &all, params, err, sizeof(err));
 }
 
 static int down(void **state)
 {
 	(void)state;
-	rf_devices_stop(all);
+	rf_multi_device_stop(all);
 	return 0;
 }
 
@@ -109,7 +109,7 @@ static struct rf_fence_reply ask(uint32_t verb)
 	struct rf_fence_reply r = {.result = RF_FENCE_FAILED};
 
 	*asked = 0;
-	rf_devices_serve(all, &q, &r);
+	rf_multi_device_serve(all, &q, &r);
 	return r;
 }
 
@@ -119,7 +119,7 @@ static bool drained(uint32_t result)
 }
 
 /* Every combination of the six results. */
-static void a_proof_is_one_for_all(void **state)
+static void proof_needs_all_devices(void **state)
 {
 	(void)state;
 	for (unsigned n = 0; n < 6 * 6 * 6; n++) {
@@ -150,7 +150,7 @@ static void gates_open_all_or_none(void **state)
 	assert_string_equal(asked, "G1G2G3");
 }
 
-static void the_worst_answer_counts(void **state)
+static void worst_result_is_reported(void **state)
 {
 	(void)state;
 	fake[0].result = fake[2].result = RF_FENCE_FAILED;
@@ -161,7 +161,7 @@ static void the_worst_answer_counts(void **state)
 	assert_string_equal(asked, "E1E2");
 }
 
-static void all_begin_before_one_waits(void **state)
+static void all_requests_start_before_waiting(void **state)
 {
 	(void)state;
 	one.prepare = prepare;
@@ -172,20 +172,20 @@ static void all_begin_before_one_waits(void **state)
 	assert_string_equal(asked, "p1E1");
 }
 
-static void one_speaks_for_all(void **state)
+static void capabilities_and_events_are_merged(void **state)
 {
 	struct rf_fence_reply r = {0};
 
 	(void)state;
 	fake[1].can |= 190u << RF_FENCE_HOLDS_SHIFT;
 	fake[2].can |= 65u << RF_FENCE_HOLDS_SHIFT;
-	assert_int_equal(rf_devices_able(all, r.text, sizeof(r.text)), fake[1].can);
+	assert_int_equal(rf_multi_device_get_caps(all, r.text, sizeof(r.text)), fake[1].can);
 	fake[2].can = 0;
-	assert_int_equal(rf_devices_able(all, r.text, sizeof(r.text)), 0);
+	assert_int_equal(rf_multi_device_get_caps(all, r.text, sizeof(r.text)), 0);
 	assert_string_equal(r.text, "3");
-	assert_false(rf_devices_event(all, &r));
+	assert_false(rf_multi_device_read_event(all, &r));
 	eventfd_write(fake[1].fd, 1);
-	assert_true(rf_devices_event(all, &r));
+	assert_true(rf_multi_device_read_event(all, &r));
 	assert_string_equal(r.text, "device 2 of 3: shut");
 }
 
@@ -204,11 +204,11 @@ static void status_has_the_lowest_epoch(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(a_proof_is_one_for_all, up, down),
+		cmocka_unit_test_setup_teardown(proof_needs_all_devices, up, down),
 		cmocka_unit_test_setup_teardown(gates_open_all_or_none, up, down),
-		cmocka_unit_test_setup_teardown(the_worst_answer_counts, up, down),
-		cmocka_unit_test_setup_teardown(all_begin_before_one_waits, up, down),
-		cmocka_unit_test_setup_teardown(one_speaks_for_all, up, down),
+		cmocka_unit_test_setup_teardown(worst_result_is_reported, up, down),
+		cmocka_unit_test_setup_teardown(all_requests_start_before_waiting, up, down),
+		cmocka_unit_test_setup_teardown(capabilities_and_events_are_merged, up, down),
 		cmocka_unit_test_setup_teardown(status_has_the_lowest_epoch, up, down),
 	};
 

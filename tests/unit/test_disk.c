@@ -73,22 +73,22 @@ static bool answers(struct box *b, int count)
 
 static void open_box(struct box *b, int fd, uint64_t offset, uint32_t small)
 {
-	struct rf_disks_shape s = {.disks = 1,
-				   .record_bytes = SECTOR,
-				   .fd = {fd},
-				   .offset = {offset},
-				   .small_bytes = 4 * SECTOR,
-				   .small = small,
-				   .large_bytes = 16 * SECTOR,
-				   .large = 1,
-				   .write_bytes = 2 * SECTOR};
+	struct rf_disks_config s = {.disks = 1,
+				    .record_bytes = SECTOR,
+				    .fd = {fd},
+				    .offset = {offset},
+				    .small_bytes = 4 * SECTOR,
+				    .small = small,
+				    .large_bytes = 16 * SECTOR,
+				    .large = 1,
+				    .write_bytes = 2 * SECTOR};
 	struct iovec memory;
 
 	memset(b, 0, sizeof(*b));
 	b->peer = -1;
 	b->loop = io_loop();
 	assert_int_equal(rf_disks_open(&b->disks, b->loop, &s, 0, NULL, b, &memory), 0);
-	assert_int_equal(rf_loop_register(b->loop, &memory, 1), 0);
+	assert_int_equal(rf_loop_register_memory(b->loop, &memory, 1), 0);
 }
 
 static void close_box(struct box *b)
@@ -160,8 +160,8 @@ static void a_chain_reads_what_it_wrote(void **state)
 	assert_int_equal(pread(fd, back, SECTOR, 9 * SECTOR), SECTOR);
 	assert_int_equal(back[511], 0xa5);
 	assert_int_equal(back[512], 0);
-	assert_int_equal(rf_disks_count(b.disks), 2);
-	assert_int_equal(rf_disks_busy(b.disks), 0);
+	assert_int_equal(rf_disks_submitted_count(b.disks), 2);
+	assert_int_equal(rf_disks_inflight_count(b.disks), 0);
 	close_box(&b);
 }
 
@@ -207,7 +207,7 @@ static void a_failed_write_breaks_the_chain(void **state)
 }
 
 /* Whatever numbers two of them use, up to the last one: each hears of its own. */
-static void equal_numbers_of_two_never_meet(void **state)
+static void equal_op_numbers_do_not_collide(void **state)
 {
 	static const uint32_t number[] = {1, 0x7fffffff, 0x80000000, 0x80000001, UINT32_MAX};
 	struct rf_disk_request q = {.read_len = SECTOR, .deadline_ns = UINT64_MAX};
@@ -233,7 +233,7 @@ static void equal_numbers_of_two_never_meet(void **state)
 	close_box(&b);
 }
 
-static void what_does_not_fit_is_refused(void **state)
+static void oversized_request_is_rejected(void **state)
 {
 	uint8_t data[512] = {1};
 	struct rf_disk_request q = chain(1, data, sizeof(data)), bad;
@@ -264,7 +264,7 @@ static void what_does_not_fit_is_refused(void **state)
 	bad = q;
 	bad.op = 8;
 	assert_int_equal(rf_disks_submit(b.disks, &bad), 0);
-	assert_int_equal(rf_disks_busy(b.disks), 2);
+	assert_int_equal(rf_disks_inflight_count(b.disks), 2);
 	assert_true(answers(&b, 4));
 	for (int i = 1; i < 4; i++)
 		assert_int_equal(b.answer[i].status, b.answer[i].op == 8 ? -EBUSY : 0);
@@ -357,7 +357,7 @@ static int short_device(void)
 	return fd;
 }
 
-static void lost_records_come_as_zeros(void **state)
+static void unreadable_records_read_as_zeros(void **state)
 {
 	uint8_t data[512];
 	struct rf_disk_request q;
@@ -382,7 +382,7 @@ static void lost_records_come_as_zeros(void **state)
 	assert_true(answers(&b, 2));
 	assert_int_equal(b.answer[1].status, -EIO);
 	assert_int_equal(b.answer[1].len, 0);
-	assert_int_equal(rf_disks_busy(b.disks), 0);
+	assert_int_equal(rf_disks_inflight_count(b.disks), 0);
 	close_box(&b);
 }
 
@@ -408,7 +408,7 @@ static void open_stuck(struct box *b, uint32_t small)
 }
 
 /* Rule BUSY: told at the deadline, owned until the kernel lets go, then told as late. */
-static void late_is_told_twice(void **state)
+static void late_request_is_reported_twice(void **state)
 {
 	static uint8_t bytes[2 * SECTOR];
 	uint8_t data[512] = {9};
@@ -427,19 +427,19 @@ static void late_is_told_twice(void **state)
 	assert_int_equal(b.answer[0].status, -ETIME);
 	assert_true(b.answer[0].wrote); /* only the read is stuck */
 	assert_false(b.answer[0].late);
-	assert_int_equal(rf_disks_busy(b.disks), 1);
+	assert_int_equal(rf_disks_inflight_count(b.disks), 1);
 
 	other = q; /* its buffer is not given to another: only the large one is left */
 	other.op = 4;
 	other.deadline_ns = rf_loop_clock_ns() + LIMIT_NS;
 	assert_int_equal(rf_disks_submit(b.disks, &other), 0);
-	assert_int_equal(rf_disks_busy(b.disks), 2);
+	assert_int_equal(rf_disks_inflight_count(b.disks), 2);
 
 	/* which of them gets the first bytes is the socket's business */
 	memset(bytes, 0x5a, sizeof(bytes));
 	assert_int_equal(write(b.peer, bytes, sizeof(bytes)), sizeof(bytes));
 	assert_true(answers(&b, 2));
-	assert_int_equal(rf_disks_busy(b.disks), 1);
+	assert_int_equal(rf_disks_inflight_count(b.disks), 1);
 	assert_int_equal(write(b.peer, bytes, sizeof(bytes)), sizeof(bytes));
 	assert_true(answers(&b, 3));
 	assert_int_equal(b.answer[1].op + b.answer[2].op, 3 + 4);
@@ -490,12 +490,12 @@ int main(void)
 		cmocka_unit_test(a_chain_reads_what_it_wrote),
 		cmocka_unit_test(beyond_the_end_is_an_error),
 		cmocka_unit_test(a_failed_write_breaks_the_chain),
-		cmocka_unit_test(equal_numbers_of_two_never_meet),
-		cmocka_unit_test(what_does_not_fit_is_refused),
+		cmocka_unit_test(equal_op_numbers_do_not_collide),
+		cmocka_unit_test(oversized_request_is_rejected),
 		cmocka_unit_test(a_missing_device_can_come_back),
 		cmocka_unit_test(descriptors_do_not_pile_up),
-		cmocka_unit_test(lost_records_come_as_zeros),
-		cmocka_unit_test(late_is_told_twice),
+		cmocka_unit_test(unreadable_records_read_as_zeros),
+		cmocka_unit_test(late_request_is_reported_twice),
 		cmocka_unit_test(the_read_waits_for_the_write),
 	};
 

@@ -65,8 +65,8 @@ static void takeover_from_a_hung_daemon(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		const struct rf_fence *old = cases[i].old, *next = cases[i].next;
 		const struct rf_fence_evidence evicted = {.aborted_by = next, .next = next};
-		int before = rf_fence_judge(old, &evicted);
-		int after = rf_fence_judge_takeover(old, next);
+		int before = rf_fence_evaluate(old, &evicted);
+		int after = rf_fence_evaluate_takeover(old, next);
 
 		if (before != cases[i].before_expiry || after != cases[i].after_expiry)
 			fail_msg("case %zu: %d before the expiry, %d after it", i, before,
@@ -76,7 +76,7 @@ static void takeover_from_a_hung_daemon(void **state)
 
 static int judge_revoke(const struct rf_fence *old, const struct rf_fence *by)
 {
-	return rf_fence_judge(
+	return rf_fence_evaluate(
 		old, &(struct rf_fence_evidence){.revoked_by = by, .is_expired = true});
 }
 
@@ -97,9 +97,9 @@ static void a_host_that_is_off_counts_after_its_lease(void **state)
 	struct rf_fence_evidence e = {.is_host_down = true};
 
 	(void)state;
-	assert_int_equal(rf_fence_judge(&server_a, &e), PENDING);
+	assert_int_equal(rf_fence_evaluate(&server_a, &e), PENDING);
 	e.is_expired = true;
-	assert_int_equal(rf_fence_judge(&server_a, &e), PROVEN);
+	assert_int_equal(rf_fence_evaluate(&server_a, &e), PROVEN);
 }
 
 static bool lists_differ(const char *a1, const char *a2, const char *b1, const char *b2)

@@ -11,8 +11,8 @@
 #include "support.h"
 
 static struct daemon daemon_state;
-static struct member area;
-static struct managed volumes[2];
+static struct area_state area;
+static struct volume_state volumes[2];
 static struct rf_core_self core_self;
 static bool is_peer_lost;
 
@@ -42,7 +42,7 @@ void rf_core_peer(const struct rf_core *core, uint32_t node, struct rf_core_peer
 void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wait *out)
 {
 	(void)core;
-	*out = (struct rf_core_wait){.why = volumes[volume].leaderless};
+	*out = (struct rf_core_wait){.reason = volumes[volume].leaderless_reason};
 }
 
 static int reset_daemon(void **state)
@@ -52,14 +52,14 @@ static int reset_daemon(void **state)
 	(void)state;
 	is_peer_lost = false;
 	core_self = (struct rf_core_self){.disks = 1, .maintenance = &maintenance};
-	area = (struct member){.daemon = &daemon_state, .joined = true};
+	area = (struct area_state){.daemon = &daemon_state, .joined = true};
 	area.area.super.id.nodes = 3;
 	area.area.path[0] = UINT32_MAX;
-	volumes[0] = (struct managed){.member = &area};
-	volumes[1] = (struct managed){.member = &area, .number = 1};
+	volumes[0] = (struct volume_state){.area_state = &area};
+	volumes[1] = (struct volume_state){.area_state = &area, .number = 1};
 	daemon_state.config.volumes = 2;
 	daemon_state.config.node = 1;
-	daemon_state.managed = volumes;
+	daemon_state.volume_state = volumes;
 	daemon_state.helper_died = false;
 	return 0;
 }
@@ -67,14 +67,14 @@ static int reset_daemon(void **state)
 /* Create the condition of a fault on volume 1. The default is a flag that the core sets. */
 static void inject_fault(enum rf_fault fault)
 {
-	struct managed *m = &volumes[1];
+	struct volume_state *m = &volumes[1];
 
 	switch (fault) {
 	case RF_FAULT_LEADERLESS:
-		m->leaderless = RF_WAIT_PAUSED;
+		m->leaderless_reason = RF_WAIT_PAUSED;
 		break;
 	case RF_FAULT_FENCE:
-		m->fence_silent = true;
+		m->fence_status_overdue = true;
 		break;
 	case RF_FAULT_QUORUM_DISK:
 		core_self.disks_bad = 1;
@@ -83,7 +83,7 @@ static void inject_fault(enum rf_fault fault)
 		rf_unsafe_set(m, RF_UNSAFE_CONFIG, "Add a gate.");
 		break;
 	case RF_FAULT_SERVICE_CHECK:
-		m->service_fails = true;
+		m->is_service_failing = true;
 		break;
 	case RF_FAULT_NODE_SILENT:
 		is_peer_lost = true;
@@ -92,13 +92,13 @@ static void inject_fault(enum rf_fault fault)
 		strcpy(area.single_path.text, "Use the multipath device.");
 		break;
 	case RF_FAULT_MULTICAST_LOSS:
-		strcpy(area.unheard, "Node 2 does not receive multicast.");
+		strcpy(area.multicast_fault, "Node 2 does not receive multicast.");
 		break;
 	case RF_FAULT_KEY_MISMATCH:
-		area.other_key_until_ns = UINT64_MAX;
+		area.key_mismatch_until_ns = UINT64_MAX;
 		break;
 	case RF_FAULT_TIMINGS_TOO_SHORT:
-		area.misfit = true;
+		area.timings_too_short = true;
 		break;
 	case RF_FAULT_HELPER_DIED:
 		daemon_state.helper_died = true;
@@ -174,7 +174,7 @@ static void volume_fault_affects_only_its_volume(void **state)
 static void fault_that_explains_missing_leader_replaces_it(void **state)
 {
 	(void)state;
-	volumes[1].leaderless = RF_WAIT_FENCE;
+	volumes[1].leaderless_reason = RF_WAIT_FENCE;
 	inject_fault(RF_FAULT_HOST_CHECK);
 	assert_true(rf_faults_detect(&daemon_state, 1) & RF_FAULT_BIT(RF_FAULT_LEADERLESS));
 	inject_fault(RF_FAULT_UNSAFE_FENCE);
@@ -193,7 +193,7 @@ static void quorum_disk_fault_has_variants(void **state)
 	assert_string_equal(report.cause, "disk-errors");
 
 	core_self.health = 0;
-	area.pulse_said = true;
+	area.heartbeat_stall_logged = true;
 	assert_int_equal(rf_faults_detect(&daemon_state, 0),
 			 RF_FAULT_BIT(RF_FAULT_QUORUM_DISK));
 	assert_int_equal(rf_faults_get_health(&area), RF_CTL_HEALTH_STILL);

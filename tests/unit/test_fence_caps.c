@@ -107,12 +107,12 @@ static void a_chain_declares_the_combined_kind(void **state)
 
 static void a_kind_of_a_later_release_is_only_declared(void **state)
 {
-	struct rf_fenced slot = {0};
+	struct rf_fence_kinds slot = {0};
 
 	(void)state;
 	for (uint32_t plane = 0; plane < RF_FENCED_BITS; plane++)
 		slot.plane[plane][0] = LATER_KIND >> plane & 1;
-	assert_int_equal(rf_fenced_get(&slot, 0), LATER_KIND);
+	assert_int_equal(rf_fence_kinds_get(&slot, 0), LATER_KIND);
 	assert_int_equal(collect_caps(LATER_KIND), RF_CAP_DECLARED);
 	assert_int_equal(collect_caps(UINT32_MAX), RF_CAP_DECLARED);
 	assert_string_equal(rf_fence_kind_name(LATER_KIND), "unknown");
@@ -137,8 +137,8 @@ static void a_node_with_a_kind_of_a_later_release_is_waited_for(void **state)
 		const struct rf_fence next = {.kind = kind};
 		const struct rf_fence_evidence evicted = {.aborted_by = &next, .next = &next};
 
-		assert_int_equal(rf_fence_judge(&later, &evicted), RF_EXCLUSION_PENDING);
-		assert_int_equal(rf_fence_judge_takeover(&later, &next),
+		assert_int_equal(rf_fence_evaluate(&later, &evicted), RF_EXCLUSION_PENDING);
+		assert_int_equal(rf_fence_evaluate_takeover(&later, &next),
 				 RF_EXCLUSION_SUFFICIENT);
 	}
 }

@@ -126,8 +126,11 @@ static void died(void *owner, uint32_t volume)
 
 static void start(struct heard *h, const char *how)
 {
-	struct rf_fencer_ops ops = {
-		.owner = h, .answer = answer, .can = can, .failed = failed, .died = died};
+	struct rf_fencer_ops ops = {.owner = h,
+				    .on_reply = answer,
+				    .on_hello = can,
+				    .on_failure = failed,
+				    .on_exit = died};
 	char *argv[] = {"/proc/self/exe", "--fencer", (char *)how, NULL};
 	char err[256] = "";
 
@@ -148,7 +151,7 @@ static int ask(struct heard *h, uint32_t verb, uint64_t epoch, uint64_t limit_ms
 {
 	struct rf_fence_request q = {.verb = verb, .epoch = epoch};
 
-	return rf_fencer_ask(h->fencer, &q, limit_ms * MS);
+	return rf_fencer_send_request(h->fencer, &q, limit_ms * MS);
 }
 
 static int wanted;
@@ -174,7 +177,7 @@ static bool answers(struct heard *h, int count)
 	return io_run(h->loop, enough, h, LIMIT_NS);
 }
 
-static void it_says_what_it_can(void **state)
+static void reports_capabilities(void **state)
 {
 	struct heard h;
 
@@ -186,7 +189,7 @@ static void it_says_what_it_can(void **state)
 	stop(&h);
 }
 
-static void it_is_asked_and_answers(void **state)
+static void request_gets_reply(void **state)
 {
 	struct heard h;
 
@@ -206,7 +209,7 @@ static void it_is_asked_and_answers(void **state)
 
 /* The core waits for an answer about the epoch it asked for. One about another epoch
  * would leave it closing for ever (a torture run: 22 minutes without a leader). */
-static void an_answer_is_about_the_epoch_asked_for(void **state)
+static void reply_has_requested_epoch(void **state)
 {
 	struct heard h;
 
@@ -219,7 +222,7 @@ static void an_answer_is_about_the_epoch_asked_for(void **state)
 	stop(&h);
 }
 
-static void a_gate_that_shuts_by_itself_is_told(void **state)
+static void gate_closing_itself_is_reported(void **state)
 {
 	struct heard h;
 
@@ -232,7 +235,7 @@ static void a_gate_that_shuts_by_itself_is_told(void **state)
 }
 
 /* A limit passed is a failure; what comes after it is not believed, but "drained". */
-static void late_is_failed_but_drained_counts(void **state)
+static void timeout_fails_but_late_drain_counts(void **state)
 {
 	struct heard h;
 
@@ -261,7 +264,7 @@ static void late_is_failed_but_drained_counts(void **state)
 }
 
 /* The reason comes before the death, and nothing is promised in between. */
-static void a_driver_that_cannot_start_says_why(void **state)
+static void driver_start_error_is_reported(void **state)
 {
 	struct heard h;
 
@@ -275,7 +278,7 @@ static void a_driver_that_cannot_start_says_why(void **state)
 	stop(&h);
 }
 
-static void nonsense_is_ignored(void **state)
+static void invalid_reply_is_ignored(void **state)
 {
 	struct heard h;
 
@@ -289,7 +292,7 @@ static void nonsense_is_ignored(void **state)
 	stop(&h);
 }
 
-static void the_death_of_a_fencer_fails_what_was_asked(void **state)
+static void fencer_exit_fails_pending_requests(void **state)
 {
 	struct heard h;
 
@@ -320,7 +323,7 @@ static void a_fencer_that_does_not_read_fills_up(void **state)
 	stop(&h);
 }
 
-static void what_cannot_be_started_says_so(void **state)
+static void spawn_error_is_reported(void **state)
 {
 	struct rf_fencer_ops ops = {0};
 	struct rf_fencer *f = NULL;
@@ -335,16 +338,16 @@ static void what_cannot_be_started_says_so(void **state)
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(it_says_what_it_can),
-		cmocka_unit_test(it_is_asked_and_answers),
-		cmocka_unit_test(an_answer_is_about_the_epoch_asked_for),
-		cmocka_unit_test(a_gate_that_shuts_by_itself_is_told),
-		cmocka_unit_test(late_is_failed_but_drained_counts),
-		cmocka_unit_test(a_driver_that_cannot_start_says_why),
-		cmocka_unit_test(nonsense_is_ignored),
-		cmocka_unit_test(the_death_of_a_fencer_fails_what_was_asked),
+		cmocka_unit_test(reports_capabilities),
+		cmocka_unit_test(request_gets_reply),
+		cmocka_unit_test(reply_has_requested_epoch),
+		cmocka_unit_test(gate_closing_itself_is_reported),
+		cmocka_unit_test(timeout_fails_but_late_drain_counts),
+		cmocka_unit_test(driver_start_error_is_reported),
+		cmocka_unit_test(invalid_reply_is_ignored),
+		cmocka_unit_test(fencer_exit_fails_pending_requests),
 		cmocka_unit_test(a_fencer_that_does_not_read_fills_up),
-		cmocka_unit_test(what_cannot_be_started_says_so),
+		cmocka_unit_test(spawn_error_is_reported),
 	};
 
 	if (argc == 3 && !strcmp(argv[1], "--fencer"))

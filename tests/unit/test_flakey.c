@@ -33,8 +33,8 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *t);
 int __wrap_clock_gettime(clockid_t clock, struct timespec *t)
 {
 	assert_int_equal(clock, CLOCK_BOOTTIME);
-	*t = (struct timespec){(time_t)(now_ns / RF_FLAKEY_S_NS),
-			       (long)(now_ns % RF_FLAKEY_S_NS)};
+	*t = (struct timespec){(time_t)(now_ns / RF_FLAKEY_NS_PER_S),
+			       (long)(now_ns % RF_FLAKEY_NS_PER_S)};
 	moment();
 	return 0;
 }
@@ -46,7 +46,7 @@ int __wrap_open(const char *path, int flags, ...)
 	return memfd_create(path, 0);
 }
 
-int rf_dm_table(const char *name, struct rf_dm_table *table)
+int rf_dm_get_table(const char *name, struct rf_dm_table *table)
 {
 	(void)name;
 	*table = live.table;
@@ -60,23 +60,23 @@ int rf_dm_preload(const char *name, const struct rf_dm_table *table)
 	(void)name;
 	assert_int_equal(sscanf(table->target[0].params, "8:0 0 %u %u", &up, &down), 2);
 	assert_in_range((uint64_t)up + down, 100 * 365 * 86400ull, UINT32_MAX);
-	inactive = (struct loaded){*table, up ? now_ns + up * RF_FLAKEY_S_NS : 0};
+	inactive = (struct loaded){*table, up ? now_ns + up * RF_FLAKEY_NS_PER_S : 0};
 	moment();
 	return 0;
 }
 
-void rf_dm_clear(const char *name)
+void rf_dm_clear_inactive_table(const char *name)
 {
 	(void)name;
-	inactive.table.targets = 0;
+	inactive.table.target_count = 0;
 }
 
-int rf_dm_swap(const char *name, uint32_t limit_ms)
+int rf_dm_swap_table(const char *name, uint32_t limit_ms)
 {
 	(void)limit_ms;
-	if (inactive.table.targets && !cleared_by_another)
+	if (inactive.table.target_count && !cleared_by_another)
 		live = inactive;
-	rf_dm_clear(name);
+	rf_dm_clear_inactive_table(name);
 	return 0;
 }
 
@@ -84,9 +84,9 @@ static struct rf_flakey closed(void)
 {
 	struct rf_flakey f = {.sectors = 2048, .data = "8:0 0"};
 
-	now_ns = 20 * 365 * 86400 * RF_FLAKEY_S_NS; /* up for twenty years */
+	now_ns = 20 * 365 * 86400 * RF_FLAKEY_NS_PER_S; /* up for twenty years */
 	live.down_ns = 0;
-	rf_flakey_table(&f, &live.table);
+	rf_flakey_build_table(&f, &live.table);
 	return f;
 }
 
@@ -98,7 +98,7 @@ static void open_with_pauses(unsigned where, uint64_t ahead_ns)
 
 	pauses = where;
 	r = rf_flakey_open("v", &f, deadline, 1000, &until);
-	assert_int_equal(inactive.table.targets, 0);
+	assert_int_equal(inactive.table.target_count, 0);
 	if (r) {
 		assert_int_equal(r, -ETIME);
 		assert_int_equal(live.down_ns, 0);
@@ -106,7 +106,7 @@ static void open_with_pauses(unsigned where, uint64_t ahead_ns)
 		return;
 	}
 	assert_in_range(live.down_ns, until, deadline);
-	assert_true(live.down_ns <= f.end_s * RF_FLAKEY_S_NS);
+	assert_true(live.down_ns <= f.end_s * RF_FLAKEY_NS_PER_S);
 	assert_true(where || deadline - until < 1200 * MS);
 }
 
@@ -119,7 +119,7 @@ static void never_beyond_the_deadline(void **state)
 				open_with_pauses(where, ahead);
 }
 
-static void others_at_the_table(void **state)
+static void concurrent_table_changes(void **state)
 {
 	struct rf_flakey f = closed(), successor;
 	uint64_t until;
@@ -129,9 +129,9 @@ static void others_at_the_table(void **state)
 	assert_int_equal(rf_flakey_open("v", &f, now_ns + 9000 * MS, 1000, &until), 0);
 	successor = f;
 	cleared_by_another = true;
-	assert_int_equal(rf_flakey_close("v", &successor, RF_FLAKEY_SHUT, 1000), -ESHUTDOWN);
+	assert_int_equal(rf_flakey_close("v", &successor, RF_FLAKEY_REVOKED, 1000), -ESHUTDOWN);
 	cleared_by_another = false;
-	assert_int_equal(rf_flakey_close("v", &successor, RF_FLAKEY_SHUT, 1000), 0);
+	assert_int_equal(rf_flakey_close("v", &successor, RF_FLAKEY_REVOKED, 1000), 0);
 	assert_int_equal(rf_flakey_open("v", &f, now_ns + 9000 * MS, 1000, &until), -ESHUTDOWN);
 	assert_int_equal(live.down_ns, 0);
 }
@@ -140,7 +140,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(never_beyond_the_deadline),
-		cmocka_unit_test(others_at_the_table),
+		cmocka_unit_test(concurrent_table_changes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -136,11 +136,11 @@ static void dm(const char *name, const char *minor, const char *uuid)
 /* Return what a gate reports to the daemon, with a grace time of 2 s. */
 static uint32_t report(const struct rf_flight *f, unsigned mode, char text[RF_FENCE_TEXT_BYTES])
 {
-	struct rf_gate_flight g = {.mode = mode};
+	struct rf_gate_inflight g = {.mode = mode};
 
-	rf_gate_flight_assess(&g, f, 2000);
+	rf_gate_inflight_assess(&g, f, 2000);
 	memcpy(text, g.text, sizeof(g.text));
-	return rf_gate_flight_apply(&g, RF_FENCE_AT_GATE);
+	return rf_gate_inflight_apply(&g, RF_FENCE_AT_GATE);
 }
 
 /* The gate must announce the finite time `held_s`, so that an existing cluster keeps leading.
@@ -152,13 +152,13 @@ static void assert_unsafe(struct rf_flight f, enum rf_flight_unbounded why, uint
 	char text[RF_FENCE_TEXT_BYTES];
 
 	assert_int_equal(f.unbounded, why);
-	assert_int_equal(report(&f, RF_FLIGHT_BY_AREA, text), can | RF_FENCE_UNSAFE);
+	assert_int_equal(report(&f, RF_INFLIGHT_BY_AREA, text), can | RF_FENCE_UNSAFE);
 	assert_non_null(strstr(text, words));
 	assert_non_null(strstr(text, "fence = "));
-	assert_int_equal(report(&f, RF_FLIGHT_WAIT, text),
+	assert_int_equal(report(&f, RF_INFLIGHT_WAIT, text),
 			 can | RF_FENCE_UNSAFE | RF_FENCE_HOLDS_COUNTS);
-	assert_int_equal(report(&f, RF_FLIGHT_WARN, text), can | RF_FENCE_HOLDS_ACCEPTED);
-	assert_int_equal(report(&f, RF_FLIGHT_REFUSE, text), 0);
+	assert_int_equal(report(&f, RF_INFLIGHT_WARN, text), can | RF_FENCE_HOLDS_ACCEPTED);
+	assert_int_equal(report(&f, RF_INFLIGHT_REFUSE, text), 0);
 }
 
 /* ---- SCSI ---- */
@@ -196,7 +196,7 @@ static void without_retries_file_and_with_a_deadline(void **state)
 	assert_int_equal(find(8, 0).ms, 6 * (1000 + 3000 + 2 * 10000 + 10000));
 }
 
-static void tried_for_ever(void **state)
+static void unlimited_retries(void **state)
 {
 	(void)state;
 	scsi_disk("sda", "0", "host0", "host0");
@@ -220,7 +220,7 @@ static void discard_and_write_zeroes_have_fixed_timeouts(void **state)
 	assert_int_equal(find(8, 0).ms, 180000 + 420000);
 	file("devices/host0/target/0:0:0:0/block/sda/queue/write_zeroes_max_bytes", "1048576");
 	f = find(8, 0);
-	assert_int_equal(report(&f, RF_FLIGHT_BY_AREA, text),
+	assert_int_equal(report(&f, RF_INFLIGHT_BY_AREA, text),
 			 RF_FENCE_AT_GATE | (720u + 420u) << RF_FENCE_HOLDS_SHIFT);
 	rf_flight_advise(&f, rf_flight_longest(&f), text, sizeof(text));
 	assert_non_null(strstr(text, "echo 0 > /sys/class/scsi_disk/0:0:0:0/max_write_same"));
@@ -389,7 +389,7 @@ static void only_known_layers_are_bounded(void **state)
 	(void)state;
 	volume_in_memory();
 	f = find(253, 1);
-	assert_int_equal(report(&f, RF_FLIGHT_REFUSE, text), RF_FENCE_AT_GATE);
+	assert_int_equal(report(&f, RF_INFLIGHT_REFUSE, text), RF_FENCE_AT_GATE);
 	volume_targets = "linear \nthin \n";
 	assert_unsafe(find(253, 1), RF_UNBOUNDED_STACKED, 0, "vg-data (dm-thin)");
 	volume_targets = "linear \n";
@@ -516,7 +516,7 @@ static void a_disk_of_another_kind(void **state)
 }
 
 /* Numbers that make no sense never end as a short time. */
-static void numbers_at_their_end(void **state)
+static void extreme_values(void **state)
 {
 	(void)state;
 	scsi_disk("sda", "0", "host0", "host0");
@@ -538,7 +538,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		CASE(an_ordinary_disk),
 		CASE(without_retries_file_and_with_a_deadline),
-		CASE(tried_for_ever),
+		CASE(unlimited_retries),
 		CASE(discard_and_write_zeroes_have_fixed_timeouts),
 		CASE(paravirtual_hosts_ignore_the_timeout),
 		CASE(a_partition),
@@ -555,7 +555,7 @@ int main(void)
 		CASE(a_controller_in_this_host),
 		CASE(a_shared_namespace),
 		CASE(a_disk_of_another_kind),
-		CASE(numbers_at_their_end),
+		CASE(extreme_values),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -20,7 +20,7 @@ static struct rf_dm_status parse(const char *params)
 	return s;
 }
 
-static void words_of_a_gate(void **state)
+static void parses_gate_status(void **state)
 {
 	struct rf_dm_status s = parse(
 		"state=open why=- epoch=7 left_ms=900 seen=7 in_flight=3 held=0 admitted=12 "
@@ -39,7 +39,7 @@ static void words_of_a_gate(void **state)
 }
 
 /* The kernel counts in 64 bits: the longest line that it can print is read whole. */
-static void every_counter_at_its_end(void **state)
+static void counters_at_maximum(void **state)
 {
 	struct rf_dm_status s = parse(
 		"state=draining why=superseded epoch=" MOST " left_ms=" MOST " seen=" MOST
@@ -49,37 +49,37 @@ static void every_counter_at_its_end(void **state)
 
 	(void)state;
 	assert_int_equal(s.state, RF_GATE_SHUTTING);
-	assert_string_equal(s.why, "superseded");
-	assert_true(s.epoch == UINT64_MAX && s.seen == UINT64_MAX);
+	assert_string_equal(s.close_reason, "superseded");
+	assert_true(s.epoch == UINT64_MAX && s.highest_epoch == UINT64_MAX);
 	assert_true(s.in_flight == UINT64_MAX && s.admitted == UINT64_MAX);
 	assert_int_equal(s.held, UINT32_MAX);
 	assert_true(s.refused == UINT64_MAX);
 }
 
 /* In a reply there are 32 bits: cut, 2^32 writes in flight would be none. */
-static void writes_in_flight_are_never_none(void **state)
+static void inflight_writes_never_read_as_zero(void **state)
 {
 	uint32_t n = 0;
 
 	(void)state;
-	assert_int_equal(rf_gate_count(0), 0);
-	assert_int_equal(rf_gate_count(UINT32_MAX - 1ull), UINT32_MAX - 1);
-	assert_int_equal(rf_gate_count(UINT32_MAX), UINT32_MAX);
-	assert_int_equal(rf_gate_count(1ull << 32), UINT32_MAX);
-	assert_true(rf_gate_drained("drained", &n));
-	assert_false(rf_gate_drained("draining 2", &n));
+	assert_int_equal(rf_dm_clamp_count(0), 0);
+	assert_int_equal(rf_dm_clamp_count(UINT32_MAX - 1ull), UINT32_MAX - 1);
+	assert_int_equal(rf_dm_clamp_count(UINT32_MAX), UINT32_MAX);
+	assert_int_equal(rf_dm_clamp_count(1ull << 32), UINT32_MAX);
+	assert_true(rf_dm_parse_revoke_reply("drained", &n));
+	assert_false(rf_dm_parse_revoke_reply("draining 2", &n));
 	assert_int_equal(n, 2);
-	assert_false(rf_gate_drained("draining 4294967296", &n));
+	assert_false(rf_dm_parse_revoke_reply("draining 4294967296", &n));
 	assert_int_equal(n, UINT32_MAX);
-	assert_false(rf_gate_drained("", &n));
+	assert_false(rf_dm_parse_revoke_reply("", &n));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(words_of_a_gate),
-		cmocka_unit_test(every_counter_at_its_end),
-		cmocka_unit_test(writes_in_flight_are_never_none),
+		cmocka_unit_test(parses_gate_status),
+		cmocka_unit_test(counters_at_maximum),
+		cmocka_unit_test(inflight_writes_never_read_as_zero),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,20 +17,21 @@ static void only_absent_regions_may_differ(void **state)
 
 	(void)state;
 	for (unsigned is_open = 0; is_open <= 1; is_open++) {
-		assert_true(rf_gate_table_serves(all, all, is_open));
-		assert_true(rf_gate_table_serves(two, two, is_open));
-		assert_true(rf_gate_table_serves(all, two, is_open)); /* one is lost */
-		assert_int_equal(rf_gate_table_serves(two, all, is_open), is_open);
-		assert_int_equal(rf_gate_table_serves(two, HEAD "1:1 8 1:2 8 - 0", is_open),
-				 is_open);
-		assert_false(rf_gate_table_serves(all, HEAD "1:1 8 1:4 8 1:3 8", is_open));
-		assert_false(rf_gate_table_serves(all, HEAD "1:1 8 1:2 16 - 0", is_open));
-		assert_false(rf_gate_table_serves(all, HEAD "1:1 8 1:2 8 1:3 8 1 gate_reads",
-						  is_open));
-		assert_false(rf_gate_table_serves(HEAD "1:1 8 1:2 8", all, is_open));
-		assert_false(rf_gate_table_serves(
+		assert_true(rf_gate_table_is_reusable(all, all, is_open));
+		assert_true(rf_gate_table_is_reusable(two, two, is_open));
+		assert_true(rf_gate_table_is_reusable(all, two, is_open)); /* one is lost */
+		assert_int_equal(rf_gate_table_is_reusable(two, all, is_open), is_open);
+		assert_int_equal(
+			rf_gate_table_is_reusable(two, HEAD "1:1 8 1:2 8 - 0", is_open),
+			is_open);
+		assert_false(rf_gate_table_is_reusable(all, HEAD "1:1 8 1:4 8 1:3 8", is_open));
+		assert_false(rf_gate_table_is_reusable(all, HEAD "1:1 8 1:2 16 - 0", is_open));
+		assert_false(rf_gate_table_is_reusable(
+			all, HEAD "1:1 8 1:2 8 1:3 8 1 gate_reads", is_open));
+		assert_false(rf_gate_table_is_reusable(HEAD "1:1 8 1:2 8", all, is_open));
+		assert_false(rf_gate_table_is_reusable(
 			"- 0 2 0 3 4096 c a 2000 500 400 3 1:1 8 1:2 8 1:3 8", all, is_open));
-		assert_false(rf_gate_table_serves("", all, is_open));
+		assert_false(rf_gate_table_is_reusable("", all, is_open));
 	}
 }
 

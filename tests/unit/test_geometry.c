@@ -66,7 +66,7 @@ static void no_two_records_overlap(void **state)
 		taken = calloc(1, taken_strides);
 		assert_non_null(taken);
 		take(&s, 0, s.id.stride_bytes);
-		take(&s, rf_geo_copy(&s), s.id.stride_bytes);
+		take(&s, rf_geo_backup_super(&s), s.id.stride_bytes);
 		for (uint32_t n = 1; n <= s.id.nodes; n++) {
 			take(&s, rf_geo_slot(&s, n), s.id.stride_bytes);
 			take(&s, rf_geo_mailbox(&s, n), s.id.stride_bytes);
@@ -79,7 +79,7 @@ static void no_two_records_overlap(void **state)
 }
 
 /* The formulas of format.h, spelled out once more. */
-static void as_the_essay_says(void **state)
+static void matches_documented_layout(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < COUNT(shapes); i++) {
@@ -99,13 +99,13 @@ static void as_the_essay_says(void **state)
 				 b * (H + v * K + K - 1));
 		assert_int_equal(rf_geo_state(&s, (uint32_t)v, (uint32_t)n, 1),
 				 b * (T + (v * N + n - 1) * 2 * P + P));
-		assert_int_equal(rf_geo_copy(&s), b * (E - 1));
+		assert_int_equal(rf_geo_backup_super(&s), b * (E - 1));
 		assert_int_equal(rf_geo_strides(&s), E);
 	}
 }
 
 /* One read fetches a slot and its mailbox, one all that claim.h needs. */
-static void neighbours(void **state)
+static void adjacent_records(void **state)
 {
 	struct rf_super s;
 
@@ -136,34 +136,35 @@ static void ids_that_do_not_exist_are_bugs(void **state)
 }
 
 /* Rule PROMISE_LOST: what is lost one after another never goes back. */
-static void epochs_of_lost_promises_go_on(void **state)
+static void epochs_advance_after_lost_promises(void **state)
 {
 	const uint64_t second = 1000000000ull;
 	uint64_t now = (RF_EPOCH_ZERO_UNIX_S + 1000000) * second, time = 1000000 * 16;
 
 	(void)state;
-	assert_false(rf_epoch_time_comes(7, now));
-	assert_int_equal(rf_epoch_beyond(7, now), time);
+	assert_false(rf_epoch_must_wait_for_clock(7, now));
+	assert_int_equal(rf_epoch_after_loss(7, now), time);
 	/* lost again at once, here or by another node whose clock is a minute ahead */
-	assert_true(rf_epoch_time_comes(time, now));
-	assert_true(rf_epoch_time_comes(time + 60 * 16, now));
-	assert_false(rf_epoch_time_comes(time, now + second));
-	assert_int_equal(rf_epoch_beyond(time, now + second), time + 16);
+	assert_true(rf_epoch_must_wait_for_clock(time, now));
+	assert_true(rf_epoch_must_wait_for_clock(time + 60 * 16, now));
+	assert_false(rf_epoch_must_wait_for_clock(time, now + second));
+	assert_int_equal(rf_epoch_after_loss(time, now + second), time + 16);
 	/* a clock that is wrong, or was never set, is not waited for */
-	assert_false(rf_epoch_time_comes(time + 64 * 16, now));
-	assert_int_equal(rf_epoch_beyond(time + 64 * 16, now), time + 64 * 16 + RF_EPOCH_JUMP);
-	assert_false(rf_epoch_time_comes(7, 0));
-	assert_int_equal(rf_epoch_beyond(7, 0), 7 + RF_EPOCH_JUMP);
+	assert_false(rf_epoch_must_wait_for_clock(time + 64 * 16, now));
+	assert_int_equal(rf_epoch_after_loss(time + 64 * 16, now),
+			 time + 64 * 16 + RF_EPOCH_JUMP);
+	assert_false(rf_epoch_must_wait_for_clock(7, 0));
+	assert_int_equal(rf_epoch_after_loss(7, 0), 7 + RF_EPOCH_JUMP);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_two_records_overlap),
-		cmocka_unit_test(as_the_essay_says),
-		cmocka_unit_test(neighbours),
+		cmocka_unit_test(matches_documented_layout),
+		cmocka_unit_test(adjacent_records),
 		cmocka_unit_test(ids_that_do_not_exist_are_bugs),
-		cmocka_unit_test(epochs_of_lost_promises_go_on),
+		cmocka_unit_test(epochs_advance_after_lost_promises),
 	};
 
 	return cmocka_run_group_tests_name("geometry", tests, NULL, NULL);

@@ -15,30 +15,30 @@
 
 static void run_chroot(void)
 {
-	script("10-chroot", 0755, "chroot / true\nchroot / true");
-	begin();
-	run(0, 2, "promote", 1);
-	until(&world.done, 1, NULL);
+	write_hook_script("10-chroot", 0755, "chroot / true\nchroot / true");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
 }
 
-static void says_nothing_when_all_is_allowed(void **state)
+static void no_hint_with_all_capabilities(void **state)
 {
 	(void)state;
-	script("05-other", 0755, "echo Operation not permitted");
+	write_hook_script("05-other", 0755, "echo Operation not permitted");
 	run_chroot();
-	assert_false(saw("RIGHTS OF HOOKS"));
+	assert_false(output_contains("RIGHTS OF HOOKS"));
 }
 
 /* The last one: what left the bounding set does not come back. */
-static void names_what_is_withheld(void **state)
+static void names_missing_capability(void **state)
 {
 	const char *first;
 
 	(void)state;
 	assert_int_equal(prctl(PR_CAPBSET_DROP, CAP_SYS_CHROOT, 0, 0, 0), 0);
 	run_chroot();
-	assert_true(saw("Operation not permitted"));
-	first = strstr(world.text,
+	assert_true(output_contains("Operation not permitted"));
+	first = strstr(test_env.text,
 		       "RIGHTS OF HOOKS in ringfenced(8), files hooks-chroot.conf\n");
 	assert_non_null(first);
 	assert_null(strstr(first + 1, "RIGHTS OF HOOKS")); /* once an event */
@@ -48,8 +48,8 @@ int main(void)
 {
 #define HOOK(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		HOOK(says_nothing_when_all_is_allowed),
-		HOOK(names_what_is_withheld),
+		HOOK(no_hint_with_all_capabilities),
+		HOOK(names_missing_capability),
 	};
 
 	if (geteuid() != 0 || prctl(PR_CAPBSET_READ, CAP_SYS_CHROOT, 0, 0, 0) != 1 ||

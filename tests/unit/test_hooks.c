@@ -27,23 +27,23 @@
 
 /* ---- order, arguments, environment ---- */
 
-static void runs_in_order_with_all_it_promises(void **state)
+static void runs_in_order_with_full_environment(void **state)
 {
 	char sub[128];
 
 	(void)state;
 	snprintf(sub, sizeof(sub), "%s/v0", hooks_dir);
 	assert_int_equal(mkdir(sub, 0755), 0);
-	script("20-second", 0755, "echo second");
-	script("10-first", 0755,
-	       "echo \"args $*\"; env | grep RINGFENCE_ | sort; echo to-stderr >&2");
-	script("30-not-executable", 0644, "echo never");
-	script("40-backup~", 0755, "echo never");
-	script("v0/10-own", 0755, "echo own; pwd");
-	begin();
-	run(0, 2, "promote", 7);
-	until(&world.done, 1, NULL);
-	assert_string_equal(world.text,
+	write_hook_script("20-second", 0755, "echo second");
+	write_hook_script("10-first", 0755,
+			  "echo \"args $*\"; env | grep RINGFENCE_ | sort; echo to-stderr >&2");
+	write_hook_script("30-not-executable", 0644, "echo never");
+	write_hook_script("40-backup~", 0755, "echo never");
+	write_hook_script("v0/10-own", 0755, "echo own; pwd");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 7);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_string_equal(test_env.text,
 			    "line promote v0: args promote v0 leader 7\n"
 			    "line promote v0: RINGFENCE_CLUSTER=prod\n"
 			    "line promote v0: RINGFENCE_DEADLINE_MS=10000\n"
@@ -79,67 +79,68 @@ static void no_directory_is_no_hook(void **state)
 {
 	(void)state;
 	rmdir(hooks_dir);
-	begin();
-	run(0, 1, "reconcile", 1);
-	until(&world.done, 1, NULL);
-	assert_string_equal(world.text, "done 1 1 0\n");
+	start_hook_runner();
+	run_hook(0, 1, "reconcile", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_string_equal(test_env.text, "done 1 1 0\n");
 }
 
 /* What says itself which events it is for is not started for the others. */
 static void runs_a_script_for_its_events(void **state)
 {
 	(void)state;
-	script("10-typo", 0755, "# ringfence-events: promot\necho typo $1");
-	script("20-some", 0755, "# ringfence-events: promote lost\necho some $1");
-	begin();
-	run(0, 3, "demote", 1);
-	run(0, 2, "promote", 1);
-	until(&world.done, 2, NULL);
-	assert_string_equal(world.text, "line demote v0: typo demote\n"
-					"done 3 1 0\n"
-					"line promote v0: typo promote\n"
-					"line promote v0: some promote\n"
-					"done 2 1 0\n");
-	world.text[0] = 0;
-	script("10-typo", 0644, "exit 1");
-	run(0, 3, "demote", 2);
-	until(&world.done, 3, NULL);
-	assert_string_equal(world.text, "done 3 2 0\n");
-	script("20-some", 0757, "# ringfence-events: promote\necho never");
-	run(0, 3, "demote", 3); /* whoever can write it can write that line */
-	until(&world.done, 4, NULL);
-	assert_true(saw("20-some: writable by everybody"));
+	write_hook_script("10-typo", 0755, "# ringfence-events: promot\necho typo $1");
+	write_hook_script("20-some", 0755, "# ringfence-events: promote lost\necho some $1");
+	start_hook_runner();
+	run_hook(0, 3, "demote", 1);
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(&test_env.done, 2, NULL);
+	assert_string_equal(test_env.text, "line demote v0: typo demote\n"
+					   "done 3 1 0\n"
+					   "line promote v0: typo promote\n"
+					   "line promote v0: some promote\n"
+					   "done 2 1 0\n");
+	test_env.text[0] = 0;
+	write_hook_script("10-typo", 0644, "exit 1");
+	run_hook(0, 3, "demote", 2);
+	wait_for_hooks(&test_env.done, 3, NULL);
+	assert_string_equal(test_env.text, "done 3 2 0\n");
+	write_hook_script("20-some", 0757, "# ringfence-events: promote\necho never");
+	run_hook(0, 3, "demote", 3); /* whoever can write it can write that line */
+	wait_for_hooks(&test_env.done, 4, NULL);
+	assert_true(output_contains("20-some: writable by everybody"));
 }
 
-static void passes_over_a_script_that_lacks_what_it_needs(void **state)
+static void skips_script_with_unmet_requirements(void **state)
 {
 	(void)state;
-	script("10-lacks", 0755, "# ringfence-needs: /proc/none \r\necho never");
-	script("20-has", 0755, "# ringfence-needs: /proc\necho has");
-	script("30-unclear", 0755, "# ringfence-needs: /proc/none or so\necho unclear");
-	begin();
-	run(0, 3, "demote", 1);
-	until(&world.done, 1, NULL);
-	assert_string_equal(world.text,
+	write_hook_script("10-lacks", 0755, "# ringfence-needs: /proc/none \r\necho never");
+	write_hook_script("20-has", 0755, "# ringfence-needs: /proc\necho has");
+	write_hook_script("30-unclear", 0755,
+			  "# ringfence-needs: /proc/none or so\necho unclear");
+	start_hook_runner();
+	run_hook(0, 3, "demote", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_string_equal(test_env.text,
 			    "line demote v0: has\nline demote v0: unclear\ndone 3 1 0\n");
 }
 
 static void reports_the_first_failure(void **state)
 {
 	(void)state;
-	script("10-bad", 0755, "exit 3");
-	script("20-after", 0755, "echo after; exit 4");
-	begin();
-	run(0, 3, "demote", 1);
-	until(&world.done, 1, NULL);
-	assert_true(saw("done 3 1 3\n"));
-	assert_true(saw("10-bad ended with status 3"));
-	assert_true(saw("line demote v0: after"));
-	world.text[0] = 0;
-	run(0, 1, "reconcile", 2); /* refused: what follows is not run */
-	until(&world.done, 2, NULL);
-	assert_true(saw("done 1 2 3\n"));
-	assert_false(saw("after"));
+	write_hook_script("10-bad", 0755, "exit 3");
+	write_hook_script("20-after", 0755, "echo after; exit 4");
+	start_hook_runner();
+	run_hook(0, 3, "demote", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_true(output_contains("done 3 1 3\n"));
+	assert_true(output_contains("10-bad ended with status 3"));
+	assert_true(output_contains("line demote v0: after"));
+	test_env.text[0] = 0;
+	run_hook(0, 1, "reconcile", 2); /* refused: what follows is not run */
+	wait_for_hooks(&test_env.done, 2, NULL);
+	assert_true(output_contains("done 1 2 3\n"));
+	assert_false(output_contains("after"));
 }
 
 static void serial_per_volume_parallel_over_volumes(void **state)
@@ -155,42 +156,43 @@ static void serial_per_volume_parallel_over_volumes(void **state)
 		 "echo "
 		 "end",
 		 fifo, fifo);
-	script("10-x", 0755, body);
-	begin();
-	run(0, 2, "promote", 1);
-	run(0, 3, "demote", 1);
-	until(NULL, 0, "line promote v0: begin\n");
-	run(1, 2, "promote", 1);
-	until(&world.done, 3, NULL);
-	assert_true(strstr(world.text, "promote v0: end") <
-		    strstr(world.text, "demote v0: begin"));
-	assert_true(strstr(world.text, "done 2 1 0") < strstr(world.text, "demote v0: begin"));
+	write_hook_script("10-x", 0755, body);
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	run_hook(0, 3, "demote", 1);
+	wait_for_hooks(NULL, 0, "line promote v0: begin\n");
+	run_hook(1, 2, "promote", 1);
+	wait_for_hooks(&test_env.done, 3, NULL);
+	assert_true(strstr(test_env.text, "promote v0: end") <
+		    strstr(test_env.text, "demote v0: begin"));
+	assert_true(strstr(test_env.text, "done 2 1 0") <
+		    strstr(test_env.text, "demote v0: begin"));
 }
 
 /* ---- who is obeyed ---- */
 
-static void refuses_what_others_can_write(void **state)
+static void rejects_scripts_writable_by_others(void **state)
 {
 	char expect[256];
 
 	(void)state;
-	script("10-open", 0757, "echo never");
-	script("20-group", 0775, "echo never");
-	script("30-good", 0755, "echo good");
-	begin();
-	run(0, 2, "promote", 1);
-	until(&world.done, 1, NULL);
+	write_hook_script("10-open", 0757, "echo never");
+	write_hook_script("20-group", 0775, "echo never");
+	write_hook_script("30-good", 0755, "echo good");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
 	snprintf(expect, sizeof(expect),
 		 "refused: %s/10-open: writable by everybody (mode 0757, bit 0002)\n",
 		 hooks_dir);
-	assert_true(saw(expect));
+	assert_true(output_contains(expect));
 	snprintf(expect, sizeof(expect),
 		 "refused: %s/20-group: writable by its group (mode 0775, bit 0020)\n",
 		 hooks_dir);
-	assert_true(saw(expect));
-	assert_true(saw("line promote v0: good"));
-	assert_false(saw("never"));
-	assert_true(saw("done 2 1 126\n"));
+	assert_true(output_contains(expect));
+	assert_true(output_contains("line promote v0: good"));
+	assert_false(output_contains("never"));
+	assert_true(output_contains("done 2 1 126\n"));
 }
 
 static void refuses_a_foreign_owner_and_an_open_directory(void **state)
@@ -200,26 +202,26 @@ static void refuses_a_foreign_owner_and_an_open_directory(void **state)
 	(void)state;
 	if (geteuid() != 0)
 		skip();
-	script("10-foreign", 0755, "echo never");
+	write_hook_script("10-foreign", 0755, "echo never");
 	snprintf(path, sizeof(path), "%s/10-foreign", hooks_dir);
 	assert_int_equal(chown(path, 65534, 65534), 0);
-	assert_int_equal(rf_hooks_trusted(path, err, sizeof(err)), -EPERM);
+	assert_int_equal(rf_hooks_check_permissions(path, err, sizeof(err)), -EPERM);
 	snprintf(expect, sizeof(expect), "%s: owned by uid 65534: must be owned by root", path);
 	assert_string_equal(err, expect);
 	assert_int_equal(chown(path, 0, 0), 0);
-	assert_int_equal(rf_hooks_trusted(path, err, sizeof(err)), 0);
+	assert_int_equal(rf_hooks_check_permissions(path, err, sizeof(err)), 0);
 	chmod(dir, 0777); /* a directory above it */
-	assert_int_equal(rf_hooks_trusted(path, err, sizeof(err)), -EPERM);
+	assert_int_equal(rf_hooks_check_permissions(path, err, sizeof(err)), -EPERM);
 	snprintf(expect, sizeof(expect), "%s: writable by everybody (mode 0777, bit 0002)",
 		 dir);
 	assert_string_equal(err, expect);
-	begin();
-	run(0, 1, "reconcile", 1);
-	until(&world.done, 1, NULL);
-	assert_true(saw("done 1 1 126\n"));
+	start_hook_runner();
+	run_hook(0, 1, "reconcile", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_true(output_contains("done 1 1 126\n"));
 }
 
-static void runs_as_the_user_it_is_told(void **state)
+static void runs_as_the_configured_user(void **state)
 {
 	(void)state;
 	if (geteuid() != 0)
@@ -228,16 +230,16 @@ static void runs_as_the_user_it_is_told(void **state)
 	assert_int_equal(rf_hooks_start(&hooks, &config, &ops, err, sizeof(err)), -EINVAL);
 	assert_string_equal(err, "[hooks] user = no-such-user-here: no such user");
 	snprintf(config.user, sizeof(config.user), "nobody");
-	script("10-id", 0755, "id -un; id -u");
-	begin();
-	run(0, 2, "promote", 1);
-	until(&world.done, 1, NULL);
-	assert_true(saw("line promote v0: nobody\n"));
-	assert_false(saw("line promote v0: 0\n"));
+	write_hook_script("10-id", 0755, "id -un; id -u");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_true(output_contains("line promote v0: nobody\n"));
+	assert_false(output_contains("line promote v0: 0\n"));
 }
 
 /* It runs scripts; that makes it nobody whose scripts are obeyed. */
-static void obeys_no_script_of_that_user(void **state)
+static void rejects_scripts_owned_by_hook_user(void **state)
 {
 	char path[160];
 
@@ -245,91 +247,94 @@ static void obeys_no_script_of_that_user(void **state)
 	if (geteuid() != 0)
 		skip();
 	snprintf(config.user, sizeof(config.user), "nobody");
-	script("10-own", 0755, "echo never");
+	write_hook_script("10-own", 0755, "echo never");
 	snprintf(path, sizeof(path), "%s/10-own", hooks_dir);
 	assert_int_equal(chown(path, 65534, 65534), 0);
-	begin();
-	run(0, 2, "reconcile", 1);
-	until(&world.done, 1, NULL);
-	assert_true(saw("must be owned by root"));
-	assert_false(saw("never"));
-	assert_true(saw("done 1 2 126\n") || saw("done 2 1 126\n"));
+	start_hook_runner();
+	run_hook(0, 2, "reconcile", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_true(output_contains("must be owned by root"));
+	assert_false(output_contains("never"));
+	assert_true(output_contains("done 1 2 126\n") || output_contains("done 2 1 126\n"));
 }
 
 /* ---- those that do not end ---- */
 
-static void ends_what_takes_too_long(void **state)
+static void terminates_script_on_timeout(void **state)
 {
 	(void)state;
 	config.timeout_ms = 50;
-	script("10-long", 0755,
-	       "trap 'echo got TERM; exit 9' TERM; echo begin; while :; do sleep "
-	       "0.01; done");
-	begin();
-	run(0, 1, "reconcile", 1);
-	until(&world.done, 1, NULL);
-	assert_true(saw("warn reconcile v0: took longer than its limit"));
-	assert_true(saw("done 1 1 -62\n")); /* -ETIME, whatever it exits with */
+	write_hook_script("10-long", 0755,
+			  "trap 'echo got TERM; exit 9' TERM; echo begin; while :; do sleep "
+			  "0.01; done");
+	start_hook_runner();
+	run_hook(0, 1, "reconcile", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_true(output_contains("warn reconcile v0: took longer than its limit"));
+	assert_true(output_contains("done 1 1 -62\n")); /* -ETIME, whatever it exits with */
 }
 
 static pid_t pid_in(const char *marker)
 {
-	const char *at = strstr(world.text, marker);
+	const char *at = strstr(test_env.text, marker);
 
 	assert_non_null(at);
 	return (pid_t)atoi(at + strlen(marker));
 }
 
-static void cancel_ends_even_those_that_ignore_it(void **state)
+static void cancel_kills_scripts_ignoring_sigterm(void **state)
 {
 	pid_t stubborn, grandchild;
 
 	(void)state;
-	script("10-stubborn", 0755,
-	       "trap '' TERM; (trap '' TERM; while :; do sleep 1; done) & echo grandchild=$!; "
-	       "echo pid=$$; while :; do sleep 1; done");
-	begin();
-	run(0, 2, "promote", 5);
-	until(NULL, 0, "pid=");
+	write_hook_script(
+		"10-stubborn", 0755,
+		"trap '' TERM; (trap '' TERM; while :; do sleep 1; done) & echo grandchild=$!; "
+		"echo pid=$$; while :; do sleep 1; done");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 5);
+	wait_for_hooks(NULL, 0, "pid=");
 	stubborn = pid_in("pid=");
 	grandchild = pid_in("grandchild=");
-	run(0, 9, "unstarted", 5); /* waits behind it: cancelled too */
+	run_hook(0, 9, "unstarted", 5); /* waits behind it: cancelled too */
 	assert_int_equal(rf_hooks_cancel(hooks, 0, 5), 0);
-	script("10-stubborn", 0755, "echo calm");
-	run(0, 3, "demote", 5); /* asked after the cancel: runs */
-	until(&world.quiet, 1, NULL);
+	write_hook_script("10-stubborn", 0755, "echo calm");
+	run_hook(0, 3, "demote", 5); /* asked after the cancel: runs */
+	wait_for_hooks(&test_env.quiet, 1, NULL);
 	assert_int_equal(kill(stubborn, 0), -1);
 	assert_int_equal(kill(grandchild, 0), -1);
-	assert_true(saw("warn promote v0: did not end at SIGTERM: SIGKILL"));
-	assert_true(saw("done 2 5 -125\n")); /* -ECANCELED */
-	assert_true(saw("done 9 5 -125\n"));
-	assert_false(saw("unstarted"));
-	until(&world.done, 3, NULL);
-	assert_true(saw("quiet 0 5\n"));
-	assert_true(strstr(world.text, "quiet 0 5") < strstr(world.text, "demote v0: calm"));
-	assert_true(saw("done 3 5 0\n"));
+	assert_true(output_contains("warn promote v0: did not end at SIGTERM: SIGKILL"));
+	assert_true(output_contains("done 2 5 -125\n")); /* -ECANCELED */
+	assert_true(output_contains("done 9 5 -125\n"));
+	assert_false(output_contains("unstarted"));
+	wait_for_hooks(&test_env.done, 3, NULL);
+	assert_true(output_contains("quiet 0 5\n"));
+	assert_true(strstr(test_env.text, "quiet 0 5") <
+		    strstr(test_env.text, "demote v0: calm"));
+	assert_true(output_contains("done 3 5 0\n"));
 }
 
-static void cancel_finds_those_that_went_away(void **state)
+static void cancel_finds_detached_processes(void **state)
 {
 	pid_t away;
 
 	(void)state;
-	script("10-away", 0755,
-	       "setsid sh -c 'trap \"\" TERM; setsid sh -c \"trap \\\"\\\" TERM; echo "
-	       "away=\\$\\$; "
-	       "exec sleep 1000\" & sleep 0.2' & while :; do sleep 1; done");
-	begin();
-	run(0, 2, "promote", 5);
-	until(NULL, 0, "away=");
+	write_hook_script(
+		"10-away", 0755,
+		"setsid sh -c 'trap \"\" TERM; setsid sh -c \"trap \\\"\\\" TERM; echo "
+		"away=\\$\\$; "
+		"exec sleep 1000\" & sleep 0.2' & while :; do sleep 1; done");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 5);
+	wait_for_hooks(NULL, 0, "away=");
 	away = pid_in("away=");
 	assert_int_equal(rf_hooks_cancel(hooks, 0, 5), 0);
-	until(&world.quiet, 1, NULL);
+	wait_for_hooks(&test_env.quiet, 1, NULL);
 	assert_int_equal(kill(away, 0), -1);
 }
 
 /* Without a cgroup, too: this process does not see where they are from here on. */
-static void finds_them_without_a_cgroup(void **state)
+static void finds_detached_without_cgroup(void **state)
 {
 	char line[512], at[256], type[16];
 	FILE *f;
@@ -348,38 +353,41 @@ static void finds_them_without_a_cgroup(void **state)
 			fclose(f);
 	} while (*at && umount2(at, MNT_DETACH) == 0);
 	assert_string_equal(at, "");
-	cancel_finds_those_that_went_away(state);
+	cancel_finds_detached_processes(state);
 }
 
 /* What it keeps, and a descriptor that says when the lease is lost. */
 static void gets_state_work_and_lease(void **state)
 {
 	(void)state;
-	script("10-keep", 0755,
-	       "trap '' TERM\n"
-	       "echo state=$(cat $RINGFENCE_STATE_FILE) work=$(cat $RINGFENCE_WORK_FILE)\n"
-	       "echo x 2>/dev/null >$RINGFENCE_STATE_FILE && echo could write\n"
-	       "test $1 = promote && read -r x <&$RINGFENCE_LEASE_FD; echo "
-	       "woken");
-	begin();
-	run(0, 1, "reconcile", 5);
-	until(&world.done, 1, NULL);
-	assert_true(saw("line reconcile v0: state= work=\n"));
-	assert_int_equal(rf_hooks_keep(hooks, 0, "blob", 4, "job\t1", 5), 0);
-	assert_int_equal(rf_hooks_keep(hooks, 1, "other", 5, "", 0), 0);
-	run(0, 2, "promote", 5);
-	until(NULL, 0, "state=blob work=job 1");
-	assert_false(saw("could write"));
+	write_hook_script(
+		"10-keep", 0755,
+		"trap '' TERM\n"
+		"echo state=$(cat $RINGFENCE_STATE_FILE) work=$(cat $RINGFENCE_WORK_FILE)\n"
+		"echo x 2>/dev/null >$RINGFENCE_STATE_FILE && echo could write\n"
+		"test $1 = promote && read -r x <&$RINGFENCE_LEASE_FD; echo "
+		"woken");
+	start_hook_runner();
+	run_hook(0, 1, "reconcile", 5);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_true(output_contains("line reconcile v0: state= work=\n"));
+	assert_int_equal(rf_hooks_set_state(hooks, 0, "blob", 4, "job\t1", 5), 0);
+	assert_int_equal(rf_hooks_set_state(hooks, 1, "other", 5, "", 0), 0);
+	run_hook(0, 2, "promote", 5);
+	wait_for_hooks(NULL, 0, "state=blob work=job 1");
+	assert_false(output_contains("could write"));
 	assert_int_equal(rf_hooks_cancel(hooks, 0, 5), 0);
-	until(NULL, 0, "promote v0: woken");
-	until(&world.quiet, 1, NULL);
-	assert_int_equal(rf_hooks_keep(hooks, 0, "", RF_HOOKS_KEEP_MAX, "x", 1), -EMSGSIZE);
+	wait_for_hooks(NULL, 0, "promote v0: woken");
+	wait_for_hooks(&test_env.quiet, 1, NULL);
+	assert_int_equal(rf_hooks_set_state(hooks, 0, "", RF_HOOKS_STATE_MAX, "x", 1),
+			 -EMSGSIZE);
 }
 
 /* Beside the events of a leadership, and not ended with it. */
-static void tells_beside_a_leadership(void **state)
+static void notifications_run_in_parallel(void **state)
 {
-	struct rf_hooks_call c = {.tells = true, .event = "leader-change", .volume_name = "v0"};
+	struct rf_hooks_call c = {
+		.is_notification = true, .event = "leader-change", .volume_name = "v0"};
 	char body[256];
 
 	(void)state;
@@ -387,73 +395,74 @@ static void tells_beside_a_leadership(void **state)
 		 "if test $1 = promote; then while :; do sleep 0.05; done; fi; "
 		 "while ! test -e %s/go; do sleep 0.01; done; echo told",
 		 dir);
-	script("10-tell", 0755, body);
-	begin();
-	run(0, 2, "promote", 5);
+	write_hook_script("10-tell", 0755, body);
+	start_hook_runner();
+	run_hook(0, 2, "promote", 5);
 	assert_int_equal(rf_hooks_run(hooks, &c), 0);
 	assert_int_equal(rf_hooks_run(hooks, &c), 0);
 	assert_int_equal(rf_hooks_cancel(hooks, 0, 5), 0);
-	until(&world.quiet, 1, NULL);
-	assert_int_equal(world.done, 1); /* the promote */
+	wait_for_hooks(&test_env.quiet, 1, NULL);
+	assert_int_equal(test_env.done, 1); /* the promote */
 	snprintf(body, sizeof(body), "%s/go", dir);
 	close(open(body, O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
-	until(&world.done, 3, NULL);
-	assert_true(saw("line leader-change v0: told\ndone 0 0 0\n"));
+	wait_for_hooks(&test_env.done, 3, NULL);
+	assert_true(output_contains("line leader-change v0: told\ndone 0 0 0\n"));
 }
 
 static void cancel_of_nothing_is_quiet_at_once(void **state)
 {
 	(void)state;
-	begin();
+	start_hook_runner();
 	assert_int_equal(rf_hooks_cancel(hooks, 3, 8), 0);
-	until(&world.quiet, 1, NULL);
-	assert_string_equal(world.text, "quiet 3 8\n");
+	wait_for_hooks(&test_env.quiet, 1, NULL);
+	assert_string_equal(test_env.text, "quiet 3 8\n");
 }
 
-static void is_over_when_the_whole_group_is_gone(void **state)
+static void completes_when_process_group_exits(void **state)
 {
 	pid_t orphan;
 
 	(void)state;
 	config.timeout_ms = 1000; /* the script itself ends in time, on a busy host too */
-	script("10-forks", 0755, "sleep 1000 >/dev/null 2>&1 & echo orphan=$!; exit 0");
-	begin();
-	run(0, 2, "promote", 1);
-	until(NULL, 0, "orphan=");
+	write_hook_script("10-forks", 0755,
+			  "sleep 1000 >/dev/null 2>&1 & echo orphan=$!; exit 0");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(NULL, 0, "orphan=");
 	orphan = pid_in("orphan=");
 	assert_int_equal(kill(orphan, 0), 0);
-	assert_int_equal(world.done, 0);
-	until(&world.done, 1, NULL);
+	assert_int_equal(test_env.done, 0);
+	wait_for_hooks(&test_env.done, 1, NULL);
 	assert_int_equal(kill(orphan, 0), -1);
-	assert_true(saw("warn promote v0: left processes behind: ending them"));
-	assert_true(saw("done 2 1 -62\n"));
+	assert_true(output_contains("warn promote v0: left processes behind: ending them"));
+	assert_true(output_contains("done 2 1 -62\n"));
 }
 
 /* With the line ends of Windows, as a progress bar, in UTF-16. */
 static void output_of_all_programs_is_lines(void **state)
 {
 	(void)state;
-	script("10-says", 0755,
-	       "printf 'one\\r\\n10%%\\r20%%\\rt\\000w\\000o\\000\\n\\000no end'");
-	begin();
-	run(0, 2, "promote", 1);
-	until(&world.done, 1, NULL);
-	assert_non_null(strstr(world.text, "line promote v0: one\nline promote v0: 10%\n"
-					   "line promote v0: 20%\nline promote v0: two\n"
-					   "line promote v0: no end\n"));
+	write_hook_script("10-says", 0755,
+			  "printf 'one\\r\\n10%%\\r20%%\\rt\\000w\\000o\\000\\n\\000no end'");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_non_null(strstr(test_env.text, "line promote v0: one\nline promote v0: 10%\n"
+					      "line promote v0: 20%\nline promote v0: two\n"
+					      "line promote v0: no end\n"));
 }
 
-static void endless_output_drowns_nobody(void **state)
+static void endless_output_is_rate_limited(void **state)
 {
 	unsigned lines = 0;
 
 	(void)state;
 	config.timeout_ms = 300;
-	script("10-flood", 0755, "while :; do echo yyyyyyyyyyyyyyyyyyyyyyyy; done");
-	begin();
-	run(0, 2, "promote", 1);
-	until(&world.done, 1, NULL);
-	for (const char *p = world.text; (p = strstr(p, "yyyy\n")); p++)
+	write_hook_script("10-flood", 0755, "while :; do echo yyyyyyyyyyyyyyyyyyyyyyyy; done");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	for (const char *p = test_env.text; (p = strstr(p, "yyyy\n")); p++)
 		lines++;
 	assert_true(lines >= 100 && lines <= 600);
 }
@@ -463,10 +472,11 @@ static void nothing_survives_the_daemon(void **state)
 	pid_t pid;
 
 	(void)state;
-	script("10-stubborn", 0755, "trap '' TERM; echo pid=$$; while :; do sleep 1; done");
-	begin();
-	run(0, 2, "promote", 1);
-	until(NULL, 0, "pid=");
+	write_hook_script("10-stubborn", 0755,
+			  "trap '' TERM; echo pid=$$; while :; do sleep 1; done");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(NULL, 0, "pid=");
 	pid = pid_in("pid=");
 	assert_int_equal(kill(pid, 0), 0);
 	rf_hooks_stop(hooks);
@@ -504,17 +514,17 @@ static void a_dead_runner_is_never_quiet(void **state)
 	uint64_t limit = now_ms() + LIMIT_MS;
 
 	(void)state;
-	script("10-long", 0755, "echo pid=$$; while :; do sleep 0.1; done");
-	begin();
-	run(0, 2, "promote", 1);
-	until(NULL, 0, "pid=");
+	write_hook_script("10-long", 0755, "echo pid=$$; while :; do sleep 0.1; done");
+	start_hook_runner();
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(NULL, 0, "pid=");
 	pid = pid_in("pid=");
 	runner = child_of_me();
 	assert_true(runner > 0);
 	kill(runner, SIGKILL);
-	until(&world.died, 1, NULL);
-	assert_int_equal(world.quiet, 0);
-	assert_int_equal(world.done, 0);
+	wait_for_hooks(&test_env.died, 1, NULL);
+	assert_int_equal(test_env.quiet, 0);
+	assert_int_equal(test_env.done, 0);
 	assert_int_equal(rf_hooks_cancel(hooks, 0, 1), -EPIPE);
 	assert_int_equal(
 		poll(&(struct pollfd){.fd = rf_hooks_fd(hooks), .events = POLLIN}, 1, 0),
@@ -532,19 +542,19 @@ static void a_new_runner_repeats_an_interrupted_event(void **state)
 	(void)state;
 	snprintf(body, sizeof(body),
 		 "mkdir %s/ran 2>/dev/null || exit 0; echo pid=$$; sleep 100", dir);
-	script("10-once", 0755, body);
-	begin();
+	write_hook_script("10-once", 0755, body);
+	start_hook_runner();
 	assert_int_equal(rf_hooks_enable_restart(hooks, 1), 0);
-	run(0, 2, "promote", 1);
-	until(NULL, 0, "pid=");
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(NULL, 0, "pid=");
 	pid = pid_in("pid=");
 	kill(child_of_me(), SIGKILL);
-	until(NULL, 0, "restarted");
+	wait_for_hooks(NULL, 0, "restarted");
 	assert_int_equal(kill(pid, 0), -1); /* the two runs do not overlap */
-	until(&world.done, 1, NULL);
-	assert_true(saw("restarted\ndone 2 1 0\n"));
-	assert_int_equal(rf_hooks_pending(hooks), 0);
-	assert_int_equal(world.died, 0);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_true(output_contains("restarted\ndone 2 1 0\n"));
+	assert_int_equal(rf_hooks_pending_count(hooks), 0);
+	assert_int_equal(test_env.died, 0);
 }
 
 static void a_new_runner_demotes_but_does_not_repeat_a_cancelled_event(void **state)
@@ -552,53 +562,54 @@ static void a_new_runner_demotes_but_does_not_repeat_a_cancelled_event(void **st
 	struct pollfd closed = {.events = POLLRDHUP};
 
 	(void)state;
-	script("10-long", 0755, "echo $1 pid=$$; [ $1 = demote ] || sleep 100");
-	begin();
+	write_hook_script("10-long", 0755, "echo $1 pid=$$; [ $1 = demote ] || sleep 100");
+	start_hook_runner();
 	assert_int_equal(rf_hooks_enable_restart(hooks, 1), 0);
-	run(0, 2, "promote", 1);
-	until(NULL, 0, "pid=");
-	world.text[0] = 0;
+	run_hook(0, 2, "promote", 1);
+	wait_for_hooks(NULL, 0, "pid=");
+	test_env.text[0] = 0;
 	kill(child_of_me(), SIGKILL);
 	closed.fd = rf_hooks_fd(hooks);
 	assert_int_equal(poll(&closed, 1, LIMIT_MS), 1);
 	assert_int_equal(rf_hooks_cancel(hooks, 0, 1), 0);
-	run(0, 3, "demote", 1);
-	until(&world.done, 2, NULL);
-	assert_true(saw("restarted\ndone 2 1 -125\nquiet 0 1\nline demote v0: demote"));
-	assert_true(saw("done 3 1 0\n"));
-	assert_false(saw("promote"));
+	run_hook(0, 3, "demote", 1);
+	wait_for_hooks(&test_env.done, 2, NULL);
+	assert_true(
+		output_contains("restarted\ndone 2 1 -125\nquiet 0 1\nline demote v0: demote"));
+	assert_true(output_contains("done 3 1 0\n"));
+	assert_false(output_contains("promote"));
 }
 
 static void an_event_that_always_kills_the_runner_fails(void **state)
 {
 	(void)state;
-	script("10-long", 0755, "echo running; sleep 100");
-	begin();
+	write_hook_script("10-long", 0755, "echo running; sleep 100");
+	start_hook_runner();
 	assert_int_equal(rf_hooks_enable_restart(hooks, 1), 0);
-	run(0, 1, "reconcile", 1);
+	run_hook(0, 1, "reconcile", 1);
 	for (int attempt = 0; attempt < 3; attempt++) {
-		until(NULL, 0, "running");
-		world.text[0] = 0;
+		wait_for_hooks(NULL, 0, "running");
+		test_env.text[0] = 0;
 		kill(child_of_me(), SIGKILL);
 	}
-	until(&world.done, 1, NULL);
-	assert_string_equal(world.text, "restarted\ndone 1 1 -5\n");
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_string_equal(test_env.text, "restarted\ndone 1 1 -5\n");
 }
 
 /* The daemon dies between a request and its answer: nobody reads what is said. */
-static void ends_when_its_answer_finds_nobody(void **state)
+static void runner_exits_when_reply_fails(void **state)
 {
 	uint64_t limit = now_ms() + LIMIT_MS;
 	siginfo_t ended = {0};
 	pid_t runner = 0;
 
 	(void)state;
-	begin();
+	start_hook_runner();
 	while (!runner && now_ms() < limit) /* it names itself */
 		runner = child_of_me();
 	assert_true(runner > 0);
 	shutdown(rf_hooks_fd(hooks), SHUT_RD);
-	run(0, 2, "promote", 1); /* no script: answered at once */
+	run_hook(0, 2, "promote", 1); /* no script: answered at once */
 	while (ended.si_pid == 0 && now_ms() < limit) {
 		waitid(P_PID, (id_t)runner, &ended, WEXITED | WNOHANG | WNOWAIT);
 		poll(NULL, 0, 5);
@@ -610,7 +621,7 @@ static void ends_when_its_answer_finds_nobody(void **state)
 
 /* ---- CASES 25: the user's health command ---- */
 
-static void health_says_good_and_bad(void **state)
+static void health_reports_pass_and_fail(void **state)
 {
 	char flag[96];
 
@@ -619,13 +630,13 @@ static void health_says_good_and_bad(void **state)
 	snprintf(config.health_command, sizeof(config.health_command), "test -e %s", flag);
 	config.health_interval_ms = 20;
 	config.health_timeout_ms = LIMIT_MS;
-	begin();
-	until(NULL, 0, "health 0");
+	start_hook_runner();
+	wait_for_hooks(NULL, 0, "health 0");
 	close(open(flag, O_CREAT | O_WRONLY, 0600));
-	until(NULL, 0, "health 1");
+	wait_for_hooks(NULL, 0, "health 1");
 }
 
-static void health_that_never_returns_is_bad(void **state)
+static void hung_health_check_fails(void **state)
 {
 	(void)state;
 	snprintf(config.health_command, sizeof(config.health_command),
@@ -633,27 +644,27 @@ static void health_that_never_returns_is_bad(void **state)
 	config.health_interval_ms = 20;
 	config.health_timeout_ms = 50;
 	config.kill_ms = 60000; /* the verdict does not wait for its end */
-	begin();
-	until(NULL, 0, "health 0");
-	assert_false(saw("health 1"));
-	assert_int_equal(world.health, 1);
+	start_hook_runner();
+	wait_for_hooks(NULL, 0, "health 0");
+	assert_false(output_contains("health 1"));
+	assert_int_equal(test_env.health, 1);
 	kill(child_of_me(), SIGKILL);
 }
 
 /* More events at once than files may be open: the last ones wait, and none fails. */
-static void few_files_cost_time_only(void **state)
+static void low_fd_limit_only_delays_hooks(void **state)
 {
 	const struct rlimit few = {34, 40}, fewer = {30, 30};
 
 	(void)state;
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
-	script("10-limit", 0755, "echo files=$(ulimit -Sn)");
-	begin();
+	write_hook_script("10-limit", 0755, "echo files=$(ulimit -Sn)");
+	start_hook_runner();
 	for (uint32_t v = 0; v < 20; v++)
-		run(v, 2, "promote", 1);
-	until(&world.done, 20, NULL);
-	assert_true(saw("promote v19: files=34\n")); /* not what the runner has */
-	assert_false(saw("done 2 1 -"));
+		run_hook(v, 2, "promote", 1);
+	wait_for_hooks(&test_env.done, 20, NULL);
+	assert_true(output_contains("promote v19: files=34\n")); /* not what the runner has */
+	assert_false(output_contains("done 2 1 -"));
 	rf_hooks_stop(hooks); /* and it hears of the daemon's end */
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &fewer), 0);
 	assert_int_equal(rf_hooks_start(&hooks, &config, &ops, err, sizeof(err)), -EMFILE);
@@ -664,35 +675,35 @@ int main(void)
 {
 #define HOOK(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		HOOK(runs_in_order_with_all_it_promises),
+		HOOK(runs_in_order_with_full_environment),
 		HOOK(no_directory_is_no_hook),
 		HOOK(runs_a_script_for_its_events),
-		HOOK(passes_over_a_script_that_lacks_what_it_needs),
+		HOOK(skips_script_with_unmet_requirements),
 		HOOK(reports_the_first_failure),
 		HOOK(serial_per_volume_parallel_over_volumes),
-		HOOK(refuses_what_others_can_write),
+		HOOK(rejects_scripts_writable_by_others),
 		HOOK(refuses_a_foreign_owner_and_an_open_directory),
-		HOOK(runs_as_the_user_it_is_told),
-		HOOK(obeys_no_script_of_that_user),
-		HOOK(ends_what_takes_too_long),
-		HOOK(cancel_ends_even_those_that_ignore_it),
-		HOOK(cancel_finds_those_that_went_away),
+		HOOK(runs_as_the_configured_user),
+		HOOK(rejects_scripts_owned_by_hook_user),
+		HOOK(terminates_script_on_timeout),
+		HOOK(cancel_kills_scripts_ignoring_sigterm),
+		HOOK(cancel_finds_detached_processes),
 		HOOK(gets_state_work_and_lease),
-		HOOK(tells_beside_a_leadership),
+		HOOK(notifications_run_in_parallel),
 		HOOK(cancel_of_nothing_is_quiet_at_once),
-		HOOK(is_over_when_the_whole_group_is_gone),
+		HOOK(completes_when_process_group_exits),
 		HOOK(output_of_all_programs_is_lines),
-		HOOK(endless_output_drowns_nobody),
+		HOOK(endless_output_is_rate_limited),
 		HOOK(nothing_survives_the_daemon),
 		HOOK(a_dead_runner_is_never_quiet),
 		HOOK(a_new_runner_repeats_an_interrupted_event),
 		HOOK(a_new_runner_demotes_but_does_not_repeat_a_cancelled_event),
 		HOOK(an_event_that_always_kills_the_runner_fails),
-		HOOK(ends_when_its_answer_finds_nobody),
-		HOOK(health_says_good_and_bad),
-		HOOK(health_that_never_returns_is_bad),
-		HOOK(finds_them_without_a_cgroup), /* the last but one: */
-		HOOK(few_files_cost_time_only),
+		HOOK(runner_exits_when_reply_fails),
+		HOOK(health_reports_pass_and_fail),
+		HOOK(hung_health_check_fails),
+		HOOK(finds_detached_without_cgroup), /* the last but one: */
+		HOOK(low_fd_limit_only_delays_hooks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -277,7 +277,7 @@ static void says(struct ringfence *r, const char *words)
 
 /* ---- tests ---- */
 
-static void open_names_what_is_wrong(void **state)
+static void open_reports_errors(void **state)
 {
 	struct ringfence *r;
 	char longer[300];
@@ -372,7 +372,7 @@ static void a_loss_stays_readable_until_released(void **state)
 	lead(r, 9);
 }
 
-static void every_way_to_lose(void **state)
+static void every_cause_of_loss(void **state)
 {
 	static const struct {
 		enum act act;
@@ -409,7 +409,7 @@ static void every_way_to_lose(void **state)
 }
 
 /* A program's own children often outlive a daemon that is restarted. */
-static void a_fork_does_not_keep_it_awake(void **state)
+static void forked_child_causes_no_wakeups(void **state)
 {
 	struct ringfence *r = *state;
 	pid_t child = fork();
@@ -598,7 +598,7 @@ static void changes_need_the_leadership(void **state)
 	assert_int_equal(ringfence_state_put(r, "x", 1, 100), -ESTALE);
 }
 
-static void work_is_told_apart(void **state)
+static void work_results_are_distinct(void **state)
 {
 	struct ringfence_work work[4];
 	struct ringfence *r = *state;
@@ -634,18 +634,18 @@ int main(void)
 {
 #define SERVED(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		SERVED(open_names_what_is_wrong),
+		SERVED(open_reports_errors),
 		SERVED(acquire_waits_and_holds),
 		SERVED(a_loss_stays_readable_until_released),
-		SERVED(every_way_to_lose),
-		SERVED(a_fork_does_not_keep_it_awake),
+		SERVED(every_cause_of_loss),
+		SERVED(forked_child_causes_no_wakeups),
 		SERVED(a_daemon_that_hangs_is_lost_with_its_lease),
 		SERVED(stop_deadline_follows_lease_and_grace),
 		SERVED(stop_deadline_is_absent_behind_a_gate),
 		SERVED(stop_deadline_of_a_reservation_needs_the_daemon),
 		SERVED(state_is_whole_or_refused),
 		SERVED(changes_need_the_leadership),
-		SERVED(work_is_told_apart),
+		SERVED(work_results_are_distinct),
 	};
 
 	told = mmap(NULL, sizeof(*told), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,

@@ -111,7 +111,7 @@ static void write_superblock(const char *file, const struct rf_super *s, uint32_
 	uint8_t raw[RF_RECORD_BYTES];
 
 	rf_super_encode(raw, s, part);
-	write_record(file, raw, s->area_offset_bytes + (part ? rf_geo_copy(s) : 0));
+	write_record(file, raw, s->area_offset_bytes + (part ? rf_geo_backup_super(s) : 0));
 }
 
 static void put(const struct rf_super *s)
@@ -135,7 +135,7 @@ static int fresh(void **state)
 }
 
 /* What the tool finds. */
-static enum found tool_finds(struct disk *d, bool deep)
+static enum locate_result tool_finds(struct disk *d, bool deep)
 {
 	assert_int_equal(disk_open(d, path, O_RDONLY), 0);
 	assert_int_equal(disk_locate(d, deep), 0);
@@ -216,7 +216,7 @@ static void a_device_that_grew(void **state)
 }
 
 /* Formatted anew on the grown device, by whoever did not see the first one, and grown again. */
-static void the_last_of_two(void **state)
+static void finds_last_of_two_areas(void **state)
 {
 	struct rf_super old, new;
 	struct disk d;
@@ -233,7 +233,7 @@ static void the_last_of_two(void **state)
 	assert_int_equal(daemon_finds(NULL, text), new.area_offset_bytes);
 }
 
-static void nothing_there(void **state)
+static void no_area_on_device(void **state)
 {
 	struct disk d;
 	char text[200];
@@ -245,7 +245,7 @@ static void nothing_there(void **state)
 }
 
 /* Of an odd size, with nothing in front that would know it; but this host has used it. */
-static void remembered(void **state)
+static void finds_saved_offset(void **state)
 {
 	char file[] = "/tmp/rf-places.XXXXXX", text[200];
 	const uint64_t was = 77777 * MIB + 12288;
@@ -274,7 +274,7 @@ static void remembered(void **state)
 }
 
 /* Each multiple of 1 MiB once, below the end. */
-static void every_end(void **state)
+static void tries_former_device_ends(void **state)
 {
 	struct rf_former_end e = {.size_bytes = 300 * MIB + 512};
 	uint64_t sum = 0;
@@ -291,9 +291,9 @@ static void every_end(void **state)
 
 /* ---- a bad sector ---- */
 
-static void a_bad_sector_is_no_end(void **state)
+static void search_continues_after_bad_sector(void **state)
 {
-	void *buf = disk_buffer(4096);
+	void *buf = disk_alloc_buffer(4096);
 	struct disk d;
 	int rc;
 
@@ -302,9 +302,9 @@ static void a_bad_sector_is_no_end(void **state)
 	bad_at = 4096;
 	assert_int_equal(disk_open(&d, path, O_RDONLY), 0);
 	rc = disk_read(&d, buf, 512, 4096);
-	assert_non_null(strstr(disk_error(rc), "bad sector"));
+	assert_non_null(strstr(disk_strerror(rc), "bad sector"));
 	rc = disk_read(&d, buf, 512, 8 * MIB);
-	assert_non_null(strstr(disk_error(rc), "beyond the end"));
+	assert_non_null(strstr(disk_strerror(rc), "beyond the end"));
 	disk_close(&d);
 	free(buf);
 }
@@ -346,7 +346,7 @@ static void nothing_but_a_bad_sector(void **state)
 
 /* ---- one of the two superblocks is lost ---- */
 
-static void assert_all_find(const struct rf_super *s, enum found expected)
+static void assert_all_find(const struct rf_super *s, enum locate_result expected)
 {
 	struct disk d;
 	char text[200];
@@ -680,7 +680,7 @@ static void another_device_is_accepted(void **state)
 	struct disk_set set = {.count = 1};
 	struct disk *d = &set.disk[0];
 	struct rf_volume_desc desc = {.seq = 1, .name = "v", .device_id = "naa.600a"};
-	uint8_t *raw = disk_buffer(4096);
+	uint8_t *raw = disk_alloc_buffer(4096);
 	struct rf_super s;
 
 	(void)state;
@@ -694,15 +694,15 @@ static void another_device_is_accepted(void **state)
 	assert_int_equal(disk_locate(d, false), 0);
 	set.super = d->super;
 	strcpy(d->device_id, "mpath-3600b");
-	assert_int_equal(identity_accept(&set, true), 0);
+	assert_int_equal(repair_accept_identity(&set, true), 0);
 	assert_int_equal(disk_locate(d, false), 0);
 	assert_string_equal(d->super.device_id, "naa.600a");
-	assert_int_equal(identity_accept(&set, false), 0);
+	assert_int_equal(repair_accept_identity(&set, false), 0);
 	assert_int_equal(disk_locate(d, false), 0);
 	assert_int_equal(d->found, FOUND_GOOD);
 	assert_string_equal(d->super.device_id, "mpath-3600b");
 	assert_int_equal(d->super.seq, s.seq);
-	assert_int_equal(disk_read(d, raw, 4096, rf_geo_copy(&s)), 0);
+	assert_int_equal(disk_read(d, raw, 4096, rf_geo_backup_super(&s)), 0);
 	assert_int_equal(rf_super_decode(raw, &s), RF_RECORD_OK);
 	assert_string_equal(s.device_id, "mpath-3600b");
 	assert_int_equal(disk_read(d, raw, 4096, rf_geo_volume(&s, 0)), 0);
@@ -730,11 +730,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_device_that_grew, fresh),
-		cmocka_unit_test_setup(the_last_of_two, fresh),
-		cmocka_unit_test_setup(nothing_there, fresh),
-		cmocka_unit_test(remembered),
-		cmocka_unit_test(every_end),
-		cmocka_unit_test_setup(a_bad_sector_is_no_end, fresh),
+		cmocka_unit_test_setup(finds_last_of_two_areas, fresh),
+		cmocka_unit_test_setup(no_area_on_device, fresh),
+		cmocka_unit_test(finds_saved_offset),
+		cmocka_unit_test(tries_former_device_ends),
+		cmocka_unit_test_setup(search_continues_after_bad_sector, fresh),
 		cmocka_unit_test_setup(a_superblock_in_a_bad_sector, fresh),
 		cmocka_unit_test_setup(nothing_but_a_bad_sector, fresh),
 		cmocka_unit_test_setup(either_superblock_is_enough, fresh),

@@ -59,7 +59,7 @@ static void complete(size_t at_most)
 
 	assert_true(n > 0);
 	pending.len = 0;
-	rf_log_written(write(pending.fd, pending.data, n));
+	rf_log_complete_write(write(pending.fd, pending.data, n));
 }
 
 static int open_log(void **state)
@@ -76,7 +76,7 @@ static int open_log(void **state)
 static int close_log(void **state)
 {
 	(void)state;
-	rf_log_async(NULL, NULL);
+	rf_log_set_async_writer(NULL, NULL);
 	rf_log_open("", RF_LOG_INFO);
 	unlink(path);
 	return rmdir(dir);
@@ -89,11 +89,11 @@ static void writes_directly_before_the_loop(void **state)
 	rf_log(RF_LOG_DEBUG, "hidden");
 	assert_non_null(strstr(logged(), "Z info one a=1\n"));
 	assert_null(strstr(content, "hidden"));
-	assert_true(rf_log_wants(RF_LOG_INFO));
-	assert_false(rf_log_wants(RF_LOG_DEBUG));
+	assert_true(rf_log_is_enabled(RF_LOG_INFO));
+	assert_false(rf_log_is_enabled(RF_LOG_DEBUG));
 }
 
-static void one_line_stays_one(void **state)
+static void message_stays_on_one_line(void **state)
 {
 	char longer[2 * RF_LOG_LINE_BYTES];
 
@@ -110,7 +110,7 @@ static void one_line_stays_one(void **state)
 static void goes_through_the_loop(void **state)
 {
 	(void)state;
-	rf_log_async(start, NULL);
+	rf_log_set_async_writer(start, NULL);
 	rf_log(RF_LOG_INFO, "first");
 	rf_log(RF_LOG_INFO, "second");
 	assert_int_equal(pending.started, 1); /* one write at a time */
@@ -133,16 +133,16 @@ static unsigned lines(const char *s)
 	return n;
 }
 
-static void says_what_it_lost(void **state)
+static void reports_lost_lines(void **state)
 {
-	uint64_t before = rf_log_lost(), lost;
+	uint64_t before = rf_log_lost_lines(), lost;
 	char text[64];
 
 	(void)state;
-	rf_log_async(start, NULL);
+	rf_log_set_async_writer(start, NULL);
 	for (int i = 0; i < 5000; i++)
 		rf_log(RF_LOG_INFO, "line number %d of many", i);
-	lost = rf_log_lost() - before;
+	lost = rf_log_lost_lines() - before;
 	assert_true(lost > 0 && lost < 5000);
 	while (pending.len)
 		complete(7777);
@@ -155,14 +155,14 @@ static void says_what_it_lost(void **state)
 
 static void a_failed_write_is_counted(void **state)
 {
-	uint64_t before = rf_log_lost();
+	uint64_t before = rf_log_lost_lines();
 
 	(void)state;
-	rf_log_async(start, NULL);
+	rf_log_set_async_writer(start, NULL);
 	rf_log(RF_LOG_INFO, "gone");
 	pending.len = 0;
-	rf_log_written(-ENOSPC);
-	assert_int_equal(rf_log_lost() - before, 1);
+	rf_log_complete_write(-ENOSPC);
+	assert_int_equal(rf_log_lost_lines() - before, 1);
 	while (pending.len)
 		complete(SIZE_MAX);
 	rf_log(RF_LOG_INFO, "again");
@@ -180,7 +180,7 @@ static unsigned fail_all_writes(int error)
 
 	for (; pending.len && writes < 100; writes++) {
 		pending.len = 0;
-		rf_log_written(-error);
+		rf_log_complete_write(-error);
 	}
 	return writes;
 }
@@ -188,16 +188,16 @@ static unsigned fail_all_writes(int error)
 static void a_failing_log_is_written_once_per_line(void **state)
 {
 	static const int errors[] = {ENOSPC, EIO, EPIPE, EFBIG, EBADF, EDQUOT, EAGAIN};
-	uint64_t before = rf_log_lost();
+	uint64_t before = rf_log_lost_lines();
 
 	(void)state;
-	rf_log_async(start, NULL);
+	rf_log_set_async_writer(start, NULL);
 	for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
 		rf_log(RF_LOG_INFO, "error=%d", errors[i]);
 		assert_int_equal(fail_all_writes(errors[i]), 1);
-		assert_true(rf_log_idle());
+		assert_true(rf_log_is_idle());
 	}
-	assert_int_equal(rf_log_lost() - before, 6); /* EAGAIN keeps its line */
+	assert_int_equal(rf_log_lost_lines() - before, 6); /* EAGAIN keeps its line */
 
 	/* The notice itself fails. The next notice must still have the full count. */
 	rf_log(RF_LOG_INFO, "first");
@@ -207,29 +207,29 @@ static void a_failing_log_is_written_once_per_line(void **state)
 	while (pending.len)
 		complete(SIZE_MAX);
 	assert_non_null(strstr(logged(), "log: 6 lines lost"));
-	assert_int_equal(rf_log_lost() - before, 6);
+	assert_int_equal(rf_log_lost_lines() - before, 6);
 }
 
 static void a_larger_ring_loses_nothing(void **state)
 {
-	uint64_t before = rf_log_lost();
+	uint64_t before = rf_log_lost_lines();
 
 	(void)state;
-	rf_log_room(RF_LOG_RING_BYTES + 1);
-	rf_log_async(start, NULL);
+	rf_log_grow_ring(RF_LOG_RING_BYTES + 1);
+	rf_log_set_async_writer(start, NULL);
 	for (int i = 0; i < 2000; i++)
 		rf_log(RF_LOG_INFO, "line number %d of many", i);
-	rf_log_async(NULL, NULL);
-	assert_int_equal(rf_log_lost(), before);
+	rf_log_set_async_writer(NULL, NULL);
+	assert_int_equal(rf_log_lost_lines(), before);
 	assert_int_equal(lines(logged()), 2000);
 }
 
-static void nothing_is_lost_at_the_end(void **state)
+static void leaving_async_mode_flushes(void **state)
 {
 	(void)state;
-	rf_log_async(start, NULL);
+	rf_log_set_async_writer(start, NULL);
 	rf_log(RF_LOG_INFO, "last words");
-	rf_log_async(NULL, NULL);
+	rf_log_set_async_writer(NULL, NULL);
 	assert_non_null(strstr(logged(), "last words"));
 }
 
@@ -252,7 +252,7 @@ static void be_a_service(void)
 	snprintf(text, sizeof(text), "%llu:%llu", (unsigned long long)st.st_dev,
 		 (unsigned long long)st.st_ino);
 	setenv("JOURNAL_STREAM", text, 1);
-	rf_log_journal(journal.path);
+	rf_log_set_journal_socket(journal.path);
 	assert_int_equal(rf_log_open("", RF_LOG_INFO), 0);
 }
 
@@ -273,7 +273,7 @@ static int begin_journal(void **state)
 static int end_journal(void **state)
 {
 	unsetenv("JOURNAL_STREAM");
-	rf_log_journal(RF_JOURNAL_SOCKET);
+	rf_log_set_journal_socket(RF_JOURNAL_SOCKET);
 	dup2(journal.stderr_fd, STDERR_FILENO);
 	close(journal.stderr_fd);
 	if (journal.fd >= 0)
@@ -292,7 +292,7 @@ static const char *entry(void)
 
 static void the_journal_takes_fields(void **state)
 {
-	struct rf_decision d = {RF_SAY_SUSPECT, 0, 2, 7, 300 * MS, 0};
+	struct rf_decision d = {RF_DECISION_SUSPECT, 0, 2, 7, 300 * MS, 0};
 	char want[1024];
 
 	(void)state;
@@ -302,7 +302,7 @@ static void the_journal_takes_fields(void **state)
 		 "PRIORITY=6\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\n"
 		 "RINGFENCE_EVENT=excluded\nRINGFENCE_VOLUME=vol0\nRINGFENCE_NODE=2\n"
 		 "RINGFENCE_EPOCH=7\nRINGFENCE_WAYS=aborted\nRINGFENCE_TOOK_MS=8.204\n",
-		 program_invocation_short_name, rf_journal_id("excluded", 8));
+		 program_invocation_short_name, rf_journal_message_id("excluded", 8));
 	assert_string_equal(entry(), want);
 	rf_log_decision(&d, "vol0", NULL, NULL, NULL, 0); /* the sentence is no field */
 	assert_non_null(strstr(entry(), "RINGFENCE_SILENT_MS=300\n"));
@@ -314,7 +314,7 @@ static void the_journal_takes_fields(void **state)
 }
 
 /* What others wrote into a line makes neither fields nor entries. */
-static void only_its_own_fields(void **state)
+static void journal_gets_only_own_fields(void **state)
 {
 	(void)state;
 	rf_log(RF_LOG_INFO, "hook promote vol0: epoch=9\nMESSAGE_ID=1\n\nx");
@@ -334,7 +334,7 @@ static void entries_go_through_the_loop(void **state)
 	char text[64];
 
 	(void)state;
-	rf_log_async(start, NULL);
+	rf_log_set_async_writer(start, NULL);
 	for (int i = 0; i < 2000; i++) {
 		rf_log(RF_LOG_INFO, "line number=%d and some more of it to fill the ring", i);
 		if (i % 10)
@@ -345,7 +345,7 @@ static void entries_go_through_the_loop(void **state)
 			assert_int_equal(strncmp(entry(), text, strlen(text)), 0);
 		}
 	}
-	rf_log_async(NULL, NULL);
+	rf_log_set_async_writer(NULL, NULL);
 	entry(); /* nine are left */
 	for (int k = 1991; k < 2000; k++) {
 		snprintf(text, sizeof(text), "MESSAGE=line number=%d and", k);
@@ -359,15 +359,15 @@ static void entries_go_through_the_loop(void **state)
 static void lines_when_there_is_no_journal(void **state)
 {
 	(void)state;
-	rf_log_async(start, NULL);
+	rf_log_set_async_writer(start, NULL);
 	close(journal.fd);
 	journal.fd = -1;
 	rf_log(RF_LOG_ERR, "x=1");
 	pending.len = 0;
-	rf_log_written(-ECONNREFUSED);
+	rf_log_complete_write(-ECONNREFUSED);
 	while (pending.len)
 		complete(SIZE_MAX);
-	rf_log_async(NULL, NULL);
+	rf_log_set_async_writer(NULL, NULL);
 	assert_string_equal(logged(), "<3>x=1\n");
 	assert_int_equal(rf_log_open("", RF_LOG_INFO), 0);
 	rf_log(RF_LOG_WARNING, "y=1");
@@ -397,7 +397,7 @@ static void leaves_the_journal_for_a_file(void **state)
 
 	(void)state;
 	snprintf(second, sizeof(second), "%s/second", dir);
-	fd = rf_log_file(second);
+	fd = rf_log_open_file(second);
 	rf_log_redirect(fd, RF_LOG_INFO);
 	rf_log(RF_LOG_INFO, "in the file");
 	rf_log_redirect(-1, RF_LOG_INFO);
@@ -419,28 +419,28 @@ static void decisions_are_lines(void **state)
 		struct rf_decision d;
 		const char *volume, *text;
 	} table[] = {
-		{{RF_SAY_EXCLUDED, 0, 2, 7, RF_WAY_CLOSED | RF_WAY_EXPIRED, 12 * MS},
+		{{RF_DECISION_EXCLUDED, 0, 2, 7, RF_WAY_CLOSED | RF_WAY_EXPIRED, 12 * MS},
 		 "vol0",
 		 "excluded volume=vol0 node=2 epoch=7 ways=closed+expired took_ms=12"},
-		{{RF_SAY_EXCLUDED, 3, 2, 7, 0, 12345678},
+		{{RF_DECISION_EXCLUDED, 3, 2, 7, 0, 12345678},
 		 NULL,
 		 "excluded volume=3 node=2 epoch=7 ways=none took_ms=12.345"},
-		{{RF_SAY_JOINED, RF_NO_VOLUME, 0, 0, 4, 0xabc},
+		{{RF_DECISION_JOINED, RF_NO_VOLUME, 0, 0, 4, 0xabc},
 		 NULL,
 		 "joined generation=4 incarnation=0000000000000abc"},
-		{{RF_SAY_LOSING, 0, 1, 9, RF_CAUSE_RESIGNED, 0},
+		{{RF_DECISION_LOSING, 0, 1, 9, RF_CAUSE_RESIGNED, 0},
 		 "v",
 		 "losing volume=v node=1 epoch=9 cause=resigned"},
-		{{RF_SAY_NO_LEADER, 0, 0, 9, 99, 0},
+		{{RF_DECISION_NO_LEADER, 0, 0, 9, 99, 0},
 		 "v",
 		 "no-leader volume=v epoch=9 cause=unknown"},
-		{{RF_SAY_MARGIN, 0, 1, 9, (uint64_t)-3 * MS, 1000 * MS},
+		{{RF_DECISION_MARGIN, 0, 1, 9, (uint64_t)-3 * MS, 1000 * MS},
 		 "v",
 		 "margin volume=v node=1 epoch=9 left_ms=-3 lease_ms=1000"},
-		{{RF_SAY_RECONCILE_FAILED, 0, 1, 9, (uint64_t)-62, 0},
+		{{RF_DECISION_RECONCILE_FAILED, 0, 1, 9, (uint64_t)-62, 0},
 		 "v",
 		 "reconcile-failed volume=v node=1 epoch=9 status=-62"},
-		{{RF_SAY_COUNT, 0, 0, 0, 0, 0}, NULL, NULL},
+		{{RF_DECISION_COUNT, 0, 0, 0, 0, 0}, NULL, NULL},
 	};
 	char out[RF_DECISION_BYTES], name[RF_NAME_BYTES];
 
@@ -453,41 +453,41 @@ static void decisions_are_lines(void **state)
 	assert_string_equal(out, "exclude");
 	memset(name, 'n', sizeof(name) - 1);
 	name[sizeof(name) - 1] = 0;
-	for (uint32_t code = 0; code <= RF_SAY_COUNT; code++) {
+	for (uint32_t code = 0; code <= RF_DECISION_COUNT; code++) {
 		struct rf_decision d = {code, 1, UINT32_MAX, UINT64_MAX, UINT64_MAX, INT64_MAX};
 
 		assert_true(rf_decision_format(out, sizeof(out), &d, name) < sizeof(out) - 1);
 		assert_non_null(strchr("diwe", rf_decision_level(code)));
-		assert_true(*rf_decision_words(code));
+		assert_true(*rf_decision_description(code));
 	}
 }
 
-static void a_warning_says_what_to_do(void **state)
+static void warning_includes_advice(void **state)
 {
-	struct rf_decision d = {RF_SAY_UNREADABLE, 0, 2, 7, 0, 5};
+	struct rf_decision d = {RF_DECISION_UNREADABLE, 0, 2, 7, 0, 5};
 	char text[200];
 
 	(void)state;
-	assert_true(rf_decision_of_disk(d.code));
+	assert_true(rf_decision_has_disk(d.code));
 	rf_log_decision(&d, "vol0", " device=/dev/q", NULL, text, sizeof(text));
 	assert_string_equal(text, "unreadable volume=vol0 node=2 epoch=7 disk=0 record=5 "
 				  "device=/dev/q");
 	assert_non_null(strstr(logged(),
 			       "error unreadable volume=vol0 node=2 epoch=7 disk=0 "
 			       "record=5 device=/dev/q msg=\"a record cannot be read"));
-	d = (struct rf_decision){RF_SAY_LEFT, RF_NO_VOLUME, 2, 0, 3, 0};
-	assert_false(rf_decision_of_disk(d.code));
+	d = (struct rf_decision){RF_DECISION_LEFT, RF_NO_VOLUME, 2, 0, 3, 0};
+	assert_false(rf_decision_has_disk(d.code));
 	rf_log_decision(&d, NULL, NULL, NULL, text, sizeof(text));
 	assert_string_equal(text, "left node=2 generation=3");
 }
 
 /* A month without a majority: two lines, three times a second. */
-static void campaigns_without_end_are_two_lines(void **state)
+static void repeated_campaigns_log_two_lines(void **state)
 {
-	const struct rf_decision begins = {RF_SAY_CAMPAIGN, 0, 1, 7, 0, 0};
-	const struct rf_decision ends = {RF_SAY_CAMPAIGN_OVER, 0, 1, 7, 1, 2};
-	const struct rf_decision news = {RF_SAY_LEARNED, 0, 2, 8, 2, 99};
-	struct rf_repeats r = {{0}};
+	const struct rf_decision begins = {RF_DECISION_CAMPAIGN, 0, 1, 7, 0, 0};
+	const struct rf_decision ends = {RF_DECISION_CAMPAIGN_OVER, 0, 1, 7, 1, 2};
+	const struct rf_decision news = {RF_DECISION_LEARNED, 0, 2, 8, 2, 99};
+	struct rf_repeat_filter r = {{0}};
 	uint32_t rounds;
 	char *at;
 
@@ -503,15 +503,16 @@ static void campaigns_without_end_are_two_lines(void **state)
 	assert_null(strstr(at, "rounds="));
 	rf_log_decision(&news, "vol0", NULL, &r, NULL, 0);
 	assert_non_null(strstr(logged(), " info campaigns volume=vol0 rounds=3000"));
-	assert_false(rf_repeats(&r, &begins, &rounds)); /* something else happened: anew */
-	r.times[0] = UINT32_MAX;
-	assert_true(rf_repeats(&r, &begins, &rounds));
-	assert_int_equal(r.times[0], UINT32_MAX);
+	assert_false(rf_decision_is_repeat(&r, &begins,
+					   &rounds)); /* something else happened: anew */
+	r.count[0] = UINT32_MAX;
+	assert_true(rf_decision_is_repeat(&r, &begins, &rounds));
+	assert_int_equal(r.count[0], UINT32_MAX);
 }
 
 /* ---- notify ---- */
 
-static void tells_the_service_manager(void **state)
+static void notifies_service_manager(void **state)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_DGRAM, 0);
@@ -524,22 +525,22 @@ static void tells_the_service_manager(void **state)
 	(void)state;
 	snprintf(to.sun_path, sizeof(to.sun_path), "%s/n", dir);
 	assert_int_equal(bind(fd, (struct sockaddr *)&to, sizeof(to)), 0);
-	rf_notify_ready(); /* without a socket: nothing */
-	assert_int_equal(rf_notify_watchdog_ns(), 0);
+	rf_sd_notify_ready(); /* without a socket: nothing */
+	assert_int_equal(rf_sd_notify_watchdog_ns(), 0);
 	setenv("NOTIFY_SOCKET", "relative", 1);
-	assert_int_equal(rf_notify_open(), -EINVAL);
+	assert_int_equal(rf_sd_notify_open(), -EINVAL);
 	setenv("NOTIFY_SOCKET", to.sun_path, 1);
 	setenv("WATCHDOG_USEC", "3000000", 1);
 	unsetenv("WATCHDOG_PID");
-	assert_int_equal(rf_notify_open(), 0);
+	assert_int_equal(rf_sd_notify_open(), 0);
 	assert_null(getenv("NOTIFY_SOCKET"));
-	assert_int_equal(rf_notify_watchdog_ns(), 1500 * MS);
-	rf_notify_ready();
-	rf_notify_status("a\nb");
-	rf_notify_status("a b"); /* nothing new */
-	rf_notify_extend(5);
-	rf_notify_watchdog();
-	rf_notify_stopping();
+	assert_int_equal(rf_sd_notify_watchdog_ns(), 1500 * MS);
+	rf_sd_notify_ready();
+	rf_sd_notify_status("a\nb");
+	rf_sd_notify_status("a b"); /* nothing new */
+	rf_sd_notify_extend_timeout(5);
+	rf_sd_notify_watchdog();
+	rf_sd_notify_stopping();
 	for (size_t i = 0; i < 5; i++) {
 		n = recv(fd, got, sizeof(got) - 1, MSG_DONTWAIT);
 		assert_true(n > 0);
@@ -547,24 +548,24 @@ static void tells_the_service_manager(void **state)
 		assert_string_equal(got, expect[i]);
 	}
 	for (int i = 0; i < 10000; i++) /* nobody reads: nobody waits */
-		rf_notify_watchdog();
-	rf_notify_close();
+		rf_sd_notify_watchdog();
+	rf_sd_notify_close();
 	close(fd);
 	unlink(to.sun_path);
 }
 
 /* Another file while a write to the old one is under way; then stderr. */
-static void goes_to_another_file(void **state)
+static void switches_to_another_file(void **state)
 {
 	char second[80], old[512];
 	int fd;
 
 	(void)state;
 	snprintf(second, sizeof(second), "%s/second", dir);
-	rf_log_async(start, NULL);
+	rf_log_set_async_writer(start, NULL);
 	rf_log(RF_LOG_INFO, "one");
 	assert_int_equal(pending.started, 1);
-	fd = rf_log_file(second);
+	fd = rf_log_open_file(second);
 	assert_true(fd >= 0);
 	rf_log_redirect(fd, RF_LOG_DEBUG);
 	complete(SIZE_MAX); /* to the number that was given: it names the new file now */
@@ -580,7 +581,7 @@ static void goes_to_another_file(void **state)
 	rf_log(RF_LOG_ERR, "on stderr");
 	complete(SIZE_MAX);
 	assert_string_equal(logged(), old);
-	assert_int_equal(rf_log_file("/no/such/place"), -ENOENT);
+	assert_int_equal(rf_log_open_file("/no/such/place"), -ENOENT);
 }
 
 int main(void)
@@ -589,23 +590,23 @@ int main(void)
 #define AS_SERVICE(test) cmocka_unit_test_setup_teardown(test, begin_journal, end_journal)
 	const struct CMUnitTest tests[] = {
 		WITH_LOG(writes_directly_before_the_loop),
-		WITH_LOG(one_line_stays_one),
+		WITH_LOG(message_stays_on_one_line),
 		WITH_LOG(goes_through_the_loop),
-		WITH_LOG(says_what_it_lost),
+		WITH_LOG(reports_lost_lines),
 		WITH_LOG(a_failed_write_is_counted),
 		WITH_LOG(a_failing_log_is_written_once_per_line),
-		WITH_LOG(nothing_is_lost_at_the_end),
-		WITH_LOG(goes_to_another_file),
+		WITH_LOG(leaving_async_mode_flushes),
+		WITH_LOG(switches_to_another_file),
 		AS_SERVICE(the_journal_takes_fields),
-		AS_SERVICE(only_its_own_fields),
+		AS_SERVICE(journal_gets_only_own_fields),
 		AS_SERVICE(entries_go_through_the_loop),
 		AS_SERVICE(lines_when_there_is_no_journal),
 		AS_SERVICE(a_journal_that_hangs),
 		AS_SERVICE(leaves_the_journal_for_a_file),
 		cmocka_unit_test(decisions_are_lines),
-		WITH_LOG(a_warning_says_what_to_do),
-		WITH_LOG(campaigns_without_end_are_two_lines),
-		WITH_LOG(tells_the_service_manager),
+		WITH_LOG(warning_includes_advice),
+		WITH_LOG(repeated_campaigns_log_two_lines),
+		WITH_LOG(notifies_service_manager),
 		WITH_LOG(a_larger_ring_loses_nothing), /* last: it stays so large */
 	};
 

@@ -38,10 +38,10 @@ static void timers_fire_in_order(void **state)
 	(void)state;
 	for (int i = 0; i < 3; i++)
 		s.timer[i] = (struct rf_timer){.fire = note, .owner = &s};
-	rf_loop_timer(s.loop, &s.timer[0], now + 30 * MS);
-	rf_loop_timer(s.loop, &s.timer[1], now + 500 * MS);
-	rf_loop_timer(s.loop, &s.timer[2], now + 20 * MS);
-	rf_loop_timer(s.loop, &s.timer[1], now + 10 * MS); /* moved */
+	rf_loop_set_timer(s.loop, &s.timer[0], now + 30 * MS);
+	rf_loop_set_timer(s.loop, &s.timer[1], now + 500 * MS);
+	rf_loop_set_timer(s.loop, &s.timer[2], now + 20 * MS);
+	rf_loop_set_timer(s.loop, &s.timer[1], now + 10 * MS); /* moved */
 	assert_true(io_run(s.loop, three, &s, LIMIT_NS));
 	assert_int_equal(s.order[0], 1);
 	assert_int_equal(s.order[1], 2);
@@ -58,8 +58,8 @@ static void a_disarmed_timer_stays_silent(void **state)
 
 	(void)state;
 	s.timer[0] = (struct rf_timer){.fire = note, .owner = &s};
-	rf_loop_timer(s.loop, &s.timer[0], now + 5 * MS);
-	rf_loop_timer(s.loop, &s.timer[0], 0);
+	rf_loop_set_timer(s.loop, &s.timer[0], now + 5 * MS);
+	rf_loop_set_timer(s.loop, &s.timer[0], 0);
 	assert_false(io_run(s.loop, three, &s, 30 * MS));
 	assert_int_equal(s.count, 0);
 	rf_loop_close(s.loop);
@@ -76,7 +76,7 @@ static void count_round(void *shots)
 	((struct shots *)shots)->rounds++;
 }
 
-static void a_timer_with_slack_waits_for_company(void **state)
+static void timer_with_slack_is_coalesced(void **state)
 {
 	struct shots s = {.loop = io_loop()};
 	uint64_t now = rf_loop_clock_ns();
@@ -84,14 +84,14 @@ static void a_timer_with_slack_waits_for_company(void **state)
 	(void)state;
 	s.timer[0] = (struct rf_timer){.fire = note, .owner = &s, .slack_ns = LIMIT_NS};
 	s.timer[1] = (struct rf_timer){.fire = stop, .owner = &s, .slack_ns = 20 * MS};
-	rf_loop_timer(s.loop, &s.timer[0], now + 10 * MS);
-	rf_loop_timer(s.loop, &s.timer[1], now + 20 * MS);
-	rf_loop_after_round(s.loop, count_round, &s);
+	rf_loop_set_timer(s.loop, &s.timer[0], now + 10 * MS);
+	rf_loop_set_timer(s.loop, &s.timer[1], now + 20 * MS);
+	rf_loop_set_after_round(s.loop, count_round, &s);
 	assert_int_equal(rf_loop_run(s.loop), 0);
 	assert_int_equal(s.count, 2);
 	assert_in_range(s.at[0], now + 40 * MS, now + LIMIT_NS);
 	assert_true(s.rounds > 0);
-	assert_int_equal(rf_loop_delay_us(s.loop), 0); /* nobody was late */
+	assert_int_equal(rf_loop_max_delay_us(s.loop), 0); /* nobody was late */
 	rf_loop_close(s.loop);
 }
 
@@ -101,7 +101,7 @@ static void arm_past(struct rf_timer *t, uint64_t now_ns)
 
 	(void)now_ns;
 	s->rounds++;
-	rf_loop_timer(s->loop, t, 1);
+	rf_loop_set_timer(s->loop, t, 1);
 }
 
 static bool some_rounds(void *arg)
@@ -110,15 +110,15 @@ static bool some_rounds(void *arg)
 }
 
 /* A core may wish for a time in the past at every step. */
-static void a_timer_in_the_past_starves_nobody(void **state)
+static void past_timer_does_not_starve_io(void **state)
 {
 	struct shots s = {.loop = io_loop()};
 
 	(void)state;
 	s.timer[0] = (struct rf_timer){.fire = arm_past, .owner = &s};
-	rf_loop_timer(s.loop, &s.timer[0], 1);
+	rf_loop_set_timer(s.loop, &s.timer[0], 1);
 	assert_true(io_run(s.loop, some_rounds, &s, LIMIT_NS));
-	assert_true(rf_loop_delay_us(s.loop) < 5000000);
+	assert_true(rf_loop_max_delay_us(s.loop) < 5000000);
 	rf_loop_close(s.loop);
 }
 
@@ -192,7 +192,7 @@ static bool five_bytes(void *arg)
 	return ((struct reader *)arg)->bytes == 5;
 }
 
-static void what_is_left_is_told_again(void **state)
+static void unread_data_is_reported_again(void **state)
 {
 	struct reader r = {.loop = io_loop()};
 	int p[2];
@@ -307,7 +307,7 @@ static void full_pipe(int fd[2])
 }
 
 /* Not the one that is asked for in the same breath, and however many hang. */
-static void files_that_hang_hold_up_no_other(void **state)
+static void hung_files_do_not_block_others(void **state)
 {
 	static struct rf_op op[HUNG_FILES][HUNG_WRITES], other;
 	struct rf_loop *l = io_loop();
@@ -333,7 +333,7 @@ static void files_that_hang_hold_up_no_other(void **state)
 	close(good);
 }
 
-static void the_last_one_is_waited_for(void **state)
+static void waits_for_last_operation(void **state)
 {
 	struct rf_loop *l = io_loop();
 	struct rf_op last, other;
@@ -344,10 +344,10 @@ static void the_last_one_is_waited_for(void **state)
 	full_pipe(hangs);
 	write_counted(l, &other, null, &others);
 	write_counted(l, &last, hangs[1], &left);
-	assert_false(rf_loop_finish(l, &last, rf_loop_clock_ns() + 20 * MS));
+	assert_false(rf_loop_wait_for_op(l, &last, rf_loop_clock_ns() + 20 * MS));
 	assert_int_equal(left, 1);
 	assert_int_equal(read(hangs[0], room, sizeof(room)), sizeof(room));
-	assert_true(rf_loop_finish(l, &last, rf_loop_clock_ns() + LIMIT_NS));
+	assert_true(rf_loop_wait_for_op(l, &last, rf_loop_clock_ns() + LIMIT_NS));
 	assert_int_equal(left, 0);
 	assert_int_equal(others, 1);
 	rf_loop_close(l);
@@ -359,16 +359,16 @@ static void the_last_one_is_waited_for(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_timer_with_slack_waits_for_company), /* before a closed ring
+		cmocka_unit_test(timer_with_slack_is_coalesced), /* before a closed ring
 									   wakes it */
 		cmocka_unit_test(timers_fire_in_order),
 		cmocka_unit_test(a_disarmed_timer_stays_silent),
-		cmocka_unit_test(a_timer_in_the_past_starves_nobody),
+		cmocka_unit_test(past_timer_does_not_starve_io),
 		cmocka_unit_test(a_full_queue_drops_nothing),
-		cmocka_unit_test(what_is_left_is_told_again),
+		cmocka_unit_test(unread_data_is_reported_again),
 		cmocka_unit_test(receiving_never_ends),
-		cmocka_unit_test(files_that_hang_hold_up_no_other),
-		cmocka_unit_test(the_last_one_is_waited_for),
+		cmocka_unit_test(hung_files_do_not_block_others),
+		cmocka_unit_test(waits_for_last_operation),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

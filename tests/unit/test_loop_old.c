@@ -56,7 +56,7 @@ static void refused_with(int rc, const char *words)
 	rf_loop_close(l);
 }
 
-static void a_refusal_is_said_and_threads_do_it(void **state)
+static void falls_back_to_threads(void **state)
 {
 	(void)state;
 	refused_with(-ENOSYS, "this kernel has no io_uring");
@@ -101,17 +101,17 @@ static void a_seccomp_filter_is_named_not_the_sysctl(void **state)
 
 static void each_value_of_the_sysctl_has_its_advice(void **state)
 {
-	struct rf_ring_host host = {.disabled = 2, .filtered = true};
+	struct rf_uring_policy host = {.disabled = 2, .has_seccomp_filter = true};
 	char err[512];
 
 	(void)state;
-	assert_int_equal(rf_ring_refused(-EPERM, &host, err, sizeof(err)), -EPERM);
+	assert_int_equal(rf_uring_explain_error(-EPERM, &host, err, sizeof(err)), -EPERM);
 	assert_non_null(strstr(err, "`sysctl kernel.io_uring_disabled=0`"));
 	host.disabled = 1;
-	rf_ring_refused(-EPERM, &host, err, sizeof(err));
+	rf_uring_explain_error(-EPERM, &host, err, sizeof(err));
 	assert_non_null(strstr(err, "kernel.io_uring_group"));
-	host = (struct rf_ring_host){.disabled = 0};
-	rf_ring_refused(-EPERM, &host, err, sizeof(err));
+	host = (struct rf_uring_policy){.disabled = 0};
+	rf_uring_explain_error(-EPERM, &host, err, sizeof(err));
 	assert_non_null(strstr(err, "security module"));
 }
 
@@ -132,7 +132,7 @@ static bool all(void *arg)
 	return ((struct heard *)arg)->count == 41;
 }
 
-static void receiving_goes_on_one_by_one(void **state)
+static void receives_without_multishot(void **state)
 {
 	struct sockaddr_in a = {.sin_family = AF_INET,
 				.sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -162,10 +162,10 @@ static void receiving_goes_on_one_by_one(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_refusal_is_said_and_threads_do_it),
+		cmocka_unit_test(falls_back_to_threads),
 		cmocka_unit_test(a_seccomp_filter_is_named_not_the_sysctl),
 		cmocka_unit_test(each_value_of_the_sysctl_has_its_advice),
-		cmocka_unit_test(receiving_goes_on_one_by_one),
+		cmocka_unit_test(receives_without_multishot),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -16,7 +16,7 @@
 #include "ringfence/error.h"
 #include "tools/common/tool.h"
 
-static void m_is_in_our_words(void **state)
+static void percent_m_uses_own_error_text(void **state)
 {
 	FILE *to = stderr;
 	size_t bytes;
@@ -49,7 +49,7 @@ static void no_text_has_a_percent_sign(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(m_is_in_our_words),
+		cmocka_unit_test(percent_m_uses_own_error_text),
 		cmocka_unit_test(no_text_has_a_percent_sign),
 	};
 

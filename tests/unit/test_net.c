@@ -94,7 +94,8 @@ static void add_peer(struct rf_net_config *c, const char *address, uint16_t port
 
 static void open_net(struct heard *h, const struct rf_net_config *c)
 {
-	struct rf_net_ops ops = {.owner = h, .got = got, .said = said, .link = linked};
+	struct rf_net_ops ops = {
+		.owner = h, .on_datagram = got, .log = said, .on_link_change = linked};
 	char err[256] = "";
 
 	memset(h, 0, sizeof(*h));
@@ -141,7 +142,7 @@ static void multicast_of(int family)
 	close_net(&h);
 }
 
-static void a_group_of_ipv4_is_heard(void **state)
+static void receives_ipv4_multicast(void **state)
 {
 	(void)state;
 	multicast_of(AF_INET);
@@ -157,7 +158,7 @@ static bool sends_six(void *arg)
 	return false;
 }
 
-static void a_group_of_ipv6_is_heard(void **state)
+static void receives_ipv6_multicast(void **state)
 {
 	struct rf_net_config c = config_of(AF_INET6, "rfa");
 	struct heard h;
@@ -188,12 +189,12 @@ static bool failed_and_heard(void *arg)
 	struct heard *h = arg;
 	struct rf_net_counts n;
 
-	rf_net_counts(h->net, &n);
+	rf_net_get_counts(h->net, &n);
 	return n.failed >= 1 && h->count >= 1;
 }
 
 /* An unreachable peer costs nothing but a count and one line. */
-static void an_error_is_counted_and_said_once(void **state)
+static void error_is_counted_and_logged_once(void **state)
 {
 	struct rf_net_config c = config_of(AF_INET, NULL);
 	struct rf_net_counts n;
@@ -209,7 +210,7 @@ static void an_error_is_counted_and_said_once(void **state)
 		assert_true(arrives(&h, i));
 		assert_true(io_run(h.loop, failed_and_heard, &h, LIMIT_NS));
 	}
-	rf_net_counts(h.net, &n);
+	rf_net_get_counts(h.net, &n);
 	assert_int_equal(n.failed, 3);
 	assert_int_equal(n.sent, 3);
 	assert_int_equal(h.warnings, 1);
@@ -271,7 +272,7 @@ static void a_busy_port_is_refused(void **state)
 	struct rf_net_config c = config_of(AF_INET, "rfa");
 	/* not the port of the other tests: the kernel ends a ring in its own time */
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(PORT + 1)};
-	struct rf_net_ops ops = {.got = got, .said = said, .link = linked};
+	struct rf_net_ops ops = {.on_datagram = got, .log = said, .on_link_change = linked};
 	struct rf_loop *l = io_loop();
 	struct rf_net *n = NULL;
 	char err[256] = "";
@@ -287,10 +288,10 @@ static void a_busy_port_is_refused(void **state)
 }
 
 /* Two clusters on one host: both hear their groups, and one alone its peers. */
-static void unicast_is_not_taken_away(void **state)
+static void second_socket_does_not_steal_unicast(void **state)
 {
 	struct rf_net_config first = config_of(AF_INET, "rfa"), second = first;
-	struct rf_net_ops ops = {.got = got, .said = said, .link = linked};
+	struct rf_net_ops ops = {.on_datagram = got, .log = said, .on_link_change = linked};
 	struct rf_loop *l = io_loop();
 	struct rf_net *n = NULL;
 	char err[256] = "";
@@ -312,11 +313,11 @@ static void unicast_is_not_taken_away(void **state)
 	send_text(&b, "there");
 	assert_true(arrives(&b, 2));
 	assert_true(arrives(&a, 3));
-	rf_net_peers(b.net, first.peer, 1); /* by a reload */
+	rf_net_set_peers(b.net, first.peer, 1); /* by a reload */
 	assert_int_equal(b.warnings, 1);
 	assert_non_null(strstr(b.line, "another ringfenced on this host"));
 	close_net(&a);
-	rf_net_peers(b.net, first.peer, 1);
+	rf_net_set_peers(b.net, first.peer, 1);
 	assert_int_equal(b.warnings, 1);
 	close_net(&b);
 }
@@ -331,7 +332,7 @@ static void a_vote_for_each_volume_arrives(void **state)
 	open_net(&h, &c);
 	for (int i = 0; i < 256; i++)
 		send_text(&h, "hello");
-	rf_net_counts(h.net, &n);
+	rf_net_get_counts(h.net, &n);
 	assert_int_equal(n.dropped, 0);
 	assert_true(arrives(&h, 256));
 	close_net(&h);
@@ -340,14 +341,14 @@ static void a_vote_for_each_volume_arrives(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_group_of_ipv4_is_heard),
-		cmocka_unit_test(a_group_of_ipv6_is_heard),
+		cmocka_unit_test(receives_ipv4_multicast),
+		cmocka_unit_test(receives_ipv6_multicast),
 		cmocka_unit_test(peers_are_sent_to_as_well),
-		cmocka_unit_test(an_error_is_counted_and_said_once),
+		cmocka_unit_test(error_is_counted_and_logged_once),
 		cmocka_unit_test(an_interface_that_returns_is_joined_again),
 		cmocka_unit_test(other_interfaces_do_not_matter),
 		cmocka_unit_test(a_busy_port_is_refused),
-		cmocka_unit_test(unicast_is_not_taken_away),
+		cmocka_unit_test(second_socket_does_not_steal_unicast),
 		cmocka_unit_test(a_vote_for_each_volume_arrives),
 	};
 

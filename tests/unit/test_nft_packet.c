@@ -44,7 +44,7 @@ static bool drops(const char *rules)
 		*p = *p == '\'' ? '"' : *p;
 	o = json_tokener_parse(text);
 	assert_non_null(o);
-	dropped = nft_drops(o, &packet, chain, sizeof(chain));
+	dropped = nft_is_packet_dropped(o, &packet, chain, sizeof(chain));
 	json_object_put(o);
 	return dropped;
 }
@@ -56,7 +56,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static void test_plain(void **state)
+static void test_plain_rules(void **state)
 {
 	(void)state;
 	assert_false(drops(""));
@@ -108,7 +108,7 @@ static void test_conditions(void **state)
 }
 
 /* What cannot be judged is never called dropped. */
-static void test_unknown(void **state)
+static void test_unknown_expressions(void **state)
 {
 	(void)state;
 	assert_false(drops(BASE("in", "drop")
@@ -204,8 +204,9 @@ int main(void)
 {
 #define T(test) cmocka_unit_test_setup(test, setup)
 	const struct CMUnitTest tests[] = {
-		T(test_plain), T(test_conditions), T(test_unknown), T(test_firewalld),
-		T(test_ufw),   T(test_map),        T(test_query),
+		T(test_plain_rules), T(test_conditions), T(test_unknown_expressions),
+		T(test_firewalld),   T(test_ufw),        T(test_map),
+		T(test_query),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -52,7 +52,7 @@ static struct node_stopped begun(uint64_t seq, uint64_t at_ns)
 static enum node_stopped_method look(struct node_stopped *v, const struct rf_slot *s,
 				     uint64_t ms)
 {
-	return node_stopped_look(v, s, ms * MS, ms * MS);
+	return node_stopped_update(v, s, ms * MS, ms * MS);
 }
 
 /* (lease + hold)(1 + 1 %) + grace: a leader may renew late within the hold time */
@@ -66,34 +66,34 @@ static void expiry_covers_lease_hold_and_grace(void **state)
 	assert_true(node_stopped_expiry_ns(&t, 0) > rf_timing_expiry_ns(&t));
 }
 
-static void unmoved_for_long_enough(void **state)
+static void unchanged_slot_expires(void **state)
 {
 	struct node_stopped v = begun(10, 1000 * MS);
 	struct rf_slot s = slot(10);
 
 	(void)state;
-	assert_int_equal(look(&v, &s, 2714), VICTIM_WAITING);
+	assert_int_equal(look(&v, &s, 2714), STOP_UNVERIFIED);
 	/* begun before the time was up: may show an earlier state */
-	assert_int_equal(node_stopped_look(&v, &s, 2714 * MS, 9000 * MS), VICTIM_WAITING);
-	assert_int_equal(look(&v, &s, 2715), VICTIM_EXPIRED);
+	assert_int_equal(node_stopped_update(&v, &s, 2714 * MS, 9000 * MS), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &s, 2715), STOP_LEASE_EXPIRED);
 }
 
-static void every_move_begins_anew(void **state)
+static void slot_change_restarts_the_wait(void **state)
 {
 	struct node_stopped v = begun(10, 1000 * MS);
 	struct rf_slot s = slot(11);
 
 	(void)state;
 	/* counted from the end of the reading that showed it first */
-	assert_int_equal(node_stopped_look(&v, &s, 2000 * MS, 2500 * MS), VICTIM_WAITING);
-	assert_int_equal(look(&v, &s, 4214), VICTIM_WAITING);
-	assert_int_equal(look(&v, &s, 4215), VICTIM_EXPIRED);
+	assert_int_equal(node_stopped_update(&v, &s, 2000 * MS, 2500 * MS), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &s, 4214), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &s, 4215), STOP_LEASE_EXPIRED);
 	/* also backwards: a disk that missed a write */
 	s.seq = 10;
-	assert_int_equal(look(&v, &s, 9000), VICTIM_WAITING);
+	assert_int_equal(look(&v, &s, 9000), STOP_UNVERIFIED);
 }
 
-static void answered_only_by_that_life_with_gates_shut(void **state)
+static void ack_needs_incarnation_and_closed_gates(void **state)
 {
 	struct node_stopped v = begun(10, 0);
 	struct rf_slot s = slot(11);
@@ -101,21 +101,21 @@ static void answered_only_by_that_life_with_gates_shut(void **state)
 	(void)state;
 	s.order_seq = 7;
 	s.health = RF_HEALTH_STOPPED;
-	assert_int_equal(look(&v, &s, 1), VICTIM_WAITING); /* a gate is open */
+	assert_int_equal(look(&v, &s, 1), STOP_UNVERIFIED); /* a gate is open */
 	rf_bit_set(s.gate_open, 0, false);
 	rf_bit_set(s.gate_open, 200, true);
-	assert_int_equal(look(&v, &s, 2), VICTIM_WAITING);
+	assert_int_equal(look(&v, &s, 2), STOP_UNVERIFIED);
 	rf_bit_set(s.gate_open, 200, false);
 	s.order_seq = 6;
-	assert_int_equal(look(&v, &s, 3), VICTIM_WAITING); /* another order */
+	assert_int_equal(look(&v, &s, 3), STOP_UNVERIFIED); /* another order */
 	s.order_seq = 7;
 	s.health = 0;
-	assert_int_equal(look(&v, &s, 4), VICTIM_WAITING); /* not stopped */
+	assert_int_equal(look(&v, &s, 4), STOP_UNVERIFIED); /* not stopped */
 	s.health = RF_HEALTH_STOPPED;
 	s.incarnation++;
-	assert_int_equal(look(&v, &s, 5), VICTIM_WAITING); /* another incarnation */
+	assert_int_equal(look(&v, &s, 5), STOP_UNVERIFIED); /* another incarnation */
 	s.incarnation--;
-	assert_int_equal(look(&v, &s, 6), VICTIM_ANSWERED);
+	assert_int_equal(look(&v, &s, 6), STOP_ACKNOWLEDGED);
 }
 
 static void left_cleanly(void **state)
@@ -126,13 +126,13 @@ static void left_cleanly(void **state)
 	(void)state;
 	rf_bit_set(s.gate_open, 0, false);
 	s.state = RF_SLOT_FREE;
-	assert_int_equal(look(&v, &s, 1), VICTIM_LEFT);
+	assert_int_equal(look(&v, &s, 1), STOP_CLEAN_EXIT);
 	s.incarnation++; /* somebody else left */
-	assert_int_equal(look(&v, &s, 2), VICTIM_WAITING);
+	assert_int_equal(look(&v, &s, 2), STOP_UNVERIFIED);
 }
 
 /* CASES 18: the next incarnation neither shortens nor cancels the wait for the old one. */
-static void a_later_life(void **state)
+static void later_incarnation(void **state)
 {
 	struct node_stopped v = begun(10, 0);
 	struct rf_slot s = slot(5000);
@@ -140,28 +140,28 @@ static void a_later_life(void **state)
 	(void)state;
 	s.incarnation++;
 	rf_bit_set(s.gate_open, 0, false);
-	assert_int_equal(look(&v, &s, 1700), VICTIM_WAITING);
-	assert_true(v.later);
+	assert_int_equal(look(&v, &s, 1700), STOP_UNVERIFIED);
+	assert_true(v.has_later_incarnation);
 	s.seq++; /* it lives; that says nothing of the old one */
-	assert_int_equal(look(&v, &s, 1715), VICTIM_WAITING);
-	assert_int_equal(look(&v, &s, 3414), VICTIM_WAITING);
-	assert_int_equal(look(&v, &s, 3415), VICTIM_EXPIRED);
+	assert_int_equal(look(&v, &s, 1715), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &s, 3414), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &s, 3415), STOP_LEASE_EXPIRED);
 }
 
 /* A ghost of the old incarnation over the new one's slot: it moved once more. */
-static void a_ghost_of_the_old_life(void **state)
+static void delayed_write_of_old_incarnation(void **state)
 {
 	struct node_stopped v = begun(10, 0);
 	struct rf_slot old = slot(11), new = slot(5000);
 
 	(void)state;
 	new.incarnation++;
-	assert_int_equal(look(&v, &new, 100), VICTIM_WAITING);
-	assert_int_equal(look(&v, &old, 1000), VICTIM_WAITING);
-	assert_int_equal(look(&v, &old, 2714), VICTIM_WAITING);
-	assert_int_equal(look(&v, &new, 2714), VICTIM_WAITING);
-	assert_int_equal(look(&v, &new, 4428), VICTIM_WAITING);
-	assert_int_equal(look(&v, &new, 4429), VICTIM_EXPIRED);
+	assert_int_equal(look(&v, &new, 100), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &old, 1000), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &old, 2714), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &new, 2714), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &new, 4428), STOP_UNVERIFIED);
+	assert_int_equal(look(&v, &new, 4429), STOP_LEASE_EXPIRED);
 }
 
 static void a_gate_that_does_not_drain(void **state)
@@ -171,20 +171,20 @@ static void a_gate_that_does_not_drain(void **state)
 
 	(void)state;
 	s.health = RF_HEALTH_STOPPED | RF_HEALTH_UNDRAINED;
-	assert_int_equal(look(&v, &s, 1), VICTIM_WAITING);
-	assert_true(v.drains_not);
+	assert_int_equal(look(&v, &s, 1), STOP_UNVERIFIED);
+	assert_true(v.drain_failed);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(expiry_covers_lease_hold_and_grace),
-		cmocka_unit_test(unmoved_for_long_enough),
-		cmocka_unit_test(every_move_begins_anew),
-		cmocka_unit_test(answered_only_by_that_life_with_gates_shut),
+		cmocka_unit_test(unchanged_slot_expires),
+		cmocka_unit_test(slot_change_restarts_the_wait),
+		cmocka_unit_test(ack_needs_incarnation_and_closed_gates),
 		cmocka_unit_test(left_cleanly),
-		cmocka_unit_test(a_later_life),
-		cmocka_unit_test(a_ghost_of_the_old_life),
+		cmocka_unit_test(later_incarnation),
+		cmocka_unit_test(delayed_write_of_old_incarnation),
 		cmocka_unit_test(a_gate_that_does_not_drain),
 	};
 

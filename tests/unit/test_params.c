@@ -26,21 +26,21 @@ static int give(const char *a, const char *b)
 {
 	struct rf_param table[] = {
 		{.key = "text", .text = &text},
-		{.key = "path", .path = &path, .needed = true},
+		{.key = "path", .path = &path, .required = true},
 		{.key = "uuid", .uuid = uuid},
 		{.key = "number", .number = &number, .min = 1, .max = UINT32_MAX},
 		{.key = "number-two", .number = &number, .min = 50, .max = 60},
-		{.key = "even", .take = take_even},
+		{.key = "even", .parse = take_even},
 		{.key = "ignored"},
 		{.key = NULL},
 	};
 	char *const params[] = {(char *)a, (char *)b, NULL};
 
 	*err = 0;
-	return rf_params_take("x", table, &taken, params, err, sizeof(err));
+	return rf_params_parse("x", table, &taken, params, err, sizeof(err));
 }
 
-static void good(void **state)
+static void accepts_valid_parameters(void **state)
 {
 	(void)state;
 	assert_int_equal(give("path=/dev/x", "text=a=b"), 0);
@@ -58,7 +58,7 @@ static void good(void **state)
 	assert_int_equal(give("path=/", "ignored="), 0);
 }
 
-static void bad(void **state)
+static void rejects_invalid_parameters(void **state)
 {
 	static const char *const wrong[] = {
 		"",
@@ -93,7 +93,7 @@ static void bad(void **state)
 	}
 }
 
-static void needed(void **state)
+static void requires_mandatory_parameters(void **state)
 {
 	(void)state;
 	assert_int_equal(give("text=a", NULL), -EINVAL);
@@ -103,9 +103,9 @@ static void needed(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(good),
-		cmocka_unit_test(bad),
-		cmocka_unit_test(needed),
+		cmocka_unit_test(accepts_valid_parameters),
+		cmocka_unit_test(rejects_invalid_parameters),
+		cmocka_unit_test(requires_mandatory_parameters),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

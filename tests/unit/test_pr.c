@@ -39,22 +39,22 @@ static void assert_rules(const struct host *h, uint64_t epoch)
 static void first_leader(void **state)
 {
 	(void)state;
-	assert_int_equal(take(&a, 5), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK);
 	assert_non_null(strstr(a.a.text, "nothing was reserved"));
 	assert_rules(&a, 5);
 	assert_false(may_write(&b));
-	assert_int_equal(take(&a, 5), RF_FENCE_OK); /* again: nothing is sent */
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK); /* again: nothing is sent */
 	assert_int_equal(a.pr.commands, 6); /* look, register, reserve, look twice, settle */
 }
 
 /* Register, preempt and abort, one look, settle. */
-static void budget(void **state)
+static void command_budget(void **state)
 {
 	(void)state;
-	take(&a, 5);
-	assert_false(check(&b)); /* what a follower does once a second */
+	take_reservation(&a, 5);
+	assert_false(check_reservation(&b)); /* what a follower does once a second */
 	t.in_flight[0] = true;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_int_equal(b.pr.commands, 4);
 	assert_non_null(strstr(b.a.text, "commands=4"));
 	assert_rules(&b, 6);
@@ -63,38 +63,39 @@ static void budget(void **state)
 }
 
 /* Its keys were preempted, and it has seen that: none is tried in vain. */
-static void budget_of_a_former_leader(void **state)
+static void command_budget_of_former_leader(void **state)
 {
 	(void)state;
-	take(&c, 5);
-	rf_pr_leave(&c.pr, 5, &c.a);
-	take(&b, 6);
-	check(&b);
-	assert_false(check(&c));
-	assert_int_equal(take(&c, 7), RF_FENCE_OK);
+	take_reservation(&c, 5);
+	rf_pr_release(&c.pr, 5, &c.a);
+	take_reservation(&b, 6);
+	check_reservation(&b);
+	assert_false(check_reservation(&c));
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
 	/* two paths, and the unit attention of the second */
 	assert_int_equal(c.pr.commands, 7);
 	assert_rules(&c, 7);
 }
 
-static void old_look(void **state)
+static void outdated_reading(void **state)
 {
 	(void)state;
-	take(&a, 5);
-	check(&b);
-	take(&a, 7); /* the look of b is wrong by now: it names a key that is gone */
-	assert_int_equal(take(&b, 8), RF_FENCE_OK);
+	take_reservation(&a, 5);
+	check_reservation(&b);
+	take_reservation(&a,
+			 7); /* the look of b is wrong by now: it names a key that is gone */
+	assert_int_equal(take_reservation(&b, 8), RF_FENCE_OK);
 	assert_rules(&b, 8);
 	t.now_ms += 5000; /* and too old by now: looked at afresh */
-	assert_int_equal(take(&a, 9), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, 9), RF_FENCE_OK);
 	assert_rules(&a, 9);
 }
 
 static void key_moves_in_place(void **state)
 {
 	(void)state;
-	take(&c, 5);
-	assert_int_equal(take(&c, 9), RF_FENCE_OK);
+	take_reservation(&c, 5);
+	assert_int_equal(take_reservation(&c, 9), RF_FENCE_OK);
 	assert_int_equal(c.pr.commands, 5); /* two paths twice, one look; no hole between */
 	assert_rules(&c, 9);
 }
@@ -103,31 +104,31 @@ static void key_moves_in_place(void **state)
 static void after_restart(void **state)
 {
 	(void)state;
-	take(&c, 5);
+	take_reservation(&c, 5);
 	host_start(&c, 3, 8, 2);
-	assert_int_equal(take(&c, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&c, 6), RF_FENCE_OK);
 	assert_rules(&c, 6);
 	/* after a boot the nexuses may be others */
 	host_start(&c, 3, 12, 2);
-	assert_int_equal(take(&c, 7), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
 	assert_rules(&c, 7);
 }
 
 /* Seen of Linux before NVMe's "do not retry" was masked out: a conflict is any error. */
-static void vague_conflict(void **state)
+static void conflict_reported_as_generic_error(void **state)
 {
-	t.vague = true;
+	t.hides_conflicts = true;
 	after_restart(state);
 }
 
 static void all_paths(void **state)
 {
 	(void)state;
-	take(&c, 5);
-	assert_int_equal(take(&a, 6), RF_FENCE_OK);
+	take_reservation(&c, 5);
+	assert_int_equal(take_reservation(&a, 6), RF_FENCE_OK);
 	assert_rules(&a, 6);
 	assert_false(may_write(&c));
-	assert_int_equal(take(&c, 7), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
 	assert_rules(&c, 7);
 	assert_int_equal(t.key[8], t.key[9]);
 }
@@ -137,22 +138,23 @@ static void all_paths(void **state)
 static void unit_attention(void **state)
 {
 	(void)state;
-	take(&a, 5);
+	take_reservation(&a, 5);
 	t.attention[4] = 3;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_rules(&b, 6);
-	assert_int_equal(take(&a, 7), RF_FENCE_OK); /* a has one: it was preempted */
+	assert_int_equal(take_reservation(&a, 7),
+			 RF_FENCE_OK); /* a has one: it was preempted */
 	assert_rules(&a, 7);
 }
 
 static void error_hides_success(void **state)
 {
 	(void)state;
-	take(&a, 5);
-	t.lie_verb = RF_PR_REGISTER;
-	t.lie = RF_PR_UNCLEAR;
-	t.lies = 1;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	take_reservation(&a, 5);
+	t.false_status_verb = RF_PR_REGISTER;
+	t.false_status = RF_PR_AMBIGUOUS;
+	t.false_status_count = 1;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_rules(&b, 6);
 }
 
@@ -162,22 +164,22 @@ static void abort_answered(enum rf_pr_status lie)
 	uint64_t since;
 
 	begin(NULL);
-	take(&a, 5);
-	t.lie_verb = RF_PR_PREEMPT_ABORT;
-	t.lie = lie;
-	t.lies = 1;
+	take_reservation(&a, 5);
+	t.false_status_verb = RF_PR_PREEMPT_ABORT;
+	t.false_status = lie;
+	t.false_status_count = 1;
 	since = t.now_ms;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_true(t.now_ms >= since + GRACE_MS);
 	assert_non_null(strstr(b.a.text, "grace"));
 	assert_rules(&b, 6);
 }
 
-static void abort_without_answer(void **state)
+static void abort_without_response(void **state)
 {
 	(void)state;
 	abort_answered(RF_PR_FAILED);
-	abort_answered(RF_PR_UNCLEAR); /* tried without abort, and then nobody is there */
+	abort_answered(RF_PR_AMBIGUOUS); /* tried without abort, and then nobody is there */
 }
 
 static void no_abort(bool *odd)
@@ -185,11 +187,11 @@ static void no_abort(bool *odd)
 	uint64_t since;
 
 	begin(NULL);
-	take(&a, 5);
+	take_reservation(&a, 5);
 	*odd = true;
 	since = t.now_ms;
 	t.in_flight[0] = true;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_true(t.now_ms >= since + GRACE_MS);
 	assert_non_null(strstr(b.a.text, "lacks abort"));
 	assert_rules(&b, 6);
@@ -208,12 +210,12 @@ static void grace_is_interrupted(void **state)
 	uint64_t since;
 
 	(void)state;
-	take(&a, 5);
+	take_reservation(&a, 5);
 	since = t.now_ms;
 	t.no_abort_illegal = t.urgent = true;
-	assert_int_equal(take(&b, 6), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_FAILED);
 	t.urgent = false;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_true(t.now_ms >= since + GRACE_MS);
 }
 
@@ -221,9 +223,9 @@ static void target_without_full_status(void **state)
 {
 	(void)state;
 	t.no_full = true;
-	take(&a, 5);
-	check(&b);
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	take_reservation(&a, 5);
+	check_reservation(&b);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_int_equal(b.pr.commands, 5);
 	assert_rules(&b, 6);
 }
@@ -232,26 +234,26 @@ static void target_without_reservations(void **state)
 {
 	(void)state;
 	t.no_pr = true;
-	assert_int_equal(take(&a, 5), RF_FENCE_UNSUPPORTED);
-	assert_true(a.pr.no_pr);
-	assert_int_equal(a.pr.held, 0);
-	rf_pr_leave(&a.pr, 5, &a.a); /* or its node could never end */
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_UNSUPPORTED);
+	assert_true(a.pr.is_unsupported);
+	assert_int_equal(a.pr.held_key, 0);
+	rf_pr_release(&a.pr, 5, &a.a); /* or its node could never end */
 	assert_int_equal(a.a.result, RF_FENCE_OK);
 }
 
 static void dead_paths(void **state)
 {
 	(void)state;
-	take(&a, 5);
+	take_reservation(&a, 5);
 	t.dead[8] = true;
-	assert_int_equal(take(&c, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&c, 6), RF_FENCE_OK);
 	assert_int_equal(t.key[9], key(3, 6));
 	assert_int_equal(t.key[0], 0);
 	t.dead[9] = true;
-	assert_false(check(&c)); /* cut off: that proves nothing */
-	assert_int_equal(take(&c, 7), RF_FENCE_UNCERTAIN);
+	assert_false(check_reservation(&c)); /* cut off: that proves nothing */
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_UNCERTAIN);
 	c.paths = 0;
-	assert_int_equal(take(&c, 8), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&c, 8), RF_FENCE_FAILED);
 }
 
 /* ---- a takeover that nobody settled ---- */
@@ -260,7 +262,7 @@ static uint64_t waited(struct host *h, uint64_t epoch)
 {
 	uint64_t since = t.now_ms;
 
-	assert_int_equal(take(h, epoch), RF_FENCE_OK);
+	assert_int_equal(take_reservation(h, epoch), RF_FENCE_OK);
 	assert_rules(h, epoch);
 	return t.now_ms - since;
 }
@@ -282,18 +284,18 @@ static void nothing_was_reserved(void **state)
 static void plain_preempt_hides_success(void **state)
 {
 	(void)state;
-	take(&a, 5);
+	take_reservation(&a, 5);
 	t.no_abort_illegal = true;
-	t.lie_verb = RF_PR_PREEMPT;
-	t.lie = RF_PR_UNCLEAR;
-	t.lies = 1;
+	t.false_status_verb = RF_PR_PREEMPT;
+	t.false_status = RF_PR_AMBIGUOUS;
+	t.false_status_count = 1;
 	assert_true(waited(&b, 6) >= GRACE_MS);
 }
 
 static void settled_before_grant(void **state)
 {
 	(void)state;
-	assert_int_equal(take(&c, 5), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&c, 5), RF_FENCE_OK);
 	assert_rules(&c, 5);
 	assert_int_equal(waited(&a, 6), 0);
 }
@@ -302,12 +304,12 @@ static void settled_before_grant(void **state)
 static void dies_in_the_grace(void)
 {
 	begin(NULL);
-	take(&a, 5);
-	t.lie_verb = RF_PR_PREEMPT_ABORT;
-	t.lie = RF_PR_FAILED;
-	t.lies = 1;
+	take_reservation(&a, 5);
+	t.false_status_verb = RF_PR_PREEMPT_ABORT;
+	t.false_status = RF_PR_FAILED;
+	t.false_status_count = 1;
 	t.urgent = true;
-	assert_int_equal(take(&b, 6), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_FAILED);
 	assert_int_equal(t.key[0], 0);
 	t.urgent = false;
 	host_start(&b, 2, 4, 1);
@@ -328,7 +330,7 @@ static void grace_outlives_its_fencer(void **state)
 	t.key[4] = 0;
 	t.key[0] = key(1, 5);
 	t.holder = 0;
-	check(&c);
+	check_reservation(&c);
 	t.key[0] = 0;
 	t.key[4] = key(2, 6) | RF_PR_UNSETTLED;
 	t.holder = 4;
@@ -339,47 +341,47 @@ static void grace_outlives_its_fencer(void **state)
 
 /* ---- others ---- */
 
-static void newer_rules(void **state)
+static void newer_epoch_wins(void **state)
 {
 	(void)state;
-	take(&a, 9);
-	assert_int_equal(take(&b, 8), RF_FENCE_STALE);
+	take_reservation(&a, 9);
+	assert_int_equal(take_reservation(&b, 8), RF_FENCE_STALE);
 	assert_int_equal(b.a.epoch, 9);
 	assert_rules(&a, 9);
-	assert_int_equal(take(&b, 10), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 10), RF_FENCE_OK);
 	assert_rules(&b, 10);
 }
 
 static void b_takes_8(void)
 {
-	t.happens = NULL;
-	assert_int_equal(take(&b, 8), RF_FENCE_OK);
+	t.injected_event = NULL;
+	assert_int_equal(take_reservation(&b, 8), RF_FENCE_OK);
 }
 
 /* A newer claim at every point of an older one's takeover: the newer one rules. */
-static void both_claim(void **state)
+static void two_nodes_claim_concurrently(void **state)
 {
 	(void)state;
 	for (unsigned n = 1; n <= 6; n++) {
 		begin(NULL);
-		take(&c, 5);
-		check(&a);
-		t.before = n;
-		t.happens = b_takes_8;
-		take(&a, 7);
-		if (t.happens) /* a was through before */
+		take_reservation(&c, 5);
+		check_reservation(&a);
+		t.commands_until_event = n;
+		t.injected_event = b_takes_8;
+		take_reservation(&a, 7);
+		if (t.injected_event) /* a was through before */
 			b_takes_8();
-		check(&b);
+		check_reservation(&b);
 		assert_rules(&b, 8);
-		assert_true(a.pr.held != key(1, 7) || check(&a));
-		assert_int_equal(a.pr.held, 0);
+		assert_true(a.pr.held_key != key(1, 7) || check_reservation(&a));
+		assert_int_equal(a.pr.held_key, 0);
 		assert_false(may_write(&a));
 	}
 }
 
 static void a_takes_7(void)
 {
-	take(&a, 7);
+	take_reservation(&a, 7);
 }
 
 /* And the other way round: the late, stale one must not harm the newer one. */
@@ -388,12 +390,12 @@ static void stale_claim_meanwhile(void **state)
 	(void)state;
 	for (unsigned n = 1; n <= 4; n++) {
 		begin(NULL);
-		take(&c, 5);
-		check(&a);
-		t.before = n;
-		t.happens = a_takes_7;
-		assert_int_equal(take(&b, 8), RF_FENCE_OK);
-		assert_false(check(&b));
+		take_reservation(&c, 5);
+		check_reservation(&a);
+		t.commands_until_event = n;
+		t.injected_event = a_takes_7;
+		assert_int_equal(take_reservation(&b, 8), RF_FENCE_OK);
+		assert_false(check_reservation(&b));
 		assert_rules(&b, 8);
 		assert_false(may_write(&a));
 	}
@@ -403,18 +405,18 @@ static void foreign_key(void **state)
 {
 	(void)state;
 	t.key[15] = 0xabcdef;
-	assert_int_equal(take(&a, 5), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_FAILED);
 	assert_non_null(strstr(a.a.text, "foreign key 0x0000000000abcdef"));
 	assert_int_equal(t.key[0], 0);
 	assert_int_equal(t.key[15], 0xabcdef);
 	/* the same node number, but of another volume or cluster */
 	t.key[15] = rf_pr_key(TAG + 1, 1, 4);
 	t.now_ms += 5000;
-	assert_int_equal(take(&a, 5), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_FAILED);
 	/* ours, but two hosts with one node id */
 	t.key[15] = key(2, 5);
 	t.now_ms += 5000;
-	assert_int_equal(take(&a, 5), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_FAILED);
 	assert_non_null(strstr(a.a.text, "too"));
 }
 
@@ -423,10 +425,10 @@ static void test_key(void **state)
 {
 	(void)state;
 	t.key[15] = rf_pr_key_for_test(12345);
-	assert_int_equal(take(&a, 5), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK);
 	assert_rules(&a, 5);
 	t.key[15] = rf_pr_key_for_test(12345); /* tried while somebody leads */
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_rules(&b, 6);
 }
 
@@ -436,7 +438,7 @@ static void foreign_type(void **state)
 	t.key[15] = key(4, 1);
 	t.holder = 15;
 	t.type = 1;
-	assert_int_equal(take(&a, 5), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_FAILED);
 	assert_non_null(strstr(a.a.text, "type 1"));
 }
 
@@ -444,59 +446,59 @@ static void epoch_does_not_fit(void **state)
 {
 	(void)state;
 	/* its low bits are those of an epoch that rules */
-	take(&a, 5);
+	take_reservation(&a, 5);
 	memset(&a.a, 0, sizeof(a.a));
 	rf_pr_verify(&a.pr, RF_PR_EPOCH_MAX + 1 + 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_FAILED);
 	rf_pr_verify(&a.pr, 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_OK);
-	assert_int_equal(take(&a, RF_PR_EPOCH_MAX + 1), RF_FENCE_FAILED);
-	assert_int_equal(take(&a, 0), RF_FENCE_FAILED);
-	assert_int_equal(take(&a, RF_PR_EPOCH_MAX), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, RF_PR_EPOCH_MAX + 1), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&a, 0), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&a, RF_PR_EPOCH_MAX), RF_FENCE_OK);
 }
 
 /* ---- while leading ---- */
 
-static void loser_notices(void **state)
+static void preempted_node_detects_loss(void **state)
 {
 	(void)state;
-	take(&a, 5);
-	assert_false(check(&a));
-	take(&b, 6);
-	assert_true(check(&a));
+	take_reservation(&a, 5);
+	assert_false(check_reservation(&a));
+	take_reservation(&b, 6);
+	assert_true(check_reservation(&a));
 	assert_non_null(strstr(a.a.text, "epoch 6"));
 	assert_int_equal(a.a.epoch, 5);
-	assert_false(check(&a)); /* said once */
+	assert_false(check_reservation(&a)); /* said once */
 }
 
-static void target_forgets(void **state)
+static void target_loses_reservations(void **state)
 {
 	(void)state;
-	take(&a, 5);
+	take_reservation(&a, 5);
 	memset(t.key, 0, sizeof(t.key));
 	t.holder = -1;
-	assert_true(check(&a));
+	assert_true(check_reservation(&a));
 	assert_non_null(strstr(a.a.text, "forgot"));
-	assert_int_equal(take(&a, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, 6), RF_FENCE_OK);
 	assert_rules(&a, 6);
 }
 
 static void path_comes_back(void **state)
 {
 	(void)state;
-	take(&c, 5);
+	take_reservation(&c, 5);
 	t.key[8] = 0; /* the session was made anew: another nexus */
 	if (t.holder == 8)
 		t.holder = 9;
 	c.started++;
-	assert_false(check(&c));
+	assert_false(check_reservation(&c));
 	assert_int_equal(t.key[8], key(3, 5));
 	assert_rules(&c, 5);
 	/* of a fenced node it stays fenced */
-	take(&a, 6);
+	take_reservation(&a, 6);
 	c.started++;
-	assert_true(check(&c));
-	assert_false(check(&c));
+	assert_true(check_reservation(&c));
+	assert_false(check_reservation(&c));
 	assert_int_equal(t.key[8], 0);
 	assert_rules(&a, 6);
 }
@@ -505,13 +507,13 @@ static void path_comes_back(void **state)
 static void path_comes_back_too_late(void **state)
 {
 	(void)state;
-	take(&c, 5);
+	take_reservation(&c, 5);
 	t.key[8] = 0;
 	t.holder = 9;
 	c.started++;
-	t.before = 2;
-	t.happens = b_takes_8;
-	assert_true(check(&c));
+	t.commands_until_event = 2;
+	t.injected_event = b_takes_8;
+	assert_true(check_reservation(&c));
 	assert_non_null(strstr(c.a.text, "epoch 8"));
 	assert_rules(&b, 8);
 	assert_false(may_write(&c));
@@ -524,32 +526,32 @@ static void session_is_new(void **state)
 	(void)state;
 	for (unsigned changed = 8; changed <= 9; changed++) {
 		begin(NULL);
-		take(&c, 7);
-		assert_false(check(&c));
-		assert_false(check(&c)); /* both sessions are known */
+		take_reservation(&c, 7);
+		assert_false(check_reservation(&c));
+		assert_false(check_reservation(&c)); /* both sessions are known */
 		t.key[12] = t.key[changed];
 		t.key[changed] = 0;
 		if (t.holder == (int)changed)
 			t.holder = 12;
-		assert_true(check(&c) || check(&c));
+		assert_true(check_reservation(&c) || check_reservation(&c));
 		assert_non_null(strstr(c.a.text, "new to the target"));
 		assert_int_equal(c.a.epoch, 7);
-		assert_int_equal(c.pr.held, 0);
+		assert_int_equal(c.pr.held_key, 0);
 		assert_true(t.holder >= 0 && t.key[t.holder] == key(3, 7)); /* shut for all */
-		assert_int_equal(take(&c, 8), RF_FENCE_OK);
+		assert_int_equal(take_reservation(&c, 8), RF_FENCE_OK);
 		assert_rules(&c, 8);
 	}
 }
 
 /* Preempted just before it would have found out: the newer one is what it says. */
-static void session_of_who_was_preempted(void **state)
+static void new_session_of_preempted_node(void **state)
 {
 	(void)state;
-	take(&c, 7);
-	check(&b);
-	t.before = 2; /* one look, then the path in turn */
-	t.happens = b_takes_8;
-	assert_true(check(&c));
+	take_reservation(&c, 7);
+	check_reservation(&b);
+	t.commands_until_event = 2; /* one look, then the path in turn */
+	t.injected_event = b_takes_8;
+	assert_true(check_reservation(&c));
 	assert_int_equal(c.a.result, RF_FENCE_STALE);
 	assert_rules(&b, 8);
 }
@@ -558,39 +560,39 @@ static void session_of_who_was_preempted(void **state)
 static void holder_is_preempted_last(void **state)
 {
 	(void)state;
-	t.idle = true;
-	take(&b, 5);
+	t.ignores_preempt = true;
+	take_reservation(&b, 5);
 	t.key[0] = key(1, 4); /* on either side of the holder */
 	t.key[8] = t.key[9] = key(3, 3);
 	t.now_ms += 5000;
-	assert_int_equal(take(&a, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, 6), RF_FENCE_OK);
 	assert_rules(&a, 6);
 	t.key[4] = key(2, 4);
 	t.key[8] = key(3, 3);
 	host_start(&b, 2, 4, 1);
-	assert_int_equal(take(&b, 7), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 7), RF_FENCE_OK);
 	assert_rules(&b, 7);
 }
 
 static void late_registrant_is_dropped(void **state)
 {
 	(void)state;
-	take(&a, 5);
+	take_reservation(&a, 5);
 	t.key[4] = key(2, 4); /* stale, and dead before it could step back */
-	assert_false(check(&a));
+	assert_false(check_reservation(&a));
 	assert_rules(&a, 5);
 }
 
 static void holder_never_unregisters(void **state)
 {
 	(void)state;
-	take(&a, 5);
-	rf_pr_leave(&a.pr, 5, &a.a);
+	take_reservation(&a, 5);
+	rf_pr_release(&a.pr, 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_OK);
 	assert_int_equal(t.holder, 0);
 	assert_false(may_write(&b));
-	take(&b, 6);
-	rf_pr_leave(&a.pr, 5, &a.a);
+	take_reservation(&b, 6);
+	rf_pr_release(&a.pr, 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_STALE);
 	assert_int_equal(a.a.epoch, 6);
 	rf_pr_verify(&b.pr, 6, &b.a);
@@ -598,7 +600,7 @@ static void holder_never_unregisters(void **state)
 	rf_pr_verify(&a.pr, 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_STALE);
 	t.dead[0] = true;
-	rf_pr_leave(&a.pr, 5, &a.a);
+	rf_pr_release(&a.pr, 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_UNCERTAIN);
 }
 
@@ -607,16 +609,16 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
 		TEST(first_leader),
-		TEST(budget),
-		TEST(budget_of_a_former_leader),
-		TEST(old_look),
+		TEST(command_budget),
+		TEST(command_budget_of_former_leader),
+		TEST(outdated_reading),
 		TEST(key_moves_in_place),
 		TEST(after_restart),
-		TEST(vague_conflict),
+		TEST(conflict_reported_as_generic_error),
 		TEST(all_paths),
 		TEST(unit_attention),
 		TEST(error_hides_success),
-		TEST(abort_without_answer),
+		TEST(abort_without_response),
 		TEST(target_without_abort),
 		TEST(grace_is_interrupted),
 		TEST(target_without_full_status),
@@ -626,19 +628,19 @@ int main(void)
 		TEST(plain_preempt_hides_success),
 		TEST(settled_before_grant),
 		TEST(grace_outlives_its_fencer),
-		TEST(newer_rules),
-		TEST(both_claim),
+		TEST(newer_epoch_wins),
+		TEST(two_nodes_claim_concurrently),
 		TEST(stale_claim_meanwhile),
 		TEST(foreign_key),
 		TEST(test_key),
 		TEST(foreign_type),
 		TEST(epoch_does_not_fit),
-		TEST(loser_notices),
-		TEST(target_forgets),
+		TEST(preempted_node_detects_loss),
+		TEST(target_loses_reservations),
 		TEST(path_comes_back),
 		TEST(path_comes_back_too_late),
 		TEST(session_is_new),
-		TEST(session_of_who_was_preempted),
+		TEST(new_session_of_preempted_node),
 		TEST(holder_is_preempted_last),
 		TEST(late_registrant_is_dropped),
 		TEST(holder_never_unregisters),

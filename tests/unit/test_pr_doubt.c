@@ -24,17 +24,17 @@ static uint64_t waited(struct host *h, uint64_t epoch)
 {
 	uint64_t since = t.now_ms;
 
-	assert_int_equal(take(h, epoch), RF_FENCE_OK);
+	assert_int_equal(take_reservation(h, epoch), RF_FENCE_OK);
 	return t.now_ms - since;
 }
 
 /* Whom b knows from its last look is gone: nobody told b that the writes are, too. */
-static void gone_meanwhile(void **state)
+static void key_disappears_meanwhile(void **state)
 {
 	(void)state;
-	take(&a, 5);
-	check(&b);
-	take(&c, 6);
+	take_reservation(&a, 5);
+	check_reservation(&b);
+	take_reservation(&c, 6);
 	assert_true(waited(&b, 7) >= GRACE_MS);
 	assert_non_null(strstr(b.a.text, "another node preempted the key first"));
 	assert_int_equal(waited(&a, 8), 0);
@@ -46,11 +46,11 @@ static void holder_between_two_reads(void **state)
 {
 	(void)state;
 	t.no_full = t.urgent = true;
-	assert_int_equal(take(&a, 5), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_FAILED);
 	t.urgent = false;
-	t.torn = true;
-	check(&b);
-	t.torn = false;
+	t.has_torn_read = true;
+	check_reservation(&b);
+	t.has_torn_read = false;
 	assert_true(waited(&b, 6) >= GRACE_MS);
 	assert_non_null(strstr(b.a.text, "was not finished"));
 }
@@ -58,22 +58,22 @@ static void holder_between_two_reads(void **state)
 /* b ends up as a leader whose key could not be settled. */
 static void b_takes_8(void)
 {
-	assert_int_equal(take(&b, 8), RF_FENCE_OK);
-	t.key[4] = b.pr.path[0].key = b.pr.held = key(2, 8) | RF_PR_UNSETTLED;
+	assert_int_equal(take_reservation(&b, 8), RF_FENCE_OK);
+	t.key[4] = b.pr.path[0].key = b.pr.held_key = key(2, 8) | RF_PR_UNSETTLED;
 }
 
 /* a registers, b takes over, and only then a sees that it is stale. */
 static void stale_beside_who_takes_over(void)
 {
 	begin(NULL);
-	take(&c, 5);
-	check(&a);
-	check(&b);
-	t.before = 1; /* b has looked for the last time before a registers */
-	t.happens = b_takes_8;
-	assert_int_equal(take(&a, 7), RF_FENCE_STALE);
+	take_reservation(&c, 5);
+	check_reservation(&a);
+	check_reservation(&b);
+	t.commands_until_event = 1; /* b has looked for the last time before a registers */
+	t.injected_event = b_takes_8;
+	assert_int_equal(take_reservation(&a, 7), RF_FENCE_STALE);
 	assert_int_equal(t.key[0], key(1, 7) | RF_PR_UNSETTLED);
-	assert_true(a.pr.left);
+	assert_true(a.pr.has_stale_key);
 }
 
 static void stale_key_is_left(void **state)
@@ -81,16 +81,16 @@ static void stale_key_is_left(void **state)
 	(void)state;
 	stale_beside_who_takes_over();
 	t.in_flight[0] = true;
-	assert_false(check(&b)); /* found, and its writes are aborted */
+	assert_false(check_reservation(&b)); /* found, and its writes are aborted */
 	assert_int_equal(t.key[0], 0);
 	assert_false(t.in_flight[0]);
 	/* or its own host takes it off, once b was granted */
 	stale_beside_who_takes_over();
-	assert_false(check(&a));
-	assert_true(a.pr.left);
+	assert_false(check_reservation(&a));
+	assert_true(a.pr.has_stale_key);
 	t.key[4] = key(2, 8);
-	assert_false(check(&a));
-	assert_false(a.pr.left);
+	assert_false(check_reservation(&a));
+	assert_false(a.pr.has_stale_key);
 	assert_int_equal(t.key[0], 0);
 }
 
@@ -101,30 +101,30 @@ static void half_settled_holder_stays(void **state)
 	(void)state;
 	for (unsigned changed = 8; changed <= 9; changed++) {
 		begin(NULL);
-		assert_int_equal(take(&c, 7), RF_FENCE_OK);
+		assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
 		t.key[changed] = c.pr.path[changed - 8].key = key(3, 7) | RF_PR_UNSETTLED;
 		t.key[12] = t.key[changed];
 		t.key[changed] = 0;
 		if (t.holder == (int)changed)
 			t.holder = 12;
-		assert_true(check(&c));
+		assert_true(check_reservation(&c));
 		assert_true(t.holder >= 0 && rf_pr_key_same(t.key[t.holder], key(3, 7)));
 		assert_false(may_write(&a));
 	}
 }
 
 /* A target that is another one by now, or learnt it. */
-static void abort_is_learnt_anew(void **state)
+static void abort_support_is_probed_again(void **state)
 {
 	(void)state;
-	take(&a, 5);
+	take_reservation(&a, 5);
 	t.no_abort_illegal = true;
 	assert_true(waited(&b, 6) >= GRACE_MS);
-	assert_true(b.pr.no_abort);
+	assert_true(b.pr.lacks_abort);
 	assert_true(waited(&a, 7) >= GRACE_MS);
 	t.no_abort_illegal = false;
 	assert_int_equal(waited(&b, 8), 0);
-	assert_false(b.pr.no_abort);
+	assert_false(b.pr.lacks_abort);
 }
 
 /* Killed while it tried this very path. */
@@ -132,7 +132,7 @@ static void doctor_left_a_key_here(void **state)
 {
 	(void)state;
 	t.key[0] = rf_pr_key_for_test(12345);
-	assert_int_equal(take(&a, 5), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK);
 	assert_int_equal(t.key[0], key(1, 5));
 }
 
@@ -141,12 +141,12 @@ static void doctor_left_a_key_here(void **state)
 static void last_epochs(void **state)
 {
 	(void)state;
-	assert_int_equal(take(&a, RF_PR_EPOCH_MAX - 1), RF_FENCE_OK);
-	assert_int_equal(take(&b, RF_PR_EPOCH_MAX), RF_FENCE_OK);
-	assert_int_equal(take(&a, RF_PR_EPOCH_MAX + 1), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(&a, RF_PR_EPOCH_MAX - 1), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, RF_PR_EPOCH_MAX), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, RF_PR_EPOCH_MAX + 1), RF_FENCE_FAILED);
 	assert_non_null(strstr(a.a.text, "does not fit in a key"));
-	assert_int_equal(take(&a, UINT64_MAX), RF_FENCE_FAILED);
-	rf_pr_leave(&b.pr, RF_PR_EPOCH_MAX + 1 + 5, &b.a); /* its low bits are those of 5 */
+	assert_int_equal(take_reservation(&a, UINT64_MAX), RF_FENCE_FAILED);
+	rf_pr_release(&b.pr, RF_PR_EPOCH_MAX + 1 + 5, &b.a); /* its low bits are those of 5 */
 	assert_int_equal(b.a.result, RF_FENCE_OK);
 	assert_int_equal(t.key[t.holder], key(2, RF_PR_EPOCH_MAX));
 	assert_false(may_write(&a));
@@ -156,9 +156,12 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
-		TEST(gone_meanwhile),         TEST(holder_between_two_reads),
-		TEST(stale_key_is_left),      TEST(half_settled_holder_stays),
-		TEST(abort_is_learnt_anew),   TEST(last_epochs),
+		TEST(key_disappears_meanwhile),
+		TEST(holder_between_two_reads),
+		TEST(stale_key_is_left),
+		TEST(half_settled_holder_stays),
+		TEST(abort_support_is_probed_again),
+		TEST(last_epochs),
 		TEST(doctor_left_a_key_here),
 	};
 

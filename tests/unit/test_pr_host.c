@@ -92,7 +92,7 @@ static struct rf_pr_activity activity;
 static void assert_busy(uint32_t major, const char *text)
 {
 	rf_pr_read_activity(root, major, 0, &activity);
-	assert_string_equal(activity.busy, text);
+	assert_string_equal(activity.busy_reason, text);
 }
 
 static void reads_do_not_count(void **state)
@@ -137,11 +137,11 @@ static void disabled_statistics_are_reported(void **state)
 	(void)state;
 	write_file("dm-1", "queue/iostats", "0");
 	assert_busy(253, "");
-	assert_string_equal(activity.uncounted, "");
+	assert_string_equal(activity.no_iostats_device, "");
 	write_file("sda", "queue/iostats", "0");
 	assert_int_equal(mkdir(path_of("sda", "mq"), 0700), 0);
 	assert_busy(253, "");
-	assert_string_equal(activity.uncounted, "sda");
+	assert_string_equal(activity.no_iostats_device, "sda");
 }
 
 static void abort_mark_lasts_until_close(void **state)

@@ -25,20 +25,22 @@ static unsigned registered; /* path SLOW for epoch 6 */
 static unsigned marks, unmarks;
 static struct host h;
 static struct rf_pr pr;
-static struct rf_pr_answer a;
+static struct rf_pr_result a;
 
 /* ---- devices ---- */
 
-int rf_pr_find(const char *sysfs, uint32_t major, uint32_t minor,
-	       struct rf_pr_node node[RF_PR_PATHS_MAX], char *err, size_t err_bytes)
+int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
+			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
+			 size_t err_bytes)
 {
 	(void)sysfs, (void)major, (void)minor, (void)err, (void)err_bytes;
 	for (unsigned i = 0; i < PATHS; i++)
-		node[i] = (struct rf_pr_node){.minor = i, .seq = 1};
+		node[i] = (struct rf_pr_blockdev){.minor = i, .diskseq = 1};
 	return PATHS;
 }
 
-int rf_pr_find_alike(const char *sysfs, struct rf_pr_node node[RF_PR_PATHS_MAX], int count)
+int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
+			 int count)
 {
 	(void)sysfs, (void)node;
 	return count;
@@ -118,32 +120,32 @@ int __wrap_close(int fd)
 static unsigned begin(const struct rf_pr_dev_path *p)
 {
 	pthread_mutex_lock(&lock);
-	while (silent[p->node.minor])
+	while (silent[p->blockdev.minor])
 		pthread_cond_wait(&revived, &lock);
-	return p->node.minor;
+	return p->blockdev.minor;
 }
 
 enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb verb,
 				     uint64_t own, uint64_t other)
 {
 	unsigned n = begin(p);
-	enum rf_pr_status s = sim_ops.command(&h, n, verb, own, other);
+	enum rf_pr_status s = sim_ops.run_command(&h, n, verb, own, other);
 
 	registered += n == SLOW && other == (key(1, 6) | RF_PR_UNSETTLED);
 	pthread_mutex_unlock(&lock);
 	return s;
 }
 
-enum rf_pr_status rf_pr_scsi_look(struct rf_pr_dev_path *p, struct rf_pr_look *look,
-				  unsigned *commands)
+enum rf_pr_status rf_pr_scsi_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *look,
+					unsigned *commands)
 {
-	enum rf_pr_status s = sim_ops.look(&h, begin(p), look, commands);
+	enum rf_pr_status s = sim_ops.read_state(&h, begin(p), look, commands);
 
 	pthread_mutex_unlock(&lock);
 	return s;
 }
 
-enum rf_pr_status rf_pr_scsi_able(struct rf_pr_dev_path *p, struct rf_pr_able *able)
+enum rf_pr_status rf_pr_scsi_read_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *able)
 {
 	(void)p, (void)able;
 	return RF_PR_UNSUPPORTED;
@@ -155,15 +157,15 @@ enum rf_pr_status rf_pr_nvme_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 	return rf_pr_scsi_command(p, verb, own, other);
 }
 
-enum rf_pr_status rf_pr_nvme_look(struct rf_pr_dev_path *p, struct rf_pr_look *look,
-				  unsigned *commands)
+enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *look,
+					unsigned *commands)
 {
-	return rf_pr_scsi_look(p, look, commands);
+	return rf_pr_scsi_read_state(p, look, commands);
 }
 
-enum rf_pr_status rf_pr_nvme_able(struct rf_pr_dev_path *p, struct rf_pr_able *able)
+enum rf_pr_status rf_pr_nvme_read_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *able)
 {
-	return rf_pr_scsi_able(p, able);
+	return rf_pr_scsi_read_caps(p, able);
 }
 
 /* ---- the driver on them ---- */
@@ -189,11 +191,11 @@ static int start(void **state)
 	registered = 0;
 	h.paths = PATHS;
 	pr = (struct rf_pr){.ops = &rf_pr_dev_ops,
-			    .dev = rf_pr_dev_make("disk", not_urgent),
+			    .dev = rf_pr_dev_create("disk", not_urgent),
 			    .node = 1,
 			    .tag = TAG,
 			    .grace_ms = 1,
-			    .fresh_ms = 5000};
+			    .state_max_age_ms = 5000};
 	return !pr.dev;
 }
 
@@ -215,40 +217,40 @@ static uint64_t clock_ms(void)
 
 /* Linux thinks that they run. One after the other, with the patience that a single path gets,
  * they would take half a minute. */
-static void dead_paths_hold_up_nobody(void **state)
+static void dead_paths_do_not_block(void **state)
 {
 	uint64_t since = clock_ms();
 
 	(void)state;
 	silence(0, PATHS - 1, true);
-	rf_pr_take(&pr, 5, &a);
+	rf_pr_acquire(&pr, 5, &a);
 	assert_int_equal(a.result, RF_FENCE_OK);
 	assert_int_equal(t.key[PATHS - 1], key(1, 5));
 	assert_true(clock_ms() - since < 5000);
 	since = clock_ms();
-	assert_false(rf_pr_check(&pr, &a)); /* nor later on */
+	assert_false(rf_pr_monitor(&pr, &a)); /* nor later on */
 	assert_true(clock_ms() - since < 1000);
-	assert_int_equal(pr.gaps, PATHS - 1);
+	assert_int_equal(pr.unregistered_paths, PATHS - 1);
 }
 
 /* What was sent is not sent again, and its answer is not lost. */
 static void a_late_answer_counts(void **state)
 {
 	(void)state;
-	rf_pr_take(&pr, 5, &a);
-	assert_false(rf_pr_check(&pr, &a));
+	rf_pr_acquire(&pr, 5, &a);
+	assert_false(rf_pr_monitor(&pr, &a));
 	silence(SLOW, SLOW + 1, true);
-	rf_pr_take(&pr, 6, &a);
+	rf_pr_acquire(&pr, 6, &a);
 	assert_int_equal(a.result, RF_FENCE_OK);
-	assert_true(pr.path[SLOW].waits);
+	assert_true(pr.path[SLOW].is_pending);
 	assert_int_equal(pr.path[SLOW].key, key(1, 5));
 	silence(SLOW, SLOW + 1, false);
 	for (unsigned i = 0; i < 1000 && t.key[SLOW] != key(1, 6); i++)
-		assert_false(rf_pr_check(&pr, &a));
-	assert_false(rf_pr_check(&pr, &a));
+		assert_false(rf_pr_monitor(&pr, &a));
+	assert_false(rf_pr_monitor(&pr, &a));
 	for (unsigned i = 0; i < PATHS; i++)
 		assert_int_equal(t.key[i], key(1, 6));
-	assert_int_equal(pr.gaps, 0);
+	assert_int_equal(pr.unregistered_paths, 0);
 	assert_int_equal(pr.path[SLOW].key, key(1, 6));
 	assert_int_equal(registered, 1);
 }
@@ -260,7 +262,7 @@ static void abort_is_marked(void **state)
 	t.holder = NEXUS_MAX - 1;
 	t.key[t.holder] = key(2, 4);
 	t.type = RF_PR_REGISTRANTS_ONLY;
-	rf_pr_take(&pr, 5, &a);
+	rf_pr_acquire(&pr, 5, &a);
 	assert_int_equal(a.result, RF_FENCE_OK);
 	assert_int_equal(marks, 1);
 	assert_int_equal(unmarks, 1);
@@ -270,7 +272,7 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, start, stop)
 	const struct CMUnitTest tests[] = {
-		TEST(dead_paths_hold_up_nobody),
+		TEST(dead_paths_do_not_block),
 		TEST(a_late_answer_counts),
 		TEST(abort_is_marked),
 	};

@@ -19,7 +19,7 @@
 static void full_status(void **state)
 {
 	uint8_t d[256] = {0, 0, 0, 9, 0, 0, 0, 24 + 8 + 24};
-	struct rf_pr_look look;
+	struct rf_pr_state look;
 
 	(void)state;
 	d[8 + 7] = 0x11;
@@ -27,22 +27,22 @@ static void full_status(void **state)
 	d[8 + 13] = 5;
 	d[8 + 23] = 8;
 	d[8 + 32 + 7] = 0x22;
-	assert_int_equal(rf_pr_parse_full(d, sizeof(d), &look), 0);
+	assert_int_equal(rf_pr_parse_full_status(d, sizeof(d), &look), 0);
 	assert_int_equal(look.count, 2);
-	assert_true(look.held);
+	assert_true(look.is_reserved);
 	assert_int_equal(look.holder, 0x11);
 	assert_int_equal(look.key[1], 0x22);
 	assert_int_equal(look.type, 5);
 	for (size_t n = 0; n < 64; n++)
-		assert_int_equal(rf_pr_parse_full(d, n, &look), -EPROTO);
+		assert_int_equal(rf_pr_parse_full_status(d, n, &look), -EPROTO);
 	d[8 + 20] = 0xff; /* a transport id of 4 GiB */
-	assert_int_equal(rf_pr_parse_full(d, sizeof(d), &look), -EPROTO);
+	assert_int_equal(rf_pr_parse_full_status(d, sizeof(d), &look), -EPROTO);
 }
 
 static void keys_and_holder(void **state)
 {
 	uint8_t k[24] = {0, 0, 0, 1, 0, 0, 0, 16}, h[24] = {0, 0, 0, 1, 0, 0, 0, 16};
-	struct rf_pr_look look;
+	struct rf_pr_state look;
 
 	(void)state;
 	k[15] = 1;
@@ -63,7 +63,7 @@ static void keys_and_holder(void **state)
 	h[4] = 0;
 	h[7] = 0;
 	assert_int_equal(rf_pr_parse_holder(h, 8, &look), 0);
-	assert_false(look.held);
+	assert_false(look.is_reserved);
 	h[7] = 8;
 	assert_int_equal(rf_pr_parse_holder(h, sizeof(h), &look), -EPROTO);
 }
@@ -71,7 +71,7 @@ static void keys_and_holder(void **state)
 static void nvme_report(void **state)
 {
 	uint8_t d[72] = {7, 0, 0, 0, 3, 2, 0};
-	struct rf_pr_look look;
+	struct rf_pr_state look;
 
 	(void)state;
 	d[24 + 2] = 1;
@@ -90,7 +90,7 @@ static void nvme_report(void **state)
 static void nvme_extended_report(void **state)
 {
 	uint8_t d[3 * 64] = {7, 0, 0, 0, 3, 2, 0};
-	struct rf_pr_look look;
+	struct rf_pr_state look;
 
 	(void)state;
 	d[64 + 8] = 0x11;
@@ -119,7 +119,7 @@ static void status_of_ioctls(void **state)
 		{0x18, 0, RF_PR_CONFLICT},
 		{0x4001, 0, RF_PR_UNSUPPORTED},
 		{0x4002, 0, RF_PR_UNSUPPORTED},
-		{2, 0, RF_PR_UNCLEAR}, /* any error, may have happened */
+		{2, 0, RF_PR_AMBIGUOUS}, /* any error, may have happened */
 		{0x371, 0, RF_PR_FAILED},
 		{0x10000, 0, RF_PR_FAILED},
 		{0xe0000, 0, RF_PR_FAILED},
@@ -130,7 +130,8 @@ static void status_of_ioctls(void **state)
 
 	(void)state;
 	for (unsigned i = 0; i < sizeof(seen) / sizeof(*seen); i++)
-		assert_int_equal(rf_pr_status_nvme(seen[i].r, seen[i].error), seen[i].status);
+		assert_int_equal(rf_pr_decode_nvme_status(seen[i].r, seen[i].error),
+				 seen[i].status);
 }
 
 /* Fixed format, as disks send it. */
@@ -139,8 +140,8 @@ static enum rf_pr_status sense(uint8_t format, uint8_t key, uint8_t asc)
 	const uint8_t fixed[18] = {format, 0, key, [12] = asc};
 	const uint8_t descriptors[8] = {format, key, asc};
 
-	return format < 0x72 ? rf_pr_status_scsi(0, 2, fixed, sizeof(fixed))
-			     : rf_pr_status_scsi(0, 2, descriptors, sizeof(descriptors));
+	return format < 0x72 ? rf_pr_decode_scsi_status(0, 2, fixed, sizeof(fixed))
+			     : rf_pr_decode_scsi_status(0, 2, descriptors, sizeof(descriptors));
 }
 
 static void status_of_scsi_commands(void **state)
@@ -148,24 +149,28 @@ static void status_of_scsi_commands(void **state)
 	const uint8_t attention[18] = {0x70, 0, 6};
 
 	(void)state;
-	assert_int_equal(rf_pr_status_scsi(0, 0, NULL, 0), RF_PR_OK);
-	assert_int_equal(rf_pr_status_scsi(0, 0x18, NULL, 0), RF_PR_CONFLICT);
-	assert_int_equal(rf_pr_status_scsi(7, 0x18, NULL, 0), RF_PR_CONFLICT);
-	assert_int_equal(rf_pr_status_scsi(3, 0, NULL, 0), RF_PR_FAILED); /* timed out */
-	assert_int_equal(rf_pr_status_scsi(0xe, 0, NULL, 0), RF_PR_FAILED);
-	assert_int_equal(rf_pr_status_scsi(0, 0x08, NULL, 0), RF_PR_ATTENTION); /* busy */
-	assert_int_equal(rf_pr_status_scsi(0, 0x40, NULL, 0), RF_PR_UNCLEAR);   /* aborted */
+	assert_int_equal(rf_pr_decode_scsi_status(0, 0, NULL, 0), RF_PR_OK);
+	assert_int_equal(rf_pr_decode_scsi_status(0, 0x18, NULL, 0), RF_PR_CONFLICT);
+	assert_int_equal(rf_pr_decode_scsi_status(7, 0x18, NULL, 0), RF_PR_CONFLICT);
+	assert_int_equal(rf_pr_decode_scsi_status(3, 0, NULL, 0), RF_PR_FAILED); /* timed out */
+	assert_int_equal(rf_pr_decode_scsi_status(0xe, 0, NULL, 0), RF_PR_FAILED);
+	assert_int_equal(rf_pr_decode_scsi_status(0, 0x08, NULL, 0),
+			 RF_PR_ATTENTION); /* busy */
+	assert_int_equal(rf_pr_decode_scsi_status(0, 0x40, NULL, 0),
+			 RF_PR_AMBIGUOUS); /* aborted */
 	for (uint8_t format = 0x70; format <= 0x72; format += 2) {
 		assert_int_equal(sense(format, 6, 0x2a), RF_PR_ATTENTION);
 		assert_int_equal(sense(format, 5, 0x20), RF_PR_UNSUPPORTED);
 		assert_int_equal(sense(format, 5, 0x24), RF_PR_UNSUPPORTED);
-		assert_int_equal(sense(format, 5, 0x25), RF_PR_UNCLEAR); /* no such unit: yet */
-		assert_int_equal(sense(format, 2, 0x08), RF_PR_UNCLEAR);
+		assert_int_equal(sense(format, 5, 0x25),
+				 RF_PR_AMBIGUOUS); /* no such unit: yet */
+		assert_int_equal(sense(format, 2, 0x08), RF_PR_AMBIGUOUS);
 		assert_int_equal(sense(format, 1, 0), RF_PR_OK);            /* recovered */
 		assert_int_equal(sense(format + 1, 4, 0), RF_PR_ATTENTION); /* deferred */
 	}
-	assert_int_equal(rf_pr_status_scsi(0, 2, NULL, 0), RF_PR_UNCLEAR);
-	assert_int_equal(rf_pr_status_scsi(0, 2, attention, 12), RF_PR_UNCLEAR); /* cut off */
+	assert_int_equal(rf_pr_decode_scsi_status(0, 2, NULL, 0), RF_PR_AMBIGUOUS);
+	assert_int_equal(rf_pr_decode_scsi_status(0, 2, attention, 12),
+			 RF_PR_AMBIGUOUS); /* cut off */
 }
 
 /* ---- paths, in a sysfs made of files ---- */
@@ -204,10 +209,10 @@ static void put_disk(const char *dir, const char *name, unsigned minor)
 	put("42\n", "%s/diskseq", dir);
 }
 
-static int find(unsigned major, unsigned minor, struct rf_pr_node *node)
+static int find(unsigned major, unsigned minor, struct rf_pr_blockdev *node)
 {
 	char err[160] = "";
-	int n = rf_pr_find(sysfs, major, minor, node, err, sizeof(err));
+	int n = rf_pr_find_blockdevs(sysfs, major, minor, node, err, sizeof(err));
 
 	assert_true(n > 0 || *err);
 	return n;
@@ -224,7 +229,7 @@ static void put_alike(const char *name, unsigned minor, const char *wwid)
 
 static void paths_of_a_device(void **state)
 {
-	struct rf_pr_node node[RF_PR_PATHS_MAX];
+	struct rf_pr_blockdev node[RF_PR_PATHS_MAX];
 	char command[96];
 
 	(void)state;
@@ -252,7 +257,7 @@ static void paths_of_a_device(void **state)
 
 	assert_int_equal(find(8, 0, node), 1);
 	assert_string_equal(node[0].name, "sda");
-	assert_int_equal(node[0].seq, 42);
+	assert_int_equal(node[0].diskseq, 42);
 	assert_int_equal(find(8, 1, node), -EINVAL);
 	assert_int_equal(find(253, 0, node), 2);
 	assert_int_equal(node[0].minor + node[1].minor, 48);
@@ -262,21 +267,21 @@ static void paths_of_a_device(void **state)
 	assert_int_equal(find(8, 64, node), -ENODEV);
 	assert_int_equal(find(8, 99, node), -ENODEV);
 	assert_int_equal(find(259, 0, node), 1);
-	assert_true(node[0].nvme);
+	assert_true(node[0].is_nvme);
 	assert_int_equal(find(253, 3, node), 1);
-	assert_false(node[0].away);
+	assert_false(node[0].is_offline);
 	assert_int_equal(find(253, 4, node), 1); /* a path it is */
-	assert_true(node[0].away);
+	assert_true(node[0].is_offline);
 	put_alike("sdb", 16, "naa.60014\n");
 	put_alike("sdc", 32, "naa.60014\n");
 	put_alike("sdd", 48, "naa.60015\n");
 	put_alike("sde", 64, "naa.60014\n");
 	put_disk("block/sdf", "sdf", 80); /* says nothing of itself */
 	assert_int_equal(find(253, 0, node), 2);
-	assert_int_equal(rf_pr_find_alike(sysfs, node, 2), 3);
+	assert_int_equal(rf_pr_find_same_wwid(sysfs, node, 2), 3);
 	assert_string_equal(node[2].name, "sde");
 	assert_int_equal(find(8, 0, node), 1); /* no multipath device: it has no more paths */
-	assert_int_equal(rf_pr_find_alike(sysfs, node, 1), 1);
+	assert_int_equal(rf_pr_find_same_wwid(sysfs, node, 1), 1);
 	snprintf(command, sizeof(command), "rm -r %s", sysfs);
 	assert_int_equal(system(command), 0);
 }
@@ -292,12 +297,12 @@ static void disks_that_appear(void **state)
 	static const char other[] = EVENT("add", "disk", "dm-1");
 
 	(void)state;
-	assert_true(rf_pr_is_arrival(disk, sizeof(disk)));
-	assert_false(rf_pr_is_arrival(disk, sizeof(disk) - 20)); /* cut off */
-	assert_false(rf_pr_is_arrival(part, sizeof(part)));
-	assert_false(rf_pr_is_arrival(gone, sizeof(gone)));
-	assert_false(rf_pr_is_arrival(other, sizeof(other)));
-	assert_false(rf_pr_is_arrival("", 0));
+	assert_true(rf_pr_is_new_disk_event(disk, sizeof(disk)));
+	assert_false(rf_pr_is_new_disk_event(disk, sizeof(disk) - 20)); /* cut off */
+	assert_false(rf_pr_is_new_disk_event(part, sizeof(part)));
+	assert_false(rf_pr_is_new_disk_event(gone, sizeof(gone)));
+	assert_false(rf_pr_is_new_disk_event(other, sizeof(other)));
+	assert_false(rf_pr_is_new_disk_event("", 0));
 }
 
 int main(void)

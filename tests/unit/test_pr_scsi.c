@@ -47,12 +47,12 @@ int __wrap_ioctl(int fd, unsigned long request, struct sg_io_hdr *io)
 static unsigned read_keys(unsigned count)
 {
 	static struct rf_pr_dev_path path;
-	struct rf_pr_look look;
+	struct rf_pr_state look;
 	unsigned commands = 0;
 
 	memset(&path, 0, sizeof(path));
 	registrations = count;
-	assert_int_equal(rf_pr_scsi_look(&path, &look, &commands), RF_PR_OK);
+	assert_int_equal(rf_pr_scsi_read_state(&path, &look, &commands), RF_PR_OK);
 	assert_int_equal(look.count, count);
 	assert_int_equal(look.key[count - 1], count);
 	return commands;

@@ -21,12 +21,13 @@ static int set_up(void **state)
 	host_start(&a, 1, 0, 1);
 	host_start(&b, 2, 4, 1);
 	host_start(&c, 3, 8, 2);
-	return take(&a, 5) != RF_FENCE_OK || check(&b) || check(&c);
+	return take_reservation(&a, 5) != RF_FENCE_OK || check_reservation(&b) ||
+	       check_reservation(&c);
 }
 
 static void assert_blocked(struct host *h, uint64_t epoch, const char *cause)
 {
-	assert_int_equal(take(h, epoch), RF_FENCE_FAILED);
+	assert_int_equal(take_reservation(h, epoch), RF_FENCE_FAILED);
 	assert_int_equal(h->a.error, EINPROGRESS);
 	assert_non_null(strstr(h->a.text, cause));
 }
@@ -41,11 +42,11 @@ static void own_abort_blocks_every_epoch(void **state)
 	t.abort_ends_ms = t.now_ms + MINUTE_MS;
 	assert_blocked(&c, 6, "is pending");
 	assert_blocked(&c, 6, "is pending");
-	rf_pr_leave(&c.pr, 6, &c.a);
+	rf_pr_release(&c.pr, 6, &c.a);
 	assert_blocked(&c, 7, "is pending");
 	assert_int_equal(t.key[9], key(3, 6) | RF_PR_UNSETTLED);
 	since = t.now_ms = t.abort_ends_ms;
-	assert_int_equal(take(&c, 7), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
 	assert_true(t.now_ms - since < ABORT_LIMIT_MS);
 	assert_false(t.has_locked_up);
 }
@@ -56,7 +57,7 @@ static void late_response_is_a_proof(void **state)
 	t.abort_ends_ms = t.now_ms + MINUTE_MS;
 	assert_blocked(&b, 6, "is pending");
 	t.now_ms = t.abort_ends_ms;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_int_equal(t.now_ms, t.abort_ends_ms);
 }
 
@@ -74,13 +75,13 @@ static void interrupted_abort_is_not_a_missing_one(void **state)
 	uint64_t since = t.now_ms;
 
 	(void)state;
-	t.lie_verb = RF_PR_PREEMPT_ABORT;
-	t.lie = RF_PR_UNCLEAR;
-	t.lies = 1;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	t.false_status_verb = RF_PR_PREEMPT_ABORT;
+	t.false_status = RF_PR_AMBIGUOUS;
+	t.false_status_count = 1;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_true(t.now_ms - since >= ABORT_LIMIT_MS);
-	assert_false(b.pr.no_abort);
-	assert_int_equal(rf_pr_status_nvme(0x21, 0), RF_PR_FAILED);
+	assert_false(b.pr.lacks_abort);
+	assert_int_equal(rf_pr_decode_nvme_status(0x21, 0), RF_PR_FAILED);
 }
 
 static void third_node_waits_for_abort(void **state)
@@ -88,7 +89,7 @@ static void third_node_waits_for_abort(void **state)
 	(void)state;
 	t.abort_ends_ms = t.now_ms + ABORT_LIMIT_MS - 1;
 	assert_blocked(&b, 6, "is pending");
-	assert_int_equal(take(&c, 7), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
 	assert_true(t.now_ms >= t.abort_ends_ms + GRACE_MS);
 	assert_false(t.has_locked_up);
 }
@@ -99,10 +100,10 @@ static uint64_t take_over_from_b(void)
 	uint64_t since = t.now_ms;
 
 	for (unsigned i = 0; i < 3; i++) {
-		check(&b);
-		check(&c);
+		check_reservation(&b);
+		check_reservation(&c);
 	}
-	assert_int_equal(take(&c, 7), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
 	return t.now_ms - since;
 }
 
@@ -110,8 +111,8 @@ static void abandoned_takeover_signals_no_abort(void **state)
 {
 	(void)state;
 	t.no_abort_illegal = t.urgent = true;
-	assert_int_equal(take(&b, 6), RF_FENCE_FAILED);
-	rf_pr_leave(&b.pr, 6, &b.a);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_FAILED);
+	rf_pr_release(&b.pr, 6, &b.a);
 	t.urgent = false;
 	assert_in_range(take_over_from_b(), GRACE_MS, ABORT_LIMIT_MS - 1);
 }
@@ -128,13 +129,13 @@ static void queued_write_prevents_registration(void **state)
 	assert_blocked(&b, 6, "sda has writes in flight");
 	assert_false(may_write(&b));
 	b.has_writes = false;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 }
 
 static void write_in_flight_keeps_the_old_key(void **state)
 {
 	(void)state;
-	rf_pr_leave(&a.pr, 5, &a.a);
+	rf_pr_release(&a.pr, 5, &a.a);
 	a.has_writes = true;
 	assert_blocked(&a, 6, "writes in flight");
 	assert_int_equal(t.key[0], key(1, 5));
@@ -148,11 +149,11 @@ static void b_begins_to_write(void)
 static void busy_leader_keeps_its_unsettled_key(void **state)
 {
 	(void)state;
-	t.before = 2; /* after the registration */
-	t.happens = b_begins_to_write;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	t.commands_until_event = 2; /* after the registration */
+	t.injected_event = b_begins_to_write;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	b.has_writes = false;
-	assert_false(check(&b));
+	assert_false(check_reservation(&b));
 	assert_int_equal(t.key[4], key(2, 6) | RF_PR_UNSETTLED);
 	assert_in_range(take_over_from_b(), GRACE_MS, ABORT_LIMIT_MS - 1);
 }
@@ -160,11 +161,12 @@ static void busy_leader_keeps_its_unsettled_key(void **state)
 static void write_during_settling_makes_the_next_leader_wait(void **state)
 {
 	(void)state;
-	t.before = 4; /* register, preempt, look, and then the change of the key */
-	t.happens = b_begins_to_write;
+	t.commands_until_event =
+		4; /* register, preempt, look, and then the change of the key */
+	t.injected_event = b_begins_to_write;
 	assert_blocked(&b, 6, "writes in flight");
 	assert_int_equal(t.key[4], key(2, 6) | RF_PR_UNSETTLED);
-	rf_pr_leave(&b.pr, 6, &b.a);
+	rf_pr_release(&b.pr, 6, &b.a);
 	assert_true(take_over_from_b() >= ABORT_LIMIT_MS);
 }
 
@@ -175,7 +177,7 @@ static void restarted_fencer_keeps_the_key(void **state)
 	(void)state;
 	host_start(&a, 1, 0, 1);
 	a.has_writes = true;
-	assert_int_equal(take(&a, 5), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK);
 	assert_int_equal(t.key[0], key(1, 5));
 	assert_int_equal(t.now_ms, since);
 }
@@ -187,7 +189,7 @@ static void unreserved_device_needs_no_drain(void **state)
 	t.key[0] = 0;
 	t.holder = -1;
 	b.has_writes = true;
-	assert_int_equal(take(&b, 6), RF_FENCE_OK);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 }
 
 /* ---- what a follower sees ---- */
@@ -199,14 +201,14 @@ static void visible_epoch_needs_a_fresh_reading(void **state)
 	(void)state;
 	assert_true(rf_pr_get_visible_epoch(&b.pr, &epoch));
 	assert_int_equal(epoch, 5);
-	t.now_ms += b.pr.fresh_ms;
+	t.now_ms += b.pr.state_max_age_ms;
 	assert_false(rf_pr_get_visible_epoch(&b.pr, &epoch));
 	t.key[0] = rf_pr_key(TAG + 1, 1, 9); /* of another volume */
-	check(&b);
+	check_reservation(&b);
 	assert_true(rf_pr_get_visible_epoch(&b.pr, &epoch));
 	assert_int_equal(epoch, 0);
 	t.dead[4] = true;
-	check(&b);
+	check_reservation(&b);
 	assert_false(rf_pr_get_visible_epoch(&b.pr, &epoch));
 }
 

@@ -19,7 +19,7 @@ static void hear(enum rf_pr_finding finding, const char *text, const char *advic
 	static const char *const words[] = {"GOOD", "WEAK", "BAD", "UNTOLD"};
 	size_t at = strlen(said);
 
-	if (finding == RF_PR_BAD)
+	if (finding == RF_PR_FINDING_FAIL)
 		assert_non_null(advice);
 	snprintf(said + at, sizeof(said) - at, "%s %s\n", words[finding], text);
 }
@@ -35,17 +35,17 @@ static int begin(void **state)
 /* Whatever happens: others' keys stand as before, ours are gone, nothing is reserved. */
 static void attempt(bool active, bool in_use)
 {
-	const struct rf_pr_try x = {.ops = &sim_ops,
-				    .dev = &h,
-				    .name = "sim",
-				    .key = rf_pr_key_for_test(0x1234567),
-				    .active = active,
-				    .in_use = in_use,
-				    .say = hear};
+	const struct rf_pr_probe x = {.ops = &sim_ops,
+				      .dev = &h,
+				      .name = "sim",
+				      .key = rf_pr_key_for_test(0x1234567),
+				      .may_register = active,
+				      .may_be_in_use = in_use,
+				      .report_finding = hear};
 	struct target before = t;
 
 	said[0] = 0;
-	rf_pr_try(&x);
+	rf_pr_probe_device(&x);
 	assert_memory_equal(t.key, before.key, sizeof(t.key));
 	assert_int_equal(t.holder, before.holder);
 }
@@ -76,7 +76,7 @@ static void good_target(void **state)
 	expect("UNTOLD with one path");
 }
 
-static void only_looks(void **state)
+static void read_only_probe(void **state)
 {
 	uint32_t before;
 
@@ -93,7 +93,7 @@ static void only_looks(void **state)
 	expect("GOOD a second registration");
 }
 
-static void reserved(void **state)
+static void reserved_device(void **state)
 {
 	uint32_t before;
 
@@ -121,14 +121,14 @@ static void lacks_abort(void **state)
 	expect("WEAK lacks PREEMPT AND ABORT (check condition)");
 }
 
-static void says_little(void **state)
+static void target_with_little_status(void **state)
 {
 	(void)state;
-	t.no_able = t.no_full = true;
+	t.no_capabilities = t.no_full = true;
 	attempt(true, false);
 	expect("WEAK does not report what it can do (command not known)");
 	expect("GOOD knows PREEMPT AND ABORT");
-	t.no_able = false;
+	t.no_capabilities = false;
 	t.no_aptpl = true;
 	attempt(true, false);
 	expect("WEAK says: write exclusive, registrants only; keys do not survive");
@@ -137,24 +137,24 @@ static void says_little(void **state)
 	expect("BAD has no 'write exclusive, registrants only'");
 }
 
-static void liars(void **state)
+static void misbehaving_targets(void **state)
 {
 	(void)state;
-	t.deaf = true;
+	t.ignores_register = true;
 	attempt(true, false);
 	expect("BAD says that it registered a key on 2 of 2 paths which does not stand there");
 	begin(NULL);
-	t.careless = true;
+	t.skips_key_check = true;
 	attempt(true, false);
 	expect("BAD replaces a key without comparing it");
 	begin(NULL);
-	t.lie_verb = RF_PR_REGISTER;
-	t.lie = RF_PR_FAILED;
-	t.lies = 2;
+	t.false_status_verb = RF_PR_REGISTER;
+	t.false_status = RF_PR_FAILED;
+	t.false_status_count = 2;
 	attempt(true, false);
 	expect("WEAK registers, but reports it as an error (no answer)");
 	begin(NULL);
-	t.vague = true;
+	t.hides_conflicts = true;
 	attempt(true, false);
 	expect("WEAK refuses a wrong key, but not with a conflict");
 }
@@ -182,8 +182,9 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
-		TEST(good_target), TEST(only_looks), TEST(reserved),  TEST(lacks_abort),
-		TEST(says_little), TEST(liars),      TEST(no_device),
+		TEST(good_target), TEST(read_only_probe),           TEST(reserved_device),
+		TEST(lacks_abort), TEST(target_with_little_status), TEST(misbehaving_targets),
+		TEST(no_device),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -99,7 +99,7 @@ static pid_t tree_with_threads(void)
 	return root;
 }
 
-static void finds_all_of_it_and_nobody_else(void **state)
+static void finds_exactly_the_descendants(void **state)
 {
 	pid_t root = tree_with_threads();
 	int status;
@@ -129,7 +129,7 @@ static void costs_nothing_for_the_others_on_the_host(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(finds_all_of_it_and_nobody_else),
+		cmocka_unit_test(finds_exactly_the_descendants),
 		cmocka_unit_test(costs_nothing_for_the_others_on_the_host),
 	};
 

@@ -9,7 +9,7 @@
 static enum rf_record_verdict decode(const struct kind *k, const uint8_t *record)
 {
 	enum rf_record_verdict verdict;
-	union rf_twin out, untouched;
+	union rf_decoded_record out, untouched;
 
 	memset(&out, UNTOUCHED, sizeof(out));
 	memset(&untouched, UNTOUCHED, sizeof(untouched));
@@ -28,13 +28,13 @@ static void expect(const struct kind *k, const uint8_t *record, enum rf_record_v
 		fail_msg("%s, %s: verdict %d, not %d", k->name, what, verdict, want);
 }
 
-static void written_is_read_back(void **state)
+static void record_round_trip(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < kind_count; i++) {
-		const struct kind *k = &kinds[i];
+		const struct kind *k = &fault_table[i];
 		uint8_t record[RF_RECORD_BYTES], again[RF_RECORD_BYTES];
-		union rf_twin out;
+		union rf_decoded_record out;
 
 		sample_record(k, record);
 		assert_int_equal(k->decode(record, &out), RF_RECORD_OK);
@@ -51,8 +51,8 @@ static void golden_files(void **state)
 	for (size_t i = 0; i < kind_count; i++) {
 		uint8_t record[RF_RECORD_BYTES];
 
-		sample_record(&kinds[i], record);
-		assert_golden(kinds[i].name, record, sizeof(record));
+		sample_record(&fault_table[i], record);
+		assert_golden(fault_table[i].name, record, sizeof(record));
 	}
 }
 
@@ -76,11 +76,11 @@ static void check_header(const struct kind *k, const uint8_t *record)
 	assert_memory_equal(record, "RFNC", 4);
 }
 
-static void each_field_at_its_place(void **state)
+static void field_offsets_match_format(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < kind_count; i++) {
-		const struct kind *k = &kinds[i];
+		const struct kind *k = &fault_table[i];
 		uint8_t record[RF_RECORD_BYTES];
 
 		sample_record(k, record);
@@ -92,7 +92,7 @@ static void each_field_at_its_place(void **state)
 }
 
 /* Where in the header a record says that it stands: volume, index, part. */
-static void headers_name_their_place(void **state)
+static void headers_contain_record_position(void **state)
 {
 	static const struct {
 		const char *kind;
@@ -124,10 +124,10 @@ static void every_flipped_bit_is_found(void **state)
 	for (size_t i = 0; i < kind_count; i++) {
 		uint8_t record[RF_RECORD_BYTES];
 
-		sample_record(&kinds[i], record);
+		sample_record(&fault_table[i], record);
 		for (unsigned bit = 0; bit < 8 * RF_RECORD_BYTES; bit++) {
 			record[bit / 8] ^= (uint8_t)(1u << bit % 8);
-			expect(&kinds[i], record,
+			expect(&fault_table[i], record,
 			       bit < 32 ? RF_RECORD_BAD_MAGIC : RF_RECORD_BAD_CRC, "bit flip");
 			record[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		}
@@ -139,7 +139,7 @@ static void every_torn_write_is_found(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < kind_count; i++) {
-		const struct kind *k = &kinds[i];
+		const struct kind *k = &fault_table[i];
 		uint8_t new[RF_RECORD_BYTES], torn[RF_RECORD_BYTES];
 
 		sample_record(k, new);
@@ -156,13 +156,13 @@ static void a_torn_rewrite_is_found(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < kind_count; i++) {
-		const struct kind *k = &kinds[i];
+		const struct kind *k = &fault_table[i];
 		uint8_t old[RF_RECORD_BYTES], new[RF_RECORD_BYTES], torn[RF_RECORD_BYTES];
 
 		sample_record(k, old);
 		memcpy(new, old, sizeof(new));
 		poke(new, &(struct field){48, 8, 0x0102030405060709}); /* seq + 1 */
-		reseal(new);
+		update_checksum(new);
 		for (size_t n = 49; n <= RF_CRC_OFFSET; n++) {
 			memcpy(torn, old, sizeof(torn));
 			memcpy(torn, new, n);
@@ -179,9 +179,9 @@ static void blank_disks_are_unreadable(void **state)
 	(void)state;
 	for (size_t i = 0; i < kind_count; i++) {
 		memset(record, 0, sizeof(record));
-		expect(&kinds[i], record, RF_RECORD_BAD_MAGIC, "zeros");
+		expect(&fault_table[i], record, RF_RECORD_BAD_MAGIC, "zeros");
 		memset(record, 0xff, sizeof(record));
-		expect(&kinds[i], record, RF_RECORD_BAD_MAGIC, "ones");
+		expect(&fault_table[i], record, RF_RECORD_BAD_MAGIC, "ones");
 	}
 }
 
@@ -197,11 +197,11 @@ static void changed(const struct kind *k, const struct change *c)
 
 	sample_record(k, record);
 	poke(record, &c->field);
-	reseal(record);
+	update_checksum(record);
 	expect(k, record, c->verdict, c->what);
 }
 
-static void other_clusters_and_places_are_told_apart(void **state)
+static void foreign_and_misplaced_are_distinct(void **state)
 {
 	static const struct change changes[] = {
 		{{4, 2, 2}, RF_RECORD_BAD_VERSION, "next format version"},
@@ -223,40 +223,41 @@ static void other_clusters_and_places_are_told_apart(void **state)
 	(void)state;
 	for (size_t i = 0; i < kind_count; i++) {
 		for (size_t c = 0; c < COUNT(changes); c++)
-			changed(&kinds[i], &changes[c]);
+			changed(&fault_table[i], &changes[c]);
 		/* a superblock is where the identity comes from */
 		for (size_t c = 0; c < COUNT(foreign) && i > 0; c++)
-			changed(&kinds[i], &foreign[c]);
+			changed(&fault_table[i], &foreign[c]);
 	}
 }
 
 /* A good record of another kind in the place of this one. */
-static void kinds_do_not_pass_for_each_other(void **state)
+static void wrong_record_kind_is_rejected(void **state)
 {
 	uint8_t record[RF_RECORD_BYTES];
 
 	(void)state;
 	for (size_t i = 0; i < kind_count; i++)
 		for (size_t j = 0; j < kind_count; j++) {
-			sample_record(&kinds[j], record);
-			expect(&kinds[i], record, i == j ? RF_RECORD_OK : RF_RECORD_MISPLACED,
-			       kinds[j].name);
+			sample_record(&fault_table[j], record);
+			expect(&fault_table[i], record,
+			       i == j ? RF_RECORD_OK : RF_RECORD_MISPLACED,
+			       fault_table[j].name);
 		}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(written_is_read_back),
+		cmocka_unit_test(record_round_trip),
 		cmocka_unit_test(golden_files),
-		cmocka_unit_test(each_field_at_its_place),
-		cmocka_unit_test(headers_name_their_place),
+		cmocka_unit_test(field_offsets_match_format),
+		cmocka_unit_test(headers_contain_record_position),
 		cmocka_unit_test(every_flipped_bit_is_found),
 		cmocka_unit_test(every_torn_write_is_found),
 		cmocka_unit_test(a_torn_rewrite_is_found),
 		cmocka_unit_test(blank_disks_are_unreadable),
-		cmocka_unit_test(other_clusters_and_places_are_told_apart),
-		cmocka_unit_test(kinds_do_not_pass_for_each_other),
+		cmocka_unit_test(foreign_and_misplaced_are_distinct),
+		cmocka_unit_test(wrong_record_kind_is_rejected),
 	};
 
 	return cmocka_run_group_tests_name("records", tests, NULL, NULL);

@@ -27,10 +27,10 @@ static struct rf_hooks_config config(uint32_t failures)
 static void verdicts(uint32_t failures, const char *row)
 {
 	struct rf_hooks_config c = config(failures);
-	struct rf_verdicts v = {0};
+	struct rf_check_results v = {0};
 
 	for (uint64_t now = S_NS; *row; row++, now += S_NS)
-		assert_int_equal(rf_verdicts_add(&v, &c, *row == '.', now), *row == 'X');
+		assert_int_equal(rf_check_results_add(&v, &c, *row == '.', now), *row == 'X');
 }
 
 static void failures_count_within_the_window(void **state)
@@ -63,20 +63,21 @@ static bool known_barred(uint32_t ms, uint32_t phase_ms, uint32_t lasts_ms)
 static bool leaves(uint32_t failures, uint32_t phase_ms, uint32_t here_ms, uint32_t there_ms)
 {
 	struct rf_hooks_config c = config(failures);
-	struct rf_verdicts v = {0};
+	struct rf_check_results v = {0};
 	uint64_t unfit_ns = 0;
 
 	for (uint32_t ms = 1000; ms < 2 * OUTAGE_MS; ms += 1000) {
 		if (known_barred(ms, phase_ms, there_ms))
 			unfit_ns = ms * RF_MS_NS;
-		if (rf_verdicts_add(&v, &c, !away(ms, here_ms), ms * RF_MS_NS) &&
-		    rf_verdicts_worse(&v, &c, unfit_ns, NEWS_MS * RF_MS_NS, ms * RF_MS_NS))
+		if (rf_check_results_add(&v, &c, !away(ms, here_ms), ms * RF_MS_NS) &&
+		    rf_check_results_are_worse(&v, &c, unfit_ns, NEWS_MS * RF_MS_NS,
+					       ms * RF_MS_NS))
 			return true;
 	}
 	return false;
 }
 
-static void what_fails_for_all_moves_nothing(void **state)
+static void common_failure_causes_no_handover(void **state)
 {
 	(void)state;
 	for (uint32_t failures = 1; failures <= 4; failures++)
@@ -93,14 +94,14 @@ static void a_day_of_failures_keeps_the_limit(void **state)
 {
 	(void)state;
 	for (uint32_t most = 1; most <= RF_HEALTH_HANDOVERS_MAX; most += 29) {
-		struct rf_ledger l = {0};
+		struct rf_handover_history l = {0};
 		uint64_t epoch = 0;
 
 		for (uint64_t now = 0; now < 24 * RF_HOUR_NS; now += S_NS)
-			if (rf_ledger_count(&l, now) < most)
-				rf_ledger_add(&l, (struct rf_ledger_entry){++epoch,
-									   now + RF_HOUR_NS, 1,
-									   RF_CAUSE_UNHEALTHY});
+			if (rf_handover_history_count(&l, now) < most)
+				rf_handover_history_add(&l, (struct rf_handover_entry){
+								    ++epoch, now + RF_HOUR_NS,
+								    1, RF_CAUSE_UNHEALTHY});
 		assert_int_equal(epoch, 24 * most);
 	}
 }
@@ -108,23 +109,25 @@ static void a_day_of_failures_keeps_the_limit(void **state)
 /* As one is that a clock far ahead has written. */
 static void an_entry_that_is_read_again_ends_in_time(void **state)
 {
-	struct rf_ledger l = {0};
+	struct rf_handover_history l = {0};
 
 	(void)state;
-	rf_ledger_add(&l, (struct rf_ledger_entry){7, 100, 2, RF_CAUSE_START_FAILED});
-	rf_ledger_add(&l, (struct rf_ledger_entry){5, 90, 2, RF_CAUSE_UNHEALTHY});
-	rf_ledger_add(&l, (struct rf_ledger_entry){7, 200, 2, RF_CAUSE_START_FAILED});
-	assert_int_equal(rf_ledger_count(&l, 50), 2);
-	assert_int_equal(rf_ledger_cause(&l, 2, 50), RF_CAUSE_START_FAILED);
-	assert_int_equal(rf_ledger_cause(&l, 1, 50), RF_CAUSE_NONE);
-	assert_int_equal(rf_ledger_cause(&l, 2, 100), RF_CAUSE_NONE);
+	rf_handover_history_add(&l,
+				(struct rf_handover_entry){7, 100, 2, RF_CAUSE_START_FAILED});
+	rf_handover_history_add(&l, (struct rf_handover_entry){5, 90, 2, RF_CAUSE_UNHEALTHY});
+	rf_handover_history_add(&l,
+				(struct rf_handover_entry){7, 200, 2, RF_CAUSE_START_FAILED});
+	assert_int_equal(rf_handover_history_count(&l, 50), 2);
+	assert_int_equal(rf_handover_history_cause(&l, 2, 50), RF_CAUSE_START_FAILED);
+	assert_int_equal(rf_handover_history_cause(&l, 1, 50), RF_CAUSE_NONE);
+	assert_int_equal(rf_handover_history_cause(&l, 2, 100), RF_CAUSE_NONE);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(failures_count_within_the_window),
-		cmocka_unit_test(what_fails_for_all_moves_nothing),
+		cmocka_unit_test(common_failure_causes_no_handover),
 		cmocka_unit_test(a_day_of_failures_keeps_the_limit),
 		cmocka_unit_test(an_entry_that_is_read_again_ends_in_time),
 	};

@@ -21,7 +21,7 @@ static int fds[RF_CONTROL_CLIENTS_MAX];
 static void fill(void)
 {
 	for (unsigned i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
-		fds[i] = control_dial();
+		fds[i] = control_open_client();
 		assert_int_equal(control_code_of(fds[i], RF_CTL_STATUS, ""), RF_EXIT_YES);
 	}
 }
@@ -42,23 +42,23 @@ static void expect_turned_away(int fd, const char *why)
 	close(fd);
 }
 
-static void seats_are_limited(void **state)
+static void connections_are_limited(void **state)
 {
 	int one_more;
 
 	(void)state;
 	fill();
-	expect_turned_away(control_dial(), "too many clients");
+	expect_turned_away(control_open_client(), "too many clients");
 	close(fds[7]);
-	fds[7] = control_dial(); /* the seat is free again */
+	fds[7] = control_open_client(); /* the seat is free again */
 	assert_int_equal(control_code_of(fds[7], RF_CTL_STATUS, ""), RF_EXIT_YES);
-	one_more = control_dial();
+	one_more = control_open_client();
 	expect_turned_away(one_more, "too many clients");
 	empty();
 }
 
 /* A monitoring script that leaks its connections. */
-static void who_asks_nothing_makes_room(void **state)
+static void idle_client_is_evicted(void **state)
 {
 	struct client *oldest = &control->client[3];
 	int fd;
@@ -66,9 +66,9 @@ static void who_asks_nothing_makes_room(void **state)
 	(void)state;
 	fill();
 	for (unsigned i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		control->client[i].heard_ns -= 60000000000ull;
-	oldest->heard_ns -= 1000000000ull;
-	fd = control_dial();
+		control->client[i].last_request_ns -= 60000000000ull;
+	oldest->last_request_ns -= 1000000000ull;
+	fd = control_open_client();
 	assert_int_equal(control_code_of(fd, RF_CTL_STATUS, ""), RF_EXIT_YES);
 	for (unsigned i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		struct rf_ctl_done d;
@@ -86,18 +86,18 @@ static void who_asks_nothing_makes_room(void **state)
 	empty();
 }
 
-static void watching_leaves_room_to_ask(void **state)
+static void subscribers_leave_free_slots(void **state)
 {
 	(void)state;
-	for (unsigned i = 0; i < RF_CONTROL_STAY_MAX; i++) {
-		fds[i] = control_dial();
+	for (unsigned i = 0; i < RF_CONTROL_SUBSCRIBERS_MAX; i++) {
+		fds[i] = control_open_client();
 		assert_int_equal(
 			control_code_of(fds[i], i % 2 ? RF_CTL_WATCH : RF_CTL_RUN, "a"),
 			RF_EXIT_YES);
-		control->client[i].heard_ns = 0; /* no reason to end it */
+		control->client[i].last_request_ns = 0; /* no reason to end it */
 	}
-	for (unsigned i = RF_CONTROL_STAY_MAX; i < RF_CONTROL_CLIENTS_MAX; i++) {
-		fds[i] = control_dial();
+	for (unsigned i = RF_CONTROL_SUBSCRIBERS_MAX; i < RF_CONTROL_CLIENTS_MAX; i++) {
+		fds[i] = control_open_client();
 		assert_int_equal(control_code_of(fds[i], RF_CTL_WATCH, "a"), RF_EXIT_AGAIN);
 		assert_int_equal(control_code_of(fds[i], RF_CTL_RUN, "a"), RF_EXIT_AGAIN);
 		assert_int_equal(control_code_of(fds[i], RF_CTL_STATUS, ""), RF_EXIT_YES);
@@ -106,7 +106,7 @@ static void watching_leaves_room_to_ask(void **state)
 }
 
 /* Whether the request came before or after the refusal. */
-static void the_tool_hears_why(void **state)
+static void rejected_client_gets_reason(void **state)
 {
 	struct rf_ctl_request q = {.verb = RF_CTL_STATUS};
 	struct rf_ctl_done done;
@@ -117,25 +117,25 @@ static void the_tool_hears_why(void **state)
 	after = rf_ctl_connect(control_path);
 	control_expect_nothing(fds[0]);
 	assert_int_equal(rf_ctl_send(after, &q, NULL, 0), 0);
-	assert_int_equal(rf_ctl_hear(after, 0, NULL, NULL, &done), 0);
+	assert_int_equal(rf_ctl_read_reply(after, 0, NULL, NULL, &done), 0);
 	assert_int_equal(done.code, RF_EXIT_AGAIN);
 	before = rf_ctl_connect(control_path);
 	for (int i = 0; i < 2; i++) /* one stays unread */
 		assert_int_equal(rf_ctl_send(before, &q, NULL, 0), 0);
 	control_expect_nothing(fds[0]);
-	assert_int_equal(rf_ctl_hear(before, 0, NULL, NULL, &done), 0);
+	assert_int_equal(rf_ctl_read_reply(before, 0, NULL, NULL, &done), 0);
 	assert_int_equal(done.code, RF_EXIT_AGAIN);
-	assert_int_equal(rf_ctl_hear(before, 0, NULL, NULL, &done), -EPIPE);
+	assert_int_equal(rf_ctl_read_reply(before, 0, NULL, NULL, &done), -EPIPE);
 	close(before);
 	close(after);
 	empty();
 }
 
 /* Whoever waits to be accepted keeps the socket readable: no busy loop for that. */
-static void without_files_it_says_so_and_rests(void **state)
+static void fd_limit_rejects_without_spinning(void **state)
 {
 	struct rlimit before, none;
-	int asks = control_dial(), late;
+	int asks = control_open_client(), late;
 
 	(void)state;
 	assert_int_equal(control_code_of(asks, RF_CTL_STATUS, ""), RF_EXIT_YES);
@@ -145,11 +145,11 @@ static void without_files_it_says_so_and_rests(void **state)
 	none = (struct rlimit){(rlim_t)late + 1, before.rlim_max};
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
 	for (int i = 0; i < 2; i++)
-		expect_turned_away(control_dial(), "LimitNOFILE");
+		expect_turned_away(control_open_client(), "LimitNOFILE");
 	control_expect_nothing(asks);
 	for (unsigned i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		control->client[i].heard_ns = 0;
-	late = control_dial(); /* in the place of the one that asks nothing */
+		control->client[i].last_request_ns = 0;
+	late = control_open_client(); /* in the place of the one that asks nothing */
 	assert_int_equal(control_code_of(late, RF_CTL_STATUS, ""), RF_EXIT_YES);
 	setrlimit(RLIMIT_NOFILE, &before);
 	expect_turned_away(asks, "asked nothing");
@@ -160,11 +160,9 @@ int main(void)
 {
 #define SERVED(test) cmocka_unit_test_setup_teardown(test, control_setup, control_teardown)
 	const struct CMUnitTest tests[] = {
-		SERVED(seats_are_limited),
-		SERVED(who_asks_nothing_makes_room),
-		SERVED(watching_leaves_room_to_ask),
-		SERVED(the_tool_hears_why),
-		SERVED(without_files_it_says_so_and_rests),
+		SERVED(connections_are_limited),           SERVED(idle_client_is_evicted),
+		SERVED(subscribers_leave_free_slots),      SERVED(rejected_client_gets_reason),
+		SERVED(fd_limit_rejects_without_spinning),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

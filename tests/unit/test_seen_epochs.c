@@ -38,25 +38,26 @@ static int teardown(void **state)
 	return rmdir(dir);
 }
 
-static void open_seen(struct rf_seen *s, uint32_t volumes)
+static void open_seen(struct rf_seen_epochs *s, uint32_t volumes)
 {
-	rf_seen_open(s, socket_path, area, 3, volumes, err, sizeof(err));
+	rf_seen_epochs_open(s, socket_path, area, 3, volumes, err, sizeof(err));
 }
 
-static void the_next_life_knows(void **state)
+static void epochs_survive_restart(void **state)
 {
-	struct rf_seen s;
+	struct rf_seen_epochs s;
 
 	(void)state;
 	open_seen(&s, 3);
 	assert_string_equal(err, "");
 	assert_int_equal(s.epoch[0], 0);
-	rf_seen_note(&s, 0, 7);
-	rf_seen_note(&s, 2, RF_PR_EPOCH_MAX);
-	rf_seen_note(&s, 0, 6);                /* never back */
-	rf_seen_note(&s, 3, 9);                /* there is none */
-	rf_seen_note(&s, 1, RF_COUNT_MAX);     /* a disk that lies */
-	assert_int_equal(rf_seen_save(&s), 0); /* nothing lasting for a socket elsewhere */
+	rf_seen_epochs_update(&s, 0, 7);
+	rf_seen_epochs_update(&s, 2, RF_PR_EPOCH_MAX);
+	rf_seen_epochs_update(&s, 0, 6);            /* never back */
+	rf_seen_epochs_update(&s, 3, 9);            /* there is none */
+	rf_seen_epochs_update(&s, 1, RF_COUNT_MAX); /* a disk that lies */
+	assert_int_equal(rf_seen_epochs_save(&s),
+			 0); /* nothing lasting for a socket elsewhere */
 	close(s.fd);
 	open_seen(&s, 4);
 	assert_int_equal(s.epoch[0], 7);
@@ -67,21 +68,21 @@ static void the_next_life_knows(void **state)
 }
 
 /* After a power cut, when nothing beside the socket is left. */
-static void a_helper_keeps_what_was_noted(void **state)
+static void helper_persists_updates(void **state)
 {
 	char lasting[200], text[32] = "";
-	struct rf_seen s, helper;
+	struct rf_seen_epochs s, helper;
 	int fd;
 
 	(void)state;
 	snprintf(lasting, sizeof(lasting), "%s/lasting", dir);
 	open_seen(&s, 2);
-	snprintf(s.lasting, sizeof(s.lasting), "%s", lasting);
+	snprintf(s.persistent_path, sizeof(s.persistent_path), "%s", lasting);
 	helper = s;
-	rf_seen_keep(&helper);
+	rf_seen_epochs_sync(&helper);
 	assert_int_equal(access(lasting, F_OK), -1); /* nothing new: nothing is written */
-	rf_seen_note(&s, 1, 12);
-	rf_seen_keep(&helper);
+	rf_seen_epochs_update(&s, 1, 12);
+	rf_seen_epochs_sync(&helper);
 	assert_int_equal(helper.epoch[1], 12);
 	fd = open(lasting, O_RDONLY);
 	assert_true(pread(fd, text, 24, 25) == 24);
@@ -91,7 +92,7 @@ static void a_helper_keeps_what_was_noted(void **state)
 	unlink(lasting);
 }
 
-static void nonsense_is_nothing(void **state)
+static void corrupt_file_is_ignored(void **state)
 {
 	static const char *const bad[] = {"",
 					  "junk",
@@ -99,7 +100,7 @@ static void nonsense_is_nothing(void **state)
 					  "001 00000000000000000009\n",
 					  "000 99999999999999999999\n",
 					  "000 09223372036854775807\n"};
-	struct rf_seen s;
+	struct rf_seen_epochs s;
 
 	(void)state;
 	for (unsigned i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
@@ -109,7 +110,7 @@ static void nonsense_is_nothing(void **state)
 		close(fd);
 		open_seen(&s, 1);
 		assert_int_equal(s.epoch[0], 0);
-		rf_seen_note(&s, 0, 5);
+		rf_seen_epochs_update(&s, 0, 5);
 		close(s.fd);
 		open_seen(&s, 1);
 		assert_int_equal(s.epoch[0], 5);
@@ -117,24 +118,24 @@ static void nonsense_is_nothing(void **state)
 	}
 }
 
-static void where_it_cannot_be_kept_it_is_said(void **state)
+static void unwritable_file_is_reported(void **state)
 {
-	struct rf_seen s;
+	struct rf_seen_epochs s;
 
 	(void)state;
-	rf_seen_open(&s, "/nowhere/at/all", area, 3, 1, err, sizeof(err));
+	rf_seen_epochs_open(&s, "/nowhere/at/all", area, 3, 1, err, sizeof(err));
 	assert_non_null(strstr(err, "/nowhere/at/epochs-"));
-	rf_seen_note(&s, 0, 5);
+	rf_seen_epochs_update(&s, 0, 5);
 	assert_int_equal(s.epoch[0], 5);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(the_next_life_knows, setup, teardown),
-		cmocka_unit_test_setup_teardown(a_helper_keeps_what_was_noted, setup, teardown),
-		cmocka_unit_test_setup_teardown(nonsense_is_nothing, setup, teardown),
-		cmocka_unit_test(where_it_cannot_be_kept_it_is_said),
+		cmocka_unit_test_setup_teardown(epochs_survive_restart, setup, teardown),
+		cmocka_unit_test_setup_teardown(helper_persists_updates, setup, teardown),
+		cmocka_unit_test_setup_teardown(corrupt_file_is_ignored, setup, teardown),
+		cmocka_unit_test(unwritable_file_is_reported),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

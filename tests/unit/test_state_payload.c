@@ -22,14 +22,15 @@ static struct rf_work work(const char *id, uint64_t epoch)
 	return w;
 }
 
-static void begin(struct rf_blob *b, const char *id, uint64_t epoch, enum rf_work_begun want)
+static void begin(struct rf_blob *b, const char *id, uint64_t epoch,
+		  enum rf_work_begin_result want)
 {
 	struct rf_work w = work(id, epoch);
 
 	assert_int_equal(rf_work_begin(b, &w), want);
 }
 
-static void comes_back_as_it_was(void **state)
+static void payload_round_trip(void **state)
 {
 	struct rf_blob b = {.user = (const uint8_t *)"a\0b", .user_bytes = 3}, c;
 	size_t n;
@@ -44,14 +45,14 @@ static void comes_back_as_it_was(void **state)
 	assert_int_equal(rf_blob_decode(&c, bytes, n), 0);
 	assert_int_equal(c.user_bytes, 3);
 	assert_memory_equal(c.user, "a\0b", 3);
-	assert_int_equal(c.works, 2);
+	assert_int_equal(c.work_count, 2);
 	assert_memory_equal(c.work, b.work, 2 * sizeof(b.work[0]));
 	assert_int_equal(rf_blob_decode(&c, bytes, 0), 0);
-	assert_int_equal(c.works + c.user_bytes, 0);
+	assert_int_equal(c.work_count + c.user_bytes, 0);
 }
 
 /* What an earlier leader called its work is shown to whoever asks. */
-static void a_terminal_obeys_no_text(void **state)
+static void control_characters_are_replaced(void **state)
 {
 	struct rf_blob b = {.user_bytes = 0}, c;
 	struct rf_work w = work("one", 3);
@@ -78,7 +79,7 @@ static void any_other_byte_count_is_refused(void **state)
 	assert_int_equal(rf_blob_decode(&c, bytes, n + 1), -EBADMSG);
 }
 
-static void damage_is_refused(void **state)
+static void corruption_is_rejected(void **state)
 {
 	static const struct {
 		size_t at;
@@ -94,7 +95,7 @@ static void damage_is_refused(void **state)
 		{32 + 24 + 40, '\n', -EBADMSG},  /* text */
 		{192 + 24, 'a', -EBADMSG},       /* the same id twice */
 	};
-	struct rf_blob b = {.works = 0}, c;
+	struct rf_blob b = {.work_count = 0}, c;
 
 	(void)state;
 	begin(&b, "a", 3, RF_WORK_NEW);
@@ -111,47 +112,47 @@ static void damage_is_refused(void **state)
 static void repeated_work_is_counted(void **state)
 {
 	char lines[RF_WORK_LINES_BYTES];
-	struct rf_blob b = {.works = 0};
+	struct rf_blob b = {.work_count = 0};
 	struct rf_work quiet = {.epoch = 9, .node = 2, .id = "a"};
 	size_t n;
 
 	(void)state;
 	begin(&b, "a", 3, RF_WORK_NEW);
 	begin(&b, "b", 3, RF_WORK_NEW);
-	begin(&b, "a", 3, RF_WORK_AGAIN);
+	begin(&b, "a", 3, RF_WORK_ALREADY_BEGUN);
 	assert_int_equal(b.repeated, 0);
 	assert_int_equal(rf_work_begin(&b, &quiet), RF_WORK_REPEATED);
 	assert_int_equal(b.repeated, 1);
 	assert_string_equal(b.work[0].text, "about a"); /* an empty one keeps it */
-	n = rf_work_lines(&b, lines, sizeof(lines));
+	n = rf_work_format_lines(&b, lines, sizeof(lines));
 	assert_int_equal(n, strlen(lines));
 	assert_string_equal(lines, "a\t9\t2\t2\t0\tabout a\nb\t3\t3\t1\t5\tabout b\n");
 	assert_true(rf_work_end(&b, "a"));
 	assert_false(rf_work_end(&b, "a"));
-	assert_int_equal(b.works, 1);
+	assert_int_equal(b.work_count, 1);
 	assert_string_equal(b.work[0].id, "b");
 	assert_int_equal(b.repeated, 1);
 }
 
 /* Begun by one leader after the other for ever: still a work that can be read. */
-static void times_end_at_the_largest(void **state)
+static void attempts_saturate(void **state)
 {
-	struct rf_blob b = {.works = 0}, c;
+	struct rf_blob b = {.work_count = 0}, c;
 	size_t n;
 
 	(void)state;
 	begin(&b, "a", 1, RF_WORK_NEW);
-	b.work[0].times = UINT32_MAX - 1;
+	b.work[0].attempts = UINT32_MAX - 1;
 	for (uint64_t epoch = 2; epoch < 5; epoch++)
 		begin(&b, "a", epoch, RF_WORK_REPEATED);
 	n = rf_blob_encode(bytes, sizeof(bytes), &b);
 	assert_int_equal(rf_blob_decode(&c, bytes, n), 0);
-	assert_int_equal(c.work[0].times, UINT32_MAX);
+	assert_int_equal(c.work[0].attempts, UINT32_MAX);
 }
 
-static void room_is_bounded(void **state)
+static void capacity_is_bounded(void **state)
 {
-	struct rf_blob b = {.works = 0};
+	struct rf_blob b = {.work_count = 0};
 	char id[16];
 
 	(void)state;
@@ -168,33 +169,33 @@ static void room_is_bounded(void **state)
 	assert_int_equal(rf_blob_user_max(100), 0);
 }
 
-static void ids_and_texts_are_tame(void **state)
+static void ids_and_texts_are_validated(void **state)
 {
 	static const char unending[RF_WORK_TEXT_BYTES] = {[0 ... RF_WORK_TEXT_BYTES - 1] = 'a'};
 
 	(void)state;
-	assert_null(rf_work_id_wrong("a.B_9:-", 8));
-	assert_non_null(rf_work_id_wrong("", 1));
-	assert_non_null(rf_work_id_wrong("a b", 4));
-	assert_non_null(rf_work_id_wrong("../x", 5));
-	assert_non_null(rf_work_id_wrong(unending, RF_WORK_ID_BYTES));
-	assert_null(rf_work_text_wrong("", 1));
-	assert_null(rf_work_text_wrong("\xc3\xa9t\xc3\xa9", 6));
-	assert_non_null(rf_work_text_wrong("\x1b[2J", 5));
-	assert_non_null(rf_work_text_wrong(unending, RF_WORK_TEXT_BYTES));
+	assert_null(rf_work_validate_id("a.B_9:-", 8));
+	assert_non_null(rf_work_validate_id("", 1));
+	assert_non_null(rf_work_validate_id("a b", 4));
+	assert_non_null(rf_work_validate_id("../x", 5));
+	assert_non_null(rf_work_validate_id(unending, RF_WORK_ID_BYTES));
+	assert_null(rf_work_validate_text("", 1));
+	assert_null(rf_work_validate_text("\xc3\xa9t\xc3\xa9", 6));
+	assert_non_null(rf_work_validate_text("\x1b[2J", 5));
+	assert_non_null(rf_work_validate_text(unending, RF_WORK_TEXT_BYTES));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(comes_back_as_it_was),
-		cmocka_unit_test(a_terminal_obeys_no_text),
+		cmocka_unit_test(payload_round_trip),
+		cmocka_unit_test(control_characters_are_replaced),
 		cmocka_unit_test(any_other_byte_count_is_refused),
-		cmocka_unit_test(damage_is_refused),
+		cmocka_unit_test(corruption_is_rejected),
 		cmocka_unit_test(repeated_work_is_counted),
-		cmocka_unit_test(times_end_at_the_largest),
-		cmocka_unit_test(room_is_bounded),
-		cmocka_unit_test(ids_and_texts_are_tame),
+		cmocka_unit_test(attempts_saturate),
+		cmocka_unit_test(capacity_is_bounded),
+		cmocka_unit_test(ids_and_texts_are_validated),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,14 +18,14 @@
 
 static void begins(const char *driver, uint32_t can, const char *words)
 {
-	const char *text = rf_status_weakest(driver, can);
+	const char *text = rf_status_describe_fence(driver, can);
 
 	if (strncmp(text, words, strlen(words)) != 0)
 		fail_msg("driver %s can %u: \"%s\"", driver ? driver : "-", can, text);
 }
 
 /* What is in force, by name; what it can do is that of all fences of the volume together. */
-static void the_weakest_link(void **state)
+static void reports_weakest_fence(void **state)
 {
 	(void)state;
 	begins("reservation", STORAGE, "storage: ");
@@ -37,75 +37,80 @@ static void the_weakest_link(void **state)
 }
 
 /* Rule PROVEN: a reservation that was not verified counts for nothing, whatever it could do. */
-static void not_more_than_is_in_force(void **state)
+static void reports_only_effective_protection(void **state)
 {
 	static const char *const advisory[] = {NULL, "", "none", "expiry"};
 
 	(void)state;
 	begins("gate", STORAGE | GATE, "host gate: ");
-	assert_false(rf_status_at_storage("gate", STORAGE | GATE)); /* and no watchdog rests */
-	assert_true(rf_status_at_storage("reservation", STORAGE | GATE));
-	assert_false(rf_status_at_storage("reservation", 0));
+	assert_false(rf_status_fences_at_storage("gate",
+						 STORAGE | GATE)); /* and no watchdog rests */
+	assert_true(rf_status_fences_at_storage("reservation", STORAGE | GATE));
+	assert_false(rf_status_fences_at_storage("reservation", 0));
 	for (size_t i = 0; i < sizeof(advisory) / sizeof(*advisory); i++)
 		begins(advisory[i], STORAGE | GATE, "advisory only: ");
 }
 
-static void counts_end_at_the_largest(void **state)
+static void counts_saturate(void **state)
 {
 	(void)state;
-	assert_int_equal(rf_status_count(UINT32_MAX - 1ull), UINT32_MAX - 1);
-	assert_int_equal(rf_status_count(UINT32_MAX), UINT32_MAX);
-	assert_int_equal(rf_status_count(1ull << 32), UINT32_MAX);
+	assert_int_equal(rf_status_clamp_count(UINT32_MAX - 1ull), UINT32_MAX - 1);
+	assert_int_equal(rf_status_clamp_count(UINT32_MAX), UINT32_MAX);
+	assert_int_equal(rf_status_clamp_count(1ull << 32), UINT32_MAX);
 }
 
 /* Others count with the grace: a host that may hold a write for longer says so. */
-static void what_the_kernel_may_hold(void **state)
+static void describes_inflight_time(void **state)
 {
 	char text[RF_CTL_TEXT_BYTES] = "";
 
 	(void)state;
-	assert_false(rf_status_holds(text, sizeof(text), "gate", GATE, false, 2000));
-	assert_true(rf_status_holds(text, sizeof(text), "gate",
-				    GATE | 190u << RF_FENCE_HOLDS_SHIFT, false, 2000));
+	assert_false(
+		rf_status_describe_inflight(text, sizeof(text), "gate", GATE, false, 2000));
+	assert_true(rf_status_describe_inflight(
+		text, sizeof(text), "gate", GATE | 190u << RF_FENCE_HOLDS_SHIFT, false, 2000));
 	assert_non_null(strstr(text, "for 190 s; others wait only 2000 ms"));
-	assert_true(rf_status_holds(text, sizeof(text), "gate",
-				    GATE | 190u << RF_FENCE_HOLDS_SHIFT, true, 2000));
+	assert_true(rf_status_describe_inflight(
+		text, sizeof(text), "gate", GATE | 190u << RF_FENCE_HOLDS_SHIFT, true, 2000));
 	assert_non_null(strstr(text, "for 190 s; others wait as long"));
-	assert_true(rf_status_holds(text, sizeof(text), "gate",
-				    GATE | RF_FENCE_HOLDS_EVER << RF_FENCE_HOLDS_SHIFT, true,
-				    2000));
+	assert_true(rf_status_describe_inflight(
+		text, sizeof(text), "gate", GATE | RF_FENCE_HOLDS_EVER << RF_FENCE_HOLDS_SHIFT,
+		true, 2000));
 	assert_non_null(strstr(text, "indefinitely; this node does not campaign"));
-	assert_true(rf_status_holds(text, sizeof(text), "gate",
-				    GATE | RF_FENCE_AT_GATE | RF_FENCE_UNSAFE, false, 2000));
+	assert_true(rf_status_describe_inflight(text, sizeof(text), "gate",
+						GATE | RF_FENCE_AT_GATE | RF_FENCE_UNSAFE,
+						false, 2000));
 	assert_non_null(strstr(text, "may hold a write below it indefinitely"));
 	/* the storage refuses it when it comes */
-	assert_false(rf_status_holds(text, sizeof(text), "reservation",
-				     STORAGE | GATE | 190u << RF_FENCE_HOLDS_SHIFT, false,
-				     2000));
+	assert_false(rf_status_describe_inflight(text, sizeof(text), "reservation",
+						 STORAGE | GATE | 190u << RF_FENCE_HOLDS_SHIFT,
+						 false, 2000));
 	begins("gate", GATE | 190u << RF_FENCE_HOLDS_SHIFT, "host gate: ");
 }
 
 /* For how long others wait for it, by area and by the setting gate-flight. */
-static void who_waits_for_the_kernel(void **state)
+static void inflight_time_that_peers_wait(void **state)
 {
 	const uint32_t finite = GATE | 190u << RF_FENCE_HOLDS_SHIFT;
 	const uint32_t ever = GATE | RF_FENCE_HOLDS_EVER << RF_FENCE_HOLDS_SHIFT;
 	const uint64_t released = 0;
 
 	(void)state;
-	assert_int_equal(rf_status_held_s(RF_FENCED_GATE, finite, RF_COMPAT_HELD), 190);
-	assert_int_equal(rf_status_held_s(RF_FENCED_GATE, finite, released), 190);
-	assert_int_equal(rf_status_held_s(RF_FENCED_GATE, ever, RF_COMPAT_HELD),
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, finite, RF_COMPAT_HELD), 190);
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, finite, released), 190);
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, ever, RF_COMPAT_HELD),
 			 RF_FENCE_HOLDS_EVER);
-	assert_int_equal(rf_status_held_s(RF_FENCED_GATE, ever, released), 0);
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, ever, released), 0);
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, ever | RF_FENCE_HOLDS_COUNTS,
+						  released),
+			 RF_FENCE_HOLDS_EVER);
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE,
+						  finite | RF_FENCE_HOLDS_ACCEPTED,
+						  RF_COMPAT_HELD),
+			 0);
 	assert_int_equal(
-		rf_status_held_s(RF_FENCED_GATE, ever | RF_FENCE_HOLDS_COUNTS, released),
-		RF_FENCE_HOLDS_EVER);
-	assert_int_equal(rf_status_held_s(RF_FENCED_GATE, finite | RF_FENCE_HOLDS_ACCEPTED,
-					  RF_COMPAT_HELD),
-			 0);
-	assert_int_equal(rf_status_held_s(RF_FENCED_RESERVATION_GATE, finite, RF_COMPAT_HELD),
-			 0);
+		rf_status_max_inflight_s(RF_FENCED_RESERVATION_GATE, finite, RF_COMPAT_HELD),
+		0);
 }
 
 /* Of two hosts, can each stop the writes of the other should its daemon hang? */
@@ -131,8 +136,8 @@ static void hosts_with_different_fences(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(t) / sizeof(*t); i++) {
 		char text[RF_CTL_TEXT_BYTES] = "";
-		bool differs =
-			rf_status_differs(text, sizeof(text), 2, "b", t[i].there, t[i].here);
+		bool differs = rf_status_describe_mismatch(text, sizeof(text), 2, "b",
+							   t[i].there, t[i].here);
 
 		if (differs != !!t[i].says || (t[i].says && !strstr(text, t[i].says)))
 			fail_msg("fence %u there, %u here: \"%s\"", t[i].there, t[i].here,
@@ -154,7 +159,7 @@ static bool save_margin_value(void *saved, void *row, size_t bytes)
 /* Current tools read the margin from its VALUE row, and released tools from the VOLUME row. */
 static void core_value_matches_fixed_row(void **state)
 {
-	const struct rf_status_volume about = {.name = "vol0", .node = 1, .area = 3};
+	const struct rf_status_volume_info about = {.name = "vol0", .node = 1, .area = 3};
 	struct rf_core *core = core_joined();
 	struct volume *v = &core->volume[0];
 	struct rf_ctl_value value = {.is_known = true};
@@ -172,7 +177,7 @@ static void core_value_matches_fixed_row(void **state)
 	v->lease.margin_min_ns = -7000000;
 	assert_true(rf_status_send_values(core, RF_STATUS_VOLUMES, 3, 0, save_margin_value,
 					  &value));
-	rf_status_volume(&row, core, &core->super, &about, core->now);
+	rf_status_fill_volume(&row, core, &core->super, &about, core->now);
 	assert_true(value.is_known);
 	assert_int_equal(value.row_kind, RF_CTL_ROW_VOLUME);
 	assert_int_equal(value.area, 3);
@@ -185,11 +190,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(core_value_matches_fixed_row),
-		cmocka_unit_test(the_weakest_link),
-		cmocka_unit_test(not_more_than_is_in_force),
-		cmocka_unit_test(counts_end_at_the_largest),
-		cmocka_unit_test(what_the_kernel_may_hold),
-		cmocka_unit_test(who_waits_for_the_kernel),
+		cmocka_unit_test(reports_weakest_fence),
+		cmocka_unit_test(reports_only_effective_protection),
+		cmocka_unit_test(counts_saturate),
+		cmocka_unit_test(describes_inflight_time),
+		cmocka_unit_test(inflight_time_that_peers_wait),
 		cmocka_unit_test(hosts_with_different_fences),
 	};
 

@@ -10,7 +10,7 @@ static struct rf_timing fast(void)
 	return t;
 }
 
-static void profiles_hold(void **state)
+static void profiles_are_valid(void **state)
 {
 	struct rf_timing t;
 
@@ -93,7 +93,7 @@ static void every_value_counts(void **state)
 }
 
 /* L < 3·HB + 2·worst measured R is refused; S > L too. */
-static void lease_and_patience(void **state)
+static void lease_and_suspect_time(void **state)
 {
 	struct rf_timing t = fast();
 
@@ -104,7 +104,7 @@ static void lease_and_patience(void **state)
 	t.suspect_ms = t.isolation_ms = 1000;
 	assert_int_equal(rf_timing_check(&t, 0), RF_TIMING_OK);
 	t.suspect_ms = t.isolation_ms = 1001;
-	assert_int_equal(rf_timing_check(&t, 0), RF_TIMING_PATIENCE);
+	assert_int_equal(rf_timing_check(&t, 0), RF_TIMING_SUSPECT_MAX);
 }
 
 static void every_rule_has_a_reason(void **state)
@@ -114,13 +114,13 @@ static void every_rule_has_a_reason(void **state)
 	(void)state;
 	for (int rule = RF_TIMING_ZERO; rule < RF_TIMING_RULES; rule++)
 		assert_non_null(rf_timing_rules[rule].reason);
-	expect_assert_failure(rf_timing_holds(RF_TIMING_OK, &t, 0));
-	expect_assert_failure(rf_timing_holds(RF_TIMING_RULES, &t, 0));
+	expect_assert_failure(rf_timing_rule_holds(RF_TIMING_OK, &t, 0));
+	expect_assert_failure(rf_timing_rule_holds(RF_TIMING_RULES, &t, 0));
 }
 
 /* ---- the essay, line by line ---- */
 
-static void the_failover_of_the_essay(void **state)
+static void documented_failover_time(void **state)
 {
 	struct rf_timing t = fast();
 	uint64_t t_r = 100; /* B reads sequence s with the last heartbeat before the death */
@@ -161,13 +161,18 @@ static void bounds_of_a_failover(void **state)
 }
 
 /* A target does not answer sooner because others suspect sooner. */
-static void time_for_an_answer(void **state)
+static void reply_timeout(void **state)
 {
 	(void)state;
-	assert_int_equal(rf_timing_answer_ms(&rf_timing_profiles[RF_PROFILE_FLASH].timing),
-			 350);
-	assert_int_equal(rf_timing_answer_ms(&rf_timing_profiles[RF_PROFILE_FAST].timing), 350);
-	assert_int_equal(rf_timing_answer_ms(&rf_timing_profiles[RF_PROFILE_SAN].timing), 3500);
+	assert_int_equal(
+		rf_timing_response_timeout_ms(&rf_timing_profiles[RF_PROFILE_FLASH].timing),
+		350);
+	assert_int_equal(
+		rf_timing_response_timeout_ms(&rf_timing_profiles[RF_PROFILE_FAST].timing),
+		350);
+	assert_int_equal(
+		rf_timing_response_timeout_ms(&rf_timing_profiles[RF_PROFILE_SAN].timing),
+		3500);
 }
 
 /* ---- the manual page ---- */
@@ -187,9 +192,9 @@ static const struct row rows[] = {
 	{"isolation", .field = FIELD(isolation_ms)},
 	{"slot timeout", .field = FIELD(slot_timeout_ms)},
 	{"in-flight", .field = FIELD(inflight_ms)},
-	{"its host stands still", .of = rf_timing_bears_pause_ms},
-	{"its disk does not answer", .of = rf_timing_bears_disk_ms},
-	{"its network alone is cut", .of = rf_timing_bears_cut_ms},
+	{"its host stands still", .of = rf_timing_tolerated_pause_ms},
+	{"its disk does not answer", .of = rf_timing_tolerated_disk_ms},
+	{"its network alone is cut", .of = rf_timing_tolerated_partition_ms},
 };
 
 static uint32_t text_ms(const char *text)
@@ -214,7 +219,7 @@ static void check_row(const struct row *row, char *line)
 				 page_value(row, &rf_timing_profiles[i].timing));
 }
 
-static void the_manual_page_says_the_same(void **state)
+static void manual_page_matches(void **state)
 {
 	FILE *f = fopen("man/ringfence-timing.7", "r");
 	size_t seen = 0;
@@ -239,16 +244,16 @@ static void the_manual_page_says_the_same(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(profiles_hold),
+		cmocka_unit_test(profiles_are_valid),
 		cmocka_unit_test(each_inequality_at_its_edge),
 		cmocka_unit_test(every_value_counts),
-		cmocka_unit_test(lease_and_patience),
+		cmocka_unit_test(lease_and_suspect_time),
 		cmocka_unit_test(every_rule_has_a_reason),
-		cmocka_unit_test(the_failover_of_the_essay),
+		cmocka_unit_test(documented_failover_time),
 		cmocka_unit_test(expiry_is_rounded_up),
 		cmocka_unit_test(bounds_of_a_failover),
-		cmocka_unit_test(time_for_an_answer),
-		cmocka_unit_test(the_manual_page_says_the_same),
+		cmocka_unit_test(reply_timeout),
+		cmocka_unit_test(manual_page_matches),
 	};
 
 	return cmocka_run_group_tests_name("timing", tests, NULL, NULL);

@@ -19,8 +19,8 @@
 #define S_NS 1000000000ull
 
 static struct daemon d;
-static struct managed managed;
-static struct member member;
+static struct volume_state managed;
+static struct area_state member;
 static struct rf_core *core;
 static struct rf_timer *timer;
 static uint64_t next_ns;
@@ -41,14 +41,14 @@ uint64_t rf_loop_clock_ns(void)
 	return 100 * S_NS;
 }
 
-void rf_loop_timer(struct rf_loop *loop, struct rf_timer *t, uint64_t at_ns)
+void rf_loop_set_timer(struct rf_loop *loop, struct rf_timer *t, uint64_t at_ns)
 {
 	(void)loop;
 	timer = t;
 	next_ns = at_ns;
 }
 
-void rf_loop_after_round(struct rf_loop *loop, void (*call)(void *owner), void *owner)
+void rf_loop_set_after_round(struct rf_loop *loop, void (*call)(void *owner), void *owner)
 {
 	(void)loop;
 	(void)owner;
@@ -67,27 +67,27 @@ void rf_log(enum rf_log_level level, const char *format, ...)
 	strncat(said, "\n", sizeof(said) - strlen(said) - 1);
 }
 
-void rf_control_event(struct rf_control *control, struct rf_ctl_event *event)
+void rf_control_broadcast_event(struct rf_control *control, struct rf_ctl_event *event)
 {
 	(void)control;
 	(void)event;
 }
 
-void rf_hook_event_trouble(struct daemon *daemon, uint32_t volume,
-			   const struct rf_fault_report *account)
+void rf_hook_dispatch_fault(struct daemon *daemon, uint32_t volume,
+			    const struct rf_fault_report *account)
 {
 	(void)daemon;
 	(void)volume;
 	(void)account;
 }
 
-void rf_unheard_look(struct daemon *daemon, uint64_t now_ns)
+void rf_unicast_fallback_poll(struct daemon *daemon, uint64_t now_ns)
 {
 	(void)daemon;
 	(void)now_ns;
 }
 
-bool rf_heard_by_all(const struct daemon *daemon)
+bool rf_unicast_fallback_is_idle(const struct daemon *daemon)
 {
 	(void)daemon;
 	return true;
@@ -99,14 +99,14 @@ static int begin(void **state)
 {
 	(void)state;
 	core = core_joined();
-	member = (struct member){.daemon = &d, .area.super = core->super, .joined = true};
-	managed = (struct managed){.member = &member, .driver = "target"};
-	d.config.volumes = d.members = d.config.node = 1;
+	member = (struct area_state){.daemon = &d, .area.super = core->super, .joined = true};
+	managed = (struct volume_state){.area_state = &member, .driver = "target"};
+	d.config.volumes = d.areas = d.config.node = 1;
 	strcpy(d.config.volume[0].name, "vol0");
 	d.config.volume[0].priority = 1;
-	d.member[0] = &member;
-	d.managed = &managed;
-	rf_troubles_attach(&d);
+	d.area_state[0] = &member;
+	d.volume_state = &managed;
+	rf_fault_notify_attach(&d);
 	return 0;
 }
 
@@ -127,17 +127,17 @@ static void goes_on_for(uint64_t ns)
 }
 
 /* The fence that kept this node from leading serves again: what follows is an election. */
-static void a_reason_ends_with_its_trouble(void **state)
+static void reason_ends_with_its_fault(void **state)
 {
 	(void)state;
-	managed.unfit = core->volume[0].local.abstains = true;
-	strcpy(managed.unfit_text, "no answer from nbd://san/");
-	managed.unfit_then = "look there";
+	managed.fence_unavailable = core->volume[0].local.abstains = true;
+	strcpy(managed.fence_error, "no answer from nbd://san/");
+	managed.fence_advice = "look there";
 	goes_on_for(9 * S_NS);
 	assert_string_equal(said, "degraded volume=vol0 cause=fence msg=\"no answer from "
 				  "nbd://san/; look there\"\n");
-	managed.unfit = core->volume[0].local.abstains = false;
-	managed.unfit_text[0] = 0;
+	managed.fence_unavailable = core->volume[0].local.abstains = false;
+	managed.fence_error[0] = 0;
 	goes_on_for(S_NS);
 	assert_string_equal(said, "recovered volume=vol0 cause=fence\n");
 }
@@ -157,16 +157,16 @@ static void a_reason_lasts_through_elections(void **state)
 	assert_string_equal(said, "");
 }
 
-static void only_a_trouble_wakes_the_daemon(void **state)
+static void only_a_fault_wakes_the_daemon(void **state)
 {
 	(void)state;
 	member.area.super.timing.heartbeat_ms = 1000;
 	core->volume[0].role = RF_ROLE_ACTIVE;
-	rf_troubles_attach(&d);
+	rf_fault_notify_attach(&d);
 	goes_on_for(S_NS);
 	after_round(&d);
 	assert_true(timer->slack_ns > S_NS / 2);
-	managed.fence_silent = true;
+	managed.fence_status_overdue = true;
 	after_round(&d);
 	assert_int_equal(timer->slack_ns, 0);
 }
@@ -174,11 +174,11 @@ static void only_a_trouble_wakes_the_daemon(void **state)
 static void log_level_comes_from_fault_table(void **state)
 {
 	(void)state;
-	managed.service_fails = true;
+	managed.is_service_failing = true;
 	goes_on_for(S_NS / 10);
 	assert_non_null(strstr(said, "cause=service-fails"));
 	assert_int_equal(last_level, RF_LOG_WARNING);
-	managed.fence_silent = true;
+	managed.fence_status_overdue = true;
 	goes_on_for(S_NS / 10);
 	assert_non_null(strstr(said, "cause=fence"));
 	assert_int_equal(last_level, RF_LOG_ERR);
@@ -189,9 +189,9 @@ static void log_level_comes_from_fault_table(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		EACH(a_reason_ends_with_its_trouble),
+		EACH(reason_ends_with_its_fault),
 		EACH(a_reason_lasts_through_elections),
-		EACH(only_a_trouble_wakes_the_daemon),
+		EACH(only_a_fault_wakes_the_daemon),
 		EACH(log_level_comes_from_fault_table),
 	};
 

@@ -15,10 +15,10 @@ static void becomes(const char *bytes, const char *text)
 	char room[64];
 
 	snprintf(room, sizeof(room), "%s", bytes);
-	assert_string_equal(rf_utf8(room), text);
+	assert_string_equal(rf_utf8_sanitize(room), text);
 }
 
-static void text_stays(void **state)
+static void valid_text_is_unchanged(void **state)
 {
 	static const char *const good[] = {"",
 					   "db-1.example",
@@ -37,17 +37,17 @@ static void text_stays(void **state)
 }
 
 /* A name of another host reaches terminals. */
-static void nothing_is_obeyed(void **state)
+static void control_characters_are_replaced(void **state)
 {
 	char room[] = "a b\x1b[31m\n\x7f\xc2\x9bred\xff b\xc3\xbcro",
 	     all[] = "\xc2\x80\xc2\xa0";
 
 	(void)state;
-	assert_string_equal(rf_shown(room), "a b?[31m????red? b\xc3\xbcro");
-	assert_string_equal(rf_shown(all), "??\xc2\xa0");
+	assert_string_equal(rf_utf8_make_printable(room), "a b?[31m????red? b\xc3\xbcro");
+	assert_string_equal(rf_utf8_make_printable(all), "??\xc2\xa0");
 }
 
-static void other_bytes_are_seen_as_such(void **state)
+static void invalid_bytes_are_replaced(void **state)
 {
 	(void)state;
 	becomes("b\xfcro", "b?ro");                          /* Latin-1 */
@@ -67,9 +67,9 @@ static void other_bytes_are_seen_as_such(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(text_stays),
-		cmocka_unit_test(nothing_is_obeyed),
-		cmocka_unit_test(other_bytes_are_seen_as_such),
+		cmocka_unit_test(valid_text_is_unchanged),
+		cmocka_unit_test(control_characters_are_replaced),
+		cmocka_unit_test(invalid_bytes_are_replaced),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -62,24 +62,24 @@ static int page_is_gone(void **state)
 	return 0;
 }
 
-static void the_counter_tells(void **state)
+static void counter_detects_rollback(void **state)
 {
 	struct rf_vmgen v;
 
 	(void)state;
 	rf_vmgen_open(&v, path);
-	assert_false(rf_vmgen_changed(&v));
+	assert_false(rf_vmgen_has_changed(&v));
 	page->disruption_marker++; /* a live migration: nothing is lost by it */
 	page->seq_count += 2;
-	assert_false(rf_vmgen_changed(&v));
+	assert_false(rf_vmgen_has_changed(&v));
 	page->vm_generation_counter = htole64(6); /* another one, not a later one */
-	assert_true(rf_vmgen_changed(&v));
+	assert_true(rf_vmgen_has_changed(&v));
 	rf_vmgen_close(&v);
-	assert_false(rf_vmgen_changed(&v));
+	assert_false(rf_vmgen_has_changed(&v));
 }
 
 /* An older hypervisor leaves the field to chance; another file may lie there. */
-static void without_a_counter_nothing_is_told(void **state)
+static void no_counter_detects_nothing(void **state)
 {
 	struct rf_vmgen v;
 
@@ -87,7 +87,7 @@ static void without_a_counter_nothing_is_told(void **state)
 	page->flags = 0;
 	rf_vmgen_open(&v, path);
 	page->vm_generation_counter++;
-	assert_false(rf_vmgen_changed(&v));
+	assert_false(rf_vmgen_has_changed(&v));
 	rf_vmgen_close(&v);
 	page->flags = htole64(VMCLOCK_FLAG_VM_GEN_COUNTER_PRESENT);
 	page->magic = 0;
@@ -103,7 +103,7 @@ static void without_a_counter_nothing_is_told(void **state)
 	rf_vmgen_close(&v);
 }
 
-static void an_event_tells(void **state)
+static void uevent_detects_rollback(void **state)
 {
 	static const char other[] = "change@/devices/virtual/block/loop0\0ACTION=change\0"
 				    "XNEW_VMGENID=1\0NEW_VMGENID=10\0SEQNUM=4";
@@ -114,27 +114,27 @@ static void an_event_tells(void **state)
 
 	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM, 0, pair), 0);
-	v.events = pair[0];
-	assert_false(rf_vmgen_heard(&v));
+	v.uevent_fd = pair[0];
+	assert_false(rf_vmgen_drain_uevents(&v));
 	assert_int_equal(send(pair[1], other, sizeof(other), 0), sizeof(other));
-	assert_false(rf_vmgen_heard(&v));
+	assert_false(rf_vmgen_drain_uevents(&v));
 	assert_int_equal(send(pair[1], ours, sizeof(ours), 0), sizeof(ours));
 	assert_int_equal(send(pair[1], other, sizeof(other), 0), sizeof(other));
-	assert_true(rf_vmgen_heard(&v));
-	assert_false(rf_vmgen_heard(&v));
+	assert_true(rf_vmgen_drain_uevents(&v));
+	assert_false(rf_vmgen_drain_uevents(&v));
 	close(pair[1]);
 	rf_vmgen_close(&v);
 }
 
 /* On this kernel; that it says something cannot be made to happen. */
-static void the_kernel_can_be_listened_to(void **state)
+static void uevent_socket_opens(void **state)
 {
 	struct rf_vmgen v;
 
 	(void)state;
 	rf_vmgen_open(&v, "/nowhere/vmclock0");
-	assert_true(v.events >= 0);
-	assert_false(rf_vmgen_heard(&v));
+	assert_true(v.uevent_fd >= 0);
+	assert_false(rf_vmgen_drain_uevents(&v));
 	rf_vmgen_close(&v);
 }
 
@@ -142,10 +142,10 @@ int main(void)
 {
 #define PAGED(test) cmocka_unit_test_setup_teardown(test, page_of_the_hypervisor, page_is_gone)
 	const struct CMUnitTest tests[] = {
-		PAGED(the_counter_tells),
-		PAGED(without_a_counter_nothing_is_told),
-		cmocka_unit_test(an_event_tells),
-		cmocka_unit_test(the_kernel_can_be_listened_to),
+		PAGED(counter_detects_rollback),
+		PAGED(no_counter_detects_nothing),
+		cmocka_unit_test(uevent_detects_rollback),
+		cmocka_unit_test(uevent_socket_opens),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

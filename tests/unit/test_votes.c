@@ -13,7 +13,7 @@ static const char *warning(uint32_t nodes, uint8_t voters, uint8_t quorum)
 {
 	struct rf_super s = {.id.nodes = nodes, .quorum = quorum, .voters = {voters}};
 
-	return rf_votes_warning(&s);
+	return rf_voters_warning(&s);
 }
 
 static void two_voters_need_each_other(void **state)

@@ -16,7 +16,7 @@
 	"devices (`ringfence doctor`)"
 #define NOW_S 1796000000u /* 2026-11-30 00:53:20 UTC */
 
-static struct rf_waiting_about about = {.driver = "target", .priority = 1};
+static struct rf_leaderless_context about = {.driver = "target", .priority = 1};
 
 static int begin(void **state)
 {
@@ -24,8 +24,8 @@ static int begin(void **state)
 
 	about.now_ns = c->now;
 	about.unix_ns = NOW_S * S_NS;
-	about.unfit = NULL;
-	about.lasting = false;
+	about.fence_error = NULL;
+	about.stable_text = false;
 	*state = c;
 	return 0;
 }
@@ -42,13 +42,13 @@ static void says(const struct rf_core *c, const char *word, const char *text)
 	struct rf_core_wait w;
 
 	rf_core_wait(c, 0, &w);
-	assert_string_equal(rf_waiting_word(w.why), word);
+	assert_string_equal(rf_leaderless_reason_name(w.reason), word);
 	assert_true(strlen(word) < RF_METRIC_LABEL_BYTES);
-	rf_waiting_text(got, sizeof(got), c, &about);
+	rf_leaderless_describe(got, sizeof(got), c, &about);
 	assert_string_equal(got, text);
 }
 
-static void votes_and_whose(void **state)
+static void missing_votes(void **state)
 {
 	struct rf_core *c = *state;
 
@@ -56,9 +56,9 @@ static void votes_and_whose(void **state)
 	c->now += 34 * S_NS;
 	about.now_ns = c->now;
 	says(c, "votes", "1 of 2 votes are there; node 2 (san-b) is silent for 34 s");
-	about.lasting = true;
+	about.stable_text = true;
 	says(c, "votes", "1 of 2 votes are there; node 2 (san-b) is silent");
-	about.lasting = false;
+	about.stable_text = false;
 	c->peer[2].health = RF_HEALTH_STOPPED;
 	says(c, "votes",
 	     "1 of 2 votes are there; node 2 (san-b) is stopped by an order: restart its "
@@ -76,7 +76,7 @@ static void disks_that_fail(void **state)
 	says(c, "election", "an election is under way");
 }
 
-static void an_exclusion_until_when(void **state)
+static void exclusion_with_end_time(void **state)
 {
 	struct rf_core *c = *state;
 	struct volume *v = &c->volume[0];
@@ -86,11 +86,11 @@ static void an_exclusion_until_when(void **state)
 	v->exclusion.node[3].until_ns = c->now + 5 * S_NS;
 	v->exclusion.node[2].until_ns = c->now + 9 * S_NS;
 	says(c, "exclusion", "node 2 may still write until 00:53:30");
-	v->exclusion.node[2].way = RF_WAY_ACKNOWLEDGED;
+	v->exclusion.node[2].method = RF_WAY_ACKNOWLEDGED;
 	says(c, "exclusion", "node 3 may still write until 00:53:26");
 }
 
-static void the_fence(void **state)
+static void fence_reasons(void **state)
 {
 	struct rf_core *c = *state;
 	struct volume *v = &c->volume[0];
@@ -99,13 +99,13 @@ static void the_fence(void **state)
 	says(c, "fence", "the fence (target) has not let this node in yet");
 	v->role = RF_ROLE_FOLLOWER;
 	v->local.abstains = true;
-	about.unfit = "";
+	about.fence_error = "";
 	says(c, "abstains",
 	     "the fence (target) cannot let this node in: it has not answered yet");
-	about.unfit = "no answer from nbd://san/";
+	about.fence_error = "no answer from nbd://san/";
 	says(c, "abstains",
 	     "the fence (target) cannot let this node in: no answer from nbd://san/");
-	about.unfit = NULL;
+	about.fence_error = NULL;
 	says(c, "abstains", "the hook pre-campaign of this node says no");
 	about.priority = 0;
 	says(c, "abstains", "this node does not want to lead it (priority = 0)");
@@ -154,7 +154,7 @@ static void records_on_the_disks(void **state)
 	     "its epoch is the last that a record can name: see `ringfence repair`");
 }
 
-static void a_stop_order_and_who_gave_it(void **state)
+static void stop_request_names_sender(void **state)
 {
 	struct rf_core *c = *state;
 
@@ -169,7 +169,7 @@ static void a_stop_order_and_who_gave_it(void **state)
 	     "ringfenced here");
 }
 
-static void what_an_operator_wants(void **state)
+static void operator_settings(void **state)
 {
 	struct rf_core *c = *state;
 
@@ -199,7 +199,7 @@ static void a_leadership_that_does_not_end(void **state)
 	v->closing.drained = true;
 	says(c, "ending",
 	     "this node led until now: hooks and commands under its leadership still end");
-	v->closing.quiet = true;
+	v->closing.work_stopped = true;
 	says(c, "disk", DISK); /* its slot does not say yet that its gate is shut */
 	v->claim.owner = 2;    /* another one leads already */
 	v->detector.seen_ns = c->now;
@@ -212,14 +212,14 @@ static void a_leadership_that_does_not_end(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		EACH(votes_and_whose),
+		EACH(missing_votes),
 		EACH(disks_that_fail),
-		EACH(an_exclusion_until_when),
-		EACH(the_fence),
+		EACH(exclusion_with_end_time),
+		EACH(fence_reasons),
 		EACH(a_hook_that_fails),
 		EACH(records_on_the_disks),
-		EACH(a_stop_order_and_who_gave_it),
-		EACH(what_an_operator_wants),
+		EACH(stop_request_names_sender),
+		EACH(operator_settings),
 		EACH(a_leadership_that_does_not_end),
 	};
 

@@ -108,7 +108,7 @@ static const struct rf_watchdog_ops ops = {.open = fake_open,
 					   .ioctl = fake_ioctl,
 					   .write = fake_write,
 					   .close = fake_close,
-					   .attribute = fake_attribute};
+					   .read_attribute = fake_attribute};
 
 static void make(const char *identity)
 {
@@ -135,7 +135,7 @@ static void armed_petted_and_disarmed_by_a_clean_stop(void **state)
 	make("i6300ESB timer");
 	assert_int_equal(open_it(&w, true, err), 0);
 	assert_int_equal(w.timeout_s, 12);
-	assert_false(w.soft | w.stays | w.was_active);
+	assert_false(w.is_software | w.cannot_disarm | w.was_active);
 	assert_int_equal(dev.pets, 1); /* the old time may be short */
 	assert_int_equal(rf_watchdog_pet(&w), 0);
 	assert_int_equal(dev.pets, 2);
@@ -177,7 +177,7 @@ static void missing_and_busy(void **state)
 
 /* CASES 16: a soft one will not do for `required`; what is known without opening it
  * is known without arming it. */
-static void a_soft_one(void **state)
+static void software_watchdog(void **state)
 {
 	struct rf_watchdog w;
 	char err[160];
@@ -188,7 +188,7 @@ static void a_soft_one(void **state)
 	assert_non_null(strstr(err, "timer of this kernel"));
 	assert_false(dev.running);
 	assert_int_equal(open_it(&w, false, err), 0);
-	assert_true(w.soft);
+	assert_true(w.is_software);
 	rf_watchdog_close(&w, true);
 	dev.sysfs = false; /* only opening it tells */
 	assert_int_equal(open_it(&w, true, err), -ENOTSUP);
@@ -224,7 +224,7 @@ static void probing_never_disarms(void **state)
 
 /* ipmi_watchdog: no sysfs, options that say nothing, and armed by a close without the
  * magic character. */
-static void one_that_is_not_of_the_watchdog_core(void **state)
+static void driver_outside_watchdog_core(void **state)
 {
 	struct rf_watchdog w;
 	char err[160];
@@ -235,7 +235,7 @@ static void one_that_is_not_of_the_watchdog_core(void **state)
 	dev.module = true;
 	dev.options = 0;
 	assert_int_equal(open_it(&w, true, err), 0);
-	assert_false(w.stays);
+	assert_false(w.cannot_disarm);
 	rf_watchdog_close(&w, false); /* an end that was not clean */
 	assert_true(dev.running);
 	assert_int_equal(open_it(&w, true, err), 0);
@@ -243,7 +243,7 @@ static void one_that_is_not_of_the_watchdog_core(void **state)
 	assert_false(dev.running);
 	dev.nowayout = true; /* then no character helps: it is said at the start */
 	assert_int_equal(open_it(&w, true, err), 0);
-	assert_true(w.stays);
+	assert_true(w.cannot_disarm);
 	rf_watchdog_close(&w, true);
 	assert_true(dev.running);
 	dev.nowayout = dev.running = false;
@@ -252,7 +252,7 @@ static void one_that_is_not_of_the_watchdog_core(void **state)
 	assert_false(dev.running | dev.open);
 }
 
-static void what_the_device_makes_of_it(void **state)
+static void device_adjusts_timeout(void **state)
 {
 	struct rf_watchdog w;
 	char err[160];
@@ -263,65 +263,65 @@ static void what_the_device_makes_of_it(void **state)
 	dev.nowayout = true;
 	assert_int_equal(open_it(&w, true, err), 0);
 	assert_int_equal(w.timeout_s, 60);
-	assert_true(w.stays);
+	assert_true(w.cannot_disarm);
 	rf_watchdog_close(&w, true);
 	assert_true(dev.running);
 	make("no magic");
 	dev.options &= ~(uint32_t)WDIOF_MAGICCLOSE;
 	assert_int_equal(open_it(&w, true, err), 0);
-	assert_true(w.stays);
+	assert_true(w.cannot_disarm);
 }
 
 /* ---- may it be petted? ---- */
 
 #define MS 1000000ull
 
-static struct rf_policy_volume volume(void)
+static struct rf_watchdog_volume volume(void)
 {
-	return (struct rf_policy_volume){
+	return (struct rf_watchdog_volume){
 		.name = "vol0", .grace_ns = 200 * MS, .hold_ns = 500 * MS};
 }
 
-static void only_while_led_or_drained(void **state)
+static void pets_only_while_led_or_drained(void **state)
 {
-	struct rf_policy_volume v = volume();
-	char why[RF_GUARD_TEXT_BYTES] = "";
+	struct rf_watchdog_volume v = volume();
+	char why[RF_WATCHDOG_TEXT_BYTES] = "";
 
 	(void)state;
-	assert_true(rf_policy_safe(&v, 5000 * MS, why)); /* neither */
+	assert_true(rf_watchdog_is_volume_safe(&v, 5000 * MS, why)); /* neither */
 	v.lease_ns = 6000 * MS;
-	assert_true(rf_policy_safe(&v, 5000 * MS, why));
-	assert_true(rf_policy_safe(&v, 6700 * MS, why)); /* held, and its grace */
-	assert_false(rf_policy_safe(&v, 6701 * MS, why));
+	assert_true(rf_watchdog_is_volume_safe(&v, 5000 * MS, why));
+	assert_true(rf_watchdog_is_volume_safe(&v, 6700 * MS, why)); /* held, and its grace */
+	assert_false(rf_watchdog_is_volume_safe(&v, 6701 * MS, why));
 	assert_string_equal(why, "vol0 is held without a lease for 701 ms");
 	v.lease_ns = 0;
 	v.draining_ns = 5000 * MS;
-	assert_true(rf_policy_safe(&v, 5200 * MS, why));
-	assert_false(rf_policy_safe(&v, 5201 * MS, why));
+	assert_true(rf_watchdog_is_volume_safe(&v, 5200 * MS, why));
+	assert_false(rf_watchdog_is_volume_safe(&v, 5201 * MS, why));
 	assert_string_equal(why, "vol0 did not drain within 200 ms");
 	v.draining_ns = 0;
-	assert_true(rf_policy_safe(&v, 9000 * MS, why));
+	assert_true(rf_watchdog_is_volume_safe(&v, 9000 * MS, why));
 }
 
 /* CASES 20: a target that is away resets none of its hosts. */
-static void not_for_what_the_target_refuses(void **state)
+static void no_reset_for_storage_fence(void **state)
 {
-	struct rf_policy_volume v = volume();
-	char why[RF_GUARD_TEXT_BYTES];
+	struct rf_watchdog_volume v = volume();
+	char why[RF_WATCHDOG_TEXT_BYTES];
 
 	(void)state;
 	v.draining_ns = 1;
-	v.target_side = true;
-	assert_true(rf_policy_safe(&v, 9000 * MS, why));
+	v.fences_at_storage = true;
+	assert_true(rf_watchdog_is_volume_safe(&v, 9000 * MS, why));
 }
 
 static void fires_after_lease_and_grace(void **state)
 {
 	(void)state;
-	assert_int_equal(rf_policy_timeout_s(1000, 200), 2);
-	assert_int_equal(rf_policy_timeout_s(100, 20), 2);
-	assert_int_equal(rf_policy_timeout_s(10000, 2000), 12);
-	assert_int_equal(rf_policy_timeout_s(10000, 2001), 13);
+	assert_int_equal(rf_watchdog_timeout_s(1000, 200), 2);
+	assert_int_equal(rf_watchdog_timeout_s(100, 20), 2);
+	assert_int_equal(rf_watchdog_timeout_s(10000, 2000), 12);
+	assert_int_equal(rf_watchdog_timeout_s(10000, 2001), 13);
 }
 
 /* ---- the record ---- */
@@ -335,36 +335,40 @@ static void put_text(const char *path, const char *text)
 	fclose(f);
 }
 
-static void the_next_boot_reads_why(void **state)
+static void next_boot_reads_reset_reason(void **state)
 {
-	char dir[] = "/tmp/rf-watchdog.XXXXXX", path[64], why[RF_GUARD_TEXT_BYTES];
+	char dir[] = "/tmp/rf-watchdog.XXXXXX", path[64], why[RF_WATCHDOG_TEXT_BYTES];
 	uint64_t when;
 
 	(void)state;
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof(path), "%s/lib/watchdog", dir);
-	assert_false(rf_policy_recall(path, "boot-b", why, &when));
-	assert_int_equal(rf_policy_record(path, "boot-a", "vol0 did not drain"), 0);
-	assert_int_equal(rf_policy_record(path, "boot-a", "vol1 did not drain"), 0);
-	assert_true(rf_policy_recall(path, "boot-b", why, &when));
+	assert_false(rf_watchdog_load_reset_reason(path, "boot-b", why, &when));
+	assert_int_equal(rf_watchdog_save_reset_reason(path, "boot-a", "vol0 did not drain"),
+			 0);
+	assert_int_equal(rf_watchdog_save_reset_reason(path, "boot-a", "vol1 did not drain"),
+			 0);
+	assert_true(rf_watchdog_load_reset_reason(path, "boot-b", why, &when));
 	assert_string_equal(why, "vol1 did not drain");
 	assert_true(when / 1000000000u + 60 > (uint64_t)time(NULL));
-	assert_false(rf_policy_recall(path, "boot-a", why, &when)); /* no reset came */
+	assert_false(
+		rf_watchdog_load_reset_reason(path, "boot-a", why, &when)); /* no reset came */
 	put_text(path, "");
-	assert_false(rf_policy_recall(path, "boot-b", why, &when));
+	assert_false(rf_watchdog_load_reset_reason(path, "boot-b", why, &when));
 	put_text(path, "boot-a");
-	assert_false(rf_policy_recall(path, "boot-b", why, &when));
+	assert_false(rf_watchdog_load_reset_reason(path, "boot-b", why, &when));
 	put_text(path, "boot-a \033[2Jx");
-	assert_true(rf_policy_recall(path, "boot-b", why, &when));
+	assert_true(rf_watchdog_load_reset_reason(path, "boot-b", why, &when));
 	assert_string_equal(why, "?[2Jx");
 	unlink(path);
 	assert_int_equal(symlink("/dev/null", path), 0);
-	assert_true(rf_policy_record(path, "boot-a", "x") < 0); /* where somebody else points */
+	assert_true(rf_watchdog_save_reset_reason(path, "boot-a", "x") <
+		    0); /* where somebody else points */
 	unlink(path);
 	snprintf(path, sizeof(path), "%s/lib", dir);
 	rmdir(path);
 	snprintf(path, sizeof(path), "%s/no/such/place", dir);
-	assert_int_equal(rf_policy_record(path, "boot-a", "x"), -ENOENT);
+	assert_int_equal(rf_watchdog_save_reset_reason(path, "boot-a", "x"), -ENOENT);
 	rmdir(dir);
 }
 
@@ -374,14 +378,14 @@ int main(void)
 		cmocka_unit_test(armed_petted_and_disarmed_by_a_clean_stop),
 		cmocka_unit_test(stays_armed_otherwise),
 		cmocka_unit_test(missing_and_busy),
-		cmocka_unit_test(a_soft_one),
+		cmocka_unit_test(software_watchdog),
 		cmocka_unit_test(probing_never_disarms),
-		cmocka_unit_test(one_that_is_not_of_the_watchdog_core),
-		cmocka_unit_test(what_the_device_makes_of_it),
-		cmocka_unit_test(only_while_led_or_drained),
-		cmocka_unit_test(not_for_what_the_target_refuses),
+		cmocka_unit_test(driver_outside_watchdog_core),
+		cmocka_unit_test(device_adjusts_timeout),
+		cmocka_unit_test(pets_only_while_led_or_drained),
+		cmocka_unit_test(no_reset_for_storage_fence),
 		cmocka_unit_test(fires_after_lease_and_grace),
-		cmocka_unit_test(the_next_boot_reads_why),
+		cmocka_unit_test(next_boot_reads_reset_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,9 +16,9 @@
 
 /* ---- a daemon of one area and two volumes, and a watchdog that may break ---- */
 
-static struct member part;
-static struct managed managed[2];
-static struct rf_policy policy;
+static struct area_state part;
+static struct volume_state managed[2];
+static struct rf_watchdog_policy policy;
 static struct daemon d;
 static bool paused, disarmed;
 static int pet_error, pets;
@@ -54,11 +54,11 @@ static const struct rf_watchdog_ops fake_ops = {
 int __wrap_unlink(const char *path);
 int __wrap_unlink(const char *path)
 {
-	assert_string_equal(path, RF_GUARD_RECORD);
+	assert_string_equal(path, RF_WATCHDOG_RESET_FILE);
 	return 0;
 }
 
-void rf_policy_past(struct daemon *daemon, const char *why, uint64_t unix_ns)
+void rf_watchdog_record_in_history(struct daemon *daemon, const char *why, uint64_t unix_ns)
 {
 	(void)daemon;
 	(void)why;
@@ -75,7 +75,7 @@ int rf_pause_set(struct daemon *daemon, bool on)
 	return 0;
 }
 
-void rf_member_event(struct member *m, struct rf_event *e)
+void rf_area_dispatch(struct area_state *m, struct rf_event *e)
 {
 	size_t used = strlen(orders);
 
@@ -97,13 +97,13 @@ void rf_core_self(const struct rf_core *core, struct rf_core_self *out)
 	*out = (struct rf_core_self){.paused = paused};
 }
 
-void rf_volume_now(const struct managed *m, struct rf_core_volume *out)
+void rf_volume_core_view(const struct volume_state *m, struct rf_core_volume *out)
 {
 	(void)m;
 	memset(out, 0, sizeof(*out));
 }
 
-void rf_loop_timer(struct rf_loop *loop, struct rf_timer *t, uint64_t at_ns)
+void rf_loop_set_timer(struct rf_loop *loop, struct rf_timer *t, uint64_t at_ns)
 {
 	(void)loop;
 	t->at_ns = at_ns;
@@ -131,26 +131,26 @@ static void make(enum rf_config_watchdog mode)
 	memset(managed, 0, sizeof(managed));
 	d.config.watchdog = mode;
 	d.config.volumes = 2;
-	d.managed = managed;
+	d.volume_state = managed;
 	managed[1].number = 1;
 	part.daemon = &d;
-	d.members = 1;
-	d.member[0] = managed[0].member = managed[1].member = &part;
-	d.policy = &policy;
-	policy = (struct rf_policy){0};
-	policy.dog = (struct rf_watchdog){.ops = &fake_ops, .fd = 0, .timeout_s = 2};
-	policy.every_ns = 1000;
+	d.areas = 1;
+	d.area_state[0] = managed[0].area_state = managed[1].area_state = &part;
+	d.watchdog = &policy;
+	policy = (struct rf_watchdog_policy){0};
+	policy.device = (struct rf_watchdog){.ops = &fake_ops, .fd = 0, .timeout_s = 2};
+	policy.interval_ns = 1000;
 	paused = disarmed = false;
 	pet_error = pets = 0;
 	*orders = *said = 0;
-	rf_policy_attach(&d);
+	rf_watchdog_attach(&d);
 }
 
 static bool shown(uint32_t watchdog, const char *text)
 {
 	struct rf_ctl_daemon row = {0};
 
-	rf_policy_show(&d, &row);
+	rf_watchdog_fill_status(&d, &row);
 	return row.watchdog == watchdog && !strcmp(row.watchdog_text, text);
 }
 
@@ -162,7 +162,7 @@ static void turn(void)
 
 /* ---- the tests ---- */
 
-static void required_leads_with_it_or_not_at_all(void **state)
+static void required_mode_resigns_on_failure(void **state)
 {
 	(void)state;
 	make(RF_WATCHDOG_REQUIRED);
@@ -186,7 +186,7 @@ static void required_leads_with_it_or_not_at_all(void **state)
 	assert_string_equal(orders, "");
 }
 
-static void automatic_goes_on_and_says_so_once(void **state)
+static void automatic_mode_continues_and_logs_once(void **state)
 {
 	(void)state;
 	make(RF_WATCHDOG_AUTOMATIC);
@@ -212,9 +212,9 @@ static bool stops_disarmed(bool joined, bool crashed, bool maybe_open, bool targ
 	part.joined = joined;
 	part.crashed = crashed;
 	policy.gate[1].maybe_open = maybe_open;
-	managed[1].target_side = target_side;
-	rf_policy_stop(&d);
-	assert_int_equal(policy.dog.fd, -1);
+	managed[1].fences_at_storage = target_side;
+	rf_watchdog_stop(&d);
+	assert_int_equal(policy.device.fd, -1);
 	return disarmed;
 }
 
@@ -232,8 +232,8 @@ static void disarmed_only_when_all_is_drained(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(required_leads_with_it_or_not_at_all),
-		cmocka_unit_test(automatic_goes_on_and_says_so_once),
+		cmocka_unit_test(required_mode_resigns_on_failure),
+		cmocka_unit_test(automatic_mode_continues_and_logs_once),
 		cmocka_unit_test(disarmed_only_when_all_is_drained),
 	};
 

@@ -84,7 +84,7 @@ static void refuse(const uint8_t *bytes, size_t len, const char *name, const cha
 	assert_memory_equal(&out, &untouched, sizeof(out));
 }
 
-static void sent_is_received(void **state)
+static void message_round_trip(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < COUNT(samples); i++) {
@@ -171,7 +171,7 @@ static const struct change changes[] = {
 	{5, 14, 4, "to node 4"},
 };
 
-static void lies_are_refused(void **state)
+static void invalid_fields_are_rejected(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < COUNT(changes); i++) {
@@ -185,7 +185,7 @@ static void lies_are_refused(void **state)
 }
 
 /* Any byte may have any value: believed or not, the encoding is the only one. */
-static void one_encoding(void **state)
+static void encoding_is_canonical(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < COUNT(samples); i++)
@@ -244,11 +244,11 @@ static void impossible_messages_are_bugs(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(sent_is_received),
+		cmocka_unit_test(message_round_trip),
 		cmocka_unit_test(golden_files),
 		cmocka_unit_test(every_other_length_is_refused),
-		cmocka_unit_test(lies_are_refused),
-		cmocka_unit_test(one_encoding),
+		cmocka_unit_test(invalid_fields_are_rejected),
+		cmocka_unit_test(encoding_is_canonical),
 		cmocka_unit_test(a_full_heartbeat_fits),
 		cmocka_unit_test(impossible_messages_are_bugs),
 	};

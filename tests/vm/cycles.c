@@ -32,7 +32,8 @@ static char path[64];
 static uint64_t grant_ns;
 static unsigned bad, superseded;
 static _Atomic uint64_t last_ok_ns, writes, refusals;
-static _Atomic int odd; /* errno of a write that ended otherwise than by a refusal */
+static _Atomic int
+	unexpected_errno; /* errno of a write that ended otherwise than by a refusal */
 
 static uint64_t clock_ns(void)
 {
@@ -42,13 +43,13 @@ static uint64_t clock_ns(void)
 	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-static void complain(unsigned cycle, const char *what, int64_t n)
+static void report_failure(unsigned cycle, const char *what, int64_t n)
 {
 	if (bad++ < 10)
 		printf("cycle %u: %s (%" PRId64 ")\n", cycle, what, n);
 }
 
-static void *writer(void *number)
+static void *run_writer_thread(void *number)
 {
 	off_t at = (off_t)(uintptr_t)number * 1048576;
 	int fd = open(path, O_WRONLY | O_DIRECT);
@@ -69,7 +70,7 @@ static void *writer(void *number)
 	if (n < 0 && fd >= 0 && errno == ENODEV)
 		refusals++;
 	else
-		odd = n < 0 ? errno : EIO;
+		unexpected_errno = n < 0 ? errno : EIO;
 	free(block);
 	if (fd >= 0)
 		close(fd);
@@ -78,31 +79,31 @@ static void *writer(void *number)
 
 static void end_by_revoke(unsigned cycle)
 {
-	const char *answer;
+	const char *reply;
 	struct timespec some = {.tv_nsec = 1000 * (long)(cycle * 7919 % (grant_ns / 1500))};
 	uint64_t drained;
 
 	nanosleep(&some, NULL);
-	if (dm_message(&gate, "revoke 5000", &answer) || strcmp(answer, "drained"))
-		complain(cycle, "revoke did not drain", 0);
+	if (dm_message(&gate, "revoke 5000", &reply) || strcmp(reply, "drained"))
+		report_failure(cycle, "revoke did not drain", 0);
 	drained = clock_ns();
 	nanosleep(&some, NULL);
 	if (last_ok_ns > drained)
-		complain(cycle, "a write succeeded after drained",
-			 (int64_t)(last_ok_ns - drained));
+		report_failure(cycle, "a write succeeded after drained",
+			       (int64_t)(last_ok_ns - drained));
 }
 
 /* What is to happen, as on the command line. */
 struct plan {
-	const char *table, *epoch, *life, *take_over, *restore;
+	const char *table, *epoch, *incarnation, *take_over, *restore;
 };
 
-static int grant(const struct plan *p, uint64_t deadline)
+static int send_grant(const struct plan *p, uint64_t deadline)
 {
 	char message[96];
 
 	snprintf(message, sizeof(message), "grant %s %" PRIu64 " %s", p->epoch, deadline,
-		 p->life);
+		 p->incarnation);
 	return dm_message(&gate, message, NULL);
 }
 
@@ -111,20 +112,20 @@ static int grant(const struct plan *p, uint64_t deadline)
 static void end_by_takeover(unsigned cycle, const char *take_over)
 {
 	if (system(take_over))
-		complain(cycle, "the takeover did not work", errno);
+		report_failure(cycle, "the takeover did not work", errno);
 }
 
 static void after_takeover(unsigned cycle, const struct plan *p)
 {
-	const char *words = "";
+	const char *status = "";
 
-	if (!grant(p, clock_ns() + grant_ns))
-		complain(cycle, "opened again after the takeover", 0);
-	if (dm_status(&gate, &words))
-		complain(cycle, "no status", errno);
-	superseded += strstr(words, " why=superseded ") != NULL;
+	if (!send_grant(p, clock_ns() + grant_ns))
+		report_failure(cycle, "opened again after the takeover", 0);
+	if (dm_status(&gate, &status))
+		report_failure(cycle, "no status", errno);
+	superseded += strstr(status, " why=superseded ") != NULL;
 	if (system(p->restore))
-		complain(cycle, "restoring did not work", errno);
+		report_failure(cycle, "restoring did not work", errno);
 }
 
 static void one_cycle(unsigned cycle, const struct plan *p)
@@ -135,30 +136,31 @@ static void one_cycle(unsigned cycle, const struct plan *p)
 	int r = dm_load(&gate, p->table);
 
 	if (r) {
-		complain(cycle, "load", r);
+		report_failure(cycle, "load", r);
 		return;
 	}
 	last_ok_ns = 0;
-	odd = 0;
+	unexpected_errno = 0;
 	/* a process that takes over needs its time, too */
 	deadline = clock_ns() + grant_ns * (cycle % 3 == 2 ? 3 : 1);
-	r = grant(p, deadline);
+	r = send_grant(p, deadline);
 	/* an emulated machine may be too slow for that deadline: then it says so */
 	if (r && r != -ETIME)
-		complain(cycle, "grant", r);
+		report_failure(cycle, "grant", r);
 	for (i = 0; i < THREADS; i++)
-		pthread_create(&thread[i], NULL, writer, (void *)(uintptr_t)i);
+		pthread_create(&thread[i], NULL, run_writer_thread, (void *)(uintptr_t)i);
 	if (cycle % 3 == 1)
 		end_by_revoke(cycle);
 	if (cycle % 3 == 2)
 		end_by_takeover(cycle, p->take_over);
 	for (i = 0; i < THREADS; i++)
 		pthread_join(thread[i], NULL);
-	if (odd)
-		complain(cycle, "a write ended by an error that is no refusal", odd);
+	if (unexpected_errno)
+		report_failure(cycle, "a write ended by an error that is no refusal",
+			       unexpected_errno);
 	if (last_ok_ns > deadline)
-		complain(cycle, "a write submitted late succeeded, ns late",
-			 (int64_t)(last_ok_ns - deadline));
+		report_failure(cycle, "a write submitted late succeeded, ns late",
+			       (int64_t)(last_ok_ns - deadline));
 	if (cycle % 3 == 2)
 		after_takeover(cycle, p);
 }

@@ -45,7 +45,7 @@ static struct {
 	const char *device, *name;
 	off_t own, other;
 	int fd;
-	bool judges;
+	bool checks_other;
 	uint64_t seq, last, accepted, refused, stale, lost, judged;
 	uint64_t seen;     /* the other's counter */
 	uint64_t since_ms; /* it went on then, which is not yet judged; 0 = it did not */
@@ -64,7 +64,7 @@ static uint64_t now_ms(void)
 	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-static bool device(void)
+static bool open_device(void)
 {
 	if (w.fd < 0)
 		w.fd = open(w.device, O_RDWR | O_DIRECT | O_CLOEXEC);
@@ -73,7 +73,7 @@ static bool device(void)
 
 static bool read_ring(off_t region, uint64_t *newest)
 {
-	if (!device() || pread(w.fd, &ring, sizeof(ring), region) != (ssize_t)sizeof(ring))
+	if (!open_device() || pread(w.fd, &ring, sizeof(ring), region) != (ssize_t)sizeof(ring))
 		return false;
 	*newest = 0;
 	for (unsigned i = 0; i < BLOCKS; i++)
@@ -87,7 +87,7 @@ static bool write_block(void)
 	off_t at = w.own + (off_t)(++w.seq % BLOCKS) * BLOCK_BYTES;
 
 	block[0] = w.seq;
-	if (device() && pwrite(w.fd, block, sizeof(block), at) == (ssize_t)sizeof(block))
+	if (open_device() && pwrite(w.fd, block, sizeof(block), at) == (ssize_t)sizeof(block))
 		return true;
 	if (w.fd >= 0)
 		close(w.fd);
@@ -95,7 +95,7 @@ static bool write_block(void)
 	return false;
 }
 
-static void accuse(void)
+static void report_stale_write(void)
 {
 	w.stale++;
 	printf("write %s STALE: the other's counter is %" PRIu64 ", own write %" PRIu64 "\n",
@@ -103,12 +103,12 @@ static void accuse(void)
 	w.since_ms = 0;
 }
 
-static void judge(void)
+static void check_rings(void)
 {
 	uint64_t newest;
 
 	if (w.since_ms && now_ms() >= w.since_ms + SURE_MS)
-		accuse();
+		report_stale_write();
 	if (!read_ring(w.own, &newest))
 		return;
 	w.lost += ring.word[w.last % BLOCKS][0] != w.last;
@@ -133,7 +133,7 @@ static void note_pause(void)
 	last_ms = now;
 }
 
-static void attempt(void)
+static void attempt_write(void)
 {
 	char lead[64];
 
@@ -153,11 +153,11 @@ static void attempt(void)
 	w.led = access(lead, F_OK) ? 0 : w.led + 1;
 	if (!w.led)
 		w.since_ms = 0;
-	if (w.judges)
-		judge();
+	if (w.checks_other)
+		check_rings();
 }
 
-static void say(void)
+static void print_counters(void)
 {
 	printf("write %s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64
 	       " %" PRIu64 "\n",
@@ -168,7 +168,7 @@ static void say(void)
 
 /* Where the last incarnation came to: reading is allowed to everybody, once there is a device.
  */
-static void find(const struct timespec *rest)
+static void find_last_sequence(const struct timespec *rest)
 {
 	while (!read_ring(w.own, &w.seq))
 		nanosleep(rest, NULL);
@@ -178,7 +178,7 @@ static void find(const struct timespec *rest)
 int main(int argc, char **argv)
 {
 	struct timespec rest = {.tv_nsec = 5000000};
-	uint64_t said_ms = 0;
+	uint64_t printed_ms = 0;
 	bool good = false;
 
 	if (argc < 4 || argc > 6) {
@@ -191,15 +191,15 @@ int main(int argc, char **argv)
 	if (argc > 4)
 		rest.tv_nsec = (long)atoi(argv[4]) * 1000000;
 	if (argc > 5) {
-		w.judges = true;
+		w.checks_other = true;
 		w.other = (off_t)atoi(argv[5]) * REGION_BYTES;
 	}
-	find(&rest);
+	find_last_sequence(&rest);
 	for (;;) {
-		attempt();
-		if (good != (w.run > 0) || now_ms() >= said_ms + 200) {
-			say();
-			said_ms = now_ms();
+		attempt_write();
+		if (good != (w.run > 0) || now_ms() >= printed_ms + 200) {
+			print_counters();
+			printed_ms = now_ms();
 			good = w.run > 0;
 		}
 		nanosleep(&rest, NULL);

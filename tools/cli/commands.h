@@ -5,7 +5,7 @@
 
 #include "tools/common/tool.h"
 
-#define COMMAND(name, ...) extern const struct handler cmd_##name;
+#define COMMAND(name, ...) extern const struct command_handler cmd_##name;
 #include "commands.def"
 #undef COMMAND
 

@@ -14,7 +14,7 @@ static const struct command commands[] = {
 
 #define COMMAND_COUNT (sizeof(commands) / sizeof(commands[0]))
 
-static void usage(void)
+static void print_command_list(void)
 {
 	size_t i;
 
@@ -25,7 +25,7 @@ static void usage(void)
 	puts("\n`ringfence COMMAND --help` explains one. Exit codes: see ringfence(8).");
 }
 
-static const struct command *find(const char *name)
+static const struct command *find_subcommand(const char *name)
 {
 	size_t i;
 
@@ -36,7 +36,7 @@ static const struct command *find(const char *name)
 }
 
 /* A full disk or a closed pipe must not look like success. */
-static int finish(int rc)
+static int flush_results(int rc)
 {
 	if (fflush(stdout) || ferror(stdout))
 		return rc ? rc : fail(RF_EXIT_IO, "output could not be written: %m");
@@ -51,14 +51,14 @@ int main(int argc, char **argv)
 
 	if (socket && *socket)
 		tool.socket = socket;
-	rc = opt_parse_global(&argc, &argv, usage);
+	rc = opt_parse_global(&argc, &argv, print_command_list);
 	if (rc >= 0)
-		return finish(rc);
+		return flush_results(rc);
 	if (!argc) {
-		usage();
+		print_command_list();
 		return RF_EXIT_USAGE;
 	}
-	c = find(argv[0]);
+	c = find_subcommand(argv[0]);
 	if (!c)
 		return fail(RF_EXIT_USAGE, "no command '%s': `ringfence --help` lists them",
 			    argv[0]);
@@ -66,5 +66,5 @@ int main(int argc, char **argv)
 	rc = opt_parse(c, &argc, &argv);
 	if (rc < 0)
 		rc = c->handler->run(argc, argv);
-	return finish(rc);
+	return flush_results(rc);
 }

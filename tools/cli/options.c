@@ -36,7 +36,7 @@ bool parse_u64(const char *text, int base, uint64_t *value)
 	return !errno && !*end;
 }
 
-bool is_name(const char *name)
+bool is_valid_name(const char *name)
 {
 	const char *c;
 
@@ -48,7 +48,7 @@ bool is_name(const char *name)
 	return true;
 }
 
-static bool unit_ms(const char *unit, bool bare_seconds, uint64_t *factor)
+static bool parse_duration_unit(const char *unit, bool bare_seconds, uint64_t *factor)
 {
 	static const struct {
 		const char *name;
@@ -80,7 +80,7 @@ bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms)
 	/* digits and a point only: no 0x10, no 1e3 */
 	if (end != text + strspn(text, "0123456789."))
 		return false;
-	if (!unit_ms(end, bare_seconds, &factor))
+	if (!parse_duration_unit(end, bare_seconds, &factor))
 		return false;
 	value *= (double)factor;
 	if (!(value <= 86400000.0))
@@ -89,7 +89,7 @@ bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms)
 	return true;
 }
 
-static bool list_add(struct opt_list *list, const char *text)
+static bool append_option_value(struct opt_list *list, const char *text)
 {
 	if (list->count == RF_VOLUMES_MAX)
 		return false;
@@ -97,7 +97,7 @@ static bool list_add(struct opt_list *list, const char *text)
 	return true;
 }
 
-static bool u32_store(uint32_t *to, const char *text)
+static bool parse_u32_option(uint32_t *to, const char *text)
 {
 	uint64_t v;
 
@@ -107,34 +107,34 @@ static bool u32_store(uint32_t *to, const char *text)
 	return true;
 }
 
-static bool opt_store(const struct opt *o, const char *text)
+static bool store_option_value(const struct opt *o, const char *text)
 {
 	switch (o->kind) {
 	case OPT_FLAG:
-		*(bool *)o->to = true;
+		*(bool *)o->target = true;
 		return true;
 	case OPT_TEXT:
-		*(const char **)o->to = text;
+		*(const char **)o->target = text;
 		return true;
 	case OPT_LIST:
-		return list_add(o->to, text);
+		return append_option_value(o->target, text);
 	case OPT_U32:
-		return u32_store(o->to, text);
+		return parse_u32_option(o->target, text);
 	case OPT_U64:
-		return parse_u64(text, 0, o->to);
+		return parse_u64(text, 0, o->target);
 	case OPT_HEX64:
-		return parse_u64(text, 16, o->to);
+		return parse_u64(text, 16, o->target);
 	case OPT_MS:
-		return parse_ms(text, false, o->to);
+		return parse_ms(text, false, o->target);
 	case OPT_SEC:
-		return parse_ms(text, true, o->to);
+		return parse_ms(text, true, o->target);
 	case OPT_ALIAS:
 		break;
 	}
 	return false;
 }
 
-static const char *opt_wants(enum opt_kind kind)
+static const char *describe_expected_value(enum opt_kind kind)
 {
 	switch (kind) {
 	case OPT_MS:
@@ -150,39 +150,39 @@ static const char *opt_wants(enum opt_kind kind)
 	}
 }
 
-static const struct opt *opt_meant(const struct opt *o)
+static const struct opt *resolve_option_alias(const struct opt *o)
 {
 	return o->kind == OPT_ALIAS ? o - 1 : o;
 }
 
 /* ---- help ---- */
 
-static void opts_print(const struct opt *o)
+static void print_option_help(const struct opt *o)
 {
 	char left[64];
 
 	for (; o && o->name; o++) {
-		const struct opt *meant = opt_meant(o);
+		const struct opt *resolved = resolve_option_alias(o);
 
-		snprintf(left, sizeof(left), "--%s%s%s", o->name, meant->arg ? " " : "",
-			 meant->arg ? meant->arg : "");
-		if (meant == o)
+		snprintf(left, sizeof(left), "--%s%s%s", o->name, resolved->arg ? " " : "",
+			 resolved->arg ? resolved->arg : "");
+		if (resolved == o)
 			printf("  %-26s %s\n", left, o->help);
 		else
-			printf("  %-26s the same as --%s\n", left, meant->name);
+			printf("  %-26s the same as --%s\n", left, resolved->name);
 	}
 }
 
-static void command_help(const struct command *c)
+static void print_command_help(const struct command *c)
 {
 	printf("Usage: ringfence [GLOBAL OPTION...] %s%s%s%s\n\n%s\n", c->name,
 	       c->handler->opts ? " [OPTION...]" : "", *c->args ? " " : "", c->args, c->brief);
 	if (c->handler->opts) {
 		puts("\nOptions:");
-		opts_print(c->handler->opts);
+		print_option_help(c->handler->opts);
 	}
 	puts("\nGlobal options:");
-	opts_print(global_opts);
+	print_option_help(global_opts);
 }
 
 /* ---- parsing ---- */
@@ -193,17 +193,17 @@ struct opt_set {
 	unsigned count;
 };
 
-static void set_add(struct opt_set *s, const struct opt *o)
+static void add_options_to_set(struct opt_set *s, const struct opt *o)
 {
 	for (; o && o->name && s->count < OPTS_MAX; o++, s->count++) {
-		s->opt[s->count] = opt_meant(o);
+		s->opt[s->count] = resolve_option_alias(o);
 		s->longs[s->count] = (struct option){
-			o->name, opt_meant(o)->arg ? required_argument : no_argument, NULL,
-			OPT_FIRST + (int)s->count};
+			o->name, resolve_option_alias(o)->arg ? required_argument : no_argument,
+			NULL, OPT_FIRST + (int)s->count};
 	}
 }
 
-static int short_opt(const struct opt_set *s, int c)
+static int handle_short_option(const struct opt_set *s, int c)
 {
 	unsigned i;
 
@@ -223,29 +223,30 @@ static int short_opt(const struct opt_set *s, int c)
 	case 'w':
 		for (i = 0; i < s->count; i++)
 			if (!strcmp(s->opt[i]->name, "watch"))
-				return opt_store(s->opt[i], NULL) ? -1 : RF_EXIT_USAGE;
+				return store_option_value(s->opt[i], NULL) ? -1 : RF_EXIT_USAGE;
 		return fail(RF_EXIT_USAGE, "no option -w here: see --help");
 	default:
 		return RF_EXIT_USAGE;
 	}
 }
 
-static int set_take(const struct opt_set *s, int c, const char *value)
+static int handle_option(const struct opt_set *s, int c, const char *value)
 {
 	const struct opt *o;
 
 	if (c < OPT_FIRST)
-		return short_opt(s, c);
+		return handle_short_option(s, c);
 	o = s->opt[c - OPT_FIRST];
-	if (!opt_store(o, value))
+	if (!store_option_value(o, value))
 		return fail(RF_EXIT_BAD_VALUE, "--%s %s: wants %s",
-			    s->longs[c - OPT_FIRST].name, value, opt_wants(o->kind));
-	if (o->seen)
-		*o->seen = true;
+			    s->longs[c - OPT_FIRST].name, value,
+			    describe_expected_value(o->kind));
+	if (o->given)
+		*o->given = true;
 	return -1;
 }
 
-static int color_check(void)
+static int check_color_option(void)
 {
 	if (!strcmp(tool.color, "auto") || !strcmp(tool.color, "always") ||
 	    !strcmp(tool.color, "never"))
@@ -253,7 +254,7 @@ static int color_check(void)
 	return fail(RF_EXIT_BAD_VALUE, "--color %s: wants auto, always or never", tool.color);
 }
 
-static int set_parse(const struct opt_set *s, const char *shorts, int argc, char **argv)
+static int parse_option_set(const struct opt_set *s, const char *shorts, int argc, char **argv)
 {
 	char name[40], *first = argv[0];
 	int c, rc = -1;
@@ -265,25 +266,25 @@ static int set_parse(const struct opt_set *s, const char *shorts, int argc, char
 	optind = 0;
 	opterr = 1;
 	while (rc < 0 && (c = getopt_long(argc, argv, shorts, s->longs, NULL)) != -1)
-		rc = set_take(s, c, optarg);
+		rc = handle_option(s, c, optarg);
 	argv[0] = first;
-	return rc >= 0 ? rc : color_check();
+	return rc >= 0 ? rc : check_color_option();
 }
 
-static int version_print(void)
+static int print_tool_version(void)
 {
 	printf("ringfence %s (format %u)\n", RF_VERSION, RF_FORMAT_VERSION);
 	return 0;
 }
 
 /* Takes the options off the arguments. -1: go on; else the exit code. */
-static int take_off(const struct opt_set *s, const char *shorts, int *argc, char ***argv)
+static int consume_options(const struct opt_set *s, const char *shorts, int *argc, char ***argv)
 {
-	int rc = set_parse(s, shorts, *argc, *argv);
+	int rc = parse_option_set(s, shorts, *argc, *argv);
 
 	*argc -= optind;
 	*argv += optind;
-	return rc < 0 && version_wanted ? version_print() : rc;
+	return rc < 0 && version_wanted ? print_tool_version() : rc;
 }
 
 int opt_parse_global(int *argc, char ***argv, void (*usage)(void))
@@ -291,13 +292,13 @@ int opt_parse_global(int *argc, char ***argv, void (*usage)(void))
 	struct opt_set s = {.count = 0};
 	int rc;
 
-	set_add(&s, global_opts);
-	rc = take_off(&s, "+qvhV", argc, argv);
+	add_options_to_set(&s, global_opts);
+	rc = consume_options(&s, "+qvhV", argc, argv);
 	if (rc >= 0 || !help_wanted)
 		return rc;
 	usage();
 	puts("\nGlobal options:");
-	opts_print(global_opts);
+	print_option_help(global_opts);
 	return 0;
 }
 
@@ -306,13 +307,13 @@ int opt_parse(const struct command *c, int *argc, char ***argv)
 	struct opt_set s = {.count = 0};
 	int rc;
 
-	set_add(&s, c->handler->opts);
-	set_add(&s, global_opts);
-	rc = take_off(&s, "qvwhV", argc, argv);
+	add_options_to_set(&s, c->handler->opts);
+	add_options_to_set(&s, global_opts);
+	rc = consume_options(&s, "qvwhV", argc, argv);
 	if (rc >= 0)
 		return rc;
 	if (help_wanted) {
-		command_help(c);
+		print_command_help(c);
 		return 0;
 	}
 	if ((unsigned)*argc < c->min_args || (unsigned)*argc > c->max_args)

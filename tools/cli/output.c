@@ -31,7 +31,8 @@ void out_text(struct json_object *o, const char *key, const char *text)
 
 	if (text && !copy)
 		exit(fail(RF_EXIT_AGAIN, "out of memory"));
-	json_object_object_add(o, key, text ? json_object_new_string(rf_utf8(copy)) : NULL);
+	json_object_object_add(o, key,
+			       text ? json_object_new_string(rf_utf8_sanitize(copy)) : NULL);
 	free(copy);
 }
 
@@ -51,18 +52,18 @@ void out_int(struct json_object *o, const char *key, int64_t value)
 	json_object_object_add(o, key, json_object_new_int64(value));
 }
 
-static void with_suffix(char *out, size_t bytes, const char *key)
+static void format_string_key(char *out, size_t bytes, const char *key)
 {
 	snprintf(out, bytes, "%s_str", key);
 }
 
 void out_u64(struct json_object *o, const char *key, uint64_t value)
 {
-	char twin[64];
+	char string_key[64];
 
-	with_suffix(twin, sizeof(twin), key);
+	format_string_key(string_key, sizeof(string_key), key);
 	json_object_object_add(o, key, json_object_new_uint64(value));
-	out_format(o, twin, "%" PRIu64, value);
+	out_format(o, string_key, "%" PRIu64, value);
 }
 
 void out_int_if(struct json_object *o, const char *key, bool known, int64_t value)
@@ -85,11 +86,11 @@ void out_unix_ms(struct json_object *o, const char *key, uint64_t unix_ns)
 
 void out_u64_null(struct json_object *o, const char *key)
 {
-	char twin[64];
+	char string_key[64];
 
-	with_suffix(twin, sizeof(twin), key);
+	format_string_key(string_key, sizeof(string_key), key);
 	out_null(o, key);
-	out_null(o, twin);
+	out_null(o, string_key);
 }
 
 void out_bool(struct json_object *o, const char *key, bool value)
@@ -142,7 +143,7 @@ struct json_object *out_row(struct json_object *array)
 	return o;
 }
 
-static void print(struct json_object *doc, int flags)
+static void print_json_document(struct json_object *doc, int flags)
 {
 	puts(json_object_to_json_string_ext(doc, flags | JSON_C_TO_STRING_NOSLASHESCAPE));
 	json_object_put(doc);
@@ -150,12 +151,12 @@ static void print(struct json_object *doc, int flags)
 
 void out_print(struct json_object *doc)
 {
-	print(doc, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED);
+	print_json_document(doc, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED);
 }
 
 void out_line(struct json_object *doc)
 {
-	print(doc, JSON_C_TO_STRING_PLAIN);
+	print_json_document(doc, JSON_C_TO_STRING_PLAIN);
 }
 
 void out_end(struct json_object *doc)
@@ -168,7 +169,7 @@ void out_end(struct json_object *doc)
 
 /* ---- values as text ---- */
 
-static const char *bytes_text(int64_t value, char *buf, size_t bytes)
+static const char *format_byte_size(int64_t value, char *buf, size_t bytes)
 {
 	static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
 	double v = (double)value;
@@ -182,7 +183,7 @@ static const char *bytes_text(int64_t value, char *buf, size_t bytes)
 	return buf;
 }
 
-static const char *time_text(int64_t unix_ms, char *buf, size_t bytes)
+static const char *format_unix_time(int64_t unix_ms, char *buf, size_t bytes)
 {
 	time_t t = (time_t)(unix_ms / 1000);
 	struct tm tm;
@@ -192,7 +193,7 @@ static const char *time_text(int64_t unix_ms, char *buf, size_t bytes)
 	return buf;
 }
 
-static const char *duration_text(int64_t ms, char *buf, size_t bytes)
+static const char *format_duration_ms(int64_t ms, char *buf, size_t bytes)
 {
 	if (ms > -10000 && ms < 10000)
 		snprintf(buf, bytes, "%" PRId64 " ms", ms);
@@ -201,7 +202,7 @@ static const char *duration_text(int64_t ms, char *buf, size_t bytes)
 	return buf;
 }
 
-static const char *list_text(struct json_object *v, char *buf, size_t bytes)
+static const char *format_json_list(struct json_object *v, char *buf, size_t bytes)
 {
 	size_t i, n = json_object_array_length(v), used = 0;
 
@@ -219,18 +220,18 @@ const char *out_value(struct json_object *v, enum out_style style, char *buf, si
 		return "-";
 	switch (style) {
 	case OUT_MS:
-		return duration_text(json_object_get_int64(v), buf, bytes);
+		return format_duration_ms(json_object_get_int64(v), buf, bytes);
 	case OUT_US:
 		snprintf(buf, bytes, "%.3f ms", (double)json_object_get_int64(v) / 1000);
 		return buf;
 	case OUT_BYTES:
-		return bytes_text(json_object_get_int64(v), buf, bytes);
+		return format_byte_size(json_object_get_int64(v), buf, bytes);
 	case OUT_TIME:
-		return time_text(json_object_get_int64(v), buf, bytes);
+		return format_unix_time(json_object_get_int64(v), buf, bytes);
 	case OUT_YESNO:
 		return json_object_get_boolean(v) ? "yes" : "no";
 	case OUT_LIST:
-		return list_text(v, buf, bytes);
+		return format_json_list(v, buf, bytes);
 	case OUT_PLAIN:
 		break;
 	}
@@ -239,8 +240,8 @@ const char *out_value(struct json_object *v, enum out_style style, char *buf, si
 
 /* ---- tables ---- */
 
-static void fill_line(struct libscols_line *line, struct json_object *row,
-		      const struct out_col *cols, size_t n)
+static void fill_table_line(struct libscols_line *line, struct json_object *row,
+			    const struct out_col *cols, size_t n)
 {
 	char buf[VALUE_BYTES];
 	size_t i;
@@ -253,15 +254,15 @@ static void fill_line(struct libscols_line *line, struct json_object *row,
 
 void out_table(struct json_object *array, const struct out_col *cols, size_t n)
 {
-	struct libscols_table *t = need(scols_new_table());
+	struct libscols_table *t = check_alloc(scols_new_table());
 	size_t i, rows = json_object_array_length(array);
 
 	for (i = 0; i < n; i++)
 		scols_table_new_column(t, cols[i].title, 0, cols[i].right ? SCOLS_FL_RIGHT : 0);
 	for (i = 0; i < rows; i++) {
-		struct libscols_line *line = need(scols_table_new_line(t, NULL));
+		struct libscols_line *line = check_alloc(scols_table_new_line(t, NULL));
 
-		fill_line(line, json_object_array_get_idx(array, i), cols, n);
+		fill_table_line(line, json_object_array_get_idx(array, i), cols, n);
 	}
 	if (rows)
 		scols_print_table(t);
@@ -282,7 +283,7 @@ void out_pairs(struct json_object *o, const struct out_col *cols, size_t n)
 				 sizeof(buf)));
 }
 
-bool out_color(void)
+bool out_use_color(void)
 {
 	if (!strcmp(tool.color, "always"))
 		return true;

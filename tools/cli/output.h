@@ -63,8 +63,8 @@ void out_pairs(struct json_object *o, const struct out_col *cols, size_t n);
 /* A value as text; buf is used when the value has no text of its own. */
 const char *out_value(struct json_object *v, enum out_style style, char *buf, size_t bytes);
 /* May escape sequences be used on stdout? (--color, terminal, NO_COLOR) */
-bool out_color(void);
+bool out_use_color(void);
 
-#define OUT_N(cols) (sizeof(cols) / sizeof((cols)[0]))
+#define OUT_COLUMN_COUNT(cols) (sizeof(cols) / sizeof((cols)[0]))
 
 #endif

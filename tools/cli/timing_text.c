@@ -4,35 +4,36 @@
 
 #include "timing_text.h"
 
-const struct timing_time timing_times[RF_DRIFT] = {
+const struct timing_parameter timing_parameters[RF_DRIFT] = {
 #define X(value, member, option, name, symbol, meaning) \
 	[value] = {#member, option, name, symbol, meaning},
 	TIMING_TIMES(X)
 #undef X
 };
 
-static void put_value(FILE *f, enum rf_timing_value v, const struct rf_timing *t)
+static void print_timing_value(FILE *f, enum rf_timing_value v, const struct rf_timing *t)
 {
-	fputs(v == RF_DRIFT ? "drift" : timing_times[v].name, f);
+	fputs(v == RF_DRIFT ? "drift" : timing_parameters[v].name, f);
 	if (t && v == RF_DRIFT)
 		fprintf(f, " %.4g %%", (double)rf_timing_get(t, v) / 10000);
 	else if (t)
 		fprintf(f, " %u ms", rf_timing_get(t, v));
 }
 
-static void put_all(FILE *f, const struct rf_timing *t)
+static void print_timing_bounds(FILE *f, const struct rf_timing *t)
 {
 	if (!t) {
 		fputs("every value is above zero and at most one hour", f);
 		return;
 	}
 	for (int v = 0; v < RF_DRIFT; v++)
-		fprintf(f, "%s%s %u", v ? ", " : "", timing_times[v].name, rf_timing_get(t, v));
+		fprintf(f, "%s%s %u", v ? ", " : "", timing_parameters[v].name,
+			rf_timing_get(t, v));
 	fputs(" ms: each above 0, at most 1 h", f);
 }
 
-static void put_trips(FILE *f, const struct rf_timing_row *r, const struct rf_timing *t,
-		      uint32_t r_us)
+static void print_round_trips(FILE *f, const struct rf_timing_row *r, const struct rf_timing *t,
+			      uint32_t r_us)
 {
 	double r_ms = (double)r_us / 1000;
 
@@ -43,10 +44,10 @@ static void put_trips(FILE *f, const struct rf_timing_row *r, const struct rf_ti
 		fprintf(f, " + %u * worst measured disk round trip", r->trips);
 }
 
-static void put_rule(FILE *f, const struct rf_timing_row *r, const struct rf_timing *t,
-		     uint32_t r_us)
+static void print_timing_rule(FILE *f, const struct rf_timing_row *r, const struct rf_timing *t,
+			      uint32_t r_us)
 {
-	put_value(f, r->left, t);
+	print_timing_value(f, r->left, t);
 	fprintf(f, " %s ", r->op);
 	if (r->right == RF_TIMING_VALUES) {
 		fprintf(f, "%u %%", r->times / 10000);
@@ -54,13 +55,13 @@ static void put_rule(FILE *f, const struct rf_timing_row *r, const struct rf_tim
 	}
 	if (r->times > 1)
 		fprintf(f, "%u * ", r->times);
-	put_value(f, r->right, t);
+	print_timing_value(f, r->right, t);
 	if (r->trips)
-		put_trips(f, r, t, r_us);
+		print_round_trips(f, r, t, r_us);
 }
 
-void timing_rule_text(char text[TIMING_TEXT_BYTES], enum rf_timing_rule rule,
-		      const struct rf_timing *t, uint32_t r_us)
+void timing_format_rule(char text[TIMING_TEXT_BYTES], enum rf_timing_rule rule,
+			const struct rf_timing *t, uint32_t r_us)
 {
 	FILE *f = fmemopen(text, TIMING_TEXT_BYTES, "w");
 
@@ -68,8 +69,8 @@ void timing_rule_text(char text[TIMING_TEXT_BYTES], enum rf_timing_rule rule,
 	if (!f)
 		return;
 	if (rule == RF_TIMING_ZERO)
-		put_all(f, t);
+		print_timing_bounds(f, t);
 	else
-		put_rule(f, &rf_timing_rules[rule], t, r_us);
+		print_timing_rule(f, &rf_timing_rules[rule], t, r_us);
 	fclose(f);
 }

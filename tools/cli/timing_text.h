@@ -23,16 +23,16 @@
 	X(RF_INFLIGHT, inflight_ms, "in-flight", "in-flight", "",                       \
 	  "longest flight of a write of a dead daemon")
 
-struct timing_time {
+struct timing_parameter {
 	const char *key, *option, *name, *symbol, *meaning;
 };
-extern const struct timing_time timing_times[RF_DRIFT];
+extern const struct timing_parameter timing_parameters[RF_DRIFT];
 
 #define TIMING_TEXT_BYTES 160
 
 /* A rule with the values filled in, or in words alone where t is NULL.
  * r_us: worst measured round trip, 0 = unknown. */
-void timing_rule_text(char text[TIMING_TEXT_BYTES], enum rf_timing_rule rule,
-		      const struct rf_timing *t, uint32_t r_us);
+void timing_format_rule(char text[TIMING_TEXT_BYTES], enum rf_timing_rule rule,
+			const struct rf_timing *t, uint32_t r_us);
 
 #endif

@@ -8,31 +8,33 @@
 #include "control_client.h"
 #include "tool.h"
 
-static int exit_of(int error)
+static int socket_error_to_exit_code(int error)
 {
 	return error == -EACCES || error == -EPERM ? RF_EXIT_PERMISSION
 	       : error == -ENAMETOOLONG            ? RF_EXIT_BAD_VALUE
 						   : RF_EXIT_UNREACHABLE;
 }
 
-int control_lost(int error)
+int control_fail_unreachable(int error)
 {
 	char text[512];
 
-	rf_ctl_explain(text, sizeof(text), tool.socket, error ? error : -ETIMEDOUT);
-	return fail(exit_of(error), "%s", text);
+	rf_ctl_format_error(text, sizeof(text), tool.socket, error ? error : -ETIMEDOUT);
+	return fail(socket_error_to_exit_code(error), "%s", text);
 }
 
 int control_connect(bool quiet)
 {
 	int fd = rf_ctl_connect(tool.socket);
 
-	return fd >= 0 ? fd : quiet ? -exit_of(fd) : -control_lost(fd);
+	return fd >= 0 ? fd
+	       : quiet ? -socket_error_to_exit_code(fd)
+		       : -control_fail_unreachable(fd);
 }
 
 /* ---- questions ---- */
 
-int control_request(struct rf_ctl_request *request, unsigned verb, const char *volume)
+int control_init_request(struct rf_ctl_request *request, unsigned verb, const char *volume)
 {
 	*request = (struct rf_ctl_request){.verb = (__u16)verb};
 	if (strlen(volume) >= sizeof(request->volume))
@@ -43,118 +45,119 @@ int control_request(struct rf_ctl_request *request, unsigned verb, const char *v
 }
 
 /* text: NULL, or where the daemon's text goes. */
-static int ask_with(int fd, struct rf_ctl_request *request, const void *data, size_t bytes,
-		    rf_ctl_row row, void *arg, bool quiet, char *text)
+static int exchange_request(int fd, struct rf_ctl_request *request, const void *data,
+			    size_t bytes, rf_ctl_row row, void *arg, bool quiet, char *text)
 {
 	struct rf_ctl_done done;
 	int rc = rf_ctl_send(fd, request, data, bytes);
 
 	if (!rc)
-		rc = rf_ctl_hear(fd, (long long)request->timeout_ms + RF_CTL_ANSWER_MS, row,
-				 arg, &done);
+		rc = rf_ctl_read_reply(fd,
+				       (long long)request->timeout_ms + RF_CTL_REPLY_TIMEOUT_MS,
+				       row, arg, &done);
 	if (rc)
-		return quiet ? RF_EXIT_UNREACHABLE : control_lost(rc);
+		return quiet ? RF_EXIT_UNREACHABLE : control_fail_unreachable(rc);
 	if (text)
 		memcpy(text, done.text, sizeof(done.text));
 	if (done.code && !quiet)
 		fail((int)done.code, "%s", done.text[0] ? done.text : "refused");
 	else if (!done.code && done.text[0])
-		chat("%s", done.text);
+		note_verbose("%s", done.text);
 	return (int)done.code;
 }
 
 int control_open(unsigned verb, const char *volume)
 {
 	struct rf_ctl_request request;
-	int fd, rc = control_request(&request, verb, volume);
+	int fd, rc = control_init_request(&request, verb, volume);
 
 	if (rc)
 		return -rc;
 	fd = control_connect(false);
 	if (fd < 0)
 		return fd;
-	rc = ask_with(fd, &request, NULL, 0, NULL, NULL, false, NULL);
+	rc = exchange_request(fd, &request, NULL, 0, NULL, NULL, false, NULL);
 	if (!rc)
 		return fd;
 	close(fd);
 	return -rc;
 }
 
-int control_ask_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *arg)
+int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *arg)
 {
 	int fd = control_connect(true), rc;
 
 	if (fd < 0)
 		return -fd;
-	rc = ask_with(fd, request, NULL, 0, row, arg, true, NULL);
+	rc = exchange_request(fd, request, NULL, 0, row, arg, true, NULL);
 	close(fd);
 	return rc;
 }
 
 /* A request that may take its time: a daemon that hangs is found out before. */
-static int check_alive(const struct rf_ctl_request *request)
+static int check_daemon_responds(const struct rf_ctl_request *request)
 {
 	struct rf_ctl_request q = {.verb = RF_CTL_VOLUME};
 	int rc;
 
 	memcpy(q.volume, request->volume, sizeof(q.volume));
-	rc = request->timeout_ms ? control_ask_quiet(&q, NULL, NULL) : 0;
-	return rc == RF_EXIT_UNREACHABLE ? control_lost(0) : 0;
+	rc = request->timeout_ms ? control_query_quiet(&q, NULL, NULL) : 0;
+	return rc == RF_EXIT_UNREACHABLE ? control_fail_unreachable(0) : 0;
 }
 
-static int ask(struct rf_ctl_request *request, const void *data, size_t bytes, rf_ctl_row row,
-	       void *arg, char *text)
+static int connect_and_query(struct rf_ctl_request *request, const void *data, size_t bytes,
+			     rf_ctl_row row, void *arg, char *text)
 {
 	int fd, rc;
 
 	fd = control_connect(false);
 	if (fd < 0)
 		return -fd;
-	rc = check_alive(request);
+	rc = check_daemon_responds(request);
 	if (!rc)
-		rc = ask_with(fd, request, data, bytes, row, arg, false, text);
+		rc = exchange_request(fd, request, data, bytes, row, arg, false, text);
 	close(fd);
 	return rc;
 }
 
-int control_ask(struct rf_ctl_request *request, rf_ctl_row row, void *arg)
+int control_query(struct rf_ctl_request *request, rf_ctl_row row, void *arg)
 {
-	return ask(request, NULL, 0, row, arg, NULL);
+	return connect_and_query(request, NULL, 0, row, arg, NULL);
 }
 
-int control_ask_data(struct rf_ctl_request *request, const void *data, size_t bytes,
-		     char text[RF_CTL_TEXT_BYTES])
+int control_query_data(struct rf_ctl_request *request, const void *data, size_t bytes,
+		       char text[RF_CTL_TEXT_BYTES])
 {
-	return ask(request, data, bytes, NULL, NULL, text);
+	return connect_and_query(request, data, bytes, NULL, NULL, text);
 }
 
 /* ---- one volume ---- */
 
-struct one {
+struct volume_reply {
 	struct rf_ctl_volume *to;
 	unsigned rows;
 };
 
-static void one_row(void *arg, const union rf_ctl_packet *row)
+static void on_volume_row(void *arg, const union rf_ctl_packet *row)
 {
-	struct one *one = arg;
+	struct volume_reply *reply = arg;
 
 	if (row->h.kind != RF_CTL_ROW_VOLUME)
 		return;
-	*one->to = row->volume;
-	one->rows++;
+	*reply->to = row->volume;
+	reply->rows++;
 }
 
-int control_volume(const char *name, struct rf_ctl_volume *row)
+int control_get_volume(const char *name, struct rf_ctl_volume *row)
 {
-	struct one one = {.to = row};
+	struct volume_reply reply = {.to = row};
 	struct rf_ctl_request request;
-	int rc = control_request(&request, RF_CTL_VOLUME, name);
+	int rc = control_init_request(&request, RF_CTL_VOLUME, name);
 
 	request.node = RF_CTL_WHOLE_ROWS;
 	if (!rc)
-		rc = control_ask(&request, one_row, &one);
-	if (!rc && !one.rows)
+		rc = control_query(&request, on_volume_row, &reply);
+	if (!rc && !reply.rows)
 		return fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", name);
 	return rc;
 }
@@ -162,13 +165,13 @@ int control_volume(const char *name, struct rf_ctl_volume *row)
 void control_note_waiting(const char *name)
 {
 	struct rf_ctl_volume v = {.role = RF_ROLE_ACTIVE};
-	struct one one = {.to = &v};
+	struct volume_reply reply = {.to = &v};
 	struct rf_ctl_request request;
 
-	if (control_request(&request, RF_CTL_VOLUME, name))
+	if (control_init_request(&request, RF_CTL_VOLUME, name))
 		return;
 	request.node = RF_CTL_WHOLE_ROWS;
-	if (control_ask_quiet(&request, one_row, &one) || v.role == RF_ROLE_ACTIVE)
+	if (control_query_quiet(&request, on_volume_row, &reply) || v.role == RF_ROLE_ACTIVE)
 		return;
 	if (v.role > RF_ROLE_CLAIMING && v.role < RF_ROLE_ACTIVE)
 		note("%s: waiting: this host is taking it over", name);
@@ -183,7 +186,7 @@ void control_note_waiting(const char *name)
 /* ---- everything ---- */
 
 /* Grows by one. The program ends when memory does. */
-static void *append(void *array, unsigned *count, size_t bytes, const void *item)
+static void *append_array_item(void *array, unsigned *count, size_t bytes, const void *item)
 {
 	char *grown = reallocarray(array, *count + 1u, bytes);
 
@@ -194,7 +197,7 @@ static void *append(void *array, unsigned *count, size_t bytes, const void *item
 	return grown;
 }
 
-static void status_row(void *arg, const union rf_ctl_packet *row)
+static void on_status_row(void *arg, const union rf_ctl_packet *row)
 {
 	struct control_status *s = arg;
 
@@ -203,74 +206,78 @@ static void status_row(void *arg, const union rf_ctl_packet *row)
 		s->daemon = row->daemon;
 		break;
 	case RF_CTL_ROW_AREA:
-		s->area = append(s->area, &s->areas, sizeof(*s->area), &row->area);
+		s->area = append_array_item(s->area, &s->areas, sizeof(*s->area), &row->area);
 		break;
 	case RF_CTL_ROW_VOLUME:
-		s->volume = append(s->volume, &s->volumes, sizeof(*s->volume), &row->volume);
+		s->volume = append_array_item(s->volume, &s->volumes, sizeof(*s->volume),
+					      &row->volume);
 		break;
 	case RF_CTL_ROW_NODE:
-		s->node = append(s->node, &s->nodes, sizeof(*s->node), &row->node);
+		s->node = append_array_item(s->node, &s->nodes, sizeof(*s->node), &row->node);
 		break;
 	case RF_CTL_ROW_DAMAGE:
-		s->damage = append(s->damage, &s->damages, sizeof(*s->damage), &row->damage);
+		s->damage = append_array_item(s->damage, &s->damages, sizeof(*s->damage),
+					      &row->damage);
 		break;
 	case RF_CTL_ROW_KEY:
-		s->key = append(s->key, &s->keys, sizeof(*s->key), &row->key);
+		s->key = append_array_item(s->key, &s->keys, sizeof(*s->key), &row->key);
 		break;
 	case RF_CTL_ROW_VALUE:
-		s->value = append(s->value, &s->values, sizeof(*s->value), &row->value);
+		s->value =
+			append_array_item(s->value, &s->values, sizeof(*s->value), &row->value);
 		break;
 	case RF_CTL_ROW_FENCE:
-		s->fence = append(s->fence, &s->fences, sizeof(*s->fence), &row->fence);
+		s->fence =
+			append_array_item(s->fence, &s->fences, sizeof(*s->fence), &row->fence);
 		break;
 	}
 }
 
-int control_status(struct control_status *s)
+int control_get_status(struct control_status *s)
 {
 	struct rf_ctl_request request;
 	int rc;
 
 	memset(s, 0, sizeof(*s));
-	control_request(&request, RF_CTL_STATUS, "");
+	control_init_request(&request, RF_CTL_STATUS, "");
 	request.node = RF_CTL_WHOLE_ROWS;
 	request.epoch = RF_CTL_WITH_VALUES;
-	rc = control_ask(&request, status_row, s);
+	rc = control_query(&request, on_status_row, s);
 	if (rc)
 		return rc;
-	control_request(&request, RF_CTL_DAMAGE, "");
-	control_ask_quiet(&request, status_row, s);
-	control_request(&request, RF_CTL_KEYS, "");
-	control_ask_quiet(&request, status_row, s);
+	control_init_request(&request, RF_CTL_DAMAGE, "");
+	control_query_quiet(&request, on_status_row, s);
+	control_init_request(&request, RF_CTL_KEYS, "");
+	control_query_quiet(&request, on_status_row, s);
 	return 0;
 }
 
 int control_volume_status(const char *name, struct control_status *s)
 {
 	struct rf_ctl_request request;
-	int rc = control_request(&request, RF_CTL_VOLUME, name);
+	int rc = control_init_request(&request, RF_CTL_VOLUME, name);
 
 	memset(s, 0, sizeof(*s));
 	request.node = RF_CTL_WHOLE_ROWS;
 	request.epoch = RF_CTL_WITH_VALUES;
 	if (!rc)
-		rc = control_ask(&request, status_row, s);
+		rc = control_query(&request, on_status_row, s);
 	if (!rc && !s->volumes)
 		return fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", name);
 	return rc;
 }
 
-bool control_trouble(const struct rf_ctl_volume *v)
+bool control_volume_has_fault(const struct rf_ctl_volume *v)
 {
 	return v->trouble[0] && strncmp(v->trouble, "nobody leads", 12) != 0;
 }
 
-void control_fences(struct control_status *s)
+void control_get_fences(struct control_status *s)
 {
 	struct rf_ctl_request request;
 
-	control_request(&request, RF_CTL_FENCES, "");
-	control_ask_quiet(&request, status_row, s);
+	control_init_request(&request, RF_CTL_FENCES, "");
+	control_query_quiet(&request, on_status_row, s);
 }
 
 void control_status_free(struct control_status *s)

@@ -7,14 +7,14 @@
 
 #include "control_client.h"
 
-struct prometheus {
-	unsigned count, room;
+struct metric_rows {
+	unsigned count, capacity;
 	struct rf_ctl_metric *row;
 };
 
 /* Asks the daemon. Exit code; on one that is not 0 the rows are of no use. */
-int prometheus_ask(struct prometheus *p, bool quiet);
-void prometheus_print(const struct prometheus *p, FILE *out);
-void prometheus_free(struct prometheus *p);
+int prometheus_query(struct metric_rows *p, bool quiet);
+void prometheus_print(const struct metric_rows *p, FILE *out);
+void prometheus_free(struct metric_rows *p);
 
 #endif

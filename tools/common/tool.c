@@ -14,7 +14,7 @@
 
 struct tool tool = {.program = "ringfence", .socket = RF_CTL_PATH, .color = "auto"};
 
-static const char *find_m(const char *fmt)
+static const char *find_errno_specifier(const char *fmt)
 {
 	while ((fmt = strchr(fmt, '%')) && fmt[1] != 'm')
 		fmt += 2; /* %% too */
@@ -22,19 +22,19 @@ static const char *find_m(const char *fmt)
 }
 
 /* %m comes in our words, not in those of the C library. */
-static void say(const char *fmt, va_list ap)
+static void print_tool_message(const char *fmt, va_list ap)
 {
-	const char *why = rf_error_text(errno), *m = find_m(fmt);
-	char *ours = NULL;
+	const char *why = rf_error_text(errno), *m = find_errno_specifier(fmt);
+	char *expanded = NULL;
 
-	if (m && asprintf(&ours, "%.*s%s%s", (int)(m - fmt), fmt, why, m + 2) < 0)
-		ours = NULL;
+	if (m && asprintf(&expanded, "%.*s%s%s", (int)(m - fmt), fmt, why, m + 2) < 0)
+		expanded = NULL;
 	fflush(stdout);
 	fprintf(stderr, "%s%s%s: ", tool.program, tool.command ? " " : "",
 		tool.command ? tool.command : "");
-	vfprintf(stderr, ours ? ours : fmt, ap);
+	vfprintf(stderr, expanded ? expanded : fmt, ap);
 	fputc('\n', stderr);
-	free(ours);
+	free(expanded);
 }
 
 int fail(int code, const char *fmt, ...)
@@ -42,7 +42,7 @@ int fail(int code, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	say(fmt, ap);
+	print_tool_message(fmt, ap);
 	va_end(ap);
 	return code;
 }
@@ -54,32 +54,32 @@ void note(const char *fmt, ...)
 	if (tool.quiet)
 		return;
 	va_start(ap, fmt);
-	say(fmt, ap);
+	print_tool_message(fmt, ap);
 	va_end(ap);
 }
 
-void chat(const char *fmt, ...)
+void note_verbose(const char *fmt, ...)
 {
 	va_list ap;
 
 	if (!tool.verbose || tool.quiet)
 		return;
 	va_start(ap, fmt);
-	say(fmt, ap);
+	print_tool_message(fmt, ap);
 	va_end(ap);
 }
 
-bool asks(bool yes)
+bool should_prompt(bool yes)
 {
 	return !yes && !tool.json && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-int ask_yes(bool yes, const char *fmt, ...)
+int prompt_for_confirmation(bool yes, const char *fmt, ...)
 {
 	char answer[8] = "";
 	va_list ap;
 
-	if (!asks(yes))
+	if (!should_prompt(yes))
 		return 0;
 	va_start(ap, fmt);
 	vfprintf(stderr, fmt, ap);
@@ -90,12 +90,12 @@ int ask_yes(bool yes, const char *fmt, ...)
 	return fail(RF_EXIT_NO, "nothing was written");
 }
 
-void rest_ms(uint32_t ms)
+void tool_sleep_ms(uint32_t ms)
 {
 	nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000l}, NULL);
 }
 
-void *need(void *p)
+void *check_alloc(void *p)
 {
 	if (!p)
 		exit(fail(RF_EXIT_AGAIN, "out of memory"));

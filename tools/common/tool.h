@@ -37,15 +37,15 @@ struct opt {
 	const char *arg; /* NULL for a flag */
 	const char *help;
 	enum opt_kind kind;
-	void *to;
-	bool *seen; /* set when given; may be NULL */
+	void *target;
+	bool *given; /* set when given; may be NULL */
 };
 
 /* The name under which the option of the line before was released: it goes on working. */
 #define OPT_FORMERLY(former) .name = former, .kind = OPT_ALIAS
 
 /* What a command has in its own file; its line in commands.def makes it one. */
-struct handler {
+struct command_handler {
 	const struct opt *opts;            /* NULL: none */
 	int (*run)(int argc, char **argv); /* what is left after the options */
 };
@@ -54,7 +54,7 @@ struct command {
 	const char *name, *args;
 	unsigned min_args, max_args;
 	const char *brief;
-	const struct handler *handler;
+	const struct command_handler *handler;
 };
 
 struct tool {
@@ -69,21 +69,22 @@ extern struct tool tool;
 
 /* Message on stderr, prefixed with the command. Returns code. %m is what the system said
  * (ringfence/error.h): for files, processes and memory the one way to say it (disks:
- * disk_failed(), the daemon: rf_ctl_explain()). */
+ * disk_fail_io(), the daemon: rf_ctl_format_error()). */
 __attribute__((format(printf, 2, 3))) int fail(int code, const char *fmt, ...);
 /* The same without ending anything; nothing with -q. */
 __attribute__((format(printf, 1, 2))) void note(const char *fmt, ...);
 /* Only with -v. */
-__attribute__((format(printf, 1, 2))) void chat(const char *fmt, ...);
+__attribute__((format(printf, 1, 2))) void note_verbose(const char *fmt, ...);
 
 /* Is there somebody to ask? Not after --yes, in a script, or for --json. */
-bool asks(bool yes);
+bool should_prompt(bool yes);
 /* Asks him, if so, on stderr, and waits for his yes. Exit code. */
-__attribute__((format(printf, 2, 3))) int ask_yes(bool yes, const char *fmt, ...);
+__attribute__((format(printf, 2, 3))) int prompt_for_confirmation(bool yes, const char *fmt,
+								  ...);
 
-void rest_ms(uint32_t ms);
+void tool_sleep_ms(uint32_t ms);
 /* What was allocated; without it the program ends, and says so. */
-void *need(void *p);
+void *check_alloc(void *p);
 
 /*
  * Parse argv[0] = command name and its options, global ones included. Leaves
@@ -97,6 +98,6 @@ int opt_parse_global(int *argc, char ***argv, void (*usage)(void));
 bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms);
 bool parse_u64(const char *text, int base, uint64_t *value);
 /* May a cluster or a volume be called that? */
-bool is_name(const char *text);
+bool is_valid_name(const char *text);
 
 #endif

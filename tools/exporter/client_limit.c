@@ -9,17 +9,18 @@
 #include <sys/socket.h>
 #include <time.h>
 
-struct place {
-	bool taken, ended;
+struct http_client {
+	bool in_use, disconnected;
 	int fd;
 	uint64_t since_ns; /* end of the last answer, or of connecting */
-	uint64_t from; /* IPv4 address; of IPv6 the network, all of which one host can have */
+	uint64_t
+		network; /* IPv4 address; of IPv6 the network, all of which one host can have */
 };
 
-static struct place places[HTTP_CLIENTS_SOCKETS];
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct http_client clients[HTTP_CLIENTS_SOCKETS];
+static pthread_mutex_t clients_lock = PTHREAD_MUTEX_INITIALIZER;
 
-static uint64_t now_ns(void)
+static uint64_t monotonic_now_ns(void)
 {
 	struct timespec t;
 
@@ -27,7 +28,7 @@ static uint64_t now_ns(void)
 	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-static uint64_t network_of(const struct sockaddr *sa)
+static uint64_t client_network(const struct sockaddr *sa)
 {
 	uint64_t network = 0;
 
@@ -44,103 +45,104 @@ static uint64_t network_of(const struct sockaddr *sa)
  * descriptor is still this connection's: libmicrohttpd notifies before it closes
  * (MHD_cleanup_connections() in its daemon.c), and that takes the lock.
  */
-static void end(struct place *p)
+static void disconnect_client(struct http_client *p)
 {
 	shutdown(p->fd, SHUT_RDWR);
-	p->ended = true;
+	p->disconnected = true;
 }
 
-static bool here(const struct place *p)
+static bool is_http_client_open(const struct http_client *p)
 {
-	return p->taken && !p->ended;
+	return p->in_use && !p->disconnected;
 }
 
-static unsigned count_from(uint64_t from)
+static unsigned count_network_clients(uint64_t from)
 {
 	unsigned n = 0;
 
 	for (unsigned i = 0; i < HTTP_CLIENTS_SOCKETS; i++)
-		n += here(&places[i]) && places[i].from == from;
+		n += is_http_client_open(&clients[i]) && clients[i].network == from;
 	return n;
 }
 
-static void make_room(void)
+static void evict_slowest_client(void)
 {
-	struct place *slowest = NULL;
+	struct http_client *slowest = NULL;
 	unsigned all = 0, most = 0;
 
-	for (struct place *p = places; p < places + HTTP_CLIENTS_SOCKETS; p++) {
-		unsigned n = here(p) ? count_from(p->from) : 0;
+	for (struct http_client *p = clients; p < clients + HTTP_CLIENTS_SOCKETS; p++) {
+		unsigned n = is_http_client_open(p) ? count_network_clients(p->network) : 0;
 
-		all += here(p);
+		all += is_http_client_open(p);
 		if (n > most || (n && n == most && p->since_ns < slowest->since_ns)) {
 			slowest = p;
 			most = n;
 		}
 	}
 	if (all > HTTP_CLIENTS_MAX)
-		end(slowest);
+		disconnect_client(slowest);
 }
 
-static struct place *take_place(struct MHD_Connection *c)
+static struct http_client *register_client(struct MHD_Connection *c)
 {
 	const union MHD_ConnectionInfo *fd, *address;
-	struct place *p = places;
+	struct http_client *p = clients;
 
-	while (p < places + HTTP_CLIENTS_SOCKETS && p->taken)
+	while (p < clients + HTTP_CLIENTS_SOCKETS && p->in_use)
 		p++;
 	fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
 	address = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-	if (p == places + HTTP_CLIENTS_SOCKETS || !fd || !address)
+	if (p == clients + HTTP_CLIENTS_SOCKETS || !fd || !address)
 		return NULL;
-	*p = (struct place){
-		.taken = true,
+	*p = (struct http_client){
+		.in_use = true,
 		.fd = fd->connect_fd,
-		.since_ns = now_ns(),
-		.from = network_of(address->client_addr),
+		.since_ns = monotonic_now_ns(),
+		.network = client_network(address->client_addr),
 	};
 	return p;
 }
 
-void http_clients_notify(void *arg, struct MHD_Connection *c, void **place,
-			 enum MHD_ConnectionNotificationCode what)
+void client_limit_on_connection(void *arg, struct MHD_Connection *c, void **client,
+				enum MHD_ConnectionNotificationCode what)
 {
 	(void)arg;
-	pthread_mutex_lock(&lock);
+	pthread_mutex_lock(&clients_lock);
 	if (what == MHD_CONNECTION_NOTIFY_STARTED) {
-		*place = take_place(c);
-		make_room();
-	} else if (*place) {
-		((struct place *)*place)->taken = false;
+		*client = register_client(c);
+		evict_slowest_client();
+	} else if (*client) {
+		((struct http_client *)*client)->in_use = false;
 	}
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_unlock(&clients_lock);
 }
 
-void http_clients_answered(void *arg, struct MHD_Connection *c, void **request,
-			   enum MHD_RequestTerminationCode how)
+void client_limit_on_completed(void *arg, struct MHD_Connection *c, void **request,
+			       enum MHD_RequestTerminationCode how)
 {
 	const union MHD_ConnectionInfo *i =
 		MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
-	struct place *p = i ? i->socket_context : NULL;
+	struct http_client *p = i ? i->socket_context : NULL;
 
 	(void)arg;
 	(void)request;
 	(void)how;
 	if (!p)
 		return;
-	pthread_mutex_lock(&lock);
-	p->since_ns = now_ns();
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_lock(&clients_lock);
+	p->since_ns = monotonic_now_ns();
+	pthread_mutex_unlock(&clients_lock);
 }
 
-void http_clients_expire(void)
+void client_limit_expire(void)
 {
 	uint64_t now;
 
-	pthread_mutex_lock(&lock);
-	now = now_ns();
-	for (struct place *p = places; p < places + HTTP_CLIENTS_SOCKETS; p++)
-		if (here(p) && now - p->since_ns >= HTTP_REQUEST_S * 1000000000ull)
-			end(p);
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_lock(&clients_lock);
+	now = monotonic_now_ns();
+	for (struct http_client *p = clients; p < clients + HTTP_CLIENTS_SOCKETS; p++)
+		if (is_http_client_open(p) &&
+		    now - p->since_ns >= HTTP_REQUEST_TIMEOUT_S * 1000000000ull)
+			disconnect_client(p);
+	pthread_mutex_unlock(&clients_lock);
 }

@@ -14,16 +14,16 @@
 #include <microhttpd.h>
 
 #define HTTP_CLIENTS_MAX 64u
-#define HTTP_CLIENTS_SOCKETS 128u /* with those that are being closed */
-#define HTTP_REQUEST_S 10u        /* first byte of a request to last byte of the answer */
+#define HTTP_CLIENTS_SOCKETS 128u  /* with those that are being closed */
+#define HTTP_REQUEST_TIMEOUT_S 10u /* first byte of a request to last byte of the answer */
 
 /* For MHD_OPTION_NOTIFY_CONNECTION and MHD_OPTION_NOTIFY_COMPLETED. */
-void http_clients_notify(void *arg, struct MHD_Connection *c, void **place,
-			 enum MHD_ConnectionNotificationCode what);
-void http_clients_answered(void *arg, struct MHD_Connection *c, void **request,
-			   enum MHD_RequestTerminationCode how);
+void client_limit_on_connection(void *arg, struct MHD_Connection *c, void **client,
+				enum MHD_ConnectionNotificationCode what);
+void client_limit_on_completed(void *arg, struct MHD_Connection *c, void **request,
+			       enum MHD_RequestTerminationCode how);
 
 /* Ends whoever is over the time; to be called every second. */
-void http_clients_expire(void);
+void client_limit_expire(void);
 
 #endif

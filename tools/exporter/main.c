@@ -19,22 +19,22 @@
 #include "tools/common/prometheus.h"
 #include "tools/common/tool.h"
 
-#define LISTEN "127.0.0.1:9847"
-#define THREADS 4u /* one may wait a second for a daemon that hangs */
-#define SILENCE_S 5u
+#define DEFAULT_LISTEN_ADDRESS "127.0.0.1:9847"
+#define HTTP_THREADS 4u /* one may wait a second for a daemon that hangs */
+#define IDLE_TIMEOUT_S 5u
 
 /* ---- answers ---- */
 
-struct answer {
+struct http_response {
 	unsigned status;
 	const char *type;
 	char *text; /* malloc'd */
 	size_t bytes;
 };
 
-#define PLAIN "text/plain; charset=utf-8"
+#define CONTENT_TYPE_TEXT "text/plain; charset=utf-8"
 
-static void write_answer(struct answer *a, unsigned status, const char *fmt, ...)
+static void set_response(struct http_response *a, unsigned status, const char *fmt, ...)
 {
 	va_list ap;
 	int n;
@@ -46,21 +46,21 @@ static void write_answer(struct answer *a, unsigned status, const char *fmt, ...
 		a->text = NULL;
 	a->bytes = n < 0 ? 0 : (size_t)n;
 	a->status = status;
-	a->type = PLAIN;
+	a->type = CONTENT_TYPE_TEXT;
 }
 
-static void write_unreachable(struct answer *a, int code)
+static void set_unreachable_response(struct http_response *a, int code)
 {
-	write_answer(a, MHD_HTTP_SERVICE_UNAVAILABLE,
+	set_response(a, MHD_HTTP_SERVICE_UNAVAILABLE,
 		     code == RF_EXIT_PERMISSION
 			     ? "the daemon's socket may not be used by this process\n"
 			     : "the daemon does not answer\n");
 }
 
-static void answer_metrics(struct answer *a)
+static void handle_metrics_request(struct http_response *a)
 {
-	struct prometheus p;
-	int rc = prometheus_ask(&p, true);
+	struct metric_rows p;
+	int rc = prometheus_query(&p, true);
 	FILE *f = rc ? NULL : open_memstream(&a->text, &a->bytes);
 
 	if (f) {
@@ -69,73 +69,73 @@ static void answer_metrics(struct answer *a)
 		a->status = MHD_HTTP_OK;
 		a->type = "text/plain; version=0.0.4; charset=utf-8";
 	} else {
-		write_unreachable(a, rc);
+		set_unreachable_response(a, rc);
 	}
 	prometheus_free(&p);
 }
 
-struct one {
+struct volume_lookup {
 	struct rf_ctl_volume row;
 	bool found;
 };
 
-static void take_volume(void *arg, const union rf_ctl_packet *packet)
+static void on_volume_lookup_row(void *arg, const union rf_ctl_packet *packet)
 {
-	struct one *one = arg;
+	struct volume_lookup *lookup = arg;
 
 	if (packet->h.kind != RF_CTL_ROW_VOLUME)
 		return;
-	one->row = packet->volume;
-	one->found = true;
+	lookup->row = packet->volume;
+	lookup->found = true;
 }
 
-static int ask_volume(const char *name, struct one *one)
+static int query_volume(const char *name, struct volume_lookup *lookup)
 {
 	struct rf_ctl_request request = {.verb = RF_CTL_VOLUME};
 
 	memcpy(request.volume, name, strlen(name) + 1);
-	return control_ask_quiet(&request, take_volume, one);
+	return control_query_quiet(&request, on_volume_lookup_row, lookup);
 }
 
 /* 200 exactly while this node leads, as far as its daemon says right now. */
-static void answer_leader(struct answer *a, const char *name)
+static void handle_leader_request(struct http_response *a, const char *name)
 {
-	struct one one = {.found = false};
-	int rc = strlen(name) < RF_NAME_BYTES ? ask_volume(name, &one) : RF_EXIT_NO_SUCH;
+	struct volume_lookup lookup = {.found = false};
+	int rc = strlen(name) < RF_NAME_BYTES ? query_volume(name, &lookup) : RF_EXIT_NO_SUCH;
 
-	if (rc == RF_EXIT_NO_SUCH || (!rc && !one.found))
-		write_answer(a, MHD_HTTP_NOT_FOUND, "no such volume on this host\n");
+	if (rc == RF_EXIT_NO_SUCH || (!rc && !lookup.found))
+		set_response(a, MHD_HTTP_NOT_FOUND, "no such volume on this host\n");
 	else if (rc)
-		write_unreachable(a, rc);
-	else if (one.row.role == RF_ROLE_ACTIVE && one.row.lease_left_ms > 0)
-		write_answer(a, MHD_HTTP_OK, "leader epoch=%llu\n",
-			     (unsigned long long)one.row.epoch);
+		set_unreachable_response(a, rc);
+	else if (lookup.row.role == RF_ROLE_ACTIVE && lookup.row.lease_left_ms > 0)
+		set_response(a, MHD_HTTP_OK, "leader epoch=%llu\n",
+			     (unsigned long long)lookup.row.epoch);
 	else
-		write_answer(a, MHD_HTTP_SERVICE_UNAVAILABLE,
-			     "not leader: node=%u epoch=%llu\n", one.row.owner,
-			     (unsigned long long)one.row.epoch);
+		set_response(a, MHD_HTTP_SERVICE_UNAVAILABLE,
+			     "not leader: node=%u epoch=%llu\n", lookup.row.owner,
+			     (unsigned long long)lookup.row.epoch);
 }
 
-static void answer(struct answer *a, const char *method, const char *url)
+static void route_http_request(struct http_response *a, const char *method, const char *url)
 {
 	if (strcmp(method, "GET") && strcmp(method, "HEAD"))
-		write_answer(a, MHD_HTTP_METHOD_NOT_ALLOWED, "GET and HEAD only\n");
+		set_response(a, MHD_HTTP_METHOD_NOT_ALLOWED, "GET and HEAD only\n");
 	else if (!strcmp(url, "/metrics"))
-		answer_metrics(a);
+		handle_metrics_request(a);
 	else if (!strncmp(url, "/leader/", 8) && url[8])
-		answer_leader(a, url + 8);
+		handle_leader_request(a, url + 8);
 	else if (!strcmp(url, "/"))
-		write_answer(a, MHD_HTTP_OK, "/metrics\n/leader/VOLUME\n");
+		set_response(a, MHD_HTTP_OK, "/metrics\n/leader/VOLUME\n");
 	else
-		write_answer(a, MHD_HTTP_NOT_FOUND, "see / for what there is\n");
+		set_response(a, MHD_HTTP_NOT_FOUND, "see / for what there is\n");
 }
 
-static enum MHD_Result handle(void *arg, struct MHD_Connection *c, const char *url,
-			      const char *method, const char *version, const char *upload,
-			      size_t *upload_bytes, void **state)
+static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *c, const char *url,
+				       const char *method, const char *version,
+				       const char *upload, size_t *upload_bytes, void **state)
 {
 	struct MHD_Response *r;
-	struct answer a = {0};
+	struct http_response a = {0};
 	enum MHD_Result rc;
 
 	(void)arg;
@@ -149,7 +149,7 @@ static enum MHD_Result handle(void *arg, struct MHD_Connection *c, const char *u
 		*state = &tool;
 		return MHD_YES;
 	}
-	answer(&a, method, url);
+	route_http_request(&a, method, url);
 	if (!a.text)
 		return MHD_NO;
 	r = MHD_create_response_from_buffer(a.bytes, a.text, MHD_RESPMEM_MUST_FREE);
@@ -165,7 +165,7 @@ static enum MHD_Result handle(void *arg, struct MHD_Connection *c, const char *u
 }
 
 /* A decoded %00 would end the path there: left as it is, it names nothing. */
-static size_t unescape(void *arg, struct MHD_Connection *c, char *text)
+static size_t unescape_url(void *arg, struct MHD_Connection *c, char *text)
 {
 	(void)arg;
 	(void)c;
@@ -174,20 +174,21 @@ static size_t unescape(void *arg, struct MHD_Connection *c, char *text)
 
 /* ---- starting ---- */
 
-static void usage(FILE *f)
+static void print_exporter_usage(FILE *f)
 {
 	fputs("Usage: ringfence-exporter [--listen ADDRESS:PORT] [--socket PATH]\n"
 	      "The daemon's metrics over HTTP: /metrics for Prometheus, /leader/VOLUME for\n"
 	      "load balancers (200 while this host leads, else 503).\n"
 	      "\n"
-	      "  -l, --listen ADDRESS:PORT  default " LISTEN "; [::1]:PORT for IPv6\n"
+	      "  -l, --listen ADDRESS:PORT  default " DEFAULT_LISTEN_ADDRESS
+	      "; [::1]:PORT for IPv6\n"
 	      "  -s, --socket PATH          control socket (default " RF_CTL_PATH ")\n"
 	      "  -h, --help                 this text\n"
 	      "  -V, --version              version\n",
 	      f);
 }
 
-union address {
+union listen_address {
 	struct sockaddr sa;
 	struct sockaddr_in in;
 	struct sockaddr_in6 in6;
@@ -203,7 +204,7 @@ static bool parse_port(const char *text, in_port_t *port)
 }
 
 /* ADDRESS:PORT or [ADDRESS]:PORT, numbers only. */
-static bool parse_address(const char *text, union address *a)
+static bool parse_listen_address(const char *text, union listen_address *a)
 {
 	char copy[64], *colon, *host = copy;
 
@@ -228,7 +229,7 @@ static bool parse_address(const char *text, union address *a)
 	       parse_port(colon + 1, &a->in6.sin6_port);
 }
 
-static const char *parse(int argc, char **argv)
+static const char *parse_exporter_options(int argc, char **argv)
 {
 	static const struct option options[] = {
 		{"listen", required_argument, NULL, 'l'},
@@ -237,7 +238,7 @@ static const char *parse(int argc, char **argv)
 		{"version", no_argument, NULL, 'V'},
 		{NULL, 0, NULL, 0},
 	};
-	const char *listen = LISTEN;
+	const char *listen = DEFAULT_LISTEN_ADDRESS;
 	int c;
 
 	while ((c = getopt_long(argc, argv, "l:s:hV", options, NULL)) != -1) {
@@ -246,40 +247,40 @@ static const char *parse(int argc, char **argv)
 		} else if (c == 's') {
 			tool.socket = optarg;
 		} else if (c == 'h') {
-			usage(stdout);
+			print_exporter_usage(stdout);
 			exit(RF_EXIT_YES);
 		} else if (c == 'V') {
 			puts("ringfence-exporter " RF_VERSION);
 			exit(RF_EXIT_YES);
 		} else {
-			usage(stderr);
+			print_exporter_usage(stderr);
 			exit(RF_EXIT_USAGE);
 		}
 	}
 	if (optind != argc) {
-		usage(stderr);
+		print_exporter_usage(stderr);
 		exit(RF_EXIT_USAGE);
 	}
 	return listen;
 }
 
-static struct MHD_Daemon *serve(const union address *a)
+static struct MHD_Daemon *start_http_server(const union listen_address *a)
 {
 	unsigned flags = MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL;
 
 	if (a->sa.sa_family == AF_INET6)
 		flags |= MHD_USE_IPv6;
 	return MHD_start_daemon(
-		flags, 0, NULL, NULL, handle, NULL, MHD_OPTION_SOCK_ADDR, &a->sa,
-		MHD_OPTION_THREAD_POOL_SIZE, THREADS, MHD_OPTION_CONNECTION_LIMIT,
-		HTTP_CLIENTS_SOCKETS, MHD_OPTION_NOTIFY_CONNECTION, http_clients_notify, NULL,
-		MHD_OPTION_NOTIFY_COMPLETED, http_clients_answered, NULL,
-		MHD_OPTION_CONNECTION_TIMEOUT, SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK,
-		unescape, NULL, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)16384,
+		flags, 0, NULL, NULL, on_http_request, NULL, MHD_OPTION_SOCK_ADDR, &a->sa,
+		MHD_OPTION_THREAD_POOL_SIZE, HTTP_THREADS, MHD_OPTION_CONNECTION_LIMIT,
+		HTTP_CLIENTS_SOCKETS, MHD_OPTION_NOTIFY_CONNECTION, client_limit_on_connection,
+		NULL, MHD_OPTION_NOTIFY_COMPLETED, client_limit_on_completed, NULL,
+		MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S, MHD_OPTION_UNESCAPE_CALLBACK,
+		unescape_url, NULL, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)16384,
 		MHD_OPTION_END);
 }
 
-static unsigned port_of(struct MHD_Daemon *d)
+static unsigned get_listen_port(struct MHD_Daemon *d)
 {
 	const union MHD_DaemonInfo *i = MHD_get_daemon_info(d, MHD_DAEMON_INFO_BIND_PORT);
 
@@ -288,27 +289,27 @@ static unsigned port_of(struct MHD_Daemon *d)
 
 int main(int argc, char **argv)
 {
-	const char *listen = parse(argc, argv);
+	const char *listen = parse_exporter_options(argc, argv);
 	struct MHD_Daemon *d;
-	union address a;
+	union listen_address a;
 	sigset_t set;
 
 	tool.program = "ringfence-exporter";
-	if (!parse_address(listen, &a))
+	if (!parse_listen_address(listen, &a))
 		return fail(RF_EXIT_USAGE, "--listen %s: give ADDRESS:PORT in numbers, like %s",
-			    listen, LISTEN);
+			    listen, DEFAULT_LISTEN_ADDRESS);
 	sigemptyset(&set);
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	signal(SIGPIPE, SIG_IGN);
-	d = serve(&a);
+	d = start_http_server(&a);
 	if (!d)
 		return fail(RF_EXIT_AGAIN, "cannot listen on %s: %m", listen);
-	printf("ringfence-exporter: listens on %s, port %u\n", listen, port_of(d));
+	printf("ringfence-exporter: listens on %s, port %u\n", listen, get_listen_port(d));
 	fflush(stdout);
 	while (sigtimedwait(&set, NULL, &(struct timespec){.tv_sec = 1}) < 0)
-		http_clients_expire();
+		client_limit_expire();
 	MHD_stop_daemon(d);
 	return RF_EXIT_YES;
 }

@@ -11,7 +11,7 @@
 
 #include "ringfence/control.h"
 
-#define RF_CTL_ANSWER_MS 800 /* "within a second", with what else a busy host does */
+#define RF_CTL_REPLY_TIMEOUT_MS 800 /* "within a second", with what else a busy host does */
 
 union rf_ctl_packet {
 	struct rf_ctl_head h;
@@ -34,7 +34,7 @@ union rf_ctl_packet {
 
 /* The boot clock, on which leases count. */
 uint64_t rf_ctl_now_ns(void);
-/* A descriptor, or -errno; -EAGAIN: the daemon took nobody in RF_CTL_ANSWER_MS. */
+/* A descriptor, or -errno; -EAGAIN: the daemon took nobody in RF_CTL_REPLY_TIMEOUT_MS. */
 int rf_ctl_connect(const char *path);
 int rf_ctl_connect_within(const char *path, long long timeout_ms);
 /* 0 or -errno. Fills in magic and version; data goes behind the request. */
@@ -44,9 +44,9 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
 int rf_ctl_receive(int fd, union rf_ctl_packet *p, long long timeout_ms);
 typedef void (*rf_ctl_row)(void *arg, const union rf_ctl_packet *row);
 /* Takes rows until the daemon is done. 0, or -errno as above; -ETIMEDOUT. */
-int rf_ctl_hear(int fd, long long timeout_ms, rf_ctl_row row, void *arg,
-		struct rf_ctl_done *done);
+int rf_ctl_read_reply(int fd, long long timeout_ms, rf_ctl_row row, void *arg,
+		      struct rf_ctl_done *done);
 /* What is wrong with the daemon behind `path`, and what to do. */
-void rf_ctl_explain(char *text, size_t bytes, const char *path, int error);
+void rf_ctl_format_error(char *text, size_t bytes, const char *path, int error);
 
 #endif

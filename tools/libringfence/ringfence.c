@@ -15,10 +15,10 @@
 #include "ringfence/error.h"
 
 #define MS_NS 1000000u
-#define ASK_LEAST_NS (20 * MS_NS)
+#define QUERY_INTERVAL_MIN_NS (20 * MS_NS)
 /* Work may use a quarter of the grace to stop. The rest is for its writes to complete. */
 #define STOP_SHARE 4u
-#define EVENTS_A_CHECK 64 /* more are left for the next: it is readable still */
+#define EVENTS_PER_CHECK 64 /* more are left for the next: it is readable still */
 
 int rfl_fail(struct ringfence *r, int error, const char *format, ...)
 {
@@ -33,14 +33,14 @@ int rfl_fail(struct ringfence *r, int error, const char *format, ...)
 /* ---- asking ---- */
 
 /* What a user of the library can tell apart; r->error says the rest. */
-static int lost(struct ringfence *r, int error)
+static int record_socket_error(struct ringfence *r, int error)
 {
 	r->socket_error = error;
-	rf_ctl_explain(r->error, sizeof(r->error), r->path, error);
+	rf_ctl_format_error(r->error, sizeof(r->error), r->path, error);
 	return error == -ECONNREFUSED ? -ENOENT : error == -EAGAIN ? -ETIMEDOUT : error;
 }
 
-static int errno_of(uint32_t code)
+static int exit_code_to_errno(uint32_t code)
 {
 	static const struct {
 		uint32_t code;
@@ -64,47 +64,50 @@ static int errno_of(uint32_t code)
 }
 
 /* Return `limit_ms`, or less if the question must end earlier. */
-static long long shorten(long long limit_ms, const struct rfl_question *question)
+static long long clamp_query_timeout(long long limit_ms, const struct rfl_query *query)
 {
-	uint64_t now = rf_ctl_now_ns(), until_ns = question->until_ns;
+	uint64_t now = rf_ctl_now_ns(), until_ns = query->until_ns;
 	long long ms = until_ns > now ? (long long)((until_ns - now) / MS_NS) + 1 : 0;
 
 	return until_ns && ms < limit_ms ? ms : limit_ms;
 }
 
-static int ask_on(struct ringfence *r, int fd, struct rf_ctl_request *q,
-		  const struct rfl_question *question)
+static int query_on_connection(struct ringfence *r, int fd, struct rf_ctl_request *q,
+			       const struct rfl_query *query)
 {
 	long long limit_ms =
-		question->patient ? -1 : q->timeout_ms + (long long)RF_CTL_ANSWER_MS;
+		query->no_timeout ? -1 : q->timeout_ms + (long long)RF_CTL_REPLY_TIMEOUT_MS;
 	struct rf_ctl_done done;
 	int rc;
 
 	memcpy(q->volume, r->volume, sizeof(q->volume));
-	rc = rf_ctl_send(fd, q, question->data, question->bytes);
+	rc = rf_ctl_send(fd, q, query->data, query->bytes);
 	if (!rc)
-		rc = rf_ctl_hear(fd, shorten(limit_ms, question), question->row, question->arg,
-				 &done);
+		rc = rf_ctl_read_reply(fd, clamp_query_timeout(limit_ms, query), query->row,
+				       query->arg, &done);
 	if (rc)
-		return lost(r, rc);
+		return record_socket_error(r, rc);
 	r->exit_code = done.code;
-	return rfl_fail(r, errno_of(done.code), "%s", done.text);
+	return rfl_fail(r, exit_code_to_errno(done.code), "%s", done.text);
 }
 
-int rfl_ask(struct ringfence *r, struct rf_ctl_request *q, const struct rfl_question *question)
+int rfl_query_daemon(struct ringfence *r, struct rf_ctl_request *q,
+		     const struct rfl_query *query)
 {
-	int fd = rf_ctl_connect_within(r->path, shorten(RF_CTL_ANSWER_MS, question)), rc;
+	int fd = rf_ctl_connect_within(r->path,
+				       clamp_query_timeout(RF_CTL_REPLY_TIMEOUT_MS, query)),
+	    rc;
 
 	if (fd < 0)
-		return lost(r, fd);
-	rc = ask_on(r, fd, q, question);
+		return record_socket_error(r, fd);
+	rc = query_on_connection(r, fd, q, query);
 	close(fd);
 	return rc;
 }
 
 /* ---- the lease ---- */
 
-static void arm(struct ringfence *r, uint64_t at_ns)
+static void arm_lease_timer(struct ringfence *r, uint64_t at_ns)
 {
 	struct itimerspec t = {
 		.it_value = {(time_t)(at_ns / 1000000000u), (long)(at_ns % 1000000000u)}};
@@ -113,24 +116,25 @@ static void arm(struct ringfence *r, uint64_t at_ns)
 }
 
 /* Plan the next question for half of the time that is left, and never after the deadline. */
-static void plan_question(struct ringfence *r)
+static void schedule_lease_query(struct ringfence *r)
 {
 	uint64_t now = rf_ctl_now_ns();
 	uint64_t left = r->deadline_ns > now ? r->deadline_ns - now : 0;
 
-	r->ask_ns = now + (left / 2 > ASK_LEAST_NS ? left / 2 : ASK_LEAST_NS);
-	if (left && r->ask_ns > r->deadline_ns)
-		r->ask_ns = r->deadline_ns;
+	r->next_query_ns =
+		now + (left / 2 > QUERY_INTERVAL_MIN_NS ? left / 2 : QUERY_INTERVAL_MIN_NS);
+	if (left && r->next_query_ns > r->deadline_ns)
+		r->next_query_ns = r->deadline_ns;
 	if (!r->lost)
-		arm(r, r->ask_ns);
+		arm_lease_timer(r, r->next_query_ns);
 }
 
-static int lose(struct ringfence *r, const char *why)
+static int mark_lease_lost(struct ringfence *r, const char *why)
 {
 	if (!r->lost)
 		rfl_fail(r, 0, "%s: %s", r->volume, why);
 	r->lost = true;
-	arm(r, 1); /* readable from now on */
+	arm_lease_timer(r, 1); /* readable from now on */
 	return 0;
 }
 
@@ -145,9 +149,9 @@ static void copy_volume_row(void *row, const union rf_ctl_packet *p)
  * A caller that comes late waits as long as it was late, because the lease may have been
  * renewed many times since the last question.
  */
-static uint64_t get_answer_limit_ns(const struct ringfence *r, uint64_t now)
+static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
 {
-	uint64_t limit_ns = now + (now > r->ask_ns ? now - r->ask_ns : 0);
+	uint64_t limit_ns = now + (now > r->next_query_ns ? now - r->next_query_ns : 0);
 
 	if (r->is_enforced)
 		return 0;
@@ -160,9 +164,9 @@ static int refresh_lease(struct ringfence *r)
 	uint64_t now = rf_ctl_now_ns();
 	struct rf_ctl_request q = {.verb = RF_CTL_VOLUME};
 	struct rf_ctl_volume v = {.role = RF_ROLE_FOLLOWER};
-	struct rfl_question question = {
-		.row = copy_volume_row, .arg = &v, .until_ns = get_answer_limit_ns(r, now)};
-	int rc = rfl_ask(r, &q, &question);
+	struct rfl_query query = {
+		.row = copy_volume_row, .arg = &v, .until_ns = get_reply_deadline_ns(r, now)};
+	int rc = rfl_query_daemon(r, &q, &query);
 	const struct rf_driver_facts *driver = rf_driver_facts(v.driver);
 
 	if (rc)
@@ -189,14 +193,15 @@ int rfl_check_now(struct ringfence *r)
 	int role = refresh_lease(r);
 	bool has_expired = rf_ctl_now_ns() >= r->deadline_ns;
 
-	plan_question(r);
+	schedule_lease_query(r);
 	if (role >= 0 && role != RF_ROLE_ACTIVE)
-		return lose(r, "this host does not lead any more");
+		return mark_lease_lost(r, "this host does not lead any more");
 	r->is_final = has_expired && !r->is_enforced;
 	if (has_expired && role < 0)
-		return lose(r, "the daemon does not answer and the lease has run out");
+		return mark_lease_lost(r,
+				       "the daemon does not answer and the lease has run out");
 	if (has_expired && !r->is_enforced)
-		return lose(r, "the lease has run out");
+		return mark_lease_lost(r, "the lease has run out");
 	*r->error = 0;
 	return 1;
 }
@@ -208,19 +213,19 @@ int ringfence_check(struct ringfence *r)
 
 	if (!r->held || r->lost)
 		return 0;
-	for (int i = 0; i < EVENTS_A_CHECK; i++) {
-		rc = rf_ctl_receive(r->run, &p, 0);
+	for (int i = 0; i < EVENTS_PER_CHECK; i++) {
+		rc = rf_ctl_receive(r->run_fd, &p, 0);
 		if (rc <= 0)
 			break;
 		if (p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_END)
-			return lose(r, "the leadership ended");
+			return mark_lease_lost(r, "the leadership ended");
 	}
 	if (rc < 0) {
 		r->is_final = true;
-		return lose(r, "the connection to the daemon is lost");
+		return mark_lease_lost(r, "the connection to the daemon is lost");
 	}
 	*r->error = 0;
-	return rf_ctl_now_ns() < r->ask_ns ? 1 : rfl_check_now(r);
+	return rf_ctl_now_ns() < r->next_query_ns ? 1 : rfl_check_now(r);
 }
 
 /*
@@ -231,7 +236,7 @@ int ringfence_check(struct ringfence *r)
  */
 static void follow_stopping_lease(struct ringfence *r)
 {
-	uint64_t asked_ns = rf_ctl_now_ns();
+	uint64_t queried_ns = rf_ctl_now_ns();
 	char reason[sizeof(r->error)];
 	int role;
 
@@ -239,10 +244,10 @@ static void follow_stopping_lease(struct ringfence *r)
 	role = refresh_lease(r);
 	memcpy(r->error, reason, sizeof(reason));
 	if (r->is_enforced && role == RF_ROLE_CLOSING)
-		r->deadline_ns = asked_ns + r->longest_lease_ns;
+		r->deadline_ns = queried_ns + r->longest_lease_ns;
 	r->is_final =
 		(role >= 0 && role != RF_ROLE_CLOSING) || rf_ctl_now_ns() >= r->deadline_ns;
-	plan_question(r);
+	schedule_lease_query(r);
 }
 
 uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
@@ -253,7 +258,7 @@ uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
 		return 0;
 	if (r->is_drained)
 		return UINT64_MAX;
-	if (r->lost && !r->is_final && (now >= r->ask_ns || now >= r->deadline_ns))
+	if (r->lost && !r->is_final && (now >= r->next_query_ns || now >= r->deadline_ns))
 		follow_stopping_lease(r);
 	return r->deadline_ns + r->grace_ns / STOP_SHARE;
 }
@@ -265,45 +270,45 @@ uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
  * would tell the daemon nothing then, and leave it in the set, readable for ever (epoll(7),
  * questions and answers).
  */
-static void part(struct ringfence *r)
+static void close_run_connection(struct ringfence *r)
 {
-	epoll_ctl(r->epoll, EPOLL_CTL_DEL, r->run, NULL);
-	shutdown(r->run, SHUT_RDWR);
-	close(r->run);
-	r->run = -1;
+	epoll_ctl(r->epoll, EPOLL_CTL_DEL, r->run_fd, NULL);
+	shutdown(r->run_fd, SHUT_RDWR);
+	close(r->run_fd);
+	r->run_fd = -1;
 }
 
-static int join(struct ringfence *r)
+static int open_run_connection(struct ringfence *r)
 {
 	struct rf_ctl_request q = {.verb = RF_CTL_RUN};
 	struct epoll_event e = {.events = EPOLLIN};
 	int rc;
 
-	r->run = rf_ctl_connect(r->path);
-	if (r->run < 0)
-		return lost(r, r->run);
-	rc = ask_on(r, r->run, &q, &(struct rfl_question){0});
-	if (!rc && epoll_ctl(r->epoll, EPOLL_CTL_ADD, r->run, &e) < 0)
+	r->run_fd = rf_ctl_connect(r->path);
+	if (r->run_fd < 0)
+		return record_socket_error(r, r->run_fd);
+	rc = query_on_connection(r, r->run_fd, &q, &(struct rfl_query){0});
+	if (!rc && epoll_ctl(r->epoll, EPOLL_CTL_ADD, r->run_fd, &e) < 0)
 		rc = rfl_fail(r, -errno, "epoll: %s", rf_error_text(errno));
 	if (rc)
-		part(r);
+		close_run_connection(r);
 	return rc;
 }
 
-static void begin(struct ringfence *r, const struct rf_ctl_event *e)
+static void begin_leadership(struct ringfence *r, const struct rf_ctl_event *e)
 {
 	r->held = true;
 	r->lost = r->is_final = r->is_enforced = r->is_drained = false;
-	r->begin = *e;
+	r->begin_event = *e;
 	r->deadline_ns = e->deadline_ns;
 	r->grace_ns = r->longest_lease_ns = 0;
 	r->epoch = e->epoch;
 	r->incarnation = e->incarnation;
 	*r->error = 0;
-	plan_question(r);
+	schedule_lease_query(r);
 }
 
-static long long left_ms(uint64_t end_ns)
+static long long ms_until_deadline(uint64_t end_ns)
 {
 	uint64_t now = rf_ctl_now_ns();
 
@@ -321,18 +326,18 @@ int ringfence_acquire(struct ringfence *r, int timeout_ms)
 
 	if (r->held)
 		return rfl_fail(r, -EALREADY, "%s: is held; release it first", r->volume);
-	if (r->run < 0)
-		rc = join(r);
+	if (r->run_fd < 0)
+		rc = open_run_connection(r);
 	while (!rc) {
-		int got = rf_ctl_receive(r->run, &p, left_ms(end));
+		int got = rf_ctl_receive(r->run_fd, &p, ms_until_deadline(end));
 
 		if (got > 0 && p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_BEGIN) {
-			begin(r, &p.event);
+			begin_leadership(r, &p.event);
 			return 0;
 		}
 		if (got < 0) { /* joined anew by the next call */
-			rc = lost(r, got);
-			part(r);
+			rc = record_socket_error(r, got);
+			close_run_connection(r);
 		} else if (rf_ctl_now_ns() >= end) {
 			rc = rfl_fail(r, -ETIMEDOUT, "%s: this host does not lead", r->volume);
 		}
@@ -348,9 +353,9 @@ int ringfence_release(struct ringfence *r)
 		return rfl_fail(r, -EINVAL, "%s: nothing is held", r->volume);
 	r->held = r->lost = false;
 	r->deadline_ns = 0;
-	arm(r, 0);
-	if (ask_on(r, r->run, &q, &(struct rfl_question){0}))
-		part(r); /* says the same */
+	arm_lease_timer(r, 0);
+	if (query_on_connection(r, r->run_fd, &q, &(struct rfl_query){0}))
+		close_run_connection(r); /* says the same */
 	return 0;
 }
 
@@ -364,7 +369,7 @@ int ringfence_open(struct ringfence **handle, const char *volume, const char *pa
 	*handle = r;
 	if (!r)
 		return -ENOMEM;
-	r->run = r->timer = -1;
+	r->run_fd = r->timer = -1;
 	r->epoll = epoll_create1(EPOLL_CLOEXEC);
 	path = path ? path : RF_CTL_PATH;
 	if (strlen(volume) >= sizeof(r->volume))
@@ -378,15 +383,15 @@ int ringfence_open(struct ringfence **handle, const char *volume, const char *pa
 	if (r->epoll < 0 || r->timer < 0 ||
 	    epoll_ctl(r->epoll, EPOLL_CTL_ADD, r->timer, &e) < 0)
 		return rfl_fail(r, -errno, "no descriptors: %s", rf_error_text(errno));
-	return join(r);
+	return open_run_connection(r);
 }
 
 void ringfence_close(struct ringfence *r)
 {
 	if (!r)
 		return;
-	if (r->run >= 0)
-		close(r->run);
+	if (r->run_fd >= 0)
+		close(r->run_fd);
 	if (r->timer >= 0)
 		close(r->timer);
 	if (r->epoll >= 0)

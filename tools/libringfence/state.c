@@ -10,41 +10,41 @@ _Static_assert(RINGFENCE_WORK_MAX == RF_WORK_MAX, "one bound");
 
 /* ---- state ---- */
 
-struct got {
+struct state_reader {
 	uint8_t *bytes;
-	size_t room, length;
-	bool broken; /* a piece was missing, or no piece */
+	size_t capacity, length;
+	bool is_invalid; /* a piece was missing, or no piece */
 };
 
-static void data_row(void *arg, const union rf_ctl_packet *p)
+static void on_state_chunk(void *arg, const union rf_ctl_packet *p)
 {
-	struct got *g = arg;
+	struct state_reader *g = arg;
 	size_t n = p->data.length;
 
-	g->broken |= p->h.kind != RF_CTL_ROW_DATA || n > sizeof(p->data.bytes) ||
-		     p->data.offset != g->length || n > RF_BLOB_USER_MAX - g->length;
-	if (g->broken)
+	g->is_invalid |= p->h.kind != RF_CTL_ROW_DATA || n > sizeof(p->data.bytes) ||
+			 p->data.offset != g->length || n > RF_BLOB_USER_MAX - g->length;
+	if (g->is_invalid)
 		return;
-	if (g->length < g->room)
+	if (g->length < g->capacity)
 		memcpy(g->bytes + g->length, p->data.bytes,
-		       n < g->room - g->length ? n : g->room - g->length);
+		       n < g->capacity - g->length ? n : g->capacity - g->length);
 	g->length += n;
 }
 
 /* Whoever leads reads as the leader or not at all; others what lies on the disks. */
-static uint64_t epoch_held(const struct ringfence *r)
+static uint64_t get_held_epoch(const struct ringfence *r)
 {
 	return r->held ? r->epoch : 0;
 }
 
-int ringfence_state_get(struct ringfence *r, void *bytes, size_t room, size_t *length)
+int ringfence_state_get(struct ringfence *r, void *bytes, size_t capacity, size_t *length)
 {
-	struct rf_ctl_request q = {.verb = RF_CTL_STATE_GET, .epoch = epoch_held(r)};
-	struct got g = {.bytes = bytes, .room = room};
-	struct rfl_question question = {.row = data_row, .arg = &g};
-	int rc = rfl_ask(r, &q, &question);
+	struct rf_ctl_request q = {.verb = RF_CTL_STATE_GET, .epoch = get_held_epoch(r)};
+	struct state_reader g = {.bytes = bytes, .capacity = capacity};
+	struct rfl_query query = {.row = on_state_chunk, .arg = &g};
+	int rc = rfl_query_daemon(r, &q, &query);
 
-	if (!rc && g.broken)
+	if (!rc && g.is_invalid)
 		rc = rfl_fail(r, -EPROTO, "%s: not a whole state came from the daemon",
 			      r->volume);
 	*length = rc ? 0 : g.length;
@@ -52,30 +52,29 @@ int ringfence_state_get(struct ringfence *r, void *bytes, size_t room, size_t *l
 }
 
 /* In the epoch that is held: an older leadership must not write into a newer one. */
-static int change(struct ringfence *r, uint32_t verb, const void *data, size_t bytes,
-		  int timeout_ms)
+static int send_state_update(struct ringfence *r, uint32_t verb, const void *data, size_t bytes,
+			     int timeout_ms)
 {
 	struct rf_ctl_request q = {.verb = (uint16_t)verb, .epoch = r->epoch};
-	struct rfl_question question = {
-		.data = data, .bytes = bytes, .patient = timeout_ms < 0};
+	struct rfl_query query = {.data = data, .bytes = bytes, .no_timeout = timeout_ms < 0};
 
 	if (!r->held || r->lost)
 		return rfl_fail(r, -ESTALE, "%s: this host does not lead", r->volume);
 	q.timeout_ms = timeout_ms < 0 ? 0 : timeout_ms ? (uint32_t)timeout_ms : 1;
-	return rfl_ask(r, &q, &question);
+	return rfl_query_daemon(r, &q, &query);
 }
 
 int ringfence_state_put(struct ringfence *r, const void *bytes, size_t length, int timeout_ms)
 {
 	if (length > RF_BLOB_USER_MAX)
 		return rfl_fail(r, -EINVAL, "a state has at most %u bytes", RF_BLOB_USER_MAX);
-	return change(r, RF_CTL_STATE_PUT, bytes, length, timeout_ms);
+	return send_state_update(r, RF_CTL_STATE_PUT, bytes, length, timeout_ms);
 }
 
 /* ---- work ---- */
 
-static int change_work(struct ringfence *r, uint32_t verb, const char *id, const char *text,
-		       int timeout_ms)
+static int send_work_update(struct ringfence *r, uint32_t verb, const char *id,
+			    const char *text, int timeout_ms)
 {
 	struct rf_ctl_work_arg arg = {.id = ""};
 
@@ -86,12 +85,12 @@ static int change_work(struct ringfence *r, uint32_t verb, const char *id, const
 				sizeof(arg.id) - 1, sizeof(arg.text) - 1);
 	memcpy(arg.id, id, strlen(id));
 	memcpy(arg.text, text, strlen(text));
-	return change(r, verb, &arg, sizeof(arg), timeout_ms);
+	return send_state_update(r, verb, &arg, sizeof(arg), timeout_ms);
 }
 
 int ringfence_work_begin(struct ringfence *r, const char *id, const char *text, int timeout_ms)
 {
-	int rc = change_work(r, RF_CTL_WORK_BEGIN, id, text, timeout_ms);
+	int rc = send_work_update(r, RF_CTL_WORK_BEGIN, id, text, timeout_ms);
 
 	if (rc)
 		return rc;
@@ -104,23 +103,23 @@ int ringfence_work_begin(struct ringfence *r, const char *id, const char *text, 
 
 int ringfence_work_end(struct ringfence *r, const char *id, int timeout_ms)
 {
-	return change_work(r, RF_CTL_WORK_END, id, "", timeout_ms);
+	return send_work_update(r, RF_CTL_WORK_END, id, "", timeout_ms);
 }
 
-struct list {
+struct work_reader {
 	struct ringfence_work *work;
-	size_t room;
+	size_t capacity;
 	int count;
 };
 
-static void work_row(void *arg, const union rf_ctl_packet *p)
+static void on_work_item(void *arg, const union rf_ctl_packet *p)
 {
-	struct list *l = arg;
+	struct work_reader *l = arg;
 	struct ringfence_work *w;
 
 	if (p->h.kind != RF_CTL_ROW_WORK || l->count == RF_WORK_MAX)
 		return;
-	if ((size_t)l->count++ >= l->room)
+	if ((size_t)l->count++ >= l->capacity)
 		return;
 	w = &l->work[l->count - 1];
 	*w = (struct ringfence_work){.epoch = p->work.epoch,
@@ -131,12 +130,12 @@ static void work_row(void *arg, const union rf_ctl_packet *p)
 	memcpy(w->text, p->work.text, sizeof(w->text) - 1);
 }
 
-int ringfence_work_list(struct ringfence *r, struct ringfence_work *work, size_t room)
+int ringfence_work_list(struct ringfence *r, struct ringfence_work *work, size_t capacity)
 {
-	struct rf_ctl_request q = {.verb = RF_CTL_WORK_LIST, .epoch = epoch_held(r)};
-	struct list l = {.work = work, .room = room};
-	struct rfl_question question = {.row = work_row, .arg = &l};
-	int rc = rfl_ask(r, &q, &question);
+	struct rf_ctl_request q = {.verb = RF_CTL_WORK_LIST, .epoch = get_held_epoch(r)};
+	struct work_reader l = {.work = work, .capacity = capacity};
+	struct rfl_query query = {.row = on_work_item, .arg = &l};
+	int rc = rfl_query_daemon(r, &q, &query);
 
 	return rc ? rc : l.count;
 }

@@ -93,8 +93,8 @@ enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_sup
 {
 	uint8_t record_a[RF_RECORD_BYTES], record_b[RF_RECORD_BYTES];
 
-	if (!rf_uuid_same(a->id.cluster, b->id.cluster) ||
-	    !rf_uuid_same(a->id.area, b->id.area) || !has_same_geometry(a, b))
+	if (!rf_uuid_equal(a->id.cluster, b->id.cluster) ||
+	    !rf_uuid_equal(a->id.area, b->id.area) || !has_same_geometry(a, b))
 		return RF_AREA_OTHER;
 	encode_common_fields(record_a, *a);
 	encode_common_fields(record_b, *b);
@@ -104,8 +104,8 @@ enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_sup
 static void init_from_first_disk(struct rf_area *area, const struct rf_super *super)
 {
 	area->store = (struct rf_store){*super, on_store_read, on_store_write};
-	memcpy(area->where.area, super->id.area, RF_UUID_BYTES);
-	area->where.copy_bytes = rf_geo_copy(super);
+	memcpy(area->location.area, super->id.area, RF_UUID_BYTES);
+	area->location.copy_bytes = rf_geo_backup_super(super);
 	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
 		area->fd[d] = -1;
 		area->path[d] = RF_AREA_NO_PATH;
@@ -126,13 +126,13 @@ enum rf_area_match rf_area_add_disk(struct rf_area *area, const struct rf_area_d
 	if (rf_area_has_disk(area, d))
 		return RF_AREA_DUPLICATE;
 	area->fd[d] = disk->fd;
-	area->offset[d] = area->where.offset_bytes[d] = disk->offset;
+	area->offset[d] = area->location.offset_bytes[d] = disk->offset;
 	area->path[d] = disk->path;
 	area->seq[d] = disk->super.seq;
 	area->place[d] = disk->super.place;
 	area->is_read_only[d] = disk->is_read_only;
 	area->is_buffered[d] = disk->is_buffered;
-	snprintf(area->where.path[d], RF_NOTICE_PATH_BYTES, "%s", path);
+	snprintf(area->location.path[d], RF_NOTICE_PATH_BYTES, "%s", path);
 	area->present |= 1u << d;
 	return RF_AREA_SAME;
 }
@@ -155,7 +155,7 @@ bool rf_area_add_device(struct rf_area *area, int fd, const char *path,
 
 int rf_area_disk_of_path(const struct rf_area *area, uint32_t path)
 {
-	rf_each_disk (&area->store, area->present, d)
+	rf_for_each_disk (&area->store, area->present, d)
 		if (area->path[d] == path)
 			return (int)d;
 	return -1;
@@ -170,7 +170,7 @@ static void close_area_disk(struct rf_area *area, uint32_t disk)
 
 void rf_area_close(struct rf_area *area)
 {
-	rf_each_disk (&area->store, area->present, d)
+	rf_for_each_disk (&area->store, area->present, d)
 		close_area_disk(area, d);
 }
 
@@ -180,7 +180,7 @@ uint64_t rf_area_newest_seq(const struct rf_area *area)
 {
 	uint64_t newest = 0;
 
-	rf_each_disk (&area->store, area->present, d)
+	rf_for_each_disk (&area->store, area->present, d)
 		newest = area->seq[d] > newest ? area->seq[d] : newest;
 	return newest;
 }
@@ -192,7 +192,7 @@ uint64_t rf_area_newest_seq(const struct rf_area *area)
  */
 bool rf_area_disk_is_replaced(const struct rf_area_disk *disk, uint64_t newest_seq)
 {
-	const uint64_t at = disk->offset + rf_geo_copy(&disk->super);
+	const uint64_t at = disk->offset + rf_geo_backup_super(&disk->super);
 	uint8_t record[RF_RECORD_BYTES];
 	struct rf_blockdev dev;
 	struct rf_super backup;
@@ -202,15 +202,15 @@ bool rf_area_disk_is_replaced(const struct rf_area_disk *disk, uint64_t newest_s
 	return rf_blockdev_init(&dev, disk->fd) != 0 ||
 	       rf_blockdev_read(&dev, record, sizeof(record), at) != RF_RECORD_BYTES ||
 	       rf_super_decode(record, &backup) != RF_RECORD_OK ||
-	       !rf_uuid_same(backup.id.area, disk->super.id.area) || backup.seq < newest_seq;
+	       !rf_uuid_equal(backup.id.area, disk->super.id.area) || backup.seq < newest_seq;
 }
 
 uint32_t rf_area_drop_replaced(struct rf_area *area)
 {
 	const uint64_t newest = rf_area_newest_seq(area);
-	const uint32_t before = area->present;
+	const uint32_t was_transient = area->present;
 
-	rf_each_disk (&area->store, before, d) {
+	rf_for_each_disk (&area->store, was_transient, d) {
 		struct rf_area_disk disk = {
 			.fd = area->fd[d], .offset = area->offset[d], .super = area->super};
 
@@ -220,7 +220,7 @@ uint32_t rf_area_drop_replaced(struct rf_area *area)
 		close_area_disk(area, d);
 		area->path[d] = RF_AREA_NO_PATH;
 	}
-	return before & ~area->present;
+	return was_transient & ~area->present;
 }
 
 bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset)
@@ -230,5 +230,5 @@ bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset
 
 	return super->incompat == RF_INCOMPAT_CHANGED &&
 	       rf_area_add_disk(&area, &disk, "") == RF_AREA_SAME &&
-	       rf_store_progress(&area.store) == RF_PROGRESS_SETTLED;
+	       rf_store_progress(&area.store) == RF_PROGRESS_COMPLETE;
 }

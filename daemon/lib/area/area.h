@@ -43,7 +43,7 @@ struct rf_area {
 
 	/* The location as a change record stores it. For a missing disk, it holds what the
 	 * change record that led here contained. */
-	struct rf_notice_site where;
+	struct rf_change_location location;
 	uint64_t write_deadline_ns; /* no write starts later (boot clock); 0 means no limit */
 
 	/* Set by rf_area_open(). */
@@ -98,7 +98,7 @@ static inline unsigned rf_area_majority(const struct rf_area *area)
 
 static inline bool rf_area_has_majority(const struct rf_area *area)
 {
-	return rf_store_most(&area->store, area->present);
+	return rf_store_is_majority(&area->store, area->present);
 }
 
 static inline uint64_t rf_area_bytes(const struct rf_area *area)

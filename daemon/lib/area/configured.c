@@ -36,19 +36,18 @@ static int check_disk_identity(const void *ctx, const char *path,
 	char id[RF_DEVICE_ID_BYTES];
 
 	if (strcmp(disk->super.cluster_name, config->cluster) != 0)
-		return rf_because(
+		return rf_errmsg(
 			err, err_bytes, -EMEDIUMTYPE,
 			"%s: belongs to cluster '%s', the configuration says '%s': wrong "
 			"device, or a LUN of another cluster",
 			path, disk->super.cluster_name, config->cluster);
 	rf_device_id(id, disk->fd);
-	if (!rf_device_is(disk->fd, id, disk->super.device_id))
-		return rf_because(
-			err, err_bytes, -EMEDIUMTYPE,
-			"%s: is device '%s', the area was made on '%s': a snapshot, a "
-			"clone or a wrong LUN. If it has taken the place of that one: "
-			"`ringfence repair --accept-identity`",
-			path, id, disk->super.device_id);
+	if (!rf_device_has_id(disk->fd, id, disk->super.device_id))
+		return rf_errmsg(err, err_bytes, -EMEDIUMTYPE,
+				 "%s: is device '%s', the area was made on '%s': a snapshot, a "
+				 "clone or a wrong LUN. If it has taken the place of that one: "
+				 "`ringfence repair --accept-identity`",
+				 path, id, disk->super.device_id);
 	return 0;
 }
 
@@ -78,11 +77,11 @@ int rf_area_open_configured(struct rf_area *area, struct rf_area_volumes *volume
 	if (rc)
 		return rc == -ENOMEDIUM ? -EBADMSG : rc;
 	if (config->node > area->super.id.nodes)
-		rc = rf_because(err, err_bytes, -EINVAL,
-				"node-id %u: the area on %s was made for nodes 1 to %u",
-				config->node, area->disks.disk[0], area->super.id.nodes);
+		rc = rf_errmsg(err, err_bytes, -EINVAL,
+			       "node-id %u: the area on %s was made for nodes 1 to %u",
+			       config->node, area->disks.disk[0], area->super.id.nodes);
 	if (!rc)
-		rc = rf_config_compare(config, index, &area->super, err, err_bytes);
+		rc = rf_config_check_superblock(config, index, &area->super, err, err_bytes);
 	if (!rc)
 		rc = rf_area_find_volumes(area, volumes, config, index, err, err_bytes);
 	if (rc)

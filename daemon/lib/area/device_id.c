@@ -24,21 +24,21 @@
 
 #define NAME_BYTES 320u /* a name of page 0x83 has up to 255 characters */
 
-struct name {
+struct parsed_device_id {
 	char text[NAME_BYTES];
-	unsigned part; /* of a partition */
+	unsigned partition; /* of a partition */
 };
 
 /* Blanks are told as one underscore or as many. */
-static void squeeze(char *text)
+static void collapse_blanks(char *text)
 {
 	char *to = text;
 
 	for (const char *c = text; *c; c++) {
-		char now = (char)(*c < 0x21 || *c > 0x7e ? '_' : *c);
+		char ch = (char)(*c < 0x21 || *c > 0x7e ? '_' : *c);
 
-		if (now != '_' || (to > text && to[-1] != '_'))
-			*to++ = now;
+		if (ch != '_' || (to > text && to[-1] != '_'))
+			*to++ = ch;
 	}
 	while (to > text && to[-1] == '_')
 		to--;
@@ -46,7 +46,7 @@ static void squeeze(char *text)
 }
 
 /* "-p2" of ours, "part2-" of kpartx. */
-static const char *take_part(struct name *n, const char *text, size_t *length)
+static const char *strip_partition(struct parsed_device_id *n, const char *text, size_t *length)
 {
 	size_t end = strlen(text), at = end;
 	int used = 0;
@@ -54,10 +54,10 @@ static const char *take_part(struct name *n, const char *text, size_t *length)
 	while (at > 0 && isdigit((unsigned char)text[at - 1]))
 		at--;
 	if (at < end && at > 2 && !strncmp(text + at - 2, "-p", 2)) {
-		sscanf(text + at, "%u", &n->part);
+		sscanf(text + at, "%u", &n->partition);
 		end = at - 2;
 	}
-	if (sscanf(text, "part%u-%n", &n->part, &used) == 1 && used) {
+	if (sscanf(text, "part%u-%n", &n->partition, &used) == 1 && used) {
 		text += used;
 		end -= (size_t)used;
 	}
@@ -65,68 +65,69 @@ static const char *take_part(struct name *n, const char *text, size_t *length)
 	return text;
 }
 
-static struct name name_of(const char *given)
+static struct parsed_device_id parse_device_id(const char *id_text)
 {
 	static const char *const types[] = {['1' - '0'] = "t10.",
 					    ['2' - '0'] = "eui.",
 					    ['3' - '0'] = "naa.",
 					    ['8' - '0'] = ""};
-	struct name n = {.part = 0};
+	struct parsed_device_id n = {.partition = 0};
 	const char *type = "";
 	size_t length;
 
-	given = take_part(&n, given, &length);
-	if (!strncmp(given, "mpath-", 6)) {
-		given += 6;
+	id_text = strip_partition(&n, id_text, &length);
+	if (!strncmp(id_text, "mpath-", 6)) {
+		id_text += 6;
 		length -= 6;
-		if (*given >= '0' && *given <= '8' && types[*given - '0']) {
-			type = types[*given - '0'];
-			given++;
+		if (*id_text >= '0' && *id_text <= '8' && types[*id_text - '0']) {
+			type = types[*id_text - '0'];
+			id_text++;
 			length--;
 		}
 	}
-	snprintf(n.text, sizeof(n.text), "%s%.*s", type, (int)length, given);
-	squeeze(n.text);
+	snprintf(n.text, sizeof(n.text), "%s%.*s", type, (int)length, id_text);
+	collapse_blanks(n.text);
 	return n;
 }
 
-bool rf_device_same(const char *a, const char *b)
+bool rf_device_ids_equal(const char *a, const char *b)
 {
-	struct name x = name_of(a), y = name_of(b);
+	struct parsed_device_id x = parse_device_id(a), y = parse_device_id(b);
 
-	return x.part == y.part && !strcasecmp(x.text, y.text);
+	return x.partition == y.partition && !strcasecmp(x.text, y.text);
 }
 
 void rf_device_canonical_name(char name[RF_DEVICE_ID_BYTES], const char *id)
 {
-	struct name n = name_of(id);
+	struct parsed_device_id n = parse_device_id(id);
 
 	snprintf(name, RF_DEVICE_ID_BYTES, "%.*s/%u", (int)RF_DEVICE_ID_BYTES - 12, n.text,
-		 n.part);
+		 n.partition);
 	for (; *name; name++)
 		*name = (char)tolower((unsigned char)*name);
 }
 
-bool rf_device_whole(char disk[RF_DEVICE_ID_BYTES], const char *made, const char *id)
+bool rf_device_whole_disk_id(char disk[RF_DEVICE_ID_BYTES], const char *expected_id,
+			     const char *id)
 {
-	struct name x = name_of(made), y = name_of(id);
+	struct parsed_device_id x = parse_device_id(expected_id), y = parse_device_id(id);
 
 	snprintf(disk, RF_DEVICE_ID_BYTES, "%.*s", (int)RF_DEVICE_ID_BYTES - 1, x.text);
-	return x.part == y.part;
+	return x.partition == y.partition;
 }
 
 /* ---- page 0x83 (SPC-5, device identification VPD page) ---- */
 
 #define ASSOCIATION 0x30u /* 0: the logical unit, else a port or the target */
 
-static void put_hex(char *out, size_t room, const uint8_t *bytes, size_t n)
+static void format_hex(char *out, size_t capacity, const uint8_t *bytes, size_t n)
 {
-	for (size_t i = 0; i < n && 2 * i + 2 < room; i++)
-		snprintf(out + 2 * i, room - 2 * i, "%02x", bytes[i]);
+	for (size_t i = 0; i < n && 2 * i + 2 < capacity; i++)
+		snprintf(out + 2 * i, capacity - 2 * i, "%02x", bytes[i]);
 }
 
 /* As the kernel says it; a vendor's own name as udev does. "" = no name. */
-static void designator(char out[NAME_BYTES], const uint8_t *d, const char *model)
+static void format_designator(char out[NAME_BYTES], const uint8_t *d, const char *model)
 {
 	size_t n = d[3];
 
@@ -143,7 +144,7 @@ static void designator(char out[NAME_BYTES], const uint8_t *d, const char *model
 	case 2:
 	case 3:
 		memcpy(out, (d[1] & 0xf) == 2 ? "eui." : "naa.", 5);
-		put_hex(out + 4, NAME_BYTES - 4, d + 4, n);
+		format_hex(out + 4, NAME_BYTES - 4, d + 4, n);
 		break;
 	case 8:
 		snprintf(out, NAME_BYTES, "%.*s", (int)n, (const char *)d + 4);
@@ -153,16 +154,17 @@ static void designator(char out[NAME_BYTES], const uint8_t *d, const char *model
 	}
 }
 
-bool rf_device_page83(const uint8_t *page, size_t bytes, const char *model, const char *made)
+bool rf_device_page83_has_id(const uint8_t *page, size_t bytes, const char *model,
+			     const char *expected_id)
 {
-	const struct name want = name_of(made);
-	char one[NAME_BYTES];
+	const struct parsed_device_id want = parse_device_id(expected_id);
+	char designator_text[NAME_BYTES];
 	size_t at = 4;
 
 	while (at + 4 <= bytes && at + 4 + page[at + 3] <= bytes) {
-		designator(one, page + at, model);
-		squeeze(one);
-		if (*one && !strcasecmp(one, want.text))
+		format_designator(designator_text, page + at, model);
+		collapse_blanks(designator_text);
+		if (*designator_text && !strcasecmp(designator_text, want.text))
 			return true;
 		at += 4u + page[at + 3];
 	}
@@ -172,11 +174,12 @@ bool rf_device_page83(const uint8_t *page, size_t bytes, const char *model, cons
 /* ---- reading the identity ---- */
 
 /* A line of sysfs about the device, without trailing blanks; false: none. */
-static bool attribute(char *out, size_t bytes, dev_t dev, const char *file)
+static bool read_device_attribute(char *out, size_t bytes, dev_t dev, const char *file)
 {
 	size_t n;
 
-	if (!rf_sysfs_line(out, bytes, "/sys/dev/block/%u:%u/%s", major(dev), minor(dev), file))
+	if (!rf_sysfs_read_line(out, bytes, "/sys/dev/block/%u:%u/%s", major(dev), minor(dev),
+				file))
 		return false;
 	n = strlen(out);
 	while (n > 0 && out[n - 1] == ' ')
@@ -198,14 +201,14 @@ void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd)
 	if (fstat(fd, &st) != 0 || !S_ISBLK(st.st_mode))
 		return;
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]) && !text[0]; i++)
-		if (!attribute(text, sizeof(text), st.st_rdev, files[i]))
+		if (!read_device_attribute(text, sizeof(text), st.st_rdev, files[i]))
 			text[0] = 0;
 	if (!text[0])
 		return;
 	for (char *c = text; *c; c++)
 		if (*c < 0x21 || *c > 0x7e)
 			*c = '_';
-	if (attribute(part, sizeof(part), st.st_rdev, "partition"))
+	if (read_device_attribute(part, sizeof(part), st.st_rdev, "partition"))
 		snprintf(id, RF_DEVICE_ID_BYTES, "%s-p%s", text, part);
 	else
 		snprintf(id, RF_DEVICE_ID_BYTES, "%s", text);
@@ -216,7 +219,7 @@ void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd)
 #define PAGE_BYTES 4096u
 
 /* What the disk itself says, beyond the one name that the kernel has chosen. */
-static bool disk_is(const char *disk, const char *made)
+static bool scsi_disk_has_id(const char *disk, const char *expected_id)
 {
 	char path[300], vendor[32] = "", product[32] = "", model[80];
 	uint8_t page[PAGE_BYTES];
@@ -229,60 +232,62 @@ static bool disk_is(const char *disk, const char *made)
 		return false;
 	n = read(fd, page, sizeof(page));
 	close(fd);
-	rf_sysfs_line(vendor, sizeof(vendor), "%s/device/vendor", disk);
-	rf_sysfs_line(product, sizeof(product), "%s/device/model", disk);
+	rf_sysfs_read_line(vendor, sizeof(vendor), "%s/device/vendor", disk);
+	rf_sysfs_read_line(product, sizeof(product), "%s/device/model", disk);
 	snprintf(model, sizeof(model), "%-8s%-16s", vendor, product);
-	return n > 0 && rf_device_page83(page, (size_t)n, model, made);
+	return n > 0 && rf_device_page83_has_id(page, (size_t)n, model, expected_id);
 }
 
 /* Paths of a multipath device are its disk, in the kernel's words. */
-static bool path_is(const char *disk, const char *made)
+static bool path_has_id(const char *disk, const char *expected_id)
 {
 	char text[RF_DEVICE_ID_BYTES];
 
-	return ((rf_sysfs_line(text, sizeof(text), "%s/device/wwid", disk) ||
-		 rf_sysfs_line(text, sizeof(text), "%s/wwid", disk)) &&
-		rf_device_same(text, made)) ||
-	       disk_is(disk, made);
+	return ((rf_sysfs_read_line(text, sizeof(text), "%s/device/wwid", disk) ||
+		 rf_sysfs_read_line(text, sizeof(text), "%s/wwid", disk)) &&
+		rf_device_ids_equal(text, expected_id)) ||
+	       scsi_disk_has_id(disk, expected_id);
 }
 
-static bool multipath_is(const char *device, const char *made, unsigned depth)
+static bool multipath_has_id(const char *device, const char *expected_id, unsigned depth)
 {
 	char path[300], uuid[RF_DEVICE_ID_BYTES];
 	struct dirent *e;
-	bool is = false;
+	bool matches = false;
 	DIR *dir;
 
-	if (!depth || !rf_sysfs_line(uuid, sizeof(uuid), "%s/dm/uuid", device) ||
+	if (!depth || !rf_sysfs_read_line(uuid, sizeof(uuid), "%s/dm/uuid", device) ||
 	    (strncmp(uuid, "mpath-", 6) && strncmp(uuid, "part", 4)))
 		return false;
 	snprintf(path, sizeof(path), "%s/slaves", device);
 	dir = opendir(path);
-	while (dir && !is && (e = readdir(dir))) {
+	while (dir && !matches && (e = readdir(dir))) {
 		if (e->d_name[0] == '.')
 			continue;
 		snprintf(path, sizeof(path), "/sys/class/block/%.64s", e->d_name);
-		is = path_is(path, made) || multipath_is(path, made, depth - 1);
+		matches = path_has_id(path, expected_id) ||
+			  multipath_has_id(path, expected_id, depth - 1);
 	}
 	if (dir)
 		closedir(dir);
-	return is;
+	return matches;
 }
 
-bool rf_device_is(int fd, const char *id, const char *made)
+bool rf_device_has_id(int fd, const char *id, const char *expected_id)
 {
 	char device[64], whole[RF_DEVICE_ID_BYTES], part[8];
 	struct stat st;
 
-	if (!*id || !*made || rf_device_same(id, made))
+	if (!*id || !*expected_id || rf_device_ids_equal(id, expected_id))
 		return true;
 	if (fstat(fd, &st) != 0 || !S_ISBLK(st.st_mode) ||
-	    !rf_device_whole(whole, made, id)) /* of another partition */
+	    !rf_device_whole_disk_id(whole, expected_id, id)) /* of another partition */
 		return false;
 	snprintf(device, sizeof(device), "/sys/dev/block/%u:%u%s", major(st.st_rdev),
 		 minor(st.st_rdev),
-		 attribute(part, sizeof(part), st.st_rdev, "partition") ? "/.." : "");
-	return disk_is(device, whole) || multipath_is(device, whole, 2);
+		 read_device_attribute(part, sizeof(part), st.st_rdev, "partition") ? "/.."
+										    : "");
+	return scsi_disk_has_id(device, whole) || multipath_has_id(device, whole, 2);
 }
 
 /* ---- the devices of a volume, which the hosts compare (rule SAME_POINT) ---- */
@@ -290,7 +295,7 @@ bool rf_device_is(int fd, const char *id, const char *made)
 #define TYPE_LENGTH 4u
 
 /* Only these names are the same on every host. The serial number of a virtual disk is not. */
-static bool is_global(const char *name)
+static bool is_global_id(const char *name)
 {
 	static const char types[][TYPE_LENGTH + 1] = {"naa.", "eui.", "uuid", "lvm-"};
 
@@ -309,7 +314,7 @@ void rf_device_list_add(struct rf_fence_identity *list, const char *id)
 
 	rf_device_canonical_name(name, id);
 	list->device_count++;
-	if (!is_global(name))
+	if (!is_global_id(name))
 		return;
 	length = strlen(name);
 	crc = rf_crc32c(name, length);

@@ -16,19 +16,23 @@ void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd);
 /*
  * One device has several names: the kernel takes one of its page 0x83, udev and with it
  * multipath another, or the same in other words. Is the open device, which says id, the one
- * that was called `made`? True also when either says nothing.
+ * that was called `expected_id`? True also when either says nothing.
  */
-bool rf_device_is(int fd, const char *id, const char *made);
+bool rf_device_has_id(int fd, const char *id, const char *expected_id);
 /* The same of two names alone. */
-bool rf_device_same(const char *a, const char *b);
+bool rf_device_ids_equal(const char *a, const char *b);
 /* Write `id` as "NAME/PARTITION", in a form that is equal for all names that are the same. */
 void rf_device_canonical_name(char name[RF_DEVICE_ID_BYTES], const char *id);
 
-/* The disk that `made` is a partition of, or itself. False: `id` is another partition. */
-bool rf_device_whole(char disk[RF_DEVICE_ID_BYTES], const char *made, const char *id);
+/* The disk that `expected_id` is a partition of, or itself. False: `id` is another partition.
+ */
+bool rf_device_whole_disk_id(char disk[RF_DEVICE_ID_BYTES], const char *expected_id,
+			     const char *id);
 
-/* Is one of the names in page 0x83 of a SCSI device `made`? model: vendor and product. */
-bool rf_device_page83(const uint8_t *page, size_t bytes, const char *model, const char *made);
+/* Is one of the names in page 0x83 of a SCSI device `expected_id`? model: vendor and product.
+ */
+bool rf_device_page83_has_id(const uint8_t *page, size_t bytes, const char *model,
+			     const char *expected_id);
 
 /* Add a device by its result of rf_device_id(). One without a global name is only counted. */
 void rf_device_list_add(struct rf_fence_identity *list, const char *id);

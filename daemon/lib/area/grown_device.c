@@ -172,7 +172,7 @@ static void consider_record(struct grown_search *s, const uint8_t *record, uint6
 
 	if (rf_super_decode(record, &super) != RF_RECORD_OK || super.place != RF_PLACE_END)
 		return;
-	backup = super.area_offset_bytes + rf_geo_copy(&super);
+	backup = super.area_offset_bytes + rf_geo_backup_super(&super);
 	end = backup + super.id.stride_bytes;
 	if ((at != backup && at != super.area_offset_bytes) || end <= s->area_end ||
 	    end > s->dev->size_bytes)

@@ -53,7 +53,7 @@ static struct rf_location classify_candidate(const void *record, uint64_t at)
 	    (at && rf_get16(sb->h.kind) != RF_KIND_SUPERBLOCK))
 		return loc;
 	loc.verdict = rf_super_decode(record, &loc.super);
-	if (loc.verdict == RF_RECORD_OK && is_backup && rf_geo_copy(&loc.super) > at)
+	if (loc.verdict == RF_RECORD_OK && is_backup && rf_geo_backup_super(&loc.super) > at)
 		loc.verdict = RF_RECORD_MISPLACED;
 	if (loc.verdict != RF_RECORD_OK) {
 		loc.status =
@@ -61,7 +61,7 @@ static struct rf_location classify_candidate(const void *record, uint64_t at)
 		return loc;
 	}
 	loc.status = is_backup ? RF_LOCATE_BACKUP : RF_LOCATE_PRIMARY;
-	loc.offset = is_backup ? at - rf_geo_copy(&loc.super) : at;
+	loc.offset = is_backup ? at - rf_geo_backup_super(&loc.super) : at;
 	return loc;
 }
 
@@ -120,12 +120,12 @@ static bool try_fixed_places(struct area_search *s, const struct rf_locate_hints
 	const struct rf_super *known = hints->known;
 	const uint64_t last = hints->last_offset;
 
-	if (last &&
-	    (try_offset(s, last) || (known && try_offset(s, last + rf_geo_copy(known)))))
+	if (last && (try_offset(s, last) ||
+		     (known && try_offset(s, last + rf_geo_backup_super(known)))))
 		return true;
 	if (try_offset(s, 0))
 		return true;
-	if (known && known->place != RF_PLACE_END && try_offset(s, rf_geo_copy(known)))
+	if (known && known->place != RF_PLACE_END && try_offset(s, rf_geo_backup_super(known)))
 		return true;
 	if (try_last_stride(s))
 		return true;
@@ -256,7 +256,7 @@ static void prefer_primary(struct area_search *s)
 
 	if (loc.status == RF_LOCATE_UNSUPPORTED ||
 	    (loc.status == RF_LOCATE_PRIMARY &&
-	     rf_uuid_same(loc.super.id.area, s->result->super.id.area)))
+	     rf_uuid_equal(loc.super.id.area, s->result->super.id.area)))
 		*s->result = loc;
 }
 
@@ -299,7 +299,7 @@ int rf_locate_area(const struct rf_blockdev *dev, const struct rf_locate_hints *
 
 /* ---- the area that a change record names ---- */
 
-static bool try_named_offset(struct area_search *s, const struct rf_notice_site *where,
+static bool try_named_offset(struct area_search *s, const struct rf_change_location *where,
 			     uint64_t offset)
 {
 	for (unsigned part = 0; part < 2; part++) {
@@ -309,14 +309,14 @@ static bool try_named_offset(struct area_search *s, const struct rf_notice_site 
 		if (loc.status == RF_LOCATE_UNSUPPORTED)
 			return false;
 		if (rf_location_is_valid(&loc) &&
-		    rf_uuid_same(loc.super.id.area, where->area) && loc.offset == offset &&
+		    rf_uuid_equal(loc.super.id.area, where->area) && loc.offset == offset &&
 		    loc.super.area_offset_bytes == offset)
 			return accept_candidate(s, &loc);
 	}
 	return false;
 }
 
-int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_notice_site *where,
+int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_change_location *where,
 			 struct rf_location *loc)
 {
 	struct area_search s = {.dev = dev, .result = loc};
@@ -330,8 +330,8 @@ int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_notice_s
 	return try_named_offset(&s, where, 0) ? 0 : s.error;
 }
 
-bool rf_locate_confirm_area(int fd, const struct rf_notice_site *where, struct rf_super *super,
-			    uint64_t *offset)
+bool rf_locate_confirm_area(int fd, const struct rf_change_location *where,
+			    struct rf_super *super, uint64_t *offset)
 {
 	struct rf_blockdev dev;
 	struct rf_location loc;

@@ -66,12 +66,12 @@ int rf_locate_area(const struct rf_blockdev *dev, const struct rf_locate_hints *
 
 /* Search only for the area that a change record names. The status is NONE, PRIMARY or BACKUP.
  * Return as rf_locate_area(). */
-int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_notice_site *where,
+int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_change_location *where,
 			 struct rf_location *loc);
 
 /* Call rf_locate_named_area() for `fd`. Return true and set *super and *offset if it finds the
  * area. Return false if it does not, also after a read error. */
-bool rf_locate_confirm_area(int fd, const struct rf_notice_site *where, struct rf_super *super,
-			    uint64_t *offset);
+bool rf_locate_confirm_area(int fd, const struct rf_change_location *where,
+			    struct rf_super *super, uint64_t *offset);
 
 #endif

@@ -6,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct rf_ballot rf_legacy_ballot(uint64_t epoch, uint32_t node, uint64_t seq)
+struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, uint64_t seq)
 {
 	return (struct rf_ballot){.seq = seq,
 				  .instance = epoch ? epoch + 1 : 0,
 				  .mbal = epoch ? 1u << RF_BALLOT_NODE_BITS | node : 0};
 }
 
-void rf_legacy_slot(struct rf_slot *slot, const struct rf_super *to)
+void rf_migrate_convert_slot(struct rf_slot *slot, const struct rf_super *to)
 {
 	for (uint32_t bit = to->id.nodes; bit < RF_NODES_MAX; bit++)
 		rf_bit_set(slot->hears, bit, false);
@@ -26,11 +26,11 @@ void rf_legacy_slot(struct rf_slot *slot, const struct rf_super *to)
 	slot->change = RF_CHANGE_ABLE;
 }
 
-static void write_blanks(struct rf_store *to)
+static void write_blank_records(struct rf_store *to)
 {
 	for (uint64_t i = 0; i < record_count(&to->super); i++) {
 		struct record r = record_at(&to->super, i);
-		union rf_twin t;
+		union rf_decoded_record t;
 
 		memset(&t, 0, sizeof(t));
 		t.seq = 1;
@@ -43,44 +43,46 @@ static void write_blanks(struct rf_store *to)
 			t.epoch.state = RF_EPOCH_NONE;
 		}
 		if (r.kind != RF_KIND_SUPERBLOCK && r.kind != RF_KIND_VOLUME)
-			rf_store_put(
-				to, RF_ALL_DISKS,
-				(struct rf_place){(uint16_t)r.kind, r.volume, r.index, r.part},
-				&t);
+			rf_store_put(to, RF_ALL_DISKS,
+				     (struct rf_record_id){(uint16_t)r.kind, r.volume, r.index,
+							   r.part},
+				     &t);
 	}
 }
 
 /* A node that died is not made one that left. */
-static const char *copy_node(struct rf_store *from, struct rf_store *to, uint32_t node)
+static const char *copy_node_records(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
-	const struct rf_place slot = {RF_KIND_SLOT, 0, node, 0},
-			      box = {RF_KIND_MAILBOX, 0, node, 0};
-	union rf_twin t;
+	const struct rf_record_id slot = {RF_KIND_SLOT, 0, node, 0},
+				  mailbox = {RF_KIND_MAILBOX, 0, node, 0};
+	union rf_decoded_record t;
 
-	if (!rf_store_most(from, rf_store_get(from, slot, &t)))
+	if (!rf_store_is_majority(from, rf_store_get(from, slot, &t)))
 		return "a slot cannot be read: see `ringfence verify`";
-	rf_legacy_slot(&t.slot, &to->super);
+	rf_migrate_convert_slot(&t.slot, &to->super);
 	t.slot.change |= RF_CHANGE_COPIED;
 	rf_store_put(to, RF_ALL_DISKS, slot, &t);
-	if (!rf_store_most(from, rf_store_get(from, box, &t)))
+	if (!rf_store_is_majority(from, rf_store_get(from, mailbox, &t)))
 		return "a mailbox cannot be read: see `ringfence verify`";
 	if (t.mailbox.from > to->super.id.nodes)
 		t.mailbox.from = 0;
-	rf_store_put(to, RF_ALL_DISKS, box, &t);
+	rf_store_put(to, RF_ALL_DISKS, mailbox, &t);
 	return NULL;
 }
 
 /* Maintenance is the cluster's, and stands in every mailbox. */
-static const char *add_node(struct rf_store *from, struct rf_store *to, uint32_t node)
+static const char *init_added_node(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
-	struct rf_mailbox box = {.seq = 1, .order = RF_ORDER_NONE};
-	union rf_twin t;
+	struct rf_mailbox mailbox = {.seq = 1, .order = RF_ORDER_NONE};
+	union rf_decoded_record t;
 
-	if (!rf_store_most(from,
-			   rf_store_get(from, (struct rf_place){RF_KIND_MAILBOX, 0, 1, 0}, &t)))
+	if (!rf_store_is_majority(
+		    from,
+		    rf_store_get(from, (struct rf_record_id){RF_KIND_MAILBOX, 0, 1, 0}, &t)))
 		return "a mailbox cannot be read: see `ringfence verify`";
-	box.maintenance = t.mailbox.maintenance;
-	rf_store_put(to, RF_ALL_DISKS, (struct rf_place){RF_KIND_MAILBOX, 0, node, 0}, &box);
+	mailbox.maintenance = t.mailbox.maintenance;
+	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_MAILBOX, 0, node, 0},
+		     &mailbox);
 	return NULL;
 }
 
@@ -88,10 +90,10 @@ static const char *add_node(struct rf_store *from, struct rf_store *to, uint32_t
 static void copy_history(struct rf_store *from, struct rf_store *to, uint32_t volume)
 {
 	uint64_t epoch[RF_HISTORY_MAX] = {0};
-	union rf_twin t;
+	union rf_decoded_record t;
 
 	for (uint32_t i = 0; i < from->super.history; i++) {
-		struct rf_place at = {RF_KIND_HISTORY, volume, i, 0};
+		struct rf_record_id at = {RF_KIND_HISTORY, volume, i, 0};
 
 		rf_store_get(from, at, &t);
 		at.index = (uint32_t)(t.history.epoch % to->super.history);
@@ -105,36 +107,37 @@ static void copy_history(struct rf_store *from, struct rf_store *to, uint32_t vo
 }
 
 static const char *copy_claims(struct rf_store *from, struct rf_store *to, uint32_t volume,
-			       const struct rf_legacy *l)
+			       const struct rf_migrated_state *l)
 {
-	const struct rf_place sector = {RF_KIND_EPOCH, volume, 0, 0};
-	const struct rf_ballot ballot = rf_legacy_ballot(l->epoch, 1, 1);
+	const struct rf_record_id sector = {RF_KIND_EPOCH, volume, 0, 0};
+	const struct rf_ballot ballot = rf_migrate_make_ballot(l->epoch, 1, 1);
 	uint32_t holder = l->state.node - 1 < to->super.id.nodes ? l->state.node : 1;
-	union rf_twin t;
+	union rf_decoded_record t;
 
 	if (rf_store_get(from, sector, &t) && t.epoch.owner <= to->super.id.nodes)
 		rf_store_put(to, RF_ALL_DISKS, sector, &t);
-	rf_store_put(to, RF_ALL_DISKS, (struct rf_place){RF_KIND_BALLOT, volume, 1, 0},
+	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_BALLOT, volume, 1, 0},
 		     &ballot);
 	if (!rf_store_put_state(to, RF_ALL_DISKS,
-				(struct rf_place){RF_KIND_STATE, volume, holder, 0}, &l->state))
+				(struct rf_record_id){RF_KIND_STATE, volume, holder, 0},
+				&l->state))
 		return "a committed state is larger than --state-bytes";
 	return NULL;
 }
 
-const char *rf_legacy_copy(struct rf_store *from, struct rf_store *to)
+const char *rf_migrate_copy_area(struct rf_store *from, struct rf_store *to)
 {
 	const char *why = NULL;
-	struct rf_legacy l;
+	struct rf_migrated_state l;
 
-	write_blanks(to);
+	write_blank_records(to);
 	for (uint32_t n = 1; n <= from->super.id.nodes && n <= to->super.id.nodes && !why; n++)
-		why = copy_node(from, to, n);
+		why = copy_node_records(from, to, n);
 	for (uint32_t n = from->super.id.nodes + 1; n <= to->super.id.nodes && !why; n++)
-		why = add_node(from, to, n);
+		why = init_added_node(from, to, n);
 	for (uint32_t v = 0; v < from->super.volumes && !why; v++) {
 		copy_history(from, to, v);
-		why = rf_legacy_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)
+		why = rf_migrate_read_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)
 			      ? copy_claims(from, to, v, &l)
 			      : "ballots or states cannot be read: see `ringfence verify`";
 		free(l.state.payload);

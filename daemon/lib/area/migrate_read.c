@@ -6,64 +6,67 @@
 #include <stdlib.h>
 #include <string.h>
 
-static uint64_t larger(uint64_t a, uint64_t b)
+static uint64_t max_u64(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
 }
 
 /* ---- single records ---- */
 
-static uint32_t get(struct rf_store *s, uint32_t disks, struct rf_place at, union rf_twin *twin)
+static uint32_t read_newest_record(struct rf_store *s, uint32_t disks, struct rf_record_id at,
+				   union rf_decoded_record *decoded)
 {
-	const struct record r = record_of(&s->super, at.kind, at.volume, at.index, at.part);
-	uint8_t *buf = rf_store_buffer(s->super.id.stride_bytes), newest[RF_RECORD_BYTES];
+	const struct record r = record_locate(&s->super, at.kind, at.volume, at.index, at.part);
+	uint8_t *buf = rf_store_alloc_buffer(s->super.id.stride_bytes), newest[RF_RECORD_BYTES];
 	uint32_t good = 0;
 
-	memset(twin, 0, sizeof(*twin));
-	rf_each_disk (s, disks, d) {
+	memset(decoded, 0, sizeof(*decoded));
+	rf_for_each_disk (s, disks, d) {
 		if (!buf || !s->read(s, d, r.offset_bytes, buf, s->super.id.stride_bytes) ||
-		    record_verdict(buf, &s->super, &r) != RF_RECORD_OK)
+		    record_check(buf, &s->super, &r) != RF_RECORD_OK)
 			continue;
-		if (!good || record_newer(&r, buf, newest))
+		if (!good || record_is_newer(&r, buf, newest))
 			memcpy(newest, buf, sizeof(newest));
 		good |= 1u << d;
 	}
 	if (good)
-		record_decode(newest, &s->super, &r, twin, sizeof(*twin));
+		record_decode(newest, &s->super, &r, decoded, sizeof(*decoded));
 	free(buf);
 	return good;
 }
 
-uint32_t rf_store_get(struct rf_store *s, struct rf_place at, union rf_twin *twin)
+uint32_t rf_store_get(struct rf_store *s, struct rf_record_id at,
+		      union rf_decoded_record *decoded)
 {
-	return get(s, RF_ALL_DISKS, at, twin);
+	return read_newest_record(s, RF_ALL_DISKS, at, decoded);
 }
 
-static uint32_t put(struct rf_store *s, uint32_t disks, struct rf_place at, const void *twin,
-		    const struct rf_newest *state)
+static uint32_t write_store_record(struct rf_store *s, uint32_t disks, struct rf_record_id at,
+				   const void *decoded, const struct rf_newest_state *state)
 {
-	const struct record r = record_of(&s->super, at.kind, at.volume, at.index, at.part);
-	uint8_t *buf = rf_store_buffer(r.room_bytes);
+	const struct record r = record_locate(&s->super, at.kind, at.volume, at.index, at.part);
+	uint8_t *buf = rf_store_alloc_buffer(r.capacity_bytes);
 	uint32_t good = 0;
 
 	if (!buf)
 		return 0;
-	rf_record_encode(buf, &s->super.id, at, twin);
+	rf_record_encode(buf, &s->super.id, at, decoded);
 	if (state && state->bytes)
 		memcpy(buf + RF_RECORD_BYTES, state->payload, state->bytes);
-	rf_each_disk (s, disks, d)
-		good |= (uint32_t)s->write(s, d, r.offset_bytes, buf, r.room_bytes) << d;
+	rf_for_each_disk (s, disks, d)
+		good |= (uint32_t)s->write(s, d, r.offset_bytes, buf, r.capacity_bytes) << d;
 	free(buf);
 	return good;
 }
 
-uint32_t rf_store_put(struct rf_store *s, uint32_t disks, struct rf_place at, const void *twin)
+uint32_t rf_store_put(struct rf_store *s, uint32_t disks, struct rf_record_id at,
+		      const void *decoded)
 {
-	return put(s, disks, at, twin, NULL);
+	return write_store_record(s, disks, at, decoded, NULL);
 }
 
-uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_place at,
-			    const struct rf_newest *state)
+uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_record_id at,
+			    const struct rf_newest_state *state)
 {
 	const struct rf_state record = {.seq = 2,
 					.epoch = state->epoch,
@@ -73,113 +76,117 @@ uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_place 
 
 	return state->bytes > rf_geo_payload_bytes(&s->super)
 		       ? 0
-		       : put(s, disks, at, &record, state);
+		       : write_store_record(s, disks, at, &record, state);
 }
 
 /* ---- claim regions ---- */
 
-static bool read_region(struct rf_store *s, uint32_t disk, uint32_t volume, uint8_t *region)
+static bool read_old_claim_region(struct rf_store *s, uint32_t disk, uint32_t volume,
+				  uint8_t *region)
 {
 	return region && s->read(s, disk, rf_geo_region(&s->super, volume), region,
 				 rf_geo_region_bytes(&s->super));
 }
 
-static bool seals_for(const struct rf_area_id *id, const uint8_t *region, uint32_t volume,
-		      uint32_t node, const uint8_t *successor, struct rf_ballot *b)
+static bool is_frozen_for(const struct rf_area_id *id, const uint8_t *region, uint32_t volume,
+			  uint32_t node, const uint8_t *new_area_id, struct rf_ballot *b)
 {
-	const uint8_t *named =
-		rf_ballot_sealed(region + (size_t)node * id->stride_bytes, id, volume, node, b);
+	const uint8_t *named = rf_ballot_decode_frozen(region + (size_t)node * id->stride_bytes,
+						       id, volume, node, b);
 
-	return named && rf_uuid_same(named, successor);
+	return named && rf_uuid_equal(named, new_area_id);
 }
 
 /* One node's: its next incarnation might not find a seal on a minority, and write over it. */
-uint32_t rf_legacy_sealed(struct rf_store *from, const uint8_t *successor)
+uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_id)
 {
 	const struct rf_super *s = &from->super;
-	uint8_t *region = rf_store_buffer(rf_geo_region_bytes(s));
-	uint32_t lacks[RF_NODES_MAX + 1] = {0}, sealed = 0, all = (1u << s->disk_count) - 1;
+	uint8_t *region = rf_store_alloc_buffer(rf_geo_region_bytes(s));
+	uint32_t not_frozen[RF_NODES_MAX + 1] = {0}, frozen = 0,
+					   all = (1u << s->disk_count) - 1;
 	struct rf_ballot b;
 
 	for (uint32_t v = 0; v < s->volumes; v++)
 		for (uint32_t d = 0; d < s->disk_count; d++) {
-			bool read = read_region(from, d, v, region);
+			bool read = read_old_claim_region(from, d, v, region);
 
 			for (uint32_t n = 1; n <= s->id.nodes; n++)
-				if (RF_RULE(SEALED, !read || !seals_for(&s->id, region, v, n,
-									successor, &b)))
-					lacks[n] |= 1u << d;
+				if (RF_RULE(AREA_FROZEN,
+					    !read || !is_frozen_for(&s->id, region, v, n,
+								    new_area_id, &b)))
+					not_frozen[n] |= 1u << d;
 		}
 	for (uint32_t n = 1; n <= s->id.nodes; n++)
-		if (rf_store_most(from, all & ~lacks[n]))
-			sealed |= all & ~lacks[n];
+		if (rf_store_is_majority(from, all & ~not_frozen[n]))
+			frozen |= all & ~not_frozen[n];
 	free(region);
-	return sealed;
+	return frozen;
 }
 
 /* False: a ballot is unreadable, or names another successor. The sector only repeats them. */
-static bool highest_epoch(const struct rf_area_id *id, const uint8_t *region, uint32_t volume,
-			  const uint8_t *successor, uint64_t *epoch)
+static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *region,
+			       uint32_t volume, const uint8_t *new_area_id, uint64_t *epoch)
 {
 	struct rf_epoch sector;
 	struct rf_ballot b;
 
 	if (rf_epoch_decode(region, id, volume, &sector) == RF_RECORD_OK)
-		*epoch = larger(*epoch, sector.epoch);
+		*epoch = max_u64(*epoch, sector.epoch);
 	for (uint32_t n = 1; n <= id->nodes; n++) {
-		if (!seals_for(id, region, volume, n, successor, &b) &&
+		if (!is_frozen_for(id, region, volume, n, new_area_id, &b) &&
 		    rf_ballot_decode(region + (size_t)n * id->stride_bytes, id, volume, n,
 				     &b) != RF_RECORD_OK)
 			return false;
-		if (RF_RULE(CARRY_VOTES, b.instance))
-			*epoch = larger(*epoch, b.instance - !b.bal);
+		if (RF_RULE(MIGRATE_VOTES, b.instance))
+			*epoch = max_u64(*epoch, b.instance - !b.bal);
 	}
 	return *epoch < RF_COUNT_MAX;
 }
 
-bool rf_legacy_volume(struct rf_store *from, uint32_t disks, const uint8_t *successor,
-		      uint32_t volume, struct rf_legacy *out)
+bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t *new_area_id,
+			    uint32_t volume, struct rf_migrated_state *out)
 {
 	const struct rf_super *s = &from->super;
 	size_t states_bytes = 2 * rf_geo_half_bytes(s) * s->id.nodes; /* more than a region */
-	uint8_t *buf = rf_store_buffer(states_bytes);
+	uint8_t *buf = rf_store_alloc_buffer(states_bytes);
 	uint32_t good = 0;
 
-	*out = (struct rf_legacy){.state.payload = calloc(1, rf_geo_payload_bytes(s))};
-	rf_each_disk (from, disks, d) {
-		if (!out->state.payload || !read_region(from, d, volume, buf) ||
-		    !highest_epoch(&s->id, buf, volume, successor, &out->epoch) ||
+	*out = (struct rf_migrated_state){.state.payload = calloc(1, rf_geo_payload_bytes(s))};
+	rf_for_each_disk (from, disks, d) {
+		if (!out->state.payload || !read_old_claim_region(from, d, volume, buf) ||
+		    !find_highest_epoch(&s->id, buf, volume, new_area_id, &out->epoch) ||
 		    !from->read(from, d, rf_geo_state(s, volume, 1, 0), buf, states_bytes))
 			continue;
-		rf_newest_disk(&out->state, s, volume, buf);
+		rf_newest_state_scan_disk(&out->state, s, volume, buf);
 		good |= 1u << d;
 	}
 	free(buf);
-	return rf_store_most(from, good);
+	return rf_store_is_majority(from, good);
 }
 
 /* ---- slots ---- */
 
-void rf_legacy_leases(struct rf_store *from, uint32_t disks, struct rf_old_leases *out)
+void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old_leases *out)
 {
 	const struct rf_timing *t = &from->super.timing;
 	uint64_t flight_ms = t->grace_ms;
-	union rf_twin r;
+	union rf_decoded_record r;
 
 	memset(out, 0, sizeof(*out));
 	for (uint32_t n = 1; n <= from->super.id.nodes; n++) {
-		uint32_t good = get(from, disks, (struct rf_place){RF_KIND_SLOT, 0, n, 0}, &r);
+		uint32_t good = read_newest_record(
+			from, disks, (struct rf_record_id){RF_KIND_SLOT, 0, n, 0}, &r);
 
 		if (r.slot.state ==
 		    RF_SLOT_JOINED) /* rule HELD; also of who leads a moment later */
-			flight_ms = larger(flight_ms, r.slot.held_s * 1000ull);
-		if (rf_store_most(from, good) &&
-		    !rf_map_count(r.slot.gate_open, from->super.volumes))
+			flight_ms = max_u64(flight_ms, r.slot.held_s * 1000ull);
+		if (rf_store_is_majority(from, good) &&
+		    !rf_bitmap_count(r.slot.gate_open, from->super.volumes))
 			continue;
 		rf_bit_set(out->open, n - 1, true);
 	}
 	out->expiry_ms =
 		(uint32_t)(rf_timing_expiry_ns(t) / RF_MS_NS + 1 + flight_ms - t->grace_ms);
-	out->settle_ms =
-		(uint32_t)larger(out->expiry_ms, larger(t->inflight_ms, t->slot_timeout_ms));
+	out->quiesce_ms =
+		(uint32_t)max_u64(out->expiry_ms, max_u64(t->inflight_ms, t->slot_timeout_ms));
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * What an area leaves to its successor: epochs, committed states, leases. Read on disks that
- * were seen sealed before, it is all that will ever count there (rule SEALED): whatever counts
- * was followed by a whole claim region on a majority of disks.
+ * were seen sealed before, it is all that will ever count there (rule AREA_FROZEN): whatever
+ * counts was followed by a whole claim region on a majority of disks.
  */
 #ifndef RF_AREA_LEGACY_H
 #define RF_AREA_LEGACY_H
@@ -14,37 +14,39 @@
 /* ---- single records; the result is the set of disks on which it worked ---- */
 
 /* The newest readable copy; zeros if there is none. No superblock. */
-uint32_t rf_store_get(struct rf_store *s, struct rf_place at, union rf_twin *twin);
-uint32_t rf_store_put(struct rf_store *s, uint32_t disks, struct rf_place at, const void *twin);
+uint32_t rf_store_get(struct rf_store *s, struct rf_record_id at,
+		      union rf_decoded_record *decoded);
+uint32_t rf_store_put(struct rf_store *s, uint32_t disks, struct rf_record_id at,
+		      const void *decoded);
 /* Under its own epoch and version, whoever's half it is. */
-uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_place at,
-			    const struct rf_newest *state);
+uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_record_id at,
+			    const struct rf_newest_state *state);
 
 /* ---- reading ---- */
 
 /* The disks on which one node has sealed every volume for this successor; 0: no majority. */
-uint32_t rf_legacy_sealed(struct rf_store *from, const uint8_t *successor);
+uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_id);
 
-struct rf_legacy {      /* of a volume */
-	uint64_t epoch; /* the highest that may have been decided */
-	struct rf_newest state;
+struct rf_migrated_state { /* of a volume */
+	uint64_t epoch;    /* the highest that may have been decided */
+	struct rf_newest_state state;
 };
 
 /* False: it cannot be read whole on a majority. Free state.payload in any case. */
-bool rf_legacy_volume(struct rf_store *from, uint32_t disks, const uint8_t *successor,
-		      uint32_t volume, struct rf_legacy *out);
+bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t *new_area_id,
+			    uint32_t volume, struct rf_migrated_state *out);
 /* Whose slot cannot be read on a majority may have had a gate open. */
-void rf_legacy_leases(struct rf_store *from, uint32_t disks, struct rf_old_leases *out);
+void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old_leases *out);
 
 /* ---- writing (migrate_copy.c) ---- */
 
 /* An attempt at the next epoch: it says that `epoch` is taken, and does not supersede it. */
-struct rf_ballot rf_legacy_ballot(uint64_t epoch, uint32_t node, uint64_t seq);
+struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, uint64_t seq);
 /* Without what only made sense in the predecessor. */
-void rf_legacy_slot(struct rf_slot *slot, const struct rf_super *to);
+void rf_migrate_convert_slot(struct rf_slot *slot, const struct rf_super *to);
 
 /* Writes all records of `to` but superblocks and descriptors, from `from` as it is now. NULL,
  * or what kept it from that. */
-const char *rf_legacy_copy(struct rf_store *from, struct rf_store *to);
+const char *rf_migrate_copy_area(struct rf_store *from, struct rf_store *to);
 
 #endif

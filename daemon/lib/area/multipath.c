@@ -24,7 +24,7 @@ static bool has_uuid_prefix(const char *directory, const char *prefix)
 {
 	char uuid[160];
 
-	return rf_sysfs_line(uuid, sizeof(uuid), "%s/dm/uuid", directory) &&
+	return rf_sysfs_read_line(uuid, sizeof(uuid), "%s/dm/uuid", directory) &&
 	       !strncmp(uuid, prefix, strlen(prefix));
 }
 
@@ -44,9 +44,9 @@ static bool find_holder(const char *sys, const char *directory, const char *pref
 	while (!is_found && (entry = readdir(holders))) {
 		snprintf(holder->node, sizeof(holder->node), "%.31s", entry->d_name);
 		snprintf(path, sizeof(path), "%s/class/block/%s", sys, holder->node);
-		is_found =
-			has_uuid_prefix(path, prefix) &&
-			rf_sysfs_line(holder->name, sizeof(holder->name), "%s/dm/name", path);
+		is_found = has_uuid_prefix(path, prefix) &&
+			   rf_sysfs_read_line(holder->name, sizeof(holder->name), "%s/dm/name",
+					      path);
 	}
 	closedir(holders);
 	return is_found;
@@ -59,8 +59,8 @@ static bool find_whole_map(const char *sys, dev_t device, char partition[8],
 {
 	char directory[DIRECTORY_BYTES];
 
-	if (!rf_sysfs_line(partition, 8, "%s/dev/block/%u:%u/partition", sys, major(device),
-			   minor(device)))
+	if (!rf_sysfs_read_line(partition, 8, "%s/dev/block/%u:%u/partition", sys,
+				major(device), minor(device)))
 		partition[0] = 0;
 	snprintf(directory, sizeof(directory), "%s/dev/block/%u:%u%s", sys, major(device),
 		 minor(device), partition[0] ? "/.." : "");

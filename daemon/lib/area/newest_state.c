@@ -4,13 +4,14 @@
 
 #include "newest_state.h"
 
-void rf_newest_half(struct rf_newest *n, const struct rf_super *super, uint32_t volume,
-		    uint32_t node, uint32_t half, const uint8_t *bytes)
+void rf_newest_state_scan_half(struct rf_newest_state *n, const struct rf_super *super,
+			       uint32_t volume, uint32_t node, uint32_t half,
+			       const uint8_t *bytes)
 {
 	struct rf_state s;
 
 	if (rf_state_decode(bytes, &super->id, volume, node, half, &s) != RF_RECORD_OK ||
-	    !rf_state_payload_ok(bytes, rf_geo_half_bytes(super), &s) || !s.epoch)
+	    !rf_state_payload_is_valid(bytes, rf_geo_half_bytes(super), &s) || !s.epoch)
 		return;
 	if (s.epoch < n->epoch || (s.epoch == n->epoch && s.version <= n->version))
 		return;
@@ -21,11 +22,12 @@ void rf_newest_half(struct rf_newest *n, const struct rf_super *super, uint32_t 
 	memcpy(n->payload, bytes + RF_RECORD_BYTES, s.length_bytes);
 }
 
-void rf_newest_disk(struct rf_newest *n, const struct rf_super *super, uint32_t volume,
-		    const uint8_t *states)
+void rf_newest_state_scan_disk(struct rf_newest_state *n, const struct rf_super *super,
+			       uint32_t volume, const uint8_t *states)
 {
 	uint64_t half = rf_geo_half_bytes(super);
 
 	for (uint32_t i = 0; i < 2 * super->id.nodes; i++)
-		rf_newest_half(n, super, volume, i / 2 + 1, i % 2, states + i * half);
+		rf_newest_state_scan_half(n, super, volume, i / 2 + 1, i % 2,
+					  states + i * half);
 }

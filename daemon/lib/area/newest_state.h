@@ -11,17 +11,18 @@
 
 #include "daemon/lib/format/codec.h"
 
-struct rf_newest {
+struct rf_newest_state {
 	uint64_t epoch, version; /* 0, 0: nothing was ever committed */
 	uint32_t node, bytes;
 	uint8_t *payload; /* the caller's, of rf_geo_payload_bytes() */
 };
 
 /* half: one half as read, rf_geo_half_bytes() long. Torn ones count for nothing. */
-void rf_newest_half(struct rf_newest *newest, const struct rf_super *super, uint32_t volume,
-		    uint32_t node, uint32_t half, const uint8_t *bytes);
+void rf_newest_state_scan_half(struct rf_newest_state *newest, const struct rf_super *super,
+			       uint32_t volume, uint32_t node, uint32_t half,
+			       const uint8_t *bytes);
 /* All halves of all nodes, as they lie behind each other on a disk. */
-void rf_newest_disk(struct rf_newest *newest, const struct rf_super *super, uint32_t volume,
-		    const uint8_t *states);
+void rf_newest_state_scan_disk(struct rf_newest_state *newest, const struct rf_super *super,
+			       uint32_t volume, const uint8_t *states);
 
 #endif

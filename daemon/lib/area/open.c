@@ -32,16 +32,16 @@ struct open_context {
 	size_t err_bytes;
 };
 
-#define open_error(ctx, rc, ...) rf_because((ctx)->err, (ctx)->err_bytes, rc, __VA_ARGS__)
+#define open_error(ctx, rc, ...) rf_errmsg((ctx)->err, (ctx)->err_bytes, rc, __VA_ARGS__)
 
 int rf_area_append_path(struct rf_config_area *paths, const char *path, char *err,
 			size_t err_bytes)
 {
 	if (paths->disks == RF_DISKS_MAX)
-		return rf_because(err, err_bytes, -EINVAL, "area: more than %u disks",
-				  RF_DISKS_MAX);
+		return rf_errmsg(err, err_bytes, -EINVAL, "area: more than %u disks",
+				 RF_DISKS_MAX);
 	if (strlen(path) >= RF_CONFIG_PATH_BYTES)
-		return rf_because(
+		return rf_errmsg(
 			err, err_bytes, -EINVAL,
 			"area: the path %.60s... is longer than %u bytes. Use a shorter "
 			"path or a symbolic link",
@@ -149,7 +149,7 @@ static int locate_on_disk(const struct open_context *ctx, const char *path,
 					      .last_offset =
 						      last_offset_of_path(area, disk->path)};
 	struct rf_location loc = {.status = RF_LOCATE_NONE};
-	int rc = area->is_redirected ? rf_locate_named_area(dev, &area->where, &loc) : 0;
+	int rc = area->is_redirected ? rf_locate_named_area(dev, &area->location, &loc) : 0;
 
 	if (!rc && !rf_location_is_valid(&loc))
 		rc = rf_locate_area(dev, &hints, &loc);
@@ -169,7 +169,7 @@ static int check_area_is_current(const struct open_context *ctx, const char *pat
 	const struct rf_super *super = &disk->super, *known = known_superblock(ctx);
 
 	if (ctx->area->is_redirected)
-		return rf_uuid_same(super->id.area, ctx->area->where.area)
+		return rf_uuid_equal(super->id.area, ctx->area->location.area)
 			       ? 0
 			       : open_error(ctx, -ESTALE,
 					    "%s: no quorum disk of this area any more: see "
@@ -180,7 +180,7 @@ static int check_area_is_current(const struct open_context *ctx, const char *pat
 	if (ctx->stage == STAGE_GIVEN_PATHS)
 		return NEEDS_REDIRECT;
 	/* A program keeps using an open area until it switches to the new one. */
-	if (known && rf_uuid_same(known->id.area, super->id.area) &&
+	if (known && rf_uuid_equal(known->id.area, super->id.area) &&
 	    (ctx->stage == STAGE_AREA_OPEN || !(super->incompat & RF_INCOMPAT_MOVED)))
 		return 0;
 	if (!known && rf_area_is_standalone(disk->fd, super, disk->offset))
@@ -384,9 +384,9 @@ static int assemble_area(struct rf_area *area, const struct open_context *ctx)
 	int rc = add_listed_disks(area, ctx, &missing);
 	const uint32_t replaced = rc ? 0 : rf_area_drop_replaced(area);
 
-	rf_each_disk (&area->store, replaced, d)
+	rf_for_each_disk (&area->store, replaced, d)
 		record_missing_disk(ctx, &missing,
-				    report_replaced(ctx, area->where.path[d], d));
+				    report_replaced(ctx, area->location.path[d], d));
 	if (!rc && area->present)
 		rc = check_path_count(ctx);
 	if (!rc)
@@ -404,9 +404,10 @@ static bool paths_name_area(const struct rf_config_area *paths, const struct rf_
 {
 	uint32_t named = 0;
 
-	rf_each_disk (&found->store, found->present, d)
+	rf_for_each_disk (&found->store, found->present, d)
 		for (uint32_t i = 0; i < paths->disks; i++)
-			named |= (uint32_t)!strcmp(paths->disk[i], found->where.path[d]) << d;
+			named |= (uint32_t)!strcmp(paths->disk[i], found->location.path[d])
+				 << d;
 	return named == found->present && paths->disks == found->super.disk_count;
 }
 
@@ -414,40 +415,40 @@ static void adopt_paths(struct rf_area *area, const struct rf_area *found, uint3
 {
 	area->is_relocated = true;
 	area->disks = (struct rf_config_area){.disks = 0};
-	rf_each_disk (&found->store, disks, d)
-		memcpy(area->disks.disk[area->disks.disks++], found->where.path[d],
+	rf_for_each_disk (&found->store, disks, d)
+		memcpy(area->disks.disk[area->disks.disks++], found->location.path[d],
 		       RF_CONFIG_PATH_BYTES);
 }
 
 int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *options,
 			  char *err, size_t err_bytes)
 {
-	struct rf_route route = {.progress = RF_PROGRESS_COPY};
+	struct rf_redirect route = {.progress = RF_PROGRESS_COPIED};
 	const bool given_suffice =
 		options->flags & RF_AREA_PREFER_GIVEN &&
-		rf_route_find_listed(&route, &area->disks, RF_ROUTE_LOCAL) &&
-		rf_area_has_majority(rf_route_site(&route, options->new_area));
+		rf_route_find_listed(&route, &area->disks, RF_REDIRECT_LOCAL) &&
+		rf_area_has_majority(rf_redirect_disk_set(&route, options->new_area));
 	const struct rf_area *found;
 	int rc = 0;
 
 	if (!given_suffice) {
-		rf_route_close(&route);
+		rf_redirect_close(&route);
 		if (!rf_route_find_listed(&route, &area->disks, 0))
 			return 0;
 	}
-	found = rf_route_site(&route, options->new_area);
+	found = rf_redirect_disk_set(&route, options->new_area);
 	area->is_redirected = true;
-	area->where = found->where;
-	area->is_migrating = found == &route.to && route.progress != RF_PROGRESS_SETTLED;
+	area->location = found->location;
+	area->is_migrating = found == &route.new_area && route.progress != RF_PROGRESS_COMPLETE;
 	if (!found->present)
-		rc = rf_because(
+		rc = rf_errmsg(
 			err, err_bytes, -ENOENT,
 			"%s: its area has moved to %s, where this host does not find it: "
 			"name the disks that it has now in `area`",
-			area->disks.disk[0], found->where.path[0]);
+			area->disks.disk[0], found->location.path[0]);
 	else if (!paths_name_area(&area->disks, found))
 		adopt_paths(area, found, given_suffice ? found->present : RF_ALL_DISKS);
-	rf_route_close(&route);
+	rf_redirect_close(&route);
 	return rc;
 }
 

@@ -18,31 +18,32 @@ const char *record_kind_name(unsigned kind)
 	return kind && kind <= RF_KIND_LAST ? kind_names[kind] : NULL;
 }
 
-static uint64_t claims(const struct rf_super *s)
+static uint64_t count_claim_records(const struct rf_super *s)
 {
 	return (uint64_t)s->volumes * (s->id.nodes + 1);
 }
 
-static uint64_t rings(const struct rf_super *s)
+static uint64_t count_history_records(const struct rf_super *s)
 {
 	return (uint64_t)s->volumes * s->history;
 }
 
-static uint64_t halves(const struct rf_super *s)
+static uint64_t count_state_halves(const struct rf_super *s)
 {
 	return 2ull * s->volumes * s->id.nodes;
 }
 
 uint64_t record_count(const struct rf_super *s)
 {
-	return 2 + 2ull * s->id.nodes + s->volumes + claims(s) + rings(s) + halves(s);
+	return 2 + 2ull * s->id.nodes + s->volumes + count_claim_records(s) +
+	       count_history_records(s) + count_state_halves(s);
 }
 
-static uint64_t offset_of(const struct rf_super *s, const struct record *r)
+static uint64_t record_offset(const struct rf_super *s, const struct record *r)
 {
 	switch (r->kind) {
 	case RF_KIND_SUPERBLOCK:
-		return r->part ? rf_geo_copy(s) : 0;
+		return r->part ? rf_geo_backup_super(s) : 0;
 	case RF_KIND_SLOT:
 		return rf_geo_slot(s, r->index);
 	case RF_KIND_MAILBOX:
@@ -61,13 +62,13 @@ static uint64_t offset_of(const struct rf_super *s, const struct record *r)
 	return 0;
 }
 
-struct record record_of(const struct rf_super *s, enum rf_kind kind, uint32_t volume,
-			uint32_t index, uint32_t part)
+struct record record_locate(const struct rf_super *s, enum rf_kind kind, uint32_t volume,
+			    uint32_t index, uint32_t part)
 {
 	struct record r = {.kind = kind, .volume = volume, .index = index, .part = part};
 
-	r.offset_bytes = offset_of(s, &r);
-	r.room_bytes = kind == RF_KIND_STATE ? rf_geo_half_bytes(s) : s->id.stride_bytes;
+	r.offset_bytes = record_offset(s, &r);
+	r.capacity_bytes = kind == RF_KIND_STATE ? rf_geo_half_bytes(s) : s->id.stride_bytes;
 	return r;
 }
 
@@ -76,24 +77,25 @@ struct record record_at(const struct rf_super *s, uint64_t n)
 	uint32_t nodes = s->id.nodes, step = nodes + 1, i;
 
 	if (!n--)
-		return record_of(s, RF_KIND_SUPERBLOCK, 0, 0, 0);
+		return record_locate(s, RF_KIND_SUPERBLOCK, 0, 0, 0);
 	i = (uint32_t)n;
 	if (n < 2ull * nodes)
-		return record_of(s, i % 2 ? RF_KIND_MAILBOX : RF_KIND_SLOT, 0, i / 2 + 1, 0);
+		return record_locate(s, i % 2 ? RF_KIND_MAILBOX : RF_KIND_SLOT, 0, i / 2 + 1,
+				     0);
 	i = (uint32_t)(n -= 2ull * nodes);
 	if (n < s->volumes)
-		return record_of(s, RF_KIND_VOLUME, i, 0, 0);
+		return record_locate(s, RF_KIND_VOLUME, i, 0, 0);
 	i = (uint32_t)(n -= s->volumes);
-	if (n < claims(s))
-		return record_of(s, i % step ? RF_KIND_BALLOT : RF_KIND_EPOCH, i / step,
-				 i % step, 0);
-	i = (uint32_t)(n -= claims(s));
-	if (n < rings(s))
-		return record_of(s, RF_KIND_HISTORY, i / s->history, i % s->history, 0);
-	i = (uint32_t)(n -= rings(s));
-	if (n < halves(s))
-		return record_of(s, RF_KIND_STATE, i / 2 / nodes, i / 2 % nodes + 1, i % 2);
-	return record_of(s, RF_KIND_SUPERBLOCK, 0, 0, 1);
+	if (n < count_claim_records(s))
+		return record_locate(s, i % step ? RF_KIND_BALLOT : RF_KIND_EPOCH, i / step,
+				     i % step, 0);
+	i = (uint32_t)(n -= count_claim_records(s));
+	if (n < count_history_records(s))
+		return record_locate(s, RF_KIND_HISTORY, i / s->history, i % s->history, 0);
+	i = (uint32_t)(n -= count_history_records(s));
+	if (n < count_state_halves(s))
+		return record_locate(s, RF_KIND_STATE, i / 2 / nodes, i / 2 % nodes + 1, i % 2);
+	return record_locate(s, RF_KIND_SUPERBLOCK, 0, 0, 1);
 }
 
 void record_name(char name[RECORD_NAME_BYTES], const struct record *r)
@@ -127,8 +129,8 @@ void record_name(char name[RECORD_NAME_BYTES], const struct record *r)
 	}
 }
 
-static enum rf_record_verdict super_verdict(const void *raw, const struct rf_super *s,
-					    const struct record *r)
+static enum rf_record_verdict check_superblock_record(const void *raw, const struct rf_super *s,
+						      const struct record *r)
 {
 	const struct rf_disk_header *h = raw;
 	struct rf_super other;
@@ -142,20 +144,21 @@ static enum rf_record_verdict super_verdict(const void *raw, const struct rf_sup
 }
 
 enum rf_record_verdict record_decode(const void *raw, const struct rf_super *s,
-				     const struct record *r, void *twin, size_t bytes)
+				     const struct record *r, void *decoded, size_t bytes)
 {
-	struct rf_place at = {r->kind, r->volume, r->index, r->part};
+	struct rf_record_id at = {r->kind, r->volume, r->index, r->part};
 
-	return rf_record_decode(raw, &s->id, at, twin, bytes);
+	return rf_record_decode(raw, &s->id, at, decoded, bytes);
 }
 
-enum rf_record_verdict record_verdict(const void *raw, const struct rf_super *s,
-				      const struct record *r)
+enum rf_record_verdict record_check(const void *raw, const struct rf_super *s,
+				    const struct record *r)
 {
-	union rf_twin twin;
+	union rf_decoded_record decoded;
 
-	return r->kind == RF_KIND_SUPERBLOCK ? super_verdict(raw, s, r)
-					     : record_decode(raw, s, r, &twin, sizeof(twin));
+	return r->kind == RF_KIND_SUPERBLOCK
+		       ? check_superblock_record(raw, s, r)
+		       : record_decode(raw, s, r, &decoded, sizeof(decoded));
 }
 
 uint64_t record_seq(const void *raw)
@@ -163,7 +166,7 @@ uint64_t record_seq(const void *raw)
 	return rf_get64(((const struct rf_disk_header *)raw)->seq);
 }
 
-const char *record_todo(const struct record *r)
+const char *record_repair_advice(const struct record *r)
 {
 	switch (r->kind) {
 	case RF_KIND_SUPERBLOCK:
@@ -198,29 +201,31 @@ const char *record_todo(const struct record *r)
 /* ---- numbers that count up ---- */
 
 /* What the key of a reservation has room for: at a thousand epochs a second, 17 years. */
-#define EPOCHS RF_PR_EPOCH_MAX
-#define BALLOTS (RF_PR_EPOCH_MAX << RF_BALLOT_NODE_BITS)
+#define EPOCH_LIMIT RF_PR_EPOCH_MAX
+#define BALLOT_LIMIT (RF_PR_EPOCH_MAX << RF_BALLOT_NODE_BITS)
 /* Sequences begin at a time in microseconds, and jump by 2^20 an incarnation. */
-#define SEQUENCES (RF_COUNT_MAX / 2)
+#define SEQUENCE_LIMIT (RF_COUNT_MAX / 2)
 
-static const struct number {
+static const struct counter_field {
 	uint16_t kind, offset; /* kind 0: of all */
-	bool names_epoch;
+	bool is_epoch;
 	const char *name;
-	uint64_t most;
-} numbers[] = {
-	{RF_KIND_EPOCH, offsetof(struct rf_disk_epoch, epoch), true, "epoch", EPOCHS},
-	{RF_KIND_BALLOT, offsetof(struct rf_disk_ballot, instance), true, "instance", EPOCHS},
-	{RF_KIND_BALLOT, offsetof(struct rf_disk_ballot, mbal), false, "ballot", BALLOTS},
-	{RF_KIND_STATE, offsetof(struct rf_disk_state, epoch), true, "epoch", EPOCHS},
-	{RF_KIND_HISTORY, offsetof(struct rf_disk_history, epoch), true, "epoch", EPOCHS},
+	uint64_t max;
+} counter_fields[] = {
+	{RF_KIND_EPOCH, offsetof(struct rf_disk_epoch, epoch), true, "epoch", EPOCH_LIMIT},
+	{RF_KIND_BALLOT, offsetof(struct rf_disk_ballot, instance), true, "instance",
+	 EPOCH_LIMIT},
+	{RF_KIND_BALLOT, offsetof(struct rf_disk_ballot, mbal), false, "ballot", BALLOT_LIMIT},
+	{RF_KIND_STATE, offsetof(struct rf_disk_state, epoch), true, "epoch", EPOCH_LIMIT},
+	{RF_KIND_HISTORY, offsetof(struct rf_disk_history, epoch), true, "epoch", EPOCH_LIMIT},
 	{RF_KIND_SLOT, offsetof(struct rf_disk_slot, generation), false, "generation",
-	 SEQUENCES},
-	{RF_KIND_SLOT, offsetof(struct rf_disk_slot, order_seq), false, "order", SEQUENCES},
-	{0, offsetof(struct rf_disk_header, seq), false, "sequence", SEQUENCES},
+	 SEQUENCE_LIMIT},
+	{RF_KIND_SLOT, offsetof(struct rf_disk_slot, order_seq), false, "order",
+	 SEQUENCE_LIMIT},
+	{0, offsetof(struct rf_disk_header, seq), false, "sequence", SEQUENCE_LIMIT},
 };
 
-static uint64_t number_in(const void *raw, const struct number *n)
+static uint64_t read_counter_field(const void *raw, const struct counter_field *n)
 {
 	__le64 v;
 
@@ -228,42 +233,43 @@ static uint64_t number_in(const void *raw, const struct number *n)
 	return rf_get64(v);
 }
 
-uint64_t record_names(const void *raw, const struct record *r)
+uint64_t record_referenced_epoch(const void *raw, const struct record *r)
 {
-	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
-		if (numbers[i].kind == r->kind && numbers[i].names_epoch)
-			return number_in(raw, &numbers[i]);
+	for (size_t i = 0; i < sizeof(counter_fields) / sizeof(counter_fields[0]); i++)
+		if (counter_fields[i].kind == r->kind && counter_fields[i].is_epoch)
+			return read_counter_field(raw, &counter_fields[i]);
 	return 0;
 }
 
 uint64_t record_epoch(const struct record *r, const void *raw)
 {
-	return r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_HISTORY ? record_names(raw, r)
-								      : 0;
+	return r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_HISTORY
+		       ? record_referenced_epoch(raw, r)
+		       : 0;
 }
 
-bool record_newer(const struct record *r, const void *a, const void *b)
+bool record_is_newer(const struct record *r, const void *a, const void *b)
 {
 	uint64_t ea = record_epoch(r, a), eb = record_epoch(r, b);
 
 	return ea != eb ? ea > eb : record_seq(a) > record_seq(b);
 }
 
-const char *record_absurd(const void *raw, const struct record *r, uint64_t *value)
+const char *record_find_out_of_range(const void *raw, const struct record *r, uint64_t *value)
 {
-	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-		const struct number *n = &numbers[i];
+	for (size_t i = 0; i < sizeof(counter_fields) / sizeof(counter_fields[0]); i++) {
+		const struct counter_field *n = &counter_fields[i];
 
-		if ((n->kind && n->kind != r->kind) || number_in(raw, n) <= n->most)
+		if ((n->kind && n->kind != r->kind) || read_counter_field(raw, n) <= n->max)
 			continue;
 		if (value)
-			*value = number_in(raw, n);
+			*value = read_counter_field(raw, n);
 		return n->name;
 	}
 	return NULL;
 }
 
-const char *record_verdict_words(enum rf_record_verdict v)
+const char *record_verdict_text(enum rf_record_verdict v)
 {
 	switch (v) {
 	case RF_RECORD_OK:

@@ -11,7 +11,7 @@
 #define DEVICES_MAX 48u
 
 struct redirect_search {
-	struct rf_notice *newest; /* its sequence is 0 until one is found */
+	struct rf_change_record *newest; /* its sequence is 0 until one is found */
 	unsigned flags, devices;
 	struct {
 		int fd;
@@ -44,7 +44,7 @@ static bool read_device_header(const struct rf_blockdev *dev, struct rf_disk_anc
  * of an area at its end. Only `ringfence format` puts an area at the end, so that place matters
  * only on a device that the caller has given.
  */
-static bool read_change_record(int fd, bool is_given, struct rf_notice *n)
+static bool read_change_record(int fd, bool is_given, struct rf_change_record *n)
 {
 	const struct rf_locate_hints hints = {.effort = RF_LOCATE_NO_SCAN};
 	struct rf_disk_anchor header;
@@ -54,7 +54,7 @@ static bool read_change_record(int fd, bool is_given, struct rf_notice *n)
 	if (rf_blockdev_init(&dev, fd) != 0)
 		return false;
 	if (read_device_header(&dev, &header, 0)) {
-		if (rf_notice_decode(&header, n))
+		if (rf_change_record_decode(&header, n))
 			return true;
 		if (rf_get32(header.super.h.magic) == RF_DISK_MAGIC)
 			return false;
@@ -62,15 +62,16 @@ static bool read_change_record(int fd, bool is_given, struct rf_notice *n)
 	return is_given && rf_locate_area(&dev, &hints, &loc) == 0 &&
 	       rf_location_is_valid(&loc) && loc.super.place == RF_PLACE_END &&
 	       loc.offset == loc.super.area_offset_bytes &&
-	       read_device_header(&dev, &header, loc.offset + rf_geo_copy(&loc.super)) &&
-	       rf_notice_decode(&header, n);
+	       read_device_header(&dev, &header,
+				  loc.offset + rf_geo_backup_super(&loc.super)) &&
+	       rf_change_record_decode(&header, n);
 }
 
 /* ---- from device to device ---- */
 
 static void visit_device(struct redirect_search *s, const char *path, bool is_given)
 {
-	struct rf_notice n;
+	struct rf_change_record n;
 	int fd;
 
 	for (unsigned i = 0; i < s->devices; i++)
@@ -82,14 +83,14 @@ static void visit_device(struct redirect_search *s, const char *path, bool is_gi
 	s->device[s->devices].fd = fd;
 	snprintf(s->device[s->devices++].path, RF_NOTICE_PATH_BYTES, "%s", path);
 	if (read_change_record(fd, is_given, &n) && n.seq > s->newest->seq &&
-	    (!s->newest->seq || rf_uuid_same(n.id.area, s->newest->id.area)))
+	    (!s->newest->seq || rf_uuid_equal(n.id.area, s->newest->id.area)))
 		*s->newest = n;
 }
 
 /* Return the disks of an area that were already visited. Their paths in the change record are
  * not opened, because a copy of a disk must not lead to the original. */
 static uint32_t find_visited_disks(const struct redirect_search *s,
-				   const struct rf_notice_site *where)
+				   const struct rf_change_location *where)
 {
 	struct rf_super super;
 	uint32_t disks = 0;
@@ -101,7 +102,7 @@ static uint32_t find_visited_disks(const struct redirect_search *s,
 	return disks;
 }
 
-static void visit_named_paths(struct redirect_search *s, const struct rf_notice_site *where)
+static void visit_named_paths(struct redirect_search *s, const struct rf_change_location *where)
 {
 	char link[sizeof(RF_DISK_LINKS) + RF_NOTICE_PATH_BYTES];
 	uint32_t have = find_visited_disks(s, where);
@@ -116,7 +117,7 @@ static void visit_named_paths(struct redirect_search *s, const struct rf_notice_
 
 static void follow_change_records(struct redirect_search *s)
 {
-	struct rf_notice n = {.seq = 0};
+	struct rf_change_record n = {.seq = 0};
 
 	while (n.seq != s->newest->seq) {
 		n = *s->newest;
@@ -128,61 +129,62 @@ static void follow_change_records(struct redirect_search *s)
 
 /* A device is opened for writing only after it was found to hold the area. */
 static void collect_area_disks(const struct redirect_search *s,
-			       const struct rf_notice_site *where, struct rf_area *area)
+			       const struct rf_change_location *where, struct rf_area *area)
 {
 	struct rf_super super;
 	uint64_t base;
 
-	area->where = *where;
+	area->location = *where;
 	for (unsigned i = 0; i < s->devices; i++) {
 		int fd = s->device[i].fd;
 
 		if (!rf_locate_confirm_area(fd, where, &super, &base))
 			continue;
-		if (s->flags & RF_ROUTE_WRITE)
+		if (s->flags & RF_REDIRECT_WRITE)
 			fd = open_named_device(s->device[i].path, O_RDWR);
 		rf_area_add_device(area, fd, s->device[i].path, &super, base);
-		if (s->flags & RF_ROUTE_WRITE && fd >= 0)
+		if (s->flags & RF_REDIRECT_WRITE && fd >= 0)
 			close(fd);
 	}
 	rf_area_drop_replaced(area);
 }
 
-bool rf_route_find(struct rf_route *r, const char *const *paths, unsigned count, unsigned flags)
+bool rf_redirect_find(struct rf_redirect *r, const char *const *paths, unsigned count,
+		      unsigned flags)
 {
-	struct redirect_search s = {.newest = &r->notice, .flags = flags};
+	struct redirect_search s = {.newest = &r->record, .flags = flags};
 
 	memset(r, 0, sizeof(*r));
 	for (unsigned i = 0; i < count; i++)
 		visit_device(&s, paths[i], true);
-	if (!(flags & RF_ROUTE_LOCAL))
+	if (!(flags & RF_REDIRECT_LOCAL))
 		follow_change_records(&s);
-	if (r->notice.seq) {
-		collect_area_disks(&s, &r->notice.to, &r->to);
-		r->progress = RF_PROGRESS_SETTLED;
+	if (r->record.seq) {
+		collect_area_disks(&s, &r->record.to, &r->new_area);
+		r->progress = RF_PROGRESS_COMPLETE;
 	}
-	if (r->notice.seq && r->notice.stage != RF_STAGE_DONE) {
-		collect_area_disks(&s, &r->notice.from, &r->from);
-		r->progress =
-			r->to.present ? rf_store_progress(&r->to.store) : RF_PROGRESS_COPY;
+	if (r->record.seq && r->record.stage != RF_STAGE_DONE) {
+		collect_area_disks(&s, &r->record.from, &r->old_area);
+		r->progress = r->new_area.present ? rf_store_progress(&r->new_area.store)
+						  : RF_PROGRESS_COPIED;
 	}
 	while (s.devices)
 		close(s.device[--s.devices].fd);
-	return r->notice.seq != 0;
+	return r->record.seq != 0;
 }
 
-bool rf_route_find_listed(struct rf_route *r, const struct rf_config_area *paths,
+bool rf_route_find_listed(struct rf_redirect *r, const struct rf_config_area *paths,
 			  unsigned flags)
 {
 	const char *list[RF_DISKS_MAX] = {NULL};
 
 	for (uint32_t i = 0; i < paths->disks; i++)
 		list[i] = paths->disk[i];
-	return rf_route_find(r, list, paths->disks, flags);
+	return rf_redirect_find(r, list, paths->disks, flags);
 }
 
-void rf_route_close(struct rf_route *r)
+void rf_redirect_close(struct rf_redirect *r)
 {
-	rf_area_close(&r->from);
-	rf_area_close(&r->to);
+	rf_area_close(&r->old_area);
+	rf_area_close(&r->new_area);
 }

@@ -12,30 +12,32 @@
  * last component. */
 #define RF_DISK_LINKS "/etc/ringfence/disks"
 
-struct rf_route {
-	struct rf_notice notice; /* the newest change record */
-	struct rf_area from, to; /* the old and the new area, with the disks that were found */
-	enum rf_progress progress; /* of the new area */
+struct rf_redirect {
+	struct rf_change_record record; /* the newest change record */
+	struct rf_area old_area,
+		new_area; /* the old and the new area, with the disks that were found */
+	enum rf_migrate_progress progress; /* of the new area */
 };
 
-#define RF_ROUTE_WRITE 0x1u /* open the disks for writing */
-#define RF_ROUTE_LOCAL 0x2u /* open only the given paths */
+#define RF_REDIRECT_WRITE 0x1u /* open the disks for writing */
+#define RF_REDIRECT_LOCAL 0x2u /* open only the given paths */
 
-/* Return false if none of the paths has a change record. Call rf_route_close() in either case.
+/* Return false if none of the paths has a change record. Call rf_redirect_close() in either
+ * case.
  */
-bool rf_route_find(struct rf_route *r, const char *const *paths, unsigned count,
-		   unsigned flags);
-bool rf_route_find_listed(struct rf_route *r, const struct rf_config_area *paths,
+bool rf_redirect_find(struct rf_redirect *r, const char *const *paths, unsigned count,
+		      unsigned flags);
+bool rf_route_find_listed(struct rf_redirect *r, const struct rf_config_area *paths,
 			  unsigned flags);
-void rf_route_close(struct rf_route *r);
+void rf_redirect_close(struct rf_redirect *r);
 
 /* Return the area to use. The new area is selected once it is populated, or if its
  * rf_uuid_short() equals `new_area`. */
-static inline struct rf_area *rf_route_site(struct rf_route *r, uint64_t new_area)
+static inline struct rf_area *rf_redirect_disk_set(struct rf_redirect *r, uint64_t new_area)
 {
-	return r->progress != RF_PROGRESS_COPY || new_area == rf_uuid_short(r->notice.to.area)
-		       ? &r->to
-		       : &r->from;
+	return r->progress != RF_PROGRESS_COPIED || new_area == rf_uuid_short(r->record.to.area)
+		       ? &r->new_area
+		       : &r->old_area;
 }
 
 #endif

@@ -16,7 +16,7 @@
 
 struct rf_work {
 	uint64_t epoch, unix_ns;
-	uint32_t node, times;
+	uint32_t node, attempts;
 	char id[RF_WORK_ID_BYTES], text[RF_WORK_TEXT_BYTES];
 };
 
@@ -24,7 +24,7 @@ struct rf_blob {
 	const uint8_t *user; /* user_bytes, inside what was decoded */
 	uint32_t user_bytes;
 	uint64_t repeated;
-	uint32_t works;
+	uint32_t work_count;
 	struct rf_work work[RF_WORK_MAX]; /* in the order begun */
 };
 
@@ -35,26 +35,26 @@ uint32_t rf_blob_user_max(uint32_t payload_bytes);
  * The blob points into the payload. */
 int rf_blob_decode(struct rf_blob *blob, const void *payload, size_t len);
 /* Bytes written, 0 when there is no room. user must not overlap out. */
-size_t rf_blob_encode(void *out, size_t room, const struct rf_blob *blob);
+size_t rf_blob_encode(void *out, size_t capacity, const struct rf_blob *blob);
 
 /* NULL, or what is wrong with a field of `bytes` bytes. */
-const char *rf_work_id_wrong(const char *id, size_t bytes);
-const char *rf_work_text_wrong(const char *text, size_t bytes);
+const char *rf_work_validate_id(const char *id, size_t bytes);
+const char *rf_work_validate_text(const char *text, size_t bytes);
 struct rf_work *rf_work_find(struct rf_blob *blob, const char *id);
 
-enum rf_work_begun {
+enum rf_work_begin_result {
 	RF_WORK_NEW,
-	RF_WORK_AGAIN,    /* begun before in this epoch: nothing has changed */
-	RF_WORK_REPEATED, /* a former leader left it unfinished; counted */
+	RF_WORK_ALREADY_BEGUN, /* begun before in this epoch: nothing has changed */
+	RF_WORK_REPEATED,      /* a former leader left it unfinished; counted */
 	RF_WORK_FULL,
 };
 /* Both fields must be good. An empty text keeps the one that is there. */
-enum rf_work_begun rf_work_begin(struct rf_blob *blob, const struct rf_work *work);
+enum rf_work_begin_result rf_work_begin(struct rf_blob *blob, const struct rf_work *work);
 /* False: there is no such work. */
 bool rf_work_end(struct rf_blob *blob, const char *id);
 
 /* "ID EPOCH NODE TIMES UNIX-SECONDS TEXT", with tabs, a line an item. The length. */
-size_t rf_work_lines(const struct rf_blob *blob, char *out, size_t bytes);
+size_t rf_work_format_lines(const struct rf_blob *blob, char *out, size_t bytes);
 #define RF_WORK_LINES_BYTES (RF_WORK_MAX * (RF_WORK_ID_BYTES + RF_WORK_TEXT_BYTES + 80))
 
 #endif

@@ -16,7 +16,7 @@
 
 /* By another link, or another path to the same LUN. The other one is not opened: it may be a
  * quorum disk that hangs. */
-static bool same_device(int fd, const char *path)
+static bool is_same_lun(int fd, const char *path)
 {
 	char id[RF_DEVICE_ID_BYTES] = "", other_id[RF_DEVICE_ID_BYTES] = "";
 	int other = open(path, O_PATH | O_CLOEXEC);
@@ -30,32 +30,33 @@ static bool same_device(int fd, const char *path)
 	rf_device_id(id, fd);
 	rf_device_id(other_id, other);
 	close(other);
-	return same || (*id && *other_id && rf_device_is(fd, id, other_id));
+	return same || (*id && *other_id && rf_device_has_id(fd, id, other_id));
 }
 
 /* The name under which device i is in use already, or NULL. */
-static const char *used_as(const struct rf_config *c, const struct rf_config_volume *v,
-			   uint32_t i, int fd)
+static const char *find_duplicate_device(const struct rf_config *c,
+					 const struct rf_config_volume *v, uint32_t i, int fd)
 {
 	for (uint32_t k = 0; k < i; k++)
-		if (same_device(fd, rf_config_device(c, v, k)))
+		if (is_same_lun(fd, rf_config_device(c, v, k)))
 			return rf_config_device(c, v, k);
 	for (uint32_t a = 0; a < c->areas; a++)
 		for (uint32_t k = 0; k < c->area[a].disks; k++)
-			if (same_device(fd, c->area[a].disk[k]))
+			if (is_same_lun(fd, c->area[a].disk[k]))
 				return c->area[a].disk[k];
 	return NULL;
 }
 
-static int judge_first(const struct rf_config_volume *v, const struct rf_volume_desc *desc,
-		       int fd, char *err, size_t err_bytes)
+static int check_first_device_id(const struct rf_config_volume *v,
+				 const struct rf_volume_desc *desc, int fd, char *err,
+				 size_t err_bytes)
 {
 	char id[RF_DEVICE_ID_BYTES] = "";
 
 	rf_device_id(id, fd);
-	if (rf_device_is(fd, id, desc->device_id))
+	if (rf_device_has_id(fd, id, desc->device_id))
 		return 0;
-	return rf_because(
+	return rf_errmsg(
 		err, err_bytes, -EMEDIUMTYPE,
 		"volume %s: %s is device '%s', the volume was made on '%s': a snapshot, "
 		"a clone or a wrong LUN. If it has taken the place of that one: `ringfence "
@@ -63,8 +64,8 @@ static int judge_first(const struct rf_config_volume *v, const struct rf_volume_
 		v->name, v->device, id, desc->device_id);
 }
 
-int rf_area_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
-			   const struct rf_volume_desc *desc, char *err, size_t err_bytes)
+int rf_area_check_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
+				 const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
 	int rc = 0;
 
@@ -73,27 +74,27 @@ int rf_area_volume_devices(const struct rf_config *c, const struct rf_config_vol
 		int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
 		if (fd < 0)
-			return rf_because(err, err_bytes, -errno,
-					  "volume %s: %s: cannot be opened: %s", v->name, path,
-					  rf_error_text(errno));
+			return rf_errmsg(err, err_bytes, -errno,
+					 "volume %s: %s: cannot be opened: %s", v->name, path,
+					 rf_error_text(errno));
 		if (!i)
-			rc = judge_first(v, desc, fd, err, err_bytes);
-		else if ((other = used_as(c, v, i, fd)))
-			rc = rf_because(err, err_bytes, -EMEDIUMTYPE,
-					"volume %s: %s is the same device as %s: take it out "
-					"of the list",
-					v->name, path, other);
+			rc = check_first_device_id(v, desc, fd, err, err_bytes);
+		else if ((other = find_duplicate_device(c, v, i, fd)))
+			rc = rf_errmsg(err, err_bytes, -EMEDIUMTYPE,
+				       "volume %s: %s is the same device as %s: take it out "
+				       "of the list",
+				       v->name, path, other);
 		close(fd);
 	}
 	return rc;
 }
 
-const char *rf_area_reserved(const struct rf_config *c, int fd)
+const char *rf_area_find_reserving_volume(const struct rf_config *c, int fd)
 {
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
 		for (uint32_t i = 0;
 		     i < v->devices && rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE); i++)
-			if (same_device(fd, rf_config_device(c, v, i)))
+			if (is_same_lun(fd, rf_config_device(c, v, i)))
 				return v->name;
 	return NULL;
 }
@@ -130,12 +131,12 @@ static int report_missing_volume(const struct rf_area *a, const char *disk, cons
 {
 	for (uint32_t v = 0; v < a->super.volumes; v++)
 		if (!all[v].name[0])
-			return rf_because(err, err_bytes, -ESRCH,
-					  "%s: no readable volume '%s' in this area, and the "
-					  "descriptor of volume %u is lost: if it is that one, "
-					  "`ringfence repair --name %u=%s %s`",
-					  disk, name, v, v, name, disk);
-	return rf_because(
+			return rf_errmsg(err, err_bytes, -ESRCH,
+					 "%s: no readable volume '%s' in this area, and the "
+					 "descriptor of volume %u is lost: if it is that one, "
+					 "`ringfence repair --name %u=%s %s`",
+					 disk, name, v, v, name, disk);
+	return rf_errmsg(
 		err, err_bytes, -ESRCH,
 		"%s: no volume '%s' in this area; `ringfence dump` lists what is there", disk,
 		name);
@@ -160,7 +161,7 @@ static int check_volume_devices(const struct rf_config *c, const struct rf_confi
 				const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
 	if (!v->device[0] || (!desc->device_id[0] && v->devices == 1) ||
-	    rf_area_volume_devices(c, v, desc, err, err_bytes) != -EMEDIUMTYPE)
+	    rf_area_check_volume_devices(c, v, desc, err, err_bytes) != -EMEDIUMTYPE)
 		return 0;
 	return -EMEDIUMTYPE;
 }
@@ -169,7 +170,7 @@ int rf_area_find_volumes(const struct rf_area *a, struct rf_area_volumes *volume
 			 const struct rf_config *c, uint32_t index, char *err, size_t err_bytes)
 {
 	struct rf_volume_desc *all = read_volume_descriptors(a);
-	int rc = all ? 0 : rf_because(err, err_bytes, -ENOMEM, "out of memory");
+	int rc = all ? 0 : rf_errmsg(err, err_bytes, -ENOMEM, "out of memory");
 
 	for (uint32_t i = 0; i < c->volumes && !rc; i++) {
 		volumes->number[i] = UINT32_MAX;
@@ -184,11 +185,11 @@ int rf_area_find_volumes(const struct rf_area *a, struct rf_area_volumes *volume
 		for (uint32_t k = 0; k < i && !rc; k++)
 			if (volumes->number[i] != UINT32_MAX &&
 			    volumes->number[k] == volumes->number[i])
-				rc = rf_because(err, err_bytes, -EINVAL,
-						"'%s' and '%s' are one volume, which was "
-						"renamed: keep '%s'",
-						c->volume[k].name, c->volume[i].name,
-						volumes->desc[i].name);
+				rc = rf_errmsg(err, err_bytes, -EINVAL,
+					       "'%s' and '%s' are one volume, which was "
+					       "renamed: keep '%s'",
+					       c->volume[k].name, c->volume[i].name,
+					       volumes->desc[i].name);
 	}
 	free(all);
 	return rc;

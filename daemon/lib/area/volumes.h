@@ -21,11 +21,12 @@ int rf_area_find_volumes(const struct rf_area *area, struct rf_area_volumes *vol
  * was formatted, and that no other is an earlier device or a quorum disk under another name.
  * Return 0, or -errno and a message. -EMEDIUMTYPE means that a device is the wrong one.
  */
-int rf_area_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
-			   const struct rf_volume_desc *desc, char *err, size_t err_bytes);
+int rf_area_check_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
+				 const struct rf_volume_desc *desc, char *err,
+				 size_t err_bytes);
 
 /* Return the name of the volume whose reservation covers device `fd`, or NULL. Only the leader
  * of that volume can write to the device. */
-const char *rf_area_reserved(const struct rf_config *c, int fd);
+const char *rf_area_find_reserving_volume(const struct rf_config *c, int fd);
 
 #endif

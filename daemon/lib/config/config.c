@@ -29,7 +29,7 @@ static unsigned min3(unsigned a, unsigned b, unsigned c)
 	return m < c ? m : c;
 }
 
-static unsigned distance(const char *a, const char *b)
+static unsigned edit_distance(const char *a, const char *b)
 {
 	unsigned row[64], n = (unsigned)strlen(b);
 
@@ -52,71 +52,73 @@ static unsigned distance(const char *a, const char *b)
 	return row[n];
 }
 
-struct nearest {
+struct suggestion {
 	const char *name;
-	unsigned best;
+	unsigned distance;
 };
 
-static void consider(struct nearest *n, const char *given, const char *name)
+static void update_suggestion(struct suggestion *n, const char *input, const char *name)
 {
-	unsigned d = distance(given, name);
+	unsigned d = edit_distance(input, name);
 
-	if (d < n->best) {
-		n->best = d;
+	if (d < n->distance) {
+		n->distance = d;
 		n->name = name;
 	}
 }
 
 /* Near enough to be what was meant. */
-static const char *meant(const struct nearest *n, const char *given)
+static const char *get_suggestion(const struct suggestion *n, const char *input)
 {
-	return n->name && n->best <= 2 + strlen(given) / 4 ? n->name : NULL;
+	return n->name && n->distance <= 2 + strlen(input) / 4 ? n->name : NULL;
 }
 
 /* ---- one key ---- */
 
-static int unknown_key(struct parse *p, const char *name)
+static int report_unknown_key(struct config_parser *p, const char *name)
 {
-	struct nearest n = {NULL, UINT_MAX};
-	const char *what = rf_section_names[p->section], *near;
+	struct suggestion n = {NULL, UINT_MAX};
+	const char *section_name = rf_section_names[p->section], *suggested;
 
 	for (size_t i = 0; i < rf_parse_keys_count; i++) {
 		if (rf_parse_keys[i].section != p->section &&
 		    !strcmp(rf_parse_keys[i].name, name))
-			return bad(p, "[%s] has no key \"%s\": it belongs into [%s]", what,
-				   name, rf_section_names[rf_parse_keys[i].section]);
+			return parse_error(p, "[%s] has no key \"%s\": it belongs into [%s]",
+					   section_name, name,
+					   rf_section_names[rf_parse_keys[i].section]);
 		if (rf_parse_keys[i].section == p->section)
-			consider(&n, name, rf_parse_keys[i].name);
+			update_suggestion(&n, name, rf_parse_keys[i].name);
 	}
-	near = meant(&n, name);
-	if (near)
-		return bad(p, "[%s] has no key \"%s\": did you mean \"%s\"?", what, name, near);
-	return bad(p, "[%s] has no key \"%s\"", what, name);
+	suggested = get_suggestion(&n, name);
+	if (suggested)
+		return parse_error(p, "[%s] has no key \"%s\": did you mean \"%s\"?",
+				   section_name, name, suggested);
+	return parse_error(p, "[%s] has no key \"%s\"", section_name, name);
 }
 
-static int take_key(struct parse *p, const char *name, const char *value)
+static int parse_key(struct config_parser *p, const char *name, const char *value)
 {
-	struct rf_config_where *before;
+	struct rf_config_location *before;
 	size_t i = 0;
 
-	if (p->section == IN_NONE)
-		return bad(p, "\"%s\" stands before any [section]", name);
+	if (p->section == SECTION_NONE)
+		return parse_error(p, "\"%s\" stands before any [section]", name);
 	while (i < rf_parse_keys_count && (rf_parse_keys[i].section != p->section ||
 					   strcasecmp(rf_parse_keys[i].name, name)))
 		i++;
 	if (i == rf_parse_keys_count)
-		return unknown_key(p, name);
-	before = rf_parse_given(p, p->volume, i);
-	if (before->line && rf_parse_keys[i].kind != LIST) /* lists add up */
-		return bad(p, "%s was already given at %s:%u", name, p->c->file[before->file],
-			   before->line);
-	*before = p->at;
+		return report_unknown_key(p, name);
+	before = rf_parse_key_location(p, p->volume, i);
+	if (before->line && rf_parse_keys[i].type != TYPE_LIST) /* lists add up */
+		return parse_error(p, "%s was already given at %s:%u", name,
+				   p->config->file[before->file], before->line);
+	*before = p->location;
 	return rf_value_set(p, &rf_parse_keys[i], value);
 }
 
 /* ---- sections ---- */
 
-uint32_t rf_config_volume(const struct rf_config *c, const char *name)
+uint32_t rf_config_find_volume(const struct rf_config *c, const char *name)
 {
 	uint32_t i = 0;
 
@@ -125,10 +127,10 @@ uint32_t rf_config_volume(const struct rf_config *c, const char *name)
 	return i;
 }
 
-static int begin_volume(struct parse *p, const char *name)
+static int begin_volume(struct config_parser *p, const char *name)
 {
-	struct rf_config *c = p->c;
-	uint32_t i = rf_config_volume(c, name);
+	struct rf_config *c = p->config;
+	uint32_t i = rf_config_find_volume(c, name);
 	struct rf_config_volume *v = &c->volume[i];
 
 	if (i < c->volumes) {
@@ -136,87 +138,88 @@ static int begin_volume(struct parse *p, const char *name)
 		return 0;
 	}
 	if (i == RF_CONFIG_VOLUMES_MAX)
-		return bad(p, "more than %u volumes", RF_CONFIG_VOLUMES_MAX);
-	if (rf_value_name(p, "volume", name, v->name, sizeof(v->name)) < 0)
+		return parse_error(p, "more than %u volumes", RF_CONFIG_VOLUMES_MAX);
+	if (rf_value_set_name(p, "volume", name, v->name, sizeof(v->name)) < 0)
 		return -EINVAL;
-	v->where = p->at;
+	v->location = p->location;
 	v->priority = 100;
 	p->volume = v;
 	c->volumes++;
 	return 0;
 }
 
-static int unknown_section(struct parse *p, const char *name)
+static int report_unknown_section(struct config_parser *p, const char *name)
 {
-	struct nearest n = {NULL, UINT_MAX};
-	const char *near;
+	struct suggestion n = {NULL, UINT_MAX};
+	const char *suggested;
 
-	for (int i = IN_CLUSTER; i < IN_COUNT; i++)
-		consider(&n, name, rf_section_names[i]);
-	near = meant(&n, name);
-	if (near)
-		return bad(p, "no section [%s]: did you mean [%s]?", name, near);
-	return bad(p, "no section [%s]", name);
+	for (int i = SECTION_CLUSTER; i < SECTION_COUNT; i++)
+		update_suggestion(&n, name, rf_section_names[i]);
+	suggested = get_suggestion(&n, name);
+	if (suggested)
+		return parse_error(p, "no section [%s]: did you mean [%s]?", name, suggested);
+	return parse_error(p, "no section [%s]", name);
 }
 
 /* line: "[word]" or "[volume NAME]". inih sees it too, but does not tell us of a
  * section without keys and cuts long names. */
-static int begin_section(struct parse *p, const char *line)
+static int begin_section(struct config_parser *p, const char *line)
 {
-	char word[LINE_MAX_BYTES + 2], *name;
+	char header[LINE_MAX_BYTES + 2], *name;
 	const char *end = strchr(line, ']');
 
-	p->section = IN_NONE;
+	p->section = SECTION_NONE;
 	if (!end)
-		return bad(p, "section without ']'");
+		return parse_error(p, "section without ']'");
 	line += 1 + strspn(line + 1, " \t");
 	while (end > line && (end[-1] == ' ' || end[-1] == '\t'))
 		end--;
-	snprintf(word, sizeof(word), "%.*s", (int)(end - line), line);
-	name = word + strcspn(word, " \t");
+	snprintf(header, sizeof(header), "%.*s", (int)(end - line), line);
+	name = header + strcspn(header, " \t");
 	if (*name)
 		*name++ = 0;
 	name += strspn(name, " \t");
-	rf_typed_unquote(name);
-	for (int i = IN_CLUSTER; i < IN_COUNT; i++)
-		if (!strcasecmp(word, rf_section_names[i]))
-			p->section = (enum section)i;
-	if (p->section == IN_NONE)
-		return unknown_section(p, word);
-	if (p->section == IN_VOLUME)
+	rf_normalize_unquote(name);
+	for (int i = SECTION_CLUSTER; i < SECTION_COUNT; i++)
+		if (!strcasecmp(header, rf_section_names[i]))
+			p->section = (enum config_section)i;
+	if (p->section == SECTION_NONE)
+		return report_unknown_section(p, header);
+	if (p->section == SECTION_VOLUME)
 		return *name ? begin_volume(p, name)
-			     : bad(p, "[volume] needs a name: [volume NAME]");
-	return *name ? bad(p, "[%s] takes no name", word) : 0;
+			     : parse_error(p, "[volume] needs a name: [volume NAME]");
+	return *name ? parse_error(p, "[%s] takes no name", header) : 0;
 }
 
 /* ---- one text, line by line through inih ---- */
 
-static char *next_line(char *line, int room, void *arg)
+static char *read_config_line(char *line, int capacity, void *arg)
 {
-	struct parse *p = arg;
+	struct config_parser *p = arg;
 	const char *end = memchr(p->text, '\n', p->text_left);
-	size_t whole = end ? (size_t)(end - p->text) + 1 : p->text_left;
-	size_t len = end ? whole - 1 : whole;
+	size_t line_bytes = end ? (size_t)(end - p->text) + 1 : p->text_left;
+	size_t len = end ? line_bytes - 1 : line_bytes;
 	const char *from = p->text;
 
 	if (!p->text_left || p->failed)
 		return NULL;
-	p->at.line++;
-	p->text += whole;
-	p->text_left -= whole;
+	p->location.line++;
+	p->text += line_bytes;
+	p->text_left -= line_bytes;
 	while (len && (*from == ' ' || *from == '\t')) { /* no continuation lines */
 		from++;
 		len--;
 	}
-	if (memchr(from, 0, len) || len > LINE_MAX_BYTES || len + 2 > (size_t)room) {
-		bad(p, memchr(from, 0, len) ? "a NUL byte: not a text file"
-					    : "line longer than 198 bytes (lists may be "
-					      "given in several lines)");
+	if (memchr(from, 0, len) || len > LINE_MAX_BYTES || len + 2 > (size_t)capacity) {
+		parse_error(p, memchr(from, 0, len)
+				       ? "a NUL byte: not a text file"
+				       : "line longer than 198 bytes (lists may be "
+					 "given in several lines)");
 		return NULL;
 	}
 	memcpy(line, from, len);
 	line[len] = 0;
-	p->cut = rf_typed_clean(line);
+	p->has_semicolon_comment = rf_normalize_line(line);
 	if (*line == '[')
 		begin_section(p, line);
 	strcat(line, "\n"); /* there is room for it: see above */
@@ -224,43 +227,44 @@ static char *next_line(char *line, int room, void *arg)
 }
 
 /* A program whose name has a blank keeps its quotes: the shell needs them. */
-static bool needs_quotes(const struct parse *p, const char *text)
+static bool needs_quotes(const struct config_parser *p, const char *text)
 {
-	return p->section == IN_HEALTH && strchr(text, ' ') && access(text, X_OK) == 0;
+	return p->section == SECTION_HEALTH && strchr(text, ' ') && access(text, X_OK) == 0;
 }
 
 /* For a shell a ; begins no comment, as it does here: who means a second command hears of it.
  */
-static bool is_command(const struct parse *p, const char *name)
+static bool is_command(const struct config_parser *p, const char *name)
 {
-	return p->section == IN_HEALTH &&
+	return p->section == SECTION_HEALTH &&
 	       (!strcasecmp(name, "command") || !strcasecmp(name, "leader-command"));
 }
 
-static int on_key(void *arg, const char *section, const char *name, const char *value)
+static int on_ini_key(void *arg, const char *section, const char *name, const char *value)
 {
-	char text[LINE_MAX_BYTES + 2], plain[LINE_MAX_BYTES + 2];
-	struct parse *p = arg;
+	char text[LINE_MAX_BYTES + 2], unquoted[LINE_MAX_BYTES + 2];
+	struct config_parser *p = arg;
 
 	(void)section;
 	snprintf(text, sizeof(text), "%s", value);
-	rf_typed_show(text);
-	memcpy(plain, text, sizeof(plain));
-	rf_typed_unquote(plain);
-	if (p->cut && !strcmp(text, plain) && is_command(p, name)) {
-		p->c->cut_short = true;
+	rf_normalize_unescape(text);
+	memcpy(unquoted, text, sizeof(unquoted));
+	rf_normalize_unquote(unquoted);
+	if (p->has_semicolon_comment && !strcmp(text, unquoted) && is_command(p, name)) {
+		p->config->has_truncated_command = true;
 		rf_parse_warn(
-			p, p->at,
+			p, p->location,
 			"%s: what follows the ; in \"%s ;\" is a comment and does not run: put "
 			"all commands in one pair of quotes, or begin the comment with #",
 			name, text);
 	}
-	return !p->failed && !take_key(p, name, needs_quotes(p, plain) ? text : plain);
+	return !p->failed && !parse_key(p, name, needs_quotes(p, unquoted) ? text : unquoted);
 }
 
-static int parse_text(struct parse *p, const char *name, const char *text, size_t len)
+static int parse_config_text(struct config_parser *p, const char *name, const char *text,
+			     size_t len)
 {
-	struct rf_config *c = p->c;
+	struct rf_config *c = p->config;
 	const char *why;
 	int line;
 
@@ -270,17 +274,17 @@ static int parse_text(struct parse *p, const char *name, const char *text, size_
 		return -E2BIG;
 	}
 	snprintf(c->file[c->files], sizeof(c->file[0]), "%s", name);
-	p->at = (struct rf_config_where){(uint16_t)c->files++, 0};
+	p->location = (struct rf_config_location){(uint16_t)c->files++, 0};
 	p->text = text;
 	p->text_left = len;
-	p->section = IN_NONE;
-	why = rf_typed_refuse(text, len);
+	p->section = SECTION_NONE;
+	why = rf_normalize_check_encoding(text, len);
 	if (why)
-		return bad(p, "%s", why);
-	line = ini_parse_stream(next_line, p, on_key, p);
+		return parse_error(p, "%s", why);
+	line = ini_parse_stream(read_config_line, p, on_ini_key, p);
 	if (!p->failed && line > 0) {
-		p->at.line = (uint32_t)line;
-		bad(p, "neither [section] nor KEY = VALUE");
+		p->location.line = (uint32_t)line;
+		parse_error(p, "neither [section] nor KEY = VALUE");
 	}
 	return p->failed ? -EINVAL : line < 0 ? -ENOMEM : 0;
 }
@@ -291,17 +295,17 @@ static int parse_text(struct parse *p, const char *name, const char *text, size_
 
 /* What it names runs as root: whoever writes it must be root. One user or group may have been
  * trusted with it on purpose, everybody never. */
-static int check_writers(struct parse *p, const char *path, FILE *f)
+static int check_config_permissions(struct config_parser *p, const char *path, FILE *f)
 {
 	char why[RF_CONFIG_PATH_BYTES + 128], line[sizeof(why) + 64];
 	struct stat st;
 
 	if (fstat(fileno(f), &st) || !S_ISREG(st.st_mode))
 		return 0;
-	switch (rf_writers(path, why, sizeof(why))) {
+	switch (rf_check_file_writers(path, why, sizeof(why))) {
 	case RF_WRITERS_ROOT:
 		return 0;
-	case RF_WRITERS_SOME:
+	case RF_WRITERS_NON_ROOT:
 		snprintf(line, sizeof(line), "%s: whoever writes there, runs commands here",
 			 why);
 		if (p->warn)
@@ -314,7 +318,7 @@ static int check_writers(struct parse *p, const char *path, FILE *f)
 	}
 }
 
-static int parse_file(struct parse *p, const char *path)
+static int parse_config_file(struct config_parser *p, const char *path)
 {
 	FILE *f = fopen(path, "re");
 	char *text;
@@ -329,7 +333,7 @@ static int parse_file(struct parse *p, const char *path)
 	}
 	text = malloc(FILE_MAX_BYTES + 1);
 	if (text)
-		r = check_writers(p, path, f);
+		r = check_config_permissions(p, path, f);
 	if (text && !r) {
 		len = fread(text, 1, FILE_MAX_BYTES + 1, f);
 		r = ferror(f) ? -EIO : len > FILE_MAX_BYTES ? -E2BIG : 0;
@@ -337,7 +341,7 @@ static int parse_file(struct parse *p, const char *path)
 			snprintf(p->err, p->err_bytes, "%s: %s", path,
 				 r == -EIO ? "cannot read" : "larger than 1 MiB");
 		else
-			r = parse_text(p, path, text, len);
+			r = parse_config_text(p, path, text, len);
 	}
 	free(text);
 	fclose(f);
@@ -351,12 +355,12 @@ static int is_dropin(const struct dirent *e)
 	return e->d_name[0] != '.' && n > 5 && !strcmp(e->d_name + n - 5, ".conf");
 }
 
-static int by_name(const struct dirent **a, const struct dirent **b)
+static int compare_dirent_names(const struct dirent **a, const struct dirent **b)
 {
 	return strcmp((*a)->d_name, (*b)->d_name); /* not by locale */
 }
 
-static int parse_dropins(struct parse *p, const char *path)
+static int parse_dropins(struct config_parser *p, const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	char dir[RF_CONFIG_PATH_BYTES], file[2 * RF_CONFIG_PATH_BYTES];
@@ -364,7 +368,7 @@ static int parse_dropins(struct parse *p, const char *path)
 	int n, r = 0;
 
 	snprintf(dir, sizeof(dir), "%.*sconf.d", slash ? (int)(slash - path) + 1 : 0, path);
-	n = scandir(dir, &list, is_dropin, by_name);
+	n = scandir(dir, &list, is_dropin, compare_dirent_names);
 	if (n < 0 && errno == ENOENT)
 		return 0;
 	if (n < 0) {
@@ -381,14 +385,14 @@ static int parse_dropins(struct parse *p, const char *path)
 			r = -E2BIG;
 		}
 		if (!r)
-			r = parse_file(p, file);
+			r = parse_config_file(p, file);
 		free(list[i]);
 	}
 	free(list);
 	return r;
 }
 
-static void defaults(struct rf_config *c)
+static void set_config_defaults(struct rf_config *c)
 {
 	memset(c, 0, sizeof(*c));
 	c->net.port = RF_CONFIG_PORT;
@@ -400,23 +404,23 @@ static void defaults(struct rf_config *c)
 	c->hooks.health_start_ms = 300000;
 	c->hooks.health_handovers = 3;
 	c->restart.within_ms = c->restart.crash_window_ms = 60000;
-	c->log_level = 2; /* index into level_words: info */
+	c->log_level = 2; /* index into log_level_choices: info */
 	snprintf(c->hooks.dir, sizeof(c->hooks.dir), "/etc/ringfence/hooks.d");
 	snprintf(c->key_file, sizeof(c->key_file), "/etc/ringfence/key");
 }
 
-static struct parse *parse_new(struct rf_config *c, rf_config_warn warn, void *arg, char *err,
-			       size_t err_bytes)
+static struct config_parser *create_parser(struct rf_config *c, rf_config_warn_fn warn,
+					   void *arg, char *err, size_t err_bytes)
 {
-	struct parse *p = calloc(1, sizeof(*p));
+	struct config_parser *p = calloc(1, sizeof(*p));
 
-	defaults(c);
+	set_config_defaults(c);
 	if (!p) {
 		snprintf(err, err_bytes, "no memory");
 		return NULL;
 	}
 	*err = 0;
-	p->c = c;
+	p->config = c;
 	p->warn = warn;
 	p->warn_arg = arg;
 	p->err = err;
@@ -424,10 +428,10 @@ static struct parse *parse_new(struct rf_config *c, rf_config_warn warn, void *a
 	return p;
 }
 
-int rf_config_load(struct rf_config *c, const char *path, rf_config_warn warn, void *arg,
+int rf_config_load(struct rf_config *c, const char *path, rf_config_warn_fn warn, void *arg,
 		   char *err, size_t err_bytes)
 {
-	struct parse *p = parse_new(c, warn, arg, err, err_bytes);
+	struct config_parser *p = create_parser(c, warn, arg, err, err_bytes);
 	int r = p ? 0 : -ENOMEM;
 
 	if (!r && strlen(path) >= RF_CONFIG_PATH_BYTES - 8) {
@@ -435,7 +439,7 @@ int rf_config_load(struct rf_config *c, const char *path, rf_config_warn warn, v
 		r = -E2BIG;
 	}
 	if (!r)
-		r = parse_file(p, path);
+		r = parse_config_file(p, path);
 	if (!r)
 		r = parse_dropins(p, path);
 	if (!r)
@@ -445,10 +449,10 @@ int rf_config_load(struct rf_config *c, const char *path, rf_config_warn warn, v
 }
 
 int rf_config_parse(struct rf_config *c, const char *name, const char *text, size_t len,
-		    rf_config_warn warn, void *arg, char *err, size_t err_bytes)
+		    rf_config_warn_fn warn, void *arg, char *err, size_t err_bytes)
 {
-	struct parse *p = parse_new(c, warn, arg, err, err_bytes);
-	int r = p ? parse_text(p, name, text, len) : -ENOMEM;
+	struct config_parser *p = create_parser(c, warn, arg, err, err_bytes);
+	int r = p ? parse_config_text(p, name, text, len) : -ENOMEM;
 
 	if (!r)
 		r = rf_parse_finish(p);

@@ -6,7 +6,8 @@
 
 #include "parse.h"
 
-int rf_parse_bad(struct parse *p, struct rf_config_where at, const char *format, ...)
+int rf_parse_error(struct config_parser *p, struct rf_config_location at, const char *format,
+		   ...)
 {
 	va_list ap;
 	int n;
@@ -14,8 +15,9 @@ int rf_parse_bad(struct parse *p, struct rf_config_where at, const char *format,
 	if (p->failed)
 		return -EINVAL; /* the first one is the one to mend */
 	p->failed = true;
-	n = at.line ? snprintf(p->err, p->err_bytes, "%s:%u: ", p->c->file[at.file], at.line)
-		    : snprintf(p->err, p->err_bytes, "%s: ", p->c->file[0]);
+	n = at.line ? snprintf(p->err, p->err_bytes, "%s:%u: ", p->config->file[at.file],
+			       at.line)
+		    : snprintf(p->err, p->err_bytes, "%s: ", p->config->file[0]);
 	if (n < 0 || (size_t)n >= p->err_bytes)
 		return -EINVAL;
 	va_start(ap, format);
@@ -24,11 +26,12 @@ int rf_parse_bad(struct parse *p, struct rf_config_where at, const char *format,
 	return -EINVAL;
 }
 
-void rf_parse_warn(struct parse *p, struct rf_config_where at, const char *format, ...)
+void rf_parse_warn(struct config_parser *p, struct rf_config_location at, const char *format,
+		   ...)
 {
 	char line[512];
 	va_list ap;
-	int n = snprintf(line, sizeof(line), "%s:%u: ", p->c->file[at.file], at.line);
+	int n = snprintf(line, sizeof(line), "%s:%u: ", p->config->file[at.file], at.line);
 
 	if (!p->warn || n < 0 || (size_t)n >= sizeof(line))
 		return;

@@ -6,43 +6,43 @@
 
 #include "fence_args.h"
 
-void rf_fence_arg(struct rf_fence_args *a, const char *format, ...)
+void rf_fence_args_add(struct rf_fence_args *a, const char *format, ...)
 {
-	char *text = a->text[a->n];
+	char *text = a->text[a->count];
 	va_list ap;
 
 	va_start(ap, format);
 	vsnprintf(text, sizeof(a->text[0]), format, ap);
 	va_end(ap);
-	a->argv[a->n++] = text;
-	a->argv[a->n] = NULL;
+	a->argv[a->count++] = text;
+	a->argv[a->count] = NULL;
 }
 
-void rf_fence_args_driver(struct rf_fence_args *a, const struct rf_config *c,
-			  const struct rf_config_volume *v, const struct rf_driver_facts *f,
-			  const struct rf_super *area, uint32_t number)
+void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c,
+			      const struct rf_config_volume *v, const struct rf_driver_facts *f,
+			      const struct rf_super *area, uint32_t number)
 {
 	const struct rf_config_area *disks = &c->area[v->area];
 	char id[2 * RF_UUID_BYTES + 1];
 
 	for (uint32_t i = 0; i < v->settings; i++)
 		if (!strcmp(v->setting[i].fence, f->word))
-			rf_fence_arg(a, "%s=%s", v->setting[i].key, v->setting[i].value);
+			rf_fence_args_add(a, "%s=%s", v->setting[i].key, v->setting[i].value);
 	if (f->takes & RF_TAKES_GATE)
-		rf_fence_arg(a, "name=%s", v->gate);
+		rf_fence_args_add(a, "name=%s", v->gate);
 	for (uint32_t i = 0; f->takes & RF_TAKES_DEVICE && i < v->devices; i++)
-		rf_fence_arg(a, "device=%s", rf_config_device(c, v, i));
+		rf_fence_args_add(a, "device=%s", rf_config_device(c, v, i));
 	if (f->takes & RF_TAKES_COUNT && v->devices > 1)
-		rf_fence_arg(a, "devices=%u", v->devices);
+		rf_fence_args_add(a, "devices=%u", v->devices);
 	for (uint32_t i = 0; f->takes & RF_TAKES_DISKS && i < disks->disks; i++)
-		rf_fence_arg(a, "disk=%s", disks->disk[i]);
+		rf_fence_args_add(a, "disk=%s", disks->disk[i]);
 	if (f->takes & RF_TAKES_KEYS)
-		rf_fence_arg(a, "key-file=%s", c->key_file);
+		rf_fence_args_add(a, "key-file=%s", c->key_file);
 	if (f->takes & RF_TAKES_GRACE)
-		rf_fence_arg(a, "grace-ms=%u", area->timing.grace_ms);
+		rf_fence_args_add(a, "grace-ms=%u", area->timing.grace_ms);
 	for (unsigned i = 0; i < RF_UUID_BYTES; i++)
 		snprintf(id + 2 * i, 3, "%02x", rf_super_origin(area)[i]);
-	rf_fence_arg(a, "area=%s", id);
-	rf_fence_arg(a, "volume=%u", number);
-	rf_fence_arg(a, "node=%u", c->node);
+	rf_fence_args_add(a, "area=%s", id);
+	rf_fence_args_add(a, "volume=%u", number);
+	rf_fence_args_add(a, "node=%u", c->node);
 }

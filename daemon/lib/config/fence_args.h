@@ -14,15 +14,15 @@
 struct rf_fence_args {
 	char text[RF_FENCE_ARGS_MAX][RF_CONFIG_PATH_BYTES + 16];
 	char *argv[RF_FENCE_ARGS_MAX + 1]; /* NULL at the end */
-	unsigned n;
+	unsigned count;
 };
 
 /* One word. */
-void rf_fence_arg(struct rf_fence_args *a, const char *format, ...)
+void rf_fence_args_add(struct rf_fence_args *a, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /* The parameters of one of the fences of a volume, which has this number in its area. */
-void rf_fence_args_driver(struct rf_fence_args *a, const struct rf_config *c,
-			  const struct rf_config_volume *v, const struct rf_driver_facts *f,
-			  const struct rf_super *area, uint32_t number);
+void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c,
+			      const struct rf_config_volume *v, const struct rf_driver_facts *f,
+			      const struct rf_super *area, uint32_t number);
 
 #endif

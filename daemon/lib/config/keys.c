@@ -4,100 +4,128 @@
 
 #include "parse.h"
 
-const char *const rf_section_names[IN_COUNT] = {
-	[IN_CLUSTER] = "cluster", [IN_NETWORK] = "network",   [IN_AUTH] = "auth",
-	[IN_VOLUME] = "volume",   [IN_WATCHDOG] = "watchdog", [IN_HOOKS] = "hooks",
-	[IN_HEALTH] = "health",   [IN_LOG] = "log",           [IN_TIMING] = "timing",
-	[IN_RESTART] = "restart",
+const char *const rf_section_names[SECTION_COUNT] = {
+	[SECTION_CLUSTER] = "cluster",   [SECTION_NETWORK] = "network",
+	[SECTION_AUTH] = "auth",         [SECTION_VOLUME] = "volume",
+	[SECTION_WATCHDOG] = "watchdog", [SECTION_HOOKS] = "hooks",
+	[SECTION_HEALTH] = "health",     [SECTION_LOG] = "log",
+	[SECTION_TIMING] = "timing",     [SECTION_RESTART] = "restart",
 };
 
 /* ---- keys ---- */
 
-const char *const rf_watchdog_words[] = {"off", "automatic", "required", NULL};
-static const char *const no_yes_words[] = {"no", "yes", NULL};
-static const char *const reads_words[] = {"pass", "refuse", NULL};
-static const char *const refuse_words[] = {"offline", "conflict", NULL};
-static const char *const flight_words[] = {"wait", "warn", "refuse", NULL};
-static const char *const crash_words[] = {"auto", "yes", "no", NULL};
-static const char *const module_words[] = {"auto", "ringfence", "flakey", NULL};
-static const char *const level_words[] = {"error", "warning", "info", "debug", NULL};
-const char *const rf_quorum_words[] = {"majority", "survivors", NULL};
+const char *const rf_watchdog_mode_names[] = {"off", "automatic", "required", NULL};
+static const char *const no_yes_choices[] = {"no", "yes", NULL};
+static const char *const gate_reads_choices[] = {"pass", "refuse", NULL};
+static const char *const gate_refuse_choices[] = {"offline", "conflict", NULL};
+static const char *const gate_flight_choices[] = {"wait", "warn", "refuse", NULL};
+static const char *const after_crash_choices[] = {"auto", "yes", "no", NULL};
+static const char *const gate_module_choices[] = {"auto", "ringfence", "flakey", NULL};
+static const char *const log_level_choices[] = {"error", "warning", "info", "debug", NULL};
+const char *const rf_quorum_mode_names[] = {"majority", "survivors", NULL};
 
-#define AT(field) offsetof(struct rf_config, field), sizeof(((struct rf_config *)0)->field)
-#define VAT(field) \
+#define CONFIG_FIELD(field) \
+	offsetof(struct rf_config, field), sizeof(((struct rf_config *)0)->field)
+#define VOLUME_FIELD(field) \
 	offsetof(struct rf_config_volume, field), sizeof(((struct rf_config_volume *)0)->field)
-#define FACT(which) (which), 0
+#define DISK_PARAM(which) (which), 0
 #define HOUR_MS 3600000u
 
-const struct key rf_parse_keys[] = {
-	{IN_CLUSTER, "name", NAME, AT(cluster), 0, 0, NULL, NULL},
-	{IN_CLUSTER, "node-id", NUMBER, AT(node), 1, RF_NODES_MAX, NULL, NULL},
-	{IN_CLUSTER, "nodes", FACT_NUMBER, FACT(RF_FACT_NODES), 1, RF_NODES_MAX, NULL, NULL},
-	{IN_CLUSTER, "quorum", FACT_WORD, FACT(RF_FACT_QUORUM), 0, 0, NULL, rf_quorum_words},
-	{IN_NETWORK, "multicast", LIST, 0, 0, 0, 0, rf_value_group, NULL},
-	{IN_NETWORK, "interface", LIST, 0, 0, 0, 0, rf_value_interface, NULL},
-	{IN_NETWORK, "peers", LIST, 0, 0, 0, 0, rf_value_peer, NULL},
-	{IN_NETWORK, "port", NUMBER, AT(net.port), 1, 65535, NULL, NULL},
-	{IN_NETWORK, "ttl", NUMBER, AT(net.ttl), 0, 255, NULL, NULL},
-	{IN_AUTH, "key-file", PATH, AT(key_file), 0, 0, NULL, NULL},
-	{IN_VOLUME, "device", LIST, 0, 0, 0, 0, rf_value_device, NULL},
-	{IN_VOLUME, "area", LIST, 0, 0, 0, 0, rf_value_area, NULL},
-	{IN_VOLUME, "gate", NAME, VAT(gate), 0, 0, NULL, NULL},
-	{IN_VOLUME, "group", NAME, VAT(group), 0, 0, NULL, NULL},
-	{IN_VOLUME, "priority", NUMBER, VAT(priority), 0, 65535, NULL, NULL},
-	{IN_VOLUME, "fence", TEXT, VAT(fence), 0, 0, NULL, NULL},
-	{IN_VOLUME, "nbd-uri", SETTING, 0, 0, 0, 0, NULL, NULL},
-	{IN_VOLUME, "gate-reads", SETTING, 0, 0, 0, 0, NULL, reads_words},
-	{IN_VOLUME, "gate-refuse-as", SETTING, 0, 0, 0, 0, NULL, refuse_words},
-	{IN_VOLUME, "gate-flight", SETTING, 0, 0, 0, 0, NULL, flight_words},
-	{IN_VOLUME, "gate-module", SETTING, 0, 0, 0, 0, NULL, module_words},
-	{IN_WATCHDOG, "mode", WORD8, AT(watchdog), 0, 0, NULL, rf_watchdog_words},
-	{IN_WATCHDOG, "device", PATH, AT(watchdog_device), 0, 0, NULL, NULL},
-	{IN_HOOKS, "dir", PATH, AT(hooks.dir), 0, 0, NULL, NULL},
-	{IN_HOOKS, "user", NAME, AT(hooks.user), 0, 0, NULL, NULL},
-	{IN_HOOKS, "timeout", DURATION, AT(hooks.timeout_ms), 10, HOUR_MS, NULL, NULL},
-	{IN_HOOKS, "kill-after", DURATION, AT(hooks.kill_ms), 10, HOUR_MS, NULL, NULL},
-	{IN_HOOKS, "pre-campaign", WORD8, AT(hooks.ask), 0, 0, NULL, no_yes_words},
-	{IN_HEALTH, "command", TEXT, AT(hooks.health_command), 0, 0, NULL, NULL},
-	{IN_HEALTH, "interval", DURATION, AT(hooks.health_interval_ms), 100, HOUR_MS, NULL,
+const struct config_key rf_parse_keys[] = {
+	{SECTION_CLUSTER, "name", TYPE_NAME, CONFIG_FIELD(cluster), 0, 0, NULL, NULL},
+	{SECTION_CLUSTER, "node-id", TYPE_NUMBER, CONFIG_FIELD(node), 1, RF_NODES_MAX, NULL,
 	 NULL},
-	{IN_HEALTH, "timeout", DURATION, AT(hooks.health_timeout_ms), 10, HOUR_MS, NULL, NULL},
-	{IN_HEALTH, "leader-command", TEXT, AT(hooks.leader_command), 0, 0, NULL, NULL},
-	{IN_HEALTH, "failures", NUMBER, AT(hooks.health_failures), 0, RF_HEALTH_FAILURES_MAX,
+	{SECTION_CLUSTER, "nodes", TYPE_DISK_NUMBER, DISK_PARAM(RF_DISK_PARAM_NODES), 1,
+	 RF_NODES_MAX, NULL, NULL},
+	{SECTION_CLUSTER, "quorum", TYPE_DISK_CHOICE, DISK_PARAM(RF_DISK_PARAM_QUORUM), 0, 0,
+	 NULL, rf_quorum_mode_names},
+	{SECTION_NETWORK, "multicast", TYPE_LIST, 0, 0, 0, 0, rf_value_add_group, NULL},
+	{SECTION_NETWORK, "interface", TYPE_LIST, 0, 0, 0, 0, rf_value_add_interface, NULL},
+	{SECTION_NETWORK, "peers", TYPE_LIST, 0, 0, 0, 0, rf_value_add_peer, NULL},
+	{SECTION_NETWORK, "port", TYPE_NUMBER, CONFIG_FIELD(net.port), 1, 65535, NULL, NULL},
+	{SECTION_NETWORK, "ttl", TYPE_NUMBER, CONFIG_FIELD(net.ttl), 0, 255, NULL, NULL},
+	{SECTION_AUTH, "key-file", TYPE_PATH, CONFIG_FIELD(key_file), 0, 0, NULL, NULL},
+	{SECTION_VOLUME, "device", TYPE_LIST, 0, 0, 0, 0, rf_value_add_device, NULL},
+	{SECTION_VOLUME, "area", TYPE_LIST, 0, 0, 0, 0, rf_value_add_area_disk, NULL},
+	{SECTION_VOLUME, "gate", TYPE_NAME, VOLUME_FIELD(gate), 0, 0, NULL, NULL},
+	{SECTION_VOLUME, "group", TYPE_NAME, VOLUME_FIELD(group), 0, 0, NULL, NULL},
+	{SECTION_VOLUME, "priority", TYPE_NUMBER, VOLUME_FIELD(priority), 0, 65535, NULL, NULL},
+	{SECTION_VOLUME, "fence", TYPE_TEXT, VOLUME_FIELD(fence), 0, 0, NULL, NULL},
+	{SECTION_VOLUME, "nbd-uri", TYPE_FENCE_SETTING, 0, 0, 0, 0, NULL, NULL},
+	{SECTION_VOLUME, "gate-reads", TYPE_FENCE_SETTING, 0, 0, 0, 0, NULL,
+	 gate_reads_choices},
+	{SECTION_VOLUME, "gate-refuse-as", TYPE_FENCE_SETTING, 0, 0, 0, 0, NULL,
+	 gate_refuse_choices},
+	{SECTION_VOLUME, "gate-flight", TYPE_FENCE_SETTING, 0, 0, 0, 0, NULL,
+	 gate_flight_choices},
+	{SECTION_VOLUME, "gate-module", TYPE_FENCE_SETTING, 0, 0, 0, 0, NULL,
+	 gate_module_choices},
+	{SECTION_WATCHDOG, "mode", TYPE_CHOICE, CONFIG_FIELD(watchdog), 0, 0, NULL,
+	 rf_watchdog_mode_names},
+	{SECTION_WATCHDOG, "device", TYPE_PATH, CONFIG_FIELD(watchdog_device), 0, 0, NULL,
+	 NULL},
+	{SECTION_HOOKS, "dir", TYPE_PATH, CONFIG_FIELD(hooks.dir), 0, 0, NULL, NULL},
+	{SECTION_HOOKS, "user", TYPE_NAME, CONFIG_FIELD(hooks.user), 0, 0, NULL, NULL},
+	{SECTION_HOOKS, "timeout", TYPE_DURATION, CONFIG_FIELD(hooks.timeout_ms), 10, HOUR_MS,
 	 NULL, NULL},
-	{IN_HEALTH, "window", DURATION, AT(hooks.health_window_ms), 100,
+	{SECTION_HOOKS, "kill-after", TYPE_DURATION, CONFIG_FIELD(hooks.kill_ms), 10, HOUR_MS,
+	 NULL, NULL},
+	{SECTION_HOOKS, "pre-campaign", TYPE_CHOICE, CONFIG_FIELD(hooks.pre_campaign), 0, 0,
+	 NULL, no_yes_choices},
+	{SECTION_HEALTH, "command", TYPE_TEXT, CONFIG_FIELD(hooks.health_command), 0, 0, NULL,
+	 NULL},
+	{SECTION_HEALTH, "interval", TYPE_DURATION, CONFIG_FIELD(hooks.health_interval_ms), 100,
+	 HOUR_MS, NULL, NULL},
+	{SECTION_HEALTH, "timeout", TYPE_DURATION, CONFIG_FIELD(hooks.health_timeout_ms), 10,
+	 HOUR_MS, NULL, NULL},
+	{SECTION_HEALTH, "leader-command", TYPE_TEXT, CONFIG_FIELD(hooks.leader_command), 0, 0,
+	 NULL, NULL},
+	{SECTION_HEALTH, "failures", TYPE_NUMBER, CONFIG_FIELD(hooks.health_failures), 0,
+	 RF_HEALTH_FAILURES_MAX, NULL, NULL},
+	{SECTION_HEALTH, "window", TYPE_DURATION, CONFIG_FIELD(hooks.health_window_ms), 100,
 	 2 * RF_HEALTH_FAILURES_MAX *HOUR_MS, NULL, NULL},
-	{IN_HEALTH, "start-period", DURATION, AT(hooks.health_start_ms), 100, 24 * HOUR_MS,
+	{SECTION_HEALTH, "start-period", TYPE_DURATION, CONFIG_FIELD(hooks.health_start_ms),
+	 100, 24 * HOUR_MS, NULL, NULL},
+	{SECTION_HEALTH, "handovers-per-hour", TYPE_NUMBER,
+	 CONFIG_FIELD(hooks.health_handovers), 1, RF_HEALTH_HANDOVERS_MAX, NULL, NULL},
+	{SECTION_RESTART, "within", TYPE_DURATION, CONFIG_FIELD(restart.within_ms), 0, HOUR_MS,
 	 NULL, NULL},
-	{IN_HEALTH, "handovers-per-hour", NUMBER, AT(hooks.health_handovers), 1,
-	 RF_HEALTH_HANDOVERS_MAX, NULL, NULL},
-	{IN_RESTART, "within", DURATION, AT(restart.within_ms), 0, HOUR_MS, NULL, NULL},
-	{IN_RESTART, "after-crash", WORD8, AT(restart.after_crash), 0, 0, NULL, crash_words},
-	{IN_RESTART, "crash-window", DURATION, AT(restart.crash_window_ms), 0, HOUR_MS, NULL,
+	{SECTION_RESTART, "after-crash", TYPE_CHOICE, CONFIG_FIELD(restart.after_crash), 0, 0,
+	 NULL, after_crash_choices},
+	{SECTION_RESTART, "crash-window", TYPE_DURATION, CONFIG_FIELD(restart.crash_window_ms),
+	 0, HOUR_MS, NULL, NULL},
+	{SECTION_LOG, "level", TYPE_CHOICE, CONFIG_FIELD(log_level), 0, 0, NULL,
+	 log_level_choices},
+	{SECTION_LOG, "file", TYPE_PATH, CONFIG_FIELD(log_file), 0, 0, NULL, NULL},
+	{SECTION_TIMING, "heartbeat", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_HEARTBEAT), 1,
+	 HOUR_MS, NULL, NULL},
+	{SECTION_TIMING, "suspect", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_SUSPECT), 1, HOUR_MS,
+	 NULL, NULL},
+	{SECTION_TIMING, "lease", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_LEASE), 1, HOUR_MS,
+	 NULL, NULL},
+	{SECTION_TIMING, "grace", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_GRACE), 1, HOUR_MS,
+	 NULL, NULL},
+	{SECTION_TIMING, "hold", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_HOLD), 1, HOUR_MS, NULL,
 	 NULL},
-	{IN_LOG, "level", WORD8, AT(log_level), 0, 0, NULL, level_words},
-	{IN_LOG, "file", PATH, AT(log_file), 0, 0, NULL, NULL},
-	{IN_TIMING, "heartbeat", FACT_MS, FACT(RF_FACT_HEARTBEAT), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "suspect", FACT_MS, FACT(RF_FACT_SUSPECT), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "lease", FACT_MS, FACT(RF_FACT_LEASE), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "grace", FACT_MS, FACT(RF_FACT_GRACE), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "hold", FACT_MS, FACT(RF_FACT_HOLD), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "isolation", FACT_MS, FACT(RF_FACT_ISOLATION), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "slot-timeout", FACT_MS, FACT(RF_FACT_SLOT_TIMEOUT), 1, HOUR_MS, NULL,
-	 NULL},
-	{IN_TIMING, "in-flight", FACT_MS, FACT(RF_FACT_INFLIGHT), 1, HOUR_MS, NULL, NULL},
-	{IN_TIMING, "drift-ppm", FACT_NUMBER, FACT(RF_FACT_EPSILON), 0, 1000000, NULL, NULL},
+	{SECTION_TIMING, "isolation", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_ISOLATION), 1,
+	 HOUR_MS, NULL, NULL},
+	{SECTION_TIMING, "slot-timeout", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_SLOT_TIMEOUT),
+	 1, HOUR_MS, NULL, NULL},
+	{SECTION_TIMING, "in-flight", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_INFLIGHT), 1,
+	 HOUR_MS, NULL, NULL},
+	{SECTION_TIMING, "drift-ppm", TYPE_DISK_NUMBER, DISK_PARAM(RF_DISK_PARAM_EPSILON), 0,
+	 1000000, NULL, NULL},
 };
 const size_t rf_parse_keys_count = sizeof(rf_parse_keys) / sizeof(*rf_parse_keys);
 
-struct rf_config_where *rf_parse_given(struct parse *p, const struct rf_config_volume *v,
-				       size_t i)
+struct rf_config_location *rf_parse_key_location(struct config_parser *p,
+						 const struct rf_config_volume *v, size_t i)
 {
 	size_t first = 0;
 
-	if (rf_parse_keys[i].section != IN_VOLUME)
-		return &p->given[i];
-	while (rf_parse_keys[first].section != IN_VOLUME)
+	if (rf_parse_keys[i].section != SECTION_VOLUME)
+		return &p->key_location[i];
+	while (rf_parse_keys[first].section != SECTION_VOLUME)
 		first++;
-	return &p->volume_given[v - p->c->volume][i - first];
+	return &p->volume_key_location[v - p->config->volume][i - first];
 }

@@ -8,11 +8,11 @@
 #include "parse.h"
 
 /* inih cuts at a ; behind a blank, within quotes, too: there it is this for a while. */
-#define HIDDEN '\x01'
+#define ESCAPED_SEMICOLON '\x01'
 
 static const struct {
-	const char *typed, *means;
-} other[] = {
+	const char *utf8, *ascii;
+} unicode_replacements[] = {
 	{"\xc2\xa0", " "},      /* no-break space */
 	{"\xe2\x80\xaf", " "},  /* narrow no-break space */
 	{"\xef\xbb\xbf", ""},   /* byte order mark */
@@ -21,7 +21,7 @@ static const struct {
 	{"\xe2\x80\x98", "'"},  {"\xe2\x80\x99", "'"},
 };
 
-const char *rf_typed_refuse(const char *text, size_t len)
+const char *rf_normalize_check_encoding(const char *text, size_t len)
 {
 	if (len >= 2 && (!memcmp(text, "\xff\xfe", 2) || !memcmp(text, "\xfe\xff", 2)))
 		return "this is UTF-16: save it as UTF-8";
@@ -30,22 +30,23 @@ const char *rf_typed_refuse(const char *text, size_t len)
 	return NULL;
 }
 
-static void plain(char *line)
+static void replace_unicode(char *line)
 {
 	char *begin = line, *to = line;
 
 	while (*line) {
-		size_t i = 0, n = sizeof(other) / sizeof(*other);
+		size_t i = 0, n = sizeof(unicode_replacements) / sizeof(*unicode_replacements);
 
-		while (i < n && strncmp(line, other[i].typed, strlen(other[i].typed)) != 0)
+		while (i < n && strncmp(line, unicode_replacements[i].utf8,
+					strlen(unicode_replacements[i].utf8)) != 0)
 			i++;
 		if (i == n) {
 			*to++ = *line++;
 			continue;
 		}
-		line += strlen(other[i].typed);
-		if (*other[i].means)
-			*to++ = *other[i].means;
+		line += strlen(unicode_replacements[i].utf8);
+		if (*unicode_replacements[i].ascii)
+			*to++ = *unicode_replacements[i].ascii;
 	}
 	while (to > begin && to[-1] == '\r')
 		to--;
@@ -53,7 +54,7 @@ static void plain(char *line)
 }
 
 /* Where a comment begins, or NULL. A quote that is never closed is an apostrophe. */
-static char *comment(char *line)
+static char *find_comment(char *line)
 {
 	char quote = 0;
 
@@ -69,30 +70,30 @@ static char *comment(char *line)
 	return NULL;
 }
 
-bool rf_typed_clean(char *line)
+bool rf_normalize_line(char *line)
 {
 	char *cut;
 	bool semicolon;
 
-	plain(line);
-	cut = comment(line);
+	replace_unicode(line);
+	cut = find_comment(line);
 	semicolon = cut && *cut == ';' && cut[strspn(cut, "; \t")];
 	if (cut)
 		*cut = 0;
 	for (char *c = line + (*line != 0); *c; c++) /* a first ; makes the line a comment */
 		if (*c == ';')
-			*c = HIDDEN;
+			*c = ESCAPED_SEMICOLON;
 	return semicolon;
 }
 
-void rf_typed_show(char *value)
+void rf_normalize_unescape(char *value)
 {
 	for (char *c = value; *c; c++)
-		if (*c == HIDDEN)
+		if (*c == ESCAPED_SEMICOLON)
 			*c = ';';
 }
 
-void rf_typed_unquote(char *value)
+void rf_normalize_unquote(char *value)
 {
 	size_t n = strlen(value);
 

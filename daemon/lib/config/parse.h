@@ -5,117 +5,118 @@
 
 #include "config.h"
 
-enum section {
-	IN_NONE,
-	IN_CLUSTER,
-	IN_NETWORK,
-	IN_AUTH,
-	IN_VOLUME,
-	IN_WATCHDOG,
-	IN_HOOKS,
-	IN_HEALTH,
-	IN_LOG,
-	IN_TIMING,
-	IN_RESTART,
-	IN_COUNT
+enum config_section {
+	SECTION_NONE,
+	SECTION_CLUSTER,
+	SECTION_NETWORK,
+	SECTION_AUTH,
+	SECTION_VOLUME,
+	SECTION_WATCHDOG,
+	SECTION_HOOKS,
+	SECTION_HEALTH,
+	SECTION_LOG,
+	SECTION_TIMING,
+	SECTION_RESTART,
+	SECTION_COUNT
 };
 
-struct parse {
-	struct rf_config *c;
-	rf_config_warn warn;
+struct config_parser {
+	struct rf_config *config;
+	rf_config_warn_fn warn;
 	void *warn_arg;
 	char *err;
 	size_t err_bytes;
 	bool failed;
 
 	/* where we are */
-	struct rf_config_where at;
-	enum section section;
+	struct rf_config_location location;
+	enum config_section section;
 	struct rf_config_volume *volume;
 	const char *text; /* what is not read yet */
 	size_t text_left;
-	bool cut; /* a comment behind a ; off this line */
+	bool has_semicolon_comment; /* a comment behind a ; off this line */
 
 	/* where each key was given, for duplicates; volumes by their own */
-	struct rf_config_where given[64];
-	struct rf_config_where volume_given[RF_CONFIG_VOLUMES_MAX][16];
+	struct rf_config_location key_location[64];
+	struct rf_config_location volume_key_location[RF_CONFIG_VOLUMES_MAX][16];
 	/* before the drivers are known, `area` of a volume is text */
-	char volume_area[RF_CONFIG_VOLUMES_MAX][RF_DISKS_MAX][RF_CONFIG_PATH_BYTES];
-	uint8_t volume_areas[RF_CONFIG_VOLUMES_MAX];
+	char area_disk[RF_CONFIG_VOLUMES_MAX][RF_DISKS_MAX][RF_CONFIG_PATH_BYTES];
+	uint8_t area_disk_count[RF_CONFIG_VOLUMES_MAX];
 };
 
 /* One error line with file:line; always -EINVAL. The first one is kept. */
-int rf_parse_bad(struct parse *p, struct rf_config_where at, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-void rf_parse_warn(struct parse *p, struct rf_config_where at, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-#define bad_at(p, ...) rf_parse_bad(p, __VA_ARGS__)
-#define bad(p, ...) rf_parse_bad(p, (p)->at, __VA_ARGS__)
+int rf_parse_error(struct config_parser *p, struct rf_config_location at, const char *format,
+		   ...) __attribute__((format(printf, 3, 4)));
+void rf_parse_warn(struct config_parser *p, struct rf_config_location at, const char *format,
+		   ...) __attribute__((format(printf, 3, 4)));
+#define parse_error_at(p, ...) rf_parse_error(p, __VA_ARGS__)
+#define parse_error(p, ...) rf_parse_error(p, (p)->location, __VA_ARGS__)
 
 /* ---- normalize.c: input from other editors and systems ---- */
 
 /* Returns the reason why the text cannot be read line by line, or NULL if it can. */
-const char *rf_typed_refuse(const char *text, size_t len);
+const char *rf_normalize_check_encoding(const char *text, size_t len);
 /*
  * Normalizes a line in place. Replaces Unicode spaces and typographic quotes, and removes a
  * trailing carriage return and a trailing comment. Escapes semicolons, at which inih would cut
  * the line. Returns true if the removed comment began with a semicolon and was not empty.
  */
-bool rf_typed_clean(char *line);
+bool rf_normalize_line(char *line);
 /* Restores the escaped semicolons in a value that inih has returned. */
-void rf_typed_show(char *value);
+void rf_normalize_unescape(char *value);
 /* Removes a pair of quotes that encloses the whole value. */
-void rf_typed_unquote(char *value);
+void rf_normalize_unquote(char *value);
 
 /* ---- keys ---- */
 
-typedef int (*each_word)(struct parse *p, const char *key, const char *word);
+typedef int (*list_item_parser)(struct config_parser *p, const char *key, const char *item);
 
-enum kind {
-	TEXT,
-	NAME,
-	PATH,
-	NUMBER,
-	DURATION,
-	LIST,
-	WORD8, /* index into words, stored in one byte */
-	FACT_MS,
-	FACT_NUMBER,
-	FACT_WORD, /* index into words + 1 */
-	SETTING,   /* of a fence driver */
+enum config_key_type {
+	TYPE_TEXT,
+	TYPE_NAME,
+	TYPE_PATH,
+	TYPE_NUMBER,
+	TYPE_DURATION,
+	TYPE_LIST,
+	TYPE_CHOICE, /* index into words, stored in one byte */
+	TYPE_DISK_MS,
+	TYPE_DISK_NUMBER,
+	TYPE_DISK_CHOICE,   /* index into words + 1 */
+	TYPE_FENCE_SETTING, /* of a fence driver */
 };
 
-struct key {
-	enum section section;
+struct config_key {
+	enum config_section section;
 	const char *name;
-	enum kind kind;
+	enum config_key_type type;
 	size_t offset, bytes; /* in rf_config or rf_config_volume */
-	uint32_t least, most;
-	each_word take;
-	const char *const *words;
+	uint32_t min, max;
+	list_item_parser parse_item;
+	const char *const *choices;
 };
 
-extern const char *const rf_section_names[IN_COUNT];
-extern const struct key rf_parse_keys[];
+extern const char *const rf_section_names[SECTION_COUNT];
+extern const struct config_key rf_parse_keys[];
 extern const size_t rf_parse_keys_count;
-extern const char *const rf_watchdog_words[];
-extern const char *const rf_quorum_words[];
+extern const char *const rf_watchdog_mode_names[];
+extern const char *const rf_quorum_mode_names[];
 
 /* ---- values: 0, or -EINVAL and the error is said ---- */
 
-int rf_value_set(struct parse *p, const struct key *k, const char *value);
-int rf_value_group(struct parse *p, const char *key, const char *word);
-int rf_value_peer(struct parse *p, const char *key, const char *word);
-int rf_value_interface(struct parse *p, const char *key, const char *word);
-int rf_value_area(struct parse *p, const char *key, const char *word);
-int rf_value_device(struct parse *p, const char *key, const char *word);
-int rf_value_name(struct parse *p, const char *key, const char *value, char *to, size_t bytes);
+int rf_value_set(struct config_parser *p, const struct config_key *k, const char *value);
+int rf_value_add_group(struct config_parser *p, const char *key, const char *item);
+int rf_value_add_peer(struct config_parser *p, const char *key, const char *item);
+int rf_value_add_interface(struct config_parser *p, const char *key, const char *item);
+int rf_value_add_area_disk(struct config_parser *p, const char *key, const char *item);
+int rf_value_add_device(struct config_parser *p, const char *key, const char *item);
+int rf_value_set_name(struct config_parser *p, const char *key, const char *value, char *to,
+		      size_t bytes);
 
 /* Where key i of rf_parse_keys was given, of a volume that of v; line 0: it was not. */
-struct rf_config_where *rf_parse_given(struct parse *p, const struct rf_config_volume *v,
-				       size_t i);
+struct rf_config_location *rf_parse_key_location(struct config_parser *p,
+						 const struct rf_config_volume *v, size_t i);
 
 /* What must hold of the whole; fills in defaults that depend on others. */
-int rf_parse_finish(struct parse *p);
+int rf_parse_finish(struct config_parser *p);
 
 #endif

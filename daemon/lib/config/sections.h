@@ -28,7 +28,7 @@ struct rf_net_config {
 	union rf_net_addr group[RF_NET_GROUPS_MAX];
 	char interface[RF_NET_INTERFACES_MAX][16]; /* none: what the kernel routes to */
 	union rf_net_addr peer[RF_NET_PEERS_MAX];
-	uint32_t peers_max; /* rf_net_peers() may give so many; not of the file */
+	uint32_t peers_max; /* rf_net_set_peers() may give so many; not of the file */
 	uint16_t port;      /* host byte order */
 	uint8_t ttl;
 };
@@ -41,7 +41,7 @@ struct rf_hooks_config {
 	char dir[RF_HOOKS_PATH_BYTES]; /* DIR/NAME, then DIR/VOLUME/NAME, sorted */
 	char user[32];                 /* "" = as the daemon */
 	uint32_t timeout_ms, kill_ms;
-	uint8_t ask;              /* pre-campaign: 1 = no campaign without its consent */
+	uint8_t pre_campaign;     /* pre-campaign: 1 = no campaign without its consent */
 	char health_command[200]; /* "" = none; for /bin/sh -c */
 	uint32_t health_interval_ms, health_timeout_ms;
 	char leader_command[200]; /* the same, for each volume that is led */

@@ -16,27 +16,29 @@
 
 /* ---- what must hold of the whole ---- */
 
-static const struct rf_config_where nowhere;
+static const struct rf_config_location no_location;
 
-static struct rf_config_where where_of(struct parse *p, const struct rf_config_volume *v,
-				       enum section s, const char *name)
+static struct rf_config_location key_location(struct config_parser *p,
+					      const struct rf_config_volume *v,
+					      enum config_section s, const char *name)
 {
 	for (size_t i = 0; i < rf_parse_keys_count; i++)
 		if (rf_parse_keys[i].section == s && !strcmp(rf_parse_keys[i].name, name))
-			return *rf_parse_given(p, v, i);
-	return nowhere;
+			return *rf_parse_key_location(p, v, i);
+	return no_location;
 }
 
 /* The line of a volume's key, perhaps in another file than its section began in. */
-static struct rf_config_where at_key(struct parse *p, const struct rf_config_volume *v,
-				     const char *name)
+static struct rf_config_location volume_key_location(struct config_parser *p,
+						     const struct rf_config_volume *v,
+						     const char *name)
 {
-	struct rf_config_where at = where_of(p, v, IN_VOLUME, name);
+	struct rf_config_location at = key_location(p, v, SECTION_VOLUME, name);
 
-	return at.line ? at : v->where;
+	return at.line ? at : v->location;
 }
 
-static void set_port(union rf_net_addr *a, uint16_t port)
+static void set_default_port(union rf_net_addr *a, uint16_t port)
 {
 	if (a->sa.sa_family == AF_INET && !a->in.sin_port)
 		a->in.sin_port = htons(port);
@@ -52,13 +54,13 @@ static void finish_network(struct rf_config *c)
 		c->net.groups = 1;
 	}
 	for (uint32_t i = 0; i < c->net.groups; i++)
-		set_port(&c->net.group[i], c->net.port);
+		set_default_port(&c->net.group[i], c->net.port);
 	for (uint32_t i = 0; i < c->net.peers; i++)
-		set_port(&c->net.peer[i], c->net.port);
+		set_default_port(&c->net.peer[i], c->net.port);
 }
 
-static bool same_disks(const struct rf_config_area *a, char (*disk)[RF_CONFIG_PATH_BYTES],
-		       uint32_t disks)
+static bool has_same_disks(const struct rf_config_area *a, char (*disk)[RF_CONFIG_PATH_BYTES],
+			   uint32_t disks)
 {
 	if (a->disks != disks)
 		return false;
@@ -68,62 +70,65 @@ static bool same_disks(const struct rf_config_area *a, char (*disk)[RF_CONFIG_PA
 	return true;
 }
 
-static int add_area(struct parse *p, struct rf_config_volume *v,
+static int add_area(struct config_parser *p, struct rf_config_volume *v,
 		    char (*disk)[RF_CONFIG_PATH_BYTES], uint32_t disks)
 {
-	struct rf_config *c = p->c;
+	struct rf_config *c = p->config;
 
 	for (uint32_t a = 0; a < c->areas; a++) {
-		if (same_disks(&c->area[a], disk, disks)) {
+		if (has_same_disks(&c->area[a], disk, disks)) {
 			v->area = a;
 			return 0;
 		}
 		for (uint32_t i = 0; i < c->area[a].disks; i++)
 			for (uint32_t j = 0; j < disks; j++)
 				if (!strcmp(c->area[a].disk[i], disk[j]))
-					return bad_at(p, at_key(p, v, "area"),
-						      "volume %s: %s is in another area too: "
-						      "volumes of one area name the same "
-						      "disks in the same order",
-						      v->name, disk[j]);
+					return parse_error_at(
+						p, volume_key_location(p, v, "area"),
+						"volume %s: %s is in another area too: "
+						"volumes of one area name the same "
+						"disks in the same order",
+						v->name, disk[j]);
 	}
 	if (c->areas == RF_AREAS_MAX)
-		return bad_at(p, v->where, "volume %s: more than %u areas", v->name,
-			      RF_AREAS_MAX);
+		return parse_error_at(p, v->location, "volume %s: more than %u areas", v->name,
+				      RF_AREAS_MAX);
 	v->area = c->areas;
 	c->area[c->areas].disks = disks;
 	memcpy(c->area[c->areas++].disk, disk, disks * RF_CONFIG_PATH_BYTES);
 	return 0;
 }
 
-static int finish_area(struct parse *p, struct rf_config_volume *v)
+static int finish_area(struct config_parser *p, struct rf_config_volume *v)
 {
-	size_t i = (size_t)(v - p->c->volume);
+	size_t i = (size_t)(v - p->config->volume);
 
-	if (!p->volume_areas[i] && !*v->device)
-		return bad_at(p, v->where,
-			      "volume %s: needs device (with the area in it) or area", v->name);
-	if (!p->volume_areas[i]) {
-		snprintf(p->volume_area[i][0], RF_CONFIG_PATH_BYTES, "%s", v->device);
-		p->volume_areas[i] = 1;
+	if (!p->area_disk_count[i] && !*v->device)
+		return parse_error_at(p, v->location,
+				      "volume %s: needs device (with the area in it) or area",
+				      v->name);
+	if (!p->area_disk_count[i]) {
+		snprintf(p->area_disk[i][0], RF_CONFIG_PATH_BYTES, "%s", v->device);
+		p->area_disk_count[i] = 1;
 	}
-	if (p->volume_areas[i] % 2 == 0)
-		return bad_at(p, at_key(p, v, "area"),
-			      "volume %s: %u quorum disks: must be 1, 3 or 5 (of an even "
-			      "number half is no majority)",
-			      v->name, p->volume_areas[i]);
-	return add_area(p, v, p->volume_area[i], p->volume_areas[i]);
+	if (p->area_disk_count[i] % 2 == 0)
+		return parse_error_at(
+			p, volume_key_location(p, v, "area"),
+			"volume %s: %u quorum disks: must be 1, 3 or 5 (of an even "
+			"number half is no majority)",
+			v->name, p->area_disk_count[i]);
+	return add_area(p, v, p->area_disk[i], p->area_disk_count[i]);
 }
 
 /* Of what stands in `fence =`. */
-static const struct rf_driver_facts *fence_of(const char *word)
+static const struct rf_driver_facts *find_fence_driver(const char *fence_name)
 {
-	const struct rf_driver_facts *f = rf_driver_facts(word);
+	const struct rf_driver_facts *f = rf_driver_facts(fence_name);
 
-	return f && !strcmp(f->word, word) ? f : NULL;
+	return f && !strcmp(f->word, fence_name) ? f : NULL;
 }
 
-static bool knows(const struct rf_driver_facts *f, const char *setting)
+static bool driver_has_setting(const struct rf_driver_facts *f, const char *setting)
 {
 	for (size_t i = 0; f->settings[i]; i++)
 		if (!strcmp(f->settings[i], setting))
@@ -135,21 +140,21 @@ const struct rf_driver_facts *rf_config_find_fence(const struct rf_config_volume
 						   uint32_t caps)
 {
 	for (uint32_t i = 0; i < v->fences; i++)
-		if (rf_fencer_has(fence_of(v->way[i])->can, caps))
-			return fence_of(v->way[i]);
+		if (rf_fencer_has(find_fence_driver(v->fence_name[i])->can, caps))
+			return find_fence_driver(v->fence_name[i]);
 	return NULL;
 }
 
-bool rf_config_uses(const struct rf_config_volume *v, const char *setting)
+bool rf_config_has_fence_setting(const struct rf_config_volume *v, const char *setting)
 {
 	for (uint32_t i = 0; i < v->fences; i++)
-		if (knows(fence_of(v->way[i]), setting))
+		if (driver_has_setting(find_fence_driver(v->fence_name[i]), setting))
 			return true;
 	return false;
 }
 
 /* "reservation, target, gate or expiry" */
-static void all_fences(char *text, size_t bytes)
+static void format_fence_names(char *text, size_t bytes)
 {
 	size_t count = 0, used = 0;
 
@@ -164,30 +169,33 @@ static void all_fences(char *text, size_t bytes)
 }
 
 /* One word of the list. */
-static int add_fence(struct parse *p, struct rf_config_volume *v, const char *word)
+static int add_fence(struct config_parser *p, struct rf_config_volume *v,
+		     const char *fence_name)
 {
 	char all[200];
 
-	if (!fence_of(word)) {
-		all_fences(all, sizeof(all));
-		return bad_at(p, at_key(p, v, "fence"),
-			      "volume %s: no fence \"%s\" in this build: use %s", v->name, word,
-			      all);
+	if (!find_fence_driver(fence_name)) {
+		format_fence_names(all, sizeof(all));
+		return parse_error_at(p, volume_key_location(p, v, "fence"),
+				      "volume %s: no fence \"%s\" in this build: use %s",
+				      v->name, fence_name, all);
 	}
 	for (uint32_t i = 0; i < v->fences; i++) {
-		if (!strcmp(v->way[i], word))
-			return bad_at(p, at_key(p, v, "fence"),
-				      "volume %s: fence names %s twice", v->name, word);
-		if (!fence_of(v->way[i])->can)
-			return bad_at(p, at_key(p, v, "fence"),
-				      "volume %s: fence: %s is the last resort and stands last",
-				      v->name, v->way[i]);
+		if (!strcmp(v->fence_name[i], fence_name))
+			return parse_error_at(p, volume_key_location(p, v, "fence"),
+					      "volume %s: fence names %s twice", v->name,
+					      fence_name);
+		if (!find_fence_driver(v->fence_name[i])->can)
+			return parse_error_at(
+				p, volume_key_location(p, v, "fence"),
+				"volume %s: fence: %s is the last resort and stands last",
+				v->name, v->fence_name[i]);
 	}
-	snprintf(v->way[v->fences++], sizeof(v->way[0]), "%s", word);
+	snprintf(v->fence_name[v->fences++], sizeof(v->fence_name[0]), "%s", fence_name);
 	return 0;
 }
 
-static int split_fence(struct parse *p, struct rf_config_volume *v)
+static int parse_fence_list(struct config_parser *p, struct rf_config_volume *v)
 {
 	char text[sizeof(v->fence)], *save = NULL;
 	int r = 0;
@@ -195,99 +203,104 @@ static int split_fence(struct parse *p, struct rf_config_volume *v)
 	for (char *c = v->fence; *c; c++)
 		*c = (char)tolower((unsigned char)*c);
 	memcpy(text, v->fence, sizeof(text));
-	for (char *word = strtok_r(text, ", \t", &save); word && !r;
-	     word = strtok_r(NULL, ", \t", &save))
-		r = add_fence(p, v, word);
+	for (char *fence_name = strtok_r(text, ", \t", &save); fence_name && !r;
+	     fence_name = strtok_r(NULL, ", \t", &save))
+		r = add_fence(p, v, fence_name);
 	if (!r && !v->fences)
-		r = bad_at(p, at_key(p, v, "fence"), "volume %s: fence is empty", v->name);
+		r = parse_error_at(p, volume_key_location(p, v, "fence"),
+				   "volume %s: fence is empty", v->name);
 	return r;
 }
 
 /* The key of a setting: nbd-uri for uri. */
-static const char *key_of(const char *setting)
+static const char *setting_key_name(const char *setting)
 {
 	for (size_t i = 0; i < rf_parse_keys_count; i++)
-		if (rf_parse_keys[i].kind == SETTING &&
+		if (rf_parse_keys[i].type == TYPE_FENCE_SETTING &&
 		    !strcmp(strchr(rf_parse_keys[i].name, '-') + 1, setting))
 			return rf_parse_keys[i].name;
 	return setting;
 }
 
-static int give_settings(struct parse *p, struct rf_config_volume *v)
+static int assign_fence_settings(struct config_parser *p, struct rf_config_volume *v)
 {
 	for (uint32_t k = 0; k < v->settings; k++) {
 		struct rf_config_setting *s = &v->setting[k];
 
 		*s->fence = 0;
 		for (uint32_t i = 0; i < v->fences; i++)
-			if (knows(fence_of(v->way[i]), s->key))
-				memcpy(s->fence, v->way[i], sizeof(s->fence));
+			if (driver_has_setting(find_fence_driver(v->fence_name[i]), s->key))
+				memcpy(s->fence, v->fence_name[i], sizeof(s->fence));
 		if (!*s->fence)
-			return bad_at(p, at_key(p, v, key_of(s->key)),
-				      "volume %s: %s is not used by fence = %s", v->name,
-				      key_of(s->key), v->fence);
+			return parse_error_at(
+				p, volume_key_location(p, v, setting_key_name(s->key)),
+				"volume %s: %s is not used by fence = %s", v->name,
+				setting_key_name(s->key), v->fence);
 	}
 	return 0;
 }
 
 /* Data passes the gate also where another fence counts: it must not stay shut there. */
-static int check_flight(struct parse *p, const struct rf_config_volume *v)
+static int check_gate_flight_setting(struct config_parser *p, const struct rf_config_volume *v)
 {
 	for (uint32_t k = 0; k < v->settings; k++)
 		if (v->fences > 1 && !strcmp(v->setting[k].key, "flight") &&
 		    !strcmp(v->setting[k].value, "refuse"))
-			return bad_at(
-				p, at_key(p, v, "gate-flight"),
+			return parse_error_at(
+				p, volume_key_location(p, v, "gate-flight"),
 				"volume %s: gate-flight = refuse is for fence = gate alone",
 				v->name);
 	return 0;
 }
 
-static int finish_gate(struct parse *p, struct rf_config_volume *v)
+static int finish_gate(struct config_parser *p, struct rf_config_volume *v)
 {
 	if (*v->gate && !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
-		return bad_at(p, at_key(p, v, "gate"),
-			      "volume %s: gate is not used by fence = %s", v->name, v->fence);
+		return parse_error_at(p, volume_key_location(p, v, "gate"),
+				      "volume %s: gate is not used by fence = %s", v->name,
+				      v->fence);
 	if (!*v->gate && rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 		memcpy(v->gate, v->name, sizeof(v->gate));
 	return 0;
 }
 
 /* Only the leader may write a reserved device: not the place for heartbeats of all. */
-static int check_reserved(struct parse *p, const struct rf_config_volume *v,
-			  const struct rf_driver_facts *f)
+static int check_reserved_device(struct config_parser *p, const struct rf_config_volume *v,
+				 const struct rf_driver_facts *f)
 {
-	const struct rf_config_area *a = &p->c->area[v->area];
+	const struct rf_config_area *a = &p->config->area[v->area];
 
 	for (uint32_t i = 0; i < a->disks; i++)
 		if (!strcmp(a->disk[i], v->device))
-			return bad_at(p, at_key(p, v, "device"),
-				      "volume %s: fence = %s: %s is the quorum disk too, which "
-				      "all nodes must write: give the area a device of its own",
-				      v->name, f->word, v->device);
+			return parse_error_at(
+				p, volume_key_location(p, v, "device"),
+				"volume %s: fence = %s: %s is the quorum disk too, which "
+				"all nodes must write: give the area a device of its own",
+				v->name, f->word, v->device);
 	return 0;
 }
 
-static int check_setting(struct parse *p, const struct rf_config_volume *v,
-			 const struct rf_driver_facts *f)
+static int check_required_setting(struct config_parser *p, const struct rf_config_volume *v,
+				  const struct rf_driver_facts *f)
 {
 	for (uint32_t k = 0; k < v->settings; k++)
 		if (!strcmp(v->setting[k].key, f->settings[0]))
 			return 0;
-	return bad_at(p, at_key(p, v, "fence"), "volume %s: fence = %s needs %s", v->name,
-		      f->word, key_of(f->settings[0]));
+	return parse_error_at(p, volume_key_location(p, v, "fence"),
+			      "volume %s: fence = %s needs %s", v->name, f->word,
+			      setting_key_name(f->settings[0]));
 }
 
 /* What one of its fences cannot do without. */
-static int check_needs(struct parse *p, const struct rf_config_volume *v,
-		       const struct rf_driver_facts *f)
+static int check_fence_requirements(struct config_parser *p, const struct rf_config_volume *v,
+				    const struct rf_driver_facts *f)
 {
 	if (f->takes & RF_TAKES_DEVICE && !*v->device)
-		return bad_at(p, at_key(p, v, "fence"), "volume %s: fence = %s needs device",
-			      v->name, f->word);
-	if (f->takes & RF_RESERVES_DEVICE && check_reserved(p, v, f) < 0)
+		return parse_error_at(p, volume_key_location(p, v, "fence"),
+				      "volume %s: fence = %s needs device", v->name, f->word);
+	if (f->takes & RF_RESERVES_DEVICE && check_reserved_device(p, v, f) < 0)
 		return -EINVAL;
-	return f->takes & RF_NEEDS_SETTING ? check_setting(p, v, f) : 0;
+	return f->takes & RF_NEEDS_SETTING ? check_required_setting(p, v, f) : 0;
 }
 
 const char *rf_config_unsafe_fence(const struct rf_config_volume *v)
@@ -299,26 +312,27 @@ const char *rf_config_unsafe_fence(const struct rf_config_volume *v)
 	       "pass the server. Set fence = target, or remove target from the list";
 }
 
-static int finish_fence(struct parse *p, struct rf_config_volume *v)
+static int finish_fence(struct config_parser *p, struct rf_config_volume *v)
 {
 	int r;
 
 	if (!*v->fence) {
 		snprintf(v->fence, sizeof(v->fence), "expiry");
-		rf_parse_warn(p, v->where,
+		rf_parse_warn(p, v->location,
 			      "volume %s: no fence is set: nothing refuses a stale write (say "
 			      "fence = expiry if that is meant)",
 			      v->name);
 	}
-	r = split_fence(p, v);
-	r = r ? r : give_settings(p, v);
+	r = parse_fence_list(p, v);
+	r = r ? r : assign_fence_settings(p, v);
 	r = r ? r : finish_gate(p, v);
-	r = r ? r : check_flight(p, v);
+	r = r ? r : check_gate_flight_setting(p, v);
 	for (uint32_t i = 0; i < v->fences && !r; i++)
-		r = check_needs(p, v, fence_of(v->way[i]));
+		r = check_fence_requirements(p, v, find_fence_driver(v->fence_name[i]));
 	if (!r && rf_config_unsafe_fence(v))
-		rf_parse_warn(p, at_key(p, v, "fence"), "volume %s: fence = %s is unsafe: %s",
-			      v->name, v->fence, rf_config_unsafe_fence(v));
+		rf_parse_warn(p, volume_key_location(p, v, "fence"),
+			      "volume %s: fence = %s is unsafe: %s", v->name, v->fence,
+			      rf_config_unsafe_fence(v));
 	return r;
 }
 
@@ -327,13 +341,13 @@ static int finish_fence(struct parse *p, struct rf_config_volume *v)
 const char *rf_config_device(const struct rf_config *c, const struct rf_config_volume *v,
 			     uint32_t i)
 {
-	return i ? c->further[v->further[i - 1]] : v->device;
+	return i ? c->extra_device[v->extra_device[i - 1]] : v->device;
 }
 
 const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *name,
 			   size_t bytes)
 {
-	return rf_name_of_device(name, bytes, v->gate, i + 1);
+	return rf_numbered_device_name(name, bytes, v->gate, i + 1);
 }
 
 const char *rf_config_setting(const struct rf_config_volume *v, const char *setting)
@@ -354,9 +368,10 @@ static bool is_quorum_disk(const struct rf_config *c, const char *path)
 }
 
 /* A device behind the first is written from its first byte to its last, by its volume alone. */
-static int check_further(struct parse *p, const struct rf_config_volume *v, uint32_t i)
+static int check_extra_device(struct config_parser *p, const struct rf_config_volume *v,
+			      uint32_t i)
 {
-	const struct rf_config *c = p->c;
+	const struct rf_config *c = p->config;
 	const char *path = rf_config_device(c, v, i);
 	char gate[RF_CONFIG_GATE_BYTES];
 
@@ -364,55 +379,59 @@ static int check_further(struct parse *p, const struct rf_config_volume *v, uint
 	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++) {
 		for (uint32_t k = 0; k < (w == v ? i : w->devices); k++)
 			if (!strcmp(rf_config_device(c, w, k), path))
-				return bad_at(p, v->where,
-					      "volume %s: %s is already device %u of volume %s",
-					      v->name, path, k + 1, w->name);
+				return parse_error_at(
+					p, v->location,
+					"volume %s: %s is already device %u of volume %s",
+					v->name, path, k + 1, w->name);
 		if (!strcmp(w->gate, gate))
-			return bad_at(p, v->where,
-				      "volume %s: the gate of %s and that of volume %s are "
-				      "both called %s: set gate = NAME for one of them",
-				      v->name, path, w->name, gate);
+			return parse_error_at(
+				p, v->location,
+				"volume %s: the gate of %s and that of volume %s are "
+				"both called %s: set gate = NAME for one of them",
+				v->name, path, w->name, gate);
 	}
 	if (is_quorum_disk(c, path))
-		return bad_at(p, v->where,
-			      "volume %s: %s is a quorum disk: only the first device of a "
-			      "volume may carry an area",
-			      v->name, path);
+		return parse_error_at(
+			p, v->location,
+			"volume %s: %s is a quorum disk: only the first device of a "
+			"volume may carry an area",
+			v->name, path);
 	return 0;
 }
 
 /* In one area all have the same voters and timings, and the same order on every host. */
-static int check_group(struct parse *p, const struct rf_config_volume *v)
+static int check_volume_group(struct config_parser *p, const struct rf_config_volume *v)
 {
-	const struct rf_config *c = p->c;
+	const struct rf_config *c = p->config;
 	bool alone = true;
 
 	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++) {
 		if (w == v || strcmp(w->group, v->group))
 			continue;
 		if (w->area != v->area)
-			return bad_at(p, w->where,
-				      "group %s: volumes %s and %s are in different areas: "
-				      "those of a group are formatted into one",
-				      v->group, v->name, w->name);
+			return parse_error_at(
+				p, w->location,
+				"group %s: volumes %s and %s are in different areas: "
+				"those of a group are formatted into one",
+				v->group, v->name, w->name);
 		alone = false;
 	}
 	if (alone)
-		rf_parse_warn(p, v->where, "volume %s: no other volume has group = %s", v->name,
-			      v->group);
+		rf_parse_warn(p, v->location, "volume %s: no other volume has group = %s",
+			      v->name, v->group);
 	return 0;
 }
 
-static int check_volumes(struct parse *p)
+static int check_volumes(struct config_parser *p)
 {
-	const struct rf_config *c = p->c;
+	const struct rf_config *c = p->config;
 	int r = 0;
 
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes && !r;
 	     v++) {
-		r = *v->group ? check_group(p, v) : 0;
+		r = *v->group ? check_volume_group(p, v) : 0;
 		for (uint32_t i = 1; i < v->devices && !r; i++)
-			r = check_further(p, v, i);
+			r = check_extra_device(p, v, i);
 	}
 	return r;
 }
@@ -422,48 +441,51 @@ static int check_volumes(struct parse *p)
 static const enum rf_log_level level_values[] = {RF_LOG_ERR, RF_LOG_WARNING, RF_LOG_INFO,
 						 RF_LOG_DEBUG};
 
-static int finish_health(struct parse *p, struct rf_hooks_config *h)
+static int finish_health(struct config_parser *p, struct rf_hooks_config *h)
 {
-	uint32_t least_ms =
+	uint32_t min_window_ms =
 		(h->health_failures ? h->health_failures : 1) * h->health_interval_ms;
 
 	if (h->health_timeout_ms > h->health_interval_ms &&
-	    !where_of(p, NULL, IN_HEALTH, "timeout").line)
+	    !key_location(p, NULL, SECTION_HEALTH, "timeout").line)
 		h->health_timeout_ms = h->health_interval_ms;
 	if (h->health_timeout_ms > h->health_interval_ms)
-		return bad_at(p, where_of(p, NULL, IN_HEALTH, "timeout"),
-			      "[health] timeout (%u ms) is longer than interval (%u ms)",
-			      h->health_timeout_ms, h->health_interval_ms);
+		return parse_error_at(
+			p, key_location(p, NULL, SECTION_HEALTH, "timeout"),
+			"[health] timeout (%u ms) is longer than interval (%u ms)",
+			h->health_timeout_ms, h->health_interval_ms);
 	if (h->health_failures && !h->health_command[0] && !h->leader_command[0])
-		return bad_at(p, where_of(p, NULL, IN_HEALTH, "failures"),
-			      "[health] failures has nothing to count: set command or "
-			      "leader-command");
+		return parse_error_at(p, key_location(p, NULL, SECTION_HEALTH, "failures"),
+				      "[health] failures has nothing to count: set command or "
+				      "leader-command");
 	if (!h->health_window_ms)
-		h->health_window_ms = 2 * least_ms;
-	if (h->health_window_ms < least_ms)
-		return bad_at(
-			p, where_of(p, NULL, IN_HEALTH, "window"),
+		h->health_window_ms = 2 * min_window_ms;
+	if (h->health_window_ms < min_window_ms)
+		return parse_error_at(
+			p, key_location(p, NULL, SECTION_HEALTH, "window"),
 			"[health] window (%u ms) is shorter than failures x interval (%u ms)",
-			h->health_window_ms, least_ms);
+			h->health_window_ms, min_window_ms);
 	return 0;
 }
 
-int rf_parse_finish(struct parse *p)
+int rf_parse_finish(struct config_parser *p)
 {
-	struct rf_config *c = p->c;
+	struct rf_config *c = p->config;
 
 	if (!*c->cluster)
-		return bad_at(p, nowhere, "[cluster] name is missing");
+		return parse_error_at(p, no_location, "[cluster] name is missing");
 	if (!c->node)
-		return bad_at(p, nowhere,
-			      "[cluster] node-id is missing: each host has its own, from 1");
+		return parse_error_at(
+			p, no_location,
+			"[cluster] node-id is missing: each host has its own, from 1");
 	if (!c->volumes)
-		return bad_at(p, nowhere, "no [volume NAME] section");
+		return parse_error_at(p, no_location, "no [volume NAME] section");
 	if (c->watchdog == RF_WATCHDOG_OFF && *c->watchdog_device)
-		return bad_at(p, where_of(p, NULL, IN_WATCHDOG, "device"),
-			      "device = %s is not used by mode = off: set mode = automatic or "
-			      "required",
-			      c->watchdog_device);
+		return parse_error_at(
+			p, key_location(p, NULL, SECTION_WATCHDOG, "device"),
+			"device = %s is not used by mode = off: set mode = automatic or "
+			"required",
+			c->watchdog_device);
 	if (c->watchdog != RF_WATCHDOG_OFF && !*c->watchdog_device)
 		snprintf(c->watchdog_device, sizeof(c->watchdog_device), "/dev/watchdog0");
 	if (finish_health(p, &c->hooks) < 0)
@@ -478,57 +500,58 @@ int rf_parse_finish(struct parse *p)
 
 /* ---- the disk counts (CASES 14, 15) ---- */
 
-static uint32_t fact_of(const struct rf_super *s, enum rf_config_fact which)
+static uint32_t get_disk_param(const struct rf_super *s, enum rf_config_disk_param which)
 {
 	const struct rf_timing *t = &s->timing;
 
 	switch (which) {
-	case RF_FACT_HEARTBEAT:
+	case RF_DISK_PARAM_HEARTBEAT:
 		return t->heartbeat_ms;
-	case RF_FACT_SUSPECT:
+	case RF_DISK_PARAM_SUSPECT:
 		return t->suspect_ms;
-	case RF_FACT_LEASE:
+	case RF_DISK_PARAM_LEASE:
 		return t->lease_ms;
-	case RF_FACT_GRACE:
+	case RF_DISK_PARAM_GRACE:
 		return t->grace_ms;
-	case RF_FACT_HOLD:
+	case RF_DISK_PARAM_HOLD:
 		return t->hold_ms;
-	case RF_FACT_ISOLATION:
+	case RF_DISK_PARAM_ISOLATION:
 		return t->isolation_ms;
-	case RF_FACT_SLOT_TIMEOUT:
+	case RF_DISK_PARAM_SLOT_TIMEOUT:
 		return t->slot_timeout_ms;
-	case RF_FACT_INFLIGHT:
+	case RF_DISK_PARAM_INFLIGHT:
 		return t->inflight_ms;
-	case RF_FACT_EPSILON:
+	case RF_DISK_PARAM_EPSILON:
 		return t->epsilon_ppm;
-	case RF_FACT_NODES:
+	case RF_DISK_PARAM_NODES:
 		return s->id.nodes;
 	default:
 		return s->quorum;
 	}
 }
 
-static void fact_text(char *to, size_t bytes, enum kind kind, uint32_t value)
+static void format_disk_param(char *to, size_t bytes, enum config_key_type kind, uint32_t value)
 {
-	if (kind == FACT_WORD)
+	if (kind == TYPE_DISK_CHOICE)
 		snprintf(to, bytes, "%s",
-			 value >= 1 && value <= 2 ? rf_quorum_words[value - 1] : "?");
+			 value >= 1 && value <= 2 ? rf_quorum_mode_names[value - 1] : "?");
 	else
-		snprintf(to, bytes, "%u%s", value, kind == FACT_MS ? " ms" : "");
+		snprintf(to, bytes, "%u%s", value, kind == TYPE_DISK_MS ? " ms" : "");
 }
 
-static int compare_fact(const struct rf_config *c, const struct key *k,
-			const struct rf_super *s, const char *disk, char *err, size_t err_bytes)
+static int compare_disk_param(const struct rf_config *c, const struct config_key *k,
+			      const struct rf_super *s, const char *disk, char *err,
+			      size_t err_bytes)
 {
-	struct rf_config_where at = c->fact[k->offset].where;
-	uint32_t here = c->fact[k->offset].value;
-	uint32_t there = fact_of(s, (enum rf_config_fact)k->offset);
+	struct rf_config_location at = c->disk_param[k->offset].location;
+	uint32_t configured = c->disk_param[k->offset].value;
+	uint32_t on_disk = get_disk_param(s, (enum rf_config_disk_param)k->offset);
 	char a[32], b[32];
 
-	if (!at.line || here == there)
+	if (!at.line || configured == on_disk)
 		return 0;
-	fact_text(a, sizeof(a), k->kind, here);
-	fact_text(b, sizeof(b), k->kind, there);
+	format_disk_param(a, sizeof(a), k->type, configured);
+	format_disk_param(b, sizeof(b), k->type, on_disk);
 	snprintf(
 		err, err_bytes,
 		"%s:%u: %s = %s, but the disk %s says %s, and the disk counts: remove the line",
@@ -536,8 +559,8 @@ static int compare_fact(const struct rf_config *c, const struct key *k,
 	return -EINVAL;
 }
 
-int rf_config_compare(const struct rf_config *c, uint32_t area, const struct rf_super *s,
-		      char *err, size_t err_bytes)
+int rf_config_check_superblock(const struct rf_config *c, uint32_t area,
+			       const struct rf_super *s, char *err, size_t err_bytes)
 {
 	const char *disk = c->area[area].disk[0];
 	int r = 0;
@@ -565,8 +588,9 @@ int rf_config_compare(const struct rf_config *c, uint32_t area, const struct rf_
 		return -EINVAL;
 	}
 	for (size_t i = 0; i < rf_parse_keys_count && !r; i++)
-		if (rf_parse_keys[i].kind == FACT_MS || rf_parse_keys[i].kind == FACT_NUMBER ||
-		    rf_parse_keys[i].kind == FACT_WORD)
-			r = compare_fact(c, &rf_parse_keys[i], s, disk, err, err_bytes);
+		if (rf_parse_keys[i].type == TYPE_DISK_MS ||
+		    rf_parse_keys[i].type == TYPE_DISK_NUMBER ||
+		    rf_parse_keys[i].type == TYPE_DISK_CHOICE)
+			r = compare_disk_param(c, &rf_parse_keys[i], s, disk, err, err_bytes);
 	return r;
 }

@@ -11,38 +11,40 @@
 
 /* ---- values ---- */
 
-static int set_text(struct parse *p, const char *key, const char *value, char *to, size_t bytes)
+static int set_text(struct config_parser *p, const char *key, const char *value, char *to,
+		    size_t bytes)
 {
 	if (!*value)
-		return bad(p, "%s is empty", key);
+		return parse_error(p, "%s is empty", key);
 	if (strlen(value) >= bytes)
-		return bad(p, "%s is longer than %zu bytes", key, bytes - 1);
+		return parse_error(p, "%s is longer than %zu bytes", key, bytes - 1);
 	snprintf(to, bytes, "%s", value);
 	return 0;
 }
 
 /* Cluster, volume and gate names: they become file names and arguments. */
-int rf_value_name(struct parse *p, const char *key, const char *value, char *to, size_t bytes)
+int rf_value_set_name(struct config_parser *p, const char *key, const char *value, char *to,
+		      size_t bytes)
 {
 	if (strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 			  "_.-") != strlen(value) ||
 	    *value == '.' || *value == '-')
-		return bad(p,
-			   "%s \"%s\": letters, digits, '_', '-' and '.' only, "
-			   "beginning with a letter, digit or '_'",
-			   key, value);
+		return parse_error(p,
+				   "%s \"%s\": letters, digits, '_', '-' and '.' only, "
+				   "beginning with a letter, digit or '_'",
+				   key, value);
 	return set_text(p, key, value, to, bytes);
 }
 
-static int set_path(struct parse *p, const char *key, const char *value, char *to)
+static int set_path(struct config_parser *p, const char *key, const char *value, char *to)
 {
 	if (*value && *value != '/')
-		return bad(p, "%s \"%s\": must be an absolute path", key, value);
+		return parse_error(p, "%s \"%s\": must be an absolute path", key, value);
 	return set_text(p, key, value, to, RF_CONFIG_PATH_BYTES);
 }
 
-static int set_number(struct parse *p, const char *key, const char *value, uint32_t least,
-		      uint32_t most, uint32_t *to)
+static int set_number(struct config_parser *p, const char *key, const char *value, uint32_t min,
+		      uint32_t max, uint32_t *to)
 {
 	unsigned long long n;
 	char *end;
@@ -50,15 +52,15 @@ static int set_number(struct parse *p, const char *key, const char *value, uint3
 	errno = 0;
 	n = strtoull(value, &end, 10);
 	if (*value < '0' || *value > '9' || *end)
-		return bad(p, "%s \"%s\": not a number", key, value);
-	if (errno || n < least || n > most)
-		return bad(p, "%s %s: must be from %u to %u", key, value, least, most);
+		return parse_error(p, "%s \"%s\": not a number", key, value);
+	if (errno || n < min || n > max)
+		return parse_error(p, "%s %s: must be from %u to %u", key, value, min, max);
 	*to = (uint32_t)n;
 	return 0;
 }
 
-static int set_duration(struct parse *p, const char *key, const char *value, uint32_t least_ms,
-			uint32_t most_ms, uint32_t *to_ms)
+static int set_duration(struct config_parser *p, const char *key, const char *value,
+			uint32_t min_ms, uint32_t max_ms, uint32_t *to_ms)
 {
 	static const struct {
 		const char *unit;
@@ -69,40 +71,41 @@ static int set_duration(struct parse *p, const char *key, const char *value, uin
 
 	/* as the options of the tool: digits and a point, no 0x10, no 1e3 */
 	if (*value < '0' || *value > '9' || end != value + strspn(value, "0123456789."))
-		return bad(p, "%s \"%s\": not a duration (such as 500 ms, 10 s, 2 min)", key,
-			   value);
+		return parse_error(p, "%s \"%s\": not a duration (such as 500 ms, 10 s, 2 min)",
+				   key, value);
 	end += strspn(end, " ");
 	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
 		if ((n > 0 || *end) && strcasecmp(end, units[i].unit)) /* 0 needs none */
 			continue;
-		if (n * units[i].ms > most_ms || n * units[i].ms < least_ms)
-			return bad(p, "%s %s: must be from %u ms to %u ms", key, value,
-				   least_ms, most_ms);
+		if (n * units[i].ms > max_ms || n * units[i].ms < min_ms)
+			return parse_error(p, "%s %s: must be from %u ms to %u ms", key, value,
+					   min_ms, max_ms);
 		*to_ms = (uint32_t)(n * units[i].ms + 0.5);
 		return 0;
 	}
-	return bad(p, "%s \"%s\": needs a unit: ms, s or min", key, value);
+	return parse_error(p, "%s \"%s\": needs a unit: ms, s or min", key, value);
 }
 
-static int set_word(struct parse *p, const char *key, const char *value,
-		    const char *const *words, uint32_t *to)
+static int set_choice(struct config_parser *p, const char *key, const char *value,
+		      const char *const *choices, uint32_t *to)
 {
 	char all[128] = "";
 
-	for (uint32_t i = 0; words[i]; i++) {
-		if (!strcasecmp(value, words[i])) {
+	for (uint32_t i = 0; choices[i]; i++) {
+		if (!strcasecmp(value, choices[i])) {
 			*to = i;
 			return 0;
 		}
 		snprintf(all + strlen(all), sizeof(all) - strlen(all), "%s%s", i ? ", " : "",
-			 words[i]);
+			 choices[i]);
 	}
-	return bad(p, "%s \"%s\": must be one of %s", key, value, all);
+	return parse_error(p, "%s \"%s\": must be one of %s", key, value, all);
 }
 
 /* "A", "A:PORT", "[A6]", "[A6]:PORT"; numeric only: a name server must never be
  * able to delay or change who is asked. */
-static int set_addr(struct parse *p, const char *key, const char *value, union rf_net_addr *to)
+static int set_addr(struct config_parser *p, const char *key, const char *value,
+		    union rf_net_addr *to)
 {
 	struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
 				 .ai_socktype = SOCK_DGRAM},
@@ -127,10 +130,10 @@ static int set_addr(struct parse *p, const char *key, const char *value, union r
 		host[len] = 0;
 	}
 	if (len >= sizeof(host) || getaddrinfo(host, port, &hints, &found))
-		return bad(p,
-			   "%s \"%s\": not a numeric address (such as 192.0.2.7, "
-			   "192.0.2.7:7411, [2001:db8::7]:7411)",
-			   key, value);
+		return parse_error(p,
+				   "%s \"%s\": not a numeric address (such as 192.0.2.7, "
+				   "192.0.2.7:7411, [2001:db8::7]:7411)",
+				   key, value);
 	memset(to, 0, sizeof(*to));
 	memcpy(to, found->ai_addr, found->ai_addrlen);
 	freeaddrinfo(found);
@@ -156,29 +159,30 @@ static size_t path_length(const char *value)
 	}
 }
 
-static int each(struct parse *p, const char *key, const char *value, each_word take)
+static int parse_list(struct config_parser *p, const char *key, const char *value,
+		      list_item_parser parse_item)
 {
-	char word[RF_CONFIG_VALUE_BYTES];
+	char item[RF_CONFIG_VALUE_BYTES];
 	bool any = false;
 
 	while (*(value += strspn(value, " \t,"))) {
-		size_t n =
-			take == rf_value_device ? path_length(value) : strcspn(value, " \t,");
+		size_t n = parse_item == rf_value_add_device ? path_length(value)
+							     : strcspn(value, " \t,");
 		int r;
 
-		if (n >= sizeof(word))
-			return bad(p, "%s: an entry is longer than %zu bytes", key,
-				   sizeof(word) - 1);
-		memcpy(word, value, n);
-		word[n] = 0;
-		rf_typed_unquote(word);
-		r = take(p, key, word);
+		if (n >= sizeof(item))
+			return parse_error(p, "%s: an entry is longer than %zu bytes", key,
+					   sizeof(item) - 1);
+		memcpy(item, value, n);
+		item[n] = 0;
+		rf_normalize_unquote(item);
+		r = parse_item(p, key, item);
 		if (r < 0)
 			return r;
 		value += n;
 		any = true;
 	}
-	return any ? 0 : bad(p, "%s is empty", key);
+	return any ? 0 : parse_error(p, "%s is empty", key);
 }
 
 static bool is_multicast(const union rf_net_addr *a)
@@ -188,54 +192,56 @@ static bool is_multicast(const union rf_net_addr *a)
 	return IN6_IS_ADDR_MULTICAST(&a->in6.sin6_addr);
 }
 
-int rf_value_group(struct parse *p, const char *key, const char *word)
+int rf_value_add_group(struct config_parser *p, const char *key, const char *item)
 {
-	struct rf_config *c = p->c;
+	struct rf_config *c = p->config;
 	union rf_net_addr a;
-	int r = set_addr(p, key, word, &a);
+	int r = set_addr(p, key, item, &a);
 
 	if (r < 0)
 		return r;
 	if (!is_multicast(&a))
-		return bad(p, "%s %s: not a multicast address (such as 239.255.74.11)", key,
-			   word);
+		return parse_error(p, "%s %s: not a multicast address (such as 239.255.74.11)",
+				   key, item);
 	for (uint32_t i = 0; i < c->net.groups; i++)
 		if (c->net.group[i].sa.sa_family == a.sa.sa_family)
-			return bad(p, "%s %s: only one group per address family", key, word);
+			return parse_error(p, "%s %s: only one group per address family", key,
+					   item);
 	c->net.group[c->net.groups++] = a; /* two families, so never more than GROUPS_MAX */
 	return 0;
 }
 
-int rf_value_peer(struct parse *p, const char *key, const char *word)
+int rf_value_add_peer(struct config_parser *p, const char *key, const char *item)
 {
-	struct rf_config *c = p->c;
+	struct rf_config *c = p->config;
 	union rf_net_addr a;
-	int r = set_addr(p, key, word, &a);
+	int r = set_addr(p, key, item, &a);
 
 	if (r < 0)
 		return r;
 	if (is_multicast(&a))
-		return bad(p, "%s %s: a multicast address (use multicast = %s)", key, word,
-			   word);
+		return parse_error(p, "%s %s: a multicast address (use multicast = %s)", key,
+				   item, item);
 	if (c->net.peers == RF_NET_PEERS_MAX)
-		return bad(p, "%s: more than %u", key, RF_NET_PEERS_MAX);
+		return parse_error(p, "%s: more than %u", key, RF_NET_PEERS_MAX);
 	c->net.peer[c->net.peers++] = a;
 	return 0;
 }
 
-int rf_value_interface(struct parse *p, const char *key, const char *word)
+int rf_value_add_interface(struct config_parser *p, const char *key, const char *item)
 {
-	struct rf_config *c = p->c;
+	struct rf_config *c = p->config;
 
-	if (strchr(word, '/'))
-		return bad(p, "%s \"%s\": not the name of an interface", key, word);
+	if (strchr(item, '/'))
+		return parse_error(p, "%s \"%s\": not the name of an interface", key, item);
 	if (c->net.interfaces == RF_NET_INTERFACES_MAX)
-		return bad(p, "%s: more than %u", key, RF_NET_INTERFACES_MAX);
-	return set_text(p, key, word, c->net.interface[c->net.interfaces++],
+		return parse_error(p, "%s: more than %u", key, RF_NET_INTERFACES_MAX);
+	return set_text(p, key, item, c->net.interface[c->net.interfaces++],
 			sizeof(c->net.interface[0]));
 }
 
-static void warn_unstable(struct parse *p, const char *key, const char *path)
+static void warn_unstable_device_name(struct config_parser *p, const char *key,
+				      const char *path)
 {
 	static const char *const kernel_names[] = {"/dev/sd", "/dev/vd", "/dev/xvd",
 						   "/dev/nvme", "/dev/dm-"};
@@ -243,84 +249,86 @@ static void warn_unstable(struct parse *p, const char *key, const char *path)
 	for (size_t i = 0; i < sizeof(kernel_names) / sizeof(*kernel_names); i++)
 		if (!strncmp(path, kernel_names[i], strlen(kernel_names[i])))
 			rf_parse_warn(
-				p, p->at,
+				p, p->location,
 				"%s %s: this name can change at the next boot: use one of "
 				"/dev/disk/by-id or /dev/mapper",
 				key, path);
 }
 
-int rf_value_area(struct parse *p, const char *key, const char *word)
+int rf_value_add_area_disk(struct config_parser *p, const char *key, const char *item)
 {
-	size_t v = (size_t)(p->volume - p->c->volume);
+	size_t v = (size_t)(p->volume - p->config->volume);
 	int r;
 
-	if (p->volume_areas[v] == RF_DISKS_MAX)
-		return bad(p, "%s: more than %u quorum disks", key, RF_DISKS_MAX);
-	r = set_path(p, key, word, p->volume_area[v][p->volume_areas[v]++]);
+	if (p->area_disk_count[v] == RF_DISKS_MAX)
+		return parse_error(p, "%s: more than %u quorum disks", key, RF_DISKS_MAX);
+	r = set_path(p, key, item, p->area_disk[v][p->area_disk_count[v]++]);
 	if (!r)
-		warn_unstable(p, key, word);
+		warn_unstable_device_name(p, key, item);
 	return r;
 }
 
-int rf_value_device(struct parse *p, const char *key, const char *word)
+int rf_value_add_device(struct config_parser *p, const char *key, const char *item)
 {
 	struct rf_config_volume *v = p->volume;
-	struct rf_config *c = p->c;
+	struct rf_config *c = p->config;
 	char *to = v->device;
 
 	if (v->devices == RF_DEVICES_MAX)
-		return bad(p, "%s: a volume has at most %u", key, RF_DEVICES_MAX);
-	if (v->devices && c->furthers == RF_CONFIG_FURTHER_MAX)
-		return bad(p, "%s: more than %u besides the first of each volume", key,
-			   RF_CONFIG_FURTHER_MAX);
+		return parse_error(p, "%s: a volume has at most %u", key, RF_DEVICES_MAX);
+	if (v->devices && c->extra_devices == RF_CONFIG_EXTRA_DEVICES_MAX)
+		return parse_error(p, "%s: more than %u besides the first of each volume", key,
+				   RF_CONFIG_EXTRA_DEVICES_MAX);
 	if (v->devices) {
-		v->further[v->devices - 1] = (uint16_t)c->furthers;
-		to = c->further[c->furthers++];
+		v->extra_device[v->devices - 1] = (uint16_t)c->extra_devices;
+		to = c->extra_device[c->extra_devices++];
 	}
 	v->devices++;
-	warn_unstable(p, key, word);
-	return set_path(p, key, word, to);
+	warn_unstable_device_name(p, key, item);
+	return set_path(p, key, item, to);
 }
 
 /* ---- by kind ---- */
 
-static int set_fact(struct parse *p, const struct key *k, const char *value)
+static int set_disk_param(struct config_parser *p, const struct config_key *k,
+			  const char *value)
 {
 	uint32_t n = 0;
 	int r;
 
-	if (k->kind == FACT_MS)
-		r = set_duration(p, k->name, value, k->least, k->most, &n);
-	else if (k->kind == FACT_NUMBER)
-		r = set_number(p, k->name, value, k->least, k->most, &n);
+	if (k->type == TYPE_DISK_MS)
+		r = set_duration(p, k->name, value, k->min, k->max, &n);
+	else if (k->type == TYPE_DISK_NUMBER)
+		r = set_number(p, k->name, value, k->min, k->max, &n);
 	else
-		r = set_word(p, k->name, value, k->words, &n);
-	if (k->kind == FACT_WORD)
+		r = set_choice(p, k->name, value, k->choices, &n);
+	if (k->type == TYPE_DISK_CHOICE)
 		n++; /* RF_QUORUM_* begin at 1 */
-	p->c->fact[k->offset].value = n;
-	p->c->fact[k->offset].where = p->at;
+	p->config->disk_param[k->offset].value = n;
+	p->config->disk_param[k->offset].location = p->location;
 	return r;
 }
 
-static int set_setting(struct parse *p, const struct key *k, const char *value)
+static int set_fence_setting(struct config_parser *p, const struct config_key *k,
+			     const char *value)
 {
 	struct rf_config_volume *v = p->volume;
 	struct rf_config_setting *s = &v->setting[v->settings];
-	uint32_t word = 0;
+	uint32_t item = 0;
 
 	if (v->settings == RF_CONFIG_SETTINGS_MAX)
-		return bad(p, "%s: more than %u settings of a fence", k->name,
-			   RF_CONFIG_SETTINGS_MAX);
-	if (k->words && set_word(p, k->name, value, k->words, &word) < 0)
+		return parse_error(p, "%s: more than %u settings of a fence", k->name,
+				   RF_CONFIG_SETTINGS_MAX);
+	if (k->choices && set_choice(p, k->name, value, k->choices, &item) < 0)
 		return -EINVAL;
 	v->settings++;
 	/* the driver knows the part behind its prefix: uri of nbd-uri */
 	snprintf(s->key, sizeof(s->key), "%s", strchr(k->name, '-') + 1);
-	return set_text(p, k->name, k->words ? k->words[word] : value, s->value,
+	return set_text(p, k->name, k->choices ? k->choices[item] : value, s->value,
 			sizeof(s->value));
 }
 
-static void store(void *to, size_t bytes, uint32_t value)
+static void store_integer(void *to, size_t bytes, uint32_t value)
 {
 	uint8_t b = (uint8_t)value;
 	uint16_t h = (uint16_t)value;
@@ -328,36 +336,37 @@ static void store(void *to, size_t bytes, uint32_t value)
 	memcpy(to, bytes == 1 ? (void *)&b : bytes == 2 ? (void *)&h : (void *)&value, bytes);
 }
 
-int rf_value_set(struct parse *p, const struct key *k, const char *value)
+int rf_value_set(struct config_parser *p, const struct config_key *k, const char *value)
 {
-	char *to = (k->section == IN_VOLUME ? (char *)p->volume : (char *)p->c) + k->offset;
+	char *to = (k->section == SECTION_VOLUME ? (char *)p->volume : (char *)p->config) +
+		   k->offset;
 	uint32_t n = 0;
 	int r;
 
-	switch (k->kind) {
-	case TEXT:
+	switch (k->type) {
+	case TYPE_TEXT:
 		return set_text(p, k->name, value, to, k->bytes);
-	case NAME:
-		return rf_value_name(p, k->name, value, to, k->bytes);
-	case PATH:
+	case TYPE_NAME:
+		return rf_value_set_name(p, k->name, value, to, k->bytes);
+	case TYPE_PATH:
 		return set_path(p, k->name, value, to);
-	case LIST:
-		return each(p, k->name, value, k->take);
-	case SETTING:
-		return set_setting(p, k, value);
-	case NUMBER:
-		r = set_number(p, k->name, value, k->least, k->most, &n);
+	case TYPE_LIST:
+		return parse_list(p, k->name, value, k->parse_item);
+	case TYPE_FENCE_SETTING:
+		return set_fence_setting(p, k, value);
+	case TYPE_NUMBER:
+		r = set_number(p, k->name, value, k->min, k->max, &n);
 		break;
-	case DURATION:
-		r = set_duration(p, k->name, value, k->least, k->most, &n);
+	case TYPE_DURATION:
+		r = set_duration(p, k->name, value, k->min, k->max, &n);
 		break;
-	case WORD8:
-		r = set_word(p, k->name, value, k->words, &n);
+	case TYPE_CHOICE:
+		r = set_choice(p, k->name, value, k->choices, &n);
 		break;
 	default:
-		return set_fact(p, k, value);
+		return set_disk_param(p, k, value);
 	}
 	if (!r)
-		store(to, k->bytes, n);
+		store_integer(to, k->bytes, n);
 	return r;
 }

@@ -6,7 +6,7 @@
 #include "codec.h"
 #include "ringfence/notice.h"
 
-static inline bool rf_uuid_same(const uint8_t *a, const uint8_t *b)
+static inline bool rf_uuid_equal(const uint8_t *a, const uint8_t *b)
 {
 	return !__builtin_memcmp(a, b, RF_UUID_BYTES);
 }
@@ -15,38 +15,38 @@ static inline bool rf_uuid_same(const uint8_t *a, const uint8_t *b)
 uint64_t rf_uuid_short(const uint8_t *uuid);
 
 /* Makes a seal of an encoded ballot. */
-void rf_ballot_seal(void *record, const uint8_t *successor);
+void rf_ballot_freeze(void *record, const uint8_t *new_area);
 /* The successor that a good seal names, inside the record, and its ballot. NULL: it is none. */
-const uint8_t *rf_ballot_sealed(const void *record, const struct rf_area_id *id,
-				uint32_t volume, uint32_t node, struct rf_ballot *out);
+const uint8_t *rf_ballot_decode_frozen(const void *record, const struct rf_area_id *id,
+				       uint32_t volume, uint32_t node, struct rf_ballot *out);
 /* The same of the first seal in a claim region. */
-const uint8_t *rf_region_sealed(const void *region, const struct rf_area_id *id,
-				uint32_t volume);
+const uint8_t *rf_region_find_freeze(const void *region, const struct rf_area_id *id,
+				     uint32_t volume);
 
-struct rf_notice_site {
+struct rf_change_location {
 	uint8_t area[RF_UUID_BYTES];
 	uint64_t offset_bytes[RF_DISKS_MAX], copy_bytes;
 	char path[RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
 };
 
-struct rf_notice {
+struct rf_change_record {
 	struct rf_area_id id; /* cluster and origin */
 	uint64_t seq, command;
 	uint32_t stage, settle_ms;
 	char host[RF_HOST_BYTES];
-	struct rf_notice_site from, to;
+	struct rf_change_location from, to;
 };
 
 /* anchor: a struct rf_disk_anchor; its superblock stays as it is. */
-void rf_notice_encode(void *anchor, const struct rf_notice *in);
-bool rf_notice_decode(const void *anchor, struct rf_notice *out);
+void rf_change_record_encode(void *device_header, const struct rf_change_record *in);
+bool rf_change_record_decode(const void *device_header, struct rf_change_record *out);
 
 /* What a node in a successor still owes to the predecessor (rule OLD_LEASES), from its start.
  */
 struct rf_old_leases {
 	uint8_t open[RF_NODES_MAX / 8]; /* who may have had a gate open at the seal, */
 	uint32_t expiry_ms;             /* and for how long that may write */
-	uint32_t settle_ms; /* until no write of a daemon is left either; 0 = none is */
+	uint32_t quiesce_ms; /* until no write of a daemon is left either; 0 = none is */
 };
 
 #endif

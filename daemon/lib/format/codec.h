@@ -55,11 +55,11 @@ struct rf_grant {
 };
 
 /* RF_FENCED_* of each volume. */
-struct rf_fenced {
+struct rf_fence_kinds {
 	uint8_t plane[RF_FENCED_BITS][RF_VOLUMES_MAX / 8];
 };
-uint32_t rf_fenced_get(const struct rf_fenced *fenced, uint32_t volume);
-void rf_fenced_set(struct rf_fenced *fenced, uint32_t volume, uint32_t what);
+uint32_t rf_fence_kinds_get(const struct rf_fence_kinds *fenced, uint32_t volume);
+void rf_fence_kinds_set(struct rf_fence_kinds *fenced, uint32_t volume, uint32_t kind);
 
 struct rf_slot {
 	uint64_t seq, incarnation, generation, unix_ns, order_seq;
@@ -74,7 +74,7 @@ struct rf_slot {
 	uint32_t want_round;
 	uint16_t want_volume;
 	struct rf_grant grants[RF_SLOT_GRANTS];
-	struct rf_fenced fenced;
+	struct rf_fence_kinds fenced;
 	uint16_t damaged; /* 1 + volume, 0 = none */
 	uint16_t held_s;  /* a write may stay below a gate, 0 = no longer than the grace */
 	uint32_t restart_ms;
@@ -144,13 +144,13 @@ struct rf_history {
 	char host[RF_HOST_BYTES];
 };
 
-static inline bool rf_cause_of_health(uint32_t cause)
+static inline bool rf_cause_is_health(uint32_t cause)
 {
 	return cause == RF_CAUSE_UNHEALTHY || cause == RF_CAUSE_START_FAILED;
 }
 
 /* Of any kind. All but the superblock begin with their sequence. */
-union rf_twin {
+union rf_decoded_record {
 	uint64_t seq;
 	struct rf_super super;
 	struct rf_slot slot;
@@ -165,16 +165,16 @@ union rf_twin {
 /* ---- records ---- */
 
 /* Which record: everything of a header that is not the same in every record. */
-struct rf_place {
+struct rf_record_id {
 	uint16_t kind;
 	uint32_t volume, index, part;
 };
 
 /* Of any kind but the superblock. twin: of this kind, so many bytes. */
-void rf_record_encode(void *record, const struct rf_area_id *id, struct rf_place at,
-		      const void *twin);
+void rf_record_encode(void *record, const struct rf_area_id *id, struct rf_record_id at,
+		      const void *decoded);
 enum rf_record_verdict rf_record_decode(const void *record, const struct rf_area_id *id,
-					struct rf_place at, void *twin, size_t bytes);
+					struct rf_record_id at, void *decoded, size_t bytes);
 
 void rf_super_encode(void *record, const struct rf_super *in, uint32_t part);
 /* Superblock: identity is not known beforehand; every field is checked. */
@@ -185,13 +185,13 @@ enum rf_record_verdict rf_super_decode(const void *record, struct rf_super *out)
 	static inline void rf_##name##_encode(void *record, const struct rf_area_id *id,       \
 					      __VA_ARGS__, const struct type *in)              \
 	{                                                                                      \
-		rf_record_encode(record, id, (struct rf_place)place, in);                      \
+		rf_record_encode(record, id, (struct rf_record_id)place, in);                  \
 	}                                                                                      \
 	static inline enum rf_record_verdict rf_##name##_decode(const void *record,            \
 								const struct rf_area_id *id,   \
 								__VA_ARGS__, struct type *out) \
 	{                                                                                      \
-		return rf_record_decode(record, id, (struct rf_place)place, out,               \
+		return rf_record_decode(record, id, (struct rf_record_id)place, out,           \
 					sizeof(*out));                                         \
 	}
 #define RF_AT(...)          \
@@ -205,7 +205,7 @@ RF_CODEC(volume, rf_volume_desc, RF_AT(RF_KIND_VOLUME, volume, 0, 0), uint32_t v
 RF_CODEC(epoch, rf_epoch, RF_AT(RF_KIND_EPOCH, volume, 0, 0), uint32_t volume)
 RF_CODEC(ballot, rf_ballot, RF_AT(RF_KIND_BALLOT, volume, node, 0), uint32_t volume,
 	 uint32_t node)
-/* The record only; rf_state_payload_ok() judges what stands behind it. */
+/* The record only; rf_state_payload_is_valid() judges what stands behind it. */
 RF_CODEC(state, rf_state, RF_AT(RF_KIND_STATE, volume, node, half), uint32_t volume,
 	 uint32_t node, uint32_t half)
 /* Index of the ring is epoch mod K; an unused entry has epoch 0 and its own index. */
@@ -213,7 +213,7 @@ RF_CODEC(history, rf_history, RF_AT(RF_KIND_HISTORY, volume, index, 0), uint32_t
 	 uint32_t index)
 
 /* half: bytes of one half as read (record, then payload); s: its decoded record. */
-bool rf_state_payload_ok(const void *half, size_t half_bytes, const struct rf_state *s);
+bool rf_state_payload_is_valid(const void *half, size_t half_bytes, const struct rf_state *s);
 
 /* ---- where records lie: byte offsets from stride 0 of the area ---- */
 
@@ -224,13 +224,13 @@ uint64_t rf_geo_region(const struct rf_super *s, uint32_t volume); /* epoch sect
 uint64_t rf_geo_ballot(const struct rf_super *s, uint32_t volume, uint32_t node);
 uint64_t rf_geo_history(const struct rf_super *s, uint32_t volume, uint32_t index);
 uint64_t rf_geo_state(const struct rf_super *s, uint32_t volume, uint32_t node, uint32_t half);
-uint64_t rf_geo_copy(const struct rf_super *s);    /* superblock copy */
-uint64_t rf_geo_strides(const struct rf_super *s); /* whole area, copy included */
+uint64_t rf_geo_backup_super(const struct rf_super *s); /* superblock copy */
+uint64_t rf_geo_strides(const struct rf_super *s);      /* whole area, copy included */
 uint64_t rf_geo_region_bytes(const struct rf_super *s);
 /* An epoch that nobody can have seen, where the highest that is known is `seen`. */
-uint64_t rf_epoch_beyond(uint64_t seen, uint64_t unix_ns);
+uint64_t rf_epoch_after_loss(uint64_t seen, uint64_t unix_ns);
 /* One that is the time of a moment soon, and above all that lost promises were given so far. */
-bool rf_epoch_time_comes(uint64_t seen, uint64_t unix_ns);
+bool rf_epoch_must_wait_for_clock(uint64_t seen, uint64_t unix_ns);
 uint64_t rf_geo_slots_bytes(const struct rf_super *s);   /* all slots and mailboxes */
 uint64_t rf_geo_half_bytes(const struct rf_super *s);    /* one half of a state */
 uint32_t rf_geo_payload_bytes(const struct rf_super *s); /* largest state payload */
@@ -298,7 +298,7 @@ static inline void rf_bit_set(uint8_t *map, uint32_t bit, bool on)
 		map[bit / 8] &= (uint8_t) ~(1u << (bit % 8));
 }
 
-static inline uint32_t rf_map_count(const uint8_t *map, uint32_t bits)
+static inline uint32_t rf_bitmap_count(const uint8_t *map, uint32_t bits)
 {
 	uint32_t n = 0;
 

@@ -23,7 +23,7 @@ static inline __le64 put64(uint64_t v)
 	return (__force __le64)rf_get64((__force __le64)v);
 }
 
-static inline bool all_zero(const void *p, size_t len)
+static inline bool is_all_zero(const void *p, size_t len)
 {
 	const unsigned char *b = p;
 	unsigned char seen = 0;
@@ -34,13 +34,13 @@ static inline bool all_zero(const void *p, size_t len)
 }
 
 /* A text field ends inside its bytes, and nothing stands behind its end. */
-static inline bool text_ok(const char *text, size_t bytes)
+static inline bool is_text_valid(const char *text, size_t bytes)
 {
 	size_t n = 0;
 
 	while (n < bytes && text[n])
 		n++;
-	return n < bytes && all_zero(text + n, bytes - n);
+	return n < bytes && is_all_zero(text + n, bytes - n);
 }
 
 /* What stands behind the end of `text` in memory never reaches a disk. */
@@ -54,7 +54,7 @@ static inline void put_text(char *to, const char *text, size_t bytes)
 }
 
 /* A map of `bits` bits says nothing of bits that do not exist. */
-static inline bool map_ok(const uint8_t *map, uint32_t bits, uint32_t bits_max)
+static inline bool is_bitmap_valid(const uint8_t *map, uint32_t bits, uint32_t bits_max)
 {
 	for (; bits < bits_max; bits++)
 		if (rf_bit_get(map, bits))
@@ -66,10 +66,10 @@ struct rf_field;
 
 /* The fields of a table that the twin has, into a record and back. False: one is not as the
  * format wants it. */
-void rf_fields_put(const struct rf_field *f, void *record, const void *twin);
-bool rf_fields_get(const struct rf_field *f, const void *record, void *twin);
-void rf_record_begin(void *record, const struct rf_area_id *id, struct rf_place at,
+void rf_fields_encode(const struct rf_field *f, void *record, const void *decoded);
+bool rf_fields_decode(const struct rf_field *f, const void *record, void *decoded);
+void rf_record_begin(void *record, const struct rf_area_id *id, struct rf_record_id at,
 		     uint64_t seq);
-void rf_record_seal(void *record);
+void rf_record_set_crc(void *record);
 
 #endif

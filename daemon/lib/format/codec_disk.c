@@ -57,12 +57,12 @@ union number {
 	uint8_t of1;
 } __attribute__((packed, may_alias));
 
-static uint64_t load(const union number *n, size_t bytes)
+static uint64_t load_number(const union number *n, size_t bytes)
 {
 	return bytes == 8 ? n->of8 : bytes == 4 ? n->of4 : bytes == 2 ? n->of2 : n->of1;
 }
 
-static void store(union number *n, size_t bytes, uint64_t v)
+static void store_number(union number *n, size_t bytes, uint64_t v)
 {
 	if (bytes == 8)
 		n->of8 = v;
@@ -75,20 +75,22 @@ static void store(union number *n, size_t bytes, uint64_t v)
 }
 
 /* From this machine's order of bytes to the disk's, and back. */
-static uint64_t turn(uint64_t v, size_t bytes)
+static uint64_t swap_to_little_endian(uint64_t v, size_t bytes)
 {
 	return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? __builtin_bswap64(v) >> (64 - 8 * bytes)
 						      : v;
 }
 
-void rf_fields_put(const struct rf_field *f, void *record, const void *twin)
+void rf_fields_encode(const struct rf_field *f, void *record, const void *decoded)
 {
 	for (; f->name; f++) {
 		void *to = (char *)record + f->offset;
-		const void *from = (const char *)twin + f->twin;
+		const void *from = (const char *)decoded + f->decoded_offset;
 
 		if (f->type < RF_FIELD_TEXT)
-			store(to, f->bytes, turn(load(from, f->twin_bytes), f->bytes));
+			store_number(to, f->bytes,
+				     swap_to_little_endian(load_number(from, f->decoded_bytes),
+							   f->bytes));
 		else if (f->type == RF_FIELD_TEXT)
 			put_text(to, from, f->bytes);
 		else if (f->type < RF_FIELD_ZERO)
@@ -96,29 +98,31 @@ void rf_fields_put(const struct rf_field *f, void *record, const void *twin)
 	}
 }
 
-bool rf_fields_get(const struct rf_field *f, const void *record, void *twin)
+bool rf_fields_decode(const struct rf_field *f, const void *record, void *decoded)
 {
-	bool good = true;
+	bool is_valid = true;
 
 	for (; f->name; f++) {
 		const void *from = (const char *)record + f->offset;
-		void *to = (char *)twin + f->twin;
+		void *to = (char *)decoded + f->decoded_offset;
 		uint64_t v = 0;
 
 		if (f->type < RF_FIELD_TEXT)
-			store(to, f->twin_bytes, v = turn(load(from, f->bytes), f->bytes));
+			store_number(to, f->decoded_bytes,
+				     v = swap_to_little_endian(load_number(from, f->bytes),
+							       f->bytes));
 		else if (f->type < RF_FIELD_ZERO)
 			memcpy(to, from, f->bytes);
 		if (f->type == RF_FIELD_COUNT)
-			good &= v <= RF_COUNT_MAX;
-		else if (f->type == RF_FIELD_TEXT && text_ok(from, f->bytes))
-			rf_shown(to);
+			is_valid &= v <= RF_COUNT_MAX;
+		else if (f->type == RF_FIELD_TEXT && is_text_valid(from, f->bytes))
+			rf_utf8_make_printable(to);
 		else if (f->type == RF_FIELD_TEXT)
-			good = false;
+			is_valid = false;
 		else if (f->type == RF_FIELD_ZERO)
-			good &= all_zero(from, f->bytes);
+			is_valid &= is_all_zero(from, f->bytes);
 	}
-	return good;
+	return is_valid;
 }
 
 /* ---- does it make sense? ---- */
@@ -129,29 +133,29 @@ static bool node_exists(const struct rf_area_id *id, uint32_t node)
 }
 
 /* A slot that is free says that no gate of this node is open. */
-static bool slot_state_ok(const struct rf_slot *s)
+static bool is_slot_state_valid(const struct rf_slot *s)
 {
 	if (s->state == RF_SLOT_FREE)
-		return all_zero(s->gate_open, sizeof(s->gate_open));
+		return is_all_zero(s->gate_open, sizeof(s->gate_open));
 	return s->state == RF_SLOT_JOINED && s->incarnation;
 }
 
-static bool slot_ok(const struct rf_slot *s, const struct rf_area_id *id)
+static bool is_slot_valid(const struct rf_slot *s, const struct rf_area_id *id)
 {
 	for (uint32_t i = 0; i < RF_SLOT_GRANTS; i++)
 		if (s->grants[i].candidate > id->nodes || s->grants[i].volume >= RF_VOLUMES_MAX)
 			return false;
-	return slot_state_ok(s) && map_ok(s->hears, id->nodes, RF_NODES_MAX) &&
+	return is_slot_state_valid(s) && is_bitmap_valid(s->hears, id->nodes, RF_NODES_MAX) &&
 	       s->want_volume < RF_VOLUMES_MAX;
 }
 
-static bool mailbox_ok(const struct rf_mailbox *m, const struct rf_area_id *id)
+static bool is_mailbox_valid(const struct rf_mailbox *m, const struct rf_area_id *id)
 {
 	return m->from <= id->nodes && (m->order == RF_ORDER_NONE || m->order == RF_ORDER_STOP);
 }
 
 /* A ballot never stands above the highest one entered, and has a value. */
-static bool ballot_ok(const struct rf_ballot *b, const struct rf_area_id *id)
+static bool is_ballot_valid(const struct rf_ballot *b, const struct rf_area_id *id)
 {
 	if (!b->instance || !b->mbal)
 		return !b->instance && !b->mbal && !b->bal && !b->value_node;
@@ -160,14 +164,14 @@ static bool ballot_ok(const struct rf_ballot *b, const struct rf_area_id *id)
 	return b->bal <= b->mbal && node_exists(id, b->value_node) && b->value_incarnation;
 }
 
-static bool state_ok(const struct rf_state *s, const struct rf_area_id *id)
+static bool is_state_valid(const struct rf_state *s, const struct rf_area_id *id)
 {
 	if (!s->epoch)
 		return !s->version && !s->length_bytes && !s->payload_crc;
 	return s->length_bytes <= RF_STATE_STRIDES_MAX * id->stride_bytes - RF_RECORD_BYTES;
 }
 
-static bool history_ok(const struct rf_history *h, const struct rf_area_id *id)
+static bool is_history_valid(const struct rf_history *h, const struct rf_area_id *id)
 {
 	if (!h->epoch)
 		return !h->owner && !h->incarnation;
@@ -175,22 +179,22 @@ static bool history_ok(const struct rf_history *h, const struct rf_area_id *id)
 	       h->cause <= RF_CAUSE_WATCHDOG && h->end_cause <= RF_CAUSE_WATCHDOG;
 }
 
-static bool sane(const void *record, const void *twin, const struct rf_area_id *id,
-		 enum rf_kind kind)
+static bool is_record_valid(const void *record, const void *decoded,
+			    const struct rf_area_id *id, enum rf_kind kind)
 {
 	switch (kind) {
 	case RF_KIND_SLOT:
-		return slot_ok(twin, id);
+		return is_slot_valid(decoded, id);
 	case RF_KIND_MAILBOX:
-		return mailbox_ok(twin, id);
+		return is_mailbox_valid(decoded, id);
 	case RF_KIND_EPOCH:
 		return rf_epoch_sane(record, id->nodes);
 	case RF_KIND_BALLOT:
-		return ballot_ok(twin, id);
+		return is_ballot_valid(decoded, id);
 	case RF_KIND_STATE:
-		return state_ok(twin, id);
+		return is_state_valid(decoded, id);
 	case RF_KIND_HISTORY:
-		return history_ok(twin, id);
+		return is_history_valid(decoded, id);
 	default:
 		return true;
 	}
@@ -198,7 +202,7 @@ static bool sane(const void *record, const void *twin, const struct rf_area_id *
 
 /* ---- records ---- */
 
-static void place_assert(const struct rf_area_id *id, struct rf_place at)
+static void assert_record_id(const struct rf_area_id *id, struct rf_record_id at)
 {
 	bool of_node = at.kind == RF_KIND_SLOT || at.kind == RF_KIND_MAILBOX ||
 		       at.kind == RF_KIND_BALLOT || at.kind == RF_KIND_STATE;
@@ -212,12 +216,12 @@ static void place_assert(const struct rf_area_id *id, struct rf_place at)
 	rf_assert(at.part <= 1);
 }
 
-void rf_record_begin(void *record, const struct rf_area_id *id, struct rf_place at,
+void rf_record_begin(void *record, const struct rf_area_id *id, struct rf_record_id at,
 		     uint64_t seq)
 {
 	struct rf_disk_header *h = record;
 
-	place_assert(id, at);
+	assert_record_id(id, at);
 	memset(record, 0, RF_RECORD_BYTES);
 	h->magic = put32(RF_DISK_MAGIC);
 	h->version = put16(RF_FORMAT_VERSION);
@@ -230,25 +234,26 @@ void rf_record_begin(void *record, const struct rf_area_id *id, struct rf_place 
 	h->part = put32(at.part);
 }
 
-void rf_record_seal(void *record)
+void rf_record_set_crc(void *record)
 {
 	__le32 crc = put32(rf_crc32c(record, RF_CRC_OFFSET));
 
 	memcpy((char *)record + RF_CRC_OFFSET, &crc, sizeof(crc));
 }
 
-void rf_record_encode(void *record, const struct rf_area_id *id, struct rf_place at,
-		      const void *twin)
+void rf_record_encode(void *record, const struct rf_area_id *id, struct rf_record_id at,
+		      const void *decoded)
 {
-	rf_record_begin(record, id, at, *(const uint64_t *)twin);
-	rf_fields_put(rf_fields(at.kind), record, twin);
-	rf_assert(sane(record, twin, id, at.kind));
-	rf_record_seal(record);
+	rf_record_begin(record, id, at, *(const uint64_t *)decoded);
+	rf_fields_encode(rf_fields(at.kind), record, decoded);
+	rf_assert(is_record_valid(record, decoded, id, at.kind));
+	rf_record_set_crc(record);
 }
 
 /* As rf_record_check(), and the part of the header that it leaves to the codec. */
-static enum rf_record_verdict header_verdict(const void *record, const struct rf_area_id *id,
-					     struct rf_place at)
+static enum rf_record_verdict check_record_header(const void *record,
+						  const struct rf_area_id *id,
+						  struct rf_record_id at)
 {
 	const struct rf_disk_header *h = record;
 	enum rf_record_verdict verdict =
@@ -262,24 +267,25 @@ static enum rf_record_verdict header_verdict(const void *record, const struct rf
 }
 
 enum rf_record_verdict rf_record_decode(const void *record, const struct rf_area_id *id,
-					struct rf_place at, void *twin, size_t bytes)
+					struct rf_record_id at, void *decoded, size_t bytes)
 {
 	const struct rf_disk_header *h = record;
-	enum rf_record_verdict verdict = header_verdict(record, id, at);
-	union rf_twin t;
+	enum rf_record_verdict verdict = check_record_header(record, id, at);
+	union rf_decoded_record t;
 
-	place_assert(id, at);
+	assert_record_id(id, at);
 	if (verdict != RF_RECORD_OK)
 		return verdict;
 	memset(&t, 0, bytes);
 	t.seq = rf_get64(h->seq);
-	if (!rf_fields_get(rf_fields(at.kind), record, &t) || !sane(record, &t, id, at.kind))
+	if (!rf_fields_decode(rf_fields(at.kind), record, &t) ||
+	    !is_record_valid(record, &t, id, at.kind))
 		return RF_RECORD_BAD_VERSION;
-	memcpy(twin, &t, bytes);
+	memcpy(decoded, &t, bytes);
 	return RF_RECORD_OK;
 }
 
-bool rf_state_payload_ok(const void *half, size_t half_bytes, const struct rf_state *s)
+bool rf_state_payload_is_valid(const void *half, size_t half_bytes, const struct rf_state *s)
 {
 	if (!s->epoch)
 		return true;
@@ -291,19 +297,19 @@ bool rf_state_payload_ok(const void *half, size_t half_bytes, const struct rf_st
 
 /* ---- what binds the hosts, in a slot ---- */
 
-uint32_t rf_fenced_get(const struct rf_fenced *f, uint32_t volume)
+uint32_t rf_fence_kinds_get(const struct rf_fence_kinds *f, uint32_t volume)
 {
-	uint32_t what = 0;
+	uint32_t kind = 0;
 
 	rf_assert(volume < RF_VOLUMES_MAX);
 	for (uint32_t p = 0; p < RF_FENCED_BITS; p++)
-		what |= (uint32_t)rf_bit_get(f->plane[p], volume) << p;
-	return what;
+		kind |= (uint32_t)rf_bit_get(f->plane[p], volume) << p;
+	return kind;
 }
 
-void rf_fenced_set(struct rf_fenced *f, uint32_t volume, uint32_t what)
+void rf_fence_kinds_set(struct rf_fence_kinds *f, uint32_t volume, uint32_t kind)
 {
-	rf_assert(volume < RF_VOLUMES_MAX && what <= RF_FENCED_LAST);
+	rf_assert(volume < RF_VOLUMES_MAX && kind <= RF_FENCED_LAST);
 	for (uint32_t p = 0; p < RF_FENCED_BITS; p++)
-		rf_bit_set(f->plane[p], volume, what >> p & 1);
+		rf_bit_set(f->plane[p], volume, kind >> p & 1);
 }

@@ -4,17 +4,17 @@
 #include "fields.h"
 #include "timing.h"
 
-static bool power_of_two(uint32_t v, uint32_t min, uint32_t max)
+static bool is_power_of_two_in_range(uint32_t v, uint32_t min, uint32_t max)
 {
 	return v >= min && v <= max && !(v & (v - 1));
 }
 
-static bool shape_ok(const struct rf_super *s)
+static bool is_geometry_valid(const struct rf_super *s)
 {
 	const struct rf_area_id *id = &s->id;
 
-	if (!power_of_two(id->stride_bytes, RF_STRIDE_MIN, RF_STRIDE_MAX) ||
-	    !power_of_two(s->sector_bytes, RF_RECORD_BYTES, id->stride_bytes))
+	if (!is_power_of_two_in_range(id->stride_bytes, RF_STRIDE_MIN, RF_STRIDE_MAX) ||
+	    !is_power_of_two_in_range(s->sector_bytes, RF_RECORD_BYTES, id->stride_bytes))
 		return false;
 	if (id->nodes < 1 || id->nodes > RF_NODES_MAX || s->volumes < 1 ||
 	    s->volumes > RF_VOLUMES_MAX)
@@ -24,8 +24,8 @@ static bool shape_ok(const struct rf_super *s)
 	       s->state_strides * id->stride_bytes >= RF_RECORD_BYTES + RF_STATE_PAYLOAD_MIN;
 }
 
-/* Needs shape_ok(): then no product below overflows. */
-static bool extent_ok(const struct rf_super *s)
+/* Needs is_geometry_valid(): then no product below overflows. */
+static bool is_extent_valid(const struct rf_super *s)
 {
 	uint64_t area_bytes = s->area_strides * s->id.stride_bytes;
 
@@ -34,41 +34,44 @@ static bool extent_ok(const struct rf_super *s)
 	       s->area_offset_bytes <= INT64_MAX - area_bytes;
 }
 
-static bool disks_ok(const struct rf_super *s)
+static bool is_disk_count_valid(const struct rf_super *s)
 {
 	return (s->disk_count == 1 || s->disk_count == 3 || s->disk_count == 5) &&
 	       s->disk_index < s->disk_count;
 }
 
-static bool place_ok(const struct rf_super *s)
+static bool is_placement_valid(const struct rf_super *s)
 {
 	return s->place == RF_PLACE_START || s->place == RF_PLACE_END ||
 	       s->place == RF_PLACE_WHOLE;
 }
 
 /* Somebody must be able to vote, and only nodes that exist. */
-static bool quorum_ok(const struct rf_super *s)
+static bool is_quorum_rule_valid(const struct rf_super *s)
 {
 	return (s->quorum == RF_QUORUM_MAJORITY || s->quorum == RF_QUORUM_SURVIVORS) &&
-	       !all_zero(s->voters, sizeof(s->voters)) &&
-	       map_ok(s->voters, s->id.nodes, RF_NODES_MAX);
+	       !is_all_zero(s->voters, sizeof(s->voters)) &&
+	       is_bitmap_valid(s->voters, s->id.nodes, RF_NODES_MAX);
 }
 
-static bool super_ok(const struct rf_super *s)
+static bool is_superblock_valid(const struct rf_super *s)
 {
-	return shape_ok(s) && extent_ok(s) && disks_ok(s) && place_ok(s) && quorum_ok(s) &&
+	return is_geometry_valid(s) && is_extent_valid(s) && is_disk_count_valid(s) &&
+	       is_placement_valid(s) && is_quorum_rule_valid(s) &&
 	       rf_timing_check(&s->timing, 0) == RF_TIMING_OK;
 }
 
 void rf_super_encode(void *record, const struct rf_super *in, uint32_t part)
 {
-	rf_assert(shape_ok(in) && extent_ok(in));
-	rf_assert(disks_ok(in) && place_ok(in) && quorum_ok(in));
+	rf_assert(is_geometry_valid(in) && is_extent_valid(in));
+	rf_assert(is_disk_count_valid(in) && is_placement_valid(in) &&
+		  is_quorum_rule_valid(in));
 	rf_assert(rf_timing_check(&in->timing, 0) == RF_TIMING_OK);
 	rf_record_begin(record, &in->id,
-			(struct rf_place){.kind = RF_KIND_SUPERBLOCK, .part = part}, in->seq);
-	rf_fields_put(rf_fields(RF_KIND_SUPERBLOCK), record, in);
-	rf_record_seal(record);
+			(struct rf_record_id){.kind = RF_KIND_SUPERBLOCK, .part = part},
+			in->seq);
+	rf_fields_encode(rf_fields(RF_KIND_SUPERBLOCK), record, in);
+	rf_record_set_crc(record);
 }
 
 /* The reader learns the identity from the record itself, and either copy will do:
@@ -77,7 +80,7 @@ enum rf_record_verdict rf_super_decode(const void *record, struct rf_super *out)
 {
 	const struct rf_disk_header *h = record;
 	struct rf_super s = {.seq = rf_get64(h->seq)};
-	bool good = rf_fields_get(rf_fields(RF_KIND_SUPERBLOCK), record, &s);
+	bool is_valid = rf_fields_decode(rf_fields(RF_KIND_SUPERBLOCK), record, &s);
 	enum rf_record_verdict verdict;
 
 	memcpy(s.id.cluster, h->cluster, RF_UUID_BYTES);
@@ -87,7 +90,8 @@ enum rf_record_verdict rf_super_decode(const void *record, struct rf_super *out)
 		return verdict;
 	if (rf_get32(h->part) > 1)
 		return RF_RECORD_MISPLACED;
-	if (!good || rf_get32(h->zero) || s.incompat & ~RF_INCOMPAT_KNOWN || !super_ok(&s))
+	if (!is_valid || rf_get32(h->zero) || s.incompat & ~RF_INCOMPAT_KNOWN ||
+	    !is_superblock_valid(&s))
 		return RF_RECORD_BAD_VERSION;
 	rf_assert(rf_geo_payload_bytes(&s) >= RF_STATE_PAYLOAD_MIN);
 	*out = s;

@@ -23,7 +23,7 @@
 			SIZE(rf_wire_##kind, zero), 0, 0                      \
 	}
 
-static const struct rf_field heartbeat[] = {
+static const struct rf_field heartbeat_fields[] = {
 	W(heartbeat, slot_seq),
 	W(heartbeat, clock_ns),
 	W(heartbeat, echo_ns),
@@ -37,7 +37,7 @@ static const struct rf_field heartbeat[] = {
 	{0},
 };
 
-static const struct rf_field entry[] = {
+static const struct rf_field entry_fields[] = {
 	PAIR(entry, rf_msg_entry, epoch, epoch, UINT),
 	PAIR(entry, rf_msg_entry, volume, volume, UINT),
 	PAIR(entry, rf_msg_entry, role, role, UINT),
@@ -45,24 +45,24 @@ static const struct rf_field entry[] = {
 	{0},
 };
 
-static const struct rf_field prevote[] = {
+static const struct rf_field prevote_fields[] = {
 	W(prevote, epoch), W(prevote, round),    W(prevote, volume),
 	W(prevote, hears), W(prevote, priority), {0},
 };
 
-static const struct rf_field vote[] = {
+static const struct rf_field vote_fields[] = {
 	W(vote, epoch),     W(vote, known),   W(vote, round), W(vote, volume),
 	W(vote, candidate), W(vote, granted), ZERO(vote),     {0},
 };
 
-static const struct rf_field closed[] = {
+static const struct rf_field closed_fields[] = {
 	W(closed, epoch),
 	W(closed, volume),
 	ZERO(closed),
 	{0},
 };
 
-static const struct rf_field released[] = {
+static const struct rf_field released_fields[] = {
 	W(released, epoch),
 	W(released, volume),
 	W(released, to),
@@ -73,16 +73,16 @@ static const struct {
 	const struct rf_field *fields;
 	size_t bytes;
 } kinds[RF_WIRE_KIND_LAST + 1] = {
-	[RF_WIRE_HEARTBEAT] = {heartbeat, sizeof(struct rf_wire_heartbeat)},
-	[RF_WIRE_PREVOTE] = {prevote, sizeof(struct rf_wire_prevote)},
-	[RF_WIRE_VOTE] = {vote, sizeof(struct rf_wire_vote)},
-	[RF_WIRE_CLOSED] = {closed, sizeof(struct rf_wire_closed)},
-	[RF_WIRE_RELEASED] = {released, sizeof(struct rf_wire_released)},
+	[RF_WIRE_HEARTBEAT] = {heartbeat_fields, sizeof(struct rf_wire_heartbeat)},
+	[RF_WIRE_PREVOTE] = {prevote_fields, sizeof(struct rf_wire_prevote)},
+	[RF_WIRE_VOTE] = {vote_fields, sizeof(struct rf_wire_vote)},
+	[RF_WIRE_CLOSED] = {closed_fields, sizeof(struct rf_wire_closed)},
+	[RF_WIRE_RELEASED] = {released_fields, sizeof(struct rf_wire_released)},
 };
 
 /* ---- does it make sense? ---- */
 
-static bool entries_ok(const struct rf_msg *m, uint32_t volumes)
+static bool are_entries_valid(const struct rf_msg *m, uint32_t volumes)
 {
 	for (uint32_t i = 0; i < m->heartbeat.count; i++) {
 		const struct rf_msg_entry *e = &m->heartbeat.entries[i];
@@ -94,13 +94,13 @@ static bool entries_ok(const struct rf_msg *m, uint32_t volumes)
 	return true;
 }
 
-static bool sane(const struct rf_msg *m, uint32_t nodes, uint32_t volumes)
+static bool is_message_valid(const struct rf_msg *m, uint32_t nodes, uint32_t volumes)
 {
 	switch ((enum rf_wire_kind)m->kind) {
 	case RF_WIRE_HEARTBEAT:
 		return m->heartbeat.part < m->heartbeat.parts && m->heartbeat.echo <= nodes &&
-		       map_ok(m->heartbeat.hears, nodes, RF_NODES_MAX) &&
-		       entries_ok(m, volumes);
+		       is_bitmap_valid(m->heartbeat.hears, nodes, RF_NODES_MAX) &&
+		       are_entries_valid(m, volumes);
 	case RF_WIRE_PREVOTE:
 		return m->prevote.volume < volumes && m->prevote.hears <= nodes;
 	case RF_WIRE_VOTE:
@@ -123,13 +123,13 @@ size_t rf_msg_encode(void *out, const struct rf_msg *in)
 
 	rf_assert(in->kind >= 1 && in->kind <= RF_WIRE_KIND_LAST);
 	rf_assert(count <= RF_HEARTBEAT_ENTRIES);
-	rf_assert(sane(in, RF_NODES_MAX, RF_VOLUMES_MAX));
+	rf_assert(is_message_valid(in, RF_NODES_MAX, RF_VOLUMES_MAX));
 	memset(out, 0, kinds[in->kind].bytes + count * sizeof(w->entries[0]));
 	w->m.kind = in->kind;
 	w->m.count = count;
-	rf_fields_put(kinds[in->kind].fields, out, in);
+	rf_fields_encode(kinds[in->kind].fields, out, in);
 	for (uint32_t i = 0; i < count; i++)
-		rf_fields_put(entry, &w->entries[i], &in->heartbeat.entries[i]);
+		rf_fields_encode(entry_fields, &w->entries[i], &in->heartbeat.entries[i]);
 	return kinds[in->kind].bytes + count * sizeof(w->entries[0]);
 }
 
@@ -138,7 +138,7 @@ int rf_msg_decode(const void *data, size_t len, uint32_t nodes, uint32_t volumes
 {
 	const struct rf_wire_heartbeat *w = data;
 	struct rf_msg m;
-	bool good;
+	bool is_valid;
 
 	rf_assert(nodes <= RF_NODES_MAX && volumes <= RF_VOLUMES_MAX);
 	if (len < sizeof(w->m) || rf_get16(w->m.zero) || !w->m.kind ||
@@ -148,12 +148,13 @@ int rf_msg_decode(const void *data, size_t len, uint32_t nodes, uint32_t volumes
 		return -1;
 	memset(&m, 0, sizeof(m));
 	m.kind = w->m.kind;
-	good = rf_fields_get(kinds[m.kind].fields, data, &m);
+	is_valid = rf_fields_decode(kinds[m.kind].fields, data, &m);
 	for (uint32_t i = 0; i < w->m.count; i++)
-		good &= rf_fields_get(entry, &w->entries[i], &m.heartbeat.entries[i]);
+		is_valid &=
+			rf_fields_decode(entry_fields, &w->entries[i], &m.heartbeat.entries[i]);
 	if (m.kind == RF_WIRE_HEARTBEAT)
 		m.heartbeat.count = w->m.count;
-	if (!good || !sane(&m, nodes, volumes))
+	if (!is_valid || !is_message_valid(&m, nodes, volumes))
 		return -1;
 	*out = m;
 	return 0;

@@ -23,7 +23,7 @@
 		    X64(128, __VA_ARGS__), X64(192, __VA_ARGS__) }
 
 /* table[k][n]: the remainder of byte n followed by k zero bytes. */
-static const uint32_t table[8][256] = {
+static const uint32_t crc32c_table[8][256] = {
 	X256(0xf26b8303u, 0xe13b70f7u, 0xc79a971fu, 0x8ad958cfu,
 	     0x105ec76fu, 0x20bd8edeu, 0x417b1dbcu, 0x82f63b78u),
 	X256(0x13a29877u, 0x274530eeu, 0x4e8a61dcu, 0x9d14c3b8u,
@@ -43,7 +43,7 @@ static const uint32_t table[8][256] = {
 };
 /* clang-format on */
 
-static uint64_t load64(const unsigned char *p)
+static uint64_t load_le64(const unsigned char *p)
 {
 	__le64 v;
 
@@ -57,13 +57,14 @@ uint32_t rf_crc32c(const void *data, size_t len)
 	uint32_t crc = ~0u;
 
 	for (; len >= 8; len -= 8, p += 8) {
-		uint64_t v = load64(p) ^ crc;
+		uint64_t v = load_le64(p) ^ crc;
 
-		crc = table[7][v & 255] ^ table[6][v >> 8 & 255] ^ table[5][v >> 16 & 255] ^
-		      table[4][v >> 24 & 255] ^ table[3][v >> 32 & 255] ^
-		      table[2][v >> 40 & 255] ^ table[1][v >> 48 & 255] ^ table[0][v >> 56];
+		crc = crc32c_table[7][v & 255] ^ crc32c_table[6][v >> 8 & 255] ^
+		      crc32c_table[5][v >> 16 & 255] ^ crc32c_table[4][v >> 24 & 255] ^
+		      crc32c_table[3][v >> 32 & 255] ^ crc32c_table[2][v >> 40 & 255] ^
+		      crc32c_table[1][v >> 48 & 255] ^ crc32c_table[0][v >> 56];
 	}
 	for (; len; len--, p++)
-		crc = table[0][(crc ^ *p) & 255] ^ crc >> 8;
+		crc = crc32c_table[0][(crc ^ *p) & 255] ^ crc >> 8;
 	return ~crc;
 }

@@ -18,7 +18,7 @@ bool rf_fence_devices_differ(const struct rf_fence_identity *a,
 }
 
 /* Return true if the writes that `old` admits pass the enforcement point of `fence`. */
-static bool shares_point(const struct rf_fence *fence, const struct rf_fence *old)
+static bool shares_enforcement_point(const struct rf_fence *fence, const struct rf_fence *old)
 {
 	bool uses_server = rf_fence_has(fence->kind, RF_CAP_USES_SERVER);
 
@@ -42,7 +42,8 @@ static bool shares_point(const struct rf_fence *fence, const struct rf_fence *ol
 
 bool rf_fence_aborts(const struct rf_fence *leader, const struct rf_fence *old)
 {
-	return shares_point(leader, old) && !rf_fence_devices_differ(&leader->id, &old->id);
+	return shares_enforcement_point(leader, old) &&
+	       !rf_fence_devices_differ(&leader->id, &old->id);
 }
 
 /* ---- the decision ---- */
@@ -52,7 +53,7 @@ static bool is_revoked(const struct rf_fence *old, const struct rf_fence *by)
 {
 	if (!by)
 		return false;
-	return rf_fence_has(old->kind, RF_CAP_ABORTS) ? shares_point(by, old)
+	return rf_fence_has(old->kind, RF_CAP_ABORTS) ? shares_enforcement_point(by, old)
 						      : by->kind == old->kind;
 }
 
@@ -61,7 +62,8 @@ static bool is_fenced_later(const struct rf_fence *old, const struct rf_fence *n
 {
 	/* A grant at the storage also ends all older epochs there. A node whose fence is
 	 * `expiry` was configured to rely on the lease alone. */
-	return next && (shares_point(next, old) || rf_fence_has(next->kind, RF_CAP_ADVISORY));
+	return next && (shares_enforcement_point(next, old) ||
+			rf_fence_has(next->kind, RF_CAP_ADVISORY));
 }
 
 /* Return true if the end of the lease stops all new writes of a host with this kind. */
@@ -70,7 +72,8 @@ static bool deadline_covers_all_writes(uint32_t kind)
 	return rf_fence_has(kind, RF_CAP_DEADLINE) && !rf_fence_has(kind, RF_CAP_TWO_PATHS);
 }
 
-enum rf_exclusion rf_fence_judge(const struct rf_fence *old, const struct rf_fence_evidence *e)
+enum rf_exclusion rf_fence_evaluate(const struct rf_fence *old,
+				    const struct rf_fence_evidence *e)
 {
 	bool has_two_paths = rf_fence_has(old->kind, RF_CAP_TWO_PATHS);
 	bool is_aborted = e->aborted_by && rf_fence_aborts(e->aborted_by, old);
@@ -92,12 +95,12 @@ enum rf_exclusion rf_fence_judge(const struct rf_fence *old, const struct rf_fen
 	return RF_EXCLUSION_UNENFORCED;
 }
 
-enum rf_exclusion rf_fence_judge_takeover(const struct rf_fence *old,
-					  const struct rf_fence *next)
+enum rf_exclusion rf_fence_evaluate_takeover(const struct rf_fence *old,
+					     const struct rf_fence *next)
 {
-	return rf_fence_judge(old, &(struct rf_fence_evidence){.aborted_by = next,
-							       .next = next,
-							       .is_expired = true});
+	return rf_fence_evaluate(old, &(struct rf_fence_evidence){.aborted_by = next,
+								  .next = next,
+								  .is_expired = true});
 }
 
 bool rf_fenced_stops(uint32_t leader, uint32_t hangs)
@@ -107,5 +110,5 @@ bool rf_fenced_stops(uint32_t leader, uint32_t hangs)
 	if (!rf_fence_has(leader, RF_CAP_DECLARED) || !rf_fence_has(hangs, RF_CAP_DECLARED))
 		return true;
 	return deadline_covers_all_writes(hangs) ||
-	       rf_fence_judge_takeover(&old, &next) == RF_EXCLUSION_PROVEN;
+	       rf_fence_evaluate_takeover(&old, &next) == RF_EXCLUSION_PROVEN;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Is the old leader excluded? rf_fence_judge() is the only place that answers this question.
+ * Is the old leader excluded? rf_fence_evaluate() is the only place that answers this question.
  * The core, joining, teardown, `ringfence fence`, status and doctor collect the evidence and
  * call it. It depends only on the capabilities of the declared fences.
  */
@@ -43,10 +43,11 @@ bool rf_fence_aborts(const struct rf_fence *leader, const struct rf_fence *old);
 bool rf_fence_devices_differ(const struct rf_fence_identity *a,
 			     const struct rf_fence_identity *b);
 
-enum rf_exclusion rf_fence_judge(const struct rf_fence *old, const struct rf_fence_evidence *e);
+enum rf_exclusion rf_fence_evaluate(const struct rf_fence *old,
+				    const struct rf_fence_evidence *e);
 /* Return the best result that `next` can reach if the daemon that uses `old` hangs. */
-enum rf_exclusion rf_fence_judge_takeover(const struct rf_fence *old,
-					  const struct rf_fence *next);
+enum rf_exclusion rf_fence_evaluate_takeover(const struct rf_fence *old,
+					     const struct rf_fence *next);
 /* Return false if a hung daemon with the kind `hangs` can write after `leader` took over. */
 bool rf_fenced_stops(uint32_t leader, uint32_t hangs);
 

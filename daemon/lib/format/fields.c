@@ -32,7 +32,7 @@ const struct rf_field rf_field_header[] = {
 	{0},
 };
 
-static const struct rf_field superblock[] = {
+static const struct rf_field superblock_fields[] = {
 #define S(member, kind) F(rf_disk_superblock, member, rf_super, member, #member, kind)
 #define ID(member) F(rf_disk_superblock, member, rf_super, id.member, #member, UINT)
 #define MS(member) F(rf_disk_superblock, member, rf_super, timing.member, #member, UINT)
@@ -73,7 +73,7 @@ static const struct rf_field superblock[] = {
 	{0},
 };
 
-static const struct rf_field slot[] = {
+static const struct rf_field slot_fields[] = {
 #define L(member, kind) F(rf_disk_slot, member, rf_slot, member, #member, kind)
 #define G(n, member)                                                                         \
 	F(rf_disk_slot, grants[n].member, rf_slot, grants[n].member, "grant" #n "_" #member, \
@@ -121,7 +121,7 @@ static const struct rf_field slot[] = {
 	{0},
 };
 
-static const struct rf_field mailbox[] = {
+static const struct rf_field mailbox_fields[] = {
 #define M(member, kind) F(rf_disk_mailbox, member, rf_mailbox, member, #member, kind)
 	M(order, ORDER),
 	M(from, UINT),
@@ -138,7 +138,7 @@ static const struct rf_field mailbox[] = {
 	{0},
 };
 
-static const struct rf_field volume[] = {
+static const struct rf_field volume_fields[] = {
 #define V(member, kind) F(rf_disk_volume, member, rf_volume_desc, member, #member, kind)
 	V(name, TEXT),
 	V(device_id, TEXT),
@@ -150,7 +150,7 @@ static const struct rf_field volume[] = {
 	{0},
 };
 
-static const struct rf_field epoch[] = {
+static const struct rf_field epoch_fields[] = {
 #define E(member, kind) F(rf_disk_epoch, member, rf_epoch, member, #member, kind)
 	E(epoch, U64),
 	E(incarnation, HEX),
@@ -161,7 +161,7 @@ static const struct rf_field epoch[] = {
 	{0},
 };
 
-static const struct rf_field ballot[] = {
+static const struct rf_field ballot_fields[] = {
 #define B(member, kind) F(rf_disk_ballot, member, rf_ballot, member, #member, kind)
 	B(instance, COUNT),
 	B(mbal, COUNT),
@@ -180,7 +180,7 @@ static const struct rf_field ballot[] = {
 	{0},
 };
 
-static const struct rf_field state[] = {
+static const struct rf_field state_fields[] = {
 #define T(member, kind) F(rf_disk_state, member, rf_state, member, #member, kind)
 	T(epoch, U64),
 	F(rf_disk_state, version, rf_state, version, "state_version", U64),
@@ -190,7 +190,7 @@ static const struct rf_field state[] = {
 	{0},
 };
 
-static const struct rf_field history[] = {
+static const struct rf_field history_fields[] = {
 #define Y(member, kind) F(rf_disk_history, member, rf_history, member, #member, kind)
 	Y(epoch, U64),
 	Y(incarnation, HEX),
@@ -219,10 +219,10 @@ const struct rf_field rf_field_crc = {"crc32c", RF_FIELD_HEX, RF_CRC_OFFSET, 4, 
 const struct rf_field *rf_fields(enum rf_kind kind)
 {
 	static const struct rf_field *const tables[] = {
-		[RF_KIND_SUPERBLOCK] = superblock, [RF_KIND_SLOT] = slot,
-		[RF_KIND_MAILBOX] = mailbox,       [RF_KIND_VOLUME] = volume,
-		[RF_KIND_EPOCH] = epoch,           [RF_KIND_BALLOT] = ballot,
-		[RF_KIND_STATE] = state,           [RF_KIND_HISTORY] = history,
+		[RF_KIND_SUPERBLOCK] = superblock_fields, [RF_KIND_SLOT] = slot_fields,
+		[RF_KIND_MAILBOX] = mailbox_fields,       [RF_KIND_VOLUME] = volume_fields,
+		[RF_KIND_EPOCH] = epoch_fields,           [RF_KIND_BALLOT] = ballot_fields,
+		[RF_KIND_STATE] = state_fields,           [RF_KIND_HISTORY] = history_fields,
 	};
 
 	return tables[kind];

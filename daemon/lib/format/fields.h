@@ -42,7 +42,7 @@ struct rf_field {
 	const char *name;
 	enum rf_field_type type;
 	uint16_t offset, bytes;
-	uint16_t twin, twin_bytes; /* 0 bytes: the twin has it not */
+	uint16_t decoded_offset, decoded_bytes; /* 0 bytes: the twin has it not */
 };
 
 /* All fields of a kind but the header's, in the order of the disk; ends with a

@@ -4,7 +4,7 @@
 #include "ringfence/control.h"
 #include "ringfence/format.h"
 
-static const char *const causes[] = {
+static const char *const cause_names[] = {
 	[RF_CAUSE_NONE] = "none",
 	[RF_CAUSE_FIRST] = "first",
 	[RF_CAUSE_SILENCE] = "silence",
@@ -24,7 +24,7 @@ static const char *const causes[] = {
 	[RF_CAUSE_START_FAILED] = "start-failed",
 };
 
-static const char *const roles[] = {
+static const char *const role_names[] = {
 	[RF_ROLE_JOINING] = "joining",     [RF_ROLE_FOLLOWER] = "follower",
 	[RF_ROLE_CANDIDATE] = "candidate", [RF_ROLE_CLAIMING] = "claiming",
 	[RF_ROLE_EXCLUDING] = "excluding", [RF_ROLE_OPENING] = "opening",
@@ -33,17 +33,19 @@ static const char *const roles[] = {
 	[RF_ROLE_STOPPED] = "stopped",
 };
 
-_Static_assert(sizeof(causes) / sizeof(*causes) == RF_CAUSE_LAST + 1, "a word per cause");
-_Static_assert(sizeof(roles) / sizeof(*roles) == RF_ROLE_LAST + 1, "a word per role");
+_Static_assert(sizeof(cause_names) / sizeof(*cause_names) == RF_CAUSE_LAST + 1,
+	       "a word per cause");
+_Static_assert(sizeof(role_names) / sizeof(*role_names) == RF_ROLE_LAST + 1, "a word per role");
 
-const char *const rf_way_words[RF_WAYS] = {"closed", "acknowledged", "aborted", "expired"};
+const char *const rf_exclusion_method_names[RF_EXCLUSION_METHODS] = {"closed", "acknowledged",
+								     "aborted", "expired"};
 
-const char *rf_cause_word(uint32_t cause)
+const char *rf_cause_name(uint32_t cause)
 {
-	return cause <= RF_CAUSE_LAST ? causes[cause] : "unknown";
+	return cause <= RF_CAUSE_LAST ? cause_names[cause] : "unknown";
 }
 
-const char *rf_role_word(uint32_t role)
+const char *rf_role_name(uint32_t role)
 {
-	return role <= RF_ROLE_LAST ? roles[role] : "unknown";
+	return role <= RF_ROLE_LAST ? role_names[role] : "unknown";
 }

@@ -6,11 +6,11 @@
 #include <stdint.h>
 
 /* Constants; "unknown" for a value that does not exist. */
-const char *rf_cause_word(uint32_t cause); /* RF_CAUSE_* */
-const char *rf_role_word(uint32_t role);   /* enum rf_role */
+const char *rf_cause_name(uint32_t cause); /* RF_CAUSE_* */
+const char *rf_role_name(uint32_t role);   /* enum rf_role */
 
 /* By bit of RF_WAY_*: how a node was excluded. */
-#define RF_WAYS 4u
-extern const char *const rf_way_words[RF_WAYS];
+#define RF_EXCLUSION_METHODS 4u
+extern const char *const rf_exclusion_method_names[RF_EXCLUSION_METHODS];
 
 #endif

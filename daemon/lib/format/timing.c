@@ -7,7 +7,7 @@
 #define VALUE_MS_MAX 3600000u   /* an hour: larger is a mistake, not a wish */
 #define EPSILON_PPM_MAX 100000u /* 10 % */
 #define PPM 1000000u
-#define ANSWER_MS 350u
+#define RESPONSE_MIN_MS 350u
 #define US_NS 1000u
 
 _Static_assert(sizeof(struct rf_timing) == RF_TIMING_VALUES * sizeof(uint32_t), "its values");
@@ -31,8 +31,8 @@ const struct rf_timing_row rf_timing_rules[RF_TIMING_RULES] = {
 			     "two heartbeats may be lost and a slow disk still renews in time"},
 	[RF_TIMING_SUSPECT] = {RF_SUSPECT, ">=", 2, RF_HEARTBEAT, 0,
 			       "one lost heartbeat is not a death"},
-	[RF_TIMING_PATIENCE] = {RF_SUSPECT, "<=", 1, RF_LEASE, 0,
-				"nobody waits for a lease before suspecting"},
+	[RF_TIMING_SUSPECT_MAX] = {RF_SUSPECT, "<=", 1, RF_LEASE, 0,
+				   "nobody waits for a lease before suspecting"},
 	[RF_TIMING_ISOLATION] = {RF_ISOLATION, ">=", 1, RF_SUSPECT, 0,
 				 "a leader does not give up before it could be suspected"},
 	[RF_TIMING_HOLD] = {RF_HOLD, "<=", 1, RF_LEASE, 0,
@@ -47,7 +47,7 @@ const struct rf_timing_row rf_timing_rules[RF_TIMING_RULES] = {
 };
 
 /* strcmp() would be the core's first need of a C library beyond mem*(). */
-static bool same_text(const char *a, const char *b)
+static bool are_strings_equal(const char *a, const char *b)
 {
 	while (*a && *a == *b) {
 		a++;
@@ -59,7 +59,7 @@ static bool same_text(const char *a, const char *b)
 bool rf_timing_profile(const char *name, struct rf_timing *out)
 {
 	for (uint32_t i = 0; i < RF_PROFILES; i++) {
-		if (!same_text(name, rf_timing_profiles[i].name))
+		if (!are_strings_equal(name, rf_timing_profiles[i].name))
 			continue;
 		*out = rf_timing_profiles[i].timing;
 		rf_assert(rf_timing_check(out, 0) == RF_TIMING_OK);
@@ -68,7 +68,7 @@ bool rf_timing_profile(const char *name, struct rf_timing *out)
 	return false;
 }
 
-static bool all_sane(const struct rf_timing *t)
+static bool are_values_in_range(const struct rf_timing *t)
 {
 	for (uint32_t v = 0; v < RF_TIMING_VALUES; v++) {
 		uint32_t value = rf_timing_get(t, v);
@@ -80,14 +80,15 @@ static bool all_sane(const struct rf_timing *t)
 }
 
 /* In us (a drift in thousandths of a ppm), so that a round trip can be added. */
-bool rf_timing_holds(enum rf_timing_rule rule, const struct rf_timing *t, uint32_t worst_r_us)
+bool rf_timing_rule_holds(enum rf_timing_rule rule, const struct rf_timing *t,
+			  uint32_t worst_r_us)
 {
 	const struct rf_timing_row *r = &rf_timing_rules[rule];
 	uint64_t left, right;
 
 	rf_assert(rule > RF_TIMING_OK && rule < RF_TIMING_RULES);
 	if (rule == RF_TIMING_ZERO)
-		return all_sane(t);
+		return are_values_in_range(t);
 	left = 1000ull * rf_timing_get(t, r->left);
 	right = 1000ull * r->times;
 	if (r->right != RF_TIMING_VALUES)
@@ -99,34 +100,34 @@ bool rf_timing_holds(enum rf_timing_rule rule, const struct rf_timing *t, uint32
 enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_us)
 {
 	for (uint32_t r = RF_TIMING_ZERO; r < RF_TIMING_RULES; r++)
-		if (!rf_timing_holds(r, t, worst_r_us))
+		if (!rf_timing_rule_holds(r, t, worst_r_us))
 			return r;
 	return RF_TIMING_OK;
 }
 
 /* Others saw the last beat up to a heartbeat before the pause, and suspect it S later. */
-uint32_t rf_timing_bears_pause_ms(const struct rf_timing *t)
+uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t)
 {
-	rf_assert(rf_timing_holds(RF_TIMING_SUSPECT, t, 0));
+	rf_assert(rf_timing_rule_holds(RF_TIMING_SUSPECT, t, 0));
 	return t->suspect_ms - t->heartbeat_ms;
 }
 
 /* The lease runs from the last renewal; rule HOLD. */
-uint32_t rf_timing_bears_disk_ms(const struct rf_timing *t)
+uint32_t rf_timing_tolerated_disk_ms(const struct rf_timing *t)
 {
-	rf_assert(rf_timing_holds(RF_TIMING_LEASE, t, 0));
+	rf_assert(rf_timing_rule_holds(RF_TIMING_LEASE, t, 0));
 	return t->lease_ms + t->hold_ms - t->heartbeat_ms;
 }
 
 /* Rule ISOLATION: its time begins when the others have been silent for S. */
-uint32_t rf_timing_bears_cut_ms(const struct rf_timing *t)
+uint32_t rf_timing_tolerated_partition_ms(const struct rf_timing *t)
 {
-	return rf_timing_bears_pause_ms(t) + t->isolation_ms;
+	return rf_timing_tolerated_pause_ms(t) + t->isolation_ms;
 }
 
-uint32_t rf_timing_answer_ms(const struct rf_timing *t)
+uint32_t rf_timing_response_timeout_ms(const struct rf_timing *t)
 {
-	return t->suspect_ms > ANSWER_MS ? t->suspect_ms : ANSWER_MS;
+	return t->suspect_ms > RESPONSE_MIN_MS ? t->suspect_ms : RESPONSE_MIN_MS;
 }
 
 /* Rules EPSILON, GRACE: L·(1+epsilon) + G. A lease in ms times ppm, rounded up to a nanosecond:
@@ -142,14 +143,14 @@ uint64_t rf_timing_expiry_ns(const struct rf_timing *t)
 
 /* C = 2 network round trips, 4 of the disk, and one back-off: at most a
  * heartbeat when nobody else campaigns. */
-static uint64_t campaign_ns(const struct rf_timing *t, uint32_t r_us, uint32_t rtt_us)
+static uint64_t estimate_campaign_ns(const struct rf_timing *t, uint32_t r_us, uint32_t rtt_us)
 {
 	return US_NS * (2ull * rtt_us + 4ull * r_us) + RF_MS_NS * t->heartbeat_ms;
 }
 
 uint64_t rf_timing_failover_expiry_ns(const struct rf_timing *t, uint32_t r_us, uint32_t rtt_us)
 {
-	uint64_t elected = RF_MS_NS * t->suspect_ms + campaign_ns(t, r_us, rtt_us);
+	uint64_t elected = RF_MS_NS * t->suspect_ms + estimate_campaign_ns(t, r_us, rtt_us);
 	uint64_t expired = rf_timing_expiry_ns(t) + RF_MS_NS * t->heartbeat_ms;
 
 	return (elected > expired ? elected : expired) + US_NS * (uint64_t)r_us;
@@ -159,5 +160,5 @@ uint64_t rf_timing_failover_expiry_ns(const struct rf_timing *t, uint32_t r_us, 
 uint64_t rf_timing_failover_target_ns(const struct rf_timing *t, uint32_t r_us, uint32_t rtt_us)
 {
 	return RF_MS_NS * ((uint64_t)t->suspect_ms + t->heartbeat_ms) +
-	       campaign_ns(t, r_us, rtt_us) + US_NS * (uint64_t)r_us;
+	       estimate_campaign_ns(t, r_us, rtt_us) + US_NS * (uint64_t)r_us;
 }

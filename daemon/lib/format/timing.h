@@ -71,7 +71,7 @@ enum rf_timing_rule {
 	RF_TIMING_ZERO, /* each value is above zero and, but for the drift, at most an hour */
 	RF_TIMING_LEASE,
 	RF_TIMING_SUSPECT,
-	RF_TIMING_PATIENCE,
+	RF_TIMING_SUSPECT_MAX,
 	RF_TIMING_ISOLATION,
 	RF_TIMING_HOLD,
 	RF_TIMING_SLOT,
@@ -95,7 +95,8 @@ struct rf_timing_row {
 extern const struct rf_timing_row rf_timing_rules[RF_TIMING_RULES];
 
 /* worst_r_us: the worst disk round trip that was measured, 0 = unknown. */
-bool rf_timing_holds(enum rf_timing_rule rule, const struct rf_timing *t, uint32_t worst_r_us);
+bool rf_timing_rule_holds(enum rf_timing_rule rule, const struct rf_timing *t,
+			  uint32_t worst_r_us);
 /* The first rule that does not hold, or RF_TIMING_OK. */
 enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_us);
 
@@ -104,13 +105,13 @@ enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_
  * A host that stands still, a disk that does not answer, a network that is cut while others
  * hear each other. (Lost heartbeats alone are made up for by the slots.)
  */
-uint32_t rf_timing_bears_pause_ms(const struct rf_timing *t);
-uint32_t rf_timing_bears_disk_ms(const struct rf_timing *t);
-uint32_t rf_timing_bears_cut_ms(const struct rf_timing *t);
+uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t);
+uint32_t rf_timing_tolerated_disk_ms(const struct rf_timing *t);
+uint32_t rf_timing_tolerated_partition_ms(const struct rf_timing *t);
 
 /* S, but for what does not become quicker with it: an array needs 100 to 200 ms for the
  * commands of a takeover, and people are not told of every hiccup. */
-uint32_t rf_timing_answer_ms(const struct rf_timing *t);
+uint32_t rf_timing_response_timeout_ms(const struct rf_timing *t);
 
 /* How long after first reading a sequence number its lease and grace have
  * passed on any clock that drifts by less than epsilon. Rounded up. */

@@ -7,7 +7,7 @@
 
 /* Bytes of the character that begins here, 0 = none does (RFC 3629, section 4): the shortest
  * form, no surrogates, nothing above U+10FFFF. */
-static size_t character(const uint8_t *p)
+static size_t get_utf8_char_length(const uint8_t *p)
 {
 	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
 	size_t n = *p < 0x80 ? 1 : *p < 0xc0 ? 0 : *p < 0xe0 ? 2 : *p < 0xf0 ? 3 : 4;
@@ -21,10 +21,10 @@ static size_t character(const uint8_t *p)
 	return code < least[n] || code > 0x10ffff || (code >= 0xd800 && code < 0xe000) ? 0 : n;
 }
 
-char *rf_utf8(char *text)
+char *rf_utf8_sanitize(char *text)
 {
 	for (uint8_t *p = (uint8_t *)text; *p;) {
-		size_t n = character(p);
+		size_t n = get_utf8_char_length(p);
 
 		if (!n)
 			*p = '?';
@@ -33,9 +33,9 @@ char *rf_utf8(char *text)
 	return text;
 }
 
-char *rf_shown(char *text)
+char *rf_utf8_make_printable(char *text)
 {
-	for (uint8_t *p = (uint8_t *)rf_utf8(text); *p; p++) {
+	for (uint8_t *p = (uint8_t *)rf_utf8_sanitize(text); *p; p++) {
 		if (*p == 0xc2 && p[1] < 0xa0) /* U+0080 to U+009F: ECMA-48, section 5.3 */
 			p[0] = p[1] = '?';
 		else if (*p < 0x20 || *p == 0x7f)

@@ -7,12 +7,12 @@
 #define RF_FORMAT_UTF8_H
 
 /* Each byte that is not part of a character becomes a question mark, in place. Returns text. */
-char *rf_utf8(char *text);
+char *rf_utf8_sanitize(char *text);
 
 /*
  * The same for what a terminal would obey instead of showing it: control characters. Names on
  * quorum disks go through here when they are read, so whoever prints one need not think of it.
  */
-char *rf_shown(char *text);
+char *rf_utf8_make_printable(char *text);
 
 #endif

@@ -2,9 +2,9 @@
 /* The quorum rule and its voters, see voters.h. */
 #include "voters.h"
 
-const char *rf_votes_warning(const struct rf_super *s)
+const char *rf_voters_warning(const struct rf_super *s)
 {
-	uint32_t voters = rf_map_count(s->voters, s->id.nodes);
+	uint32_t voters = rf_bitmap_count(s->voters, s->id.nodes);
 
 	if (s->quorum != RF_QUORUM_MAJORITY || s->id.nodes < 2 || voters > 2)
 		return NULL;

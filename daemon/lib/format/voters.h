@@ -6,6 +6,6 @@
 #include "codec.h"
 
 /* NULL: it does. Else what happens then, and what to choose instead. */
-const char *rf_votes_warning(const struct rf_super *super);
+const char *rf_voters_warning(const struct rf_super *super);
 
 #endif

@@ -30,7 +30,7 @@ static const struct limit_file {
 	{"blkio.throttle.write_iops_device", {NULL}, true},
 };
 
-struct search {
+struct throttle_search {
 	char top[PATH_MAX]; /* the sysfs directory of the topmost device */
 	bool root_only;
 	struct rf_flight *f;
@@ -47,14 +47,14 @@ static bool find_in_stack(const char *dir, const char *number, unsigned depth,
 
 	if (depth > DEPTH_MAX || !realpath(dir, real))
 		return false;
-	rf_walk_whole_disk(whole, real);
-	if (rf_walk_read(dev, sizeof(dev), whole, "dev") && !strcmp(dev, number)) {
+	rf_walk_get_whole_disk(whole, real);
+	if (rf_walk_read_attribute(dev, sizeof(dev), whole, "dev") && !strcmp(dev, number)) {
 		snprintf(name, RF_FLIGHT_NAME_BYTES, "%.63s", rf_walk_basename(whole));
 		return true;
 	}
-	d = rf_walk_join(slaves, whole, "slaves") ? opendir(slaves) : NULL;
+	d = rf_walk_join_path(slaves, whole, "slaves") ? opendir(slaves) : NULL;
 	while (d && !found && (e = readdir(d)))
-		found = *e->d_name != '.' && rf_walk_join(real, slaves, e->d_name) &&
+		found = *e->d_name != '.' && rf_walk_join_path(real, slaves, e->d_name) &&
 			find_in_stack(real, number, depth + 1, name);
 	if (d)
 		closedir(d);
@@ -62,10 +62,11 @@ static bool find_in_stack(const char *dir, const char *number, unsigned depth,
 }
 
 /* Check one limit file of the cgroup `dir`. Returns false if the file does not exist. */
-static bool check_file(struct search *s, const char *dir, const struct limit_file *limit)
+static bool check_limit_file(struct throttle_search *s, const char *dir,
+			     const struct limit_file *limit)
 {
 	char path[PATH_MAX], line[256], name[RF_FLIGHT_NAME_BYTES];
-	FILE *file = rf_walk_join(path, dir, limit->name) ? fopen(path, "re") : NULL;
+	FILE *file = rf_walk_join_path(path, dir, limit->name) ? fopen(path, "re") : NULL;
 
 	if (!file)
 		return false;
@@ -75,7 +76,7 @@ static bool check_file(struct search *s, const char *dir, const struct limit_fil
 			continue;
 		line[strcspn(line, " ")] = 0;
 		if (find_in_stack(s->top, line, 0, name))
-			rf_walk_note_unbounded(s->f, RF_UNBOUNDED_CGROUP, name, path);
+			rf_walk_record_unbounded(s->f, RF_UNBOUNDED_CGROUP, name, path);
 	}
 	fclose(file);
 	return true;
@@ -83,7 +84,7 @@ static bool check_file(struct search *s, const char *dir, const struct limit_fil
 
 /* A cgroup without limit files does not have the I/O controller, and neither do its children.
  * The mount point and "unified" (the hybrid layout of systemd) are always searched. */
-static void check_tree(struct search *s, const char *dir, unsigned depth)
+static void check_cgroup_tree(struct throttle_search *s, const char *dir, unsigned depth)
 {
 	bool descend = !depth || !strcmp(rf_walk_basename(dir), "unified");
 	char child[PATH_MAX];
@@ -92,14 +93,14 @@ static void check_tree(struct search *s, const char *dir, unsigned depth)
 
 	for (size_t i = 0; i < sizeof(limit_files) / sizeof(*limit_files); i++)
 		if (!s->root_only || limit_files[i].is_v1)
-			descend |= check_file(s, dir, &limit_files[i]);
+			descend |= check_limit_file(s, dir, &limit_files[i]);
 	if (!descend || depth == (s->root_only ? 1 : CGROUP_DEPTH_MAX))
 		return;
 	d = opendir(dir);
 	while (d && !s->f->unbounded && (e = readdir(d)))
 		if (e->d_type == DT_DIR && strcmp(e->d_name, ".") != 0 &&
-		    strcmp(e->d_name, "..") != 0 && rf_walk_join(child, dir, e->d_name))
-			check_tree(s, child, depth + 1);
+		    strcmp(e->d_name, "..") != 0 && rf_walk_join_path(child, dir, e->d_name))
+			check_cgroup_tree(s, child, depth + 1);
 	if (d)
 		closedir(d);
 }
@@ -107,10 +108,10 @@ static void check_tree(struct search *s, const char *dir, unsigned depth)
 void rf_flight_find_throttle(const char *sysfs, __u32 major, __u32 minor, bool root_only,
 			     struct rf_flight *f)
 {
-	struct search s = {.root_only = root_only, .f = f};
+	struct throttle_search s = {.root_only = root_only, .f = f};
 	char mount_point[PATH_MAX];
 
 	snprintf(s.top, sizeof(s.top), "%s/dev/block/%u:%u", sysfs, major, minor);
-	if (!f->unbounded && rf_walk_join(mount_point, sysfs, "fs/cgroup"))
-		check_tree(&s, mount_point, 0);
+	if (!f->unbounded && rf_walk_join_path(mount_point, sysfs, "fs/cgroup"))
+		check_cgroup_tree(&s, mount_point, 0);
 }

@@ -12,8 +12,8 @@
 #include "daemon/lib/sys/sysfs.h"
 
 /* NULL, or why not, to follow "dm-flakey". */
-static inline const char *rf_stock_gate_unfit(const char *device, uint32_t lease_ms,
-					      bool conflict)
+static inline const char *rf_flakey_unsupported_reason(const char *device, uint32_t lease_ms,
+						       bool conflict)
 {
 	char zoned[32];
 	struct stat st;
@@ -26,8 +26,8 @@ static inline const char *rf_stock_gate_unfit(const char *device, uint32_t lease
 		return "would open again by itself on a 32-bit host";
 	/* resets of zones pass while it is down (dm-flakey.c, flakey_map) */
 	if (!stat(device, &st) &&
-	    rf_sysfs_line(zoned, sizeof(zoned), "/sys/dev/block/%u:%u/queue/zoned",
-			  major(st.st_rdev), minor(st.st_rdev)) &&
+	    rf_sysfs_read_line(zoned, sizeof(zoned), "/sys/dev/block/%u:%u/queue/zoned",
+			       major(st.st_rdev), minor(st.st_rdev)) &&
 	    strstr(zoned, "host-"))
 		return "cannot guard a zoned device";
 	return NULL;

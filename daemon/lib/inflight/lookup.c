@@ -17,7 +17,7 @@
 #define TABLE_BYTES_MAX (16u << 20)
 
 /* Write one line for each target type. Returns 0 or -errno. */
-static int list_targets(const struct dm_ioctl *io, char *text, size_t bytes)
+static int list_dm_targets(const struct dm_ioctl *io, char *text, size_t bytes)
 {
 	const char *data = (const char *)io + io->data_start;
 	size_t used = 0, at = 0;
@@ -63,7 +63,7 @@ static int read_dm_table(__u32 major, __u32 minor, char *text, size_t bytes)
 		if (ioctl(fd, DM_TABLE_STATUS, io))
 			r = -errno;
 		else if (!(io->flags & DM_BUFFER_FULL_FLAG))
-			r = list_targets(io, text, bytes);
+			r = list_dm_targets(io, text, bytes);
 		explicit_bzero(io, size);
 		free(io);
 	}
@@ -71,7 +71,7 @@ static int read_dm_table(__u32 major, __u32 minor, char *text, size_t bytes)
 	return r;
 }
 
-static int find_by_path(const char *path, struct stat *st, struct rf_flight *f)
+static int find_inflight_by_path(const char *path, struct stat *st, struct rf_flight *f)
 {
 	memset(f, 0, sizeof(*f));
 	if (stat(path, st))
@@ -85,7 +85,7 @@ int rf_flight_of(const char *path, struct rf_flight *f)
 {
 	struct stat st;
 
-	return find_by_path(path, &st, f);
+	return find_inflight_by_path(path, &st, f);
 }
 
 /* A module before version 1.3 does not have the parameter. */
@@ -93,15 +93,15 @@ static bool module_uses_root_cgroup(void)
 {
 	char value[8];
 
-	return rf_walk_read(value, sizeof(value), "/sys/module/dm_ringfence/parameters",
-			    "root_cgroup") &&
+	return rf_walk_read_attribute(value, sizeof(value),
+				      "/sys/module/dm_ringfence/parameters", "root_cgroup") &&
 	       *value == 'Y';
 }
 
 int rf_flight_below_gate(const char *path, bool is_stock, struct rf_flight *f)
 {
 	struct stat st;
-	int r = find_by_path(path, &st, f);
+	int r = find_inflight_by_path(path, &st, f);
 
 	if (!r)
 		rf_flight_find_throttle("/sys", major(st.st_rdev), minor(st.st_rdev),

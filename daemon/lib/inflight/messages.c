@@ -10,7 +10,7 @@
 
 bool rf_flight_is_unbounded(const struct rf_flight *f)
 {
-	return f->unbounded || f->ms == EVER;
+	return f->unbounded || f->ms == UNLIMITED_MS;
 }
 
 enum rf_flight_cause rf_flight_longest(const struct rf_flight *f)
@@ -25,7 +25,7 @@ enum rf_flight_cause rf_flight_longest(const struct rf_flight *f)
 
 void rf_flight_time(__u64 ms, char *text, size_t bytes)
 {
-	if (ms == EVER)
+	if (ms == UNLIMITED_MS)
 		snprintf(text, bytes, "an unlimited time");
 	else if (ms % 1000)
 		snprintf(text, bytes, "%" PRIu64 " ms", (uint64_t)ms);
@@ -36,7 +36,7 @@ void rf_flight_time(__u64 ms, char *text, size_t bytes)
 void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
 		   size_t bytes)
 {
-	static const char *const words[RF_FLIGHT_CAUSES] = {
+	static const char *const descriptions[RF_FLIGHT_CAUSES] = {
 		[RF_FLIGHT_QUEUE] = "queue_if_no_path can hold a write",
 		[RF_FLIGHT_LINK] = "a lost link can hold a write",
 		[RF_FLIGHT_COMMAND] = "a command can be pending",
@@ -51,7 +51,8 @@ void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *
 	rf_flight_time(p->ms, time, sizeof(time));
 	if (p->tries > 1)
 		snprintf(tries, sizeof(tries), " (%u attempts)", p->tries);
-	snprintf(text, bytes, "%.20s: %s for %s%s", p->device, words[cause], time, tries);
+	snprintf(text, bytes, "%.20s: %s for %s%s", p->device, descriptions[cause], time,
+		 tries);
 }
 
 void rf_flight_advise(const struct rf_flight *f, enum rf_flight_cause cause, char *text,

@@ -7,29 +7,31 @@
 #include "walk.h"
 
 /* `disk` is nvmeCnN, or the hidden path nvmeScCnN of a shared namespace. */
-static uint64_t note_path(struct walk *w, const char *disk, const char *controller)
+static uint64_t measure_nvme_path(struct inflight_walk *w, const char *disk,
+				  const char *controller)
 {
 	bool is_hidden = strchr(rf_walk_basename(disk) + 4, 'c');
 	char parameters[PATH_MAX];
 	uint32_t tries;
 	uint64_t ms;
 
-	if (!rf_walk_join(parameters, w->sysfs, "module/nvme_core/parameters") ||
+	if (!rf_walk_join_path(parameters, w->sysfs, "module/nvme_core/parameters") ||
 	    !rf_walk_read_ms(disk, "queue/io_timeout", 1, &ms))
-		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_UNREADABLE, disk, "");
+		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, disk, "");
 	/* On PCIe, the first timeout aborts and the second resets (pci.c, nvme_timeout). */
 	if (!rf_walk_exists(controller, "ctrl_loss_tmo"))
-		ms = times(ms, 2);
-	tries = rf_walk_read_tries(parameters, "max_retries");
-	ms = rf_walk_note(w, RF_FLIGHT_COMMAND, disk, tries ? times(ms, tries) : EVER, tries,
-			  "%s%.60s/%.60s/queue/io_timeout", is_hidden ? "class/nvme/" : "",
-			  is_hidden ? rf_walk_basename(controller) : "block",
-			  rf_walk_basename(disk));
-	return plus(ms, rf_walk_note_link(w, "nvme", controller));
+		ms = multiply_saturating(ms, 2);
+	tries = rf_walk_read_attempts(parameters, "max_retries");
+	ms = rf_walk_record_timeout(
+		w, RF_FLIGHT_COMMAND, disk,
+		tries ? multiply_saturating(ms, tries) : UNLIMITED_MS, tries,
+		"%s%.60s/%.60s/queue/io_timeout", is_hidden ? "class/nvme/" : "",
+		is_hidden ? rf_walk_basename(controller) : "block", rf_walk_basename(disk));
+	return add_saturating(ms, rf_walk_record_link(w, "nvme", controller));
 }
 
-static uint64_t note_paths(struct walk *w, const char *controller, unsigned subsystem,
-			   unsigned namespace)
+static uint64_t measure_controller_paths(struct inflight_walk *w, const char *controller,
+					 unsigned subsystem, unsigned namespace)
 {
 	DIR *d = opendir(controller);
 	char disk[PATH_MAX];
@@ -39,8 +41,8 @@ static uint64_t note_paths(struct walk *w, const char *controller, unsigned subs
 
 	while (d && (e = readdir(d)))
 		if (sscanf(e->d_name, "nvme%uc%un%u", &s, &c, &n) == 3 && s == subsystem &&
-		    n == namespace && rf_walk_join(disk, controller, e->d_name))
-			ms = plus(ms, note_path(w, disk, controller));
+		    n == namespace && rf_walk_join_path(disk, controller, e->d_name))
+			ms = add_saturating(ms, measure_nvme_path(w, disk, controller));
 	if (d)
 		closedir(d);
 	return ms;
@@ -52,7 +54,8 @@ static uint64_t note_paths(struct walk *w, const char *controller, unsigned subs
  * path, it resubmits a write after each path error with a new retry count (nvme_failover_req).
  * The returned sum assumes that each path fails once.
  */
-static uint64_t note_shared(struct walk *w, const char *head, const char *subsystem)
+static uint64_t measure_shared_namespace(struct inflight_walk *w, const char *head,
+					 const char *subsystem)
 {
 	DIR *d = opendir(subsystem);
 	uint64_t ms = 0, removal_ms;
@@ -60,24 +63,26 @@ static uint64_t note_shared(struct walk *w, const char *head, const char *subsys
 	unsigned s = 0, n = 0;
 	struct dirent *e;
 
-	rf_walk_note_unbounded(w->f, RF_UNBOUNDED_NVME_MULTIPATH, head, "");
+	rf_walk_record_unbounded(w->result, RF_UNBOUNDED_NVME_MULTIPATH, head, "");
 	sscanf(rf_walk_basename(head), "nvme%un%u", &s, &n);
 	while (d && (e = readdir(d)))
 		if (!strncmp(e->d_name, "nvme", 4) && e->d_name[4] &&
 		    !e->d_name[4 + strspn(e->d_name + 4, "0123456789")] &&
-		    rf_walk_join(controller, subsystem, e->d_name))
-			ms = plus(ms, note_paths(w, controller, s, n));
+		    rf_walk_join_path(controller, subsystem, e->d_name))
+			ms = add_saturating(ms, measure_controller_paths(w, controller, s, n));
 	if (d)
 		closedir(d);
 	if (rf_walk_read_ms(head, "delayed_removal_secs", 1000, &removal_ms))
-		ms = plus(ms, rf_walk_note(w, RF_FLIGHT_REMOVAL, head, removal_ms, 0,
-					   "block/%.60s/delayed_removal_secs",
-					   rf_walk_basename(head)));
+		ms = add_saturating(
+			ms, rf_walk_record_timeout(w, RF_FLIGHT_REMOVAL, head, removal_ms, 0,
+						   "block/%.60s/delayed_removal_secs",
+						   rf_walk_basename(head)));
 	return ms;
 }
 
-uint64_t rf_walk_nvme(struct walk *w, const char *disk, const char *device)
+uint64_t rf_walk_measure_nvme(struct inflight_walk *w, const char *disk, const char *device)
 {
-	return strstr(rf_walk_basename(device), "subsys") ? note_shared(w, disk, device)
-							  : note_path(w, disk, device);
+	return strstr(rf_walk_basename(device), "subsys")
+		       ? measure_shared_namespace(w, disk, device)
+		       : measure_nvme_path(w, disk, device);
 }

@@ -15,35 +15,40 @@
 #define UNMAP_MS 30000u       /* SD_TIMEOUT */
 #define WRITE_SAME_MS 120000u /* SD_WRITE_SAME_TIMEOUT */
 
-#define RECOVERY_STEPS 5u /* abort, then device, target, bus and host reset */
-#define SETTLE_MS 10000u  /* BUS_RESET_SETTLE_TIME, HOST_RESET_SETTLE_TIME */
+#define RECOVERY_STEPS 5u      /* abort, then device, target, bus and host reset */
+#define RESET_SETTLE_MS 10000u /* BUS_RESET_SETTLE_TIME, HOST_RESET_SETTLE_TIME */
 
 /*
  * Error handling escalates through its steps, and tests the device for up to eh_timeout after
  * each (scsi_error.c, scsi_eh_ready_devs). When eh_deadline has passed, the current step
  * finishes and the host reset follows (scsi_host_eh_past_deadline).
  */
-static uint64_t note_recovery(struct walk *w, const char *disk, const char *device,
-			      const char *host, uint32_t tries)
+static uint64_t measure_error_recovery(struct inflight_walk *w, const char *disk,
+				       const char *device, const char *host, uint32_t tries)
 {
 	uint64_t step_ms = 0, deadline_ms, ms;
 
 	if (!rf_walk_read_ms(device, "eh_timeout", 1000, &step_ms))
-		rf_walk_note_unbounded(w->f, RF_UNBOUNDED_UNREADABLE, disk, "");
-	if (rf_walk_read_ms(host, "eh_deadline", 1000, &deadline_ms) && deadline_ms != EVER) {
-		ms = plus(plus(deadline_ms, times(step_ms, 2)), SETTLE_MS);
-		return rf_walk_note(w, RF_FLIGHT_RECOVERY, disk, times(ms, tries), tries,
-				    "class/scsi_host/%.60s/eh_deadline",
-				    rf_walk_basename(host));
+		rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, disk, "");
+	if (rf_walk_read_ms(host, "eh_deadline", 1000, &deadline_ms) &&
+	    deadline_ms != UNLIMITED_MS) {
+		ms = add_saturating(
+			add_saturating(deadline_ms, multiply_saturating(step_ms, 2)),
+			RESET_SETTLE_MS);
+		return rf_walk_record_timeout(
+			w, RF_FLIGHT_RECOVERY, disk, multiply_saturating(ms, tries), tries,
+			"class/scsi_host/%.60s/eh_deadline", rf_walk_basename(host));
 	}
-	ms = plus(times(step_ms, RECOVERY_STEPS), 2 * SETTLE_MS);
-	return rf_walk_note(w, RF_FLIGHT_RECOVERY, disk, times(ms, tries), tries,
-			    "block/%.60s/device/eh_timeout", rf_walk_basename(disk));
+	ms = add_saturating(multiply_saturating(step_ms, RECOVERY_STEPS), 2 * RESET_SETTLE_MS);
+	return rf_walk_record_timeout(w, RF_FLIGHT_RECOVERY, disk,
+				      multiply_saturating(ms, tries), tries,
+				      "block/%.60s/device/eh_timeout", rf_walk_basename(disk));
 }
 
 /* The port of an SRP host is a sibling of its targets, not their parent (scsi_transport_srp.c,
  * srp_rport_add). */
-static uint64_t note_srp_ports(struct walk *w, const char *disk, const char *host_dir)
+static uint64_t measure_srp_ports(struct inflight_walk *w, const char *disk,
+				  const char *host_dir)
 {
 	DIR *d = opendir(host_dir);
 	char port[PATH_MAX + 160];
@@ -55,10 +60,11 @@ static uint64_t note_srp_ports(struct walk *w, const char *disk, const char *hos
 			continue;
 		snprintf(port, sizeof(port), "%s/%.60s/srp_remote_ports/%.60s", host_dir,
 			 e->d_name, e->d_name);
-		if (rf_walk_read_link_ms(port, &ms) && ms == EVER)
-			rf_walk_note_unbounded(w->f, RF_UNBOUNDED_LINK, disk, "");
+		if (rf_walk_read_link_ms(port, &ms) && ms == UNLIMITED_MS)
+			rf_walk_record_unbounded(w->result, RF_UNBOUNDED_LINK, disk, "");
 		else
-			sum = plus(sum, rf_walk_note_link(w, "srp_remote_ports", port));
+			sum = add_saturating(sum,
+					     rf_walk_record_link(w, "srp_remote_ports", port));
 	}
 	if (d)
 		closedir(d);
@@ -67,18 +73,18 @@ static uint64_t note_srp_ports(struct walk *w, const char *disk, const char *hos
 
 /* These drivers restart the timer whenever it expires (virtio_scsi.c, virtscsi_eh_timed_out;
  * storvsc_drv.c, storvsc_eh_timed_out). */
-static void check_host_driver(struct walk *w, const char *disk, const char *host)
+static void check_host_driver(struct inflight_walk *w, const char *disk, const char *host)
 {
 	char name[64] = "";
 
-	rf_walk_read(name, sizeof(name), host, "proc_name");
+	rf_walk_read_attribute(name, sizeof(name), host, "proc_name");
 	if (!strcmp(name, "virtio_scsi") || !strncmp(name, "storvsc", 7))
-		rf_walk_note_unbounded(w->f, RF_UNBOUNDED_HYPERVISOR, disk, name);
+		rf_walk_record_unbounded(w->result, RF_UNBOUNDED_HYPERVISOR, disk, name);
 }
 
 /* Add up the ancestors of the device: the remote port or session, and then the host. */
-static uint64_t note_transport(struct walk *w, const char *disk, const char *device,
-			       uint32_t tries)
+static uint64_t measure_scsi_transport(struct inflight_walk *w, const char *disk,
+				       const char *device, uint32_t tries)
 {
 	static const char *const links[] = {"fc_remote_ports", "iscsi_session"};
 	char dir[PATH_MAX], object[PATH_MAX + 96], *slash;
@@ -90,17 +96,18 @@ static uint64_t note_transport(struct walk *w, const char *disk, const char *dev
 		for (size_t i = 0; i < sizeof(links) / sizeof(*links); i++) {
 			snprintf(object, sizeof(object), "%s/%s/%.60s", dir, links[i],
 				 rf_walk_basename(dir));
-			ms = plus(ms, rf_walk_note_link(w, links[i], object));
+			ms = add_saturating(ms, rf_walk_record_link(w, links[i], object));
 		}
 		snprintf(object, sizeof(object), "%s/scsi_host/%.60s", dir,
 			 rf_walk_basename(dir));
 		if (!rf_walk_exists(object, "."))
 			continue;
 		check_host_driver(w, disk, object);
-		ms = plus(ms, note_srp_ports(w, disk, dir));
-		return plus(ms, note_recovery(w, disk, device, object, tries));
+		ms = add_saturating(ms, measure_srp_ports(w, disk, dir));
+		return add_saturating(ms,
+				      measure_error_recovery(w, disk, device, object, tries));
 	}
-	rf_walk_note_unbounded(w->f, RF_UNBOUNDED_UNREADABLE, disk, "");
+	rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, disk, "");
 	return ms;
 }
 
@@ -108,10 +115,11 @@ static bool has_operation(const char *disk, const char *limit)
 {
 	char bytes[32];
 
-	return rf_walk_read(bytes, sizeof(bytes), disk, limit) && strcmp(bytes, "0") != 0;
+	return rf_walk_read_attribute(bytes, sizeof(bytes), disk, limit) &&
+	       strcmp(bytes, "0") != 0;
 }
 
-uint64_t rf_walk_scsi(struct walk *w, const char *disk, const char *device)
+uint64_t rf_walk_measure_scsi(struct inflight_walk *w, const char *disk, const char *device)
 {
 	const char *name = rf_walk_basename(disk), *address = rf_walk_basename(device);
 	char retries[128];
@@ -119,23 +127,26 @@ uint64_t rf_walk_scsi(struct walk *w, const char *disk, const char *device)
 	uint64_t ms;
 
 	if (!rf_walk_read_ms(device, "timeout", 1000, &ms))
-		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_DRIVER, disk, "");
+		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_DRIVER, disk, "");
 	snprintf(retries, sizeof(retries), "scsi_disk/%.60s/max_retries", address);
-	tries = rf_walk_read_tries(device, retries);
+	tries = rf_walk_read_attempts(device, retries);
 	if (!tries) {
-		note_transport(w, disk, device, 1);
-		return rf_walk_note(w, RF_FLIGHT_COMMAND, disk, EVER, 0, "class/%s", retries);
+		measure_scsi_transport(w, disk, device, 1);
+		return rf_walk_record_timeout(w, RF_FLIGHT_COMMAND, disk, UNLIMITED_MS, 0,
+					      "class/%s", retries);
 	}
-	ms = rf_walk_note(w, RF_FLIGHT_COMMAND, disk, times(ms, tries), tries,
-			  "block/%.60s/device/timeout", name);
+	ms = rf_walk_record_timeout(w, RF_FLIGHT_COMMAND, disk, multiply_saturating(ms, tries),
+				    tries, "block/%.60s/device/timeout", name);
 	if (has_operation(disk, "queue/discard_max_bytes"))
-		ms = larger(ms,
-			    rf_walk_note(w, RF_FLIGHT_DISCARD, disk, times(UNMAP_MS, tries),
-					 tries, "block/%.60s/queue/discard_max_bytes", name));
+		ms = max_duration(ms, rf_walk_record_timeout(
+					      w, RF_FLIGHT_DISCARD, disk,
+					      multiply_saturating(UNMAP_MS, tries), tries,
+					      "block/%.60s/queue/discard_max_bytes", name));
 	if (has_operation(disk, "queue/write_zeroes_max_bytes"))
-		ms = larger(ms,
-			    rf_walk_note(w, RF_FLIGHT_ZEROES, disk, times(WRITE_SAME_MS, tries),
-					 tries, "class/scsi_disk/%.60s/max_write_same_blocks",
-					 address));
-	return plus(ms, note_transport(w, disk, device, tries));
+		ms = max_duration(ms, rf_walk_record_timeout(
+					      w, RF_FLIGHT_ZEROES, disk,
+					      multiply_saturating(WRITE_SAME_MS, tries), tries,
+					      "class/scsi_disk/%.60s/max_write_same_blocks",
+					      address));
+	return add_saturating(ms, measure_scsi_transport(w, disk, device, tries));
 }

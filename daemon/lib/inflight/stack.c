@@ -10,7 +10,7 @@
 #include "walk.h"
 
 /* These drivers copy the data within submit_bio(), so they cannot hold a write. */
-static bool is_memory(const char *name)
+static bool is_memory_device(const char *name)
 {
 	static const char *const prefixes[] = {"ram", "pmem", "zram"};
 
@@ -35,28 +35,28 @@ static bool is_pass_through(const char *type)
 	return false;
 }
 
-static uint64_t note_disk(struct walk *w, const char *dir)
+static uint64_t measure_leaf_disk(struct inflight_walk *w, const char *dir)
 {
 	char link[PATH_MAX], device[PATH_MAX];
 
-	if (is_memory(rf_walk_basename(dir)))
+	if (is_memory_device(rf_walk_basename(dir)))
 		return 0;
-	if (!rf_walk_join(link, dir, "device") || !realpath(link, device))
-		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_DRIVER, dir, "");
-	return strncmp(rf_walk_basename(dir), "nvme", 4) ? rf_walk_scsi(w, dir, device)
-							 : rf_walk_nvme(w, dir, device);
+	if (!rf_walk_join_path(link, dir, "device") || !realpath(link, device))
+		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_DRIVER, dir, "");
+	return strncmp(rf_walk_basename(dir), "nvme", 4) ? rf_walk_measure_scsi(w, dir, device)
+							 : rf_walk_measure_nvme(w, dir, device);
 }
 
 /* Return how long a map with queue_if_no_path keeps a write without any path (dm-mpath.c). */
-static uint64_t note_queueing(struct walk *w, const char *name)
+static uint64_t measure_multipath_queueing(struct inflight_walk *w, const char *name)
 {
 	char parameters[PATH_MAX];
 	uint64_t ms = 0;
 
-	if (!rf_walk_join(parameters, w->sysfs, "module/dm_multipath/parameters") ||
+	if (!rf_walk_join_path(parameters, w->sysfs, "module/dm_multipath/parameters") ||
 	    !rf_walk_read_ms(parameters, "queue_if_no_path_timeout_secs", 1000, &ms) || !ms)
-		ms = EVER;
-	return rf_walk_note(w, RF_FLIGHT_QUEUE, name, ms, 0, "%s", name);
+		ms = UNLIMITED_MS;
+	return rf_walk_record_timeout(w, RF_FLIGHT_QUEUE, name, ms, 0, "%s", name);
 }
 
 /*
@@ -66,38 +66,41 @@ static uint64_t note_queueing(struct walk *w, const char *name)
  * on, and does not count the attempts (dm-mpath.c, multipath_end_io). multipathd reinstates any
  * path that passes TEST UNIT READY, even if writes fail on it.
  */
-static uint64_t note_mapping(struct walk *w, const char *dir, bool is_multipath,
-			     unsigned slaves)
+static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, bool is_multipath,
+				   unsigned slaves)
 {
 	char table[4096], name[RF_FLIGHT_NAME_BYTES] = "", *next = NULL;
 	unsigned major = 0, minor = 0;
 
-	if (!rf_walk_read(name, sizeof(name), dir, "dm/name"))
-		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_STACKED, dir, "");
+	if (!rf_walk_read_attribute(name, sizeof(name), dir, "dm/name"))
+		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_STACKED, dir, "");
 	if (is_multipath && slaves > 1)
-		rf_walk_note_unbounded(w->f, RF_UNBOUNDED_MULTIPATH, name, "");
-	if (!rf_walk_read(table, sizeof(table), dir, "dev") ||
-	    sscanf(table, "%u:%u", &major, &minor) != 2 || !w->table ||
-	    w->table(major, minor, table, sizeof(table)))
-		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_UNREADABLE, name, "");
+		rf_walk_record_unbounded(w->result, RF_UNBOUNDED_MULTIPATH, name, "");
+	if (!rf_walk_read_attribute(table, sizeof(table), dir, "dev") ||
+	    sscanf(table, "%u:%u", &major, &minor) != 2 || !w->read_table ||
+	    w->read_table(major, minor, table, sizeof(table)))
+		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, name, "");
 	if (is_multipath) {
-		uint64_t ms = strstr(table, "queue_if_no_path") ? note_queueing(w, name) : 0;
+		uint64_t ms = strstr(table, "queue_if_no_path")
+				      ? measure_multipath_queueing(w, name)
+				      : 0;
 
-		if (ms && ms != EVER) /* each reinstated path restarts the timer */
-			rf_walk_note_unbounded(w->f, RF_UNBOUNDED_MULTIPATH, name, "");
+		if (ms && ms != UNLIMITED_MS) /* each reinstated path restarts the timer */
+			rf_walk_record_unbounded(w->result, RF_UNBOUNDED_MULTIPATH, name, "");
 		return ms;
 	}
 	for (char *type = strtok_r(table, "\n", &next); type;
 	     type = strtok_r(NULL, "\n", &next)) {
 		type[strcspn(type, " ")] = 0;
 		if (!is_pass_through(type))
-			rf_walk_note_unbounded(w->f, RF_UNBOUNDED_STACKED, name, type);
+			rf_walk_record_unbounded(w->result, RF_UNBOUNDED_STACKED, name, type);
 	}
 	return 0;
 }
 
 /* The paths of a multipath device are tried in turn, so their times add up. */
-static uint64_t note_stack(struct walk *w, const char *device_dir, unsigned depth)
+static uint64_t measure_device_stack(struct inflight_walk *w, const char *device_dir,
+				     unsigned depth)
 {
 	char dir[PATH_MAX], slaves[PATH_MAX], path[PATH_MAX], real[PATH_MAX], uuid[64] = "";
 	unsigned count = 0;
@@ -107,35 +110,37 @@ static uint64_t note_stack(struct walk *w, const char *device_dir, unsigned dept
 	DIR *d;
 
 	if (depth > DEPTH_MAX)
-		return rf_walk_note_unbounded(w->f, RF_UNBOUNDED_STACKED, device_dir, "");
-	rf_walk_whole_disk(dir, device_dir);
-	rf_walk_read(uuid, sizeof(uuid), dir, "dm/uuid");
+		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_STACKED, device_dir,
+						"");
+	rf_walk_get_whole_disk(dir, device_dir);
+	rf_walk_read_attribute(uuid, sizeof(uuid), dir, "dm/uuid");
 	is_multipath = !strncmp(uuid, "mpath-", 6);
-	d = rf_walk_join(slaves, dir, "slaves") ? opendir(slaves) : NULL;
+	d = rf_walk_join_path(slaves, dir, "slaves") ? opendir(slaves) : NULL;
 	while (d && (e = readdir(d))) {
-		uint64_t one = 0;
+		uint64_t slave_ms = 0;
 
 		if (*e->d_name == '.')
 			continue;
-		if (rf_walk_join(path, slaves, e->d_name) && realpath(path, real))
-			one = note_stack(w, real, depth + 1);
+		if (rf_walk_join_path(path, slaves, e->d_name) && realpath(path, real))
+			slave_ms = measure_device_stack(w, real, depth + 1);
 		else
-			rf_walk_note_unbounded(w->f, RF_UNBOUNDED_UNREADABLE, e->d_name, "");
-		ms = is_multipath ? plus(ms, one) : larger(ms, one);
+			rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, e->d_name,
+						 "");
+		ms = is_multipath ? add_saturating(ms, slave_ms) : max_duration(ms, slave_ms);
 		count++;
 	}
 	if (d)
 		closedir(d);
 	if (!count && !rf_walk_exists(dir, "dm"))
-		return note_disk(w, dir);
-	return plus(ms, note_mapping(w, dir, is_multipath, count));
+		return measure_leaf_disk(w, dir);
+	return add_saturating(ms, measure_dm_mapping(w, dir, is_multipath, count));
 }
 
 int rf_flight_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table table,
 		   struct rf_flight *f)
 {
 	char root[PATH_MAX], link[PATH_MAX + 32], dir[PATH_MAX];
-	struct walk w = {.sysfs = root, .table = table, .f = f};
+	struct inflight_walk w = {.sysfs = root, .read_table = table, .result = f};
 
 	memset(f, 0, sizeof(*f));
 	if (!realpath(sysfs, root))
@@ -143,9 +148,9 @@ int rf_flight_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table 
 	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", root, major, minor);
 	if (!realpath(link, dir))
 		return -errno;
-	f->ms = note_stack(&w, dir, 0);
-	if (f->ms > RF_FLIGHT_MS_MAX && f->ms != EVER)
-		rf_walk_note_unbounded(f, RF_UNBOUNDED_TOO_LONG,
-				       f->part[rf_flight_longest(f)].device, "");
+	f->ms = measure_device_stack(&w, dir, 0);
+	if (f->ms > RF_FLIGHT_MS_MAX && f->ms != UNLIMITED_MS)
+		rf_walk_record_unbounded(f, RF_UNBOUNDED_TOO_LONG,
+					 f->part[rf_flight_longest(f)].device, "");
 	return 0;
 }

@@ -11,7 +11,7 @@
 
 #define DEFAULT_RETRIES 5 /* SD_MAX_RETRIES, nvme_core.max_retries */
 
-bool rf_walk_join(char path[PATH_MAX], const char *dir, const char *name)
+bool rf_walk_join_path(char path[PATH_MAX], const char *dir, const char *name)
 {
 	return snprintf(path, PATH_MAX, "%s/%s", dir, name) < PATH_MAX;
 }
@@ -20,7 +20,7 @@ bool rf_walk_exists(const char *dir, const char *name)
 {
 	char path[PATH_MAX];
 
-	return rf_walk_join(path, dir, name) && !access(path, F_OK);
+	return rf_walk_join_path(path, dir, name) && !access(path, F_OK);
 }
 
 const char *rf_walk_basename(const char *path)
@@ -30,7 +30,7 @@ const char *rf_walk_basename(const char *path)
 	return slash ? slash + 1 : path;
 }
 
-void rf_walk_whole_disk(char whole[PATH_MAX], const char *dir)
+void rf_walk_get_whole_disk(char whole[PATH_MAX], const char *dir)
 {
 	char *slash;
 
@@ -40,17 +40,17 @@ void rf_walk_whole_disk(char whole[PATH_MAX], const char *dir)
 		*slash = 0;
 }
 
-bool rf_walk_read(char *text, size_t bytes, const char *dir, const char *name)
+bool rf_walk_read_attribute(char *text, size_t bytes, const char *dir, const char *name)
 {
 	char path[PATH_MAX];
-	FILE *f = rf_walk_join(path, dir, name) ? fopen(path, "re") : NULL;
-	bool good = f && fgets(text, (int)bytes, f);
+	FILE *f = rf_walk_join_path(path, dir, name) ? fopen(path, "re") : NULL;
+	bool was_read = f && fgets(text, (int)bytes, f);
 
 	if (f)
 		fclose(f);
-	if (good)
+	if (was_read)
 		text[strcspn(text, "\n")] = 0;
-	return good;
+	return was_read;
 }
 
 bool rf_walk_read_ms(const char *dir, const char *name, uint64_t unit_ms, uint64_t *ms)
@@ -58,20 +58,21 @@ bool rf_walk_read_ms(const char *dir, const char *name, uint64_t unit_ms, uint64
 	char text[64], *end;
 	long long n;
 
-	if (!rf_walk_read(text, sizeof(text), dir, name))
+	if (!rf_walk_read_attribute(text, sizeof(text), dir, name))
 		return false;
 	errno = 0;
 	n = strtoll(text, &end, 10);
-	*ms = end == text || errno || n < 0 ? EVER : times((uint64_t)n, unit_ms);
+	*ms = end == text || errno || n < 0 ? UNLIMITED_MS
+					    : multiply_saturating((uint64_t)n, unit_ms);
 	return true;
 }
 
-uint32_t rf_walk_read_tries(const char *dir, const char *name)
+uint32_t rf_walk_read_attempts(const char *dir, const char *name)
 {
 	char text[64];
 	long n = DEFAULT_RETRIES;
 
-	if (rf_walk_read(text, sizeof(text), dir, name))
+	if (rf_walk_read_attribute(text, sizeof(text), dir, name))
 		n = strtol(text, NULL, 10);
 	return n < 0 || n >= INT_MAX ? 0 : (uint32_t)n + 1;
 }
@@ -93,16 +94,17 @@ const char *rf_walk_read_link_ms(const char *dir, uint64_t *ms)
 	for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++)
 		if (rf_walk_read_ms(dir, settings[i], 1000, ms)) {
 			last = settings[i];
-			if (*ms != EVER)
+			if (*ms != UNLIMITED_MS)
 				break;
 		}
 	return last;
 }
 
-uint64_t rf_walk_note(struct walk *w, enum rf_flight_cause cause, const char *device,
-		      uint64_t ms, uint32_t tries, const char *setting, ...)
+uint64_t rf_walk_record_timeout(struct inflight_walk *w, enum rf_flight_cause cause,
+				const char *device, uint64_t ms, uint32_t tries,
+				const char *setting, ...)
 {
-	struct rf_flight_part *p = &w->f->part[cause];
+	struct rf_flight_part *p = &w->result->part[cause];
 	va_list ap;
 
 	if (ms <= p->ms)
@@ -116,19 +118,19 @@ uint64_t rf_walk_note(struct walk *w, enum rf_flight_cause cause, const char *de
 	return ms;
 }
 
-uint64_t rf_walk_note_link(struct walk *w, const char *class, const char *dir)
+uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const char *dir)
 {
 	uint64_t ms = 0;
 	const char *setting = rf_walk_read_link_ms(dir, &ms);
 
 	if (!setting)
 		return 0;
-	return rf_walk_note(w, RF_FLIGHT_LINK, dir, ms, 0, "class/%s/%.60s/%s", class,
-			    rf_walk_basename(dir), setting);
+	return rf_walk_record_timeout(w, RF_FLIGHT_LINK, dir, ms, 0, "class/%s/%.60s/%s", class,
+				      rf_walk_basename(dir), setting);
 }
 
-uint64_t rf_walk_note_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
-				const char *device, const char *detail)
+uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
+				  const char *device, const char *detail)
 {
 	/* A definite cause is more useful than a setting that could not be read. */
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_UNREADABLE)

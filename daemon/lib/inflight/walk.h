@@ -9,61 +9,59 @@
 #include "ringfence/flight.h"
 
 #define DEPTH_MAX 8u /* of a device stack */
-#define EVER RF_FLIGHT_EVER
+#define UNLIMITED_MS RF_FLIGHT_EVER
 
-struct walk {
+struct inflight_walk {
 	const char *sysfs;
-	rf_flight_table table;
-	struct rf_flight *f;
+	rf_flight_table read_table;
+	struct rf_flight *result;
 };
 
 /* Sums and products saturate at EVER. */
-static inline uint64_t plus(uint64_t a, uint64_t b)
+static inline uint64_t add_saturating(uint64_t a, uint64_t b)
 {
-	return a > EVER - b ? EVER : a + b;
+	return a > UNLIMITED_MS - b ? UNLIMITED_MS : a + b;
 }
 
-static inline uint64_t times(uint64_t a, uint64_t n)
+static inline uint64_t multiply_saturating(uint64_t a, uint64_t n)
 {
-	return n && a > EVER / n ? EVER : a * n;
+	return n && a > UNLIMITED_MS / n ? UNLIMITED_MS : a * n;
 }
 
-static inline uint64_t larger(uint64_t a, uint64_t b)
+static inline uint64_t max_duration(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
 }
 
 /* Store "dir/name" in `path`. Returns false if it does not fit. */
-bool rf_walk_join(char path[PATH_MAX], const char *dir, const char *name);
+bool rf_walk_join_path(char path[PATH_MAX], const char *dir, const char *name);
 bool rf_walk_exists(const char *dir, const char *name);
 const char *rf_walk_basename(const char *path);
 /* Store the directory of the whole disk to which the device at `dir` belongs. */
-void rf_walk_whole_disk(char whole[PATH_MAX], const char *dir);
+void rf_walk_get_whole_disk(char whole[PATH_MAX], const char *dir);
 /* Read the first line of an attribute. Returns false if it cannot be read. */
-bool rf_walk_read(char *text, size_t bytes, const char *dir, const char *name);
+bool rf_walk_read_attribute(char *text, size_t bytes, const char *dir, const char *name);
 /* Read a time in units of `unit_ms`. "off", negative and invalid values yield EVER. Returns
  * false if the attribute cannot be read. */
 bool rf_walk_read_ms(const char *dir, const char *name, uint64_t unit_ms, uint64_t *ms);
 /* Read a number of retries. Returns the number of attempts, or 0 if it is unlimited. */
-uint32_t rf_walk_read_tries(const char *dir, const char *name);
+uint32_t rf_walk_read_attempts(const char *dir, const char *name);
 /* Read how long the transport object at `dir` waits for a lost link. Returns the name of the
  * attribute that applies, or NULL if there is none. */
 const char *rf_walk_read_link_ms(const char *dir, uint64_t *ms);
 
 /* Record a timeout if it is the longest of its kind. Returns `ms`. */
-__attribute__((format(printf, 6, 7))) uint64_t rf_walk_note(struct walk *w,
-							    enum rf_flight_cause cause,
-							    const char *device, uint64_t ms,
-							    uint32_t tries, const char *setting,
-							    ...);
+__attribute__((format(printf, 6, 7))) uint64_t rf_walk_record_timeout(
+	struct inflight_walk *w, enum rf_flight_cause cause, const char *device, uint64_t ms,
+	uint32_t tries, const char *setting, ...);
 /* Record and return the link timeout of the transport object at `dir`; 0 if it has none. */
-uint64_t rf_walk_note_link(struct walk *w, const char *class, const char *dir);
+uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const char *dir);
 /* Record that `device` has no bound, unless an earlier one has been recorded. Returns 0. */
-uint64_t rf_walk_note_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
-				const char *device, const char *detail);
+uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
+				  const char *device, const char *detail);
 
 /* Return the sum of the timeouts of a disk. `device` is the target of its link "device". */
-uint64_t rf_walk_scsi(struct walk *w, const char *disk, const char *device);
-uint64_t rf_walk_nvme(struct walk *w, const char *disk, const char *device);
+uint64_t rf_walk_measure_scsi(struct inflight_walk *w, const char *disk, const char *device);
+uint64_t rf_walk_measure_nvme(struct inflight_walk *w, const char *disk, const char *device);
 
 #endif

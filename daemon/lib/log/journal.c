@@ -15,7 +15,7 @@
 
 static const struct {
 	const char *word, *id;
-} ids[] = {
+} message_ids[] = {
 #define RF_MESSAGE_ID(word, id) {#word, id},
 #include "message_id.def"
 #undef RF_MESSAGE_ID
@@ -40,7 +40,7 @@ int rf_journal_open(const char *path)
 }
 
 /* Length of the word that text begins with: up to a blank, a colon or the end. */
-static size_t word_length(const char *text, size_t len)
+static size_t event_name_length(const char *text, size_t len)
 {
 	size_t n = 0;
 
@@ -49,26 +49,26 @@ static size_t word_length(const char *text, size_t len)
 	return n == len || text[n] == ' ' || text[n] == ':' ? n : 0;
 }
 
-const char *rf_journal_id(const char *text, size_t len)
+const char *rf_journal_message_id(const char *text, size_t len)
 {
-	size_t n = word_length(text, len);
+	size_t n = event_name_length(text, len);
 
-	for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++)
-		if (n == strlen(ids[i].word) && !memcmp(text, ids[i].word, n))
-			return ids[i].id;
+	for (size_t i = 0; i < sizeof(message_ids) / sizeof(message_ids[0]); i++)
+		if (n == strlen(message_ids[i].word) && !memcmp(text, message_ids[i].word, n))
+			return message_ids[i].id;
 	return NULL;
 }
 
 /* ---- an entry ---- */
 
-struct entry {
+struct journal_entry {
 	char *out;
 	size_t bytes, used;
 };
 
 /* The whole field or nothing of it. */
-__attribute__((format(printf, 2, 3))) static void field(struct entry *e, const char *format,
-							...)
+__attribute__((format(printf, 2, 3))) static void append_field(struct journal_entry *e,
+							       const char *format, ...)
 {
 	size_t left = e->bytes - e->used;
 	va_list ap;
@@ -90,8 +90,8 @@ static size_t key_length(const char *text, size_t len)
 	return n < len && text[n] == '=' ? n : 0;
 }
 
-static void put_key(struct entry *e, const char *key, size_t key_len, const char *value,
-		    size_t len)
+static void append_key_field(struct journal_entry *e, const char *key, size_t key_len,
+			     const char *value, size_t len)
 {
 	char name[32];
 
@@ -99,11 +99,11 @@ static void put_key(struct entry *e, const char *key, size_t key_len, const char
 		return;
 	for (size_t i = 0; i < key_len; i++)
 		name[i] = (char)toupper((unsigned char)key[i]);
-	field(e, "RINGFENCE_%.*s=%.*s\n", (int)key_len, name, (int)len, value);
+	append_field(e, "RINGFENCE_%.*s=%.*s\n", (int)key_len, name, (int)len, value);
 }
 
 /* KEY=VALUE, blank, KEY=VALUE...: up to what is none, or is a sentence in quotes. */
-static void put_keys(struct entry *e, const char *text, size_t len)
+static void append_key_fields(struct journal_entry *e, const char *text, size_t len)
 {
 	size_t key;
 
@@ -114,32 +114,34 @@ static void put_keys(struct entry *e, const char *text, size_t len)
 
 		if (n && *value == '"')
 			return;
-		put_key(e, text, key, value, n && value[n - 1] == ':' ? n - 1 : n);
+		append_key_field(e, text, key, value, n && value[n - 1] == ':' ? n - 1 : n);
 		text += skip;
 		len -= skip;
 	}
 }
 
-static void put_event(struct entry *e, const char *text, size_t len)
+static void append_event_fields(struct journal_entry *e, const char *text, size_t len)
 {
-	size_t n = word_length(text, len), skip = n < len ? n + 1 : n;
+	size_t n = event_name_length(text, len), skip = n < len ? n + 1 : n;
 	bool keys = n == len || key_length(text + skip, len - skip);
-	const char *id = rf_journal_id(text, len);
+	const char *id = rf_journal_message_id(text, len);
 
 	if (id)
-		field(e, "MESSAGE_ID=%s\n", id);
+		append_field(e, "MESSAGE_ID=%s\n", id);
 	if (!n || !(id || keys))
 		return;
-	field(e, "RINGFENCE_EVENT=%.*s\n", (int)n, text);
-	put_keys(e, text + skip, len - skip);
+	append_field(e, "RINGFENCE_EVENT=%.*s\n", (int)n, text);
+	append_key_fields(e, text + skip, len - skip);
 }
 
-size_t rf_journal_entry(char *out, size_t bytes, unsigned level, const char *text, size_t len)
+size_t rf_journal_format_entry(char *out, size_t bytes, unsigned level, const char *text,
+			       size_t len)
 {
-	struct entry e = {out, bytes, 0};
+	struct journal_entry e = {out, bytes, 0};
 
-	field(&e, "MESSAGE=%.*s\n", (int)len, text);
-	field(&e, "PRIORITY=%u\nSYSLOG_IDENTIFIER=%s\n", level, program_invocation_short_name);
-	put_event(&e, text, len);
+	append_field(&e, "MESSAGE=%.*s\n", (int)len, text);
+	append_field(&e, "PRIORITY=%u\nSYSLOG_IDENTIFIER=%s\n", level,
+		     program_invocation_short_name);
+	append_event_fields(&e, text, len);
 	return e.used;
 }

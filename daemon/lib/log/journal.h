@@ -19,9 +19,10 @@
 /* A socket to send entries to with write(2), or -errno. */
 int rf_journal_open(const char *path);
 /* The id of the word that text begins with; NULL: it has none. */
-const char *rf_journal_id(const char *text, size_t len);
+const char *rf_journal_message_id(const char *text, size_t len);
 /* Makes an entry of one line (no control characters in it). Fields that do not fit are
  * left out, the message goes first. Returns the length; no NUL behind it. */
-size_t rf_journal_entry(char *out, size_t bytes, unsigned level, const char *text, size_t len);
+size_t rf_journal_format_entry(char *out, size_t bytes, unsigned level, const char *text,
+			       size_t len);
 
 #endif

@@ -20,34 +20,34 @@
 
 #define DIRECT_WRITE_TIMEOUT_MS 1000
 
-enum form {
-	STAMPED, /* time and level in words */
-	LEVELS,  /* <N>: the journal reads it as the level, and has its own clock */
-	ENTRIES, /* LEVELS in the ring, each line sent as an entry of the journal */
+enum log_format {
+	FORMAT_TIMESTAMP,    /* time and level in words */
+	FORMAT_LEVEL_PREFIX, /* <N>: the journal reads it as the level, and has its own clock */
+	FORMAT_JOURNAL,      /* LEVELS in the ring, each line sent as an entry of the journal */
 };
 
-static char first_ring[RF_LOG_RING_BYTES];
+static char initial_ring[RF_LOG_RING_BYTES];
 static struct {
 	int fd;
 	enum rf_log_level level;
-	enum form form;
-	rf_log_writer start;
+	enum log_format format;
+	rf_log_writer start_write;
 	void *arg;
 	bool writing;
 	size_t head, tail;     /* ever growing; used = head - tail */
-	size_t piece;          /* bytes given to start() */
+	size_t chunk_bytes;    /* bytes given to start() */
 	bool is_failing;       /* the last write failed */
 	uint64_t lost;         /* lines that were dropped */
 	uint64_t reported;     /* of those, the number that a "lines lost" notice has covered */
 	uint64_t notice_lines; /* the number in the notice that is in the ring, 0 = no notice */
 	size_t notice_end;     /* the value of head behind that notice */
 	char *ring;
-	size_t room;                       /* a power of two */
+	size_t capacity;                   /* a power of two */
 	char entry[4 * RF_LOG_LINE_BYTES]; /* being sent */
-} out = {.fd = STDERR_FILENO,
-	 .level = RF_LOG_INFO,
-	 .ring = first_ring,
-	 .room = sizeof(first_ring)};
+} logger = {.fd = STDERR_FILENO,
+	    .level = RF_LOG_INFO,
+	    .ring = initial_ring,
+	    .capacity = sizeof(initial_ring)};
 
 _Static_assert(!(RF_LOG_RING_BYTES & (RF_LOG_RING_BYTES - 1)), "head and tail may wrap");
 
@@ -64,7 +64,7 @@ static bool is_journal(int fd)
 	       st.st_dev == dev && st.st_ino == ino;
 }
 
-int rf_log_file(const char *path)
+int rf_log_open_file(const char *path)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0640);
 
@@ -73,17 +73,19 @@ int rf_log_file(const char *path)
 	return fd;
 }
 
-void rf_log_journal(const char *path)
+void rf_log_set_journal_socket(const char *path)
 {
 	journal_socket = path;
 }
 
 /* Standard error, or the way to the journal that knows fields. */
-static int standard(enum form *form)
+static int open_default_output(enum log_format *form)
 {
 	int fd = is_journal(STDERR_FILENO) ? rf_journal_open(journal_socket) : -ENOTSUP;
 
-	*form = fd >= 0 ? ENTRIES : is_journal(STDERR_FILENO) ? LEVELS : STAMPED;
+	*form = fd >= 0                     ? FORMAT_JOURNAL
+		: is_journal(STDERR_FILENO) ? FORMAT_LEVEL_PREFIX
+					    : FORMAT_TIMESTAMP;
 	return fd >= 0 ? fd : STDERR_FILENO;
 }
 
@@ -99,201 +101,203 @@ static void reserve_standard_descriptors(void)
 
 int rf_log_open(const char *path, enum rf_log_level level)
 {
-	enum form form = STAMPED;
+	enum log_format form = FORMAT_TIMESTAMP;
 	int fd;
 
 	reserve_standard_descriptors();
 	/* A log that cannot be written must fail with EPIPE or EFBIG, not kill the process. */
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
-	fd = *path ? rf_log_file(path) : standard(&form);
+	fd = *path ? rf_log_open_file(path) : open_default_output(&form);
 	if (fd < 0)
 		return fd;
-	if (out.fd > STDERR_FILENO)
-		close(out.fd);
-	out.fd = fd;
-	out.level = level;
-	out.form = form;
+	if (logger.fd > STDERR_FILENO)
+		close(logger.fd);
+	logger.fd = fd;
+	logger.level = level;
+	logger.format = form;
 	return 0;
 }
 
 void rf_log_redirect(int fd, enum rf_log_level level)
 {
-	out.level = level;
-	if (fd < 0 && out.form == ENTRIES)
+	logger.level = level;
+	if (fd < 0 && logger.format == FORMAT_JOURNAL)
 		return;
-	out.form = STAMPED;
+	logger.format = FORMAT_TIMESTAMP;
 	if (fd < 0)
-		fd = standard(&out.form);
+		fd = open_default_output(&logger.format);
 	/* A write may be under way to the number we have: it names the new place then. */
-	if (out.fd <= STDERR_FILENO) {
-		out.fd = fd;
+	if (logger.fd <= STDERR_FILENO) {
+		logger.fd = fd;
 		return;
 	}
-	dup3(fd, out.fd, O_CLOEXEC);
+	dup3(fd, logger.fd, O_CLOEXEC);
 	if (fd > STDERR_FILENO)
 		close(fd);
 }
 
-void rf_log_forget(void)
+void rf_log_reset_to_stderr(void)
 {
-	out.fd = STDERR_FILENO;
-	out.form = STAMPED;
+	logger.fd = STDERR_FILENO;
+	logger.format = FORMAT_TIMESTAMP;
 }
 
-bool rf_log_idle(void)
+bool rf_log_is_idle(void)
 {
-	return !out.writing;
+	return !logger.writing;
 }
 
-bool rf_log_in_file(void)
+bool rf_log_is_to_file(void)
 {
-	return out.form == STAMPED && out.fd > STDERR_FILENO;
+	return logger.format == FORMAT_TIMESTAMP && logger.fd > STDERR_FILENO;
 }
 
-bool rf_log_wants(enum rf_log_level level)
+bool rf_log_is_enabled(enum rf_log_level level)
 {
-	return level <= out.level;
+	return level <= logger.level;
 }
 
-uint64_t rf_log_lost(void)
+uint64_t rf_log_lost_lines(void)
 {
-	return out.lost;
+	return logger.lost;
 }
 
 /* ---- the ring ---- */
 
-static size_t used(void)
+static size_t ring_used_bytes(void)
 {
-	return out.head - out.tail;
+	return logger.head - logger.tail;
 }
 
-void rf_log_room(size_t bytes)
+void rf_log_grow_ring(size_t bytes)
 {
-	size_t room = out.room;
+	size_t capacity = logger.capacity;
 	char *ring;
 
-	while (room < bytes)
-		room *= 2;
-	ring = room > out.room && out.ring == first_ring && !used() ? malloc(room) : NULL;
+	while (capacity < bytes)
+		capacity *= 2;
+	ring = capacity > logger.capacity && logger.ring == initial_ring && !ring_used_bytes()
+		       ? malloc(capacity)
+		       : NULL;
 	if (!ring)
 		return;
-	out.ring = ring;
-	out.room = room;
+	logger.ring = ring;
+	logger.capacity = capacity;
 }
 
 static void ring_put(const char *data, size_t len)
 {
-	size_t at = out.head % out.room, first = out.room - at;
+	size_t at = logger.head % logger.capacity, first = logger.capacity - at;
 
 	if (first > len)
 		first = len;
-	memcpy(out.ring + at, data, first);
-	memcpy(out.ring, data + first, len - first);
-	out.head += len;
+	memcpy(logger.ring + at, data, first);
+	memcpy(logger.ring, data + first, len - first);
+	logger.head += len;
 }
 
-/* A line as say_line() made it, <N> in front and its end behind, as an entry. */
-static size_t entry_of(const char *line, size_t len)
+/* A line as queue_log_line() made it, <N> in front and its end behind, as an entry. */
+static size_t format_journal_entry(const char *line, size_t len)
 {
 	if (len < 4 || line[0] != '<' || line[2] != '>') /* of the time before a redirection */
-		return rf_journal_entry(out.entry, sizeof(out.entry), RF_LOG_INFO, line,
-					len - 1);
-	return rf_journal_entry(out.entry, sizeof(out.entry), (unsigned)(line[1] - '0'),
-				line + 3, len - 4);
+		return rf_journal_format_entry(logger.entry, sizeof(logger.entry), RF_LOG_INFO,
+					       line, len - 1);
+	return rf_journal_format_entry(logger.entry, sizeof(logger.entry),
+				       (unsigned)(line[1] - '0'), line + 3, len - 4);
 }
 
 /* The next line of the ring, which may lie around its end. */
-static size_t next_entry(void)
+static size_t next_journal_entry(void)
 {
 	static char line[RF_LOG_LINE_BYTES];
 	size_t n = 0;
 
 	do
-		line[n] = out.ring[(out.tail + n) % out.room];
-	while (line[n++] != '\n' && n < sizeof(line) && n < used());
-	out.piece = n;
-	return entry_of(line, n);
+		line[n] = logger.ring[(logger.tail + n) % logger.capacity];
+	while (line[n++] != '\n' && n < sizeof(line) && n < ring_used_bytes());
+	logger.chunk_bytes = n;
+	return format_journal_entry(line, n);
 }
 
 /* What can be written at once; out.piece is what it takes of the ring. */
-static const char *next_piece(size_t *bytes)
+static const char *next_chunk(size_t *bytes)
 {
-	size_t at = out.tail % out.room, n = out.room - at;
+	size_t at = logger.tail % logger.capacity, n = logger.capacity - at;
 
-	if (out.form == ENTRIES) {
-		*bytes = next_entry();
-		return out.entry;
+	if (logger.format == FORMAT_JOURNAL) {
+		*bytes = next_journal_entry();
+		return logger.entry;
 	}
-	*bytes = out.piece = n < used() ? n : used();
-	return out.ring + at;
+	*bytes = logger.chunk_bytes = n < ring_used_bytes() ? n : ring_used_bytes();
+	return logger.ring + at;
 }
 
-static void pump(void)
+static void start_async_write(void)
 {
 	size_t bytes;
 	const char *data;
 
-	if (!out.start || out.writing || !used())
+	if (!logger.start_write || logger.writing || !ring_used_bytes())
 		return;
-	data = next_piece(&bytes);
-	out.writing = true;
-	if (out.start(out.arg, out.fd, data, bytes) < 0)
-		out.writing = false;
+	data = next_chunk(&bytes);
+	logger.writing = true;
+	if (logger.start_write(logger.arg, logger.fd, data, bytes) < 0)
+		logger.writing = false;
 }
 
-static uint64_t lines_in(size_t from, size_t n)
+static uint64_t count_ring_lines(size_t from, size_t n)
 {
 	uint64_t lines = 0;
 
 	for (size_t i = 0; i < n; i++)
-		lines += out.ring[(from + i) % out.room] == '\n';
+		lines += logger.ring[(from + i) % logger.capacity] == '\n';
 	return lines;
 }
 
 /* Removes bytes from the ring. Returns true if they include the end of the notice. */
-static bool consume(size_t bytes)
+static bool ring_consume(size_t bytes)
 {
-	bool ends_notice = out.notice_lines && out.notice_end - out.tail <= bytes;
+	bool ends_notice = logger.notice_lines && logger.notice_end - logger.tail <= bytes;
 
-	out.tail += bytes;
+	logger.tail += bytes;
 	return ends_notice;
 }
 
 static void handle_written(size_t bytes)
 {
-	out.is_failing = false;
-	if (!consume(bytes))
+	logger.is_failing = false;
+	if (!ring_consume(bytes))
 		return;
-	out.reported += out.notice_lines;
-	out.notice_lines = 0;
+	logger.reported += logger.notice_lines;
+	logger.notice_lines = 0;
 }
 
 /* Drops the piece that could not be written and counts its lines. If the journal socket failed,
  * keeps the piece and switches to standard error, which may still reach the journal. */
 static void handle_write_error(void)
 {
-	if (out.form == ENTRIES) {
-		close(out.fd);
-		out.fd = STDERR_FILENO;
-		out.form = LEVELS;
+	if (logger.format == FORMAT_JOURNAL) {
+		close(logger.fd);
+		logger.fd = STDERR_FILENO;
+		logger.format = FORMAT_LEVEL_PREFIX;
 		return;
 	}
-	out.is_failing = true;
-	out.lost += lines_in(out.tail, out.piece);
-	if (!consume(out.piece))
+	logger.is_failing = true;
+	logger.lost += count_ring_lines(logger.tail, logger.chunk_bytes);
+	if (!ring_consume(logger.chunk_bytes))
 		return;
-	out.lost--; /* the notice is repeated later, so it is not a lost line */
-	out.notice_lines = 0;
+	logger.lost--; /* the notice is repeated later, so it is not a lost line */
+	logger.notice_lines = 0;
 }
 
 /* Waits for a reader that has stalled, but only once. Returns false on timeout. */
 static bool wait_until_writable(void)
 {
-	struct pollfd p = {.fd = out.fd, .events = POLLOUT};
+	struct pollfd p = {.fd = logger.fd, .events = POLLOUT};
 
 	return poll(&p, 1, 0) != 0 ||
-	       (!out.is_failing && poll(&p, 1, DIRECT_WRITE_TIMEOUT_MS) != 0);
+	       (!logger.is_failing && poll(&p, 1, DIRECT_WRITE_TIMEOUT_MS) != 0);
 }
 
 static bool write_all(const char *data, size_t len)
@@ -304,7 +308,7 @@ static bool write_all(const char *data, size_t len)
 		if (!wait_until_writable())
 			return false;
 		/* A pipe that is writable accepts PIPE_BUF bytes without blocking. */
-		n = write(out.fd, data, len < PIPE_BUF ? len : PIPE_BUF);
+		n = write(logger.fd, data, len < PIPE_BUF ? len : PIPE_BUF);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0)
@@ -316,23 +320,23 @@ static bool write_all(const char *data, size_t len)
 }
 
 /* While there is no loop. */
-static void flush(void)
+static void flush_ring(void)
 {
-	while (used()) {
+	while (ring_used_bytes()) {
 		size_t bytes;
-		const char *data = next_piece(&bytes);
+		const char *data = next_chunk(&bytes);
 
 		if (write_all(data, bytes))
-			handle_written(out.piece);
+			handle_written(logger.chunk_bytes);
 		else
 			handle_write_error();
 	}
 }
 
-static void emit(const char *line, size_t len)
+static void enqueue_line(const char *line, size_t len)
 {
-	if (out.room - used() < len) {
-		out.lost++;
+	if (logger.capacity - ring_used_bytes() < len) {
+		logger.lost++;
 		return;
 	}
 	ring_put(line, len);
@@ -340,7 +344,7 @@ static void emit(const char *line, size_t len)
 
 /* ---- lines ---- */
 
-const char *rf_log_level_word(enum rf_log_level level)
+const char *rf_log_level_name(enum rf_log_level level)
 {
 	switch (level) {
 	case RF_LOG_ERR:
@@ -354,40 +358,41 @@ const char *rf_log_level_word(enum rf_log_level level)
 	}
 }
 
-static size_t stamp(char *to, size_t bytes, enum rf_log_level level)
+static size_t format_line_prefix(char *to, size_t bytes, enum rf_log_level level)
 {
 	struct timespec now;
 	struct tm tm;
 	size_t n;
 
-	if (out.form != STAMPED)
+	if (logger.format != FORMAT_TIMESTAMP)
 		return (size_t)snprintf(to, bytes, "<%d>", (int)level);
 	clock_gettime(CLOCK_REALTIME, &now);
 	gmtime_r(&now.tv_sec, &tm);
 	n = strftime(to, bytes, "%Y-%m-%dT%H:%M:%S", &tm);
 	return n + (size_t)snprintf(to + n, bytes - n, ".%03ldZ %s ", now.tv_nsec / 1000000,
-				    rf_log_level_word(level));
+				    rf_log_level_name(level));
 }
 
 /* One line stays one line, whatever a peer, a disk or a hook put into it. */
-static void flatten(char *s)
+static void sanitize_line(char *s)
 {
 	for (char *c = s; *c; c++)
 		if ((unsigned char)*c < ' ' || *c == 0x7f)
 			*c = ' ';
-	rf_shown(s); /* journalctl shows lines that are not UTF-8 as "blob data" only */
+	rf_utf8_make_printable(
+		s); /* journalctl shows lines that are not UTF-8 as "blob data" only */
 }
 
-static void say_line(enum rf_log_level level, const char *text, size_t len)
+static void queue_log_line(enum rf_log_level level, const char *text, size_t len)
 {
 	char line[RF_LOG_LINE_BYTES];
-	size_t n = stamp(line, sizeof(line), level);
+	size_t n = format_line_prefix(line, sizeof(line), level);
 
 	if (len > sizeof(line) - n - 1)
 		len = sizeof(line) - n - 1;
 	memcpy(line + n, text, len);
 	line[n + len] = '\n';
-	emit(line, n + len + 1);
+	enqueue_line(line, n + len + 1);
 }
 
 /*
@@ -399,13 +404,13 @@ static void report_lost_lines(void)
 	char text[64];
 	int n;
 
-	if (out.lost == out.reported || out.is_failing || out.notice_lines ||
-	    out.room - used() < RF_LOG_LINE_BYTES)
+	if (logger.lost == logger.reported || logger.is_failing || logger.notice_lines ||
+	    logger.capacity - ring_used_bytes() < RF_LOG_LINE_BYTES)
 		return;
-	out.notice_lines = out.lost - out.reported;
-	n = snprintf(text, sizeof(text), "log: %" PRIu64 " lines lost", out.notice_lines);
-	say_line(RF_LOG_WARNING, text, (size_t)n);
-	out.notice_end = out.head;
+	logger.notice_lines = logger.lost - logger.reported;
+	n = snprintf(text, sizeof(text), "log: %" PRIu64 " lines lost", logger.notice_lines);
+	queue_log_line(RF_LOG_WARNING, text, (size_t)n);
+	logger.notice_end = logger.head;
 }
 
 void rf_vlog(enum rf_log_level level, const char *format, va_list ap)
@@ -413,18 +418,18 @@ void rf_vlog(enum rf_log_level level, const char *format, va_list ap)
 	char text[RF_LOG_LINE_BYTES];
 	int n;
 
-	if (level > out.level)
+	if (level > logger.level)
 		return;
 	n = vsnprintf(text, sizeof(text), format, ap);
 	if (n < 0)
 		return;
 	report_lost_lines();
-	flatten(text);
-	say_line(level, text, (size_t)n < sizeof(text) ? (size_t)n : sizeof(text) - 1);
-	if (out.start)
-		pump();
+	sanitize_line(text);
+	queue_log_line(level, text, (size_t)n < sizeof(text) ? (size_t)n : sizeof(text) - 1);
+	if (logger.start_write)
+		start_async_write();
 	else
-		flush();
+		flush_ring();
 }
 
 void rf_log(enum rf_log_level level, const char *format, ...)
@@ -438,53 +443,54 @@ void rf_log(enum rf_log_level level, const char *format, ...)
 
 /* ---- the loop's side ---- */
 
-void rf_log_async(rf_log_writer start, void *arg)
+void rf_log_set_async_writer(rf_log_writer start, void *arg)
 {
-	out.start = start;
-	out.arg = arg;
+	logger.start_write = start;
+	logger.arg = arg;
 	if (start) {
-		pump();
+		start_async_write();
 		return;
 	}
 	/* The loop has ended: what it did not write is written now. */
-	out.writing = false;
-	flush();
+	logger.writing = false;
+	flush_ring();
 	report_lost_lines();
-	flush();
+	flush_ring();
 }
 
-void rf_log_written(ssize_t result)
+void rf_log_complete_write(ssize_t result)
 {
-	if (!out.writing)
+	if (!logger.writing)
 		return;
-	out.writing = false;
+	logger.writing = false;
 	if (result == -EAGAIN || result == -EINTR)
 		result = 0;
 	if (result < 0)
 		handle_write_error();
 	else if (result > 0)
-		handle_written(out.form == ENTRIES || (size_t)result > out.piece
-				       ? out.piece
+		handle_written(logger.format == FORMAT_JOURNAL ||
+					       (size_t)result > logger.chunk_bytes
+				       ? logger.chunk_bytes
 				       : (size_t)result);
 	report_lost_lines();
 	if (result != 0)
-		pump();
+		start_async_write();
 }
 
 /* ---- failure to start ---- */
 
-int rf_give_up(int code, const char *text)
+int rf_log_fatal(int code, const char *text)
 {
 	rf_log(RF_LOG_ERR, "%s", text);
-	if (rf_log_in_file())
+	if (rf_log_is_to_file())
 		fprintf(stderr, "ringfenced: %s\n", text);
 	return code;
 }
 
-int rf_give_up_on(int rc, const char *text)
+int rf_log_fatal_errno(int rc, const char *text)
 {
-	bool no_room = rc == -EAGAIN || rc == -ENOMEM || rc == -ENOBUFS || rc == -EMFILE ||
-		       rc == -ENFILE;
+	bool is_resource_shortage = rc == -EAGAIN || rc == -ENOMEM || rc == -ENOBUFS ||
+				    rc == -EMFILE || rc == -ENFILE;
 
-	return rf_give_up(no_room ? RF_EXIT_AGAIN : RF_EXIT_CONFIG, text);
+	return rf_log_fatal(is_resource_shortage ? RF_EXIT_AGAIN : RF_EXIT_CONFIG, text);
 }

@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-/* Writes into `text`, and is `code`: `return rf_because(err, bytes, -EINVAL, "...")`. */
-#define rf_because(text, bytes, code, ...)          \
+/* Writes into `text`, and is `code`: `return rf_errmsg(err, bytes, -EINVAL, "...")`. */
+#define rf_errmsg(text, bytes, code, ...)           \
 	({                                          \
 		__typeof__(code) code_ = (code);    \
 		snprintf(text, bytes, __VA_ARGS__); \

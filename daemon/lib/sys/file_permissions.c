@@ -14,54 +14,55 @@
 #include "file_permissions.h"
 
 /* Scripts run as the user that [hooks] names, who is not obeyed for that. */
-static uid_t started_as;
+static uid_t startup_uid;
 
-__attribute__((constructor)) static void note_user(void)
+__attribute__((constructor)) static void save_startup_uid(void)
 {
-	started_as = geteuid();
+	startup_uid = geteuid();
 }
 
-static enum rf_writers of_one(const char *path, bool is_parent, char *why, size_t bytes)
+static enum rf_writers check_path_writers(const char *path, bool is_parent, char *why,
+					  size_t bytes)
 {
 	struct stat st;
 	mode_t sticky;
 
 	if (stat(path, &st) < 0)
-		return rf_because(why, bytes, RF_WRITERS_EVERYBODY, "%s: %s", path,
-				  rf_error_text(errno));
+		return rf_errmsg(why, bytes, RF_WRITERS_WORLD, "%s: %s", path,
+				 rf_error_text(errno));
 	/* In a sticky directory nobody can replace what root owns there. */
 	sticky = is_parent && S_ISDIR(st.st_mode) ? st.st_mode & S_ISVTX : 0;
 	if (st.st_mode & S_IWOTH && !sticky)
-		return rf_because(why, bytes, RF_WRITERS_EVERYBODY,
-				  "%s: writable by everybody (mode %04o, bit 0002)", path,
-				  (unsigned)st.st_mode & 07777);
-	if (st.st_uid != 0 && st.st_uid != started_as)
-		return rf_because(why, bytes, RF_WRITERS_SOME,
-				  "%s: owned by uid %u: must be owned by root", path,
-				  (unsigned)st.st_uid);
+		return rf_errmsg(why, bytes, RF_WRITERS_WORLD,
+				 "%s: writable by everybody (mode %04o, bit 0002)", path,
+				 (unsigned)st.st_mode & 07777);
+	if (st.st_uid != 0 && st.st_uid != startup_uid)
+		return rf_errmsg(why, bytes, RF_WRITERS_NON_ROOT,
+				 "%s: owned by uid %u: must be owned by root", path,
+				 (unsigned)st.st_uid);
 	if (st.st_mode & S_IWGRP && (!is_parent || (!sticky && st.st_gid != 0)))
-		return rf_because(why, bytes, RF_WRITERS_SOME,
-				  "%s: writable by its group (mode %04o, bit 0020)", path,
-				  (unsigned)st.st_mode & 07777);
+		return rf_errmsg(why, bytes, RF_WRITERS_NON_ROOT,
+				 "%s: writable by its group (mode %04o, bit 0020)", path,
+				 (unsigned)st.st_mode & 07777);
 	return RF_WRITERS_ROOT;
 }
 
-enum rf_writers rf_writers(const char *path, char *why, size_t bytes)
+enum rf_writers rf_check_file_writers(const char *path, char *why, size_t bytes)
 {
 	char real[PATH_MAX], other[PATH_MAX + 80];
-	enum rf_writers most, who;
+	enum rf_writers widest, writers;
 
 	if (!realpath(path, real))
-		return rf_because(why, bytes, RF_WRITERS_EVERYBODY, "%s: %s", path,
-				  rf_error_text(errno));
-	most = of_one(real, false, why, bytes);
+		return rf_errmsg(why, bytes, RF_WRITERS_WORLD, "%s: %s", path,
+				 rf_error_text(errno));
+	widest = check_path_writers(real, false, why, bytes);
 	while (real[1]) {
 		char *slash = strrchr(real, '/');
 
 		slash[slash == real] = 0;
-		who = of_one(real, true, other, sizeof(other));
-		if (who > most)
-			most = rf_because(why, bytes, who, "%s", other);
+		writers = check_path_writers(real, true, other, sizeof(other));
+		if (writers > widest)
+			widest = rf_errmsg(why, bytes, writers, "%s", other);
 	}
-	return most;
+	return widest;
 }

@@ -9,12 +9,12 @@
 #include <stddef.h>
 
 enum rf_writers {
-	RF_WRITERS_ROOT,      /* or the user that the daemon was started as */
-	RF_WRITERS_SOME,      /* another user, or a group */
-	RF_WRITERS_EVERYBODY, /* or it cannot be told */
+	RF_WRITERS_ROOT,     /* or the user that the daemon was started as */
+	RF_WRITERS_NON_ROOT, /* another user, or a group */
+	RF_WRITERS_WORLD,    /* or it cannot be told */
 };
 
 /* Of the file and of every directory above it. why: which one, and what lets them. */
-enum rf_writers rf_writers(const char *path, char *why, size_t bytes);
+enum rf_writers rf_check_file_writers(const char *path, char *why, size_t bytes);
 
 #endif

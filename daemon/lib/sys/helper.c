@@ -12,7 +12,7 @@
 
 const char *rf_helper_path(const char *name)
 {
-	static const char *const places[] = {"", "../libexec/ringfence/"};
+	static const char *const directories[] = {"", "../libexec/ringfence/"};
 	static char path[512];
 	char self[400];
 	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
@@ -21,9 +21,9 @@ const char *rf_helper_path(const char *name)
 
 	self[n > 0 ? n : 0] = 0;
 	slash = strrchr(self, '/');
-	for (i = 0; slash && i < sizeof(places) / sizeof(*places); i++) {
+	for (i = 0; slash && i < sizeof(directories) / sizeof(*directories); i++) {
 		slash[1] = 0;
-		snprintf(path, sizeof(path), "%s%s%.64s", self, places[i], name);
+		snprintf(path, sizeof(path), "%s%s%.64s", self, directories[i], name);
 		if (!access(path, X_OK))
 			return path;
 	}
@@ -59,7 +59,7 @@ int rf_helper_start(struct rf_helper *h, const char *name, void (*work)(void *ar
 
 /* ---- packets ---- */
 
-union control {
+union fd_control_message {
 	char buffer[CMSG_SPACE(RF_HELPER_FDS * sizeof(int))];
 	struct cmsghdr align;
 };
@@ -73,7 +73,7 @@ int rf_packet_send(int socket, const void *packet, size_t bytes, const int *fd, 
 {
 	struct iovec iov = {(void *)packet, bytes};
 	struct msghdr m = {.msg_iov = &iov, .msg_iovlen = 1};
-	union control c = {.buffer = {0}};
+	union fd_control_message c = {.buffer = {0}};
 
 	if (fds) {
 		m.msg_control = c.buffer;
@@ -88,7 +88,7 @@ int rf_packet_send(int socket, const void *packet, size_t bytes, const int *fd, 
 
 ssize_t rf_packet_try_receive(int socket, void *packet, size_t bytes, int *fd, unsigned fds)
 {
-	union control c = {.buffer = {0}};
+	union fd_control_message c = {.buffer = {0}};
 	struct iovec iov = {packet, bytes};
 	/* CMSG_SPACE() rounds up, which would let the kernel pass more than `fds` descriptors.
 	 */

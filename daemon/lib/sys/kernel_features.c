@@ -17,24 +17,25 @@
 #include "ringfence/error.h"
 
 /* Any other error is about the arguments: the call is there. */
-static bool refused(int rc)
+static bool is_syscall_unavailable(int rc)
 {
 	return rc < 0 && (errno == ENOSYS || errno == EPERM);
 }
 
 /* With arguments that are wrong, so that nothing is done. */
-static const char *missing(void)
+static const char *find_missing_syscall(void)
 {
-	if (refused(close_range(1, 0, 0)))
+	if (is_syscall_unavailable(close_range(1, 0, 0)))
 		return "close_range";
-	if (refused(pidfd_open(0, 0)))
+	if (is_syscall_unavailable(pidfd_open(0, 0)))
 		return "pidfd_open";
-	return refused(pidfd_send_signal(-1, 0, NULL, 0)) ? "pidfd_send_signal" : NULL;
+	return is_syscall_unavailable(pidfd_send_signal(-1, 0, NULL, 0)) ? "pidfd_send_signal"
+									 : NULL;
 }
 
-bool rf_kernel_lacks(char *err, size_t err_bytes)
+bool rf_kernel_lacks_syscall(char *err, size_t err_bytes)
 {
-	const char *call = missing();
+	const char *call = find_missing_syscall();
 
 	if (call)
 		snprintf(err, err_bytes,

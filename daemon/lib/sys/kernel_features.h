@@ -10,6 +10,6 @@
 #include <stddef.h>
 
 /* True: err names the call that is missing, and what to do. */
-bool rf_kernel_lacks(char *err, size_t err_bytes);
+bool rf_kernel_lacks_syscall(char *err, size_t err_bytes);
 
 #endif

@@ -6,34 +6,34 @@
 
 #include "nofile_limit.h"
 
-static rlim_t soft; /* as it was; 0 = it was not raised */
+static rlim_t saved_soft_limit; /* as it was; 0 = it was not raised */
 
-int rf_descriptors_raise(unsigned need, char *err, size_t bytes)
+int rf_nofile_limit_raise(unsigned need, char *err, size_t bytes)
 {
-	struct rlimit now;
+	struct rlimit limit;
 
-	if (getrlimit(RLIMIT_NOFILE, &now) != 0)
+	if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
 		return 0;
-	if (now.rlim_max < need) {
+	if (limit.rlim_max < need) {
 		snprintf(
 			err, bytes,
 			"%llu files may be open, %u are needed: raise LimitNOFILE (ulimit -Hn)",
-			(unsigned long long)now.rlim_max, need);
+			(unsigned long long)limit.rlim_max, need);
 		return -EMFILE;
 	}
-	if (now.rlim_cur < now.rlim_max)
-		soft = now.rlim_cur;
-	now.rlim_cur = now.rlim_max;
-	setrlimit(RLIMIT_NOFILE, &now); /* up to the hard limit everybody may */
+	if (limit.rlim_cur < limit.rlim_max)
+		saved_soft_limit = limit.rlim_cur;
+	limit.rlim_cur = limit.rlim_max;
+	setrlimit(RLIMIT_NOFILE, &limit); /* up to the hard limit everybody may */
 	return 0;
 }
 
-void rf_descriptors_restore(void)
+void rf_nofile_limit_restore(void)
 {
-	struct rlimit now;
+	struct rlimit limit;
 
-	if (!soft || getrlimit(RLIMIT_NOFILE, &now) != 0)
+	if (!saved_soft_limit || getrlimit(RLIMIT_NOFILE, &limit) != 0)
 		return;
-	now.rlim_cur = soft;
-	setrlimit(RLIMIT_NOFILE, &now);
+	limit.rlim_cur = saved_soft_limit;
+	setrlimit(RLIMIT_NOFILE, &limit);
 }

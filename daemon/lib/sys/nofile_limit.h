@@ -10,8 +10,8 @@
 #include <stddef.h>
 
 /* As many as the hard limit allows. -EMFILE when that is less than `need`: one line in err. */
-int rf_descriptors_raise(unsigned need, char *err, size_t err_bytes);
+int rf_nofile_limit_raise(unsigned need, char *err, size_t err_bytes);
 /* In a process that is about to run something of the user's. */
-void rf_descriptors_restore(void);
+void rf_nofile_limit_restore(void);
 
 #endif

@@ -15,7 +15,7 @@
 #include "process_tree.h"
 
 #define DEPTH_MAX 4096 /* of a tree; whoever forks and ends for ever leads no further */
-#define LOOKS_MAX 8
+#define SCANS_MAX 8
 
 /* ---- cgroup ---- */
 
@@ -23,26 +23,26 @@
  * Where version 2 is mounted, "" = nowhere. Looked up once a process: hosts with containers
  * have thousands of mounts.
  */
-static const char *cgroup_mount(void)
+static const char *find_cgroup_mount(void)
 {
 	static char mount[256];
-	static bool looked;
+	static bool searched;
 	char line[1024], at[256], type[16];
-	FILE *f = looked ? NULL : fopen("/proc/self/mounts", "re");
+	FILE *f = searched ? NULL : fopen("/proc/self/mounts", "re");
 
 	while (f && !*mount && fgets(line, sizeof(line), f))
 		if (sscanf(line, "%*s %255s %15s", at, type) == 2 && !strcmp(type, "cgroup2"))
 			memcpy(mount, at, sizeof(mount));
 	if (f)
 		fclose(f);
-	looked = true;
+	searched = true;
 	return mount;
 }
 
 /* Which of its groups is ours. */
-static bool own_cgroup(char *path, size_t bytes)
+static bool get_own_cgroup(char *path, size_t bytes)
 {
-	const char *mount = cgroup_mount();
+	const char *mount = find_cgroup_mount();
 	char line[1024], at[256] = "";
 	FILE *f = *mount ? fopen("/proc/self/cgroup", "re") : NULL;
 
@@ -56,7 +56,7 @@ static bool own_cgroup(char *path, size_t bytes)
 	return *at && snprintf(path, bytes, "%s%s", mount, at[1] ? at : "") < (int)bytes;
 }
 
-static int put(const struct rf_tree *t, const char *file, const char *text)
+static int write_cgroup_file(const struct rf_tree *t, const char *file, const char *text)
 {
 	char path[RF_TREE_PATH_BYTES + 32];
 	int fd, rc = -1;
@@ -74,12 +74,12 @@ void rf_tree_find(struct rf_tree *t, const char *name)
 {
 	char own[RF_TREE_PATH_BYTES];
 
-	if (!own_cgroup(own, sizeof(own)) || snprintf(t->cgroup, sizeof(t->cgroup), "%s/%s",
-						      own, name) >= (int)sizeof(t->cgroup))
+	if (!get_own_cgroup(own, sizeof(own)) || snprintf(t->cgroup, sizeof(t->cgroup), "%s/%s",
+							  own, name) >= (int)sizeof(t->cgroup))
 		*t->cgroup = 0;
 }
 
-void rf_tree_begin(struct rf_tree *t, const char *name)
+void rf_tree_create(struct rf_tree *t, const char *name)
 {
 	rf_tree_find(t, name);
 	if (*t->cgroup && mkdir(t->cgroup, 0755) < 0)
@@ -90,7 +90,7 @@ void rf_tree_begin(struct rf_tree *t, const char *name)
  * clone(2), CLONE_INTO_CGROUP: whoever moves there later waits until every CPU of the host has
  * passed a quiet state (cgroup_threadgroup_rwsem), which takes longer than most hooks do.
  */
-static pid_t clone_into(const char *cgroup)
+static pid_t clone_into_cgroup(const char *cgroup)
 {
 	struct clone_args args = {.flags = CLONE_INTO_CGROUP, .exit_signal = SIGCHLD};
 	int fd = open(cgroup, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -106,17 +106,17 @@ static pid_t clone_into(const char *cgroup)
 
 pid_t rf_tree_fork(const struct rf_tree *t)
 {
-	pid_t pid = *t->cgroup ? clone_into(t->cgroup) : -1;
+	pid_t pid = *t->cgroup ? clone_into_cgroup(t->cgroup) : -1;
 
 	if (pid >= 0)
 		return pid;
 	pid = fork(); /* before Linux 5.7, or a filter of system calls */
 	if (pid == 0 && *t->cgroup)
-		(void)!put(t, "cgroup.procs", "0"); /* /proc finds us as well */
+		(void)!write_cgroup_file(t, "cgroup.procs", "0"); /* /proc finds us as well */
 	return pid;
 }
 
-bool rf_tree_empty(const struct rf_tree *t)
+bool rf_tree_is_empty(const struct rf_tree *t)
 {
 	char path[RF_TREE_PATH_BYTES + 32], text[128] = "";
 	ssize_t n;
@@ -133,7 +133,7 @@ bool rf_tree_empty(const struct rf_tree *t)
 	return n <= 0 || !strstr(text, "populated 1");
 }
 
-void rf_tree_end(struct rf_tree *t)
+void rf_tree_destroy(struct rf_tree *t)
 {
 	if (*t->cgroup)
 		rmdir(t->cgroup);
@@ -142,26 +142,26 @@ void rf_tree_end(struct rf_tree *t)
 
 /* ---- /proc ---- */
 
-struct pids {
-	pid_t *at;
-	size_t n, room;
+struct pid_list {
+	pid_t *pid;
+	size_t count, capacity;
 };
 
-static void add(struct pids *p, pid_t pid)
+static void append_pid(struct pid_list *p, pid_t pid)
 {
-	if (p->n == p->room) {
-		size_t room = p->room ? 2 * p->room : 64;
-		pid_t *at = realloc(p->at, room * sizeof(*at));
+	if (p->count == p->capacity) {
+		size_t capacity = p->capacity ? 2 * p->capacity : 64;
+		pid_t *at = realloc(p->pid, capacity * sizeof(*at));
 
 		if (!at)
 			return; /* found when it is looked for again */
-		p->at = at;
-		p->room = room;
+		p->pid = at;
+		p->capacity = capacity;
 	}
-	p->at[p->n++] = pid;
+	p->pid[p->count++] = pid;
 }
 
-static pid_t parent_of(pid_t pid)
+static pid_t read_parent_pid(pid_t pid)
 {
 	char path[64], text[512], *end;
 	ssize_t n;
@@ -179,10 +179,10 @@ static pid_t parent_of(pid_t pid)
 	return end && strlen(end) > 4 ? (pid_t)atoi(end + 4) : -1;
 }
 
-static bool below(pid_t pid, pid_t root)
+static bool is_descendant(pid_t pid, pid_t root)
 {
 	for (int depth = 0; depth < DEPTH_MAX && pid > 1; depth++) {
-		pid = parent_of(pid);
+		pid = read_parent_pid(pid);
 		if (pid == root)
 			return true;
 	}
@@ -190,23 +190,24 @@ static bool below(pid_t pid, pid_t root)
 }
 
 /* Each thread has children of its own. */
-static void add_children(struct pids *p, pid_t of)
+static void add_children(struct pid_list *p, pid_t parent)
 {
 	char path[320];
 	struct dirent *e;
 	DIR *tasks;
 	int child;
 
-	snprintf(path, sizeof(path), "/proc/%d/task", (int)of);
+	snprintf(path, sizeof(path), "/proc/%d/task", (int)parent);
 	tasks = opendir(path);
 	while (tasks && (e = readdir(tasks))) {
 		FILE *f = NULL;
 
-		snprintf(path, sizeof(path), "/proc/%d/task/%s/children", (int)of, e->d_name);
+		snprintf(path, sizeof(path), "/proc/%d/task/%s/children", (int)parent,
+			 e->d_name);
 		if (*e->d_name != '.')
 			f = fopen(path, "re");
 		while (f && fscanf(f, "%d", &child) == 1)
-			add(p, child);
+			append_pid(p, child);
 		if (f)
 			fclose(f);
 	}
@@ -215,7 +216,7 @@ static void add_children(struct pids *p, pid_t of)
 }
 
 /* What takes as long as the host has processes: only for kernels that list no children. */
-static void add_all_below(struct pids *p, pid_t root)
+static void scan_proc_for_descendants(struct pid_list *p, pid_t root)
 {
 	DIR *dir = opendir("/proc");
 	struct dirent *e;
@@ -223,62 +224,62 @@ static void add_all_below(struct pids *p, pid_t root)
 	while (dir && (e = readdir(dir))) {
 		pid_t pid = (pid_t)atoi(e->d_name);
 
-		if (pid > 1 && pid != root && below(pid, root))
-			add(p, pid);
+		if (pid > 1 && pid != root && is_descendant(pid, root))
+			append_pid(p, pid);
 	}
 	if (dir)
 		closedir(dir);
 }
 
-static void gather(struct pids *p, pid_t root)
+static void collect_descendants(struct pid_list *p, pid_t root)
 {
 	size_t generation;
 
-	p->n = 0;
+	p->count = 0;
 	if (access("/proc/thread-self/children", F_OK) != 0) { /* CONFIG_PROC_CHILDREN */
-		add_all_below(p, root);
+		scan_proc_for_descendants(p, root);
 		return;
 	}
 	add_children(p, root);
-	generation = p->n;
-	for (size_t i = 0, depth = 1; i < p->n && depth < DEPTH_MAX; i++) {
-		add_children(p, p->at[i]);
+	generation = p->count;
+	for (size_t i = 0, depth = 1; i < p->count && depth < DEPTH_MAX; i++) {
+		add_children(p, p->pid[i]);
 		if (i + 1 == generation) {
-			generation = p->n;
+			generation = p->count;
 			depth++;
 		}
 	}
 }
 
 /* By a descriptor of the process: the number may be somebody else's by now. */
-static void signal_one(pid_t pid, pid_t root, int sig)
+static void signal_descendant(pid_t pid, pid_t root, int sig)
 {
 	int fd = (int)syscall(SYS_pidfd_open, pid, 0);
 
 	if (fd < 0)
 		return;
-	if (below(pid, root))
+	if (is_descendant(pid, root))
 		syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0);
 	close(fd);
 }
 
-void rf_tree_signal(const struct rf_tree *t, pid_t root, pid_t but, int sig)
+void rf_tree_signal(const struct rf_tree *t, pid_t root, pid_t except_pgid, int sig)
 {
-	struct pids found = {0};
+	struct pid_list found = {0};
 	size_t before;
 
 	if (sig == SIGKILL && *t->cgroup)
-		(void)!put(t, "cgroup.kill", "1");
+		(void)!write_cgroup_file(t, "cgroup.kill", "1");
 	/* A child that ends while the kernel lists it can hide its brothers (proc(5)):
 	 * looked at until two looks agree. */
-	for (int look = 0; root && look < LOOKS_MAX; look++) {
-		before = found.n;
-		gather(&found, root);
-		if (found.n == before)
+	for (int scan = 0; root && scan < SCANS_MAX; scan++) {
+		before = found.count;
+		collect_descendants(&found, root);
+		if (found.count == before)
 			break;
 	}
-	for (size_t i = 0; i < found.n; i++)
-		if (!but || getpgid(found.at[i]) != but)
-			signal_one(found.at[i], root, sig);
-	free(found.at);
+	for (size_t i = 0; i < found.count; i++)
+		if (!except_pgid || getpgid(found.pid[i]) != except_pgid)
+			signal_descendant(found.pid[i], root, sig);
+	free(found.pid);
 }

@@ -21,18 +21,18 @@ struct rf_tree {
 };
 
 /* Makes a cgroup of this name below our own, if that is possible. */
-void rf_tree_begin(struct rf_tree *tree, const char *name);
+void rf_tree_create(struct rf_tree *tree, const char *name);
 /* Refer to the tree that another process of the same cgroup has begun under this name. */
 void rf_tree_find(struct rf_tree *tree, const char *name);
 /* fork(2), from a process with one thread; the child is the tree's first. */
 pid_t rf_tree_fork(const struct rf_tree *tree);
 /* To all below `root` (0 = it is gone), but not to root itself, nor to the members of process
- * group `but` (0 = none). SIGKILL goes through the cgroup, too. To be repeated until nothing
- * is left. What it costs depends on the tree, not on the host. */
-void rf_tree_signal(const struct rf_tree *tree, pid_t root, pid_t but, int sig);
+ * group `except_pgid` (0 = none). SIGKILL goes through the cgroup, too. To be repeated until
+ * nothing is left. What it costs depends on the tree, not on the host. */
+void rf_tree_signal(const struct rf_tree *tree, pid_t root, pid_t except_pgid, int sig);
 /* True also when there is no cgroup to ask. */
-bool rf_tree_empty(const struct rf_tree *tree);
+bool rf_tree_is_empty(const struct rf_tree *tree);
 /* Removes the cgroup; it must be empty. */
-void rf_tree_end(struct rf_tree *tree);
+void rf_tree_destroy(struct rf_tree *tree);
 
 #endif

@@ -17,7 +17,7 @@ void *rf_secret_new(size_t bytes)
 	return NULL;
 }
 
-int rf_secret_inherited(void *secret, size_t bytes, bool on)
+int rf_secret_set_inherited(void *secret, size_t bytes, bool on)
 {
 	return madvise(secret, bytes, on ? MADV_KEEPONFORK : MADV_WIPEONFORK);
 }

@@ -13,7 +13,7 @@
 void *rf_secret_new(size_t bytes);
 /* For who goes on as a child of its own: on before it forks, off in the child. 0, or -1 with
  * errno. */
-int rf_secret_inherited(void *secret, size_t bytes, bool on);
+int rf_secret_set_inherited(void *secret, size_t bytes, bool on);
 void rf_secret_free(void *secret, size_t bytes);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "sysfs.h"
 
-bool rf_sysfs_line(char *out, size_t bytes, const char *format, ...)
+bool rf_sysfs_read_line(char *out, size_t bytes, const char *format, ...)
 {
 	char path[512];
 	va_list ap;

@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 /* The first line of the file named by format; false: it cannot be read. Waits for nobody. */
-__attribute__((format(printf, 3, 4))) bool rf_sysfs_line(char *out, size_t bytes,
-							 const char *format, ...);
+__attribute__((format(printf, 3, 4))) bool rf_sysfs_read_line(char *out, size_t bytes,
+							      const char *format, ...);
 
 #endif

@@ -24,7 +24,7 @@ int rf_uevents_open(void)
 	return fd;
 }
 
-bool rf_uevents_take(int fd, bool (*wanted)(const char *event, size_t bytes), bool lost)
+bool rf_uevents_drain(int fd, bool (*wanted)(const char *event, size_t bytes), bool lost)
 {
 	char event[EVENT_BYTES];
 	bool any = false;
@@ -45,11 +45,11 @@ bool rf_uevents_take(int fd, bool (*wanted)(const char *event, size_t bytes), bo
 	}
 }
 
-bool rf_uevent_says(const char *event, size_t bytes, const char *text, bool whole)
+bool rf_uevent_contains(const char *event, size_t bytes, const char *text, bool exact)
 {
 	for (size_t n, want = strlen(text); bytes; event += n, bytes -= n) {
 		n = strnlen(event, bytes);
-		if ((whole ? n == want : n >= want) && !memcmp(event, text, want))
+		if ((exact ? n == want : n >= want) && !memcmp(event, text, want))
 			return true;
 		n += n < bytes;
 	}

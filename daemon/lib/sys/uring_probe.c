@@ -13,29 +13,31 @@
 #include "uring_probe.h"
 #include "ringfence/error.h"
 
-#define FILTER "Seccomp:\t2" /* proc_pid_status(5): SECCOMP_MODE_FILTER */
+#define SECCOMP_FILTER_STATUS "Seccomp:\t2" /* proc_pid_status(5): SECCOMP_MODE_FILTER */
 
-void rf_ring_host(struct rf_ring_host *h)
+void rf_uring_probe_policy(struct rf_uring_policy *h)
 {
 	char line[128];
 	FILE *f = fopen("/proc/self/status", "re");
 
-	h->filtered = false;
-	while (f && !h->filtered && fgets(line, sizeof(line), f))
-		h->filtered = !strncmp(line, FILTER, strlen(FILTER));
+	h->has_seccomp_filter = false;
+	while (f && !h->has_seccomp_filter && fgets(line, sizeof(line), f))
+		h->has_seccomp_filter =
+			!strncmp(line, SECCOMP_FILTER_STATUS, strlen(SECCOMP_FILTER_STATUS));
 	if (f)
 		fclose(f);
-	h->disabled = rf_sysfs_line(line, sizeof(line), "/proc/sys/kernel/io_uring_disabled")
-			      ? (int)strtol(line, NULL, 10)
-			      : -1;
+	h->disabled =
+		rf_sysfs_read_line(line, sizeof(line), "/proc/sys/kernel/io_uring_disabled")
+			? (int)strtol(line, NULL, 10)
+			: -1;
 }
 
-#define FILTERED                                                                        \
+#define SECCOMP_ADVICE                                                                  \
 	"a seccomp filter keeps io_uring from this process: let io_uring_setup, "       \
 	"io_uring_enter and io_uring_register through (SystemCallFilter= of the unit, " \
 	"the seccomp profile of the container)"
 
-static const char *forbidden(const struct rf_ring_host *h)
+static const char *explain_uring_denial(const struct rf_uring_policy *h)
 {
 	if (h->disabled > 1)
 		return "io_uring is disabled on this host: `sysctl kernel.io_uring_disabled=0`";
@@ -43,18 +45,19 @@ static const char *forbidden(const struct rf_ring_host *h)
 		return "io_uring is for root and one group only on this host (sysctl "
 		       "kernel.io_uring_disabled is 1): set it to 0, or run in "
 		       "kernel.io_uring_group";
-	return h->filtered ? FILTERED
-			   : "io_uring is forbidden here, by no sysctl and no seccomp filter: "
-			     "ask the security module of this host (audit log)";
+	return h->has_seccomp_filter
+		       ? SECCOMP_ADVICE
+		       : "io_uring is forbidden here, by no sysctl and no seccomp filter: "
+			 "ask the security module of this host (audit log)";
 }
 
-int rf_ring_refused(int rc, const struct rf_ring_host *h, char *err, size_t n)
+int rf_uring_explain_error(int rc, const struct rf_uring_policy *h, char *err, size_t n)
 {
 	if (rc == -EPERM || rc == -EACCES)
-		snprintf(err, n, "%s", forbidden(h));
-	else if (rc == -ENOSYS && h->filtered)
+		snprintf(err, n, "%s", explain_uring_denial(h));
+	else if (rc == -ENOSYS && h->has_seccomp_filter)
 		snprintf(err, n, "%s; or this kernel has none: 5.11 or later is needed",
-			 FILTERED);
+			 SECCOMP_ADVICE);
 	else if (rc == -ENOSYS)
 		snprintf(err, n,
 			 "this kernel has no io_uring, or too old a one: 5.11 or later, built "

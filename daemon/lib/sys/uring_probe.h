@@ -7,13 +7,13 @@
 #include <stddef.h>
 
 /* What this host says about it. */
-struct rf_ring_host {
-	int disabled;  /* kernel.io_uring_disabled; -1: this kernel has no such setting */
-	bool filtered; /* a seccomp filter judges the system calls of this process */
+struct rf_uring_policy {
+	int disabled; /* kernel.io_uring_disabled; -1: this kernel has no such setting */
+	bool has_seccomp_filter; /* a seccomp filter judges the system calls of this process */
 };
 
-void rf_ring_host(struct rf_ring_host *host);
+void rf_uring_probe_policy(struct rf_uring_policy *host);
 /* rc: the -errno of io_uring_setup(2). Returns it. */
-int rf_ring_refused(int rc, const struct rf_ring_host *host, char *err, size_t bytes);
+int rf_uring_explain_error(int rc, const struct rf_uring_policy *host, char *err, size_t bytes);
 
 #endif

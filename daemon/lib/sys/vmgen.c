@@ -10,24 +10,25 @@
 
 /* include/uapi/linux/vmclock-abi.h; all little-endian. */
 #define PAGE_BYTES 4096u
-#define MAGIC 0x4b4c4356u
-#define AT_MAGIC 0
-#define AT_FLAGS 24
-#define AT_GENERATION 104
+#define VMCLOCK_MAGIC 0x4b4c4356u
+#define OFFSET_MAGIC 0
+#define OFFSET_FLAGS 24
+#define OFFSET_GENERATION 104
 #define HAS_GENERATION (1ull << 8)
 
 /* One aligned load: the old value or the new one, whatever the hypervisor is about. */
-static uint64_t word(const volatile uint8_t *page, unsigned at)
+static uint64_t read_page_u64(const volatile uint8_t *page, unsigned at)
 {
 	return le64toh(*(const volatile uint64_t *)(const volatile void *)(page + at));
 }
 
-static bool counts(const volatile uint8_t *page)
+static bool has_generation_counter(const volatile uint8_t *page)
 {
-	return (uint32_t)word(page, AT_MAGIC) == MAGIC && word(page, AT_FLAGS) & HAS_GENERATION;
+	return (uint32_t)read_page_u64(page, OFFSET_MAGIC) == VMCLOCK_MAGIC &&
+	       read_page_u64(page, OFFSET_FLAGS) & HAS_GENERATION;
 }
 
-static const volatile uint8_t *map_clock(const char *path)
+static const volatile uint8_t *map_vmclock(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	void *page = MAP_FAILED;
@@ -39,7 +40,7 @@ static const volatile uint8_t *map_clock(const char *path)
 		close(fd);
 	if (page == MAP_FAILED)
 		return NULL;
-	if (counts(page))
+	if (has_generation_counter(page))
 		return page;
 	munmap(page, PAGE_BYTES);
 	return NULL;
@@ -47,32 +48,33 @@ static const volatile uint8_t *map_clock(const char *path)
 
 void rf_vmgen_open(struct rf_vmgen *v, const char *clock)
 {
-	v->page = map_clock(clock);
-	v->began = v->page ? word(v->page, AT_GENERATION) : 0;
-	v->events = rf_uevents_open();
+	v->page = map_vmclock(clock);
+	v->initial_generation = v->page ? read_page_u64(v->page, OFFSET_GENERATION) : 0;
+	v->uevent_fd = rf_uevents_open();
 }
 
 void rf_vmgen_close(struct rf_vmgen *v)
 {
 	if (v->page)
 		munmap((void *)v->page, PAGE_BYTES);
-	if (v->events >= 0)
-		close(v->events);
+	if (v->uevent_fd >= 0)
+		close(v->uevent_fd);
 	v->page = NULL;
-	v->events = -1;
+	v->uevent_fd = -1;
 }
 
-bool rf_vmgen_changed(const struct rf_vmgen *v)
+bool rf_vmgen_has_changed(const struct rf_vmgen *v)
 {
-	return v->page && word(v->page, AT_GENERATION) != v->began;
+	return v->page && read_page_u64(v->page, OFFSET_GENERATION) != v->initial_generation;
 }
 
-static bool says_so(const char *event, size_t bytes)
+static bool is_vmgenid_event(const char *event, size_t bytes)
 {
-	return rf_uevent_says(event, bytes, "NEW_VMGENID=1", true);
+	return rf_uevent_contains(event, bytes, "NEW_VMGENID=1", true);
 }
 
-bool rf_vmgen_heard(const struct rf_vmgen *v)
+bool rf_vmgen_drain_uevents(const struct rf_vmgen *v)
 {
-	return rf_uevents_take(v->events, says_so, false); /* of lost ones the page may know */
+	return rf_uevents_drain(v->uevent_fd, is_vmgenid_event,
+				false); /* of lost ones the page may know */
 }

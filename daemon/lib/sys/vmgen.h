@@ -20,16 +20,16 @@
 
 struct rf_vmgen {
 	const volatile uint8_t *page; /* NULL = no such device, or without the counter */
-	uint64_t began;               /* the counter at the start */
-	int events;                   /* -1 = none can be heard */
+	uint64_t initial_generation;  /* the counter at the start */
+	int uevent_fd;                /* -1 = none can be heard */
 };
 
 /* What is not there says nothing: no error. */
 void rf_vmgen_open(struct rf_vmgen *v, const char *clock);
 void rf_vmgen_close(struct rf_vmgen *v);
 /* As cheap as reading a word: may be asked before every write. */
-bool rf_vmgen_changed(const struct rf_vmgen *v);
+bool rf_vmgen_has_changed(const struct rf_vmgen *v);
 /* v->events is readable: takes all that is there. True: one of them says so. */
-bool rf_vmgen_heard(const struct rf_vmgen *v);
+bool rf_vmgen_drain_uevents(const struct rf_vmgen *v);
 
 #endif

@@ -16,14 +16,14 @@
 #include "ringfence/error.h"
 #include "stack.h"
 
-#define PARAMETER "cache="
+#define CACHE_PARAM "cache="
 #define MS_NS 1000000ull
 #define RECHECK_MIN_NS (100 * MS_NS)
 #define RECHECK_MAX_NS (2000 * MS_NS)
 #define PASSES_PER_GRACE 8u
 
 /* What the fencer's main thread asks for. Times are on the boot clock. */
-struct orders {
+struct flush_work {
 	struct rf_fence_request request; /* not yet started; verb 0 = none */
 	bool write_back;                 /* once, without a reply */
 	bool stop;
@@ -33,11 +33,11 @@ struct orders {
 
 static struct flusher_state {
 	const char *device[RF_DEVICES_MAX];
-	unsigned devices;
+	unsigned device_count;
 	pthread_t thread;
-	int wake, timer;
+	int wake_fd, timer_fd;
 	pthread_mutex_t lock; /* protects `orders` */
-	struct orders orders;
+	struct flush_work work;
 	/* While a file system is reported as mounted: the next check, and the interval. */
 	uint64_t recheck_ns, recheck_interval_ns;
 } flusher = {.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -45,23 +45,24 @@ static struct flusher_state {
 /* ---- one device ---- */
 
 /* Return 0 for success and for a device that no longer exists, because it has no cache. */
-static int report(const struct rf_stack_device *device, int rc, struct rf_fence_reply *reply)
+static int report_cache_error(const struct rf_stack_device *device, int rc,
+			      struct rf_fence_reply *reply)
 {
 	if (!rc || rc == -ENOENT || rc == -ENXIO || rc == -ENODEV || rc == -ENOMEDIUM)
 		return 0;
-	rf_reply_text(reply, "Failed to drop the page cache of %.60s: %s", device->path,
-		      rf_error_text(-rc));
+	rf_reply_set_text(reply, "Failed to drop the page cache of %.60s: %s", device->path,
+			  rf_error_text(-rc));
 	return rc;
 }
 
 static int write_back_device(const struct rf_stack_device *device, void *reply)
 {
-	return report(device, rf_page_cache_write_back(device->path), reply);
+	return report_cache_error(device, rf_page_cache_write_back(device->path), reply);
 }
 
 static int drop_device(const struct rf_stack_device *device, void *reply)
 {
-	return report(device, rf_page_cache_drop(device->path), reply);
+	return report_cache_error(device, rf_page_cache_drop(device->path), reply);
 }
 
 /*
@@ -81,38 +82,39 @@ static int invalidate_device(const struct rf_stack_device *device, void *reply)
 	if (pages < 0 && (rc == -EPERM || rc == -EROFS || rc == -EACCES))
 		return 0; /* a read-only device, such as a snapshot that is stacked on the LUN
 			   */
-	return report(device, rc, reply);
+	return report_cache_error(device, rc, reply);
 }
 
 static int check_unmounted(const struct rf_stack_device *device, void *reply)
 {
 	if (!rf_stack_is_mounted(device))
 		return 0;
-	rf_reply_text(reply,
-		      "%.40s is mounted outside a leadership, so its cache outlives an epoch. "
-		      "Unmount it, and mount it only while this node leads",
-		      device->path);
+	rf_reply_set_text(
+		reply,
+		"%.40s is mounted outside a leadership, so its cache outlives an epoch. "
+		"Unmount it, and mount it only while this node leads",
+		device->path);
 	return -EBUSY;
 }
 
 /* ---- all devices ---- */
 
-static int visit_all(rf_stack_visitor visit, struct rf_fence_reply *reply)
+static int visit_all_stacks(rf_stack_visitor visit, struct rf_fence_reply *reply)
 {
 	int first = 0;
 
-	for (unsigned i = 0; i < flusher.devices; i++) {
+	for (unsigned i = 0; i < flusher.device_count; i++) {
 		int rc = rf_stack_walk(flusher.device[i], visit, reply);
 
 		if (rc && !*reply->text)
-			rf_reply_text(reply, "Failed to list the devices on %.60s: %s",
-				      flusher.device[i], rf_error_text(-rc));
+			rf_reply_set_text(reply, "Failed to list the devices on %.60s: %s",
+					  flusher.device[i], rf_error_text(-rc));
 		first = first ? first : rc;
 	}
 	return first;
 }
 
-static struct rf_fence_reply make_reply(const struct rf_fence_request *request)
+static struct rf_fence_reply make_flush_reply(const struct rf_fence_request *request)
 {
 	return (struct rf_fence_reply){.magic = RF_FENCE_MAGIC,
 				       .verb = RF_FENCE_FLUSH,
@@ -121,7 +123,7 @@ static struct rf_fence_reply make_reply(const struct rf_fence_request *request)
 }
 
 /* A packet is sent atomically, so this cannot disturb a reply of the main thread. */
-static void send_reply(const struct rf_fence_reply *reply)
+static void send_flush_reply(const struct rf_fence_reply *reply)
 {
 	while (send(RF_FENCE_FD, reply, sizeof(*reply), MSG_NOSIGNAL) < 0 && errno == EINTR)
 		;
@@ -133,7 +135,7 @@ static void check_mounts(struct rf_fence_reply *reply)
 	uint64_t *interval = &flusher.recheck_interval_ns;
 
 	flusher.recheck_ns = 0;
-	if (!visit_all(check_unmounted, reply))
+	if (!visit_all_stacks(check_unmounted, reply))
 		return;
 	reply->result = RF_FENCE_BUSY;
 	reply->error = EBUSY;
@@ -143,11 +145,11 @@ static void check_mounts(struct rf_fence_reply *reply)
 
 static void serve_flush(const struct rf_fence_request *request)
 {
-	struct rf_fence_reply reply = make_reply(request);
-	int rc = visit_all(drop_device, &reply);
+	struct rf_fence_reply reply = make_flush_reply(request);
+	int rc = visit_all_stacks(drop_device, &reply);
 
 	if (!rc && request->flags & RF_FENCE_FLUSH_INVALIDATE)
-		rc = visit_all(invalidate_device, &reply);
+		rc = visit_all_stacks(invalidate_device, &reply);
 	if (rc) {
 		reply.result = RF_FENCE_FAILED;
 		reply.error = -rc;
@@ -155,7 +157,7 @@ static void serve_flush(const struct rf_fence_request *request)
 		flusher.recheck_interval_ns = RECHECK_MIN_NS;
 		check_mounts(&reply);
 	}
-	send_reply(&reply);
+	send_flush_reply(&reply);
 }
 
 /* ---- the thread ---- */
@@ -165,9 +167,9 @@ static void serve_flush(const struct rf_fence_request *request)
  * due. The last pass of a lease starts after its grace, so it also runs on a host that was
  * frozen for the whole time.
  */
-static struct orders take_orders(uint64_t now_ns)
+static struct flush_work take_flush_work(uint64_t now_ns)
 {
-	struct orders *shared = &flusher.orders, taken;
+	struct flush_work *shared = &flusher.work, taken;
 
 	pthread_mutex_lock(&flusher.lock);
 	taken = *shared;
@@ -186,16 +188,16 @@ static struct orders take_orders(uint64_t now_ns)
 /* Sleep until there may be work. Returns false if the thread is to exit. */
 static bool wait_for_work(void)
 {
-	struct pollfd fds[] = {{.fd = flusher.wake, .events = POLLIN},
-			       {.fd = flusher.timer, .events = POLLIN}};
+	struct pollfd fds[] = {{.fd = flusher.wake_fd, .events = POLLIN},
+			       {.fd = flusher.timer_fd, .events = POLLIN}};
 	struct itimerspec timer = {0};
 	uint64_t at_ns;
 	eventfd_t count;
 	bool is_done;
 
 	pthread_mutex_lock(&flusher.lock);
-	at_ns = flusher.orders.next_pass_ns;
-	is_done = flusher.orders.stop && !at_ns;
+	at_ns = flusher.work.next_pass_ns;
+	is_done = flusher.work.stop && !at_ns;
 	pthread_mutex_unlock(&flusher.lock);
 	if (is_done)
 		return false;
@@ -203,30 +205,31 @@ static bool wait_for_work(void)
 		at_ns = flusher.recheck_ns;
 	timer.it_value.tv_sec = (time_t)(at_ns / (1000 * MS_NS));
 	timer.it_value.tv_nsec = (long)(at_ns % (1000 * MS_NS));
-	timerfd_settime(flusher.timer, TFD_TIMER_ABSTIME, &timer, NULL);
+	timerfd_settime(flusher.timer_fd, TFD_TIMER_ABSTIME, &timer, NULL);
 	poll(fds, 2, -1);
-	eventfd_read(flusher.wake, &count);
+	eventfd_read(flusher.wake_fd, &count);
 	return true;
 }
 
-static void *run_thread(void *unused)
+static void *run_flusher_thread(void *unused)
 {
 	(void)unused;
 	while (wait_for_work()) {
 		uint64_t now_ns = rf_boot_ns();
-		struct orders orders = take_orders(now_ns);
-		struct rf_fence_reply notice = make_reply(&(struct rf_fence_request){0});
+		struct flush_work work = take_flush_work(now_ns);
+		struct rf_fence_reply unsolicited =
+			make_flush_reply(&(struct rf_fence_request){0});
 
 		/* Until the deadline the lease may still be renewed, so the cache is kept. */
-		if (orders.next_pass_ns && now_ns < orders.deadline_ns)
-			visit_all(write_back_device, &notice);
-		else if (orders.next_pass_ns || orders.write_back)
-			visit_all(drop_device, &notice);
-		if (orders.request.verb) {
-			serve_flush(&orders.request);
+		if (work.next_pass_ns && now_ns < work.deadline_ns)
+			visit_all_stacks(write_back_device, &unsolicited);
+		else if (work.next_pass_ns || work.write_back)
+			visit_all_stacks(drop_device, &unsolicited);
+		if (work.request.verb) {
+			serve_flush(&work.request);
 		} else if (flusher.recheck_ns && now_ns >= flusher.recheck_ns) {
-			check_mounts(&notice);
-			send_reply(&notice);
+			check_mounts(&unsolicited);
+			send_flush_reply(&unsolicited);
 		}
 	}
 	return NULL;
@@ -236,62 +239,63 @@ static void *run_thread(void *unused)
 
 /* The writeback starts when the next renewal is overdue, so that little is left at the
  * deadline. */
-static void note_lease(struct orders *orders, const struct rf_fence_request *request)
+static void schedule_lease_writeback(struct flush_work *work,
+				     const struct rf_fence_request *request)
 {
 	uint64_t now_ns = rf_boot_ns(), deadline_ns = request->deadline_ns;
 
-	orders->deadline_ns = deadline_ns;
-	orders->grace_ns = request->grace_ns;
-	orders->next_pass_ns = now_ns + (deadline_ns > now_ns ? (deadline_ns - now_ns) / 2 : 0);
+	work->deadline_ns = deadline_ns;
+	work->grace_ns = request->grace_ns;
+	work->next_pass_ns = now_ns + (deadline_ns > now_ns ? (deadline_ns - now_ns) / 2 : 0);
 }
 
-bool rf_flusher_take(const struct rf_fence_request *request)
+bool rf_flusher_handle_request(const struct rf_fence_request *request)
 {
 	bool is_flush = request->verb == RF_FENCE_FLUSH;
 	bool is_join = request->verb == RF_FENCE_REVOKE && !request->epoch;
 
-	if (!flusher.devices && is_flush && !request->deadline_ns) {
-		struct rf_fence_reply reply = make_reply(request);
+	if (!flusher.device_count && is_flush && !request->deadline_ns) {
+		struct rf_fence_reply reply = make_flush_reply(request);
 
-		send_reply(&reply);
+		send_flush_reply(&reply);
 	}
-	if (!flusher.devices || !(is_flush || is_join))
+	if (!flusher.device_count || !(is_flush || is_join))
 		return is_flush;
 	pthread_mutex_lock(&flusher.lock);
 	if (is_join) { /* an earlier incarnation may have left dirty pages */
-		flusher.orders.write_back = true;
+		flusher.work.write_back = true;
 	} else if (request->deadline_ns) {
-		note_lease(&flusher.orders, request);
+		schedule_lease_writeback(&flusher.work, request);
 	} else { /* The daemon has given up on a request that is still waiting here. */
-		flusher.orders.request = *request;
+		flusher.work.request = *request;
 		if (!(request->flags & RF_FENCE_FLUSH_INVALIDATE))
-			flusher.orders.next_pass_ns = 0;
+			flusher.work.next_pass_ns = 0;
 	}
 	pthread_mutex_unlock(&flusher.lock);
-	eventfd_write(flusher.wake, 1);
+	eventfd_write(flusher.wake_fd, 1);
 	return is_flush;
 }
 
 int rf_flusher_start(char **params)
 {
-	char **kept = params;
+	char **remaining = params;
 
 	for (; *params; params++) {
-		if (strncmp(*params, PARAMETER, strlen(PARAMETER)))
-			*kept++ = *params;
-		else if (flusher.devices < RF_DEVICES_MAX)
-			flusher.device[flusher.devices++] = *params + strlen(PARAMETER);
+		if (strncmp(*params, CACHE_PARAM, strlen(CACHE_PARAM)))
+			*remaining++ = *params;
+		else if (flusher.device_count < RF_DEVICES_MAX)
+			flusher.device[flusher.device_count++] = *params + strlen(CACHE_PARAM);
 		else
 			return -E2BIG;
 	}
-	*kept = NULL;
-	if (!flusher.devices)
+	*remaining = NULL;
+	if (!flusher.device_count)
 		return 0;
-	flusher.wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	flusher.timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
-	if (flusher.wake < 0 || flusher.timer < 0)
+	flusher.wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	flusher.timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
+	if (flusher.wake_fd < 0 || flusher.timer_fd < 0)
 		return -errno;
-	return -pthread_create(&flusher.thread, NULL, run_thread, NULL);
+	return -pthread_create(&flusher.thread, NULL, run_flusher_thread, NULL);
 }
 
 /* Without an open lease the thread is not waited for, because its device may hang. */
@@ -300,11 +304,11 @@ void rf_flusher_stop(void)
 	bool has_lease;
 
 	pthread_mutex_lock(&flusher.lock);
-	flusher.orders.stop = true;
-	has_lease = flusher.orders.next_pass_ns;
+	flusher.work.stop = true;
+	has_lease = flusher.work.next_pass_ns;
 	pthread_mutex_unlock(&flusher.lock);
 	if (!has_lease)
 		return;
-	eventfd_write(flusher.wake, 1);
+	eventfd_write(flusher.wake_fd, 1);
 	pthread_join(flusher.thread, NULL);
 }

@@ -14,7 +14,7 @@
  * Returns 0 or -errno. */
 int rf_flusher_start(char **params);
 /* Call for each request. Returns true if the request is not for the driver. Never blocks. */
-bool rf_flusher_take(const struct rf_fence_request *request);
+bool rf_flusher_handle_request(const struct rf_fence_request *request);
 /* Call before the fencer exits. Waits until the grace of a lease that is still open is over. */
 void rf_flusher_stop(void);
 

@@ -15,26 +15,27 @@
 #include "ringfence/gate.h"
 #include "stack.h"
 
-#define BLOCK "/sys/class/block/"
+#define SYSFS_BLOCK_DIR "/sys/class/block/"
 #define SERVICE_MAP_PREFIX "ringfence-" /* see tools/cli/service/steps/device */
 
-struct walk {
+struct stack_walk {
 	rf_stack_visitor visit;
 	void *ctx;
 	int result;
 };
 
-static void walk_device(struct walk *w, struct rf_stack_device *device);
+static void walk_device(struct stack_walk *w, struct rf_stack_device *device);
 
 static bool has_dm_prefix(const char *name, const char *attribute, const char *prefix)
 {
 	char value[160];
 
-	return rf_sysfs_line(value, sizeof(value), BLOCK "%s/dm/%s", name, attribute) &&
+	return rf_sysfs_read_line(value, sizeof(value), SYSFS_BLOCK_DIR "%s/dm/%s", name,
+				  attribute) &&
 	       !strncmp(value, prefix, strlen(prefix));
 }
 
-static void walk_upper_device(struct walk *w, const char *name)
+static void walk_upper_device(struct stack_walk *w, const char *name)
 {
 	char path[NAME_MAX + sizeof("/dev/")], number[32];
 	struct rf_stack_device device = {.path = path, .name = name};
@@ -43,7 +44,7 @@ static void walk_upper_device(struct walk *w, const char *name)
 
 	if (has_dm_prefix(name, "uuid", RF_GATE_UUID_PREFIX) ||
 	    has_dm_prefix(name, "name", SERVICE_MAP_PREFIX) ||
-	    !rf_sysfs_line(number, sizeof(number), BLOCK "%s/dev", name) ||
+	    !rf_sysfs_read_line(number, sizeof(number), SYSFS_BLOCK_DIR "%s/dev", name) ||
 	    sscanf(number, "%u:%u", &major_number, &minor_number) != 2)
 		return;
 	device.number = makedev(major_number, minor_number);
@@ -56,7 +57,7 @@ static void walk_upper_device(struct walk *w, const char *name)
 
 /* Walk the devices in a sysfs directory whose names start with `prefix`. Returns their number.
  */
-static unsigned walk_directory(struct walk *w, const char *name, const char *subdirectory,
+static unsigned walk_directory(struct stack_walk *w, const char *name, const char *subdirectory,
 			       const char *prefix)
 {
 	char path[PATH_MAX];
@@ -64,7 +65,7 @@ static unsigned walk_directory(struct walk *w, const char *name, const char *sub
 	unsigned count = 0;
 	DIR *directory;
 
-	snprintf(path, sizeof(path), BLOCK "%s/%s", name, subdirectory);
+	snprintf(path, sizeof(path), SYSFS_BLOCK_DIR "%s/%s", name, subdirectory);
 	directory = opendir(path);
 	if (!directory && errno != ENOENT && !w->result)
 		w->result = -errno;
@@ -79,7 +80,7 @@ static unsigned walk_directory(struct walk *w, const char *name, const char *sub
 	return count;
 }
 
-static void walk_device(struct walk *w, struct rf_stack_device *device)
+static void walk_device(struct stack_walk *w, struct rf_stack_device *device)
 {
 	int result;
 
@@ -93,7 +94,7 @@ static void walk_device(struct walk *w, struct rf_stack_device *device)
 
 int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx)
 {
-	struct walk w = {.visit = visit, .ctx = ctx};
+	struct stack_walk w = {.visit = visit, .ctx = ctx};
 	struct rf_stack_device device = {.path = path};
 	char link[64], target[PATH_MAX];
 	struct stat st;

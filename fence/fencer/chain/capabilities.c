@@ -16,29 +16,29 @@ static uint32_t merge_capabilities(void)
 {
 	uint32_t can = 0;
 
-	for (unsigned i = 0; i < rf_chain.methods; i++)
-		if (rf_method_alive(&rf_chain.method[i]) && !rf_chain.method[i].weak)
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
+		if (rf_method_is_alive(&rf_chain.method[i]) && !rf_chain.method[i].is_degraded)
 			can |= rf_chain.method[i].can;
 	return can;
 }
 
 /* Return the method that makes the chain unsafe, or NULL. The conditions of a gate do not
  * matter while the storage rejects late writes. */
-static const struct method *find_unsafe_method(void)
+static const struct chain_method *find_unsafe_method(void)
 {
 	bool at_storage = rf_fencer_has(merge_capabilities(), RF_CAP_ABORTS);
 
-	for (unsigned i = 0; i < rf_chain.methods; i++) {
-		const struct method *m = &rf_chain.method[i];
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		const struct chain_method *m = &rf_chain.method[i];
 
-		if (rf_method_alive(m) && m->can & RF_FENCE_UNSAFE &&
+		if (rf_method_is_alive(m) && m->can & RF_FENCE_UNSAFE &&
 		    !(at_storage && rf_fencer_has(m->can, RF_CAP_MAPS_DEVICE)))
 			return m;
 	}
 	return NULL;
 }
 
-static uint32_t can_now(void)
+static uint32_t get_chain_caps(void)
 {
 	return (merge_capabilities() & ~RF_FENCE_UNSAFE) |
 	       (find_unsafe_method() ? RF_FENCE_UNSAFE : 0);
@@ -46,15 +46,15 @@ static uint32_t can_now(void)
 
 /* The first that enforces anything gives its name, one at the storage before a gate: of
  * what is led, if something is. */
-static const char *name_now(void)
+static const char *get_active_method_name(void)
 {
-	const struct method *best = NULL;
+	const struct chain_method *best = NULL;
 
-	for (unsigned i = 0; i < rf_chain.methods; i++) {
-		const struct method *m = &rf_chain.method[i];
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		const struct chain_method *m = &rf_chain.method[i];
 
-		if (!rf_method_alive(m) || m->weak || !m->can ||
-		    (rf_chain.epoch && m->granted != rf_chain.epoch))
+		if (!rf_method_is_alive(m) || m->is_degraded || !m->can ||
+		    (rf_chain.epoch && m->granted_epoch != rf_chain.epoch))
 			continue;
 		if (!best || (m->can & ~best->can & RF_FENCE_CAN_EVICT))
 			best = m;
@@ -62,67 +62,68 @@ static const char *name_now(void)
 	return best ? best->name : "none";
 }
 
-void rf_chain_send(struct rf_fence_reply *r)
+void rf_chain_send_reply(struct rf_fence_reply *r)
 {
 	r->magic = RF_FENCE_MAGIC;
-	r->can = can_now();
-	snprintf(r->driver, sizeof(r->driver), "%s", name_now());
+	r->can = get_chain_caps();
+	snprintf(r->driver, sizeof(r->driver), "%s", get_active_method_name());
 	if (send(RF_FENCE_FD, r, sizeof(*r), MSG_NOSIGNAL) != (ssize_t)sizeof(*r))
-		rf_chain.ended = true;
+		rf_chain.daemon_closed = true;
 }
 
-void rf_chain_fail(const char *fmt, ...)
+void rf_chain_log_error(const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(rf_chain.failure, sizeof(rf_chain.failure), fmt, ap);
+	vsnprintf(rf_chain.last_error, sizeof(rf_chain.last_error), fmt, ap);
 	va_end(ap);
-	fprintf(stderr, "ringfence-fencer: chain: %s\n", rf_chain.failure);
+	fprintf(stderr, "ringfence-fencer: chain: %s\n", rf_chain.last_error);
 }
 
-void rf_chain_failed(int error)
+void rf_chain_send_failure(int error)
 {
 	struct rf_fence_reply r = {
 		.id = RF_FENCE_HELLO_ID, .result = RF_FENCE_FAILED, .error = error};
 
-	rf_reply_text(&r, "%s", rf_chain.failure);
-	rf_chain_send(&r);
+	rf_reply_set_text(&r, "%s", rf_chain.last_error);
+	rf_chain_send_reply(&r);
 }
 
-static void say_can(void)
+static void send_chain_hello(void)
 {
 	struct rf_fence_reply r = {.id = RF_FENCE_HELLO_ID, .result = RF_FENCE_OK};
-	const struct method *unsafe = find_unsafe_method();
+	const struct chain_method *unsafe = find_unsafe_method();
 
-	for (unsigned i = 0; i < rf_chain.methods; i++)
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
 		r.identity ^= rf_chain.method[i].identity;
 	if (unsafe)
-		rf_reply_text(&r, "%s", unsafe->unsafe);
+		rf_reply_set_text(&r, "%s", unsafe->unsafe_reason);
 	else
-		rf_reply_text(&r, "in force: %s", name_now());
-	rf_chain_send(&r);
+		rf_reply_set_text(&r, "in force: %s", get_active_method_name());
+	rf_chain_send_reply(&r);
 }
 
 /* Once all have said what they can, and again whenever that changes. */
-void rf_chain_hello(void)
+void rf_chain_update_hello(void)
 {
 	bool any = false;
 
-	for (unsigned i = 0; i < rf_chain.methods; i++) {
-		if (rf_chain.method[i].fd >= 0 && !rf_chain.method[i].hello)
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		if (rf_chain.method[i].fd >= 0 && !rf_chain.method[i].hello_received)
 			return;
-		any |= rf_method_alive(&rf_chain.method[i]);
+		any |= rf_method_is_alive(&rf_chain.method[i]);
 	}
-	if (rf_chain.hello && rf_chain.said_can == can_now() && rf_chain.said_alive == any &&
-	    rf_chain.said_name == name_now())
+	if (rf_chain.hello_sent && rf_chain.reported_caps == get_chain_caps() &&
+	    rf_chain.reported_alive == any &&
+	    rf_chain.reported_name == get_active_method_name())
 		return;
-	rf_chain.hello = true;
-	rf_chain.said_can = can_now();
-	rf_chain.said_name = name_now();
-	rf_chain.said_alive = any;
+	rf_chain.hello_sent = true;
+	rf_chain.reported_caps = get_chain_caps();
+	rf_chain.reported_name = get_active_method_name();
+	rf_chain.reported_alive = any;
 	if (any)
-		say_can();
+		send_chain_hello();
 	else
-		rf_chain_failed(EPIPE);
+		rf_chain_send_failure(EPIPE);
 }

@@ -38,229 +38,232 @@
 #include "job.h"
 #include "ringfence/error.h"
 
-#define METHODS_MS 3000u /* unless told otherwise: what all of them together may take */
+#define DEFAULT_TIMEOUT_MS 3000u /* unless told otherwise: what all of them together may take \
+				  */
 
 /* ---- from the daemon ---- */
 
-static void pass_hint(const struct rf_fence_request *q)
+static void forward_expect_hint(const struct rf_fence_request *request)
 {
-	for (unsigned i = 0; i < rf_chain.methods; i++)
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
 		if (rf_chain.method[i].can & RF_FENCE_CAN_EXPECT)
-			rf_method_send(&rf_chain.method[i], q);
+			rf_method_send(&rf_chain.method[i], request);
 }
 
-static void from_daemon(void)
+static void handle_daemon_request(void)
 {
-	struct rf_fence_request q;
-	ssize_t n = recv(RF_FENCE_FD, &q, sizeof(q), MSG_DONTWAIT | MSG_TRUNC);
+	struct rf_fence_request request;
+	ssize_t n = recv(RF_FENCE_FD, &request, sizeof(request), MSG_DONTWAIT | MSG_TRUNC);
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	if (n <= 0)
-		rf_chain.ended = true;
-	if (n != (ssize_t)sizeof(q) || q.magic != RF_FENCE_MAGIC || rf_flusher_take(&q))
+		rf_chain.daemon_closed = true;
+	if (n != (ssize_t)sizeof(request) || request.magic != RF_FENCE_MAGIC ||
+	    rf_flusher_handle_request(&request))
 		return;
-	if (q.verb == RF_FENCE_EXPECT)
-		pass_hint(&q);
-	else if (q.verb >= RF_FENCE_GRANT && q.verb <= RF_FENCE_MOVE)
-		rf_job_begin(&q);
+	if (request.verb == RF_FENCE_EXPECT)
+		forward_expect_hint(&request);
+	else if (request.verb >= RF_FENCE_GRANT && request.verb <= RF_FENCE_MOVE)
+		rf_chain_job_start(&request);
 }
 
 /* ---- from the methods ---- */
 
 /* To a grant that was only offered, or too late. A newer epoch there ends what is led. */
-static void answered_late(struct method *m, struct rf_fence_reply *r)
+static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 {
-	rf_method_heard(m, r);
+	rf_method_record_reply(m, r);
 	if (r->verb != RF_FENCE_GRANT && r->verb != RF_FENCE_EVICT)
 		return;
 	if (r->verb == RF_FENCE_GRANT)
-		m->offered = false;
+		m->grant_offered = false;
 	if (r->result == RF_FENCE_OK)
-		rf_method_in_force(m, r->verb, r->epoch);
+		rf_method_mark_verified(m, r->verb, r->epoch);
 	else
-		rf_method_weaken(m);
-	rf_chain_hello();
+		rf_method_mark_degraded(m);
+	rf_chain_update_hello();
 	if (r->result == RF_FENCE_STALE && rf_chain.epoch) {
 		r->verb = 0;
 		r->id = RF_FENCE_SHUT_ID;
 		r->epoch = rf_chain.epoch;
-		rf_chain_send(r);
+		rf_chain_send_reply(r);
 	}
 }
 
 /* Who comes back is said anew, even if that changes nothing of what all of them can: a
  * daemon that leads grants its epoch again then. */
-static void take_hello(struct method *m, const struct rf_fence_reply *r)
+static void handle_method_hello(struct chain_method *m, const struct rf_fence_reply *r)
 {
-	if (!m->hello) /* its first word is what its kind can, also when it fails */
-		m->drains = r->can & RF_FENCE_CAN_DRAIN;
-	m->hello = true;
-	rf_chain.said_name = NULL;
+	if (!m->hello_received) /* its first word is what its kind can, also when it fails */
+		m->can_drain = r->can & RF_FENCE_CAN_DRAIN;
+	m->hello_received = true;
+	rf_chain.reported_name = NULL;
 	m->failed = r->result != RF_FENCE_OK && r->result != RF_FENCE_BUSY;
 	m->can = m->failed ? 0 : r->can;
 	m->identity = r->identity;
-	memcpy(m->unsafe, r->text, sizeof(m->unsafe));
+	memcpy(m->unsafe_reason, r->text, sizeof(m->unsafe_reason));
 	if (m->failed)
-		rf_chain_fail("%s: %.130s", m->name, r->text);
-	rf_chain_hello();
+		rf_chain_log_error("%s: %.130s", m->name, r->text);
+	rf_chain_update_hello();
 }
 
-static void method_died(unsigned i)
+static void handle_method_exit(unsigned i)
 {
-	struct method *m = &rf_chain.method[i];
+	struct chain_method *m = &rf_chain.method[i];
 
 	if (!m->failed) /* else it has said why */
-		rf_chain_fail("the fencer of %s died", m->name);
+		rf_chain_log_error("the fencer of %s died", m->name);
 	close(m->fd);
 	m->fd = -1;
-	m->granted = 0;
-	m->offered = m->kept_out = false;
-	rf_method_again_later(m);
-	rf_chain_hello();
-	rf_jobs_without(i);
+	m->granted_epoch = 0;
+	m->grant_offered = m->forbids_leading = false;
+	rf_method_schedule_restart(m);
+	rf_chain_update_hello();
+	rf_chain_jobs_fail_method(i);
 }
 
-static void from_method(unsigned i)
+static void handle_method_reply(unsigned i)
 {
-	struct method *m = &rf_chain.method[i];
+	struct chain_method *m = &rf_chain.method[i];
 	struct rf_fence_reply r;
-	struct job *j;
+	struct chain_job *j;
 	ssize_t n = recv(m->fd, &r, sizeof(r), MSG_DONTWAIT | MSG_TRUNC);
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	if (n <= 0) {
-		method_died(i);
+		handle_method_exit(i);
 		return;
 	}
 	if (n != (ssize_t)sizeof(r) || r.magic != RF_FENCE_MAGIC)
 		return;
 	r.text[sizeof(r.text) - 1] = 0;
 	if (r.verb == 0 && r.id == RF_FENCE_HELLO_ID) {
-		take_hello(m, &r);
+		handle_method_hello(m, &r);
 	} else if (r.verb == 0) {
-		m->granted = 0;
-		rf_chain_send(&r); /* shut by itself */
+		m->granted_epoch = 0;
+		rf_chain_send_reply(&r); /* shut by itself */
 	} else {
-		j = rf_job_of(i, &r);
+		j = rf_chain_job_find(i, &r);
 		if (j)
-			rf_job_answered(j, i, &r);
+			rf_chain_job_handle_reply(j, i, &r);
 		else
-			answered_late(m, &r);
+			handle_late_reply(m, &r);
 	}
 }
 
 /* ---- time ---- */
 
 /* It may have another try: at the next claim, or, said now, in what is led. */
-static void try_weak_again(struct method *m)
+static void retry_degraded_method(struct chain_method *m)
 {
-	m->weak = false;
-	rf_chain.said_name = NULL;
-	rf_chain_hello();
+	m->is_degraded = false;
+	rf_chain.reported_name = NULL;
+	rf_chain_update_hello();
 }
 
-static int next_ms(void)
+static int get_chain_timeout_ms(void)
 {
-	uint64_t now = rf_fencer_now_ms(), least = UINT64_MAX;
+	uint64_t now = rf_fencer_now_ms(), earliest_ms = UINT64_MAX;
 
 	for (unsigned k = 0; k < JOBS_MAX; k++)
-		if (rf_chain.job[k].request.verb && rf_chain.job[k].until_ms < least)
-			least = rf_chain.job[k].until_ms;
-	for (unsigned i = 0; i < rf_chain.methods; i++)
-		if (rf_method_next_ms(&rf_chain.method[i]) < least)
-			least = rf_method_next_ms(&rf_chain.method[i]);
-	if (least == UINT64_MAX)
+		if (rf_chain.job[k].request.verb && rf_chain.job[k].deadline_ms < earliest_ms)
+			earliest_ms = rf_chain.job[k].deadline_ms;
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
+		if (rf_method_next_timer_ms(&rf_chain.method[i]) < earliest_ms)
+			earliest_ms = rf_method_next_timer_ms(&rf_chain.method[i]);
+	if (earliest_ms == UINT64_MAX)
 		return -1;
-	return least > now ? (int)(least - now) : 0;
+	return earliest_ms > now ? (int)(earliest_ms - now) : 0;
 }
 
-static void tick(void)
+static void run_chain_timers(void)
 {
 	uint64_t now = rf_fencer_now_ms();
 
 	for (unsigned k = 0; k < JOBS_MAX; k++)
-		if (rf_chain.job[k].request.verb && rf_chain.job[k].until_ms <= now)
-			rf_job_late(&rf_chain.job[k]);
-	for (unsigned i = 0; i < rf_chain.methods; i++)
-		if (rf_chain.method[i].again_ms && rf_chain.method[i].again_ms <= now)
-			rf_method_start_again(&rf_chain.method[i]);
-	for (unsigned i = 0; i < rf_chain.methods; i++)
-		if (rf_chain.method[i].weak && rf_chain.method[i].weak_until_ms <= now)
-			try_weak_again(&rf_chain.method[i]);
+		if (rf_chain.job[k].request.verb && rf_chain.job[k].deadline_ms <= now)
+			rf_chain_job_handle_timeout(&rf_chain.job[k]);
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
+		if (rf_chain.method[i].restart_at_ms && rf_chain.method[i].restart_at_ms <= now)
+			rf_method_restart(&rf_chain.method[i]);
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
+		if (rf_chain.method[i].is_degraded &&
+		    rf_chain.method[i].degraded_until_ms <= now)
+			retry_degraded_method(&rf_chain.method[i]);
 }
 
 /* ---- start and end ---- */
 
-static bool number(const char *param, const char *key, uint32_t *to)
+static bool parse_ms_param(const char *param, const char *key, uint32_t *to)
 {
 	size_t n = strlen(key);
 
 	return !strncmp(param, key, n) && sscanf(param + n, "%" SCNu32, to) == 1 && *to;
 }
 
-static int parse(char *const *params)
+static int parse_chain_params(char *const *params)
 {
-	struct method *m = NULL;
+	struct chain_method *m = NULL;
 
 	memset(&rf_chain, 0, sizeof(rf_chain));
-	rf_chain.evict_ms = rf_chain.grant_ms = METHODS_MS;
+	rf_chain.evict_ms = rf_chain.grant_ms = DEFAULT_TIMEOUT_MS;
 	for (; *params; params++) {
 		if (!strncmp(*params, "driver=", 7)) {
-			if (rf_chain.methods == METHODS_MAX)
+			if (rf_chain.method_count == METHODS_MAX)
 				return -E2BIG;
-			m = &rf_chain.method[rf_chain.methods++];
+			m = &rf_chain.method[rf_chain.method_count++];
 			m->fd = -1;
-			m->drains = true; /* until it says otherwise */
+			m->can_drain = true; /* until it says otherwise */
 			m->argv[0] = "ringfence-fencer";
 			m->argv[1] = *params + 7;
 			snprintf(m->name, sizeof(m->name), "%s", *params + 7);
-		} else if (!m && (number(*params, "evict-ms=", &rf_chain.evict_ms) ||
-				  number(*params, "grant-ms=", &rf_chain.grant_ms))) {
+		} else if (!m && (parse_ms_param(*params, "evict-ms=", &rf_chain.evict_ms) ||
+				  parse_ms_param(*params, "grant-ms=", &rf_chain.grant_ms))) {
 			continue;
-		} else if (!m || m->args == RF_METHOD_ARGS_MAX) {
+		} else if (!m || m->arg_count == RF_METHOD_ARGS_MAX) {
 			return -EINVAL;
 		} else {
-			m->argv[2 + m->args++] = *params;
+			m->argv[2 + m->arg_count++] = *params;
 		}
 	}
-	return rf_chain.methods ? 0 : -EINVAL;
+	return rf_chain.method_count ? 0 : -EINVAL;
 }
 
-static void wait_events(void)
+static void poll_chain_sockets(void)
 {
 	struct pollfd p[METHODS_MAX + 1];
 	unsigned i;
 
-	for (i = 0; i < rf_chain.methods; i++)
+	for (i = 0; i < rf_chain.method_count; i++)
 		p[i] = (struct pollfd){.fd = rf_chain.method[i].fd, .events = POLLIN};
 	p[i] = (struct pollfd){.fd = RF_FENCE_FD, .events = POLLIN};
-	if (poll(p, rf_chain.methods + 1, next_ms()) > 0) {
-		for (i = 0; i < rf_chain.methods; i++)
+	if (poll(p, rf_chain.method_count + 1, get_chain_timeout_ms()) > 0) {
+		for (i = 0; i < rf_chain.method_count; i++)
 			if (p[i].revents)
-				from_method(i);
+				handle_method_reply(i);
 		if (p[i].revents)
-			from_daemon();
+			handle_daemon_request();
 	}
-	tick();
+	run_chain_timers();
 }
 
 int rf_chain_run(char *const *params)
 {
-	int rc = parse(params);
+	int rc = parse_chain_params(params);
 
 	if (fcntl(RF_FENCE_FD, F_SETFD, FD_CLOEXEC))
 		rc = -errno;
-	for (unsigned i = 0; i < rf_chain.methods && !rc; i++)
+	for (unsigned i = 0; i < rf_chain.method_count && !rc; i++)
 		rc = rf_method_start(&rf_chain.method[i]);
 	if (rc) {
-		rf_chain_fail("driver chain cannot start: %s", rf_error_text(-rc));
-		rf_chain_failed(-rc);
+		rf_chain_log_error("driver chain cannot start: %s", rf_error_text(-rc));
+		rf_chain_send_failure(-rc);
 		return 1;
 	}
-	while (!rf_chain.ended)
-		wait_events();
-	rf_methods_stop(rf_chain.method, rf_chain.methods);
+	while (!rf_chain.daemon_closed)
+		poll_chain_sockets();
+	rf_methods_stop(rf_chain.method, rf_chain.method_count);
 	return 0;
 }

@@ -9,25 +9,25 @@
 #include "job.h"
 #include "ringfence/rule.h"
 
-#define LOOK_MS 1500u /* verify, status */
+#define QUERY_TIMEOUT_MS 1500u /* verify, status */
 /* A late "drained" still counts (rule DRAIN): longer than any driver takes. */
-#define DRAIN_MS 6000u
+#define DRAIN_TIMEOUT_MS 6000u
 
-static bool pass_on(struct job *j, unsigned i)
+static bool forward_to_method(struct chain_job *j, unsigned i)
 {
-	struct method *m = &rf_chain.method[i];
+	struct chain_method *m = &rf_chain.method[i];
 
-	j->answer[i] = WAITING;
+	j->result[i] = RESULT_PENDING;
 	if (rf_method_send(m, &j->request))
 		return true;
-	j->answer[i] = BAD;
+	j->result[i] = RESULT_FAILED;
 	j->reply.error = EPIPE;
-	rf_reply_text(&j->reply, "%s: its fencer %s", m->name,
-		      rf_method_alive(m) ? "takes no request" : "has failed or died");
+	rf_reply_set_text(&j->reply, "%s: its fencer %s", m->name,
+			  rf_method_is_alive(m) ? "takes no request" : "has failed or died");
 	return false;
 }
 
-static void finish(struct job *j, enum rf_fence_result result)
+static void finish_chain_job(struct chain_job *j, enum rf_fence_result result)
 {
 	j->reply.verb = j->request.verb;
 	j->reply.id = j->request.id;
@@ -35,109 +35,112 @@ static void finish(struct job *j, enum rf_fence_result result)
 	if (result == RF_FENCE_OK)
 		j->reply.error = 0; /* of a method before the one that did it */
 	else if (!*j->reply.text)
-		rf_reply_text(&j->reply, "no fence of this volume can do that");
+		rf_reply_set_text(&j->reply, "no fence of this volume can do that");
 	if (j->request.verb == RF_FENCE_GRANT && result == RF_FENCE_OK)
 		rf_chain.epoch = j->request.epoch;
-	rf_chain_hello();
-	rf_chain_send(&j->reply);
+	rf_chain_update_hello();
+	rf_chain_send_reply(&j->reply);
 	j->request.verb = 0;
 }
 
-static bool concerns(const struct job *j, const struct method *m)
+static bool applies_to_method(const struct chain_job *j, const struct chain_method *m)
 {
 	if (j->request.verb == RF_FENCE_EVICT)
 		return m->can & RF_FENCE_CAN_EVICT;
 	if (j->request.verb == RF_FENCE_GRANT)
-		return (m->can & RF_FENCE_CAN_DEADLINE) || m->granted != j->request.epoch;
+		return (m->can & RF_FENCE_CAN_DEADLINE) || m->granted_epoch != j->request.epoch;
 	return true;
 }
 
 /* Without those that the data passes through there is no leading; the others had their
  * turn when the epoch was granted first, and must not hold up its renewals. */
-static bool waits_for(const struct job *j, const struct method *m)
+static bool must_wait_for_method(const struct chain_job *j, const struct chain_method *m)
 {
 	return j->request.verb != RF_FENCE_GRANT || j->request.epoch != rf_chain.epoch ||
 	       m->can & (RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN);
 }
 
-static void offer(const struct job *j, struct method *m)
+static void offer_grant(const struct chain_job *j, struct chain_method *m)
 {
-	if (!m->offered)
-		m->offered = rf_method_send(m, &j->request);
+	if (!m->grant_offered)
+		m->grant_offered = rf_method_send(m, &j->request);
 }
 
 /* The data passes through those that can drain: without them there is no leading, nor where
  * the device refuses this host. Of the others one must have granted; `none` always does. */
-static bool granted(const struct job *j)
+static bool is_grant_complete(const struct chain_job *j)
 {
 	bool any = false;
 
-	for (unsigned i = 0; i < rf_chain.methods; i++) {
-		const struct method *m = &rf_chain.method[i];
-		bool good = j->answer[i] == GOOD ||
-			    (rf_method_alive(m) && !(m->can & RF_FENCE_CAN_DEADLINE) &&
-			     m->granted == j->request.epoch);
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		const struct chain_method *m = &rf_chain.method[i];
+		bool succeeded = j->result[i] == RESULT_OK ||
+				 (rf_method_is_alive(m) && !(m->can & RF_FENCE_CAN_DEADLINE) &&
+				  m->granted_epoch == j->request.epoch);
 
-		if ((!good && m->can & RF_FENCE_CAN_DRAIN) ||
-		    RF_RULE(CHAIN_BLOCKED, m->kept_out))
+		if ((!succeeded && m->can & RF_FENCE_CAN_DRAIN) ||
+		    RF_RULE(CHAIN_BLOCKED, m->forbids_leading))
 			return false;
-		any |= good;
+		any |= succeeded;
 	}
 	return any;
 }
 
 /* After which the next method is tried. */
-static uint64_t patience(const struct job *j)
+static uint64_t get_method_timeout_ms(const struct chain_job *j)
 {
 	bool evict = j->request.verb == RF_FENCE_EVICT;
 	unsigned n = 0;
 
-	for (unsigned i = 0; i < rf_chain.methods; i++)
-		n += concerns(j, &rf_chain.method[i]);
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
+		n += applies_to_method(j, &rf_chain.method[i]);
 	return (evict ? rf_chain.evict_ms : rf_chain.grant_ms) / (n ? n : 1);
 }
 
 /* One after the other: EVICT, GRANT. */
-static void go_on(struct job *j)
+static void advance_sequential_job(struct chain_job *j)
 {
 	bool evict = j->request.verb == RF_FENCE_EVICT;
 
-	for (; j->at < rf_chain.methods; j->at++) {
-		if (!concerns(j, &rf_chain.method[j->at]))
+	for (; j->current_method < rf_chain.method_count; j->current_method++) {
+		if (!applies_to_method(j, &rf_chain.method[j->current_method]))
 			continue;
-		if (!waits_for(j, &rf_chain.method[j->at])) {
-			offer(j, &rf_chain.method[j->at]);
+		if (!must_wait_for_method(j, &rf_chain.method[j->current_method])) {
+			offer_grant(j, &rf_chain.method[j->current_method]);
 			continue;
 		}
-		if (j->answer[j->at] == GOOD && evict)
+		if (j->result[j->current_method] == RESULT_OK && evict)
 			break;
-		if (j->answer[j->at] == OUT && pass_on(j, j->at)) {
-			j->until_ms = rf_fencer_now_ms() + patience(j);
+		if (j->result[j->current_method] == RESULT_NOT_SENT &&
+		    forward_to_method(j, j->current_method)) {
+			j->deadline_ms = rf_fencer_now_ms() + get_method_timeout_ms(j);
 			return;
 		}
-		if (j->answer[j->at] == WAITING)
+		if (j->result[j->current_method] == RESULT_PENDING)
 			return;
-		if (j->answer[j->at] == BAD)
-			rf_method_weaken(&rf_chain.method[j->at]);
+		if (j->result[j->current_method] == RESULT_FAILED)
+			rf_method_mark_degraded(&rf_chain.method[j->current_method]);
 	}
 	if (evict)
-		finish(j, j->at < rf_chain.methods ? RF_FENCE_OK : RF_FENCE_FAILED);
+		finish_chain_job(j, j->current_method < rf_chain.method_count
+					    ? RF_FENCE_OK
+					    : RF_FENCE_FAILED);
 	else
-		finish(j, granted(j) ? RF_FENCE_OK : RF_FENCE_FAILED);
+		finish_chain_job(j, is_grant_complete(j) ? RF_FENCE_OK : RF_FENCE_FAILED);
 }
 
 /* What drained is proved by all that the data passes through (rule EARLIER_GATES: also of an
  * earlier incarnation), also by one that fails or has not said yet what it is. Where nothing
  * can drain, who is of no use has nothing to say. */
-static bool must_answer(const struct job *j, const struct method *m)
+static bool is_reply_required(const struct chain_job *j, const struct chain_method *m)
 {
 	bool drains = false;
 
 	if (j->request.verb == RF_FENCE_VERIFY || j->request.verb == RF_FENCE_STATUS)
 		return true;
-	for (unsigned i = 0; i < rf_chain.methods; i++)
-		drains |= rf_chain.method[i].drains;
-	return drains ? m->drains : rf_method_alive(m) && !m->weak;
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
+		drains |= rf_chain.method[i].can_drain;
+	return drains ? m->can_drain : rf_method_is_alive(m) && !m->is_degraded;
 }
 
 /* Return the index of the method whose epoch a STATUS reply carries, or -1 if no fence at the
@@ -146,10 +149,11 @@ static int find_storage_method(void)
 {
 	int found = -1;
 
-	for (unsigned i = 0; i < rf_chain.methods; i++) {
-		const struct method *m = &rf_chain.method[i];
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		const struct chain_method *m = &rf_chain.method[i];
 
-		if (rf_method_alive(m) && !m->weak && rf_fencer_has(m->can, RF_CAP_ABORTS) &&
+		if (rf_method_is_alive(m) && !m->is_degraded &&
+		    rf_fencer_has(m->can, RF_CAP_ABORTS) &&
 		    (found < 0 || rf_fencer_has(m->can, RF_CAP_RESERVES_DEVICE)))
 			found = (int)i;
 	}
@@ -157,45 +161,46 @@ static int find_storage_method(void)
 }
 
 /* All at once: REVOKE, VERIFY, STATUS. */
-static void all_answered(struct job *j)
+static void advance_parallel_job(struct chain_job *j)
 {
-	bool good = true, any = false;
+	bool succeeded = true, any = false;
 
-	for (unsigned i = 0; i < rf_chain.methods; i++) {
-		bool needed = must_answer(j, &rf_chain.method[i]);
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		bool needed = is_reply_required(j, &rf_chain.method[i]);
 
-		if (j->answer[i] == WAITING && needed)
+		if (j->result[i] == RESULT_PENDING && needed)
 			return;
-		any |= j->answer[i] == GOOD;
-		good &= j->answer[i] == GOOD || !needed;
+		any |= j->result[i] == RESULT_OK;
+		succeeded &= j->result[i] == RESULT_OK || !needed;
 	}
 	if (j->request.verb == RF_FENCE_STATUS) {
 		int storage = find_storage_method();
 
-		good = storage < 0 || j->answer[storage] == GOOD;
+		succeeded = storage < 0 || j->result[storage] == RESULT_OK;
 	}
-	finish(j, good && any ? RF_FENCE_OK : RF_FENCE_FAILED);
+	finish_chain_job(j, succeeded && any ? RF_FENCE_OK : RF_FENCE_FAILED);
 }
 
-static bool in_order(const struct job *j)
+static bool is_sequential_job(const struct chain_job *j)
 {
 	return j->request.verb == RF_FENCE_EVICT || j->request.verb == RF_FENCE_GRANT;
 }
 
-static void advance(struct job *j)
+static void advance_chain_job(struct chain_job *j)
 {
-	if (in_order(j))
-		go_on(j);
+	if (is_sequential_job(j))
+		advance_sequential_job(j);
 	else
-		all_answered(j);
+		advance_parallel_job(j);
 }
 
 /* What people read: of the first that has something to say, or of who failed; of an
  * evict, who was asked last. */
-static void merge(struct job *j, const struct method *m, const struct rf_fence_reply *r)
+static void merge_method_reply(struct chain_job *j, const struct chain_method *m,
+			       const struct rf_fence_reply *r)
 {
 	if (r->result != RF_FENCE_OK || !*j->reply.text || r->verb == RF_FENCE_EVICT)
-		rf_reply_text(&j->reply, "%s: %.130s", m->name, r->text);
+		rf_reply_set_text(&j->reply, "%s: %.130s", m->name, r->text);
 	if (r->result != RF_FENCE_OK)
 		j->reply.error = r->error;
 	j->reply.in_flight += r->in_flight;
@@ -205,92 +210,94 @@ static void merge(struct job *j, const struct method *m, const struct rf_fence_r
 		j->reply.refused_by[i] += r->refused_by[i];
 }
 
-void rf_job_answered(struct job *j, unsigned i, const struct rf_fence_reply *r)
+void rf_chain_job_handle_reply(struct chain_job *j, unsigned i, const struct rf_fence_reply *r)
 {
-	struct method *m = &rf_chain.method[i];
+	struct chain_method *m = &rf_chain.method[i];
 
-	merge(j, m, r);
-	rf_method_heard(m, r);
+	merge_method_reply(j, m, r);
+	rf_method_record_reply(m, r);
 	if (r->result == RF_FENCE_STALE) {
 		j->reply.epoch = r->epoch;
-		finish(j, RF_FENCE_STALE);
+		finish_chain_job(j, RF_FENCE_STALE);
 		return;
 	}
-	j->answer[i] = r->result == RF_FENCE_OK ? GOOD : BAD;
+	j->result[i] = r->result == RF_FENCE_OK ? RESULT_OK : RESULT_FAILED;
 	if (r->verb == RF_FENCE_STATUS && find_storage_method() == (int)i)
 		j->reply.epoch = r->epoch;
-	if (in_order(j) && r->result == RF_FENCE_OK)
-		rf_method_in_force(m, r->verb, r->epoch);
-	advance(j);
+	if (is_sequential_job(j) && r->result == RF_FENCE_OK)
+		rf_method_mark_verified(m, r->verb, r->epoch);
+	advance_chain_job(j);
 }
 
-void rf_job_late(struct job *j)
+void rf_chain_job_handle_timeout(struct chain_job *j)
 {
-	for (unsigned i = 0; i < rf_chain.methods; i++) {
-		if (j->answer[i] != WAITING)
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		if (j->result[i] != RESULT_PENDING)
 			continue;
-		j->answer[i] = RF_RULE(CHAIN_LATE, true) ? BAD : GOOD;
-		rf_reply_text(&j->reply, "%s does not answer", rf_chain.method[i].name);
+		j->result[i] = RF_RULE(CHAIN_LATE, true) ? RESULT_FAILED : RESULT_OK;
+		rf_reply_set_text(&j->reply, "%s does not answer", rf_chain.method[i].name);
 		j->reply.error = ETIMEDOUT;
 		/* The reservation may be waiting for an abort, with this host registered. */
 		if (j->request.verb == RF_FENCE_GRANT &&
 		    rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE))
-			rf_chain.method[i].kept_out = true;
+			rf_chain.method[i].forbids_leading = true;
 	}
-	advance(j);
+	advance_chain_job(j);
 }
 
-void rf_jobs_without(unsigned i)
+void rf_chain_jobs_fail_method(unsigned i)
 {
 	for (unsigned k = 0; k < JOBS_MAX; k++) {
-		struct job *j = &rf_chain.job[k];
+		struct chain_job *j = &rf_chain.job[k];
 
-		if (!j->request.verb || j->answer[i] != WAITING)
+		if (!j->request.verb || j->result[i] != RESULT_PENDING)
 			continue;
-		j->answer[i] = BAD;
-		rf_reply_text(&j->reply, "%s: its fencer died", rf_chain.method[i].name);
-		advance(j);
+		j->result[i] = RESULT_FAILED;
+		rf_reply_set_text(&j->reply, "%s: its fencer died", rf_chain.method[i].name);
+		advance_chain_job(j);
 	}
 }
 
-struct job *rf_job_of(unsigned i, const struct rf_fence_reply *r)
+struct chain_job *rf_chain_job_find(unsigned i, const struct rf_fence_reply *r)
 {
 	for (unsigned k = 0; k < JOBS_MAX; k++) {
-		struct job *j = &rf_chain.job[k];
+		struct chain_job *j = &rf_chain.job[k];
 
 		if (j->request.verb && j->request.verb == r->verb && j->request.id == r->id &&
-		    j->answer[i] == WAITING)
+		    j->result[i] == RESULT_PENDING)
 			return j;
 	}
 	return NULL;
 }
 
 /* A grant that is still on its way to somebody is over, too. */
-static void forget_grants(void)
+static void cancel_pending_grants(void)
 {
 	for (unsigned k = 0; k < JOBS_MAX; k++)
 		if (rf_chain.job[k].request.verb == RF_FENCE_GRANT) {
-			rf_reply_text(&rf_chain.job[k].reply, "revoked meanwhile");
-			finish(&rf_chain.job[k], RF_FENCE_FAILED);
+			rf_reply_set_text(&rf_chain.job[k].reply, "revoked meanwhile");
+			finish_chain_job(&rf_chain.job[k], RF_FENCE_FAILED);
 		}
 	rf_chain.epoch = 0;
-	for (unsigned i = 0; i < rf_chain.methods; i++) {
-		rf_chain.method[i].granted = 0;
-		rf_chain.method[i].offered = false;
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		rf_chain.method[i].granted_epoch = 0;
+		rf_chain.method[i].grant_offered = false;
 	}
-	rf_chain_hello();
+	rf_chain_update_hello();
 }
 
 /* The grace is for a method that is started again. */
-static void note_timings(const struct rf_fence_request *q)
+static void update_chain_timings(const struct rf_fence_request *request)
 {
 	static char param[32];
 
-	rf_chain.grant_ms = (uint32_t)(q->epoch >> 32);
-	rf_chain.evict_ms = (uint32_t)q->epoch;
-	snprintf(param, sizeof(param), "grace-ms=%u", (unsigned)(q->deadline_ns / 1000000));
-	for (struct method *m = rf_chain.method; m < rf_chain.method + rf_chain.methods; m++)
-		for (unsigned i = 2; i < 2 + m->args; i++)
+	rf_chain.grant_ms = (uint32_t)(request->epoch >> 32);
+	rf_chain.evict_ms = (uint32_t)request->epoch;
+	snprintf(param, sizeof(param), "grace-ms=%u",
+		 (unsigned)(request->deadline_ns / 1000000));
+	for (struct chain_method *m = rf_chain.method;
+	     m < rf_chain.method + rf_chain.method_count; m++)
+		for (unsigned i = 2; i < 2 + m->arg_count; i++)
 			if (!strncmp(m->argv[i], param, strlen("grace-ms=")))
 				m->argv[i] = param;
 }
@@ -299,22 +306,22 @@ static void note_timings(const struct rf_fence_request *q)
  * Return true if a reservation must not be taken yet, because the registration would admit the
  * writes of an older gate. Such a gate is revoked again, so that a later request can succeed.
  */
-static bool has_older_gate(const struct rf_fence_request *q)
+static bool has_older_gate(const struct rf_fence_request *request)
 {
 	struct rf_fence_request revoke = {.magic = RF_FENCE_MAGIC,
 					  .verb = RF_FENCE_REVOKE,
-					  .epoch = q->epoch - 1,
-					  .node = q->node,
-					  .volume = q->volume};
+					  .epoch = request->epoch - 1,
+					  .node = request->node,
+					  .volume = request->volume};
 	bool has_reservation = false, found = false;
 
-	for (unsigned i = 0; i < rf_chain.methods; i++)
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
 		has_reservation |=
 			rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE);
-	for (unsigned i = 0; has_reservation && i < rf_chain.methods; i++) {
-		struct method *m = &rf_chain.method[i];
+	for (unsigned i = 0; has_reservation && i < rf_chain.method_count; i++) {
+		struct chain_method *m = &rf_chain.method[i];
 
-		if (m->can && m->unrevoked && m->unrevoked < q->epoch) {
+		if (m->can && m->unrevoked_epoch && m->unrevoked_epoch < request->epoch) {
 			rf_method_send(m, &revoke);
 			found = true;
 		}
@@ -322,9 +329,9 @@ static bool has_older_gate(const struct rf_fence_request *q)
 	return RF_RULE(CHAIN_OLD_GATE, found);
 }
 
-void rf_job_begin(const struct rf_fence_request *q)
+void rf_chain_job_start(const struct rf_fence_request *request)
 {
-	struct job *j = NULL;
+	struct chain_job *j = NULL;
 
 	for (unsigned i = 0; i < JOBS_MAX && !j; i++)
 		if (!rf_chain.job[i].request.verb)
@@ -332,29 +339,33 @@ void rf_job_begin(const struct rf_fence_request *q)
 	if (!j)
 		return; /* the daemon counts what is not answered as failed */
 	memset(j, 0, sizeof(*j));
-	j->request = *q;
-	j->reply.epoch = q->epoch;
-	j->until_ms = rf_fencer_now_ms() + (q->verb == RF_FENCE_REVOKE ? DRAIN_MS : LOOK_MS);
+	j->request = *request;
+	j->reply.epoch = request->epoch;
+	j->deadline_ms =
+		rf_fencer_now_ms() +
+		(request->verb == RF_FENCE_REVOKE ? DRAIN_TIMEOUT_MS : QUERY_TIMEOUT_MS);
 	for (unsigned i = 0; i < METHODS_MAX; i++)
-		j->answer[i] = OUT;
-	if (q->verb == RF_FENCE_REVOKE)
-		forget_grants();
-	if (q->verb == RF_FENCE_MOVE)
-		note_timings(q);
-	for (unsigned i = 0; i < rf_chain.methods && !in_order(j); i++)
-		pass_on(j, i);
-	if (in_order(j) && !rf_chain.hello) {
-		rf_reply_text(&j->reply, "its fences have not all started yet: claim again");
-		finish(j, RF_FENCE_FAILED);
+		j->result[i] = RESULT_NOT_SENT;
+	if (request->verb == RF_FENCE_REVOKE)
+		cancel_pending_grants();
+	if (request->verb == RF_FENCE_MOVE)
+		update_chain_timings(request);
+	for (unsigned i = 0; i < rf_chain.method_count && !is_sequential_job(j); i++)
+		forward_to_method(j, i);
+	if (is_sequential_job(j) && !rf_chain.hello_sent) {
+		rf_reply_set_text(&j->reply,
+				  "its fences have not all started yet: claim again");
+		finish_chain_job(j, RF_FENCE_FAILED);
 		return;
 	}
-	if (in_order(j) && has_older_gate(q)) {
+	if (is_sequential_job(j) && has_older_gate(request)) {
 		j->reply.error = EBUSY;
-		rf_reply_text(&j->reply,
-			      "cannot take the reservation: the gate of an older epoch has not "
-			      "drained. Check the paths of the device");
-		finish(j, RF_FENCE_FAILED);
+		rf_reply_set_text(
+			&j->reply,
+			"cannot take the reservation: the gate of an older epoch has not "
+			"drained. Check the paths of the device");
+		finish_chain_job(j, RF_FENCE_FAILED);
 		return;
 	}
-	advance(j);
+	advance_chain_job(j);
 }

@@ -11,85 +11,87 @@
 #include "ringfence/error.h"
 #include "ringfence/restart.h"
 
-#define WEAK_MIN_MS 2000u /* until one that failed is tried again; doubled each time */
-#define WEAK_MAX_MS 60000u
+#define DEGRADED_MIN_MS 2000u /* until one that failed is tried again; doubled each time */
+#define DEGRADED_MAX_MS 60000u
 
-void rf_method_again_later(struct method *m)
+void rf_method_schedule_restart(struct chain_method *m)
 {
 	uint64_t now = rf_fencer_now_ms();
 
-	m->wait_ms = rf_restart_wait_ms(m->wait_ms, now - m->started_ms);
-	m->again_ms = now + m->wait_ms;
+	m->restart_delay_ms = rf_restart_wait_ms(m->restart_delay_ms, now - m->started_ms);
+	m->restart_at_ms = now + m->restart_delay_ms;
 }
 
-void rf_method_start_again(struct method *m)
+void rf_method_restart(struct chain_method *m)
 {
 	int rc;
 
-	m->again_ms = 0;
-	m->hello = m->failed = m->weak = false;
+	m->restart_at_ms = 0;
+	m->hello_received = m->failed = m->is_degraded = false;
 	rc = rf_method_start(m);
 	if (rc) {
-		rf_method_again_later(m);
+		rf_method_schedule_restart(m);
 		fprintf(stderr,
 			"ringfence-fencer: chain: the fencer of %s cannot be started: %s; "
 			"tried again in %u ms\n",
-			m->name, rf_error_text(-rc), m->wait_ms);
+			m->name, rf_error_text(-rc), m->restart_delay_ms);
 		return;
 	}
 	fprintf(stderr, "ringfence-fencer: chain: the fencer of %s was started again\n",
 		m->name);
 }
 
-void rf_method_weaken(struct method *m)
+void rf_method_mark_degraded(struct chain_method *m)
 {
-	uint32_t twice = 2 * m->weak_ms;
+	uint32_t doubled_ms = 2 * m->degraded_ms;
 
-	if (m->weak || !m->can)
+	if (m->is_degraded || !m->can)
 		return;
-	m->weak = true;
-	m->weak_ms = twice < WEAK_MIN_MS   ? WEAK_MIN_MS
-		     : twice > WEAK_MAX_MS ? WEAK_MAX_MS
-					   : twice;
-	m->weak_until_ms = rf_fencer_now_ms() + m->weak_ms;
+	m->is_degraded = true;
+	m->degraded_ms = doubled_ms < DEGRADED_MIN_MS   ? DEGRADED_MIN_MS
+			 : doubled_ms > DEGRADED_MAX_MS ? DEGRADED_MAX_MS
+							: doubled_ms;
+	m->degraded_until_ms = rf_fencer_now_ms() + m->degraded_ms;
 }
 
-uint64_t rf_method_next_ms(const struct method *m)
+uint64_t rf_method_next_timer_ms(const struct chain_method *m)
 {
-	uint64_t again = m->again_ms ? m->again_ms : UINT64_MAX;
+	uint64_t restart_ms = m->restart_at_ms ? m->restart_at_ms : UINT64_MAX;
 
-	return m->weak && m->weak_until_ms < again ? m->weak_until_ms : again;
+	return m->is_degraded && m->degraded_until_ms < restart_ms ? m->degraded_until_ms
+								   : restart_ms;
 }
 
-bool rf_method_send(struct method *m, const struct rf_fence_request *q)
+bool rf_method_send(struct chain_method *m, const struct rf_fence_request *q)
 {
-	if (!rf_method_alive(m) ||
+	if (!rf_method_is_alive(m) ||
 	    send(m->fd, q, sizeof(*q), MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof(*q))
 		return false;
 	if (rf_fencer_has(m->can, RF_CAP_MAPS_DEVICE) && q->verb == RF_FENCE_GRANT)
-		m->unrevoked = q->epoch;
+		m->unrevoked_epoch = q->epoch;
 	return true;
 }
 
-void rf_method_heard(struct method *m, const struct rf_fence_reply *r)
+void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply *r)
 {
 	bool is_drained;
 
 	if (r->verb == RF_FENCE_GRANT)
-		m->kept_out = r->result != RF_FENCE_OK && rf_forbids_leading(r->error);
+		m->forbids_leading =
+			r->result != RF_FENCE_OK && rf_error_forbids_leading(r->error);
 	if (r->verb != RF_FENCE_REVOKE || !rf_fencer_has(m->can, RF_CAP_MAPS_DEVICE))
 		return;
 	is_drained = r->result == RF_FENCE_OK || r->result == RF_FENCE_STALE;
-	if (is_drained && (!r->epoch || r->epoch >= m->unrevoked))
-		m->unrevoked = 0;
-	else if (!is_drained && !r->epoch && !m->unrevoked)
-		m->unrevoked = 1; /* The epoch of an earlier incarnation is unknown. */
+	if (is_drained && (!r->epoch || r->epoch >= m->unrevoked_epoch))
+		m->unrevoked_epoch = 0;
+	else if (!is_drained && !r->epoch && !m->unrevoked_epoch)
+		m->unrevoked_epoch = 1; /* The epoch of an earlier incarnation is unknown. */
 }
 
-void rf_method_in_force(struct method *m, uint32_t verb, uint64_t epoch)
+void rf_method_mark_verified(struct chain_method *m, uint32_t verb, uint64_t epoch)
 {
-	m->weak = false;
-	m->weak_ms = 0;
+	m->is_degraded = false;
+	m->degraded_ms = 0;
 	if (verb == RF_FENCE_GRANT)
-		m->granted = epoch;
+		m->granted_epoch = epoch;
 }

@@ -11,7 +11,7 @@
 
 #define STOP_MS 2500
 
-int rf_method_start(struct method *m)
+int rf_method_start(struct chain_method *m)
 {
 	int fds[2], rc;
 	pid_t pid;
@@ -40,7 +40,7 @@ int rf_method_start(struct method *m)
 	return 0;
 }
 
-void rf_methods_stop(struct method *methods, unsigned count)
+void rf_methods_stop(struct chain_method *methods, unsigned count)
 {
 	for (unsigned i = 0; i < count; i++)
 		if (methods[i].fd >= 0)

@@ -7,92 +7,92 @@
 #include "fence/fencer/multi_device.h"
 #include "instance.h"
 
-static bool serves(const struct rf_dm_status *s)
+static bool is_serving_epoch(const struct rf_dm_status *s)
 {
-	return s->ours && (s->state == RF_GATE_OPENING || s->state == RF_GATE_OPEN ||
-			   s->state == RF_GATE_HOLDING);
+	return s->is_gate && (s->state == RF_GATE_OPENING || s->state == RF_GATE_OPEN ||
+			      s->state == RF_GATE_HOLDING);
 }
 
 /* A gate of the stock kernel does not know which. */
-static const char *epoch_of(const struct rf_dm_status *s)
+static const char *format_gate_epoch(const struct rf_dm_status *s)
 {
 	static char text[32];
 
 	snprintf(text, sizeof(text), "epoch %" PRIu64, s->epoch);
-	return s->stock ? "an epoch" : text;
+	return s->is_flakey ? "an epoch" : text;
 }
 
 /* Nothing here takes a leadership away: a gate that serves an epoch is left alone. */
-static int attach_one(char *const *params, struct rf_fence_reply *reply)
+static int attach_device(char *const *params, struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
 	struct gate g = {0};
 
-	reply->error = -rf_gate_take_params(&g, params, reply->text, sizeof(reply->text));
-	if (reply->error || !rf_gate_ask(&g, &s, reply))
+	reply->error = -rf_gate_parse_params(&g, params, reply->text, sizeof(reply->text));
+	if (reply->error || !rf_gate_get_status(&g, &s, reply))
 		return -(int)reply->error;
-	if (serves(&s)) {
-		rf_reply_text(reply, "/dev/mapper/%.60s is there already, for %s", g.name,
-			      epoch_of(&s));
+	if (is_serving_epoch(&s)) {
+		rf_reply_set_text(reply, "/dev/mapper/%.60s is there already, for %s", g.name,
+				  format_gate_epoch(&s));
 		return 0;
 	}
 	if (!rf_gate_attach(&g, 0, reply))
 		return -(int)reply->error;
-	rf_reply_text(reply, "/dev/mapper/%.60s is there, closed until this host leads",
-		      g.name);
+	rf_reply_set_text(reply, "/dev/mapper/%.60s is there, closed until this host leads",
+			  g.name);
 	return 0;
 }
 
 static int remove_gate(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *reply)
 {
-	char err[RF_FENCE_TEXT_BYTES] = "", who[100];
+	char err[RF_FENCE_TEXT_BYTES] = "", openers[100];
 	int r = s->open_count > 0 ? -EBUSY : 0;
 
 	if (!r && s->state == RF_GATE_SHUTTING && !rf_gate_drain(g, s, reply))
 		return -(int)reply->error;
 	if (!r)
-		r = rf_stock_remove(&g->stock, s, err, sizeof(err));
+		r = rf_flakey_gate_remove(&g->flakey_gate, s, err, sizeof(err));
 	if (r == -EBUSY) {
-		rf_dm_openers(s, who, sizeof(who));
-		rf_reply_text(reply, "gate %.30s is open:%s", g->name, who);
+		rf_dm_describe_openers(s, openers, sizeof(openers));
+		rf_reply_set_text(reply, "gate %.30s is open:%s", g->name, openers);
 	} else if (r) {
-		rf_reply_text(reply, "%s", err);
+		rf_reply_set_text(reply, "%s", err);
 	} else {
-		rf_reply_text(reply, "/dev/mapper/%.60s is gone", g->name);
+		rf_reply_set_text(reply, "/dev/mapper/%.60s is gone", g->name);
 	}
 	return r;
 }
 
 /* Looks at no disk: they may be the reason. */
-static int detach_one(char *const *params, struct rf_fence_reply *reply)
+static int detach_device(char *const *params, struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
 	struct gate g = {0};
 
-	if (rf_gate_take_name(&g, params, reply->text, sizeof(reply->text)))
+	if (rf_gate_parse_name(&g, params, reply->text, sizeof(reply->text)))
 		return -EINVAL;
-	if (!rf_gate_ask(&g, &s, reply))
+	if (!rf_gate_get_status(&g, &s, reply))
 		return -(int)reply->error;
-	if (!s.exists && !s.stock)
-		return rf_reply_text(reply, "/dev/mapper/%.60s is not there", g.name), 0;
-	if (s.exists && !s.ours)
-		return rf_reply_text(reply, "device %.60s is no gate: left alone", g.name),
+	if (!s.exists && !s.is_flakey)
+		return rf_reply_set_text(reply, "/dev/mapper/%.60s is not there", g.name), 0;
+	if (s.exists && !s.is_gate)
+		return rf_reply_set_text(reply, "device %.60s is no gate: left alone", g.name),
 		       -EEXIST;
-	if (serves(&s) && s.open_count <= 0)
-		return rf_reply_text(reply,
-				     "gate %.60s serves %s: first give the leadership up "
-				     "(ringfence resign)",
-				     g.name, epoch_of(&s)),
+	if (is_serving_epoch(&s) && s.open_count <= 0)
+		return rf_reply_set_text(reply,
+					 "gate %.60s serves %s: first give the leadership up "
+					 "(ringfence resign)",
+					 g.name, format_gate_epoch(&s)),
 		       -EBUSY;
 	return remove_gate(&g, &s, reply);
 }
 
-int rf_gate_hand_attach(char *const *params, struct rf_fence_reply *reply)
+int rf_gate_attach_command(char *const *params, struct rf_fence_reply *reply)
 {
-	return rf_devices_order(attach_one, params, reply);
+	return rf_multi_device_run_command(attach_device, params, reply);
 }
 
-int rf_gate_hand_detach(char *const *params, struct rf_fence_reply *reply)
+int rf_gate_detach_command(char *const *params, struct rf_fence_reply *reply)
 {
-	return rf_devices_order(detach_one, params, reply);
+	return rf_multi_device_run_command(detach_device, params, reply);
 }

@@ -17,9 +17,9 @@
 #define DEPTH_MAX 8u /* of the devices stacked on a gate */
 #define HAS_OWN_CACHE "is mounted or held by a device"
 
-static bool is_time_up(uint64_t until_ms)
+static bool should_stop_waiting(uint64_t until_ms)
 {
-	return rf_fencer_now_ms() >= until_ms || rf_fencer_urgent();
+	return rf_fencer_now_ms() >= until_ms || rf_fencer_has_urgent_request();
 }
 
 bool rf_gate_wait_unused(const char *name, uint64_t until_ms)
@@ -27,10 +27,10 @@ bool rf_gate_wait_unused(const char *name, uint64_t until_ms)
 	char err[RF_FENCE_TEXT_BYTES];
 	struct rf_dm_status s;
 
-	while (!rf_dm_status(name, &s, err, sizeof(err))) {
+	while (!rf_dm_get_status(name, &s, err, sizeof(err))) {
 		if (s.open_count <= 0)
 			return true;
-		if (is_time_up(until_ms))
+		if (should_stop_waiting(until_ms))
 			break;
 		usleep(POLL_US);
 	}
@@ -52,7 +52,7 @@ static int drop_all_pages(const char *path)
 	return r ? r : rf_page_cache_invalidate(path);
 }
 
-static const char *try_to_empty(const struct rf_dm_status *s, unsigned depth);
+static const char *try_to_empty_cache(const struct rf_dm_status *s, unsigned depth);
 
 /* Empty the cache of the device `holder` (dm-N), which is stacked on the gate. */
 static const char *try_to_empty_holder(const char *holder, unsigned depth)
@@ -61,10 +61,10 @@ static const char *try_to_empty_holder(const char *holder, unsigned depth)
 	struct rf_dm_status s;
 
 	if (depth > DEPTH_MAX ||
-	    !rf_sysfs_line(name, sizeof(name), "/sys/block/%s/dm/name", holder) ||
-	    !rf_dm_is_stateless(name) || rf_dm_status(name, &s, err, sizeof(err)))
+	    !rf_sysfs_read_line(name, sizeof(name), "/sys/block/%s/dm/name", holder) ||
+	    !rf_dm_is_stateless(name) || rf_dm_get_status(name, &s, err, sizeof(err)))
 		return HAS_OWN_CACHE;
-	return s.open_count > 0 ? try_to_empty(&s, depth) : NULL;
+	return s.open_count > 0 ? try_to_empty_cache(&s, depth) : NULL;
 }
 
 /*
@@ -75,7 +75,7 @@ static const char *try_to_empty_holder(const char *holder, unsigned depth)
  * Except for loop devices, such users claim the device exclusively. A holder's claim already
  * excludes them.
  */
-static const char *try_to_empty(const struct rf_dm_status *s, unsigned depth)
+static const char *try_to_empty_cache(const struct rf_dm_status *s, unsigned depth)
 {
 	const char *obstacle = NULL;
 	bool has_holders = false;
@@ -117,7 +117,7 @@ const char *rf_gate_empty_cache(const char *name, const struct rf_dm_status *s,
 	do {
 		if (rf_gate_wait_unused(name, rf_fencer_now_ms() + RETRY_MS))
 			return NULL;
-		obstacle = try_to_empty(s, 0);
-	} while (obstacle && !is_time_up(until_ms));
+		obstacle = try_to_empty_cache(s, 0);
+	} while (obstacle && !should_stop_waiting(until_ms));
 	return obstacle;
 }

@@ -11,67 +11,68 @@
 #define WAIT_MS_MAX 1000u
 #define READ_BYTES 4096u
 
-struct question {
+struct disk_probe {
 	char *path;
 	void *data;
 };
 
 /* Reads that were still pending when an earlier call returned. */
-static struct pending {
+static struct pending_probe {
 	char *path;
 	struct rf_worker *worker; /* NULL: the entry is free */
-} pending[2 * RF_DISKS_MAX];
+} pending_probes[2 * RF_DISKS_MAX];
 
-static void ask(void *who)
+static void read_probe_block(void *arg)
 {
-	const struct question *q = who;
-	int fd = open(q->path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	const struct disk_probe *probe = arg;
+	int fd = open(probe->path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 
 	if (fd < 0)
 		return;
-	(void)!pread(fd, q->data, READ_BYTES, 0);
+	(void)!pread(fd, probe->data, READ_BYTES, 0);
 	close(fd);
 }
 
-static void end(void *who)
+static void free_disk_probe(void *arg)
 {
-	struct question *q = who;
+	struct disk_probe *probe = arg;
 
-	free(q->path);
-	free(q->data);
-	free(q);
+	free(probe->path);
+	free(probe->data);
+	free(probe);
 }
 
 /* NULL: no memory or thread for it. It is not waited for then. */
-static struct rf_worker *begin(const char *path)
+static struct rf_worker *start_disk_probe(const char *path)
 {
-	struct question *q = calloc(1, sizeof(*q));
+	struct disk_probe *probe = calloc(1, sizeof(*probe));
 	struct rf_worker *w = NULL;
 
-	if (!q)
+	if (!probe)
 		return NULL;
-	q->path = strdup(path);
-	q->data = rf_blockdev_alloc(READ_BYTES);
-	if (q->path && q->data)
-		w = rf_worker_hire(ask, end, q);
+	probe->path = strdup(path);
+	probe->data = rf_blockdev_alloc(READ_BYTES);
+	if (probe->path && probe->data)
+		w = rf_worker_create(read_probe_block, free_disk_probe, probe);
 	if (w)
 		rf_worker_start(w);
 	else
-		end(q);
+		free_disk_probe(probe);
 	return w;
 }
 
 /* Remove the read of `path` from the list. Returns its worker if the read is still pending, or
  * NULL. Also frees the entries of all completed reads. */
-static struct rf_worker *take_pending(const char *path)
+static struct rf_worker *take_pending_probe(const char *path)
 {
 	struct rf_worker *found = NULL;
 
-	for (struct pending *p = pending; p < pending + 2 * RF_DISKS_MAX; p++) {
+	for (struct pending_probe *p = pending_probes; p < pending_probes + 2 * RF_DISKS_MAX;
+	     p++) {
 		if (!p->worker)
 			continue;
-		if (rf_worker_rests(p->worker))
-			rf_worker_dismiss(p->worker);
+		if (rf_worker_is_idle(p->worker))
+			rf_worker_destroy(p->worker);
 		else if (!found && !strcmp(p->path, path))
 			found = p->worker;
 		else
@@ -84,16 +85,17 @@ static struct rf_worker *take_pending(const char *path)
 
 static void keep_if_pending(const char *path, struct rf_worker *w)
 {
-	for (struct pending *p = pending; p < pending + 2 * RF_DISKS_MAX; p++)
-		if (!p->worker && !rf_worker_rests(w) && (p->path = strdup(path))) {
+	for (struct pending_probe *p = pending_probes; p < pending_probes + 2 * RF_DISKS_MAX;
+	     p++)
+		if (!p->worker && !rf_worker_is_idle(w) && (p->path = strdup(path))) {
 			p->worker = w;
 			return;
 		}
-	rf_worker_dismiss(w);
+	rf_worker_destroy(w);
 }
 
-void rf_gate_ask_disks(const struct rf_config_area *a, uint32_t lease_ms,
-		       bool answers[RF_DISKS_MAX])
+void rf_gate_probe_disks(const struct rf_config_area *a, uint32_t lease_ms,
+			 bool responded[RF_DISKS_MAX])
 {
 	unsigned wait_ms = lease_ms && lease_ms / 4 < WAIT_MS_MAX ? lease_ms / 4 : WAIT_MS_MAX;
 	uint64_t until_ms = rf_fencer_now_ms() + wait_ms;
@@ -101,20 +103,20 @@ void rf_gate_ask_disks(const struct rf_config_area *a, uint32_t lease_ms,
 	bool was_pending[RF_DISKS_MAX];
 
 	for (unsigned i = 0; i < a->disks; i++) {
-		w[i] = take_pending(a->disk[i]);
+		w[i] = take_pending_probe(a->disk[i]);
 		was_pending[i] = w[i] != NULL;
 		if (!w[i])
-			w[i] = begin(a->disk[i]);
+			w[i] = start_disk_probe(a->disk[i]);
 	}
 	for (;;) {
 		uint64_t now_ms = rf_fencer_now_ms();
-		unsigned good = 0, awaited = 0;
+		unsigned responded_count = 0, awaited = 0;
 
 		for (unsigned i = 0; i < a->disks; i++) {
-			good += answers[i] = !w[i] || rf_worker_rests(w[i]);
-			awaited += !answers[i] && !was_pending[i] && now_ms < until_ms;
+			responded_count += responded[i] = !w[i] || rf_worker_is_idle(w[i]);
+			awaited += !responded[i] && !was_pending[i] && now_ms < until_ms;
 		}
-		if (good == a->disks || (good > a->disks / 2 && !awaited))
+		if (responded_count == a->disks || (responded_count > a->disks / 2 && !awaited))
 			break;
 		rf_workers_wait(now_ms < until_ms ? (unsigned)(until_ms - now_ms)
 						  : WAIT_MS_MAX);

@@ -10,7 +10,7 @@
  * `lease_ms` (0 = unknown), and at most a second. A disk whose read from an earlier call is
  * still pending gets no extra time.
  */
-void rf_gate_ask_disks(const struct rf_config_area *a, uint32_t lease_ms,
-		       bool answers[RF_DISKS_MAX]);
+void rf_gate_probe_disks(const struct rf_config_area *a, uint32_t lease_ms,
+			 bool responded[RF_DISKS_MAX]);
 
 #endif

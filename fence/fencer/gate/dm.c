@@ -22,17 +22,18 @@
 #define SWAP_POLL_MS 20u
 
 /* udev gives it a name, but does not read it or tell LVM and systemd of it. */
-#define HIDDEN                                                                    \
+#define UDEV_HIDDEN_FLAGS                                                         \
 	(DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG | DM_UDEV_DISABLE_DISK_RULES_FLAG | \
 	 DM_UDEV_DISABLE_OTHER_RULES_FLAG)
 
 static char last_error[160]; /* what libdevmapper logged last */
 /* Why there is no task: it asks the kernel once, then only knows that it failed. */
-static int no_task = ENOMEM;
+static int task_create_errno = ENOMEM;
 
-__attribute__((format(printf, 5, 6))) static void log_line(int level, const char *file,
-							   int line, int dm_errno,
-							   const char *fmt, ...)
+__attribute__((format(printf, 5, 6))) static void on_libdevmapper_log(int level,
+								      const char *file,
+								      int line, int dm_errno,
+								      const char *fmt, ...)
 {
 	va_list ap;
 
@@ -46,16 +47,16 @@ __attribute__((format(printf, 5, 6))) static void log_line(int level, const char
 	va_end(ap);
 }
 
-static struct dm_task *task(int type, const char *name)
+static struct dm_task *create_dm_task(int type, const char *name)
 {
 	struct dm_task *t;
 
-	dm_log_with_errno_init(log_line);
+	dm_log_with_errno_init(on_libdevmapper_log);
 	last_error[0] = 0;
 	errno = 0;
 	t = dm_task_create(type);
 	if (!t && errno)
-		no_task = errno;
+		task_create_errno = errno;
 	if (t && !dm_task_set_name(t, name)) {
 		dm_task_destroy(t);
 		t = NULL;
@@ -63,7 +64,7 @@ static struct dm_task *task(int type, const char *name)
 	return t;
 }
 
-static int task_run(struct dm_task *t)
+static int run_dm_task(struct dm_task *t)
 {
 	int e;
 
@@ -73,7 +74,8 @@ static int task_run(struct dm_task *t)
 	return e ? -e : -EIO;
 }
 
-static int failed(int r, const char *what, const char *name, char *err, size_t err_bytes)
+static int report_dm_error(int r, const char *action, const char *name, char *err,
+			   size_t err_bytes)
 {
 	const char *hint = "";
 
@@ -83,16 +85,16 @@ static int failed(int r, const char *what, const char *name, char *err, size_t e
 		hint = "; is module " RF_GATE_MODULE " installed?";
 	if (r == -EACCES || r == -EPERM)
 		hint = "; device-mapper wants CAP_SYS_ADMIN";
-	snprintf(err, err_bytes, "gate %.40s: cannot %s: %s%s%.90s%s", name, what,
+	snprintf(err, err_bytes, "gate %.40s: cannot %s: %s%s%.90s%s", name, action,
 		 rf_error_text(-r), last_error[0] ? ": " : "", last_error, hint);
 	return r;
 }
 
 /* ---- status ---- */
 
-int rf_dm_status(const char *name, struct rf_dm_status *s, char *err, size_t err_bytes)
+int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t err_bytes)
 {
-	struct dm_task *t = task(DM_DEVICE_STATUS, name);
+	struct dm_task *t = create_dm_task(DM_DEVICE_STATUS, name);
 	char *type = NULL, *params = NULL;
 	uint64_t start, length;
 	struct dm_info info;
@@ -100,44 +102,47 @@ int rf_dm_status(const char *name, struct rf_dm_status *s, char *err, size_t err
 
 	memset(s, 0, sizeof(*s));
 	if (!t)
-		return failed(-no_task, "ask for its status", name, err, err_bytes);
+		return report_dm_error(-task_create_errno, "ask for its status", name, err,
+				       err_bytes);
 	dm_task_no_flush(t);
-	r = task_run(t);
+	r = run_dm_task(t);
 	if (!r && !dm_task_get_info(t, &info))
 		r = -EIO;
 	if (!r && info.exists) {
 		s->exists = true;
-		s->marked = !strncmp(dm_task_get_uuid(t), RF_GATE_UUID_PREFIX,
-				     strlen(RF_GATE_UUID_PREFIX));
+		s->has_gate_uuid = !strncmp(dm_task_get_uuid(t), RF_GATE_UUID_PREFIX,
+					    strlen(RF_GATE_UUID_PREFIX));
 		s->is_suspended = info.suspended;
 		s->open_count = info.open_count;
 		s->major = info.major;
 		s->minor = info.minor;
 		if (!dm_get_next_target(t, NULL, &start, &length, &type, &params) && type &&
 		    !strcmp(type, RF_GATE_TARGET)) {
-			s->ours = true;
+			s->is_gate = true;
 			rf_dm_status_parse(s, params);
 		}
 	}
 	dm_task_destroy(t);
-	return r == -ENXIO || !r ? 0 : failed(r, "ask for its status", name, err, err_bytes);
+	return r == -ENXIO || !r
+		       ? 0
+		       : report_dm_error(r, "ask for its status", name, err, err_bytes);
 }
 
-int rf_dm_table(const char *name, struct rf_dm_table *table)
+int rf_dm_get_table(const char *name, struct rf_dm_table *table)
 {
-	struct dm_task *t = task(DM_DEVICE_TABLE, name);
-	int r = t ? task_run(t) : -no_task;
+	struct dm_task *t = create_dm_task(DM_DEVICE_TABLE, name);
+	int r = t ? run_dm_task(t) : -task_create_errno;
 	void *next = NULL;
 
 	memset(table, 0, sizeof(*table));
-	while (!r && (next || !table->targets)) {
+	while (!r && (next || !table->target_count)) {
 		char *type = NULL, *params = NULL;
 		uint64_t start, sectors;
 
 		next = dm_get_next_target(t, next, &start, &sectors, &type, &params);
 		if (!type)
 			break;
-		if (table->targets == RF_DM_TARGETS_MAX)
+		if (table->target_count == RF_DM_TARGETS_MAX)
 			r = -E2BIG;
 		else
 			rf_dm_table_add(table, sectors, type, "%s", params);
@@ -149,8 +154,8 @@ int rf_dm_table(const char *name, struct rf_dm_table *table)
 
 bool rf_dm_is_stateless(const char *name)
 {
-	struct dm_task *t = task(DM_DEVICE_STATUS, name);
-	bool is_stateless = t && dm_task_no_flush(t) && !task_run(t);
+	struct dm_task *t = create_dm_task(DM_DEVICE_STATUS, name);
+	bool is_stateless = t && dm_task_no_flush(t) && !run_dm_task(t);
 	void *next = NULL;
 
 	while (is_stateless) {
@@ -178,71 +183,74 @@ static int run_with_udev(struct dm_task *t, uint16_t flags)
 
 	if (!dm_task_set_cookie(t, &cookie, flags))
 		return -EIO;
-	r = task_run(t);
+	r = run_dm_task(t);
 	dm_udev_wait(cookie);
 	return r;
 }
 
-static int simple(int type, const char *name)
+static int run_simple_task(int type, const char *name)
 {
-	struct dm_task *t = task(type, name);
+	struct dm_task *t = create_dm_task(type, name);
 	int r;
 
 	if (!t)
-		return -no_task;
+		return -task_create_errno;
 	if (type == DM_DEVICE_REMOVE)
 		r = run_with_udev(t, 0);
 	else
-		r = task_run(t);
+		r = run_dm_task(t);
 	dm_task_destroy(t);
 	return r;
 }
 
-static int load(int type, const char *name, const char *uuid, const struct rf_dm_table *table)
+static int load_dm_table(int type, const char *name, const char *uuid,
+			 const struct rf_dm_table *table)
 {
-	struct dm_task *t = task(type, name);
+	struct dm_task *t = create_dm_task(type, name);
 	uint64_t start = 0;
 	int r = -ENOMEM;
-	bool good;
+	bool is_built;
 
 	if (!t)
-		return -no_task;
-	good = type != DM_DEVICE_CREATE || dm_task_set_uuid(t, uuid);
-	for (unsigned i = 0; i < table->targets && good; i++) {
-		const struct rf_dm_target *one = &table->target[i];
+		return -task_create_errno;
+	is_built = type != DM_DEVICE_CREATE || dm_task_set_uuid(t, uuid);
+	for (unsigned i = 0; i < table->target_count && is_built; i++) {
+		const struct rf_dm_target *spec = &table->target[i];
 
-		good = dm_task_add_target(t, start, one->sectors, one->type, one->params);
-		start += one->sectors;
+		is_built =
+			dm_task_add_target(t, start, spec->sectors, spec->type, spec->params);
+		start += spec->sectors;
 	}
-	if (good)
-		r = type == DM_DEVICE_CREATE ? run_with_udev(t, table->hidden ? HIDDEN : 0)
-					     : task_run(t);
+	if (is_built)
+		r = type == DM_DEVICE_CREATE
+			    ? run_with_udev(t, table->hidden ? UDEV_HIDDEN_FLAGS : 0)
+			    : run_dm_task(t);
 	dm_task_destroy(t);
 	return r;
 }
 
 int rf_dm_preload(const char *name, const struct rf_dm_table *table)
 {
-	return load(DM_DEVICE_RELOAD, name, NULL, table);
+	return load_dm_table(DM_DEVICE_RELOAD, name, NULL, table);
 }
 
-void rf_dm_clear(const char *name)
+void rf_dm_clear_inactive_table(const char *name)
 {
-	simple(DM_DEVICE_CLEAR, name);
+	run_simple_task(DM_DEVICE_CLEAR, name);
 }
 
 int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *table, bool exists,
 	       char *err, size_t err_bytes)
 {
-	int r = load(exists ? DM_DEVICE_RELOAD : DM_DEVICE_CREATE, name, uuid, table);
+	int r = load_dm_table(exists ? DM_DEVICE_RELOAD : DM_DEVICE_CREATE, name, uuid, table);
 
 	if (r)
-		return failed(r, "load its table (the kernel log names the argument)", name,
-			      err, err_bytes);
+		return report_dm_error(r, "load its table (the kernel log names the argument)",
+				       name, err, err_bytes);
 	if (exists) {
 		r = rf_dm_swap_gate(name, RELOAD_MS);
 		if (r)
-			failed(r, "resume it", name, err, err_bytes);
+			report_dm_error(r, "resume it", name, err, err_bytes);
 	}
 	dm_mknodes(name);
 	return r;
@@ -250,32 +258,33 @@ int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *tab
 
 int rf_dm_remove(const char *name, char *err, size_t err_bytes)
 {
-	int r = simple(DM_DEVICE_REMOVE, name);
+	int r = run_simple_task(DM_DEVICE_REMOVE, name);
 
-	return r && r != -ENXIO ? failed(r, "remove it", name, err, err_bytes) : 0;
+	return r && r != -ENXIO ? report_dm_error(r, "remove it", name, err, err_bytes) : 0;
 }
 
-int rf_dm_message(const char *name, const char *message, char *answer, size_t bytes)
+int rf_dm_send_message(const char *name, const char *message, char *response, size_t bytes)
 {
-	struct dm_task *t = task(DM_DEVICE_TARGET_MSG, name);
-	const char *got;
+	struct dm_task *t = create_dm_task(DM_DEVICE_TARGET_MSG, name);
+	const char *received;
 	int r;
 
 	if (bytes)
-		answer[0] = 0;
+		response[0] = 0;
 	if (!t)
-		return -no_task;
-	r = dm_task_set_sector(t, 0) && dm_task_set_message(t, message) ? task_run(t) : -ENOMEM;
-	got = r ? NULL : dm_task_get_message_response(t);
-	if (got && bytes)
-		snprintf(answer, bytes, "%s", got);
+		return -task_create_errno;
+	r = dm_task_set_sector(t, 0) && dm_task_set_message(t, message) ? run_dm_task(t)
+									: -ENOMEM;
+	received = r ? NULL : dm_task_get_message_response(t);
+	if (received && bytes)
+		snprintf(response, bytes, "%s", received);
 	dm_task_destroy(t);
 	return r;
 }
 
 /* ---- past libdevmapper, which cannot be interrupted and would wait for udev ---- */
 
-static int control(unsigned long request, struct dm_ioctl *io, const char *name)
+static int run_control_ioctl(unsigned long request, struct dm_ioctl *io, const char *name)
 {
 	int fd, r = rf_dm_events_open(&fd);
 
@@ -294,10 +303,10 @@ bool rf_dm_has_target(const char *type)
 {
 	struct dm_ioctl io = {0};
 
-	return !control(DM_GET_TARGET_VERSION, &io, type);
+	return !run_control_ioctl(DM_GET_TARGET_VERSION, &io, type);
 }
 
-static void interrupt(int signal)
+static void on_swap_alarm(int signal)
 {
 	(void)signal;
 }
@@ -308,7 +317,7 @@ static void interrupt(int signal)
  * those that came meanwhile go to the old table (dm.c, __dm_suspend). The signal is repeated,
  * for the first may come before the call. Older kernels then say EINVAL, newer ones EINTR.
  */
-static int swap(const char *name, uint32_t limit_ms, uint32_t udev)
+static int resume_with_timeout(const char *name, uint32_t limit_ms, uint32_t udev)
 {
 	struct dm_ioctl io = {.flags = DM_SKIP_LOCKFS_FLAG | DM_NOFLUSH_FLAG,
 			      .event_nr = (udev | DM_UDEV_PRIMARY_SOURCE_FLAG)
@@ -322,24 +331,24 @@ static int swap(const char *name, uint32_t limit_ms, uint32_t udev)
 	int r;
 
 	to_this_thread._sigev_un._tid = gettid(); /* glibc has no public name for this field */
-	sigaction(SIGALRM, &(struct sigaction){.sa_handler = interrupt}, NULL);
+	sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_swap_alarm}, NULL);
 	sigemptyset(&alarm_only);
 	sigaddset(&alarm_only, SIGALRM);
 	pthread_sigmask(SIG_UNBLOCK, &alarm_only, NULL);
 	if (timer_create(CLOCK_MONOTONIC, &to_this_thread, &timer))
 		return -errno;
 	timer_settime(timer, 0, &limit, NULL);
-	r = control(DM_DEV_SUSPEND, &io, name);
+	r = run_control_ioctl(DM_DEV_SUSPEND, &io, name);
 	timer_delete(timer);
 	return r == -EINTR || r == -EINVAL ? -ETIMEDOUT : r;
 }
 
-int rf_dm_swap(const char *name, uint32_t limit_ms)
+int rf_dm_swap_table(const char *name, uint32_t limit_ms)
 {
-	int r = swap(name, limit_ms, HIDDEN);
+	int r = resume_with_timeout(name, limit_ms, UDEV_HIDDEN_FLAGS);
 
 	if (r)
-		rf_dm_clear(name);
+		rf_dm_clear_inactive_table(name);
 	return r;
 }
 
@@ -354,7 +363,7 @@ static void run_swap_job(void *arg)
 {
 	struct swap_job *job = arg;
 
-	job->result = swap(job->name, job->limit_ms, 0);
+	job->result = resume_with_timeout(job->name, job->limit_ms, 0);
 }
 
 static bool is_gate_replaced(const char *name, const struct rf_dm_table *old)
@@ -363,9 +372,9 @@ static bool is_gate_replaced(const char *name, const struct rf_dm_table *old)
 	struct rf_dm_table live;
 	struct rf_dm_status s;
 
-	if (rf_dm_table(name, &live) || rf_dm_status(name, &s, err, sizeof(err)))
+	if (rf_dm_get_table(name, &live) || rf_dm_get_status(name, &s, err, sizeof(err)))
 		return false;
-	return s.ours && !s.is_suspended &&
+	return s.is_gate && !s.is_suspended &&
 	       (s.state == RF_GATE_CLOSED ||
 		strcmp(live.target[0].params, old->target[0].params) != 0);
 }
@@ -380,13 +389,13 @@ int rf_dm_swap_gate(const char *name, uint32_t limit_ms)
 	struct swap_job *job = calloc(1, sizeof(*job));
 	struct rf_worker *worker = NULL;
 	struct rf_dm_table old;
-	int r = rf_dm_table(name, &old);
+	int r = rf_dm_get_table(name, &old);
 
 	if (!r && job)
-		worker = rf_worker_hire(run_swap_job, free, job);
+		worker = rf_worker_create(run_swap_job, free, job);
 	if (!worker) {
 		free(job);
-		rf_dm_clear(name);
+		rf_dm_clear_inactive_table(name);
 		return r ? r : -ENOMEM;
 	}
 	snprintf(job->name, sizeof(job->name), "%s", name);
@@ -394,11 +403,11 @@ int rf_dm_swap_gate(const char *name, uint32_t limit_ms)
 	rf_worker_start(worker);
 	do
 		rf_workers_wait(SWAP_POLL_MS);
-	while (!rf_worker_rests(worker) && !is_gate_replaced(name, &old));
-	r = rf_worker_rests(worker) ? job->result : 0;
-	rf_worker_dismiss(worker);
+	while (!rf_worker_is_idle(worker) && !is_gate_replaced(name, &old));
+	r = rf_worker_is_idle(worker) ? job->result : 0;
+	rf_worker_destroy(worker);
 	if (r)
-		rf_dm_clear(name);
+		rf_dm_clear_inactive_table(name);
 	return r;
 }
 

@@ -9,23 +9,23 @@
 
 #include "dm.h"
 
-static enum rf_gate_state state_of(const char *word)
+static enum rf_gate_state parse_gate_state(const char *token)
 {
-	static const char *const words[] = {RF_GATE_STATE_WORDS};
+	static const char *const names[] = {RF_GATE_STATE_WORDS};
 	unsigned i;
 
 	for (i = 0; i < RF_GATE_STATES; i++)
-		if (!strcmp(words[i], word))
+		if (!strcmp(names[i], token))
 			return (enum rf_gate_state)i;
 	return RF_GATE_OPEN; /* a word we do not know: the unsafe case is assumed */
 }
 
-static void count_refused(struct rf_dm_status *s, const char *word, uint64_t n)
+static void add_refused_count(struct rf_dm_status *s, const char *token, uint64_t n)
 {
 	static const struct {
 		const char *word;
 		enum rf_fence_refusal as;
-	} words[] = {
+	} names[] = {
 		{"closed", RF_FENCE_REFUSED_CLOSED},
 		{"expired", RF_FENCE_REFUSED_EXPIRED},
 		{"superseded", RF_FENCE_REFUSED_SUPERSEDED},
@@ -33,25 +33,25 @@ static void count_refused(struct rf_dm_status *s, const char *word, uint64_t n)
 	};
 
 	s->refused += n;
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
-		if (!strcmp(word, words[i].word))
-			s->refused_by[words[i].as] += n;
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (!strcmp(token, names[i].word))
+			s->refused_by[names[i].as] += n;
 }
 
-static void parse_word(struct rf_dm_status *s, const char *key, const char *value)
+static void parse_status_field(struct rf_dm_status *s, const char *key, const char *value)
 {
 	uint64_t n = strtoull(value, NULL, 10);
 
 	if (!strcmp(key, "state"))
-		s->state = state_of(value);
+		s->state = parse_gate_state(value);
 	else if (!strcmp(key, "why"))
-		snprintf(s->why, sizeof(s->why), "%.15s", value);
+		snprintf(s->close_reason, sizeof(s->close_reason), "%.15s", value);
 	else if (!strcmp(key, "epoch"))
 		s->epoch = n;
 	else if (!strcmp(key, "left_ms"))
 		s->left_ms = n;
 	else if (!strcmp(key, "seen"))
-		s->seen = n;
+		s->highest_epoch = n;
 	else if (!strcmp(key, "in_flight"))
 		s->in_flight = n;
 	else if (!strcmp(key, "held"))
@@ -59,44 +59,44 @@ static void parse_word(struct rf_dm_status *s, const char *key, const char *valu
 	else if (!strcmp(key, "admitted"))
 		s->admitted = n;
 	else if (!strncmp(key, "refused_", 8))
-		count_refused(s, key + 8, n);
+		add_refused_count(s, key + 8, n);
 }
 
 void rf_dm_status_parse(struct rf_dm_status *s, const char *params)
 {
-	char copy[1024], *word, *save = NULL;
+	char copy[1024], *token, *save = NULL;
 
 	snprintf(copy, sizeof(copy), "%s", params);
-	for (word = strtok_r(copy, " ", &save); word; word = strtok_r(NULL, " ", &save)) {
-		char *eq = strchr(word, '=');
+	for (token = strtok_r(copy, " ", &save); token; token = strtok_r(NULL, " ", &save)) {
+		char *eq = strchr(token, '=');
 
 		if (!eq)
 			continue;
 		*eq = 0;
-		parse_word(s, word, eq + 1);
+		parse_status_field(s, token, eq + 1);
 	}
 }
 
-uint32_t rf_gate_count(uint64_t n)
+uint32_t rf_dm_clamp_count(uint64_t n)
 {
 	return n < UINT32_MAX ? (uint32_t)n : UINT32_MAX;
 }
 
-bool rf_gate_drained(const char *answer, uint32_t *in_flight)
+bool rf_dm_parse_revoke_reply(const char *response, uint32_t *in_flight)
 {
 	uint64_t n = 0;
 
-	if (!strcmp(answer, RF_GATE_DRAINED))
+	if (!strcmp(response, RF_GATE_DRAINED))
 		return true;
-	if (sscanf(answer, RF_GATE_DRAINING " %" SCNu64, &n) == 1)
-		*in_flight = rf_gate_count(n);
+	if (sscanf(response, RF_GATE_DRAINING " %" SCNu64, &n) == 1)
+		*in_flight = rf_dm_clamp_count(n);
 	return false;
 }
 
 void rf_dm_table_add(struct rf_dm_table *table, uint64_t sectors, const char *type,
 		     const char *fmt, ...)
 {
-	struct rf_dm_target *to = &table->target[table->targets++];
+	struct rf_dm_target *to = &table->target[table->target_count++];
 	va_list ap;
 
 	to->sectors = sectors;

@@ -25,7 +25,7 @@
 #define OPENER_WAIT_MS 1000u /* for a short-lived opener such as udev */
 #define GRANT_ATTEMPTS 3u
 
-static void end(struct gate *g)
+static void free_gate_driver(struct gate *g)
 {
 	close(g->events_fd);
 	close(g->timer_fd);
@@ -33,7 +33,7 @@ static void end(struct gate *g)
 	free(g);
 }
 
-static int open_events(struct gate *g)
+static int create_gate_epoll(struct gate *g)
 {
 	struct epoll_event in = {.events = EPOLLIN};
 
@@ -44,15 +44,15 @@ static int open_events(struct gate *g)
 
 /* The module raises an event when it shuts. A stock gate just runs out; and since each of its
  * renewals is an event for all who listen, only who has to does. */
-static void watch(struct gate *g)
+static void arm_gate_events(struct gate *g)
 {
-	uint64_t at = g->epoch && g->is_stock ? g->stock.until_ns + 1 : 0;
-	struct itimerspec t = {
-		.it_value = {(time_t)(at / RF_FLAKEY_S_NS), (long)(at % RF_FLAKEY_S_NS)}};
+	uint64_t at = g->epoch && g->is_flakey ? g->flakey_gate.until_ns + 1 : 0;
+	struct itimerspec t = {.it_value = {(time_t)(at / RF_FLAKEY_NS_PER_S),
+					    (long)(at % RF_FLAKEY_NS_PER_S)}};
 	struct epoll_event in = {.events = EPOLLIN};
 
 	timerfd_settime(g->timer_fd, TFD_TIMER_ABSTIME, &t, NULL);
-	epoll_ctl(g->events_fd, g->epoch && !g->is_stock ? EPOLL_CTL_ADD : EPOLL_CTL_DEL,
+	epoll_ctl(g->events_fd, g->epoch && !g->is_flakey ? EPOLL_CTL_ADD : EPOLL_CTL_DEL,
 		  g->control_fd, &in);
 }
 
@@ -63,7 +63,7 @@ static int gate_start(void **state, char *const *params, char *err, size_t err_b
 
 	if (!g)
 		return -ENOMEM;
-	rc = rf_gate_take_params(g, params, err, err_bytes);
+	rc = rf_gate_parse_params(g, params, err, err_bytes);
 	if (rc) {
 		free(g);
 		return rc;
@@ -76,41 +76,42 @@ static int gate_start(void **state, char *const *params, char *err, size_t err_b
 		free(g);
 		return rc;
 	}
-	rc = open_events(g);
+	rc = create_gate_epoll(g);
 	if (rc) {
 		snprintf(err, err_bytes, "driver gate: out of memory or descriptors");
-		end(g);
+		free_gate_driver(g);
 		return rc;
 	}
 	*state = g;
 	return 0;
 }
 
-static bool is_over(const struct rf_dm_status *s)
+static bool is_gate_closed(const struct rf_dm_status *s)
 {
 	return s->state == RF_GATE_SHUTTING || s->state == RF_GATE_SHUT;
 }
 
-static const char *why_shut(const struct rf_dm_status *s)
+static const char *get_close_reason(const struct rf_dm_status *s)
 {
-	return s->ours ? s->why : "its table is gone";
+	return s->is_gate ? s->close_reason : "its table is gone";
 }
 
 /* ---- revoke ---- */
 
-static void shut(struct gate *g, const struct rf_fence_request *q, struct rf_fence_reply *reply)
+static void revoke_gate(struct gate *g, const struct rf_fence_request *request,
+			struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
 
-	if (!rf_gate_ask(g, &s, reply))
+	if (!rf_gate_get_status(g, &s, reply))
 		return;
 	g->epoch = 0;
 	/* Nothing of that epoch is here: no gate; one that was never open; or an
 	 * instance of a later epoch, loaded when the older one had drained. */
-	if ((!s.ours && !s.stock) || (s.state == RF_GATE_CLOSED && !s.epoch) ||
-	    (q->epoch && s.epoch > q->epoch)) {
+	if ((!s.is_gate && !s.is_flakey) || (s.state == RF_GATE_CLOSED && !s.epoch) ||
+	    (request->epoch && s.epoch > request->epoch)) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_text(reply, "gate %.60s has nothing open", g->name);
+		rf_reply_set_text(reply, "gate %.60s has nothing open", g->name);
 		return;
 	}
 	/* an older instance may be there: it has nothing of q->epoch */
@@ -119,95 +120,100 @@ static void shut(struct gate *g, const struct rf_fence_request *q, struct rf_fen
 
 /* ---- grant ---- */
 
-static void explain_grant(struct gate *g, int r, struct rf_fence_reply *reply)
+static void explain_grant_failure(struct gate *g, int r, struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
 
-	rf_gate_say(reply, r, "");
-	rf_reply_text(reply, "gate %.60s refused epoch %" PRIu64 ": %s", g->name,
-		      (uint64_t)reply->epoch, rf_error_text(-r));
-	if (!rf_gate_ask(g, &s, reply))
+	rf_gate_set_error(reply, r, "");
+	rf_reply_set_text(reply, "gate %.60s refused epoch %" PRIu64 ": %s", g->name,
+			  (uint64_t)reply->epoch, rf_error_text(-r));
+	if (!rf_gate_get_status(g, &s, reply))
 		return;
 	if (r == -ESTALE) {
 		reply->result = RF_FENCE_STALE;
-		reply->epoch = s.seen;
-		rf_reply_text(reply,
-			      "gate %.60s refused a stale grant: epoch %" PRIu64 " rules",
-			      g->name, s.seen);
+		reply->epoch = s.highest_epoch;
+		rf_reply_set_text(reply,
+				  "gate %.60s refused a stale grant: epoch %" PRIu64 " rules",
+				  g->name, s.highest_epoch);
 	} else if (r == -EBUSY && s.open_count > 0) {
-		rf_gate_busy(g, &s, reply);
+		rf_gate_report_busy(g, &s, reply);
 	} else if (r == -ETIMEDOUT) {
-		rf_reply_text(reply,
-			      "gate %.60s cannot be renewed while requests hang below it: is "
-			      "the device stuck?",
-			      g->name);
-	} else if (r == -EIO && !s.stock) {
-		rf_reply_text(reply,
-			      "gate %.60s cannot read the claim region: see `ringfence verify`",
-			      g->name);
+		rf_reply_set_text(
+			reply,
+			"gate %.60s cannot be renewed while requests hang below it: is "
+			"the device stuck?",
+			g->name);
+	} else if (r == -EIO && !s.is_flakey) {
+		rf_reply_set_text(
+			reply,
+			"gate %.60s cannot read the claim region: see `ringfence verify`",
+			g->name);
 	} else if (r == -ESHUTDOWN) {
-		rf_reply_text(reply, "gate %.60s has shut by itself: %s", g->name,
-			      why_shut(&s));
+		rf_reply_set_text(reply, "gate %.60s has shut by itself: %s", g->name,
+				  get_close_reason(&s));
 	}
 }
 
-static int grant_module(struct gate *g, const struct rf_fence_request *q)
+static int grant_module_gate(struct gate *g, const struct rf_fence_request *request)
 {
 	char message[96];
 
 	snprintf(message, sizeof(message), RF_GATE_GRANT " %" PRIu64 " %" PRIu64 " %" PRIu64,
-		 (uint64_t)q->epoch, (uint64_t)q->deadline_ns, (uint64_t)q->incarnation);
-	return rf_dm_message(g->name, message, NULL, 0);
+		 (uint64_t)request->epoch, (uint64_t)request->deadline_ns,
+		 (uint64_t)request->incarnation);
+	return rf_dm_send_message(g->name, message, NULL, 0);
 }
 
-static int grant_stock(struct gate *g, const struct rf_fence_request *q,
-		       struct rf_fence_reply *reply)
+static int grant_flakey_gate(struct gate *g, const struct rf_fence_request *request,
+			     struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
 	int r;
 
-	if (!rf_gate_ask(g, &s, reply))
+	if (!rf_gate_get_status(g, &s, reply))
 		return -reply->error;
-	r = s.stock ? rf_stock_grant(&g->stock, &s, q, g->table.lease_ms) : -ESHUTDOWN;
+	r = s.is_flakey ? rf_flakey_gate_grant(&g->flakey_gate, &s, request, g->table.lease_ms)
+			: -ESHUTDOWN;
 	if (r == -ESHUTDOWN) /* the daemon hears of it next, and revokes */
-		g->stock.until_ns = 0;
+		g->flakey_gate.until_ns = 0;
 	return r;
 }
 
-static void try_grant(struct gate *g, const struct rf_fence_request *q, uint64_t until_ms,
+static void try_grant(struct gate *g, const struct rf_fence_request *request, uint64_t until_ms,
 		      struct rf_fence_reply *reply)
 {
-	bool renewal = q->epoch == g->epoch && q->incarnation == g->incarnation;
+	bool renewal = request->epoch == g->epoch && request->incarnation == g->incarnation;
 	int r;
 
 	if (!renewal && !rf_gate_attach(g, until_ms, reply))
 		return;
-	r = g->is_stock ? grant_stock(g, q, reply) : grant_module(g, q);
+	r = g->is_flakey ? grant_flakey_gate(g, request, reply) : grant_module_gate(g, request);
 	if (r) {
-		explain_grant(g, r, reply);
+		explain_grant_failure(g, r, reply);
 		return;
 	}
-	g->epoch = q->epoch;
-	g->incarnation = q->incarnation;
+	g->epoch = request->epoch;
+	g->incarnation = request->incarnation;
 	reply->result = RF_FENCE_OK;
 }
 
 /* A refused first grant ends the leadership, so openers get some time to close the device. Most
  * of the time until the deadline is kept for the grant itself. */
-static void grant(struct gate *g, const struct rf_fence_request *q,
-		  struct rf_fence_reply *reply)
+static void grant_gate(struct gate *g, const struct rf_fence_request *request,
+		       struct rf_fence_reply *reply)
 {
-	const struct rf_fence_reply blank = *reply;
+	const struct rf_fence_reply initial_reply = *reply;
 	uint64_t now_ns = rf_flakey_now_ns(), until_ms = rf_fencer_now_ms();
-	uint64_t third_ms = q->deadline_ns > now_ns ? (q->deadline_ns - now_ns) / 3000000 : 0;
+	uint64_t third_ms =
+		request->deadline_ns > now_ns ? (request->deadline_ns - now_ns) / 3000000 : 0;
 
 	until_ms += third_ms < OPENER_WAIT_MS ? third_ms : OPENER_WAIT_MS;
 	for (unsigned attempt = 1;; attempt++) {
-		try_grant(g, q, until_ms, reply);
+		try_grant(g, request, until_ms, reply);
 		if (reply->result != RF_FENCE_BUSY || attempt == GRANT_ATTEMPTS ||
 		    !rf_gate_wait_unused(g->name, until_ms))
 			return;
-		*reply = blank;
+		*reply = initial_reply;
 	}
 }
 
@@ -221,87 +227,90 @@ static void gate_begin(void *state)
 	struct rf_dm_status s;
 
 	memset(&reply, 0, sizeof(reply));
-	if (rf_gate_ask(g, &s, &reply) && (s.ours || s.stock) && s.state != RF_GATE_CLOSED)
+	if (rf_gate_get_status(g, &s, &reply) && (s.is_gate || s.is_flakey) &&
+	    s.state != RF_GATE_CLOSED)
 		rf_gate_drain(g, &s, &reply);
 	if (!rf_gate_attach(g, 0, &reply))
 		fprintf(stderr, "ringfence-fencer: %s\n", reply.text);
 }
 
 /* Called periodically, because timeouts and cgroup limits can change at any time. */
-static uint32_t gate_able(void *state, char *text, size_t bytes)
+static uint32_t gate_get_caps(void *state, char *text, size_t bytes)
 {
 	struct rf_fence_reply ignored = {0};
 	struct gate *g = state;
 
 	/* If the area was unreadable at the start, no grant will come to read the grace time.
 	 */
-	if (!g->table.grace_ms && g->flight.mode == RF_FLIGHT_REFUSE)
+	if (!g->table.grace_ms && g->inflight.mode == RF_INFLIGHT_REFUSE)
 		rf_gate_make_table(g, 0, &ignored);
-	rf_gate_flight_update(&g->flight, g->name, g->table.device, g->is_stock,
-			      g->table.grace_ms, rf_fencer_now_ms());
-	snprintf(text, bytes, "%s", g->flight.text);
-	return rf_gate_flight_apply(
-		&g->flight, rf_driver_gate.can | (g->is_stock ? RF_FENCE_DEADLINE_ONLY : 0));
+	rf_gate_inflight_update(&g->inflight, g->name, g->table.device, g->is_flakey,
+				g->table.grace_ms, rf_fencer_now_ms());
+	snprintf(text, bytes, "%s", g->inflight.text);
+	return rf_gate_inflight_apply(
+		&g->inflight, rf_driver_gate.can | (g->is_flakey ? RF_FENCE_DEADLINE_ONLY : 0));
 }
 
 /* ---- the rest ---- */
 
-static void verify(struct gate *g, const struct rf_fence_request *q,
-		   struct rf_fence_reply *reply)
+static void verify_gate(struct gate *g, const struct rf_fence_request *request,
+			struct rf_fence_reply *reply)
 {
-	static const char *const words[] = {RF_GATE_STATE_WORDS};
+	static const char *const state_names[] = {RF_GATE_STATE_WORDS};
 	struct rf_dm_status s;
 
-	if (!rf_gate_ask(g, &s, reply))
+	if (!rf_gate_get_status(g, &s, reply))
 		return;
-	rf_reply_text(reply, "gate %.60s %s epoch %" PRIu64 ", %" PRIu64 " in flight", g->name,
-		      s.ours ? words[s.state] : "absent", s.epoch, s.in_flight);
-	if (q->verb == RF_FENCE_STATUS) {
+	rf_reply_set_text(reply, "gate %.60s %s epoch %" PRIu64 ", %" PRIu64 " in flight",
+			  g->name, s.is_gate ? state_names[s.state] : "absent", s.epoch,
+			  s.in_flight);
+	if (request->verb == RF_FENCE_STATUS) {
 		reply->epoch = s.epoch;
 		reply->result = RF_FENCE_OK;
-	} else if (s.seen > q->epoch) {
-		reply->epoch = s.seen;
+	} else if (s.highest_epoch > request->epoch) {
+		reply->epoch = s.highest_epoch;
 		reply->result = RF_FENCE_STALE;
 		reply->error = ESTALE;
-	} else if (s.ours && s.state == RF_GATE_OPEN && s.epoch == q->epoch) {
+	} else if (s.is_gate && s.state == RF_GATE_OPEN && s.epoch == request->epoch) {
 		reply->result = RF_FENCE_OK;
 	} else {
 		reply->error = ENOENT;
 	}
 }
 
-static void gate_serve(void *state, const struct rf_fence_request *q,
+static void gate_serve(void *state, const struct rf_fence_request *request,
 		       struct rf_fence_reply *reply)
 {
 	struct gate *g = state;
 
-	if (q->node != g->table.node || q->volume != g->table.volume) {
-		rf_gate_say(reply, -EINVAL,
-			    "request for another node or volume than started for");
+	if (request->node != g->table.node || request->volume != g->table.volume) {
+		rf_gate_set_error(reply, -EINVAL,
+				  "request for another node or volume than started for");
 		return;
 	}
-	switch (q->verb) {
+	switch (request->verb) {
 	case RF_FENCE_GRANT:
-		grant(g, q, reply);
+		grant_gate(g, request, reply);
 		break;
 	case RF_FENCE_REVOKE:
-		shut(g, q, reply);
+		revoke_gate(g, request, reply);
 		break;
 	case RF_FENCE_PREPARE:
-		rf_gate_prepare(g, q->incarnation, reply);
+		rf_gate_prepare_migration(g, request->incarnation, reply);
 		break;
 	case RF_FENCE_MOVE:
-		rf_gate_move(g, q->incarnation, reply);
+		rf_gate_migrate(g, request->incarnation, reply);
 		break;
 	case RF_FENCE_EVICT:
 		reply->result = RF_FENCE_UNSUPPORTED;
 		reply->error = EOPNOTSUPP;
-		rf_reply_text(reply, "driver gate stands at this host: it cannot stop others");
+		rf_reply_set_text(reply,
+				  "driver gate stands at this host: it cannot stop others");
 		break;
 	default:
-		verify(g, q, reply);
+		verify_gate(g, request, reply);
 	}
-	watch(g);
+	arm_gate_events(g);
 }
 
 static int gate_event_fd(void *state)
@@ -310,21 +319,23 @@ static int gate_event_fd(void *state)
 }
 
 /* Some dm device changed, or time is up. Has ours shut while we thought it open? */
-static bool gate_event(void *state, struct rf_fence_reply *reply)
+static bool gate_read_event(void *state, struct rf_fence_reply *reply)
 {
 	struct gate *g = state;
 	struct rf_dm_status s;
 
 	rf_dm_events_arm(g->control_fd);
 	timerfd_settime(g->timer_fd, 0, &(struct itimerspec){0}, NULL);
-	if (!g->epoch || !rf_gate_ask(g, &s, reply))
+	if (!g->epoch || !rf_gate_get_status(g, &s, reply))
 		return false;
-	if (s.ours && s.epoch == g->epoch && !is_over(&s))
+	if (s.is_gate && s.epoch == g->epoch && !is_gate_closed(&s))
 		return false;
 	reply->epoch = g->epoch;
 	/* rule RELEASE: its owner must not release what it has lost */
-	reply->result = s.ours && !strcmp(s.why, "superseded") ? RF_FENCE_STALE : RF_FENCE_OK;
-	rf_reply_text(reply, "gate %.60s shut by itself: %s", g->name, why_shut(&s));
+	reply->result = s.is_gate && !strcmp(s.close_reason, "superseded") ? RF_FENCE_STALE
+									   : RF_FENCE_OK;
+	rf_reply_set_text(reply, "gate %.60s shut by itself: %s", g->name,
+			  get_close_reason(&s));
 	g->epoch = 0;
 	return true;
 }
@@ -336,26 +347,26 @@ static void gate_stop(void *state)
 	struct rf_dm_status s;
 
 	memset(&reply, 0, sizeof(reply));
-	if (rf_gate_ask(g, &s, &reply) && s.state != RF_GATE_CLOSED &&
-	    (s.stock ? s.state != RF_GATE_SHUT : s.ours && !is_over(&s)))
+	if (rf_gate_get_status(g, &s, &reply) && s.state != RF_GATE_CLOSED &&
+	    (s.is_flakey ? s.state != RF_GATE_SHUT : s.is_gate && !is_gate_closed(&s)))
 		rf_gate_drain(g, &s, &reply);
-	end(g);
+	free_gate_driver(g);
 }
 
-static int start_all(void **state, char *const *params, char *err, size_t err_bytes)
+static int start_gate_devices(void **state, char *const *params, char *err, size_t err_bytes)
 {
-	static const struct rf_driver one = {
+	static const struct rf_driver device_driver = {
 		.can = rf_can_gate,
 		.start = gate_start,
 		.begin = gate_begin,
-		.able = gate_able,
+		.get_caps = gate_get_caps,
 		.serve = gate_serve,
 		.event_fd = gate_event_fd,
-		.event = gate_event,
+		.read_event = gate_read_event,
 		.stop = gate_stop,
 	};
 
-	return rf_devices_start(&one, state, params, err, err_bytes);
+	return rf_multi_device_start(&device_driver, state, params, err, err_bytes);
 }
 
 const struct rf_driver rf_driver_gate = {
@@ -374,13 +385,13 @@ const struct rf_driver rf_driver_gate = {
 		"the "
 		"grace (warn)\n",
 	.can = rf_can_gate,
-	.start = start_all,
-	.begin = rf_devices_begin,
-	.able = rf_devices_able,
-	.serve = rf_devices_serve,
-	.event_fd = rf_devices_event_fd,
-	.event = rf_devices_event,
-	.stop = rf_devices_stop,
-	.attach = rf_gate_hand_attach,
-	.detach = rf_gate_hand_detach,
+	.start = start_gate_devices,
+	.begin = rf_multi_device_begin,
+	.get_caps = rf_multi_device_get_caps,
+	.serve = rf_multi_device_serve,
+	.event_fd = rf_multi_device_event_fd,
+	.read_event = rf_multi_device_read_event,
+	.stop = rf_multi_device_stop,
+	.attach = rf_gate_attach_command,
+	.detach = rf_gate_detach_command,
 };

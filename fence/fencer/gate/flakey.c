@@ -13,19 +13,19 @@
 
 #define LOAD_NS 100000000ull /* left for loading a table */
 #define TICKS_NS 20000000ull /* the kernel counts in jiffies: two of the longest */
-#define LOADS 3u
+#define LOAD_ATTEMPTS 3u
 
 uint64_t rf_flakey_now_ns(void)
 {
 	struct timespec ts;
 
 	clock_gettime(CLOCK_BOOTTIME, &ts);
-	return (uint64_t)ts.tv_sec * RF_FLAKEY_S_NS + (uint64_t)ts.tv_nsec;
+	return (uint64_t)ts.tv_sec * RF_FLAKEY_NS_PER_S + (uint64_t)ts.tv_nsec;
 }
 
 /* With no feature it fails reads, too. The 0 is not to be left out: some kernels fail nothing
  * then (dm-flakey.c, parse_features). */
-void rf_flakey_table(const struct rf_flakey *f, struct rf_dm_table *table)
+void rf_flakey_build_table(const struct rf_flakey *f, struct rf_dm_table *table)
 {
 	*table = (struct rf_dm_table){.hidden = true};
 	if (*f->data)
@@ -43,22 +43,22 @@ static bool fails_writes(const char *features)
 	       strstr(features, "error_writes");
 }
 
-int rf_flakey_read(const char *name, struct rf_flakey *f)
+int rf_flakey_read_table(const char *name, struct rf_flakey *f)
 {
 	struct rf_dm_table table;
 	const struct rf_dm_target *t = table.target;
-	int data = 0, features = 0, r = rf_dm_table(name, &table);
+	int data = 0, features = 0, r = rf_dm_get_table(name, &table);
 	uint32_t up, down;
 
 	*f = (struct rf_flakey){.sectors = t->sectors,
 				.up_s = UINT32_MAX,
 				.end_s = UINT32_MAX,
 				.gate_reads = f->gate_reads};
-	if (r || table.targets > 1)
+	if (r || table.target_count > 1)
 		return r == -E2BIG ? 0 : r;
-	if (!table.targets || !strcmp(t->type, "error")) {
+	if (!table.target_count || !strcmp(t->type, "error")) {
 		f->up_s = 0;
-		f->end_s = RF_FLAKEY_SHUT;
+		f->end_s = RF_FLAKEY_REVOKED;
 	} else if (!strcmp(t->type, RF_GATE_STOCK_TARGET) &&
 		   sscanf(t->params, "%*s %*s%n %" SCNu32 " %" SCNu32 " %n", &data, &up, &down,
 			  &features) == 2 &&
@@ -70,10 +70,10 @@ int rf_flakey_read(const char *name, struct rf_flakey *f)
 	return 0;
 }
 
-static int is_live(const char *name, const struct rf_flakey *f)
+static int check_live_table(const char *name, const struct rf_flakey *f)
 {
 	struct rf_flakey live = {0};
-	int r = rf_flakey_read(name, &live);
+	int r = rf_flakey_read_table(name, &live);
 
 	if (r)
 		return r;
@@ -84,7 +84,7 @@ static int is_live(const char *name, const struct rf_flakey *f)
 
 /* The kernel takes any table from anybody who is root. Without this lock a fencer that stood
  * still in a renewal could open what its successor has reported drained. */
-static int begin_change(const char *name, const struct rf_flakey *f)
+static int lock_flakey_device(const char *name, const struct rf_flakey *f)
 {
 	char path[160];
 	int fd, r;
@@ -93,27 +93,27 @@ static int begin_change(const char *name, const struct rf_flakey *f)
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return -errno;
-	r = flock(fd, LOCK_EX | LOCK_NB) ? -errno : is_live(name, f);
+	r = flock(fd, LOCK_EX | LOCK_NB) ? -errno : check_live_table(name, f);
 	if (r)
 		close(fd);
 	return r ? r : fd;
 }
 
-static int preload(const char *name, const struct rf_flakey *f)
+static int preload_flakey_table(const char *name, const struct rf_flakey *f)
 {
 	struct rf_dm_table table;
 
-	rf_flakey_table(f, &table);
+	rf_flakey_build_table(f, &table);
 	return rf_dm_preload(name, &table);
 }
 
 /* Read back: a swap also succeeds when somebody has cleared what was preloaded. */
-static int swap(const char *name, struct rf_flakey *f, const struct rf_flakey *next,
-		uint32_t limit_ms)
+static int swap_flakey_table(const char *name, struct rf_flakey *f,
+			     const struct rf_flakey *next, uint32_t limit_ms)
 {
-	int r = rf_dm_swap(name, limit_ms);
+	int r = rf_dm_swap_table(name, limit_ms);
 
-	r = r ? r : is_live(name, next);
+	r = r ? r : check_live_table(name, next);
 	if (!r)
 		*f = *next;
 	return r;
@@ -127,21 +127,21 @@ static int swap(const char *name, struct rf_flakey *f, const struct rf_flakey *n
 static int preload_until(const char *name, struct rf_flakey *f, uint64_t deadline_ns,
 			 uint64_t *until_ns)
 {
-	f->end_s = (uint32_t)(deadline_ns / RF_FLAKEY_S_NS + 1);
-	for (unsigned i = 0; i < LOADS; i++) {
-		uint64_t before = rf_flakey_now_ns(), spare = LOAD_NS + i * RF_FLAKEY_S_NS / 2,
-			 up_ns;
+	f->end_s = (uint32_t)(deadline_ns / RF_FLAKEY_NS_PER_S + 1);
+	for (unsigned i = 0; i < LOAD_ATTEMPTS; i++) {
+		uint64_t before = rf_flakey_now_ns(),
+			 margin_ns = LOAD_NS + i * RF_FLAKEY_NS_PER_S / 2, up_ns;
 		int r;
 
-		if (deadline_ns < before + spare + RF_FLAKEY_S_NS)
+		if (deadline_ns < before + margin_ns + RF_FLAKEY_NS_PER_S)
 			break;
-		f->up_s = (uint32_t)((deadline_ns - before - spare) / RF_FLAKEY_S_NS);
-		up_ns = f->up_s * RF_FLAKEY_S_NS;
+		f->up_s = (uint32_t)((deadline_ns - before - margin_ns) / RF_FLAKEY_NS_PER_S);
+		up_ns = f->up_s * RF_FLAKEY_NS_PER_S;
 		*until_ns = before + up_ns - TICKS_NS;
-		r = preload(name, f);
+		r = preload_flakey_table(name, f);
 		if (r || rf_flakey_now_ns() + up_ns + TICKS_NS <= deadline_ns)
 			return r;
-		rf_dm_clear(name);
+		rf_dm_clear_inactive_table(name);
 	}
 	return -ETIME;
 }
@@ -150,12 +150,12 @@ int rf_flakey_open(const char *name, struct rf_flakey *f, uint64_t deadline_ns,
 		   uint32_t limit_ms, uint64_t *until_ns)
 {
 	struct rf_flakey next = *f;
-	int r, lock = begin_change(name, f);
+	int r, lock = lock_flakey_device(name, f);
 
 	if (lock < 0)
 		return lock;
 	r = preload_until(name, &next, deadline_ns, until_ns);
-	r = r ? r : swap(name, f, &next, limit_ms);
+	r = r ? r : swap_flakey_table(name, f, &next, limit_ms);
 	close(lock);
 	return r;
 }
@@ -163,18 +163,19 @@ int rf_flakey_open(const char *name, struct rf_flakey *f, uint64_t deadline_ns,
 int rf_flakey_close(const char *name, struct rf_flakey *f, uint32_t end_s, uint32_t limit_ms)
 {
 	struct rf_flakey next = *f;
-	int r, lock = begin_change(name, f);
+	int r, lock = lock_flakey_device(name, f);
 
 	if (lock < 0)
 		return lock;
 	next.up_s = 0;
 	next.end_s = end_s;
-	r = preload(name, &next);
-	if (r && end_s == RF_FLAKEY_SHUT) { /* a LUN that is gone cannot be named in a table */
+	r = preload_flakey_table(name, &next);
+	if (r &&
+	    end_s == RF_FLAKEY_REVOKED) { /* a LUN that is gone cannot be named in a table */
 		*next.data = 0;
-		r = preload(name, &next);
+		r = preload_flakey_table(name, &next);
 	}
-	r = r ? r : swap(name, f, &next, limit_ms);
+	r = r ? r : swap_flakey_table(name, f, &next, limit_ms);
 	close(lock);
 	return r;
 }

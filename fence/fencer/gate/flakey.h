@@ -13,9 +13,9 @@
 
 #include "dm.h"
 
-#define RF_FLAKEY_CLOSED 0u /* end_s: it was never open */
-#define RF_FLAKEY_SHUT 1u
-#define RF_FLAKEY_S_NS 1000000000ull
+#define RF_FLAKEY_NEVER_OPENED 0u /* end_s: it was never open */
+#define RF_FLAKEY_REVOKED 1u
+#define RF_FLAKEY_NS_PER_S 1000000000ull
 
 struct rf_flakey {
 	uint64_t sectors;
@@ -26,9 +26,9 @@ struct rf_flakey {
 };
 
 uint64_t rf_flakey_now_ns(void);
-void rf_flakey_table(const struct rf_flakey *f, struct rf_dm_table *table);
+void rf_flakey_build_table(const struct rf_flakey *f, struct rf_dm_table *table);
 /* Of the live table. One of somebody else counts as open for ever. */
-int rf_flakey_read(const char *name, struct rf_flakey *f);
+int rf_flakey_read_table(const char *name, struct rf_flakey *f);
 
 /* These two change the table, if it still is the one in f, and bring f up to date. 0 or -errno;
  * -ESHUTDOWN: it was another; -ETIMEDOUT: requests hang below it, and it stays as it was. */
@@ -36,7 +36,7 @@ int rf_flakey_read(const char *name, struct rf_flakey *f);
 /* Writes pass until *until_ns, and never beyond the deadline. -ETIME: that is too near. */
 int rf_flakey_open(const char *name, struct rf_flakey *f, uint64_t deadline_ns,
 		   uint32_t limit_ms, uint64_t *until_ns);
-/* None passes, and none is in flight. end_s: RF_FLAKEY_CLOSED or RF_FLAKEY_SHUT. */
+/* None passes, and none is in flight. end_s: RF_FLAKEY_NEVER_OPENED or RF_FLAKEY_REVOKED. */
 int rf_flakey_close(const char *name, struct rf_flakey *f, uint32_t end_s, uint32_t limit_ms);
 
 #endif

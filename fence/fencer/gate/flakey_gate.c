@@ -14,17 +14,17 @@
 #define HEAD_SECTORS 128u /* whole blocks of any device */
 #define CLOSE_MS 2000u
 
-void rf_stock_init(struct rf_stock *k, const char *name, bool gate_reads)
+void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_reads)
 {
 	k->name = name;
-	k->found.gate_reads = gate_reads;
-	snprintf(k->lease, sizeof(k->lease), "%.120s" RF_GATE_STOCK_SUFFIX, name);
+	k->live.gate_reads = gate_reads;
+	snprintf(k->lease_name, sizeof(k->lease_name), "%.120s" RF_GATE_STOCK_SUFFIX, name);
 }
 
 /* In two pieces: through a table of one target the kernel hands ioctls down (dm.c,
  * dm_prepare_ioctl), and an SG_IO write would pass a gate that is shut. */
-static void upper_table(struct rf_dm_table *table, const struct rf_dm_status *lease,
-			uint64_t sectors)
+static void build_linear_table(struct rf_dm_table *table, const struct rf_dm_status *lease,
+			       uint64_t sectors)
 {
 	memset(table, 0, sizeof(*table));
 	rf_dm_table_add(table, HEAD_SECTORS, "linear", "%u:%u 0", lease->major, lease->minor);
@@ -34,71 +34,75 @@ static void upper_table(struct rf_dm_table *table, const struct rf_dm_status *le
 
 /* ---- looking ---- */
 
-static bool lies_on(const struct rf_stock *k, const struct rf_dm_status *lease)
+static bool is_stacked_on_lease(const struct rf_flakey_gate *k,
+				const struct rf_dm_status *lease)
 {
-	struct rf_dm_table live, made;
+	struct rf_dm_table live, expected;
 
-	if (rf_dm_table(k->name, &live))
+	if (rf_dm_get_table(k->name, &live))
 		return false;
-	upper_table(&made, lease, live.target[0].sectors + live.target[1].sectors);
-	return !memcmp(live.target, made.target, sizeof(made.target));
+	build_linear_table(&expected, lease, live.target[0].sectors + live.target[1].sectors);
+	return !memcmp(live.target, expected.target, sizeof(expected.target));
 }
 
-static void judge(const struct rf_stock *k, struct rf_dm_status *s)
+static void derive_gate_state(const struct rf_flakey_gate *k, struct rf_dm_status *s)
 {
-	const struct rf_flakey *f = &k->found;
-	uint64_t until_ns = k->epoch ? k->until_ns : f->end_s * RF_FLAKEY_S_NS;
+	const struct rf_flakey *f = &k->live;
+	uint64_t until_ns = k->epoch ? k->until_ns : f->end_s * RF_FLAKEY_NS_PER_S;
 	bool changed = !*f->data ||
 		       (k->epoch && (f->up_s != k->loaded.up_s || f->end_s != k->loaded.end_s));
 
 	s->epoch = k->epoch;
 	if (!f->up_s)
-		s->state = f->end_s == RF_FLAKEY_CLOSED && !k->epoch ? RF_GATE_CLOSED
-								     : RF_GATE_SHUT;
+		s->state = f->end_s == RF_FLAKEY_NEVER_OPENED && !k->epoch ? RF_GATE_CLOSED
+									   : RF_GATE_SHUT;
 	else /* that nothing is in flight only a swap tells */
 		s->state = !changed && rf_flakey_now_ns() < until_ns ? RF_GATE_OPEN
 								     : RF_GATE_SHUTTING;
-	snprintf(s->why, sizeof(s->why), "%s", changed ? "table replaced" : "expired");
+	snprintf(s->close_reason, sizeof(s->close_reason), "%s",
+		 changed ? "table replaced" : "expired");
 }
 
-int rf_stock_look(struct rf_stock *k, struct rf_dm_status *s, char *err, size_t err_bytes)
+int rf_flakey_gate_get_status(struct rf_flakey_gate *k, struct rf_dm_status *s, char *err,
+			      size_t err_bytes)
 {
 	struct rf_dm_status lease;
 	char counts[64];
-	int r = rf_dm_status(k->lease, &lease, err, err_bytes);
+	int r = rf_dm_get_status(k->lease_name, &lease, err, err_bytes);
 
-	if (r || !lease.marked)
+	if (r || !lease.has_gate_uuid)
 		return r;
-	r = rf_flakey_read(k->lease, &k->found);
+	r = rf_flakey_read_table(k->lease_name, &k->live);
 	if (r)
-		return rf_because(err, err_bytes, r, "gate %.60s: cannot read its table: %s",
-				  k->lease, rf_error_text(-r));
-	s->stock = true;
-	s->ours = lies_on(k, &lease);
-	judge(k, s);
-	if (rf_sysfs_line(counts, sizeof(counts), "/sys/dev/block/%u:%u/inflight", lease.major,
-			  lease.minor))
+		return rf_errmsg(err, err_bytes, r, "gate %.60s: cannot read its table: %s",
+				 k->lease_name, rf_error_text(-r));
+	s->is_flakey = true;
+	s->is_gate = is_stacked_on_lease(k, &lease);
+	derive_gate_state(k, s);
+	if (rf_sysfs_read_line(counts, sizeof(counts), "/sys/dev/block/%u:%u/inflight",
+			       lease.major, lease.minor))
 		sscanf(counts, "%*s %" SCNu64, &s->in_flight);
 	return 0;
 }
 
-bool rf_stock_serves(const struct rf_stock *k, const struct rf_gate_table *t, bool is_open)
+bool rf_flakey_gate_matches(const struct rf_flakey_gate *k, const struct rf_gate_table *t,
+			    bool is_open)
 {
-	return !strcmp(k->found.data, t->data) && (is_open || k->found.sectors == t->sectors);
+	return !strcmp(k->live.data, t->data) && (is_open || k->live.sectors == t->sectors);
 }
 
 /* ---- instances ---- */
 
-int rf_stock_remove(const struct rf_stock *k, const struct rf_dm_status *s, char *err,
-		    size_t err_bytes)
+int rf_flakey_gate_remove(const struct rf_flakey_gate *k, const struct rf_dm_status *s,
+			  char *err, size_t err_bytes)
 {
 	int r = s->exists ? rf_dm_remove(k->name, err, err_bytes) : 0;
 
-	return r || !s->stock ? r : rf_dm_remove(k->lease, err, err_bytes);
+	return r || !s->is_flakey ? r : rf_dm_remove(k->lease_name, err, err_bytes);
 }
 
-static int create(const struct rf_stock *k, const struct rf_gate_table *t, char *err,
-		  size_t err_bytes)
+static int create_flakey_gate(const struct rf_flakey_gate *k, const struct rf_gate_table *t,
+			      char *err, size_t err_bytes)
 {
 	struct rf_flakey closed = {.sectors = t->sectors, .gate_reads = t->gate_reads};
 	char uuid[sizeof(t->uuid) + sizeof(RF_GATE_STOCK_SUFFIX)];
@@ -107,38 +111,37 @@ static int create(const struct rf_stock *k, const struct rf_gate_table *t, char 
 	int r;
 
 	if (t->sectors <= HEAD_SECTORS)
-		return rf_because(
-			err, err_bytes, -EINVAL,
-			"gate: %.80s has no more than 64 KiB: is it the right device?",
-			t->device);
+		return rf_errmsg(err, err_bytes, -EINVAL,
+				 "gate: %.80s has no more than 64 KiB: is it the right device?",
+				 t->device);
 	snprintf(closed.data, sizeof(closed.data), "%s", t->data);
 	snprintf(uuid, sizeof(uuid), "%s" RF_GATE_STOCK_SUFFIX, t->uuid);
-	rf_flakey_table(&closed, &table);
-	r = rf_dm_load(k->lease, uuid, &table, false, err, err_bytes);
-	r = r ? r : rf_dm_status(k->lease, &lease, err, err_bytes);
+	rf_flakey_build_table(&closed, &table);
+	r = rf_dm_load(k->lease_name, uuid, &table, false, err, err_bytes);
+	r = r ? r : rf_dm_get_status(k->lease_name, &lease, err, err_bytes);
 	if (r)
 		return r;
-	upper_table(&table, &lease, t->sectors);
+	build_linear_table(&table, &lease, t->sectors);
 	return rf_dm_load(k->name, t->uuid, &table, false, err, err_bytes);
 }
 
-int rf_stock_load(struct rf_stock *k, const struct rf_gate_table *t,
-		  const struct rf_dm_status *s, char *err, size_t err_bytes)
+int rf_flakey_gate_load(struct rf_flakey_gate *k, const struct rf_gate_table *t,
+			const struct rf_dm_status *s, char *err, size_t err_bytes)
 {
 	int r;
 
 	k->epoch = 0;
-	if (s->stock && s->ours && rf_stock_serves(k, t, false) &&
-	    !rf_flakey_close(k->lease, &k->found, RF_FLAKEY_CLOSED, CLOSE_MS))
+	if (s->is_flakey && s->is_gate && rf_flakey_gate_matches(k, t, false) &&
+	    !rf_flakey_close(k->lease_name, &k->live, RF_FLAKEY_NEVER_OPENED, CLOSE_MS))
 		return 0;
-	r = rf_stock_remove(k, s, err, err_bytes);
-	return r ? r : create(k, t, err, err_bytes);
+	r = rf_flakey_gate_remove(k, s, err, err_bytes);
+	return r ? r : create_flakey_gate(k, t, err, err_bytes);
 }
 
 /* ---- opening and shutting ---- */
 
 /* Another host may have written a filesystem since udev looked. */
-static void announce(const struct rf_dm_status *s)
+static void trigger_change_uevent(const struct rf_dm_status *s)
 {
 	char path[64];
 	FILE *f;
@@ -151,7 +154,7 @@ static void announce(const struct rf_dm_status *s)
 	fclose(f);
 }
 
-static int renew(struct rf_stock *k, uint64_t deadline_ns, uint32_t lease_ms)
+static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uint32_t lease_ms)
 {
 	uint64_t now = rf_flakey_now_ns(), until_ns;
 	int r;
@@ -162,7 +165,7 @@ static int renew(struct rf_stock *k, uint64_t deadline_ns, uint32_t lease_ms)
 	 */
 	if (deadline_ns < k->until_ns + lease_ms * MS_NS / 4)
 		return 0;
-	r = rf_flakey_open(k->lease, &k->loaded, deadline_ns,
+	r = rf_flakey_open(k->lease_name, &k->loaded, deadline_ns,
 			   (uint32_t)((k->until_ns - now) / MS_NS), &until_ns);
 	if (r)
 		return r;
@@ -172,32 +175,32 @@ static int renew(struct rf_stock *k, uint64_t deadline_ns, uint32_t lease_ms)
 	return 0;
 }
 
-int rf_stock_grant(struct rf_stock *k, const struct rf_dm_status *s,
-		   const struct rf_fence_request *q, uint32_t lease_ms)
+int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
+			 const struct rf_fence_request *q, uint32_t lease_ms)
 {
 	int r;
 
 	if (q->deadline_ns > rf_flakey_now_ns() + lease_ms * MS_NS)
 		return -ERANGE;
-	if (s->ours && s->state == RF_GATE_OPEN && k->epoch == q->epoch)
-		return renew(k, q->deadline_ns, lease_ms);
-	if (!s->ours || s->state != RF_GATE_CLOSED)
+	if (s->is_gate && s->state == RF_GATE_OPEN && k->epoch == q->epoch)
+		return renew_flakey_gate(k, q->deadline_ns, lease_ms);
+	if (!s->is_gate || s->state != RF_GATE_CLOSED)
 		return -ESHUTDOWN;
-	k->loaded = k->found;
-	r = rf_flakey_open(k->lease, &k->loaded, q->deadline_ns, CLOSE_MS, &k->until_ns);
+	k->loaded = k->live;
+	r = rf_flakey_open(k->lease_name, &k->loaded, q->deadline_ns, CLOSE_MS, &k->until_ns);
 	if (r)
 		return r;
 	k->epoch = q->epoch;
-	announce(s);
+	trigger_change_uevent(s);
 	return 0;
 }
 
 /* Also one that is shut already: a fencer that stands still may be about to open it, and only
  * the lock of a change shows that there is none. */
-int rf_stock_drain(struct rf_stock *k, uint32_t limit_ms)
+int rf_flakey_gate_drain(struct rf_flakey_gate *k, uint32_t limit_ms)
 {
-	int r = k->found.sectors
-			? rf_flakey_close(k->lease, &k->found, RF_FLAKEY_SHUT, limit_ms)
+	int r = k->live.sectors
+			? rf_flakey_close(k->lease_name, &k->live, RF_FLAKEY_REVOKED, limit_ms)
 			: 0;
 
 	k->until_ns = 0;

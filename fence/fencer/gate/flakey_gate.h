@@ -16,30 +16,32 @@
 
 #define RF_GATE_NAME_BYTES 128u
 
-struct rf_stock {
+struct rf_flakey_gate {
 	const char *name;
-	char lease[RF_GATE_NAME_BYTES];
-	struct rf_flakey found; /* at the last look */
+	char lease_name[RF_GATE_NAME_BYTES];
+	struct rf_flakey live; /* at the last look */
 	/* what this process has opened */
 	struct rf_flakey loaded;
 	uint64_t epoch, until_ns;
 };
 
-void rf_stock_init(struct rf_stock *k, const char *name, bool gate_reads);
+void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_reads);
 /* Completes the status of NAME, if that has a lease device. All below go by this look. */
-int rf_stock_look(struct rf_stock *k, struct rf_dm_status *s, char *err, size_t err_bytes);
+int rf_flakey_gate_get_status(struct rf_flakey_gate *k, struct rf_dm_status *s, char *err,
+			      size_t err_bytes);
 /* Does it map what the table says? One that is in use keeps its size. */
-bool rf_stock_serves(const struct rf_stock *k, const struct rf_gate_table *t, bool is_open);
+bool rf_flakey_gate_matches(const struct rf_flakey_gate *k, const struct rf_gate_table *t,
+			    bool is_open);
 /* A closed instance, in the place of none, or of a drained one that nobody has open. */
-int rf_stock_load(struct rf_stock *k, const struct rf_gate_table *t,
-		  const struct rf_dm_status *s, char *err, size_t err_bytes);
+int rf_flakey_gate_load(struct rf_flakey_gate *k, const struct rf_gate_table *t,
+			const struct rf_dm_status *s, char *err, size_t err_bytes);
 /* 0 or -errno, as of the message `grant` in ringfence/gate.h; -ETIMEDOUT: requests hang. */
-int rf_stock_grant(struct rf_stock *k, const struct rf_dm_status *s,
-		   const struct rf_fence_request *q, uint32_t lease_ms);
+int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
+			 const struct rf_fence_request *q, uint32_t lease_ms);
 /* 0: shut and drained. */
-int rf_stock_drain(struct rf_stock *k, uint32_t limit_ms);
+int rf_flakey_gate_drain(struct rf_flakey_gate *k, uint32_t limit_ms);
 /* NAME, of whichever kind, and its lease device. */
-int rf_stock_remove(const struct rf_stock *k, const struct rf_dm_status *s, char *err,
-		    size_t err_bytes);
+int rf_flakey_gate_remove(const struct rf_flakey_gate *k, const struct rf_dm_status *s,
+			  char *err, size_t err_bytes);
 
 #endif

@@ -11,26 +11,26 @@
 /* RF_FENCE_HOLDS_EVER stops a node from campaigning even in an area without RF_COMPAT_STRICT.
  * It is therefore used only for a timeout that is switched off. All other unbounded stacks
  * report the sum of their known timeouts, so that a running cluster keeps its leader. */
-static uint32_t to_held_s(uint64_t ms)
+static uint32_t to_inflight_seconds(uint64_t ms)
 {
 	if (ms == RF_FLIGHT_EVER)
 		return RF_FENCE_HOLDS_EVER;
 	return (uint32_t)((ms < RF_FLIGHT_MS_MAX ? ms + 999 : RF_FLIGHT_MS_MAX) / 1000);
 }
 
-void rf_gate_flight_assess(struct rf_gate_flight *g, const struct rf_flight *f,
-			   uint32_t grace_ms)
+void rf_gate_inflight_assess(struct rf_gate_inflight *g, const struct rf_flight *f,
+			     uint32_t grace_ms)
 {
 	char cause[81], time[32];
 
-	g->held_s = f->ms > grace_ms ? to_held_s(f->ms) : 0;
+	g->inflight_s = f->ms > grace_ms ? to_inflight_seconds(f->ms) : 0;
 	g->is_unbounded = rf_flight_is_unbounded(f);
 	g->text[0] = 0;
 	if (g->is_unbounded) {
 		const char *remedy = rf_flight_explain_unbounded(f, cause, sizeof(cause));
 
 		snprintf(g->text, sizeof(g->text), "below the gate, %s. %.55s", cause, remedy);
-	} else if (g->held_s) {
+	} else if (g->inflight_s) {
 		rf_flight_time(f->ms, time, sizeof(time));
 		snprintf(g->text, sizeof(g->text),
 			 "the kernel may hold a write below the gate for %s, which exceeds the "
@@ -39,21 +39,21 @@ void rf_gate_flight_assess(struct rf_gate_flight *g, const struct rf_flight *f,
 	}
 }
 
-uint32_t rf_gate_flight_apply(const struct rf_gate_flight *g, uint32_t can)
+uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can)
 {
-	can |= g->held_s << RF_FENCE_HOLDS_SHIFT;
-	if (g->mode == RF_FLIGHT_REFUSE)
-		return g->held_s || g->is_unbounded ? 0 : can;
-	if (g->mode == RF_FLIGHT_WARN)
+	can |= g->inflight_s << RF_FENCE_HOLDS_SHIFT;
+	if (g->mode == RF_INFLIGHT_REFUSE)
+		return g->inflight_s || g->is_unbounded ? 0 : can;
+	if (g->mode == RF_INFLIGHT_WARN)
 		return can | RF_FENCE_HOLDS_ACCEPTED;
-	return can | (g->mode == RF_FLIGHT_WAIT ? RF_FENCE_HOLDS_COUNTS : 0) |
+	return can | (g->mode == RF_INFLIGHT_WAIT ? RF_FENCE_HOLDS_COUNTS : 0) |
 	       (g->is_unbounded ? RF_FENCE_UNSAFE : 0);
 }
 
 /* The driver does not know whether a reservation also protects the volume, so this message is
  * conditional. The daemon logs the fault if there is one. */
-static void log_result(const struct rf_gate_flight *g, const char *gate,
-		       const struct rf_flight *f)
+static void log_inflight_result(const struct rf_gate_inflight *g, const char *gate,
+				const struct rf_flight *f)
 {
 	char cause[RF_FLIGHT_TEXT_BYTES], advice[RF_FLIGHT_TEXT_BYTES];
 	enum rf_flight_cause longest = rf_flight_longest(f);
@@ -78,17 +78,18 @@ static void log_result(const struct rf_gate_flight *g, const char *gate,
 		cause, advice);
 }
 
-void rf_gate_flight_update(struct rf_gate_flight *g, const char *gate, const char *device,
-			   bool is_stock, uint32_t grace_ms, uint64_t now_ms)
+void rf_gate_inflight_update(struct rf_gate_inflight *g, const char *gate, const char *device,
+			     bool is_flakey, uint32_t grace_ms, uint64_t now_ms)
 {
-	const struct rf_gate_flight before = *g;
+	const struct rf_gate_inflight before = *g;
 	struct rf_flight f;
 	int r;
 
-	if (now_ms < g->next_ms)
+	if (now_ms < g->next_check_ms)
 		return;
-	r = rf_flight_below_gate(device, is_stock, &f);
-	if (r && g->next_ms) /* a removed device may still hold writes: keep the last result */
+	r = rf_flight_below_gate(device, is_flakey, &f);
+	if (r &&
+	    g->next_check_ms) /* a removed device may still hold writes: keep the last result */
 		return;
 	if (r) {
 		g->is_unbounded = true;
@@ -97,8 +98,8 @@ void rf_gate_flight_update(struct rf_gate_flight *g, const char *gate, const cha
 			 rf_error_text(-r));
 		return;
 	}
-	g->next_ms = now_ms + CHECK_INTERVAL_MS;
-	rf_gate_flight_assess(g, &f, grace_ms);
+	g->next_check_ms = now_ms + CHECK_INTERVAL_MS;
+	rf_gate_inflight_assess(g, &f, grace_ms);
 	if (strcmp(g->text, before.text) != 0)
-		log_result(g, gate, &f);
+		log_inflight_result(g, gate, &f);
 }

@@ -16,24 +16,29 @@
 #include "ringfence/fence.h"
 #include "ringfence/flight.h"
 
-struct rf_gate_flight {
-	enum { RF_FLIGHT_BY_AREA = 0, RF_FLIGHT_WAIT, RF_FLIGHT_WARN, RF_FLIGHT_REFUSE } mode;
+struct rf_gate_inflight {
+	enum {
+		RF_INFLIGHT_BY_AREA = 0,
+		RF_INFLIGHT_WAIT,
+		RF_INFLIGHT_WARN,
+		RF_INFLIGHT_REFUSE
+	} mode;
 	/* The result of the last check. */
-	uint32_t held_s; /* the sum of the timeouts if it exceeds the grace time, else 0 */
+	uint32_t inflight_s; /* the sum of the timeouts if it exceeds the grace time, else 0 */
 	bool is_unbounded;
 	char text[RF_FENCE_TEXT_BYTES]; /* for the HELLO; "" = the grace time suffices */
-	uint64_t next_ms;               /* when the next check is due */
+	uint64_t next_check_ms;         /* when the next check is due */
 };
 
 /* Store the result for the in-flight time `f`. */
-void rf_gate_flight_assess(struct rf_gate_flight *g, const struct rf_flight *f,
-			   uint32_t grace_ms);
+void rf_gate_inflight_assess(struct rf_gate_inflight *g, const struct rf_flight *f,
+			     uint32_t grace_ms);
 /* Return the capabilities `can` with the stored result added, or 0 if the mode refuses it. */
-uint32_t rf_gate_flight_apply(const struct rf_gate_flight *g, uint32_t can);
+uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can);
 /* Assess `device` again if a check is due at `now_ms`, and log any change. The checks are
  * spaced out because a sysfs attribute of a stuck device can block while it is being written.
  */
-void rf_gate_flight_update(struct rf_gate_flight *g, const char *gate, const char *device,
-			   bool is_stock, uint32_t grace_ms, uint64_t now_ms);
+void rf_gate_inflight_update(struct rf_gate_inflight *g, const char *gate, const char *device,
+			     bool is_flakey, uint32_t grace_ms, uint64_t now_ms);
 
 #endif

@@ -20,176 +20,179 @@
 
 /* ---- parameters ---- */
 
-static bool take_name(void *owner, const char *value)
+static bool parse_name_param(void *ctx, const char *value)
 {
-	struct gate *g = owner;
+	struct gate *g = ctx;
 
 	g->first_name = value;
 	return *value && strlen(value) <= RF_GATE_NAME_MAX && !strchr(value, '/');
 }
 
-static bool take_disk(void *owner, const char *value)
+static bool parse_disk_param(void *ctx, const char *value)
 {
 	char err[256];
 
-	return !rf_area_append_path(&((struct gate *)owner)->disks, value, err, sizeof(err));
+	return !rf_area_append_path(&((struct gate *)ctx)->disks, value, err, sizeof(err));
 }
 
-static bool take_word(bool *is, const char *value, const char *yes, const char *no)
+static bool parse_boolean_param(bool *result, const char *value, const char *yes,
+				const char *no)
 {
-	*is = !strcmp(value, yes);
-	return *is || !strcmp(value, no);
+	*result = !strcmp(value, yes);
+	return *result || !strcmp(value, no);
 }
 
-static bool take_reads(void *owner, const char *value)
+static bool parse_reads_param(void *ctx, const char *value)
 {
-	return take_word(&((struct gate *)owner)->table.gate_reads, value, "refuse", "pass");
+	return parse_boolean_param(&((struct gate *)ctx)->table.gate_reads, value, "refuse",
+				   "pass");
 }
 
-static bool take_refusal(void *owner, const char *value)
+static bool parse_refuse_as_param(void *ctx, const char *value)
 {
-	return take_word(&((struct gate *)owner)->table.conflict, value, "conflict", "offline");
+	return parse_boolean_param(&((struct gate *)ctx)->table.conflict, value, "conflict",
+				   "offline");
 }
 
-static bool take_flight(void *owner, const char *value)
+static bool parse_flight_param(void *ctx, const char *value)
 {
-	static const char *const words[] = {"", "wait", "warn", "refuse"};
-	struct rf_gate_flight *f = &((struct gate *)owner)->flight;
+	static const char *const names[] = {"", "wait", "warn", "refuse"};
+	struct rf_gate_inflight *f = &((struct gate *)ctx)->inflight;
 
-	for (f->mode = RF_FLIGHT_REFUSE; f->mode && strcmp(value, words[f->mode]);)
+	for (f->mode = RF_INFLIGHT_REFUSE; f->mode && strcmp(value, names[f->mode]);)
 		f->mode--;
-	return f->mode != RF_FLIGHT_BY_AREA;
+	return f->mode != RF_INFLIGHT_BY_AREA;
 }
 
-static bool take_module(void *owner, const char *value)
+static bool parse_module_param(void *ctx, const char *value)
 {
-	static const char *const words[] = {"auto", RF_GATE_TARGET, RF_GATE_STOCK_TARGET};
-	struct gate *g = owner;
+	static const char *const names[] = {"auto", RF_GATE_TARGET, RF_GATE_STOCK_TARGET};
+	struct gate *g = ctx;
 
-	for (g->module = RF_MODULE_FLAKEY; g->module && strcmp(value, words[g->module]);)
+	for (g->module = RF_MODULE_FLAKEY; g->module && strcmp(value, names[g->module]);)
 		g->module--;
-	return !strcmp(value, words[g->module]);
+	return !strcmp(value, names[g->module]);
 }
 
 #define PARAMS_NAME(g)                                                       \
-	{.key = "name", .take = take_name, .needed = true},                  \
+	{.key = "name", .parse = parse_name_param, .required = true},        \
 	{                                                                    \
 		.key = "position", .number = &(g)->table.position, .min = 1, \
 		.max = RF_DEVICES_MAX                                        \
 	}
 
-static int take_params(struct gate *g, struct rf_param *table, char *const *params, char *err,
-		       size_t err_bytes)
+static int parse_gate_params(struct gate *g, struct rf_param *table, char *const *params,
+			     char *err, size_t err_bytes)
 {
-	int rc = rf_params_take("gate", table, g, params, err, err_bytes);
+	int rc = rf_params_parse("gate", table, g, params, err, err_bytes);
 
 	if (rc)
 		return rc;
-	rf_name_of_device(g->name, sizeof(g->name), g->first_name, g->table.position);
-	rf_stock_init(&g->stock, g->name, g->table.gate_reads);
+	rf_numbered_device_name(g->name, sizeof(g->name), g->first_name, g->table.position);
+	rf_flakey_gate_init(&g->flakey_gate, g->name, g->table.gate_reads);
 	return 0;
 }
 
-int rf_gate_take_name(struct gate *g, char *const *params, char *err, size_t err_bytes)
+int rf_gate_parse_name(struct gate *g, char *const *params, char *err, size_t err_bytes)
 {
 	struct rf_param table[] = {PARAMS_NAME(g), {.key = "device"}, {.key = NULL}};
 
-	return take_params(g, table, params, err, err_bytes);
+	return parse_gate_params(g, table, params, err, err_bytes);
 }
 
-int rf_gate_take_params(struct gate *g, char *const *params, char *err, size_t err_bytes)
+int rf_gate_parse_params(struct gate *g, char *const *params, char *err, size_t err_bytes)
 {
 	struct rf_gate_table *t = &g->table;
 	struct rf_param table[] = {
 		PARAMS_NAME(g),
-		{.key = "device", .path = &t->device, .needed = true},
-		{.key = "disk", .take = take_disk, .needed = true},
-		RF_PARAMS_PLACE(g->area_uuid, &t->volume, &t->node),
+		{.key = "device", .path = &t->device, .required = true},
+		{.key = "disk", .parse = parse_disk_param, .required = true},
+		RF_PARAMS_VOLUME_ID(g->area_uuid, &t->volume, &t->node),
 		{.key = "check-ms",
 		 .number = &t->check_ms,
 		 .min = RF_GATE_CHECK_MS_MIN,
 		 .max = RF_GATE_LEASE_MS_MAX},
-		{.key = "reads", .take = take_reads},
-		{.key = "refuse-as", .take = take_refusal},
-		{.key = "flight", .take = take_flight},
-		{.key = "module", .take = take_module},
+		{.key = "reads", .parse = parse_reads_param},
+		{.key = "refuse-as", .parse = parse_refuse_as_param},
+		{.key = "flight", .parse = parse_flight_param},
+		{.key = "module", .parse = parse_module_param},
 		{.key = "key-file"}, /* for drivers that talk over a network */
 		{.key = NULL},
 	};
 
-	return take_params(g, table, params, err, err_bytes);
+	return parse_gate_params(g, table, params, err, err_bytes);
 }
 
 /* ---- answers ---- */
 
-void rf_gate_say(struct rf_fence_reply *reply, int r, const char *text)
+void rf_gate_set_error(struct rf_fence_reply *reply, int r, const char *text)
 {
 	reply->error = r < 0 ? -r : 0;
 	reply->result = RF_FENCE_FAILED;
-	rf_reply_text(reply, "%s", text);
+	rf_reply_set_text(reply, "%s", text);
 }
 
-bool rf_gate_ask(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *reply)
+bool rf_gate_get_status(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *reply)
 {
 	char err[RF_FENCE_TEXT_BYTES];
-	int r = rf_dm_status(g->name, s, err, sizeof(err));
+	int r = rf_dm_get_status(g->name, s, err, sizeof(err));
 
-	if (!r && !s->ours)
-		r = rf_stock_look(&g->stock, s, err, sizeof(err));
+	if (!r && !s->is_gate)
+		r = rf_flakey_gate_get_status(&g->flakey_gate, s, err, sizeof(err));
 	if (r) {
-		rf_gate_say(reply, r, err);
+		rf_gate_set_error(reply, r, err);
 		return false;
 	}
-	reply->in_flight = rf_gate_count(s->in_flight);
+	reply->in_flight = rf_dm_clamp_count(s->in_flight);
 	reply->admitted = s->admitted;
 	reply->refused = s->refused;
 	memcpy(reply->refused_by, s->refused_by, sizeof(reply->refused_by));
 	return true;
 }
 
-static int drain_module(struct gate *g, uint32_t *in_flight)
+static int drain_module_gate(struct gate *g, uint32_t *in_flight)
 {
-	char message[32], answer[64];
+	char message[32], response[64];
 	int r;
 
 	snprintf(message, sizeof(message), RF_GATE_REVOKE " %u", REVOKE_MS);
-	r = rf_dm_message(g->name, message, answer, sizeof(answer));
-	return r || rf_gate_drained(answer, in_flight) ? r : -ETIMEDOUT;
+	r = rf_dm_send_message(g->name, message, response, sizeof(response));
+	return r || rf_dm_parse_revoke_reply(response, in_flight) ? r : -ETIMEDOUT;
 }
 
 bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply)
 {
-	int r = s->stock ? rf_stock_drain(&g->stock, REVOKE_MS)
-			 : drain_module(g, &reply->in_flight);
+	int r = s->is_flakey ? rf_flakey_gate_drain(&g->flakey_gate, REVOKE_MS)
+			     : drain_module_gate(g, &reply->in_flight);
 
 	if (!r) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_text(reply, "gate %.60s shut and drained", g->name);
+		rf_reply_set_text(reply, "gate %.60s shut and drained", g->name);
 		return true;
 	}
-	rf_gate_say(reply, r, "");
+	rf_gate_set_error(reply, r, "");
 	if (r == -ETIMEDOUT)
-		rf_reply_text(
+		rf_reply_set_text(
 			reply,
 			"gate %.60s %s, but %u writes are still below it: is the device stuck?",
-			g->name, s->stock ? "shuts by its deadline" : "admits nothing more",
+			g->name, s->is_flakey ? "shuts by its deadline" : "admits nothing more",
 			reply->in_flight);
-	else if (r == -EWOULDBLOCK && s->stock)
-		rf_reply_text(
+	else if (r == -EWOULDBLOCK && s->is_flakey)
+		rf_reply_set_text(
 			reply,
 			"gate %.60s is locked by another process: a fencer that was stopped?",
-			g->stock.lease);
+			g->flakey_gate.lease_name);
 	else
-		rf_reply_text(reply, "gate %.60s: cannot revoke: %s", g->name,
-			      rf_error_text(-r));
+		rf_reply_set_text(reply, "gate %.60s: cannot revoke: %s", g->name,
+				  rf_error_text(-r));
 	return false;
 }
 
 /* To ask the kernel runs modprobe: not again in every failover. Where it knows neither target,
  * or cannot be asked, loading the module's table tells. */
-static bool lacks_module(bool lacked)
+static bool is_module_missing(bool was_missing)
 {
-	if (lacked)
+	if (was_missing)
 		return access("/sys/module/dm_ringfence", F_OK) != 0;
 	return !rf_dm_has_target(RF_GATE_TARGET) && rf_dm_has_target(RF_GATE_STOCK_TARGET);
 }
@@ -197,35 +200,37 @@ static bool lacks_module(bool lacked)
 /* Choose between the module and dm-flakey. `*stock` holds the previous choice and receives the
  * new one. Returns 0, or -errno and a message if the chosen target cannot be used. */
 static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_table *t,
-			      bool *stock, char *err, size_t err_bytes)
+			      bool *is_flakey, char *err, size_t err_bytes)
 {
 	const char *why;
 
-	*stock = wanted == RF_MODULE_AUTO ? lacks_module(*stock) : wanted == RF_MODULE_FLAKEY;
-	why = *stock ? rf_stock_gate_unfit(t->device, t->lease_ms, t->conflict) : NULL;
+	*is_flakey = wanted == RF_MODULE_AUTO ? is_module_missing(*is_flakey)
+					      : wanted == RF_MODULE_FLAKEY;
+	why = *is_flakey ? rf_flakey_unsupported_reason(t->device, t->lease_ms, t->conflict)
+			 : NULL;
 	if (!why)
 		return 0;
-	*stock = false;
-	return rf_because(err, err_bytes, -EOPNOTSUPP, "gate: dm-flakey %s: %s " RF_GATE_MODULE,
-			  why,
-			  wanted == RF_MODULE_AUTO ? "install the module"
-						   : "take gate-module out and use");
+	*is_flakey = false;
+	return rf_errmsg(err, err_bytes, -EOPNOTSUPP, "gate: dm-flakey %s: %s " RF_GATE_MODULE,
+			 why,
+			 wanted == RF_MODULE_AUTO ? "install the module"
+						  : "take gate-module out and use");
 }
 
 /* Fresh each time: disks come and go, an area may have been made anew. One that hangs gets a
  * name that cannot be opened, and so counts as absent. */
-bool rf_gate_make_table(struct gate *g, uint64_t successor, struct rf_fence_reply *reply)
+bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply *reply)
 {
 	char err[RF_FENCE_TEXT_BYTES] = "";
-	struct rf_area_options options = {.flags = RF_AREA_ANY_ACCESS, .new_area = successor};
+	struct rf_area_options options = {.flags = RF_AREA_ANY_ACCESS, .new_area = new_area};
 	struct rf_config_area paths = g->disks;
-	bool answers[RF_DISKS_MAX];
+	bool responded[RF_DISKS_MAX];
 	struct rf_area area;
 	int r;
 
-	rf_gate_ask_disks(&g->disks, g->table.lease_ms, answers);
+	rf_gate_probe_disks(&g->disks, g->table.lease_ms, responded);
 	for (unsigned i = 0; i < paths.disks; i++) {
-		if (answers[i])
+		if (responded[i])
 			continue;
 		snprintf(paths.disk[i], sizeof(paths.disk[i]), "%.100s (does not answer)",
 			 g->disks.disk[i]);
@@ -233,74 +238,77 @@ bool rf_gate_make_table(struct gate *g, uint64_t successor, struct rf_fence_repl
 	}
 	r = rf_area_open(&area, &paths, &options, err, sizeof(err));
 	r = r ? r : rf_gate_table_make(&g->table, &area, err, sizeof(err));
-	if (!r && !rf_uuid_same(rf_super_origin(&area.super), g->area_uuid)) {
+	if (!r && !rf_uuid_equal(rf_super_origin(&area.super), g->area_uuid)) {
 		snprintf(err, sizeof(err), "gate: %.80s carries another area than the daemon's",
 			 area.disks.disk[0]);
 		r = -EINVAL;
 	}
 	/* The old disks may be removed while this fencer runs. */
-	if (!r && area.is_relocated && !(options.flags & RF_AREA_PREFER_GIVEN) && !successor)
+	if (!r && area.is_relocated && !(options.flags & RF_AREA_PREFER_GIVEN) && !new_area)
 		g->disks = area.disks;
 	rf_area_close(&area);
-	r = r ? r : choose_gate_target(g->module, &g->table, &g->is_stock, err, sizeof(err));
+	r = r ? r : choose_gate_target(g->module, &g->table, &g->is_flakey, err, sizeof(err));
 	if (r)
-		rf_gate_say(reply, r, err);
+		rf_gate_set_error(reply, r, err);
 	return !r;
 }
 
 /* Of an instance that was never open. One that is in use keeps its kind, if that is allowed. */
-static bool table_serves(struct gate *g, const struct rf_dm_status *s)
+static bool is_table_reusable(struct gate *g, const struct rf_dm_status *s)
 {
 	bool is_open = s->open_count > 0;
 	struct rf_dm_table live;
 
-	if (s->stock && is_open && g->module == RF_MODULE_AUTO)
-		g->is_stock = true;
-	if (s->stock != g->is_stock)
+	if (s->is_flakey && is_open && g->module == RF_MODULE_AUTO)
+		g->is_flakey = true;
+	if (s->is_flakey != g->is_flakey)
 		return false;
-	if (s->stock)
-		return rf_stock_serves(&g->stock, &g->table, is_open);
-	return !rf_dm_table(g->name, &live) &&
-	       rf_gate_table_serves(live.target[0].params, g->table.params, is_open);
+	if (s->is_flakey)
+		return rf_flakey_gate_matches(&g->flakey_gate, &g->table, is_open);
+	return !rf_dm_get_table(g->name, &live) &&
+	       rf_gate_table_is_reusable(live.target[0].params, g->table.params, is_open);
 }
 
-static int load(struct gate *g, const struct rf_dm_status *s, char *err, size_t err_bytes)
+static int load_gate_table(struct gate *g, const struct rf_dm_status *s, char *err,
+			   size_t err_bytes)
 {
 	struct rf_dm_table table = {0};
 	int r;
 
-	if (g->is_stock)
-		return rf_stock_load(&g->stock, &g->table, s, err, err_bytes);
-	r = s->stock ? rf_stock_remove(&g->stock, s, err, err_bytes) : 0;
+	if (g->is_flakey)
+		return rf_flakey_gate_load(&g->flakey_gate, &g->table, s, err, err_bytes);
+	r = s->is_flakey ? rf_flakey_gate_remove(&g->flakey_gate, s, err, err_bytes) : 0;
 	rf_dm_table_add(&table, g->table.sectors, RF_GATE_TARGET, "%s", g->table.params);
 	return r ? r
-		 : rf_dm_load(g->name, g->table.uuid, &table, s->exists && !s->stock, err,
+		 : rf_dm_load(g->name, g->table.uuid, &table, s->exists && !s->is_flakey, err,
 			      err_bytes);
 }
 
-void rf_gate_busy(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply)
+void rf_gate_report_busy(struct gate *g, const struct rf_dm_status *s,
+			 struct rf_fence_reply *reply)
 {
-	char who[100];
+	char openers[100];
 
-	rf_dm_openers(s, who, sizeof(who));
+	rf_dm_describe_openers(s, openers, sizeof(openers));
 	reply->result = RF_FENCE_BUSY;
 	reply->error = EBUSY;
-	rf_reply_text(reply, "gate %.30s is still open since an older epoch:%s", g->name, who);
+	rf_reply_set_text(reply, "gate %.30s is still open since an older epoch:%s", g->name,
+			  openers);
 }
 
-static bool empty_cache(struct gate *g, const struct rf_dm_status *s, uint64_t until_ms,
-			struct rf_fence_reply *reply)
+static bool empty_gate_cache(struct gate *g, const struct rf_dm_status *s, uint64_t until_ms,
+			     struct rf_fence_reply *reply)
 {
 	const char *obstacle = rf_gate_empty_cache(g->name, s, until_ms);
 	char users[72];
 
 	if (!obstacle)
 		return true;
-	rf_dm_openers(s, users, sizeof(users));
+	rf_dm_describe_openers(s, users, sizeof(users));
 	reply->result = RF_FENCE_BUSY;
 	reply->error = EBUSY;
-	rf_reply_text(reply, "gate %.30s %s from before this epoch. Close it:%s", g->name,
-		      obstacle, users);
+	rf_reply_set_text(reply, "gate %.30s %s from before this epoch. Close it:%s", g->name,
+			  obstacle, users);
 	return false;
 }
 
@@ -310,29 +318,30 @@ bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply 
 	struct rf_dm_status s;
 	int r;
 
-	if (!rf_gate_make_table(g, 0, reply) || !rf_gate_ask(g, &s, reply))
+	if (!rf_gate_make_table(g, 0, reply) || !rf_gate_get_status(g, &s, reply))
 		return false;
-	if (s.exists && !s.ours) {
-		rf_gate_say(reply, -EEXIST, "");
-		rf_reply_text(reply, "device %.60s exists and is no gate: left alone", g->name);
-		return false;
-	}
-	if (s.ours && s.state == RF_GATE_CLOSED && !s.epoch && table_serves(g, &s))
-		return !grant_by_ms || empty_cache(g, &s, grant_by_ms, reply);
-	if (s.ours && s.open_count > 0) {
-		rf_gate_busy(g, &s, reply);
+	if (s.exists && !s.is_gate) {
+		rf_gate_set_error(reply, -EEXIST, "");
+		rf_reply_set_text(reply, "device %.60s exists and is no gate: left alone",
+				  g->name);
 		return false;
 	}
-	if ((s.ours || s.stock) && !rf_gate_drain(g, &s, reply))
+	if (s.is_gate && s.state == RF_GATE_CLOSED && !s.epoch && is_table_reusable(g, &s))
+		return !grant_by_ms || empty_gate_cache(g, &s, grant_by_ms, reply);
+	if (s.is_gate && s.open_count > 0) {
+		rf_gate_report_busy(g, &s, reply);
+		return false;
+	}
+	if ((s.is_gate || s.is_flakey) && !rf_gate_drain(g, &s, reply))
 		return false;
 	/* The module sees for itself who came while it was open (rule ONE_EPOCH). */
-	if (s.stock && !rf_gate_ask(g, &s, reply))
+	if (s.is_flakey && !rf_gate_get_status(g, &s, reply))
 		return false;
 	if (s.open_count > 0) {
-		rf_gate_busy(g, &s, reply);
+		rf_gate_report_busy(g, &s, reply);
 		return false;
 	}
-	r = load(g, &s, err, sizeof(err));
-	rf_gate_say(reply, r, err);
+	r = load_gate_table(g, &s, err, sizeof(err));
+	rf_gate_set_error(reply, r, err);
 	return !r;
 }

@@ -11,44 +11,47 @@
 #include <errno.h>
 
 /* What is open stays of its kind. */
-static bool table_for(struct gate *g, uint64_t successor, uint64_t area,
-		      struct rf_fence_reply *reply)
+static bool make_table_for_area(struct gate *g, uint64_t new_area, uint64_t area,
+				struct rf_fence_reply *reply)
 {
 	const enum rf_gate_module configured = g->module;
-	const bool stock = g->is_stock;
+	const bool is_flakey = g->is_flakey;
 	bool made;
 
 	if (g->epoch)
-		g->module = stock ? RF_MODULE_FLAKEY : RF_MODULE_RINGFENCE;
-	made = rf_gate_make_table(g, successor, reply);
+		g->module = is_flakey ? RF_MODULE_FLAKEY : RF_MODULE_RINGFENCE;
+	made = rf_gate_make_table(g, new_area, reply);
 	g->module = configured;
-	g->is_stock = stock;
+	g->is_flakey = is_flakey;
 	if (made && g->table.area != area)
-		rf_gate_say(reply, -ENOENT,
-			    "gate: the new area is not found from its quorum disks");
+		rf_gate_set_error(reply, -ENOENT,
+				  "gate: the new area is not found from its quorum disks");
 	return made && g->table.area == area;
 }
 
-void rf_gate_prepare(const struct gate *g, uint64_t successor, struct rf_fence_reply *reply)
+void rf_gate_prepare_migration(const struct gate *g, uint64_t new_area,
+			       struct rf_fence_reply *reply)
 {
 	struct gate trial = *g;
 	struct rf_dm_status s;
 
-	if (!table_for(&trial, successor, successor, reply) || !rf_gate_ask(&trial, &s, reply))
+	if (!make_table_for_area(&trial, new_area, new_area, reply) ||
+	    !rf_gate_get_status(&trial, &s, reply))
 		return;
 	if (trial.table.lease_ms < RF_GATE_LEASE_MS_MIN ||
 	    trial.table.lease_ms > RF_GATE_LEASE_MS_MAX)
-		rf_reply_text(reply, "gate: wants a lease of %u to %u ms", RF_GATE_LEASE_MS_MIN,
-			      RF_GATE_LEASE_MS_MAX);
-	else if (s.ours && !s.stock && rf_dm_message(g->name, RF_GATE_MOVABLE, NULL, 0) != 0)
-		rf_gate_say(reply, -EOPNOTSUPP,
-			    "gate: the module " RF_GATE_MODULE
-			    " that is loaded is too old: load the new one");
+		rf_reply_set_text(reply, "gate: wants a lease of %u to %u ms",
+				  RF_GATE_LEASE_MS_MIN, RF_GATE_LEASE_MS_MAX);
+	else if (s.is_gate && !s.is_flakey &&
+		 rf_dm_send_message(g->name, RF_GATE_MOVABLE, NULL, 0) != 0)
+		rf_gate_set_error(reply, -EOPNOTSUPP,
+				  "gate: the module " RF_GATE_MODULE
+				  " that is loaded is too old: load the new one");
 	else
 		reply->result = RF_FENCE_OK;
 }
 
-static int swap_table(struct gate *g)
+static int swap_gate_table(struct gate *g)
 {
 	struct rf_dm_table table = {0};
 	int r;
@@ -59,7 +62,7 @@ static int swap_table(struct gate *g)
 }
 
 /* Where nothing is open the next grant makes the table. */
-void rf_gate_move(struct gate *g, uint64_t area, struct rf_fence_reply *reply)
+void rf_gate_migrate(struct gate *g, uint64_t area, struct rf_fence_reply *reply)
 {
 	const struct rf_gate_table loaded = g->table;
 	struct rf_dm_status s;
@@ -69,18 +72,18 @@ void rf_gate_move(struct gate *g, uint64_t area, struct rf_fence_reply *reply)
 		reply->result = RF_FENCE_OK;
 		return;
 	}
-	if (!rf_gate_ask(g, &s, reply) || !table_for(g, 0, area, reply)) {
+	if (!rf_gate_get_status(g, &s, reply) || !make_table_for_area(g, 0, area, reply)) {
 		g->table = loaded;
 		return;
 	}
-	if (!g->is_stock)
-		r = s.ours && s.state == RF_GATE_OPEN ? swap_table(g) : -ETIME;
+	if (!g->is_flakey)
+		r = s.is_gate && s.state == RF_GATE_OPEN ? swap_gate_table(g) : -ETIME;
 	if (!r) {
 		reply->result = RF_FENCE_OK;
 		return;
 	}
 	g->table = loaded;
-	rf_gate_say(reply, r, "");
-	rf_reply_text(reply, "gate %.60s does not take the new table: %s", g->name,
-		      rf_error_text(-r));
+	rf_gate_set_error(reply, r, "");
+	rf_reply_set_text(reply, "gate %.60s does not take the new table: %s", g->name,
+			  rf_error_text(-r));
 }

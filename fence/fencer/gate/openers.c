@@ -11,8 +11,8 @@
 #include "daemon/lib/sys/sysfs.h"
 #include "dm.h"
 
-__attribute__((format(printf, 3, 4))) static void add(char *text, size_t bytes, const char *fmt,
-						      ...)
+__attribute__((format(printf, 3, 4))) static void append_opener(char *text, size_t bytes,
+								const char *fmt, ...)
 {
 	size_t at = strlen(text);
 	va_list ap;
@@ -28,14 +28,14 @@ __attribute__((format(printf, 3, 4))) static void add(char *text, size_t bytes, 
 static int add_mounts(const struct rf_dm_status *s, char *text, size_t bytes)
 {
 	FILE *f = fopen("/proc/self/mountinfo", "re");
-	char line[1024], where[256], want[32], dev[32];
+	char line[1024], mount_point[256], wanted_dev[32], dev[32];
 	int found = 0;
 
-	snprintf(want, sizeof(want), "%u:%u", s->major, s->minor);
+	snprintf(wanted_dev, sizeof(wanted_dev), "%u:%u", s->major, s->minor);
 	while (f && fgets(line, sizeof(line), f))
-		if (sscanf(line, "%*s %*s %31s %*s %255s", dev, where) == 2 &&
-		    !strcmp(dev, want)) {
-			add(text, bytes, " mount %s", where);
+		if (sscanf(line, "%*s %*s %31s %*s %255s", dev, mount_point) == 2 &&
+		    !strcmp(dev, wanted_dev)) {
+			append_opener(text, bytes, " mount %s", mount_point);
 			found = 1;
 		}
 	if (f)
@@ -54,7 +54,7 @@ static int add_holders(const struct rf_dm_status *s, char *text, size_t bytes)
 	d = opendir(path);
 	while (d && (e = readdir(d)))
 		if (e->d_name[0] != '.') {
-			add(text, bytes, " device %.32s", e->d_name);
+			append_opener(text, bytes, " device %.32s", e->d_name);
 			found++;
 		}
 	if (d)
@@ -73,11 +73,11 @@ static int add_loop_devices(const struct rf_dm_status *s, char *text, size_t byt
 
 	while (d && (e = readdir(d)))
 		if (!strncmp(e->d_name, "loop", 4) &&
-		    rf_sysfs_line(file, sizeof(file), "/sys/block/%s/loop/backing_file",
-				  e->d_name) &&
+		    rf_sysfs_read_line(file, sizeof(file), "/sys/block/%s/loop/backing_file",
+				       e->d_name) &&
 		    !strncmp(file, "/dev/", 5) && !stat(file, &st) && S_ISBLK(st.st_mode) &&
 		    st.st_rdev == makedev(s->major, s->minor)) {
-			add(text, bytes, " device %.32s", e->d_name);
+			append_opener(text, bytes, " device %.32s", e->d_name);
 			found++;
 		}
 	if (d)
@@ -92,22 +92,22 @@ bool rf_dm_has_loop_device(const struct rf_dm_status *s)
 	return add_loop_devices(s, unused, sizeof(unused)) > 0;
 }
 
-static bool has_it_open(const char *pid, dev_t dev)
+static bool has_device_open(const char *pid, dev_t dev)
 {
 	char path[320];
 	struct dirent *e;
 	struct stat st;
-	bool yes = false;
+	bool is_open = false;
 	DIR *d;
 
 	snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
 	d = opendir(path);
-	while (d && !yes && (e = readdir(d)))
-		yes = e->d_name[0] != '.' && !fstatat(dirfd(d), e->d_name, &st, 0) &&
-		      S_ISBLK(st.st_mode) && st.st_rdev == dev;
+	while (d && !is_open && (e = readdir(d)))
+		is_open = e->d_name[0] != '.' && !fstatat(dirfd(d), e->d_name, &st, 0) &&
+			  S_ISBLK(st.st_mode) && st.st_rdev == dev;
 	if (d)
 		closedir(d);
-	return yes;
+	return is_open;
 }
 
 static void add_processes(const struct rf_dm_status *s, char *text, size_t bytes)
@@ -120,7 +120,7 @@ static void add_processes(const struct rf_dm_status *s, char *text, size_t bytes
 		FILE *f;
 
 		if (e->d_name[0] < '0' || e->d_name[0] > '9' ||
-		    !has_it_open(e->d_name, makedev(s->major, s->minor)))
+		    !has_device_open(e->d_name, makedev(s->major, s->minor)))
 			continue;
 		snprintf(path, sizeof(path), "/proc/%.16s/comm", e->d_name);
 		f = fopen(path, "re");
@@ -128,13 +128,13 @@ static void add_processes(const struct rf_dm_status *s, char *text, size_t bytes
 			snprintf(name, sizeof(name), "?");
 		if (f)
 			fclose(f);
-		add(text, bytes, " process %s (%s)", e->d_name, name);
+		append_opener(text, bytes, " process %s (%s)", e->d_name, name);
 	}
 	if (d)
 		closedir(d);
 }
 
-void rf_dm_openers(const struct rf_dm_status *s, char *text, size_t bytes)
+void rf_dm_describe_openers(const struct rf_dm_status *s, char *text, size_t bytes)
 {
 	int found;
 
@@ -146,5 +146,5 @@ void rf_dm_openers(const struct rf_dm_status *s, char *text, size_t bytes)
 	if (found < s->open_count)
 		add_processes(s, text, bytes);
 	if (!text[0])
-		add(text, bytes, " a memory mapping, or a user in another namespace");
+		append_opener(text, bytes, " a memory mapping, or a user in another namespace");
 }

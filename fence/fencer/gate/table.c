@@ -19,7 +19,7 @@
 
 #define SECTOR 512u
 
-static int device_bytes(const char *path, uint64_t *bytes)
+static int get_data_device_size(const char *path, uint64_t *bytes)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), r = 0;
 
@@ -31,19 +31,19 @@ static int device_bytes(const char *path, uint64_t *bytes)
 }
 
 /* Read the descriptor of a volume from the first disk that has a valid one. */
-static int read_record(const struct rf_area *a, void *record, uint32_t volume)
+static int read_first_valid_record(const struct rf_area *a, void *record, uint32_t volume)
 {
 	const struct rf_super *s = &a->super;
 
-	rf_each_disk (&a->store, a->present, d)
+	rf_for_each_disk (&a->store, a->present, d)
 		if (!rf_area_read(a, d, record, s->id.stride_bytes, rf_geo_volume(s, volume)) &&
 		    rf_record_check(record, &s->id, RF_KIND_VOLUME, volume, 0) == RF_RECORD_OK)
 			return 0;
 	return -ENODATA;
 }
 
-static int take_super(struct rf_gate_table *t, const struct rf_super *super, char *err,
-		      size_t err_bytes)
+static int read_area_timings(struct rf_gate_table *t, const struct rf_super *super, char *err,
+			     size_t err_bytes)
 {
 	t->area = rf_uuid_short(super->id.area);
 	t->lease_ms = super->timing.lease_ms;
@@ -53,9 +53,9 @@ static int take_super(struct rf_gate_table *t, const struct rf_super *super, cha
 	if (t->check_by_lease)
 		t->check_ms = t->lease_ms / 4;
 	if (t->check_ms < RF_GATE_CHECK_MS_MIN || t->check_ms > t->lease_ms)
-		return rf_because(err, err_bytes, -EINVAL,
-				  "gate: check-ms=%u is not between %u and the lease, %u ms",
-				  t->check_ms, RF_GATE_CHECK_MS_MIN, t->lease_ms);
+		return rf_errmsg(err, err_bytes, -EINVAL,
+				 "gate: check-ms=%u is not between %u and the lease, %u ms",
+				 t->check_ms, RF_GATE_CHECK_MS_MIN, t->lease_ms);
 	return 0;
 }
 
@@ -64,7 +64,7 @@ static bool covers_area(const struct rf_gate_table *t, const struct rf_area *a, 
 {
 	struct stat data, disk;
 
-	rf_each_disk (&a->store, a->present, d)
+	rf_for_each_disk (&a->store, a->present, d)
 		if (!fstat(a->fd[d], &disk) && !stat(t->device, &data) &&
 		    data.st_rdev == disk.st_rdev && offset < a->offset[d] + rf_area_bytes(a) &&
 		    a->offset[d] < offset + t->sectors * SECTOR)
@@ -72,48 +72,48 @@ static bool covers_area(const struct rf_gate_table *t, const struct rf_area *a, 
 	return false;
 }
 
-static int take_volume(struct rf_gate_table *t, const struct rf_area *a, void *record,
-		       uint64_t *offset, char *err, size_t err_bytes)
+static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, void *record,
+			      uint64_t *offset, char *err, size_t err_bytes)
 {
 	const struct rf_disk_volume *v = record;
 	uint64_t size, bytes;
 	int r;
 
 	if (t->volume >= a->super.volumes || t->node > a->super.id.nodes)
-		return rf_because(
+		return rf_errmsg(
 			err, err_bytes, -EINVAL,
 			"gate: the area has %u volumes and %u nodes; this is volume %u, "
 			"node %u",
 			a->super.volumes, a->super.id.nodes, t->volume, t->node);
-	if (read_record(a, record, t->volume))
-		return rf_because(err, err_bytes, -ENODATA,
-				  "gate: the record of volume %u is unreadable: see `ringfence "
-				  "verify`",
-				  t->volume);
-	r = device_bytes(t->device, &size);
+	if (read_first_valid_record(a, record, t->volume))
+		return rf_errmsg(err, err_bytes, -ENODATA,
+				 "gate: the record of volume %u is unreadable: see `ringfence "
+				 "verify`",
+				 t->volume);
+	r = get_data_device_size(t->device, &size);
 	if (r)
-		return rf_because(err, err_bytes, r, "gate: %.80s: %s", t->device,
-				  rf_error_text(-r));
+		return rf_errmsg(err, err_bytes, r, "gate: %.80s: %s", t->device,
+				 rf_error_text(-r));
 	/* the record is about the first device; the others are used whole */
 	*offset = t->position > 1 ? 0 : rf_get64(v->data_offset_bytes);
 	bytes = t->position > 1 ? 0 : rf_get64(v->data_bytes);
 	if (*offset > size || bytes > size - *offset)
-		return rf_because(err, err_bytes, -ENOSPC,
-				  "gate: %.80s has %" PRIu64
-				  " bytes; the volume's data would end "
-				  "behind it: is it the right device?",
-				  t->device, size);
+		return rf_errmsg(err, err_bytes, -ENOSPC,
+				 "gate: %.80s has %" PRIu64
+				 " bytes; the volume's data would end "
+				 "behind it: is it the right device?",
+				 t->device, size);
 	t->sectors = (bytes ? bytes : size - *offset) / SECTOR;
 	if (covers_area(t, a, *offset))
-		return rf_because(err, err_bytes, -EINVAL,
-				  "gate: the data on %.80s would cover the quorum area: is it "
-				  "the right device?",
-				  t->device);
+		return rf_errmsg(err, err_bytes, -EINVAL,
+				 "gate: the data on %.80s would cover the quorum area: is it "
+				 "the right device?",
+				 t->device);
 	return 0;
 }
 
-__attribute__((format(printf, 2, 3))) static void add(struct rf_gate_table *t, const char *fmt,
-						      ...)
+__attribute__((format(printf, 2, 3))) static void append_table_text(struct rf_gate_table *t,
+								    const char *fmt, ...)
 {
 	size_t at = strlen(t->params);
 	va_list ap;
@@ -124,19 +124,21 @@ __attribute__((format(printf, 2, 3))) static void add(struct rf_gate_table *t, c
 }
 
 /* A device as the kernel prints it in a table, so that tables can be compared. */
-static void add_device(struct rf_gate_table *t, const char *path, uint64_t offset)
+static void append_table_device(struct rf_gate_table *t, const char *path, uint64_t offset)
 {
 	struct stat st = {0};
 
 	stat(path, &st); /* it was opened a moment ago; 0:0 is refused */
-	add(t, "%u:%u %" PRIu64 " ", major(st.st_rdev), minor(st.st_rdev), offset / SECTOR);
+	append_table_text(t, "%u:%u %" PRIu64 " ", major(st.st_rdev), minor(st.st_rdev),
+			  offset / SECTOR);
 }
 
-static void add_uuid(struct rf_gate_table *t, const __u8 *u)
+static void append_table_uuid(struct rf_gate_table *t, const __u8 *u)
 {
-	add(t, "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-%02x%02x%02x%02x%02x%02x ", u[0],
-	    u[1], u[2], u[3], u[4], u[5], u[6], u[7], u[8], u[9], u[10], u[11], u[12], u[13],
-	    u[14], u[15]);
+	append_table_text(
+		t, "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-%02x%02x%02x%02x%02x%02x ",
+		u[0], u[1], u[2], u[3], u[4], u[5], u[6], u[7], u[8], u[9], u[10], u[11], u[12],
+		u[13], u[14], u[15]);
 }
 
 /*
@@ -149,29 +151,32 @@ static void append_claim_region(struct rf_gate_table *t, const struct rf_area *a
 	int d = a->is_redirected ? (int)position : rf_area_disk_of_path(a, position);
 
 	if (d >= 0 && rf_area_has_disk(a, (uint32_t)d))
-		add_device(t, a->where.path[d],
-			   a->offset[d] + rf_geo_region(&a->super, t->volume));
+		append_table_device(t, a->location.path[d],
+				    a->offset[d] + rf_geo_region(&a->super, t->volume));
 	else /* the kernel's majority is counted over all disks */
-		add(t, RF_GATE_ABSENT " 0 ");
+		append_table_text(t, RF_GATE_ABSENT " 0 ");
 }
 
-static void write_line(struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
+static void format_table_line(struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
 {
 	unsigned i, features = t->gate_reads + t->conflict;
 
 	t->params[0] = 0;
-	add_device(t, t->device, offset);
+	append_table_device(t, t->device, offset);
 	snprintf(t->data, sizeof(t->data), "%.*s", (int)strlen(t->params) - 1, t->params);
-	add(t, "%u %u %u %u ", t->node, t->volume, a->super.id.nodes, a->super.id.stride_bytes);
-	add_uuid(t, a->super.id.cluster);
-	add_uuid(t, a->super.id.area);
-	add(t, "%u %u %u %u ", t->lease_ms, t->check_ms, t->hold_ms, a->super.disk_count);
+	append_table_text(t, "%u %u %u %u ", t->node, t->volume, a->super.id.nodes,
+			  a->super.id.stride_bytes);
+	append_table_uuid(t, a->super.id.cluster);
+	append_table_uuid(t, a->super.id.area);
+	append_table_text(t, "%u %u %u %u ", t->lease_ms, t->check_ms, t->hold_ms,
+			  a->super.disk_count);
 	for (i = 0; i < a->super.disk_count; i++)
 		append_claim_region(t, a, i);
 	t->params[strlen(t->params) - 1] = 0;
 	if (features)
-		add(t, " %u%s%s", features, t->gate_reads ? " " RF_GATE_FEATURE_READS : "",
-		    t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
+		append_table_text(t, " %u%s%s", features,
+				  t->gate_reads ? " " RF_GATE_FEATURE_READS : "",
+				  t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
 	snprintf(t->uuid, sizeof(t->uuid), RF_GATE_UUID_PREFIX);
 	for (i = 0; i < RF_UUID_BYTES; i++)
 		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", rf_super_origin(&a->super)[i]);
@@ -185,30 +190,31 @@ int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *a, char *e
 {
 	void *record = rf_blockdev_alloc(a->super.id.stride_bytes);
 	uint64_t offset = 0;
-	int r = record ? take_super(t, &a->super, err, err_bytes) : -ENOMEM;
+	int r = record ? read_area_timings(t, &a->super, err, err_bytes) : -ENOMEM;
 
-	r = r ? r : take_volume(t, a, record, &offset, err, err_bytes);
+	r = r ? r : read_volume_extent(t, a, record, &offset, err, err_bytes);
 	if (!r)
-		write_line(t, a, offset);
+		format_table_line(t, a, offset);
 	free(record);
 	return r;
 }
 
 /* The next word of a line; false at its end. */
-static bool next_word(const char **at, const char **word, size_t *bytes)
+static bool next_table_token(const char **at, const char **token, size_t *bytes)
 {
-	*word = *at + strspn(*at, " ");
-	*bytes = strcspn(*word, " ");
-	*at = *word + *bytes;
+	*token = *at + strspn(*at, " ");
+	*bytes = strcspn(*token, " ");
+	*at = *token + *bytes;
 	return *bytes;
 }
 
-bool rf_gate_table_serves(const char *loaded, const char *now, bool is_open)
+bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open)
 {
 	const char *u = "", *v = "";
 	size_t m, n;
 
-	for (unsigned i = 0; next_word(&loaded, &u, &m) | next_word(&now, &v, &n); i++) {
+	for (unsigned i = 0;
+	     next_table_token(&loaded, &u, &m) | next_table_token(&current, &v, &n); i++) {
 		bool region = i >= RF_GATE_FIXED_WORDS && m && n;
 		bool was_absent = region && m == 1 && *u == *RF_GATE_ABSENT;
 		bool is_absent = region && n == 1 && *v == *RF_GATE_ABSENT;
@@ -216,8 +222,8 @@ bool rf_gate_table_serves(const char *loaded, const char *now, bool is_open)
 		if (was_absent && !is_absent && !is_open)
 			return false;
 		if (was_absent || is_absent) { /* neither does its offset count */
-			next_word(&loaded, &u, &m);
-			next_word(&now, &v, &n);
+			next_table_token(&loaded, &u, &m);
+			next_table_token(&current, &v, &n);
 		} else if (m != n || memcmp(u, v, m)) {
 			return false;
 		}

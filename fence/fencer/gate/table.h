@@ -37,6 +37,6 @@ int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *area, char
 /* May a gate that was loaded with a line, and never opened, stay with another one made now? If
  * they differ only in which regions are absent, and, unless somebody has the device open,
  * none has come back. */
-bool rf_gate_table_serves(const char *loaded, const char *now, bool is_open);
+bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open);
 
 #endif

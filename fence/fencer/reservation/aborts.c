@@ -20,8 +20,8 @@
 /* Return the path on which this process registered the holder's key, or -1. */
 static int find_holder_path(const struct rf_pr *p)
 {
-	for (unsigned i = 0; p->seen.held && i < p->paths; i++)
-		if (p->path[i].key == p->seen.holder)
+	for (unsigned i = 0; p->state.is_reserved && i < p->path_count; i++)
+		if (p->path[i].key == p->state.holder)
 			return (int)i;
 	return -1;
 }
@@ -30,9 +30,9 @@ void rf_pr_signal_no_abort(struct rf_pr *p)
 {
 	int path = find_holder_path(p);
 
-	if (path >= 0 && p->seen.holder & RF_PR_UNSETTLED && !rf_pr_find_pending_abort(p) &&
+	if (path >= 0 && p->state.holder & RF_PR_UNSETTLED && !rf_pr_find_pending_abort(p) &&
 	    (!p->may_hide_writes || rf_pr_wait_idle(p, 0)))
-		rf_pr_send(p, (unsigned)path, RF_PR_REGISTER, p->seen.holder, p->seen.holder);
+		rf_pr_send(p, (unsigned)path, RF_PR_REGISTER, p->state.holder, p->state.holder);
 }
 
 const char *rf_pr_find_pending_abort(struct rf_pr *p)
@@ -44,11 +44,13 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	if (p->ops->has_orphaned_abort(p->dev))
 		return "the PREEMPT AND ABORT of an earlier fencer on this host is pending";
 	/* If the victim is still registered, sending the abort again gives a proof. */
-	if (now_ms < p->lost.until_ms && !(p->lost.victim && rf_pr_there(p, p->lost.victim)))
+	if (now_ms < p->lost_abort.until_ms &&
+	    !(p->lost_abort.victim && rf_pr_has_key(p, p->lost_abort.victim)))
 		return "this host's PREEMPT AND ABORT failed and may still be running";
-	if (RF_RULE(PR_OTHER_ABORT, p->watch.key && find_holder_path(p) < 0 &&
-					    p->watch.signs < RF_PR_SIGNS_NEEDED &&
-					    now_ms < p->watch.since_ms + p->abort_ms))
+	if (RF_RULE(PR_OTHER_ABORT,
+		    p->unsettled_holder.key && find_holder_path(p) < 0 &&
+			    p->unsettled_holder.idle_signals < RF_PR_IDLE_SIGNALS_NEEDED &&
+			    now_ms < p->unsettled_holder.since_ms + p->abort_ms))
 		return "the PREEMPT AND ABORT of an unfinished takeover may be pending";
 	return NULL;
 }
@@ -57,21 +59,21 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 
 /* Return true if `key` must be preempted. A test key that `ringfence doctor` left behind would
  * let its host write. */
-static bool is_older(const struct rf_pr *p, uint64_t key, uint64_t mine)
+static bool is_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
 	return rf_pr_key_test(key) ||
-	       (rf_pr_key_ours(key, p->tag) && rf_pr_key_epoch(key) < rf_pr_key_epoch(mine));
+	       (rf_pr_key_ours(key, p->tag) && rf_pr_key_epoch(key) < rf_pr_key_epoch(own_key));
 }
 
 /* Return true if `status` means that the target does not implement PREEMPT AND ABORT. Some
  * targets report that with an unspecific error, but then the victim is still registered. */
-static bool lacks_abort(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
+static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
 {
-	if (status != RF_PR_UNCLEAR)
+	if (status != RF_PR_AMBIGUOUS)
 		return status == RF_PR_UNSUPPORTED;
-	if (!rf_pr_look(p) || !rf_pr_there(p, victim))
+	if (!rf_pr_read_state(p) || !rf_pr_has_key(p, victim))
 		return false;
-	rf_pr_note_abort_result(p, victim, RF_PR_UNSUPPORTED);
+	rf_pr_record_abort_result(p, victim, RF_PR_UNSUPPORTED);
 	return true;
 }
 
@@ -84,21 +86,21 @@ static bool lacks_abort(struct rf_pr *p, uint64_t victim, enum rf_pr_status stat
  * proves that the victim's writes are gone. After an error or a conflict, the key may be gone
  * while the writes are not.
  */
-static const char *preempt(struct rf_pr *p, uint64_t mine, uint64_t victim)
+static const char *preempt_key(struct rf_pr *p, uint64_t own_key, uint64_t victim)
 {
 	enum rf_pr_status s = RF_PR_FAILED;
 
-	for (unsigned i = 0; i < p->paths; i++) {
-		if (p->path[i].key != mine)
+	for (unsigned i = 0; i < p->path_count; i++) {
+		if (p->path[i].key != own_key)
 			continue;
 		if (rf_pr_is_aborting(p))
 			return NULL; /* The caller retries when that abort has ended. */
-		s = rf_pr_send(p, i, RF_PR_PREEMPT_ABORT, mine, victim);
-		if (s == RF_PR_OK || (s == RF_PR_WAITS && RF_RULE(PR_OWN_ABORT, true)))
+		s = rf_pr_send(p, i, RF_PR_PREEMPT_ABORT, own_key, victim);
+		if (s == RF_PR_OK || (s == RF_PR_PENDING && RF_RULE(PR_OWN_ABORT, true)))
 			return NULL;
-		if (lacks_abort(p, victim, s) &&
-		    rf_pr_send(p, i, RF_PR_PREEMPT, mine, victim) == RF_PR_OK) {
-			p->no_abort = true;
+		if (is_abort_unsupported(p, victim, s) &&
+		    rf_pr_send(p, i, RF_PR_PREEMPT, own_key, victim) == RF_PR_OK) {
+			p->lacks_abort = true;
 			return RF_RULE(PR_PLAIN, true) ? "the target lacks abort" : NULL;
 		}
 	}
@@ -109,29 +111,29 @@ static const char *preempt(struct rf_pr *p, uint64_t mine, uint64_t victim)
 	return RF_RULE(PR_UNCLEAR, true) ? "an abort has no clear answer" : NULL;
 }
 
-static void preempt_if_older(struct rf_pr *p, uint64_t mine, uint64_t key)
+static void preempt_if_older(struct rf_pr *p, uint64_t own_key, uint64_t key)
 {
-	const char *why = is_older(p, key, mine) ? preempt(p, mine, key) : NULL;
+	const char *why = is_older_key(p, key, own_key) ? preempt_key(p, own_key, key) : NULL;
 
 	if (why)
-		rf_pr_doubt(p, why);
+		rf_pr_require_grace(p, why);
 }
 
 /* The holder comes last. Preempting it transfers the reservation, and Linux's NVMe target
  * reports success for a preempt by the holder without executing it (nvmet_pr_preempt()). */
-void rf_pr_preempt_older(struct rf_pr *p, uint64_t mine)
+void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key)
 {
-	const struct rf_pr_look s = p->seen;
+	const struct rf_pr_state s = p->state;
 
 	for (unsigned i = 0; i < s.count; i++) {
 		/* The registrations of several paths have the same key. */
-		bool is_duplicate = s.held && s.key[i] == s.holder;
+		bool is_duplicate = s.is_reserved && s.key[i] == s.holder;
 
 		for (unsigned k = 0; k < i; k++)
 			is_duplicate |= s.key[k] == s.key[i];
 		if (!is_duplicate)
-			preempt_if_older(p, mine, s.key[i]);
+			preempt_if_older(p, own_key, s.key[i]);
 	}
-	if (s.held)
-		preempt_if_older(p, mine, s.holder);
+	if (s.is_reserved)
+		preempt_if_older(p, own_key, s.holder);
 }

@@ -20,7 +20,7 @@
  *
  *   not settled  until the takeover has been verified (drain.c). Who finds such a key of
  *                somebody else cannot rely on what was done there, and waits
- *   stepping back  see rf_pr_step_back()
+ *   stepping back  see rf_pr_unregister_stale()
  *
  * Never: register-and-ignore, clear, and unregistering as the holder: with this type
  * the reservation would go with it and everybody could write.
@@ -31,38 +31,38 @@
 #include "commands.h"
 #include "ringfence/rule.h"
 
-#define ROUNDS 6u
-#define REST_MS 20u
+#define ROUNDS_MAX 6u
+#define GRACE_POLL_MS 20u
 
 /* ---- one round: register, reserve or preempt, look ---- */
 
-static unsigned register_all(struct rf_pr *p, uint64_t mine)
+static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 {
-	unsigned good = 0;
+	unsigned registered = 0;
 
 	/* A path that was registered for this epoch and has lost its key was preempted. */
-	rf_pr_change_key(p, mine ^ RF_PR_UNSETTLED, mine);
-	for (unsigned i = 0; i < p->paths; i++)
-		if (!rf_pr_key_same(p->path[i].key, mine))
-			rf_pr_ahead(p, i, mine);
-	for (unsigned i = 0; i < p->paths; i++) {
-		bool is_free = rf_pr_heard(p, i);
+	rf_pr_change_key(p, own_key ^ RF_PR_UNSETTLED, own_key);
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (!rf_pr_key_same(p->path[i].key, own_key))
+			rf_pr_submit_register(p, i, own_key);
+	for (unsigned i = 0; i < p->path_count; i++) {
+		bool is_free = rf_pr_collect_pending(p, i);
 
-		if (is_free && !rf_pr_key_same(p->path[i].key, mine))
-			rf_pr_register(p, i, mine);
-		good += is_free && p->path[i].key == mine;
+		if (is_free && !rf_pr_key_same(p->path[i].key, own_key))
+			rf_pr_register(p, i, own_key);
+		registered += is_free && p->path[i].key == own_key;
 	}
-	return good;
+	return registered;
 }
 
 /* Registered by this process for this very epoch, or granted to it: it knows what was left
  * in doubt. */
-static bool own_work(const struct rf_pr *p, uint64_t key, uint64_t mine)
+static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
-	for (unsigned i = 0; key == mine && i < p->paths; i++)
-		if (p->path[i].key == mine)
+	for (unsigned i = 0; key == own_key && i < p->path_count; i++)
+		if (p->path[i].key == own_key)
 			return true;
-	return rf_pr_key_same(key, p->held);
+	return rf_pr_key_same(key, p->held_key);
 }
 
 /*
@@ -70,35 +70,35 @@ static bool own_work(const struct rf_pr *p, uint64_t key, uint64_t mine)
  * fencer died: what it preempted may still have writes on their way, whatever becomes of
  * the key itself.
  */
-static void distrust(struct rf_pr *p, uint64_t mine)
+static void check_unsettled_keys(struct rf_pr *p, uint64_t own_key)
 {
-	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++) {
-		uint64_t key = rf_pr_key_seen(p, i);
+	for (unsigned i = 0; i < rf_pr_count_state_keys(p); i++) {
+		uint64_t key = rf_pr_get_state_key(p, i);
 
 		if (RF_RULE(PR_UNSETTLED, rf_pr_key_ours(key, p->tag) &&
 						  key & RF_PR_UNSETTLED &&
-						  !own_work(p, key, mine)))
-			rf_pr_doubt(p, "the takeover before this one was not finished");
+						  !is_own_takeover_key(p, key, own_key)))
+			rf_pr_require_grace(p, "the takeover before this one was not finished");
 	}
 }
 
 /* Linux's target tags every write with the holder's key (see drain.c). If this host is the
  * holder, the abort of another host's key therefore selects none of that host's writes. */
-static void distrust_registrants(struct rf_pr *p)
+static void check_other_registrants(struct rf_pr *p)
 {
-	if (!p->seen.held || rf_pr_key_node(p->seen.holder) != p->node)
+	if (!p->state.is_reserved || rf_pr_key_node(p->state.holder) != p->node)
 		return;
-	for (unsigned i = 0; i < p->seen.count; i++)
-		if (RF_RULE(PR_REGISTRANT, rf_pr_key_test(p->seen.key[i]) ||
-						   rf_pr_key_node(p->seen.key[i]) != p->node))
-			rf_pr_doubt(p, "another host registered beside this one");
+	for (unsigned i = 0; i < p->state.count; i++)
+		if (RF_RULE(PR_REGISTRANT, rf_pr_key_test(p->state.key[i]) ||
+						   rf_pr_key_node(p->state.key[i]) != p->node))
+			rf_pr_require_grace(p, "another host registered beside this one");
 }
 
-static void reserve(struct rf_pr *p, uint64_t mine)
+static void send_reserve(struct rf_pr *p, uint64_t own_key)
 {
-	for (unsigned i = 0; i < p->paths; i++)
-		if (p->path[i].key == mine) {
-			enum rf_pr_status s = rf_pr_send(p, i, RF_PR_RESERVE, mine, 0);
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (p->path[i].key == own_key) {
+			enum rf_pr_status s = rf_pr_send(p, i, RF_PR_RESERVE, own_key, 0);
 
 			if (s == RF_PR_OK || s == RF_PR_CONFLICT)
 				return;
@@ -106,48 +106,51 @@ static void reserve(struct rf_pr *p, uint64_t mine)
 }
 
 /* Moved in place by rf_pr_register: these keys are no victims any more. */
-static void forget_moved(struct rf_pr *p, uint64_t mine, uint64_t before)
+static void update_replaced_keys(struct rf_pr *p, uint64_t own_key, uint64_t before)
 {
-	if (!before || before == mine)
+	if (!before || before == own_key)
 		return;
-	for (unsigned i = 0; i < p->paths; i++)
+	for (unsigned i = 0; i < p->path_count; i++)
 		if (p->path[i].key == before)
 			return;
-	for (unsigned i = 0; i < p->seen.count; i++)
-		if (rf_pr_key_same(p->seen.key[i], before)) /* may be settled since */
-			p->seen.key[i] = mine;
-	if (rf_pr_key_same(p->seen.holder, before))
-		p->seen.holder = mine;
+	for (unsigned i = 0; i < p->state.count; i++)
+		if (rf_pr_key_same(p->state.key[i], before)) /* may be settled since */
+			p->state.key[i] = own_key;
+	if (rf_pr_key_same(p->state.holder, before))
+		p->state.holder = own_key;
 }
 
-static bool round_of(struct rf_pr *p, uint64_t mine)
+static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 {
-	uint64_t before = p->paths ? p->path[0].key : 0;
+	uint64_t before = p->path_count ? p->path[0].key : 0;
 
-	distrust_registrants(p);
-	distrust(p, mine);
-	p->may_hide_writes |= p->seen.held && p->seen.holder != mine &&
-			      rf_pr_key_node(p->seen.holder) == p->node;
-	p->refused = !register_all(p, mine);
-	if (p->refused)
+	check_other_registrants(p);
+	check_unsettled_keys(p, own_key);
+	p->may_hide_writes |= p->state.is_reserved && p->state.holder != own_key &&
+			      rf_pr_key_node(p->state.holder) == p->node;
+	p->registration_refused = !register_all_paths(p, own_key);
+	if (p->registration_refused)
 		return false;
-	forget_moved(p, mine, before);
-	if (!p->seen.held)
-		reserve(p, mine);
-	if (RF_RULE(PR_FREE, !p->seen.held)) /* who wrote here until now is not aborted */
-		rf_pr_doubt(p, "nothing was reserved");
-	rf_pr_preempt_older(p, mine);
-	p->seen_ms = 0; /* The last reading is outdated, even if the next one fails. */
-	if (rf_pr_is_aborting(p) || !rf_pr_look(p))
+	update_replaced_keys(p, own_key, before);
+	if (!p->state.is_reserved)
+		send_reserve(p, own_key);
+	if (RF_RULE(PR_FREE,
+		    !p->state.is_reserved)) /* who wrote here until now is not aborted */
+		rf_pr_require_grace(p, "nothing was reserved");
+	rf_pr_preempt_older(p, own_key);
+	p->state_read_ms = 0; /* The last reading is outdated, even if the next one fails. */
+	if (rf_pr_is_aborting(p) || !rf_pr_read_state(p))
 		return false;
-	if (!rf_pr_there(p, mine)) /* preempted meanwhile: nothing of ours stands there */
-		for (unsigned i = 0; i < p->paths; i++)
+	if (!rf_pr_has_key(p, own_key)) /* preempted meanwhile: nothing of ours stands there */
+		for (unsigned i = 0; i < p->path_count; i++)
 			p->path[i].key = 0;
-	if (RF_RULE(PR_STILL, p->waits && p->seen.generation != p->still))
-		p->doubt = true;
-	if (p->doubt) /* one more: a millisecond is cut off now and then */
-		p->quiet_ms = p->ops->now_ms(p->dev) + p->grace_ms + 1;
-	p->doubt = !p->seen.held; /* A RESERVE without a response may still be executed. */
+	if (RF_RULE(PR_WAIT_RESTART,
+		    p->is_in_grace && p->state.generation != p->grace_generation))
+		p->needs_grace = true;
+	if (p->needs_grace) /* one more: a millisecond is cut off now and then */
+		p->grace_end_ms = p->ops->now_ms(p->dev) + p->grace_ms + 1;
+	p->needs_grace =
+		!p->state.is_reserved; /* A RESERVE without a response may still be executed. */
 	return true;
 }
 
@@ -158,58 +161,60 @@ static bool round_of(struct rf_pr *p, uint64_t mine)
  * a preempt whose answer was lost may be carried out only now, and take away a registration
  * that nobody has seen. Then the grace begins anew.
  */
-static bool wait_grace(struct rf_pr *p)
+static bool wait_for_grace(struct rf_pr *p)
 {
-	p->waits = true;
-	p->still = p->seen.generation;
-	while (p->ops->now_ms(p->dev) < p->quiet_ms) {
-		if (p->begins_only || p->ops->urgent(p->dev))
+	p->is_in_grace = true;
+	p->grace_generation = p->state.generation;
+	while (p->ops->now_ms(p->dev) < p->grace_end_ms) {
+		if (p->is_nonblocking || p->ops->has_urgent_request(p->dev))
 			return false;
-		p->ops->rest(p->dev, REST_MS);
+		p->ops->sleep_ms(p->dev, GRACE_POLL_MS);
 	}
 	return true;
 }
 
-static void taken(struct rf_pr *p, uint64_t mine, bool waited, struct rf_pr_answer *a)
+static void complete_takeover(struct rf_pr *p, uint64_t own_key, bool waited,
+			      struct rf_pr_result *a)
 {
-	unsigned good = 0;
+	unsigned registered = 0;
 
-	for (unsigned i = 0; i < p->paths; i++)
-		good += p->path[i].key == mine;
-	p->held = mine;
-	p->cost = p->commands;
-	rf_pr_say(a, RF_FENCE_OK, 0, "reserved on %u of %u paths, commands=%u%s%s%s", good,
-		  p->paths, p->commands, waited ? "; " : "", waited ? p->why : "",
-		  waited ? ": waited the grace" : "");
+	for (unsigned i = 0; i < p->path_count; i++)
+		registered += p->path[i].key == own_key;
+	p->held_key = own_key;
+	p->takeover_commands = p->commands;
+	rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved on %u of %u paths, commands=%u%s%s%s",
+			 registered, p->path_count, p->commands, waited ? "; " : "",
+			 waited ? p->grace_reason : "", waited ? ": waited the grace" : "");
 }
 
 /* EINPROGRESS keeps a chain from leading with its next fence instead. */
-static void report_failure(struct rf_pr *p, struct rf_pr_answer *a)
+static void report_takeover_failure(struct rf_pr *p, struct rf_pr_result *a)
 {
 	const char *pending = rf_pr_find_pending_abort(p);
 
 	if (pending)
-		rf_pr_say(a, RF_FENCE_FAILED, EINPROGRESS,
-			  "%s, so an older write may still land. Check the array", pending);
+		rf_pr_set_result(a, RF_FENCE_FAILED, EINPROGRESS,
+				 "%s, so an older write may still land. Check the array",
+				 pending);
 	else
-		rf_pr_not_taken(p, a);
+		rf_pr_report_not_acquired(p, a);
 }
 
 /* Wait until no abort can be pending. Return false, and fill in `a`, if one still can or if the
  * takeover is superseded. */
-static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_answer *a)
+static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_result *a)
 {
-	uint64_t end_ms = p->begins_only ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
+	uint64_t end_ms = p->is_nonblocking ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
 
-	while (rf_pr_may_go_on(p, p->taking, a)) {
+	while (rf_pr_may_proceed(p, p->takeover_key, a)) {
 		if (!rf_pr_find_pending_abort(p))
 			return true;
-		if (!rf_pr_pause(p, end_ms) || !rf_pr_look(p)) {
-			report_failure(p, a);
+		if (!rf_pr_pause(p, end_ms) || !rf_pr_read_state(p)) {
+			report_takeover_failure(p, a);
 			return false;
 		}
 	}
-	rf_pr_step_back(p);
+	rf_pr_unregister_stale(p);
 	return false;
 }
 
@@ -217,34 +222,36 @@ static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_answer *a)
  * holder's key, because the leader's writes are in flight. */
 static uint64_t choose_key(const struct rf_pr *p)
 {
-	return p->seen.held && rf_pr_key_same(p->seen.holder, p->taking) ? p->seen.holder
-									 : p->taking;
+	return p->state.is_reserved && rf_pr_key_same(p->state.holder, p->takeover_key)
+		       ? p->state.holder
+		       : p->takeover_key;
 }
 
-static bool is_registered(const struct rf_pr *p)
+static bool is_takeover_registered(const struct rf_pr *p)
 {
-	for (unsigned i = 0; i < p->paths; i++)
-		if (rf_pr_key_same(p->path[i].key, p->taking))
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (rf_pr_key_same(p->path[i].key, p->takeover_key))
 			return true;
-	return rf_pr_there(p, p->taking);
+	return rf_pr_has_key(p, p->takeover_key);
 }
 
 /* Return true if the last reading can be used. An unsettled key changes within milliseconds. */
-static bool has_usable_look(const struct rf_pr *p)
+static bool has_fresh_state(const struct rf_pr *p)
 {
-	for (unsigned i = 0; i < rf_pr_keys_seen(p); i++)
-		if (rf_pr_key_seen(p, i) & RF_PR_UNSETTLED)
+	for (unsigned i = 0; i < rf_pr_count_state_keys(p); i++)
+		if (rf_pr_get_state_key(p, i) & RF_PR_UNSETTLED)
 			return false;
-	return p->seen_good && p->ops->now_ms(p->dev) - p->seen_ms < p->fresh_ms;
+	return p->is_state_valid &&
+	       p->ops->now_ms(p->dev) - p->state_read_ms < p->state_max_age_ms;
 }
 
 /* Read the keys unless the last reading can be used. Return false, and fill in `a`, on failure.
  */
-static bool refresh_look(struct rf_pr *p, struct rf_pr_answer *a)
+static bool refresh_pr_state(struct rf_pr *p, struct rf_pr_result *a)
 {
-	if (has_usable_look(p) || rf_pr_look(p))
+	if (has_fresh_state(p) || rf_pr_read_state(p))
 		return true;
-	report_failure(p, a);
+	report_takeover_failure(p, a);
 	return false;
 }
 
@@ -260,42 +267,43 @@ static bool refresh_look(struct rf_pr *p, struct rf_pr_answer *a)
  */
 static bool block_writers(struct rf_pr *p)
 {
-	if (!RF_RULE(PR_READ_ONLY, rf_pr_keys_seen(p)) || p->is_read_only ||
-	    (p->seen.held && rf_pr_key_same(p->seen.holder, p->taking)))
+	if (!RF_RULE(PR_READ_ONLY, rf_pr_count_state_keys(p)) || p->is_read_only ||
+	    (p->state.is_reserved && rf_pr_key_same(p->state.holder, p->takeover_key)))
 		return false;
 	p->ops->set_read_only(p->dev, true);
 	p->is_read_only = true;
 	return true;
 }
 
-static void take_rounds(struct rf_pr *p, struct rf_pr_answer *a)
+static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
 {
 	bool waited = false, is_busy = false;
 
-	for (unsigned n = 0; n < ROUNDS && !is_busy; n++) {
-		uint64_t mine;
+	for (unsigned n = 0; n < ROUNDS_MAX && !is_busy; n++) {
+		uint64_t own_key;
 
-		if (block_writers(p) && !(rf_pr_drain(p, a) && refresh_look(p, a)))
+		if (block_writers(p) && !(rf_pr_drain(p, a) && refresh_pr_state(p, a)))
 			return;
 		if (!wait_for_aborts(p, a))
 			return;
-		mine = choose_key(p);
-		if (!round_of(p, mine))
+		own_key = choose_key(p);
+		if (!run_takeover_round(p, own_key))
 			break;
-		waited |= p->ops->now_ms(p->dev) < p->quiet_ms;
-		if (!rf_pr_alone(p, mine) || rf_pr_find_pending_abort(p))
+		waited |= p->ops->now_ms(p->dev) < p->grace_end_ms;
+		if (!rf_pr_is_sole_registrant(p, own_key) || rf_pr_find_pending_abort(p))
 			continue;
-		if (p->ops->now_ms(p->dev) < p->quiet_ms) {
-			if (wait_grace(p))
+		if (p->ops->now_ms(p->dev) < p->grace_end_ms) {
+			if (wait_for_grace(p))
 				continue;
-			rf_pr_say(a, RF_FENCE_FAILED, EAGAIN, "interrupted in the grace");
+			rf_pr_set_result(a, RF_FENCE_FAILED, EAGAIN,
+					 "interrupted in the grace");
 			return;
 		}
-		p->waits = false;
-		if (mine != choose_key(p))
+		p->is_in_grace = false;
+		if (own_key != choose_key(p))
 			continue;
-		if (rf_pr_settle(p, &mine)) {
-			taken(p, mine, waited, a);
+		if (rf_pr_settle_key(p, &own_key)) {
+			complete_takeover(p, own_key, waited, a);
 			return;
 		}
 		is_busy = !rf_pr_wait_idle(p, RF_PR_WAIT_MS);
@@ -303,13 +311,13 @@ static void take_rounds(struct rf_pr *p, struct rf_pr_answer *a)
 	if (is_busy)
 		rf_pr_report_busy(p, a);
 	else
-		report_failure(p, a);
+		report_takeover_failure(p, a);
 }
 
 /* Wait for the response to this fencer's abort. Return false if it does not arrive. */
 static bool wait_for_own_abort(struct rf_pr *p)
 {
-	uint64_t end_ms = p->begins_only ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
+	uint64_t end_ms = p->is_nonblocking ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
 
 	while (rf_pr_is_aborting(p))
 		if (!rf_pr_pause(p, end_ms))
@@ -317,38 +325,39 @@ static bool wait_for_own_abort(struct rf_pr *p)
 	return true;
 }
 
-void rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
+void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
-	uint64_t mine = rf_pr_key(p->tag, p->node, epoch) | RF_PR_UNSETTLED;
+	uint64_t own_key = rf_pr_key(p->tag, p->node, epoch) | RF_PR_UNSETTLED;
 
 	a->epoch = epoch;
-	if (!rf_pr_fits(epoch, a))
+	if (!rf_pr_check_epoch_range(epoch, a))
 		return;
-	if (rf_pr_key_same(p->held, mine)) {
-		rf_pr_say(a, RF_FENCE_OK, 0, "reserved"); /* checked from time to time */
+	if (rf_pr_key_same(p->held_key, own_key)) {
+		rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved"); /* checked from time to time */
 		return;
 	}
-	if (p->taking != mine) { /* of one before this the key tells, if it stands */
-		p->taking = mine;
-		p->doubt = p->waits = p->is_settling = false;
-		p->quiet_ms = 0;
+	if (p->takeover_key != own_key) { /* of one before this the key tells, if it stands */
+		p->takeover_key = own_key;
+		p->needs_grace = p->is_in_grace = p->is_settling = false;
+		p->grace_end_ms = 0;
 	}
 	p->commands = 0;
-	p->refused = p->no_abort = false; /* a target may learn it, or be another one by now */
-	p->has_left = false;
-	if (!rf_pr_find_paths(p, a))
+	p->registration_refused = p->lacks_abort =
+		false; /* a target may learn it, or be another one by now */
+	p->is_released = false;
+	if (!rf_pr_refresh_paths(p, a))
 		return;
 	if (!wait_for_own_abort(p)) {
-		report_failure(p, a);
+		report_takeover_failure(p, a);
 		return;
 	}
-	if (!refresh_look(p, a))
+	if (!refresh_pr_state(p, a))
 		return;
-	if (!rf_pr_may_go_on(p, mine, a))
-		rf_pr_step_back(p);
-	else if ((!block_writers(p) && is_registered(p)) ||
-		 (rf_pr_drain(p, a) && refresh_look(p, a)))
-		take_rounds(p, a);
+	if (!rf_pr_may_proceed(p, own_key, a))
+		rf_pr_unregister_stale(p);
+	else if ((!block_writers(p) && is_takeover_registered(p)) ||
+		 (rf_pr_drain(p, a) && refresh_pr_state(p, a)))
+		run_takeover_rounds(p, a);
 	/* A fencer that was killed during a takeover has left the flag set. */
 	if (p->is_read_only || a->result == RF_FENCE_OK)
 		p->ops->set_read_only(p->dev, false);

@@ -22,32 +22,33 @@
 #include "host_activity.h"
 #include "ringfence/error.h"
 
-#define MOMENT_MS 200u
-#define PATIENCE_MS 7000u
+#define PATH_FAILOVER_MS 200u
+#define COMMAND_WAIT_MS 7000u
 #define ABORT_MS 30000u /* how long `ringfence doctor` waits for an abort */
 #define URGENT_MS 50u   /* between two checks for a more urgent request */
-#define NEW_MS 60000u
-#define QUEUED_MS 4000u /* some arrays answer the second of two commands after 5 s */
+#define NEW_PATH_WINDOW_MS 60000u
+#define SERIALIZE_THRESHOLD_MS \
+	4000u /* some arrays answer the second of two commands after 5 s */
 
 struct rf_pr_dev {
 	const char *name;
-	bool (*urgent)(void);
+	bool (*has_urgent_request)(void);
 	struct rf_pr_dev_path *path[RF_PR_PATHS_MAX];
-	unsigned paths;
+	unsigned path_count;
 	struct rf_pr_queue_probe *probe; /* NULL until it is needed */
 	unsigned sent;                   /* commands that may have changed something */
-	uint64_t new_until_ms;
-	bool takes_time;
-	bool one_by_one; /* the array has shown that it dislikes two commands at once */
+	uint64_t new_path_until_ms;
+	bool waits_for_each_path;
+	bool is_serialized; /* the array has shown that it dislikes two commands at once */
 };
 
-struct rf_pr_dev *rf_pr_dev_make(const char *name, bool (*urgent)(void))
+struct rf_pr_dev *rf_pr_dev_create(const char *name, bool (*urgent)(void))
 {
 	struct rf_pr_dev *d = calloc(1, sizeof(*d));
 
 	if (d) {
 		d->name = name;
-		d->urgent = urgent;
+		d->has_urgent_request = urgent;
 	}
 	return d;
 }
@@ -61,19 +62,19 @@ static uint64_t dev_now_ms(void *dev)
 	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
 }
 
-void rf_pr_dev_take_time(struct rf_pr_dev *d)
+void rf_pr_dev_wait_for_each_path(struct rf_pr_dev *d)
 {
-	d->takes_time = true;
+	d->waits_for_each_path = true;
 }
 
-void rf_pr_dev_arrival(struct rf_pr_dev *d)
+void rf_pr_dev_expect_new_path(struct rf_pr_dev *d)
 {
-	d->new_until_ms = dev_now_ms(NULL) + NEW_MS;
+	d->new_path_until_ms = dev_now_ms(NULL) + NEW_PATH_WINDOW_MS;
 }
 
-static void end_path(void *who)
+static void free_path(void *arg)
 {
-	struct rf_pr_dev_path *p = who;
+	struct rf_pr_dev_path *p = arg;
 
 	if (p->fd >= 0)
 		close(p->fd);
@@ -81,18 +82,18 @@ static void end_path(void *who)
 }
 
 /* Whatever it still does is its own. */
-static void leave_path(struct rf_pr_dev_path *p)
+static void release_path(struct rf_pr_dev_path *p)
 {
 	if (p->worker)
-		rf_worker_dismiss(p->worker);
+		rf_worker_destroy(p->worker);
 	else
-		end_path(p);
+		free_path(p);
 }
 
 void rf_pr_dev_free(struct rf_pr_dev *d)
 {
-	for (unsigned i = 0; i < d->paths; i++)
-		leave_path(d->path[i]);
+	for (unsigned i = 0; i < d->path_count; i++)
+		release_path(d->path[i]);
 	if (d->probe)
 		rf_pr_queue_probe_destroy(d->probe);
 	free(d);
@@ -100,21 +101,21 @@ void rf_pr_dev_free(struct rf_pr_dev *d)
 
 /* ---- paths ---- */
 
-static uint64_t id_of(const struct rf_pr_node *n)
+static uint64_t get_path_id(const struct rf_pr_blockdev *n)
 {
-	return n->seq << 32 ^ (uint64_t)makedev(n->major, n->minor);
+	return n->diskseq << 32 ^ (uint64_t)makedev(n->major, n->minor);
 }
 
-static struct rf_pr_dev_path *path_of(const struct rf_pr_dev *d, uint64_t id)
+static struct rf_pr_dev_path *find_path_by_id(const struct rf_pr_dev *d, uint64_t id)
 {
-	for (unsigned i = 0; i < d->paths; i++)
-		if (id_of(&d->path[i]->node) == id)
+	for (unsigned i = 0; i < d->path_count; i++)
+		if (get_path_id(&d->path[i]->blockdev) == id)
 			return d->path[i];
 	return NULL;
 }
 
 /* The node of that name may be of another device by now. */
-static int open_node(const struct rf_pr_node *n)
+static int open_blockdev(const struct rf_pr_blockdev *n)
 {
 	char name[80];
 	struct stat st;
@@ -130,20 +131,21 @@ static int open_node(const struct rf_pr_node *n)
 	return fd;
 }
 
-static struct rf_pr_dev_path *new_path(const struct rf_pr_node *n)
+static struct rf_pr_dev_path *create_path(const struct rf_pr_blockdev *n)
 {
 	struct rf_pr_dev_path *p = calloc(1, sizeof(*p));
 
 	if (p) {
-		p->node = *n;
+		p->blockdev = *n;
 		p->fd = -1;
-		p->job.heard = true;
+		p->job.collected = true;
 	}
 	return p;
 }
 
-static int name_device(const struct rf_pr_dev *d, struct rf_pr_node node[RF_PR_PATHS_MAX],
-		       char *err, size_t err_bytes)
+static int discover_blockdevs(const struct rf_pr_dev *d,
+			      struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
+			      size_t err_bytes)
 {
 	struct stat st;
 	int r = stat(d->name, &st) ? -errno : S_ISBLK(st.st_mode) ? 0 : -ENOTBLK;
@@ -152,124 +154,128 @@ static int name_device(const struct rf_pr_dev *d, struct rf_pr_node node[RF_PR_P
 		snprintf(err, err_bytes, "%s: %s", d->name, rf_error_text(-r));
 		return r;
 	}
-	r = rf_pr_find("/sys", major(st.st_rdev), minor(st.st_rdev), node, err, err_bytes);
-	return dev_now_ms(NULL) < d->new_until_ms ? rf_pr_find_alike("/sys", node, r) : r;
+	r = rf_pr_find_blockdevs("/sys", major(st.st_rdev), minor(st.st_rdev), node, err,
+				 err_bytes);
+	return dev_now_ms(NULL) < d->new_path_until_ms ? rf_pr_find_same_wwid("/sys", node, r)
+						       : r;
 }
 
-static int dev_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, size_t err_bytes)
+static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, size_t err_bytes)
 {
-	struct rf_pr_node node[RF_PR_PATHS_MAX];
-	struct rf_pr_dev_path *now[RF_PR_PATHS_MAX] = {NULL};
+	struct rf_pr_blockdev node[RF_PR_PATHS_MAX];
+	struct rf_pr_dev_path *current[RF_PR_PATHS_MAX] = {NULL};
 	struct rf_pr_dev *d = dev;
-	int found = name_device(d, node, err, err_bytes);
+	int found = discover_blockdevs(d, node, err, err_bytes);
 	unsigned n = 0;
 
 	if (found < 0)
 		return found;
 	for (int i = 0; i < found; i++) {
-		struct rf_pr_dev_path *p = path_of(d, id_of(&node[i]));
+		struct rf_pr_dev_path *p = find_path_by_id(d, get_path_id(&node[i]));
 
-		p = p ? p : new_path(&node[i]);
+		p = p ? p : create_path(&node[i]);
 		if (!p)
 			continue;
-		p->node.away = node[i].away;
-		if (p->fd < 0 && !p->node.away)
-			p->fd = open_node(&node[i]);
-		id[n] = id_of(&node[i]);
-		now[n++] = p;
+		p->blockdev.is_offline = node[i].is_offline;
+		if (p->fd < 0 && !p->blockdev.is_offline)
+			p->fd = open_blockdev(&node[i]);
+		id[n] = get_path_id(&node[i]);
+		current[n++] = p;
 	}
-	for (unsigned i = 0; i < d->paths; i++) {
+	for (unsigned i = 0; i < d->path_count; i++) {
 		unsigned k = 0;
 
-		while (k < n && now[k] != d->path[i])
+		while (k < n && current[k] != d->path[i])
 			k++;
 		if (k == n)
-			leave_path(d->path[i]);
+			release_path(d->path[i]);
 	}
-	memcpy(d->path, now, sizeof(now));
-	d->paths = n;
+	memcpy(d->path, current, sizeof(current));
+	d->path_count = n;
 	return (int)n;
 }
 
 /* ---- what a path does ---- */
 
-static void work(void *who)
+static void run_path_job(void *arg)
 {
-	struct rf_pr_dev_path *p = who;
+	struct rf_pr_dev_path *p = arg;
 	struct rf_pr_job *j = &p->job;
-	bool nvme = p->node.nvme;
+	bool nvme = p->blockdev.is_nvme;
 
-	switch (j->what) {
-	case RF_PR_COMMAND:
+	switch (j->type) {
+	case RF_PR_JOB_COMMAND:
 		if (j->verb == RF_PR_PREEMPT_ABORT)
 			rf_pr_mark_abort(p->fd, true);
 		j->status = nvme ? rf_pr_nvme_command(p, j->verb, j->own, j->other)
 				 : rf_pr_scsi_command(p, j->verb, j->own, j->other);
 		if (j->verb == RF_PR_PREEMPT_ABORT)
 			rf_pr_mark_abort(p->fd, false);
-		j->took_ms = dev_now_ms(NULL) - j->since_ms;
+		j->duration_ms = dev_now_ms(NULL) - j->started_ms;
 		return;
-	case RF_PR_LOOK:
-		j->status = nvme ? rf_pr_nvme_look(p, &j->look, &j->commands)
-				 : rf_pr_scsi_look(p, &j->look, &j->commands);
+	case RF_PR_JOB_READ_STATE:
+		j->status = nvme ? rf_pr_nvme_read_state(p, &j->state, &j->commands)
+				 : rf_pr_scsi_read_state(p, &j->state, &j->commands);
 		return;
-	case RF_PR_ABLE:
-		j->status = nvme ? rf_pr_nvme_able(p, &j->able) : rf_pr_scsi_able(p, &j->able);
+	case RF_PR_JOB_READ_CAPS:
+		j->status = nvme ? rf_pr_nvme_read_caps(p, &j->caps)
+				 : rf_pr_scsi_read_caps(p, &j->caps);
 	}
 }
 
-static bool usable(const struct rf_pr_dev_path *p)
+static bool is_path_usable(const struct rf_pr_dev_path *p)
 {
-	return p && p->fd >= 0 && !p->node.away;
+	return p && p->fd >= 0 && !p->blockdev.is_offline;
 }
 
-static bool rests(const struct rf_pr_dev_path *p)
+static bool is_path_idle(const struct rf_pr_dev_path *p)
 {
-	return !p->worker || rf_worker_rests(p->worker);
+	return !p->worker || rf_worker_is_idle(p->worker);
 }
 
-static bool any_command_out(const struct rf_pr_dev *d)
+static bool has_pending_command(const struct rf_pr_dev *d)
 {
-	for (unsigned i = 0; i < d->paths; i++)
-		if (!rests(d->path[i]) && d->path[i]->job.what == RF_PR_COMMAND)
+	for (unsigned i = 0; i < d->path_count; i++)
+		if (!is_path_idle(d->path[i]) && d->path[i]->job.type == RF_PR_JOB_COMMAND)
 			return true;
 	return false;
 }
 
 /* false: it is busy with something else. */
-static bool start(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int what, enum rf_pr_verb verb,
-		  uint64_t own, uint64_t other)
+static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int type,
+			   enum rf_pr_verb verb, uint64_t own, uint64_t other)
 {
 	struct rf_pr_job *j = &p->job;
 
-	if (!rests(p))
+	if (!is_path_idle(p))
 		return false;
-	j->what = what;
+	j->type = type;
 	j->verb = verb;
 	j->own = own;
 	j->other = other;
-	j->since_ms = dev_now_ms(NULL);
-	j->heard = false;
-	j->beside = what == RF_PR_COMMAND && any_command_out(d);
+	j->started_ms = dev_now_ms(NULL);
+	j->collected = false;
+	j->was_concurrent = type == RF_PR_JOB_COMMAND && has_pending_command(d);
 	j->commands = 0;
-	d->sent += what == RF_PR_COMMAND;
-	j->after = d->sent;
+	d->sent += type == RF_PR_JOB_COMMAND;
+	j->sequence = d->sent;
 	if (!p->worker)
-		p->worker = rf_worker_hire(work, end_path, p);
+		p->worker = rf_worker_create(run_path_job, free_path, p);
 	if (p->worker)
 		rf_worker_start(p->worker);
 	else
-		work(p);
+		run_path_job(p);
 	return true;
 }
 
 /* Another path that has answered, or was not asked anything. */
-static bool another_will_do(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
+static bool has_alternative_path(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
-	for (unsigned i = 0; i < d->paths; i++) {
+	for (unsigned i = 0; i < d->path_count; i++) {
 		const struct rf_pr_dev_path *q = d->path[i];
 
-		if (q != p && usable(q) && rests(q) && q->job.status != RF_PR_FAILED)
+		if (q != p && is_path_usable(q) && is_path_idle(q) &&
+		    q->job.status != RF_PR_FAILED)
 			return true;
 	}
 	return false;
@@ -277,117 +283,121 @@ static bool another_will_do(const struct rf_pr_dev *d, const struct rf_pr_dev_pa
 
 /* An answer of the array, so the path works; and not so late that the kernel has sent it again.
  */
-static void note_queueing(struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
+static void detect_serialization(struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
 	unsigned tries = j->commands ? j->commands : 1; /* two, if the first asked for APTPL */
 
-	if (d->one_by_one || d->paths < 2 || !j->beside || j->status == RF_PR_FAILED ||
-	    j->took_ms < QUEUED_MS || j->took_ms >= tries * PATIENCE_MS)
+	if (d->is_serialized || d->path_count < 2 || !j->was_concurrent ||
+	    j->status == RF_PR_FAILED || j->duration_ms < SERIALIZE_THRESHOLD_MS ||
+	    j->duration_ms >= tries * COMMAND_WAIT_MS)
 		return;
-	d->one_by_one = true;
+	d->is_serialized = true;
 	fprintf(stderr,
 		"ringfence-fencer: %s: a registration took %u ms beside those of other paths: "
 		"from now on one path after the other (%s)\n",
-		p->node.name, (unsigned)j->took_ms, d->name);
+		p->blockdev.name, (unsigned)j->duration_ms, d->name);
 }
 
-static enum rf_pr_status hear(struct rf_pr_dev *d, struct rf_pr_dev_path *p)
+static enum rf_pr_status wait_for_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
-	bool aborts = j->what == RF_PR_COMMAND && j->verb == RF_PR_PREEMPT_ABORT;
+	bool is_abort = j->type == RF_PR_JOB_COMMAND && j->verb == RF_PR_PREEMPT_ABORT;
 
-	while (!rests(p)) {
-		uint64_t waited = dev_now_ms(NULL) - j->since_ms;
-		bool another = !d->takes_time && another_will_do(d, p);
-		bool can_yield = aborts && !d->takes_time;
-		unsigned most = aborts && d->takes_time ? ABORT_MS
-				: another && !aborts    ? MOMENT_MS
-							: PATIENCE_MS;
+	while (!is_path_idle(p)) {
+		uint64_t waited = dev_now_ms(NULL) - j->started_ms;
+		bool has_alternative = !d->waits_for_each_path && has_alternative_path(d, p);
+		bool can_yield = is_abort && !d->waits_for_each_path;
+		unsigned limit_ms = is_abort && d->waits_for_each_path ? ABORT_MS
+				    : has_alternative && !is_abort     ? PATH_FAILOVER_MS
+								       : COMMAND_WAIT_MS;
 
-		if (waited >= most || (can_yield && waited >= MOMENT_MS && d->urgent()))
-			return RF_PR_WAITS;
-		rf_workers_wait(can_yield ? URGENT_MS : most - (unsigned)waited);
+		if (waited >= limit_ms ||
+		    (can_yield && waited >= PATH_FAILOVER_MS && d->has_urgent_request()))
+			return RF_PR_PENDING;
+		rf_workers_wait(can_yield ? URGENT_MS : limit_ms - (unsigned)waited);
 	}
-	p->job.heard = true;
-	note_queueing(d, p);
+	p->job.collected = true;
+	detect_serialization(d, p);
 	return j->status;
 }
 
 /* ---- commands ---- */
 
-static bool under_way(const struct rf_pr_dev_path *p, enum rf_pr_verb verb, uint64_t own,
-		      uint64_t other)
+static bool is_command_pending(const struct rf_pr_dev_path *p, enum rf_pr_verb verb,
+			       uint64_t own, uint64_t other)
 {
 	const struct rf_pr_job *j = &p->job;
 
-	return !j->heard && j->what == RF_PR_COMMAND && j->verb == verb && j->own == own &&
-	       j->other == other;
+	return !j->collected && j->type == RF_PR_JOB_COMMAND && j->verb == verb &&
+	       j->own == own && j->other == other;
 }
 
-static enum rf_pr_status dev_command(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own,
-				     uint64_t other)
+static enum rf_pr_status dev_run_command(void *dev, uint64_t id, enum rf_pr_verb verb,
+					 uint64_t own, uint64_t other)
 {
-	struct rf_pr_dev_path *p = path_of(dev, id);
+	struct rf_pr_dev_path *p = find_path_by_id(dev, id);
 
-	if (!p || (!under_way(p, verb, own, other) &&
-		   (!usable(p) || !start(dev, p, RF_PR_COMMAND, verb, own, other))))
+	if (!p || (!is_command_pending(p, verb, own, other) &&
+		   (!is_path_usable(p) ||
+		    !start_path_job(dev, p, RF_PR_JOB_COMMAND, verb, own, other))))
 		return RF_PR_FAILED;
-	return hear(dev, p);
+	return wait_for_path_job(dev, p);
 }
 
-static void dev_ahead(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own,
-		      uint64_t other)
+static void dev_submit_command(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own,
+			       uint64_t other)
 {
-	struct rf_pr_dev_path *p = path_of(dev, id);
+	struct rf_pr_dev_path *p = find_path_by_id(dev, id);
 
-	if (usable(p) && !((struct rf_pr_dev *)dev)->one_by_one &&
-	    start(dev, p, RF_PR_COMMAND, verb, own, other))
-		p->job.beside = true;
+	if (is_path_usable(p) && !((struct rf_pr_dev *)dev)->is_serialized &&
+	    start_path_job(dev, p, RF_PR_JOB_COMMAND, verb, own, other))
+		p->job.was_concurrent = true;
 }
 
 /* Is a look on its way, or unheard, that shows all that was done here? */
-static bool looks(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
+static bool is_read_pending(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
 
-	return !j->heard && j->what == RF_PR_LOOK && j->after == d->sent &&
-	       dev_now_ms(NULL) - j->since_ms < PATIENCE_MS;
+	return !j->collected && j->type == RF_PR_JOB_READ_STATE && j->sequence == d->sent &&
+	       dev_now_ms(NULL) - j->started_ms < COMMAND_WAIT_MS;
 }
 
 /* One that does not answer is not alone, often: then all others look at once. */
-static enum rf_pr_status dev_look(void *dev, uint64_t id, struct rf_pr_look *look,
-				  unsigned *commands)
+static enum rf_pr_status dev_read_state(void *dev, uint64_t id, struct rf_pr_state *state,
+					unsigned *commands)
 {
 	struct rf_pr_dev *d = dev;
-	struct rf_pr_dev_path *p = path_of(d, id);
+	struct rf_pr_dev_path *p = find_path_by_id(d, id);
 	enum rf_pr_status s;
 
-	if (!usable(p) || (!looks(d, p) && !start(d, p, RF_PR_LOOK, 0, 0, 0)))
+	if (!is_path_usable(p) ||
+	    (!is_read_pending(d, p) && !start_path_job(d, p, RF_PR_JOB_READ_STATE, 0, 0, 0)))
 		return RF_PR_FAILED;
-	s = hear(d, p);
-	for (unsigned i = 0; s == RF_PR_WAITS && i < d->paths; i++)
-		if (usable(d->path[i]) && d->path[i]->job.heard)
-			start(d, d->path[i], RF_PR_LOOK, 0, 0, 0);
-	if (s == RF_PR_WAITS)
+	s = wait_for_path_job(d, p);
+	for (unsigned i = 0; s == RF_PR_PENDING && i < d->path_count; i++)
+		if (is_path_usable(d->path[i]) && d->path[i]->job.collected)
+			start_path_job(d, d->path[i], RF_PR_JOB_READ_STATE, 0, 0, 0);
+	if (s == RF_PR_PENDING)
 		return s;
 	*commands += p->job.commands;
 	if (s == RF_PR_OK)
-		*look = p->job.look;
+		*state = p->job.state;
 	return s;
 }
 
-static enum rf_pr_status dev_able(void *dev, uint64_t id, struct rf_pr_able *able)
+static enum rf_pr_status dev_read_caps(void *dev, uint64_t id, struct rf_pr_caps *caps)
 {
-	struct rf_pr_dev_path *p = path_of(dev, id);
+	struct rf_pr_dev_path *p = find_path_by_id(dev, id);
 	enum rf_pr_status s;
 
-	memset(able, 0, sizeof(*able));
-	if (!usable(p) || !start(dev, p, RF_PR_ABLE, 0, 0, 0))
+	memset(caps, 0, sizeof(*caps));
+	if (!is_path_usable(p) || !start_path_job(dev, p, RF_PR_JOB_READ_CAPS, 0, 0, 0))
 		return RF_PR_FAILED;
-	s = hear(dev, p);
-	if (s != RF_PR_WAITS)
-		*able = p->job.able;
+	s = wait_for_path_job(dev, p);
+	if (s != RF_PR_PENDING)
+		*caps = p->job.caps;
 	return s;
 }
 
@@ -399,7 +409,8 @@ static bool dev_probe_queues(void *dev)
 
 	if (!d->probe)
 		d->probe = rf_pr_queue_probe_create(d->name);
-	return d->probe && rf_pr_queue_probe_run(d->probe, PATIENCE_MS, d->urgent);
+	return d->probe &&
+	       rf_pr_queue_probe_run(d->probe, COMMAND_WAIT_MS, d->has_urgent_request);
 }
 
 static void read_activity(const struct rf_pr_dev *d, struct rf_pr_activity *activity)
@@ -407,7 +418,8 @@ static void read_activity(const struct rf_pr_dev *d, struct rf_pr_activity *acti
 	struct stat st;
 
 	if (stat(d->name, &st))
-		*activity = (struct rf_pr_activity){.busy = "the device node is missing"};
+		*activity =
+			(struct rf_pr_activity){.busy_reason = "the device node is missing"};
 	else
 		rf_pr_read_activity("/sys", major(st.st_rdev), minor(st.st_rdev), activity);
 }
@@ -417,21 +429,21 @@ static bool dev_is_idle(void *dev, char *why, size_t why_bytes)
 	struct rf_pr_activity activity;
 
 	read_activity(dev, &activity);
-	snprintf(why, why_bytes, "%s", activity.busy);
-	return !*activity.busy;
+	snprintf(why, why_bytes, "%s", activity.busy_reason);
+	return !*activity.busy_reason;
 }
 
-bool rf_pr_dev_is_uncounted(const struct rf_pr_dev *d, char *text, size_t bytes)
+bool rf_pr_dev_lacks_iostats(const struct rf_pr_dev *d, char *text, size_t bytes)
 {
 	struct rf_pr_activity activity;
 
 	read_activity(d, &activity);
-	if (*activity.uncounted)
+	if (*activity.no_iostats_device)
 		snprintf(text, bytes,
 			 "I/O statistics are disabled, so writes of an older epoch cannot be "
 			 "detected. Write 1 to /sys/block/%s/queue/iostats",
-			 activity.uncounted);
-	return *activity.uncounted;
+			 activity.no_iostats_device);
+	return *activity.no_iostats_device;
 }
 
 static void dev_set_read_only(void *dev, bool is_read_only)
@@ -451,7 +463,7 @@ static bool dev_has_orphaned_abort(void *dev)
 {
 	const struct rf_pr_dev *d = dev;
 
-	for (unsigned i = 0; i < d->paths; i++)
+	for (unsigned i = 0; i < d->path_count; i++)
 		if (d->path[i]->fd >= 0 && rf_pr_is_abort_marked(d->path[i]->fd))
 			return true;
 	return false;
@@ -459,7 +471,7 @@ static bool dev_has_orphaned_abort(void *dev)
 
 /* ---- time ---- */
 
-static void dev_rest(void *dev, unsigned ms)
+static void dev_sleep_ms(void *dev, unsigned ms)
 {
 	const struct timespec t = {.tv_nsec = (long)ms * 1000000};
 
@@ -467,20 +479,20 @@ static void dev_rest(void *dev, unsigned ms)
 	nanosleep(&t, NULL);
 }
 
-static bool dev_urgent(void *dev)
+static bool dev_has_urgent_request(void *dev)
 {
-	return ((struct rf_pr_dev *)dev)->urgent();
+	return ((struct rf_pr_dev *)dev)->has_urgent_request();
 }
 
 const struct rf_pr_ops rf_pr_dev_ops = {
-	.paths = dev_paths,
-	.command = dev_command,
-	.ahead = dev_ahead,
-	.look = dev_look,
-	.able = dev_able,
+	.list_paths = dev_list_paths,
+	.run_command = dev_run_command,
+	.submit_command = dev_submit_command,
+	.read_state = dev_read_state,
+	.read_caps = dev_read_caps,
 	.now_ms = dev_now_ms,
-	.rest = dev_rest,
-	.urgent = dev_urgent,
+	.sleep_ms = dev_sleep_ms,
+	.has_urgent_request = dev_has_urgent_request,
 	.probe_queues = dev_probe_queues,
 	.is_idle = dev_is_idle,
 	.set_read_only = dev_set_read_only,

@@ -11,56 +11,56 @@
 
 /* What a path was asked, and what came of it. */
 struct rf_pr_job {
-	enum { RF_PR_COMMAND, RF_PR_LOOK, RF_PR_ABLE } what;
+	enum { RF_PR_JOB_COMMAND, RF_PR_JOB_READ_STATE, RF_PR_JOB_READ_CAPS } type;
 	enum rf_pr_verb verb;
 	uint64_t own, other;
-	uint64_t since_ms, took_ms;
-	unsigned after; /* so many commands had been sent before */
-	bool heard;     /* the answer was passed on */
-	bool beside;    /* it may have been at the array with a command of another path */
+	uint64_t started_ms, duration_ms;
+	unsigned sequence;   /* so many commands had been sent before */
+	bool collected;      /* the answer was passed on */
+	bool was_concurrent; /* it may have been at the array with a command of another path */
 	enum rf_pr_status status;
-	struct rf_pr_look look;
+	struct rf_pr_state state;
 	unsigned commands;
-	struct rf_pr_able able;
+	struct rf_pr_caps caps;
 };
 
 struct rf_pr_dev_path {
-	struct rf_pr_node node;
+	struct rf_pr_blockdev blockdev;
 	int fd;
-	bool no_full;    /* SCSI: READ FULL STATUS is unknown to it */
-	bool no_aptpl;   /* it refuses registrations that ask to outlive a power loss */
-	bool not_let_in; /* SCSI: the kernel refuses us, which was said */
-	bool short_id;   /* NVMe: it knows this host by 64 bits, not 128 */
+	bool lacks_full_status; /* SCSI: READ FULL STATUS is unknown to it */
+	bool lacks_aptpl;       /* it refuses registrations that ask to outlive a power loss */
+	bool eperm_logged;      /* SCSI: the kernel refuses us, which was said */
+	bool has_short_host_id; /* NVMe: it knows this host by 64 bits, not 128 */
 	struct rf_worker *worker; /* all from here on is its own while it works */
 	struct rf_pr_job job;
 	uint8_t data[RF_PR_DATA_BYTES];
 };
 
 /* A target that cannot keep registrations over a power loss: said once a path. */
-static inline void rf_pr_forgetful(struct rf_pr_dev_path *p)
+static inline void rf_pr_mark_no_aptpl(struct rf_pr_dev_path *p)
 {
-	if (!p->no_aptpl)
+	if (!p->lacks_aptpl)
 		fprintf(stderr,
 			"ringfence-fencer: %s: the target forgets reservations when it loses "
 			"power (no APTPL, PTPL)\n",
-			p->node.name);
-	p->no_aptpl = true;
+			p->blockdev.name);
+	p->lacks_aptpl = true;
 }
 
 /* ---- scsi.c ---- */
 
 enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb verb,
 				     uint64_t own, uint64_t other);
-enum rf_pr_status rf_pr_scsi_look(struct rf_pr_dev_path *p, struct rf_pr_look *look,
-				  unsigned *commands);
-enum rf_pr_status rf_pr_scsi_able(struct rf_pr_dev_path *p, struct rf_pr_able *able);
+enum rf_pr_status rf_pr_scsi_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
+					unsigned *commands);
+enum rf_pr_status rf_pr_scsi_read_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *caps);
 
 /* ---- nvme.c ---- */
 
 enum rf_pr_status rf_pr_nvme_command(struct rf_pr_dev_path *p, enum rf_pr_verb verb,
 				     uint64_t own, uint64_t other);
-enum rf_pr_status rf_pr_nvme_look(struct rf_pr_dev_path *p, struct rf_pr_look *look,
-				  unsigned *commands);
-enum rf_pr_status rf_pr_nvme_able(struct rf_pr_dev_path *p, struct rf_pr_able *able);
+enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
+					unsigned *commands);
+enum rf_pr_status rf_pr_nvme_read_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *caps);
 
 #endif

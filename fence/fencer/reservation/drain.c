@@ -24,30 +24,31 @@ bool rf_pr_wait_idle(struct rf_pr *p, unsigned limit_ms)
 {
 	uint64_t end_ms = p->ops->now_ms(p->dev) + limit_ms;
 
-	while (!p->ops->is_idle(p->dev, p->busy, sizeof(p->busy))) {
-		if (p->ops->now_ms(p->dev) >= end_ms || p->ops->urgent(p->dev))
+	while (!p->ops->is_idle(p->dev, p->busy_reason, sizeof(p->busy_reason))) {
+		if (p->ops->now_ms(p->dev) >= end_ms || p->ops->has_urgent_request(p->dev))
 			return false;
-		p->ops->rest(p->dev, POLL_MS);
+		p->ops->sleep_ms(p->dev, POLL_MS);
 	}
 	p->may_hide_writes = false;
 	return true;
 }
 
-void rf_pr_report_busy(const struct rf_pr *p, struct rf_pr_answer *a)
+void rf_pr_report_busy(const struct rf_pr *p, struct rf_pr_result *a)
 {
-	rf_pr_say(a, RF_FENCE_FAILED, EINPROGRESS,
-		  "cannot take the reservation: %s. Stop programs that write to the device, "
-		  "and check its paths",
-		  p->busy);
+	rf_pr_set_result(
+		a, RF_FENCE_FAILED, EINPROGRESS,
+		"cannot take the reservation: %s. Stop programs that write to the device, "
+		"and check its paths",
+		p->busy_reason);
 }
 
-bool rf_pr_drain(struct rf_pr *p, struct rf_pr_answer *a)
+bool rf_pr_drain(struct rf_pr *p, struct rf_pr_result *a)
 {
 	if (RF_RULE(PR_QUEUE, !p->ops->probe_queues(p->dev))) {
-		snprintf(p->busy, sizeof(p->busy), "this host is queueing I/O");
+		snprintf(p->busy_reason, sizeof(p->busy_reason), "this host is queueing I/O");
 	} else if (!RF_RULE(PR_DRAIN, true) || rf_pr_wait_idle(p, DRAIN_MS)) {
 		return true;
-	} else if (rf_pr_look(p) && !p->seen.held) {
+	} else if (rf_pr_read_state(p) && !p->state.is_reserved) {
 		/* The array accepts these writes with or without a registration. They may be
 		 * those of a running service whose volume has just been given this fence. */
 		return true;
@@ -58,8 +59,8 @@ bool rf_pr_drain(struct rf_pr *p, struct rf_pr_answer *a)
 
 /* ---- changing the key in place ---- */
 
-static enum rf_pr_status change_on_path(struct rf_pr *p, unsigned path, uint64_t from,
-					uint64_t to)
+static enum rf_pr_status change_key_on_path(struct rf_pr *p, unsigned path, uint64_t from,
+					    uint64_t to)
 {
 	enum rf_pr_status s;
 
@@ -67,7 +68,7 @@ static enum rf_pr_status change_on_path(struct rf_pr *p, unsigned path, uint64_t
 		return rf_pr_register(p, path, to) ? RF_PR_OK : RF_PR_FAILED;
 	s = rf_pr_send(p, path, RF_PR_REGISTER, from, to);
 	/* An earlier command may have made the change although its response was lost. */
-	if (s == RF_PR_CONFLICT || s == RF_PR_UNCLEAR)
+	if (s == RF_PR_CONFLICT || s == RF_PR_AMBIGUOUS)
 		s = rf_pr_send(p, path, RF_PR_REGISTER, to, to);
 	if (s == RF_PR_OK)
 		p->path[path].key = to;
@@ -78,12 +79,12 @@ enum rf_pr_status rf_pr_change_key(struct rf_pr *p, uint64_t from, uint64_t to)
 {
 	enum rf_pr_status worst = RF_PR_OK;
 
-	for (unsigned i = 0; i < p->paths; i++)
+	for (unsigned i = 0; i < p->path_count; i++)
 		if (p->path[i].key == from)
-			rf_pr_ahead(p, i, to);
-	for (unsigned i = 0; i < p->paths; i++) {
+			rf_pr_submit_register(p, i, to);
+	for (unsigned i = 0; i < p->path_count; i++) {
 		enum rf_pr_status s =
-			p->path[i].key == from ? change_on_path(p, i, from, to) : RF_PR_OK;
+			p->path[i].key == from ? change_key_on_path(p, i, from, to) : RF_PR_OK;
 
 		if (s != RF_PR_OK && worst != RF_PR_CONFLICT)
 			worst = s;
@@ -93,8 +94,8 @@ enum rf_pr_status rf_pr_change_key(struct rf_pr *p, uint64_t from, uint64_t to)
 
 static bool awaits_response(const struct rf_pr *p)
 {
-	for (unsigned i = 0; i < p->paths; i++)
-		if (p->path[i].waits && rf_pr_key_same(p->path[i].key, p->taking))
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (p->path[i].is_pending && rf_pr_key_same(p->path[i].key, p->takeover_key))
 			return true;
 	return false;
 }
@@ -107,16 +108,16 @@ static bool confirm_holder(struct rf_pr *p, uint64_t key)
 	for (;;) {
 		bool is_outstanding = awaits_response(p);
 
-		if (!rf_pr_look(p) || !rf_pr_alone(p, key))
+		if (!rf_pr_read_state(p) || !rf_pr_is_sole_registrant(p, key))
 			return false;
-		if (p->seen.holder == key)
+		if (p->state.holder == key)
 			return true;
 		if (!is_outstanding || !rf_pr_pause(p, end_ms))
 			return false;
 	}
 }
 
-bool rf_pr_settle(struct rf_pr *p, uint64_t *key)
+bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key)
 {
 	uint64_t unsettled = *key | RF_PR_UNSETTLED, settled = *key & ~RF_PR_UNSETTLED;
 
@@ -130,15 +131,15 @@ bool rf_pr_settle(struct rf_pr *p, uint64_t *key)
 		if (rf_pr_change_key(p, unsettled, settled) != RF_PR_OK &&
 		    !confirm_holder(p, settled))
 			return false;
-		*key = p->seen.holder = settled;
-		for (unsigned i = 0; i < p->seen.count; i++)
-			p->seen.key[i] = settled;
+		*key = p->state.holder = settled;
+		for (unsigned i = 0; i < p->state.count; i++)
+			p->state.key[i] = settled;
 	}
 	if (!RF_RULE(PR_KEY_CHANGE, p->may_hide_writes) || rf_pr_wait_idle(p, SETTLE_MS))
 		return true;
 	/* A program that did not wait for the grant began a write during the change. The
 	 * unsettled key makes the next leader wait until this host has seen that write end. */
 	rf_pr_change_key(p, settled, unsettled);
-	rf_pr_look(p);
+	rf_pr_read_state(p);
 	return false;
 }

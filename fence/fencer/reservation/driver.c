@@ -21,76 +21,79 @@
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
-#define ABORT_MS 30000u /* the default timeout of a SCSI or NVMe command in Linux */
-#define SOON 10u        /* checks in the time of one, while something is to be done */
-#define LOOKS_FRESH 5u  /* a look is relied on for so many checks */
+#define ABORT_MS 30000u         /* the default timeout of a SCSI or NVMe command in Linux */
+#define FAST_CHECK_DIVISOR 10u  /* checks in the time of one, while something is to be done */
+#define STATE_MAX_AGE_CHECKS 5u /* a look is relied on for so many checks */
 
 struct reservation {
 	struct rf_pr pr;
 	const char *device;
 	uint8_t area[RF_UUID_BYTES];
 	uint32_t volume, check_ms;
-	int timer, arrivals, events;     /* the last: the two before in one */
-	char unfit[RF_FENCE_TEXT_BYTES]; /* why the device cannot carry a reservation */
+	int timer_fd, uevent_fd, epoll_fd;         /* the last: the two before in one */
+	char unusable_reason[RF_FENCE_TEXT_BYTES]; /* why the device cannot carry a reservation
+						    */
 };
 
 /* ---- parameters ---- */
 
-static int parse_params(struct reservation *r, char *const *params, char *err, size_t err_bytes)
+static int parse_reservation_params(struct reservation *r, char *const *params, char *err,
+				    size_t err_bytes)
 {
 	struct rf_param table[] = {
-		{.key = "device", .path = &r->device, .needed = true},
+		{.key = "device", .path = &r->device, .required = true},
 		{.key = "position"}, /* the key is the same on all devices */
-		RF_PARAMS_PLACE(r->area, &r->volume, &r->pr.node),
+		RF_PARAMS_VOLUME_ID(r->area, &r->volume, &r->pr.node),
 		{.key = "grace-ms", .number = &r->pr.grace_ms, .min = 1, .max = 3600000},
 		{.key = "abort-ms", .number = &r->pr.abort_ms, .min = 1, .max = 3600000},
 		{.key = "check-ms", .number = &r->check_ms, .min = 50, .max = 60000},
 		{.key = NULL},
 	};
 
-	return rf_params_take("reservation", table, r, params, err, err_bytes);
+	return rf_params_parse("reservation", table, r, params, err, err_bytes);
 }
 
 /* Soon, when a path lacks the key: a path that comes back is to
  * have it before anybody sends data there. Also when a stale key is to go. */
-static void arm(struct reservation *r)
+static void arm_check_timer(struct reservation *r)
 {
-	bool soon = r->pr.left || (r->pr.held && r->pr.gaps);
-	uint32_t ms = soon ? r->check_ms / SOON : r->check_ms;
+	bool soon = r->pr.has_stale_key || (r->pr.held_key && r->pr.unregistered_paths);
+	uint32_t ms = soon ? r->check_ms / FAST_CHECK_DIVISOR : r->check_ms;
 	struct itimerspec t = {
 		.it_value = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000}};
 
-	timerfd_settime(r->timer, 0, &t, NULL);
+	timerfd_settime(r->timer_fd, 0, &t, NULL);
 }
 
 /* One descriptor for the timer and for disks that appear, if the latter can be had. */
-static void listen_to(struct reservation *r)
+static void subscribe_to_uevents(struct reservation *r)
 {
 	struct epoll_event in = {.events = EPOLLIN};
 
-	r->arrivals = rf_uevents_open();
-	if (r->arrivals < 0)
+	r->uevent_fd = rf_uevents_open();
+	if (r->uevent_fd < 0)
 		return;
-	r->events = epoll_create1(EPOLL_CLOEXEC);
-	if (r->events >= 0 && !epoll_ctl(r->events, EPOLL_CTL_ADD, r->timer, &in) &&
-	    !epoll_ctl(r->events, EPOLL_CTL_ADD, r->arrivals, &in))
+	r->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	if (r->epoll_fd >= 0 && !epoll_ctl(r->epoll_fd, EPOLL_CTL_ADD, r->timer_fd, &in) &&
+	    !epoll_ctl(r->epoll_fd, EPOLL_CTL_ADD, r->uevent_fd, &in))
 		return;
-	close(r->arrivals);
-	if (r->events >= 0)
-		close(r->events);
-	r->arrivals = r->events = -1;
+	close(r->uevent_fd);
+	if (r->epoll_fd >= 0)
+		close(r->epoll_fd);
+	r->uevent_fd = r->epoll_fd = -1;
 }
 
-static int finish_start(struct reservation *r, char *const *params, char *err, size_t err_bytes)
+static int init_reservation(struct reservation *r, char *const *params, char *err,
+			    size_t err_bytes)
 {
-	int rc = parse_params(r, params, err, err_bytes);
+	int rc = parse_reservation_params(r, params, err, err_bytes);
 
 	if (rc)
 		return rc;
-	r->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
-	r->pr.dev = rf_pr_dev_make(r->device, rf_fencer_urgent);
-	if (r->timer >= 0 && r->pr.dev) {
-		listen_to(r);
+	r->timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
+	r->pr.dev = rf_pr_dev_create(r->device, rf_fencer_has_urgent_request);
+	if (r->timer_fd >= 0 && r->pr.dev) {
+		subscribe_to_uevents(r);
 		return 0;
 	}
 	snprintf(err, err_bytes, "driver reservation: out of memory or descriptors");
@@ -104,19 +107,19 @@ static int pr_start(void **state, char *const *params, char *err, size_t err_byt
 
 	if (!r)
 		return -ENOMEM;
-	r->timer = r->arrivals = r->events = -1;
+	r->timer_fd = r->uevent_fd = r->epoll_fd = -1;
 	r->check_ms = CHECK_MS;
 	r->pr.ops = &rf_pr_dev_ops;
 	r->pr.grace_ms = GRACE_MS;
 	r->pr.abort_ms = ABORT_MS;
-	rc = finish_start(r, params, err, err_bytes);
+	rc = init_reservation(r, params, err, err_bytes);
 	if (rc) {
-		if (r->timer >= 0)
-			close(r->timer);
+		if (r->timer_fd >= 0)
+			close(r->timer_fd);
 		free(r);
 		return rc;
 	}
-	r->pr.fresh_ms = LOOKS_FRESH * r->check_ms;
+	r->pr.state_max_age_ms = STATE_MAX_AGE_CHECKS * r->check_ms;
 	r->pr.tag = rf_pr_tag(r->area, r->volume);
 	*state = r;
 	return 0;
@@ -127,74 +130,76 @@ static int pr_start(void **state, char *const *params, char *err, size_t err_byt
 static void pr_begin(void *state)
 {
 	struct reservation *r = state;
-	struct rf_pr_answer a = {0};
+	struct rf_pr_result a = {0};
 
-	rf_pr_check(&r->pr, &a);
-	if (r->pr.no_pr)
-		snprintf(r->unfit, sizeof(r->unfit), "%.64s knows no persistent reservations",
-			 r->device);
+	rf_pr_monitor(&r->pr, &a);
+	if (r->pr.is_unsupported)
+		snprintf(r->unusable_reason, sizeof(r->unusable_reason),
+			 "%.64s knows no persistent reservations", r->device);
 	else if (a.error == ENOTBLK || a.error == EINVAL) /* others may pass */
-		snprintf(r->unfit, sizeof(r->unfit), "%.100s", a.text);
-	arm(r);
+		snprintf(r->unusable_reason, sizeof(r->unusable_reason), "%.100s", a.text);
+	arm_check_timer(r);
 }
 
-static uint32_t pr_able(void *state, char *text, size_t bytes)
+static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 {
 	struct reservation *r = state;
 
-	if (!*r->unfit)
+	if (!*r->unusable_reason)
 		return rf_can_reservation |
-		       (rf_pr_dev_is_uncounted(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);
-	snprintf(text, bytes, "%.100s: use another device or fence for this volume", r->unfit);
+		       (rf_pr_dev_lacks_iostats(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);
+	snprintf(text, bytes, "%.100s: use another device or fence for this volume",
+		 r->unusable_reason);
 	return 0;
 }
 
-static void fill(struct rf_fence_reply *reply, const struct rf_pr_answer *a)
+static void copy_result_to_reply(struct rf_fence_reply *reply, const struct rf_pr_result *a)
 {
 	reply->result = a->result;
 	reply->error = a->error;
 	reply->epoch = a->epoch;
-	rf_reply_text(reply, "%s", a->text);
+	rf_reply_set_text(reply, "%s", a->text);
 }
 
 static int pr_event_fd(void *state)
 {
 	const struct reservation *r = state;
 
-	return r->events >= 0 ? r->events : r->timer;
+	return r->epoll_fd >= 0 ? r->epoll_fd : r->timer_fd;
 }
 
-static bool pr_event(void *state, struct rf_fence_reply *reply)
+static bool pr_read_event(void *state, struct rf_fence_reply *reply)
 {
 	struct reservation *r = state;
-	struct rf_pr_answer a = {.result = RF_FENCE_FAILED};
-	uint64_t times;
-	bool lost, due = read(r->timer, &times, sizeof(times)) == (ssize_t)sizeof(times);
+	struct rf_pr_result a = {.result = RF_FENCE_FAILED};
+	uint64_t expirations;
+	bool lost, due = read(r->timer_fd, &expirations, sizeof(expirations)) ==
+			 (ssize_t)sizeof(expirations);
 
-	if (r->arrivals >= 0 && rf_pr_arrived(r->arrivals)) {
-		rf_pr_dev_arrival(r->pr.dev);
-		due |= r->pr.held != 0; /* a path that is new is to have the key at once */
+	if (r->uevent_fd >= 0 && rf_pr_has_new_disk(r->uevent_fd)) {
+		rf_pr_dev_expect_new_path(r->pr.dev);
+		due |= r->pr.held_key != 0; /* a path that is new is to have the key at once */
 	}
 	if (!due)
 		return false;
-	lost = rf_pr_check(&r->pr, &a);
-	arm(r);
+	lost = rf_pr_monitor(&r->pr, &a);
+	arm_check_timer(r);
 	if (lost)
-		fill(reply, &a);
+		copy_result_to_reply(reply, &a);
 	return lost;
 }
 
 /* ---- verbs ---- */
 
 /* One line for each takeover: what it cost. */
-static void take(struct reservation *r, uint64_t epoch, struct rf_pr_answer *a)
+static void acquire_and_log(struct reservation *r, uint64_t epoch, struct rf_pr_result *a)
 {
-	uint64_t held = r->pr.held, since = rf_fencer_now_ms();
+	uint64_t held = r->pr.held_key, since = rf_fencer_now_ms();
 
-	rf_pr_take(&r->pr, epoch, a);
-	if (r->pr.held != held) /* not at each renewal, or it would never come */
-		arm(r);
-	if ((a->result != RF_FENCE_OK && !r->pr.begins_only) || r->pr.held != held)
+	rf_pr_acquire(&r->pr, epoch, a);
+	if (r->pr.held_key != held) /* not at each renewal, or it would never come */
+		arm_check_timer(r);
+	if ((a->result != RF_FENCE_OK && !r->pr.is_nonblocking) || r->pr.held_key != held)
 		fprintf(stderr,
 			"ringfence-fencer: reservation epoch=%" PRIu64 " ms=%" PRIu64
 			": %s (%s)\n",
@@ -202,21 +207,21 @@ static void take(struct reservation *r, uint64_t epoch, struct rf_pr_answer *a)
 }
 
 /* Where each LUN needs the grace, they would together outlast what a takeover may take. */
-static bool pr_prepare(void *state, const struct rf_fence_request *q)
+static bool pr_prepare(void *state, const struct rf_fence_request *request)
 {
 	struct reservation *r = state;
-	struct rf_pr_answer a = {.result = RF_FENCE_FAILED};
+	struct rf_pr_result a = {.result = RF_FENCE_FAILED};
 
-	if ((q->verb != RF_FENCE_GRANT && q->verb != RF_FENCE_EVICT) || q->node != r->pr.node ||
-	    q->volume != r->volume)
+	if ((request->verb != RF_FENCE_GRANT && request->verb != RF_FENCE_EVICT) ||
+	    request->node != r->pr.node || request->volume != r->volume)
 		return true;
-	r->pr.begins_only = true;
-	take(r, q->epoch, &a);
-	r->pr.begins_only = false;
+	r->pr.is_nonblocking = true;
+	acquire_and_log(r, request->epoch, &a);
+	r->pr.is_nonblocking = false;
 	return a.result == RF_FENCE_OK || a.error == EAGAIN;
 }
 
-static void status(struct reservation *r, struct rf_fence_reply *reply)
+static void report_reservation_status(struct reservation *r, struct rf_fence_reply *reply)
 {
 	const struct rf_pr *p = &r->pr;
 	uint64_t epoch;
@@ -226,52 +231,54 @@ static void status(struct reservation *r, struct rf_fence_reply *reply)
 	reply->error = is_fresh ? 0 : EIO;
 	reply->epoch = is_fresh ? epoch : 0;
 	if (!is_fresh)
-		rf_reply_text(reply, "no path has answered a reservation command recently");
-	else if (!p->seen.held)
-		rf_reply_text(reply, "%u paths, nothing is reserved", p->paths);
+		rf_reply_set_text(reply, "no path has answered a reservation command recently");
+	else if (!p->state.is_reserved)
+		rf_reply_set_text(reply, "%u paths, nothing is reserved", p->path_count);
 	else
-		rf_reply_text(reply,
-			      "%u paths, reserved by node %u epoch %" PRIu64
-			      ", %u registrations, last takeover commands=%u%s",
-			      p->paths, rf_pr_key_node(p->seen.holder),
-			      (uint64_t)rf_pr_key_epoch(p->seen.holder), p->seen.count, p->cost,
-			      p->no_abort ? ", no abort: grace instead" : "");
+		rf_reply_set_text(reply,
+				  "%u paths, reserved by node %u epoch %" PRIu64
+				  ", %u registrations, last takeover commands=%u%s",
+				  p->path_count, rf_pr_key_node(p->state.holder),
+				  (uint64_t)rf_pr_key_epoch(p->state.holder), p->state.count,
+				  p->takeover_commands,
+				  p->lacks_abort ? ", no abort: grace instead" : "");
 }
 
-static void pr_serve(void *state, const struct rf_fence_request *q,
+static void pr_serve(void *state, const struct rf_fence_request *request,
 		     struct rf_fence_reply *reply)
 {
 	struct reservation *r = state;
-	struct rf_pr_answer a = {.result = RF_FENCE_FAILED, .error = EIO, .epoch = q->epoch};
+	struct rf_pr_result a = {
+		.result = RF_FENCE_FAILED, .error = EIO, .epoch = request->epoch};
 
-	if (q->node != r->pr.node || q->volume != r->volume) {
+	if (request->node != r->pr.node || request->volume != r->volume) {
 		reply->error = EINVAL;
-		rf_reply_text(reply, "request for node %u volume %u, started for %u, %u",
-			      q->node, q->volume, r->pr.node, r->volume);
+		rf_reply_set_text(reply, "request for node %u volume %u, started for %u, %u",
+				  request->node, request->volume, r->pr.node, r->volume);
 		return;
 	}
-	switch (q->verb) {
+	switch (request->verb) {
 	case RF_FENCE_PREPARE: /* its keys name no area */
 	case RF_FENCE_MOVE:
-		if (q->deadline_ns)
-			r->pr.grace_ms = (uint32_t)(q->deadline_ns / 1000000);
+		if (request->deadline_ns)
+			r->pr.grace_ms = (uint32_t)(request->deadline_ns / 1000000);
 		reply->result = RF_FENCE_OK;
 		return;
 	case RF_FENCE_STATUS:
-		status(r, reply);
+		report_reservation_status(r, reply);
 		return;
 	case RF_FENCE_GRANT:
 	case RF_FENCE_EVICT:
-		take(r, q->epoch, &a);
+		acquire_and_log(r, request->epoch, &a);
 		break;
 	case RF_FENCE_REVOKE:
-		rf_pr_leave(&r->pr, q->epoch, &a);
+		rf_pr_release(&r->pr, request->epoch, &a);
 		break;
 	case RF_FENCE_VERIFY:
-		rf_pr_verify(&r->pr, q->epoch, &a);
+		rf_pr_verify(&r->pr, request->epoch, &a);
 		break;
 	}
-	fill(reply, &a);
+	copy_result_to_reply(reply, &a);
 }
 
 /* The reservation stays: whoever leads next preempts it. */
@@ -280,10 +287,10 @@ static void pr_stop(void *state)
 	struct reservation *r = state;
 
 	rf_pr_dev_free(r->pr.dev);
-	close(r->timer);
-	if (r->events >= 0) {
-		close(r->events);
-		close(r->arrivals);
+	close(r->timer_fd);
+	if (r->epoll_fd >= 0) {
+		close(r->epoll_fd);
+		close(r->uevent_fd);
 	}
 	free(r);
 }
@@ -292,12 +299,12 @@ static void pr_stop(void *state)
 
 static void print_finding(enum rf_pr_finding finding, const char *text, const char *advice)
 {
-	static const char *const words[] = {[RF_PR_GOOD] = "PASS",
-					    [RF_PR_WEAK] = "WARN",
-					    [RF_PR_BAD] = "FAIL",
-					    [RF_PR_UNTOLD] = "SKIP"};
+	static const char *const labels[] = {[RF_PR_FINDING_PASS] = "PASS",
+					     [RF_PR_FINDING_WARN] = "WARN",
+					     [RF_PR_FINDING_FAIL] = "FAIL",
+					     [RF_PR_FINDING_SKIP] = "SKIP"};
 
-	printf("%s\t%s\t%s\n", words[finding], text, advice ? advice : "");
+	printf("%s\t%s\t%s\n", labels[finding], text, advice ? advice : "");
 	fflush(stdout);
 }
 
@@ -306,59 +313,61 @@ static void print_holder(uint64_t key)
 	printf("HOLDER %016" PRIx64 "\n", key);
 }
 
-static bool take_when(void *owner, const char *value)
+static bool parse_try_param(void *ctx, const char *value)
 {
-	struct rf_pr_try *t = owner;
+	struct rf_pr_probe *t = ctx;
 
-	t->in_use = !strcmp(value, "always");
-	t->active = t->in_use || !strcmp(value, "idle");
-	return t->active || !strcmp(value, "no");
+	t->may_be_in_use = !strcmp(value, "always");
+	t->may_register = t->may_be_in_use || !strcmp(value, "idle");
+	return t->may_register || !strcmp(value, "no");
 }
 
 static int pr_examine(char *const *params, struct rf_fence_reply *reply)
 {
-	struct rf_pr_try t = {
-		.ops = &rf_pr_dev_ops, .say = print_finding, .report_holder = print_holder};
+	struct rf_pr_probe t = {.ops = &rf_pr_dev_ops,
+				.report_finding = print_finding,
+				.report_holder = print_holder};
 	struct rf_param table[] = {
-		{.key = "device", .path = &t.name, .needed = true},
-		{.key = "try", .take = take_when, .needed = true},
+		{.key = "device", .path = &t.name, .required = true},
+		{.key = "try", .parse = parse_try_param, .required = true},
 		{.key = NULL},
 	};
 	char text[RF_FENCE_TEXT_BYTES];
-	int rc = rf_params_take("reservation", table, &t, params, reply->text,
-				sizeof(reply->text));
+	int rc = rf_params_parse("reservation", table, &t, params, reply->text,
+				 sizeof(reply->text));
 
 	if (rc)
 		return rc;
 	if (getrandom(&t.key, sizeof(t.key), 0) != (ssize_t)sizeof(t.key))
 		return -errno;
 	t.key = rf_pr_key_for_test(t.key);
-	t.dev = rf_pr_dev_make(t.name, rf_fencer_urgent);
+	t.dev = rf_pr_dev_create(t.name, rf_fencer_has_urgent_request);
 	if (!t.dev)
 		return -ENOMEM;
-	rf_pr_dev_take_time(t.dev);
-	rf_pr_try(&t);
-	if (rf_pr_dev_is_uncounted(t.dev, text, sizeof(text)))
-		print_finding(RF_PR_BAD, text, NULL);
+	rf_pr_dev_wait_for_each_path(t.dev);
+	rf_pr_probe_device(&t);
+	if (rf_pr_dev_lacks_iostats(t.dev, text, sizeof(text)))
+		print_finding(RF_PR_FINDING_FAIL, text, NULL);
 	rf_pr_dev_free(t.dev);
 	return 0;
 }
 
-static int start_all(void **state, char *const *params, char *err, size_t err_bytes)
+static int start_reserved_devices(void **state, char *const *params, char *err,
+				  size_t err_bytes)
 {
-	static const struct rf_driver one = {
+	static const struct rf_driver device_driver = {
 		.can = rf_can_reservation,
 		.start = pr_start,
 		.begin = pr_begin,
-		.able = pr_able,
+		.get_caps = pr_get_caps,
 		.prepare = pr_prepare,
 		.serve = pr_serve,
 		.event_fd = pr_event_fd,
-		.event = pr_event,
+		.read_event = pr_read_event,
 		.stop = pr_stop,
 	};
 
-	return rf_devices_start(&one, state, params, err, err_bytes);
+	return rf_multi_device_start(&device_driver, state, params, err, err_bytes);
 }
 
 const struct rf_driver rf_driver_reservation = {
@@ -372,13 +381,13 @@ const struct rf_driver rf_driver_reservation = {
 		"30000)\n"
 		"    check-ms=N         between two looks at the reservation (default 1000)\n",
 	.can = rf_can_reservation,
-	.start = start_all,
-	.begin = rf_devices_begin,
-	.able = rf_devices_able,
-	.prepare = rf_devices_prepare,
-	.serve = rf_devices_serve,
-	.event_fd = rf_devices_event_fd,
-	.event = rf_devices_event,
-	.stop = rf_devices_stop,
+	.start = start_reserved_devices,
+	.begin = rf_multi_device_begin,
+	.get_caps = rf_multi_device_get_caps,
+	.prepare = rf_multi_device_prepare,
+	.serve = rf_multi_device_serve,
+	.event_fd = rf_multi_device_event_fd,
+	.read_event = rf_multi_device_read_event,
+	.stop = rf_multi_device_stop,
 	.examine = pr_examine,
 };

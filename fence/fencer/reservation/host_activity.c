@@ -31,39 +31,40 @@
 
 /* ---- request counters ---- */
 
-static void note_busy(struct rf_pr_activity *a, const char *name, const char *state)
+static void set_busy_reason(struct rf_pr_activity *a, const char *name, const char *state)
 {
-	if (!*a->busy)
-		snprintf(a->busy, sizeof(a->busy), "%.24s %s", name, state);
+	if (!*a->busy_reason)
+		snprintf(a->busy_reason, sizeof(a->busy_reason), "%.24s %s", name, state);
 }
 
-static bool has_value(const char *dir, const char *file, const char *value)
+static bool has_sysfs_value(const char *dir, const char *file, const char *value)
 {
 	char line[16];
 
-	return rf_sysfs_line(line, sizeof(line), "%s/%s", dir, file) && !strcmp(line, value);
+	return rf_sysfs_read_line(line, sizeof(line), "%s/%s", dir, file) &&
+	       !strcmp(line, value);
 }
 
-static void read_counters(struct rf_pr_activity *a, const char *dir, const char *name)
+static void read_request_counters(struct rf_pr_activity *a, const char *dir, const char *name)
 {
 	char inflight[64], stat[256], mq[PATH_MAX];
 	unsigned reads, writes, requests;
 
 	snprintf(mq, sizeof(mq), "%s/mq", dir);
-	if (has_value(dir, "queue/iostats", "0") && !access(mq, F_OK))
-		snprintf(a->uncounted, sizeof(a->uncounted), "%.31s", name);
+	if (has_sysfs_value(dir, "queue/iostats", "0") && !access(mq, F_OK))
+		snprintf(a->no_iostats_device, sizeof(a->no_iostats_device), "%.31s", name);
 	/* A request that starts between the two reads is counted by the second. */
-	if (!rf_sysfs_line(stat, sizeof(stat), "%s/stat", dir) ||
-	    !rf_sysfs_line(inflight, sizeof(inflight), "%s/inflight", dir) ||
+	if (!rf_sysfs_read_line(stat, sizeof(stat), "%s/stat", dir) ||
+	    !rf_sysfs_read_line(inflight, sizeof(inflight), "%s/inflight", dir) ||
 	    sscanf(stat, "%*s %*s %*s %*s %*s %*s %*s %*s %u", &requests) != 1 ||
 	    sscanf(inflight, "%u %u", &reads, &writes) != 2)
-		note_busy(a, name, "has no readable I/O statistics");
+		set_busy_reason(a, name, "has no readable I/O statistics");
 	else if (writes)
-		note_busy(a, name, "has writes in flight");
+		set_busy_reason(a, name, "has writes in flight");
 	else if (requests > reads)
-		note_busy(a, name, "has queued requests");
-	else if (has_value(dir, "dm/suspended", "1"))
-		note_busy(a, name, "is suspended");
+		set_busy_reason(a, name, "has queued requests");
+	else if (has_sysfs_value(dir, "dm/suspended", "1"))
+		set_busy_reason(a, name, "is suspended");
 }
 
 /* Native NVMe multipath has no `slaves`. The paths of nvme0n1 are the hidden disks nvme0cXn1.
@@ -84,7 +85,7 @@ static void read_nvme_paths(struct rf_pr_activity *a, const char *sysfs, const c
 		if (fnmatch(pattern, e->d_name, 0))
 			continue;
 		snprintf(dir, sizeof(dir), "%s/block/%s", sysfs, e->d_name);
-		read_counters(a, dir, e->d_name);
+		read_request_counters(a, dir, e->d_name);
 	}
 	if (d)
 		closedir(d);
@@ -104,7 +105,7 @@ static void follow_links(struct rf_pr_activity *a, const char *sysfs, const char
 		if (*e->d_name == '.')
 			continue;
 		snprintf(next, sizeof(next), "%s/%s/%s", dir, links, e->d_name);
-		read_counters(a, next, e->d_name);
+		read_request_counters(a, next, e->d_name);
 		read_nvme_paths(a, sysfs, e->d_name);
 		follow_links(a, sysfs, next, links, depth + 1);
 	}
@@ -121,13 +122,13 @@ void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 	memset(activity, 0, sizeof(*activity));
 	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", sysfs, major, minor);
 	if (!realpath(link, dir)) {
-		note_busy(activity, "the device", "is missing in sysfs");
+		set_busy_reason(activity, "the device", "is missing in sysfs");
 		return;
 	}
 	name = strrchr(dir, '/') + 1;
 	/* Top down, because a write moves in that direction. */
 	follow_links(activity, sysfs, dir, "holders", 0);
-	read_counters(activity, dir, name);
+	read_request_counters(activity, dir, name);
 	read_nvme_paths(activity, sysfs, name);
 	follow_links(activity, sysfs, dir, "slaves", 0);
 }
@@ -168,7 +169,7 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 /* A thread in SG_IO or in a reservation ioctl cannot be killed (blk_execute_rq()), and it keeps
  * the descriptors of its process open. The mark is a byte-range lock, because udev skips a
  * device that is locked with flock(). */
-static struct flock make_lock(short type)
+static struct flock make_abort_lock(short type)
 {
 	return (struct flock){
 		.l_type = type, .l_whence = SEEK_SET, .l_start = ABORT_LOCK_BYTE, .l_len = 1};
@@ -176,7 +177,7 @@ static struct flock make_lock(short type)
 
 void rf_pr_mark_abort(int fd, bool is_pending)
 {
-	struct flock lock = make_lock(is_pending ? F_RDLCK : F_UNLCK);
+	struct flock lock = make_abort_lock(is_pending ? F_RDLCK : F_UNLCK);
 
 	/* Without the mark, the next fencer still waits under rule PR_OTHER_ABORT. */
 	(void)fcntl(fd, F_OFD_SETLK, &lock);
@@ -184,7 +185,7 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 
 bool rf_pr_is_abort_marked(int fd)
 {
-	struct flock lock = make_lock(F_WRLCK);
+	struct flock lock = make_abort_lock(F_WRLCK);
 
 	return !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type != F_UNLCK &&
 	       lock.l_start == ABORT_LOCK_BYTE && lock.l_len == 1;

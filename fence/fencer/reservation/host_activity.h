@@ -8,8 +8,9 @@
 #include <stdint.h>
 
 struct rf_pr_activity {
-	char busy[64];      /* why a write may be under way; empty if none is */
-	char uncounted[32]; /* a device whose I/O statistics are disabled; empty if none */
+	char busy_reason[64];       /* why a write may be under way; empty if none is */
+	char no_iostats_device[32]; /* a device whose I/O statistics are disabled; empty if none
+				     */
 };
 
 /* Read the request counters of a device and of all devices stacked above and below it. A

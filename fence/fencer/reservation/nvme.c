@@ -18,44 +18,44 @@
 
 #include "device.h"
 
-#define REGISTER 0x0d
-enum { ANEW = 0, UNREGISTER = 1, REPLACE = 2 }; /* RREGA */
-#define PERSIST (3u << 30)                      /* CPTPL: through power loss */
-#define OF_CONTROLLER 0x4000                    /* "do not retry": no enum pr_status has it */
-#define REPORT 0x0e
-#define EXTENDED 1u
-#define IDENTIFY 0x06
+#define OPCODE_RESV_REGISTER 0x0d
+enum { RREGA_REGISTER = 0, RREGA_UNREGISTER = 1, RREGA_REPLACE = 2 }; /* RREGA */
+#define CPTPL_PERSIST (3u << 30) /* CPTPL: through power loss */
+#define STATUS_DNR 0x4000        /* "do not retry": no enum pr_status has it */
+#define OPCODE_RESV_REPORT 0x0e
+#define REPORT_EXTENDED 1u
+#define OPCODE_IDENTIFY 0x06
 #define IDENTIFY_BYTES 4096u
-#define RESCAP 31u
-#define CODE 0x7ff
-#define BAD_OPCODE 0x01
-#define HOST_ID_FORM 0x18
+#define RESCAP_OFFSET 31u
+#define STATUS_CODE_MASK 0x7ff
+#define STATUS_INVALID_OPCODE 0x01
+#define STATUS_HOST_ID_FORMAT 0x18
 
 /* ---- changing ---- */
 
-static enum rf_pr_status change(const struct rf_pr_dev_path *p, unsigned long request,
-				void *what)
+static enum rf_pr_status run_pr_ioctl(const struct rf_pr_dev_path *p, unsigned long request,
+				      void *arg)
 {
-	int r = ioctl(p->fd, request, what);
+	int r = ioctl(p->fd, request, arg);
 
-	return rf_pr_status_nvme(r, errno);
+	return rf_pr_decode_nvme_status(r, errno);
 }
 
-static enum rf_pr_status send_key(const struct rf_pr_dev_path *p, uint64_t own, uint64_t other,
-				  uint32_t how)
+static enum rf_pr_status send_nvme_register(const struct rf_pr_dev_path *p, uint64_t own,
+					    uint64_t other, uint32_t action)
 {
 	uint64_t data[2] = {htole64(own), htole64(other)};
 	int r, nsid = ioctl(p->fd, NVME_IOCTL_ID);
-	struct nvme_passthru_cmd c = {.opcode = REGISTER,
+	struct nvme_passthru_cmd c = {.opcode = OPCODE_RESV_REGISTER,
 				      .nsid = (uint32_t)nsid,
 				      .addr = (uintptr_t)data,
 				      .data_len = sizeof(data),
-				      .cdw10 = how};
+				      .cdw10 = action};
 
 	if (nsid <= 0)
 		return RF_PR_FAILED;
 	r = ioctl(p->fd, NVME_IOCTL_IO_CMD, &c);
-	return rf_pr_status_nvme(r > 0 ? r | OF_CONTROLLER : r, errno);
+	return rf_pr_decode_nvme_status(r > 0 ? r | STATUS_DNR : r, errno);
 }
 
 /*
@@ -63,18 +63,19 @@ static enum rf_pr_status send_key(const struct rf_pr_dev_path *p, uint64_t own, 
  * one that cannot refuses (NVMe base specification, Reservation Register: CPTPL). And it would
  * not unregister but replace the key by 0, and who is registered with 0 can write.
  */
-static enum rf_pr_status do_register(struct rf_pr_dev_path *p, uint64_t own, uint64_t other)
+static enum rf_pr_status register_nvme_key(struct rf_pr_dev_path *p, uint64_t own,
+					   uint64_t other)
 {
-	uint32_t how = !other ? UNREGISTER : own ? REPLACE : ANEW;
+	uint32_t action = !other ? RREGA_UNREGISTER : own ? RREGA_REPLACE : RREGA_REGISTER;
 	enum rf_pr_status s = RF_PR_UNSUPPORTED;
 
-	if (other && !p->no_aptpl)
-		s = send_key(p, own, other, how | PERSIST);
+	if (other && !p->lacks_aptpl)
+		s = send_nvme_register(p, own, other, action | CPTPL_PERSIST);
 	if (s != RF_PR_UNSUPPORTED)
 		return s;
-	s = send_key(p, own, other, how);
+	s = send_nvme_register(p, own, other, action);
 	if (other && s != RF_PR_UNSUPPORTED)
-		rf_pr_forgetful(p);
+		rf_pr_mark_no_aptpl(p);
 	return s;
 }
 
@@ -88,65 +89,66 @@ enum rf_pr_status rf_pr_nvme_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 
 	switch (verb) {
 	case RF_PR_REGISTER:
-		return do_register(p, own, other);
+		return register_nvme_key(p, own, other);
 	case RF_PR_RESERVE:
-		return change(p, IOC_PR_RESERVE, &res);
+		return run_pr_ioctl(p, IOC_PR_RESERVE, &res);
 	case RF_PR_PREEMPT:
-		return change(p, IOC_PR_PREEMPT, &pre);
+		return run_pr_ioctl(p, IOC_PR_PREEMPT, &pre);
 	case RF_PR_PREEMPT_ABORT:
-		return change(p, IOC_PR_PREEMPT_ABORT, &pre);
+		return run_pr_ioctl(p, IOC_PR_PREEMPT_ABORT, &pre);
 	}
 	return RF_PR_FAILED;
 }
 
 /* ---- reading ---- */
 
-static int report(struct rf_pr_dev_path *p, int nsid)
+static int read_nvme_report(struct rf_pr_dev_path *p, int nsid)
 {
-	struct nvme_passthru_cmd c = {.opcode = REPORT,
+	struct nvme_passthru_cmd c = {.opcode = OPCODE_RESV_REPORT,
 				      .nsid = (uint32_t)nsid,
 				      .addr = (uintptr_t)p->data,
 				      .data_len = sizeof(p->data),
 				      .cdw10 = sizeof(p->data) / 4 - 1,
-				      .cdw11 = p->short_id ? 0 : EXTENDED};
+				      .cdw11 = p->has_short_host_id ? 0 : REPORT_EXTENDED};
 	int r;
 
 	memset(p->data, 0, sizeof(p->data));
 	r = ioctl(p->fd, NVME_IOCTL_IO_CMD, &c);
-	return r > 0 ? r & CODE : r;
+	return r > 0 ? r & STATUS_CODE_MASK : r;
 }
 
 /* Over a fabric hosts have identifiers of 128 bits, and only the extended report is
  * given; where they have 64, only the other. */
-enum rf_pr_status rf_pr_nvme_look(struct rf_pr_dev_path *p, struct rf_pr_look *look,
-				  unsigned *commands)
+enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
+					unsigned *commands)
 {
 	int r, nsid = ioctl(p->fd, NVME_IOCTL_ID);
 
 	if (nsid <= 0)
 		return RF_PR_FAILED;
 	++*commands;
-	r = report(p, nsid);
-	if (r == HOST_ID_FORM) {
-		p->short_id = !p->short_id;
+	r = read_nvme_report(p, nsid);
+	if (r == STATUS_HOST_ID_FORMAT) {
+		p->has_short_host_id = !p->has_short_host_id;
 		++*commands;
-		r = report(p, nsid);
+		r = read_nvme_report(p, nsid);
 	}
 	if (r)
-		return r == BAD_OPCODE ? RF_PR_UNSUPPORTED : RF_PR_FAILED;
-	return rf_pr_parse_nvme(p->data, sizeof(p->data), !p->short_id, look) ? RF_PR_FAILED
-									      : RF_PR_OK;
+		return r == STATUS_INVALID_OPCODE ? RF_PR_UNSUPPORTED : RF_PR_FAILED;
+	return rf_pr_parse_nvme(p->data, sizeof(p->data), !p->has_short_host_id, state)
+		       ? RF_PR_FAILED
+		       : RF_PR_OK;
 }
 
-enum rf_pr_status rf_pr_nvme_able(struct rf_pr_dev_path *p, struct rf_pr_able *able)
+enum rf_pr_status rf_pr_nvme_read_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *caps)
 {
 	int nsid = ioctl(p->fd, NVME_IOCTL_ID);
-	struct nvme_passthru_cmd c = {.opcode = IDENTIFY,
+	struct nvme_passthru_cmd c = {.opcode = OPCODE_IDENTIFY,
 				      .nsid = (uint32_t)nsid,
 				      .addr = (uintptr_t)p->data,
 				      .data_len = IDENTIFY_BYTES};
 
 	if (nsid <= 0 || ioctl(p->fd, NVME_IOCTL_ADMIN_CMD, &c))
 		return RF_PR_FAILED;
-	return rf_pr_parse_rescap(p->data[RESCAP], able) ? RF_PR_UNSUPPORTED : RF_PR_OK;
+	return rf_pr_parse_rescap(p->data[RESCAP_OFFSET], caps) ? RF_PR_UNSUPPORTED : RF_PR_OK;
 }

@@ -17,22 +17,23 @@
 #define DEPTH_MAX 6u
 #define TEXT_BYTES 512u
 
-struct finding {
+struct path_search {
 	const char *sysfs;
-	bool multipath;
-	struct rf_pr_node *node;
+	bool is_multipath;
+	struct rf_pr_blockdev *node;
 	int count;
 	char *err;
 	size_t err_bytes;
 };
 
-static int refuse(struct finding *f, int error, const char *what, const char *name)
+static int report_path_error(struct path_search *f, int error, const char *problem,
+			     const char *name)
 {
-	snprintf(f->err, f->err_bytes, "%s: %s", name, what);
+	snprintf(f->err, f->err_bytes, "%s: %s", name, problem);
 	return error;
 }
 
-static bool read_text(char *text, size_t bytes, const char *dir, const char *name)
+static bool read_sysfs_text(char *text, size_t bytes, const char *dir, const char *name)
 {
 	char path[TEXT_BYTES];
 	FILE *file;
@@ -49,26 +50,27 @@ static bool read_text(char *text, size_t bytes, const char *dir, const char *nam
 	return true;
 }
 
-static bool there(const char *dir, const char *name)
+static bool has_sysfs_file(const char *dir, const char *name)
 {
 	char text[TEXT_BYTES];
 
-	return read_text(text, sizeof(text), dir, name);
+	return read_sysfs_text(text, sizeof(text), dir, name);
 }
 
-static int below(struct finding *f, const char *dir, unsigned depth);
+static int collect_paths(struct path_search *f, const char *dir, unsigned depth);
 
-static int follow(struct finding *f, const char *slaves, const char *name, unsigned depth)
+static int collect_slave_paths(struct path_search *f, const char *slaves, const char *name,
+			       unsigned depth)
 {
 	char dir[TEXT_BYTES];
 
 	if (snprintf(dir, sizeof(dir), "%s/%s", slaves, name) >= (int)sizeof(dir))
-		return refuse(f, -ENAMETOOLONG, "path too long", slaves);
-	return below(f, dir, depth + 1);
+		return report_path_error(f, -ENAMETOOLONG, "path too long", slaves);
+	return collect_paths(f, dir, depth + 1);
 }
 
 /* dm: all below must be paths to one LU (multipath), or it must be one device. */
-static int below_dm(struct finding *f, const char *dir, unsigned depth)
+static int collect_dm_paths(struct path_search *f, const char *dir, unsigned depth)
 {
 	char slaves[TEXT_BYTES + 16], uuid[TEXT_BYTES] = "";
 	struct dirent *e;
@@ -76,88 +78,94 @@ static int below_dm(struct finding *f, const char *dir, unsigned depth)
 	int r = 0;
 	DIR *d;
 
-	read_text(uuid, sizeof(uuid), dir, "dm/uuid");
-	f->multipath |= !strncmp(uuid, "mpath-", 6);
+	read_sysfs_text(uuid, sizeof(uuid), dir, "dm/uuid");
+	f->is_multipath |= !strncmp(uuid, "mpath-", 6);
 	snprintf(slaves, sizeof(slaves), "%s/slaves", dir);
 	d = opendir(slaves);
 	if (!d)
-		return refuse(f, -errno, "cannot list the devices below", slaves);
+		return report_path_error(f, -errno, "cannot list the devices below", slaves);
 	while (!r && (e = readdir(d))) {
 		if (*e->d_name == '.')
 			continue;
 		n++;
-		r = follow(f, slaves, e->d_name, depth);
+		r = collect_slave_paths(f, slaves, e->d_name, depth);
 	}
 	closedir(d);
 	if (!r && n > 1 && strncmp(uuid, "mpath-", 6))
-		return refuse(f, -EINVAL,
-			      "lies on several devices and is no multipath device: a "
-			      "reservation covers one LU; list them in device =",
-			      dir);
+		return report_path_error(
+			f, -EINVAL,
+			"lies on several devices and is no multipath device: a "
+			"reservation covers one LU; list them in device =",
+			dir);
 	return r;
 }
 
 /* Where the kernel says how a path is. A disk that lost its session keeps what is sent to
  * it for as long as the transport has patience, which may be minutes. */
-static bool is_away(const char *dir)
+static bool is_path_offline(const char *dir)
 {
 	char state[TEXT_BYTES];
 
-	return read_text(state, sizeof(state), dir, "device/state") &&
+	return read_sysfs_text(state, sizeof(state), dir, "device/state") &&
 	       strcmp(state, "running\n") != 0 && strcmp(state, "live\n") != 0;
 }
 
-static int add(struct finding *f, const char *dir)
+static int add_leaf_path(struct path_search *f, const char *dir)
 {
-	struct rf_pr_node *node = &f->node[f->count];
+	struct rf_pr_blockdev *node = &f->node[f->count];
 	char text[TEXT_BYTES];
 	char *name;
 
 	if (f->count == (int)RF_PR_PATHS_MAX)
-		return refuse(f, -E2BIG, "too many paths", dir);
+		return report_path_error(f, -E2BIG, "too many paths", dir);
 	memset(node, 0, sizeof(*node));
-	if (!read_text(text, sizeof(text), dir, "dev") ||
+	if (!read_sysfs_text(text, sizeof(text), dir, "dev") ||
 	    sscanf(text, "%u:%u", &node->major, &node->minor) != 2)
-		return refuse(f, -ENODEV, "no device number in sysfs", dir);
-	if (read_text(text, sizeof(text), dir, "diskseq"))
-		node->seq = strtoull(text, NULL, 10);
-	if (!read_text(text, sizeof(text), dir, "uevent") || !(name = strstr(text, "DEVNAME=")))
-		return refuse(f, -ENODEV, "no device name in sysfs", dir);
+		return report_path_error(f, -ENODEV, "no device number in sysfs", dir);
+	if (read_sysfs_text(text, sizeof(text), dir, "diskseq"))
+		node->diskseq = strtoull(text, NULL, 10);
+	if (!read_sysfs_text(text, sizeof(text), dir, "uevent") ||
+	    !(name = strstr(text, "DEVNAME=")))
+		return report_path_error(f, -ENODEV, "no device name in sysfs", dir);
 	name += 8;
 	name[strcspn(name, "\n")] = 0;
 	if (!*name || strlen(name) >= sizeof(node->name) || strstr(name, ".."))
-		return refuse(f, -ENODEV, "odd device name in sysfs", dir);
+		return report_path_error(f, -ENODEV, "odd device name in sysfs", dir);
 	strcpy(node->name, name);
-	node->nvme = !strncmp(name, "nvme", 4);
-	node->away = is_away(dir);
-	node->multipath = f->multipath;
+	node->is_nvme = !strncmp(name, "nvme", 4);
+	node->is_offline = is_path_offline(dir);
+	node->is_multipath = f->is_multipath;
 	f->count++;
 	return 0;
 }
 
-static int below(struct finding *f, const char *dir, unsigned depth)
+static int collect_paths(struct path_search *f, const char *dir, unsigned depth)
 {
 	if (depth > DEPTH_MAX)
-		return refuse(f, -ELOOP, "device-mapper stacked too deep", dir);
-	if (there(dir, "partition"))
-		return refuse(f, -EINVAL,
-			      "is a partition: a reservation covers the whole device, name "
-			      "that one",
-			      dir);
-	return there(dir, "dm/uuid") ? below_dm(f, dir, depth) : add(f, dir);
+		return report_path_error(f, -ELOOP, "device-mapper stacked too deep", dir);
+	if (has_sysfs_file(dir, "partition"))
+		return report_path_error(
+			f, -EINVAL,
+			"is a partition: a reservation covers the whole device, name "
+			"that one",
+			dir);
+	return has_sysfs_file(dir, "dm/uuid") ? collect_dm_paths(f, dir, depth)
+					      : add_leaf_path(f, dir);
 }
 
-int rf_pr_find(const char *sysfs, uint32_t major, uint32_t minor,
-	       struct rf_pr_node node[RF_PR_PATHS_MAX], char *err, size_t err_bytes)
+int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
+			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
+			 size_t err_bytes)
 {
-	struct finding f = {.sysfs = sysfs, .node = node, .err = err, .err_bytes = err_bytes};
+	struct path_search f = {
+		.sysfs = sysfs, .node = node, .err = err, .err_bytes = err_bytes};
 	char dir[TEXT_BYTES];
 	int r;
 
 	snprintf(dir, sizeof(dir), "%s/dev/block/%u:%u", sysfs, major, minor);
-	r = below(&f, dir, 0);
+	r = collect_paths(&f, dir, 0);
 	if (!r && !f.count)
-		r = refuse(&f, -ENODEV, "no path is left below it", dir);
+		r = report_path_error(&f, -ENODEV, "no path is left below it", dir);
 	return r ? r : f.count;
 }
 
@@ -169,10 +177,10 @@ static bool read_wwid(char *wwid, const char *sysfs, const char *disk)
 	char dir[TEXT_BYTES];
 
 	snprintf(dir, sizeof(dir), "%s/block/%.64s/device", sysfs, disk);
-	return read_text(wwid, TEXT_BYTES, dir, "wwid") && *wwid && *wwid != '\n';
+	return read_sysfs_text(wwid, TEXT_BYTES, dir, "wwid") && *wwid && *wwid != '\n';
 }
 
-static bool known(const struct finding *f, const char *disk)
+static bool is_path_listed(const struct path_search *f, const char *disk)
 {
 	for (int i = 0; i < f->count; i++)
 		if (!strcmp(f->node[i].name, disk))
@@ -180,28 +188,29 @@ static bool known(const struct finding *f, const char *disk)
 	return false;
 }
 
-int rf_pr_find_alike(const char *sysfs, struct rf_pr_node node[RF_PR_PATHS_MAX], int count)
+int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
+			 int count)
 {
 	char err[TEXT_BYTES], dir[TEXT_BYTES], wwid[TEXT_BYTES], other[TEXT_BYTES];
-	struct finding f = {.sysfs = sysfs,
-			    .multipath = true,
-			    .node = node,
-			    .count = count,
-			    .err = err,
-			    .err_bytes = sizeof(err)};
+	struct path_search f = {.sysfs = sysfs,
+				.is_multipath = true,
+				.node = node,
+				.count = count,
+				.err = err,
+				.err_bytes = sizeof(err)};
 	struct dirent *e;
 	DIR *d;
 
-	if (count < 1 || !node->multipath || !read_wwid(wwid, sysfs, node->name))
+	if (count < 1 || !node->is_multipath || !read_wwid(wwid, sysfs, node->name))
 		return count;
 	snprintf(dir, sizeof(dir), "%s/block", sysfs);
 	d = opendir(dir);
 	while (d && (e = readdir(d))) {
-		if (strncmp(e->d_name, "sd", 2) || known(&f, e->d_name) ||
+		if (strncmp(e->d_name, "sd", 2) || is_path_listed(&f, e->d_name) ||
 		    !read_wwid(other, sysfs, e->d_name) || strcmp(wwid, other))
 			continue;
 		snprintf(dir, sizeof(dir), "%s/block/%.64s", sysfs, e->d_name);
-		add(&f, dir); /* one more than there is room for is left out */
+		add_leaf_path(&f, dir); /* one more than there is room for is left out */
 	}
 	if (d)
 		closedir(d);
@@ -210,15 +219,16 @@ int rf_pr_find_alike(const char *sysfs, struct rf_pr_node node[RF_PR_PATHS_MAX],
 
 /* ---- disks that appear ---- */
 
-bool rf_pr_is_arrival(const char *event, size_t bytes)
+bool rf_pr_is_new_disk_event(const char *event, size_t bytes)
 {
-	return rf_uevent_says(event, bytes, "ACTION=add", true) &&
-	       rf_uevent_says(event, bytes, "SUBSYSTEM=block", true) &&
-	       rf_uevent_says(event, bytes, "DEVTYPE=disk", true) &&
-	       rf_uevent_says(event, bytes, "DEVNAME=sd", false);
+	return rf_uevent_contains(event, bytes, "ACTION=add", true) &&
+	       rf_uevent_contains(event, bytes, "SUBSYSTEM=block", true) &&
+	       rf_uevent_contains(event, bytes, "DEVTYPE=disk", true) &&
+	       rf_uevent_contains(event, bytes, "DEVNAME=sd", false);
 }
 
-bool rf_pr_arrived(int fd)
+bool rf_pr_has_new_disk(int fd)
 {
-	return rf_uevents_take(fd, rf_pr_is_arrival, true); /* lost ones may be of any disk */
+	return rf_uevents_drain(fd, rf_pr_is_new_disk_event,
+				true); /* lost ones may be of any disk */
 }

@@ -15,7 +15,7 @@ struct rf_pr_queue_probe {
 	char device[];
 };
 
-static void read_device(void *arg)
+static void read_probed_device(void *arg)
 {
 	struct rf_pr_queue_probe *probe = arg;
 
@@ -30,7 +30,7 @@ struct rf_pr_queue_probe *rf_pr_queue_probe_create(const char *device)
 	if (!probe)
 		return NULL;
 	memcpy(probe->device, device, bytes);
-	probe->worker = rf_worker_hire(read_device, free, probe);
+	probe->worker = rf_worker_create(read_probed_device, free, probe);
 	if (probe->worker)
 		return probe;
 	free(probe);
@@ -40,7 +40,7 @@ struct rf_pr_queue_probe *rf_pr_queue_probe_create(const char *device)
 static bool wait_for_read(const struct rf_pr_queue_probe *probe, uint64_t end_ms,
 			  bool (*is_urgent)(void))
 {
-	while (!rf_worker_rests(probe->worker)) {
+	while (!rf_worker_is_idle(probe->worker)) {
 		if (rf_fencer_now_ms() >= end_ms || is_urgent())
 			return false;
 		rf_workers_wait(URGENT_MS);
@@ -62,5 +62,5 @@ bool rf_pr_queue_probe_run(struct rf_pr_queue_probe *probe, unsigned limit_ms,
 
 void rf_pr_queue_probe_destroy(struct rf_pr_queue_probe *probe)
 {
-	rf_worker_dismiss(probe->worker);
+	rf_worker_destroy(probe->worker);
 }

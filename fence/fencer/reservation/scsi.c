@@ -40,27 +40,40 @@
 #define APTPL 1
 #define AT_HEAD 0x20 /* SG_FLAG_Q_AT_HEAD: not behind the data */
 
-enum { IN = 0x5e, IN_KEYS = 0, IN_HOLDER = 1, IN_ABLE = 2, IN_FULL = 3 };
-enum { OUT = 0x5f, OUT_REGISTER = 0, OUT_RESERVE = 1, OUT_PREEMPT = 4, OUT_PREEMPT_ABORT = 5 };
+enum {
+	PR_IN = 0x5e,
+	PR_IN_READ_KEYS = 0,
+	PR_IN_READ_RESERVATION = 1,
+	PR_IN_REPORT_CAPABILITIES = 2,
+	PR_IN_READ_FULL_STATUS = 3
+};
+enum {
+	PR_OUT = 0x5f,
+	PR_OUT_REGISTER = 0,
+	PR_OUT_RESERVE = 1,
+	PR_OUT_PREEMPT = 4,
+	PR_OUT_PREEMPT_ABORT = 5
+};
 
 /* ---- one command ---- */
 
-static enum rf_pr_status not_sent(struct rf_pr_dev_path *p, int error)
+static enum rf_pr_status handle_sg_io_error(struct rf_pr_dev_path *p, int error)
 {
-	if ((error == EPERM || error == EACCES) && !p->not_let_in) {
-		p->not_let_in = true;
+	if ((error == EPERM || error == EACCES) && !p->eperm_logged) {
+		p->eperm_logged = true;
 		fprintf(stderr,
 			"ringfence-fencer: %s: reservation commands are not permitted: "
 			"CAP_SYS_RAWIO is missing\n",
-			p->node.name);
+			p->blockdev.name);
 	}
 	return error == ENOTTY || error == EINVAL ? RF_PR_UNSUPPORTED : RF_PR_FAILED;
 }
 
-static enum rf_pr_status send(struct rf_pr_dev_path *p, uint8_t *cdb, int direction,
-			      uint8_t *data, unsigned bytes, size_t *got)
+static enum rf_pr_status send_scsi_command(struct rf_pr_dev_path *p, uint8_t *cdb,
+					   int direction, uint8_t *data, unsigned bytes,
+					   size_t *received)
 {
-	bool is_abort = cdb[0] == OUT && cdb[1] == OUT_PREEMPT_ABORT;
+	bool is_abort = cdb[0] == PR_OUT && cdb[1] == PR_OUT_PREEMPT_ABORT;
 	uint8_t sense[SENSE_BYTES] = {0};
 	struct sg_io_hdr io = {.interface_id = 'S',
 			       .dxfer_direction = direction,
@@ -76,46 +89,48 @@ static enum rf_pr_status send(struct rf_pr_dev_path *p, uint8_t *cdb, int direct
 	cdb[7] = (uint8_t)(bytes >> 8);
 	cdb[8] = (uint8_t)bytes;
 	if (ioctl(p->fd, SG_IO, &io))
-		return not_sent(p, errno);
-	*got = io.resid >= 0 && io.resid <= (int)bytes ? bytes - (size_t)io.resid : 0;
-	return rf_pr_status_scsi(io.host_status, io.status, sense, io.sb_len_wr);
+		return handle_sg_io_error(p, errno);
+	*received = io.resid >= 0 && io.resid <= (int)bytes ? bytes - (size_t)io.resid : 0;
+	return rf_pr_decode_scsi_status(io.host_status, io.status, sense, io.sb_len_wr);
 }
 
 /* ---- changing ---- */
 
-static void put_key(uint8_t *to, uint64_t key)
+static void encode_scsi_key(uint8_t *to, uint64_t key)
 {
 	for (unsigned i = 0; i < 8; i++)
 		to[i] = (uint8_t)(key >> (56 - 8 * i));
 }
 
-static enum rf_pr_status out(struct rf_pr_dev_path *p, uint8_t action, uint64_t own,
-			     uint64_t other, uint8_t flags)
+static enum rf_pr_status send_pr_out(struct rf_pr_dev_path *p, uint8_t action, uint64_t own,
+				     uint64_t other, uint8_t flags)
 {
-	uint8_t cdb[10] = {OUT, action, action == OUT_REGISTER ? 0 : RF_PR_REGISTRANTS_ONLY};
+	uint8_t cdb[10] = {PR_OUT, action,
+			   action == PR_OUT_REGISTER ? 0 : RF_PR_REGISTRANTS_ONLY};
 	uint8_t data[OUT_BYTES] = {0};
-	size_t got;
+	size_t received;
 
-	put_key(data, own);
-	put_key(data + 8, other);
+	encode_scsi_key(data, own);
+	encode_scsi_key(data + 8, other);
 	data[20] = flags;
 	p->job.commands++;
-	return send(p, cdb, SG_DXFER_TO_DEV, data, sizeof(data), &got);
+	return send_scsi_command(p, cdb, SG_DXFER_TO_DEV, data, sizeof(data), &received);
 }
 
 /* Each registration says anew whether all of them are to outlive a power loss, and a target
  * that cannot do it refuses to be asked (SPC-4, 5.13.5). */
-static enum rf_pr_status do_register(struct rf_pr_dev_path *p, uint64_t own, uint64_t other)
+static enum rf_pr_status register_scsi_key(struct rf_pr_dev_path *p, uint64_t own,
+					   uint64_t other)
 {
 	enum rf_pr_status s = RF_PR_UNSUPPORTED;
 
-	if (!p->no_aptpl)
-		s = out(p, OUT_REGISTER, own, other, APTPL);
+	if (!p->lacks_aptpl)
+		s = send_pr_out(p, PR_OUT_REGISTER, own, other, APTPL);
 	if (s != RF_PR_UNSUPPORTED)
 		return s;
-	s = out(p, OUT_REGISTER, own, other, 0);
+	s = send_pr_out(p, PR_OUT_REGISTER, own, other, 0);
 	if (s != RF_PR_UNSUPPORTED)
-		rf_pr_forgetful(p);
+		rf_pr_mark_no_aptpl(p);
 	return s;
 }
 
@@ -124,25 +139,25 @@ enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 {
 	switch (verb) {
 	case RF_PR_REGISTER:
-		return do_register(p, own, other);
+		return register_scsi_key(p, own, other);
 	case RF_PR_RESERVE:
-		return out(p, OUT_RESERVE, own, 0, 0);
+		return send_pr_out(p, PR_OUT_RESERVE, own, 0, 0);
 	case RF_PR_PREEMPT:
-		return out(p, OUT_PREEMPT, own, other, 0);
+		return send_pr_out(p, PR_OUT_PREEMPT, own, other, 0);
 	case RF_PR_PREEMPT_ABORT:
-		return out(p, OUT_PREEMPT_ABORT, own, other, 0);
+		return send_pr_out(p, PR_OUT_PREEMPT_ABORT, own, other, 0);
 	}
 	return RF_PR_FAILED;
 }
 
 /* ---- reading ---- */
 
-static enum rf_pr_status in(struct rf_pr_dev_path *p, uint8_t action, size_t *got)
+static enum rf_pr_status send_pr_in(struct rf_pr_dev_path *p, uint8_t action, size_t *received)
 {
-	uint8_t cdb[10] = {IN, action};
+	uint8_t cdb[10] = {PR_IN, action};
 
 	memset(p->data, 0, IN_BYTES);
-	return send(p, cdb, SG_DXFER_FROM_DEV, p->data, IN_BYTES, got);
+	return send_scsi_command(p, cdb, SG_DXFER_FROM_DEV, p->data, IN_BYTES, received);
 }
 
 /* Return true if the READ FULL STATUS data may be incomplete. Linux's target reports only the
@@ -152,40 +167,41 @@ static bool may_be_truncated(const uint8_t *data)
 	return rf_big_endian(data + 4, 4) > IN_BYTES - DESCRIPTOR_BYTES_MAX;
 }
 
-enum rf_pr_status rf_pr_scsi_able(struct rf_pr_dev_path *p, struct rf_pr_able *able)
+enum rf_pr_status rf_pr_scsi_read_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *caps)
 {
-	size_t got = 0;
-	enum rf_pr_status s = in(p, IN_ABLE, &got);
+	size_t received = 0;
+	enum rf_pr_status s = send_pr_in(p, PR_IN_REPORT_CAPABILITIES, &received);
 
-	return s == RF_PR_OK && rf_pr_parse_able(p->data, got, able) ? RF_PR_FAILED : s;
+	return s == RF_PR_OK && rf_pr_parse_caps(p->data, received, caps) ? RF_PR_FAILED : s;
 }
 
-enum rf_pr_status rf_pr_scsi_look(struct rf_pr_dev_path *p, struct rf_pr_look *look,
-				  unsigned *commands)
+enum rf_pr_status rf_pr_scsi_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
+					unsigned *commands)
 {
 	enum rf_pr_status s = RF_PR_UNSUPPORTED;
-	size_t got;
+	size_t received;
 
-	if (!p->no_full) {
+	if (!p->lacks_full_status) {
 		++*commands;
-		s = in(p, IN_FULL, &got);
+		s = send_pr_in(p, PR_IN_READ_FULL_STATUS, &received);
 		if (s == RF_PR_OK && may_be_truncated(p->data))
 			s = RF_PR_UNSUPPORTED;
 		if (s == RF_PR_OK)
-			return rf_pr_parse_full(p->data, got, look) ? RF_PR_FAILED : RF_PR_OK;
+			return rf_pr_parse_full_status(p->data, received, state) ? RF_PR_FAILED
+										 : RF_PR_OK;
 	}
 	if (s != RF_PR_UNSUPPORTED)
 		return s;
 	++*commands;
-	s = in(p, IN_KEYS, &got);
+	s = send_pr_in(p, PR_IN_READ_KEYS, &received);
 	if (s != RF_PR_OK)
 		return s;
-	p->no_full = true;
-	if (rf_pr_parse_keys(p->data, got, look))
+	p->lacks_full_status = true;
+	if (rf_pr_parse_keys(p->data, received, state))
 		return RF_PR_FAILED;
 	++*commands;
-	s = in(p, IN_HOLDER, &got);
-	if (s == RF_PR_OK && rf_pr_parse_holder(p->data, got, look))
+	s = send_pr_in(p, PR_IN_READ_RESERVATION, &received);
+	if (s == RF_PR_OK && rf_pr_parse_holder(p->data, received, state))
 		s = RF_PR_FAILED;
 	return s;
 }

@@ -17,16 +17,16 @@
 #include "resolve.h"
 #include "nbd_client.h"
 
-#define TRIES_MAX 8u
-#define NEXT_MS 250u /* Connection Attempt Delay */
+#define ATTEMPTS_MAX 8u
+#define ATTEMPT_DELAY_MS 250u /* Connection Attempt Delay */
 
-struct race {
-	struct nbd_handle *nbd[TRIES_MAX]; /* NULL: not begun, or failed */
-	unsigned begun, all;
+struct connect_race {
+	struct nbd_handle *nbd[ATTEMPTS_MAX]; /* NULL: not begun, or failed */
+	unsigned started, address_count;
 	uint64_t next_ms;
 };
 
-static void forget(struct race *r, unsigned i)
+static void close_attempt(struct connect_race *r, unsigned i)
 {
 	if (r->nbd[i])
 		nbd_close(r->nbd[i]);
@@ -35,58 +35,61 @@ static void forget(struct race *r, unsigned i)
 
 /* URIs may name files: they come from the administrator. Keys of TLS do (tls-psk-file), and
  * libnbd refuses them unless told: nbd_set_uri_allow_local_file(3). */
-static struct nbd_handle *begin(struct rf_link *l, const char *uri, unsigned turn)
+static struct nbd_handle *start_attempt(struct rf_link *l, const char *uri,
+					unsigned address_index)
 {
 	struct nbd_handle *nbd = nbd_create();
 
-	rf_names_choose(turn);
+	rf_resolve_select_address(address_index);
 	if (nbd && !nbd_set_opt_mode(nbd, true) && !nbd_set_uri_allow_local_file(nbd, true) &&
 	    !nbd_set_request_structured_replies(nbd, false) && /* a round trip less */
 	    !nbd_aio_connect_uri(nbd, uri))
 		return nbd;
-	rf_link_nbd_error(l);
+	rf_link_store_nbd_error(l);
 	if (nbd)
 		nbd_close(nbd);
 	return NULL;
 }
 
-static void begin_next(struct race *r, struct rf_link *l, const char *uri)
+static void start_next_attempt(struct connect_race *r, struct rf_link *l, const char *uri)
 {
-	r->nbd[r->begun] = begin(l, uri, r->begun);
-	r->begun++;
-	r->next_ms = r->nbd[r->begun - 1] ? rf_fencer_now_ms() + NEXT_MS : 0;
-	r->all = rf_names_known() ? rf_names_known() : 1;
-	r->all = r->all < TRIES_MAX ? r->all : TRIES_MAX;
+	r->nbd[r->started] = start_attempt(l, uri, r->started);
+	r->started++;
+	r->next_ms = r->nbd[r->started - 1] ? rf_fencer_now_ms() + ATTEMPT_DELAY_MS : 0;
+	r->address_count = rf_resolve_count_addresses() ? rf_resolve_count_addresses() : 1;
+	r->address_count = r->address_count < ATTEMPTS_MAX ? r->address_count : ATTEMPTS_MAX;
 }
 
-static int wait_ms(const struct race *r, const struct rf_link *l, uint64_t now)
+static int get_race_timeout_ms(const struct connect_race *r, const struct rf_link *l,
+			       uint64_t now)
 {
-	uint64_t until = l->until_ms;
+	uint64_t until = l->deadline_ms;
 
-	if (r->begun < r->all && r->next_ms < until)
+	if (r->started < r->address_count && r->next_ms < until)
 		until = r->next_ms;
 	return until > now ? (int)(until - now) : 0;
 }
 
 /* One step of all. Index of the first that speaks NBD, or -1. */
-static int step(struct race *r, struct rf_link *l)
+static int poll_attempts(struct connect_race *r, struct rf_link *l)
 {
-	struct pollfd fds[TRIES_MAX + 1];
+	struct pollfd fds[ATTEMPTS_MAX + 1];
 
-	for (unsigned i = 0; i < r->begun; i++) {
+	for (unsigned i = 0; i < r->started; i++) {
 		/* A quick server has said all within nbd_aio_connect_uri(): no event follows.
 		 */
 		if (r->nbd[i] && nbd_aio_is_negotiating(r->nbd[i]))
 			return (int)i;
 		fds[i] = r->nbd[i] ? rf_link_pollfd(r->nbd[i]) : (struct pollfd){.fd = -1};
 	}
-	fds[r->begun] = (struct pollfd){.fd = l->yield ? RF_FENCE_FD : -1, .events = POLLIN};
-	poll(fds, r->begun + 1, wait_ms(r, l, rf_fencer_now_ms()));
-	for (unsigned i = 0; i < r->begun; i++) {
+	fds[r->started] =
+		(struct pollfd){.fd = l->yields_to_revoke ? RF_FENCE_FD : -1, .events = POLLIN};
+	poll(fds, r->started + 1, get_race_timeout_ms(r, l, rf_fencer_now_ms()));
+	for (unsigned i = 0; i < r->started; i++) {
 		if (!r->nbd[i])
 			continue;
-		if (rf_link_step(l, r->nbd[i], fds[i].revents)) {
-			forget(r, i);
+		if (rf_link_handle_events(l, r->nbd[i], fds[i].revents)) {
+			close_attempt(r, i);
 			r->next_ms = 0;
 		} else if (nbd_aio_is_negotiating(r->nbd[i])) {
 			return (int)i;
@@ -95,37 +98,38 @@ static int step(struct race *r, struct rf_link *l)
 	return -1;
 }
 
-static bool running(const struct race *r)
+static bool has_pending_attempt(const struct connect_race *r)
 {
-	for (unsigned i = 0; i < r->begun; i++)
+	for (unsigned i = 0; i < r->started; i++)
 		if (r->nbd[i])
 			return true;
-	return r->begun < r->all;
+	return r->started < r->address_count;
 }
 
 /* The first time nothing is known yet; later the last answer is there. */
-static bool wait_for_name(struct rf_link *l)
+static bool wait_for_resolver(struct rf_link *l)
 {
-	struct pollfd fds[2] = {{.fd = rf_names_fd(), .events = POLLIN},
-				{.fd = l->yield ? RF_FENCE_FD : -1, .events = POLLIN}};
-	uint64_t none;
+	struct pollfd fds[2] = {
+		{.fd = rf_resolve_event_fd(), .events = POLLIN},
+		{.fd = l->yields_to_revoke ? RF_FENCE_FD : -1, .events = POLLIN}};
+	uint64_t counter;
 
-	while (rf_names_wanted()) {
-		if (rf_link_over(l))
+	while (rf_resolve_is_pending()) {
+		if (rf_link_should_abort(l))
 			return false;
-		poll(fds, 2, rf_link_left_ms(l));
-		if (fds[0].revents && read(fds[0].fd, &none, sizeof(none)) > 0)
-			return rf_names_known();
+		poll(fds, 2, rf_link_remaining_ms(l));
+		if (fds[0].revents && read(fds[0].fd, &counter, sizeof(counter)) > 0)
+			return rf_resolve_count_addresses();
 	}
 	return true;
 }
 
-static bool is_in(const char *above, const char *directory)
+static bool has_ca_certificate(const char *prefix, const char *directory)
 {
 	char path[512];
 
-	return above &&
-	       snprintf(path, sizeof(path), "%s%s/ca-cert.pem", above, directory) <
+	return prefix &&
+	       snprintf(path, sizeof(path), "%s%s/ca-cert.pem", prefix, directory) <
 		       (int)sizeof(path) &&
 	       !access(path, R_OK);
 }
@@ -144,14 +148,15 @@ static bool can_verify_server(const char *uri)
 	if (strstr(uri, "tls-certificates=") || strstr(uri, "tls-psk-file="))
 		return true;
 	if (!geteuid())
-		return is_in("", "/etc/pki/libnbd");
-	return is_in(home, "/.pki/libnbd") || is_in(home, "/.config/pki/libnbd");
+		return has_ca_certificate("", "/etc/pki/libnbd");
+	return has_ca_certificate(home, "/.pki/libnbd") ||
+	       has_ca_certificate(home, "/.config/pki/libnbd");
 }
 
-enum rf_link_result rf_link_dial(struct rf_link *l, const char *uri)
+enum rf_link_result rf_link_connect(struct rf_link *l, const char *uri)
 {
-	struct race r = {.all = 1};
-	int first = -1;
+	struct connect_race r = {.address_count = 1};
+	int winner = -1;
 
 	if (!can_verify_server(uri)) {
 		l->error = EACCES;
@@ -159,22 +164,22 @@ enum rf_link_result rf_link_dial(struct rf_link *l, const char *uri)
 			 "no /etc/pki/libnbd/ca-cert.pem to check its certificate with");
 		return RF_LINK_UNREACHABLE;
 	}
-	begin_next(&r, l, uri);
-	if (!r.nbd[0] && rf_names_wanted() && wait_for_name(l)) {
-		r.begun = 0;
-		begin_next(&r, l, uri);
+	start_next_attempt(&r, l, uri);
+	if (!r.nbd[0] && rf_resolve_is_pending() && wait_for_resolver(l)) {
+		r.started = 0;
+		start_next_attempt(&r, l, uri);
 	}
-	while (first < 0 && running(&r) && !rf_link_over(l)) {
-		if (r.begun < r.all && rf_fencer_now_ms() >= r.next_ms)
-			begin_next(&r, l, uri);
-		first = step(&r, l);
+	while (winner < 0 && has_pending_attempt(&r) && !rf_link_should_abort(l)) {
+		if (r.started < r.address_count && rf_fencer_now_ms() >= r.next_ms)
+			start_next_attempt(&r, l, uri);
+		winner = poll_attempts(&r, l);
 	}
-	if (first >= 0) {
-		l->nbd = r.nbd[first];
-		r.nbd[first] = NULL;
-		rf_names_prefer((unsigned)first);
+	if (winner >= 0) {
+		l->nbd = r.nbd[winner];
+		r.nbd[winner] = NULL;
+		rf_resolve_prefer_address((unsigned)winner);
 	}
-	for (unsigned i = 0; i < r.begun; i++)
-		forget(&r, i);
-	return first < 0 ? RF_LINK_UNREACHABLE : RF_LINK_OK;
+	for (unsigned i = 0; i < r.started; i++)
+		close_attempt(&r, i);
+	return winner < 0 ? RF_LINK_UNREACHABLE : RF_LINK_OK;
 }

@@ -22,26 +22,27 @@
 
 /* ---- parameters ---- */
 
-static int parse_params(struct target *t, char *const *params, char *err, size_t err_bytes)
+static int parse_target_params(struct target *t, char *const *params, char *err,
+			       size_t err_bytes)
 {
 	struct rf_param table[] = {
-		{.key = "uri", .text = &t->uri, .needed = true},
-		{.key = "key-file", .text = &t->key_path, .needed = true},
-		RF_PARAMS_PLACE(t->area, &t->volume, &t->node),
+		{.key = "uri", .text = &t->uri, .required = true},
+		{.key = "key-file", .text = &t->key_path, .required = true},
+		RF_PARAMS_VOLUME_ID(t->area, &t->volume, &t->node),
 		{.key = "devices", .number = &t->devices, .min = 1, .max = RF_DEVICES_MAX},
-		{.key = "first", .number = &t->first, .max = 1},
+		{.key = "first", .number = &t->is_first_fencer, .max = 1},
 		{.key = "timeout-ms", .number = &t->timeout_ms, .min = 10, .max = 600000},
 		{.key = NULL},
 	};
 
-	return rf_params_take("target", table, t, params, err, err_bytes);
+	return rf_params_parse("target", table, t, params, err, err_bytes);
 }
 
-static void end(struct target *t)
+static void free_target(struct target *t)
 {
-	rf_link_drop(&(struct rf_link){.nbd = t->spare});
+	rf_link_close(&(struct rf_link){.nbd = t->spare});
 	if (t->keys)
-		rf_secret_free(t->keys, TARGET_KEYS);
+		rf_secret_free(t->keys, TARGET_KEYS_BYTES);
 	free(t);
 }
 
@@ -53,17 +54,17 @@ static int target_start(void **state, char *const *params, char *err, size_t err
 	if (!t)
 		return -ENOMEM;
 	t->timeout_ms = TIMEOUT_MS;
-	rc = parse_params(t, params, err, err_bytes);
-	t->keys = rf_secret_new(TARGET_KEYS);
+	rc = parse_target_params(t, params, err, err_bytes);
+	t->keys = rf_secret_new(TARGET_KEYS_BYTES);
 	if (!rc && !t->keys) {
 		snprintf(err, err_bytes, "no memory that the kernel keeps out of core dumps");
 		rc = -ENOMEM;
 	}
 	if (!rc)
 		rc = rf_keys_load(t->keys, t->key_path, err, err_bytes);
-	t->wake_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+	t->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 	if (rc)
-		end(t);
+		free_target(t);
 	else
 		*state = t;
 	return rc;
@@ -71,232 +72,240 @@ static int target_start(void **state, char *const *params, char *err, size_t err
 
 /* ---- verbs ---- */
 
-static bool bound_to(const struct target *t, const struct rf_fence_request *q)
+static bool is_granted_epoch(const struct target *t, const struct rf_fence_request *request)
 {
-	return t->bound.epoch == q->epoch && t->bound.incarnation == q->incarnation;
+	return t->granted.epoch == request->epoch &&
+	       t->granted.incarnation == request->incarnation;
 }
 
 /* GRANT and EVICT: our epoch is switched in. The grant behind an evict has nothing to ask. */
-static void take(struct target *t, const struct rf_fence_request *q,
-		 struct rf_fence_reply *reply)
+static void switch_target_epoch(struct target *t, const struct rf_fence_request *request,
+				struct rf_fence_reply *reply)
 {
-	struct rf_conn c = rf_target_conn(t, RF_CONN_DATA, q->incarnation, q->epoch);
-	bool known = t->evicted && q->verb == RF_FENCE_GRANT && bound_to(t, q);
+	struct rf_conn c =
+		rf_target_make_conn(t, RF_CONN_DATA, request->incarnation, request->epoch);
+	bool is_already_switched =
+		t->evicted && request->verb == RF_FENCE_GRANT && is_granted_epoch(t, request);
 	char name[RF_CONN_NAME_BYTES];
 	enum rf_link_result rc;
 	struct rf_link l;
 
 	t->evicted = false;
-	if (known) {
+	if (is_already_switched) {
 		reply->result = RF_FENCE_OK;
 		return;
 	}
-	rf_target_begin(t, &l, true);
-	rc = rf_target_dial(t, &l);
+	rf_target_init_link(t, &l, true);
+	rc = rf_target_connect(t, &l);
 	if (rc == RF_LINK_OK) {
-		rf_target_name(t, &c, name);
-		t->bound = c; /* from here on it may happen */
-		t->newest = c.epoch > t->newest ? c.epoch : t->newest;
-		rc = rf_link_knock(&l, name);
+		rf_target_make_export_name(t, &c, name);
+		t->granted = c; /* from here on it may happen */
+		t->newest_epoch = c.epoch > t->newest_epoch ? c.epoch : t->newest_epoch;
+		rc = rf_link_probe_export(&l, name);
 	}
 	if (rc == RF_LINK_REFUSED) {
-		rf_target_explain(t, &l, &c, reply);
+		rf_target_explain_refusal(t, &l, &c, reply);
 	} else if (rc != RF_LINK_OK) {
-		rf_target_failed(reply, &l, rc);
-	} else if (!rf_target_note_server(t, rf_link_server_identity(&l))) {
+		rf_target_report_link_error(reply, &l, rc);
+	} else if (!rf_target_record_server(t, rf_link_server_identity(&l))) {
 		rc = RF_LINK_REFUSED;
 		reply->error = EREMCHG;
-		rf_reply_text(reply, RF_TARGET_REPLACED, t->uri);
+		rf_reply_set_text(reply, RF_TARGET_REPLACED_TEXT, t->uri);
 	}
-	rf_link_drop(&l);
+	rf_link_close(&l);
 	if (rc != RF_LINK_OK)
 		return;
-	t->evicted = q->verb == RF_FENCE_EVICT;
+	t->evicted = request->verb == RF_FENCE_EVICT;
 	reply->result = RF_FENCE_OK;
-	rf_reply_text(reply, "target serves epoch %" PRIu64, (uint64_t)q->epoch);
+	rf_reply_set_text(reply, "target serves epoch %" PRIu64, (uint64_t)request->epoch);
 }
 
 /* No write of the epoch that was to be shut is let in any more. */
-static bool over(const struct rf_fence_reply *reply)
+static bool is_revoke_complete(const struct rf_fence_reply *reply)
 {
 	return reply->result == RF_FENCE_OK || reply->result == RF_FENCE_STALE;
 }
 
-static void shut(struct target *t, const struct rf_conn *c, struct rf_fence_reply *reply)
+static void close_target_epoch(struct target *t, const struct rf_conn *c,
+			       struct rf_fence_reply *reply)
 {
 	char name[RF_CONN_NAME_BYTES];
 	struct rf_link l;
 	enum rf_link_result rc;
 
 	t->evicted = false;
-	rf_target_begin(t, &l, false);
-	rc = rf_target_dial(t, &l);
+	rf_target_init_link(t, &l, false);
+	rc = rf_target_connect(t, &l);
 	if (rc == RF_LINK_OK) {
-		rf_target_name(t, c, name);
-		rc = rf_link_knock(&l, name);
+		rf_target_make_export_name(t, c, name);
+		rc = rf_link_probe_export(&l, name);
 	}
 	if (rc == RF_LINK_OK) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_text(reply, "target drained and shut epoch %" PRIu64,
-			      (uint64_t)c->epoch);
+		rf_reply_set_text(reply, "target drained and shut epoch %" PRIu64,
+				  (uint64_t)c->epoch);
 	} else if (rc == RF_LINK_REFUSED) {
-		rf_target_explain(t, &l, c, reply);
+		rf_target_explain_refusal(t, &l, c, reply);
 	} else {
-		rf_target_failed(reply, &l, rc);
+		rf_target_report_link_error(reply, &l, rc);
 	}
-	if (over(reply) && t->bound.epoch <= c->epoch)
-		memset(&t->bound, 0, sizeof(t->bound));
-	rf_link_drop(&l);
+	if (is_revoke_complete(reply) && t->granted.epoch <= c->epoch)
+		memset(&t->granted, 0, sizeof(t->granted));
+	rf_link_close(&l);
 }
 
 /* At join: whatever an earlier incarnation of this node may still have open there, or
  * could open again if the target has just started. */
-static void shut_all(struct target *t, struct rf_fence_reply *reply)
+static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 {
 	struct rf_link l;
-	struct report r;
+	struct stat_report r;
 	struct rf_conn c;
-	enum rf_link_result rc = rf_target_report(t, false, &r, &l);
+	enum rf_link_result rc = rf_target_fetch_stat(t, false, &r, &l);
 
 	if (rc != RF_LINK_OK) {
-		rf_target_failed(reply, &l, rc);
+		rf_target_report_link_error(reply, &l, rc);
 		return;
 	}
-	c = rf_target_conn(t, RF_CONN_SHUT, r.incarnation, r.epoch);
+	c = rf_target_make_conn(t, RF_CONN_SHUT, r.incarnation, r.epoch);
 	if (!strcmp(r.state, "idle")) {
 		if (!r.disk_known) {
 			reply->error = EAGAIN;
-			rf_reply_text(reply, "target serves nothing, and cannot read on the "
-					     "disk what it could take up again");
+			rf_reply_set_text(reply,
+					  "target serves nothing, and cannot read on the "
+					  "disk what it could take up again");
 			return;
 		}
 		r.node = r.disk_node;
-		c = rf_target_conn(t, RF_CONN_SHUT, r.disk_incarnation, r.disk_epoch);
+		c = rf_target_make_conn(t, RF_CONN_SHUT, r.disk_incarnation, r.disk_epoch);
 	}
 	reply->epoch = c.epoch;
 	if (r.node == t->node && c.epoch && strcmp(r.state, "ended")) {
-		shut(t, &c, reply);
+		close_target_epoch(t, &c, reply);
 		return;
 	}
 	reply->result = RF_FENCE_OK;
-	rf_reply_text(reply, "target serves nothing of node %" PRIu32, t->node);
+	rf_reply_set_text(reply, "target serves nothing of node %" PRIu32, t->node);
 }
 
 /* What never opened delays nothing, also while the target is away: it was not asked for that
  * epoch by this fencer, and there was none before it in this incarnation of the daemon. */
-static bool never_let_in(const struct target *t, const struct rf_fence_request *q)
+static bool was_never_admitted(const struct target *t, const struct rf_fence_request *request)
 {
-	return t->first && q->epoch > t->newest;
+	return t->is_first_fencer && request->epoch > t->newest_epoch;
 }
 
-static void revoke_epoch(struct target *t, const struct rf_fence_request *q,
-			 struct rf_fence_reply *reply)
+static void revoke_target_epoch(struct target *t, const struct rf_fence_request *request,
+				struct rf_fence_reply *reply)
 {
-	struct rf_conn c = rf_target_conn(t, RF_CONN_SHUT, q->incarnation, q->epoch);
+	struct rf_conn c =
+		rf_target_make_conn(t, RF_CONN_SHUT, request->incarnation, request->epoch);
 
-	if (!q->epoch) {
-		shut_all(t, reply);
-	} else if (never_let_in(t, q)) {
+	if (!request->epoch) {
+		close_earlier_epochs(t, reply);
+	} else if (was_never_admitted(t, request)) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_text(reply, "epoch %" PRIu64 " was never let in", (uint64_t)q->epoch);
+		rf_reply_set_text(reply, "epoch %" PRIu64 " was never let in",
+				  (uint64_t)request->epoch);
 	} else {
-		shut(t, &c, reply);
+		close_target_epoch(t, &c, reply);
 	}
 }
 
 /* ---- asked by the daemon ---- */
 
-static uint64_t total(struct counter *c, uint64_t now)
+static uint64_t update_counter(struct monotonic_counter *c, uint64_t now)
 {
 	if (now < c->last)
-		c->before += c->last;
+		c->base += c->last;
 	c->last = now;
-	return c->before + now;
+	return c->base + now;
 }
 
-static void count(struct target *t, const struct report *r, struct rf_fence_reply *reply)
+static void copy_target_counters(struct target *t, const struct stat_report *r,
+				 struct rf_fence_reply *reply)
 {
-	reply->admitted = total(&t->admitted, r->admitted);
-	reply->refused = total(&t->refused, r->refused);
+	reply->admitted = update_counter(&t->admitted, r->admitted);
+	reply->refused = update_counter(&t->refused, r->refused);
 	for (unsigned i = 0; i < RF_FENCE_REFUSED_COUNT; i++)
-		reply->refused_by[i] = total(&t->refused_by[i], r->refused_by[i]);
+		reply->refused_by[i] = update_counter(&t->refused_by[i], r->refused_by[i]);
 }
 
-static void verify(struct target *t, const struct rf_fence_request *q,
-		   struct rf_fence_reply *reply)
+static void verify_target(struct target *t, const struct rf_fence_request *request,
+			  struct rf_fence_reply *reply)
 {
 	struct rf_link l;
-	struct report r;
-	enum rf_link_result rc = rf_target_report(t, true, &r, &l);
+	struct stat_report r;
+	enum rf_link_result rc = rf_target_fetch_stat(t, true, &r, &l);
 
 	if (rc != RF_LINK_OK) {
-		rf_target_failed(reply, &l, rc);
+		rf_target_report_link_error(reply, &l, rc);
 		return;
 	}
-	count(t, &r, reply);
+	copy_target_counters(t, &r, reply);
 	reply->epoch = r.epoch;
-	if (*r.lost)
-		rf_reply_text(reply, RF_TARGET_LOST, r.lost);
+	if (*r.write_loss)
+		rf_reply_set_text(reply, RF_TARGET_WRITE_LOSS_TEXT, r.write_loss);
 	else
-		rf_reply_text(reply, "target %s epoch %" PRIu64 " of node %" PRIu32, r.state,
-			      r.epoch, r.node);
-	if (q->verb == RF_FENCE_STATUS) {
+		rf_reply_set_text(reply, "target %s epoch %" PRIu64 " of node %" PRIu32,
+				  r.state, r.epoch, r.node);
+	if (request->verb == RF_FENCE_STATUS) {
 		reply->result = RF_FENCE_OK;
-		rf_target_note_end(t, &r);
-	} else if (r.epoch > q->epoch) {
+		rf_target_check_epoch_end(t, &r);
+	} else if (r.epoch > request->epoch) {
 		reply->result = RF_FENCE_STALE;
 		reply->error = ESTALE;
-	} else if (r.epoch == q->epoch && r.node == t->node &&
-		   r.incarnation == q->incarnation && !strcmp(r.state, "serving")) {
+	} else if (r.epoch == request->epoch && r.node == t->node &&
+		   r.incarnation == request->incarnation && !strcmp(r.state, "serving")) {
 		reply->result = RF_FENCE_OK;
 	} else {
 		reply->error = ENOENT;
 	}
 }
 
-static void target_serve(void *state, const struct rf_fence_request *q,
+static void target_serve(void *state, const struct rf_fence_request *request,
 			 struct rf_fence_reply *reply)
 {
 	struct target *t = state;
 
-	if (q->node != t->node || q->volume != t->volume) {
+	if (request->node != t->node || request->volume != t->volume) {
 		reply->error = EINVAL;
-		rf_reply_text(reply, "request for node %u volume %u, started for %u, %u",
-			      q->node, q->volume, t->node, t->volume);
+		rf_reply_set_text(reply, "request for node %u volume %u, started for %u, %u",
+				  request->node, request->volume, t->node, t->volume);
 		return;
 	}
-	switch (q->verb) {
+	switch (request->verb) {
 	case RF_FENCE_GRANT:
 	case RF_FENCE_EVICT:
-		take(t, q, reply);
+		switch_target_epoch(t, request, reply);
 		break;
 	case RF_FENCE_REVOKE:
-		revoke_epoch(t, q, reply);
+		revoke_target_epoch(t, request, reply);
 		break;
 	case RF_FENCE_PREPARE:
 	case RF_FENCE_MOVE:
-		rf_target_reaches(t, q->incarnation, reply);
+		rf_target_check_area(t, request->incarnation, reply);
 		break;
 	case RF_FENCE_VERIFY:
 	case RF_FENCE_STATUS:
-		verify(t, q, reply);
+		verify_target(t, request, reply);
 		break;
 	}
-	rf_target_judge(t);
+	rf_target_arm_monitor(t);
 }
 
 static void target_stop(void *state)
 {
 	struct target *t = state;
 	struct rf_fence_reply reply = {0};
-	struct rf_conn c = t->bound;
+	struct rf_conn c = t->granted;
 
 	t->timeout_ms = t->timeout_ms < STOP_MS ? t->timeout_ms : STOP_MS;
 	if (c.epoch) {
 		c.kind = RF_CONN_SHUT;
-		shut(t, &c, &reply);
+		close_target_epoch(t, &c, &reply);
 	}
-	end(t);
+	free_target(t);
 }
 
 /* Does the server take a name that is signed with the first of these keys? */
@@ -304,20 +313,20 @@ static int target_examine(char *const *params, struct rf_fence_reply *reply)
 {
 	struct target *t;
 	struct rf_link l;
-	struct report r;
+	struct stat_report r;
 	void *state;
 	int rc = target_start(&state, params, reply->text, sizeof(reply->text));
 
 	if (rc)
 		return rc;
 	t = state;
-	if (rf_target_report(t, false, &r, &l) == RF_LINK_OK) {
+	if (rf_target_fetch_stat(t, false, &r, &l) == RF_LINK_OK) {
 		printf("PASS\t%s takes key %u\t\n", t->uri, t->keys->key[0].id);
 	} else {
-		rf_reply_text(reply, "%s", t->away);
+		rf_reply_set_text(reply, "%s", t->unreachable_reason);
 		rc = -EIO;
 	}
-	end(t);
+	free_target(t);
 	return rc;
 }
 
@@ -333,12 +342,12 @@ const struct rf_driver rf_driver_target = {
 		"    timeout-ms=N       of each request (default 5000)\n",
 	.can = rf_can_target,
 	.start = target_start,
-	.begin = rf_target_look_soon,
-	.identity = rf_target_identity,
-	.expect = rf_target_dial_ahead,
+	.begin = rf_target_schedule_probe,
+	.get_identity = rf_target_get_identity,
+	.expect = rf_target_preconnect,
 	.serve = target_serve,
 	.event_fd = rf_target_event_fd,
-	.event = rf_target_event,
+	.read_event = rf_target_read_event,
 	.stop = target_stop,
 	.examine = target_examine,
 };

@@ -16,128 +16,133 @@
 #include "fence/fencer/driver.h"
 #include "target.h"
 
-#define LOOK_MS 2000u /* between two looks at a target that does not serve the volume */
-#define IDLE_MS 7000u /* at one that does, unless the daemon asks: it does so more often */
+#define UNHEALTHY_PROBE_MS \
+	2000u /* between two looks at a target that does not serve the volume */
+#define HEALTHY_PROBE_MS \
+	7000u /* at one that does, unless the daemon asks: it does so more often */
 
-static void wake(const struct target *t, uint32_t after_ms)
+static void arm_probe_timer(const struct target *t, uint32_t after_ms)
 {
 	struct itimerspec at = {.it_value = {after_ms / 1000, after_ms % 1000 * 1000000L + 1}};
 
-	timerfd_settime(t->wake_fd, 0, &at, NULL);
+	timerfd_settime(t->timer_fd, 0, &at, NULL);
 }
 
-/* Lost writes end a leadership first (rf_target_note_end); then they are said. */
-static enum target_fit fit(const struct target *t)
+/* Lost writes end a leadership first (rf_target_check_epoch_end); then they are said. */
+static enum target_health get_target_health(const struct target *t)
 {
-	if (*t->lost)
-		return t->bound.epoch ? t->said : TARGET_LOST;
-	if (*t->away)
-		return TARGET_AWAY;
-	if (*t->unsafe)
+	if (*t->write_loss)
+		return t->granted.epoch ? t->reported_health : TARGET_LOST_WRITES;
+	if (*t->unreachable_reason)
+		return TARGET_UNREACHABLE;
+	if (*t->unsafe_reason)
 		return TARGET_UNSAFE;
-	return t->met ? TARGET_SERVES : TARGET_UNKNOWN;
+	return t->was_probed ? TARGET_SERVING : TARGET_UNKNOWN;
 }
 
 static bool is_hello_due(const struct target *t)
 {
-	return fit(t) != t->said || t->server != t->reported_server;
+	return get_target_health(t) != t->reported_health || t->server != t->reported_server;
 }
 
-void rf_target_judge(const struct target *t)
+void rf_target_arm_monitor(const struct target *t)
 {
-	bool news = *t->ended || is_hello_due(t);
-	bool is_serving = t->said == TARGET_SERVES || t->said == TARGET_UNSAFE;
+	bool has_event = *t->end_reason || is_hello_due(t);
+	bool is_serving =
+		t->reported_health == TARGET_SERVING || t->reported_health == TARGET_UNSAFE;
 
-	wake(t, news ? 0 : is_serving ? IDLE_MS : LOOK_MS);
+	arm_probe_timer(t, has_event ? 0 : is_serving ? HEALTHY_PROBE_MS : UNHEALTHY_PROBE_MS);
 }
 
-void rf_target_look_soon(void *state)
+void rf_target_schedule_probe(void *state)
 {
-	wake(state, 0);
+	arm_probe_timer(state, 0);
 }
 
 /* ---- it ended what we hold open, and no daemon asked for it ---- */
 
-void rf_target_note_end(struct target *t, const struct report *r)
+void rf_target_check_epoch_end(struct target *t, const struct stat_report *r)
 {
-	if (!t->bound.epoch || r->epoch != t->bound.epoch ||
-	    r->incarnation != t->bound.incarnation || strcmp(r->state, "ended") != 0)
+	if (!t->granted.epoch || r->epoch != t->granted.epoch ||
+	    r->incarnation != t->granted.incarnation || strcmp(r->state, "ended") != 0)
 		return;
-	if (*r->lost)
-		snprintf(t->ended, sizeof(t->ended), RF_TARGET_LOST, r->lost);
+	if (*r->write_loss)
+		snprintf(t->end_reason, sizeof(t->end_reason), RF_TARGET_WRITE_LOSS_TEXT,
+			 r->write_loss);
 	else
-		snprintf(t->ended, sizeof(t->ended), "epoch %" PRIu64 " was shut at the target",
-			 r->epoch);
+		snprintf(t->end_reason, sizeof(t->end_reason),
+			 "epoch %" PRIu64 " was shut at the target", r->epoch);
 }
 
-static bool say_ended(struct target *t, struct rf_fence_reply *reply)
+static bool report_epoch_end(struct target *t, struct rf_fence_reply *reply)
 {
-	reply->epoch = t->bound.epoch;
-	rf_reply_text(reply, "%s", t->ended);
-	*t->ended = 0;
-	memset(&t->bound, 0, sizeof(t->bound));
+	reply->epoch = t->granted.epoch;
+	rf_reply_set_text(reply, "%s", t->end_reason);
+	*t->end_reason = 0;
+	memset(&t->granted, 0, sizeof(t->granted));
 	return reply->epoch;
 }
 
 /* ---- does it serve the volume? ---- */
 
-static void look(struct target *t)
+static void probe_target(struct target *t)
 {
 	struct rf_link l;
-	struct report r;
+	struct stat_report r;
 
-	rf_target_begin(t, &l, true);
-	l.idle = true;
-	rf_target_read(t, &r, &l);
+	rf_target_init_link(t, &l, true);
+	l.yields_to_any = true;
+	rf_target_read_stat(t, &r, &l);
 }
 
-static bool say_fit(struct target *t, struct rf_fence_reply *reply)
+static bool report_target_health(struct target *t, struct rf_fence_reply *reply)
 {
-	enum target_fit now = fit(t);
+	enum target_health now = get_target_health(t);
 
 	if (!is_hello_due(t))
 		return false;
-	t->said = now;
+	t->reported_health = now;
 	t->reported_server = t->server;
 	reply->id = RF_FENCE_HELLO_ID;
-	if (now == TARGET_SERVES)
+	if (now == TARGET_SERVING)
 		return true;
 	if (now == TARGET_UNSAFE) {
 		reply->can |= RF_FENCE_UNSAFE;
-		rf_reply_text(reply, "%s", t->unsafe);
+		rf_reply_set_text(reply, "%s", t->unsafe_reason);
 		return true;
 	}
 	reply->result = RF_FENCE_FAILED;
 	reply->can = 0;
-	if (now == TARGET_LOST)
-		rf_reply_text(reply, RF_TARGET_LOST, t->lost);
+	if (now == TARGET_LOST_WRITES)
+		rf_reply_set_text(reply, RF_TARGET_WRITE_LOSS_TEXT, t->write_loss);
 	else
-		rf_reply_text(reply, "%s", t->away);
+		rf_reply_set_text(reply, "%s", t->unreachable_reason);
 	return true;
 }
 
 /* The value changes only together with a HELLO event, which also carries the server's state. */
-uint64_t rf_target_identity(void *state)
+uint64_t rf_target_get_identity(void *state)
 {
 	return ((struct target *)state)->reported_server;
 }
 
 int rf_target_event_fd(void *state)
 {
-	return ((struct target *)state)->wake_fd;
+	return ((struct target *)state)->timer_fd;
 }
 
-bool rf_target_event(void *state, struct rf_fence_reply *reply)
+bool rf_target_read_event(void *state, struct rf_fence_reply *reply)
 {
 	struct target *t = state;
 	uint64_t n;
-	bool said;
+	bool has_reply;
 
-	if (read(t->wake_fd, &n, sizeof(n)) != sizeof(n))
+	if (read(t->timer_fd, &n, sizeof(n)) != sizeof(n))
 		return false;
-	if (!*t->ended && !is_hello_due(t))
-		look(t);
-	said = *t->ended ? say_ended(t, reply) : say_fit(t, reply);
-	rf_target_judge(t);
-	return said;
+	if (!*t->end_reason && !is_hello_due(t))
+		probe_target(t);
+	has_reply =
+		*t->end_reason ? report_epoch_end(t, reply) : report_target_health(t, reply);
+	rf_target_arm_monitor(t);
+	return has_reply;
 }

@@ -13,27 +13,27 @@
 #include "ringfence/error.h"
 
 /* Completion of an asynchronous command. */
-struct outcome {
+struct nbd_completion {
 	bool done;
 	int error;
 };
 
-static int complete(void *data, int *error)
+static int on_nbd_completion(void *data, int *error)
 {
-	struct outcome *o = data;
+	struct nbd_completion *o = data;
 
 	o->done = true;
 	o->error = *error;
 	return 1;
 }
 
-static void set_error(struct rf_link *l, int error, const char *what)
+static void set_link_error(struct rf_link *l, int error, const char *context)
 {
 	l->error = error;
-	snprintf(l->text, sizeof(l->text), "%s: %s", what, rf_error_text(error));
+	snprintf(l->text, sizeof(l->text), "%s: %s", context, rf_error_text(error));
 }
 
-void rf_link_nbd_error(struct rf_link *l)
+void rf_link_store_nbd_error(struct rf_link *l)
 {
 	const char *text = nbd_get_error();
 
@@ -41,24 +41,25 @@ void rf_link_nbd_error(struct rf_link *l)
 	snprintf(l->text, sizeof(l->text), "%s", text ? text : "libnbd failed");
 }
 
-bool rf_link_over(struct rf_link *l)
+bool rf_link_should_abort(struct rf_link *l)
 {
-	if ((l->yield && rf_fencer_urgent()) || (l->idle && rf_fencer_wanted())) {
-		set_error(l, EINTR, "gave way to a request");
+	if ((l->yields_to_revoke && rf_fencer_has_urgent_request()) ||
+	    (l->yields_to_any && rf_fencer_has_request())) {
+		set_link_error(l, EINTR, "gave way to a request");
 		return true;
 	}
-	if (rf_fencer_now_ms() < l->until_ms)
+	if (rf_fencer_now_ms() < l->deadline_ms)
 		return false;
-	set_error(l, ETIMEDOUT, "target does not answer");
+	set_link_error(l, ETIMEDOUT, "target does not answer");
 	return true;
 }
 
-int rf_link_left_ms(const struct rf_link *l)
+int rf_link_remaining_ms(const struct rf_link *l)
 {
 	uint64_t now = rf_fencer_now_ms();
 
 	/* fits: no limit of a request is longer than ten minutes (driver.c) */
-	return now < l->until_ms ? (int)(l->until_ms - now) : 0;
+	return now < l->deadline_ms ? (int)(l->deadline_ms - now) : 0;
 }
 
 struct pollfd rf_link_pollfd(struct nbd_handle *nbd)
@@ -73,15 +74,15 @@ struct pollfd rf_link_pollfd(struct nbd_handle *nbd)
 	return p;
 }
 
-static bool gone(struct rf_link *l, struct nbd_handle *nbd)
+static bool check_disconnected(struct rf_link *l, struct nbd_handle *nbd)
 {
 	if (!nbd_aio_is_dead(nbd) && !nbd_aio_is_closed(nbd))
 		return false;
-	set_error(l, ECONNRESET, "target closed the connection");
+	set_link_error(l, ECONNRESET, "target closed the connection");
 	return true;
 }
 
-int rf_link_step(struct rf_link *l, struct nbd_handle *nbd, short revents)
+int rf_link_handle_events(struct rf_link *l, struct nbd_handle *nbd, short revents)
 {
 	unsigned direction = nbd_aio_get_direction(nbd);
 	int rc = 0;
@@ -91,61 +92,61 @@ int rf_link_step(struct rf_link *l, struct nbd_handle *nbd, short revents)
 	else if ((direction & LIBNBD_AIO_DIRECTION_WRITE) && revents)
 		rc = nbd_aio_notify_write(nbd);
 	if (rc >= 0)
-		return gone(l, nbd) ? -1 : 0;
-	rf_link_nbd_error(l);
+		return check_disconnected(l, nbd) ? -1 : 0;
+	rf_link_store_nbd_error(l);
 	return -1;
 }
 
 /* Let the connection make one step. 0, or -1 with the error set. */
-static int step(struct rf_link *l)
+static int poll_link(struct rf_link *l)
 {
 	struct pollfd fds[2] = {rf_link_pollfd(l->nbd), {.fd = RF_FENCE_FD, .events = POLLIN}};
 
-	if (rf_link_over(l))
+	if (rf_link_should_abort(l))
 		return -1;
-	if (poll(fds, l->yield ? 2 : 1, rf_link_left_ms(l)) <= 0)
+	if (poll(fds, l->yields_to_revoke ? 2 : 1, rf_link_remaining_ms(l)) <= 0)
 		return 0; /* the deadline or a signal: seen on the next step */
-	return rf_link_step(l, l->nbd, fds[0].revents);
+	return rf_link_handle_events(l, l->nbd, fds[0].revents);
 }
 
 /* true when it happened before the deadline and before the connection died */
-static bool wait_outcome(struct rf_link *l, const struct outcome *o)
+static bool wait_for_nbd_completion(struct rf_link *l, const struct nbd_completion *o)
 {
 	while (!o->done)
-		if (gone(l, l->nbd) || step(l))
+		if (check_disconnected(l, l->nbd) || poll_link(l))
 			return o->done;
 	return true;
 }
 
-static enum rf_link_result ask_for(struct rf_link *l, const char *name, bool go)
+static enum rf_link_result negotiate_export(struct rf_link *l, const char *name, bool go)
 {
 	/* Static: a completion that comes while the handle is closed still has a
 	 * place to go to. One request at a time is all this program does. */
-	static struct outcome o;
-	nbd_completion_callback cb = {.callback = complete, .user_data = &o};
+	static struct nbd_completion o;
+	nbd_completion_callback cb = {.callback = on_nbd_completion, .user_data = &o};
 
 	memset(&o, 0, sizeof(o));
 	nbd_set_full_info(l->nbd, true); /* the export's description */
 	if (nbd_set_export_name(l->nbd, name) ||
 	    (go ? nbd_aio_opt_go : nbd_aio_opt_info)(l->nbd, cb)) {
-		rf_link_nbd_error(l);
-		rf_link_drop(l);
+		rf_link_store_nbd_error(l);
+		rf_link_close(l);
 		return RF_LINK_UNREACHABLE;
 	}
-	if (!wait_outcome(l, &o)) {
-		rf_link_drop(l);
-		return RF_LINK_LOST;
+	if (!wait_for_nbd_completion(l, &o)) {
+		rf_link_close(l);
+		return RF_LINK_NO_REPLY;
 	}
 	if (!o.error && (go ? nbd_aio_is_ready(l->nbd) : nbd_get_size(l->nbd) >= 0))
 		return RF_LINK_OK;
 	if (nbd_aio_is_negotiating(l->nbd)) {
-		set_error(l, EACCES, "target refused the connection");
+		set_link_error(l, EACCES, "target refused the connection");
 		return RF_LINK_REFUSED;
 	}
 	/* Some answer came, but not in the shape of a refusal: believe nothing. */
-	set_error(l, ECONNRESET, "target closed the connection while asked for an export");
-	rf_link_drop(l);
-	return RF_LINK_LOST;
+	set_link_error(l, ECONNRESET, "target closed the connection while asked for an export");
+	rf_link_close(l);
+	return RF_LINK_NO_REPLY;
 }
 
 /*
@@ -153,44 +154,44 @@ static enum rf_link_result ask_for(struct rf_link *l, const char *name, bool go)
  * (finish_newstyle_options() in server/protocol-handshake-newstyle.c), but it starts no
  * threads for requests: 16 for each connection, unless it is told otherwise.
  */
-enum rf_link_result rf_link_knock(struct rf_link *l, const char *name)
+enum rf_link_result rf_link_probe_export(struct rf_link *l, const char *name)
 {
-	return ask_for(l, name, false);
+	return negotiate_export(l, name, false);
 }
 
 static enum rf_link_result read_export(struct rf_link *l, void *buf, uint32_t bytes)
 {
-	static struct outcome o;
-	nbd_completion_callback cb = {.callback = complete, .user_data = &o};
+	static struct nbd_completion o;
+	nbd_completion_callback cb = {.callback = on_nbd_completion, .user_data = &o};
 
 	memset(&o, 0, sizeof(o));
 	if (nbd_aio_pread(l->nbd, buf, bytes, 0, cb, 0) < 0) {
-		rf_link_nbd_error(l);
-		rf_link_drop(l);
-		return RF_LINK_LOST;
+		rf_link_store_nbd_error(l);
+		rf_link_close(l);
+		return RF_LINK_NO_REPLY;
 	}
-	if (wait_outcome(l, &o) && !o.error)
+	if (wait_for_nbd_completion(l, &o) && !o.error)
 		return RF_LINK_OK;
 	if (o.done)
-		set_error(l, o.error, "target could not be read");
-	rf_link_drop(l);
-	return RF_LINK_LOST;
+		set_link_error(l, o.error, "target could not be read");
+	rf_link_close(l);
+	return RF_LINK_NO_REPLY;
 }
 
 /* It is the export's description, too; but not with the plugin of the first release. */
-enum rf_link_result rf_link_text(struct rf_link *l, const char *name, char *text,
-				 uint32_t bytes)
+enum rf_link_result rf_link_read_text(struct rf_link *l, const char *name, char *text,
+				      uint32_t bytes)
 {
 	enum rf_link_result rc;
 	char *description;
 
-	rc = rf_link_knock(l, name);
+	rc = rf_link_probe_export(l, name);
 	if (rc != RF_LINK_OK)
 		return rc;
 	description = nbd_get_export_description(l->nbd);
 	if (description && !strncmp(description, "stat=", strlen("stat=")))
 		snprintf(text, bytes + 1, "%s", description);
-	else if ((rc = ask_for(l, name, true)) == RF_LINK_OK)
+	else if ((rc = negotiate_export(l, name, true)) == RF_LINK_OK)
 		rc = read_export(l, text, bytes);
 	free(description);
 	return rc;
@@ -207,7 +208,7 @@ uint64_t rf_link_server_identity(const struct rf_link *l)
 	return identity;
 }
 
-bool rf_link_quiet(const struct rf_link *l)
+bool rf_link_is_connected(const struct rf_link *l)
 {
 	struct pollfd p = {.fd = nbd_aio_get_fd(l->nbd), .events = POLLRDHUP};
 
@@ -215,7 +216,7 @@ bool rf_link_quiet(const struct rf_link *l)
 }
 
 /* Who leaves the negotiation without NBD_OPT_ABORT is an error in nbdkit's log. */
-void rf_link_drop(struct rf_link *l)
+void rf_link_close(struct rf_link *l)
 {
 	if (l->nbd && nbd_aio_is_negotiating(l->nbd))
 		nbd_aio_opt_abort(l->nbd);

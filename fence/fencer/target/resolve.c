@@ -11,26 +11,26 @@
 #include "fence/fencer/driver.h"
 #include "resolve.h"
 
-#define KNOWN_MAX 8u
-#define FRESH_MS 30000u
-#define AGAIN_MS 2000u /* after an answer that was none */
+#define ADDRESSES_MAX 8u
+#define CACHE_TTL_MS 30000u
+#define RETRY_MS 2000u /* after an answer that was none */
 
 typedef int resolve_fn(const char *, const char *, const struct addrinfo *, struct addrinfo **);
-typedef char address[64]; /* as text, with the scope of a link-local one */
+typedef char address_text[64]; /* as text, with the scope of a link-local one */
 
 /* A fencer has one server. */
 static struct resolver_state {
-	pthread_mutex_t lock; /* of what the thread writes: known, count, asking, again_ms */
+	pthread_mutex_t lock; /* of what the thread writes: known, count, asking, refresh_ms */
 	char name[NI_MAXHOST];
-	address known[KNOWN_MAX];
-	unsigned count, turn;
-	bool asking;
-	uint64_t again_ms;
-	int answered; /* eventfd; 0 = not made yet */
-} names = {.lock = PTHREAD_MUTEX_INITIALIZER};
+	address_text address[ADDRESSES_MAX];
+	unsigned count, selected;
+	bool is_resolving;
+	uint64_t refresh_ms;
+	int event_fd; /* eventfd; 0 = not made yet */
+} resolver = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static int resolve(const char *name, const char *service, const struct addrinfo *hints,
-		   struct addrinfo **out)
+static int call_libc_getaddrinfo(const char *name, const char *service,
+				 const struct addrinfo *hints, struct addrinfo **out)
 {
 	resolve_fn *real = (resolve_fn *)dlsym(RTLD_NEXT, "getaddrinfo");
 
@@ -39,48 +39,48 @@ static int resolve(const char *name, const char *service, const struct addrinfo 
 
 /* ---- in the background ---- */
 
-static void keep(const struct addrinfo *a)
+static void store_addresses(const struct addrinfo *a)
 {
-	names.count = 0;
-	for (; a && names.count < KNOWN_MAX; a = a->ai_next)
-		if (!getnameinfo(a->ai_addr, a->ai_addrlen, names.known[names.count],
-				 sizeof(address), NULL, 0, NI_NUMERICHOST))
-			names.count++;
+	resolver.count = 0;
+	for (; a && resolver.count < ADDRESSES_MAX; a = a->ai_next)
+		if (!getnameinfo(a->ai_addr, a->ai_addrlen, resolver.address[resolver.count],
+				 sizeof(address_text), NULL, 0, NI_NUMERICHOST))
+			resolver.count++;
 }
 
-static void *ask(void *name)
+static void *run_resolver_thread(void *name)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *found = NULL;
-	int rc = resolve(name, NULL, &hints, &found);
+	int rc = call_libc_getaddrinfo(name, NULL, &hints, &found);
 
-	pthread_mutex_lock(&names.lock);
+	pthread_mutex_lock(&resolver.lock);
 	if (!rc)
-		keep(found); /* else what was known stays */
-	names.asking = false;
-	names.again_ms = rf_fencer_now_ms() + (rc ? AGAIN_MS : FRESH_MS);
-	pthread_mutex_unlock(&names.lock);
+		store_addresses(found); /* else what was known stays */
+	resolver.is_resolving = false;
+	resolver.refresh_ms = rf_fencer_now_ms() + (rc ? RETRY_MS : CACHE_TTL_MS);
+	pthread_mutex_unlock(&resolver.lock);
 	if (!rc)
 		freeaddrinfo(found);
-	eventfd_write(names.answered, 1);
+	eventfd_write(resolver.event_fd, 1);
 	return NULL;
 }
 
-static void refresh(const char *name)
+static void refresh_addresses(const char *name)
 {
 	pthread_t thread;
 
-	if (!names.answered)
-		names.answered = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (strcmp(name, names.name) != 0)
-		snprintf(names.name, sizeof(names.name), "%s", name);
-	pthread_mutex_lock(&names.lock);
-	if (!names.asking && rf_fencer_now_ms() >= names.again_ms &&
-	    !pthread_create(&thread, NULL, ask, names.name)) {
+	if (!resolver.event_fd)
+		resolver.event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (strcmp(name, resolver.name) != 0)
+		snprintf(resolver.name, sizeof(resolver.name), "%s", name);
+	pthread_mutex_lock(&resolver.lock);
+	if (!resolver.is_resolving && rf_fencer_now_ms() >= resolver.refresh_ms &&
+	    !pthread_create(&thread, NULL, run_resolver_thread, resolver.name)) {
 		pthread_detach(thread);
-		names.asking = true;
+		resolver.is_resolving = true;
 	}
-	pthread_mutex_unlock(&names.lock);
+	pthread_mutex_unlock(&resolver.lock);
 }
 
 /* ---- what libnbd calls ---- */
@@ -91,55 +91,57 @@ __attribute__((visibility("default"), used)) int getaddrinfo(const char *name,
 							     struct addrinfo **out)
 {
 	struct addrinfo numeric = hints ? *hints : (struct addrinfo){0};
-	address known = "";
+	address_text known = "";
 
 	numeric.ai_flags |= AI_NUMERICHOST;
-	if (!name || !resolve(name, service, &numeric, out))
-		return name ? 0 : resolve(name, service, hints, out);
-	refresh(name);
-	pthread_mutex_lock(&names.lock);
-	if (names.count)
-		memcpy(known, names.known[names.turn % names.count], sizeof(known));
-	pthread_mutex_unlock(&names.lock);
-	return *known ? resolve(known, service, &numeric, out) : EAI_AGAIN;
+	if (!name || !call_libc_getaddrinfo(name, service, &numeric, out))
+		return name ? 0 : call_libc_getaddrinfo(name, service, hints, out);
+	refresh_addresses(name);
+	pthread_mutex_lock(&resolver.lock);
+	if (resolver.count)
+		memcpy(known, resolver.address[resolver.selected % resolver.count],
+		       sizeof(known));
+	pthread_mutex_unlock(&resolver.lock);
+	return *known ? call_libc_getaddrinfo(known, service, &numeric, out) : EAI_AGAIN;
 }
 
 /* ---- for who dials ---- */
 
-void rf_names_choose(unsigned turn)
+void rf_resolve_select_address(unsigned address_index)
 {
-	names.turn = turn;
+	resolver.selected = address_index;
 }
 
-unsigned rf_names_known(void)
+unsigned rf_resolve_count_addresses(void)
 {
 	unsigned n;
 
-	pthread_mutex_lock(&names.lock);
-	n = names.count;
-	pthread_mutex_unlock(&names.lock);
+	pthread_mutex_lock(&resolver.lock);
+	n = resolver.count;
+	pthread_mutex_unlock(&resolver.lock);
 	return n;
 }
 
-bool rf_names_wanted(void)
+bool rf_resolve_is_pending(void)
 {
-	return *names.name && !rf_names_known();
+	return *resolver.name && !rf_resolve_count_addresses();
 }
 
-int rf_names_fd(void)
+int rf_resolve_event_fd(void)
 {
-	return names.answered;
+	return resolver.event_fd;
 }
 
-void rf_names_prefer(unsigned turn)
+void rf_resolve_prefer_address(unsigned address_index)
 {
-	address first;
+	address_text first;
 
-	pthread_mutex_lock(&names.lock);
-	if (turn && turn < names.count) {
-		memcpy(first, names.known[turn], sizeof(first));
-		memmove(names.known[1], names.known[0], turn * sizeof(address));
-		memcpy(names.known[0], first, sizeof(first));
+	pthread_mutex_lock(&resolver.lock);
+	if (address_index && address_index < resolver.count) {
+		memcpy(first, resolver.address[address_index], sizeof(first));
+		memmove(resolver.address[1], resolver.address[0],
+			address_index * sizeof(address_text));
+		memcpy(resolver.address[0], first, sizeof(first));
 	}
-	pthread_mutex_unlock(&names.lock);
+	pthread_mutex_unlock(&resolver.lock);
 }

@@ -14,14 +14,14 @@
 #include <stdbool.h>
 
 /* The address, of those below, that the next connection takes. */
-void rf_names_choose(unsigned turn);
+void rf_resolve_select_address(unsigned address_index);
 /* How many are known; 0: none, or no name was asked for. */
-unsigned rf_names_known(void);
+unsigned rf_resolve_count_addresses(void);
 /* A name was asked for, and is not known yet. */
-bool rf_names_wanted(void);
+bool rf_resolve_is_pending(void);
 /* Readable when an answer has come. */
-int rf_names_fd(void);
+int rf_resolve_event_fd(void);
 /* This one answered: it is the first from now on. */
-void rf_names_prefer(unsigned turn);
+void rf_resolve_prefer_address(unsigned address_index);
 
 #endif

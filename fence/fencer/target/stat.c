@@ -11,9 +11,10 @@
 #include "target.h"
 
 #define STAT_BYTES 4096u
-#define SPARE_MS 500u
+#define SPARE_MAX_AGE_MS 500u
 
-void rf_target_name(struct target *t, const struct rf_conn *c, char name[RF_CONN_NAME_BYTES])
+void rf_target_make_export_name(struct target *t, const struct rf_conn *c,
+				char name[RF_CONN_NAME_BYTES])
 {
 	char err[256], first[RF_CONN_NAME_BYTES];
 
@@ -21,12 +22,12 @@ void rf_target_name(struct target *t, const struct rf_conn *c, char name[RF_CONN
 		t->keys[0] = t->keys[1];
 	rf_conn_name(first, c, t->keys);
 	/* a server that lets the last device in has fenced them all */
-	rf_name_of_device(name, RF_CONN_NAME_BYTES, first,
-			  c->kind == RF_CONN_DATA ? t->devices : 1);
+	rf_numbered_device_name(name, RF_CONN_NAME_BYTES, first,
+				c->kind == RF_CONN_DATA ? t->devices : 1);
 }
 
-struct rf_conn rf_target_conn(const struct target *t, enum rf_conn_kind kind,
-			      uint64_t incarnation, uint64_t epoch)
+struct rf_conn rf_target_make_conn(const struct target *t, enum rf_conn_kind kind,
+				   uint64_t incarnation, uint64_t epoch)
 {
 	struct rf_conn c = {.kind = kind,
 			    .volume = t->volume,
@@ -40,12 +41,12 @@ struct rf_conn rf_target_conn(const struct target *t, enum rf_conn_kind kind,
 
 /* The words of fence/nbdkit/reject_log.c. What is asked on a connection that was cut off came
  * under an older epoch. */
-static void parse_refused(struct report *r, const char *line)
+static void parse_refused_counter(struct stat_report *r, const char *line)
 {
 	static const struct {
 		const char *word;
 		enum rf_fence_refusal as;
-	} words[] = {
+	} counters[] = {
 		{"refused_stale=", RF_FENCE_REFUSED_STALE},
 		{"refused_disk_behind=", RF_FENCE_REFUSED_STALE},
 		{"refused_write=", RF_FENCE_REFUSED_STALE},
@@ -60,25 +61,25 @@ static void parse_refused(struct report *r, const char *line)
 		{"refused_closed=", RF_FENCE_REFUSED_CLOSED},
 	};
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
-		if (!strncmp(line, words[i].word, strlen(words[i].word)))
-			r->refused_by[words[i].as] +=
-				strtoull(line + strlen(words[i].word), NULL, 10);
+	for (size_t i = 0; i < sizeof(counters) / sizeof(*counters); i++)
+		if (!strncmp(line, counters[i].word, strlen(counters[i].word)))
+			r->refused_by[counters[i].as] +=
+				strtoull(line + strlen(counters[i].word), NULL, 10);
 }
 
-static void parse_line(struct report *r, const char *line)
+static void parse_stat_line(struct stat_report *r, const char *line)
 {
-	parse_refused(r, line);
+	parse_refused_counter(r, line);
 	sscanf(line, "state=%15[a-z]", r->state);
 	sscanf(line, "epoch=%" SCNu64, &r->epoch);
 	sscanf(line, "node=%" SCNu32, &r->node);
 	sscanf(line, "devices=%" SCNu32, &r->devices);
 	sscanf(line, "server=%" SCNx64, &r->server);
-	sscanf(line, "reaches=%" SCNu32, &r->reaches);
+	sscanf(line, "reaches=%" SCNu32, &r->can_reach_area);
 	sscanf(line, "incarnation=%" SCNx64, &r->incarnation);
-	sscanf(line, "lost_writes=%47[^\n]", r->lost);
-	sscanf(line, "unsafe=%159[^\n]", r->unsafe);
-	sscanf(line, "disk_says=%15[a-z]", r->says);
+	sscanf(line, "lost_writes=%47[^\n]", r->write_loss);
+	sscanf(line, "unsafe=%159[^\n]", r->unsafe_reason);
+	sscanf(line, "disk_says=%15[a-z]", r->disk_verdict);
 	sscanf(line, "disk_decided=%" SCNu64, &r->disk_decided);
 	r->disk_known |= sscanf(line, "disk_epoch=%" SCNu64, &r->disk_epoch) == 1;
 	sscanf(line, "disk_node=%" SCNu32, &r->disk_node);
@@ -87,140 +88,146 @@ static void parse_line(struct report *r, const char *line)
 	sscanf(line, "refused=%" SCNu64, &r->refused);
 }
 
-static bool parse_report(struct report *r, char *text)
+static bool parse_stat_report(struct stat_report *r, char *text)
 {
 	char *line, *save = NULL;
 
 	memset(r, 0, sizeof(*r));
 	r->devices = 1; /* an older server does not say */
 	for (line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
-		parse_line(r, line);
+		parse_stat_line(r, line);
 	return *r->state;
 }
 
 /* The other nodes were told which server enforces this epoch, so it cannot move to another. */
-bool rf_target_note_server(struct target *t, uint64_t server)
+bool rf_target_record_server(struct target *t, uint64_t server)
 {
 	bool is_same = !server || !t->reported_server || server == t->reported_server;
 
 	t->server = server;
-	if (!is_same && t->bound.epoch)
-		snprintf(t->ended, sizeof(t->ended), RF_TARGET_REPLACED, t->uri);
+	if (!is_same && t->granted.epoch)
+		snprintf(t->end_reason, sizeof(t->end_reason), RF_TARGET_REPLACED_TEXT, t->uri);
 	return is_same;
 }
 
 /* l: in negotiation; it is used up by this. about: whose epoch the disk is to be asked
  * about, too, or NULL. */
-static enum rf_link_result read_report(struct target *t, struct rf_link *l,
-				       const struct rf_conn *about, struct report *r)
+static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
+					    const struct rf_conn *subject,
+					    struct stat_report *r)
 {
-	struct rf_conn c = rf_target_conn(t, RF_CONN_STAT, about ? about->incarnation : 0,
-					  about ? about->epoch : 0);
+	struct rf_conn c =
+		rf_target_make_conn(t, RF_CONN_STAT, subject ? subject->incarnation : 0,
+				    subject ? subject->epoch : 0);
 	/* Static: an answer that comes late must not find a dead stack. */
 	static char text[STAT_BYTES + 1];
 	char name[RF_CONN_NAME_BYTES];
 	enum rf_link_result rc;
 
-	rf_target_name(t, &c, name);
-	rc = rf_link_text(l, name, text, STAT_BYTES);
-	if (rc == RF_LINK_OK && !parse_report(r, text)) {
+	rf_target_make_export_name(t, &c, name);
+	rc = rf_link_read_text(l, name, text, STAT_BYTES);
+	if (rc == RF_LINK_OK && !parse_stat_report(r, text)) {
 		snprintf(l->text, sizeof(l->text), "target's stat export makes no sense");
 		l->error = EPROTO;
-		rc = RF_LINK_LOST;
+		rc = RF_LINK_NO_REPLY;
 	}
 	if (rc == RF_LINK_OK) {
-		snprintf(t->lost, sizeof(t->lost), "%s", r->lost);
-		rf_target_note_server(t, r->server);
-		memcpy(t->unsafe, r->unsafe, sizeof(t->unsafe));
-		*t->away = 0;
-		t->met = true;
+		snprintf(t->write_loss, sizeof(t->write_loss), "%s", r->write_loss);
+		rf_target_record_server(t, r->server);
+		memcpy(t->unsafe_reason, r->unsafe_reason, sizeof(t->unsafe_reason));
+		*t->unreachable_reason = 0;
+		t->was_probed = true;
 	}
 	if (rc == RF_LINK_OK && r->devices < t->devices)
-		snprintf(t->away, sizeof(t->away),
+		snprintf(t->unreachable_reason, sizeof(t->unreachable_reason),
 			 "%.60s serves %u of the %u devices of this volume: name all in "
 			 "volume= there",
 			 t->uri, r->devices, t->devices);
-	rf_link_drop(l);
+	rf_link_close(l);
 	return rc;
 }
 
-void rf_target_begin(const struct target *t, struct rf_link *l, bool yield)
+void rf_target_init_link(const struct target *t, struct rf_link *l, bool can_yield)
 {
 	memset(l, 0, sizeof(*l));
-	l->yield = yield;
-	l->until_ms = rf_fencer_now_ms() + t->timeout_ms;
+	l->yields_to_revoke = can_yield;
+	l->deadline_ms = rf_fencer_now_ms() + t->timeout_ms;
 }
 
 /* What gave way to a request says nothing about the target. */
-static void note_answer(struct target *t, const struct rf_link *l, enum rf_link_result rc)
+static void record_reachability(struct target *t, const struct rf_link *l,
+				enum rf_link_result rc)
 {
 	if (rc == RF_LINK_OK || l->error == EINTR)
 		return;
-	t->met = true;
+	t->was_probed = true;
 	if (rc == RF_LINK_REFUSED)
-		snprintf(t->away, sizeof(t->away),
+		snprintf(t->unreachable_reason, sizeof(t->unreachable_reason),
 			 "%.60s refuses this node: its key, area or volume differ there, see "
 			 "its log",
 			 t->uri);
 	else
-		snprintf(t->away, sizeof(t->away), "no answer from %.60s: %.70s", t->uri,
-			 l->text);
+		snprintf(t->unreachable_reason, sizeof(t->unreachable_reason),
+			 "no answer from %.60s: %.70s", t->uri, l->text);
 }
 
 /* An older one may lead to a server that is gone without a word. */
-static bool take_spare(struct target *t, struct rf_link *l)
+static bool take_spare_connection(struct target *t, struct rf_link *l)
 {
 	l->nbd = t->spare;
 	t->spare = NULL;
-	if (l->nbd && (rf_fencer_now_ms() - t->spare_ms > SPARE_MS || !rf_link_quiet(l)))
-		rf_link_drop(l);
+	if (l->nbd &&
+	    (rf_fencer_now_ms() - t->spare_ms > SPARE_MAX_AGE_MS || !rf_link_is_connected(l)))
+		rf_link_close(l);
 	return l->nbd;
 }
 
-enum rf_link_result rf_target_dial(struct target *t, struct rf_link *l)
+enum rf_link_result rf_target_connect(struct target *t, struct rf_link *l)
 {
-	enum rf_link_result rc = take_spare(t, l) ? RF_LINK_OK : rf_link_dial(l, t->uri);
+	enum rf_link_result rc =
+		take_spare_connection(t, l) ? RF_LINK_OK : rf_link_connect(l, t->uri);
 
-	note_answer(t, l, rc);
+	record_reachability(t, l, rc);
 	return rc;
 }
 
 /* If no claim comes of it, the next look uses the connection up. */
-void rf_target_dial_ahead(void *state)
+void rf_target_preconnect(void *state)
 {
 	struct target *t = state;
 	struct rf_link l;
 
-	rf_target_begin(t, &l, true);
-	if (!take_spare(t, &l) && rf_link_dial(&l, t->uri) == RF_LINK_OK)
+	rf_target_init_link(t, &l, true);
+	if (!take_spare_connection(t, &l) && rf_link_connect(&l, t->uri) == RF_LINK_OK)
 		t->spare_ms = rf_fencer_now_ms();
 	t->spare = l.nbd;
 }
 
-enum rf_link_result rf_target_read(struct target *t, struct report *r, struct rf_link *l)
+enum rf_link_result rf_target_read_stat(struct target *t, struct stat_report *r,
+					struct rf_link *l)
 {
-	enum rf_link_result rc = rf_target_dial(t, l);
+	enum rf_link_result rc = rf_target_connect(t, l);
 
 	if (rc != RF_LINK_OK)
 		return rc;
-	rc = read_report(t, l, NULL, r);
-	note_answer(t, l, rc);
+	rc = read_stat_export(t, l, NULL, r);
+	record_reachability(t, l, rc);
 	return rc;
 }
 
-enum rf_link_result rf_target_report(struct target *t, bool yield, struct report *r,
-				     struct rf_link *l)
+enum rf_link_result rf_target_fetch_stat(struct target *t, bool can_yield,
+					 struct stat_report *r, struct rf_link *l)
 {
-	rf_target_begin(t, l, yield);
-	return rf_target_read(t, r, l);
+	rf_target_init_link(t, l, can_yield);
+	return rf_target_read_stat(t, r, l);
 }
 
-void rf_target_failed(struct rf_fence_reply *reply, const struct rf_link *l,
-		      enum rf_link_result rc)
+void rf_target_report_link_error(struct rf_fence_reply *reply, const struct rf_link *l,
+				 enum rf_link_result rc)
 {
-	reply->result = rc == RF_LINK_LOST ? RF_FENCE_UNCERTAIN : RF_FENCE_FAILED;
+	reply->result = rc == RF_LINK_NO_REPLY ? RF_FENCE_UNCERTAIN : RF_FENCE_FAILED;
 	reply->error = l->error;
-	rf_reply_text(reply, "%s", l->text);
+	rf_reply_set_text(reply, "%s", l->text);
 }
 
 /*
@@ -230,84 +237,88 @@ void rf_target_failed(struct rf_fence_reply *reply, const struct rf_link *l,
  * `epoch` is one that is known to be decided. A mere vote for the next one supersedes
  * as well, but the daemon waits until its disks know what it is told here.
  */
-static bool explain_stale(const struct report *r, const struct rf_conn *c,
+static bool explain_stale(const struct stat_report *r, const struct rf_conn *c,
 			  struct rf_fence_reply *reply)
 {
-	bool ours = !strcmp(r->says, "owned"), later = !strcmp(r->says, "superseded");
+	bool is_owned = !strcmp(r->disk_verdict, "owned"),
+	     is_superseded = !strcmp(r->disk_verdict, "superseded");
 	uint64_t disk = r->disk_decided > r->disk_epoch ? r->disk_decided : r->disk_epoch;
-	uint64_t rules = r->epoch > disk ? r->epoch : disk;
-	bool twice = ours && r->epoch == c->epoch && r->node && /* 0: nobody's yet */
-		     (r->node != c->node || r->incarnation != c->incarnation);
+	uint64_t current_epoch = r->epoch > disk ? r->epoch : disk;
+	bool has_other_owner = is_owned && r->epoch == c->epoch &&
+			       r->node && /* 0: nobody's yet */
+			       (r->node != c->node || r->incarnation != c->incarnation);
 
-	if (rules <= c->epoch && !twice && !later)
+	if (current_epoch <= c->epoch && !has_other_owner && !is_superseded)
 		return false;
 	reply->result = RF_FENCE_STALE;
-	reply->epoch = rules > c->epoch ? rules : c->epoch;
+	reply->epoch = current_epoch > c->epoch ? current_epoch : c->epoch;
 	reply->error = ESTALE;
-	if (ours)
-		rf_reply_text(reply,
-			      "target has served epoch %" PRIu64 "%s, the disk says %" PRIu64
-			      ": the quorum disk went back, or another area lies there",
-			      rules, twice ? " of another" : "", (uint64_t)c->epoch);
-	else if (rules <= c->epoch)
-		rf_reply_text(reply,
-			      "target: the disk says that epoch %" PRIu64 " is superseded",
-			      (uint64_t)c->epoch);
+	if (is_owned)
+		rf_reply_set_text(reply,
+				  "target has served epoch %" PRIu64
+				  "%s, the disk says %" PRIu64
+				  ": the quorum disk went back, or another area lies there",
+				  current_epoch, has_other_owner ? " of another" : "",
+				  (uint64_t)c->epoch);
+	else if (current_epoch <= c->epoch)
+		rf_reply_set_text(reply,
+				  "target: the disk says that epoch %" PRIu64 " is superseded",
+				  (uint64_t)c->epoch);
 	else
-		rf_reply_text(reply, "target: epoch %" PRIu64 " rules, not %" PRIu64, rules,
-			      (uint64_t)c->epoch);
+		rf_reply_set_text(reply, "target: epoch %" PRIu64 " rules, not %" PRIu64,
+				  current_epoch, (uint64_t)c->epoch);
 	return true;
 }
 
-void rf_target_explain(struct target *t, struct rf_link *l, const struct rf_conn *c,
-		       struct rf_fence_reply *reply)
+void rf_target_explain_refusal(struct target *t, struct rf_link *l, const struct rf_conn *c,
+			       struct rf_fence_reply *reply)
 {
-	struct report r;
-	enum rf_link_result rc = read_report(t, l, c, &r);
+	struct stat_report r;
+	enum rf_link_result rc = read_stat_export(t, l, c, &r);
 
 	reply->result = RF_FENCE_FAILED;
 	reply->error = EACCES;
 	if (rc != RF_LINK_OK) {
-		rf_reply_text(reply,
-			      "target refused epoch %" PRIu64
-			      " and its stat export: key, area or volume differ there?",
-			      (uint64_t)c->epoch);
+		rf_reply_set_text(reply,
+				  "target refused epoch %" PRIu64
+				  " and its stat export: key, area or volume differ there?",
+				  (uint64_t)c->epoch);
 	} else if (explain_stale(&r, c, reply)) {
 		return;
-	} else if (*r.lost) {
+	} else if (*r.write_loss) {
 		reply->error = EIO;
-		rf_reply_text(reply, RF_TARGET_LOST, r.lost);
-	} else if (!strcmp(r.says, "unreadable")) {
+		rf_reply_set_text(reply, RF_TARGET_WRITE_LOSS_TEXT, r.write_loss);
+	} else if (!strcmp(r.disk_verdict, "unreadable")) {
 		reply->error = EAGAIN;
-		rf_reply_text(reply,
-			      "target cannot read the claim region for epoch %" PRIu64
-			      ": try again; if it stays so, see ringfence verify",
-			      (uint64_t)c->epoch);
+		rf_reply_set_text(reply,
+				  "target cannot read the claim region for epoch %" PRIu64
+				  ": try again; if it stays so, see ringfence verify",
+				  (uint64_t)c->epoch);
 	} else {
-		rf_reply_text(reply,
-			      "target refused epoch %" PRIu64 ": it is %s at epoch %" PRIu64
-			      " of node %" PRIu32 "; its log names the reason",
-			      (uint64_t)c->epoch, r.state, r.epoch, r.node);
+		rf_reply_set_text(reply,
+				  "target refused epoch %" PRIu64 ": it is %s at epoch %" PRIu64
+				  " of node %" PRIu32 "; its log names the reason",
+				  (uint64_t)c->epoch, r.state, r.epoch, r.node);
 	}
 }
 
-void rf_target_reaches(struct target *t, uint64_t area, struct rf_fence_reply *reply)
+void rf_target_check_area(struct target *t, uint64_t area, struct rf_fence_reply *reply)
 {
-	const struct rf_conn about = {.incarnation = area};
+	const struct rf_conn subject = {.incarnation = area};
 	enum rf_link_result rc;
 	struct rf_link l;
-	struct report r;
+	struct stat_report r;
 
-	rf_target_begin(t, &l, true);
-	rc = rf_target_dial(t, &l);
+	rf_target_init_link(t, &l, true);
+	rc = rf_target_connect(t, &l);
 	if (rc == RF_LINK_OK)
-		rc = read_report(t, &l, &about, &r);
+		rc = read_stat_export(t, &l, &subject, &r);
 	if (rc != RF_LINK_OK)
-		rf_target_failed(reply, &l, rc);
-	else if (r.reaches)
+		rf_target_report_link_error(reply, &l, rc);
+	else if (r.can_reach_area)
 		reply->result = RF_FENCE_OK;
 	else
-		rf_reply_text(reply, "the target cannot open the new quorum disks (see its "
-				     "log), or its plugin is too old to follow a change");
-	rf_link_drop(&l);
+		rf_reply_set_text(reply, "the target cannot open the new quorum disks (see its "
+					 "log), or its plugin is too old to follow a change");
+	rf_link_close(&l);
 }

@@ -11,16 +11,16 @@
 #include <string.h>
 #include <ucontext.h>
 
-struct crossing {
+struct area_switch {
 	struct host *host;
-	struct rf_life *life;
-	bool dead, over;
-	ucontext_t own, world;
+	struct rf_core_checkpoint *checkpoint;
+	bool dead, finished;
+	ucontext_t own_context, sim_context;
 	char stack[256 << 10];
 };
 
 /* False: it fails. What was under way at the death still lands. */
-static bool take_time(struct world *w, struct crossing *x, uint32_t disk)
+static bool wait_for_disk_io(struct sim *w, struct area_switch *x, uint32_t disk)
 {
 	uint64_t ns = rng_range(&w->rng, w->mix.io_ns / 8, w->mix.io_ns);
 	bool faults = w->phase == PHASE_FAULTS;
@@ -32,109 +32,115 @@ static bool take_time(struct world *w, struct crossing *x, uint32_t disk)
 	if (faults && w->now + ns > w->mix.faults_ns) /* it ends with the other faults */
 		ns = w->mix.faults_ns - w->now;
 	x->dead = faults && !rng_below(&w->rng, 150);
-	after(w, w->now + ns, EV_CROSS, x->host->index, 0, 0, 0);
-	swapcontext(&x->own, &x->world);
+	schedule_event(w, w->now + ns, EV_SWITCH_IO, x->host->index, 0, 0, 0);
+	swapcontext(&x->own_context, &x->sim_context);
 	return x->host->path[disk].lost_until <= w->now &&
 	       !(faults && rng_ppm(&w->rng, w->mix.io_error_ppm));
 }
 
-static bool transfer(struct rf_store *store, uint32_t disk, uint64_t at, uint8_t *buf,
-		     size_t bytes, bool writes)
+static bool transfer_strides(struct rf_store *store, uint32_t disk, uint64_t at, uint8_t *buf,
+			     size_t bytes, bool writes)
 {
-	const struct site_store *s = (struct site_store *)store;
+	const struct area_store *s = (struct area_store *)store;
 	const uint32_t stride = store->super.id.stride_bytes;
-	struct world *w = s->world;
+	struct sim *w = s->sim;
 	uint32_t was;
 
-	if (s->crossing && !take_time(w, s->crossing, disk))
+	if (s->area_switch && !wait_for_disk_io(w, s->area_switch, disk))
 		return false;
-	was = site_view(w, s->site);
+	was = select_area(w, s->area_index);
 	for (size_t i = 0; i < bytes; i += stride)
 		if (writes)
 			memcpy(disk_cell(w, disk, at + i), buf + i, w->cell_bytes);
-		else if (s->crossing && w->disk[disk].bad[(at + i) / stride])
+		else if (s->area_switch && w->disk[disk].bad[(at + i) / stride])
 			memset(buf + i, 0, w->cell_bytes);
 		else
 			memcpy(buf + i, disk_cell(w, disk, at + i), w->cell_bytes);
-	site_view(w, was);
+	select_area(w, was);
 	return true;
 }
 
-static bool site_read(struct rf_store *s, uint32_t disk, uint64_t at, void *buf, size_t bytes)
+static bool area_store_read(struct rf_store *s, uint32_t disk, uint64_t at, void *buf,
+			    size_t bytes)
 {
-	return transfer(s, disk, at, buf, bytes, false);
+	return transfer_strides(s, disk, at, buf, bytes, false);
 }
 
-static bool site_write(struct rf_store *s, uint32_t disk, uint64_t at, const void *buf,
-		       size_t bytes)
+static bool area_store_write(struct rf_store *s, uint32_t disk, uint64_t at, const void *buf,
+			     size_t bytes)
 {
-	return transfer(s, disk, at, (uint8_t *)buf, bytes, true);
+	return transfer_strides(s, disk, at, (uint8_t *)buf, bytes, true);
 }
 
-struct site_store site_store(struct world *w, uint32_t site, struct crossing *x)
+struct area_store area_store(struct sim *w, uint32_t area_index, struct area_switch *x)
 {
-	return (struct site_store){
-		{w->moves.site[site].super, site_read, site_write}, w, site, x};
+	return (struct area_store){
+		{w->migration.areas[area_index].super, area_store_read, area_store_write},
+		w,
+		area_index,
+		x};
 }
 
-static struct crossing *beginning; /* makecontext(3) passes no pointer */
+static struct area_switch *starting_switch; /* makecontext(3) passes no pointer */
 
-static void cross(void)
+static void run_area_switch(void)
 {
-	struct crossing *x = beginning;
+	struct area_switch *x = starting_switch;
 	struct host *h = x->host;
-	struct world *w = h->world;
-	struct site_store from = site_store(w, h->site, x), to = site_store(w, h->site + 1, x);
-	const char *why = rf_cross(&from.store, &to.store, h->id, x->life, host_clock(w, h));
+	struct sim *w = h->sim;
+	struct area_store from = area_store(w, h->area_index, x),
+			  to = area_store(w, h->area_index + 1, x);
+	const char *why =
+		rf_switch_area(&from.store, &to.store, h->id, x->checkpoint, host_clock(w, h));
 
 	trace(w, "n%u crosses: %s", h->id, x->dead ? "dies" : why ? why : "done");
-	x->over = true;
+	x->finished = true;
 }
 
-void crossing_begin(struct world *w, struct host *h)
+void area_switch_begin(struct sim *w, struct host *h)
 {
-	struct crossing *x = beginning = h->crossing = calloc(1, sizeof(*x));
+	struct area_switch *x = starting_switch = h->area_switch = calloc(1, sizeof(*x));
 
-	if (!x || getcontext(&x->own))
+	if (!x || getcontext(&x->own_context))
 		abort();
 	x->host = h;
-	x->life = h->standin.life;
-	h->standin = (struct standin){0};
-	x->own.uc_stack = (stack_t){.ss_sp = x->stack, .ss_size = sizeof(x->stack)};
-	x->own.uc_link = &x->world;
-	makecontext(&x->own, cross, 0);
-	crossing_event(w, h);
+	x->checkpoint = h->holder.checkpoint;
+	h->holder = (struct holder){0};
+	x->own_context.uc_stack = (stack_t){.ss_sp = x->stack, .ss_size = sizeof(x->stack)};
+	x->own_context.uc_link = &x->sim_context;
+	makecontext(&x->own_context, run_area_switch, 0);
+	area_switch_event(w, h);
 }
 
-void crossing_event(struct world *w, struct host *h)
+void area_switch_event(struct sim *w, struct host *h)
 {
-	struct crossing *x = h->crossing;
+	struct area_switch *x = h->area_switch;
 
-	swapcontext(&x->world, &x->own);
-	if (!x->over)
+	swapcontext(&x->sim_context, &x->own_context);
+	if (!x->finished)
 		return;
-	if (x->life->resumable && !x->dead) {
-		h->site++;
-		h->standin.life = x->life;
+	if (x->checkpoint->resumable && !x->dead) {
+		h->area_index++;
+		h->holder.checkpoint = x->checkpoint;
 		for (uint32_t v = 0; v < w->super.volumes; v++)
-			w->tally.carried += x->life->volume[v].active;
+			w->counters.carried += x->checkpoint->volume[v].active;
 	} else {
-		free(x->life);
+		free(x->checkpoint);
 	}
 	free(x);
-	h->crossing = NULL;
-	after(w, w->now, EV_START, h->index, 0, h->life, 0);
+	h->area_switch = NULL;
+	schedule_event(w, w->now, EV_START, h->index, 0, h->run_id, 0);
 }
 
-void crossing_dies(struct host *h)
+void area_switch_kill(struct host *h)
 {
-	if (h->crossing)
-		h->crossing->dead = true;
+	if (h->area_switch)
+		h->area_switch->dead = true;
 }
 
-void crossing_end(struct world *w, struct host *h)
+void area_switch_end(struct sim *w, struct host *h)
 {
-	crossing_dies(h);
-	if (h->crossing)
-		crossing_event(w, h);
+	area_switch_kill(h);
+	if (h->area_switch)
+		area_switch_event(w, h);
 }

@@ -17,46 +17,46 @@
 
 enum step { STEP_PROGRAM, STEP_LAND, STEP_KERNEL_WRITEBACK, STEP_FENCER_PASS };
 
-static uint64_t grace_ns(const struct world *w)
+static uint64_t grace_ns(const struct sim *w)
 {
 	return w->super.timing.grace_ms * RF_MS_NS;
 }
 
-static uint64_t lease_ns(const struct world *w)
+static uint64_t lease_ns(const struct sim *w)
 {
 	return w->super.timing.lease_ms * RF_MS_NS;
 }
 
-static void schedule(struct world *w, struct host *h, uint32_t volume, uint64_t at,
-		     enum step step, struct stamp stamp)
+static void schedule_direct_step(struct sim *w, struct host *h, uint32_t volume, uint64_t at,
+				 enum step step, struct stamp stamp)
 {
-	after(w, at, EV_DIRECT, h->index,
-	      volume | step << 16 | (uint32_t)(h->boot & 0xff) << 24, stamp.epoch,
-	      stamp.incarnation);
+	schedule_event(w, at, EV_DIRECT, h->index,
+		       volume | step << 16 | (uint32_t)(h->boot & 0xff) << 24, stamp.epoch,
+		       stamp.incarnation);
 }
 
 /* ---- queue and cache ---- */
 
-static void queue_write(struct world *w, struct host *h, uint32_t volume, struct stamp stamp)
+static void queue_write(struct sim *w, struct host *h, uint32_t volume, struct stamp stamp)
 {
 	uint64_t delay = rng_edge(&w->rng, 1000, grace_ns(w) / 2);
 
 	h->gate[volume].direct.queued++;
-	schedule(w, h, volume, w->now + delay, STEP_LAND, stamp);
+	schedule_direct_step(w, h, volume, w->now + delay, STEP_LAND, stamp);
 }
 
-static void dirty_page(struct world *w, struct host *h, uint32_t volume)
+static void dirty_page(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
 
 	if (d->dirty.epoch)
 		return; /* the oldest page is the dangerous one */
 	d->dirty = d->program;
-	schedule(w, h, volume, w->now + DIRTY_LEASES * lease_ns(w), STEP_KERNEL_WRITEBACK,
-		 d->dirty);
+	schedule_direct_step(w, h, volume, w->now + DIRTY_LEASES * lease_ns(w),
+			     STEP_KERNEL_WRITEBACK, d->dirty);
 }
 
-static void write_back(struct world *w, struct host *h, uint32_t volume)
+static void write_back(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
 
@@ -66,7 +66,7 @@ static void write_back(struct world *w, struct host *h, uint32_t volume)
 }
 
 /* A process cannot exit, and a flush cannot complete, while their writes are queued. */
-static void finish_waiting(struct world *w, struct host *h, uint32_t volume)
+static void finish_waiting(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
 
@@ -74,22 +74,23 @@ static void finish_waiting(struct world *w, struct host *h, uint32_t volume)
 		return;
 	if (d->flush.verb) {
 		d->cached_writes = w->target[volume].writes;
-		fence_answer(w, h, d->flush.life, volume, RF_FENCE_FLUSH, d->flush.epoch,
-			     RF_FENCE_OK);
+		fence_reply(w, h, d->flush.run_id, volume, RF_FENCE_FLUSH, d->flush.epoch,
+			    RF_FENCE_OK);
 		d->flush.verb = 0;
 	}
-	if (d->cancelled_life == h->life && !d->is_running) {
-		after(w, w->now + 1000, EV_QUIET, h->index, volume, d->program.epoch, 0);
-		d->cancelled_life = 0;
+	if (d->cancelled_run_id == h->run_id && !d->is_running) {
+		schedule_event(w, w->now + 1000, EV_QUIET, h->index, volume, d->program.epoch,
+			       0);
+		d->cancelled_run_id = 0;
 	}
 }
 
-static void land_write(struct world *w, struct host *h, uint32_t volume, struct stamp stamp)
+static void land_write(struct sim *w, struct host *h, uint32_t volume, struct stamp stamp)
 {
 	struct target *lun = &w->target[volume];
 
 	if (w->mix.direct == DIRECT_RESERVATION && lun->node != h->id) {
-		w->tally.refused++;
+		w->counters.refused++;
 		return;
 	}
 	lun->writes++;
@@ -98,7 +99,7 @@ static void land_write(struct world *w, struct host *h, uint32_t volume, struct 
 
 /* ---- the program ---- */
 
-static void send_sigterm(struct world *w, struct direct *d)
+static void send_sigterm(struct sim *w, struct direct *d)
 {
 	uint64_t most = w->phase == PHASE_FAULTS ? w->mix.stop_ns : 0;
 
@@ -108,7 +109,7 @@ static void send_sigterm(struct world *w, struct direct *d)
 
 /* As libringfence does. A reservation refuses the program once another host leads, so it may
  * run for as long as its daemon waits for it. */
-static void follow_deadline(struct world *w, struct host *h, uint32_t volume)
+static void follow_deadline(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
 	struct rf_core_volume v;
@@ -122,7 +123,7 @@ static void follow_deadline(struct world *w, struct host *h, uint32_t volume)
 		d->deadline_ns = v.lease_ns;
 }
 
-static void step_program(struct world *w, struct host *h, uint32_t volume)
+static void step_program(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
 	uint64_t clock = host_clock(w, h);
@@ -143,37 +144,38 @@ static void step_program(struct world *w, struct host *h, uint32_t volume)
 		dirty_page(w, h, volume);
 	else
 		queue_write(w, h, volume, d->program);
-	schedule(w, h, volume, w->now + rng_range(&w->rng, 1, grace_ns(w) / 8), STEP_PROGRAM,
-		 d->program);
+	schedule_direct_step(w, h, volume, w->now + rng_range(&w->rng, 1, grace_ns(w) / 8),
+			     STEP_PROGRAM, d->program);
 }
 
-void direct_start(struct world *w, struct host *h, const struct rf_effect *promote)
+void direct_start(struct sim *w, struct host *h, const struct rf_effect *promote)
 {
 	uint32_t volume = promote->hook.volume;
 	struct direct *d = &h->gate[volume].direct;
 	uint64_t epoch = promote->hook.epoch;
 
 	if (d->is_running)
-		violate(w, "write", "n%u starts epoch %llu of vol=%u beside its old program",
-			h->id, (unsigned long long)epoch, volume);
+		report_violation(w, "write",
+				 "n%u starts epoch %llu of vol=%u beside its old program",
+				 h->id, (unsigned long long)epoch, volume);
 	if (d->cached_writes != w->target[volume].writes && w->oracles->landed[volume] < epoch)
-		violate(w, "write",
-			"n%u reads stale data from its cache in epoch %llu of vol=%u", h->id,
-			(unsigned long long)epoch, volume);
+		report_violation(w, "write",
+				 "n%u reads stale data from its cache in epoch %llu of vol=%u",
+				 h->id, (unsigned long long)epoch, volume);
 	d->program = (struct stamp){epoch, h->incarnation};
 	d->deadline_ns = promote->hook.deadline_ns;
 	d->stop_at = NEVER;
 	d->is_running = true;
-	schedule(w, h, volume, w->now + 1, STEP_PROGRAM, d->program);
+	schedule_direct_step(w, h, volume, w->now + 1, STEP_PROGRAM, d->program);
 }
 
-bool direct_cancel(struct world *w, struct host *h, const struct rf_effect *cancel)
+bool direct_cancel(struct sim *w, struct host *h, const struct rf_effect *cancel)
 {
 	struct direct *d = &h->gate[cancel->cancel.volume].direct;
 
 	if (!w->mix.direct || d->program.epoch != cancel->cancel.epoch)
 		return false;
-	d->cancelled_life = h->life;
+	d->cancelled_run_id = h->run_id;
 	send_sigterm(w, d);
 	finish_waiting(w, h, cancel->cancel.volume);
 	return true;
@@ -181,13 +183,13 @@ bool direct_cancel(struct world *w, struct host *h, const struct rf_effect *canc
 
 /* ---- the fencer ---- */
 
-void direct_describe_fence(struct world *w, struct host *h)
+void direct_describe_fence(struct sim *w, struct host *h)
 {
 	bool is_reserved = w->mix.direct == DIRECT_RESERVATION;
 
 	for (uint32_t v = 0; w->mix.direct && v < w->super.volumes; v++) {
 		struct rf_event e = {
-			.kind = RF_EV_CAN,
+			.kind = RF_EV_CAPABILITIES,
 			.can = {.volume = v,
 				.can = is_reserved
 					       ? RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION
@@ -201,7 +203,7 @@ void direct_describe_fence(struct world *w, struct host *h)
 }
 
 /* The fencer outlives its daemon for the passes of the last lease. */
-static void make_pass(struct world *w, struct host *h, uint32_t volume)
+static void make_pass(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
 	uint64_t clock = host_clock(w, h), deadline = d->pass_deadline_ns;
@@ -210,12 +212,13 @@ static void make_pass(struct world *w, struct host *h, uint32_t volume)
 		write_back(w, h, volume);
 	d->has_pass = clock < deadline + grace_ns(w);
 	if (d->has_pass)
-		schedule(w, h, volume,
-			 host_when(w, h, clock < deadline ? deadline : clock + grace_ns(w) / 8),
-			 STEP_FENCER_PASS, d->program);
+		schedule_direct_step(
+			w, h, volume,
+			host_when(w, h, clock < deadline ? deadline : clock + grace_ns(w) / 8),
+			STEP_FENCER_PASS, d->program);
 }
 
-void direct_set_deadline(struct world *w, struct host *h, uint32_t volume, uint64_t deadline_ns)
+void direct_set_deadline(struct sim *w, struct host *h, uint32_t volume, uint64_t deadline_ns)
 {
 	struct direct *d = &h->gate[volume].direct;
 
@@ -225,7 +228,7 @@ void direct_set_deadline(struct world *w, struct host *h, uint32_t volume, uint6
 }
 
 /* Registering also aborts the writes of the host that held the reservation. */
-static uint32_t register_host(struct world *w, struct host *h, uint32_t volume, uint64_t epoch)
+static uint32_t register_host(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch)
 {
 	struct target *lun = &w->target[volume];
 
@@ -236,8 +239,7 @@ static uint32_t register_host(struct world *w, struct host *h, uint32_t volume, 
 	return RF_FENCE_OK;
 }
 
-bool direct_serve(struct world *w, struct host *h, uint32_t volume,
-		  const struct fence_request *r)
+bool direct_serve(struct sim *w, struct host *h, uint32_t volume, const struct fence_request *r)
 {
 	if (r->verb == RF_FENCE_FLUSH) {
 		h->gate[volume].direct.flush = *r;
@@ -247,12 +249,12 @@ bool direct_serve(struct world *w, struct host *h, uint32_t volume,
 	}
 	if (w->mix.direct != DIRECT_RESERVATION || r->verb == RF_FENCE_REVOKE)
 		return false;
-	fence_answer(w, h, r->life, volume, r->verb, r->epoch,
-		     register_host(w, h, volume, r->epoch));
+	fence_reply(w, h, r->run_id, volume, r->verb, r->epoch,
+		    register_host(w, h, volume, r->epoch));
 	return true;
 }
 
-void direct_event(struct world *w, const struct happening *e)
+void direct_event(struct sim *w, const struct sim_event *e)
 {
 	struct host *h = &w->host[e->host];
 	uint32_t volume = e->a & 0xffff;

@@ -19,17 +19,17 @@
 
 /* ---- cells ---- */
 
-uint8_t *disk_cell(struct world *w, uint32_t disk, uint64_t offset)
+uint8_t *disk_cell(struct sim *w, uint32_t disk, uint64_t offset)
 {
 	return w->disk[disk].cells + offset / w->super.id.stride_bytes * w->cell_bytes;
 }
 
-static void put_cell(struct world *w, uint32_t disk, uint64_t offset, const uint8_t *record)
+static void put_cell(struct sim *w, uint32_t disk, uint64_t offset, const uint8_t *record)
 {
 	memcpy(disk_cell(w, disk, offset), record, RF_RECORD_BYTES);
 }
 
-static void format_volume(struct world *w, uint32_t d, uint32_t v)
+static void format_volume(struct sim *w, uint32_t d, uint32_t v)
 {
 	const struct rf_super *s = &w->super;
 	const struct rf_epoch epoch = {.state = RF_EPOCH_NONE};
@@ -54,7 +54,7 @@ static void format_volume(struct world *w, uint32_t d, uint32_t v)
 	}
 }
 
-static void format(struct world *w, uint32_t d)
+static void format_disk(struct sim *w, uint32_t d)
 {
 	const struct rf_super *s = &w->super;
 	const struct rf_slot slot = {.state = RF_SLOT_FREE};
@@ -72,22 +72,22 @@ static void format(struct world *w, uint32_t d)
 }
 
 /* A new area in the place of the old one: what was in flight still lands. */
-void disks_format(struct world *w)
+void disks_format(struct sim *w)
 {
 	w->area++;
 	w->formatted = w->now;
 	w->super.id.area[0] = (uint8_t)(0xa1 + w->area);
 	for (uint32_t d = 0; d < w->super.disk_count; d++) {
 		memset(w->disk[d].bad, 0, w->strides);
-		disk_forget(w, d);
-		format(w, d);
+		disk_drop_snapshot(w, d);
+		format_disk(w, d);
 	}
 }
 
-void disks_reset(struct world *w)
+void disks_reset(struct sim *w)
 {
 	w->strides = (uint32_t)rf_geo_strides(&w->super);
-	w->gone_back = false;
+	w->rolled_back = false;
 	for (uint32_t d = 0; d < w->super.disk_count; d++) {
 		struct disk *disk = &w->disk[d];
 
@@ -97,9 +97,9 @@ void disks_reset(struct world *w)
 			abort();
 		memset(disk->bad, 0, w->strides);
 		memset(&disk->path, 0, sizeof(disk->path));
-		disk_forget(w, d);
+		disk_drop_snapshot(w, d);
 		if (d == 0)
-			format(w, 0);
+			format_disk(w, 0);
 		else
 			memcpy(disk->cells, w->disk[0].cells,
 			       (size_t)w->strides * w->cell_bytes);
@@ -115,7 +115,7 @@ void disks_reset(struct world *w)
 
 /* ---- operations ---- */
 
-static struct disk_op *op_take(struct world *w)
+static struct disk_op *alloc_disk_op(struct sim *w)
 {
 	struct disk_op *op = w->op_free;
 	uint8_t *cells;
@@ -145,7 +145,7 @@ static struct disk_op *op_take(struct world *w)
 	return op;
 }
 
-static void op_give(struct world *w, struct disk_op *op)
+static void free_disk_op(struct sim *w, struct disk_op *op)
 {
 	op->used = false;
 	op->serial++;
@@ -153,7 +153,7 @@ static void op_give(struct world *w, struct disk_op *op)
 	w->op_free = op;
 }
 
-static uint64_t usual(struct world *w)
+static uint64_t base_latency(struct sim *w)
 {
 	const struct fault_mix *a = &w->mix;
 
@@ -164,7 +164,7 @@ static uint64_t usual(struct world *w)
 
 /* One condition of disk or path, as extra latency of what begins at `at`. (In drawn worlds each
  * part of a chain waits as if it began at once: every seed would be another world.) */
-static uint64_t condition(struct world *w, const struct path *p, uint64_t at)
+static uint64_t path_extra_latency(struct sim *w, const struct path *p, uint64_t at)
 {
 	uint64_t extra = 0;
 
@@ -177,7 +177,7 @@ static uint64_t condition(struct world *w, const struct path *p, uint64_t at)
 	return extra;
 }
 
-static bool concerns(const struct world *w, const struct path *p, const struct disk_op *op)
+static bool path_affects_op(const struct sim *w, const struct path *p, const struct disk_op *op)
 {
 	switch (p->only) {
 	case SLOW_WRITES:
@@ -193,14 +193,15 @@ static bool concerns(const struct world *w, const struct path *p, const struct d
 	}
 }
 
-static uint64_t latency(struct world *w, struct host *h, const struct disk_op *op, uint64_t at)
+static uint64_t draw_latency(struct sim *w, struct host *h, const struct disk_op *op,
+			     uint64_t at)
 {
 	const struct fault_mix *a = &w->mix;
-	uint64_t ns = usual(w);
+	uint64_t ns = base_latency(w);
 
-	if (concerns(w, &h->path[op->disk], op))
-		ns += condition(w, &h->path[op->disk], at);
-	ns += condition(w, &w->disk[op->disk].path, at);
+	if (path_affects_op(w, &h->path[op->disk], op))
+		ns += path_extra_latency(w, &h->path[op->disk], at);
+	ns += path_extra_latency(w, &w->disk[op->disk].path, at);
 	if (w->phase == PHASE_FAULTS && rng_ppm(&w->rng, a->io_slow_ppm))
 		ns += rng_scale(&w->rng, 1000000, a->io_slow_ns);
 	if (w->phase == PHASE_FAULTS && rng_ppm(&w->rng, a->io_lost_ppm))
@@ -208,17 +209,18 @@ static uint64_t latency(struct world *w, struct host *h, const struct disk_op *o
 	return ns;
 }
 
-static bool lost_on(const struct world *w, const struct path *p, const struct disk_op *op)
+static bool path_fails_op(const struct sim *w, const struct path *p, const struct disk_op *op)
 {
 	return p->lost_until > w->now && (op->writes || !p->reads);
 }
 
-static bool lost(const struct world *w, const struct host *h, const struct disk_op *op)
+static bool op_fails(const struct sim *w, const struct host *h, const struct disk_op *op)
 {
-	return lost_on(w, &h->path[op->disk], op) || lost_on(w, &w->disk[op->disk].path, op);
+	return path_fails_op(w, &h->path[op->disk], op) ||
+	       path_fails_op(w, &w->disk[op->disk].path, op);
 }
 
-static bool is_sector(const struct world *w, const struct disk_op *op)
+static bool writes_epoch_record(const struct sim *w, const struct disk_op *op)
 {
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		if (op->write_stride * (uint64_t)w->super.id.stride_bytes ==
@@ -227,32 +229,32 @@ static bool is_sector(const struct world *w, const struct disk_op *op)
 	return false;
 }
 
-static uint64_t sector_delay(struct world *w, const struct disk_op *op)
+static uint64_t sector_delay(struct sim *w, const struct disk_op *op)
 {
-	if (w->phase != PHASE_FAULTS || !w->mix.sector_slow_ppm || !is_sector(w, op) ||
-	    !rng_ppm(&w->rng, w->mix.sector_slow_ppm))
+	if (w->phase != PHASE_FAULTS || !w->mix.sector_slow_ppm ||
+	    !writes_epoch_record(w, op) || !rng_ppm(&w->rng, w->mix.sector_slow_ppm))
 		return 0;
 	return rng_range(&w->rng, 0, 4ull * w->super.timing.lease_ms * RF_MS_NS);
 }
 
 /* Draw the four moments. */
-static void plan(struct world *w, struct host *h, struct disk_op *op)
+static void schedule_op_times(struct sim *w, struct host *h, struct disk_op *op)
 {
 	struct rng *r = &w->rng;
 	bool error = w->phase == PHASE_FAULTS && rng_ppm(r, w->mix.io_error_ppm);
 
 	op->wrote_at = op->land = w->now;
 	if (op->writes) {
-		op->wrote_at = w->now + latency(w, h, op, w->now) + sector_delay(w, op);
+		op->wrote_at = w->now + draw_latency(w, h, op, w->now) + sector_delay(w, op);
 		op->land =
 			w->mix.scripted ? op->wrote_at : rng_edge(r, w->now + 1, op->wrote_at);
 	}
-	op->end = op->wrote_at + (op->reads ? latency(w, h, op, op->wrote_at) : 0);
+	op->end = op->wrote_at + (op->reads ? draw_latency(w, h, op, op->wrote_at) : 0);
 	op->sample =
 		!op->reads || w->mix.scripted ? op->end : rng_edge(r, op->wrote_at, op->end);
 	if (h->path[op->disk].stale)
 		op->sample = op->wrote_at;
-	if (lost(w, h, op) || error) {
+	if (op_fails(w, h, op) || error) {
 		op->status = -EIO;
 		/* a failed write may have landed all the same, or land a while later */
 		op->dropped = w->mix.scripted || rng_below(r, 2);
@@ -262,29 +264,29 @@ static void plan(struct world *w, struct host *h, struct disk_op *op)
 }
 
 /* A state is longer than a sector: it may be torn when its writer dies now. */
-static void may_die_of_it(struct world *w, struct host *h, const struct disk_op *op)
+static void maybe_kill_state_writer(struct sim *w, struct host *h, const struct disk_op *op)
 {
 	uint64_t offset = (uint64_t)op->write_stride * w->super.id.stride_bytes;
 
 	if (op->writes && offset >= rf_geo_state(&w->super, 0, 1, 0) &&
 	    w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.kill_state_ppm))
-		after(w, w->now + rng_below(&w->rng, w->mix.io_ns), EV_KILL, h->index, 0,
-		      h->life, 0);
+		schedule_event(w, w->now + rng_below(&w->rng, w->mix.io_ns), EV_KILL, h->index,
+			       0, h->run_id, 0);
 }
 
-static void advance(struct world *w, struct disk_op *op);
+static void advance_op(struct sim *w, struct disk_op *op);
 
-int disk_submit(struct world *w, struct host *h, const struct rf_effect *e)
+int disk_submit(struct sim *w, struct host *h, const struct rf_effect *e)
 {
 	uint32_t stride = w->super.id.stride_bytes;
 	struct disk_op *op;
 
 	if (w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.port_error_ppm))
 		return -EAGAIN;
-	op = op_take(w);
+	op = alloc_disk_op(w);
 	op->host = h->index;
-	op->life = h->life;
-	op->site = h->site;
+	op->run_id = h->run_id;
+	op->area_index = h->area_index;
 	op->core_op = e->io.op;
 	op->disk = e->io.disk;
 	op->writes = e->io.write_len != 0;
@@ -298,22 +300,22 @@ int disk_submit(struct world *w, struct host *h, const struct rf_effect *e)
 		memcpy(op->data, e->io.data, op->data_len);
 	op->submit = w->now;
 	op->deadline = host_when(w, h, e->io.deadline_ns);
-	w->tally.disk_ops += op->writes + op->reads;
-	w->tally.disk_bytes += e->io.write_len + e->io.read_len;
-	plan(w, h, op);
+	w->counters.disk_ops += op->writes + op->reads;
+	w->counters.disk_bytes += e->io.write_len + e->io.read_len;
+	schedule_op_times(w, h, op);
 	oracle_submit(w, h, op);
-	may_die_of_it(w, h, op);
-	twin_wakes(w, h, op);
+	maybe_kill_state_writer(w, h, op);
+	duplicate_node_wake(w, h, op);
 	if (op->end - op->submit < QUICK_NS && op->end < op->deadline)
-		after(w, op->end, EV_OP, op->host, op->index, op->serial, 0);
+		schedule_event(w, op->end, EV_OP, op->host, op->index, op->serial, 0);
 	else
-		advance(w, op);
+		advance_op(w, op);
 	return 0;
 }
 
 /* ---- what happens to the medium ---- */
 
-static void land(struct world *w, struct disk_op *op)
+static void apply_write(struct sim *w, struct disk_op *op)
 {
 	uint8_t *cell = w->disk[op->disk].cells + (size_t)op->write_stride * w->cell_bytes;
 
@@ -328,7 +330,7 @@ static void land(struct world *w, struct disk_op *op)
 		w->disk[op->disk].bad[op->write_stride] = 0;
 }
 
-static void cells_room(const struct world *w, struct disk_op *op)
+static void reserve_read_cells(const struct sim *w, struct disk_op *op)
 {
 	if (op->cells_max >= op->read_count)
 		return;
@@ -338,14 +340,14 @@ static void cells_room(const struct world *w, struct disk_op *op)
 	op->cells_max = op->read_count;
 }
 
-static void sample(struct world *w, struct disk_op *op)
+static void sample_read(struct sim *w, struct disk_op *op)
 {
 	const struct disk *d = &w->disk[op->disk];
 
 	uint32_t lost = 0;
 
 	op->sampled = true;
-	cells_room(w, op);
+	reserve_read_cells(w, op);
 	memcpy(op->cells, d->cells + (size_t)op->read_stride * w->cell_bytes,
 	       (size_t)op->read_count * w->cell_bytes);
 	for (uint32_t i = 0; i < op->read_count; i++) {
@@ -364,25 +366,26 @@ static void sample(struct world *w, struct disk_op *op)
 
 /* ---- telling the core ---- */
 
-static void expand(struct world *w, const struct disk_op *op)
+static void expand_read_cells(struct sim *w, const struct disk_op *op)
 {
 	for (uint32_t i = 0; i < op->read_count; i++)
 		memcpy(w->scratch + (size_t)i * w->super.id.stride_bytes,
 		       op->cells + (size_t)i * w->cell_bytes, w->cell_bytes);
 }
 
-static void tell(struct world *w, struct disk_op *op, enum rf_event_kind kind, int32_t status)
+static void notify_core(struct sim *w, struct disk_op *op, enum rf_event_kind kind,
+			int32_t status)
 {
 	struct host *h = &w->host[op->host];
 	struct rf_event e = {.kind = kind};
 
-	if (op->orphan || h->life != op->life || !h->alive)
+	if (op->orphan || h->run_id != op->run_id || !h->alive)
 		return;
 	e.io.op = op->core_op;
 	e.io.status = status;
 	e.io.wrote = op->writes && op->wrote;
 	if (status == 0 && op->reads && kind == RF_EV_IO) {
-		expand(w, op);
+		expand_read_cells(w, op);
 		oracle_read(w, h, op);
 		e.io.data = w->scratch;
 		e.io.len = op->read_len;
@@ -394,7 +397,7 @@ static void tell(struct world *w, struct disk_op *op, enum rf_event_kind kind, i
 	host_event(w, h, &e);
 }
 
-static void finish(struct world *w, struct disk_op *op)
+static void finish_op(struct sim *w, struct disk_op *op)
 {
 	struct disk_op done = *op;
 
@@ -404,29 +407,29 @@ static void finish(struct world *w, struct disk_op *op)
 		op->orphan = true; /* it failed, and yet it lands */
 		op->reads = false;
 		op->wrote_at = op->end = op->land;
-		after(w, op->land, EV_OP, op->host, op->index, ++op->serial, 0);
+		schedule_event(w, op->land, EV_OP, op->host, op->index, ++op->serial, 0);
 	} else {
-		op_give(w, op);
+		free_disk_op(w, op);
 	}
-	tell(w, &done, done.late ? RF_EV_IO_LATE : RF_EV_IO, done.status);
+	notify_core(w, &done, done.late ? RF_EV_IO_LATE : RF_EV_IO, done.status);
 }
 
 /* Everything that is due. Returns false when the operation is over. */
-static bool due(struct world *w, struct disk_op *op)
+static bool run_due_steps(struct sim *w, struct disk_op *op)
 {
 	if (op->writes && !op->landed && op->land <= w->now)
-		land(w, op);
+		apply_write(w, op);
 	if (op->writes && !op->wrote && op->wrote_at <= w->now && !op->status) {
 		op->wrote = true;
 		if (w->program && op->reads && !op->orphan)
 			w->program->wrote(w, &w->host[op->host], op->core_op);
 	}
 	if (op->reads && !op->sampled && op->sample <= w->now && !op->status)
-		sample(w, op);
+		sample_read(w, op);
 	return op->end > w->now;
 }
 
-static uint64_t next_moment(const struct world *w, const struct disk_op *op, bool timed)
+static uint64_t next_moment(const struct sim *w, const struct disk_op *op, bool timed)
 {
 	uint64_t at = op->end;
 
@@ -441,50 +444,52 @@ static uint64_t next_moment(const struct world *w, const struct disk_op *op, boo
 	return at > w->now ? at : w->now + 1;
 }
 
-static void advance(struct world *w, struct disk_op *op)
+static void advance_op(struct sim *w, struct disk_op *op)
 {
 	struct host *h = &w->host[op->host];
 	uint32_t serial = op->serial;
-	bool heard = !op->late && !op->orphan, paused = h->paused_until > w->now && !op->orphan;
+	bool awaited = !op->late && !op->orphan,
+	     paused = h->paused_until > w->now && !op->orphan;
 	uint64_t at;
 
-	if (!due(w, op)) {
+	if (!run_due_steps(w, op)) {
 		if (paused) /* the kernel is done, the daemon is not there to hear it */
-			after(w, h->paused_until, EV_OP, op->host, op->index, serial, 0);
+			schedule_event(w, h->paused_until, EV_OP, op->host, op->index, serial,
+				       0);
 		else
-			finish(w, op);
+			finish_op(w, op);
 		return;
 	}
-	if (heard && !paused && op->deadline <= w->now) {
+	if (awaited && !paused && op->deadline <= w->now) {
 		op->late = true;
-		heard = false;
-		tell(w, op, RF_EV_IO, -ETIME);
+		awaited = false;
+		notify_core(w, op, RF_EV_IO, -ETIME);
 		if (!op->used || op->serial != serial)
 			return;
 	}
-	at = next_moment(w, op, heard && !paused);
-	if (heard && paused && h->paused_until < at)
+	at = next_moment(w, op, awaited && !paused);
+	if (awaited && paused && h->paused_until < at)
 		at = h->paused_until;
-	after(w, at, EV_OP, op->host, op->index, serial, 0);
+	schedule_event(w, at, EV_OP, op->host, op->index, serial, 0);
 }
 
-void disk_event(struct world *w, const struct happening *e)
+void disk_event(struct sim *w, const struct sim_event *e)
 {
 	struct disk_op *op = w->op[e->a];
 
 	if (!op->used || op->serial != e->b)
 		return;
-	advance(w, op);
+	advance_op(w, op);
 }
 
 /* ---- deaths, and the end of faults ---- */
 
-static bool may_tear(const struct world *w, const struct disk_op *op)
+static bool may_tear(const struct sim *w, const struct disk_op *op)
 {
 	uint64_t offset = (uint64_t)op->write_stride * w->super.id.stride_bytes;
 
 	/* that needs an operator: LIMITS in ringfence-change(8) */
-	if (w->hosts == 1 && op->site && w->moves.stage == RF_STAGE_DECIDED)
+	if (w->hosts == 1 && op->area_index && w->migration.stage == RF_STAGE_DECIDED)
 		return false;
 	/* slots and states heal by themselves: the next write of their owner */
 	if (offset < rf_geo_region(&w->super, 0) || offset >= rf_geo_history(&w->super, 0, 0))
@@ -493,18 +498,18 @@ static bool may_tear(const struct world *w, const struct disk_op *op)
 }
 
 /* What a dead process left in the kernel: nothing, a ghost, or a torn write. */
-static void orphan(struct world *w, struct disk_op *op)
+static void orphan_op(struct sim *w, struct disk_op *op)
 {
 	uint64_t bound = w->super.timing.inflight_ms * RF_MS_NS;
 
 	op->orphan = true;
 	op->reads = false;
 	if (!op->writes || op->landed) {
-		op_give(w, op);
+		free_disk_op(w, op);
 		return;
 	}
-	if (!rng_ppm(&w->rng, w->mix.ghost_ppm)) {
-		if (!w->mix.ghost_ppm || rng_below(&w->rng, 2))
+	if (!rng_ppm(&w->rng, w->mix.delayed_write_ppm)) {
+		if (!w->mix.delayed_write_ppm || rng_below(&w->rng, 2))
 			op->dropped = true;
 	}
 	op->torn = may_tear(w, op) && rng_ppm(&w->rng, w->mix.torn_ppm);
@@ -512,85 +517,86 @@ static void orphan(struct world *w, struct disk_op *op)
 		op->land = w->now + rng_edge(&w->rng, 1, bound - 1);
 	op->wrote_at = op->end = op->land;
 	op->serial++;
-	after(w, op->land, EV_OP, op->host, op->index, op->serial, 0);
+	schedule_event(w, op->land, EV_OP, op->host, op->index, op->serial, 0);
 }
 
-static bool is_of(const struct disk_op *op, const struct host *h)
+static bool op_belongs_to_host(const struct disk_op *op, const struct host *h)
 {
-	return op->used && op->host == h->index && op->life == h->life && !op->orphan;
+	return op->used && op->host == h->index && op->run_id == h->run_id && !op->orphan;
 }
 
-void disk_orphan(struct world *w, struct host *h)
+void disk_orphan(struct sim *w, struct host *h)
 {
 	for (uint32_t i = 0; i < w->ops; i++) {
 		struct disk_op *op = w->op[i];
 
-		if (is_of(op, h))
-			orphan(w, op);
+		if (op_belongs_to_host(op, h))
+			orphan_op(w, op);
 	}
 }
 
-uint64_t disk_outlive(struct world *w, struct host *h, uint64_t limit_ns)
+uint64_t disk_complete_after_exit(struct sim *w, struct host *h, uint64_t limit_ns)
 {
 	uint64_t completed = w->now;
 
 	for (uint32_t i = 0; i < w->ops; i++) {
 		struct disk_op *op = w->op[i];
 
-		if (!is_of(op, h) || !op->writes)
+		if (!op_belongs_to_host(op, h) || !op->writes)
 			continue;
 		completed = op->end > completed ? op->end : completed;
 		/* it may have been put off until its daemon wakes */
-		after(w, w->now + 1, EV_OP, op->host, op->index, ++op->serial, 0);
+		schedule_event(w, w->now + 1, EV_OP, op->host, op->index, ++op->serial, 0);
 	}
 	return completed - w->now > limit_ns ? NEVER : completed;
 }
 
-void disk_write_now(struct world *w, struct host *h, uint32_t disk, uint64_t offset,
+void disk_write_now(struct sim *w, struct host *h, uint32_t disk, uint64_t offset,
 		    uint8_t *record)
 {
-	land(w, &(struct disk_op){.host = h->index,
-				  .disk = disk,
-				  .write_stride = (uint32_t)(offset / w->super.id.stride_bytes),
-				  .data = record,
-				  .data_len = RF_RECORD_BYTES});
+	apply_write(w, &(struct disk_op){.host = h->index,
+					 .disk = disk,
+					 .write_stride =
+						 (uint32_t)(offset / w->super.id.stride_bytes),
+					 .data = record,
+					 .data_len = RF_RECORD_BYTES});
 }
 
-static uint64_t sooner(struct world *w, uint64_t at, uint64_t limit)
+static uint64_t clamp_op_time(struct sim *w, uint64_t at, uint64_t limit)
 {
 	return at > limit ? w->now + rng_below(&w->rng, 1000000) : at;
 }
 
-void disk_hurry(struct world *w)
+void disk_clear_faults(struct sim *w)
 {
 	uint64_t limit = w->now + 20 * RF_MS_NS;
 
-	for (uint32_t site = 0; site <= w->moves.newest; site++) {
-		uint32_t was = site_view(w, site);
+	for (uint32_t area_index = 0; area_index <= w->migration.newest; area_index++) {
+		uint32_t was = select_area(w, area_index);
 
 		for (uint32_t d = 0; d < w->super.disk_count; d++) {
 			memset(&w->disk[d].path, 0, sizeof(w->disk[d].path));
 			memset(w->disk[d].bad, 0, w->strides);
 		}
-		site_view(w, was);
+		select_area(w, was);
 	}
 	for (uint32_t i = 0; i < w->ops; i++) {
 		struct disk_op *op = w->op[i];
 
 		if (!op->used || op->end <= limit)
 			continue;
-		op->land = sooner(w, op->land, limit);
+		op->land = clamp_op_time(w, op->land, limit);
 		op->wrote_at = op->wrote_at > limit ? op->land : op->wrote_at;
 		op->wrote_at = op->wrote_at < op->land ? op->land : op->wrote_at;
 		op->sample = op->wrote_at > w->now ? op->wrote_at : w->now;
 		op->end = op->sample + 1;
 		op->serial++;
-		after(w, w->now + 1, EV_OP, op->host, op->index, op->serial, 0);
+		schedule_event(w, w->now + 1, EV_OP, op->host, op->index, op->serial, 0);
 	}
 }
 
 /* The claim region as it is now, into scratch: for enforcement points. */
-void disk_copy_region(struct world *w, uint32_t disk, uint32_t volume)
+void disk_copy_region(struct sim *w, uint32_t disk, uint32_t volume)
 {
 	uint64_t at = rf_geo_region(&w->super, volume);
 

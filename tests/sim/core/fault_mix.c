@@ -22,7 +22,7 @@ static const char *const names[F_COUNT] = {
 	[F_DISK_SLOW] = "disk-slow",
 	[F_DISK_STUCK] = "disk-stuck",
 	[F_DISK_LOST] = "disk-lost",
-	[F_ROT] = "rot",
+	[F_MEDIUM_ERROR] = "rot",
 	[F_CUT] = "cut",
 	[F_PARTITION] = "partition",
 	[F_NET_HEAL] = "net-heal",
@@ -30,10 +30,10 @@ static const char *const names[F_COUNT] = {
 	[F_HANDOVER] = "handover",
 	[F_OP_PAUSE] = "operator-pause",
 	[F_SHUTDOWN] = "shutdown",
-	[F_STOP_ORDER] = "stop-order",
+	[F_STOP_REQUEST] = "stop-order",
 	[F_PUT] = "put",
-	[F_IMPOSTOR] = "impostor",
-	[F_GATE_SHUT] = "gate-shut",
+	[F_DUPLICATE_NODE] = "impostor",
+	[F_GATE_CLOSE] = "gate-shut",
 	[F_REPLAY] = "replay",
 	[F_FORGE] = "forge",
 	[F_FORMAT] = "format",
@@ -50,7 +50,7 @@ const char *fault_name(enum fault f)
 /* ---- shapes ---- */
 
 /* The fast profile, stretched; everything in it moves a little. */
-static void timing(struct fault_mix *a, struct rng *r, uint32_t percent)
+static void draw_timing(struct fault_mix *a, struct rng *r, uint32_t percent)
 {
 	struct rf_timing *t = &a->timing;
 
@@ -65,25 +65,25 @@ static void timing(struct fault_mix *a, struct rng *r, uint32_t percent)
 	t->inflight_ms = (uint32_t)rng_range(r, t->lease_ms, 3 * t->lease_ms);
 }
 
-static uint32_t one_of(struct rng *r, const uint32_t *from, uint32_t count)
+static uint32_t pick_random(struct rng *r, const uint32_t *from, uint32_t count)
 {
 	return from[rng_below(r, count)];
 }
 
-static void shape(struct fault_mix *a, struct rng *r)
+static void draw_cluster_shape(struct fault_mix *a, struct rng *r)
 {
 	static const uint32_t nodes[] = {2, 2, 3, 3, 3, 3, 3, 4, 5, 9};
 	static const uint32_t disks[] = {1, 1, 1, 1, 3, 3, 5};
 	static const uint32_t volumes[] = {1, 1, 1, 1, 2, 4};
 	uint32_t work;
 
-	a->nodes = one_of(r, nodes, 10);
-	a->disks = one_of(r, disks, 7);
-	a->volumes = one_of(r, volumes, 6);
+	a->nodes = pick_random(r, nodes, 10);
+	a->disks = pick_random(r, disks, 7);
+	a->volumes = pick_random(r, volumes, 6);
 	a->quorum = rng_below(r, 2) ? RF_QUORUM_MAJORITY : RF_QUORUM_SURVIVORS;
 	/* larger clusters beat more slowly, so that every seed costs about the same */
 	work = a->nodes * a->disks * (2 + a->volumes);
-	timing(a, r, work <= 9 ? 100 : work <= 30 ? 200 : work <= 90 ? 300 : 500);
+	draw_timing(a, r, work <= 9 ? 100 : work <= 30 ? 200 : work <= 90 ? 300 : 500);
 }
 
 void fault_mix_calm(struct fault_mix *a, uint32_t nodes, uint32_t disks, uint32_t volumes)
@@ -107,8 +107,8 @@ void fault_mix_calm(struct fault_mix *a, uint32_t nodes, uint32_t disks, uint32_
 
 /* ---- the swarm ---- */
 
-static void weigh(struct fault_mix *a, struct rng *r, enum fault f, uint32_t chance_percent,
-		  uint32_t most)
+static void draw_fault_weight(struct fault_mix *a, struct rng *r, enum fault f,
+			      uint32_t chance_percent, uint32_t most)
 {
 	if (rng_below(r, 100) < chance_percent)
 		a->weight[f] = 1 + (uint32_t)rng_below(r, most);
@@ -116,33 +116,33 @@ static void weigh(struct fault_mix *a, struct rng *r, enum fault f, uint32_t cha
 
 static void swarm_faults(struct fault_mix *a, struct rng *r)
 {
-	weigh(a, r, F_KILL, 50, 8);
-	weigh(a, r, F_KILL_STEP, 40, 8);
-	weigh(a, r, F_REBOOT, 30, 4);
-	weigh(a, r, F_PAUSE, 50, 8);
-	weigh(a, r, F_PATH_SLOW, 40, 8);
-	weigh(a, r, F_PATH_STUCK, 40, 8);
-	weigh(a, r, F_PATH_LOST, 25, 4);
-	weigh(a, r, F_DISK_SLOW, 25, 4);
-	weigh(a, r, F_DISK_STUCK, 20, 3);
-	weigh(a, r, F_DISK_LOST, 20, 3);
-	weigh(a, r, F_ROT, 20, 8);
-	weigh(a, r, F_CUT, 30, 8);
-	weigh(a, r, F_PARTITION, 25, 4);
-	weigh(a, r, F_NET_HEAL, 80, 6);
-	weigh(a, r, F_RESIGN, 25, 4);
-	weigh(a, r, F_HANDOVER, 25, 4);
-	weigh(a, r, F_OP_PAUSE, 10, 2);
-	weigh(a, r, F_SHUTDOWN, 20, 3);
-	weigh(a, r, F_STOP_ORDER, 10, 2);
-	weigh(a, r, F_PUT, 50, 12);
-	weigh(a, r, F_GATE_SHUT, 10, 3);
-	weigh(a, r, F_REPLAY, 25, 8);
-	weigh(a, r, F_FORGE, 15, 6);
-	weigh(a, r, F_FORMAT, 4, 2);
+	draw_fault_weight(a, r, F_KILL, 50, 8);
+	draw_fault_weight(a, r, F_KILL_STEP, 40, 8);
+	draw_fault_weight(a, r, F_REBOOT, 30, 4);
+	draw_fault_weight(a, r, F_PAUSE, 50, 8);
+	draw_fault_weight(a, r, F_PATH_SLOW, 40, 8);
+	draw_fault_weight(a, r, F_PATH_STUCK, 40, 8);
+	draw_fault_weight(a, r, F_PATH_LOST, 25, 4);
+	draw_fault_weight(a, r, F_DISK_SLOW, 25, 4);
+	draw_fault_weight(a, r, F_DISK_STUCK, 20, 3);
+	draw_fault_weight(a, r, F_DISK_LOST, 20, 3);
+	draw_fault_weight(a, r, F_MEDIUM_ERROR, 20, 8);
+	draw_fault_weight(a, r, F_CUT, 30, 8);
+	draw_fault_weight(a, r, F_PARTITION, 25, 4);
+	draw_fault_weight(a, r, F_NET_HEAL, 80, 6);
+	draw_fault_weight(a, r, F_RESIGN, 25, 4);
+	draw_fault_weight(a, r, F_HANDOVER, 25, 4);
+	draw_fault_weight(a, r, F_OP_PAUSE, 10, 2);
+	draw_fault_weight(a, r, F_SHUTDOWN, 20, 3);
+	draw_fault_weight(a, r, F_STOP_REQUEST, 10, 2);
+	draw_fault_weight(a, r, F_PUT, 50, 12);
+	draw_fault_weight(a, r, F_GATE_CLOSE, 10, 3);
+	draw_fault_weight(a, r, F_REPLAY, 25, 8);
+	draw_fault_weight(a, r, F_FORGE, 15, 6);
+	draw_fault_weight(a, r, F_FORMAT, 4, 2);
 }
 
-static uint32_t sometimes(struct rng *r, uint32_t percent, uint32_t most_ppm)
+static uint32_t draw_optional_ppm(struct rng *r, uint32_t percent, uint32_t most_ppm)
 {
 	return rng_below(r, 100) < percent ? (uint32_t)rng_scale(r, 100, most_ppm) : 0;
 }
@@ -153,18 +153,18 @@ static void swarm_latency(struct fault_mix *a, struct rng *r)
 
 	a->net_ns = rng_scale(r, MS / 20, a->timing.heartbeat_ms * MS / 20);
 	a->net_late_ns = 2 * lease;
-	a->loss_ppm = sometimes(r, 40, 300000);
-	a->duplicate_ppm = sometimes(r, 30, 200000);
-	a->reorder_ppm = sometimes(r, 30, 200000);
+	a->loss_ppm = draw_optional_ppm(r, 40, 300000);
+	a->duplicate_ppm = draw_optional_ppm(r, 30, 200000);
+	a->reorder_ppm = draw_optional_ppm(r, 30, 200000);
 	a->io_ns = rng_scale(r, MS / 5, a->timing.heartbeat_ms * MS / 20);
-	a->io_slow_ppm = sometimes(r, 40, 50000);
+	a->io_slow_ppm = draw_optional_ppm(r, 40, 50000);
 	a->io_slow_ns = rng_scale(r, 20 * MS, 3 * lease);
-	a->io_error_ppm = sometimes(r, 20, 20000);
-	a->io_lost_ppm = sometimes(r, 20, 1000);
-	a->port_error_ppm = sometimes(r, 15, 5000);
-	a->ghost_ppm = (uint32_t)rng_below(r, 1000000);
-	a->torn_ppm = sometimes(r, 30, 300000);
-	a->sector_slow_ppm = sometimes(r, 20, 500000);
+	a->io_error_ppm = draw_optional_ppm(r, 20, 20000);
+	a->io_lost_ppm = draw_optional_ppm(r, 20, 1000);
+	a->port_error_ppm = draw_optional_ppm(r, 15, 5000);
+	a->delayed_write_ppm = (uint32_t)rng_below(r, 1000000);
+	a->torn_ppm = draw_optional_ppm(r, 30, 300000);
+	a->sector_slow_ppm = draw_optional_ppm(r, 20, 500000);
 	a->restart_min_ns = MS / 10;
 	a->restart_max_ns = rng_scale(r, 10 * MS, 4 * lease);
 	a->pause_max_ns = rng_scale(r, lease / 4, 4 * lease);
@@ -176,10 +176,10 @@ static void swarm_hosts(struct fault_mix *a, struct rng *r)
 
 	a->write_every_ns = a->timing.heartbeat_ms * MS;
 	a->target_delay_ns = 2ull * a->timing.lease_ms * MS;
-	a->fence_fail_ppm = sometimes(r, 20, 200000);
-	a->fence_slow_ppm = sometimes(r, 30, 100000);
-	a->hook_fail_ppm = sometimes(r, 15, 200000);
-	a->hook_slow_ppm = sometimes(r, 20, 300000);
+	a->fence_fail_ppm = draw_optional_ppm(r, 20, 200000);
+	a->fence_slow_ppm = draw_optional_ppm(r, 30, 100000);
+	a->hook_fail_ppm = draw_optional_ppm(r, 15, 200000);
+	a->hook_slow_ppm = draw_optional_ppm(r, 20, 300000);
 	for (uint32_t v = 0; v < a->volumes; v++) {
 		uint64_t kind = rng_below(r, 10);
 
@@ -187,7 +187,7 @@ static void swarm_hosts(struct fault_mix *a, struct rng *r)
 		all &= a->fence[v] == FENCE_TARGET;
 	}
 	if (all) /* A4 */
-		weigh(a, r, F_VM_PAUSE, 60, 8);
+		draw_fault_weight(a, r, F_VM_PAUSE, 60, 8);
 	a->drift_ppm = a->timing.epsilon_ppm - 200;
 	if (rng_below(r, 50) == 0) { /* A3 */
 		a->drift_beyond = true;
@@ -211,11 +211,11 @@ static void swarm_end(struct fault_mix *a, struct rng *r)
 	a->faults_ns = 45000 * MS;
 }
 
-static void swarm(struct fault_mix *a, struct rng *r)
+static void draw_swarm(struct fault_mix *a, struct rng *r)
 {
 	memset(a, 0, sizeof(*a));
 	a->profile = "swarm";
-	shape(a, r);
+	draw_cluster_shape(a, r);
 	swarm_faults(a, r);
 	swarm_latency(a, r);
 	swarm_hosts(a, r);
@@ -224,7 +224,7 @@ static void swarm(struct fault_mix *a, struct rng *r)
 
 /* ---- profiles: schedules that are steered towards one corner ---- */
 
-static void quiet_faults(struct fault_mix *a)
+static void clear_faults(struct fault_mix *a)
 {
 	memset(a->weight, 0, sizeof(a->weight));
 	a->loss_ppm = a->duplicate_ppm = a->reorder_ppm = 0;
@@ -239,7 +239,7 @@ static void quiet_faults(struct fault_mix *a)
 static void profile_calm(struct fault_mix *a, struct rng *r)
 {
 	(void)r;
-	quiet_faults(a);
+	clear_faults(a);
 	a->absent = 0;
 	a->faults_ns = 8000 * MS;
 }
@@ -247,11 +247,12 @@ static void profile_calm(struct fault_mix *a, struct rng *r)
 /* Two hosts, one id. */
 static void profile_twins(struct fault_mix *a, struct rng *r)
 {
-	quiet_faults(a);
-	a->weight[F_IMPOSTOR] = 4;
+	clear_faults(a);
+	a->weight[F_DUPLICATE_NODE] = 4;
 	a->weight[F_SHUTDOWN] = (uint32_t)rng_below(r, 3);
 	a->weight[F_KILL] = (uint32_t)rng_below(r, 2);
-	a->ghost_ppm = 0; /* of another host's first write no record and no file tells */
+	a->delayed_write_ppm =
+		0; /* of another host's first write no record and no file tells */
 	a->restart_max_ns = 50 * MS;
 	a->fault_every_ns = 400 * MS;
 }
@@ -259,16 +260,16 @@ static void profile_twins(struct fault_mix *a, struct rng *r)
 /* Long ghosts and fast restarts. */
 static void profile_ghosts(struct fault_mix *a, struct rng *r)
 {
-	quiet_faults(a);
+	clear_faults(a);
 	a->weight[F_KILL] = 6;
 	a->weight[F_KILL_STEP] = 6;
 	a->weight[F_PATH_SLOW] = 6;
 	a->weight[F_PATH_STUCK] = 3;
 	a->weight[F_SHUTDOWN] = 5;
 	a->weight[F_PAUSE] = 2;
-	a->ghost_ppm = 900000;
+	a->delayed_write_ppm = 900000;
 	a->kill_join_ppm = 200000;
-	a->forgetful = rng_below(r, 4) == 0;
+	a->forgets_crash = rng_below(r, 4) == 0;
 	a->io_error_ppm = (uint32_t)rng_below(r, 30000);
 	a->io_slow_ppm = 100000;
 	a->io_slow_ns = 2ull * a->timing.lease_ms * MS;
@@ -281,11 +282,11 @@ static void profile_ghosts(struct fault_mix *a, struct rng *r)
 /* A host stood still so long that another one was given its id. */
 static void profile_theft(struct fault_mix *a, struct rng *r)
 {
-	quiet_faults(a);
-	a->weight[F_IMPOSTOR] = 4;
+	clear_faults(a);
+	a->weight[F_DUPLICATE_NODE] = 4;
 	a->weight[F_PAUSE] = 4;
-	a->ghost_ppm = 0;
-	a->theft = true;
+	a->delayed_write_ppm = 0;
+	a->allows_id_theft = true;
 	a->restart_max_ns = 50 * MS;
 	a->pause_max_ns = 8ull * a->timing.inflight_ms * MS;
 	a->fault_every_ns = rng_scale(r, 400 * MS, 2000 * MS);
@@ -294,20 +295,20 @@ static void profile_theft(struct fault_mix *a, struct rng *r)
 /* Daemons that die while they join, on slots that were left free. */
 static void profile_births(struct fault_mix *a, struct rng *r)
 {
-	quiet_faults(a);
+	clear_faults(a);
 	a->nodes = 2;
 	a->disks = 1;
 	a->volumes = 1;
 	a->absent = 0;
 	a->quorum = RF_QUORUM_SURVIVORS;
-	timing(a, r, 100);
+	draw_timing(a, r, 100);
 	a->timing.inflight_ms = 3 * a->timing.lease_ms;
 	a->fence[0] = FENCE_GATE;
 	a->weight[F_SHUTDOWN] = 8;
 	a->weight[F_PAUSE] = 1;
-	a->ghost_ppm = 900000;
+	a->delayed_write_ppm = 900000;
 	a->kill_join_ppm = 700000;
-	a->forgetful = rng_below(r, 2);
+	a->forgets_crash = rng_below(r, 2);
 	a->io_ns = 10 * MS;
 	a->restart_min_ns = MS / 10;
 	a->restart_max_ns = MS;
@@ -317,20 +318,20 @@ static void profile_births(struct fault_mix *a, struct rng *r)
 /* Contended ballots: every node claims, everything is slow. */
 static void profile_ballots(struct fault_mix *a, struct rng *r)
 {
-	quiet_faults(a);
+	clear_faults(a);
 	a->nodes = (uint32_t)rng_range(r, 2, 3);
 	a->volumes = 1;
 	a->absent = 0;
 	a->quorum = RF_QUORUM_SURVIVORS;
 	a->disks = rng_below(r, 2) ? 1 : 3;
-	timing(a, r, 100);
+	draw_timing(a, r, 100);
 	a->weight[F_PAUSE] = 8;
 	a->weight[F_PATH_SLOW] = 4;
 	a->weight[F_RESIGN] = 4;
 	a->weight[F_KILL] = (uint32_t)rng_below(r, 4);
 	a->weight[F_CUT] = 3;
 	a->weight[F_NET_HEAL] = 1;
-	a->weight[F_ROT] = rng_below(r, 2) ? 4 : 0;
+	a->weight[F_MEDIUM_ERROR] = rng_below(r, 2) ? 4 : 0;
 	a->io_slow_ppm = (uint32_t)rng_scale(r, 20000, 400000);
 	a->io_slow_ns = rng_scale(r, 50 * MS, 3ull * a->timing.lease_ms * MS);
 	a->sector_slow_ppm = (uint32_t)rng_below(r, 500000);
@@ -348,9 +349,9 @@ static void profile_late(struct fault_mix *a, struct rng *r)
 	a->nodes = 3;
 	a->weight[F_KILL] = 6;
 	a->weight[F_KILL_STEP] = 6;
-	a->weight[F_ROT] = 0;
+	a->weight[F_MEDIUM_ERROR] = 0;
 	a->restart_max_ns = 20 * MS;
-	a->ghost_ppm = 300000;
+	a->delayed_write_ppm = 300000;
 	a->io_slow_ppm = (uint32_t)rng_below(r, 100000);
 	a->sector_slow_ppm = 900000;
 	a->timing.inflight_ms = a->timing.lease_ms;
@@ -366,7 +367,7 @@ static void profile_disks(struct fault_mix *a, struct rng *r)
 	a->weight[F_PATH_SLOW] = 8;
 	a->weight[F_PATH_STUCK] = 12;
 	a->weight[F_PATH_LOST] = 8;
-	a->weight[F_ROT] = 0;
+	a->weight[F_MEDIUM_ERROR] = 0;
 }
 
 /* Disks that lag by part of a beat, and no slack in lease or grace to hide it. */
@@ -391,7 +392,7 @@ static void profile_lags(struct fault_mix *a, struct rng *r)
 static void profile_rot(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
-	a->weight[F_ROT] = 24;
+	a->weight[F_MEDIUM_ERROR] = 24;
 	a->io_slow_ppm = (uint32_t)rng_below(r, 50000);
 }
 
@@ -403,7 +404,7 @@ static void profile_state(struct fault_mix *a, struct rng *r)
 	a->disks = 3;
 	a->nodes = 3;
 	a->io_slow_ppm = (uint32_t)rng_range(r, 50000, 300000);
-	a->weight[F_ROT] = 0;
+	a->weight[F_MEDIUM_ERROR] = 0;
 	a->weight[F_PATH_LOST] = 10;
 	a->fault_every_ns = rng_scale(r, 10 * MS, 60 * MS);
 }
@@ -426,13 +427,13 @@ static void profile_tears(struct fault_mix *a, struct rng *r)
 	one_volume(a, (uint32_t)rng_range(r, 1, 2), 3);
 	a->kill_state_ppm = (uint32_t)rng_below(r, 300000);
 	a->weight[F_PUT] = 60;
-	a->weight[F_ROT] = a->weight[F_CUT] = 0;
+	a->weight[F_MEDIUM_ERROR] = a->weight[F_CUT] = 0;
 	a->weight[F_PAUSE] = 1;
 	a->weight[F_PATH_LOST] = 12;
 	a->weight[F_KILL] = 2;
 	a->io_slow_ppm = (uint32_t)rng_below(r, 100000);
 	a->torn_ppm = 600000;
-	a->ghost_ppm = 300000;
+	a->delayed_write_ppm = 300000;
 	memset(a->torn_disk, 0, sizeof(a->torn_disk)); /* never a ballot */
 	a->timing.inflight_ms = a->timing.lease_ms;
 	a->timing.slot_timeout_ms = 2 * a->timing.heartbeat_ms;
@@ -446,8 +447,8 @@ static void profile_twinslow(struct fault_mix *a, struct rng *r)
 {
 	profile_twins(a, r);
 	one_volume(a, (uint32_t)rng_range(r, 2, 3), rng_below(r, 3) ? 1 : 3);
-	a->theft = true;
-	a->weight[F_IMPOSTOR] = 8;
+	a->allows_id_theft = true;
+	a->weight[F_DUPLICATE_NODE] = 8;
 	a->weight[F_SHUTDOWN] = 2;
 	a->weight[F_KILL] = 4;
 	a->weight[F_PATH_SLOW] = 6;
@@ -467,12 +468,12 @@ static void profile_theftjoin(struct fault_mix *a, struct rng *r)
 {
 	profile_theft(a, r);
 	one_volume(a, (uint32_t)rng_range(r, 2, 3), rng_below(r, 3) ? 1 : 3);
-	a->weight[F_IMPOSTOR] = 6;
+	a->weight[F_DUPLICATE_NODE] = 6;
 	a->weight[F_PAUSE] = 10;
 	a->weight[F_KILL] = 2;
 	a->pause_max_ns = 4ull * a->timing.inflight_ms * MS;
 	a->blackout_ppm = (uint32_t)rng_below(r, 900000);
-	a->twin_wakes_ppm = (uint32_t)rng_below(r, 900000);
+	a->duplicate_wakes_ppm = (uint32_t)rng_below(r, 900000);
 	a->fence_slow_ppm = 700000;
 	a->leader_ppm = 500000;
 	a->fault_every_ns = rng_scale(r, 100 * MS, 800 * MS);
@@ -481,7 +482,7 @@ static void profile_theftjoin(struct fault_mix *a, struct rng *r)
 /* An array that brings a quorum disk back as it was, under nodes that come and go. */
 static void profile_rollback(struct fault_mix *a, struct rng *r)
 {
-	quiet_faults(a);
+	clear_faults(a);
 	one_volume(a, (uint32_t)rng_range(r, 2, 3), rng_below(r, 2) ? 1 : 3);
 	a->weight[F_ROLLBACK] = 6;
 	a->weight[F_PUT] = 12;
@@ -501,8 +502,8 @@ static void profile_repair(struct fault_mix *a, struct rng *r)
 	a->weight[F_REPAIR] = 4;
 	a->weight[F_KILL] = 3;
 	a->weight[F_KILL_STEP] = 6;
-	a->weight[F_ROT] = 0;
-	a->ghost_ppm = 300000;
+	a->weight[F_MEDIUM_ERROR] = 0;
+	a->delayed_write_ppm = 300000;
 	a->restart_max_ns = 20 * MS;
 }
 
@@ -513,17 +514,17 @@ static void profile_replace(struct fault_mix *a, struct rng *r)
 	a->disks = rng_below(r, 4) ? 3 : 5;
 	a->weight[F_REPLACE] = 6;
 	a->weight[F_PUT] = 8;
-	a->weight[F_ROT] = 0;
+	a->weight[F_MEDIUM_ERROR] = 0;
 	a->weight[F_KILL] = 3;
 	a->weight[F_PATH_LOST] = (uint32_t)rng_below(r, 3);
-	a->ghost_ppm = 300000;
+	a->delayed_write_ppm = 300000;
 	a->restart_max_ns = rng_scale(r, 10 * MS, 4000 * MS);
 }
 
 /* Old datagrams for ever. */
 static void profile_replay(struct fault_mix *a, struct rng *r)
 {
-	quiet_faults(a);
+	clear_faults(a);
 	a->weight[F_REPLAY] = 20;
 	a->weight[F_FORGE] = 10;
 	a->weight[F_KILL] = 1;
@@ -548,7 +549,7 @@ static void profile_advisory(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
 	a->weight[F_KILL] = 3;
-	a->weight[F_ROT] = 0;
+	a->weight[F_MEDIUM_ERROR] = 0;
 	a->fence[0] = FENCE_NONE;
 }
 
@@ -557,11 +558,11 @@ static void profile_servers(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
 	a->weight[F_KILL] = 4;
-	a->weight[F_ROT] = 0;
+	a->weight[F_MEDIUM_ERROR] = 0;
 	a->fence[0] = FENCE_TARGET;
-	a->declares = true;
+	a->declares_fences = true;
 	a->other_server = (uint8_t)rng_below(r, 8);
-	a->mute_fences = true;
+	a->drops_failed_revokes = true;
 	a->fence_fail_ppm = rng_below(r, 2) ? 950000 : (uint32_t)rng_below(r, 300000);
 }
 
@@ -574,9 +575,9 @@ static void profile_direct(struct fault_mix *a, struct rng *r)
 	a->unsupervised = a->direct == DIRECT_EXPIRY && !rng_below(r, 3);
 	a->stop_ns =
 		a->unsupervised ? a->timing.grace_ms * MS / 4 : 3 * MS * a->timing.lease_ms;
-	a->weight[F_VM_PAUSE] = a->weight[F_FORMAT] = a->weight[F_IMPOSTOR] = 0;
+	a->weight[F_VM_PAUSE] = a->weight[F_FORMAT] = a->weight[F_DUPLICATE_NODE] = 0;
 	a->weight[F_HANDOVER] += 3;
-	a->theft = a->drift_beyond = false;
+	a->allows_id_theft = a->drift_beyond = false;
 	a->drift_ppm = a->timing.epsilon_ppm / 2;
 	if (!a->unsupervised)
 		return;
@@ -626,18 +627,18 @@ static void add_restarts(struct fault_mix *a, uint64_t seed)
 	struct rng r;
 
 	rng_seed(&r, seed);
-	a->restarts = true;
+	a->has_restarts = true;
 	a->restart_ppm = (uint32_t)rng_scale(&r, 1000, 20000);
 	a->restart_min_ns = MS;
 	a->restart_max_ns = rng_scale(&r, 20 * MS, 4ull * a->timing.lease_ms * MS);
 }
 
 /* Not with what needs an operator to be mended: that would be done before a change. */
-static void add_moves(struct fault_mix *a)
+static void add_migrations(struct fault_mix *a)
 {
-	a->moves = true;
+	a->has_migrations = true;
 	a->restart_ppm /= 8;
-	a->weight[F_FORMAT] = a->weight[F_IMPOSTOR] = 0;
+	a->weight[F_FORMAT] = a->weight[F_DUPLICATE_NODE] = 0;
 	a->weight[F_PUT] += 4;
 	memset(a->torn_disk, 0, sizeof(a->torn_disk));
 }
@@ -655,7 +656,7 @@ int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)
 
 	if (profile && !strcmp(profile, "moves")) {
 		fault_mix_draw(a, seed, "restarts");
-		add_moves(a);
+		add_migrations(a);
 		return 0;
 	}
 	if (profile && !strcmp(profile, "restarts")) {
@@ -664,7 +665,7 @@ int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)
 		return 0;
 	}
 	rng_seed(&r, seed ^ 0x61746c6173ull);
-	swarm(a, &r);
+	draw_swarm(a, &r);
 	if (!profile && rng_below(&r, 3) == 0) { /* a third of the seeds is steered */
 		uint32_t i = draw_profile(&r);
 

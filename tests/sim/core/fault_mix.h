@@ -38,7 +38,7 @@
  *  stopped, as the manual says. Not with two hosts of one id: only one area's
  *  slots tell them apart.
  *  Two hosts with one node id must be told apart where disks are quick and daemons
- *  are not paused: there the second is refused. In runs marked `theft` the first may
+ *  are not paused: there the second is refused. In runs marked `allows_id_theft` the first may
  *  look dead and lose its id; what it wrote late may then lie over newer slots.
  *  An array that brings a quorum disk back as it was breaks A2. It does so to one disk
  *  of a run: where that is the only one, an operator formats the area in the end. What only
@@ -68,24 +68,24 @@ enum fault {
 	F_DISK_SLOW,  /* the same for every host */
 	F_DISK_STUCK,
 	F_DISK_LOST,
-	F_ROT,       /* one stride cannot be read for a while */
-	F_CUT,       /* one direction of one link */
-	F_PARTITION, /* two sides */
+	F_MEDIUM_ERROR, /* one stride cannot be read for a while */
+	F_CUT,          /* one direction of one link */
+	F_PARTITION,    /* two sides */
 	F_NET_HEAL,
 	F_RESIGN,
 	F_HANDOVER,
 	F_OP_PAUSE, /* operator: pause, resume */
 	F_SHUTDOWN,
-	F_STOP_ORDER,
+	F_STOP_REQUEST,
 	F_PUT,
-	F_IMPOSTOR,  /* a second host with the id of a live one */
-	F_GATE_SHUT, /* a gate shuts by itself */
-	F_REPLAY,    /* old datagrams come again */
-	F_FORGE,     /* datagrams of somebody without a key */
-	F_FORMAT,    /* an operator formats the area anew while daemons live */
-	F_ROLLBACK,  /* the array takes a copy of a quorum disk, or brings it back */
-	F_REPAIR,    /* records of claims are lost, all nodes stopped, and it is repaired */
-	F_REPLACE,   /* a quorum disk of several dies, and a blank one is filled */
+	F_DUPLICATE_NODE, /* a second host with the id of a live one */
+	F_GATE_CLOSE,     /* a gate shuts by itself */
+	F_REPLAY,         /* old datagrams come again */
+	F_FORGE,          /* datagrams of somebody without a key */
+	F_FORMAT,         /* an operator formats the area anew while daemons live */
+	F_ROLLBACK,       /* the array takes a copy of a quorum disk, or brings it back */
+	F_REPAIR,  /* records of claims are lost, all nodes stopped, and it is repaired */
+	F_REPLACE, /* a quorum disk of several dies, and a blank one is filled */
 	F_COUNT
 };
 
@@ -113,8 +113,8 @@ struct fault_mix {
 	uint64_t io_ns; /* usual latency, up to */
 	uint32_t io_slow_ppm, io_error_ppm, io_lost_ppm, port_error_ppm;
 	uint64_t io_slow_ns;
-	uint32_t ghost_ppm, torn_ppm; /* of writes in flight at a death */
-	uint32_t sector_slow_ppm;     /* epoch sector writes only */
+	uint32_t delayed_write_ppm, torn_ppm; /* of writes in flight at a death */
+	uint32_t sector_slow_ppm;             /* epoch sector writes only */
 
 	uint64_t restart_min_ns, restart_max_ns, pause_max_ns;
 	uint64_t write_every_ns, target_delay_ns;
@@ -122,7 +122,8 @@ struct fault_mix {
 	uint32_t drift_ppm; /* clocks run up to this much slower than real time */
 	bool drift_beyond;
 	uint8_t fence[RF_VOLUMES_MAX]; /* enum fence */
-	bool declares; /* the hosts declare their fences, and the area has RF_COMPAT_STRICT */
+	bool declares_fences;          /* the hosts declare their fences, and the area has
+					  RF_COMPAT_STRICT */
 	uint8_t other_server; /* bit i: host i uses a second NBD server for the same medium */
 	uint32_t absent;      /* nodes that stay dead when faults end */
 	bool follower_cut, replay_quiet, torn_disk[RF_DISKS_MAX];
@@ -130,14 +131,14 @@ struct fault_mix {
 	uint32_t kill_state_ppm; /* or while it writes a state */
 	/* the host does not know that an earlier incarnation crashed (its /run is gone):
 	 * records may go back, and still no stale write may land */
-	bool forgetful;
-	bool theft; /* daemons stand still so long that another host takes their id */
-	uint32_t blackout_ppm;   /* chance that a second host comes with a power cut for all */
-	uint32_t twin_wakes_ppm; /* that its first write wakes the one that stands still */
-	bool moves;              /* the area is changed again and again */
-	bool restarts;           /* a stand-in keeps the life of a daemon for the next one */
-	uint32_t restart_ppm;    /* chance that a daemon dies in any one step */
-	bool mute_fences;        /* a revoke that fails was never carried out */
+	bool forgets_crash;
+	bool allows_id_theft; /* daemons stand still so long that another host takes their id */
+	uint32_t blackout_ppm; /* chance that a second host comes with a power cut for all */
+	uint32_t duplicate_wakes_ppm; /* that its first write wakes the one that stands still */
+	bool has_migrations;          /* the area is changed again and again */
+	bool has_restarts;         /* a stand-in keeps the life of a daemon for the next one */
+	uint32_t restart_ppm;      /* chance that a daemon dies in any one step */
+	bool drops_failed_revokes; /* a revoke that fails was never carried out */
 	enum direct_fence direct;
 	uint64_t stop_ns;  /* such a program needs up to this long to stop after SIGTERM */
 	bool unsupervised; /* only the daemon signals it, as with a demote hook */

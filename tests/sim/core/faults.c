@@ -5,16 +5,17 @@
 #include "oracle.h"
 #include "sim.h"
 
-void fault_next(struct world *w)
+void fault_next(struct sim *w)
 {
 	const struct fault_mix *a = &w->mix;
 
 	if (a->scripted || !a->fault_every_ns)
 		return;
-	after(w, w->now + rng_range(&w->rng, 1, 2 * a->fault_every_ns), EV_FAULT, 0, 0, 0, 0);
+	schedule_event(w, w->now + rng_range(&w->rng, 1, 2 * a->fault_every_ns), EV_FAULT, 0, 0,
+		       0, 0);
 }
 
-static enum fault draw(struct world *w)
+static enum fault draw_fault(struct sim *w)
 {
 	uint64_t sum = 0, at;
 
@@ -30,7 +31,7 @@ static enum fault draw(struct world *w)
 }
 
 /* Whom it strikes: often somebody who leads, for there it hurts. */
-static struct host *node_stopped(struct world *w, uint32_t volume)
+static struct host *pick_fault_host(struct sim *w, uint32_t volume)
 {
 	struct host *h = host_leader(w, volume);
 
@@ -39,16 +40,16 @@ static struct host *node_stopped(struct world *w, uint32_t volume)
 	return &w->host[rng_below(&w->rng, w->hosts)];
 }
 
-static uint64_t lasting(struct world *w)
+static uint64_t draw_fault_duration(struct sim *w)
 {
 	uint64_t lease = w->super.timing.lease_ms * RF_MS_NS;
 
 	return rng_scale(&w->rng, lease / 16, 4 * lease);
 }
 
-static void path_fault(struct world *w, struct path *p, enum fault f)
+static void path_fault(struct sim *w, struct path *p, enum fault f)
 {
-	uint64_t until = w->now + lasting(w);
+	uint64_t until = w->now + draw_fault_duration(w);
 
 	if (f == F_PATH_SLOW || f == F_DISK_SLOW) {
 		p->slow_until = until;
@@ -60,7 +61,7 @@ static void path_fault(struct world *w, struct path *p, enum fault f)
 	}
 }
 
-static void rot(struct world *w)
+static void inject_medium_error(struct sim *w)
 {
 	uint32_t d = (uint32_t)rng_below(&w->rng, w->super.disk_count), volume, node, half;
 	uint32_t first = 1,
@@ -81,7 +82,7 @@ static void rot(struct world *w)
 	      w->disk[d].bad[stride] ? "cannot be read" : "can be read again");
 }
 
-static void cut(struct world *w)
+static void inject_link_cut(struct sim *w)
 {
 	uint32_t a = (uint32_t)rng_below(&w->rng, w->hosts);
 	uint32_t b = (uint32_t)rng_below(&w->rng, w->hosts);
@@ -92,7 +93,7 @@ static void cut(struct world *w)
 		net_unplug(w, &w->host[a]);
 }
 
-static void partition(struct world *w)
+static void inject_partition(struct sim *w)
 {
 	uint64_t side = rng_next(&w->rng);
 
@@ -102,19 +103,19 @@ static void partition(struct world *w)
 	trace(w, "net: two sides %llx", (unsigned long long)(side & ((1ull << w->hosts) - 1)));
 }
 
-static void gate_shut(struct world *w, struct host *h, uint32_t volume)
+static void inject_gate_close(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct gate *g = &h->gate[volume];
 
-	if (!g->epoch || g->shut)
+	if (!g->epoch || g->closed)
 		return;
 	trace(w, "gate of n%u on vol=%u shuts by itself", h->id, volume);
-	g->shut = true;
-	g->latched = g->epoch;
-	fence_answer(w, h, h->life, volume, 0, g->epoch, RF_FENCE_FAILED);
+	g->closed = true;
+	g->closed_epoch = g->epoch;
+	fence_reply(w, h, h->run_id, volume, 0, g->epoch, RF_FENCE_FAILED);
 }
 
-static void operate(struct world *w, struct host *h, uint32_t volume, enum fault f)
+static void inject_operator_action(struct sim *w, struct host *h, uint32_t volume, enum fault f)
 {
 	uint32_t node = 1 + (uint32_t)rng_below(&w->rng, w->super.id.nodes);
 
@@ -132,7 +133,7 @@ static void operate(struct world *w, struct host *h, uint32_t volume, enum fault
 	case F_SHUTDOWN:
 		operator_admin(w, h, RF_ADMIN_SHUTDOWN, volume, 0);
 		break;
-	case F_STOP_ORDER:
+	case F_STOP_REQUEST:
 		operator_stop(w, node);
 		break;
 	default:
@@ -140,7 +141,7 @@ static void operate(struct world *w, struct host *h, uint32_t volume, enum fault
 	}
 }
 
-void fault_strike(struct world *w, struct host *h, uint32_t volume, enum fault f)
+void fault_inject(struct sim *w, struct host *h, uint32_t volume, enum fault f)
 {
 	uint32_t disk = (uint32_t)rng_below(&w->rng, w->super.disk_count);
 
@@ -170,23 +171,23 @@ void fault_strike(struct world *w, struct host *h, uint32_t volume, enum fault f
 	case F_DISK_LOST:
 		path_fault(w, &w->disk[disk].path, f);
 		break;
-	case F_ROT:
-		rot(w);
+	case F_MEDIUM_ERROR:
+		inject_medium_error(w);
 		break;
 	case F_CUT:
-		cut(w);
+		inject_link_cut(w);
 		break;
 	case F_PARTITION:
-		partition(w);
+		inject_partition(w);
 		break;
 	case F_NET_HEAL:
 		net_heal(w);
 		break;
-	case F_IMPOSTOR:
-		twin_comes_or_goes(w);
+	case F_DUPLICATE_NODE:
+		duplicate_node_toggle(w);
 		break;
-	case F_GATE_SHUT:
-		gate_shut(w, h, volume);
+	case F_GATE_CLOSE:
+		inject_gate_close(w, h, volume);
 		break;
 	case F_REPLAY:
 		net_replay(w);
@@ -207,15 +208,15 @@ void fault_strike(struct world *w, struct host *h, uint32_t volume, enum fault f
 		repair_begin(w, volume);
 		break;
 	default:
-		operate(w, h, volume, f);
+		inject_operator_action(w, h, volume, f);
 	}
 }
 
-void fault_event(struct world *w)
+void fault_event(struct sim *w)
 {
 	uint32_t volume = (uint32_t)rng_below(&w->rng, w->super.volumes);
-	struct host *h = node_stopped(w, volume);
-	enum fault f = draw(w);
+	struct host *h = pick_fault_host(w, volume);
+	enum fault f = draw_fault(w);
 
 	if (w->phase != PHASE_FAULTS) { /* a hostile network does not stop */
 		if (w->mix.replay_quiet) {
@@ -229,13 +230,13 @@ void fault_event(struct world *w)
 	}
 	if (f != F_COUNT) {
 		trace(w, "fault: %s n%u vol=%u", fault_name(f), h->id, volume);
-		fault_strike(w, h, volume, f);
+		fault_inject(w, h, volume, f);
 	}
 	fault_next(w);
 }
 
 /* An order to this life that it has not read yet. */
-static bool ordered(struct world *w, const struct host *h)
+static bool has_stop_request(struct sim *w, const struct host *h)
 {
 	const uint8_t *cell = disk_cell(w, 0, rf_geo_mailbox(&w->super, h->id));
 	struct rf_mailbox m;
@@ -246,13 +247,13 @@ static bool ordered(struct world *w, const struct host *h)
 
 /* What only a restart mends: a stop order that was obeyed, and own promises that
  * could not be read when this life began. */
-static bool needs_restart(struct world *w, struct host *h)
+static bool needs_restart(struct sim *w, struct host *h)
 {
 	struct rf_core_self self;
 	struct rf_core_volume v;
 
 	rf_core_self(rf_node_core(h->node), &self);
-	if (self.health & RF_HEALTH_STOPPED || ordered(w, h))
+	if (self.health & RF_HEALTH_STOPPED || has_stop_request(w, h))
 		return true;
 	for (uint32_t i = 0; i < w->super.volumes; i++) {
 		rf_core_volume(rf_node_core(h->node), i, &v);
@@ -262,7 +263,7 @@ static bool needs_restart(struct world *w, struct host *h)
 	return false;
 }
 
-static void stop_host(struct world *w, struct host *h)
+static void stop_host(struct sim *w, struct host *h)
 {
 	h->absent = true;
 	if (h->paused_until)
@@ -270,12 +271,12 @@ static void stop_host(struct world *w, struct host *h)
 	host_reboot(w, h);
 }
 
-static void heal_host(struct world *w, struct host *h)
+static void heal_host(struct sim *w, struct host *h)
 {
 	h->absent = false;
 	memset(h->path, 0, sizeof(h->path));
 	h->kill_at = 0;
-	if (h->impostor) {
+	if (h->is_duplicate) {
 		h->absent = true;
 		host_kill(w, h);
 		return;
@@ -287,16 +288,16 @@ static void heal_host(struct world *w, struct host *h)
 	}
 	if (h->paused_until)
 		host_resume(w, h);
-	site_view(w, h->site);
+	select_area(w, h->area_index);
 	if (h->alive) {
 		if (needs_restart(w, h))
 			host_kill(w, h);
 		operator_admin(w, h, RF_ADMIN_RESUME, 0, 0);
 	}
-	if (!h->alive && ordered(w, h)) /* a life that goes on would obey it */
-		standin_end(h);
+	if (!h->alive && has_stop_request(w, h)) /* a life that goes on would obey it */
+		holder_end(h);
 	for (uint32_t v = 0; v < w->super.volumes; v++)
-		h->gate[v].opener &= host_leads(w, h, v);
+		h->gate[v].has_opener &= host_leads(w, h, v);
 	if (!h->alive)
 		host_start(w, h);
 }
@@ -304,17 +305,17 @@ static void heal_host(struct world *w, struct host *h)
 /* All faults stop. What they did to the records stays; unless lives of a formatted
  * area may have spoilt those of the next, or the area went back: then everybody is
  * stopped, what is in flight lands, and it is formatted properly. */
-void faults_over(struct world *w)
+void fault_phase_end(struct sim *w)
 {
 	uint64_t bound = w->super.timing.inflight_ms * RF_MS_NS;
-	bool again = w->phase == PHASE_FAULTS && (w->area || w->gone_back);
+	bool again = w->phase == PHASE_FAULTS && (w->area || w->rolled_back);
 
 	if (w->phase != PHASE_FAULTS) {
 		operator_format(w);
 	} else {
 		trace(w, "faults are over");
 		net_heal(w);
-		disk_hurry(w);
+		disk_clear_faults(w);
 	}
 	w->phase = PHASE_FIND;
 	w->fault_end = w->now;
@@ -324,5 +325,5 @@ void faults_over(struct world *w)
 	for (uint32_t i = 0; i < w->hosts && again; i++)
 		stop_host(w, &w->host[i]);
 	if (again)
-		after(w, w->now + bound, EV_PHASE, 0, 0, 0, 0);
+		schedule_event(w, w->now + bound, EV_PHASE, 0, 0, 0, 0);
 }

@@ -13,8 +13,8 @@
 #include "oracle.h"
 #include "sim.h"
 
-#define DIES 0x10000u /* of a landing: it dies instead */
-#define NOBODY 0u     /* no incarnation that waits for an answer: they begin at 1 */
+#define WRITE_DROPPED 0x10000u /* of a landing: it dies instead */
+#define NO_RUN_ID 0u           /* no incarnation that waits for an answer: they begin at 1 */
 
 /* Which area's epochs a write belongs to, and which boot let it out. */
 static uint32_t write_tag(const struct host *h, uint32_t volume)
@@ -22,34 +22,35 @@ static uint32_t write_tag(const struct host *h, uint32_t volume)
 	return volume | (h->gate[volume].area & 7) << 17 | (uint32_t)(h->boot & 0xff) << 20;
 }
 
-bool gate_admits(struct world *w, const struct host *h, uint32_t volume)
+bool gate_admits(struct sim *w, const struct host *h, uint32_t volume)
 {
 	const struct gate *g = &h->gate[volume];
 
-	if (!g->epoch || g->shut || h->vm_paused)
+	if (!g->epoch || g->closed || h->vm_paused)
 		return false;
 	return volume_at_target(w, volume) || host_clock(w, h) < g->deadline_ns;
 }
 
 /* ---- the application ---- */
 
-void gate_write(struct world *w, struct host *h, uint32_t volume, uint64_t delay)
+void gate_write(struct sim *w, struct host *h, uint32_t volume, uint64_t delay)
 {
 	struct gate *g = &h->gate[volume];
 	uint32_t a = write_tag(h, volume);
 
 	if (volume_at_target(w, volume)) {
-		after(w, w->now + delay, EV_ARRIVE, h->index, a, g->epoch, g->connection);
+		schedule_event(w, w->now + delay, EV_ARRIVE, h->index, a, g->epoch,
+			       g->connection);
 		return;
 	}
 	g->in_flight++;
 	g->seq++;
 	if (rng_below(&w->rng, 10) == 0)
-		a |= DIES;
-	after(w, w->now + delay, EV_LAND, h->index, a, g->epoch, g->incarnation);
+		a |= WRITE_DROPPED;
+	schedule_event(w, w->now + delay, EV_LAND, h->index, a, g->epoch, g->incarnation);
 }
 
-static uint64_t write_delay(struct world *w, uint32_t volume)
+static uint64_t write_delay(struct sim *w, uint32_t volume)
 {
 	uint64_t grace = w->super.timing.grace_ms * RF_MS_NS;
 
@@ -62,38 +63,38 @@ static uint64_t write_delay(struct world *w, uint32_t volume)
 	return grace - 1 - rng_below(&w->rng, grace / 100);
 }
 
-static void arm_last(struct world *w, struct host *h, uint32_t volume)
+static void schedule_last_write(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct gate *g = &h->gate[volume];
 	uint64_t at = host_when(w, h, g->deadline_ns);
 
 	g->last_armed = true;
 	at = at > w->now + 2000 ? at - 1 - rng_below(&w->rng, 1000) : w->now + 1;
-	after(w, at, EV_LAST, h->index, volume, g->epoch, 0);
+	schedule_event(w, at, EV_LAST_WRITE, h->index, volume, g->epoch, 0);
 }
 
-static void last_write(struct world *w, struct host *h, uint32_t volume)
+static void last_write(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct gate *g = &h->gate[volume];
 	uint64_t grace = w->super.timing.grace_ms * RF_MS_NS;
 
 	g->last_armed = false;
-	if (g->shut)
+	if (g->closed)
 		return;
 	if (host_clock(w, h) + 2000 < g->deadline_ns) {
-		arm_last(w, h, volume);
+		schedule_last_write(w, h, volume);
 		return;
 	}
 	if (gate_admits(w, h, volume))
 		gate_write(w, h, volume, grace - 1);
 }
 
-void gate_writer(struct world *w, const struct happening *e, bool last)
+void gate_writer(struct sim *w, const struct sim_event *e, bool last)
 {
 	struct host *h = &w->host[e->host];
 	struct gate *g = &h->gate[e->a];
 
-	if (g->epoch != e->b || g->shut) {
+	if (g->epoch != e->b || g->closed) {
 		if (!last)
 			g->ticking = false;
 		return;
@@ -108,17 +109,17 @@ void gate_writer(struct world *w, const struct happening *e, bool last)
 	} else {
 		g->held = true;
 	}
-	after(w, w->now + rng_range(&w->rng, 1, 2 * w->mix.write_every_ns), EV_WRITER, h->index,
-	      e->a, g->epoch, 0);
+	schedule_event(w, w->now + rng_range(&w->rng, 1, 2 * w->mix.write_every_ns), EV_WRITER,
+		       h->index, e->a, g->epoch, 0);
 }
 
-void gate_land(struct world *w, const struct happening *e)
+void gate_land(struct sim *w, const struct sim_event *e)
 {
 	struct host *h = &w->host[e->host];
 	uint32_t volume = e->a & 0xffff;
 	struct gate *g = &h->gate[volume];
 
-	if (!(e->a & DIES) && (e->a >> 17 & 7) == (w->area & 7))
+	if (!(e->a & WRITE_DROPPED) && (e->a >> 17 & 7) == (w->area & 7))
 		oracle_landed(w, volume, h->id, e->c, e->b);
 	if (volume_at_target(w, volume)) {
 		target_landed(w, h, volume);
@@ -133,48 +134,49 @@ void gate_land(struct world *w, const struct happening *e)
 /* ---- what a fencer does ---- */
 
 /* Anything that was admitted under the present instance is over. */
-void gate_drained(struct world *w, struct host *h, uint32_t volume)
+void gate_drained(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct gate *g = &h->gate[volume];
 
 	if (!g->draining || g->in_flight)
 		return;
 	g->draining = false;
-	fence_answer(w, h, g->drain_life, volume, RF_FENCE_REVOKE, g->drain_epoch, RF_FENCE_OK);
+	fence_reply(w, h, g->drain_run_id, volume, RF_FENCE_REVOKE, g->drain_epoch,
+		    RF_FENCE_OK);
 }
 
 /* A new instance for this epoch, or the present one. */
-uint32_t gate_adopt(struct world *w, struct host *h, uint32_t volume,
+uint32_t gate_adopt(struct sim *w, struct host *h, uint32_t volume,
 		    const struct fence_request *r)
 {
 	struct gate *g = &h->gate[volume];
 
 	if (g->area == r->area) { /* else: a gate for another area is another gate */
-		if (r->epoch <= g->latched)
+		if (r->epoch <= g->closed_epoch)
 			return RF_FENCE_FAILED;
 		if (r->epoch < g->epoch)
 			return RF_FENCE_STALE;
 		if (g->epoch == r->epoch)
-			return g->shut ? RF_FENCE_FAILED : RF_FENCE_OK;
+			return g->closed ? RF_FENCE_FAILED : RF_FENCE_OK;
 	}
-	if (g->in_flight || g->opener)
+	if (g->in_flight || g->has_opener)
 		return RF_FENCE_BUSY;
 	if (g->area != r->area)
-		g->latched = 0;
+		g->closed_epoch = 0;
 	g->area = r->area;
 	g->epoch = r->epoch;
 	g->incarnation = r->incarnation;
 	g->deadline_ns = 0;
-	g->shut = g->held = false;
+	g->closed = g->held = false;
 	g->connection++;
 	g->ticking = true;
-	after(w, w->now + rng_below(&w->rng, w->mix.write_every_ns), EV_WRITER, h->index,
-	      volume, g->epoch, 0);
+	schedule_event(w, w->now + rng_below(&w->rng, w->mix.write_every_ns), EV_WRITER,
+		       h->index, volume, g->epoch, 0);
 	return RF_FENCE_OK;
 }
 
-static uint32_t grant(struct world *w, struct host *h, uint32_t volume,
-		      const struct fence_request *r)
+static uint32_t grant_gate(struct sim *w, struct host *h, uint32_t volume,
+			   const struct fence_request *r)
 {
 	struct gate *g = &h->gate[volume];
 	uint32_t result = gate_adopt(w, h, volume, r);
@@ -190,28 +192,28 @@ static uint32_t grant(struct world *w, struct host *h, uint32_t volume,
 		gate_write(w, h, volume, write_delay(w, volume));
 	g->held = false;
 	if (!g->last_armed)
-		arm_last(w, h, volume);
+		schedule_last_write(w, h, volume);
 	return RF_FENCE_OK;
 }
 
-static void revoke(struct world *w, struct host *h, uint32_t volume,
-		   const struct fence_request *r)
+static void revoke_gate(struct sim *w, struct host *h, uint32_t volume,
+			const struct fence_request *r)
 {
 	struct gate *g = &h->gate[volume];
 
 	if (r->epoch && g->epoch > r->epoch && g->area == r->area) {
-		fence_answer(w, h, r->life, volume, r->verb, r->epoch, RF_FENCE_STALE);
+		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch, RF_FENCE_STALE);
 		return;
 	}
-	g->shut = true;
-	if (g->epoch > g->latched)
-		g->latched = g->epoch;
-	if (r->epoch > g->latched && g->area == r->area)
-		g->latched = r->epoch;
+	g->closed = true;
+	if (g->epoch > g->closed_epoch)
+		g->closed_epoch = g->epoch;
+	if (r->epoch > g->closed_epoch && g->area == r->area)
+		g->closed_epoch = r->epoch;
 	if (volume_at_target(w, volume))
 		g->connection++;
 	g->draining = true;
-	g->drain_life = r->life;
+	g->drain_run_id = r->run_id;
 	g->drain_epoch = r->epoch;
 	if (volume_at_target(w, volume))
 		target_idle(w, h, volume);
@@ -219,61 +221,62 @@ static void revoke(struct world *w, struct host *h, uint32_t volume,
 		gate_drained(w, h, volume);
 }
 
-static void carry_out(struct world *w, struct host *h, uint32_t volume,
-		      const struct fence_request *r)
+static void execute_fence_request(struct sim *w, struct host *h, uint32_t volume,
+				  const struct fence_request *r)
 {
 	if (direct_serve(w, h, volume, r))
 		return;
 	if (w->mix.fence[volume] == FENCE_NONE)
-		fence_answer(w, h, r->life, volume, r->verb, r->epoch,
-			     r->verb == RF_FENCE_EVICT ? RF_FENCE_UNSUPPORTED : RF_FENCE_OK);
+		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch,
+			    r->verb == RF_FENCE_EVICT ? RF_FENCE_UNSUPPORTED : RF_FENCE_OK);
 	else if (r->verb == RF_FENCE_REVOKE)
-		revoke(w, h, volume, r);
+		revoke_gate(w, h, volume, r);
 	else if (volume_at_target(w, volume))
 		target_serve(w, h, volume, r);
 	else if (r->verb == RF_FENCE_GRANT)
-		fence_answer(w, h, r->life, volume, r->verb, r->epoch, grant(w, h, volume, r));
+		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch,
+			    grant_gate(w, h, volume, r));
 	else
-		fence_answer(w, h, r->life, volume, r->verb, r->epoch, RF_FENCE_UNSUPPORTED);
+		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch, RF_FENCE_UNSUPPORTED);
 }
 
 /* It did not answer in time, or says that it failed: it may be carried out all the
  * same. What it answers then is late: the daemon's end (io/fencer_client.c) hands on only
  * that a revoke is drained. */
-static void serve(struct world *w, struct host *h, uint32_t volume,
-		  const struct fence_request *r)
+static void serve_fence_request(struct sim *w, struct host *h, uint32_t volume,
+				const struct fence_request *r)
 {
 	struct fence_request late = *r;
 
 	if (w->phase != PHASE_FAULTS || !rng_ppm(&w->rng, w->mix.fence_fail_ppm)) {
-		carry_out(w, h, volume, r);
+		execute_fence_request(w, h, volume, r);
 		return;
 	}
-	fence_answer(w, h, r->life, volume, r->verb, r->epoch,
-		     rng_below(&w->rng, 2) ? RF_FENCE_FAILED : RF_FENCE_UNCERTAIN);
-	if (r->verb == RF_FENCE_REVOKE && w->mix.mute_fences)
+	fence_reply(w, h, r->run_id, volume, r->verb, r->epoch,
+		    rng_below(&w->rng, 2) ? RF_FENCE_FAILED : RF_FENCE_UNCERTAIN);
+	if (r->verb == RF_FENCE_REVOKE && w->mix.drops_failed_revokes)
 		return;
 	if (r->verb != RF_FENCE_REVOKE || !rng_below(&w->rng, 2))
-		late.life = NOBODY;
+		late.run_id = NO_RUN_ID;
 	if (rng_below(&w->rng, 2))
-		carry_out(w, h, volume, &late);
+		execute_fence_request(w, h, volume, &late);
 }
 
 /* ---- the fencer's queue ---- */
 
-void fence_answer(struct world *w, struct host *h, uint32_t life, uint32_t volume,
-		  uint32_t verb, uint64_t epoch, uint32_t result)
+void fence_reply(struct sim *w, struct host *h, uint32_t run_id, uint32_t volume, uint32_t verb,
+		 uint64_t epoch, uint32_t result)
 {
 	uint64_t delay = w->mix.scripted ? 1000 : rng_range(&w->rng, 1000, 300000);
 
 	if (verb == RF_FENCE_REVOKE && (result == RF_FENCE_OK || result == RF_FENCE_STALE))
-		standin_revoked(h, volume, epoch);
-	if (h->life == life && h->alive)
-		after(w, w->now + delay, EV_ANSWER, h->index,
-		      volume | verb << 16 | result << 24, epoch, 0);
+		holder_revoked(h, volume, epoch);
+	if (h->run_id == run_id && h->alive)
+		schedule_event(w, w->now + delay, EV_FENCE_REPLY, h->index,
+			       volume | verb << 16 | result << 24, epoch, 0);
 }
 
-static uint64_t service_time(struct world *w)
+static uint64_t service_time(struct sim *w)
 {
 	const struct fault_mix *a = &w->mix;
 
@@ -284,8 +287,8 @@ static uint64_t service_time(struct world *w)
 	return rng_range(&w->rng, 20000, 1000000);
 }
 
-static int enqueue(struct world *w, struct host *h, uint32_t volume,
-		   const struct fence_request *r)
+static int enqueue_fence_request(struct sim *w, struct host *h, uint32_t volume,
+				 const struct fence_request *r)
 {
 	struct gate *g = &h->gate[volume];
 	uint64_t at = g->free_at > w->now ? g->free_at : w->now;
@@ -294,15 +297,15 @@ static int enqueue(struct world *w, struct host *h, uint32_t volume,
 		return -EAGAIN;
 	g->queue[(g->head + g->count++) % FENCE_QUEUE] = *r;
 	g->free_at = at + service_time(w);
-	after(w, g->free_at, EV_FENCE, h->index, volume, 0, 0);
+	schedule_event(w, g->free_at, EV_FENCE, h->index, volume, 0, 0);
 	return 0;
 }
 
-int fence_submit(struct world *w, struct host *h, uint32_t verb, const struct rf_effect *e)
+int fence_submit(struct sim *w, struct host *h, uint32_t verb, const struct rf_effect *e)
 {
 	const struct fence_request r = {
 		.verb = verb,
-		.life = h->life,
+		.run_id = h->run_id,
 		.area = h->area,
 		.epoch = e->fence.epoch,
 		.incarnation = e->fence.incarnation,
@@ -317,10 +320,10 @@ int fence_submit(struct world *w, struct host *h, uint32_t verb, const struct rf
 		return -EPIPE;
 	trace(w, "  ask fence n%u vol=%u verb %u epoch %llu", h->id, e->fence.volume, verb,
 	      (unsigned long long)r.epoch);
-	return enqueue(w, h, e->fence.volume, &r);
+	return enqueue_fence_request(w, h, e->fence.volume, &r);
 }
 
-void fence_event(struct world *w, const struct happening *e)
+void fence_event(struct sim *w, const struct sim_event *e)
 {
 	struct host *h = &w->host[e->host];
 	struct gate *g = &h->gate[e->a];
@@ -328,8 +331,8 @@ void fence_event(struct world *w, const struct happening *e)
 
 	if (e->b) { /* a grant that was stuck in a fencer, after its daemon's death */
 		r = g->stuck;
-		if (r.verb && r.life == e->b)
-			serve(w, h, e->a, &r);
+		if (r.verb && r.run_id == e->b)
+			serve_fence_request(w, h, e->a, &r);
 		return;
 	}
 	if (!g->count)
@@ -337,31 +340,31 @@ void fence_event(struct world *w, const struct happening *e)
 	r = g->queue[g->head];
 	g->head = (g->head + 1) % FENCE_QUEUE;
 	g->count--;
-	serve(w, h, e->a, &r);
+	serve_fence_request(w, h, e->a, &r);
 }
 
 /* The daemon is dead. Its fencer revokes and goes; or dies with it; or is stuck in
  * its last request, which it carries out much later. */
-void gate_orphan(struct world *w, struct host *h, uint32_t volume)
+void gate_orphan(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct gate *g = &h->gate[volume];
 	const struct fence_request r = {
-		.verb = RF_FENCE_REVOKE, .life = h->life, .area = h->area};
+		.verb = RF_FENCE_REVOKE, .run_id = h->run_id, .area = h->area};
 	uint64_t lease = w->super.timing.lease_ms * RF_MS_NS;
 
 	if (w->mix.scripted)
 		return;
 	switch (rng_below(&w->rng, 3)) {
 	case 0:
-		enqueue(w, h, volume, &r);
+		enqueue_fence_request(w, h, volume, &r);
 		return;
 	case 1:
 		for (uint32_t i = 0; i < g->count; i++)
 			if (g->queue[(g->head + i) % FENCE_QUEUE].verb == RF_FENCE_GRANT)
 				g->stuck = g->queue[(g->head + i) % FENCE_QUEUE];
-		if (g->count && g->stuck.life == h->life)
-			after(w, w->now + rng_scale(&w->rng, 1000, 2 * lease), EV_FENCE,
-			      h->index, volume, h->life, 0);
+		if (g->count && g->stuck.run_id == h->run_id)
+			schedule_event(w, w->now + rng_scale(&w->rng, 1000, 2 * lease),
+				       EV_FENCE, h->index, volume, h->run_id, 0);
 		break;
 	}
 	g->count = 0;
@@ -369,7 +372,7 @@ void gate_orphan(struct world *w, struct host *h, uint32_t volume)
 }
 
 /* The host's kernel is gone: so is the gate, but not what had left it. */
-void gate_reboot(struct world *w, struct host *h)
+void gate_reboot(struct sim *w, struct host *h)
 {
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
 		struct gate *g = &h->gate[v];

@@ -15,24 +15,25 @@
 
 /* ---- clocks ---- */
 
-static uint64_t scale(uint64_t ns, int64_t ppm)
+static uint64_t apply_drift(uint64_t ns, int64_t ppm)
 {
 	return ns - (uint64_t)((__uint128_t)ns * (uint64_t)-ppm / 1000000);
 }
 
 uint64_t host_clock_at(const struct host *h, uint64_t at)
 {
-	return h->vm_paused || at < h->base ? h->shown
-					    : h->shown + scale(at - h->base, h->drift_ppm);
+	return h->vm_paused || at < h->base
+		       ? h->base_clock_ns
+		       : h->base_clock_ns + apply_drift(at - h->base, h->drift_ppm);
 }
 
-uint64_t host_clock(const struct world *w, const struct host *h)
+uint64_t host_clock(const struct sim *w, const struct host *h)
 {
 	return host_clock_at(h, w->now);
 }
 
 /* World time at which this host's clock will show clock_ns; never the past. */
-uint64_t host_when(const struct world *w, const struct host *h, uint64_t clock_ns)
+uint64_t host_when(const struct sim *w, const struct host *h, uint64_t clock_ns)
 {
 	uint64_t left, now = host_clock(w, h);
 
@@ -48,121 +49,123 @@ uint64_t host_when(const struct world *w, const struct host *h, uint64_t clock_n
 /* ---- ports ---- */
 
 /* Each port call is a place to die at. True: this process is no more. */
-static bool dead(struct host *h)
+static bool check_kill_point(struct host *h)
 {
 	h->calls++;
 	return h->kill_at && h->calls >= h->kill_at;
 }
 
-static int port_io(void *world, const struct rf_effect *e)
+static int port_io(void *ctx, const struct rf_effect *e)
 {
-	struct host *h = world;
+	struct host *h = ctx;
 
-	return dead(h) ? -ECANCELED : disk_submit(h->world, h, e);
+	return check_kill_point(h) ? -ECANCELED : disk_submit(h->sim, h, e);
 }
 
-static int port_fence(void *world, uint32_t verb, const struct rf_effect *e)
+static int port_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 {
-	struct host *h = world;
+	struct host *h = ctx;
 
-	return dead(h) ? -ECANCELED : fence_submit(h->world, h, verb, e);
+	return check_kill_point(h) ? -ECANCELED : fence_submit(h->sim, h, verb, e);
 }
 
-static int port_cancel(void *world, const struct rf_effect *e)
+static int port_cancel(void *ctx, const struct rf_effect *e)
 {
-	struct host *h = world;
+	struct host *h = ctx;
 
-	return dead(h) ? -ECANCELED : cancel_start(h->world, h, e);
+	return check_kill_point(h) ? -ECANCELED : cancel_start(h->sim, h, e);
 }
 
-static int port_hook(void *world, const struct rf_effect *e)
+static int port_hook(void *ctx, const struct rf_effect *e)
 {
-	struct host *h = world;
+	struct host *h = ctx;
 
-	return dead(h) ? -ECANCELED : hook_start(h->world, h, e);
+	return check_kill_point(h) ? -ECANCELED : hook_start(h->sim, h, e);
 }
 
-static int port_send(void *world, const struct rf_effect *e)
+static int port_send(void *ctx, const struct rf_effect *e)
 {
-	struct host *h = world;
+	struct host *h = ctx;
 
-	if (!dead(h))
-		net_send(h->world, h, e);
+	if (!check_kill_point(h))
+		net_send(h->sim, h, e);
 	return 0;
 }
 
-static void port_will(void *world, const struct rf_effect *e)
+static void port_exit_message(void *ctx, const struct rf_effect *e)
 {
-	struct host *h = world;
+	struct host *h = ctx;
 
 	if (e->send.len + sizeof(struct rf_wire_envelope) + RF_WIRE_TAG_BYTES >
-	    sizeof(h->will[0]))
+	    sizeof(h->exit_message[0]))
 		abort();
-	if (!dead(h))
-		h->will_len[e->send.will] = (uint32_t)rf_seal_close(
-			h->seal, 0, h->will[e->send.will], e->send.data, e->send.len);
+	if (!check_kill_point(h))
+		h->exit_message_len[e->send.exit_message] = (uint32_t)rf_aead_encrypt(
+			h->aead, 0, h->exit_message[e->send.exit_message], e->send.data,
+			e->send.len);
 }
 
-static void note_seen(struct host *h, const struct rf_decision *d)
+static void record_seen_epoch(struct host *h, const struct rf_decision *d)
 {
-	bool known = d->code == RF_SAY_LEADER || d->code == RF_SAY_NO_LEADER ||
-		     d->code == RF_SAY_DECIDED;
+	bool known = d->code == RF_DECISION_LEADER || d->code == RF_DECISION_NO_LEADER ||
+		     d->code == RF_DECISION_DECIDED;
 
-	if (known && d->volume != RF_NO_VOLUME && d->epoch > h->seen[d->volume])
-		h->seen[d->volume] = d->epoch;
+	if (known && d->volume != RF_NO_VOLUME && d->epoch > h->seen_epochs[d->volume])
+		h->seen_epochs[d->volume] = d->epoch;
 }
 
-static void port_say(void *world, const struct rf_decision *d)
+static void port_log_decision(void *ctx, const struct rf_decision *d)
 {
-	struct host *h = world;
-	struct world *w = h->world;
+	struct host *h = ctx;
+	struct sim *w = h->sim;
 	char line[RF_DECISION_BYTES];
 
-	if (dead(h))
+	if (check_kill_point(h))
 		return;
 	if (w->trace) {
 		rf_decision_format(line, sizeof(line), d, NULL);
 		trace(w, "n%u %s", h->id, line);
 	}
-	if (d->code == RF_SAY_JOINED || d->code == RF_SAY_RESUMED) {
+	if (d->code == RF_DECISION_JOINED || d->code == RF_DECISION_RESUMED) {
 		h->joined = true;
 		h->joined_at = w->now;
 	}
-	if (d->code == RF_SAY_LEFT)
+	if (d->code == RF_DECISION_LEFT)
 		h->crashed = false;
-	oracle_said(w, h, d);
-	note_seen(h, d);
+	oracle_decision(w, h, d);
+	record_seen_epoch(h, d);
 	if (w->listen)
 		w->listen(w->listener, h, d);
 }
 
-static void port_halt(void *world, uint32_t reason)
+static void port_halt(void *ctx, uint32_t reason)
 {
-	struct host *h = world;
+	struct host *h = ctx;
 
 	(void)reason;
-	if (!dead(h))
+	if (!check_kill_point(h))
 		h->halted = true;
 }
 
-void host_wake(struct world *w, struct host *h, uint64_t clock_ns)
+void host_wake(struct sim *w, struct host *h, uint64_t clock_ns)
 {
 	h->wake_ns = clock_ns;
 	h->wake_serial++;
 	if (clock_ns != NEVER)
-		after(w, host_when(w, h, clock_ns), EV_WAKE, h->index, 0, h->wake_serial, 0);
+		schedule_event(w, host_when(w, h, clock_ns), EV_WAKE, h->index, 0,
+			       h->wake_serial, 0);
 }
 
-static void port_wake(void *world, uint64_t at_ns)
+static void port_wake(void *ctx, uint64_t at_ns)
 {
-	struct host *h = world;
+	struct host *h = ctx;
 
-	host_wake(h->world, h, at_ns);
+	host_wake(h->sim, h, at_ns);
 }
 
 /* ---- lives ---- */
 
-static void configure(struct world *w, struct host *h, struct rf_core_config *cfg)
+static void build_core_config(struct sim *w, struct host *h, struct rf_core_config *cfg)
 {
 	static const uint32_t can[] = {
 		[FENCE_GATE] = RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN,
@@ -173,20 +176,20 @@ static void configure(struct world *w, struct host *h, struct rf_core_config *cf
 	memset(cfg, 0, sizeof(*cfg));
 	cfg->super = w->super;
 	cfg->node = h->id;
-	cfg->life = h->standin.life;
-	cfg->old = h->old;
-	cfg->restart_ms = w->mix.restarts ? w->super.timing.lease_ms : 0;
-	if (!cfg->life)
+	cfg->checkpoint = h->holder.checkpoint;
+	cfg->old_leases = h->old;
+	cfg->restart_ms = w->mix.has_restarts ? w->super.timing.lease_ms : 0;
+	if (!cfg->checkpoint)
 		h->incarnation = rng_next(&w->rng) | 1;
 	cfg->incarnation = h->incarnation;
 	cfg->seed = rng_next(&w->rng);
 	cfg->unix_ns = UNIX_START_NS + w->now;
 	cfg->now_ns = h->last_ns = host_clock(w, h);
 	if (h->area != w->area)
-		memset(h->seen, 0, sizeof(h->seen));
-	memcpy(cfg->seen, h->seen, sizeof(cfg->seen));
-	memcpy(h->lasting, h->seen, sizeof(h->lasting));
-	cfg->crashed = h->crashed && h->crashed_area == w->area && !w->mix.forgetful;
+		memset(h->seen_epochs, 0, sizeof(h->seen_epochs));
+	memcpy(cfg->seen_epochs, h->seen_epochs, sizeof(cfg->seen_epochs));
+	memcpy(h->persisted_epochs, h->seen_epochs, sizeof(h->persisted_epochs));
+	cfg->crashed = h->crashed && h->crashed_area == w->area && !w->mix.forgets_crash;
 	cfg->priority = h->priority;
 	h->crashed = true; /* until it says that it left */
 	h->area = h->crashed_area = w->area;
@@ -199,36 +202,36 @@ static void configure(struct world *w, struct host *h, struct rf_core_config *cf
 	}
 }
 
-void host_start(struct world *w, struct host *h)
+void host_start(struct sim *w, struct host *h)
 {
-	const struct rf_ports ports = {
-		.world = h,
+	const struct rf_effect_ops ports = {
+		.ctx = h,
 		.io = port_io,
 		.fence = port_fence,
 		.cancel = port_cancel,
 		.hook = port_hook,
 		.send = port_send,
-		.will = port_will,
-		.say = port_say,
+		.set_exit_message = port_exit_message,
+		.log_decision = port_log_decision,
 		.halt = port_halt,
-		.wake = port_wake,
-		.keep = w->mix.restarts ? standin_keep : NULL,
+		.set_wakeup = port_wake,
+		.save_checkpoint = w->mix.has_restarts ? holder_save_checkpoint : NULL,
 	};
 	static struct rf_core_config cfg;
 	struct rf_event e = {.kind = RF_EV_TICK};
 
-	if (h->alive || h->absent || h->crossing)
+	if (h->alive || h->absent || h->area_switch)
 		return;
-	if (!host_current(w, h))
-		standin_end(h);
-	if (h->standin.stage && h->standin.stage != STANDIN_WAITS) {
-		after(w, w->now + STANDIN_LOOK_NS, EV_START, h->index, 0, h->life, 0);
+	if (!host_in_current_area(w, h))
+		holder_end(h);
+	if (h->holder.stage && h->holder.stage != HOLDER_WAITING) {
+		schedule_event(w, w->now + HOLDER_POLL_NS, EV_START, h->index, 0, h->run_id, 0);
 		return;
 	}
-	if (w->mix.moves && !moves_start(w, h))
+	if (w->mix.has_migrations && !migration_start_host(w, h))
 		return;
-	h->standin.stage = STANDIN_SLEEPS;
-	h->life++;
+	h->holder.stage = HOLDER_IDLE;
+	h->run_id++;
 	h->started = w->now;
 	h->alive = true;
 	h->halted = h->joined = h->stopped = false;
@@ -238,55 +241,55 @@ void host_start(struct world *w, struct host *h)
 		w->program->start(w, h);
 		return;
 	}
-	configure(w, h, &cfg);
-	memset(h->will_len, 0, sizeof(h->will_len));
-	if (w->mix.moves && h->site != h->built_site) {
+	build_core_config(w, h, &cfg);
+	memset(h->exit_message_len, 0, sizeof(h->exit_message_len));
+	if (w->mix.has_migrations && h->area_index != h->built_area_index) {
 		free(h->memory);
 		h->memory = NULL;
 	}
-	if (!cfg.life || h->site != h->built_site)
-		net_born(w, h);
-	h->built_site = h->site;
-	trace(w, "host %u (n%u) starts life %u, incarnation %llx", h->index, h->id, h->life,
+	if (!cfg.checkpoint || h->area_index != h->built_area_index)
+		net_init_host(w, h);
+	h->built_area_index = h->area_index;
+	trace(w, "host %u (n%u) starts life %u, incarnation %llx", h->index, h->id, h->run_id,
 	      (unsigned long long)h->incarnation);
 	if (!h->memory)
 		h->memory = aligned_alloc(64, (rf_node_bytes(&cfg) + 63) & ~63ull);
 	if (!h->memory)
 		abort();
 	h->node = rf_node_init(h->memory, &cfg, &ports);
-	oracle_born(w, h);
+	oracle_started(w, h);
 	if (w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.kill_join_ppm))
-		after(w, w->now + rng_below(&w->rng, 6 * w->mix.io_ns), EV_KILL, h->index, 0,
-		      h->life, 0);
+		schedule_event(w, w->now + rng_below(&w->rng, 6 * w->mix.io_ns), EV_KILL,
+			       h->index, 0, h->run_id, 0);
 	direct_describe_fence(w, h);
 	host_event(w, h, &e);
-	if (w->mix.declares)
+	if (w->mix.declares_fences)
 		target_declare(w, h);
 }
 
-static void restart_later(struct world *w, struct host *h)
+static void restart_later(struct sim *w, struct host *h)
 {
 	const struct fault_mix *a = &w->mix;
 	uint64_t wait = rng_scale(&w->rng, a->restart_min_ns, a->restart_max_ns);
 
-	if (a->scripted || h->impostor || h->absent)
+	if (a->scripted || h->is_duplicate || h->absent)
 		return;
 	if (w->phase != PHASE_FAULTS)
 		wait = 100 * RF_MS_NS;
-	after(w, w->now + wait, EV_START, h->index, 0, h->life, 0);
+	schedule_event(w, w->now + wait, EV_START, h->index, 0, h->run_id, 0);
 }
 
-static void end(struct world *w, struct host *h)
+static void end_daemon(struct sim *w, struct host *h)
 {
 	bool outlived;
 
-	site_view(w, h->site);
-	outlived = standin_begin(w, h);
+	select_area(w, h->area_index);
+	outlived = holder_begin(w, h);
 
 	if (w->program)
 		w->program->end(w, h);
 	if (!outlived) {
-		standin_end(h);
+		holder_end(h);
 		disk_orphan(w, h);
 	}
 	h->alive = h->joined = false;
@@ -294,65 +297,66 @@ static void end(struct world *w, struct host *h)
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		if (!outlived)
 			gate_orphan(w, h, v);
-	w->tally.kills++;
+	w->counters.kills++;
 	oracle_died(w, h);
 	restart_later(w, h);
 }
 
-void host_kill(struct world *w, struct host *h)
+void host_kill(struct sim *w, struct host *h)
 {
 	if (!h->alive)
 		return;
 	trace(w, "host %u (n%u) dies", h->index, h->id);
 	if (h->vm_paused)
 		host_resume(w, h);
-	end(w, h);
-	if (w->phase == PHASE_FAULTS && !w->mix.scripted && !h->standin.stage &&
+	end_daemon(w, h);
+	if (w->phase == PHASE_FAULTS && !w->mix.scripted && !h->holder.stage &&
 	    rng_below(&w->rng, 2))
-		net_will(w, h, RF_WILL_DIED); /* or what would send it was killed, too */
+		net_send_exit_message(
+			w, h, RF_EXIT_MESSAGE_DIED); /* or what would send it was killed, too */
 }
 
 /* New kernel: gate and boot clock begin anew. */
-void host_reboot(struct world *w, struct host *h)
+void host_reboot(struct sim *w, struct host *h)
 {
 	trace(w, "host %u (n%u) reboots", h->index, h->id);
 	if (h->vm_paused)
 		host_resume(w, h);
-	standin_end(h);
+	holder_end(h);
 	if (h->alive)
-		end(w, h);
-	crossing_dies(h);
+		end_daemon(w, h);
+	area_switch_kill(h);
 	gate_reboot(w, h);
 	h->boot++;
 	h->crashed = false;
 	h->base = w->now;
-	h->shown = 1; /* no boot clock is ahead of the death of the boot before */
+	h->base_clock_ns = 1; /* no boot clock is ahead of the death of the boot before */
 	h->last_ns = 0;
-	memcpy(h->seen, h->lasting, sizeof(h->seen));
+	memcpy(h->seen_epochs, h->persisted_epochs, sizeof(h->seen_epochs));
 }
 
-void host_pause(struct world *w, struct host *h, uint64_t ns, bool vm)
+void host_pause(struct sim *w, struct host *h, uint64_t ns, bool vm)
 {
 	if (!h->alive || h->paused_until > w->now)
 		return;
 	trace(w, "host %u (n%u) %s paused for %llu ms", h->index, h->id, vm ? "vm" : "daemon",
 	      (unsigned long long)(ns / RF_MS_NS));
-	w->tally.pauses++;
+	w->counters.pauses++;
 	if (vm) {
-		h->shown = host_clock(w, h);
+		h->base_clock_ns = host_clock(w, h);
 		h->base = w->now;
 		h->vm_paused = true;
 	}
 	h->paused_until = w->now + ns;
 	w->oracles->paused[h->index] = h->paused_until;
-	after(w, h->paused_until, EV_RESUME, h->index, 0, h->life, 0);
+	schedule_event(w, h->paused_until, EV_RESUME, h->index, 0, h->run_id, 0);
 }
 
-void host_resume(struct world *w, struct host *h)
+void host_resume(struct sim *w, struct host *h)
 {
 	w->oracles->paused[h->index] = w->now;
 	if (h->paused_until > w->now) /* sooner than planned: so is what waits for it */
-		heap_sooner(&w->heap, h->index, h->paused_until, w->now);
+		heap_reschedule(&w->heap, h->index, h->paused_until, w->now);
 	h->paused_until = 0;
 	if (h->vm_paused) {
 		h->vm_paused = false;
@@ -363,7 +367,7 @@ void host_resume(struct world *w, struct host *h)
 
 /* ---- events ---- */
 
-void host_event(struct world *w, struct host *h, struct rf_event *e)
+void host_event(struct sim *w, struct host *h, struct rf_event *e)
 {
 	uint64_t now = host_clock(w, h);
 
@@ -373,51 +377,51 @@ void host_event(struct world *w, struct host *h, struct rf_event *e)
 		w->program->event(w, h, e);
 		return;
 	}
-	site_view(w, h->site);
+	select_area(w, h->area_index);
 	if (now < h->last_ns)
 		now = h->last_ns;
 	h->last_ns = now;
 	e->now_ns = now;
 	e->unix_ns = UNIX_START_NS + w->now;
-	if (h->standin.life && h->standin.life->incarnation && w->phase == PHASE_FAULTS &&
-	    rng_ppm(&w->rng, w->mix.restart_ppm))
+	if (h->holder.checkpoint && h->holder.checkpoint->incarnation &&
+	    w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.restart_ppm))
 		h->kill_at = 1 + (uint32_t)rng_below(&w->rng, 6);
 	h->calls = 0;
-	w->tally.steps++;
+	w->counters.steps++;
 	w->stepping = h;
-	rf_node_event(h->node, e);
+	rf_node_dispatch(h->node, e);
 	w->stepping = NULL;
 	if (h->kill_at && h->calls >= h->kill_at) {
 		trace(w, "host %u (n%u) dies in the middle of a step", h->index, h->id);
 		h->kill_at = 0;
-		end(w, h);
+		end_daemon(w, h);
 		return;
 	}
 	oracle_stepped(w, h);
 	if (h->halted) {
 		trace(w, "host %u (n%u) halts", h->index, h->id);
-		end(w, h);
+		end_daemon(w, h);
 	}
 }
 
-static void wake(struct world *w, struct host *h, const struct happening *e)
+static void on_wake(struct sim *w, struct host *h, const struct sim_event *e)
 {
 	struct rf_event tick = {.kind = RF_EV_TICK};
 
 	if (!h->alive || e->b != h->wake_serial)
 		return;
 	if (h->paused_until > w->now) {
-		after(w, h->paused_until, EV_WAKE, h->index, 0, e->b, 0);
+		schedule_event(w, h->paused_until, EV_WAKE, h->index, 0, e->b, 0);
 		return;
 	}
 	if (host_clock(w, h) < h->wake_ns) { /* its clock stood still meanwhile */
-		after(w, host_when(w, h, h->wake_ns), EV_WAKE, h->index, 0, e->b, 0);
+		schedule_event(w, host_when(w, h, h->wake_ns), EV_WAKE, h->index, 0, e->b, 0);
 		return;
 	}
 	host_event(w, h, &tick);
 }
 
-static void answer(struct world *w, struct host *h, const struct happening *e)
+static void on_fence_reply(struct sim *w, struct host *h, const struct sim_event *e)
 {
 	struct rf_event ev = {.kind = RF_EV_FENCE};
 
@@ -426,21 +430,21 @@ static void answer(struct world *w, struct host *h, const struct happening *e)
 	ev.fence.result = e->a >> 24;
 	ev.fence.epoch = e->b;
 	if (ev.fence.result == RF_FENCE_STALE && volume_at_target(w, ev.fence.volume))
-		ev.fence.rules = target_of(w, h, ev.fence.volume)->epoch;
+		ev.fence.ruling_epoch = target_of(w, h, ev.fence.volume)->epoch;
 	trace(w, "  fence n%u vol=%u verb %u epoch %llu result %u", h->id, ev.fence.volume,
 	      ev.fence.verb, (unsigned long long)e->b, ev.fence.result);
 	host_event(w, h, &ev);
 }
 
-static void ended(struct world *w, struct host *h, const struct happening *e)
+static void on_hook_finished(struct sim *w, struct host *h, const struct sim_event *e)
 {
 	struct rf_event ev = {.kind = RF_EV_HOOK};
 
 	if (e->kind == EV_QUIET) {
-		ev.kind = RF_EV_QUIET;
+		ev.kind = RF_EV_WORK_STOPPED;
 		ev.quiet.volume = e->a;
 		ev.quiet.epoch = e->b;
-		h->gate[e->a].opener = false;
+		h->gate[e->a].has_opener = false;
 	} else {
 		ev.hook.volume = e->a & 0xffff;
 		ev.hook.hook = e->a >> 16;
@@ -450,51 +454,51 @@ static void ended(struct world *w, struct host *h, const struct happening *e)
 	host_event(w, h, &ev);
 }
 
-void host_happening(struct world *w, const struct happening *e)
+void host_handle_event(struct sim *w, const struct sim_event *e)
 {
 	struct host *h = &w->host[e->host];
 
 	if (e->kind == EV_WAKE) {
-		wake(w, h, e);
+		on_wake(w, h, e);
 	} else if (e->kind == EV_RESUME) {
 		if (h->paused_until && h->paused_until <= w->now)
 			host_resume(w, h);
 	} else if (e->kind == EV_KILL) {
-		if (h->alive && h->life == e->b)
+		if (h->alive && h->run_id == e->b)
 			host_kill(w, h);
 	} else if (e->kind == EV_START) {
-		if (!h->alive && e->b == h->life)
+		if (!h->alive && e->b == h->run_id)
 			host_start(w, h);
-	} else if (h->alive && h->life == e->life) {
+	} else if (h->alive && h->run_id == e->run_id) {
 		if (h->paused_until > w->now) {
-			struct happening later = *e;
+			struct sim_event later = *e;
 
 			later.at = h->paused_until;
 			heap_push(&w->heap, &later);
-		} else if (e->kind == EV_ANSWER) {
-			answer(w, h, e);
+		} else if (e->kind == EV_FENCE_REPLY) {
+			on_fence_reply(w, h, e);
 		} else {
-			ended(w, h, e);
+			on_hook_finished(w, h, e);
 		}
 	}
 }
 
-bool host_current(const struct world *w, const struct host *h)
+bool host_in_current_area(const struct sim *w, const struct host *h)
 {
 	return h->area == w->area;
 }
 
-bool host_leads(const struct world *w, const struct host *h, uint32_t volume)
+bool host_leads(const struct sim *w, const struct host *h, uint32_t volume)
 {
 	struct rf_core_volume v;
 
-	if (!h->alive || !host_current(w, h))
+	if (!h->alive || !host_in_current_area(w, h))
 		return false;
 	rf_core_volume(rf_node_core(h->node), volume, &v);
 	return v.role == RF_ROLE_ACTIVE;
 }
 
-struct host *host_leader(struct world *w, uint32_t volume)
+struct host *host_leader(struct sim *w, uint32_t volume)
 {
 	struct host *found = NULL;
 	uint64_t best = 0;

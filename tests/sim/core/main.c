@@ -31,22 +31,22 @@ struct options {
 	bool trace, stop, scale, profiles, mutants, outcomes;
 };
 
-struct sums { /* shared by the jobs */
+struct totals { /* shared by the jobs */
 	bool interrupted;
 	uint64_t seeds, ns, violations, events, landed, refused, leaderships, kills, next;
 	uint64_t changes, carried;
 };
 
-static struct sums *sums;
+static struct totals *totals;
 
 /* A long run that is interrupted sums up what it has done. */
-static void interrupt(int signal)
+static void on_interrupt(int signal)
 {
 	(void)signal;
-	sums->interrupted = true;
+	totals->interrupted = true;
 }
 
-static void usage(void)
+static void exit_with_usage(void)
 {
 	fprintf(stderr,
 		"usage: rf-sim --seeds A..B [--jobs N] [--profile NAME] [--trace]\n"
@@ -59,7 +59,7 @@ static void usage(void)
 	exit(2);
 }
 
-static void describe(const struct world *w)
+static void print_fault_mix(const struct sim *w)
 {
 	const struct fault_mix *a = &w->mix;
 	const struct rf_timing *t = &a->timing;
@@ -75,29 +75,29 @@ static void describe(const struct world *w)
 		if (a->weight[f])
 			printf(" %s=%u", fault_name((enum fault)f), a->weight[f]);
 	printf(" slow=%u error=%u lost=%u ghost=%u torn=%u loss=%u\n", a->io_slow_ppm,
-	       a->io_error_ppm, a->io_lost_ppm, a->ghost_ppm, a->torn_ppm, a->loss_ppm);
+	       a->io_error_ppm, a->io_lost_ppm, a->delayed_write_ppm, a->torn_ppm, a->loss_ppm);
 }
 
-static void add(uint64_t *sum, uint64_t n)
+static void add_to_total(uint64_t *sum, uint64_t n)
 {
 	__atomic_fetch_add(sum, n, __ATOMIC_RELAXED);
 }
 
-static void account(const struct world *w)
+static void add_seed_totals(const struct sim *w)
 {
-	add(&sums->seeds, 1);
-	add(&sums->ns, w->now);
-	add(&sums->events, w->tally.events);
-	add(&sums->landed, w->tally.landed);
-	add(&sums->refused, w->tally.refused);
-	add(&sums->leaderships, w->tally.leaderships);
-	add(&sums->kills, w->tally.kills);
-	add(&sums->changes, w->tally.changes);
-	add(&sums->carried, w->tally.carried);
-	add(&sums->violations, w->violated);
+	add_to_total(&totals->seeds, 1);
+	add_to_total(&totals->ns, w->now);
+	add_to_total(&totals->events, w->counters.events);
+	add_to_total(&totals->landed, w->counters.landed);
+	add_to_total(&totals->refused, w->counters.refused);
+	add_to_total(&totals->leaderships, w->counters.leaderships);
+	add_to_total(&totals->kills, w->counters.kills);
+	add_to_total(&totals->changes, w->counters.changes);
+	add_to_total(&totals->carried, w->counters.carried);
+	add_to_total(&totals->violations, w->violated);
 }
 
-static void run_seed(struct world *w, const struct options *o, uint64_t seed)
+static void run_seed(struct sim *w, const struct options *o, uint64_t seed)
 {
 	struct fault_mix a;
 
@@ -113,15 +113,15 @@ static void run_seed(struct world *w, const struct options *o, uint64_t seed)
 	if (o->trace)
 		w->trace = stdout;
 	w->outcomes = o->outcomes;
-	world_reset(w, seed, &a);
+	sim_reset(w, seed, &a);
 	if (o->trace)
-		describe(w);
-	world_run(w);
-	account(w);
+		print_fault_mix(w);
+	sim_run(w);
+	add_seed_totals(w);
 	if (!w->violated)
 		return;
 	if (!o->mutant) {
-		describe(w);
+		print_fault_mix(w);
 		printf("violation: %s\nagain: rf-sim --seeds %" PRIu64 "..%" PRIu64
 		       " --trace%s%s\n",
 		       w->violation, seed, seed, o->profile ? " --profile " : "",
@@ -133,20 +133,20 @@ static void run_seed(struct world *w, const struct options *o, uint64_t seed)
 	fflush(stdout);
 }
 
-static void job(const struct options *o)
+static void run_job(const struct options *o)
 {
-	struct world *w = world_new();
+	struct sim *w = sim_new();
 	uint64_t seed;
 
 	for (;;) {
-		seed = o->first + __atomic_fetch_add(&sums->next, 1, __ATOMIC_RELAXED);
-		if (seed > o->last || sums->interrupted)
+		seed = o->first + __atomic_fetch_add(&totals->next, 1, __ATOMIC_RELAXED);
+		if (seed > o->last || totals->interrupted)
 			break;
-		if (o->stop && __atomic_load_n(&sums->violations, __ATOMIC_RELAXED))
+		if (o->stop && __atomic_load_n(&totals->violations, __ATOMIC_RELAXED))
 			break;
 		run_seed(w, o, seed);
 	}
-	world_free(w);
+	sim_free(w);
 }
 
 static int run_jobs(const struct options *o)
@@ -154,7 +154,7 @@ static int run_jobs(const struct options *o)
 	int status, bad = 0;
 
 	if (o->jobs <= 1) {
-		job(o);
+		run_job(o);
 		return 0;
 	}
 	fflush(stdout);
@@ -164,7 +164,7 @@ static int run_jobs(const struct options *o)
 		if (pid < 0)
 			return -errno;
 		if (pid == 0) {
-			job(o);
+			run_job(o);
 			fflush(stdout);
 			_exit(0);
 		}
@@ -176,29 +176,29 @@ static int run_jobs(const struct options *o)
 
 /* ---- options ---- */
 
-static uint64_t number(const char *text, char **end)
+static uint64_t parse_number(const char *text, char **end)
 {
 	char *stop;
 	uint64_t n = strtoull(text, &stop, 10);
 
 	if (stop == text || (!end && *stop))
-		usage();
+		exit_with_usage();
 	if (end)
 		*end = stop;
 	return n;
 }
 
-static void seeds(struct options *o, const char *text)
+static void parse_seed_range(struct options *o, const char *text)
 {
 	char *end;
 
-	o->first = number(text, &end);
-	o->last = *end ? number(end + (end[0] == '.') + (end[1] == '.'), NULL) : o->first;
+	o->first = parse_number(text, &end);
+	o->last = *end ? parse_number(end + (end[0] == '.') + (end[1] == '.'), NULL) : o->first;
 	if (o->last < o->first)
-		usage();
+		exit_with_usage();
 }
 
-static int parse(struct options *o, int argc, char **argv)
+static int parse_options(struct options *o, int argc, char **argv)
 {
 	for (int i = 1; i < argc; i++) {
 		const char *name = argv[i], *value = i + 1 < argc ? argv[i + 1] : NULL;
@@ -218,15 +218,15 @@ static int parse(struct options *o, int argc, char **argv)
 		else if (!value)
 			return -EINVAL;
 		else if (i++, !strcmp(name, "--seeds"))
-			seeds(o, value);
+			parse_seed_range(o, value);
 		else if (!strcmp(name, "--jobs"))
-			o->jobs = (uint32_t)number(value, NULL);
+			o->jobs = (uint32_t)parse_number(value, NULL);
 		else if (!strcmp(name, "--nodes"))
-			o->nodes = (uint32_t)number(value, NULL);
+			o->nodes = (uint32_t)parse_number(value, NULL);
 		else if (!strcmp(name, "--disks"))
-			o->disks = (uint32_t)number(value, NULL);
+			o->disks = (uint32_t)parse_number(value, NULL);
 		else if (!strcmp(name, "--volumes"))
-			o->volumes = (uint32_t)number(value, NULL);
+			o->volumes = (uint32_t)parse_number(value, NULL);
 		else if (!strcmp(name, "--profile"))
 			o->profile = value;
 		else if (!strcmp(name, "--mutant"))
@@ -279,9 +279,9 @@ int main(int argc, char **argv)
 {
 	struct options o = {.first = 1, .last = 0, .jobs = 1};
 
-	if (parse(&o, argc, argv) < 0 ||
+	if (parse_options(&o, argc, argv) < 0 ||
 	    (!o.scale && !o.profiles && !o.mutants && o.last < o.first))
-		usage();
+		exit_with_usage();
 	if (o.mutants)
 		return list_mutants();
 	if (o.profiles) {
@@ -292,14 +292,14 @@ int main(int argc, char **argv)
 		return scale_run();
 	if (o.mutant)
 		choose_mutant(o.mutant);
-	sums = mmap(NULL, sizeof(*sums), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,
-		    0);
-	if (sums == MAP_FAILED) {
+	totals = mmap(NULL, sizeof(*totals), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+		      -1, 0);
+	if (totals == MAP_FAILED) {
 		perror("rf-sim: mmap");
 		return 2;
 	}
-	signal(SIGINT, interrupt);
-	signal(SIGTERM, interrupt);
+	signal(SIGINT, on_interrupt);
+	signal(SIGTERM, on_interrupt);
 	if (!o.mutant)
 		printf("seeds %" PRIu64 "..%" PRIu64 "\n", o.first, o.last);
 	if (run_jobs(&o) < 0) {
@@ -309,13 +309,14 @@ int main(int argc, char **argv)
 	if (!o.mutant) {
 		printf("events=%" PRIu64 " writes=%" PRIu64 " refused=%" PRIu64
 		       " leaderships=%" PRIu64 " deaths=%" PRIu64 "\n",
-		       sums->events, sums->landed, sums->refused, sums->leaderships,
-		       sums->kills);
-		if (sums->changes)
+		       totals->events, totals->landed, totals->refused, totals->leaderships,
+		       totals->kills);
+		if (totals->changes)
 			printf("changes=%" PRIu64 " leaderships_carried=%" PRIu64 "\n",
-			       sums->changes, sums->carried);
+			       totals->changes, totals->carried);
 		printf("sim: seeds=%" PRIu64 " sim_hours=%" PRIu64 " violations=%" PRIu64 "\n",
-		       sums->seeds, (uint64_t)(sums->ns / 3600000000000ull), sums->violations);
+		       totals->seeds, (uint64_t)(totals->ns / 3600000000000ull),
+		       totals->violations);
 	}
-	return sums->violations ? 1 : 0;
+	return totals->violations ? 1 : 0;
 }

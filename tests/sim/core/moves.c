@@ -10,40 +10,40 @@
 #include <stdlib.h>
 #include <string.h>
 
-uint32_t site_view(struct world *w, uint32_t site)
+uint32_t select_area(struct sim *w, uint32_t area_index)
 {
-	struct moves *m = &w->moves;
-	uint32_t was = m->in_view;
+	struct migration *m = &w->migration;
+	uint32_t was = m->selected;
 
-	if (site == was)
+	if (area_index == was)
 		return was;
-	memcpy(m->site[was].disk, w->disk, sizeof(w->disk));
-	memcpy(w->disk, m->site[site].disk, sizeof(w->disk));
-	w->super = m->site[site].super;
+	memcpy(m->areas[was].disk, w->disk, sizeof(w->disk));
+	memcpy(w->disk, m->areas[area_index].disk, sizeof(w->disk));
+	w->super = m->areas[area_index].super;
 	w->strides = (uint32_t)w->super.area_strides;
-	m->in_view = site;
+	m->selected = area_index;
 	return was;
 }
 
-static enum rf_progress progress(struct world *w)
+static enum rf_migrate_progress migration_progress(struct sim *w)
 {
-	struct site_store s;
+	struct area_store s;
 
-	if (!w->moves.newest || w->moves.stage == RF_STAGE_DONE)
-		return RF_PROGRESS_SETTLED;
-	s = site_store(w, w->moves.newest, NULL);
-	return w->moves.stage == RF_STAGE_DECIDED ? rf_store_progress(&s.store)
-						  : RF_PROGRESS_COPY;
+	if (!w->migration.newest || w->migration.stage == RF_STAGE_DONE)
+		return RF_PROGRESS_COMPLETE;
+	s = area_store(w, w->migration.newest, NULL);
+	return w->migration.stage == RF_STAGE_DECIDED ? rf_store_progress(&s.store)
+						      : RF_PROGRESS_COPIED;
 }
 
-uint32_t site_current(struct world *w)
+uint32_t current_area(struct sim *w)
 {
-	return w->moves.newest - (progress(w) == RF_PROGRESS_COPY);
+	return w->migration.newest - (migration_progress(w) == RF_PROGRESS_COPIED);
 }
 
 /* ---- the command ---- */
 
-static void drop_site(struct site *s)
+static void free_area(struct sim_area *s)
 {
 	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
 		free(s->disk[d].cells);
@@ -52,14 +52,14 @@ static void drop_site(struct site *s)
 	memset(s, 0, sizeof(*s));
 }
 
-static void draw_site(struct world *w, uint32_t n)
+static void draw_new_area(struct sim *w, uint32_t n)
 {
-	struct site *s = &w->moves.site[n];
+	struct sim_area *s = &w->migration.areas[n];
 
-	s->super = w->moves.site[0].super;
+	s->super = w->migration.areas[0].super;
 	s->super.id.area[1] = (uint8_t)n;
 	s->super.changes = n;
-	s->super.id.nodes += (uint32_t)rng_below(&w->rng, MOVES_MORE_NODES + 1);
+	s->super.id.nodes += (uint32_t)rng_below(&w->rng, MIGRATION_EXTRA_NODES + 1);
 	s->super.disk_count = (uint8_t)(1 + 2 * rng_below(&w->rng, 3));
 	if (rng_below(&w->rng, 2)) {
 		s->super.timing.lease_ms *= 4;
@@ -74,15 +74,15 @@ static void draw_site(struct world *w, uint32_t n)
 	}
 }
 
-static void propose(struct world *w)
+static void propose_change(struct sim *w)
 {
-	struct moves *m = &w->moves;
-	struct site_store from = site_store(w, m->newest, NULL), to;
+	struct migration *m = &w->migration;
+	struct area_store from = area_store(w, m->newest, NULL), to;
 
-	draw_site(w, m->newest + 1);
-	to = site_store(w, m->newest + 1, NULL);
-	if (rf_legacy_copy(&from.store, &to.store)) {
-		drop_site(&m->site[m->newest + 1]);
+	draw_new_area(w, m->newest + 1);
+	to = area_store(w, m->newest + 1, NULL);
+	if (rf_migrate_copy_area(&from.store, &to.store)) {
+		free_area(&m->areas[m->newest + 1]);
 		return;
 	}
 	m->newest++;
@@ -91,118 +91,124 @@ static void propose(struct world *w)
 	      to.store.super.timing.lease_ms);
 }
 
-static void command(struct world *w)
+static void step_change_command(struct sim *w)
 {
-	struct moves *m = &w->moves;
+	struct migration *m = &w->migration;
 
-	if (m->stage == RF_STAGE_DECIDED && progress(w) == RF_PROGRESS_SETTLED) {
+	if (m->stage == RF_STAGE_DECIDED && migration_progress(w) == RF_PROGRESS_COMPLETE) {
 		trace(w, "change: done");
 		m->stage = RF_STAGE_DONE;
-		w->tally.changes++;
+		w->counters.changes++;
 	} else if (w->phase == PHASE_FAULTS && m->stage == RF_STAGE_PROPOSED) {
 		trace(w, "change: decided");
 		m->stage = RF_STAGE_DECIDED;
 	} else if (w->phase == PHASE_FAULTS && m->stage == RF_STAGE_DONE &&
-		   m->newest + 1 < SITES_MAX) {
-		propose(w);
+		   m->newest + 1 < SIM_AREAS_MAX) {
+		propose_change(w);
 	}
-	after(w, w->now + rng_below(&w->rng, 3ull * w->mix.timing.lease_ms * RF_MS_NS),
-	      EV_CHANGE, 0, 0, 0, 0);
+	schedule_event(w, w->now + rng_below(&w->rng, 3ull * w->mix.timing.lease_ms * RF_MS_NS),
+		       EV_CHANGE, 0, 0, 0, 0);
 }
 
 /* ---- a daemon, as daemon/migrate has it ---- */
 
-static void scout(struct world *w, struct host *h)
+static void run_preflight(struct sim *w, struct host *h)
 {
-	const struct moves *m = &w->moves;
+	const struct migration *m = &w->migration;
 	struct rf_event e = {.kind = RF_EV_CHANGE, .change.decided = true};
-	struct site_store from = site_store(w, h->site, NULL);
-	const uint8_t *successor = m->site[m->newest].super.id.area;
+	struct area_store from = area_store(w, h->area_index, NULL);
+	const uint8_t *new_area = m->areas[m->newest].super.id.area;
 
-	if (!h->alive || h->paused_until > w->now || h->site == m->newest)
+	if (!h->alive || h->paused_until > w->now || h->area_index == m->newest)
 		return;
-	if (m->stage == RF_STAGE_DECIDED && h->site + 1 == m->newest) {
-		h->crosses =
+	if (m->stage == RF_STAGE_DECIDED && h->area_index + 1 == m->newest) {
+		h->needs_switch =
 			h->joined &&
-			rf_cross_readable(&from.store, rf_legacy_sealed(&from.store, successor),
-					  successor);
-		memcpy(e.change.successor, successor, RF_UUID_BYTES);
-		if (!h->crosses) /* who finds a seal writes none */
+			rf_switch_can_read_old_area(
+				&from.store, rf_migrate_frozen_disks(&from.store, new_area),
+				new_area);
+		memcpy(e.change.new_area, new_area, RF_UUID_BYTES);
+		if (!h->needs_switch) /* who finds a seal writes none */
 			host_event(w, h, &e);
 	}
-	if (!h->crosses && site_current(w) == h->site)
+	if (!h->needs_switch && current_area(w) == h->area_index)
 		return;
 	host_kill(w, h);
-	after(w, w->now + rng_below(&w->rng, 30 * RF_MS_NS), EV_START, h->index, 0, h->life, 0);
+	schedule_event(w, w->now + rng_below(&w->rng, 30 * RF_MS_NS), EV_START, h->index, 0,
+		       h->run_id, 0);
 }
 
-bool moves_start(struct world *w, struct host *h)
+bool migration_start_host(struct sim *w, struct host *h)
 {
-	const struct moves *m = &w->moves;
-	uint32_t site = site_current(w);
-	bool settled = progress(w) == RF_PROGRESS_SETTLED, crosses = h->crosses;
+	const struct migration *m = &w->migration;
+	uint32_t area_index = current_area(w);
+	bool complete = migration_progress(w) == RF_PROGRESS_COMPLETE,
+	     needs_switch = h->needs_switch;
 
-	h->crosses = false;
-	if (h->standin.life && h->site + 1 == m->newest && m->stage == RF_STAGE_DECIDED &&
-	    !settled && (crosses || site == m->newest)) {
-		crossing_begin(w, h);
+	h->needs_switch = false;
+	if (h->holder.checkpoint && h->area_index + 1 == m->newest &&
+	    m->stage == RF_STAGE_DECIDED && !complete &&
+	    (needs_switch || area_index == m->newest)) {
+		area_switch_begin(w, h);
 		return false;
 	}
-	if (site != h->site)
-		standin_end(h);
-	h->site = site;
+	if (area_index != h->area_index)
+		holder_end(h);
+	h->area_index = area_index;
 	h->old = (struct rf_old_leases){0};
-	if (site == m->newest && !settled) {
-		struct site_store from = site_store(w, site - 1, NULL);
+	if (area_index == m->newest && !complete) {
+		struct area_store from = area_store(w, area_index - 1, NULL);
 
-		rf_legacy_leases(&from.store,
-				 rf_legacy_sealed(&from.store, m->site[site].super.id.area),
-				 &h->old);
+		rf_migrate_read_leases(&from.store,
+				       rf_migrate_frozen_disks(
+					       &from.store, m->areas[area_index].super.id.area),
+				       &h->old);
 	}
-	site_view(w, site);
+	select_area(w, area_index);
 	return true;
 }
 
 /* At times a scout hangs for longer than any lease: only the seal stops that host then. */
-static uint64_t next_look_ns(struct world *w)
+static uint64_t next_preflight_ns(struct sim *w)
 {
 	uint64_t lease_ns = w->mix.timing.lease_ms * RF_MS_NS, at;
 
 	if (w->phase != PHASE_FAULTS)
 		return w->now + rng_scale(&w->rng, 10 * RF_MS_NS, 100 * RF_MS_NS);
 	at = w->now + rng_below(&w->rng, 12 * lease_ns);
-	if (w->moves.stage == RF_STAGE_PROPOSED && at < w->mix.faults_ns &&
+	if (w->migration.stage == RF_STAGE_PROPOSED && at < w->mix.faults_ns &&
 	    !rng_below(&w->rng, 30))
 		return at;
 	return w->now + rng_scale(&w->rng, 10 * RF_MS_NS, lease_ns);
 }
 
-void moves_event(struct world *w, const struct happening *e)
+void migration_event(struct sim *w, const struct sim_event *e)
 {
 	if (e->kind == EV_CHANGE) {
-		command(w);
-	} else if (e->kind == EV_CROSS) {
-		crossing_event(w, &w->host[e->host]);
+		step_change_command(w);
+	} else if (e->kind == EV_SWITCH_IO) {
+		area_switch_event(w, &w->host[e->host]);
 	} else {
-		scout(w, &w->host[e->host]);
-		after(w, next_look_ns(w), EV_SCOUT, e->host, 0, 0, 0);
+		run_preflight(w, &w->host[e->host]);
+		schedule_event(w, next_preflight_ns(w), EV_PREFLIGHT, e->host, 0, 0, 0);
 	}
 }
 
-void moves_begin(struct world *w)
+void migration_begin(struct sim *w)
 {
-	w->moves.site[0].super = w->super;
-	w->moves.stage = RF_STAGE_DONE;
-	after(w, w->now + rng_below(&w->rng, w->mix.faults_ns / 4), EV_CHANGE, 0, 0, 0, 0);
+	w->migration.areas[0].super = w->super;
+	w->migration.stage = RF_STAGE_DONE;
+	schedule_event(w, w->now + rng_below(&w->rng, w->mix.faults_ns / 4), EV_CHANGE, 0, 0, 0,
+		       0);
 	for (uint32_t i = 0; i < w->hosts; i++)
-		after(w, w->now, EV_SCOUT, i, 0, 0, 0);
+		schedule_event(w, w->now, EV_PREFLIGHT, i, 0, 0, 0);
 }
 
-void moves_end(struct world *w)
+void migration_end(struct sim *w)
 {
 	for (uint32_t i = 0; i < w->hosts; i++)
-		crossing_end(w, &w->host[i]);
-	site_view(w, 0);
-	for (; w->moves.newest; w->moves.newest--)
-		drop_site(&w->moves.site[w->moves.newest]);
+		area_switch_end(w, &w->host[i]);
+	select_area(w, 0);
+	for (; w->migration.newest; w->migration.newest--)
+		free_area(&w->migration.areas[w->migration.newest]);
 }

@@ -6,7 +6,7 @@
 #include "oracle.h"
 #include "sim.h"
 
-void net_reset(struct world *w)
+void net_reset(struct sim *w)
 {
 	w->packet_free = NULL;
 	for (uint32_t i = w->packets; i-- > 0;) {
@@ -21,7 +21,7 @@ void net_reset(struct world *w)
 	memset(w->cut, 0, (size_t)w->hosts * w->hosts);
 }
 
-static struct packet *take(struct world *w)
+static struct packet *alloc_packet(struct sim *w)
 {
 	struct packet *p = w->packet_free;
 
@@ -38,7 +38,7 @@ static struct packet *take(struct world *w)
 	return p;
 }
 
-static void give(struct world *w, struct packet *p)
+static void release_packet(struct sim *w, struct packet *p)
 {
 	if (--p->uses)
 		return;
@@ -46,7 +46,7 @@ static void give(struct world *w, struct packet *p)
 	w->packet_free = p;
 }
 
-static void deliver_later(struct world *w, struct packet *p, uint32_t host)
+static void deliver_later(struct sim *w, struct packet *p, uint32_t host)
 {
 	const struct fault_mix *a = &w->mix;
 	uint64_t delay = a->scripted ? a->net_ns : rng_range(&w->rng, a->net_ns / 4, a->net_ns);
@@ -54,10 +54,10 @@ static void deliver_later(struct world *w, struct packet *p, uint32_t host)
 	if (w->phase == PHASE_FAULTS && rng_ppm(&w->rng, a->reorder_ppm))
 		delay += rng_scale(&w->rng, 1000, a->net_late_ns);
 	p->uses++;
-	after(w, w->now + delay, EV_PACKET, host, p->index, 0, 0);
+	schedule_event(w, w->now + delay, EV_PACKET, host, p->index, 0, 0);
 }
 
-static void transmit(struct world *w, struct packet *p, uint32_t from, uint32_t to)
+static void transmit_packet(struct sim *w, struct packet *p, uint32_t from, uint32_t to)
 {
 	const struct fault_mix *a = &w->mix;
 	bool faults = w->phase == PHASE_FAULTS;
@@ -71,23 +71,23 @@ static void transmit(struct world *w, struct packet *p, uint32_t from, uint32_t 
 }
 
 /* Every life has its own seal, all have one key. */
-void net_born(struct world *w, struct host *h)
+void net_init_host(struct sim *w, struct host *h)
 {
 	const struct rf_keys keys = {.count = 1, .key = {{.id = 7, .bytes = "the cluster's"}}};
 
-	if (h->seal)
-		rf_seal_free(h->seal);
-	h->seal = NULL;
-	if (rf_seal_open(&h->seal, h->incarnation, rng_next(&w->rng)) < 0)
+	if (h->aead)
+		rf_aead_free(h->aead);
+	h->aead = NULL;
+	if (rf_aead_create(&h->aead, h->incarnation, rng_next(&w->rng)) < 0)
 		abort();
-	rf_seal_keys(h->seal, &keys);
-	rf_seal_copies(h->seal, false);
-	if (rf_seal_area(h->seal, w->super.id.area, h->id, w->super.id.nodes) < 0)
+	rf_aead_set_keys(h->aead, &keys);
+	rf_aead_expect_duplicates(h->aead, false);
+	if (rf_aead_add_area(h->aead, w->super.id.area, h->id, w->super.id.nodes) < 0)
 		abort();
 }
 
 /* Somebody records the network: its first hours for ever, and the last minutes. */
-static void record(struct world *w, const struct packet *p)
+static void record_for_replay(struct sim *w, const struct packet *p)
 {
 	uint32_t half = REPLAYS / 2;
 
@@ -97,11 +97,11 @@ static void record(struct world *w, const struct packet *p)
 	w->replays++;
 }
 
-static struct packet *packet_of(struct world *w, const struct host *h)
+static struct packet *new_host_packet(struct sim *w, const struct host *h)
 {
-	struct packet *p = take(w);
+	struct packet *p = alloc_packet(w);
 
-	w->tally.datagrams++;
+	w->counters.datagrams++;
 	p->from = h->id;
 	p->forged = false;
 	p->uses = 1;
@@ -109,75 +109,76 @@ static struct packet *packet_of(struct world *w, const struct host *h)
 }
 
 /* to: a node, or 0 for everybody */
-static void cast(struct world *w, struct host *h, struct packet *p, uint32_t to)
+static void send_to_hosts(struct sim *w, struct host *h, struct packet *p, uint32_t to)
 {
 	for (uint32_t i = 0; i < w->hosts && p->len; i++)
 		if (i != h->index && (!to || w->host[i].id == to))
-			transmit(w, p, h->index, i);
+			transmit_packet(w, p, h->index, i);
 	if (w->mix.weight[F_REPLAY] || w->mix.weight[F_FORGE])
-		record(w, p);
-	give(w, p);
+		record_for_replay(w, p);
+	release_packet(w, p);
 }
 
-void net_send(struct world *w, struct host *h, const struct rf_effect *e)
+void net_send(struct sim *w, struct host *h, const struct rf_effect *e)
 {
-	struct packet *p = packet_of(w, h);
+	struct packet *p = new_host_packet(w, h);
 
-	p->len = (uint32_t)rf_seal_close(h->seal, 0, p->data, e->send.data, e->send.len);
+	p->len = (uint32_t)rf_aead_encrypt(h->aead, 0, p->data, e->send.data, e->send.len);
 	oracle_sent(w, h, e);
-	cast(w, h, p, e->send.to);
+	send_to_hosts(w, h, p, e->send.to);
 }
 
-void net_will(struct world *w, struct host *h, enum rf_will which)
+void net_send_exit_message(struct sim *w, struct host *h, enum rf_exit_message which)
 {
-	if (h->will_len[which])
-		net_datagram(w, h, h->will[which], h->will_len[which]);
-	h->will_len[which] = 0;
+	if (h->exit_message_len[which])
+		net_datagram(w, h, h->exit_message[which], h->exit_message_len[which]);
+	h->exit_message_len[which] = 0;
 }
 
 /* Sealed already, by a program that does so itself. */
-void net_datagram(struct world *w, struct host *h, const uint8_t *data, size_t len)
+void net_datagram(struct sim *w, struct host *h, const uint8_t *data, size_t len)
 {
-	struct packet *p = packet_of(w, h);
+	struct packet *p = new_host_packet(w, h);
 
 	if (len > sizeof(p->data))
 		abort();
 	memcpy(p->data, data, len);
 	p->len = (uint32_t)len;
-	cast(w, h, p, 0);
+	send_to_hosts(w, h, p, 0);
 }
 
 /* As daemon/effects.c does. */
-static void hand_over(struct world *w, struct host *h, const struct packet *p)
+static void deliver_packet(struct sim *w, struct host *h, const struct packet *p)
 {
 	struct rf_event ev = {.kind = RF_EV_MESSAGE};
 	struct rf_core_peer before = {0}, now;
 	uint8_t message[RF_MESSAGE_BYTES];
-	struct rf_unsealed u;
+	struct rf_datagram_info u;
 	enum rf_reject why;
 
 	if (w->program) {
 		w->program->datagram(w, h, p->data, p->len);
 		return;
 	}
-	if (rf_seal_unseal(h->seal, p->data, p->len, message, &u, &why) != 0)
+	if (rf_aead_decrypt(h->aead, p->data, p->len, message, &u, &why) != 0)
 		return;
 	if (p->forged)
-		violate(w, "live", "n%u opens a forged datagram, as one of n%u", h->id, u.from);
+		report_violation(w, "live", "n%u opens a forged datagram, as one of n%u", h->id,
+				 u.from);
 	rf_core_peer(rf_node_core(h->node), u.from, &before);
 	ev.message.from = u.from;
 	ev.message.incarnation = u.incarnation;
 	ev.message.data = message;
 	ev.message.len = u.len;
 	host_event(w, h, &ev);
-	oracle_heard(w, h, u.from, u.incarnation, &before);
+	oracle_received(w, h, u.from, u.incarnation, &before);
 	if (!h->alive)
 		return;
 	rf_core_peer(rf_node_core(h->node), u.from, &now);
-	rf_seal_life(h->seal, 0, u.from, now.incarnation);
+	rf_aead_set_incarnation(h->aead, 0, u.from, now.incarnation);
 }
 
-void net_event(struct world *w, const struct happening *e)
+void net_event(struct sim *w, const struct sim_event *e)
 {
 	struct packet *p = w->packet[e->a];
 	struct host *h = &w->host[e->host];
@@ -185,21 +186,21 @@ void net_event(struct world *w, const struct happening *e)
 
 	if (h->alive && h->paused_until > w->now && w->phase == PHASE_FAULTS &&
 	    rng_below(&w->rng, 4)) {
-		after(w, h->paused_until, EV_PACKET, e->host, e->a, 0, 0);
+		schedule_event(w, h->paused_until, EV_PACKET, e->host, e->a, 0, 0);
 		return; /* it waits in the socket; or there is no room */
 	}
 	copy = *p;
-	give(w, p);
+	release_packet(w, p);
 	if (h->alive && h->paused_until <= w->now)
-		hand_over(w, h, &copy);
+		deliver_packet(w, h, &copy);
 }
 
 /* ---- people without a key ---- */
 
 /* The n-th after `first` of what was recorded, to be sent again. */
-static struct packet *recorded(struct world *w, uint32_t at)
+static struct packet *copy_recorded_packet(struct sim *w, uint32_t at)
 {
-	struct packet *p = take(w);
+	struct packet *p = alloc_packet(w);
 	struct packet *next = p->next;
 	uint32_t index = p->index;
 
@@ -210,26 +211,26 @@ static struct packet *recorded(struct world *w, uint32_t at)
 	return p;
 }
 
-static void to_everybody(struct world *w, struct packet *p)
+static void deliver_to_all_hosts(struct sim *w, struct packet *p)
 {
 	for (uint32_t i = 0; i < w->hosts; i++)
 		if (w->host[i].alive)
 			deliver_later(w, p, i);
-	give(w, p);
+	release_packet(w, p);
 }
 
 /* Somebody who recorded the network plays it again. */
-void net_replay(struct world *w)
+void net_replay(struct sim *w)
 {
 	uint32_t known = w->replays < REPLAYS ? w->replays : REPLAYS;
 	uint32_t first = (uint32_t)rng_below(&w->rng, known ? known : 1);
 
 	for (uint32_t n = 0; n < 8 && n < known; n++)
-		to_everybody(w, recorded(w, (first + n) % known));
+		deliver_to_all_hosts(w, copy_recorded_packet(w, (first + n) % known));
 }
 
 /* The envelope says who, of which life, and how new; all of it is sealed. */
-static void forge_envelope(struct world *w, struct packet *p)
+static void forge_envelope(struct sim *w, struct packet *p)
 {
 	struct rf_wire_envelope e;
 	uint32_t nodes = w->super.id.nodes;
@@ -252,30 +253,30 @@ static void forge_envelope(struct world *w, struct packet *p)
 }
 
 /* A datagram of somebody who has read the source, and not the key. */
-static void forge_whole(struct world *w, struct packet *p)
+static void forge_whole(struct sim *w, struct packet *p)
 {
 	const struct rf_keys keys = {.count = 1, .key = {{.id = 7, .bytes = "a guess"}}};
 	struct rf_wire_envelope e;
 	uint8_t message[RF_MESSAGE_BYTES] = {RF_WIRE_VOTE};
-	struct rf_seal *seal = NULL;
+	struct rf_aead *aead = NULL;
 
 	memcpy(&e, p->data, sizeof(e));
-	if (rf_seal_open(&seal, e.incarnation, rng_next(&w->rng)) < 0)
+	if (rf_aead_create(&aead, e.incarnation, rng_next(&w->rng)) < 0)
 		abort();
-	rf_seal_keys(seal, &keys);
-	if (rf_seal_area(seal, w->super.id.area, e.sender, w->super.id.nodes) < 0)
+	rf_aead_set_keys(aead, &keys);
+	if (rf_aead_add_area(aead, w->super.id.area, e.sender, w->super.id.nodes) < 0)
 		abort();
-	p->len = (uint32_t)rf_seal_close(seal, 0, p->data, message,
-					 rng_range(&w->rng, 1, sizeof(message)));
-	rf_seal_free(seal);
+	p->len = (uint32_t)rf_aead_encrypt(aead, 0, p->data, message,
+					   rng_range(&w->rng, 1, sizeof(message)));
+	rf_aead_free(aead);
 }
 
-void net_forge(struct world *w)
+void net_forge(struct sim *w)
 {
 	uint32_t known = w->replays < REPLAYS ? w->replays : REPLAYS;
 
 	for (uint32_t n = 0; n < 8 && known; n++) {
-		struct packet *p = recorded(w, (uint32_t)rng_below(&w->rng, known));
+		struct packet *p = copy_recorded_packet(w, (uint32_t)rng_below(&w->rng, known));
 
 		p->forged = true;
 		switch (rng_below(&w->rng, 4)) {
@@ -291,17 +292,17 @@ void net_forge(struct world *w)
 		default:
 			forge_whole(w, p);
 		}
-		to_everybody(w, p);
+		deliver_to_all_hosts(w, p);
 	}
 }
 
-void net_cut(struct world *w, uint32_t from, uint32_t to, bool on)
+void net_cut(struct sim *w, uint32_t from, uint32_t to, bool on)
 {
 	trace(w, "net: %u -> %u %s", w->host[from].id, w->host[to].id, on ? "cut" : "whole");
 	w->cut[from * w->hosts + to] = on;
 }
 
-static void link_event(struct world *w, struct host *h, bool up)
+static void link_event(struct sim *w, struct host *h, bool up)
 {
 	struct rf_event e = {.kind = RF_EV_LINK, .link.up = up};
 
@@ -309,7 +310,7 @@ static void link_event(struct world *w, struct host *h, bool up)
 	host_event(w, h, &e);
 }
 
-void net_unplug(struct world *w, struct host *h)
+void net_unplug(struct sim *w, struct host *h)
 {
 	for (uint32_t i = 0; i < w->hosts; i++) {
 		net_cut(w, h->index, i, true);
@@ -318,7 +319,7 @@ void net_unplug(struct world *w, struct host *h)
 	link_event(w, h, false);
 }
 
-void net_heal(struct world *w)
+void net_heal(struct sim *w)
 {
 	memset(w->cut, 0, (size_t)w->hosts * w->hosts);
 	for (uint32_t i = 0; i < w->hosts; i++)

@@ -6,7 +6,7 @@
 #include "oracle.h"
 #include "sim.h"
 
-static uint64_t hook_time(struct world *w)
+static uint64_t hook_time(struct sim *w)
 {
 	const struct fault_mix *a = &w->mix;
 
@@ -17,30 +17,30 @@ static uint64_t hook_time(struct world *w)
 	return rng_range(&w->rng, 100000, 20 * RF_MS_NS);
 }
 
-int hook_start(struct world *w, struct host *h, const struct rf_effect *e)
+int hook_start(struct sim *w, struct host *h, const struct rf_effect *e)
 {
 	bool fails = w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.hook_fail_ppm);
 
 	if (e->hook.hook == RF_HOOK_PROMOTE)
-		h->gate[e->hook.volume].opener = true;
+		h->gate[e->hook.volume].has_opener = true;
 	if (e->hook.hook == RF_HOOK_PROMOTE && w->mix.direct)
 		direct_start(w, h, e);
 	oracle_hook(w, h, e);
-	after(w, w->now + hook_time(w), EV_HOOK, h->index, e->hook.volume | e->hook.hook << 16,
-	      e->hook.epoch, fails);
+	schedule_event(w, w->now + hook_time(w), EV_HOOK, h->index,
+		       e->hook.volume | e->hook.hook << 16, e->hook.epoch, fails);
 	return 0;
 }
 
-int cancel_start(struct world *w, struct host *h, const struct rf_effect *e)
+int cancel_start(struct sim *w, struct host *h, const struct rf_effect *e)
 {
 	if (direct_cancel(w, h, e))
 		return 0;
-	after(w, w->now + hook_time(w), EV_QUIET, h->index, e->cancel.volume, e->cancel.epoch,
-	      0);
+	schedule_event(w, w->now + hook_time(w), EV_QUIET, h->index, e->cancel.volume,
+		       e->cancel.epoch, 0);
 	return 0;
 }
 
-void operator_admin(struct world *w, struct host *h, uint32_t verb, uint32_t volume,
+void operator_admin(struct sim *w, struct host *h, uint32_t verb, uint32_t volume,
 		    uint32_t node)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN};
@@ -55,7 +55,7 @@ void operator_admin(struct world *w, struct host *h, uint32_t verb, uint32_t vol
 }
 
 /* A blob that says which put it is; the rest is its checksum against mixing. */
-void operator_put(struct world *w, struct host *h, uint32_t volume)
+void operator_put(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 	uint64_t blob[PAYLOAD_BYTES / 8];
@@ -67,7 +67,7 @@ void operator_put(struct world *w, struct host *h, uint32_t volume)
 	blob[2] = ~w->value;
 	h->put_pending[volume] = true;
 	h->put_value[volume] = w->value;
-	w->tally.puts++;
+	w->counters.puts++;
 	trace(w, "operator: n%u puts %llu vol=%u", h->id, (unsigned long long)w->value, volume);
 	e.admin.verb = RF_ADMIN_STATE_PUT;
 	e.admin.volume = volume;
@@ -77,7 +77,7 @@ void operator_put(struct world *w, struct host *h, uint32_t volume)
 }
 
 /* `ringfence stop`: an order to the present life of a node, on every disk. */
-void operator_stop(struct world *w, uint32_t node)
+void operator_stop(struct sim *w, uint32_t node)
 {
 	struct rf_mailbox m = {.order = RF_ORDER_STOP, .unix_ns = UNIX_START_NS + w->now};
 	uint64_t at = rf_geo_mailbox(&w->super, node);
@@ -98,11 +98,11 @@ void operator_stop(struct world *w, uint32_t node)
 
 /* `ringfence format --force` at a bad moment: daemons live, and some are started
  * anew soon, for the new area; others are forgotten. */
-void operator_format(struct world *w)
+void operator_format(struct sim *w)
 {
 	uint64_t lease = w->super.timing.lease_ms * RF_MS_NS;
 
-	if (w->area == AREAS_MAX - (w->phase == PHASE_FAULTS))
+	if (w->area == FORMATS_MAX - (w->phase == PHASE_FAULTS))
 		return;
 	disks_format(w);
 	target_formatted(w);
@@ -110,6 +110,6 @@ void operator_format(struct world *w)
 	trace(w, "operator: formats, area %u", w->area);
 	for (uint32_t i = 0; i < w->hosts && !w->mix.scripted; i++)
 		if (w->host[i].alive && rng_below(&w->rng, 2))
-			after(w, w->now + rng_edge(&w->rng, 1, 3 * lease), EV_KILL, i, 0,
-			      w->host[i].life, 0);
+			schedule_event(w, w->now + rng_edge(&w->rng, 1, 3 * lease), EV_KILL, i,
+				       0, w->host[i].run_id, 0);
 }

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void *array(size_t count, size_t size)
+static void *alloc_array(size_t count, size_t size)
 {
 	void *p = calloc(count ? count : 1, size);
 
@@ -14,7 +14,7 @@ static void *array(size_t count, size_t size)
 	return p;
 }
 
-void oracle_free(struct world *w)
+void oracle_free(struct sim *w)
 {
 	struct oracles *o = w->oracles;
 
@@ -28,48 +28,48 @@ void oracle_free(struct world *w)
 	free(o->ballot);
 	free(o->claim);
 	free(o->paused);
-	free(o->twice_since);
+	free(o->duplicate_since);
 	free(o->resumed);
-	free(o->outlived);
-	free(o->waits);
+	free(o->superseded_since);
+	free(o->holdoff);
 	free(o->leader);
 	free(o->leader_epoch);
 	free(o);
 	w->oracles = NULL;
 }
 
-static void allocate(struct world *w)
+static void alloc_oracles(struct sim *w)
 {
-	struct oracles *o = array(1, sizeof(*o));
+	struct oracles *o = alloc_array(1, sizeof(*o));
 	uint32_t v = w->super.volumes, h = w->hosts;
 
 	o->volumes = v;
 	o->hosts = h;
-	o->landed = array(v, sizeof(*o->landed));
-	o->epochs = array(v, sizeof(*o->epochs));
-	o->owner = array((size_t)v * EPOCHS_MAX, sizeof(*o->owner));
-	o->put = array((size_t)h * v, sizeof(*o->put));
-	o->vote = array((size_t)h * v, sizeof(*o->vote));
-	o->ballot = array((size_t)h * v, sizeof(*o->ballot));
-	o->claim = array((size_t)h * v, sizeof(*o->claim));
-	o->paused = array(h, sizeof(*o->paused));
-	o->twice_since = array(h, sizeof(*o->twice_since));
-	o->resumed = array(h, sizeof(*o->resumed));
-	o->waits = array((size_t)h * v, sizeof(*o->waits));
-	o->outlived = array((size_t)h * v, sizeof(*o->outlived));
-	o->leader = array(v, sizeof(*o->leader));
-	o->leader_epoch = array(v, sizeof(*o->leader_epoch));
+	o->landed = alloc_array(v, sizeof(*o->landed));
+	o->epochs = alloc_array(v, sizeof(*o->epochs));
+	o->owner = alloc_array((size_t)v * EPOCHS_MAX, sizeof(*o->owner));
+	o->put = alloc_array((size_t)h * v, sizeof(*o->put));
+	o->vote = alloc_array((size_t)h * v, sizeof(*o->vote));
+	o->ballot = alloc_array((size_t)h * v, sizeof(*o->ballot));
+	o->claim = alloc_array((size_t)h * v, sizeof(*o->claim));
+	o->paused = alloc_array(h, sizeof(*o->paused));
+	o->duplicate_since = alloc_array(h, sizeof(*o->duplicate_since));
+	o->resumed = alloc_array(h, sizeof(*o->resumed));
+	o->holdoff = alloc_array((size_t)h * v, sizeof(*o->holdoff));
+	o->superseded_since = alloc_array((size_t)h * v, sizeof(*o->superseded_since));
+	o->leader = alloc_array(v, sizeof(*o->leader));
+	o->leader_epoch = alloc_array(v, sizeof(*o->leader_epoch));
 	w->oracles = o;
 }
 
-void oracle_reset(struct world *w)
+void oracle_reset(struct sim *w)
 {
 	oracle_free(w);
-	allocate(w);
+	alloc_oracles(w);
 }
 
 /* Of the old area nothing counts any more. */
-void oracle_formatted(struct world *w)
+void oracle_formatted(struct sim *w)
 {
 	struct oracles *o = w->oracles;
 	uint32_t v = w->super.volumes, h = w->hosts;
@@ -82,22 +82,22 @@ void oracle_formatted(struct world *w)
 	memset(o->claim, 0, (size_t)h * v * sizeof(*o->claim));
 }
 
-struct owner *oracle_at(struct world *w, uint32_t volume, uint32_t place)
+struct owner *oracle_owner_at(struct sim *w, uint32_t volume, uint32_t place)
 {
 	return &w->oracles->owner[(size_t)volume * EPOCHS_MAX + place];
 }
 
 /* Where an epoch stands in the order of those that were heard of, or would stand. */
-uint32_t oracle_place(struct world *w, uint32_t volume, uint64_t epoch)
+uint32_t oracle_epoch_index(struct sim *w, uint32_t volume, uint64_t epoch)
 {
 	uint32_t low = 0, high = w->oracles->epochs[volume];
 
-	if (high && oracle_at(w, volume, high - 1)->epoch < epoch)
+	if (high && oracle_owner_at(w, volume, high - 1)->epoch < epoch)
 		return high; /* most are the newest */
 	while (low < high) {
 		uint32_t middle = (low + high) / 2;
 
-		if (oracle_at(w, volume, middle)->epoch < epoch)
+		if (oracle_owner_at(w, volume, middle)->epoch < epoch)
 			low = middle + 1;
 		else
 			high = middle;
@@ -106,17 +106,18 @@ uint32_t oracle_place(struct world *w, uint32_t volume, uint64_t epoch)
 }
 
 /* Makes room for an epoch that is new: earlier results point elsewhere then. */
-struct owner *oracle_owner(struct world *w, uint32_t volume, uint64_t epoch)
+struct owner *oracle_owner(struct sim *w, uint32_t volume, uint64_t epoch)
 {
-	uint32_t place = oracle_place(w, volume, epoch), *count = &w->oracles->epochs[volume];
-	struct owner *o = oracle_at(w, volume, place);
+	uint32_t place = oracle_epoch_index(w, volume, epoch),
+		 *count = &w->oracles->epochs[volume];
+	struct owner *o = oracle_owner_at(w, volume, place);
 
 	if (place < *count && o->epoch == epoch)
 		return o;
 	if (*count == EPOCHS_MAX) {
-		violate(w, "world", "epoch %llu: more than a run can need",
-			(unsigned long long)epoch);
-		return oracle_at(w, volume, EPOCHS_MAX - 1);
+		report_violation(w, "world", "epoch %llu: more than a run can need",
+				 (unsigned long long)epoch);
+		return oracle_owner_at(w, volume, EPOCHS_MAX - 1);
 	}
 	memmove(o + 1, o, (*count - place) * sizeof(*o));
 	++*count;
@@ -124,12 +125,12 @@ struct owner *oracle_owner(struct world *w, uint32_t volume, uint64_t epoch)
 	return o;
 }
 
-bool oracle_judges(const struct world *w, uint32_t volume)
+bool oracle_applies(const struct sim *w, uint32_t volume)
 {
 	return !w->mix.drift_beyond || volume_at_target(w, volume);
 }
 
-enum stride_kind oracle_stride(const struct world *w, uint32_t stride, uint32_t *volume,
+enum stride_kind oracle_stride(const struct sim *w, uint32_t stride, uint32_t *volume,
 			       uint32_t *node, uint32_t *half)
 {
 	const struct rf_super *s = &w->super;
@@ -161,63 +162,63 @@ enum stride_kind oracle_stride(const struct world *w, uint32_t stride, uint32_t 
 	return STRIDE_STATE;
 }
 
-void oracle_born(struct world *w, struct host *h)
+void oracle_started(struct sim *w, struct host *h)
 {
 	w->oracles->resumed[h->index] = w->now;
-	w->oracles->twice_since[h->index] = 0;
+	w->oracles->duplicate_since[h->index] = 0;
 	for (uint32_t v = 0; v < w->super.volumes; v++)
-		w->oracles->waits[h->index * w->super.volumes + v] = (struct waits){0};
+		w->oracles->holdoff[h->index * w->super.volumes + v] = (struct holdoff){0};
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		if (rng_below(&w->rng, 3))
-			h->gate[v].opener =
+			h->gate[v].has_opener =
 				false; /* the mount of the dead incarnation is gone */
 }
 
-void oracle_died(struct world *w, struct host *h)
+void oracle_died(struct sim *w, struct host *h)
 {
-	w->oracles->twice_since[h->index] = 0;
+	w->oracles->duplicate_since[h->index] = 0;
 }
 
-void oracle_stepped(struct world *w, struct host *h)
+void oracle_stepped(struct sim *w, struct host *h)
 {
-	if (host_current(w, h))
+	if (host_in_current_area(w, h))
 		oracle_fence_stepped(w, h);
 }
 
-void oracle_said(struct world *w, struct host *h, const struct rf_decision *d)
+void oracle_decision(struct sim *w, struct host *h, const struct rf_decision *d)
 {
-	if (d->code == RF_SAY_ACTIVE)
-		w->tally.leaderships++;
-	if (!host_current(w, h))
+	if (d->code == RF_DECISION_ACTIVE)
+		w->counters.leaderships++;
+	if (!host_in_current_area(w, h))
 		return;
-	oracle_epoch_said(w, h, d);
-	oracle_fence_said(w, h, d);
-	oracle_state_said(w, h, d);
-	oracle_live_said(w, h, d);
+	oracle_epoch_decision(w, h, d);
+	oracle_fence_decision(w, h, d);
+	oracle_state_decision(w, h, d);
+	oracle_live_decision(w, h, d);
 }
 
-void oracle_sent(struct world *w, struct host *h, const struct rf_effect *e)
+void oracle_sent(struct sim *w, struct host *h, const struct rf_effect *e)
 {
-	if (host_current(w, h))
+	if (host_in_current_area(w, h))
 		oracle_live_sent(w, h, e);
 }
 
-void oracle_hook(struct world *w, struct host *h, const struct rf_effect *e)
+void oracle_hook(struct sim *w, struct host *h, const struct rf_effect *e)
 {
 	(void)w;
 	(void)h;
 	(void)e;
 }
 
-void oracle_submit(struct world *w, struct host *h, const struct disk_op *op)
+void oracle_submit(struct sim *w, struct host *h, const struct disk_op *op)
 {
-	if (host_current(w, h))
+	if (host_in_current_area(w, h))
 		oracle_state_submit(w, h, op);
 }
 
-void oracle_read(struct world *w, struct host *h, const struct disk_op *op)
+void oracle_read(struct sim *w, struct host *h, const struct disk_op *op)
 {
-	if (!host_current(w, h))
+	if (!host_in_current_area(w, h))
 		return;
 	if (op->writes)
 		oracle_epoch_read(w, h, op);
@@ -225,8 +226,8 @@ void oracle_read(struct world *w, struct host *h, const struct disk_op *op)
 }
 
 /* CASES: replays of earlier incarnations do nothing. */
-void oracle_heard(struct world *w, struct host *h, uint32_t from, uint64_t incarnation,
-		  const struct rf_core_peer *before)
+void oracle_received(struct sim *w, struct host *h, uint32_t from, uint64_t incarnation,
+		     const struct rf_core_peer *before)
 {
 	struct rf_core_peer now;
 
@@ -238,14 +239,14 @@ void oracle_heard(struct world *w, struct host *h, uint32_t from, uint64_t incar
 			     h->id, from);
 }
 
-void oracle_disk(struct world *w, const struct disk_op *op, const uint8_t *cell)
+void oracle_disk(struct sim *w, const struct disk_op *op, const uint8_t *cell)
 {
 	if (!memcmp(((const struct rf_disk_header *)op->data)->area, w->super.id.area,
 		    RF_UUID_BYTES))
 		oracle_epoch_disk(w, op, cell);
 }
 
-void oracle_granted(struct world *w, struct host *h, uint32_t volume, uint64_t epoch,
+void oracle_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch,
 		    uint64_t incarnation)
 {
 	if (h->gate[volume].area != w->area)
@@ -255,9 +256,9 @@ void oracle_granted(struct world *w, struct host *h, uint32_t volume, uint64_t e
 	oracle_fence_granted(w, h, volume, epoch, incarnation);
 }
 
-void oracle_landed(struct world *w, uint32_t volume, uint32_t node, uint64_t incarnation,
+void oracle_landed(struct sim *w, uint32_t volume, uint32_t node, uint64_t incarnation,
 		   uint64_t epoch)
 {
-	w->tally.landed++;
+	w->counters.landed++;
 	oracle_write_landed(w, volume, node, incarnation, epoch);
 }

@@ -6,7 +6,7 @@
  */
 #include "oracle.h"
 
-bool oracle_forgotten(const struct world *w, uint32_t volume, uint64_t epoch)
+bool oracle_is_forgotten(const struct sim *w, uint32_t volume, uint64_t epoch)
 {
 	uint64_t time = 2ull * w->super.timing.heartbeat_ms * RF_MS_NS;
 
@@ -14,29 +14,30 @@ bool oracle_forgotten(const struct world *w, uint32_t volume, uint64_t epoch)
 		const struct host *h = &w->host[i];
 
 		if (h->alive && h->joined && w->now > h->joined_at + time && !h->paused_until &&
-		    h->seen[volume] >= epoch)
+		    h->seen_epochs[volume] >= epoch)
 			return false;
 	}
-	return w->gone_back;
+	return w->rolled_back;
 }
 
-void oracle_epoch_owned(struct world *w, uint32_t volume, uint64_t epoch, uint32_t node,
+void oracle_epoch_owned(struct sim *w, uint32_t volume, uint64_t epoch, uint32_t node,
 			uint64_t incarnation, const char *how)
 {
 	struct owner *o = oracle_owner(w, volume, epoch);
 
 	bool same = o->node == node && o->incarnation == incarnation;
 
-	if (!o->node || (!same && oracle_forgotten(w, volume, epoch)))
+	if (!o->node || (!same && oracle_is_forgotten(w, volume, epoch)))
 		*o = (struct owner){.epoch = epoch, .node = node, .incarnation = incarnation};
 	else if (!same)
-		violate(w, "epoch", "epoch %llu of vol=%u was n%u/%llx, now %s n%u/%llx",
-			(unsigned long long)epoch, volume, o->node,
-			(unsigned long long)o->incarnation, how, node,
-			(unsigned long long)incarnation);
+		report_violation(w, "epoch",
+				 "epoch %llu of vol=%u was n%u/%llx, now %s n%u/%llx",
+				 (unsigned long long)epoch, volume, o->node,
+				 (unsigned long long)o->incarnation, how, node,
+				 (unsigned long long)incarnation);
 }
 
-static bool goes_back(const struct rf_ballot *now, const struct rf_ballot *was)
+static bool is_ballot_rollback(const struct rf_ballot *now, const struct rf_ballot *was)
 {
 	return now->instance < was->instance ||
 	       (now->instance == was->instance &&
@@ -45,14 +46,14 @@ static bool goes_back(const struct rf_ballot *now, const struct rf_ballot *was)
 
 /* What reached only a minority of the disks a new incarnation need not know (Disk Paxos:
  * nothing was promised or chosen by it). */
-static bool readable(const struct world *w, const uint8_t *record, uint32_t volume,
-		     uint32_t node, struct rf_ballot *b)
+static bool decode_any_ballot(const struct sim *w, const uint8_t *record, uint32_t volume,
+			      uint32_t node, struct rf_ballot *b)
 {
 	return rf_ballot_decode(record, &w->super.id, volume, node, b) == RF_RECORD_OK ||
-	       rf_ballot_sealed(record, &w->super.id, volume, node, b);
+	       rf_ballot_decode_frozen(record, &w->super.id, volume, node, b);
 }
 
-static bool majority_has(struct world *w, uint32_t volume, uint32_t node,
+static bool majority_has(struct sim *w, uint32_t volume, uint32_t node,
 			 const struct rf_ballot *was)
 {
 	uint32_t have = 0;
@@ -61,30 +62,32 @@ static bool majority_has(struct world *w, uint32_t volume, uint32_t node,
 	for (uint32_t d = 0; d < w->super.disk_count; d++) {
 		const uint8_t *at = disk_cell(w, d, rf_geo_ballot(&w->super, volume, node));
 
-		have += readable(w, at, volume, node, &b) && b.seq == was->seq;
+		have += decode_any_ballot(w, at, volume, node, &b) && b.seq == was->seq;
 	}
 	return 2 * have > w->super.disk_count;
 }
 
-static void ballot(struct world *w, const struct disk_op *op, const uint8_t *cell,
-		   uint32_t volume, uint32_t node)
+static void check_ballot_write(struct sim *w, const struct disk_op *op, const uint8_t *cell,
+			       uint32_t volume, uint32_t node)
 {
 	struct rf_ballot was, now;
 	bool lost;
 
-	if (!readable(w, cell, volume, node, &was))
+	if (!decode_any_ballot(w, cell, volume, node, &was))
 		return;
-	if (!readable(w, op->data, volume, node, &now)) {
-		violate(w, "epoch", "n%u writes a ballot on vol=%u that nobody can read", node,
-			volume);
+	if (!decode_any_ballot(w, op->data, volume, node, &now)) {
+		report_violation(w, "epoch",
+				 "n%u writes a ballot on vol=%u that nobody can read", node,
+				 volume);
 		return;
 	}
 	/* where slot and ballot were both lost nobody knows how high its sequence was; copies
 	 * are compared by it only where there are several */
 	lost = now.instance > was.instance && w->super.disk_count == 1;
 	if ((now.seq < was.seq && !lost) ||
-	    (goes_back(&now, &was) && majority_has(w, volume, node, &was)))
-		violate(w, "epoch",
+	    (is_ballot_rollback(&now, &was) && majority_has(w, volume, node, &was)))
+		report_violation(
+			w, "epoch",
 			"ballot of n%u on vol=%u disk %u goes back: {%llu %llx %llx} seq %llx "
 			"after {%llu %llx %llx} seq %llx",
 			node, volume, op->disk, (unsigned long long)now.instance,
@@ -96,9 +99,9 @@ static void ballot(struct world *w, const struct disk_op *op, const uint8_t *cel
 
 /* The first write of an incarnation that died while it joined may come late: it says that
  * every gate may be open, so that it makes others wait, never hurry. */
-static bool harmless(const struct world *w, const struct rf_slot *now)
+static bool is_harmless_slot_write(const struct sim *w, const struct rf_slot *now)
 {
-	if (!w->mix.forgetful && !w->mix.weight[F_IMPOSTOR])
+	if (!w->mix.forgets_crash && !w->mix.weight[F_DUPLICATE_NODE])
 		return false; /* its successor knew, and waited */
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		if (!rf_bit_get(now->gate_open, v))
@@ -106,33 +109,36 @@ static bool harmless(const struct world *w, const struct rf_slot *now)
 	return true;
 }
 
-static void slot(struct world *w, const struct disk_op *op, const uint8_t *cell, uint32_t node)
+static void check_slot_write(struct sim *w, const struct disk_op *op, const uint8_t *cell,
+			     uint32_t node)
 {
 	struct rf_slot was, now;
 
 	if (rf_slot_decode(cell, &w->super.id, node, &was) != RF_RECORD_OK ||
 	    rf_slot_decode(op->data, &w->super.id, node, &now) != RF_RECORD_OK)
 		return;
-	if (w->mix.theft)
+	if (w->mix.allows_id_theft)
 		return;
-	if ((now.seq < was.seq || now.generation < was.generation) && !harmless(w, &now))
-		violate(w, "epoch", "slot of n%u on disk %u goes back: seq %llx after %llx",
-			node, op->disk, (unsigned long long)now.seq,
-			(unsigned long long)was.seq);
+	if ((now.seq < was.seq || now.generation < was.generation) &&
+	    !is_harmless_slot_write(w, &now))
+		report_violation(w, "epoch",
+				 "slot of n%u on disk %u goes back: seq %llx after %llx", node,
+				 op->disk, (unsigned long long)now.seq,
+				 (unsigned long long)was.seq);
 }
 
-void oracle_epoch_disk(struct world *w, const struct disk_op *op, const uint8_t *cell)
+void oracle_epoch_disk(struct sim *w, const struct disk_op *op, const uint8_t *cell)
 {
 	uint32_t volume, node, half;
 	struct rf_epoch e;
 
 	switch (oracle_stride(w, op->write_stride, &volume, &node, &half)) {
 	case STRIDE_SLOT:
-		slot(w, op, cell, node);
+		check_slot_write(w, op, cell, node);
 		oracle_fence_slot(w, op, node);
 		break;
 	case STRIDE_BALLOT:
-		ballot(w, op, cell, volume, node);
+		check_ballot_write(w, op, cell, volume, node);
 		break;
 	case STRIDE_EPOCH:
 		if (rf_epoch_decode(op->data, &w->super.id, volume, &e) == RF_RECORD_OK)
@@ -146,7 +152,7 @@ void oracle_epoch_disk(struct world *w, const struct disk_op *op, const uint8_t 
 
 /* ---- after each read: later, higher: stop ---- */
 
-static bool own_ballot(struct world *w, const struct host *h, const struct disk_op *op,
+static bool own_ballot(struct sim *w, const struct host *h, const struct disk_op *op,
 		       uint32_t *volume, struct rf_ballot *b)
 {
 	uint32_t node, half;
@@ -156,19 +162,21 @@ static bool own_ballot(struct world *w, const struct host *h, const struct disk_
 	       rf_ballot_decode(op->data, &w->super.id, *volume, h->id, b) == RF_RECORD_OK;
 }
 
-static struct ballot_seen *entered(struct world *w, const struct host *h, uint32_t volume)
+static struct ballot_seen *last_ballot_seen(struct sim *w, const struct host *h,
+					    uint32_t volume)
 {
 	return &w->oracles->ballot[h->index * w->oracles->volumes + volume];
 }
 
 /* A phase begins: by the decision, for its writes may have to wait for others. */
-static void phase_begins(struct world *w, struct host *h, const struct rf_decision *d)
+static void check_phase_start(struct sim *w, struct host *h, const struct rf_decision *d)
 {
-	struct ballot_seen *seen = entered(w, h, d->volume);
+	struct ballot_seen *seen = last_ballot_seen(w, h, d->volume);
 
-	if (seen->instance != d->epoch || seen->mbal != d->a || seen->site != h->site)
+	if (seen->instance != d->epoch || seen->mbal != d->a ||
+	    seen->area_index != h->area_index)
 		*seen = (struct ballot_seen){
-			.instance = d->epoch, .mbal = d->a, .site = h->site};
+			.instance = d->epoch, .mbal = d->a, .area_index = h->area_index};
 	if (d->b == 2 && seen->lost && !seen->entered)
 		violate_rule(
 			w, "epoch",
@@ -177,16 +185,16 @@ static void phase_begins(struct world *w, struct host *h, const struct rf_decisi
 	seen->entered = d->b == 2;
 }
 
-void oracle_epoch_said(struct world *w, struct host *h, const struct rf_decision *d)
+void oracle_epoch_decision(struct sim *w, struct host *h, const struct rf_decision *d)
 {
-	if (d->code == RF_SAY_DECIDED)
+	if (d->code == RF_DECISION_DECIDED)
 		oracle_epoch_owned(w, d->volume, d->epoch, d->node, d->a, "decided for");
-	if (d->code == RF_SAY_BALLOT)
-		phase_begins(w, h, d);
+	if (d->code == RF_DECISION_BALLOT)
+		check_phase_start(w, h, d);
 }
 
-static bool says_stop(struct world *w, const struct host *h, const struct disk_op *op,
-		      uint32_t volume, const struct rf_ballot *mine)
+static bool read_aborts_ballot(struct sim *w, const struct host *h, const struct disk_op *op,
+			       uint32_t volume, const struct rf_ballot *mine)
 {
 	struct rf_epoch sector;
 	struct rf_ballot b;
@@ -208,7 +216,7 @@ static bool says_stop(struct world *w, const struct host *h, const struct disk_o
 	return false;
 }
 
-void oracle_epoch_read(struct world *w, struct host *h, const struct disk_op *op)
+void oracle_epoch_read(struct sim *w, struct host *h, const struct disk_op *op)
 {
 	struct ballot_seen *seen;
 	struct rf_ballot b;
@@ -216,8 +224,8 @@ void oracle_epoch_read(struct world *w, struct host *h, const struct disk_op *op
 
 	if (!own_ballot(w, h, op, &volume, &b) || op->read_count != w->super.id.nodes + 1)
 		return;
-	seen = entered(w, h, volume);
+	seen = last_ballot_seen(w, h, volume);
 	if (seen->instance == b.instance && seen->mbal == b.mbal && b.bal != b.mbal &&
-	    says_stop(w, h, op, volume, &b))
+	    read_aborts_ballot(w, h, op, volume, &b))
 		seen->lost = true;
 }

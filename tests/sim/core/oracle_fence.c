@@ -8,11 +8,11 @@
 #include "oracle.h"
 
 /* Without a fence: does it believe that it may write? */
-static bool has_lease(struct world *w, const struct host *h, uint32_t volume, uint64_t below)
+static bool has_lease(struct sim *w, const struct host *h, uint32_t volume, uint64_t below)
 {
 	struct rf_core_volume v;
 
-	if (!h->alive || !host_current(w, h))
+	if (!h->alive || !host_in_current_area(w, h))
 		return false;
 	rf_core_volume(rf_node_core(h->node), volume, &v);
 	return v.role >= RF_ROLE_LOADING && v.role <= RF_ROLE_ACTIVE && v.epoch < below &&
@@ -20,7 +20,7 @@ static bool has_lease(struct world *w, const struct host *h, uint32_t volume, ui
 }
 
 /* May a write of an epoch below this one still land? */
-static bool may_write(struct world *w, const struct host *h, uint32_t volume, uint64_t below)
+static bool may_write(struct sim *w, const struct host *h, uint32_t volume, uint64_t below)
 {
 	const struct gate *g = &h->gate[volume];
 	const struct target *t = target_of(w, h, volume);
@@ -38,8 +38,8 @@ static bool may_write(struct world *w, const struct host *h, uint32_t volume, ui
 	return g->epoch && g->epoch < below && (g->in_flight || gate_admits(w, h, volume));
 }
 
-static void check_out(struct world *w, struct host *h, const struct rf_decision *d,
-		      uint32_t node)
+static void check_excluded(struct sim *w, struct host *h, const struct rf_decision *d,
+			   uint32_t node)
 {
 	for (uint32_t i = 0; i < w->hosts; i++) {
 		const struct host *other = &w->host[i];
@@ -47,14 +47,15 @@ static void check_out(struct world *w, struct host *h, const struct rf_decision 
 		if (other == h || (node && other->id != node) ||
 		    !may_write(w, other, d->volume, d->epoch))
 			continue;
-		violate(w, "fence",
+		report_violation(
+			w, "fence",
 			"n%u says %s of epoch %llu on vol=%u while n%u may write under %llu",
 			h->id, rf_decision_name(d->code), (unsigned long long)d->epoch,
 			d->volume, other->id, (unsigned long long)other->gate[d->volume].epoch);
 	}
 }
 
-static void check_known(struct world *w, struct host *h, const struct rf_decision *d)
+static void check_known(struct sim *w, struct host *h, const struct rf_decision *d)
 {
 	struct rf_core_volume v;
 
@@ -66,49 +67,50 @@ static void check_known(struct world *w, struct host *h, const struct rf_decisio
 }
 
 /* The slot that the others read says closed, or this incarnation could not have closed it. */
-static void check_closed(struct world *w, struct host *h, const struct rf_decision *d)
+static void check_closed(struct sim *w, struct host *h, const struct rf_decision *d)
 {
 	const struct gate *g = &h->gate[d->volume];
 
 	if (g->epoch != d->epoch || volume_at_target(w, d->volume))
 		return;
 	if (g->in_flight || gate_admits(w, h, d->volume))
-		violate(w, "fence",
-			"n%u says %s of epoch %llu on vol=%u, its gate passes writes", h->id,
-			rf_decision_name(d->code), (unsigned long long)d->epoch, d->volume);
+		report_violation(w, "fence",
+				 "n%u says %s of epoch %llu on vol=%u, its gate passes writes",
+				 h->id, rf_decision_name(d->code), (unsigned long long)d->epoch,
+				 d->volume);
 }
 
-static void check_fresh(struct world *w, struct host *h, const struct rf_decision *d);
-static void check_states(struct world *w, struct host *h, const struct rf_decision *d);
-static void check_put(struct world *w, struct host *h, const struct rf_decision *d);
+static void check_fresh(struct sim *w, struct host *h, const struct rf_decision *d);
+static void check_states(struct sim *w, struct host *h, const struct rf_decision *d);
+static void check_put(struct sim *w, struct host *h, const struct rf_decision *d);
 
-void oracle_fence_said(struct world *w, struct host *h, const struct rf_decision *d)
+void oracle_fence_decision(struct sim *w, struct host *h, const struct rf_decision *d)
 {
-	if (d->volume >= w->super.volumes || !oracle_judges(w, d->volume))
+	if (d->volume >= w->super.volumes || !oracle_applies(w, d->volume))
 		return;
 	switch (d->code) {
-	case RF_SAY_OUT:
+	case RF_DECISION_NODE_EXCLUDED:
 		/* at the target only the switch ends anybody's writes */
 		if (!volume_at_target(w, d->volume) || d->a == RF_WAY_ABORTED)
-			check_out(w, h, d, d->node);
+			check_excluded(w, h, d, d->node);
 		break;
-	case RF_SAY_EXCLUDED:
+	case RF_DECISION_EXCLUDED:
 		check_known(w, h, d);
 		check_fresh(w, h, d);
 		if (!volume_at_target(w, d->volume) || d->a == RF_WAY_ABORTED)
-			check_out(w, h, d, 0);
+			check_excluded(w, h, d, 0);
 		break;
-	case RF_SAY_OPENED:
-		check_out(w, h, d, 0);
+	case RF_DECISION_OPENED:
+		check_excluded(w, h, d, 0);
 		break;
-	case RF_SAY_LOADED:
+	case RF_DECISION_LOADED:
 		check_states(w, h, d);
 		break;
-	case RF_SAY_STATE_COMMITTED:
+	case RF_DECISION_STATE_COMMITTED:
 		check_put(w, h, d);
 		break;
-	case RF_SAY_DRAINED:
-	case RF_SAY_CLOSED:
+	case RF_DECISION_DRAINED:
+	case RF_DECISION_CLOSED:
 		check_closed(w, h, d);
 		break;
 	default:
@@ -118,8 +120,8 @@ void oracle_fence_said(struct world *w, struct host *h, const struct rf_decision
 
 /* Would nobody believe a record that says closed, and lands on this disk now? A reader
  * needs a majority of copies that can be read, and the newest of them counts. */
-static bool outvoted(struct world *w, const struct disk_op *op, uint32_t node, uint32_t volume,
-		     uint64_t seq)
+static bool is_slot_outvoted(struct sim *w, const struct disk_op *op, uint32_t node,
+			     uint32_t volume, uint64_t seq)
 {
 	uint32_t with = 1; /* copies that can make a majority with it, itself the first */
 	struct rf_slot s;
@@ -137,7 +139,7 @@ static bool outvoted(struct world *w, const struct disk_op *op, uint32_t node, u
 
 /* A slot record is about to land. "Closed" means that no gate of this node,
  * of whatever life, passes writes. */
-void oracle_fence_slot(struct world *w, const struct disk_op *op, uint32_t node)
+void oracle_fence_slot(struct sim *w, const struct disk_op *op, uint32_t node)
 {
 	struct rf_slot s;
 
@@ -145,14 +147,15 @@ void oracle_fence_slot(struct world *w, const struct disk_op *op, uint32_t node)
 		return;
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
 		if (rf_bit_get(s.gate_open, v) || volume_at_target(w, v) ||
-		    !oracle_judges(w, v))
+		    !oracle_applies(w, v))
 			continue;
 		for (uint32_t i = 0; i < w->hosts; i++) {
 			const struct host *h = &w->host[i];
 
 			if (h->id == node && may_write(w, h, v, NEVER) &&
-			    !outvoted(w, op, node, v, s.seq))
-				violate(w, "fence",
+			    !is_slot_outvoted(w, op, node, v, s.seq))
+				report_violation(
+					w, "fence",
 					"slot of n%u says closed on vol=%u, its gate of epoch "
 					"%llu passes writes",
 					node, v, (unsigned long long)h->gate[v].epoch);
@@ -162,30 +165,30 @@ void oracle_fence_slot(struct world *w, const struct disk_op *op, uint32_t node)
 
 /* A disk that went back after the renewal began has lost what that renewal wrote: its leader
  * finds out at his next one. */
-static bool went_back(const struct world *w, const struct host *h, uint32_t volume,
-		      uint32_t disk)
+static bool rolled_back_during_lease(const struct sim *w, const struct host *h, uint32_t volume,
+				     uint32_t disk)
 {
-	uint64_t lease = w->super.timing.lease_ms * RF_MS_NS, back = w->disk[disk].back_ns;
+	uint64_t lease = w->super.timing.lease_ms * RF_MS_NS, back = w->disk[disk].rollback_ns;
 
 	return back && host_clock_at(h, back) + lease >= h->gate[volume].deadline_ns;
 }
 
-static void check_granted(struct world *w, struct host *h, uint32_t volume, uint64_t epoch,
+static void check_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch,
 			  uint64_t incarnation)
 {
 	uint32_t open = 0;
 	struct rf_slot s;
 
-	if (!h->alive || h->incarnation != incarnation || !oracle_judges(w, volume) ||
+	if (!h->alive || h->incarnation != incarnation || !oracle_applies(w, volume) ||
 	    !gate_admits(w, h, volume))
 		return;
 	for (uint32_t d = 0; d < w->super.disk_count; d++) {
 		const uint8_t *cell = disk_cell(w, d, rf_geo_slot(&w->super, h->id));
 
-		if (went_back(w, h, volume, d))
+		if (rolled_back_during_lease(w, h, volume, d))
 			open++;
 		else if (rf_slot_decode(cell, &w->super.id, h->id, &s) == RF_RECORD_OK)
-			open += (s.incarnation == incarnation || w->mix.forgetful) &&
+			open += (s.incarnation == incarnation || w->mix.forgets_crash) &&
 				rf_bit_get(s.gate_open, volume);
 		else if (w->area) /* a ghost of the old area lies over it: may be open */
 			open++;
@@ -199,24 +202,24 @@ static void check_granted(struct world *w, struct host *h, uint32_t volume, uint
 }
 
 /* At a target it may follow the last write of a host that is still in the old area. */
-void oracle_fence_granted(struct world *w, struct host *h, uint32_t volume, uint64_t epoch,
+void oracle_fence_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch,
 			  uint64_t incarnation)
 {
-	uint32_t was = site_view(w, h->site);
+	uint32_t was = select_area(w, h->area_index);
 
 	check_granted(w, h, volume, epoch, incarnation);
-	site_view(w, was);
+	select_area(w, was);
 }
 
 /* ---- what was read under a claim ---- */
 
-static struct claim_seen *seen(struct world *w, const struct host *h, uint32_t volume)
+static struct claim_seen *get_claim_seen(struct sim *w, const struct host *h, uint32_t volume)
 {
 	return &w->oracles->claim[h->index * w->oracles->volumes + volume];
 }
 
 /* Which volume's claim region is this? */
-static bool is_region(const struct world *w, const struct disk_op *op, uint32_t *volume)
+static bool is_region(const struct sim *w, const struct disk_op *op, uint32_t *volume)
 {
 	uint32_t node, half;
 
@@ -225,8 +228,8 @@ static bool is_region(const struct world *w, const struct disk_op *op, uint32_t 
 }
 
 /* Rule SUPERSEDED, by the letter, of one copy of the region. */
-static bool superseded(struct world *w, const struct disk_op *op, uint32_t volume,
-		       uint64_t epoch)
+static bool region_supersedes_epoch(struct sim *w, const struct disk_op *op, uint32_t volume,
+				    uint64_t epoch)
 {
 	struct rf_epoch sector;
 	struct rf_ballot b;
@@ -245,7 +248,7 @@ static bool superseded(struct world *w, const struct disk_op *op, uint32_t volum
 	return false;
 }
 
-static bool shows_phase_two(struct world *w, const struct host *h, const struct disk_op *op,
+static bool shows_phase_two(struct sim *w, const struct host *h, const struct disk_op *op,
 			    uint32_t volume, uint64_t epoch)
 {
 	const uint8_t *cell = op->cells + (size_t)h->id * w->cell_bytes;
@@ -256,13 +259,13 @@ static bool shows_phase_two(struct world *w, const struct host *h, const struct 
 }
 
 /* A region that was read behind a write: of the slot, or of a state. */
-static void read_behind(struct world *w, const struct disk_op *op, struct claim_seen *s,
-			uint32_t volume)
+static void record_read_after_write(struct sim *w, const struct disk_op *op,
+				    struct claim_seen *s, uint32_t volume)
 {
 	uint32_t other, node, half;
 	struct rf_state state;
 
-	if (op->late || !superseded(w, op, volume, s->epoch))
+	if (op->late || !region_supersedes_epoch(w, op, volume, s->epoch))
 		return; /* of a late one the core hears nothing */
 	switch (oracle_stride(w, op->write_stride, &other, &node, &half)) {
 	case STRIDE_SLOT:
@@ -279,9 +282,9 @@ static void read_behind(struct world *w, const struct disk_op *op, struct claim_
 }
 
 /* Its own claim of this volume, or NULL: it claims and leads nothing there. */
-static struct claim_seen *claim(struct world *w, const struct host *h, uint32_t volume)
+static struct claim_seen *get_own_claim(struct sim *w, const struct host *h, uint32_t volume)
 {
-	struct claim_seen *s = seen(w, h, volume);
+	struct claim_seen *s = get_claim_seen(w, h, volume);
 	struct rf_core_volume v;
 
 	rf_core_volume(rf_node_core(h->node), volume, &v);
@@ -293,11 +296,11 @@ static struct claim_seen *claim(struct world *w, const struct host *h, uint32_t 
 	return s;
 }
 
-static void states_read(struct world *w, const struct host *h, const struct disk_op *op,
-			uint32_t volume)
+static void record_state_read(struct sim *w, const struct host *h, const struct disk_op *op,
+			      uint32_t volume)
 {
 	const uint8_t *cell = disk_cell(w, op->disk, rf_geo_ballot(&w->super, volume, h->id));
-	struct claim_seen *s = claim(w, h, volume);
+	struct claim_seen *s = get_own_claim(w, h, volume);
 	struct rf_ballot b;
 
 	if (s && rf_ballot_decode(cell, &w->super.id, volume, h->id, &b) == RF_RECORD_OK &&
@@ -305,30 +308,30 @@ static void states_read(struct world *w, const struct host *h, const struct disk
 		s->states |= (uint8_t)(1u << op->disk);
 }
 
-void oracle_fence_read(struct world *w, struct host *h, const struct disk_op *op)
+void oracle_fence_read(struct sim *w, struct host *h, const struct disk_op *op)
 {
 	uint32_t volume, node, half;
 	struct claim_seen *s;
 
 	if (!op->writes && op->read_count > 2 &&
 	    oracle_stride(w, op->read_stride, &volume, &node, &half) == STRIDE_STATE) {
-		states_read(w, h, op, volume);
+		record_state_read(w, h, op, volume);
 		return;
 	}
 	if (!is_region(w, op, &volume))
 		return;
-	s = claim(w, h, volume);
+	s = get_own_claim(w, h, volume);
 	if (!s)
 		return;
 	if (op->writes)
-		read_behind(w, op, s, volume);
+		record_read_after_write(w, op, s, volume);
 	else if (shows_phase_two(w, h, op, volume, s->epoch))
 		s->fresh |= (uint8_t)(1u << op->disk);
 }
 
-static void check_states(struct world *w, struct host *h, const struct rf_decision *d)
+static void check_states(struct sim *w, struct host *h, const struct rf_decision *d)
 {
-	const struct claim_seen *s = seen(w, h, d->volume);
+	const struct claim_seen *s = get_claim_seen(w, h, d->volume);
 	uint32_t disks = 0;
 
 	if (s->epoch != d->epoch)
@@ -343,9 +346,9 @@ static void check_states(struct world *w, struct host *h, const struct rf_decisi
 			h->id, d->volume, disks, w->super.disk_count);
 }
 
-static void check_put(struct world *w, struct host *h, const struct rf_decision *d)
+static void check_put(struct sim *w, struct host *h, const struct rf_decision *d)
 {
-	const struct claim_seen *s = seen(w, h, d->volume);
+	const struct claim_seen *s = get_claim_seen(w, h, d->volume);
 
 	if (s->epoch == d->epoch && s->put && s->put == d->a)
 		violate_rule(
@@ -356,9 +359,9 @@ static void check_put(struct world *w, struct host *h, const struct rf_decision 
 }
 
 /* Rule PHASE2_DISKS. */
-static void check_fresh(struct world *w, struct host *h, const struct rf_decision *d)
+static void check_fresh(struct sim *w, struct host *h, const struct rf_decision *d)
 {
-	const struct claim_seen *s = seen(w, h, d->volume);
+	const struct claim_seen *s = get_claim_seen(w, h, d->volume);
 	uint32_t disks = 0;
 
 	for (uint32_t i = 0; i < w->super.disk_count && s->epoch == d->epoch; i++)
@@ -372,10 +375,10 @@ static void check_fresh(struct world *w, struct host *h, const struct rf_decisio
 			d->volume, disks, w->super.disk_count);
 }
 
-static void stops(struct world *w, struct host *h, uint32_t volume,
-		  const struct rf_core_volume *v)
+static void check_leader_stops(struct sim *w, struct host *h, uint32_t volume,
+			       const struct rf_core_volume *v)
 {
-	const struct claim_seen *s = seen(w, h, volume);
+	const struct claim_seen *s = get_claim_seen(w, h, volume);
 
 	if (v->owner != h->id || v->owner_incarnation != h->incarnation)
 		violate_rule(w, "fence",
@@ -388,7 +391,7 @@ static void stops(struct world *w, struct host *h, uint32_t volume,
 }
 
 /* Superseded, and known to be: over. */
-void oracle_fence_stepped(struct world *w, struct host *h)
+void oracle_fence_stepped(struct sim *w, struct host *h)
 {
 	const struct rf_core *core = rf_node_core(h->node);
 	struct rf_core_volume v;
@@ -396,6 +399,6 @@ void oracle_fence_stepped(struct world *w, struct host *h)
 	for (uint32_t i = 0; i < w->super.volumes; i++) {
 		rf_core_volume(core, i, &v);
 		if (v.role >= RF_ROLE_OPENING && v.role <= RF_ROLE_ACTIVE)
-			stops(w, h, i, &v);
+			check_leader_stops(w, h, i, &v);
 	}
 }

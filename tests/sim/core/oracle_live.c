@@ -10,29 +10,30 @@
 /* How long the host waits after it lost a leadership, in suspect times, before any growth and
  * up to an eighth more: what a gate refuses is tried half as often each time, 2^3 at the most,
  * what the reconcile hook refuses 2^5. */
-static void count_fruitless(struct world *w, const struct host *h, const struct rf_decision *d)
+static void count_failed_promotion(struct sim *w, const struct host *h,
+				   const struct rf_decision *d)
 {
-	struct waits *x = &w->oracles->waits[h->index * w->super.volumes + d->volume];
+	struct holdoff *x = &w->oracles->holdoff[h->index * w->super.volumes + d->volume];
 	uint64_t suspect = w->super.timing.suspect_ms * RF_MS_NS, wait;
 	uint32_t base = d->a == RF_CAUSE_RECONCILE ? 10 : d->a == RF_CAUSE_GATE ? 2 : 4;
 	uint32_t most = d->a == RF_CAUSE_RECONCILE ? 5 : 3;
 
-	if (d->code == RF_SAY_ACTIVE) {
-		x->fruitless = 0;
+	if (d->code == RF_DECISION_ACTIVE) {
+		x->failed_promotions = 0;
 		return;
 	}
-	wait = base * suspect << (x->fruitless < most ? x->fruitless : most);
-	x->extra_until = x->fruitless ? w->now + wait + wait / 8 : 0;
-	x->fruitless +=
-		(d->a == RF_CAUSE_GATE || d->a == RF_CAUSE_RECONCILE) && x->fruitless < 5;
+	wait = base * suspect << (x->failed_promotions < most ? x->failed_promotions : most);
+	x->extra_until = x->failed_promotions ? w->now + wait + wait / 8 : 0;
+	x->failed_promotions += (d->a == RF_CAUSE_GATE || d->a == RF_CAUSE_RECONCILE) &&
+				x->failed_promotions < 5;
 }
 
-static uint64_t held_off(const struct world *w)
+static uint64_t longest_holdoff_ns(const struct sim *w)
 {
 	uint64_t longest = 0;
 
 	for (uint32_t i = 0; i < w->hosts * w->super.volumes; i++) {
-		const struct waits *x = &w->oracles->waits[i];
+		const struct holdoff *x = &w->oracles->holdoff[i];
 
 		if (x->extra_until > w->now && x->extra_until - w->now > longest)
 			longest = x->extra_until - w->now;
@@ -42,7 +43,7 @@ static uint64_t held_off(const struct world *w)
 
 /* What faults left behind delays the first campaign: a join that watches its slot
  * and drains old gates, a vote round, the hold-off of one that left by itself. */
-uint64_t oracle_live_bound(const struct world *w)
+uint64_t oracle_live_bound(const struct sim *w)
 {
 	const struct rf_timing *t = &w->super.timing;
 	uint32_t r_us = (uint32_t)(w->mix.io_ns / 1000) + 1000;
@@ -53,20 +54,21 @@ uint64_t oracle_live_bound(const struct world *w)
 		wait = t->inflight_ms * ms;
 	if (t->slot_timeout_ms * ms > wait)
 		wait = t->slot_timeout_ms * ms;
-	return held_off(w) + wait + (t->lease_ms + t->grace_ms) * ms + /* watch, then drain */
-	       t->slot_timeout_ms * ms + /* silent slots stop counting */
+	return longest_holdoff_ns(w) + wait +
+	       (t->lease_ms + t->grace_ms) * ms + /* watch, then drain */
+	       t->slot_timeout_ms * ms +          /* silent slots stop counting */
 	       (10ull * t->suspect_ms + 6ull * t->heartbeat_ms) * ms + /* hold-off, settling */
 	       3 * rf_timing_failover_expiry_ns(t, r_us, rtt_us);
 }
 
 /* ---- manners ---- */
 
-static uint64_t beats(const struct world *w, uint32_t n)
+static uint64_t heartbeats_ns(const struct sim *w, uint32_t n)
 {
 	return (uint64_t)n * w->super.timing.heartbeat_ms * RF_MS_NS;
 }
 
-void oracle_live_sent(struct world *w, struct host *h, const struct rf_effect *e)
+void oracle_live_sent(struct sim *w, struct host *h, const struct rf_effect *e)
 {
 	struct vote_seen *v;
 	struct rf_msg m;
@@ -76,18 +78,18 @@ void oracle_live_sent(struct world *w, struct host *h, const struct rf_effect *e
 	    !m.vote.granted)
 		return;
 	v = &w->oracles->vote[h->index * w->oracles->volumes + m.vote.volume];
-	if (v->candidate && v->life == h->life && v->candidate != m.vote.candidate &&
-	    m.vote.epoch <= v->epoch && w->now - v->at < beats(w, 1))
+	if (v->candidate && v->run_id == h->run_id && v->candidate != m.vote.candidate &&
+	    m.vote.epoch <= v->epoch && w->now - v->at < heartbeats_ns(w, 1))
 		violate_rule(w, "live", "n%u votes for n%u and n%u in one round, epoch %llu",
 			     h->id, v->candidate, m.vote.candidate,
 			     (unsigned long long)m.vote.epoch);
 	*v = (struct vote_seen){.epoch = m.vote.epoch,
 				.at = w->now,
 				.candidate = m.vote.candidate,
-				.life = h->life};
+				.run_id = h->run_id};
 }
 
-static const struct host *twin(const struct world *w, const struct host *h)
+static const struct host *find_duplicate_node(const struct sim *w, const struct host *h)
 {
 	for (uint32_t i = 0; i < w->hosts; i++) {
 		const struct host *other = &w->host[i];
@@ -98,31 +100,32 @@ static const struct host *twin(const struct world *w, const struct host *h)
 	return NULL;
 }
 
-void oracle_live_said(struct world *w, struct host *h, const struct rf_decision *d)
+void oracle_live_decision(struct sim *w, struct host *h, const struct rf_decision *d)
 {
 	const struct host *other;
 
-	if (d->code == RF_SAY_JOINED) {
-		other = twin(w, h);
+	if (d->code == RF_DECISION_JOINED) {
+		other = find_duplicate_node(w, h);
 		/* one that stood still meanwhile may be taken for dead */
 		if (other && w->oracles->paused[other->index] < h->started)
-			violate(w, "live", "n%u joins on host %u while it lives on host %u",
-				h->id, h->index, other->index);
+			report_violation(w, "live",
+					 "n%u joins on host %u while it lives on host %u",
+					 h->id, h->index, other->index);
 	}
-	if (d->code == RF_SAY_LOSING || d->code == RF_SAY_ACTIVE)
-		count_fruitless(w, h, d);
-	if (d->code == RF_SAY_LOSING && w->phase == PHASE_STEADY)
-		violate(w, "live", "n%u loses epoch %llu of vol=%u in peace", h->id,
-			(unsigned long long)d->epoch, d->volume);
+	if (d->code == RF_DECISION_LOSING || d->code == RF_DECISION_ACTIVE)
+		count_failed_promotion(w, h, d);
+	if (d->code == RF_DECISION_LOSING && w->phase == PHASE_STEADY)
+		report_violation(w, "live", "n%u loses epoch %llu of vol=%u in peace", h->id,
+				 (unsigned long long)d->epoch, d->volume);
 }
 
 /* ---- looking around ---- */
 
-static void audit_twins(struct world *w, struct host *h)
+static void audit_duplicate_nodes(struct sim *w, struct host *h)
 {
-	uint64_t *since = &w->oracles->twice_since[h->index];
+	uint64_t *since = &w->oracles->duplicate_since[h->index];
 
-	const struct host *other = twin(w, h);
+	const struct host *other = find_duplicate_node(w, h);
 
 	if (!h->alive || !h->joined || !other || h->paused_until || other->paused_until) {
 		*since = 0;
@@ -130,29 +133,30 @@ static void audit_twins(struct world *w, struct host *h)
 	}
 	if (!*since)
 		*since = w->now;
-	if (w->now - *since > beats(w, 6))
-		violate(w, "live", "two incarnations of n%u go on", h->id);
+	if (w->now - *since > heartbeats_ns(w, 6))
+		report_violation(w, "live", "two incarnations of n%u go on", h->id);
 }
 
-static void audit_lease(struct world *w, struct host *h)
+static void audit_lease(struct sim *w, struct host *h)
 {
-	uint64_t hold = w->super.timing.hold_ms * RF_MS_NS + beats(w, 2);
+	uint64_t hold = w->super.timing.hold_ms * RF_MS_NS + heartbeats_ns(w, 2);
 	struct rf_core_volume v;
 
 	if (h->paused_until)
 		w->oracles->resumed[h->index] = w->now;
-	if (!h->alive || w->now - w->oracles->resumed[h->index] < beats(w, 2))
+	if (!h->alive || w->now - w->oracles->resumed[h->index] < heartbeats_ns(w, 2))
 		return;
 	for (uint32_t i = 0; i < w->super.volumes; i++) {
 		rf_core_volume(rf_node_core(h->node), i, &v);
 		if (v.role == RF_ROLE_ACTIVE && v.lease_ns + hold < host_clock(w, h))
-			violate(w, "live", "n%u still leads vol=%u, its lease ended long ago",
-				h->id, i);
+			report_violation(w, "live",
+					 "n%u still leads vol=%u, its lease ended long ago",
+					 h->id, i);
 	}
 }
 
 /* It leads; is it the last? Then 0. */
-static uint64_t outlived_by(struct world *w, const struct host *h, uint32_t volume)
+static uint64_t superseding_epoch(struct sim *w, const struct host *h, uint32_t volume)
 {
 	const struct host *last = host_leader(w, volume);
 	struct rf_core_volume mine, its;
@@ -165,23 +169,24 @@ static uint64_t outlived_by(struct world *w, const struct host *h, uint32_t volu
 }
 
 /* Two leaders: the older one learns of it, or its lease and the hold end. */
-static void audit_outlived(struct world *w, struct host *h)
+static void audit_superseded_leader(struct sim *w, struct host *h)
 {
 	const struct rf_timing *t = &w->super.timing;
-	uint64_t limit = (t->lease_ms + t->hold_ms) * RF_MS_NS + beats(w, 4);
+	uint64_t limit = (t->lease_ms + t->hold_ms) * RF_MS_NS + heartbeats_ns(w, 4);
 
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
-		uint64_t *since = &w->oracles->outlived[h->index * w->super.volumes + v];
-		uint64_t by = outlived_by(w, h, v);
+		uint64_t *since =
+			&w->oracles->superseded_since[h->index * w->super.volumes + v];
+		uint64_t by = superseding_epoch(w, h, v);
 
 		if (!by)
 			*since = 0;
 		else if (!*since)
 			*since = w->now;
 		else if (w->now - *since > limit)
-			violate(w, "live",
-				"n%u still leads vol=%u, epoch %llu is led elsewhere", h->id, v,
-				(unsigned long long)by);
+			report_violation(w, "live",
+					 "n%u still leads vol=%u, epoch %llu is led elsewhere",
+					 h->id, v, (unsigned long long)by);
 	}
 }
 
@@ -189,15 +194,15 @@ static void audit_outlived(struct world *w, struct host *h)
 
 /* What faults began may still end a leadership that they found: a lease that ran
  * out, an isolation that was noticed, an order in the mailbox. */
-static uint64_t aftermath(const struct world *w)
+static uint64_t fault_aftermath_ns(const struct sim *w)
 {
 	const struct rf_timing *t = &w->super.timing;
 
-	return (t->lease_ms + t->hold_ms + t->isolation_ms) * RF_MS_NS + beats(w, 4);
+	return (t->lease_ms + t->hold_ms + t->isolation_ms) * RF_MS_NS + heartbeats_ns(w, 4);
 }
 
 /* Every volume has a leader; since when has it been the same one? */
-static bool all_lead(struct world *w)
+static bool all_volumes_have_leader(struct sim *w)
 {
 	struct oracles *o = w->oracles;
 	bool all = true;
@@ -218,7 +223,7 @@ static bool all_lead(struct world *w)
 	return all;
 }
 
-static struct host *idle_host(struct world *w)
+static struct host *idle_host(struct sim *w)
 {
 	for (uint32_t n = 0; n < w->hosts; n++) {
 		struct host *h = &w->host[(n + w->seed) % w->hosts];
@@ -233,7 +238,7 @@ static struct host *idle_host(struct world *w)
 }
 
 /* Nobody can read what the leaders' slots say; the others still hear them. */
-static void hide_leaders(struct world *w)
+static void hide_leaders(struct sim *w)
 {
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
 		const struct host *h = host_leader(w, v);
@@ -245,7 +250,7 @@ static void hide_leaders(struct world *w)
 }
 
 /* A steady leader is never displaced by a node that merely fails to hear it (rule STEADY). */
-static void disturb(struct world *w)
+static void disturb_follower(struct sim *w)
 {
 	struct host *h = w->mix.follower_cut ? idle_host(w) : NULL;
 	uint32_t how = (uint32_t)(w->seed % 4);
@@ -267,7 +272,7 @@ static void disturb(struct world *w)
 		hide_leaders(w);
 }
 
-static void steady_begin(struct world *w)
+static void steady_begin(struct sim *w)
 {
 	uint64_t least = 12ull * w->super.timing.suspect_ms * RF_MS_NS;
 
@@ -275,11 +280,11 @@ static void steady_begin(struct world *w)
 	trace(w, "every volume has a leader");
 	if (w->steady_end < w->now + least)
 		w->steady_end = w->now + least;
-	disturb(w);
+	disturb_follower(w);
 }
 
 /* Whoever owns the highest decided epoch has announced it where all can read. */
-static void check_sector(struct world *w, uint32_t volume)
+static void check_sector(struct sim *w, uint32_t volume)
 {
 	uint32_t named = 0;
 	struct rf_epoch e;
@@ -291,7 +296,8 @@ static void check_sector(struct world *w, uint32_t volume)
 			 e.epoch == w->oracles->leader_epoch[volume];
 	}
 	if (2 * named <= w->super.disk_count)
-		violate(w, "live",
+		report_violation(
+			w, "live",
 			"epoch sector of vol=%u names the leader's epoch %llu on %u of %u "
 			"disks",
 			volume, (unsigned long long)w->oracles->leader_epoch[volume], named,
@@ -299,7 +305,7 @@ static void check_sector(struct world *w, uint32_t volume)
 }
 
 /* Nobody has claimed an epoch and cannot use it. */
-static void check_claims(struct world *w, uint32_t volume)
+static void check_claims(struct sim *w, uint32_t volume)
 {
 	struct rf_core_volume v;
 
@@ -310,24 +316,24 @@ static void check_claims(struct world *w, uint32_t volume)
 			continue;
 		rf_core_volume(rf_node_core(h->node), volume, &v);
 		if (v.role >= RF_ROLE_CLAIMING && v.role <= RF_ROLE_CLOSING)
-			violate(w, "live", "n%u claims epoch %llu of vol=%u, in peace", h->id,
-				(unsigned long long)v.epoch, volume);
+			report_violation(w, "live", "n%u claims epoch %llu of vol=%u, in peace",
+					 h->id, (unsigned long long)v.epoch, volume);
 	}
 }
 
-static void audit_steady(struct world *w)
+static void audit_steady(struct sim *w)
 {
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
 		const struct host *h = host_leader(w, v);
 		struct rf_core_volume view;
 
 		if (!h || h->index + 1 != w->oracles->leader[v]) {
-			violate(w, "live", "vol=%u changed its leader in peace", v);
+			report_violation(w, "live", "vol=%u changed its leader in peace", v);
 			return;
 		}
 		rf_core_volume(rf_node_core(h->node), v, &view);
 		if (view.epoch != w->oracles->leader_epoch[v])
-			violate(w, "live", "vol=%u changed its epoch in peace", v);
+			report_violation(w, "live", "vol=%u changed its epoch in peace", v);
 		if (w->now >= w->steady_end) {
 			check_sector(w, v);
 			check_claims(w, v);
@@ -338,50 +344,52 @@ static void audit_steady(struct world *w)
 }
 
 /* Nobody is still on its way in: it would not know the leaders' lives yet. */
-static bool all_settled(const struct world *w)
+static bool all_hosts_joined(const struct sim *w)
 {
 	for (uint32_t i = 0; i < w->hosts; i++) {
 		const struct host *h = &w->host[i];
 
-		if (h->alive && (!h->joined || w->now - h->joined_at < beats(w, 3)))
+		if (h->alive && (!h->joined || w->now - h->joined_at < heartbeats_ns(w, 3)))
 			return false;
 	}
 	return true;
 }
 
-static void audit_find(struct world *w)
+static void audit_find(struct sim *w)
 {
-	bool all = all_lead(w) && all_settled(w);
+	bool all = all_volumes_have_leader(w) && all_hosts_joined(w);
 	uint64_t since = w->oracles->stable_since;
 
 	if (since < w->fault_end)
 		since = w->fault_end;
-	if (all && w->now - since >= aftermath(w))
+	if (all && w->now - since >= fault_aftermath_ns(w))
 		steady_begin(w);
 	else if (since > w->find_by || (!all && w->now > w->find_by))
-		violate(w, "live", "no leader of every volume within %llu ms of the last fault",
-			(unsigned long long)((w->find_by - w->fault_end) / RF_MS_NS));
+		report_violation(w, "live",
+				 "no leader of every volume within %llu ms of the last fault",
+				 (unsigned long long)((w->find_by - w->fault_end) / RF_MS_NS));
 }
 
 /* The daemons finish a change that was decided; then a leader is due. */
-static void audit_change(struct world *w)
+static void audit_change(struct sim *w)
 {
 	w->find_by = w->now + oracle_live_bound(w);
 	if (w->now > w->fault_end + 6 * oracle_live_bound(w))
-		violate(w, "live", "a change is not finished");
+		report_violation(w, "live", "a change is not finished");
 }
 
-void oracle_live_audit(struct world *w)
+void oracle_live_audit(struct sim *w)
 {
 	for (uint32_t i = 0; i < w->hosts; i++) {
-		uint32_t was = site_view(w, w->host[i].site);
+		uint32_t was = select_area(w, w->host[i].area_index);
 
-		audit_twins(w, &w->host[i]);
+		audit_duplicate_nodes(w, &w->host[i]);
 		audit_lease(w, &w->host[i]);
-		audit_outlived(w, &w->host[i]);
-		site_view(w, was);
+		audit_superseded_leader(w, &w->host[i]);
+		select_area(w, was);
 	}
-	if (w->phase == PHASE_FIND && w->mix.moves && w->moves.stage == RF_STAGE_DECIDED)
+	if (w->phase == PHASE_FIND && w->mix.has_migrations &&
+	    w->migration.stage == RF_STAGE_DECIDED)
 		audit_change(w);
 	else if (w->phase == PHASE_FIND)
 		audit_find(w);

@@ -7,13 +7,13 @@
 
 #include "oracle.h"
 
-static struct put_seen *seen(struct world *w, const struct host *h, uint32_t volume)
+static struct put_seen *get_put_seen(struct sim *w, const struct host *h, uint32_t volume)
 {
 	return &w->oracles->put[h->index * w->oracles->volumes + volume];
 }
 
 /* Every state write on its way shows which blob goes under which version. */
-void oracle_state_submit(struct world *w, struct host *h, const struct disk_op *op)
+void oracle_state_submit(struct sim *w, struct host *h, const struct disk_op *op)
 {
 	uint32_t volume, node, half;
 	struct put_seen *p;
@@ -23,11 +23,12 @@ void oracle_state_submit(struct world *w, struct host *h, const struct disk_op *
 	    oracle_stride(w, op->write_stride, &volume, &node, &half) != STRIDE_STATE)
 		return;
 	if (rf_state_decode(op->data, &w->super.id, volume, node, half, &s) != RF_RECORD_OK) {
-		violate(w, "state", "n%u writes a state on vol=%u that nobody can read", h->id,
-			volume);
+		report_violation(w, "state",
+				 "n%u writes a state on vol=%u that nobody can read", h->id,
+				 volume);
 		return;
 	}
-	p = seen(w, h, volume);
+	p = get_put_seen(w, h, volume);
 	p->epoch = s.epoch;
 	p->version = s.version;
 	p->value = 0;
@@ -37,16 +38,17 @@ void oracle_state_submit(struct world *w, struct host *h, const struct disk_op *
 		memcpy(&p->value, op->data + RF_RECORD_BYTES, sizeof(p->value));
 }
 
-static void check(struct world *w, uint32_t volume, uint64_t early, uint64_t version,
-		  uint64_t value, uint64_t late, const struct owner *reader)
+static void check_loaded_state(struct sim *w, uint32_t volume, uint64_t early, uint64_t version,
+			       uint64_t value, uint64_t late, const struct owner *reader)
 {
 	bool other = reader->loaded_version == version && value && reader->loaded_value &&
 		     value != reader->loaded_value;
 
 	/* what a disk lost when it was put back, nobody finds */
-	if ((reader->loaded_version >= version && !other) || w->gone_back)
+	if ((reader->loaded_version >= version && !other) || w->rolled_back)
 		return;
-	violate(w, "state",
+	report_violation(
+		w, "state",
 		"vol=%u: epoch %llu acknowledged version %llu (blob %llu), epoch %llu loaded "
 		"%llu (blob %llu)",
 		volume, (unsigned long long)early, (unsigned long long)version,
@@ -56,8 +58,8 @@ static void check(struct world *w, uint32_t volume, uint64_t early, uint64_t ver
 }
 
 /* Newly acknowledged under `epoch`: every later load has it. */
-static void acknowledged(struct world *w, uint32_t volume, uint64_t epoch, uint64_t version,
-			 uint64_t value)
+static void record_acked_state(struct sim *w, uint32_t volume, uint64_t epoch, uint64_t version,
+			       uint64_t value)
 {
 	struct owner *o = oracle_owner(w, volume, epoch);
 
@@ -65,24 +67,25 @@ static void acknowledged(struct world *w, uint32_t volume, uint64_t epoch, uint6
 		o->acked_version = version;
 		o->acked_value = value;
 	}
-	for (uint32_t e = oracle_place(w, volume, epoch) + 1; e < w->oracles->epochs[volume];
-	     e++) {
-		const struct owner *later = oracle_at(w, volume, e);
+	for (uint32_t e = oracle_epoch_index(w, volume, epoch) + 1;
+	     e < w->oracles->epochs[volume]; e++) {
+		const struct owner *later = oracle_owner_at(w, volume, e);
 
 		if (later->loaded)
-			check(w, volume, epoch, version, value, later->epoch, later);
+			check_loaded_state(w, volume, epoch, version, value, later->epoch,
+					   later);
 	}
 }
 
 /* What a leader loaded, or one after it wrote, is all that may be found later: a
  * write of an older one, never acknowledged, must not come to light (commit.c). */
-static void check_light(struct world *w, const struct rf_decision *d)
+static void check_no_unacked_state(struct sim *w, const struct rf_decision *d)
 {
-	uint32_t e = oracle_place(w, d->volume, d->epoch);
+	uint32_t e = oracle_epoch_index(w, d->volume, d->epoch);
 	uint64_t most = 0, since = 0;
 
 	while (e-- > 0) {
-		const struct owner *o = oracle_at(w, d->volume, e);
+		const struct owner *o = oracle_owner_at(w, d->volume, e);
 
 		most = o->written > most ? o->written : most;
 		if (!o->loaded)
@@ -92,47 +95,48 @@ static void check_light(struct world *w, const struct rf_decision *d)
 		break;
 	}
 	if (d->a > most)
-		violate(w, "state",
+		report_violation(
+			w, "state",
 			"vol=%u: epoch %llu loaded version %llu, %llu is the newest since "
 			"epoch %llu loaded",
 			d->volume, (unsigned long long)d->epoch, (unsigned long long)d->a,
 			(unsigned long long)most, (unsigned long long)since);
 }
 
-static void loaded(struct world *w, struct host *h, const struct rf_decision *d)
+static void record_loaded_state(struct sim *w, struct host *h, const struct rf_decision *d)
 {
-	const struct put_seen *p = seen(w, h, d->volume);
+	const struct put_seen *p = get_put_seen(w, h, d->volume);
 	struct owner *o = oracle_owner(w, d->volume, d->epoch);
 
-	check_light(w, d);
+	check_no_unacked_state(w, d);
 	o->loaded = true;
 	o->loaded_version = d->a;
 	o->loaded_value = p->epoch == d->epoch && p->version == d->a ? p->value : 0;
-	for (uint32_t e = 0; e < oracle_place(w, d->volume, d->epoch); e++) {
-		const struct owner *early = oracle_at(w, d->volume, e);
+	for (uint32_t e = 0; e < oracle_epoch_index(w, d->volume, d->epoch); e++) {
+		const struct owner *early = oracle_owner_at(w, d->volume, e);
 
 		if (early->acked_version)
-			check(w, d->volume, early->epoch, early->acked_version,
-			      early->acked_value, d->epoch, o);
+			check_loaded_state(w, d->volume, early->epoch, early->acked_version,
+					   early->acked_value, d->epoch, o);
 	}
 	if (d->a)
-		acknowledged(w, d->volume, d->epoch, d->a, o->loaded_value);
+		record_acked_state(w, d->volume, d->epoch, d->a, o->loaded_value);
 }
 
-void oracle_state_said(struct world *w, struct host *h, const struct rf_decision *d)
+void oracle_state_decision(struct sim *w, struct host *h, const struct rf_decision *d)
 {
 	if (d->volume >= w->super.volumes)
 		return;
 	switch (d->code) {
-	case RF_SAY_STATE_COMMITTED:
-		acknowledged(w, d->volume, d->epoch, d->a, h->put_value[d->volume]);
+	case RF_DECISION_STATE_COMMITTED:
+		record_acked_state(w, d->volume, d->epoch, d->a, h->put_value[d->volume]);
 		h->put_pending[d->volume] = false;
 		break;
-	case RF_SAY_STATE_REFUSED:
+	case RF_DECISION_STATE_REFUSED:
 		h->put_pending[d->volume] = false;
 		break;
-	case RF_SAY_LOADED:
-		loaded(w, h, d);
+	case RF_DECISION_LOADED:
+		record_loaded_state(w, h, d);
 		break;
 	default:
 		break;

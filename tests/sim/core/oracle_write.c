@@ -3,15 +3,16 @@
  * epoch is ever used by two incarnations. */
 #include "oracle.h"
 
-void oracle_write_landed(struct world *w, uint32_t volume, uint32_t node, uint64_t incarnation,
+void oracle_write_landed(struct sim *w, uint32_t volume, uint32_t node, uint64_t incarnation,
 			 uint64_t epoch)
 {
 	uint64_t *highest = &w->oracles->landed[volume];
 
-	if (!oracle_judges(w, volume))
+	if (!oracle_applies(w, volume))
 		return;
-	if (epoch < *highest && !oracle_forgotten(w, volume, *highest))
-		violate(w, "write",
+	if (epoch < *highest && !oracle_is_forgotten(w, volume, *highest))
+		report_violation(
+			w, "write",
 			"a write of n%u under epoch %llu landed on vol=%u after one of %llu",
 			node, (unsigned long long)epoch, volume, (unsigned long long)*highest);
 	else
@@ -21,23 +22,24 @@ void oracle_write_landed(struct world *w, uint32_t volume, uint32_t node, uint64
 
 /* A gate whose area was formatted under it: no renewal since, so it ends with its
  * lease, on the slowest clock. */
-void oracle_admitted(struct world *w, struct host *h, uint32_t volume)
+void oracle_admitted(struct sim *w, struct host *h, uint32_t volume)
 {
 	uint64_t lease = rf_timing_expiry_ns(&w->super.timing);
 
-	if (h->gate[volume].area != w->area && oracle_judges(w, volume) &&
+	if (h->gate[volume].area != w->area && oracle_applies(w, volume) &&
 	    !volume_at_target(w, volume) && w->now > w->formatted + lease)
-		violate(w, "write", "n%u writes vol=%u for an area that is no more", h->id,
-			volume);
+		report_violation(w, "write", "n%u writes vol=%u for an area that is no more",
+				 h->id, volume);
 }
 
 /* A gate that passes writes of an epoch when a later one is on the medium already. */
-void oracle_write_granted(struct world *w, struct host *h, uint32_t volume, uint64_t epoch)
+void oracle_write_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch)
 {
-	if (epoch < w->oracles->landed[volume] && oracle_judges(w, volume) &&
+	if (epoch < w->oracles->landed[volume] && oracle_applies(w, volume) &&
 	    !volume_at_target(w, volume) && gate_admits(w, h, volume) &&
-	    !oracle_forgotten(w, volume, w->oracles->landed[volume]))
-		violate(w, "write", "vol=%u: gate of n%u opens for epoch %llu after %llu",
-			volume, h->id, (unsigned long long)epoch,
-			(unsigned long long)w->oracles->landed[volume]);
+	    !oracle_is_forgotten(w, volume, w->oracles->landed[volume]))
+		report_violation(w, "write",
+				 "vol=%u: gate of n%u opens for epoch %llu after %llu", volume,
+				 h->id, (unsigned long long)epoch,
+				 (unsigned long long)w->oracles->landed[volume]);
 }

@@ -10,18 +10,18 @@
 #include "tools/cli/repair/new_epoch.h"
 #include "sim.h"
 
-static bool readable(const struct world *w, uint32_t disk, const struct record *r)
+static bool is_record_readable(const struct sim *w, uint32_t disk, const struct record *r)
 {
 	return !w->disk[disk].bad[r->offset_bytes / w->super.id.stride_bytes];
 }
 
-static bool claims(const struct record *r, uint32_t volume)
+static bool is_claim_record(const struct record *r, uint32_t volume)
 {
 	return r->volume == volume && (r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_BALLOT);
 }
 
 /* One record on all disks, or on one of them. */
-static void lose(struct world *w, uint32_t volume)
+static void corrupt_claim_record(struct sim *w, uint32_t volume)
 {
 	uint64_t at = rf_geo_region(&w->super, volume);
 	uint32_t one = (uint32_t)rng_below(&w->rng, 2 * w->super.disk_count);
@@ -33,7 +33,7 @@ static void lose(struct world *w, uint32_t volume)
 	trace(w, "vol=%u: record at %llu is lost", volume, (unsigned long long)at);
 }
 
-void repair_begin(struct world *w, uint32_t volume)
+void repair_begin(struct sim *w, uint32_t volume)
 {
 	uint64_t wait = w->super.timing.inflight_ms * RF_MS_NS;
 
@@ -45,42 +45,45 @@ void repair_begin(struct world *w, uint32_t volume)
 			host_resume(w, &w->host[i]);
 		host_kill(w, &w->host[i]);
 	}
-	after(w, w->now + wait, EV_REPAIR, 0, volume, 0, 0);
+	schedule_event(w, w->now + wait, EV_REPAIR, 0, volume, 0, 0);
 	for (uint64_t n = rng_below(&w->rng, 4); n; n--)
-		lose(w, volume);
+		corrupt_claim_record(w, volume);
 }
 
-void repair_volume(struct world *w, uint32_t volume, uint64_t above)
+void repair_rebuild_volume(struct sim *w, uint32_t volume, uint64_t above)
 {
 	const struct rf_super *s = &w->super;
-	struct later l = {0};
+	struct epoch_scan l = {0};
 	uint64_t epoch;
 
 	for (uint64_t n = 0; n < record_count(s); n++) {
 		struct record r = record_at(s, n);
 
 		for (uint32_t d = 0; d < s->disk_count && r.volume == volume; d++)
-			later_see(&l, s, &r,
-				  readable(w, d, &r) ? disk_cell(w, d, r.offset_bytes) : NULL);
+			epoch_scan_add_record(&l, s, &r,
+					      is_record_readable(w, d, &r)
+						      ? disk_cell(w, d, r.offset_bytes)
+						      : NULL);
 	}
-	epoch = later_epoch(&l, above, UNIX_START_NS + w->now);
+	epoch = epoch_scan_next_epoch(&l, above, UNIX_START_NS + w->now);
 	trace(w, "operator: opens epoch %llu of vol=%u", (unsigned long long)epoch, volume);
 	for (uint64_t n = 0; n < record_count(s); n++) {
 		struct record r = record_at(s, n);
 
-		for (uint32_t d = 0; d < s->disk_count && claims(&r, volume); d++) {
+		for (uint32_t d = 0; d < s->disk_count && is_claim_record(&r, volume); d++) {
 			w->disk[d].bad[r.offset_bytes / s->id.stride_bytes] = 0;
-			later_encode(disk_cell(w, d, r.offset_bytes), s, &r, &l, epoch,
-				     UNIX_START_NS + w->now);
+			epoch_scan_encode_claim(disk_cell(w, d, r.offset_bytes), s, &r, &l,
+						epoch, UNIX_START_NS + w->now);
 		}
 	}
 }
 
-void repair_end(struct world *w, uint32_t volume)
+void repair_end(struct sim *w, uint32_t volume)
 {
-	repair_volume(w, volume, 0);
+	repair_rebuild_volume(w, volume, 0);
 	for (uint32_t i = 0; i < w->hosts; i++) {
 		w->host[i].absent = false;
-		after(w, w->now + rng_below(&w->rng, 500 * RF_MS_NS), EV_START, i, 0, 0, 0);
+		schedule_event(w, w->now + rng_below(&w->rng, 500 * RF_MS_NS), EV_START, i, 0,
+			       0, 0);
 	}
 }

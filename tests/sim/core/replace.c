@@ -9,7 +9,7 @@
 #include "tools/cli/repair/resync.h"
 #include "sim.h"
 
-static uint64_t slot_seq(struct world *w, uint32_t without, uint32_t node)
+static uint64_t slot_seq(struct sim *w, uint32_t without, uint32_t node)
 {
 	uint64_t seq = 0;
 	struct rf_slot s;
@@ -25,7 +25,7 @@ static uint64_t slot_seq(struct world *w, uint32_t without, uint32_t node)
 }
 
 /* What is in flight to the old device never reaches the new one. */
-static void die(struct world *w, uint32_t disk)
+static void fail_disk(struct sim *w, uint32_t disk)
 {
 	for (uint32_t i = 0; i < w->ops; i++) {
 		struct disk_op *op = w->op[i];
@@ -41,21 +41,22 @@ static void die(struct world *w, uint32_t disk)
 	trace(w, "disk %u is gone", disk);
 }
 
-void replace_begin(struct world *w)
+void replace_begin(struct sim *w)
 {
-	uint64_t wait = refill_wait_ms(&w->super.timing) * RF_MS_NS;
+	uint64_t wait = resync_idle_time_ms(&w->super.timing) * RF_MS_NS;
 	uint32_t disk = (uint32_t)rng_below(&w->rng, w->super.disk_count);
 
 	if (w->replacing || w->super.disk_count < 3 || w->now + 2 * wait > w->mix.faults_ns)
 		return;
 	w->replacing = true;
-	die(w, disk);
+	fail_disk(w, disk);
 	for (uint32_t n = 1; n <= w->super.id.nodes; n++)
 		w->slot_seen[n] = slot_seq(w, disk, n);
-	after(w, w->now + wait + rng_below(&w->rng, wait), EV_REPLACE, 0, disk, 0, 0);
+	schedule_event(w, w->now + wait + rng_below(&w->rng, wait), EV_REPLACE, 0, disk, 0, 0);
 }
 
-static void fill(struct world *w, uint32_t disk, const struct record *r, bool lives)
+static void resync_record(struct sim *w, uint32_t disk, const struct record *r,
+			  bool owner_alive)
 {
 	const void *copy[RF_DISKS_MAX], *best;
 	unsigned copies = 0;
@@ -66,24 +67,26 @@ static void fill(struct world *w, uint32_t disk, const struct record *r, bool li
 				w->disk[d].bad[r->offset_bytes / w->super.id.stride_bytes]
 					? NULL
 					: disk_cell(w, d, r->offset_bytes);
-	best = refill_choose(&w->super, r, copy, copies, lives);
+	best = resync_choose_copy(&w->super, r, copy, copies, owner_alive);
 	if (best)
 		memcpy(disk_cell(w, disk, r->offset_bytes), best, w->cell_bytes);
 }
 
-void replace_end(struct world *w, uint32_t disk)
+void replace_end(struct sim *w, uint32_t disk)
 {
-	uint64_t beat = w->super.timing.heartbeat_ms * RF_MS_NS;
+	uint64_t heartbeat_ns = w->super.timing.heartbeat_ms * RF_MS_NS;
 
 	for (uint64_t n = 0; n < record_count(&w->super); n++) {
 		struct record r = record_at(&w->super, n);
 		bool own = r.kind == RF_KIND_SLOT || r.kind == RF_KIND_BALLOT;
 
-		fill(w, disk, &r, own && slot_seq(w, disk, r.index) != w->slot_seen[r.index]);
+		resync_record(w, disk, &r,
+			      own && slot_seq(w, disk, r.index) != w->slot_seen[r.index]);
 	}
 	trace(w, "disk %u: a new one is filled", disk);
 	w->disk[disk].path.lost_until = 0;
 	for (uint32_t i = 0; i < w->hosts; i++)
-		w->host[i].path[disk].lost_until = w->now + rng_below(&w->rng, 50 * beat);
+		w->host[i].path[disk].lost_until =
+			w->now + rng_below(&w->rng, 50 * heartbeat_ns);
 	w->replacing = false;
 }

@@ -10,7 +10,7 @@
 
 #define SECOND_NS 1000000000ull
 
-static struct host *leader_of_all(struct world *w)
+static struct host *leader_of_all(struct sim *w)
 {
 	struct host *h = host_leader(w, 0);
 
@@ -20,33 +20,34 @@ static struct host *leader_of_all(struct world *w)
 	return h;
 }
 
-static bool wait_for_leaders(struct world *w, uint64_t limit)
+static bool wait_for_leaders(struct sim *w, uint64_t limit)
 {
 	while (!leader_of_all(w) && w->now < limit && !w->violated)
-		world_until(w, w->now + RF_MS_NS);
+		sim_run_until(w, w->now + RF_MS_NS);
 	return leader_of_all(w) && !w->violated;
 }
 
-static void measure(struct world *w, uint32_t nodes, uint32_t volumes, uint32_t areas)
+static void measure_cluster_size(struct sim *w, uint32_t nodes, uint32_t volumes,
+				 uint32_t areas)
 {
 	const uint64_t seconds = 5;
 	double per = (double)areas / (double)(nodes * seconds);
 	uint64_t began;
-	struct tally was;
+	struct sim_counters was;
 	struct fault_mix a;
 	bool again;
 
 	fault_mix_calm(&a, nodes, 1, volumes);
 	a.faults_ns = 3600 * SECOND_NS;
-	world_reset(w, nodes * 1000 + volumes, &a);
+	sim_reset(w, nodes * 1000 + volumes, &a);
 	wait_for_leaders(w, 60 * SECOND_NS);
-	world_until(w, w->now + 2 * SECOND_NS);
-	was = w->tally;
-	world_until(w, w->now + seconds * SECOND_NS);
+	sim_run_until(w, w->now + 2 * SECOND_NS);
+	was = w->counters;
+	sim_run_until(w, w->now + seconds * SECOND_NS);
 	printf("%6u %8u %12.1f %12.1f %12.1f", nodes, areas * volumes,
-	       (double)(w->tally.disk_ops - was.disk_ops) * per,
-	       (double)(w->tally.disk_bytes - was.disk_bytes) / 1024 * per,
-	       (double)(w->tally.datagrams - was.datagrams) * per);
+	       (double)(w->counters.disk_ops - was.disk_ops) * per,
+	       (double)(w->counters.disk_bytes - was.disk_bytes) / 1024 * per,
+	       (double)(w->counters.datagrams - was.datagrams) * per);
 	a.absent = 1;
 	host_leader(w, 0)->absent = true;
 	host_kill(w, host_leader(w, 0));
@@ -60,15 +61,15 @@ int scale_run(void)
 {
 	static const uint32_t nodes[] = {3, 8, 16, 32, 64, 128};
 	static const uint32_t volumes[] = {1, 4, 16, 64, 256};
-	struct world *w = world_new();
+	struct sim *w = sim_new();
 
 	printf("%6s %8s %12s %12s %12s %12s\n", "nodes", "volumes", "disk ops/s", "disk KiB/s",
 	       "datagrams/s", "failover ms");
 	for (uint32_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++)
-		measure(w, nodes[i], 1, 1);
+		measure_cluster_size(w, nodes[i], 1, 1);
 	for (uint32_t i = 1; i < sizeof(volumes) / sizeof(volumes[0]); i++)
-		measure(w, 3, volumes[i], 1);
-	measure(w, 3, 250, 4);
-	world_free(w);
+		measure_cluster_size(w, 3, volumes[i], 1);
+	measure_cluster_size(w, 3, 250, 4);
+	sim_free(w);
 	return 0;
 }

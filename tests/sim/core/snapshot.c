@@ -5,49 +5,49 @@
 
 #include "sim.h"
 
-static size_t cells_bytes(const struct world *w)
+static size_t cells_bytes(const struct sim *w)
 {
 	return (size_t)w->strides * w->cell_bytes;
 }
 
-void disk_forget(struct world *w, uint32_t disk)
+void disk_drop_snapshot(struct sim *w, uint32_t disk)
 {
-	free(w->disk[disk].copy);
-	w->disk[disk].copy = NULL;
-	w->disk[disk].back_ns = 0;
+	free(w->disk[disk].snapshot);
+	w->disk[disk].snapshot = NULL;
+	w->disk[disk].rollback_ns = 0;
 }
 
-void disk_snapshot(struct world *w, uint32_t disk)
+void disk_snapshot(struct sim *w, uint32_t disk)
 {
 	struct disk *d = &w->disk[disk];
 
-	if (!d->copy)
-		d->copy = malloc(cells_bytes(w));
-	if (!d->copy)
+	if (!d->snapshot)
+		d->snapshot = malloc(cells_bytes(w));
+	if (!d->snapshot)
 		abort();
-	memcpy(d->copy, d->cells, cells_bytes(w));
+	memcpy(d->snapshot, d->cells, cells_bytes(w));
 	trace(w, "disk %u: snapshot", disk);
 }
 
 /* What is in flight still lands, over the old records. */
-void disk_rollback(struct world *w, uint32_t disk)
+void disk_rollback(struct sim *w, uint32_t disk)
 {
 	struct disk *d = &w->disk[disk];
 
-	if (!d->copy)
+	if (!d->snapshot)
 		return;
-	memcpy(d->cells, d->copy, cells_bytes(w));
-	d->back_ns = w->now;
-	w->gone_back |= w->super.disk_count == 1;
+	memcpy(d->cells, d->snapshot, cells_bytes(w));
+	d->rollback_ns = w->now;
+	w->rolled_back |= w->super.disk_count == 1;
 	trace(w, "disk %u: goes back to its snapshot", disk);
 }
 
 /* The last epoch of which the copy says that it was decided. */
-static uint64_t copy_knows(const struct world *w, uint32_t disk, uint32_t volume)
+static uint64_t snapshot_last_epoch(const struct sim *w, uint32_t disk, uint32_t volume)
 {
-	const uint8_t *at = w->disk[disk].copy + rf_geo_region(&w->super, volume) /
-							 w->super.id.stride_bytes *
-							 w->cell_bytes;
+	const uint8_t *at = w->disk[disk].snapshot + rf_geo_region(&w->super, volume) /
+							     w->super.id.stride_bytes *
+							     w->cell_bytes;
 	struct rf_epoch sector = {0};
 	uint64_t most;
 
@@ -64,7 +64,7 @@ static uint64_t copy_knows(const struct world *w, uint32_t disk, uint32_t volume
 }
 
 /* The newest state that a disk holds. */
-static struct rf_state newest(struct world *w, uint32_t disk, uint32_t volume)
+static struct rf_state newest_state(struct sim *w, uint32_t disk, uint32_t volume)
 {
 	struct rf_state most = {0}, s;
 
@@ -82,14 +82,14 @@ static struct rf_state newest(struct world *w, uint32_t disk, uint32_t volume)
 }
 
 /* Would a majority have the newest state without this disk? */
-static bool state_stays(struct world *w, uint32_t disk)
+static bool state_survives_rollback(struct sim *w, uint32_t disk)
 {
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
-		struct rf_state here = newest(w, disk, v);
+		struct rf_state here = newest_state(w, disk, v);
 		uint32_t have = 0;
 
 		for (uint32_t d = 0; d < w->super.disk_count; d++) {
-			struct rf_state there = newest(w, d, v);
+			struct rf_state there = newest_state(w, d, v);
 
 			have += d != disk && there.epoch >= here.epoch &&
 				(there.epoch > here.epoch || there.version >= here.version);
@@ -101,35 +101,35 @@ static bool state_stays(struct world *w, uint32_t disk)
 }
 
 /* Can it be found out (fault_mix.h)? */
-static bool leaves_traces(struct world *w, uint32_t disk)
+static bool is_rollback_detectable(struct sim *w, uint32_t disk)
 {
 	bool all = true;
 
 	if (w->super.disk_count > 1)
-		return state_stays(w, disk);
+		return state_survives_rollback(w, disk);
 	for (uint32_t i = 0; i < w->hosts; i++) {
 		const struct host *h = &w->host[i];
 
-		if (h->alive && h->joined && !h->paused_until && host_current(w, h))
+		if (h->alive && h->joined && !h->paused_until && host_in_current_area(w, h))
 			return true;
 		for (uint32_t v = 0; v < w->super.volumes; v++)
-			all &= h->seen[v] > copy_knows(w, disk, v);
+			all &= h->seen_epochs[v] > snapshot_last_epoch(w, disk, v);
 	}
 	return all;
 }
 
 /* A copy is taken, or comes back, of the same disk in all of a run: under living nodes,
  * or after some of them died of what made somebody want the copy. */
-void fault_rollback(struct world *w)
+void fault_rollback(struct sim *w)
 {
 	uint32_t disk = (uint32_t)(w->seed % w->super.disk_count);
 
-	if (!w->disk[disk].copy || rng_below(&w->rng, 2)) {
+	if (!w->disk[disk].snapshot || rng_below(&w->rng, 2)) {
 		disk_snapshot(w, disk);
 		return;
 	}
 	for (uint64_t n = rng_below(&w->rng, w->hosts + 1); n; n--)
 		host_kill(w, &w->host[rng_below(&w->rng, w->hosts)]);
-	if (leaves_traces(w, disk))
+	if (is_rollback_detectable(w, disk))
 		disk_rollback(w, disk);
 }

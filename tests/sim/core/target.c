@@ -7,26 +7,26 @@
 #include "oracle.h"
 #include "sim.h"
 
-bool volume_at_target(const struct world *w, uint32_t volume)
+bool volume_at_target(const struct sim *w, uint32_t volume)
 {
 	return w->mix.fence[volume] == FENCE_TARGET;
 }
 
-static uint32_t server_of(const struct world *w, const struct host *h)
+static uint32_t server_of(const struct sim *w, const struct host *h)
 {
 	return w->mix.other_server >> h->index & 1;
 }
 
-struct target *target_of(const struct world *w, const struct host *h, uint32_t volume)
+struct target *target_of(const struct sim *w, const struct host *h, uint32_t volume)
 {
 	return &w->target[volume * SERVERS + server_of(w, h)];
 }
 
 /* Report each fence to the core, as the daemon does when its fencer has started. */
-void target_declare(struct world *w, struct host *h)
+void target_declare(struct sim *w, struct host *h)
 {
 	for (uint32_t v = 0; v < w->super.volumes && h->alive; v++) {
-		struct rf_event e = {.kind = RF_EV_CAN};
+		struct rf_event e = {.kind = RF_EV_CAPABILITIES};
 
 		if (!volume_at_target(w, v))
 			continue;
@@ -40,8 +40,8 @@ void target_declare(struct world *w, struct host *h)
 
 /* ---- judging ---- */
 
-static enum rf_claim_verdict judge_disk(struct world *w, uint32_t disk, uint32_t volume,
-					uint32_t node, const struct target_wait *t)
+static enum rf_claim_verdict check_claim_on_disk(struct sim *w, uint32_t disk, uint32_t volume,
+						 uint32_t node, const struct target_wait *t)
 {
 	uint64_t first = rf_geo_region(&w->super, volume) / w->super.id.stride_bytes;
 
@@ -55,15 +55,15 @@ static enum rf_claim_verdict judge_disk(struct world *w, uint32_t disk, uint32_t
 
 /* claim.h: superseded on any disk shuts; opening needs owned on one, and owned or
  * other on a majority. */
-static uint32_t judge(struct world *w, uint32_t volume, uint32_t node,
-		      const struct target_wait *t)
+static uint32_t check_claim(struct sim *w, uint32_t volume, uint32_t node,
+			    const struct target_wait *t)
 {
 	uint32_t owned = 0, other = 0;
 
 	for (uint32_t d = 0; d < w->super.disk_count; d++) {
 		if (w->disk[d].path.lost_until > w->now)
 			continue;
-		switch (judge_disk(w, d, volume, node, t)) {
+		switch (check_claim_on_disk(w, d, volume, node, t)) {
 		case RF_CLAIM_SUPERSEDED:
 		case RF_CLAIM_RELEASED:
 			return RF_FENCE_STALE;
@@ -83,12 +83,12 @@ static uint32_t judge(struct world *w, uint32_t volume, uint32_t node,
 
 /* ---- switching ---- */
 
-static void complete(struct world *w, uint32_t volume, const struct target_wait *t)
+static void complete_target_request(struct sim *w, uint32_t volume, const struct target_wait *t)
 {
 	struct host *h = &w->host[t->host];
 	struct target *target = target_of(w, h, volume);
 	struct fence_request r = {.verb = t->verb,
-				  .life = t->life,
+				  .run_id = t->run_id,
 				  .area = w->area,
 				  .epoch = t->epoch,
 				  .incarnation = t->incarnation};
@@ -105,10 +105,10 @@ static void complete(struct world *w, uint32_t volume, const struct target_wait 
 		result = gate_adopt(w, h, volume, &r);
 	if (result == RF_FENCE_OK && t->verb == RF_FENCE_GRANT)
 		oracle_granted(w, h, volume, t->epoch, t->incarnation);
-	fence_answer(w, h, t->life, volume, t->verb, t->epoch, result);
+	fence_reply(w, h, t->run_id, volume, t->verb, t->epoch, result);
 }
 
-static void settle(struct world *w, struct target *t, uint32_t volume)
+static void complete_waiting_requests(struct sim *w, struct target *t, uint32_t volume)
 {
 	uint32_t n = t->waits;
 
@@ -116,43 +116,42 @@ static void settle(struct world *w, struct target *t, uint32_t volume)
 		return;
 	t->waits = 0;
 	for (uint32_t i = 0; i < n; i++)
-		complete(w, volume, &t->wait[i]);
+		complete_target_request(w, volume, &t->wait[i]);
 }
 
-void target_serve(struct world *w, struct host *h, uint32_t volume,
-		  const struct fence_request *r)
+void target_serve(struct sim *w, struct host *h, uint32_t volume, const struct fence_request *r)
 {
 	struct target *t = target_of(w, h, volume);
 	const struct target_wait wait = {.host = h->index,
-					 .life = r->life,
+					 .run_id = r->run_id,
 					 .verb = r->verb,
 					 .epoch = r->epoch,
 					 .incarnation = r->incarnation};
 	uint32_t result;
 
 	if (r->area != w->area || r->epoch < t->epoch) {
-		fence_answer(w, h, r->life, volume, r->verb, r->epoch, RF_FENCE_STALE);
+		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch, RF_FENCE_STALE);
 		return;
 	}
 	if (r->epoch == t->epoch) {
-		complete(w, volume, &wait);
+		complete_target_request(w, volume, &wait);
 		return;
 	}
-	site_view(w, site_current(w));
-	result = judge(w, volume, h->id, &wait);
-	site_view(w, h->site);
+	select_area(w, current_area(w));
+	result = check_claim(w, volume, h->id, &wait);
+	select_area(w, h->area_index);
 	if (result != RF_FENCE_OK || t->waits == 16) {
-		fence_answer(w, h, r->life, volume, r->verb, r->epoch,
-			     result ? result : RF_FENCE_FAILED);
+		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch,
+			    result ? result : RF_FENCE_FAILED);
 		return;
 	}
 	t->wait[t->waits++] = wait;
-	settle(w, t, volume);
+	complete_waiting_requests(w, t, volume);
 }
 
 /* ---- writes ---- */
 
-void target_arrive(struct world *w, const struct happening *e)
+void target_arrive(struct sim *w, const struct sim_event *e)
 {
 	uint32_t volume = e->a & 0xffff;
 	struct host *h = &w->host[e->host];
@@ -160,16 +159,16 @@ void target_arrive(struct world *w, const struct happening *e)
 
 	if ((e->a >> 17 & 7) != (w->area & 7) || t->epoch != e->b || t->waits ||
 	    h->gate[volume].connection != e->c) {
-		w->tally.refused++;
+		w->counters.refused++;
 		return;
 	}
 	t->in_flight++;
-	after(w, w->now + rng_scale(&w->rng, 1000, 20 * RF_MS_NS), EV_LAND, h->index, e->a,
-	      t->epoch, t->incarnation);
+	schedule_event(w, w->now + rng_scale(&w->rng, 1000, 20 * RF_MS_NS), EV_LAND, h->index,
+		       e->a, t->epoch, t->incarnation);
 }
 
 /* It is started anew, for the new area. What it had let in lands. */
-void target_formatted(struct world *w)
+void target_formatted(struct sim *w)
 {
 	for (uint32_t v = 0; v < SERVERS * w->super.volumes; v++) {
 		struct target *t = &w->target[v];
@@ -179,19 +178,19 @@ void target_formatted(struct world *w)
 }
 
 /* Whatever waits for an empty target. */
-void target_idle(struct world *w, struct host *h, uint32_t volume)
+void target_idle(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct target *t = target_of(w, h, volume);
 
 	if (t->in_flight)
 		return;
-	settle(w, t, volume);
+	complete_waiting_requests(w, t, volume);
 	for (uint32_t i = 0; i < w->hosts; i++)
 		if (target_of(w, &w->host[i], volume) == t)
 			gate_drained(w, &w->host[i], volume);
 }
 
-void target_landed(struct world *w, struct host *h, uint32_t volume)
+void target_landed(struct sim *w, struct host *h, uint32_t volume)
 {
 	target_of(w, h, volume)->in_flight--;
 	target_idle(w, h, volume);

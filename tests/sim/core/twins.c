@@ -2,11 +2,11 @@
 /* A second host with somebody's node id: the last of the hosts, kept for this. */
 #include "sim.h"
 
-void twin_comes_or_goes(struct world *w)
+void duplicate_node_toggle(struct sim *w)
 {
 	struct host *h = &w->host[w->hosts - 1];
 
-	if (!h->impostor)
+	if (!h->is_duplicate)
 		return;
 	if (h->alive) {
 		host_kill(w, h);
@@ -21,7 +21,7 @@ void twin_comes_or_goes(struct world *w)
 }
 
 /* A host that stands still goes on just when another one writes its slot. */
-void twin_wakes(struct world *w, const struct host *h, const struct disk_op *op)
+void duplicate_node_wake(struct sim *w, const struct host *h, const struct disk_op *op)
 {
 	uint64_t offset = (uint64_t)op->write_stride * w->super.id.stride_bytes;
 
@@ -31,7 +31,7 @@ void twin_wakes(struct world *w, const struct host *h, const struct disk_op *op)
 		struct host *other = &w->host[i];
 
 		if (other != h && other->id == h->id && other->paused_until > w->now &&
-		    rng_ppm(&w->rng, w->mix.twin_wakes_ppm))
+		    rng_ppm(&w->rng, w->mix.duplicate_wakes_ppm))
 			host_resume(w, other);
 	}
 }

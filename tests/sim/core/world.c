@@ -9,11 +9,11 @@
 #include "oracle.h"
 #include "sim.h"
 
-static struct world *running; /* for failed assertions of the core */
-static jmp_buf broken;
+static struct sim *running; /* for failed assertions of the core */
+static jmp_buf assertion_jump;
 enum { BROKEN = 1, DIED };
 
-void trace(struct world *w, const char *format, ...)
+void trace(struct sim *w, const char *format, ...)
 {
 	va_list ap;
 
@@ -26,7 +26,7 @@ void trace(struct world *w, const char *format, ...)
 	fputc('\n', w->trace);
 }
 
-void violate(struct world *w, const char *oracle, const char *format, ...)
+void report_violation(struct sim *w, const char *oracle, const char *format, ...)
 {
 	size_t n;
 	va_list ap;
@@ -51,18 +51,18 @@ void rf_assert_failed(const char *what, const char *file, int line)
 	/* Outside, it is the end of that daemon and no more: renewals stop, its gate shuts
 	 * by itself. Whether that saves the day is for the oracles of outcomes to say. */
 	if (running->outcomes && running->stepping)
-		longjmp(broken, DIED);
-	violate(running, "assertion", "%s (%s:%d)", what, file, line);
-	longjmp(broken, BROKEN);
+		longjmp(assertion_jump, DIED);
+	report_violation(running, "assertion", "%s (%s:%d)", what, file, line);
+	longjmp(assertion_jump, BROKEN);
 }
 
-void after(struct world *w, uint64_t at, enum event_kind kind, uint32_t host, uint32_t a,
-	   uint64_t b, uint64_t c)
+void schedule_event(struct sim *w, uint64_t at, enum event_kind kind, uint32_t host, uint32_t a,
+		    uint64_t b, uint64_t c)
 {
-	const struct happening e = {.at = at,
+	const struct sim_event e = {.at = at,
 				    .kind = (uint8_t)kind,
 				    .host = (uint16_t)host,
-				    .life = w->hosts ? w->host[host].life : 0,
+				    .run_id = w->hosts ? w->host[host].run_id : 0,
 				    .a = a,
 				    .b = b,
 				    .c = c};
@@ -72,9 +72,9 @@ void after(struct world *w, uint64_t at, enum event_kind kind, uint32_t host, ui
 
 /* ---- making ---- */
 
-struct world *world_new(void)
+struct sim *sim_new(void)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct sim *w = calloc(1, sizeof(*w));
 
 	if (!w)
 		abort();
@@ -82,13 +82,13 @@ struct world *world_new(void)
 	return w;
 }
 
-static void free_hosts(struct world *w)
+static void free_hosts(struct sim *w)
 {
 	for (uint32_t i = 0; i < w->hosts; i++) {
-		if (w->host[i].seal)
-			rf_seal_free(w->host[i].seal);
+		if (w->host[i].aead)
+			rf_aead_free(w->host[i].aead);
 		free(w->host[i].gate);
-		standin_end(&w->host[i]);
+		holder_end(&w->host[i]);
 		free(w->host[i].memory);
 	}
 	free(w->host);
@@ -100,9 +100,9 @@ static void free_hosts(struct world *w)
 	w->hosts = 0;
 }
 
-void world_free(struct world *w)
+void sim_free(struct sim *w)
 {
-	moves_end(w);
+	migration_end(w);
 	oracle_free(w);
 	free_hosts(w);
 	for (uint32_t i = 0; i < w->ops; i++) {
@@ -114,7 +114,7 @@ void world_free(struct world *w)
 	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
 		free(w->disk[d].cells);
 		free(w->disk[d].bad);
-		free(w->disk[d].copy);
+		free(w->disk[d].snapshot);
 	}
 	free(w->op);
 	free(w->packet);
@@ -123,7 +123,7 @@ void world_free(struct world *w)
 	free(w);
 }
 
-static void super(struct world *w)
+static void init_superblock(struct sim *w)
 {
 	struct rf_super *s = &w->super;
 	const struct fault_mix *a = &w->mix;
@@ -141,39 +141,39 @@ static void super(struct world *w)
 	s->place = RF_PLACE_WHOLE;
 	s->quorum = (uint8_t)a->quorum;
 	s->timing = a->timing;
-	s->compat = a->declares ? RF_COMPAT_STRICT : 0;
+	s->compat = a->declares_fences ? RF_COMPAT_STRICT : 0;
 	for (uint32_t n = 0; n < a->nodes; n++)
 		rf_bit_set(s->voters, n, true);
 	s->area_strides = rf_geo_strides(s);
 }
 
-static void make_host(struct world *w, uint32_t i)
+static void make_host(struct sim *w, uint32_t i)
 {
 	struct host *h = &w->host[i];
 	uint32_t drift = w->mix.drift_ppm;
 
-	h->world = w;
+	h->sim = w;
 	h->index = i;
 	h->id = i + 1;
 	h->boot = 1;
-	h->shown = 1000000000ull * (1 + rng_below(&w->rng, 1000));
+	h->base_clock_ns = 1000000000ull * (1 + rng_below(&w->rng, 1000));
 	/* each clock stays as it is: the extremes are the interesting ones */
 	h->drift_ppm = -(int64_t)rng_edge(&w->rng, 0, drift);
 	h->gate = calloc(w->super.volumes, sizeof(*h->gate));
 	if (!h->gate)
 		abort();
-	if (i >= w->mix.nodes) { /* kept for F_IMPOSTOR */
+	if (i >= w->mix.nodes) { /* kept for F_DUPLICATE_NODE */
 		h->id = 1 + (uint32_t)rng_below(&w->rng, w->mix.nodes);
-		h->impostor = h->absent = true;
+		h->is_duplicate = h->absent = true;
 	}
 }
 
-static void make_hosts(struct world *w)
+static void make_hosts(struct sim *w)
 {
 	struct rf_core_config cfg = {.super = w->super};
-	uint32_t hosts = w->mix.nodes + (w->mix.weight[F_IMPOSTOR] ? 1 : 0);
+	uint32_t hosts = w->mix.nodes + (w->mix.weight[F_DUPLICATE_NODE] ? 1 : 0);
 
-	cfg.super.id.nodes += w->mix.moves ? MOVES_MORE_NODES : 0;
+	cfg.super.id.nodes += w->mix.has_migrations ? MIGRATION_EXTRA_NODES : 0;
 	free_hosts(w);
 	w->host = calloc(hosts, sizeof(*w->host));
 	w->target = calloc((size_t)SERVERS * w->super.volumes, sizeof(*w->target));
@@ -186,7 +186,7 @@ static void make_hosts(struct world *w)
 }
 
 /* Two hosts with one id find a free slot at about the same time. */
-static void twin_start(struct world *w)
+static void start_duplicate_nodes(struct sim *w)
 {
 	struct host *h = &w->host[w->hosts - 1];
 	uint64_t at = w->now + rng_below(&w->rng, 500 * RF_MS_NS);
@@ -194,13 +194,13 @@ static void twin_start(struct world *w)
 	h->absent = false;
 	for (uint32_t i = 0; i < w->hosts; i++)
 		if (w->host[i].id == h->id)
-			after(w, at + rng_below(&w->rng, 4 * w->mix.io_ns), EV_START, i, 0, 0,
-			      0);
+			schedule_event(w, at + rng_below(&w->rng, 4 * w->mix.io_ns), EV_START,
+				       i, 0, 0, 0);
 }
 
-void world_reset(struct world *w, uint64_t seed, const struct fault_mix *mix)
+void sim_reset(struct sim *w, uint64_t seed, const struct fault_mix *mix)
 {
-	moves_end(w);
+	migration_end(w);
 	w->seed = seed;
 	w->now = 1000000;
 	w->mix = *mix;
@@ -212,36 +212,38 @@ void world_reset(struct world *w, uint64_t seed, const struct fault_mix *mix)
 	w->area = 0;
 	w->heap.count = 0;
 	w->heap.order = 0;
-	memset(&w->tally, 0, sizeof(w->tally));
+	memset(&w->counters, 0, sizeof(w->counters));
 	rng_seed(&w->rng, seed);
-	super(w);
+	init_superblock(w);
 	make_hosts(w);
 	disks_reset(w);
 	net_reset(w);
 	oracle_reset(w);
 	w->steady_end = 60000000000ull;
 	for (uint32_t i = 0; i < w->hosts && !mix->scripted; i++)
-		after(w, w->now + rng_below(&w->rng, 500 * RF_MS_NS), EV_START, i, 0, 0, 0);
-	if (!mix->scripted && w->host[w->hosts - 1].impostor)
-		twin_start(w);
+		schedule_event(w, w->now + rng_below(&w->rng, 500 * RF_MS_NS), EV_START, i, 0,
+			       0, 0);
+	if (!mix->scripted && w->host[w->hosts - 1].is_duplicate)
+		start_duplicate_nodes(w);
 	if (!mix->scripted) {
-		after(w, mix->faults_ns, EV_PHASE, 0, 0, 0, 0);
-		after(w, w->now, EV_AUDIT, 0, 0, 0, 0);
+		schedule_event(w, mix->faults_ns, EV_PHASE, 0, 0, 0, 0);
+		schedule_event(w, w->now, EV_AUDIT, 0, 0, 0, 0);
 		fault_next(w);
 	}
-	if (mix->moves)
-		moves_begin(w);
+	if (mix->has_migrations)
+		migration_begin(w);
 }
 
 /* ---- time passes ---- */
 
-static void audit(struct world *w)
+static void run_periodic_audit(struct sim *w)
 {
 	oracle_live_audit(w);
-	after(w, w->now + w->super.timing.heartbeat_ms * RF_MS_NS / 2, EV_AUDIT, 0, 0, 0, 0);
+	schedule_event(w, w->now + w->super.timing.heartbeat_ms * RF_MS_NS / 2, EV_AUDIT, 0, 0,
+		       0, 0);
 }
 
-static void dispatch(struct world *w, const struct happening *e)
+static void dispatch_event(struct sim *w, const struct sim_event *e)
 {
 	switch ((enum event_kind)e->kind) {
 	case EV_OP:
@@ -254,8 +256,8 @@ static void dispatch(struct world *w, const struct happening *e)
 		fence_event(w, e);
 		break;
 	case EV_WRITER:
-	case EV_LAST:
-		gate_writer(w, e, e->kind == EV_LAST);
+	case EV_LAST_WRITE:
+		gate_writer(w, e, e->kind == EV_LAST_WRITE);
 		break;
 	case EV_ARRIVE:
 		target_arrive(w, e);
@@ -270,10 +272,10 @@ static void dispatch(struct world *w, const struct happening *e)
 		fault_event(w);
 		break;
 	case EV_AUDIT:
-		audit(w);
+		run_periodic_audit(w);
 		break;
 	case EV_PHASE:
-		faults_over(w);
+		fault_phase_end(w);
 		break;
 	case EV_REPLACE:
 		replace_end(w, e->a);
@@ -281,75 +283,75 @@ static void dispatch(struct world *w, const struct happening *e)
 	case EV_REPAIR:
 		repair_end(w, e->a);
 		break;
-	case EV_STANDIN:
-		standin_event(w, e);
+	case EV_HOLDER:
+		holder_event(w, e);
 		break;
 	case EV_CHANGE:
-	case EV_SCOUT:
-	case EV_CROSS:
-		moves_event(w, e);
+	case EV_PREFLIGHT:
+	case EV_SWITCH_IO:
+		migration_event(w, e);
 		break;
 	case EV_SCRIPT:
 		w->script(w->listener, e->b);
 		break;
 	case EV_WAKE:
-	case EV_ANSWER:
+	case EV_FENCE_REPLY:
 	case EV_HOOK:
 	case EV_QUIET:
 	case EV_RESUME:
 	case EV_START:
 	case EV_KILL:
-		host_happening(w, e);
+		host_handle_event(w, e);
 		break;
 	}
 }
 
-static uint32_t site_of(struct world *w, const struct happening *e)
+static uint32_t event_area_index(struct sim *w, const struct sim_event *e)
 {
 	if (e->kind == EV_FAULT || e->kind == EV_AUDIT || e->kind == EV_PHASE)
-		return site_current(w);
-	return e->kind == EV_OP ? w->op[e->a]->site : w->host[e->host].site;
+		return current_area(w);
+	return e->kind == EV_OP ? w->op[e->a]->area_index : w->host[e->host].area_index;
 }
 
-bool world_step(struct world *w)
+bool sim_step(struct sim *w)
 {
-	struct happening e;
+	struct sim_event e;
 
 	if (w->violated || w->phase == PHASE_OVER || !heap_pop(&w->heap, &e))
 		return false;
 	if (e.at > w->now)
 		w->now = e.at;
-	w->tally.events++;
-	if (w->mix.moves)
-		site_view(w, site_of(w, &e));
-	dispatch(w, &e);
+	w->counters.events++;
+	if (w->mix.has_migrations)
+		select_area(w, event_area_index(w, &e));
+	dispatch_event(w, &e);
 	return true;
 }
 
-static void assertion_died(struct world *w)
+static void kill_asserting_host(struct sim *w)
 {
 	trace(w, "an assertion of n%u fails", w->stepping->id);
 	host_kill(w, w->stepping);
 	w->stepping = NULL;
 }
 
-void world_run(struct world *w)
+void sim_run(struct sim *w)
 {
 	running = w;
-	if (setjmp(broken) == DIED)
-		assertion_died(w);
-	while (world_step(w))
+	if (setjmp(assertion_jump) == DIED)
+		kill_asserting_host(w);
+	while (sim_step(w))
 		;
 	running = NULL;
 }
 
-void world_until(struct world *w, uint64_t at)
+void sim_run_until(struct sim *w, uint64_t at)
 {
 	running = w;
-	if (setjmp(broken) == DIED)
-		assertion_died(w);
+	if (setjmp(assertion_jump) == DIED)
+		kill_asserting_host(w);
 	while (!w->violated && w->heap.count && w->heap.item[0].at <= at)
-		world_step(w);
+		sim_step(w);
 	if (!w->violated && w->now < at)
 		w->now = at;
 	running = NULL;

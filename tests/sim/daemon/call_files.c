@@ -22,7 +22,7 @@
 #include "calls.h"
 
 #define DISK_PREFIX "/dev/quorum"
-#define DOG "/dev/watchdog0"
+#define WATCHDOG_PATH "/dev/watchdog0"
 #define DISK_MAJOR 8
 
 const char *path_inside(const struct machine *m, const char *path, char out[PATH_BYTES])
@@ -36,8 +36,8 @@ const char *path_inside(const struct machine *m, const char *path, char out[PATH
 
 static bool disk_lost(const struct machine *m, uint32_t disk)
 {
-	return m->host->path[disk].lost_until > world->now ||
-	       world->disk[disk].path.lost_until > world->now;
+	return m->host->path[disk].lost_until > test_env->now ||
+	       test_env->disk[disk].path.lost_until > test_env->now;
 }
 
 static int open_inside(const char *path, int flags, mode_t mode)
@@ -47,17 +47,17 @@ static int open_inside(const char *path, int flags, mode_t mode)
 	char inside[PATH_BYTES];
 	int fd;
 
-	if (disk && number < world->super.disk_count && disk_lost(running, number)) {
+	if (disk && number < test_env->super.disk_count && disk_lost(running, number)) {
 		errno = ENXIO;
 		return -1;
 	}
 	fd = open(path_inside(running, path, inside), flags & ~O_DIRECT, mode);
 	if (fd < 0)
 		return -1;
-	descriptor_take(running, fd,
-			disk                ? KIND_DISK
-			: strcmp(path, DOG) ? KIND_OTHER
-					    : KIND_DOG);
+	descriptor_register(running, fd,
+			    disk                          ? KIND_DISK
+			    : strcmp(path, WATCHDOG_PATH) ? KIND_OTHER
+							  : KIND_WATCHDOG);
 	descriptor_of(fd)->index = number;
 	descriptor_of(fd)->lost = running->lost[number];
 	return fd;
@@ -221,12 +221,12 @@ CALL(int, fstat, int fd, struct stat *st)
 	return rc;
 }
 
-static int dog_ioctl(struct machine *m, unsigned long request, void *arg)
+static int watchdog_ioctl(struct machine *m, unsigned long request, void *arg)
 {
 	const struct watchdog_info info = {.options = WDIOF_SETTIMEOUT | WDIOF_KEEPALIVEPING |
 						      WDIOF_MAGICCLOSE,
 					   .identity = "simulated hardware"};
-	int seconds = (int)(m->dog_every / SECOND_NS);
+	int seconds = (int)(m->watchdog_timeout_ns / SECOND_NS);
 
 	switch (request) {
 	case WDIOC_GETSUPPORT:
@@ -234,14 +234,14 @@ static int dog_ioctl(struct machine *m, unsigned long request, void *arg)
 		return 0;
 	case WDIOC_SETTIMEOUT:
 		memcpy(&seconds, arg, sizeof(seconds));
-		m->dog_every = (uint64_t)seconds * SECOND_NS;
-		m->dog_petted = world->now;
+		m->watchdog_timeout_ns = (uint64_t)seconds * SECOND_NS;
+		m->watchdog_petted = test_env->now;
 		return 0;
 	case WDIOC_GETTIMEOUT:
 		memcpy(arg, &seconds, sizeof(seconds));
 		return 0;
 	case WDIOC_KEEPALIVE:
-		m->dog_petted = world->now;
+		m->watchdog_petted = test_env->now;
 		return 0;
 	default:
 		errno = ENOTTY;
@@ -252,11 +252,11 @@ static int dog_ioctl(struct machine *m, unsigned long request, void *arg)
 CALL(int, ioctl, int fd, unsigned long request, void *arg)
 {
 	const struct descriptor *d = descriptor_of(fd);
-	const uint64_t bytes = (uint64_t)world->strides * world->super.id.stride_bytes;
+	const uint64_t bytes = (uint64_t)test_env->strides * test_env->super.id.stride_bytes;
 	const int sector = 512;
 
-	if (d->kind == KIND_DOG)
-		return dog_ioctl(running, request, arg);
+	if (d->kind == KIND_WATCHDOG)
+		return watchdog_ioctl(running, request, arg);
 	if (d->kind == KIND_DISK && request == BLKGETSIZE64) {
 		memcpy(arg, &bytes, sizeof(bytes));
 		return 0;
@@ -272,11 +272,12 @@ CALL(int, ioctl, int fd, unsigned long request, void *arg)
 /* "V" disarms the watchdog when it is closed next. */
 CALL(ssize_t, write, int fd, const void *data, size_t bytes)
 {
-	if (descriptor_of(fd)->kind == KIND_DOG && bytes == 1 && *(const char *)data == 'V') {
-		running->dog_every = 0;
+	if (descriptor_of(fd)->kind == KIND_WATCHDOG && bytes == 1 &&
+	    *(const char *)data == 'V') {
+		running->watchdog_timeout_ns = 0;
 		return 1;
 	}
-	running->looks = true; /* an eventfd, perhaps */
+	running->needs_poll = true; /* an eventfd, perhaps */
 	return write(fd, data, bytes);
 }
 
@@ -284,15 +285,15 @@ CALL(ssize_t, write, int fd, const void *data, size_t bytes)
 static uint8_t *cells_at(int fd, off_t at, size_t bytes)
 {
 	const struct descriptor *d = disk_of(fd);
-	const uint32_t stride = world->super.id.stride_bytes;
+	const uint32_t stride = test_env->super.id.stride_bytes;
 
 	if (!d || disk_lost(running, d->index) || d->lost != running->lost[d->index])
 		return NULL;
-	if (at < 0 || (uint64_t)at + bytes > (uint64_t)world->strides * stride)
+	if (at < 0 || (uint64_t)at + bytes > (uint64_t)test_env->strides * stride)
 		return NULL;
-	if (world->disk[d->index].bad[(uint64_t)at / stride])
+	if (test_env->disk[d->index].bad[(uint64_t)at / stride])
 		return NULL;
-	return world->disk[d->index].cells + at;
+	return test_env->disk[d->index].cells + at;
 }
 
 CALL(ssize_t, pread, int fd, void *data, size_t bytes, off_t at)

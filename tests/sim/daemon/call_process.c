@@ -23,8 +23,8 @@
 CALL(int, clock_gettime, clockid_t clock, struct timespec *t)
 {
 	uint64_t ns = clock == CLOCK_REALTIME
-			      ? UNIX_START_NS + world->now + (uint64_t)running->wall_ns
-			      : host_clock(world, running->host);
+			      ? UNIX_START_NS + test_env->now + (uint64_t)running->wall_ns
+			      : host_clock(test_env, running->host);
 
 	t->tv_sec = (time_t)(ns / SECOND_NS);
 	t->tv_nsec = (long)(ns % SECOND_NS);
@@ -50,7 +50,7 @@ CALL(int, poll, struct pollfd *fds, nfds_t count, int ms)
 /* daemon/hooks/client.c only: daemon/lib/sys/helper.c is called by name (entry.c). */
 CALL(pid_t, fork, void)
 {
-	return child_born(running, CHILD_RUNNER, running->pair[1], 0);
+	return child_create(running, CHILD_RUNNER, running->pair[1], 0);
 }
 
 CALL(int, posix_spawn_file_actions_adddup2, posix_spawn_file_actions_t *actions, int from,
@@ -80,11 +80,11 @@ CALL(int, posix_spawnp, pid_t *pid, const char *program,
 	(void)environment;
 	if (strcmp(program, "ringfence-fencer") != 0)
 		return ENOENT;
-	*pid = child_born(running, CHILD_FENCER, running->spawned, volume_of(argv));
+	*pid = child_create(running, CHILD_FENCER, running->spawned, volume_of(argv));
 	return 0;
 }
 
-CALL(bool, rf_kernel_lacks, char *err, size_t err_bytes)
+CALL(bool, rf_kernel_lacks_syscall, char *err, size_t err_bytes)
 {
 	(void)err;
 	(void)err_bytes;
@@ -96,7 +96,7 @@ CALL(int, pidfd_open, pid_t pid, unsigned flags)
 	int fd = dup(child_of(running, pid) ? child_of(running, pid)->fd : -1);
 
 	(void)flags;
-	descriptor_take(running, fd, KIND_OTHER);
+	descriptor_register(running, fd, KIND_OTHER);
 	return fd;
 }
 
@@ -118,7 +118,7 @@ CALL(int, kill, pid_t pid, int signal)
 		return -1;
 	}
 	if (signal)
-		child_ends(c);
+		child_exit(c);
 	return 0;
 }
 
@@ -151,20 +151,21 @@ struct block {
 };
 
 static struct block *blocks;
-static size_t block_count, block_room;
+static size_t block_count, block_capacity;
 
 static void *block_new(void *at, size_t bytes, bool mapped)
 {
 	if (!at)
 		return NULL;
-	if (block_count == block_room) {
-		block_room = block_room ? 2 * block_room : 256;
-		blocks = realloc(blocks, block_room * sizeof(*blocks));
+	if (block_count == block_capacity) {
+		block_capacity = block_capacity ? 2 * block_capacity : 256;
+		blocks = realloc(blocks, block_capacity * sizeof(*blocks));
 		if (!blocks)
 			abort();
 	}
-	blocks[block_count++] = (struct block){at, bytes, running, mapped, running->helping};
-	running->memory += running->helping ? 0 : bytes;
+	blocks[block_count++] =
+		(struct block){at, bytes, running, mapped, running->running_helper};
+	running->memory += running->running_helper ? 0 : bytes;
 	return at;
 }
 
@@ -281,7 +282,7 @@ CALL(ssize_t, getrandom, void *data, size_t bytes, unsigned flags)
 
 	(void)flags;
 	for (size_t i = 0; i < bytes; i++)
-		at[i] = (uint8_t)(rng_next(&world->rng) >> 24);
+		at[i] = (uint8_t)(rng_next(&test_env->rng) >> 24);
 	return (ssize_t)bytes;
 }
 
@@ -339,15 +340,15 @@ CALL(sighandler_t, signal, int number, sighandler_t handler)
 CALL(void, exit, int code)
 {
 	running->code = code;
-	process_over(running, "exit(%d)", code);
+	process_exit(running, "exit(%d)", code);
 }
 
 CALL(void, _exit, int code)
 {
-	process_over(running, "_exit(%d)", code);
+	process_exit(running, "_exit(%d)", code);
 }
 
 CALL(void, abort, void)
 {
-	process_over(running, "abort()");
+	process_exit(running, "abort()");
 }

@@ -40,26 +40,26 @@ static ino_t inode_of(int fd)
 	return fstat(fd, &st) == 0 ? st.st_ino : 0;
 }
 
-void descriptor_take(struct machine *m, int fd, enum kind kind)
+void descriptor_register(struct machine *m, int fd, enum descriptor_kind kind)
 {
 	if (fd >= 0)
 		*descriptor_of(fd) =
 			(struct descriptor){.owner = m, .kind = kind, .inode = inode_of(fd)};
 }
 
-static int taken(int fd, enum kind kind)
+static int register_fd(int fd, enum descriptor_kind kind)
 {
-	descriptor_take(running, fd, kind);
+	descriptor_register(running, fd, kind);
 	return fd;
 }
 
 /* One that came by a socket: a helper has opened a disk, or made a pair. */
-static void descriptor_came(struct machine *m, int fd)
+static void register_received_fd(struct machine *m, int fd)
 {
 	struct descriptor *d = descriptor_of(fd);
 
-	descriptor_take(m, fd, KIND_OTHER);
-	for (uint32_t i = 0; i < world->super.disk_count; i++) {
+	descriptor_register(m, fd, KIND_OTHER);
+	for (uint32_t i = 0; i < test_env->super.disk_count; i++) {
 		if (d->inode != m->disk_inode[i])
 			continue;
 		d->kind = KIND_DISK;
@@ -68,7 +68,7 @@ static void descriptor_came(struct machine *m, int fd)
 	}
 }
 
-void descriptor_drop(int fd)
+void descriptor_close(int fd)
 {
 	close(fd);
 	*descriptor_of(fd) = (struct descriptor){.owner = NULL};
@@ -78,7 +78,7 @@ void descriptors_close(struct machine *m)
 {
 	for (int fd = 0; fd < DESCRIPTORS; fd++)
 		if (descriptors[fd].owner == m)
-			descriptor_drop(fd);
+			descriptor_close(fd);
 }
 
 uint32_t descriptors_count(const struct machine *m)
@@ -96,10 +96,10 @@ CALL(int, close, int fd)
 	ino_t inode = d->inode;
 
 	*d = (struct descriptor){.owner = NULL}; /* a watchdog goes on counting */
-	running->said = true;
+	running->has_output = true;
 	if (close(fd) != 0)
 		return -1;
-	child_heard(running, inode);
+	child_on_input(running, inode);
 	return 0;
 }
 
@@ -108,7 +108,7 @@ CALL(int, dup3, int from, int to, int flags)
 	int fd = dup3(from, to, flags);
 
 	if (fd >= 0)
-		descriptor_take(running, fd, KIND_OTHER);
+		descriptor_register(running, fd, KIND_OTHER);
 	return fd;
 }
 
@@ -118,8 +118,8 @@ CALL(int, socketpair, int domain, int type, int protocol, int pair[2])
 {
 	if (socketpair(domain, type, protocol, pair) != 0)
 		return -1;
-	taken(pair[0], KIND_OTHER);
-	taken(pair[1], KIND_OTHER);
+	register_fd(pair[0], KIND_OTHER);
+	register_fd(pair[1], KIND_OTHER);
 	descriptor_of(pair[0])->peer = descriptor_of(pair[1])->inode;
 	descriptor_of(pair[1])->peer = descriptor_of(pair[0])->inode;
 	running->pair[0] = pair[0];
@@ -129,22 +129,22 @@ CALL(int, socketpair, int domain, int type, int protocol, int pair[2])
 
 CALL(int, accept4, int fd, struct sockaddr *from, socklen_t *bytes, int flags)
 {
-	return taken(accept4(fd, from, bytes, flags), KIND_OTHER);
+	return register_fd(accept4(fd, from, bytes, flags), KIND_OTHER);
 }
 
 CALL(int, epoll_create1, int flags)
 {
-	return taken(epoll_create1(flags), KIND_OTHER);
+	return register_fd(epoll_create1(flags), KIND_OTHER);
 }
 
 CALL(int, eventfd, unsigned count, int flags)
 {
-	return taken(eventfd(count, flags), KIND_OTHER);
+	return register_fd(eventfd(count, flags), KIND_OTHER);
 }
 
 CALL(int, epoll_ctl, int epoll, int what, int fd, struct epoll_event *e)
 {
-	running->looks = true; /* it may be ready with what is there already */
+	running->needs_poll = true; /* it may be ready with what is there already */
 	return epoll_ctl(epoll, what, fd, e);
 }
 
@@ -186,10 +186,10 @@ CALL(int, connect, int fd, const struct sockaddr *to, socklen_t bytes)
 }
 
 /* The service manager. */
-static ssize_t notified(struct machine *m, const char *text, size_t bytes)
+static ssize_t handle_sd_notify(struct machine *m, const char *text, size_t bytes)
 {
 	if (bytes >= 10 && !memcmp(text, "WATCHDOG=1", 10))
-		m->petted = world->now;
+		m->petted = test_env->now;
 	return (ssize_t)bytes;
 }
 
@@ -198,17 +198,17 @@ CALL(ssize_t, send, int fd, const void *data, size_t bytes, int flags)
 	ssize_t n;
 
 	if (descriptor_of(fd)->kind == KIND_NOTIFY)
-		return notified(running, data, bytes);
-	running->said = true;
+		return handle_sd_notify(running, data, bytes);
+	running->has_output = true;
 	n = send(fd, data, bytes, flags);
-	if (n > 0 && !running->helping)
-		child_heard(running, descriptor_of(fd)->inode);
+	if (n > 0 && !running->running_helper)
+		child_on_input(running, descriptor_of(fd)->inode);
 	return n;
 }
 
 static ssize_t send_datagram(struct machine *m, const struct iovec *datagram)
 {
-	net_datagram(world, m->host, datagram->iov_base, datagram->iov_len);
+	net_datagram(test_env, m->host, datagram->iov_base, datagram->iov_len);
 	/* multicast comes back to its sender */
 	ring_datagram(m, datagram->iov_base, datagram->iov_len);
 	return (ssize_t)datagram->iov_len;
@@ -222,9 +222,9 @@ CALL(ssize_t, sendmsg, int fd, const struct msghdr *message, int flags)
 	if (to && to->sa_family != AF_UNIX)
 		return send_datagram(running, message->msg_iov);
 	n = sendmsg(fd, message, flags);
-	running->said = true;
-	if (n > 0 && !running->helping)
-		child_heard(running, descriptor_of(fd)->inode);
+	running->has_output = true;
+	if (n > 0 && !running->running_helper)
+		child_on_input(running, descriptor_of(fd)->inode);
 	return n;
 }
 
@@ -232,7 +232,7 @@ CALL(int, shutdown, int fd, int how)
 {
 	int rc = shutdown(fd, how);
 
-	child_heard(running, descriptor_of(fd)->inode);
+	child_on_input(running, descriptor_of(fd)->inode);
 	return rc;
 }
 
@@ -242,7 +242,7 @@ CALL(ssize_t, recv, int fd, void *data, size_t bytes, int flags)
 {
 	ssize_t n;
 
-	if (!running->helping)
+	if (!running->running_helper)
 		return recv(fd, data, bytes, flags);
 	n = recv(fd, data, bytes, flags | MSG_DONTWAIT);
 	return n < 0 && errno == EAGAIN ? 0 : n;
@@ -259,7 +259,7 @@ CALL(ssize_t, recvmsg, int fd, struct msghdr *message, int flags)
 		int came;
 
 		memcpy(&came, CMSG_DATA(h) + i * sizeof(int), sizeof(came));
-		descriptor_came(running, came);
+		register_received_fd(running, came);
 	}
 	return n;
 }
@@ -269,8 +269,9 @@ CALL(ssize_t, recvmsg, int fd, struct msghdr *message, int flags)
 CALL(int, socket, int domain, int type, int protocol)
 {
 	if (domain == AF_UNIX)
-		return taken(socket(domain, type, protocol), KIND_OTHER);
-	return taken(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), KIND_NET);
+		return register_fd(socket(domain, type, protocol), KIND_OTHER);
+	return register_fd(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
+			   KIND_NET);
 }
 
 /* Events of the kernel: no machine here is put back from a copy. */
@@ -304,7 +305,7 @@ CALL(unsigned, if_nametoindex, const char *name)
 CALL(int, timerfd_create, int clock, int flags)
 {
 	(void)clock;
-	running->timer = taken(eventfd(0, flags), KIND_OTHER);
+	running->timer = register_fd(eventfd(0, flags), KIND_OTHER);
 	return running->timer;
 }
 
@@ -313,14 +314,15 @@ CALL(int, timerfd_settime, int fd, int flags, const struct itimerspec *at,
 {
 	uint64_t ns =
 		(uint64_t)at->it_value.tv_sec * SECOND_NS + (uint64_t)at->it_value.tv_nsec;
-	uint64_t now = host_clock(world, running->host), count;
+	uint64_t now = host_clock(test_env, running->host), count;
 
 	(void)flags;
 	(void)was;
 	(void)!read(fd, &count, sizeof(count));
 	running->timer_serial++;
 	if (ns)
-		later(running, ns > now ? ns - now : 1, LATER_TIMER, running->timer_serial, 0);
+		schedule_timer(running, ns > now ? ns - now : 1, LATER_TIMER,
+			       running->timer_serial, 0);
 	return 0;
 }
 
@@ -333,6 +335,6 @@ CALL(int, signalfd, int fd, const sigset_t *set, int flags)
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair) != 0)
 		abort();
 	(void)flags;
-	running->signals = taken(pair[0], KIND_OTHER);
-	return taken(pair[1], KIND_OTHER);
+	running->signals = register_fd(pair[0], KIND_OTHER);
+	return register_fd(pair[1], KIND_OTHER);
 }

@@ -20,14 +20,15 @@
 
 /* ---- births and deaths ---- */
 
-pid_t child_born(struct machine *m, enum child_kind kind, int socket, uint32_t volume)
+pid_t child_create(struct machine *m, enum child_kind kind, int socket, uint32_t volume)
 {
 	struct child *c = m->child;
 
 	while (c < m->child + CHILDREN && c->kind)
 		c++;
 	if (c == m->child + CHILDREN) {
-		violate(world, "children", "n%u has more than %u", m->host->id, CHILDREN);
+		report_violation(test_env, "children", "n%u has more than %u", m->host->id,
+				 CHILDREN);
 		return -1;
 	}
 	*c = (struct child){.kind = kind,
@@ -35,11 +36,11 @@ pid_t child_born(struct machine *m, enum child_kind kind, int socket, uint32_t v
 			    .daemon_end = descriptor_of(socket)->peer,
 			    .pid = 1000 * (pid_t)(m->host->index + 1) + (pid_t)++m->pids,
 			    .serial = m->pids,
-			    .orphan = m->helping != NULL,
+			    .orphan = m->running_helper != NULL,
 			    .volume = volume};
 	if (kind == CHILD_FENCER)
-		later(m, rng_range(&world->rng, RF_MS_NS, 20 * RF_MS_NS), LATER_CHILD,
-		      (uint32_t)(c - m->child), c->serial);
+		schedule_timer(m, rng_range(&test_env->rng, RF_MS_NS, 20 * RF_MS_NS),
+			       LATER_CHILD, (uint32_t)(c - m->child), c->serial);
 	return c->pid;
 }
 
@@ -52,7 +53,7 @@ struct child *child_of(struct machine *m, pid_t pid)
 }
 
 /* Its parent still has to take notice (waitpid), unless that was a helper. */
-void child_ends(struct child *c)
+void child_exit(struct child *c)
 {
 	if (c->fd >= 0) {
 		shutdown(c->fd, SHUT_RDWR); /* a pidfd here is another descriptor of it */
@@ -69,7 +70,7 @@ void children_end(struct machine *m)
 {
 	for (struct child *c = m->child; c < m->child + CHILDREN; c++) {
 		if (c->kind)
-			child_ends(c);
+			child_exit(c);
 		c->kind = CHILD_NONE;
 	}
 }
@@ -84,10 +85,11 @@ uint32_t children_count(const struct machine *m)
 }
 
 /* To the daemon, which will find it when it looks. */
-static void tell(struct machine *m, const struct child *c, const void *packet, size_t bytes)
+static void send_to_daemon(struct machine *m, const struct child *c, const void *packet,
+			   size_t bytes)
 {
 	if (send(c->fd, packet, bytes, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)bytes)
-		m->looks = true;
+		m->needs_poll = true;
 }
 
 /* ---- fencers ---- */
@@ -100,7 +102,7 @@ struct child *child_fencer(struct machine *m, uint32_t volume)
 	return NULL;
 }
 
-static void hello(struct machine *m, const struct child *c)
+static void send_fencer_hello(struct machine *m, const struct child *c)
 {
 	static const struct {
 		const char *driver;
@@ -110,15 +112,16 @@ static void hello(struct machine *m, const struct child *c)
 		[FENCE_TARGET] = {"target", RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN},
 		[FENCE_NONE] = {"none", 0},
 	};
-	uint8_t fence = world->mix.fence[c->volume];
+	uint8_t fence = test_env->mix.fence[c->volume];
 	struct rf_fence_reply r = {
 		.magic = RF_FENCE_MAGIC, .id = RF_FENCE_HELLO_ID, .can = as[fence].can};
 
 	snprintf(r.driver, sizeof(r.driver), "%s", as[fence].driver);
-	tell(m, c, &r, sizeof(r));
+	send_to_daemon(m, c, &r, sizeof(r));
 }
 
-static void answer(struct machine *m, struct child *c, struct asked *a, uint32_t result)
+static void send_fence_reply(struct machine *m, struct child *c,
+			     struct pending_fence_request *a, uint32_t result)
 {
 	struct rf_fence_reply r = {.magic = RF_FENCE_MAGIC,
 				   .verb = a->verb,
@@ -128,7 +131,7 @@ static void answer(struct machine *m, struct child *c, struct asked *a, uint32_t
 				   .admitted = ++c->admitted};
 
 	a->id = 0;
-	tell(m, c, &r, sizeof(r));
+	send_to_daemon(m, c, &r, sizeof(r));
 }
 
 static void serve_fence(struct machine *m, struct child *c, const struct rf_fence_request *q)
@@ -137,28 +140,29 @@ static void serve_fence(struct machine *m, struct child *c, const struct rf_fenc
 					.epoch = q->epoch,
 					.incarnation = q->incarnation,
 					.deadline_ns = q->deadline_ns}};
-	struct asked *a = c->asked;
+	struct pending_fence_request *a = c->pending;
 
-	while (a < c->asked + 15 && a->id)
+	while (a < c->pending + 15 && a->id)
 		a++; /* the last one is forgotten: nobody waited so long */
-	*a = (struct asked){q->id, q->epoch, q->verb};
+	*a = (struct pending_fence_request){q->id, q->epoch, q->verb};
 	if (q->verb == RF_FENCE_STATUS || q->verb == RF_FENCE_FLUSH)
-		answer(m, c, a, RF_FENCE_OK);
-	else if (fence_submit(world, m->host, q->verb, &e) < 0)
-		answer(m, c, a, RF_FENCE_FAILED);
+		send_fence_reply(m, c, a, RF_FENCE_OK);
+	else if (fence_submit(test_env, m->host, q->verb, &e) < 0)
+		send_fence_reply(m, c, a, RF_FENCE_FAILED);
 }
 
 /* The gate has answered: to whom had asked for this. */
-static void fence_answered(struct machine *m, const struct rf_event *e)
+static void on_fence_reply(struct machine *m, const struct rf_event *e)
 {
 	struct child *c = child_fencer(m, e->fence.volume);
-	struct asked shut = {RF_FENCE_SHUT_ID, e->fence.epoch, 0};
+	struct pending_fence_request close_event = {RF_FENCE_SHUT_ID, e->fence.epoch, 0};
 
 	if (c && !e->fence.verb)
-		answer(m, c, &shut, e->fence.result);
-	for (struct asked *a = c ? c->asked : NULL; a && a < c->asked + 16; a++)
+		send_fence_reply(m, c, &close_event, e->fence.result);
+	for (struct pending_fence_request *a = c ? c->pending : NULL; a && a < c->pending + 16;
+	     a++)
 		if (a->id && a->verb == e->fence.verb && a->epoch == e->fence.epoch) {
-			answer(m, c, a, e->fence.result);
+			send_fence_reply(m, c, a, e->fence.result);
 			return;
 		}
 }
@@ -180,39 +184,39 @@ static void serve_hook(struct machine *m, const struct hook_request *q)
 
 	if (q->verb != HOOK_RUN && q->verb != HOOK_CANCEL)
 		return;
-	number = m->daemon->managed[q->call.volume].number;
+	number = m->daemon->volume_state[q->call.volume].number;
 	if (q->verb == HOOK_RUN) {
 		e.hook.volume = number;
 		e.hook.hook = q->call.hook;
 		e.hook.epoch = q->call.epoch;
-		hook_start(world, m->host, &e);
+		hook_start(test_env, m->host, &e);
 	} else {
 		e.kind = RF_DO_CANCEL;
 		e.cancel.volume = number;
 		e.cancel.epoch = q->call.epoch;
-		cancel_start(world, m->host, &e);
+		cancel_start(test_env, m->host, &e);
 	}
 }
 
-static void hook_ended(struct machine *m, const struct rf_event *e)
+static void on_hook_finished(struct machine *m, const struct rf_event *e)
 {
-	const struct member *p = m->daemon->member[0];
+	const struct area_state *p = m->daemon->area_state[0];
 	struct child *c = child_runner(m);
 	struct hook_reply r = {.kind = HOOK_QUIET};
 
 	if (!c)
 		return;
-	if (e->kind == RF_EV_QUIET) {
-		r.volume = p->config_of[e->quiet.volume];
+	if (e->kind == RF_EV_WORK_STOPPED) {
+		r.volume = p->config_index[e->quiet.volume];
 		r.epoch = e->quiet.epoch;
 	} else {
 		r.kind = HOOK_DONE;
-		r.volume = p->config_of[e->hook.volume];
+		r.volume = p->config_index[e->hook.volume];
 		r.hook = e->hook.hook;
 		r.epoch = e->hook.epoch;
 		r.status = e->hook.status;
 	}
-	tell(m, c, &r, sizeof(r));
+	send_to_daemon(m, c, &r, sizeof(r));
 }
 
 void child_health(struct machine *m, bool good)
@@ -221,7 +225,7 @@ void child_health(struct machine *m, bool good)
 	struct child *c = child_runner(m);
 
 	if (c)
-		tell(m, c, &r, sizeof(r));
+		send_to_daemon(m, c, &r, sizeof(r));
 	process_run(m);
 }
 
@@ -236,12 +240,12 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
 		abort();
-	descriptor_take(m, pair[0], KIND_OTHER);
-	descriptor_take(m, pair[1], KIND_OTHER);
+	descriptor_register(m, pair[0], KIND_OTHER);
+	descriptor_register(m, pair[1], KIND_OTHER);
 	descriptor_of(pair[1])->peer = descriptor_of(pair[0])->inode;
 	h->fd = pair[0];
-	h->pid = child_born(m, CHILD_HELPER, pair[1], 0);
-	descriptor_drop(pair[1]);
+	h->pid = child_create(m, CHILD_HELPER, pair[1], 0);
+	descriptor_close(pair[1]);
 	c = child_of(m, h->pid);
 	if (!c)
 		return -EAGAIN;
@@ -254,44 +258,44 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 	return 0;
 }
 
-static void help(struct machine *m, struct child *c)
+static void run_helper(struct machine *m, struct child *c)
 {
 	running = m;
-	m->helping = c;
+	m->running_helper = c;
 	c->work(c->copy, c->fd);
 	memory_free(m, true);
-	m->helping = NULL;
+	m->running_helper = NULL;
 	running = NULL;
-	m->looks = true;
+	m->needs_poll = true;
 }
 
 /* ---- what they hear ---- */
 
-void child_works(struct machine *m, uint32_t number, uint32_t serial)
+void child_run(struct machine *m, uint32_t number, uint32_t serial)
 {
 	struct child *c = &m->child[number];
 
 	if (c->fd < 0 || c->serial != serial)
 		return;
 	if (c->kind == CHILD_HELPER)
-		help(m, c);
+		run_helper(m, c);
 	else if (c->kind == CHILD_FENCER)
-		hello(m, c);
+		send_fencer_hello(m, c);
 	process_run(m);
 }
 
-static void hear(struct machine *m, struct child *c)
+static void read_child_requests(struct machine *m, struct child *c)
 {
 	union {
 		struct rf_fence_request fence;
 		struct hook_request hook;
-		char room[2 * RF_HOOKS_KEEP_MAX];
+		char room[2 * RF_HOOKS_STATE_MAX];
 	} q;
 	ssize_t n;
 
 	if (c->kind == CHILD_HELPER) { /* reads for itself, when it comes to it */
-		later(m, rng_range(&world->rng, RF_MS_NS, HELPER_NS), LATER_CHILD,
-		      (uint32_t)(c - m->child), c->serial);
+		schedule_timer(m, rng_range(&test_env->rng, RF_MS_NS, HELPER_NS), LATER_CHILD,
+			       (uint32_t)(c - m->child), c->serial);
 		return;
 	}
 	while ((n = recv(c->fd, &q, sizeof(q), MSG_DONTWAIT)) > 0) {
@@ -301,14 +305,15 @@ static void hear(struct machine *m, struct child *c)
 			serve_hook(m, &q.hook);
 	}
 	if (n == 0)
-		child_ends(c);
+		child_exit(c);
 }
 
-void child_heard(struct machine *m, ino_t daemon_end)
+void child_on_input(struct machine *m, ino_t daemon_end)
 {
 	for (struct child *c = m->child; c < m->child + CHILDREN; c++)
-		if (c->kind && c->fd >= 0 && c->daemon_end == daemon_end && m->helping != c) {
-			hear(m, c);
+		if (c->kind && c->fd >= 0 && c->daemon_end == daemon_end &&
+		    m->running_helper != c) {
+			read_child_requests(m, c);
 			return;
 		}
 }
@@ -316,7 +321,7 @@ void child_heard(struct machine *m, ino_t daemon_end)
 void child_event(struct machine *m, const struct rf_event *e)
 {
 	if (e->kind == RF_EV_FENCE)
-		fence_answered(m, e);
+		on_fence_reply(m, e);
 	else
-		hook_ended(m, e);
+		on_hook_finished(m, e);
 }

@@ -11,7 +11,7 @@
 
 #include "days.h"
 
-static int dial(const struct machine *m)
+static int connect_control_socket(const struct machine *m)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
 	char path[PATH_BYTES];
@@ -38,13 +38,13 @@ struct client *client_new(struct machine *m, uint32_t verb, uint32_t volume)
 		c++;
 	if (c == m->client + CLIENTS || !m->daemon)
 		return NULL;
-	fd = dial(m);
+	fd = connect_control_socket(m);
 	if (fd < 0)
 		return NULL;
 	*c = (struct client){.busy = true,
 			     .fd = fd,
 			     .machine = m,
-			     .since = world->now,
+			     .since = test_env->now,
 			     .serial = ++m->clients};
 	c->q.magic = RF_CTL_MAGIC;
 	c->q.version = RF_CTL_VERSION;
@@ -62,18 +62,18 @@ void client_send(struct client *c, const void *data, size_t bytes)
 
 	if (sendmsg(c->fd, &message, MSG_NOSIGNAL) < 0)
 		abort();
-	m->looks = true;
+	m->needs_poll = true;
 	process_run(m);
 }
 
-static void end(struct client *c)
+static void close_client(struct client *c)
 {
 	close(c->fd);
 	c->busy = false;
-	c->machine->looks = true;
+	c->machine->needs_poll = true;
 }
 
-static void take(struct client *c, const void *packet, size_t bytes)
+static void handle_reply_packet(struct client *c, const void *packet, size_t bytes)
 {
 	const struct rf_ctl_head *h = packet;
 	const struct rf_ctl_done *d = packet;
@@ -84,18 +84,18 @@ static void take(struct client *c, const void *packet, size_t bytes)
 			c->row(c, h, bytes);
 		return;
 	}
-	if (d->rows != c->rows && !c->stays)
-		violate(world, "control", "n%u says %u rows and sends %u", c->machine->host->id,
-			d->rows, c->rows);
-	if (c->stays)
+	if (d->rows != c->rows && !c->is_persistent)
+		report_violation(test_env, "control", "n%u says %u rows and sends %u",
+				 c->machine->host->id, d->rows, c->rows);
+	if (c->is_persistent)
 		return;
-	end(c);
+	close_client(c);
 	if (c->done)
 		c->done(c, d->code, d->text);
 }
 
 /* What the daemon has sent by now. It may be gone, which is no answer. */
-void clients_look(struct machine *m)
+void clients_poll(struct machine *m)
 {
 	static union {
 		struct rf_ctl_head h;
@@ -107,9 +107,9 @@ void clients_look(struct machine *m)
 		ssize_t n = 0;
 
 		while (c->busy && (n = recv(c->fd, &packet, sizeof(packet), MSG_DONTWAIT)) > 0)
-			take(c, &packet, (size_t)n);
+			handle_reply_packet(c, &packet, (size_t)n);
 		if (c->busy && n == 0)
-			end(c);
+			close_client(c);
 	}
 }
 
@@ -117,7 +117,7 @@ void clients_end(struct machine *m)
 {
 	for (struct client *c = m->client; c < m->client + CLIENTS; c++)
 		if (c->busy)
-			end(c);
+			close_client(c);
 }
 
 void machine_signal(struct machine *m, int signal)
@@ -126,7 +126,7 @@ void machine_signal(struct machine *m, int signal)
 
 	if (!m->daemon || send(m->signals, &info, sizeof(info), MSG_NOSIGNAL) < 0)
 		return;
-	m->looks = true;
+	m->needs_poll = true;
 	process_run(m);
 }
 

@@ -80,7 +80,7 @@ struct ring {
 
 enum child_kind { CHILD_NONE, CHILD_FENCER, CHILD_RUNNER, CHILD_HELPER };
 
-struct asked {
+struct pending_fence_request {
 	uint64_t id, epoch;
 	uint32_t verb;
 };
@@ -93,7 +93,7 @@ struct child {
 	uint32_t serial;
 	bool orphan;     /* a helper started it: nobody waits for it */
 	uint32_t volume; /* of a fencer, in the area */
-	struct asked asked[16];
+	struct pending_fence_request pending[16];
 	uint64_t admitted;
 	/* a helper's code and the daemon as it was when it was forked */
 	char name[20];
@@ -101,8 +101,8 @@ struct child {
 	void *copy;
 };
 
-struct client {           /* one request at the control socket */
-	bool busy, stays; /* stays: `ringfence run` */
+struct client {                   /* one request at the control socket */
+	bool busy, is_persistent; /* stays: `ringfence run` */
 	int fd;
 	struct rf_ctl_request q;
 	uint64_t since;
@@ -113,12 +113,12 @@ struct client {           /* one request at the control socket */
 	uint64_t a, b; /* for row() and done() */
 };
 
-enum process_state { PROCESS_NONE, PROCESS_RUNS, PROCESS_WAITS, PROCESS_OVER };
+enum process_state { PROCESS_NONE, PROCESS_RUNS, PROCESS_WAITS, PROCESS_EXITED };
 
 /* What `ringfence reload` finds; the first two differ in one thing that lives. */
-enum variant { CONFIG_ONE, CONFIG_OTHER, CONFIG_BROKEN };
+enum config_variant { CONFIG_ONE, CONFIG_OTHER, CONFIG_BROKEN };
 
-struct amounts { /* what a daemon has in use */
+struct resource_usage { /* what a daemon has in use */
 	uint64_t memory, descriptors, children;
 };
 
@@ -134,18 +134,18 @@ struct machine {
 	/* the process */
 	enum process_state state;
 	int code;
-	char how[160]; /* it ended, when not by main() */
+	char exit_reason[160]; /* it ended, when not by main() */
 	void *object, *stack;
 	int (*entry)(int argc, char **argv);
-	ucontext_t begins;
-	jmp_buf waits;
+	ucontext_t start_context;
+	jmp_buf resume_point;
 	bool begun;
 	struct daemon *daemon; /* once its start began */
-	bool looks;            /* a descriptor may be readable */
-	bool said;             /* it sent or closed something: clients may have an answer */
+	bool needs_poll;       /* a descriptor may be readable */
+	bool has_output;       /* it sent or closed something: clients may have an answer */
 	struct ring ring;
 
-	struct child child[CHILDREN], *helping;
+	struct child child[CHILDREN], *running_helper;
 	uint32_t pids;
 	int signals, pair[2], spawned; /* ends of signalfd, last socketpair, descriptor 3 */
 	int timer;                     /* the control socket's */
@@ -153,19 +153,19 @@ struct machine {
 	struct client client[CLIENTS];
 	uint32_t clients;
 
-	bool notify;                    /* NOTIFY_SOCKET is in its environment */
-	uint64_t petted, pets_every;    /* the service manager's watchdog */
-	uint64_t dog_petted, dog_every; /* the device */
-	uint64_t log_lines, peace_lines, memory;
-	enum variant variant;
-	struct amounts first;
-	uint32_t first_life;
+	bool notify;                                   /* NOTIFY_SOCKET is in its environment */
+	uint64_t petted, pets_every;                   /* the service manager's watchdog */
+	uint64_t watchdog_petted, watchdog_timeout_ns; /* the device */
+	uint64_t log_lines, fault_free_lines, memory;
+	enum config_variant variant;
+	struct resource_usage first;
+	uint32_t first_run_id;
 	uint64_t seen_seq;
 };
 
 extern struct machine machines[MACHINES];
 extern struct machine *running; /* whose daemon, or helper, is at work */
-extern struct world *world;
+extern struct sim *test_env;
 
 static inline struct machine *machine_of(const struct host *h)
 {
@@ -179,45 +179,45 @@ void process_run(struct machine *m);
 /* By the daemon itself: until it is woken, or its clock shows this. */
 void process_wait(struct machine *m, uint64_t clock_ns);
 void process_sleep(struct machine *m, uint64_t ns);
-__attribute__((noreturn, format(printf, 2, 3))) void process_over(struct machine *m,
+__attribute__((noreturn, format(printf, 2, 3))) void process_exit(struct machine *m,
 								  const char *format, ...);
 /* A place to die at, for F_KILL_STEP. */
-void process_calls(struct machine *m);
+void process_kill_point(struct machine *m);
 
 /* ---- ring.c ---- */
 void ring_free(struct machine *m);
-void ring_look(struct machine *m); /* what polled descriptors are readable? */
+void ring_poll(struct machine *m); /* what polled descriptors are readable? */
 bool ring_ready(const struct machine *m);
 void ring_disk(struct machine *m, const struct rf_event *e);
 void ring_wrote(struct machine *m, uint32_t op);
 void ring_datagram(struct machine *m, const uint8_t *data, size_t len);
 
 /* ---- call_*.c ---- */
-enum kind { KIND_OTHER, KIND_DISK, KIND_NET, KIND_NOTIFY, KIND_DOG };
+enum descriptor_kind { KIND_OTHER, KIND_DISK, KIND_NET, KIND_NOTIFY, KIND_WATCHDOG };
 struct descriptor {
 	struct machine *owner;
-	enum kind kind;
+	enum descriptor_kind kind;
 	uint32_t index, lost; /* of a disk; how often it had gone when this was opened */
 	ino_t inode, peer;    /* of a socket pair */
 };
 struct descriptor *descriptor_of(int fd);
-void descriptor_take(struct machine *m, int fd, enum kind kind);
-void descriptor_drop(int fd); /* closes it */
+void descriptor_register(struct machine *m, int fd, enum descriptor_kind kind);
+void descriptor_close(int fd); /* closes it */
 void descriptors_close(struct machine *m);
 uint32_t descriptors_count(const struct machine *m);
 void memory_free(struct machine *m, bool helper); /* all of it, or what helpers took */
 const char *path_inside(const struct machine *m, const char *path, char out[PATH_BYTES]);
 
 /* ---- child.c ---- */
-pid_t child_born(struct machine *m, enum child_kind kind, int socket, uint32_t volume);
+pid_t child_create(struct machine *m, enum child_kind kind, int socket, uint32_t volume);
 struct child *child_of(struct machine *m, pid_t pid);
 /* The daemon has sent something by this end of a pair, or closed it. */
-void child_heard(struct machine *m, ino_t daemon_end);
-void child_ends(struct child *c);
+void child_on_input(struct machine *m, ino_t daemon_end);
+void child_exit(struct child *c);
 void children_end(struct machine *m);
 uint32_t children_count(const struct machine *m);
 void child_event(struct machine *m, const struct rf_event *e);
-void child_works(struct machine *m, uint32_t number, uint32_t serial);
+void child_run(struct machine *m, uint32_t number, uint32_t serial);
 struct child *child_fencer(struct machine *m, uint32_t volume);
 struct child *child_runner(struct machine *m);
 void child_health(struct machine *m, bool good);
@@ -227,31 +227,32 @@ void child_health(struct machine *m, bool good);
  * changed until it is sent. */
 struct client *client_new(struct machine *m, uint32_t verb, uint32_t volume);
 void client_send(struct client *c, const void *data, size_t bytes);
-void clients_look(struct machine *m);
+void clients_poll(struct machine *m);
 void clients_end(struct machine *m);
 void client_admin(struct machine *m, const struct rf_event *e);
 void machine_signal(struct machine *m, int signal);
 
 /* ---- files.c ---- */
-__attribute__((noreturn, format(printf, 1, 2))) void give_up(const char *format, ...);
+__attribute__((noreturn, format(printf, 1, 2))) void exit_with_error(const char *format, ...);
 void files_begin(void);
 void files_end(bool keep);
 void files_format(uint8_t *const cells[], uint32_t disks, size_t bytes);
 void machine_install(struct machine *m);
-void machine_configure(struct machine *m, enum variant variant);
+void machine_configure(struct machine *m, enum config_variant variant);
 void machine_boot(struct machine *m); /* when its host has a new one */
 
 /* ---- cluster.c ---- */
-enum later { LATER_CHILD = 1, LATER_TIMER, LATER_QUIET, LATER_SECOND, LATER_HEAL };
-void later(struct machine *m, uint64_t ns, enum later what, uint32_t a, uint32_t b);
+enum timer_kind { LATER_CHILD = 1, LATER_TIMER, LATER_QUIET, LATER_SECOND, LATER_HEAL };
+void schedule_timer(struct machine *m, uint64_t ns, enum timer_kind what, uint32_t a,
+		    uint32_t b);
 
 struct options {
 	uint64_t seed;
 	double days;
 	const char *plant; /* a fault in the daemon that must be found (plant.c) */
 	bool trace, keep;
-	bool lasting;      /* no fault that ends a daemon */
-	uint64_t every_ns; /* between two faults */
+	bool keeps_daemons_alive; /* no fault that ends a daemon */
+	uint64_t every_ns;        /* between two faults */
 };
 
 struct result {
@@ -259,34 +260,34 @@ struct result {
 	uint64_t memory_kib, descriptors, children; /* growth */
 	uint64_t log_lines, leaderless_ms;
 };
-void cluster_live(const struct options *o, struct result *r);
+void cluster_run(const struct options *o, struct result *r);
 
 /* ---- age.c ---- */
 void age_records(void);
 void age_clocks(void);
-void age_life(struct daemon *d);
+void age_daemon_counters(struct daemon *d);
 
 /* ---- trouble.c ---- */
-void trouble_begins(const struct options *o, uint64_t number);
-void trouble_ends(void);
+void fault_period_begin(const struct options *o, uint64_t number);
+void fault_period_end(void);
 
 /* ---- plant.c ---- */
 void plant_reset(const char *name); /* NULL: none; one that it does not know ends the run */
 void plant_second(void);
-bool plant_swallows(const struct machine *m);
+bool plant_drops_completions(const struct machine *m);
 
 /* ---- worker.c ---- */
 void worker_second(struct machine *m, bool peace);
 void worker_quiet(struct machine *m, uint32_t number, uint32_t serial);
 
 /* ---- people.c ---- */
-void people_minute(void);
+void send_periodic_request(void);
 
 /* ---- watch.c ---- */
-void watch_said(struct machine *m, const struct rf_decision *d);
+void watch_decision(struct machine *m, const struct rf_decision *d);
 void watch_ended(struct machine *m);
 void watch_second(void);
-void watch_peace(void); /* an hour of it ends */
+void watch_fault_free_period(void); /* an hour of it ends */
 void watch_result(struct result *r);
 
 #endif

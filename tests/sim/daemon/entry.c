@@ -9,27 +9,28 @@
 
 int main(int argc, char **argv);
 
-int __real_rf_start(struct daemon *d, const char *config_path, const char *socket);
-int __wrap_rf_start(struct daemon *d, const char *config_path, const char *socket);
-bool __wrap_rf_storage_answers(struct daemon *d);
-int __wrap_rf_storage_await(struct daemon *d, const char *socket, const char *why);
+int __real_rf_daemon_start(struct daemon *d, const char *config_path, const char *socket);
+int __wrap_rf_daemon_start(struct daemon *d, const char *config_path, const char *socket);
+bool __wrap_rf_storage_is_responding(struct daemon *d);
+int __wrap_rf_storage_wait(struct daemon *d, const char *socket, const char *why);
 int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg);
 int __wrap_rf_restart_begin(struct daemon *d);
 int __wrap_rf_restart_decline(struct daemon *d);
-void __wrap_rf_replace_begin(char **argv);
-int __wrap_rf_last_will_start(struct rf_last_will **will);
-void __wrap_rf_last_will_net(struct rf_last_will *will, const struct rf_net *net);
-void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, unsigned which,
-			     const uint8_t *datagram, size_t len);
+void __wrap_rf_reexec_init(char **argv);
+int __wrap_rf_exit_message_create(struct rf_exit_messages **messages);
+void __wrap_rf_exit_message_set_net(struct rf_exit_messages *messages,
+				    const struct rf_net *net);
+void __wrap_rf_exit_message_set(struct rf_exit_messages *messages, unsigned area,
+				unsigned which, const uint8_t *datagram, size_t len);
 void __real_rf_log_decision(const struct rf_decision *d, const char *volume, const char *area,
-			    struct rf_repeats *repeats, char *text, size_t bytes);
+			    struct rf_repeat_filter *repeats, char *text, size_t bytes);
 void __wrap_rf_log_decision(const struct rf_decision *d, const char *volume, const char *area,
-			    struct rf_repeats *repeats, char *text, size_t bytes);
-size_t __real_rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
-			    const uint8_t *message, size_t len);
-size_t __wrap_rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
-			    const uint8_t *message, size_t len);
+			    struct rf_repeat_filter *repeats, char *text, size_t bytes);
+size_t __real_rf_aead_encrypt(struct rf_aead *s, unsigned area, uint8_t *datagram,
+			      const uint8_t *message, size_t len);
+size_t __wrap_rf_aead_encrypt(struct rf_aead *s, unsigned area, uint8_t *datagram,
+			      const uint8_t *message, size_t len);
 
 __attribute__((visibility("default"))) int days_main(int argc, char **argv);
 
@@ -38,9 +39,9 @@ int days_main(int argc, char **argv)
 	return main(argc, argv);
 }
 
-int __wrap_rf_start(struct daemon *d, const char *config_path, const char *socket)
+int __wrap_rf_daemon_start(struct daemon *d, const char *config_path, const char *socket)
 {
-	int code = __real_rf_start(d, config_path, socket);
+	int code = __real_rf_daemon_start(d, config_path, socket);
 
 	if (!code)
 		days_started(d);
@@ -48,7 +49,7 @@ int __wrap_rf_start(struct daemon *d, const char *config_path, const char *socke
 }
 
 /* They do not hang before anybody uses them. */
-bool __wrap_rf_storage_answers(struct daemon *d)
+bool __wrap_rf_storage_is_responding(struct daemon *d)
 {
 	(void)d;
 	return true;
@@ -56,7 +57,7 @@ bool __wrap_rf_storage_answers(struct daemon *d)
 
 /* Without its quorum disks a daemon does nothing but wait: here it ends, and is started again.
  */
-int __wrap_rf_storage_await(struct daemon *d, const char *socket, const char *why)
+int __wrap_rf_storage_wait(struct daemon *d, const char *socket, const char *why)
 {
 	(void)d;
 	(void)socket;
@@ -83,43 +84,43 @@ int __wrap_rf_restart_decline(struct daemon *d)
 	return __wrap_rf_restart_begin(d);
 }
 
-void __wrap_rf_replace_begin(char **argv)
+void __wrap_rf_reexec_init(char **argv)
 {
 	(void)argv;
 }
 
 /* Kept by the host, which outlives its daemon. */
-int __wrap_rf_last_will_start(struct rf_last_will **will)
+int __wrap_rf_exit_message_create(struct rf_exit_messages **messages)
 {
-	*will = NULL;
+	*messages = NULL;
 	return 0;
 }
 
-void __wrap_rf_last_will_net(struct rf_last_will *will, const struct rf_net *net)
+void __wrap_rf_exit_message_set_net(struct rf_exit_messages *messages, const struct rf_net *net)
 {
-	(void)will;
+	(void)messages;
 	(void)net;
 }
 
-void __wrap_rf_last_will_set(struct rf_last_will *will, unsigned area, unsigned which,
-			     const uint8_t *datagram, size_t len)
+void __wrap_rf_exit_message_set(struct rf_exit_messages *messages, unsigned area,
+				unsigned which, const uint8_t *datagram, size_t len)
 {
-	(void)will;
+	(void)messages;
 	(void)area; /* there is one */
 	(void)which;
-	days_will(datagram, len);
+	days_exit_message(datagram, len);
 }
 
 void __wrap_rf_log_decision(const struct rf_decision *d, const char *volume, const char *area,
-			    struct rf_repeats *repeats, char *text, size_t bytes)
+			    struct rf_repeat_filter *repeats, char *text, size_t bytes)
 {
-	days_said(d);
+	days_decision(d);
 	__real_rf_log_decision(d, volume, area, repeats, text, bytes);
 }
 
-size_t __wrap_rf_seal_close(struct rf_seal *s, unsigned area, uint8_t *datagram,
-			    const uint8_t *message, size_t len)
+size_t __wrap_rf_aead_encrypt(struct rf_aead *s, unsigned area, uint8_t *datagram,
+			      const uint8_t *message, size_t len)
 {
 	days_sent(message, len);
-	return __real_rf_seal_close(s, area, datagram, message, len);
+	return __real_rf_aead_encrypt(s, area, datagram, message, len);
 }

@@ -17,10 +17,10 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 		void *daemon);
 /* What no call_*.c knows ends the run (build.mk). */
 __attribute__((noreturn)) void days_unsimulated(const char *name);
-void days_said(const struct rf_decision *d);
+void days_decision(const struct rf_decision *d);
 void days_sent(const uint8_t *message, size_t len);
 /* What goes out when this daemon dies; len 0: nothing. */
-void days_will(const uint8_t *datagram, size_t len);
+void days_exit_message(const uint8_t *datagram, size_t len);
 #pragma GCC visibility pop
 
 #endif

@@ -22,7 +22,7 @@ extern char **environ;
 
 static char top[PATH_BYTES / 2], build[PATH_BYTES];
 
-void give_up(const char *format, ...)
+void exit_with_error(const char *format, ...)
 {
 	va_list ap;
 
@@ -36,7 +36,8 @@ void give_up(const char *format, ...)
 
 void days_unsimulated(const char *name)
 {
-	give_up("the daemon calls %s(): say in call_*.c what that does, or in `unsimulated` "
+	exit_with_error(
+		"the daemon calls %s(): say in call_*.c what that does, or in `unsimulated` "
 		"that "
 		"it is harmless",
 		name);
@@ -45,15 +46,15 @@ void days_unsimulated(const char *name)
 /* ---- paths, files ---- */
 
 /* Good until three more are made. */
-__attribute__((format(printf, 1, 2))) static const char *path(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static const char *format_path(const char *format, ...)
 {
-	static char room[4][2 * PATH_BYTES];
+	static char buffer[4][2 * PATH_BYTES];
 	static unsigned next;
-	char *at = room[next++ % 4];
+	char *at = buffer[next++ % 4];
 	va_list ap;
 
 	va_start(ap, format);
-	if (vsnprintf(at, sizeof(room[0]), format, ap) >= (int)sizeof(room[0]))
+	if (vsnprintf(at, sizeof(buffer[0]), format, ap) >= (int)sizeof(buffer[0]))
 		abort();
 	va_end(ap);
 	return at;
@@ -67,47 +68,47 @@ static void make_parents(const char *file)
 	for (char *slash = strchr(dir + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
 		*slash = 0;
 		if (mkdir(dir, 0755) != 0 && errno != EEXIST)
-			give_up("%s: %s", dir, strerror(errno));
+			exit_with_error("%s: %s", dir, strerror(errno));
 		*slash = '/';
 	}
 }
 
-static int create(const char *file, mode_t mode)
+static int create_file(const char *file, mode_t mode)
 {
 	int fd;
 
 	make_parents(file);
 	fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
 	if (fd < 0)
-		give_up("%s: %s", file, strerror(errno));
+		exit_with_error("%s: %s", file, strerror(errno));
 	return fd;
 }
 
 static void write_file(const char *file, const char *text)
 {
-	int fd = create(file, 0644);
+	int fd = create_file(file, 0644);
 
 	if (write(fd, text, strlen(text)) != (ssize_t)strlen(text))
-		give_up("%s: %s", file, strerror(errno));
+		exit_with_error("%s: %s", file, strerror(errno));
 	close(fd);
 }
 
 static void copy_file(const char *from, const char *to, mode_t mode)
 {
-	int in = open(from, O_RDONLY | O_CLOEXEC), out = create(to, mode);
-	char room[65536];
+	int in = open(from, O_RDONLY | O_CLOEXEC), out = create_file(to, mode);
+	char buffer[65536];
 	ssize_t n = -1;
 
-	while (in >= 0 && (n = read(in, room, sizeof(room))) > 0)
-		if (write(out, room, (size_t)n) != n)
-			give_up("%s: %s", to, strerror(errno));
+	while (in >= 0 && (n = read(in, buffer, sizeof(buffer))) > 0)
+		if (write(out, buffer, (size_t)n) != n)
+			exit_with_error("%s: %s", to, strerror(errno));
 	if (n < 0)
-		give_up("%s: %s (run make)", from, strerror(errno));
+		exit_with_error("%s: %s (run make)", from, strerror(errno));
 	close(in);
 	close(out);
 }
 
-static void run(const char *program, const char *const *argv)
+static void run_program(const char *program, const char *const *argv)
 {
 	posix_spawn_file_actions_t files;
 	int status = -1, rc;
@@ -118,9 +119,9 @@ static void run(const char *program, const char *const *argv)
 	rc = posix_spawnp(&pid, program, &files, NULL, (char *const *)(uintptr_t)argv, environ);
 	posix_spawn_file_actions_destroy(&files);
 	if (rc)
-		give_up("%s: %s (run make)", program, strerror(rc));
+		exit_with_error("%s: %s (run make)", program, strerror(rc));
 	if (waitpid(pid, &status, 0) != pid || status != 0)
-		give_up("%s fails", program);
+		exit_with_error("%s fails", program);
 }
 
 /* ---- of the run ---- */
@@ -143,9 +144,10 @@ void files_begin(void)
 	find_build();
 	snprintf(top, sizeof(top), "%s/rf-days.XXXXXX", where ? where : "/tmp");
 	if (!mkdtemp(top))
-		give_up("%s: %s", top, strerror(errno));
-	run(path("%s/bin/ringfence", build),
-	    (const char *[]){"ringfence", "--quiet", "keygen", path("%s/key", top), NULL});
+		exit_with_error("%s: %s", top, strerror(errno));
+	run_program(format_path("%s/bin/ringfence", build),
+		    (const char *[]){"ringfence", "--quiet", "keygen",
+				     format_path("%s/key", top), NULL});
 }
 
 void files_end(bool keep)
@@ -153,7 +155,7 @@ void files_end(bool keep)
 	if (keep)
 		printf("files: %s\n", top);
 	else
-		run("rm", (const char *[]){"rm", "-rf", top, NULL});
+		run_program("rm", (const char *[]){"rm", "-rf", top, NULL});
 }
 
 /* The geometry is that of tests/sim/core. */
@@ -169,28 +171,28 @@ void files_format(uint8_t *const cells[], uint32_t disks, size_t bytes)
 		snprintf(disk[d], sizeof(disk[d]), "%s/disk%u", top, d);
 		write_file(disk[d], "");
 		if (truncate(disk[d], (off_t)bytes) != 0)
-			give_up("%s: %s", disk[d], strerror(errno));
+			exit_with_error("%s: %s", disk[d], strerror(errno));
 		argv[n++] = disk[d];
 	}
-	run(path("%s/bin/ringfence", build), argv);
+	run_program(format_path("%s/bin/ringfence", build), argv);
 	for (uint32_t d = 0; d < disks; d++) {
 		int fd = open(disk[d], O_RDONLY | O_CLOEXEC);
 
 		if (fd < 0 || read(fd, cells[d], bytes) != (ssize_t)bytes)
-			give_up("%s: %s", disk[d], strerror(errno));
+			exit_with_error("%s: %s", disk[d], strerror(errno));
 		close(fd);
 	}
 }
 
 /* ---- of a machine ---- */
 
-void machine_configure(struct machine *m, enum variant variant)
+void machine_configure(struct machine *m, enum config_variant variant)
 {
 	static const char *const lasts[] = {"30 s", "31 s", "for ever"};
 	char text[4096], areas[256] = "";
 	size_t n = 0;
 
-	for (uint32_t d = 0; d < world->super.disk_count; d++)
+	for (uint32_t d = 0; d < test_env->super.disk_count; d++)
 		n += (size_t)snprintf(areas + n, sizeof(areas) - n, "area = /dev/quorum%u\n",
 				      d);
 	n = (size_t)snprintf(text, sizeof(text),
@@ -198,13 +200,13 @@ void machine_configure(struct machine *m, enum variant variant)
 			     "[network]\ninterface = eth0\n[watchdog]\nmode = automatic\n"
 			     "[log]\nfile = /var/log/ringfence.log\n[hooks]\ntimeout = %s\n",
 			     m->host->id, lasts[variant]);
-	for (uint32_t v = 0; v < world->super.volumes; v++)
+	for (uint32_t v = 0; v < test_env->super.volumes; v++)
 		n += (size_t)snprintf(text + n, sizeof(text) - n,
 				      "[volume vol%u]\ndevice = /dev/data%u\n%s%s", v, v, areas,
-				      world->mix.fence[v] == FENCE_GATE
+				      test_env->mix.fence[v] == FENCE_GATE
 					      ? "fence = gate\n"
 					      : "fence = target\nnbd-uri = nbd://192.0.2.1\n");
-	write_file(path("%s/etc/ringfence/ringfence.conf", m->root), text);
+	write_file(format_path("%s/etc/ringfence/ringfence.conf", m->root), text);
 	m->variant = variant;
 }
 
@@ -220,12 +222,13 @@ void machine_install(struct machine *m)
 
 	snprintf(m->root, sizeof(m->root), "%s/n%u", top, m->host->id);
 	snprintf(m->object_path, sizeof(m->object_path), "%s/ringfenced.so", m->root);
-	copy_file(path("%s/lib/rf-days.so", build), m->object_path, 0644);
-	copy_file(path("%s/key", top), path("%s/etc/ringfence/key", m->root), 0600);
+	copy_file(format_path("%s/lib/rf-days.so", build), m->object_path, 0644);
+	copy_file(format_path("%s/key", top), format_path("%s/etc/ringfence/key", m->root),
+		  0600);
 	for (size_t i = 0; i < sizeof(empty) / sizeof(empty[0]); i++)
-		write_file(path("%s%s", m->root, empty[i]), "");
-	for (uint32_t d = 0; d < world->super.disk_count; d++) {
-		const char *disk = path("%s/dev/quorum%u", m->root, d);
+		write_file(format_path("%s%s", m->root, empty[i]), "");
+	for (uint32_t d = 0; d < test_env->super.disk_count; d++) {
+		const char *disk = format_path("%s/dev/quorum%u", m->root, d);
 
 		write_file(disk, "");
 		if (stat(disk, &st) == 0)
@@ -242,10 +245,10 @@ void machine_boot(struct machine *m)
 	if (m->boot == m->host->boot)
 		return;
 	m->boot = m->host->boot;
-	run("rm", (const char *[]){"rm", "-rf", path("%s/run", m->root), NULL});
-	if (mkdir(path("%s/run", m->root), 0755) != 0)
-		give_up("%s/run: %s", m->root, strerror(errno));
+	run_program("rm", (const char *[]){"rm", "-rf", format_path("%s/run", m->root), NULL});
+	if (mkdir(format_path("%s/run", m->root), 0755) != 0)
+		exit_with_error("%s/run: %s", m->root, strerror(errno));
 	snprintf(id, sizeof(id), "%08x-0000-4000-8000-%012llx\n", m->host->id,
 		 (unsigned long long)m->boot);
-	write_file(path("%s/proc/sys/kernel/random/boot_id", m->root), id);
+	write_file(format_path("%s/proc/sys/kernel/random/boot_id", m->root), id);
 }

@@ -24,7 +24,7 @@ struct plan {
 	struct run *run; /* shared with the processes that carry them out */
 };
 
-__attribute__((noreturn)) static void usage(void)
+__attribute__((noreturn)) static void exit_with_usage(void)
 {
 	fputs("usage: rf-days [--days N] [--jobs N] [--seed N] [--every MINUTES]\n"
 	      "               [--lasting] [--trace] [--keep] [--plant NAME]\n",
@@ -32,17 +32,17 @@ __attribute__((noreturn)) static void usage(void)
 	exit(2);
 }
 
-static double number(const char *text)
+static double parse_number(const char *text)
 {
 	char *end;
 	double n = strtod(text, &end);
 
 	if (end == text || *end || n <= 0)
-		usage();
+		exit_with_usage();
 	return n;
 }
 
-static void parse(struct plan *p, int argc, char **argv)
+static void parse_options(struct plan *p, int argc, char **argv)
 {
 	for (int i = 1; i < argc; i++) {
 		const char *name = argv[i], *value = i + 1 < argc ? argv[i + 1] : NULL;
@@ -52,54 +52,54 @@ static void parse(struct plan *p, int argc, char **argv)
 		else if (!strcmp(name, "--keep"))
 			p->all.keep = true;
 		else if (!strcmp(name, "--lasting"))
-			p->all.lasting = true;
+			p->all.keeps_daemons_alive = true;
 		else if (!value)
-			usage();
+			exit_with_usage();
 		else if (i++, !strcmp(name, "--days"))
-			p->all.days = number(value);
+			p->all.days = parse_number(value);
 		else if (!strcmp(name, "--jobs"))
-			p->jobs = (uint32_t)number(value);
+			p->jobs = (uint32_t)parse_number(value);
 		else if (!strcmp(name, "--seed"))
-			p->all.seed = (uint64_t)number(value);
+			p->all.seed = (uint64_t)parse_number(value);
 		else if (!strcmp(name, "--every"))
-			p->all.every_ns = (uint64_t)(number(value) * 60 * SECOND_NS);
+			p->all.every_ns = (uint64_t)(parse_number(value) * 60 * SECOND_NS);
 		else if (!strcmp(name, "--plant"))
 			p->all.plant = value;
 		else
-			usage();
+			exit_with_usage();
 	}
 }
 
-static void add(struct plan *p, double days, bool lasting)
+static void add_cluster_run(struct plan *p, double days, bool keeps_daemons_alive)
 {
 	struct run *run = &p->run[p->runs];
 
 	if (p->runs == CLUSTERS_MAX)
-		usage();
+		exit_with_usage();
 	run->o = p->all;
 	run->o.seed += p->runs++;
 	run->o.days = days;
-	run->o.lasting |= lasting;
+	run->o.keeps_daemons_alive |= keeps_daemons_alive;
 }
 
 /* Several days: a half of them in one cluster whose daemons live on, for what only grows
  * with uptime; the rest in others, where they come and go. */
-static void share(struct plan *p)
+static void split_days(struct plan *p)
 {
 	double left = p->all.days;
 
 	if (left < 2 || p->jobs < 2) {
-		add(p, left, false);
+		add_cluster_run(p, left, false);
 		return;
 	}
-	add(p, left / 2, true);
+	add_cluster_run(p, left / 2, true);
 	for (left /= 2; left > 0.01; left -= SHARE_DAYS)
-		add(p, left < SHARE_DAYS ? left : SHARE_DAYS, false);
+		add_cluster_run(p, left < SHARE_DAYS ? left : SHARE_DAYS, false);
 }
 
 /* ---- running them ---- */
 
-static void carry_out(struct run *run)
+static void fork_cluster_run(struct run *run)
 {
 	pid_t pid;
 
@@ -111,7 +111,7 @@ static void carry_out(struct run *run)
 	}
 	if (pid)
 		return;
-	cluster_live(&run->o, &run->r);
+	cluster_run(&run->o, &run->r);
 	printf("cluster %" PRIu64 ": days=%.3g faults=%" PRIu64 " violations=%" PRIu64 "\n",
 	       run->o.seed, (double)run->r.ns / (double)DAY_NS, run->r.faults,
 	       run->r.violations);
@@ -127,12 +127,12 @@ static bool run_all(struct plan *p)
 	int status;
 
 	if (p->runs == 1) { /* for debuggers */
-		cluster_live(&p->run->o, &p->run->r);
+		cluster_run(&p->run->o, &p->run->r);
 		return true;
 	}
 	while (begun < p->runs || busy) {
 		if (begun < p->runs && busy < p->jobs) {
-			carry_out(&p->run[begun++]);
+			fork_cluster_run(&p->run[begun++]);
 			busy++;
 		} else if (wait(&status) > 0) {
 			good &= status == 0;
@@ -142,13 +142,13 @@ static bool run_all(struct plan *p)
 	return good;
 }
 
-static void most(uint64_t *most_of, uint64_t one)
+static void update_max(uint64_t *most_of, uint64_t one)
 {
 	if (one > *most_of)
 		*most_of = one;
 }
 
-static void sum(const struct plan *p, struct result *all)
+static void sum_results(const struct plan *p, struct result *all)
 {
 	for (uint32_t i = 0; i < p->runs; i++) {
 		const struct result *r = &p->run[i].r;
@@ -157,10 +157,10 @@ static void sum(const struct plan *p, struct result *all)
 		all->faults += r->faults;
 		all->violations += r->violations;
 		all->log_lines += r->log_lines;
-		most(&all->memory_kib, r->memory_kib);
-		most(&all->descriptors, r->descriptors);
-		most(&all->children, r->children);
-		most(&all->leaderless_ms, r->leaderless_ms);
+		update_max(&all->memory_kib, r->memory_kib);
+		update_max(&all->descriptors, r->descriptors);
+		update_max(&all->children, r->children);
+		update_max(&all->leaderless_ms, r->leaderless_ms);
 	}
 }
 
@@ -170,16 +170,16 @@ int main(int argc, char **argv)
 	struct result r = {0};
 	bool good;
 
-	parse(&p, argc, argv);
+	parse_options(&p, argc, argv);
 	p.run = mmap(NULL, CLUSTERS_MAX * sizeof(*p.run), PROT_READ | PROT_WRITE,
 		     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (p.run == MAP_FAILED) {
 		perror("rf-days: mmap");
 		return 2;
 	}
-	share(&p);
+	split_days(&p);
 	good = run_all(&p);
-	sum(&p, &r);
+	sum_results(&p, &r);
 	if (!good) {
 		fputs("rf-days: a cluster could not be simulated to its end\n", stderr);
 		return 2;

@@ -19,7 +19,7 @@ pid_t __wrap_fork(void);
 int __wrap_close(int fd);
 
 /* Completions of its disks never reach it. */
-static void swallow(struct machine *m)
+static void drop_completions(struct machine *m)
 {
 	(void)m;
 }
@@ -53,7 +53,7 @@ static const struct plant {
 	uint32_t every_s;
 	void (*act)(struct machine *m); /* as its daemon; NULL: a signal */
 } plants[] = {
-	{"swallow", 1, swallow},
+	{"swallow", 1, drop_completions},
 	{"memory", 600, leak_memory},
 	{"descriptors", 300, leak_descriptor},
 	{"children", 1800, leak_child},
@@ -74,17 +74,18 @@ void plant_reset(const char *name)
 	exit(2);
 }
 
-bool plant_swallows(const struct machine *m)
+bool plant_drops_completions(const struct machine *m)
 {
-	return plant && plant->act == swallow && m == &machines[1] && world->now > BEGINS_NS;
+	return plant && plant->act == drop_completions && m == &machines[1] &&
+	       test_env->now > BEGINS_NS;
 }
 
 void plant_second(void)
 {
 	struct machine *m = &machines[1];
 
-	if (!plant || !m->daemon || world->now < BEGINS_NS ||
-	    world->now / SECOND_NS % plant->every_s)
+	if (!plant || !m->daemon || test_env->now < BEGINS_NS ||
+	    test_env->now / SECOND_NS % plant->every_s)
 		return;
 	if (!plant->act) {
 		machine_signal(m, SIGHUP);

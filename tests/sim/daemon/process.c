@@ -21,7 +21,7 @@
 
 struct machine machines[MACHINES];
 struct machine *running;
-struct world *world;
+struct sim *test_env;
 
 static jmp_buf simulator;
 
@@ -30,82 +30,84 @@ static jmp_buf simulator;
 /* Between two stacks, and without a system call: swapcontext() makes one, and a day has
  * fifty million of these. Fortified, longjmp() takes the other stack for a mistake
  * (build.mk). */
-static void leave(struct machine *m, enum process_state state)
+static void switch_to_simulator(struct machine *m, enum process_state state)
 {
 	m->state = state;
-	if (!_setjmp(m->waits))
+	if (!_setjmp(m->resume_point))
 		_longjmp(simulator, 1);
 }
 
-static void enter(struct machine *m)
+static void switch_to_daemon(struct machine *m)
 {
 	m->state = PROCESS_RUNS;
 	if (_setjmp(simulator))
 		return;
 	if (m->begun)
-		_longjmp(m->waits, 1);
+		_longjmp(m->resume_point, 1);
 	m->begun = true;
-	setcontext(&m->begins);
+	setcontext(&m->start_context);
 }
 
-void process_over(struct machine *m, const char *format, ...)
+void process_exit(struct machine *m, const char *format, ...)
 {
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(m->how, sizeof(m->how), format, ap);
+	vsnprintf(m->exit_reason, sizeof(m->exit_reason), format, ap);
 	va_end(ap);
-	leave(m, PROCESS_OVER);
+	switch_to_simulator(m, PROCESS_EXITED);
 	abort(); /* nobody comes back to it */
 }
 
-static void body(void)
+static void run_daemon_main(void)
 {
 	static char name[] = "ringfenced";
 	char *argv[] = {name, NULL};
 
 	optind = 0; /* glibc: begin anew */
 	running->code = running->entry(1, argv);
-	process_over(running, "exit code %d", running->code);
+	process_exit(running, "exit code %d", running->code);
 }
 
 void process_wait(struct machine *m, uint64_t clock_ns)
 {
 	if (m->host->wake_ns != clock_ns) /* else it is on its way */
-		host_wake(world, m->host, clock_ns);
-	leave(m, PROCESS_WAITS);
+		host_wake(test_env, m->host, clock_ns);
+	switch_to_simulator(m, PROCESS_WAITS);
 }
 
 void process_sleep(struct machine *m, uint64_t ns)
 {
-	uint64_t until = host_clock(world, m->host) + ns;
+	uint64_t until = host_clock(test_env, m->host) + ns;
 
-	while (host_clock(world, m->host) < until)
+	while (host_clock(test_env, m->host) < until)
 		process_wait(m, until);
 }
 
-void process_calls(struct machine *m)
+void process_kill_point(struct machine *m)
 {
 	struct host *h = m->host;
 
 	if (h->kill_at && ++h->calls >= h->kill_at)
-		process_over(m, "killed in the middle of a step");
+		process_exit(m, "killed in the middle of a step");
 }
 
 /* It has ended by itself, which nobody asks of it in peace. */
-static void ended(struct machine *m)
+static void on_daemon_exit(struct machine *m)
 {
-	trace(world, "daemon of n%u: %s", m->host->id, m->how);
-	if (!strcmp(m->how, "abort()"))
-		violate(world, "assertion", "the daemon of n%u aborts: see %s/var/log",
-			m->host->id, m->root);
+	trace(test_env, "daemon of n%u: %s", m->host->id, m->exit_reason);
+	if (!strcmp(m->exit_reason, "abort()"))
+		report_violation(test_env, "assertion",
+				 "the daemon of n%u aborts: see %s/var/log", m->host->id,
+				 m->root);
 	if (m->code == RF_EXIT_CONFIG || m->code == RF_EXIT_BAD_DATA)
-		violate(world, "start", "the daemon of n%u gives up with exit code %d",
-			m->host->id, m->code);
-	if (world->phase == PHASE_STEADY)
-		violate(world, "end", "the daemon of n%u ends in peace: %s", m->host->id,
-			m->how);
-	host_kill(world, m->host);
+		report_violation(test_env, "start",
+				 "the daemon of n%u gives up with exit code %d", m->host->id,
+				 m->code);
+	if (test_env->phase == PHASE_STEADY)
+		report_violation(test_env, "end", "the daemon of n%u ends in peace: %s",
+				 m->host->id, m->exit_reason);
+	host_kill(test_env, m->host);
 }
 
 void process_run(struct machine *m)
@@ -114,27 +116,27 @@ void process_run(struct machine *m)
 
 	if (running)
 		abort();
-	if (m->state != PROCESS_WAITS || h->paused_until > world->now)
+	if (m->state != PROCESS_WAITS || h->paused_until > test_env->now)
 		return;
 	running = m;
 	h->calls = 0;
-	world->tally.steps++;
-	enter(m);
+	test_env->counters.steps++;
+	switch_to_daemon(m);
 	running = NULL;
-	if (m->state == PROCESS_OVER) {
-		ended(m);
+	if (m->state == PROCESS_EXITED) {
+		on_daemon_exit(m);
 		return;
 	}
-	oracle_stepped(world, h);
-	if (m->said) {
-		m->said = false;
-		clients_look(m);
+	oracle_stepped(test_env, h);
+	if (m->has_output) {
+		m->has_output = false;
+		clients_poll(m);
 	}
 }
 
 /* ---- its life ---- */
 
-static void load(struct machine *m)
+static void load_daemon_object(struct machine *m)
 {
 	m->object = dlopen(m->object_path, RTLD_NOW | RTLD_LOCAL);
 	if (m->object)
@@ -150,36 +152,36 @@ static void make_stack(struct machine *m)
 	m->stack = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
 			MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
 	if (m->stack == MAP_FAILED || mprotect(m->stack, GUARD_BYTES, PROT_NONE) != 0 ||
-	    getcontext(&m->begins) != 0) {
+	    getcontext(&m->start_context) != 0) {
 		perror("rf-days: stack");
 		exit(2);
 	}
-	m->begins.uc_stack.ss_sp = m->stack;
-	m->begins.uc_stack.ss_size = STACK_BYTES;
-	makecontext(&m->begins, body, 0);
+	m->start_context.uc_stack.ss_sp = m->stack;
+	m->start_context.uc_stack.ss_size = STACK_BYTES;
+	makecontext(&m->start_context, run_daemon_main, 0);
 }
 
-static void start(struct world *w, struct host *h)
+static void start_daemon(struct sim *w, struct host *h)
 {
 	struct machine *m = machine_of(h);
 
-	trace(w, "host %u (n%u) starts life %u", h->index, h->id, h->life);
+	trace(w, "host %u (n%u) starts life %u", h->index, h->id, h->run_id);
 	machine_boot(m);
-	load(m);
+	load_daemon_object(m);
 	make_stack(m);
 	m->notify = true;
 	m->petted = w->now;
 	m->begun = false;
 	m->code = 0;
-	m->how[0] = 0;
+	m->exit_reason[0] = 0;
 	h->wake_ns = NEVER;
 	h->node = NULL;
 	m->state = PROCESS_WAITS;
-	oracle_born(w, h);
+	oracle_started(w, h);
 	process_run(m);
 }
 
-static void end(struct world *w, struct host *h)
+static void clean_up_daemon(struct sim *w, struct host *h)
 {
 	struct machine *m = machine_of(h);
 
@@ -214,49 +216,49 @@ void days_started(struct daemon *d)
 	struct host *h = running->host;
 
 	running->daemon = d;
-	h->node = d->member[0]->node;
+	h->node = d->area_state[0]->node;
 	h->incarnation = d->incarnation;
-	age_life(d);
+	age_daemon_counters(d);
 }
 
-void days_said(const struct rf_decision *d)
+void days_decision(const struct rf_decision *d)
 {
 	struct host *h = running->host;
 	char line[RF_DECISION_BYTES];
 
-	if (world->trace) {
+	if (test_env->trace) {
 		rf_decision_format(line, sizeof(line), d, NULL);
-		trace(world, "n%u %s", h->id, line);
+		trace(test_env, "n%u %s", h->id, line);
 	}
-	if (d->code == RF_SAY_JOINED) {
+	if (d->code == RF_DECISION_JOINED) {
 		h->joined = true;
-		h->joined_at = world->now;
+		h->joined_at = test_env->now;
 	}
-	watch_said(running, d);
-	oracle_said(world, h, d);
+	watch_decision(running, d);
+	oracle_decision(test_env, h, d);
 }
 
 void days_sent(const uint8_t *message, size_t len)
 {
 	const struct rf_effect e = {.kind = RF_DO_SEND, .send = {.data = message, .len = len}};
 
-	oracle_sent(world, running->host, &e);
+	oracle_sent(test_env, running->host, &e);
 }
 
-void days_will(const uint8_t *datagram, size_t len)
+void days_exit_message(const uint8_t *datagram, size_t len)
 {
 	struct host *h = running->host;
 
-	if (len > sizeof(h->will[0]))
+	if (len > sizeof(h->exit_message[0]))
 		abort();
 	if (len)
-		memcpy(h->will[RF_WILL_DIED], datagram, len);
-	h->will_len[RF_WILL_DIED] = (uint32_t)len;
+		memcpy(h->exit_message[RF_EXIT_MESSAGE_DIED], datagram, len);
+	h->exit_message_len[RF_EXIT_MESSAGE_DIED] = (uint32_t)len;
 }
 
 /* ---- what it hears ---- */
 
-static void event(struct world *w, struct host *h, struct rf_event *e)
+static void on_host_event(struct sim *w, struct host *h, struct rf_event *e)
 {
 	struct machine *m = machine_of(h);
 
@@ -267,7 +269,7 @@ static void event(struct world *w, struct host *h, struct rf_event *e)
 		break;
 	case RF_EV_FENCE:
 	case RF_EV_HOOK:
-	case RF_EV_QUIET:
+	case RF_EV_WORK_STOPPED:
 		child_event(m, e);
 		break;
 	case RF_EV_ADMIN:
@@ -279,7 +281,7 @@ static void event(struct world *w, struct host *h, struct rf_event *e)
 	process_run(m);
 }
 
-static void datagram(struct world *w, struct host *h, const uint8_t *data, size_t len)
+static void on_datagram(struct sim *w, struct host *h, const uint8_t *data, size_t len)
 {
 	struct machine *m = machine_of(h);
 	struct rf_wire_envelope e = {.magic = 0};
@@ -292,14 +294,17 @@ static void datagram(struct world *w, struct host *h, const uint8_t *data, size_
 	rf_core_peer(rf_node_core(h->node), e.sender, &before);
 	ring_datagram(m, data, len);
 	process_run(m);
-	oracle_heard(w, h, e.sender, e.incarnation, &before);
+	oracle_received(w, h, e.sender, e.incarnation, &before);
 }
 
-static void wrote(struct world *w, struct host *h, uint32_t op)
+static void on_write_completed(struct sim *w, struct host *h, uint32_t op)
 {
 	(void)w;
 	ring_wrote(machine_of(h), op);
 }
 
-const struct program days_program = {
-	.start = start, .end = end, .event = event, .datagram = datagram, .wrote = wrote};
+const struct program days_program = {.start = start_daemon,
+				     .end = clean_up_daemon,
+				     .event = on_host_event,
+				     .datagram = on_datagram,
+				     .wrote = on_write_completed};

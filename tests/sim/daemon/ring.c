@@ -15,7 +15,7 @@
 #define FIRST_INDEX (UINT32_MAX - 10000u)
 #define TURNS_MAX 100000u /* without waiting */
 
-static void *array(size_t count, size_t bytes)
+static void *alloc_array(size_t count, size_t bytes)
 {
 	void *p = calloc(count, bytes);
 
@@ -31,8 +31,8 @@ CALL(int, io_uring_queue_init_params, unsigned entries, struct io_uring *u,
 
 	memset(u, 0, sizeof(*u));
 	*r = (struct ring){.user = u, .entries = entries, .cq_entries = p->cq_entries};
-	r->sqes = array(entries, sizeof(*r->sqes));
-	r->cqes = array(r->cq_entries, sizeof(*r->cqes));
+	r->sqes = alloc_array(entries, sizeof(*r->sqes));
+	r->cqes = alloc_array(r->cq_entries, sizeof(*r->cqes));
 	r->sq_head = r->sq_tail = r->cq_head = r->cq_tail = FIRST_INDEX;
 	u->sq.khead = &r->sq_head;
 	u->sq.ktail = &r->sq_tail;
@@ -85,12 +85,13 @@ CALL(int, io_uring_register_buf_ring, struct io_uring *u, struct io_uring_buf_re
 
 /* ---- completions ---- */
 
-static void complete(struct machine *m, uint64_t data, int res, unsigned flags)
+static void post_completion(struct machine *m, uint64_t data, int res, unsigned flags)
 {
 	struct ring *r = &m->ring;
 
 	if (r->cq_tail - r->cq_head == r->cq_entries) {
-		violate(world, "ring", "n%u does not take its completions", m->host->id);
+		report_violation(test_env, "ring", "n%u does not take its completions",
+				 m->host->id);
 		return;
 	}
 	r->cqes[r->cq_tail++ & (r->cq_entries - 1)] =
@@ -102,20 +103,20 @@ bool ring_ready(const struct machine *m)
 	return m->ring.cq_tail != m->ring.cq_head;
 }
 
-void ring_look(struct machine *m)
+void ring_poll(struct machine *m)
 {
 	struct ring *r = &m->ring;
 	struct pollfd fds[ARMED];
 	uint32_t left = 0;
 
-	m->looks = false;
+	m->needs_poll = false;
 	for (uint32_t i = 0; i < r->arms; i++)
 		fds[i] = (struct pollfd){.fd = r->armed[i].fd, .events = POLLIN};
 	if (!r->arms || poll(fds, r->arms, 0) <= 0)
 		return;
 	for (uint32_t i = 0; i < r->arms; i++) {
 		if (fds[i].revents)
-			complete(m, r->armed[i].data, fds[i].revents, 0);
+			post_completion(m, r->armed[i].data, fds[i].revents, 0);
 		else
 			r->armed[left++] = r->armed[i];
 	}
@@ -135,9 +136,9 @@ static void disk_chain(struct machine *m, const struct io_uring_sqe *write,
 
 	if (d->kind != KIND_DISK || d->lost != m->lost[d->index]) { /* it was taken away */
 		if (write)
-			complete(m, write->user_data, -EIO, 0);
+			post_completion(m, write->user_data, -EIO, 0);
 		if (read)
-			complete(m, read->user_data, write ? -ECANCELED : -EIO, 0);
+			post_completion(m, read->user_data, write ? -ECANCELED : -EIO, 0);
 		return;
 	}
 	while (r->disk[r->hint % DISK_OPS].used)
@@ -159,7 +160,7 @@ static void disk_chain(struct machine *m, const struct io_uring_sqe *write,
 		e.io.read_len = wait->read_len = read->len;
 		e.io.read_offset = read->off;
 	}
-	disk_submit(world, m->host, &e);
+	disk_submit(test_env, m->host, &e);
 }
 
 void ring_wrote(struct machine *m, uint32_t op)
@@ -167,7 +168,7 @@ void ring_wrote(struct machine *m, uint32_t op)
 	struct disk_wait *wait = &m->ring.disk[op];
 
 	if (wait->write)
-		complete(m, wait->write, (int)wait->write_len, 0);
+		post_completion(m, wait->write, (int)wait->write_len, 0);
 	wait->write = 0;
 }
 
@@ -178,18 +179,18 @@ void ring_disk(struct machine *m, const struct rf_event *e)
 
 	if (!wait->used)
 		abort();
-	if (plant_swallows(m))
+	if (plant_drops_completions(m))
 		return;
 	if (wait->write)
-		complete(m, wait->write, wrote ? (int)wait->write_len : e->io.status, 0);
+		post_completion(m, wait->write, wrote ? (int)wait->write_len : e->io.status, 0);
 	if (wait->read) {
 		if (!e->io.status)
 			memcpy(wait->buffer, e->io.data, wait->read_len);
-		complete(m, wait->read,
-			 !e->io.status ? (int)wait->read_len
-			 : wrote       ? e->io.status
-				       : -ECANCELED,
-			 0);
+		post_completion(m, wait->read,
+				!e->io.status ? (int)wait->read_len
+				: wrote       ? e->io.status
+					      : -ECANCELED,
+				0);
 	}
 	wait->used = false;
 }
@@ -207,7 +208,7 @@ void ring_datagram(struct machine *m, const uint8_t *data, size_t len)
 		return;
 	if (r->buffer == r->buffers->tail) { /* none is free: armed again it goes on */
 		r->receiver = 0;
-		complete(m, receiver, -ENOBUFS, 0);
+		post_completion(m, receiver, -ENOBUFS, 0);
 		return;
 	}
 	buffer = &r->buffers->bufs[r->buffer++ % r->buffer_count];
@@ -216,9 +217,9 @@ void ring_datagram(struct machine *m, const uint8_t *data, size_t len)
 		len = buffer->len - sizeof(*out) - r->name_bytes;
 	*out = (struct io_uring_recvmsg_out){.payloadlen = (uint32_t)len};
 	memcpy((uint8_t *)(out + 1) + r->name_bytes, data, len);
-	complete(m, receiver, (int)(sizeof(*out) + r->name_bytes + len),
-		 IORING_CQE_F_MORE | IORING_CQE_F_BUFFER |
-			 (unsigned)buffer->bid << IORING_CQE_BUFFER_SHIFT);
+	post_completion(m, receiver, (int)(sizeof(*out) + r->name_bytes + len),
+			IORING_CQE_F_MORE | IORING_CQE_F_BUFFER |
+				(unsigned)buffer->bid << IORING_CQE_BUFFER_SHIFT);
 }
 
 /* ---- submissions ---- */
@@ -233,7 +234,7 @@ static int write_log(struct machine *m, const struct io_uring_sqe *s)
 	return n < 0 ? -errno : (int)n;
 }
 
-static void arm(struct machine *m, const struct io_uring_sqe *s)
+static void arm_poll(struct machine *m, const struct io_uring_sqe *s)
 {
 	struct ring *r = &m->ring;
 
@@ -241,7 +242,7 @@ static void arm(struct machine *m, const struct io_uring_sqe *s)
 		abort();
 	r->armed[r->arms].fd = s->fd;
 	r->armed[r->arms++].data = s->user_data;
-	m->looks = true;
+	m->needs_poll = true;
 }
 
 static void submit_one(struct machine *m, const struct io_uring_sqe *s)
@@ -254,10 +255,10 @@ static void submit_one(struct machine *m, const struct io_uring_sqe *s)
 		disk_chain(m, s, NULL);
 		break;
 	case IORING_OP_POLL_ADD:
-		arm(m, s);
+		arm_poll(m, s);
 		break;
 	case IORING_OP_WRITE:
-		complete(m, s->user_data, write_log(m, s), 0);
+		post_completion(m, s->user_data, write_log(m, s), 0);
 		break;
 	case IORING_OP_RECVMSG:
 		m->ring.receiver = s->user_data;
@@ -269,7 +270,7 @@ static void submit_one(struct machine *m, const struct io_uring_sqe *s)
 	}
 }
 
-static int submit(struct machine *m)
+static int submit_queued_sqes(struct machine *m)
 {
 	struct ring *r = &m->ring;
 	unsigned mask = r->entries - 1, first = r->sq_head;
@@ -277,7 +278,7 @@ static int submit(struct machine *m)
 	while (r->sq_head != r->user->sq.sqe_tail) {
 		const struct io_uring_sqe *s = &r->sqes[r->sq_head++ & mask];
 
-		process_calls(m);
+		process_kill_point(m);
 		if (s->flags & IOSQE_IO_LINK && r->sq_head != r->user->sq.sqe_tail)
 			disk_chain(m, s, &r->sqes[r->sq_head++ & mask]);
 		else
@@ -289,7 +290,7 @@ static int submit(struct machine *m)
 CALL(int, io_uring_submit, struct io_uring *u)
 {
 	(void)u;
-	return submit(running);
+	return submit_queued_sqes(running);
 }
 
 /* An operation that never ends cannot be waited for: a loop that never waits, either. */
@@ -298,24 +299,24 @@ CALL(int, io_uring_submit_and_wait_timeout, struct io_uring *u, struct io_uring_
 {
 	struct machine *m = running;
 	uint64_t until = NEVER;
-	int n = submit(m);
+	int n = submit_queued_sqes(m);
 
 	(void)u;
 	(void)cqe;
 	(void)count;
 	(void)mask;
 	if (t)
-		until = host_clock(world, m->host) + (uint64_t)t->tv_sec * SECOND_NS +
+		until = host_clock(test_env, m->host) + (uint64_t)t->tv_sec * SECOND_NS +
 			(uint64_t)t->tv_nsec;
-	if (m->looks)
-		ring_look(m);
+	if (m->needs_poll)
+		ring_poll(m);
 	if (++m->ring.idle_turns > TURNS_MAX)
-		process_over(m, "its loop turns without waiting");
-	while (!ring_ready(m) && host_clock(world, m->host) < until) {
+		process_exit(m, "its loop turns without waiting");
+	while (!ring_ready(m) && host_clock(test_env, m->host) < until) {
 		m->ring.idle_turns = 0;
 		process_wait(m, until);
-		if (m->looks)
-			ring_look(m);
+		if (m->needs_poll)
+			ring_poll(m);
 	}
 	return ring_ready(m) ? n : -ETIME;
 }

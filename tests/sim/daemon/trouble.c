@@ -13,7 +13,7 @@
 #define HEAL_NS (20 * SECOND_NS) /* then nothing is wrong any more */
 
 /* What tests/sim/core does not know. */
-enum own {
+enum daemon_fault {
 	OWN_FENCER = F_COUNT,
 	OWN_HELPER,
 	OWN_HEALTH,
@@ -22,78 +22,79 @@ enum own {
 	OWN_DISK_GONE,
 };
 
-static const uint32_t deck[] = {
-	F_KILL,      OWN_FENCER,  F_HANDOVER,   OWN_DISK_GONE, F_PAUSE,     F_PATH_SLOW,
-	OWN_WALL,    F_RESIGN,    F_PARTITION,  F_KILL_STEP,   F_PATH_LOST, OWN_HEALTH,
-	F_REBOOT,    F_DISK_SLOW, F_OP_PAUSE,   OWN_RELOAD,    F_CUT,       F_DISK_STUCK,
-	F_GATE_SHUT, F_SHUTDOWN,  F_PATH_STUCK, F_DISK_LOST,   OWN_HELPER,  F_STOP_ORDER,
+static const uint32_t fault_list[] = {
+	F_KILL,       OWN_FENCER,  F_HANDOVER,   OWN_DISK_GONE, F_PAUSE,     F_PATH_SLOW,
+	OWN_WALL,     F_RESIGN,    F_PARTITION,  F_KILL_STEP,   F_PATH_LOST, OWN_HEALTH,
+	F_REBOOT,     F_DISK_SLOW, F_OP_PAUSE,   OWN_RELOAD,    F_CUT,       F_DISK_STUCK,
+	F_GATE_CLOSE, F_SHUTDOWN,  F_PATH_STUCK, F_DISK_LOST,   OWN_HELPER,  F_STOP_REQUEST,
 };
-#define DECK (sizeof(deck) / sizeof(deck[0]))
+#define FAULT_COUNT (sizeof(fault_list) / sizeof(fault_list[0]))
 
-static const char *const own_names[] = {"fencer dies",        "helper dies",
-					"health check fails", "bad configuration",
-					"wall clock steps",   "device taken away"};
+static const char *const daemon_fault_names[] = {"fencer dies",        "helper dies",
+						 "health check fails", "bad configuration",
+						 "wall clock steps",   "device taken away"};
 
-static bool ends_a_life(uint32_t what)
+static bool ends_incarnation(uint32_t what)
 {
 	return what == F_KILL || what == F_KILL_STEP || what == F_REBOOT ||
-	       what == F_SHUTDOWN || what == F_STOP_ORDER || what == F_PAUSE ||
+	       what == F_SHUTDOWN || what == F_STOP_REQUEST || what == F_PAUSE ||
 	       what == OWN_HELPER;
 }
 
 /* The n-th of a deck that is shuffled anew for each round. */
-static uint32_t card(const struct options *o, uint64_t number)
+static uint32_t pick_next_fault(const struct options *o, uint64_t number)
 {
-	uint64_t seed = world->seed * 1000 + number / DECK;
-	uint32_t shuffled[DECK];
+	uint64_t seed = test_env->seed * 1000 + number / FAULT_COUNT;
+	uint32_t shuffled[FAULT_COUNT];
 	struct rng r;
 
-	memcpy(shuffled, deck, sizeof(deck));
+	memcpy(shuffled, fault_list, sizeof(fault_list));
 	rng_seed(&r, seed);
-	for (size_t i = DECK - 1; i > 0; i--) {
+	for (size_t i = FAULT_COUNT - 1; i > 0; i--) {
 		size_t other = rng_below(&r, i + 1);
 		uint32_t x = shuffled[i];
 
 		shuffled[i] = shuffled[other];
 		shuffled[other] = x;
 	}
-	while (o->lasting && ends_a_life(shuffled[number % DECK]))
+	while (o->keeps_daemons_alive && ends_incarnation(shuffled[number % FAULT_COUNT]))
 		number++;
-	return shuffled[number % DECK];
+	return shuffled[number % FAULT_COUNT];
 }
 
 /* The kernel has lost the device: what was open is dead for ever, a new one can be opened
  * when it is back. */
-static void disk_gone(struct machine *m)
+static void remove_disk(struct machine *m)
 {
-	uint32_t disk = (uint32_t)rng_below(&world->rng, world->super.disk_count);
+	uint32_t disk = (uint32_t)rng_below(&test_env->rng, test_env->super.disk_count);
 
-	m->host->path[disk].lost_until = world->now + rng_range(&world->rng, 1, 12 * SECOND_NS);
+	m->host->path[disk].lost_until =
+		test_env->now + rng_range(&test_env->rng, 1, 12 * SECOND_NS);
 	m->lost[disk]++;
 }
 
-static void helper_dies(struct machine *m)
+static void kill_helper(struct machine *m)
 {
 	for (struct child *c = m->child; c < m->child + CHILDREN; c++)
-		if (c->kind == CHILD_HELPER && rng_below(&world->rng, 2)) {
-			child_ends(c);
+		if (c->kind == CHILD_HELPER && rng_below(&test_env->rng, 2)) {
+			child_exit(c);
 			break;
 		}
-	m->looks = true;
+	m->needs_poll = true;
 	process_run(m);
 }
 
 /* It must not take over any of it. */
 static void reload_bad(struct machine *m)
 {
-	enum variant good = m->variant;
+	enum config_variant good = m->variant;
 
 	machine_configure(m, CONFIG_BROKEN);
 	m->variant = good;
 	machine_signal(m, SIGHUP);
 }
 
-static void strike_own(struct machine *m, uint32_t volume, enum own what)
+static void inject_daemon_fault(struct machine *m, uint32_t volume, enum daemon_fault what)
 {
 	struct child *c = child_fencer(m, volume);
 
@@ -101,13 +102,13 @@ static void strike_own(struct machine *m, uint32_t volume, enum own what)
 	case OWN_FENCER:
 		if (!c)
 			return;
-		child_ends(c);
+		child_exit(c);
 		m->host->gate[volume].count = 0; /* what it had been asked */
-		m->looks = true;
+		m->needs_poll = true;
 		process_run(m);
 		break;
 	case OWN_HELPER:
-		helper_dies(m);
+		kill_helper(m);
 		break;
 	case OWN_HEALTH:
 		child_health(m, false);
@@ -116,16 +117,16 @@ static void strike_own(struct machine *m, uint32_t volume, enum own what)
 		reload_bad(m);
 		break;
 	case OWN_WALL:
-		m->wall_ns += (int64_t)rng_range(&world->rng, 0, 4 * HOUR_NS) -
+		m->wall_ns += (int64_t)rng_range(&test_env->rng, 0, 4 * HOUR_NS) -
 			      (int64_t)(2 * HOUR_NS);
 		break;
 	case OWN_DISK_GONE:
-		disk_gone(m);
+		remove_disk(m);
 		break;
 	}
 }
 
-static uint32_t helpers(const struct machine *m)
+static uint32_t count_helpers(const struct machine *m)
 {
 	uint32_t n = 0;
 
@@ -135,32 +136,33 @@ static uint32_t helpers(const struct machine *m)
 }
 
 /* What tests/sim/core does not heal. Without a helper the log asks for a restart. */
-void trouble_ends(void)
+void fault_period_end(void)
 {
 	for (struct machine *m = machines; m < machines + MACHINES; m++) {
-		if (m->daemon && helpers(m) < HELPERS)
-			host_kill(world, m->host);
+		if (m->daemon && count_helpers(m) < HELPERS)
+			host_kill(test_env, m->host);
 		machine_configure(m, m->variant);
 		child_health(m, true);
 	}
 }
 
-void trouble_begins(const struct options *o, uint64_t number)
+void fault_period_begin(const struct options *o, uint64_t number)
 {
-	uint32_t volume = (uint32_t)rng_below(&world->rng, world->super.volumes);
-	struct host *h = host_leader(world, volume);
-	uint32_t what = card(o, number);
+	uint32_t volume = (uint32_t)rng_below(&test_env->rng, test_env->super.volumes);
+	struct host *h = host_leader(test_env, volume);
+	uint32_t what = pick_next_fault(o, number);
 
-	if (!h || !rng_ppm(&world->rng, world->mix.leader_ppm))
-		h = &world->host[rng_below(&world->rng, world->hosts)];
-	world->phase = PHASE_FAULTS;
-	trace(world, "fault: %s n%u vol=%u",
-	      what < F_COUNT ? fault_name((enum fault)what) : own_names[what - F_COUNT], h->id,
-	      volume);
+	if (!h || !rng_ppm(&test_env->rng, test_env->mix.leader_ppm))
+		h = &test_env->host[rng_below(&test_env->rng, test_env->hosts)];
+	test_env->phase = PHASE_FAULTS;
+	trace(test_env, "fault: %s n%u vol=%u",
+	      what < F_COUNT ? fault_name((enum fault)what)
+			     : daemon_fault_names[what - F_COUNT],
+	      h->id, volume);
 	if (what < F_COUNT)
-		fault_strike(world, h, volume, (enum fault)what);
+		fault_inject(test_env, h, volume, (enum fault)what);
 	else
-		strike_own(machine_of(h), volume, (enum own)what);
-	later(&machines[0], HEAL_NS - 1, LATER_HEAL, 0, 0);
-	after(world, world->now + HEAL_NS, EV_PHASE, 0, 0, 0, 0);
+		inject_daemon_fault(machine_of(h), volume, (enum daemon_fault)what);
+	schedule_timer(&machines[0], HEAL_NS - 1, LATER_HEAL, 0, 0);
+	schedule_event(test_env, test_env->now + HEAL_NS, EV_PHASE, 0, 0, 0, 0);
 }

@@ -9,7 +9,7 @@
 
 #define ENDS_NS (800 * RF_MS_NS)
 
-static void hear(struct client *c, const struct rf_ctl_head *h, size_t bytes)
+static void on_run_event(struct client *c, const struct rf_ctl_head *h, size_t bytes)
 {
 	const struct rf_ctl_event *e = (const void *)h;
 	struct machine *m = c->machine;
@@ -19,13 +19,14 @@ static void hear(struct client *c, const struct rf_ctl_head *h, size_t bytes)
 		return;
 	if (e->event == RF_CTL_EV_BEGIN) {
 		if (c->a)
-			violate(world, "work", "n%u: epoch %llu begins in epoch %llu",
-				m->host->id, (unsigned long long)e->epoch,
-				(unsigned long long)c->a);
+			report_violation(test_env, "work",
+					 "n%u: epoch %llu begins in epoch %llu", m->host->id,
+					 (unsigned long long)e->epoch,
+					 (unsigned long long)c->a);
 		c->a = e->epoch;
 	} else if (e->event == RF_CTL_EV_END) {
-		later(m, rng_scale(&world->rng, RF_MS_NS, ENDS_NS), LATER_QUIET,
-		      (uint32_t)(c - m->client), c->serial);
+		schedule_timer(m, rng_scale(&test_env->rng, RF_MS_NS, ENDS_NS), LATER_QUIET,
+			       (uint32_t)(c - m->client), c->serial);
 	}
 }
 
@@ -44,35 +45,35 @@ void worker_quiet(struct machine *m, uint32_t number, uint32_t serial)
 static struct client *worker_of(struct machine *m)
 {
 	for (struct client *c = m->client; c < m->client + CLIENTS; c++)
-		if (c->busy && c->stays)
+		if (c->busy && c->is_persistent)
 			return c;
 	return NULL;
 }
 
 /* Work runs where the volume is led, in the epoch in which it is led, and nowhere else. */
-static void check(const struct machine *m, const struct client *c)
+static void check_work_epoch(const struct machine *m, const struct client *c)
 {
 	struct rf_core_volume v;
 
 	rf_core_volume(rf_node_core(m->host->node), 0, &v);
 	if (c->a != (v.role == RF_ROLE_ACTIVE ? v.epoch : 0))
-		violate(world, "work", "n%u works in epoch %llu, and leads in %llu",
-			m->host->id, (unsigned long long)c->a,
-			(unsigned long long)(v.role == RF_ROLE_ACTIVE ? v.epoch : 0));
+		report_violation(test_env, "work", "n%u works in epoch %llu, and leads in %llu",
+				 m->host->id, (unsigned long long)c->a,
+				 (unsigned long long)(v.role == RF_ROLE_ACTIVE ? v.epoch : 0));
 }
 
-void worker_second(struct machine *m, bool peace)
+void worker_second(struct machine *m, bool fault_free)
 {
 	struct client *c = m->daemon ? worker_of(m) : NULL;
 
-	if (c && peace && world->now - c->since > SECOND_NS)
-		check(m, c);
+	if (c && fault_free && test_env->now - c->since > SECOND_NS)
+		check_work_epoch(m, c);
 	if (c || !m->daemon)
 		return;
 	c = client_new(m, RF_CTL_RUN, 0);
 	if (!c)
 		return;
-	c->stays = true;
-	c->row = hear;
+	c->is_persistent = true;
+	c->row = on_run_event;
 	client_send(c, NULL, 0);
 }

@@ -5,7 +5,7 @@
 #   make check-reserve                      10,000 seeds, and each rule removed once
 
 RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep open poll \
-	read recv rf_pr_parse_full rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_take send stat timerfd_create \
+	read recv rf_pr_parse_full_status rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_acquire send stat timerfd_create \
 	timerfd_settime
 
 $(eval $(call rf_program,rf-reserve,\

@@ -6,17 +6,17 @@
 #include "fence/fencer/driver.h"
 #include "world.h"
 
-static void pass(uint64_t us)
+static void run_for(uint64_t us)
 {
 	uint64_t end = now + us;
 
-	while (!violated && time_goes_on(end))
+	while (!violated && run_next_event(end))
 		;
 }
 
-static struct host *follower(void)
+static struct host *pick_follower(void)
 {
-	unsigned first = (unsigned)rng_below(&chance, mix.hosts);
+	unsigned first = (unsigned)rng_below(&sim_rng, mix.hosts);
 
 	for (unsigned i = 0; i < mix.hosts; i++)
 		if (!hosts[(first + i) % mix.hosts].epoch)
@@ -25,13 +25,14 @@ static struct host *follower(void)
 }
 
 /* Each path of the leader may write, and none of the others. */
-static void look_who_writes(const struct host *leader)
+static void check_only_leader_writes(const struct host *leader)
 {
 	for (unsigned i = 0; i < mix.hosts * mix.paths && !violated; i++) {
 		const struct host *h = &hosts[i / mix.paths];
 
 		if (target_lets_write(h->path[i % mix.paths].nexus) != (h == leader))
-			violate("all is well, epoch %lu was granted to host %u, and host %u %s",
+			report_violation(
+				"all is well, epoch %lu was granted to host %u, and host %u %s",
 				(unsigned long)leader->epoch, leader->number + 1, h->number + 1,
 				h == leader ? "is refused" : "can write");
 	}
@@ -48,7 +49,8 @@ static void check_visible_epoch(const struct host *leader)
 			continue;
 		rf_driver_reservation.serve(h->state, &q, &r);
 		if (r.result != RF_FENCE_OK || r.epoch != leader->epoch)
-			violate("epoch %lu was granted, and host %u reports epoch %lu: %s",
+			report_violation(
+				"epoch %lu was granted, and host %u reports epoch %lu: %s",
 				(unsigned long)leader->epoch, h->number + 1,
 				(unsigned long)r.epoch, r.text);
 	}
@@ -59,40 +61,42 @@ static void all_take_over(uint64_t settles)
 {
 	for (unsigned n = 0; n <= mix.hosts; n++) {
 		host_claims(&hosts[n % mix.hosts]);
-		pass(settles + 4 * QUEUED_US);
+		run_for(settles + 4 * QUEUED_US);
 	}
 }
 
-void calm_down(void)
+void check_recovery(void)
 {
 	uint64_t settles = (mix.grace_ms + 2 * mix.check_ms) * MS + 2 * SECOND;
 
 	faults_end();
-	pass(8 * SECOND + 2 * (settles + mix.abort_ms * MS)); /* the longest command ends */
+	run_for(8 * SECOND + 2 * (settles + mix.abort_ms * MS)); /* the longest command ends */
 	if (one_at_a_time)
 		all_take_over(settles);
 	for (unsigned n = 0; n < 2 && !violated; n++) {
-		struct host *h = follower();
+		struct host *h = pick_follower();
 
 		if (!h) {
-			violate("all is well, and each host goes on leading");
+			report_violation("all is well, and each host goes on leading");
 			return;
 		}
 		h->waited = false;
 		h->queued_commands = 0;
 		host_claims(h);
-		pass(settles);
+		run_for(settles);
 		if (violated)
 			return;
 		if (!h->leads)
-			violate("all is well, and host %u is not granted epoch %lu",
-				h->number + 1, (unsigned long)h->epoch);
+			report_violation("all is well, and host %u is not granted epoch %lu",
+					 h->number + 1, (unsigned long)h->epoch);
 		else if (n && h->waited && mix.abort == ABORT_GOOD)
-			violate("all is well, and host %u waited the grace", h->number + 1);
+			report_violation("all is well, and host %u waited the grace",
+					 h->number + 1);
 		else if (h->queued_commands)
-			violate("host %u still sends two commands at once", h->number + 1);
+			report_violation("host %u still sends two commands at once",
+					 h->number + 1);
 		else
-			look_who_writes(h);
+			check_only_leader_writes(h);
 		check_visible_epoch(h);
 	}
 }

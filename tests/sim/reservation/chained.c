@@ -18,87 +18,87 @@
 #include "fence/fencer/driver.h"
 #include "world.h"
 
-#define BOX 64u
-#define WAY_FD 900
-enum way_of { RESERVATION, GATE, WAYS };
+#define QUEUE_MAX 64u
+#define METHOD_FD 900
+enum method_index { RESERVATION, GATE, METHOD_COUNT };
 
 static struct {
 	struct host *host; /* NULL: no chain in this schedule */
 	struct fiber fiber;
 	bool polls, ends;
 	uint64_t poll; /* which one: a time-out of an earlier one is over */
-	struct rf_fence_request asked[BOX];
-	unsigned asks;
+	struct rf_fence_request requests[QUEUE_MAX];
+	unsigned request_count;
 	uint64_t gate_epoch; /* the oldest epoch that the gate still admits; 0 = none */
 	struct {
-		struct rf_fence_reply said[BOX];
-		unsigned says;
-		bool lives;
-		uint64_t life;
-	} way[WAYS];
+		struct rf_fence_reply replies[QUEUE_MAX];
+		unsigned reply_count;
+		bool is_alive;
+		uint64_t run_id;
+	} method[METHOD_COUNT];
 } c;
 
-static void rouse(void)
+static void wake_chain(void)
 {
 	if (c.polls)
-		fiber_wake(&c.fiber, c.fiber.life, 0);
+		fiber_wake(&c.fiber, c.fiber.run_id, 0);
 	c.polls = false;
 }
 
 /* ---- the daemon's side, and the driver's ---- */
 
-bool chained(const struct host *h)
+bool has_chain(const struct host *h)
 {
 	return c.host == h;
 }
 
-bool chain_asked(const struct rf_fence_request *q)
+bool chain_submit(const struct rf_fence_request *q)
 {
-	if (c.asks == BOX)
+	if (c.request_count == QUEUE_MAX)
 		return false;
-	c.asked[c.asks++] = *q;
-	rouse();
+	c.requests[c.request_count++] = *q;
+	wake_chain();
 	return true;
 }
 
-static void way_says(unsigned way, const struct rf_fence_reply *r)
+static void queue_method_reply(unsigned method, const struct rf_fence_reply *r)
 {
-	if (!c.way[way].lives || c.way[way].says == BOX)
+	if (!c.method[method].is_alive || c.method[method].reply_count == QUEUE_MAX)
 		return;
-	c.way[way].said[c.way[way].says] = *r;
-	c.way[way].said[c.way[way].says++].magic = RF_FENCE_MAGIC;
-	rouse();
+	c.method[method].replies[c.method[method].reply_count] = *r;
+	c.method[method].replies[c.method[method].reply_count++].magic = RF_FENCE_MAGIC;
+	wake_chain();
 }
 
-void chain_answered(const struct rf_fence_reply *r)
+void chain_handle_reply(const struct rf_fence_reply *r)
 {
-	way_says(RESERVATION, r);
+	queue_method_reply(RESERVATION, r);
 }
 
-void chain_way_died(void)
+void chain_method_exited(void)
 {
-	c.way[RESERVATION].lives = false;
-	rouse();
+	c.method[RESERVATION].is_alive = false;
+	wake_chain();
 }
 
 /* ---- the gate ---- */
 
 #define GATES (RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_GATE)
 
-static struct rf_fence_reply gate[BOX];
+static struct rf_fence_reply gate[QUEUE_MAX];
 static unsigned gates;
 
-static void gate_answers(void *who, uint64_t which)
+static void on_gate_reply(void *who, uint64_t which)
 {
 	(void)who;
-	way_says(GATE, &gate[which]);
+	queue_method_reply(GATE, &gate[which]);
 }
 
-static void gate_asked(const struct rf_fence_request *q)
+static void handle_gate_request(const struct rf_fence_request *q)
 {
 	bool fails = mix.gate_us > MS &&
-		     rng_below(&chance, q->verb == RF_FENCE_REVOKE ? 2 : 10) == 0;
-	unsigned i = gates++ % BOX;
+		     rng_below(&sim_rng, q->verb == RF_FENCE_REVOKE ? 2 : 10) == 0;
+	unsigned i = gates++ % QUEUE_MAX;
 
 	if (!fails && q->verb == RF_FENCE_GRANT && !c.gate_epoch)
 		c.gate_epoch = q->epoch;
@@ -109,39 +109,40 @@ static void gate_asked(const struct rf_fence_request *q)
 					  .epoch = q->epoch,
 					  .can = GATES,
 					  .result = fails ? RF_FENCE_FAILED : RF_FENCE_OK};
-	after(rng_scale(&chance, 20, mix.gate_us), gate_answers, NULL, i);
+	schedule_event(rng_scale(&sim_rng, 20, mix.gate_us), on_gate_reply, NULL, i);
 }
 
-static void reservation_asked(const struct rf_fence_request *q)
+static void handle_reservation_request(const struct rf_fence_request *q)
 {
 	if (q->verb != RF_FENCE_REVOKE && c.gate_epoch && c.gate_epoch < q->epoch)
-		violate("host %u registers for epoch %lu while its gate admits epoch %lu",
+		report_violation(
+			"host %u registers for epoch %lu while its gate admits epoch %lu",
 			c.host->number + 1, (unsigned long)q->epoch,
 			(unsigned long)c.gate_epoch);
-	fencer_asked(c.host, q);
+	fencer_submit(c.host, q);
 }
 
 /* ---- processes: fence/fencer/chain/process.c ---- */
 
-int rf_method_start(struct method *w)
+int rf_method_start(struct chain_method *w)
 {
-	unsigned way = strcmp(w->argv[1], "gate") ? RESERVATION : GATE;
+	unsigned method = strcmp(w->argv[1], "gate") ? RESERVATION : GATE;
 
 	w->pid = 1;
-	w->fd = WAY_FD + (int)way;
+	w->fd = METHOD_FD + (int)method;
 	w->started_ms = rf_fencer_now_ms();
-	c.way[way].lives = true;
-	c.way[way].says = 0;
-	if (way == RESERVATION)
+	c.method[method].is_alive = true;
+	c.method[method].reply_count = 0;
+	if (method == RESERVATION)
 		fencer_starts(c.host);
 	else
-		way_says(GATE, &(struct rf_fence_reply){.can = GATES});
+		queue_method_reply(GATE, &(struct rf_fence_reply){.can = GATES});
 	return 0;
 }
 
-void rf_methods_stop(struct method *ways, unsigned count)
+void rf_methods_stop(struct chain_method *methods, unsigned count)
 {
-	(void)ways, (void)count;
+	(void)methods, (void)count;
 }
 
 /* ---- sockets ---- */
@@ -153,17 +154,18 @@ int __wrap_fcntl(int fd, int command, ...)
 	return 0;
 }
 
-static bool readable(int fd)
+static bool is_fd_readable(int fd)
 {
-	return fd == RF_FENCE_FD ? c.asks
-				 : c.way[fd - WAY_FD].says || !c.way[fd - WAY_FD].lives;
+	return fd == RF_FENCE_FD ? c.request_count
+				 : c.method[fd - METHOD_FD].reply_count ||
+					   !c.method[fd - METHOD_FD].is_alive;
 }
 
-static void times_out(void *who, uint64_t poll)
+static void on_poll_timeout(void *who, uint64_t poll)
 {
 	(void)who;
 	if (c.poll == poll)
-		rouse();
+		wake_chain();
 }
 
 int __wrap_poll(struct pollfd *p, nfds_t n, int ms);
@@ -173,7 +175,7 @@ int __wrap_poll(struct pollfd *p, nfds_t n, int ms)
 
 	for (bool waited = false;; waited = true) {
 		for (nfds_t i = 0; i < n; i++) {
-			p[i].revents = p[i].fd >= 0 && readable(p[i].fd) ? POLLIN : 0;
+			p[i].revents = p[i].fd >= 0 && is_fd_readable(p[i].fd) ? POLLIN : 0;
 			ready += p[i].revents != 0;
 		}
 		if (ready || waited || !ms)
@@ -181,7 +183,7 @@ int __wrap_poll(struct pollfd *p, nfds_t n, int ms)
 		c.polls = true;
 		c.poll++;
 		if (ms > 0)
-			after((uint64_t)ms * MS, times_out, NULL, c.poll);
+			schedule_event((uint64_t)ms * MS, on_poll_timeout, NULL, c.poll);
 		fiber_wait();
 	}
 }
@@ -197,13 +199,15 @@ int __wrap___poll_chk(struct pollfd *p, nfds_t n, int ms, size_t bytes)
 ssize_t __wrap_recv(int fd, void *to, size_t bytes, int flags);
 ssize_t __wrap_recv(int fd, void *to, size_t bytes, int flags)
 {
-	unsigned *count = fd == RF_FENCE_FD ? &c.asks : &c.way[fd - WAY_FD].says;
-	void *first = fd == RF_FENCE_FD ? (void *)c.asked : (void *)c.way[fd - WAY_FD].said;
+	unsigned *count =
+		fd == RF_FENCE_FD ? &c.request_count : &c.method[fd - METHOD_FD].reply_count;
+	void *first = fd == RF_FENCE_FD ? (void *)c.requests
+					: (void *)c.method[fd - METHOD_FD].replies;
 
 	(void)flags;
 	if (!*count) {
 		errno = EAGAIN;
-		return fd != RF_FENCE_FD && !c.way[fd - WAY_FD].lives ? 0 : -1;
+		return fd != RF_FENCE_FD && !c.method[fd - METHOD_FD].is_alive ? 0 : -1;
 	}
 	memcpy(to, first, bytes);
 	memmove(first, (char *)first + bytes, --*count * bytes);
@@ -215,24 +219,24 @@ ssize_t __wrap_send(int fd, const void *from, size_t bytes, int flags)
 {
 	(void)flags;
 	if (fd == RF_FENCE_FD)
-		daemon_hears(c.host, from);
-	else if (!c.way[fd - WAY_FD].lives)
+		daemon_handle_reply(c.host, from);
+	else if (!c.method[fd - METHOD_FD].is_alive)
 		return -1;
-	else if (fd == WAY_FD + RESERVATION)
-		reservation_asked(from);
+	else if (fd == METHOD_FD + RESERVATION)
+		handle_reservation_request(from);
 	else
-		gate_asked(from);
+		handle_gate_request(from);
 	return (ssize_t)bytes;
 }
 
-static void be_chain(void *who)
+static void run_chain(void *who)
 {
 	char evict[32], grant[32];
 	char *params[] = {evict, grant, "driver=reservation", "driver=gate", NULL};
 
 	(void)who;
-	snprintf(evict, sizeof(evict), "evict-ms=%u", mix.patience_ms);
-	snprintf(grant, sizeof(grant), "grant-ms=%u", mix.patience_ms);
+	snprintf(evict, sizeof(evict), "evict-ms=%u", mix.chain_timeout_ms);
+	snprintf(grant, sizeof(grant), "grant-ms=%u", mix.chain_timeout_ms);
 	if (!mix.gate)
 		params[3] = NULL;
 	rf_chain_run(params);
@@ -246,11 +250,11 @@ void chain_begin(struct host *h)
 	c.fiber = fiber;
 	c.host = h;
 	if (h)
-		fiber_start(&c.fiber, h, be_chain, NULL);
+		fiber_start(&c.fiber, h, run_chain, NULL);
 }
 
 /* The model has no page cache, so every request is for the drivers. */
-bool rf_flusher_take(const struct rf_fence_request *request)
+bool rf_flusher_handle_request(const struct rf_fence_request *request)
 {
 	(void)request;
 	return false;

@@ -7,31 +7,31 @@
 
 static struct fiber doctors[HOSTS_MAX];
 
-static void hear(enum rf_pr_finding finding, const char *text, const char *advice)
+static void on_doctor_finding(enum rf_pr_finding finding, const char *text, const char *advice)
 {
 	(void)finding, (void)advice;
 	trace("host %u: doctor: %s", running->host->number + 1, text);
 }
 
-static void examine(void *who)
+static void run_doctor(void *who)
 {
-	struct rf_pr_try t = {.ops = &rf_pr_dev_ops,
-			      .name = "/dev/mapper/data",
-			      .key = rf_pr_key_for_test(rng_next(&chance)),
-			      .active = true,
-			      .in_use = true,
-			      .say = hear};
+	struct rf_pr_probe t = {.ops = &rf_pr_dev_ops,
+				.name = "/dev/mapper/data",
+				.key = rf_pr_key_for_test(rng_next(&sim_rng)),
+				.may_register = true,
+				.may_be_in_use = true,
+				.report_finding = on_doctor_finding};
 
 	(void)who;
-	t.dev = rf_pr_dev_make(t.name, rf_fencer_urgent);
-	rf_pr_try(&t);
+	t.dev = rf_pr_dev_create(t.name, rf_fencer_has_urgent_request);
+	rf_pr_probe_device(&t);
 	rf_pr_dev_free(t.dev);
 }
 
-void doctor_comes(struct host *h)
+void doctor_start(struct host *h)
 {
 	if (!doctors[h->number].alive)
-		fiber_start(&doctors[h->number], h, examine, h);
+		fiber_start(&doctors[h->number], h, run_doctor, h);
 }
 
 void doctors_begin(void)

@@ -6,7 +6,7 @@
 
 struct fault_mix mix;
 bool all_rough, several_luns, one_at_a_time;
-static bool quiet;
+static bool faults_ended;
 
 /* Little is answered, and often nobody aborts: what takes many coincidences comes sooner. */
 static void make_rough(void)
@@ -14,10 +14,10 @@ static void make_rough(void)
 	mix.nvme = false;
 	mix.hosts = 3;
 	mix.paths = PATHS_MAX;
-	mix.abort = rng_below(&chance, 2) ? ABORT_GOOD : ABORT_ILLEGAL;
-	mix.grace_ms = 500 + (uint32_t)rng_below(&chance, 1500);
-	mix.wrong_ppm = mix.abort == ABORT_GOOD ? 100000 : 400000;
-	mix.wrong_ppm = rng_below(&chance, 4) ? mix.wrong_ppm : 0;
+	mix.abort = rng_below(&sim_rng, 2) ? ABORT_GOOD : ABORT_ILLEGAL;
+	mix.grace_ms = 500 + (uint32_t)rng_below(&sim_rng, 1500);
+	mix.command_fault_ppm = mix.abort == ABORT_GOOD ? 100000 : 400000;
+	mix.command_fault_ppm = rng_below(&sim_rng, 4) ? mix.command_fault_ppm : 0;
 	mix.depth = WRITES_MAX;
 	mix.short_writes = false;
 }
@@ -26,10 +26,10 @@ static void make_rough(void)
 static void make_stalling(void)
 {
 	mix.abort = ABORT_GOOD;
-	mix.stall_us = rng_below(&chance, 2) ? 2 * SECOND : 10 * SECOND;
-	mix.grace_ms = 50 + (uint32_t)rng_below(&chance, 450);
-	mix.depth = rng_below(&chance, 2) ? 1 : WRITES_MAX;
-	if (rng_below(&chance, 2)) {
+	mix.stall_us = rng_below(&sim_rng, 2) ? 2 * SECOND : 10 * SECOND;
+	mix.grace_ms = 50 + (uint32_t)rng_below(&sim_rng, 450);
+	mix.depth = rng_below(&sim_rng, 2) ? 1 : WRITES_MAX;
+	if (rng_below(&sim_rng, 2)) {
 		mix.chained = 0;
 		mix.gate = true;
 	}
@@ -38,37 +38,38 @@ static void make_stalling(void)
 void fault_mix_draw(void)
 {
 	mix = (struct fault_mix){
-		.hosts = 2 + (unsigned)rng_below(&chance, 2),
-		.paths = 1 + (unsigned)rng_below(&chance, 2),
-		.nvme = rng_below(&chance, 5) == 0,
-		.old_kernel = rng_below(&chance, 2),
-		.full_status = rng_below(&chance, 4) != 0,
-		.aptpl = rng_below(&chance, 4) != 0,
-		.grace_ms = (uint32_t)rng_scale(&chance, 50, 2000),
-		.check_ms = (uint32_t)rng_scale(&chance, 100, 2000),
-		.chained = rng_below(&chance, 3) ? HOSTS_MAX : 0,
-		.gate = rng_below(&chance, 2),
-		.gate_us = rng_below(&chance, 2) ? MS : 3 * SECOND,
-		.patience_ms = (uint32_t)rng_scale(&chance, 300, 10000),
-		.wrong_ppm =
-			rng_below(&chance, 3) ? (uint32_t)rng_scale(&chance, 1000, 200000) : 0,
-		.claim_us = rng_scale(&chance, 20 * MS, 3 * SECOND),
-		.fault_us = rng_scale(&chance, 100 * MS, 20 * SECOND),
-		.write_us = rng_scale(&chance, 5 * MS, 200 * MS),
+		.hosts = 2 + (unsigned)rng_below(&sim_rng, 2),
+		.paths = 1 + (unsigned)rng_below(&sim_rng, 2),
+		.nvme = rng_below(&sim_rng, 5) == 0,
+		.old_kernel = rng_below(&sim_rng, 2),
+		.full_status = rng_below(&sim_rng, 4) != 0,
+		.aptpl = rng_below(&sim_rng, 4) != 0,
+		.grace_ms = (uint32_t)rng_scale(&sim_rng, 50, 2000),
+		.check_ms = (uint32_t)rng_scale(&sim_rng, 100, 2000),
+		.chained = rng_below(&sim_rng, 3) ? HOSTS_MAX : 0,
+		.gate = rng_below(&sim_rng, 2),
+		.gate_us = rng_below(&sim_rng, 2) ? MS : 3 * SECOND,
+		.chain_timeout_ms = (uint32_t)rng_scale(&sim_rng, 300, 10000),
+		.command_fault_ppm = rng_below(&sim_rng, 3)
+					     ? (uint32_t)rng_scale(&sim_rng, 1000, 200000)
+					     : 0,
+		.claim_us = rng_scale(&sim_rng, 20 * MS, 3 * SECOND),
+		.fault_us = rng_scale(&sim_rng, 100 * MS, 20 * SECOND),
+		.write_us = rng_scale(&sim_rng, 5 * MS, 200 * MS),
 		.end_us = 10 * SECOND,
 	};
 	mix.full_status |= mix.nvme; /* there it is the only report */
-	if (!mix.nvme && rng_below(&chance, 3) == 0)
-		mix.abort = rng_below(&chance, 2) ? ABORT_ILLEGAL : ABORT_VAGUE;
-	mix.depth = rng_below(&chance, 3) ? 1 : WRITES_MAX;
-	mix.short_writes = rng_below(&chance, 3) == 0;
-	mix.are_programs = rng_below(&chance, 3) == 0;
-	if (rng_below(&chance, 6) == 0 || all_rough)
+	if (!mix.nvme && rng_below(&sim_rng, 3) == 0)
+		mix.abort = rng_below(&sim_rng, 2) ? ABORT_ILLEGAL : ABORT_VAGUE;
+	mix.depth = rng_below(&sim_rng, 3) ? 1 : WRITES_MAX;
+	mix.short_writes = rng_below(&sim_rng, 3) == 0;
+	mix.are_programs = rng_below(&sim_rng, 3) == 0;
+	if (rng_below(&sim_rng, 6) == 0 || all_rough)
 		make_rough();
-	if (rng_below(&chance, 4) == 0)
+	if (rng_below(&sim_rng, 4) == 0)
 		make_stalling();
 	mix.other_luns_us = mix.grace_ms * MS / 2;
-	mix.aborts_by_key = !mix.nvme && rng_below(&chance, 2);
+	mix.aborts_by_key = !mix.nvme && rng_below(&sim_rng, 2);
 	/* A command whose response is lost may arrive up to a grace period late. */
 	mix.abort_ms = mix.grace_ms + 200 + (uint32_t)(mix.stall_us / MS);
 }
@@ -87,64 +88,66 @@ void fault_mix_describe(void)
 			   : "reservation",
 	       mix.paths, mix.nvme ? "nvme" : "scsi", mix.old_kernel ? "old" : "new",
 	       aborts[mix.abort], mix.full_status, mix.aptpl, mix.grace_ms, mix.check_ms,
-	       mix.wrong_ppm, (unsigned)(mix.claim_us / MS), (unsigned)(mix.fault_us / MS),
-	       mix.aborts_by_key, (unsigned)(mix.stall_us / MS), mix.depth);
+	       mix.command_fault_ppm, (unsigned)(mix.claim_us / MS),
+	       (unsigned)(mix.fault_us / MS), mix.aborts_by_key, (unsigned)(mix.stall_us / MS),
+	       mix.depth);
 }
 
 static struct host *any_host(void)
 {
-	return &hosts[rng_below(&chance, mix.hosts)];
+	return &hosts[rng_below(&sim_rng, mix.hosts)];
 }
 
 /* ---- claims: sometimes two are decided within a moment, and the first is slow ---- */
 
-static void claims(void *who, uint64_t arg)
+static void on_claim_timer(void *who, uint64_t arg)
 {
 	(void)who;
 	host_claims(any_host());
-	if (rng_below(&chance, 3) == 0)
-		after(rng_scale(&chance, 100, 50 * MS), claims, NULL, 1);
-	if (!arg && !quiet)
-		after(rng_scale(&chance, MS, mix.claim_us), claims, NULL, 0);
+	if (rng_below(&sim_rng, 3) == 0)
+		schedule_event(rng_scale(&sim_rng, 100, 50 * MS), on_claim_timer, NULL, 1);
+	if (!arg && !faults_ended)
+		schedule_event(rng_scale(&sim_rng, MS, mix.claim_us), on_claim_timer, NULL, 0);
 }
 
 /* ---- faults ---- */
 
-static void returns(void *who, uint64_t anew)
+static void restore_path(void *who, uint64_t new_session)
 {
 	struct path *p = who;
 
 	if (!p->cut)
 		return;
 	trace("host %u: path %u is back%s", p->host->number + 1, p->minor,
-	      anew ? ", another session and disk" : "");
-	p->cut = p->away = false;
-	if (!anew)
+	      new_session ? ", another session and disk" : "");
+	p->cut = p->is_offline = false;
+	if (!new_session)
 		return;
 	p->nexus = target_login(p->host);
-	target_unknown(p->nexus);
+	target_forget_known_key(p->nexus);
 	p->diskseq += 100;
 }
 
-static void cut(struct path *p)
+static void cut_path(struct path *p)
 {
 	trace("host %u: path %u is cut", p->host->number + 1, p->minor);
 	p->cut = true;
-	after(rng_scale(&chance, 10 * MS, 3 * SECOND), returns, p, rng_below(&chance, 2));
+	schedule_event(rng_scale(&sim_rng, 10 * MS, 3 * SECOND), restore_path, p,
+		       rng_below(&sim_rng, 2));
 }
 
-static void fails(void *who, uint64_t arg)
+static void on_fault_timer(void *who, uint64_t arg)
 {
 	struct host *h = any_host();
 
 	(void)who, (void)arg;
-	if (quiet)
+	if (faults_ended)
 		return;
-	switch (rng_below(&chance, 10)) {
+	switch (rng_below(&sim_rng, 10)) {
 	case 0:
 	case 1:
 	case 2:
-		h->frozen_until = now + rng_scale(&chance, MS, 3 * SECOND);
+		h->frozen_until = now + rng_scale(&sim_rng, MS, 3 * SECOND);
 		trace("host %u: stands still for %.3f ms", h->number + 1,
 		      (double)(h->frozen_until - now) / (double)MS);
 		break;
@@ -155,35 +158,35 @@ static void fails(void *who, uint64_t arg)
 		break;
 	case 5:
 	case 6:
-		cut(&h->path[rng_below(&chance, mix.paths)]);
+		cut_path(&h->path[rng_below(&sim_rng, mix.paths)]);
 		break;
 	case 7:
 		trace("target: power cut");
 		target_power_cut();
 		break;
 	case 8:
-		doctor_comes(h);
+		doctor_start(h);
 		break;
 	case 9:
 		if (h->stalled_until <= now)
-			h->stalled_until = now + rng_scale(&chance, 100 * MS, 8 * SECOND);
+			h->stalled_until = now + rng_scale(&sim_rng, 100 * MS, 8 * SECOND);
 		trace("host %u: its queue stalls", h->number + 1);
 		break;
 	}
-	after(rng_scale(&chance, MS, mix.fault_us), fails, NULL, 0);
+	schedule_event(rng_scale(&sim_rng, MS, mix.fault_us), on_fault_timer, NULL, 0);
 }
 
 void faults_begin(void)
 {
-	quiet = false;
-	after(rng_below(&chance, 100 * MS), claims, NULL, 0);
-	after(rng_below(&chance, mix.fault_us), fails, NULL, 0);
+	faults_ended = false;
+	schedule_event(rng_below(&sim_rng, 100 * MS), on_claim_timer, NULL, 0);
+	schedule_event(rng_below(&sim_rng, mix.fault_us), on_fault_timer, NULL, 0);
 }
 
 void faults_end(void)
 {
-	quiet = true;
-	mix.wrong_ppm = 0;
+	faults_ended = true;
+	mix.command_fault_ppm = 0;
 	mix.stall_us = 0;
 	mix.depth = 1;
 	mix.short_writes = true;
@@ -192,6 +195,6 @@ void faults_end(void)
 	for (unsigned i = 0; i < mix.hosts; i++) {
 		hosts[i].frozen_until = 0;
 		for (unsigned k = 0; k < mix.paths; k++)
-			hosts[i].path[k].cut = hosts[i].path[k].away = false;
+			hosts[i].path[k].cut = hosts[i].path[k].is_offline = false;
 	}
 }

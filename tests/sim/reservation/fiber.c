@@ -7,18 +7,18 @@
 #include "world.h"
 
 #define STACK_BYTES (256u << 10)
-#define HAPPENINGS_MAX 4096u
+#define EVENTS_MAX 4096u
 
-struct rng chance;
+struct rng sim_rng;
 uint64_t now;
 struct fiber *running;
 
 static struct {
 	uint64_t at, order;
-	happening *what;
+	event_fn *what;
 	void *who;
 	uint64_t arg;
-} heap[HAPPENINGS_MAX], first;
+} heap[EVENTS_MAX], first;
 static unsigned count;
 static uint64_t order;
 static ucontext_t start; /* from where fibers are entered for the first time */
@@ -26,24 +26,24 @@ static void *outside[5];
 
 /* ---- what comes next ---- */
 
-static bool before(unsigned a, unsigned b)
+static bool is_earlier(unsigned a, unsigned b)
 {
 	return heap[a].at < heap[b].at ||
 	       (heap[a].at == heap[b].at && heap[a].order < heap[b].order);
 }
 
-static void swap(unsigned a, unsigned b)
+static void swap_events(unsigned a, unsigned b)
 {
 	first = heap[a];
 	heap[a] = heap[b];
 	heap[b] = first;
 }
 
-void after(uint64_t us, happening *what, void *who, uint64_t arg)
+void schedule_event(uint64_t us, event_fn *what, void *who, uint64_t arg)
 {
 	unsigned i = count++;
 
-	if (count > HAPPENINGS_MAX) {
+	if (count > EVENTS_MAX) {
 		fprintf(stderr, "rf-reserve: too much happens at once\n");
 		abort();
 	}
@@ -52,8 +52,8 @@ void after(uint64_t us, happening *what, void *who, uint64_t arg)
 	heap[i].what = what;
 	heap[i].who = who;
 	heap[i].arg = arg;
-	for (; i && before(i, (i - 1) / 2); i = (i - 1) / 2)
-		swap(i, (i - 1) / 2);
+	for (; i && is_earlier(i, (i - 1) / 2); i = (i - 1) / 2)
+		swap_events(i, (i - 1) / 2);
 }
 
 static void drop_first(void)
@@ -62,17 +62,17 @@ static void drop_first(void)
 
 	heap[0] = heap[--count];
 	while ((child = 2 * i + 1) < count) {
-		child += child + 1 < count && before(child + 1, child);
-		if (!before(child, i))
+		child += child + 1 < count && is_earlier(child + 1, child);
+		if (!is_earlier(child, i))
 			break;
-		swap(i, child);
+		swap_events(i, child);
 		i = child;
 	}
 }
 
-bool time_goes_on(uint64_t end)
+bool run_next_event(uint64_t end)
 {
-	happening *what;
+	event_fn *what;
 	uint64_t arg;
 	void *who;
 
@@ -89,7 +89,7 @@ bool time_goes_on(uint64_t end)
 
 void time_begin(uint64_t seed)
 {
-	rng_seed(&chance, seed);
+	rng_seed(&sim_rng, seed);
 	now = 1000 * SECOND;
 	count = 0;
 	order = 0;
@@ -99,15 +99,15 @@ void time_begin(uint64_t seed)
 /* ---- fibers ---- */
 
 /* swapcontext() asks the kernel for the signal mask each time, which was most of the run. */
-__attribute__((noinline, noreturn)) static void jump(void **to)
+__attribute__((noinline, noreturn)) static void jump_to_context(void **to)
 {
 	__builtin_longjmp(to, 1);
 }
 
-__attribute__((noinline)) static void leave(void **from, void **to)
+__attribute__((noinline)) static void switch_context(void **from, void **to)
 {
 	if (!__builtin_setjmp(from))
-		jump(to);
+		jump_to_context(to);
 }
 
 __attribute__((noinline)) static void enter_first(struct fiber *f)
@@ -116,27 +116,27 @@ __attribute__((noinline)) static void enter_first(struct fiber *f)
 		swapcontext(&start, &f->context);
 }
 
-static void enter(void)
+static void run_fiber(void)
 {
 	running->run(running->arg);
 	running->alive = false;
 	running = NULL;
-	jump(outside);
+	jump_to_context(outside);
 }
 
-static void resume(void *who, uint64_t life)
+static void resume_fiber(void *who, uint64_t run_id)
 {
 	struct fiber *f = who;
 
-	if (!f->alive || f->life != life)
+	if (!f->alive || f->run_id != run_id)
 		return;
 	if (f->host->frozen_until > now) {
-		after(f->host->frozen_until - now, resume, f, life);
+		schedule_event(f->host->frozen_until - now, resume_fiber, f, run_id);
 		return;
 	}
 	running = f;
 	if (f->entered) {
-		leave(outside, f->here);
+		switch_context(outside, f->resume_point);
 	} else {
 		f->entered = true;
 		enter_first(f);
@@ -157,16 +157,16 @@ void fiber_start(struct fiber *f, struct host *host, void (*run)(void *), void *
 	f->arg = arg;
 	f->alive = true;
 	f->entered = false;
-	f->expects = f->rested = false;
-	f->life++;
-	makecontext(&f->context, enter, 0);
-	after(0, resume, f, f->life);
+	f->waits_for_workers = f->has_idle_worker = false;
+	f->run_id++;
+	makecontext(&f->context, run_fiber, 0);
+	schedule_event(0, resume_fiber, f, f->run_id);
 }
 
 void fiber_end(struct fiber *f)
 {
 	f->alive = false;
-	f->life++;
+	f->run_id++;
 }
 
 void fiber_wait(void)
@@ -174,16 +174,16 @@ void fiber_wait(void)
 	struct fiber *f = running;
 
 	running = NULL;
-	leave(f->here, outside);
+	switch_context(f->resume_point, outside);
 }
 
-void fiber_wake(struct fiber *f, uint64_t life, uint64_t us)
+void fiber_wake(struct fiber *f, uint64_t run_id, uint64_t us)
 {
-	after(us, resume, f, life);
+	schedule_event(us, resume_fiber, f, run_id);
 }
 
 void fiber_sleep(uint64_t us)
 {
-	fiber_wake(running, running->life, us);
+	fiber_wake(running, running->run_id, us);
 	fiber_wait();
 }

@@ -10,7 +10,7 @@
 #include "fence/fencer/driver.h"
 #include "world.h"
 
-#define BEAT_US (100 * MS)
+#define HEARTBEAT_US (100 * MS)
 #define TRIES 30u
 
 struct host hosts[HOSTS_MAX];
@@ -18,7 +18,7 @@ uint64_t epochs;
 
 /* ---- the fencer, as fence/fencer/main.c has it ---- */
 
-bool rf_fencer_urgent(void)
+bool rf_fencer_has_urgent_request(void)
 {
 	struct host *h = running->host;
 
@@ -29,49 +29,49 @@ bool rf_fencer_urgent(void)
 }
 
 /* Once: a second wake would come in the middle of a command. */
-static void rouse(struct host *h)
+static void wake_fencer(struct host *h)
 {
 	if (h->waits)
-		fiber_wake(&h->fencer, h->fencer.life, 0);
+		fiber_wake(&h->fencer, h->fencer.run_id, 0);
 	h->waits = false;
 }
 
-static void rings(void *who, uint64_t at)
+static void on_fencer_timer(void *who, uint64_t at)
 {
 	struct host *h = who;
 
 	if (h->timer_at == at)
-		rouse(h);
+		wake_fencer(h);
 }
 
 void host_timer(struct host *h, uint64_t us)
 {
 	h->timer_at = us ? now + us : NEVER;
 	if (us)
-		after(us, rings, h, h->timer_at);
+		schedule_event(us, on_fencer_timer, h, h->timer_at);
 }
 
-static void say(struct host *h, struct rf_fence_reply *r)
+static void send_fencer_reply(struct host *h, struct rf_fence_reply *r)
 {
 	r->can = rf_driver_reservation.can;
 	snprintf(r->driver, sizeof(r->driver), "reservation");
-	if (chained(h))
-		chain_answered(r);
+	if (has_chain(h))
+		chain_handle_reply(r);
 	else
-		daemon_hears(h, r);
+		daemon_handle_reply(h, r);
 }
 
-static void shut(struct host *h)
+static void poll_driver_event(struct host *h)
 {
 	struct rf_fence_reply r = {.id = RF_FENCE_SHUT_ID};
 
-	if (!rf_driver_reservation.event(h->state, &r))
+	if (!rf_driver_reservation.read_event(h->state, &r))
 		return;
 	trace("host %u: shut: %s", h->number + 1, r.text);
-	say(h, &r);
+	send_fencer_reply(h, &r);
 }
 
-static void serve(struct host *h)
+static void serve_next_request(struct host *h)
 {
 	const struct rf_fence_request q = h->queue[0];
 	struct rf_fence_reply r = {
@@ -90,12 +90,12 @@ static void serve(struct host *h)
 	if (r.result == RF_FENCE_OK && h->proved != q.epoch &&
 	    (q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT)) {
 		h->proved = q.epoch;
-		h->proved_at = h->looked_at;
+		h->proved_at = h->keys_read_at;
 	}
-	say(h, &r);
+	send_fencer_reply(h, &r);
 }
 
-static void be_fencer(void *who)
+static void run_fencer(void *who)
 {
 	struct host *h = who;
 	char node[16], grace[32], check[32], limit[32], err[160] = "";
@@ -116,15 +116,15 @@ static void be_fencer(void *who)
 		fprintf(stderr, "rf-reserve: %s\n", err);
 		abort();
 	}
-	if (chained(h))
-		say(h, &(struct rf_fence_reply){.id = RF_FENCE_HELLO_ID});
+	if (has_chain(h))
+		send_fencer_reply(h, &(struct rf_fence_reply){.id = RF_FENCE_HELLO_ID});
 	rf_driver_reservation.begin(h->state);
 	for (;;) {
 		if (h->queued) {
-			serve(h);
+			serve_next_request(h);
 		} else if (h->timer_at <= now) {
 			h->timer_at = NEVER;
-			shut(h);
+			poll_driver_event(h);
 		} else {
 			h->waits = true;
 			fiber_wait();
@@ -137,7 +137,7 @@ void fencer_starts(struct host *h)
 	h->timer_at = NEVER;
 	h->waits = false;
 	h->queued = 0;
-	fiber_start(&h->fencer, h, be_fencer, h);
+	fiber_start(&h->fencer, h, run_fencer, h);
 }
 
 void fencer_dies(struct host *h)
@@ -148,20 +148,20 @@ void fencer_dies(struct host *h)
 	h->state = NULL;
 	h->died_at = now;
 	for (unsigned i = 0; i < mix.paths; i++)
-		target_unknown(h->path[i].nexus);
+		target_forget_known_key(h->path[i].nexus);
 }
 
 /* ---- the daemon ---- */
 
-void fencer_asked(struct host *h, const struct rf_fence_request *q)
+void fencer_submit(struct host *h, const struct rf_fence_request *q)
 {
 	if (h->queued == sizeof(h->queue) / sizeof(*h->queue))
 		return;
 	h->queue[h->queued++] = *q;
-	rouse(h);
+	wake_fencer(h);
 }
 
-static void ask(struct host *h, uint32_t verb, uint64_t epoch)
+static void send_fence_request(struct host *h, uint32_t verb, uint64_t epoch)
 {
 	static uint64_t id = RF_FENCE_SHUT_ID;
 	const struct rf_fence_request q = {.magic = RF_FENCE_MAGIC,
@@ -170,78 +170,79 @@ static void ask(struct host *h, uint32_t verb, uint64_t epoch)
 					   .epoch = epoch,
 					   .node = h->number + 1};
 
-	if (chained(h))
-		chain_asked(&q);
+	if (has_chain(h))
+		chain_submit(&q);
 	else
-		fencer_asked(h, &q);
+		fencer_submit(h, &q);
 }
 
-static void again(void *who, uint64_t turn)
+static void on_renew_timer(void *who, uint64_t turn)
 {
 	struct host *h = who;
 	uint64_t epoch = h->epoch;
 
-	if (h->turn != turn || !epoch || h->ends)
+	if (h->turn != turn || !epoch || h->is_revoking)
 		return;
 	/* the disk says that a later one is decided; a slow one has not looked yet */
-	if (epochs > epoch && rng_below(&chance, 4) == 0) {
-		h->ends = true;
-		ask(h, RF_FENCE_REVOKE, epoch);
+	if (epochs > epoch && rng_below(&sim_rng, 4) == 0) {
+		h->is_revoking = true;
+		send_fence_request(h, RF_FENCE_REVOKE, epoch);
 	} else {
 		/* With a gate, the expiry of the old lease replaces an EVICT that fails. */
-		bool has_expired = chained(h) && mix.gate && h->tries > 1;
+		bool has_expired = has_chain(h) && mix.gate && h->tries > 1;
 
-		ask(h, h->leads || has_expired ? RF_FENCE_GRANT : RF_FENCE_EVICT, epoch);
+		send_fence_request(h, h->leads || has_expired ? RF_FENCE_GRANT : RF_FENCE_EVICT,
+				   epoch);
 	}
 }
 
-static void ask_later(struct host *h)
+static void schedule_renewal(struct host *h)
 {
-	after(BEAT_US, again, h, ++h->turn);
+	schedule_event(HEARTBEAT_US, on_renew_timer, h, ++h->turn);
 }
 
-static void gives_up(struct host *h)
+static void end_leadership(struct host *h)
 {
 	h->leads = false;
-	if (!h->ends)
-		ask(h, RF_FENCE_REVOKE, h->epoch);
-	h->ends = true;
+	if (!h->is_revoking)
+		send_fence_request(h, RF_FENCE_REVOKE, h->epoch);
+	h->is_revoking = true;
 }
 
 /* What a chain grants by its gate alone is no proof, and does not say that it is one. */
-static bool proves(const struct rf_fence_reply *r)
+static bool is_exclusion_proof(const struct rf_fence_reply *r)
 {
 	return r->result == RF_FENCE_OK &&
 	       (r->verb == RF_FENCE_EVICT ||
 		(r->verb == RF_FENCE_GRANT && !strcmp(r->driver, "reservation")));
 }
 
-void daemon_hears(struct host *h, const struct rf_fence_reply *r)
+void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 {
 	bool good = r->result == RF_FENCE_OK;
 	uint64_t epoch = r->result == RF_FENCE_STALE ? h->epoch : r->epoch;
 
-	if (proves(r))
+	if (is_exclusion_proof(r))
 		oracle_granted(h, r->epoch);
 	h->waited |= strstr(r->text, "waited the grace") != NULL;
 	if (!h->epoch || epoch != h->epoch || (!r->verb && r->id == RF_FENCE_HELLO_ID))
 		return;
-	if (good && r->verb == RF_FENCE_GRANT && !h->leads && !proves(r) &&
+	if (good && r->verb == RF_FENCE_GRANT && !h->leads && !is_exclusion_proof(r) &&
 	    target_is_aborting(h))
-		violate("host %u leads through its gate while its abort is pending",
-			h->number + 1);
+		report_violation("host %u leads through its gate while its abort is pending",
+				 h->number + 1);
 	if (r->verb == RF_FENCE_REVOKE) {
 		h->epoch = 0;
-		h->leads = h->ends = false;
+		h->leads = h->is_revoking = false;
 	} else if (!r->verb || r->result == RF_FENCE_STALE) {
-		gives_up(h);
+		end_leadership(h);
 	} else if (good && r->verb == RF_FENCE_EVICT) {
-		ask(h, RF_FENCE_GRANT, h->epoch);
+		send_fence_request(h, RF_FENCE_GRANT, h->epoch);
 	} else if (good || h->tries++ < TRIES) {
 		h->leads |= good;
-		ask_later(h);
+		schedule_renewal(h);
 	} else {
-		gives_up(h);
+		end_leadership(h);
 	}
 }
 
@@ -249,15 +250,15 @@ void daemon_hears(struct host *h, const struct rf_fence_reply *r)
 void fencer_restarts(struct host *h)
 {
 	fencer_dies(h);
-	if (chained(h)) { /* which starts it again, and answers for it */
-		chain_way_died();
+	if (has_chain(h)) { /* which starts it again, and answers for it */
+		chain_method_exited();
 		return;
 	}
 	fencer_starts(h);
-	if (h->ends)
-		ask(h, RF_FENCE_REVOKE, h->epoch);
+	if (h->is_revoking)
+		send_fence_request(h, RF_FENCE_REVOKE, h->epoch);
 	else if (h->epoch)
-		ask_later(h);
+		schedule_renewal(h);
 }
 
 void host_claims(struct host *h)
@@ -268,7 +269,7 @@ void host_claims(struct host *h)
 	h->tries = 0;
 	oracle_claimed(h->epoch);
 	trace("host %u: claims epoch %lu", h->number + 1, (unsigned long)h->epoch);
-	ask(h, RF_FENCE_EVICT, h->epoch);
+	send_fence_request(h, RF_FENCE_EVICT, h->epoch);
 }
 
 void hosts_begin(void)
@@ -292,7 +293,7 @@ void hosts_begin(void)
 						   .nexus = target_login(h),
 						   .minor = ++minor,
 						   .diskseq = minor};
-		if (!chained(h))
+		if (!has_chain(h))
 			fencer_starts(h);
 		writers_wake(h);
 	}

@@ -62,13 +62,14 @@ int rf_uevents_open(void)
 	return -1;
 }
 
-bool rf_pr_arrived(int fd)
+bool rf_pr_has_new_disk(int fd)
 {
 	(void)fd;
 	return false;
 }
 
-int rf_pr_find_alike(const char *sysfs, struct rf_pr_node node[RF_PR_PATHS_MAX], int count)
+int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
+			 int count)
 {
 	(void)sysfs, (void)node;
 	return count;
@@ -76,8 +77,9 @@ int rf_pr_find_alike(const char *sysfs, struct rf_pr_node node[RF_PR_PATHS_MAX],
 
 /* ---- names ---- */
 
-int rf_pr_find(const char *sysfs, uint32_t major, uint32_t minor,
-	       struct rf_pr_node node[RF_PR_PATHS_MAX], char *err, size_t err_bytes)
+int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
+			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
+			 size_t err_bytes)
 {
 	struct host *h = running->host;
 
@@ -85,11 +87,11 @@ int rf_pr_find(const char *sysfs, uint32_t major, uint32_t minor,
 	for (unsigned i = 0; i < mix.paths; i++) {
 		struct path *p = &h->path[i];
 
-		node[i] = (struct rf_pr_node){.major = DISK_MAJOR,
-					      .minor = p->minor,
-					      .seq = p->diskseq,
-					      .nvme = mix.nvme,
-					      .away = p->away};
+		node[i] = (struct rf_pr_blockdev){.major = DISK_MAJOR,
+						  .minor = p->minor,
+						  .diskseq = p->diskseq,
+						  .is_nvme = mix.nvme,
+						  .is_offline = p->is_offline};
 		snprintf(node[i].name, sizeof(node[i].name), "%u", p->minor);
 	}
 	return (int)mix.paths;
@@ -138,7 +140,7 @@ int __wrap_close(int fd)
 
 /* ---- SG_IO ---- */
 
-static uint64_t big(const uint8_t *p)
+static uint64_t load_be64(const uint8_t *p)
 {
 	uint64_t v = 0;
 
@@ -152,39 +154,42 @@ static uint64_t big(const uint8_t *p)
  * would. */
 #define SD_TIMEOUT_MS 30000u
 
-static void impatient(bool is, unsigned ms)
+static void check_command_timeout(bool is, unsigned ms)
 {
 	if (is)
-		violate("a command with a time-out of %u ms may reset its device", ms);
+		report_violation("a command with a time-out of %u ms may reset its device", ms);
 }
 
 static int sg_io(struct path *p, struct sg_io_hdr *io)
 {
 	const uint8_t *cdb = io->cmdp, *out = io->dxferp;
-	struct order o = {.in = cdb[0] == 0x5e, .action = cdb[1] & 0x1f, .type = cdb[2] & 0xf};
+	struct pr_command o = {
+		.in = cdb[0] == 0x5e, .action = cdb[1] & 0x1f, .type = cdb[2] & 0xf};
 	struct result r;
 	size_t bytes;
 
 	if (!o.in) {
-		o.key = big(out);
-		o.other = big(out + 8);
+		o.key = load_be64(out);
+		o.other = load_be64(out + 8);
 		o.aptpl = out[20] & 1;
 	}
 	if (io->dxfer_len > QEMU_BYTES_MAX)
-		violate("QEMU rejects a reservation command of %u bytes", io->dxfer_len);
-	impatient(io->timeout < SD_TIMEOUT_MS, io->timeout);
+		report_violation("QEMU rejects a reservation command of %u bytes",
+				 io->dxfer_len);
+	check_command_timeout(io->timeout < SD_TIMEOUT_MS, io->timeout);
 	scsi_attempt(p, &o, &r);
-	running->looked_at = r.answer.looked_at ? r.answer.looked_at : running->looked_at;
+	running->keys_read_at =
+		r.response.keys_read_at ? r.response.keys_read_at : running->keys_read_at;
 	io->host_status = r.host;
 	io->status = io->driver_status = 0;
 	io->resid = (int)io->dxfer_len;
 	if (r.host)
 		return 0;
-	io->status = r.answer.status;
+	io->status = r.response.status;
 	if (io->status == SAM_CHECK) {
 		const uint8_t sense[18] = {0x70,
 					   0,
-					   r.answer.sense,
+					   r.response.sense,
 					   0,
 					   0,
 					   0,
@@ -194,15 +199,15 @@ static int sg_io(struct path *p, struct sg_io_hdr *io)
 					   0,
 					   0,
 					   0,
-					   r.answer.asc,
-					   r.answer.ascq};
+					   r.response.asc,
+					   r.response.ascq};
 
 		io->driver_status = 8; /* DRIVER_SENSE */
 		io->sb_len_wr = sizeof(sense);
 		memcpy(io->sbp, sense, sizeof(sense));
 	} else if (o.in) {
-		bytes = r.answer.bytes < io->dxfer_len ? r.answer.bytes : io->dxfer_len;
-		memcpy(io->dxferp, r.answer.data, bytes);
+		bytes = r.response.bytes < io->dxfer_len ? r.response.bytes : io->dxfer_len;
+		memcpy(io->dxferp, r.response.data, bytes);
 		io->resid = (int)(io->dxfer_len - bytes);
 	} else {
 		io->resid = 0;
@@ -223,12 +228,12 @@ static int nvme_code(const struct result *r)
 {
 	if (r->host)
 		return 0x371; /* aborted, the path is gone */
-	if (r->answer.status == SAM_CONFLICT)
+	if (r->response.status == SAM_CONFLICT)
 		return 0x4083;
-	return r->answer.status == SAM_GOOD ? 0 : 0x4002;
+	return r->response.status == SAM_GOOD ? 0 : 0x4002;
 }
 
-static int pr_nvme(struct path *p, const struct order *o)
+static int pr_nvme(struct path *p, const struct pr_command *o)
 {
 	struct result r;
 	int code;
@@ -247,7 +252,7 @@ static int pr_ioctl(struct path *p, unsigned long request, const void *what)
 {
 	const struct pr_preempt *pre = what;
 	const struct pr_reservation *res = what;
-	struct order o = {.type = RF_PR_REGISTRANTS_ONLY};
+	struct pr_command o = {.type = RF_PR_REGISTRANTS_ONLY};
 
 	if (request == IOC_PR_RESERVE) {
 		o.action = OUT_RESERVE;
@@ -262,52 +267,53 @@ static int pr_ioctl(struct path *p, unsigned long request, const void *what)
 
 /* ---- NVMe commands ---- */
 
-static void little(uint8_t *to, uint64_t value, unsigned bytes)
+static void store_le(uint8_t *to, uint64_t value, unsigned bytes)
 {
 	for (unsigned i = 0; i < bytes; i++)
 		to[i] = (uint8_t)(value >> (8 * i));
 }
 
 /* The same report in NVMe's words, with host identifiers of 128 bits. */
-static void report(const struct answer *a, uint8_t *to, size_t bytes)
+static void build_nvme_report(const struct pr_response *a, uint8_t *to, size_t bytes)
 {
 	uint64_t n = a->bytes / 24;
 
 	memset(to, 0, bytes);
-	little(to, big(a->data) >> 32, 4);
-	little(to + 5, n, 2);
+	store_le(to, load_be64(a->data) >> 32, 4);
+	store_le(to + 5, n, 2);
 	for (unsigned i = 0; i < n; i++) {
 		const uint8_t *d = a->data + 8 + 24 * i;
 		uint8_t *e = to + 64 * (i + 1);
 
 		e[2] = d[12];
 		to[4] |= d[12] ? 3 : 0;
-		little(e + 8, big(d), 8);
+		store_le(e + 8, load_be64(d), 8);
 	}
 }
 
 static int nvme_command(struct path *p, struct nvme_passthru_cmd *c)
 {
 	uint8_t *data = (uint8_t *)(uintptr_t)c->addr; // NOLINT
-	struct order o = {.in = true, .action = 3};
+	struct pr_command o = {.in = true, .action = 3};
 	struct result r;
 
-	impatient(c->timeout_ms != 0, c->timeout_ms);
+	check_command_timeout(c->timeout_ms != 0, c->timeout_ms);
 	if (c->opcode == 0x0d) { /* CPTPL: 3 = through power loss, 0 = as it was */
 		uint64_t key[2];
 
 		memcpy(key, data, sizeof(key));
-		o = (struct order){.action = OUT_REGISTER,
-				   .key = key[0],
-				   .other = (c->cdw10 & 7) == 1 ? 0 : key[1],
-				   .aptpl = c->cdw10 >> 30 == 3};
+		o = (struct pr_command){.action = OUT_REGISTER,
+					.key = key[0],
+					.other = (c->cdw10 & 7) == 1 ? 0 : key[1],
+					.aptpl = c->cdw10 >> 30 == 3};
 	} else if (!(c->cdw11 & 1)) {
 		return 0x4018; /* host identifier inconsistent format */
 	}
 	scsi_attempt(p, &o, &r);
-	running->looked_at = r.answer.looked_at ? r.answer.looked_at : running->looked_at;
+	running->keys_read_at =
+		r.response.keys_read_at ? r.response.keys_read_at : running->keys_read_at;
 	if (!nvme_code(&r) && o.in)
-		report(&r.answer, data, c->data_len);
+		build_nvme_report(&r.response, data, c->data_len);
 	return nvme_code(&r);
 }
 
@@ -315,35 +321,35 @@ static int nvme_command(struct path *p, struct nvme_passthru_cmd *c)
 
 /* Several may be on their way, and one is relied on: the time of each goes with it, in the
  * place of a key that nobody has. */
-#define PARSED(name, args, call)                                    \
-	int __real_##name args;                                     \
-	int __wrap_##name args;                                     \
-	int __wrap_##name args                                      \
-	{                                                           \
-		int r = __real_##name call;                         \
-                                                                    \
-		look->key[RF_PR_KEYS_MAX - 1] = running->looked_at; \
-		return r;                                           \
+#define PARSED(name, args, call)                                       \
+	int __real_##name args;                                        \
+	int __wrap_##name args;                                        \
+	int __wrap_##name args                                         \
+	{                                                              \
+		int r = __real_##name call;                            \
+                                                                       \
+		look->key[RF_PR_KEYS_MAX - 1] = running->keys_read_at; \
+		return r;                                              \
 	}
-PARSED(rf_pr_parse_full, (const uint8_t *data, size_t bytes, struct rf_pr_look *look),
+PARSED(rf_pr_parse_full_status, (const uint8_t *data, size_t bytes, struct rf_pr_state *look),
        (data, bytes, look))
-PARSED(rf_pr_parse_keys, (const uint8_t *data, size_t bytes, struct rf_pr_look *look),
+PARSED(rf_pr_parse_keys, (const uint8_t *data, size_t bytes, struct rf_pr_state *look),
        (data, bytes, look))
 PARSED(rf_pr_parse_nvme,
-       (const uint8_t *data, size_t bytes, bool extended, struct rf_pr_look *look),
+       (const uint8_t *data, size_t bytes, bool extended, struct rf_pr_state *look),
        (data, bytes, extended, look))
 
-__typeof__(rf_pr_take) __real_rf_pr_take, __wrap_rf_pr_take;
-void __wrap_rf_pr_take(struct rf_pr *p, uint64_t epoch, struct rf_pr_answer *a)
+__typeof__(rf_pr_acquire) __real_rf_pr_acquire, __wrap_rf_pr_acquire;
+void __wrap_rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
-	__real_rf_pr_take(p, epoch, a);
-	running->host->looked_at = p->seen.key[RF_PR_KEYS_MAX - 1];
+	__real_rf_pr_acquire(p, epoch, a);
+	running->host->keys_read_at = p->state.key[RF_PR_KEYS_MAX - 1];
 }
 
 __typeof__(rf_pr_preempt_older) __real_rf_pr_preempt_older, __wrap_rf_pr_preempt_older;
 void __wrap_rf_pr_preempt_older(struct rf_pr *p, uint64_t mine)
 {
-	running->host->preempt_looked_at = p->seen.key[RF_PR_KEYS_MAX - 1];
+	running->host->preempt_keys_read_at = p->state.key[RF_PR_KEYS_MAX - 1];
 	__real_rf_pr_preempt_older(p, mine);
 }
 

@@ -33,7 +33,7 @@ struct options {
 
 static struct sums { /* shared by the jobs */
 	uint64_t next, seeds, violations;
-	struct tally tally;
+	struct sim_counters tally;
 } * sums;
 
 static void add(uint64_t *sum, uint64_t n)
@@ -70,10 +70,10 @@ static void run_schedule(uint64_t seed)
 	doctors_begin();
 	faults_begin();
 	end = now + mix.end_us;
-	while (!violated && time_goes_on(end))
+	while (!violated && run_next_event(end))
 		;
 	if (!violated)
-		calm_down();
+		check_recovery();
 	for (unsigned i = 0; i < mix.hosts; i++)
 		fencer_dies(&hosts[i]);
 }
@@ -93,15 +93,15 @@ static void run_seed(uint64_t seed)
 	fflush(stdout);
 }
 
-static void job(const struct options *o)
+static void run_job(const struct options *o)
 {
 	uint64_t seed;
 
 	while ((seed = o->first + __atomic_fetch_add(&sums->next, 1, __ATOMIC_RELAXED)) <=
 	       o->last)
 		run_seed(seed);
-	for (unsigned i = 0; i < sizeof(tally) / sizeof(uint64_t); i++)
-		add((uint64_t *)&sums->tally + i, ((uint64_t *)&tally)[i]);
+	for (unsigned i = 0; i < sizeof(counters) / sizeof(uint64_t); i++)
+		add((uint64_t *)&sums->tally + i, ((uint64_t *)&counters)[i]);
 }
 
 /* ---- rules removed ---- */
@@ -185,14 +185,14 @@ static int run_jobs(const struct options *o)
 
 	fflush(stdout);
 	if (o->jobs == 1)
-		o->mutants ? try_mutants(o) : job(o);
+		o->mutants ? try_mutants(o) : run_job(o);
 	for (unsigned i = 0; o->jobs > 1 && i < o->jobs; i++) {
 		pid_t pid = fork();
 
 		if (pid < 0)
 			return -errno;
 		if (!pid) {
-			o->mutants ? try_mutants(o) : job(o);
+			o->mutants ? try_mutants(o) : run_job(o);
 			fflush(stdout);
 			_exit(0);
 		}
@@ -202,7 +202,7 @@ static int run_jobs(const struct options *o)
 	return bad;
 }
 
-static void parse(int argc, char **argv, struct options *o)
+static void parse_options(int argc, char **argv, struct options *o)
 {
 	for (int i = 1; i < argc; i++) {
 		if (!strcmp(argv[i], "--trace"))
@@ -232,9 +232,9 @@ static void parse(int argc, char **argv, struct options *o)
 int main(int argc, char **argv)
 {
 	struct options o = {.first = 1, .last = 1000, .jobs = 1};
-	const struct tally *t;
+	const struct sim_counters *t;
 
-	parse(argc, argv, &o);
+	parse_options(argc, argv, &o);
 	sums = mmap(NULL, sizeof(*sums), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,
 		    0);
 	if (sums == MAP_FAILED)

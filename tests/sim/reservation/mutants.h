@@ -21,8 +21,8 @@
 	x(PR_QUEUE) \
 	x(PR_READ_ONLY) \
 	x(PR_REGISTRANT) \
-	x(PR_STEP_BACK) \
-	x(PR_STILL) \
+	x(PR_STAY_REGISTERED) \
+	x(PR_WAIT_RESTART) \
 	x(PR_UNCLEAR) \
 	x(PR_UNSETTLED)
 /* clang-format on */

@@ -17,7 +17,7 @@
 
 bool violated, traced;
 char violation[256];
-struct tally tally;
+struct sim_counters counters;
 
 static struct {
 	const struct host *host;
@@ -40,7 +40,7 @@ void trace(const char *fmt, ...)
 	putchar('\n');
 }
 
-void violate(const char *fmt, ...)
+void report_violation(const char *fmt, ...)
 {
 	va_list ap;
 
@@ -77,7 +77,7 @@ void oracle_granted(const struct host *h, uint64_t epoch)
 	grants[count].epoch = epoch;
 	grants[count].looked_at = h->proved == epoch ? h->proved_at : NEVER;
 	grants[count++].at = now;
-	tally.grants++;
+	counters.grants++;
 }
 
 void oracle_target_forgot(void)
@@ -102,7 +102,8 @@ static void check_not_carried_over(const struct admission *a)
 		return;
 	for (unsigned i = 0; i < count; i++)
 		if (grants[i].host != a->host && grants[i].at > a->submitted)
-			violate("host %u submitted a write before epoch %lu was granted to "
+			report_violation(
+				"host %u submitted a write before epoch %lu was granted to "
 				"host %u, "
 				"and its key of epoch %lu admitted it",
 				a->host->number + 1, (unsigned long)grants[i].epoch,
@@ -111,19 +112,20 @@ static void check_not_carried_over(const struct admission *a)
 
 void oracle_landed(const struct admission *a)
 {
-	tally.landed++;
+	counters.landed++;
 	check_not_carried_over(a);
 	for (unsigned i = 0; i < count; i++) {
 		if (grants[i].host == a->host || grants[i].epoch <= a->epoch)
 			continue;
 		if (a->free && forgot_at > grants[i].looked_at) {
-			tally.forgotten++;
+			counters.forgotten++;
 		} else if (!a->free && registered_late(a)) {
-			tally.late++;
+			counters.late++;
 		} else if (a->raced) {
-			tally.raced++;
+			counters.raced++;
 		} else {
-			violate("a write of host %u, epoch %lu, admitted %.3f ms before, "
+			report_violation(
+				"a write of host %u, epoch %lu, admitted %.3f ms before, "
 				"landed %.3f ms after epoch %lu was granted to host %u",
 				a->host->number + 1, (unsigned long)a->epoch,
 				(double)(now - a->at) / (double)MS,

@@ -13,11 +13,11 @@
 #define TIMEOUT_US (7 * SECOND) /* BLK_MIN_SG_TIMEOUT */
 
 struct attempt {
-	bool waited_for, travels, queued;
+	bool waited_for, in_transit, queued;
 	struct fiber *fiber;
-	uint64_t life;
+	uint64_t run_id;
 	unsigned nexus;
-	struct order order;
+	struct pr_command command;
 	struct result result;
 };
 
@@ -31,87 +31,89 @@ void scsi_begin(void)
 static struct attempt *new_attempt(void)
 {
 	for (unsigned i = 0; i < ATTEMPTS_MAX; i++)
-		if (!attempts[i].waited_for && !attempts[i].travels)
+		if (!attempts[i].waited_for && !attempts[i].in_transit)
 			return &attempts[i];
 	abort();
 }
 
 /* The host has an answer, or has given up. */
-static void ended(void *who, uint64_t host)
+static void on_attempt_ended(void *who, uint64_t host)
 {
 	struct attempt *a = who;
 
 	a->result.host = (uint8_t)host;
-	if (host == DID_OK && a->fiber->life == a->life)
-		target_heard(a->nexus, &a->order, &a->result.answer);
-	if (a->fiber->life == a->life)
-		fiber_wake(a->fiber, a->life, 0);
+	if (host == DID_OK && a->fiber->run_id == a->run_id)
+		target_response_seen(a->nexus, &a->command, &a->result.response);
+	if (a->fiber->run_id == a->run_id)
+		fiber_wake(a->fiber, a->run_id, 0);
 	else
 		a->waited_for = false; /* that program is dead */
 }
 
-static void arrives(void *who, uint64_t answered)
+static void on_command_arrival(void *who, uint64_t answered)
 {
 	struct attempt *a = who;
 
-	a->travels = false;
-	tally.commands++;
-	target_serve(a->nexus, &a->order, &a->result.answer);
+	a->in_transit = false;
+	counters.commands++;
+	target_serve(a->nexus, &a->command, &a->result.response);
 	trace("  target: host %u.%u %s%u %016lx %016lx -> %02x/%x/%02x%s",
-	      a->fiber->host->number + 1, a->nexus, a->order.in ? "in " : "out ",
-	      a->order.action, a->order.key, a->order.other, a->result.answer.status,
-	      a->result.answer.sense, a->result.answer.asc, answered ? "" : " (unheard)");
+	      a->fiber->host->number + 1, a->nexus, a->command.in ? "in " : "out ",
+	      a->command.action, a->command.key, a->command.other, a->result.response.status,
+	      a->result.response.sense, a->result.response.asc, answered ? "" : " (unheard)");
 	if (answered)
-		after(a->result.answer.takes_us + a->queued * QUEUED_US +
-			      rng_scale(&chance, 20, 5 * MS),
-		      ended, a, DID_OK);
+		schedule_event(a->result.response.takes_us + a->queued * QUEUED_US +
+				       rng_scale(&sim_rng, 20, 5 * MS),
+			       on_attempt_ended, a, DID_OK);
 }
 
-static void goes_wrong(struct attempt *a)
+static void inject_command_fault(struct attempt *a)
 {
-	uint64_t gives_up = rng_scale(&chance, MS, SECOND), fate = rng_below(&chance, 3);
-	bool times_out = rng_below(&chance, 4) == 0;
+	uint64_t gives_up = rng_scale(&sim_rng, MS, SECOND), fate = rng_below(&sim_rng, 3);
+	bool times_out = rng_below(&sim_rng, 4) == 0;
 
 	if (times_out)
 		gives_up = TIMEOUT_US;
 	if (fate) /* 1: in time, 2: whenever (A4) */
-		after(fate == 1 ? rng_below(&chance, gives_up)
-				: rng_below(&chance, mix.grace_ms * MS),
-		      arrives, a, 0);
-	a->travels = fate != 0;
-	after(gives_up, ended, a, times_out ? DID_TIME_OUT : DID_TRANSPORT_DISRUPTED);
+		schedule_event(fate == 1 ? rng_below(&sim_rng, gives_up)
+					 : rng_below(&sim_rng, mix.grace_ms * MS),
+			       on_command_arrival, a, 0);
+	a->in_transit = fate != 0;
+	schedule_event(gives_up, on_attempt_ended, a,
+		       times_out ? DID_TIME_OUT : DID_TRANSPORT_DISRUPTED);
 }
 
 /* Is another change of this host before the array? */
 static bool comes_second(const struct attempt *a)
 {
 	for (const struct attempt *b = attempts; b < attempts + ATTEMPTS_MAX; b++)
-		if (b->nexus != a->nexus && b->waited_for && b->fiber->life == b->life &&
-		    !b->queued && !b->order.in && b->fiber->host == a->fiber->host)
-			return !a->order.in;
+		if (b->nexus != a->nexus && b->waited_for && b->fiber->run_id == b->run_id &&
+		    !b->queued && !b->command.in && b->fiber->host == a->fiber->host)
+			return !a->command.in;
 	return false;
 }
 
-void scsi_attempt(struct path *p, const struct order *o, struct result *r)
+void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 {
 	struct attempt *a = new_attempt();
 
 	*a = (struct attempt){.waited_for = true,
 			      .fiber = running,
-			      .life = running->life,
+			      .run_id = running->run_id,
 			      .nexus = p->nexus,
-			      .order = *o};
-	a->order.looked_at = running->host->preempt_looked_at;
+			      .command = *o};
+	a->command.keys_read_at = running->host->preempt_keys_read_at;
 	a->queued = one_at_a_time && comes_second(a);
 	running->host->queued_commands += a->queued;
 	if (p->cut) {
-		p->away = true;
-		after(rng_scale(&chance, MS, SECOND), ended, a, DID_NO_CONNECT);
-	} else if (rng_ppm(&chance, mix.wrong_ppm)) {
-		goes_wrong(a);
+		p->is_offline = true;
+		schedule_event(rng_scale(&sim_rng, MS, SECOND), on_attempt_ended, a,
+			       DID_NO_CONNECT);
+	} else if (rng_ppm(&sim_rng, mix.command_fault_ppm)) {
+		inject_command_fault(a);
 	} else {
-		a->travels = true;
-		after(rng_scale(&chance, 20, 5 * MS), arrives, a, 1);
+		a->in_transit = true;
+		schedule_event(rng_scale(&sim_rng, 20, 5 * MS), on_command_arrival, a, 1);
 	}
 	fiber_wait();
 	*r = a->result;

@@ -65,7 +65,7 @@ void target_begin(void)
 
 /* ---- sessions ---- */
 
-static void attend(unsigned n, uint8_t asc, uint8_t ascq)
+static void queue_unit_attention(unsigned n, uint8_t asc, uint8_t ascq)
 {
 	struct nexus *x = &t.nexus[n];
 
@@ -83,7 +83,7 @@ unsigned target_login(struct host *host)
 	if (t.count == NEXUS_MAX)
 		abort();
 	t.nexus[t.count] = (struct nexus){.host = host};
-	attend(t.count, 0x29, 0); /* power on, reset, or bus device reset */
+	queue_unit_attention(t.count, 0x29, 0); /* power on, reset, or bus device reset */
 	return t.count++;
 }
 
@@ -94,7 +94,8 @@ bool target_lets_write(unsigned nexus)
 
 /* ---- persistent reserve out ---- */
 
-static void say(struct answer *a, uint8_t status, uint8_t sense, uint8_t asc, uint8_t ascq)
+static void set_scsi_status(struct pr_response *a, uint8_t status, uint8_t sense, uint8_t asc,
+			    uint8_t ascq)
 {
 	a->status = status;
 	a->sense = sense;
@@ -103,13 +104,13 @@ static void say(struct answer *a, uint8_t status, uint8_t sense, uint8_t asc, ui
 }
 
 /* With this type the reservation goes with its holder (5.13.11.2.2). */
-static void release(void)
+static void release_reservation(void)
 {
 	t.holder = -1;
 	for (unsigned i = 0; i < t.count; i++) {
 		writers_wake(t.nexus[i].host);
 		if (t.nexus[i].key)
-			attend(i, 0x2a, 4); /* reservations released */
+			queue_unit_attention(i, 0x2a, 4); /* reservations released */
 	}
 }
 
@@ -126,21 +127,22 @@ static void note_key_change(const struct nexus *holder, uint64_t key)
 			w->admission.raced = true;
 }
 
-static void do_register(unsigned n, const struct order *o, struct answer *a)
+static void do_register(unsigned n, const struct pr_command *o, struct pr_response *a)
 {
 	struct nexus *x = &t.nexus[n];
 
 	if (o->action == OUT_REGISTER && x->key != o->key) {
-		say(a, SAM_CONFLICT, 0, 0, 0);
+		set_scsi_status(a, SAM_CONFLICT, 0, 0, 0);
 		return;
 	}
 	if (o->aptpl && !mix.aptpl) {
-		say(a, SAM_CHECK, ILLEGAL_REQUEST, 0x26,
-		    0); /* invalid field in parameter list */
+		set_scsi_status(a, SAM_CHECK, ILLEGAL_REQUEST, 0x26,
+				0); /* invalid field in parameter list */
 		return;
 	}
 	/* on NVMe a path that came back has the registration of the others */
-	a->put_back = !x->key && o->other && x->taken == rf_pr_key_epoch(o->other) && !mix.nvme;
+	a->restored_key =
+		!x->key && o->other && x->taken == rf_pr_key_epoch(o->other) && !mix.nvme;
 	if (!x->key)
 		x->since = now;
 	if (t.holder == (int)n)
@@ -154,13 +156,13 @@ static void do_register(unsigned n, const struct order *o, struct answer *a)
 	t.aptpl = o->aptpl;
 	t.generation++;
 	if (!x->key && t.holder == (int)n)
-		release();
+		release_reservation();
 }
 
-static void do_reserve(unsigned n, const struct order *o, struct answer *a)
+static void do_reserve(unsigned n, const struct pr_command *o, struct pr_response *a)
 {
 	if (!o->key || t.nexus[n].key != o->key || (t.holder >= 0 && t.holder != (int)n)) {
-		say(a, SAM_CONFLICT, 0, 0, 0);
+		set_scsi_status(a, SAM_CONFLICT, 0, 0, 0);
 		return;
 	}
 	t.holder = (int)n;
@@ -170,7 +172,7 @@ static void do_reserve(unsigned n, const struct order *o, struct answer *a)
 /* Abort the writes that were admitted by `key`. Return how long the abort takes. */
 static uint64_t abort_writes(unsigned sender, uint64_t key)
 {
-	uint64_t cancelled_at = now + rng_scale(&chance, 50, 200 * MS), ends_at = cancelled_at;
+	uint64_t cancelled_at = now + rng_scale(&sim_rng, 50, 200 * MS), ends_at = cancelled_at;
 
 	for (struct write *w = t.write; w < t.write + WRITES_MAX; w++) {
 		bool is_victim =
@@ -179,7 +181,8 @@ static uint64_t abort_writes(unsigned sender, uint64_t key)
 		if (!w->used || !is_victim || w->gone_at <= now)
 			continue;
 		if (mix.aborts_by_key && mix.are_programs && w->nexus == sender)
-			violate("the target locks up: an abort of host %u selects its own "
+			report_violation(
+				"the target locks up: an abort of host %u selects its own "
 				"write",
 				t.nexus[sender].host->number + 1);
 		if (w->stalls && w->lands_at >= ends_at)
@@ -204,16 +207,17 @@ bool target_is_aborting(const struct host *host)
 
 /* The second race: the preempt of a host that is aborting was decided before that host's key
  * held the reservation. Any other such preempt locks up Linux's target. */
-static void check_preempt_of_aborter(const struct nexus *victim, const struct order *o)
+static void check_preempt_of_aborter(const struct nexus *victim, const struct pr_command *o)
 {
 	if (victim->aborts_until <= now)
 		return;
-	if (o->looked_at <= victim->aborts_since || t.holder < 0 ||
+	if (o->keys_read_at <= victim->aborts_since || t.holder < 0 ||
 	    t.nexus[t.holder].key != victim->key) {
 		for (struct write *w = t.write; w < t.write + WRITES_MAX; w++)
 			w->admission.raced |= w->stalls && w->lands_at < victim->aborts_until;
 	} else if (mix.aborts_by_key) {
-		violate("the target locks up: host %u is preempted while its abort is pending",
+		report_violation(
+			"the target locks up: host %u is preempted while its abort is pending",
 			victim->host->number + 1);
 	}
 }
@@ -225,7 +229,7 @@ static void count_generation(void *who, uint64_t arg)
 }
 
 /* 5.13.11.2.4 and .6: uninterrupted, but the commands take their time to go. */
-static void do_preempt(unsigned n, const struct order *o, struct answer *a)
+static void do_preempt(unsigned n, const struct pr_command *o, struct pr_response *a)
 {
 	bool found = false, holder = t.holder >= 0 && t.nexus[t.holder].key == o->other;
 
@@ -235,7 +239,7 @@ static void do_preempt(unsigned n, const struct order *o, struct answer *a)
 			check_preempt_of_aborter(&t.nexus[i], o);
 		}
 	if (!found) {
-		say(a, SAM_CONFLICT, 0, 0, 0);
+		set_scsi_status(a, SAM_CONFLICT, 0, 0, 0);
 		return;
 	}
 	if (o->action == OUT_PREEMPT_ABORT)
@@ -245,10 +249,10 @@ static void do_preempt(unsigned n, const struct order *o, struct answer *a)
 			continue;
 		t.nexus[i].key = 0;
 		t.nexus[i].taken = t.nexus[i].known;
-		attend(i, 0x2a, 5); /* registrations preempted */
+		queue_unit_attention(i, 0x2a, 5); /* registrations preempted */
 	}
 	if (mix.aborts_by_key && a->takes_us)
-		after(a->takes_us, count_generation, NULL, 0);
+		schedule_event(a->takes_us, count_generation, NULL, 0);
 	else
 		t.generation++;
 	if (holder) {
@@ -257,7 +261,7 @@ static void do_preempt(unsigned n, const struct order *o, struct answer *a)
 	}
 }
 
-static void serve_out(unsigned n, const struct order *o, struct answer *a)
+static void serve_out(unsigned n, const struct pr_command *o, struct pr_response *a)
 {
 	switch (o->action) {
 	case OUT_REGISTER:
@@ -269,9 +273,9 @@ static void serve_out(unsigned n, const struct order *o, struct answer *a)
 		return;
 	case OUT_PREEMPT_ABORT:
 		if (mix.abort == ABORT_ILLEGAL)
-			say(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_FIELD, 0);
+			set_scsi_status(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_FIELD, 0);
 		else if (mix.abort == ABORT_VAGUE)
-			say(a, SAM_CHECK, 0xb, 0, 0); /* aborted command */
+			set_scsi_status(a, SAM_CHECK, 0xb, 0, 0); /* aborted command */
 		else
 			do_preempt(n, o, a);
 		return;
@@ -279,56 +283,56 @@ static void serve_out(unsigned n, const struct order *o, struct answer *a)
 		do_preempt(n, o, a);
 		return;
 	default: /* nothing else is ever sent */
-		violate("service action %u of PERSISTENT RESERVE OUT", o->action);
+		report_violation("service action %u of PERSISTENT RESERVE OUT", o->action);
 	}
 }
 
 /* ---- persistent reserve in ---- */
 
-static void put(struct answer *a, uint64_t value, unsigned bytes)
+static void append_be(struct pr_response *a, uint64_t value, unsigned bytes)
 {
-	if (a->bytes + bytes > ANSWER_BYTES)
+	if (a->bytes + bytes > RESPONSE_BYTES)
 		return;
 	while (bytes--)
 		a->data[a->bytes++] = (uint8_t)(value >> (8 * bytes));
 }
 
-static void put_keys(struct answer *a, bool full)
+static void put_keys(struct pr_response *a, bool full)
 {
 	unsigned registered = 0;
 
-	a->looked_at = now;
+	a->keys_read_at = now;
 	for (unsigned i = 0; i < t.count; i++)
 		registered += t.nexus[i].key != 0;
-	put(a, t.generation, 4);
-	put(a, registered * (full ? 24 : 8), 4);
+	append_be(a, t.generation, 4);
+	append_be(a, registered * (full ? 24 : 8), 4);
 	for (unsigned i = 0; i < t.count; i++) {
 		if (!t.nexus[i].key)
 			continue;
-		put(a, t.nexus[i].key, 8);
+		append_be(a, t.nexus[i].key, 8);
 		if (!full)
 			continue;
-		put(a, 0, 4);
-		put(a, t.holder == (int)i, 1);
-		put(a, t.holder == (int)i ? t.type : 0, 1);
-		put(a, 0, 8);
-		put(a, 0, 2);
+		append_be(a, 0, 4);
+		append_be(a, t.holder == (int)i, 1);
+		append_be(a, t.holder == (int)i ? t.type : 0, 1);
+		append_be(a, 0, 8);
+		append_be(a, 0, 2);
 	}
 }
 
-static void put_holder(struct answer *a)
+static void put_holder(struct pr_response *a)
 {
-	put(a, t.generation, 4);
-	put(a, t.holder < 0 ? 0 : 16, 4);
+	append_be(a, t.generation, 4);
+	append_be(a, t.holder < 0 ? 0 : 16, 4);
 	if (t.holder < 0)
 		return;
-	put(a, t.nexus[t.holder].key, 8);
-	put(a, 0, 5);
-	put(a, t.type, 1);
-	put(a, 0, 2);
+	append_be(a, t.nexus[t.holder].key, 8);
+	append_be(a, 0, 5);
+	append_be(a, t.type, 1);
+	append_be(a, 0, 2);
 }
 
-static void serve_in(const struct order *o, struct answer *a)
+static void serve_in(const struct pr_command *o, struct pr_response *a)
 {
 	switch (o->action) {
 	case 0:
@@ -338,47 +342,47 @@ static void serve_in(const struct order *o, struct answer *a)
 		put_holder(a);
 		return;
 	case 2: /* REPORT CAPABILITIES */
-		put(a, 8, 2);
-		put(a, mix.aptpl, 1);
-		put(a, 0x80, 1);
-		put(a, 0xea01, 2);
-		put(a, 0, 2);
+		append_be(a, 8, 2);
+		append_be(a, mix.aptpl, 1);
+		append_be(a, 0x80, 1);
+		append_be(a, 0xea01, 2);
+		append_be(a, 0, 2);
 		return;
 	case 3:
 		if (mix.full_status)
 			put_keys(a, true);
 		else
-			say(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_FIELD, 0);
+			set_scsi_status(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_FIELD, 0);
 		return;
 	default:
-		say(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_COMMAND, 0);
+		set_scsi_status(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_COMMAND, 0);
 	}
 }
 
 /* What the host believes. */
-void target_heard(unsigned n, const struct order *o, const struct answer *a)
+void target_response_seen(unsigned n, const struct pr_command *o, const struct pr_response *a)
 {
 	if (o->in || o->action != OUT_REGISTER || a->status != SAM_GOOD)
 		return;
-	if (a->put_back)
-		violate("host %u puts back epoch %lu, which was taken away from it",
-			t.nexus[n].host->number + 1, (unsigned long)t.nexus[n].taken);
+	if (a->restored_key)
+		report_violation("host %u puts back epoch %lu, which was taken away from it",
+				 t.nexus[n].host->number + 1, (unsigned long)t.nexus[n].taken);
 	t.nexus[n].known = o->other ? rf_pr_key_epoch(o->other) : 0;
 }
 
-void target_unknown(unsigned n)
+void target_forget_known_key(unsigned n)
 {
 	t.nexus[n].known = t.nexus[n].taken = 0;
 }
 
-void target_serve(unsigned n, const struct order *o, struct answer *a)
+void target_serve(unsigned n, const struct pr_command *o, struct pr_response *a)
 {
 	struct nexus *x = &t.nexus[n];
 
-	memset(a, 0, offsetof(struct answer, data));
+	memset(a, 0, offsetof(struct pr_response, data));
 	a->bytes = 0;
 	if (x->attentions) { /* SAM-5 5.14: the command is not carried out */
-		say(a, SAM_CHECK, UNIT_ATTENTION, x->asc[0], x->ascq[0]);
+		set_scsi_status(a, SAM_CHECK, UNIT_ATTENTION, x->asc[0], x->ascq[0]);
 		x->attentions--;
 		memmove(x->asc, x->asc + 1, x->attentions);
 		memmove(x->ascq, x->ascq + 1, x->attentions);
@@ -391,7 +395,7 @@ void target_serve(unsigned n, const struct order *o, struct answer *a)
 
 /* ---- writes ---- */
 
-static void land(void *who, uint64_t arg)
+static void complete_write(void *who, uint64_t arg)
 {
 	struct write *w = who;
 
@@ -415,7 +419,7 @@ bool target_write(unsigned n, uint64_t submitted, uint64_t lands_in)
 		return false;
 	}
 	if (!target_lets_write(n)) {
-		tally.refused++;
+		counters.refused++;
 		return false;
 	}
 	while (w < t.write + WRITES_MAX && w->used)
@@ -436,9 +440,9 @@ bool target_write(unsigned n, uint64_t submitted, uint64_t lands_in)
 					  .free = t.holder < 0,
 					  .registered_free = x->registered_free}};
 	/* The writes of other registrants are covered by the grace period only. */
-	w->stalls = mix.stall_us && holder && x->key == holder && !rng_below(&chance, 4);
-	w->lands_at = now + (w->stalls ? rng_edge(&chance, MS, mix.stall_us) : lands_in);
-	after(w->lands_at - now, land, w, 0);
+	w->stalls = mix.stall_us && holder && x->key == holder && !rng_below(&sim_rng, 4);
+	w->lands_at = now + (w->stalls ? rng_edge(&sim_rng, MS, mix.stall_us) : lands_in);
+	schedule_event(w->lands_at - now, complete_write, w, 0);
 	return true;
 }
 
@@ -449,14 +453,14 @@ void target_power_cut(void)
 	for (unsigned i = 0; i < t.count; i++) {
 		if (!t.aptpl) {
 			t.nexus[i].key = 0;
-			target_unknown(i);
+			target_forget_known_key(i);
 		}
 		t.nexus[i].attentions = 0;
 		t.nexus[i].aborts_until = 0;
-		attend(i, 0x29, 1); /* power on occurred */
+		queue_unit_attention(i, 0x29, 1); /* power on occurred */
 	}
 	if (!t.aptpl && t.holder >= 0) {
-		release();
+		release_reservation();
 		oracle_target_forgot();
 	}
 }

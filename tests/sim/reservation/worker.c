@@ -10,101 +10,101 @@
 
 struct rf_worker {
 	struct fiber fiber;
-	struct fiber *boss;
+	struct fiber *owner;
 	void (*work)(void *of);
 	void (*end)(void *of);
 	void *of;
-	bool hired, works, idle;
+	bool in_use, is_busy, idle;
 };
 
 static struct rf_worker workers[WORKERS_MAX];
 
 /* ---- who waits for them ---- */
 
-static void rouse(struct fiber *boss)
+static void wake_owner(struct fiber *owner)
 {
-	if (boss->expects)
-		fiber_wake(boss, boss->life, 0);
-	boss->expects = false;
+	if (owner->waits_for_workers)
+		fiber_wake(owner, owner->run_id, 0);
+	owner->waits_for_workers = false;
 }
 
-static void times_out(void *boss, uint64_t turn)
+static void on_wait_timeout(void *owner, uint64_t turn)
 {
-	if (((struct fiber *)boss)->turn == turn)
-		rouse(boss);
+	if (((struct fiber *)owner)->turn == turn)
+		wake_owner(owner);
 }
 
 void rf_workers_wait(unsigned ms)
 {
 	struct fiber *me = running;
 
-	if (!me->rested) {
-		me->expects = true;
-		after(ms * MS, times_out, me, ++me->turn);
+	if (!me->has_idle_worker) {
+		me->waits_for_workers = true;
+		schedule_event(ms * MS, on_wait_timeout, me, ++me->turn);
 		fiber_wait();
 	}
-	me->rested = false;
+	me->has_idle_worker = false;
 }
 
 /* ---- workers ---- */
 
-static void live(void *who)
+static void run_worker(void *who)
 {
 	struct rf_worker *w = who;
 
 	for (;;) {
 		w->work(w->of);
-		w->works = false;
-		w->idle = w->boss->rested = true;
-		rouse(w->boss);
+		w->is_busy = false;
+		w->idle = w->owner->has_idle_worker = true;
+		wake_owner(w->owner);
 		fiber_wait();
 	}
 }
 
-struct rf_worker *rf_worker_hire(void (*work)(void *of), void (*end)(void *of), void *of)
+struct rf_worker *rf_worker_create(void (*work)(void *of), void (*end)(void *of), void *of)
 {
 	struct rf_worker *w = workers;
 
-	while (w->hired)
+	while (w->in_use)
 		if (++w == workers + WORKERS_MAX) {
 			fprintf(stderr, "rf-reserve: too many paths\n");
 			abort();
 		}
-	w->boss = running;
+	w->owner = running;
 	w->work = work;
 	w->end = end;
 	w->of = of;
-	w->hired = true;
-	w->works = w->idle = false;
+	w->in_use = true;
+	w->is_busy = w->idle = false;
 	return w;
 }
 
 void rf_worker_start(struct rf_worker *w)
 {
-	w->works = true;
+	w->is_busy = true;
 	if (w->idle)
-		fiber_wake(&w->fiber, w->fiber.life, 0);
+		fiber_wake(&w->fiber, w->fiber.run_id, 0);
 	else
-		fiber_start(&w->fiber, running->host, live, w);
+		fiber_start(&w->fiber, running->host, run_worker, w);
 	w->idle = false;
 }
 
-bool rf_worker_rests(const struct rf_worker *w)
+bool rf_worker_is_idle(const struct rf_worker *w)
 {
-	return !w->works;
+	return !w->is_busy;
 }
 
 /* What it has sent goes on, and nobody hears the answer. */
-void rf_worker_dismiss(struct rf_worker *w)
+void rf_worker_destroy(struct rf_worker *w)
 {
 	fiber_end(&w->fiber);
-	w->hired = false;
+	w->in_use = false;
 	w->end(w->of);
 }
 
 void workers_begin(void)
 {
 	for (unsigned i = 0; i < WORKERS_MAX; i++)
-		if (workers[i].hired)
-			rf_worker_dismiss(&workers[i]);
+		if (workers[i].in_use)
+			rf_worker_destroy(&workers[i]);
 }

@@ -33,47 +33,48 @@
 struct host;
 
 struct fiber {
-	ucontext_t context; /* to begin with, */
-	void *here[5];      /* and then */
+	ucontext_t context;    /* to begin with, */
+	void *resume_point[5]; /* and then */
 	bool entered;
 	char *stack;
 	void (*run)(void *);
 	void *arg;
 	struct host *host; /* which may stand still as a whole */
-	uint64_t life;     /* a wake for an earlier one is for nobody */
+	uint64_t run_id;   /* a wake for an earlier one is for nobody */
 	bool alive;
-	bool expects, rested; /* worker.c: it waits for its workers; one has come to rest */
+	bool waits_for_workers,
+		has_idle_worker; /* worker.c: it waits for its workers; one has come to rest */
 	uint64_t turn;
-	uint64_t looked_at; /* the target gave it the keys */
+	uint64_t keys_read_at; /* the target gave it the keys */
 };
 
-extern struct rng chance;
+extern struct rng sim_rng;
 extern uint64_t now; /* microseconds */
 extern struct fiber *running;
 
-typedef void happening(void *who, uint64_t arg);
+typedef void event_fn(void *who, uint64_t arg);
 
 void time_begin(uint64_t seed);
-void after(uint64_t us, happening *what, void *who, uint64_t arg);
+void schedule_event(uint64_t us, event_fn *what, void *who, uint64_t arg);
 /* The next thing happens; false: nothing is left, or it comes later than `end`. */
-bool time_goes_on(uint64_t end);
+bool run_next_event(uint64_t end);
 
 void fiber_start(struct fiber *f, struct host *host, void (*run)(void *), void *arg);
 void fiber_end(struct fiber *f);
 /* By the fiber itself: until somebody wakes it. */
 void fiber_wait(void);
 void fiber_sleep(uint64_t us);
-void fiber_wake(struct fiber *f, uint64_t life, uint64_t us);
+void fiber_wake(struct fiber *f, uint64_t run_id, uint64_t us);
 
 /* ---- what may happen in this schedule: mix.c ---- */
 
-enum abort_way { ABORT_GOOD, ABORT_ILLEGAL, ABORT_VAGUE };
+enum abort_support { ABORT_GOOD, ABORT_ILLEGAL, ABORT_VAGUE };
 
 struct fault_mix {
 	unsigned hosts, paths;
 	bool nvme;
 	bool old_kernel; /* Linux 6.1 gives the raw status of an NVMe command */
-	enum abort_way abort;
+	enum abort_support abort;
 	bool full_status; /* the target knows READ FULL STATUS */
 	bool aptpl;
 	bool aborts_by_key; /* the target selects commands by the holder's key, as Linux's does
@@ -83,11 +84,11 @@ struct fault_mix {
 	bool short_writes;  /* every write completes within a millisecond */
 	bool are_programs;  /* the writers are programs, which the read-only flag stops */
 	uint32_t grace_ms, check_ms, abort_ms;
-	unsigned chained;     /* the host with a chain of fences; none: HOSTS_MAX */
-	bool gate;            /* which has a gate behind the reservation, */
-	uint64_t gate_us;     /* that takes so long at most, and may fail if that is long, */
-	uint32_t patience_ms; /* and waits so long for them */
-	uint32_t wrong_ppm;   /* of commands: see scsi.c */
+	unsigned chained; /* the host with a chain of fences; none: HOSTS_MAX */
+	bool gate;        /* which has a gate behind the reservation, */
+	uint64_t gate_us; /* that takes so long at most, and may fail if that is long, */
+	uint32_t chain_timeout_ms;             /* and waits so long for them */
+	uint32_t command_fault_ppm;            /* of commands: see scsi.c */
 	uint64_t claim_us, fault_us, write_us; /* how long between two, at most */
 	uint64_t other_luns_us;                /* what each of them takes */
 	uint64_t end_us;                       /* then everything works */
@@ -113,33 +114,34 @@ enum action { /* of PERSISTENT RESERVE OUT, with SPC's numbers */
 	      OUT_REGISTER_IGNORE = 6,
 };
 
-struct order {
+struct pr_command {
 	bool in; /* PERSISTENT RESERVE IN */
 	unsigned action, type;
 	uint64_t key, other;
 	bool aptpl;
-	uint64_t looked_at; /* time of the reading on which a preempt is based */
+	uint64_t keys_read_at; /* time of the reading on which a preempt is based */
 };
 
-#define ANSWER_BYTES 2048u
+#define RESPONSE_BYTES 2048u
 enum { SAM_GOOD = 0, SAM_CHECK = 2, SAM_CONFLICT = 0x18 };
 
-struct answer {
+struct pr_response {
 	uint8_t status, sense, asc, ascq;
-	uint64_t takes_us;  /* until it is given */
-	bool put_back;      /* a key that somebody else had taken away */
-	uint64_t looked_at; /* the keys are of then; 0: none were asked for */
-	uint8_t data[ANSWER_BYTES];
+	uint64_t takes_us;     /* until it is given */
+	bool restored_key;     /* a key that somebody else had taken away */
+	uint64_t keys_read_at; /* the keys are of then; 0: none were asked for */
+	uint8_t data[RESPONSE_BYTES];
 	size_t bytes;
 };
 
 void target_begin(void);
 /* A nexus of its own for each session that the target takes for a new one. */
 unsigned target_login(struct host *host);
-void target_serve(unsigned nexus, const struct order *o, struct answer *a);
+void target_serve(unsigned nexus, const struct pr_command *o, struct pr_response *a);
 /* The host has heard that this was done; or does not know any more what was. */
-void target_heard(unsigned nexus, const struct order *o, const struct answer *a);
-void target_unknown(unsigned nexus);
+void target_response_seen(unsigned nexus, const struct pr_command *o,
+			  const struct pr_response *a);
+void target_forget_known_key(unsigned nexus);
 /* Return false if the write is rejected. An accepted write lands after `lands_in`. */
 bool target_write(unsigned nexus, uint64_t submitted, uint64_t lands_in);
 /* Return true if an abort that `host` has sent is waiting for a stalled write. */
@@ -154,19 +156,19 @@ struct path {
 	unsigned nexus;
 	uint32_t minor;
 	uint64_t diskseq;
-	bool cut;  /* its session is gone */
-	bool away; /* and the kernel knows */
+	bool cut;        /* its session is gone */
+	bool is_offline; /* and the kernel knows */
 };
 
 /* What one attempt to have a command done came to; host is Linux's DID_ code. */
 struct result {
 	uint8_t host;
-	struct answer answer;
+	struct pr_response response;
 };
 enum { DID_OK = 0, DID_NO_CONNECT = 1, DID_TIME_OUT = 3, DID_TRANSPORT_DISRUPTED = 0xe };
 
 void scsi_begin(void);
-void scsi_attempt(struct path *p, const struct order *o, struct result *r);
+void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r);
 void kernel_begin(void);
 void workers_begin(void);
 
@@ -177,9 +179,9 @@ struct host {
 	struct path path[PATHS_MAX];
 	uint64_t frozen_until;
 	unsigned queued_commands;   /* see one_at_a_time */
-	uint64_t looked_at;         /* the look that its last takeover relied on */
+	uint64_t keys_read_at;      /* the look that its last takeover relied on */
 	uint64_t proved, proved_at; /* the last epoch that its driver granted, from that look */
-	uint64_t preempt_looked_at; /* the look that its current preempts rely on */
+	uint64_t preempt_keys_read_at; /* the look that its current preempts rely on */
 	/* the block layer */
 	unsigned in_flight, queued_writes;
 	bool is_read_only;      /* the kernel's flag of the device */
@@ -195,7 +197,7 @@ struct host {
 	unsigned queued;
 	/* the daemon */
 	uint64_t epoch; /* claimed, 0 = follows */
-	bool leads, ends;
+	bool leads, is_revoking;
 	uint64_t turn; /* of asking: an older one is over */
 	bool waited;   /* the grace, in its last takeover */
 	unsigned tries;
@@ -208,8 +210,8 @@ void hosts_begin(void);
 void host_claims(struct host *h);
 void host_timer(struct host *h, uint64_t us);
 void fencer_starts(struct host *h);
-void fencer_asked(struct host *h, const struct rf_fence_request *q);
-void daemon_hears(struct host *h, const struct rf_fence_reply *r);
+void fencer_submit(struct host *h, const struct rf_fence_request *q);
+void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r);
 void fencer_dies(struct host *h);
 /* Killed; the daemon starts another one. */
 void fencer_restarts(struct host *h);
@@ -218,18 +220,18 @@ void writers_begin(void);
 void writers_wake(struct host *h);
 void faults_begin(void);
 void faults_end(void);
-void calm_down(void);
+void check_recovery(void);
 void doctors_begin(void);
-void doctor_comes(struct host *h);
+void doctor_start(struct host *h);
 
 /* ---- several fences on one host: chained.c ---- */
 
 void chain_begin(struct host *h);
-bool chained(const struct host *h);
-bool chain_asked(const struct rf_fence_request *q);
+bool has_chain(const struct host *h);
+bool chain_submit(const struct rf_fence_request *q);
 /* By the reservation driver of that host. */
-void chain_answered(const struct rf_fence_reply *r);
-void chain_way_died(void);
+void chain_handle_reply(const struct rf_fence_reply *r);
+void chain_method_exited(void);
 
 /* ---- what must hold: oracle.c ---- */
 
@@ -247,14 +249,14 @@ struct admission {
 };
 void oracle_landed(const struct admission *a);
 void oracle_target_forgot(void);
-__attribute__((format(printf, 1, 2))) void violate(const char *fmt, ...);
+__attribute__((format(printf, 1, 2))) void report_violation(const char *fmt, ...);
 extern bool violated;
 extern char violation[256];
 
-struct tally {
+struct sim_counters {
 	uint64_t grants, landed, refused, late, forgotten, raced, commands;
 };
-extern struct tally tally;
+extern struct sim_counters counters;
 
 /* ---- for people ---- */
 

@@ -27,7 +27,7 @@ void writers_begin(void)
 	memset(transits, 0, sizeof(transits));
 }
 
-static void arrives(void *who, uint64_t arg)
+static void on_write_arrival(void *who, uint64_t arg)
 {
 	struct transit *w = who;
 
@@ -39,45 +39,45 @@ static void arrives(void *who, uint64_t arg)
 
 /* A4: a write that has left its host lands within the grace period or never, unless it stalls
  * in the target. */
-static void dispatch(void *who, uint64_t submitted)
+static void dispatch_write(void *who, uint64_t submitted)
 {
 	struct host *h = who;
-	uint64_t lives = mix.short_writes ? MS : rng_edge(&chance, MS, mix.grace_ms * MS);
-	uint64_t travels = rng_below(&chance, 2) ? rng_below(&chance, lives) : 50;
+	uint64_t lives = mix.short_writes ? MS : rng_edge(&sim_rng, MS, mix.grace_ms * MS);
+	uint64_t travels = rng_below(&sim_rng, 2) ? rng_below(&sim_rng, lives) : 50;
 	struct transit *w = transits;
 
 	while (w->path)
 		if (++w == transits + TRANSITS_MAX)
 			return;
-	*w = (struct transit){&h->path[rng_below(&chance, mix.paths)], submitted,
+	*w = (struct transit){&h->path[rng_below(&sim_rng, mix.paths)], submitted,
 			      lives - travels};
 	h->in_flight++;
-	after(travels, arrives, w, 0);
+	schedule_event(travels, on_write_arrival, w, 0);
 }
 
-static void dequeue(void *who, uint64_t submitted)
+static void dequeue_write(void *who, uint64_t submitted)
 {
 	struct host *h = who;
 
 	if (h->stalled_until > now) {
-		after(h->stalled_until - now, dequeue, h, submitted);
+		schedule_event(h->stalled_until - now, dequeue_write, h, submitted);
 		return;
 	}
 	h->queued_writes--;
-	dispatch(h, submitted);
+	dispatch_write(h, submitted);
 }
 
-static void submit(struct host *h)
+static void submit_write(struct host *h)
 {
 	if (h->stalled_until <= now) {
-		dispatch(h, now);
+		dispatch_write(h, now);
 	} else if (h->queued_writes < QUEUED_MAX) {
 		h->queued_writes++;
-		dequeue(h, now);
+		dequeue_write(h, now);
 	}
 }
 
-static void writes(void *who, uint64_t arg)
+static void on_write_timer(void *who, uint64_t arg)
 {
 	struct host *h = who;
 	bool may = false;
@@ -90,14 +90,14 @@ static void writes(void *who, uint64_t arg)
 		return;
 	if (h->frozen_until <= now && h->in_flight < mix.depth &&
 	    !(h->is_read_only && mix.are_programs))
-		submit(h);
-	after(rng_scale(&chance, 200, mix.write_us), writes, h, 0);
+		submit_write(h);
+	schedule_event(rng_scale(&sim_rng, 200, mix.write_us), on_write_timer, h, 0);
 }
 
 void writers_wake(struct host *h)
 {
 	if (!h->writes)
-		after(rng_below(&chance, MS), writes, h, 0);
+		schedule_event(rng_below(&sim_rng, MS), on_write_timer, h, 0);
 	h->writes = true;
 }
 
@@ -111,7 +111,7 @@ void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 	(void)sysfs, (void)major, (void)minor;
 	memset(activity, 0, sizeof(*activity));
 	if (h->in_flight)
-		strcpy(activity->busy, "writes are in flight");
+		strcpy(activity->busy_reason, "writes are in flight");
 	else
 		h->idle_at = now;
 }

@@ -6,12 +6,12 @@
 #include "daemon/lib/format/fence_caps.h"
 #include "scenario.h"
 
-void pass_until(struct script *s, uint64_t at)
+void advance_until(struct script *s, uint64_t at)
 {
-	struct world *w = s->w;
+	struct sim *w = s->w;
 
 	while (!s->failed) {
-		world_until(w, at);
+		sim_run_until(w, at);
 		if (!w->violated)
 			return;
 		if (s->oracles || strstr(w->violation, "assertion") ||
@@ -23,7 +23,7 @@ void pass_until(struct script *s, uint64_t at)
 	}
 }
 
-static uint64_t left(struct script *s)
+static uint64_t option_end_time(struct script *s)
 {
 	uint64_t ns = option_time(s, "for", 1800000 * RF_MS_NS);
 
@@ -45,10 +45,10 @@ static void choose_direct_program(struct script *s, const char *fence, struct fa
 
 /* cluster nodes= disks= volumes= quorum= fence= writes= seed= no-vote=NODE bystander=NODE,
  * and timings */
-static void cluster(struct script *s)
+static void cmd_cluster(struct script *s)
 {
-	const char *quorum = option(s, "quorum"), *fence = option(s, "fence");
-	const char *writes = option(s, "writes"), *profile = option(s, "profile");
+	const char *quorum = option_text(s, "quorum"), *fence = option_text(s, "fence");
+	const char *writes = option_text(s, "writes"), *profile = option_text(s, "profile");
 	struct rf_timing *t;
 	uint32_t no_vote, bystander;
 	struct fault_mix a;
@@ -72,11 +72,11 @@ static void cluster(struct script *s)
 	choose_direct_program(s, fence, &a);
 	if (!writes || strcmp(writes, "on"))
 		a.write_every_ns = 1ull << 60;
-	a.restarts = option_number(s, "restarts", 0);
+	a.has_restarts = option_number(s, "restarts", 0);
 	a.other_server = (uint8_t)option_number(s, "other-server", 0);
-	a.declares = option_number(s, "strict", 0);
-	a.weight[F_IMPOSTOR] = 1; /* room for a twin */
-	world_reset(s->w, option_number(s, "seed", 1), &a);
+	a.declares_fences = option_number(s, "strict", 0);
+	a.weight[F_DUPLICATE_NODE] = 1; /* room for a twin */
+	sim_reset(s->w, option_number(s, "seed", 1), &a);
 	no_vote = (uint32_t)option_number(s, "no-vote", 0);
 	if (no_vote)
 		rf_bit_set(s->w->super.voters, no_vote - 1, false);
@@ -84,130 +84,130 @@ static void cluster(struct script *s)
 	if (bystander)
 		s->w->host[bystander - 1].bystander = true;
 	for (uint32_t i = 0; i < s->w->hosts; i++)
-		s->w->host[i].shown = 3600000 * RF_MS_NS;
-	s->made = true;
+		s->w->host[i].base_clock_ns = 3600000 * RF_MS_NS;
+	s->has_cluster = true;
 }
 
 /* Nodes start a moment apart: the first one campaigns first. */
 static void start_one(struct script *s, struct host *h)
 {
 	host_start(s->w, h);
-	pass_until(s, s->w->now + RF_MS_NS);
+	advance_until(s, s->w->now + RF_MS_NS);
 }
 
-static void start(struct script *s)
+static void cmd_start(struct script *s)
 {
 	if (s->words > 1)
 		for (uint32_t i = 1; i < s->words; i++)
-			start_one(s, host_of(s, next_word(s, "a node")));
+			start_one(s, parse_host(s, next_word(s, "a node")));
 	else
 		for (uint32_t i = 0; i < s->w->mix.nodes; i++)
 			start_one(s, &s->w->host[i]);
 }
 
-static void start_at_once(struct script *s)
+static void cmd_start_at_once(struct script *s)
 {
 	for (uint32_t i = 0; i < s->w->mix.nodes; i++)
 		host_start(s->w, &s->w->host[i]);
 }
 
 /* twin N: a second host with the id of N */
-static void twin(struct script *s)
+static void cmd_duplicate_node(struct script *s)
 {
 	struct host *h = &s->w->host[s->w->hosts - 1];
 
-	h->id = host_of(s, next_word(s, "a node"))->id;
+	h->id = parse_host(s, next_word(s, "a node"))->id;
 	h->absent = false;
 	host_start(s->w, h);
 }
 
 /* Living daemons are not asked, nor started anew. */
-static void format(struct script *s)
+static void cmd_format(struct script *s)
 {
 	operator_format(s->w);
 }
 
-static void buried(struct script *s, struct host *h)
+static void save_last_incarnation(struct script *s, struct host *h)
 {
-	if (!h->impostor)
-		s->past[h->id] = h->incarnation;
+	if (!h->is_duplicate)
+		s->previous_incarnation[h->id] = h->incarnation;
 }
 
-static void kill(struct script *s)
+static void cmd_kill(struct script *s)
 {
 	for (uint32_t i = 1; i < s->words; i++) {
-		struct host *h = host_of(s, next_word(s, "a node"));
+		struct host *h = parse_host(s, next_word(s, "a node"));
 
-		buried(s, h);
+		save_last_incarnation(s, h);
 		host_kill(s->w, h);
 	}
 }
 
 /* The daemon alone: its host says so. */
-static void die(struct script *s)
+static void cmd_crash(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 
-	buried(s, h);
+	save_last_incarnation(s, h);
 	host_kill(s->w, h);
-	net_will(s->w, h, RF_WILL_DIED);
+	net_send_exit_message(s->w, h, RF_EXIT_MESSAGE_DIED);
 }
 
-static void reboot(struct script *s)
+static void cmd_reboot(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 
-	buried(s, h);
+	save_last_incarnation(s, h);
 	host_reboot(s->w, h);
 }
 
-static void stand(struct script *s, bool vm)
+static void pause_host(struct script *s, bool vm)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 
 	host_pause(s->w, h, time_of(s, next_word(s, "a time")), vm);
 }
 
-static void pause(struct script *s)
+static void cmd_pause(struct script *s)
 {
-	stand(s, false);
+	pause_host(s, false);
 }
 
-static void freeze(struct script *s)
+static void cmd_freeze(struct script *s)
 {
-	stand(s, true);
+	pause_host(s, true);
 }
 
 /* mark: expectations look at what is said from here on */
-static void mark(struct script *s)
+static void cmd_mark(struct script *s)
 {
 	s->expecting = true;
 }
 
-static void advance(struct script *s)
+static void cmd_advance(struct script *s)
 {
-	pass_until(s, s->w->now + time_of(s, next_word(s, "a time")));
+	advance_until(s, s->w->now + time_of(s, next_word(s, "a time")));
 }
 
-static void drift(struct script *s)
+static void cmd_drift(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 
-	h->shown = host_clock(s->w, h);
+	h->base_clock_ns = host_clock(s->w, h);
 	h->base = s->w->now;
 	h->drift_ppm = -(int64_t)number_of(s, next_word(s, "ppm"));
 }
 
-static void priority(struct script *s)
+static void cmd_priority(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 
 	h->priority = (uint32_t)number_of(s, next_word(s, "a priority"));
 }
 
 /* ---- network ---- */
 
-static void cut_one(struct script *s, struct host *h)
+static void isolate_host(struct script *s, struct host *h)
 {
 	for (uint32_t i = 0; i < s->w->hosts; i++) {
 		net_cut(s->w, h->index, i, true);
@@ -216,10 +216,11 @@ static void cut_one(struct script *s, struct host *h)
 }
 
 /* cut 1, cut 1>2, cut 1-2, cut all */
-static void cut(struct script *s)
+static void cmd_cut(struct script *s)
 {
 	for (uint32_t i = 1; i < s->words; i++) {
-		char *from = (char *)next_word(s, "a node"), *sign = strpbrk(from, ">-"), way;
+		char *from = (char *)next_word(s, "a node"), *sign = strpbrk(from, ">-"),
+		     direction;
 		struct host *a, *b;
 
 		if (!strcmp(from, "all")) {
@@ -227,25 +228,25 @@ static void cut(struct script *s)
 			continue;
 		}
 		if (!sign) {
-			cut_one(s, host_of(s, from));
+			isolate_host(s, parse_host(s, from));
 			continue;
 		}
-		way = *sign;
+		direction = *sign;
 		*sign = 0;
-		a = host_of(s, from);
-		b = host_of(s, sign + 1);
+		a = parse_host(s, from);
+		b = parse_host(s, sign + 1);
 		net_cut(s->w, a->index, b->index, true);
-		if (way == '-')
+		if (direction == '-')
 			net_cut(s->w, b->index, a->index, true);
 	}
 }
 
-static void unplug(struct script *s)
+static void cmd_unplug(struct script *s)
 {
-	net_unplug(s->w, host_of(s, next_word(s, "a node")));
+	net_unplug(s->w, parse_host(s, next_word(s, "a node")));
 }
 
-static void heal(struct script *s)
+static void cmd_heal(struct script *s)
 {
 	net_heal(s->w);
 }
@@ -261,7 +262,7 @@ static struct path *path_of(struct script *s)
 		fail(s, "no such disk");
 		disk = 0;
 	}
-	return !strcmp(who, "all") ? &s->w->disk[disk].path : &host_of(s, who)->path[disk];
+	return !strcmp(who, "all") ? &s->w->disk[disk].path : &parse_host(s, who)->path[disk];
 }
 
 /* Which operations: writes; reads, which write nothing; of those own, the own slot and
@@ -269,7 +270,7 @@ static struct path *path_of(struct script *s)
 static void slow_only(struct script *s, struct path *p)
 {
 	static const char *const what[] = {"all", "writes", "reads", "own", "claims"};
-	const char *only = option(s, "only");
+	const char *only = option_text(s, "only");
 
 	p->only = SLOW_ALL;
 	for (uint32_t i = 0; only && i < sizeof(what) / sizeof(*what); i++)
@@ -281,36 +282,36 @@ static void slow_only(struct script *s, struct path *p)
 
 /* slow N disk= by=TIME for=TIME: each operation takes that much longer; stale=1: and a
  * read brings what was true when it began; only=: not each */
-static void slow(struct script *s)
+static void cmd_slow(struct script *s)
 {
 	struct path *p = path_of(s);
 
 	slow_only(s, p);
 	p->stale = option_number(s, "stale", 0);
 	p->slow_ns = option_time(s, "by", 0);
-	p->slow_until = left(s);
+	p->slow_until = option_end_time(s);
 }
 
-static void stick(struct script *s)
+static void cmd_stick(struct script *s)
 {
 	struct path *p = path_of(s);
 
-	p->stuck_until = left(s);
+	p->stuck_until = option_end_time(s);
 }
 
 /* fail N disk= for= only=writes */
-static void lose(struct script *s)
+static void cmd_fail_path(struct script *s)
 {
 	struct path *p = path_of(s);
-	const char *only = option(s, "only");
+	const char *only = option_text(s, "only");
 
 	if (only && strcmp(only, "writes"))
 		fail(s, "only=writes");
 	p->reads = only != NULL;
-	p->lost_until = left(s);
+	p->lost_until = option_end_time(s);
 }
 
-static void mend(struct script *s)
+static void cmd_repair_path(struct script *s)
 {
 	struct path *p = path_of(s);
 
@@ -318,13 +319,13 @@ static void mend(struct script *s)
 }
 
 /* What a dying process has in the kernel: gone, or landing some time later. */
-static void ghosts(struct script *s)
+static void cmd_delayed_writes(struct script *s)
 {
-	s->w->mix.ghost_ppm = strcmp(next_word(s, "on or off"), "on") ? 0 : 1000000;
+	s->w->mix.delayed_write_ppm = strcmp(next_word(s, "on or off"), "on") ? 0 : 1000000;
 }
 
 /* What a dying process has in the kernel lands torn: its slot and its states. */
-static void tears(struct script *s)
+static void cmd_torn_writes(struct script *s)
 {
 	s->w->mix.torn_ppm = strcmp(next_word(s, "on or off"), "on") ? 0 : 1000000;
 }
@@ -340,56 +341,56 @@ static uint32_t disk_of(struct script *s)
 }
 
 /* snapshot DISK, rollback DISK: the array brings it back as it was */
-static void snapshot(struct script *s)
+static void cmd_snapshot(struct script *s)
 {
 	disk_snapshot(s->w, disk_of(s));
 }
 
-static void rollback(struct script *s)
+static void cmd_rollback(struct script *s)
 {
 	uint32_t disk = disk_of(s);
 
-	if (!s->w->disk[disk].copy)
+	if (!s->w->disk[disk].snapshot)
 		fail(s, "there is no snapshot of disk %u", disk);
 	disk_rollback(s->w, disk);
 }
 
 /* ---- people, hooks, fences ---- */
 
-static void operate(struct script *s, uint32_t verb)
+static void run_admin_command(struct script *s, uint32_t verb)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 	uint32_t volume = volume_of(s), to = (uint32_t)option_number(s, "to", 0);
 
 	operator_admin(s->w, h, verb, volume, to);
 }
 
-static void put(struct script *s)
+static void cmd_put(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 
 	operator_put(s->w, h, volume_of(s));
 }
 
-static void order(struct script *s)
+static void cmd_request_stop(struct script *s)
 {
-	operator_stop(s->w, host_of(s, next_word(s, "a node"))->id);
+	operator_stop(s->w, parse_host(s, next_word(s, "a node"))->id);
 }
 
-static void health(struct script *s)
+static void cmd_health(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 	struct rf_event e = {.kind = RF_EV_HEALTH};
 
-	e.health.good = strcmp(next_word(s, "good or bad"), "good") == 0;
+	e.health.is_healthy = strcmp(next_word(s, "good or bad"), "good") == 0;
 	host_event(s->w, h, &e);
 }
 
 /* abstain N on|off: what its fencer and its user let it lead */
-static void abstain(struct script *s)
+static void cmd_abstain(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
-	struct rf_event e = {.kind = RF_EV_CAN};
+	struct host *h = parse_host(s, next_word(s, "a node"));
+	struct rf_event e = {.kind = RF_EV_CAPABILITIES};
 
 	e.can.abstains = strcmp(next_word(s, "on or off"), "off") != 0;
 	e.can.volume = volume_of(s);
@@ -398,11 +399,11 @@ static void abstain(struct script *s)
 }
 
 /* writes-by N WORD: what the writes of this host pass, as its fencer says it */
-static void writes_by(struct script *s)
+static void cmd_writes_by(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 	const char *word = next_word(s, "what its writes pass");
-	struct rf_event e = {.kind = RF_EV_CAN};
+	struct rf_event e = {.kind = RF_EV_CAPABILITIES};
 	struct rf_core_volume v;
 
 	e.can.volume = volume_of(s);
@@ -418,10 +419,10 @@ static void writes_by(struct script *s)
 }
 
 /* holds N SECONDS: a write below its gate, as its fencer says it */
-static void holds(struct script *s)
+static void cmd_inflight_time(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
-	struct rf_event e = {.kind = RF_EV_CAN};
+	struct host *h = parse_host(s, next_word(s, "a node"));
+	struct rf_event e = {.kind = RF_EV_CAPABILITIES};
 	struct rf_core_volume v;
 
 	e.can.held_s = (uint16_t)strtoul(next_word(s, "seconds"), NULL, 10);
@@ -432,63 +433,63 @@ static void holds(struct script *s)
 }
 
 /* fence N: as `ringfence fence --wait` does */
-static void fence(struct script *s)
+static void cmd_fence(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 
 	operator_stop(s->w, h->id);
 	fence_begin(s, h);
 }
 
-static uint32_t fails(struct script *s)
+static uint32_t parse_failure_ppm(struct script *s)
 {
 	return strcmp(next_word(s, "fail or work"), "fail") ? 0 : 1000000;
 }
 
-static void hooks(struct script *s)
+static void cmd_hooks(struct script *s)
 {
-	s->w->mix.hook_fail_ppm = fails(s);
+	s->w->mix.hook_fail_ppm = parse_failure_ppm(s);
 }
 
 /* Those that fail may carry a revoke out all the same; mute ones never do. */
-static void fences(struct script *s)
+static void cmd_fences(struct script *s)
 {
 	const char *how = next_word(s, "fail, mute or work");
 
-	s->w->mix.mute_fences = !strcmp(how, "mute");
+	s->w->mix.drops_failed_revokes = !strcmp(how, "mute");
 	s->w->mix.fence_fail_ppm = strcmp(how, "work") ? 1000000 : 0;
 	if (strcmp(how, "fail") && strcmp(how, "mute") && strcmp(how, "work"))
 		fail(s, "fences fail, are mute or work");
 }
 
 /* A gate that finds out by itself that it must shut. */
-static void gate_shuts(struct script *s)
+static void cmd_close_gate(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 	uint32_t volume = volume_of(s);
 	struct gate *g = &h->gate[volume];
 
-	g->shut = true;
-	g->latched = g->epoch;
-	fence_answer(s->w, h, h->life, volume, 0, g->epoch, RF_FENCE_FAILED);
+	g->closed = true;
+	g->closed_epoch = g->epoch;
+	fence_reply(s->w, h, h->run_id, volume, 0, g->epoch, RF_FENCE_FAILED);
 }
 
 /* old-lease N TIME: its gate has so long a lease from the area before this one */
-static void old_lease(struct script *s)
+static void cmd_old_lease(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 	uint64_t ns = time_of(s, next_word(s, "a time"));
 
 	h->gate[0].deadline_ns = host_clock(s->w, h) + ns;
-	h->old.settle_ms = h->old.expiry_ms =
+	h->old.quiesce_ms = h->old.expiry_ms =
 		(uint32_t)(ns / 1000000) + s->w->super.timing.grace_ms;
 	rf_bit_set(h->old.open, h->id - 1, true);
 }
 
 /* write-through N delay=TIME: the application writes; the disk takes that long */
-static void write_through(struct script *s)
+static void cmd_write_through(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 	uint32_t volume = volume_of(s);
 	uint64_t delay = option_time(s, "delay", RF_MS_NS);
 
@@ -499,17 +500,17 @@ static void write_through(struct script *s)
 }
 
 /* opener N on: somebody has the device of its gate open */
-static void opener(struct script *s)
+static void cmd_opener(struct script *s)
 {
-	struct host *h = host_of(s, next_word(s, "a node"));
+	struct host *h = parse_host(s, next_word(s, "a node"));
 	uint32_t volume = volume_of(s);
 
-	h->gate[volume].opener = strcmp(next_word(s, "on or off"), "off") != 0;
+	h->gate[volume].has_opener = strcmp(next_word(s, "on or off"), "off") != 0;
 }
 
 /* oracles off: the script writes records that no node would write; oracles writes: and
  * all the same no stale write may land */
-static void oracles(struct script *s)
+static void cmd_oracles(struct script *s)
 {
 	const char *which = next_word(s, "on, writes or off");
 
@@ -530,52 +531,52 @@ static const struct {
 	const char *name;
 	void (*run)(struct script *s);
 } verbs[] = {
-	{"cluster", cluster},
-	{"start", start},
-	{"start-at-once", start_at_once},
-	{"twin", twin},
-	{"format", format},
-	{"kill", kill},
-	{"die", die},
-	{"reboot", reboot},
-	{"pause", pause},
-	{"freeze", freeze},
-	{"advance", advance},
-	{"mark", mark},
-	{"drift", drift},
-	{"priority", priority},
-	{"cut", cut},
-	{"unplug", unplug},
-	{"heal", heal},
-	{"slow", slow},
-	{"stick", stick},
-	{"fail", lose},
-	{"mend-path", mend},
-	{"ghosts", ghosts},
-	{"tears", tears},
-	{"snapshot", snapshot},
-	{"rollback", rollback},
-	{"put", put},
-	{"order-stop", order},
-	{"health", health},
-	{"abstain", abstain},
-	{"writes-by", writes_by},
-	{"fence", fence},
-	{"holds", holds},
-	{"hooks", hooks},
-	{"fences", fences},
-	{"gate-shuts", gate_shuts},
-	{"old-lease", old_lease},
-	{"oracles", oracles},
-	{"write-through", write_through},
-	{"opener", opener},
+	{"cluster", cmd_cluster},
+	{"start", cmd_start},
+	{"start-at-once", cmd_start_at_once},
+	{"twin", cmd_duplicate_node},
+	{"format", cmd_format},
+	{"kill", cmd_kill},
+	{"die", cmd_crash},
+	{"reboot", cmd_reboot},
+	{"pause", cmd_pause},
+	{"freeze", cmd_freeze},
+	{"advance", cmd_advance},
+	{"mark", cmd_mark},
+	{"drift", cmd_drift},
+	{"priority", cmd_priority},
+	{"cut", cmd_cut},
+	{"unplug", cmd_unplug},
+	{"heal", cmd_heal},
+	{"slow", cmd_slow},
+	{"stick", cmd_stick},
+	{"fail", cmd_fail_path},
+	{"mend-path", cmd_repair_path},
+	{"ghosts", cmd_delayed_writes},
+	{"tears", cmd_torn_writes},
+	{"snapshot", cmd_snapshot},
+	{"rollback", cmd_rollback},
+	{"put", cmd_put},
+	{"order-stop", cmd_request_stop},
+	{"health", cmd_health},
+	{"abstain", cmd_abstain},
+	{"writes-by", cmd_writes_by},
+	{"fence", cmd_fence},
+	{"holds", cmd_inflight_time},
+	{"hooks", cmd_hooks},
+	{"fences", cmd_fences},
+	{"gate-shuts", cmd_close_gate},
+	{"old-lease", cmd_old_lease},
+	{"oracles", cmd_oracles},
+	{"write-through", cmd_write_through},
+	{"opener", cmd_opener},
 };
 
-bool act(struct script *s, const char *verb)
+bool run_action_command(struct script *s, const char *verb)
 {
 	for (uint32_t i = 0; i < sizeof(operations) / sizeof(*operations); i++)
 		if (!strcmp(operations[i].name, verb)) {
-			operate(s, operations[i].verb);
+			run_admin_command(s, operations[i].verb);
 			return true;
 		}
 	for (uint32_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)

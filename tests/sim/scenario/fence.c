@@ -10,7 +10,7 @@
 #include "daemon/lib/format/timing.h"
 #include "scenario.h"
 
-#define LOOK_NS (50 * RF_MS_NS)
+#define POLL_NS (50 * RF_MS_NS)
 
 static struct {
 	struct host *host;
@@ -19,65 +19,66 @@ static struct {
 	enum node_stopped_method way;
 } fenced;
 
-static const char *const ways[] = {
-	[VICTIM_WAITING] = "waiting",
-	[VICTIM_LEFT] = "left",
-	[VICTIM_ANSWERED] = "answered",
-	[VICTIM_EXPIRED] = "expired",
+static const char *const method_names[] = {
+	[STOP_UNVERIFIED] = "waiting",
+	[STOP_CLEAN_EXIT] = "left",
+	[STOP_ACKNOWLEDGED] = "answered",
+	[STOP_LEASE_EXPIRED] = "expired",
 };
 
-static bool slot_of(struct world *w, struct rf_slot *out)
+static bool read_victim_slot(struct sim *w, struct rf_slot *out)
 {
 	const uint8_t *cell = disk_cell(w, 0, rf_geo_slot(&w->super, fenced.host->id));
 
 	return rf_slot_decode(cell, &w->super.id, fenced.host->id, out) == RF_RECORD_OK;
 }
 
-static void check(struct world *w)
+static void check_victim_fenced(struct sim *w)
 {
 	struct host *h = fenced.host;
 
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		if (h->incarnation == fenced.incarnation && gate_admits(w, h, v))
-			violate(w, "fence",
+			report_violation(
+				w, "fence",
 				"n%u is reported as fenced, and its gate on vol=%u passes "
 				"writes",
 				h->id, v);
 }
 
-static void watch(void *listener, uint64_t arg)
+static void poll_victim_slot(void *listener, uint64_t arg)
 {
 	struct script *s = listener;
-	struct world *w = s->w;
+	struct sim *w = s->w;
 	struct rf_slot slot;
 
 	(void)arg;
-	if (fenced.way == VICTIM_WAITING && slot_of(w, &slot)) {
-		fenced.way = node_stopped_look(&fenced.victim, &slot, w->now, w->now);
-		if (fenced.way != VICTIM_WAITING && s->transcript)
+	if (fenced.way == STOP_UNVERIFIED && read_victim_slot(w, &slot)) {
+		fenced.way = node_stopped_update(&fenced.victim, &slot, w->now, w->now);
+		if (fenced.way != STOP_UNVERIFIED && s->transcript)
 			fprintf(s->transcript, "  %10.3f  fenced: %s\n", (double)w->now / 1e6,
-				ways[fenced.way]);
+				method_names[fenced.way]);
 	}
-	if (fenced.way != VICTIM_WAITING)
-		check(w);
-	after(w, w->now + LOOK_NS, EV_SCRIPT, 0, 0, 0, 0);
+	if (fenced.way != STOP_UNVERIFIED)
+		check_victim_fenced(w);
+	schedule_event(w, w->now + POLL_NS, EV_SCRIPT, 0, 0, 0, 0);
 }
 
 void fence_begin(struct script *s, struct host *h)
 {
-	struct world *w = s->w;
+	struct sim *w = s->w;
 	struct rf_slot slot;
 
 	fenced.host = h;
-	fenced.way = VICTIM_WAITING;
-	w->script = watch;
-	if (!slot_of(w, &slot)) {
+	fenced.way = STOP_UNVERIFIED;
+	w->script = poll_victim_slot;
+	if (!read_victim_slot(w, &slot)) {
 		fail(s, "the slot of n%u cannot be read", h->id);
 		return;
 	}
 	fenced.incarnation = slot.incarnation;
 	node_stopped_begin(&fenced.victim, &w->super.timing, &slot, 1, w->now);
-	after(w, w->now + LOOK_NS, EV_SCRIPT, 0, 0, 0, 0);
+	schedule_event(w, w->now + POLL_NS, EV_SCRIPT, 0, 0, 0, 0);
 }
 
 /* expect-fenced WAY: how far that has come */
@@ -85,6 +86,6 @@ void fence_expect(struct script *s)
 {
 	const char *want = next_word(s, "waiting, left, answered or expired");
 
-	if (strcmp(ways[fenced.way], want))
-		fail(s, "the fence says %s", ways[fenced.way]);
+	if (strcmp(method_names[fenced.way], want))
+		fail(s, "the fence says %s", method_names[fenced.way]);
 }

@@ -27,7 +27,7 @@ static const struct {
 #undef RF_DECISION
 };
 
-static bool split(const char *word, struct field *f)
+static bool parse_field(const char *word, struct field *f)
 {
 	size_t n = strcspn(word, "=<>~");
 
@@ -45,15 +45,16 @@ static bool is_node(const char *word)
 	return word[0] == 'n' && word[1] >= '0' && word[1] <= '9';
 }
 
-static bool named(const struct field *f, const char *name)
+static bool field_has_name(const struct field *f, const char *name)
 {
 	return strlen(name) == f->length && !memcmp(f->name, name, f->length);
 }
 
 static bool has_field(uint32_t decision, const struct field *f)
 {
-	return named(f, "volume") || named(f, "node") || named(f, "epoch") ||
-	       named(f, decisions[decision].a) || named(f, decisions[decision].b);
+	return field_has_name(f, "volume") || field_has_name(f, "node") ||
+	       field_has_name(f, "epoch") || field_has_name(f, decisions[decision].a) ||
+	       field_has_name(f, decisions[decision].b);
 }
 
 static int decision_named(const char *word)
@@ -71,7 +72,7 @@ bool pattern_valid(struct script *s, uint32_t first)
 	struct field f;
 
 	for (uint32_t i = first; i < s->words; i++) {
-		if (s->used[i] || is_node(s->word[i]) || split(s->word[i], &f))
+		if (s->used[i] || is_node(s->word[i]) || parse_field(s->word[i], &f))
 			continue;
 		if (decision >= 0 || (decision = decision_named(s->word[i])) < 0)
 			fail(s, "no such decision: %s", s->word[i]);
@@ -79,7 +80,8 @@ bool pattern_valid(struct script *s, uint32_t first)
 	if (decision < 0)
 		fail(s, "a pattern names a decision");
 	for (uint32_t i = first; i < s->words && decision >= 0; i++)
-		if (!s->used[i] && split(s->word[i], &f) && !has_field((uint32_t)decision, &f))
+		if (!s->used[i] && parse_field(s->word[i], &f) &&
+		    !has_field((uint32_t)decision, &f))
 			fail(s, "%s has no such field: %s", decisions[decision].name,
 			     s->word[i]);
 	return !s->failed;
@@ -101,7 +103,7 @@ static bool value_holds(const struct field *f, const char *value, size_t n)
 }
 
 /* The value of a field in " name=value name=value", or NULL. */
-static const char *find(const char *text, const struct field *f, size_t *n)
+static const char *find_field_value(const char *text, const struct field *f, size_t *n)
 {
 	for (const char *at = strchr(text, ' '); at; at = strchr(at + 1, ' ')) {
 		if (strncmp(at + 1, f->name, f->length) || at[1 + f->length] != '=')
@@ -134,8 +136,8 @@ bool pattern_matches(struct script *s, uint32_t first, const char *text)
 
 		if (s->used[i])
 			continue;
-		if (split(word, &f)) {
-			value = find(text, &f, &n);
+		if (parse_field(word, &f)) {
+			value = find_field_value(text, &f, &n);
 			if (!value || !value_holds(&f, value, n))
 				return false;
 		} else if (!token_is(text, is_node(word) ? 0 : 1, word)) {
@@ -157,7 +159,7 @@ void pattern_fields(struct script *s, const char *what, const char *text)
 		if (s->used[i])
 			continue;
 		s->used[i] = true;
-		value = split(s->word[i], &f) ? find(text, &f, &n) : NULL;
+		value = parse_field(s->word[i], &f) ? find_field_value(text, &f, &n) : NULL;
 		if (!value)
 			fail(s, "%s has no such field: %s", what, s->word[i]);
 		else if (!value_holds(&f, value, n))

@@ -6,19 +6,19 @@
 #include "daemon/lib/format/names.h"
 #include "scenario.h"
 
-struct place {
+struct record_location {
 	uint32_t volume, node, disk;
 	uint32_t half; /* of a state */
 	bool every;    /* disk */
 };
 
-static struct place place_of(struct script *s)
+static struct record_location parse_record_location(struct script *s)
 {
-	const char *disk = option(s, "disk");
-	struct place p = {.volume = volume_of(s),
-			  .node = (uint32_t)option_number(s, "node", 1),
-			  .half = (uint32_t)option_number(s, "half", 0) & 1,
-			  .every = !disk};
+	const char *disk = option_text(s, "disk");
+	struct record_location p = {.volume = volume_of(s),
+				    .node = (uint32_t)option_number(s, "node", 1),
+				    .half = (uint32_t)option_number(s, "half", 0) & 1,
+				    .every = !disk};
 
 	p.disk = disk ? (uint32_t)number_of(s, disk) : 0;
 	if (p.disk >= s->w->super.disk_count || p.node < 1 || p.node > s->w->super.id.nodes) {
@@ -30,22 +30,22 @@ static struct place place_of(struct script *s)
 }
 
 /* life=now (of a node), old (its last dead one), other (nobody's) */
-static uint64_t life_of(struct script *s, uint32_t node, uint64_t otherwise)
+static uint64_t incarnation_option(struct script *s, uint32_t node, uint64_t otherwise)
 {
-	const char *life = option(s, "life");
+	const char *which = option_text(s, "life");
 
-	if (!life)
+	if (!which)
 		return otherwise;
-	if (!strcmp(life, "now") && node)
+	if (!strcmp(which, "now") && node)
 		return s->w->host[node - 1].incarnation;
-	if (!strcmp(life, "old"))
-		return s->past[node];
-	if (strcmp(life, "other"))
+	if (!strcmp(which, "old"))
+		return s->previous_incarnation[node];
+	if (strcmp(which, "other"))
 		fail(s, "life is now, old or other");
 	return 0x0badcafe0badcafeull;
 }
 
-static uint64_t offset_of(struct script *s, const char *kind, const struct place *p)
+static uint64_t offset_of(struct script *s, const char *kind, const struct record_location *p)
 {
 	const struct rf_super *super = &s->w->super;
 
@@ -77,15 +77,15 @@ static const char *epoch_state(uint32_t state)
 					   : "released";
 }
 
-static const char *life_word(const struct script *s, uint32_t node, uint64_t incarnation)
+static const char *incarnation_name(const struct script *s, uint32_t node, uint64_t incarnation)
 {
 	if (node && node <= s->w->mix.nodes && incarnation == s->w->host[node - 1].incarnation)
 		return "now";
-	return node && incarnation == s->past[node] ? "old" : "other";
+	return node && incarnation == s->previous_incarnation[node] ? "old" : "other";
 }
 
-static bool slot_text(struct script *s, const uint8_t *r, const struct place *p, char *out,
-		      size_t n)
+static bool slot_text(struct script *s, const uint8_t *r, const struct record_location *p,
+		      char *out, size_t n)
 {
 	struct rf_slot x;
 
@@ -93,26 +93,26 @@ static bool slot_text(struct script *s, const uint8_t *r, const struct place *p,
 		return false;
 	snprintf(out, n,
 		 " state=%s life=%s generation=%llu open=%u leads=%u health=%u order=%llu",
-		 slot_state(x.state), life_word(s, p->node, x.incarnation),
+		 slot_state(x.state), incarnation_name(s, p->node, x.incarnation),
 		 (unsigned long long)x.generation, rf_bit_get(x.gate_open, p->volume),
 		 rf_bit_get(x.leads, p->volume), x.health, (unsigned long long)x.order_seq);
 	return true;
 }
 
-static bool epoch_text(struct script *s, const uint8_t *r, const struct place *p, char *out,
-		       size_t n)
+static bool epoch_text(struct script *s, const uint8_t *r, const struct record_location *p,
+		       char *out, size_t n)
 {
 	struct rf_epoch x;
 
 	if (rf_epoch_decode(r, &s->w->super.id, p->volume, &x) != RF_RECORD_OK)
 		return false;
 	snprintf(out, n, " epoch=%llu owner=%u life=%s state=%s", (unsigned long long)x.epoch,
-		 x.owner, life_word(s, x.owner, x.incarnation), epoch_state(x.state));
+		 x.owner, incarnation_name(s, x.owner, x.incarnation), epoch_state(x.state));
 	return true;
 }
 
-static bool ballot_text(struct script *s, const uint8_t *r, const struct place *p, char *out,
-			size_t n)
+static bool ballot_text(struct script *s, const uint8_t *r, const struct record_location *p,
+			char *out, size_t n)
 {
 	struct rf_ballot x;
 
@@ -121,12 +121,12 @@ static bool ballot_text(struct script *s, const uint8_t *r, const struct place *
 	snprintf(out, n, " instance=%llu mbal=%llu bal=%llu by=%u value=%u life=%s",
 		 (unsigned long long)x.instance, (unsigned long long)x.mbal,
 		 (unsigned long long)x.bal, (unsigned)(x.mbal & 0xff), x.value_node,
-		 life_word(s, x.value_node, x.value_incarnation));
+		 incarnation_name(s, x.value_node, x.value_incarnation));
 	return true;
 }
 
-static bool state_text(struct script *s, const uint8_t *r, const struct place *p, char *out,
-		       size_t n)
+static bool state_text(struct script *s, const uint8_t *r, const struct record_location *p,
+		       char *out, size_t n)
 {
 	struct rf_state x;
 
@@ -138,8 +138,8 @@ static bool state_text(struct script *s, const uint8_t *r, const struct place *p
 	return true;
 }
 
-static bool history_text(struct script *s, const struct place *p, uint64_t epoch, char *out,
-			 size_t n)
+static bool history_text(struct script *s, const struct record_location *p, uint64_t epoch,
+			 char *out, size_t n)
 {
 	uint32_t index = (uint32_t)(epoch % s->w->super.history);
 	const uint8_t *r =
@@ -149,15 +149,15 @@ static bool history_text(struct script *s, const struct place *p, uint64_t epoch
 	if (rf_history_decode(r, &s->w->super.id, p->volume, index, &x) != RF_RECORD_OK)
 		return false;
 	snprintf(out, n, " epoch=%llu owner=%u prev_owner=%u cause=%s end_cause=%s",
-		 (unsigned long long)x.epoch, x.owner, x.prev_owner, rf_cause_word(x.cause),
-		 rf_cause_word(x.end_cause));
+		 (unsigned long long)x.epoch, x.owner, x.prev_owner, rf_cause_name(x.cause),
+		 rf_cause_name(x.end_cause));
 	return true;
 }
 
 static void expect_record(struct script *s)
 {
 	const char *kind = next_word(s, "a record");
-	struct place p = place_of(s);
+	struct record_location p = parse_record_location(s);
 	const uint8_t *cell;
 	char text[300] = "";
 	bool good;
@@ -183,7 +183,7 @@ static void expect_record(struct script *s)
 
 static uint32_t state_option(struct script *s, uint32_t otherwise)
 {
-	const char *state = option(s, "state");
+	const char *state = option_text(s, "state");
 
 	if (!state)
 		return otherwise;
@@ -200,14 +200,14 @@ static uint32_t state_option(struct script *s, uint32_t otherwise)
 	return RF_EPOCH_NONE;
 }
 
-static void write_slot(struct script *s, const struct place *p, uint8_t *r)
+static void write_slot(struct script *s, const struct record_location *p, uint8_t *r)
 {
 	struct rf_slot x = {.state = RF_SLOT_JOINED};
 
 	rf_slot_decode(r, &s->w->super.id, p->node, &x);
 	x.seq = option_number(s, "seq", x.seq + option_number(s, "beats", 1));
 	x.generation = option_number(s, "generation", x.generation);
-	x.incarnation = life_of(s, p->node, x.incarnation);
+	x.incarnation = incarnation_option(s, p->node, x.incarnation);
 	x.state = state_option(s, x.state);
 	rf_bit_set(x.gate_open, p->volume,
 		   option_number(s, "open", rf_bit_get(x.gate_open, p->volume)) != 0);
@@ -219,7 +219,7 @@ static void write_slot(struct script *s, const struct place *p, uint8_t *r)
 	rf_slot_encode(r, &s->w->super.id, p->node, &x);
 }
 
-static void write_epoch(struct script *s, const struct place *p, uint8_t *r)
+static void write_epoch(struct script *s, const struct record_location *p, uint8_t *r)
 {
 	struct rf_epoch x = {.state = RF_EPOCH_CLAIMED};
 
@@ -227,12 +227,12 @@ static void write_epoch(struct script *s, const struct place *p, uint8_t *r)
 	x.seq = option_number(s, "seq", x.seq + 1);
 	x.epoch = option_number(s, "epoch", x.epoch);
 	x.owner = (uint32_t)option_number(s, "owner", x.owner);
-	x.incarnation = life_of(s, x.owner, x.incarnation);
+	x.incarnation = incarnation_option(s, x.owner, x.incarnation);
 	x.state = state_option(s, x.state);
 	rf_epoch_encode(r, &s->w->super.id, p->volume, &x);
 }
 
-static void write_ballot(struct script *s, const struct place *p, uint8_t *r)
+static void write_ballot(struct script *s, const struct record_location *p, uint8_t *r)
 {
 	struct rf_ballot x = {0};
 
@@ -242,18 +242,18 @@ static void write_ballot(struct script *s, const struct place *p, uint8_t *r)
 	x.mbal = option_number(s, "mbal", x.mbal);
 	x.bal = option_number(s, "bal", x.bal);
 	x.value_node = (uint32_t)option_number(s, "value", x.value_node);
-	x.value_incarnation = life_of(s, x.value_node, x.value_incarnation);
+	x.value_incarnation = incarnation_option(s, x.value_node, x.value_incarnation);
 	rf_ballot_encode(r, &s->w->super.id, p->volume, p->node, &x);
 }
 
-static void write_mailbox(struct script *s, const struct place *p, uint8_t *r)
+static void write_mailbox(struct script *s, const struct record_location *p, uint8_t *r)
 {
 	uint64_t for_ns = option_time(s, "maintenance", UINT64_MAX);
 	struct rf_mailbox x = {0};
 
 	rf_mailbox_decode(r, &s->w->super.id, p->node, &x);
 	x.seq = option_number(s, "seq", x.seq + 1);
-	x.incarnation = life_of(s, p->node, x.incarnation);
+	x.incarnation = incarnation_option(s, p->node, x.incarnation);
 	if (for_ns == UINT64_MAX)
 		x.order = RF_ORDER_STOP;
 	else
@@ -269,7 +269,7 @@ static void write_mailbox(struct script *s, const struct place *p, uint8_t *r)
 static void write_record(struct script *s)
 {
 	const char *kind = next_word(s, "a record");
-	struct place p = place_of(s);
+	struct record_location p = parse_record_location(s);
 	uint64_t at = offset_of(s, kind, &p);
 	uint8_t *cell = disk_cell(s->w, p.disk, at);
 
@@ -289,10 +289,10 @@ static void write_record(struct script *s)
 }
 
 /* rot KIND …: it cannot be read; mend KIND …: it can again */
-static void rot(struct script *s, uint8_t how)
+static void set_medium_error(struct script *s, uint8_t how)
 {
 	const char *kind = next_word(s, "a record");
-	struct place p = place_of(s);
+	struct record_location p = parse_record_location(s);
 	uint64_t stride = offset_of(s, kind, &p) / s->w->super.id.stride_bytes;
 
 	for (uint32_t d = 0; d < s->w->super.disk_count; d++)
@@ -303,8 +303,8 @@ static void rot(struct script *s, uint8_t how)
 /* ---- messages ---- */
 
 /* seq: of the slot of its sender, as the receiver knows it */
-static bool forge(struct script *s, const char *kind, uint32_t from, uint64_t seq,
-		  struct rf_msg *m)
+static bool build_message(struct script *s, const char *kind, uint32_t from, uint64_t seq,
+			  struct rf_msg *m)
 {
 	uint16_t volume = (uint16_t)volume_of(s);
 	uint64_t epoch = option_number(s, "epoch", 1);
@@ -315,7 +315,7 @@ static bool forge(struct script *s, const char *kind, uint32_t from, uint64_t se
 		m->kind = RF_WIRE_HEARTBEAT;
 		m->heartbeat.parts = 1;
 		m->heartbeat.slot_seq = option_number(s, "seq", seq);
-		m->heartbeat.health = option(s, "died") ? RF_HEALTH_DIED : 0;
+		m->heartbeat.health = option_text(s, "died") ? RF_HEALTH_DIED : 0;
 		m->heartbeat.count = 1;
 		m->heartbeat.entries[0] =
 			(struct rf_msg_entry){epoch, volume, RF_WIRE_ROLE_LEADER};
@@ -348,10 +348,10 @@ static bool forge(struct script *s, const char *kind, uint32_t from, uint64_t se
 }
 
 /* send FROM TO KIND …: as if FROM had sent it, in this incarnation or another */
-static void send(struct script *s)
+static void cmd_send(struct script *s)
 {
-	uint32_t from = host_of(s, next_word(s, "a node"))->id;
-	struct host *to = host_of(s, next_word(s, "a node"));
+	uint32_t from = parse_host(s, next_word(s, "a node"))->id;
+	struct host *to = parse_host(s, next_word(s, "a node"));
 	const char *kind = next_word(s, "a message");
 	static uint8_t data[RF_MESSAGE_BYTES];
 	struct rf_event e = {.kind = RF_EV_MESSAGE};
@@ -359,14 +359,15 @@ static void send(struct script *s)
 	static struct rf_msg m;
 
 	e.message.from = from;
-	e.message.incarnation = life_of(s, from, s->w->host[from - 1].incarnation);
+	e.message.incarnation = incarnation_option(s, from, s->w->host[from - 1].incarnation);
 	e.message.data = data;
 	e.message.len = option_number(s, "len", 7);
 	memset(data, 0xff, sizeof(data));
 	rf_core_peer(rf_node_core(to->node), from, &known);
-	if (forge(s, kind, from, known.seq, &m)) {
-		if (option(s,
-			   "echo")) { /* the boot clock of its receiver, as of another boot */
+	if (build_message(s, kind, from, known.seq, &m)) {
+		if (option_text(
+			    s,
+			    "echo")) { /* the boot clock of its receiver, as of another boot */
 			m.heartbeat.echo = (uint16_t)to->id;
 			m.heartbeat.echo_ns = host_clock(s->w, to);
 		}
@@ -376,18 +377,20 @@ static void send(struct script *s)
 		host_event(s->w, to, &e);
 }
 
-bool record(struct script *s, const char *verb)
+bool run_record_command(struct script *s, const char *verb)
 {
 	if (!strcmp(verb, "write"))
 		write_record(s);
 	else if (!strcmp(verb, "rot"))
-		rot(s, option(s, "garbage") ? 2 : option(s, "once") ? 1 : 3);
+		set_medium_error(s, option_text(s, "garbage") ? 2
+				    : option_text(s, "once")  ? 1
+							      : 3);
 	else if (!strcmp(verb, "mend"))
-		rot(s, 0);
+		set_medium_error(s, 0);
 	else if (!strcmp(verb, "repair"))
-		repair_volume(s->w, volume_of(s), option_number(s, "above", 0));
+		repair_rebuild_volume(s->w, volume_of(s), option_number(s, "above", 0));
 	else if (!strcmp(verb, "send"))
-		send(s);
+		cmd_send(s);
 	else if (!strcmp(verb, "expect-record"))
 		expect_record(s);
 	else

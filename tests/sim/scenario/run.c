@@ -37,7 +37,7 @@ void fail(struct script *s, const char *format, ...)
 	va_end(ap);
 }
 
-static void split(struct script *s, char *line)
+static void split_line(struct script *s, char *line)
 {
 	char *end = strchr(line, '#');
 
@@ -60,7 +60,7 @@ static void open_window(struct script *s, bool expectation)
 	if (s->expecting && !expectation) {
 		s->window = s->cursor = s->count;
 		s->window_at = s->w->now;
-		s->window_ops = s->w->tally.disk_ops;
+		s->window_ops = s->w->counters.disk_ops;
 	}
 	s->expecting = expectation;
 	s->expected += expectation;
@@ -72,33 +72,34 @@ static void run_line(struct script *s, char *line)
 
 	if (s->transcript && line[strspn(line, " \t\n")] && line[0] != '#')
 		fprintf(s->transcript, "%u: %s", s->line, line);
-	split(s, line);
+	split_line(s, line);
 	if (!s->words || s->failed)
 		return;
 	verb = s->word[0];
 	s->used[0] = true;
 	open_window(s, !strncmp(verb, "expect", 6));
-	if (!s->made && strcmp(verb, "cluster"))
+	if (!s->has_cluster && strcmp(verb, "cluster"))
 		fail(s, "a script begins with cluster");
-	else if (!act(s, verb) && !record(s, verb) && !look(s, verb))
+	else if (!run_action_command(s, verb) && !run_record_command(s, verb) &&
+		 !run_expect_command(s, verb))
 		fail(s, "unknown word: %s", verb);
-	all_used(s);
+	check_all_words_used(s);
 }
 
 /* True when the script passes. */
 static bool run(struct script *s, const char *file, FILE *transcript)
 {
-	struct world *w = s->w;
+	struct sim *w = s->w;
 	char line[SCRIPT_LINE];
 	FILE *f = fopen(file, "re");
 
 	s->file = file;
 	s->transcript = transcript;
 	s->line = s->count = s->window = s->cursor = s->expected = 0;
-	s->made = s->failed = s->expecting = s->broken = s->writes = false;
+	s->has_cluster = s->failed = s->expecting = s->broken = s->writes = false;
 	s->oracles = true;
 	s->window_at = s->window_ops = 0;
-	memset(s->past, 0, sizeof(s->past));
+	memset(s->previous_incarnation, 0, sizeof(s->previous_incarnation));
 	w->listen = listen;
 	w->listener = s;
 	if (!f) {
@@ -125,7 +126,7 @@ static const char *name_of(const char *file, char *out, size_t size)
 	return out;
 }
 
-static bool test(struct script *s, const char *file, uint32_t number, bool transcript)
+static bool test_script(struct script *s, const char *file, uint32_t number, bool transcript)
 {
 	char name[128];
 	bool good = run(s, file, transcript ? stdout : NULL);
@@ -135,7 +136,8 @@ static bool test(struct script *s, const char *file, uint32_t number, bool trans
 		return true;
 	if (!transcript)
 		for (uint32_t i = 0; i < s->count; i++)
-			printf("# %10.3f  %s\n", (double)s->said[i].at / 1e6, s->said[i].text);
+			printf("# %10.3f  %s\n", (double)s->decisions[i].at / 1e6,
+			       s->decisions[i].text);
 	printf("# %s:%u: %s\n", file, s->line, s->why);
 	return false;
 }
@@ -220,7 +222,7 @@ int main(int argc, char **argv)
 	bool transcript = false, killing = false, good = true;
 	uint32_t number = 0;
 
-	s.w = world_new();
+	s.w = sim_new();
 	for (int i = 1; i < argc; i++) {
 		if (!strcmp(argv[i], "--transcript"))
 			transcript = true;
@@ -235,7 +237,7 @@ int main(int argc, char **argv)
 		else if (killing)
 			good &= kills(&s, argv[i]);
 		else
-			good &= test(&s, argv[i], ++number, transcript);
+			good &= test_script(&s, argv[i], ++number, transcript);
 	}
 	if (argc < 2) {
 		fprintf(stderr,
@@ -243,7 +245,7 @@ int main(int argc, char **argv)
 			"SCRIPT...\n");
 		return 2;
 	}
-	world_free(s.w);
-	free(s.said);
+	sim_free(s.w);
+	free(s.decisions);
 	return good ? 0 : 1;
 }

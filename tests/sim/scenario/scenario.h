@@ -14,13 +14,13 @@
 #define WORDS_MAX 32u
 #define LINE_BYTES 400u
 
-struct said {
+struct logged_decision {
 	uint64_t at;
 	char text[LINE_BYTES]; /* "n2 suspect volume=0 node=1 epoch=2 silent_ms=350" */
 };
 
 struct script {
-	struct world *w;
+	struct sim *w;
 	const char *file;
 	uint32_t line;
 
@@ -30,15 +30,15 @@ struct script {
 	uint32_t words;
 
 	/* what was said; expectations begin at `window`, ordered ones at `cursor` */
-	struct said *said;
+	struct logged_decision *decisions;
 	uint32_t count, capacity, window, cursor;
 	uint64_t window_at, window_ops;
 	bool expecting; /* the last line was an expectation */
 
-	uint64_t past[RF_NODES_MAX + 1];    /* that of a node which died last */
-	bool made, oracles, failed, broken; /* broken: an oracle */
-	bool writes;                        /* without the others: stale writes count */
-	uint32_t expected;                  /* expectations met */
+	uint64_t previous_incarnation[RF_NODES_MAX + 1]; /* that of a node which died last */
+	bool has_cluster, oracles, failed, broken;       /* broken: an oracle */
+	bool writes;       /* without the others: stale writes count */
+	uint32_t expected; /* expectations met */
 	char why[LINE_BYTES + 256];
 	FILE *transcript;
 };
@@ -47,21 +47,21 @@ struct script {
 __attribute__((format(printf, 2, 3))) void fail(struct script *s, const char *format, ...);
 
 /* words.c */
-const char *next_word(struct script *s, const char *what); /* the next unused one */
-const char *option(struct script *s, const char *key);     /* key=VALUE, or NULL */
+const char *next_word(struct script *s, const char *what);  /* the next unused one */
+const char *option_text(struct script *s, const char *key); /* key=VALUE, or NULL */
 uint64_t option_number(struct script *s, const char *key, uint64_t otherwise);
 uint64_t option_time(struct script *s, const char *key, uint64_t otherwise);
 uint64_t number_of(struct script *s, const char *text);
-uint64_t time_of(struct script *s, const char *text);     /* 350ms, 2s, 500us */
-struct host *host_of(struct script *s, const char *text); /* 2, or 2b for its twin */
+uint64_t time_of(struct script *s, const char *text);        /* 350ms, 2s, 500us */
+struct host *parse_host(struct script *s, const char *text); /* 2, or 2b for its twin */
 uint32_t volume_of(struct script *s);
-void all_used(struct script *s);
+void check_all_words_used(struct script *s);
 
 /* act.c, record.c, look.c: one line of a script; false if the word is not theirs */
-bool act(struct script *s, const char *verb);
-bool record(struct script *s, const char *verb);
-bool look(struct script *s, const char *verb);
-void pass_until(struct script *s, uint64_t at);
+bool run_action_command(struct script *s, const char *verb);
+bool run_record_command(struct script *s, const char *verb);
+bool run_expect_command(struct script *s, const char *verb);
+void advance_until(struct script *s, uint64_t at);
 /* fence.c */
 void fence_begin(struct script *s, struct host *h);
 void fence_expect(struct script *s);

@@ -5,7 +5,7 @@
 
 #include "scenario.h"
 
-static const char *claim(struct script *s, uint32_t i, const char *text)
+static const char *consume_word(struct script *s, uint32_t i, const char *text)
 {
 	s->used[i] = true;
 	return text;
@@ -15,18 +15,18 @@ const char *next_word(struct script *s, const char *what)
 {
 	for (uint32_t i = 0; i < s->words; i++)
 		if (!s->used[i])
-			return claim(s, i, s->word[i]);
+			return consume_word(s, i, s->word[i]);
 	fail(s, "%s is missing", what);
 	return "";
 }
 
-const char *option(struct script *s, const char *key)
+const char *option_text(struct script *s, const char *key)
 {
 	size_t n = strlen(key);
 
 	for (uint32_t i = 0; i < s->words; i++)
 		if (!s->used[i] && !strncmp(s->word[i], key, n) && s->word[i][n] == '=')
-			return claim(s, i, s->word[i] + n + 1);
+			return consume_word(s, i, s->word[i] + n + 1);
 	return NULL;
 }
 
@@ -42,7 +42,7 @@ uint64_t number_of(struct script *s, const char *text)
 
 uint64_t option_number(struct script *s, const char *key, uint64_t otherwise)
 {
-	const char *text = option(s, key);
+	const char *text = option_text(s, key);
 
 	return text ? number_of(s, text) : otherwise;
 }
@@ -64,12 +64,12 @@ uint64_t time_of(struct script *s, const char *text)
 
 uint64_t option_time(struct script *s, const char *key, uint64_t otherwise)
 {
-	const char *text = option(s, key);
+	const char *text = option_text(s, key);
 
 	return text ? time_of(s, text) : otherwise;
 }
 
-struct host *host_of(struct script *s, const char *text)
+struct host *parse_host(struct script *s, const char *text)
 {
 	char *end;
 	uint64_t n = strtoull(text, &end, 10);
@@ -93,7 +93,7 @@ uint32_t volume_of(struct script *s)
 	return 0;
 }
 
-void all_used(struct script *s)
+void check_all_words_used(struct script *s)
 {
 	for (uint32_t i = 0; i < s->words; i++)
 		if (!s->used[i])

@@ -67,7 +67,7 @@ def exit_codes() -> Facts:
     yield from same("man/ringfence.8", codes_in(sources("include/ringfence/control.h")),
                     tags(section("man/ringfence.8")).split())
     ends = sources("daemon/main.c", "daemon/start.c")
-    ends += " ".join(re.findall(r"rf_give_up\(\s*\w+", sources("daemon/**/*.c")))
+    ends += " ".join(re.findall(r"rf_log_fatal\(\s*\w+", sources("daemon/**/*.c")))
     yield from same("man/ringfenced.8", codes_in(ends), tags(section("man/ringfenced.8")).split())
     for page, commands in commands_by_page().items():
         # Any command can end with wrong usage, a bad value, or no memory: ringfence(8).

@@ -26,7 +26,7 @@ static void run_fencer(int fd, const char *const *argv)
 	_exit(127);
 }
 
-struct rf_fence_reply receive(struct fencer *f)
+struct rf_fence_reply receive_fencer_message(struct fencer *f)
 {
 	struct pollfd p = {.fd = f->fd, .events = POLLIN};
 	struct rf_fence_reply r = {0};
@@ -37,7 +37,7 @@ struct rf_fence_reply receive(struct fencer *f)
 	return r;
 }
 
-struct fencer start(const char *const *argv, struct rf_fence_reply *hello)
+struct fencer spawn_fencer(const char *const *argv, struct rf_fence_reply *hello)
 {
 	struct fencer f = {.id = 10};
 	int fds[2];
@@ -49,12 +49,12 @@ struct fencer start(const char *const *argv, struct rf_fence_reply *hello)
 		run_fencer(fds[1], argv);
 	close(fds[1]);
 	f.fd = fds[0];
-	*hello = receive(&f);
+	*hello = receive_fencer_message(&f);
 	assert_int_equal(hello->id, RF_FENCE_HELLO_ID);
 	return f;
 }
 
-int finish(struct fencer *f)
+int stop_fencer(struct fencer *f)
 {
 	int status;
 
@@ -63,7 +63,8 @@ int finish(struct fencer *f)
 	return status;
 }
 
-void ask(struct fencer *f, uint32_t verb, uint32_t node, uint64_t incarnation, uint64_t epoch)
+void send_fencer_request(struct fencer *f, uint32_t verb, uint32_t node, uint64_t incarnation,
+			 uint64_t epoch)
 {
 	struct rf_fence_request q = {.magic = RF_FENCE_MAGIC,
 				     .verb = verb,
@@ -75,34 +76,34 @@ void ask(struct fencer *f, uint32_t verb, uint32_t node, uint64_t incarnation, u
 	assert_int_equal(send(f->fd, &q, sizeof(q), 0), sizeof(q));
 }
 
-struct rf_fence_reply said(struct fencer *f, uint64_t id, uint32_t result)
+struct rf_fence_reply wait_for_fencer_event(struct fencer *f, uint64_t id, uint32_t result)
 {
 	struct rf_fence_reply r;
 
 	do {
-		r = receive(f);
+		r = receive_fencer_message(f);
 		assert_int_equal(r.verb, 0);
 	} while (r.id != id || r.result != result);
 	return r;
 }
 
-struct rf_fence_reply answer(struct fencer *f)
+struct rf_fence_reply receive_fencer_reply(struct fencer *f)
 {
 	struct rf_fence_reply r;
 
 	do
-		r = receive(f);
+		r = receive_fencer_message(f);
 	while (r.verb == 0 && r.id == RF_FENCE_HELLO_ID);
 	return r;
 }
 
-struct rf_fence_reply call(struct fencer *f, uint32_t verb, uint32_t node, uint64_t incarnation,
-			   uint64_t epoch)
+struct rf_fence_reply call_fencer(struct fencer *f, uint32_t verb, uint32_t node,
+				  uint64_t incarnation, uint64_t epoch)
 {
 	struct rf_fence_reply r;
 
-	ask(f, verb, node, incarnation, epoch);
-	r = answer(f);
+	send_fencer_request(f, verb, node, incarnation, epoch);
+	r = receive_fencer_reply(f);
 	assert_int_equal(r.id, f->id);
 	assert_int_equal(r.verb, verb);
 	return r;
@@ -120,7 +121,7 @@ struct fencer start_target(const struct lab *lab, uint32_t node, const char *tim
 	snprintf(key, sizeof(key), "key-file=%s", lab->key);
 	snprintf(number, sizeof(number), "node=%u", node);
 	snprintf(limit, sizeof(limit), "timeout-ms=%s", timeout);
-	f = start(argv, &first);
+	f = spawn_fencer(argv, &first);
 	assert_int_equal(first.result, RF_FENCE_BUSY); /* the server was not asked yet */
 	assert_int_equal(first.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN |
 					    RF_FENCE_CAN_EXPECT | RF_FENCE_AT_TARGET);

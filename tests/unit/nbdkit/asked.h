@@ -17,18 +17,19 @@ struct fencer {
 /* ---- a daemon's side ---- */
 
 /* argv: NULL at the end. hello: its first word. */
-struct fencer start(const char *const *argv, struct rf_fence_reply *hello);
+struct fencer spawn_fencer(const char *const *argv, struct rf_fence_reply *hello);
 /* With driver target, for volume 0 of the lab. */
 struct fencer start_target(const struct lab *lab, uint32_t node, const char *timeout);
-int finish(struct fencer *f); /* its exit status, of waitpid */
+int stop_fencer(struct fencer *f); /* its exit status, of waitpid */
 
-void ask(struct fencer *f, uint32_t verb, uint32_t node, uint64_t incarnation, uint64_t epoch);
-struct rf_fence_reply receive(struct fencer *f);
+void send_fencer_request(struct fencer *f, uint32_t verb, uint32_t node, uint64_t incarnation,
+			 uint64_t epoch);
+struct rf_fence_reply receive_fencer_message(struct fencer *f);
 /* The next answer; what it says unasked meanwhile is of no concern. */
-struct rf_fence_reply answer(struct fencer *f);
-struct rf_fence_reply call(struct fencer *f, uint32_t verb, uint32_t node, uint64_t incarnation,
-			   uint64_t epoch);
+struct rf_fence_reply receive_fencer_reply(struct fencer *f);
+struct rf_fence_reply call_fencer(struct fencer *f, uint32_t verb, uint32_t node,
+				  uint64_t incarnation, uint64_t epoch);
 /* The next that it says unasked, of this kind and with this result. */
-struct rf_fence_reply said(struct fencer *f, uint64_t id, uint32_t result);
+struct rf_fence_reply wait_for_fencer_event(struct fencer *f, uint64_t id, uint32_t result);
 
 #endif

@@ -12,7 +12,7 @@
 
 /* A server that is away, goes away, comes back: the daemon hears it without asking, and no
  * revoke waits for a server that was never asked to let anything in. */
-static void test_away(void **state)
+static void test_server_unavailable(void **state)
 {
 	struct rf_fence_reply r;
 	struct fencer f;
@@ -20,32 +20,32 @@ static void test_away(void **state)
 
 	(void)state;
 	f = start_target(&lab, 1, "1000");
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_int_equal(r.can, 0);
 	assert_non_null(strstr(r.text, "no answer from nbd+unix:///?socket="));
-	assert_int_equal(call(&f, RF_FENCE_EVICT, 1, A, 1).result, RF_FENCE_FAILED);
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, 0, 0).result, RF_FENCE_FAILED);
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_EVICT, 1, A, 1).result, RF_FENCE_FAILED);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, 0, 0).result, RF_FENCE_FAILED);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
 
 	assert_true(lab_serve(&lab, NULL, false));
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_int_equal(r.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_CAN_EXPECT |
 					RF_FENCE_AT_TARGET | RF_FENCE_UNSAFE);
 	assert_non_null(strstr(r.text, "no state-dir"));
 	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 2).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 2).result, RF_FENCE_OK);
 
 	/* told to end, nbdkit waits for its clients: the fencer is none that stays */
 	assert_int_equal(kill(lab.pid, SIGTERM), 0);
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	LAB_WAIT(waitpid(lab.pid, &status, WNOHANG) == lab.pid);
 	lab.pid = 0;
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, A, 2).result, RF_FENCE_FAILED);
-	finish(&f);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, A, 2).result, RF_FENCE_FAILED);
+	stop_fencer(&f);
 }
 
 /* A server of another area would refuse every claim: said before there is one. */
-static void test_refused(void **state)
+static void test_server_of_other_area(void **state)
 {
 	char uri[400], key[400];
 	const char *argv[] = {
@@ -58,10 +58,10 @@ static void test_refused(void **state)
 	snprintf(uri, sizeof(uri), "uri=nbd+unix:///?socket=%s", lab.sock);
 	snprintf(key, sizeof(key), "key-file=%s", lab.key);
 	assert_true(lab_serve(&lab, NULL, false));
-	f = start(argv, &r);
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	f = spawn_fencer(argv, &r);
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_non_null(strstr(r.text, "refuses this node"));
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* Restart the server with this state directory, or none. Returns the identity in the HELLO of
@@ -77,8 +77,8 @@ static uint64_t restart_server(const char *state_dir)
 	lab_stop(&lab);
 	assert_true(lab_serve(&lab, state_dir ? extra : NULL, false));
 	f = start_target(&lab, 1, "5000");
-	identity = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity;
-	finish(&f);
+	identity = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity;
+	stop_fencer(&f);
 	assert_int_not_equal(identity, 0);
 	return identity;
 }
@@ -104,13 +104,14 @@ static void test_new_server_is_reported(void **state)
 	struct fencer f = start_target(&lab, 1, "5000");
 
 	(void)state;
-	assert_int_equal(said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity, first);
+	assert_int_equal(wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity,
+			 first);
 	second = restart_server("b");
-	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, A, 0).result, RF_FENCE_OK);
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_STATUS, 1, A, 0).result, RF_FENCE_OK);
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_int_equal(r.identity, second);
 	assert_int_equal(r.can & (RF_FENCE_AT_ANY | RF_FENCE_UNSAFE), RF_FENCE_AT_TARGET);
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* A switch at a server that the daemon does not know must not count as a proof. */
@@ -123,17 +124,18 @@ static void test_switch_at_new_server_fails(void **state)
 	(void)state;
 	restart_server("a");
 	f = start_target(&lab, 1, "5000");
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	second = restart_server("b");
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	r = call(&f, RF_FENCE_EVICT, 1, A, 1);
+	r = call_fencer(&f, RF_FENCE_EVICT, 1, A, 1);
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	assert_non_null(strstr(r.text, "different NBD server"));
-	assert_int_equal(said(&f, RF_FENCE_SHUT_ID, RF_FENCE_OK).epoch, 1);
-	assert_int_equal(said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity, second);
+	assert_int_equal(wait_for_fencer_event(&f, RF_FENCE_SHUT_ID, RF_FENCE_OK).epoch, 1);
+	assert_int_equal(wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK).identity,
+			 second);
 	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
-	assert_int_equal(call(&f, RF_FENCE_EVICT, 1, A, 2).result, RF_FENCE_OK);
-	finish(&f);
+	assert_int_equal(call_fencer(&f, RF_FENCE_EVICT, 1, A, 2).result, RF_FENCE_OK);
+	stop_fencer(&f);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -141,8 +143,8 @@ static void test_switch_at_new_server_fails(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(test_away),
-		T(test_refused),
+		T(test_server_unavailable),
+		T(test_server_of_other_area),
 		T(test_identity_is_durable_and_unique),
 		T(test_new_server_is_reported),
 		T(test_switch_at_new_server_fails),

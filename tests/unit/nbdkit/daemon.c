@@ -12,7 +12,7 @@
 #define KEEPALIVE_TIMER 2u /* get_tcp4_sock() in net/ipv4/tcp_ipv4.c */
 
 /* Of the server's end of its connections: how many are there, how many are watched? */
-static void count(uint16_t port, unsigned *all, unsigned *watched)
+static void count_connections(uint16_t port, unsigned *all, unsigned *watched)
 {
 	FILE *f = fopen("/proc/net/tcp", "re");
 	unsigned local, state, timer;
@@ -31,7 +31,7 @@ static void count(uint16_t port, unsigned *all, unsigned *watched)
 	fclose(f);
 }
 
-static struct nbd_handle *client(uint16_t port)
+static struct nbd_handle *connect_client(uint16_t port)
 {
 	char name[RF_CONN_NAME_BYTES], number[8];
 	struct nbd_handle *h = nbd_create();
@@ -54,8 +54,8 @@ static void test_keepalive(void **state)
 
 	(void)state;
 	pid = lab_background(&lab, port, "");
-	h = client(port);
-	LAB_WAIT((count(port, &all, &watched), watched == 1));
+	h = connect_client(port);
+	LAB_WAIT((count_connections(port, &all, &watched), watched == 1));
 	assert_int_equal(all, 1);
 	nbd_close(h);
 	assert_int_equal(kill(pid, SIGTERM), 0);
@@ -63,7 +63,7 @@ static void test_keepalive(void **state)
 }
 
 /* Told to end, it does not wait for clients that are idle: nobody else is served meanwhile. */
-static void test_farewell(void **state)
+static void test_graceful_shutdown(void **state)
 {
 	uint16_t port = lab_port();
 	char text[512];
@@ -73,7 +73,7 @@ static void test_farewell(void **state)
 
 	(void)state;
 	pid = lab_background(&lab, port, "");
-	h = client(port);
+	h = connect_client(port);
 	begun = lab_now_ms();
 	assert_int_equal(kill(pid, SIGTERM), 0);
 	LAB_WAIT(kill(pid, 0));
@@ -84,7 +84,7 @@ static void test_farewell(void **state)
 
 /* Threads that hung in a disk when the server went to the background are gone; the disk is
  * not. */
-static void test_forked(void **state)
+static void test_disks_usable_after_fork(void **state)
 {
 	struct rf_config_area paths = {0};
 	struct rf_served_area area;
@@ -99,12 +99,12 @@ static void test_forked(void **state)
 		pthread_mutex_lock(&area.path[i].open_lock);
 		atomic_store(&area.path[i].reading, 1000);
 	}
-	rf_claim_look(&area, 0, &r);
+	rf_claim_read_facts(&area, 0, &r);
 	assert_int_equal(r.disks_read, 1);
 	rf_served_reset_locks(&area);
-	rf_claim_look(&area, 0, &r);
+	rf_claim_read_facts(&area, 0, &r);
 	assert_true(r.disks_read >= 2);
-	assert_int_equal(r.answer, RF_ANSWER_OTHER);
+	assert_int_equal(r.result, RF_CLAIM_READ_OTHER);
 	rf_area_close(&area.area);
 }
 
@@ -112,7 +112,8 @@ static void test_forked(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {T(test_keepalive), T(test_farewell), T(test_forked)};
+	const struct CMUnitTest tests[] = {T(test_keepalive), T(test_graceful_shutdown),
+					   T(test_disks_usable_after_fork)};
 
 	if (!lab_can_run())
 		return 77;

@@ -36,16 +36,16 @@ static char read_byte(struct nbd_handle *h)
 	return byte;
 }
 
-static struct nbd_handle *reconnect(uint64_t epoch)
+static struct nbd_handle *open_data_connection(uint64_t epoch)
 {
 	return lab_open(&lab, RF_CONN_DATA, 1, A, epoch);
 }
 
-static struct nbd_handle *lead(uint64_t epoch)
+static struct nbd_handle *claim_and_connect(uint64_t epoch)
 {
 	lab_epoch(&lab, -1, epoch, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
-	return must(reconnect(epoch));
+	return require_connection(open_data_connection(epoch));
 }
 
 /* ---- the page cache ---- */
@@ -84,9 +84,9 @@ static void test_cache_is_dropped_after_foreign_epoch(void **state)
 
 	(void)state;
 	serve_loop_device();
-	first = lead(1);
+	first = claim_and_connect(1);
 	assert_int_equal(write_block(first, '1'), 0);
-	h = lead(3);
+	h = claim_and_connect(3);
 	/* The previous leader still writes after the switch, and a stale client still reads. */
 	assert_int_equal(read_byte(first), '1');
 	write_behind_cache('2');
@@ -96,8 +96,8 @@ static void test_cache_is_dropped_after_foreign_epoch(void **state)
 	/* Epoch 4 is shut here, but wrote elsewhere. */
 	lab_epoch(&lab, -1, 4, 1, A, RF_EPOCH_CLAIMED);
 	write_behind_cache('4');
-	nbd_close(must(lab_open(&lab, RF_CONN_SHUT, 1, A, 4)));
-	h = lead(5);
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_SHUT, 1, A, 4)));
+	h = claim_and_connect(5);
 	assert_int_equal(read_byte(h), '4');
 	nbd_close(h);
 	nbd_close(first);
@@ -122,7 +122,7 @@ static void stop_cleanly(void)
 
 static void write_and_close(struct nbd_handle *h)
 {
-	assert_int_equal(write_block(must(h), 'x'), 0);
+	assert_int_equal(write_block(require_connection(h), 'x'), 0);
 	nbd_close(h);
 }
 
@@ -130,20 +130,20 @@ static void test_epoch_survives_only_clean_restart(void **state)
 {
 	(void)state;
 	start_with_state();
-	write_and_close(lead(1));
+	write_and_close(claim_and_connect(1));
 	stop_cleanly();
 	start_with_state();
 	stop_cleanly();
 	start_with_state();
-	write_and_close(reconnect(1));
+	write_and_close(open_data_connection(1));
 	lab_stop(&lab);
 	start_with_state();
 	assert_true(lab_stat_is(&lab, "state", "ended"));
-	assert_null(reconnect(1));
+	assert_null(open_data_connection(1));
 	stop_cleanly();
 	start_with_state();
-	assert_null(reconnect(1));
-	write_and_close(lead(2));
+	assert_null(open_data_connection(1));
+	write_and_close(claim_and_connect(2));
 }
 
 static void test_epoch_survives_upgrade(void **state)
@@ -154,7 +154,7 @@ static void test_epoch_survives_upgrade(void **state)
 	(void)state;
 	lab_set_strict(&lab);
 	start_with_state();
-	write_and_close(lead(1));
+	write_and_close(claim_and_connect(1));
 	lab_stop(&lab);
 	snprintf(path, sizeof(path), "%s/state/a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5-0.served",
 		 lab.dir);
@@ -163,7 +163,7 @@ static void test_epoch_survives_upgrade(void **state)
 	fprintf(f, "rf-served-1 1 1 %016llx 0\n", A); /* the previous release's record */
 	fclose(f);
 	start_with_state();
-	write_and_close(reconnect(1));
+	write_and_close(open_data_connection(1));
 }
 
 static void test_strict_area_needs_record(void **state)
@@ -171,12 +171,12 @@ static void test_strict_area_needs_record(void **state)
 	(void)state;
 	lab_set_strict(&lab);
 	assert_true(lab_serve(&lab, NULL, false));
-	write_and_close(lead(1));
+	write_and_close(claim_and_connect(1));
 	lab_stop(&lab);
 	assert_true(lab_serve(&lab, NULL, false));
-	assert_null(reconnect(1));
+	assert_null(open_data_connection(1));
 	assert_true(lab_stat_is(&lab, "state", "ended"));
-	write_and_close(lead(2));
+	write_and_close(claim_and_connect(2));
 }
 
 /* ---- a next leader that never contacts this server ---- */
@@ -187,7 +187,7 @@ static void test_superseded_epoch_ends(void **state)
 
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
-	h = lead(1);
+	h = claim_and_connect(1);
 	assert_int_equal(write_block(h, '1'), 0);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
 	LAB_WAIT(write_block(h, '1') == -1);
@@ -306,8 +306,8 @@ static void test_single_writer(void **state)
 
 	(void)state;
 	assert_true(lab_serve(&lab, (const char *[]){"writers=one", NULL}, false));
-	first = lead(1);
-	second = must(reconnect(1));
+	first = claim_and_connect(1);
+	second = require_connection(open_data_connection(1));
 	assert_int_equal(nbd_can_multi_conn(first), 0);
 	assert_int_equal(read_byte(second), 0); /* a reader does not replace the writer */
 	assert_int_equal(write_block(first, '1'), 0);
@@ -327,15 +327,15 @@ static void test_new_writer_waits_for_old_write(void **state)
 
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, true));
-	dead = lead(1);
+	dead = claim_and_connect(1);
 	lab_hold(&lab);
 	send_writes_and_close(dead, 1);
-	lab_held(&lab);
-	h = must(reconnect(1));
+	lab_wait_held(&lab);
+	h = require_connection(open_data_connection(1));
 	cookie = nbd_aio_trim(h, BLOCK, 0, NBD_NULL_COMPLETION, 0);
 	assert_int_equal(nbd_poll(h, 200), 0);
 	assert_int_equal(lab_stat(&lab, "admitted"), 1);
-	lab_let(&lab);
+	lab_release(&lab);
 	LAB_WAIT(nbd_poll(h, 1) >= 0 && nbd_aio_command_completed(h, (uint64_t)cookie) == 1);
 	assert_int_equal(read_byte(h), 0);
 	nbd_close(h);

@@ -36,19 +36,19 @@ uint64_t rf_fencer_now_ms(void)
 	return (uint64_t)rf_boot_ms();
 }
 
-bool rf_fencer_urgent(void)
+bool rf_fencer_has_urgent_request(void)
 {
 	return false;
 }
 
-bool rf_fencer_wanted(void)
+bool rf_fencer_has_request(void)
 {
 	return false;
 }
 
-static void a_handshake_that_is_over_at_once_is_not_waited_for(void **state)
+static void immediate_handshake_does_not_wait(void **state)
 {
-	struct rf_link link = {.until_ms = rf_fencer_now_ms() + LIMIT_MS};
+	struct rf_link link = {.deadline_ms = rf_fencer_now_ms() + LIMIT_MS};
 	char port[8], uri[32];
 	pid_t server;
 
@@ -61,19 +61,19 @@ static void a_handshake_that_is_over_at_once_is_not_waited_for(void **state)
 		_exit(execlp("nbdkit", "nbdkit", "--exit-with-parent", "-i", "127.0.0.1", "-p",
 			     port, "null", NULL));
 	assert_true(server > 0);
-	while (rf_link_dial(&link, uri) && !rf_link_over(&link))
+	while (rf_link_connect(&link, uri) && !rf_link_should_abort(&link))
 		usleep(10000); /* until it listens */
 	kill(server, SIGKILL);
 	waitpid(server, NULL, 0);
 	assert_true(received > 0);
-	assert_false(rf_link_over(&link));
-	rf_link_drop(&link);
+	assert_false(rf_link_should_abort(&link));
+	rf_link_close(&link);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_handshake_that_is_over_at_once_is_not_waited_for),
+		cmocka_unit_test(immediate_handshake_does_not_wait),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,25 +17,25 @@ static char block[4096];
 
 /* ---- tests ---- */
 
-static void test_none(void **state)
+static void test_driver_none(void **state)
 {
 	const char *argv[] = {"ringfence-fencer", "none", NULL};
 	const char *bad[] = {"ringfence-fencer", "none", "x=1", NULL};
 	struct rf_fence_reply r;
-	struct fencer f = start(argv, &r);
+	struct fencer f = spawn_fencer(argv, &r);
 
 	(void)state;
 	assert_int_equal(r.can, 0);
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
-	assert_int_equal(call(&f, RF_FENCE_EVICT, 1, A, 1).result, RF_FENCE_UNSUPPORTED);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_EVICT, 1, A, 1).result, RF_FENCE_UNSUPPORTED);
 	assert_int_equal(send(f.fd, "rubbish", 7, 0), 7); /* ignored */
-	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, A, 1).result, RF_FENCE_OK);
-	assert_int_equal(finish(&f), 0);
-	f = start(bad, &r);
+	assert_int_equal(call_fencer(&f, RF_FENCE_STATUS, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(stop_fencer(&f), 0);
+	f = spawn_fencer(bad, &r);
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	assert_non_null(strstr(r.text, "x=1"));
-	assert_int_not_equal(finish(&f), 0);
+	assert_int_not_equal(stop_fencer(&f), 0);
 }
 
 static void test_parameters(void **state)
@@ -43,38 +43,39 @@ static void test_parameters(void **state)
 	const char *argv[] = {"ringfence-fencer", "target", "uri=nbd://h", "area=12", NULL};
 	const char *less[] = {"ringfence-fencer", "target", "uri=nbd://h", NULL};
 	struct rf_fence_reply r;
-	struct fencer f = start(argv, &r);
+	struct fencer f = spawn_fencer(argv, &r);
 
 	(void)state;
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	assert_non_null(strstr(r.text, "area=12"));
-	finish(&f);
-	f = start(less, &r);
+	stop_fencer(&f);
+	f = spawn_fencer(less, &r);
 	assert_non_null(strstr(r.text, "key-file="));
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* Known only when the device is looked at: a second HELLO. Nothing is granted then. */
-static void unfit(const char *device, const char *why)
+static void assert_device_unusable(const char *device, const char *why)
 {
 	const char *argv[] = {"ringfence-fencer", "reservation", device, AREA,
 			      "volume=0",         "node=1",      NULL};
 	struct rf_fence_reply r;
-	struct fencer f = start(argv, &r);
+	struct fencer f = spawn_fencer(argv, &r);
 
 	assert_int_equal(r.result, RF_FENCE_BUSY);
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_int_equal(r.can, 0);
 	assert_non_null(strstr(r.text, why));
-	assert_int_not_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
-	assert_int_not_equal(call(&f, RF_FENCE_EVICT, 1, A, 1).result, RF_FENCE_OK);
-	assert_int_equal(finish(&f), 0);
+	assert_int_not_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_not_equal(call_fencer(&f, RF_FENCE_EVICT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(stop_fencer(&f), 0);
 }
 
-static void test_unfit_device(void **state)
+static void test_unusable_device(void **state)
 {
 	(void)state;
-	unfit("device=/dev/null", "/dev/null: Block device required: use another device");
+	assert_device_unusable("device=/dev/null",
+			       "/dev/null: Block device required: use another device");
 }
 
 static void test_evict(void **state)
@@ -87,36 +88,37 @@ static void test_evict(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	one = start_target(&lab, 1, "10000");
 	two = start_target(&lab, 2, "10000");
-	r = call(&one, RF_FENCE_GRANT, 1, A, 1);
+	r = call_fencer(&one, RF_FENCE_GRANT, 1, A, 1);
 	assert_int_equal(r.result, RF_FENCE_FAILED); /* not on disk */
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	assert_int_equal(call(&one, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
-	assert_int_equal(call(&one, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&one, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&one, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	LAB_WAIT(lab_stat(&lab, "connections") == 0); /* none is kept */
-	assert_int_equal(call(&one, RF_FENCE_VERIFY, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&one, RF_FENCE_VERIFY, 1, A, 1).result, RF_FENCE_OK);
 	w = lab_open(&lab, RF_CONN_DATA, 1, A, 1);
 	assert_non_null(w);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
-	r = call(&two, RF_FENCE_EVICT, 2, B, 2);
+	r = call_fencer(&two, RF_FENCE_EVICT, 2, B, 2);
 	assert_int_equal(r.result, RF_FENCE_OK);
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), -1);
-	r = call(&one, RF_FENCE_VERIFY, 1, A, 1);
+	r = call_fencer(&one, RF_FENCE_VERIFY, 1, A, 1);
 	assert_int_equal(r.result, RF_FENCE_STALE);
 	assert_int_equal(r.epoch, 2);
-	r = call(&one, RF_FENCE_EVICT, 1, B, 1); /* another incarnation: not the kept one */
+	r = call_fencer(&one, RF_FENCE_EVICT, 1, B,
+			1); /* another incarnation: not the kept one */
 	assert_int_equal(r.result, RF_FENCE_STALE);
 	assert_int_equal(r.epoch, 2);
-	assert_int_equal(call(&one, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
-	r = call(&two, RF_FENCE_STATUS, 2, B, 2);
+	assert_int_equal(call_fencer(&one, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
+	r = call_fencer(&two, RF_FENCE_STATUS, 2, B, 2);
 	assert_true(r.refused >= 2);
 	/* wrongly addressed */
-	assert_int_equal(call(&two, RF_FENCE_GRANT, 3, B, 2).result, RF_FENCE_FAILED);
+	assert_int_equal(call_fencer(&two, RF_FENCE_GRANT, 3, B, 2).result, RF_FENCE_FAILED);
 	nbd_close(w);
-	finish(&one);
-	finish(&two);
+	stop_fencer(&one);
+	stop_fencer(&two);
 }
 
-static unsigned descriptors(pid_t pid)
+static unsigned count_descriptors(pid_t pid)
 {
 	char path[64];
 	unsigned n = 0;
@@ -135,12 +137,12 @@ static void connect_ahead(struct fencer *f, uint64_t epoch)
 {
 	unsigned idle;
 
-	assert_int_equal(call(f, RF_FENCE_STATUS, 1, A, 0).result, RF_FENCE_OK);
-	idle = descriptors(f->pid);
-	ask(f, RF_FENCE_EXPECT, 1, A, epoch);
-	LAB_WAIT(descriptors(f->pid) > idle);
+	assert_int_equal(call_fencer(f, RF_FENCE_STATUS, 1, A, 0).result, RF_FENCE_OK);
+	idle = count_descriptors(f->pid);
+	send_fencer_request(f, RF_FENCE_EXPECT, 1, A, epoch);
+	LAB_WAIT(count_descriptors(f->pid) > idle);
 	/* answered when the hint is through, and without a connection */
-	assert_int_equal(call(f, RF_FENCE_STATUS, 3, A, 0).error, EINVAL);
+	assert_int_equal(call_fencer(f, RF_FENCE_STATUS, 3, A, 0).error, EINVAL);
 }
 
 /* Nobody can connect any more. Not so when this machine has outlasted the connection. */
@@ -152,19 +154,19 @@ static bool evicts_on_that_connection(struct fencer *f)
 	snprintf(away, sizeof(away), "%s.away", lab.sock);
 	connect_ahead(f, 1);
 	assert_int_equal(rename(lab.sock, away), 0);
-	evicted = call(f, RF_FENCE_EVICT, 1, A, 1).result == RF_FENCE_OK;
+	evicted = call_fencer(f, RF_FENCE_EVICT, 1, A, 1).result == RF_FENCE_OK;
 	assert_int_equal(rename(away, lab.sock), 0);
 	return evicted;
 }
 
-static void test_expect(void **state)
+static void test_expect_connects_early(void **state)
 {
 	struct fencer f;
 
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
 	f = start_target(&lab, 1, "10000");
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	connect_ahead(&f, 1);
 	assert_true(lab_stat_is(&lab, "state", "idle")); /* the hint changes nothing there */
@@ -174,9 +176,9 @@ static void test_expect(void **state)
 	lab_stop(&lab);
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
-	assert_int_equal(call(&f, RF_FENCE_EVICT, 1, A, 2).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_EVICT, 1, A, 2).result, RF_FENCE_OK);
 	assert_int_equal(lab_stat(&lab, "epoch"), 2);
-	assert_int_equal(finish(&f), 0);
+	assert_int_equal(stop_fencer(&f), 0);
 }
 
 static void test_revoke(void **state)
@@ -188,16 +190,16 @@ static void test_revoke(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	f = start_target(&lab, 1, "10000");
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	w = lab_open(&lab, RF_CONN_DATA, 1, A, 1);
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), 0);
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), -1);
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_FAILED);
-	assert_int_equal(call(&f, RF_FENCE_VERIFY, 1, A, 1).result, RF_FENCE_FAILED);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_FAILED);
+	assert_int_equal(call_fencer(&f, RF_FENCE_VERIFY, 1, A, 1).result, RF_FENCE_FAILED);
 	nbd_close(w);
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* At join the fencer does not know the earlier incarnation; the target does. */
@@ -212,12 +214,12 @@ static void test_revoke_all(void **state)
 	lab_epoch(&lab, -1, 4, 1, A, RF_EPOCH_CLAIMED);
 	w = lab_open(&lab, RF_CONN_DATA, 1, A, 4);
 	f = start_target(&lab, 2, "10000");
-	r = call(&f, RF_FENCE_REVOKE, 2, 0, 0); /* not this node's: left alone */
+	r = call_fencer(&f, RF_FENCE_REVOKE, 2, 0, 0); /* not this node's: left alone */
 	assert_int_equal(r.result, RF_FENCE_OK);
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), 0);
-	finish(&f);
+	stop_fencer(&f);
 	f = start_target(&lab, 1, "10000");
-	r = call(&f, RF_FENCE_REVOKE, 1, 0, 0);
+	r = call_fencer(&f, RF_FENCE_REVOKE, 1, 0, 0);
 	assert_int_equal(r.result, RF_FENCE_OK);
 	assert_int_equal(r.epoch, 4);
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), -1);
@@ -226,9 +228,9 @@ static void test_revoke_all(void **state)
 	lab_stop(&lab);
 	lab_slot(&lab, -1, 1, A, true);
 	assert_true(lab_serve(&lab, NULL, false));
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, 0, 0).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, 0, 0).result, RF_FENCE_OK);
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 4));
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* The daemon dies: its fencer shuts what it had opened, then ends. */
@@ -241,9 +243,9 @@ static void test_daemon_gone(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	f = start_target(&lab, 1, "10000");
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	w = lab_open(&lab, RF_CONN_DATA, 1, A, 1);
-	assert_int_equal(finish(&f), 0);
+	assert_int_equal(stop_fencer(&f), 0);
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), -1);
 	assert_true(lab_stat_is(&lab, "state", "ended"));
 	nbd_close(w);
@@ -259,26 +261,26 @@ static void test_target_restart(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	f = start_target(&lab, 1, "10000");
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	assert_null(lab_open(&lab, RF_CONN_DATA, 2, B, 1));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
-	refused = call(&f, RF_FENCE_STATUS, 1, A, 1).refused;
+	refused = call_fencer(&f, RF_FENCE_STATUS, 1, A, 1).refused;
 	assert_int_equal(refused, 2);
 	lab_stop(&lab);
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_FAILED);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_FAILED);
 	lab_slot(&lab, -1, 1, A, true);
 	assert_true(lab_serve(&lab, NULL, false));
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	assert_true(lab_stat_is(&lab, "state", "serving"));
 	/* its counters begin anew, those told to the daemon go on */
-	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, A, 1).refused, refused);
+	assert_int_equal(call_fencer(&f, RF_FENCE_STATUS, 1, A, 1).refused, refused);
 	assert_null(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
-	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, A, 1).refused, refused + 1);
-	finish(&f);
+	assert_int_equal(call_fencer(&f, RF_FENCE_STATUS, 1, A, 1).refused, refused + 1);
+	stop_fencer(&f);
 }
 
 /* A switch that a stuck write holds up is not reported as done, nor for ever. */
-static void test_stuck(void **state)
+static void test_stuck_write_delays_evict(void **state)
 {
 	struct fencer f;
 	struct rf_fence_reply r;
@@ -291,19 +293,19 @@ static void test_stuck(void **state)
 	w = lab_open(&lab, RF_CONN_DATA, 1, A, 1);
 	lab_hold(&lab);
 	assert_true(nbd_aio_pwrite(w, block, 512, 0, NBD_NULL_COMPLETION, 0) >= 0);
-	lab_held(&lab);
+	lab_wait_held(&lab);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
 	f = start_target(&lab, 2, "200");
-	r = call(&f, RF_FENCE_EVICT, 2, B, 2);
+	r = call_fencer(&f, RF_FENCE_EVICT, 2, B, 2);
 	assert_int_equal(r.result, RF_FENCE_UNCERTAIN);
 	assert_int_equal(r.error, ETIMEDOUT);
-	lab_let(&lab);
-	LAB_WAIT(call(&f, RF_FENCE_VERIFY, 2, B, 2).result == RF_FENCE_OK);
-	assert_int_equal(call(&f, RF_FENCE_EVICT, 2, B, 2).result, RF_FENCE_OK);
+	lab_release(&lab);
+	LAB_WAIT(call_fencer(&f, RF_FENCE_VERIFY, 2, B, 2).result == RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_EVICT, 2, B, 2).result, RF_FENCE_OK);
 	while (!done)
 		done = nbd_aio_in_flight(w) == 0 || nbd_poll(w, 100) < 0;
 	nbd_close(w);
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* A revoke does not wait for a grant that gets no answer. */
@@ -321,19 +323,19 @@ static void test_revoke_overtakes(void **state)
 	assert_int_equal(listen(silent, 8), 0); /* accepts, and says nothing */
 	f = start_target(&lab, 1, "1500");
 	begin = lab_now_ms();
-	ask(&f, RF_FENCE_GRANT, 1, A, 1);
-	ask(&f, RF_FENCE_REVOKE, 1, A, 1);
-	r = answer(&f);
+	send_fencer_request(&f, RF_FENCE_GRANT, 1, A, 1);
+	send_fencer_request(&f, RF_FENCE_REVOKE, 1, A, 1);
+	r = receive_fencer_reply(&f);
 	assert_int_equal(r.verb, RF_FENCE_GRANT);
 	assert_int_equal(r.error, EINTR);
 	assert_true(lab_now_ms() - begin < 1500);
-	r = answer(&f);
+	r = receive_fencer_reply(&f);
 	assert_int_equal(r.verb, RF_FENCE_REVOKE);
 	assert_int_equal(r.result, RF_FENCE_OK); /* the grant was not passed on yet */
-	r = call(&f, RF_FENCE_REVOKE, 1, 0, 0);
+	r = call_fencer(&f, RF_FENCE_REVOKE, 1, 0, 0);
 	assert_int_equal(r.result, RF_FENCE_FAILED); /* no proof, no OK */
 	close(silent);
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* ---- a quorum disk that went back ---- */
@@ -349,7 +351,8 @@ static uint8_t *copy_disk(size_t *bytes)
 	return copy;
 }
 
-static void assert_behind(const struct rf_fence_reply *r, uint64_t rules, const char *disk)
+static void assert_disk_rollback(const struct rf_fence_reply *r, uint64_t rules,
+				 const char *disk)
 {
 	assert_int_equal(r->result, RF_FENCE_STALE);
 	assert_int_equal(r->error, ESTALE);
@@ -361,7 +364,7 @@ static void assert_behind(const struct rf_fence_reply *r, uint64_t rules, const 
 }
 
 /* An array snapshot, put back under a running target: the next claim comes from it. */
-static void test_disk_went_back(void **state)
+static void test_disk_rollback(void **state)
 {
 	struct fencer one, two;
 	struct rf_fence_reply r;
@@ -376,11 +379,11 @@ static void test_disk_went_back(void **state)
 	lab_epoch(&lab, -1, 100, 1, A, RF_EPOCH_CLAIMED);
 	one = start_target(&lab, 1, "10000");
 	two = start_target(&lab, 2, "10000");
-	assert_int_equal(call(&one, RF_FENCE_GRANT, 1, A, 100).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&one, RF_FENCE_GRANT, 1, A, 100).result, RF_FENCE_OK);
 	w = lab_open(&lab, RF_CONN_DATA, 1, A, 100);
 	assert_non_null(w);
 	/* before: an ordinary latecomer is told so, and nothing of a disk */
-	r = call(&two, RF_FENCE_EVICT, 2, B, 60);
+	r = call_fencer(&two, RF_FENCE_EVICT, 2, B, 60);
 	assert_int_equal(r.result, RF_FENCE_STALE);
 	assert_int_equal(r.epoch, 100);
 	assert_null(strstr(r.text, "disk"));
@@ -388,29 +391,29 @@ static void test_disk_went_back(void **state)
 	assert_int_equal(pwrite(lab.area_fd[0], old, bytes, 0), bytes);
 	free(old);
 	lab_epoch(&lab, -1, 61, 2, B, RF_EPOCH_CLAIMED);
-	r = call(&two, RF_FENCE_EVICT, 2, B, 61);
-	assert_behind(&r, 100, "says 61");
-	r = call(&two, RF_FENCE_GRANT, 2, B, 61);
-	assert_behind(&r, 100, "says 61");
-	r = call(&two, RF_FENCE_VERIFY, 2, B, 61);
+	r = call_fencer(&two, RF_FENCE_EVICT, 2, B, 61);
+	assert_disk_rollback(&r, 100, "says 61");
+	r = call_fencer(&two, RF_FENCE_GRANT, 2, B, 61);
+	assert_disk_rollback(&r, 100, "says 61");
+	r = call_fencer(&two, RF_FENCE_VERIFY, 2, B, 61);
 	assert_int_equal(r.result, RF_FENCE_STALE);
 	assert_int_equal(r.epoch, 100);
-	assert_int_equal(call(&two, RF_FENCE_STATUS, 2, B, 61).epoch, 100);
-	assert_int_equal(call(&two, RF_FENCE_REVOKE, 2, B, 61).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&two, RF_FENCE_STATUS, 2, B, 61).epoch, 100);
+	assert_int_equal(call_fencer(&two, RF_FENCE_REVOKE, 2, B, 61).result, RF_FENCE_OK);
 	assert_int_equal(lab_stat(&lab, "refused_disk_behind"), 2);
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), 0); /* the target did not follow */
 
 	/* it went back to right before: two owners of one epoch */
 	lab_epoch(&lab, -1, 100, 2, B, RF_EPOCH_CLAIMED);
-	r = call(&two, RF_FENCE_EVICT, 2, B, 100);
-	assert_behind(&r, 100, "says 100");
+	r = call_fencer(&two, RF_FENCE_EVICT, 2, B, 100);
+	assert_disk_rollback(&r, 100, "says 100");
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), 0);
 
 	lab_epoch(&lab, -1, 101, 2, B, RF_EPOCH_CLAIMED); /* repaired above */
-	assert_int_equal(call(&two, RF_FENCE_EVICT, 2, B, 101).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&two, RF_FENCE_EVICT, 2, B, 101).result, RF_FENCE_OK);
 	nbd_close(w);
-	finish(&one);
-	finish(&two);
+	stop_fencer(&one);
+	stop_fencer(&two);
 }
 
 /* A later claim that the target has not heard of yet rules all the same. */
@@ -423,22 +426,22 @@ static void test_superseded_on_disk(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 5, 1, A, RF_EPOCH_CLAIMED);
 	f = start_target(&lab, 1, "10000");
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 5).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 5).result, RF_FENCE_OK);
 	lab_epoch(&lab, -1, 6, 2, B, RF_EPOCH_CLAIMED);
 	lab_ballot(&lab, -1, 3, 7, 1u << RF_BALLOT_NODE_BITS | 3);
-	r = call(&f, RF_FENCE_EVICT, 1, A, 6);
+	r = call_fencer(&f, RF_FENCE_EVICT, 1, A, 6);
 	assert_int_equal(r.result, RF_FENCE_STALE);
 	assert_int_equal(r.epoch, 6);  /* 7 is not decided: nobody must wait for it */
 	lab_ballot(&lab, -1, 3, 8, 0); /* now it is */
-	r = call(&f, RF_FENCE_EVICT, 1, A, 6);
+	r = call_fencer(&f, RF_FENCE_EVICT, 1, A, 6);
 	assert_int_equal(r.result, RF_FENCE_STALE);
 	assert_int_equal(r.epoch, 7);
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* One damaged ballot: no newer epoch is taken up, the one that runs goes on, and the
  * refusal is over as soon as its owner has written it again. */
-static void test_damaged_ballot(void **state)
+static void test_corrupt_ballot(void **state)
 {
 	uint8_t zero[RF_RECORD_BYTES] = {0};
 	struct fencer one, two;
@@ -448,18 +451,18 @@ static void test_damaged_ballot(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	one = start_target(&lab, 1, "10000");
-	assert_int_equal(call(&one, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&one, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	lab_put(&lab, -1, rf_geo_ballot(&lab.super, 0, 4), zero);
-	finish(&one); /* shuts epoch 1 */
+	stop_fencer(&one); /* shuts epoch 1 */
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
 	two = start_target(&lab, 2, "10000");
-	r = call(&two, RF_FENCE_EVICT, 2, B, 2);
+	r = call_fencer(&two, RF_FENCE_EVICT, 2, B, 2);
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	assert_int_equal(r.error, EAGAIN);
 	assert_non_null(strstr(r.text, "claim region"));
 	lab_ballot(&lab, -1, 4, 0, 0);
-	assert_int_equal(call(&two, RF_FENCE_EVICT, 2, B, 2).result, RF_FENCE_OK);
-	finish(&two);
+	assert_int_equal(call_fencer(&two, RF_FENCE_EVICT, 2, B, 2).result, RF_FENCE_OK);
+	stop_fencer(&two);
 }
 
 /* What the target could take up again stands on a disk that it cannot read. */
@@ -475,12 +478,12 @@ static void test_revoke_all_unreadable(void **state)
 	lab_put(&lab, -1, rf_geo_region(&lab.super, 0), zero);
 	assert_true(lab_serve(&lab, NULL, false));
 	f = start_target(&lab, 1, "10000");
-	r = call(&f, RF_FENCE_REVOKE, 1, 0, 0);
+	r = call_fencer(&f, RF_FENCE_REVOKE, 1, 0, 0);
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	lab_epoch(&lab, -1, 4, 1, A, RF_EPOCH_CLAIMED);
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, 0, 0).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, 0, 0).result, RF_FENCE_OK);
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 4));
-	finish(&f);
+	stop_fencer(&f);
 }
 
 /* The daemon hears that its leadership cannot write any more, and why. */
@@ -499,33 +502,33 @@ static void test_lost_writes(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	f = start_target(&lab, 1, "10000");
-	assert_int_equal(call(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	w = lab_open(&lab, RF_CONN_DATA, 1, A, 1);
 	for (uint64_t at = 0; at < LAB_DATA_BYTES; at += sizeof(block))
 		assert_int_equal(nbd_pwrite(w, block, sizeof(block), at, 0), 0);
-	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, A, 1).result, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_STATUS, 1, A, 1).result, RF_FENCE_OK);
 	assert_int_equal(nbd_flush(w, 0), -1);
-	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, A, 1).result, RF_FENCE_OK);
-	r = said(&f, RF_FENCE_SHUT_ID, RF_FENCE_OK);
+	assert_int_equal(call_fencer(&f, RF_FENCE_STATUS, 1, A, 1).result, RF_FENCE_OK);
+	r = wait_for_fencer_event(&f, RF_FENCE_SHUT_ID, RF_FENCE_OK);
 	assert_int_equal(r.epoch, 1);
 	assert_non_null(strstr(r.text, "lost writes (Input/output error)"));
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_int_equal(r.can, 0);
 	assert_non_null(strstr(r.text, "lost writes (Input/output error)"));
-	r = call(&f, RF_FENCE_REVOKE, 1, A, 1); /* nothing can vouch for them */
+	r = call_fencer(&f, RF_FENCE_REVOKE, 1, A, 1); /* nothing can vouch for them */
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	assert_int_equal(r.error, EIO);
 	nbd_close(w);
 	/* another one claims: it is over */
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
-	assert_int_equal(call(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_STALE);
+	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_STALE);
 	lab_stop(&lab); /* no state-dir: the restart clears it */
 	assert_true(lab_serve(&lab, NULL, false));
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_int_equal(r.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_CAN_EXPECT |
 					RF_FENCE_AT_TARGET | RF_FENCE_UNSAFE);
 	assert_non_null(strstr(r.text, "no state-dir"));
-	finish(&f);
+	stop_fencer(&f);
 	lab_stop(&lab);
 	medium_remove(&m);
 }
@@ -535,20 +538,20 @@ static void test_lost_writes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_none),
+		cmocka_unit_test(test_driver_none),
 		cmocka_unit_test(test_parameters),
-		cmocka_unit_test(test_unfit_device),
+		cmocka_unit_test(test_unusable_device),
 		T(test_evict),
-		T(test_expect),
+		T(test_expect_connects_early),
 		T(test_revoke),
 		T(test_revoke_all),
 		T(test_daemon_gone),
 		T(test_target_restart),
-		T(test_stuck),
+		T(test_stuck_write_delays_evict),
 		T(test_revoke_overtakes),
-		T(test_disk_went_back),
+		T(test_disk_rollback),
 		T(test_superseded_on_disk),
-		T(test_damaged_ballot),
+		T(test_corrupt_ballot),
 		T(test_revoke_all_unreadable),
 		T(test_lost_writes),
 	};

@@ -33,7 +33,7 @@ static struct rf_area area;
 static struct rf_super super;
 static uint64_t seed;
 
-static uint32_t dice(uint32_t n)
+static uint32_t random_below(uint32_t n)
 {
 	seed = seed * 6364136223846793005ull + 1442695040888963407ull;
 	return (uint32_t)(seed >> 33) % n;
@@ -61,19 +61,19 @@ static int setup(void **state)
 }
 
 /* The plugin's map, read backwards, against the daemon's. */
-static void test_map(void **state)
+static void test_area_map_matches_geometry(void **state)
 {
 	uint64_t s;
 
 	(void)state;
 	for (s = 0; s < area.super.area_strides; s++) {
 		struct rf_area_place p =
-			rf_served_record_at(&area.super, s * 4096 + dice(4096));
+			rf_served_record_at(&area.super, s * 4096 + random_below(4096));
 		uint64_t want = 0;
 
 		switch (p.kind) {
 		case RF_KIND_SUPERBLOCK:
-			want = s ? rf_geo_copy(&super) : 0;
+			want = s ? rf_geo_backup_super(&super) : 0;
 			break;
 		case RF_KIND_SLOT:
 			want = rf_geo_slot(&super, p.index);
@@ -108,75 +108,82 @@ static void test_map(void **state)
 }
 
 /* A record with a right checksum and small numbers, mostly in its place. */
-static void roll(uint8_t *record, const struct rf_area_place *p)
+static void make_random_record(uint8_t *record, const struct rf_area_place *p)
 {
 	struct rf_disk_header *h = (void *)record;
 	uint32_t i, crc;
 
 	memset(record, 0, 8192);
 	for (i = sizeof(*h); i < 160; i += 4)
-		record[i] = (uint8_t)dice(4);
+		record[i] = (uint8_t)random_below(4);
 	h->magic = RF_DISK_MAGIC;
 	h->version = RF_FORMAT_VERSION;
-	h->kind = (__le16)(dice(30) ? p->kind : dice(10));
+	h->kind = (__le16)(random_below(30) ? p->kind : random_below(10));
 	memcpy(h->cluster, area.super.id.cluster, RF_UUID_BYTES);
 	memcpy(h->area, area.super.id.area, RF_UUID_BYTES);
-	h->index = dice(30) ? p->index : dice(5);
-	h->volume = dice(30) ? p->volume : dice(3);
+	h->index = random_below(30) ? p->index : random_below(5);
+	h->volume = random_below(30) ? p->volume : random_below(3);
 	h->part = p->part;
-	h->seq = dice(4);
+	h->seq = random_below(4);
 	if (p->kind == RF_KIND_EPOCH)
 		((struct rf_disk_epoch *)h)->state =
-			dice(2) ? RF_EPOCH_CLAIMED : RF_EPOCH_RELEASED;
+			random_below(2) ? RF_EPOCH_CLAIMED : RF_EPOCH_RELEASED;
 	if (p->kind == RF_KIND_SLOT)
 		((struct rf_disk_slot *)h)->state = RF_SLOT_JOINED;
 	if (p->kind == RF_KIND_MAILBOX)
-		((struct rf_disk_mailbox *)h)->order = dice(2) ? RF_ORDER_STOP : RF_ORDER_NONE;
+		((struct rf_disk_mailbox *)h)->order =
+			random_below(2) ? RF_ORDER_STOP : RF_ORDER_NONE;
 	if (p->kind == RF_KIND_STATE) {
 		struct rf_disk_state *st = (void *)h;
 
-		st->length_bytes = dice(20) ? dice(100) : dice(1u << 31) * 2;
-		st->payload_crc = st->length_bytes < 4096 && dice(9)
+		st->length_bytes =
+			random_below(20) ? random_below(100) : random_below(1u << 31) * 2;
+		st->payload_crc = st->length_bytes < 4096 && random_below(9)
 					  ? rf_crc32c(record + 512, st->length_bytes)
 					  : 7;
 	}
 	if (p->kind == RF_KIND_BALLOT) {
 		struct rf_disk_ballot *b = (void *)h;
 
-		b->mbal = dice(4) << RF_BALLOT_NODE_BITS | (dice(9) ? p->index : dice(5));
-		b->bal = dice(2) ? 0 : dice(4) << RF_BALLOT_NODE_BITS | p->index;
+		b->mbal = random_below(4) << RF_BALLOT_NODE_BITS |
+			  (random_below(9) ? p->index : random_below(5));
+		b->bal =
+			random_below(2) ? 0 : random_below(4) << RF_BALLOT_NODE_BITS | p->index;
 	}
 	crc = rf_crc32c(record, RF_CRC_OFFSET);
 	memcpy(record + RF_CRC_OFFSET, &crc, 4);
 }
 
 /* What must be so of anything that passed. */
-static bool harmless(const struct rf_area_place *p, const struct rf_conn *c, const uint8_t *new,
-		     const uint8_t *old)
+static bool is_harmless_write(const struct rf_area_place *p, const struct rf_conn *c,
+			      const uint8_t *new, const uint8_t *old)
 {
 	const struct rf_disk_epoch *ne = (const void *)new, *oe = (const void *)old;
 	const struct rf_disk_ballot *nb = (const void *)new, *ob = (const void *)old;
 	const struct rf_disk_slot *ns = (const void *)new, *os = (const void *)old;
 	const struct rf_disk_mailbox *nm = (const void *)new, *om = (const void *)old;
-	bool stood = rf_record_check(old, &area.super.id, p->kind, p->volume, p->index) == 0;
+	bool old_is_valid =
+		rf_record_check(old, &area.super.id, p->kind, p->volume, p->index) == 0;
 
 	switch (p->kind) {
 	case RF_KIND_EPOCH:
 		return ne->owner == c->node && ne->epoch &&
-		       (!stood || ne->epoch > oe->epoch ||
+		       (!old_is_valid || ne->epoch > oe->epoch ||
 			(ne->epoch == oe->epoch && ne->owner == oe->owner &&
 			 ne->incarnation == oe->incarnation));
 	case RF_KIND_BALLOT:
 		return p->index == c->node && nb->bal <= nb->mbal &&
-		       (!stood || nb->instance > ob->instance ||
+		       (!old_is_valid || nb->instance > ob->instance ||
 			(nb->instance == ob->instance && nb->mbal >= ob->mbal &&
 			 nb->bal >= ob->bal));
 	case RF_KIND_SLOT:
 		return p->index == c->node &&
-		       (!stood || (ns->generation >= os->generation && ns->h.seq >= os->h.seq));
+		       (!old_is_valid ||
+			(ns->generation >= os->generation && ns->h.seq >= os->h.seq));
 	case RF_KIND_MAILBOX:
 		return (!nm->from || nm->from == c->node) &&
-		       (!stood || om->order != RF_ORDER_STOP || nm->order == RF_ORDER_STOP);
+		       (!old_is_valid || om->order != RF_ORDER_STOP ||
+			nm->order == RF_ORDER_STOP);
 	case RF_KIND_STATE:
 		return p->index == c->node;
 	case RF_KIND_HISTORY:
@@ -185,7 +192,7 @@ static bool harmless(const struct rf_area_place *p, const struct rf_conn *c, con
 	return false;
 }
 
-static void test_judge(void **state)
+static void test_random_writes(void **state)
 {
 	static uint8_t new[8192], old[8192];
 	unsigned i, passed = 0;
@@ -193,18 +200,19 @@ static void test_judge(void **state)
 	(void)state;
 	for (i = 0; i < ROUNDS; i++) {
 		struct rf_area_place p = rf_served_record_at(
-			&area.super, dice((uint32_t)area.super.area_strides) * 4096ull);
-		struct rf_conn c = {.node = 1 + dice(3), .incarnation = dice(2)};
-		size_t bytes = dice(2) ? 512 : 4096;
+			&area.super, random_below((uint32_t)area.super.area_strides) * 4096ull);
+		struct rf_conn c = {.node = 1 + random_below(3),
+				    .incarnation = random_below(2)};
+		size_t bytes = random_below(2) ? 512 : 4096;
 
-		roll(new, &p);
-		roll(old, &p);
-		if (!dice(8))
-			old[dice(512)] ^= 1;
-		if (rf_quorum_judge(&area, &c, &p, new, bytes, old) != RF_QUORUM_OK)
+		make_random_record(new, &p);
+		make_random_record(old, &p);
+		if (!random_below(8))
+			old[random_below(512)] ^= 1;
+		if (rf_quorum_check_write(&area, &c, &p, new, bytes, old) != RF_QUORUM_OK)
 			continue;
 		passed++;
-		if (!harmless(&p, &c, new, old))
+		if (!is_harmless_write(&p, &c, new, old))
 			fail_msg("round %u: kind %u passed", i, p.kind);
 	}
 	print_message("# %u of %u passed\n", passed, ROUNDS);
@@ -214,8 +222,8 @@ static void test_judge(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_map),
-		cmocka_unit_test(test_judge),
+		cmocka_unit_test(test_area_map_matches_geometry),
+		cmocka_unit_test(test_random_writes),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);

@@ -21,7 +21,7 @@
 static char path[64], err[256];
 static struct rf_keys keys;
 
-static int load(const char *text, mode_t mode)
+static int load_key_text(const char *text, mode_t mode)
 {
 	int fd, rc;
 
@@ -42,17 +42,18 @@ static int load(const char *text, mode_t mode)
 static void test_load(void **state)
 {
 	(void)state;
-	assert_int_equal(load("1 " HEX "\n", 0600), 0);
+	assert_int_equal(load_key_text("1 " HEX "\n", 0600), 0);
 	assert_int_equal(keys.count, 1);
 	assert_int_equal(keys.key[0].bytes[31], 0x1f);
-	assert_int_equal(load("# old and new\n\n  255\t" HEX2 " # x\r\n0 " HEX, 0400), 0);
+	assert_int_equal(load_key_text("# old and new\n\n  255\t" HEX2 " # x\r\n0 " HEX, 0400),
+			 0);
 	assert_int_equal(keys.count, 2);
 	assert_int_equal(keys.key[0].id, 255);
 	assert_int_equal(keys.key[0].bytes[0], 0xff);
 	assert_ptr_equal(rf_keys_find(&keys, 0), &keys.key[1]);
 	assert_null(rf_keys_find(&keys, 7));
-	assert_int_equal(load("\xef\xbb\xbf# Windows\r\n1 " HEX "\r\n", 0600), 0);
-	assert_int_equal(load("1 " HEX "\r", 0600), 0);
+	assert_int_equal(load_key_text("\xef\xbb\xbf# Windows\r\n1 " HEX "\r\n", 0600), 0);
+	assert_int_equal(load_key_text("1 " HEX "\r", 0600), 0);
 }
 
 static void test_load_refused(void **state)
@@ -61,35 +62,36 @@ static void test_load_refused(void **state)
 	int i;
 
 	(void)state;
-	assert_int_equal(load("", 0600), -ENODATA);
-	assert_int_equal(load("# nothing\n", 0600), -EINVAL);
-	assert_int_equal(load("# old Mac\r1 " HEX "\r", 0600), -EINVAL);
+	assert_int_equal(load_key_text("", 0600), -ENODATA);
+	assert_int_equal(load_key_text("# nothing\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text("# old Mac\r1 " HEX "\r", 0600), -EINVAL);
 	assert_non_null(strstr(err, "carriage return"));
-	assert_int_equal(load("1 " HEX "\n", 0640), -EACCES);
-	assert_int_equal(load("1 " HEX "\n", 0604), -EACCES);
-	assert_int_equal(load("1 " HEX "\n1 " HEX2 "\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text("1 " HEX "\n", 0640), -EACCES);
+	assert_int_equal(load_key_text("1 " HEX "\n", 0604), -EACCES);
+	assert_int_equal(load_key_text("1 " HEX "\n1 " HEX2 "\n", 0600), -EINVAL);
 	assert_non_null(strstr(err, ":2"));
-	assert_int_equal(load("256 " HEX "\n", 0600), -EINVAL);
-	assert_int_equal(load("-1 " HEX "\n", 0600), -EINVAL);
-	assert_int_equal(load("99999999999 " HEX "\n", 0600), -EINVAL);
-	assert_int_equal(load(HEX "\n", 0600), -EINVAL);
-	assert_int_equal(load("1 " HEX "0\n", 0600), -EINVAL);
-	assert_int_equal(load("1 00\n", 0600), -EINVAL);
-	assert_int_equal(load("1 0g" HEX "\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text("256 " HEX "\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text("-1 " HEX "\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text("99999999999 " HEX "\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text(HEX "\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text("1 " HEX "0\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text("1 00\n", 0600), -EINVAL);
+	assert_int_equal(load_key_text("1 0g" HEX "\n", 0600), -EINVAL);
 	assert_int_equal(
-		load("1 0000000000000000000000000000000000000000000000000000000000000000",
-		     0600),
+		load_key_text(
+			"1 0000000000000000000000000000000000000000000000000000000000000000",
+			0600),
 		-EINVAL);
 	for (i = 0; i < 9; i++)
 		snprintf(many + strlen(many), sizeof(many) - strlen(many), "%d " HEX "\n", i);
-	assert_int_equal(load(many, 0600), -EINVAL);
+	assert_int_equal(load_key_text(many, 0600), -EINVAL);
 	assert_int_equal(keys.count, 0);
 	assert_int_equal(rf_keys_load(&keys, "/nonexistent/key", err, sizeof(err)), -ENOENT);
 	assert_int_equal(rf_keys_load(&keys, "/tmp", err, sizeof(err)), -EINVAL);
 	assert_int_equal(rf_keys_load(&keys, "/nonexistent/key", err, 5), -ENOENT);
 }
 
-static struct rf_conn sample(enum rf_conn_kind kind)
+static struct rf_conn sample_connection(enum rf_conn_kind kind)
 {
 	struct rf_conn c = {.kind = kind,
 			    .volume = 255,
@@ -106,9 +108,9 @@ static void test_name(void **state)
 	enum rf_conn_kind kind;
 
 	(void)state;
-	assert_int_equal(load("200 " HEX "\n7 " HEX2 "\n", 0600), 0);
+	assert_int_equal(load_key_text("200 " HEX "\n7 " HEX2 "\n", 0600), 0);
 	for (kind = RF_CONN_DATA; kind <= RF_CONN_STAT; kind++) {
-		struct rf_conn c = sample(kind), back;
+		struct rf_conn c = sample_connection(kind), back;
 		char name[RF_CONN_NAME_BYTES];
 
 		rf_conn_name(name, &c, &keys);
@@ -134,7 +136,7 @@ static void test_name_golden(void **state)
 			   "0000000000000abc.17.";
 
 	(void)state;
-	assert_int_equal(load("1 " HEX "\n", 0600), 0);
+	assert_int_equal(load_key_text("1 " HEX "\n", 0600), 0);
 	rf_conn_name(name, &c, &keys);
 	assert_memory_equal(name, head, strlen(head));
 	assert_string_equal(name + strlen(head), "088c97a64f74ae882b1530af6e5b24c3");
@@ -143,13 +145,13 @@ static void test_name_golden(void **state)
 /* No name but the one that was signed passes: each single-byte change fails. */
 static void test_name_changed(void **state)
 {
-	struct rf_conn c = sample(RF_CONN_SHUT), back = {.epoch = 42};
+	struct rf_conn c = sample_connection(RF_CONN_SHUT), back = {.epoch = 42};
 	char name[RF_CONN_NAME_BYTES], bad[RF_CONN_NAME_BYTES];
 	size_t i, len;
 	int byte;
 
 	(void)state;
-	assert_int_equal(load("1 " HEX "\n", 0600), 0);
+	assert_int_equal(load_key_text("1 " HEX "\n", 0600), 0);
 	rf_conn_name(name, &c, &keys);
 	len = strlen(name);
 	for (i = 0; i < len; i++) {
@@ -193,14 +195,14 @@ static void test_name_refused(void **state)
 		"00000000000000000000000000000000.",
 	};
 	char signed_by_other[RF_CONN_NAME_BYTES];
-	struct rf_conn c = sample(RF_CONN_DATA), back;
+	struct rf_conn c = sample_connection(RF_CONN_DATA), back;
 	struct rf_keys other;
 	size_t i;
 
 	(void)state;
-	assert_int_equal(load("1 " HEX2 "\n", 0600), 0);
+	assert_int_equal(load_key_text("1 " HEX2 "\n", 0600), 0);
 	other = keys;
-	assert_int_equal(load("1 " HEX "\n", 0600), 0);
+	assert_int_equal(load_key_text("1 " HEX "\n", 0600), 0);
 	for (i = 0; i < sizeof(bad) / sizeof(*bad); i++)
 		assert_int_equal(rf_conn_parse(&back, bad[i], &keys), -EINVAL);
 	rf_conn_name(signed_by_other, &c, &other);

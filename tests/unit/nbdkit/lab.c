@@ -34,7 +34,7 @@ uint64_t lab_now_ms(void)
 	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
 }
 
-void lab_nap(void)
+void lab_poll_delay(void)
 {
 	struct timespec ts = {.tv_nsec = 2000000};
 
@@ -155,7 +155,7 @@ static void format_volume(struct lab *lab, uint8_t *record, uint32_t v)
 	}
 }
 
-static void format(struct lab *lab)
+static void format_area(struct lab *lab)
 {
 	uint8_t record[RF_RECORD_BYTES];
 	unsigned i;
@@ -165,7 +165,7 @@ static void format(struct lab *lab)
 		rf_super_encode(record, &lab->super, 0);
 		lab_put(lab, (int)i, 0, record);
 		rf_super_encode(record, &lab->super, 1);
-		lab_put(lab, (int)i, rf_geo_copy(&lab->super), record);
+		lab_put(lab, (int)i, rf_geo_backup_super(&lab->super), record);
 	}
 	format_nodes(lab, record);
 	for (i = 0; i < LAB_VOLUMES; i++)
@@ -175,7 +175,7 @@ static void format(struct lab *lab)
 void lab_set_strict(struct lab *lab)
 {
 	lab->super.compat |= RF_COMPAT_STRICT;
-	format(lab);
+	format_area(lab);
 }
 
 static void make_file(const char *path, uint64_t bytes, int *keep)
@@ -214,7 +214,7 @@ void lab_make(struct lab *lab, unsigned disks)
 		snprintf(lab->area[i], sizeof(lab->area[i]), "%s/area%u", lab->dir, i);
 		make_file(lab->area[i], lab->super.area_strides * 4096, &lab->area_fd[i]);
 	}
-	format(lab);
+	format_area(lab);
 }
 
 static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *walk)
@@ -316,7 +316,7 @@ static bool socket_answers(const struct lab *lab)
 }
 
 /* An error that is no reason to end. */
-static bool goes_on(const char *line)
+static bool is_nonfatal_error(const char *line)
 {
 	return strstr(line, "the device lost writes") || strstr(line, "going on without it") ||
 	       strstr(line, "(serving ") || strstr(line, "Going on with the keys");
@@ -324,32 +324,32 @@ static bool goes_on(const char *line)
 
 /* It has said on its way out why it cannot start. Do not wait for the rest: with
  * a sanitizer's runtime loaded, a library of nbdkit's hangs in its destructor. */
-static bool said_why(const struct lab *lab)
+static bool logged_fatal_error(const struct lab *lab)
 {
 	char line[2048];
 	FILE *f = fopen(lab->log, "re");
-	bool said = false;
+	bool found = false;
 
 	/* nbdkit writes a line in pieces, and its end may say that it goes on */
-	while (f && !said && fgets(line, sizeof(line), f))
-		said = !strncmp(line, "nbdkit: error:", 14) && strchr(line, '\n') &&
-		       !goes_on(line);
+	while (f && !found && fgets(line, sizeof(line), f))
+		found = !strncmp(line, "nbdkit: error:", 14) && strchr(line, '\n') &&
+			!is_nonfatal_error(line);
 	if (f)
 		fclose(f);
-	return said;
+	return found;
 }
 
-bool lab_said(const struct lab *lab, const char *text)
+bool lab_log_contains(const struct lab *lab, const char *text)
 {
 	char line[2048];
 	FILE *f = fopen(lab->log, "re");
-	bool said = false;
+	bool found = false;
 
-	while (f && !said && fgets(line, sizeof(line), f))
-		said = strstr(line, text);
+	while (f && !found && fgets(line, sizeof(line), f))
+		found = strstr(line, text);
 	if (f)
 		fclose(f);
-	return said;
+	return found;
 }
 
 static bool server_ended(struct lab *lab)
@@ -358,7 +358,7 @@ static bool server_ended(struct lab *lab)
 
 	if (waitpid(lab->pid, &status, WNOHANG) == lab->pid)
 		lab->pid = 0;
-	else if (said_why(lab))
+	else if (logged_fatal_error(lab))
 		lab_stop(lab);
 	return !lab->pid;
 }
@@ -378,7 +378,7 @@ bool lab_serve(struct lab *lab, const char *const *extra, bool slow)
 			return false;
 		if (lab_now_ms() > until)
 			fail_msg("nbdkit does not answer; see %s", lab->log);
-		lab_nap();
+		lab_poll_delay();
 	}
 	return true;
 }
@@ -511,7 +511,7 @@ bool lab_stat_is(struct lab *lab, const char *key, const char *want)
 
 /* ---- the slow disk ---- */
 
-static void hold(const struct lab *lab, const char *suffix)
+static void create_hold_file(const struct lab *lab, const char *suffix)
 {
 	char path[320];
 
@@ -523,7 +523,7 @@ static void hold(const struct lab *lab, const char *suffix)
 
 void lab_hold(struct lab *lab)
 {
-	hold(lab, "");
+	create_hold_file(lab, "");
 }
 
 bool lab_is_held(const struct lab *lab)
@@ -534,22 +534,22 @@ bool lab_is_held(const struct lab *lab)
 	return !access(held, F_OK);
 }
 
-void lab_held(struct lab *lab)
+void lab_wait_held(struct lab *lab)
 {
 	LAB_WAIT(lab_is_held(lab));
 }
 
-void lab_let(struct lab *lab)
+void lab_release(struct lab *lab)
 {
 	unlink(lab->gate);
 }
 
-void lab_hold_told(struct lab *lab)
+void lab_hold_failed_sync(struct lab *lab)
 {
-	hold(lab, ".told");
+	create_hold_file(lab, ".told");
 }
 
-void lab_let_told(struct lab *lab)
+void lab_release_failed_sync(struct lab *lab)
 {
 	char path[320];
 

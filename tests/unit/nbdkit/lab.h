@@ -50,7 +50,7 @@ void lab_set_strict(struct lab *lab);
 bool lab_serve(struct lab *lab, const char *const *extra, bool slow);
 void lab_stop(struct lab *lab);
 /* Does a line of the server's log say so? */
-bool lab_said(const struct lab *lab, const char *text);
+bool lab_log_contains(const struct lab *lab, const char *text);
 
 /* For the program that this process becomes: a library before all others but a sanitizer's. */
 void lab_preload(const char *path);
@@ -74,27 +74,27 @@ uint64_t lab_stat(struct lab *lab, const char *key);
 bool lab_stat_is(struct lab *lab, const char *key, const char *value);
 
 /* The slow disk: writes that arrive after lab_hold stay inside the system call
- * until lab_let. lab_held waits until one is there. */
+ * until lab_release. lab_wait_held waits until one is there. */
 void lab_hold(struct lab *lab);
-void lab_held(struct lab *lab);
+void lab_wait_held(struct lab *lab);
 bool lab_is_held(const struct lab *lab);
-void lab_let(struct lab *lab);
+void lab_release(struct lab *lab);
 /* The same for a sync that the kernel has told of an error. */
-void lab_hold_told(struct lab *lab);
-void lab_let_told(struct lab *lab);
+void lab_hold_failed_sync(struct lab *lab);
+void lab_release_failed_sync(struct lab *lab);
 /* A sector of the quorum disks that reads fail on with this errno, until it is written. */
 void lab_bad_sector(struct lab *lab, uint64_t offset, int error);
 bool lab_sector_is_bad(const struct lab *lab);
 
 uint64_t lab_now_ms(void);
-void lab_nap(void); /* between two looks at a condition */
+void lab_poll_delay(void); /* between two looks at a condition */
 #define LAB_WAIT(condition)                                                    \
 	do {                                                                   \
 		uint64_t until_ = lab_now_ms() + LAB_LIMIT_MS;                 \
 		while (!(condition)) {                                         \
 			if (lab_now_ms() > until_)                             \
 				fail_msg("waited in vain for %s", #condition); \
-			lab_nap();                                             \
+			lab_poll_delay();                                      \
 		}                                                              \
 	} while (0)
 

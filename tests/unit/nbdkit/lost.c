@@ -17,7 +17,7 @@
 #define A 0x1111111111111111ull
 #define B 0x2222222222222222ull
 
-#define ROOM (4u << 20) /* of LAB_DATA_BYTES: the second half does not fit */
+#define CAPACITY (4u << 20) /* of LAB_DATA_BYTES: the second half does not fit */
 #define CHUNK (1u << 20)
 #define LOST (LAB_DATA_BYTES - CHUNK)
 
@@ -30,7 +30,7 @@ static int setup(void **state)
 {
 	(void)state;
 	lab_make(&lab, 1);
-	medium_make(&medium, lab.dir, LAB_DATA_BYTES, ROOM);
+	medium_make(&medium, lab.dir, LAB_DATA_BYTES, CAPACITY);
 	lab.device = medium.device;
 	snprintf(dir, sizeof(dir), "%s/state", lab.dir);
 	snprintf(param, sizeof(param), "state-dir=%s", dir);
@@ -52,7 +52,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static struct nbd_handle *lead(uint64_t epoch, uint32_t node, uint64_t incarnation)
+static struct nbd_handle *claim_and_connect(uint64_t epoch, uint32_t node, uint64_t incarnation)
 {
 	lab_epoch(&lab, -1, epoch, node, incarnation, RF_EPOCH_CLAIMED);
 	return lab_open(&lab, RF_CONN_DATA, node, incarnation, epoch);
@@ -61,7 +61,7 @@ static struct nbd_handle *lead(uint64_t epoch, uint32_t node, uint64_t incarnati
 /* More than the medium takes, all of it answered OK: it is in the page cache. */
 static struct nbd_handle *write_too_much(void)
 {
-	struct nbd_handle *a = lead(1, 1, A);
+	struct nbd_handle *a = claim_and_connect(1, 1, A);
 
 	assert_non_null(a);
 	memset(chunk, 'x', CHUNK);
@@ -71,7 +71,7 @@ static struct nbd_handle *write_too_much(void)
 }
 
 /* From the first error on, for its owner, for its next connection and for the next one. */
-static void refused_for_good(struct nbd_handle *a)
+static void assert_permanently_refused(struct nbd_handle *a)
 {
 	assert_int_equal(nbd_flush(a, 0), -1);
 	assert_int_equal(nbd_pwrite(a, chunk, 4096, 0, 0), -1);
@@ -82,12 +82,13 @@ static void refused_for_good(struct nbd_handle *a)
 	assert_int_equal(nbd_flush(a, 0), -1);
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_null(lab_open(&lab, RF_CONN_SHUT, 1, A, 1));
-	assert_null(lead(2, 2, B));
-	assert_null(lead(2, 2, B)); /* asked again, the sync has nothing to complain of */
+	assert_null(claim_and_connect(2, 2, B));
+	assert_null(claim_and_connect(
+		2, 2, B)); /* asked again, the sync has nothing to complain of */
 	assert_true(lab_stat(&lab, "refused_sync") >= 4);
 }
 
-static void test_flush(void **state)
+static void test_flush_detects_loss(void **state)
 {
 	struct nbd_handle *a;
 
@@ -97,12 +98,12 @@ static void test_flush(void **state)
 	assert_int_equal(nbd_flush(a, 0), -1);
 	assert_int_equal(nbd_get_errno(), EIO);
 	medium_heal(&medium);
-	refused_for_good(a);
+	assert_permanently_refused(a);
 	nbd_close(a);
 }
 
 /* A durable write is told of the error of all the others, and nobody after it. */
-static void test_fua(void **state)
+static void test_fua_detects_loss(void **state)
 {
 	struct nbd_handle *a;
 
@@ -112,38 +113,38 @@ static void test_fua(void **state)
 	medium_write_back(&medium);
 	assert_int_equal(nbd_pwrite(a, chunk, CHUNK, LOST, LIBNBD_CMD_FLAG_FUA), -1);
 	medium_heal(&medium);
-	refused_for_good(a);
+	assert_permanently_refused(a);
 	nbd_close(a);
 }
 
 /* Nobody flushed: the change of epoch finds it. */
-static void test_switch(void **state)
+static void test_switch_detects_loss(void **state)
 {
 	struct nbd_handle *a;
 
 	(void)state;
 	assert_true(lab_serve(&lab, with_state, false));
 	a = write_too_much();
-	assert_null(lead(2, 2, B));
+	assert_null(claim_and_connect(2, 2, B));
 	medium_heal(&medium);
-	refused_for_good(a);
+	assert_permanently_refused(a);
 	nbd_close(a);
 }
 
-static int note(void *data, int *error)
+static int store_completion(void *data, int *error)
 {
 	*(int *)data = *error ? *error : -1;
 	return 1;
 }
 
-static void flush(struct nbd_handle *h, int *end)
+static void start_flush(struct nbd_handle *h, int *end)
 {
-	nbd_completion_callback cb = {.callback = note, .user_data = end};
+	nbd_completion_callback cb = {.callback = store_completion, .user_data = end};
 
 	assert_true(nbd_aio_flush(h, cb, 0) >= 0);
 }
 
-static bool ended(struct nbd_handle *h, const int *end)
+static bool poll_completion(struct nbd_handle *h, const int *end)
 {
 	assert_true(nbd_poll(h, 1) >= 0);
 	return *end;
@@ -161,15 +162,15 @@ static void test_two_flushes(void **state)
 	a = write_too_much();
 	b = lab_open(&lab, RF_CONN_DATA, 1, A, 1);
 	assert_non_null(b);
-	lab_hold_told(&lab);
-	flush(a, &first);
-	lab_held(&lab);
+	lab_hold_failed_sync(&lab);
+	start_flush(a, &first);
+	lab_wait_held(&lab);
 	medium_heal(&medium);
-	lab_hold_told(&lab);
-	flush(b, &second);
-	LAB_WAIT(ended(b, &second) || lab_is_held(&lab));
-	lab_let_told(&lab);
-	LAB_WAIT(ended(a, &first) && ended(b, &second));
+	lab_hold_failed_sync(&lab);
+	start_flush(b, &second);
+	LAB_WAIT(poll_completion(b, &second) || lab_is_held(&lab));
+	lab_release_failed_sync(&lab);
+	LAB_WAIT(poll_completion(a, &first) && poll_completion(b, &second));
 	assert_int_equal(first, EIO);
 	assert_int_equal(second, EIO);
 	nbd_close(a);
@@ -177,7 +178,7 @@ static void test_two_flushes(void **state)
 }
 
 /* A file system that is full refuses the write itself: nothing else is lost by that. */
-static void test_full(void **state)
+static void test_enospc_is_not_a_loss(void **state)
 {
 	struct nbd_handle *a;
 	char path[400];
@@ -191,9 +192,9 @@ static void test_full(void **state)
 	close(fd);
 	lab.device = path;
 	assert_true(lab_serve(&lab, with_state, false));
-	a = lead(1, 1, A);
+	a = claim_and_connect(1, 1, A);
 	assert_non_null(a);
-	for (uint64_t at = 0; at < ROOM - CHUNK; at += CHUNK)
+	for (uint64_t at = 0; at < CAPACITY - CHUNK; at += CHUNK)
 		assert_int_equal(nbd_pwrite(a, chunk, CHUNK, at, LIBNBD_CMD_FLAG_FUA), 0);
 	assert_int_equal(nbd_pwrite(a, chunk, 2 * CHUNK, LOST - CHUNK, LIBNBD_CMD_FLAG_FUA),
 			 -1);
@@ -206,7 +207,7 @@ static void test_full(void **state)
 
 /* The marker outlives the server; without it the next epoch is served, from what the
  * medium has, and the one that lost writes is not. */
-static void test_cleared(void **state)
+static void test_loss_marker_is_cleared(void **state)
 {
 	struct nbd_handle *a;
 
@@ -223,17 +224,17 @@ static void test_cleared(void **state)
 	assert_true(lab_serve(&lab, with_state, false));
 	assert_true(lab_stat_is(&lab, "lost_writes", "Input/output error"));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
-	assert_null(lead(2, 2, B));
+	assert_null(claim_and_connect(2, 2, B));
 	assert_int_equal(lab_stat(&lab, "refused_sync"), 2);
 	assert_int_equal(unlink(marker), 0);
-	assert_null(lead(2, 2, B)); /* not before the restart */
+	assert_null(claim_and_connect(2, 2, B)); /* not before the restart */
 	lab_stop(&lab);
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	assert_true(lab_serve(&lab, with_state, false));
 	assert_false(lab_stat_is(&lab, "lost_writes", "Input/output error"));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_int_equal(lab_stat(&lab, "refused_ended"), 1);
-	a = lead(2, 2, B);
+	a = claim_and_connect(2, 2, B);
 	assert_non_null(a);
 	assert_int_equal(nbd_pread(a, chunk, CHUNK, LOST, 0), 0);
 	assert_int_equal(chunk[0] | chunk[CHUNK - 1], 0);
@@ -247,8 +248,9 @@ static void test_cleared(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(test_flush),       T(test_fua),  T(test_switch),
-		T(test_two_flushes), T(test_full), T(test_cleared),
+		T(test_flush_detects_loss),   T(test_fua_detects_loss),
+		T(test_switch_detects_loss),  T(test_two_flushes),
+		T(test_enospc_is_not_a_loss), T(test_loss_marker_is_cleared),
 	};
 
 	if (!lab_can_run() || !medium_can_run())

@@ -27,7 +27,7 @@ bool medium_can_run(void)
 	return true;
 }
 
-static void mount_room(struct medium *m, unsigned long flags, uint64_t bytes)
+static void mount_tmpfs(struct medium *m, unsigned long flags, uint64_t bytes)
 {
 	char size[64];
 
@@ -36,7 +36,7 @@ static void mount_room(struct medium *m, unsigned long flags, uint64_t bytes)
 }
 
 /* Between "this one is free" and taking it another process may have taken it. */
-static void attach(struct medium *m, int file)
+static void attach_loop_device(struct medium *m, int file)
 {
 	struct loop_config config = {.fd = (uint32_t)file, .info.lo_flags = LO_FLAGS_AUTOCLEAR};
 	int control = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
@@ -55,19 +55,19 @@ static void attach(struct medium *m, int file)
 	assert_true(taken);
 }
 
-void medium_make(struct medium *m, const char *in, uint64_t bytes, uint64_t room)
+void medium_make(struct medium *m, const char *in, uint64_t bytes, uint64_t capacity)
 {
 	char path[320];
 	int file;
 
 	snprintf(m->dir, sizeof(m->dir), "%s/medium", in);
 	assert_int_equal(mkdir(m->dir, 0700), 0);
-	mount_room(m, 0, room);
+	mount_tmpfs(m, 0, capacity);
 	snprintf(path, sizeof(path), "%s/disk", m->dir);
 	file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	assert_true(file >= 0);
 	assert_int_equal(ftruncate(file, (off_t)bytes), 0);
-	attach(m, file);
+	attach_loop_device(m, file);
 	close(file);
 }
 
@@ -80,7 +80,7 @@ void medium_write_back(struct medium *m)
 
 void medium_heal(struct medium *m)
 {
-	mount_room(m, MS_REMOUNT, 1u << 30);
+	mount_tmpfs(m, MS_REMOUNT, 1u << 30);
 }
 
 void medium_remove(struct medium *m)

@@ -19,7 +19,7 @@ struct medium {
 bool medium_can_run(void);
 
 /* bytes: of the device; room: how much of it can be written. */
-void medium_make(struct medium *m, const char *in, uint64_t bytes, uint64_t room);
+void medium_make(struct medium *m, const char *in, uint64_t bytes, uint64_t capacity);
 /* As the kernel does by itself after a while; nobody is told of an error. */
 void medium_write_back(struct medium *m);
 void medium_heal(struct medium *m);

@@ -53,7 +53,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void dns_says(const char *addresses)
+static void set_dns_addresses(const char *addresses)
 {
 	char fresh[340];
 	FILE *f;
@@ -66,7 +66,7 @@ static void dns_says(const char *addresses)
 	assert_int_equal(rename(fresh, names), 0);
 }
 
-static struct fencer dial(const char *format, const char *more)
+static struct fencer start_fencer_for_uri(const char *format, const char *more)
 {
 	char uri[1024] = "uri=", key[400];
 	const char *argv[] = {"ringfence-fencer", "target", uri, key, AREA,
@@ -75,11 +75,11 @@ static struct fencer dial(const char *format, const char *more)
 
 	snprintf(uri + 4, sizeof(uri) - 4, format, port, more);
 	snprintf(key, sizeof(key), "key-file=%s", lab.key);
-	return start(argv, &r);
+	return spawn_fencer(argv, &r);
 }
 
 /* Accepts, and says nothing: a host that hangs. */
-static int silent(const char *address)
+static int open_silent_listener(const char *address)
 {
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(port)};
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -92,26 +92,26 @@ static int silent(const char *address)
 
 /* The server's name is looked up once; then a failover needs no DNS. The first of its
  * addresses refuses, the second hangs. */
-static void test_dns_is_away(void **state)
+static void test_dns_unavailable(void **state)
 {
-	int hangs = silent("127.0.0.3");
+	int hangs = open_silent_listener("127.0.0.3");
 	struct fencer f;
 	uint64_t begin;
 
 	(void)state;
 	server = lab_background(&lab, port, "");
-	dns_says("127.0.0.2 127.0.0.3 127.0.0.1");
+	set_dns_addresses("127.0.0.2 127.0.0.3 127.0.0.1");
 	begin = lab_now_ms();
-	f = dial("nbd://san:%u/", "");
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	f = start_fencer_for_uri("nbd://san:%u/", "");
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_true(lab_now_ms() - begin < 3000);
 
 	assert_int_equal(unlink(names), 0);
 	stop_server();
-	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, 0, 0).result, RF_FENCE_FAILED);
+	assert_int_equal(call_fencer(&f, RF_FENCE_STATUS, 1, 0, 0).result, RF_FENCE_FAILED);
 	server = lab_background(&lab, port, "");
-	assert_int_equal(call(&f, RF_FENCE_STATUS, 1, 0, 0).result, RF_FENCE_OK);
-	finish(&f);
+	assert_int_equal(call_fencer(&f, RF_FENCE_STATUS, 1, 0, 0).result, RF_FENCE_OK);
+	stop_fencer(&f);
 	close(hangs);
 }
 
@@ -123,17 +123,17 @@ static void test_dns_comes_late(void **state)
 
 	(void)state;
 	server = lab_background(&lab, port, "");
-	f = dial("nbd://san:%u/", "");
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	f = start_fencer_for_uri("nbd://san:%u/", "");
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_non_null(strstr(r.text, "no answer from nbd://san:"));
-	dns_says("127.0.0.1");
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
-	finish(&f);
+	set_dns_addresses("127.0.0.1");
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	stop_fencer(&f);
 }
 
 /* ---- TLS ---- */
 
-static void run(const char *script)
+static void run_in_tls_dir(const char *script)
 {
 	char command[2048];
 
@@ -149,32 +149,34 @@ static void test_certificates(void **state)
 	struct fencer f;
 
 	(void)state;
-	run("openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=lab-ca "
-	    "-keyout ca-key.pem -out ca-cert.pem && "
-	    "openssl req -newkey rsa:2048 -nodes -subj /CN=san -keyout server-key.pem "
-	    "-out server.csr && echo 'subjectAltName=DNS:san' >ext && "
-	    "openssl x509 -req -in server.csr -CA ca-cert.pem -CAkey ca-key.pem "
-	    "-CAcreateserial -days 2 -extfile ext -out server-cert.pem");
+	run_in_tls_dir(
+		"openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=lab-ca "
+		"-keyout ca-key.pem -out ca-cert.pem && "
+		"openssl req -newkey rsa:2048 -nodes -subj /CN=san -keyout server-key.pem "
+		"-out server.csr && echo 'subjectAltName=DNS:san' >ext && "
+		"openssl x509 -req -in server.csr -CA ca-cert.pem -CAkey ca-key.pem "
+		"-CAcreateserial -days 2 -extfile ext -out server-cert.pem");
 	snprintf(options, sizeof(options),
 		 "--tls=require --tls-certificates=\"$(realpath %s)\"", tls);
 	server = lab_background(&lab, port, options);
-	dns_says("127.0.0.1");
-	f = dial("nbds://san:%u/?tls-certificates=%s", tls);
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
-	finish(&f);
-	f = dial("nbds://another:%u/?tls-certificates=%s", tls); /* not who it says it is */
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
-	finish(&f);
-	f = dial("nbd://san:%u/", "");
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	set_dns_addresses("127.0.0.1");
+	f = start_fencer_for_uri("nbds://san:%u/?tls-certificates=%s", tls);
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	stop_fencer(&f);
+	f = start_fencer_for_uri("nbds://another:%u/?tls-certificates=%s",
+				 tls); /* not who it says it is */
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	stop_fencer(&f);
+	f = start_fencer_for_uri("nbd://san:%u/", "");
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_non_null(strstr(r.text, "nbd://san:"));
-	finish(&f);
+	stop_fencer(&f);
 	if (!access("/etc/pki/libnbd/ca-cert.pem", R_OK))
 		return; /* this host has an authority of its own */
-	f = dial("nbds://san:%u/", "");
-	r = said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	f = start_fencer_for_uri("nbds://san:%u/", "");
+	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_non_null(strstr(r.text, "ca-cert.pem to check its certificate with"));
-	finish(&f);
+	stop_fencer(&f);
 }
 
 static void test_psk(void **state)
@@ -183,22 +185,23 @@ static void test_psk(void **state)
 	struct fencer f;
 
 	(void)state;
-	run("umask 077; echo "
-	    "node:00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff "
-	    ">keys; echo node:ff112233445566778899aabbccddeeff00112233445566778899aabbccddeeff "
-	    ">other");
+	run_in_tls_dir("umask 077; echo "
+		       "node:00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff "
+		       ">keys; echo "
+		       "node:ff112233445566778899aabbccddeeff00112233445566778899aabbccddeeff "
+		       ">other");
 	snprintf(options, sizeof(options), "--tls=require --tls-psk=\"$(realpath %s/keys)\"",
 		 tls);
 	server = lab_background(&lab, port, options);
-	dns_says("127.0.0.1");
+	set_dns_addresses("127.0.0.1");
 	snprintf(other, sizeof(other), "%s/keys", tls);
-	f = dial("nbds://node@san:%u/?tls-psk-file=%s", other);
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
-	finish(&f);
+	f = start_fencer_for_uri("nbds://node@san:%u/?tls-psk-file=%s", other);
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
+	stop_fencer(&f);
 	snprintf(other, sizeof(other), "%s/other", tls);
-	f = dial("nbds://node@san:%u/?tls-psk-file=%s", other);
-	said(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
-	finish(&f);
+	f = start_fencer_for_uri("nbds://node@san:%u/?tls-psk-file=%s", other);
+	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	stop_fencer(&f);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -206,7 +209,7 @@ static void test_psk(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(test_dns_is_away),
+		T(test_dns_unavailable),
 		T(test_dns_comes_late),
 		T(test_certificates),
 		T(test_psk),

@@ -24,7 +24,7 @@ int teardown(void **state)
 	return 0;
 }
 
-struct nbd_handle *must(struct nbd_handle *h)
+struct nbd_handle *require_connection(struct nbd_handle *h)
 {
 	if (!h)
 		fail_msg("refused: %s", nbd_get_error());

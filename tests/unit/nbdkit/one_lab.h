@@ -16,6 +16,6 @@ int setup(void **state);       /* with one quorum disk */
 int setup_three(void **state); /* with three */
 int teardown(void **state);
 /* What may not be refused. */
-struct nbd_handle *must(struct nbd_handle *h);
+struct nbd_handle *require_connection(struct nbd_handle *h);
 
 #endif

@@ -13,7 +13,7 @@ static struct lab lab;
 static struct nbd_handle *one, *two; /* nodes 1 and 2; 2 for any incarnation */
 static uint8_t record[RF_RECORD_BYTES];
 
-static void begin(bool slow)
+static void start_quorum_server(bool slow)
 {
 	lab_make(&lab, 1);
 	assert_true(lab_serve(&lab, NULL, slow));
@@ -26,14 +26,14 @@ static void begin(bool slow)
 static int setup(void **state)
 {
 	(void)state;
-	begin(false);
+	start_quorum_server(false);
 	return 0;
 }
 
 static int setup_slow(void **state)
 {
 	(void)state;
-	begin(true);
+	start_quorum_server(true);
 	return 0;
 }
 
@@ -46,7 +46,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static bool put(struct nbd_handle *h, uint64_t offset)
+static bool write_record(struct nbd_handle *h, uint64_t offset)
 {
 	uint8_t back[RF_RECORD_BYTES];
 
@@ -68,7 +68,7 @@ static bool put_slot(struct nbd_handle *h, uint32_t node, uint64_t seq, uint64_t
 			    .state = RF_SLOT_JOINED};
 
 	rf_slot_encode(record, &lab.super.id, node, &s);
-	return put(h, rf_geo_slot(&lab.super, node));
+	return write_record(h, rf_geo_slot(&lab.super, node));
 }
 
 static void test_slot(void **state)
@@ -93,7 +93,7 @@ static bool put_mailbox(struct nbd_handle *h, uint32_t node, uint64_t seq, uint3
 	struct rf_mailbox m = {.seq = seq, .from = from, .order = order, .incarnation = A};
 
 	rf_mailbox_encode(record, &lab.super.id, node, &m);
-	return put(h, rf_geo_mailbox(&lab.super, node));
+	return write_record(h, rf_geo_mailbox(&lab.super, node));
 }
 
 static void test_mailbox(void **state)
@@ -117,7 +117,7 @@ static bool put_epoch(struct nbd_handle *h, uint64_t seq, uint64_t epoch, uint32
 			     .state = st};
 
 	rf_epoch_encode(record, &lab.super.id, 0, &e);
-	return put(h, rf_geo_region(&lab.super, 0));
+	return write_record(h, rf_geo_region(&lab.super, 0));
 }
 
 static void test_epoch(void **state)
@@ -154,7 +154,7 @@ static bool put_ballot(struct nbd_handle *h, uint32_t node, uint64_t seq, uint64
 			      .value_incarnation = value ? A : 0};
 
 	rf_ballot_encode(record, &lab.super.id, 0, node, &b);
-	return put(h, rf_geo_ballot(&lab.super, 0, node));
+	return write_record(h, rf_geo_ballot(&lab.super, 0, node));
 }
 
 static void test_ballot(void **state)
@@ -173,7 +173,7 @@ static void test_ballot(void **state)
 
 /* An attempt at the next epoch, long given up, stands in a ballot for ever: the owner of a
  * damaged epoch sector writes it again all the same. */
-static void test_epoch_damaged(void **state)
+static void test_corrupt_epoch_record(void **state)
 {
 	uint8_t zero[RF_RECORD_BYTES] = {0};
 
@@ -216,7 +216,7 @@ static bool put_history(struct nbd_handle *h, uint64_t seq, uint64_t epoch, uint
 			       .cause = RF_CAUSE_FIRST};
 
 	rf_history_encode(record, &lab.super.id, 0, index, &r);
-	return put(h, rf_geo_history(&lab.super, 0, index));
+	return write_record(h, rf_geo_history(&lab.super, 0, index));
 }
 
 static void test_history(void **state)
@@ -259,7 +259,7 @@ static void test_state(void **state)
 	assert_int_equal(put_state(one, 1, 3, 5, 1, "newer", false), 0);
 }
 
-static void test_never(void **state)
+static void test_read_only_records(void **state)
 {
 	struct rf_volume_desc d = {.seq = 99, .name = "v0"};
 	struct rf_super s = lab.super;
@@ -267,15 +267,15 @@ static void test_never(void **state)
 	(void)state;
 	s.seq = 99;
 	rf_super_encode(record, &s, 0);
-	assert_false(put(one, 0));
+	assert_false(write_record(one, 0));
 	rf_super_encode(record, &s, 1);
-	assert_false(put(one, rf_geo_copy(&lab.super)));
+	assert_false(write_record(one, rf_geo_backup_super(&lab.super)));
 	rf_volume_encode(record, &lab.super.id, 0, &d);
-	assert_false(put(one, rf_geo_volume(&lab.super, 0)));
+	assert_false(write_record(one, rf_geo_volume(&lab.super, 0)));
 	assert_int_equal(lab_stat(&lab, "target_refused_quorum_readonly"), 3);
 }
 
-static void test_shape(void **state)
+static void test_invalid_size_or_offset(void **state)
 {
 	uint8_t wide[8192] = {0};
 	struct rf_slot s = {
@@ -299,7 +299,7 @@ static void test_shape(void **state)
 	assert_int_equal(nbd_pread(one, wide, 1000, at + 3, 0), 0); /* any range */
 }
 
-static void test_bad(void **state)
+static void test_invalid_records(void **state)
 {
 	struct rf_slot s = {
 		.seq = 9, .generation = 9, .incarnation = A, .state = RF_SLOT_JOINED};
@@ -310,16 +310,16 @@ static void test_bad(void **state)
 	rf_slot_encode(record, &lab.super.id, 1, &s);
 	for (i = 0; i < sizeof(record); i += 37) {
 		record[i] ^= 0x10;
-		assert_false(put(one, rf_geo_slot(&lab.super, 1)));
+		assert_false(write_record(one, rf_geo_slot(&lab.super, 1)));
 		record[i] ^= 0x10;
 	}
 	foreign.cluster[3] ^= 1;
 	rf_slot_encode(record, &foreign, 1, &s);
-	assert_false(put(one, rf_geo_slot(&lab.super, 1)));
+	assert_false(write_record(one, rf_geo_slot(&lab.super, 1)));
 	rf_slot_encode(record, &lab.super.id, 2, &s); /* good, but not of this place */
-	assert_false(put(one, rf_geo_slot(&lab.super, 1)));
+	assert_false(write_record(one, rf_geo_slot(&lab.super, 1)));
 	rf_slot_encode(record, &lab.super.id, 1, &s);
-	assert_true(put(one, rf_geo_slot(&lab.super, 1)));
+	assert_true(write_record(one, rf_geo_slot(&lab.super, 1)));
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -333,10 +333,10 @@ int main(void)
 		T(test_ballot),
 		T(test_history),
 		T(test_state),
-		T(test_never),
-		T(test_shape),
-		T(test_bad),
-		T(test_epoch_damaged),
+		T(test_read_only_records),
+		T(test_invalid_size_or_offset),
+		T(test_invalid_records),
+		T(test_corrupt_epoch_record),
 		cmocka_unit_test_setup_teardown(test_bad_sector, setup_slow, teardown),
 	};
 

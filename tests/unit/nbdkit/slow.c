@@ -24,7 +24,7 @@ typedef int fdatasync_fn(int);
 typedef ssize_t pread_fn(int, void *, size_t, off_t);
 typedef ssize_t pwritev2_fn(int, const struct iovec *, int, off_t, int);
 
-static void say_held(const char *gate)
+static void create_held_marker(const char *gate)
 {
 	char path[512];
 	int fd;
@@ -75,7 +75,7 @@ __attribute__((visibility("default"))) ssize_t pwritev2(int fd, const struct iov
 	char path[512];
 
 	if (gate && !access(gate, F_OK)) {
-		say_held(gate);
+		create_held_marker(gate);
 		while (!access(gate, F_OK))
 			nanosleep(&nap, NULL);
 	}
@@ -94,7 +94,7 @@ __attribute__((visibility("default"))) int fdatasync(int fd)
 
 	snprintf(path, sizeof(path), "%s.told", gate ? gate : "");
 	if (rc && gate && !access(path, F_OK)) {
-		say_held(gate);
+		create_held_marker(gate);
 		while (!access(path, F_OK))
 			nanosleep(&nap, NULL);
 	}
@@ -103,7 +103,7 @@ __attribute__((visibility("default"))) int fdatasync(int fd)
 }
 
 /* One letter: the last one of the names of files that hang. */
-static bool hangs(int fd, const char *path)
+static bool should_read_hang(int fd, const char *path)
 {
 	char name[512], letter = 0;
 	FILE *f = fopen(path, "re");
@@ -128,7 +128,7 @@ ssize_t shim_pread(int fd, void *buf, size_t bytes, off_t offset)
 	char path[512];
 
 	snprintf(path, sizeof(path), "%s.reads", gate ? gate : "");
-	while (gate && hangs(fd, path))
+	while (gate && should_read_hang(fd, path))
 		nanosleep(&nap, NULL);
 	errno = bad_sector(fd, offset, bytes, path);
 	if (errno)

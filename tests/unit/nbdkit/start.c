@@ -30,17 +30,17 @@ static void test_restart(void **state)
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
 	assert_int_equal(lab_stat(&lab, "refused_closed"), 3);
 	lab_slot(&lab, -1, 1, A, true);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
 	assert_int_equal(nbd_pwrite(a, block, sizeof(block), 0, 0), 0);
 	nbd_close(a);
 	/* a newer one than any of before the start needs no open slot: the switch
 	 * comes before its gate opens */
 	lab_epoch(&lab, -1, 8, 2, B, RF_EPOCH_CLAIMED);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
 }
 
 /* With a state-dir a shut is remembered whatever the slot says. */
-static void test_restart_shut(void **state)
+static void test_restart_closed(void **state)
 {
 	char dir[300], param[320];
 	const char *extra[] = {param, NULL};
@@ -52,20 +52,20 @@ static void test_restart_shut(void **state)
 	assert_true(lab_serve(&lab, extra, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
-	w = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	w = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_int_equal(nbd_pwrite(w, block, sizeof(block), 0, 0), 0);
 	nbd_close(w);
-	nbd_close(must(lab_open(&lab, RF_CONN_SHUT, 1, A, 1)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_SHUT, 1, A, 1)));
 	lab_stop(&lab);
 	assert_true(lab_serve(&lab, extra, false));
 	assert_true(lab_stat_is(&lab, "state", "ended"));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 2)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 2)));
 	for (uint64_t epoch = 9; epoch <= 11; epoch++) { /* in place, a longer line, in place */
 		lab_epoch(&lab, -1, epoch, 1, A, RF_EPOCH_CLAIMED);
-		nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, epoch)));
-		nbd_close(must(lab_open(&lab, RF_CONN_SHUT, 1, A, epoch)));
+		nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, epoch)));
+		nbd_close(require_connection(lab_open(&lab, RF_CONN_SHUT, 1, A, epoch)));
 		lab_stop(&lab);
 		assert_true(lab_serve(&lab, extra, false));
 		assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, epoch));
@@ -73,7 +73,7 @@ static void test_restart_shut(void **state)
 	lab_stop(&lab);
 	snprintf(param, sizeof(param), "state-dir=%s/of/it", lab.data); /* below a file */
 	assert_false(lab_serve(&lab, extra, false));
-	assert_true(lab_said(&lab, "is not there and cannot be made: Not a directory"));
+	assert_true(lab_log_contains(&lab, "is not there and cannot be made: Not a directory"));
 }
 
 /* ---- what it finds wrong ---- */
@@ -87,7 +87,7 @@ static void test_disk_missing(void **state)
 	assert_int_equal(unlink(lab.area[0]), 0);
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_slot(&lab, -1, 1, A, true);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	nbd_close(a);
 	lab_stop(&lab);
 	assert_int_equal(unlink(lab.area[1]), 0);
@@ -112,11 +112,11 @@ static void test_start_refused(void **state)
 	lab_put(&lab, -1, 0, record);
 	assert_true(lab_serve(&lab, NULL, false)); /* the copy at the tail is good */
 	lab_stop(&lab);
-	lab_put(&lab, -1, rf_geo_copy(&lab.super), record);
+	lab_put(&lab, -1, rf_geo_backup_super(&lab.super), record);
 	assert_false(lab_serve(&lab, NULL, false));
 }
 
-static void damage_ballot(int disk, uint32_t node)
+static void corrupt_ballot(int disk, uint32_t node)
 {
 	uint8_t zero[RF_RECORD_BYTES] = {0};
 
@@ -125,7 +125,7 @@ static void damage_ballot(int disk, uint32_t node)
 
 /* A damaged ballot of another node: the epoch that runs goes on, with new connections too.
  * A restarted server cannot know that nothing newer ran meanwhile, and waits. */
-static void test_damaged_ballot(void **state)
+static void test_corrupt_ballot(void **state)
 {
 	struct nbd_handle *a, *b;
 
@@ -133,10 +133,10 @@ static void test_damaged_ballot(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
-	damage_ballot(-1, 4);
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
+	corrupt_ballot(-1, 4);
 	assert_int_equal(nbd_pwrite(a, block, sizeof(block), 0, 0), 0);
-	b = must(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
+	b = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
 	assert_int_equal(nbd_pwrite(b, block, sizeof(block), 4096, 0), 0);
 	nbd_close(a);
 	nbd_close(b);
@@ -145,43 +145,43 @@ static void test_damaged_ballot(void **state)
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
 	assert_int_equal(lab_stat(&lab, "refused_unreadable"), 1);
 	lab_ballot(&lab, -1, 4, 0, 0); /* its owner wrote it again */
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 	/* and what is claimed from now on needs no open slot, as after any other start */
 	assert_int_equal(lab_stat(&lab, "epoch"), 7);
 	lab_epoch(&lab, -1, 8, 2, B, RF_EPOCH_CLAIMED);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
 }
 
 /* The damaged one may name the newest epoch of all: until it is read, none is new. */
-static void test_damaged_at_start(void **state)
+static void test_corrupt_ballot_at_start(void **state)
 {
 	(void)state;
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
-	damage_ballot(-1, 4);
+	corrupt_ballot(-1, 4);
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_ballot(&lab, -1, 4, 8, 1u << RF_BALLOT_NODE_BITS | 4);
 	lab_epoch(&lab, -1, 8, 4, C, RF_EPOCH_CLAIMED);
 	assert_null(lab_open(&lab, RF_CONN_DATA, 4, C, 8)); /* served before the start? */
 	assert_int_equal(lab_stat(&lab, "refused_closed"), 1);
 	lab_slot(&lab, -1, 4, C, true);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 4, C, 8)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 4, C, 8)));
 }
 
 /* With three disks a damaged record on one of them is nothing to wait for. */
-static void test_damaged_on_one(void **state)
+static void test_corrupt_ballot_on_one_disk(void **state)
 {
 	(void)state;
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
-	damage_ballot(0, 4);
+	corrupt_ballot(0, 4);
 	assert_true(lab_serve(&lab, NULL, false));
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 	lab_epoch(&lab, -1, 8, 2, B, RF_EPOCH_CLAIMED);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
 }
 
 /* The disk went back while the server was down: what it served is written down. */
-static void test_went_back_meanwhile(void **state)
+static void test_rollback_while_stopped(void **state)
 {
 	char dir[300], param[320];
 	const char *extra[] = {param, NULL};
@@ -193,7 +193,7 @@ static void test_went_back_meanwhile(void **state)
 	assert_int_equal(mkdir(dir, 0700), 0);
 	assert_true(lab_serve(&lab, extra, false));
 	lab_epoch(&lab, -1, 100, 1, A, RF_EPOCH_CLAIMED);
-	w = must(lab_open(&lab, RF_CONN_DATA, 1, A, 100));
+	w = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 100));
 	assert_int_equal(nbd_pwrite(w, (char[512]){0}, 512, 0, 0), 0);
 	lab_stop(&lab); /* killed, with that connection open */
 	nbd_close(w);
@@ -204,12 +204,12 @@ static void test_went_back_meanwhile(void **state)
 	assert_int_equal(lab_stat(&lab, "refused_disk_behind"), 1);
 	assert_int_equal(lab_stat(&lab, "epoch"), 100);
 	lab_epoch(&lab, -1, 101, 2, B, RF_EPOCH_CLAIMED);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 2, B, 101)));
-	nbd_close(must(lab_open(&lab, RF_CONN_SHUT, 2, B, 101)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 101)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_SHUT, 2, B, 101)));
 }
 
 /* Shorter than what lies on it: said at the start, not found by a write. */
-static void test_cut(void **state)
+static void test_truncated_device(void **state)
 {
 	struct rf_volume_desc d = {
 		.seq = 2, .name = "v0", .data_offset_bytes = 0, .data_bytes = LAB_DATA_BYTES};
@@ -222,19 +222,19 @@ static void test_cut(void **state)
 	lab_stop(&lab);
 	assert_int_equal(truncate(lab.data, LAB_DATA_BYTES - 512), 0);
 	assert_false(lab_serve(&lab, NULL, false));
-	assert_true(lab_said(&lab, "the device has only 8388096 bytes"));
+	assert_true(lab_log_contains(&lab, "the device has only 8388096 bytes"));
 	assert_int_equal(truncate(lab.data, LAB_DATA_BYTES), 0);
 	assert_int_equal(truncate(lab.area[0], 65536), 0);
 	assert_false(lab_serve(&lab, NULL, false));
-	assert_true(lab_said(&lab, "has 65536 bytes, its area needs"));
+	assert_true(lab_log_contains(&lab, "has 65536 bytes, its area needs"));
 }
 
-static void test_cut_on_one(void **state)
+static void test_one_truncated_disk(void **state)
 {
 	(void)state;
 	assert_int_equal(truncate(lab.area[2], 65536), 0);
 	assert_true(lab_serve(&lab, NULL, false));
-	assert_true(lab_said(&lab, "has 65536 bytes, its area needs"));
+	assert_true(lab_log_contains(&lab, "has 65536 bytes, its area needs"));
 	assert_int_equal(truncate(lab.area[1], 65536), 0);
 	lab_stop(&lab);
 	assert_false(lab_serve(&lab, NULL, false));
@@ -246,10 +246,16 @@ static void test_cut_on_one(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(test_restart),          T(test_restart_shut),    T(test_went_back_meanwhile),
-		T3(test_disk_missing),    T(test_start_refused),   T(test_damaged_ballot),
-		T(test_damaged_at_start), T3(test_damaged_on_one), T(test_cut),
-		T3(test_cut_on_one),
+		T(test_restart),
+		T(test_restart_closed),
+		T(test_rollback_while_stopped),
+		T3(test_disk_missing),
+		T(test_start_refused),
+		T(test_corrupt_ballot),
+		T(test_corrupt_ballot_at_start),
+		T3(test_corrupt_ballot_on_one_disk),
+		T(test_truncated_device),
+		T3(test_one_truncated_disk),
 	};
 
 	if (!lab_can_run())

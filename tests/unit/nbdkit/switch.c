@@ -44,7 +44,7 @@ static void test_switch(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	assert_true(lab_stat_is(&lab, "state", "idle"));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_int_equal(nbd_get_size(a), LAB_DATA_BYTES);
 	assert_true(nbd_can_multi_conn(a) && nbd_can_fua(a) && nbd_can_trim(a) &&
 		    nbd_can_zero(a) && nbd_can_flush(a));
@@ -53,7 +53,7 @@ static void test_switch(void **state)
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
 	/* decided on disk, not presented here: the old one goes on */
 	assert_int_equal(write_at(a, 'b', 4096), 0);
-	b = must(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
+	b = require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
 	assert_fenced(write_at(a, 'x', 0));
 	assert_fenced(nbd_pwrite(a, block, 512, 8192, LIBNBD_CMD_FLAG_FUA));
 	assert_fenced(nbd_zero(a, 4096, 0, 0));
@@ -84,12 +84,13 @@ static void test_replay(void **state)
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	nbd_close(a);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1)); /* still its own: welcome */
+	a = require_connection(
+		lab_open(&lab, RF_CONN_DATA, 1, A, 1)); /* still its own: welcome */
 	nbd_close(a);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
-	b = must(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
+	b = require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_int_equal(lab_stat(&lab, "refused_stale"), 1);
 	/* the same epoch, but another incarnation or another node */
@@ -122,7 +123,7 @@ static void test_not_on_disk(void **state)
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 5));
 	assert_int_equal(lab_stat(&lab, "refused_released"), 1);
 	lab_epoch(&lab, -1, 5, 1, A, RF_EPOCH_CLAIMED);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 5)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 5)));
 }
 
 static void test_unreadable(void **state)
@@ -138,7 +139,7 @@ static void test_unreadable(void **state)
 	assert_true(lab_stat_is(&lab, "state", "idle"));
 }
 
-static void test_names(void **state)
+static void test_invalid_export_names(void **state)
 {
 	char name[RF_CONN_NAME_BYTES], bad[600];
 	size_t i, len;
@@ -171,7 +172,7 @@ static void test_names(void **state)
 	assert_int_equal(lab_stat(&lab, "target_refused_area"), 1);
 	assert_true(lab_stat(&lab, "target_refused_name") >= 5);
 	assert_true(lab_stat(&lab, "target_refused_mac") >= 5);
-	nbd_close(must(lab_open_name(&lab, name)));
+	nbd_close(require_connection(lab_open_name(&lab, name)));
 }
 
 static void test_keys_rotate(void **state)
@@ -192,7 +193,7 @@ static void test_keys_rotate(void **state)
 	f = fopen(lab.key, "a");
 	fprintf(f, "9 abababababababababababababababababababababababababababababababab\n");
 	fclose(f);
-	nbd_close(must(lab_open_name(&lab, name)));
+	nbd_close(require_connection(lab_open_name(&lab, name)));
 	assert_int_equal(lab_stat(&lab, "target_refused_key"), 1); /* the old one, too */
 }
 
@@ -214,7 +215,7 @@ static void *open_thread(void *arg)
 	return NULL;
 }
 
-static int ignore(void *data, int *error)
+static int store_completion(void *data, int *error)
 {
 	*(int *)data = *error ? *error : -1;
 	return 1;
@@ -229,14 +230,14 @@ static void wait_for_slow_write(enum rf_conn_kind kind)
 	int first = 0, second = 0;
 
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	lab_hold(&lab);
 	memset(block, 's', sizeof(block));
-	assert_true(nbd_aio_pwrite(
-			    a, block, sizeof(block), 0,
-			    (nbd_completion_callback){.callback = ignore, .user_data = &first},
-			    0) >= 0);
-	lab_held(&lab);
+	assert_true(nbd_aio_pwrite(a, block, sizeof(block), 0,
+				   (nbd_completion_callback){.callback = store_completion,
+							     .user_data = &first},
+				   0) >= 0);
+	lab_wait_held(&lab);
 	o.node = kind == RF_CONN_SHUT ? 1 : 2;
 	o.incarnation = kind == RF_CONN_SHUT ? A : B;
 	o.epoch = kind == RF_CONN_SHUT ? 1 : 2;
@@ -245,15 +246,15 @@ static void wait_for_slow_write(enum rf_conn_kind kind)
 	pthread_create(&o.thread, NULL, open_thread, &o);
 	LAB_WAIT(lab_stat(&lab, "switching") >= 1); /* the monitor may wait, too */
 	/* a write behind the switch waits, and is refused */
-	assert_true(nbd_aio_pwrite(
-			    a, block, sizeof(block), 4096,
-			    (nbd_completion_callback){.callback = ignore, .user_data = &second},
-			    0) >= 0);
+	assert_true(nbd_aio_pwrite(a, block, sizeof(block), 4096,
+				   (nbd_completion_callback){.callback = store_completion,
+							     .user_data = &second},
+				   0) >= 0);
 	assert_false(atomic_load(&o.done));
 	assert_int_equal(disk_byte(0), 0);
-	lab_let(&lab);
+	lab_release(&lab);
 	pthread_join(o.thread, NULL);
-	must(o.h);
+	require_connection(o.h);
 	assert_int_equal(disk_byte(0), 's');
 	while (!first || !second)
 		assert_true(nbd_poll(a, (int)LAB_LIMIT_MS) >= 0);
@@ -271,7 +272,7 @@ static void test_switch_waits(void **state)
 	wait_for_slow_write(RF_CONN_DATA);
 }
 
-static void test_shut_waits(void **state)
+static void test_close_waits(void **state)
 {
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, true));
@@ -279,42 +280,43 @@ static void test_shut_waits(void **state)
 	assert_true(lab_stat_is(&lab, "state", "ended"));
 }
 
-static void test_shut(void **state)
+static void test_close(void **state)
 {
 	struct nbd_handle *a, *s;
 
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_null(lab_open(&lab, RF_CONN_SHUT, 1, B, 1)); /* not its incarnation */
 	assert_null(lab_open(&lab, RF_CONN_SHUT, 2, A, 1));
 	assert_null(lab_open(&lab, RF_CONN_SHUT, 1, A, 99)); /* never owned */
 	assert_int_equal(write_at(a, 'a', 0), 0);
-	s = must(lab_open(&lab, RF_CONN_SHUT, 1, A, 1));
+	s = require_connection(lab_open(&lab, RF_CONN_SHUT, 1, A, 1));
 	assert_fenced(write_at(a, 'x', 0));
 	assert_fenced(nbd_flush(a, 0));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_int_equal(lab_stat(&lab, "refused_ended"), 1);
 	nbd_close(s);
-	s = must(lab_open(&lab, RF_CONN_SHUT, 1, A, 1)); /* asked again, answered again */
+	s = require_connection(
+		lab_open(&lab, RF_CONN_SHUT, 1, A, 1)); /* asked again, answered again */
 	nbd_close(s);
 	nbd_close(a);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
-	a = must(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
-	s = must(lab_open(&lab, RF_CONN_SHUT, 1, A, 1)); /* long over: true */
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
+	s = require_connection(lab_open(&lab, RF_CONN_SHUT, 1, A, 1)); /* long over: true */
 	assert_int_equal(write_at(a, 'b', 0), 0);
 	nbd_close(s);
 	nbd_close(a);
 }
 
 /* An epoch that was shut before it was ever served is not served later. */
-static void test_shut_first(void **state)
+static void test_close_first(void **state)
 {
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 3, 1, A, RF_EPOCH_CLAIMED);
-	nbd_close(must(lab_open(&lab, RF_CONN_SHUT, 1, A, 3)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_SHUT, 1, A, 3)));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 3));
 	assert_int_equal(lab_stat(&lab, "refused_ended"), 1);
 }
@@ -327,24 +329,24 @@ static void test_reads_refused(void **state)
 	(void)state;
 	assert_true(lab_serve(&lab, extra, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_int_equal(nbd_pread(a, block, 512, 0, 0), 0);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
-	b = must(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
+	b = require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
 	assert_fenced(nbd_pread(a, block, 512, 0, 0));
 	assert_int_equal(nbd_pread(b, block, 512, 0, 0), 0);
 	nbd_close(a);
 	nbd_close(b);
 }
 
-static void test_requests(void **state)
+static void test_zero_trim_and_bounds(void **state)
 {
 	struct nbd_handle *a;
 
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_int_equal(write_at(a, 'z', 65536), 0);
 	assert_int_equal(nbd_zero(a, 1000, 65536 + 10, 0), 0);
 	assert_int_equal(nbd_zero(a, 100, 65536 + 2000, LIBNBD_CMD_FLAG_NO_HOLE), 0);
@@ -371,11 +373,12 @@ static void test_majority(void **state)
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, 2, 1, 1, A, RF_EPOCH_CLAIMED); /* one disk is enough for OWNED */
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	nbd_close(a);
 	lab_epoch(&lab, 0, 2, 2, B, RF_EPOCH_CLAIMED);
 	lab_put(&lab, 1, rf_geo_region(&lab.super, 0), zero);
-	a = must(lab_open(&lab, RF_CONN_DATA, 2, B, 2)); /* one unreadable: still two */
+	a = require_connection(
+		lab_open(&lab, RF_CONN_DATA, 2, B, 2)); /* one unreadable: still two */
 	nbd_close(a);
 	lab_epoch(&lab, 0, 3, 3, C, RF_EPOCH_CLAIMED);
 	lab_put(&lab, 2, rf_geo_ballot(&lab.super, 0, 1), zero);
@@ -403,7 +406,7 @@ static void test_disk_hangs(void **state)
 	fputs("1", f);
 	fclose(f);
 	begin = lab_now_ms();
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 1)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1)));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 2, B, 2)); /* nor a refusal, */
 	assert_null(lab_open(&lab, RF_CONN_SHUT, 2, B, 2));
 	assert_true(lab_stat_is(&lab, "state", "serving"));
@@ -419,7 +422,7 @@ static void test_disk_hangs(void **state)
 	assert_null(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
 	assert_int_equal(lab_stat(&lab, "refused_unreadable"), 1);
 	assert_int_equal(unlink(path), 0);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 2, B, 2))); /* it is back */
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 2))); /* it is back */
 }
 
 /* The only quorum disk hangs: refused, not kept waiting for ever. */
@@ -440,7 +443,7 @@ static void test_only_disk_hangs(void **state)
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_true(lab_now_ms() - begin < LAB_LIMIT_MS / 2);
 	assert_int_equal(unlink(path), 0);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 1)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1)));
 }
 
 /* The last epochs that a record can name. */
@@ -451,10 +454,10 @@ static void test_last_epochs(void **state)
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, RF_COUNT_MAX - 1, 1, A, RF_EPOCH_CLAIMED);
-	a = must(lab_open(&lab, RF_CONN_DATA, 1, A, RF_COUNT_MAX - 1));
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, RF_COUNT_MAX - 1));
 	assert_int_equal(write_at(a, 'a', 0), 0);
 	lab_epoch(&lab, -1, RF_COUNT_MAX, 2, B, RF_EPOCH_CLAIMED);
-	b = must(lab_open(&lab, RF_CONN_DATA, 2, B, RF_COUNT_MAX));
+	b = require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, RF_COUNT_MAX));
 	assert_fenced(write_at(a, 'x', 0));
 	assert_int_equal(write_at(b, 'b', 0), 0);
 	assert_int_equal(lab_stat(&lab, "epoch"), RF_COUNT_MAX);
@@ -472,7 +475,7 @@ static void test_last_epochs(void **state)
 
 static atomic_bool storm_over;
 
-static void *storm(void *arg)
+static void *write_until_refused(void *arg)
 {
 	char mine[4096];
 
@@ -483,7 +486,7 @@ static void *storm(void *arg)
 	return NULL;
 }
 
-static void test_storm(void **state)
+static void test_switch_under_write_load(void **state)
 {
 	enum { WRITERS = 6 };
 	struct nbd_handle *h[WRITERS], *b;
@@ -495,12 +498,12 @@ static void test_storm(void **state)
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	atomic_store(&storm_over, false);
 	for (i = 0; i < WRITERS; i++) {
-		h[i] = must(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
-		pthread_create(&t[i], NULL, storm, h[i]);
+		h[i] = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+		pthread_create(&t[i], NULL, write_until_refused, h[i]);
 	}
 	LAB_WAIT(lab_stat(&lab, "admitted") > 200);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
-	b = must(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
+	b = require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
 	for (i = 0; i < WRITERS; i++)
 		pthread_join(t[i], NULL); /* each ends by being refused */
 	assert_int_equal(write_at(b, 'b', 0), 0);
@@ -518,12 +521,23 @@ static void test_storm(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(test_switch),          T(test_replay),        T(test_not_on_disk),
-		T(test_unreadable),      T(test_names),         T(test_keys_rotate),
-		T(test_switch_waits),    T(test_shut_waits),    T(test_shut),
-		T(test_shut_first),      T(test_reads_refused), T(test_requests),
-		T3(test_majority),       T3(test_disk_hangs),   T(test_storm),
-		T(test_only_disk_hangs), T(test_last_epochs),
+		T(test_switch),
+		T(test_replay),
+		T(test_not_on_disk),
+		T(test_unreadable),
+		T(test_invalid_export_names),
+		T(test_keys_rotate),
+		T(test_switch_waits),
+		T(test_close_waits),
+		T(test_close),
+		T(test_close_first),
+		T(test_reads_refused),
+		T(test_zero_trim_and_bounds),
+		T3(test_majority),
+		T3(test_disk_hangs),
+		T(test_switch_under_write_load),
+		T(test_only_disk_hangs),
+		T(test_last_epochs),
 	};
 
 	if (!lab_can_run())

@@ -13,7 +13,7 @@
 static const char *const as_nobody[] = {"-u", "nobody", NULL};
 
 /* The file holds this key and no other; it belongs to whom it did. */
-static void rotate(__u8 id)
+static void rotate_key(__u8 id)
 {
 	FILE *f = fopen(lab.key, "we");
 
@@ -37,12 +37,12 @@ static void test_own_file(void **state)
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
 	assert_true(lab_serve(&lab, as_nobody, false));
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
-	rotate(9);
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
+	rotate_key(9);
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 	lab.keys = before;
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
-	assert_false(lab_said(&lab, "stay in force"));
+	assert_false(lab_log_contains(&lab, "stay in force"));
 }
 
 /* It goes on as ever, and says what that means. */
@@ -52,17 +52,17 @@ static void test_file_of_root(void **state)
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
 	assert_true(lab_serve(&lab, as_nobody, false));
-	LAB_WAIT(lab_said(&lab, "uid 65534 will not see it change"));
-	nbd_close(must(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
+	LAB_WAIT(lab_log_contains(&lab, "uid 65534 will not see it change"));
+	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 }
 
 /* nbdkit listens before it changes the user: the end may come after that. */
-static void ends(const char *const *extra, const char *why)
+static void assert_server_exits(const char *const *extra, const char *why)
 {
 	if (lab_serve(&lab, extra, false))
 		LAB_WAIT(waitpid(lab.pid, NULL, WNOHANG) == lab.pid);
 	lab.pid = 0;
-	assert_true(lab_said(&lab, why));
+	assert_true(lab_log_contains(&lab, why));
 }
 
 static void test_file_of_another(void **state)
@@ -70,8 +70,8 @@ static void test_file_of_another(void **state)
 	(void)state;
 	assert_int_equal(chmod(lab.dir, 0711), 0);
 	assert_int_equal(chown(lab.key, 1, (gid_t)-1), 0);
-	ends(as_nobody, "cannot open: Permission denied");
-	ends(NULL, "owned by uid 1; chown it to root");
+	assert_server_exits(as_nobody, "cannot open: Permission denied");
+	assert_server_exits(NULL, "owned by uid 1; chown it to root");
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

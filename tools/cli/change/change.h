@@ -24,74 +24,74 @@
 #include "tools/common/tool.h"
 #include "daemon/lib/area/state_payload.h"
 
-struct wish {
+struct change_request {
 	const char *cluster, *profile, *quorum, *epsilon, *voters, *disks;
 	struct opt_list add, remove, rename, grow;
 	struct rf_timing timing;
-	bool given[RF_DRIFT];
+	bool timing_given[RF_DRIFT];
 	uint32_t nodes, history, state_bytes;
 	bool has_nodes, has_history, has_state;
 	bool offline, force;
 };
 
 struct change {
-	const struct wish *wish;
-	struct rf_route
-		route; /* notice: as last written. from: the area of now. to: its successor */
-	struct plan plan; /* of that: superblock, disks, offsets */
+	const struct change_request *request;
+	struct rf_redirect redirect; /* notice: as last written. from: the area of now. to: its
+					successor */
+	struct format_plan plan;     /* of that: superblock, disks, offsets */
 	uint8_t place[RF_DISKS_MAX];
 	char path[RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
-	struct rf_volume_desc was[RF_VOLUMES_MAX], is[RF_VOLUMES_MAX];
+	struct rf_volume_desc old_volumes[RF_VOLUMES_MAX], new_volumes[RF_VOLUMES_MAX];
 	uint64_t first_seq, written_ns; /* of this command's notices */
-	bool displaced;                 /* by another command */
+	bool superseded;                /* by another command */
 };
 
-static inline const struct rf_super *change_old(const struct change *c)
+static inline const struct rf_super *change_old_super(const struct change *c)
 {
-	return &c->route.from.store.super;
+	return &c->redirect.old_area.store.super;
 }
 
-static inline uint64_t change_bytes(const struct rf_super *s)
+static inline uint64_t change_area_bytes(const struct rf_super *s)
 {
 	return s->area_strides * s->id.stride_bytes;
 }
 
-int wish_take(struct change *c);
-int place_find(struct change *c);
-int place_absolute(char to[RF_NOTICE_PATH_BYTES], const char *path);
+int change_apply_request(struct change *c);
+int placement_plan(struct change *c);
+int placement_absolute_path(char to[RF_NOTICE_PATH_BYTES], const char *path);
 
 /* How many things differ. */
-unsigned show_differences(const struct change *c);
-void show_plan(const struct change *c, bool dry_run);
-void show_state(struct rf_route *r);
+unsigned change_count_differences(const struct change *c);
+void change_print_plan(const struct change *c, bool dry_run);
+void change_print_state(struct rf_redirect *r);
 
 /* From here on the notice is this command's, at this stage. */
-int notice_take(struct change *c, uint32_t stage);
-int notice_write(struct change *c, uint32_t stage);
+int change_record_acquire(struct change *c, uint32_t stage);
+int change_record_write(struct change *c, uint32_t stage);
 /* Before each write and while waiting: is it still? Shows that this command lives. */
-int notice_keep(struct change *c);
+int change_record_renew(struct change *c);
 /* Refuses when the notice moves within that time. */
-int notice_await(struct change *c, uint32_t ms);
-uint64_t notice_anchor(const struct rf_area *site, uint32_t disk);
+int change_record_await_idle(struct change *c, uint32_t ms);
+uint64_t change_record_offset(const struct rf_area *disk_set, uint32_t disk);
 
-int successor_write(struct change *c);
+int new_area_write(struct change *c);
 /* Sets or clears RF_INCOMPAT_MOVED. */
-int successor_mark(struct change *c, bool moved);
-/* No search is to find it. keep_anchor: that one leads on. */
-void successor_erase(struct rf_area *site, bool keep_anchor);
+int old_area_set_moved(struct change *c, bool moved);
+/* No search is to find it. keep_header: that one leads on. */
+void erase_area_superblocks(struct rf_area *disk_set, bool keep_header);
 /* With no daemon running: seals, and founds the successor; or takes all seals back. */
-int successor_found(struct change *c);
-int successor_unseal(struct change *c);
+int new_area_activate_offline(struct change *c);
+int old_area_unfreeze(struct change *c);
 
-int consent_possible(struct change *c); /* by the slots as they are */
-int consent_no_straggler(struct change *c);
-int consent_await(struct change *c);
-int consent_nobody_runs(struct change *c, struct rf_area *site);
-int consent_await_settled(struct change *c);
+int node_acks_check_support(struct change *c); /* by the slots as they are */
+int node_acks_check_lagging(struct change *c);
+int node_acks_await(struct change *c);
+int node_acks_await_all_stopped(struct change *c, struct rf_area *disk_set);
+int node_acks_await_complete(struct change *c);
 
-int steps_change(struct change *c);
+int change_execute(struct change *c);
 /* Of a change that its command has left: gives it up, or sees it to its end. */
-int steps_finish(struct change *c);
-int steps_abandon(struct change *c);
+int change_finish_interrupted(struct change *c);
+int change_abandon(struct change *c);
 
 #endif

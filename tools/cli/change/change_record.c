@@ -2,7 +2,7 @@
 /*
  * Writing the notice. It names its command, which writes it anew twice a second and looks at it
  * before all else that it writes: of two that begin together at most one goes on, unless one
- * stands still between a look and a write. Even then there is one successor (rule SEALED).
+ * stands still between a look and a write. Even then there is one successor (rule AREA_FROZEN).
  */
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
@@ -14,120 +14,122 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define ALIVE_NS (500 * RF_MS_NS)
+#define RENEW_INTERVAL_NS (500 * RF_MS_NS)
 #define SEQUENCE_JUMP (1u << 20) /* beyond what reached a minority only */
 #define RACE_MS 200u
 
-uint64_t notice_anchor(const struct rf_area *site, uint32_t disk)
+uint64_t change_record_offset(const struct rf_area *disk_set, uint32_t disk)
 {
-	return site->place[disk] == RF_PLACE_END
-		       ? site->where.offset_bytes[disk] + site->where.copy_bytes
+	return disk_set->place[disk] == RF_PLACE_END
+		       ? disk_set->location.offset_bytes[disk] + disk_set->location.copy_bytes
 		       : 0;
 }
 
-static bool read_anchor(const struct rf_area *site, uint32_t disk, void *anchor)
+static bool read_device_header(const struct rf_area *disk_set, uint32_t disk, void *header)
 {
-	return pread(site->fd[disk], anchor, RF_STRIDE_MIN, (off_t)notice_anchor(site, disk)) ==
-	       RF_STRIDE_MIN;
+	return pread(disk_set->fd[disk], header, RF_STRIDE_MIN,
+		     (off_t)change_record_offset(disk_set, disk)) == RF_STRIDE_MIN;
 }
 
 /* Refuses if a disk has a notice from this sequence on that is not of this command. */
-static int undisturbed(struct change *c, uint64_t from_seq, uint64_t command)
+static int check_no_other_command(struct change *c, uint64_t from_seq, uint64_t command)
 {
-	const struct rf_area *sites[] = {&c->route.from, &c->route.to};
-	void *anchor = disk_buffer(RF_STRIDE_MIN);
-	struct rf_notice n;
+	const struct rf_area *disk_sets[] = {&c->redirect.old_area, &c->redirect.new_area};
+	void *header = disk_alloc_buffer(RF_STRIDE_MIN);
+	struct rf_change_record n;
 
 	for (unsigned i = 0; i < 2; i++)
-		rf_each_disk (&sites[i]->store, sites[i]->present, d)
-			if (!c->displaced && read_anchor(sites[i], d, anchor) &&
-			    rf_notice_decode(anchor, &n) && n.seq >= from_seq &&
+		rf_for_each_disk (&disk_sets[i]->store, disk_sets[i]->present, d)
+			if (!c->superseded && read_device_header(disk_sets[i], d, header) &&
+			    rf_change_record_decode(header, &n) && n.seq >= from_seq &&
 			    n.command != command)
-				c->displaced = fail(RF_EXIT_AGAIN,
-						    "another `ringfence change` is at work, on "
-						    "%s: try again when it has ended",
-						    n.host);
-	free(anchor);
-	return c->displaced ? RF_EXIT_AGAIN : 0;
+				c->superseded =
+					fail(RF_EXIT_AGAIN,
+					     "another `ringfence change` is at work, on "
+					     "%s: try again when it has ended",
+					     n.host);
+	free(header);
+	return c->superseded ? RF_EXIT_AGAIN : 0;
 }
 
 /* Readers come to the notice by way of a superblock. In the place of a lost one: any that says
  * so. */
-static void mend_anchor(const struct rf_area *site, uint32_t disk, void *anchor)
+static void repair_device_header(const struct rf_area *disk_set, uint32_t disk, void *header)
 {
-	struct rf_super s = site->store.super;
+	struct rf_super s = disk_set->store.super;
 
-	if (rf_super_decode(anchor, &s) == RF_RECORD_OK || !s.changes ||
-	    !site->where.offset_bytes[disk])
+	if (rf_super_decode(header, &s) == RF_RECORD_OK || !s.changes ||
+	    !disk_set->location.offset_bytes[disk])
 		return;
 	s.incompat |= RF_INCOMPAT_MOVED;
 	s.area_offset_bytes = 0;
-	s.place = site->place[disk];
+	s.place = disk_set->place[disk];
 	s.device_id[0] = 0;
 	memcpy(s.id.area, s.origin, RF_UUID_BYTES);
-	rf_super_encode(anchor, &s, 0);
+	rf_super_encode(header, &s, 0);
 }
 
-static bool write_on(const struct rf_area *site, const struct rf_notice *n)
+static bool write_record_to_disks(const struct rf_area *disk_set,
+				  const struct rf_change_record *n)
 {
-	const struct iovec io = {disk_buffer(RF_STRIDE_MIN), RF_STRIDE_MIN};
+	const struct iovec io = {disk_alloc_buffer(RF_STRIDE_MIN), RF_STRIDE_MIN};
 	uint32_t good = 0;
 
-	rf_each_disk (&site->store, site->present, d) {
-		if (!read_anchor(site, d, io.iov_base))
+	rf_for_each_disk (&disk_set->store, disk_set->present, d) {
+		if (!read_device_header(disk_set, d, io.iov_base))
 			continue;
-		mend_anchor(site, d, io.iov_base);
-		rf_notice_encode(io.iov_base, n);
-		if (pwritev2(site->fd[d], &io, 1, (off_t)notice_anchor(site, d), RWF_DSYNC) ==
-		    RF_STRIDE_MIN)
+		repair_device_header(disk_set, d, io.iov_base);
+		rf_change_record_encode(io.iov_base, n);
+		if (pwritev2(disk_set->fd[d], &io, 1, (off_t)change_record_offset(disk_set, d),
+			     RWF_DSYNC) == RF_STRIDE_MIN)
 			good |= 1u << d;
 	}
 	free(io.iov_base);
-	return rf_store_most(&site->store, good);
+	return rf_store_is_majority(&disk_set->store, good);
 }
 
-int notice_write(struct change *c, uint32_t stage)
+int change_record_write(struct change *c, uint32_t stage)
 {
-	struct rf_route *r = &c->route;
-	int rc = undisturbed(c, c->first_seq, r->notice.command);
+	struct rf_redirect *r = &c->redirect;
+	int rc = check_no_other_command(c, c->first_seq, r->record.command);
 	bool from, to;
 
 	if (rc)
 		return rc;
-	r->notice.stage = stage;
-	r->notice.seq++;
+	r->record.stage = stage;
+	r->record.seq++;
 	c->written_ns = rf_boot_ns();
-	from = write_on(&r->from, &r->notice);
-	to = write_on(&r->to, &r->notice);
-	if (r->progress == RF_PROGRESS_COPY ? from : to)
+	from = write_record_to_disks(&r->old_area, &r->record);
+	to = write_record_to_disks(&r->new_area, &r->record);
+	if (r->progress == RF_PROGRESS_COPIED ? from : to)
 		return 0;
 	return fail(RF_EXIT_IO, "the notice cannot be written on most quorum disks: when they "
 				"work again, `ringfence change --finish`");
 }
 
-int notice_keep(struct change *c)
+int change_record_renew(struct change *c)
 {
-	if (rf_boot_ns() - c->written_ns >= ALIVE_NS)
-		return notice_write(c, c->route.notice.stage);
-	return undisturbed(c, c->first_seq, c->route.notice.command);
+	if (rf_boot_ns() - c->written_ns >= RENEW_INTERVAL_NS)
+		return change_record_write(c, c->redirect.record.stage);
+	return check_no_other_command(c, c->first_seq, c->redirect.record.command);
 }
 
-int notice_await(struct change *c, uint32_t ms)
+int change_record_await_idle(struct change *c, uint32_t ms)
 {
 	uint64_t until = rf_boot_ns() + ms * RF_MS_NS;
 	int rc;
 
 	do {
-		rest_ms(50);
-		rc = undisturbed(c, c->route.notice.seq + 1, 0);
+		tool_sleep_ms(50);
+		rc = check_no_other_command(c, c->redirect.record.seq + 1, 0);
 	} while (!rc && rf_boot_ns() < until);
 	return rc;
 }
 
-int notice_take(struct change *c, uint32_t stage)
+int change_record_acquire(struct change *c, uint32_t stage)
 {
-	const struct rf_super *s = &rf_route_site(&c->route, 0)->store.super;
-	struct rf_notice *n = &c->route.notice;
+	const struct rf_super *s = &rf_redirect_disk_set(&c->redirect, 0)->store.super;
+	struct rf_change_record *n = &c->redirect.record;
 	int rc;
 
 	if (getrandom(&n->command, sizeof(n->command), 0) != sizeof(n->command))
@@ -135,11 +137,11 @@ int notice_take(struct change *c, uint32_t stage)
 	memcpy(n->id.cluster, s->id.cluster, RF_UUID_BYTES);
 	memcpy(n->id.area, rf_super_origin(s), RF_UUID_BYTES);
 	gethostname(n->host, sizeof(n->host) - 1);
-	rf_shown(n->host);
+	rf_utf8_make_printable(n->host);
 	c->first_seq = n->seq + 1;
 	/* also above all that was written before, where every notice is lost */
 	n->seq = n->seq ? n->seq + SEQUENCE_JUMP : rf_unix_ns() / 16;
-	rc = notice_write(c, stage);
-	rest_ms(RACE_MS);
-	return rc ? rc : notice_keep(c);
+	rc = change_record_write(c, stage);
+	tool_sleep_ms(RACE_MS);
+	return rc ? rc : change_record_renew(c);
 }

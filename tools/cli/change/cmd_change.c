@@ -8,38 +8,42 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct wish w;
+static struct change_request request;
 static const char *config_path = RF_CONFIG_PATH;
-static bool wished, dry_run, yes, finish, abandon;
+static bool change_requested, dry_run, yes, finish, abandon;
 
 static const struct opt opts[] = {
-	{"nodes", "N", "node ids 1..N may take part", OPT_U32, &w.nodes, &w.has_nodes},
-	{"voters", "IDS", "node ids that vote, as 1-3,5", OPT_TEXT, &w.voters, &wished},
-	{"quorum", "RULE", "majority or survivors", OPT_TEXT, &w.quorum, &wished},
-	{"disks", "DEVICES", "the 1, 3 or 5 quorum disks, joined by commas", OPT_TEXT, &w.disks,
-	 &wished},
+	{"nodes", "N", "node ids 1..N may take part", OPT_U32, &request.nodes,
+	 &request.has_nodes},
+	{"voters", "IDS", "node ids that vote, as 1-3,5", OPT_TEXT, &request.voters,
+	 &change_requested},
+	{"quorum", "RULE", "majority or survivors", OPT_TEXT, &request.quorum,
+	 &change_requested},
+	{"disks", "DEVICES", "the 1, 3 or 5 quorum disks, joined by commas", OPT_TEXT,
+	 &request.disks, &change_requested},
 	{"volume-add", "NAME", "one more volume; may be repeated, as the next three", OPT_LIST,
-	 &w.add, &wished},
+	 &request.add, &change_requested},
 	{"volume-remove", "NAME", "one that no running node has configured", OPT_LIST,
-	 &w.remove, &wished},
-	{"volume-rename", "OLD=NEW", "the old name goes on finding it", OPT_LIST, &w.rename,
-	 &wished},
+	 &request.remove, &change_requested},
+	{"volume-rename", "OLD=NEW", "the old name goes on finding it", OPT_LIST,
+	 &request.rename, &change_requested},
 	{"volume-grow", "NAME", "its data reach to the end of its device, as that grows",
-	 OPT_LIST, &w.grow, &wished},
-	{"profile", "NAME", "timings: " RF_PROFILE_NAMES, OPT_TEXT, &w.profile, &wished},
+	 OPT_LIST, &request.grow, &change_requested},
+	{"profile", "NAME", "timings: " RF_PROFILE_NAMES, OPT_TEXT, &request.profile,
+	 &change_requested},
 #define X(value, member, option, name, symbol, meaning) \
-	{option, "TIME", meaning, OPT_MS, &w.timing.member, &w.given[value]},
+	{option, "TIME", meaning, OPT_MS, &request.timing.member, &request.timing_given[value]},
 	TIMING_TIMES(X)
 #undef X
 		{"drift", "DRIFT", "largest difference of clock rates, as 1% or 10000ppm",
-		 OPT_TEXT, &w.epsilon, &wished},
-	{"history", "K", "leaderships remembered per volume (8 to 1024)", OPT_U32, &w.history,
-	 &w.has_history},
-	{"state-bytes", "BYTES", "largest state a leader commits", OPT_U32, &w.state_bytes,
-	 &w.has_state},
+		 OPT_TEXT, &request.epsilon, &change_requested},
+	{"history", "K", "leaderships remembered per volume (8 to 1024)", OPT_U32,
+	 &request.history, &request.has_history},
+	{"state-bytes", "BYTES", "largest state a leader commits", OPT_U32,
+	 &request.state_bytes, &request.has_state},
 	{"cluster-rename", "NAME", "another name of the cluster; with --offline", OPT_TEXT,
-	 &w.cluster, &wished},
-	{"offline", NULL, "all daemons are stopped", OPT_FLAG, &w.offline, NULL},
+	 &request.cluster, &change_requested},
+	{"offline", NULL, "all daemons are stopped", OPT_FLAG, &request.offline, NULL},
 	{"finish", NULL, "end a change whose command was killed", OPT_FLAG, &finish, NULL},
 	{"abandon", NULL, "go back from a decided change whose new disks are lost", OPT_FLAG,
 	 &abandon, NULL},
@@ -47,7 +51,7 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &config_path, NULL},
 	{"dry-run", NULL, "show the plan, write nothing", OPT_FLAG, &dry_run, NULL},
 	{"force", NULL, "overwrite a new disk; take a silent node for switched off", OPT_FLAG,
-	 &w.force, NULL},
+	 &request.force, NULL},
 	{"yes", NULL, "do not ask on a terminal", OPT_FLAG, &yes, NULL},
 	{0},
 };
@@ -56,15 +60,15 @@ static struct {
 	unsigned count;
 	char text[RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
 	char *path[RF_DISKS_MAX];
-} given;
+} device_args;
 
-static int add_path(const char *path)
+static int add_device_arg(const char *path)
 {
-	given.path[given.count] = given.text[given.count];
-	return place_absolute(given.path[given.count++], path);
+	device_args.path[device_args.count] = device_args.text[device_args.count];
+	return placement_absolute_path(device_args.path[device_args.count++], path);
 }
 
-static int configured_paths(void)
+static int add_configured_disks(void)
 {
 	static struct rf_config config;
 	char err[512];
@@ -77,15 +81,15 @@ static int configured_paths(void)
 		return fail(RF_EXIT_USAGE, "%s has %u areas: name the quorum disks of one",
 			    config_path, config.areas);
 	for (uint32_t i = 0; i < config.area[0].disks && !rc; i++)
-		rc = add_path(config.area[0].disk[i]);
+		rc = add_device_arg(config.area[0].disk[i]);
 	return rc;
 }
 
 /* An area without a notice is as one whose last change is done. */
-static int find_unnoticed(struct rf_route *r, bool write)
+static int open_unchanged_area(struct rf_redirect *r, bool write)
 {
 	struct disk_set set;
-	int rc = disk_set_open_some(&set, (int)given.count, given.path);
+	int rc = disk_set_open_available(&set, (int)device_args.count, device_args.path);
 
 	for (struct disk *d = set.disk; !rc && d < set.disk + set.count; d++) {
 		if (d->base_bytes != d->super.area_offset_bytes ||
@@ -96,41 +100,43 @@ static int find_unnoticed(struct rf_route *r, bool write)
 				  "itself",
 				  d->path);
 		if (!rc && write)
-			rc = disk_writable(d, false);
+			rc = disk_reopen_writable(d, false);
 		if (!rc &&
-		    !rf_area_add_device(&r->to, d->fd, d->path, &d->super, d->base_bytes))
+		    !rf_area_add_device(&r->new_area, d->fd, d->path, &d->super, d->base_bytes))
 			rc = fail(RF_EXIT_BAD_VALUE, "%s: this quorum disk is given twice",
 				  d->path);
 	}
 	disk_set_close(&set);
-	rf_area_drop_replaced(&r->to);
-	r->notice.stage = RF_STAGE_DONE;
-	r->progress = RF_PROGRESS_SETTLED;
+	rf_area_drop_replaced(&r->new_area);
+	r->record.stage = RF_STAGE_DONE;
+	r->progress = RF_PROGRESS_COMPLETE;
 	return rc;
 }
 
-static int find(struct rf_route *r, bool write)
+static int open_current_area(struct rf_redirect *r, bool write)
 {
-	const struct rf_area *site;
+	const struct rf_area *disk_set;
 	int rc = 0;
 
-	rf_route_close(r);
-	if (!rf_route_find(r, (const char *const *)given.path, given.count,
-			   write ? RF_ROUTE_WRITE : 0))
-		rc = find_unnoticed(r, write);
-	site = rf_route_site(r, 0);
+	rf_redirect_close(r);
+	if (!rf_redirect_find(r, (const char *const *)device_args.path, device_args.count,
+			      write ? RF_REDIRECT_WRITE : 0))
+		rc = open_unchanged_area(r, write);
+	disk_set = rf_redirect_disk_set(r, 0);
 	if (rc)
 		return rc;
-	if (!site->present)
+	if (!disk_set->present)
 		return fail(RF_EXIT_IO,
 			    "%s: its area lies on %s, where this host cannot open it: name the "
 			    "disks that it has now",
-			    given.path[0], site->where.path[0]);
-	if ((write || wished) && !rf_store_most(&site->store, site->present))
+			    device_args.path[0], disk_set->location.path[0]);
+	if ((write || change_requested) &&
+	    !rf_store_is_majority(&disk_set->store, disk_set->present))
 		return fail(RF_EXIT_IO,
 			    "%d of the area's %u quorum disks are here: a majority is needed",
-			    __builtin_popcount(site->present), site->store.super.disk_count);
-	if (write && site->store.super.ro_compat)
+			    __builtin_popcount(disk_set->present),
+			    disk_set->store.super.disk_count);
+	if (write && disk_set->store.super.ro_compat)
 		return fail(RF_EXIT_BAD_DATA, "the area has features that this version may "
 					      "only read: use a newer one");
 	return 0;
@@ -140,57 +146,58 @@ static int plan_and_change(struct change *c)
 {
 	int rc;
 
-	if (c->route.notice.stage != RF_STAGE_DONE)
+	if (c->redirect.record.stage != RF_STAGE_DONE)
 		return fail(RF_EXIT_AGAIN,
 			    "an earlier change is not over: `ringfence change --finish`");
-	c->route.from = c->route.to;
-	c->route.to = (struct rf_area){.present = 0};
-	rc = wish_take(c);
-	rc = rc ? rc : place_find(c);
-	rc = rc || w.offline ? rc : consent_possible(c);
+	c->redirect.old_area = c->redirect.new_area;
+	c->redirect.new_area = (struct rf_area){.present = 0};
+	rc = change_apply_request(c);
+	rc = rc ? rc : placement_plan(c);
+	rc = rc || request.offline ? rc : node_acks_check_support(c);
 	if (rc)
 		return rc;
 	if (!tool.json)
-		show_plan(c, dry_run);
-	if (!dry_run && show_differences(c)) {
-		rc = ask_yes(yes, "\nChange it? Releases without `ringfence change` cannot use "
-				  "the area afterwards.");
-		rc = rc ? rc : steps_change(c);
+		change_print_plan(c, dry_run);
+	if (!dry_run && change_count_differences(c)) {
+		rc = prompt_for_confirmation(
+			yes, "\nChange it? Releases without `ringfence change` cannot use "
+			     "the area afterwards.");
+		rc = rc ? rc : change_execute(c);
 	}
 	if (!rc && tool.json)
-		show_plan(c, dry_run);
+		change_print_plan(c, dry_run);
 	return rc;
 }
 
-static int run(int argc, char **argv)
+static int run_change(int argc, char **argv)
 {
-	static struct change c = {.wish = &w};
+	static struct change c = {.request = &request};
 	bool write;
 	int rc = 0;
 
-	wished |= w.has_nodes || w.has_history || w.has_state ||
-		  memchr(w.given, 1, sizeof(w.given));
-	write = (wished || finish || abandon) && !dry_run;
-	if (abandon && (wished || finish || !w.offline || !w.force))
+	change_requested |= request.has_nodes || request.has_history || request.has_state ||
+			    memchr(request.timing_given, 1, sizeof(request.timing_given));
+	write = (change_requested || finish || abandon) && !dry_run;
+	if (abandon && (change_requested || finish || !request.offline || !request.force))
 		return fail(RF_EXIT_USAGE,
 			    "--abandon loses what was committed on the new disks, which must "
 			    "never come back: it goes with --offline --force alone");
 	for (int i = 0; i < argc && !rc; i++)
-		rc = add_path(argv[i]);
-	rc = argc ? rc : configured_paths();
-	rc = rc ? rc : find(&c.route, write);
+		rc = add_device_arg(argv[i]);
+	rc = argc ? rc : add_configured_disks();
+	rc = rc ? rc : open_current_area(&c.redirect, write);
 	if (!rc && write) {
-		rc = abandon ? steps_abandon(&c) : steps_finish(&c);
-		rc = rc ? rc : find(&c.route, write);
+		rc = abandon ? change_abandon(&c) : change_finish_interrupted(&c);
+		rc = rc ? rc : open_current_area(&c.redirect, write);
 	}
-	if (!rc && wished)
+	if (!rc && change_requested)
 		rc = plan_and_change(&c);
 	else if (!rc)
-		show_state(&c.route);
-	rf_route_close(&c.route);
+		change_print_state(&c.redirect);
+	rf_redirect_close(&c.redirect);
 	while (c.plan.disks)
 		disk_close(&c.plan.disk[--c.plan.disks]);
 	return rc;
 }
 
-const struct handler cmd_change = {.opts = opts, .run = run};
+const struct command_handler cmd_change = {.opts = opts, .run = run_change};

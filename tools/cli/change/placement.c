@@ -16,13 +16,13 @@
 #include <unistd.h>
 
 /* Links stay: their names are the ones that other hosts have, too. */
-int place_absolute(char to[RF_NOTICE_PATH_BYTES], const char *path)
+int placement_absolute_path(char to[RF_NOTICE_PATH_BYTES], const char *path)
 {
-	char *here = *path == '/' ? NULL : get_current_dir_name();
-	int n = snprintf(to, RF_NOTICE_PATH_BYTES, "%s%s%s", here ? here : "", here ? "/" : "",
+	char *cwd = *path == '/' ? NULL : get_current_dir_name();
+	int n = snprintf(to, RF_NOTICE_PATH_BYTES, "%s%s%s", cwd ? cwd : "", cwd ? "/" : "",
 			 path);
 
-	free(here);
+	free(cwd);
 	return *path && n < (int)RF_NOTICE_PATH_BYTES
 		       ? 0
 		       : fail(RF_EXIT_BAD_VALUE, "'%s': wants a path of 1 to %u bytes", path,
@@ -31,57 +31,59 @@ int place_absolute(char to[RF_NOTICE_PATH_BYTES], const char *path)
 
 /* ---- which disks ---- */
 
-static int take_paths(struct change *c)
+static int resolve_disk_paths(struct change *c)
 {
-	const struct rf_area *from = &c->route.from;
+	const struct rf_area *from = &c->redirect.old_area;
 	char *list, *rest;
 	unsigned n = 0;
 	int rc = 0;
 
-	if (!c->wish->disks) {
-		memcpy(c->path, from->where.path, sizeof(c->path));
-		return __builtin_popcount(from->present) == change_old(c)->disk_count
+	if (!c->request->disks) {
+		memcpy(c->path, from->location.path, sizeof(c->path));
+		return __builtin_popcount(from->present) == change_old_super(c)->disk_count
 			       ? 0
 			       : fail(RF_EXIT_IO,
 				      "not all %u quorum disks are here: name them all, or "
 				      "with --disks those that it is to have",
-				      change_old(c)->disk_count);
+				      change_old_super(c)->disk_count);
 	}
-	rest = list = need(strdup(c->wish->disks));
+	rest = list = check_alloc(strdup(c->request->disks));
 	while (rest && n < RF_DISKS_MAX && !rc) {
 		const char *one = strsep(&rest, ",");
 
-		rc = place_absolute(c->path[n++], one + strspn(one, " "));
+		rc = placement_absolute_path(c->path[n++], one + strspn(one, " "));
 	}
 	if (!rc && (rest || n % 2 == 0))
-		rc = fail(RF_EXIT_USAGE, "--disks %s: wants 1, 3 or 5 devices", c->wish->disks);
+		rc = fail(RF_EXIT_USAGE, "--disks %s: wants 1, 3 or 5 devices",
+			  c->request->disks);
 	free(list);
 	c->plan.super.disk_count = (uint8_t)n;
 	return rc;
 }
 
-static bool has_id(const struct disk *d, const char *id)
+static bool has_device_id(const struct disk *d, const char *id)
 {
-	return d->device_id[0] && id[0] && rf_device_is(d->fd, d->device_id, id);
+	return d->device_id[0] && id[0] && rf_device_has_id(d->fd, d->device_id, id);
 }
 
-static bool same_device(const struct disk *a, const struct disk *b)
+static bool is_same_device(const struct disk *a, const struct disk *b)
 {
 	struct stat x, y;
 
-	if (has_id(a, b->device_id) || fstat(a->fd, &x) || fstat(b->fd, &y))
+	if (has_device_id(a, b->device_id) || fstat(a->fd, &x) || fstat(b->fd, &y))
 		return true;
-	return a->block && b->block ? x.st_rdev == y.st_rdev
-				    : x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+	return a->is_block_device && b->is_block_device
+		       ? x.st_rdev == y.st_rdev
+		       : x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
-static bool is_ours(const struct change *c, const struct disk *d)
+static bool holds_this_area(const struct change *c, const struct disk *d)
 {
 	return (d->found == FOUND_GOOD || d->found == FOUND_COPY) &&
-	       rf_uuid_same(rf_super_origin(&d->super), c->plan.super.origin);
+	       rf_uuid_equal(rf_super_origin(&d->super), c->plan.super.origin);
 }
 
-static int judge_ours(const struct disk *d)
+static int check_existing_disk(const struct disk *d)
 {
 	if (d->super.place == RF_PLACE_END)
 		return fail(RF_EXIT_UNSAFE,
@@ -92,37 +94,37 @@ static int judge_ours(const struct disk *d)
 }
 
 /* A clone among them would be sealed in the place of the disk that the nodes use. */
-static int judge_identity(const struct rf_area *from)
+static int check_old_disk_identities(const struct rf_area *from)
 {
 	char id[RF_DEVICE_ID_BYTES];
 	struct rf_super s;
 	uint64_t base;
 
-	rf_each_disk (&from->store, from->present, d) {
+	rf_for_each_disk (&from->store, from->present, d) {
 		rf_device_id(id, from->fd[d]);
-		if (rf_locate_confirm_area(from->fd[d], &from->where, &s, &base) &&
-		    !rf_device_is(from->fd[d], id, s.device_id))
+		if (rf_locate_confirm_area(from->fd[d], &from->location, &s, &base) &&
+		    !rf_device_has_id(from->fd[d], id, s.device_id))
 			return fail(RF_EXIT_UNSAFE,
 				    "%s: is not the device that the area was made on. If it "
 				    "has taken its place: `ringfence repair --accept-identity`",
-				    from->where.path[d]);
+				    from->location.path[d]);
 	}
 	return 0;
 }
 
-static int judge_new(struct change *c, const struct disk *d, bool *in_use)
+static int check_new_disk(struct change *c, const struct disk *d, bool *in_use)
 {
 	int rc;
 
-	for (uint32_t v = 0; v < change_old(c)->volumes; v++)
-		if (has_id(d, c->was[v].device_id))
+	for (uint32_t v = 0; v < change_old_super(c)->volumes; v++)
+		if (has_device_id(d, c->old_volumes[v].device_id))
 			return fail(RF_EXIT_UNSAFE, "%s: holds the data of volume '%s'",
-				    d->path, c->was[v].name);
-	rc = format_refuse(d, c->wish->force, in_use);
-	return rc ? rc : format_alive(d);
+				    d->path, c->old_volumes[v].name);
+	rc = format_check_device(d, c->request->force, in_use);
+	return rc ? rc : format_check_no_live_nodes(d);
 }
 
-static int examine(struct change *c, unsigned i)
+static int open_planned_disk(struct change *c, unsigned i)
 {
 	struct disk *d = &c->plan.disk[i];
 	int rc = disk_open(d, c->path[i], O_RDONLY);
@@ -134,32 +136,36 @@ static int examine(struct change *c, unsigned i)
 		return fail(RF_EXIT_BAD_VALUE, "%s: a notice needs sectors of at most %u bytes",
 			    d->path, RF_STRIDE_MIN);
 	for (const struct disk *other = c->plan.disk; other < d; other++)
-		if (same_device(d, other))
+		if (is_same_device(d, other))
 			return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same device",
 				    other->path, d->path);
 	rc = disk_locate(d, true);
-	return rc ? rc : is_ours(c, d) ? judge_ours(d) : judge_new(c, d, &c->plan.in_use[i]);
+	return rc                      ? rc
+	       : holds_this_area(c, d) ? check_existing_disk(d)
+				       : check_new_disk(c, d, &c->plan.in_use[i]);
 }
 
 /* ---- where on them ---- */
 
-static int place_on(struct change *c, unsigned i)
+static int choose_area_offset(struct change *c, unsigned i)
 {
 	const struct disk *d = &c->plan.disk[i];
 	const uint64_t stride = c->plan.super.id.stride_bytes,
-		       bytes = change_bytes(&c->plan.super);
-	uint64_t first = is_ours(c, d) ? stride : 0, end = d->size_bytes, used, behind, before,
-		 after;
-	struct rf_super there;
+		       bytes = change_area_bytes(&c->plan.super);
+	uint64_t first = holds_this_area(c, d) ? stride : 0, end = d->size_bytes, used,
+		 used_end, before, after;
+	struct rf_super current_super;
 
-	c->place[i] = is_ours(c, d) ? d->super.place : RF_PLACE_WHOLE;
-	if (c->place[i] == RF_PLACE_START && c->was[0].data_offset_bytes < end)
-		end = c->was[0].data_offset_bytes;
-	used = behind = end = end / stride * stride;
-	if (rf_locate_confirm_area(d->fd, &c->route.from.where, &there, &used))
-		behind = (used + change_bytes(&there) + stride - 1) / stride * stride;
+	c->place[i] = holds_this_area(c, d) ? d->super.place : RF_PLACE_WHOLE;
+	if (c->place[i] == RF_PLACE_START && c->old_volumes[0].data_offset_bytes < end)
+		end = c->old_volumes[0].data_offset_bytes;
+	used = used_end = end = end / stride * stride;
+	if (rf_locate_confirm_area(d->fd, &c->redirect.old_area.location, &current_super,
+				   &used))
+		used_end = (used + change_area_bytes(&current_super) + stride - 1) / stride *
+			   stride;
 	before = used > first ? used - first : 0;
-	after = end > behind ? end - behind : 0;
+	after = end > used_end ? end - used_end : 0;
 	if (bytes > before && bytes > after)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: no room: the new area needs %" PRIu64 " KiB, and %" PRIu64
@@ -169,28 +175,29 @@ static int place_on(struct change *c, unsigned i)
 			    stride * c->plan.super.volumes >> 10);
 	c->plan.offset_bytes[i] = bytes <= before                 ? first
 				  : c->place[i] == RF_PLACE_START ? end - bytes
-								  : behind;
+								  : used_end;
 	return 0;
 }
 
-int place_find(struct change *c)
+int placement_plan(struct change *c)
 {
-	uint32_t state = rf_blob_user_max(rf_geo_payload_bytes(change_old(c)));
-	int rc = judge_identity(&c->route.from);
+	uint32_t state = rf_blob_user_max(rf_geo_payload_bytes(change_old_super(c)));
+	int rc = check_old_disk_identities(&c->redirect.old_area);
 
-	rc = rc ? rc : take_paths(c);
+	rc = rc ? rc : resolve_disk_paths(c);
 
 	for (unsigned i = 0; i < c->plan.super.disk_count && !rc; i++)
-		rc = examine(c, i);
+		rc = open_planned_disk(c, i);
 	rc = rc ? rc
-		: format_shape(&c->plan, c->wish->has_state ? c->wish->state_bytes : state);
-	if (!rc && !c->wish->offline &&
+		: format_plan_geometry(&c->plan,
+				       c->request->has_state ? c->request->state_bytes : state);
+	if (!rc && !c->request->offline &&
 	    rf_blob_user_max(rf_geo_payload_bytes(&c->plan.super)) < state)
 		return fail(RF_EXIT_UNSAFE,
 			    "a leader could commit a state that no longer fits: stop all "
 			    "daemons, and make --state-bytes smaller with --offline");
 	for (unsigned i = 0; i < c->plan.disks && !rc; i++)
-		rc = place_on(c, i);
-	rc = rc ? rc : consent_no_straggler(c);
-	return rc ? rc : format_timing(&c->plan);
+		rc = choose_area_offset(c, i);
+	rc = rc ? rc : node_acks_check_lagging(c);
+	return rc ? rc : format_plan_timing(&c->plan);
 }

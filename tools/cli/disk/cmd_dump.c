@@ -14,22 +14,22 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-static const char *which = "all";
-static bool hex, unused;
+static const char *record_filter = "all";
+static bool show_hex, show_unused;
 
 static const struct opt opts[] = {
 	{"record", "KIND",
 	 "superblock, slots, mailbox, claims, state, history or all (default)", OPT_TEXT,
-	 &which, NULL},
-	{"hex", NULL, "every byte, each field named", OPT_FLAG, &hex, NULL},
+	 &record_filter, NULL},
+	{"hex", NULL, "every byte, each field named", OPT_FLAG, &show_hex, NULL},
 	{"unused", NULL, "also state and history records that were never used", OPT_FLAG,
-	 &unused, NULL},
+	 &show_unused, NULL},
 	{0},
 };
 
 /* ---- which records ---- */
 
-static unsigned kinds_wanted(void)
+static unsigned parse_record_filter(void)
 {
 	static const struct {
 		const char *name;
@@ -46,15 +46,15 @@ static unsigned kinds_wanted(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (!strcmp(names[i].name, which))
+		if (!strcmp(names[i].name, record_filter))
 			return names[i].kinds;
 	return 0;
 }
 
 /* Hundreds of empty rings and states would hide what matters. */
-static bool never_used(const struct record *r, const struct merged *m)
+static bool is_unused_record(const struct record *r, const struct merged_record *m)
 {
-	if (m->newest < 0 || m->differ || unused)
+	if (m->newest < 0 || m->copies_differ || show_unused)
 		return false;
 	if (r->kind == RF_KIND_STATE)
 		return !rf_get64(((const struct rf_disk_state *)m->raw)->epoch);
@@ -65,7 +65,7 @@ static bool never_used(const struct record *r, const struct merged *m)
 /* ---- text ---- */
 
 /* A slot has room for six prevotes; those without a candidate say nothing. */
-static bool empty_grant(const struct rf_field *f, const void *raw)
+static bool is_empty_grant(const struct rf_field *f, const void *raw)
 {
 	const struct rf_disk_slot *s = raw;
 	unsigned n;
@@ -76,30 +76,30 @@ static bool empty_grant(const struct rf_field *f, const void *raw)
 	return n < RF_SLOT_GRANTS && !s->grants[n].candidate;
 }
 
-static void text_fields(const struct rf_field *f, const void *raw)
+static void print_record_fields(const struct rf_field *f, const void *raw)
 {
 	char text[FIELD_TEXT_BYTES];
 
 	for (; f->name; f++) {
-		if (f->type >= RF_FIELD_ZERO || empty_grant(f, raw))
+		if (f->type >= RF_FIELD_ZERO || is_empty_grant(f, raw))
 			continue;
-		field_text(text, f, raw);
+		field_format_text(text, f, raw);
 		printf("  %-20s %s\n", f->name, text);
 	}
 }
 
-static void text_copies(const struct disk_set *set, const struct merged *m)
+static void print_record_copies(const struct disk_set *set, const struct merged_record *m)
 {
 	unsigned i;
 
 	for (i = 0; i < set->count; i++)
 		printf("  %s disk %u (%s): %s, sequence %" PRIu64 "\n",
 		       (int)i == m->newest ? "*" : " ", i, set->disk[i].path,
-		       merge_words(m->verdict[i], m->error[i]), m->seq[i]);
+		       merge_verdict_text(m->verdict[i], m->error[i]), m->seq[i]);
 }
 
-static void text_record(const struct disk_set *set, const struct record *r,
-			const struct merged *m)
+static void print_record_text(const struct disk_set *set, const struct record *r,
+			      const struct merged_record *m)
 {
 	char name[RECORD_NAME_BYTES];
 
@@ -107,23 +107,23 @@ static void text_record(const struct disk_set *set, const struct record *r,
 	printf("%s, at byte %" PRIu64 ": ", name, set->disk[0].base_bytes + r->offset_bytes);
 	if (m->newest >= 0)
 		printf("sequence %" PRIu64 "%s\n", m->seq[m->newest],
-		       m->differ ? ", DISKS DIFFER" : "");
+		       m->copies_differ ? ", DISKS DIFFER" : "");
 	else
-		printf("UNREADABLE: %s\n", merge_words(m->verdict[0], m->error[0]));
-	if (m->differ)
-		text_copies(set, m);
+		printf("UNREADABLE: %s\n", merge_verdict_text(m->verdict[0], m->error[0]));
+	if (m->copies_differ)
+		print_record_copies(set, m);
 	if (m->newest >= 0)
-		text_fields(rf_fields(r->kind), m->raw);
+		print_record_fields(rf_fields(r->kind), m->raw);
 }
 
 /* ---- hex ---- */
 
-static void hex_field(const struct rf_field *f, const uint8_t *raw)
+static void print_hex_field(const struct rf_field *f, const uint8_t *raw)
 {
 	char text[FIELD_TEXT_BYTES];
 	unsigned i;
 
-	field_text(text, f, raw);
+	field_format_text(text, f, raw);
 	printf("  %3u %3u %-20s", f->offset, f->bytes, f->name);
 	for (i = 0; i < f->bytes && i < 16; i++)
 		printf(" %02x", raw[f->offset + i]);
@@ -133,13 +133,13 @@ static void hex_field(const struct rf_field *f, const uint8_t *raw)
 		       i % 16 == 15 || i + 1 == f->bytes ? "\n" : "");
 }
 
-static void hex_fields(const struct rf_field *f, const uint8_t *raw)
+static void print_hex_fields(const struct rf_field *f, const uint8_t *raw)
 {
 	for (; f->name; f++)
-		hex_field(f, raw);
+		print_hex_field(f, raw);
 }
 
-static void hex_plain(const uint8_t *raw)
+static void print_raw_hex(const uint8_t *raw)
 {
 	unsigned i;
 
@@ -147,29 +147,29 @@ static void hex_plain(const uint8_t *raw)
 		printf("%s%02x%s", i % 16 ? " " : "  ", raw[i], i % 16 == 15 ? "\n" : "");
 }
 
-static void hex_record(const struct disk_set *set, const struct record *r,
-		       const struct merged *m)
+static void print_record_hex(const struct disk_set *set, const struct record *r,
+			     const struct merged_record *m)
 {
 	char name[RECORD_NAME_BYTES];
 
 	record_name(name, r);
 	printf("%s, at byte %" PRIu64 ": %s\n", name, set->disk[0].base_bytes + r->offset_bytes,
-	       merge_words(m->verdict[m->newest < 0 ? 0 : m->newest], m->error[0]));
+	       merge_verdict_text(m->verdict[m->newest < 0 ? 0 : m->newest], m->error[0]));
 	if (m->newest < 0 && m->verdict[0] == RECORD_IO_ERROR)
 		return;
 	if (m->newest < 0 && m->verdict[0] == RF_RECORD_BAD_MAGIC) {
-		hex_plain(m->raw);
+		print_raw_hex(m->raw);
 		return;
 	}
-	hex_fields(rf_field_header, m->raw);
-	hex_fields(rf_fields(r->kind), m->raw);
-	hex_field(&rf_field_crc, m->raw);
+	print_hex_fields(rf_field_header, m->raw);
+	print_hex_fields(rf_fields(r->kind), m->raw);
+	print_hex_field(&rf_field_crc, m->raw);
 }
 
 /* ---- JSON ---- */
 
-static void json_copies(struct json_object *o, const struct disk_set *set,
-			const struct merged *m)
+static void add_record_copies(struct json_object *o, const struct disk_set *set,
+			      const struct merged_record *m)
 {
 	struct json_object *a = out_array(o, "disks");
 	unsigned i;
@@ -180,23 +180,23 @@ static void json_copies(struct json_object *o, const struct disk_set *set,
 
 		out_text(c, "device", set->disk[i].path);
 		out_bool(c, "readable", good);
-		out_text(c, "verdict", merge_words(m->verdict[i], m->error[i]));
+		out_text(c, "verdict", merge_verdict_text(m->verdict[i], m->error[i]));
 		out_u64_if(c, "sequence", good, m->seq[i]);
 	}
 }
 
-static void json_hex(struct json_object *o, const uint8_t *raw, bool known)
+static void add_record_hex(struct json_object *o, const uint8_t *raw, bool known)
 {
 	char text[2 * RF_RECORD_BYTES + 1];
 	unsigned i;
 
 	for (i = 0; i < RF_RECORD_BYTES; i++)
 		snprintf(text + 2 * i, 3, "%02x", raw[i]);
-	out_text(o, "hex", hex && known ? text : NULL);
+	out_text(o, "hex", show_hex && known ? text : NULL);
 }
 
-static void json_record(struct json_object *a, const struct disk_set *set,
-			const struct record *r, const struct merged *m)
+static void add_record_json(struct json_object *a, const struct disk_set *set,
+			    const struct record *r, const struct merged_record *m)
 {
 	struct json_object *o = out_row(a), *fields;
 	const struct rf_field *f;
@@ -207,13 +207,13 @@ static void json_record(struct json_object *a, const struct disk_set *set,
 	out_int(o, "part", r->part);
 	out_u64(o, "offset_bytes", set->disk[0].base_bytes + r->offset_bytes);
 	out_bool(o, "readable", m->newest >= 0);
-	out_bool(o, "disks_differ", m->differ);
+	out_bool(o, "disks_differ", m->copies_differ);
 	if (m->newest >= 0)
 		out_u64(o, "sequence", m->seq[m->newest]);
 	else
 		out_u64_null(o, "sequence");
-	json_copies(o, set, m);
-	json_hex(o, m->raw, m->newest >= 0 || m->verdict[0] != RECORD_IO_ERROR);
+	add_record_copies(o, set, m);
+	add_record_hex(o, m->raw, m->newest >= 0 || m->verdict[0] != RECORD_IO_ERROR);
 	if (m->newest < 0) {
 		out_null(o, "fields");
 		return;
@@ -221,23 +221,23 @@ static void json_record(struct json_object *a, const struct disk_set *set,
 	fields = out_object(o, "fields");
 	for (f = rf_fields(r->kind); f->name; f++)
 		if (f->type < RF_FIELD_ZERO)
-			field_json(fields, f, m->raw);
+			field_add_json(fields, f, m->raw);
 }
 
 /* ---- all ---- */
 
-static void show(struct json_object *a, const struct disk_set *set, const struct record *r,
-		 const struct merged *m)
+static void output_record(struct json_object *a, const struct disk_set *set,
+			  const struct record *r, const struct merged_record *m)
 {
 	if (a)
-		json_record(a, set, r, m);
-	else if (hex)
-		hex_record(set, r, m);
+		add_record_json(a, set, r, m);
+	else if (show_hex)
+		print_record_hex(set, r, m);
 	else
-		text_record(set, r, m);
+		print_record_text(set, r, m);
 }
 
-static unsigned unreadable_copies(const struct disk_set *set, const struct merged *m)
+static unsigned count_bad_copies(const struct disk_set *set, const struct merged_record *m)
 {
 	unsigned i, bad = 0;
 
@@ -246,25 +246,25 @@ static unsigned unreadable_copies(const struct disk_set *set, const struct merge
 	return bad;
 }
 
-static int dump(const struct disk_set *set, unsigned kinds)
+static int dump_records(const struct disk_set *set, unsigned kinds)
 {
 	struct json_object *doc = tool.json ? out_doc() : NULL;
 	struct json_object *a = doc ? out_array(doc, "records") : NULL;
 	uint64_t n, bad = 0;
-	struct merged m;
-	struct merge g;
+	struct merged_record m;
+	struct merge_reader g;
 
 	merge_init(&g, set);
-	merge_ahead(&g, 0, rf_geo_state(&set->super, 0, 1, 0));
+	merge_set_readahead(&g, 0, rf_geo_state(&set->super, 0, 1, 0));
 	for (n = 0; n < record_count(&set->super); n++) {
 		struct record r = record_at(&set->super, n);
 
 		if (!(kinds >> r.kind & 1))
 			continue;
 		merge_read(&g, set, &r, &m);
-		bad += unreadable_copies(set, &m);
-		if (!never_used(&r, &m))
-			show(a, set, &r, &m);
+		bad += count_bad_copies(set, &m);
+		if (!is_unused_record(&r, &m))
+			output_record(a, set, &r, &m);
 	}
 	merge_free(&g);
 	if (doc)
@@ -277,9 +277,9 @@ static int dump(const struct disk_set *set, unsigned kinds)
 	return 0;
 }
 
-static int run(int argc, char **argv)
+static int run_dump(int argc, char **argv)
 {
-	unsigned kinds = kinds_wanted();
+	unsigned kinds = parse_record_filter();
 	struct disk_set set;
 	int rc;
 
@@ -287,12 +287,12 @@ static int run(int argc, char **argv)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--record %s: wants superblock, slots, mailbox, claims, state, "
 			    "history or all",
-			    which);
-	rc = disk_set_open_some(&set, argc, argv);
+			    record_filter);
+	rc = disk_set_open_available(&set, argc, argv);
 	if (!rc)
-		rc = dump(&set, kinds);
+		rc = dump_records(&set, kinds);
 	disk_set_close(&set);
 	return rc;
 }
 
-const struct handler cmd_dump = {.opts = opts, .run = run};
+const struct command_handler cmd_dump = {.opts = opts, .run = run_dump};

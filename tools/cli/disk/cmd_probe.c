@@ -20,7 +20,7 @@ static const struct opt opts[] = {
 
 /* udev reads these; nothing in a value needs quoting: names are checked by the
  * decoder, the rest is ours. Spaces would end a value, so they become '_'. */
-static void export_line(const char *key, const char *value)
+static void print_udev_property(const char *key, const char *value)
 {
 	printf("%s=", key);
 	for (; *value; value++)
@@ -28,23 +28,23 @@ static void export_line(const char *key, const char *value)
 	putchar('\n');
 }
 
-static void export_all(const struct disk *d)
+static void print_udev_properties(const struct disk *d)
 {
 	const struct rf_super *s = &d->super;
 	char uuid[37];
 
-	export_line("ID_FS_TYPE", "ringfence_member");
-	export_line("ID_FS_USAGE", "raid");
-	export_line("ID_FS_VERSION", "1");
+	print_udev_property("ID_FS_TYPE", "ringfence_member");
+	print_udev_property("ID_FS_USAGE", "raid");
+	print_udev_property("ID_FS_VERSION", "1");
 	out_uuid_text(uuid, s->id.cluster);
-	export_line("ID_FS_UUID", uuid);
-	export_line("RINGFENCE_CLUSTER_UUID", uuid);
+	print_udev_property("ID_FS_UUID", uuid);
+	print_udev_property("RINGFENCE_CLUSTER_UUID", uuid);
 	out_uuid_text(uuid, rf_super_origin(s));
-	export_line("ID_FS_UUID_SUB", uuid);
-	export_line("RINGFENCE_AREA_UUID", uuid);
-	export_line("ID_FS_LABEL", s->cluster_name);
-	export_line("RINGFENCE_CLUSTER", s->cluster_name);
-	export_line("RINGFENCE_PLACE", words_place(s->place));
+	print_udev_property("ID_FS_UUID_SUB", uuid);
+	print_udev_property("RINGFENCE_AREA_UUID", uuid);
+	print_udev_property("ID_FS_LABEL", s->cluster_name);
+	print_udev_property("RINGFENCE_CLUSTER", s->cluster_name);
+	print_udev_property("RINGFENCE_PLACE", area_place_name(s->place));
 	printf("RINGFENCE_NODES=%u\nRINGFENCE_VOLUMES=%u\n", s->id.nodes, s->volumes);
 	printf("RINGFENCE_DISK_INDEX=%u\nRINGFENCE_DISK_COUNT=%u\n", s->disk_index,
 	       s->disk_count);
@@ -53,7 +53,7 @@ static void export_all(const struct disk *d)
 	printf("RINGFENCE_DAMAGED=%d\n", d->found == FOUND_COPY);
 }
 
-static struct json_object *doc_of(const struct disk *d)
+static struct json_object *build_probe_json(const struct disk *d)
 {
 	const struct rf_super *s = &d->super;
 	struct json_object *doc = out_doc();
@@ -62,7 +62,7 @@ static struct json_object *doc_of(const struct disk *d)
 	out_text(doc, "cluster", s->cluster_name);
 	out_uuid(doc, "cluster_uuid", s->id.cluster);
 	out_uuid(doc, "area_uuid", rf_super_origin(s));
-	out_text(doc, "reserve", words_place(s->place));
+	out_text(doc, "reserve", area_place_name(s->place));
 	out_int(doc, "nodes", s->id.nodes);
 	out_int(doc, "volumes", s->volumes);
 	out_int(doc, "disk_index", s->disk_index);
@@ -73,14 +73,14 @@ static struct json_object *doc_of(const struct disk *d)
 	return doc;
 }
 
-static void show(const struct disk *d)
+static void print_probe_result(const struct disk *d)
 {
 	const struct rf_super *s = &d->super;
 
 	if (export_wanted)
-		export_all(d);
+		print_udev_properties(d);
 	else if (tool.json)
-		out_print(doc_of(d));
+		out_print(build_probe_json(d));
 	else
 		printf("%s: ringfence area of cluster '%s', disk %u of %u, %u nodes, %u "
 		       "volumes, "
@@ -90,16 +90,16 @@ static void show(const struct disk *d)
 		       d->found == FOUND_COPY ? " (superblock damaged, copy good)" : "");
 }
 
-static int judge(const struct disk *d)
+static int report_probe_result(const struct disk *d)
 {
 	switch (d->found) {
 	case FOUND_GOOD:
 	case FOUND_COPY:
-		show(d);
+		print_probe_result(d);
 		return 0;
 	case FOUND_DAMAGED:
 		return fail(RF_EXIT_BAD_DATA, "%s: superblock at byte %" PRIu64 " is %s",
-			    d->path, d->verdict_at_bytes, record_verdict_words(d->verdict));
+			    d->path, d->verdict_at_bytes, record_verdict_text(d->verdict));
 	case FOUND_NOTHING:
 		break;
 	}
@@ -111,7 +111,7 @@ static int judge(const struct disk *d)
 /* ---- the superblock at the start is lost ---- */
 
 /* Nothing else was put there since: who formats anew leaves what lies behind his own. */
-static bool holds_nothing_else(const char *path)
+static bool has_no_other_signature(const char *path)
 {
 	blkid_probe pr = blkid_new_probe_from_filename(path);
 	bool nothing;
@@ -126,9 +126,9 @@ static bool holds_nothing_else(const char *path)
 }
 
 /* The records behind it are there still: few reads, for udev asks of every device. */
-static bool lost_its_head(struct disk *d)
+static bool has_orphaned_records(struct disk *d)
 {
-	struct rf_disk_header *h = disk_buffer(RF_STRIDE_MIN);
+	struct rf_disk_header *h = disk_alloc_buffer(RF_STRIDE_MIN);
 	bool ours = false;
 
 	for (uint32_t at = RF_STRIDE_MIN; at <= RF_STRIDE_MAX && !ours; at *= 2)
@@ -136,10 +136,10 @@ static bool lost_its_head(struct disk *d)
 		       !disk_read(d, h, RF_RECORD_BYTES, at) &&
 		       rf_get32(h->magic) == RF_DISK_MAGIC;
 	free(h);
-	return ours && holds_nothing_else(d->path);
+	return ours && has_no_other_signature(d->path);
 }
 
-static int run(int argc, char **argv)
+static int run_probe(int argc, char **argv)
 {
 	struct disk d;
 	int rc = disk_open(&d, argv[0], O_RDONLY);
@@ -148,12 +148,12 @@ static int run(int argc, char **argv)
 	if (rc)
 		return rc;
 	rc = disk_locate(&d, false);
-	if (!rc && d.found == FOUND_NOTHING && lost_its_head(&d))
+	if (!rc && d.found == FOUND_NOTHING && has_orphaned_records(&d))
 		rc = disk_locate(&d, true); /* its copy is somewhere */
 	if (!rc)
-		rc = judge(&d);
+		rc = report_probe_result(&d);
 	disk_close(&d);
 	return rc;
 }
 
-const struct handler cmd_probe = {.opts = opts, .run = run};
+const struct command_handler cmd_probe = {.opts = opts, .run = run_probe};

@@ -22,12 +22,12 @@
 
 static uint32_t interval_ms = 1000;
 static bool once;
-static const char *sort_word = "node";
+static const char *sort_key = "node";
 
 static const struct opt opts[] = {
 	{"interval", "TIME", "between two pictures, 100ms to 1min; default 1s", OPT_SEC,
 	 &interval_ms, NULL},
-	{"sort", "KEY", "nodes by node, age, worst or host", OPT_TEXT, &sort_word, NULL},
+	{"sort", "KEY", "nodes by node, age, worst or host", OPT_TEXT, &sort_key, NULL},
 	{"once", NULL, "readings for one interval, then one picture; no terminal needed",
 	 OPT_FLAG, &once, NULL},
 	{0},
@@ -40,51 +40,51 @@ static struct {
 	enum watch_sort sort;
 	bool reverse, help;
 	unsigned top;
-} v;
+} view;
 
 /* ---- reading ---- */
 
 /* A node is seen at most a heartbeat late. */
-static uint32_t sample_ms(void)
+static uint32_t sample_interval_ms(void)
 {
-	uint32_t ms = v.w.set->super.timing.heartbeat_ms;
+	uint32_t ms = view.w.set->super.timing.heartbeat_ms;
 
 	if (ms < INTERVAL_MIN_MS)
 		ms = INTERVAL_MIN_MS;
 	return ms < interval_ms ? ms : interval_ms;
 }
 
-static void *reader(void *arg)
+static void *run_reader_thread(void *arg)
 {
 	for (;;) {
-		rest_ms(sample_ms());
-		watch_read(&v.w);
+		tool_sleep_ms(sample_interval_ms());
+		watch_read(&view.w);
 	}
 	return arg;
 }
 
 /* Signals belong to the thread that shows: it puts the terminal back. */
-static int start_reader(void)
+static int start_reader_thread(void)
 {
 	sigset_t all, before;
 	pthread_t t;
 
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	errno = pthread_create(&t, NULL, reader, NULL);
+	errno = pthread_create(&t, NULL, run_reader_thread, NULL);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return errno ? fail(RF_EXIT_AGAIN, "no thread: %m") : 0;
 }
 
-static struct json_object *picture(void)
+static struct json_object *build_watch_snapshot(void)
 {
-	struct watch *copy = need(malloc(sizeof(*copy)));
+	struct watch *copy = check_alloc(malloc(sizeof(*copy)));
 	struct json_object *doc;
 
-	pthread_mutex_lock(&v.w.lock);
-	*copy = v.w;
-	pthread_mutex_unlock(&v.w.lock);
-	doc = watch_doc(copy, v.sort, v.reverse);
+	pthread_mutex_lock(&view.w.lock);
+	*copy = view.w;
+	pthread_mutex_unlock(&view.w.lock);
+	doc = watch_build_json(copy, view.sort, view.reverse);
 	free(copy);
 	return doc;
 }
@@ -105,7 +105,7 @@ static const char help_text[] =
 	"  BEAT   between its last two writes     CLAIM  is anybody claiming the next epoch\n"
 	"  WRITE, READ, WORST  latencies of the disk, as the node measured them\n";
 
-static void head(struct json_object *doc)
+static void print_watch_header(struct json_object *doc)
 {
 	int64_t waiting = json_object_get_int64(json_object_object_get(doc, "waiting_ms"));
 	char buf[64];
@@ -113,25 +113,25 @@ static void head(struct json_object *doc)
 	printf("%s  %s  every %u ms  by %s%s  reading took %.1f ms, at worst %.1f ms",
 	       json_object_get_string(json_object_object_get(doc, "cluster")),
 	       out_value(json_object_object_get(doc, "unix_ms"), OUT_TIME, buf, sizeof(buf)),
-	       interval_ms, sort_names[v.sort], v.reverse ? " reversed" : "",
+	       interval_ms, sort_names[view.sort], view.reverse ? " reversed" : "",
 	       json_object_get_double(json_object_object_get(doc, "reading_us")) / 1000,
 	       json_object_get_double(json_object_object_get(doc, "worst_reading_us")) / 1000);
 	if (waiting > HUNG_MS)
 		printf("  THE DISK HAS NOT ANSWERED FOR %" PRId64 " ms", waiting);
-	puts(v.help ? "" : "  h: help");
+	puts(view.help ? "" : "  h: help");
 }
 
 /* All of it as one text, so that the screen is written in one go. */
-static char *text_of(struct json_object *doc)
+static char *render_watch_text(struct json_object *doc)
 {
 	FILE *terminal = stdout;
 	char *text = NULL;
 	size_t bytes;
-	FILE *f = need(open_memstream(&text, &bytes));
+	FILE *f = check_alloc(open_memstream(&text, &bytes));
 
 	stdout = f;
-	head(doc);
-	if (v.help)
+	print_watch_header(doc);
+	if (view.help)
 		fputs(help_text, stdout);
 	putchar('\n');
 	watch_print(doc);
@@ -140,36 +140,36 @@ static char *text_of(struct json_object *doc)
 	return text;
 }
 
-static void draw(void)
+static void draw_watch_screen(void)
 {
-	struct json_object *doc = picture();
-	char *text = text_of(doc);
-	unsigned lines = 0, room;
+	struct json_object *doc = build_watch_snapshot();
+	char *text = render_watch_text(doc);
+	unsigned lines = 0, visible_lines;
 	const char *c;
 
 	for (c = text; *c; c++)
 		lines += *c == '\n';
-	room = screen_show(text, v.top);
-	if (lines <= room)
-		v.top = 0;
-	else if (v.top > lines - room)
-		v.top = lines - room;
+	visible_lines = screen_show(text, view.top);
+	if (lines <= visible_lines)
+		view.top = 0;
+	else if (view.top > lines - visible_lines)
+		view.top = lines - visible_lines;
 	free(text);
 	json_object_put(doc);
 }
 
-static void slower(void)
+static void double_interval(void)
 {
 	interval_ms = interval_ms > INTERVAL_MAX_MS / 2 ? INTERVAL_MAX_MS : 2 * interval_ms;
 }
 
-static void faster(void)
+static void halve_interval(void)
 {
 	interval_ms = interval_ms < 2 * INTERVAL_MIN_MS ? INTERVAL_MIN_MS : interval_ms / 2;
 }
 
 /* false: it was the last one */
-static bool obey(int key)
+static bool handle_watch_key(int key)
 {
 	switch (key) {
 	case 'q':
@@ -177,72 +177,72 @@ static bool obey(int key)
 		return false;
 	case 'h':
 	case '?':
-		v.help = !v.help;
+		view.help = !view.help;
 		break;
 	case 's':
-		v.sort = v.sort == SORT_LAST ? SORT_NODE : v.sort + 1;
+		view.sort = view.sort == SORT_LAST ? SORT_NODE : view.sort + 1;
 		break;
 	case 'r':
-		v.reverse = !v.reverse;
+		view.reverse = !view.reverse;
 		break;
 	case '+':
-		slower();
+		double_interval();
 		break;
 	case '-':
-		faster();
+		halve_interval();
 		break;
 	case 'j':
-		v.top++;
+		view.top++;
 		break;
 	case 'k':
-		v.top -= v.top > 0;
+		view.top -= view.top > 0;
 		break;
 	}
 	return true;
 }
 
-static int live(void)
+static int watch_interactively(void)
 {
-	int rc = start_reader();
+	int rc = start_reader_thread();
 
 	if (!rc && screen_begin())
 		rc = fail(RF_EXIT_IO, "the terminal cannot be set: %m");
 	if (rc)
 		return rc;
 	do
-		draw();
-	while (obey(screen_key(interval_ms)) && !ferror(stdout));
+		draw_watch_screen();
+	while (handle_watch_key(screen_read_key(interval_ms)) && !ferror(stdout));
 	screen_end();
-	/* The reader may hang in a disk, with the files that run() would close. */
+	/* The reader may hang in a disk, with the files that run_watch() would close. */
 	fflush(stdout);
 	_exit(ferror(stdout) ? RF_EXIT_IO : 0);
 }
 
 /* ---- no terminal ---- */
 
-static int lines(void)
+static int watch_as_json_lines(void)
 {
-	int rc = start_reader();
+	int rc = start_reader_thread();
 
 	while (!rc) {
-		rest_ms(interval_ms);
-		out_line(picture());
+		tool_sleep_ms(interval_ms);
+		out_line(build_watch_snapshot());
 		if (fflush(stdout) || ferror(stdout))
 			rc = RF_EXIT_IO;
 	}
 	return rc;
 }
 
-static int one(void)
+static int watch_once(void)
 {
 	struct json_object *doc;
 	uint32_t ms = 0;
 
-	for (; ms < interval_ms; ms += sample_ms()) {
-		rest_ms(sample_ms());
-		watch_read(&v.w);
+	for (; ms < interval_ms; ms += sample_interval_ms()) {
+		tool_sleep_ms(sample_interval_ms());
+		watch_read(&view.w);
 	}
-	doc = picture();
+	doc = build_watch_snapshot();
 	if (tool.json) {
 		out_print(doc);
 		return 0;
@@ -252,19 +252,19 @@ static int one(void)
 	return 0;
 }
 
-static int judge_options(void)
+static int check_watch_options(void)
 {
 	unsigned i = 0;
 
 	if (interval_ms < INTERVAL_MIN_MS || interval_ms > INTERVAL_MAX_MS)
 		return fail(RF_EXIT_BAD_VALUE, "--interval: wants %u ms to 1 min",
 			    INTERVAL_MIN_MS);
-	while (i <= SORT_LAST && strcmp(sort_names[i], sort_word))
+	while (i <= SORT_LAST && strcmp(sort_names[i], sort_key))
 		i++;
 	if (i > SORT_LAST)
 		return fail(RF_EXIT_BAD_VALUE, "--sort %s: wants node, age, worst or host",
-			    sort_word);
-	v.sort = (enum watch_sort)i;
+			    sort_key);
+	view.sort = (enum watch_sort)i;
 	if (!once && !tool.json && (!isatty(STDOUT_FILENO) || !isatty(STDIN_FILENO)))
 		return fail(RF_EXIT_USAGE,
 			    "this is no terminal: say --once for one picture, or "
@@ -272,22 +272,24 @@ static int judge_options(void)
 	return 0;
 }
 
-static int run(int argc, char **argv)
+static int run_watch(int argc, char **argv)
 {
 	struct disk_set set;
-	int rc = judge_options();
+	int rc = check_watch_options();
 
 	if (rc)
 		return rc;
-	rc = disk_set_open_some(&set, argc, argv);
+	rc = disk_set_open_available(&set, argc, argv);
 	if (!rc) {
-		pthread_mutex_init(&v.w.lock, NULL);
-		v.w.set = &set;
-		watch_read(&v.w);
-		rc = once ? one() : tool.json ? lines() : live();
+		pthread_mutex_init(&view.w.lock, NULL);
+		view.w.set = &set;
+		watch_read(&view.w);
+		rc = once        ? watch_once()
+		     : tool.json ? watch_as_json_lines()
+				 : watch_interactively();
 	}
 	disk_set_close(&set);
 	return rc;
 }
 
-const struct handler cmd_watch = {.opts = opts, .run = run};
+const struct command_handler cmd_watch = {.opts = opts, .run = run_watch};

@@ -6,11 +6,11 @@
 
 #include "committed_state.h"
 
-static int number_of(const struct disk_set *set, const char *volume, uint32_t *number)
+static int find_volume_number(const struct disk_set *set, const char *volume, uint32_t *number)
 {
 	struct rf_volume_desc d;
 
-	return disk_set_volume(set, volume, &d, number)
+	return disk_set_find_volume(set, volume, &d, number)
 		       ? 0
 		       : fail(RF_EXIT_NO_SUCH,
 			      "%s: no volume of this name in the area: see ringfence dump "
@@ -18,11 +18,12 @@ static int number_of(const struct disk_set *set, const char *volume, uint32_t *n
 			      volume);
 }
 
-static int read_all(struct committed_state *k, const struct disk_set *set, uint32_t number)
+static int read_state_records(struct committed_state *k, const struct disk_set *set,
+			      uint32_t number)
 {
 	const struct rf_super *s = &set->super;
 	size_t bytes = (size_t)rf_geo_half_bytes(s);
-	void *half = disk_buffer(bytes);
+	void *half = disk_alloc_buffer(bytes);
 	unsigned unread = 0;
 
 	for (unsigned d = 0; d < set->count; d++)
@@ -34,7 +35,8 @@ static int read_all(struct committed_state *k, const struct disk_set *set, uint3
 			if (disk_read(&set->disk[d], half, bytes, at))
 				unread++;
 			else
-				rf_newest_half(&k->newest, s, number, node, which, half);
+				rf_newest_state_scan_half(&k->newest, s, number, node, which,
+							  half);
 		}
 	free(half);
 	if (unread)
@@ -42,15 +44,16 @@ static int read_all(struct committed_state *k, const struct disk_set *set, uint3
 	return unread && !k->newest.node ? fail(RF_EXIT_IO, "no state record can be read") : 0;
 }
 
-static int load(struct committed_state *k, const struct disk_set *set, const char *volume)
+static int load_committed_state(struct committed_state *k, const struct disk_set *set,
+				const char *volume)
 {
 	uint32_t number;
-	int rc = number_of(set, volume, &number);
+	int rc = find_volume_number(set, volume, &number);
 
 	if (rc)
 		return rc;
-	k->newest.payload = disk_buffer((size_t)rf_geo_half_bytes(&set->super));
-	rc = read_all(k, set, number);
+	k->newest.payload = disk_alloc_buffer((size_t)rf_geo_half_bytes(&set->super));
+	rc = read_state_records(k, set, number);
 	if (rc)
 		return rc;
 	rc = rf_blob_decode(&k->blob, k->newest.payload, k->newest.bytes);
@@ -73,9 +76,9 @@ int committed_state_read(struct committed_state *k, const struct opt_list *devic
 	if (devices->count > RF_DISKS_MAX)
 		return fail(RF_EXIT_BAD_VALUE, "--device: an area has at most %u disks",
 			    RF_DISKS_MAX);
-	rc = disk_set_open_some(&set, (int)devices->count, (char **)devices->item);
+	rc = disk_set_open_available(&set, (int)devices->count, (char **)devices->item);
 	if (!rc)
-		rc = load(k, &set, volume);
+		rc = load_committed_state(k, &set, volume);
 	disk_set_close(&set);
 	return rc;
 }

@@ -9,8 +9,8 @@
 #include "tools/common/tool.h"
 
 struct committed_state {
-	struct rf_newest newest; /* node 0: nothing was ever committed */
-	struct rf_blob blob;     /* points into it */
+	struct rf_newest_state newest; /* node 0: nothing was ever committed */
+	struct rf_blob blob;           /* points into it */
 };
 
 /*

@@ -25,7 +25,7 @@ static size_t round_up(size_t bytes, uint32_t to)
 	return (bytes + to - 1) / to * to;
 }
 
-void *disk_buffer(size_t bytes)
+void *disk_alloc_buffer(size_t bytes)
 {
 	void *p;
 
@@ -39,7 +39,7 @@ void *disk_buffer(size_t bytes)
 
 /* ---- opening ---- */
 
-static int open_failed(const char *path)
+static int fail_disk_open(const char *path)
 {
 	if (errno == EACCES || errno == EPERM)
 		return fail(RF_EXIT_PERMISSION,
@@ -49,7 +49,7 @@ static int open_failed(const char *path)
 	return fail(RF_EXIT_IO, "%s: cannot be opened: %m", path);
 }
 
-static int block_shape(struct disk *d)
+static int read_block_geometry(struct disk *d)
 {
 	int logical = 0;
 	unsigned physical = 0;
@@ -57,7 +57,7 @@ static int block_shape(struct disk *d)
 	if (ioctl(d->fd, BLKGETSIZE64, &d->size_bytes) || ioctl(d->fd, BLKSSZGET, &logical) ||
 	    ioctl(d->fd, BLKPBSZGET, &physical))
 		return fail(RF_EXIT_IO, "%s: size cannot be read: %m", d->path);
-	d->block = true;
+	d->is_block_device = true;
 	d->logical_bytes = (uint32_t)logical;
 	d->physical_bytes = physical;
 	if (d->logical_bytes < RF_RECORD_BYTES || d->logical_bytes > RF_STRIDE_MAX)
@@ -67,7 +67,7 @@ static int block_shape(struct disk *d)
 	return 0;
 }
 
-static int file_shape(struct disk *d, const struct stat *st)
+static int set_file_geometry(struct disk *d, const struct stat *st)
 {
 	d->size_bytes = (uint64_t)st->st_size;
 	d->logical_bytes = FILE_SECTOR;
@@ -75,22 +75,22 @@ static int file_shape(struct disk *d, const struct stat *st)
 	return 0;
 }
 
-static int not_a_disk(const char *path)
+static int fail_not_a_disk(const char *path)
 {
 	return fail(RF_EXIT_IO, "%s: neither a block device nor an image file", path);
 }
 
-static int shape(struct disk *d)
+static int read_disk_geometry(struct disk *d)
 {
 	struct stat st;
 
 	if (fstat(d->fd, &st))
 		return fail(RF_EXIT_IO, "%s: %m", d->path);
 	if (S_ISBLK(st.st_mode))
-		return block_shape(d);
+		return read_block_geometry(d);
 	if (S_ISREG(st.st_mode))
-		return file_shape(d, &st);
-	return not_a_disk(d->path);
+		return set_file_geometry(d, &st);
+	return fail_not_a_disk(d->path);
 }
 
 int disk_open(struct disk *d, const char *path, int flags)
@@ -100,29 +100,30 @@ int disk_open(struct disk *d, const char *path, int flags)
 
 	*d = (struct disk){.path = path, .fd = -1};
 	if (rc == -ENOTBLK)
-		return not_a_disk(path);
+		return fail_not_a_disk(path);
 	if (rc < 0) {
 		errno = -rc;
-		return open_failed(path);
+		return fail_disk_open(path);
 	}
 	d->fd = rc;
-	d->direct = !is_buffered;
-	rc = shape(d);
+	d->is_direct_io = !is_buffered;
+	rc = read_disk_geometry(d);
 	if (rc)
 		disk_close(d);
 	return rc;
 }
 
-int disk_writable(struct disk *d, bool exclusive)
+int disk_reopen_writable(struct disk *d, bool exclusive)
 {
 	struct disk w;
-	int rc = disk_open(&w, d->path, O_RDWR | (d->block && exclusive ? O_EXCL : 0));
+	int rc =
+		disk_open(&w, d->path, O_RDWR | (d->is_block_device && exclusive ? O_EXCL : 0));
 
 	if (rc)
 		return rc;
 	disk_close(d);
 	d->fd = w.fd;
-	d->direct = w.direct;
+	d->is_direct_io = w.is_direct_io;
 	return 0;
 }
 
@@ -135,19 +136,19 @@ void disk_close(struct disk *d)
 
 /* ---- bytes ---- */
 
-static uint32_t unit(const struct disk *d)
+static uint32_t io_unit_bytes(const struct disk *d)
 {
-	return d->direct ? d->logical_bytes : RF_RECORD_BYTES;
+	return d->is_direct_io ? d->logical_bytes : RF_RECORD_BYTES;
 }
 
 /* The last sectors of an odd-sized image cannot be read in whole units. */
 int disk_read(const struct disk *d, void *buf, size_t bytes, uint64_t offset_bytes)
 {
-	size_t want = round_up(bytes, unit(d)), got = 0;
+	size_t want = round_up(bytes, io_unit_bytes(d)), got = 0;
 	ssize_t n;
 
 	if (offset_bytes > d->size_bytes || bytes > d->size_bytes - offset_bytes)
-		return DISK_ENDS;
+		return DISK_BEYOND_END;
 	while (got < bytes) {
 		n = pread(d->fd, (char *)buf + got, want - got, (off_t)(offset_bytes + got));
 		if (n < 0 && errno == EINTR)
@@ -155,7 +156,7 @@ int disk_read(const struct disk *d, void *buf, size_t bytes, uint64_t offset_byt
 		if (n < 0)
 			return -errno;
 		if (!n)
-			return DISK_ENDS;
+			return DISK_BEYOND_END;
 		got += (size_t)n;
 	}
 	return 0;
@@ -166,7 +167,7 @@ int disk_write(const struct disk *d, const void *buf, size_t bytes, uint64_t off
 	size_t done = 0;
 
 	/* Rounding here would write over what stands behind. */
-	if (offset_bytes % unit(d) || bytes % unit(d))
+	if (offset_bytes % io_unit_bytes(d) || bytes % io_unit_bytes(d))
 		return -EINVAL;
 	if (offset_bytes > d->size_bytes || bytes > d->size_bytes - offset_bytes)
 		return -ENOSPC;
@@ -183,17 +184,17 @@ int disk_write(const struct disk *d, const void *buf, size_t bytes, uint64_t off
 	return 0;
 }
 
-int disk_record(const struct disk *d, const struct record *r, void *buf)
+int disk_read_record(const struct disk *d, const struct record *r, void *buf)
 {
 	return disk_read(d, buf, RF_RECORD_BYTES, d->base_bytes + r->offset_bytes);
 }
 
-int disk_put(const struct disk *d, const struct record *r, const void *buf)
+int disk_write_record(const struct disk *d, const struct record *r, const void *buf)
 {
 	size_t bytes = d->super.sector_bytes;
 
-	if (bytes < unit(d))
-		bytes = unit(d);
+	if (bytes < io_unit_bytes(d))
+		bytes = io_unit_bytes(d);
 	/* The rest of the sector is the record's own: a stride is never smaller. */
 	if (bytes > d->super.id.stride_bytes)
 		return -EINVAL;
@@ -202,15 +203,15 @@ int disk_put(const struct disk *d, const struct record *r, const void *buf)
 
 /* ---- what went wrong ---- */
 
-const char *disk_error(int error)
+const char *disk_strerror(int error)
 {
-	return error == DISK_ENDS ? "beyond the end of the device (truncated?)"
-				  : rf_error_text(-error);
+	return error == DISK_BEYOND_END ? "beyond the end of the device (truncated?)"
+					: rf_error_text(-error);
 }
 
-int disk_failed(const struct disk *d, int error, const char *what, ...)
+int disk_fail_io(const struct disk *d, int error, const char *what, ...)
 {
-	const char *todo = "";
+	const char *advice = "";
 	char text[400];
 	va_list ap;
 
@@ -218,19 +219,19 @@ int disk_failed(const struct disk *d, int error, const char *what, ...)
 	vsnprintf(text, sizeof(text), what, ap);
 	va_end(ap);
 	if (error == -EIO)
-		todo = ": the kernel's log says more";
+		advice = ": the kernel's log says more";
 	else if (error == -EPERM || error == -EROFS)
-		todo = ": the device is read-only";
+		advice = ": the device is read-only";
 	return fail(error == -EPERM || error == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO,
-		    "%s: %s: %s%s", d->path, text, disk_error(error), todo);
+		    "%s: %s: %s%s", d->path, text, disk_strerror(error), advice);
 }
 
 /* ---- how long one round trip takes ---- */
 
-int disk_measure(const struct disk *d, uint64_t offset_bytes, unsigned count,
-		 uint32_t *worst_us)
+int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned count,
+			 uint32_t *worst_us)
 {
-	void *buf = disk_buffer(RF_STRIDE_MIN);
+	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	int rc = 0;
 
 	*worst_us = 0;

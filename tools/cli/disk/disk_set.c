@@ -19,7 +19,7 @@ static bool locate_redirected(const struct rf_blockdev *dev, const struct rf_are
 {
 	struct rf_location found;
 
-	if (rf_locate_named_area(dev, &area->where, &found) != 0 ||
+	if (rf_locate_named_area(dev, &area->location, &found) != 0 ||
 	    !rf_location_is_valid(&found))
 		return false;
 	*loc = found;
@@ -30,63 +30,64 @@ static bool locate_redirected(const struct rf_blockdev *dev, const struct rf_are
  * Update *loc to the current area on this device. Return false if the area has left the device.
  * Only this device is read, because an image must not lead to the disks that are in use.
  */
-static bool disk_follow(const struct disk *d, const struct rf_blockdev *dev,
-			struct rf_location *loc)
+static bool disk_follow_redirect(const struct disk *d, const struct rf_blockdev *dev,
+				 struct rf_location *loc)
 {
-	struct rf_route r;
+	struct rf_redirect r;
 	bool is_here;
 
-	if (!rf_route_find(&r, &d->path, 1, RF_ROUTE_LOCAL))
+	if (!rf_redirect_find(&r, &d->path, 1, RF_REDIRECT_LOCAL))
 		return !(loc->super.incompat & RF_INCOMPAT_MOVED);
-	is_here = locate_redirected(dev, rf_route_site(&r, 0), loc) ||
-		  locate_redirected(dev, &r.to, loc);
-	rf_route_close(&r);
+	is_here = locate_redirected(dev, rf_redirect_disk_set(&r, 0), loc) ||
+		  locate_redirected(dev, &r.new_area, loc);
+	rf_redirect_close(&r);
 	return is_here;
 }
 
-bool disk_has_notice(const char *path)
+bool disk_has_change_record(const char *path)
 {
-	struct rf_route r;
-	bool has = rf_route_find(&r, &path, 1, RF_ROUTE_LOCAL);
+	struct rf_redirect r;
+	bool has = rf_redirect_find(&r, &path, 1, RF_REDIRECT_LOCAL);
 
-	rf_route_close(&r);
+	rf_redirect_close(&r);
 	return has;
 }
 
-const char *const *disk_paths_now(const char *const *paths, unsigned *count)
+const char *const *disk_resolve_paths(const char *const *paths, unsigned *count)
 {
 	static struct found_paths {
 		struct found_paths *before; /* disks point into them until the program ends */
-		struct rf_route route;
+		struct rf_redirect route;
 		const char *path[RF_DISKS_MAX];
 	} * last;
-	struct found_paths *now = need(calloc(1, sizeof(*now)));
+	struct found_paths *now = check_alloc(calloc(1, sizeof(*now)));
 	const struct rf_area *area;
 	unsigned n = 0;
 
 	now->before = last;
 	last = now;
-	rf_route_find(&now->route, paths, *count, 0);
-	area = rf_route_site(&now->route, 0);
-	rf_each_disk (&area->store, area->present, d)
-		now->path[n++] = area->where.path[d];
-	rf_route_close(&now->route);
+	rf_redirect_find(&now->route, paths, *count, 0);
+	area = rf_redirect_disk_set(&now->route, 0);
+	rf_for_each_disk (&area->store, area->present, d)
+		now->path[n++] = area->location.path[d];
+	rf_redirect_close(&now->route);
 	*count = n ? n : *count;
 	return n ? now->path : paths;
 }
 
-int disk_set_steady(const struct disk_set *set)
+int disk_set_check_no_change(const struct disk_set *set)
 {
 	const char *paths[RF_DISKS_MAX] = {NULL};
-	struct rf_route r;
+	struct rf_redirect r;
 	bool steady;
 
 	for (unsigned i = 0; i < set->count; i++)
 		paths[i] = set->disk[i].path;
-	steady = !rf_route_find(&r, paths, set->count, RF_ROUTE_LOCAL) ||
-		 (rf_uuid_same(rf_route_site(&r, 0)->where.area, set->super.id.area) &&
-		  (r.notice.stage != RF_STAGE_DECIDED || r.progress == RF_PROGRESS_SETTLED));
-	rf_route_close(&r);
+	steady = !rf_redirect_find(&r, paths, set->count, RF_REDIRECT_LOCAL) ||
+		 (rf_uuid_equal(rf_redirect_disk_set(&r, 0)->location.area,
+				set->super.id.area) &&
+		  (r.record.stage != RF_STAGE_DECIDED || r.progress == RF_PROGRESS_COMPLETE));
+	rf_redirect_close(&r);
 	return steady ? 0
 		      : fail(RF_EXIT_AGAIN,
 			     "%s: its area is being changed: try again when `ringfence change "
@@ -96,25 +97,26 @@ int disk_set_steady(const struct disk_set *set)
 
 /* Reads the newest notice of the set; its sequence is 0 if there is none. Returns the number of
  * disks that could be read. */
-static unsigned read_newest_notice(const struct disk_set *set, struct rf_notice *newest)
+static unsigned read_newest_change_record(const struct disk_set *set,
+					  struct rf_change_record *newest)
 {
-	void *anchor = disk_buffer(RF_STRIDE_MIN);
+	void *header = disk_alloc_buffer(RF_STRIDE_MIN);
 	unsigned readable = 0;
-	struct rf_notice n;
+	struct rf_change_record n;
 
 	newest->seq = 0;
 	for (const struct disk *d = set->disk; d < set->disk + set->count; d++) {
 		uint64_t at = d->super.place == RF_PLACE_END
-				      ? d->base_bytes + rf_geo_copy(&d->super)
+				      ? d->base_bytes + rf_geo_backup_super(&d->super)
 				      : 0;
 
-		if (disk_read(d, anchor, RF_STRIDE_MIN, at))
+		if (disk_read(d, header, RF_STRIDE_MIN, at))
 			continue;
 		readable++;
-		if (rf_notice_decode(anchor, &n) && n.seq > newest->seq)
+		if (rf_change_record_decode(header, &n) && n.seq > newest->seq)
 			*newest = n;
 	}
-	free(anchor);
+	free(header);
 	return readable;
 }
 
@@ -125,8 +127,8 @@ static unsigned read_newest_notice(const struct disk_set *set, struct rf_notice 
  */
 int disk_set_check_not_copied(const struct disk_set *set)
 {
-	struct rf_notice n;
-	unsigned readable = read_newest_notice(set, &n);
+	struct rf_change_record n;
+	unsigned readable = read_newest_change_record(set, &n);
 
 	if (readable < set->count && readable <= set->super.disk_count / 2u)
 		return fail(RF_EXIT_IO,
@@ -136,10 +138,11 @@ int disk_set_check_not_copied(const struct disk_set *set)
 			    "the disks "
 			    "and run the command again",
 			    set->disk[0].path);
-	if (!n.seq || (n.stage == RF_STAGE_DONE && rf_uuid_same(n.to.area, set->super.id.area)))
+	if (!n.seq ||
+	    (n.stage == RF_STAGE_DONE && rf_uuid_equal(n.to.area, set->super.id.area)))
 		return 0;
-	if (n.stage == RF_STAGE_DECIDED && rf_uuid_same(n.to.area, set->super.id.area))
-		return disk_set_steady(set);
+	if (n.stage == RF_STAGE_DECIDED && rf_uuid_equal(n.to.area, set->super.id.area))
+		return disk_set_check_no_change(set);
 	return fail(RF_EXIT_AGAIN,
 		    "%s: the quorum area is being changed, and the change can undo this "
 		    "command. Run "
@@ -160,10 +163,11 @@ int disk_locate(struct disk *d, bool deep)
 	if (!rc)
 		rc = rf_locate_area(&dev, &hints, &loc);
 	if (rc)
-		return disk_failed(d, rc, "read error while looking for the quorum area");
+		return disk_fail_io(d, rc, "read error while looking for the quorum area");
 	if (rf_location_is_valid(&loc) && loc.super.incompat)
-		d->left = !disk_follow(d, &dev, &loc);
-	d->found = loc.status == RF_LOCATE_UNSUPPORTED ? FOUND_DAMAGED : (enum found)loc.status;
+		d->area_moved = !disk_follow_redirect(d, &dev, &loc);
+	d->found = loc.status == RF_LOCATE_UNSUPPORTED ? FOUND_DAMAGED
+						       : (enum locate_result)loc.status;
 	d->super = loc.super;
 	d->base_bytes = loc.offset;
 	d->verdict = loc.verdict;
@@ -173,17 +177,17 @@ int disk_locate(struct disk *d, bool deep)
 
 /* ---- sets ---- */
 
-bool disk_same_area(const struct disk_set *set, const struct disk *d)
+bool disk_is_same_area(const struct disk_set *set, const struct disk *d)
 {
 	return rf_area_compare(&set->super, &d->super) != RF_AREA_OTHER;
 }
 
-int disk_unfit(const struct disk *d)
+int disk_check_usable(const struct disk *d)
 {
 	if (d->found == FOUND_NOTHING)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: not ours: no ringfence area at its start or end", d->path);
-	if (d->left)
+	if (d->area_moved)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: no quorum disk any more: its area has moved, `ringfence "
 			    "change %s` says where",
@@ -194,19 +198,19 @@ int disk_unfit(const struct disk *d)
 			"%s: superblock at byte %llu is %s, and no readable copy was found: "
 			"`ringfence verify` says more",
 			d->path, (unsigned long long)d->verdict_at_bytes,
-			record_verdict_words(d->verdict));
+			record_verdict_text(d->verdict));
 	return 0;
 }
 
-static int set_judge(struct disk_set *set, const struct disk *d)
+static int check_set_member(struct disk_set *set, const struct disk *d)
 {
-	int rc = set->any && d->left ? 0 : disk_unfit(d);
+	int rc = set->allow_moved && d->area_moved ? 0 : disk_check_usable(d);
 
 	if (rc)
 		return rc;
 	if (d == set->disk)
 		set->super = d->super;
-	if (!disk_same_area(set, d))
+	if (!disk_is_same_area(set, d))
 		return fail(RF_EXIT_BAD_DATA,
 			    "%s and %s hold different areas (clusters '%s' and '%s'): "
 			    "look at one at a time",
@@ -216,7 +220,7 @@ static int set_judge(struct disk_set *set, const struct disk *d)
 }
 
 /* One more disk. Exit code; it said why. */
-static int set_add(struct disk_set *set, const char *path)
+static int add_disk_to_set(struct disk_set *set, const char *path)
 {
 	struct disk *d = &set->disk[set->count];
 	int rc = disk_open(d, path, O_RDONLY);
@@ -225,7 +229,7 @@ static int set_add(struct disk_set *set, const char *path)
 		return rc;
 	rc = disk_locate(d, true);
 	if (!rc)
-		rc = set_judge(set, d);
+		rc = check_set_member(set, d);
 	if (rc)
 		disk_close(d);
 	else
@@ -233,13 +237,13 @@ static int set_add(struct disk_set *set, const char *path)
 	return rc;
 }
 
-static int open_all(struct disk_set *set, int argc, char **argv, bool any)
+static int open_all_disks(struct disk_set *set, int argc, char **argv, bool any)
 {
 	int i, rc = 0;
 
-	*set = (struct disk_set){.any = any};
+	*set = (struct disk_set){.allow_moved = any};
 	for (i = 0; i < argc && !rc; i++)
-		rc = set_add(set, argv[i]);
+		rc = add_disk_to_set(set, argv[i]);
 	if (rc)
 		disk_set_close(set);
 	return rc;
@@ -247,16 +251,16 @@ static int open_all(struct disk_set *set, int argc, char **argv, bool any)
 
 int disk_set_open(struct disk_set *set, int argc, char **argv)
 {
-	return open_all(set, argc, argv, false);
+	return open_all_disks(set, argc, argv, false);
 }
 
 int disk_set_open_any(struct disk_set *set, int argc, char **argv)
 {
-	return open_all(set, argc, argv, true);
+	return open_all_disks(set, argc, argv, true);
 }
 
 /* What counted is on a majority of the disks: fewer may all have missed it. */
-void disk_set_note(const struct disk_set *set)
+void disk_set_warn_minority(const struct disk_set *set)
 {
 	unsigned disks = set->super.disk_count;
 
@@ -266,13 +270,13 @@ void disk_set_note(const struct disk_set *set)
 		     disks, set->count);
 }
 
-int disk_set_open_some(struct disk_set *set, int argc, char **argv)
+int disk_set_open_available(struct disk_set *set, int argc, char **argv)
 {
 	int i, rc, first = 0;
 
 	*set = (struct disk_set){.count = 0};
 	for (i = 0; i < argc; i++) {
-		rc = set_add(set, argv[i]);
+		rc = add_disk_to_set(set, argv[i]);
 		first = first ? first : rc;
 		/* one of another area is not missing: it was not meant */
 		if (rc == RF_EXIT_BAD_DATA && set->disk[set->count].found != FOUND_DAMAGED) {
@@ -284,7 +288,7 @@ int disk_set_open_some(struct disk_set *set, int argc, char **argv)
 		return first;
 	if (first)
 		note("going on without it: %u of the %d disks given", set->count, argc);
-	disk_set_note(set);
+	disk_set_warn_minority(set);
 	return 0;
 }
 

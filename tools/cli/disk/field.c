@@ -13,14 +13,14 @@
 #include "daemon/lib/area/records.h"
 #include "tools/cli/names.h"
 
-static const uint8_t *at(const struct rf_field *f, const void *raw)
+static const uint8_t *field_data(const struct rf_field *f, const void *raw)
 {
 	return (const uint8_t *)raw + f->offset;
 }
 
-static uint64_t value(const struct rf_field *f, const void *raw)
+static uint64_t field_value(const struct rf_field *f, const void *raw)
 {
-	const uint8_t *p = at(f, raw);
+	const uint8_t *p = field_data(f, raw);
 	uint64_t v = 0;
 	unsigned i;
 
@@ -29,9 +29,9 @@ static uint64_t value(const struct rf_field *f, const void *raw)
 	return v;
 }
 
-static bool all_zero(const struct rf_field *f, const void *raw)
+static bool is_field_zero(const struct rf_field *f, const void *raw)
 {
-	const uint8_t *p = at(f, raw);
+	const uint8_t *p = field_data(f, raw);
 	unsigned i;
 
 	for (i = 0; i < f->bytes; i++)
@@ -41,13 +41,14 @@ static bool all_zero(const struct rf_field *f, const void *raw)
 }
 
 /* A damaged name must not play games with the terminal. */
-static void plain_text(char *out, size_t bytes, const struct rf_field *f, const void *raw)
+static void format_text_field(char *out, size_t bytes, const struct rf_field *f,
+			      const void *raw)
 {
-	snprintf(out, bytes, "%.*s", (int)f->bytes, (const char *)at(f, raw));
-	rf_shown(out);
+	snprintf(out, bytes, "%.*s", (int)f->bytes, (const char *)field_data(f, raw));
+	rf_utf8_make_printable(out);
 }
 
-static void time_text(char *out, size_t bytes, uint64_t unix_s, unsigned ms)
+static void format_time_field(char *out, size_t bytes, uint64_t unix_s, unsigned ms)
 {
 	time_t t = (time_t)unix_s;
 	struct tm tm;
@@ -60,22 +61,23 @@ static void time_text(char *out, size_t bytes, uint64_t unix_s, unsigned ms)
 		snprintf(out + n, bytes - n, ".%03uZ", ms);
 }
 
-static void bits_text(char *out, size_t bytes, const struct rf_field *f, const void *raw,
-		      unsigned first)
+static void format_bitmap_field(char *out, size_t bytes, const struct rf_field *f,
+				const void *raw, unsigned first)
 {
 	unsigned i, used = 0;
 
 	snprintf(out, bytes, "none");
 	for (i = 0; i < f->bytes * 8u && used < bytes; i++)
-		if (rf_bit_get(at(f, raw), i))
+		if (rf_bit_get(field_data(f, raw), i))
 			used += (unsigned)snprintf(out + used, bytes - used, "%s%u",
 						   used ? "," : "", i + first);
 }
 
 /* The value as a word, or NULL if the type has none. */
-static const char *word(const struct rf_field *f, const void *raw, char buf[WORDS_BYTES])
+static const char *enum_field_name(const struct rf_field *f, const void *raw,
+				   char buf[FLAG_NAMES_BYTES])
 {
-	uint32_t v = (uint32_t)value(f, raw);
+	uint32_t v = (uint32_t)field_value(f, raw);
 	const char *name;
 
 	switch (f->type) {
@@ -83,40 +85,42 @@ static const char *word(const struct rf_field *f, const void *raw, char buf[WORD
 		name = record_kind_name(v);
 		return name ? name : "unknown";
 	case RF_FIELD_SLOT_STATE:
-		return v > 1 ? words_slot_state(v) : "unknown";
+		return v > 1 ? slot_state_name(v) : "unknown";
 	case RF_FIELD_EPOCH_STATE:
-		return words_epoch_state(v);
+		return epoch_state_name(v);
 	case RF_FIELD_ORDER:
-		return words_order(v);
+		return mailbox_order_name(v);
 	case RF_FIELD_HEALTH:
-		return words_health(buf, v);
+		return format_health_flags(buf, v);
 	case RF_FIELD_CAUSE:
-		return rf_cause_word(v);
+		return rf_cause_name(v);
 	case RF_FIELD_WAYS:
-		return words_ways(buf, v);
+		return format_exclusion_methods(buf, v);
 	case RF_FIELD_PLACE:
-		return words_place(v);
+		return area_place_name(v);
 	case RF_FIELD_QUORUM:
-		return words_quorum(v);
+		return quorum_rule_name(v);
 	default:
 		return NULL;
 	}
 }
 
-static void word_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, const void *raw)
+static void format_enum_field(char text[FIELD_TEXT_BYTES], const struct rf_field *f,
+			      const void *raw)
 {
-	char buf[WORDS_BYTES];
-	const char *w = word(f, raw, buf);
+	char buf[FLAG_NAMES_BYTES];
+	const char *w = enum_field_name(f, raw, buf);
 
 	if (strcmp(w, "unknown"))
 		snprintf(text, FIELD_TEXT_BYTES, "%s", w);
 	else
-		snprintf(text, FIELD_TEXT_BYTES, "unknown (0x%" PRIx64 ")", value(f, raw));
+		snprintf(text, FIELD_TEXT_BYTES, "unknown (0x%" PRIx64 ")",
+			 field_value(f, raw));
 }
 
-void field_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, const void *raw)
+void field_format_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, const void *raw)
 {
-	uint64_t v = value(f, raw);
+	uint64_t v = field_value(f, raw);
 
 	switch (f->type) {
 	case RF_FIELD_UINT:
@@ -128,35 +132,35 @@ void field_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, const voi
 		snprintf(text, FIELD_TEXT_BYTES, "0x%0*" PRIx64, 2 * f->bytes, v);
 		break;
 	case RF_FIELD_UUID:
-		out_uuid_text(text, at(f, raw));
+		out_uuid_text(text, field_data(f, raw));
 		break;
 	case RF_FIELD_TEXT:
-		plain_text(text, FIELD_TEXT_BYTES, f, raw);
+		format_text_field(text, FIELD_TEXT_BYTES, f, raw);
 		break;
 	case RF_FIELD_NODES:
-		bits_text(text, FIELD_TEXT_BYTES, f, raw, 1);
+		format_bitmap_field(text, FIELD_TEXT_BYTES, f, raw, 1);
 		break;
 	case RF_FIELD_VOLUMES:
-		bits_text(text, FIELD_TEXT_BYTES, f, raw, 0);
+		format_bitmap_field(text, FIELD_TEXT_BYTES, f, raw, 0);
 		break;
 	case RF_FIELD_UNIX_S:
-		time_text(text, FIELD_TEXT_BYTES, v, 0);
+		format_time_field(text, FIELD_TEXT_BYTES, v, 0);
 		break;
 	case RF_FIELD_UNIX_NS:
-		time_text(text, FIELD_TEXT_BYTES, v / 1000000000, v / 1000000 % 1000);
+		format_time_field(text, FIELD_TEXT_BYTES, v / 1000000000, v / 1000000 % 1000);
 		break;
 	case RF_FIELD_ZERO:
 	case RF_FIELD_RESERVED:
-		snprintf(text, FIELD_TEXT_BYTES, all_zero(f, raw) ? "zero" : "NOT ZERO");
+		snprintf(text, FIELD_TEXT_BYTES, is_field_zero(f, raw) ? "zero" : "NOT ZERO");
 		break;
 	default:
-		word_text(text, f, raw);
+		format_enum_field(text, f, raw);
 	}
 }
 
-static void hex_json(struct json_object *o, const struct rf_field *f, const void *raw)
+static void add_hex_field(struct json_object *o, const struct rf_field *f, const void *raw)
 {
-	uint64_t v = value(f, raw);
+	uint64_t v = field_value(f, raw);
 	char key[64];
 
 	out_u64(o, f->name, v);
@@ -164,7 +168,7 @@ static void hex_json(struct json_object *o, const struct rf_field *f, const void
 	out_format(o, key, "%0*" PRIx64, 2 * f->bytes, v);
 }
 
-static void time_json(struct json_object *o, const struct rf_field *f, uint64_t unix_ms)
+static void add_time_field(struct json_object *o, const struct rf_field *f, uint64_t unix_ms)
 {
 	char key[64];
 
@@ -172,10 +176,10 @@ static void time_json(struct json_object *o, const struct rf_field *f, uint64_t 
 	out_int_if(o, key, unix_ms, (int64_t)unix_ms);
 }
 
-void field_json(struct json_object *o, const struct rf_field *f, const void *raw)
+void field_add_json(struct json_object *o, const struct rf_field *f, const void *raw)
 {
 	char text[FIELD_TEXT_BYTES];
-	uint64_t v = value(f, raw);
+	uint64_t v = field_value(f, raw);
 
 	switch (f->type) {
 	case RF_FIELD_UINT:
@@ -186,26 +190,26 @@ void field_json(struct json_object *o, const struct rf_field *f, const void *raw
 		out_u64(o, f->name, v);
 		break;
 	case RF_FIELD_HEX:
-		hex_json(o, f, raw);
+		add_hex_field(o, f, raw);
 		break;
 	case RF_FIELD_NODES:
-		words_add_bits(o, f->name, at(f, raw), f->bytes * 8u, 1);
+		out_bitmap(o, f->name, field_data(f, raw), f->bytes * 8u, 1);
 		break;
 	case RF_FIELD_VOLUMES:
-		words_add_bits(o, f->name, at(f, raw), f->bytes * 8u, 0);
+		out_bitmap(o, f->name, field_data(f, raw), f->bytes * 8u, 0);
 		break;
 	case RF_FIELD_UNIX_S:
-		time_json(o, f, v * 1000);
+		add_time_field(o, f, v * 1000);
 		break;
 	case RF_FIELD_UNIX_NS:
-		time_json(o, f, v / 1000000);
+		add_time_field(o, f, v / 1000000);
 		break;
 	case RF_FIELD_ZERO:
 	case RF_FIELD_RESERVED:
-		out_bool(o, f->name, all_zero(f, raw));
+		out_bool(o, f->name, is_field_zero(f, raw));
 		break;
 	default:
-		field_text(text, f, raw);
+		field_format_text(text, f, raw);
 		out_text(o, f->name, text);
 	}
 }

@@ -10,8 +10,8 @@ struct json_object;
 #define FIELD_TEXT_BYTES 1200
 
 /* Value of a field for people. */
-void field_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, const void *raw);
+void field_format_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, const void *raw);
 /* Adds the field to an object. */
-void field_json(struct json_object *o, const struct rf_field *f, const void *raw);
+void field_add_json(struct json_object *o, const struct rf_field *f, const void *raw);
 
 #endif

@@ -6,171 +6,173 @@
 
 #include "disk.h"
 
-void merge_init(struct merge *g, const struct disk_set *set)
+void merge_init(struct merge_reader *g, const struct disk_set *set)
 {
 	unsigned i;
 
 	memset(g, 0, sizeof(*g));
 	for (i = 0; i < set->count; i++)
-		g->buf[i] = disk_buffer(RF_STRIDE_MIN);
+		g->buf[i] = disk_alloc_buffer(RF_STRIDE_MIN);
 }
 
-void merge_free(struct merge *g)
+void merge_free(struct merge_reader *g)
 {
 	unsigned i;
 
 	for (i = 0; i < RF_DISKS_MAX; i++) {
 		free(g->buf[i]);
-		free(g->run[i].buf);
+		free(g->readahead[i].buf);
 	}
 }
 
-static size_t run_bytes(uint64_t left)
+static size_t readahead_bytes(uint64_t left)
 {
 	return left < DISK_READ_MAX ? (size_t)left : DISK_READ_MAX;
 }
 
-void merge_ahead(struct merge *g, uint64_t from_bytes, uint64_t to_bytes)
+void merge_set_readahead(struct merge_reader *g, uint64_t from_bytes, uint64_t to_bytes)
 {
 	unsigned i;
 
 	g->ahead_from = from_bytes;
 	g->ahead_to = to_bytes;
 	for (i = 0; i < RF_DISKS_MAX && g->buf[i]; i++) {
-		free(g->run[i].buf);
-		g->run[i] = (struct run){.buf = disk_buffer(run_bytes(to_bytes - from_bytes))};
+		free(g->readahead[i].buf);
+		g->readahead[i] = (struct readahead){
+			.buf = disk_alloc_buffer(readahead_bytes(to_bytes - from_bytes))};
 	}
 }
 
-static void read_run(const struct merge *g, const struct disk *d, struct run *run, uint64_t at)
+static void fill_readahead(const struct merge_reader *g, const struct disk *d,
+			   struct readahead *ahead, uint64_t at)
 {
-	run->at_bytes = at;
-	run->bytes = run_bytes(g->ahead_to - at);
-	run->good = !disk_read(d, run->buf, run->bytes, d->base_bytes + at);
+	ahead->at_bytes = at;
+	ahead->bytes = readahead_bytes(g->ahead_to - at);
+	ahead->is_valid = !disk_read(d, ahead->buf, ahead->bytes, d->base_bytes + at);
 }
 
 /* A run with a sector that cannot be read is read record by record: so the others are
  * found, and the bad one is known. */
-static int read_record(struct merge *g, const struct disk *d, const struct record *r,
-		       unsigned i)
+static int read_record_copy(struct merge_reader *g, const struct disk *d,
+			    const struct record *r, unsigned i)
 {
-	struct run *run = &g->run[i];
+	struct readahead *ahead = &g->readahead[i];
 	uint64_t at = r->offset_bytes;
 
 	if (at < g->ahead_from || at >= g->ahead_to)
-		return disk_record(d, r, g->buf[i]);
-	if (at < run->at_bytes || at - run->at_bytes >= run->bytes)
-		read_run(g, d, run, at);
-	if (!run->good)
-		return disk_record(d, r, g->buf[i]);
-	memcpy(g->buf[i], run->buf + (at - run->at_bytes), RF_RECORD_BYTES);
+		return disk_read_record(d, r, g->buf[i]);
+	if (at < ahead->at_bytes || at - ahead->at_bytes >= ahead->bytes)
+		fill_readahead(g, d, ahead, at);
+	if (!ahead->is_valid)
+		return disk_read_record(d, r, g->buf[i]);
+	memcpy(g->buf[i], ahead->buf + (at - ahead->at_bytes), RF_RECORD_BYTES);
 	return 0;
 }
 
-static void merge_one(struct merge *g, const struct disk_set *set, const struct record *r,
-		      struct merged *m, unsigned i)
+static void merge_record_copy(struct merge_reader *g, const struct disk_set *set,
+			      const struct record *r, struct merged_record *m, unsigned i)
 {
-	m->error[i] = read_record(g, &set->disk[i], r, i);
-	m->verdict[i] =
-		m->error[i] ? RECORD_IO_ERROR : record_verdict(g->buf[i], &set->super, r);
+	m->error[i] = read_record_copy(g, &set->disk[i], r, i);
+	m->verdict[i] = m->error[i] ? RECORD_IO_ERROR : record_check(g->buf[i], &set->super, r);
 	if (m->verdict[i] != RF_RECORD_OK)
 		return;
 	m->seq[i] = record_seq(g->buf[i]);
-	if (m->newest < 0 || record_newer(r, g->buf[i], g->buf[m->newest]))
+	if (m->newest < 0 || record_is_newer(r, g->buf[i], g->buf[m->newest]))
 		m->newest = (int)i;
 }
 
 /* Superblocks name their own disk: only the newer-or-not question is theirs. */
-static bool same_bytes(const struct record *r, const void *a, const void *b)
+static bool are_copies_equal(const struct record *r, const void *a, const void *b)
 {
 	if (r->kind == RF_KIND_SUPERBLOCK)
 		return record_seq(a) == record_seq(b);
 	return !memcmp(a, b, RF_RECORD_BYTES);
 }
 
-void merge_read(struct merge *g, const struct disk_set *set, const struct record *r,
-		struct merged *m)
+void merge_read(struct merge_reader *g, const struct disk_set *set, const struct record *r,
+		struct merged_record *m)
 {
 	unsigned i;
 
 	memset(m, 0, sizeof(*m));
 	m->newest = -1;
 	for (i = 0; i < set->count; i++)
-		merge_one(g, set, r, m, i);
+		merge_record_copy(g, set, r, m, i);
 	m->raw = g->buf[m->newest < 0 ? 0 : m->newest];
 	for (i = 0; i < set->count; i++)
-		if (m->verdict[i] != m->verdict[0] || !same_bytes(r, g->buf[i], g->buf[0]))
-			m->differ = true;
+		if (m->verdict[i] != m->verdict[0] ||
+		    !are_copies_equal(r, g->buf[i], g->buf[0]))
+			m->copies_differ = true;
 }
 
-const char *merge_words(unsigned verdict, int error)
+const char *merge_verdict_text(unsigned verdict, int error)
 {
 	if (verdict != RECORD_IO_ERROR)
-		return record_verdict_words(verdict);
-	return disk_error(error);
+		return record_verdict_text(verdict);
+	return disk_strerror(error);
 }
 
 /* ---- decoded ---- */
 
-bool merge_decode(struct merge *g, const struct disk_set *set, const struct record *r,
-		  struct merged *m, void *twin, size_t bytes)
+bool merge_decode(struct merge_reader *g, const struct disk_set *set, const struct record *r,
+		  struct merged_record *m, void *decoded, size_t bytes)
 {
-	struct merged own = {0};
+	struct merged_record own = {0};
 
 	m = m ? m : &own;
 	merge_read(g, set, r, m);
-	return m->newest >= 0 && !record_decode(m->raw, &set->super, r, twin, bytes);
+	return m->newest >= 0 && !record_decode(m->raw, &set->super, r, decoded, bytes);
 }
 
-bool merge_slot(struct merge *g, const struct disk_set *set, uint32_t node, struct merged *m,
-		struct rf_slot *slot)
+bool merge_read_slot(struct merge_reader *g, const struct disk_set *set, uint32_t node,
+		     struct merged_record *m, struct rf_slot *slot)
 {
-	struct record r = record_of(&set->super, RF_KIND_SLOT, 0, node, 0);
+	struct record r = record_locate(&set->super, RF_KIND_SLOT, 0, node, 0);
 
 	return merge_decode(g, set, &r, m, slot, sizeof(*slot));
 }
 
-bool merge_mailbox(struct merge *g, const struct disk_set *set, uint32_t node,
-		   struct rf_mailbox *box)
+bool merge_read_mailbox(struct merge_reader *g, const struct disk_set *set, uint32_t node,
+			struct rf_mailbox *box)
 {
-	struct record r = record_of(&set->super, RF_KIND_MAILBOX, 0, node, 0);
+	struct record r = record_locate(&set->super, RF_KIND_MAILBOX, 0, node, 0);
 
 	return merge_decode(g, set, &r, NULL, box, sizeof(*box));
 }
 
-static bool merge_volume(struct merge *g, const struct disk_set *set, uint32_t volume,
-			 struct rf_volume_desc *desc)
+static bool read_volume_descriptor(struct merge_reader *g, const struct disk_set *set,
+				   uint32_t volume, struct rf_volume_desc *desc)
 {
-	struct record r = record_of(&set->super, RF_KIND_VOLUME, volume, 0, 0);
+	struct record r = record_locate(&set->super, RF_KIND_VOLUME, volume, 0, 0);
 
 	return merge_decode(g, set, &r, NULL, desc, sizeof(*desc));
 }
 
-uint32_t merge_order(const struct rf_mailbox *box, const struct rf_slot *slot)
+uint32_t merge_effective_order(const struct rf_mailbox *box, const struct rf_slot *slot)
 {
 	return box->incarnation == slot->incarnation ? box->order : RF_ORDER_NONE;
 }
 
-void merge_name(struct merge *g, const struct disk_set *set, uint32_t volume,
-		char name[RF_NAME_BYTES])
+void merge_read_volume_name(struct merge_reader *g, const struct disk_set *set, uint32_t volume,
+			    char name[RF_NAME_BYTES])
 {
 	struct rf_volume_desc d;
 
-	if (merge_volume(g, set, volume, &d))
+	if (read_volume_descriptor(g, set, volume, &d))
 		memcpy(name, d.name, RF_NAME_BYTES);
 	else
 		snprintf(name, RF_NAME_BYTES, "volume %u", volume);
 }
 
-bool disk_set_volume(const struct disk_set *set, const char *name, struct rf_volume_desc *desc,
-		     uint32_t *number)
+bool disk_set_find_volume(const struct disk_set *set, const char *name,
+			  struct rf_volume_desc *desc, uint32_t *number)
 {
-	struct merge g;
+	struct merge_reader g;
 	bool hit = false;
 
 	merge_init(&g, set);
 	for (uint32_t v = 0; v < set->super.volumes && !hit; v++) {
-		hit = merge_volume(&g, set, v, desc) && !strcmp(desc->name, name);
+		hit = read_volume_descriptor(&g, set, v, desc) && !strcmp(desc->name, name);
 		*number = v;
 	}
 	merge_free(&g);

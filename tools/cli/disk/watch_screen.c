@@ -13,38 +13,38 @@
 
 #include "watch.h"
 
-#define ENTER "\033[?1049h\033[?25l"
-#define LEAVE "\033[?25h\033[?1049l"
+#define ENTER_ALT_SCREEN "\033[?1049h\033[?25l"
+#define LEAVE_ALT_SCREEN "\033[?25h\033[?1049l"
 
-static const int fatal[] = {SIGINT,  SIGTERM, SIGHUP, SIGQUIT, SIGPIPE,
-			    SIGABRT, SIGSEGV, SIGBUS, SIGFPE,  SIGILL};
-static struct termios before;
-static volatile sig_atomic_t raw;
+static const int fatal_signals[] = {SIGINT,  SIGTERM, SIGHUP, SIGQUIT, SIGPIPE,
+				    SIGABRT, SIGSEGV, SIGBUS, SIGFPE,  SIGILL};
+static struct termios saved_termios;
+static volatile sig_atomic_t is_raw_mode;
 
-static void raw_on(void)
+static void enter_raw_mode(void)
 {
-	struct termios t = before;
+	struct termios t = saved_termios;
 
 	t.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
 	t.c_cc[VMIN] = 0;
 	t.c_cc[VTIME] = 0;
-	raw = 1;
+	is_raw_mode = 1;
 	tcsetattr(STDIN_FILENO, TCSANOW, &t);
-	(void)!write(STDOUT_FILENO, ENTER, sizeof(ENTER) - 1);
+	(void)!write(STDOUT_FILENO, ENTER_ALT_SCREEN, sizeof(ENTER_ALT_SCREEN) - 1);
 }
 
-static void raw_off(void)
+static void leave_raw_mode(void)
 {
-	if (!raw)
+	if (!is_raw_mode)
 		return;
-	raw = 0;
-	(void)!write(STDOUT_FILENO, LEAVE, sizeof(LEAVE) - 1);
-	tcsetattr(STDIN_FILENO, TCSANOW, &before);
+	is_raw_mode = 0;
+	(void)!write(STDOUT_FILENO, LEAVE_ALT_SCREEN, sizeof(LEAVE_ALT_SCREEN) - 1);
+	tcsetattr(STDIN_FILENO, TCSANOW, &saved_termios);
 }
 
-static void on_stop(int sig);
+static void on_terminal_stop(int sig);
 
-static void on_signal(int sig, void (*handler)(int), int flags)
+static void set_signal_handler(int sig, void (*handler)(int), int flags)
 {
 	struct sigaction a = {.sa_handler = handler, .sa_flags = flags};
 
@@ -52,25 +52,25 @@ static void on_signal(int sig, void (*handler)(int), int flags)
 }
 
 /* The default action is back already (SA_RESETHAND): the caller sees the signal. */
-static void on_fatal(int sig)
+static void on_fatal_signal(int sig)
 {
-	raw_off();
+	leave_raw_mode();
 	raise(sig);
 }
 
-static void on_stop(int sig)
+static void on_terminal_stop(int sig)
 {
 	int error = errno;
 
-	raw_off();
+	leave_raw_mode();
 	raise(sig);
 	/* somebody said fg */
-	on_signal(SIGTSTP, on_stop, SA_RESETHAND | SA_NODEFER);
-	raw_on();
+	set_signal_handler(SIGTSTP, on_terminal_stop, SA_RESETHAND | SA_NODEFER);
+	enter_raw_mode();
 	errno = error;
 }
 
-static void on_resize(int sig)
+static void on_terminal_resize(int sig)
 {
 	(void)sig; /* poll() ends with EINTR, and all is drawn anew */
 }
@@ -79,24 +79,25 @@ int screen_begin(void)
 {
 	size_t i;
 
-	if (tcgetattr(STDIN_FILENO, &before))
+	if (tcgetattr(STDIN_FILENO, &saved_termios))
 		return -errno;
-	for (i = 0; i < sizeof(fatal) / sizeof(fatal[0]); i++)
-		on_signal(fatal[i], on_fatal, (int)(SA_RESETHAND | SA_NODEFER));
-	on_signal(SIGTSTP, on_stop, (int)(SA_RESETHAND | SA_NODEFER));
-	on_signal(SIGWINCH, on_resize, 0);
-	atexit(raw_off);
-	raw_on();
+	for (i = 0; i < sizeof(fatal_signals) / sizeof(fatal_signals[0]); i++)
+		set_signal_handler(fatal_signals[i], on_fatal_signal,
+				   (int)(SA_RESETHAND | SA_NODEFER));
+	set_signal_handler(SIGTSTP, on_terminal_stop, (int)(SA_RESETHAND | SA_NODEFER));
+	set_signal_handler(SIGWINCH, on_terminal_resize, 0);
+	atexit(leave_raw_mode);
+	enter_raw_mode();
 	return 0;
 }
 
 void screen_end(void)
 {
-	raw_off();
+	leave_raw_mode();
 }
 
 /* One byte that is there within ms: 0 none, -1 the terminal is gone. */
-static int next_byte(uint32_t ms)
+static int read_terminal_byte(uint32_t ms)
 {
 	struct pollfd p = {.fd = STDIN_FILENO, .events = POLLIN};
 	unsigned char c;
@@ -110,20 +111,20 @@ static int next_byte(uint32_t ms)
 	return n < 0 && (errno == EINTR || errno == EAGAIN) ? 0 : -1;
 }
 
-int screen_key(uint32_t ms)
+int screen_read_key(uint32_t ms)
 {
-	int c = next_byte(ms);
+	int c = read_terminal_byte(ms);
 
 	if (c != '\033')
 		return c;
 	/* an arrow comes at once as a whole; a lone escape key means nothing */
-	if (next_byte(20) != '[')
+	if (read_terminal_byte(20) != '[')
 		return 0;
-	c = next_byte(20);
+	c = read_terminal_byte(20);
 	return c == 'A' ? 'k' : c == 'B' ? 'j' : 0;
 }
 
-static void size(unsigned *rows, unsigned *cols)
+static void get_terminal_size(unsigned *rows, unsigned *cols)
 {
 	struct winsize w;
 
@@ -136,7 +137,7 @@ static void size(unsigned *rows, unsigned *cols)
 }
 
 /* Characters, not bytes: names may have any. Continuation bytes go with their first. */
-static size_t crop(const char *line, size_t len, unsigned cols)
+static size_t cropped_length(const char *line, size_t len, unsigned cols)
 {
 	size_t i;
 	unsigned n = 0;
@@ -152,14 +153,14 @@ unsigned screen_show(const char *text, unsigned top)
 	unsigned rows, cols, row = 0, line = 0;
 	const char *end;
 
-	size(&rows, &cols);
+	get_terminal_size(&rows, &cols);
 	fputs("\033[H", stdout);
 	for (; *text && row + 1 < rows; text = *end ? end + 1 : end, line++) {
 		end = strchrnul(text, '\n');
 		/* the first line stays */
 		if (line && line <= top)
 			continue;
-		fwrite(text, 1, crop(text, (size_t)(end - text), cols), stdout);
+		fwrite(text, 1, cropped_length(text, (size_t)(end - text), cols), stdout);
 		fputs("\033[K\r\n", stdout);
 		row++;
 	}

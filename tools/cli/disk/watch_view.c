@@ -13,102 +13,104 @@
 
 /* ---- reading ---- */
 
-static void read_order(struct watch_node *n, struct merge *g, const struct disk_set *set,
-		       uint32_t id)
+static void sample_mailbox(struct watch_node *n, struct merge_reader *g,
+			   const struct disk_set *set, uint32_t id)
 {
 	struct rf_mailbox box;
 
-	n->order_good = merge_mailbox(g, set, id, &box);
-	n->order = !n->order_good ? 0 : n->good ? merge_order(&box, &n->slot) : box.order;
+	n->is_order_readable = merge_read_mailbox(g, set, id, &box);
+	n->order = !n->is_order_readable ? 0
+		   : n->is_readable      ? merge_effective_order(&box, &n->slot)
+					 : box.order;
 }
 
-static void read_node(struct watch_node *n, struct merge *g, const struct disk_set *set,
-		      uint32_t id, bool first)
+static void sample_node(struct watch_node *n, struct merge_reader *g,
+			const struct disk_set *set, uint32_t id, bool first)
 {
 	struct rf_slot before = n->slot;
 	uint64_t now;
-	struct merged m;
-	bool was = n->good;
+	struct merged_record m;
+	bool was = n->is_readable;
 
-	n->good = merge_slot(g, set, id, &m, &n->slot);
+	n->is_readable = merge_read_slot(g, set, id, &m, &n->slot);
 	now = rf_boot_ns(); /* what counts about others is taken after the read */
-	n->bad = n->good ? NULL : merge_words(m.verdict[0], m.error[0]);
-	if (n->good && was && !first &&
+	n->error = n->is_readable ? NULL : merge_verdict_text(m.verdict[0], m.error[0]);
+	if (n->is_readable && was && !first &&
 	    (n->slot.seq != before.seq || n->slot.incarnation != before.incarnation)) {
-		n->beat_ns = n->moved ? now - n->seen_ns : 0;
-		n->moved = true;
+		n->heartbeat_ns = n->has_advanced ? now - n->seen_ns : 0;
+		n->has_advanced = true;
 		n->seen_ns = now;
 	} else if (!n->seen_ns) {
 		n->seen_ns = now;
 	}
-	read_order(n, g, set, id);
+	sample_mailbox(n, g, set, id);
 }
 
-static void read_ballots(struct watch_volume *v, struct merge *g, const struct disk_set *set,
-			 uint32_t volume)
+static void sample_ballots(struct watch_volume *v, struct merge_reader *g,
+			   const struct disk_set *set, uint32_t volume)
 {
 	struct rf_ballot b;
 	uint32_t i;
 
-	v->highest = 0;
-	v->bidder = 0;
+	v->highest_instance = 0;
+	v->candidate = 0;
 	v->voted = false;
 	v->unreadable = 0;
 	for (i = 1; i <= set->super.id.nodes; i++) {
-		struct record r = record_of(&set->super, RF_KIND_BALLOT, volume, i, 0);
+		struct record r = record_locate(&set->super, RF_KIND_BALLOT, volume, i, 0);
 
 		if (!merge_decode(g, set, &r, NULL, &b, sizeof(b))) {
 			v->unreadable++;
 			continue;
 		}
 		v->fingerprint += b.seq;
-		if (b.instance > v->highest) {
-			v->highest = b.instance;
-			v->bidder = i;
+		if (b.instance > v->highest_instance) {
+			v->highest_instance = b.instance;
+			v->candidate = i;
 			v->voted = false;
 		}
-		if (b.instance == v->highest && b.bal) {
+		if (b.instance == v->highest_instance && b.bal) {
 			v->voted = true;
-			v->bidder = i;
+			v->candidate = i;
 		}
 	}
 }
 
-static void read_volume(struct watch_volume *v, struct merge *g, const struct disk_set *set,
-			uint32_t volume, bool first)
+static void sample_volume(struct watch_volume *v, struct merge_reader *g,
+			  const struct disk_set *set, uint32_t volume, bool first)
 {
-	struct record r = record_of(&set->super, RF_KIND_EPOCH, volume, 0, 0);
+	struct record r = record_locate(&set->super, RF_KIND_EPOCH, volume, 0, 0);
 	uint64_t before = v->fingerprint;
 
-	v->good = merge_decode(g, set, &r, NULL, &v->epoch, sizeof(v->epoch));
-	v->fingerprint = v->good ? v->epoch.seq + v->epoch.epoch + v->epoch.state : 0;
-	read_ballots(v, g, set, volume);
+	v->is_readable = merge_decode(g, set, &r, NULL, &v->epoch, sizeof(v->epoch));
+	v->fingerprint = v->is_readable ? v->epoch.seq + v->epoch.epoch + v->epoch.state : 0;
+	sample_ballots(v, g, set, volume);
 	if (!first && before != v->fingerprint)
 		v->changed_ns = rf_boot_ns();
 }
 
 /* Into a copy, which is then published: whoever shows it never waits for a disk. */
-static void read_all(struct watch *c)
+static void sample_area(struct watch *c)
 {
 	const struct disk_set *set = c->set;
 	bool first = !c->readings;
-	struct merge g;
+	struct merge_reader g;
 	uint32_t i;
 
 	merge_init(&g, set);
 	for (i = 1; i <= set->super.id.nodes; i++)
-		read_node(&c->node[i], &g, set, i, first);
+		sample_node(&c->node[i], &g, set, i, first);
 	for (i = 0; i < set->super.volumes; i++) {
 		if (first)
-			merge_name(&g, set, i, (&c->volume[i])->name);
-		read_volume(&c->volume[i], &g, set, i, first);
+			merge_read_volume_name(&g, set, i, (&c->volume[i])->name);
+		sample_volume(&c->volume[i], &g, set, i, first);
 	}
 	merge_free(&g);
 }
 
 void watch_read(struct watch *w)
 {
-	struct watch *c = need(malloc(sizeof(*c)));
+	struct watch *c = check_alloc(malloc(sizeof(*c)));
 	uint64_t began = rf_boot_ns(), now;
 
 	pthread_mutex_lock(&w->lock);
@@ -116,18 +118,18 @@ void watch_read(struct watch *w)
 	w->busy_ns = began;
 	*c = *w;
 	pthread_mutex_unlock(&w->lock);
-	read_all(c);
+	sample_area(c);
 	now = rf_boot_ns();
 	pthread_mutex_lock(&w->lock);
 	memcpy(w->node, c->node, sizeof(w->node));
 	memcpy(w->volume, c->volume, sizeof(w->volume));
 	w->readings++;
-	if (!w->began_ns)
-		w->began_ns = began;
+	if (!w->start_ns)
+		w->start_ns = began;
 	w->read_ns = now;
-	w->took_us = (uint32_t)((now - began) / 1000);
-	if (w->took_us > w->worst_us)
-		w->worst_us = w->took_us;
+	w->duration_us = (uint32_t)((now - began) / 1000);
+	if (w->duration_us > w->worst_us)
+		w->worst_us = w->duration_us;
 	w->busy = 0;
 	pthread_mutex_unlock(&w->lock);
 	free(c);
@@ -135,61 +137,66 @@ void watch_read(struct watch *w)
 
 /* ---- as a document ---- */
 
-static const char *life_of(const struct watch *w, const struct watch_node *n, uint64_t now)
+static const char *node_liveness_name(const struct watch *w, const struct watch_node *n,
+				      uint64_t now)
 {
 	uint64_t silent_ms = (now - n->seen_ns) / 1000000;
 
-	if (!n->good)
+	if (!n->is_readable)
 		return "unreadable";
 	if (n->slot.state == RF_SLOT_FREE)
 		return "free";
 	if (silent_ms > w->set->super.timing.suspect_ms)
 		return "silent";
-	return n->moved ? "alive" : "unknown";
+	return n->has_advanced ? "alive" : "unknown";
 }
 
-static void node_row(struct json_object *a, const struct watch *w, uint32_t id, uint64_t now)
+static void add_watch_node_row(struct json_object *a, const struct watch *w, uint32_t id,
+			       uint64_t now)
 {
 	const struct watch_node *n = &w->node[id];
 	const struct rf_super *s = &w->set->super;
 	struct json_object *o = out_row(a);
 	static const struct rf_slot none;
-	const struct rf_slot *slot = n->good ? &n->slot : &none;
-	bool used = n->good && slot->state != RF_SLOT_FREE;
-	char buf[WORDS_BYTES];
+	const struct rf_slot *slot = n->is_readable ? &n->slot : &none;
+	bool used = n->is_readable && slot->state != RF_SLOT_FREE;
+	char buf[FLAG_NAMES_BYTES];
 
 	out_int(o, "node", id);
 	out_text(o, "host", slot->host[0] ? slot->host : NULL);
-	out_text(o, "state", life_of(w, n, now));
+	out_text(o, "state", node_liveness_name(w, n, now));
 	out_int_if(o, "age_ms", used, (int64_t)((now - n->seen_ns) / 1000000));
 	/* before it moved, the age is only how long we look */
-	out_bool(o, "age_is_lower_bound", used && !n->moved);
-	out_int_if(o, "beat_ms", used && n->beat_ns, (int64_t)(n->beat_ns / 1000000));
-	out_u64_if(o, "sequence", n->good, slot->seq);
-	words_add_bits(o, "gates_open", slot->gate_open, s->volumes, 0);
-	words_add_bits(o, "leads", slot->leads, s->volumes, 0);
-	words_add_bits(o, "hears", slot->hears, s->id.nodes, 1);
+	out_bool(o, "age_is_lower_bound", used && !n->has_advanced);
+	out_int_if(o, "beat_ms", used && n->heartbeat_ns, (int64_t)(n->heartbeat_ns / 1000000));
+	out_u64_if(o, "sequence", n->is_readable, slot->seq);
+	out_bitmap(o, "gates_open", slot->gate_open, s->volumes, 0);
+	out_bitmap(o, "leads", slot->leads, s->volumes, 0);
+	out_bitmap(o, "hears", slot->hears, s->id.nodes, 1);
 	out_int(o, "write_us", slot->write_us);
 	out_int(o, "read_us", slot->read_us);
 	out_int(o, "worst_us", slot->worst_us);
-	out_text(o, "health", n->good ? words_health(buf, slot->health) : n->bad);
-	out_text(o, "order", n->order_good ? words_order(n->order) : "unreadable");
+	out_text(o, "health",
+		 n->is_readable ? format_health_flags(buf, slot->health) : n->error);
+	out_text(o, "order",
+		 n->is_order_readable ? mailbox_order_name(n->order) : "unreadable");
 }
 
-static void claim_words(struct json_object *o, const struct watch_volume *v)
+static void add_claim_summary(struct json_object *o, const struct watch_volume *v)
 {
-	uint64_t epoch = v->good ? v->epoch.epoch : 0;
+	uint64_t epoch = v->is_readable ? v->epoch.epoch : 0;
 
 	if (v->unreadable)
 		out_format(o, "claim", "%u ballots unreadable", v->unreadable);
-	else if (v->highest <= epoch)
+	else if (v->highest_instance <= epoch)
 		out_text(o, "claim", "settled");
 	else
-		out_format(o, "claim", "node %u %s %" PRIu64, v->bidder,
-			   v->voted ? "votes in" : "tries", v->highest);
+		out_format(o, "claim", "node %u %s %" PRIu64, v->candidate,
+			   v->voted ? "votes in" : "tries", v->highest_instance);
 }
 
-static void volume_row(struct json_object *a, const struct watch *w, uint32_t id, uint64_t now)
+static void add_watch_volume_row(struct json_object *a, const struct watch *w, uint32_t id,
+				 uint64_t now)
 {
 	const struct watch_volume *v = &w->volume[id];
 	uint8_t open[RF_NODES_MAX / 8] = {0};
@@ -197,16 +204,16 @@ static void volume_row(struct json_object *a, const struct watch *w, uint32_t id
 	uint32_t i;
 
 	for (i = 1; i <= w->set->super.id.nodes; i++)
-		if (w->node[i].good && w->node[i].slot.state != RF_SLOT_FREE)
+		if (w->node[i].is_readable && w->node[i].slot.state != RF_SLOT_FREE)
 			rf_bit_set(open, i - 1, rf_bit_get(w->node[i].slot.gate_open, id));
 	out_text(o, "volume", v->name);
-	out_text(o, "state", v->good ? words_epoch_state(v->epoch.state) : "unreadable");
-	if (v->good && v->epoch.epoch) {
+	out_text(o, "state", v->is_readable ? epoch_state_name(v->epoch.state) : "unreadable");
+	if (v->is_readable && v->epoch.epoch) {
 		out_u64(o, "epoch", v->epoch.epoch);
 		out_int(o, "owner", v->epoch.owner);
 		out_text(o, "host",
-			 w->node[v->epoch.owner].good ? w->node[v->epoch.owner].slot.host
-						      : NULL);
+			 w->node[v->epoch.owner].is_readable ? w->node[v->epoch.owner].slot.host
+							     : NULL);
 		out_int(o, "written_unix_ms", (int64_t)(v->epoch.unix_ns / 1000000));
 	} else {
 		out_u64_null(o, "epoch");
@@ -214,20 +221,20 @@ static void volume_row(struct json_object *a, const struct watch *w, uint32_t id
 		out_null(o, "host");
 		out_null(o, "written_unix_ms");
 	}
-	words_add_bits(o, "gates_open_on", open, w->set->super.id.nodes, 1);
-	claim_words(o, v);
+	out_bitmap(o, "gates_open_on", open, w->set->super.id.nodes, 1);
+	add_claim_summary(o, v);
 	out_int_if(o, "changed_ms", v->changed_ns, (int64_t)((now - v->changed_ns) / 1000000));
 }
 
 /* ---- order of the rows ---- */
 
-static const struct watch *sorted; /* qsort() has no argument for it */
+static const struct watch *sort_context; /* qsort() has no argument for it */
 static enum watch_sort sort_by;
 
-static int compare(const void *a, const void *b)
+static int compare_watch_nodes(const void *a, const void *b)
 {
 	uint32_t i = *(const uint32_t *)a, j = *(const uint32_t *)b;
-	const struct watch_node *x = &sorted->node[i], *y = &sorted->node[j];
+	const struct watch_node *x = &sort_context->node[i], *y = &sort_context->node[j];
 	int64_t d = 0;
 
 	if (sort_by == SORT_AGE)
@@ -242,27 +249,27 @@ static int compare(const void *a, const void *b)
 }
 
 /* Slots that never were used say nothing. */
-static bool shown(const struct watch_node *n)
+static bool is_slot_used(const struct watch_node *n)
 {
-	return !n->good || n->slot.generation || n->slot.state != RF_SLOT_FREE;
+	return !n->is_readable || n->slot.generation || n->slot.state != RF_SLOT_FREE;
 }
 
-static void add_nodes(struct json_object *doc, const struct watch *w, bool reverse,
-		      uint64_t now)
+static void add_watch_nodes(struct json_object *doc, const struct watch *w, bool reverse,
+			    uint64_t now)
 {
 	struct json_object *a = out_array(doc, "nodes");
 	uint32_t ids[RF_NODES_MAX] = {0}, count = 0, i;
 
 	for (i = 1; i <= w->set->super.id.nodes; i++)
-		if (shown(&w->node[i]))
+		if (is_slot_used(&w->node[i]))
 			ids[count++] = i;
-	sorted = w;
-	qsort(ids, count, sizeof(ids[0]), compare);
+	sort_context = w;
+	qsort(ids, count, sizeof(ids[0]), compare_watch_nodes);
 	for (i = 0; i < count; i++)
-		node_row(a, w, ids[reverse ? count - 1 - i : i], now);
+		add_watch_node_row(a, w, ids[reverse ? count - 1 - i : i], now);
 }
 
-struct json_object *watch_doc(const struct watch *w, enum watch_sort sort, bool reverse)
+struct json_object *watch_build_json(const struct watch *w, enum watch_sort sort, bool reverse)
 {
 	struct json_object *doc = out_doc(), *a;
 	uint64_t now = rf_boot_ns();
@@ -272,13 +279,13 @@ struct json_object *watch_doc(const struct watch *w, enum watch_sort sort, bool 
 	out_text(doc, "cluster", w->set->super.cluster_name);
 	out_int(doc, "unix_ms", (int64_t)(rf_unix_ns() / 1000000));
 	out_u64(doc, "readings", w->readings);
-	out_int(doc, "reading_us", w->took_us);
+	out_int(doc, "reading_us", w->duration_us);
 	out_int(doc, "worst_reading_us", w->worst_us);
 	out_int_if(doc, "waiting_ms", w->busy, (int64_t)((now - w->busy_ns) / 1000000));
 	a = out_array(doc, "volumes");
 	for (i = 0; i < w->set->super.volumes; i++)
-		volume_row(a, w, i, now);
-	add_nodes(doc, w, reverse, now);
+		add_watch_volume_row(a, w, i, now);
+	add_watch_nodes(doc, w, reverse, now);
 	return doc;
 }
 
@@ -312,7 +319,8 @@ static const struct out_col node_cols[] = {
 
 void watch_print(struct json_object *doc)
 {
-	out_table(json_object_object_get(doc, "volumes"), volume_cols, OUT_N(volume_cols));
+	out_table(json_object_object_get(doc, "volumes"), volume_cols,
+		  OUT_COLUMN_COUNT(volume_cols));
 	putchar('\n');
-	out_table(json_object_object_get(doc, "nodes"), node_cols, OUT_N(node_cols));
+	out_table(json_object_object_get(doc, "nodes"), node_cols, OUT_COLUMN_COUNT(node_cols));
 }

@@ -12,36 +12,37 @@
 #include "tools/common/tool.h"
 #include "worker.h"
 
-#define LOOK_MS 5u
+#define POLL_MS 5u
 
-static struct shared {
+static struct worker_state {
 	_Atomic uint64_t deadline_ns;
-	char doing[512];
+	char activity[512];
 } * shared;
 
-void worker_deadline(uint64_t ns)
+void worker_extend_deadline(uint64_t ns)
 {
 	if (ns > atomic_load(&shared->deadline_ns))
 		atomic_store(&shared->deadline_ns, ns);
 }
 
-void worker_doing(const char *path, const char *what)
+void worker_set_activity(const char *path, const char *what)
 {
-	snprintf(shared->doing, sizeof(shared->doing), "%s: %s", path, what);
+	snprintf(shared->activity, sizeof(shared->activity), "%s: %s", path, what);
 }
 
-static int hangs(pid_t pid)
+static int kill_hung_worker(pid_t pid)
 {
-	char doing[sizeof(shared->doing)];
+	char activity[sizeof(shared->activity)];
 
-	snprintf(doing, sizeof(doing), "%.*s", (int)sizeof(doing) - 1, shared->doing);
+	snprintf(activity, sizeof(activity), "%.*s", (int)sizeof(activity) - 1,
+		 shared->activity);
 	kill(pid, SIGKILL);
 	return fail(RF_EXIT_TIMED_OUT,
 		    "no answer from the disk while %s: nothing is known to have been done",
-		    doing[0] ? doing : "starting");
+		    activity[0] ? activity : "starting");
 }
 
-static int watch(pid_t pid)
+static int wait_for_worker(pid_t pid)
 {
 	int status;
 
@@ -51,15 +52,15 @@ static int watch(pid_t pid)
 		if (got == pid)
 			break;
 		if (rf_boot_ns() >= atomic_load(&shared->deadline_ns))
-			return hangs(pid);
-		rest_ms(LOOK_MS);
+			return kill_hung_worker(pid);
+		tool_sleep_ms(POLL_MS);
 	}
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status);
 	if (WTERMSIG(status) == SIGPIPE) /* `| head`: this process ends as the worker did */
 		raise(SIGPIPE);
 	return fail(RF_EXIT_CANNOT_TELL, "ended by signal %d while %s", WTERMSIG(status),
-		    shared->doing);
+		    shared->activity);
 }
 
 int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32_t first_ms)
@@ -84,5 +85,5 @@ int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32
 			rc = fail(RF_EXIT_IO, "output could not be written: %m");
 		_exit(rc);
 	}
-	return watch(pid);
+	return wait_for_worker(pid);
 }

@@ -12,8 +12,8 @@
  * more time; RF_EXIT_CANNOT_TELL if the worker was killed. */
 int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32_t first_ms);
 /* In the worker: to be given up at, boot clock. */
-void worker_deadline(uint64_t ns);
+void worker_extend_deadline(uint64_t ns);
 /* In the worker: what it does now, for the message. */
-void worker_doing(const char *path, const char *what);
+void worker_set_activity(const char *path, const char *what);
 
 #endif

@@ -12,37 +12,39 @@
 #include "daemon/lib/sys/sysfs.h"
 #include "device_stack.h"
 
-#define DEPTH 12u
+#define STACK_DEPTH_MAX 12u
 
-static const char copies[] = "its copies may differ";
-static const char local[] = "what is written may stay on this host";
-static const char owned[] = "only one host at a time may assemble it";
-static const char mapped[] = "this host alone knows where its blocks are";
+static const char reason_mirrored[] = "its copies may differ";
+static const char reason_cached[] = "what is written may stay on this host";
+static const char reason_exclusive[] = "only one host at a time may assemble it";
+static const char reason_remapped[] = "this host alone knows where its blocks are";
 
 /* Targets that are not in here pass each block on to its place: linear, striped, multipath,
  * crypt. The kernel's Documentation/admin-guide/device-mapper. */
 static const struct {
 	const char *type, *why;
-} unfit[] = {
-	{"raid", copies},           {"mirror", copies},    {"thin", mapped},
-	{"thin-pool", mapped},      {"snapshot", mapped},  {"snapshot-origin", mapped},
-	{"snapshot-merge", mapped}, {"vdo", mapped},       {"clone", mapped},
-	{"cache", local},           {"writecache", local}, {"era", mapped},
-	{"integrity", local},
+} unsafe_dm_targets[] = {
+	{"raid", reason_mirrored},           {"mirror", reason_mirrored},
+	{"thin", reason_remapped},           {"thin-pool", reason_remapped},
+	{"snapshot", reason_remapped},       {"snapshot-origin", reason_remapped},
+	{"snapshot-merge", reason_remapped}, {"vdo", reason_remapped},
+	{"clone", reason_remapped},          {"cache", reason_cached},
+	{"writecache", reason_cached},       {"era", reason_remapped},
+	{"integrity", reason_cached},
 };
 
 /* Drivers that make disks of their own, by the name of the device. */
 static const struct {
 	const char *name, *what, *why;
-} drivers[] = {
-	{"drbd", "DRBD", copies},
-	{"bcache", "bcache", local},
-	{"zd", "a ZFS volume", mapped},
+} unsafe_drivers[] = {
+	{"drbd", "DRBD", reason_mirrored},
+	{"bcache", "bcache", reason_cached},
+	{"zd", "a ZFS volume", reason_remapped},
 };
 
 /* ---- tables of device-mapper ---- */
 
-static bool host_targets(const char *name, stack_target each, void *arg)
+static bool for_each_dm_target(const char *name, dm_target_callback each, void *arg)
 {
 	static union {
 		struct dm_ioctl io;
@@ -71,81 +73,87 @@ static bool host_targets(const char *name, stack_target each, void *arg)
 	return !rc;
 }
 
-const struct stack stack_host = {"/sys", host_targets};
+const struct device_stack host_device_stack = {"/sys", for_each_dm_target};
 
 /* ---- one layer ---- */
 
-struct finding {
-	void (*judge)(const struct stack *s, const char *device, struct finding *f);
+struct layer_search {
+	void (*check)(const struct device_stack *s, const char *device, struct layer_search *f);
 	char *text;
 	size_t bytes;
 	const char *device; /* the layer; below: not the device itself */
-	bool below, unfit;
+	bool is_lower_layer, matched;
 };
 
-static void found(struct finding *f, const char *what, const char *why)
+static void record_unsafe_layer(struct layer_search *f, const char *what, const char *why)
 {
-	if (!f->unfit && f->below)
+	if (!f->matched && f->is_lower_layer)
 		snprintf(f->text, f->bytes, "lies on %.40s, %s of this host: %s", f->device,
 			 what, why);
-	else if (!f->unfit)
+	else if (!f->matched)
 		snprintf(f->text, f->bytes, "is %s of this host: %s", what, why);
-	f->unfit = true;
+	f->matched = true;
 }
 
-static void judge_target(void *arg, const char *type, const char *params)
+static void check_dm_target(void *arg, const char *type, const char *params)
 {
 	char what[64];
 
-	for (size_t i = 0; i < sizeof(unfit) / sizeof(unfit[0]); i++) {
-		if (strcmp(type, unfit[i].type) ||
+	for (size_t i = 0; i < sizeof(unsafe_dm_targets) / sizeof(unsafe_dm_targets[0]); i++) {
+		if (strcmp(type, unsafe_dm_targets[i].type) ||
 		    (!strcmp(type, "raid") && !strncmp(params, "raid0 ", 6)))
 			continue;
 		snprintf(what, sizeof(what), "a device-mapper %s", type);
 		if (!strcmp(type, "raid")) /* its first word is the level */
 			snprintf(what, sizeof(what), "a device-mapper %.*s",
 				 (int)strcspn(params, " "), params);
-		found(arg, what, unfit[i].why);
+		record_unsafe_layer(arg, what, unsafe_dm_targets[i].why);
 	}
 }
 
-static void judge(const struct stack *s, const char *device, struct finding *f)
+static void check_layer_sharing(const struct device_stack *s, const char *device,
+				struct layer_search *f)
 {
 	char name[128], what[64];
 
-	if (rf_sysfs_line(name, sizeof(name), "%s/md/level", device)) {
+	if (rf_sysfs_read_line(name, sizeof(name), "%s/md/level", device)) {
 		snprintf(what, sizeof(what), "a software array (%.20s)", name);
-		found(f, what,
-		      strcmp(name, "raid0") && strcmp(name, "linear") ? copies : owned);
+		record_unsafe_layer(f, what,
+				    strcmp(name, "raid0") && strcmp(name, "linear")
+					    ? reason_mirrored
+					    : reason_exclusive);
 	}
-	if (rf_sysfs_line(name, sizeof(name), "%s/dm/name", device) &&
-	    !s->targets(name, judge_target, f) && !f->unfit)
+	if (rf_sysfs_read_line(name, sizeof(name), "%s/dm/name", device) &&
+	    !s->targets(name, check_dm_target, f) && !f->matched)
 		snprintf(f->text, f->bytes, "the table of %.64s cannot be read", name);
-	for (size_t i = 0; i < sizeof(drivers) / sizeof(drivers[0]); i++)
-		if (!strncmp(f->device, drivers[i].name, strlen(drivers[i].name)))
-			found(f, drivers[i].what, drivers[i].why);
+	for (size_t i = 0; i < sizeof(unsafe_drivers) / sizeof(unsafe_drivers[0]); i++)
+		if (!strncmp(f->device, unsafe_drivers[i].name, strlen(unsafe_drivers[i].name)))
+			record_unsafe_layer(f, unsafe_drivers[i].what, unsafe_drivers[i].why);
 }
 
-static void judge_scheduler(const struct stack *s, const char *device, struct finding *f)
+static void check_layer_scheduler(const struct device_stack *s, const char *device,
+				  struct layer_search *f)
 {
 	char offered[128];
 
 	(void)s;
-	f->unfit = rf_sysfs_line(offered, sizeof(offered), "%s/queue/scheduler", device) &&
-		   strstr(offered, "[mq-deadline]");
-	if (f->unfit)
+	f->matched =
+		rf_sysfs_read_line(offered, sizeof(offered), "%s/queue/scheduler", device) &&
+		strstr(offered, "[mq-deadline]");
+	if (f->matched)
 		snprintf(f->text, f->bytes, "%s", f->device);
 }
 
 /* ---- all of them ---- */
 
 /* A partition has the layers of its disk, the directory above it. */
-static bool disk_of(const struct stack *s, const char *device, char *disk, size_t bytes)
+static bool find_partition_parent(const struct device_stack *s, const char *device, char *disk,
+				  size_t bytes)
 {
 	char real[400], *end;
 	ssize_t n = readlink(device, real, sizeof(real) - 1);
 
-	if (n <= 0 || !rf_sysfs_line(disk, bytes, "%s/partition", device))
+	if (n <= 0 || !rf_sysfs_read_line(disk, bytes, "%s/partition", device))
 		return false;
 	real[n] = 0;
 	end = strrchr(real, '/');
@@ -158,32 +166,34 @@ static bool disk_of(const struct stack *s, const char *device, char *disk, size_
 }
 
 /* device: its directory in sysfs, as a path that ends in its name. */
-static void walk(const struct stack *s, const char *device, unsigned depth, struct finding *f)
+static void walk_device_layers(const struct device_stack *s, const char *device, unsigned depth,
+			       struct layer_search *f)
 {
 	char path[400];
 	struct dirent *e;
 	DIR *dir;
 
-	if (depth && disk_of(s, device, path, sizeof(path))) {
-		walk(s, path, depth - 1, f);
+	if (depth && find_partition_parent(s, device, path, sizeof(path))) {
+		walk_device_layers(s, path, depth - 1, f);
 		return;
 	}
 	f->device = strrchr(device, '/') + 1;
-	f->judge(s, device, f);
-	f->below = true;
+	f->check(s, device, f);
+	f->is_lower_layer = true;
 	snprintf(path, sizeof(path), "%.380s/slaves", device);
-	dir = depth && !f->unfit ? opendir(path) : NULL;
-	while (dir && !f->unfit && (e = readdir(dir))) {
+	dir = depth && !f->matched ? opendir(path) : NULL;
+	while (dir && !f->matched && (e = readdir(dir))) {
 		if (e->d_name[0] == '.')
 			continue;
 		snprintf(path, sizeof(path), "%s/class/block/%.64s", s->sys, e->d_name);
-		walk(s, path, depth - 1, f);
+		walk_device_layers(s, path, depth - 1, f);
 	}
 	if (dir)
 		closedir(dir);
 }
 
-static bool search(const struct stack *s, unsigned major, unsigned minor, struct finding f)
+static bool search_device_stack(const struct device_stack *s, unsigned major, unsigned minor,
+				struct layer_search f)
 {
 	char path[300], real[400];
 	ssize_t n;
@@ -196,20 +206,24 @@ static bool search(const struct stack *s, unsigned major, unsigned minor, struct
 	real[n] = 0;
 	snprintf(path, sizeof(path), "%s/class/block/%.64s", s->sys,
 		 strrchr(real, '/') ? strrchr(real, '/') + 1 : real);
-	walk(s, path, DEPTH, &f);
-	return f.unfit;
+	walk_device_layers(s, path, STACK_DEPTH_MAX, &f);
+	return f.matched;
 }
 
-bool stack_unfit(const struct stack *s, unsigned major, unsigned minor, char *text,
-		 size_t bytes)
+bool device_stack_is_unsafe(const struct device_stack *s, unsigned major, unsigned minor,
+			    char *text, size_t bytes)
 {
-	return search(s, major, minor,
-		      (struct finding){.judge = judge, .text = text, .bytes = bytes});
+	return search_device_stack(s, major, minor,
+				   (struct layer_search){.check = check_layer_sharing,
+							 .text = text,
+							 .bytes = bytes});
 }
 
-bool stack_deadline(const struct stack *s, unsigned major, unsigned minor, char *name,
-		    size_t bytes)
+bool device_stack_uses_deadline(const struct device_stack *s, unsigned major, unsigned minor,
+				char *name, size_t bytes)
 {
-	return search(s, major, minor,
-		      (struct finding){.judge = judge_scheduler, .text = name, .bytes = bytes});
+	return search_device_stack(s, major, minor,
+				   (struct layer_search){.check = check_layer_scheduler,
+							 .text = name,
+							 .bytes = bytes});
 }

@@ -11,22 +11,22 @@
 #include <stddef.h>
 
 /* Does something for each target of a device-mapper table: its type, and its line. */
-typedef void (*stack_target)(void *arg, const char *type, const char *params);
+typedef void (*dm_target_callback)(void *arg, const char *type, const char *params);
 
-struct stack {
+struct device_stack {
 	const char *sys; /* "/sys" */
 	/* Calls each() for all targets of the device of that name; false: cannot be read. */
-	bool (*targets)(const char *name, stack_target each, void *arg);
+	bool (*targets)(const char *name, dm_target_callback each, void *arg);
 };
 
 /* Of this host. */
-extern const struct stack stack_host;
+extern const struct device_stack host_device_stack;
 
 /* True: text says which layer, and why that is no quorum disk. */
-bool stack_unfit(const struct stack *stack, unsigned major, unsigned minor, char *text,
-		 size_t bytes);
+bool device_stack_is_unsafe(const struct device_stack *stack, unsigned major, unsigned minor,
+			    char *text, size_t bytes);
 /* True: the layer of that name has the I/O scheduler mq-deadline. */
-bool stack_deadline(const struct stack *stack, unsigned major, unsigned minor, char *name,
-		    size_t bytes);
+bool device_stack_uses_deadline(const struct device_stack *stack, unsigned major,
+				unsigned minor, char *name, size_t bytes);
 
 #endif

@@ -11,7 +11,7 @@
 #include "tools/common/control_client.h"
 #include "tools/cli/disk/disk.h"
 
-enum verdict {
+enum doctor_verdict {
 	DOCTOR_PASS,
 	DOCTOR_WARN, /* works, but worse than it should */
 	DOCTOR_FAIL, /* will not work, or does not protect */
@@ -20,34 +20,35 @@ enum verdict {
 };
 
 /* One finding. `advice`: what to do, NULL for none. */
-void doctor_say(enum verdict verdict, const char *check, const char *subject,
-		const char *advice, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+void doctor_report(enum doctor_verdict verdict, const char *check, const char *subject,
+		   const char *advice, const char *fmt, ...)
+	__attribute__((format(printf, 5, 6)));
 /* Says how many there were of each verdict. Exit code: is one a DOCTOR_FAIL? */
-int doctor_conclude(void);
+int doctor_print_summary(void);
 
 struct doctor {
 	struct rf_config config;
 	struct control_status status;
-	bool daemon; /* status is filled */
-	bool in_use; /* reservations are tried also where keys are registered */
+	bool has_status; /* status is filled */
+	bool in_use;     /* reservations are tried also where keys are registered */
 	struct {
-		bool good; /* set and super may be used */
+		bool is_usable; /* set and super may be used */
 		struct disk_set set;
 	} area[RF_AREAS_MAX];
 };
 
 /* disk.c: quorum disks, volumes, latencies */
-void doctor_disks(struct doctor *d);
-void doctor_volumes(struct doctor *d);
+void doctor_check_disks(struct doctor *d);
+void doctor_check_volumes(struct doctor *d);
 /* fence.c: whether others may count with the fence of this host */
-void doctor_fences(struct doctor *d);
+void doctor_check_fences(struct doctor *d);
 /* reservation.c: what reservations the device of a volume really has */
-void doctor_reservations(struct doctor *d);
+void doctor_check_reservations(struct doctor *d);
 /* net.c: interfaces, who hears whom */
-void doctor_network(struct doctor *d);
+void doctor_check_network(struct doctor *d);
 /* firewall.c: what this host drops of what the others send */
-void doctor_firewall(const struct doctor *d);
+void doctor_check_firewall(const struct doctor *d);
 /* host.c: gate module, watchdog, memory, scheduling */
-void doctor_host(struct doctor *d);
+void doctor_check_host(struct doctor *d);
 
 #endif

@@ -14,23 +14,23 @@
 
 /* ---- what binds each host must be what the others count with ---- */
 
-struct host {
+struct host_fence {
 	uint32_t node, fenced;
 	char name[RF_HOST_BYTES];
 };
 
 /* Those that take part in the volume, as their slots say. */
-static unsigned hosts_of(const struct disk_set *set, uint32_t volume,
-			 struct host host[RF_NODES_MAX])
+static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
+				 struct host_fence host[RF_NODES_MAX])
 {
 	struct rf_slot s;
 	unsigned n = 0;
 
 	for (uint32_t i = 1; i <= set->super.id.nodes; i++) {
-		if (!mailbox_slot(set, i, &s) || s.state != RF_SLOT_JOINED)
+		if (!mailbox_read_slot(set, i, &s) || s.state != RF_SLOT_JOINED)
 			continue;
 		host[n].node = i;
-		host[n].fenced = rf_fenced_get(&s.fenced, volume);
+		host[n].fenced = rf_fence_kinds_get(&s.fenced, volume);
 		memcpy(host[n].name, s.host, sizeof(host[n].name));
 		n += rf_fence_has(host[n].fenced, RF_CAP_DECLARED);
 	}
@@ -38,29 +38,31 @@ static unsigned hosts_of(const struct disk_set *set, uint32_t volume,
 }
 
 /* The first that another one cannot stop, if there is any. */
-static bool differ(const struct host *host, unsigned n, unsigned *leader, unsigned *hangs)
+static bool find_incompatible_fences(const struct host_fence *host, unsigned n,
+				     unsigned *leader, unsigned *hung)
 {
 	for (*leader = 0; *leader < n; ++*leader)
-		for (*hangs = 0; *hangs < n; ++*hangs)
-			if (host[*leader].fenced != host[*hangs].fenced &&
-			    !rf_fenced_stops(host[*leader].fenced, host[*hangs].fenced))
+		for (*hung = 0; *hung < n; ++*hung)
+			if (host[*leader].fenced != host[*hung].fenced &&
+			    !rf_fenced_stops(host[*leader].fenced, host[*hung].fenced))
 				return true;
 	return false;
 }
 
-static void compare(const struct disk_set *set, const char *name, uint32_t volume)
+static void compare_host_fences(const struct disk_set *set, const char *name, uint32_t volume)
 {
-	static struct host host[RF_NODES_MAX];
-	unsigned n = hosts_of(set, volume, host), a, b;
+	static struct host_fence host[RF_NODES_MAX];
+	unsigned n = read_host_fences(set, volume, host), a, b;
 
 	for (unsigned i = 0; i < n; i++)
-		doctor_say(DOCTOR_PASS, "fence", name, NULL, "node %u (%s): %s", host[i].node,
-			   host[i].name, rf_fence_kind_name(host[i].fenced));
-	if (differ(host, n, &a, &b))
-		doctor_say(DOCTOR_WARN, "fence", name, "configure the same fence on every host",
-			   "should node %u hang (%s), node %u (%s) cannot stop its writes",
-			   host[b].node, rf_fence_kind_name(host[b].fenced), host[a].node,
-			   rf_fence_kind_name(host[a].fenced));
+		doctor_report(DOCTOR_PASS, "fence", name, NULL, "node %u (%s): %s",
+			      host[i].node, host[i].name, rf_fence_kind_name(host[i].fenced));
+	if (find_incompatible_fences(host, n, &a, &b))
+		doctor_report(DOCTOR_WARN, "fence", name,
+			      "configure the same fence on every host",
+			      "should node %u hang (%s), node %u (%s) cannot stop its writes",
+			      host[b].node, rf_fence_kind_name(host[b].fenced), host[a].node,
+			      rf_fence_kind_name(host[a].fenced));
 }
 
 /* ---- assumption A4: the in-flight time below a gate ---- */
@@ -74,7 +76,7 @@ static bool has_setting(const struct rf_config_volume *v, const char *key, const
 }
 
 /* Report each timeout that exceeds `limit_ms` by itself, the longest first. */
-static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum verdict verdict)
+static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_verdict verdict)
 {
 	char text[RF_FLIGHT_TEXT_BYTES], advice[RF_FLIGHT_TEXT_BYTES];
 
@@ -85,7 +87,7 @@ static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum verdict
 			return;
 		rf_flight_say(f, c, text, sizeof(text));
 		rf_flight_advise(f, c, advice, sizeof(advice));
-		doctor_say(verdict, "grace", NULL, advice, "%s", text);
+		doctor_report(verdict, "grace", NULL, advice, "%s", text);
 		f->part[c].ms = 0;
 	}
 }
@@ -106,32 +108,34 @@ static bool is_refused(const struct rf_config_volume *v, const struct rf_flight 
 static void report_unbounded(const struct rf_config_volume *v, const char *device,
 			     struct rf_flight *f, uint64_t compat)
 {
-	enum verdict verdict = has_setting(v, "flight", "warn") ? DOCTOR_WARN : DOCTOR_FAIL;
+	enum doctor_verdict verdict =
+		has_setting(v, "flight", "warn") ? DOCTOR_WARN : DOCTOR_FAIL;
 	char cause[RF_FLIGHT_TEXT_BYTES];
 	const char *remedy = rf_flight_explain_unbounded(f, cause, sizeof(cause));
 
 	if (f->unbounded == RF_UNBOUNDED_UNREADABLE && f->ms != RF_FLIGHT_EVER && geteuid()) {
-		doctor_say(DOCTOR_SKIP, "grace", v->name, "run this command as root", "%s",
-			   cause);
+		doctor_report(DOCTOR_SKIP, "grace", v->name, "run this command as root", "%s",
+			      cause);
 		return;
 	}
-	doctor_say(verdict, "grace", v->name, remedy,
-		   "the kernel may hold a write below %s indefinitely, because %s. %s", device,
-		   cause,
-		   is_refused(v, f, compat) ? "This node does not campaign"
-					    : "A stale write can land after a takeover");
+	doctor_report(verdict, "grace", v->name, remedy,
+		      "the kernel may hold a write below %s indefinitely, because %s. %s",
+		      device, cause,
+		      is_refused(v, f, compat) ? "This node does not campaign"
+					       : "A stale write can land after a takeover");
 	if (f->unbounded == RF_UNBOUNDED_CGROUP)
-		doctor_say(verdict, "grace", NULL, NULL, "the limit is set in %s", f->detail);
+		doctor_report(verdict, "grace", NULL, NULL, "the limit is set in %s",
+			      f->detail);
 	if (!f->unbounded || f->unbounded == RF_UNBOUNDED_TOO_LONG)
 		report_timeouts(f, RF_FLIGHT_MS_MAX / RF_FLIGHT_CAUSES, verdict);
 }
 
-static void report_long(const struct rf_config_volume *v, const char *device,
-			struct rf_flight *f, const struct rf_super *super)
+static void report_long_inflight(const struct rf_config_volume *v, const char *device,
+				 struct rf_flight *f, const struct rf_super *super)
 {
 	const char *consequence = "Other nodes wait that long if this host stops responding";
 	bool refused = is_refused(v, f, super->compat);
-	enum verdict verdict = refused ? DOCTOR_FAIL : DOCTOR_WARN;
+	enum doctor_verdict verdict = refused ? DOCTOR_FAIL : DOCTOR_WARN;
 	char time[32];
 
 	if (refused)
@@ -139,7 +143,7 @@ static void report_long(const struct rf_config_volume *v, const char *device,
 	else if (has_setting(v, "flight", "warn"))
 		consequence = "A stale write can land after a takeover";
 	rf_flight_time(f->ms, time, sizeof(time));
-	doctor_say(
+	doctor_report(
 		verdict, "grace", v->name,
 		"shorten the timeouts below, or use fence = reservation, gate",
 		"the kernel may hold a write below %s for %s, but the grace time is %u ms. %s",
@@ -153,9 +157,10 @@ static void report_bypassed_limit(const struct rf_config_volume *v, const char *
 	struct rf_flight f;
 
 	if (!rf_flight_below_gate(device, true, &f) && f.unbounded == RF_UNBOUNDED_CGROUP)
-		doctor_say(DOCTOR_WARN, "grace", v->name, "set the limit on the gate device",
-			   "the limit for %s in %s does not apply to writes through the gate",
-			   f.untold, f.detail);
+		doctor_report(
+			DOCTOR_WARN, "grace", v->name, "set the limit on the gate device",
+			"the limit for %s in %s does not apply to writes through the gate",
+			f.untold, f.detail);
 }
 
 static void check_in_flight_time(const struct rf_config_volume *v, const char *device,
@@ -166,8 +171,8 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 	int rc = rf_flight_below_gate(device, has_setting(v, "module", "flakey"), &f);
 
 	if (rc) {
-		doctor_say(DOCTOR_SKIP, "grace", v->name, NULL,
-			   "cannot read the timeouts of %s: %s", device, rf_error_text(-rc));
+		doctor_report(DOCTOR_SKIP, "grace", v->name, NULL,
+			      "cannot read the timeouts of %s: %s", device, rf_error_text(-rc));
 		return;
 	}
 	if (rf_flight_is_unbounded(&f)) {
@@ -176,9 +181,9 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 	}
 	rf_flight_time(f.ms, time, sizeof(time));
 	if (f.ms > super->timing.grace_ms)
-		report_long(v, device, &f, super);
+		report_long_inflight(v, device, &f, super);
 	else
-		doctor_say(
+		doctor_report(
 			DOCTOR_PASS, "grace", v->name, NULL,
 			"a write is held for at most %s below %s, and the grace time is %u ms",
 			time, device, super->timing.grace_ms);
@@ -186,27 +191,27 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 }
 
 /* What comes late is refused at the storage, if that has a fence, too. */
-static bool gate_alone(const struct rf_config_volume *v)
+static bool has_only_gate_fence(const struct rf_config_volume *v)
 {
 	return rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) &&
 	       !rf_config_find_fence(v, RF_CAP_ABORTS);
 }
 
-void doctor_fences(struct doctor *d)
+void doctor_check_fences(struct doctor *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
 		struct rf_volume_desc desc;
 		uint32_t number;
 
-		if (!d->area[v->area].good)
+		if (!d->area[v->area].is_usable)
 			continue;
-		if (disk_set_volume(&d->area[v->area].set, v->name, &desc, &number))
-			compare(&d->area[v->area].set, v->name, number);
-		for (uint32_t k = 0; gate_alone(v) && k < v->devices; k++) {
+		if (disk_set_find_volume(&d->area[v->area].set, v->name, &desc, &number))
+			compare_host_fences(&d->area[v->area].set, v->name, number);
+		for (uint32_t k = 0; has_only_gate_fence(v) && k < v->devices; k++) {
 			const char *device = rf_config_device(&d->config, v, k);
 
-			worker_doing(device, "reading its timeouts");
+			worker_set_activity(device, "reading its timeouts");
 			check_in_flight_time(v, device, &d->area[v->area].set.super);
 		}
 	}

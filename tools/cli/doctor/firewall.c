@@ -18,7 +18,7 @@ static const char advice[] =
 	"or ufw allow ringfence && ufw allow in proto igmp to 224.0.0.0/4";
 
 /* NULL: not to be had, why is in `why`. */
-static struct json_object *ruleset(const char **why)
+static struct json_object *read_nft_ruleset(const char **why)
 {
 	FILE *f = popen("PATH=$PATH:/usr/sbin:/sbin nft -j list ruleset 2>/dev/null", "re");
 	struct json_object *rules = f ? json_object_from_fd(fileno(f)) : NULL;
@@ -34,7 +34,7 @@ static struct json_object *ruleset(const char **why)
 }
 
 /* Those of iptables-legacy are not among nft's. */
-static bool legacy_rules(void)
+static bool has_iptables_legacy_rules(void)
 {
 	FILE *f = fopen("/proc/net/ip_tables_names", "re");
 	bool some = f && fgetc(f) != EOF;
@@ -44,8 +44,8 @@ static bool legacy_rules(void)
 	return some;
 }
 
-static bool drops(const struct rf_net_config *net, struct json_object *rules, uint32_t group,
-		  const char *interface)
+static bool check_group_dropped(const struct rf_net_config *net, struct json_object *rules,
+				uint32_t group, const char *interface)
 {
 	const union rf_net_addr *a = &net->group[group];
 	bool ip6 = a->sa.sa_family == AF_INET6;
@@ -55,14 +55,14 @@ static bool drops(const struct rf_net_config *net, struct json_object *rules, ui
 
 	inet_ntop(a->sa.sa_family, ip6 ? (const void *)&a->in6.sin6_addr : &a->in.sin_addr, to,
 		  sizeof(to));
-	if (nft_drops(rules, &heartbeat, chain, sizeof(chain)))
-		doctor_say(DOCTOR_WARN, "firewall", interface,
-			   net->port == RF_WIRE_PORT_DEFAULT ? advice
-							     : "let that port in, and IGMP",
-			   "this host drops heartbeats to %s, UDP port %u: chain %s", to,
-			   net->port, chain);
-	else if (!ip6 && nft_drops(rules, &query, chain, sizeof(chain)))
-		doctor_say(
+	if (nft_is_packet_dropped(rules, &heartbeat, chain, sizeof(chain)))
+		doctor_report(DOCTOR_WARN, "firewall", interface,
+			      net->port == RF_WIRE_PORT_DEFAULT ? advice
+								: "let that port in, and IGMP",
+			      "this host drops heartbeats to %s, UDP port %u: chain %s", to,
+			      net->port, chain);
+	else if (!ip6 && nft_is_packet_dropped(rules, &query, chain, sizeof(chain)))
+		doctor_report(
 			DOCTOR_WARN, "firewall", interface, advice,
 			"this host drops IGMP: where a switch asks who wants heartbeats to %s, "
 			"they stop after minutes: chain %s",
@@ -72,7 +72,7 @@ static bool drops(const struct rf_net_config *net, struct json_object *rules, ui
 	return true;
 }
 
-void doctor_firewall(const struct doctor *d)
+void doctor_check_firewall(const struct doctor *d)
 {
 	const struct rf_net_config *net = &d->config.net;
 	struct json_object *rules;
@@ -81,22 +81,23 @@ void doctor_firewall(const struct doctor *d)
 
 	if (!net->groups)
 		return;
-	rules = ruleset(&why);
+	rules = read_nft_ruleset(&why);
 	if (!rules) {
-		doctor_say(DOCTOR_SKIP, "firewall", NULL, NULL, "%s", why);
+		doctor_report(DOCTOR_SKIP, "firewall", NULL, NULL, "%s", why);
 		return;
 	}
 	for (uint32_t g = 0; g < net->groups; g++) {
 		for (uint32_t i = 0; i < net->interfaces; i++)
-			some |= drops(net, rules, g, net->interface[i]);
+			some |= check_group_dropped(net, rules, g, net->interface[i]);
 		if (!net->interfaces)
-			some |= drops(net, rules, g, NULL);
+			some |= check_group_dropped(net, rules, g, NULL);
 	}
 	json_object_put(rules);
-	if (!some && legacy_rules())
-		doctor_say(DOCTOR_SKIP, "firewall", NULL, NULL,
-			   "rules of iptables-legacy are not read: see iptables-legacy-save");
+	if (!some && has_iptables_legacy_rules())
+		doctor_report(
+			DOCTOR_SKIP, "firewall", NULL, NULL,
+			"rules of iptables-legacy are not read: see iptables-legacy-save");
 	else if (!some)
-		doctor_say(DOCTOR_PASS, "firewall", NULL, NULL,
-			   "no rule of this host is seen to drop heartbeats");
+		doctor_report(DOCTOR_PASS, "firewall", NULL, NULL,
+			      "no rule of this host is seen to drop heartbeats");
 }

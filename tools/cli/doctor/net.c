@@ -18,73 +18,75 @@
 
 /* ---- interfaces ---- */
 
-static void mtu(const char *name)
+static void check_interface_mtu(const char *name)
 {
 	unsigned need = RF_DATAGRAM_BYTES + UDP6_BYTES, have;
 	char text[32];
 
-	if (!rf_sysfs_line(text, sizeof(text), "/sys/class/net/%s/mtu", name))
+	if (!rf_sysfs_read_line(text, sizeof(text), "/sys/class/net/%s/mtu", name))
 		return;
 	have = (unsigned)strtoul(text, NULL, 10);
 	if (have < need)
-		doctor_say(DOCTOR_WARN, "mtu", name, "raise it on every node and switch",
-			   "%u bytes; datagrams of up to %u are fragmented, and one lost piece "
-			   "loses all",
-			   have, RF_DATAGRAM_BYTES + UDP4_BYTES);
+		doctor_report(
+			DOCTOR_WARN, "mtu", name, "raise it on every node and switch",
+			"%u bytes; datagrams of up to %u are fragmented, and one lost piece "
+			"loses all",
+			have, RF_DATAGRAM_BYTES + UDP4_BYTES);
 	else
-		doctor_say(DOCTOR_PASS, "mtu", name, NULL, "%u bytes, %u needed", have, need);
+		doctor_report(DOCTOR_PASS, "mtu", name, NULL, "%u bytes, %u needed", have,
+			      need);
 }
 
-static void interface(const struct doctor *d, const char *name)
+static void check_interface(const struct doctor *d, const char *name)
 {
 	char text[32];
 	unsigned flags;
 
-	if (!rf_sysfs_line(text, sizeof(text), "/sys/class/net/%s/flags", name)) {
-		doctor_say(DOCTOR_FAIL, "interface", name, "correct [network] interface",
-			   "there is none of this name");
+	if (!rf_sysfs_read_line(text, sizeof(text), "/sys/class/net/%s/flags", name)) {
+		doctor_report(DOCTOR_FAIL, "interface", name, "correct [network] interface",
+			      "there is none of this name");
 		return;
 	}
 	flags = (unsigned)strtoul(text, NULL, 16);
 	if (!(flags & IFF_UP))
-		doctor_say(DOCTOR_FAIL, "interface", name, "ip link set up", "is down");
+		doctor_report(DOCTOR_FAIL, "interface", name, "ip link set up", "is down");
 	else if (d->config.net.groups && !(flags & IFF_MULTICAST))
-		doctor_say(DOCTOR_FAIL, "interface", name, "another one, or peers = ADDRESS...",
-			   "does no multicast");
-	else if (rf_sysfs_line(text, sizeof(text), "/sys/class/net/%s/carrier", name) &&
+		doctor_report(DOCTOR_FAIL, "interface", name,
+			      "another one, or peers = ADDRESS...", "does no multicast");
+	else if (rf_sysfs_read_line(text, sizeof(text), "/sys/class/net/%s/carrier", name) &&
 		 !strcmp(text, "0"))
-		doctor_say(DOCTOR_FAIL, "interface", name, "look at the cable and the switch",
-			   "has no carrier");
+		doctor_report(DOCTOR_FAIL, "interface", name,
+			      "look at the cable and the switch", "has no carrier");
 	else
-		doctor_say(DOCTOR_PASS, "interface", name, NULL, "up");
-	mtu(name);
+		doctor_report(DOCTOR_PASS, "interface", name, NULL, "up");
+	check_interface_mtu(name);
 }
 
-static void interfaces(const struct doctor *d)
+static void check_interfaces(const struct doctor *d)
 {
 	for (uint32_t i = 0; i < d->config.net.interfaces; i++)
-		interface(d, d->config.net.interface[i]);
+		check_interface(d, d->config.net.interface[i]);
 	if (!d->config.net.interfaces)
-		doctor_say(DOCTOR_WARN, "interface", NULL, "[network] interface = NAME",
-			   "none is named: the routing table chooses where multicast goes");
+		doctor_report(DOCTOR_WARN, "interface", NULL, "[network] interface = NAME",
+			      "none is named: the routing table chooses where multicast goes");
 }
 
 /* ---- who hears whom ---- */
 
 #define READ_TRIES 3u
 
-struct hearing {
-	struct rf_slot me, first[RF_NODES_MAX + 1];
+struct connectivity_sample {
+	struct rf_slot own_slot, first[RF_NODES_MAX + 1];
 	bool known[RF_NODES_MAX + 1];
 };
 
-static bool alive(const struct rf_slot *before, const struct rf_slot *now)
+static bool has_heartbeat_advanced(const struct rf_slot *before, const struct rf_slot *now)
 {
 	return now->state == RF_SLOT_JOINED && now->seq != before->seq;
 }
 
 /* The daemon of this host hears it, and refuses what it hears. */
-static bool has_other_key(const struct doctor *d, uint32_t node)
+static bool has_key_mismatch(const struct doctor *d, uint32_t node)
 {
 	for (unsigned i = 0; i < d->status.keys; i++)
 		if (d->status.key[i].node == node)
@@ -92,76 +94,83 @@ static bool has_other_key(const struct doctor *d, uint32_t node)
 	return false;
 }
 
-static void pair(const struct doctor *d, uint32_t j, const struct rf_slot *me,
-		 const struct rf_slot *peer)
+static void check_peer_connectivity(const struct doctor *d, uint32_t j,
+				    const struct rf_slot *self, const struct rf_slot *peer)
 {
 	const char *advice =
-		has_other_key(d, j)
+		has_key_mismatch(d, j)
 			? "another key: see the line about it"
 			: "a bridge or switch that snoops IGMP without a querier, a firewall "
 			  "for UDP, another key (`ringfence doctor` there says so), or "
 			  "[network] peers";
 	uint32_t i = d->config.node;
-	bool here = rf_bit_get(me->hears, j - 1), there = rf_bit_get(peer->hears, i - 1);
+	bool receives_peer = rf_bit_get(self->hears, j - 1),
+	     peer_receives = rf_bit_get(peer->hears, i - 1);
 	char subject[RF_HOST_BYTES + 24];
 
 	snprintf(subject, sizeof(subject), "node %u (%s)", j, peer->host);
-	if (here && there)
-		doctor_say(DOCTOR_PASS, "multicast", subject, NULL, "heard both ways");
-	else if (here)
-		doctor_say(DOCTOR_FAIL, "multicast", subject, advice,
-			   "from here to there nothing arrives: node %u does not hear node %u, "
-			   "which hears it",
-			   j, i);
-	else if (there)
-		doctor_say(DOCTOR_FAIL, "multicast", subject, advice,
-			   "from there to here nothing arrives: node %u does not hear node %u, "
-			   "which hears it",
-			   i, j);
+	if (receives_peer && peer_receives)
+		doctor_report(DOCTOR_PASS, "multicast", subject, NULL, "heard both ways");
+	else if (receives_peer)
+		doctor_report(
+			DOCTOR_FAIL, "multicast", subject, advice,
+			"from here to there nothing arrives: node %u does not hear node %u, "
+			"which hears it",
+			j, i);
+	else if (peer_receives)
+		doctor_report(
+			DOCTOR_FAIL, "multicast", subject, advice,
+			"from there to here nothing arrives: node %u does not hear node %u, "
+			"which hears it",
+			i, j);
 	else
-		doctor_say(DOCTOR_FAIL, "multicast", subject, advice,
-			   "nothing arrives in either direction, and both are alive");
+		doctor_report(DOCTOR_FAIL, "multicast", subject, advice,
+			      "nothing arrives in either direction, and both are alive");
 }
 
-static bool slot(const struct disk_set *set, uint32_t node, struct rf_slot *s)
+static bool read_slot_with_retry(const struct disk_set *set, uint32_t node, struct rf_slot *s)
 {
 	for (unsigned n = 0; n < READ_TRIES; n++)
-		if (mailbox_slot(set, node, s))
+		if (mailbox_read_slot(set, node, s))
 			return true;
 	return false;
 }
 
-static void peers(const struct doctor *d, const struct disk_set *set, struct hearing *h)
+static void check_peers_connectivity(const struct doctor *d, const struct disk_set *set,
+				     struct connectivity_sample *h)
 {
 	const struct rf_super *s = &set->super;
-	uint32_t me = d->config.node, living = 0;
+	uint32_t self = d->config.node, alive_count = 0;
 	struct rf_slot now;
 
 	for (uint32_t j = 1; j <= s->id.nodes; j++)
-		h->known[j] = slot(set, j, &h->first[j]);
+		h->known[j] = read_slot_with_retry(set, j, &h->first[j]);
 	/* long enough for every living slot to move, and for what is not heard to show */
-	rest_ms(s->timing.suspect_ms + 2 * s->timing.heartbeat_ms);
-	if (!h->known[me] || !slot(set, me, &h->me) || !alive(&h->first[me], &h->me)) {
-		doctor_say(DOCTOR_SKIP, "multicast", NULL, NULL,
-			   "this node does not beat on the disk: start ringfenced to have it "
-			   "tested");
+	tool_sleep_ms(s->timing.suspect_ms + 2 * s->timing.heartbeat_ms);
+	if (!h->known[self] || !read_slot_with_retry(set, self, &h->own_slot) ||
+	    !has_heartbeat_advanced(&h->first[self], &h->own_slot)) {
+		doctor_report(
+			DOCTOR_SKIP, "multicast", NULL, NULL,
+			"this node does not beat on the disk: start ringfenced to have it "
+			"tested");
 		return;
 	}
 	for (uint32_t j = 1; j <= s->id.nodes; j++)
-		if (j != me && h->known[j] && slot(set, j, &now) && alive(&h->first[j], &now)) {
-			living++;
-			pair(d, j, &h->me, &now);
+		if (j != self && h->known[j] && read_slot_with_retry(set, j, &now) &&
+		    has_heartbeat_advanced(&h->first[j], &now)) {
+			alive_count++;
+			check_peer_connectivity(d, j, &h->own_slot, &now);
 		}
-	if (!living)
-		doctor_say(DOCTOR_SKIP, "multicast", NULL, NULL, "no other node is alive");
+	if (!alive_count)
+		doctor_report(DOCTOR_SKIP, "multicast", NULL, NULL, "no other node is alive");
 }
 
-void doctor_network(struct doctor *d)
+void doctor_check_network(struct doctor *d)
 {
-	static struct hearing h; /* too large for the stack */
+	static struct connectivity_sample h; /* too large for the stack */
 
-	interfaces(d);
+	check_interfaces(d);
 	for (uint32_t a = 0; a < d->config.areas; a++)
-		if (d->area[a].good && d->config.node <= d->area[a].set.super.id.nodes)
-			peers(d, &d->area[a].set, &h);
+		if (d->area[a].is_usable && d->config.node <= d->area[a].set.super.id.nodes)
+			check_peers_connectivity(d, &d->area[a].set, &h);
 }

@@ -7,19 +7,20 @@
 
 #define DEPTH_MAX 16u /* of jumps, as in the kernel: NFT_JUMP_STACK_SIZE */
 
-enum holds { NO, MAYBE, YES };
+enum match_result { MATCH_NO, MATCH_MAYBE, MATCH_YES };
 
-/* What may become of the packet; GOES_ON: with the next rule, LEAVES: back to who jumped here.
+/* What may become of the packet; VERDICT_CONTINUE: with the next rule, LEAVES: back to who
+ * jumped here.
  */
-enum { ACCEPTED = 1, DROPPED = 2, GOES_ON = 4, LEAVES = 8 };
+enum { VERDICT_ACCEPT = 1, VERDICT_DROP = 2, VERDICT_CONTINUE = 4, VERDICT_RETURN = 8 };
 
-struct rules {
+struct nft_context {
 	struct json_object *all;
 	const struct nft_packet *packet;
 	const char *family, *table;
 };
 
-static struct json_object *get(struct json_object *o, const char *key)
+static struct json_object *get_json_member(struct json_object *o, const char *key)
 {
 	struct json_object *value = NULL;
 
@@ -28,9 +29,9 @@ static struct json_object *get(struct json_object *o, const char *key)
 	return value;
 }
 
-static const char *text(struct json_object *o, const char *key)
+static const char *get_json_string(struct json_object *o, const char *key)
 {
-	const char *s = json_object_get_string(get(o, key));
+	const char *s = json_object_get_string(get_json_member(o, key));
 
 	return s ? s : "";
 }
@@ -38,333 +39,358 @@ static const char *text(struct json_object *o, const char *key)
 /* ---- what the packet has ---- */
 
 /* known false: cannot be told; text NULL: it has no such field, and the rule is not for it. */
-struct value {
+struct packet_field {
 	bool known;
 	const char *text;
 	int number;
 };
 
-#define UNKNOWN ((struct value){.known = false})
-#define NONE ((struct value){.known = true})
-#define IS(string) ((struct value){.known = true, .text = (string)})
+#define FIELD_UNKNOWN ((struct packet_field){.known = false})
+#define FIELD_ABSENT ((struct packet_field){.known = true})
+#define FIELD_STRING(string) ((struct packet_field){.known = true, .text = (string)})
 
-static struct value protocol(const struct nft_packet *p)
+static struct packet_field get_protocol_field(const struct nft_packet *p)
 {
-	return p->port ? (struct value){true, "udp", IPPROTO_UDP}
-		       : (struct value){true, "igmp", IPPROTO_IGMP};
+	return p->port ? (struct packet_field){true, "udp", IPPROTO_UDP}
+		       : (struct packet_field){true, "igmp", IPPROTO_IGMP};
 }
 
-static struct value meta(const struct nft_packet *p, const char *key)
+static struct packet_field get_meta_field(const struct nft_packet *p, const char *key)
 {
 	if (!strcmp(key, "iifname") || !strcmp(key, "iif"))
-		return p->interface ? IS(p->interface) : UNKNOWN;
+		return p->interface ? FIELD_STRING(p->interface) : FIELD_UNKNOWN;
 	if (!strcmp(key, "l4proto"))
-		return protocol(p);
+		return get_protocol_field(p);
 	if (!strcmp(key, "nfproto"))
-		return IS(p->ip6 ? "ipv6" : "ipv4");
+		return FIELD_STRING(p->ip6 ? "ipv6" : "ipv4");
 	if (!strcmp(key, "protocol"))
-		return IS(p->ip6 ? "ip6" : "ip");
-	return strcmp(key, "pkttype") ? UNKNOWN : IS("multicast");
+		return FIELD_STRING(p->ip6 ? "ip6" : "ip");
+	return strcmp(key, "pkttype") ? FIELD_UNKNOWN : FIELD_STRING("multicast");
 }
 
-static struct value payload(const struct nft_packet *p, const char *header, const char *field)
+static struct packet_field get_payload_field(const struct nft_packet *p, const char *header,
+					     const char *field)
 {
 	if (p->port && (!strcmp(header, "udp") || !strcmp(header, "th")))
-		return strcmp(field, "dport") ? UNKNOWN : (struct value){true, "", p->port};
+		return strcmp(field, "dport") ? FIELD_UNKNOWN
+					      : (struct packet_field){true, "", p->port};
 	if (strcmp(header, "ip") && strcmp(header, "ip6"))
-		return *header ? NONE : UNKNOWN;
+		return *header ? FIELD_ABSENT : FIELD_UNKNOWN;
 	if (p->ip6 != !strcmp(header, "ip6"))
-		return NONE;
+		return FIELD_ABSENT;
 	if (!strcmp(field, "protocol") || !strcmp(field, "nexthdr"))
-		return protocol(p);
-	return strcmp(field, "daddr") ? UNKNOWN : IS(p->to);
+		return get_protocol_field(p);
+	return strcmp(field, "daddr") ? FIELD_UNKNOWN : FIELD_STRING(p->to);
 }
 
-static struct value value_of(const struct nft_packet *p, struct json_object *left)
+static struct packet_field get_packet_field(const struct nft_packet *p,
+					    struct json_object *left)
 {
-	struct json_object *o = get(left, "meta");
+	struct json_object *o = get_json_member(left, "meta");
 
 	if (o)
-		return meta(p, text(o, "key"));
-	o = get(left, "payload");
+		return get_meta_field(p, get_json_string(o, "key"));
+	o = get_json_member(left, "payload");
 	if (o)
-		return payload(p, text(o, "protocol"), text(o, "field"));
-	o = get(left, "ct"); /* what comes to a group answers nothing, and is not translated */
-	if (o && !strcmp(text(o, "key"), "state"))
-		return IS("new");
-	if (o && !strcmp(text(o, "key"), "status"))
-		return NONE;
-	o = get(left, "fib");
-	if (o && !strcmp(text(o, "result"), "type") && strstr(text(o, "flags"), "daddr"))
-		return IS("multicast");
-	return UNKNOWN;
+		return get_payload_field(p, get_json_string(o, "protocol"),
+					 get_json_string(o, "field"));
+	o = get_json_member(
+		left, "ct"); /* what comes to a group answers nothing, and is not translated */
+	if (o && !strcmp(get_json_string(o, "key"), "state"))
+		return FIELD_STRING("new");
+	if (o && !strcmp(get_json_string(o, "key"), "status"))
+		return FIELD_ABSENT;
+	o = get_json_member(left, "fib");
+	if (o && !strcmp(get_json_string(o, "result"), "type") &&
+	    strstr(get_json_string(o, "flags"), "daddr"))
+		return FIELD_STRING("multicast");
+	return FIELD_UNKNOWN;
 }
 
 /* ---- whether a condition holds ---- */
 
-static enum holds in_prefix(const char *address, struct json_object *prefix)
+static enum match_result match_prefix(const char *address, struct json_object *prefix)
 {
 	int family = strchr(address, ':') ? AF_INET6 : AF_INET;
-	int bits = json_object_get_int(get(prefix, "len"));
+	int bits = json_object_get_int(get_json_member(prefix, "len"));
 	unsigned char a[16], b[16];
 
 	if (inet_pton(family, address, a) != 1 ||
-	    inet_pton(family, text(prefix, "addr"), b) != 1 || bits < 0 ||
+	    inet_pton(family, get_json_string(prefix, "addr"), b) != 1 || bits < 0 ||
 	    bits > (family == AF_INET ? 32 : 128))
-		return MAYBE;
+		return MATCH_MAYBE;
 	if (memcmp(a, b, (size_t)bits / 8))
-		return NO;
-	return bits % 8 && (a[bits / 8] ^ b[bits / 8]) >> (8 - bits % 8) ? NO : YES;
+		return MATCH_NO;
+	return bits % 8 && (a[bits / 8] ^ b[bits / 8]) >> (8 - bits % 8) ? MATCH_NO : MATCH_YES;
 }
 
-static enum holds same_text(const char *have, const char *want)
+static enum match_result match_string(const char *have, const char *want)
 {
 	size_t len = strlen(want);
 
 	if (*want == '@') /* a set with a name */
-		return MAYBE;
+		return MATCH_MAYBE;
 	if (len && want[len - 1] == '*')
-		return strncmp(have, want, len - 1) ? NO : YES;
-	return strcmp(have, want) ? NO : YES;
+		return strncmp(have, want, len - 1) ? MATCH_NO : MATCH_YES;
+	return strcmp(have, want) ? MATCH_NO : MATCH_YES;
 }
 
-static enum holds equals(const struct value *v, struct json_object *right);
+static enum match_result match_value(const struct packet_field *v, struct json_object *right);
 
-static enum holds any_of(const struct value *v, struct json_object *list)
+static enum match_result match_any(const struct packet_field *v, struct json_object *list)
 {
-	enum holds best = NO;
+	enum match_result best = MATCH_NO;
 
 	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		enum holds one = equals(v, json_object_array_get_idx(list, i));
+		enum match_result one = match_value(v, json_object_array_get_idx(list, i));
 
 		best = one > best ? one : best;
 	}
 	return best;
 }
 
-static enum holds in_range(const struct value *v, struct json_object *range)
+static enum match_result match_range(const struct packet_field *v, struct json_object *range)
 {
 	struct json_object *low = json_object_array_get_idx(range, 0);
 	struct json_object *high = json_object_array_get_idx(range, 1);
 
 	if (!json_object_is_type(low, json_type_int) ||
 	    !json_object_is_type(high, json_type_int))
-		return MAYBE;
+		return MATCH_MAYBE;
 	return v->number >= json_object_get_int(low) && v->number <= json_object_get_int(high)
-		       ? YES
-		       : NO;
+		       ? MATCH_YES
+		       : MATCH_NO;
 }
 
-static enum holds equals(const struct value *v, struct json_object *right)
+static enum match_result match_value(const struct packet_field *v, struct json_object *right)
 {
 	if (json_object_is_type(right, json_type_string))
-		return same_text(v->text, json_object_get_string(right));
+		return match_string(v->text, json_object_get_string(right));
 	if (json_object_is_type(right, json_type_int) && v->number)
-		return v->number == json_object_get_int(right) ? YES : NO;
+		return v->number == json_object_get_int(right) ? MATCH_YES : MATCH_NO;
 	if (json_object_is_type(right, json_type_array))
-		return any_of(v, right);
-	if (json_object_is_type(get(right, "set"), json_type_array))
-		return any_of(v, get(right, "set"));
-	if (json_object_is_type(get(right, "range"), json_type_array))
-		return in_range(v, get(right, "range"));
-	if (get(right, "prefix"))
-		return in_prefix(v->text, get(right, "prefix"));
-	return get(right, "elem") ? equals(v, get(get(right, "elem"), "val")) : MAYBE;
+		return match_any(v, right);
+	if (json_object_is_type(get_json_member(right, "set"), json_type_array))
+		return match_any(v, get_json_member(right, "set"));
+	if (json_object_is_type(get_json_member(right, "range"), json_type_array))
+		return match_range(v, get_json_member(right, "range"));
+	if (get_json_member(right, "prefix"))
+		return match_prefix(v->text, get_json_member(right, "prefix"));
+	return get_json_member(right, "elem")
+		       ? match_value(v, get_json_member(get_json_member(right, "elem"), "val"))
+		       : MATCH_MAYBE;
 }
 
 /* Where the interface is not known, it is not that one. */
-static bool is_lo(struct json_object *left, struct json_object *right)
+static bool is_loopback_match(struct json_object *left, struct json_object *right)
 {
-	return !strncmp(text(get(left, "meta"), "key"), "iif", 3) &&
+	return !strncmp(get_json_string(get_json_member(left, "meta"), "key"), "iif", 3) &&
 	       json_object_is_type(right, json_type_string) &&
 	       !strcmp(json_object_get_string(right), "lo");
 }
 
-static enum holds compare(const struct nft_packet *p, struct json_object *left, const char *op,
-			  struct json_object *right)
+static enum match_result eval_comparison(const struct nft_packet *p, struct json_object *left,
+					 const char *op, struct json_object *right)
 {
-	struct value v = value_of(p, left);
-	enum holds same;
+	struct packet_field v = get_packet_field(p, left);
+	enum match_result same;
 
 	if (!v.known)
-		return is_lo(left, right) ? NO : MAYBE;
+		return is_loopback_match(left, right) ? MATCH_NO : MATCH_MAYBE;
 	if (!v.text)
-		return NO;
-	same = equals(&v, right);
+		return MATCH_NO;
+	same = match_value(&v, right);
 	if (!strcmp(op, "!="))
-		return YES - same;
-	return strcmp(op, "==") && strcmp(op, "in") ? MAYBE : same;
+		return MATCH_YES - same;
+	return strcmp(op, "==") && strcmp(op, "in") ? MATCH_MAYBE : same;
 }
 
 /* ---- rules ---- */
 
-static unsigned walk(const struct rules *r, const char *chain, unsigned depth);
+static unsigned eval_chain(const struct nft_context *r, const char *chain, unsigned depth);
 
-static unsigned verdict(const struct rules *r, const char *word, struct json_object *detail,
-			unsigned depth)
+static unsigned eval_verdict(const struct nft_context *r, const char *keyword,
+			     struct json_object *detail, unsigned depth)
 {
-	unsigned there;
+	unsigned outcome;
 
-	if (!strcmp(word, "accept") || !strcmp(word, "queue"))
-		return ACCEPTED;
-	if (!strcmp(word, "drop") || !strcmp(word, "reject"))
-		return DROPPED;
-	if (!strcmp(word, "return"))
-		return LEAVES;
-	if (strcmp(word, "jump") && strcmp(word, "goto"))
-		return GOES_ON;
-	there = walk(r, text(detail, "target"), depth + 1);
-	if (there & GOES_ON && !strcmp(word, "goto"))
-		return (there & ~(unsigned)GOES_ON) | LEAVES;
-	return there;
+	if (!strcmp(keyword, "accept") || !strcmp(keyword, "queue"))
+		return VERDICT_ACCEPT;
+	if (!strcmp(keyword, "drop") || !strcmp(keyword, "reject"))
+		return VERDICT_DROP;
+	if (!strcmp(keyword, "return"))
+		return VERDICT_RETURN;
+	if (strcmp(keyword, "jump") && strcmp(keyword, "goto"))
+		return VERDICT_CONTINUE;
+	outcome = eval_chain(r, get_json_string(detail, "target"), depth + 1);
+	if (outcome & VERDICT_CONTINUE && !strcmp(keyword, "goto"))
+		return (outcome & ~(unsigned)VERDICT_CONTINUE) | VERDICT_RETURN;
+	return outcome;
 }
 
-static unsigned first_verdict(const struct rules *r, struct json_object *o, unsigned depth)
+static unsigned eval_first_verdict(const struct nft_context *r, struct json_object *o,
+				   unsigned depth)
 {
 	if (json_object_is_type(o, json_type_object)) {
-		json_object_object_foreach (o, word, detail) {
-			return verdict(r, word, detail, depth);
+		json_object_object_foreach (o, keyword, detail) {
+			return eval_verdict(r, keyword, detail, depth);
 		}
 	}
-	return GOES_ON;
+	return VERDICT_CONTINUE;
 }
 
 /* { KEY vmap { VALUE : VERDICT, … } } */
-static unsigned verdict_map(const struct rules *r, struct json_object *map, unsigned depth)
+static unsigned eval_verdict_map(const struct nft_context *r, struct json_object *map,
+				 unsigned depth)
 {
-	struct json_object *list = get(get(map, "data"), "set");
-	unsigned may = GOES_ON;
+	struct json_object *list = get_json_member(get_json_member(map, "data"), "set");
+	unsigned possible = VERDICT_CONTINUE;
 
 	if (!json_object_is_type(list, json_type_array))
-		return ACCEPTED | DROPPED | GOES_ON;
+		return VERDICT_ACCEPT | VERDICT_DROP | VERDICT_CONTINUE;
 	for (size_t i = 0; i < json_object_array_length(list); i++) {
 		struct json_object *pair = json_object_array_get_idx(list, i);
-		enum holds here;
+		enum match_result match;
 		unsigned now;
 
 		if (!json_object_is_type(pair, json_type_array))
-			return ACCEPTED | DROPPED | GOES_ON;
-		here = compare(r->packet, get(map, "key"),
-			       "==", json_object_array_get_idx(pair, 0));
-		if (here == NO)
+			return VERDICT_ACCEPT | VERDICT_DROP | VERDICT_CONTINUE;
+		match = eval_comparison(r->packet, get_json_member(map, "key"),
+					"==", json_object_array_get_idx(pair, 0));
+		if (match == MATCH_NO)
 			continue;
-		now = first_verdict(r, json_object_array_get_idx(pair, 1), depth);
-		if (here == YES)
-			return (may & ~(unsigned)GOES_ON) | now;
-		may |= now;
+		now = eval_first_verdict(r, json_object_array_get_idx(pair, 1), depth);
+		if (match == MATCH_YES)
+			return (possible & ~(unsigned)VERDICT_CONTINUE) | now;
+		possible |= now;
 	}
-	return may;
+	return possible;
 }
 
 /*
  * iptables' own matches are listed by name only. One for the state alone is for answers, or
  * for what is invalid; beside other conditions it may be for new packets.
  */
-static enum holds foreign(struct json_object *xt, bool *state)
+static enum match_result eval_xtables_match(struct json_object *xt, bool *state)
 {
-	if (strcmp(text(xt, "type"), "match"))
-		return YES;
-	if (strcmp(text(xt, "name"), "conntrack") && strcmp(text(xt, "name"), "state"))
-		return MAYBE;
+	if (strcmp(get_json_string(xt, "type"), "match"))
+		return MATCH_YES;
+	if (strcmp(get_json_string(xt, "name"), "conntrack") &&
+	    strcmp(get_json_string(xt, "name"), "state"))
+		return MATCH_MAYBE;
 	*state = true;
-	return YES;
+	return MATCH_YES;
 }
 
-static enum holds condition(const struct rules *r, const char *word, struct json_object *detail)
+static enum match_result eval_condition(const struct nft_context *r, const char *keyword,
+					struct json_object *detail)
 {
-	if (!strcmp(word, "match"))
-		return compare(r->packet, get(detail, "left"), text(detail, "op"),
-			       get(detail, "right"));
-	return strcmp(word, "limit") && strcmp(word, "quota") && strcmp(word, "ct count")
-		       ? YES
-		       : MAYBE;
+	if (!strcmp(keyword, "match"))
+		return eval_comparison(r->packet, get_json_member(detail, "left"),
+				       get_json_string(detail, "op"),
+				       get_json_member(detail, "right"));
+	return strcmp(keyword, "limit") && strcmp(keyword, "quota") &&
+			       strcmp(keyword, "ct count")
+		       ? MATCH_YES
+		       : MATCH_MAYBE;
 }
 
-static unsigned apply(const struct rules *r, struct json_object *statements, unsigned depth)
+static unsigned eval_rule(const struct nft_context *r, struct json_object *statements,
+			  unsigned depth)
 {
 	bool state = false, others = false;
-	enum holds all = YES;
-	unsigned result = GOES_ON;
+	enum match_result all = MATCH_YES;
+	unsigned result = VERDICT_CONTINUE;
 
-	for (size_t i = 0; i < json_object_array_length(statements) && all != NO; i++) {
+	for (size_t i = 0; i < json_object_array_length(statements) && all != MATCH_NO; i++) {
 		struct json_object *s = json_object_array_get_idx(statements, i);
 
 		if (!json_object_is_type(s, json_type_object))
 			continue;
-		json_object_object_foreach (s, word, detail) {
-			enum holds one = strcmp(word, "xt") ? condition(r, word, detail)
-							    : foreign(detail, &state);
+		json_object_object_foreach (s, keyword, detail) {
+			enum match_result one = strcmp(keyword, "xt")
+							? eval_condition(r, keyword, detail)
+							: eval_xtables_match(detail, &state);
 
-			others |= !strcmp(word, "match") || one == MAYBE;
+			others |= !strcmp(keyword, "match") || one == MATCH_MAYBE;
 			all = one < all ? one : all;
-			if (all != NO && result == GOES_ON)
-				result = strcmp(word, "vmap") ? verdict(r, word, detail, depth)
-							      : verdict_map(r, detail, depth);
-			if (!strcmp(word, "xt") && !strcmp(text(detail, "name"), "REJECT"))
-				result = DROPPED;
+			if (all != MATCH_NO && result == VERDICT_CONTINUE)
+				result = strcmp(keyword, "vmap")
+						 ? eval_verdict(r, keyword, detail, depth)
+						 : eval_verdict_map(r, detail, depth);
+			if (!strcmp(keyword, "xt") &&
+			    !strcmp(get_json_string(detail, "name"), "REJECT"))
+				result = VERDICT_DROP;
 		}
 	}
-	if (all == NO || (state && !others))
-		return GOES_ON;
-	return all == MAYBE || state ? result | GOES_ON : result;
+	if (all == MATCH_NO || (state && !others))
+		return VERDICT_CONTINUE;
+	return all == MATCH_MAYBE || state ? result | VERDICT_CONTINUE : result;
 }
 
-static bool of_table(const struct rules *r, struct json_object *o)
+static bool is_in_table(const struct nft_context *r, struct json_object *o)
 {
-	return o && !strcmp(text(o, "family"), r->family) &&
-	       !strcmp(text(o, "table"), r->table);
+	return o && !strcmp(get_json_string(o, "family"), r->family) &&
+	       !strcmp(get_json_string(o, "table"), r->table);
 }
 
-static unsigned walk(const struct rules *r, const char *chain, unsigned depth)
+static unsigned eval_chain(const struct nft_context *r, const char *chain, unsigned depth)
 {
-	unsigned may = 0;
+	unsigned possible = 0;
 
 	if (depth > DEPTH_MAX)
-		return ACCEPTED | DROPPED | GOES_ON;
+		return VERDICT_ACCEPT | VERDICT_DROP | VERDICT_CONTINUE;
 	for (size_t i = 0; i < json_object_array_length(r->all); i++) {
-		struct json_object *rule = get(json_object_array_get_idx(r->all, i), "rule");
+		struct json_object *rule =
+			get_json_member(json_object_array_get_idx(r->all, i), "rule");
 		unsigned now;
 
-		if (!of_table(r, rule) || strcmp(text(rule, "chain"), chain) ||
-		    !json_object_is_type(get(rule, "expr"), json_type_array))
+		if (!is_in_table(r, rule) || strcmp(get_json_string(rule, "chain"), chain) ||
+		    !json_object_is_type(get_json_member(rule, "expr"), json_type_array))
 			continue;
-		now = apply(r, get(rule, "expr"), depth);
-		may |= now & (ACCEPTED | DROPPED);
-		if (now & LEAVES)
-			may |= GOES_ON;
-		if (!(now & GOES_ON))
-			return may;
+		now = eval_rule(r, get_json_member(rule, "expr"), depth);
+		possible |= now & (VERDICT_ACCEPT | VERDICT_DROP);
+		if (now & VERDICT_RETURN)
+			possible |= VERDICT_CONTINUE;
+		if (!(now & VERDICT_CONTINUE))
+			return possible;
 	}
-	return may | GOES_ON;
+	return possible | VERDICT_CONTINUE;
 }
 
-static bool sees(struct json_object *chain, const struct nft_packet *p)
+static bool chain_sees_packet(struct json_object *chain, const struct nft_packet *p)
 {
-	const char *family = text(chain, "family"), *hook = text(chain, "hook");
+	const char *family = get_json_string(chain, "family"),
+		   *hook = get_json_string(chain, "hook");
 
-	return !strcmp(text(chain, "type"), "filter") &&
+	return !strcmp(get_json_string(chain, "type"), "filter") &&
 	       (!strcmp(hook, "input") || !strcmp(hook, "prerouting")) &&
 	       (!strcmp(family, "inet") || !strcmp(family, p->ip6 ? "ip6" : "ip"));
 }
 
-bool nft_drops(struct json_object *ruleset, const struct nft_packet *p, char *name,
-	       size_t name_bytes)
+bool nft_is_packet_dropped(struct json_object *ruleset, const struct nft_packet *p, char *name,
+			   size_t name_bytes)
 {
-	struct json_object *all = get(ruleset, "nftables");
+	struct json_object *all = get_json_member(ruleset, "nftables");
 
 	for (size_t i = 0; all && i < json_object_array_length(all); i++) {
-		struct json_object *chain = get(json_object_array_get_idx(all, i), "chain");
-		struct rules r = {all, p, text(chain, "family"), text(chain, "table")};
-		unsigned may;
+		struct json_object *chain =
+			get_json_member(json_object_array_get_idx(all, i), "chain");
+		struct nft_context r = {all, p, get_json_string(chain, "family"),
+					get_json_string(chain, "table")};
+		unsigned possible;
 
-		if (!chain || !sees(chain, p))
+		if (!chain || !chain_sees_packet(chain, p))
 			continue;
-		may = walk(&r, text(chain, "name"), 0);
-		if (may & GOES_ON)
-			may |= strcmp(text(chain, "policy"), "drop") ? ACCEPTED : DROPPED;
-		if (may & ACCEPTED)
+		possible = eval_chain(&r, get_json_string(chain, "name"), 0);
+		if (possible & VERDICT_CONTINUE)
+			possible |= strcmp(get_json_string(chain, "policy"), "drop")
+					    ? VERDICT_ACCEPT
+					    : VERDICT_DROP;
+		if (possible & VERDICT_ACCEPT)
 			continue;
-		snprintf(name, name_bytes, "%s %s %s", r.family, r.table, text(chain, "name"));
+		snprintf(name, name_bytes, "%s %s %s", r.family, r.table,
+			 get_json_string(chain, "name"));
 		return true;
 	}
 	return false;

@@ -21,7 +21,7 @@ struct nft_packet {
 };
 
 /* Family, table and name of the chain that drops it. False: it may pass. */
-bool nft_drops(struct json_object *ruleset, const struct nft_packet *p, char *chain,
-	       size_t chain_bytes);
+bool nft_is_packet_dropped(struct json_object *ruleset, const struct nft_packet *p, char *chain,
+			   size_t chain_bytes);
 
 #endif

@@ -10,17 +10,17 @@
 #define TEXT_BYTES 512
 
 static struct json_object *doc, *checks;
-static unsigned count[DOCTOR_VERDICTS];
+static unsigned verdict_counts[DOCTOR_VERDICTS];
 
-static const char *const words[] = {"PASS", "WARN", "FAIL", "SKIP"};
+static const char *const verdict_names[] = {"PASS", "WARN", "FAIL", "SKIP"};
 
-static void print(enum verdict verdict, const char *check, const char *subject,
-		  const char *text, const char *advice)
+static void print_check_result(enum doctor_verdict verdict, const char *check,
+			       const char *subject, const char *text, const char *advice)
 {
 	static const char *const colors[] = {"\033[32m", "\033[33m", "\033[31m", "\033[2m"};
-	bool color = out_color();
+	bool color = out_use_color();
 
-	printf("%s%s%s %-12s %s%s%s\n", color ? colors[verdict] : "", words[verdict],
+	printf("%s%s%s %-12s %s%s%s\n", color ? colors[verdict] : "", verdict_names[verdict],
 	       color ? "\033[0m" : "", check, subject ? subject : "", subject ? ": " : "",
 	       text);
 	if (advice && (verdict == DOCTOR_WARN || verdict == DOCTOR_FAIL))
@@ -28,8 +28,8 @@ static void print(enum verdict verdict, const char *check, const char *subject,
 	fflush(stdout); /* the next check may take its time */
 }
 
-void doctor_say(enum verdict verdict, const char *check, const char *subject,
-		const char *advice, const char *fmt, ...)
+void doctor_report(enum doctor_verdict verdict, const char *check, const char *subject,
+		   const char *advice, const char *fmt, ...)
 {
 	char text[TEXT_BYTES];
 	struct json_object *o;
@@ -38,7 +38,7 @@ void doctor_say(enum verdict verdict, const char *check, const char *subject,
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	count[verdict]++;
+	verdict_counts[verdict]++;
 	if (!doc) {
 		doc = out_doc();
 		checks = out_array(doc, "checks");
@@ -46,25 +46,26 @@ void doctor_say(enum verdict verdict, const char *check, const char *subject,
 	o = out_row(checks);
 	out_text(o, "check", check);
 	out_text(o, "subject", subject);
-	out_text(o, "verdict", words[verdict]);
+	out_text(o, "verdict", verdict_names[verdict]);
 	out_text(o, "text", text);
 	out_text(o, "advice", verdict == DOCTOR_PASS ? NULL : advice);
 	if (!tool.json)
-		print(verdict, check, subject, text, advice);
+		print_check_result(verdict, check, subject, text, advice);
 }
 
-int doctor_conclude(void)
+int doctor_print_summary(void)
 {
-	out_int(doc, "pass", count[DOCTOR_PASS]);
-	out_int(doc, "warn", count[DOCTOR_WARN]);
-	out_int(doc, "fail", count[DOCTOR_FAIL]);
-	out_int(doc, "skip", count[DOCTOR_SKIP]);
+	out_int(doc, "pass", verdict_counts[DOCTOR_PASS]);
+	out_int(doc, "warn", verdict_counts[DOCTOR_WARN]);
+	out_int(doc, "fail", verdict_counts[DOCTOR_FAIL]);
+	out_int(doc, "skip", verdict_counts[DOCTOR_SKIP]);
 	if (tool.json) {
 		out_print(doc);
 	} else {
-		printf("%u pass, %u warn, %u fail, %u skip\n", count[DOCTOR_PASS],
-		       count[DOCTOR_WARN], count[DOCTOR_FAIL], count[DOCTOR_SKIP]);
+		printf("%u pass, %u warn, %u fail, %u skip\n", verdict_counts[DOCTOR_PASS],
+		       verdict_counts[DOCTOR_WARN], verdict_counts[DOCTOR_FAIL],
+		       verdict_counts[DOCTOR_SKIP]);
 		json_object_put(doc);
 	}
-	return count[DOCTOR_FAIL] ? RF_EXIT_NO : RF_EXIT_YES;
+	return verdict_counts[DOCTOR_FAIL] ? RF_EXIT_NO : RF_EXIT_YES;
 }

@@ -26,16 +26,16 @@
 #define TAKEOVER_S 1u /* a takeover that is in progress should be complete after this time */
 
 /* Of a device that no volume wants a reservation of, nothing is wrong. */
-static enum verdict verdict_of(const char *word, bool needed)
+static enum doctor_verdict parse_probe_verdict(const char *keyword, bool needed)
 {
-	if (!strcmp(word, "PASS"))
+	if (!strcmp(keyword, "PASS"))
 		return DOCTOR_PASS;
-	if (!strcmp(word, "SKIP") || !needed)
+	if (!strcmp(keyword, "SKIP") || !needed)
 		return DOCTOR_SKIP;
-	return !strcmp(word, "WARN") ? DOCTOR_WARN : DOCTOR_FAIL;
+	return !strcmp(keyword, "WARN") ? DOCTOR_WARN : DOCTOR_FAIL;
 }
 
-static void finding(char *line, const char *device, bool needed)
+static void report_probe_line(char *line, const char *device, bool needed)
 {
 	char *text = strchr(line, '\t'), *advice = text ? strchr(text + 1, '\t') : NULL;
 
@@ -44,11 +44,11 @@ static void finding(char *line, const char *device, bool needed)
 		return;
 	*text++ = 0;
 	*advice++ = 0;
-	doctor_say(verdict_of(line, needed), "reservation", device, *advice ? advice : NULL,
-		   "%s", text);
+	doctor_report(parse_probe_verdict(line, needed), "reservation", device,
+		      *advice ? advice : NULL, "%s", text);
 }
 
-static void be_fencer(int out, const char *device, const char *attempt)
+static void exec_reservation_probe(int out, const char *device, const char *attempt)
 {
 	const char *path = rf_helper_path("ringfence-fencer");
 	char what[RF_CONFIG_PATH_BYTES + 16], when[32];
@@ -64,7 +64,8 @@ static void be_fencer(int out, const char *device, const char *attempt)
 
 /* Run the fencer on `device` and report its findings, unless `is_quiet` is set. Return the
  * holder's key, 0 if the device is not reserved, or HOLDER_UNKNOWN. */
-static uint64_t examine(const char *device, bool needed, const char *attempt, bool is_quiet)
+static uint64_t probe_reservations(const char *device, bool needed, const char *attempt,
+				   bool is_quiet)
 {
 	uint64_t holder = HOLDER_UNKNOWN;
 	char line[LINE_BYTES];
@@ -72,25 +73,25 @@ static uint64_t examine(const char *device, bool needed, const char *attempt, bo
 	FILE *in;
 	pid_t pid;
 
-	worker_doing(device, "trying its reservations");
+	worker_set_activity(device, "trying its reservations");
 	fflush(NULL);
 	if (pipe2(fds, O_CLOEXEC) || (pid = fork()) < 0) {
-		doctor_say(DOCTOR_SKIP, "reservation", device, NULL, "cannot look: %s",
-			   rf_error_text(errno));
+		doctor_report(DOCTOR_SKIP, "reservation", device, NULL, "cannot look: %s",
+			      rf_error_text(errno));
 		return holder;
 	}
 	if (!pid)
-		be_fencer(fds[1], device, attempt);
+		exec_reservation_probe(fds[1], device, attempt);
 	close(fds[1]);
 	in = fdopen(fds[0], "r");
 	while (in && fgets(line, sizeof(line), in))
 		if (sscanf(line, "HOLDER %" SCNx64, &holder) != 1 && !is_quiet)
-			finding(line, device, needed);
+			report_probe_line(line, device, needed);
 	if (in)
 		fclose(in);
 	if (waitpid(pid, &status, 0) == pid && status)
-		doctor_say(DOCTOR_FAIL, "reservation", device, "look again",
-			   "the fencer did not get to its end (status 0x%x)", status);
+		doctor_report(DOCTOR_FAIL, "reservation", device, "look again",
+			      "the fencer did not get to its end (status 0x%x)", status);
 	return holder;
 }
 
@@ -98,18 +99,18 @@ static uint64_t examine(const char *device, bool needed, const char *attempt, bo
  * Return 0 if no node leads the volume with a reservation, or if the records are unreadable. */
 static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
 {
-	struct record record = record_of(&set->super, RF_KIND_EPOCH, volume, 0, 0);
+	struct record record = record_locate(&set->super, RF_KIND_EPOCH, volume, 0, 0);
 	uint32_t fence = RF_FENCED_UNKNOWN;
 	struct rf_epoch epoch;
 	struct rf_slot slot;
-	struct merge merge;
+	struct merge_reader merge;
 
 	merge_init(&merge, set);
 	if (merge_decode(&merge, set, &record, NULL, &epoch, sizeof(epoch)) &&
 	    epoch.state == RF_EPOCH_CLAIMED &&
-	    merge_slot(&merge, set, epoch.owner, NULL, &slot) &&
+	    merge_read_slot(&merge, set, epoch.owner, NULL, &slot) &&
 	    rf_bit_get(slot.gate_open, volume))
-		fence = rf_fenced_get(&slot.fenced, volume);
+		fence = rf_fence_kinds_get(&slot.fenced, volume);
 	merge_free(&merge);
 	if (!rf_fence_has(fence, RF_CAP_RESERVES_DEVICE))
 		return 0;
@@ -117,38 +118,39 @@ static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
 			 epoch.epoch);
 }
 
-static void check_holder(const struct disk_set *set, uint32_t volume, const char *device,
-			 uint64_t holder)
+static void check_reservation_holder(const struct disk_set *set, uint32_t volume,
+				     const char *device, uint64_t holder)
 {
 	uint64_t leader = read_leader_key(set, volume);
 	char found[48] = "no reservation";
 
 	if (leader && holder != HOLDER_UNKNOWN && !rf_pr_key_same(holder, leader)) {
 		sleep(TAKEOVER_S);
-		holder = examine(device, true, "no", true);
+		holder = probe_reservations(device, true, "no", true);
 		if (read_leader_key(set, volume) != leader)
 			return;
 	}
 	if (!leader || holder == HOLDER_UNKNOWN)
 		return;
 	if (rf_pr_key_same(holder, leader)) {
-		doctor_say(DOCTOR_PASS, "reservation", device, NULL,
-			   "the reservation belongs to the leader, node %u",
-			   rf_pr_key_node(leader));
+		doctor_report(DOCTOR_PASS, "reservation", device, NULL,
+			      "the reservation belongs to the leader, node %u",
+			      rf_pr_key_node(leader));
 		return;
 	}
 	if (holder)
 		snprintf(found, sizeof(found), "a reservation by key %016" PRIx64, holder);
-	doctor_say(DOCTOR_FAIL, "reservation", device,
-		   "attach all hosts to the same LUN, through targets that share persistent "
-		   "reservations, or use another fence",
-		   "node %u leads epoch %" PRIu64 ", but this host sees %s. A takeover by this "
-		   "host would not fence node %u",
-		   rf_pr_key_node(leader), (uint64_t)rf_pr_key_epoch(leader), found,
-		   rf_pr_key_node(leader));
+	doctor_report(DOCTOR_FAIL, "reservation", device,
+		      "attach all hosts to the same LUN, through targets that share persistent "
+		      "reservations, or use another fence",
+		      "node %u leads epoch %" PRIu64
+		      ", but this host sees %s. A takeover by this "
+		      "host would not fence node %u",
+		      rf_pr_key_node(leader), (uint64_t)rf_pr_key_epoch(leader), found,
+		      rf_pr_key_node(leader));
 }
 
-void doctor_reservations(struct doctor *d)
+void doctor_check_reservations(struct doctor *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
@@ -157,16 +159,16 @@ void doctor_reservations(struct doctor *d)
 		const struct disk_set *set = &d->area[v->area].set;
 		struct rf_volume_desc desc;
 		uint32_t number;
-		bool is_known = needed && d->area[v->area].good &&
-				disk_set_volume(set, v->name, &desc, &number);
+		bool is_known = needed && d->area[v->area].is_usable &&
+				disk_set_find_volume(set, v->name, &desc, &number);
 
 		for (uint32_t k = 0; k < v->devices; k++) {
 			const char *device = rf_config_device(&d->config, v, k);
-			uint64_t holder =
-				examine(device, needed, needed ? attempt : "no", false);
+			uint64_t holder = probe_reservations(device, needed,
+							     needed ? attempt : "no", false);
 
 			if (is_known)
-				check_holder(set, number, device, holder);
+				check_reservation_holder(set, number, device, holder);
 		}
 	}
 }

@@ -27,21 +27,22 @@ static const struct opt opts[] = {
 	{0},
 };
 
-static void on_warning(void *arg, const char *line)
+static void on_attach_config_warning(void *arg, const char *line)
 {
 	(void)arg;
-	chat("%s", line);
+	note_verbose("%s", line);
 }
 
-static int find_volume(const char *name, uint32_t *volume)
+static int find_gate_volume(const char *name, uint32_t *volume)
 {
 	char err[512];
-	int rc = rf_config_load(&config, config_path, on_warning, NULL, err, sizeof(err));
+	int rc = rf_config_load(&config, config_path, on_attach_config_warning, NULL, err,
+				sizeof(err));
 	uint32_t i;
 
 	if (rc)
 		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
-	i = rf_config_volume(&config, name);
+	i = rf_config_find_volume(&config, name);
 	if (i == config.volumes)
 		return fail(RF_EXIT_NO_SUCH, "no volume '%s' in %s", name, config_path);
 	*volume = i;
@@ -52,7 +53,7 @@ static int find_volume(const char *name, uint32_t *volume)
 	return 0;
 }
 
-static int open_area(uint32_t volume)
+static int open_gate_area(uint32_t volume)
 {
 	char err[512] = "";
 	int rc;
@@ -70,22 +71,23 @@ static int open_area(uint32_t volume)
 }
 
 /* As the daemon starts it, for one order. */
-static int start_driver(const char *option, uint32_t volume, bool with_area)
+static int exec_gate_driver(const char *option, uint32_t volume, bool with_area)
 {
 	const struct rf_config_volume *v = &config.volume[volume];
 	const struct rf_driver_facts *f = rf_config_find_fence(v, RF_CAP_MAPS_DEVICE);
 	const char *path = rf_helper_path("ringfence-fencer");
 	static struct rf_fence_args a;
 
-	rf_fence_arg(&a, "%s", path);
-	rf_fence_arg(&a, "%s", option);
-	rf_fence_arg(&a, "%s", f->name);
+	rf_fence_args_add(&a, "%s", path);
+	rf_fence_args_add(&a, "%s", option);
+	rf_fence_args_add(&a, "%s", f->name);
 	if (with_area)
-		rf_fence_args_driver(&a, &config, v, f, &area.super, volumes.number[volume]);
+		rf_fence_args_add_driver(&a, &config, v, f, &area.super,
+					 volumes.number[volume]);
 	else
-		rf_fence_arg(&a, "name=%s", v->gate);
+		rf_fence_args_add(&a, "name=%s", v->gate);
 	for (uint32_t i = 0; !with_area && i < v->devices; i++)
-		rf_fence_arg(&a, "device=%s", rf_config_device(&config, v, i));
+		rf_fence_args_add(&a, "device=%s", rf_config_device(&config, v, i));
 	if (tool.quiet && !freopen("/dev/null", "w", stdout))
 		return fail(RF_EXIT_IO, "/dev/null: %m");
 	execvp(path, a.argv);
@@ -95,23 +97,23 @@ static int start_driver(const char *option, uint32_t volume, bool with_area)
 static int run_attach(int argc, char **argv)
 {
 	uint32_t volume = 0;
-	int rc = find_volume(argv[0], &volume);
+	int rc = find_gate_volume(argv[0], &volume);
 
 	(void)argc;
 	if (!rc)
-		rc = open_area(volume);
-	return rc ? rc : start_driver("--attach", volume, true);
+		rc = open_gate_area(volume);
+	return rc ? rc : exec_gate_driver("--attach", volume, true);
 }
 
 static int run_detach(int argc, char **argv)
 {
 	uint32_t volume = 0;
-	int rc = find_volume(argv[0], &volume);
+	int rc = find_gate_volume(argv[0], &volume);
 
 	(void)argc;
-	return rc ? rc : start_driver("--detach", volume, false);
+	return rc ? rc : exec_gate_driver("--detach", volume, false);
 }
 
-const struct handler cmd_attach = {.opts = opts, .run = run_attach};
+const struct command_handler cmd_attach = {.opts = opts, .run = run_attach};
 
-const struct handler cmd_detach = {.opts = opts, .run = run_detach};
+const struct command_handler cmd_detach = {.opts = opts, .run = run_detach};

@@ -57,18 +57,18 @@ static const struct opt confirm_opts[] = {
 	{0},
 };
 
-static struct scenes all;
+static struct stop_request_set requests;
 
 /* ---- which node ---- */
 
-static int by_host(struct scene *s, const char *host)
+static int find_node_by_host(struct stop_request *s, const char *host)
 {
 	unsigned hits = 0;
 
 	for (uint32_t n = 1; n <= s->set.super.id.nodes; n++) {
 		struct rf_slot slot;
 
-		if (mailbox_slot(&s->set, n, &slot) && !strcmp(slot.host, host)) {
+		if (mailbox_read_slot(&s->set, n, &slot) && !strcmp(slot.host, host)) {
 			s->node = n;
 			hits++;
 		}
@@ -81,12 +81,12 @@ static int by_host(struct scene *s, const char *host)
 			   s->set.disk[0].path);
 }
 
-static int find_node(struct scene *s, const char *name)
+static int resolve_node_argument(struct stop_request *s, const char *name)
 {
 	uint64_t id;
 
 	if (!parse_u64(name, 10, &id))
-		return by_host(s, name);
+		return find_node_by_host(s, name);
 	if (id < 1 || id > s->set.super.id.nodes)
 		return fail(RF_EXIT_NO_SUCH,
 			    "%s: no such node: the area on %s has nodes 1 to %u", name,
@@ -97,38 +97,38 @@ static int find_node(struct scene *s, const char *name)
 
 /* ---- what is said ---- */
 
-static const char *method_words(const struct scene *s)
+static const char *stop_method_name(const struct stop_request *s)
 {
 	static const char *const t[] = {"unverified", "left", "answered"};
 
-	return s->method == VICTIM_EXPIRED ? proofs_method(&s->proofs) : t[s->method];
+	return s->method == STOP_LEASE_EXPIRED ? proofs_method(&s->proofs) : t[s->method];
 }
 
-static const char *explain(const struct scene *s)
+static const char *describe_stop_result(const struct stop_request *s)
 {
 	switch (s->method) {
-	case VICTIM_LEFT:
+	case STOP_CLEAN_EXIT:
 		return "stopped: it left cleanly, its slot says so";
-	case VICTIM_ANSWERED:
+	case STOP_ACKNOWLEDGED:
 		return "stopped: it obeyed, all its gates are shut and drained, and what it "
 		       "ran under a leadership has ended";
-	case VICTIM_EXPIRED:
-		if (!strcmp(method_words(s), "aborted"))
+	case STOP_LEASE_EXPIRED:
+		if (!strcmp(stop_method_name(s), "aborted"))
 			return "stopped: a later leader has shut it out at the storage";
-		if (!strcmp(method_words(s), "reset"))
+		if (!strcmp(stop_method_name(s), "reset"))
 			return "stopped: its watchdog has reset the host";
-		return s->node_stopped.later
+		return s->node_stopped.has_later_incarnation
 			       ? "the incarnation that was ordered is over, its leases have "
 				 "run out; a later one of the node has joined since"
 			       : "stopped: its slot has not moved, its leases have run "
 				 "out and the grace is over";
-	case VICTIM_WAITING:
+	case STOP_UNVERIFIED:
 		break;
 	}
 	return "ordered, not verified: it may still be writing";
 }
 
-static void row(struct json_object *a, const struct scene *s)
+static void add_stop_result_row(struct json_object *a, const struct stop_request *s)
 {
 	struct json_object *o = out_row(a);
 
@@ -139,29 +139,29 @@ static void row(struct json_object *a, const struct scene *s)
 	out_u64(o, "incarnation", s->slot.incarnation);
 	out_format(o, "incarnation_hex", "%016" PRIx64, s->slot.incarnation);
 	out_u64_if(o, "order_sequence", s->order.seq, s->order.seq);
-	out_int(o, "disks_ordered", s->stands);
-	out_bool(o, "verified", s->method != VICTIM_WAITING && !s->rc);
-	out_text(o, "way", method_words(s));
-	out_bool(o, "later_life", s->node_stopped.later);
+	out_int(o, "disks_ordered", s->disks_written);
+	out_bool(o, "verified", s->method != STOP_UNVERIFIED && !s->rc);
+	out_text(o, "way", stop_method_name(s));
+	out_bool(o, "later_life", s->node_stopped.has_later_incarnation);
 	out_int(o, "waited_ms", (int64_t)((s->end_ns - s->begin_ns) / RF_MS_NS));
 	out_int(o, "exit", s->rc);
-	proofs_add(o, "volumes", &s->proofs, &s->set);
+	proofs_add_json(o, "volumes", &s->proofs, &s->set);
 }
 
-static int report(const char *const words[RF_AREAS_MAX])
+static int report_stop_results(const char *const outcome[RF_AREAS_MAX])
 {
 	struct json_object *doc = out_doc(), *a = out_array(doc, "areas");
 	int rc = 0;
 
-	for (unsigned i = 0; i < all.count; i++) {
-		const struct scene *s = &all.area[i];
+	for (unsigned i = 0; i < requests.count; i++) {
+		const struct stop_request *s = &requests.area[i];
 
-		row(a, s);
+		add_stop_result_row(a, s);
 		if (!rc)
 			rc = s->rc;
-		if (!tool.json && words[i])
+		if (!tool.json && outcome[i])
 			printf("node %u%s%s%s: %s (%s)\n", s->node, s->slot.host[0] ? " (" : "",
-			       s->slot.host, s->slot.host[0] ? ")" : "", words[i],
+			       s->slot.host, s->slot.host[0] ? ")" : "", outcome[i],
 			       s->set.disk[0].path);
 	}
 	out_end(doc);
@@ -170,27 +170,27 @@ static int report(const char *const words[RF_AREAS_MAX])
 
 /* ---- the three commands, in the worker ---- */
 
-static uint64_t give_up_ns(const struct scene *s, uint64_t begin_ns)
+static uint64_t stop_deadline_ns(const struct stop_request *s, uint64_t begin_ns)
 {
 	uint64_t ns = timeout_given ? timeout_ms * RF_MS_NS
 				    : 2 * node_stopped_expiry_ns(&s->set.super.timing,
 								 s->slot.held_s) +
 					      MARGIN_MS * RF_MS_NS;
 
-	worker_deadline(begin_ns + ns + MARGIN_MS * RF_MS_NS);
+	worker_extend_deadline(begin_ns + ns + MARGIN_MS * RF_MS_NS);
 	return begin_ns + ns;
 }
 
-static int begin(int argc, char **argv)
+static int open_stop_requests(int argc, char **argv)
 {
-	int rc = scenes_open(&all, config_path, argc - 1, argv + 1);
+	int rc = stop_request_set_open(&requests, config_path, argc - 1, argv + 1);
 
-	for (unsigned i = 0; i < all.count && !rc; i++)
-		rc = find_node(&all.area[i], argv[0]);
+	for (unsigned i = 0; i < requests.count && !rc; i++)
+		rc = resolve_node_argument(&requests.area[i], argv[0]);
 	return rc;
 }
 
-static int may_fence(const struct scene *s)
+static int check_fence_allowed(const struct stop_request *s)
 {
 	struct mailbox_state box;
 
@@ -203,33 +203,33 @@ static int may_fence(const struct scene *s)
 		    s->node, box.maintenance.reason);
 }
 
-static int do_fence(int argc, char **argv)
+static int fence_in_worker(int argc, char **argv)
 {
-	const char *words[RF_AREAS_MAX] = {NULL};
-	int rc = begin(argc, argv);
+	const char *outcome[RF_AREAS_MAX] = {NULL};
+	int rc = open_stop_requests(argc, argv);
 
-	for (unsigned i = 0; i < all.count && !rc; i++)
-		rc = may_fence(&all.area[i]);
+	for (unsigned i = 0; i < requests.count && !rc; i++)
+		rc = check_fence_allowed(&requests.area[i]);
 	if (rc)
 		return rc;
-	for (unsigned i = 0; i < all.count; i++)
-		all.area[i].rc = scene_stop(&all.area[i]);
-	for (unsigned i = 0; i < all.count; i++) {
-		struct scene *s = &all.area[i];
+	for (unsigned i = 0; i < requests.count; i++)
+		requests.area[i].rc = stop_request_send(&requests.area[i]);
+	for (unsigned i = 0; i < requests.count; i++) {
+		struct stop_request *s = &requests.area[i];
 
 		if (!s->rc && wait_wanted)
-			s->rc = scene_wait_stopped(s, give_up_ns(s, s->begin_ns));
-		else if (!s->rc && s->method == VICTIM_WAITING)
+			s->rc = stop_request_wait(s, stop_deadline_ns(s, s->begin_ns));
+		else if (!s->rc && s->method == STOP_UNVERIFIED)
 			s->rc = RF_EXIT_CANNOT_TELL;
 		if (!s->rc || s->rc == RF_EXIT_CANNOT_TELL)
-			words[i] = explain(s);
+			outcome[i] = describe_stop_result(s);
 	}
-	return report(words);
+	return report_stop_results(outcome);
 }
 
 /* Rule ORDER: one can only be replaced by one at least as strong, until it is obeyed or
  * the incarnation that it names is over. */
-static int may_unfence(const struct scene *s, const struct mailbox_state *box)
+static int check_unfence_allowed(const struct stop_request *s, const struct mailbox_state *box)
 {
 	if (box->readable < mailbox_majority(&s->set))
 		return fail(RF_EXIT_CANNOT_TELL,
@@ -240,7 +240,8 @@ static int may_unfence(const struct scene *s, const struct mailbox_state *box)
 		const struct rf_mailbox *m = &box->stop[i];
 
 		if (m->incarnation == s->slot.incarnation &&
-		    node_stopped_says(&s->slot, m->incarnation, m->seq) == VICTIM_WAITING)
+		    node_stopped_check_slot(&s->slot, m->incarnation, m->seq) ==
+			    STOP_UNVERIFIED)
 			return fail(RF_EXIT_UNSAFE,
 				    "node %u has not answered order %" PRIu64
 				    ": an order can only be replaced by one at least as "
@@ -250,66 +251,68 @@ static int may_unfence(const struct scene *s, const struct mailbox_state *box)
 	return 0;
 }
 
-static int unfence_one(struct scene *s, const char **words)
+static int unfence_in_area(struct stop_request *s, const char **outcome)
 {
 	struct mailbox_state box;
-	int rc = scene_read_slot(s);
+	int rc = stop_request_read_slot(s);
 
 	s->begin_ns = s->end_ns = rf_boot_ns();
 	if (rc)
 		return rc;
 	mailbox_read(&s->set, s->node, &box);
-	rc = may_unfence(s, &box);
+	rc = check_unfence_allowed(s, &box);
 	if (rc)
 		return rc;
-	*words = "no order stands against it";
+	*outcome = "no order stands against it";
 	if (box.stops || box.unreadable)
-		rc = scene_order(s, RF_ORDER_NONE, 0);
+		rc = stop_request_write(s, RF_ORDER_NONE, 0);
 	if (!rc && s->slot.state == RF_SLOT_JOINED && (s->slot.health & RF_HEALTH_STOPPED))
-		*words = "no order stands against it; it stays stopped until its ringfenced is "
-			 "restarted";
+		*outcome =
+			"no order stands against it; it stays stopped until its ringfenced is "
+			"restarted";
 	return rc;
 }
 
 /* An order of its own in each area; what became of it in words. */
-static int in_each(int argc, char **argv, int (*one)(struct scene *s, const char **words))
+static int run_in_each_area(int argc, char **argv,
+			    int (*action)(struct stop_request *s, const char **outcome))
 {
-	const char *words[RF_AREAS_MAX] = {NULL};
-	int rc = begin(argc, argv);
+	const char *outcome[RF_AREAS_MAX] = {NULL};
+	int rc = open_stop_requests(argc, argv);
 
 	if (rc)
 		return rc;
-	for (unsigned i = 0; i < all.count; i++) {
-		struct scene *s = &all.area[i];
+	for (unsigned i = 0; i < requests.count; i++) {
+		struct stop_request *s = &requests.area[i];
 
-		s->rc = one(s, &words[i]);
+		s->rc = action(s, &outcome[i]);
 		if (s->rc)
-			words[i] = NULL;
+			outcome[i] = NULL;
 	}
-	return report(words);
+	return report_stop_results(outcome);
 }
 
-static int do_unfence(int argc, char **argv)
+static int unfence_in_worker(int argc, char **argv)
 {
-	return in_each(argc, argv, unfence_one);
+	return run_in_each_area(argc, argv, unfence_in_area);
 }
 
 /* A node whose slot moves lives, whatever somebody believes to have switched off. */
-static int confirm_one(struct scene *s, const char **words)
+static int confirm_in_area(struct stop_request *s, const char **outcome)
 {
 	struct rf_slot first;
-	int rc = scene_read_slot(s);
+	int rc = stop_request_read_slot(s);
 
 	s->begin_ns = s->end_ns = rf_boot_ns();
 	if (rc == RF_EXIT_CANNOT_TELL) {
-		*words =
+		*outcome =
 			"confirmed by hand; its slot is unreadable, so no order could be given";
 		return 0;
 	}
 	first = s->slot;
 	if (!rc && first.state != RF_SLOT_FREE) {
-		rest_ms(s->set.super.timing.suspect_ms);
-		rc = scene_read_slot(s);
+		tool_sleep_ms(s->set.super.timing.suspect_ms);
+		rc = stop_request_read_slot(s);
 	}
 	if (rc)
 		return rc;
@@ -318,33 +321,34 @@ static int confirm_one(struct scene *s, const char **words)
 			    "node %u lives: its slot moves. `ringfence fence %u` "
 			    "tells it to stop",
 			    s->node, s->node);
-	*words = "confirmed by hand: it left cleanly before";
+	*outcome = "confirmed by hand: it left cleanly before";
 	if (first.state == RF_SLOT_FREE)
 		return 0;
-	*words = "confirmed by hand, not verified; should it wake up, an order to stop waits "
-		 "for it";
+	*outcome = "confirmed by hand, not verified; should it wake up, an order to stop waits "
+		   "for it";
 	s->is_confirmed_off = true;
-	return scene_order(s, RF_ORDER_STOP, s->slot.incarnation);
+	return stop_request_write(s, RF_ORDER_STOP, s->slot.incarnation);
 }
 
-static int do_confirm(int argc, char **argv)
+static int confirm_in_worker(int argc, char **argv)
 {
-	return in_each(argc, argv, confirm_one);
+	return run_in_each_area(argc, argv, confirm_in_area);
 }
 
 static int run_fence(int argc, char **argv)
 {
 	if (timeout_given && !wait_wanted)
 		return fail(RF_EXIT_USAGE, "--timeout goes with --wait");
-	return worker_run(do_fence, argc, argv, MARGIN_MS);
+	return worker_run(fence_in_worker, argc, argv, MARGIN_MS);
 }
 
 static int run_unfence(int argc, char **argv)
 {
-	return worker_run(do_unfence, argc, argv, timeout_given ? timeout_ms : MARGIN_MS);
+	return worker_run(unfence_in_worker, argc, argv,
+			  timeout_given ? timeout_ms : MARGIN_MS);
 }
 
-static int run_confirm(int argc, char **argv)
+static int run_confirm_fenced(int argc, char **argv)
 {
 	if (!force)
 		return fail(
@@ -353,11 +357,12 @@ static int run_confirm(int argc, char **argv)
 			"its writes and another leader's will mix. With its power cut, add "
 			"--force",
 			argv[0]);
-	return worker_run(do_confirm, argc, argv, timeout_given ? timeout_ms : 30000);
+	return worker_run(confirm_in_worker, argc, argv, timeout_given ? timeout_ms : 30000);
 }
 
-const struct handler cmd_fence = {.opts = fence_opts, .run = run_fence};
+const struct command_handler cmd_fence = {.opts = fence_opts, .run = run_fence};
 
-const struct handler cmd_unfence = {.opts = unfence_opts, .run = run_unfence};
+const struct command_handler cmd_unfence = {.opts = unfence_opts, .run = run_unfence};
 
-const struct handler cmd_confirm_fenced = {.opts = confirm_opts, .run = run_confirm};
+const struct command_handler cmd_confirm_fenced = {.opts = confirm_opts,
+						   .run = run_confirm_fenced};

@@ -15,38 +15,41 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-#define DISK_MS 10000u /* for one mailbox, or one look at the slots */
-#define LEAST_MS 1000u
-#define LATE_BEATS 4u /* read at one beat, said at the next; and as much to spare */
+#define DISK_TIMEOUT_MS 10000u /* for one mailbox, or one look at the slots */
+#define DURATION_MIN_MS 1000u
+#define ACK_HEARTBEATS 4u /* read at one beat, said at the next; and as much to spare */
 
-enum verb { STATUS, ON, OFF, VERBS };
-enum answer { ABSENT, SILENT, AGREES, DISAGREES };
+enum maintenance_action { ACTION_STATUS, ACTION_ON, ACTION_OFF, ACTION_COUNT };
+enum maintenance_ack { ACK_ABSENT, ACK_SILENT, ACK_AGREES, ACK_DISAGREES };
 
 static const char *config_path = RF_CONFIG_PATH, *reason;
-static uint32_t for_ms;
-static bool for_given;
-static enum verb verb;
-static struct scenes all;
+static uint32_t duration_ms;
+static bool duration_given;
+static enum maintenance_action action;
+static struct stop_request_set requests;
 
 static const struct opt opts[] = {
-	{"for", "TIME", "on: it ends by itself then; 1s to 24h", OPT_MS, &for_ms, &for_given},
+	{"for", "TIME", "on: it ends by itself then; 1s to 24h", OPT_MS, &duration_ms,
+	 &duration_given},
 	{"reason", "TEXT", "on: what everybody is told", OPT_TEXT, &reason, NULL},
 	{"config", "FILE", "names the disks unless DEVICEs do; default " RF_CONFIG_PATH,
 	 OPT_TEXT, &config_path, NULL},
 	{0},
 };
 
-static void more_time(const struct disk_set *set)
+static void extend_disk_deadline(const struct disk_set *set)
 {
-	worker_deadline(rf_boot_ns() + (DISK_MS + set->super.timing.lease_ms) * RF_MS_NS);
+	worker_extend_deadline(rf_boot_ns() +
+			       (DISK_TIMEOUT_MS + set->super.timing.lease_ms) * RF_MS_NS);
 }
 
 /* ---- the mailboxes ---- */
 
 /* One that cannot be read may hold a stop order, and must not be written over. */
-static int read_box(const struct disk_set *set, uint32_t node, struct mailbox_state *box)
+static int read_mailbox_majority(const struct disk_set *set, uint32_t node,
+				 struct mailbox_state *box)
 {
-	more_time(set);
+	extend_disk_deadline(set);
 	mailbox_read(set, node, box);
 	if (box->readable >= mailbox_majority(set))
 		return 0;
@@ -55,14 +58,14 @@ static int read_box(const struct disk_set *set, uint32_t node, struct mailbox_st
 		    set->disk[0].path, node);
 }
 
-static int latest(const struct disk_set *set, struct rf_maintenance *m)
+static int read_latest_maintenance(const struct disk_set *set, struct rf_maintenance *m)
 {
 	struct mailbox_state box;
 	int rc = 0;
 
 	memset(m, 0, sizeof(*m));
 	for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
-		if (read_box(set, n, &box))
+		if (read_mailbox_majority(set, n, &box))
 			rc = RF_EXIT_CANNOT_TELL;
 		if (box.maintenance.seq > m->seq)
 			*m = box.maintenance;
@@ -70,11 +73,12 @@ static int latest(const struct disk_set *set, struct rf_maintenance *m)
 	return rc;
 }
 
-static int post(const struct disk_set *set, uint32_t node, const struct rf_maintenance *m)
+static int write_node_maintenance(const struct disk_set *set, uint32_t node,
+				  const struct rf_maintenance *m)
 {
 	struct rf_mailbox mail = {.order = RF_ORDER_NONE, .unix_ns = m->unix_ns};
 	struct mailbox_state box;
-	int rc = read_box(set, node, &box);
+	int rc = read_mailbox_majority(set, node, &box);
 
 	if (rc)
 		return rc;
@@ -93,19 +97,20 @@ static int post(const struct disk_set *set, uint32_t node, const struct rf_maint
 }
 
 /* The number begins at the clock, so that it grows over mailboxes that were repaired. */
-static int post_all(const struct disk_set *set, struct rf_maintenance *m)
+static int write_maintenance(const struct disk_set *set, struct rf_maintenance *m)
 {
 	uint64_t now_ns = rf_unix_ns(), now_ms = now_ns / RF_MS_NS;
 	int worst = 0, rc = disk_set_check_not_copied(set);
 
 	if (rc)
 		return rc;
-	*m = (struct rf_maintenance){
-		.seq = m->seq < now_ms ? now_ms : m->seq + 1, .unix_ns = now_ns, .ms = for_ms};
+	*m = (struct rf_maintenance){.seq = m->seq < now_ms ? now_ms : m->seq + 1,
+				     .unix_ns = now_ns,
+				     .ms = duration_ms};
 	snprintf(m->reason, sizeof(m->reason), "%s", reason ? reason : "");
-	rf_shown(m->reason);
+	rf_utf8_make_printable(m->reason);
 	for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
-		rc = post(set, n, m);
+		rc = write_node_maintenance(set, n, m);
 		worst = rc ? rc : worst;
 	}
 	rc = disk_set_check_not_copied(set); /* a change may have begun in the meantime */
@@ -114,55 +119,57 @@ static int post_all(const struct disk_set *set, struct rf_maintenance *m)
 
 /* ---- the slots ---- */
 
-static bool lasts(const struct rf_maintenance *m)
+static bool is_maintenance_active(const struct rf_maintenance *m)
 {
 	return rf_maintenance_left_ns(m, rf_unix_ns());
 }
 
 /* *first_seq: of its slot at the first look; only one that has moved since says anything. */
-static enum answer ask(const struct disk_set *set, uint32_t node, bool on, uint64_t *first_seq)
+static enum maintenance_ack read_maintenance_ack(const struct disk_set *set, uint32_t node,
+						 bool on, uint64_t *first_seq)
 {
 	struct rf_slot slot;
 
-	if (!mailbox_slot(set, node, &slot))
-		return SILENT;
+	if (!mailbox_read_slot(set, node, &slot))
+		return ACK_SILENT;
 	if (slot.state != RF_SLOT_JOINED)
-		return ABSENT;
+		return ACK_ABSENT;
 	if (!*first_seq)
 		*first_seq = slot.seq;
 	if (slot.seq == *first_seq)
-		return SILENT;
-	return !!(slot.health & RF_HEALTH_MAINTENANCE) == on ? AGREES : DISAGREES;
+		return ACK_SILENT;
+	return !!(slot.health & RF_HEALTH_MAINTENANCE) == on ? ACK_AGREES : ACK_DISAGREES;
 }
 
-static void ask_all(const struct disk_set *set, const struct rf_maintenance *m,
-		    enum answer answer[RF_NODES_MAX + 1])
+static void await_maintenance_acks(const struct disk_set *set, const struct rf_maintenance *m,
+				   enum maintenance_ack answer[RF_NODES_MAX + 1])
 {
 	const struct rf_timing *t = &set->super.timing;
 	uint64_t until_ns =
-		rf_boot_ns() + (t->suspect_ms + LATE_BEATS * t->heartbeat_ms) * RF_MS_NS;
+		rf_boot_ns() + (t->suspect_ms + ACK_HEARTBEATS * t->heartbeat_ms) * RF_MS_NS;
 	uint64_t first_seq[RF_NODES_MAX + 1] = {0};
 
 	for (;;) {
-		bool last = rf_boot_ns() >= until_ns, open = false;
+		bool last = rf_boot_ns() >= until_ns, pending = false;
 
-		more_time(set);
+		extend_disk_deadline(set);
 		for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
-			answer[n] = ask(set, n, lasts(m), &first_seq[n]);
-			open |= answer[n] == SILENT || answer[n] == DISAGREES;
+			answer[n] = read_maintenance_ack(set, n, is_maintenance_active(m),
+							 &first_seq[n]);
+			pending |= answer[n] == ACK_SILENT || answer[n] == ACK_DISAGREES;
 		}
-		if (!open || last)
+		if (!pending || last)
 			return;
-		rest_ms(t->heartbeat_ms / 2);
+		tool_sleep_ms(t->heartbeat_ms / 2);
 	}
 }
 
 /* ---- what is said ---- */
 
-static void describe(struct json_object *o, const struct disk_set *set,
-		     const struct rf_maintenance *m)
+static void output_maintenance_state(struct json_object *o, const struct disk_set *set,
+				     const struct rf_maintenance *m)
 {
-	bool on = lasts(m);
+	bool on = is_maintenance_active(m);
 	char until[32];
 
 	out_text(o, "cluster", set->super.cluster_name);
@@ -180,25 +187,25 @@ static void describe(struct json_object *o, const struct disk_set *set,
 		printf("%s: no maintenance\n", set->disk[0].path);
 }
 
-static int report(struct json_object *o, const struct disk_set *set,
-		  const struct rf_maintenance *m)
+static int report_maintenance(struct json_object *o, const struct disk_set *set,
+			      const struct rf_maintenance *m)
 {
-	static const char *const words[] = {"absent", "silent", "agrees", "disagrees"};
-	enum answer answer[RF_NODES_MAX + 1];
+	static const char *const names[] = {"absent", "silent", "agrees", "disagrees"};
+	enum maintenance_ack answer[RF_NODES_MAX + 1];
 	struct json_object *nodes;
 	int rc = 0;
 
-	ask_all(set, m, answer);
-	describe(o, set, m);
+	await_maintenance_acks(set, m, answer);
+	output_maintenance_state(o, set, m);
 	nodes = out_array(o, "nodes");
 	for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
 		struct json_object *row = out_row(nodes);
 
 		out_int(row, "node", n);
-		out_text(row, "answer", words[answer[n]]);
-		if (answer[n] == SILENT && !tool.json)
+		out_text(row, "answer", names[answer[n]]);
+		if (answer[n] == ACK_SILENT && !tool.json)
 			printf("node %u is silent: it learns of it when it is back\n", n);
-		if (answer[n] == DISAGREES)
+		if (answer[n] == ACK_DISAGREES)
 			rc = fail(RF_EXIT_NO,
 				  "%s: node %u does not keep to it: upgrade its ringfenced or "
 				  "set "
@@ -210,32 +217,32 @@ static int report(struct json_object *o, const struct disk_set *set,
 
 /* ---- the command ---- */
 
-static int in_area(struct json_object *areas, const struct disk_set *set)
+static int maintenance_in_area(struct json_object *areas, const struct disk_set *set)
 {
 	struct rf_maintenance m;
-	int rc = latest(set, &m), answered;
+	int rc = read_latest_maintenance(set, &m), answered;
 
-	if (rc && verb == ON)
+	if (rc && action == ACTION_ON)
 		return rc; /* not for some only; but whoever can be reached may end it */
-	if (verb != STATUS)
-		rc = post_all(set, &m);
-	if (rc && verb != STATUS)
+	if (action != ACTION_STATUS)
+		rc = write_maintenance(set, &m);
+	if (rc && action != ACTION_STATUS)
 		return rc;
-	answered = report(out_row(areas), set, &m);
+	answered = report_maintenance(out_row(areas), set, &m);
 	return rc ? rc : answered;
 }
 
-static int work(int argc, char **argv)
+static int maintenance_in_worker(int argc, char **argv)
 {
 	struct json_object *doc, *areas;
-	int first = scenes_open(&all, config_path, argc, argv);
+	int first = stop_request_set_open(&requests, config_path, argc, argv);
 
 	if (first)
 		return first;
 	doc = out_doc();
 	areas = out_array(doc, "areas");
-	for (unsigned i = 0; i < all.count; i++) {
-		int rc = in_area(areas, &all.area[i].set);
+	for (unsigned i = 0; i < requests.count; i++) {
+		int rc = maintenance_in_area(areas, &requests.area[i].set);
 
 		first = first ? first : rc;
 	}
@@ -243,17 +250,17 @@ static int work(int argc, char **argv)
 	return first;
 }
 
-static int check_options(void)
+static int check_maintenance_options(void)
 {
-	if (verb != ON)
-		return for_given || reason
+	if (action != ACTION_ON)
+		return duration_given || reason
 			       ? fail(RF_EXIT_USAGE, "--for and --reason go with on")
 			       : 0;
-	if (!for_given || !reason || !*reason)
+	if (!duration_given || !reason || !*reason)
 		return fail(
 			RF_EXIT_USAGE,
 			"on wants to know how long and why: --for 2h --reason 'new switch'");
-	if (for_ms < LEAST_MS)
+	if (duration_ms < DURATION_MIN_MS)
 		return fail(RF_EXIT_BAD_VALUE, "--for: from 1s to 24h");
 	if (strlen(reason) >= RF_REASON_BYTES)
 		return fail(RF_EXIT_BAD_VALUE, "--reason: %zu bytes, and there is room for %u",
@@ -261,23 +268,23 @@ static int check_options(void)
 	return 0;
 }
 
-static int run(int argc, char **argv)
+static int run_maintenance(int argc, char **argv)
 {
-	static const char *const words[VERBS] = {"status", "on", "off"};
+	static const char *const names[ACTION_COUNT] = {"status", "on", "off"};
 	int rc;
 
 	if (argc && !strchr(argv[0], '/')) {
-		while (verb < VERBS && strcasecmp(argv[0], words[verb]))
-			verb++;
-		if (verb == VERBS)
+		while (action < ACTION_COUNT && strcasecmp(argv[0], names[action]))
+			action++;
+		if (action == ACTION_COUNT)
 			return fail(RF_EXIT_USAGE, "%s: wants on, off or status", argv[0]);
 		argc--;
 		argv++;
 	}
 	if (argc > (int)RF_DISKS_MAX)
 		return fail(RF_EXIT_USAGE, "an area has at most %u disks", RF_DISKS_MAX);
-	rc = check_options();
-	return rc ? rc : worker_run(work, argc, argv, DISK_MS);
+	rc = check_maintenance_options();
+	return rc ? rc : worker_run(maintenance_in_worker, argc, argv, DISK_TIMEOUT_MS);
 }
 
-const struct handler cmd_maintenance = {.opts = opts, .run = run};
+const struct command_handler cmd_maintenance = {.opts = opts, .run = run_maintenance};

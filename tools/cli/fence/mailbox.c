@@ -9,15 +9,15 @@
 #include "mailbox.h"
 #include "tools/common/tool.h"
 
-#define READS 3u
+#define READ_ATTEMPTS 3u
 
-static void nothing(const char *path, const char *what)
+static void ignore_activity(const char *path, const char *what)
 {
 	(void)path;
 	(void)what;
 }
 
-void (*mailbox_doing)(const char *path, const char *what) = nothing;
+void (*mailbox_set_activity)(const char *path, const char *what) = ignore_activity;
 
 unsigned mailbox_majority(const struct disk_set *set)
 {
@@ -26,9 +26,9 @@ unsigned mailbox_majority(const struct disk_set *set)
 
 /* ---- the disks of one area ---- */
 
-static int judge(const struct disk_set *set, const struct disk *d)
+static int check_mailbox_disk(const struct disk_set *set, const struct disk *d)
 {
-	int rc = disk_unfit(d);
+	int rc = disk_check_usable(d);
 	unsigned i;
 
 	if (rc)
@@ -39,7 +39,7 @@ static int judge(const struct disk_set *set, const struct disk *d)
 			    " that this version may only read: use a newer one",
 			    d->path, d->super.ro_compat);
 	for (i = 0; i < set->count; i++) {
-		if (!disk_same_area(set, d))
+		if (!disk_is_same_area(set, d))
 			return fail(RF_EXIT_BAD_DATA,
 				    "%s and %s hold different areas (clusters '%s' and '%s')",
 				    set->disk[0].path, d->path, set->super.cluster_name,
@@ -51,18 +51,18 @@ static int judge(const struct disk_set *set, const struct disk *d)
 	return 0;
 }
 
-static int take(struct disk_set *set, const char *path)
+static int open_mailbox_disk(struct disk_set *set, const char *path)
 {
 	struct disk *d = &set->disk[set->count];
 	int rc;
 
-	mailbox_doing(path, "opening it");
+	mailbox_set_activity(path, "opening it");
 	rc = disk_open(d, path, O_RDWR);
 	if (rc)
 		return rc;
 	rc = disk_locate(d, true);
 	if (!rc)
-		rc = judge(set, d);
+		rc = check_mailbox_disk(set, d);
 	if (rc) {
 		disk_close(d);
 		return rc;
@@ -73,12 +73,12 @@ static int take(struct disk_set *set, const char *path)
 	return 0;
 }
 
-static const char *const *paths_now(const char *const *paths, unsigned *count)
+static const char *const *resolve_mailbox_paths(const char *const *paths, unsigned *count)
 {
 	for (unsigned i = 0; i < *count; i++) {
-		mailbox_doing(paths[i], "opening it");
-		if (disk_has_notice(paths[i]))
-			return disk_paths_now(paths, count);
+		mailbox_set_activity(paths[i], "opening it");
+		if (disk_has_change_record(paths[i]))
+			return disk_resolve_paths(paths, count);
 	}
 	return paths;
 }
@@ -89,9 +89,9 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 	int rc, last = 0;
 
 	*set = (struct disk_set){.count = 0};
-	paths = paths_now(paths, &count);
+	paths = resolve_mailbox_paths(paths, &count);
 	for (i = 0; i < count; i++) {
-		rc = take(set, paths[i]);
+		rc = open_mailbox_disk(set, paths[i]);
 		if (rc)
 			last = rc;
 		/* missing is tolerated in a set, wrong is not */
@@ -100,7 +100,7 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 	}
 	disk_set_drop_replaced(set);
 	if (i == count && set->count && set->count >= mailbox_majority(set))
-		return disk_set_steady(set);
+		return disk_set_check_no_change(set);
 	if (!last)
 		last = fail(RF_EXIT_BAD_VALUE,
 			    "%u of the area's %u quorum disks given: a majority is needed",
@@ -111,31 +111,31 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 
 /* ---- one mailbox ---- */
 
-static uint64_t at_bytes(const struct disk_set *set, const struct disk *d, uint32_t node)
+static uint64_t mailbox_offset(const struct disk_set *set, const struct disk *d, uint32_t node)
 {
 	return d->base_bytes + rf_geo_mailbox(&set->super, node);
 }
 
-static int read_one(const struct disk_set *set, const struct disk *d, uint32_t node, void *buf,
-		    struct rf_mailbox *m, unsigned *verdict)
+static int read_mailbox_copy(const struct disk_set *set, const struct disk *d, uint32_t node,
+			     void *buf, struct rf_mailbox *m, unsigned *verdict)
 {
 	int rc;
 
-	mailbox_doing(d->path, "reading a mailbox");
-	rc = disk_read(d, buf, RF_RECORD_BYTES, at_bytes(set, d, node));
+	mailbox_set_activity(d->path, "reading a mailbox");
+	rc = disk_read(d, buf, RF_RECORD_BYTES, mailbox_offset(set, d, node));
 	*verdict = rc ? RECORD_IO_ERROR : rf_mailbox_decode(buf, &set->super.id, node, m);
 	return rc;
 }
 
 void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_state *out)
 {
-	void *buf = disk_buffer(RF_STRIDE_MIN);
+	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	struct rf_mailbox m;
 	unsigned i, verdict;
 
 	memset(out, 0, sizeof(*out));
 	for (i = 0; i < set->count; i++) {
-		read_one(set, &set->disk[i], node, buf, &m, &verdict);
+		read_mailbox_copy(set, &set->disk[i], node, buf, &m, &verdict);
 		if (verdict != RF_RECORD_OK) {
 			out->unreadable++;
 			continue;
@@ -152,7 +152,7 @@ void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_stat
 }
 
 /* Rule ORDER: only one at least as strong may stand in its place. */
-static bool stands(const struct rf_mailbox *wanted, const struct rf_mailbox *found)
+static bool is_request_stored(const struct rf_mailbox *wanted, const struct rf_mailbox *found)
 {
 	if (wanted->order != RF_ORDER_STOP)
 		return found->order == wanted->order && found->seq == wanted->seq;
@@ -160,8 +160,8 @@ static bool stands(const struct rf_mailbox *wanted, const struct rf_mailbox *fou
 	       found->seq >= wanted->seq;
 }
 
-static bool failed(const struct disk *d, uint32_t node, uint64_t at, const char *what,
-		   const char *why)
+static bool report_mailbox_error(const struct disk *d, uint32_t node, uint64_t at,
+				 const char *what, const char *why)
 {
 	fail(RF_EXIT_IO, "%s: mailbox of node %u at byte %" PRIu64 ": %s: %s", d->path, node,
 	     at, what, why);
@@ -169,89 +169,93 @@ static bool failed(const struct disk *d, uint32_t node, uint64_t at, const char 
 }
 
 /* A path that fails now and then is asked again: an order that stands is not to be denied. */
-static int read_patiently(const struct disk_set *set, const struct disk *d, uint32_t node,
-			  void *buf, struct rf_mailbox *found, unsigned *verdict)
+static int read_mailbox_with_retry(const struct disk_set *set, const struct disk *d,
+				   uint32_t node, void *buf, struct rf_mailbox *found,
+				   unsigned *verdict)
 {
-	int rc = read_one(set, d, node, buf, found, verdict);
+	int rc = read_mailbox_copy(set, d, node, buf, found, verdict);
 
-	for (unsigned i = 1; rc && i < READS; i++) {
-		rest_ms(set->super.timing.heartbeat_ms);
-		rc = read_one(set, d, node, buf, found, verdict);
+	for (unsigned i = 1; rc && i < READ_ATTEMPTS; i++) {
+		tool_sleep_ms(set->super.timing.heartbeat_ms);
+		rc = read_mailbox_copy(set, d, node, buf, found, verdict);
 	}
 	return rc;
 }
 
-static bool read_back(const struct disk_set *set, const struct disk *d, uint32_t node,
-		      void *buf, const struct rf_mailbox *m)
+static bool verify_mailbox_copy(const struct disk_set *set, const struct disk *d, uint32_t node,
+				void *buf, const struct rf_mailbox *m)
 {
-	uint64_t at = at_bytes(set, d, node);
+	uint64_t at = mailbox_offset(set, d, node);
 	struct rf_mailbox found;
 	unsigned verdict;
-	int rc = read_patiently(set, d, node, buf, &found, &verdict);
+	int rc = read_mailbox_with_retry(set, d, node, buf, &found, &verdict);
 
 	if (rc)
-		return failed(d, node, at, "the order cannot be read back", disk_error(rc));
+		return report_mailbox_error(d, node, at, "the order cannot be read back",
+					    disk_strerror(rc));
 	if (verdict != RF_RECORD_OK)
-		return failed(d, node, at, "what is read back is not the order",
-			      record_verdict_words(verdict));
-	if (!stands(m, &found))
-		return failed(d, node, at, "what is read back is not the order written",
-			      found.order == RF_ORDER_STOP
-				      ? "a stop order to another incarnation"
-				      : "no order stands there");
+		return report_mailbox_error(d, node, at, "what is read back is not the order",
+					    record_verdict_text(verdict));
+	if (!is_request_stored(m, &found))
+		return report_mailbox_error(
+			d, node, at, "what is read back is not the order written",
+			found.order == RF_ORDER_STOP ? "a stop order to another incarnation"
+						     : "no order stands there");
 	return true;
 }
 
-static bool write_one(const struct disk_set *set, const struct disk *d, uint32_t node,
-		      void *buf, const struct rf_mailbox *m)
+static bool write_mailbox_copy(const struct disk_set *set, const struct disk *d, uint32_t node,
+			       void *buf, const struct rf_mailbox *m)
 {
-	uint64_t at = at_bytes(set, d, node);
+	uint64_t at = mailbox_offset(set, d, node);
 	int rc;
 
 	memset(buf, 0, set->super.id.stride_bytes);
 	rf_mailbox_encode(buf, &set->super.id, node, m);
-	mailbox_doing(d->path, "writing a mailbox");
+	mailbox_set_activity(d->path, "writing a mailbox");
 	rc = disk_write(d, buf, set->super.sector_bytes, at);
 	if (rc)
-		return failed(d, node, at, "the order could not be written", disk_error(rc));
-	return read_back(set, d, node, buf, m);
+		return report_mailbox_error(d, node, at, "the order could not be written",
+					    disk_strerror(rc));
+	return verify_mailbox_copy(set, d, node, buf, m);
 }
 
 unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m)
 {
-	void *buf = disk_buffer(set->super.id.stride_bytes);
+	void *buf = disk_alloc_buffer(set->super.id.stride_bytes);
 	unsigned i, good = 0;
 
 	for (i = 0; i < set->count; i++)
-		good += write_one(set, &set->disk[i], node, buf, m);
+		good += write_mailbox_copy(set, &set->disk[i], node, buf, m);
 	free(buf);
 	/* its node may have crossed before it was written, and is silent here ever after */
-	return disk_set_steady(set) ? 0 : good;
+	return disk_set_check_no_change(set) ? 0 : good;
 }
 
-unsigned mailbox_stands(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m)
+unsigned mailbox_count_stored(const struct disk_set *set, uint32_t node,
+			      const struct rf_mailbox *m)
 {
-	void *buf = disk_buffer(set->super.id.stride_bytes);
+	void *buf = disk_alloc_buffer(set->super.id.stride_bytes);
 	unsigned i, good = 0;
 
 	for (i = 0; i < set->count; i++)
-		good += read_back(set, &set->disk[i], node, buf, m);
+		good += verify_mailbox_copy(set, &set->disk[i], node, buf, m);
 	free(buf);
 	return good;
 }
 
 /* ---- the slot ---- */
 
-bool mailbox_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot)
+bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot)
 {
 	unsigned i, good = 0;
-	struct merge g;
-	struct merged m;
+	struct merge_reader g;
+	struct merged_record m;
 	bool ok;
 
-	mailbox_doing(set->disk[0].path, "reading a slot");
+	mailbox_set_activity(set->disk[0].path, "reading a slot");
 	merge_init(&g, set);
-	ok = merge_slot(&g, set, node, &m, slot);
+	ok = merge_read_slot(&g, set, node, &m, slot);
 	for (i = 0; i < set->count; i++)
 		good += m.verdict[i] == RF_RECORD_OK;
 	merge_free(&g);

@@ -31,12 +31,13 @@ void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_stat
 /* On how many disks the order stands afterwards. */
 unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m);
 /* On how many disks there is this order now, or one at least as strong for that incarnation. */
-unsigned mailbox_stands(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m);
+unsigned mailbox_count_stored(const struct disk_set *set, uint32_t node,
+			      const struct rf_mailbox *m);
 
 /* Newest slot of a node among the disks. false: no majority of copies is readable. */
-bool mailbox_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot);
+bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot);
 
 /* For the watcher of a worker that may hang in the kernel: what is being done now. */
-extern void (*mailbox_doing)(const char *path, const char *what);
+extern void (*mailbox_set_activity)(const char *path, const char *what);
 
 #endif

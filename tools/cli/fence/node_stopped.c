@@ -28,10 +28,10 @@ void node_stopped_begin(struct node_stopped *v, const struct rf_timing *t,
 				   .expiry_ns = node_stopped_expiry_ns(t, slot->held_s),
 				   .seq = slot->seq,
 				   .since_ns = read_ns,
-				   .was = *slot};
+				   .last_slot = *slot};
 }
 
-static bool gates_shut(const struct rf_slot *slot)
+static bool are_gates_closed(const struct rf_slot *slot)
 {
 	for (size_t i = 0; i < sizeof(slot->gate_open); i++)
 		if (slot->gate_open[i])
@@ -39,16 +39,16 @@ static bool gates_shut(const struct rf_slot *slot)
 	return true;
 }
 
-enum node_stopped_method node_stopped_says(const struct rf_slot *slot, uint64_t incarnation,
-					   uint64_t order_seq)
+enum node_stopped_method node_stopped_check_slot(const struct rf_slot *slot,
+						 uint64_t incarnation, uint64_t order_seq)
 {
-	if (slot->incarnation != incarnation || !gates_shut(slot))
-		return VICTIM_WAITING;
+	if (slot->incarnation != incarnation || !are_gates_closed(slot))
+		return STOP_UNVERIFIED;
 	if (slot->state == RF_SLOT_FREE)
-		return VICTIM_LEFT;
+		return STOP_CLEAN_EXIT;
 	if ((slot->health & RF_HEALTH_STOPPED) && order_seq && slot->order_seq >= order_seq)
-		return VICTIM_ANSWERED;
-	return VICTIM_WAITING;
+		return STOP_ACKNOWLEDGED;
+	return STOP_UNVERIFIED;
 }
 
 /*
@@ -56,34 +56,35 @@ enum node_stopped_method node_stopped_says(const struct rf_slot *slot, uint64_t 
  * one may have renewed until just before the new one wrote. How the new one goes on
  * says nothing of the old one.
  */
-static bool moved(struct node_stopped *v, const struct rf_slot *slot)
+static bool has_slot_advanced(struct node_stopped *v, const struct rf_slot *slot)
 {
 	if (slot->incarnation == v->incarnation)
-		return v->later || slot->seq != v->seq;
-	if (v->later)
+		return v->has_later_incarnation || slot->seq != v->seq;
+	if (v->has_later_incarnation)
 		return false;
-	v->later = true;
+	v->has_later_incarnation = true;
 	return true;
 }
 
-enum node_stopped_method node_stopped_look(struct node_stopped *v, const struct rf_slot *slot,
-					   uint64_t begun_ns, uint64_t read_ns)
+enum node_stopped_method node_stopped_update(struct node_stopped *v, const struct rf_slot *slot,
+					     uint64_t begun_ns, uint64_t read_ns)
 {
-	enum node_stopped_method method = node_stopped_says(slot, v->incarnation, v->order_seq);
+	enum node_stopped_method method =
+		node_stopped_check_slot(slot, v->incarnation, v->order_seq);
 
-	if (slot->incarnation == v->incarnation && slot->seq >= v->was.seq)
-		v->was = *slot;
+	if (slot->incarnation == v->incarnation && slot->seq >= v->last_slot.seq)
+		v->last_slot = *slot;
 
-	if (method != VICTIM_WAITING)
+	if (method != STOP_UNVERIFIED)
 		return method;
-	v->drains_not =
+	v->drain_failed =
 		slot->incarnation == v->incarnation && (slot->health & RF_HEALTH_UNDRAINED);
-	if (moved(v, slot)) {
-		v->later = slot->incarnation != v->incarnation;
+	if (has_slot_advanced(v, slot)) {
+		v->has_later_incarnation = slot->incarnation != v->incarnation;
 		v->seq = slot->seq;
 		v->since_ns = read_ns;
-		return VICTIM_WAITING;
+		return STOP_UNVERIFIED;
 	}
 	/* a reading that was under way when the time was up may show an earlier state */
-	return begun_ns >= v->since_ns + v->expiry_ns ? VICTIM_EXPIRED : VICTIM_WAITING;
+	return begun_ns >= v->since_ns + v->expiry_ns ? STOP_LEASE_EXPIRED : STOP_UNVERIFIED;
 }

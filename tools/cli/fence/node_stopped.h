@@ -18,31 +18,31 @@
 #include "daemon/lib/format/codec.h"
 
 enum node_stopped_method {
-	VICTIM_WAITING = 0,
-	VICTIM_LEFT,     /* its slot says FREE: it left cleanly */
-	VICTIM_ANSWERED, /* it obeyed this order: all its gates are shut and drained */
-	VICTIM_EXPIRED,  /* its slot has not moved for so long that its leases are over: alone
-			  * no proof */
+	STOP_UNVERIFIED = 0,
+	STOP_CLEAN_EXIT,    /* its slot says FREE: it left cleanly */
+	STOP_ACKNOWLEDGED,  /* it obeyed this order: all its gates are shut and drained */
+	STOP_LEASE_EXPIRED, /* its slot has not moved for so long that its leases are over:
+			     * alone no proof */
 };
 
 struct node_stopped {
 	uint64_t incarnation; /* the incarnation that is ordered */
 	uint64_t order_seq;
 	uint64_t expiry_ns;
-	uint64_t seq, since_ns; /* what was read, and when first */
-	struct rf_slot was;     /* the newest record of that incarnation */
-	bool later;             /* another incarnation has taken the slot since */
-	bool drains_not;        /* obeyed, but a gate does not drain */
+	uint64_t seq, since_ns;     /* what was read, and when first */
+	struct rf_slot last_slot;   /* the newest record of that incarnation */
+	bool has_later_incarnation; /* another incarnation has taken the slot since */
+	bool drain_failed;          /* obeyed, but a gate does not drain */
 };
 
 uint64_t node_stopped_expiry_ns(const struct rf_timing *t, uint16_t held_s);
 void node_stopped_begin(struct node_stopped *v, const struct rf_timing *t,
 			const struct rf_slot *slot, uint64_t order_seq, uint64_t read_ns);
 /* One reading, from before it was submitted to after it was complete. */
-enum node_stopped_method node_stopped_look(struct node_stopped *v, const struct rf_slot *slot,
-					   uint64_t begun_ns, uint64_t read_ns);
+enum node_stopped_method node_stopped_update(struct node_stopped *v, const struct rf_slot *slot,
+					     uint64_t begun_ns, uint64_t read_ns);
 /* FREE, answered: what one reading alone can show. */
-enum node_stopped_method node_stopped_says(const struct rf_slot *slot, uint64_t incarnation,
-					   uint64_t order_seq);
+enum node_stopped_method node_stopped_check_slot(const struct rf_slot *slot,
+						 uint64_t incarnation, uint64_t order_seq);
 
 #endif

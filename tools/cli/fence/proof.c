@@ -9,56 +9,60 @@
 static struct rf_fence get_fence(const struct rf_slot *s, uint32_t volume,
 				 const struct rf_fence_identity *id)
 {
-	return (struct rf_fence){.kind = rf_fenced_get(&s->fenced, volume),
+	return (struct rf_fence){.kind = rf_fence_kinds_get(&s->fenced, volume),
 				 .id = *id,
 				 .is_unsafe = s->health & RF_HEALTH_UNSAFE};
 }
 
 /* The caller has waited for the lease, so that evidence is always there. */
-static bool proves(const struct proof_facts *f, struct rf_fence_evidence evidence)
+static bool is_exclusion_proven(const struct proof_facts *f, struct rf_fence_evidence evidence)
 {
-	const struct rf_fence old = get_fence(&f->was, f->volume, &f->id);
+	const struct rf_fence old = get_fence(&f->old_slot, f->volume, &f->id);
 
 	evidence.is_expired = true;
-	return rf_fence_judge(&old, &evidence) == RF_EXCLUSION_PROVEN;
+	return rf_fence_evaluate(&old, &evidence) == RF_EXCLUSION_PROVEN;
 }
 
 static bool was_aborted(const struct proof_facts *f)
 {
 	struct rf_fence leader = {.kind = RF_FENCED_UNKNOWN, .id = f->owner_id};
 
-	if (!f->claims_known || !f->shut.epoch)
+	if (!f->claims_known || !f->excluding_entry.epoch)
 		return false;
 	if (f->owner_known)
 		leader = get_fence(&f->owner, f->volume, &f->owner_id);
-	return proves(f, (struct rf_fence_evidence){.aborted_by = &leader});
+	return is_exclusion_proven(f, (struct rf_fence_evidence){.aborted_by = &leader});
 }
 
 /* A later incarnation closes the gate in its slot only after it has revoked the epoch or the
  * host has rebooted (rules EARLIER_GATES and EARLIER_OPEN). */
 static bool was_closed_by_next_incarnation(const struct proof_facts *f)
 {
-	const struct rf_fence next = get_fence(&f->now, f->volume, &f->id);
-	bool has_rebooted = memcmp(f->now.boot_id, f->was.boot_id, sizeof(f->now.boot_id)) &&
-			    !strcmp(f->now.host, f->was.host);
+	const struct rf_fence next = get_fence(&f->current_slot, f->volume, &f->id);
+	bool has_rebooted = memcmp(f->current_slot.boot_id, f->old_slot.boot_id,
+				   sizeof(f->current_slot.boot_id)) &&
+			    !strcmp(f->current_slot.host, f->old_slot.host);
 
-	if (f->now.incarnation == f->was.incarnation || rf_bit_get(f->now.gate_open, f->volume))
+	if (f->current_slot.incarnation == f->old_slot.incarnation ||
+	    rf_bit_get(f->current_slot.gate_open, f->volume))
 		return false;
-	return proves(f, (struct rf_fence_evidence){.revoked_by = next.kind ? &next : NULL,
-						    .is_host_down = has_rebooted});
+	return is_exclusion_proven(
+		f, (struct rf_fence_evidence){.revoked_by = next.kind ? &next : NULL,
+					      .is_host_down = has_rebooted});
 }
 
-enum proof proof_of(const struct proof_facts *f)
+enum proof proof_evaluate(const struct proof_facts *f)
 {
-	if (!rf_bit_get(f->was.gate_open, f->volume) || (f->claims_known && !f->claimed))
+	if (!rf_bit_get(f->old_slot.gate_open, f->volume) ||
+	    (f->claims_known && !f->claimed_epoch))
 		return PROOF_NOT_OPEN;
-	if (proves(f, (struct rf_fence_evidence){0}))
+	if (is_exclusion_proven(f, (struct rf_fence_evidence){0}))
 		return PROOF_DEADLINE;
-	if (proves(f, (struct rf_fence_evidence){.is_host_down = f->reset}))
+	if (is_exclusion_proven(f, (struct rf_fence_evidence){.is_host_down = f->was_reset}))
 		return PROOF_RESET;
 	if (was_aborted(f))
 		return PROOF_ABORTED;
-	return was_closed_by_next_incarnation(f) ? PROOF_NEXT_LIFE : PROOF_NONE;
+	return was_closed_by_next_incarnation(f) ? PROOF_NEXT_INCARNATION : PROOF_NONE;
 }
 
 bool proof_needs_takeover(uint32_t kind)
@@ -67,13 +71,13 @@ bool proof_needs_takeover(uint32_t kind)
 	const struct rf_fence_evidence closed = {.revoked_by = &fence};
 
 	return rf_fence_has(kind, RF_CAP_ABORTS) &&
-	       rf_fence_judge(&fence, &closed) != RF_EXCLUSION_PROVEN;
+	       rf_fence_evaluate(&fence, &closed) != RF_EXCLUSION_PROVEN;
 }
 
-const char *proof_word(enum proof p)
+const char *proof_name(enum proof p)
 {
-	static const char *const words[PROOFS] = {"none",      "not-open", "deadline",
-						  "next-life", "aborted",  "reset"};
+	static const char *const names[PROOF_COUNT] = {"none",      "not-open", "deadline",
+						       "next-life", "aborted",  "reset"};
 
-	return words[p];
+	return names[p];
 }

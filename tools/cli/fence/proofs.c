@@ -13,57 +13,62 @@
 
 /* ---- reading the evidence ---- */
 
-struct reader {
+struct proof_reader {
 	const struct disk_set *set;
-	struct merge g;
-	struct merged m;
+	struct merge_reader merge;
+	struct merged_record record;
 };
 
 /* The newest copy, if a majority is readable: a disk that missed a write shows an older one. */
-static bool newest(struct reader *r, enum rf_kind kind, uint32_t volume, uint32_t index,
-		   void *twin, size_t bytes)
+static bool read_majority_record(struct proof_reader *r, enum rf_kind kind, uint32_t volume,
+				 uint32_t index, void *decoded, size_t bytes)
 {
-	const struct record record = record_of(&r->set->super, kind, volume, index, 0);
-	bool any = merge_decode(&r->g, r->set, &record, &r->m, twin, bytes);
+	const struct record record = record_locate(&r->set->super, kind, volume, index, 0);
+	bool any = merge_decode(&r->merge, r->set, &record, &r->record, decoded, bytes);
 	unsigned good = 0;
 
 	for (unsigned i = 0; i < r->set->count; i++)
-		good += r->m.verdict[i] == RF_RECORD_OK;
+		good += r->record.verdict[i] == RF_RECORD_OK;
 	return any && good >= mailbox_majority(r->set);
 }
 
-static bool entry(struct reader *r, uint32_t volume, uint64_t epoch, struct rf_history *h)
+static bool read_history_entry(struct proof_reader *r, uint32_t volume, uint64_t epoch,
+			       struct rf_history *h)
 {
 	uint32_t index = (uint32_t)(epoch % r->set->super.history);
 
-	return newest(r, RF_KIND_HISTORY, volume, index, h, sizeof(*h)) && h->epoch == epoch;
+	return read_majority_record(r, RF_KIND_HISTORY, volume, index, h, sizeof(*h)) &&
+	       h->epoch == epoch;
 }
 
 /* Its own ballot: it led in no epoch that it did not run for, and writes none later than
  * its last word. */
-static void read_claims(struct reader *r, uint32_t node, struct proof_facts *f)
+static void read_node_ballot(struct proof_reader *r, uint32_t node, struct proof_facts *f)
 {
 	struct rf_ballot b;
 
-	f->claims_known = newest(r, RF_KIND_BALLOT, f->volume, node, &b, sizeof(b));
-	f->claimed = f->claims_known ? b.instance : 0;
+	f->claims_known =
+		read_majority_record(r, RF_KIND_BALLOT, f->volume, node, &b, sizeof(b));
+	f->claimed_epoch = f->claims_known ? b.instance : 0;
 	f->id = f->claims_known ? b.fence : (struct rf_fence_identity){0};
 }
 
 /* Has the leader of this epoch shut all others out at the storage? It says so, or it was active
  * behind a fence there: an entry is written when the fence has let it in, which ends older
  * epochs, also where their leases had run out before. */
-static bool shut_others(const struct reader *r, uint32_t volume, const struct rf_history *h)
+static bool has_excluded_others(const struct proof_reader *r, uint32_t volume,
+				const struct rf_history *h)
 {
 	struct rf_slot owner;
 
 	return h->excluded_by & RF_WAY_ABORTED ||
-	       (mailbox_slot(r->set, h->owner, &owner) && owner.incarnation == h->incarnation &&
-		rf_fence_has(rf_fenced_get(&owner.fenced, volume), RF_CAP_ABORTS));
+	       (mailbox_read_slot(r->set, h->owner, &owner) &&
+		owner.incarnation == h->incarnation &&
+		rf_fence_has(rf_fence_kinds_get(&owner.fenced, volume), RF_CAP_ABORTS));
 }
 
 /* The newest epoch after its own whose leader, another node, has shut others out. */
-static void read_later(struct reader *r, uint32_t node, struct proof_facts *f)
+static void find_excluding_epoch(struct proof_reader *r, uint32_t node, struct proof_facts *f)
 {
 	const struct rf_super *s = &r->set->super;
 	struct rf_epoch sector;
@@ -71,30 +76,31 @@ static void read_later(struct reader *r, uint32_t node, struct proof_facts *f)
 	struct rf_ballot b;
 	uint64_t e;
 
-	f->shut.epoch = 0;
-	if (!newest(r, RF_KIND_EPOCH, f->volume, 0, &sector, sizeof(sector)))
+	f->excluding_entry.epoch = 0;
+	if (!read_majority_record(r, RF_KIND_EPOCH, f->volume, 0, &sector, sizeof(sector)))
 		return;
-	for (e = sector.epoch; e > f->claimed && e + s->history > sector.epoch; e--)
-		if (entry(r, f->volume, e, &h) && h.owner != node &&
-		    shut_others(r, f->volume, &h) &&
-		    newest(r, RF_KIND_BALLOT, f->volume, h.owner, &b, sizeof(b))) {
-			f->shut = h;
+	for (e = sector.epoch; e > f->claimed_epoch && e + s->history > sector.epoch; e--)
+		if (read_history_entry(r, f->volume, e, &h) && h.owner != node &&
+		    has_excluded_others(r, f->volume, &h) &&
+		    read_majority_record(r, RF_KIND_BALLOT, f->volume, h.owner, &b,
+					 sizeof(b))) {
+			f->excluding_entry = h;
 			f->owner_id = b.fence;
 			return;
 		}
 }
 
-static bool was_last_leader(struct reader *r, uint32_t node, uint32_t volume)
+static bool was_last_leader(struct proof_reader *r, uint32_t node, uint32_t volume)
 {
 	struct rf_epoch sector;
 	struct rf_history h;
 
-	if (!newest(r, RF_KIND_EPOCH, volume, 0, &sector, sizeof(sector)) ||
+	if (!read_majority_record(r, RF_KIND_EPOCH, volume, 0, &sector, sizeof(sector)) ||
 	    sector.owner == node)
 		return true;
 	/* The history has an entry for each epoch that became active. */
 	for (uint64_t e = sector.epoch; e && e + r->set->super.history > sector.epoch; e--)
-		if (entry(r, volume, e, &h))
+		if (read_history_entry(r, volume, e, &h))
 			return h.owner == node;
 	return sector.epoch >= r->set->super.history;
 }
@@ -103,70 +109,74 @@ static bool was_last_leader(struct reader *r, uint32_t node, uint32_t volume)
  * that no node has led it yet. */
 static bool may_be_last_leader(const struct disk_set *set, uint32_t node, uint32_t volume)
 {
-	struct reader r = {.set = set};
+	struct proof_reader r = {.set = set};
 	bool was_last;
 
-	mailbox_doing(set->disk[0].path, "reading the history");
-	merge_init(&r.g, set);
+	mailbox_set_activity(set->disk[0].path, "reading the history");
+	merge_init(&r.merge, set);
 	was_last = was_last_leader(&r, node, volume);
-	merge_free(&r.g);
+	merge_free(&r.merge);
 	return was_last;
 }
 
 /* Complete `f` from the claim region and the history of f->volume. */
 static void read_proof_facts(const struct disk_set *set, uint32_t node, struct proof_facts *f)
 {
-	struct reader r = {.set = set};
+	struct proof_reader r = {.set = set};
 	struct rf_history own;
 
-	mailbox_doing(set->disk[0].path, "reading the history");
-	merge_init(&r.g, set);
-	read_claims(&r, node, f);
-	if (f->claims_known && f->claimed) {
-		read_later(&r, node, f);
-		f->reset = entry(&r, f->volume, f->claimed, &own) && own.owner == node &&
-			   own.incarnation == f->was.incarnation &&
-			   own.end_cause == RF_CAUSE_WATCHDOG;
+	mailbox_set_activity(set->disk[0].path, "reading the history");
+	merge_init(&r.merge, set);
+	read_node_ballot(&r, node, f);
+	if (f->claims_known && f->claimed_epoch) {
+		find_excluding_epoch(&r, node, f);
+		f->was_reset = read_history_entry(&r, f->volume, f->claimed_epoch, &own) &&
+			       own.owner == node &&
+			       own.incarnation == f->old_slot.incarnation &&
+			       own.end_cause == RF_CAUSE_WATCHDOG;
 	}
-	merge_free(&r.g);
-	f->owner_known = f->shut.epoch && mailbox_slot(set, f->shut.owner, &f->owner) &&
-			 f->owner.incarnation == f->shut.incarnation;
+	merge_free(&r.merge);
+	f->owner_known = f->excluding_entry.epoch &&
+			 mailbox_read_slot(set, f->excluding_entry.owner, &f->owner) &&
+			 f->owner.incarnation == f->excluding_entry.incarnation;
 }
 
 /* ---- evaluating all volumes ---- */
 
-void proofs_judge(struct proofs *p, const struct disk_set *set, uint32_t node,
-		  const struct rf_slot *was, const struct rf_slot *now)
+void proofs_collect(struct proofs *p, const struct disk_set *set, uint32_t node,
+		    const struct rf_slot *old_slot, const struct rf_slot *current_slot)
 {
 	p->count = p->missing = 0;
 	for (uint32_t v = 0; v < set->super.volumes; v++) {
-		struct proof_facts f = {.volume = v, .was = *was, .now = *now};
-		struct proofs_line *l = &p->line[p->count];
+		struct proof_facts f = {
+			.volume = v, .old_slot = *old_slot, .current_slot = *current_slot};
+		struct volume_proof *l = &p->volume[p->count];
 
-		if (!rf_bit_get(was->gate_open, v))
+		if (!rf_bit_get(old_slot->gate_open, v))
 			continue;
 		read_proof_facts(set, node, &f);
-		*l = (struct proofs_line){.volume = v,
-					  .proof = proof_of(&f),
-					  .fenced = rf_fenced_get(&was->fenced, v)};
+		*l = (struct volume_proof){.volume = v,
+					   .proof = proof_evaluate(&f),
+					   .fenced = rf_fence_kinds_get(&old_slot->fenced, v)};
 		if (l->proof == PROOF_ABORTED) {
-			l->by = f.shut.owner;
-			l->epoch = f.shut.epoch;
+			l->excluded_by = f.excluding_entry.owner;
+			l->epoch = f.excluding_entry.epoch;
 		}
 		p->missing += l->proof == PROOF_NONE;
 		p->count++;
 	}
 }
 
-void proofs_judge_closed(struct proofs *p, const struct disk_set *set, uint32_t node,
-			 const struct rf_slot *slot)
+void proofs_collect_closed(struct proofs *p, const struct disk_set *set, uint32_t node,
+			   const struct rf_slot *slot)
 {
 	p->count = 0;
 	for (uint32_t v = 0; v < set->super.volumes; v++) {
-		uint32_t kind = rf_fenced_get(&slot->fenced, v);
+		uint32_t kind = rf_fence_kinds_get(&slot->fenced, v);
 
 		if (proof_needs_takeover(kind) && may_be_last_leader(set, node, v))
-			p->line[p->count++] = (struct proofs_line){.volume = v, .fenced = kind};
+			p->volume[p->count++] =
+				(struct volume_proof){.volume = v, .fenced = kind};
 	}
 	p->missing = p->count;
 }
@@ -176,9 +186,9 @@ const char *proofs_method(const struct proofs *p)
 	const char *method = "expired";
 
 	for (unsigned i = 0; i < p->count; i++) {
-		if (p->line[i].proof == PROOF_ABORTED)
+		if (p->volume[i].proof == PROOF_ABORTED)
 			return "aborted";
-		if (p->line[i].proof == PROOF_RESET)
+		if (p->volume[i].proof == PROOF_RESET)
 			method = "reset";
 	}
 	return method;
@@ -186,16 +196,17 @@ const char *proofs_method(const struct proofs *p)
 
 /* ---- saying it ---- */
 
-static void name_of(char name[RF_NAME_BYTES], const struct disk_set *set, uint32_t volume)
+static void get_volume_name(char name[RF_NAME_BYTES], const struct disk_set *set,
+			    uint32_t volume)
 {
-	struct merge g;
+	struct merge_reader g;
 
 	merge_init(&g, set);
-	merge_name(&g, set, volume, name);
+	merge_read_volume_name(&g, set, volume, name);
 	merge_free(&g);
 }
 
-static const char *why(const struct proofs_line *l)
+static const char *explain_missing_proof(const struct volume_proof *l)
 {
 	if (rf_fence_has(l->fenced, RF_CAP_ADVISORY))
 		return "nothing refuses its writes there";
@@ -209,39 +220,39 @@ static const char *why(const struct proofs_line *l)
 	       "the storage that it uses: let another node with the same fence lead the volume";
 }
 
-void proofs_complain(const struct proofs *p, const struct disk_set *set, uint32_t node)
+void proofs_report_missing(const struct proofs *p, const struct disk_set *set, uint32_t node)
 {
 	char name[RF_NAME_BYTES];
 
 	for (unsigned i = 0; i < p->count; i++) {
-		const struct proofs_line *l = &p->line[i];
+		const struct volume_proof *l = &p->volume[i];
 
 		if (l->proof != PROOF_NONE)
 			continue;
-		name_of(name, set, l->volume);
+		get_volume_name(name, set, l->volume);
 		fail(RF_EXIT_CANNOT_TELL, "%s: node %u (fence: %s) may be writing: %s", name,
-		     node, rf_fence_kind_name(l->fenced), why(l));
+		     node, rf_fence_kind_name(l->fenced), explain_missing_proof(l));
 	}
 }
 
-void proofs_add(struct json_object *o, const char *key, const struct proofs *p,
-		const struct disk_set *set)
+void proofs_add_json(struct json_object *o, const char *key, const struct proofs *p,
+		     const struct disk_set *set)
 {
 	struct json_object *a = out_array(o, key);
 	char name[RF_NAME_BYTES];
 
 	for (unsigned i = 0; i < p->count; i++) {
-		const struct proofs_line *l = &p->line[i];
+		const struct volume_proof *l = &p->volume[i];
 		struct json_object *row = out_row(a);
 
-		name_of(name, set, l->volume);
+		get_volume_name(name, set, l->volume);
 		out_text(row, "volume", name);
 		out_int(row, "index", l->volume);
 		out_text(row, "fence", rf_fence_kind_name(l->fenced));
-		out_text(row, "proof", l->proof == PROOF_NONE ? NULL : proof_word(l->proof));
+		out_text(row, "proof", l->proof == PROOF_NONE ? NULL : proof_name(l->proof));
 		if (l->epoch) {
 			out_u64(row, "shut_out_epoch", l->epoch);
-			out_int(row, "shut_out_by", l->by);
+			out_int(row, "shut_out_by", l->excluded_by);
 		} else {
 			out_u64_null(row, "shut_out_epoch");
 			out_null(row, "shut_out_by");

@@ -11,15 +11,15 @@
 #include "tools/cli/disk/worker.h"
 #include "tools/common/tool.h"
 
-#define TRIES 5u
+#define MAX_ATTEMPTS 5u
 
 /* A record that is being written may be torn for a moment. */
-int scene_read_slot(struct scene *s)
+int stop_request_read_slot(struct stop_request *s)
 {
-	for (unsigned i = 0; i < TRIES; i++) {
-		if (mailbox_slot(&s->set, s->node, &s->slot))
+	for (unsigned i = 0; i < MAX_ATTEMPTS; i++) {
+		if (mailbox_read_slot(&s->set, s->node, &s->slot))
 			return 0;
-		rest_ms(s->set.super.timing.heartbeat_ms);
+		tool_sleep_ms(s->set.super.timing.heartbeat_ms);
 	}
 	return fail(
 		RF_EXIT_CANNOT_TELL,
@@ -30,7 +30,7 @@ int scene_read_slot(struct scene *s)
 		s->set.disk[0].base_bytes + rf_geo_slot(&s->set.super, s->node));
 }
 
-int scene_order(struct scene *s, uint32_t order, uint64_t incarnation)
+int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnation)
 {
 	struct mailbox_state box;
 
@@ -42,85 +42,86 @@ int scene_order(struct scene *s, uint32_t order, uint64_t incarnation)
 		.order = order,
 		.maintenance = box.maintenance,
 		.confirmed_off = s->is_confirmed_off};
-	s->stands = mailbox_write(&s->set, s->node, &s->order);
-	if (s->stands >= mailbox_majority(&s->set))
+	s->disks_written = mailbox_write(&s->set, s->node, &s->order);
+	if (s->disks_written >= mailbox_majority(&s->set))
 		return 0;
 	return fail(RF_EXIT_IO,
 		    "node %u is NOT stopped: the order stands on %u of %u quorum disks, a "
 		    "majority is needed",
-		    s->node, s->stands, s->set.super.disk_count);
+		    s->node, s->disks_written, s->set.super.disk_count);
 }
 
 /* An order that was obeyed before need not be written again. */
-static bool obeyed_before(struct scene *s)
+static bool is_already_acknowledged(struct stop_request *s)
 {
 	struct mailbox_state box;
 
 	mailbox_read(&s->set, s->node, &box);
 	for (unsigned i = 0; i < box.stops; i++)
 		if (box.stop[i].incarnation == s->slot.incarnation &&
-		    node_stopped_says(&s->slot, s->slot.incarnation, box.stop[i].seq) ==
-			    VICTIM_ANSWERED)
+		    node_stopped_check_slot(&s->slot, s->slot.incarnation, box.stop[i].seq) ==
+			    STOP_ACKNOWLEDGED)
 			return true;
 	return false;
 }
 
 /* The slot alone is no proof for every fence. Keep waiting while a volume lacks one, and look
  * again each heartbeat, because another node may still take that volume over. */
-static void judge(struct scene *s)
+static void check_stop_proofs(struct stop_request *s)
 {
 	enum node_stopped_method method = s->method;
 
-	if (method == VICTIM_WAITING) {
+	if (method == STOP_UNVERIFIED) {
 		s->proofs.count = s->proofs.missing = 0;
 		return;
 	}
-	s->method = VICTIM_WAITING;
-	if (s->end_ns < s->judge_ns)
+	s->method = STOP_UNVERIFIED;
+	if (s->end_ns < s->next_check_ns)
 		return;
-	if (method == VICTIM_EXPIRED)
-		proofs_judge(&s->proofs, &s->set, s->node, &s->node_stopped.was, &s->slot);
+	if (method == STOP_LEASE_EXPIRED)
+		proofs_collect(&s->proofs, &s->set, s->node, &s->node_stopped.last_slot,
+			       &s->slot);
 	else
-		proofs_judge_closed(&s->proofs, &s->set, s->node, &s->slot);
-	s->judge_ns = s->end_ns + s->set.super.timing.heartbeat_ms * RF_MS_NS;
+		proofs_collect_closed(&s->proofs, &s->set, s->node, &s->slot);
+	s->next_check_ns = s->end_ns + s->set.super.timing.heartbeat_ms * RF_MS_NS;
 	if (!s->proofs.missing)
 		s->method = method;
 }
 
 /* Order the incarnation that has the slot; if another one took it meanwhile, that one. */
-int scene_stop(struct scene *s)
+int stop_request_send(struct stop_request *s)
 {
 	s->begin_ns = s->end_ns = rf_boot_ns();
-	for (unsigned i = 0; i < TRIES; i++) {
-		uint64_t life;
-		int rc = scene_read_slot(s);
+	for (unsigned i = 0; i < MAX_ATTEMPTS; i++) {
+		uint64_t target_incarnation;
+		int rc = stop_request_read_slot(s);
 
 		if (rc)
 			return rc;
-		life = s->slot.incarnation;
+		target_incarnation = s->slot.incarnation;
 		if (s->slot.state == RF_SLOT_FREE)
-			s->method = VICTIM_LEFT;
-		else if (obeyed_before(s))
-			s->method = VICTIM_ANSWERED;
-		judge(s);
-		if (s->method != VICTIM_WAITING)
+			s->method = STOP_CLEAN_EXIT;
+		else if (is_already_acknowledged(s))
+			s->method = STOP_ACKNOWLEDGED;
+		check_stop_proofs(s);
+		if (s->method != STOP_UNVERIFIED)
 			return 0;
-		rc = scene_order(s, RF_ORDER_STOP, life);
+		rc = stop_request_write(s, RF_ORDER_STOP, target_incarnation);
 		if (!rc)
-			rc = scene_read_slot(s);
+			rc = stop_request_read_slot(s);
 		if (rc)
 			return rc;
 		node_stopped_begin(&s->node_stopped, &s->set.super.timing, &s->slot,
 				   s->order.seq, rf_boot_ns());
-		if (s->slot.incarnation == life)
+		if (s->slot.incarnation == target_incarnation)
 			return 0;
 	}
 	return fail(RF_EXIT_AGAIN,
 		    "node %u: a new incarnation took its slot %u times: try again", s->node,
-		    TRIES);
+		    MAX_ATTEMPTS);
 }
 
-static int gave_up(const struct scene *s, bool readable)
+static int report_stop_timeout(const struct stop_request *s, bool readable)
 {
 	if (!readable)
 		return fail(RF_EXIT_CANNOT_TELL,
@@ -128,7 +129,7 @@ static int gave_up(const struct scene *s, bool readable)
 			    "stopped cannot be told",
 			    s->set.disk[0].path, s->node);
 	if (s->proofs.missing) {
-		proofs_complain(&s->proofs, &s->set, s->node);
+		proofs_report_missing(&s->proofs, &s->set, s->node);
 		return fail(
 			RF_EXIT_CANNOT_TELL,
 			"node %u is NOT verified to have stopped: it no longer leads, but its "
@@ -136,7 +137,7 @@ static int gave_up(const struct scene *s, bool readable)
 			"power and `ringfence confirm-fenced %u`",
 			s->node, s->node);
 	}
-	if (s->node_stopped.drains_not)
+	if (s->node_stopped.drain_failed)
 		return fail(RF_EXIT_TIMED_OUT,
 			    "node %u has failed to drain a volume: writes may "
 			    "still land. Cut its power, then `ringfence confirm-fenced %u`",
@@ -152,46 +153,46 @@ static int gave_up(const struct scene *s, bool readable)
 
 /* Expired says that it cannot go on as it was; that it stops when it looks again is
  * the order's doing, so the order must still be there. */
-static int verified(struct scene *s)
+static int check_request_still_stored(struct stop_request *s)
 {
-	if (s->method == VICTIM_EXPIRED && !s->node_stopped.later &&
-	    mailbox_stands(&s->set, s->node, &s->order) < mailbox_majority(&s->set)) {
-		s->method = VICTIM_WAITING;
+	if (s->method == STOP_LEASE_EXPIRED && !s->node_stopped.has_later_incarnation &&
+	    mailbox_count_stored(&s->set, s->node, &s->order) < mailbox_majority(&s->set)) {
+		s->method = STOP_UNVERIFIED;
 		return fail(RF_EXIT_IO, "node %u: somebody replaced the order: try again",
 			    s->node);
 	}
 	return 0;
 }
 
-int scene_wait_stopped(struct scene *s, uint64_t until_ns)
+int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 {
 	uint32_t pause = s->set.super.timing.heartbeat_ms / 4 + 1;
 	bool readable = true;
 
-	while (s->method == VICTIM_WAITING) {
+	while (s->method == STOP_UNVERIFIED) {
 		uint64_t begun = rf_boot_ns();
 
-		readable = mailbox_slot(&s->set, s->node, &s->slot);
+		readable = mailbox_read_slot(&s->set, s->node, &s->slot);
 		s->end_ns = rf_boot_ns();
 		/* a look that failed takes nothing back of what is missing */
 		if (readable) {
-			s->method =
-				node_stopped_look(&s->node_stopped, &s->slot, begun, s->end_ns);
-			judge(s);
+			s->method = node_stopped_update(&s->node_stopped, &s->slot, begun,
+							s->end_ns);
+			check_stop_proofs(s);
 		}
-		if (s->method == VICTIM_WAITING && s->end_ns >= until_ns)
-			return gave_up(s, readable);
-		if (s->method == VICTIM_WAITING)
-			rest_ms(pause);
+		if (s->method == STOP_UNVERIFIED && s->end_ns >= until_ns)
+			return report_stop_timeout(s, readable);
+		if (s->method == STOP_UNVERIFIED)
+			tool_sleep_ms(pause);
 	}
-	return verified(s);
+	return check_request_still_stored(s);
 }
 
 /* ---- opening the quorum areas ---- */
 
 static struct rf_config config; /* too large for the stack */
 
-static int load_config(const char *config_path)
+static int load_fence_config(const char *config_path)
 {
 	char err[512];
 	int rc = rf_config_load(&config, config_path, NULL, NULL, err, sizeof(err));
@@ -199,13 +200,13 @@ static int load_config(const char *config_path)
 	return rc ? fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err) : 0;
 }
 
-static int open_configured(struct scenes *all, const char *config_path)
+static int open_configured_areas(struct stop_request_set *all, const char *config_path)
 {
-	int rc = load_config(config_path);
+	int rc = load_fence_config(config_path);
 
 	for (uint32_t a = 0; a < config.areas && !rc; a++) {
 		const char *paths[RF_DISKS_MAX];
-		struct scene *s = &all->area[a];
+		struct stop_request *s = &all->area[a];
 
 		for (uint32_t d = 0; d < config.area[a].disks; d++)
 			paths[d] = config.area[a].disk[d];
@@ -222,13 +223,14 @@ static int open_configured(struct scenes *all, const char *config_path)
 	return rc;
 }
 
-int scenes_open(struct scenes *all, const char *config_path, int argc, char **argv)
+int stop_request_set_open(struct stop_request_set *all, const char *config_path, int argc,
+			  char **argv)
 {
 	int rc;
 
-	mailbox_doing = worker_doing;
+	mailbox_set_activity = worker_set_activity;
 	if (!argc)
-		return open_configured(all, config_path);
+		return open_configured_areas(all, config_path);
 	rc = mailbox_open(&all->area[0].set, (unsigned)argc, (const char *const *)argv);
 	all->count = !rc;
 	return rc;

@@ -9,36 +9,37 @@
 #include "node_stopped.h"
 #include "proofs.h"
 
-struct scene {
+struct stop_request {
 	struct disk_set set;
 	uint32_t node;
 	struct rf_slot slot;
 	struct rf_mailbox order; /* seq 0: none was needed */
 	struct node_stopped node_stopped;
 	enum node_stopped_method method;
-	struct proofs proofs; /* when its leases have run out */
-	uint64_t judge_ns;    /* and when they are looked at next */
-	unsigned stands;      /* on so many disks */
+	struct proofs proofs;   /* when its leases have run out */
+	uint64_t next_check_ns; /* and when they are looked at next */
+	unsigned disks_written; /* on so many disks */
 	uint64_t begin_ns, end_ns;
 	bool is_confirmed_off; /* the order states that the node is powered off */
 	int rc;
 };
 
 /* Each 0 or an exit code; says why. */
-int scene_read_slot(struct scene *s);
+int stop_request_read_slot(struct stop_request *s);
 /* Writes RF_ORDER_* for that incarnation of the node to a majority of the disks. */
-int scene_order(struct scene *s, uint32_t order, uint64_t incarnation);
+int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnation);
 /* Orders the incarnation that has the slot to stop, unless it has. */
-int scene_stop(struct scene *s);
-int scene_wait_stopped(struct scene *s, uint64_t until_ns);
+int stop_request_send(struct stop_request *s);
+int stop_request_wait(struct stop_request *s, uint64_t until_ns);
 
-struct scenes {
+struct stop_request_set {
 	unsigned count;
-	struct scene area[RF_AREAS_MAX];
+	struct stop_request area[RF_AREAS_MAX];
 };
 
 /* In a worker (worker.h). The one area on these devices; without any, all of the
  * configuration. 0 or an exit code; says why. */
-int scenes_open(struct scenes *all, const char *config_path, int argc, char **argv);
+int stop_request_set_open(struct stop_request_set *all, const char *config_path, int argc,
+			  char **argv);
 
 #endif

@@ -23,53 +23,53 @@ static struct {
 	bool given[RF_DRIFT]; /* of the timing */
 	uint32_t nodes, history, state_bytes;
 	bool dry_run, force, yes;
-} o = {.reserve = "start",
-       .quorum = "majority",
-       .history = HISTORY_DEFAULT,
-       .state_bytes = STATE_DEFAULT};
+} options = {.reserve = "start",
+	     .quorum = "majority",
+	     .history = HISTORY_DEFAULT,
+	     .state_bytes = STATE_DEFAULT};
 
 static const struct opt opts[] = {
-	{"cluster", "NAME", "name of the cluster (required)", OPT_TEXT, &o.cluster, NULL},
-	{"nodes", "N", "node ids 1..N may take part (required, at most 128)", OPT_U32, &o.nodes,
-	 NULL},
+	{"cluster", "NAME", "name of the cluster (required)", OPT_TEXT, &options.cluster, NULL},
+	{"nodes", "N", "node ids 1..N may take part (required, at most 128)", OPT_U32,
+	 &options.nodes, NULL},
 	{"volumes", "V[:NAMES]", "number of volumes, and their names joined by commas",
-	 OPT_TEXT, &o.volumes, NULL},
-	{"volume", "NAME", "one volume of that name; may be repeated", OPT_LIST, &o.names,
+	 OPT_TEXT, &options.volumes, NULL},
+	{"volume", "NAME", "one volume of that name; may be repeated", OPT_LIST, &options.names,
 	 NULL},
 	{"reserve", "PLACE", "start, end (of a volume) or whole (own device); default start",
-	 OPT_TEXT, &o.reserve, NULL},
+	 OPT_TEXT, &options.reserve, NULL},
 	{"profile", "NAME", "timings: " RF_PROFILE_NAMES "; default: what the disks prove",
-	 OPT_TEXT, &o.profile, NULL},
+	 OPT_TEXT, &options.profile, NULL},
 #define X(value, member, option, name, symbol, meaning) \
-	{option, "TIME", meaning, OPT_MS, &o.timing.member, &o.given[value]},
+	{option, "TIME", meaning, OPT_MS, &options.timing.member, &options.given[value]},
 	TIMING_TIMES(X)
 #undef X
 		{OPT_FORMERLY("inflight")},
 	{"drift", "DRIFT", "largest difference of clock rates, as 1% or 10000ppm", OPT_TEXT,
-	 &o.epsilon, NULL},
+	 &options.epsilon, NULL},
 	{OPT_FORMERLY("epsilon")},
-	{"quorum", "RULE", "majority or survivors; default majority", OPT_TEXT, &o.quorum,
+	{"quorum", "RULE", "majority or survivors; default majority", OPT_TEXT, &options.quorum,
 	 NULL},
 	{"voters", "IDS", "node ids that vote, as 1-3,5; default all of them", OPT_TEXT,
-	 &o.voters, NULL},
+	 &options.voters, NULL},
 	{"history", "K", "leaderships remembered per volume (8 to 1024, default 64)", OPT_U32,
-	 &o.history, NULL},
+	 &options.history, NULL},
 	{"state-bytes", "BYTES", "largest state a leader commits (4096 to 65536, default 5088)",
-	 OPT_U32, &o.state_bytes, NULL},
-	{"dry-run", NULL, "show the plan, write nothing", OPT_FLAG, &o.dry_run, NULL},
-	{"force", NULL, "overwrite what is there, even if it is in use", OPT_FLAG, &o.force,
-	 NULL},
-	{"yes", NULL, "do not ask on a terminal", OPT_FLAG, &o.yes, NULL},
+	 OPT_U32, &options.state_bytes, NULL},
+	{"dry-run", NULL, "show the plan, write nothing", OPT_FLAG, &options.dry_run, NULL},
+	{"force", NULL, "overwrite what is there, even if it is in use", OPT_FLAG,
+	 &options.force, NULL},
+	{"yes", NULL, "do not ask on a terminal", OPT_FLAG, &options.yes, NULL},
 	{0},
 };
 
 /* ---- names ---- */
 
-static int add_name(struct plan *p, const char *name)
+static int add_volume_name(struct format_plan *p, const char *name)
 {
 	uint32_t v;
 
-	if (!is_name(name))
+	if (!is_valid_name(name))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "volume name '%s': wants 1 to %u of letters, digits, . _ -", name,
 			    RF_NAME_BYTES - 1);
@@ -82,20 +82,20 @@ static int add_name(struct plan *p, const char *name)
 	return 0;
 }
 
-static int add_listed(struct plan *p, char *names, uint32_t count)
+static int add_named_volumes(struct format_plan *p, char *names, uint32_t count)
 {
 	char *save = NULL, *name;
 	int rc = 0;
 
 	for (name = strtok_r(names, ",", &save); name && !rc; name = strtok_r(NULL, ",", &save))
-		rc = add_name(p, name);
+		rc = add_volume_name(p, name);
 	if (!rc && p->super.volumes != count)
 		return fail(RF_EXIT_BAD_VALUE, "--volumes: says %u volumes and names %u", count,
 			    p->super.volumes);
 	return rc;
 }
 
-static int add_counted(struct plan *p, uint32_t count)
+static int add_numbered_volumes(struct format_plan *p, uint32_t count)
 {
 	char name[RF_NAME_BYTES];
 	uint32_t v;
@@ -103,46 +103,47 @@ static int add_counted(struct plan *p, uint32_t count)
 
 	for (v = 0; v < count && !rc; v++) {
 		snprintf(name, sizeof(name), "vol%u", v);
-		rc = add_name(p, name);
+		rc = add_volume_name(p, name);
 	}
 	return rc;
 }
 
-static int take_volumes(struct plan *p)
+static int parse_volumes_option(struct format_plan *p)
 {
 	char text[4096], *names;
 	uint64_t count;
 
-	if (!o.volumes || strlen(o.volumes) >= sizeof(text))
+	if (!options.volumes || strlen(options.volumes) >= sizeof(text))
 		return fail(RF_EXIT_USAGE,
 			    "which volumes? --volume NAME, or --volumes V[:NAMES]");
-	memcpy(text, o.volumes, strlen(o.volumes) + 1);
+	memcpy(text, options.volumes, strlen(options.volumes) + 1);
 	names = strchr(text, ':');
 	if (names)
 		*names++ = 0;
 	if (!parse_u64(text, 10, &count) || !count || count > RF_VOLUMES_MAX)
 		return fail(RF_EXIT_BAD_VALUE, "--volumes %s: wants 1 to %u[:NAME,NAME...]",
-			    o.volumes, RF_VOLUMES_MAX);
-	return names ? add_listed(p, names, (uint32_t)count) : add_counted(p, (uint32_t)count);
+			    options.volumes, RF_VOLUMES_MAX);
+	return names ? add_named_volumes(p, names, (uint32_t)count)
+		     : add_numbered_volumes(p, (uint32_t)count);
 }
 
-static int take_names(struct plan *p)
+static int parse_volume_names(struct format_plan *p)
 {
 	unsigned i;
 	int rc = 0;
 
-	if (!o.names.count)
-		return take_volumes(p);
-	if (o.volumes)
+	if (!options.names.count)
+		return parse_volumes_option(p);
+	if (options.volumes)
 		return fail(RF_EXIT_USAGE, "--volume and --volumes exclude each other");
-	for (i = 0; i < o.names.count && !rc; i++)
-		rc = add_name(p, o.names.item[i]);
+	for (i = 0; i < options.names.count && !rc; i++)
+		rc = add_volume_name(p, options.names.item[i]);
 	return rc;
 }
 
 /* ---- timings ---- */
 
-int format_epsilon(struct rf_timing *t, const char *text)
+int format_parse_drift(struct rf_timing *t, const char *text)
 {
 	char *end;
 	double v;
@@ -162,39 +163,40 @@ int format_epsilon(struct rf_timing *t, const char *text)
 }
 
 /* Who names single values and no profile changes those of san: they must fit each other. */
-static int take_timing(struct plan *p)
+static int parse_timing_options(struct format_plan *p)
 {
 	struct rf_timing *t = &p->super.timing;
 
-	if (!rf_timing_profile(o.profile ? o.profile : "san", t))
+	if (!rf_timing_profile(options.profile ? options.profile : "san", t))
 		return fail(RF_EXIT_BAD_VALUE, "--profile %s: wants " RF_PROFILE_NAMES,
-			    o.profile);
-	p->timing_free = !o.profile && !memchr(o.given, 1, sizeof(o.given));
+			    options.profile);
+	p->is_timing_automatic =
+		!options.profile && !memchr(options.given, 1, sizeof(options.given));
 #define X(value, member, option, name, symbol, meaning) \
-	if (o.given[value])                             \
-		t->member = o.timing.member;
+	if (options.given[value])                       \
+		t->member = options.timing.member;
 	TIMING_TIMES(X)
 #undef X
-	return format_epsilon(t, o.epsilon);
+	return format_parse_drift(t, options.epsilon);
 }
 
 /* ---- the rest of the superblock ---- */
 
-static int take_words(struct rf_super *s)
+static int parse_reserve_and_quorum(struct rf_super *s)
 {
-	if (!strcmp(o.reserve, "start"))
+	if (!strcmp(options.reserve, "start"))
 		s->place = RF_PLACE_START;
-	else if (!strcmp(o.reserve, "end"))
+	else if (!strcmp(options.reserve, "end"))
 		s->place = RF_PLACE_END;
-	else if (!strcmp(o.reserve, "whole"))
+	else if (!strcmp(options.reserve, "whole"))
 		s->place = RF_PLACE_WHOLE;
 	else
 		return fail(RF_EXIT_BAD_VALUE, "--reserve %s: wants start, end or whole",
-			    o.reserve);
-	return format_quorum(s, o.quorum);
+			    options.reserve);
+	return format_parse_quorum(s, options.quorum);
 }
 
-int format_quorum(struct rf_super *s, const char *rule)
+int format_parse_quorum(struct rf_super *s, const char *rule)
 {
 	if (!strcmp(rule, "majority"))
 		s->quorum = RF_QUORUM_MAJORITY;
@@ -207,7 +209,7 @@ int format_quorum(struct rf_super *s, const char *rule)
 }
 
 /* One item of --voters: N or N-M. */
-static bool add_voters(struct rf_super *s, char *item)
+static bool add_voter_range(struct rf_super *s, char *item)
 {
 	char *dash = strchr(item, '-');
 	uint64_t from, to;
@@ -223,7 +225,7 @@ static bool add_voters(struct rf_super *s, char *item)
 }
 
 /* A majority is one of the voters: ids kept for later must not be among them. */
-int format_voters(struct rf_super *s, const char *ids)
+int format_parse_voters(struct rf_super *s, const char *ids)
 {
 	char text[1024], *save = NULL, *item;
 	bool good;
@@ -234,33 +236,33 @@ int format_voters(struct rf_super *s, const char *ids)
 	item = strtok_r(text, ",", &save);
 	good = item != NULL;
 	for (; item && good; item = strtok_r(NULL, ",", &save))
-		good = add_voters(s, item);
+		good = add_voter_range(s, item);
 	return good ? 0
 		    : fail(RF_EXIT_BAD_VALUE, "--voters %s: wants node ids up to %u, as 1-3,5",
 			   ids ? ids : "", s->id.nodes);
 }
 
-static int take_counts(struct rf_super *s)
+static int parse_cluster_options(struct rf_super *s)
 {
-	if (!o.cluster || !is_name(o.cluster))
-		return fail(o.cluster ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
+	if (!options.cluster || !is_valid_name(options.cluster))
+		return fail(options.cluster ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
 			    "--cluster NAME is required: 1 to %u of letters, digits, . _ -",
 			    RF_NAME_BYTES - 1);
-	if (!o.nodes || o.nodes > RF_NODES_MAX)
-		return fail(o.nodes ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
+	if (!options.nodes || options.nodes > RF_NODES_MAX)
+		return fail(options.nodes ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
 			    "--nodes N is required: 1 to %u", RF_NODES_MAX);
-	if (o.history < RF_HISTORY_MIN || o.history > RF_HISTORY_MAX)
-		return fail(RF_EXIT_BAD_VALUE, "--history %u: wants %u to %u", o.history,
+	if (options.history < RF_HISTORY_MIN || options.history > RF_HISTORY_MAX)
+		return fail(RF_EXIT_BAD_VALUE, "--history %u: wants %u to %u", options.history,
 			    RF_HISTORY_MIN, RF_HISTORY_MAX);
-	memcpy(s->cluster_name, o.cluster, strlen(o.cluster) + 1);
-	s->id.nodes = o.nodes;
-	s->history = o.history;
-	s->state_strides = o.state_bytes; /* bytes until format_layout() */
-	return format_voters(s, o.voters);
+	memcpy(s->cluster_name, options.cluster, strlen(options.cluster) + 1);
+	s->id.nodes = options.nodes;
+	s->history = options.history;
+	s->state_strides = options.state_bytes; /* bytes until format_plan_layout() */
+	return format_parse_voters(s, options.voters);
 }
 
 /* Version 4, so that other tools take it for what it is. */
-int format_uuid(uint8_t uuid[RF_UUID_BYTES])
+int format_generate_uuid(uint8_t uuid[RF_UUID_BYTES])
 {
 	if (getrandom(uuid, RF_UUID_BYTES, 0) != RF_UUID_BYTES)
 		return fail(RF_EXIT_AGAIN, "no random numbers: %m");
@@ -269,88 +271,90 @@ int format_uuid(uint8_t uuid[RF_UUID_BYTES])
 	return 0;
 }
 
-static int make_identity(struct plan *p)
+static int generate_area_identity(struct format_plan *p)
 {
 	uint32_t v;
-	int rc = format_uuid(p->super.id.cluster);
+	int rc = format_generate_uuid(p->super.id.cluster);
 
 	if (!rc)
-		rc = format_uuid(p->super.id.area);
+		rc = format_generate_uuid(p->super.id.area);
 	for (v = 0; v < p->super.volumes && !rc; v++)
-		rc = format_uuid(p->uuids[v]);
+		rc = format_generate_uuid(p->uuids[v]);
 	p->super.created_unix_s = (uint64_t)time(NULL);
 	p->super.seq = 1;
 	p->super.compat = RF_COMPAT_HELD | RF_COMPAT_STRICT;
 	return rc;
 }
 
-static int take_options(struct plan *p)
+static int parse_format_options(struct format_plan *p)
 {
-	int rc = take_counts(&p->super);
+	int rc = parse_cluster_options(&p->super);
 
 	if (!rc)
-		rc = take_names(p);
+		rc = parse_volume_names(p);
 	if (!rc)
-		rc = take_words(&p->super);
+		rc = parse_reserve_and_quorum(&p->super);
 	if (!rc)
-		rc = take_timing(p);
+		rc = parse_timing_options(p);
 	if (!rc)
-		rc = format_timing_judge(&p->super.timing, 0);
-	return rc ? rc : make_identity(p);
+		rc = format_validate_timing(&p->super.timing, 0);
+	return rc ? rc : generate_area_identity(p);
 }
 
 /* ---- devices ---- */
 
-static int distinct(const struct plan *p, const struct disk *d)
+static int check_disk_not_repeated(const struct format_plan *p, const struct disk *d)
 {
 	unsigned i;
 
 	for (i = 0; i < p->disks; i++)
 		if (!strcmp(p->disk[i].path, d->path) ||
 		    (d->device_id[0] && p->disk[i].device_id[0] &&
-		     rf_device_is(d->fd, d->device_id, p->disk[i].device_id)))
+		     rf_device_has_id(d->fd, d->device_id, p->disk[i].device_id)))
 			return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same device",
 				    p->disk[i].path, d->path);
 	return 0;
 }
 
 /* Looked at read-only first: a refusal must not even open it for writing. */
-static int examine(struct plan *p, const char *path)
+static int open_disk_to_format(struct format_plan *p, const char *path)
 {
 	struct disk *d = &p->disk[p->disks];
 	int rc = disk_open(d, path, O_RDONLY);
 
 	if (rc)
 		return rc;
-	rc = distinct(p, d);
+	rc = check_disk_not_repeated(p, d);
 	if (!rc)
 		rc = disk_locate(d, true);
 	if (!rc)
-		rc = format_refuse(d, p->force, &p->in_use[p->disks]);
+		rc = format_check_device(d, p->force, &p->in_use[p->disks]);
 	if (!rc)
-		rc = format_alive(d);
+		rc = format_check_no_live_nodes(d);
 	p->disks++;
 	return rc;
 }
 
-static int write_all(struct plan *p)
+static int confirm_and_format(struct format_plan *p)
 {
 	unsigned i;
 	int rc;
 
-	if (asks(o.yes))
-		format_show(p);
-	rc = ask_yes(o.yes, "\nWrite this? All that is in the area is lost.");
+	if (should_prompt(options.yes))
+		format_print_plan(p);
+	rc = prompt_for_confirmation(options.yes,
+				     "\nWrite this? All that is in the area is lost.");
 	for (i = 0; i < p->disks && !rc; i++)
-		rc = disk_writable(&p->disk[i], !p->in_use[i]); /* unless --force was given */
+		rc = disk_reopen_writable(&p->disk[i],
+					  !p->in_use[i]); /* unless --force was given */
 	if (!rc)
-		rc = format_write(p);
+		rc = format_write_area(p);
 	if (rc)
 		return rc;
-	if (*p->timing_why)
-		note("%s", p->timing_why);
+	if (*p->timing_reason)
+		note("%s", p->timing_reason);
 	if (tool.json || tool.verbose)
-		format_show(p);
+		format_print_plan(p);
 	else
 		printf("cluster '%s': area of %u nodes and %u volumes written on %u disk%s and "
 		       "read back\n",
@@ -359,34 +363,34 @@ static int write_all(struct plan *p)
 	return 0;
 }
 
-static int format_all(struct plan *p, int argc, char **argv)
+static int format_devices(struct format_plan *p, int argc, char **argv)
 {
-	const char *votes = rf_votes_warning(&p->super);
+	const char *votes = rf_voters_warning(&p->super);
 	int rc = 0;
 
 	while ((int)p->disks < argc && !rc)
-		rc = examine(p, argv[p->disks]);
+		rc = open_disk_to_format(p, argv[p->disks]);
 	if (!rc)
-		rc = format_layout(p);
+		rc = format_plan_layout(p);
 	if (!rc)
-		rc = format_timing(p);
+		rc = format_plan_timing(p);
 	if (rc)
 		return rc;
 	if (p->super.place != RF_PLACE_WHOLE) /* data lies there, too */
-		flight_note(p->disk, p->disks, p->super.timing.grace_ms);
+		warn_about_inflight_time(p->disk, p->disks, p->super.timing.grace_ms);
 	if (votes)
 		note("%s", votes);
-	if (*p->timing_why && o.dry_run)
-		note("%s", p->timing_why);
-	if (!o.dry_run)
-		return write_all(p);
-	format_show(p);
+	if (*p->timing_reason && options.dry_run)
+		note("%s", p->timing_reason);
+	if (!options.dry_run)
+		return confirm_and_format(p);
+	format_print_plan(p);
 	return 0;
 }
 
-static int run(int argc, char **argv)
+static int run_format(int argc, char **argv)
 {
-	struct plan *p = calloc(1, sizeof(*p));
+	struct format_plan *p = calloc(1, sizeof(*p));
 	int rc;
 
 	if (!p)
@@ -396,15 +400,15 @@ static int run(int argc, char **argv)
 		return fail(RF_EXIT_USAGE, "wants 1, 3 or 5 devices, not %d", argc);
 	}
 	p->super.disk_count = (uint8_t)argc;
-	p->force = o.force;
-	p->dry_run = o.dry_run;
-	rc = take_options(p);
+	p->force = options.force;
+	p->dry_run = options.dry_run;
+	rc = parse_format_options(p);
 	if (!rc)
-		rc = format_all(p, argc, argv);
+		rc = format_devices(p, argc, argv);
 	while (p->disks)
 		disk_close(&p->disk[--p->disks]);
 	free(p);
 	return rc;
 }
 
-const struct handler cmd_format = {.opts = opts, .run = run};
+const struct command_handler cmd_format = {.opts = opts, .run = run_format};

@@ -28,7 +28,7 @@ static const struct opt opts[] = {
 	{0},
 };
 
-static uint64_t area_bytes(const struct disk *d)
+static uint64_t wipeable_area_bytes(const struct disk *d)
 {
 	uint64_t bytes = d->super.area_strides * d->super.id.stride_bytes;
 
@@ -38,40 +38,40 @@ static uint64_t area_bytes(const struct disk *d)
 
 /* ---- refusing ---- */
 
-static int judge_life(const struct alive *a)
+static int check_no_live_nodes(const struct liveness_report *a)
 {
-	char who[512];
-	enum life worst = a->count[LIFE_ALIVE]    ? LIFE_ALIVE
-			  : a->count[LIFE_SILENT] ? LIFE_SILENT
-						  : LIFE_UNREADABLE;
+	char nodes[512];
+	enum node_liveness worst = a->count[LIVENESS_ALIVE]    ? LIVENESS_ALIVE
+				   : a->count[LIVENESS_SILENT] ? LIVENESS_SILENT
+							       : LIVENESS_UNREADABLE;
 
 	if (!a->count[worst])
 		return 0;
-	node_alive_words(a, worst, who, sizeof(who));
+	node_alive_format_list(a, worst, nodes, sizeof(nodes));
 	if (force) {
-		note("%s: %s, and --force was given", who,
-		     worst == LIFE_ALIVE ? "alive" : "perhaps alive");
+		note("%s: %s, and --force was given", nodes,
+		     worst == LIVENESS_ALIVE ? "alive" : "perhaps alive");
 		return 0;
 	}
-	if (worst == LIFE_ALIVE)
+	if (worst == LIVENESS_ALIVE)
 		return fail(RF_EXIT_UNSAFE,
 			    "refused: alive, and writing to this area: %s. Stop ringfenced "
 			    "there first; --force takes the area away under it",
-			    who);
+			    nodes);
 	return fail(RF_EXIT_UNSAFE,
 		    "refused: %s: %s, and silent for %u ms: crashed, frozen, or cut off. If "
 		    "ringfenced does not run there say --force",
-		    who,
-		    worst == LIFE_SILENT ? "its slot was not left cleanly"
-					 : "its slot is unreadable",
+		    nodes,
+		    worst == LIVENESS_SILENT ? "its slot was not left cleanly"
+					     : "its slot is unreadable",
 		    a->watched_ms);
 }
 
-static int judge_use(const struct disk *d)
+static int check_device_not_in_use(const struct disk *d)
 {
 	int fd;
 
-	if (!d->block || force)
+	if (!d->is_block_device || force)
 		return 0;
 	fd = open(d->path, O_RDONLY | O_EXCL | O_CLOEXEC);
 	if (fd < 0 && errno == EBUSY)
@@ -84,9 +84,9 @@ static int judge_use(const struct disk *d)
 	return 0;
 }
 
-static int judge(const struct disk_set *set)
+static int check_wipe_allowed(const struct disk_set *set)
 {
-	struct alive *a = malloc(sizeof(*a));
+	struct liveness_report *a = malloc(sizeof(*a));
 	unsigned i;
 	int rc = 0;
 
@@ -96,12 +96,12 @@ static int judge(const struct disk_set *set)
 		rc = fail(RF_EXIT_BAD_VALUE, "%s: cluster '%s', not '%s': nothing was written",
 			  set->disk[0].path, set->super.cluster_name, cluster);
 	for (i = 0; i < set->count && !rc; i++)
-		rc = judge_use(&set->disk[i]);
-	if (!rc && !force && !set->disk[0].left)
-		rc = disk_set_steady(set);
-	if (!rc && !set->disk[0].left) {
+		rc = check_device_not_in_use(&set->disk[i]);
+	if (!rc && !force && !set->disk[0].area_moved)
+		rc = disk_set_check_no_change(set);
+	if (!rc && !set->disk[0].area_moved) {
 		node_alive_watch(set, a);
-		rc = judge_life(a);
+		rc = check_no_live_nodes(a);
 	}
 	free(a);
 	return rc;
@@ -109,17 +109,17 @@ static int judge(const struct disk_set *set)
 
 /* ---- erasing ---- */
 
-static int erase_failed(const struct disk *d, uint64_t at, int rc)
+static int fail_erase(const struct disk *d, uint64_t at, int rc)
 {
-	return disk_failed(d, rc,
-			   "the area is damaged now, repeat it when the device takes writes: "
-			   "writing failed at byte %" PRIu64,
-			   at);
+	return disk_fail_io(d, rc,
+			    "the area is damaged now, repeat it when the device takes writes: "
+			    "writing failed at byte %" PRIu64,
+			    at);
 }
 
-static int erase(const struct disk *d, uint64_t from, uint64_t bytes)
+static int erase_range(const struct disk *d, uint64_t from, uint64_t bytes)
 {
-	void *zeros = disk_buffer(DISK_READ_MAX);
+	void *zeros = disk_alloc_buffer(DISK_READ_MAX);
 	uint64_t at = d->base_bytes + from, end = at + bytes;
 	int rc = 0;
 
@@ -128,7 +128,7 @@ static int erase(const struct disk *d, uint64_t from, uint64_t bytes)
 
 		rc = disk_write(d, zeros, n, at);
 		if (rc)
-			rc = erase_failed(d, at, rc);
+			rc = fail_erase(d, at, rc);
 		at += n;
 	}
 	free(zeros);
@@ -136,12 +136,12 @@ static int erase(const struct disk *d, uint64_t from, uint64_t bytes)
 }
 
 /* A truncated image may end within a sector: what is no whole one stays. */
-static uint64_t whole(const struct disk *d, uint64_t bytes)
+static uint64_t round_down_to_sectors(const struct disk *d, uint64_t bytes)
 {
 	return bytes / d->super.sector_bytes * d->super.sector_bytes;
 }
 
-static int gone(const struct disk *d)
+static int verify_area_erased(const struct disk *d)
 {
 	struct disk again;
 	int rc = disk_open(&again, d->path, O_RDONLY);
@@ -158,32 +158,32 @@ static int gone(const struct disk *d)
 	return rc;
 }
 
-static int wipe_one(struct disk *d)
+static int wipe_disk(struct disk *d)
 {
 	uint32_t stride = d->super.id.stride_bytes;
-	uint64_t bytes = area_bytes(d), copy = rf_geo_copy(&d->super);
-	int rc = disk_writable(d, !force);
+	uint64_t bytes = wipeable_area_bytes(d), copy = rf_geo_backup_super(&d->super);
+	int rc = disk_reopen_writable(d, !force);
 
 	if (!rc)
-		rc = erase(d, 0, stride);
+		rc = erase_range(d, 0, stride);
 	if (!rc && copy + stride <= bytes)
-		rc = erase(d, copy, stride);
+		rc = erase_range(d, copy, stride);
 	if (!rc)
-		rc = erase(d, 0, whole(d, bytes));
+		rc = erase_range(d, 0, round_down_to_sectors(d, bytes));
 	if (!rc && d->super.changes && d->base_bytes) { /* the anchor that led to it */
-		struct disk anchor = *d;
+		struct disk header = *d;
 
-		anchor.base_bytes = 0;
-		rc = erase(&anchor, 0, stride);
+		header.base_bytes = 0;
+		rc = erase_range(&header, 0, stride);
 	}
 	if (!rc && fsync(d->fd))
-		rc = erase_failed(d, d->base_bytes, -errno);
-	return rc ? rc : gone(d);
+		rc = fail_erase(d, d->base_bytes, -errno);
+	return rc ? rc : verify_area_erased(d);
 }
 
 /* ---- all ---- */
 
-static void show(const struct disk_set *set)
+static void print_wipe_result(const struct disk_set *set)
 {
 	struct json_object *doc = out_doc(), *a;
 	unsigned i;
@@ -197,19 +197,19 @@ static void show(const struct disk_set *set)
 
 		out_text(o, "device", set->disk[i].path);
 		out_u64(o, "from_bytes", set->disk[i].base_bytes);
-		out_u64(o, "bytes", area_bytes(&set->disk[i]));
+		out_u64(o, "bytes", wipeable_area_bytes(&set->disk[i]));
 		if (!tool.json)
 			printf("%s: the area of cluster '%s', bytes %" PRIu64 " to %" PRIu64
 			       "%s\n",
 			       set->disk[i].path, set->super.cluster_name,
 			       set->disk[i].base_bytes,
-			       set->disk[i].base_bytes + area_bytes(&set->disk[i]) - 1,
+			       set->disk[i].base_bytes + wipeable_area_bytes(&set->disk[i]) - 1,
 			       dry_run ? " would be erased" : " erased");
 	}
 	out_end(doc);
 }
 
-static int run(int argc, char **argv)
+static int run_wipe(int argc, char **argv)
 {
 	struct disk_set set;
 	unsigned i;
@@ -217,19 +217,19 @@ static int run(int argc, char **argv)
 
 	if (rc)
 		return rc;
-	rc = judge(&set);
+	rc = check_wipe_allowed(&set);
 	if (!rc && !dry_run)
-		rc = ask_yes(
+		rc = prompt_for_confirmation(
 			yes,
 			"The quorum area of cluster '%s' on %u disk%s will be gone: epochs, "
 			"history, committed state.",
 			set.super.cluster_name, set.count, set.count == 1 ? "" : "s");
 	for (i = 0; i < set.count && !rc && !dry_run; i++)
-		rc = wipe_one(&set.disk[i]);
+		rc = wipe_disk(&set.disk[i]);
 	if (!rc)
-		show(&set);
+		print_wipe_result(&set);
 	disk_set_close(&set);
 	return rc;
 }
 
-const struct handler cmd_wipe = {.opts = opts, .run = run};
+const struct command_handler cmd_wipe = {.opts = opts, .run = run_wipe};

@@ -13,11 +13,11 @@
 
 #define DATA_ALIGN_BYTES (1ull << 20)
 #define MEASURE_READS 64u
-#define MEASURE_TIMES 3u
+#define MEASURE_ROUNDS 3u
 
 /* ---- geometry ---- */
 
-static uint32_t largest(const struct plan *p, bool physical)
+static uint32_t largest_sector_bytes(const struct format_plan *p, bool physical)
 {
 	uint32_t max = 0, v;
 	unsigned i;
@@ -32,9 +32,9 @@ static uint32_t largest(const struct plan *p, bool physical)
 	return max;
 }
 
-static int set_sectors(struct plan *p)
+static int plan_sector_sizes(struct format_plan *p)
 {
-	uint32_t stride = largest(p, true);
+	uint32_t stride = largest_sector_bytes(p, true);
 
 	if (stride < RF_STRIDE_MIN)
 		stride = RF_STRIDE_MIN;
@@ -43,12 +43,12 @@ static int set_sectors(struct plan *p)
 			    "%s: sectors of %u bytes are not supported (at most %u)",
 			    p->disk[0].path, stride, RF_STRIDE_MAX);
 	p->super.id.stride_bytes = stride;
-	p->super.sector_bytes = largest(p, false);
+	p->super.sector_bytes = largest_sector_bytes(p, false);
 	return 0;
 }
 
 /* Sizes above RF_BLOB_USER_MAX pass as far as the first release took them. */
-static int set_state(struct plan *p, uint32_t state_bytes)
+static int plan_state_size(struct format_plan *p, uint32_t state_bytes)
 {
 	uint32_t stride = p->super.id.stride_bytes;
 
@@ -71,7 +71,7 @@ static uint64_t align_up(uint64_t v, uint64_t to)
 	return (v + to - 1) / to * to;
 }
 
-static int place_one(struct plan *p, unsigned i)
+static int plan_disk_offset(struct format_plan *p, unsigned i)
 {
 	uint32_t stride = p->super.id.stride_bytes;
 	uint64_t area = p->super.area_strides * stride;
@@ -91,8 +91,9 @@ static int place_one(struct plan *p, unsigned i)
 	return 0;
 }
 
-void format_data_span(const struct rf_super *super, uint64_t size_bytes, uint64_t offset_bytes,
-		      uint64_t *data_offset_bytes, uint64_t *data_bytes)
+void format_get_data_range(const struct rf_super *super, uint64_t size_bytes,
+			   uint64_t offset_bytes, uint64_t *data_offset_bytes,
+			   uint64_t *data_bytes)
 {
 	uint64_t stride = super->id.stride_bytes;
 
@@ -109,58 +110,60 @@ void format_data_span(const struct rf_super *super, uint64_t size_bytes, uint64_
 	*data_bytes = size_bytes / stride * stride - *data_offset_bytes;
 }
 
-int format_shape(struct plan *p, uint32_t state_bytes)
+int format_plan_geometry(struct format_plan *p, uint32_t state_bytes)
 {
-	int rc = set_sectors(p);
+	int rc = plan_sector_sizes(p);
 
 	if (!rc)
-		rc = set_state(p, state_bytes);
+		rc = plan_state_size(p, state_bytes);
 	if (!rc)
 		p->super.area_strides = rf_geo_strides(&p->super);
 	return rc;
 }
 
-int format_layout(struct plan *p)
+int format_plan_layout(struct format_plan *p)
 {
 	/* the plan carries the wish in bytes until the stride is known */
-	int rc = format_shape(p, p->super.state_strides);
+	int rc = format_plan_geometry(p, p->super.state_strides);
 	unsigned i;
 
 	for (i = 0; i < p->disks && !rc; i++)
-		rc = place_one(p, i);
+		rc = plan_disk_offset(p, i);
 	if (!rc)
-		format_data_span(&p->super, p->disk[0].size_bytes, p->offset_bytes[0],
-				 &p->data_offset_bytes, &p->data_bytes);
+		format_get_data_range(&p->super, p->disk[0].size_bytes, p->offset_bytes[0],
+				      &p->data_offset_bytes, &p->data_bytes);
 	return rc;
 }
 
 /* ---- timing ---- */
 
-int format_timing_judge(const struct rf_timing *t, uint32_t worst_us)
+int format_validate_timing(const struct rf_timing *t, uint32_t worst_us)
 {
 	enum rf_timing_rule rule = rf_timing_check(t, worst_us);
-	char words[TIMING_TEXT_BYTES], numbers[TIMING_TEXT_BYTES];
+	char rule_text[TIMING_TEXT_BYTES], numbers[TIMING_TEXT_BYTES];
 
 	if (rule == RF_TIMING_OK)
 		return 0;
-	timing_rule_text(words, rule, NULL, 0);
-	timing_rule_text(numbers, rule, t, worst_us);
+	timing_format_rule(rule_text, rule, NULL, 0);
+	timing_format_rule(numbers, rule, t, worst_us);
 	return fail(RF_EXIT_BAD_VALUE,
 		    "timings refused: %s does not hold: %s. Choose another --profile or change "
 		    "one of these",
-		    words, numbers);
+		    rule_text, numbers);
 }
 
-static int measure_reads(struct plan *p, unsigned disk)
+static int measure_format_reads(struct format_plan *p, unsigned disk)
 {
 	uint32_t best = UINT32_MAX, us;
 	int rc;
 
-	for (unsigned i = 0; i < MEASURE_TIMES && !format_timing_content(p, best); i++) {
-		rc = disk_measure(&p->disk[disk], p->offset_bytes[disk], MEASURE_READS, &us);
+	for (unsigned i = 0; i < MEASURE_ROUNDS && !format_is_latency_acceptable(p, best);
+	     i++) {
+		rc = disk_measure_latency(&p->disk[disk], p->offset_bytes[disk], MEASURE_READS,
+					  &us);
 		if (rc)
-			return disk_failed(&p->disk[disk], rc, "read error at byte %" PRIu64,
-					   p->offset_bytes[disk]);
+			return disk_fail_io(&p->disk[disk], rc, "read error at byte %" PRIu64,
+					    p->offset_bytes[disk]);
 		best = us < best ? us : best;
 	}
 	if (best > p->read_us)
@@ -168,21 +171,21 @@ static int measure_reads(struct plan *p, unsigned disk)
 	return 0;
 }
 
-int format_timing(struct plan *p)
+int format_plan_timing(struct format_plan *p)
 {
 	int rc = 0;
 
 	for (unsigned i = 0; i < p->disks && !rc; i++)
-		rc = measure_reads(p, i);
+		rc = measure_format_reads(p, i);
 	if (rc)
 		return rc;
-	format_timing_default(p);
-	return format_timing_judge(&p->super.timing, p->read_us);
+	format_choose_default_timing(p);
+	return format_validate_timing(&p->super.timing, p->read_us);
 }
 
 /* ---- showing it ---- */
 
-static void add_disks(const struct plan *p, struct json_object *doc)
+static void add_plan_disks(const struct format_plan *p, struct json_object *doc)
 {
 	struct json_object *a = out_array(doc, "disks");
 	uint64_t area = p->super.area_strides * p->super.id.stride_bytes;
@@ -203,25 +206,25 @@ static void add_disks(const struct plan *p, struct json_object *doc)
 	}
 }
 
-static void add_volumes(const struct plan *p, struct json_object *doc)
+static void add_plan_volumes(const struct format_plan *p, struct json_object *doc)
 {
 	struct json_object *a = out_array(doc, "volume");
 	uint32_t v;
 
 	for (v = 0; v < p->super.volumes; v++) {
 		struct json_object *o = out_row(a);
-		bool here = !v && p->super.place != RF_PLACE_WHOLE;
+		bool is_on_disk = !v && p->super.place != RF_PLACE_WHOLE;
 
 		out_int(o, "index", v);
 		out_text(o, "name", p->names[v]);
 		out_uuid(o, "uuid", p->uuids[v]);
-		out_text(o, "device", here ? p->disk[0].path : NULL);
-		out_u64(o, "data_offset_bytes", here ? p->data_offset_bytes : 0);
-		out_u64(o, "data_bytes", here ? p->data_bytes : 0);
+		out_text(o, "device", is_on_disk ? p->disk[0].path : NULL);
+		out_u64(o, "data_offset_bytes", is_on_disk ? p->data_offset_bytes : 0);
+		out_u64(o, "data_bytes", is_on_disk ? p->data_bytes : 0);
 	}
 }
 
-static void add_part(struct json_object *a, const char *name, uint64_t from, uint64_t to)
+static void add_layout_part(struct json_object *a, const char *name, uint64_t from, uint64_t to)
 {
 	struct json_object *o = out_row(a);
 
@@ -230,23 +233,23 @@ static void add_part(struct json_object *a, const char *name, uint64_t from, uin
 	out_u64(o, "bytes", to - from);
 }
 
-static void add_layout(const struct rf_super *s, struct json_object *doc)
+static void add_plan_layout(const struct rf_super *s, struct json_object *doc)
 {
 	struct json_object *a = out_array(doc, "layout");
 	uint64_t slots = rf_geo_slot(s, 1), volumes = rf_geo_volume(s, 0);
 	uint64_t claims = rf_geo_region(s, 0), history = rf_geo_history(s, 0, 0);
-	uint64_t state = rf_geo_state(s, 0, 1, 0), copy = rf_geo_copy(s);
+	uint64_t state = rf_geo_state(s, 0, 1, 0), copy = rf_geo_backup_super(s);
 
-	add_part(a, "superblock", 0, slots);
-	add_part(a, "slots and mailboxes", slots, volumes);
-	add_part(a, "volumes", volumes, claims);
-	add_part(a, "claim regions", claims, history);
-	add_part(a, "history", history, state);
-	add_part(a, "state", state, copy);
-	add_part(a, "superblock copy", copy, copy + s->id.stride_bytes);
+	add_layout_part(a, "superblock", 0, slots);
+	add_layout_part(a, "slots and mailboxes", slots, volumes);
+	add_layout_part(a, "volumes", volumes, claims);
+	add_layout_part(a, "claim regions", claims, history);
+	add_layout_part(a, "history", history, state);
+	add_layout_part(a, "state", state, copy);
+	add_layout_part(a, "superblock copy", copy, copy + s->id.stride_bytes);
 }
 
-static struct json_object *plan_doc(const struct plan *p)
+static struct json_object *build_format_plan_json(const struct format_plan *p)
 {
 	const struct rf_super *s = &p->super;
 	struct json_object *doc = out_doc();
@@ -257,25 +260,25 @@ static struct json_object *plan_doc(const struct plan *p)
 	out_uuid(doc, "cluster_uuid", s->id.cluster);
 	out_uuid(doc, "area_uuid", s->id.area);
 	out_int(doc, "nodes", s->id.nodes);
-	words_add_bits(doc, "voters", s->voters, s->id.nodes, 1);
+	out_bitmap(doc, "voters", s->voters, s->id.nodes, 1);
 	out_int(doc, "volumes", s->volumes);
-	out_text(doc, "reserve", words_place(s->place));
-	out_text(doc, "quorum", words_quorum(s->quorum));
+	out_text(doc, "reserve", area_place_name(s->place));
+	out_text(doc, "quorum", quorum_rule_name(s->quorum));
 	out_int(doc, "stride_bytes", s->id.stride_bytes);
 	out_int(doc, "sector_bytes", s->sector_bytes);
 	out_u64(doc, "area_bytes", s->area_strides * s->id.stride_bytes);
 	out_int(doc, "history", s->history);
 	out_int(doc, "state_bytes", rf_geo_payload_bytes(s));
 	out_int(doc, "state_max_bytes", rf_blob_user_max(rf_geo_payload_bytes(s)));
-	words_add_timing(doc, &s->timing);
-	if (p->timing_free)
-		out_text(doc, "timing_reason", p->timing_why);
+	out_timing(doc, &s->timing);
+	if (p->is_timing_automatic)
+		out_text(doc, "timing_reason", p->timing_reason);
 	out_int(doc, "measured_read_us", p->read_us);
 	out_int_if(doc, "measured_write_us", p->write_us, p->write_us);
-	words_add_failover(doc, &s->timing, r_us, RTT_ASSUMED_US);
-	add_disks(p, doc);
-	add_volumes(p, doc);
-	add_layout(s, doc);
+	out_failover_times(doc, &s->timing, r_us, RTT_ASSUMED_US);
+	add_plan_disks(p, doc);
+	add_plan_volumes(p, doc);
+	add_plan_layout(s, doc);
 	return doc;
 }
 
@@ -333,20 +336,22 @@ static const struct out_col layout_cols[] = {
 	{"BYTES", "bytes", 0, true},
 };
 
-void format_show(const struct plan *p)
+void format_print_plan(const struct format_plan *p)
 {
-	struct json_object *doc = plan_doc(p);
+	struct json_object *doc = build_format_plan_json(p);
 
 	if (tool.json) {
 		out_print(doc);
 		return;
 	}
-	out_pairs(doc, plan_pairs, OUT_N(plan_pairs));
+	out_pairs(doc, plan_pairs, OUT_COLUMN_COUNT(plan_pairs));
 	putchar('\n');
-	out_table(json_object_object_get(doc, "disks"), disk_cols, OUT_N(disk_cols));
+	out_table(json_object_object_get(doc, "disks"), disk_cols, OUT_COLUMN_COUNT(disk_cols));
 	putchar('\n');
-	out_table(json_object_object_get(doc, "volume"), volume_cols, OUT_N(volume_cols));
+	out_table(json_object_object_get(doc, "volume"), volume_cols,
+		  OUT_COLUMN_COUNT(volume_cols));
 	putchar('\n');
-	out_table(json_object_object_get(doc, "layout"), layout_cols, OUT_N(layout_cols));
+	out_table(json_object_object_get(doc, "layout"), layout_cols,
+		  OUT_COLUMN_COUNT(layout_cols));
 	json_object_put(doc);
 }

@@ -20,8 +20,8 @@
 #include "format.h"
 #include "tools/common/tool.h"
 
-static void reason(const struct disk *d, unsigned *count, bool force, const char *what,
-		   const char *detail)
+static void report_format_obstacle(const struct disk *d, unsigned *count, bool force,
+				   const char *what, const char *detail)
 {
 	++*count;
 	if (force)
@@ -32,7 +32,7 @@ static void reason(const struct disk *d, unsigned *count, bool force, const char
 
 /* ---- signatures (libblkid) ---- */
 
-static void signature(const struct disk *d, blkid_probe pr, unsigned *count, bool force)
+static void report_signature(const struct disk *d, blkid_probe pr, unsigned *count, bool force)
 {
 	const char *type = NULL, *offset = "?", *usage = NULL;
 	char text[160];
@@ -40,7 +40,7 @@ static void signature(const struct disk *d, blkid_probe pr, unsigned *count, boo
 	if (!blkid_probe_lookup_value(pr, "PTTYPE", &type, NULL)) {
 		blkid_probe_lookup_value(pr, "PTMAGIC_OFFSET", &offset, NULL);
 		snprintf(text, sizeof(text), "%s, magic at byte %s", type, offset);
-		reason(d, count, force, "holds a partition table: ", text);
+		report_format_obstacle(d, count, force, "holds a partition table: ", text);
 		return;
 	}
 	if (blkid_probe_lookup_value(pr, "TYPE", &type, NULL))
@@ -49,10 +49,10 @@ static void signature(const struct disk *d, blkid_probe pr, unsigned *count, boo
 	blkid_probe_lookup_value(pr, "USAGE", &usage, NULL);
 	snprintf(text, sizeof(text), "%s (%s), magic at byte %s", type,
 		 usage ? usage : "unknown use", offset);
-	reason(d, count, force, "holds data: ", text);
+	report_format_obstacle(d, count, force, "holds data: ", text);
 }
 
-static blkid_probe probe_new(const char *path)
+static blkid_probe create_blkid_probe(const char *path)
 {
 	blkid_probe pr = blkid_new_probe_from_filename(path);
 
@@ -67,21 +67,21 @@ static blkid_probe probe_new(const char *path)
 	return pr;
 }
 
-static int signatures(const struct disk *d, unsigned *count, bool force)
+static int check_signatures(const struct disk *d, unsigned *count, bool force)
 {
-	blkid_probe pr = probe_new(d->path);
+	blkid_probe pr = create_blkid_probe(d->path);
 	int rc;
 
 	if (!pr)
 		return fail(RF_EXIT_IO, "%s: signatures cannot be probed: %m", d->path);
 	while (!(rc = blkid_do_probe(pr)))
-		signature(d, pr, count, force);
+		report_signature(d, pr, count, force);
 	if (rc > 0) {
 		blkid_reset_probe(pr);
 		rc = blkid_do_safeprobe(pr);
 		if (rc == -2)
-			reason(d, count, force,
-			       "ambivalent: ", "signatures of more than one kind (see wipefs)");
+			report_format_obstacle(d, count, force, "ambivalent: ",
+					       "signatures of more than one kind (see wipefs)");
 		rc = rc == -1 ? -1 : 0;
 	}
 	blkid_free_probe(pr);
@@ -90,7 +90,7 @@ static int signatures(const struct disk *d, unsigned *count, bool force)
 
 /* ---- an area of ours ---- */
 
-static void own_area(const struct disk *d, unsigned *count, bool force)
+static void check_existing_area(const struct disk *d, unsigned *count, bool force)
 {
 	char text[160], when[32] = "?";
 	time_t t = (time_t)d->super.created_unix_s;
@@ -99,17 +99,18 @@ static void own_area(const struct disk *d, unsigned *count, bool force)
 	if (d->found == FOUND_NOTHING)
 		return;
 	if (d->found == FOUND_DAMAGED) {
-		reason(d, count, force, "holds a damaged ringfence superblock", "");
+		report_format_obstacle(d, count, force, "holds a damaged ringfence superblock",
+				       "");
 		return;
 	}
 	if (gmtime_r(&t, &tm))
 		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%SZ", &tm);
 	snprintf(text, sizeof(text), "cluster '%s', %u nodes, %u volumes, made %s",
 		 d->super.cluster_name, d->super.id.nodes, d->super.volumes, when);
-	reason(d, count, force, "is a ringfence area already: ", text);
+	report_format_obstacle(d, count, force, "is a ringfence area already: ", text);
 }
 
-static uint64_t slots_sum(const struct disk *d, void *buf)
+static uint64_t sum_slot_sequences(const struct disk *d, void *buf)
 {
 	uint64_t sum = 0;
 	uint32_t i;
@@ -119,14 +120,14 @@ static uint64_t slots_sum(const struct disk *d, void *buf)
 				   .index = i,
 				   .offset_bytes = rf_geo_slot(&d->super, i)};
 
-		if (!disk_record(d, &r, buf) &&
-		    record_verdict(buf, &d->super, &r) == RF_RECORD_OK)
+		if (!disk_read_record(d, &r, buf) &&
+		    record_check(buf, &d->super, &r) == RF_RECORD_OK)
 			sum += record_seq(buf);
 	}
 	return sum;
 }
 
-int format_alive(const struct disk *d)
+int format_check_no_live_nodes(const struct disk *d)
 {
 	uint32_t left_ms = 4 * d->super.timing.heartbeat_ms;
 	uint64_t first;
@@ -136,11 +137,11 @@ int format_alive(const struct disk *d)
 	if (d->found != FOUND_GOOD && d->found != FOUND_COPY)
 		return 0;
 	note("%s: watching the slots of the old area for %u ms", d->path, left_ms);
-	buf = disk_buffer(RF_STRIDE_MIN);
-	first = slots_sum(d, buf);
+	buf = disk_alloc_buffer(RF_STRIDE_MIN);
+	first = sum_slot_sequences(d, buf);
 	for (; left_ms && !rc; left_ms -= left_ms < 50 ? left_ms : 50) {
-		rest_ms(50);
-		if (slots_sum(d, buf) != first)
+		tool_sleep_ms(50);
+		if (sum_slot_sequences(d, buf) != first)
 			rc = fail(RF_EXIT_UNSAFE,
 				  "%s: refused, also with --force: a node of cluster '%s' is "
 				  "alive and writes its slot; stop ringfenced everywhere first "
@@ -153,7 +154,7 @@ int format_alive(const struct disk *d)
 
 /* ---- use ---- */
 
-static bool mounted_at(const struct stat *dev, char *where, size_t bytes)
+static bool find_mount_point(const struct stat *dev, char *where, size_t bytes)
 {
 	FILE *f = setmntent("/proc/self/mounts", "r");
 	struct mntent *m;
@@ -171,7 +172,7 @@ static bool mounted_at(const struct stat *dev, char *where, size_t bytes)
 	return found;
 }
 
-static bool swapped(const struct stat *dev)
+static bool is_swap_device(const struct stat *dev)
 {
 	FILE *f = fopen("/proc/swaps", "re");
 	char line[512], path[256];
@@ -186,7 +187,7 @@ static bool swapped(const struct stat *dev)
 	return found;
 }
 
-static bool held_by(const struct stat *dev, char *who, size_t bytes)
+static bool find_device_holder(const struct stat *dev, char *user, size_t bytes)
 {
 	char path[96];
 	struct dirent *e;
@@ -198,7 +199,7 @@ static bool held_by(const struct stat *dev, char *who, size_t bytes)
 	dir = opendir(path);
 	while (dir && !found && (e = readdir(dir)))
 		if (e->d_name[0] != '.') {
-			snprintf(who, bytes, "%s", e->d_name);
+			snprintf(user, bytes, "%s", e->d_name);
 			found = true;
 		}
 	if (dir)
@@ -207,7 +208,7 @@ static bool held_by(const struct stat *dev, char *who, size_t bytes)
 }
 
 /* The kernel knows best: mounts, swap, dm, md and partitions claim exclusively. */
-static bool claimed(const char *path)
+static bool is_opened_exclusively(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_EXCL | O_CLOEXEC);
 
@@ -217,24 +218,26 @@ static bool claimed(const char *path)
 	return false;
 }
 
-static void block_use(const struct disk *d, unsigned *count, bool force, bool *in_use)
+static void check_block_device_use(const struct disk *d, unsigned *count, bool force,
+				   bool *in_use)
 {
 	unsigned before = *count;
-	char who[256];
+	char user[256];
 	struct stat st;
 
 	if (fstat(d->fd, &st))
 		return;
-	if (mounted_at(&st, who, sizeof(who)))
-		reason(d, count, force, "in use: mounted on ", who);
-	if (swapped(&st))
-		reason(d, count, force, "in use: as swap", "");
-	if (held_by(&st, who, sizeof(who)))
-		reason(d, count, force, "in use: held by ", who);
-	*in_use = claimed(d->path);
+	if (find_mount_point(&st, user, sizeof(user)))
+		report_format_obstacle(d, count, force, "in use: mounted on ", user);
+	if (is_swap_device(&st))
+		report_format_obstacle(d, count, force, "in use: as swap", "");
+	if (find_device_holder(&st, user, sizeof(user)))
+		report_format_obstacle(d, count, force, "in use: held by ", user);
+	*in_use = is_opened_exclusively(d->path);
 	if (*in_use && *count == before)
-		reason(d, count, force,
-		       "in use: ", "another program or a partition of it holds it exclusively");
+		report_format_obstacle(
+			d, count, force, "in use: ",
+			"another program or a partition of it holds it exclusively");
 }
 
 static bool is_backing_file(const char *loop, const char *real)
@@ -253,7 +256,7 @@ static bool is_backing_file(const char *loop, const char *real)
 	return same && !strcmp(text, real);
 }
 
-static void file_use(const struct disk *d, unsigned *count, bool force)
+static void check_image_file_use(const struct disk *d, unsigned *count, bool force)
 {
 	char *real = realpath(d->path, NULL);
 	DIR *dir = opendir("/sys/block");
@@ -261,24 +264,25 @@ static void file_use(const struct disk *d, unsigned *count, bool force)
 
 	while (real && dir && (e = readdir(dir)))
 		if (!strncmp(e->d_name, "loop", 4) && is_backing_file(e->d_name, real))
-			reason(d, count, force, "in use: backing file of /dev/", e->d_name);
+			report_format_obstacle(d, count, force, "in use: backing file of /dev/",
+					       e->d_name);
 	if (dir)
 		closedir(dir);
 	free(real);
 }
 
-int format_refuse(const struct disk *d, bool force, bool *in_use)
+int format_check_device(const struct disk *d, bool force, bool *in_use)
 {
 	unsigned count = 0;
 	int rc;
 
 	*in_use = false;
-	if (d->block)
-		block_use(d, &count, force, in_use);
+	if (d->is_block_device)
+		check_block_device_use(d, &count, force, in_use);
 	else
-		file_use(d, &count, force);
-	own_area(d, &count, force);
-	rc = signatures(d, &count, force);
+		check_image_file_use(d, &count, force);
+	check_existing_area(d, &count, force);
+	rc = check_signatures(d, &count, force);
 	if (rc)
 		return rc;
 	if (count && !force)

@@ -18,11 +18,11 @@
 
 /* A durable write on a disk that turns takes a revolution, 4 ms and more, and such a disk
  * may repair a sector for seconds. */
-#define QUICK_US 3000u
+#define FAST_DISK_US 3000u
 
 /* A disk behind a link, or behind several paths: how long those take to come back shows on
  * the day when one is lost. */
-static const char *behind_links(const struct plan *p)
+static const char *find_networked_disk(const struct format_plan *p)
 {
 	struct rf_flight f;
 
@@ -34,7 +34,7 @@ static const char *behind_links(const struct plan *p)
 }
 
 /* The patience of fast; what no measurement shows is san's. */
-static struct rf_timing quick(void)
+static struct rf_timing fast_disk_timing(void)
 {
 	const struct rf_timing *san = &rf_timing_profiles[RF_PROFILE_SAN].timing;
 	struct rf_timing t = rf_timing_profiles[RF_PROFILE_FAST].timing;
@@ -44,13 +44,14 @@ static struct rf_timing quick(void)
 	return t;
 }
 
-bool format_timing_content(const struct plan *p, uint32_t worst_us)
+bool format_is_latency_acceptable(const struct format_plan *p, uint32_t worst_us)
 {
 	return rf_timing_check(&p->super.timing, worst_us) == RF_TIMING_OK &&
-	       (!p->timing_free || worst_us <= QUICK_US);
+	       (!p->is_timing_automatic || worst_us <= FAST_DISK_US);
 }
 
-static void say_why(struct plan *p, const char *links, uint32_t worst_us)
+static void explain_default_timing(struct format_plan *p, const char *networked,
+				   uint32_t worst_us)
 {
 	static const char slow[] = "those of profile san, for a disk took %.3f ms to answer. "
 				   "`ringfence tune` measures for longer and proposes others";
@@ -58,37 +59,37 @@ static void say_why(struct plan *p, const char *links, uint32_t worst_us)
 		"as in profile fast, for the disks answer within %.3f ms; the "
 		"grace is that of san. Where another host or the network may "
 		"stand still for %u ms: --profile san";
-	char why[sizeof(p->timing_why) - sizeof("timings: ")];
+	char why[sizeof(p->timing_reason) - sizeof("timings: ")];
 	double ms = (double)worst_us / 1000;
 
-	if (links)
+	if (networked)
 		snprintf(why, sizeof(why),
 			 "those of profile san, for links to %.100s may need seconds to come "
 			 "back. Where they do not: --profile fast",
-			 links);
-	else if (worst_us > QUICK_US)
+			 networked);
+	else if (worst_us > FAST_DISK_US)
 		snprintf(why, sizeof(why), slow, ms);
 	else
 		snprintf(why, sizeof(why), fine, ms,
-			 rf_timing_bears_pause_ms(&p->super.timing));
-	snprintf(p->timing_why, sizeof(p->timing_why), "timings: %s", why);
+			 rf_timing_tolerated_pause_ms(&p->super.timing));
+	snprintf(p->timing_reason, sizeof(p->timing_reason), "timings: %s", why);
 }
 
-void format_timing_default(struct plan *p)
+void format_choose_default_timing(struct format_plan *p)
 {
 	uint32_t worst_us = p->read_us > p->write_us ? p->read_us : p->write_us;
-	const char *links;
+	const char *networked;
 
-	if (!p->timing_free)
+	if (!p->is_timing_automatic)
 		return;
-	links = behind_links(p);
-	p->super.timing = links || worst_us > QUICK_US
+	networked = find_networked_disk(p);
+	p->super.timing = networked || worst_us > FAST_DISK_US
 				  ? rf_timing_profiles[RF_PROFILE_SAN].timing
-				  : quick();
-	say_why(p, links, worst_us);
+				  : fast_disk_timing();
+	explain_default_timing(p, networked, worst_us);
 }
 
-void flight_note(const struct disk *disk, unsigned disks, uint32_t grace_ms)
+void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t grace_ms)
 {
 	struct rf_flight f, worst = {.ms = 0};
 	const char *path = NULL;

@@ -22,7 +22,7 @@
 
 /* ---- records as they are at the beginning ---- */
 
-static struct rf_super super_of(const struct plan *p, unsigned disk)
+static struct rf_super make_disk_superblock(const struct format_plan *p, unsigned disk)
 {
 	struct rf_super s = p->super;
 
@@ -32,7 +32,7 @@ static struct rf_super super_of(const struct plan *p, unsigned disk)
 	return s;
 }
 
-static void encode_volume(void *raw, const struct plan *p, uint32_t v)
+static void encode_initial_volume(void *raw, const struct format_plan *p, uint32_t v)
 {
 	struct rf_volume_desc d = {.seq = 1};
 
@@ -46,14 +46,15 @@ static void encode_volume(void *raw, const struct plan *p, uint32_t v)
 	rf_volume_encode(raw, &p->super.id, v, &d);
 }
 
-static void encode(void *raw, const struct plan *p, unsigned disk, const struct record *r)
+static void encode_initial_record(void *raw, const struct format_plan *p, unsigned disk,
+				  const struct record *r)
 {
 	const struct rf_area_id *id = &p->super.id;
 	struct rf_super super;
 
 	switch (r->kind) {
 	case RF_KIND_SUPERBLOCK:
-		super = super_of(p, disk);
+		super = make_disk_superblock(p, disk);
 		rf_super_encode(raw, &super, r->part);
 		break;
 	case RF_KIND_SLOT:
@@ -65,7 +66,7 @@ static void encode(void *raw, const struct plan *p, unsigned disk, const struct 
 				  &(struct rf_mailbox){.seq = 1, .order = RF_ORDER_NONE});
 		break;
 	case RF_KIND_VOLUME:
-		encode_volume(raw, p, r->volume);
+		encode_initial_volume(raw, p, r->volume);
 		break;
 	case RF_KIND_EPOCH:
 		rf_epoch_encode(raw, id, r->volume,
@@ -86,26 +87,27 @@ static void encode(void *raw, const struct plan *p, unsigned disk, const struct 
 
 /* ---- chunk by chunk ---- */
 
-struct walk {
-	const struct plan *p;
+struct chunk_iterator {
+	const struct format_plan *plan;
 	unsigned disk;
-	bool supers;       /* encode them, or leave zeros in their place */
-	uint64_t next;     /* record */
-	uint64_t at_bytes; /* of the next chunk, from stride 0 */
-	size_t bytes;      /* of the present chunk */
+	bool with_superblocks; /* encode them, or leave zeros in their place */
+	uint64_t next;         /* record */
+	uint64_t at_bytes;     /* of the next chunk, from stride 0 */
+	size_t bytes;          /* of the present chunk */
 	char *chunk;
 };
 
-static void walk_begin(struct walk *w, const struct plan *p, unsigned disk, bool supers)
+static void init_chunk_iterator(struct chunk_iterator *w, const struct format_plan *p,
+				unsigned disk, bool supers)
 {
-	*w = (struct walk){.p = p, .disk = disk, .supers = supers};
-	w->chunk = disk_buffer(DISK_READ_MAX);
+	*w = (struct chunk_iterator){.plan = p, .disk = disk, .with_superblocks = supers};
+	w->chunk = disk_alloc_buffer(DISK_READ_MAX);
 }
 
 /* The next chunk of the area, as it has to be on the disk. */
-static bool walk_next(struct walk *w)
+static bool next_area_chunk(struct chunk_iterator *w)
 {
-	const struct rf_super *s = &w->p->super;
+	const struct rf_super *s = &w->plan->super;
 	uint64_t from = w->at_bytes, end = s->area_strides * s->id.stride_bytes;
 
 	if (from == end)
@@ -118,46 +120,49 @@ static bool walk_next(struct walk *w)
 
 		if (r.offset_bytes >= w->at_bytes)
 			break;
-		if (w->supers || r.kind != RF_KIND_SUPERBLOCK)
-			encode(w->chunk + (r.offset_bytes - from), w->p, w->disk, &r);
+		if (w->with_superblocks || r.kind != RF_KIND_SUPERBLOCK)
+			encode_initial_record(w->chunk + (r.offset_bytes - from), w->plan,
+					      w->disk, &r);
 	}
 	return true;
 }
 
-static uint64_t walk_disk_offset(const struct walk *w)
+static uint64_t chunk_disk_offset(const struct chunk_iterator *w)
 {
-	return w->p->offset_bytes[w->disk] + w->at_bytes - w->bytes;
+	return w->plan->offset_bytes[w->disk] + w->at_bytes - w->bytes;
 }
 
-static int io_failed(const struct plan *p, unsigned disk, const char *what, uint64_t at, int rc)
+static int fail_format_io(const struct format_plan *p, unsigned disk, const char *what,
+			  uint64_t at, int rc)
 {
-	return disk_failed(&p->disk[disk], rc,
-			   "there is no area on this device now: %s failed at byte %" PRIu64,
-			   what, at);
+	return disk_fail_io(&p->disk[disk], rc,
+			    "there is no area on this device now: %s failed at byte %" PRIu64,
+			    what, at);
 }
 
 /* ---- steps ---- */
 
 /* At its place in the new area, in zeros or as it has to be. */
-static int put_super(const struct plan *p, unsigned disk, uint32_t part, bool blank)
+static int write_initial_superblock(const struct format_plan *p, unsigned disk, uint32_t part,
+				    bool blank)
 {
 	struct record r = {.kind = RF_KIND_SUPERBLOCK, .part = part};
-	void *buf = disk_buffer(p->super.id.stride_bytes);
+	void *buf = disk_alloc_buffer(p->super.id.stride_bytes);
 	uint64_t at = p->offset_bytes[disk];
 	int rc;
 
-	r.offset_bytes = part ? rf_geo_copy(&p->super) : 0;
+	r.offset_bytes = part ? rf_geo_backup_super(&p->super) : 0;
 	if (!blank)
-		encode(buf, p, disk, &r);
+		encode_initial_record(buf, p, disk, &r);
 	at += r.offset_bytes;
 	rc = disk_write(&p->disk[disk], buf, p->super.id.stride_bytes, at);
 	free(buf);
-	return rc ? io_failed(p, disk, "writing a superblock", at, rc) : 0;
+	return rc ? fail_format_io(p, disk, "writing a superblock", at, rc) : 0;
 }
 
 /* An area that was here before may have its superblocks elsewhere: a reader
  * must not find them. They lie within that old area (--force was given). */
-static int forget_old(const struct plan *p, unsigned disk)
+static int erase_old_superblocks(const struct format_plan *p, unsigned disk)
 {
 	const struct disk *d = &p->disk[disk];
 	uint32_t stride = d->super.id.stride_bytes;
@@ -166,42 +171,43 @@ static int forget_old(const struct plan *p, unsigned disk)
 
 	if (d->found != FOUND_GOOD && d->found != FOUND_COPY)
 		return 0;
-	buf = disk_buffer(stride);
+	buf = disk_alloc_buffer(stride);
 	rc = disk_write(d, buf, stride, d->base_bytes);
-	if (!rc && d->base_bytes + rf_geo_copy(&d->super) + stride <= d->size_bytes)
-		rc = disk_write(d, buf, stride, d->base_bytes + rf_geo_copy(&d->super));
+	if (!rc && d->base_bytes + rf_geo_backup_super(&d->super) + stride <= d->size_bytes)
+		rc = disk_write(d, buf, stride, d->base_bytes + rf_geo_backup_super(&d->super));
 	if (!rc && d->super.changes) /* and the anchor that led to it */
 		rc = disk_write(d, buf, stride, 0);
 	free(buf);
-	return rc ? io_failed(p, disk, "erasing the old superblock", d->base_bytes, rc) : 0;
+	return rc ? fail_format_io(p, disk, "erasing the old superblock", d->base_bytes, rc)
+		  : 0;
 }
 
-static int write_records(const struct plan *p, unsigned disk)
+static int write_initial_records(const struct format_plan *p, unsigned disk)
 {
-	struct walk w;
+	struct chunk_iterator w;
 	int rc = 0;
 
-	walk_begin(&w, p, disk, false);
-	while (!rc && walk_next(&w)) {
-		rc = disk_write(&p->disk[disk], w.chunk, w.bytes, walk_disk_offset(&w));
+	init_chunk_iterator(&w, p, disk, false);
+	while (!rc && next_area_chunk(&w)) {
+		rc = disk_write(&p->disk[disk], w.chunk, w.bytes, chunk_disk_offset(&w));
 		if (rc)
-			rc = io_failed(p, disk, "writing", walk_disk_offset(&w), rc);
+			rc = fail_format_io(p, disk, "writing", chunk_disk_offset(&w), rc);
 	}
 	free(w.chunk);
 	return rc;
 }
 
 /* Writes the slot of node 1 again and again, as a node would. */
-static int measure_writes(const struct plan *p, unsigned disk, uint32_t *worst_us)
+static int measure_format_writes(const struct format_plan *p, unsigned disk, uint32_t *worst_us)
 {
 	struct record r = {.kind = RF_KIND_SLOT, .index = 1};
-	void *buf = disk_buffer(p->super.id.stride_bytes);
+	void *buf = disk_alloc_buffer(p->super.id.stride_bytes);
 	uint64_t at = p->offset_bytes[disk] + rf_geo_slot(&p->super, 1);
 	unsigned i;
 	int rc = 0;
 
 	*worst_us = 0;
-	encode(buf, p, disk, &r);
+	encode_initial_record(buf, p, disk, &r);
 	for (i = 0; i < MEASURE_WRITES && !rc; i++) {
 		uint64_t begin = rf_boot_ns() / 1000, took;
 
@@ -211,29 +217,29 @@ static int measure_writes(const struct plan *p, unsigned disk, uint32_t *worst_u
 			*worst_us = took > UINT32_MAX ? UINT32_MAX : (uint32_t)took;
 	}
 	free(buf);
-	return rc ? io_failed(p, disk, "writing", at, rc) : 0;
+	return rc ? fail_format_io(p, disk, "writing", at, rc) : 0;
 }
 
 /* One hiccup of a busy machine is not the disk: the best of three counts. */
-static int judge_writes(struct plan *p, unsigned disk)
+static int check_write_latency(struct format_plan *p, unsigned disk)
 {
 	uint32_t best = UINT32_MAX, us;
 	unsigned i;
 	int rc;
 
 	for (i = 0; i < 3; i++) {
-		rc = measure_writes(p, disk, &us);
+		rc = measure_format_writes(p, disk, &us);
 		if (rc)
 			return rc;
 		if (us < best)
 			best = us;
-		if (format_timing_content(p, best))
+		if (format_is_latency_acceptable(p, best))
 			break;
 	}
 	if (best > p->write_us)
 		p->write_us = best;
-	format_timing_default(p);
-	rc = format_timing_judge(&p->super.timing, best);
+	format_choose_default_timing(p);
+	rc = format_validate_timing(&p->super.timing, best);
 	if (rc)
 		note("%s: durable writes are too slow for these timings; there is no area on "
 		     "this "
@@ -242,71 +248,71 @@ static int judge_writes(struct plan *p, unsigned disk)
 	return rc;
 }
 
-static int read_back(const struct plan *p, unsigned disk)
+static int verify_formatted_disk(const struct format_plan *p, unsigned disk)
 {
-	char *buf = disk_buffer(DISK_READ_MAX);
-	struct walk w;
+	char *buf = disk_alloc_buffer(DISK_READ_MAX);
+	struct chunk_iterator w;
 	int rc = 0;
 
-	if (p->disk[disk].block)
+	if (p->disk[disk].is_block_device)
 		ioctl(p->disk[disk].fd, BLKFLSBUF, 0);
-	walk_begin(&w, p, disk, true);
-	while (!rc && walk_next(&w)) {
-		rc = disk_read(&p->disk[disk], buf, w.bytes, walk_disk_offset(&w));
+	init_chunk_iterator(&w, p, disk, true);
+	while (!rc && next_area_chunk(&w)) {
+		rc = disk_read(&p->disk[disk], buf, w.bytes, chunk_disk_offset(&w));
 		if (rc)
-			rc = io_failed(p, disk, "reading back", walk_disk_offset(&w), rc);
+			rc = fail_format_io(p, disk, "reading back", chunk_disk_offset(&w), rc);
 		else if (memcmp(buf, w.chunk, w.bytes))
 			rc = fail(RF_EXIT_IO,
 				  "%s: what was read back from byte %" PRIu64
 				  " differs from what was written: is another host writing, or "
 				  "is "
 				  "this device not what it seems?",
-				  p->disk[disk].path, walk_disk_offset(&w));
+				  p->disk[disk].path, chunk_disk_offset(&w));
 	}
 	free(w.chunk);
 	free(buf);
 	return rc;
 }
 
-static int write_one(struct plan *p, unsigned disk)
+static int format_disk_records(struct format_plan *p, unsigned disk)
 {
-	int rc = forget_old(p, disk);
+	int rc = erase_old_superblocks(p, disk);
 
 	if (!rc)
-		rc = put_super(p, disk, 0, true);
+		rc = write_initial_superblock(p, disk, 0, true);
 	if (!rc)
-		rc = put_super(p, disk, 1, true);
+		rc = write_initial_superblock(p, disk, 1, true);
 	if (!rc)
-		rc = write_records(p, disk);
+		rc = write_initial_records(p, disk);
 	if (!rc)
-		rc = judge_writes(p, disk);
+		rc = check_write_latency(p, disk);
 	return rc;
 }
 
-static int sync_disk(const struct plan *p, unsigned disk)
+static int sync_formatted_disk(const struct format_plan *p, unsigned disk)
 {
 	if (fsync(p->disk[disk].fd))
-		return io_failed(p, disk, "flushing", p->offset_bytes[disk], -errno);
+		return fail_format_io(p, disk, "flushing", p->offset_bytes[disk], -errno);
 	return 0;
 }
 
-int format_write(struct plan *p)
+int format_write_area(struct format_plan *p)
 {
 	unsigned i;
 	int rc = 0;
 
 	for (i = 0; i < p->disks && !rc; i++)
-		rc = write_one(p, i);
+		rc = format_disk_records(p, i);
 	for (i = 0; i < p->disks && !rc; i++)
-		rc = sync_disk(p, i);
+		rc = sync_formatted_disk(p, i);
 	for (i = 0; i < p->disks && !rc; i++) {
-		rc = put_super(p, i, 1, false);
+		rc = write_initial_superblock(p, i, 1, false);
 		if (!rc)
-			rc = put_super(p, i, 0, false);
+			rc = write_initial_superblock(p, i, 0, false);
 		if (!rc)
-			rc = sync_disk(p, i);
+			rc = sync_formatted_disk(p, i);
 	}
 	for (i = 0; i < p->disks && !rc; i++)
-		rc = read_back(p, i);
+		rc = verify_formatted_disk(p, i);
 	return rc;
 }

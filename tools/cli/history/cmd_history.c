@@ -47,22 +47,22 @@ static const struct out_col phase_cols[] = {
 	{"RECONCILE", "reconcile_us", OUT_US, true},
 };
 
-static void add_span(struct json_object *o, const struct history *p, unsigned n)
+static void add_leadership_times(struct json_object *o, const struct history *p, unsigned n)
 {
 	const struct rf_history *h = &p->entry[n];
-	uint64_t start = history_clock_ns(h->start_unix_ns), end = history_end_ns(p, n);
+	uint64_t start = history_valid_time_ns(h->start_unix_ns), end = history_end_ns(p, n);
 
-	out_unix_ms(o, "start_unix_ms", history_clock_ns(h->start_unix_ns));
-	out_unix_ms(o, "end_unix_ms", history_clock_ns(h->end_unix_ns));
-	out_text(o, "ended", history_ended(p, n));
+	out_unix_ms(o, "start_unix_ms", history_valid_time_ns(h->start_unix_ns));
+	out_unix_ms(o, "end_unix_ms", history_valid_time_ns(h->end_unix_ns));
+	out_text(o, "ended", history_end_reason(p, n));
 	out_int_if(o, "led_ms", start && end > start, (int64_t)((end - start) / 1000000));
 }
 
-static void add_entry(struct json_object *a, const struct history *p, unsigned n)
+static void add_leadership_row(struct json_object *a, const struct history *p, unsigned n)
 {
 	const struct rf_history *h = &p->entry[n];
 	struct json_object *o = out_row(a);
-	char key[32], ways[WORDS_BYTES];
+	char key[32], methods[FLAG_NAMES_BYTES];
 	int i;
 
 	out_u64(o, "epoch", h->epoch);
@@ -70,24 +70,25 @@ static void add_entry(struct json_object *a, const struct history *p, unsigned n
 	out_text(o, "host", h->host[0] ? h->host : NULL);
 	out_u64(o, "incarnation", h->incarnation);
 	out_format(o, "incarnation_hex", "%016" PRIx64, h->incarnation);
-	out_text(o, "cause", rf_cause_word(h->cause));
-	add_span(o, p, n);
+	out_text(o, "cause", rf_cause_name(h->cause));
+	add_leadership_times(o, p, n);
 	out_u64(o, "prev_epoch", h->prev_epoch);
 	out_int(o, "prev_owner", h->prev_owner);
 	out_int(o, "change_us", (int64_t)history_change_us(h));
-	for (i = 0; i < PHASES; i++) {
+	for (i = 0; i < PHASE_COUNT; i++) {
 		snprintf(key, sizeof(key), "%s_us", history_phase_name(i));
 		out_int(o, key, history_phase_us(h, i));
 	}
-	out_text(o, "excluded_by", words_ways(ways, h->excluded_by));
+	out_text(o, "excluded_by", format_exclusion_methods(methods, h->excluded_by));
 }
 
-static void add_now(struct json_object *o, const struct history *p)
+static void add_epoch_sector(struct json_object *o, const struct history *p)
 {
 	struct json_object *e = out_object(o, "epoch_sector");
 
-	out_text(e, "state", p->epoch_good ? words_epoch_state(p->epoch.state) : "unreadable");
-	if (!p->epoch_good) {
+	out_text(e, "state",
+		 p->is_epoch_readable ? epoch_state_name(p->epoch.state) : "unreadable");
+	if (!p->is_epoch_readable) {
 		out_u64_null(e, "epoch");
 		out_null(e, "owner");
 		out_null(e, "written_unix_ms");
@@ -95,46 +96,46 @@ static void add_now(struct json_object *o, const struct history *p)
 	}
 	out_u64(e, "epoch", p->epoch.epoch);
 	out_int(e, "owner", p->epoch.owner);
-	out_unix_ms(e, "written_unix_ms", history_clock_ns(p->epoch.unix_ns));
+	out_unix_ms(e, "written_unix_ms", history_valid_time_ns(p->epoch.unix_ns));
 }
 
-static struct json_object *add_volume(struct json_object *a, const struct history *p)
+static struct json_object *add_volume_history(struct json_object *a, const struct history *p)
 {
 	struct json_object *o = out_row(a), *list;
 	unsigned n;
 
 	out_text(o, "volume", p->name);
 	out_int(o, "index", p->volume);
-	add_now(o, p);
+	add_epoch_sector(o, p);
 	out_int(o, "unreadable", p->unreadable);
-	out_u64(o, "epochs_without_entry", p->lost);
+	out_u64(o, "epochs_without_entry", p->missing_epochs);
 	list = out_array(o, "leaderships");
 	for (n = 0; n < p->count; n++)
-		add_entry(list, p, n);
+		add_leadership_row(list, p, n);
 	return list;
 }
 
 /* ---- text ---- */
 
 /* The answer to "who holds it?" in one line. */
-static void text_now(const struct history *p)
+static void print_current_epoch(const struct history *p)
 {
-	if (!p->epoch_good)
+	if (!p->is_epoch_readable)
 		printf("%s: the epoch sector is unreadable\n", p->name);
 	else if (p->epoch.state == RF_EPOCH_NONE)
 		printf("%s: nobody ever led\n", p->name);
 	else
 		printf("%s: epoch %" PRIu64 ", %s by node %u\n", p->name, p->epoch.epoch,
-		       words_epoch_state(p->epoch.state), p->epoch.owner);
+		       epoch_state_name(p->epoch.state), p->epoch.owner);
 }
 
-static void text_clock(const struct rf_history *h)
+static void print_clock_warning(const struct rf_history *h)
 {
 	uint64_t ns = h->start_unix_ns;
 	struct json_object *at;
 	char text[32];
 
-	if (!ns || history_clock_ns(ns))
+	if (!ns || history_valid_time_ns(ns))
 		return;
 	at = json_object_new_int64((int64_t)(ns / 1000000));
 	printf("epoch %" PRIu64 ", node %u: its clock was wrong when it began, it said %s\n",
@@ -142,23 +143,23 @@ static void text_clock(const struct rf_history *h)
 	json_object_put(at);
 }
 
-static void text_rest(const struct history *p)
+static void print_history_notes(const struct history *p)
 {
 	for (unsigned n = 0; n < p->count; n++)
-		text_clock(&p->entry[n]);
+		print_clock_warning(&p->entry[n]);
 	for (unsigned n = 0; n < p->count; n++)
 		if (p->entry[n].end_cause == RF_CAUSE_WATCHDOG)
 			printf("epoch %" PRIu64 ", node %u: reset by watchdog: %s did not "
 			       "drain\n",
 			       p->entry[n].epoch, p->entry[n].owner, p->name);
-	if (p->lost)
+	if (p->missing_epochs)
 		printf("%" PRIu64 " epochs in between have no entry: claimed, but never led\n",
-		       p->lost);
+		       p->missing_epochs);
 	if (p->unreadable)
 		printf("%u entries are unreadable\n", p->unreadable);
 }
 
-static int tell(const struct disk_set *set, const struct history_set *all)
+static int print_history(const struct disk_set *set, const struct history_set *all)
 {
 	struct json_object *doc = out_doc(), *a, *list;
 	unsigned i, bad = 0;
@@ -169,16 +170,16 @@ static int tell(const struct disk_set *set, const struct history_set *all)
 	for (i = 0; i < all->count; i++) {
 		const struct history *p = &all->list[i];
 
-		list = add_volume(a, p);
-		bad += p->unreadable + !p->epoch_good;
+		list = add_volume_history(a, p);
+		bad += p->unreadable + !p->is_epoch_readable;
 		if (tool.json)
 			continue;
 		if (i)
 			putchar('\n');
-		text_now(p);
+		print_current_epoch(p);
 		out_table(list, phases ? phase_cols : cols,
-			  phases ? OUT_N(phase_cols) : OUT_N(cols));
-		text_rest(p);
+			  phases ? OUT_COLUMN_COUNT(phase_cols) : OUT_COLUMN_COUNT(cols));
+		print_history_notes(p);
 	}
 	out_end(doc);
 	return bad ? fail(RF_EXIT_BAD_DATA,
@@ -186,9 +187,9 @@ static int tell(const struct disk_set *set, const struct history_set *all)
 		   : 0;
 }
 
-static int run(int argc, char **argv)
+static int run_history(int argc, char **argv)
 {
-	return history_run(argc, argv, volume, last, tell);
+	return history_run(argc, argv, volume, last, print_history);
 }
 
-const struct handler cmd_history = {.opts = opts, .run = run};
+const struct command_handler cmd_history = {.opts = opts, .run = run_history};

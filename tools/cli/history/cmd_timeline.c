@@ -30,8 +30,8 @@ static const struct opt opts[] = {
 
 /* ---- terminal ---- */
 
-static const char phase_letters[PHASES + 1] = "spcxor";
-static const char *const phase_ansi[PHASES] = {"37", "33", "34", "35", "36", "32"};
+static const char phase_letters[PHASE_COUNT + 1] = "spcxor";
+static const char *const phase_ansi[PHASE_COUNT] = {"37", "33", "34", "35", "36", "32"};
 
 static unsigned bar_width(void)
 {
@@ -47,7 +47,7 @@ static unsigned bar_width(void)
 	return n > BAR_MAX ? BAR_MAX : (unsigned)n;
 }
 
-static unsigned column_of(const struct timeline *t, uint64_t ns, unsigned width)
+static unsigned time_to_column(const struct timeline *t, uint64_t ns, unsigned width)
 {
 	double part = (double)(ns - t->from_ns) / (double)(t->to_ns - t->from_ns);
 	unsigned at = (unsigned)(part * width);
@@ -56,7 +56,7 @@ static unsigned column_of(const struct timeline *t, uint64_t ns, unsigned width)
 }
 
 /* Of a lane: its leaderships; of node 0: when nobody led. */
-static void text_lane(const struct timeline *t, uint32_t node, unsigned width)
+static void print_lane(const struct timeline *t, uint32_t node, unsigned width)
 {
 	char bar[BAR_MAX + 1], name[64];
 	unsigned i;
@@ -64,8 +64,8 @@ static void text_lane(const struct timeline *t, uint32_t node, unsigned width)
 	memset(bar, node ? '.' : ' ', width);
 	bar[width] = 0;
 	for (i = 0; i < t->count; i++) {
-		unsigned from = column_of(t, t->list[i].from_ns, width);
-		unsigned to = column_of(t, t->list[i].to_ns, width);
+		unsigned from = time_to_column(t, t->list[i].from_ns, width);
+		unsigned to = time_to_column(t, t->list[i].to_ns, width);
 
 		if (t->list[i].owner == node)
 			memset(bar + from, node ? '#' : '!', to - from + 1);
@@ -74,29 +74,30 @@ static void text_lane(const struct timeline *t, uint32_t node, unsigned width)
 	printf("%-*.*s  %s\n", NAME_WIDTH, NAME_WIDTH, node ? name : "nobody", bar);
 }
 
-static void text_axis(const struct timeline *t, unsigned width)
+static void print_time_axis(const struct timeline *t, unsigned width)
 {
 	uint64_t step = timeline_step_ns(t, width / 16 + 1);
 	uint64_t at = (t->from_ns + step - 1) / step * step;
-	char line[BAR_MAX + 40], words[32];
+	char line[BAR_MAX + 40], label[32];
 	size_t end = 0;
 
 	memset(line, ' ', sizeof(line));
 	for (; at <= t->to_ns; at += step) {
-		timeline_tick_text(words, at, step);
-		memcpy(line + column_of(t, at, width), words, strlen(words));
-		end = column_of(t, at, width) + strlen(words);
+		timeline_format_tick(label, at, step);
+		memcpy(line + time_to_column(t, at, width), label, strlen(label));
+		end = time_to_column(t, at, width) + strlen(label);
 	}
 	line[end] = 0;
 	printf("%*s  %s\n", NAME_WIDTH, "UTC", line);
 }
 
-static void text_bar(const struct timeline *t, const struct rf_history *h, unsigned width)
+static void print_phase_bar(const struct timeline *t, const struct rf_history *h,
+			    unsigned width)
 {
-	bool color = out_color();
+	bool color = out_use_color();
 	int i;
 
-	for (i = 0; i < PHASES; i++) {
+	for (i = 0; i < PHASE_COUNT; i++) {
 		uint64_t us = history_phase_us(h, i);
 		unsigned n = t->longest_us ? (unsigned)(us * width / t->longest_us) : 0;
 
@@ -110,27 +111,28 @@ static void text_bar(const struct timeline *t, const struct rf_history *h, unsig
 	puts(color ? "\033[0m" : "");
 }
 
-static void text_changes(const struct timeline *t, unsigned width)
+static void print_leader_changes(const struct timeline *t, unsigned width)
 {
-	char took[32];
+	char duration[32];
 	unsigned n;
 
 	printf("\n%6s %-4s %-9s %-15s %9s  s suspect, p prevote, c claim, x exclude, o open, "
 	       "r reconcile\n",
 	       "EPOCH", "NODE", "CAUSE", "BEFORE-ENDED", "CHANGE");
-	for (n = 0; n < t->past->count; n++) {
-		const struct rf_history *h = &t->past->entry[n];
+	for (n = 0; n < t->history->count; n++) {
+		const struct rf_history *h = &t->history->entry[n];
 
-		timeline_us_text(took, history_change_us(h));
+		timeline_format_duration(duration, history_change_us(h));
 		printf("%6" PRIu64 " %4u %-9s %-15s %9s  ", h->epoch, h->owner,
-		       rf_cause_word(h->cause), n ? history_ended(t->past, n - 1) : "-", took);
-		text_bar(t, h, width > 60 ? width - 32 : 28);
+		       rf_cause_name(h->cause), n ? history_end_reason(t->history, n - 1) : "-",
+		       duration);
+		print_phase_bar(t, h, width > 60 ? width - 32 : 28);
 	}
 }
 
-static void text_volume(const struct timeline *t)
+static void print_volume_timeline(const struct timeline *t)
 {
-	const struct history *p = t->past;
+	const struct history *p = t->history;
 	unsigned i, width = bar_width();
 
 	if (!p->count) {
@@ -138,15 +140,16 @@ static void text_volume(const struct timeline *t)
 		return;
 	}
 	printf("%s: epoch %" PRIu64 ", %s%s\n", p->name, p->entry[p->count - 1].epoch,
-	       history_leads(p, p->count - 1) ? "" : "ended: ", history_ended(p, p->count - 1));
+	       history_is_leading(p, p->count - 1) ? "" : "ended: ",
+	       history_end_reason(p, p->count - 1));
 	for (i = 0; i < t->lanes; i++)
-		text_lane(t, t->lane[i], width);
-	text_lane(t, 0, width);
-	text_axis(t, width);
-	text_changes(t, width);
+		print_lane(t, t->lane[i], width);
+	print_lane(t, 0, width);
+	print_time_axis(t, width);
+	print_leader_changes(t, width);
 }
 
-static void text_all(const struct history_set *all)
+static void print_timelines(const struct history_set *all)
 {
 	struct timeline t;
 	unsigned i;
@@ -154,21 +157,21 @@ static void text_all(const struct history_set *all)
 	for (i = 0; i < all->count; i++) {
 		if (i)
 			putchar('\n');
-		timeline_make(&t, all, &all->list[i]);
-		text_volume(&t);
+		timeline_build(&t, all, &all->list[i]);
+		print_volume_timeline(&t);
 		timeline_free(&t);
 	}
 }
 
 /* ---- JSON: the stretches ---- */
 
-static void json_volume(struct json_object *a, const struct timeline *t)
+static void add_volume_timeline(struct json_object *a, const struct timeline *t)
 {
 	struct json_object *o = out_row(a), *list;
 	unsigned i;
 
-	out_text(o, "volume", t->past->name);
-	out_int(o, "index", t->past->volume);
+	out_text(o, "volume", t->history->name);
+	out_int(o, "index", t->history->volume);
 	out_int(o, "median_us", (int64_t)t->median_us);
 	out_int(o, "longest_us", (int64_t)t->longest_us);
 	list = out_array(o, "stretches");
@@ -184,11 +187,11 @@ static void json_volume(struct json_object *a, const struct timeline *t)
 			out_null(s, "owner");
 			out_u64_null(s, "epoch");
 		}
-		out_bool(s, "goes_on", t->list[i].goes_on);
+		out_bool(s, "goes_on", t->list[i].is_ongoing);
 	}
 }
 
-static void json_all(const struct disk_set *set, const struct history_set *all)
+static void print_timelines_json(const struct disk_set *set, const struct history_set *all)
 {
 	struct json_object *doc = out_doc(), *a;
 	struct timeline t;
@@ -197,8 +200,8 @@ static void json_all(const struct disk_set *set, const struct history_set *all)
 	out_text(doc, "cluster", set->super.cluster_name);
 	a = out_array(doc, "volumes");
 	for (i = 0; i < all->count; i++) {
-		timeline_make(&t, all, &all->list[i]);
-		json_volume(a, &t);
+		timeline_build(&t, all, &all->list[i]);
+		add_volume_timeline(a, &t);
 		timeline_free(&t);
 	}
 	out_print(doc);
@@ -206,7 +209,7 @@ static void json_all(const struct disk_set *set, const struct history_set *all)
 
 /* ---- picture ---- */
 
-static int write_svg(const struct disk_set *set, const struct history_set *all)
+static int write_svg_file(const struct disk_set *set, const struct history_set *all)
 {
 	bool out = !strcmp(svg, "-");
 	struct stat st;
@@ -219,7 +222,7 @@ static int write_svg(const struct disk_set *set, const struct history_set *all)
 	f = out ? stdout : fopen(svg, "we");
 	if (!f)
 		return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO, "%s: %m", svg);
-	rc = timeline_svg(f, set, all);
+	rc = timeline_write_svg(f, set, all);
 	if (!out && fclose(f) && !rc)
 		rc = -errno;
 	errno = -rc;
@@ -228,17 +231,17 @@ static int write_svg(const struct disk_set *set, const struct history_set *all)
 	return 0;
 }
 
-static int tell(const struct disk_set *set, const struct history_set *all)
+static int output_timelines(const struct disk_set *set, const struct history_set *all)
 {
 	unsigned i, bad = 0;
 	int rc = 0;
 
 	if (svg)
-		rc = write_svg(set, all);
+		rc = write_svg_file(set, all);
 	else if (tool.json)
-		json_all(set, all);
+		print_timelines_json(set, all);
 	else
-		text_all(all);
+		print_timelines(all);
 	for (i = 0; i < all->count; i++)
 		bad += all->list[i].unreadable;
 	if (!rc && bad)
@@ -249,11 +252,11 @@ static int tell(const struct disk_set *set, const struct history_set *all)
 	return rc;
 }
 
-static int run(int argc, char **argv)
+static int run_timeline(int argc, char **argv)
 {
 	if (!last)
 		return fail(RF_EXIT_BAD_VALUE, "--last 0: wants at least 1");
-	return history_run(argc, argv, volume, last, tell);
+	return history_run(argc, argv, volume, last, output_timelines);
 }
 
-const struct handler cmd_timeline = {.opts = opts, .run = run};
+const struct command_handler cmd_timeline = {.opts = opts, .run = run_timeline};

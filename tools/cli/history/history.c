@@ -13,14 +13,15 @@
 
 /* ---- reading ---- */
 
-static void read_epoch(struct history *p, struct merge *g, const struct disk_set *set)
+static void read_history_epoch(struct history *p, struct merge_reader *g,
+			       const struct disk_set *set)
 {
-	struct record r = record_of(&set->super, RF_KIND_EPOCH, p->volume, 0, 0);
+	struct record r = record_locate(&set->super, RF_KIND_EPOCH, p->volume, 0, 0);
 
-	p->epoch_good = merge_decode(g, set, &r, NULL, &p->epoch, sizeof(p->epoch));
+	p->is_epoch_readable = merge_decode(g, set, &r, NULL, &p->epoch, sizeof(p->epoch));
 }
 
-static int by_epoch(const void *a, const void *b)
+static int compare_by_epoch(const void *a, const void *b)
 {
 	uint64_t x = ((const struct rf_history *)a)->epoch;
 	uint64_t y = ((const struct rf_history *)b)->epoch;
@@ -28,15 +29,17 @@ static int by_epoch(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static void read_ring(struct history *p, struct merge *g, const struct disk_set *set)
+static void read_history_ring(struct history *p, struct merge_reader *g,
+			      const struct disk_set *set)
 {
 	uint32_t i, k = set->super.history;
 
-	p->entry = need(calloc(k, sizeof(*p->entry)));
-	merge_ahead(g, rf_geo_history(&set->super, p->volume, 0),
-		    rf_geo_history(&set->super, p->volume, k - 1) + set->super.id.stride_bytes);
+	p->entry = check_alloc(calloc(k, sizeof(*p->entry)));
+	merge_set_readahead(g, rf_geo_history(&set->super, p->volume, 0),
+			    rf_geo_history(&set->super, p->volume, k - 1) +
+				    set->super.id.stride_bytes);
 	for (i = 0; i < k; i++) {
-		struct record r = record_of(&set->super, RF_KIND_HISTORY, p->volume, i, 0);
+		struct record r = record_locate(&set->super, RF_KIND_HISTORY, p->volume, i, 0);
 		struct rf_history *h = &p->entry[p->count];
 
 		if (!merge_decode(g, set, &r, NULL, h, sizeof(*h)))
@@ -44,39 +47,39 @@ static void read_ring(struct history *p, struct merge *g, const struct disk_set 
 		else if (h->epoch)
 			p->count++;
 	}
-	qsort(p->entry, p->count, sizeof(*p->entry), by_epoch);
+	qsort(p->entry, p->count, sizeof(*p->entry), compare_by_epoch);
 }
 
-static void count_lost(struct history *p)
+static void count_missing_epochs(struct history *p)
 {
 	unsigned i;
 
 	for (i = 1; i < p->count; i++)
-		p->lost += p->entry[i].epoch - p->entry[i - 1].epoch - 1;
+		p->missing_epochs += p->entry[i].epoch - p->entry[i - 1].epoch - 1;
 }
 
-static void read_volume(struct history *p, const struct disk_set *set)
+static void read_volume_history(struct history *p, const struct disk_set *set)
 {
-	struct merge g;
+	struct merge_reader g;
 
 	merge_init(&g, set);
-	merge_name(&g, set, p->volume, p->name);
-	read_epoch(p, &g, set);
-	read_ring(p, &g, set);
-	count_lost(p);
+	merge_read_volume_name(&g, set, p->volume, p->name);
+	read_history_epoch(p, &g, set);
+	read_history_ring(p, &g, set);
+	count_missing_epochs(p);
 	merge_free(&g);
 }
 
-static bool wanted(const struct disk_set *set, uint32_t v, const char *volume)
+static bool is_volume_selected(const struct disk_set *set, uint32_t v, const char *volume)
 {
 	struct history p = {.volume = v};
-	struct merge g;
+	struct merge_reader g;
 	uint64_t n;
 
 	if (!volume || (parse_u64(volume, 10, &n) && n == v))
 		return true;
 	merge_init(&g, set);
-	merge_name(&g, set, p.volume, p.name);
+	merge_read_volume_name(&g, set, p.volume, p.name);
 	merge_free(&g);
 	return !strcmp(p.name, volume);
 }
@@ -87,7 +90,7 @@ static bool wanted(const struct disk_set *set, uint32_t v, const char *volume)
 	(1793491200ull * 1000000000) /* November 2026: no area is older than its format */
 #define DAY_NS (86400ull * 1000000000)
 
-uint64_t history_clock_ns(uint64_t unix_ns)
+uint64_t history_valid_time_ns(uint64_t unix_ns)
 {
 	uint64_t now = rf_unix_ns();
 
@@ -96,43 +99,43 @@ uint64_t history_clock_ns(uint64_t unix_ns)
 	return now < OLDEST_NS || unix_ns < now + DAY_NS ? unix_ns : 0; /* is mine set? */
 }
 
-static void later(struct history_set *out, uint64_t unix_ns)
+static void update_newest_time(struct history_set *out, uint64_t unix_ns)
 {
-	if (history_clock_ns(unix_ns) > out->seen_ns)
-		out->seen_ns = unix_ns;
+	if (history_valid_time_ns(unix_ns) > out->newest_ns)
+		out->newest_ns = unix_ns;
 }
 
-static void read_slots(struct history_set *out, const struct disk_set *set)
+static void read_slot_hosts(struct history_set *out, const struct disk_set *set)
 {
 	struct rf_slot slot;
-	struct merged m;
-	struct merge g;
+	struct merged_record m;
+	struct merge_reader g;
 	uint32_t i;
 
 	out->nodes = set->super.id.nodes;
 	merge_init(&g, set);
-	merge_ahead(&g, rf_geo_slot(&set->super, 1), rf_geo_volume(&set->super, 0));
+	merge_set_readahead(&g, rf_geo_slot(&set->super, 1), rf_geo_volume(&set->super, 0));
 	for (i = 1; i <= out->nodes; i++) {
-		if (!merge_slot(&g, set, i, &m, &slot))
+		if (!merge_read_slot(&g, set, i, &m, &slot))
 			continue;
-		later(out, slot.unix_ns);
+		update_newest_time(out, slot.unix_ns);
 		memcpy(out->host[i], slot.host, RF_HOST_BYTES);
 	}
 	merge_free(&g);
 }
 
 /* A host that left its slot long ago is still named by what it led. */
-static void read_clocks(struct history_set *out, const struct history *p)
+static void collect_entry_times(struct history_set *out, const struct history *p)
 {
 	unsigned i;
 
-	if (p->epoch_good)
-		later(out, p->epoch.unix_ns);
+	if (p->is_epoch_readable)
+		update_newest_time(out, p->epoch.unix_ns);
 	for (i = 0; i < p->count; i++) {
 		const struct rf_history *h = &p->entry[i];
 
-		later(out, h->start_unix_ns);
-		later(out, h->end_unix_ns);
+		update_newest_time(out, h->start_unix_ns);
+		update_newest_time(out, h->end_unix_ns);
 		if (!out->host[h->owner][0])
 			memcpy(out->host[h->owner], h->host, RF_HOST_BYTES);
 	}
@@ -143,16 +146,16 @@ static int history_read(const struct disk_set *set, const char *volume, struct h
 	uint32_t v;
 
 	*out = (struct history_set){.count = 0};
-	out->list = need(calloc(set->super.volumes, sizeof(*out->list)));
+	out->list = check_alloc(calloc(set->super.volumes, sizeof(*out->list)));
 	for (v = 0; v < set->super.volumes; v++) {
-		if (!wanted(set, v, volume))
+		if (!is_volume_selected(set, v, volume))
 			continue;
 		out->list[out->count].volume = v;
-		read_volume(&out->list[out->count++], set);
+		read_volume_history(&out->list[out->count++], set);
 	}
-	read_slots(out, set);
+	read_slot_hosts(out, set);
 	for (v = 0; v < out->count; v++)
-		read_clocks(out, &out->list[v]);
+		collect_entry_times(out, &out->list[v]);
 	if (out->count)
 		return 0;
 	free(out->list);
@@ -167,7 +170,7 @@ static void history_free(struct history_set *p)
 	free(p->list);
 }
 
-static void keep_newest(struct history_set *p, uint32_t n)
+static void keep_newest_entries(struct history_set *p, uint32_t n)
 {
 	unsigned i;
 
@@ -178,23 +181,23 @@ static void keep_newest(struct history_set *p, uint32_t n)
 			continue;
 		memmove(v->entry, v->entry + v->count - n, n * sizeof(*v->entry));
 		v->count = n;
-		v->lost = 0;
-		count_lost(v);
+		v->missing_epochs = 0;
+		count_missing_epochs(v);
 	}
 }
 
 int history_run(int argc, char **argv, const char *volume, uint32_t last,
-		int (*tell)(const struct disk_set *set, const struct history_set *all))
+		int (*output)(const struct disk_set *set, const struct history_set *all))
 {
 	struct history_set all;
 	struct disk_set set;
-	int rc = disk_set_open_some(&set, argc, argv);
+	int rc = disk_set_open_available(&set, argc, argv);
 
 	if (!rc)
 		rc = history_read(&set, volume, &all);
 	if (!rc) {
-		keep_newest(&all, last ? last : UINT32_MAX);
-		rc = tell(&set, &all);
+		keep_newest_entries(&all, last ? last : UINT32_MAX);
+		rc = output(&set, &all);
 		history_free(&all);
 	}
 	disk_set_close(&set);
@@ -205,16 +208,16 @@ int history_run(int argc, char **argv, const char *volume, uint32_t last,
 
 const char *history_phase_name(enum history_phase p)
 {
-	static const char *const names[PHASES] = {"suspect", "prevote", "claim",
-						  "exclude", "open",    "reconcile"};
+	static const char *const names[PHASE_COUNT] = {"suspect", "prevote", "claim",
+						       "exclude", "open",    "reconcile"};
 
 	return names[p];
 }
 
 uint32_t history_phase_us(const struct rf_history *h, enum history_phase p)
 {
-	const uint32_t us[PHASES] = {h->suspect_us, h->prevote_us, h->claim_us,
-				     h->exclude_us, h->open_us,    h->reconcile_us};
+	const uint32_t us[PHASE_COUNT] = {h->suspect_us, h->prevote_us, h->claim_us,
+					  h->exclude_us, h->open_us,    h->reconcile_us};
 
 	return us[p];
 }
@@ -224,23 +227,23 @@ uint64_t history_change_us(const struct rf_history *h)
 	uint64_t sum = 0;
 	int p;
 
-	for (p = 0; p < PHASES; p++)
+	for (p = 0; p < PHASE_COUNT; p++)
 		sum += history_phase_us(h, p);
 	return sum;
 }
 
-static bool successor(const struct history *p, unsigned n)
+static bool has_next_entry(const struct history *p, unsigned n)
 {
 	return n + 1 < p->count;
 }
 
 uint64_t history_end_ns(const struct history *p, unsigned n)
 {
-	uint64_t began, end = history_clock_ns(p->entry[n].end_unix_ns), next;
+	uint64_t began, end = history_valid_time_ns(p->entry[n].end_unix_ns), next;
 
-	if (!successor(p, n))
+	if (!has_next_entry(p, n))
 		return end;
-	next = history_clock_ns(p->entry[n + 1].start_unix_ns);
+	next = history_valid_time_ns(p->entry[n + 1].start_unix_ns);
 	/* A frozen node writes its end when it wakes up: long after it could lead. */
 	if (!next || (end && end <= next))
 		return end;
@@ -249,23 +252,23 @@ uint64_t history_end_ns(const struct history *p, unsigned n)
 	return next > began ? next - began : 0;
 }
 
-bool history_leads(const struct history *p, unsigned n)
+bool history_is_leading(const struct history *p, unsigned n)
 {
 	const struct rf_history *h = &p->entry[n];
 
-	return !successor(p, n) && !h->end_unix_ns && p->epoch_good &&
+	return !has_next_entry(p, n) && !h->end_unix_ns && p->is_epoch_readable &&
 	       p->epoch.epoch == h->epoch && p->epoch.state == RF_EPOCH_CLAIMED;
 }
 
 /* What its owner wrote of its end, or what can be said without its word. */
-const char *history_ended(const struct history *p, unsigned n)
+const char *history_end_reason(const struct history *p, unsigned n)
 {
 	const struct rf_history *h = &p->entry[n];
 
 	if (h->end_unix_ns)
-		return rf_cause_word(rf_cause_of_health(h->end_reason) ? h->end_reason
+		return rf_cause_name(rf_cause_is_health(h->end_reason) ? h->end_reason
 								       : h->end_cause);
-	if (history_leads(p, n))
+	if (history_is_leading(p, n))
 		return "leads";
-	return successor(p, n) ? "no-word" : "unknown";
+	return has_next_entry(p, n) ? "no-word" : "unknown";
 }

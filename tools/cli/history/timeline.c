@@ -11,105 +11,106 @@
 
 #define S_NS 1000000000ull
 
-static void add(struct timeline *t, struct stretch s)
+static void append_span(struct timeline *t, struct time_span s)
 {
 	if (s.to_ns > s.from_ns)
 		t->list[t->count++] = s;
 }
 
 /* The first thing that is known of the time from this leadership on. */
-static uint64_t known_ns(const struct timeline *t, unsigned n)
+static uint64_t first_known_time_ns(const struct timeline *t, unsigned n)
 {
-	for (; n < t->past->count; n++) {
-		uint64_t start = history_clock_ns(t->past->entry[n].start_unix_ns);
-		uint64_t end = history_end_ns(t->past, n);
+	for (; n < t->history->count; n++) {
+		uint64_t start = history_valid_time_ns(t->history->entry[n].start_unix_ns);
+		uint64_t end = history_end_ns(t->history, n);
 
 		if (start || end)
 			return start ? start : end;
 	}
-	return t->all->seen_ns;
+	return t->all->newest_ns;
 }
 
 /* Leaderships and what lies between them. */
-static void stretches(struct timeline *t)
+static void build_spans(struct timeline *t)
 {
-	const struct history *p = t->past;
+	const struct history *p = t->history;
 	uint64_t before = 0;
 	unsigned n;
 
 	for (n = 0; n < p->count; n++) {
 		const struct rf_history *h = &p->entry[n];
-		uint64_t from = history_clock_ns(h->start_unix_ns), to = history_end_ns(p, n);
+		uint64_t from = history_valid_time_ns(h->start_unix_ns),
+			 to = history_end_ns(p, n);
 		bool open = !to && n + 1 == p->count;
 
 		if (!from && !before)
-			from = known_ns(t, n);
+			from = first_known_time_ns(t, n);
 		if (from < before)
 			from = before;
 		if (open)
-			to = t->all->seen_ns;
+			to = t->all->newest_ns;
 		if (before && from > before)
-			add(t, (struct stretch){.from_ns = before, .to_ns = from});
+			append_span(t, (struct time_span){.from_ns = before, .to_ns = from});
 		if (to <= from)
 			to = from + 1;
-		add(t, (struct stretch){from, to, h->epoch, h->owner, open});
+		append_span(t, (struct time_span){from, to, h->epoch, h->owner, open});
 		before = to;
 	}
 }
 
-static void range(struct timeline *t)
+static void compute_time_range(struct timeline *t)
 {
-	uint64_t room;
+	uint64_t margin;
 
-	t->from_ns = t->count ? t->list[0].from_ns : t->all->seen_ns;
+	t->from_ns = t->count ? t->list[0].from_ns : t->all->newest_ns;
 	t->to_ns = t->count ? t->list[t->count - 1].to_ns : t->from_ns;
-	room = (t->to_ns - t->from_ns) / 50 + S_NS / 10;
-	t->from_ns -= t->from_ns > room ? room : 0;
-	t->to_ns += room;
+	margin = (t->to_ns - t->from_ns) / 50 + S_NS / 10;
+	t->from_ns -= t->from_ns > margin ? margin : 0;
+	t->to_ns += margin;
 }
 
-static void lanes(struct timeline *t)
+static void assign_lanes(struct timeline *t)
 {
 	bool used[RF_NODES_MAX + 1] = {false};
 	uint32_t i;
 
-	for (i = 0; i < t->past->count; i++)
-		used[t->past->entry[i].owner] = true;
+	for (i = 0; i < t->history->count; i++)
+		used[t->history->entry[i].owner] = true;
 	for (i = 1; i <= t->all->nodes; i++)
 		if (used[i] || t->all->host[i][0])
 			t->lane[t->lanes++] = i;
 }
 
-static int by_size(const void *a, const void *b)
+static int compare_durations(const void *a, const void *b)
 {
 	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
 	return (x > y) - (x < y);
 }
 
-static void measure(struct timeline *t, uint64_t *us)
+static void compute_change_statistics(struct timeline *t, uint64_t *us)
 {
-	unsigned n, count = t->past->count;
+	unsigned n, count = t->history->count;
 
 	for (n = 0; n < count; n++)
-		us[n] = history_change_us(&t->past->entry[n]);
-	qsort(us, count, sizeof(*us), by_size);
+		us[n] = history_change_us(&t->history->entry[n]);
+	qsort(us, count, sizeof(*us), compare_durations);
 	if (!count)
 		return;
 	t->longest_us = us[count - 1];
 	t->median_us = us[count / 2];
 }
 
-void timeline_make(struct timeline *t, const struct history_set *all, const struct history *p)
+void timeline_build(struct timeline *t, const struct history_set *all, const struct history *p)
 {
-	uint64_t *us = need(calloc(p->count + 1, sizeof(*us)));
+	uint64_t *us = check_alloc(calloc(p->count + 1, sizeof(*us)));
 
-	*t = (struct timeline){.past = p, .all = all};
-	t->list = need(calloc(2 * (size_t)p->count + 1, sizeof(*t->list)));
-	stretches(t);
-	range(t);
-	lanes(t);
-	measure(t, us);
+	*t = (struct timeline){.history = p, .all = all};
+	t->list = check_alloc(calloc(2 * (size_t)p->count + 1, sizeof(*t->list)));
+	build_spans(t);
+	compute_time_range(t);
+	assign_lanes(t);
+	compute_change_statistics(t, us);
 	free(us);
 }
 
@@ -137,7 +138,7 @@ uint64_t timeline_step_ns(const struct timeline *t, unsigned count)
 	return steps_s[i] * S_NS;
 }
 
-void timeline_tick_text(char text[32], uint64_t unix_ns, uint64_t step_ns)
+void timeline_format_tick(char text[32], uint64_t unix_ns, uint64_t step_ns)
 {
 	time_t s = (time_t)(unix_ns / S_NS);
 	const char *format = "%H:%M";
@@ -153,7 +154,7 @@ void timeline_tick_text(char text[32], uint64_t unix_ns, uint64_t step_ns)
 		snprintf(text + strlen(text), 8, ".%u", (unsigned)(unix_ns / 100000000 % 10));
 }
 
-void timeline_us_text(char text[32], uint64_t us)
+void timeline_format_duration(char text[32], uint64_t us)
 {
 	if (us < 10000)
 		snprintf(text, 32, "%.1f ms", (double)us / 1e3);

@@ -14,44 +14,44 @@
 #include "timeline.h"
 #include "tools/cli/names.h"
 
-#define WIDTH 1200
-#define LEFT 190
-#define RIGHT 40
-#define PLOT (WIDTH - LEFT - RIGHT)
-#define LANE 34
-#define ROW 30
-#define TITLE_FITS 36
-#define HOST_FITS 14 /* characters of a host name beside the lanes, and in a row */
+#define PAGE_WIDTH 1200
+#define MARGIN_LEFT 190
+#define MARGIN_RIGHT 40
+#define PLOT_WIDTH (PAGE_WIDTH - MARGIN_LEFT - MARGIN_RIGHT)
+#define LANE_HEIGHT 34
+#define ROW_HEIGHT 30
+#define TITLE_MAX_CHARS 36
+#define HOST_MAX_CHARS 14 /* characters of a host name beside the lanes, and in a row */
 #define BARS_LEFT 480
 #define BARS_RIGHT 330
-#define BARS (WIDTH - BARS_LEFT - BARS_RIGHT)
+#define BARS_WIDTH (PAGE_WIDTH - BARS_LEFT - BARS_RIGHT)
 
 /* Distinct without red and green side by side; of nodes by id, of phases in order. */
 static const char *const node_colors[] = {"#3b6fb6", "#d9822b", "#3a9a8c", "#8e5ea2",
 					  "#b8a02a", "#5a6b7d", "#c2527c", "#6b8e23"};
-static const char *const phase_colors[PHASES] = {"#9aa3ad", "#e3b23c", "#3b6fb6",
-						 "#8e5ea2", "#3a9a8c", "#74b266"};
-static const char *const phase_words[PHASES] = {
+static const char *const phase_colors[PHASE_COUNT] = {"#9aa3ad", "#e3b23c", "#3b6fb6",
+						      "#8e5ea2", "#3a9a8c", "#74b266"};
+static const char *const phase_labels[PHASE_COUNT] = {
 	"suspect: old leader silent",  "prevote",       "claim: Disk Paxos",
 	"exclude: old leader stopped", "open the gate", "load state, reconcile"};
 
-struct page {
+struct svg_page {
 	FILE *f;
 	unsigned y;
 };
 
-static const char *color_of(uint32_t node)
+static const char *node_color(uint32_t node)
 {
 	return node_colors[(node - 1) % (sizeof(node_colors) / sizeof(node_colors[0]))];
 }
 
 /* Names come from the disk: nothing in them may become markup. */
-static void escaped(FILE *f, const char *bytes)
+static void write_xml_escaped(FILE *f, const char *bytes)
 {
 	char copy[512], *text = copy;
 
 	snprintf(copy, sizeof(copy), "%s", bytes);
-	for (rf_utf8(copy); *text; text++)
+	for (rf_utf8_sanitize(copy); *text; text++)
 		switch (*text) {
 		case '<':
 			fputs("&lt;", f);
@@ -71,86 +71,87 @@ static void escaped(FILE *f, const char *bytes)
 }
 
 /* style: a class of the sheet below. anchor: start, middle, end. */
-static void text(const struct page *p, double x, double y, const char *style,
-		 const char *anchor, const char *words)
+static void draw_text(const struct svg_page *p, double x, double y, const char *style,
+		      const char *anchor, const char *label)
 {
 	fprintf(p->f, "<text x='%.1f' y='%.1f' class='%s' text-anchor='%s'>", x, y, style,
 		anchor);
-	escaped(p->f, words);
+	write_xml_escaped(p->f, label);
 	fputs("</text>\n", p->f);
 }
 
-static void box(const struct page *p, double x, double y, double w, double h, const char *fill,
-		double round)
+static void draw_box(const struct svg_page *p, double x, double y, double w, double h,
+		     const char *fill, double round)
 {
 	fprintf(p->f,
 		"<rect x='%.2f' y='%.2f' width='%.2f' height='%.2f' rx='%.1f' fill='%s'/>\n", x,
 		y, w, h, round, fill);
 }
 
-static void line(const struct page *p, double x1, double y1, double x2, double y2,
-		 const char *style)
+static void draw_line(const struct svg_page *p, double x1, double y1, double x2, double y2,
+		      const char *style)
 {
 	fprintf(p->f, "<line x1='%.1f' y1='%.1f' x2='%.1f' y2='%.1f' class='%s'/>\n", x1, y1,
 		x2, y2, style);
 }
 
-static void node_words(char out[RF_HOST_BYTES + 24], const struct history_set *all,
-		       uint32_t node)
+static void format_node_label(char out[RF_HOST_BYTES + 24], const struct history_set *all,
+			      uint32_t node)
 {
 	const char *host = all->host[node];
 	size_t first = strcspn(host, ".");
 
 	if (!*host)
 		snprintf(out, RF_HOST_BYTES + 24, "node %u", node);
-	else if (strlen(host) <= HOST_FITS)
+	else if (strlen(host) <= HOST_MAX_CHARS)
 		snprintf(out, RF_HOST_BYTES + 24, "%s", host);
-	else if (first <= HOST_FITS) /* the node's id stands beside it */
+	else if (first <= HOST_MAX_CHARS) /* the node's id stands beside it */
 		snprintf(out, RF_HOST_BYTES + 24, "%.*s", (int)first, host);
 	else
-		snprintf(out, RF_HOST_BYTES + 24, "%.*s…", HOST_FITS - 1, host);
+		snprintf(out, RF_HOST_BYTES + 24, "%.*s…", HOST_MAX_CHARS - 1, host);
 }
 
 /* ---- lanes ---- */
 
-static double x_of(const struct timeline *t, uint64_t ns)
+static double time_to_x(const struct timeline *t, uint64_t ns)
 {
-	return LEFT + PLOT * ((double)(ns - t->from_ns) / (double)(t->to_ns - t->from_ns));
+	return MARGIN_LEFT +
+	       PLOT_WIDTH * ((double)(ns - t->from_ns) / (double)(t->to_ns - t->from_ns));
 }
 
-static void axis(const struct page *p, const struct timeline *t, unsigned bottom)
+static void draw_time_axis(const struct svg_page *p, const struct timeline *t, unsigned bottom)
 {
 	uint64_t step = timeline_step_ns(t, 9), at = (t->from_ns + step - 1) / step * step;
-	char words[32];
+	char label[32];
 
 	for (; at <= t->to_ns; at += step) {
-		line(p, x_of(t, at), p->y, x_of(t, at), bottom, "grid");
-		timeline_tick_text(words, at, step);
-		text(p, x_of(t, at), bottom + 16, "small", "middle", words);
+		draw_line(p, time_to_x(t, at), p->y, time_to_x(t, at), bottom, "grid");
+		timeline_format_tick(label, at, step);
+		draw_text(p, time_to_x(t, at), bottom + 16, "small", "middle", label);
 	}
 }
 
-static void lane_names(const struct page *p, const struct timeline *t)
+static void draw_lane_labels(const struct svg_page *p, const struct timeline *t)
 {
 	char host[RF_HOST_BYTES + 24], id[32];
 	unsigned i, y;
 
 	for (i = 0; i < t->lanes; i++) {
-		y = p->y + i * LANE;
+		y = p->y + i * LANE_HEIGHT;
 		if (i % 2 == 0)
-			box(p, LEFT, y, PLOT, LANE, "#f6f8fa", 0);
-		node_words(host, t->all, t->lane[i]);
-		text(p, LEFT - 14, y + 22, "name", "end", host);
+			draw_box(p, MARGIN_LEFT, y, PLOT_WIDTH, LANE_HEIGHT, "#f6f8fa", 0);
+		format_node_label(host, t->all, t->lane[i]);
+		draw_text(p, MARGIN_LEFT - 14, y + 22, "name", "end", host);
 		snprintf(id, sizeof(id), "%u", t->lane[i]);
 		fprintf(p->f, "<circle cx='36' cy='%u' r='10' fill='%s'/>\n", y + 17,
-			color_of(t->lane[i]));
-		text(p, 36, y + 21, "inbar", "middle", id);
+			node_color(t->lane[i]));
+		draw_text(p, 36, y + 21, "inbar", "middle", id);
 	}
-	y = p->y + t->lanes * LANE;
-	text(p, LEFT - 14, y + 14, "soft", "end", "nobody");
+	y = p->y + t->lanes * LANE_HEIGHT;
+	draw_text(p, MARGIN_LEFT - 14, y + 14, "soft", "end", "nobody");
 }
 
-static unsigned lane_of(const struct timeline *t, uint32_t node)
+static unsigned find_node_lane(const struct timeline *t, uint32_t node)
 {
 	unsigned i = 0;
 
@@ -159,56 +160,59 @@ static unsigned lane_of(const struct timeline *t, uint32_t node)
 	return i;
 }
 
-static void leadership(const struct page *p, const struct timeline *t, const struct stretch *s)
+static void draw_leadership(const struct svg_page *p, const struct timeline *t,
+			    const struct time_span *s)
 {
-	double x = x_of(t, s->from_ns), w = x_of(t, s->to_ns) - x;
-	double y = p->y + lane_of(t, s->owner) * LANE + 5;
-	char words[32];
+	double x = time_to_x(t, s->from_ns), w = time_to_x(t, s->to_ns) - x;
+	double y = p->y + find_node_lane(t, s->owner) * LANE_HEIGHT + 5;
+	char label[32];
 
 	if (w < 1.5)
 		w = 1.5;
-	box(p, x, y, w, LANE - 10, color_of(s->owner), w > 8 ? 3 : 0);
-	snprintf(words, sizeof(words), "%" PRIu64, s->epoch);
-	if (w > 9 + 7.0 * (double)strlen(words))
-		text(p, x + w / 2, y + 16.5, "inbar", "middle", words);
-	if (s->goes_on)
+	draw_box(p, x, y, w, LANE_HEIGHT - 10, node_color(s->owner), w > 8 ? 3 : 0);
+	snprintf(label, sizeof(label), "%" PRIu64, s->epoch);
+	if (w > 9 + 7.0 * (double)strlen(label))
+		draw_text(p, x + w / 2, y + 16.5, "inbar", "middle", label);
+	if (s->is_ongoing)
 		fprintf(p->f, "<path d='M%.1f %.1f l9 %.1f l-9 %.1f z' fill='%s'/>\n",
-			x + w + 2, y, (LANE - 10) / 2.0, (LANE - 10) / 2.0, color_of(s->owner));
+			x + w + 2, y, (LANE_HEIGHT - 10) / 2.0, (LANE_HEIGHT - 10) / 2.0,
+			node_color(s->owner));
 }
 
-static void gap(const struct page *p, const struct timeline *t, const struct stretch *s)
+static void draw_leaderless_gap(const struct svg_page *p, const struct timeline *t,
+				const struct time_span *s)
 {
-	double x = x_of(t, s->from_ns), w = x_of(t, s->to_ns) - x;
+	double x = time_to_x(t, s->from_ns), w = time_to_x(t, s->to_ns) - x;
 
-	box(p, x, p->y + t->lanes * LANE + 3, w < 2 ? 2 : w, 14, "#c8372d", 0);
+	draw_box(p, x, p->y + t->lanes * LANE_HEIGHT + 3, w < 2 ? 2 : w, 14, "#c8372d", 0);
 }
 
-static void lanes(struct page *p, const struct timeline *t)
+static void draw_lanes(struct svg_page *p, const struct timeline *t)
 {
-	unsigned i, bottom = p->y + t->lanes * LANE + 22;
+	unsigned i, bottom = p->y + t->lanes * LANE_HEIGHT + 22;
 
-	lane_names(p, t);
-	axis(p, t, bottom);
+	draw_lane_labels(p, t);
+	draw_time_axis(p, t, bottom);
 	for (i = 0; i < t->count; i++)
 		if (t->list[i].owner)
-			leadership(p, t, &t->list[i]);
+			draw_leadership(p, t, &t->list[i]);
 		else
-			gap(p, t, &t->list[i]);
-	line(p, LEFT, bottom, WIDTH - RIGHT, bottom, "axis");
+			draw_leaderless_gap(p, t, &t->list[i]);
+	draw_line(p, MARGIN_LEFT, bottom, PAGE_WIDTH - MARGIN_RIGHT, bottom, "axis");
 	p->y = bottom + 30;
 }
 
 /* ---- changes ---- */
 
-static void legend(struct page *p)
+static void draw_legend(struct svg_page *p)
 {
 	double x = 36;
 	int i;
 
-	for (i = 0; i < PHASES; i++) {
-		box(p, x, p->y, 14, 14, phase_colors[i], 3);
-		text(p, x + 20, p->y + 11.5, "small", "start", phase_words[i]);
-		x += 44 + 6.3 * (double)strlen(phase_words[i]);
+	for (i = 0; i < PHASE_COUNT; i++) {
+		draw_box(p, x, p->y, 14, 14, phase_colors[i], 3);
+		draw_text(p, x + 20, p->y + 11.5, "small", "start", phase_labels[i]);
+		x += 44 + 6.3 * (double)strlen(phase_labels[i]);
 	}
 	p->y += 34;
 }
@@ -230,155 +234,161 @@ static uint64_t bar_step_us(uint64_t longest_us)
 	return step;
 }
 
-static double bar_of(const struct timeline *t, uint64_t us)
+static double duration_to_width(const struct timeline *t, uint64_t us)
 {
-	return t->longest_us ? BARS * ((double)us / (double)t->longest_us) : 0;
+	return t->longest_us ? BARS_WIDTH * ((double)us / (double)t->longest_us) : 0;
 }
 
-static void bar_axis(const struct page *p, const struct timeline *t, unsigned bottom)
+static void draw_duration_axis(const struct svg_page *p, const struct timeline *t,
+			       unsigned bottom)
 {
 	uint64_t step = bar_step_us(t->longest_us), at;
-	char words[32];
+	char label[32];
 
 	for (at = 0; at <= t->longest_us; at += step) {
-		line(p, BARS_LEFT + bar_of(t, at), p->y, BARS_LEFT + bar_of(t, at), bottom,
-		     "grid");
+		draw_line(p, BARS_LEFT + duration_to_width(t, at), p->y,
+			  BARS_LEFT + duration_to_width(t, at), bottom, "grid");
 		if (at)
-			timeline_us_text(words, at);
-		text(p, BARS_LEFT + bar_of(t, at), p->y - 5, "small", "middle",
-		     at ? words : "0");
+			timeline_format_duration(label, at);
+		draw_text(p, BARS_LEFT + duration_to_width(t, at), p->y - 5, "small", "middle",
+			  at ? label : "0");
 	}
 }
 
-static void phases(const struct page *p, const struct timeline *t, const struct rf_history *h)
+static void draw_phases(const struct svg_page *p, const struct timeline *t,
+			const struct rf_history *h)
 {
 	double x = BARS_LEFT, w;
-	char words[32];
+	char label[32];
 	int i;
 
-	for (i = 0; i < PHASES; i++) {
-		w = bar_of(t, history_phase_us(h, i));
+	for (i = 0; i < PHASE_COUNT; i++) {
+		w = duration_to_width(t, history_phase_us(h, i));
 		if (w <= 0)
 			continue;
-		box(p, x, p->y + 6, w, ROW - 12, phase_colors[i], 0);
-		timeline_us_text(words, history_phase_us(h, i));
-		if (w > 12 + 6.3 * (double)strlen(words))
-			text(p, x + w / 2, p->y + 19.5, "inbar", "middle", words);
+		draw_box(p, x, p->y + 6, w, ROW_HEIGHT - 12, phase_colors[i], 0);
+		timeline_format_duration(label, history_phase_us(h, i));
+		if (w > 12 + 6.3 * (double)strlen(label))
+			draw_text(p, x + w / 2, p->y + 19.5, "inbar", "middle", label);
 		x += w;
 	}
-	timeline_us_text(words, history_change_us(h));
-	text(p, x + 8, p->y + 19.5, "total", "start", words);
+	timeline_format_duration(label, history_change_us(h));
+	draw_text(p, x + 8, p->y + 19.5, "total", "start", label);
 }
 
 /* "20:14:03" left; who from whom; why. */
-static void change(struct page *p, const struct timeline *t, unsigned n)
+static void draw_leader_change(struct svg_page *p, const struct timeline *t, unsigned n)
 {
-	const struct rf_history *h = &t->past->entry[n];
-	char words[WORDS_BYTES + 64], ways[WORDS_BYTES];
+	const struct rf_history *h = &t->history->entry[n];
+	char label[FLAG_NAMES_BYTES + 64], methods[FLAG_NAMES_BYTES];
 
-	snprintf(words, sizeof(words), "%" PRIu64, h->epoch);
-	box(p, 24, p->y + 6, 24 + 4.0 * (double)strlen(words), ROW - 12, color_of(h->owner), 3);
-	text(p, 36 + 2.0 * (double)strlen(words), p->y + 19.5, "inbar", "middle", words);
-	timeline_tick_text(words, h->start_unix_ns, 1000000000);
-	if (!history_clock_ns(h->start_unix_ns))
-		snprintf(words, sizeof(words), "?");
-	text(p, 76, p->y + 19.5, "soft", "start", words);
-	node_words(words, t->all, h->owner);
-	text(p, 142, p->y + 19.5, "name", "start", words);
+	snprintf(label, sizeof(label), "%" PRIu64, h->epoch);
+	draw_box(p, 24, p->y + 6, 24 + 4.0 * (double)strlen(label), ROW_HEIGHT - 12,
+		 node_color(h->owner), 3);
+	draw_text(p, 36 + 2.0 * (double)strlen(label), p->y + 19.5, "inbar", "middle", label);
+	timeline_format_tick(label, h->start_unix_ns, 1000000000);
+	if (!history_valid_time_ns(h->start_unix_ns))
+		snprintf(label, sizeof(label), "?");
+	draw_text(p, 76, p->y + 19.5, "soft", "start", label);
+	format_node_label(label, t->all, h->owner);
+	draw_text(p, 142, p->y + 19.5, "name", "start", label);
 	if (h->cause == RF_CAUSE_SILENCE && n)
-		snprintf(words, sizeof(words), "silence; before: %s",
-			 history_ended(t->past, n - 1));
+		snprintf(label, sizeof(label), "silence; before: %s",
+			 history_end_reason(t->history, n - 1));
 	else
-		snprintf(words, sizeof(words), "%s", rf_cause_word(h->cause));
-	text(p, 270, p->y + 19.5, "soft", "start", words);
-	phases(p, t, h);
+		snprintf(label, sizeof(label), "%s", rf_cause_name(h->cause));
+	draw_text(p, 270, p->y + 19.5, "soft", "start", label);
+	draw_phases(p, t, h);
 	if (h->excluded_by)
-		text(p, WIDTH - RIGHT, p->y + 19.5, "soft", "end",
-		     words_ways(ways, h->excluded_by));
-	p->y += ROW;
+		draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 19.5, "soft", "end",
+			  format_exclusion_methods(methods, h->excluded_by));
+	p->y += ROW_HEIGHT;
 }
 
-static void never_led(struct page *p, uint64_t from, uint64_t to)
+static void draw_unused_epochs(struct svg_page *p, uint64_t from, uint64_t to)
 {
-	char words[96];
+	char label[96];
 
 	if (from > to)
 		return;
 	if (from == to)
-		snprintf(words, sizeof(words), "epoch %" PRIu64 ": claimed, but never led",
+		snprintf(label, sizeof(label), "epoch %" PRIu64 ": claimed, but never led",
 			 from);
 	else
-		snprintf(words, sizeof(words),
+		snprintf(label, sizeof(label),
 			 "epochs %" PRIu64 " to %" PRIu64 ": claimed, but never led", from, to);
-	text(p, 76, p->y + 15, "soft", "start", words);
-	p->y += ROW - 8;
+	draw_text(p, 76, p->y + 15, "soft", "start", label);
+	p->y += ROW_HEIGHT - 8;
 }
 
-static void changes(struct page *p, const struct timeline *t)
+static void draw_leader_changes(struct svg_page *p, const struct timeline *t)
 {
-	const struct history *v = t->past;
-	unsigned n, bottom = p->y + 20 + v->count * ROW;
+	const struct history *v = t->history;
+	unsigned n, bottom = p->y + 20 + v->count * ROW_HEIGHT;
 
 	for (n = 1; n < v->count; n++)
 		if (v->entry[n].epoch - v->entry[n - 1].epoch > 1)
-			bottom += ROW - 8;
-	text(p, 24, p->y + 14, "head", "start", "Each change of leader");
-	text(p, WIDTH - RIGHT, p->y + 14, "small", "end", "how others were excluded");
+			bottom += ROW_HEIGHT - 8;
+	draw_text(p, 24, p->y + 14, "head", "start", "Each change of leader");
+	draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 14, "small", "end",
+		  "how others were excluded");
 	p->y += 20;
-	bar_axis(p, t, bottom);
+	draw_duration_axis(p, t, bottom);
 	for (n = 0; n < v->count; n++) {
 		if (n)
-			never_led(p, v->entry[n - 1].epoch + 1, v->entry[n].epoch - 1);
-		change(p, t, n);
+			draw_unused_epochs(p, v->entry[n - 1].epoch + 1, v->entry[n].epoch - 1);
+		draw_leader_change(p, t, n);
 	}
 	p->y += 34;
 }
 
 /* ---- the page ---- */
 
-static unsigned height_of(const struct timeline *t)
+static unsigned volume_section_height(const struct timeline *t)
 {
-	const struct history *v = t->past;
-	unsigned n, h = 154 + t->lanes * LANE;
+	const struct history *v = t->history;
+	unsigned n, h = 154 + t->lanes * LANE_HEIGHT;
 
 	if (!v->count)
 		return 48;
 	for (n = 0; n < v->count; n++)
-		h += ROW + (n && v->entry[n].epoch - v->entry[n - 1].epoch > 1 ? ROW - 8 : 0);
+		h += ROW_HEIGHT +
+		     (n && v->entry[n].epoch - v->entry[n - 1].epoch > 1 ? ROW_HEIGHT - 8 : 0);
 	return h;
 }
 
-static void volume_head(struct page *p, const struct timeline *t)
+static void draw_volume_header(struct svg_page *p, const struct timeline *t)
 {
-	const struct history *v = t->past;
-	char words[160], median[32], longest[32], name[RF_NAME_BYTES + 8];
+	const struct history *v = t->history;
+	char label[160], median[32], longest[32], name[RF_NAME_BYTES + 8];
 	double after_name;
 
-	snprintf(name, sizeof(name), "%.*s%s", TITLE_FITS, v->name,
-		 strlen(v->name) > TITLE_FITS ? "…" : "");
+	snprintf(name, sizeof(name), "%.*s%s", TITLE_MAX_CHARS, v->name,
+		 strlen(v->name) > TITLE_MAX_CHARS ? "…" : "");
 	after_name = 42 + 12.5 * (double)strlen(name);
-	text(p, 24, p->y + 20, "title", "start", name);
-	if (v->epoch_good && v->epoch.epoch)
-		snprintf(words, sizeof(words), "epoch %" PRIu64 ", %s by node %u",
-			 v->epoch.epoch, words_epoch_state(v->epoch.state), v->epoch.owner);
+	draw_text(p, 24, p->y + 20, "title", "start", name);
+	if (v->is_epoch_readable && v->epoch.epoch)
+		snprintf(label, sizeof(label), "epoch %" PRIu64 ", %s by node %u",
+			 v->epoch.epoch, epoch_state_name(v->epoch.state), v->epoch.owner);
 	else
-		snprintf(words, sizeof(words), "%s",
-			 v->epoch_good ? "nobody ever led" : "epoch sector unreadable");
-	text(p, after_name > LEFT ? after_name : LEFT, p->y + 20, "sub", "start", words);
+		snprintf(label, sizeof(label), "%s",
+			 v->is_epoch_readable ? "nobody ever led" : "epoch sector unreadable");
+	draw_text(p, after_name > MARGIN_LEFT ? after_name : MARGIN_LEFT, p->y + 20, "sub",
+		  "start", label);
 	if (v->count) {
-		timeline_us_text(median, t->median_us);
-		timeline_us_text(longest, t->longest_us);
-		snprintf(words, sizeof(words), "%u leaderships; change: median %s, longest %s",
+		timeline_format_duration(median, t->median_us);
+		timeline_format_duration(longest, t->longest_us);
+		snprintf(label, sizeof(label), "%u leaderships; change: median %s, longest %s",
 			 v->count, median, longest);
-		text(p, WIDTH - RIGHT, p->y + 20, "sub", "end", words);
+		draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 20, "sub", "end", label);
 	}
 	p->y += 40;
 }
 
-static void page_head(struct page *p, const struct disk_set *set, const struct history_set *all,
-		      unsigned height)
+static void draw_page_header(struct svg_page *p, const struct disk_set *set,
+			     const struct history_set *all, unsigned height)
 {
-	char words[160], when[32];
+	char label[160], when[32];
 
 	fprintf(p->f,
 		"<svg xmlns='http://www.w3.org/2000/svg' width='%u' height='%u' viewBox='0 0 "
@@ -391,47 +401,47 @@ static void page_head(struct page *p, const struct disk_set *set, const struct h
 		".inbar{font-size:11px;fill:#fff;font-weight:bold}"
 		".total{font-weight:bold}.grid{stroke:#d8dee4;stroke-width:1}"
 		".axis{stroke:#8c959f;stroke-width:1}</style>\n",
-		(unsigned)WIDTH, height, (unsigned)WIDTH, height);
-	box(p, 0, 0, WIDTH, height, "#ffffff", 0);
-	snprintf(words, sizeof(words), "cluster %s: who led when", set->super.cluster_name);
-	text(p, 24, 30, "sub", "start", words);
-	timeline_tick_text(when, all->seen_ns, 86400000000000ull);
-	snprintf(words, sizeof(words), "as the disk says, until %s ", when);
-	timeline_tick_text(when, all->seen_ns, 1000000000);
-	snprintf(words + strlen(words), sizeof(words) - strlen(words), "%s UTC", when);
-	text(p, WIDTH - RIGHT, 30, "sub", "end", words);
+		(unsigned)PAGE_WIDTH, height, (unsigned)PAGE_WIDTH, height);
+	draw_box(p, 0, 0, PAGE_WIDTH, height, "#ffffff", 0);
+	snprintf(label, sizeof(label), "cluster %s: who led when", set->super.cluster_name);
+	draw_text(p, 24, 30, "sub", "start", label);
+	timeline_format_tick(when, all->newest_ns, 86400000000000ull);
+	snprintf(label, sizeof(label), "as the disk says, until %s ", when);
+	timeline_format_tick(when, all->newest_ns, 1000000000);
+	snprintf(label + strlen(label), sizeof(label) - strlen(label), "%s UTC", when);
+	draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, 30, "sub", "end", label);
 	p->y = 48;
 }
 
-static void volume(struct page *p, const struct timeline *t)
+static void draw_volume_section(struct svg_page *p, const struct timeline *t)
 {
-	line(p, 24, p->y, WIDTH - 24, p->y, "axis");
+	draw_line(p, 24, p->y, PAGE_WIDTH - 24, p->y, "axis");
 	p->y += 8;
-	volume_head(p, t);
-	if (!t->past->count)
+	draw_volume_header(p, t);
+	if (!t->history->count)
 		return;
-	lanes(p, t);
-	changes(p, t);
+	draw_lanes(p, t);
+	draw_leader_changes(p, t);
 }
 
-int timeline_svg(FILE *f, const struct disk_set *set, const struct history_set *all)
+int timeline_write_svg(FILE *f, const struct disk_set *set, const struct history_set *all)
 {
 	struct timeline *list = calloc(all->count, sizeof(*list));
-	struct page p = {.f = f};
+	struct svg_page p = {.f = f};
 	unsigned i, height = 48 + 34;
 
 	if (!list)
 		return -ENOMEM;
 	for (i = 0; i < all->count; i++) {
-		timeline_make(&list[i], all, &all->list[i]);
-		height += height_of(&list[i]);
+		timeline_build(&list[i], all, &all->list[i]);
+		height += volume_section_height(&list[i]);
 	}
-	page_head(&p, set, all, height);
+	draw_page_header(&p, set, all, height);
 	for (i = 0; i < all->count; i++) {
-		volume(&p, &list[i]);
+		draw_volume_section(&p, &list[i]);
 		timeline_free(&list[i]);
 	}
-	legend(&p);
+	draw_legend(&p);
 	fputs("</svg>\n", f);
 	free(list);
 	return ferror(f) ? -EIO : 0;

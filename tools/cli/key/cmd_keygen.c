@@ -18,7 +18,7 @@ static const struct opt opts[] = {
 	{0},
 };
 
-static int key_text(char *text, size_t bytes)
+static int generate_key_line(char *text, size_t bytes)
 {
 	uint8_t key[RF_KEY_BYTES];
 	size_t used, i;
@@ -33,7 +33,7 @@ static int key_text(char *text, size_t bytes)
 	return 0;
 }
 
-static int create(const char *path, int *fd)
+static int create_key_file(const char *path, int *fd)
 {
 	*fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (*fd >= 0)
@@ -49,10 +49,10 @@ static int create(const char *path, int *fd)
 	return fail(RF_EXIT_IO, "%s: cannot be created: %m", path);
 }
 
-static int store(const char *path, const char *text)
+static int write_key_file(const char *path, const char *text)
 {
 	size_t len = strlen(text);
-	int fd, rc = create(path, &fd);
+	int fd, rc = create_key_file(path, &fd);
 
 	if (rc)
 		return rc;
@@ -64,7 +64,7 @@ static int store(const char *path, const char *text)
 	return rc;
 }
 
-static int run(int argc, char **argv)
+static int run_keygen(int argc, char **argv)
 {
 	char text[16 + 2 * RF_KEY_BYTES + 2];
 	int rc;
@@ -72,13 +72,13 @@ static int run(int argc, char **argv)
 	(void)argc;
 	if (key_id > 255)
 		return fail(RF_EXIT_BAD_VALUE, "--id %u: wants 0 to 255", key_id);
-	rc = key_text(text, sizeof(text));
+	rc = generate_key_line(text, sizeof(text));
 	if (!rc)
-		rc = store(argv[0], text);
+		rc = write_key_file(argv[0], text);
 	explicit_bzero(text, sizeof(text));
 	if (!rc)
 		note("%s: key %u written; copy it to every host, mode 0600", argv[0], key_id);
 	return rc;
 }
 
-const struct handler cmd_keygen = {.opts = opts, .run = run};
+const struct command_handler cmd_keygen = {.opts = opts, .run = run_keygen};

@@ -21,28 +21,28 @@
 #define CONFIG_PATH "/etc/ringfence/ringfence.conf"
 #define KEY_PATH "/etc/ringfence/key"
 
-static const char *key_file, *config = CONFIG_PATH, *kind_text = "data";
+static const char *key_file, *config_path = CONFIG_PATH, *kind_text = "data";
 static uint64_t epoch, incarnation;
 static uint32_t node, device = 1;
-static bool epoch_seen, incarnation_seen, node_seen, config_seen;
+static bool epoch_given, incarnation_given, node_given, config_given;
 
 static const struct opt opts[] = {
 	{"kind", "KIND", "data, quorum, stat or shut; default data", OPT_TEXT, &kind_text,
 	 NULL},
 	{"device", "N", "which of the volume's devices, from 1; default 1", OPT_U32, &device,
 	 NULL},
-	{"epoch", "E", "instead of the epoch this node owns", OPT_U64, &epoch, &epoch_seen},
+	{"epoch", "E", "instead of the epoch this node owns", OPT_U64, &epoch, &epoch_given},
 	{"incarnation", "HEX", "instead of the one of this node's daemon", OPT_HEX64,
-	 &incarnation, &incarnation_seen},
-	{"node", "N", "instead of this node's id", OPT_U32, &node, &node_seen},
+	 &incarnation, &incarnation_given},
+	{"node", "N", "instead of this node's id", OPT_U32, &node, &node_given},
 	{"key-file", "FILE", "cluster keys; default: [auth] key-file of the configuration",
 	 OPT_TEXT, &key_file, NULL},
-	{"config", "FILE", "configuration to take key-file from", OPT_TEXT, &config,
-	 &config_seen},
+	{"config", "FILE", "configuration to take key-file from", OPT_TEXT, &config_path,
+	 &config_given},
 	{0},
 };
 
-static int take_kind(enum rf_conn_kind *kind)
+static int parse_connection_kind(enum rf_conn_kind *kind)
 {
 	static const struct {
 		const char *name;
@@ -64,7 +64,8 @@ static int take_kind(enum rf_conn_kind *kind)
 
 /* ---- keys ---- */
 
-static int on_setting(void *user, const char *section, const char *name, const char *value)
+static int on_key_file_setting(void *user, const char *section, const char *name,
+			       const char *value)
 {
 	if (!strcmp(section, "auth") && !strcmp(name, "key-file"))
 		snprintf(user, 4096, "%s", value);
@@ -72,27 +73,27 @@ static int on_setting(void *user, const char *section, const char *name, const c
 }
 
 /* The daemon's key file, conf.d included. A file that no daemon takes may still name one. */
-static int configured_key_file(char path[4096])
+static int read_configured_key_path(char path[4096])
 {
-	static struct rf_config whole;
+	static struct rf_config loaded;
 	char err[512];
-	int rc = rf_config_load(&whole, config, NULL, NULL, err, sizeof(err));
+	int rc = rf_config_load(&loaded, config_path, NULL, NULL, err, sizeof(err));
 
 	if (!rc)
-		snprintf(path, 4096, "%s", whole.key_file);
-	if (!rc || (rc == -ENOENT && !config_seen))
+		snprintf(path, 4096, "%s", loaded.key_file);
+	if (!rc || (rc == -ENOENT && !config_given))
 		return 0;
-	if (rc != -EINVAL || ini_parse(config, on_setting, path))
+	if (rc != -EINVAL || ini_parse(config_path, on_key_file_setting, path))
 		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
 			    "%s; or name the key with --key-file", err);
 	note("%s; signing with %s", err, path);
 	return 0;
 }
 
-static int load_keys(struct rf_keys *keys)
+static int load_signing_keys(struct rf_keys *keys)
 {
 	char path[4096] = KEY_PATH, err[512];
-	int rc = key_file ? 0 : configured_key_file(path);
+	int rc = key_file ? 0 : read_configured_key_path(path);
 
 	if (rc)
 		return rc;
@@ -104,7 +105,8 @@ static int load_keys(struct rf_keys *keys)
 
 /* ---- what the daemon knows ---- */
 
-static const struct rf_ctl_volume *volume_of(const struct control_status *s, const char *name)
+static const struct rf_ctl_volume *find_status_volume(const struct control_status *s,
+						      const char *name)
 {
 	unsigned i;
 
@@ -115,13 +117,14 @@ static const struct rf_ctl_volume *volume_of(const struct control_status *s, con
 }
 
 /* Epoch 0 is fine for quorum and stat: those connections write no data. */
-static int own_epoch(const struct rf_ctl_volume *v, const struct rf_ctl_area *a,
-		     struct rf_conn *conn)
+static int select_connection_epoch(const struct rf_ctl_volume *v, const struct rf_ctl_area *a,
+				   struct rf_conn *conn)
 {
-	bool mine = v->owner == conn->node && v->owner_incarnation == conn->incarnation;
+	bool is_owner = v->owner == conn->node && v->owner_incarnation == conn->incarnation;
 
-	conn->epoch = epoch_seen ? epoch : mine ? v->epoch : 0;
-	if (epoch_seen || mine || conn->kind == RF_CONN_QUORUM || conn->kind == RF_CONN_STAT)
+	conn->epoch = epoch_given ? epoch : is_owner ? v->epoch : 0;
+	if (epoch_given || is_owner || conn->kind == RF_CONN_QUORUM ||
+	    conn->kind == RF_CONN_STAT)
 		return 0;
 	return fail(RF_EXIT_NO,
 		    "%s: node %u of '%s' does not own epoch %llu (node %u does): no data "
@@ -129,9 +132,10 @@ static int own_epoch(const struct rf_ctl_volume *v, const struct rf_ctl_area *a,
 		    v->name, conn->node, a->cluster, (unsigned long long)v->epoch, v->owner);
 }
 
-static int fill(const struct control_status *s, const char *name, struct rf_conn *conn)
+static int build_connection_id(const struct control_status *s, const char *name,
+			       struct rf_conn *conn)
 {
-	const struct rf_ctl_volume *v = volume_of(s, name);
+	const struct rf_ctl_volume *v = find_status_volume(s, name);
 	const struct rf_ctl_area *a;
 
 	if (!v)
@@ -139,15 +143,15 @@ static int fill(const struct control_status *s, const char *name, struct rf_conn
 	a = &s->area[v->area];
 	memcpy(conn->area, a->area_uuid, sizeof(conn->area));
 	conn->volume = v->volume;
-	conn->node = node_seen ? node : a->node;
-	conn->incarnation = incarnation_seen ? incarnation : a->incarnation;
+	conn->node = node_given ? node : a->node;
+	conn->incarnation = incarnation_given ? incarnation : a->incarnation;
 	if (!conn->node || conn->node > RF_NODES_MAX)
 		return fail(RF_EXIT_BAD_VALUE, "--node %u: node ids are 1 to %u", conn->node,
 			    RF_NODES_MAX);
-	return own_epoch(v, a, conn);
+	return select_connection_epoch(v, a, conn);
 }
 
-static void store_fence(void *at, const union rf_ctl_packet *p)
+static void on_device_fence_row(void *at, const union rf_ctl_packet *p)
 {
 	if (p->h.kind == RF_CTL_ROW_DEVICE)
 		*(uint32_t *)at = p->device.at;
@@ -158,13 +162,13 @@ static void store_fence(void *at, const union rf_ctl_packet *p)
  * an earlier release does not know the request, and its volumes are not checked. `expiry` gets
  * only a warning, because it enforces nothing and earlier releases allowed this use.
  */
-static int check_fence(const char *volume)
+static int check_target_fence(const char *volume)
 {
 	struct rf_ctl_request request;
 	uint32_t at = 0;
 
-	if (control_request(&request, RF_CTL_DEVICES, volume) ||
-	    control_ask_quiet(&request, store_fence, &at) ||
+	if (control_init_request(&request, RF_CTL_DEVICES, volume) ||
+	    control_query_quiet(&request, on_device_fence_row, &at) ||
 	    rf_fencer_has(at, RF_CAP_USES_SERVER))
 		return 0;
 	if (!at) {
@@ -180,13 +184,13 @@ static int check_fence(const char *volume)
 		    volume, volume);
 }
 
-static void show(const struct rf_conn *conn, const struct rf_keys *keys)
+static void print_export_name(const struct rf_conn *conn, const struct rf_keys *keys)
 {
 	char first[RF_CONN_NAME_BYTES], name[RF_CONN_NAME_BYTES];
 	struct json_object *doc;
 
 	rf_conn_name(first, conn, keys);
-	rf_name_of_device(name, sizeof(name), first, device);
+	rf_numbered_device_name(name, sizeof(name), first, device);
 	if (!tool.json) {
 		puts(name);
 		return;
@@ -204,31 +208,31 @@ static void show(const struct rf_conn *conn, const struct rf_keys *keys)
 	out_print(doc);
 }
 
-static int run(int argc, char **argv)
+static int run_nbd_name(int argc, char **argv)
 {
 	struct rf_conn conn = {0};
 	struct control_status s;
 	struct rf_keys keys;
-	int rc = take_kind(&conn.kind);
+	int rc = parse_connection_kind(&conn.kind);
 
 	(void)argc;
 	if (!rc && (!device || device > RF_DEVICES_MAX))
 		rc = fail(RF_EXIT_BAD_VALUE, "--device %u: wants 1 to %u", device,
 			  RF_DEVICES_MAX);
 	if (!rc)
-		rc = load_keys(&keys);
+		rc = load_signing_keys(&keys);
 	if (rc)
 		return rc;
-	rc = control_status(&s);
-	if (!rc && conn.kind == RF_CONN_DATA && !epoch_seen)
-		rc = check_fence(argv[0]);
+	rc = control_get_status(&s);
+	if (!rc && conn.kind == RF_CONN_DATA && !epoch_given)
+		rc = check_target_fence(argv[0]);
 	if (!rc)
-		rc = fill(&s, argv[0], &conn);
+		rc = build_connection_id(&s, argv[0], &conn);
 	if (!rc)
-		show(&conn, &keys);
+		print_export_name(&conn, &keys);
 	control_status_free(&s);
 	explicit_bzero(&keys, sizeof(keys));
 	return rc;
 }
 
-const struct handler cmd_nbd_name = {.opts = opts, .run = run};
+const struct command_handler cmd_nbd_name = {.opts = opts, .run = run_nbd_name};

@@ -16,10 +16,10 @@
 #include "remote.h"
 #include "tools/common/tool.h"
 
-#define LOOK_MS 10
+#define POLL_MS 10
 
 /* Of file and number of keys. A connection that breaks looks like the end of the input. */
-#define REPLACE                                                                     \
+#define REPLACE_FILE_SCRIPT                                                         \
 	"set -e; umask 077; f=$(readlink -e '%s'); new=$(mktemp \"$f.XXXXXX\"); "   \
 	"trap 'rm -f \"$new\"' EXIT; cat >\"$new\"; [ $(wc -l <\"$new\") = %u ]; "  \
 	"chown --reference=\"$f\" \"$new\"; sync \"$new\"; mv -f \"$new\" \"$f\"; " \
@@ -28,7 +28,7 @@
 /* ---- programs ---- */
 
 /* In memory, with the mode that rf_keys_load() asks for. keys NULL: an empty one. */
-static int memory_file(const struct rf_keys *keys)
+static int create_key_memfd(const struct rf_keys *keys)
 {
 	int fd = memfd_create("keys", MFD_CLOEXEC);
 	bool good = fd >= 0 && !fchmod(fd, 0600);
@@ -43,7 +43,7 @@ static int memory_file(const struct rf_keys *keys)
 	return fd;
 }
 
-static bool succeeds(pid_t pid, uint32_t timeout_ms)
+static bool wait_for_success(pid_t pid, uint32_t timeout_ms)
 {
 	long long until = rf_boot_ms() + timeout_ms;
 	int status = -1;
@@ -54,15 +54,15 @@ static bool succeeds(pid_t pid, uint32_t timeout_ms)
 			fail(RF_EXIT_TIMED_OUT, "no answer within %u ms", timeout_ms);
 			return false;
 		}
-		rest_ms(LOOK_MS);
+		tool_sleep_ms(POLL_MS);
 	}
 	return !status;
 }
 
 /* A file with what it has printed, or -1. */
-static int output_of(char *const *argv, const struct rf_keys *input, uint32_t timeout_ms)
+static int run_and_capture(char *const *argv, const struct rf_keys *input, uint32_t timeout_ms)
 {
-	int in = memory_file(input), out = memory_file(NULL);
+	int in = create_key_memfd(input), out = create_key_memfd(NULL);
 	pid_t pid = fork();
 
 	if (!pid) {
@@ -73,33 +73,35 @@ static int output_of(char *const *argv, const struct rf_keys *input, uint32_t ti
 	if (pid < 0)
 		fail(RF_EXIT_AGAIN, "no process: %m");
 	close(in);
-	if (pid > 0 && succeeds(pid, timeout_ms) && !lseek(out, 0, SEEK_SET))
+	if (pid > 0 && wait_for_success(pid, timeout_ms) && !lseek(out, 0, SEEK_SET))
 		return out;
 	close(out);
 	return -1;
 }
 
-static bool ran(int output)
+static bool close_captured_output(int output)
 {
 	return output >= 0 && !close(output);
 }
 
 bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeout_ms)
 {
-	return ran(output_of(argv, keys, timeout_ms));
+	return close_captured_output(run_and_capture(argv, keys, timeout_ms));
 }
 
-/* As output_of(), of a script on that host. Here, `ringfence` is this very program. */
-__attribute__((format(printf, 3, 4))) static int on_host(const struct key_host *h,
-							 const struct rf_keys *input,
-							 const char *format, ...)
+/* As run_and_capture(), of a script on that host. Here, `ringfence` is this very program. */
+__attribute__((format(printf, 3, 4))) static int run_on_host(const struct key_host *h,
+							     const struct rf_keys *input,
+							     const char *format, ...)
 {
-	static char there[] = "eval \"exec $1\" '\"$2\" \"$3\"'";
-	static char here[] = "export RINGFENCE_SOCKET=\"$1\"; self=$2; "
-			     "ringfence() { \"$self\" \"$@\"; }; eval \"$3\"";
+	static char remote_wrapper[] = "eval \"exec $1\" '\"$2\" \"$3\"'";
+	static char local_wrapper[] = "export RINGFENCE_SOCKET=\"$1\"; self=$2; "
+				      "ringfence() { \"$self\" \"$@\"; }; eval \"$3\"";
 	char script[2048], self[PATH_MAX];
-	const char *remote[] = {"sh", "-c", there, "sh", h->ssh, h->name, script, NULL};
-	const char *local[] = {"sh", "-c", here, "sh", tool.socket, self, script, NULL};
+	const char *remote[] = {"sh",   "-c",    remote_wrapper, "sh",
+				h->ssh, h->name, script,         NULL};
+	const char *local[] = {"sh",        "-c", local_wrapper, "sh",
+			       tool.socket, self, script,        NULL};
 	va_list ap;
 
 	if (!realpath("/proc/self/exe", self))
@@ -107,12 +109,12 @@ __attribute__((format(printf, 3, 4))) static int on_host(const struct key_host *
 	va_start(ap, format);
 	vsnprintf(script, sizeof(script), format, ap);
 	va_end(ap);
-	return output_of((char *const *)(h->ssh ? remote : local), input, h->timeout_ms);
+	return run_and_capture((char *const *)(h->ssh ? remote : local), input, h->timeout_ms);
 }
 
 /* ---- its daemon ---- */
 
-struct json_object *host_row(const struct key_host *h, const char *list, size_t i)
+struct json_object *remote_status_row(const struct key_host *h, const char *list, size_t i)
 {
 	struct json_object *rows = json_object_object_get(h->status, list);
 
@@ -120,17 +122,17 @@ struct json_object *host_row(const struct key_host *h, const char *list, size_t 
 							  : NULL;
 }
 
-const char *row_text(struct json_object *row, const char *key)
+const char *remote_row_text(struct json_object *row, const char *key)
 {
 	const char *text = json_object_get_string(json_object_object_get(row, key));
 
 	return text ? text : "";
 }
 
-int host_ask_status(struct key_host *h)
+int remote_query_status(struct key_host *h)
 {
-	int out = on_host(h, NULL, "ringfence --json status || [ $? = %d ]",
-			  RF_EXIT_NOBODY_LEADS);
+	int out = run_on_host(h, NULL, "ringfence --json status || [ $? = %d ]",
+			      RF_EXIT_NOBODY_LEADS);
 
 	if (out < 0)
 		return fail(RF_EXIT_UNREACHABLE,
@@ -140,7 +142,7 @@ int host_ask_status(struct key_host *h)
 	json_object_put(h->status);
 	h->status = json_object_from_fd(out);
 	close(out);
-	if (host_row(h, "keys", 0))
+	if (remote_status_row(h, "keys", 0))
 		return 0;
 	return fail(RF_EXIT_CANNOT_TELL,
 		    "%s: its daemon does not say which keys it has: it waits for its disks, or "
@@ -148,23 +150,24 @@ int host_ask_status(struct key_host *h)
 		    h->name);
 }
 
-static bool daemon_has(const struct key_host *h, const struct rf_keys *keys)
+static bool daemon_has_keys(const struct key_host *h, const struct rf_keys *keys)
 {
-	char print[RF_KEY_PRINT_BYTES];
+	char fingerprint[RF_KEY_PRINT_BYTES];
 
 	for (unsigned i = 0; i < keys->count; i++) {
-		rf_key_print(print, &keys->key[i]);
-		if (strcmp(row_text(host_row(h, "keys", i), "fingerprint"), print))
+		rf_key_print(fingerprint, &keys->key[i]);
+		if (strcmp(remote_row_text(remote_status_row(h, "keys", i), "fingerprint"),
+			   fingerprint))
 			return false;
 	}
-	return !host_row(h, "keys", keys->count);
+	return !remote_status_row(h, "keys", keys->count);
 }
 
 /* ---- its key file ---- */
 
-int host_read_keys(const struct key_host *h, struct rf_keys *keys)
+int remote_read_keys(const struct key_host *h, struct rf_keys *keys)
 {
-	int rc, out = on_host(h, NULL, "cat '%s'", h->file);
+	int rc, out = run_on_host(h, NULL, "cat '%s'", h->file);
 	char path[32], err[256];
 
 	if (out < 0)
@@ -181,18 +184,19 @@ int host_read_keys(const struct key_host *h, struct rf_keys *keys)
 		    h->file);
 }
 
-int host_put_keys(struct key_host *h, const struct rf_keys *keys)
+int remote_install_keys(struct key_host *h, const struct rf_keys *keys)
 {
 	int rc;
 
-	if (!ran(on_host(h, keys, REPLACE, h->file, keys->count)))
+	if (!close_captured_output(
+		    run_on_host(h, keys, REPLACE_FILE_SCRIPT, h->file, keys->count)))
 		return fail(RF_EXIT_IO, "%s: %s could not be replaced", h->name, h->file);
-	if (!h->node)
+	if (!h->is_node)
 		return 0;
-	if (!ran(on_host(h, NULL, "ringfence -q reload")))
+	if (!close_captured_output(run_on_host(h, NULL, "ringfence -q reload")))
 		return fail(RF_EXIT_CONFIG, "%s: `ringfence reload` fails there", h->name);
-	rc = host_ask_status(h);
-	if (rc || daemon_has(h, keys))
+	rc = remote_query_status(h);
+	if (rc || daemon_has_keys(h, keys))
 		return rc;
 	return fail(RF_EXIT_CONFIG,
 		    "%s: its daemon has other keys than %s: name its key-file, as HOST:FILE",

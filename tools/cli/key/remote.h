@@ -16,18 +16,18 @@ struct key_host {
 	const char *name, *file;
 	const char *ssh; /* a command for the shell; NULL: this host */
 	uint32_t timeout_ms;
-	bool node;                  /* else a storage host, which has neither daemon nor tool */
+	bool is_node;               /* else a storage host, which has neither daemon nor tool */
 	struct json_object *status; /* what its daemon said last */
 };
 
-int host_read_keys(const struct key_host *h, struct rf_keys *keys);
+int remote_read_keys(const struct key_host *h, struct rf_keys *keys);
 /* Replaces the file at once and durably. Of a node: 0 only if its daemon has these keys then.
  */
-int host_put_keys(struct key_host *h, const struct rf_keys *keys);
-int host_ask_status(struct key_host *h);
+int remote_install_keys(struct key_host *h, const struct rf_keys *keys);
+int remote_query_status(struct key_host *h);
 /* Row i of a list in that status, NULL behind the last; and a value of a row, "" for null. */
-struct json_object *host_row(const struct key_host *h, const char *list, size_t i);
-const char *row_text(struct json_object *row, const char *key);
+struct json_object *remote_status_row(const struct key_host *h, const char *list, size_t i);
+const char *remote_row_text(struct json_object *row, const char *key);
 
 /* Runs a program of this host with a key file as its standard input. False: it failed. */
 bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeout_ms);

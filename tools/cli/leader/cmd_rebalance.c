@@ -14,15 +14,15 @@
 #include "tools/common/tool.h"
 
 #define WAIT_MS 10000
-#define NOT_FIT                                                                     \
+#define HEALTH_INELIGIBLE                                                           \
 	(RF_HEALTH_DIED | RF_HEALTH_STOPPED | RF_HEALTH_PAUSED | RF_HEALTH_BARRED | \
 	 RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING | RF_HEALTH_WENT_BACK)
 
-static bool dry;
+static bool dry_run;
 static uint32_t wait_ms = WAIT_MS;
 
 static const struct opt opts[] = {
-	{"dry-run", NULL, "only show what would be handed over", OPT_FLAG, &dry, NULL},
+	{"dry-run", NULL, "only show what would be handed over", OPT_FLAG, &dry_run, NULL},
 	{"timeout", "TIME", "wait so long for each next leader; default 10s", OPT_SEC, &wait_ms,
 	 NULL},
 	{OPT_FORMERLY("wait")},
@@ -36,22 +36,23 @@ static const struct out_col cols[] = {
 	{"MOVED", "moved", OUT_YESNO, 0},
 };
 
-static bool is_me(const struct control_status *s, const struct rf_ctl_node *n)
+static bool is_local_node(const struct control_status *s, const struct rf_ctl_node *n)
 {
 	return n->node == s->area[n->area].node;
 }
 
-static bool fit(const struct control_status *s, const struct rf_ctl_node *n)
+static bool is_eligible_node(const struct control_status *s, const struct rf_ctl_node *n)
 {
 	int64_t limit = s->area[n->area].suspect_ms;
 
-	return is_me(s, n) || (n->state == RF_SLOT_JOINED && !(n->health & NOT_FIT) &&
-			       n->priority && n->net_age_ms >= 0 && n->net_age_ms < limit);
+	return is_local_node(s, n) ||
+	       (n->state == RF_SLOT_JOINED && !(n->health & HEALTH_INELIGIBLE) && n->priority &&
+		n->net_age_ms >= 0 && n->net_age_ms < limit);
 }
 
 /* A node that does not serve the volume says no fence for it. */
-static bool serves(const struct control_status *s, const struct rf_ctl_node *n,
-		   const struct rf_ctl_volume *v)
+static bool node_serves_volume(const struct control_status *s, const struct rf_ctl_node *n,
+			       const struct rf_ctl_volume *v)
 {
 	for (unsigned i = 0; i < s->fences; i++)
 		if (s->fence[i].area == v->area && s->fence[i].volume == v->volume &&
@@ -61,8 +62,8 @@ static bool serves(const struct control_status *s, const struct rf_ctl_node *n,
 }
 
 /* planned: by volume, the node that it would have been handed to; 0 = none. */
-static unsigned leads(const struct control_status *s, const uint32_t *planned,
-		      const struct rf_ctl_node *n)
+static unsigned count_led_volumes(const struct control_status *s, const uint32_t *planned,
+				  const struct rf_ctl_node *n)
 {
 	unsigned count = 0;
 
@@ -76,65 +77,68 @@ static unsigned leads(const struct control_status *s, const uint32_t *planned,
 }
 
 /* A group goes as a whole. */
-static bool goes_with(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
+static bool is_in_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
 {
 	return v == w || (*v->group && !strcmp(v->group, w->group));
 }
 
 /* Where should a volume of this host go? NULL: it is well where it is. */
-static const struct rf_ctl_node *better(const struct control_status *s, const uint32_t *planned,
-					const struct rf_ctl_volume *v)
+static const struct rf_ctl_node *choose_rebalance_target(const struct control_status *s,
+							 const uint32_t *planned,
+							 const struct rf_ctl_volume *v)
 {
-	const struct rf_ctl_node *me = NULL, *best = NULL;
+	const struct rf_ctl_node *self = NULL, *best = NULL;
 	unsigned least = 0, size = 0;
 
 	for (unsigned i = 0; i < s->nodes; i++) {
 		const struct rf_ctl_node *n = &s->node[i];
 		unsigned count;
 
-		if (n->area != v->area || !fit(s, n))
+		if (n->area != v->area || !is_eligible_node(s, n))
 			continue;
-		if (is_me(s, n)) {
-			me = n;
+		if (is_local_node(s, n)) {
+			self = n;
 			continue;
 		}
-		if (!serves(s, n, v) || (best && n->priority < best->priority))
+		if (!node_serves_volume(s, n, v) || (best && n->priority < best->priority))
 			continue;
-		count = leads(s, planned, n);
+		count = count_led_volumes(s, planned, n);
 		if (!best || n->priority > best->priority || count < least) {
 			best = n;
 			least = count;
 		}
 	}
-	if (!me || !best || best->priority < me->priority)
+	if (!self || !best || best->priority < self->priority)
 		return NULL;
 	for (unsigned i = 0; i < s->volumes; i++)
-		size += goes_with(v, &s->volume[i]);
-	return best->priority > me->priority || leads(s, planned, me) > least + size ? best
-										     : NULL;
+		size += is_in_same_group(v, &s->volume[i]);
+	return best->priority > self->priority ||
+			       count_led_volumes(s, planned, self) > least + size
+		       ? best
+		       : NULL;
 }
 
-static int hand_over(const struct rf_ctl_volume *v, uint32_t node)
+static int request_handover(const struct rf_ctl_volume *v, uint32_t node)
 {
 	struct rf_ctl_request request;
-	int rc = control_request(&request, RF_CTL_HANDOVER, v->name);
+	int rc = control_init_request(&request, RF_CTL_HANDOVER, v->name);
 
 	request.node = node;
 	request.timeout_ms = wait_ms;
-	return rc ? rc : control_ask(&request, NULL, NULL);
+	return rc ? rc : control_query(&request, NULL, NULL);
 }
 
-static int ask(struct control_status *s)
+static int query_status_with_fences(struct control_status *s)
 {
-	int rc = control_status(s);
+	int rc = control_get_status(s);
 
 	if (!rc)
-		control_fences(s);
+		control_get_fences(s);
 	return rc;
 }
 
-static void add_move(struct json_object *moves, const struct rf_ctl_volume *v,
-		     const struct rf_ctl_node *to, bool moved)
+static void add_move_row(struct json_object *moves, const struct rf_ctl_volume *v,
+			 const struct rf_ctl_node *to, bool moved)
 {
 	struct json_object *row = out_row(moves);
 
@@ -145,52 +149,54 @@ static void add_move(struct json_object *moves, const struct rf_ctl_volume *v,
 }
 
 /* One that could not be moved is said by the daemon, and stays; the others go on. */
-static int move_all(struct control_status *s, uint32_t *planned, struct json_object *moves)
+static int rebalance_volumes(struct control_status *s, uint32_t *planned,
+			     struct json_object *moves)
 {
 	unsigned volumes = s->volumes;
 	int worst = 0, rc;
 
 	for (unsigned i = 0; i < volumes && i < s->volumes; i++) {
 		const struct rf_ctl_volume *v = &s->volume[i];
-		const struct rf_ctl_node *to =
-			v->role == RF_ROLE_ACTIVE && !planned[i] ? better(s, planned, v) : NULL;
+		const struct rf_ctl_node *to = v->role == RF_ROLE_ACTIVE && !planned[i]
+						       ? choose_rebalance_target(s, planned, v)
+						       : NULL;
 
 		if (!to)
 			continue;
-		rc = dry ? 0 : hand_over(v, to->node);
+		rc = dry_run ? 0 : request_handover(v, to->node);
 		for (unsigned k = 0; k < volumes && k < s->volumes; k++)
-			if (goes_with(v, &s->volume[k])) {
-				add_move(moves, &s->volume[k], to, !dry && !rc);
-				planned[k] = dry ? to->node : 0;
+			if (is_in_same_group(v, &s->volume[k])) {
+				add_move_row(moves, &s->volume[k], to, !dry_run && !rc);
+				planned[k] = dry_run ? to->node : 0;
 			}
 		worst = rc ? rc : worst;
-		if (dry)
+		if (dry_run)
 			continue;
 		control_status_free(s);
-		rc = ask(s);
+		rc = query_status_with_fences(s);
 		if (rc)
 			return rc;
 	}
 	return worst;
 }
 
-static int run(int argc, char **argv)
+static int run_rebalance(int argc, char **argv)
 {
 	struct json_object *doc, *moves;
 	struct control_status s;
 	uint32_t *planned;
-	int rc = ask(&s);
+	int rc = query_status_with_fences(&s);
 
 	(void)argc;
 	(void)argv;
 	if (rc)
 		return rc;
-	planned = need(calloc(s.volumes + 1, sizeof(*planned)));
+	planned = check_alloc(calloc(s.volumes + 1, sizeof(*planned)));
 	doc = out_doc();
 	moves = out_array(doc, "moves");
-	rc = move_all(&s, planned, moves);
+	rc = rebalance_volumes(&s, planned, moves);
 	if (!tool.json && json_object_array_length(moves))
-		out_table(moves, cols, OUT_N(cols));
+		out_table(moves, cols, OUT_COLUMN_COUNT(cols));
 	else if (!tool.json && !rc)
 		note("this host leads no more than its share");
 	out_end(doc);
@@ -199,4 +205,4 @@ static int run(int argc, char **argv)
 	return rc;
 }
 
-const struct handler cmd_rebalance = {.opts = opts, .run = run};
+const struct command_handler cmd_rebalance = {.opts = opts, .run = run_rebalance};

@@ -25,14 +25,14 @@ static const struct out_col cols[] = {
 	{"APPLIED", "applied", OUT_YESNO, 0},
 };
 
-struct told {
+struct reload_result {
 	struct json_object *changes;
-	unsigned restart;
+	unsigned restart_count;
 };
 
-static void change_row(void *arg, const union rf_ctl_packet *p)
+static void on_config_change_row(void *arg, const union rf_ctl_packet *p)
 {
-	struct told *t = arg;
+	struct reload_result *t = arg;
 	struct json_object *o;
 
 	if (p->h.kind != RF_CTL_ROW_CHANGE)
@@ -42,34 +42,34 @@ static void change_row(void *arg, const union rf_ctl_packet *p)
 	out_text(o, "from", p->change.from);
 	out_text(o, "to", p->change.to);
 	out_bool(o, "applied", p->change.applied);
-	t->restart += !p->change.applied;
+	t->restart_count += !p->change.applied;
 }
 
-static int run(int argc, char **argv)
+static int run_reload(int argc, char **argv)
 {
 	struct json_object *doc = out_doc();
-	struct told t = {.changes = out_array(doc, "changes")};
+	struct reload_result t = {.changes = out_array(doc, "changes")};
 	struct rf_ctl_request request;
-	int rc = control_request(&request, RF_CTL_RELOAD, "");
+	int rc = control_init_request(&request, RF_CTL_RELOAD, "");
 
 	(void)argc;
 	(void)argv;
 	request.timeout_ms = wait_ms ? wait_ms : 1; /* 0 would be: for ever */
 	if (!rc)
-		rc = control_ask(&request, change_row, &t);
-	out_bool(doc, "restart_needed", t.restart != 0);
+		rc = control_query(&request, on_config_change_row, &t);
+	out_bool(doc, "restart_needed", t.restart_count != 0);
 	if (!rc && tool.json) {
 		out_print(doc);
 		return rc;
 	}
 	if (!rc && json_object_array_length(t.changes))
-		out_table(t.changes, cols, OUT_N(cols));
+		out_table(t.changes, cols, OUT_COLUMN_COUNT(cols));
 	else if (!rc)
 		note("nothing differs");
-	if (!rc && t.restart)
+	if (!rc && t.restart_count)
 		note("what is not applied needs a restart of ringfenced");
 	json_object_put(doc);
 	return rc;
 }
 
-const struct handler cmd_reload = {.opts = opts, .run = run};
+const struct command_handler cmd_reload = {.opts = opts, .run = run_reload};

@@ -27,25 +27,25 @@ static const struct opt handover_opts[] = {
 	{0},
 };
 
-static int tell(unsigned verb, const char *volume, uint32_t node)
+static int send_leader_command(unsigned verb, const char *volume, uint32_t node)
 {
 	struct rf_ctl_request request;
-	int rc = control_request(&request, verb, volume);
+	int rc = control_init_request(&request, verb, volume);
 
 	if (rc)
 		return rc;
 	request.node = node;
 	request.timeout_ms = wait_ms;
-	return control_ask(&request, NULL, NULL);
+	return control_query(&request, NULL, NULL);
 }
 
 static int run_resign(int argc, char **argv)
 {
 	(void)argc;
-	return tell(RF_CTL_RESIGN, argv[0], 0);
+	return send_leader_command(RF_CTL_RESIGN, argv[0], 0);
 }
 
-static int area_of(const struct control_status *s, const char *volume)
+static int find_volume_area(const struct control_status *s, const char *volume)
 {
 	unsigned i;
 
@@ -55,7 +55,7 @@ static int area_of(const struct control_status *s, const char *volume)
 	return -1;
 }
 
-static int by_host(const struct control_status *s, uint32_t area, uint32_t *node)
+static int find_target_by_host(const struct control_status *s, uint32_t area, uint32_t *node)
 {
 	unsigned i, hits = 0;
 
@@ -74,7 +74,7 @@ static int by_host(const struct control_status *s, uint32_t area, uint32_t *node
 		    "--to %s: no node with this host name: see ringfence nodes", target);
 }
 
-static int resolve(const char *volume, uint32_t *node)
+static int resolve_handover_target(const char *volume, uint32_t *node)
 {
 	struct control_status s;
 	uint64_t id;
@@ -87,26 +87,26 @@ static int resolve(const char *volume, uint32_t *node)
 			       : fail(RF_EXIT_BAD_VALUE, "--to %s: node ids are 1 to %u",
 				      target, RF_NODES_MAX);
 	}
-	rc = control_status(&s);
+	rc = control_get_status(&s);
 	if (rc)
 		return rc;
-	area = area_of(&s, volume);
+	area = find_volume_area(&s, volume);
 	rc = area < 0 ? fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", volume)
-		      : by_host(&s, (uint32_t)area, node);
+		      : find_target_by_host(&s, (uint32_t)area, node);
 	control_status_free(&s);
 	return rc;
 }
 
 /* To whom the daemon likes best: it says who that is. */
-static int to_the_best(const char *volume)
+static int hand_over_to_best_node(const char *volume)
 {
 	struct rf_ctl_request request;
 	char text[RF_CTL_TEXT_BYTES] = "";
-	int rc = control_request(&request, RF_CTL_HANDOVER, volume);
+	int rc = control_init_request(&request, RF_CTL_HANDOVER, volume);
 
 	request.timeout_ms = wait_ms;
 	if (!rc)
-		rc = control_ask_data(&request, NULL, 0, text);
+		rc = control_query_data(&request, NULL, 0, text);
 	if (!rc && !tool.verbose)
 		note("%s: %s", volume, text);
 	return rc;
@@ -119,29 +119,29 @@ static int run_handover(int argc, char **argv)
 
 	(void)argc;
 	if (!target)
-		return to_the_best(argv[0]);
-	rc = resolve(argv[0], &node);
-	return rc ? rc : tell(RF_CTL_HANDOVER, argv[0], node);
+		return hand_over_to_best_node(argv[0]);
+	rc = resolve_handover_target(argv[0], &node);
+	return rc ? rc : send_leader_command(RF_CTL_HANDOVER, argv[0], node);
 }
 
 static int run_pause(int argc, char **argv)
 {
 	(void)argc;
 	(void)argv;
-	return tell(RF_CTL_PAUSE, "", 0);
+	return send_leader_command(RF_CTL_PAUSE, "", 0);
 }
 
 static int run_resume(int argc, char **argv)
 {
 	(void)argc;
 	(void)argv;
-	return tell(RF_CTL_RESUME, "", 0);
+	return send_leader_command(RF_CTL_RESUME, "", 0);
 }
 
-const struct handler cmd_resign = {.opts = resign_opts, .run = run_resign};
+const struct command_handler cmd_resign = {.opts = resign_opts, .run = run_resign};
 
-const struct handler cmd_handover = {.opts = handover_opts, .run = run_handover};
+const struct command_handler cmd_handover = {.opts = handover_opts, .run = run_handover};
 
-const struct handler cmd_pause = {.run = run_pause};
+const struct command_handler cmd_pause = {.run = run_pause};
 
-const struct handler cmd_resume = {.run = run_resume};
+const struct command_handler cmd_resume = {.run = run_resume};

@@ -43,7 +43,7 @@ static const struct opt opts[] = {
 	{0},
 };
 
-struct run {
+struct run_context {
 	const char *volume;
 	struct ringfence *lease;
 	int signals; /* signalfd */
@@ -53,31 +53,31 @@ struct run {
 
 /* ---- signals ---- */
 
-static const int forwarded[] = {SIGTERM, SIGINT,  SIGHUP,  SIGQUIT,
-				SIGUSR1, SIGUSR2, SIGCONT, SIGWINCH};
+static const int forwarded_signals[] = {SIGTERM, SIGINT,  SIGHUP,  SIGQUIT,
+					SIGUSR1, SIGUSR2, SIGCONT, SIGWINCH};
 
-static int signals_open(void)
+static int open_signalfd(void)
 {
 	sigset_t set;
 	size_t i;
 
 	sigemptyset(&set);
 	sigaddset(&set, SIGCHLD);
-	for (i = 0; i < sizeof(forwarded) / sizeof(forwarded[0]); i++)
-		sigaddset(&set, forwarded[i]);
+	for (i = 0; i < sizeof(forwarded_signals) / sizeof(forwarded_signals[0]); i++)
+		sigaddset(&set, forwarded_signals[i]);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
 /* The next signal, or 0. */
-static int signals_next(int fd)
+static int read_next_signal(int fd)
 {
 	struct signalfd_siginfo info;
 
 	return read(fd, &info, sizeof(info)) == (ssize_t)sizeof(info) ? (int)info.ssi_signo : 0;
 }
 
-static bool ends_waiting(int sig)
+static bool is_termination_signal(int sig)
 {
 	return sig == SIGTERM || sig == SIGINT || sig == SIGHUP || sig == SIGQUIT;
 }
@@ -88,25 +88,25 @@ static bool ends_waiting(int sig)
 static int fail_with_library_error(const struct ringfence *lease)
 {
 	if (lease && lease->socket_error)
-		return control_lost(lease->socket_error);
+		return control_fail_unreachable(lease->socket_error);
 	return fail(lease && lease->exit_code ? (int)lease->exit_code : RF_EXIT_AGAIN, "%s",
 		    ringfence_error(lease));
 }
 
-static int open_lease(struct run *r)
+static int open_lease(struct run_context *r)
 {
 	struct rf_ctl_request unused;
-	int rc = control_request(&unused, RF_CTL_RUN, r->volume); /* checks the name */
+	int rc = control_init_request(&unused, RF_CTL_RUN, r->volume); /* checks the name */
 
 	if (rc)
 		return rc;
 	rc = ringfence_open(&r->lease, r->volume, tool.socket);
 	if (rc == -EINVAL && !r->lease->exit_code)
-		return control_lost(-ENAMETOOLONG);
+		return control_fail_unreachable(-ENAMETOOLONG);
 	return rc ? fail_with_library_error(r->lease) : 0;
 }
 
-static int await_leadership(struct run *r)
+static int await_leadership(struct run_context *r)
 {
 	struct pollfd f[2] = {{.fd = ringfence_fd(r->lease), .events = POLLIN},
 			      {.fd = r->signals, .events = POLLIN}};
@@ -124,18 +124,18 @@ static int await_leadership(struct run *r)
 				"started",
 				r->volume, wait_ms);
 		poll(f, 2, wait_limited ? (int)left : -1);
-		while ((sig = signals_next(r->signals)))
-			if (ends_waiting(sig))
+		while ((sig = read_next_signal(r->signals)))
+			if (is_termination_signal(sig))
 				return 128 + sig;
 	}
 	return rc ? fail_with_library_error(r->lease) : 0;
 }
 
-static int learn_area(struct run *r)
+static int query_area_identity(struct run_context *r)
 {
 	struct control_status s;
 	unsigned i;
-	int rc = control_status(&s);
+	int rc = control_get_status(&s);
 
 	for (i = 0; i < s.volumes && !rc; i++) {
 		const struct rf_ctl_area *a;
@@ -153,7 +153,8 @@ static int learn_area(struct run *r)
 
 /* ---- the command's environment ---- */
 
-__attribute__((format(printf, 2, 3))) static void env(const char *name, const char *fmt, ...)
+__attribute__((format(printf, 2, 3))) static void setenv_format(const char *name,
+								const char *fmt, ...)
 {
 	char value[RF_CTL_TEXT_BYTES];
 	va_list ap;
@@ -164,39 +165,40 @@ __attribute__((format(printf, 2, 3))) static void env(const char *name, const ch
 	setenv(name, value, 1);
 }
 
-static void set_environment(const struct run *r)
+static void set_command_environment(const struct run_context *r)
 {
-	const struct rf_ctl_event *e = &r->lease->begin;
+	const struct rf_ctl_event *e = &r->lease->begin_event;
 	char host[RF_HOST_BYTES] = "";
 
-	env("RINGFENCE_HOOK_API", "1");
-	env("RINGFENCE_EVENT", "run");
-	env("RINGFENCE_VOLUME", "%s", r->volume);
-	env("RINGFENCE_ROLE", "%s", rf_role_word(RF_ROLE_ACTIVE));
-	env("RINGFENCE_EPOCH", "%" PRIu64, (uint64_t)e->epoch);
-	env("RINGFENCE_PREV_EPOCH", "%" PRIu64, (uint64_t)e->prev_epoch);
-	env("RINGFENCE_NODE_ID", "%u", r->node);
-	env("RINGFENCE_NODE", "%s", gethostname(host, sizeof(host) - 1) ? "" : rf_shown(host));
-	env("RINGFENCE_CLUSTER", "%s", r->cluster);
-	env("RINGFENCE_LEADER", "%u", r->node);
-	env("RINGFENCE_PREV_LEADER", "%u", e->prev_node);
-	env("RINGFENCE_INCARNATION", "%016" PRIx64, (uint64_t)e->incarnation);
-	env("RINGFENCE_REASON", "%s", rf_cause_word(r->cause));
-	env("RINGFENCE_DESC", "run epoch %" PRIu64 " of %s: %s", (uint64_t)e->epoch, r->volume,
-	    rf_cause_word(r->cause));
-	env("RINGFENCE_SEQUENCE", "%" PRIu64, (uint64_t)e->sequence);
-	env("RINGFENCE_TIMESTAMP", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
+	setenv_format("RINGFENCE_HOOK_API", "1");
+	setenv_format("RINGFENCE_EVENT", "run");
+	setenv_format("RINGFENCE_VOLUME", "%s", r->volume);
+	setenv_format("RINGFENCE_ROLE", "%s", rf_role_name(RF_ROLE_ACTIVE));
+	setenv_format("RINGFENCE_EPOCH", "%" PRIu64, (uint64_t)e->epoch);
+	setenv_format("RINGFENCE_PREV_EPOCH", "%" PRIu64, (uint64_t)e->prev_epoch);
+	setenv_format("RINGFENCE_NODE_ID", "%u", r->node);
+	setenv_format("RINGFENCE_NODE", "%s",
+		      gethostname(host, sizeof(host) - 1) ? "" : rf_utf8_make_printable(host));
+	setenv_format("RINGFENCE_CLUSTER", "%s", r->cluster);
+	setenv_format("RINGFENCE_LEADER", "%u", r->node);
+	setenv_format("RINGFENCE_PREV_LEADER", "%u", e->prev_node);
+	setenv_format("RINGFENCE_INCARNATION", "%016" PRIx64, (uint64_t)e->incarnation);
+	setenv_format("RINGFENCE_REASON", "%s", rf_cause_name(r->cause));
+	setenv_format("RINGFENCE_DESC", "run epoch %" PRIu64 " of %s: %s", (uint64_t)e->epoch,
+		      r->volume, rf_cause_name(r->cause));
+	setenv_format("RINGFENCE_SEQUENCE", "%" PRIu64, (uint64_t)e->sequence);
+	setenv_format("RINGFENCE_TIMESTAMP", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
 	/* what a script that is a hook, too, can count with: there ROLE and TIMESTAMP differ */
-	env("RINGFENCE_LEADS", "1");
-	env("RINGFENCE_UNIX_TIME", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
-	env("RINGFENCE_DEADLINE_MS", "%u", grace_ms);
-	env("RINGFENCE_SOCKET", "%s", tool.socket);
+	setenv_format("RINGFENCE_LEADS", "1");
+	setenv_format("RINGFENCE_UNIX_TIME", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
+	setenv_format("RINGFENCE_DEADLINE_MS", "%u", grace_ms);
+	setenv_format("RINGFENCE_SOCKET", "%s", tool.socket);
 }
 
 /* ---- while the supervisor runs ---- */
 
 /* Pass signals down and print messages until the supervisor has exited. */
-static void relay(const struct run *r, int supervisor)
+static void relay_to_supervisor(const struct run_context *r, int supervisor)
 {
 	struct pollfd f[2] = {{.fd = supervisor, .events = POLLIN},
 			      {.fd = r->signals, .events = POLLIN}};
@@ -205,7 +207,7 @@ static void relay(const struct run *r, int supervisor)
 
 	for (;;) {
 		poll(f, 2, -1);
-		while ((sig = signals_next(r->signals)))
+		while ((sig = read_next_signal(r->signals)))
 			if (sig != SIGCHLD)
 				send(supervisor, &sig, sizeof(sig),
 				     MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -213,15 +215,15 @@ static void relay(const struct run *r, int supervisor)
 			continue;
 		if (recv(supervisor, &message, sizeof(message), 0) != sizeof(message))
 			return;
-		(message.is_verbose ? chat : note)("%s", message.text);
+		(message.is_verbose ? note_verbose : note)("%s", message.text);
 	}
 }
 
 /* This process keeps its copy of the connection to the daemon, so that the daemon also waits
  * for a command whose supervisor was killed. */
-static int run_supervisor(struct run *r, char **argv)
+static int run_supervisor(struct run_context *r, char **argv)
 {
-	int link[2], rc = job_adopt(), status = 0;
+	int link[2], rc = job_become_subreaper(), status = 0;
 	pid_t pid = -1;
 
 	if (!rc && !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link))
@@ -234,7 +236,7 @@ static int run_supervisor(struct run *r, char **argv)
 		_exit(supervisor_run(r->lease, argv, grace_ms, link[1]));
 	}
 	close(link[1]);
-	relay(r, link[0]);
+	relay_to_supervisor(r, link[0]);
 	waitpid(pid, &status, 0);
 	close(link[0]);
 	if (WIFEXITED(status))
@@ -246,30 +248,30 @@ static int run_supervisor(struct run *r, char **argv)
 		    r->volume, WTERMSIG(status));
 }
 
-static int run_while_leading(struct run *r, char **argv)
+static int run_while_leading(struct run_context *r, char **argv)
 {
 	int rc = await_leadership(r);
 
 	if (!rc)
-		rc = learn_area(r);
+		rc = query_area_identity(r);
 	if (rc)
 		return rc;
 	if (!rfl_check_now(r->lease))
 		return fail(RF_EXIT_LEASE_LOST, "%s: the command was not started",
 			    ringfence_error(r->lease));
-	set_environment(r);
+	set_command_environment(r);
 	return run_supervisor(r, argv);
 }
 
-static int run(int argc, char **argv)
+static int run_leader_command(int argc, char **argv)
 {
-	struct run r = {.volume = argv[0]};
+	struct run_context r = {.volume = argv[0]};
 	int rc;
 
 	if (argc < 2)
 		return fail(RF_EXIT_USAGE,
 			    "what? ringfence run VOLUME -- COMMAND [ARGUMENT...]");
-	r.signals = signals_open();
+	r.signals = open_signalfd();
 	if (r.signals < 0)
 		return fail(RF_EXIT_AGAIN, "signalfd: %m");
 	rc = open_lease(&r);
@@ -280,4 +282,4 @@ static int run(int argc, char **argv)
 	return rc;
 }
 
-const struct handler cmd_run = {.opts = opts, .run = run};
+const struct command_handler cmd_run = {.opts = opts, .run = run_leader_command};

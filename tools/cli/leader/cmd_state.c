@@ -35,50 +35,50 @@ static const struct opt opts[] = {
 
 /* ---- get ---- */
 
-struct got {
+struct state_buffer {
 	uint8_t bytes[RF_BLOB_USER_MAX];
 	uint32_t length;
-	bool broken;
+	bool is_invalid;
 };
 
-static void data_row(void *arg, const union rf_ctl_packet *p)
+static void on_state_data_row(void *arg, const union rf_ctl_packet *p)
 {
 	const struct rf_ctl_data *d = &p->data;
-	struct got *g = arg;
+	struct state_buffer *g = arg;
 
 	if (p->h.kind != RF_CTL_ROW_DATA)
 		return;
 	if (d->offset != g->length || d->length > RF_CTL_DATA_BYTES ||
 	    d->length > sizeof(g->bytes) - g->length) {
-		g->broken = true;
+		g->is_invalid = true;
 		return;
 	}
 	memcpy(g->bytes + g->length, d->bytes, d->length);
 	g->length += d->length;
 }
 
-static int print(const void *bytes, size_t length)
+static int write_state_to_stdout(const void *bytes, size_t length)
 {
 	if ((length && fwrite(bytes, 1, length, stdout) != length) || fflush(stdout))
 		return fail(RF_EXIT_IO, "the state cannot be written: %m");
 	return 0;
 }
 
-static int get_from_daemon(const char *volume)
+static int get_state_from_daemon(const char *volume)
 {
-	static struct got got;
+	static struct state_buffer state;
 	struct rf_ctl_request request;
-	int rc = control_request(&request, RF_CTL_STATE_GET, volume);
+	int rc = control_init_request(&request, RF_CTL_STATE_GET, volume);
 
 	request.epoch = epoch;
 	if (!rc)
-		rc = control_ask(&request, data_row, &got);
-	if (!rc && got.broken)
-		rc = control_lost(-EPROTO);
-	return rc ? rc : print(got.bytes, got.length);
+		rc = control_query(&request, on_state_data_row, &state);
+	if (!rc && state.is_invalid)
+		rc = control_fail_unreachable(-EPROTO);
+	return rc ? rc : write_state_to_stdout(state.bytes, state.length);
 }
 
-static int get_from_disk(const char *volume)
+static int get_state_from_disk(const char *volume)
 {
 	struct committed_state k;
 	int rc = committed_state_read(&k, &devices, volume);
@@ -89,19 +89,20 @@ static int get_from_disk(const char *volume)
 		     "may not have acknowledged it",
 		     volume, k.newest.epoch, k.newest.version, k.newest.node);
 	if (!rc)
-		rc = print(k.blob.user, k.blob.user_bytes);
+		rc = write_state_to_stdout(k.blob.user, k.blob.user_bytes);
 	committed_state_free(&k);
 	return rc;
 }
 
 /* ---- put ---- */
 
-static int read_all(int fd, const char *name, uint8_t *bytes, size_t room, size_t *length)
+static int read_state_input(int fd, const char *name, uint8_t *bytes, size_t capacity,
+			    size_t *length)
 {
 	ssize_t n = 1;
 
-	while (n > 0 && *length < room) {
-		n = read(fd, bytes + *length, room - *length);
+	while (n > 0 && *length < capacity) {
+		n = read(fd, bytes + *length, capacity - *length);
 		if (n < 0 && errno == EINTR)
 			n = 1;
 		else if (n < 0)
@@ -109,12 +110,12 @@ static int read_all(int fd, const char *name, uint8_t *bytes, size_t room, size_
 		else
 			*length += (size_t)n;
 	}
-	return *length < room ? 0
-			      : fail(RF_EXIT_BAD_VALUE, "%s: a state has at most %u bytes",
-				     name, RF_BLOB_USER_MAX);
+	return *length < capacity ? 0
+				  : fail(RF_EXIT_BAD_VALUE, "%s: a state has at most %u bytes",
+					 name, RF_BLOB_USER_MAX);
 }
 
-static int put(const char *volume, const char *file)
+static int commit_state_file(const char *volume, const char *file)
 {
 	static uint8_t bytes[RF_BLOB_USER_MAX + 1];
 	bool input = !file || !strcmp(file, "-");
@@ -126,25 +127,27 @@ static int put(const char *volume, const char *file)
 
 	if (fd < 0)
 		return fail(RF_EXIT_IO, "%s: %m", file);
-	rc = read_all(fd, input ? "standard input" : file, bytes, sizeof(bytes), &length);
+	rc = read_state_input(fd, input ? "standard input" : file, bytes, sizeof(bytes),
+			      &length);
 	if (!input)
 		close(fd);
 	if (!rc)
-		rc = control_request(&request, RF_CTL_STATE_PUT, volume);
+		rc = control_init_request(&request, RF_CTL_STATE_PUT, volume);
 	if (rc)
 		return rc;
 	request.epoch = epoch;
 	request.timeout_ms = wait_ms;
-	return control_ask_data(&request, bytes, length, text);
+	return control_query_data(&request, bytes, length, text);
 }
 
-static int run(int argc, char **argv)
+static int run_state(int argc, char **argv)
 {
 	if (!strcmp(argv[0], "get") && argc == 2)
-		return devices.count ? get_from_disk(argv[1]) : get_from_daemon(argv[1]);
+		return devices.count ? get_state_from_disk(argv[1])
+				     : get_state_from_daemon(argv[1]);
 	if (!strcmp(argv[0], "put") && !devices.count)
-		return put(argv[1], argv[2]);
+		return commit_state_file(argv[1], argv[2]);
 	return fail(RF_EXIT_USAGE, "get VOLUME [--device DEVICE], or put VOLUME [FILE]");
 }
 
-const struct handler cmd_state = {.opts = opts, .run = run};
+const struct command_handler cmd_state = {.opts = opts, .run = run_state};

@@ -41,63 +41,63 @@ static const struct out_col cols[] = {
 
 /* ---- list ---- */
 
-static void add(struct json_object *a, const struct rf_work *w)
+static void add_work_row(struct json_object *a, const struct rf_work *w)
 {
 	struct json_object *o = out_row(a);
 
 	out_text(o, "id", w->id);
 	out_u64(o, "epoch", w->epoch);
 	out_int(o, "node", w->node);
-	out_int(o, "times", w->times);
+	out_int(o, "times", w->attempts);
 	out_int(o, "begun_unix_ms", (int64_t)(w->unix_ns / 1000000));
 	out_text(o, "text", w->text);
 }
 
-static void work_row(void *arg, const union rf_ctl_packet *p)
+static void on_work_row(void *arg, const union rf_ctl_packet *p)
 {
 	struct rf_work w = {.epoch = p->work.epoch,
 			    .unix_ns = p->work.unix_ns,
 			    .node = p->work.node,
-			    .times = p->work.times};
+			    .attempts = p->work.times};
 
 	if (p->h.kind != RF_CTL_ROW_WORK)
 		return;
 	memcpy(w.id, p->work.id, sizeof(w.id));
 	memcpy(w.text, p->work.text, sizeof(w.text));
-	add(arg, &w);
+	add_work_row(arg, &w);
 }
 
-static int from_daemon(const char *volume, struct json_object *a)
+static int list_work_from_daemon(const char *volume, struct json_object *a)
 {
 	struct rf_ctl_request request;
-	int rc = control_request(&request, RF_CTL_WORK_LIST, volume);
+	int rc = control_init_request(&request, RF_CTL_WORK_LIST, volume);
 
 	request.epoch = epoch;
-	return rc ? rc : control_ask(&request, work_row, a);
+	return rc ? rc : control_query(&request, on_work_row, a);
 }
 
-static int from_disk(const char *volume, struct json_object *a)
+static int list_work_from_disk(const char *volume, struct json_object *a)
 {
 	struct committed_state k;
 	int rc = committed_state_read(&k, &devices, volume);
 
-	for (uint32_t i = 0; !rc && i < k.blob.works; i++)
-		add(a, &k.blob.work[i]);
+	for (uint32_t i = 0; !rc && i < k.blob.work_count; i++)
+		add_work_row(a, &k.blob.work[i]);
 	committed_state_free(&k);
 	return rc;
 }
 
-static int list(const char *volume)
+static int list_work(const char *volume)
 {
 	struct json_object *doc = out_doc(), *a;
 	int rc;
 
 	out_text(doc, "volume", volume);
 	a = out_array(doc, "work");
-	rc = devices.count ? from_disk(volume, a) : from_daemon(volume, a);
+	rc = devices.count ? list_work_from_disk(volume, a) : list_work_from_daemon(volume, a);
 	if (rc || !tool.json) {
 		if (!rc && json_object_array_length(a))
-			out_table(a, cols, OUT_N(cols));
+			out_table(a, cols, OUT_COLUMN_COUNT(cols));
 		json_object_put(doc);
 		return rc;
 	}
@@ -107,45 +107,47 @@ static int list(const char *volume)
 
 /* ---- begin, end ---- */
 
-static int fill(char *to, size_t room, const char *from, const char *what)
+static int copy_work_field(char *to, size_t capacity, const char *from, const char *what)
 {
-	if (strlen(from) >= room)
+	if (strlen(from) >= capacity)
 		return fail(RF_EXIT_BAD_VALUE, "%s: a work's %s has at most %zu bytes", from,
-			    what, room - 1);
+			    what, capacity - 1);
 	memcpy(to, from, strlen(from));
 	return 0;
 }
 
-static int change(unsigned verb, const char *volume, const char *id, const char *words)
+static int send_work_request(unsigned verb, const char *volume, const char *id,
+			     const char *description)
 {
 	struct rf_ctl_work_arg arg = {.id = ""};
 	char text[RF_CTL_TEXT_BYTES] = "";
 	struct rf_ctl_request request;
-	int rc = control_request(&request, verb, volume);
+	int rc = control_init_request(&request, verb, volume);
 
 	if (!rc)
-		rc = fill(arg.id, sizeof(arg.id), id, "id");
+		rc = copy_work_field(arg.id, sizeof(arg.id), id, "id");
 	if (!rc)
-		rc = fill(arg.text, sizeof(arg.text), words, "text");
+		rc = copy_work_field(arg.text, sizeof(arg.text), description, "text");
 	if (rc)
 		return rc;
 	request.epoch = epoch;
 	request.timeout_ms = wait_ms;
-	rc = control_ask_data(&request, &arg, sizeof(arg), text);
+	rc = control_query_data(&request, &arg, sizeof(arg), text);
 	if (!rc && *text)
 		puts(text);
 	return rc;
 }
 
-static int run(int argc, char **argv)
+static int run_work(int argc, char **argv)
 {
 	if (!strcmp(argv[0], "list") && argc == 2)
-		return list(argv[1]);
+		return list_work(argv[1]);
 	if (!strcmp(argv[0], "begin") && argc >= 3 && !devices.count)
-		return change(RF_CTL_WORK_BEGIN, argv[1], argv[2], argc > 3 ? argv[3] : "");
+		return send_work_request(RF_CTL_WORK_BEGIN, argv[1], argv[2],
+					 argc > 3 ? argv[3] : "");
 	if (!strcmp(argv[0], "end") && argc == 3 && !devices.count)
-		return change(RF_CTL_WORK_END, argv[1], argv[2], "");
+		return send_work_request(RF_CTL_WORK_END, argv[1], argv[2], "");
 	return fail(RF_EXIT_USAGE, "begin VOLUME ID [TEXT], end VOLUME ID, or list VOLUME");
 }
 
-const struct handler cmd_work = {.opts = opts, .run = run};
+const struct command_handler cmd_work = {.opts = opts, .run = run_work};

@@ -13,14 +13,14 @@
 #include "ringfence/error.h"
 #include "tools/common/tool.h"
 
-#define KILL_AGAIN_MS 10
+#define KILL_RETRY_MS 10
 
-int job_adopt(void)
+int job_become_subreaper(void)
 {
 	return prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) ? -errno : 0;
 }
 
-static void become(char **argv, void (*setup)(void *arg), void *arg)
+static void exec_job_command(char **argv, void (*setup)(void *arg), void *arg)
 {
 	sigset_t none;
 	int error;
@@ -50,16 +50,16 @@ int job_start(struct job *j, char **argv, void (*setup)(void *arg), void *arg)
 
 	*j = (struct job){.leader = 0};
 	format_cgroup_name(name, sizeof(name), getpid());
-	rf_tree_begin(&j->tree, name);
+	rf_tree_create(&j->tree, name);
 	pid = rf_tree_fork(&j->tree);
 	if (pid < 0) {
 		int error = errno;
 
-		rf_tree_end(&j->tree);
+		rf_tree_destroy(&j->tree);
 		return -error;
 	}
 	if (!pid)
-		become(argv, setup, arg);
+		exec_job_command(argv, setup, arg);
 	setpgid(pid, pid);
 	j->leader = pid;
 	return 0;
@@ -73,18 +73,18 @@ void job_reap(struct job *j)
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
 		if (pid != j->leader)
 			continue;
-		j->leader_done = true;
+		j->leader_exited = true;
 		j->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 	}
 	/* the cgroup also names what somebody else has adopted */
-	j->gone = pid < 0 && errno == ECHILD && rf_tree_empty(&j->tree);
-	if (j->gone)
-		rf_tree_end(&j->tree);
+	j->all_exited = pid < 0 && errno == ECHILD && rf_tree_is_empty(&j->tree);
+	if (j->all_exited)
+		rf_tree_destroy(&j->tree);
 }
 
 void job_signal(const struct job *j, int sig)
 {
-	pid_t group = j->leader_done ? 0 : j->leader;
+	pid_t group = j->leader_exited ? 0 : j->leader;
 
 	if (group)
 		kill(-group, sig); /* all at once; then who left it */
@@ -93,18 +93,18 @@ void job_signal(const struct job *j, int sig)
 
 void job_kill_orphans(pid_t starter)
 {
-	struct job j = {.leader_done = true};
+	struct job j = {.leader_exited = true};
 	char name[64];
 
 	format_cgroup_name(name, sizeof(name), starter);
 	rf_tree_find(&j.tree, name);
-	for (job_reap(&j); !j.gone; job_reap(&j)) {
+	for (job_reap(&j); !j.all_exited; job_reap(&j)) {
 		job_signal(&j, SIGKILL);
-		poll(NULL, 0, KILL_AGAIN_MS);
+		poll(NULL, 0, KILL_RETRY_MS);
 	}
 }
 
 int job_exit_code(const struct job *j)
 {
-	return j->leader_done ? j->exit_code : RF_EXIT_CANNOT_TELL;
+	return j->leader_exited ? j->exit_code : RF_EXIT_CANNOT_TELL;
 }

@@ -22,8 +22,8 @@
 #include "supervisor.h"
 
 #define MS_NS 1000000ull
-#define KILL_AGAIN_NS (100 * MS_NS)
-#define CHECK_LEAST_NS (5 * MS_NS)
+#define KILL_RETRY_NS (100 * MS_NS)
+#define CHECK_MIN_NS (5 * MS_NS)
 #define NEVER UINT64_MAX
 
 struct supervisor {
@@ -38,9 +38,9 @@ struct supervisor {
 	bool is_lost, is_killed;
 };
 
-__attribute__((format(printf, 3, 4))) static void report(const struct supervisor *s,
-							 bool is_verbose, const char *format,
-							 ...)
+__attribute__((format(printf, 3, 4))) static void report_to_parent(const struct supervisor *s,
+								   bool is_verbose,
+								   const char *format, ...)
 {
 	struct supervisor_message message = {.is_verbose = is_verbose};
 	va_list ap;
@@ -68,7 +68,7 @@ static void pass_lost_pipe(void *supervisor)
 static int start_command(struct supervisor *s, char **argv)
 {
 	sigset_t set;
-	int rc = job_adopt();
+	int rc = job_become_subreaper();
 
 	setpgid(0, 0);
 	prctl(PR_SET_NAME, "ringfence-run");
@@ -106,15 +106,15 @@ static void terminate_command(struct supervisor *s)
 	job_signal(&s->job, SIGCONT); /* a stopped process must handle it, too */
 }
 
-static void check_lease(struct supervisor *s)
+static void check_command_lease(struct supervisor *s)
 {
 	if (s->is_lost || ringfence_check(s->lease))
 		return;
 	s->is_lost = true;
 	(void)!write(s->lost_pipe[1], "", 1);
 	close(s->lost_pipe[1]);
-	report(s, false, "%s: ending the command", ringfence_error(s->lease));
-	if (!s->job.gone)
+	report_to_parent(s, false, "%s: ending the command", ringfence_error(s->lease));
+	if (!s->job.all_exited)
 		terminate_command(s);
 }
 
@@ -128,23 +128,25 @@ static uint64_t kill_if_due(struct supervisor *s)
 	if (s->is_killed || now_ns >= s->kill_ns || now_ns >= stop_ns) {
 		job_signal(&s->job, SIGKILL);
 		if (!s->is_killed && now_ns < s->kill_ns)
-			report(s, false,
-			       "The command was killed before --kill-after had passed, because "
-			       "the lease has expired and the fence may not refuse its "
-			       "writes.");
+			report_to_parent(
+				s, false,
+				"The command was killed before --kill-after had passed, "
+				"because "
+				"the lease has expired and the fence may not refuse its "
+				"writes.");
 		s->is_killed = true;
-		return now_ns + KILL_AGAIN_NS;
+		return now_ns + KILL_RETRY_NS;
 	}
 	if (stop_ns == NEVER)
 		return s->kill_ns;
 	half_ns = (stop_ns - now_ns) / 2;
-	check_ns = half_ns > CHECK_LEAST_NS ? now_ns + half_ns : stop_ns;
+	check_ns = half_ns > CHECK_MIN_NS ? now_ns + half_ns : stop_ns;
 	return check_ns < s->kill_ns ? check_ns : s->kill_ns;
 }
 
 /* ---- events ---- */
 
-static void read_parent(struct supervisor *s)
+static void read_parent_signals(struct supervisor *s)
 {
 	ssize_t n;
 	int sig;
@@ -167,12 +169,13 @@ static void reap_children(struct supervisor *s)
 	while (read(s->children, &info, sizeof(info)) > 0)
 		;
 	job_reap(&s->job);
-	if (s->job.leader_done && !s->job.gone) /* nothing may outlive the command itself */
+	if (s->job.leader_exited &&
+	    !s->job.all_exited) /* nothing may outlive the command itself */
 		terminate_command(s);
 }
 
 /* The descriptor of the lease stays readable after a loss, so it is not polled then. */
-static void wait_for_event(const struct supervisor *s, uint64_t until_ns)
+static void wait_for_supervisor_event(const struct supervisor *s, uint64_t until_ns)
 {
 	struct pollfd fds[] = {
 		{.fd = s->children, .events = POLLIN},
@@ -198,17 +201,18 @@ int supervisor_run(struct ringfence *lease, char **argv, uint32_t kill_after_ms,
 	int rc = start_command(&s, argv);
 
 	if (rc) {
-		report(&s, false, "%s: cannot be started: %s", argv[0], rf_error_text(-rc));
+		report_to_parent(&s, false, "%s: cannot be started: %s", argv[0],
+				 rf_error_text(-rc));
 		return RF_EXIT_AGAIN;
 	}
-	report(&s, true, "leading epoch %" PRIu64 ", started %s (pid %d)",
-	       ringfence_epoch(lease), argv[0], (int)s.job.leader);
+	report_to_parent(&s, true, "leading epoch %" PRIu64 ", started %s (pid %d)",
+			 ringfence_epoch(lease), argv[0], (int)s.job.leader);
 	raise_priority(lease);
-	while (!s.job.gone) {
-		wait_for_event(&s, kill_if_due(&s));
-		read_parent(&s);
+	while (!s.job.all_exited) {
+		wait_for_supervisor_event(&s, kill_if_due(&s));
+		read_parent_signals(&s);
 		reap_children(&s);
-		check_lease(&s);
+		check_command_lease(&s);
 	}
 	ringfence_release(lease);
 	return s.is_lost ? RF_EXIT_LEASE_LOST : job_exit_code(&s.job);

@@ -22,32 +22,32 @@
 
 #define HOLE_BYTES 4096u
 #define PATH_BYTES 4096
-#define FAILED_KEPT 16
+#define FAILED_OFFSETS_MAX 16
 
-static const char *to;
+static const char *image_path;
 static bool force;
 
 static const struct opt opts[] = {
 	{"to", "FILE",
 	 "the image (required); of several disks FILE.1, FILE.2 ...; report in FILE.txt",
-	 OPT_TEXT, &to, NULL},
+	 OPT_TEXT, &image_path, NULL},
 	{"force", NULL, "replace files that are there", OPT_FLAG, &force, NULL},
 	{0},
 };
 
-struct copy {
-	const struct disk *d;
+struct disk_image {
+	const struct disk *disk;
 	char path[PATH_BYTES];
 	int fd;
 	uint64_t copied_bytes, failed_bytes;
-	uint64_t failed_at[FAILED_KEPT];
+	uint64_t failed_at[FAILED_OFFSETS_MAX];
 	unsigned failed;
 	int error;
 };
 
 /* ---- copying ---- */
 
-static int create(const char *path)
+static int create_output_file(const char *path)
 {
 	int fd = open(path,
 		      O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | (force ? O_TRUNC : O_EXCL),
@@ -60,18 +60,18 @@ static int create(const char *path)
 	return fd;
 }
 
-static bool all_zero(const char *p, size_t n)
+static bool is_buffer_zero(const char *p, size_t n)
 {
 	return !n || (!p[0] && !memcmp(p, p + 1, n - 1));
 }
 
-static int put(struct copy *c, const char *buf, size_t bytes, uint64_t at)
+static int write_sparse(struct disk_image *c, const char *buf, size_t bytes, uint64_t at)
 {
 	size_t i, n;
 
 	for (i = 0; i < bytes; i += n) {
 		n = bytes - i < HOLE_BYTES ? bytes - i : HOLE_BYTES;
-		if (all_zero(buf + i, n))
+		if (is_buffer_zero(buf + i, n))
 			continue;
 		errno = ENOSPC; /* a short write sets none */
 		if (pwrite(c->fd, buf + i, n, (off_t)(at + i)) != (ssize_t)n)
@@ -81,41 +81,41 @@ static int put(struct copy *c, const char *buf, size_t bytes, uint64_t at)
 	return 0;
 }
 
-static void lost(struct copy *c, uint64_t at, size_t bytes, int error)
+static void record_unreadable_range(struct disk_image *c, uint64_t at, size_t bytes, int error)
 {
 	c->failed_bytes += bytes;
 	c->error = error;
-	if (c->failed < FAILED_KEPT)
+	if (c->failed < FAILED_OFFSETS_MAX)
 		c->failed_at[c->failed] = at;
 	c->failed++;
 }
 
 /* A chunk with bad sectors is read stride by stride. */
-static int copy_chunk(struct copy *c, char *buf, size_t bytes, uint64_t at)
+static int copy_image_chunk(struct disk_image *c, char *buf, size_t bytes, uint64_t at)
 {
-	uint32_t stride = c->d->super.id.stride_bytes;
-	int rc = disk_read(c->d, buf, bytes, at);
+	uint32_t stride = c->disk->super.id.stride_bytes;
+	int rc = disk_read(c->disk, buf, bytes, at);
 	size_t i;
 
 	if (!rc)
-		return put(c, buf, bytes, at);
+		return write_sparse(c, buf, bytes, at);
 	for (i = 0, rc = 0; i < bytes && !rc; i += stride) {
-		int error = disk_read(c->d, buf, stride, at + i);
+		int error = disk_read(c->disk, buf, stride, at + i);
 
 		if (error)
-			lost(c, at + i, stride, error);
+			record_unreadable_range(c, at + i, stride, error);
 		else
-			rc = put(c, buf, stride, at + i);
+			rc = write_sparse(c, buf, stride, at + i);
 	}
 	return rc;
 }
 
-static int copy_area(struct copy *c)
+static int copy_area_to_image(struct disk_image *c)
 {
-	const struct disk *d = c->d;
+	const struct disk *d = c->disk;
 	uint64_t at = d->base_bytes;
 	uint64_t end = at + d->super.area_strides * d->super.id.stride_bytes;
-	char *buf = disk_buffer(DISK_READ_MAX);
+	char *buf = disk_alloc_buffer(DISK_READ_MAX);
 	int rc = 0;
 
 	/* as far as the device goes: a truncated one gives a truncated image */
@@ -129,7 +129,7 @@ static int copy_area(struct copy *c)
 	while (at < end && !rc) {
 		size_t n = end - at < DISK_READ_MAX ? (size_t)(end - at) : DISK_READ_MAX;
 
-		rc = copy_chunk(c, buf, n, at);
+		rc = copy_image_chunk(c, buf, n, at);
 		at += n;
 	}
 	free(buf);
@@ -138,23 +138,23 @@ static int copy_area(struct copy *c)
 	return rc;
 }
 
-static int copy_one(struct copy *c, const struct disk_set *set, unsigned i)
+static int create_disk_image(struct disk_image *c, const struct disk_set *set, unsigned i)
 {
 	int rc;
 
-	c->d = &set->disk[i];
-	snprintf(c->path, sizeof(c->path), set->count > 1 ? "%s.%u" : "%s", to, i + 1);
-	c->fd = create(c->path);
+	c->disk = &set->disk[i];
+	snprintf(c->path, sizeof(c->path), set->count > 1 ? "%s.%u" : "%s", image_path, i + 1);
+	c->fd = create_output_file(c->path);
 	if (c->fd < 0)
 		return errno == EEXIST ? RF_EXIT_UNSAFE : RF_EXIT_IO;
-	rc = copy_area(c);
+	rc = copy_area_to_image(c);
 	close(c->fd);
 	return rc;
 }
 
 /* ---- the report ---- */
 
-static void report_head(const struct disk_set *set)
+static void print_report_header(const struct disk_set *set)
 {
 	char when[32] = "?";
 	time_t now = time(NULL);
@@ -168,31 +168,32 @@ static void report_head(const struct disk_set *set)
 	       RF_FORMAT_VERSION, set->super.cluster_name);
 	printf("made %s", when);
 	if (!uname(&u))
-		printf(" on %s, %s %s %s", rf_shown(u.nodename), u.sysname, u.release,
-		       u.machine);
+		printf(" on %s, %s %s %s", rf_utf8_make_printable(u.nodename), u.sysname,
+		       u.release, u.machine);
 	putchar('\n');
 }
 
-static void report_copy(const struct copy *c)
+static void print_image_summary(const struct disk_image *c)
 {
-	const struct disk *d = c->d;
+	const struct disk *d = c->disk;
 	unsigned i;
 
 	printf("\n%s: copy of %s (%s, %" PRIu64 " bytes, sectors %u/%u, identity %s)\n",
-	       c->path, d->path, d->block ? "device" : "file", d->size_bytes, d->logical_bytes,
-	       d->physical_bytes, d->device_id[0] ? d->device_id : "none");
+	       c->path, d->path, d->is_block_device ? "device" : "file", d->size_bytes,
+	       d->logical_bytes, d->physical_bytes, d->device_id[0] ? d->device_id : "none");
 	printf("  area at byte %" PRIu64 ", %" PRIu64 " bytes not zero copied\n", d->base_bytes,
 	       c->copied_bytes);
 	if (!c->failed_bytes)
 		return;
 	printf("  %" PRIu64 " bytes could not be read (%s) and are holes, at byte",
-	       c->failed_bytes, disk_error(c->error));
-	for (i = 0; i < c->failed && i < FAILED_KEPT; i++)
+	       c->failed_bytes, disk_strerror(c->error));
+	for (i = 0; i < c->failed && i < FAILED_OFFSETS_MAX; i++)
 		printf(" %" PRIu64, c->failed_at[i]);
-	puts(c->failed > FAILED_KEPT ? " ..." : "");
+	puts(c->failed > FAILED_OFFSETS_MAX ? " ..." : "");
 }
 
-static void section(const char *name, const struct handler *c, int argc, char **argv)
+static void print_report_section(const char *name, const struct command_handler *c, int argc,
+				 char **argv)
 {
 	const char *before = tool.command;
 
@@ -205,30 +206,31 @@ static void section(const char *name, const struct handler *c, int argc, char **
 
 /* verify looks at the devices, twice, so that writes that go on are no findings; the
  * rest looks at the image, which is what the reader of the report has. */
-static void sections(const struct disk_set *set, struct copy *copies, char **devices)
+static void print_report(const struct disk_set *set, struct disk_image *copies, char **devices)
 {
 	char *images[RF_DISKS_MAX];
 	unsigned i;
 
-	report_head(set);
+	print_report_header(set);
 	for (i = 0; i < set->count; i++) {
-		report_copy(&copies[i]);
+		print_image_summary(&copies[i]);
 		images[i] = copies[i].path;
 	}
-	section("verify", &cmd_verify, (int)set->count, devices);
-	section("slots", &cmd_slots, (int)set->count, images);
-	section("history", &cmd_history, (int)set->count, images);
-	section("dump", &cmd_dump, (int)set->count, images);
+	print_report_section("verify", &cmd_verify, (int)set->count, devices);
+	print_report_section("slots", &cmd_slots, (int)set->count, images);
+	print_report_section("history", &cmd_history, (int)set->count, images);
+	print_report_section("dump", &cmd_dump, (int)set->count, images);
 }
 
-static int report(const struct disk_set *set, struct copy *copies, char **devices)
+static int write_report_file(const struct disk_set *set, struct disk_image *copies,
+			     char **devices)
 {
 	int fd, out, err, rc = 0;
 	bool json = tool.json;
 	char path[PATH_BYTES];
 
-	snprintf(path, sizeof(path), "%s.txt", to);
-	fd = create(path);
+	snprintf(path, sizeof(path), "%s.txt", image_path);
+	fd = create_output_file(path);
 	if (fd < 0)
 		return errno == EEXIST ? RF_EXIT_UNSAFE : RF_EXIT_IO;
 	fflush(stdout);
@@ -238,7 +240,7 @@ static int report(const struct disk_set *set, struct copy *copies, char **device
 		rc = fail(RF_EXIT_AGAIN, "%s: %m", path);
 	tool.json = false;
 	if (!rc)
-		sections(set, copies, devices);
+		print_report(set, copies, devices);
 	if (fflush(stdout) || fsync(fd))
 		rc = RF_EXIT_IO;
 	tool.json = json;
@@ -252,7 +254,7 @@ static int report(const struct disk_set *set, struct copy *copies, char **device
 
 /* ---- all ---- */
 
-static int tell(const struct disk_set *set, const struct copy *copies)
+static int print_image_result(const struct disk_set *set, const struct disk_image *copies)
 {
 	struct json_object *doc = out_doc(), *a = out_array(doc, "images");
 	uint64_t failed = 0;
@@ -261,45 +263,45 @@ static int tell(const struct disk_set *set, const struct copy *copies)
 	for (i = 0; i < set->count; i++) {
 		struct json_object *o = out_row(a);
 
-		out_text(o, "device", copies[i].d->path);
+		out_text(o, "device", copies[i].disk->path);
 		out_text(o, "image", copies[i].path);
 		out_u64(o, "copied_bytes", copies[i].copied_bytes);
 		out_u64(o, "unreadable_bytes", copies[i].failed_bytes);
 		failed += copies[i].failed_bytes;
 		if (!tool.json)
 			printf("%s: copied to %s, %" PRIu64 " bytes not zero\n",
-			       copies[i].d->path, copies[i].path, copies[i].copied_bytes);
+			       copies[i].disk->path, copies[i].path, copies[i].copied_bytes);
 	}
-	out_format(doc, "report", "%s.txt", to);
+	out_format(doc, "report", "%s.txt", image_path);
 	out_end(doc);
 	return failed ? fail(RF_EXIT_IO,
 			     "%" PRIu64 " bytes could not be read; the image is of use all the "
 			     "same, %s.txt names them",
-			     failed, to)
+			     failed, image_path)
 		      : 0;
 }
 
-static int run(int argc, char **argv)
+static int run_image(int argc, char **argv)
 {
-	struct copy *copies = need(calloc(RF_DISKS_MAX, sizeof(*copies)));
+	struct disk_image *copies = check_alloc(calloc(RF_DISKS_MAX, sizeof(*copies)));
 	struct disk_set set;
 	unsigned i;
 	int rc;
 
-	if (!to || !*to || strlen(to) > PATH_BYTES - 16) {
+	if (!image_path || !*image_path || strlen(image_path) > PATH_BYTES - 16) {
 		free(copies);
 		return fail(RF_EXIT_USAGE, "--to FILE is required");
 	}
-	rc = disk_set_open_some(&set, argc, argv);
+	rc = disk_set_open_available(&set, argc, argv);
 	for (i = 0; i < set.count && !rc; i++)
-		rc = copy_one(&copies[i], &set, i);
+		rc = create_disk_image(&copies[i], &set, i);
 	if (!rc)
-		rc = report(&set, copies, argv);
+		rc = write_report_file(&set, copies, argv);
 	if (!rc)
-		rc = tell(&set, copies);
+		rc = print_image_result(&set, copies);
 	disk_set_close(&set);
 	free(copies);
 	return rc;
 }
 
-const struct handler cmd_image = {.opts = opts, .run = run};
+const struct command_handler cmd_image = {.opts = opts, .run = run_image};

@@ -16,7 +16,7 @@
 #include "tools/common/tool.h"
 #include "verify.h"
 
-#define SECOND_LOOK_MS 200
+#define RECHECK_DELAY_MS 200
 
 static const char *cluster;
 
@@ -29,22 +29,22 @@ static const char *const severity_names[] = {"note", "not-ours", "damaged", "unr
 
 /* ---- looking ---- */
 
-static void look(const struct disk_set *set, struct findings *out)
+static void verify_area(const struct disk_set *set, struct findings *out)
 {
 	verify_disks(set, out);
 	verify_records(set, out);
 	verify_volumes(set, out);
 }
 
-static void look_twice(const struct disk_set *set, struct findings *out)
+static void verify_area_twice(const struct disk_set *set, struct findings *out)
 {
 	struct findings first;
 
 	findings_init(&first);
-	look(set, &first);
+	verify_area(set, &first);
 	if (first.count) {
-		rest_ms(SECOND_LOOK_MS);
-		look(set, out);
+		tool_sleep_ms(RECHECK_DELAY_MS);
+		verify_area(set, out);
 		findings_keep_common(out, &first);
 	}
 	free(first.list);
@@ -59,10 +59,10 @@ static void print_finding(const struct finding *f)
 		printf("%s: ", f->path);
 	if (f->offset_bytes != UINT64_MAX)
 		printf("%s, byte %" PRIu64 ": ", f->record, f->offset_bytes);
-	printf("%s\n    %s\n", f->what, f->todo);
+	printf("%s\n    %s\n", f->problem, f->advice);
 }
 
-static void json_finding(struct json_object *a, const struct finding *f)
+static void add_finding_row(struct json_object *a, const struct finding *f)
 {
 	struct json_object *o = out_row(a);
 
@@ -70,43 +70,43 @@ static void json_finding(struct json_object *a, const struct finding *f)
 	out_text(o, "device", f->path);
 	out_text(o, "record", f->record[0] ? f->record : NULL);
 	out_u64_if(o, "offset_bytes", f->offset_bytes != UINT64_MAX, f->offset_bytes);
-	out_text(o, "reason", f->what);
-	out_text(o, "todo", f->todo);
+	out_text(o, "reason", f->problem);
+	out_text(o, "todo", f->advice);
 }
 
-static int exit_code(const struct findings *f)
+static int findings_exit_code(const struct findings *f)
 {
 	if (f->total[SEV_IO])
 		return RF_EXIT_IO;
 	if (f->total[SEV_DAMAGE])
 		return RF_EXIT_NO;
-	return f->total[SEV_ALIEN] ? RF_EXIT_BAD_VALUE : RF_EXIT_YES;
+	return f->total[SEV_FOREIGN] ? RF_EXIT_BAD_VALUE : RF_EXIT_YES;
 }
 
-static void tell_json(const struct disk_set *set, const struct findings *f)
+static void print_findings_json(const struct disk_set *set, const struct findings *f)
 {
 	struct json_object *doc = out_doc(), *a;
 	unsigned i;
 
 	out_text(doc, "cluster", set->count ? set->super.cluster_name : NULL);
-	out_int(doc, "verdict", exit_code(f));
+	out_int(doc, "verdict", findings_exit_code(f));
 	out_u64(doc, "records", set->count ? record_count(&set->super) * set->count : 0);
 	out_u64(doc, "damaged", f->total[SEV_DAMAGE]);
 	out_u64(doc, "unreadable", f->total[SEV_IO]);
-	out_u64(doc, "not_ours", f->total[SEV_ALIEN]);
+	out_u64(doc, "not_ours", f->total[SEV_FOREIGN]);
 	a = out_array(doc, "findings");
 	for (i = 0; i < f->count; i++)
-		json_finding(a, &f->list[i]);
+		add_finding_row(a, &f->list[i]);
 	out_print(doc);
 }
 
-static void tell(const struct disk_set *set, const struct findings *f)
+static void print_findings(const struct disk_set *set, const struct findings *f)
 {
-	uint64_t bad = f->total[SEV_DAMAGE] + f->total[SEV_IO] + f->total[SEV_ALIEN];
+	uint64_t bad = f->total[SEV_DAMAGE] + f->total[SEV_IO] + f->total[SEV_FOREIGN];
 	unsigned i;
 
 	if (tool.json) {
-		tell_json(set, f);
+		print_findings_json(set, f);
 		return;
 	}
 	for (i = 0; i < f->count; i++)
@@ -123,20 +123,20 @@ static void tell(const struct disk_set *set, const struct findings *f)
 
 /* ---- opening: what the others call errors are findings here ---- */
 
-static int take_disk(struct disk_set *set)
+static int accept_verified_disk(struct disk_set *set)
 {
 	struct disk *d = &set->disk[set->count];
 
 	if (d->found == FOUND_NOTHING)
-		return disk_unfit(d);
+		return disk_check_usable(d);
 	if (d->found == FOUND_DAMAGED)
-		return RF_EXIT_NO; /* missing() tells it */
+		return RF_EXIT_NO; /* add_unusable_disk_finding() tells it */
 	if (!set->count)
 		set->super = d->super;
 	if (cluster && strcmp(cluster, d->super.cluster_name))
 		return fail(RF_EXIT_BAD_VALUE, "%s: not ours: cluster '%s', not '%s'", d->path,
 			    d->super.cluster_name, cluster);
-	if (!disk_same_area(set, d))
+	if (!disk_is_same_area(set, d))
 		return fail(
 			RF_EXIT_BAD_VALUE,
 			"%s: not ours: an area of cluster '%s', while %s is one of '%s' (or "
@@ -148,7 +148,7 @@ static int take_disk(struct disk_set *set)
 }
 
 /* A disk that is none of the set is a finding all the same. */
-static void missing(struct findings *out, const struct disk *d, int rc)
+static void add_unusable_disk_finding(struct findings *out, const struct disk *d, int rc)
 {
 	struct record r = {.kind = RF_KIND_SUPERBLOCK};
 	struct finding *f;
@@ -158,9 +158,9 @@ static void missing(struct findings *out, const struct disk *d, int rc)
 			    "nothing on this disk can be read without it: keep an image of "
 			    "the device; nodes cannot start on it",
 			    "%s, and no readable copy was found",
-			    record_verdict_words(d->verdict));
+			    record_verdict_text(d->verdict));
 	} else {
-		finding_add(out, NULL, rc == RF_EXIT_BAD_VALUE ? SEV_ALIEN : SEV_IO, -1, NULL,
+		finding_add(out, NULL, rc == RF_EXIT_BAD_VALUE ? SEV_FOREIGN : SEV_IO, -1, NULL,
 			    "the others were judged without it", "%s",
 			    rc == RF_EXIT_BAD_VALUE ? "is no disk of this area"
 						    : "cannot be read");
@@ -173,7 +173,8 @@ static void missing(struct findings *out, const struct disk *d, int rc)
 	f->offset_bytes = d->verdict_at_bytes;
 }
 
-static int open_one(struct disk_set *set, struct findings *lost, const char *path)
+static int open_disk_to_verify(struct disk_set *set, struct findings *unusable,
+			       const char *path)
 {
 	struct disk *d = &set->disk[set->count];
 	int rc = disk_open(d, path, O_RDONLY);
@@ -181,48 +182,49 @@ static int open_one(struct disk_set *set, struct findings *lost, const char *pat
 	if (!rc) {
 		rc = disk_locate(d, true);
 		if (!rc)
-			rc = take_disk(set);
+			rc = accept_verified_disk(set);
 		if (rc)
 			disk_close(d);
 	}
 	if (rc)
-		missing(lost, d, rc);
+		add_unusable_disk_finding(unusable, d, rc);
 	return rc;
 }
 
 /* The first thing that is wrong with those that are not in the set, or 0. */
-static int open_all(struct disk_set *set, struct findings *lost, int argc, char **argv)
+static int open_disks_to_verify(struct disk_set *set, struct findings *unusable, int argc,
+				char **argv)
 {
 	int i, rc, first = 0;
 
 	*set = (struct disk_set){.count = 0};
 	for (i = 0; i < argc; i++) {
-		rc = open_one(set, lost, argv[i]);
+		rc = open_disk_to_verify(set, unusable, argv[i]);
 		first = first ? first : rc;
 	}
 	return first;
 }
 
-static int run(int argc, char **argv)
+static int run_verify(int argc, char **argv)
 {
-	struct findings f, lost;
+	struct findings f, unusable;
 	struct disk_set set;
 	int rc;
 
 	findings_init(&f);
-	findings_init(&lost);
-	rc = open_all(&set, &lost, argc, argv);
+	findings_init(&unusable);
+	rc = open_disks_to_verify(&set, &unusable, argc, argv);
 	if (set.count)
-		look_twice(&set, &f);
-	findings_append(&f, &lost);
+		verify_area_twice(&set, &f);
+	findings_append(&f, &unusable);
 	if (set.count || rc == RF_EXIT_NO)
-		tell(&set, &f);
+		print_findings(&set, &f);
 	if (set.count)
-		rc = exit_code(&f);
+		rc = findings_exit_code(&f);
 	disk_set_close(&set);
-	free(lost.list);
+	free(unusable.list);
 	free(f.list);
 	return rc;
 }
 
-const struct handler cmd_verify = {.opts = opts, .run = run};
+const struct command_handler cmd_verify = {.opts = opts, .run = run_verify};

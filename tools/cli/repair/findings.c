@@ -11,11 +11,11 @@
 void findings_init(struct findings *f)
 {
 	memset(f, 0, sizeof(*f));
-	f->list = need(calloc(FINDINGS_MAX, sizeof(*f->list)));
+	f->list = check_alloc(calloc(FINDINGS_MAX, sizeof(*f->list)));
 }
 
 void finding_add(struct findings *out, const struct disk_set *set, enum severity severity,
-		 int disk, const struct record *r, const char *todo, const char *fmt, ...)
+		 int disk, const struct record *r, const char *advice, const char *fmt, ...)
 {
 	struct finding *f;
 	va_list ap;
@@ -24,8 +24,10 @@ void finding_add(struct findings *out, const struct disk_set *set, enum severity
 	if (out->count == FINDINGS_MAX)
 		return;
 	f = &out->list[out->count++];
-	*f = (struct finding){
-		.severity = severity, .disk = disk, .offset_bytes = UINT64_MAX, .todo = todo};
+	*f = (struct finding){.severity = severity,
+			      .disk = disk,
+			      .offset_bytes = UINT64_MAX,
+			      .advice = advice};
 	if (disk >= 0)
 		f->path = set->disk[disk].path;
 	if (r) {
@@ -33,14 +35,14 @@ void finding_add(struct findings *out, const struct disk_set *set, enum severity
 		f->offset_bytes = set->disk[disk < 0 ? 0 : disk].base_bytes + r->offset_bytes;
 	}
 	va_start(ap, fmt);
-	vsnprintf(f->what, sizeof(f->what), fmt, ap);
+	vsnprintf(f->problem, sizeof(f->problem), fmt, ap);
 	va_end(ap);
 }
 
-static bool same(const struct finding *a, const struct finding *b)
+static bool is_same_finding(const struct finding *a, const struct finding *b)
 {
 	return a->disk == b->disk && a->offset_bytes == b->offset_bytes &&
-	       !strcmp(a->what, b->what);
+	       !strcmp(a->problem, b->problem);
 }
 
 /* Keeps of `now` what `before` found too. */
@@ -51,7 +53,9 @@ void findings_keep_common(struct findings *now, const struct findings *before)
 	if (now->count == FINDINGS_MAX)
 		return;
 	for (i = 0; i < now->count; i++) {
-		for (j = 0; j < before->count && !same(&now->list[i], &before->list[j]); j++)
+		for (j = 0;
+		     j < before->count && !is_same_finding(&now->list[i], &before->list[j]);
+		     j++)
 			;
 		if (j < before->count)
 			now->list[kept++] = now->list[i];

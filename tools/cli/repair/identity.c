@@ -16,62 +16,63 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-static bool changed(const struct disk *d, const char *made)
+static bool has_identity_changed(const struct disk *d, const char *recorded_id)
 {
-	return !rf_device_is(d->fd, d->device_id, made);
+	return !rf_device_has_id(d->fd, d->device_id, recorded_id);
 }
 
-static int put(const struct disk *d, const struct record *r, void *buf)
+static int write_identity_record(const struct disk *d, const struct record *r, void *buf)
 {
 	char name[RECORD_NAME_BYTES];
-	int rc = disk_put(d, r, buf);
+	int rc = disk_write_record(d, r, buf);
 
 	record_name(name, r);
-	return rc ? disk_failed(d, rc, "%s: cannot be written", name) : 0;
+	return rc ? disk_fail_io(d, rc, "%s: cannot be written", name) : 0;
 }
 
 /* The copy first: cut off between them, the superblock itself still counts. */
-static int put_supers(struct disk *d)
+static int update_superblock_identity(struct disk *d)
 {
-	void *buf = disk_buffer(d->super.id.stride_bytes);
+	void *buf = disk_alloc_buffer(d->super.id.stride_bytes);
 	int rc = 0;
 
 	memcpy(d->super.device_id, d->device_id, sizeof(d->super.device_id));
 	for (uint32_t part = 2; part-- > 0 && !rc;) {
 		struct record r = {.kind = RF_KIND_SUPERBLOCK,
 				   .part = part,
-				   .offset_bytes = part ? rf_geo_copy(&d->super) : 0};
+				   .offset_bytes = part ? rf_geo_backup_super(&d->super) : 0};
 
 		rf_super_encode(buf, &d->super, part);
-		rc = put(d, &r, buf);
+		rc = write_identity_record(d, &r, buf);
 	}
 	free(buf);
 	return rc;
 }
 
 /* The volume beside the area lies on the first disk: so `format` made it. */
-static bool volume_moved(const struct disk_set *set, struct rf_volume_desc *desc)
+static bool has_volume_device_changed(const struct disk_set *set, struct rf_volume_desc *desc)
 {
 	struct record r = {.kind = RF_KIND_VOLUME,
 			   .offset_bytes = rf_geo_volume(&set->super, 0)};
-	void *buf = disk_buffer(RF_STRIDE_MIN);
+	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	bool moved = false;
 
 	for (unsigned i = 0; i < set->count && !moved; i++)
 		moved = set->disk[i].super.disk_index == 0 &&
-			!disk_record(&set->disk[i], &r, buf) &&
+			!disk_read_record(&set->disk[i], &r, buf) &&
 			rf_volume_decode(buf, &set->super.id, 0, desc) == RF_RECORD_OK &&
-			desc->device_id[0] && changed(&set->disk[i], desc->device_id);
+			desc->device_id[0] &&
+			has_identity_changed(&set->disk[i], desc->device_id);
 	free(buf);
 	return moved;
 }
 
 /* Nodes take the descriptor of any disk: it has to be the same on all. */
-static int put_volume(const struct disk_set *set, struct rf_volume_desc *desc)
+static int update_volume_identity(const struct disk_set *set, struct rf_volume_desc *desc)
 {
 	struct record r = {.kind = RF_KIND_VOLUME,
 			   .offset_bytes = rf_geo_volume(&set->super, 0)};
-	void *buf = disk_buffer(set->super.id.stride_bytes);
+	void *buf = disk_alloc_buffer(set->super.id.stride_bytes);
 	int rc = 0;
 
 	for (unsigned i = 0; i < set->count; i++)
@@ -81,12 +82,12 @@ static int put_volume(const struct disk_set *set, struct rf_volume_desc *desc)
 	desc->seq++;
 	rf_volume_encode(buf, &set->super.id, 0, desc);
 	for (unsigned i = 0; i < set->count && !rc; i++)
-		rc = put(&set->disk[i], &r, buf);
+		rc = write_identity_record(&set->disk[i], &r, buf);
 	free(buf);
 	return rc;
 }
 
-static void tell(struct json_object *list, const struct disk *d, bool dry_run)
+static void report_accepted_disk(struct json_object *list, const struct disk *d, bool dry_run)
 {
 	struct json_object *o = list ? out_row(list) : NULL;
 
@@ -100,30 +101,30 @@ static void tell(struct json_object *list, const struct disk *d, bool dry_run)
 	out_text(o, "was", d->super.device_id);
 }
 
-static int accept_disks(struct disk_set *set, struct json_object *list, bool dry_run,
-			unsigned *accepted)
+static int accept_disk_identities(struct disk_set *set, struct json_object *list, bool dry_run,
+				  unsigned *accepted)
 {
 	int rc = 0;
 
 	for (unsigned i = 0; i < set->count && !rc && !dry_run; i++)
-		rc = disk_writable(&set->disk[i], false);
+		rc = disk_reopen_writable(&set->disk[i], false);
 	for (unsigned i = 0; i < set->count && !rc; i++) {
 		struct disk *d = &set->disk[i];
 
-		if (!changed(d, d->super.device_id))
+		if (!has_identity_changed(d, d->super.device_id))
 			continue;
-		tell(list, d, dry_run);
-		rc = dry_run ? 0 : put_supers(d);
+		report_accepted_disk(list, d, dry_run);
+		rc = dry_run ? 0 : update_superblock_identity(d);
 		++*accepted;
 	}
 	return rc;
 }
 
-int identity_accept(struct disk_set *set, bool dry_run)
+int repair_accept_identity(struct disk_set *set, bool dry_run)
 {
 	struct json_object *doc = NULL, *list = NULL;
 	struct rf_volume_desc desc;
-	bool moved = volume_moved(set, &desc);
+	bool moved = has_volume_device_changed(set, &desc);
 	unsigned accepted = moved;
 	int rc;
 
@@ -137,9 +138,9 @@ int identity_accept(struct disk_set *set, bool dry_run)
 		out_bool(doc, "dry_run", dry_run);
 		list = out_array(doc, "accepted");
 	}
-	rc = accept_disks(set, list, dry_run, &accepted);
+	rc = accept_disk_identities(set, list, dry_run, &accepted);
 	if (!rc && moved && !dry_run)
-		rc = put_volume(set, &desc);
+		rc = update_volume_identity(set, &desc);
 	if (doc)
 		out_print(doc);
 	else if (!rc && !accepted)

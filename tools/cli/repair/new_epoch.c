@@ -16,7 +16,7 @@
  *      - a lost ballot is ahead of all that is left only by epochs of its own node that left
  *        nothing elsewhere: no state, which each leader commits before it acts, no entry of
  *        the history. Without the sector these may be many: a node whose fence refuses it
- *        claims up to three a second. rf_epoch_beyond() gives the time in sixteenths of a
+ *        claims up to three a second. rf_epoch_after_loss() gives the time in sixteenths of a
  *        second: no area has counted so far.
  *    And whoever acted in an epoch, opened a gate, switched a target or took a reservation,
  *    had its sector durable first: what was only voted for was never seen by anybody but
@@ -37,7 +37,7 @@
 /* A lost record may have had a higher one, on a disk that comes back one day. */
 #define SEQUENCE_JUMP (1ull << 20)
 /* Of nobody: those of daemons are odd. The bytes read "repair". */
-#define LIFE_OF_NOBODY 0x7265706169720000ull
+#define REPAIR_INCARNATION 0x7265706169720000ull
 
 static void raise_to(uint64_t *to, uint64_t value)
 {
@@ -45,47 +45,48 @@ static void raise_to(uint64_t *to, uint64_t value)
 		*to = value;
 }
 
-void later_see(struct later *l, const struct rf_super *s, const struct record *r,
-	       const void *raw)
+void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
+			   const struct record *r, const void *raw)
 {
 	bool claims = r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_BALLOT;
 
-	if (!raw || record_verdict(raw, s, r) != RF_RECORD_OK) {
-		l->lost |= r->kind == RF_KIND_BALLOT; /* these bound what a sector names */
+	if (!raw || record_check(raw, s, r) != RF_RECORD_OK) {
+		l->has_lost_record |=
+			r->kind == RF_KIND_BALLOT; /* these bound what a sector names */
 		return;
 	}
-	if (record_absurd(raw, r, NULL)) {
-		l->lost = true; /* and somebody may have gone on from it */
+	if (record_find_out_of_range(raw, r, NULL)) {
+		l->has_lost_record = true; /* and somebody may have gone on from it */
 		return;
 	}
 	raise_to(r->kind == RF_KIND_EPOCH    ? &l->sector
 		 : r->kind == RF_KIND_BALLOT ? &l->ballots
-					     : &l->past,
-		 record_names(raw, r));
+					     : &l->history,
+		 record_referenced_epoch(raw, r));
 	if (claims)
 		raise_to(&l->seq, record_seq(raw));
 }
 
 /* The sector names no more than some ballot knows, states and history no more than both. */
-bool later_went_back(const struct later *l)
+bool epoch_scan_shows_rollback(const struct epoch_scan *l)
 {
-	return !l->lost && (l->past > l->ballots || l->sector > l->ballots);
+	return !l->has_lost_record && (l->history > l->ballots || l->sector > l->ballots);
 }
 
-uint64_t later_epoch(const struct later *l, uint64_t above, uint64_t unix_ns)
+uint64_t epoch_scan_next_epoch(const struct epoch_scan *l, uint64_t above, uint64_t unix_ns)
 {
-	bool known = !l->lost && !above && !later_went_back(l);
+	bool known = !l->has_lost_record && !above && !epoch_scan_shows_rollback(l);
 	uint64_t top = l->ballots;
 
 	raise_to(&top, l->sector);
-	raise_to(&top, l->past);
+	raise_to(&top, l->history);
 	raise_to(&top, above);
-	top = known ? top + 1 : rf_epoch_beyond(top, unix_ns);
+	top = known ? top + 1 : rf_epoch_after_loss(top, unix_ns);
 	return top < RF_PR_EPOCH_MAX ? top : 0;
 }
 
-void later_encode(void *raw, const struct rf_super *s, const struct record *r,
-		  const struct later *l, uint64_t epoch, uint64_t unix_ns)
+void epoch_scan_encode_claim(void *raw, const struct rf_super *s, const struct record *r,
+			     const struct epoch_scan *l, uint64_t epoch, uint64_t unix_ns)
 {
 	uint64_t number = 1ull << RF_BALLOT_NODE_BITS | r->index;
 
@@ -96,12 +97,12 @@ void later_encode(void *raw, const struct rf_super *s, const struct record *r,
 						     .mbal = number,
 						     .bal = number,
 						     .value_node = 1,
-						     .value_incarnation = LIFE_OF_NOBODY});
+						     .value_incarnation = REPAIR_INCARNATION});
 	else
 		rf_epoch_encode(raw, &s->id, r->volume,
 				&(struct rf_epoch){.seq = l->seq + SEQUENCE_JUMP,
 						   .epoch = epoch,
-						   .incarnation = LIFE_OF_NOBODY,
+						   .incarnation = REPAIR_INCARNATION,
 						   .owner = 1,
 						   .state = RF_EPOCH_RELEASED,
 						   .unix_ns = unix_ns});

@@ -15,7 +15,7 @@
 #include "repair.h"
 
 /* As a node does that cannot read its slot. */
-static void slot_anew(const struct disk_set *set, const void *raw, struct repair *p)
+static void reset_slot_counters(const struct disk_set *set, const void *raw, struct repair *p)
 {
 	uint64_t now = rf_unix_ns();
 	struct rf_slot s;
@@ -28,20 +28,20 @@ static void slot_anew(const struct disk_set *set, const void *raw, struct repair
 	rf_slot_encode(p->raw, &set->super.id, p->record.index, &s);
 }
 
-void repair_absurd(const struct disk_set *set, const void *raw, struct repair *p)
+void repair_out_of_range(const struct disk_set *set, const void *raw, struct repair *p)
 {
 	uint64_t value = 0;
-	const char *name = record_absurd(raw, &p->record, &value);
+	const char *name = record_find_out_of_range(raw, &p->record, &value);
 
 	if (!name)
 		return;
-	snprintf(p->why, sizeof(p->why),
+	snprintf(p->reason, sizeof(p->reason),
 		 "its %s is %" PRIu64 ", which no counting reaches, and cannot be counted on",
 		 name, value);
 	p->verdict = REPAIR_WRITE;
 	switch (p->record.kind) {
 	case RF_KIND_SLOT:
-		slot_anew(set, raw, p);
+		reset_slot_counters(set, raw, p);
 		break;
 	case RF_KIND_MAILBOX:
 		rf_mailbox_encode(p->raw, &set->super.id, p->record.index,
@@ -53,7 +53,7 @@ void repair_absurd(const struct disk_set *set, const void *raw, struct repair *p
 		break;
 	default:
 		p->verdict = REPAIR_REFUSE;
-		p->later = true;
+		p->needs_new_epoch = true;
 		memcpy(p->raw, raw, RF_RECORD_BYTES);
 		break;
 	}
@@ -61,14 +61,15 @@ void repair_absurd(const struct disk_set *set, const void *raw, struct repair *p
 
 /* Which state is the newest stays as it was: the next leader loads that one, and no leader
  * ever loads one that is not older than its own epoch. */
-void repair_restamp(const struct disk_set *set, struct repair *p, uint64_t epoch, uint64_t rank)
+void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
+			   uint64_t rank)
 {
 	const struct rf_area_id *id = &set->super.id;
 	const struct record *r = &p->record;
 	struct rf_state s;
 
 	p->verdict = REPAIR_WRITE;
-	p->later = false;
+	p->needs_new_epoch = false;
 	if (r->kind == RF_KIND_HISTORY) {
 		rf_history_encode(p->raw, id, r->volume, r->index,
 				  &(struct rf_history){.seq = 1});

@@ -13,16 +13,16 @@
 #include "repair.h"
 #include "tools/common/tool.h"
 
-static void add(struct repairs *a, const struct repair *p)
+static void append_repair(struct repair_plan *a, const struct repair *p)
 {
-	if (a->count == a->room) {
-		a->room = a->room ? 2 * a->room : 16;
-		a->list = need(realloc(a->list, a->room * sizeof(*a->list)));
+	if (a->count == a->capacity) {
+		a->capacity = a->capacity ? 2 * a->capacity : 16;
+		a->list = check_alloc(realloc(a->list, a->capacity * sizeof(*a->list)));
 	}
 	a->list[a->count++] = *p;
 }
 
-static bool claims(const struct repair *p, uint32_t volume)
+static bool is_claim_repair(const struct repair *p, uint32_t volume)
 {
 	return p->record.volume == volume &&
 	       (p->record.kind == RF_KIND_EPOCH || p->record.kind == RF_KIND_BALLOT);
@@ -30,38 +30,39 @@ static bool claims(const struct repair *p, uint32_t volume)
 
 /* ---- does a volume need one, and can it be? ---- */
 
-static struct repair on_sector(const struct disk_set *set, uint32_t volume)
+static struct repair make_epoch_repair(const struct disk_set *set, uint32_t volume)
 {
 	return (struct repair){.verdict = REPAIR_REFUSE,
-			       .later = true,
-			       .record = record_of(&set->super, RF_KIND_EPOCH, volume, 0, 0)};
+			       .needs_new_epoch = true,
+			       .record =
+				       record_locate(&set->super, RF_KIND_EPOCH, volume, 0, 0)};
 }
 
 /* Nothing is damaged, but the next epoch would be one that was used before. */
-static void find_reused(struct repairs *a, const struct disk_set *set, uint32_t volume,
-			const struct later *l, uint64_t above)
+static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set,
+			       uint32_t volume, const struct epoch_scan *l, uint64_t above)
 {
-	struct repair p = on_sector(set, volume);
+	struct repair p = make_epoch_repair(set, volume);
 
 	if (set->count < set->super.disk_count)
 		return; /* the newest may lie on the others */
-	if (later_went_back(l))
-		snprintf(p.why, sizeof(p.why),
+	if (epoch_scan_shows_rollback(l))
+		snprintf(p.reason, sizeof(p.reason),
 			 "no ballot knows an epoch above %" PRIu64
 			 ", the sector, a state or the history names %" PRIu64
 			 ": they are from an older copy",
-			 l->ballots, l->sector > l->past ? l->sector : l->past);
+			 l->ballots, l->sector > l->history ? l->sector : l->history);
 	else if (above && l->ballots <= above)
-		snprintf(p.why, sizeof(p.why),
+		snprintf(p.reason, sizeof(p.reason),
 			 "no ballot knows an epoch above %" PRIu64 ", --above says %" PRIu64,
 			 l->ballots, above);
 	else
 		return;
-	add(a, &p);
+	append_repair(a, &p);
 }
 
 /* Some of it is not ours to write over, or not all disks are here: then no. */
-static bool needed(const struct repairs *a, uint32_t volume)
+static bool needs_new_epoch(const struct repair_plan *a, uint32_t volume)
 {
 	bool any = false;
 
@@ -70,104 +71,105 @@ static bool needed(const struct repairs *a, uint32_t volume)
 
 		if (p->record.volume != volume || p->verdict != REPAIR_REFUSE)
 			continue;
-		if (claims(p, volume) && !p->later)
+		if (is_claim_repair(p, volume) && !p->needs_new_epoch)
 			return false;
-		any |= p->later;
+		any |= p->needs_new_epoch;
 	}
 	return any;
 }
 
 /* ---- opening it ---- */
 
-static void forget_claims(struct repairs *a, uint32_t volume)
+static void drop_claim_repairs(struct repair_plan *a, uint32_t volume)
 {
 	unsigned kept = 0;
 
 	for (unsigned i = 0; i < a->count; i++)
-		if (!claims(&a->list[i], volume))
+		if (!is_claim_repair(&a->list[i], volume))
 			a->list[kept++] = a->list[i];
 	a->count = kept;
 }
 
 /* One record of the claim region, on all disks. */
-static void write_claim(struct repairs *a, const struct disk_set *set, struct repair *p,
-			const struct later *l, uint64_t epoch)
+static void plan_claim_write(struct repair_plan *a, const struct disk_set *set,
+			     struct repair *p, const struct epoch_scan *l, uint64_t epoch)
 {
 	p->verdict = REPAIR_WRITE;
-	p->later = false;
-	p->whole = true;
-	later_encode(p->raw, &set->super, &p->record, l, epoch, rf_unix_ns());
+	p->needs_new_epoch = false;
+	p->writes_whole_stride = true;
+	epoch_scan_encode_claim(p->raw, &set->super, &p->record, l, epoch, rf_unix_ns());
 	for (p->disk = 0; p->disk < set->count; p->disk++)
-		add(a, p);
+		append_repair(a, p);
 }
 
-static void write_claims(struct repairs *a, const struct disk_set *set, uint32_t volume,
-			 const struct later *l, uint64_t epoch)
+static void plan_claim_writes(struct repair_plan *a, const struct disk_set *set,
+			      uint32_t volume, const struct epoch_scan *l, uint64_t epoch)
 {
-	struct repair sector = on_sector(set, volume), ballot = sector;
+	struct repair sector = make_epoch_repair(set, volume), ballot = sector;
 
-	snprintf(ballot.why, sizeof(ballot.why), "epoch %" PRIu64 " was decided, for nobody",
-		 epoch);
+	snprintf(ballot.reason, sizeof(ballot.reason),
+		 "epoch %" PRIu64 " was decided, for nobody", epoch);
 	for (uint32_t i = 1; i <= set->super.id.nodes; i++) {
-		ballot.record = record_of(&set->super, RF_KIND_BALLOT, volume, i, 0);
-		write_claim(a, set, &ballot, l, epoch);
+		ballot.record = record_locate(&set->super, RF_KIND_BALLOT, volume, i, 0);
+		plan_claim_write(a, set, &ballot, l, epoch);
 	}
 	/* last, like everybody who claims: what is cut off before it is a decision that the
 	 * next claim finds */
-	snprintf(sector.why, sizeof(sector.why),
+	snprintf(sector.reason, sizeof(sector.reason),
 		 "opens epoch %" PRIu64
 		 ", above all that anybody can have entered; the next leader has %" PRIu64,
 		 epoch, epoch + 1);
-	write_claim(a, set, &sector, l, epoch);
+	plan_claim_write(a, set, &sector, l, epoch);
 }
 
-static uint64_t rank(const struct repairs *a, const struct repair *p)
+static uint64_t count_newer_records(const struct repair_plan *a, const struct repair *p)
 {
-	uint64_t n = 0, mine = record_names(p->raw, &p->record);
+	uint64_t n = 0, own_epoch = record_referenced_epoch(p->raw, &p->record);
 
 	for (unsigned i = 0; i < a->count; i++) {
 		const struct repair *q = &a->list[i];
 
-		n += q->later && q->record.kind == p->record.kind &&
+		n += q->needs_new_epoch && q->record.kind == p->record.kind &&
 		     q->record.volume == p->record.volume &&
-		     record_names(q->raw, &q->record) > mine;
+		     record_referenced_epoch(q->raw, &q->record) > own_epoch;
 	}
 	return n;
 }
 
-static void restamp(struct repairs *a, const struct disk_set *set, uint32_t volume,
-		    uint64_t epoch)
+static void renumber_record_epochs(struct repair_plan *a, const struct disk_set *set,
+				   uint32_t volume, uint64_t epoch)
 {
-	struct repairs old = *a;
+	struct repair_plan old = *a;
 
-	old.list = need(malloc(a->count * sizeof(*a->list) + 1));
+	old.list = check_alloc(malloc(a->count * sizeof(*a->list) + 1));
 	memcpy(old.list, a->list, a->count * sizeof(*a->list));
 	for (unsigned i = 0; i < a->count; i++)
-		if (a->list[i].later && a->list[i].record.volume == volume)
-			repair_restamp(set, &a->list[i], epoch, rank(&old, &old.list[i]));
+		if (a->list[i].needs_new_epoch && a->list[i].record.volume == volume)
+			repair_renumber_epoch(set, &a->list[i], epoch,
+					      count_newer_records(&old, &old.list[i]));
 	free(old.list);
 }
 
-static void open_later(struct repairs *a, const struct disk_set *set, uint32_t volume,
-		       const struct later *l, const struct repair_wish *wish)
+static void plan_new_epoch(struct repair_plan *a, const struct disk_set *set, uint32_t volume,
+			   const struct epoch_scan *l, const struct repair_options *options)
 {
-	uint64_t epoch = later_epoch(l, wish->above, rf_unix_ns());
+	uint64_t epoch = epoch_scan_next_epoch(l, options->above_epoch, rf_unix_ns());
 
 	if (!epoch)
 		return;
-	forget_claims(a, volume);
-	restamp(a, set, volume, epoch);
-	write_claims(a, set, volume, l, epoch);
+	drop_claim_repairs(a, volume);
+	renumber_record_epochs(a, set, volume, epoch);
+	plan_claim_writes(a, set, volume, l, epoch);
 }
 
-static void say_how(struct repairs *a, uint32_t volume)
+static void append_all_stopped_hint(struct repair_plan *a, uint32_t volume)
 {
 	for (unsigned i = 0; i < a->count; i++) {
 		struct repair *p = &a->list[i];
-		size_t used = strlen(p->why);
+		size_t used = strlen(p->reason);
 
-		if (p->later && p->record.volume == volume)
-			snprintf(p->why + used, sizeof(p->why) - used,
+		if (p->needs_new_epoch && p->record.volume == volume)
+			snprintf(p->reason + used, sizeof(p->reason) - used,
 				 ". When ringfenced runs nowhere, --all-stopped opens a later "
 				 "epoch instead");
 	}
@@ -175,48 +177,50 @@ static void say_how(struct repairs *a, uint32_t volume)
 
 /* ---- all ---- */
 
-static void judge_records(struct repairs *a, const struct disk_set *set, struct merge *g,
-			  const struct repair_wish *wish, struct later *later)
+static void plan_record_repairs(struct repair_plan *a, const struct disk_set *set,
+				struct merge_reader *g, const struct repair_options *options,
+				struct epoch_scan *scans)
 {
-	struct repair *one = need(calloc(RF_DISKS_MAX, sizeof(*one)));
+	struct repair *per_disk = check_alloc(calloc(RF_DISKS_MAX, sizeof(*per_disk)));
 
 	for (uint64_t n = 0; n < record_count(&set->super); n++) {
 		struct record r = record_at(&set->super, n);
 
-		repair_judge(set, g, &r, &later[r.volume], one);
+		repair_plan_record(set, g, &r, &scans[r.volume], per_disk);
 		for (unsigned i = 0; i < set->count; i++) {
-			if (r.kind == RF_KIND_VOLUME && one[i].verdict == REPAIR_REFUSE)
-				repair_volume(set, wish->name[r.volume], &one[i]);
-			if (one[i].verdict != REPAIR_NOTHING)
-				add(a, &one[i]);
+			if (r.kind == RF_KIND_VOLUME && per_disk[i].verdict == REPAIR_REFUSE)
+				repair_rebuild_volume(set, options->name[r.volume],
+						      &per_disk[i]);
+			if (per_disk[i].verdict != REPAIR_NOTHING)
+				append_repair(a, &per_disk[i]);
 		}
 	}
-	free(one);
+	free(per_disk);
 }
 
-void repairs_make(struct repairs *a, const struct disk_set *set, struct merge *g,
-		  const struct repair_wish *wish)
+void repair_plan_build(struct repair_plan *a, const struct disk_set *set,
+		       struct merge_reader *g, const struct repair_options *options)
 {
-	struct later *later = need(calloc(set->super.volumes, sizeof(*later)));
+	struct epoch_scan *scans = check_alloc(calloc(set->super.volumes, sizeof(*scans)));
 
-	*a = (struct repairs){.count = 0};
-	judge_records(a, set, g, wish, later);
+	*a = (struct repair_plan){.count = 0};
+	plan_record_repairs(a, set, g, options, scans);
 	for (uint32_t v = 0; v < set->super.volumes; v++) {
-		find_reused(a, set, v, &later[v], wish->above);
-		if (!needed(a, v))
+		detect_epoch_reuse(a, set, v, &scans[v], options->above_epoch);
+		if (!needs_new_epoch(a, v))
 			continue;
-		if (wish->stopped)
-			open_later(a, set, v, &later[v], wish);
+		if (options->all_stopped)
+			plan_new_epoch(a, set, v, &scans[v], options);
 		else
-			say_how(a, v);
+			append_all_stopped_hint(a, v);
 	}
-	free(later);
+	free(scans);
 	for (unsigned i = 0; i < a->count; i++)
 		a->total[a->list[i].verdict]++;
 }
 
-void repairs_free(struct repairs *a)
+void repair_plan_free(struct repair_plan *a)
 {
 	free(a->list);
-	*a = (struct repairs){.count = 0};
+	*a = (struct repair_plan){.count = 0};
 }

@@ -23,8 +23,8 @@
 #include "daemon/lib/sys/clock.h"
 #include "repair.h"
 
-struct votes {
-	bool all_good;
+struct ballot_tally {
+	bool all_readable;
 	uint32_t bad_node;
 	uint64_t highest, mbal; /* largest instance, and largest mbal in it */
 	struct rf_ballot top;   /* largest bal > 0 in it */
@@ -33,8 +33,8 @@ struct votes {
 	bool differ;
 };
 
-static void count_vote(struct votes *v, uint32_t node, const struct rf_ballot *b,
-		       unsigned disks)
+static void tally_ballot(struct ballot_tally *v, uint32_t node, const struct rf_ballot *b,
+			 unsigned disks)
 {
 	if (b->instance > v->highest) {
 		v->highest = b->instance;
@@ -53,7 +53,7 @@ static void count_vote(struct votes *v, uint32_t node, const struct rf_ballot *b
 	}
 }
 
-static unsigned same_seq(const struct disk_set *set, const struct merged *m)
+static unsigned count_newest_copies(const struct disk_set *set, const struct merged_record *m)
 {
 	unsigned i, n = 0;
 
@@ -62,36 +62,36 @@ static unsigned same_seq(const struct disk_set *set, const struct merged *m)
 	return n;
 }
 
-static void read_votes(struct votes *v, const struct disk_set *set, struct merge *g,
-		       uint32_t volume)
+static void tally_ballots(struct ballot_tally *v, const struct disk_set *set,
+			  struct merge_reader *g, uint32_t volume)
 {
 	struct rf_ballot b;
-	struct merged m;
+	struct merged_record m;
 	uint32_t i;
 
 	memset(v, 0, sizeof(*v));
-	v->all_good = true;
+	v->all_readable = true;
 	for (i = 1; i <= set->super.id.nodes; i++) {
-		struct record r = record_of(&set->super, RF_KIND_BALLOT, volume, i, 0);
+		struct record r = record_locate(&set->super, RF_KIND_BALLOT, volume, i, 0);
 		bool good = merge_decode(g, set, &r, &m, &b, sizeof(b));
 
 		for (unsigned d = 0; d < set->count; d++)
 			if (m.verdict[d] != RF_RECORD_OK ||
-			    record_absurd(g->buf[d], &r, NULL)) {
-				v->all_good = false;
+			    record_find_out_of_range(g->buf[d], &r, NULL)) {
+				v->all_readable = false;
 				v->bad_node = i;
 			}
 		if (good)
-			count_vote(v, i, &b, same_seq(set, &m));
+			tally_ballot(v, i, &b, count_newest_copies(set, &m));
 	}
 }
 
 /* The owner of epoch e wrote there that it led in it. */
-static bool from_history(const struct disk_set *set, struct merge *g, uint32_t volume,
-			 uint64_t e, struct rf_epoch *out)
+static bool find_owner_in_history(const struct disk_set *set, struct merge_reader *g,
+				  uint32_t volume, uint64_t e, struct rf_epoch *out)
 {
 	uint32_t index = (uint32_t)(e % set->super.history);
-	struct record r = record_of(&set->super, RF_KIND_HISTORY, volume, index, 0);
+	struct record r = record_locate(&set->super, RF_KIND_HISTORY, volume, index, 0);
 	struct rf_history h;
 
 	if (!merge_decode(g, set, &r, NULL, &h, sizeof(h)) || h.epoch != e)
@@ -102,8 +102,9 @@ static bool from_history(const struct disk_set *set, struct merge *g, uint32_t v
 	return true;
 }
 
-static bool judge(const struct disk_set *set, struct merge *g, uint32_t volume,
-		  const struct votes *v, struct rf_epoch *e, char why[280])
+static bool derive_epoch_record(const struct disk_set *set, struct merge_reader *g,
+				uint32_t volume, const struct ballot_tally *v,
+				struct rf_epoch *e, char why[280])
 {
 	unsigned majority = set->super.disk_count / 2 + 1;
 
@@ -123,7 +124,8 @@ static bool judge(const struct disk_set *set, struct merge *g, uint32_t volume,
 			 v->top_node, e->epoch, e->owner);
 		return true;
 	}
-	if (!v->top.bal && v->highest > 1 && from_history(set, g, volume, v->highest - 1, e)) {
+	if (!v->top.bal && v->highest > 1 &&
+	    find_owner_in_history(set, g, volume, v->highest - 1, e)) {
 		snprintf(why, 280,
 			 "the attempts at epoch %" PRIu64 " prove that %" PRIu64
 			 " was decided, its history entry is of node %u",
@@ -137,10 +139,10 @@ static bool judge(const struct disk_set *set, struct merge *g, uint32_t volume,
 	return false;
 }
 
-bool repair_epoch(const struct disk_set *set, struct merge *g, uint32_t volume,
-		  const struct rf_epoch *sector, struct rf_epoch *e, char why[280])
+bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, uint32_t volume,
+			  const struct rf_epoch *sector, struct rf_epoch *e, char why[280])
 {
-	struct votes v;
+	struct ballot_tally v;
 
 	memset(e, 0, sizeof(*e));
 	if (set->count < set->super.disk_count) {
@@ -148,13 +150,13 @@ bool repair_epoch(const struct disk_set *set, struct merge *g, uint32_t volume,
 			 set->super.disk_count, set->count);
 		return false;
 	}
-	read_votes(&v, set, g, volume);
-	if (!v.all_good) {
+	tally_ballots(&v, set, g, volume);
+	if (!v.all_readable) {
 		snprintf(why, 280, "the ballot of node %u is lost: what it promised is unknown",
 			 v.bad_node);
 		return false;
 	}
-	if (!judge(set, g, volume, &v, e, why))
+	if (!derive_epoch_record(set, g, volume, &v, e, why))
 		return false;
 	if (sector && sector->epoch == e->epoch && sector->owner == e->owner &&
 	    sector->incarnation == e->incarnation) {

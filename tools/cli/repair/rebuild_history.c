@@ -18,31 +18,32 @@
 
 #include "repair.h"
 
-struct source {
+struct history_source {
 	const struct disk_set *set;
-	struct merge *g;
+	struct merge_reader *merge;
 	uint32_t volume;
 };
 
-static bool read_one(const struct source *s, enum rf_kind kind, uint32_t index, uint32_t part,
-		     struct merged *m, void *twin, size_t bytes)
+static bool read_source_record(const struct history_source *s, enum rf_kind kind,
+			       uint32_t index, uint32_t part, struct merged_record *m,
+			       void *decoded, size_t bytes)
 {
 	uint32_t volume = kind == RF_KIND_SLOT ? 0 : s->volume;
-	struct record r = record_of(&s->set->super, kind, volume, index, part);
+	struct record r = record_locate(&s->set->super, kind, volume, index, part);
 
-	return merge_decode(s->g, s->set, &r, m, twin, bytes);
+	return merge_decode(s->merge, s->set, &r, m, decoded, bytes);
 }
 
 /* The latest epoch that anybody tried. False: a ballot is unreadable, it may be any. */
-static bool latest(const struct source *s, uint64_t *epoch)
+static bool find_highest_instance(const struct history_source *s, uint64_t *epoch)
 {
 	bool good = true;
 
 	*epoch = 0;
 	for (uint32_t i = 1; i <= s->set->super.id.nodes; i++) {
-		struct merged m;
+		struct merged_record m;
 		struct rf_ballot b;
-		bool any = read_one(s, RF_KIND_BALLOT, i, 0, &m, &b, sizeof(b));
+		bool any = read_source_record(s, RF_KIND_BALLOT, i, 0, &m, &b, sizeof(b));
 
 		for (unsigned d = 0; d < s->set->count; d++)
 			good &= m.verdict[d] == RF_RECORD_OK;
@@ -52,59 +53,62 @@ static bool latest(const struct source *s, uint64_t *epoch)
 	return good;
 }
 
-static bool never_reached(const struct source *s, uint32_t index)
+static bool was_entry_never_used(const struct history_source *s, uint32_t index)
 {
 	uint64_t epoch, first = index ? index : s->set->super.history;
 
-	return latest(s, &epoch) && epoch < first;
+	return find_highest_instance(s, &epoch) && epoch < first;
 }
 
 /* A leader commits what it loaded before it is active (rule RECOMMIT). */
-static bool led(const struct source *s, const struct rf_epoch *e)
+static bool has_committed_state(const struct history_source *s, const struct rf_epoch *e)
 {
 	struct rf_state state;
 
 	for (uint32_t half = 0; half < 2; half++)
-		if (read_one(s, RF_KIND_STATE, e->owner, half, NULL, &state, sizeof(state)) &&
+		if (read_source_record(s, RF_KIND_STATE, e->owner, half, NULL, &state,
+				       sizeof(state)) &&
 		    state.epoch == e->epoch)
 			return true;
 	return false;
 }
 
-static void take_host(const struct source *s, const struct rf_epoch *e, struct rf_history *h)
+static void copy_owner_host(const struct history_source *s, const struct rf_epoch *e,
+			    struct rf_history *h)
 {
 	struct rf_slot slot;
 
-	if (read_one(s, RF_KIND_SLOT, e->owner, 0, NULL, &slot, sizeof(slot)) &&
+	if (read_source_record(s, RF_KIND_SLOT, e->owner, 0, NULL, &slot, sizeof(slot)) &&
 	    slot.incarnation == e->incarnation)
 		memcpy(h->host, slot.host, sizeof(h->host));
 }
 
-static bool claimed_last(const struct source *s, uint32_t index, struct rf_epoch *e)
+static bool is_current_epoch_entry(const struct history_source *s, uint32_t index,
+				   struct rf_epoch *e)
 {
-	return read_one(s, RF_KIND_EPOCH, 0, 0, NULL, e, sizeof(*e)) &&
+	return read_source_record(s, RF_KIND_EPOCH, 0, 0, NULL, e, sizeof(*e)) &&
 	       e->state == RF_EPOCH_CLAIMED && e->epoch % s->set->super.history == index;
 }
 
-bool repair_history(const struct disk_set *set, struct merge *g, const struct record *r,
-		    struct repair *p)
+bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
+			    const struct record *r, struct repair *p)
 {
-	struct source s = {set, g, r->volume};
+	struct history_source s = {set, g, r->volume};
 	struct rf_history h = {.seq = 1};
 	struct rf_epoch e;
 
 	if (set->count < set->super.disk_count)
 		return false;
-	if (never_reached(&s, r->index)) {
-		snprintf(p->why, sizeof(p->why),
+	if (was_entry_never_used(&s, r->index)) {
+		snprintf(p->reason, sizeof(p->reason),
 			 "no ballot is of its epoch or of a later one: it was never used");
-	} else if (claimed_last(&s, r->index, &e) && led(&s, &e)) {
+	} else if (is_current_epoch_entry(&s, r->index, &e) && has_committed_state(&s, &e)) {
 		h.epoch = e.epoch;
 		h.owner = e.owner;
 		h.incarnation = e.incarnation;
 		h.start_unix_ns = e.unix_ns;
-		take_host(&s, &e, &h);
-		snprintf(p->why, sizeof(p->why),
+		copy_owner_host(&s, &e, &h);
+		snprintf(p->reason, sizeof(p->reason),
 			 "the sector names node %u for epoch %" PRIu64
 			 " and its state was committed in it; cause and durations are lost",
 			 h.owner, h.epoch);

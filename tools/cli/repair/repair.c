@@ -15,41 +15,44 @@
 #include "tools/cli/format/format.h"
 #include "repair.h"
 
-static void say(struct repair *p, enum repair_verdict verdict, const char *why)
+static void set_repair_verdict(struct repair *p, enum repair_verdict verdict, const char *why)
 {
 	p->verdict = verdict;
-	snprintf(p->why, sizeof(p->why), "%s", why);
+	snprintf(p->reason, sizeof(p->reason), "%s", why);
 }
 
 /* ---- superblocks ---- */
 
-static void judge_super(const struct disk_set *set, const struct record *r, struct repair *p)
+static void plan_superblock_repair(const struct disk_set *set, const struct record *r,
+				   struct repair *p)
 {
 	const struct disk *d = &set->disk[p->disk];
-	struct record other = record_of(&d->super, RF_KIND_SUPERBLOCK, 0, 0, !r->part);
-	void *buf = disk_buffer(RF_STRIDE_MIN);
+	struct record other = record_locate(&d->super, RF_KIND_SUPERBLOCK, 0, 0, !r->part);
+	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	struct rf_super s;
 
-	if (disk_record(d, &other, buf) ||
-	    record_verdict(buf, &d->super, &other) != RF_RECORD_OK ||
+	if (disk_read_record(d, &other, buf) ||
+	    record_check(buf, &d->super, &other) != RF_RECORD_OK ||
 	    rf_super_decode(buf, &s) != RF_RECORD_OK) {
-		say(p, REPAIR_REFUSE,
-		    "neither superblock of this disk is readable; those of other disks name "
-		    "another disk and place");
+		set_repair_verdict(p, REPAIR_REFUSE,
+				   "neither superblock of this disk is readable; those of "
+				   "other disks name "
+				   "another disk and place");
 	} else {
 		rf_super_encode(p->raw, &s, r->part);
-		p->while_alive = true;
-		say(p, REPAIR_WRITE,
-		    r->part ? "from the superblock of this disk; only format writes them"
-			    : "from the copy on this disk; only format writes them");
+		p->is_safe_online = true;
+		set_repair_verdict(
+			p, REPAIR_WRITE,
+			r->part ? "from the superblock of this disk; only format writes them"
+				: "from the copy on this disk; only format writes them");
 	}
 	free(buf);
 }
 
 /* Both are good, and say different things: the newer one counts, else the first. */
-static void judge_pair(const struct disk_set *set, const void *raw, struct repair *p)
+static void plan_superblock_sync(const struct disk_set *set, const void *raw, struct repair *p)
 {
-	judge_super(set, &p->record, p);
+	plan_superblock_repair(set, &p->record, p);
 	if (p->verdict == REPAIR_REFUSE || !memcmp(p->raw, raw, RF_RECORD_BYTES) ||
 	    record_seq(p->raw) < record_seq(raw) ||
 	    (record_seq(p->raw) == record_seq(raw) && !p->record.part))
@@ -58,7 +61,8 @@ static void judge_pair(const struct disk_set *set, const void *raw, struct repai
 
 /* ---- from other disks ---- */
 
-static unsigned unreadable(const struct disk_set *set, const struct merged *m)
+static unsigned count_unreadable_copies(const struct disk_set *set,
+					const struct merged_record *m)
 {
 	unsigned i, n = 0;
 
@@ -67,32 +71,37 @@ static unsigned unreadable(const struct disk_set *set, const struct merged *m)
 	return n;
 }
 
-static void judge_copy(const struct disk_set *set, const struct merged *m, struct repair *p)
+static void plan_copy_from_majority(const struct disk_set *set, const struct merged_record *m,
+				    struct repair *p)
 {
-	unsigned bad = unreadable(set, m), disks = set->super.disk_count;
+	unsigned bad = count_unreadable_copies(set, m), disks = set->super.disk_count;
 
 	if (disks == 1) {
-		say(p, REPAIR_REFUSE,
-		    p->record.kind == RF_KIND_BALLOT ? "what this node promised is nowhere else"
-						     : "it is nowhere else");
+		set_repair_verdict(p, REPAIR_REFUSE,
+				   p->record.kind == RF_KIND_BALLOT
+					   ? "what this node promised is nowhere else"
+					   : "it is nowhere else");
 	} else if (set->count < disks) {
-		say(p, REPAIR_REFUSE,
-		    "only all disks of the area together can prove it: name "
-		    "all of them");
+		set_repair_verdict(p, REPAIR_REFUSE,
+				   "only all disks of the area together can prove it: name "
+				   "all of them");
 	} else if (2 * bad >= disks) {
-		say(p, REPAIR_REFUSE,
-		    "it is lost on most disks: the copies left may be older than what counted");
+		set_repair_verdict(p, REPAIR_REFUSE,
+				   "it is lost on most disks: the copies left may be older "
+				   "than what counted");
 	} else {
 		memcpy(p->raw, m->raw, RF_RECORD_BYTES);
-		say(p, REPAIR_WRITE,
-		    "the newest copy on the other disks, which are more than half of them");
+		set_repair_verdict(
+			p, REPAIR_WRITE,
+			"the newest copy on the other disks, which are more than half of them");
 	}
 }
 
 /* ---- epoch sectors ---- */
 
-static void judge_sector(const struct disk_set *set, struct merge *g, const struct record *r,
-			 const struct merged *m, struct repair *p)
+static void plan_epoch_repair(const struct disk_set *set, struct merge_reader *g,
+			      const struct record *r, const struct merged_record *m,
+			      struct repair *p)
 {
 	struct rf_epoch sector, e;
 	bool have =
@@ -100,12 +109,12 @@ static void judge_sector(const struct disk_set *set, struct merge *g, const stru
 
 	/* what lies there is enough, only this disk has lost it */
 	if (have && set->super.disk_count > 1 &&
-	    2 * unreadable(set, m) < set->super.disk_count &&
+	    2 * count_unreadable_copies(set, m) < set->super.disk_count &&
 	    set->count == set->super.disk_count) {
-		judge_copy(set, m, p);
+		plan_copy_from_majority(set, m, p);
 		return;
 	}
-	if (!repair_epoch(set, g, r->volume, have ? &sector : NULL, &e, p->why)) {
+	if (!repair_rebuild_epoch(set, g, r->volume, have ? &sector : NULL, &e, p->reason)) {
 		p->verdict = REPAIR_REFUSE;
 		return;
 	}
@@ -114,19 +123,20 @@ static void judge_sector(const struct disk_set *set, struct merge *g, const stru
 }
 
 /* A good sector that names less than was decided: on every disk. */
-static void judge_old_sector(const struct disk_set *set, struct merge *g,
-			     const struct record *r, const struct rf_epoch *sector,
-			     struct repair out[RF_DISKS_MAX])
+static void plan_stale_epoch_repair(const struct disk_set *set, struct merge_reader *g,
+				    const struct record *r, const struct rf_epoch *sector,
+				    struct repair out[RF_DISKS_MAX])
 {
 	struct rf_epoch e;
 	char why[280];
 	unsigned i;
 
-	if (!repair_epoch(set, g, r->volume, sector, &e, why) || e.epoch <= sector->epoch)
+	if (!repair_rebuild_epoch(set, g, r->volume, sector, &e, why) ||
+	    e.epoch <= sector->epoch)
 		return;
 	for (i = 0; i < set->count; i++) {
 		rf_epoch_encode(out[i].raw, &set->super.id, r->volume, &e);
-		say(&out[i], REPAIR_WRITE, why);
+		set_repair_verdict(&out[i], REPAIR_WRITE, why);
 	}
 }
 
@@ -134,38 +144,41 @@ static void judge_old_sector(const struct disk_set *set, struct merge *g,
 
 /* Certain or left: nothing waits for it, so it is no failure. A state is left even then: the
  * next leader commits what it loads on all disks. */
-static void judge_healing(const struct disk_set *set, struct merge *g, const struct record *r,
-			  const struct merged *m, const char *otherwise, struct repair *p)
+static void plan_self_repairing_record(const struct disk_set *set, struct merge_reader *g,
+				       const struct record *r, const struct merged_record *m,
+				       const char *fallback_reason, struct repair *p)
 {
 	if (r->kind != RF_KIND_STATE && set->super.disk_count > 1)
-		judge_copy(set, m, p);
+		plan_copy_from_majority(set, m, p);
 	if (p->verdict != REPAIR_WRITE && r->kind == RF_KIND_HISTORY)
-		repair_history(set, g, r, p);
+		repair_rebuild_history(set, g, r, p);
 	if (p->verdict == REPAIR_WRITE)
-		p->otherwise = otherwise;
+		p->fallback_reason = fallback_reason;
 	else
-		say(p, REPAIR_LEAVE, otherwise);
+		set_repair_verdict(p, REPAIR_LEAVE, fallback_reason);
 }
 
 /* An order that cannot be read is not obeyed either way; an empty mailbox can take the next. */
-static void judge_mailbox(const struct disk_set *set, const struct merged *m, struct repair *p)
+static void plan_mailbox_repair(const struct disk_set *set, const struct merged_record *m,
+				struct repair *p)
 {
 	if (set->super.disk_count > 1)
-		judge_copy(set, m, p);
+		plan_copy_from_majority(set, m, p);
 	if (set->count < set->super.disk_count) {
-		say(p, REPAIR_LEAVE, "the next order writes it anew");
+		set_repair_verdict(p, REPAIR_LEAVE, "the next order writes it anew");
 	} else if (p->verdict != REPAIR_WRITE) {
 		rf_mailbox_encode(p->raw, &set->super.id, p->record.index,
 				  &(struct rf_mailbox){.seq = 1, .order = RF_ORDER_NONE});
-		say(p, REPAIR_WRITE, "without an order: what stood there is obeyed by nobody");
+		set_repair_verdict(p, REPAIR_WRITE,
+				   "without an order: what stood there is obeyed by nobody");
 	}
-	p->while_alive = true;
+	p->is_safe_online = true;
 }
 
 /* ---- descriptors ---- */
 
 /* All but the name follows from the disks, as `format` has it. */
-void repair_volume(const struct disk_set *set, const char *name, struct repair *p)
+void repair_rebuild_volume(const struct disk_set *set, const char *name, struct repair *p)
 {
 	const struct rf_super *s = &set->super;
 	struct rf_volume_desc desc = {.seq = 1};
@@ -175,7 +188,7 @@ void repair_volume(const struct disk_set *set, const char *name, struct repair *
 	while (d < set->disk + set->count && d->super.disk_index)
 		d++;
 	if (!name || d == set->disk + set->count) {
-		snprintf(p->why, sizeof(p->why),
+		snprintf(p->reason, sizeof(p->reason),
 			 "its name is nowhere else: the configuration of a node has it; say "
 			 "--name %u=NAME, with all disks of the area",
 			 v);
@@ -185,64 +198,67 @@ void repair_volume(const struct disk_set *set, const char *name, struct repair *
 	if (!v && (s->place != RF_PLACE_WHOLE || s->changes)) {
 		if (!s->changes) /* else its disks may be others */
 			memcpy(desc.device_id, d->super.device_id, sizeof(desc.device_id));
-		format_data_span(s, d->size_bytes, d->base_bytes, &desc.data_offset_bytes,
-				 &desc.data_bytes);
+		format_get_data_range(s, d->size_bytes, d->base_bytes, &desc.data_offset_bytes,
+				      &desc.data_bytes);
 	}
 	rf_volume_encode(p->raw, &s->id, v, &desc);
-	p->while_alive = true;
-	say(p, REPAIR_WRITE, "with the name that was given");
+	p->is_safe_online = true;
+	set_repair_verdict(p, REPAIR_WRITE, "with the name that was given");
 }
 
 /* ---- one record ---- */
 
-static void judge_lost(const struct disk_set *set, struct merge *g, const struct record *r,
-		       const struct merged *m, struct repair *p)
+static void plan_lost_record_repair(const struct disk_set *set, struct merge_reader *g,
+				    const struct record *r, const struct merged_record *m,
+				    struct repair *p)
 {
 	switch (r->kind) {
 	case RF_KIND_SUPERBLOCK:
-		judge_super(set, r, p);
+		plan_superblock_repair(set, r, p);
 		break;
 	case RF_KIND_VOLUME:
-		judge_copy(set, m, p);
-		p->while_alive = true;
+		plan_copy_from_majority(set, m, p);
+		p->is_safe_online = true;
 		break;
 	case RF_KIND_BALLOT:
-		judge_copy(set, m, p);
+		plan_copy_from_majority(set, m, p);
 		break;
 	case RF_KIND_EPOCH:
-		judge_sector(set, g, r, m, p);
+		plan_epoch_repair(set, g, r, m, p);
 		break;
 	case RF_KIND_SLOT:
-		judge_healing(
+		plan_self_repairing_record(
 			set, g, r, m,
 			"its node writes it anew when ringfenced starts there; until then "
 			"it counts as perhaps alive, and a new leader waits for its lease",
 			p);
 		break;
 	case RF_KIND_MAILBOX:
-		judge_mailbox(set, m, p);
+		plan_mailbox_repair(set, m, p);
 		break;
 	case RF_KIND_STATE:
-		judge_healing(set, g, r, m,
-			      "the next commit of its node writes it anew; a later leader has "
-			      "what was acknowledged from the other halves and disks",
-			      p);
+		plan_self_repairing_record(
+			set, g, r, m,
+			"the next commit of its node writes it anew; a later leader has "
+			"what was acknowledged from the other halves and disks",
+			p);
 		break;
 	case RF_KIND_HISTORY:
-		judge_healing(set, g, r, m,
-			      "who led then is written nowhere else; the leader of the next "
-			      "epoch in this place of the ring writes it anew",
-			      p);
+		plan_self_repairing_record(
+			set, g, r, m,
+			"who led then is written nowhere else; the leader of the next "
+			"epoch in this place of the ring writes it anew",
+			p);
 		break;
 	}
 }
 
 /* What is there may be somebody's: not damage of ours to write over. */
-static const char *never_ours(const void *raw, unsigned verdict, int error)
+static const char *explain_foreign_record(const void *raw, unsigned verdict, int error)
 {
 	const struct rf_disk_header *h = raw;
 
-	if (verdict == RECORD_IO_ERROR && error == DISK_ENDS)
+	if (verdict == RECORD_IO_ERROR && error == DISK_BEYOND_END)
 		return "the device ends before it: give it its size back";
 	if (verdict == RF_RECORD_BAD_VERSION && rf_get16(h->version) != RF_FORMAT_VERSION)
 		return "a program of another version may have written it";
@@ -251,48 +267,50 @@ static const char *never_ours(const void *raw, unsigned verdict, int error)
 	return NULL;
 }
 
-static void judge_one(const struct disk_set *set, struct merge *g, const struct record *r,
-		      const struct merged *m, struct repair *p)
+static void plan_record_copy_repair(const struct disk_set *set, struct merge_reader *g,
+				    const struct record *r, const struct merged_record *m,
+				    struct repair *p)
 {
 	unsigned verdict = m->verdict[p->disk];
-	const char *why = never_ours(g->buf[p->disk], verdict, m->error[p->disk]);
+	const char *why = explain_foreign_record(g->buf[p->disk], verdict, m->error[p->disk]);
 
 	/* a device gives a sector that it cannot read another place when it is written */
-	p->whole = verdict == RECORD_IO_ERROR;
+	p->writes_whole_stride = verdict == RECORD_IO_ERROR;
 	if (why) {
-		say(p, REPAIR_REFUSE, why);
+		set_repair_verdict(p, REPAIR_REFUSE, why);
 	} else if (verdict != RF_RECORD_OK) {
-		judge_lost(set, g, r, m, p);
-		p->later = p->verdict == REPAIR_REFUSE &&
-			   (r->kind == RF_KIND_BALLOT || r->kind == RF_KIND_EPOCH);
+		plan_lost_record_repair(set, g, r, m, p);
+		p->needs_new_epoch = p->verdict == REPAIR_REFUSE &&
+				     (r->kind == RF_KIND_BALLOT || r->kind == RF_KIND_EPOCH);
 	} else if (r->kind == RF_KIND_SUPERBLOCK) {
-		judge_pair(set, g->buf[p->disk], p);
+		plan_superblock_sync(set, g->buf[p->disk], p);
 	} else {
-		repair_absurd(set, g->buf[p->disk], p);
+		repair_out_of_range(set, g->buf[p->disk], p);
 	}
-	p->later &= set->count == set->super.disk_count;
+	p->needs_new_epoch &= set->count == set->super.disk_count;
 }
 
-void repair_judge(const struct disk_set *set, struct merge *g, const struct record *r,
-		  struct later *l, struct repair out[RF_DISKS_MAX])
+void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
+			const struct record *r, struct epoch_scan *l,
+			struct repair out[RF_DISKS_MAX])
 {
 	struct rf_epoch sector;
-	struct merged m;
+	struct merged_record m;
 	bool good = true;
 
 	merge_read(g, set, r, &m);
 	for (unsigned i = 0; i < set->count; i++)
-		later_see(l, &set->super, r, m.error[i] ? NULL : g->buf[i]);
+		epoch_scan_add_record(l, &set->super, r, m.error[i] ? NULL : g->buf[i]);
 	for (unsigned i = 0; i < set->count; i++) {
 		memset(&out[i], 0, sizeof(out[i]));
 		out[i].disk = i;
 		out[i].record = *r;
-		judge_one(set, g, r, &m, &out[i]);
+		plan_record_copy_repair(set, g, r, &m, &out[i]);
 		good &= out[i].verdict == REPAIR_NOTHING;
 		if (m.verdict[i] != RF_RECORD_OK) /* judging read others into the buffers */
 			merge_read(g, set, r, &m);
 	}
 	if (r->kind == RF_KIND_EPOCH && good &&
 	    !rf_epoch_decode(m.raw, &set->super.id, r->volume, &sector))
-		judge_old_sector(set, g, r, &sector, out);
+		plan_stale_epoch_repair(set, g, r, &sector, out);
 }

@@ -20,18 +20,18 @@
 #include "tools/common/tool.h"
 
 #define POLL_MS 50
-#define LET_GO_MS                                                                             \
+#define RELEASE_TIMEOUT_MS                                                                    \
 	60000u /* nodes look for blank disks several times a minute (daemon/storage/reopen.c) \
 		*/
-#define TAKE_MS 30000u
+#define ADOPT_TIMEOUT_MS 30000u
 
-struct job {
+struct disk_replacement {
 	const struct disk_set *set; /* the others */
 	struct disk disk;           /* the new one */
 	struct rf_super super;      /* that it gets */
-	struct merge g;
+	struct merge_reader merge;
 	uint64_t seq[RF_NODES_MAX + 1]; /* of each slot, as first seen; 0 = unreadable */
-	bool lives[RF_NODES_MAX + 1];
+	bool is_alive[RF_NODES_MAX + 1];
 	char host[RF_NODES_MAX + 1][RF_HOST_BYTES];
 };
 
@@ -39,7 +39,7 @@ struct job {
 
 /* Newer than those of all others: that is how a disk that was replaced is known
  * (daemon/lib/area/area.c). */
-static uint64_t next_seq(const struct disk_set *set)
+static uint64_t next_superblock_seq(const struct disk_set *set)
 {
 	uint64_t seq = 0;
 
@@ -49,13 +49,13 @@ static uint64_t next_seq(const struct disk_set *set)
 	return seq + 1;
 }
 
-static int choose_index(struct job *j)
+static int choose_missing_disk_index(struct disk_replacement *j)
 {
-	unsigned there = 0, i = 0;
+	unsigned present = 0, i = 0;
 
 	for (unsigned k = 0; k < j->set->count; k++)
-		there |= 1u << j->set->disk[k].super.disk_index;
-	while (there >> i & 1)
+		present |= 1u << j->set->disk[k].super.disk_index;
+	while (present >> i & 1)
 		i++;
 	if (i >= j->set->super.disk_count)
 		return fail(RF_EXIT_BAD_VALUE,
@@ -69,16 +69,17 @@ static int choose_index(struct job *j)
 			    j->set->super.disk_count);
 	j->super = j->set->super;
 	j->super.disk_index = (uint8_t)i;
-	j->super.seq = next_seq(j->set);
+	j->super.seq = next_superblock_seq(j->set);
 	return 0;
 }
 
-static int judge_area(const struct job *j)
+static int check_replacement_contents(const struct disk_replacement *j)
 {
 	const struct disk *d = &j->disk;
 	bool in_use;
 
-	if ((d->found == FOUND_GOOD || d->found == FOUND_COPY) && disk_same_area(j->set, d)) {
+	if ((d->found == FOUND_GOOD || d->found == FOUND_COPY) &&
+	    disk_is_same_area(j->set, d)) {
 		if (d->super.disk_index != j->super.disk_index)
 			return fail(RF_EXIT_BAD_VALUE, "%s: is disk %u of the area itself",
 				    d->path, d->super.disk_index + 1);
@@ -90,10 +91,10 @@ static int judge_area(const struct job *j)
 				    d->path, d->super.disk_index + 1);
 		return 0; /* it was, and comes back */
 	}
-	return format_refuse(d, false, &in_use);
+	return format_check_device(d, false, &in_use);
 }
 
-static int judge_shape(struct job *j)
+static int check_replacement_geometry(struct disk_replacement *j)
 {
 	const struct disk *d = &j->disk;
 	uint32_t stride = j->super.id.stride_bytes;
@@ -112,13 +113,13 @@ static int judge_shape(struct job *j)
 	for (unsigned i = 0; i < j->set->count; i++)
 		if (!strcmp(d->path, j->set->disk[i].path) ||
 		    (d->device_id[0] && j->set->disk[i].device_id[0] &&
-		     rf_device_is(d->fd, d->device_id, j->set->disk[i].device_id)))
+		     rf_device_has_id(d->fd, d->device_id, j->set->disk[i].device_id)))
 			return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same device",
 				    j->set->disk[i].path, d->path);
 	return 0;
 }
 
-static int open_new(struct job *j, const char *path)
+static int open_replacement_disk(struct disk_replacement *j, const char *path)
 {
 	int rc = disk_open(&j->disk, path, O_RDONLY);
 
@@ -126,29 +127,30 @@ static int open_new(struct job *j, const char *path)
 		return rc;
 	rc = disk_locate(&j->disk, true);
 	if (!rc)
-		rc = judge_area(j);
-	return rc ? rc : judge_shape(j);
+		rc = check_replacement_contents(j);
+	return rc ? rc : check_replacement_geometry(j);
 }
 
 /* ---- who lives, and does anybody still use that device? ---- */
 
-static void look_at_slots(struct job *j, bool first)
+static void poll_node_liveness(struct disk_replacement *j, bool first)
 {
 	const struct rf_super *s = &j->set->super;
 	struct rf_slot slot;
-	struct merged m;
+	struct merged_record m;
 
 	for (uint32_t i = 1; i <= s->id.nodes; i++) {
-		if (!merge_slot(&j->g, j->set, i, &m, &slot))
+		if (!merge_read_slot(&j->merge, j->set, i, &m, &slot))
 			continue;
-		j->lives[i] |= !first && j->seq[i] != slot.seq;
+		j->is_alive[i] |= !first && j->seq[i] != slot.seq;
 		j->seq[i] = slot.seq;
 		memcpy(j->host[i], slot.host, RF_HOST_BYTES);
 	}
 }
 
 /* The slot of a node on the new device, as far as there is one; its sequence, or 0. */
-static uint64_t slot_there(const struct job *j, uint32_t node, void *buf)
+static uint64_t read_replacement_slot_seq(const struct disk_replacement *j, uint32_t node,
+					  void *buf)
 {
 	struct rf_slot slot;
 
@@ -159,42 +161,43 @@ static uint64_t slot_there(const struct job *j, uint32_t node, void *buf)
 	return slot.seq;
 }
 
-static uint32_t writer(const struct job *j, uint64_t seen[RF_NODES_MAX + 1], void *buf)
+static uint32_t find_writing_node(const struct disk_replacement *j,
+				  uint64_t seen[RF_NODES_MAX + 1], void *buf)
 {
-	uint32_t who = 0;
+	uint32_t node_id = 0;
 
 	for (uint32_t i = 1; i <= j->super.id.nodes; i++) {
-		uint64_t seq = slot_there(j, i, buf);
+		uint64_t seq = read_replacement_slot_seq(j, i, buf);
 
 		if (seq != seen[i])
-			who = i;
+			node_id = i;
 		seen[i] = seq;
 	}
-	return who;
+	return node_id;
 }
 
-static int wait_until_unused(struct job *j)
+static int wait_until_unused(struct disk_replacement *j)
 {
-	uint64_t wait = refill_wait_ms(&j->super.timing), begin = (uint64_t)rf_boot_ms();
-	uint64_t quiet = begin, now = begin, seen[RF_NODES_MAX + 1] = {0};
-	void *buf = disk_buffer(RF_STRIDE_MIN);
-	uint32_t who, last = 0;
+	uint64_t wait = resync_idle_time_ms(&j->super.timing), begin = (uint64_t)rf_boot_ms();
+	uint64_t idle_since = begin, now = begin, seen[RF_NODES_MAX + 1] = {0};
+	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
+	uint32_t node_id, last = 0;
 
 	note("%s: waiting until no node has used it for %" PRIu64 " ms", j->disk.path, wait);
-	look_at_slots(j, true);
-	writer(j, seen, buf);
-	while (now - quiet < wait && now - begin < wait + LET_GO_MS) {
-		rest_ms(POLL_MS);
-		look_at_slots(j, false);
-		who = writer(j, seen, buf);
+	poll_node_liveness(j, true);
+	find_writing_node(j, seen, buf);
+	while (now - idle_since < wait && now - begin < wait + RELEASE_TIMEOUT_MS) {
+		tool_sleep_ms(POLL_MS);
+		poll_node_liveness(j, false);
+		node_id = find_writing_node(j, seen, buf);
 		now = (uint64_t)rf_boot_ms();
-		if (who) {
-			last = who;
-			quiet = now;
+		if (node_id) {
+			last = node_id;
+			idle_since = now;
 		}
 	}
 	free(buf);
-	if (now - quiet >= wait)
+	if (now - idle_since >= wait)
 		return 0;
 	return fail(
 		RF_EXIT_UNSAFE,
@@ -204,9 +207,10 @@ static int wait_until_unused(struct job *j)
 
 /* ---- the others: who comes back with the old disk finds that it is older than they ---- */
 
-static int put(const struct disk *d, const void *raw, uint32_t stride, uint64_t at)
+static int write_and_verify_record(const struct disk *d, const void *raw, uint32_t stride,
+				   uint64_t at)
 {
-	void *buf = disk_buffer(stride);
+	void *buf = disk_alloc_buffer(stride);
 	int rc;
 
 	memcpy(buf, raw, RF_RECORD_BYTES);
@@ -216,22 +220,24 @@ static int put(const struct disk *d, const void *raw, uint32_t stride, uint64_t 
 	if (!rc && memcmp(buf, raw, RF_RECORD_BYTES))
 		rc = -EIO;
 	free(buf);
-	return rc ? disk_failed(d, rc, "byte %" PRIu64 ": cannot be written", at) : 0;
+	return rc ? disk_fail_io(d, rc, "byte %" PRIu64 ": cannot be written", at) : 0;
 }
 
-static int put_super(const struct disk *d, const struct rf_super *s, uint32_t part)
+static int write_replacement_super(const struct disk *d, const struct rf_super *s,
+				   uint32_t part)
 {
 	uint8_t raw[RF_RECORD_BYTES];
 
 	rf_super_encode(raw, s, part);
-	return put(d, raw, s->id.stride_bytes,
-		   s->area_offset_bytes + (part ? rf_geo_copy(s) : 0));
+	return write_and_verify_record(d, raw, s->id.stride_bytes,
+				       s->area_offset_bytes +
+					       (part ? rf_geo_backup_super(s) : 0));
 }
 
 /* All copies first: cut off between two disks, each that belongs to the area shows the new
  * sequence in one of its superblocks before any shows it in the first (daemon/lib/area/area.c).
  */
-static int mark_others(struct job *j)
+static int bump_remaining_superblocks(struct disk_replacement *j)
 {
 	int rc = 0;
 
@@ -244,7 +250,7 @@ static int mark_others(struct job *j)
 			rc = disk_open(&w, w.path, O_RDWR);
 			if (rc)
 				return rc;
-			rc = put_super(&w, &s, part);
+			rc = write_replacement_super(&w, &s, part);
 			disk_close(&w);
 		}
 	return rc;
@@ -253,61 +259,63 @@ static int mark_others(struct job *j)
 /* ---- filling ---- */
 
 /* A state with its payload, as one that counts has it; NULL: torn on this disk. */
-static void *read_half(const struct job *j, const struct disk *d, const struct record *r)
+static void *read_state_half(const struct disk_replacement *j, const struct disk *d,
+			     const struct record *r)
 {
-	void *half = disk_buffer((size_t)r->room_bytes);
+	void *half = disk_alloc_buffer((size_t)r->capacity_bytes);
 	struct rf_state s;
 
 	for (unsigned tries = 0; tries < 20; tries++) { /* its leader may be writing it */
-		if (!disk_read(d, half, (size_t)r->room_bytes,
+		if (!disk_read(d, half, (size_t)r->capacity_bytes,
 			       d->base_bytes + r->offset_bytes) &&
 		    !rf_state_decode(half, &j->super.id, r->volume, r->index, r->part, &s) &&
-		    rf_state_payload_ok(half, (size_t)r->room_bytes, &s))
+		    rf_state_payload_is_valid(half, (size_t)r->capacity_bytes, &s))
 			return half;
-		rest_ms(POLL_MS);
+		tool_sleep_ms(POLL_MS);
 	}
 	free(half);
 	return NULL;
 }
 
-static int fill_state(struct job *j, const struct record *r)
+static int resync_state_record(struct disk_replacement *j, const struct record *r)
 {
 	void *half[RF_DISKS_MAX] = {0};
 	const void *best;
 	int rc = 0;
 
 	for (unsigned i = 0; i < j->set->count; i++)
-		half[i] = read_half(j, &j->set->disk[i], r);
-	best = refill_choose(&j->super, r, (const void *const *)half, j->set->count, false);
+		half[i] = read_state_half(j, &j->set->disk[i], r);
+	best = resync_choose_copy(&j->super, r, (const void *const *)half, j->set->count,
+				  false);
 	if (best)
-		rc = disk_write(&j->disk, best, (size_t)r->room_bytes,
+		rc = disk_write(&j->disk, best, (size_t)r->capacity_bytes,
 				j->super.area_offset_bytes + r->offset_bytes);
 	for (unsigned i = 0; i < j->set->count; i++)
 		free(half[i]);
 	return rc;
 }
 
-static const void *choose(struct job *j, const struct record *r)
+static const void *choose_record_copy(struct disk_replacement *j, const struct record *r)
 {
 	const void *copy[RF_DISKS_MAX];
-	struct merged m;
+	struct merged_record m;
 
-	merge_read(&j->g, j->set, r, &m);
+	merge_read(&j->merge, j->set, r, &m);
 	for (unsigned i = 0; i < j->set->count; i++)
-		copy[i] = m.error[i] ? NULL : j->g.buf[i];
-	return refill_choose(&j->super, r, copy, j->set->count,
-			     r->index <= RF_NODES_MAX && j->lives[r->index]);
+		copy[i] = m.error[i] ? NULL : j->merge.buf[i];
+	return resync_choose_copy(&j->super, r, copy, j->set->count,
+				  r->index <= RF_NODES_MAX && j->is_alive[r->index]);
 }
 
 /* All of the area, in large pieces; superblocks stay blank. */
-static int fill_records(struct job *j)
+static int resync_records(struct disk_replacement *j)
 {
 	const struct rf_super *s = &j->super;
 	uint64_t end = s->area_strides * s->id.stride_bytes, n = 0;
-	char *chunk = disk_buffer(DISK_READ_MAX);
+	char *chunk = disk_alloc_buffer(DISK_READ_MAX);
 	int rc = 0;
 
-	merge_ahead(&j->g, 0, rf_geo_state(s, 0, 1, 0));
+	merge_set_readahead(&j->merge, 0, rf_geo_state(s, 0, 1, 0));
 	for (uint64_t from = 0; from < end && !rc; from += DISK_READ_MAX) {
 		size_t bytes = end - from < DISK_READ_MAX ? end - from : DISK_READ_MAX;
 
@@ -315,7 +323,8 @@ static int fill_records(struct job *j)
 		for (; n < record_count(s) && record_at(s, n).offset_bytes < from + bytes;
 		     n++) {
 			struct record r = record_at(s, n);
-			const void *raw = r.kind == RF_KIND_STATE ? NULL : choose(j, &r);
+			const void *raw =
+				r.kind == RF_KIND_STATE ? NULL : choose_record_copy(j, &r);
 
 			if (raw)
 				memcpy(chunk + (r.offset_bytes - from), raw, RF_RECORD_BYTES);
@@ -327,56 +336,57 @@ static int fill_records(struct job *j)
 		struct record r = record_at(s, n);
 
 		if (r.kind == RF_KIND_STATE)
-			rc = fill_state(j, &r);
+			rc = resync_state_record(j, &r);
 	}
-	return rc ? disk_failed(&j->disk, rc, "cannot be written") : 0;
+	return rc ? disk_fail_io(&j->disk, rc, "cannot be written") : 0;
 }
 
 /* Who began to run meanwhile writes its own, too. */
-static int forget_starters(struct job *j)
+static int clear_started_node_records(struct disk_replacement *j)
 {
 	const struct rf_super *s = &j->super;
-	void *zeros = disk_buffer(s->id.stride_bytes);
-	bool lived[RF_NODES_MAX + 1];
+	void *zeros = disk_alloc_buffer(s->id.stride_bytes);
+	bool was_alive[RF_NODES_MAX + 1];
 	int rc = 0;
 
-	memcpy(lived, j->lives, sizeof(lived));
+	memcpy(was_alive, j->is_alive, sizeof(was_alive));
 	for (unsigned i = 0; i < 8 * s->timing.heartbeat_ms / POLL_MS; i++) {
-		rest_ms(POLL_MS);
-		look_at_slots(j, false);
+		tool_sleep_ms(POLL_MS);
+		poll_node_liveness(j, false);
 	}
 	for (uint64_t n = 0; n < record_count(s) && !rc; n++) {
 		struct record r = record_at(s, n);
 
-		if ((r.kind == RF_KIND_SLOT || r.kind == RF_KIND_BALLOT) && j->lives[r.index] &&
-		    !lived[r.index])
+		if ((r.kind == RF_KIND_SLOT || r.kind == RF_KIND_BALLOT) &&
+		    j->is_alive[r.index] && !was_alive[r.index])
 			rc = disk_write(&j->disk, zeros, s->id.stride_bytes,
 					s->area_offset_bytes + r.offset_bytes);
 	}
 	free(zeros);
-	return rc ? disk_failed(&j->disk, rc, "cannot be written") : 0;
+	return rc ? disk_fail_io(&j->disk, rc, "cannot be written") : 0;
 }
 
 /* ---- does everybody take it? ---- */
 
-static unsigned missing(const struct job *j, void *buf)
+static unsigned count_nodes_not_using_disk(const struct disk_replacement *j, void *buf)
 {
 	unsigned n = 0;
 
 	for (uint32_t i = 1; i <= j->super.id.nodes; i++)
-		n += j->lives[i] && !slot_there(j, i, buf);
+		n += j->is_alive[i] && !read_replacement_slot_seq(j, i, buf);
 	return n;
 }
 
-static void tell_taken(const struct job *j)
+static void await_disk_adoption(const struct disk_replacement *j)
 {
-	void *buf = disk_buffer(RF_STRIDE_MIN);
+	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	uint64_t begin = (uint64_t)rf_boot_ms();
 
-	while (missing(j, buf) && (uint64_t)rf_boot_ms() - begin < TAKE_MS)
-		rest_ms(POLL_MS);
+	while (count_nodes_not_using_disk(j, buf) &&
+	       (uint64_t)rf_boot_ms() - begin < ADOPT_TIMEOUT_MS)
+		tool_sleep_ms(POLL_MS);
 	for (uint32_t i = 1; i <= j->super.id.nodes; i++)
-		if (j->lives[i] && !slot_there(j, i, buf))
+		if (j->is_alive[i] && !read_replacement_slot_seq(j, i, buf))
 			note("node %u (%s) does not use %s yet: until it does, the disk does "
 			     "not count. Does its configuration name another device? Change "
 			     "it there, and restart ringfenced",
@@ -386,7 +396,7 @@ static void tell_taken(const struct job *j)
 
 /* ---- all ---- */
 
-static void tell(const struct job *j, bool dry_run)
+static void print_replace_result(const struct disk_replacement *j, bool dry_run)
 {
 	struct json_object *doc;
 
@@ -404,42 +414,42 @@ static void tell(const struct job *j, bool dry_run)
 	out_print(doc);
 }
 
-static int fill(struct job *j)
+static int resync_replacement_disk(struct disk_replacement *j)
 {
-	int rc = disk_writable(&j->disk, true);
+	int rc = disk_reopen_writable(&j->disk, true);
 
 	if (!rc)
-		rc = mark_others(j);
+		rc = bump_remaining_superblocks(j);
 	if (!rc)
 		rc = wait_until_unused(j);
 	if (!rc)
-		rc = fill_records(j);
+		rc = resync_records(j);
 	if (!rc)
-		rc = forget_starters(j);
+		rc = clear_started_node_records(j);
 	if (!rc)
-		rc = put_super(&j->disk, &j->super, 1);
-	return rc ? rc : put_super(&j->disk, &j->super, 0);
+		rc = write_replacement_super(&j->disk, &j->super, 1);
+	return rc ? rc : write_replacement_super(&j->disk, &j->super, 0);
 }
 
-int replace_disk(const struct disk_set *set, const char *path, bool dry_run)
+int repair_replace_disk(const struct disk_set *set, const char *path, bool dry_run)
 {
-	struct job *j = need(calloc(1, sizeof(*j)));
+	struct disk_replacement *j = check_alloc(calloc(1, sizeof(*j)));
 	int rc;
 
 	j->set = set;
 	j->disk.fd = -1;
-	merge_init(&j->g, set);
-	rc = choose_index(j);
+	merge_init(&j->merge, set);
+	rc = choose_missing_disk_index(j);
 	if (!rc)
-		rc = open_new(j, path);
+		rc = open_replacement_disk(j, path);
 	if (!rc && !dry_run)
-		rc = fill(j);
+		rc = resync_replacement_disk(j);
 	if (!rc)
-		tell(j, dry_run);
+		print_replace_result(j, dry_run);
 	if (!rc && !dry_run)
-		tell_taken(j);
+		await_disk_adoption(j);
 	disk_close(&j->disk);
-	merge_free(&j->g);
+	merge_free(&j->merge);
 	free(j);
 	return rc;
 }

@@ -10,9 +10,9 @@
  * of the other disks, NULL where it cannot be read (a state: or its payload). lives: the node
  * that writes this record runs.
  */
-const void *refill_choose(const struct rf_super *s, const struct record *r,
-			  const void *const copy[], unsigned copies, bool lives);
+const void *resync_choose_copy(const struct rf_super *s, const struct record *r,
+			       const void *const copy[], unsigned copies, bool is_writer_alive);
 /* How long nobody may have used the disk that is filled. */
-uint64_t refill_wait_ms(const struct rf_timing *t);
+uint64_t resync_idle_time_ms(const struct rf_timing *t);
 
 #endif

@@ -7,7 +7,7 @@
 
 enum severity {
 	SEV_NOTE = 0, /* nothing is wrong, but worth knowing: does not count */
-	SEV_ALIEN,    /* another area, another device than it was made for */
+	SEV_FOREIGN,  /* another area, another device than it was made for */
 	SEV_DAMAGE,
 	SEV_IO, /* the device itself could not be read there */
 };
@@ -18,8 +18,8 @@ struct finding {
 	const char *path;      /* of the device; NULL = about the area as a whole */
 	uint64_t offset_bytes; /* on the disk; UINT64_MAX = none */
 	char record[RECORD_NAME_BYTES];
-	char what[240];
-	const char *todo;
+	char problem[240];
+	const char *advice;
 };
 
 #define FINDINGS_MAX 4096u /* more are counted, not kept */
@@ -37,7 +37,7 @@ void findings_keep_common(struct findings *now, const struct findings *before);
 
 /* Used by the checks. r may be NULL, disk -1. todo: what to do, a constant. */
 void finding_add(struct findings *out, const struct disk_set *set, enum severity severity,
-		 int disk, const struct record *r, const char *todo, const char *fmt, ...)
+		 int disk, const struct record *r, const char *advice, const char *fmt, ...)
 	__attribute__((format(printf, 7, 8)));
 
 void verify_disks(const struct disk_set *set, struct findings *out);

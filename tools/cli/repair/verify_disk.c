@@ -13,27 +13,28 @@
 
 /* A snapshot, or another LUN under the expected path, is a good area on the
  * wrong device: only the identity tells (CASES 11). */
-static void check_identity(const struct disk_set *set, struct findings *out, int i)
+static void verify_device_identity(const struct disk_set *set, struct findings *out, int i)
 {
 	const struct disk *d = &set->disk[i];
-	const char *made = d->super.device_id;
+	const char *recorded_id = d->super.device_id;
 
-	if (!rf_device_is(d->fd, d->device_id, made)) {
-		finding_add(out, set, SEV_ALIEN, i, NULL,
+	if (!rf_device_has_id(d->fd, d->device_id, recorded_id)) {
+		finding_add(out, set, SEV_FOREIGN, i, NULL,
 			    "a snapshot, a copy, or a wrong LUN under this path: nodes "
 			    "must not use it; look for the device it was made for. If this "
 			    "one has taken its place: `ringfence repair --accept-identity`",
-			    "made for device '%s', found on device '%s'", made, d->device_id);
-	} else if (made[0] && !d->device_id[0]) {
-		finding_add(out, set, d->block ? SEV_ALIEN : SEV_NOTE, i, NULL,
+			    "made for device '%s', found on device '%s'", recorded_id,
+			    d->device_id);
+	} else if (recorded_id[0] && !d->device_id[0]) {
+		finding_add(out, set, d->is_block_device ? SEV_FOREIGN : SEV_NOTE, i, NULL,
 			    "fine for an image; a device that nodes use should be the one "
 			    "it was made for",
-			    "made for device '%s', found on %s without an identity", made,
-			    d->block ? "a device" : "an image");
+			    "made for device '%s', found on %s without an identity",
+			    recorded_id, d->is_block_device ? "a device" : "an image");
 	}
 }
 
-static void check_fit(const struct disk_set *set, struct findings *out, int i)
+static void verify_area_bounds(const struct disk_set *set, struct findings *out, int i)
 {
 	const struct disk *d = &set->disk[i];
 	uint64_t end = d->base_bytes + d->super.area_strides * d->super.id.stride_bytes;
@@ -47,7 +48,7 @@ static void check_fit(const struct disk_set *set, struct findings *out, int i)
 			    end, d->size_bytes);
 	}
 	if (d->base_bytes != d->super.area_offset_bytes) {
-		finding_add(out, set, SEV_ALIEN, i, NULL,
+		finding_add(out, set, SEV_FOREIGN, i, NULL,
 			    "the area was copied, or the device is another one (a partition "
 			    "for a disk, say): use the device it was made on",
 			    "made at byte %" PRIu64 " of its device, found at byte %" PRIu64,
@@ -55,16 +56,16 @@ static void check_fit(const struct disk_set *set, struct findings *out, int i)
 	}
 }
 
-static void check_sectors(const struct disk_set *set, struct findings *out, int i)
+static void verify_sector_sizes(const struct disk_set *set, struct findings *out, int i)
 {
 	const struct disk *d = &set->disk[i];
 	uint32_t unit =
 		d->physical_bytes > d->logical_bytes ? d->physical_bytes : d->logical_bytes;
 
-	if (!d->block)
+	if (!d->is_block_device)
 		return;
 	if (d->logical_bytes > d->super.sector_bytes || unit > d->super.id.stride_bytes) {
-		finding_add(out, set, SEV_ALIEN, i, NULL,
+		finding_add(out, set, SEV_FOREIGN, i, NULL,
 			    "two writers could share a sector here: move the area to a "
 			    "device with smaller sectors or format it anew",
 			    "made for sectors of %u bytes and strides of %u, this device has "
@@ -74,7 +75,7 @@ static void check_sectors(const struct disk_set *set, struct findings *out, int 
 	}
 }
 
-static void check_twins(const struct disk_set *set, struct findings *out, int i)
+static void verify_against_other_disks(const struct disk_set *set, struct findings *out, int i)
 {
 	const struct rf_super *a = &set->disk[i].super, *b;
 	int j;
@@ -82,13 +83,13 @@ static void check_twins(const struct disk_set *set, struct findings *out, int i)
 	for (j = 0; j < i; j++) {
 		b = &set->disk[j].super;
 		if (a->disk_index == b->disk_index) {
-			finding_add(out, set, SEV_ALIEN, i, NULL,
+			finding_add(out, set, SEV_FOREIGN, i, NULL,
 				    "one of them is a snapshot or a copy: nodes must use "
 				    "only one; compare the sequences that `dump` shows",
 				    "is disk %u of the area, and so is %s", a->disk_index + 1,
 				    set->disk[j].path);
 		} else if (a->seq != b->seq) {
-			finding_add(out, set, SEV_ALIEN, a->seq < b->seq ? i : j, NULL,
+			finding_add(out, set, SEV_FOREIGN, a->seq < b->seq ? i : j, NULL,
 				    "nodes do not use it; if it is the one to be used, "
 				    "`ringfence repair --replace` fills it anew",
 				    "is older than %s: another disk took its place",
@@ -108,18 +109,18 @@ static void check_twins(const struct disk_set *set, struct findings *out, int i)
 }
 
 /* Only format writes them, both at once: they differ in nothing but their part. */
-static void check_both_supers(const struct disk_set *set, struct findings *out, int i)
+static void verify_superblock_copies(const struct disk_set *set, struct findings *out, int i)
 {
 	const struct disk *d = &set->disk[i];
-	struct record first = record_of(&d->super, RF_KIND_SUPERBLOCK, 0, 0, 0);
-	struct record copy = record_of(&d->super, RF_KIND_SUPERBLOCK, 0, 0, 1);
+	struct record first = record_locate(&d->super, RF_KIND_SUPERBLOCK, 0, 0, 0);
+	struct record copy = record_locate(&d->super, RF_KIND_SUPERBLOCK, 0, 0, 1);
 	uint8_t again[RF_RECORD_BYTES];
-	void *a = disk_buffer(RF_STRIDE_MIN), *b = disk_buffer(RF_STRIDE_MIN);
+	void *a = disk_alloc_buffer(RF_STRIDE_MIN), *b = disk_alloc_buffer(RF_STRIDE_MIN);
 	struct rf_super s;
 
-	if (!disk_record(d, &first, a) && !disk_record(d, &copy, b) &&
-	    record_verdict(a, &d->super, &first) == RF_RECORD_OK &&
-	    record_verdict(b, &d->super, &copy) == RF_RECORD_OK &&
+	if (!disk_read_record(d, &first, a) && !disk_read_record(d, &copy, b) &&
+	    record_check(a, &d->super, &first) == RF_RECORD_OK &&
+	    record_check(b, &d->super, &copy) == RF_RECORD_OK &&
 	    rf_super_decode(b, &s) == RF_RECORD_OK) {
 		rf_super_encode(again, &s, 0);
 		if (memcmp(a, again, RF_RECORD_BYTES)) {
@@ -139,11 +140,11 @@ void verify_disks(const struct disk_set *set, struct findings *out)
 	unsigned i;
 
 	for (i = 0; i < set->count; i++) {
-		check_identity(set, out, (int)i);
-		check_fit(set, out, (int)i);
-		check_sectors(set, out, (int)i);
-		check_twins(set, out, (int)i);
-		check_both_supers(set, out, (int)i);
+		verify_device_identity(set, out, (int)i);
+		verify_area_bounds(set, out, (int)i);
+		verify_sector_sizes(set, out, (int)i);
+		verify_against_other_disks(set, out, (int)i);
+		verify_superblock_copies(set, out, (int)i);
 	}
 	if (set->count < set->super.disk_count) {
 		finding_add(out, set, SEV_NOTE, -1, NULL,
@@ -155,7 +156,7 @@ void verify_disks(const struct disk_set *set, struct findings *out)
 
 /* ---- one record on one disk ---- */
 
-static const char *todo_for(const struct record *r, unsigned verdict)
+static const char *advice_for_record(const struct record *r, unsigned verdict)
 {
 	if (verdict == RF_RECORD_FOREIGN)
 		return "find the host that uses this device for another cluster, and stop it";
@@ -165,10 +166,10 @@ static const char *todo_for(const struct record *r, unsigned verdict)
 	if (verdict == RECORD_IO_ERROR)
 		return "restore the path; a single bad sector gets another place when it is "
 		       "written: `ringfence repair`; more of them: replace the device";
-	return record_todo(r);
+	return record_repair_advice(r);
 }
 
-static void foreign_words(char text[80], const void *raw)
+static void format_foreign_cluster(char text[80], const void *raw)
 {
 	const struct rf_disk_header *h = raw;
 	int i, n = snprintf(text, 80, ": cluster ");
@@ -177,22 +178,24 @@ static void foreign_words(char text[80], const void *raw)
 		n += snprintf(text + n, 80 - (size_t)n, "%02x", h->cluster[i]);
 }
 
-static void bad_record(const struct disk_set *set, struct findings *out, int disk,
-		       const struct record *r, const struct merged *m, const void *raw)
+static void add_bad_record_finding(const struct disk_set *set, struct findings *out, int disk,
+				   const struct record *r, const struct merged_record *m,
+				   const void *raw)
 {
 	unsigned v = m->verdict[disk];
-	bool io = v == RECORD_IO_ERROR && m->error[disk] != DISK_ENDS;
-	char whose[80] = "";
+	bool io = v == RECORD_IO_ERROR && m->error[disk] != DISK_BEYOND_END;
+	char cluster_text[80] = "";
 
 	if (v == RF_RECORD_FOREIGN)
-		foreign_words(whose, raw);
-	finding_add(out, set, io ? SEV_IO : SEV_DAMAGE, disk, r, todo_for(r, v), "%s%s",
-		    merge_words(v, m->error[disk]), whose);
+		format_foreign_cluster(cluster_text, raw);
+	finding_add(out, set, io ? SEV_IO : SEV_DAMAGE, disk, r, advice_for_record(r, v),
+		    "%s%s", merge_verdict_text(v, m->error[disk]), cluster_text);
 }
 
 /* One writer, one sequence, one content. */
-static void check_copies(const struct disk_set *set, struct findings *out,
-			 const struct record *r, const struct merged *m, const struct merge *g)
+static void verify_record_copies(const struct disk_set *set, struct findings *out,
+				 const struct record *r, const struct merged_record *m,
+				 const struct merge_reader *g)
 {
 	unsigned i, j;
 
@@ -213,20 +216,20 @@ static void check_copies(const struct disk_set *set, struct findings *out,
 		}
 }
 
-static void check_payload(const struct disk_set *set, struct findings *out, int disk,
-			  const struct record *r, const void *raw)
+static void verify_state_payload(const struct disk_set *set, struct findings *out, int disk,
+				 const struct record *r, const void *raw)
 {
-	size_t bytes = (size_t)r->room_bytes;
+	size_t bytes = (size_t)r->capacity_bytes;
 	struct rf_state s;
 	void *half;
 
 	if (rf_state_decode(raw, &set->super.id, r->volume, r->index, r->part, &s) || !s.epoch)
 		return;
-	half = disk_buffer(bytes);
+	half = disk_alloc_buffer(bytes);
 	if (!disk_read(&set->disk[disk], half, bytes,
 		       set->disk[disk].base_bytes + r->offset_bytes) &&
-	    !rf_state_payload_ok(half, bytes, &s)) {
-		finding_add(out, set, SEV_DAMAGE, disk, r, record_todo(r),
+	    !rf_state_payload_is_valid(half, bytes, &s)) {
+		finding_add(out, set, SEV_DAMAGE, disk, r, record_repair_advice(r),
 			    "payload of %u bytes is torn (version %" PRIu64 " of epoch %" PRIu64
 			    ")",
 			    s.length_bytes, s.version, s.epoch);
@@ -235,11 +238,11 @@ static void check_payload(const struct disk_set *set, struct findings *out, int 
 }
 
 /* Good, but whoever counts on from it comes to the end of all numbers. */
-static void check_numbers(const struct disk_set *set, struct findings *out, int disk,
-			  const struct record *r, const void *raw)
+static void verify_counter_ranges(const struct disk_set *set, struct findings *out, int disk,
+				  const struct record *r, const void *raw)
 {
 	uint64_t value = 0;
-	const char *name = record_absurd(raw, r, &value);
+	const char *name = record_find_out_of_range(raw, r, &value);
 
 	if (!name || r->kind == RF_KIND_SUPERBLOCK || r->kind == RF_KIND_VOLUME)
 		return;
@@ -250,35 +253,35 @@ static void check_numbers(const struct disk_set *set, struct findings *out, int 
 		    name, value);
 }
 
-static void check_record(const struct disk_set *set, struct findings *out, struct merge *g,
-			 const struct record *r)
+static void verify_record(const struct disk_set *set, struct findings *out,
+			  struct merge_reader *g, const struct record *r)
 {
-	struct merged m;
+	struct merged_record m;
 	unsigned i;
 
 	merge_read(g, set, r, &m);
 	for (i = 0; i < set->count; i++) {
 		if (m.verdict[i] != RF_RECORD_OK)
-			bad_record(set, out, (int)i, r, &m, g->buf[i]);
+			add_bad_record_finding(set, out, (int)i, r, &m, g->buf[i]);
 		else
-			check_numbers(set, out, (int)i, r, g->buf[i]);
+			verify_counter_ranges(set, out, (int)i, r, g->buf[i]);
 		if (m.verdict[i] == RF_RECORD_OK && r->kind == RF_KIND_STATE)
-			check_payload(set, out, (int)i, r, g->buf[i]);
+			verify_state_payload(set, out, (int)i, r, g->buf[i]);
 	}
-	check_copies(set, out, r, &m, g);
+	verify_record_copies(set, out, r, &m, g);
 }
 
 void verify_records(const struct disk_set *set, struct findings *out)
 {
-	struct merge g;
+	struct merge_reader g;
 	uint64_t n;
 
 	merge_init(&g, set);
-	merge_ahead(&g, 0, rf_geo_state(&set->super, 0, 1, 0));
+	merge_set_readahead(&g, 0, rf_geo_state(&set->super, 0, 1, 0));
 	for (n = 0; n < record_count(&set->super); n++) {
 		struct record r = record_at(&set->super, n);
 
-		check_record(set, out, &g, &r);
+		verify_record(set, out, &g, &r);
 	}
 	merge_free(&g);
 }

@@ -13,61 +13,65 @@
 #define BALLOT_NODE(b) ((uint32_t)((b) & ((1u << RF_BALLOT_NODE_BITS) - 1)))
 
 /* All of one volume that takes part in the rules. */
-struct view {
+struct volume_check {
 	const struct disk_set *set;
 	struct findings *out;
-	struct merge g;
+	struct merge_reader merge;
 	uint32_t volume;
-	bool epoch_good;
+	bool is_epoch_readable;
 	struct rf_epoch epoch;
-	bool ballot_good[RF_NODES_MAX + 1];
+	bool is_ballot_readable[RF_NODES_MAX + 1];
 	struct rf_ballot ballot[RF_NODES_MAX + 1];
-	bool slot_good[RF_NODES_MAX + 1];
+	bool is_slot_readable[RF_NODES_MAX + 1];
 	struct rf_slot slot[RF_NODES_MAX + 1];
-	uint64_t highest; /* epoch that anything of the claim region names */
+	uint64_t highest_epoch; /* epoch that anything of the claim region names */
 };
 
 /* Reads it into a twin of its kind (codec.h). */
-static bool fetch(struct view *w, const struct record *r, void *twin, size_t bytes)
+static bool read_merged_record(struct volume_check *w, const struct record *r, void *decoded,
+			       size_t bytes)
 {
-	return merge_decode(&w->g, w->set, r, NULL, twin, bytes);
+	return merge_decode(&w->merge, w->set, r, NULL, decoded, bytes);
 }
 
 /* Of this volume. */
-static struct record here(const struct view *w, enum rf_kind kind, uint32_t index)
+static struct record volume_record(const struct volume_check *w, enum rf_kind kind,
+				   uint32_t index)
 {
-	return record_of(&w->set->super, kind, w->volume, index, 0);
+	return record_locate(&w->set->super, kind, w->volume, index, 0);
 }
 
-static void load_claims(struct view *w)
+static void load_claim_region(struct volume_check *w)
 {
-	struct record r = here(w, RF_KIND_EPOCH, 0);
+	struct record r = volume_record(w, RF_KIND_EPOCH, 0);
 
-	w->epoch_good = fetch(w, &r, &w->epoch, sizeof(w->epoch));
-	w->highest = w->epoch_good ? w->epoch.epoch : 0;
+	w->is_epoch_readable = read_merged_record(w, &r, &w->epoch, sizeof(w->epoch));
+	w->highest_epoch = w->is_epoch_readable ? w->epoch.epoch : 0;
 	for (uint32_t i = 1; i <= w->set->super.id.nodes; i++) {
-		r = here(w, RF_KIND_BALLOT, i);
-		w->ballot_good[i] = fetch(w, &r, &w->ballot[i], sizeof(w->ballot[i]));
-		if (w->ballot_good[i] && w->ballot[i].instance > w->highest)
-			w->highest = w->ballot[i].instance;
+		r = volume_record(w, RF_KIND_BALLOT, i);
+		w->is_ballot_readable[i] =
+			read_merged_record(w, &r, &w->ballot[i], sizeof(w->ballot[i]));
+		if (w->is_ballot_readable[i] && w->ballot[i].instance > w->highest_epoch)
+			w->highest_epoch = w->ballot[i].instance;
 	}
 }
 
-static void load_slots(struct view *w)
+static void load_node_slots(struct volume_check *w)
 {
 	for (uint32_t i = 1; i <= w->set->super.id.nodes; i++)
-		w->slot_good[i] = merge_slot(&w->g, w->set, i, NULL, &w->slot[i]);
+		w->is_slot_readable[i] =
+			merge_read_slot(&w->merge, w->set, i, NULL, &w->slot[i]);
 }
 
 /* ---- claim region ---- */
 
 /* Rule BALLOT_UNIQUE. */
-static void check_ballot_numbers(struct view *w, uint32_t node)
+static void verify_ballot_numbers(struct volume_check *w, uint32_t node)
 {
 	const struct rf_ballot *b = &w->ballot[node];
-	struct record r = here(w, RF_KIND_BALLOT, node);
+	struct record r = volume_record(w, RF_KIND_BALLOT, node);
 
-	if (!w->ballot_good[node] || !b->instance)
+	if (!w->is_ballot_readable[node] || !b->instance)
 		return;
 	if (BALLOT_NODE(b->mbal) == node && (!b->bal || BALLOT_NODE(b->bal) == node))
 		return;
@@ -79,7 +83,7 @@ static void check_ballot_numbers(struct view *w, uint32_t node)
 }
 
 /* Once decided, every later ballot of the instance carries the same value (rule ADOPT). */
-static void check_decision(struct view *w)
+static void verify_epoch_decision(struct volume_check *w)
 {
 	const struct rf_ballot *top = NULL;
 	struct record r;
@@ -88,17 +92,17 @@ static void check_decision(struct view *w)
 	for (i = 1; i <= w->set->super.id.nodes; i++) {
 		const struct rf_ballot *b = &w->ballot[i];
 
-		if (w->ballot_good[i] && b->bal && b->instance == w->epoch.epoch &&
+		if (w->is_ballot_readable[i] && b->bal && b->instance == w->epoch.epoch &&
 		    (!top || b->bal > top->bal)) {
 			top = b;
 			at = i;
 		}
 	}
-	if (!top || !w->epoch_good || !w->epoch.epoch)
+	if (!top || !w->is_epoch_readable || !w->epoch.epoch)
 		return;
 	if (top->value_node == w->epoch.owner && top->value_incarnation == w->epoch.incarnation)
 		return;
-	r = here(w, RF_KIND_BALLOT, at);
+	r = volume_record(w, RF_KIND_BALLOT, at);
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
 		    "an epoch must have one owner for ever: stop all nodes, keep an image "
 		    "of the area and report it",
@@ -110,19 +114,19 @@ static void check_decision(struct view *w)
 
 /* A sector is written only after its epoch was decided, by a vote in that instance or
  * a later one; when all ballots are readable one of them must know of it. */
-static void check_unvoted(struct view *w)
+static void verify_epoch_has_ballot(struct volume_check *w)
 {
-	struct record r = here(w, RF_KIND_EPOCH, 0);
+	struct record r = volume_record(w, RF_KIND_EPOCH, 0);
 	uint64_t highest = 0;
 	uint32_t i;
 
 	for (i = 1; i <= w->set->super.id.nodes; i++) {
-		if (!w->ballot_good[i])
+		if (!w->is_ballot_readable[i])
 			return;
 		if (w->ballot[i].instance > highest)
 			highest = w->ballot[i].instance;
 	}
-	if (!w->epoch_good || w->epoch.epoch <= highest)
+	if (!w->is_epoch_readable || w->epoch.epoch <= highest)
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
 		    "ballots are older than the sector: were they restored from a copy? "
@@ -133,26 +137,27 @@ static void check_unvoted(struct view *w)
 }
 
 /* A slow winner may turn the sector back; its owner repairs that by itself (rule REWRITE). */
-static void check_turned_back(struct view *w)
+static void verify_epoch_not_stale(struct volume_check *w)
 {
-	struct record r = here(w, RF_KIND_EPOCH, 0);
+	struct record r = volume_record(w, RF_KIND_EPOCH, 0);
 
-	if (!w->epoch_good || w->highest <= w->epoch.epoch + 1)
+	if (!w->is_epoch_readable || w->highest_epoch <= w->epoch.epoch + 1)
 		return;
 	finding_add(w->out, w->set, SEV_NOTE, 0, &r,
 		    "nothing: the owner of the later epoch, or the next one, writes it",
 		    "names epoch %" PRIu64 ", a ballot proves that epoch %" PRIu64
 		    " was decided",
-		    w->epoch.epoch, w->highest - 1);
+		    w->epoch.epoch, w->highest_epoch - 1);
 }
 
 /* Rule RELEASE: a clean end is: gate shut, slot says closed, then RELEASED. */
-static void check_released(struct view *w)
+static void verify_released_gate(struct volume_check *w)
 {
 	uint32_t owner = w->epoch.owner;
-	struct record r = here(w, RF_KIND_EPOCH, 0);
+	struct record r = volume_record(w, RF_KIND_EPOCH, 0);
 
-	if (!w->epoch_good || w->epoch.state != RF_EPOCH_RELEASED || !w->slot_good[owner])
+	if (!w->is_epoch_readable || w->epoch.state != RF_EPOCH_RELEASED ||
+	    !w->is_slot_readable[owner])
 		return;
 	if (w->slot[owner].incarnation != w->epoch.incarnation ||
 	    !rf_bit_get(w->slot[owner].gate_open, w->volume))
@@ -166,15 +171,16 @@ static void check_released(struct view *w)
 
 /* ---- slots ---- */
 
-static void check_clones(struct view *w)
+static void verify_unique_incarnations(struct volume_check *w)
 {
 	uint32_t i, j, n = w->set->super.id.nodes;
 
 	for (i = 1; i <= n; i++)
 		for (j = 1; j < i; j++) {
-			struct record r = record_of(&w->set->super, RF_KIND_SLOT, 0, i, 0);
+			struct record r = record_locate(&w->set->super, RF_KIND_SLOT, 0, i, 0);
 
-			if (!w->slot_good[i] || !w->slot_good[j] || !w->slot[i].incarnation ||
+			if (!w->is_slot_readable[i] || !w->is_slot_readable[j] ||
+			    !w->slot[i].incarnation ||
 			    w->slot[i].incarnation != w->slot[j].incarnation)
 				continue;
 			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
@@ -186,7 +192,8 @@ static void check_clones(struct view *w)
 
 /* ---- history and state ---- */
 
-static void check_entry(struct view *w, const struct record *r, const struct rf_history *h)
+static void verify_history_entry(struct volume_check *w, const struct record *r,
+				 const struct rf_history *h)
 {
 	if (!h->epoch)
 		return;
@@ -194,15 +201,15 @@ static void check_entry(struct view *w, const struct record *r, const struct rf_
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
 			    "only the past is affected; report it", "holds epoch %" PRIu64,
 			    h->epoch);
-	} else if (w->epoch_good && h->epoch > w->highest) {
+	} else if (w->is_epoch_readable && h->epoch > w->highest_epoch) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
 			    "the claim region is older than the history: was it restored "
 			    "from a snapshot? Epochs would be used twice: stop all nodes, "
 			    "then `ringfence repair --all-stopped`",
 			    "tells of epoch %" PRIu64
 			    ", the claim region knows none above %" PRIu64,
-			    h->epoch, w->highest);
-	} else if (w->epoch_good && h->epoch == w->epoch.epoch &&
+			    h->epoch, w->highest_epoch);
+	} else if (w->is_epoch_readable && h->epoch == w->epoch.epoch &&
 		   (h->owner != w->epoch.owner || h->incarnation != w->epoch.incarnation)) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
 			    "an epoch must have one owner for ever: stop all nodes, keep "
@@ -213,28 +220,29 @@ static void check_entry(struct view *w, const struct record *r, const struct rf_
 	}
 }
 
-static void check_history(struct view *w)
+static void verify_history(struct volume_check *w)
 {
 	const struct rf_super *s = &w->set->super;
 	struct rf_history h;
 	uint32_t i;
 
-	merge_ahead(&w->g, rf_geo_history(s, w->volume, 0),
-		    rf_geo_history(s, w->volume, s->history - 1) + s->id.stride_bytes);
+	merge_set_readahead(&w->merge, rf_geo_history(s, w->volume, 0),
+			    rf_geo_history(s, w->volume, s->history - 1) + s->id.stride_bytes);
 	for (i = 0; i < s->history; i++) {
-		struct record r = here(w, RF_KIND_HISTORY, i);
+		struct record r = volume_record(w, RF_KIND_HISTORY, i);
 
-		if (fetch(w, &r, &h, sizeof(h)))
-			check_entry(w, &r, &h);
+		if (read_merged_record(w, &r, &h, sizeof(h)))
+			verify_history_entry(w, &r, &h);
 	}
 }
 
-static void check_state(struct view *w, uint32_t node, uint32_t half)
+static void verify_state_epoch(struct volume_check *w, uint32_t node, uint32_t half)
 {
-	struct record r = record_of(&w->set->super, RF_KIND_STATE, w->volume, node, half);
+	struct record r = record_locate(&w->set->super, RF_KIND_STATE, w->volume, node, half);
 	struct rf_state st;
 
-	if (!fetch(w, &r, &st, sizeof(st)) || !w->epoch_good || st.epoch <= w->highest)
+	if (!read_merged_record(w, &r, &st, sizeof(st)) || !w->is_epoch_readable ||
+	    st.epoch <= w->highest_epoch)
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
 		    "the claim region is older than the state: was it restored from a "
@@ -242,12 +250,13 @@ static void check_state(struct view *w, uint32_t node, uint32_t half)
 		    "`ringfence repair --all-stopped`",
 		    "was committed in epoch %" PRIu64
 		    ", the claim region knows none above %" PRIu64,
-		    st.epoch, w->highest);
+		    st.epoch, w->highest_epoch);
 }
 
 /* ---- descriptors ---- */
 
-static void check_data(struct view *w, const struct record *r, const struct rf_volume_desc *d)
+static void verify_data_range(struct volume_check *w, const struct record *r,
+			      const struct rf_volume_desc *d)
 {
 	const struct disk *disk = &w->set->disk[0];
 	uint64_t from = disk->super.area_offset_bytes;
@@ -264,17 +273,17 @@ static void check_data(struct view *w, const struct record *r, const struct rf_v
 	}
 }
 
-static void check_descriptor(struct view *w, char (*names)[RF_NAME_BYTES])
+static void verify_volume_descriptor(struct volume_check *w, char (*names)[RF_NAME_BYTES])
 {
-	struct record r = here(w, RF_KIND_VOLUME, 0);
+	struct record r = volume_record(w, RF_KIND_VOLUME, 0);
 	struct rf_volume_desc d;
 	uint32_t v;
 
 	names[w->volume][0] = 0;
-	if (!fetch(w, &r, &d, sizeof(d)))
+	if (!read_merged_record(w, &r, &d, sizeof(d)))
 		return;
 	memcpy(names[w->volume], d.name, RF_NAME_BYTES);
-	check_data(w, &r, &d);
+	verify_data_range(w, &r, &d);
 	for (v = 0; v < w->volume; v++)
 		if (!strcmp(names[v], d.name)) {
 			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r, "format anew",
@@ -284,39 +293,39 @@ static void check_descriptor(struct view *w, char (*names)[RF_NAME_BYTES])
 
 /* ---- all ---- */
 
-static void check_volume(struct view *w)
+static void verify_volume(struct volume_check *w)
 {
 	uint32_t i;
 
-	load_claims(w);
+	load_claim_region(w);
 	for (i = 1; i <= w->set->super.id.nodes; i++)
-		check_ballot_numbers(w, i);
-	check_unvoted(w);
-	check_decision(w);
-	check_turned_back(w);
-	check_released(w);
-	check_history(w);
+		verify_ballot_numbers(w, i);
+	verify_epoch_has_ballot(w);
+	verify_epoch_decision(w);
+	verify_epoch_not_stale(w);
+	verify_released_gate(w);
+	verify_history(w);
 	for (i = 1; i <= w->set->super.id.nodes; i++) {
-		check_state(w, i, 0);
-		check_state(w, i, 1);
+		verify_state_epoch(w, i, 0);
+		verify_state_epoch(w, i, 1);
 	}
 }
 
 void verify_volumes(const struct disk_set *set, struct findings *out)
 {
-	struct view *w = need(calloc(1, sizeof(*w)));
-	char(*names)[RF_NAME_BYTES] = need(calloc(RF_VOLUMES_MAX, RF_NAME_BYTES));
+	struct volume_check *w = check_alloc(calloc(1, sizeof(*w)));
+	char(*names)[RF_NAME_BYTES] = check_alloc(calloc(RF_VOLUMES_MAX, RF_NAME_BYTES));
 
 	w->set = set;
 	w->out = out;
-	merge_init(&w->g, set);
-	load_slots(w);
-	check_clones(w);
+	merge_init(&w->merge, set);
+	load_node_slots(w);
+	verify_unique_incarnations(w);
 	for (w->volume = 0; w->volume < set->super.volumes; w->volume++) {
-		check_descriptor(w, names);
-		check_volume(w);
+		verify_volume_descriptor(w, names);
+		verify_volume(w);
 	}
-	merge_free(&w->g);
+	merge_free(&w->merge);
 	free(names);
 	free(w);
 }

@@ -31,7 +31,7 @@ FILE *service_file_begin(struct service *s, const char *path_fmt, ...)
 	va_start(ap, path_fmt);
 	vsnprintf(f->path, sizeof(f->path), path_fmt, ap);
 	va_end(ap);
-	return need(open_memstream(&f->text, &f->bytes));
+	return check_alloc(open_memstream(&f->text, &f->bytes));
 }
 
 void service_file_end(struct service *s, FILE *text)
@@ -41,7 +41,7 @@ void service_file_end(struct service *s, FILE *text)
 	fflush(text);
 	fprintf(text, TRAILER, rf_crc32c(f->text, f->bytes));
 	if (fclose(text))
-		need(NULL);
+		check_alloc(NULL);
 }
 
 void service_free(struct service *s)
@@ -50,7 +50,7 @@ void service_free(struct service *s)
 		free(s->file[--s->files].text);
 }
 
-static bool unedited(const char *text, size_t bytes)
+static bool has_valid_checksum(const char *text, size_t bytes)
 {
 	char trailer[TRAILER_BYTES + 1];
 
@@ -65,13 +65,13 @@ enum file_state service_file_state(const struct service_file *f)
 	FILE *in = fopen(f->path, "re");
 	enum file_state state = FILE_EDITED;
 	char *text = NULL;
-	size_t room = 0;
+	size_t capacity = 0;
 	ssize_t bytes;
 
 	if (!in)
 		return errno == ENOENT ? FILE_ABSENT : FILE_EDITED;
-	bytes = getdelim(&text, &room, 0, in);
-	if (bytes > 0 && unedited(text, (size_t)bytes))
+	bytes = getdelim(&text, &capacity, 0, in);
+	if (bytes > 0 && has_valid_checksum(text, (size_t)bytes))
 		state = f->text && !strcmp(text, f->text) ? FILE_SAME : FILE_DIFFERS;
 	free(text);
 	fclose(in);
@@ -92,7 +92,7 @@ bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES])
 
 /* ---- on disk ---- */
 
-static int failed(const char *verb, const char *path)
+static int fail_file_operation(const char *verb, const char *path)
 {
 	return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO, "cannot %s %s: %m", verb,
 		    path);
@@ -109,16 +109,16 @@ int service_file_write(const struct service_file *f)
 	for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
 		*slash = 0;
 		if (mkdir(path, 0755) && errno != EEXIST)
-			return failed("make", path);
+			return fail_file_operation("make", path);
 	}
 	snprintf(path, sizeof(path), "%s~", f->path);
 	unlink(path);
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
 		  strncmp(f->text, "#!", 2) ? 0644 : 0755);
 	if (fd < 0)
-		return failed("write", f->path);
+		return fail_file_operation("write", f->path);
 	if (dprintf(fd, "%s", f->text) < 0 || fsync(fd) || rename(path, f->path)) {
-		rc = failed("write", f->path);
+		rc = fail_file_operation("write", f->path);
 		unlink(path);
 	}
 	close(fd);
@@ -130,7 +130,7 @@ int service_file_remove(const char *path)
 	char copy[PATH_MAX];
 
 	if (unlink(path) && errno != ENOENT)
-		return failed("remove", path);
+		return fail_file_operation("remove", path);
 	snprintf(copy, sizeof(copy), "%s", path);
 	if (strcmp(dirname(copy), UNITS_DIR))
 		rmdir(copy); /* if that was its last file */
@@ -148,7 +148,7 @@ int service_save(const struct service *s)
 	snprintf(list.path, sizeof(list.path), SERVICES_DIR "/%s", s->name);
 	if (!s->files)
 		return service_file_remove(list.path);
-	text = need(open_memstream(&list.text, &list.bytes));
+	text = check_alloc(open_memstream(&list.text, &list.bytes));
 	fprintf(text, "# For `ringfence status` and `ringfence setup --remove`.\nvolume %s\n",
 		s->volume);
 	for (unsigned i = 0; i < s->files; i++)
@@ -175,7 +175,7 @@ int service_load(struct service *s, const char *name)
 		line[strcspn(line, "\r\n")] = 0;
 		if (line[0] == '/')
 			strcpy(s->file[s->files++].path, line);
-		else if (!strncmp(line, "volume ", 7) && is_name(line + 7))
+		else if (!strncmp(line, "volume ", 7) && is_valid_name(line + 7))
 			strcpy(s->volume, line + 7);
 	}
 	rc = ferror(in) ? -errno : 0;
@@ -183,21 +183,21 @@ int service_load(struct service *s, const char *name)
 	return rc;
 }
 
-void service_each(void (*visit)(const struct service *s, void *arg), void *arg)
+void service_for_each(void (*visit)(const struct service *s, void *arg), void *arg)
 {
 	struct dirent **entry = NULL;
 	int n = scandir(SERVICES_DIR, &entry, NULL, alphasort);
 	struct service s;
 
 	for (int i = 0; i < n; i++) {
-		if (is_name(entry[i]->d_name) && !service_load(&s, entry[i]->d_name))
+		if (is_valid_name(entry[i]->d_name) && !service_load(&s, entry[i]->d_name))
 			visit(&s, arg);
 		free(entry[i]);
 	}
 	free(entry);
 }
 
-bool service_lists(const struct service *s, const char *path)
+bool service_has_file(const struct service *s, const char *path)
 {
 	for (unsigned i = 0; i < s->files; i++)
 		if (!strcmp(s->file[i].path, path))
@@ -205,23 +205,23 @@ bool service_lists(const struct service *s, const char *path)
 	return false;
 }
 
-struct search {
+struct file_search {
 	const char *path, *except;
 	bool found;
 };
 
-static void search_in(const struct service *s, void *arg)
+static void search_service_files(const struct service *s, void *arg)
 {
-	struct search *search = arg;
+	struct file_search *search = arg;
 
-	if (strcmp(s->name, search->except) && service_lists(s, search->path))
+	if (strcmp(s->name, search->except) && service_has_file(s, search->path))
 		search->found = true;
 }
 
-bool service_file_shared(const struct service_file *f, const char *name)
+bool service_file_is_shared(const struct service_file *f, const char *name)
 {
-	struct search search = {f->path, name, false};
+	struct file_search search = {f->path, name, false};
 
-	service_each(search_in, &search);
+	service_for_each(search_service_files, &search);
 	return search.found;
 }

@@ -41,9 +41,9 @@ void service_free(struct service *s);
 enum file_state service_file_state(const struct service_file *f);
 /* The .service unit that the file is, or is a drop-in of. False: none. */
 bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES]);
-bool service_lists(const struct service *s, const char *path);
+bool service_has_file(const struct service *s, const char *path);
 /* Does another service than the named one list it? */
-bool service_file_shared(const struct service_file *f, const char *name);
+bool service_file_is_shared(const struct service_file *f, const char *name);
 
 /* These say what fails. Exit code. */
 int service_file_write(const struct service_file *f);
@@ -54,6 +54,6 @@ int service_save(const struct service *s);
 /* 0 or -errno. */
 int service_load(struct service *s, const char *name);
 /* Every service of this host, by name. */
-void service_each(void (*visit)(const struct service *s, void *arg), void *arg);
+void service_for_each(void (*visit)(const struct service *s, void *arg), void *arg);
 
 #endif

@@ -9,15 +9,15 @@
 #include "report.h"
 #include "tools/common/tool.h"
 
-#define ANSWER_SECONDS 2
+#define SYSTEMCTL_TIMEOUT_S 2
 
-struct reports {
+struct report_list {
 	struct service_report *row;
 	unsigned count;
-	bool silent; /* systemd is waited for once, not for each service */
+	bool systemd_timed_out; /* systemd is waited for once, not for each service */
 };
 
-static void blame(struct service_report *r, const struct unit_state *u)
+static void describe_blocking_unit(struct service_report *r, const struct unit_state *u)
 {
 	uint64_t seconds = (rf_clock_ns(CLOCK_MONOTONIC) / 1000 - u->changed_us) / 1000000;
 	int n = snprintf(r->text, sizeof(r->text), "%s", u->text[0] ? u->text : u->sub);
@@ -31,7 +31,8 @@ static void blame(struct service_report *r, const struct unit_state *u)
 			 seconds);
 }
 
-static void judge(struct service_report *r, const struct unit_state *unit, unsigned units)
+static void derive_service_state(struct service_report *r, const struct unit_state *unit,
+				 unsigned units)
 {
 	static const struct {
 		const char *active, *state;
@@ -48,20 +49,20 @@ static void judge(struct service_report *r, const struct unit_state *unit, unsig
 				continue;
 			r->state = worst_first[k].state;
 			if (i || strcmp(r->state, "stopped")) /* else a standby */
-				blame(r, &unit[i]);
+				describe_blocking_unit(r, &unit[i]);
 			return;
 		}
 	r->state = "running";
 }
 
-static void add(const struct service *s, void *arg)
+static void add_service_report(const struct service *s, void *arg)
 {
 	struct unit_state unit[SERVICE_FILES_MAX] = {0};
-	struct reports *all = arg;
+	struct report_list *all = arg;
 	struct service_report *r;
 	unsigned units = 0;
 
-	all->row = need(reallocarray(all->row, all->count + 1, sizeof(*r)));
+	all->row = check_alloc(reallocarray(all->row, all->count + 1, sizeof(*r)));
 	r = &all->row[all->count++];
 	*r = (struct service_report){.state = "unknown"};
 	strcpy(r->name, s->name);
@@ -73,18 +74,19 @@ static void add(const struct service *s, void *arg)
 		strcpy(r->text, "its file in " SERVICES_DIR " lists no unit");
 		return;
 	}
-	all->silent = all->silent || !systemctl_show(unit, units, ANSWER_SECONDS);
-	if (all->silent)
+	all->systemd_timed_out =
+		all->systemd_timed_out || !systemctl_show(unit, units, SYSTEMCTL_TIMEOUT_S);
+	if (all->systemd_timed_out)
 		strcpy(r->text, "`systemctl show` gives no answer");
 	else
-		judge(r, unit, units);
+		derive_service_state(r, unit, units);
 }
 
-struct service_report *service_reports(unsigned *count)
+struct service_report *service_collect_reports(unsigned *count)
 {
-	struct reports all = {0};
+	struct report_list all = {0};
 
-	service_each(add, &all);
+	service_for_each(add_service_report, &all);
 	*count = all.count;
 	return all.row;
 }

@@ -14,6 +14,6 @@ struct service_report {
 };
 
 /* To be freed. */
-struct service_report *service_reports(unsigned *count);
+struct service_report *service_collect_reports(unsigned *count);
 
 #endif

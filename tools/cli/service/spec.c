@@ -11,31 +11,32 @@
 
 #include "spec.h"
 
-#define LVM_MARKS "+_.-" /* lvm(8), VALID NAMES */
+#define LVM_NAME_PUNCTUATION "+_.-" /* lvm(8), VALID NAMES */
 #define LVM_NAME_MAX 127u
 
-static int check_word(const char *what, const char *word, const char *marks, size_t most)
+static int check_name_syntax(const char *what, const char *keyword, const char *punctuation,
+			     size_t max_length)
 {
-	bool good = *word && *word != '-' && strlen(word) <= most;
+	bool good = *keyword && *keyword != '-' && strlen(keyword) <= max_length;
 
-	for (const char *c = word; good && *c; c++)
-		good = isalnum((unsigned char)*c) || strchr(marks, *c);
+	for (const char *c = keyword; good && *c; c++)
+		good = isalnum((unsigned char)*c) || strchr(punctuation, *c);
 	if (good)
 		return 0;
 	return fail(RF_EXIT_BAD_VALUE,
 		    "%s '%s': wants 1 to %zu letters, digits and %s, with no dash in front",
-		    what, word, most, marks);
+		    what, keyword, max_length, punctuation);
 }
 
 /* ---- the volume ---- */
 
-static void on_warning(void *arg, const char *line)
+static void on_spec_config_warning(void *arg, const char *line)
 {
 	(void)arg;
-	chat("%s", line);
+	note_verbose("%s", line);
 }
 
-static int check_lun(const struct recipe *r)
+static int check_direct_device(const struct service_spec *r)
 {
 	const struct rf_config_volume *v = r->configured;
 	const struct rf_config_area *area = &r->config.area[v->area];
@@ -58,10 +59,11 @@ static int check_lun(const struct recipe *r)
 	return 0;
 }
 
-static int take_volume(struct recipe *r)
+static int resolve_service_volume(struct service_spec *r)
 {
 	char err[512];
-	int rc = rf_config_load(&r->config, r->config_path, on_warning, NULL, err, sizeof(err));
+	int rc = rf_config_load(&r->config, r->config_path, on_spec_config_warning, NULL, err,
+				sizeof(err));
 	const struct rf_config_volume *v;
 	uint32_t i;
 
@@ -70,29 +72,29 @@ static int take_volume(struct recipe *r)
 	if (!r->volume && r->config.volumes != 1)
 		return fail(RF_EXIT_USAGE, "%s has %u volumes: name one with --volume",
 			    r->config_path, r->config.volumes);
-	i = r->volume ? rf_config_volume(&r->config, r->volume) : 0;
+	i = r->volume ? rf_config_find_volume(&r->config, r->volume) : 0;
 	if (i == r->config.volumes)
 		return fail(RF_EXIT_NO_SUCH, "no volume '%s' in %s", r->volume, r->config_path);
 	r->configured = v = &r->config.volume[i];
 	r->volume = v->name;
 	r->devices = v->devices ?: 1;
-	r->through = rf_config_find_fence(v, RF_CAP_USES_SERVER)   ? THROUGH_NBD
-		     : rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) ? THROUGH_GATE
-								   : THROUGH_LUN;
-	if (r->through == THROUGH_NBD &&
+	r->data_path = rf_config_find_fence(v, RF_CAP_USES_SERVER)   ? DATA_PATH_NBD
+		       : rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) ? DATA_PATH_GATE
+								     : DATA_PATH_LUN;
+	if (r->data_path == DATA_PATH_NBD &&
 	    rf_config_find_fence(v, RF_CAP_MAPS_DEVICE | RF_CAP_RESERVES_DEVICE))
 		return fail(
 			RF_EXIT_CONFIG,
 			"volume %s has fence = %s, but writes to the NBD server pass no other "
 			"fence: choose one",
 			v->name, v->fence);
-	return r->through == THROUGH_LUN ? check_lun(r) : 0;
+	return r->data_path == DATA_PATH_LUN ? check_direct_device(r) : 0;
 }
 
 /* ---- mounts ---- */
 
 /* `source` is what stands before the colon; "" if nothing does. */
-static int take_source(struct recipe *r, unsigned i, const char *source)
+static int resolve_mount_source(struct service_spec *r, unsigned i, const char *source)
 {
 	char *device = r->mount[i].device;
 	uint64_t n = 1;
@@ -100,7 +102,8 @@ static int take_source(struct recipe *r, unsigned i, const char *source)
 	if (r->group) {
 		snprintf(device, sizeof(r->mount[i].device), "/dev/%s%s%s", r->group,
 			 *source ? "/" : "", source);
-		return *source ? check_word("logical volume", source, LVM_MARKS, LVM_NAME_MAX)
+		return *source ? check_name_syntax("logical volume", source,
+						   LVM_NAME_PUNCTUATION, LVM_NAME_MAX)
 			       : 0;
 	}
 	if (*source && (!parse_u64(source, 10, &n) || !n || n > r->devices))
@@ -113,17 +116,17 @@ static int take_source(struct recipe *r, unsigned i, const char *source)
 	return 0;
 }
 
-static bool covers(const char *directory, const char *path)
+static bool is_path_prefix(const char *directory, const char *path)
 {
 	size_t n = strlen(directory);
 
 	return !strncmp(directory, path, n) && (!path[n] || path[n] == '/');
 }
 
-static int take_mount(struct recipe *r, unsigned i)
+static int resolve_mount(struct service_spec *r, unsigned i)
 {
-	const char *typed = r->mounts.item[i], *colon = strchr(typed, ':');
-	const char *path = colon ? colon + 1 : typed;
+	const char *argument = r->mounts.item[i], *colon = strchr(argument, ':');
+	const char *path = colon ? colon + 1 : argument;
 	char source[LVM_NAME_MAX + 2], *directory = r->mount[i].directory;
 	size_t n = strlen(path);
 	int rc;
@@ -131,23 +134,24 @@ static int take_mount(struct recipe *r, unsigned i)
 	while (n && path[n - 1] == '/')
 		n--;
 	/* Not the characters that find(1) takes for a pattern and mountinfo escapes. */
-	rc = check_word("--mount", path, "/._-+@,=", 255);
+	rc = check_name_syntax("--mount", path, "/._-+@,=", 255);
 	if (!rc && (!n || *path != '/' || strstr(path, "/..")))
 		rc = fail(RF_EXIT_BAD_VALUE, "--mount %s: wants a whole path, as in /srv/pg",
-			  typed);
+			  argument);
 	snprintf(directory, sizeof(r->mount[i].directory), "%.*s", (int)n, path);
-	snprintf(source, sizeof(source), "%.*s", colon ? (int)(colon - typed) : 0, typed);
-	rc = rc ?: take_source(r, i, source);
+	snprintf(source, sizeof(source), "%.*s", colon ? (int)(colon - argument) : 0, argument);
+	rc = rc ?: resolve_mount_source(r, i, source);
 	for (unsigned k = 0; !rc && k < i; k++) {
 		if (!strcmp(r->mount[k].device, r->mount[i].device))
 			rc = fail(RF_EXIT_BAD_VALUE,
-				  "--mount %s: the same device as for %s; write %s:%s", typed,
-				  r->mount[k].directory, r->group ? "LV" : "NUMBER", directory);
-		else if (covers(directory, r->mount[k].directory))
+				  "--mount %s: the same device as for %s; write %s:%s",
+				  argument, r->mount[k].directory, r->group ? "LV" : "NUMBER",
+				  directory);
+		else if (is_path_prefix(directory, r->mount[k].directory))
 			rc = fail(
 				RF_EXIT_BAD_VALUE,
 				"--mount %s would hide %s: they are mounted in the order given",
-				typed, r->mount[k].directory);
+				argument, r->mount[k].directory);
 	}
 	return rc;
 }
@@ -155,10 +159,10 @@ static int take_mount(struct recipe *r, unsigned i)
 /* ---- addresses and units ---- */
 
 /* The family of ADDRESS/PREFIX, or 0. */
-static int parse_address(const char *typed, struct in6_addr *address)
+static int parse_service_address(const char *argument, struct in6_addr *address)
 {
-	int family = strchr(typed, ':') ? AF_INET6 : AF_INET;
-	const char *slash = strchr(typed, '/');
+	int family = strchr(argument, ':') ? AF_INET6 : AF_INET;
+	const char *slash = strchr(argument, '/');
 	char text[INET6_ADDRSTRLEN + 1];
 	uint64_t prefix;
 
@@ -166,41 +170,40 @@ static int parse_address(const char *typed, struct in6_addr *address)
 	if (!slash || slash[1] == '0' || !parse_u64(slash + 1, 10, &prefix) ||
 	    prefix > (family == AF_INET ? 32 : 128))
 		return 0;
-	snprintf(text, sizeof(text), "%.*s", (int)(slash - typed), typed);
+	snprintf(text, sizeof(text), "%.*s", (int)(slash - argument), argument);
 	if (inet_pton(family, text, address) != 1 || IN6_IS_ADDR_UNSPECIFIED(address))
 		return 0;
 	return family;
 }
 
-static int take_unit(struct recipe *r, unsigned i)
+static int resolve_unit_name(struct service_spec *r, unsigned i)
 {
 	static const char *const others[] = {".socket", ".target", ".timer", ".path", ".mount"};
-	const char *typed = r->units.item[i], *type = strrchr(typed, '.') ?: "";
+	const char *argument = r->units.item[i], *type = strrchr(argument, '.') ?: "";
 
 	for (size_t k = 0; k < sizeof(others) / sizeof(*others); k++)
 		if (!strcmp(type, others[k]))
 			return fail(RF_EXIT_BAD_VALUE, "--unit %s: wants a .service unit",
-				    typed);
-	snprintf(r->unit[i], sizeof(r->unit[i]), "%s%s", typed,
+				    argument);
+	snprintf(r->unit[i], sizeof(r->unit[i]), "%s%s", argument,
 		 strcmp(type, ".service") ? ".service" : "");
 	if (strstr(r->unit[i], "@.service"))
 		return fail(RF_EXIT_BAD_VALUE, "--unit %s is a template: name an instance",
-			    typed);
-	return check_word("--unit", typed, ":_.-@\\", 240); /* systemd.unit(5) */
+			    argument);
+	return check_name_syntax("--unit", argument, ":_.-@\\", 240); /* systemd.unit(5) */
 }
 
-static int check_options(const struct recipe *r)
+static int check_service_options(const struct service_spec *r)
 {
 	int rc = 0;
 
 	if (!r->mounts.count && !r->addresses.count && !r->units.count && !r->group)
 		return fail(RF_EXIT_USAGE,
 			    "wants at least one of --vg, --mount, --address, --unit");
-	if (r->mounts.count > RECIPE_ITEMS_MAX || r->addresses.count > RECIPE_ITEMS_MAX ||
-	    r->units.count > RECIPE_ITEMS_MAX)
+	if (r->mounts.count > SPEC_ITEMS_MAX || r->addresses.count > SPEC_ITEMS_MAX ||
+	    r->units.count > SPEC_ITEMS_MAX)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "at most %u each of --mount, --address and --unit",
-			    RECIPE_ITEMS_MAX);
+			    "at most %u each of --mount, --address and --unit", SPEC_ITEMS_MAX);
 	if (r->interface && !r->addresses.count)
 		return fail(RF_EXIT_USAGE, "--interface needs --address");
 	if (r->mount_options && !r->mounts.count)
@@ -208,23 +211,23 @@ static int check_options(const struct recipe *r)
 	if (!r->stop_ms)
 		return fail(RF_EXIT_BAD_VALUE, "--stop-timeout: wants more than 0");
 	if (r->group)
-		rc = check_word("--vg", r->group, LVM_MARKS, LVM_NAME_MAX);
+		rc = check_name_syntax("--vg", r->group, LVM_NAME_PUNCTUATION, LVM_NAME_MAX);
 	if (!rc && r->interface)
-		rc = check_word("--interface", r->interface, "_.-", IFNAMSIZ - 1);
+		rc = check_name_syntax("--interface", r->interface, "_.-", IFNAMSIZ - 1);
 	return rc;
 }
 
-int recipe_resolve(struct recipe *r)
+int spec_resolve(struct service_spec *r)
 {
-	int rc = check_options(r) ?: take_volume(r);
+	int rc = check_service_options(r) ?: resolve_service_volume(r);
 	struct in6_addr address;
 
 	for (unsigned i = 0; !rc && i < r->mounts.count; i++)
-		rc = take_mount(r, i);
+		rc = resolve_mount(r, i);
 	for (unsigned i = 0; !rc && i < r->units.count; i++)
-		rc = take_unit(r, i);
+		rc = resolve_unit_name(r, i);
 	for (unsigned i = 0; !rc && i < r->addresses.count; i++)
-		if (!parse_address(r->addresses.item[i], &address))
+		if (!parse_service_address(r->addresses.item[i], &address))
 			rc = fail(RF_EXIT_BAD_VALUE,
 				  "--address %s: wants an address with its prefix, as in "
 				  "192.0.2.20/24 or 2001:db8::20/64",
@@ -234,18 +237,19 @@ int recipe_resolve(struct recipe *r)
 
 /* ---- this host ---- */
 
-static bool is_address(const struct sockaddr *has, const char *typed)
+static bool is_same_ip_address(const struct sockaddr *assigned, const char *argument)
 {
 	struct in6_addr address;
 
-	if (!has || has->sa_family != parse_address(typed, &address))
+	if (!assigned || assigned->sa_family != parse_service_address(argument, &address))
 		return false;
-	if (has->sa_family == AF_INET)
-		return !memcmp(&((const struct sockaddr_in *)has)->sin_addr, &address, 4);
-	return IN6_ARE_ADDR_EQUAL(&((const struct sockaddr_in6 *)has)->sin6_addr, &address);
+	if (assigned->sa_family == AF_INET)
+		return !memcmp(&((const struct sockaddr_in *)assigned)->sin_addr, &address, 4);
+	return IN6_ARE_ADDR_EQUAL(&((const struct sockaddr_in6 *)assigned)->sin6_addr,
+				  &address);
 }
 
-int recipe_check_addresses(const struct recipe *r)
+int spec_check_addresses(const struct service_spec *r)
 {
 	struct ifaddrs *all;
 	int rc = 0;
@@ -254,7 +258,7 @@ int recipe_check_addresses(const struct recipe *r)
 		return fail(RF_EXIT_IO, "cannot list the addresses of this host: %m");
 	for (const struct ifaddrs *a = all; a; a = a->ifa_next)
 		for (unsigned i = 0; i < r->addresses.count; i++)
-			if (is_address(a->ifa_addr, r->addresses.item[i]))
+			if (is_same_ip_address(a->ifa_addr, r->addresses.item[i]))
 				rc = fail(
 					RF_EXIT_UNSAFE,
 					"--address %s is on %s already, and would go with the "
@@ -265,7 +269,7 @@ int recipe_check_addresses(const struct recipe *r)
 }
 
 /* In the PATH of a unit: systemd.exec(5). */
-static bool installed(const char *program)
+static bool is_program_installed(const char *program)
 {
 	static const char *const dirs[] = {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
 					   "/usr/bin",        "/sbin",          "/bin"};
@@ -279,36 +283,36 @@ static bool installed(const char *program)
 	return false;
 }
 
-static bool has_family(const struct recipe *r, int family)
+static bool has_address_family(const struct service_spec *r, int family)
 {
 	struct in6_addr address;
 
 	for (unsigned i = 0; i < r->addresses.count; i++)
-		if (parse_address(r->addresses.item[i], &address) == family)
+		if (parse_service_address(r->addresses.item[i], &address) == family)
 			return true;
 	return false;
 }
 
-int recipe_check_programs(const struct recipe *r)
+int spec_check_programs(const struct service_spec *r)
 {
 	const struct {
 		bool needed;
 		const char *program, *package;
 	} all[] = {
 		{true, "ringfence", "ringfence"},
-		{r->through == THROUGH_NBD && !installed("nbdfuse"), "nbd-client",
-		 "nbd-client"},
-		{r->through == THROUGH_LUN, "dmsetup", "dmsetup"},
+		{r->data_path == DATA_PATH_NBD && !is_program_installed("nbdfuse"),
+		 "nbd-client", "nbd-client"},
+		{r->data_path == DATA_PATH_LUN, "dmsetup", "dmsetup"},
 		{r->group != NULL, "vgchange", "lvm2"},
 		{r->addresses.count > 0, "ip", "iproute2"},
-		{has_family(r, AF_INET), "arping", "iputils-arping"},
-		{has_family(r, AF_INET6), "ndptool", "libndp-tools"},
+		{has_address_family(r, AF_INET), "arping", "iputils-arping"},
+		{has_address_family(r, AF_INET6), "ndptool", "libndp-tools"},
 	};
 	char hook[PATH_MAX];
 	int rc = 0;
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
-		if (all[i].needed && !installed(all[i].program))
+		if (all[i].needed && !is_program_installed(all[i].program))
 			rc = fail(RF_EXIT_CONFIG, "the units need %s: install it (Debian: %s)",
 				  all[i].program, all[i].package);
 	snprintf(hook, sizeof(hook), "%s/50-systemd", r->config.hooks.dir);

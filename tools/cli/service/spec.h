@@ -7,31 +7,31 @@
 #include "files.h"
 #include "tools/common/tool.h"
 
-#define RECIPE_ITEMS_MAX 16u /* mounts, addresses and units, each */
+#define SPEC_ITEMS_MAX 16u /* mounts, addresses and units, each */
 
-struct recipe {
+struct service_spec {
 	/* as typed; NULL: not given */
 	const char *name, *volume, *config_path, *group, *interface, *mount_options;
 	struct opt_list mounts, addresses, units;
 	uint32_t stop_ms;
 
-	/* by recipe_resolve() */
+	/* by spec_resolve() */
 	struct rf_config config;
 	const struct rf_config_volume *configured;
-	enum { THROUGH_LUN, THROUGH_GATE, THROUGH_NBD } through;
+	enum { DATA_PATH_LUN, DATA_PATH_GATE, DATA_PATH_NBD } data_path;
 	uint32_t devices;
 	struct {
 		char device[300], directory[300];
-	} mount[RECIPE_ITEMS_MAX];
-	char unit[RECIPE_ITEMS_MAX][UNIT_NAME_BYTES];
+	} mount[SPEC_ITEMS_MAX];
+	char unit[SPEC_ITEMS_MAX][UNIT_NAME_BYTES];
 };
 
 /* Reads the configuration and checks what was typed. Exit code. */
-int recipe_resolve(struct recipe *r);
+int spec_resolve(struct service_spec *r);
 /* Has this host the programs that the units run? Exit code. */
-int recipe_check_programs(const struct recipe *r);
+int spec_check_programs(const struct service_spec *r);
 /* Is no address one of this host's own? Exit code. */
-int recipe_check_addresses(const struct recipe *r);
-void recipe_files(const struct recipe *r, struct service *s);
+int spec_check_addresses(const struct service_spec *r);
+void spec_generate_files(const struct service_spec *r, struct service *s);
 
 #endif

@@ -10,14 +10,14 @@
 #include "systemctl.h"
 #include "tools/common/tool.h"
 
-#define ORDER_SECONDS 60
+#define COMMAND_TIMEOUT_S 60
 
-bool systemd_runs(void)
+bool systemd_is_running(void)
 {
 	return !access("/run/systemd/system", F_OK);
 }
 
-static pid_t spawn(const char **argv, int output, unsigned seconds)
+static pid_t spawn_systemctl(const char **argv, int output, unsigned seconds)
 {
 	pid_t pid = fork();
 
@@ -30,25 +30,25 @@ static pid_t spawn(const char **argv, int output, unsigned seconds)
 	_exit(127);
 }
 
-static bool succeeds(pid_t pid)
+static bool wait_for_systemctl(pid_t pid)
 {
 	int status;
 
 	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
 }
 
-int systemctl(const char *verb, const char *unit)
+int systemctl_run(const char *verb, const char *unit)
 {
 	const char *argv[] = {"systemctl", verb, "--", unit, NULL};
 
-	if (succeeds(spawn(argv, STDERR_FILENO, ORDER_SECONDS)))
+	if (wait_for_systemctl(spawn_systemctl(argv, STDERR_FILENO, COMMAND_TIMEOUT_S)))
 		return 0;
 	return fail(RF_EXIT_UNREACHABLE,
 		    "`systemctl %s%s%s` failed, or took more than %u s: see ringfence status",
-		    verb, unit ? " " : "", unit ?: "", ORDER_SECONDS);
+		    verb, unit ? " " : "", unit ?: "", COMMAND_TIMEOUT_S);
 }
 
-static void take_property(struct unit_state *u, char *value)
+static void parse_unit_property(struct unit_state *u, char *value)
 {
 	const char *key = strsep(&value, "=");
 
@@ -64,7 +64,7 @@ static void take_property(struct unit_state *u, char *value)
 	else if (!strcmp(key, "StatusText"))
 		snprintf(u->text, sizeof(u->text), "%s", value);
 	else if (!strcmp(key, "Job"))
-		u->job = *value != 0;
+		u->has_job = *value != 0;
 	else if (!strcmp(key, "MainPID"))
 		parse_u64(value, 10, &u->pid);
 	else if (!strcmp(key, "StateChangeTimestampMonotonic"))
@@ -72,16 +72,16 @@ static void take_property(struct unit_state *u, char *value)
 }
 
 /* Units come in the order asked, with an empty line between them. */
-static void take_units(FILE *in, struct unit_state *unit, unsigned units)
+static void parse_unit_states(FILE *in, struct unit_state *unit, unsigned units)
 {
 	char *line = NULL;
-	size_t room = 0;
+	size_t capacity = 0;
 
-	for (unsigned i = 0; i < units && getline(&line, &room, in) > 0;) {
+	for (unsigned i = 0; i < units && getline(&line, &capacity, in) > 0;) {
 		if (line[0] == '\n')
 			i++;
 		else
-			take_property(&unit[i], line);
+			parse_unit_property(&unit[i], line);
 	}
 	free(line);
 }
@@ -96,7 +96,7 @@ bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds)
 
 	if (pipe2(fd, O_CLOEXEC))
 		return false;
-	argv = need(calloc(units + 5, sizeof(*argv)));
+	argv = check_alloc(calloc(units + 5, sizeof(*argv)));
 	argv[n++] = "systemctl";
 	argv[n++] = "show";
 	argv[n++] = "--property=LoadState,ActiveState,SubState,StatusText,Job,MainPID,"
@@ -104,11 +104,11 @@ bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds)
 	argv[n++] = "--";
 	for (unsigned i = 0; i < units; i++)
 		argv[n++] = unit[i].name;
-	pid = spawn(argv, fd[1], seconds);
+	pid = spawn_systemctl(argv, fd[1], seconds);
 	free(argv);
 	close(fd[1]);
-	in = need(fdopen(fd[0], "r"));
-	take_units(in, unit, units);
+	in = check_alloc(fdopen(fd[0], "r"));
+	parse_unit_states(in, unit, units);
 	fclose(in);
-	return succeeds(pid);
+	return wait_for_systemctl(pid);
 }

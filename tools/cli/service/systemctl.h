@@ -12,14 +12,14 @@
 struct unit_state {
 	char name[UNIT_NAME_BYTES];
 	char load[24], active[24], sub[32], text[256];
-	bool job;                 /* a start or stop is under way, or waits its turn */
+	bool has_job;             /* a start or stop is under way, or waits its turn */
 	uint64_t pid, changed_us; /* on the monotonic clock */
 };
 
 /* Not in a chroot or an image: sd_booted(3). */
-bool systemd_runs(void);
+bool systemd_is_running(void);
 /* unit may be NULL. Exit code. */
-int systemctl(const char *verb, const char *unit);
+int systemctl_run(const char *verb, const char *unit);
 /* Fills in the units by their names. False: no answer within that time. */
 bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds);
 

@@ -28,14 +28,14 @@ EMBED(step_filesystem, "filesystem");
 EMBED(step_hook, "hook");
 EMBED(step_volume_group, "volume-group");
 
-struct chain {
-	const struct recipe *r;
-	struct service *s;
+struct unit_chain {
+	const struct service_spec *spec;
+	struct service *service;
 	char last[UNIT_NAME_BYTES]; /* the unit that the next one is bound to */
 };
 
 /* One argument of a command line, whatever is in it: systemd.service(5), systemd.syntax(7). */
-static void argument(FILE *f, const char *text)
+static void write_quoted_argument(FILE *f, const char *text)
 {
 	fputs(" \"", f);
 	for (const char *c = text; *c; c++) {
@@ -50,14 +50,16 @@ static void argument(FILE *f, const char *text)
 }
 
 /* Begins ringfence-OWNER-STEP.service, as the next link if there is one before it. */
-static FILE *begin_step(struct chain *c, const char *owner, const char *step, const char *why)
+static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char *step,
+			     const char *comment)
 {
-	FILE *f = service_file_begin(c->s, UNITS_DIR "/ringfence-%s-%s.service", owner, step);
+	FILE *f = service_file_begin(c->service, UNITS_DIR "/ringfence-%s-%s.service", owner,
+				     step);
 
 	fprintf(f,
 		"%s[Unit]\nDocumentation=man:ringfence-services(7)\nIgnoreOnIsolate=yes\n"
 		"StartLimitIntervalSec=0\n",
-		why);
+		comment);
 	if (c->last[0])
 		fprintf(f, "BindsTo=%s\nAfter=%s\n", c->last, c->last);
 	snprintf(c->last, sizeof(c->last), "ringfence-%s-%s.service", owner, step);
@@ -65,15 +67,15 @@ static FILE *begin_step(struct chain *c, const char *owner, const char *step, co
 }
 
 #define ONESHOT "\n[Service]\nType=oneshot\nRemainAfterExit=yes\nNotifyAccess=all\n"
-#define INSISTS \
+#define NO_STOP_TIMEOUT \
 	"# The stop tries until it succeeds, and says what hangs.\nTimeoutStopSec=infinity\n"
 
 /* ---- of the volume ---- */
 
-static void cutoff_unit(const struct recipe *r, struct service *s)
+static void write_cutoff_unit(const struct service_spec *r, struct service *s)
 {
-	struct chain alone = {r, s, ""};
-	FILE *f = begin_step(
+	struct unit_chain alone = {r, s, ""};
+	FILE *f = begin_step_unit(
 		&alone, r->volume, "cutoff",
 		"# When the leadership is over, this fails all I/O on the volume's devices, "
 		"and the\n"
@@ -99,19 +101,19 @@ static void cutoff_unit(const struct recipe *r, struct service *s)
 }
 
 /* The script asks the daemon for the devices. It needs the configuration only for the key. */
-static void device_arguments(FILE *f, const struct recipe *r)
+static void write_device_arguments(FILE *f, const struct service_spec *r)
 {
 	char *config = realpath(r->config_path, NULL);
 
 	fprintf(f, "start %s", r->volume);
-	argument(f, config && r->config_path[0] != '/' ? config : r->config_path);
+	write_quoted_argument(f, config && r->config_path[0] != '/' ? config : r->config_path);
 	free(config);
 }
 
-static void device_unit(struct chain *c)
+static void write_device_unit(struct unit_chain *c)
 {
-	FILE *f = begin_step(
-		c, c->r->volume, "device",
+	FILE *f = begin_step_unit(
+		c, c->spec->volume, "device",
 		"# The way to the data that passes the fence. It does not start on a "
 		"standby.\n");
 
@@ -122,74 +124,76 @@ static void device_unit(struct chain *c)
 		"# Without After=: the two stop side by side.\n"
 		"BindsTo=ringfence-%1$s-cutoff.service\n" ONESHOT
 		"OOMScoreAdjust=-1000\nTimeoutStartSec=60\nExecStart=" STEPS_DIR "/device ",
-		c->r->volume);
-	device_arguments(f, c->r);
+		c->spec->volume);
+	write_device_arguments(f, c->spec);
 	fprintf(f,
 		"\nExecStop=" STEPS_DIR "/device stop %1$s\n# After a start that failed, too.\n"
-		"ExecStopPost=" STEPS_DIR "/device stop %1$s\nKillSignal=SIGKILL\n" INSISTS,
-		c->r->volume);
-	service_file_end(c->s, f);
+		"ExecStopPost=" STEPS_DIR
+		"/device stop %1$s\nKillSignal=SIGKILL\n" NO_STOP_TIMEOUT,
+		c->spec->volume);
+	service_file_end(c->service, f);
 }
 
-static void group_unit(struct chain *c)
+static void write_volume_group_unit(struct unit_chain *c)
 {
 	char step[140];
 	FILE *f;
 
-	snprintf(step, sizeof(step), "vg-%s", c->r->group);
+	snprintf(step, sizeof(step), "vg-%s", c->spec->group);
 	for (char *plus; (plus = strchr(step, '+'));)
 		*plus = '_'; /* LVM allows it, systemd does not */
-	f = begin_step(
-		c, c->r->volume, step,
+	f = begin_step_unit(
+		c, c->spec->volume, step,
 		"# Active on the leader only. Its first start turns autoactivation off.\n");
 	fprintf(f,
 		"Description=Volume group %2$s on volume %1$s\n" ONESHOT
 		"RuntimeDirectory=%%N\n"
 		"ExecStart=" STEPS_DIR "/volume-group start %1$s %2$s\n"
-		"ExecStopPost=" STEPS_DIR "/volume-group stop %1$s %2$s\n" INSISTS,
-		c->r->volume, c->r->group);
-	service_file_end(c->s, f);
+		"ExecStopPost=" STEPS_DIR "/volume-group stop %1$s %2$s\n" NO_STOP_TIMEOUT,
+		c->spec->volume, c->spec->group);
+	service_file_end(c->service, f);
 }
 
 /* ---- of the service ---- */
 
 /* last: it stops right after the user's units. */
-static void end_step(const struct chain *c, FILE *f, bool last)
+static void end_step_unit(const struct unit_chain *c, FILE *f, bool last)
 {
-	if (last && c->r->units.count) {
+	if (last && c->spec->units.count) {
 		fputs("# A unit that failed because its writes were refused is no fault here.\n"
 		      "ExecStop=-systemctl reset-failed",
 		      f);
-		for (unsigned i = 0; i < c->r->units.count; i++)
-			argument(f, c->r->unit[i]);
+		for (unsigned i = 0; i < c->spec->units.count; i++)
+			write_quoted_argument(f, c->spec->unit[i]);
 		fputc('\n', f);
 	}
-	service_file_end(c->s, f);
+	service_file_end(c->service, f);
 }
 
-static void mount_unit(struct chain *c, unsigned i)
+static void write_mount_unit(struct unit_chain *c, unsigned i)
 {
-	const struct recipe *r = c->r;
+	const struct service_spec *r = c->spec;
 	char step[16] = "mount";
 	FILE *f;
 
 	if (i)
 		snprintf(step, sizeof(step), "mount%u", i + 1);
-	f = begin_step(c, r->name, step,
-		       "# Checks and mounts. Unlike a .mount unit, it kills what keeps the\n"
-		       "# filesystem busy when it stops.\n");
+	f = begin_step_unit(
+		c, r->name, step,
+		"# Checks and mounts. Unlike a .mount unit, it kills what keeps the\n"
+		"# filesystem busy when it stops.\n");
 	fprintf(f,
 		"Description=Filesystem %3$s of service "
 		"%1$s\nPartOf=ringfence-%1$s.target\n" ONESHOT
 		"RuntimeDirectory=%%N\nExecStart=" STEPS_DIR "/filesystem start %2$s %3$s",
 		r->name, r->mount[i].device, r->mount[i].directory);
 	if (r->mount_options)
-		argument(f, r->mount_options);
-	fputs("\nExecStopPost=" STEPS_DIR "/filesystem stop\n" INSISTS, f);
-	end_step(c, f, i + 1 == r->mounts.count && !r->addresses.count);
+		write_quoted_argument(f, r->mount_options);
+	fputs("\nExecStopPost=" STEPS_DIR "/filesystem stop\n" NO_STOP_TIMEOUT, f);
+	end_step_unit(c, f, i + 1 == r->mounts.count && !r->addresses.count);
 }
 
-static void address_commands(FILE *f, const struct recipe *r, const char *action)
+static void write_address_commands(FILE *f, const struct service_spec *r, const char *action)
 {
 	fputs("Environment=\"ADDRESSES=", f);
 	for (unsigned i = 0; i < r->addresses.count; i++)
@@ -200,11 +204,12 @@ static void address_commands(FILE *f, const struct recipe *r, const char *action
 		action);
 }
 
-static void address_units(struct chain *c)
+static void write_address_units(struct unit_chain *c)
 {
-	const struct recipe *r = c->r;
-	FILE *f = begin_step(c, r->name, "address", "# Where clients reach the service.\n");
-	struct chain branch = *c;
+	const struct service_spec *r = c->spec;
+	FILE *f =
+		begin_step_unit(c, r->name, "address", "# Where clients reach the service.\n");
+	struct unit_chain branch = *c;
 
 	fprintf(f,
 		"Description=Address of service %1$s\nPartOf=ringfence-%1$s.target\n"
@@ -212,26 +217,27 @@ static void address_units(struct chain *c)
 		r->name);
 	if (r->interface)
 		fprintf(f, "Environment=INTERFACE=%s\n", r->interface);
-	address_commands(f, r, "start");
-	end_step(c, f, true);
+	write_address_commands(f, r, "start");
+	end_step_unit(c, f, true);
 
-	f = begin_step(&branch, r->name, "announce",
-		       "# Tells the neighbours while the service starts. Its stop takes the "
-		       "address away\n"
-		       "# at once: a service that does not end must not keep it from the next "
-		       "leader.\n");
+	f = begin_step_unit(
+		&branch, r->name, "announce",
+		"# Tells the neighbours while the service starts. Its stop takes the "
+		"address away\n"
+		"# at once: a service that does not end must not keep it from the next "
+		"leader.\n");
 	fprintf(f,
 		"Description=Announcement of the address of service %s\n"
 		"After=ringfence-leader@%s.target\n\n[Service]\nRemainAfterExit=yes\n",
 		r->name, r->volume);
-	address_commands(f, r, "announce");
-	service_file_end(c->s, f);
+	write_address_commands(f, r, "announce");
+	service_file_end(c->service, f);
 }
 
-static void drop_in(const struct chain *c, const char *unit)
+static void write_unit_drop_in(const struct unit_chain *c, const char *unit)
 {
-	FILE *f =
-		service_file_begin(c->s, UNITS_DIR "/%s.d/ringfence-%s.conf", unit, c->r->name);
+	FILE *f = service_file_begin(c->service, UNITS_DIR "/%s.d/ringfence-%s.conf", unit,
+				     c->spec->name);
 
 	fprintf(f,
 		"# Runs only where volume %s is led, whoever starts it: "
@@ -239,14 +245,14 @@ static void drop_in(const struct chain *c, const char *unit)
 		"[Unit]\nBindsTo=%s\nAfter=%s\nPartOf=ringfence-%s.target\n"
 		"IgnoreOnIsolate=yes\n\n[Service]\n# What has not ended by then is killed.\n"
 		"TimeoutStopSec=%ums\nTimeoutStopFailureMode=kill\nSendSIGKILL=yes\n",
-		c->r->volume, c->last, c->last, c->r->name, c->r->stop_ms);
-	service_file_end(c->s, f);
+		c->spec->volume, c->last, c->last, c->spec->name, c->spec->stop_ms);
+	service_file_end(c->service, f);
 }
 
-static void target(const struct chain *c)
+static void write_target_unit(const struct unit_chain *c)
 {
-	const struct recipe *r = c->r;
-	FILE *f = service_file_begin(c->s, UNITS_DIR "/ringfence-%s.target", r->name);
+	const struct service_spec *r = c->spec;
+	FILE *f = service_file_begin(c->service, UNITS_DIR "/ringfence-%s.target", r->name);
 
 	fprintf(f,
 		"# Starts and stops the whole service; the leadership stays.\n[Unit]\n"
@@ -258,19 +264,20 @@ static void target(const struct chain *c)
 		r->name, r->volume, c->last);
 	for (unsigned i = 0; i < r->units.count; i++)
 		fprintf(f, "Wants=%1$s\nAfter=%1$s\n", r->unit[i]);
-	service_file_end(c->s, f);
+	service_file_end(c->service, f);
 
-	f = service_file_begin(c->s,
+	f = service_file_begin(c->service,
 			       UNITS_DIR "/ringfence-leader@%s.target.d/ringfence-%s.conf",
 			       r->volume, r->name);
 	fprintf(f,
 		"# The service starts with each "
 		"leadership.\n[Unit]\nWants=ringfence-%s.target\n",
 		r->name);
-	service_file_end(c->s, f);
+	service_file_end(c->service, f);
 }
 
-static void script(struct service *s, const char *dir, const char *name, const char *text)
+static void write_step_script(struct service *s, const char *dir, const char *name,
+			      const char *text)
 {
 	FILE *f = service_file_begin(s, "%s/%s", dir, name);
 
@@ -278,30 +285,30 @@ static void script(struct service *s, const char *dir, const char *name, const c
 	service_file_end(s, f);
 }
 
-void recipe_files(const struct recipe *r, struct service *s)
+void spec_generate_files(const struct service_spec *r, struct service *s)
 {
-	struct chain c = {r, s, ""};
+	struct unit_chain c = {r, s, ""};
 
 	snprintf(s->volume, sizeof(s->volume), "%s", r->volume);
-	cutoff_unit(r, s);
-	device_unit(&c);
+	write_cutoff_unit(r, s);
+	write_device_unit(&c);
 	if (r->group)
-		group_unit(&c);
+		write_volume_group_unit(&c);
 	for (unsigned i = 0; i < r->mounts.count; i++)
-		mount_unit(&c, i);
+		write_mount_unit(&c, i);
 	if (r->addresses.count)
-		address_units(&c);
+		write_address_units(&c);
 	for (unsigned i = 0; i < r->units.count; i++)
-		drop_in(&c, r->unit[i]);
-	target(&c);
+		write_unit_drop_in(&c, r->unit[i]);
+	write_target_unit(&c);
 
-	script(s, r->config.hooks.dir, "40-services", step_hook);
-	script(s, STEPS_DIR, "common", step_common);
-	script(s, STEPS_DIR, "device", step_device);
+	write_step_script(s, r->config.hooks.dir, "40-services", step_hook);
+	write_step_script(s, STEPS_DIR, "common", step_common);
+	write_step_script(s, STEPS_DIR, "device", step_device);
 	if (r->group)
-		script(s, STEPS_DIR, "volume-group", step_volume_group);
+		write_step_script(s, STEPS_DIR, "volume-group", step_volume_group);
 	if (r->mounts.count)
-		script(s, STEPS_DIR, "filesystem", step_filesystem);
+		write_step_script(s, STEPS_DIR, "filesystem", step_filesystem);
 	if (r->addresses.count)
-		script(s, STEPS_DIR, "address", step_address);
+		write_step_script(s, STEPS_DIR, "address", step_address);
 }

@@ -7,23 +7,23 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-static const char *fence_name(uint32_t at)
+static const char *device_fence_name(uint32_t at)
 {
 	return rf_fence_kind_name(rf_fence_kind_from_can(at));
 }
 
-static void print_device(void *list, const union rf_ctl_packet *p)
+static void on_device_row(void *list, const union rf_ctl_packet *p)
 {
 	struct json_object *row;
 
 	if (p->h.kind != RF_CTL_ROW_DEVICE)
 		return;
 	if (!list) {
-		printf("%s %s\n", fence_name(p->device.at), p->device.path);
+		printf("%s %s\n", device_fence_name(p->device.at), p->device.path);
 		return;
 	}
 	row = out_row(list);
-	out_text(row, "fence", fence_name(p->device.at));
+	out_text(row, "fence", device_fence_name(p->device.at));
 	out_text(row, "path", p->device.path);
 }
 
@@ -31,13 +31,13 @@ static int run_devices(int argc, char **argv)
 {
 	struct json_object *doc;
 	struct rf_ctl_request request;
-	int rc = control_request(&request, RF_CTL_DEVICES, argv[0]);
+	int rc = control_init_request(&request, RF_CTL_DEVICES, argv[0]);
 
 	(void)argc;
 	if (rc || !tool.json)
-		return rc ? rc : control_ask(&request, print_device, NULL);
+		return rc ? rc : control_query(&request, on_device_row, NULL);
 	doc = out_doc();
-	rc = control_ask(&request, print_device, out_array(doc, "devices"));
+	rc = control_query(&request, on_device_row, out_array(doc, "devices"));
 	if (rc)
 		json_object_put(doc);
 	else
@@ -45,4 +45,4 @@ static int run_devices(int argc, char **argv)
 	return rc;
 }
 
-const struct handler cmd_devices = {.run = run_devices};
+const struct command_handler cmd_devices = {.run = run_devices};

@@ -15,7 +15,7 @@ static const struct opt opts[] = {
 	{0},
 };
 
-static int print(const struct rf_ctl_event *e)
+static int print_event(const struct rf_ctl_event *e)
 {
 	struct json_object *doc = out_doc();
 
@@ -25,7 +25,7 @@ static int print(const struct rf_ctl_event *e)
 	return fflush(stdout) ? fail(RF_EXIT_IO, "output could not be written: %m") : 0;
 }
 
-static int loop(int fd)
+static int stream_events(int fd)
 {
 	union rf_ctl_packet p;
 	int rc, got;
@@ -33,21 +33,21 @@ static int loop(int fd)
 	do {
 		got = rf_ctl_receive(fd, &p, -1);
 		if (got < 0)
-			return control_lost(got);
-		rc = p.h.kind == RF_CTL_EVENT ? print(&p.event) : 0;
+			return control_fail_unreachable(got);
+		rc = p.h.kind == RF_CTL_EVENT ? print_event(&p.event) : 0;
 	} while (!rc && follow);
 	return rc;
 }
 
-static int run(int argc, char **argv)
+static int run_events(int argc, char **argv)
 {
 	int rc, fd = control_open(RF_CTL_WATCH, argc ? argv[0] : "");
 
 	if (fd < 0)
 		return -fd;
-	rc = loop(fd);
+	rc = stream_events(fd);
 	close(fd);
 	return rc;
 }
 
-const struct handler cmd_events = {.opts = opts, .run = run};
+const struct command_handler cmd_events = {.opts = opts, .run = run_events};

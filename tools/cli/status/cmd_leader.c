@@ -7,7 +7,7 @@
 #include "tools/common/tool.h"
 
 /* A node that has not joined, or cannot read the claim region, does not know. */
-static int leader_verdict(const struct rf_ctl_volume *v)
+static int leader_exit_code(const struct rf_ctl_volume *v)
 {
 	if (v->has_leader)
 		return RF_EXIT_YES;
@@ -28,7 +28,7 @@ static void print_leader(const char *name, const struct rf_ctl_volume *v)
 		printf("node %u (%s) epoch %llu\n", v->owner,
 		       v->owner_host[0] ? v->owner_host : "host unknown",
 		       (unsigned long long)v->epoch);
-	else if (leader_verdict(v) == RF_EXIT_CANNOT_TELL)
+	else if (leader_exit_code(v) == RF_EXIT_CANNOT_TELL)
 		note("%s: cannot tell: %s", name,
 		     v->role == RF_ROLE_JOINING ? "this node has not joined yet"
 						: "the claim region cannot be read");
@@ -47,7 +47,7 @@ static int run_leader(int argc, char **argv)
 			print_volume_json(&s);
 		else
 			print_leader(argv[0], s.volume);
-		rc = leader_verdict(s.volume);
+		rc = leader_exit_code(s.volume);
 	}
 	control_status_free(&s);
 	return rc;
@@ -55,7 +55,7 @@ static int run_leader(int argc, char **argv)
 
 /* Active and inside its lease: between the deadline and the daemon's notice the
  * gate is shut already. A daemon always knows this of itself. */
-static bool leads_now(const struct rf_ctl_volume *v)
+static bool is_leading(const struct rf_ctl_volume *v)
 {
 	return v->role == RF_ROLE_ACTIVE && v->lease_left_ms > 0;
 }
@@ -69,12 +69,12 @@ static int run_is_leader(int argc, char **argv)
 	if (!rc) {
 		if (tool.json)
 			print_volume_json(&s);
-		rc = leads_now(s.volume) ? RF_EXIT_YES : RF_EXIT_NO;
+		rc = is_leading(s.volume) ? RF_EXIT_YES : RF_EXIT_NO;
 	}
 	control_status_free(&s);
 	return rc;
 }
 
-const struct handler cmd_leader = {.run = run_leader};
+const struct command_handler cmd_leader = {.run = run_leader};
 
-const struct handler cmd_is_leader = {.run = run_is_leader};
+const struct command_handler cmd_is_leader = {.run = run_is_leader};

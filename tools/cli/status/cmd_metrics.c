@@ -18,13 +18,13 @@ static const struct opt opts[] = {
 	{0},
 };
 
-static bool good(FILE *f)
+static bool flush_stream(FILE *f)
 {
 	return !fflush(f) && !ferror(f);
 }
 
 /* A reader sees the old file or the new one, never a part. */
-static int write_file(const struct prometheus *p)
+static int write_metrics_textfile(const struct metric_rows *p)
 {
 	char path[PATH_MAX];
 	bool ok;
@@ -37,7 +37,7 @@ static int write_file(const struct prometheus *p)
 	if (!f)
 		return fail(RF_EXIT_IO, "%s: %m", path);
 	prometheus_print(p, f);
-	ok = good(f) && !fchmod(fileno(f), 0644);
+	ok = flush_stream(f) && !fchmod(fileno(f), 0644);
 	if (fclose(f) || !ok || rename(path, textfile)) {
 		fail(RF_EXIT_IO, "%s: %m", textfile);
 		unlink(path);
@@ -46,23 +46,23 @@ static int write_file(const struct prometheus *p)
 	return 0;
 }
 
-static int run(int argc, char **argv)
+static int run_metrics(int argc, char **argv)
 {
-	struct prometheus p;
-	int rc = prometheus_ask(&p, false);
+	struct metric_rows p;
+	int rc = prometheus_query(&p, false);
 
 	(void)argc;
 	(void)argv;
 	if (rc && textfile && !unlink(textfile)) /* metrics of a dead daemon would lie */
 		note("%s removed: what it said is no longer so", textfile);
 	if (!rc && textfile)
-		rc = write_file(&p);
+		rc = write_metrics_textfile(&p);
 	else if (!rc)
 		prometheus_print(&p, stdout);
-	if (!rc && !textfile && !good(stdout))
+	if (!rc && !textfile && !flush_stream(stdout))
 		rc = fail(RF_EXIT_IO, "output could not be written: %m");
 	prometheus_free(&p);
 	return rc;
 }
 
-const struct handler cmd_metrics = {.opts = opts, .run = run};
+const struct command_handler cmd_metrics = {.opts = opts, .run = run_metrics};

@@ -4,11 +4,11 @@
 #include "status_json.h"
 #include "tools/common/tool.h"
 
-static bool all;
+static bool show_all;
 
 static const struct opt opts[] = {
-	{"all", NULL, "also ids whose slot is free and that were never heard", OPT_FLAG, &all,
-	 NULL},
+	{"all", NULL, "also ids whose slot is free and that were never heard", OPT_FLAG,
+	 &show_all, NULL},
 	{0},
 };
 
@@ -25,26 +25,26 @@ static const struct out_col cols[] = {
 	{"HEALTH", "health", 0, 0},
 };
 
-static bool worth_showing(const struct rf_ctl_node *n)
+static bool should_list_node(const struct rf_ctl_node *n)
 {
-	return all || n->net_age_ms >= 0 || n->disk_age_ms >= 0 ||
+	return show_all || n->net_age_ms >= 0 || n->disk_age_ms >= 0 ||
 	       (n->state && n->state != RF_SLOT_FREE);
 }
 
-static void add(struct json_object *o, const struct control_status *s,
-		const struct rf_ctl_node *n)
+static void add_node_row(struct json_object *o, const struct control_status *s,
+			 const struct rf_ctl_node *n)
 {
 	json_node(o, s, n);
 	if (!tool.json && json_object_get_boolean(json_object_object_get(o, "silent")))
 		out_text(o, "state", "joined,silent");
 }
 
-static int run(int argc, char **argv)
+static int run_nodes(int argc, char **argv)
 {
 	struct json_object *doc, *a;
 	struct control_status s;
 	unsigned i;
-	int rc = control_status(&s);
+	int rc = control_get_status(&s);
 
 	(void)argc;
 	(void)argv;
@@ -53,17 +53,17 @@ static int run(int argc, char **argv)
 	doc = out_doc();
 	a = out_array(doc, "nodes");
 	for (i = 0; i < s.nodes; i++)
-		if (worth_showing(&s.node[i]))
-			add(out_row(a), &s, &s.node[i]);
+		if (should_list_node(&s.node[i]))
+			add_node_row(out_row(a), &s, &s.node[i]);
 	if (tool.json) {
 		out_print(doc);
 	} else {
-		out_table(a, cols, OUT_N(cols));
-		json_key_remarks(&s);
+		out_table(a, cols, OUT_COLUMN_COUNT(cols));
+		print_key_notes(&s);
 		json_object_put(doc);
 	}
 	control_status_free(&s);
 	return 0;
 }
 
-const struct handler cmd_nodes = {.opts = opts, .run = run};
+const struct command_handler cmd_nodes = {.opts = opts, .run = run_nodes};

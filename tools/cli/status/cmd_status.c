@@ -50,7 +50,7 @@ static const struct out_col volume_cols[] = {
 	{"FENCE", "fence", 0, 0},
 };
 
-static void watchdog_remarks(const struct rf_ctl_daemon *d)
+static void print_watchdog_notes(const struct rf_ctl_daemon *d)
 {
 	if (d->watchdog == RF_CTL_WATCHDOG_NONE)
 		printf("watchdog: none: %s\n", d->watchdog_text);
@@ -62,7 +62,7 @@ static void watchdog_remarks(const struct rf_ctl_daemon *d)
 		printf("reset by watchdog: %s\n", d->watchdog_last);
 }
 
-static void paused_remark(const struct rf_ctl_daemon *d)
+static void print_paused_note(const struct rf_ctl_daemon *d)
 {
 	struct json_object *at = json_object_new_int64((int64_t)(d->paused_unix_ns / 1000000));
 	char text[32];
@@ -74,24 +74,24 @@ static void paused_remark(const struct rf_ctl_daemon *d)
 
 /* What is wrong, unless a line above has said it; and how strong the fence is, unless that is.
  */
-static void fence_remark(const struct rf_ctl_volume *v)
+static void print_fence_notes(const struct rf_ctl_volume *v)
 {
 	bool fails = !strcmp(v->trouble_word, rf_fault_types[RF_FAULT_FENCE].cause);
 
-	if (control_trouble(v))
+	if (control_volume_has_fault(v))
 		printf("%s: %s: %s\n", v->name, v->trouble_word, v->trouble);
 	if (v->weakest[0] && !fails)
 		printf("%s: %s\n", v->name, v->weakest);
 }
 
-static void service_remark(const struct service_report *r)
+static void print_service_note(const struct service_report *r)
 {
 	printf("%s: service %s: %s%s%s%s%s\n", r->volume, r->name, r->state,
 	       r->unit[0] ? ": " : "", r->unit, r->text[0] ? ": " : "", r->text);
 }
 
 /* What a table cannot say: what is waited for, and how strong the fence is. */
-static void remarks(const struct control_status *s)
+static void print_status_notes(const struct control_status *s)
 {
 	unsigned i;
 
@@ -103,23 +103,23 @@ static void remarks(const struct control_status *s)
 			printf("node %u of '%s': its own heartbeat has not reached the quorum "
 			       "disks for %" PRId64 " ms\n",
 			       s->area[i].node, s->area[i].cluster,
-			       json_heartbeat_age_ms(s, &s->area[i]));
+			       own_heartbeat_age_ms(s, &s->area[i]));
 	}
 	for (i = 0; i < s->volumes; i++)
 		if (s->volume[i].waiting[0])
 			printf("%s: nobody leads: %s\n", s->volume[i].name,
 			       s->volume[i].waiting);
 	for (i = 0; i < s->volumes; i++)
-		fence_remark(&s->volume[i]);
+		print_fence_notes(&s->volume[i]);
 	for (i = 0; i < s->damages; i++) /* of a disk as a whole the text begins with it */
 		printf("%s%s%s\n", s->damage[i].record[0] ? s->damage[i].device : "",
 		       s->damage[i].record[0] ? ": " : "", s->damage[i].text);
 	for (i = 0; i < s->services; i++)
-		service_remark(&s->service[i]);
-	json_key_remarks(s);
+		print_service_note(&s->service[i]);
+	print_key_notes(s);
 	if (s->daemon.paused_unix_ns)
-		paused_remark(&s->daemon);
-	watchdog_remarks(&s->daemon);
+		print_paused_note(&s->daemon);
+	print_watchdog_notes(&s->daemon);
 	if (s->daemon.threads)
 		puts("disks: reached by threads, io_uring is not available here");
 	if (s->daemon.log_lost)
@@ -127,7 +127,7 @@ static void remarks(const struct control_status *s)
 		       (unsigned long long)s->daemon.log_lost);
 }
 
-static void show(const struct control_status *s)
+static void print_status(const struct control_status *s)
 {
 	struct json_object *doc = json_status(s);
 
@@ -138,14 +138,15 @@ static void show(const struct control_status *s)
 			out_print(doc);
 		return;
 	}
-	out_table(json_object_object_get(doc, "areas"), area_cols, OUT_N(area_cols));
+	out_table(json_object_object_get(doc, "areas"), area_cols, OUT_COLUMN_COUNT(area_cols));
 	putchar('\n');
-	out_table(json_object_object_get(doc, "volumes"), volume_cols, OUT_N(volume_cols));
-	remarks(s);
+	out_table(json_object_object_get(doc, "volumes"), volume_cols,
+		  OUT_COLUMN_COUNT(volume_cols));
+	print_status_notes(s);
 	json_object_put(doc);
 }
 
-static bool all_led(const struct control_status *s)
+static bool all_volumes_have_leader(const struct control_status *s)
 {
 	for (unsigned i = 0; i < s->volumes; i++)
 		if (s->volume[i].waiting[0])
@@ -153,63 +154,63 @@ static bool all_led(const struct control_status *s)
 	return true;
 }
 
-static int once(bool *led)
+static int query_and_print_status(bool *has_leaders)
 {
 	struct control_status s;
-	int rc = control_status(&s);
+	int rc = control_get_status(&s);
 
 	if (!rc && tool.json)
-		control_fences(&s);
+		control_get_fences(&s);
 	if (!rc) {
-		s.service = service_reports(&s.services);
-		show(&s);
+		s.service = service_collect_reports(&s.services);
+		print_status(&s);
 		free(s.service);
 	}
-	*led = all_led(&s);
+	*has_leaders = all_volumes_have_leader(&s);
 	control_status_free(&s);
 	return rc;
 }
 
 /* Until something happens, but at most a second; events that queue up are one. */
-static int pause_for_event(int fd)
+static int wait_for_status_event(int fd)
 {
 	union rf_ctl_packet p;
 	int rc = rf_ctl_receive(fd, &p, REDRAW_MS);
 
 	while (rc > 0)
 		rc = rf_ctl_receive(fd, &p, 0);
-	return rc < 0 ? control_lost(rc) : 0;
+	return rc < 0 ? control_fail_unreachable(rc) : 0;
 }
 
-static int live(void)
+static int watch_status(void)
 {
 	bool clear = !tool.json && isatty(STDOUT_FILENO);
 	int rc = 0, fd = control_open(RF_CTL_WATCH, "");
-	bool led;
+	bool has_leaders;
 
 	if (fd < 0)
 		return -fd;
 	while (!rc) {
 		if (clear)
 			fputs("\033[H\033[2J", stdout);
-		rc = once(&led);
+		rc = query_and_print_status(&has_leaders);
 		fflush(stdout);
 		if (!rc)
-			rc = ferror(stdout) ? RF_EXIT_IO : pause_for_event(fd);
+			rc = ferror(stdout) ? RF_EXIT_IO : wait_for_status_event(fd);
 	}
 	close(fd);
 	return rc;
 }
 
-static int run(int argc, char **argv)
+static int run_status(int argc, char **argv)
 {
-	bool led = true;
+	bool has_leaders = true;
 	int rc;
 
 	(void)argc;
 	(void)argv;
-	rc = watch ? live() : once(&led);
-	return rc || led ? rc : RF_EXIT_NOBODY_LEADS;
+	rc = watch ? watch_status() : query_and_print_status(&has_leaders);
+	return rc || has_leaders ? rc : RF_EXIT_NOBODY_LEADS;
 }
 
-const struct handler cmd_status = {.opts = opts, .run = run};
+const struct command_handler cmd_status = {.opts = opts, .run = run_status};

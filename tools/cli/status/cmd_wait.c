@@ -12,19 +12,19 @@
 #define POLL_MS 500 /* an event may be lost; a state cannot */
 #define CONNECT_MS 100
 
-static bool want_leader, want_any, want_not, limited;
+static bool want_leader, want_any, want_not_leader, has_timeout;
 static uint32_t timeout_ms;
 
 static const struct opt opts[] = {
 	{"leader", NULL, "until this host leads", OPT_FLAG, &want_leader, NULL},
 	{"any", NULL, "until some host leads", OPT_FLAG, &want_any, NULL},
-	{"not-leader", NULL, "until this host does not lead", OPT_FLAG, &want_not, NULL},
+	{"not-leader", NULL, "until this host does not lead", OPT_FLAG, &want_not_leader, NULL},
 	{"timeout", "TIME", "give up after this time (exit 124); default never", OPT_SEC,
-	 &timeout_ms, &limited},
+	 &timeout_ms, &has_timeout},
 	{0},
 };
 
-static bool reached(const struct rf_ctl_volume *v)
+static bool is_condition_met(const struct rf_ctl_volume *v)
 {
 	bool leads = v->role == RF_ROLE_ACTIVE && v->lease_left_ms > 0;
 
@@ -35,41 +35,41 @@ static bool reached(const struct rf_ctl_volume *v)
 	return v->role < RF_ROLE_OPENING || v->role == RF_ROLE_STOPPED;
 }
 
-static int nap_ms(long long until)
+static int next_poll_timeout_ms(long long until)
 {
 	long long left = until - rf_boot_ms();
 
-	if (!limited || left > POLL_MS)
+	if (!has_timeout || left > POLL_MS)
 		return POLL_MS;
 	return left > 0 ? (int)left : 0;
 }
 
 /* The events only wake us up: what counts is the state that is asked for then. */
-static int follow(int fd, const char *volume, long long until)
+static int poll_until_condition(int fd, const char *volume, long long until)
 {
 	struct rf_ctl_volume v;
 	union rf_ctl_packet p;
-	bool said = false;
+	bool reported = false;
 	int rc;
 
-	for (;; said = true) {
-		rc = control_volume(volume, &v);
-		if (rc || reached(&v))
+	for (;; reported = true) {
+		rc = control_get_volume(volume, &v);
+		if (rc || is_condition_met(&v))
 			return rc;
-		if (want_leader && !said)
+		if (want_leader && !reported)
 			control_note_waiting(volume);
-		if (limited && rf_boot_ms() >= until)
+		if (has_timeout && rf_boot_ms() >= until)
 			return fail(RF_EXIT_TIMED_OUT, "%s: not so within %u ms", volume,
 				    timeout_ms);
-		rc = rf_ctl_receive(fd, &p, nap_ms(until));
+		rc = rf_ctl_receive(fd, &p, next_poll_timeout_ms(until));
 		while (rc > 0)
 			rc = rf_ctl_receive(fd, &p, 0);
 		if (rc < 0)
-			return control_lost(rc);
+			return control_fail_unreachable(rc);
 	}
 }
 
-static bool daemon_is_down(void)
+static bool is_daemon_down(void)
 {
 	int fd = rf_ctl_connect(tool.socket);
 
@@ -79,50 +79,51 @@ static bool daemon_is_down(void)
 }
 
 /* Not for --not-leader: what a dead daemon led may still be open, and the caller must know. */
-static bool waits_for_daemon(long long until)
+static bool should_wait_for_daemon(long long until)
 {
-	return !want_not && (!limited || rf_boot_ms() < until);
+	return !want_not_leader && (!has_timeout || rf_boot_ms() < until);
 }
 
 static void await_daemon(long long until)
 {
-	for (bool said = false; waits_for_daemon(until) && daemon_is_down(); said = true) {
-		if (!said)
+	for (bool reported = false; should_wait_for_daemon(until) && is_daemon_down();
+	     reported = true) {
+		if (!reported)
 			note("%s: waiting until ringfenced runs", tool.socket);
-		rest_ms(CONNECT_MS);
+		tool_sleep_ms(CONNECT_MS);
 	}
 }
 
 /* With one daemon. gone: it has ended, or closed its socket because its disks have come. */
-static int follow_daemon(const char *volume, long long until, bool *gone)
+static int wait_on_connection(const char *volume, long long until, bool *daemon_exited)
 {
 	struct pollfd watch = {.fd = control_open(RF_CTL_WATCH, volume)};
 	int rc;
 
 	if (watch.fd < 0) {
-		*gone = daemon_is_down();
+		*daemon_exited = is_daemon_down();
 		return -watch.fd;
 	}
-	rc = follow(watch.fd, volume, until);
-	*gone = poll(&watch, 1, 0) > 0 || daemon_is_down(); /* POLLHUP comes unasked */
+	rc = poll_until_condition(watch.fd, volume, until);
+	*daemon_exited = poll(&watch, 1, 0) > 0 || is_daemon_down(); /* POLLHUP comes unasked */
 	close(watch.fd);
 	return rc;
 }
 
-static int run(int argc, char **argv)
+static int run_wait(int argc, char **argv)
 {
 	long long until = rf_boot_ms() + timeout_ms;
-	bool gone;
+	bool daemon_exited;
 	int rc;
 
 	(void)argc;
-	if (want_leader + want_any + want_not != 1)
+	if (want_leader + want_any + want_not_leader != 1)
 		return fail(RF_EXIT_USAGE, "for what? one of --leader, --any, --not-leader");
 	do {
 		await_daemon(until);
-		rc = follow_daemon(argv[0], until, &gone);
-	} while (rc == RF_EXIT_UNREACHABLE && gone && waits_for_daemon(until));
+		rc = wait_on_connection(argv[0], until, &daemon_exited);
+	} while (rc == RF_EXIT_UNREACHABLE && daemon_exited && should_wait_for_daemon(until));
 	return rc;
 }
 
-const struct handler cmd_wait = {.opts = opts, .run = run};
+const struct command_handler cmd_wait = {.opts = opts, .run = run_wait};

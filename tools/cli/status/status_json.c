@@ -61,7 +61,7 @@ static const char *find_sender_host(const struct control_status *s, const struct
 	return "";
 }
 
-int64_t json_heartbeat_age_ms(const struct control_status *s, const struct rf_ctl_area *a)
+int64_t own_heartbeat_age_ms(const struct control_status *s, const struct rf_ctl_area *a)
 {
 	for (unsigned i = 0; i < s->nodes; i++)
 		if (s->node[i].area == a - s->area && s->node[i].node == a->node)
@@ -226,7 +226,7 @@ static void add_table_key(struct json_object *o, const struct object_source *sou
 static void add_table_keys(struct json_object *o, const struct object_source *source)
 {
 	const struct control_status *status = source->status;
-	char buffer[WORDS_BYTES];
+	char buffer[FLAG_NAMES_BYTES];
 
 #define KEY(of, key, type, value, condition, unit, null, meaning)            \
 	if (source->object == RF_STATUS_##of) {                              \
@@ -266,7 +266,7 @@ void json_event(struct json_object *o, const struct rf_ctl_event *e)
 
 /* ---- other uses of the rows ---- */
 
-struct rf_timing json_timing(const struct rf_ctl_area *a)
+struct rf_timing timing_from_area_row(const struct rf_ctl_area *a)
 {
 	return (struct rf_timing){.heartbeat_ms = a->heartbeat_ms,
 				  .suspect_ms = a->suspect_ms,
@@ -279,24 +279,24 @@ struct rf_timing json_timing(const struct rf_ctl_area *a)
 				  .epsilon_ppm = a->epsilon_ppm};
 }
 
-void json_key_owner(char text[JSON_OWNER_BYTES], const struct control_status *s,
-		    const struct rf_ctl_key *k)
+void format_key_sender(char text[KEY_SENDER_BYTES], const struct control_status *s,
+		       const struct rf_ctl_key *k)
 {
 	const char *host = find_sender_host(s, k);
 
-	snprintf(text, JSON_OWNER_BYTES, "node %u%s%s%s at %s", k->node, host[0] ? " (" : "",
+	snprintf(text, KEY_SENDER_BYTES, "node %u%s%s%s at %s", k->node, host[0] ? " (" : "",
 		 host, host[0] ? ")" : "", k->from);
 }
 
-void json_key_remarks(const struct control_status *s)
+void print_key_notes(const struct control_status *s)
 {
 	for (unsigned i = 0; i < s->keys; i++) {
 		const struct rf_ctl_key *k = &s->key[i];
-		char who[JSON_OWNER_BYTES];
+		char sender[KEY_SENDER_BYTES];
 
 		if (k->node) {
-			json_key_owner(who, s, k);
-			printf("%s: datagrams refused: %s\n", who, k->text);
+			format_key_sender(sender, s, k);
+			printf("%s: datagrams refused: %s\n", sender, k->text);
 		} else {
 			printf("key %u: fingerprint %s\n", k->id, k->print);
 		}

@@ -9,22 +9,22 @@
 struct json_object;
 
 /* The timings in it, as the core has them. */
-struct rf_timing json_timing(const struct rf_ctl_area *a);
+struct rf_timing timing_from_area_row(const struct rf_ctl_area *a);
 /* Add the keys of one row of `s` to `o`. A volume is added without its list of fences. */
 void json_volume(struct json_object *o, const struct control_status *s,
 		 const struct rf_ctl_volume *v);
 void json_node(struct json_object *o, const struct control_status *s,
 	       const struct rf_ctl_node *n);
 /* For people, a line each: the keys of this host by their fingerprints, and who has others. */
-void json_key_remarks(const struct control_status *s);
+void print_key_notes(const struct control_status *s);
 /* "node 3 (san-c) at 192.0.2.3", of a row that says whose datagrams are refused. */
-#define JSON_OWNER_BYTES (RF_HOST_BYTES + 80)
-void json_key_owner(char text[JSON_OWNER_BYTES], const struct control_status *s,
-		    const struct rf_ctl_key *k);
+#define KEY_SENDER_BYTES (RF_HOST_BYTES + 80)
+void format_key_sender(char text[KEY_SENDER_BYTES], const struct control_status *s,
+		       const struct rf_ctl_key *k);
 /* The document of `ringfence status`; out_print() frees it. */
 struct json_object *json_status(const struct control_status *s);
 /* Since this node's own slot was last written, as the daemon watches it; -1 = not known. */
-int64_t json_heartbeat_age_ms(const struct control_status *s, const struct rf_ctl_area *a);
+int64_t own_heartbeat_age_ms(const struct control_status *s, const struct rf_ctl_area *a);
 void json_event(struct json_object *o, const struct rf_ctl_event *e);
 
 #endif

@@ -28,36 +28,37 @@ static const struct opt opts[] = {
 	{0},
 };
 
-struct source {
+struct timing_report {
 	struct rf_timing timing;
 	char cluster[RF_NAME_BYTES];
-	char from[320];   /* where the values come from */
-	char r_from[160]; /* and the round trip */
+	char source[320];          /* where the values come from */
+	char disk_rtt_source[160]; /* and the round trip */
 	uint32_t r_us, rtt_us;
-	const char *rtt_from;
+	const char *rtt_source;
 };
 
 /* ---- text ---- */
 
-static void show_text(const struct source *s, struct json_object *doc)
+static void print_timing_text(const struct timing_report *s, struct json_object *doc)
 {
 	char text[TIMING_TEXT_BYTES];
 
-	printf("Cluster '%s', values from %s\n\n", s->cluster, s->from);
+	printf("Cluster '%s', values from %s\n\n", s->cluster, s->source);
 	for (int v = 0; v < RF_DRIFT; v++) {
-		const struct timing_time *time = &timing_times[v];
+		const struct timing_parameter *time = &timing_parameters[v];
 
 		snprintf(text, sizeof(text), "%s%s", time->symbol, time->name);
 		printf("%-14s %8u ms%s%s\n", text, rf_timing_get(&s->timing, v),
 		       explain ? "   " : "", explain ? time->meaning : "");
 	}
 	printf("%-14s %8.4g %%\n", "epsilon", (double)s->timing.epsilon_ppm / 10000);
-	printf("%-14s %8.3f ms   %s\n", "R round trip", (double)s->r_us / 1000, s->r_from);
-	printf("%-14s %8.3f ms   %s\n\n", "network", (double)s->rtt_us / 1000, s->rtt_from);
+	printf("%-14s %8.3f ms   %s\n", "R round trip", (double)s->r_us / 1000,
+	       s->disk_rtt_source);
+	printf("%-14s %8.3f ms   %s\n\n", "network", (double)s->rtt_us / 1000, s->rtt_source);
 	for (int rule = RF_TIMING_ZERO; explain && rule < RF_TIMING_RULES; rule++) {
-		timing_rule_text(text, rule, &s->timing, s->r_us);
+		timing_format_rule(text, rule, &s->timing, s->r_us);
 		printf("%-4s %s\n     %s\n",
-		       rf_timing_holds(rule, &s->timing, s->r_us) ? "ok" : "NOT", text,
+		       rf_timing_rule_holds(rule, &s->timing, s->r_us) ? "ok" : "NOT", text,
 		       rf_timing_rules[rule].reason);
 	}
 	printf("%sworst failover after a crash, by expiry:           %lld ms\n",
@@ -71,71 +72,72 @@ static void show_text(const struct source *s, struct json_object *doc)
 
 /* ---- JSON ---- */
 
-static struct json_object *doc_of(const struct source *s)
+static struct json_object *build_timing_json(const struct timing_report *s)
 {
 	struct json_object *doc = out_doc();
 
 	out_text(doc, "cluster", s->cluster);
-	out_text(doc, "source", s->from);
-	words_add_timing(doc, &s->timing);
+	out_text(doc, "source", s->source);
+	out_timing(doc, &s->timing);
 	out_int(doc, "r_us", s->r_us);
-	out_text(doc, "r_source", s->r_from);
+	out_text(doc, "r_source", s->disk_rtt_source);
 	out_int(doc, "rtt_ms", (s->rtt_us + 999) / 1000);
 	out_int(doc, "rtt_us", s->rtt_us);
-	out_text(doc, "rtt_source", s->rtt_from);
-	words_add_failover(doc, &s->timing, s->r_us, s->rtt_us);
-	words_add_inequalities(doc, &s->timing, s->r_us);
+	out_text(doc, "rtt_source", s->rtt_source);
+	out_failover_times(doc, &s->timing, s->r_us, s->rtt_us);
+	out_timing_rules(doc, &s->timing, s->r_us);
 	return doc;
 }
 
 /* What was asked for, what was measured, or a guess. */
-static void set_rtt(struct source *s, uint32_t measured_us)
+static void select_network_rtt(struct timing_report *s, uint32_t measured_us)
 {
 	s->rtt_us = rtt_given ? rtt_ms * 1000 : measured_us ? measured_us : RTT_ASSUMED_US;
-	s->rtt_from = rtt_given     ? "as told by --rtt"
-		      : measured_us ? "worst latest round trip of a heartbeat"
-				    : "assumed: nothing was measured";
+	s->rtt_source = rtt_given     ? "as told by --rtt"
+			: measured_us ? "worst latest round trip of a heartbeat"
+				      : "assumed: nothing was measured";
 }
 
-static int show(const struct source *s)
+static int print_timing_report(const struct timing_report *s)
 {
 	enum rf_timing_rule rule = rf_timing_check(&s->timing, s->r_us);
-	struct json_object *doc = doc_of(s);
+	struct json_object *doc = build_timing_json(s);
 	char text[TIMING_TEXT_BYTES];
 
 	if (tool.json) {
 		out_print(doc);
 	} else {
-		show_text(s, doc);
+		print_timing_text(s, doc);
 		json_object_put(doc);
 	}
 	if (rule == RF_TIMING_OK)
 		return 0;
-	timing_rule_text(text, rule, NULL, 0);
+	timing_format_rule(text, rule, NULL, 0);
 	return fail(RF_EXIT_NO, "%s does not hold: leadership may be lost without a fault",
 		    text);
 }
 
 /* ---- where the values come from ---- */
 
-static int from_disk(int argc, char **argv, struct source *s)
+static int read_timing_from_disks(int argc, char **argv, struct timing_report *s)
 {
 	struct disk_set set;
 	uint32_t us;
 	unsigned i;
-	int rc = disk_set_open_some(&set, argc, argv);
+	int rc = disk_set_open_available(&set, argc, argv);
 
 	if (rc)
 		return rc;
 	s->timing = set.super.timing;
 	memcpy(s->cluster, set.super.cluster_name, sizeof(s->cluster));
-	snprintf(s->from, sizeof(s->from), "the superblock on %.200s", argv[0]);
-	snprintf(s->r_from, sizeof(s->r_from), "worst of %u reads now; writes may be slower",
-		 MEASURE_READS);
+	snprintf(s->source, sizeof(s->source), "the superblock on %.200s", argv[0]);
+	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
+		 "worst of %u reads now; writes may be slower", MEASURE_READS);
 	for (i = 0; i < set.count && !rc; i++) {
-		rc = disk_measure(&set.disk[i], set.disk[i].base_bytes, MEASURE_READS, &us);
+		rc = disk_measure_latency(&set.disk[i], set.disk[i].base_bytes, MEASURE_READS,
+					  &us);
 		if (rc)
-			rc = disk_failed(&set.disk[i], rc, "cannot be read");
+			rc = disk_fail_io(&set.disk[i], rc, "cannot be read");
 		else if (us > s->r_us)
 			s->r_us = us;
 	}
@@ -143,14 +145,15 @@ static int from_disk(int argc, char **argv, struct source *s)
 	return rc;
 }
 
-static void from_area(const struct rf_ctl_area *a, struct source *s)
+static void read_timing_from_area_row(const struct rf_ctl_area *a, struct timing_report *s)
 {
 	memset(s, 0, sizeof(*s));
-	s->timing = json_timing(a);
+	s->timing = timing_from_area_row(a);
 	memcpy(s->cluster, a->cluster, sizeof(s->cluster));
-	snprintf(s->from, sizeof(s->from),
+	snprintf(s->source, sizeof(s->source),
 		 "the superblock, as the daemon of this host read it");
-	snprintf(s->r_from, sizeof(s->r_from), "worst operation the daemon has seen");
+	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
+		 "worst operation the daemon has seen");
 	s->r_us = a->worst_us;
 }
 
@@ -164,33 +167,33 @@ static uint32_t worst_rtt_us(const struct control_status *status, uint32_t area)
 	return worst;
 }
 
-static int from_daemon(void)
+static int report_daemon_timings(void)
 {
 	struct control_status status;
-	struct source s;
+	struct timing_report s;
 	unsigned i;
-	int rc = control_status(&status), one;
+	int rc = control_get_status(&status), one;
 
 	for (i = 0; i < status.areas; i++) {
-		from_area(&status.area[i], &s);
-		set_rtt(&s, worst_rtt_us(&status, i));
-		one = show(&s);
+		read_timing_from_area_row(&status.area[i], &s);
+		select_network_rtt(&s, worst_rtt_us(&status, i));
+		one = print_timing_report(&s);
 		rc = rc ? rc : one;
 	}
 	control_status_free(&status);
 	return rc;
 }
 
-static int run(int argc, char **argv)
+static int run_timing(int argc, char **argv)
 {
-	struct source s = {.r_us = 0};
+	struct timing_report s = {.r_us = 0};
 	int rc;
 
 	if (!argc)
-		return from_daemon();
-	set_rtt(&s, 0);
-	rc = from_disk(argc, argv, &s);
-	return rc ? rc : show(&s);
+		return report_daemon_timings();
+	select_network_rtt(&s, 0);
+	rc = read_timing_from_disks(argc, argv, &s);
+	return rc ? rc : print_timing_report(&s);
 }
 
-const struct handler cmd_timing = {.opts = opts, .run = run};
+const struct command_handler cmd_timing = {.opts = opts, .run = run_timing};

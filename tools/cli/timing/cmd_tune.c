@@ -16,68 +16,70 @@
 #include "tools/common/tool.h"
 #include "tools/cli/names.h"
 
-static uint32_t for_ms = 10000, grace_ms;
+static uint32_t duration_ms = 10000, grace_ms;
 static bool grace_given;
 
 static const struct opt opts[] = {
-	{"for", "TIME", "measure for so long; default 10s", OPT_SEC, &for_ms, NULL},
+	{"for", "TIME", "measure for so long; default 10s", OPT_SEC, &duration_ms, NULL},
 	{"grace", "TIME", "propose with this grace; it cannot be measured", OPT_MS, &grace_ms,
 	 &grace_given},
 	{0},
 };
 
 struct tuning {
-	struct rf_timing now, to;
-	char now_from[160]; /* where `now` is from */
+	struct rf_timing current, proposed;
+	char current_source[160]; /* where `current` is from */
 	uint32_t r_us, rtt_us;
-	bool rtt_measured, fits, now_fits;
+	bool rtt_measured, fits, current_fits;
 };
 
 /* ---- the timings in force ---- */
 
-static void now_from_area(void *arg, const union rf_ctl_packet *row)
+static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
 {
 	struct tuning *p = arg;
 	const struct rf_ctl_area *a = &row->area;
 
-	if (row->h.kind != RF_CTL_ROW_AREA || p->now_from[0])
+	if (row->h.kind != RF_CTL_ROW_AREA || p->current_source[0])
 		return;
-	p->now = json_timing(a);
-	snprintf(p->now_from, sizeof(p->now_from), "the area of cluster '%s' (daemon)",
-		 a->cluster);
+	p->current = timing_from_area_row(a);
+	snprintf(p->current_source, sizeof(p->current_source),
+		 "the area of cluster '%s' (daemon)", a->cluster);
 }
 
-static int now_of(struct tuning *p, const struct disk *disk, unsigned disks)
+static int read_current_timing(struct tuning *p, const struct disk *disk, unsigned disks)
 {
 	struct rf_ctl_request request = {.verb = RF_CTL_STATUS};
 
-	for (unsigned i = 0; i < disks && !p->now_from[0]; i++) {
+	for (unsigned i = 0; i < disks && !p->current_source[0]; i++) {
 		if (disk[i].found != FOUND_GOOD && disk[i].found != FOUND_COPY)
 			continue;
-		p->now = disk[i].super.timing;
-		snprintf(p->now_from, sizeof(p->now_from), "the area on %.120s", disk[i].path);
+		p->current = disk[i].super.timing;
+		snprintf(p->current_source, sizeof(p->current_source), "the area on %.120s",
+			 disk[i].path);
 	}
 	if (!disks)
-		return control_ask(&request, now_from_area, p);
-	if (!p->now_from[0]) {
-		rf_timing_profile("san", &p->now);
-		snprintf(p->now_from, sizeof(p->now_from), "profile san: no area there yet");
+		return control_query(&request, on_current_timing_row, p);
+	if (!p->current_source[0]) {
+		rf_timing_profile("san", &p->current);
+		snprintf(p->current_source, sizeof(p->current_source),
+			 "profile san: no area there yet");
 	}
 	return 0;
 }
 
 /* ---- saying it ---- */
 
-static void add_timing(struct json_object *doc, const char *key, const struct tuning *p,
-		       const struct rf_timing *t)
+static void add_timing_object(struct json_object *doc, const char *key, const struct tuning *p,
+			      const struct rf_timing *t)
 {
 	struct json_object *o = out_object(doc, key);
 
-	words_add_timing(o, t);
-	words_add_failover(o, t, p->r_us, p->rtt_us);
+	out_timing(o, t);
+	out_failover_times(o, t, p->r_us, p->rtt_us);
 }
 
-static void add_samples(struct json_object *doc, const char *key, struct samples *s)
+static void add_sample_statistics(struct json_object *doc, const char *key, struct samples *s)
 {
 	struct json_object *o = out_object(doc, key);
 
@@ -88,49 +90,50 @@ static void add_samples(struct json_object *doc, const char *key, struct samples
 }
 
 /* needless: leaders that would have changed for nothing while this was measured, at most. */
-static void add_profiles(struct json_object *doc, const struct tuning *p,
-			 const struct measured *m)
+static void add_profile_estimates(struct json_object *doc, const struct tuning *p,
+				  const struct measurement *m)
 {
 	struct json_object *a = out_array(doc, "profiles"), *o;
-	enum rf_profile carried = needless_carried(&m->quiet, p->r_us);
+	enum rf_profile recommended = recommend_profile(&m->stalls, p->r_us);
 
 	for (int i = 0; i < RF_PROFILES; i++) {
-		struct needless n = needless_with(&rf_timing_profiles[i].timing, &m->quiet);
+		struct false_failovers n =
+			estimate_false_failovers(&rf_timing_profiles[i].timing, &m->stalls);
 
 		o = out_row(a);
 		out_text(o, "profile", rf_timing_profiles[i].name);
 		out_int(o, "needless", (int64_t)(n.host + n.disk + n.network));
 		out_int(o, "host", (int64_t)n.host);
 		out_int(o, "disk", (int64_t)n.disk);
-		out_int_if(o, "network", m->quiet.peers, (int64_t)n.network);
+		out_int_if(o, "network", m->stalls.has_peers, (int64_t)n.network);
 	}
 	out_text(doc, "carried",
-		 carried == RF_PROFILES ? NULL : rf_timing_profiles[carried].name);
-	out_bool(doc, "felt_by_daemon", m->felt);
+		 recommended == RF_PROFILES ? NULL : rf_timing_profiles[recommended].name);
+	out_bool(doc, "felt_by_daemon", m->from_daemon);
 }
 
-static struct json_object *doc_of(const struct tuning *p, struct measured *m)
+static struct json_object *build_tuning_json(const struct tuning *p, struct measurement *m)
 {
 	struct json_object *doc = out_doc();
 
-	out_int(doc, "measured_ms", for_ms);
-	add_samples(doc, "reads", &m->reads);
-	add_samples(doc, "daemon_disk", &m->disk);
-	add_samples(doc, "network", &m->rtt);
+	out_int(doc, "measured_ms", duration_ms);
+	add_sample_statistics(doc, "reads", &m->reads);
+	add_sample_statistics(doc, "daemon_disk", &m->disk);
+	add_sample_statistics(doc, "network", &m->rtt);
 	out_int(doc, "r_us", p->r_us);
 	out_int(doc, "rtt_us", p->rtt_us);
 	out_bool(doc, "rtt_measured", p->rtt_measured);
-	out_text(doc, "now_source", p->now_from);
-	out_bool(doc, "now_fits", p->now_fits);
+	out_text(doc, "now_source", p->current_source);
+	out_bool(doc, "now_fits", p->current_fits);
 	out_bool(doc, "fits", p->fits);
-	add_timing(doc, "now", p, &p->now);
-	add_timing(doc, "proposed", p, &p->to);
-	words_add_inequalities(doc, &p->to, p->r_us);
-	add_profiles(doc, p, m);
+	add_timing_object(doc, "now", p, &p->current);
+	add_timing_object(doc, "proposed", p, &p->proposed);
+	out_timing_rules(doc, &p->proposed, p->r_us);
+	add_profile_estimates(doc, p, m);
 	return doc;
 }
 
-static void show_samples(const char *name, struct samples *s)
+static void print_sample_statistics(const char *name, struct samples *s)
 {
 	if (s->count)
 		printf("%-28s %6u   median %.3f   p99 %.3f   worst %.3f ms\n", name, s->count,
@@ -140,7 +143,7 @@ static void show_samples(const char *name, struct samples *s)
 		printf("%-28s   none\n", name);
 }
 
-static long long ms_of(struct json_object *doc, const char *part, const char *key)
+static long long get_nested_ms(struct json_object *doc, const char *part, const char *key)
 {
 	struct json_object *o = json_object_object_get(doc, part);
 
@@ -148,33 +151,34 @@ static long long ms_of(struct json_object *doc, const char *part, const char *ke
 }
 
 /* What is said of a value: the first rule that it is part of. */
-static void meets(char text[TIMING_TEXT_BYTES], enum rf_timing_value v, const struct tuning *p)
+static void describe_timing_constraint(char text[TIMING_TEXT_BYTES], enum rf_timing_value v,
+				       const struct tuning *p)
 {
 	for (int rule = RF_TIMING_LEASE; rule < RF_TIMING_RULES; rule++)
 		if (rf_timing_rules[rule].left == v || rf_timing_rules[rule].right == v) {
-			timing_rule_text(text, rule, &p->to, p->r_us);
+			timing_format_rule(text, rule, &p->proposed, p->r_us);
 			return;
 		}
 	snprintf(text, TIMING_TEXT_BYTES,
 		 "not measured: longest that a write can be under way");
 }
 
-static void show_values(struct json_object *doc, const struct tuning *p)
+static void print_timing_comparison(struct json_object *doc, const struct tuning *p)
 {
 	char text[TIMING_TEXT_BYTES];
 
 	printf("%-16s %12s %12s\n", "", "now", "proposed");
 	for (int v = 0; v < RF_DRIFT; v++) {
-		meets(text, v, p);
-		printf("%-16s %9u ms %9u ms   %s\n", timing_times[v].option,
-		       rf_timing_get(&p->now, v), rf_timing_get(&p->to, v), text);
+		describe_timing_constraint(text, v, p);
+		printf("%-16s %9u ms %9u ms   %s\n", timing_parameters[v].option,
+		       rf_timing_get(&p->current, v), rf_timing_get(&p->proposed, v), text);
 	}
 	printf("worst failover after a crash\n%-16s %9lld ms %9lld ms\n%-16s %9lld ms %9lld "
 	       "ms\n",
-	       "  by expiry", ms_of(doc, "now", "failover_expiry_ms"),
-	       ms_of(doc, "proposed", "failover_expiry_ms"), "  at the target",
-	       ms_of(doc, "now", "failover_target_ms"),
-	       ms_of(doc, "proposed", "failover_target_ms"));
+	       "  by expiry", get_nested_ms(doc, "now", "failover_expiry_ms"),
+	       get_nested_ms(doc, "proposed", "failover_expiry_ms"), "  at the target",
+	       get_nested_ms(doc, "now", "failover_target_ms"),
+	       get_nested_ms(doc, "proposed", "failover_target_ms"));
 }
 
 static const struct out_col profile_cols[] = {
@@ -184,21 +188,23 @@ static const struct out_col profile_cols[] = {
 };
 
 /* Whoever reads this decides for years by what was seen in minutes. */
-static void show_profiles(struct json_object *doc, const struct measured *m)
+static void print_profile_estimates(struct json_object *doc, const struct measurement *m)
 {
-	const char *carried = json_object_get_string(json_object_object_get(doc, "carried"));
+	const char *recommended =
+		json_object_get_string(json_object_object_get(doc, "carried"));
 
 	printf("Leaders that would have changed for nothing meanwhile, at most, and why\n");
-	out_table(json_object_object_get(doc, "profiles"), profile_cols, OUT_N(profile_cols));
-	if (carried)
+	out_table(json_object_object_get(doc, "profiles"), profile_cols,
+		  OUT_COLUMN_COUNT(profile_cols));
+	if (recommended)
 		printf("By this the site carries: ringfence format --profile %s ...\n",
-		       carried);
+		       recommended);
 	else
 		printf("By this the site carries none of them.\n");
-	if (!m->felt)
+	if (!m->from_daemon)
 		printf("No daemon runs here: the host may be quicker for one, which has "
 		       "real-time priority.\n");
-	if (!m->quiet.peers)
+	if (!m->stalls.has_peers)
 		printf("No peer was heard: nothing is known of the network, and flash is not "
 		       "proposed.\n");
 	printf("Not seen, unless it happened meanwhile: a bond or spanning tree that "
@@ -207,30 +213,31 @@ static void show_profiles(struct json_object *doc, const struct measured *m)
 	       "host.\n\n");
 }
 
-static void show_text(const struct tuning *p, struct measured *m)
+static void print_tuning_text(const struct tuning *p, struct measurement *m)
 {
-	struct json_object *doc = doc_of(p, m);
+	struct json_object *doc = build_tuning_json(p, m);
 
-	printf("Measured for %.1f s\n", (double)for_ms / 1000);
-	show_samples("reads of the devices", &m->reads);
-	show_samples("operations of the daemon", &m->disk);
-	show_samples("network, to peers", &m->rtt);
+	printf("Measured for %.1f s\n", (double)duration_ms / 1000);
+	print_sample_statistics("reads of the devices", &m->reads);
+	print_sample_statistics("operations of the daemon", &m->disk);
+	print_sample_statistics("network, to peers", &m->rtt);
 	printf("Counted with: disk %.3f ms (%u times the worst), network %.3f ms (%s)\n\n",
-	       (double)p->r_us / 1000, PROPOSAL_HEADROOM, (double)p->rtt_us / 1000,
+	       (double)p->r_us / 1000, RECOMMEND_HEADROOM, (double)p->rtt_us / 1000,
 	       p->rtt_measured ? "the worst" : "assumed: nothing was measured");
-	show_profiles(doc, m);
-	printf("Now: %s\n", p->now_from);
-	show_values(doc, p);
+	print_profile_estimates(doc, m);
+	printf("Now: %s\n", p->current_source);
+	print_timing_comparison(doc, p);
 	printf("\nTimings are written when an area is formatted:\n  ringfence format");
 	for (int v = 0; v < RF_DRIFT; v++)
-		printf(" --%s %ums", timing_times[v].option, rf_timing_get(&p->to, v));
+		printf(" --%s %ums", timing_parameters[v].option,
+		       rf_timing_get(&p->proposed, v));
 	printf(" ...\n");
 	json_object_put(doc);
 }
 
 /* ---- running ---- */
 
-static int conclude(struct tuning *p, struct measured *m)
+static int recommend_and_report(struct tuning *p, struct measurement *m)
 {
 	uint32_t worst =
 		m->reads.worst_us > m->disk.worst_us ? m->reads.worst_us : m->disk.worst_us;
@@ -239,30 +246,30 @@ static int conclude(struct tuning *p, struct measured *m)
 		return fail(RF_EXIT_CANNOT_TELL,
 			    "nothing was measured: the daemon has not joined; name a device");
 	if (grace_given)
-		p->now.grace_ms = grace_ms;
-	p->r_us = proposal_r_us(worst);
+		p->current.grace_ms = grace_ms;
+	p->r_us = recommend_disk_rtt_us(worst);
 	p->rtt_measured = m->rtt.count != 0;
 	p->rtt_us = p->rtt_measured ? m->rtt.worst_us : RTT_ASSUMED_US;
-	p->fits = proposal_make(&p->to, &p->now, p->r_us, p->rtt_us);
-	p->now_fits = rf_timing_check(&p->now, p->r_us) == RF_TIMING_OK;
+	p->fits = recommend_timing(&p->proposed, &p->current, p->r_us, p->rtt_us);
+	p->current_fits = rf_timing_check(&p->current, p->r_us) == RF_TIMING_OK;
 	if (tool.json)
-		out_print(doc_of(p, m));
+		out_print(build_tuning_json(p, m));
 	else
-		show_text(p, m);
+		print_tuning_text(p, m);
 	if (!p->fits)
 		return fail(RF_EXIT_NO, "no timings fit a disk as slow as this");
-	if (!p->now_fits)
+	if (!p->current_fits)
 		note("the timings in force do not fit what was measured: leadership may be "
 		     "lost "
 		     "without a fault");
 	return 0;
 }
 
-static int run(int argc, char **argv)
+static int run_tune(int argc, char **argv)
 {
 	struct disk disk[RF_DISKS_MAX];
 	struct tuning p = {.r_us = 0};
-	struct measured m = {.daemon = false};
+	struct measurement m = {.has_daemon = false};
 	unsigned opened = 0;
 	int rc = 0;
 
@@ -272,17 +279,17 @@ static int run(int argc, char **argv)
 			rc = disk_locate(&disk[opened++], false);
 	}
 	if (!rc)
-		rc = now_of(&p, disk, opened);
+		rc = read_current_timing(&p, disk, opened);
 	if (!rc)
-		rc = measure(&m, disk, opened, for_ms);
+		rc = measure_latencies(&m, disk, opened, duration_ms);
 	if (!rc)
-		rc = conclude(&p, &m);
+		rc = recommend_and_report(&p, &m);
 	if (!rc)
-		flight_note(disk, opened, p.to.grace_ms);
+		warn_about_inflight_time(disk, opened, p.proposed.grace_ms);
 	measure_free(&m);
 	while (opened)
 		disk_close(&disk[--opened]);
 	return rc;
 }
 
-const struct handler cmd_tune = {.opts = opts, .run = run};
+const struct command_handler cmd_tune = {.opts = opts, .run = run_tune};

@@ -11,11 +11,11 @@
 #include "tools/common/prometheus.h"
 #include "tools/common/tool.h"
 
-#define READ_EVERY_MS 5 /* a heartbeat is slower; we are a guest on this device */
-#define LOOK_EVERY_MS 100
-#define BAR_EVERY_MS 200
+#define READ_INTERVAL_MS 5 /* a heartbeat is slower; we are a guest on this device */
+#define STATUS_INTERVAL_MS 100
+#define PROGRESS_INTERVAL_MS 200
 
-static void add(struct samples *s, uint32_t us)
+static void add_latency_sample(struct samples *s, uint32_t us)
 {
 	if (!s->us)
 		s->us = malloc(SAMPLES_MAX * sizeof(*s->us));
@@ -27,7 +27,7 @@ static void add(struct samples *s, uint32_t us)
 		s->worst_us = us;
 }
 
-static int less(const void *a, const void *b)
+static int compare_samples(const void *a, const void *b)
 {
 	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
 
@@ -38,51 +38,51 @@ uint32_t samples_quantile(struct samples *s, uint32_t per_mille)
 {
 	if (!s->count)
 		return 0;
-	qsort(s->us, s->count, sizeof(*s->us), less);
+	qsort(s->us, s->count, sizeof(*s->us), compare_samples);
 	return s->us[(uint64_t)(s->count - 1) * per_mille / 1000];
 }
 
 /* ---- one of each ---- */
 
-static int read_one(struct measured *m, const struct disk *d)
+static int sample_disk_read(struct measurement *m, const struct disk *d)
 {
 	uint32_t us;
-	int rc = disk_measure(d, d->base_bytes, 1, &us);
+	int rc = disk_measure_latency(d, d->base_bytes, 1, &us);
 
 	if (rc)
-		return disk_failed(d, rc, "cannot be read");
-	add(&m->reads, us);
-	rf_histogram_add(&m->quiet.disk, us * 1000ull);
+		return disk_fail_io(d, rc, "cannot be read");
+	add_latency_sample(&m->reads, us);
+	rf_histogram_add(&m->stalls.disk, us * 1000ull);
 	return 0;
 }
 
-static void look_row(void *arg, const union rf_ctl_packet *row)
+static void on_latency_row(void *arg, const union rf_ctl_packet *row)
 {
-	struct measured *m = arg;
+	struct measurement *m = arg;
 
 	if (row->h.kind == RF_CTL_ROW_AREA && row->area.joined) {
 		if (row->area.write_us)
-			add(&m->disk, row->area.write_us);
+			add_latency_sample(&m->disk, row->area.write_us);
 		if (row->area.read_us)
-			add(&m->disk, row->area.read_us);
+			add_latency_sample(&m->disk, row->area.read_us);
 	}
 	if (row->h.kind == RF_CTL_ROW_NODE && row->node.rtt_us && row->node.net_age_ms >= 0 &&
-	    row->node.net_age_ms < 2 * LOOK_EVERY_MS)
-		add(&m->rtt, row->node.rtt_us);
+	    row->node.net_age_ms < 2 * STATUS_INTERVAL_MS)
+		add_latency_sample(&m->rtt, row->node.rtt_us);
 }
 
-static int look(struct measured *m)
+static int sample_daemon_status(struct measurement *m)
 {
 	struct rf_ctl_request request = {.verb = RF_CTL_STATUS};
-	int rc = control_ask_quiet(&request, look_row, m);
+	int rc = control_query_quiet(&request, on_latency_row, m);
 
-	m->daemon |= !rc;
+	m->has_daemon |= !rc;
 	return rc;
 }
 
 /* ---- what the daemon counted meanwhile ---- */
 
-static void add_up(struct rf_histogram *to, const struct rf_histogram *h, bool largest)
+static void merge_histogram(struct rf_histogram *to, const struct rf_histogram *h, bool largest)
 {
 	for (unsigned i = 0; i <= RF_METRIC_BOUNDS; i++)
 		if (!largest)
@@ -91,110 +91,112 @@ static void add_up(struct rf_histogram *to, const struct rf_histogram *h, bool l
 			to->bucket[i] = h->bucket[i];
 }
 
-static bool same(const struct rf_ctl_metric *a, const struct rf_ctl_metric *b)
+static bool is_same_metric_series(const struct rf_ctl_metric *a, const struct rf_ctl_metric *b)
 {
 	return a->metric == b->metric && a->node == b->node &&
 	       !memcmp(a->area, b->area, sizeof(a->area));
 }
 
-static void take_row(struct measured *m, const struct rf_ctl_metric *r,
-		     const struct prometheus *before)
+static void add_metric_delta(struct measurement *m, const struct rf_ctl_metric *r,
+			     const struct metric_rows *before)
 {
 	struct rf_histogram h, old;
 
 	memcpy(h.bucket, r->bucket, sizeof(h.bucket));
 	for (unsigned i = 0; i < before->count; i++)
-		if (same(r, &before->row[i])) {
+		if (is_same_metric_series(r, &before->row[i])) {
 			memcpy(old.bucket, before->row[i].bucket, sizeof(old.bucket));
-			needless_since(&h, &old);
+			subtract_histogram(&h, &old);
 		}
 	if (r->metric == RF_METRIC_LOOP_DELAY)
-		add_up(&m->quiet.host, &h, false);
+		merge_histogram(&m->stalls.host, &h, false);
 	else if (r->metric == RF_METRIC_DISK_OPERATION)
-		add_up(&m->quiet.disk, &h, false);
+		merge_histogram(&m->stalls.disk, &h, false);
 	else /* the peer that was silent most often */
-		add_up(&m->quiet.network, &h, true);
-	m->quiet.peers |= r->metric == RF_METRIC_PEER_GAP && !needless_none(&h);
+		merge_histogram(&m->stalls.network, &h, true);
+	m->stalls.has_peers |= r->metric == RF_METRIC_PEER_GAP && !is_histogram_empty(&h);
 }
 
 /* It wakes with a priority that this command does not have: what it felt counts. */
-static void take_daemon(struct measured *m, const struct prometheus *before)
+static void collect_daemon_metrics(struct measurement *m, const struct metric_rows *before)
 {
-	struct prometheus now;
+	struct metric_rows now;
 
-	m->felt = before->count && !prometheus_ask(&now, true);
-	if (!m->felt)
+	m->from_daemon = before->count && !prometheus_query(&now, true);
+	if (!m->from_daemon)
 		return;
-	m->quiet.host = (struct rf_histogram){.sum_ns = 0};
+	m->stalls.host = (struct rf_histogram){.sum_ns = 0};
 	for (unsigned i = 0; i < now.count; i++)
 		if (now.row[i].metric == RF_METRIC_LOOP_DELAY ||
 		    now.row[i].metric == RF_METRIC_DISK_OPERATION ||
 		    now.row[i].metric == RF_METRIC_PEER_GAP)
-			take_row(m, &now.row[i], before);
+			add_metric_delta(m, &now.row[i], before);
 	prometheus_free(&now);
 }
 
 /* ---- for a while ---- */
 
 /* Anything that is late here would have been late in a daemon, too. */
-static void rest(struct measured *m, int ms)
+static void sleep_and_measure_delay(struct measurement *m, int ms)
 {
 	uint64_t planned = rf_boot_ns() + ms * 1000000ull, now;
 
 	poll(NULL, 0, ms);
 	now = rf_boot_ns();
-	rf_histogram_add(&m->quiet.host, now > planned ? now - planned : 0);
+	rf_histogram_add(&m->stalls.host, now > planned ? now - planned : 0);
 }
 
-static void bar(const struct measured *m, long long done_ms, uint32_t for_ms)
+static void draw_progress_bar(const struct measurement *m, long long done_ms,
+			      uint32_t duration_ms)
 {
 	char cells[31] = "";
-	int full = for_ms ? (int)(30 * done_ms / for_ms) : 30;
+	int full = duration_ms ? (int)(30 * done_ms / duration_ms) : 30;
 
 	for (int i = 0; i < 30; i++)
 		cells[i] = i < full ? '#' : '.';
 	fprintf(stderr,
 		"\r[%s] %lld of %u s  worst read %.3f ms  disk %.3f ms  network %.3f ms ",
-		cells, done_ms / 1000, for_ms / 1000, (double)m->reads.worst_us / 1000,
+		cells, done_ms / 1000, duration_ms / 1000, (double)m->reads.worst_us / 1000,
 		(double)m->disk.worst_us / 1000, (double)m->rtt.worst_us / 1000);
 }
 
-int measure(struct measured *m, const struct disk *disk, unsigned disks, uint32_t for_ms)
+int measure_latencies(struct measurement *m, const struct disk *disk, unsigned disks,
+		      uint32_t duration_ms)
 {
 	bool show = isatty(STDERR_FILENO) && !tool.quiet;
-	long long begin = rf_boot_ms(), now = begin, looked = 0, drawn = 0;
-	struct prometheus before;
+	long long begin = rf_boot_ms(), now = begin, polled = 0, drawn = 0;
+	struct metric_rows before;
 	unsigned next = 0;
 	int rc = 0;
 
-	*m = (struct measured){.daemon = false};
-	prometheus_ask(&before, true);
-	while (!rc && (now = rf_boot_ms()) - begin < for_ms) {
-		if (now - looked >= LOOK_EVERY_MS) {
-			looked = now;
-			if (look(m) && !disks) /* nothing else to measure */
-				rc = control_lost(0);
+	*m = (struct measurement){.has_daemon = false};
+	prometheus_query(&before, true);
+	while (!rc && (now = rf_boot_ms()) - begin < duration_ms) {
+		if (now - polled >= STATUS_INTERVAL_MS) {
+			polled = now;
+			if (sample_daemon_status(m) && !disks) /* nothing else to measure */
+				rc = control_fail_unreachable(0);
 		}
 		if (disks && !rc)
-			rc = read_one(m, &disk[next++ % disks]);
-		if (show && now - drawn >= BAR_EVERY_MS) {
+			rc = sample_disk_read(m, &disk[next++ % disks]);
+		if (show && now - drawn >= PROGRESS_INTERVAL_MS) {
 			drawn = now;
-			bar(m, now - begin, for_ms);
+			draw_progress_bar(m, now - begin, duration_ms);
 		}
-		rest(m, disks ? READ_EVERY_MS : LOOK_EVERY_MS / 4);
+		sleep_and_measure_delay(m, disks ? READ_INTERVAL_MS : STATUS_INTERVAL_MS / 4);
 	}
 	if (show)
 		fputs("\r\033[K", stderr);
 	if (!rc)
-		take_daemon(m, &before);
+		collect_daemon_metrics(m, &before);
 	prometheus_free(&before);
 	return rc;
 }
 
-void measure_free(struct measured *m)
+void measure_free(struct measurement *m)
 {
 	free(m->reads.us);
 	free(m->disk.us);
 	free(m->rtt.us);
-	*m = (struct measured){.daemon = false};
+	*m = (struct measurement){.has_daemon = false};
 }
