@@ -60,6 +60,7 @@ E2E_TESTS := \
 	tests/e2e/session.sh \
 	tests/e2e/ghost.sh \
 	tests/e2e/start-limit.sh \
+	tests/e2e/lab-cleanup.sh \
 	tests/e2e/late-storage.sh \
 	tests/e2e/few-files.sh \
 	tests/e2e/log-fails.sh \
