@@ -40,23 +40,23 @@ CHECK_SUITES := $(FAST_SUITES) check-compat check-e2e check-permissions check-in
 
 # make check-system: real packages, service managers and VMs. These suites mostly wait, so the
 # long simulations run beside them.
-SYSTEM_SUITES := check-fuzz check-threads check-agents check-alerts check-told-quick check-deb \
+SYSTEM_SUITES := check-fuzz check-no-io-uring check-agents check-alerts check-fault-reporting-quick check-deb \
 	check-services check-manual check-vm-quick check-integrity \
-	check-scenario-kills check-sim check-sim-days check-reserve check-model
+	check-scenario-mutants check-sim check-sim-daemon check-sim-reservation check-model
 
 # make check-long: everything else.
-LONG_SUITES := check-change check-upgrade check-told demo-db check-rpm check-firewall \
+LONG_SUITES := check-change check-upgrade check-fault-reporting demo-db check-rpm check-firewall \
 	check-container check-services-upgrade check-services-examples check-services-vm \
-	check-services-zfs check-vm check-san check-luns check-stale check-nvme check-oldest \
-	check-vm-debug check-next torture torture-lab torture-storm soak \
-	check-mutants check-arch coverage model-change model-full
+	check-services-zfs check-vm check-san check-multi-lun check-stale-writes check-nvme check-oldest-kernel \
+	check-vm-debug check-debian-stable torture torture-e2e torture-operations soak \
+	check-mutants check-cross-arch coverage check-model-change check-model-full
 
 # Shortcuts for a part of another suite.
-PARTIAL_SUITES := check-san-quick check-vm-stock
+PARTIAL_SUITES := check-san-quick check-vm-secure-boot
 
 # These suites do not depend on the clock. They use the processor time that the others leave.
-IDLE_SUITES := lint check-scenario-kills check-sim check-sim-days check-reserve check-model \
-	check-mutants check-arch coverage model-change model-full
+IDLE_SUITES := lint check-scenario-mutants check-sim check-sim-daemon check-sim-reservation check-model \
+	check-mutants check-cross-arch coverage check-model-change check-model-full
 
 # $(call rf_run_suites,SUITES)
 rf_run_suites = $(rf_with_make) RF_IDLE_SUITES='$(IDLE_SUITES)' tests/lib/run-suites $(or $(SUITES),$(1))

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # Every command that asks the daemon, one a line, as it is asked of a healthy node
-# that leads: `make bench-commands` measures each, tests/e2e/answers.sh asks each of
+# that leads: `make bench-commands` measures each, tests/e2e/command-timeouts.sh asks each of
 # a daemon that hangs. What it takes is more than `ringfence --help` may forget.
 
 lab_commands() {

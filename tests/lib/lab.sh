@@ -4,7 +4,7 @@
 # The test lab: the library that builds a cluster on one machine. Every shell test sources this
 # file. The parts of the library are in tests/lib/lab/, and each part documents its functions.
 #
-#   . "$(dirname "$0")/../lib/lab.sh"
+#   . "$(dirname "$0")/lab.sh"
 #   lab_begin 3             # three hosts on a bridge, a key, and a formatted loop device
 #   lab_target              # the NBD server
 #   lab_start_workload      # a daemon and a writer on each node; waits for a leader

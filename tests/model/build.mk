@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The Promela model. `make check-model` is exhaustive for two nodes.
 
-.PHONY: check-model model-change model-full
+.PHONY: check-model check-model-change check-model-full
 
 check-model:
 	@tests/model/run quick
 
-model-full:
+check-model-full:
 	@tests/model/run full
 
-model-change:
+check-model-change:
 	@tests/model/run change

@@ -3,7 +3,7 @@
  * ringfence-protocol(7) on one disk and one volume: claim, superseded, exclusion,
  * renewal. `make check-model` explores every interleaving of two nodes,
  * then removes one rule after another and insists that spin finds the broken
- * promise. `make model-full` does three nodes and wider bounds.
+ * promise. `make check-model-full` does three nodes and wider bounds.
  *
  * What can happen: a write lands at any time after it was submitted, or never;
  * its writer gives up or dies meanwhile and the write stays as a ghost; nodes

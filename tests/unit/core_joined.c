@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A core without a world, see core_world.h. */
+/* A core without a world, see core_harness.h. */
 #include <stdlib.h>
 
-#include "core_world.h"
+#include "core_harness.h"
 
 struct rf_core *core_joined(void)
 {

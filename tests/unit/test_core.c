@@ -4,7 +4,7 @@
  * slot that another incarnation took, a fence that knows a newer epoch, a fencer that is gone,
  * a health check that says no.
  */
-#include "core_world.h"
+#include "core_harness.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * What fails again and again: leaderships that end before they are active cost an epoch each,
  * so they are tried less and less often; and a trouble that is over is not told any more.
  */
-#include "core_world.h"
+#include "core_harness.h"
 
 #define S_NS 1000000000ull
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The core, alone in a small world. Who leads, as status, hooks and metrics are told. */
-#include "core_world.h"
+#include "core_harness.h"
 
 #define LIFE 2000u
 

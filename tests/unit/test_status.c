@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "core_world.h"
+#include "core_harness.h"
 #include "ringfence/fence.h"
 #include "daemon/control/status.h"
 

@@ -43,7 +43,7 @@ static uint64_t client_network(const struct sockaddr *sa)
 /*
  * From any thread: the thread that serves the connection reads its end and closes it. The
  * descriptor is still this connection's: libmicrohttpd notifies before it closes
- * (MHD_cleanup_connections() in its daemon.c), and that takes the lock.
+ * (MHD_cleanup_connections() in its background_server.c), and that takes the lock.
  */
 static void disconnect_client(struct http_client *p)
 {

@@ -5,4 +5,4 @@
 
 check-permissions: all
 	@tests/lint/permissions
-	@tests/lib/run permissions tests/e2e/permissions/page.sh
+	@tests/lib/run permissions tests/e2e/permissions/security-table.sh

@@ -143,7 +143,7 @@ vm_check_logs() {
 		vm_read_output "$1" | sed -n "s/^not ok/&, in machine $1:/p"
 		rc=1
 	fi
-	tests/vm/scan "$(vm_print_log_path "$1" kernel)" || rc=1
+	tests/vm/scan-kernel-log "$(vm_print_log_path "$1" kernel)" || rc=1
 	return $rc
 }
 

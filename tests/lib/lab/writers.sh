@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # The write workload and its verification. A writer (writer.c) fills the volume with stamped blocks
-# and logs each result. lab_check compares these logs with the disk (check.c).
+# and logs each result. lab_check compares these logs with the disk (write_checker.c).
 
 declare -gA LAB_WRITER # by node: the process ID of its writer
 LAB_BLOCKS=64          # the number of blocks that the writers use

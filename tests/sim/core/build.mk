@@ -11,29 +11,29 @@ RF_SIM_SOURCES := \
 	daemon/lib/sys/secret.c \
 	daemon/net/aead.c \
 	tests/sim/core/fault_mix.c \
-	tests/sim/core/direct.c \
+	tests/sim/core/direct_writer.c \
 	tests/sim/core/disk.c \
 	tests/sim/core/faults.c \
 	tests/sim/core/gate.c \
-	tests/sim/core/heap.c \
+	tests/sim/core/event_heap.c \
 	tests/sim/core/host.c \
-	tests/sim/core/crossing.c \
-	tests/sim/core/moves.c \
+	tests/sim/core/area_switch.c \
+	tests/sim/core/migrate.c \
 	tests/sim/core/net.c \
 	tests/sim/core/operator.c \
 	tests/sim/core/oracle.c \
 	tests/sim/core/oracle_epoch.c \
 	tests/sim/core/oracle_fence.c \
-	tests/sim/core/oracle_live.c \
+	tests/sim/core/oracle_liveness.c \
 	tests/sim/core/oracle_state.c \
 	tests/sim/core/oracle_write.c \
 	tests/sim/core/repair.c \
 	tests/sim/core/replace.c \
 	tests/sim/core/scale.c \
 	tests/sim/core/snapshot.c \
-	tests/sim/core/standin.c \
+	tests/sim/core/holder.c \
 	tests/sim/core/target.c \
-	tests/sim/core/twins.c \
+	tests/sim/core/duplicate_node.c \
 	tests/sim/core/world.c \
 	daemon/lib/area/migrate_copy.c \
 	daemon/lib/area/migrate_read.c \

@@ -95,7 +95,8 @@ enum fence {
 	FENCE_NONE,   /* advisory (driver none): nothing but obedience and expiry */
 };
 
-/* The fence of programs that use the LUN directly (direct.c). All volumes are FENCE_NONE then.
+/* The fence of programs that use the LUN directly (direct_writer.c). All volumes are FENCE_NONE
+ * then.
  */
 enum direct_fence { DIRECT_OFF, DIRECT_EXPIRY, DIRECT_RESERVATION };
 

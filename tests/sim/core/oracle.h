@@ -6,7 +6,7 @@
  *   oracle_fence.c   2  a takeover is reported after the victim's last write
  *   oracle_epoch.c   3  an epoch is handed out once; promises are kept
  *   oracle_state.c   4  acknowledged state is read by every later leader
- *   oracle_live.c    5  a leader is found in time; a healthy one stays
+ *   oracle_liveness.c    5  a leader is found in time; a healthy one stays
  *
  * They look at what the world sees (records, writes, datagrams, decisions), not
  * at what the core believes, except through the views that status uses too.

@@ -145,7 +145,7 @@ struct stamp { /* of a write; epoch 0 = none */
 	uint64_t epoch, incarnation;
 };
 
-/* A program that uses the LUN directly, and its host's cache and queue (direct.c). */
+/* A program that uses the LUN directly, and its host's cache and queue (direct_writer.c). */
 struct direct {
 	struct stamp program, dirty;
 	bool is_running, has_pass;
@@ -184,7 +184,7 @@ struct target_wait {
 
 struct target { /* of one volume: enforcement at the storage */
 	uint64_t epoch, incarnation;
-	uint64_t writes; /* that have reached the medium; direct.c only */
+	uint64_t writes; /* that have reached the medium; direct_writer.c only */
 	uint32_t node, in_flight, waits;
 	struct target_wait wait[16];
 };
@@ -223,7 +223,7 @@ struct host {
 			    [256]; /* sealed: for when the daemon dies on a living host */
 	uint32_t exit_message_len[RF_EXIT_MESSAGES];
 	struct holder holder;
-	uint32_t area_index;       /* that its daemon and its life belong to: moves.c */
+	uint32_t area_index;       /* that its daemon and its life belong to: migrate.c */
 	uint32_t built_area_index; /* that memory and seal were made for */
 	bool needs_switch;         /* it ended in order to */
 	struct area_switch *area_switch;
@@ -403,7 +403,7 @@ void target_formatted(struct sim *w);
 void target_idle(struct sim *w, struct host *h, uint32_t volume);
 bool volume_at_target(const struct sim *w, uint32_t volume);
 
-/* ---- direct.c; the functions that return bool do nothing if they return false ---- */
+/* ---- direct_writer.c; the functions that return bool do nothing if they return false ---- */
 void direct_describe_fence(struct sim *w, struct host *h);
 void direct_start(struct sim *w, struct host *h, const struct rf_effect *promote);
 bool direct_cancel(struct sim *w, struct host *h, const struct rf_effect *cancel);
@@ -429,7 +429,7 @@ bool host_in_current_area(const struct sim *w, const struct host *h); /* of the 
 bool host_leads(const struct sim *w, const struct host *h, uint32_t volume);
 struct host *host_leader(struct sim *w, uint32_t volume);
 
-/* ---- moves.c, crossing.c: `ringfence change` ---- */
+/* ---- migrate.c, area_switch.c: `ringfence change` ---- */
 
 struct area_store {
 	struct rf_store store;
@@ -451,7 +451,7 @@ void area_switch_event(struct sim *w, struct host *h);
 void area_switch_kill(struct host *h);
 void area_switch_end(struct sim *w, struct host *h); /* the run is over */
 
-/* ---- standin.c ---- */
+/* ---- holder.c ---- */
 void holder_save_checkpoint(void *host);
 bool holder_begin(struct sim *w, struct host *h); /* false: there is no life to go on */
 void holder_event(struct sim *w, const struct sim_event *e);
@@ -473,7 +473,7 @@ void fault_inject(struct sim *w, struct host *h, uint32_t volume, enum fault f);
 void fault_event(struct sim *w);
 void fault_phase_end(struct sim *w);
 
-/* ---- twins.c ---- */
+/* ---- duplicate_node.c ---- */
 void duplicate_node_toggle(struct sim *w);
 void duplicate_node_wake(struct sim *w, const struct host *h, const struct disk_op *op);
 

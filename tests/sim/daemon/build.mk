@@ -1,28 +1,28 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Days of a cluster: the daemon that ships, under a simulated kernel (days.h).
+# Days of a cluster: the daemon that ships, under a simulated kernel (daemon_sim.h).
 #
-#   make check-sim-days                 one day with a fault an hour, part of `make check`
-#   make sim-days DAYS=30 JOBS=2        more of them, in clusters side by side
-#   make sim-days DAYS=3 SEED=77        other days
+#   make check-sim-daemon                 one day with a fault an hour, part of `make check`
+#   make sim-daemon DAYS=30 JOBS=2        more of them, in clusters side by side
+#   make sim-daemon DAYS=3 SEED=77        other days
 
 RF_DAYS_CALLS := tests/sim/daemon/call_files.c tests/sim/daemon/call_process.c tests/sim/daemon/call_sockets.c \
-	tests/sim/daemon/ring.c
+	tests/sim/daemon/io_uring.c
 RF_DAYS_SOURCES := $(RF_DAYS_CALLS) \
-	tests/sim/daemon/age.c \
+	tests/sim/daemon/counter_wrap.c \
 	tests/sim/daemon/child.c \
 	tests/sim/daemon/client.c \
 	tests/sim/daemon/cluster.c \
 	tests/sim/daemon/files.c \
 	tests/sim/daemon/main.c \
-	tests/sim/daemon/people.c \
-	tests/sim/daemon/plant.c \
+	tests/sim/daemon/operator.c \
+	tests/sim/daemon/injected_bugs.c \
 	tests/sim/daemon/process.c \
-	tests/sim/daemon/trouble.c \
-	tests/sim/daemon/watch.c \
+	tests/sim/daemon/faults.c \
+	tests/sim/daemon/uptime_checks.c \
 	tests/sim/daemon/worker.c
 
-$(eval $(call rf_program,rf-days,$(RF_DAYS_SOURCES),librf-sim librf-core librf-format,liburing libsodium))
-$(B)/bin/rf-days: private LDFLAGS += -rdynamic
+$(eval $(call rf_program,rf-sim-daemon,$(RF_DAYS_SOURCES),librf-sim librf-core librf-format,liburing libsodium))
+$(B)/bin/rf-sim-daemon: private LDFLAGS += -rdynamic
 $(B)/obj/tests/sim/daemon/process.o: RF_PURE := -U_FORTIFY_SOURCE
 
 # The objects of ringfenced once more; what call_*.c and entry.c define is called there, and
@@ -35,11 +35,11 @@ RF_DAYS_DAEMON := $(call rf_objects,$(RF_DAEMON_SOURCES) tests/sim/daemon/entry.
 RF_DAYS_REST := $(B)/obj/tests/sim/daemon/rest
 
 $(eval $(call rf_compile,tests/sim/daemon/entry.c,))
-$(B)/lib/rf-days.so: private RF_PKGS := libsodium inih
-$(B)/lib/rf-days.so: $(RF_DAYS_DAEMON) $(RF_DAYS_CALLS) tests/sim/daemon/unsimulated
+$(B)/lib/rf-sim-daemon.so: private RF_PKGS := libsodium inih
+$(B)/lib/rf-sim-daemon.so: $(RF_DAYS_DAEMON) $(RF_DAYS_CALLS) tests/sim/daemon/list-unsimulated-calls
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
-	@tests/sim/daemon/unsimulated "$(RF_DAYS_WRAPPED)" $(RF_DAYS_DAEMON) >$(RF_DAYS_REST)
+	@tests/sim/daemon/list-unsimulated-calls "$(RF_DAYS_WRAPPED)" $(RF_DAYS_DAEMON) >$(RF_DAYS_REST)
 	@{ echo 'void days_unsimulated(const char *name);'; \
 		sed 's/.*/void __wrap_&(void); void __wrap_&(void) { days_unsimulated("&"); }/' \
 			$(RF_DAYS_REST); } >$(RF_DAYS_REST).c
@@ -48,15 +48,15 @@ $(B)/lib/rf-days.so: $(RF_DAYS_DAEMON) $(RF_DAYS_CALLS) tests/sim/daemon/unsimul
 		$$(sed 's/^/-Wl,--wrap=/' $(RF_DAYS_REST)) -o $@ $(RF_DAYS_REST).c $(filter %.o,$^) \
 		-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(call rf_flags,libs) $(LDLIBS)
 
-RF_BUILT_EXTRA += $(B)/lib/rf-days.so
+RF_BUILT_EXTRA += $(B)/lib/rf-sim-daemon.so
 
 DAYS ?= 1
 SEED ?= 1
 
-.PHONY: sim-days check-sim-days
-sim-days: $(B)/bin/rf-days $(B)/lib/rf-days.so $(B)/bin/ringfence
-	@$(B)/bin/rf-days --days $(DAYS) --jobs $(JOBS) --seed $(SEED)
+.PHONY: sim-daemon check-sim-daemon
+sim-daemon: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
+	@$(B)/bin/rf-sim-daemon --days $(DAYS) --jobs $(JOBS) --seed $(SEED)
 
-check-sim-days: $(B)/bin/rf-days $(B)/lib/rf-days.so $(B)/bin/ringfence
-	@tests/sim/daemon/plants $(B)/bin/rf-days
-	@$(B)/bin/rf-days --days 1
+check-sim-daemon: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
+	@tests/sim/daemon/check-injected-bugs $(B)/bin/rf-sim-daemon
+	@$(B)/bin/rf-sim-daemon --days 1

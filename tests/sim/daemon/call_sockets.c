@@ -156,7 +156,7 @@ static const struct sockaddr *address_inside(const struct sockaddr *to, struct s
 	path_inside(running, ((const struct sockaddr_un *)to)->sun_path, path);
 	*out = (struct sockaddr_un){.sun_family = AF_UNIX};
 	if (strlen(path) >= sizeof(out->sun_path)) {
-		fprintf(stderr, "rf-days: %s: too long for a socket; set TMPDIR\n", path);
+		fprintf(stderr, "rf-sim-daemon: %s: too long for a socket; set TMPDIR\n", path);
 		exit(2);
 	}
 	memcpy(out->sun_path, path, strlen(path) + 1);
@@ -264,7 +264,7 @@ CALL(ssize_t, recvmsg, int fd, struct msghdr *message, int flags)
 	return n;
 }
 
-/* ---- the network: sockets that are none; ring.c sends and receives ---- */
+/* ---- the network: sockets that are none; io_uring.c sends and receives ---- */
 
 CALL(int, socket, int domain, int type, int protocol)
 {

@@ -7,7 +7,7 @@
 #ifndef RF_DAYS_CALLS_H
 #define RF_DAYS_CALLS_H
 
-#include "days.h"
+#include "daemon_sim.h"
 
 #define CALL(type, name, ...)                                                   \
 	__attribute__((visibility("default"))) type __wrap_##name(__VA_ARGS__); \

@@ -14,7 +14,7 @@
 #include "entry.h"
 #include "daemon/hooks/protocol.h"
 
-#include "days.h"
+#include "daemon_sim.h"
 
 #define HELPER_NS (20 * RF_MS_NS) /* it may take so long */
 

@@ -9,7 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "days.h"
+#include "daemon_sim.h"
 
 static int connect_control_socket(const struct machine *m)
 {

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "days.h"
+#include "daemon_sim.h"
 
 #define VOLUMES 2u
 
@@ -148,7 +148,8 @@ void cluster_run(const struct options *o, struct result *r)
 	r->violations = test_env->violated;
 	watch_result(r);
 	if (test_env->violated)
-		printf("violation: %s\nagain: rf-days --seed %llu --days %g --every %g%s%s%s "
+		printf("violation: %s\nagain: rf-sim-daemon --seed %llu --days %g --every "
+		       "%g%s%s%s "
 		       "--trace\n",
 		       test_env->violation, (unsigned long long)o->seed, o->days,
 		       (double)o->every_ns / (60.0 * (double)SECOND_NS),

@@ -16,7 +16,7 @@
 
 #include "entry.h"
 
-#include "days.h"
+#include "daemon_sim.h"
 
 extern char **environ;
 
@@ -26,7 +26,7 @@ void exit_with_error(const char *format, ...)
 {
 	va_list ap;
 
-	fputs("rf-days: ", stderr);
+	fputs("rf-sim-daemon: ", stderr);
 	va_start(ap, format);
 	vfprintf(stderr, format, ap);
 	va_end(ap);
@@ -126,7 +126,7 @@ static void run_program(const char *program, const char *const *argv)
 
 /* ---- of the run ---- */
 
-/* BUILD/bin/rf-days: the tool and the daemon lie beside it. */
+/* BUILD/bin/rf-sim-daemon: the tool and the daemon lie beside it. */
 static void find_build(void)
 {
 	ssize_t n = readlink("/proc/self/exe", build, sizeof(build) - 1);
@@ -142,7 +142,7 @@ void files_begin(void)
 	const char *where = getenv("TMPDIR");
 
 	find_build();
-	snprintf(top, sizeof(top), "%s/rf-days.XXXXXX", where ? where : "/tmp");
+	snprintf(top, sizeof(top), "%s/rf-sim-daemon.XXXXXX", where ? where : "/tmp");
 	if (!mkdtemp(top))
 		exit_with_error("%s: %s", top, strerror(errno));
 	run_program(format_path("%s/bin/ringfence", build),
@@ -222,7 +222,7 @@ void machine_install(struct machine *m)
 
 	snprintf(m->root, sizeof(m->root), "%s/n%u", top, m->host->id);
 	snprintf(m->object_path, sizeof(m->object_path), "%s/ringfenced.so", m->root);
-	copy_file(format_path("%s/lib/rf-days.so", build), m->object_path, 0644);
+	copy_file(format_path("%s/lib/rf-sim-daemon.so", build), m->object_path, 0644);
 	copy_file(format_path("%s/key", top), format_path("%s/etc/ringfence/key", m->root),
 		  0600);
 	for (size_t i = 0; i < sizeof(empty) / sizeof(empty[0]); i++)

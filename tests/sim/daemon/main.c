@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "days.h"
+#include "daemon_sim.h"
 
 #define CLUSTERS_MAX 64u
 #define SHARE_DAYS 5.0 /* of one cluster, except for the first */
@@ -26,7 +26,7 @@ struct plan {
 
 __attribute__((noreturn)) static void exit_with_usage(void)
 {
-	fputs("usage: rf-days [--days N] [--jobs N] [--seed N] [--every MINUTES]\n"
+	fputs("usage: rf-sim-daemon [--days N] [--jobs N] [--seed N] [--every MINUTES]\n"
 	      "               [--lasting] [--trace] [--keep] [--plant NAME]\n",
 	      stderr);
 	exit(2);
@@ -106,7 +106,7 @@ static void fork_cluster_run(struct run *run)
 	fflush(stdout);
 	pid = fork();
 	if (pid < 0) {
-		perror("rf-days: fork");
+		perror("rf-sim-daemon: fork");
 		exit(2);
 	}
 	if (pid)
@@ -174,17 +174,17 @@ int main(int argc, char **argv)
 	p.run = mmap(NULL, CLUSTERS_MAX * sizeof(*p.run), PROT_READ | PROT_WRITE,
 		     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (p.run == MAP_FAILED) {
-		perror("rf-days: mmap");
+		perror("rf-sim-daemon: mmap");
 		return 2;
 	}
 	split_days(&p);
 	good = run_all(&p);
 	sum_results(&p, &r);
 	if (!good) {
-		fputs("rf-days: a cluster could not be simulated to its end\n", stderr);
+		fputs("rf-sim-daemon: a cluster could not be simulated to its end\n", stderr);
 		return 2;
 	}
-	printf("sim-days: days=%.3g faults=%" PRIu64 " violations=%" PRIu64
+	printf("sim-daemon: days=%.3g faults=%" PRIu64 " violations=%" PRIu64
 	       " memory_growth_kib=%" PRIu64 " descriptors_growth=%" PRIu64
 	       " helpers_growth=%" PRIu64 " log_lines_a_day=%.0f leaderless_max_ms=%" PRIu64
 	       "\n",

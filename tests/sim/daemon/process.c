@@ -14,7 +14,7 @@
 
 #include "entry.h"
 
-#include "days.h"
+#include "daemon_sim.h"
 
 #define STACK_BYTES (1u << 20)
 #define GUARD_BYTES 4096u
@@ -143,7 +143,7 @@ static void load_daemon_object(struct machine *m)
 		m->entry = (int (*)(int, char **))dlsym(m->object, "days_main");
 	if (m->object && m->entry)
 		return;
-	fprintf(stderr, "rf-days: %s\n", dlerror());
+	fprintf(stderr, "rf-sim-daemon: %s\n", dlerror());
 	exit(2);
 }
 
@@ -153,7 +153,7 @@ static void make_stack(struct machine *m)
 			MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
 	if (m->stack == MAP_FAILED || mprotect(m->stack, GUARD_BYTES, PROT_NONE) != 0 ||
 	    getcontext(&m->start_context) != 0) {
-		perror("rf-days: stack");
+		perror("rf-sim-daemon: stack");
 		exit(2);
 	}
 	m->start_context.uc_stack.ss_sp = m->stack;
@@ -198,7 +198,8 @@ static void clean_up_daemon(struct sim *w, struct host *h)
 		dlclose(m->object);
 	if (dlopen(m->object_path, RTLD_NOW | RTLD_NOLOAD)) {
 		fprintf(stderr,
-			"rf-days: %s cannot be unloaded: its next incarnation would find the "
+			"rf-sim-daemon: %s cannot be unloaded: its next incarnation would find "
+			"the "
 			"globals of this one\n",
 			m->object_path);
 		exit(2);

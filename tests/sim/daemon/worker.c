@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "days.h"
+#include "daemon_sim.h"
 
 #define ENDS_NS (800 * RF_MS_NS)
 

@@ -44,7 +44,7 @@ void schedule_event(uint64_t us, event_fn *what, void *who, uint64_t arg)
 	unsigned i = count++;
 
 	if (count > EVENTS_MAX) {
-		fprintf(stderr, "rf-reserve: too much happens at once\n");
+		fprintf(stderr, "rf-sim-reservation: too much happens at once\n");
 		abort();
 	}
 	heap[i].at = now + us;

@@ -113,7 +113,7 @@ static void run_fencer(void *who)
 	snprintf(check, sizeof(check), "check-ms=%u", mix.check_ms);
 	snprintf(limit, sizeof(limit), "abort-ms=%u", mix.abort_ms);
 	if (rf_driver_reservation.start(&h->state, params, err, sizeof(err))) {
-		fprintf(stderr, "rf-reserve: %s\n", err);
+		fprintf(stderr, "rf-sim-reservation: %s\n", err);
 		abort();
 	}
 	if (has_chain(h))

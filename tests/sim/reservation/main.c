@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-reserve --seeds A..B [--jobs N] [--trace] [--rough] [--luns] [--queues]
+ * rf-sim-reservation --seeds A..B [--jobs N] [--trace] [--rough] [--luns] [--queues]
  *            [--mutant NAME | --mutants]
  *
  * Each seed is a schedule in a world of its own (world.h). The first violation of a seed is
@@ -43,7 +43,7 @@ static void add(uint64_t *sum, uint64_t n)
 
 static void usage(void)
 {
-	fprintf(stderr, "usage: rf-reserve --seeds A..B [--jobs N] [--trace] [--rough] "
+	fprintf(stderr, "usage: rf-sim-reservation --seeds A..B [--jobs N] [--trace] [--rough] "
 			"[--luns] [--queues]\n"
 #ifdef RF_MUTANT
 			"                  [--mutant NAME | --mutants]\n"
@@ -86,7 +86,7 @@ static void run_seed(uint64_t seed)
 		return;
 	add(&sums->violations, 1);
 	fault_mix_describe();
-	printf("seed %" PRIu64 ": %s\nagain: rf-reserve --seeds %" PRIu64 "..%" PRIu64
+	printf("seed %" PRIu64 ": %s\nagain: rf-sim-reservation --seeds %" PRIu64 "..%" PRIu64
 	       " --trace%s%s%s\n",
 	       seed, violation, seed, seed, all_rough ? " --rough" : "",
 	       several_luns ? " --luns" : "", one_at_a_time ? " --queues" : "");

@@ -67,7 +67,7 @@ struct rf_worker *rf_worker_create(void (*work)(void *of), void (*end)(void *of)
 
 	while (w->in_use)
 		if (++w == workers + WORKERS_MAX) {
-			fprintf(stderr, "rf-reserve: too many paths\n");
+			fprintf(stderr, "rf-sim-reservation: too many paths\n");
 			abort();
 		}
 	w->owner = running;

@@ -203,7 +203,8 @@ static void without(const char *rule)
 static void without(const char *rule)
 {
 	(void)rule;
-	fprintf(stderr, "rf-scenario: this build has no mutants (make check-scenario-kills)\n");
+	fprintf(stderr,
+		"rf-scenario: this build has no mutants (make check-scenario-mutants)\n");
 	exit(2);
 }
 
@@ -211,7 +212,8 @@ static bool kills(struct script *s, const char *file)
 {
 	(void)s;
 	(void)file;
-	fprintf(stderr, "rf-scenario: this build has no mutants (make check-scenario-kills)\n");
+	fprintf(stderr,
+		"rf-scenario: this build has no mutants (make check-scenario-mutants)\n");
 	exit(2);
 }
 #endif

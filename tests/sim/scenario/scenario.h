@@ -46,7 +46,7 @@ struct script {
 /* run.c: the first failure of a script counts */
 __attribute__((format(printf, 2, 3))) void fail(struct script *s, const char *format, ...);
 
-/* words.c */
+/* tokens.c */
 const char *next_word(struct script *s, const char *what);  /* the next unused one */
 const char *option_text(struct script *s, const char *key); /* key=VALUE, or NULL */
 uint64_t option_number(struct script *s, const char *key, uint64_t otherwise);
@@ -57,7 +57,7 @@ struct host *parse_host(struct script *s, const char *text); /* 2, or 2b for its
 uint32_t volume_of(struct script *s);
 void check_all_words_used(struct script *s);
 
-/* act.c, record.c, look.c: one line of a script; false if the word is not theirs */
+/* commands.c, record.c, expect.c: one line of a script; false if the word is not theirs */
 bool run_action_command(struct script *s, const char *verb);
 bool run_record_command(struct script *s, const char *verb);
 bool run_expect_command(struct script *s, const char *verb);

@@ -2,14 +2,12 @@
 # The agents under Debian's own Pacemaker and keepalived, in namespaces.
 
 AGENT_TESTS := \
+	tests/system/agents/ocf-agent.sh \
+	tests/system/agents/fence-agent.sh \
 	tests/system/agents/keepalived.sh \
 	tests/system/agents/keepalived-clients.sh \
 	tests/system/agents/haproxy.sh \
-	tests/system/agents/volume.sh
-
-# Without Pacemaker: what it would ask.
-E2E_TESTS += \
-	tests/e2e/fence-agent.sh
+	tests/system/agents/pacemaker-failover.sh
 
 .PHONY: check-agents
 

@@ -12,13 +12,13 @@ PACKAGE_TESTS := \
 	tests/system/deb/dkms.sh
 
 DEB_TESTS := \
-	tests/system/deb/hosts.sh \
-	tests/system/deb/live.sh \
+	tests/system/deb/two-hosts.sh \
+	tests/system/deb/make-install.sh \
 	tests/system/deb/systemd.sh \
 	tests/system/deb/udev.sh \
-	tests/system/deb/unbound.sh
+	tests/system/deb/leader-target-unbound.sh
 
 check-deb: deb
-	$(rf_with_make) tests/system/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+	$(rf_with_make) tests/system/deb/build-next-version $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
 	$(rf_with_make); export MAKE; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
 		tests/lib/run deb $(DEB_TESTS) && exit $$packages

@@ -40,7 +40,7 @@ right() {
 }
 
 # Headers are there when the module comes, and come when it is there: a newer kernel.
-read -r own newer < <("$LAB_ROOT/tests/vm/series")
+read -r own newer < <("$LAB_ROOT/tests/vm/kernel-series")
 headers "$own"
 first=$RELEASE
 expect_exit 0 in_root sh -c 'dpkg --force-unsafe-io -i /mnt/debs/*.deb'

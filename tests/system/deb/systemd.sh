@@ -4,7 +4,7 @@
 # CASES 17, 28. The packages under a real systemd: the service with all it is told
 # and tells, what its sandbox leaves; the leader's target, and that an epoch is released only
 # when what is bound to it has stopped; reload, a crash, the watchdog; an upgrade; nothing
-# left. What two such hosts make of a bound unit: hosts.sh.
+# left. What two such hosts make of a bound unit: two-hosts.sh.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 . "$(dirname "$0")/units.sh"

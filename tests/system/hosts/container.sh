@@ -59,7 +59,7 @@ bring_here() {
 lab_needs podman runc debootstrap
 lab_begin 3
 base=$LAB_BUILD/roots/bare
-expect_exit 0 "$LAB_ROOT/tests/system/hosts/root" "$(apt_codename)" "$base"
+expect_exit 0 "$LAB_ROOT/tests/system/hosts/bootstrap-root" "$(apt_codename)" "$base"
 podman_of_our_own
 tar -C "$base" -c . | podman import -q - "$(page_example image | sed -n 's/^FROM //p')" || lab_fail "import"
 expect_exit 0 eval "$(page_example image | sed "s,build/deb,$LAB_BUILD/deb,")"

@@ -16,5 +16,5 @@ check-services-zfs: all
 	@VM=$(firstword $(VM)) tests/system/services/vm.sh zfs
 
 check-services-upgrade: deb
-	$(rf_with_make) tests/system/deb/next $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+	$(rf_with_make) tests/system/deb/build-next-version $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
 	@tests/lib/run services-upgrade tests/system/services/upgrade.sh

@@ -2,38 +2,38 @@
 # The target plugin and the fencer, against a real nbdkit and libnbd.
 
 $(eval $(call rf_test,nbd-key,tests/unit/nbdkit/key.c,$(RF_LIB),libsodium))
-$(eval $(call rf_test,nbd-latch,tests/unit/nbdkit/latch.c,librf-nbdkit $(RF_LIB)))
-$(eval $(call rf_test,nbd-judge,tests/unit/nbdkit/judge.c,librf-nbdkit $(RF_LIB),libsodium))
-$(eval $(call rf_test,nbd-switch,tests/unit/nbdkit/switch.c tests/unit/nbdkit/one_lab.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-epoch-lock,tests/unit/nbdkit/epoch_lock.c,librf-nbdkit $(RF_LIB)))
+$(eval $(call rf_test,nbd-quorum-write-check,tests/unit/nbdkit/quorum_write_check.c,librf-nbdkit $(RF_LIB),libsodium))
+$(eval $(call rf_test,nbd-epoch-switch,tests/unit/nbdkit/epoch_switch.c tests/unit/nbdkit/fixture.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-start,tests/unit/nbdkit/start.c tests/unit/nbdkit/one_lab.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-startup,tests/unit/nbdkit/startup.c tests/unit/nbdkit/fixture.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-user,tests/unit/nbdkit/user.c tests/unit/nbdkit/one_lab.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-run-as-user,tests/unit/nbdkit/run_as_user.c tests/unit/nbdkit/fixture.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
 $(eval $(call rf_test,nbd-quorum,tests/unit/nbdkit/quorum.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-fencer,tests/unit/nbdkit/fencer.c tests/unit/nbdkit/asked.c tests/unit/nbdkit/medium.c tests/unit/nbdkit/one_lab.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-fencer,tests/unit/nbdkit/fencer.c tests/unit/nbdkit/fencer_harness.c tests/unit/nbdkit/lossy_medium.c tests/unit/nbdkit/fixture.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-away,tests/unit/nbdkit/away.c tests/unit/nbdkit/asked.c tests/unit/nbdkit/one_lab.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-server-unavailable,tests/unit/nbdkit/server_unavailable.c tests/unit/nbdkit/fencer_harness.c tests/unit/nbdkit/fixture.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-daemon,tests/unit/nbdkit/daemon.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/one_lab.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-background-server,tests/unit/nbdkit/background_server.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/fixture.c tests/unit/nbdkit/lab.c,\
 	librf-nbdkit $(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-names,tests/unit/nbdkit/names.c tests/unit/nbdkit/asked.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-resolve,tests/unit/nbdkit/resolve.c tests/unit/nbdkit/fencer_harness.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-dial,tests/unit/nbdkit/dial.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/lab.c,librf-fencer $(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-lost,tests/unit/nbdkit/lost.c tests/unit/nbdkit/medium.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-connect,tests/unit/nbdkit/connect.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/lab.c,librf-fencer $(RF_LIB),libnbd libsodium))
+$(eval $(call rf_test,nbd-write-loss,tests/unit/nbdkit/write_loss.c tests/unit/nbdkit/lossy_medium.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
-$(eval $(call rf_test,nbd-data-path,tests/unit/nbdkit/data_path.c tests/unit/nbdkit/medium.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/one_lab.c tests/unit/nbdkit/lab.c,\
+$(eval $(call rf_test,nbd-data-path,tests/unit/nbdkit/data_path.c tests/unit/nbdkit/lossy_medium.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/fixture.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
 
 # What the tests start, and the shim that makes a disk slow.
-$(B)/tests/nbd-switch $(B)/tests/nbd-quorum $(B)/tests/nbd-fencer $(B)/tests/nbd-away $(B)/tests/nbd-daemon $(B)/tests/nbd-names \
-	$(B)/tests/nbd-lost $(B)/tests/nbd-start $(B)/tests/nbd-user $(B)/tests/nbd-data-path: \
+$(B)/tests/nbd-epoch-switch $(B)/tests/nbd-quorum $(B)/tests/nbd-fencer $(B)/tests/nbd-server-unavailable $(B)/tests/nbd-background-server $(B)/tests/nbd-resolve \
+	$(B)/tests/nbd-write-loss $(B)/tests/nbd-startup $(B)/tests/nbd-run-as-user $(B)/tests/nbd-data-path: \
 	| $(B)/lib/nbdkit-ringfence-plugin.so $(B)/bin/ringfence-fencer $(B)/tests/nbd-slow.so
-$(B)/tests/nbd-names: | $(B)/tests/nbd-no-dns.so
+$(B)/tests/nbd-resolve: | $(B)/tests/nbd-no-dns.so
 
-$(eval $(call rf_compile,tests/unit/nbdkit/slow.c))
-$(B)/tests/nbd-slow.so: $(B)/obj/tests/unit/nbdkit/slow.o
+$(eval $(call rf_compile,tests/unit/nbdkit/slow_disk.c))
+$(B)/tests/nbd-slow.so: $(B)/obj/tests/unit/nbdkit/slow_disk.o
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	@$(CC) $(RF_CFLAGS) $(LDFLAGS) -shared -o $@ $<

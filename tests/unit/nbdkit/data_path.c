@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The server must not serve stale data, confirm lost writes or execute late writes. */
-#include "medium.h"
-#include "one_lab.h"
+#include "lossy_medium.h"
+#include "fixture.h"
 #include "tcp.h"
 
 #include <endian.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The fencer process and its drivers, as the daemon talks to them (fence.h). */
-#include "asked.h"
-#include "one_lab.h"
-#include "medium.h"
+#include "fencer_harness.h"
+#include "fixture.h"
+#include "lossy_medium.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
 # Three nodes with the real daemon, each with its own gate over its own path to one
 # shared disk, in network namespaces of one VM. One application per node writes
 # through its gate and does not stop when its leadership ends. Faults; then stamps on the
-# disk and logs must agree (tests/lib/check.c); there is one clock here.
+# disk and logs must agree (tests/lib/write_checker.c); there is one clock here.
 # With STOCK=1 the gates are those of the stock kernel.
 . ./lib.sh
 if [ -n "$STOCK" ]; then

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# One node of tests/vm/luns: a volume on two LUNs, with reservations and gates. Carries out
+# One node of tests/vm/multi-lun: a volume on two LUNs, with reservations and gates. Carries out
 # what comes in on the third serial line, until the machine is ended from outside.
 . ./lib.sh
 node=$(sed -n 's/.*rf.node=\([0-9]*\).*/\1/p' /proc/cmdline)

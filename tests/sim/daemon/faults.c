@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * One fault an hour. All of them come before one comes again; most are those of
+ * tests/sim/core, which a daemon meets here with its files, sockets and children around it.
+ */
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon_sim.h"
+
+#define HELPERS 3u /* of a daemon: they open disks, start fencers, read configurations */
+#define HEAL_NS (20 * SECOND_NS) /* then nothing is wrong any more */
+
+/* What tests/sim/core does not know. */
+enum daemon_fault {
+	OWN_FENCER = F_COUNT,
+	OWN_HELPER,
+	OWN_HEALTH,
+	OWN_RELOAD,
+	OWN_WALL,
+	OWN_DISK_GONE,
+};
+
+static const uint32_t fault_list[] = {
+	F_KILL,       OWN_FENCER,  F_HANDOVER,   OWN_DISK_GONE, F_PAUSE,     F_PATH_SLOW,
+	OWN_WALL,     F_RESIGN,    F_PARTITION,  F_KILL_STEP,   F_PATH_LOST, OWN_HEALTH,
+	F_REBOOT,     F_DISK_SLOW, F_OP_PAUSE,   OWN_RELOAD,    F_CUT,       F_DISK_STUCK,
+	F_GATE_CLOSE, F_SHUTDOWN,  F_PATH_STUCK, F_DISK_LOST,   OWN_HELPER,  F_STOP_REQUEST,
+};
+#define FAULT_COUNT (sizeof(fault_list) / sizeof(fault_list[0]))
+
+static const char *const daemon_fault_names[] = {"fencer dies",        "helper dies",
+						 "health check fails", "bad configuration",
+						 "wall clock steps",   "device taken away"};
+
+static bool ends_incarnation(uint32_t what)
+{
+	return what == F_KILL || what == F_KILL_STEP || what == F_REBOOT ||
+	       what == F_SHUTDOWN || what == F_STOP_REQUEST || what == F_PAUSE ||
+	       what == OWN_HELPER;
+}
+
+/* The n-th of a deck that is shuffled anew for each round. */
+static uint32_t pick_next_fault(const struct options *o, uint64_t number)
+{
+	uint64_t seed = test_env->seed * 1000 + number / FAULT_COUNT;
+	uint32_t shuffled[FAULT_COUNT];
+	struct rng r;
+
+	memcpy(shuffled, fault_list, sizeof(fault_list));
+	rng_seed(&r, seed);
+	for (size_t i = FAULT_COUNT - 1; i > 0; i--) {
+		size_t other = rng_below(&r, i + 1);
+		uint32_t x = shuffled[i];
+
+		shuffled[i] = shuffled[other];
+		shuffled[other] = x;
+	}
+	while (o->keeps_daemons_alive && ends_incarnation(shuffled[number % FAULT_COUNT]))
+		number++;
+	return shuffled[number % FAULT_COUNT];
+}
+
+/* The kernel has lost the device: what was open is dead for ever, a new one can be opened
+ * when it is back. */
+static void remove_disk(struct machine *m)
+{
+	uint32_t disk = (uint32_t)rng_below(&test_env->rng, test_env->super.disk_count);
+
+	m->host->path[disk].lost_until =
+		test_env->now + rng_range(&test_env->rng, 1, 12 * SECOND_NS);
+	m->lost[disk]++;
+}
+
+static void kill_helper(struct machine *m)
+{
+	for (struct child *c = m->child; c < m->child + CHILDREN; c++)
+		if (c->kind == CHILD_HELPER && rng_below(&test_env->rng, 2)) {
+			child_exit(c);
+			break;
+		}
+	m->needs_poll = true;
+	process_run(m);
+}
+
+/* It must not take over any of it. */
+static void reload_bad(struct machine *m)
+{
+	enum config_variant good = m->variant;
+
+	machine_configure(m, CONFIG_BROKEN);
+	m->variant = good;
+	machine_signal(m, SIGHUP);
+}
+
+static void inject_daemon_fault(struct machine *m, uint32_t volume, enum daemon_fault what)
+{
+	struct child *c = child_fencer(m, volume);
+
+	switch (what) {
+	case OWN_FENCER:
+		if (!c)
+			return;
+		child_exit(c);
+		m->host->gate[volume].count = 0; /* what it had been asked */
+		m->needs_poll = true;
+		process_run(m);
+		break;
+	case OWN_HELPER:
+		kill_helper(m);
+		break;
+	case OWN_HEALTH:
+		child_health(m, false);
+		break;
+	case OWN_RELOAD:
+		reload_bad(m);
+		break;
+	case OWN_WALL:
+		m->wall_ns += (int64_t)rng_range(&test_env->rng, 0, 4 * HOUR_NS) -
+			      (int64_t)(2 * HOUR_NS);
+		break;
+	case OWN_DISK_GONE:
+		remove_disk(m);
+		break;
+	}
+}
+
+static uint32_t count_helpers(const struct machine *m)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < CHILDREN; i++)
+		n += m->child[i].kind == CHILD_HELPER && m->child[i].fd >= 0;
+	return n;
+}
+
+/* What tests/sim/core does not heal. Without a helper the log asks for a restart. */
+void fault_period_end(void)
+{
+	for (struct machine *m = machines; m < machines + MACHINES; m++) {
+		if (m->daemon && count_helpers(m) < HELPERS)
+			host_kill(test_env, m->host);
+		machine_configure(m, m->variant);
+		child_health(m, true);
+	}
+}
+
+void fault_period_begin(const struct options *o, uint64_t number)
+{
+	uint32_t volume = (uint32_t)rng_below(&test_env->rng, test_env->super.volumes);
+	struct host *h = host_leader(test_env, volume);
+	uint32_t what = pick_next_fault(o, number);
+
+	if (!h || !rng_ppm(&test_env->rng, test_env->mix.leader_ppm))
+		h = &test_env->host[rng_below(&test_env->rng, test_env->hosts)];
+	test_env->phase = PHASE_FAULTS;
+	trace(test_env, "fault: %s n%u vol=%u",
+	      what < F_COUNT ? fault_name((enum fault)what)
+			     : daemon_fault_names[what - F_COUNT],
+	      h->id, volume);
+	if (what < F_COUNT)
+		fault_inject(test_env, h, volume, (enum fault)what);
+	else
+		inject_daemon_fault(machine_of(h), volume, (enum daemon_fault)what);
+	schedule_timer(&machines[0], HEAL_NS - 1, LATER_HEAL, 0, 0);
+	schedule_event(test_env, test_env->now + HEAL_NS, EV_PHASE, 0, 0, 0, 0);
+}

@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What people and scripts do all day: once a minute somebody asks, keeps something, or
+ * reloads. While all is well every answer must be the right one.
+ */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon_sim.h"
+
+#define SETTLE_NS (70 * SECOND_NS) /* a minute without a slow disk: the timings fit again */
+#define LEAVE_NS (15 * SECOND_NS)  /* nothing is begun that a fault would meet half done */
+#define STATUS_ROWS (2u + test_env->super.volumes + test_env->super.id.nodes)
+
+static struct {
+	uint64_t minute;
+	uint64_t put, committed; /* numbers of states */
+	uint64_t begun;          /* number of the work that is under way, 0 = none */
+} request_state;
+
+__attribute__((format(printf, 3, 4))) static void expect_reply(const struct client *c,
+							       bool good, const char *format,
+							       ...)
+{
+	char what[RF_CTL_TEXT_BYTES + 64];
+	va_list ap;
+
+	if (good || test_env->phase != PHASE_STEADY)
+		return;
+	va_start(ap, format);
+	vsnprintf(what, sizeof(what), format, ap);
+	va_end(ap);
+	report_violation(test_env, "people", "request %u to n%u on %s: %s", c->q.verb,
+			 c->machine->host->id, c->q.volume, what);
+}
+
+static void expect_success(struct client *c, uint32_t code, const char *text)
+{
+	expect_reply(c, code == RF_EXIT_YES, "code %u: %s", code, text);
+}
+
+/* ---- status and metrics ---- */
+
+static void area_row(struct client *c, const struct rf_ctl_area *r)
+{
+	expect_reply(c, r->joined, "it has not joined");
+	expect_reply(c, r->disks_good == r->disks, "%u of %u quorum disks are good",
+		     r->disks_good, r->disks);
+	/* that a disk was slow once is said for as long as the daemon lives */
+	expect_reply(c, !(r->health & ~RF_HEALTH_SLOW_DISK), "its health is %x", r->health);
+}
+
+static void volume_row(struct client *c, const struct rf_ctl_volume *r)
+{
+	const struct host *leader = host_leader(test_env, r->volume);
+
+	expect_reply(c, r->has_leader && leader && r->owner == leader->id,
+		     "it names another leader");
+	expect_reply(c, (r->role == RF_ROLE_ACTIVE) == (leader == c->machine->host),
+		     "it leads, and says no; or does not, and says yes");
+	expect_reply(c, r->role != RF_ROLE_ACTIVE || r->lease_left_ms > 0, "its lease is over");
+	expect_reply(c, !r->unreadable && !r->suspected,
+		     "it cannot read, or suspects somebody");
+}
+
+static void node_row(struct client *c, const struct rf_ctl_node *r)
+{
+	const int64_t most = test_env->super.timing.suspect_ms;
+
+	expect_reply(c, r->state == RF_SLOT_JOINED, "a node has not joined");
+	expect_reply(c,
+		     r->node == c->machine->host->id ||
+			     (r->net_age_ms >= 0 && r->net_age_ms < most),
+		     "it does not hear a node");
+	expect_reply(c, r->disk_age_ms < most, "it does not see a node beat");
+}
+
+static void status_row(struct client *c, const struct rf_ctl_head *h, size_t bytes)
+{
+	(void)bytes;
+	if (h->kind == RF_CTL_ROW_AREA)
+		area_row(c, (const void *)h);
+	else if (h->kind == RF_CTL_ROW_VOLUME)
+		volume_row(c, (const void *)h);
+	else if (h->kind == RF_CTL_ROW_NODE)
+		node_row(c, (const void *)h);
+}
+
+static void status_done(struct client *c, uint32_t code, const char *text)
+{
+	expect_success(c, code, text);
+	expect_reply(c, c->rows == STATUS_ROWS, "rows are missing");
+}
+
+/* Everything is there, and nothing has run over. */
+static void metric_row(struct client *c, const struct rf_ctl_head *h, size_t bytes)
+{
+	const struct rf_ctl_metric *r = (const void *)h;
+
+	(void)bytes;
+	expect_reply(c, r->metric < RF_METRIC_COUNT, "a figure without a name");
+	expect_reply(c,
+		     r->value >= 0 || r->metric == RF_METRIC_LEASE_REMAINING ||
+			     r->metric == RF_METRIC_LEASE_MARGIN_MIN,
+		     "figure %u of \"%s\" (%s, %s) is %lld", r->metric, r->volume, r->label,
+		     r->label2, (long long)r->value);
+	c->a |= 1ull << r->metric;
+}
+
+static void metrics_done(struct client *c, uint32_t code, const char *text)
+{
+	const uint64_t least = 1ull << RF_METRIC_HAS_LEADER | 1ull << RF_METRIC_EPOCH |
+			       1ull << RF_METRIC_QUORUM | 1ull << RF_METRIC_LOOP_DELAY;
+
+	expect_success(c, code, text);
+	expect_reply(c, (c->a & least) == least, "figures are missing");
+}
+
+/* ---- what a leader keeps ---- */
+
+static void put_done(struct client *c, uint32_t code, const char *text)
+{
+	expect_success(c, code, text);
+	if (code == RF_EXIT_YES)
+		request_state.committed = c->a;
+}
+
+static void send_state_put(struct client *c)
+{
+	char text[32];
+
+	c->a = ++request_state.put;
+	c->done = put_done;
+	snprintf(text, sizeof(text), "state %" PRIu64, request_state.put);
+	client_send(c, text, strlen(text));
+}
+
+static void data_row(struct client *c, const struct rf_ctl_head *h, size_t bytes)
+{
+	const struct rf_ctl_data *r = (const void *)h;
+	char text[32];
+
+	(void)bytes;
+	snprintf(text, sizeof(text), "%.*s", (int)r->length, (const char *)r->bytes);
+	c->b = !strncmp(text, "state ", 6) ? strtoull(text + 6, NULL, 10) : 0;
+}
+
+static void get_done(struct client *c, uint32_t code, const char *text)
+{
+	expect_success(c, code, text);
+	expect_reply(c, c->b >= c->a && c->b <= request_state.put,
+		     "another state than the committed one");
+}
+
+static void work_done(struct client *c, uint32_t code, const char *text)
+{
+	expect_success(c, code, text);
+	if (code == RF_EXIT_YES)
+		request_state.begun = c->q.verb == RF_CTL_WORK_BEGIN ? c->a : 0;
+}
+
+static void send_work_request(struct client *c, uint64_t number)
+{
+	struct rf_ctl_work_arg arg = {.text = "somebody's work"};
+
+	c->a = number;
+	c->done = work_done;
+	snprintf(arg.id, sizeof(arg.id), "work-%" PRIu64, number);
+	client_send(c, &arg, sizeof(arg));
+}
+
+static void list_done(struct client *c, uint32_t code, const char *text)
+{
+	expect_success(c, code, text);
+	expect_reply(c, c->rows == (request_state.begun != 0),
+		     "other work than what was begun");
+}
+
+/* ---- reloading ---- */
+
+static void change_row(struct client *c, const struct rf_ctl_head *h, size_t bytes)
+{
+	(void)bytes;
+	expect_reply(c, ((const struct rf_ctl_change *)(const void *)h)->applied,
+		     "a change waits for a restart");
+}
+
+static void reload_done(struct client *c, uint32_t code, const char *text)
+{
+	expect_success(c, code, text);
+	expect_reply(c, c->rows == 1, "not the one change that was made");
+}
+
+/* ---- a minute ---- */
+
+static void send_query(struct machine *m, uint32_t verb,
+		       void (*row)(struct client *c, const struct rf_ctl_head *h, size_t bytes),
+		       void (*done)(struct client *c, uint32_t code, const char *text))
+{
+	struct client *c = client_new(m, verb, 0);
+
+	if (!c)
+		return;
+	c->a = verb == RF_CTL_STATE_GET ? request_state.committed : 0;
+	c->row = row;
+	c->done = done;
+	client_send(c, NULL, 0);
+}
+
+static void query_all_machines(uint32_t verb,
+			       void (*row)(struct client *c, const struct rf_ctl_head *h,
+					   size_t bytes),
+			       void (*done)(struct client *c, uint32_t code, const char *text))
+{
+	for (struct machine *m = machines; m < machines + MACHINES; m++)
+		send_query(m, verb, row, done);
+}
+
+static void send_update(struct machine *leader, uint32_t verb)
+{
+	struct client *c = client_new(leader, verb, 0);
+
+	if (!c)
+		return;
+	if (verb == RF_CTL_STATE_PUT)
+		send_state_put(c);
+	else
+		send_work_request(c, verb == RF_CTL_WORK_BEGIN ? request_state.minute
+							       : request_state.begun);
+}
+
+void send_periodic_request(void)
+{
+	const struct host *h = host_leader(test_env, 0);
+	struct machine *one = &machines[request_state.minute / 8 % MACHINES];
+
+	if (test_env->phase != PHASE_STEADY || !h ||
+	    test_env->now < test_env->fault_end + SETTLE_NS ||
+	    test_env->now + LEAVE_NS > test_env->steady_end)
+		return;
+	switch (request_state.minute++ % 8) {
+	case 0:
+		query_all_machines(RF_CTL_STATUS, status_row, status_done);
+		break;
+	case 1:
+		send_update(machine_of(h), RF_CTL_STATE_PUT);
+		break;
+	case 2:
+		query_all_machines(RF_CTL_STATE_GET, data_row, get_done);
+		break;
+	case 3:
+		query_all_machines(RF_CTL_METRICS, metric_row, metrics_done);
+		break;
+	case 4:
+		if (!request_state.begun)
+			send_update(machine_of(h), RF_CTL_WORK_BEGIN);
+		break;
+	case 5:
+		query_all_machines(RF_CTL_WORK_LIST, NULL, list_done);
+		break;
+	case 6:
+		if (request_state.begun)
+			send_update(machine_of(h), RF_CTL_WORK_END);
+		break;
+	default:
+		machine_configure(one, !one->variant);
+		send_query(one, RF_CTL_RELOAD, change_row, reload_done);
+	}
+}
