@@ -9,8 +9,8 @@
  * until it is answered (rule DRAIN), and the drivers answer from what they find, not
  * from memory. One that dies again and again is tried less and less often.
  */
-#ifndef RF_FENCERS_H
-#define RF_FENCERS_H
+#ifndef RF_DAEMON_FENCER_RESPAWN_H
+#define RF_DAEMON_FENCER_RESPAWN_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Interfaces between the top-level files of the daemon, which connect its modules to the core.
  */
-#ifndef RF_RINGFENCED_H
-#define RF_RINGFENCED_H
+#ifndef RF_DAEMON_RINGFENCED_H
+#define RF_DAEMON_RINGFENCED_H
 
 #include "daemon/control/server.h"
 #include "daemon/hooks/client.h"

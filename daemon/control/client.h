@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Inside the control socket: its clients, and what the files of this room do for them. */
-#ifndef RF_CONTROL_CLIENT_H
-#define RF_CONTROL_CLIENT_H
+#ifndef RF_DAEMON_CONTROL_CLIENT_H
+#define RF_DAEMON_CONTROL_CLIENT_H
 
 #include "server.h"
 #include "listen.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The listening end of the control socket. */
-#ifndef RF_CONTROL_LISTEN_H
-#define RF_CONTROL_LISTEN_H
+#ifndef RF_DAEMON_CONTROL_LISTEN_H
+#define RF_DAEMON_CONTROL_LISTEN_H
 
 #include <stddef.h>
 #include <sys/types.h>

@@ -8,8 +8,8 @@
  * No call of the owner is made from inside rf_control_on_role_change(), _event() or
  * _cancel(): they may be used within a step of the core.
  */
-#ifndef RF_CONTROL_SERVER_H
-#define RF_CONTROL_SERVER_H
+#ifndef RF_DAEMON_CONTROL_SERVER_H
+#define RF_DAEMON_CONTROL_SERVER_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the core knows, as rows of the control socket. */
-#ifndef RF_CONTROL_STATUS_H
-#define RF_CONTROL_STATUS_H
+#ifndef RF_DAEMON_CONTROL_STATUS_H
+#define RF_DAEMON_CONTROL_STATUS_H
 
 #include "daemon/core/core.h"
 #include "daemon/lib/status/status_keys.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The administrative state of this node. */
-#ifndef RF_CORE_ADMIN_H
-#define RF_CORE_ADMIN_H
+#ifndef RF_DAEMON_CORE_ADMIN_H
+#define RF_DAEMON_CORE_ADMIN_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* This node's Disk Paxos ballot for a volume. */
-#ifndef RF_CORE_BALLOT_H
-#define RF_CORE_BALLOT_H
+#ifndef RF_DAEMON_CORE_BALLOT_H
+#define RF_DAEMON_CORE_BALLOT_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Flushes of the host's page cache. */
-#ifndef RF_CORE_CACHE_H
-#define RF_CORE_CACHE_H
+#ifndef RF_DAEMON_CORE_CACHE_H
+#define RF_DAEMON_CORE_CACHE_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prevotes, votes and handovers. */
-#ifndef RF_CORE_CAMPAIGN_H
-#define RF_CORE_CAMPAIGN_H
+#ifndef RF_DAEMON_CORE_CAMPAIGN_H
+#define RF_DAEMON_CORE_CAMPAIGN_H
 
 #include "core.h"
 

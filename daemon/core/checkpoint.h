@@ -7,8 +7,8 @@
  * It passes from release to release: a change of these structs needs another
  * RF_CHECKPOINT_VERSION.
  */
-#ifndef RF_CORE_LIFE_H
-#define RF_CORE_LIFE_H
+#ifndef RF_DAEMON_CORE_CHECKPOINT_H
+#define RF_DAEMON_CORE_CHECKPOINT_H
 
 #include "daemon/lib/format/codec.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What this node knows from the claim region of a volume. */
-#ifndef RF_CORE_CLAIM_H
-#define RF_CORE_CLAIM_H
+#ifndef RF_DAEMON_CORE_CLAIM_H
+#define RF_DAEMON_CORE_CLAIM_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The committed state of a leader. */
-#ifndef RF_CORE_COMMIT_H
-#define RF_CORE_COMMIT_H
+#ifndef RF_DAEMON_CORE_COMMIT_H
+#define RF_DAEMON_CORE_COMMIT_H
 
 #include "core.h"
 

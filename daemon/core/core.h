@@ -15,8 +15,8 @@
  * cannot be applied, those after it that give or tell must not be applied
  * either; node.c carries that duty and turns each into a failed event.
  */
-#ifndef RF_CORE_CORE_H
-#define RF_CORE_CORE_H
+#ifndef RF_DAEMON_CORE_CORE_H
+#define RF_DAEMON_CORE_CORE_H
 
 #include "daemon/lib/format/change_record.h"
 #include "daemon/lib/format/codec.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The fences that this node and the other nodes declare for a volume. */
-#ifndef RF_CORE_DECLARATION_H
-#define RF_CORE_DECLARATION_H
+#ifndef RF_DAEMON_CORE_DECLARATION_H
+#define RF_DAEMON_CORE_DECLARATION_H
 
 #include "core.h"
 

@@ -6,8 +6,8 @@
  * tracks the version last submitted to it. A disk whose record is busy receives the newest
  * content when the record is free again (rule BUSY).
  */
-#ifndef RF_CORE_DISK_OPS_H
-#define RF_CORE_DISK_OPS_H
+#ifndef RF_DAEMON_CORE_DISK_OPS_H
+#define RF_DAEMON_CORE_DISK_OPS_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The gates that an earlier incarnation of this node left open. */
-#ifndef RF_CORE_EARLIER_GATES_H
-#define RF_CORE_EARLIER_GATES_H
+#ifndef RF_DAEMON_CORE_EARLIER_GATES_H
+#define RF_DAEMON_CORE_EARLIER_GATES_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Exclusion of the previous leaders, and the epoch sector. */
-#ifndef RF_CORE_EXCLUSION_H
-#define RF_CORE_EXCLUSION_H
+#ifndef RF_DAEMON_CORE_EXCLUSION_H
+#define RF_DAEMON_CORE_EXCLUSION_H
 
 #include "core.h"
 

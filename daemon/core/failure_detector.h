@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Failure detection for the leader of each volume. */
-#ifndef RF_CORE_FAILURE_DETECTOR_H
-#define RF_CORE_FAILURE_DETECTOR_H
+#ifndef RF_DAEMON_CORE_FAILURE_DETECTOR_H
+#define RF_DAEMON_CORE_FAILURE_DETECTOR_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The heartbeat timer and this node's slot. */
-#ifndef RF_CORE_HEARTBEAT_H
-#define RF_CORE_HEARTBEAT_H
+#ifndef RF_DAEMON_CORE_HEARTBEAT_H
+#define RF_DAEMON_CORE_HEARTBEAT_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Heartbeat datagrams and exit messages. */
-#ifndef RF_CORE_HEARTBEAT_SEND_H
-#define RF_CORE_HEARTBEAT_SEND_H
+#ifndef RF_DAEMON_CORE_HEARTBEAT_SEND_H
+#define RF_DAEMON_CORE_HEARTBEAT_SEND_H
 
 #include "core.h"
 

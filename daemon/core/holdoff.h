@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The time for which this node lets other nodes campaign first. */
-#ifndef RF_CORE_HOLDOFF_H
-#define RF_CORE_HOLDOFF_H
+#ifndef RF_DAEMON_CORE_HOLDOFF_H
+#define RF_DAEMON_CORE_HOLDOFF_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Detection of a leader that is cut off from the network. */
-#ifndef RF_CORE_ISOLATION_H
-#define RF_CORE_ISOLATION_H
+#ifndef RF_DAEMON_CORE_ISOLATION_H
+#define RF_DAEMON_CORE_ISOLATION_H
 
 #include "core.h"
 

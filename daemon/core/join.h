@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The stages in which a new incarnation joins the area. */
-#ifndef RF_CORE_JOIN_H
-#define RF_CORE_JOIN_H
+#ifndef RF_DAEMON_CORE_JOIN_H
+#define RF_DAEMON_CORE_JOIN_H
 
 #include "core.h"
 

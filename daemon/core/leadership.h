@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* This node's role on a volume and the stages of its leadership. */
-#ifndef RF_CORE_LEADERSHIP_H
-#define RF_CORE_LEADERSHIP_H
+#ifndef RF_DAEMON_CORE_LEADERSHIP_H
+#define RF_DAEMON_CORE_LEADERSHIP_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The lease of a leader and the grants to its fence. */
-#ifndef RF_CORE_LEASE_H
-#define RF_CORE_LEASE_H
+#ifndef RF_DAEMON_CORE_LEASE_H
+#define RF_DAEMON_CORE_LEASE_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Maintenance mode. */
-#ifndef RF_CORE_MAINTENANCE_H
-#define RF_CORE_MAINTENANCE_H
+#ifndef RF_DAEMON_CORE_MAINTENANCE_H
+#define RF_DAEMON_CORE_MAINTENANCE_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The core's part in the migration to a new quorum area. */
-#ifndef RF_CORE_MIGRATE_H
-#define RF_CORE_MIGRATE_H
+#ifndef RF_DAEMON_CORE_MIGRATE_H
+#define RF_DAEMON_CORE_MIGRATE_H
 
 #include "core.h"
 

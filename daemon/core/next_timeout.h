@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The time of the next tick. */
-#ifndef RF_CORE_NEXT_TIMEOUT_H
-#define RF_CORE_NEXT_TIMEOUT_H
+#ifndef RF_DAEMON_CORE_NEXT_TIMEOUT_H
+#define RF_DAEMON_CORE_NEXT_TIMEOUT_H
 
 #include "core.h"
 

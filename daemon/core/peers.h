@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What this node knows about the other nodes. */
-#ifndef RF_CORE_PEERS_H
-#define RF_CORE_PEERS_H
+#ifndef RF_DAEMON_CORE_PEERS_H
+#define RF_DAEMON_CORE_PEERS_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Majorities of disks and voters. */
-#ifndef RF_CORE_QUORUM_H
-#define RF_CORE_QUORUM_H
+#ifndef RF_DAEMON_CORE_QUORUM_H
+#define RF_DAEMON_CORE_QUORUM_H
 
 #include "core.h"
 

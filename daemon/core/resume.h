@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Continuation of an incarnation from its checkpoint. */
-#ifndef RF_CORE_RESUME_H
-#define RF_CORE_RESUME_H
+#ifndef RF_DAEMON_CORE_RESUME_H
+#define RF_DAEMON_CORE_RESUME_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Detection of quorum disks that were rolled back. */
-#ifndef RF_CORE_ROLLBACK_H
-#define RF_CORE_ROLLBACK_H
+#ifndef RF_DAEMON_CORE_ROLLBACK_H
+#define RF_DAEMON_CORE_ROLLBACK_H
 
 #include "core.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Rewriting the records of this node that a disk has lost. */
-#ifndef RF_CORE_SELF_REPAIR_H
-#define RF_CORE_SELF_REPAIR_H
+#ifndef RF_DAEMON_CORE_SELF_REPAIR_H
+#define RF_DAEMON_CORE_SELF_REPAIR_H
 
 #include "core.h"
 

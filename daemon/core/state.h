@@ -10,8 +10,8 @@
  * can, and may be called at any time and repeatedly. The *_tick() functions run once per
  * heartbeat. The *_discard_disk() functions forget the results of a disk that was rolled back.
  */
-#ifndef RF_CORE_STATE_H
-#define RF_CORE_STATE_H
+#ifndef RF_DAEMON_CORE_STATE_H
+#define RF_DAEMON_CORE_STATE_H
 
 #include "core.h"
 #include "daemon/lib/format/assert.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Status values that daemon/lib/status/status_keys.def reads directly from the core's state. */
-#ifndef RF_CORE_STATUS_VALUES_H
-#define RF_CORE_STATUS_VALUES_H
+#ifndef RF_DAEMON_CORE_STATUS_VALUES_H
+#define RF_DAEMON_CORE_STATUS_VALUES_H
 
 #include "daemon/lib/status/status_keys.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The current step and its effects. */
-#ifndef RF_CORE_STEP_H
-#define RF_CORE_STEP_H
+#ifndef RF_DAEMON_CORE_STEP_H
+#define RF_DAEMON_CORE_STEP_H
 
 #include "core.h"
 

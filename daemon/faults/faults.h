@@ -3,8 +3,8 @@
  * Detection of the faults that daemon/lib/status/fault_table.def lists. Status, the log,
  * events, hooks, metrics and the service manager all use these functions, so they always agree.
  */
-#ifndef RF_FAULTS_H
-#define RF_FAULTS_H
+#ifndef RF_DAEMON_FAULTS_FAULTS_H
+#define RF_DAEMON_FAULTS_FAULTS_H
 
 #include <stdbool.h>
 #include <stddef.h>

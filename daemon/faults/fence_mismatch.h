@@ -3,8 +3,8 @@
  * A follower compares its fence with the leader's, so that a difference is reported before a
  * failover depends on it (rule SAME_POINT).
  */
-#ifndef RF_NODE_MISMATCH_H
-#define RF_NODE_MISMATCH_H
+#ifndef RF_DAEMON_FAULTS_FENCE_MISMATCH_H
+#define RF_DAEMON_FAULTS_FENCE_MISMATCH_H
 
 #include <stdint.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Why nobody leads a volume, in one line: whom or what it waits for, and what to do. */
-#ifndef RF_WAITING_H
-#define RF_WAITING_H
+#ifndef RF_DAEMON_FAULTS_LEADERLESS_H
+#define RF_DAEMON_FAULTS_LEADERLESS_H
 
 #include "daemon/core/core.h"
 

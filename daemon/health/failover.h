@@ -3,8 +3,8 @@
  * A leader whose health check fails hands over to a host that is better off:
  * ringfence-health(7). It is an ordinary handover, so that nothing here carries safety.
  */
-#ifndef RF_UNHEALTHY_H
-#define RF_UNHEALTHY_H
+#ifndef RF_DAEMON_HEALTH_FAILOVER_H
+#define RF_DAEMON_HEALTH_FAILOVER_H
 
 #include <stdbool.h>
 #include <stdint.h>

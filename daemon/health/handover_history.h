@@ -3,8 +3,8 @@
  * The handovers for bad health of the last hour, from a volume's history on the quorum disk: so
  * their limit holds for all hosts together, and outlives a daemon.
  */
-#ifndef RF_HEALTH_LAST_HOUR_H
-#define RF_HEALTH_LAST_HOUR_H
+#ifndef RF_DAEMON_HEALTH_HANDOVER_HISTORY_H
+#define RF_DAEMON_HEALTH_HANDOVER_HISTORY_H
 
 #include "rate_limit.h"
 

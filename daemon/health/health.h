@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Entry points of the small modules in daemon/health. Each source file describes its job. */
-#ifndef RF_HEALTH_H
-#define RF_HEALTH_H
+#ifndef RF_DAEMON_HEALTH_HEALTH_H
+#define RF_DAEMON_HEALTH_HEALTH_H
 
 #include <stdbool.h>
 

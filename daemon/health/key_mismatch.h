@@ -3,8 +3,8 @@
  * Whose datagrams are refused because of their key: a host with another key file, or another
  * cluster under the same ids. Said once, not per datagram.
  */
-#ifndef RF_DAEMON_REFUSED_H
-#define RF_DAEMON_REFUSED_H
+#ifndef RF_DAEMON_HEALTH_KEY_MISMATCH_H
+#define RF_DAEMON_HEALTH_KEY_MISMATCH_H
 
 #include "daemon/control/server.h"
 #include "daemon/node/daemon.h"

@@ -4,8 +4,8 @@
  * forgets who listens. The others still beat on the disk and say there that they do not hear
  * this node, so it goes on by unicast, to the address where it heard them last.
  */
-#ifndef RF_UNHEARD_H
-#define RF_UNHEARD_H
+#ifndef RF_DAEMON_HEALTH_UNICAST_FALLBACK_H
+#define RF_DAEMON_HEALTH_UNICAST_FALLBACK_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -15,8 +15,8 @@
  *
  * When neither a daemon nor its stand-in is left, it ends all events and exits.
  */
-#ifndef RF_HOOKS_HOOKS_H
-#define RF_HOOKS_HOOKS_H
+#ifndef RF_DAEMON_HOOKS_CLIENT_H
+#define RF_DAEMON_HOOKS_CLIENT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What happens becomes events for hooks; see dispatch.c. */
-#ifndef RF_HOOKS_HOOK_EVENTS_H
-#define RF_HOOKS_HOOK_EVENTS_H
+#ifndef RF_DAEMON_HOOKS_DISPATCH_H
+#define RF_DAEMON_HOOKS_DISPATCH_H
 
 #include "daemon/core/core.h"
 

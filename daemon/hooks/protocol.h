@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Between the daemon, its hook runner, and the process of one event. */
-#ifndef RF_HOOKS_PACKETS_H
-#define RF_HOOKS_PACKETS_H
+#ifndef RF_DAEMON_HOOKS_PROTOCOL_H
+#define RF_DAEMON_HOOKS_PROTOCOL_H
 
 #include <errno.h>
 #include <limits.h>

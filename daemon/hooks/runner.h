@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Internal interface of the hook runner: runner.c, job.c and systemd_unit.c. */
-#ifndef RF_HOOKS_RUNNER_H
-#define RF_HOOKS_RUNNER_H
+#ifndef RF_DAEMON_HOOKS_RUNNER_H
+#define RF_DAEMON_HOOKS_RUNNER_H
 
 #include "protocol.h"
 #include "daemon/lib/sys/clock.h"

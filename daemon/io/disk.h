@@ -10,8 +10,8 @@
  * are read one by one, and those that are lost come as zeros, which no record consists of
  * (format.h): unreadable, each by itself. When none can be read it is an error as ever.
  */
-#ifndef RF_IO_DISK_H
-#define RF_IO_DISK_H
+#ifndef RF_DAEMON_IO_DISK_H
+#define RF_DAEMON_IO_DISK_H
 
 #include "loop.h"
 

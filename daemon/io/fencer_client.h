@@ -9,8 +9,8 @@
  * started another one, which is adopted (fencer_respawn.h). A leadership ends when what its
  * fence took last is over before that.
  */
-#ifndef RF_IO_FENCER_H
-#define RF_IO_FENCER_H
+#ifndef RF_DAEMON_IO_FENCER_CLIENT_H
+#define RF_DAEMON_IO_FENCER_CLIENT_H
 
 #include <sys/types.h>
 

@@ -11,8 +11,8 @@
  * or in rf_helper_client_poll() while the daemon has no loop. Only that function and
  * rf_helper_client_stop_and_wait() block.
  */
-#ifndef RF_IO_HELPER_CLIENT_H
-#define RF_IO_HELPER_CLIENT_H
+#ifndef RF_DAEMON_IO_HELPER_CLIENT_H
+#define RF_DAEMON_IO_HELPER_CLIENT_H
 
 #include <poll.h>
 

@@ -9,8 +9,8 @@
  * allocated after rf_loop_open(); a full submission queue is submitted, never
  * dropped. Times are nanoseconds of CLOCK_BOOTTIME.
  */
-#ifndef RF_IO_LOOP_H
-#define RF_IO_LOOP_H
+#ifndef RF_DAEMON_IO_LOOP_H
+#define RF_DAEMON_IO_LOOP_H
 
 #include <stdbool.h>
 #include <stddef.h>

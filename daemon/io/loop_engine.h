@@ -3,8 +3,8 @@
  * What differs between the two ways to the kernel: engine_uring.c, and engine_threads.c where
  * the host forbids io_uring. The rest of the loop stands once, in loop.c.
  */
-#ifndef RF_IO_LOOP_ENGINE_H
-#define RF_IO_LOOP_ENGINE_H
+#ifndef RF_DAEMON_IO_LOOP_ENGINE_H
+#define RF_DAEMON_IO_LOOP_ENGINE_H
 
 #include <netinet/in.h>
 #include <time.h>

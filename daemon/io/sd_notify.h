@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tells the service manager: sd_notify(3) datagrams, never blocking. */
-#ifndef RF_IO_NOTIFY_H
-#define RF_IO_NOTIFY_H
+#ifndef RF_DAEMON_IO_SD_NOTIFY_H
+#define RF_DAEMON_IO_SD_NOTIFY_H
 
 #include <stdbool.h>
 #include <stdint.h>

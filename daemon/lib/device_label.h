@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* How the gates and exports of a volume on several devices are told apart. */
-#ifndef RF_COMMON_NAME_OF_DEVICE_H
-#define RF_COMMON_NAME_OF_DEVICE_H
+#ifndef RF_DAEMON_LIB_DEVICE_LABEL_H
+#define RF_DAEMON_LIB_DEVICE_LABEL_H
 
 #include <stdio.h>
 

@@ -4,8 +4,8 @@
  * nothing is decided by it. Memory is fixed: rf_metrics_open() takes all of it.
  * Volumes are known by their index in the configuration, areas by their part.
  */
-#ifndef RF_METRICS_COUNTERS_H
-#define RF_METRICS_COUNTERS_H
+#ifndef RF_DAEMON_METRICS_COUNTERS_H
+#define RF_DAEMON_METRICS_COUNTERS_H
 
 #include "daemon/core/core.h"
 #include "daemon/lib/sys/histogram.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Every figure as a row of the control socket. */
-#ifndef RF_METRICS_ROWS_H
-#define RF_METRICS_ROWS_H
+#ifndef RF_DAEMON_METRICS_ROWS_H
+#define RF_DAEMON_METRICS_ROWS_H
 
 #include "daemon/control/server.h"
 

@@ -8,8 +8,8 @@
  *   startup.c    moves the restarted daemon to the new area before it resumes
  *   switch.c     writes this node's records to the new area; the simulator runs it too
  */
-#ifndef RF_CHANGE_CHANGE_H
-#define RF_CHANGE_CHANGE_H
+#ifndef RF_DAEMON_MIGRATE_MIGRATE_H
+#define RF_DAEMON_MIGRATE_MIGRATE_H
 
 #include "daemon/node/daemon.h"
 

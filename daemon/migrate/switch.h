@@ -4,8 +4,8 @@
  * own: ballots and states first, its slot last. So nobody waits for anybody, and a slot that is
  * no copy proves that the successor has all that counts (rule AREA_POPULATED).
  */
-#ifndef RF_CHANGE_CROSS_H
-#define RF_CHANGE_CROSS_H
+#ifndef RF_DAEMON_MIGRATE_SWITCH_H
+#define RF_DAEMON_MIGRATE_SWITCH_H
 
 #include "daemon/lib/area/migrate_read.h"
 #include "daemon/core/checkpoint.h"

@@ -3,8 +3,8 @@
  * Sealing datagrams (wire.h): XChaCha20-Poly1305, key ids for rotation, replay
  * windows. Bounded, and no secret-dependent branch before the seal is open.
  */
-#ifndef RF_IO_SEAL_H
-#define RF_IO_SEAL_H
+#ifndef RF_DAEMON_NET_AEAD_H
+#define RF_DAEMON_NET_AEAD_H
 
 #include <stdbool.h>
 #include <stddef.h>

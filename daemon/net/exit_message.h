@@ -4,8 +4,8 @@
  * stand-in sends them (daemon/restart). It has no key: they were sealed beforehand, and lie in
  * memory that both see.
  */
-#ifndef RF_IO_LAST_WILL_H
-#define RF_IO_LAST_WILL_H
+#ifndef RF_DAEMON_NET_EXIT_MESSAGE_H
+#define RF_DAEMON_NET_EXIT_MESSAGE_H
 
 #include "net.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Network interfaces that come and go, and their carrier: rtnetlink(7). */
-#ifndef RF_IO_LINKS_H
-#define RF_IO_LINKS_H
+#ifndef RF_DAEMON_NET_LINK_MONITOR_H
+#define RF_DAEMON_NET_LINK_MONITOR_H
 
 #include "daemon/io/loop.h"
 

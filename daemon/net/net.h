@@ -8,8 +8,8 @@
  * after the start: errors are counted and said once, groups are joined again when an
  * interface appears or comes back. Own datagrams come back too: the seal knows them.
  */
-#ifndef RF_IO_NET_H
-#define RF_IO_NET_H
+#ifndef RF_DAEMON_NET_NET_H
+#define RF_DAEMON_NET_NET_H
 
 #include <stdbool.h>
 

@@ -7,8 +7,8 @@
  * to one socket only, the one that was bound last. So whoever has peers claims the unicast
  * of the port, with a name in the network namespace that the port belongs to, too.
  */
-#ifndef RF_IO_UDP_H
-#define RF_IO_UDP_H
+#ifndef RF_DAEMON_NET_UDP_H
+#define RF_DAEMON_NET_UDP_H
 
 #include "net.h"
 

@@ -9,8 +9,8 @@
  * directory that is empty after a boot: incarnations of earlier boots are over by and by
  * (join.c, rule CRASHED).
  */
-#ifndef RF_CRASH_MARKER_H
-#define RF_CRASH_MARKER_H
+#ifndef RF_DAEMON_NODE_CRASH_MARKER_H
+#define RF_DAEMON_NODE_CRASH_MARKER_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,8 +7,8 @@
  * Volumes are known by their index in the configuration; `number` is the one they have in
  * their area.
  */
-#ifndef RF_NODE_DAEMON_H
-#define RF_NODE_DAEMON_H
+#ifndef RF_DAEMON_NODE_DAEMON_H
+#define RF_DAEMON_NODE_DAEMON_H
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/area/configured.h"

@@ -6,8 +6,8 @@
  * its normal level. Further rounds are counted, and the count is logged with the next other
  * decision.
  */
-#ifndef RF_NODE_DECISION_LOG_H
-#define RF_NODE_DECISION_LOG_H
+#ifndef RF_DAEMON_NODE_DECISION_LOG_H
+#define RF_DAEMON_NODE_DECISION_LOG_H
 
 #include <stdbool.h>
 #include <stdint.h>

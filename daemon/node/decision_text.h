@@ -10,8 +10,8 @@
  * decision.def. Milliseconds have three decimals only when they are not whole.
  * Incarnations are 16 hex digits. Depends on core headers only.
  */
-#ifndef RF_NODE_DECISION_H
-#define RF_NODE_DECISION_H
+#ifndef RF_DAEMON_NODE_DECISION_TEXT_H
+#define RF_DAEMON_NODE_DECISION_TEXT_H
 
 #include "daemon/core/core.h"
 

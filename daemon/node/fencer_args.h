@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the fencer of a volume is started with. */
-#ifndef RF_NODE_FENCER_ARGS_H
-#define RF_NODE_FENCER_ARGS_H
+#ifndef RF_DAEMON_NODE_FENCER_ARGS_H
+#define RF_DAEMON_NODE_FENCER_ARGS_H
 
 #include "daemon.h"
 #include "daemon/lib/config/fence_args.h"

@@ -8,8 +8,8 @@
  *   - none becomes active before all are open and reconciled;
  *   - when one is lost or handed over, so are the others.
  */
-#ifndef RF_NODE_GROUP_H
-#define RF_NODE_GROUP_H
+#ifndef RF_DAEMON_NODE_GROUP_H
+#define RF_DAEMON_NODE_GROUP_H
 
 #include <stdbool.h>
 #include <stdint.h>

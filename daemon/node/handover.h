@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Whom a volume may be handed over to, as far as this node knows. `ctx`: the daemon. */
-#ifndef RF_DAEMON_HANDOVER_H
-#define RF_DAEMON_HANDOVER_H
+#ifndef RF_DAEMON_NODE_HANDOVER_H
+#define RF_DAEMON_NODE_HANDOVER_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,8 +6,8 @@
  * effects.c in the daemon and by the world in the simulator: both run this same
  * ordering code.
  */
-#ifndef RF_NODE_H
-#define RF_NODE_H
+#ifndef RF_DAEMON_NODE_NODE_H
+#define RF_DAEMON_NODE_NODE_H
 
 #include "daemon/core/core.h"
 

@@ -6,8 +6,8 @@
  * so that making it waits for no disk; a boot that ends the pause is an operator's too,
  * and whoever wants a node out for longer gives it priority 0.
  */
-#ifndef RF_PAUSE_H
-#define RF_PAUSE_H
+#ifndef RF_DAEMON_NODE_PAUSE_H
+#define RF_DAEMON_NODE_PAUSE_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -9,8 +9,8 @@
  * boot to the next, written when the daemon starts and ends, and by a helper of it meanwhile:
  * after a power cut a host knows what it saw until some seconds before.
  */
-#ifndef RF_SEEN_EPOCHS_H
-#define RF_SEEN_EPOCHS_H
+#ifndef RF_DAEMON_NODE_SEEN_EPOCHS_H
+#define RF_DAEMON_NODE_SEEN_EPOCHS_H
 
 #include <stddef.h>
 #include <stdint.h>

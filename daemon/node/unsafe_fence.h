@@ -6,8 +6,8 @@
  * is only reported, as the fault "unsafe-fence". In an area with RF_COMPAT_STRICT the node also
  * does not campaign. A leadership that has already begun continues in both cases.
  */
-#ifndef RF_NODE_UNSAFE_H
-#define RF_NODE_UNSAFE_H
+#ifndef RF_DAEMON_NODE_UNSAFE_FENCE_H
+#define RF_DAEMON_NODE_UNSAFE_FENCE_H
 
 #include <stdbool.h>
 

@@ -8,8 +8,8 @@
  * The daemon takes over what it can (config/config.h, rf_config_key_change) and says of the
  * rest that it waits for a restart.
  */
-#ifndef RF_RELOAD_RELOAD_H
-#define RF_RELOAD_RELOAD_H
+#ifndef RF_DAEMON_RELOAD_RELOAD_H
+#define RF_DAEMON_RELOAD_RELOAD_H
 
 #include <stdint.h>
 

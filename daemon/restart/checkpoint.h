@@ -6,8 +6,8 @@
  *
  * Descriptors are numbers in the table that daemon and stand-in share; -1 = none.
  */
-#ifndef RF_RESTART_KEPT_H
-#define RF_RESTART_KEPT_H
+#ifndef RF_DAEMON_RESTART_CHECKPOINT_H
+#define RF_DAEMON_RESTART_CHECKPOINT_H
 
 #include <stdatomic.h>
 

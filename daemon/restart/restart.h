@@ -12,8 +12,8 @@
  *
  * These functions have no effect unless rf_restart_begin() was called.
  */
-#ifndef RF_RESTART_RESTART_H
-#define RF_RESTART_RESTART_H
+#ifndef RF_DAEMON_RESTART_RESTART_H
+#define RF_DAEMON_RESTART_RESTART_H
 
 #include "daemon/node/daemon.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Notifications about changes of role and leader. */
-#ifndef RF_ROLES_H
-#define RF_ROLES_H
+#ifndef RF_DAEMON_ROLES_ROLES_H
+#define RF_DAEMON_ROLES_ROLES_H
 
 #include <stdint.h>
 

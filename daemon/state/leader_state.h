@@ -4,8 +4,8 @@
  * of unfinished work. Here they are made into one payload for the core, which
  * commits it and knows nothing of what is in it.
  */
-#ifndef RF_STATE_LEADER_STATE_H
-#define RF_STATE_LEADER_STATE_H
+#ifndef RF_DAEMON_STATE_LEADER_STATE_H
+#define RF_DAEMON_STATE_LEADER_STATE_H
 
 #include "daemon/lib/area/state_payload.h"
 #include "daemon/control/server.h"

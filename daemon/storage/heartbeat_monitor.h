@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A heartbeat of this node that stands still is said, and ends the patience of the service
  * manager when that can mend it (heartbeat_progress.h). */
-#ifndef RF_WATCHDOG_HEARTBEAT_H
-#define RF_WATCHDOG_HEARTBEAT_H
+#ifndef RF_DAEMON_STORAGE_HEARTBEAT_MONITOR_H
+#define RF_DAEMON_STORAGE_HEARTBEAT_MONITOR_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -5,8 +5,8 @@
  * not while the disks are gone or hang: then the heartbeat waits for them, and a daemon
  * that is restarted again and again only makes everybody wait longer.
  */
-#ifndef RF_WATCHDOG_PULSE_H
-#define RF_WATCHDOG_PULSE_H
+#ifndef RF_DAEMON_STORAGE_HEARTBEAT_PROGRESS_H
+#define RF_DAEMON_STORAGE_HEARTBEAT_PROGRESS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -13,8 +13,8 @@
  * open, the daemon switches to the map. A configured device that bypasses its map is stored in
  * member->single_path.
  */
-#ifndef RF_AREA_REOPEN_H
-#define RF_AREA_REOPEN_H
+#ifndef RF_DAEMON_STORAGE_REOPEN_H
+#define RF_DAEMON_STORAGE_REOPEN_H
 
 #include <stddef.h>
 #include <stdint.h>

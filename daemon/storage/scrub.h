@@ -9,8 +9,8 @@
  * content is constant, so that any node may write them from what it has read before, and two
  * that do it at once write the same.
  */
-#ifndef RF_AREA_SCRUB_H
-#define RF_AREA_SCRUB_H
+#ifndef RF_DAEMON_STORAGE_SCRUB_H
+#define RF_DAEMON_STORAGE_SCRUB_H
 
 #include <stdbool.h>
 #include <stdint.h>

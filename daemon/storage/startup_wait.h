@@ -3,8 +3,8 @@
  * Storage that comes after the daemon: an iSCSI login, multipath, a LUN that somebody has to
  * unlock. The daemon waits for it as long as it takes, and says so to whoever asks.
  */
-#ifndef RF_LATE_STORAGE_H
-#define RF_LATE_STORAGE_H
+#ifndef RF_DAEMON_STORAGE_STARTUP_WAIT_H
+#define RF_DAEMON_STORAGE_STARTUP_WAIT_H
 
 #include <stdbool.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Do the timings of an area still fit what is measured? Said when it changes. */
-#ifndef RF_METRICS_TIMING_MONITOR_H
-#define RF_METRICS_TIMING_MONITOR_H
+#ifndef RF_DAEMON_STORAGE_TIMING_MONITOR_H
+#define RF_DAEMON_STORAGE_TIMING_MONITOR_H
 
 #include <stdbool.h>
 #include <stdint.h>

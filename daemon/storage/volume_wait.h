@@ -4,8 +4,8 @@
  * volume was made on, this node does not campaign for it: whoever leads could not use it. With
  * a fence at the target this host may not have it at all, and nothing is asked.
  */
-#ifndef RF_DISKS_VOLUME_DEVICE_H
-#define RF_DISKS_VOLUME_DEVICE_H
+#ifndef RF_DAEMON_STORAGE_VOLUME_WAIT_H
+#define RF_DAEMON_STORAGE_VOLUME_WAIT_H
 
 struct daemon;
 

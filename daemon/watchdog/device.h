@@ -6,8 +6,8 @@
  * sysfs first, and one that was running before is never disarmed because something
  * about it does not suit. The calls to the kernel go through a table, for tests.
  */
-#ifndef RF_WATCHDOG_DEVICE_H
-#define RF_WATCHDOG_DEVICE_H
+#ifndef RF_DAEMON_WATCHDOG_DEVICE_H
+#define RF_DAEMON_WATCHDOG_DEVICE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -11,8 +11,8 @@
  * A volume whose writes are refused at the target needs no reset of this host: nobody
  * waits for its drain, and a target that is away must not reset all of its hosts.
  */
-#ifndef RF_WATCHDOG_POLICY_H
-#define RF_WATCHDOG_POLICY_H
+#ifndef RF_DAEMON_WATCHDOG_POLICY_H
+#define RF_DAEMON_WATCHDOG_POLICY_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,8 +3,8 @@
  * What a driver gives to the fencer. The fencer owns the socket (fence.h) and
  * serves one request at a time; a driver may take its time, but never for ever.
  */
-#ifndef RF_DRIVER_H
-#define RF_DRIVER_H
+#ifndef RF_FENCE_FENCER_DRIVER_H
+#define RF_FENCE_FENCER_DRIVER_H
 
 #include <stdbool.h>
 #include <stddef.h>

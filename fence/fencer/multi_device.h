@@ -7,8 +7,8 @@
  * An answer is OK only when that of every device is: an evict or a revoke is a proof for all.
  * When one shuts by itself, the volume has shut.
  */
-#ifndef RF_FENCE_DEVICES_H
-#define RF_FENCE_DEVICES_H
+#ifndef RF_FENCE_FENCER_MULTI_DEVICE_H
+#define RF_FENCE_FENCER_MULTI_DEVICE_H
 
 #include <errno.h>
 

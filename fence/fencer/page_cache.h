@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The host's page cache of a block device must not outlive an epoch. */
-#ifndef RF_PAGE_CACHE_H
-#define RF_PAGE_CACHE_H
+#ifndef RF_FENCE_FENCER_PAGE_CACHE_H
+#define RF_FENCE_FENCER_PAGE_CACHE_H
 
 /* All functions that take a path block for as long as the device does, and return 0 or -errno.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* KEY=VALUE parameters of drivers, by table. */
-#ifndef RF_PARAMS_H
-#define RF_PARAMS_H
+#ifndef RF_FENCE_FENCER_PARAMS_H
+#define RF_FENCE_FENCER_PARAMS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the daemon asks on RF_FENCE_FD, in order; a driver may look for a revoke behind the
  * request that it serves (rf_fencer_has_urgent_request, driver.h). */
-#ifndef RF_FENCE_REQUESTS_H
-#define RF_FENCE_REQUESTS_H
+#ifndef RF_FENCE_FENCER_REQUESTS_H
+#define RF_FENCE_FENCER_REQUESTS_H
 
 #include <stdbool.h>
 

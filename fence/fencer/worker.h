@@ -3,8 +3,8 @@
  * A thread for each device: Linux gives a request back when it is done or timed out, and
  * nothing recalls it. While it keeps one device's, the others go on.
  */
-#ifndef RF_FENCE_WORKER_H
-#define RF_FENCE_WORKER_H
+#ifndef RF_FENCE_FENCER_WORKER_H
+#define RF_FENCE_FENCER_WORKER_H
 
 #include <stdbool.h>
 

@@ -3,8 +3,8 @@
  * What the disks say about an epoch: read afresh, judged by claim.h, counted
  * by majority. The target trusts no daemon and no client in this.
  */
-#ifndef RF_NBD_CLAIMREAD_H
-#define RF_NBD_CLAIMREAD_H
+#ifndef RF_FENCE_NBDKIT_CLAIM_READ_H
+#define RF_FENCE_NBDKIT_CLAIM_READ_H
 
 #include "served_area.h"
 #include "epoch_lock.h"

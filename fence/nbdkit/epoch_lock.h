@@ -13,8 +13,8 @@
  *
  * Epochs only grow. An epoch that ended here is not served here again.
  */
-#ifndef RF_NBD_LATCH_H
-#define RF_NBD_LATCH_H
+#ifndef RF_FENCE_NBDKIT_EPOCH_LOCK_H
+#define RF_FENCE_NBDKIT_EPOCH_LOCK_H
 
 #include <pthread.h>
 #include <stdatomic.h>

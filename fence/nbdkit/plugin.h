@@ -24,8 +24,8 @@
  *   reject_log.c   counters of refusals and their log lines
  *   stat.c         the text of the stat export
  */
-#ifndef RF_NBD_PLUGIN_H
-#define RF_NBD_PLUGIN_H
+#ifndef RF_FENCE_NBDKIT_PLUGIN_H
+#define RF_FENCE_NBDKIT_PLUGIN_H
 
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -4,8 +4,8 @@
  * opened when a thread needs it. Only the superblock is cached, and all other data read from
  * the disks is untrusted until it has been checked.
  */
-#ifndef RF_NBDKIT_SERVED_AREA_H
-#define RF_NBDKIT_SERVED_AREA_H
+#ifndef RF_FENCE_NBDKIT_SERVED_AREA_H
+#define RF_FENCE_NBDKIT_SERVED_AREA_H
 
 #include <pthread.h>
 #include <stdatomic.h>

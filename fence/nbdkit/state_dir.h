@@ -8,8 +8,8 @@
  *   .name    the volume= parameter under which the volume was last served
  *   .failed  writes of this epoch were lost; stands until the operator removes it
  */
-#ifndef RF_NBD_MEMORY_H
-#define RF_NBD_MEMORY_H
+#ifndef RF_FENCE_NBDKIT_STATE_DIR_H
+#define RF_FENCE_NBDKIT_STATE_DIR_H
 
 #include "epoch_lock.h"
 

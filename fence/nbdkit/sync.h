@@ -11,8 +11,8 @@
  *   - a sync has an open file to itself. Of two at once on one file, one would hear of
  *     the error and the other that all is well.
  */
-#ifndef RF_NBD_DURABLE_H
-#define RF_NBD_DURABLE_H
+#ifndef RF_FENCE_NBDKIT_SYNC_H
+#define RF_FENCE_NBDKIT_SYNC_H
 
 #include <pthread.h>
 #include <stdatomic.h>

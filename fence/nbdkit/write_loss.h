@@ -4,8 +4,8 @@
  * has looked, also over a restart where there is a state-dir. The epoch under which they
  * were lost is over in any case: its owner goes on from data that are not there.
  */
-#ifndef RF_NBD_LOST_H
-#define RF_NBD_LOST_H
+#ifndef RF_FENCE_NBDKIT_WRITE_LOSS_H
+#define RF_FENCE_NBDKIT_WRITE_LOSS_H
 
 #include <pthread.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The fuzzer's bytes as a stream of choices; past its end it gives zeros. */
-#ifndef RF_FUZZ_H
-#define RF_FUZZ_H
+#ifndef RF_TESTS_FUZZ_FUZZ_H
+#define RF_TESTS_FUZZ_FUZZ_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,8 +3,8 @@
  * One device of device-mapper, by its ioctls: without a process for each question, which
  * takes an emulated machine longer than what is asked for.
  */
-#ifndef RF_TEST_DM_H
-#define RF_TEST_DM_H
+#ifndef RF_TESTS_LIB_DM_H
+#define RF_TESTS_LIB_DM_H
 
 #include <linux/dm-ioctl.h>
 

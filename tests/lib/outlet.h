@@ -3,8 +3,8 @@
  * Where the writer writes to: an export of the target plugin (outlet-nbd.c), or a
  * gate of the kernel (outlet-gate.c). A program is linked with one of them.
  */
-#ifndef RF_TEST_OUTLET_H
-#define RF_TEST_OUTLET_H
+#ifndef RF_TESTS_LIB_OUTLET_H
+#define RF_TESTS_LIB_OUTLET_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,8 +3,8 @@
  * What the writer puts into every block, and what it remembers of each write.
  * The checker reads both. Native byte order: one machine writes and checks.
  */
-#ifndef RF_TEST_STAMP_H
-#define RF_TEST_STAMP_H
+#ifndef RF_TESTS_LIB_STAMP_H
+#define RF_TESTS_LIB_STAMP_H
 
 #include <stdint.h>
 

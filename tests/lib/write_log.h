@@ -4,8 +4,8 @@
  * QEMU's blklogwrites keeps of a disk. The strongest witness there is: it needs no
  * clock, and a write that was later written over is still in it.
  */
-#ifndef RF_TEST_MEDIUM_H
-#define RF_TEST_MEDIUM_H
+#ifndef RF_TESTS_LIB_WRITE_LOG_H
+#define RF_TESTS_LIB_WRITE_LOG_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A control socket with a daemon of two volumes ("a", "b") behind it, and clients. */
-#ifndef RF_TESTS_CONTROL_SUPPORT_H
-#define RF_TESTS_CONTROL_SUPPORT_H
+#ifndef RF_TESTS_UNIT_CONTROL_SUPPORT_H
+#define RF_TESTS_UNIT_CONTROL_SUPPORT_H
 
 #include "daemon/control/server.h"
 

@@ -3,8 +3,8 @@
  * The core, alone in a small world: one node, one disk in memory, a fence and hooks
  * that obey.
  */
-#ifndef RF_UNIT_CORE_WORLD_H
-#define RF_UNIT_CORE_WORLD_H
+#ifndef RF_TESTS_UNIT_CORE_HARNESS_H
+#define RF_TESTS_UNIT_CORE_HARNESS_H
 
 #include "daemon/core/state.h"
 #include "support.h"

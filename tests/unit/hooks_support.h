@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A hook runner with scripts of the test, and what it said. */
-#ifndef RF_TESTS_HOOKS_SUPPORT_H
-#define RF_TESTS_HOOKS_SUPPORT_H
+#ifndef RF_TESTS_UNIT_HOOKS_SUPPORT_H
+#define RF_TESTS_UNIT_HOOKS_SUPPORT_H
 
 #include <stdbool.h>
 #include <stdint.h>

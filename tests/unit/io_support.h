@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* For tests of daemon/io: a loop that runs until something is true, or too long. */
-#ifndef IO_SUPPORT_H
-#define IO_SUPPORT_H
+#ifndef RF_TESTS_UNIT_IO_SUPPORT_H
+#define RF_TESTS_UNIT_IO_SUPPORT_H
 
 #include <errno.h>
 #include <setjmp.h>

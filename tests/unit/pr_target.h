@@ -4,8 +4,8 @@
  * writes as "write exclusive, registrants only" does, and keeps writes in flight, so
  * that an abort can be told from none.
  */
-#ifndef RF_TESTS_PR_TARGET_H
-#define RF_TESTS_PR_TARGET_H
+#ifndef RF_TESTS_UNIT_PR_TARGET_H
+#define RF_TESTS_UNIT_PR_TARGET_H
 
 #include "fence/fencer/reservation/reservation.h"
 

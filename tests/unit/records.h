@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One sample of every record kind, and its codec behind one shape. */
-#ifndef TESTS_UNIT_RECORDS_H
-#define TESTS_UNIT_RECORDS_H
+#ifndef RF_TESTS_UNIT_RECORDS_H
+#define RF_TESTS_UNIT_RECORDS_H
 
 #include "support.h"
 

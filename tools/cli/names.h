@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Numbers of the format and of the control socket as words. */
-#ifndef RF_TOOLS_WORDS_H
-#define RF_TOOLS_WORDS_H
+#ifndef RF_TOOLS_CLI_NAMES_H
+#define RF_TOOLS_CLI_NAMES_H
 
 #include <stdint.h>
 

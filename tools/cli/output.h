@@ -7,8 +7,8 @@
  * 2^53 come twice: KEY as a number, KEY_str as a string. Durations are integers
  * in ms (_us where the name says so), wall-clock times unix ms.
  */
-#ifndef RF_TOOLS_OUT_H
-#define RF_TOOLS_OUT_H
+#ifndef RF_TOOLS_CLI_OUTPUT_H
+#define RF_TOOLS_CLI_OUTPUT_H
 
 #include <json-c/json.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The values and rules of daemon/lib/format/timing.h as texts. */
-#ifndef RF_TOOLS_TIMING_TEXT_H
-#define RF_TOOLS_TIMING_TEXT_H
+#ifndef RF_TOOLS_CLI_TIMING_TEXT_H
+#define RF_TOOLS_CLI_TIMING_TEXT_H
 
 #include "daemon/lib/format/timing.h"
 

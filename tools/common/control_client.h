@@ -3,8 +3,8 @@
  * What commands ask the daemon. One that does not answer within RF_CTL_REPLY_TIMEOUT_MS is
  * unreachable: commands say so and exit 69.
  */
-#ifndef RF_TOOLS_CLUSTER_CONTROL_CLIENT_H
-#define RF_TOOLS_CLUSTER_CONTROL_CLIENT_H
+#ifndef RF_TOOLS_COMMON_CONTROL_CLIENT_H
+#define RF_TOOLS_COMMON_CONTROL_CLIENT_H
 
 #include <stdbool.h>
 #include <stddef.h>

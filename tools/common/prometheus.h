@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The daemon's metrics as Prometheus' text format. */
-#ifndef RF_TOOLS_CLUSTER_PROMETHEUS_H
-#define RF_TOOLS_CLUSTER_PROMETHEUS_H
+#ifndef RF_TOOLS_COMMON_PROMETHEUS_H
+#define RF_TOOLS_COMMON_PROMETHEUS_H
 
 #include <stdio.h>
 

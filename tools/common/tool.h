@@ -5,8 +5,8 @@
  * A command returns its exit code (RF_EXIT_* of ringfence/control.h). Results
  * go to stdout, everything else to stderr, so that output can be piped.
  */
-#ifndef RF_TOOLS_TOOL_H
-#define RF_TOOLS_TOOL_H
+#ifndef RF_TOOLS_COMMON_TOOL_H
+#define RF_TOOLS_COMMON_TOOL_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -8,8 +8,8 @@
  * them: health checks and Prometheus, done in milliseconds, get through from the same
  * address as a crowd of slow ones, too.
  */
-#ifndef TOOLS_CLUSTER_HTTP_CLIENTS_H
-#define TOOLS_CLUSTER_HTTP_CLIENTS_H
+#ifndef RF_TOOLS_EXPORTER_CLIENT_LIMIT_H
+#define RF_TOOLS_EXPORTER_CLIENT_LIMIT_H
 
 #include <microhttpd.h>
 

@@ -3,8 +3,8 @@
  * The client of the control socket (ringfence/control.h): one for the tool and
  * libringfence. It keeps nothing between two calls and says nothing by itself.
  */
-#ifndef RF_TOOLS_LIB_CLIENT_H
-#define RF_TOOLS_LIB_CLIENT_H
+#ifndef RF_TOOLS_LIBRINGFENCE_CLIENT_H
+#define RF_TOOLS_LIBRINGFENCE_CLIENT_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -4,8 +4,8 @@
  * nbdkit plugin and the gate driver all use this type. open.h fills it from a list of paths.
  * All I/O in this directory blocks.
  */
-#ifndef RF_AREA_AREA_H
-#define RF_AREA_AREA_H
+#ifndef RF_DAEMON_LIB_AREA_AREA_H
+#define RF_DAEMON_LIB_AREA_AREA_H
 
 #include "daemon/lib/config/config.h"
 #include "locate.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Blocking direct I/O on a block device or an image file that may hold a quorum area. */
-#ifndef RF_AREA_BLOCKDEV_H
-#define RF_AREA_BLOCKDEV_H
+#ifndef RF_DAEMON_LIB_AREA_BLOCKDEV_H
+#define RF_DAEMON_LIB_AREA_BLOCKDEV_H
 
 #include <stdbool.h>
 #include <stddef.h>

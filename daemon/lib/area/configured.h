@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Opening a quorum area as a node: the area must match the node's configuration file. */
-#ifndef RF_AREA_CONFIGURED_H
-#define RF_AREA_CONFIGURED_H
+#ifndef RF_DAEMON_LIB_AREA_CONFIGURED_H
+#define RF_DAEMON_LIB_AREA_CONFIGURED_H
 
 #include "open.h"
 #include "redirect.h"

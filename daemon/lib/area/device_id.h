@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The identity of a block device: its WWID, UUID or serial number from sysfs. */
-#ifndef RF_AREA_DEVICE_ID_H
-#define RF_AREA_DEVICE_ID_H
+#ifndef RF_DAEMON_LIB_AREA_DEVICE_ID_H
+#define RF_DAEMON_LIB_AREA_DEVICE_ID_H
 
 #include <stdbool.h>
 #include <stddef.h>

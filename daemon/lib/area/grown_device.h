@@ -7,8 +7,8 @@
  *   - a host that has used the area has saved its offset in a file;
  *   - most devices have a round size.
  */
-#ifndef RF_AREA_GROWN_DEVICE_H
-#define RF_AREA_GROWN_DEVICE_H
+#ifndef RF_DAEMON_LIB_AREA_GROWN_DEVICE_H
+#define RF_DAEMON_LIB_AREA_GROWN_DEVICE_H
 
 #include "blockdev.h"
 

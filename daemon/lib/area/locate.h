@@ -14,8 +14,8 @@
  *
  * If that superblock is a backup and its primary is valid, the primary is used.
  */
-#ifndef RF_AREA_LOCATE_H
-#define RF_AREA_LOCATE_H
+#ifndef RF_DAEMON_LIB_AREA_LOCATE_H
+#define RF_DAEMON_LIB_AREA_LOCATE_H
 
 #include "blockdev.h"
 #include "daemon/lib/format/change_record.h"

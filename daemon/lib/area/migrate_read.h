@@ -4,8 +4,8 @@
  * were seen sealed before, it is all that will ever count there (rule AREA_FROZEN): whatever
  * counts was followed by a whole claim region on a majority of disks.
  */
-#ifndef RF_AREA_LEGACY_H
-#define RF_AREA_LEGACY_H
+#ifndef RF_DAEMON_LIB_AREA_MIGRATE_READ_H
+#define RF_DAEMON_LIB_AREA_MIGRATE_READ_H
 
 #include "store.h"
 #include "newest_state.h"

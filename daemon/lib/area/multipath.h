@@ -6,8 +6,8 @@
  * work. These functions read only sysfs, which is mounted at `sys`. They do not open any
  * device.
  */
-#ifndef RF_AREA_MULTIPATH_H
-#define RF_AREA_MULTIPATH_H
+#ifndef RF_DAEMON_LIB_AREA_MULTIPATH_H
+#define RF_DAEMON_LIB_AREA_MULTIPATH_H
 
 #include <stdbool.h>
 #include <stddef.h>

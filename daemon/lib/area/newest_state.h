@@ -6,8 +6,8 @@
  * What a leader acknowledged is on a majority of the disks. What is found here may be
  * newer than that: written, and not acknowledged yet, or never.
  */
-#ifndef RF_AREA_NEWEST_STATE_H
-#define RF_AREA_NEWEST_STATE_H
+#ifndef RF_DAEMON_LIB_AREA_NEWEST_STATE_H
+#define RF_DAEMON_LIB_AREA_NEWEST_STATE_H
 
 #include "daemon/lib/format/codec.h"
 

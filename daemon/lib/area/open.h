@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Opening a quorum area from a list of paths, for every program that uses the area. */
-#ifndef RF_AREA_OPEN_H
-#define RF_AREA_OPEN_H
+#ifndef RF_DAEMON_LIB_AREA_OPEN_H
+#define RF_DAEMON_LIB_AREA_OPEN_H
 
 #include "area.h"
 

@@ -3,8 +3,8 @@
  * The records of an area, one after the other, whatever their kind: for
  * commands that go through all of them (format, dump, verify).
  */
-#ifndef RF_AREA_RECORDS_H
-#define RF_AREA_RECORDS_H
+#ifndef RF_DAEMON_LIB_AREA_RECORDS_H
+#define RF_DAEMON_LIB_AREA_RECORDS_H
 
 #include "daemon/lib/format/codec.h"
 

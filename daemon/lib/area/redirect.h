@@ -3,8 +3,8 @@
  * Following change records (ringfence/notice.h) from any present or former disk of an area to
  * its current disks. This is needed once a superblock has an incompatible feature bit.
  */
-#ifndef RF_AREA_REDIRECT_H
-#define RF_AREA_REDIRECT_H
+#ifndef RF_DAEMON_LIB_AREA_REDIRECT_H
+#define RF_DAEMON_LIB_AREA_REDIRECT_H
 
 #include "area.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The payload of a committed state (ringfence/blob.h): text <-> bytes, every bound checked. */
-#ifndef RF_AREA_STATE_PAYLOAD_H
-#define RF_AREA_STATE_PAYLOAD_H
+#ifndef RF_DAEMON_LIB_AREA_STATE_PAYLOAD_H
+#define RF_DAEMON_LIB_AREA_STATE_PAYLOAD_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The disks of an area for code that may block: devices, memory, or those of the simulator. */
-#ifndef RF_COMMON_STORE_H
-#define RF_COMMON_STORE_H
+#ifndef RF_DAEMON_LIB_AREA_STORE_H
+#define RF_DAEMON_LIB_AREA_STORE_H
 
 #include "daemon/lib/format/change_record.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The configured volumes: their descriptors in a quorum area, and their data devices. */
-#ifndef RF_AREA_VOLUMES_H
-#define RF_AREA_VOLUMES_H
+#ifndef RF_DAEMON_LIB_AREA_VOLUMES_H
+#define RF_DAEMON_LIB_AREA_VOLUMES_H
 
 #include "area.h"
 

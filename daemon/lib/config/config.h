@@ -6,8 +6,8 @@
  * bounded: every list has its limit here. Addresses are numeric; nothing in
  * here asks a name server.
  */
-#ifndef RF_CONFIG_CONFIG_H
-#define RF_CONFIG_CONFIG_H
+#ifndef RF_DAEMON_LIB_CONFIG_CONFIG_H
+#define RF_DAEMON_LIB_CONFIG_CONFIG_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a fence driver is told at its start, as ringfence-fencer(8) lists it. */
-#ifndef RF_CONFIG_FENCE_ARGS_H
-#define RF_CONFIG_FENCE_ARGS_H
+#ifndef RF_DAEMON_LIB_CONFIG_FENCE_ARGS_H
+#define RF_DAEMON_LIB_CONFIG_FENCE_ARGS_H
 
 #include "config.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Internal interface of the configuration parser. */
-#ifndef RF_CONFIG_PARSE_H
-#define RF_CONFIG_PARSE_H
+#ifndef RF_DAEMON_LIB_CONFIG_PARSE_H
+#define RF_DAEMON_LIB_CONFIG_PARSE_H
 
 #include "config.h"
 

@@ -3,8 +3,8 @@
  * Sections of the configuration that are handed on as they are: from who reads the file to who
  * does what it says.
  */
-#ifndef RF_COMMON_SECTIONS_H
-#define RF_COMMON_SECTIONS_H
+#ifndef RF_DAEMON_LIB_CONFIG_SECTIONS_H
+#define RF_DAEMON_LIB_CONFIG_SECTIONS_H
 
 #include <netinet/in.h>
 #include <stdint.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Numbers in the bytes of others: disks, targets, kernels. Ours have types
  * (ringfence/format.h). */
-#ifndef RF_FORMAT_BYTES_H
-#define RF_FORMAT_BYTES_H
+#ifndef RF_DAEMON_LIB_FORMAT_BYTES_H
+#define RF_DAEMON_LIB_FORMAT_BYTES_H
 
 #include <stdint.h>
 

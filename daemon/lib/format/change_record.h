@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a change of an area adds to the disks: seals and notices. Pure, like codec.h. */
-#ifndef RF_FORMAT_CHANGE_H
-#define RF_FORMAT_CHANGE_H
+#ifndef RF_DAEMON_LIB_FORMAT_CHANGE_RECORD_H
+#define RF_DAEMON_LIB_FORMAT_CHANGE_RECORD_H
 
 #include "codec.h"
 #include "ringfence/notice.h"

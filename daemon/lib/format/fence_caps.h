@@ -6,8 +6,8 @@
  * enforces (RF_FENCE_AT_*). Only the drivers and fence_caps.c name these values. All other code
  * asks for the capability that it depends on, so a new kind needs one new row in the table.
  */
-#ifndef RF_FORMAT_FENCE_CAPS_H
-#define RF_FORMAT_FENCE_CAPS_H
+#ifndef RF_DAEMON_LIB_FORMAT_FENCE_CAPS_H
+#define RF_DAEMON_LIB_FORMAT_FENCE_CAPS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -4,8 +4,8 @@
  * The core, joining, teardown, `ringfence fence`, status and doctor collect the evidence and
  * call it. It depends only on the capabilities of the declared fences.
  */
-#ifndef RF_FORMAT_FENCED_H
-#define RF_FORMAT_FENCED_H
+#ifndef RF_DAEMON_LIB_FORMAT_FENCE_VERDICT_H
+#define RF_DAEMON_LIB_FORMAT_FENCE_VERDICT_H
 
 #include "codec.h"
 #include "fence_caps.h"

@@ -4,8 +4,8 @@
  * twin (codec.h) has it. From one table come encoder and decoder, and the text, the JSON and
  * the hex dump of a record.
  */
-#ifndef RF_FORMAT_FIELDS_H
-#define RF_FORMAT_FIELDS_H
+#ifndef RF_DAEMON_LIB_FORMAT_FIELDS_H
+#define RF_DAEMON_LIB_FORMAT_FIELDS_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What records and the control protocol say in numbers, in words for people. */
-#ifndef RF_FORMAT_NAMES_H
-#define RF_FORMAT_NAMES_H
+#ifndef RF_DAEMON_LIB_FORMAT_NAMES_H
+#define RF_DAEMON_LIB_FORMAT_NAMES_H
 
 #include <stdint.h>
 

@@ -18,8 +18,8 @@
  *
  * Each row of rf_timing_rules keeps one sentence of that story true.
  */
-#ifndef RF_FORMAT_TIMING_H
-#define RF_FORMAT_TIMING_H
+#ifndef RF_DAEMON_LIB_FORMAT_TIMING_H
+#define RF_DAEMON_LIB_FORMAT_TIMING_H
 
 #include "codec.h"
 

@@ -3,8 +3,8 @@
  * Names of hosts and files are bytes to the kernel; JSON, XML, metrics and the journal take
  * text only. Whatever hands one to the other does it through here.
  */
-#ifndef RF_FORMAT_UTF8_H
-#define RF_FORMAT_UTF8_H
+#ifndef RF_DAEMON_LIB_FORMAT_UTF8_H
+#define RF_DAEMON_LIB_FORMAT_UTF8_H
 
 /* Each byte that is not part of a character becomes a question mark, in place. Returns text. */
 char *rf_utf8_sanitize(char *text);

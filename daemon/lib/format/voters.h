@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Does the quorum rule of an area let anybody lead when a voter is away? */
-#ifndef RF_FORMAT_VOTES_H
-#define RF_FORMAT_VOTES_H
+#ifndef RF_DAEMON_LIB_FORMAT_VOTERS_H
+#define RF_DAEMON_LIB_FORMAT_VOTERS_H
 
 #include "codec.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Where a gate of the stock kernel will not do: for its driver, and for `ringfence doctor`. */
-#ifndef RF_COMMON_STOCK_GATE_H
-#define RF_COMMON_STOCK_GATE_H
+#ifndef RF_DAEMON_LIB_INFLIGHT_FLAKEY_LIMITS_H
+#define RF_DAEMON_LIB_INFLIGHT_FLAKEY_LIMITS_H
 
 #include <stdint.h>
 #include <string.h>

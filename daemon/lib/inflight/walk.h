@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Helpers for walking a stack of block devices in sysfs; see ringfence/flight.h. */
-#ifndef RF_FENCE_FLIGHT_WALK_H
-#define RF_FENCE_FLIGHT_WALK_H
+#ifndef RF_DAEMON_LIB_INFLIGHT_WALK_H
+#define RF_DAEMON_LIB_INFLIGHT_WALK_H
 
 #include <limits.h>
 #include <stdint.h>

@@ -9,8 +9,8 @@
  * the first word becomes RINGFENCE_EVENT and each KEY=VALUE behind it RINGFENCE_KEY. A word
  * of message_id.def has a MESSAGE_ID too, by which `journalctl -x` finds its explanation.
  */
-#ifndef RF_LOG_JOURNAL_H
-#define RF_LOG_JOURNAL_H
+#ifndef RF_DAEMON_LIB_LOG_JOURNAL_H
+#define RF_DAEMON_LIB_LOG_JOURNAL_H
 
 #include <stddef.h>
 

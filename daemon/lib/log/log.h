@@ -8,8 +8,8 @@
  * counted. The count is logged after the next successful write. Before
  * rf_log_set_async_writer() lines are written directly.
  */
-#ifndef RF_LOG_LOG_H
-#define RF_LOG_LOG_H
+#ifndef RF_DAEMON_LIB_LOG_LOG_H
+#define RF_DAEMON_LIB_LOG_LOG_H
 
 #include <stdarg.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Identifiers and properties of the faults and health flags that fault_table.def lists. */
-#ifndef RF_STATUS_FAULT_TABLE_H
-#define RF_STATUS_FAULT_TABLE_H
+#ifndef RF_DAEMON_LIB_STATUS_FAULT_TABLE_H
+#define RF_DAEMON_LIB_STATUS_FAULT_TABLE_H
 
 #include <stdint.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Types for the columns of status_keys.def, shared by the core, the daemon and the tool. */
-#ifndef RF_STATUS_KEYS_H
-#define RF_STATUS_KEYS_H
+#ifndef RF_DAEMON_LIB_STATUS_STATUS_KEYS_H
+#define RF_DAEMON_LIB_STATUS_STATUS_KEYS_H
 
 #include <stdbool.h>
 #include <stdint.h>

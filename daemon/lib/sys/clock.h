@@ -3,8 +3,8 @@
  * The clocks. Leases and limits count on the boot clock, which runs on while the host
  * sleeps and is never set; the wall clock is for people only. Nanoseconds.
  */
-#ifndef RF_COMMON_CLOCK_H
-#define RF_COMMON_CLOCK_H
+#ifndef RF_DAEMON_LIB_SYS_CLOCK_H
+#define RF_DAEMON_LIB_SYS_CLOCK_H
 
 #include <stdint.h>
 #include <time.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Why not, and the code that says so, in one. */
-#ifndef RF_COMMON_BECAUSE_H
-#define RF_COMMON_BECAUSE_H
+#ifndef RF_DAEMON_LIB_SYS_ERRMSG_H
+#define RF_DAEMON_LIB_SYS_ERRMSG_H
 
 #include <stdio.h>
 

@@ -3,8 +3,8 @@
  * Who may write a file that this daemon obeys: its configuration, its hooks. What they name
  * runs as root.
  */
-#ifndef RF_COMMON_TRUSTED_H
-#define RF_COMMON_TRUSTED_H
+#ifndef RF_DAEMON_LIB_SYS_FILE_PERMISSIONS_H
+#define RF_DAEMON_LIB_SYS_FILE_PERMISSIONS_H
 
 #include <stddef.h>
 

@@ -6,8 +6,8 @@
  * such as opening a device or reading a file. The two processes exchange packets over a
  * SOCK_SEQPACKET socket pair. The daemon's side is in daemon/io/helper_client.h.
  */
-#ifndef RF_SYS_HELPER_H
-#define RF_SYS_HELPER_H
+#ifndef RF_DAEMON_LIB_SYS_HELPER_H
+#define RF_DAEMON_LIB_SYS_HELPER_H
 
 #include <stdbool.h>
 #include <stddef.h>

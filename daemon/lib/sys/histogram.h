@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A histogram of times, with the bounds that all of them share. */
-#ifndef RF_METRICS_HISTOGRAM_H
-#define RF_METRICS_HISTOGRAM_H
+#ifndef RF_DAEMON_LIB_SYS_HISTOGRAM_H
+#define RF_DAEMON_LIB_SYS_HISTOGRAM_H
 
 #include <stdint.h>
 

@@ -3,8 +3,8 @@
  * What the daemon cannot do without. It is tried, not read from the version: distributions
  * bring calls back to old kernels, and containers keep them from new ones.
  */
-#ifndef RF_COMMON_KERNEL_H
-#define RF_COMMON_KERNEL_H
+#ifndef RF_DAEMON_LIB_SYS_KERNEL_FEATURES_H
+#define RF_DAEMON_LIB_SYS_KERNEL_FEATURES_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,8 +4,8 @@
  * of a login or of a service manager is made for programs that use select(2): the daemon and
  * its helpers raise theirs, and what the user wrote gets the old one back.
  */
-#ifndef RF_HOST_DESCRIPTORS_H
-#define RF_HOST_DESCRIPTORS_H
+#ifndef RF_DAEMON_LIB_SYS_NOFILE_LIMIT_H
+#define RF_DAEMON_LIB_SYS_NOFILE_LIMIT_H
 
 #include <stddef.h>
 

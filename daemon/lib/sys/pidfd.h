@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* pidfd_open(2) and pidfd_send_signal(2): glibc has them since 2.36, and RHEL 9 has 2.34. */
-#ifndef RF_COMMON_PIDFD_H
-#define RF_COMMON_PIDFD_H
+#ifndef RF_DAEMON_LIB_SYS_PIDFD_H
+#define RF_DAEMON_LIB_SYS_PIDFD_H
 
 #include <signal.h>
 #include <sys/syscall.h>

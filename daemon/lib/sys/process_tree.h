@@ -8,8 +8,8 @@
  * make one, a cgroup (version 2): it names its members exactly, and cgroup.kill ends
  * them in one stroke, also those that fork faster than one can look.
  */
-#ifndef RF_COMMON_PROCESS_TREE_H
-#define RF_COMMON_PROCESS_TREE_H
+#ifndef RF_DAEMON_LIB_SYS_PROCESS_TREE_H
+#define RF_DAEMON_LIB_SYS_PROCESS_TREE_H
 
 #include <stdbool.h>
 #include <sys/types.h>

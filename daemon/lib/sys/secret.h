@@ -3,8 +3,8 @@
  * Memory for keys: no core dump has it, and a process that is forked finds zeros there. A
  * helper that needs a key reads the file itself.
  */
-#ifndef RF_COMMON_SECRET_H
-#define RF_COMMON_SECRET_H
+#ifndef RF_DAEMON_LIB_SYS_SECRET_H
+#define RF_DAEMON_LIB_SYS_SECRET_H
 
 #include <stdbool.h>
 #include <stddef.h>

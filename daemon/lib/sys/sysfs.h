@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the kernel says in one line of a file: sysfs, procfs. */
-#ifndef RF_COMMON_SYSFS_H
-#define RF_COMMON_SYSFS_H
+#ifndef RF_DAEMON_LIB_SYS_SYSFS_H
+#define RF_DAEMON_LIB_SYS_SYSFS_H
 
 #include <stdbool.h>
 #include <stddef.h>

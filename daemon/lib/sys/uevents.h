@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the kernel tells of devices, before udev has heard it. */
-#ifndef RF_COMMON_UEVENTS_H
-#define RF_COMMON_UEVENTS_H
+#ifndef RF_DAEMON_LIB_SYS_UEVENTS_H
+#define RF_DAEMON_LIB_SYS_UEVENTS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* io_uring cannot be had: who forbids it, and what to do. */
-#ifndef RF_IO_RING_REFUSED_H
-#define RF_IO_RING_REFUSED_H
+#ifndef RF_DAEMON_LIB_SYS_URING_PROBE_H
+#define RF_DAEMON_LIB_SYS_URING_PROBE_H
 
 #include <stdbool.h>
 #include <stddef.h>

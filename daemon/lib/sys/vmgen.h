@@ -10,8 +10,8 @@
  *
  * The page is as new as the memory is old: it tells before anything is done with that.
  */
-#ifndef RF_IO_VMGEN_H
-#define RF_IO_VMGEN_H
+#ifndef RF_DAEMON_LIB_SYS_VMGEN_H
+#define RF_DAEMON_LIB_SYS_VMGEN_H
 
 #include <stdbool.h>
 #include <stdint.h>

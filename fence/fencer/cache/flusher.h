@@ -3,8 +3,8 @@
  * The part of a fencer that serves RF_FENCE_FLUSH, whatever its driver is. The work is done in
  * a thread that sends its own replies, so a device that hangs delays no other request.
  */
-#ifndef RF_FENCE_CACHE_FLUSHER_H
-#define RF_FENCE_CACHE_FLUSHER_H
+#ifndef RF_FENCE_FENCER_CACHE_FLUSHER_H
+#define RF_FENCE_FENCER_CACHE_FLUSHER_H
 
 #include <stdbool.h>
 

@@ -3,8 +3,8 @@
  * The block devices through which a host can cache the data of a LUN: the LUN itself, its
  * partitions, and the devices that are stacked on them. Each has a page cache of its own.
  */
-#ifndef RF_FENCE_CACHE_STACK_H
-#define RF_FENCE_CACHE_STACK_H
+#ifndef RF_FENCE_FENCER_CACHE_STACK_H
+#define RF_FENCE_FENCER_CACHE_STACK_H
 
 #include <stdbool.h>
 #include <sys/types.h>

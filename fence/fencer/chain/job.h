@@ -8,8 +8,8 @@
  *   method.c        tracks the state of one fence
  *   process.c       starts and stops the process of one fence
  */
-#ifndef RF_FENCE_CHAIN_JOB_H
-#define RF_FENCE_CHAIN_JOB_H
+#ifndef RF_FENCE_FENCER_CHAIN_JOB_H
+#define RF_FENCE_FENCER_CHAIN_JOB_H
 
 #include "method.h"
 

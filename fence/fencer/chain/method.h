@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One of the fences of a chain, in a process of its own: what is known of it, and its beginning
  * and end. */
-#ifndef RF_FENCE_CHAIN_METHOD_H
-#define RF_FENCE_CHAIN_METHOD_H
+#ifndef RF_FENCE_FENCER_CHAIN_METHOD_H
+#define RF_FENCE_FENCER_CHAIN_METHOD_H
 
 #include <stdbool.h>
 #include <stdint.h>

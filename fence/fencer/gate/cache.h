@@ -7,8 +7,8 @@
  * process keeps the device open on a standby, the cache can therefore contain data that another
  * leader has overwritten, and dirty pages that were written without an epoch.
  */
-#ifndef RF_FENCE_GATE_CACHE_H
-#define RF_FENCE_GATE_CACHE_H
+#ifndef RF_FENCE_FENCER_GATE_CACHE_H
+#define RF_FENCE_FENCER_GATE_CACHE_H
 
 #include "dm.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef RF_FENCE_GATE_ANSWERING_H
-#define RF_FENCE_GATE_ANSWERING_H
+#ifndef RF_FENCE_FENCER_GATE_DISK_PROBE_H
+#define RF_FENCE_FENCER_GATE_DISK_PROBE_H
 
 #include "daemon/lib/area/area.h"
 

@@ -3,8 +3,8 @@
  * Talking to device-mapper about one gate. The only file that knows
  * libdevmapper is dm.c; ringfence/gate.h is what is said.
  */
-#ifndef RF_FENCE_GATE_DM_H
-#define RF_FENCE_GATE_DM_H
+#ifndef RF_FENCE_FENCER_GATE_DM_H
+#define RF_FENCE_FENCER_GATE_DM_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -8,8 +8,8 @@
  * down until the host has been up for 136 years, and whoever reads the table knows when it
  * ends.
  */
-#ifndef RF_FENCE_GATE_FLAKEY_H
-#define RF_FENCE_GATE_FLAKEY_H
+#ifndef RF_FENCE_FENCER_GATE_FLAKEY_H
+#define RF_FENCE_FENCER_GATE_FLAKEY_H
 
 #include "dm.h"
 

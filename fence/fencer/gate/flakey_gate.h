@@ -8,8 +8,8 @@
  * The kernel holds the deadline. What else the module does for itself is done here, or not at
  * all: it does not read the claim region, and holds no write for a late renewal.
  */
-#ifndef RF_FENCE_GATE_STOCK_H
-#define RF_FENCE_GATE_STOCK_H
+#ifndef RF_FENCE_FENCER_GATE_FLAKEY_GATE_H
+#define RF_FENCE_FENCER_GATE_FLAKEY_GATE_H
 
 #include "flakey.h"
 #include "table.h"

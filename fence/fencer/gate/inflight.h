@@ -6,8 +6,8 @@
  * GRACE), or plus its in-flight time if that is longer (rule HELD). If the in-flight time has
  * no bound, a gate alone is unsafe. The setting gate-flight selects the consequence.
  */
-#ifndef RF_FENCE_GATE_FLIGHT_H
-#define RF_FENCE_GATE_FLIGHT_H
+#ifndef RF_FENCE_FENCER_GATE_INFLIGHT_H
+#define RF_FENCE_FENCER_GATE_INFLIGHT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The gate of one volume, as the driver and orders by hand find, make and drain it. */
-#ifndef RF_FENCE_GATE_INSTANCE_H
-#define RF_FENCE_GATE_INSTANCE_H
+#ifndef RF_FENCE_FENCER_GATE_INSTANCE_H
+#define RF_FENCE_FENCER_GATE_INSTANCE_H
 
 #include "dm.h"
 #include "inflight.h"

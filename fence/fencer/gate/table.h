@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The table line of a gate, from what the quorum area says. */
-#ifndef RF_FENCE_GATE_TABLE_H
-#define RF_FENCE_GATE_TABLE_H
+#ifndef RF_FENCE_FENCER_GATE_TABLE_H
+#define RF_FENCE_FENCER_GATE_TABLE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What taking a device over and keeping it have in common. */
-#ifndef RF_FENCE_RESERVATION_STEPS_H
-#define RF_FENCE_RESERVATION_STEPS_H
+#ifndef RF_FENCE_FENCER_RESERVATION_COMMANDS_H
+#define RF_FENCE_FENCER_RESERVATION_COMMANDS_H
 
 #include "reservation.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A path of a real device, and how each kind of device is spoken to. */
-#ifndef RF_FENCE_RESERVATION_DEVICE_H
-#define RF_FENCE_RESERVATION_DEVICE_H
+#ifndef RF_FENCE_FENCER_RESERVATION_DEVICE_H
+#define RF_FENCE_FENCER_RESERVATION_DEVICE_H
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Writes and aborts that this host's kernel still has under way for a device. */
-#ifndef RF_FENCE_RESERVATION_HOST_ACTIVITY_H
-#define RF_FENCE_RESERVATION_HOST_ACTIVITY_H
+#ifndef RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
+#define RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,8 +4,8 @@
  * what is below (device.c, or a simulated target in the tests), and reading what a target
  * reports (parse.c).
  */
-#ifndef RF_FENCE_RESERVATION_RESERVATION_H
-#define RF_FENCE_RESERVATION_RESERVATION_H
+#ifndef RF_FENCE_FENCER_RESERVATION_RESERVATION_H
+#define RF_FENCE_FENCER_RESERVATION_RESERVATION_H
 
 #include <stdbool.h>
 #include <stddef.h>

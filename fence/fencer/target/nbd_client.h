@@ -3,8 +3,8 @@
  * Connections to a target, each step bounded in time. Only connect.c, which makes them, and
  * nbd_client.c know libnbd.
  */
-#ifndef RF_FENCE_TARGET_NBD_CLIENT_H
-#define RF_FENCE_TARGET_NBD_CLIENT_H
+#ifndef RF_FENCE_FENCER_TARGET_NBD_CLIENT_H
+#define RF_FENCE_FENCER_TARGET_NBD_CLIENT_H
 
 #include <poll.h>
 #include <stdbool.h>

@@ -8,8 +8,8 @@
  * therefore has a getaddrinfo of its own, which libnbd finds first (ld.so(8): the program
  * itself comes before its libraries), and which gives it one known address at a time.
  */
-#ifndef RF_FENCE_TARGET_NAMES_H
-#define RF_FENCE_TARGET_NAMES_H
+#ifndef RF_FENCE_FENCER_TARGET_RESOLVE_H
+#define RF_FENCE_FENCER_TARGET_RESOLVE_H
 
 #include <stdbool.h>
 

@@ -3,8 +3,8 @@
  * What the driver knows of its target, and asking it (stat.c): a refused handshake carries no
  * reason, so the stat export is read after it.
  */
-#ifndef RF_FENCE_TARGET_TARGET_H
-#define RF_FENCE_TARGET_TARGET_H
+#ifndef RF_FENCE_FENCER_TARGET_TARGET_H
+#define RF_FENCE_FENCER_TARGET_TARGET_H
 
 #include <stdbool.h>
 #include <stdint.h>

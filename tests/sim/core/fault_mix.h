@@ -48,8 +48,8 @@
  *  every host keeps an epoch in its files that the copy does not know. One of several goes
  *  back only when a majority has the newest state without it.
  */
-#ifndef RF_SIM_FAULT_MIX_H
-#define RF_SIM_FAULT_MIX_H
+#ifndef RF_TESTS_SIM_CORE_FAULT_MIX_H
+#define RF_TESTS_SIM_CORE_FAULT_MIX_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,8 +3,8 @@
  * The rules that can be removed (rule.h), numbered. One build carries them all:
  * it is compiled with -DRF_MUTANT=rf_mutant, and rf-sim --mutant NAME chooses.
  */
-#ifndef RF_SIM_MUTANTS_H
-#define RF_SIM_MUTANTS_H
+#ifndef RF_TESTS_SIM_CORE_MUTANTS_H
+#define RF_TESTS_SIM_CORE_MUTANTS_H
 
 #include <linux/types.h>
 

@@ -11,8 +11,8 @@
  * They look at what the world sees (records, writes, datagrams, decisions), not
  * at what the core believes, except through the views that status uses too.
  */
-#ifndef RF_SIM_ORACLE_H
-#define RF_SIM_ORACLE_H
+#ifndef RF_TESTS_SIM_CORE_ORACLE_H
+#define RF_TESTS_SIM_CORE_ORACLE_H
 
 #include "sim.h"
 

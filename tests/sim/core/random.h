@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One generator for one world: xoroshiro128+, seeded through splitmix64. */
-#ifndef RF_SIM_RANDOM_H
-#define RF_SIM_RANDOM_H
+#ifndef RF_TESTS_SIM_CORE_RANDOM_H
+#define RF_TESTS_SIM_CORE_RANDOM_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -7,8 +7,8 @@
  * seed is a schedule. Which faults may meet stands in fault_mix.h;
  * what must hold whatever happens is the oracles' (oracle.h).
  */
-#ifndef RF_SIM_H
-#define RF_SIM_H
+#ifndef RF_TESTS_SIM_CORE_SIM_H
+#define RF_TESTS_SIM_CORE_SIM_H
 
 #include <stdbool.h>
 #include <stdint.h>

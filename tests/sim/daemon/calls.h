@@ -4,8 +4,8 @@
  * calls of name() to __wrap_name(); build.mk finds the names by this word at the beginning
  * of a line. `running` is the machine that calls.
  */
-#ifndef RF_DAYS_CALLS_H
-#define RF_DAYS_CALLS_H
+#ifndef RF_TESTS_SIM_DAEMON_CALLS_H
+#define RF_TESTS_SIM_DAEMON_CALLS_H
 
 #include "daemon_sim.h"
 

@@ -23,8 +23,8 @@
  *   counter_wrap.c       counters that begin shortly before their ends
  *   injected_bugs.c     faults in a daemon that must be found
  */
-#ifndef RF_DAYS_H
-#define RF_DAYS_H
+#ifndef RF_TESTS_SIM_DAEMON_DAEMON_SIM_H
+#define RF_TESTS_SIM_DAEMON_DAEMON_SIM_H
 
 #include <setjmp.h>
 #include <sys/types.h>

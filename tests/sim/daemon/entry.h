@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What entry.c tells the simulator, about the machine that is running. */
-#ifndef RF_DAYS_ENTRY_H
-#define RF_DAYS_ENTRY_H
+#ifndef RF_TESTS_SIM_DAEMON_ENTRY_H
+#define RF_TESTS_SIM_DAEMON_ENTRY_H
 
 #include "daemon/node/daemon.h"
 #include "daemon/lib/sys/helper.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The rules of fence/fencer/reservation that can be removed (rule.h): one build carries them
  * all. */
-#ifndef RF_RESERVE_MUTANTS_H
-#define RF_RESERVE_MUTANTS_H
+#ifndef RF_TESTS_SIM_RESERVATION_MUTANTS_H
+#define RF_TESTS_SIM_RESERVATION_MUTANTS_H
 
 #include <linux/types.h>
 

@@ -7,8 +7,8 @@
  * way, and everybody else goes on. Every choice is drawn from one generator, so a seed is a
  * schedule.
  */
-#ifndef RF_RESERVE_WORLD_H
-#define RF_RESERVE_WORLD_H
+#ifndef RF_TESTS_SIM_RESERVATION_WORLD_H
+#define RF_TESTS_SIM_RESERVATION_WORLD_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,8 +6,8 @@
  * Nothing is drawn in a calm world but what a script asks for, and time is
  * virtual: a scenario ends the same way each time.
  */
-#ifndef RF_SCENARIO_H
-#define RF_SCENARIO_H
+#ifndef RF_TESTS_SIM_SCENARIO_SCENARIO_H
+#define RF_TESTS_SIM_SCENARIO_SCENARIO_H
 
 #include "tests/sim/core/sim.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A real fencer process, asked as the daemon asks it (ringfence/fence.h). */
-#ifndef RF_NBD_ASKED_H
-#define RF_NBD_ASKED_H
+#ifndef RF_TESTS_UNIT_NBDKIT_FENCER_HARNESS_H
+#define RF_TESTS_UNIT_NBDKIT_FENCER_HARNESS_H
 
 #include "lab.h"
 #include "ringfence/fence.h"

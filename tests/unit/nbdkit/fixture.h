@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The one lab of a test program, made anew for each test. */
-#ifndef RF_NBD_ONE_LAB_H
-#define RF_NBD_ONE_LAB_H
+#ifndef RF_TESTS_UNIT_NBDKIT_FIXTURE_H
+#define RF_TESTS_UNIT_NBDKIT_FIXTURE_H
 
 #include "lab.h"
 

@@ -4,8 +4,8 @@
  * its own, a real nbdkit with the real plugin, and libnbd on the other side.
  * Records are written here directly, as the owner of the disk could.
  */
-#ifndef RF_NBD_LAB_H
-#define RF_NBD_LAB_H
+#ifndef RF_TESTS_UNIT_NBDKIT_LAB_H
+#define RF_TESTS_UNIT_NBDKIT_LAB_H
 
 #include <libnbd.h>
 #include <stdarg.h>

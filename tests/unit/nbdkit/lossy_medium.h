@@ -4,8 +4,8 @@
  * a loop device over a sparse file in a file system that has no room for all of it.
  * What is written back beyond that ends as an I/O error; after medium_heal nothing does.
  */
-#ifndef RF_NBD_MEDIUM_H
-#define RF_NBD_MEDIUM_H
+#ifndef RF_TESTS_UNIT_NBDKIT_LOSSY_MEDIUM_H
+#define RF_TESTS_UNIT_NBDKIT_LOSSY_MEDIUM_H
 
 #include <stdbool.h>
 #include <stdint.h>

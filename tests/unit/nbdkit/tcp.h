@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The server as it runs on a host of its own: on TCP, here of 127.0.0.1, in the background. */
-#ifndef RF_NBD_TCP_H
-#define RF_NBD_TCP_H
+#ifndef RF_TESTS_UNIT_NBDKIT_TCP_H
+#define RF_TESTS_UNIT_NBDKIT_TCP_H
 
 #include "lab.h"
 

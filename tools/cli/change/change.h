@@ -14,8 +14,8 @@
  *
  * Functions that return int print any error and return an exit code.
  */
-#ifndef RF_TOOLS_CHANGE_CHANGE_H
-#define RF_TOOLS_CHANGE_CHANGE_H
+#ifndef RF_TOOLS_CLI_CHANGE_CHANGE_H
+#define RF_TOOLS_CLI_CHANGE_CHANGE_H
 
 #include "daemon/lib/area/migrate_read.h"
 #include "daemon/lib/area/redirect.h"

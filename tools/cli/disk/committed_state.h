@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a leader keeps, as it lies on the quorum disks: no daemon needed. */
-#ifndef RF_TOOLS_DISK_COMMITTED_STATE_H
-#define RF_TOOLS_DISK_COMMITTED_STATE_H
+#ifndef RF_TOOLS_CLI_DISK_COMMITTED_STATE_H
+#define RF_TOOLS_CLI_DISK_COMMITTED_STATE_H
 
 #include "daemon/lib/area/state_payload.h"
 #include "disk.h"

@@ -6,8 +6,8 @@
  * if the superblock is unreadable its copy is searched for. Up to five disks of
  * one area form a set: records are merged, the newest readable one counts.
  */
-#ifndef RF_TOOLS_DISK_DISK_H
-#define RF_TOOLS_DISK_DISK_H
+#ifndef RF_TOOLS_CLI_DISK_DISK_H
+#define RF_TOOLS_CLI_DISK_DISK_H
 
 #include "daemon/lib/area/locate.h"
 #include "daemon/lib/area/records.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The fields of raw records (daemon/lib/format/fields.h) as text and as JSON. */
-#ifndef RF_TOOLS_DISK_FIELD_H
-#define RF_TOOLS_DISK_FIELD_H
+#ifndef RF_TOOLS_CLI_DISK_FIELD_H
+#define RF_TOOLS_CLI_DISK_FIELD_H
 
 #include "daemon/lib/format/fields.h"
 

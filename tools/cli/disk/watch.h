@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `ringfence watch`: what moves on the disks, and the terminal it is shown on. */
-#ifndef RF_TOOLS_DISK_WATCH_H
-#define RF_TOOLS_DISK_WATCH_H
+#ifndef RF_TOOLS_CLI_DISK_WATCH_H
+#define RF_TOOLS_CLI_DISK_WATCH_H
 
 #include <pthread.h>
 

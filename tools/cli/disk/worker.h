@@ -3,8 +3,8 @@
  * Work on disks that may never answer, in a process of its own: who waits in the
  * kernel for a dead device hears no signal. The watcher says what hung, and goes.
  */
-#ifndef RF_TOOLS_DISK_WORKER_H
-#define RF_TOOLS_DISK_WORKER_H
+#ifndef RF_TOOLS_CLI_DISK_WORKER_H
+#define RF_TOOLS_CLI_DISK_WORKER_H
 
 #include <stdint.h>
 

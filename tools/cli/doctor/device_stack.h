@@ -4,8 +4,8 @@
  * see alike (assumption A5 of ringfence-protocol(7)): what copies, maps or caches blocks on
  * one host must not be anywhere under it.
  */
-#ifndef RF_TOOLS_SETUP_DEVICE_STACK_H
-#define RF_TOOLS_SETUP_DEVICE_STACK_H
+#ifndef RF_TOOLS_CLI_DOCTOR_DEVICE_STACK_H
+#define RF_TOOLS_CLI_DOCTOR_DEVICE_STACK_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,8 +4,8 @@
  * sent. Only with reservations a target's word is not enough: on a device that nobody
  * uses, keys are registered for a moment.
  */
-#ifndef RF_TOOLS_SETUP_DOCTOR_H
-#define RF_TOOLS_SETUP_DOCTOR_H
+#ifndef RF_TOOLS_CLI_DOCTOR_DOCTOR_H
+#define RF_TOOLS_CLI_DOCTOR_DOCTOR_H
 
 #include "daemon/lib/config/config.h"
 #include "tools/common/control_client.h"

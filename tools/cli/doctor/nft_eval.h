@@ -6,8 +6,8 @@
  * condition that cannot be judged may hold or not, and both are gone on with: only what is
  * dropped in every case is called dropped.
  */
-#ifndef RF_TOOLS_SETUP_NFT_PACKET_H
-#define RF_TOOLS_SETUP_NFT_PACKET_H
+#ifndef RF_TOOLS_CLI_DOCTOR_NFT_EVAL_H
+#define RF_TOOLS_CLI_DOCTOR_NFT_EVAL_H
 
 #include <json-c/json.h>
 #include <stdbool.h>

@@ -5,8 +5,8 @@
  * An order counts on a disk only when the durable write returned and the record
  * read back is the order. Whatever failed is named: disk, record and why.
  */
-#ifndef RF_TOOLS_FENCING_MAILBOX_H
-#define RF_TOOLS_FENCING_MAILBOX_H
+#ifndef RF_TOOLS_CLI_FENCE_MAILBOX_H
+#define RF_TOOLS_CLI_FENCE_MAILBOX_H
 
 #include "tools/cli/disk/disk.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Is anybody using this area? From the disk alone: two readings of all slots. */
-#ifndef RF_TOOLS_FENCING_NODE_ALIVE_H
-#define RF_TOOLS_FENCING_NODE_ALIVE_H
+#ifndef RF_TOOLS_CLI_FENCE_NODE_ALIVE_H
+#define RF_TOOLS_CLI_FENCE_NODE_ALIVE_H
 
 #include "tools/cli/disk/disk.h"
 

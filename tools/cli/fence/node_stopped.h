@@ -12,8 +12,8 @@
  * That ends its leases. Whether it ends the writes of its application, which may obey no
  * lease, is judged for each volume: proof.h.
  */
-#ifndef RF_TOOLS_FENCING_NODE_STOPPED_H
-#define RF_TOOLS_FENCING_NODE_STOPPED_H
+#ifndef RF_TOOLS_CLI_FENCE_NODE_STOPPED_H
+#define RF_TOOLS_CLI_FENCE_NODE_STOPPED_H
 
 #include "daemon/lib/format/codec.h"
 

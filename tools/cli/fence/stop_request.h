@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The state of a request that a node stop, for one quorum area and for all areas of a command.
  */
-#ifndef RF_TOOLS_FENCING_SCENE_H
-#define RF_TOOLS_FENCING_SCENE_H
+#ifndef RF_TOOLS_CLI_FENCE_STOP_REQUEST_H
+#define RF_TOOLS_CLI_FENCE_STOP_REQUEST_H
 
 #include "daemon/lib/config/config.h"
 #include "mailbox.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `ringfence format` in three steps: refuse, plan, write. */
-#ifndef RF_TOOLS_FORMAT_FORMAT_H
-#define RF_TOOLS_FORMAT_FORMAT_H
+#ifndef RF_TOOLS_CLI_FORMAT_FORMAT_H
+#define RF_TOOLS_CLI_FORMAT_FORMAT_H
 
 #include "tools/cli/disk/disk.h"
 

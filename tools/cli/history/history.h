@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the history ring of a volume tells, in order; for `history` and `timeline`. */
-#ifndef RF_TOOLS_HISTORY_HISTORY_H
-#define RF_TOOLS_HISTORY_HISTORY_H
+#ifndef RF_TOOLS_CLI_HISTORY_HISTORY_H
+#define RF_TOOLS_CLI_HISTORY_HISTORY_H
 
 #include "tools/cli/disk/disk.h"
 

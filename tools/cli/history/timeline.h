@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `ringfence timeline`: who led when, as a picture for people. */
-#ifndef RF_TOOLS_HISTORY_TIMELINE_H
-#define RF_TOOLS_HISTORY_TIMELINE_H
+#ifndef RF_TOOLS_CLI_HISTORY_TIMELINE_H
+#define RF_TOOLS_CLI_HISTORY_TIMELINE_H
 
 #include <stdio.h>
 

@@ -3,8 +3,8 @@
  * Key file and daemon of a host: of this one, or of another by ssh. Keys travel on standard
  * input and output, never on a command line. Functions return an exit code, and have said why.
  */
-#ifndef RF_TOOLS_KEYS_HOST_H
-#define RF_TOOLS_KEYS_HOST_H
+#ifndef RF_TOOLS_CLI_KEY_REMOTE_H
+#define RF_TOOLS_CLI_KEY_REMOTE_H
 
 #include <json-c/json.h>
 #include <stdbool.h>

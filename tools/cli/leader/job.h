@@ -7,8 +7,8 @@
  * setsid() ends up below us, is found there, and is ended before `all_exited` says so.
  * Where a cgroup can be made it is one more net, see daemon/lib/sys/process_tree.h.
  */
-#ifndef RF_TOOLS_CLUSTER_JOB_H
-#define RF_TOOLS_CLUSTER_JOB_H
+#ifndef RF_TOOLS_CLI_LEADER_JOB_H
+#define RF_TOOLS_CLI_LEADER_JOB_H
 
 #include <stdbool.h>
 #include <sys/types.h>

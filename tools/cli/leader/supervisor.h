@@ -5,8 +5,8 @@
  * It is a process of its own, in its own process group, so that the command is also stopped
  * when `ringfence run` is killed, suspended or blocked on its standard error.
  */
-#ifndef RF_TOOLS_CLUSTER_SUPERVISOR_H
-#define RF_TOOLS_CLUSTER_SUPERVISOR_H
+#ifndef RF_TOOLS_CLI_LEADER_SUPERVISOR_H
+#define RF_TOOLS_CLI_LEADER_SUPERVISOR_H
 
 #include <stdbool.h>
 #include <stdint.h>

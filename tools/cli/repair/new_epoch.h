@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Starts a higher epoch for a volume whose claim region has lost a record. The code does no
  * I/O, so that the simulator can run it. */
-#ifndef RF_TOOLS_REPAIR_NEW_EPOCH_H
-#define RF_TOOLS_REPAIR_NEW_EPOCH_H
+#ifndef RF_TOOLS_CLI_REPAIR_NEW_EPOCH_H
+#define RF_TOOLS_CLI_REPAIR_NEW_EPOCH_H
 
 #include "daemon/lib/area/records.h"
 

@@ -11,8 +11,8 @@
  *   identity.c         implements --accept-identity
  *   replace.c          implements --replace, with the rules of resync.c
  */
-#ifndef RF_TOOLS_REPAIR_REPAIR_H
-#define RF_TOOLS_REPAIR_REPAIR_H
+#ifndef RF_TOOLS_CLI_REPAIR_REPAIR_H
+#define RF_TOOLS_CLI_REPAIR_REPAIR_H
 
 #include "tools/cli/disk/disk.h"
 #include "new_epoch.h"

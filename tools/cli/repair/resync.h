@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a new quorum disk gets of the others. Pure: the simulator runs the same code. */
-#ifndef RF_TOOLS_REPAIR_REFILL_H
-#define RF_TOOLS_REPAIR_REFILL_H
+#ifndef RF_TOOLS_CLI_REPAIR_RESYNC_H
+#define RF_TOOLS_CLI_REPAIR_RESYNC_H
 
 #include "daemon/lib/area/records.h"
 

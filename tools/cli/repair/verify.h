@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `ringfence verify`: findings, and the checks that make them. */
-#ifndef RF_TOOLS_REPAIR_VERIFY_H
-#define RF_TOOLS_REPAIR_VERIFY_H
+#ifndef RF_TOOLS_CLI_REPAIR_VERIFY_H
+#define RF_TOOLS_CLI_REPAIR_VERIFY_H
 
 #include "tools/cli/disk/disk.h"
 

@@ -3,8 +3,8 @@
  * The files of a service. SERVICES_DIR/NAME lists them; those of a volume are listed by each of
  * its services and go with the last. A file ends with its checksum, so that an edit is noticed.
  */
-#ifndef RF_TOOLS_SERVICE_FILES_H
-#define RF_TOOLS_SERVICE_FILES_H
+#ifndef RF_TOOLS_CLI_SERVICE_FILES_H
+#define RF_TOOLS_CLI_SERVICE_FILES_H
 
 #include <stdbool.h>
 #include <stdio.h>

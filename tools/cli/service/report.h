@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* How the services of this host are, for `ringfence status`. */
-#ifndef RF_TOOLS_SERVICE_REPORT_H
-#define RF_TOOLS_SERVICE_REPORT_H
+#ifndef RF_TOOLS_CLI_SERVICE_REPORT_H
+#define RF_TOOLS_CLI_SERVICE_REPORT_H
 
 #include "ringfence/limits.h"
 #include "systemctl.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What `ringfence setup service` is asked for, and the units that follow from it. */
-#ifndef RF_TOOLS_SERVICE_RECIPE_H
-#define RF_TOOLS_SERVICE_RECIPE_H
+#ifndef RF_TOOLS_CLI_SERVICE_SPEC_H
+#define RF_TOOLS_CLI_SERVICE_SPEC_H
 
 #include "daemon/lib/config/config.h"
 #include "files.h"

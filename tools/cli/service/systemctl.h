@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the service manager is asked and told. */
-#ifndef RF_TOOLS_SERVICE_SYSTEMCTL_H
-#define RF_TOOLS_SERVICE_SYSTEMCTL_H
+#ifndef RF_TOOLS_CLI_SERVICE_SYSTEMCTL_H
+#define RF_TOOLS_CLI_SERVICE_SYSTEMCTL_H
 
 #include <stdbool.h>
 #include <stdint.h>

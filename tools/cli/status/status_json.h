@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The JSON of status and events, as daemon/lib/status/status_keys.def defines it. */
-#ifndef RF_TOOLS_CLUSTER_STATUS_JSON_H
-#define RF_TOOLS_CLUSTER_STATUS_JSON_H
+#ifndef RF_TOOLS_CLI_STATUS_STATUS_JSON_H
+#define RF_TOOLS_CLI_STATUS_STATUS_JSON_H
 
 #include "tools/common/control_client.h"
 #include "daemon/lib/format/codec.h"

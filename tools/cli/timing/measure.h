@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Measures devices and network for a while, reading only. */
-#ifndef RF_TOOLS_TIMING_MEASURE_H
-#define RF_TOOLS_TIMING_MEASURE_H
+#ifndef RF_TOOLS_CLI_TIMING_MEASURE_H
+#define RF_TOOLS_CLI_TIMING_MEASURE_H
 
 #include "tools/common/control_client.h"
 #include "recommend.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Recommends timings and a profile from the measurements of `ringfence tune`. */
-#ifndef RF_TOOLS_TIMING_RECOMMEND_H
-#define RF_TOOLS_TIMING_RECOMMEND_H
+#ifndef RF_TOOLS_CLI_TIMING_RECOMMEND_H
+#define RF_TOOLS_CLI_TIMING_RECOMMEND_H
 
 #include <stdbool.h>
 #include <stdint.h>
