@@ -70,7 +70,7 @@ static struct area_state *alloc_area_state(void)
 		struct rf_timing_monitor timing;
 		struct rf_heartbeat_progress pulse;
 		struct rf_scrub scrub;
-		struct rf_state_reader look;
+		struct rf_state_reader state_reader;
 	} *all = calloc(1, sizeof(*all));
 
 	if (!all)
@@ -78,7 +78,7 @@ static struct area_state *alloc_area_state(void)
 	all->member.timing = &all->timing;
 	all->member.heartbeat = &all->pulse;
 	all->member.scrub = &all->scrub;
-	all->member.state_reader = &all->look;
+	all->member.state_reader = &all->state_reader;
 	return &all->member;
 }
 

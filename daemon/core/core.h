@@ -265,9 +265,9 @@ void rf_core_step(struct rf_core *core, const struct rf_event *event,
 /* When the core wants RF_EV_TICK at the latest. Never 0; may be in the past. */
 uint64_t rf_core_next_timeout_ns(const struct rf_core *core);
 
-/* life: rf_core_checkpoint_bytes(). False: it has not joined, or not resumed yet; nothing is
- * stored. */
-bool rf_core_checkpoint(const struct rf_core *core, struct rf_core_checkpoint *life);
+/* checkpoint: rf_core_checkpoint_bytes(). False: it has not joined, or not resumed yet; nothing
+ * is stored. */
+bool rf_core_checkpoint(const struct rf_core *core, struct rf_core_checkpoint *checkpoint);
 
 /* ---- looking inside (status, metrics, tests) ---- */
 

@@ -65,7 +65,7 @@ static bool format_permission_hint(const char *line, char *advice, size_t bytes)
 	return *files;
 }
 
-static void rf_job_say(struct hook_job *j, bool warning, const char *text)
+static void send_job_log_line(struct hook_job *j, bool warning, const char *text)
 {
 	struct hook_reply r = {.kind = HOOK_LINE, .status = warning};
 
@@ -82,7 +82,7 @@ static void log_permission_hint(struct hook_job *j)
 	if (j->hint_logged || !format_permission_hint(j->line, text, sizeof(text)))
 		return;
 	j->hint_logged = true;
-	rf_job_say(j, true, text);
+	send_job_log_line(j, true, text);
 }
 
 static void rf_job_line_end(struct hook_job *j)
@@ -96,13 +96,13 @@ static void rf_job_line_end(struct hook_job *j)
 		snprintf(text, sizeof(text), "%u lines of output dropped", j->dropped);
 		if (j->dropped) {
 			j->dropped = 0;
-			rf_job_say(j, true, text);
+			send_job_log_line(j, true, text);
 		}
 		j->rate_window_end_ns = now + 1000000000u;
 		j->lines = 0;
 	}
 	if (j->len && j->lines++ < LINES_PER_SECOND) {
-		rf_job_say(j, false, j->line);
+		send_job_log_line(j, false, j->line);
 		log_permission_hint(j);
 	} else if (j->len) {
 		j->dropped++;
@@ -387,16 +387,16 @@ static void enforce_job_timeouts(struct hook_job *j, bool health)
 	uint64_t now = rf_runner_now_ns();
 
 	if (!j->kill_reason && now >= j->deadline_ns) {
-		rf_job_say(j, true,
-			   j->exited ? "left processes behind: ending them"
-				     : "took longer than its limit: ending it");
+		send_job_log_line(j, true,
+				  j->exited ? "left processes behind: ending them"
+					    : "took longer than its limit: ending it");
 		if (health && !rf_runner.health_reported)
 			rf_runner.health_reported =
 				rf_runner_report_health(false); /* also if it never ends */
 		rf_job_terminate(j, -ETIME);
 	}
 	if (j->kill_reason && !j->killed && now >= j->kill_ns) {
-		rf_job_say(j, true, "did not end at SIGTERM: SIGKILL");
+		send_job_log_line(j, true, "did not end at SIGTERM: SIGKILL");
 		j->killed = true;
 	}
 	/* Again and again: it may have forked in between. And a keeper that somebody

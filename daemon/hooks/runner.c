@@ -277,7 +277,7 @@ static void read_daemon_requests(void)
 		struct hook_setup_packet change;
 		struct hook_state_packet volume_state;
 		struct hook_demote_hint ending;
-		uint8_t room[sizeof(struct hook_state_packet) + RF_HOOKS_STATE_MAX];
+		uint8_t bytes[sizeof(struct hook_state_packet) + RF_HOOKS_STATE_MAX];
 	} in;
 	struct hook_demote_hint hint = {0};
 	ssize_t n;

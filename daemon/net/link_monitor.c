@@ -27,16 +27,17 @@ static void handle_netlink_message(struct rf_link_monitor *l, const struct nlmsg
 static void on_netlink_readable(struct rf_op *op, int res, bool more)
 {
 	struct rf_link_monitor *l = op->owner;
-	_Alignas(struct nlmsghdr) char room[8192];
+	_Alignas(struct nlmsghdr) char buffer[8192];
 	ssize_t n;
 
 	(void)res;
-	while ((n = recv(l->fd, room, sizeof(room), MSG_DONTWAIT)) > 0 || errno == ENOBUFS) {
+	while ((n = recv(l->fd, buffer, sizeof(buffer), MSG_DONTWAIT)) > 0 ||
+	       errno == ENOBUFS) {
 		int left = n > 0 ? (int)n : 0;
 
 		if (n <= 0) /* some were lost */
 			l->on_change(l->owner, 0, true);
-		for (const struct nlmsghdr *h = (void *)room; NLMSG_OK(h, left);
+		for (const struct nlmsghdr *h = (void *)buffer; NLMSG_OK(h, left);
 		     h = NLMSG_NEXT(h, left))
 			handle_netlink_message(l, h);
 		errno = 0;

@@ -175,7 +175,7 @@ enum rf_quorum_verdict rf_quorum_check_shape(const struct rf_area *a,
 	if (!write_checks[p->kind])
 		return RF_QUORUM_READONLY;
 	if (offset_bytes != p->base_bytes || bytes < a->super.sector_bytes ||
-	    bytes % a->super.sector_bytes || bytes > p->room_bytes)
+	    bytes % a->super.sector_bytes || bytes > p->buffer_bytes)
 		return RF_QUORUM_SHAPE;
 	return RF_QUORUM_OK;
 }

@@ -126,7 +126,7 @@ static struct rf_area_place state_record_at(const struct rf_super *super,
 	p.index = (uint32_t)(half / 2 % super->id.nodes) + 1;
 	p.part = (uint32_t)(half % 2);
 	p.base_bytes = (first + half * super->state_strides) * super->id.stride_bytes;
-	p.room_bytes = (uint64_t)super->state_strides * super->id.stride_bytes;
+	p.buffer_bytes = (uint64_t)super->state_strides * super->id.stride_bytes;
 	return p;
 }
 
@@ -135,7 +135,7 @@ struct rf_area_place rf_served_record_at(const struct rf_super *super, uint64_t 
 {
 	uint64_t s = offset_bytes / super->id.stride_bytes, first = s, n = super->id.nodes;
 	struct rf_area_place p = {.base_bytes = s * super->id.stride_bytes,
-				  .room_bytes = super->id.stride_bytes};
+				  .buffer_bytes = super->id.stride_bytes};
 
 	if (s >= super->area_strides)
 		return p;

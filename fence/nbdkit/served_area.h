@@ -40,8 +40,8 @@ bool rf_served_open_disk(struct rf_served_area *served, uint32_t disk);
 struct rf_area_place {
 	uint16_t kind; /* RF_KIND_*; 0 if the offset is outside the area */
 	uint32_t volume, index, part;
-	uint64_t base_bytes; /* first byte of the record, from the start of the area */
-	uint64_t room_bytes; /* one stride, or one half of a state */
+	uint64_t base_bytes;   /* first byte of the record, from the start of the area */
+	uint64_t buffer_bytes; /* one stride, or one half of a state */
 };
 
 struct rf_area_place rf_served_record_at(const struct rf_super *super, uint64_t offset_bytes);

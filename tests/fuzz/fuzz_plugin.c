@@ -385,7 +385,7 @@ static void check_write(uint32_t disk, const struct rf_conn *c, uint64_t at, siz
 		rc ? "refused, and unchanged" : "written");
 	if (rc)
 		return;
-	require(at == p.base_bytes && bytes <= p.room_bytes &&
+	require(at == p.base_bytes && bytes <= p.buffer_bytes &&
 			bytes % w.super.sector_bytes == 0,
 		"one record, whole sectors");
 	require(is_valid_record(now, &p), "a good record of its place");
@@ -615,7 +615,7 @@ static void fuzz_superblock(void)
 
 			require(p.kind >= 1 && p.kind <= RF_KIND_LAST,
 				"a place for each stride");
-			require(p.base_bytes + p.room_bytes <= rf_area_bytes(&a), "inside");
+			require(p.base_bytes + p.buffer_bytes <= rf_area_bytes(&a), "inside");
 		}
 	}
 	rf_area_close(&a);

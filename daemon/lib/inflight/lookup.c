@@ -98,13 +98,13 @@ static bool module_uses_root_cgroup(void)
 	       *value == 'Y';
 }
 
-int rf_flight_below_gate(const char *path, bool is_stock, struct rf_flight *f)
+int rf_flight_below_gate(const char *path, bool is_flakey, struct rf_flight *f)
 {
 	struct stat st;
 	int r = find_inflight_by_path(path, &st, f);
 
 	if (!r)
 		rf_flight_find_throttle("/sys", major(st.st_rdev), minor(st.st_rdev),
-					!is_stock && module_uses_root_cgroup(), f);
+					!is_flakey && module_uses_root_cgroup(), f);
 	return r;
 }
