@@ -106,7 +106,7 @@ def alerts() -> Facts:
 
 
 def variables() -> Facts:
-    yield from same("man/ringfenced.8", re.findall(r'\benv_\w+\("(\w+)"', sources("daemon/hooks/*.c")),
+    yield from same("man/ringfenced.8", re.findall(r'\bset_env_\w+\("(\w+)"', sources("daemon/hooks/*.c")),
                     re.findall(r"(?:RINGFENCE| )_(\w+)", tags(pages.sections("man/ringfenced.8")["HOOKS"])))
     yield from same("man/ringfence-run.8", re.findall(r'"(RINGFENCE_\w+)"', sources("tools/cli/leader/*.c")),
                     re.findall(r"RINGFENCE_\w+", pages.sections("man/ringfence-run.8")["ENVIRONMENT"]))

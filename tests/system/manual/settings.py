@@ -15,7 +15,7 @@ NO_FIXED_DEFAULT = {"[cluster] name", "[cluster] node-id", "[volume] device", "[
 def known() -> dict[str, list[str]]:
     """Fields of each struct key, from its kind on."""
     return {f"[{section.lower()}] {key}": re.split(r",\s+", fields)
-            for section, key, fields in re.findall(r'\{IN_(\w+), "(.*?)",\s+([^}]*)', sources("daemon/lib/config/keys.c"))}
+            for section, key, fields in re.findall(r'\{SECTION_(\w+), "(.*?)",\s+([^}]*)', sources("daemon/lib/config/keys.c"))}
 
 
 def written() -> dict[str, str]:
@@ -44,8 +44,8 @@ def defaults() -> Facts:
 def limits() -> Facts:
     for key, (kind, *_, least, most, _, words) in known().items():
         wanted = []
-        if kind in ("NUMBER", "DURATION"):
-            unit = "ms" if kind == "DURATION" else ""
+        if kind in ("TYPE_NUMBER", "TYPE_DURATION"):
+            unit = "ms" if kind == "TYPE_DURATION" else ""
             wanted = [f"{constant(least)}{unit} to {constant(most)}{unit}"]
         elif words != "NULL":
             wanted = re.findall(r'"(.*?)"', re.findall(rf"\b{words}\[\] = [^;]*", sources("daemon/lib/config/keys.c"))[0])
