@@ -11,9 +11,6 @@ lab_begin 2 --quorum survivors
 lab_path 1
 path=${LAB_PATH_DEV[1]}
 unset 'LAB_PATH_DEV[1]'
-said() {
-	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
-}
 no_order() {
 	rf --json slots "$LAB_AREA" >"$LAB/slots" || lab_fail "slots"
 	! grep -q '"order": "stop"' "$LAB/slots" || lab_fail "an order stands"
@@ -34,30 +31,30 @@ victim=$LAB_LEADER
 
 lab_path_fail 1 write
 expect_exit 74 rf fence "$victim" --wait "$path"
-said "^ringfence fence: $path: mailbox of node $victim at byte [0-9]+: the order could not be written: "
-said "NOT stopped"
+expect_output "^ringfence fence: $path: mailbox of node $victim at byte [0-9]+: the order could not be written: "
+expect_output "NOT stopped"
 no_order
 lab_path_repair 1
 expect_exit 74 rf fence "$victim" --wait "$liar"
-said "^ringfence fence: $liar: mailbox of node $victim at byte [0-9]+: what is read back is not the order"
+expect_output "^ringfence fence: $liar: mailbox of node $victim at byte [0-9]+: what is read back is not the order"
 no_order
 lab_path_fail 1 read
 expect_exit 74 rf fence "$victim" --wait "$path"
-said "$path"
+expect_output "$path"
 lab_path_repair 1
 lab_path_stall 1
 expect_exit 124 rf unfence --timeout 300ms "$victim" "$path"
-said "no answer from the disk while $path"
+expect_output "no answer from the disk while $path"
 lab_path_resume 1
 no_order
 expect "it leads on" lab_is_leader "$victim"
 
 # Over the same path, mended.
 expect_exit 0 rf --json fence "$victim" --wait "$path"
-said '"way": "answered"'
+expect_output '"way": "answered"'
 # Without DEVICE the configuration names the disks; a weaker order does not replace it.
 expect_exit 0 rf --json fence "$victim" --wait --config "$LAB/node1.conf"
-said '"way": "answered"'
+expect_output '"way": "answered"'
 sed 's/^name = lab$/name = other/' "$LAB/node1.conf" >"$LAB/other.conf"
 expect_exit 65 rf fence "$victim" --wait --config "$LAB/other.conf"
 expect_exit 0 rf unfence "$victim" --config "$LAB/node1.conf"
@@ -73,9 +70,18 @@ lab_signal STOP 1 >/dev/null
 ordered() {
 	rf --json slots "$LAB_AREA" | grep -q '"order": "stop"'
 }
+count_reads() {
+	awk '{ print $1 }' "/sys/class/block/$(basename "$(realpath "$path")")/stat"
+}
+has_read() {
+	[ "$(count_reads)" -ge "$1" ]
+}
+# The faults begin once the tool has verified its write and is polling the slot.
 (wait_until 10 ordered
+wait_until 10 has_read $(($(count_reads) + 4))
 while [ ! -e "$LAB/enough" ]; do
 	lab_path_fail 1 read
+	touch "$LAB/reads-failed"
 	lab_hold_fault 0.03
 	lab_path_repair 1
 	lab_hold_fault 0.05
@@ -83,6 +89,7 @@ done) &
 LAB_PIDS+=($!)
 expect_exit 112 rf fence 1 --wait --timeout 8 "$path"
 touch "$LAB/enough"
+expect "reads failed while the tool waited" test -e "$LAB/reads-failed"
 kill -CONT "${LAB_DAEMON[1]}"
 must 5 "it obeys when it wakes up" lab_has_logged 1 ' stop-ordered '
 lab_stop_node 1
@@ -102,6 +109,6 @@ must 8 "a first leader of three disks" lab_find_leader
 expect_exit 2 rf fence "$LAB_LEADER" --wait "${disks[0]}"
 expect_exit 2 rf fence "$LAB_LEADER" --wait "${disks[0]}" "${disks[0]}"
 expect_exit 0 rf --json fence "$LAB_LEADER" --wait "${disks[0]}" "$LAB/none" "${disks[2]}"
-said "$LAB/none: cannot be opened"
-said '"disks_ordered": 2'
-said '"way": "answered"'
+expect_output "$LAB/none: cannot be opened"
+expect_output '"disks_ordered": 2'
+expect_output '"way": "answered"'

@@ -7,9 +7,6 @@
 
 lab_begin 2 --quorum survivors
 lab_target
-said() {
-	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
-}
 says() { # NODE PATTERN
 	tool "$1" status | grep -Eq -- "$2"
 }

@@ -9,9 +9,6 @@ lab_target
 lab_nodes 1 2 3
 must 8 "a first leader" lab_find_leader
 victim=$LAB_LEADER
-said() {
-	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
-}
 
 # An order is for one incarnation: the next one is not under it. A node that was killed
 # stands as joined in its slot, and is said to be silent.
@@ -33,18 +30,18 @@ expect_exit 105 rf fence 4 "$LAB_AREA"
 expect_exit 105 rf fence no-such-host "$LAB_AREA"
 expect_exit 107 rf confirm-fenced "$victim" "$LAB_AREA"
 expect_exit 1 rf confirm-fenced --force "$victim" "$LAB_AREA"
-said 'lives'
+expect_output 'lives'
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
-said '"way": "answered"'
-said '"verified": true'
+expect_output '"way": "answered"'
+expect_output '"verified": true'
 expect "the node says that it was ordered" lab_has_logged "$victim" ' stop-ordered '
 must 5 "another node leads" lab_find_other_leader "$victim"
 never 1 "a node that was told to stop leads" lab_is_leader "$victim"
 # Once more: there is nothing left to do, and it says the same.
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
-said '"order_sequence": null'
+expect_output '"order_sequence": null'
 expect_exit 0 rf unfence "$victim" "$LAB_AREA"
-said 'restarted'
+expect_output 'restarted'
 expect_exit 0 rf --json slots "$LAB_AREA"
 ! grep -q '"order": "stop"' "$LAB/out" || lab_fail "an order still stands"
 lab_stop_node "$victim"
@@ -58,13 +55,13 @@ victim=$LAB_LEADER
 lab_signal STOP "$victim" >"$LAB/mark"
 expect_exit 112 rf fence "$victim" "$LAB_AREA"
 expect_exit 107 rf unfence "$victim" "$LAB_AREA"
-said 'at least as strong'
+expect_output 'at least as strong'
 expect_exit 124 rf fence "$victim" --wait --timeout 100ms "$LAB_AREA"
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
-said '"way": "aborted"'
-said '"proof": "aborted"'
+expect_output '"way": "aborted"'
+expect_output '"proof": "aborted"'
 expect_exit 0 rf confirm-fenced --force "$victim" "$LAB_AREA"
-said 'not verified'
+expect_output 'not verified'
 lines=$(lab_count_log_lines "$victim")
 kill -CONT "${LAB_DAEMON[$victim]}"
 must 5 "it obeys when it wakes up" lab_has_logged_since "$victim" "$lines" ' stop-ordered '
@@ -87,5 +84,5 @@ waited=$(sed -n 's/.*"waited_ms": \([0-9]*\).*/\1/p' "$LAB/fenced")
 must 8 "it is back" lab_has_logged_since "$victim" "$lines" ' joined '
 lab_stop_node "$victim"
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
-said '"way": "left"'
+expect_output '"way": "left"'
 expect_exit 0 rf verify "$LAB_AREA"

@@ -7,9 +7,6 @@
 
 lab_begin 2 --quorum survivors
 lab_target
-said() {
-	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
-}
 last_write() {
 	"$LAB_BIN/rf-gap" --last "$LAB"/write1.log
 }
@@ -25,17 +22,17 @@ lab_signal STOP 1 >/dev/null
 
 # Nobody takes over: the leases run out, and the application does not know of them.
 expect_exit 112 rf --json fence 1 --wait --timeout 4 "$LAB_AREA"
-said '"way": "unverified"'
-said '"verified": false'
-said 'vol0'
-said 'confirm-fenced 1'
+expect_output '"way": "unverified"'
+expect_output '"verified": false'
+expect_output 'vol0'
+expect_output 'confirm-fenced 1'
 must 2 "the application writes all that time" writes_on "$(lab_mark)"
 
 # A second node takes over at the target: that is the proof, and it is true.
 lab_node 2
 expect_exit 0 rf --json fence 1 --wait --timeout 20 "$LAB_AREA"
 mark=$(lab_mark)
-said '"way": "aborted"'
+expect_output '"way": "aborted"'
 expect "node 2 has shut it out" lab_has_logged 2 ' out .*way=aborted'
 never 1 "an application wrote after its node was reported fenced" writes_on "$mark"
 expect "it tried to" lab_is_running "${LAB_WRITER[1]}"
@@ -54,5 +51,5 @@ lab_signal STOP 1 >/dev/null
 lab_node 2
 must 15 "node 2 takes over" lab_is_leader 2
 expect_exit 112 rf fence 1 --wait --timeout 4 "$LAB_AREA"
-said 'vol0: node 1 \(fence: expiry\) may be writing: nothing refuses its writes there'
+expect_output 'vol0: node 1 \(fence: expiry\) may be writing: nothing refuses its writes there'
 kill -CONT "${LAB_DAEMON[1]}"

@@ -8,9 +8,6 @@
 LAB_FENCE=gate
 lab_begin 1 --quorum survivors
 lab_conf 1 >"$LAB/node1.conf"
-said() {
-	grep -Eq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"
-}
 silent() {
 	! grep -Eq -- "$1" "$LAB/out" || lab_fail "'$1' in: $(cat "$LAB/out")"
 }
@@ -35,32 +32,32 @@ limits 30 5
 as_scsi --version >"$LAB/out" 2>&1 || lab_skip "no mounts in a namespace of its own here"
 
 as_scsi doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-said "^WARN grace +vol0: the kernel may hold a write below $LAB_AREA for 1200 s, but the grace time is 200 ms. Other nodes wait"
-said '^WARN grace +sdx: .*for 180 s \(6 attempts\)'
-said 'echo SECONDS > /sys/block/sdx/device/timeout'
+expect_output "^WARN grace +vol0: the kernel may hold a write below $LAB_AREA for 1200 s, but the grace time is 200 ms. Other nodes wait"
+expect_output '^WARN grace +sdx: .*for 180 s \(6 attempts\)'
+expect_output 'echo SECONDS > /sys/block/sdx/device/timeout'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-said 'may hold a write for 1200 s on .* the grace time is 2000 ms. Other nodes wait'
+expect_output 'may hold a write for 1200 s on .* the grace time is 2000 ms. Other nodes wait'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x --grace 1200000ms "$LAB_AREA" >"$LAB/out" 2>&1
 silent 'fence = gate'
 expect_exit 0 as_scsi tune --for 1 "$LAB_AREA"
-said 'for 1200 s on .* the grace time is 200 ms'
+expect_output 'for 1200 s on .* the grace time is 200 ms'
 
 # Reached over a link, which may be away for a while: patience, also for a quick disk.
 session=$LAB/sys/devices/host0/target/iscsi_session/target
 mkdir -p "$session"
 say 120 >"$session/recovery_tmo"
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-said 'profile san, for links to .*: --profile fast'
-said '^Suspect +3500 ms'
+expect_output 'profile san, for links to .*: --profile fast'
+expect_output '^Suspect +3500 ms'
 rm -r "$LAB/sys/devices/host0/target/iscsi_session"
 
 # Without end: that protects nobody.
 limits 30 -1
 as_scsi doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-said '^FAIL grace +vol0: the kernel may hold a write below .* indefinitely.*This node does not campaign'
-said 'echo RETRIES > /sys/class/scsi_disk/0:0:0:0/max_retries'
+expect_output '^FAIL grace +vol0: the kernel may hold a write below .* indefinitely.*This node does not campaign'
+expect_output 'echo RETRIES > /sys/class/scsi_disk/0:0:0:0/max_retries'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-said 'fence = gate alone is unsafe on .* is switched off'
+expect_output 'fence = gate alone is unsafe on .* is switched off'
 
 # A fence at the storage refuses what comes late.
 sed 's/^fence = .*/fence = reservation, gate/' "$LAB/node1.conf" >"$LAB/both.conf"
@@ -69,9 +66,9 @@ silent ' grace '
 
 # The loop device as it is: no driver says how long it may take.
 "$LAB_BIN/ringfence" doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-said '^FAIL grace +vol0: .* has no known I/O timeout. This node does not campaign'
-said 'Use fence = target'
+expect_output '^FAIL grace +vol0: .* has no known I/O timeout. This node does not campaign'
+expect_output 'Use fence = target'
 sed 's/^fence = .*/&\ngate-flight = warn/' "$LAB/node1.conf" >"$LAB/warn.conf"
 "$LAB_BIN/ringfence" doctor --config "$LAB/warn.conf" >"$LAB/out" 2>&1
-said '^WARN grace +vol0: .* has no known I/O timeout. A stale write can land'
+expect_output '^WARN grace +vol0: .* has no known I/O timeout. A stale write can land'
 say "grace: doctor, format, tune"
