@@ -25,7 +25,7 @@ sim-reservation: $(B)/bin/rf-sim-reservation
 # One build carries all mutants: the rule that is gone is chosen at run time.
 sim-reservation-mutants:
 	+@$(rf_make) VARIANT=reserve-mutant \
-		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/reserve" \
+		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim/reservation" \
 		build/reserve-mutant/bin/rf-sim-reservation
 
 check-sim-reservation: $(B)/bin/rf-sim-reservation sim-reservation-mutants
