@@ -370,7 +370,7 @@ static void on_hook_done(void *owner, uint32_t volume, uint32_t hook, uint64_t e
 	if (hook == RF_HOOK_EVENT_HEALTH)
 		rf_failover_on_service_check(d, volume, epoch, status);
 	if (hook > RF_HOOK_LAST) {
-		rf_hook_on_notification_done(d, volume, hook, status);
+		rf_hook_on_pre_campaign_done(d, volume, hook, status);
 		return;
 	}
 	if (hook == RF_HOOK_RECONCILE && !status &&

@@ -349,7 +349,7 @@ static uint64_t get_rank_delay_ns(struct rf_core *c, const struct volume *v)
 	       c->hb_ns / 512 * rf_random(c, 64);
 }
 
-static uint64_t get_backoff_ns(struct rf_core *c, const struct volume *v)
+static uint64_t get_retry_delay_ns(struct rf_core *c, const struct volume *v)
 {
 	return c->hb_ns / 4 + c->hb_ns / 64 * rf_random(c, 64) + get_rank_delay_ns(c, v);
 }
@@ -443,7 +443,7 @@ static void run_campaign(struct rf_core *c, struct volume *v)
 	if (!is_campaign_justified(c, v) || c->now >= limit) {
 		rf_emit_decision(c, v, RF_DECISION_CAMPAIGN_OVER, c->me, campaign->epoch, votes,
 				 rf_majority(n));
-		rf_campaign_abandon(c, v, get_backoff_ns(c, v));
+		rf_campaign_abandon(c, v, get_retry_delay_ns(c, v));
 		return;
 	}
 	/* a datagram was lost, or came to a node that had only just joined */

@@ -6,7 +6,7 @@
 #ifndef RF_DAEMON_HEALTH_HANDOVER_HISTORY_H
 #define RF_DAEMON_HEALTH_HANDOVER_HISTORY_H
 
-#include "rate_limit.h"
+#include "handover_limit.h"
 
 struct daemon;
 

@@ -227,10 +227,10 @@ static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 	c.is_notification = false; /* nothing of an earlier leadership may still run */
 	if (submit_hook_call(d, &c, "%s has no leader: may this node campaign?",
 			     c.volume_name) != 0)
-		rf_hook_on_notification_done(d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, -EIO);
+		rf_hook_on_pre_campaign_done(d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, -EIO);
 }
 
-void rf_hook_on_notification_done(struct daemon *d, uint32_t volume, uint32_t hook,
+void rf_hook_on_pre_campaign_done(struct daemon *d, uint32_t volume, uint32_t hook,
 				  int32_t status)
 {
 	if (hook != RF_HOOK_EVENT_PRE_CAMPAIGN)

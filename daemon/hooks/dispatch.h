@@ -38,7 +38,7 @@ void rf_hook_dispatch_fault(struct daemon *daemon, uint32_t volume,
 void rf_hook_dispatch_health(struct daemon *daemon, uint32_t volume);
 /* Asks pre-campaign where nobody leads. */
 void rf_hook_poll_pre_campaign(struct area_state *area_state);
-void rf_hook_on_notification_done(struct daemon *daemon, uint32_t volume, uint32_t hook,
+void rf_hook_on_pre_campaign_done(struct daemon *daemon, uint32_t volume, uint32_t hook,
 				  int32_t status);
 /* Before the first step, and when the configuration was reloaded. */
 void rf_hook_init_pre_campaign(struct daemon *daemon);

@@ -274,17 +274,17 @@ static void compare_volume(const struct config_diff *d, const struct rf_config_v
 		report_key(d, NULL, after->name, "", "added");
 		return;
 	}
-	for (size_t i = 0; i < rf_parse_keys_count; i++)
-		if (rf_parse_keys[i].section == SECTION_VOLUME)
-			compare_volume_key(d, &rf_parse_keys[i],
+	for (size_t i = 0; i < rf_config_keys_count; i++)
+		if (rf_config_keys[i].section == SECTION_VOLUME)
+			compare_volume_key(d, &rf_config_keys[i],
 					   &d->old_config->volume[old_index], after);
 }
 
 static void compare_configs(const struct config_diff *d)
 {
-	for (size_t i = 0; i < rf_parse_keys_count; i++)
-		if (rf_parse_keys[i].section != SECTION_VOLUME)
-			compare_key(d, &rf_parse_keys[i]);
+	for (size_t i = 0; i < rf_config_keys_count; i++)
+		if (rf_config_keys[i].section != SECTION_VOLUME)
+			compare_key(d, &rf_config_keys[i]);
 	for (uint32_t i = 0; i < d->new_config->volumes; i++)
 		compare_volume(d, &d->new_config->volume[i]);
 }

@@ -17,7 +17,7 @@
  *   identity.c     the identity that distinguishes this server from others
  *   epoch_lock.c   which epoch may write; the lock that proves a switch
  *   claim_read.c   what the disks say about an epoch
- *   quorum.c       which write to the quorum area may pass
+ *   quorum_export.c  which write to the quorum area may pass
  *   served_area.c  the quorum area that the threads share
  *   migrate.c      an area that is changed meanwhile
  *   connection.c   TCP keepalive, and closing connections at shutdown
@@ -39,7 +39,7 @@
 #include "sync.h"
 #include "epoch_lock.h"
 #include "write_loss.h"
-#include "quorum.h"
+#include "quorum_export.h"
 
 /* Why something was refused: index of the counters, name in log and stat. */
 enum rf_refusal {

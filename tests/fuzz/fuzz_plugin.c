@@ -18,7 +18,7 @@
 
 #include "fence/nbdkit/claim_read.h"
 #include "fence/nbdkit/epoch_lock.h"
-#include "fence/nbdkit/quorum.h"
+#include "fence/nbdkit/quorum_export.h"
 #include "daemon/lib/format/assert.h"
 #include "daemon/lib/format/codec.h"
 #include "daemon/lib/format/timing.h"

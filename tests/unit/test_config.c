@@ -143,8 +143,8 @@ static void prints_every_key(void **state)
 	*warnings = 0;
 	rf_config_show(&c, as_a_file, NULL);
 	memcpy(shown, warnings, sizeof(shown));
-	for (size_t i = 0; i < rf_parse_keys_count; i++) {
-		snprintf(name, sizeof(name), "\n %s = ", rf_parse_keys[i].name);
+	for (size_t i = 0; i < rf_config_keys_count; i++) {
+		snprintf(name, sizeof(name), "\n %s = ", rf_config_keys[i].name);
 		if (!strstr(shown, name))
 			fail_msg("%s is not shown in\n%s", name, shown);
 	}

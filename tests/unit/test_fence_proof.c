@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "tools/cli/fence/proof.h"
+#include "tools/cli/fence/volume_proof.h"
 #include "daemon/lib/format/assert.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)

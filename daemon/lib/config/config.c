@@ -80,14 +80,14 @@ static int report_unknown_key(struct config_parser *p, const char *name)
 	struct suggestion n = {NULL, UINT_MAX};
 	const char *section_name = rf_section_names[p->section], *suggested;
 
-	for (size_t i = 0; i < rf_parse_keys_count; i++) {
-		if (rf_parse_keys[i].section != p->section &&
-		    !strcmp(rf_parse_keys[i].name, name))
+	for (size_t i = 0; i < rf_config_keys_count; i++) {
+		if (rf_config_keys[i].section != p->section &&
+		    !strcmp(rf_config_keys[i].name, name))
 			return parse_error(p, "[%s] has no key \"%s\": it belongs into [%s]",
 					   section_name, name,
-					   rf_section_names[rf_parse_keys[i].section]);
-		if (rf_parse_keys[i].section == p->section)
-			update_suggestion(&n, name, rf_parse_keys[i].name);
+					   rf_section_names[rf_config_keys[i].section]);
+		if (rf_config_keys[i].section == p->section)
+			update_suggestion(&n, name, rf_config_keys[i].name);
 	}
 	suggested = get_suggestion(&n, name);
 	if (suggested)
@@ -103,17 +103,17 @@ static int parse_key(struct config_parser *p, const char *name, const char *valu
 
 	if (p->section == SECTION_NONE)
 		return parse_error(p, "\"%s\" stands before any [section]", name);
-	while (i < rf_parse_keys_count && (rf_parse_keys[i].section != p->section ||
-					   strcasecmp(rf_parse_keys[i].name, name)))
+	while (i < rf_config_keys_count && (rf_config_keys[i].section != p->section ||
+					    strcasecmp(rf_config_keys[i].name, name)))
 		i++;
-	if (i == rf_parse_keys_count)
+	if (i == rf_config_keys_count)
 		return report_unknown_key(p, name);
 	before = rf_parse_key_location(p, p->volume, i);
-	if (before->line && rf_parse_keys[i].type != TYPE_LIST) /* lists add up */
+	if (before->line && rf_config_keys[i].type != TYPE_LIST) /* lists add up */
 		return parse_error(p, "%s was already given at %s:%u", name,
 				   p->config->file[before->file], before->line);
 	*before = p->location;
-	return rf_value_set(p, &rf_parse_keys[i], value);
+	return rf_value_set(p, &rf_config_keys[i], value);
 }
 
 /* ---- sections ---- */

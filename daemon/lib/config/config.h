@@ -22,8 +22,9 @@
 #define RF_CONFIG_VALUE_BYTES 200u
 #define RF_CONFIG_FILES_MAX 64u
 #define RF_CONFIG_VOLUMES_MAX 256u
-#define RF_CONFIG_EXTRA_DEVICES_MAX 256u /* devices of all volumes, without the first of each \
-					  */
+#define RF_CONFIG_EXTRA_DEVICES_MAX                               \
+	256u /* devices of all volumes, without the first of each \
+	      */
 #define RF_CONFIG_GATE_BYTES (RF_NAME_BYTES + 12)
 #define RF_CONFIG_SETTINGS_MAX 5u
 #define RF_CONFIG_FENCES_MAX 4u
@@ -50,7 +51,7 @@ struct rf_config_volume {
 	char name[RF_NAME_BYTES];
 	char device[RF_CONFIG_PATH_BYTES];         /* the first; "" = none on this host */
 	uint32_t devices;                          /* with the first: rf_config_device() */
-	uint16_t extra_device[RF_DEVICES_MAX - 1]; /* index into rf_config.further */
+	uint16_t extra_device[RF_DEVICES_MAX - 1]; /* index into rf_config.extra_device */
 	char gate[RF_NAME_BYTES];
 	char group[RF_NAME_BYTES]; /* led together with the others of that; "" = none */
 	uint32_t area;             /* index into rf_config.area */

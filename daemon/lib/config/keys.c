@@ -31,7 +31,7 @@ const char *const rf_quorum_mode_names[] = {"majority", "survivors", NULL};
 #define DISK_PARAM(which) (which), 0
 #define HOUR_MS 3600000u
 
-const struct config_key rf_parse_keys[] = {
+const struct config_key rf_config_keys[] = {
 	{SECTION_CLUSTER, "name", TYPE_NAME, CONFIG_FIELD(cluster), 0, 0, NULL, NULL},
 	{SECTION_CLUSTER, "node-id", TYPE_NUMBER, CONFIG_FIELD(node), 1, RF_NODES_MAX, NULL,
 	 NULL},
@@ -116,16 +116,19 @@ const struct config_key rf_parse_keys[] = {
 	{SECTION_TIMING, "drift-ppm", TYPE_DISK_NUMBER, DISK_PARAM(RF_DISK_PARAM_EPSILON), 0,
 	 1000000, NULL, NULL},
 };
-const size_t rf_parse_keys_count = sizeof(rf_parse_keys) / sizeof(*rf_parse_keys);
+_Static_assert(sizeof(rf_config_keys) / sizeof(*rf_config_keys) <= RF_CONFIG_KEYS_MAX,
+	       "increase RF_CONFIG_KEYS_MAX");
+
+const size_t rf_config_keys_count = sizeof(rf_config_keys) / sizeof(*rf_config_keys);
 
 struct rf_config_location *rf_parse_key_location(struct config_parser *p,
 						 const struct rf_config_volume *v, size_t i)
 {
 	size_t first = 0;
 
-	if (rf_parse_keys[i].section != SECTION_VOLUME)
+	if (rf_config_keys[i].section != SECTION_VOLUME)
 		return &p->key_location[i];
-	while (rf_parse_keys[first].section != SECTION_VOLUME)
+	while (rf_config_keys[first].section != SECTION_VOLUME)
 		first++;
 	return &p->volume_key_location[v - p->config->volume][i - first];
 }

@@ -20,6 +20,8 @@ enum config_section {
 	SECTION_COUNT
 };
 
+#define RF_CONFIG_KEYS_MAX 64 /* rows of the key table */
+
 struct config_parser {
 	struct rf_config *config;
 	rf_config_warn_fn warn;
@@ -37,7 +39,7 @@ struct config_parser {
 	bool has_semicolon_comment; /* a comment behind a ; off this line */
 
 	/* where each key was given, for duplicates; volumes by their own */
-	struct rf_config_location key_location[64];
+	struct rf_config_location key_location[RF_CONFIG_KEYS_MAX];
 	struct rf_config_location volume_key_location[RF_CONFIG_VOLUMES_MAX][16];
 	/* before the drivers are known, `area` of a volume is text */
 	char area_disk[RF_CONFIG_VOLUMES_MAX][RF_DISKS_MAX][RF_CONFIG_PATH_BYTES];
@@ -96,8 +98,8 @@ struct config_key {
 };
 
 extern const char *const rf_section_names[SECTION_COUNT];
-extern const struct config_key rf_parse_keys[];
-extern const size_t rf_parse_keys_count;
+extern const struct config_key rf_config_keys[];
+extern const size_t rf_config_keys_count;
 extern const char *const rf_watchdog_mode_names[];
 extern const char *const rf_quorum_mode_names[];
 
@@ -112,7 +114,7 @@ int rf_value_add_device(struct config_parser *p, const char *key, const char *it
 int rf_value_set_name(struct config_parser *p, const char *key, const char *value, char *to,
 		      size_t bytes);
 
-/* Where key i of rf_parse_keys was given, of a volume that of v; line 0: it was not. */
+/* Where key i of rf_config_keys was given, of a volume that of v; line 0: it was not. */
 struct rf_config_location *rf_parse_key_location(struct config_parser *p,
 						 const struct rf_config_volume *v, size_t i);
 

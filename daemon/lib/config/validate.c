@@ -22,8 +22,8 @@ static struct rf_config_location key_location(struct config_parser *p,
 					      const struct rf_config_volume *v,
 					      enum config_section s, const char *name)
 {
-	for (size_t i = 0; i < rf_parse_keys_count; i++)
-		if (rf_parse_keys[i].section == s && !strcmp(rf_parse_keys[i].name, name))
+	for (size_t i = 0; i < rf_config_keys_count; i++)
+		if (rf_config_keys[i].section == s && !strcmp(rf_config_keys[i].name, name))
 			return *rf_parse_key_location(p, v, i);
 	return no_location;
 }
@@ -215,10 +215,10 @@ static int parse_fence_list(struct config_parser *p, struct rf_config_volume *v)
 /* The key of a setting: nbd-uri for uri. */
 static const char *setting_key_name(const char *setting)
 {
-	for (size_t i = 0; i < rf_parse_keys_count; i++)
-		if (rf_parse_keys[i].type == TYPE_FENCE_SETTING &&
-		    !strcmp(strchr(rf_parse_keys[i].name, '-') + 1, setting))
-			return rf_parse_keys[i].name;
+	for (size_t i = 0; i < rf_config_keys_count; i++)
+		if (rf_config_keys[i].type == TYPE_FENCE_SETTING &&
+		    !strcmp(strchr(rf_config_keys[i].name, '-') + 1, setting))
+			return rf_config_keys[i].name;
 	return setting;
 }
 
@@ -587,10 +587,10 @@ int rf_config_check_superblock(const struct rf_config *c, uint32_t area,
 			c->file[0], disk, c->area[area].disks, s->disk_count);
 		return -EINVAL;
 	}
-	for (size_t i = 0; i < rf_parse_keys_count && !r; i++)
-		if (rf_parse_keys[i].type == TYPE_DISK_MS ||
-		    rf_parse_keys[i].type == TYPE_DISK_NUMBER ||
-		    rf_parse_keys[i].type == TYPE_DISK_CHOICE)
-			r = compare_disk_param(c, &rf_parse_keys[i], s, disk, err, err_bytes);
+	for (size_t i = 0; i < rf_config_keys_count && !r; i++)
+		if (rf_config_keys[i].type == TYPE_DISK_MS ||
+		    rf_config_keys[i].type == TYPE_DISK_NUMBER ||
+		    rf_config_keys[i].type == TYPE_DISK_CHOICE)
+			r = compare_disk_param(c, &rf_config_keys[i], s, disk, err, err_bytes);
 	return r;
 }

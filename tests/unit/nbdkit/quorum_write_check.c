@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fence/nbdkit/quorum.h"
+#include "fence/nbdkit/quorum_export.h"
 #include "daemon/lib/format/codec.h"
 #include "daemon/lib/format/timing.h"
 

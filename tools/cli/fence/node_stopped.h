@@ -10,7 +10,7 @@
  * write below a gate for longer than G, for that long instead of G (rule HELD).
  *
  * That ends its leases. Whether it ends the writes of its application, which may obey no
- * lease, is judged for each volume: proof.h.
+ * lease, is judged for each volume: volume_proof.h.
  */
 #ifndef RF_TOOLS_CLI_FENCE_NODE_STOPPED_H
 #define RF_TOOLS_CLI_FENCE_NODE_STOPPED_H

@@ -7,7 +7,7 @@
 #include "daemon/lib/config/config.h"
 #include "mailbox.h"
 #include "node_stopped.h"
-#include "proofs.h"
+#include "area_proof.h"
 
 struct stop_request {
 	struct disk_set set;

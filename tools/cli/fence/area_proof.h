@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The proofs of a whole area: each volume that a silent node had open, and what is said. */
-#ifndef RF_TOOLS_CLI_FENCE_PROOFS_H
-#define RF_TOOLS_CLI_FENCE_PROOFS_H
+#ifndef RF_TOOLS_CLI_FENCE_AREA_PROOF_H
+#define RF_TOOLS_CLI_FENCE_AREA_PROOF_H
 
-#include "proof.h"
+#include "volume_proof.h"
 
 struct json_object;
 

@@ -19,8 +19,8 @@
  * most a stride (a state: at most its half, payload included).
  * A connection that names incarnation 0 may write for any incarnation of its node.
  */
-#ifndef RF_FENCE_NBDKIT_QUORUM_H
-#define RF_FENCE_NBDKIT_QUORUM_H
+#ifndef RF_FENCE_NBDKIT_QUORUM_EXPORT_H
+#define RF_FENCE_NBDKIT_QUORUM_EXPORT_H
 
 #include "served_area.h"
 #include "ringfence/key.h"

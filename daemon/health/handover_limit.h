@@ -3,8 +3,8 @@
  * What keeps a failover for bad health from flapping: when failures are enough, and which
  * handovers the last hour has seen. Pure; times are of the boot clock.
  */
-#ifndef RF_DAEMON_HEALTH_RATE_LIMIT_H
-#define RF_DAEMON_HEALTH_RATE_LIMIT_H
+#ifndef RF_DAEMON_HEALTH_HANDOVER_LIMIT_H
+#define RF_DAEMON_HEALTH_HANDOVER_LIMIT_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writes to the quorum export (quorum.h). */
+/* Writes to the quorum export (quorum_export.h). */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "quorum.h"
+#include "quorum_export.h"
 
 /* A record, before and after. old is NULL where nothing readable stands. */
 struct record_write {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What keeps a failover for bad health from flapping, see rate_limit.h. */
+/* What keeps a failover for bad health from flapping, see handover_limit.h. */
 #include <string.h>
 
 #include "daemon/lib/format/timing.h"
-#include "rate_limit.h"
+#include "handover_limit.h"
 #include "ringfence/format.h"
 
 /* ---- failures ---- */

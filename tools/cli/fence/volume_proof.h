@@ -9,8 +9,8 @@
  * shuts what the former left open before it says so, or the record of a watchdog
  * that has reset the host.
  */
-#ifndef RF_TOOLS_CLI_FENCE_PROOF_H
-#define RF_TOOLS_CLI_FENCE_PROOF_H
+#ifndef RF_TOOLS_CLI_FENCE_VOLUME_PROOF_H
+#define RF_TOOLS_CLI_FENCE_VOLUME_PROOF_H
 
 #include "tools/cli/disk/disk.h"
 

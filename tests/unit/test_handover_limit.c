@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/health/rate_limit.c: a failover for bad health does not flap. */
+/* Unit tests of daemon/health/handover_limit.c: a failover for bad health does not flap. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "daemon/lib/format/timing.h"
-#include "daemon/health/rate_limit.h"
+#include "daemon/health/handover_limit.h"
 #include "ringfence/format.h"
 
 #define S_NS (1000 * RF_MS_NS)

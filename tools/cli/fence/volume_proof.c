@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What binds the application of a silent node; see proof.h. */
-#include "proof.h"
+/* What binds the application of a silent node; see volume_proof.h. */
+#include "volume_proof.h"
 
 #include <string.h>
 

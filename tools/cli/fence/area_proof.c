@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Read from the quorum disks the evidence that an unresponsive node cannot write any more,
  * evaluate it for each volume, and report the result. */
-#include "proofs.h"
+#include "area_proof.h"
 
 #include <stdio.h>
 #include <string.h>
