@@ -20,8 +20,8 @@
 
 #ifndef RF_CONTROL_CLIENTS_MAX /* fewer for a fuzzer, which fills them all */
 #define RF_CONTROL_CLIENTS_MAX 320u
-#define RF_CONTROL_SUBSCRIBERS_MAX 288u /* of them WATCH and RUN: one a volume, and some more \
-					 */
+/* Clients in WATCH or RUN: one for each volume, and some more. */
+#define RF_CONTROL_SUBSCRIBERS_MAX 288u
 #endif
 #define RF_CONTROL_VOLUMES_MAX 256u
 

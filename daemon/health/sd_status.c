@@ -16,8 +16,8 @@
 #include "health.h"
 
 #define STATUS_INTERVAL_NS 1000000000ull
-#define START_MARGIN_MS 15000ull /* for the next word, beyond what is known to be waited for \
-				  */
+/* Time for the next notification, in addition to the known wait. */
+#define START_MARGIN_MS 15000ull
 
 static struct rf_timer status_timer, watchdog_timer;
 

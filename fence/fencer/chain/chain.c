@@ -38,8 +38,8 @@
 #include "job.h"
 #include "ringfence/error.h"
 
-#define DEFAULT_TIMEOUT_MS 3000u /* unless told otherwise: what all of them together may take \
-				  */
+/* Default for the time that all methods together may take. */
+#define DEFAULT_TIMEOUT_MS 3000u
 
 /* ---- from the daemon ---- */
 

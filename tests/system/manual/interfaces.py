@@ -127,6 +127,7 @@ def library() -> Facts:
 
 def parameters() -> Facts:
     for page, pattern, source in (("man/nbdkit-ringfence-plugin.1", r'strcmp\(key, "(.*?)"', "fence/nbdkit/plugin.c"),
-                                  ("man/ocf_ringfence_volume.7", r'<parameter name="(.*?)"', "tools/integration/agents/ocf/*")):
+                                  ("man/ocf_ringfence_volume.7", r'<parameter name="(.*?)"',
+                                   "tools/integration/agents/ocf/*")):
         yield from same(page, re.findall(pattern, sources(source)),
                         re.findall(r"^[\w-]+", tags(pages.sections(page)["PARAMETERS"]), re.M))

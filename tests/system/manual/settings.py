@@ -6,6 +6,7 @@ import pages
 import programs
 from facts import Facts, constant, entries, names, normal, same, sources
 
+KEYS = "daemon/lib/config/keys.c"
 PAGE = "man/ringfence.conf.5"
 # What the daemon shows of these was given, or follows from other keys.
 NO_FIXED_DEFAULT = {"[cluster] name", "[cluster] node-id", "[volume] device", "[volume] area", "[volume] gate",
@@ -15,7 +16,7 @@ NO_FIXED_DEFAULT = {"[cluster] name", "[cluster] node-id", "[volume] device", "[
 def known() -> dict[str, list[str]]:
     """Fields of each struct key, from its kind on."""
     return {f"[{section.lower()}] {key}": re.split(r",\s+", fields)
-            for section, key, fields in re.findall(r'\{SECTION_(\w+), "(.*?)",\s+([^}]*)', sources("daemon/lib/config/keys.c"))}
+            for section, key, fields in re.findall(r'\{SECTION_(\w+), "(.*?)",\s+([^}]*)', sources(KEYS))}
 
 
 def written() -> dict[str, str]:
@@ -48,7 +49,7 @@ def limits() -> Facts:
             unit = "ms" if kind == "TYPE_DURATION" else ""
             wanted = [f"{constant(least)}{unit} to {constant(most)}{unit}"]
         elif words != "NULL":
-            wanted = re.findall(r'"(.*?)"', re.findall(rf"\b{words}\[\] = [^;]*", sources("daemon/lib/config/keys.c"))[0])
+            wanted = re.findall(r'"(.*?)"', re.findall(rf"\b{words}\[\] = [^;]*", sources(KEYS))[0])
         for phrase in wanted:
             yield names(written().get(key, ""), phrase), f"{PAGE}: {key} takes {phrase}"
 
