@@ -221,7 +221,7 @@ all: $(rf_built)
 tests: $(rf_tests)
 
 check-unit: $(rf_tests)
-	@tests/lib/run unit $^
+	@RF_SIDE_BY_SIDE=2 tests/lib/run unit $^
 
 lint: all
 	@CC="$(CC)" tests/lint/run

@@ -19,7 +19,9 @@ $(B)/lib/rf-swallow.so: $(B)/obj/tests/lib/drop_completions.o
 RF_E2E_EXTRA := $(B)/lib/rf-clockshift.so $(B)/lib/rf-nofork.so $(B)/lib/rf-swallow.so $(B)/lib/rf-limits.so
 -include $(B)/obj/tests/lib/clockshift.d $(B)/obj/tests/lib/nofork.d $(B)/obj/tests/lib/drop_completions.d $(B)/obj/tests/lib/limits.d
 
+# The longest test starts first, so that it does not run alone at the end.
 E2E_TESTS := \
+	tests/e2e/disk-replace.sh \
 	tests/e2e/leader-kill.sh \
 	tests/e2e/handover.sh \
 	tests/e2e/fence-expiry.sh \
@@ -100,7 +102,7 @@ E2E_TESTS := \
 .PHONY: check-e2e
 
 check-e2e: all $(RF_E2E_EXTRA)
-	@RF_SIDE_BY_SIDE=2 tests/lib/run e2e $(E2E_TESTS)
+	@RF_SIDE_BY_SIDE=3 tests/lib/run e2e $(E2E_TESTS)
 
 # Random faults, for as long as wanted; no part of `make check`.
 MINUTES ?= 5

@@ -13,7 +13,6 @@ E2E_TESTS += \
 	tests/e2e/disk-timeline.sh \
 	tests/e2e/disk-wipe.sh \
 	tests/e2e/disk-repair.sh \
-	tests/e2e/disk-replace.sh \
 	tests/e2e/disk-scrub.sh \
 	tests/e2e/disk-truncated.sh \
 	tests/e2e/disk-grown.sh \
