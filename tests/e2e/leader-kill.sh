@@ -3,7 +3,7 @@
 # CASES 6, 17: a leader dies by kill -9, the next one is stopped by SIGSTOP past
 # its lease and goes on with its writer still trying. Nothing stale lands, no
 # restarted daemon inherits a lease.
-. "$(dirname "$0")/../lib/lab.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/lab.sh"
 
 lab_begin 3
 lab_target

@@ -16,14 +16,14 @@ FUZZ_LIB_fuzz_config := -linih
 FUZZ_SRC_fuzz_control := daemon/control/server.c daemon/control/state_requests.c \
 	daemon/control/replies.c daemon/control/client.c daemon/control/commands.c \
 	daemon/control/listen.c daemon/control/saved_clients.c daemon/control/client_limit.c
-FUZZ_LIB_fuzz_control := -DRF_CONTROL_CLIENTS_MAX=32u -DRF_CONTROL_STAY_MAX=32u
+FUZZ_LIB_fuzz_control := -DRF_CONTROL_CLIENTS_MAX=32u -DRF_CONTROL_SUBSCRIBERS_MAX=32u
 FUZZ_SRC_fuzz_core := $(wildcard daemon/core/*.c) $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_datagram := daemon/net/aead.c daemon/lib/sys/secret.c
 FUZZ_LIB_fuzz_datagram := -lsodium
 FUZZ_SRC_fuzz_message := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_name := daemon/lib/cluster_key.c
 FUZZ_LIB_fuzz_name := -lsodium
-FUZZ_SRC_fuzz_plugin := $(addprefix fence/nbdkit/,claim_read.c epoch_lock.c quorum.c served_area.c sync.c) \
+FUZZ_SRC_fuzz_plugin := $(addprefix fence/nbdkit/,claim_read.c epoch_lock.c quorum_export.c served_area.c sync.c) \
 	$(addprefix daemon/lib/area/,area.c blockdev.c grown_device.c locate.c open.c redirect.c store.c) $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_plugin := -Wl,--wrap=pthread_create
 FUZZ_SRC_fuzz_record := $(FUZZ_CODEC)
