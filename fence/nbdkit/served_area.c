@@ -22,8 +22,8 @@ void rf_served_reset_locks(struct rf_served_area *served)
 int rf_served_open(struct rf_served_area *served, const struct rf_config_area *paths,
 		   uint64_t new_area, char *err, size_t err_bytes)
 {
-	const struct rf_area_options options = {.flags = RF_AREA_ANY_ACCESS,
-						.new_area = new_area};
+	const struct rf_area_options options = {
+		.flags = RF_AREA_ANY_ACCESS | RF_AREA_PREFER_RECORD, .new_area = new_area};
 
 	rf_served_reset_locks(served);
 	return rf_area_open(&served->area, paths, &options, err, err_bytes);

@@ -673,6 +673,74 @@ static void read_only_feature_prevents_writes(void **state)
 	rf_area_close(&a);
 }
 
+static struct rf_config_area set_paths(void)
+{
+	struct rf_config_area paths = {.disks = 3};
+
+	for (unsigned i = 0; i < 3; i++)
+		strcpy(paths.disk[i], set_path[i]);
+	return paths;
+}
+
+/* Record a completed change that has moved the third disk to `third`. */
+static void write_changed_set(const char *third)
+{
+	struct rf_change_record n = {.id = {.area = {7}, .cluster = {1}},
+				     .seq = 1,
+				     .stage = RF_STAGE_DONE,
+				     .from.area = {7},
+				     .to.area = {1}};
+
+	for (unsigned i = 0; i < 3; i++) {
+		strcpy(n.from.path[i], set_path[i]);
+		strcpy(n.to.path[i], i == 2 ? third : set_path[i]);
+	}
+	for (uint8_t i = 0; i < 3; i++) {
+		struct rf_super s = set_superblock(i);
+		struct rf_disk_anchor header;
+		int fd = open(set_path[i], O_WRONLY);
+
+		s.incompat = RF_INCOMPAT_MOVED;
+		n.from.copy_bytes = n.to.copy_bytes = rf_geo_backup_super(&s);
+		write_set_disk(i, &s);
+		memset(&header, 0, sizeof(header));
+		rf_super_encode(&header, &s, 0);
+		rf_change_record_encode(&header, &n);
+		assert_int_equal(pwrite(fd, &header, sizeof(header), 0), sizeof(header));
+		close(fd);
+	}
+}
+
+static void assert_third_path(const struct rf_config_area *paths,
+			      const struct rf_area_options *options, const char *expected)
+{
+	struct rf_area a;
+	char text[400];
+
+	assert_int_equal(rf_area_open(&a, paths, options, text, sizeof(text)), 0);
+	assert_int_equal(a.present, 0x3);
+	rf_area_close(&a);
+	assert_string_equal(a.disks.disk[2], expected);
+}
+
+static void missing_new_disk_keeps_its_path(void **state)
+{
+	const struct rf_area_options plugin_options = {.flags = RF_AREA_ANY_ACCESS |
+								RF_AREA_PREFER_RECORD};
+	struct rf_config_area paths = set_paths();
+	char third[sizeof(path) + 4];
+
+	(void)state;
+	snprintf(third, sizeof(third), "%s.new", path);
+	write_changed_set(third);
+	assert_int_equal(truncate(set_path[2], 0), 0);
+	assert_third_path(&paths, &node_options, third);
+	assert_third_path(&paths, &plugin_options, third);
+	strcat(paths.disk[2], ".local");
+	assert_third_path(&paths, &node_options, paths.disk[2]);
+	assert_third_path(&paths, &plugin_options, third);
+}
+
 /* ---- another device in the place of the one it was made on ---- */
 
 static void another_device_is_accepted(void **state)
@@ -753,6 +821,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(replaced_disk_never_counts, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(moved_disk_needs_change_record, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(missing_new_disk_keeps_its_path, create_set,
 						remove_set),
 		cmocka_unit_test_setup(another_device_is_accepted, fresh),
 	};

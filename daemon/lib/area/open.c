@@ -399,7 +399,7 @@ static int assemble_area(struct rf_area *area, const struct open_context *ctx)
 
 /* ---- change records ---- */
 
-/* If the given paths name all disks that were found, they also name the missing ones best. */
+/* Return true if the paths name all disks that were found, and have the right number. */
 static bool paths_name_area(const struct rf_config_area *paths, const struct rf_area *found)
 {
 	uint32_t named = 0;
@@ -409,6 +409,36 @@ static bool paths_name_area(const struct rf_config_area *paths, const struct rf_
 			named |= (uint32_t)!strcmp(paths->disk[i], found->location.path[d])
 				 << d;
 	return named == found->present && paths->disks == found->super.disk_count;
+}
+
+static bool location_has_path(const struct rf_change_location *where, const char *path)
+{
+	for (uint32_t d = 0; d < RF_DISKS_MAX; d++)
+		if (!strcmp(where->path[d], path))
+			return true;
+	return false;
+}
+
+/*
+ * Return true if the change record names the missing disks better than the given paths do. A
+ * given path that the record does not contain may be this host's name for a missing disk.
+ */
+static bool needs_record_paths(const struct rf_config_area *paths, const struct rf_redirect *r,
+			       const struct rf_area *found, unsigned flags)
+{
+	const bool is_new = found == &r->new_area;
+	const struct rf_change_location *own = is_new ? &r->record.to : &r->record.from;
+	const struct rf_change_location *other = is_new ? &r->record.from : &r->record.to;
+
+	for (uint32_t i = 0; i < paths->disks; i++) {
+		const char *path = paths->disk[i];
+
+		if (location_has_path(&found->location, path) || location_has_path(own, path))
+			continue;
+		if (flags & RF_AREA_PREFER_RECORD || location_has_path(other, path))
+			return true;
+	}
+	return false;
 }
 
 static void adopt_paths(struct rf_area *area, const struct rf_area *found, uint32_t disks)
@@ -446,7 +476,8 @@ int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *op
 			"%s: its area has moved to %s, where this host does not find it: "
 			"name the disks that it has now in `area`",
 			area->disks.disk[0], found->location.path[0]);
-	else if (!paths_name_area(&area->disks, found))
+	else if (!paths_name_area(&area->disks, found) ||
+		 needs_record_paths(&area->disks, &route, found, options->flags))
 		adopt_paths(area, found, given_suffice ? found->present : RF_ALL_DISKS);
 	rf_redirect_close(&route);
 	return rc;

@@ -14,6 +14,8 @@
 #define RF_AREA_READ_ONLY 0x4u
 /* A disk hangs. Do not open the paths in a change record if the given paths are a majority. */
 #define RF_AREA_PREFER_GIVEN 0x8u
+/* Use the path in the change record for each missing disk, whatever the given paths are. */
+#define RF_AREA_PREFER_RECORD 0x10u
 
 /* All members may be zero. */
 struct rf_area_options {
