@@ -741,6 +741,24 @@ static void missing_new_disk_keeps_its_path(void **state)
 	assert_third_path(&paths, &plugin_options, third);
 }
 
+static void replaced_disk_keeps_earlier_error(void **state)
+{
+	const struct rf_config_area paths = set_paths();
+	struct rf_super s = set_superblock(0);
+	struct rf_area a;
+	char text[400];
+
+	(void)state;
+	s.seq = 2;
+	write_set_disk(0, &s);
+	assert_set_opens(-ESTALE, -ESTALE);
+	assert_int_equal(truncate(set_path[1], 0), 0);
+	assert_int_equal(rf_area_open(&a, &paths, &node_options, text, sizeof(text)),
+			 -ENOMEDIUM);
+	assert_non_null(strstr(text, "blank"));
+	assert_non_null(strstr(text, "until it was replaced"));
+}
+
 /* ---- another device in the place of the one it was made on ---- */
 
 static void another_device_is_accepted(void **state)
@@ -823,6 +841,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(moved_disk_needs_change_record, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(missing_new_disk_keeps_its_path, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(replaced_disk_keeps_earlier_error, create_set,
 						remove_set),
 		cmocka_unit_test_setup(another_device_is_accepted, fresh),
 	};

@@ -341,6 +341,22 @@ static void record_missing_disk(const struct open_context *ctx, struct missing_d
 	missing->rc = rc;
 }
 
+/* A replaced disk decides the error only if no other disk is missing. */
+static void record_replaced_disk(const struct open_context *ctx, struct missing_disks *missing,
+				 uint32_t disk)
+{
+	const int rc = report_replaced(ctx, ctx->area->location.path[disk], disk);
+	const size_t used = strlen(missing->text);
+
+	if (!missing->rc || rf_area_error_is_transient(missing->rc)) {
+		record_missing_disk(ctx, missing, rc);
+		return;
+	}
+	if (ctx->options->on_missing_disk)
+		ctx->options->on_missing_disk(ctx->err);
+	snprintf(missing->text + used, sizeof(missing->text) - used, "; %s", ctx->err);
+}
+
 static int add_listed_disks(struct rf_area *area, const struct open_context *ctx,
 			    struct missing_disks *missing)
 {
@@ -385,8 +401,7 @@ static int assemble_area(struct rf_area *area, const struct open_context *ctx)
 	const uint32_t replaced = rc ? 0 : rf_area_drop_replaced(area);
 
 	rf_for_each_disk (&area->store, replaced, d)
-		record_missing_disk(ctx, &missing,
-				    report_replaced(ctx, area->location.path[d], d));
+		record_replaced_disk(ctx, &missing, d);
 	if (!rc && area->present)
 		rc = check_path_count(ctx);
 	if (!rc)
