@@ -32,6 +32,7 @@ static char path[] = "/tmp/rf-locate.XXXXXX";
 /* ---- a device whose medium is bad in one place ---- */
 
 static uint64_t bad_at = UINT64_MAX;
+static uint64_t bytes_read;
 static unsigned sector_size; /* if not 0, every file appears as a block device */
 
 ssize_t __real_pread(int fd, void *buf, size_t n, off_t at);
@@ -47,6 +48,7 @@ ssize_t __wrap_pread(int fd, void *buf, size_t n, off_t at)
 		errno = EINVAL;
 		return -1;
 	}
+	bytes_read += n;
 	return __real_pread(fd, buf, n, at);
 }
 
@@ -759,6 +761,23 @@ static void replaced_disk_keeps_earlier_error(void **state)
 	assert_non_null(strstr(text, "until it was replaced"));
 }
 
+static void blank_first_disk_is_not_scanned(void **state)
+{
+	const uint8_t zeros[RF_RECORD_BYTES] = {0};
+
+	(void)state;
+	assert_int_equal(truncate(set_path[0], 0), 0);
+	assert_int_equal(truncate(set_path[0], 200 * MIB), 0);
+	bytes_read = 0;
+	assert_set_opens(0x6, 0x6);
+	assert_in_range(bytes_read, 1, 32 * MIB);
+	/* Only a scan finds the backup superblocks if all primaries are lost. */
+	write_record(set_path[1], zeros, 0);
+	write_record(set_path[2], zeros, 0);
+	assert_int_equal(truncate(set_path[1], MIB + 12288), 0);
+	assert_set_opens(0x6, 0x6);
+}
+
 /* ---- another device in the place of the one it was made on ---- */
 
 static void another_device_is_accepted(void **state)
@@ -843,6 +862,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(missing_new_disk_keeps_its_path, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(replaced_disk_keeps_earlier_error, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(blank_first_disk_is_not_scanned, create_set,
 						remove_set),
 		cmocka_unit_test_setup(another_device_is_accepted, fresh),
 	};

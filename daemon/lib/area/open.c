@@ -30,6 +30,7 @@ struct open_context {
 	enum open_stage stage;
 	char *err;
 	size_t err_bytes;
+	enum rf_locate_effort effort;
 };
 
 #define open_error(ctx, rc, ...) rf_errmsg((ctx)->err, (ctx)->err_bytes, rc, __VA_ARGS__)
@@ -145,7 +146,8 @@ static int locate_on_disk(const struct open_context *ctx, const char *path,
 			  const struct rf_blockdev *dev, struct rf_area_disk *disk)
 {
 	const struct rf_area *area = ctx->area;
-	const struct rf_locate_hints hints = {.known = known_superblock(ctx),
+	const struct rf_locate_hints hints = {.effort = ctx->effort,
+					      .known = known_superblock(ctx),
 					      .last_offset =
 						      last_offset_of_path(area, disk->path)};
 	struct rf_location loc = {.status = RF_LOCATE_NONE};
@@ -308,7 +310,8 @@ int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newes
 		       const struct rf_area_options *options, struct rf_area_disk *disk,
 		       char *err, size_t err_bytes)
 {
-	const struct open_context ctx = {area, options, STAGE_AREA_OPEN, err, err_bytes};
+	const struct open_context ctx = {area, options,   STAGE_AREA_OPEN,
+					 err,  err_bytes, RF_LOCATE_NORMAL};
 	int rc = open_valid_disk(&ctx, path, disk);
 
 	if (rc || !rf_area_disk_is_replaced(disk, newest_seq))
@@ -357,16 +360,47 @@ static void record_replaced_disk(const struct open_context *ctx, struct missing_
 	snprintf(missing->text + used, sizeof(missing->text) - used, "; %s", ctx->err);
 }
 
+/* Return true if this result for one disk ends the attempt to open the area. */
+static bool is_fatal_for_area(const struct open_context *ctx, int rc)
+{
+	return rc == NEEDS_REDIRECT || (rc && ctx->area->disks.disks == 1) ||
+	       (rc == -EMEDIUMTYPE && ctx->options->flags & RF_AREA_EXACT);
+}
+
+/*
+ * Add the first disk that is found without a scan. Its superblock locates the area on the other
+ * disks, so none of them is scanned. Return 0, also if there is no such disk, or a fatal error.
+ */
+static int add_reference_disk(struct rf_area *area, const struct open_context *ctx)
+{
+	struct open_context no_scan = *ctx;
+
+	no_scan.effort = RF_LOCATE_NO_SCAN;
+	for (uint32_t path = 0; path < area->disks.disks && !area->present; path++) {
+		struct rf_area_disk disk;
+		int rc;
+
+		rc = open_valid_disk(&no_scan, path, &disk);
+		if (is_fatal_for_area(ctx, rc))
+			return rc;
+		if (!rc)
+			rf_area_add_disk(area, &disk, area->disks.disk[path]);
+	}
+	return 0;
+}
+
 static int add_listed_disks(struct rf_area *area, const struct open_context *ctx,
 			    struct missing_disks *missing)
 {
 	for (uint32_t path = 0; path < area->disks.disks; path++) {
 		const char *name = area->disks.disk[path];
 		struct rf_area_disk disk;
-		int rc = open_valid_disk(ctx, path, &disk);
+		int rc;
 
-		if (rc == NEEDS_REDIRECT || (rc && area->disks.disks == 1) ||
-		    (rc == -EMEDIUMTYPE && ctx->options->flags & RF_AREA_EXACT))
+		if (rf_area_disk_of_path(area, path) >= 0)
+			continue;
+		rc = open_valid_disk(ctx, path, &disk);
+		if (is_fatal_for_area(ctx, rc))
 			return rc;
 		if (rc) {
 			record_missing_disk(ctx, missing, rc);
@@ -397,9 +431,12 @@ static int check_path_count(const struct open_context *ctx)
 static int assemble_area(struct rf_area *area, const struct open_context *ctx)
 {
 	struct missing_disks missing = {.rc = 0};
-	int rc = add_listed_disks(area, ctx, &missing);
-	const uint32_t replaced = rc ? 0 : rf_area_drop_replaced(area);
+	int rc = area->disks.disks > 1 ? add_reference_disk(area, ctx) : 0;
+	uint32_t replaced;
 
+	if (!rc)
+		rc = add_listed_disks(area, ctx, &missing);
+	replaced = rc ? 0 : rf_area_drop_replaced(area);
 	rf_for_each_disk (&area->store, replaced, d)
 		record_replaced_disk(ctx, &missing, d);
 	if (!rc && area->present)
@@ -501,7 +538,8 @@ int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *op
 int rf_area_open(struct rf_area *area, const struct rf_config_area *paths,
 		 const struct rf_area_options *options, char *err, size_t err_bytes)
 {
-	struct open_context ctx = {area, options, STAGE_GIVEN_PATHS, err, err_bytes};
+	struct open_context ctx = {area, options,   STAGE_GIVEN_PATHS,
+				   err,  err_bytes, RF_LOCATE_NORMAL};
 	const struct rf_config_area given = *paths; /* `paths` may point into `area` */
 	int rc;
 
