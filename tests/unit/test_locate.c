@@ -19,6 +19,7 @@
 
 #include "daemon/lib/area/open.h"
 #include "daemon/lib/area/grown_device.h"
+#include "daemon/lib/area/redirect.h"
 #include "daemon/lib/format/timing.h"
 #include "ringfence/control.h"
 #include "tools/cli/disk/disk.h"
@@ -778,6 +779,29 @@ static void blank_first_disk_is_not_scanned(void **state)
 	assert_set_opens(0x6, 0x6);
 }
 
+static void majority_outvotes_first_disk(void **state)
+{
+	const struct rf_config_area paths = set_paths();
+	struct rf_super s = set_superblock(0);
+	struct rf_redirect r;
+
+	(void)state;
+	s.voters[0] = 3;
+	write_set_disk(0, &s);
+	assert_set_opens(-EMEDIUMTYPE, 0x6);
+	write_changed_set(set_path[2]);
+	s.incompat = RF_INCOMPAT_MOVED;
+	write_set_disk(0, &s);
+	assert_true(rf_route_find_listed(&r, &paths, 0));
+	assert_int_equal(r.new_area.present, 0x6);
+	rf_redirect_close(&r);
+	assert_int_equal(open_set(&fence_options, 3), 0x6);
+	s.disk_index = 1;
+	s.voters[0] = 5;
+	write_set_disk(1, &s);
+	assert_int_equal(open_set(&fence_options, 3), -EMEDIUMTYPE);
+}
+
 /* ---- another device in the place of the one it was made on ---- */
 
 static void another_device_is_accepted(void **state)
@@ -864,6 +888,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(replaced_disk_keeps_earlier_error, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(blank_first_disk_is_not_scanned, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(majority_outvotes_first_disk, create_set,
 						remove_set),
 		cmocka_unit_test_setup(another_device_is_accepted, fresh),
 	};

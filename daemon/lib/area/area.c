@@ -101,6 +101,25 @@ enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_sup
 	return memcmp(record_a, record_b, RF_RECORD_BYTES) ? RF_AREA_DIFFERENT : RF_AREA_SAME;
 }
 
+unsigned rf_area_pick_reference(const struct rf_super *supers, unsigned count)
+{
+	unsigned best = 0;
+	int most = 0;
+
+	for (unsigned i = 0; i < count; i++) {
+		uint32_t disks = 0;
+
+		for (unsigned k = 0; k < count; k++)
+			if (rf_area_compare(&supers[i], &supers[k]) == RF_AREA_SAME)
+				disks |= 1u << supers[k].disk_index;
+		if (__builtin_popcount(disks) > most) {
+			most = __builtin_popcount(disks);
+			best = i;
+		}
+	}
+	return best;
+}
+
 static void init_from_first_disk(struct rf_area *area, const struct rf_super *super)
 {
 	area->store = (struct rf_store){*super, on_store_read, on_store_write};

@@ -63,6 +63,9 @@ enum rf_area_match {
 /* Compare the superblocks of two disks. The result is never RF_AREA_DUPLICATE. */
 enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_super *b);
 
+/* Return the index of the first superblock that matches the most distinct disks. */
+unsigned rf_area_pick_reference(const struct rf_super *supers, unsigned count);
+
 /* Add a disk if the result is RF_AREA_SAME. The area then owns disk->fd. */
 enum rf_area_match rf_area_add_disk(struct rf_area *area, const struct rf_area_disk *disk,
 				    const char *path);

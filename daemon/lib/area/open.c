@@ -326,6 +326,7 @@ int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newes
 struct missing_disks {
 	int rc; /* 0 if no disk is missing */
 	char text[400];
+	bool has_mismatch; /* a disk holds a superblock that does not match */
 };
 
 static void record_missing_disk(const struct open_context *ctx, struct missing_disks *missing,
@@ -337,6 +338,7 @@ static void record_missing_disk(const struct open_context *ctx, struct missing_d
 
 	if (ctx->options->on_missing_disk && ctx->area->disks.disks > 1)
 		ctx->options->on_missing_disk(ctx->err);
+	missing->has_mismatch |= rc == -EMEDIUMTYPE;
 	if (has_transient && !is_transient)
 		return;
 	snprintf(missing->text + used, sizeof(missing->text) - used, "%s%s", used ? "; " : "",
@@ -371,7 +373,8 @@ static bool is_fatal_for_area(const struct open_context *ctx, int rc)
  * Add the first disk that is found without a scan. Its superblock locates the area on the other
  * disks, so none of them is scanned. Return 0, also if there is no such disk, or a fatal error.
  */
-static int add_reference_disk(struct rf_area *area, const struct open_context *ctx)
+static int add_reference_disk(struct rf_area *area, const struct open_context *ctx,
+			      uint32_t skipped_paths)
 {
 	struct open_context no_scan = *ctx;
 
@@ -380,6 +383,8 @@ static int add_reference_disk(struct rf_area *area, const struct open_context *c
 		struct rf_area_disk disk;
 		int rc;
 
+		if (skipped_paths >> path & 1)
+			continue;
 		rc = open_valid_disk(&no_scan, path, &disk);
 		if (is_fatal_for_area(ctx, rc))
 			return rc;
@@ -414,6 +419,31 @@ static int add_listed_disks(struct rf_area *area, const struct open_context *ctx
 	return 0;
 }
 
+/* Add the disks that match one reference disk. If they are a minority and other disks differ
+ * from them, start again with one of the other disks as the reference. */
+static int add_matching_disks(struct rf_area *area, const struct open_context *ctx,
+			      struct missing_disks *missing)
+{
+	uint32_t minority = 0; /* one bit for each path */
+
+	for (;;) {
+		const uint32_t before = minority;
+		int rc = area->disks.disks > 1 ? add_reference_disk(area, ctx, minority) : 0;
+
+		if (!rc)
+			rc = add_listed_disks(area, ctx, missing);
+		if (rc || !missing->has_mismatch || rf_area_has_majority(area))
+			return rc;
+		rf_for_each_disk (&area->store, area->present, d)
+			minority |= 1u << area->path[d];
+		if (minority == before)
+			return 0;
+		rf_area_close(area);
+		area->super.disk_count = 0;
+		*missing = (struct missing_disks){.rc = 0};
+	}
+}
+
 static int check_path_count(const struct open_context *ctx)
 {
 	const struct rf_area *area = ctx->area;
@@ -431,12 +461,9 @@ static int check_path_count(const struct open_context *ctx)
 static int assemble_area(struct rf_area *area, const struct open_context *ctx)
 {
 	struct missing_disks missing = {.rc = 0};
-	int rc = area->disks.disks > 1 ? add_reference_disk(area, ctx) : 0;
-	uint32_t replaced;
+	int rc = add_matching_disks(area, ctx, &missing);
+	const uint32_t replaced = rc ? 0 : rf_area_drop_replaced(area);
 
-	if (!rc)
-		rc = add_listed_disks(area, ctx, &missing);
-	replaced = rc ? 0 : rf_area_drop_replaced(area);
 	rf_for_each_disk (&area->store, replaced, d)
 		record_replaced_disk(ctx, &missing, d);
 	if (!rc && area->present)

@@ -131,18 +131,26 @@ static void follow_change_records(struct redirect_search *s)
 static void collect_area_disks(const struct redirect_search *s,
 			       const struct rf_change_location *where, struct rf_area *area)
 {
-	struct rf_super super;
-	uint64_t base;
+	struct rf_super super[DEVICES_MAX];
+	uint64_t base[DEVICES_MAX];
+	unsigned device[DEVICES_MAX], count = 0, reference;
 
 	area->location = *where;
-	for (unsigned i = 0; i < s->devices; i++) {
+	for (unsigned i = 0; i < s->devices; i++)
+		if (rf_locate_confirm_area(s->device[i].fd, where, &super[count], &base[count]))
+			device[count++] = i;
+	if (!count)
+		return;
+	reference = rf_area_pick_reference(super, count);
+	for (unsigned k = 0; k < count; k++) {
+		const unsigned i = device[k];
 		int fd = s->device[i].fd;
 
-		if (!rf_locate_confirm_area(fd, where, &super, &base))
+		if (rf_area_compare(&super[reference], &super[k]) != RF_AREA_SAME)
 			continue;
 		if (s->flags & RF_REDIRECT_WRITE)
 			fd = open_named_device(s->device[i].path, O_RDWR);
-		rf_area_add_device(area, fd, s->device[i].path, &super, base);
+		rf_area_add_device(area, fd, s->device[i].path, &super[k], base[k]);
 		if (s->flags & RF_REDIRECT_WRITE && fd >= 0)
 			close(fd);
 	}
