@@ -20,6 +20,7 @@
 #include "daemon/lib/area/open.h"
 #include "daemon/lib/area/grown_device.h"
 #include "daemon/lib/area/redirect.h"
+#include "daemon/lib/area/volumes.h"
 #include "daemon/lib/format/timing.h"
 #include "ringfence/control.h"
 #include "tools/cli/disk/disk.h"
@@ -802,6 +803,33 @@ static void majority_outvotes_first_disk(void **state)
 	assert_int_equal(open_set(&fence_options, 3), -EMEDIUMTYPE);
 }
 
+static void bad_padding_does_not_hide_record(void **state)
+{
+	static struct rf_config config = {.volumes = 1, .volume = {{.name = "v"}}};
+	static struct rf_area_volumes volumes;
+	const struct rf_volume_desc desc = {.seq = 1, .name = "v"};
+	struct rf_config_area paths = {.disks = 1};
+	uint8_t raw[RF_RECORD_BYTES];
+	struct rf_super s;
+	struct rf_area a;
+	char text[200];
+
+	(void)state;
+	area(&s, RF_PLACE_WHOLE, 0, 1);
+	s.id.stride_bytes = 16384;
+	resize(8 * MIB);
+	write_superblock(path, &s, 0);
+	rf_volume_encode(raw, &s.id, 0, &desc);
+	write_record(path, raw, rf_geo_volume(&s, 0));
+	strcpy(paths.disk[0], path);
+	sector_size = 512;
+	bad_at = 512;
+	assert_int_equal(rf_area_open(&a, &paths, &node_options, text, sizeof(text)), 0);
+	bad_at = rf_geo_volume(&s, 0) + 4096;
+	assert_int_equal(rf_area_find_volumes(&a, &volumes, &config, 0, text, sizeof(text)), 0);
+	rf_area_close(&a);
+}
+
 /* ---- another device in the place of the one it was made on ---- */
 
 static void another_device_is_accepted(void **state)
@@ -890,6 +918,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(blank_first_disk_is_not_scanned, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(majority_outvotes_first_disk, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(bad_padding_does_not_hide_record, create_set,
 						remove_set),
 		cmocka_unit_test_setup(another_device_is_accepted, fresh),
 	};

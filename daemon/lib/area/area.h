@@ -109,6 +109,14 @@ static inline uint64_t rf_area_bytes(const struct rf_area *area)
 	return area->super.area_strides * area->super.id.stride_bytes;
 }
 
+/* Return the length of a direct read of one record. It omits the rest of a long stride, where a
+ * bad sector must not hide the record. */
+static inline size_t rf_area_record_read_bytes(const struct rf_area *area)
+{
+	return area->super.sector_bytes > RF_STRIDE_MIN ? area->super.sector_bytes
+							: RF_STRIDE_MIN;
+}
+
 /* Return the index of the open disk at area->disks.disk[path], or -1 if there is none. */
 int rf_area_disk_of_path(const struct rf_area *area, uint32_t path);
 

@@ -88,7 +88,8 @@ static ssize_t read_aligned(const struct rf_blockdev *dev, uint8_t *buf, size_t 
 ssize_t rf_blockdev_read(const struct rf_blockdev *dev, void *buf, size_t bytes,
 			 uint64_t offset)
 {
-	const size_t unit = dev->sector_bytes > DIRECT_ALIGN ? dev->sector_bytes : DIRECT_ALIGN;
+	/* The sector size below a file is unknown. */
+	const size_t unit = dev->is_file ? DIRECT_ALIGN : dev->sector_bytes;
 	const size_t skip = offset % unit, aligned_bytes = align_up(skip + bytes, unit);
 	uint8_t *bounce;
 	ssize_t n;

@@ -105,7 +105,7 @@ static bool read_volume_descriptor(const struct rf_area *a, uint32_t d, uint32_t
 				   uint8_t *buffer, struct rf_volume_desc *desc)
 {
 	return rf_area_has_disk(a, d) &&
-	       !rf_area_read(a, d, buffer, a->super.id.stride_bytes,
+	       !rf_area_read(a, d, buffer, rf_area_record_read_bytes(a),
 			     rf_geo_volume(&a->super, v)) &&
 	       rf_volume_decode(buffer, &a->super.id, v, desc) == RF_RECORD_OK;
 }
@@ -114,7 +114,7 @@ static bool read_volume_descriptor(const struct rf_area *a, uint32_t d, uint32_t
  * no name. For free(); NULL: no memory. */
 static struct rf_volume_desc *read_volume_descriptors(const struct rf_area *a)
 {
-	uint8_t *buffer = rf_blockdev_alloc(a->super.id.stride_bytes);
+	uint8_t *buffer = rf_blockdev_alloc(rf_area_record_read_bytes(a));
 	struct rf_volume_desc desc,
 		*all = buffer ? calloc(a->super.volumes, sizeof(*all)) : NULL;
 

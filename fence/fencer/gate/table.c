@@ -36,7 +36,8 @@ static int read_first_valid_record(const struct rf_area *a, void *record, uint32
 	const struct rf_super *s = &a->super;
 
 	rf_for_each_disk (&a->store, a->present, d)
-		if (!rf_area_read(a, d, record, s->id.stride_bytes, rf_geo_volume(s, volume)) &&
+		if (!rf_area_read(a, d, record, rf_area_record_read_bytes(a),
+				  rf_geo_volume(s, volume)) &&
 		    rf_record_check(record, &s->id, RF_KIND_VOLUME, volume, 0) == RF_RECORD_OK)
 			return 0;
 	return -ENODATA;
@@ -188,7 +189,7 @@ static void format_table_line(struct rf_gate_table *t, const struct rf_area *a, 
 int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *a, char *err,
 		       size_t err_bytes)
 {
-	void *record = rf_blockdev_alloc(a->super.id.stride_bytes);
+	void *record = rf_blockdev_alloc(rf_area_record_read_bytes(a));
 	uint64_t offset = 0;
 	int r = record ? read_area_timings(t, &a->super, err, err_bytes) : -ENOMEM;
 
