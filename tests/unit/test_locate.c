@@ -830,6 +830,27 @@ static void bad_padding_does_not_hide_record(void **state)
 	rf_area_close(&a);
 }
 
+static void scan_skips_unsupported_image(void **state)
+{
+	const uint64_t size = 9 * MIB + 12288;
+	uint8_t raw[RF_RECORD_BYTES];
+	struct rf_super s, newer;
+	char text[200];
+
+	(void)state;
+	area(&s, RF_PLACE_END, size, 1);
+	area(&newer, RF_PLACE_START, 0, 2);
+	newer.incompat = 1ull << 40;
+	resize(size);
+	write_superblock(path, &s, 0);
+	rf_super_encode(raw, &newer, 0);
+	write_record(path, raw, 3 * MIB + 8192);
+	assert_all_find(&s, FOUND_GOOD);
+	/* The backup of a real area with unknown features still ends the search. */
+	write_superblock(path, &newer, 1);
+	assert_int_equal(daemon_finds(NULL, text), -EBADMSG);
+}
+
 /* ---- another device in the place of the one it was made on ---- */
 
 static void another_device_is_accepted(void **state)
@@ -920,6 +941,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(majority_outvotes_first_disk, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(bad_padding_does_not_hide_record, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(scan_skips_unsupported_image, create_set,
 						remove_set),
 		cmocka_unit_test_setup(another_device_is_accepted, fresh),
 	};

@@ -163,10 +163,25 @@ static bool is_plausible_in_scan(const struct area_search *s, const struct rf_lo
 	return super->place == RF_PLACE_END && loc->offset == expected_offset(s, super);
 }
 
+/* Return true if a superblock that cannot be decoded is stored where its own fields place it.
+ * That is not true for an image of an area in user data. */
+static bool is_at_own_offset(const struct rf_disk_superblock *sb, uint64_t at)
+{
+	const uint64_t backup = (rf_get64(sb->area_strides) - 1) * rf_get32(sb->stride_bytes);
+
+	return at == rf_get64(sb->area_offset_bytes) + (rf_get32(sb->h.part) ? backup : 0);
+}
+
 static bool scan_record(struct area_search *s, const uint8_t *record, uint64_t at)
 {
 	const struct rf_location loc = classify_candidate(record, at);
 
+	if (loc.status == RF_LOCATE_UNSUPPORTED &&
+	    !is_at_own_offset((const void *)record, at)) {
+		if (s->result->status == RF_LOCATE_NONE)
+			*s->result = loc;
+		return false;
+	}
 	if (!rf_location_is_valid(&loc) || is_plausible_in_scan(s, &loc))
 		return accept_candidate(s, &loc);
 	if (s->last_resort.status == RF_LOCATE_NONE)
