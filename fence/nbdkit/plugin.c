@@ -86,7 +86,7 @@ static int parse_area_param(const char *value)
 			nbdkit_error("area: empty path; expected PATH[,PATH…]");
 			return -1;
 		}
-		rc = rf_area_append_path(&target.area_paths, path, err, sizeof(err));
+		rc = rf_area_append_long_path(&target.area_paths, path, err, sizeof(err));
 		free(path);
 		if (rc) {
 			nbdkit_error("%s", err);

@@ -851,6 +851,33 @@ static void scan_skips_unsupported_image(void **state)
 	assert_int_equal(daemon_finds(NULL, text), -EBADMSG);
 }
 
+static void long_paths_are_opened(void **state)
+{
+	struct rf_config_area paths = {.disks = 0};
+	struct rf_area_disk disk;
+	char name[600], text[400];
+	struct rf_area a;
+
+	(void)state;
+	for (unsigned i = 0; i < 3; i++) {
+		memset(name, '/', 500);
+		strcpy(name + 500, set_path[i]);
+		assert_int_equal(rf_area_append_long_path(&paths, name, text, sizeof(text)), 0);
+	}
+	for (unsigned is_changed = 0; is_changed < 2; is_changed++) {
+		if (is_changed)
+			write_changed_set(set_path[2]);
+		assert_int_equal(rf_area_open(&a, &paths, &fence_options, text, sizeof(text)),
+				 0);
+		assert_int_equal(a.present, 0x7);
+		assert_int_equal(
+			rf_area_probe_disk(&a, 2, 0, &fence_options, &disk, text, sizeof(text)),
+			0);
+		close(disk.fd);
+		rf_area_close(&a);
+	}
+}
+
 /* ---- another device in the place of the one it was made on ---- */
 
 static void another_device_is_accepted(void **state)
@@ -944,6 +971,7 @@ int main(void)
 						remove_set),
 		cmocka_unit_test_setup_teardown(scan_skips_unsupported_image, create_set,
 						remove_set),
+		cmocka_unit_test_setup_teardown(long_paths_are_opened, create_set, remove_set),
 		cmocka_unit_test_setup(another_device_is_accepted, fresh),
 	};
 

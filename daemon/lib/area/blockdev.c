@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -20,8 +21,42 @@ static size_t align_up(size_t bytes, size_t unit)
 	return (bytes + unit - 1) / unit * unit;
 }
 
-int rf_blockdev_open(const char *path, int flags, bool *is_buffered)
+static struct abbreviation {
+	struct abbreviation *next;
+	unsigned number; /* distinguishes paths that end alike */
+	char *name, *path;
+} * abbreviations;
+
+int rf_blockdev_abbreviate(char *name, size_t name_bytes, const char *path)
 {
+	const unsigned number = abbreviations ? abbreviations->number + 1 : 1;
+	struct abbreviation *a = malloc(sizeof(*a));
+
+	if (!a)
+		return -ENOMEM;
+	snprintf(name, name_bytes, "[%u]...%s", number, path + strlen(path) - name_bytes / 4);
+	*a = (struct abbreviation){abbreviations, number, strdup(name), strdup(path)};
+	if (a->name && a->path) {
+		abbreviations = a;
+		return 0;
+	}
+	free(a->name);
+	free(a->path);
+	free(a);
+	return -ENOMEM;
+}
+
+const char *rf_blockdev_full_path(const char *name)
+{
+	for (const struct abbreviation *a = abbreviations; a; a = a->next)
+		if (!strcmp(a->name, name))
+			return a->path;
+	return name;
+}
+
+int rf_blockdev_open(const char *name, int flags, bool *is_buffered)
+{
+	const char *path = rf_blockdev_full_path(name);
 	struct stat st;
 	bool exists = stat(path, &st) == 0;
 	int fd;

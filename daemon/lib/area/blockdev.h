@@ -16,12 +16,22 @@ struct rf_blockdev {
 };
 
 /*
- * Open `path` with `flags`, O_DIRECT and O_CLOEXEC. If `is_buffered` is not NULL, a file on a
- * file system without direct I/O is opened without O_DIRECT, and *is_buffered reports that.
- * Return the descriptor or -errno. The error is -ENOTBLK if `path` is neither a block device
+ * Open the path `name` with `flags`, O_DIRECT and O_CLOEXEC. If `is_buffered` is not NULL, a
+ * file on a file system without direct I/O is opened without O_DIRECT, and *is_buffered reports
+ * that. Return the descriptor or -errno. The error is -ENOTBLK if it is neither a block device
  * nor a regular file.
  */
-int rf_blockdev_open(const char *path, int flags, bool *is_buffered);
+int rf_blockdev_open(const char *name, int flags, bool *is_buffered);
+
+/*
+ * Write a name of less than `name_bytes` (at least 32) for a path that is longer. The name ends
+ * like the path, and rf_blockdev_open() accepts it for the rest of the process. Call this
+ * before starting threads. Return 0 or -ENOMEM.
+ */
+int rf_blockdev_abbreviate(char *name, size_t name_bytes, const char *path);
+
+/* Return the path that `name` abbreviates, or `name` if it is no abbreviation. */
+const char *rf_blockdev_full_path(const char *name);
 
 /* Read the size and the sector size of the open device `fd`. Return 0 or -errno. */
 int rf_blockdev_init(struct rf_blockdev *dev, int fd);

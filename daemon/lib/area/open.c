@@ -51,6 +51,18 @@ int rf_area_append_path(struct rf_config_area *paths, const char *path, char *er
 	return 0;
 }
 
+int rf_area_append_long_path(struct rf_config_area *paths, const char *path, char *err,
+			     size_t err_bytes)
+{
+	char name[RF_CONFIG_PATH_BYTES];
+
+	if (strlen(path) < sizeof(name))
+		return rf_area_append_path(paths, path, err, err_bytes);
+	if (rf_blockdev_abbreviate(name, sizeof(name), path))
+		return rf_errmsg(err, err_bytes, -ENOMEM, "out of memory");
+	return rf_area_append_path(paths, name, err, err_bytes);
+}
+
 bool rf_area_error_is_transient(int rc)
 {
 	switch (rc) {

@@ -38,6 +38,11 @@ struct rf_area_options {
 int rf_area_append_path(struct rf_config_area *paths, const char *path, char *err,
 			size_t err_bytes);
 
+/* Append a path of any length, abbreviated by rf_blockdev_abbreviate() if necessary. Return 0,
+ * or -errno and a message. */
+int rf_area_append_long_path(struct rf_config_area *paths, const char *path, char *err,
+			     size_t err_bytes);
+
 /*
  * Open the area that `paths` hold, or to which their change records lead. Return 0 if a
  * majority of its disks is open. `err` then explains the missing disks, and is empty if there

@@ -28,7 +28,8 @@ static int open_named_device(const char *path, int flags)
 	bool is_buffered;
 	struct stat st;
 
-	if (stat(path, &st) != 0 || (S_ISREG(st.st_mode) && st.st_size <= RF_STRIDE_MIN))
+	if (stat(rf_blockdev_full_path(path), &st) != 0 ||
+	    (S_ISREG(st.st_mode) && st.st_size <= RF_STRIDE_MIN))
 		return -1;
 	return rf_blockdev_open(path, flags, &is_buffered);
 }
