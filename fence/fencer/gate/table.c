@@ -209,7 +209,7 @@ static bool next_table_token(const char **at, const char **token, size_t *bytes)
 	return *bytes;
 }
 
-bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open)
+static bool matches_by_position(const char *loaded, const char *current, bool is_open)
 {
 	const char *u = "", *v = "";
 	size_t m, n;
@@ -230,4 +230,73 @@ bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_
 		}
 	}
 	return true;
+}
+
+/* The parts of a table line. Each region is the text "DEVICE OFFSET". */
+struct table_parts {
+	size_t head_bytes; /* of the fixed words */
+	unsigned regions;
+	struct {
+		const char *text;
+		size_t bytes;
+	} region[RF_DISKS_MAX];
+	const char *features;
+};
+
+/* Return false if the line is incomplete. */
+static bool split_table_line(const char *line, struct table_parts *p)
+{
+	const char *at = line, *token = "";
+	unsigned long count;
+	size_t bytes;
+
+	for (unsigned i = 0; i < RF_GATE_FIXED_WORDS; i++)
+		if (!next_table_token(&at, &token, &bytes))
+			return false;
+	p->head_bytes = (size_t)(at - line);
+	count = strtoul(token, NULL, 10);
+	if (count > RF_DISKS_MAX)
+		return false;
+	for (p->regions = 0; count; count--) {
+		const char *device;
+
+		if (!next_table_token(&at, &device, &bytes) ||
+		    !next_table_token(&at, &token, &bytes))
+			return false;
+		if (*device == *RF_GATE_ABSENT)
+			continue;
+		p->region[p->regions].text = device;
+		p->region[p->regions++].bytes = (size_t)(at - device);
+	}
+	p->features = at;
+	return true;
+}
+
+static bool has_all_regions(const struct table_parts *p, const struct table_parts *subset)
+{
+	for (unsigned i = 0; i < subset->regions; i++) {
+		bool found = false;
+
+		for (unsigned k = 0; k < p->regions && !found; k++)
+			found = p->region[k].bytes == subset->region[i].bytes &&
+				!memcmp(p->region[k].text, subset->region[i].text,
+					p->region[k].bytes);
+		if (!found)
+			return false;
+	}
+	return true;
+}
+
+/* An earlier release may have listed the regions in another order. If one region has appeared
+ * and another is gone, only their positions show that they are different disks. */
+bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open)
+{
+	struct table_parts was, now;
+
+	if (!split_table_line(loaded, &was) || !split_table_line(current, &now) ||
+	    was.head_bytes != now.head_bytes || memcmp(loaded, current, was.head_bytes) ||
+	    strcmp(was.features, now.features))
+		return false;
+	return has_all_regions(&was, &now) || (is_open && has_all_regions(&now, &was)) ||
+	       matches_by_position(loaded, current, is_open);
 }

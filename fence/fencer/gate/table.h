@@ -35,8 +35,8 @@ int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *area, char
 		       size_t err_bytes);
 
 /* May a gate that was loaded with a line, and never opened, stay with another one made now? If
- * they differ only in which regions are absent, and, unless somebody has the device open,
- * none has come back. */
+ * they differ only in the order of the regions and in which are absent, and, unless somebody
+ * has the device open, none has come back. */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open);
 
 #endif
