@@ -121,7 +121,7 @@ static void classify_change(const struct area_state *p, struct rf_redirect *r,
 	if (!n->seq || rf_uuid_equal(n->to.area, own_area))
 		s->stage = RF_PREFLIGHT_NONE;
 	else if (r->progress != RF_PROGRESS_COPIED || !rf_uuid_equal(n->from.area, own_area))
-		s->stage = rf_has_stop_request(&rf_redirect_disk_set(r, 0)->store,
+		s->stage = rf_has_stop_request(&rf_redirect_current_area(r, 0)->store,
 					       p->daemon->config.node, p->incarnation)
 				   ? RF_PREFLIGHT_FENCED
 				   : RF_PREFLIGHT_POPULATED;
@@ -150,7 +150,7 @@ void rf_preflight_main(void *area_state, int socket)
 	rf_log_set_async_writer(NULL, NULL);
 	rf_log_open("", RF_LOG_ERR);
 	do {
-		rf_route_find_listed(&r, &p->area.disks, 0);
+		rf_redirect_find_listed(&r, &p->area.disks, 0);
 		classify_change(p, &r, &s);
 		if (r.record.seq != seq) {
 			seq = r.record.seq;
@@ -175,7 +175,7 @@ void rf_migrate_rejoin_if_moved(struct daemon *d)
 		const struct area_state *p = d->area_state[i];
 
 		if (p->halt_reason != RF_CAUSE_STOLEN ||
-		    !rf_route_find_listed(&r, &p->area.disks, 0))
+		    !rf_redirect_find_listed(&r, &p->area.disks, 0))
 			continue;
 		classify_change(p, &r, &s);
 		rf_redirect_close(&r);

@@ -70,8 +70,8 @@ void rf_migrate_switch_areas(struct daemon *d, const char *config_path)
 		if (!p->area.is_migrating)
 			continue;
 		/* as configured: what this host calls the old disks */
-		rf_route_find_listed(&r, &d->config.area[i],
-				     p->is_switching ? RF_REDIRECT_WRITE : 0);
+		rf_redirect_find_listed(&r, &d->config.area[i],
+					p->is_switching ? RF_REDIRECT_WRITE : 0);
 		why = switch_area_at_startup(p, &r);
 		rf_redirect_close(&r);
 		if (why) {

@@ -793,7 +793,7 @@ static void majority_outvotes_first_disk(void **state)
 	write_changed_set(set_path[2]);
 	s.incompat = RF_INCOMPAT_MOVED;
 	write_set_disk(0, &s);
-	assert_true(rf_route_find_listed(&r, &paths, 0));
+	assert_true(rf_redirect_find_listed(&r, &paths, 0));
 	assert_int_equal(r.new_area.present, 0x6);
 	rf_redirect_close(&r);
 	assert_int_equal(open_set(&fence_options, 3), 0x6);

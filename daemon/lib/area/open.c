@@ -547,17 +547,17 @@ int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *op
 	struct rf_redirect route = {.progress = RF_PROGRESS_COPIED};
 	const bool given_suffice =
 		options->flags & RF_AREA_PREFER_GIVEN &&
-		rf_route_find_listed(&route, &area->disks, RF_REDIRECT_LOCAL) &&
-		rf_area_has_majority(rf_redirect_disk_set(&route, options->new_area));
+		rf_redirect_find_listed(&route, &area->disks, RF_REDIRECT_LOCAL) &&
+		rf_area_has_majority(rf_redirect_current_area(&route, options->new_area));
 	const struct rf_area *found;
 	int rc = 0;
 
 	if (!given_suffice) {
 		rf_redirect_close(&route);
-		if (!rf_route_find_listed(&route, &area->disks, 0))
+		if (!rf_redirect_find_listed(&route, &area->disks, 0))
 			return 0;
 	}
-	found = rf_redirect_disk_set(&route, options->new_area);
+	found = rf_redirect_current_area(&route, options->new_area);
 	area->is_redirected = true;
 	area->location = found->location;
 	area->is_migrating = found == &route.new_area && route.progress != RF_PROGRESS_COMPLETE;

@@ -182,8 +182,8 @@ bool rf_redirect_find(struct rf_redirect *r, const char *const *paths, unsigned 
 	return r->record.seq != 0;
 }
 
-bool rf_route_find_listed(struct rf_redirect *r, const struct rf_config_area *paths,
-			  unsigned flags)
+bool rf_redirect_find_listed(struct rf_redirect *r, const struct rf_config_area *paths,
+			     unsigned flags)
 {
 	const char *list[RF_DISKS_MAX] = {NULL};
 

@@ -27,13 +27,13 @@ struct rf_redirect {
  */
 bool rf_redirect_find(struct rf_redirect *r, const char *const *paths, unsigned count,
 		      unsigned flags);
-bool rf_route_find_listed(struct rf_redirect *r, const struct rf_config_area *paths,
-			  unsigned flags);
+bool rf_redirect_find_listed(struct rf_redirect *r, const struct rf_config_area *paths,
+			     unsigned flags);
 void rf_redirect_close(struct rf_redirect *r);
 
 /* Return the area to use. The new area is selected once it is populated, or if its
  * rf_uuid_short() equals `new_area`. */
-static inline struct rf_area *rf_redirect_disk_set(struct rf_redirect *r, uint64_t new_area)
+static inline struct rf_area *rf_redirect_current_area(struct rf_redirect *r, uint64_t new_area)
 {
 	return r->progress != RF_PROGRESS_COPIED || new_area == rf_uuid_short(r->record.to.area)
 		       ? &r->new_area

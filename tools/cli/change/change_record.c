@@ -128,7 +128,7 @@ int change_record_await_idle(struct change *c, uint32_t ms)
 
 int change_record_acquire(struct change *c, uint32_t stage)
 {
-	const struct rf_super *s = &rf_redirect_disk_set(&c->redirect, 0)->store.super;
+	const struct rf_super *s = &rf_redirect_current_area(&c->redirect, 0)->store.super;
 	struct rf_change_record *n = &c->redirect.record;
 	int rc;
 

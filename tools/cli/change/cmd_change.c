@@ -140,7 +140,7 @@ static int open_current_area(struct rf_redirect *r, bool write)
 	if (!rf_redirect_find(r, (const char *const *)device_args.path, device_args.count,
 			      write ? RF_REDIRECT_WRITE : 0))
 		rc = open_unchanged_area(r, write);
-	disk_set = rf_redirect_disk_set(r, 0);
+	disk_set = rf_redirect_current_area(r, 0);
 	if (rc)
 		return rc;
 	if (!disk_set->present)

@@ -158,7 +158,7 @@ void change_print_state(struct rf_redirect *r)
 		{"Changes made", "changes", 0, 0}, {"Under way", "under_way", 0, 0},
 		{"Last command on", "host", 0, 0},
 	};
-	const struct rf_area *disk_set = rf_redirect_disk_set(r, 0);
+	const struct rf_area *disk_set = rf_redirect_current_area(r, 0);
 	struct json_object *doc = out_doc();
 
 	out_text(doc, "cluster", disk_set->store.super.cluster_name);

@@ -38,7 +38,7 @@ static bool disk_follow_redirect(const struct disk *d, const struct rf_blockdev 
 
 	if (!rf_redirect_find(&r, &d->path, 1, RF_REDIRECT_LOCAL))
 		return !(loc->super.incompat & RF_INCOMPAT_MOVED);
-	is_here = locate_redirected(dev, rf_redirect_disk_set(&r, 0), loc) ||
+	is_here = locate_redirected(dev, rf_redirect_current_area(&r, 0), loc) ||
 		  locate_redirected(dev, &r.new_area, loc);
 	rf_redirect_close(&r);
 	return is_here;
@@ -67,7 +67,7 @@ const char *const *disk_resolve_paths(const char *const *paths, unsigned *count)
 	now->before = last;
 	last = now;
 	rf_redirect_find(&now->route, paths, *count, 0);
-	area = rf_redirect_disk_set(&now->route, 0);
+	area = rf_redirect_current_area(&now->route, 0);
 	rf_for_each_disk (&area->store, area->present, d)
 		now->path[n++] = area->location.path[d];
 	rf_redirect_close(&now->route);
@@ -84,7 +84,7 @@ int disk_set_check_no_change(const struct disk_set *set)
 	for (unsigned i = 0; i < set->count; i++)
 		paths[i] = set->disk[i].path;
 	steady = !rf_redirect_find(&r, paths, set->count, RF_REDIRECT_LOCAL) ||
-		 (rf_uuid_equal(rf_redirect_disk_set(&r, 0)->location.area,
+		 (rf_uuid_equal(rf_redirect_current_area(&r, 0)->location.area,
 				set->super.id.area) &&
 		  (r.record.stage != RF_STAGE_DECIDED || r.progress == RF_PROGRESS_COMPLETE));
 	rf_redirect_close(&r);
