@@ -92,8 +92,9 @@ $(call rf_unit_test,fencer,test_pr_probe.c pr_target.c)
 $(call rf_unit_test,cli,test_cli.c)
 $(call rf_unit_test,cli,test_status_json.c)
 $(call rf_unit_test,cli,test_device_stack.c)
-$(call rf_unit_test,cli,test_locate.c)
-$(B)/tests/locate: private LDLIBS += -Wl,--wrap=pread,--wrap=fstat,--wrap=ioctl
+$(call rf_unit_test,cli,test_locate.c area_fixture.c)
+$(call rf_unit_test,cli,test_area_open.c area_fixture.c)
+$(B)/tests/locate $(B)/tests/area-open: private LDLIBS += -Wl,--wrap=pread,--wrap=fstat,--wrap=ioctl
 $(call rf_unit_test,cli,test_cli_errors.c)
 $(call rf_unit_test,cli,test_nft_eval.c)
 $(call rf_unit_test,cli,test_node_stopped.c)
