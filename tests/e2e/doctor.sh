@@ -30,8 +30,26 @@ expect_output '^SKIP multicast .*does not beat'
 expect_output '^WARN watchdog +off'
 [ "$sum" = "$(cksum <"$LAB_DISKS/shared")" ] || lab_fail "it wrote to the disk"
 
+# A node that joins during the test is not reported as unreachable. The test stops the worker
+# process of doctor in its sampling interval, and starts node 2 meanwhile.
+stop_sampling_worker() {
+	worker=$(pgrep -P "$doctor_pid") && grep -q nanosleep "/proc/$worker/wchan" && kill -STOP "$worker"
+}
+lab_node 1
+must 8 "node 1 joins" lab_has_logged 1 ' joined '
+ip netns exec "$LAB_TAG-n1" "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" doctor --config "$LAB/node1.conf" \
+	>"$LAB/late-join" 2>&1 &
+doctor_pid=$!
+LAB_PIDS+=("$doctor_pid")
+must 8 "doctor samples the slots" stop_sampling_worker
+LAB_PIDS+=("$worker")
+lab_node 2
+must 8 "node 2 joins" lab_has_logged 2 ' joined '
+kill -CONT "$worker"
+wait "$doctor_pid"
+expect "doctor skips the node that joined" grep -q '^SKIP multicast .*node 2 joined during the test' "$LAB/late-join"
+
 # With both: both directions, then one that fails, seen from either end.
-lab_nodes 1 2
 must 8 "a leader" lab_find_leader
 must 8 "both ways, seen by node 1" hears 1 2
 must 8 "both ways, seen by node 2" hears 2 1

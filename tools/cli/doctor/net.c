@@ -85,6 +85,12 @@ static bool has_heartbeat_advanced(const struct rf_slot *before, const struct rf
 	return now->state == RF_SLOT_JOINED && now->seq != before->seq;
 }
 
+/* A node that joined during the test has not had enough time to receive heartbeats. */
+static bool has_joined_since(const struct rf_slot *before, const struct rf_slot *now)
+{
+	return before->state != RF_SLOT_JOINED || before->incarnation != now->incarnation;
+}
+
 /* The daemon of this host hears it, and refuses what it hears. */
 static bool has_key_mismatch(const struct doctor *d, uint32_t node)
 {
@@ -128,6 +134,14 @@ static void check_peer_connectivity(const struct doctor *d, uint32_t j,
 			      "nothing arrives in either direction, and both are alive");
 }
 
+static void report_late_join(uint32_t late_node, uint32_t peer)
+{
+	doctor_report(DOCTOR_SKIP, "multicast", NULL, NULL,
+		      "node %u joined during the test: run `ringfence doctor` again to test "
+		      "the connection to node %u",
+		      late_node, peer);
+}
+
 static bool read_slot_with_retry(const struct disk_set *set, uint32_t node, struct rf_slot *s)
 {
 	for (unsigned n = 0; n < READ_TRIES; n++)
@@ -159,7 +173,12 @@ static void check_peers_connectivity(const struct doctor *d, const struct disk_s
 		if (j != self && h->known[j] && read_slot_with_retry(set, j, &now) &&
 		    has_heartbeat_advanced(&h->first[j], &now)) {
 			alive_count++;
-			check_peer_connectivity(d, j, &h->own_slot, &now);
+			if (has_joined_since(&h->first[self], &h->own_slot))
+				report_late_join(self, j);
+			else if (has_joined_since(&h->first[j], &now))
+				report_late_join(j, j);
+			else
+				check_peer_connectivity(d, j, &h->own_slot, &now);
 		}
 	if (!alive_count)
 		doctor_report(DOCTOR_SKIP, "multicast", NULL, NULL, "no other node is alive");
