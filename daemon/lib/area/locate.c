@@ -237,7 +237,7 @@ static bool scan_device_end(struct area_search *s)
 /* Return true if the first or second stride holds a ringfence record or cannot be read. */
 static bool may_start_with_area(struct area_search *s)
 {
-	uint8_t record[RF_RECORD_BYTES];
+	uint8_t record[RF_RECORD_BYTES] = {0};
 	const struct rf_disk_header *h = (const void *)record;
 
 	for (uint32_t at = 0; at <= RF_STRIDE_MAX; at = at ? 2 * at : RF_STRIDE_MIN)
