@@ -116,7 +116,7 @@ static void replaced_disk_never_counts(void **state)
 	assert_set_opens(0x6, 0x6); /* disk 1 has the new sequence only in its backup */
 	assert_int_equal(disk_set_open(&set, 3, argv), 0);
 	assert_int_equal(set.count, 3);
-	disk_set_drop_replaced(&set);
+	disk_set_drop_nonmembers(&set);
 	assert_int_equal(set.count, 2);
 	assert_string_equal(set.disk[0].path, set_path[1]);
 	disk_set_close(&set);

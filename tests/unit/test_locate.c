@@ -332,7 +332,7 @@ static void unknown_feature_ends_search(void **state)
 
 static void another_device_is_accepted(void **state)
 {
-	struct disk_set set = {.count = 1};
+	struct disk_set set = {.count = 0};
 	struct disk *d = &set.disk[0];
 	struct rf_volume_desc desc = {.seq = 1, .name = "v", .device_id = "naa.600a"};
 	uint8_t *raw = disk_alloc_buffer(4096);
@@ -347,7 +347,7 @@ static void another_device_is_accepted(void **state)
 	rf_volume_encode(raw, &s.id, 0, &desc);
 	assert_int_equal(disk_write(d, raw, 4096, rf_geo_volume(&s, 0)), 0);
 	assert_int_equal(disk_locate(d, false), 0);
-	set.super = d->super;
+	assert_true(disk_set_add(&set));
 	strcpy(d->device_id, "mpath-3600b");
 	assert_int_equal(repair_accept_identity(&set, true), 0);
 	assert_int_equal(disk_locate(d, false), 0);
@@ -363,7 +363,7 @@ static void another_device_is_accepted(void **state)
 	assert_int_equal(disk_read(d, raw, 4096, rf_geo_volume(&s, 0)), 0);
 	assert_int_equal(rf_volume_decode(raw, &s.id, 0, &desc), RF_RECORD_OK);
 	assert_string_equal(desc.device_id, "mpath-3600b");
-	disk_close(d);
+	disk_set_close(&set);
 	free(raw);
 }
 

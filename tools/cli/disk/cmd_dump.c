@@ -255,9 +255,9 @@ static int dump_records(const struct disk_set *set, unsigned kinds)
 	struct merge_reader g;
 
 	merge_init(&g, set);
-	merge_set_readahead(&g, 0, rf_geo_state(&set->super, 0, 1, 0));
-	for (n = 0; n < record_count(&set->super); n++) {
-		struct record r = record_at(&set->super, n);
+	merge_set_readahead(&g, 0, rf_geo_state(&set->area.super, 0, 1, 0));
+	for (n = 0; n < record_count(&set->area.super); n++) {
+		struct record r = record_at(&set->area.super, n);
 
 		if (!(kinds >> r.kind & 1))
 			continue;

@@ -120,7 +120,7 @@ static void add_volume_names(struct json_object *o, const char *key, const struc
 	struct merge_reader g;
 
 	merge_init(&g, set);
-	for (uint32_t v = 0; v < set->super.volumes; v++) {
+	for (uint32_t v = 0; v < set->area.super.volumes; v++) {
 		if (!rf_bit_get(map, v))
 			continue;
 		merge_read_volume_name(&g, set, v, name);
@@ -144,7 +144,7 @@ static unsigned add_slot_row(struct json_object *a, struct merge_reader *g,
 	out_int(o, "node", node);
 	out_bool(o, "disks_differ", m.copies_differ);
 	if (good)
-		add_slot_fields(o, &slot, &set->super);
+		add_slot_fields(o, &slot, &set->area.super);
 	else
 		add_unreadable_slot(o, merge_verdict_text(m.verdict[0], m.error[0]));
 	add_stop_request_state(o, g, set, node, good ? &slot : NULL);
@@ -162,12 +162,13 @@ static int list_slots(const struct disk_set *set)
 	struct merge_reader g;
 	uint32_t node;
 
-	out_text(doc, "cluster", set->super.cluster_name);
-	out_uuid(doc, "area_uuid", rf_super_origin(&set->super));
+	out_text(doc, "cluster", set->area.super.cluster_name);
+	out_uuid(doc, "area_uuid", rf_super_origin(&set->area.super));
 	a = out_array(doc, "slots");
 	merge_init(&g, set);
-	merge_set_readahead(&g, rf_geo_slot(&set->super, 1), rf_geo_volume(&set->super, 0));
-	for (node = 1; node <= set->super.id.nodes; node++)
+	merge_set_readahead(&g, rf_geo_slot(&set->area.super, 1),
+			    rf_geo_volume(&set->area.super, 0));
+	for (node = 1; node <= set->area.super.id.nodes; node++)
 		bad += add_slot_row(a, &g, set, node);
 	merge_free(&g);
 	if (tool.json) {

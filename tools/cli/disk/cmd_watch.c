@@ -47,7 +47,7 @@ static struct {
 /* A node is seen at most a heartbeat late. */
 static uint32_t sample_interval_ms(void)
 {
-	uint32_t ms = view.w.set->super.timing.heartbeat_ms;
+	uint32_t ms = view.w.set->area.super.timing.heartbeat_ms;
 
 	if (ms < INTERVAL_MIN_MS)
 		ms = INTERVAL_MIN_MS;

@@ -21,7 +21,7 @@ static int find_volume_number(const struct disk_set *set, const char *volume, ui
 static int read_state_records(struct committed_state *k, const struct disk_set *set,
 			      uint32_t number)
 {
-	const struct rf_super *s = &set->super;
+	const struct rf_super *s = &set->area.super;
 	size_t bytes = (size_t)rf_geo_half_bytes(s);
 	void *half = disk_alloc_buffer(bytes);
 	unsigned unread = 0;
@@ -52,7 +52,7 @@ static int load_committed_state(struct committed_state *k, const struct disk_set
 
 	if (rc)
 		return rc;
-	k->newest.payload = disk_alloc_buffer((size_t)rf_geo_half_bytes(&set->super));
+	k->newest.payload = disk_alloc_buffer((size_t)rf_geo_half_bytes(&set->area.super));
 	rc = read_state_records(k, set, number);
 	if (rc)
 		return rc;

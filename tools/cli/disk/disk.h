@@ -9,7 +9,7 @@
 #ifndef RF_TOOLS_CLI_DISK_DISK_H
 #define RF_TOOLS_CLI_DISK_DISK_H
 
-#include "daemon/lib/area/locate.h"
+#include "daemon/lib/area/area.h"
 #include "daemon/lib/area/records.h"
 
 enum locate_result {
@@ -19,6 +19,17 @@ enum locate_result {
 	FOUND_DAMAGED = RF_LOCATE_CORRUPT, /* a superblock is there, none is readable */
 };
 
+/* The relation of a device to the area of its set. Only members count toward a majority. */
+enum disk_role {
+	DISK_UNUSED, /* the device has not been added to an area */
+	DISK_MEMBER,
+	DISK_FOREIGN,   /* the device holds another area */
+	DISK_DIFFERENT, /* settings such as the timings differ from those of the members */
+	DISK_DUPLICATE, /* another device of the set is the disk with this index */
+	DISK_REPLACED,  /* `ringfence repair --replace` has replaced this disk */
+};
+
+/* One device or image file, and the result of inspecting it. */
 struct disk {
 	const char *path;
 	int fd;
@@ -33,13 +44,21 @@ struct disk {
 	enum rf_record_verdict verdict; /* DAMAGED: why */
 	uint64_t verdict_at_bytes;
 	bool area_moved; /* the area that was found has moved to other disks */
+
+	enum disk_role role;      /* set by disk_set_add() */
+	const char *duplicate_of; /* DISK_DUPLICATE: the path of the other device */
 };
 
+/*
+ * The area that a command works on, and the devices that were given for it. `area` provides the
+ * superblock, the membership and the majority. It owns a duplicate of each member's descriptor,
+ * so disk_close() and disk_reopen_writable() do not affect it. Commands write through `disk`.
+ */
 struct disk_set {
-	bool allow_moved; /* disk_set_open_any() */
-	unsigned count;
-	struct disk disk[RF_DISKS_MAX];
-	struct rf_super super; /* of the first disk that has a readable one */
+	struct rf_area area;
+	bool allow_moved;               /* disk_set_open_any() */
+	unsigned count;                 /* the number of devices, including non-members */
+	struct disk disk[RF_DISKS_MAX]; /* in the order of the command line */
 };
 
 #define DISK_READ_MAX (1u << 20)
@@ -80,6 +99,15 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
 			 uint32_t *worst_us);
 
 /*
+ * Add set->disk[set->count], which is open and has a valid superblock, and update the roles of
+ * all devices. Return false if the device holds another area. The caller must then close it.
+ */
+bool disk_set_add(struct disk_set *set);
+/* Return a clause that explains a role, for use after "because". */
+const char *disk_role_text(enum disk_role role);
+/* Return the first device with the role DISK_DUPLICATE, or NULL if there is none. */
+const struct disk *disk_set_find_duplicate(const struct disk_set *set);
+/*
  * Open and locate all. Exit code: 0, or RF_EXIT_IO, RF_EXIT_PERMISSION, when
  * nothing is ours RF_EXIT_BAD_VALUE, when no superblock is readable or the disks
  * are not of one area RF_EXIT_BAD_DATA; says why. set->count disks are open.
@@ -102,12 +130,10 @@ int disk_set_check_no_change(const struct disk_set *set);
 int disk_set_check_not_copied(const struct disk_set *set);
 /* Notes that what is given is no majority. */
 void disk_set_warn_minority(const struct disk_set *set);
-/* Close the disks that `ringfence repair --replace` has replaced, and print a note for each.
- * Call this before counting a write toward a majority. */
-void disk_set_drop_replaced(struct disk_set *set);
+/* Close the devices that are not members, and print a note for each. Call this before counting
+ * writes toward a majority. */
+void disk_set_drop_nonmembers(struct disk_set *set);
 void disk_set_close(struct disk_set *set);
-/* The disk is of the same area and shape as the set's superblock. */
-bool disk_is_same_area(const struct disk_set *set, const struct disk *d);
 
 #define RECORD_IO_ERROR 64 /* behind the verdicts of claim.h: could not be read */
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The devices that a command inspects. The search for the area is in daemon/lib/area. A set
- * here keeps the order of the command line, and may hold disks that a node would reject:
- * images, duplicates, replaced disks and a minority.
+ * The devices that a command inspects. The code in daemon/lib/area finds the area and decides
+ * which devices are its members. A set also keeps devices that a node would reject: images,
+ * duplicates, replaced disks and a minority.
  */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "daemon/lib/area/redirect.h"
 #include "disk.h"
@@ -85,7 +86,7 @@ int disk_set_check_no_change(const struct disk_set *set)
 		paths[i] = set->disk[i].path;
 	steady = !rf_redirect_find(&r, paths, set->count, RF_REDIRECT_LOCAL) ||
 		 (rf_uuid_equal(rf_redirect_current_area(&r, 0)->location.area,
-				set->super.id.area) &&
+				set->area.super.id.area) &&
 		  (r.record.stage != RF_STAGE_DECIDED || r.progress == RF_PROGRESS_COMPLETE));
 	rf_redirect_close(&r);
 	return steady ? 0
@@ -130,7 +131,7 @@ int disk_set_check_not_copied(const struct disk_set *set)
 	struct rf_change_record n;
 	unsigned readable = read_newest_change_record(set, &n);
 
-	if (readable < set->count && readable <= set->super.disk_count / 2u)
+	if (readable < set->count && readable <= set->area.super.disk_count / 2u)
 		return fail(RF_EXIT_IO,
 			    "%s: failed to read the change record from a majority of the "
 			    "quorum disks, "
@@ -139,9 +140,9 @@ int disk_set_check_not_copied(const struct disk_set *set)
 			    "and run the command again",
 			    set->disk[0].path);
 	if (!n.seq ||
-	    (n.stage == RF_STAGE_DONE && rf_uuid_equal(n.to.area, set->super.id.area)))
+	    (n.stage == RF_STAGE_DONE && rf_uuid_equal(n.to.area, set->area.super.id.area)))
 		return 0;
-	if (n.stage == RF_STAGE_DECIDED && rf_uuid_equal(n.to.area, set->super.id.area))
+	if (n.stage == RF_STAGE_DECIDED && rf_uuid_equal(n.to.area, set->area.super.id.area))
 		return disk_set_check_no_change(set);
 	return fail(RF_EXIT_AGAIN,
 		    "%s: the quorum area is being changed, and the change can undo this "
@@ -175,12 +176,109 @@ int disk_locate(struct disk *d, bool deep)
 	return 0;
 }
 
-/* ---- sets ---- */
+/* ---- membership ---- */
 
-bool disk_is_same_area(const struct disk_set *set, const struct disk *d)
+/* Offer a device to the area, and return the role that results. */
+static enum disk_role offer_disk_to_area(struct rf_area *area, const struct disk *d)
 {
-	return rf_area_compare(&set->super, &d->super) != RF_AREA_OTHER;
+	static const enum disk_role roles[] = {[RF_AREA_SAME] = DISK_MEMBER,
+					       [RF_AREA_OTHER] = DISK_FOREIGN,
+					       [RF_AREA_DIFFERENT] = DISK_DIFFERENT,
+					       [RF_AREA_DUPLICATE] = DISK_DUPLICATE};
+	const struct rf_area_disk disk = {.fd = fcntl(d->fd, F_DUPFD_CLOEXEC, 0),
+					  .path = RF_AREA_NO_PATH,
+					  .is_read_only = (fcntl(d->fd, F_GETFL) & O_ACCMODE) ==
+							  O_RDONLY,
+					  .is_buffered = !d->is_direct_io,
+					  .offset = d->base_bytes,
+					  .super = d->super};
+	enum disk_role role;
+
+	/* Only a process that has run out of descriptors gets here. */
+	if (disk.fd < 0)
+		exit(fail(RF_EXIT_IO, "%s: failed to duplicate the file descriptor: %m",
+			  d->path));
+	role = roles[rf_area_add_disk(area, &disk, d->path)];
+	if (role != DISK_MEMBER)
+		close(disk.fd);
+	return role;
 }
+
+/*
+ * Fill the area from all devices. As on a node, the settings of most disks take precedence, so
+ * each further device can change the roles of the earlier ones.
+ */
+static void assemble_set_area(struct disk_set *set)
+{
+	struct rf_super supers[RF_DISKS_MAX] = {{.seq = 0}};
+	struct disk *member[RF_DISKS_MAX] = {NULL}, *reference;
+	struct disk *const end = set->disk + set->count;
+	uint32_t replaced;
+
+	for (unsigned i = 0; i < set->count; i++)
+		supers[i] = set->disk[i].super;
+	reference = &set->disk[rf_area_pick_reference(supers, set->count)];
+	rf_area_close(&set->area);
+	reference->role = offer_disk_to_area(&set->area, reference);
+	for (struct disk *d = set->disk; d < end; d++) {
+		if (d != reference)
+			d->role = offer_disk_to_area(&set->area, d);
+		if (d->role == DISK_MEMBER)
+			member[d->super.disk_index] = d;
+	}
+	replaced = rf_area_drop_replaced(&set->area);
+	for (struct disk *d = set->disk; d < end; d++) {
+		const struct disk *owner = member[d->super.disk_index];
+
+		/* A copy of a member is a duplicate even if its settings differ. */
+		d->duplicate_of = owner && owner != d ? owner->path : NULL;
+		if (d->duplicate_of)
+			d->role = DISK_DUPLICATE;
+		else if (owner && replaced >> d->super.disk_index & 1)
+			d->role = DISK_REPLACED;
+	}
+}
+
+bool disk_set_add(struct disk_set *set)
+{
+	struct disk *d = &set->disk[set->count];
+
+	d->role = offer_disk_to_area(&set->area, d);
+	if (d->role == DISK_FOREIGN)
+		return false;
+	set->count++;
+	assemble_set_area(set);
+	return true;
+}
+
+const struct disk *disk_set_find_duplicate(const struct disk_set *set)
+{
+	for (const struct disk *d = set->disk; d < set->disk + set->count; d++)
+		if (d->role == DISK_DUPLICATE)
+			return d;
+	return NULL;
+}
+
+const char *disk_role_text(enum disk_role role)
+{
+	switch (role) {
+	case DISK_MEMBER:
+		return "it is a disk of the area";
+	case DISK_FOREIGN:
+		return "it holds another area";
+	case DISK_DIFFERENT:
+		return "its superblock differs from that of the other quorum disks";
+	case DISK_DUPLICATE:
+		return "it was given twice";
+	case DISK_REPLACED:
+		return "it was replaced and the nodes no longer read it";
+	case DISK_UNUSED:
+		break;
+	}
+	return "it was not added to the area";
+}
+
+/* ---- sets ---- */
 
 int disk_check_usable(const struct disk *d)
 {
@@ -202,21 +300,17 @@ int disk_check_usable(const struct disk *d)
 	return 0;
 }
 
-static int check_set_member(struct disk_set *set, const struct disk *d)
+static int accept_set_disk(struct disk_set *set, const struct disk *d)
 {
 	int rc = set->allow_moved && d->area_moved ? 0 : disk_check_usable(d);
 
-	if (rc)
+	if (rc || disk_set_add(set))
 		return rc;
-	if (d == set->disk)
-		set->super = d->super;
-	if (!disk_is_same_area(set, d))
-		return fail(RF_EXIT_BAD_DATA,
-			    "%s and %s hold different areas (clusters '%s' and '%s'): "
-			    "look at one at a time",
-			    set->disk[0].path, d->path, set->super.cluster_name,
-			    d->super.cluster_name);
-	return 0;
+	return fail(RF_EXIT_BAD_DATA,
+		    "%s and %s hold different areas (clusters '%s' and '%s'): "
+		    "look at one at a time",
+		    set->disk[0].path, d->path, set->area.super.cluster_name,
+		    d->super.cluster_name);
 }
 
 /* One more disk. Exit code; it said why. */
@@ -229,11 +323,9 @@ static int add_disk_to_set(struct disk_set *set, const char *path)
 		return rc;
 	rc = disk_locate(d, true);
 	if (!rc)
-		rc = check_set_member(set, d);
+		rc = accept_set_disk(set, d);
 	if (rc)
 		disk_close(d);
-	else
-		set->count++;
 	return rc;
 }
 
@@ -262,7 +354,7 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv)
 /* What counted is on a majority of the disks: fewer may all have missed it. */
 void disk_set_warn_minority(const struct disk_set *set)
 {
-	unsigned disks = set->super.disk_count;
+	unsigned disks = set->area.super.disk_count;
 
 	if (set->count && set->count < disks / 2 + 1)
 		note("the area has %u disks and this is %u of them: the newest may lie on the "
@@ -292,25 +384,17 @@ int disk_set_open_available(struct disk_set *set, int argc, char **argv)
 	return 0;
 }
 
-void disk_set_drop_replaced(struct disk_set *set)
+void disk_set_drop_nonmembers(struct disk_set *set)
 {
-	uint64_t newest = 0;
 	unsigned kept = 0;
 
-	for (unsigned i = 0; i < set->count; i++)
-		if (set->disk[i].super.seq > newest)
-			newest = set->disk[i].super.seq;
 	for (struct disk *d = set->disk; d < set->disk + set->count; d++) {
-		const struct rf_area_disk disk = {
-			.fd = d->fd, .offset = d->base_bytes, .super = d->super};
-
-		if (!rf_area_disk_is_replaced(&disk, newest)) {
+		if (d->role == DISK_MEMBER) {
 			set->disk[kept++] = *d;
 			continue;
 		}
-		note("%s: ignoring this quorum disk, because it was replaced and the nodes no "
-		     "longer read it",
-		     d->path);
+		note("%s: ignoring this quorum disk, because %s", d->path,
+		     disk_role_text(d->role));
 		disk_close(d);
 	}
 	set->count = kept;
@@ -318,6 +402,7 @@ void disk_set_drop_replaced(struct disk_set *set)
 
 void disk_set_close(struct disk_set *set)
 {
+	rf_area_close(&set->area);
 	while (set->count)
 		disk_close(&set->disk[--set->count]);
 }

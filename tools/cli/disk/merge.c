@@ -73,7 +73,8 @@ static void merge_record_copy(struct merge_reader *g, const struct disk_set *set
 			      const struct record *r, struct merged_record *m, unsigned i)
 {
 	m->error[i] = read_record_copy(g, &set->disk[i], r, i);
-	m->verdict[i] = m->error[i] ? RECORD_IO_ERROR : record_check(g->buf[i], &set->super, r);
+	m->verdict[i] =
+		m->error[i] ? RECORD_IO_ERROR : record_check(g->buf[i], &set->area.super, r);
 	if (m->verdict[i] != RF_RECORD_OK)
 		return;
 	m->seq[i] = record_seq(g->buf[i]);
@@ -121,13 +122,13 @@ bool merge_decode(struct merge_reader *g, const struct disk_set *set, const stru
 
 	m = m ? m : &own;
 	merge_read(g, set, r, m);
-	return m->newest >= 0 && !record_decode(m->raw, &set->super, r, decoded, bytes);
+	return m->newest >= 0 && !record_decode(m->raw, &set->area.super, r, decoded, bytes);
 }
 
 bool merge_read_slot(struct merge_reader *g, const struct disk_set *set, uint32_t node,
 		     struct merged_record *m, struct rf_slot *slot)
 {
-	struct record r = record_locate(&set->super, RF_KIND_SLOT, 0, node, 0);
+	struct record r = record_locate(&set->area.super, RF_KIND_SLOT, 0, node, 0);
 
 	return merge_decode(g, set, &r, m, slot, sizeof(*slot));
 }
@@ -135,7 +136,7 @@ bool merge_read_slot(struct merge_reader *g, const struct disk_set *set, uint32_
 bool merge_read_mailbox(struct merge_reader *g, const struct disk_set *set, uint32_t node,
 			struct rf_mailbox *box)
 {
-	struct record r = record_locate(&set->super, RF_KIND_MAILBOX, 0, node, 0);
+	struct record r = record_locate(&set->area.super, RF_KIND_MAILBOX, 0, node, 0);
 
 	return merge_decode(g, set, &r, NULL, box, sizeof(*box));
 }
@@ -143,7 +144,7 @@ bool merge_read_mailbox(struct merge_reader *g, const struct disk_set *set, uint
 static bool read_volume_descriptor(struct merge_reader *g, const struct disk_set *set,
 				   uint32_t volume, struct rf_volume_desc *desc)
 {
-	struct record r = record_locate(&set->super, RF_KIND_VOLUME, volume, 0, 0);
+	struct record r = record_locate(&set->area.super, RF_KIND_VOLUME, volume, 0, 0);
 
 	return merge_decode(g, set, &r, NULL, desc, sizeof(*desc));
 }
@@ -171,7 +172,7 @@ bool disk_set_find_volume(const struct disk_set *set, const char *name,
 	bool hit = false;
 
 	merge_init(&g, set);
-	for (uint32_t v = 0; v < set->super.volumes && !hit; v++) {
+	for (uint32_t v = 0; v < set->area.super.volumes && !hit; v++) {
 		hit = read_volume_descriptor(&g, set, v, desc) && !strcmp(desc->name, name);
 		*number = v;
 	}

@@ -56,8 +56,8 @@ static void sample_ballots(struct watch_volume *v, struct merge_reader *g,
 	v->candidate = 0;
 	v->voted = false;
 	v->unreadable = 0;
-	for (i = 1; i <= set->super.id.nodes; i++) {
-		struct record r = record_locate(&set->super, RF_KIND_BALLOT, volume, i, 0);
+	for (i = 1; i <= set->area.super.id.nodes; i++) {
+		struct record r = record_locate(&set->area.super, RF_KIND_BALLOT, volume, i, 0);
 
 		if (!merge_decode(g, set, &r, NULL, &b, sizeof(b))) {
 			v->unreadable++;
@@ -79,7 +79,7 @@ static void sample_ballots(struct watch_volume *v, struct merge_reader *g,
 static void sample_volume(struct watch_volume *v, struct merge_reader *g,
 			  const struct disk_set *set, uint32_t volume, bool first)
 {
-	struct record r = record_locate(&set->super, RF_KIND_EPOCH, volume, 0, 0);
+	struct record r = record_locate(&set->area.super, RF_KIND_EPOCH, volume, 0, 0);
 	uint64_t before = v->fingerprint;
 
 	v->is_readable = merge_decode(g, set, &r, NULL, &v->epoch, sizeof(v->epoch));
@@ -98,9 +98,9 @@ static void sample_area(struct watch *c)
 	uint32_t i;
 
 	merge_init(&g, set);
-	for (i = 1; i <= set->super.id.nodes; i++)
+	for (i = 1; i <= set->area.super.id.nodes; i++)
 		sample_node(&c->node[i], &g, set, i, first);
-	for (i = 0; i < set->super.volumes; i++) {
+	for (i = 0; i < set->area.super.volumes; i++) {
 		if (first)
 			merge_read_volume_name(&g, set, i, (&c->volume[i])->name);
 		sample_volume(&c->volume[i], &g, set, i, first);
@@ -146,7 +146,7 @@ static const char *node_liveness_name(const struct watch *w, const struct watch_
 		return "unreadable";
 	if (n->slot.state == RF_SLOT_FREE)
 		return "free";
-	if (silent_ms > w->set->super.timing.suspect_ms)
+	if (silent_ms > w->set->area.super.timing.suspect_ms)
 		return "silent";
 	return n->has_advanced ? "alive" : "unknown";
 }
@@ -155,7 +155,7 @@ static void add_watch_node_row(struct json_object *a, const struct watch *w, uin
 			       uint64_t now)
 {
 	const struct watch_node *n = &w->node[id];
-	const struct rf_super *s = &w->set->super;
+	const struct rf_super *s = &w->set->area.super;
 	struct json_object *o = out_row(a);
 	static const struct rf_slot none;
 	const struct rf_slot *slot = n->is_readable ? &n->slot : &none;
@@ -203,7 +203,7 @@ static void add_watch_volume_row(struct json_object *a, const struct watch *w, u
 	struct json_object *o = out_row(a);
 	uint32_t i;
 
-	for (i = 1; i <= w->set->super.id.nodes; i++)
+	for (i = 1; i <= w->set->area.super.id.nodes; i++)
 		if (w->node[i].is_readable && w->node[i].slot.state != RF_SLOT_FREE)
 			rf_bit_set(open, i - 1, rf_bit_get(w->node[i].slot.gate_open, id));
 	out_text(o, "volume", v->name);
@@ -221,7 +221,7 @@ static void add_watch_volume_row(struct json_object *a, const struct watch *w, u
 		out_null(o, "host");
 		out_null(o, "written_unix_ms");
 	}
-	out_bitmap(o, "gates_open_on", open, w->set->super.id.nodes, 1);
+	out_bitmap(o, "gates_open_on", open, w->set->area.super.id.nodes, 1);
 	add_claim_summary(o, v);
 	out_int_if(o, "changed_ms", v->changed_ns, (int64_t)((now - v->changed_ns) / 1000000));
 }
@@ -260,7 +260,7 @@ static void add_watch_nodes(struct json_object *doc, const struct watch *w, bool
 	struct json_object *a = out_array(doc, "nodes");
 	uint32_t ids[RF_NODES_MAX] = {0}, count = 0, i;
 
-	for (i = 1; i <= w->set->super.id.nodes; i++)
+	for (i = 1; i <= w->set->area.super.id.nodes; i++)
 		if (is_slot_used(&w->node[i]))
 			ids[count++] = i;
 	sort_context = w;
@@ -276,14 +276,14 @@ struct json_object *watch_build_json(const struct watch *w, enum watch_sort sort
 	uint32_t i;
 
 	sort_by = sort;
-	out_text(doc, "cluster", w->set->super.cluster_name);
+	out_text(doc, "cluster", w->set->area.super.cluster_name);
 	out_int(doc, "unix_ms", (int64_t)(rf_unix_ns() / 1000000));
 	out_u64(doc, "readings", w->readings);
 	out_int(doc, "reading_us", w->duration_us);
 	out_int(doc, "worst_reading_us", w->worst_us);
 	out_int_if(doc, "waiting_ms", w->busy, (int64_t)((now - w->busy_ns) / 1000000));
 	a = out_array(doc, "volumes");
-	for (i = 0; i < w->set->super.volumes; i++)
+	for (i = 0; i < w->set->area.super.volumes; i++)
 		add_watch_volume_row(a, w, i, now);
 	add_watch_nodes(doc, w, reverse, now);
 	return doc;

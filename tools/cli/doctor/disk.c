@@ -171,7 +171,7 @@ static void check_area_matches_config(struct doctor *d, unsigned a, const struct
 		doctor_report(DOCTOR_FAIL, "area", disk->path, "correct name, or the device",
 			      "is of cluster '%s', the configuration says '%s'",
 			      disk->super.cluster_name, d->config.cluster);
-	else if (disk != set->disk && !disk_is_same_area(set, disk))
+	else if (disk->role == DISK_FOREIGN)
 		doctor_report(DOCTOR_FAIL, "area", disk->path,
 			      "check which devices belong together",
 			      "holds another area than %s", set->disk[0].path);
@@ -265,6 +265,7 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 {
 	struct disk_set *set = &d->area[a].set;
 	struct disk *disk = &set->disk[set->count];
+	bool is_added;
 
 	if (open_disk_to_check(disk, path))
 		return false;
@@ -274,8 +275,7 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 		disk_close(disk);
 		return false;
 	}
-	if (!set->count)
-		set->super = disk->super;
+	is_added = disk_set_add(set);
 	check_area_matches_config(d, a, disk);
 	check_disk_sector_sizes(disk);
 	check_disk_size(disk);
@@ -283,7 +283,8 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 	check_disk_layers(disk);
 	check_io_scheduler(disk);
 	check_disk_latency(d, a, disk);
-	set->count++;
+	if (!is_added)
+		disk_close(disk);
 	return true;
 }
 
@@ -340,15 +341,15 @@ void doctor_check_disks(struct doctor *d)
 		d->area[a].is_usable = d->area[a].set.count != 0;
 		if (!d->area[a].is_usable)
 			continue;
-		check_voter_count(&d->area[a].set.super);
-		if (rf_config_check_superblock(&d->config, a, &d->area[a].set.super, err,
+		check_voter_count(&d->area[a].set.area.super);
+		if (rf_config_check_superblock(&d->config, a, &d->area[a].set.area.super, err,
 					       sizeof(err)))
 			doctor_report(DOCTOR_FAIL, "timing", NULL, "the disk counts", "%s",
 				      err);
-		if (c->disks != d->area[a].set.super.disk_count)
+		if (c->disks != d->area[a].set.area.super.disk_count)
 			doctor_report(DOCTOR_FAIL, "area", c->disk[0], "name all of them",
 				      "has %u quorum disks, the configuration names %u",
-				      d->area[a].set.super.disk_count, c->disks);
+				      d->area[a].set.area.super.disk_count, c->disks);
 	}
 }
 

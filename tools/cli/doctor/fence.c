@@ -26,7 +26,7 @@ static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
 	struct rf_slot s;
 	unsigned n = 0;
 
-	for (uint32_t i = 1; i <= set->super.id.nodes; i++) {
+	for (uint32_t i = 1; i <= set->area.super.id.nodes; i++) {
 		if (!mailbox_read_slot(set, i, &s) || s.state != RF_SLOT_JOINED)
 			continue;
 		host[n].node = i;
@@ -212,7 +212,7 @@ void doctor_check_fences(struct doctor *d)
 			const char *device = rf_config_device(&d->config, v, k);
 
 			worker_set_activity(device, "reading its timeouts");
-			check_in_flight_time(v, device, &d->area[v->area].set.super);
+			check_in_flight_time(v, device, &d->area[v->area].set.area.super);
 		}
 	}
 }

@@ -88,9 +88,9 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 	    !is_module_listed("builtin", "dm-flakey.ko"))
 		why = "is not installed for this kernel";
 	for (uint32_t i = 0; i < v->devices && !why; i++)
-		why = rf_flakey_unsupported_reason(rf_config_device(&d->config, v, i),
-						   d->area[v->area].set.super.timing.lease_ms,
-						   conflict);
+		why = rf_flakey_unsupported_reason(
+			rf_config_device(&d->config, v, i),
+			d->area[v->area].set.area.super.timing.lease_ms, conflict);
 	if (why)
 		doctor_report(DOCTOR_FAIL, "gate", v->name, "change that, or use dm-ringfence",
 			      "dm-flakey %s", why);

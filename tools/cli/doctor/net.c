@@ -153,7 +153,7 @@ static bool read_slot_with_retry(const struct disk_set *set, uint32_t node, stru
 static void check_peers_connectivity(const struct doctor *d, const struct disk_set *set,
 				     struct connectivity_sample *h)
 {
-	const struct rf_super *s = &set->super;
+	const struct rf_super *s = &set->area.super;
 	uint32_t self = d->config.node, alive_count = 0;
 	struct rf_slot now;
 
@@ -190,6 +190,7 @@ void doctor_check_network(struct doctor *d)
 
 	check_interfaces(d);
 	for (uint32_t a = 0; a < d->config.areas; a++)
-		if (d->area[a].is_usable && d->config.node <= d->area[a].set.super.id.nodes)
+		if (d->area[a].is_usable &&
+		    d->config.node <= d->area[a].set.area.super.id.nodes)
 			check_peers_connectivity(d, &d->area[a].set, &h);
 }

@@ -99,7 +99,7 @@ static uint64_t probe_reservations(const char *device, bool needed, const char *
  * Return 0 if no node leads the volume with a reservation, or if the records are unreadable. */
 static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
 {
-	struct record record = record_locate(&set->super, RF_KIND_EPOCH, volume, 0, 0);
+	struct record record = record_locate(&set->area.super, RF_KIND_EPOCH, volume, 0, 0);
 	uint32_t fence = RF_FENCED_UNKNOWN;
 	struct rf_epoch epoch;
 	struct rf_slot slot;
@@ -114,7 +114,7 @@ static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
 	merge_free(&merge);
 	if (!rf_fence_has(fence, RF_CAP_RESERVES_DEVICE))
 		return 0;
-	return rf_pr_key(rf_pr_tag(rf_super_origin(&set->super), volume), epoch.owner,
+	return rf_pr_key(rf_pr_tag(rf_super_origin(&set->area.super), volume), epoch.owner,
 			 epoch.epoch);
 }
 

@@ -23,7 +23,7 @@ struct proof_reader {
 static bool read_majority_record(struct proof_reader *r, enum rf_kind kind, uint32_t volume,
 				 uint32_t index, void *decoded, size_t bytes)
 {
-	const struct record record = record_locate(&r->set->super, kind, volume, index, 0);
+	const struct record record = record_locate(&r->set->area.super, kind, volume, index, 0);
 	bool any = merge_decode(&r->merge, r->set, &record, &r->record, decoded, bytes);
 	unsigned good = 0;
 
@@ -35,7 +35,7 @@ static bool read_majority_record(struct proof_reader *r, enum rf_kind kind, uint
 static bool read_history_entry(struct proof_reader *r, uint32_t volume, uint64_t epoch,
 			       struct rf_history *h)
 {
-	uint32_t index = (uint32_t)(epoch % r->set->super.history);
+	uint32_t index = (uint32_t)(epoch % r->set->area.super.history);
 
 	return read_majority_record(r, RF_KIND_HISTORY, volume, index, h, sizeof(*h)) &&
 	       h->epoch == epoch;
@@ -70,7 +70,7 @@ static bool has_excluded_others(const struct proof_reader *r, uint32_t volume,
 /* The newest epoch after its own whose leader, another node, has shut others out. */
 static void find_excluding_epoch(struct proof_reader *r, uint32_t node, struct proof_facts *f)
 {
-	const struct rf_super *s = &r->set->super;
+	const struct rf_super *s = &r->set->area.super;
 	struct rf_epoch sector;
 	struct rf_history h;
 	struct rf_ballot b;
@@ -99,10 +99,10 @@ static bool was_last_leader(struct proof_reader *r, uint32_t node, uint32_t volu
 	    sector.owner == node)
 		return true;
 	/* The history has an entry for each epoch that became active. */
-	for (uint64_t e = sector.epoch; e && e + r->set->super.history > sector.epoch; e--)
+	for (uint64_t e = sector.epoch; e && e + r->set->area.super.history > sector.epoch; e--)
 		if (read_history_entry(r, volume, e, &h))
 			return h.owner == node;
-	return sector.epoch >= r->set->super.history;
+	return sector.epoch >= r->set->area.super.history;
 }
 
 /* Return false only if the disks show that another node has led the volume after `node`, or
@@ -147,7 +147,7 @@ void proofs_collect(struct proofs *p, const struct disk_set *set, uint32_t node,
 		    const struct rf_slot *old_slot, const struct rf_slot *current_slot)
 {
 	p->count = p->missing = 0;
-	for (uint32_t v = 0; v < set->super.volumes; v++) {
+	for (uint32_t v = 0; v < set->area.super.volumes; v++) {
 		struct proof_facts f = {
 			.volume = v, .old_slot = *old_slot, .current_slot = *current_slot};
 		struct volume_proof *l = &p->volume[p->count];
@@ -171,7 +171,7 @@ void proofs_collect_closed(struct proofs *p, const struct disk_set *set, uint32_
 			   const struct rf_slot *slot)
 {
 	p->count = 0;
-	for (uint32_t v = 0; v < set->super.volumes; v++) {
+	for (uint32_t v = 0; v < set->area.super.volumes; v++) {
 		uint32_t kind = rf_fence_kinds_get(&slot->fenced, v);
 
 		if (proof_needs_takeover(kind) && may_be_last_leader(set, node, v))

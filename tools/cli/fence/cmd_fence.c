@@ -65,7 +65,7 @@ static int find_node_by_host(struct stop_request *s, const char *host)
 {
 	unsigned hits = 0;
 
-	for (uint32_t n = 1; n <= s->set.super.id.nodes; n++) {
+	for (uint32_t n = 1; n <= s->set.area.super.id.nodes; n++) {
 		struct rf_slot slot;
 
 		if (mailbox_read_slot(&s->set, n, &slot) && !strcmp(slot.host, host)) {
@@ -87,10 +87,10 @@ static int resolve_node_argument(struct stop_request *s, const char *name)
 
 	if (!parse_u64(name, 10, &id))
 		return find_node_by_host(s, name);
-	if (id < 1 || id > s->set.super.id.nodes)
+	if (id < 1 || id > s->set.area.super.id.nodes)
 		return fail(RF_EXIT_NO_SUCH,
 			    "%s: no such node: the area on %s has nodes 1 to %u", name,
-			    s->set.disk[0].path, s->set.super.id.nodes);
+			    s->set.disk[0].path, s->set.area.super.id.nodes);
 	s->node = (uint32_t)id;
 	return 0;
 }
@@ -132,8 +132,8 @@ static void add_stop_result_row(struct json_object *a, const struct stop_request
 {
 	struct json_object *o = out_row(a);
 
-	out_text(o, "cluster", s->set.super.cluster_name);
-	out_uuid(o, "area_uuid", rf_super_origin(&s->set.super));
+	out_text(o, "cluster", s->set.area.super.cluster_name);
+	out_uuid(o, "area_uuid", rf_super_origin(&s->set.area.super));
 	out_int(o, "node", s->node);
 	out_text(o, "host", s->slot.host[0] ? s->slot.host : NULL);
 	out_u64(o, "incarnation", s->slot.incarnation);
@@ -173,7 +173,7 @@ static int report_stop_results(const char *const outcome[RF_AREAS_MAX])
 static uint64_t stop_deadline_ns(const struct stop_request *s, uint64_t begin_ns)
 {
 	uint64_t ns = timeout_given ? timeout_ms * RF_MS_NS
-				    : 2 * node_stopped_expiry_ns(&s->set.super.timing,
+				    : 2 * node_stopped_expiry_ns(&s->set.area.super.timing,
 								 s->slot.held_s) +
 					      MARGIN_MS * RF_MS_NS;
 
@@ -311,7 +311,7 @@ static int confirm_in_area(struct stop_request *s, const char **outcome)
 	}
 	first = s->slot;
 	if (!rc && first.state != RF_SLOT_FREE) {
-		tool_sleep_ms(s->set.super.timing.suspect_ms);
+		tool_sleep_ms(s->set.area.super.timing.suspect_ms);
 		rc = stop_request_read_slot(s);
 	}
 	if (rc)

@@ -40,7 +40,7 @@ static const struct opt opts[] = {
 static void extend_disk_deadline(const struct disk_set *set)
 {
 	worker_extend_deadline(rf_boot_ns() +
-			       (DISK_TIMEOUT_MS + set->super.timing.lease_ms) * RF_MS_NS);
+			       (DISK_TIMEOUT_MS + set->area.super.timing.lease_ms) * RF_MS_NS);
 }
 
 /* ---- the mailboxes ---- */
@@ -64,7 +64,7 @@ static int read_latest_maintenance(const struct disk_set *set, struct rf_mainten
 	int rc = 0;
 
 	memset(m, 0, sizeof(*m));
-	for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
+	for (uint32_t n = 1; n <= set->area.super.id.nodes; n++) {
 		if (read_mailbox_majority(set, n, &box))
 			rc = RF_EXIT_CANNOT_TELL;
 		if (box.maintenance.seq > m->seq)
@@ -109,7 +109,7 @@ static int write_maintenance(const struct disk_set *set, struct rf_maintenance *
 				     .ms = duration_ms};
 	snprintf(m->reason, sizeof(m->reason), "%s", reason ? reason : "");
 	rf_utf8_make_printable(m->reason);
-	for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
+	for (uint32_t n = 1; n <= set->area.super.id.nodes; n++) {
 		rc = write_node_maintenance(set, n, m);
 		worst = rc ? rc : worst;
 	}
@@ -144,7 +144,7 @@ static enum maintenance_ack read_maintenance_ack(const struct disk_set *set, uin
 static void await_maintenance_acks(const struct disk_set *set, const struct rf_maintenance *m,
 				   enum maintenance_ack answer[RF_NODES_MAX + 1])
 {
-	const struct rf_timing *t = &set->super.timing;
+	const struct rf_timing *t = &set->area.super.timing;
 	uint64_t until_ns =
 		rf_boot_ns() + (t->suspect_ms + ACK_HEARTBEATS * t->heartbeat_ms) * RF_MS_NS;
 	uint64_t first_seq[RF_NODES_MAX + 1] = {0};
@@ -153,7 +153,7 @@ static void await_maintenance_acks(const struct disk_set *set, const struct rf_m
 		bool last = rf_boot_ns() >= until_ns, pending = false;
 
 		extend_disk_deadline(set);
-		for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
+		for (uint32_t n = 1; n <= set->area.super.id.nodes; n++) {
 			answer[n] = read_maintenance_ack(set, n, is_maintenance_active(m),
 							 &first_seq[n]);
 			pending |= answer[n] == ACK_SILENT || answer[n] == ACK_DISAGREES;
@@ -172,8 +172,8 @@ static void output_maintenance_state(struct json_object *o, const struct disk_se
 	bool on = is_maintenance_active(m);
 	char until[32];
 
-	out_text(o, "cluster", set->super.cluster_name);
-	out_uuid(o, "area_uuid", rf_super_origin(&set->super));
+	out_text(o, "cluster", set->area.super.cluster_name);
+	out_uuid(o, "area_uuid", rf_super_origin(&set->area.super));
 	out_bool(o, "maintenance", on);
 	out_unix_ms(o, "since_unix_ms", on ? m->unix_ns : 0);
 	out_unix_ms(o, "until_unix_ms", on ? m->unix_ns + m->ms * RF_MS_NS : 0);
@@ -198,7 +198,7 @@ static int report_maintenance(struct json_object *o, const struct disk_set *set,
 	await_maintenance_acks(set, m, answer);
 	output_maintenance_state(o, set, m);
 	nodes = out_array(o, "nodes");
-	for (uint32_t n = 1; n <= set->super.id.nodes; n++) {
+	for (uint32_t n = 1; n <= set->area.super.id.nodes; n++) {
 		struct json_object *row = out_row(nodes);
 
 		out_int(row, "node", n);

@@ -21,15 +21,14 @@ void (*mailbox_set_activity)(const char *path, const char *what) = ignore_activi
 
 unsigned mailbox_majority(const struct disk_set *set)
 {
-	return set->super.disk_count / 2u + 1u;
+	return set->area.super.disk_count / 2u + 1u;
 }
 
 /* ---- the disks of one area ---- */
 
-static int check_mailbox_disk(const struct disk_set *set, const struct disk *d)
+static int check_mailbox_disk(const struct disk *d)
 {
 	int rc = disk_check_usable(d);
-	unsigned i;
 
 	if (rc)
 		return rc;
@@ -38,22 +37,13 @@ static int check_mailbox_disk(const struct disk_set *set, const struct disk *d)
 			    "%s: the area has features %#" PRIx64
 			    " that this version may only read: use a newer one",
 			    d->path, d->super.ro_compat);
-	for (i = 0; i < set->count; i++) {
-		if (!disk_is_same_area(set, d))
-			return fail(RF_EXIT_BAD_DATA,
-				    "%s and %s hold different areas (clusters '%s' and '%s')",
-				    set->disk[0].path, d->path, set->super.cluster_name,
-				    d->super.cluster_name);
-		if (set->disk[i].super.disk_index == d->super.disk_index)
-			return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same quorum disk",
-				    set->disk[i].path, d->path);
-	}
 	return 0;
 }
 
 static int open_mailbox_disk(struct disk_set *set, const char *path)
 {
 	struct disk *d = &set->disk[set->count];
+	const struct disk *duplicate;
 	int rc;
 
 	mailbox_set_activity(path, "opening it");
@@ -62,14 +52,20 @@ static int open_mailbox_disk(struct disk_set *set, const char *path)
 		return rc;
 	rc = disk_locate(d, true);
 	if (!rc)
-		rc = check_mailbox_disk(set, d);
+		rc = check_mailbox_disk(d);
+	if (!rc && !disk_set_add(set))
+		rc = fail(RF_EXIT_BAD_DATA,
+			  "%s and %s hold different areas (clusters '%s' and '%s')",
+			  set->disk[0].path, d->path, set->area.super.cluster_name,
+			  d->super.cluster_name);
 	if (rc) {
 		disk_close(d);
 		return rc;
 	}
-	if (!set->count)
-		set->super = d->super;
-	set->count++;
+	duplicate = disk_set_find_duplicate(set);
+	if (duplicate)
+		return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same quorum disk",
+			    duplicate->duplicate_of, duplicate->path);
 	return 0;
 }
 
@@ -98,13 +94,14 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 		if (rc && rc != RF_EXIT_IO)
 			break;
 	}
-	disk_set_drop_replaced(set);
+	if (i == count)
+		disk_set_drop_nonmembers(set);
 	if (i == count && set->count && set->count >= mailbox_majority(set))
 		return disk_set_check_no_change(set);
 	if (!last)
 		last = fail(RF_EXIT_BAD_VALUE,
 			    "%u of the area's %u quorum disks given: a majority is needed",
-			    set->count, set->super.disk_count);
+			    set->count, set->area.super.disk_count);
 	disk_set_close(set);
 	return last;
 }
@@ -113,7 +110,7 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 
 static uint64_t mailbox_offset(const struct disk_set *set, const struct disk *d, uint32_t node)
 {
-	return d->base_bytes + rf_geo_mailbox(&set->super, node);
+	return d->base_bytes + rf_geo_mailbox(&set->area.super, node);
 }
 
 static int read_mailbox_copy(const struct disk_set *set, const struct disk *d, uint32_t node,
@@ -123,7 +120,7 @@ static int read_mailbox_copy(const struct disk_set *set, const struct disk *d, u
 
 	mailbox_set_activity(d->path, "reading a mailbox");
 	rc = disk_read(d, buf, RF_RECORD_BYTES, mailbox_offset(set, d, node));
-	*verdict = rc ? RECORD_IO_ERROR : rf_mailbox_decode(buf, &set->super.id, node, m);
+	*verdict = rc ? RECORD_IO_ERROR : rf_mailbox_decode(buf, &set->area.super.id, node, m);
 	return rc;
 }
 
@@ -176,7 +173,7 @@ static int read_mailbox_with_retry(const struct disk_set *set, const struct disk
 	int rc = read_mailbox_copy(set, d, node, buf, found, verdict);
 
 	for (unsigned i = 1; rc && i < READ_ATTEMPTS; i++) {
-		tool_sleep_ms(set->super.timing.heartbeat_ms);
+		tool_sleep_ms(set->area.super.timing.heartbeat_ms);
 		rc = read_mailbox_copy(set, d, node, buf, found, verdict);
 	}
 	return rc;
@@ -210,10 +207,10 @@ static bool write_mailbox_copy(const struct disk_set *set, const struct disk *d,
 	uint64_t at = mailbox_offset(set, d, node);
 	int rc;
 
-	memset(buf, 0, set->super.id.stride_bytes);
-	rf_mailbox_encode(buf, &set->super.id, node, m);
+	memset(buf, 0, set->area.super.id.stride_bytes);
+	rf_mailbox_encode(buf, &set->area.super.id, node, m);
 	mailbox_set_activity(d->path, "writing a mailbox");
-	rc = disk_write(d, buf, set->super.sector_bytes, at);
+	rc = disk_write(d, buf, set->area.super.sector_bytes, at);
 	if (rc)
 		return report_mailbox_error(d, node, at, "the order could not be written",
 					    disk_strerror(rc));
@@ -222,7 +219,7 @@ static bool write_mailbox_copy(const struct disk_set *set, const struct disk *d,
 
 unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m)
 {
-	void *buf = disk_alloc_buffer(set->super.id.stride_bytes);
+	void *buf = disk_alloc_buffer(set->area.super.id.stride_bytes);
 	unsigned i, good = 0;
 
 	for (i = 0; i < set->count; i++)
@@ -235,7 +232,7 @@ unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct r
 unsigned mailbox_count_stored(const struct disk_set *set, uint32_t node,
 			      const struct rf_mailbox *m)
 {
-	void *buf = disk_alloc_buffer(set->super.id.stride_bytes);
+	void *buf = disk_alloc_buffer(set->area.super.id.stride_bytes);
 	unsigned i, good = 0;
 
 	for (i = 0; i < set->count; i++)

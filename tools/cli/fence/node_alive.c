@@ -63,7 +63,7 @@ static void watch_slots(const struct disk_set *set, struct liveness_report *out,
 	uint32_t i;
 
 	memset(out, 0, sizeof(*out));
-	out->nodes = set->super.id.nodes;
+	out->nodes = set->area.super.id.nodes;
 	merge_init(&g, set);
 	sample_slots(&first, out, &g, set);
 	note("watching the slots for %u ms", limit_ms);
@@ -79,13 +79,13 @@ static void watch_slots(const struct disk_set *set, struct liveness_report *out,
 
 void node_alive_watch(const struct disk_set *set, struct liveness_report *out)
 {
-	watch_slots(set, out, 4 * set->super.timing.heartbeat_ms);
+	watch_slots(set, out, 4 * set->area.super.timing.heartbeat_ms);
 }
 
 /* As a node does that finds its slot in use (rules JOIN_WATCH, JOIN_WAIT). */
 void node_alive_watch_longer(const struct disk_set *set, struct liveness_report *a)
 {
-	const struct rf_timing *t = &set->super.timing;
+	const struct rf_timing *t = &set->area.super.timing;
 	uint32_t ms = (uint32_t)(rf_timing_expiry_ns(t) / RF_MS_NS) + 1;
 
 	ms = ms > t->inflight_ms ? ms : t->inflight_ms;

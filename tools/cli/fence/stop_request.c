@@ -19,7 +19,7 @@ int stop_request_read_slot(struct stop_request *s)
 	for (unsigned i = 0; i < MAX_ATTEMPTS; i++) {
 		if (mailbox_read_slot(&s->set, s->node, &s->slot))
 			return 0;
-		tool_sleep_ms(s->set.super.timing.heartbeat_ms);
+		tool_sleep_ms(s->set.area.super.timing.heartbeat_ms);
 	}
 	return fail(
 		RF_EXIT_CANNOT_TELL,
@@ -27,7 +27,7 @@ int stop_request_read_slot(struct stop_request *s)
 		" is unreadable: whether the node lives, and which incarnation an order must "
 		"name, cannot be told. Cut its power, then `ringfence confirm-fenced`",
 		s->set.disk[0].path, s->node,
-		s->set.disk[0].base_bytes + rf_geo_slot(&s->set.super, s->node));
+		s->set.disk[0].base_bytes + rf_geo_slot(&s->set.area.super, s->node));
 }
 
 int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnation)
@@ -48,7 +48,7 @@ int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnat
 	return fail(RF_EXIT_IO,
 		    "node %u is NOT stopped: the order stands on %u of %u quorum disks, a "
 		    "majority is needed",
-		    s->node, s->disks_written, s->set.super.disk_count);
+		    s->node, s->disks_written, s->set.area.super.disk_count);
 }
 
 /* An order that was obeyed before need not be written again. */
@@ -83,7 +83,7 @@ static void check_stop_proofs(struct stop_request *s)
 			       &s->slot);
 	else
 		proofs_collect_closed(&s->proofs, &s->set, s->node, &s->slot);
-	s->next_check_ns = s->end_ns + s->set.super.timing.heartbeat_ms * RF_MS_NS;
+	s->next_check_ns = s->end_ns + s->set.area.super.timing.heartbeat_ms * RF_MS_NS;
 	if (!s->proofs.missing)
 		s->method = method;
 }
@@ -111,7 +111,7 @@ int stop_request_send(struct stop_request *s)
 			rc = stop_request_read_slot(s);
 		if (rc)
 			return rc;
-		node_stopped_begin(&s->node_stopped, &s->set.super.timing, &s->slot,
+		node_stopped_begin(&s->node_stopped, &s->set.area.super.timing, &s->slot,
 				   s->order.seq, rf_boot_ns());
 		if (s->slot.incarnation == target_incarnation)
 			return 0;
@@ -166,7 +166,7 @@ static int check_request_still_stored(struct stop_request *s)
 
 int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 {
-	uint32_t pause = s->set.super.timing.heartbeat_ms / 4 + 1;
+	uint32_t pause = s->set.area.super.timing.heartbeat_ms / 4 + 1;
 	bool readable = true;
 
 	while (s->method == STOP_UNVERIFIED) {
@@ -214,10 +214,10 @@ static int open_configured_areas(struct stop_request_set *all, const char *confi
 		if (rc)
 			break;
 		all->count++;
-		if (strcmp(config.cluster, s->set.super.cluster_name))
+		if (strcmp(config.cluster, s->set.area.super.cluster_name))
 			rc = fail(RF_EXIT_BAD_DATA,
 				  "%s: area of cluster '%s', the configuration says '%s'",
-				  s->set.disk[0].path, s->set.super.cluster_name,
+				  s->set.disk[0].path, s->set.area.super.cluster_name,
 				  config.cluster);
 	}
 	return rc;

@@ -92,9 +92,9 @@ static int check_wipe_allowed(const struct disk_set *set)
 
 	if (!a)
 		return fail(RF_EXIT_AGAIN, "out of memory");
-	if (cluster && strcmp(cluster, set->super.cluster_name))
+	if (cluster && strcmp(cluster, set->area.super.cluster_name))
 		rc = fail(RF_EXIT_BAD_VALUE, "%s: cluster '%s', not '%s': nothing was written",
-			  set->disk[0].path, set->super.cluster_name, cluster);
+			  set->disk[0].path, set->area.super.cluster_name, cluster);
 	for (i = 0; i < set->count && !rc; i++)
 		rc = check_device_not_in_use(&set->disk[i]);
 	if (!rc && !force && !set->disk[0].area_moved)
@@ -188,8 +188,8 @@ static void print_wipe_result(const struct disk_set *set)
 	struct json_object *doc = out_doc(), *a;
 	unsigned i;
 
-	out_text(doc, "cluster", set->super.cluster_name);
-	out_uuid(doc, "area_uuid", rf_super_origin(&set->super));
+	out_text(doc, "cluster", set->area.super.cluster_name);
+	out_uuid(doc, "area_uuid", rf_super_origin(&set->area.super));
 	out_bool(doc, "dry_run", dry_run);
 	a = out_array(doc, "disks");
 	for (i = 0; i < set->count; i++) {
@@ -201,7 +201,7 @@ static void print_wipe_result(const struct disk_set *set)
 		if (!tool.json)
 			printf("%s: the area of cluster '%s', bytes %" PRIu64 " to %" PRIu64
 			       "%s\n",
-			       set->disk[i].path, set->super.cluster_name,
+			       set->disk[i].path, set->area.super.cluster_name,
 			       set->disk[i].base_bytes,
 			       set->disk[i].base_bytes + wipeable_area_bytes(&set->disk[i]) - 1,
 			       dry_run ? " would be erased" : " erased");
@@ -223,7 +223,7 @@ static int run_wipe(int argc, char **argv)
 			yes,
 			"The quorum area of cluster '%s' on %u disk%s will be gone: epochs, "
 			"history, committed state.",
-			set.super.cluster_name, set.count, set.count == 1 ? "" : "s");
+			set.area.super.cluster_name, set.count, set.count == 1 ? "" : "s");
 	for (i = 0; i < set.count && !rc && !dry_run; i++)
 		rc = wipe_disk(&set.disk[i]);
 	if (!rc)

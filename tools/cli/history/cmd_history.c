@@ -164,8 +164,8 @@ static int print_history(const struct disk_set *set, const struct history_set *a
 	struct json_object *doc = out_doc(), *a, *list;
 	unsigned i, bad = 0;
 
-	out_text(doc, "cluster", set->super.cluster_name);
-	out_uuid(doc, "area_uuid", rf_super_origin(&set->super));
+	out_text(doc, "cluster", set->area.super.cluster_name);
+	out_uuid(doc, "area_uuid", rf_super_origin(&set->area.super));
 	a = out_array(doc, "volumes");
 	for (i = 0; i < all->count; i++) {
 		const struct history *p = &all->list[i];

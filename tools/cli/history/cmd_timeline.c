@@ -197,7 +197,7 @@ static void print_timelines_json(const struct disk_set *set, const struct histor
 	struct timeline t;
 	unsigned i;
 
-	out_text(doc, "cluster", set->super.cluster_name);
+	out_text(doc, "cluster", set->area.super.cluster_name);
 	a = out_array(doc, "volumes");
 	for (i = 0; i < all->count; i++) {
 		timeline_build(&t, all, &all->list[i]);

@@ -16,7 +16,7 @@
 static void read_history_epoch(struct history *p, struct merge_reader *g,
 			       const struct disk_set *set)
 {
-	struct record r = record_locate(&set->super, RF_KIND_EPOCH, p->volume, 0, 0);
+	struct record r = record_locate(&set->area.super, RF_KIND_EPOCH, p->volume, 0, 0);
 
 	p->is_epoch_readable = merge_decode(g, set, &r, NULL, &p->epoch, sizeof(p->epoch));
 }
@@ -32,14 +32,15 @@ static int compare_by_epoch(const void *a, const void *b)
 static void read_history_ring(struct history *p, struct merge_reader *g,
 			      const struct disk_set *set)
 {
-	uint32_t i, k = set->super.history;
+	uint32_t i, k = set->area.super.history;
 
 	p->entry = check_alloc(calloc(k, sizeof(*p->entry)));
-	merge_set_readahead(g, rf_geo_history(&set->super, p->volume, 0),
-			    rf_geo_history(&set->super, p->volume, k - 1) +
-				    set->super.id.stride_bytes);
+	merge_set_readahead(g, rf_geo_history(&set->area.super, p->volume, 0),
+			    rf_geo_history(&set->area.super, p->volume, k - 1) +
+				    set->area.super.id.stride_bytes);
 	for (i = 0; i < k; i++) {
-		struct record r = record_locate(&set->super, RF_KIND_HISTORY, p->volume, i, 0);
+		struct record r =
+			record_locate(&set->area.super, RF_KIND_HISTORY, p->volume, i, 0);
 		struct rf_history *h = &p->entry[p->count];
 
 		if (!merge_decode(g, set, &r, NULL, h, sizeof(*h)))
@@ -112,9 +113,10 @@ static void read_slot_hosts(struct history_set *out, const struct disk_set *set)
 	struct merge_reader g;
 	uint32_t i;
 
-	out->nodes = set->super.id.nodes;
+	out->nodes = set->area.super.id.nodes;
 	merge_init(&g, set);
-	merge_set_readahead(&g, rf_geo_slot(&set->super, 1), rf_geo_volume(&set->super, 0));
+	merge_set_readahead(&g, rf_geo_slot(&set->area.super, 1),
+			    rf_geo_volume(&set->area.super, 0));
 	for (i = 1; i <= out->nodes; i++) {
 		if (!merge_read_slot(&g, set, i, &m, &slot))
 			continue;
@@ -146,8 +148,8 @@ static int history_read(const struct disk_set *set, const char *volume, struct h
 	uint32_t v;
 
 	*out = (struct history_set){.count = 0};
-	out->list = check_alloc(calloc(set->super.volumes, sizeof(*out->list)));
-	for (v = 0; v < set->super.volumes; v++) {
+	out->list = check_alloc(calloc(set->area.super.volumes, sizeof(*out->list)));
+	for (v = 0; v < set->area.super.volumes; v++) {
 		if (!is_volume_selected(set, v, volume))
 			continue;
 		out->list[out->count].volume = v;
@@ -160,7 +162,7 @@ static int history_read(const struct disk_set *set, const char *volume, struct h
 		return 0;
 	free(out->list);
 	return fail(RF_EXIT_NO_SUCH, "no volume '%s' in the area of cluster '%s' (%u volumes)",
-		    volume, set->super.cluster_name, set->super.volumes);
+		    volume, set->area.super.cluster_name, set->area.super.volumes);
 }
 
 static void history_free(struct history_set *p)

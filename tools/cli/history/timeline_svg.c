@@ -403,7 +403,8 @@ static void draw_page_header(struct svg_page *p, const struct disk_set *set,
 		".axis{stroke:#8c959f;stroke-width:1}</style>\n",
 		(unsigned)PAGE_WIDTH, height, (unsigned)PAGE_WIDTH, height);
 	draw_box(p, 0, 0, PAGE_WIDTH, height, "#ffffff", 0);
-	snprintf(label, sizeof(label), "cluster %s: who led when", set->super.cluster_name);
+	snprintf(label, sizeof(label), "cluster %s: who led when",
+		 set->area.super.cluster_name);
 	draw_text(p, 24, 30, "sub", "start", label);
 	timeline_format_tick(when, all->newest_ns, 86400000000000ull);
 	snprintf(label, sizeof(label), "as the disk says, until %s ", when);

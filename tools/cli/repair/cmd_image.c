@@ -165,7 +165,7 @@ static void print_report_header(const struct disk_set *set)
 		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%SZ", &tm);
 	printf("ringfence " RF_VERSION
 	       ", format %u: image of the quorum area of cluster '%s'\n",
-	       RF_FORMAT_VERSION, set->super.cluster_name);
+	       RF_FORMAT_VERSION, set->area.super.cluster_name);
 	printf("made %s", when);
 	if (!uname(&u))
 		printf(" on %s, %s %s %s", rf_utf8_make_printable(u.nodename), u.sysname,

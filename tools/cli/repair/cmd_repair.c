@@ -174,7 +174,7 @@ static int fail_repair_write(const struct repair_context *w, const struct repair
 static int write_repaired_record(struct repair_context *w, const struct repair *p)
 {
 	const struct disk *d = &w->set.disk[p->disk];
-	uint32_t stride = w->set.super.id.stride_bytes;
+	uint32_t stride = w->set.area.super.id.stride_bytes;
 	void *buf = disk_alloc_buffer(stride);
 	int rc = 0;
 
@@ -215,7 +215,7 @@ static void print_repair_plan_json(const struct repair_context *w)
 	char name[RECORD_NAME_BYTES];
 	unsigned i;
 
-	out_text(doc, "cluster", w->set.super.cluster_name);
+	out_text(doc, "cluster", w->set.area.super.cluster_name);
 	out_bool(doc, "dry_run", dry_run);
 	a = out_array(doc, "records");
 	for (i = 0; i < w->plan.count; i++) {
@@ -251,7 +251,7 @@ static void print_repair_plan(const struct repair_context *w)
 		       w->set.disk[p->disk].base_bytes + p->record.offset_bytes, p->reason);
 	}
 	if (!w->plan.count)
-		printf("nothing to repair: cluster '%s'\n", w->set.super.cluster_name);
+		printf("nothing to repair: cluster '%s'\n", w->set.area.super.cluster_name);
 	fflush(stdout);
 }
 
@@ -294,15 +294,13 @@ static int repair_area(struct repair_context *w)
 /* A disk and a copy of it are one witness: with both a minority would look like more. */
 static int reject_duplicate_disks(const struct disk_set *set)
 {
-	for (unsigned i = 0; i < set->count; i++)
-		for (unsigned j = 0; j < i; j++)
-			if (set->disk[i].super.disk_index == set->disk[j].super.disk_index)
-				return fail(RF_EXIT_BAD_VALUE,
-					    "%s and %s are both disk %u of the area: give each "
-					    "of its disks once",
-					    set->disk[j].path, set->disk[i].path,
-					    set->disk[i].super.disk_index + 1);
-	return 0;
+	const struct disk *d = disk_set_find_duplicate(set);
+
+	if (!d)
+		return 0;
+	return fail(RF_EXIT_BAD_VALUE,
+		    "%s and %s are both disk %u of the area: give each of its disks once",
+		    d->duplicate_of, d->path, d->super.disk_index + 1);
 }
 
 static int parse_volume_name_option(const char *text)

@@ -88,9 +88,9 @@ static void print_findings_json(const struct disk_set *set, const struct finding
 	struct json_object *doc = out_doc(), *a;
 	unsigned i;
 
-	out_text(doc, "cluster", set->count ? set->super.cluster_name : NULL);
+	out_text(doc, "cluster", set->count ? set->area.super.cluster_name : NULL);
 	out_int(doc, "verdict", findings_exit_code(f));
-	out_u64(doc, "records", set->count ? record_count(&set->super) * set->count : 0);
+	out_u64(doc, "records", set->count ? record_count(&set->area.super) * set->count : 0);
 	out_u64(doc, "damaged", f->total[SEV_DAMAGE]);
 	out_u64(doc, "unreadable", f->total[SEV_IO]);
 	out_u64(doc, "not_ours", f->total[SEV_FOREIGN]);
@@ -117,8 +117,9 @@ static void print_findings(const struct disk_set *set, const struct findings *f)
 		printf("%" PRIu64 " finding%s\n", bad, bad == 1 ? "" : "s");
 	else
 		printf("good: cluster '%s', %" PRIu64 " records on %u disk%s\n",
-		       set->super.cluster_name, record_count(&set->super) * set->count,
-		       set->count, set->count == 1 ? "" : "s");
+		       set->area.super.cluster_name,
+		       record_count(&set->area.super) * set->count, set->count,
+		       set->count == 1 ? "" : "s");
 }
 
 /* ---- opening: what the others call errors are findings here ---- */
@@ -131,19 +132,16 @@ static int accept_verified_disk(struct disk_set *set)
 		return disk_check_usable(d);
 	if (d->found == FOUND_DAMAGED)
 		return RF_EXIT_NO; /* add_unusable_disk_finding() tells it */
-	if (!set->count)
-		set->super = d->super;
 	if (cluster && strcmp(cluster, d->super.cluster_name))
 		return fail(RF_EXIT_BAD_VALUE, "%s: not ours: cluster '%s', not '%s'", d->path,
 			    d->super.cluster_name, cluster);
-	if (!disk_is_same_area(set, d))
+	if (!disk_set_add(set))
 		return fail(
 			RF_EXIT_BAD_VALUE,
 			"%s: not ours: an area of cluster '%s', while %s is one of '%s' (or "
 			"another area of the same cluster)",
 			d->path, d->super.cluster_name, set->disk[0].path,
-			set->super.cluster_name);
-	set->count++;
+			set->area.super.cluster_name);
 	return 0;
 }
 

@@ -53,14 +53,14 @@ static int update_superblock_identity(struct disk *d)
 static bool has_volume_device_changed(const struct disk_set *set, struct rf_volume_desc *desc)
 {
 	struct record r = {.kind = RF_KIND_VOLUME,
-			   .offset_bytes = rf_geo_volume(&set->super, 0)};
+			   .offset_bytes = rf_geo_volume(&set->area.super, 0)};
 	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	bool moved = false;
 
 	for (unsigned i = 0; i < set->count && !moved; i++)
 		moved = set->disk[i].super.disk_index == 0 &&
 			!disk_read_record(&set->disk[i], &r, buf) &&
-			rf_volume_decode(buf, &set->super.id, 0, desc) == RF_RECORD_OK &&
+			rf_volume_decode(buf, &set->area.super.id, 0, desc) == RF_RECORD_OK &&
 			desc->device_id[0] &&
 			has_identity_changed(&set->disk[i], desc->device_id);
 	free(buf);
@@ -71,8 +71,8 @@ static bool has_volume_device_changed(const struct disk_set *set, struct rf_volu
 static int update_volume_identity(const struct disk_set *set, struct rf_volume_desc *desc)
 {
 	struct record r = {.kind = RF_KIND_VOLUME,
-			   .offset_bytes = rf_geo_volume(&set->super, 0)};
-	void *buf = disk_alloc_buffer(set->super.id.stride_bytes);
+			   .offset_bytes = rf_geo_volume(&set->area.super, 0)};
+	void *buf = disk_alloc_buffer(set->area.super.id.stride_bytes);
 	int rc = 0;
 
 	for (unsigned i = 0; i < set->count; i++)
@@ -80,7 +80,7 @@ static int update_volume_identity(const struct disk_set *set, struct rf_volume_d
 			memcpy(desc->device_id, set->disk[i].device_id,
 			       sizeof(desc->device_id));
 	desc->seq++;
-	rf_volume_encode(buf, &set->super.id, 0, desc);
+	rf_volume_encode(buf, &set->area.super.id, 0, desc);
 	for (unsigned i = 0; i < set->count && !rc; i++)
 		rc = write_identity_record(&set->disk[i], &r, buf);
 	free(buf);
@@ -128,11 +128,11 @@ int repair_accept_identity(struct disk_set *set, bool dry_run)
 	unsigned accepted = moved;
 	int rc;
 
-	if (moved && set->count < set->super.disk_count)
+	if (moved && set->count < set->area.super.disk_count)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "volume '%s' lies on one of these devices, too: name all %u "
 			    "quorum disks",
-			    desc.name, set->super.disk_count);
+			    desc.name, set->area.super.disk_count);
 	if (tool.json) {
 		doc = out_doc();
 		out_bool(doc, "dry_run", dry_run);

@@ -20,12 +20,12 @@ static void reset_slot_counters(const struct disk_set *set, const void *raw, str
 	uint64_t now = rf_unix_ns();
 	struct rf_slot s;
 
-	rf_slot_decode(raw, &set->super.id, p->record.index, &s);
+	rf_slot_decode(raw, &set->area.super.id, p->record.index, &s);
 	s.seq = now / 1000;
 	if (s.generation > RF_COUNT_MAX / 2)
 		s.generation = now / 1000000000;
 	s.order_seq = 0;
-	rf_slot_encode(p->raw, &set->super.id, p->record.index, &s);
+	rf_slot_encode(p->raw, &set->area.super.id, p->record.index, &s);
 }
 
 void repair_out_of_range(const struct disk_set *set, const void *raw, struct repair *p)
@@ -44,7 +44,7 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 		reset_slot_counters(set, raw, p);
 		break;
 	case RF_KIND_MAILBOX:
-		rf_mailbox_encode(p->raw, &set->super.id, p->record.index,
+		rf_mailbox_encode(p->raw, &set->area.super.id, p->record.index,
 				  &(struct rf_mailbox){.seq = 1, .order = RF_ORDER_NONE});
 		break;
 	case RF_KIND_SUPERBLOCK:
@@ -64,7 +64,7 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank)
 {
-	const struct rf_area_id *id = &set->super.id;
+	const struct rf_area_id *id = &set->area.super.id;
 	const struct record *r = &p->record;
 	struct rf_state s;
 

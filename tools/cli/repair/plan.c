@@ -32,10 +32,10 @@ static bool is_claim_repair(const struct repair *p, uint32_t volume)
 
 static struct repair make_epoch_repair(const struct disk_set *set, uint32_t volume)
 {
-	return (struct repair){.verdict = REPAIR_REFUSE,
-			       .needs_new_epoch = true,
-			       .record =
-				       record_locate(&set->super, RF_KIND_EPOCH, volume, 0, 0)};
+	return (struct repair){
+		.verdict = REPAIR_REFUSE,
+		.needs_new_epoch = true,
+		.record = record_locate(&set->area.super, RF_KIND_EPOCH, volume, 0, 0)};
 }
 
 /* Nothing is damaged, but the next epoch would be one that was used before. */
@@ -44,7 +44,7 @@ static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set
 {
 	struct repair p = make_epoch_repair(set, volume);
 
-	if (set->count < set->super.disk_count)
+	if (set->count < set->area.super.disk_count)
 		return; /* the newest may lie on the others */
 	if (epoch_scan_shows_rollback(l))
 		snprintf(p.reason, sizeof(p.reason),
@@ -97,7 +97,7 @@ static void plan_claim_write(struct repair_plan *a, const struct disk_set *set,
 	p->verdict = REPAIR_WRITE;
 	p->needs_new_epoch = false;
 	p->writes_whole_stride = true;
-	epoch_scan_encode_claim(p->raw, &set->super, &p->record, l, epoch, rf_unix_ns());
+	epoch_scan_encode_claim(p->raw, &set->area.super, &p->record, l, epoch, rf_unix_ns());
 	for (p->disk = 0; p->disk < set->count; p->disk++)
 		append_repair(a, p);
 }
@@ -109,8 +109,8 @@ static void plan_claim_writes(struct repair_plan *a, const struct disk_set *set,
 
 	snprintf(ballot.reason, sizeof(ballot.reason),
 		 "epoch %" PRIu64 " was decided, for nobody", epoch);
-	for (uint32_t i = 1; i <= set->super.id.nodes; i++) {
-		ballot.record = record_locate(&set->super, RF_KIND_BALLOT, volume, i, 0);
+	for (uint32_t i = 1; i <= set->area.super.id.nodes; i++) {
+		ballot.record = record_locate(&set->area.super, RF_KIND_BALLOT, volume, i, 0);
 		plan_claim_write(a, set, &ballot, l, epoch);
 	}
 	/* last, like everybody who claims: what is cut off before it is a decision that the
@@ -183,8 +183,8 @@ static void plan_record_repairs(struct repair_plan *a, const struct disk_set *se
 {
 	struct repair *per_disk = check_alloc(calloc(RF_DISKS_MAX, sizeof(*per_disk)));
 
-	for (uint64_t n = 0; n < record_count(&set->super); n++) {
-		struct record r = record_at(&set->super, n);
+	for (uint64_t n = 0; n < record_count(&set->area.super); n++) {
+		struct record r = record_at(&set->area.super, n);
 
 		repair_plan_record(set, g, &r, &scans[r.volume], per_disk);
 		for (unsigned i = 0; i < set->count; i++) {
@@ -201,11 +201,11 @@ static void plan_record_repairs(struct repair_plan *a, const struct disk_set *se
 void repair_plan_build(struct repair_plan *a, const struct disk_set *set,
 		       struct merge_reader *g, const struct repair_options *options)
 {
-	struct epoch_scan *scans = check_alloc(calloc(set->super.volumes, sizeof(*scans)));
+	struct epoch_scan *scans = check_alloc(calloc(set->area.super.volumes, sizeof(*scans)));
 
 	*a = (struct repair_plan){.count = 0};
 	plan_record_repairs(a, set, g, options, scans);
-	for (uint32_t v = 0; v < set->super.volumes; v++) {
+	for (uint32_t v = 0; v < set->area.super.volumes; v++) {
 		detect_epoch_reuse(a, set, v, &scans[v], options->above_epoch);
 		if (!needs_new_epoch(a, v))
 			continue;

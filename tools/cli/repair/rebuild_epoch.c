@@ -71,8 +71,8 @@ static void tally_ballots(struct ballot_tally *v, const struct disk_set *set,
 
 	memset(v, 0, sizeof(*v));
 	v->all_readable = true;
-	for (i = 1; i <= set->super.id.nodes; i++) {
-		struct record r = record_locate(&set->super, RF_KIND_BALLOT, volume, i, 0);
+	for (i = 1; i <= set->area.super.id.nodes; i++) {
+		struct record r = record_locate(&set->area.super, RF_KIND_BALLOT, volume, i, 0);
 		bool good = merge_decode(g, set, &r, &m, &b, sizeof(b));
 
 		for (unsigned d = 0; d < set->count; d++)
@@ -90,8 +90,8 @@ static void tally_ballots(struct ballot_tally *v, const struct disk_set *set,
 static bool find_owner_in_history(const struct disk_set *set, struct merge_reader *g,
 				  uint32_t volume, uint64_t e, struct rf_epoch *out)
 {
-	uint32_t index = (uint32_t)(e % set->super.history);
-	struct record r = record_locate(&set->super, RF_KIND_HISTORY, volume, index, 0);
+	uint32_t index = (uint32_t)(e % set->area.super.history);
+	struct record r = record_locate(&set->area.super, RF_KIND_HISTORY, volume, index, 0);
 	struct rf_history h;
 
 	if (!merge_decode(g, set, &r, NULL, &h, sizeof(h)) || h.epoch != e)
@@ -106,7 +106,7 @@ static bool derive_epoch_record(const struct disk_set *set, struct merge_reader 
 				uint32_t volume, const struct ballot_tally *v,
 				struct rf_epoch *e, char why[280])
 {
-	unsigned majority = set->super.disk_count / 2 + 1;
+	unsigned majority = set->area.super.disk_count / 2 + 1;
 
 	if (!v->highest) {
 		e->state = RF_EPOCH_NONE;
@@ -145,9 +145,9 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 	struct ballot_tally v;
 
 	memset(e, 0, sizeof(*e));
-	if (set->count < set->super.disk_count) {
+	if (set->count < set->area.super.disk_count) {
 		snprintf(why, 280, "the area has %u disks, %u were given: name all of them",
-			 set->super.disk_count, set->count);
+			 set->area.super.disk_count, set->count);
 		return false;
 	}
 	tally_ballots(&v, set, g, volume);

@@ -29,7 +29,7 @@ static bool read_source_record(const struct history_source *s, enum rf_kind kind
 			       void *decoded, size_t bytes)
 {
 	uint32_t volume = kind == RF_KIND_SLOT ? 0 : s->volume;
-	struct record r = record_locate(&s->set->super, kind, volume, index, part);
+	struct record r = record_locate(&s->set->area.super, kind, volume, index, part);
 
 	return merge_decode(s->merge, s->set, &r, m, decoded, bytes);
 }
@@ -40,7 +40,7 @@ static bool find_highest_instance(const struct history_source *s, uint64_t *epoc
 	bool good = true;
 
 	*epoch = 0;
-	for (uint32_t i = 1; i <= s->set->super.id.nodes; i++) {
+	for (uint32_t i = 1; i <= s->set->area.super.id.nodes; i++) {
 		struct merged_record m;
 		struct rf_ballot b;
 		bool any = read_source_record(s, RF_KIND_BALLOT, i, 0, &m, &b, sizeof(b));
@@ -55,7 +55,7 @@ static bool find_highest_instance(const struct history_source *s, uint64_t *epoc
 
 static bool was_entry_never_used(const struct history_source *s, uint32_t index)
 {
-	uint64_t epoch, first = index ? index : s->set->super.history;
+	uint64_t epoch, first = index ? index : s->set->area.super.history;
 
 	return find_highest_instance(s, &epoch) && epoch < first;
 }
@@ -87,7 +87,7 @@ static bool is_current_epoch_entry(const struct history_source *s, uint32_t inde
 				   struct rf_epoch *e)
 {
 	return read_source_record(s, RF_KIND_EPOCH, 0, 0, NULL, e, sizeof(*e)) &&
-	       e->state == RF_EPOCH_CLAIMED && e->epoch % s->set->super.history == index;
+	       e->state == RF_EPOCH_CLAIMED && e->epoch % s->set->area.super.history == index;
 }
 
 bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
@@ -97,7 +97,7 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 	struct rf_history h = {.seq = 1};
 	struct rf_epoch e;
 
-	if (set->count < set->super.disk_count)
+	if (set->count < set->area.super.disk_count)
 		return false;
 	if (was_entry_never_used(&s, r->index)) {
 		snprintf(p->reason, sizeof(p->reason),
@@ -115,7 +115,7 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 	} else {
 		return false;
 	}
-	rf_history_encode(p->raw, &set->super.id, r->volume, r->index, &h);
+	rf_history_encode(p->raw, &set->area.super.id, r->volume, r->index, &h);
 	p->verdict = REPAIR_WRITE;
 	return true;
 }

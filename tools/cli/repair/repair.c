@@ -74,7 +74,7 @@ static unsigned count_unreadable_copies(const struct disk_set *set,
 static void plan_copy_from_majority(const struct disk_set *set, const struct merged_record *m,
 				    struct repair *p)
 {
-	unsigned bad = count_unreadable_copies(set, m), disks = set->super.disk_count;
+	unsigned bad = count_unreadable_copies(set, m), disks = set->area.super.disk_count;
 
 	if (disks == 1) {
 		set_repair_verdict(p, REPAIR_REFUSE,
@@ -104,13 +104,13 @@ static void plan_epoch_repair(const struct disk_set *set, struct merge_reader *g
 			      struct repair *p)
 {
 	struct rf_epoch sector, e;
-	bool have =
-		m->newest >= 0 && !rf_epoch_decode(m->raw, &set->super.id, r->volume, &sector);
+	bool have = m->newest >= 0 &&
+		    !rf_epoch_decode(m->raw, &set->area.super.id, r->volume, &sector);
 
 	/* what lies there is enough, only this disk has lost it */
-	if (have && set->super.disk_count > 1 &&
-	    2 * count_unreadable_copies(set, m) < set->super.disk_count &&
-	    set->count == set->super.disk_count) {
+	if (have && set->area.super.disk_count > 1 &&
+	    2 * count_unreadable_copies(set, m) < set->area.super.disk_count &&
+	    set->count == set->area.super.disk_count) {
 		plan_copy_from_majority(set, m, p);
 		return;
 	}
@@ -118,7 +118,7 @@ static void plan_epoch_repair(const struct disk_set *set, struct merge_reader *g
 		p->verdict = REPAIR_REFUSE;
 		return;
 	}
-	rf_epoch_encode(p->raw, &set->super.id, r->volume, &e);
+	rf_epoch_encode(p->raw, &set->area.super.id, r->volume, &e);
 	p->verdict = REPAIR_WRITE;
 }
 
@@ -135,7 +135,7 @@ static void plan_stale_epoch_repair(const struct disk_set *set, struct merge_rea
 	    e.epoch <= sector->epoch)
 		return;
 	for (i = 0; i < set->count; i++) {
-		rf_epoch_encode(out[i].raw, &set->super.id, r->volume, &e);
+		rf_epoch_encode(out[i].raw, &set->area.super.id, r->volume, &e);
 		set_repair_verdict(&out[i], REPAIR_WRITE, why);
 	}
 }
@@ -148,7 +148,7 @@ static void plan_self_repairing_record(const struct disk_set *set, struct merge_
 				       const struct record *r, const struct merged_record *m,
 				       const char *fallback_reason, struct repair *p)
 {
-	if (r->kind != RF_KIND_STATE && set->super.disk_count > 1)
+	if (r->kind != RF_KIND_STATE && set->area.super.disk_count > 1)
 		plan_copy_from_majority(set, m, p);
 	if (p->verdict != REPAIR_WRITE && r->kind == RF_KIND_HISTORY)
 		repair_rebuild_history(set, g, r, p);
@@ -162,12 +162,12 @@ static void plan_self_repairing_record(const struct disk_set *set, struct merge_
 static void plan_mailbox_repair(const struct disk_set *set, const struct merged_record *m,
 				struct repair *p)
 {
-	if (set->super.disk_count > 1)
+	if (set->area.super.disk_count > 1)
 		plan_copy_from_majority(set, m, p);
-	if (set->count < set->super.disk_count) {
+	if (set->count < set->area.super.disk_count) {
 		set_repair_verdict(p, REPAIR_LEAVE, "the next order writes it anew");
 	} else if (p->verdict != REPAIR_WRITE) {
-		rf_mailbox_encode(p->raw, &set->super.id, p->record.index,
+		rf_mailbox_encode(p->raw, &set->area.super.id, p->record.index,
 				  &(struct rf_mailbox){.seq = 1, .order = RF_ORDER_NONE});
 		set_repair_verdict(p, REPAIR_WRITE,
 				   "without an order: what stood there is obeyed by nobody");
@@ -180,7 +180,7 @@ static void plan_mailbox_repair(const struct disk_set *set, const struct merged_
 /* All but the name follows from the disks, as `format` has it. */
 void repair_rebuild_volume(const struct disk_set *set, const char *name, struct repair *p)
 {
-	const struct rf_super *s = &set->super;
+	const struct rf_super *s = &set->area.super;
 	struct rf_volume_desc desc = {.seq = 1};
 	const struct disk *d = set->disk;
 	uint32_t v = p->record.volume;
@@ -287,7 +287,7 @@ static void plan_record_copy_repair(const struct disk_set *set, struct merge_rea
 	} else {
 		repair_out_of_range(set, g->buf[p->disk], p);
 	}
-	p->needs_new_epoch &= set->count == set->super.disk_count;
+	p->needs_new_epoch &= set->count == set->area.super.disk_count;
 }
 
 void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
@@ -300,7 +300,7 @@ void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
 
 	merge_read(g, set, r, &m);
 	for (unsigned i = 0; i < set->count; i++)
-		epoch_scan_add_record(l, &set->super, r, m.error[i] ? NULL : g->buf[i]);
+		epoch_scan_add_record(l, &set->area.super, r, m.error[i] ? NULL : g->buf[i]);
 	for (unsigned i = 0; i < set->count; i++) {
 		memset(&out[i], 0, sizeof(out[i]));
 		out[i].disk = i;
@@ -311,6 +311,6 @@ void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
 			merge_read(g, set, r, &m);
 	}
 	if (r->kind == RF_KIND_EPOCH && good &&
-	    !rf_epoch_decode(m.raw, &set->super.id, r->volume, &sector))
+	    !rf_epoch_decode(m.raw, &set->area.super.id, r->volume, &sector))
 		plan_stale_epoch_repair(set, g, r, &sector, out);
 }

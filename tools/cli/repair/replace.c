@@ -57,17 +57,17 @@ static int choose_missing_disk_index(struct disk_replacement *j)
 		present |= 1u << j->set->disk[k].super.disk_index;
 	while (present >> i & 1)
 		i++;
-	if (i >= j->set->super.disk_count)
+	if (i >= j->set->area.super.disk_count)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "no quorum disk of '%s' is missing: all %u were "
 			    "given",
-			    j->set->super.cluster_name, j->set->super.disk_count);
-	if (j->set->count < j->set->super.disk_count / 2u + 1u)
+			    j->set->area.super.cluster_name, j->set->area.super.disk_count);
+	if (j->set->count < j->set->area.super.disk_count / 2u + 1u)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "the area has %u quorum disks: give all that are left, a majority "
 			    "at least",
-			    j->set->super.disk_count);
-	j->super = j->set->super;
+			    j->set->area.super.disk_count);
+	j->super = j->set->area.super;
 	j->super.disk_index = (uint8_t)i;
 	j->super.seq = next_superblock_seq(j->set);
 	return 0;
@@ -79,7 +79,7 @@ static int check_replacement_contents(const struct disk_replacement *j)
 	bool in_use;
 
 	if ((d->found == FOUND_GOOD || d->found == FOUND_COPY) &&
-	    disk_is_same_area(j->set, d)) {
+	    rf_area_compare(&j->set->area.super, &d->super) != RF_AREA_OTHER) {
 		if (d->super.disk_index != j->super.disk_index)
 			return fail(RF_EXIT_BAD_VALUE, "%s: is disk %u of the area itself",
 				    d->path, d->super.disk_index + 1);
@@ -135,7 +135,7 @@ static int open_replacement_disk(struct disk_replacement *j, const char *path)
 
 static void poll_node_liveness(struct disk_replacement *j, bool first)
 {
-	const struct rf_super *s = &j->set->super;
+	const struct rf_super *s = &j->set->area.super;
 	struct rf_slot slot;
 	struct merged_record m;
 

@@ -146,10 +146,10 @@ void verify_disks(const struct disk_set *set, struct findings *out)
 		verify_against_other_disks(set, out, (int)i);
 		verify_superblock_copies(set, out, (int)i);
 	}
-	if (set->count < set->super.disk_count) {
+	if (set->count < set->area.super.disk_count) {
 		finding_add(out, set, SEV_NOTE, -1, NULL,
 			    "give all of them to have them compared",
-			    "the area has %u disks, %u were given", set->super.disk_count,
+			    "the area has %u disks, %u were given", set->area.super.disk_count,
 			    set->count);
 	}
 }
@@ -223,7 +223,8 @@ static void verify_state_payload(const struct disk_set *set, struct findings *ou
 	struct rf_state s;
 	void *half;
 
-	if (rf_state_decode(raw, &set->super.id, r->volume, r->index, r->part, &s) || !s.epoch)
+	if (rf_state_decode(raw, &set->area.super.id, r->volume, r->index, r->part, &s) ||
+	    !s.epoch)
 		return;
 	half = disk_alloc_buffer(bytes);
 	if (!disk_read(&set->disk[disk], half, bytes,
@@ -277,9 +278,9 @@ void verify_records(const struct disk_set *set, struct findings *out)
 	uint64_t n;
 
 	merge_init(&g, set);
-	merge_set_readahead(&g, 0, rf_geo_state(&set->super, 0, 1, 0));
-	for (n = 0; n < record_count(&set->super); n++) {
-		struct record r = record_at(&set->super, n);
+	merge_set_readahead(&g, 0, rf_geo_state(&set->area.super, 0, 1, 0));
+	for (n = 0; n < record_count(&set->area.super); n++) {
+		struct record r = record_at(&set->area.super, n);
 
 		verify_record(set, out, &g, &r);
 	}

@@ -38,7 +38,7 @@ static bool read_merged_record(struct volume_check *w, const struct record *r, v
 static struct record volume_record(const struct volume_check *w, enum rf_kind kind,
 				   uint32_t index)
 {
-	return record_locate(&w->set->super, kind, w->volume, index, 0);
+	return record_locate(&w->set->area.super, kind, w->volume, index, 0);
 }
 
 static void load_claim_region(struct volume_check *w)
@@ -47,7 +47,7 @@ static void load_claim_region(struct volume_check *w)
 
 	w->is_epoch_readable = read_merged_record(w, &r, &w->epoch, sizeof(w->epoch));
 	w->highest_epoch = w->is_epoch_readable ? w->epoch.epoch : 0;
-	for (uint32_t i = 1; i <= w->set->super.id.nodes; i++) {
+	for (uint32_t i = 1; i <= w->set->area.super.id.nodes; i++) {
 		r = volume_record(w, RF_KIND_BALLOT, i);
 		w->is_ballot_readable[i] =
 			read_merged_record(w, &r, &w->ballot[i], sizeof(w->ballot[i]));
@@ -58,7 +58,7 @@ static void load_claim_region(struct volume_check *w)
 
 static void load_node_slots(struct volume_check *w)
 {
-	for (uint32_t i = 1; i <= w->set->super.id.nodes; i++)
+	for (uint32_t i = 1; i <= w->set->area.super.id.nodes; i++)
 		w->is_slot_readable[i] =
 			merge_read_slot(&w->merge, w->set, i, NULL, &w->slot[i]);
 }
@@ -89,7 +89,7 @@ static void verify_epoch_decision(struct volume_check *w)
 	struct record r;
 	uint32_t i, at = 0;
 
-	for (i = 1; i <= w->set->super.id.nodes; i++) {
+	for (i = 1; i <= w->set->area.super.id.nodes; i++) {
 		const struct rf_ballot *b = &w->ballot[i];
 
 		if (w->is_ballot_readable[i] && b->bal && b->instance == w->epoch.epoch &&
@@ -120,7 +120,7 @@ static void verify_epoch_has_ballot(struct volume_check *w)
 	uint64_t highest = 0;
 	uint32_t i;
 
-	for (i = 1; i <= w->set->super.id.nodes; i++) {
+	for (i = 1; i <= w->set->area.super.id.nodes; i++) {
 		if (!w->is_ballot_readable[i])
 			return;
 		if (w->ballot[i].instance > highest)
@@ -173,11 +173,12 @@ static void verify_released_gate(struct volume_check *w)
 
 static void verify_unique_incarnations(struct volume_check *w)
 {
-	uint32_t i, j, n = w->set->super.id.nodes;
+	uint32_t i, j, n = w->set->area.super.id.nodes;
 
 	for (i = 1; i <= n; i++)
 		for (j = 1; j < i; j++) {
-			struct record r = record_locate(&w->set->super, RF_KIND_SLOT, 0, i, 0);
+			struct record r =
+				record_locate(&w->set->area.super, RF_KIND_SLOT, 0, i, 0);
 
 			if (!w->is_slot_readable[i] || !w->is_slot_readable[j] ||
 			    !w->slot[i].incarnation ||
@@ -197,7 +198,7 @@ static void verify_history_entry(struct volume_check *w, const struct record *r,
 {
 	if (!h->epoch)
 		return;
-	if (h->epoch % w->set->super.history != r->index) {
+	if (h->epoch % w->set->area.super.history != r->index) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
 			    "only the past is affected; report it", "holds epoch %" PRIu64,
 			    h->epoch);
@@ -222,7 +223,7 @@ static void verify_history_entry(struct volume_check *w, const struct record *r,
 
 static void verify_history(struct volume_check *w)
 {
-	const struct rf_super *s = &w->set->super;
+	const struct rf_super *s = &w->set->area.super;
 	struct rf_history h;
 	uint32_t i;
 
@@ -238,7 +239,8 @@ static void verify_history(struct volume_check *w)
 
 static void verify_state_epoch(struct volume_check *w, uint32_t node, uint32_t half)
 {
-	struct record r = record_locate(&w->set->super, RF_KIND_STATE, w->volume, node, half);
+	struct record r =
+		record_locate(&w->set->area.super, RF_KIND_STATE, w->volume, node, half);
 	struct rf_state st;
 
 	if (!read_merged_record(w, &r, &st, sizeof(st)) || !w->is_epoch_readable ||
@@ -298,14 +300,14 @@ static void verify_volume(struct volume_check *w)
 	uint32_t i;
 
 	load_claim_region(w);
-	for (i = 1; i <= w->set->super.id.nodes; i++)
+	for (i = 1; i <= w->set->area.super.id.nodes; i++)
 		verify_ballot_numbers(w, i);
 	verify_epoch_has_ballot(w);
 	verify_epoch_decision(w);
 	verify_epoch_not_stale(w);
 	verify_released_gate(w);
 	verify_history(w);
-	for (i = 1; i <= w->set->super.id.nodes; i++) {
+	for (i = 1; i <= w->set->area.super.id.nodes; i++) {
 		verify_state_epoch(w, i, 0);
 		verify_state_epoch(w, i, 1);
 	}
@@ -321,7 +323,7 @@ void verify_volumes(const struct disk_set *set, struct findings *out)
 	merge_init(&w->merge, set);
 	load_node_slots(w);
 	verify_unique_incarnations(w);
-	for (w->volume = 0; w->volume < set->super.volumes; w->volume++) {
+	for (w->volume = 0; w->volume < set->area.super.volumes; w->volume++) {
 		verify_volume_descriptor(w, names);
 		verify_volume(w);
 	}

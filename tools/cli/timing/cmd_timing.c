@@ -128,8 +128,8 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
 
 	if (rc)
 		return rc;
-	s->timing = set.super.timing;
-	memcpy(s->cluster, set.super.cluster_name, sizeof(s->cluster));
+	s->timing = set.area.super.timing;
+	memcpy(s->cluster, set.area.super.cluster_name, sizeof(s->cluster));
 	snprintf(s->source, sizeof(s->source), "the superblock on %.200s", argv[0]);
 	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
 		 "worst of %u reads now; writes may be slower", MEASURE_READS);
