@@ -103,6 +103,21 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
  * all devices. Return false if the device holds another area. The caller must then close it.
  */
 bool disk_set_add(struct disk_set *set);
+/* Return the number of members. */
+static inline unsigned disk_set_count_members(const struct disk_set *set)
+{
+	return (unsigned)__builtin_popcount(set->area.present);
+}
+/* Return true if the set has a member for every disk of the area. */
+static inline bool disk_set_is_complete(const struct disk_set *set)
+{
+	return disk_set_count_members(set) == set->area.super.disk_count;
+}
+/* Return the bit of a member in rf_area.present, or 0 for any other device. */
+static inline uint32_t disk_member_bit(const struct disk *d)
+{
+	return d->role == DISK_MEMBER ? 1u << d->super.disk_index : 0;
+}
 /* Return a clause that explains a role, for use after "because". */
 const char *disk_role_text(enum disk_role role);
 /* Return the first device with the role DISK_DUPLICATE, or NULL if there is none. */
@@ -167,6 +182,8 @@ void merge_set_readahead(struct merge_reader *g, uint64_t from_bytes, uint64_t t
 void merge_free(struct merge_reader *g);
 void merge_read(struct merge_reader *g, const struct disk_set *set, const struct record *r,
 		struct merged_record *m);
+/* Return true if the record is valid on a majority of the area's disks. */
+bool merge_has_majority(const struct disk_set *set, const struct merged_record *m);
 const char *merge_verdict_text(unsigned verdict, int error);
 
 /* The same, decoded: a twin of its kind (codec.h). False: no disk has a readable one. m may

@@ -96,13 +96,13 @@ int disk_set_check_no_change(const struct disk_set *set)
 			     paths[0]);
 }
 
-/* Reads the newest notice of the set; its sequence is 0 if there is none. Returns the number of
- * disks that could be read. */
-static unsigned read_newest_change_record(const struct disk_set *set,
+/* Read the newest change record of the set. Its sequence is 0 if there is none. Return one bit
+ * for each member that could be read. */
+static uint32_t read_newest_change_record(const struct disk_set *set,
 					  struct rf_change_record *newest)
 {
 	void *header = disk_alloc_buffer(RF_STRIDE_MIN);
-	unsigned readable = 0;
+	uint32_t readable = 0;
 	struct rf_change_record n;
 
 	newest->seq = 0;
@@ -113,7 +113,7 @@ static unsigned read_newest_change_record(const struct disk_set *set,
 
 		if (disk_read(d, header, RF_STRIDE_MIN, at))
 			continue;
-		readable++;
+		readable |= disk_member_bit(d);
 		if (rf_change_record_decode(header, &n) && n.seq > newest->seq)
 			*newest = n;
 	}
@@ -129,9 +129,9 @@ static unsigned read_newest_change_record(const struct disk_set *set,
 int disk_set_check_not_copied(const struct disk_set *set)
 {
 	struct rf_change_record n;
-	unsigned readable = read_newest_change_record(set, &n);
+	uint32_t readable = read_newest_change_record(set, &n);
 
-	if (readable < set->count && readable <= set->area.super.disk_count / 2u)
+	if (readable != set->area.present && !rf_store_is_majority(&set->area.store, readable))
 		return fail(RF_EXIT_IO,
 			    "%s: failed to read the change record from a majority of the "
 			    "quorum disks, "
@@ -354,12 +354,10 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv)
 /* What counted is on a majority of the disks: fewer may all have missed it. */
 void disk_set_warn_minority(const struct disk_set *set)
 {
-	unsigned disks = set->area.super.disk_count;
-
-	if (set->count && set->count < disks / 2 + 1)
+	if (set->count && !rf_area_has_majority(&set->area))
 		note("the area has %u disks and this is %u of them: the newest may lie on the "
 		     "others",
-		     disks, set->count);
+		     set->area.super.disk_count, disk_set_count_members(set));
 }
 
 int disk_set_open_available(struct disk_set *set, int argc, char **argv)

@@ -106,6 +106,16 @@ void merge_read(struct merge_reader *g, const struct disk_set *set, const struct
 			m->copies_differ = true;
 }
 
+bool merge_has_majority(const struct disk_set *set, const struct merged_record *m)
+{
+	uint32_t valid = 0;
+
+	for (unsigned i = 0; i < set->count; i++)
+		if (m->verdict[i] == RF_RECORD_OK)
+			valid |= disk_member_bit(&set->disk[i]);
+	return rf_store_is_majority(&set->area.store, valid);
+}
+
 const char *merge_verdict_text(unsigned verdict, int error)
 {
 	if (verdict != RECORD_IO_ERROR)

@@ -25,11 +25,8 @@ static bool read_majority_record(struct proof_reader *r, enum rf_kind kind, uint
 {
 	const struct record record = record_locate(&r->set->area.super, kind, volume, index, 0);
 	bool any = merge_decode(&r->merge, r->set, &record, &r->record, decoded, bytes);
-	unsigned good = 0;
 
-	for (unsigned i = 0; i < r->set->count; i++)
-		good += r->record.verdict[i] == RF_RECORD_OK;
-	return any && good >= mailbox_majority(r->set);
+	return any && merge_has_majority(r->set, &r->record);
 }
 
 static bool read_history_entry(struct proof_reader *r, uint32_t volume, uint64_t epoch,

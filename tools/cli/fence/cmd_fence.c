@@ -231,7 +231,7 @@ static int fence_in_worker(int argc, char **argv)
  * the incarnation that it names is over. */
 static int check_unfence_allowed(const struct stop_request *s, const struct mailbox_state *box)
 {
-	if (box->readable < mailbox_majority(&s->set))
+	if (box->readable < rf_area_majority(&s->set.area))
 		return fail(RF_EXIT_CANNOT_TELL,
 			    "the mailbox of node %u is unreadable on %u disks: whether an "
 			    "order stands there cannot be told",

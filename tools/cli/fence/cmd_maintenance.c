@@ -51,7 +51,7 @@ static int read_mailbox_majority(const struct disk_set *set, uint32_t node,
 {
 	extend_disk_deadline(set);
 	mailbox_read(set, node, box);
-	if (box->readable >= mailbox_majority(set))
+	if (box->readable >= rf_area_majority(&set->area))
 		return 0;
 	return fail(RF_EXIT_CANNOT_TELL,
 		    "%s: the mailbox of node %u cannot be read: see `ringfence verify`",
@@ -87,7 +87,7 @@ static int write_node_maintenance(const struct disk_set *set, uint32_t node,
 			mail = box.stop[i];
 	mail.seq = box.seq + 1;
 	mail.maintenance = *m;
-	if (mailbox_write(set, node, &mail) >= mailbox_majority(set))
+	if (mailbox_write(set, node, &mail) >= rf_area_majority(&set->area))
 		return 0;
 	return fail(
 		RF_EXIT_IO,

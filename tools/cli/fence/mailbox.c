@@ -19,11 +19,6 @@ static void ignore_activity(const char *path, const char *what)
 
 void (*mailbox_set_activity)(const char *path, const char *what) = ignore_activity;
 
-unsigned mailbox_majority(const struct disk_set *set)
-{
-	return set->area.super.disk_count / 2u + 1u;
-}
-
 /* ---- the disks of one area ---- */
 
 static int check_mailbox_disk(const struct disk *d)
@@ -96,7 +91,7 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 	}
 	if (i == count)
 		disk_set_drop_nonmembers(set);
-	if (i == count && set->count && set->count >= mailbox_majority(set))
+	if (i == count && rf_area_has_majority(&set->area))
 		return disk_set_check_no_change(set);
 	if (!last)
 		last = fail(RF_EXIT_BAD_VALUE,
@@ -245,7 +240,6 @@ unsigned mailbox_count_stored(const struct disk_set *set, uint32_t node,
 
 bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot)
 {
-	unsigned i, good = 0;
 	struct merge_reader g;
 	struct merged_record m;
 	bool ok;
@@ -253,8 +247,6 @@ bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot
 	mailbox_set_activity(set->disk[0].path, "reading a slot");
 	merge_init(&g, set);
 	ok = merge_read_slot(&g, set, node, &m, slot);
-	for (i = 0; i < set->count; i++)
-		good += m.verdict[i] == RF_RECORD_OK;
 	merge_free(&g);
-	return ok && good >= mailbox_majority(set);
+	return ok && merge_has_majority(set, &m);
 }

@@ -13,9 +13,9 @@
 /*
  * Opens the disks of one area for writing. A disk of a set that cannot be opened is
  * said and left out. Exit code: 0 = a majority of the area's disks is open; else why.
+ * The set then holds only members, so a count of its disks compares with rf_area_majority().
  */
 int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]);
-unsigned mailbox_majority(const struct disk_set *set);
 
 /* What stands in the mailbox of a node, over all disks. */
 struct mailbox_state {

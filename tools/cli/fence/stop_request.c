@@ -43,7 +43,7 @@ int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnat
 		.maintenance = box.maintenance,
 		.confirmed_off = s->is_confirmed_off};
 	s->disks_written = mailbox_write(&s->set, s->node, &s->order);
-	if (s->disks_written >= mailbox_majority(&s->set))
+	if (s->disks_written >= rf_area_majority(&s->set.area))
 		return 0;
 	return fail(RF_EXIT_IO,
 		    "node %u is NOT stopped: the order stands on %u of %u quorum disks, a "
@@ -156,7 +156,8 @@ static int report_stop_timeout(const struct stop_request *s, bool readable)
 static int check_request_still_stored(struct stop_request *s)
 {
 	if (s->method == STOP_LEASE_EXPIRED && !s->node_stopped.has_later_incarnation &&
-	    mailbox_count_stored(&s->set, s->node, &s->order) < mailbox_majority(&s->set)) {
+	    mailbox_count_stored(&s->set, s->node, &s->order) <
+		    rf_area_majority(&s->set.area)) {
 		s->method = STOP_UNVERIFIED;
 		return fail(RF_EXIT_IO, "node %u: somebody replaced the order: try again",
 			    s->node);

@@ -128,7 +128,7 @@ int repair_accept_identity(struct disk_set *set, bool dry_run)
 	unsigned accepted = moved;
 	int rc;
 
-	if (moved && set->count < set->area.super.disk_count)
+	if (moved && !disk_set_is_complete(set))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "volume '%s' lies on one of these devices, too: name all %u "
 			    "quorum disks",

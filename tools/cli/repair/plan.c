@@ -44,7 +44,7 @@ static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set
 {
 	struct repair p = make_epoch_repair(set, volume);
 
-	if (set->count < set->area.super.disk_count)
+	if (!disk_set_is_complete(set))
 		return; /* the newest may lie on the others */
 	if (epoch_scan_shows_rollback(l))
 		snprintf(p.reason, sizeof(p.reason),

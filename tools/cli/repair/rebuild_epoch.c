@@ -106,7 +106,7 @@ static bool derive_epoch_record(const struct disk_set *set, struct merge_reader 
 				uint32_t volume, const struct ballot_tally *v,
 				struct rf_epoch *e, char why[280])
 {
-	unsigned majority = set->area.super.disk_count / 2 + 1;
+	unsigned majority = rf_area_majority(&set->area);
 
 	if (!v->highest) {
 		e->state = RF_EPOCH_NONE;
@@ -145,9 +145,9 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 	struct ballot_tally v;
 
 	memset(e, 0, sizeof(*e));
-	if (set->count < set->area.super.disk_count) {
+	if (!disk_set_is_complete(set)) {
 		snprintf(why, 280, "the area has %u disks, %u were given: name all of them",
-			 set->area.super.disk_count, set->count);
+			 set->area.super.disk_count, disk_set_count_members(set));
 		return false;
 	}
 	tally_ballots(&v, set, g, volume);

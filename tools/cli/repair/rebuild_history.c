@@ -97,7 +97,7 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 	struct rf_history h = {.seq = 1};
 	struct rf_epoch e;
 
-	if (set->count < set->area.super.disk_count)
+	if (!disk_set_is_complete(set))
 		return false;
 	if (was_entry_never_used(&s, r->index)) {
 		snprintf(p->reason, sizeof(p->reason),

@@ -61,31 +61,19 @@ static void plan_superblock_sync(const struct disk_set *set, const void *raw, st
 
 /* ---- from other disks ---- */
 
-static unsigned count_unreadable_copies(const struct disk_set *set,
-					const struct merged_record *m)
-{
-	unsigned i, n = 0;
-
-	for (i = 0; i < set->count; i++)
-		n += m->verdict[i] != RF_RECORD_OK;
-	return n;
-}
-
 static void plan_copy_from_majority(const struct disk_set *set, const struct merged_record *m,
 				    struct repair *p)
 {
-	unsigned bad = count_unreadable_copies(set, m), disks = set->area.super.disk_count;
-
-	if (disks == 1) {
+	if (set->area.super.disk_count == 1) {
 		set_repair_verdict(p, REPAIR_REFUSE,
 				   p->record.kind == RF_KIND_BALLOT
 					   ? "what this node promised is nowhere else"
 					   : "it is nowhere else");
-	} else if (set->count < disks) {
+	} else if (!disk_set_is_complete(set)) {
 		set_repair_verdict(p, REPAIR_REFUSE,
 				   "only all disks of the area together can prove it: name "
 				   "all of them");
-	} else if (2 * bad >= disks) {
+	} else if (!merge_has_majority(set, m)) {
 		set_repair_verdict(p, REPAIR_REFUSE,
 				   "it is lost on most disks: the copies left may be older "
 				   "than what counted");
@@ -108,9 +96,8 @@ static void plan_epoch_repair(const struct disk_set *set, struct merge_reader *g
 		    !rf_epoch_decode(m->raw, &set->area.super.id, r->volume, &sector);
 
 	/* what lies there is enough, only this disk has lost it */
-	if (have && set->area.super.disk_count > 1 &&
-	    2 * count_unreadable_copies(set, m) < set->area.super.disk_count &&
-	    set->count == set->area.super.disk_count) {
+	if (have && set->area.super.disk_count > 1 && merge_has_majority(set, m) &&
+	    disk_set_is_complete(set)) {
 		plan_copy_from_majority(set, m, p);
 		return;
 	}
@@ -164,7 +151,7 @@ static void plan_mailbox_repair(const struct disk_set *set, const struct merged_
 {
 	if (set->area.super.disk_count > 1)
 		plan_copy_from_majority(set, m, p);
-	if (set->count < set->area.super.disk_count) {
+	if (!disk_set_is_complete(set)) {
 		set_repair_verdict(p, REPAIR_LEAVE, "the next order writes it anew");
 	} else if (p->verdict != REPAIR_WRITE) {
 		rf_mailbox_encode(p->raw, &set->area.super.id, p->record.index,
@@ -287,7 +274,7 @@ static void plan_record_copy_repair(const struct disk_set *set, struct merge_rea
 	} else {
 		repair_out_of_range(set, g->buf[p->disk], p);
 	}
-	p->needs_new_epoch &= set->count == set->area.super.disk_count;
+	p->needs_new_epoch &= disk_set_is_complete(set);
 }
 
 void repair_plan_record(const struct disk_set *set, struct merge_reader *g,

@@ -41,28 +41,33 @@ struct disk_replacement {
  * (daemon/lib/area/area.c). */
 static uint64_t next_superblock_seq(const struct disk_set *set)
 {
-	uint64_t seq = 0;
+	return rf_area_newest_seq(&set->area) + 1;
+}
 
-	for (unsigned i = 0; i < set->count; i++)
-		if (set->disk[i].super.seq > seq)
-			seq = set->disk[i].super.seq;
-	return seq + 1;
+/* Every given disk receives the new sequence, which would make a replaced disk valid again. */
+static int reject_nonmembers(const struct disk_set *set)
+{
+	for (const struct disk *d = set->disk; d < set->disk + set->count; d++)
+		if (d->role != DISK_MEMBER)
+			return fail(RF_EXIT_BAD_VALUE,
+				    "%s: cannot be used as a source, because %s. Name only the "
+				    "remaining quorum disks",
+				    d->path, disk_role_text(d->role));
+	return 0;
 }
 
 static int choose_missing_disk_index(struct disk_replacement *j)
 {
-	unsigned present = 0, i = 0;
+	unsigned i = 0;
 
-	for (unsigned k = 0; k < j->set->count; k++)
-		present |= 1u << j->set->disk[k].super.disk_index;
-	while (present >> i & 1)
+	while (rf_area_has_disk(&j->set->area, i))
 		i++;
 	if (i >= j->set->area.super.disk_count)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "no quorum disk of '%s' is missing: all %u were "
 			    "given",
 			    j->set->area.super.cluster_name, j->set->area.super.disk_count);
-	if (j->set->count < j->set->area.super.disk_count / 2u + 1u)
+	if (!rf_area_has_majority(&j->set->area))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "the area has %u quorum disks: give all that are left, a majority "
 			    "at least",
@@ -439,7 +444,9 @@ int repair_replace_disk(const struct disk_set *set, const char *path, bool dry_r
 	j->set = set;
 	j->disk.fd = -1;
 	merge_init(&j->merge, set);
-	rc = choose_missing_disk_index(j);
+	rc = reject_nonmembers(set);
+	if (!rc)
+		rc = choose_missing_disk_index(j);
 	if (!rc)
 		rc = open_replacement_disk(j, path);
 	if (!rc && !dry_run)
