@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Opening a quorum area: the assembly of several disks, change records and paths. */
 #include "area_fixture.h"
+#include "tools/cli/fence/mailbox.h"
 
 /* ---- several disks ---- */
 
@@ -120,6 +121,107 @@ static void replaced_disk_never_counts(void **state)
 	assert_int_equal(set.count, 2);
 	assert_string_equal(set.disk[0].path, set_path[1]);
 	disk_set_close(&set);
+}
+
+/* Open the first `count` paths as the tool does, and check the members and the majority. */
+static void assert_tool_members(struct disk_set *set, unsigned count, uint32_t members,
+				bool is_majority)
+{
+	char *argv[] = {set_path[0], set_path[1], set_path[2]};
+	const struct merged_record all_valid = {
+		.verdict = {RF_RECORD_OK, RF_RECORD_OK, RF_RECORD_OK}};
+
+	assert_int_equal(disk_set_open(set, (int)count, argv), 0);
+	assert_int_equal(set->count, count);
+	assert_int_equal(set->area.present, members);
+	assert_int_equal(rf_area_has_majority(&set->area), is_majority);
+	assert_int_equal(merge_has_majority(set, &all_valid), is_majority);
+	assert_false(disk_set_is_complete(set));
+}
+
+/* Return the exit code of opening the first `count` paths to write a mailbox. */
+static int open_set_mailboxes(unsigned count)
+{
+	const char *const paths[] = {set_path[0], set_path[1], set_path[2]};
+	struct disk_set set;
+	int rc = mailbox_open(&set, count, paths);
+
+	assert_int_equal(set.count, disk_set_count_members(&set));
+	disk_set_close(&set);
+	return rc;
+}
+
+static void tool_does_not_count_duplicate(void **state)
+{
+	struct rf_super s = set_superblock(0);
+	struct disk_set set;
+
+	(void)state;
+	for (unsigned i = 0; i < 2; i++) {
+		s.voters[0] = i ? 3 : 7; /* the same settings, then other settings */
+		write_set_disk(1, &s);
+		assert_tool_members(&set, 2, 0x1, false);
+		assert_ptr_equal(disk_set_find_duplicate(&set), &set.disk[1]);
+		assert_string_equal(set.disk[1].duplicate_of, set_path[0]);
+		disk_set_close(&set);
+		assert_int_equal(open_set_mailboxes(3), RF_EXIT_BAD_VALUE);
+	}
+}
+
+static void tool_does_not_count_replaced_disk(void **state)
+{
+	struct disk_set set;
+
+	(void)state;
+	for (uint8_t i = 1; i < 3; i++) {
+		struct rf_super s = set_superblock(i);
+
+		s.seq = 2;
+		write_set_disk(i, &s);
+	}
+	assert_tool_members(&set, 2, 0x2, false);
+	assert_int_equal(set.disk[0].role, DISK_REPLACED);
+	assert_int_equal(repair_replace_disk(&set, path, true), RF_EXIT_BAD_VALUE);
+	disk_set_close(&set);
+	assert_tool_members(&set, 3, 0x6, true);
+	assert_int_equal(repair_replace_disk(&set, path, true), RF_EXIT_BAD_VALUE);
+	disk_set_close(&set);
+	assert_int_equal(open_set_mailboxes(2), RF_EXIT_BAD_VALUE);
+	assert_int_equal(open_set_mailboxes(3), 0);
+}
+
+static void tool_uses_settings_of_most_disks(void **state)
+{
+	struct rf_super s = set_superblock(0);
+	struct disk_set set;
+
+	(void)state;
+	s.voters[0] = 3;
+	write_set_disk(0, &s);
+	assert_tool_members(&set, 3, 0x6, true);
+	assert_int_equal(set.disk[0].role, DISK_DIFFERENT);
+	assert_int_equal(set.area.super.voters[0], 7);
+	disk_set_close(&set);
+	assert_int_equal(open_set_mailboxes(2), RF_EXIT_BAD_VALUE);
+	assert_int_equal(open_set_mailboxes(3), 0);
+}
+
+static void tool_area_owns_its_descriptors(void **state)
+{
+	char *argv[] = {set_path[0]};
+	struct disk_set set;
+	int area_fd, disk_fd;
+
+	(void)state;
+	assert_int_equal(disk_set_open(&set, 1, argv), 0);
+	assert_int_equal(disk_reopen_writable(&set.disk[0], false), 0);
+	area_fd = set.area.fd[0];
+	disk_fd = set.disk[0].fd;
+	assert_int_equal(fcntl(area_fd, F_GETFL) & O_ACCMODE, O_RDONLY);
+	assert_int_equal(fcntl(disk_fd, F_GETFL) & O_ACCMODE, O_RDWR);
+	disk_set_close(&set);
+	assert_int_equal(fcntl(area_fd, F_GETFL), -1);
+	assert_int_equal(fcntl(disk_fd, F_GETFL), -1);
 }
 
 static void moved_disk_needs_change_record(void **state)
@@ -363,6 +465,14 @@ int main(void)
 		cmocka_unit_test_setup_teardown(wrong_disk_never_counts, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(replaced_disk_never_counts, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(tool_does_not_count_duplicate, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(tool_does_not_count_replaced_disk, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(tool_uses_settings_of_most_disks, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(tool_area_owns_its_descriptors, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(moved_disk_needs_change_record, create_set,
 						remove_set),
