@@ -92,7 +92,7 @@ for kind in flush zero discard; do
 done
 uevents "uevents of a takeover" open/- shut/superseded
 if [ -e $trace/events/ringfence ]; then
-	for event in rf_grant rf_shut rf_reject_log; do
+	for event in rf_grant rf_shut rf_refuse; do
 		grep -q "$event: " $trace/trace && ok "tracepoint $event" || { not_ok "tracepoint $event"; tail -n 5 $trace/trace; }
 	done
 else
