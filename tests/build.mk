@@ -72,6 +72,9 @@ check: rf_suites = $(CHECK_SUITES)
 check-system: rf_suites = $(SYSTEM_SUITES)
 check-long: rf_suites = $(LONG_SUITES)
 
+# The duration of each torture and soak test, unless MINUTES is given on the command line.
+check-long: export MINUTES = 2
+
 check check-fast check-system check-long:
 	+@$(rf_make) all
 	+@$(rf_make) -k $(rf_prebuild) || :
