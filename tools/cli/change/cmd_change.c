@@ -85,17 +85,6 @@ static int add_configured_disks(void)
 	return rc;
 }
 
-/* Return true if the disk has the same settings as most disks of the set. */
-static bool matches_most_disks(const struct disk_set *set, const struct disk *d)
-{
-	struct rf_super supers[sizeof(set->disk) / sizeof(set->disk[0])] = {{.seq = 0}};
-
-	for (unsigned i = 0; i < set->count; i++)
-		supers[i] = set->disk[i].super;
-	return rf_area_compare(&supers[rf_area_pick_reference(supers, set->count)],
-			       &d->super) == RF_AREA_SAME;
-}
-
 /* An area without a notice is as one whose last change is done. */
 static int open_unchanged_area(struct rf_redirect *r, bool write)
 {
@@ -110,7 +99,7 @@ static int open_unchanged_area(struct rf_redirect *r, bool write)
 				  "%s: holds a copy or an export of the area: name the disk "
 				  "itself",
 				  d->path);
-		if (!rc && !matches_most_disks(&set, d)) {
+		if (!rc && d->role == DISK_DIFFERENT) {
 			note("%s: the superblock differs from that of the other quorum disks, "
 			     "so this disk is not used. Compare them with `ringfence dump "
 			     "--record superblock`",
