@@ -170,7 +170,7 @@ server_dead() {
 	WRITABLE=$NOBODY
 	kill -KILL "$LAB_TARGET"
 	wait "$LAB_TARGET" 2>/dev/null
-	told "NBD server dead" "$LAB_LEADER" fence 'no answer from nbd.*ringfence-target' \
+	told "NBD server dead" "$LAB_LEADER" fence 'no answer from .*nbd.*ringfence-target' \
 		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'nobody can write'
 	lab_target
 }
@@ -178,8 +178,8 @@ server_dead() {
 server_hangs() {
 	WRITABLE=$NOBODY
 	kill -STOP "$LAB_TARGET"
-	told "NBD server hangs" "$LAB_LEADER" fence 'no answer from nbd.*ringfence-target' \
-		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'no answer from nbd'
+	told "NBD server hangs" "$LAB_LEADER" fence 'no answer from .*nbd.*ringfence-target' \
+		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'no answer from .*nbd'
 	kill -CONT "$LAB_TARGET"
 }
 
