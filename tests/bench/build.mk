@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Benchmarks print numbers; they are no part of `make check`.
+# Benchmarks print numbers; no check target runs them.
 
 .PHONY: bench-failover bench-idle bench-commands bench-peers bench-scale bench-steady
 

@@ -104,7 +104,7 @@ E2E_TESTS := \
 check-e2e: all $(RF_E2E_EXTRA)
 	@RF_SIDE_BY_SIDE=3 tests/lib/run e2e $(E2E_TESTS)
 
-# Random faults, for as long as wanted; no part of `make check`.
+# Random faults, for as long as wanted; `make check-long` includes a short run.
 MINUTES ?= 5
 
 .PHONY: torture-e2e

@@ -2,7 +2,7 @@
 # Fuzzers: libFuzzer with ASan and UBSan, over the product's own sources.
 #
 #   make fuzz SECONDS=600          every fuzzer for that long
-#   make check-fuzz                a short run of each, part of `make check`
+#   make check-fuzz                a short run of each, part of `make check-system`
 
 FUZZ_DIR := build/fuzz
 FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_name \

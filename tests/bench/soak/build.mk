@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Uptime at a heartbeat of 2 ms, for as long as wanted; no part of `make check`.
+# Uptime at a heartbeat of 2 ms, for as long as wanted; `make check-long` includes a short run.
 
 .PHONY: soak
 

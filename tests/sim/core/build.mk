@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The simulator: the real core and node.c in a world of virtual time.
 #
-#   make sim SEEDS=1..200000 JOBS=2     a long run
-#   make check-sim                      2,000 seeds, part of `make check`
-#   make check-mutants                  each rule removed once: an oracle must break
+#   make sim SEEDS=1..200000 JOBS=2   a long run
+#   make check-sim                    2,000 seeds, part of `make check-system`
+#   make check-mutants                each rule removed once: an oracle must break
 
 RF_SIM_SOURCES := \
 	daemon/node/decision_text.c \

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Days of a cluster: the daemon that ships, under a simulated kernel (daemon_sim.h).
 #
-#   make check-sim-daemon                 one day with a fault an hour, part of `make check`
-#   make sim-daemon DAYS=30 JOBS=2        more of them, in clusters side by side
-#   make sim-daemon DAYS=3 SEED=77        other days
+#   make check-sim-daemon            one day with a fault an hour, part of `make check-system`
+#   make sim-daemon DAYS=30 JOBS=2   more of them, in clusters side by side
+#   make sim-daemon DAYS=3 SEED=77   other days
 
 RF_DAYS_CALLS := tests/sim/daemon/call_files.c tests/sim/daemon/call_process.c tests/sim/daemon/call_sockets.c \
 	tests/sim/daemon/io_uring.c

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The explorer of the reservation driver: the real one against a model of a target.
 #
-#   make sim-reservation SEEDS=1..500000 JOBS=2     a long run
-#   make check-sim-reservation                      10,000 seeds, and each rule removed once
+#   make sim-reservation SEEDS=1..500000 JOBS=2   a long run
+#   make check-sim-reservation                    10,000 seeds, and each rule removed once
 
 RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep open poll \
 	read recv rf_pr_parse_full_status rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_acquire send stat timerfd_create \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Scenarios: sentences of the protocol as scripts, in the simulator's world.
 #
-#   make check-scenario         all of them
+#   make check-scenario           all of them
 #   make check-scenario-mutants   each must fail when the rule that it names is gone
 
 $(eval $(call rf_program,rf-scenario,\

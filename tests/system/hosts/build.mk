@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Other hosts than this one: what the table of ringfence-install(7) says. Only the first is a
-# part of `make check`; the others need root, and fetch what they need.
+# part of `make check-system`; the others need root, and fetch what they need.
 #
-#   make check-no-io-uring      where io_uring is refused; the demo both ways
-#   make check-debian-stable         on the current Debian stable. RELEASE= another, SUITES= other suites
-#   make check-rpm          RPM packages: linted, installed, upgraded, removed
-#   make check-firewall     under a running firewalld, and ufw
-#   make check-container    the page's example under Podman
-#   make check-oldest-kernel       a failover on Linux 5.10
+#   make check-no-io-uring     where io_uring is refused; the demo both ways
+#   make check-debian-stable   on the current Debian stable. RELEASE= another, SUITES= other suites
+#   make check-rpm             RPM packages: linted, installed, upgraded, removed
+#   make check-firewall        under a running firewalld, and ufw
+#   make check-container       the page's example under Podman
+#   make check-oldest-kernel   a failover on Linux 5.10
 
 RELEASE ?= stable
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The black-box test of data integrity; see ringfence-hacking(7).
 #
-#   make check-integrity                  every fault once for every fence; part of `make check`
+#   make check-integrity                  every fault once for every fence; part of `make check-system`
 #   make check-integrity MINUTES=30       all fences side by side for half an hour
 #   make check-integrity FENCE="gate expiry" SEED=7
 #   make check-integrity TREE=../old      test the programs and the module of another built tree
