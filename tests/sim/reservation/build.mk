@@ -8,14 +8,14 @@ RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep o
 	read recv rf_pr_parse_full_status rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_acquire send stat timerfd_create \
 	timerfd_settime
 
-$(eval $(call rf_program,rf-sim-reservation,\
-	tests/sim/reservation/recovery.c tests/sim/reservation/chained.c tests/sim/reservation/doctor.c tests/sim/reservation/faults.c \
-	tests/sim/reservation/fiber.c tests/sim/reservation/host.c \
-	tests/sim/reservation/kernel.c tests/sim/reservation/main.c tests/sim/reservation/oracle.c tests/sim/reservation/scsi.c \
-	tests/sim/reservation/target.c tests/sim/reservation/worker.c tests/sim/reservation/writer.c \
-	fence/fencer/chain/chain.c fence/fencer/chain/job.c fence/fencer/chain/capabilities.c fence/fencer/chain/method.c fence/fencer/multi_device.c fence/fencer/driver.c fence/fencer/params.c fence/fencer/reservation/driver.c fence/fencer/reservation/device.c fence/fencer/reservation/monitor.c fence/fencer/reservation/nvme.c \
-	fence/fencer/reservation/parse.c fence/fencer/reservation/scsi.c fence/fencer/reservation/commands.c fence/fencer/reservation/acquire.c fence/fencer/reservation/probe.c \
-	fence/fencer/reservation/aborts.c fence/fencer/reservation/drain.c fence/fencer/reservation/queue_probe.c,librf-format))
+# Product files are listed by name, because the simulator replaces some of their neighbours and
+# the mutant build knows only the rules of the reservation driver and the chain.
+$(eval $(call rf_program,rf-sim-reservation,$(call rf_sources,tests/sim/reservation) \
+	$(addprefix fence/fencer/,driver.c multi_device.c params.c) \
+	$(addprefix fence/fencer/chain/,capabilities.c chain.c job.c method.c) \
+	$(addprefix fence/fencer/reservation/,aborts.c acquire.c commands.c device.c drain.c driver.c \
+		monitor.c nvme.c parse.c probe.c queue_probe.c scsi.c) \
+	daemon/lib/format/fence_caps.c))
 $(B)/bin/rf-sim-reservation: private LDLIBS += $(RF_RESERVE_WRAPS:%=-Wl,--wrap=%)
 
 .PHONY: sim-reservation sim-reservation-mutants check-sim-reservation
