@@ -92,7 +92,14 @@ for i in 1 2 3; do
 done
 faults=0
 cuts=0
-hosts_of() { echo "$(node_pid $1) $(children "$(node_pid $1)")"; }
+# A fencer that was restarted is a child of ringfence-start, not of the daemon.
+list_helpers() {
+	for child in $(children "$(node_pid $1)"); do
+		echo "$child"
+		[ "$(cat "/proc/$child/comm" 2>/dev/null)" != ringfence-start ] || children "$child"
+	done
+}
+hosts_of() { echo "$(node_pid $1) $(list_helpers $1)"; }
 
 fault_kill() { # kill -9 of the leader's daemon and its helpers
 	pids=$(hosts_of $old)
@@ -116,9 +123,11 @@ fault_orphan() { # kill -9 of the daemon alone: its fencer shuts the gate at onc
 	start_node $old
 }
 fault_fencer() { # its fencer alone dies: the one that comes after it shuts the gate for good
-	for p in $(children "$(node_pid $old)"); do
-		tr '\0' ' ' <"/proc/$p/cmdline" | grep -q 'fencer gate ' && kill -9 "$p"
+	killed=
+	for p in $(list_helpers $old); do
+		tr '\0' ' ' <"/proc/$p/cmdline" | grep -q 'fencer gate ' && kill -9 "$p" && killed=$p
 	done
+	[ -n "$killed" ] || { not_ok "node $old has no fencer process"; return; }
 	wait_leader "kill -9 of the fencer alone" 30000 $old
 	is "kill -9 of the fencer alone: the gate shut" shut "$(is_shut $old && echo shut)"
 }
@@ -203,7 +212,7 @@ if [ -n "$restarts" ]; then
 	bench_restart
 	inject nobody_comes
 elif [ -z "$minutes" ]; then
-	for f in ${FAULTS:-kill stop orphan fencer freeze stall cut resign}; do inject $f; done
+	for f in ${FAULTS:-kill stop orphan fencer fencer fencer freeze stall cut resign}; do inject $f; done
 else
 	end=$(($(clock) + minutes * 60000000000))
 	while [ "$(clock)" -lt $end ]; do
