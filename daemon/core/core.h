@@ -106,8 +106,7 @@ struct rf_event {
 			uint32_t verb; /* RF_FENCE_*; 0 = SHUT by itself */
 			uint64_t epoch;
 			uint32_t result;       /* enum rf_fence_result */
-			uint64_t ruling_epoch; /* STALE: the epoch that rules there; 0 = not
-						  said */
+			uint64_t ruling_epoch; /* STALE: the fence's epoch; 0 = unknown */
 		} fence;
 		struct {
 			uint32_t volume, hook; /* enum rf_hook */

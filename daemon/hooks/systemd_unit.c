@@ -169,7 +169,7 @@ static bool apply_to_units(int (*action)(const char *unit), const char *template
 
 static struct unit_stop_state {
 	uint64_t epoch;
-	uint64_t independent_until_ns; /* so long it is believed that nobody follows */
+	uint64_t independent_until_ns; /* until then, assume that no unit depends on it */
 	bool stopped; /* at lost: for demote systemd would load the unit again */
 } stop_states[RF_VOLUMES_MAX];
 

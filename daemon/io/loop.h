@@ -51,7 +51,8 @@ struct rf_timer {
 
 /*
  * entries: operations in flight the loop should take without submitting early.
- * 0: err says who forbids io_uring (uring_probe.h), or is empty. -errno and one line in err.
+ * Return 0, or -errno with a message in err. After success, err is empty or states why
+ * io_uring is unavailable (uring_probe.h).
  */
 int rf_loop_open(struct rf_loop **loop, unsigned entries, char *err, size_t err_bytes);
 void rf_loop_close(struct rf_loop *loop);

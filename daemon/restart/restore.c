@@ -54,7 +54,8 @@ static bool is_old_daemon_alive(int fd)
 	return is_alive;
 }
 
-/* -1: none waits. That a daemon runs, the control socket will say. */
+/* Connect to the state holder. Return -1 if there is none. A running daemon is detected later,
+ * at the control socket. */
 static int connect_to_holder(const struct daemon *d)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
