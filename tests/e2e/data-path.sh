@@ -6,7 +6,12 @@
 
 # start_with_fence FENCE
 start_with_fence() {
-	[ -z "${LAB_DAEMON[1]-}" ] || lab_stop_process "${LAB_DAEMON[1]}"
+	if [ -n "${LAB_DAEMON[1]-}" ]; then
+		# A daemon that stops while it joins leaves all gates open in its slot (rule FIRST_OPEN),
+		# and a daemon with another fence cannot revoke them.
+		must 20 "a leader" lab_find_leader
+		lab_stop_node 1
+	fi
 	LAB_FENCE=$1 lab_conf 1 >"$LAB/node1.conf"
 	lab_node 1
 	must 20 "the daemon answers" tool 1 devices vol0
