@@ -5,8 +5,10 @@
 
 #include "tools/common/tool.h"
 
+#define GROUP(title)
 #define COMMAND(name, ...) extern const struct command_handler cmd_##name;
 #include "commands.def"
 #undef COMMAND
+#undef GROUP
 
 #endif

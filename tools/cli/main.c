@@ -1,29 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence: one tool for disks (no daemon needed) and for the cluster. */
+/* The entry point of the ringfence command, which selects and runs a subcommand. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "commands.h"
+#include "help.h"
 
 static const struct command commands[] = {
-#define COMMAND(id, name, args, min, max, brief) {name, args, min, max, brief, &cmd_##id},
+#define GROUP(title)
+#define COMMAND(id, ...) {&cmd_##id, __VA_ARGS__},
 #include "commands.def"
 #undef COMMAND
+#undef GROUP
 };
 
 #define COMMAND_COUNT (sizeof(commands) / sizeof(commands[0]))
-
-static void print_command_list(void)
-{
-	size_t i;
-
-	puts("Usage: ringfence [GLOBAL OPTION...] COMMAND [OPTION...] "
-	     "[ARGUMENT...]\n\nCommands:");
-	for (i = 0; i < COMMAND_COUNT; i++)
-		printf("  %-14s %s\n", commands[i].name, commands[i].brief);
-	puts("\n`ringfence COMMAND --help` explains one. Exit codes: see ringfence(8).");
-}
 
 static const struct command *find_subcommand(const char *name)
 {
@@ -35,33 +27,39 @@ static const struct command *find_subcommand(const char *name)
 	return NULL;
 }
 
-/* A full disk or a closed pipe must not look like success. */
+/*
+ * Flushes standard output and returns the exit status. A write error, such as a full disk or a
+ * closed pipe, turns success into RF_EXIT_IO.
+ */
 static int flush_results(int rc)
 {
 	if (fflush(stdout) || ferror(stdout))
-		return rc ? rc : fail(RF_EXIT_IO, "output could not be written: %m");
+		return rc ? rc : fail(RF_EXIT_IO, "Failed to write to standard output: %m");
 	return rc;
 }
 
 int main(int argc, char **argv)
 {
-	const char *socket = getenv("RINGFENCE_SOCKET"); /* as `ringfence run` hands it down */
+	/* `ringfence run` passes its control socket to the program in this variable. */
+	const char *socket = getenv("RINGFENCE_SOCKET");
 	const struct command *c;
 	int rc;
 
 	if (socket && *socket)
 		tool.socket = socket;
-	rc = opt_parse_global(&argc, &argv, print_command_list);
+	rc = opt_parse_global(&argc, &argv, help_print_commands);
 	if (rc >= 0)
 		return flush_results(rc);
 	if (!argc) {
-		print_command_list();
+		help_print_commands();
 		return RF_EXIT_USAGE;
 	}
 	c = find_subcommand(argv[0]);
 	if (!c)
-		return fail(RF_EXIT_USAGE, "no command '%s': `ringfence --help` lists them",
-			    argv[0]);
+		return fail(
+			RF_EXIT_USAGE,
+			"Unknown command '%s'. Run `ringfence --help` to list the commands.",
+			argv[0]);
 	tool.command = c->name;
 	rc = opt_parse(c, &argc, &argv);
 	if (rc < 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Numbers of the format and of the control socket as words. */
+/* Converts values of the on-disk format and of the control protocol to names and JSON. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Numbers of the format and of the control socket as words. */
+/* Converts values of the on-disk format and of the control protocol to names and JSON. */
 #ifndef RF_TOOLS_CLI_NAMES_H
 #define RF_TOOLS_CLI_NAMES_H
 
@@ -10,29 +10,38 @@
 struct json_object;
 
 #define FLAG_NAMES_BYTES 160
-#define RTT_ASSUMED_US 1000u /* where the network was not measured */
+/* The network round-trip time that is assumed if none was measured. */
+#define RTT_ASSUMED_US 1000u
 
-/* "unknown" for a value without a word; never NULL. */
+/* These functions return the name of a value, or "unknown". They never return NULL. */
 const char *area_place_name(unsigned place);
 const char *quorum_rule_name(unsigned rule);
-/* of roles and causes: daemon/node/decision_text.h */
 const char *slot_state_name(uint32_t state);
 const char *epoch_state_name(uint32_t state);
 const char *mailbox_order_name(uint32_t order);
 const char *control_event_name(unsigned event);
 const char *watchdog_state_name(unsigned state);
-/* Bits as words, joined by commas; "none" or "good" without bits. */
+/*
+ * These functions return the names of the set flags, separated by commas. If no flag is set,
+ * they return "none" and "good" respectively.
+ */
 const char *format_exclusion_methods(char buf[FLAG_NAMES_BYTES], uint32_t methods);
 const char *format_health_flags(char buf[FLAG_NAMES_BYTES], uint32_t health);
 
-/* heartbeat_ms ... epsilon_ppm */
+/* Adds one key for each timing parameter to a JSON object. */
 void out_timing(struct json_object *o, const struct rf_timing *t);
-/* failover_expiry_ms, failover_target_ms with these round trips of disk and network */
+/*
+ * Adds the worst-case failover times for a disk round trip of r_us and a network round trip of
+ * rtt_us to a JSON object.
+ */
 void out_failover_times(struct json_object *o, const struct rf_timing *t, uint32_t r_us,
 			uint32_t rtt_us);
-/* inequalities: each with its values, and whether it holds with a round trip of r_us */
+/*
+ * Adds the array "inequalities", which lists each timing constraint with its values and whether
+ * it holds for a disk round trip of r_us.
+ */
 void out_timing_rules(struct json_object *o, const struct rf_timing *t, uint32_t r_us);
-/* key: array of the bits that are set, counted from `first` */
+/* Adds an array with the numbers of the set bits. The lowest bit has the number `first`. */
 void out_bitmap(struct json_object *o, const char *key, const uint8_t *map, uint32_t bits,
 		uint32_t first);
 

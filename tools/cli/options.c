@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Options: one table line makes parser and --help, so they cannot disagree. */
+/* Parses command-line options according to the same tables that --help prints. */
 #include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
@@ -7,21 +7,25 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "help.h"
 #include "tools/common/tool.h"
 
 #define OPTS_MAX 48
-#define OPT_FIRST 256 /* getopt values of the table, above any character */
+/* The getopt value of the first table entry, which is above every character code. */
+#define OPT_FIRST 256
 
 static bool help_wanted, version_wanted;
 
 static const struct opt global_opts[] = {
-	{"socket", "PATH", "control socket of the daemon", OPT_TEXT, &tool.socket, NULL},
-	{"json", NULL, "JSON instead of text", OPT_FLAG, &tool.json, NULL},
-	{"color", "WHEN", "auto, always or never", OPT_TEXT, &tool.color, NULL},
-	{"quiet", NULL, "(-q) no notes on stderr", OPT_FLAG, &tool.quiet, NULL},
-	{"verbose", NULL, "(-v) more notes on stderr", OPT_FLAG, &tool.verbose, NULL},
-	{"help", NULL, "(-h) this text", OPT_FLAG, &help_wanted, NULL},
-	{"version", NULL, "(-V) version of the tool", OPT_FLAG, &version_wanted, NULL},
+	{"socket", "PATH", "Connect to the daemon at this control socket", OPT_TEXT,
+	 &tool.socket, NULL},
+	{"json", NULL, "Print JSON instead of text", OPT_FLAG, &tool.json, NULL},
+	{"color", "WHEN", "Use colour: auto, always or never", OPT_TEXT, &tool.color, NULL},
+	{"quiet", NULL, "Suppress informational messages (-q)", OPT_FLAG, &tool.quiet, NULL},
+	{"verbose", NULL, "Print more informational messages (-v)", OPT_FLAG, &tool.verbose,
+	 NULL},
+	{"help", NULL, "Show this help (-h)", OPT_FLAG, &help_wanted, NULL},
+	{"version", NULL, "Show the version (-V)", OPT_FLAG, &version_wanted, NULL},
 	{0},
 };
 
@@ -77,7 +81,7 @@ bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms)
 	if (*text < '0' || *text > '9')
 		return false;
 	value = strtod(text, &end);
-	/* digits and a point only: no 0x10, no 1e3 */
+	/* strtod() also accepts forms such as 0x10 and 1e3, which are not valid durations. */
 	if (end != text + strspn(text, "0123456789."))
 		return false;
 	if (!parse_duration_unit(end, bare_seconds, &factor))
@@ -138,15 +142,17 @@ static const char *describe_expected_value(enum opt_kind kind)
 {
 	switch (kind) {
 	case OPT_MS:
-		return "a duration with its unit, as 100ms, 1.5s or 2min, up to 24h";
+		return "Specify a duration with a unit, such as 100ms, 1.5s or 2min, of at "
+		       "most 24h.";
 	case OPT_SEC:
-		return "a duration: seconds, or with a unit as 500ms or 2min";
+		return "Specify a duration in seconds or with a unit, such as 500ms or 2min, "
+		       "of at most 24h.";
 	case OPT_HEX64:
-		return "a hexadecimal number of 64 bits";
+		return "Specify a hexadecimal number of at most 64 bits.";
 	case OPT_LIST:
-		return "no more than 256 of them";
+		return "Use this option at most 256 times.";
 	default:
-		return "a number without sign";
+		return "Specify a non-negative integer within the range of this option.";
 	}
 }
 
@@ -154,38 +160,6 @@ static const struct opt *resolve_option_alias(const struct opt *o)
 {
 	return o->kind == OPT_ALIAS ? o - 1 : o;
 }
-
-/* ---- help ---- */
-
-static void print_option_help(const struct opt *o)
-{
-	char left[64];
-
-	for (; o && o->name; o++) {
-		const struct opt *resolved = resolve_option_alias(o);
-
-		snprintf(left, sizeof(left), "--%s%s%s", o->name, resolved->arg ? " " : "",
-			 resolved->arg ? resolved->arg : "");
-		if (resolved == o)
-			printf("  %-26s %s\n", left, o->help);
-		else
-			printf("  %-26s the same as --%s\n", left, resolved->name);
-	}
-}
-
-static void print_command_help(const struct command *c)
-{
-	printf("Usage: ringfence [GLOBAL OPTION...] %s%s%s%s\n\n%s\n", c->name,
-	       c->handler->opts ? " [OPTION...]" : "", *c->args ? " " : "", c->args, c->brief);
-	if (c->handler->opts) {
-		puts("\nOptions:");
-		print_option_help(c->handler->opts);
-	}
-	puts("\nGlobal options:");
-	print_option_help(global_opts);
-}
-
-/* ---- parsing ---- */
 
 struct opt_set {
 	const struct opt *opt[OPTS_MAX];
@@ -224,7 +198,9 @@ static int handle_short_option(const struct opt_set *s, int c)
 		for (i = 0; i < s->count; i++)
 			if (!strcmp(s->opt[i]->name, "watch"))
 				return store_option_value(s->opt[i], NULL) ? -1 : RF_EXIT_USAGE;
-		return fail(RF_EXIT_USAGE, "no option -w here: see --help");
+		return fail(
+			RF_EXIT_USAGE,
+			"This command does not support -w. Use --help to list its options.");
 	default:
 		return RF_EXIT_USAGE;
 	}
@@ -238,7 +214,7 @@ static int handle_option(const struct opt_set *s, int c, const char *value)
 		return handle_short_option(s, c);
 	o = s->opt[c - OPT_FIRST];
 	if (!store_option_value(o, value))
-		return fail(RF_EXIT_BAD_VALUE, "--%s %s: wants %s",
+		return fail(RF_EXIT_BAD_VALUE, "Invalid value for --%s: '%s'. %s",
 			    s->longs[c - OPT_FIRST].name, value,
 			    describe_expected_value(o->kind));
 	if (o->given)
@@ -251,7 +227,9 @@ static int check_color_option(void)
 	if (!strcmp(tool.color, "auto") || !strcmp(tool.color, "always") ||
 	    !strcmp(tool.color, "never"))
 		return -1;
-	return fail(RF_EXIT_BAD_VALUE, "--color %s: wants auto, always or never", tool.color);
+	return fail(RF_EXIT_BAD_VALUE,
+		    "Invalid value for --color: '%s'. Specify auto, always or never.",
+		    tool.color);
 }
 
 static int parse_option_set(const struct opt_set *s, const char *shorts, int argc, char **argv)
@@ -259,7 +237,7 @@ static int parse_option_set(const struct opt_set *s, const char *shorts, int arg
 	char name[40], *first = argv[0];
 	int c, rc = -1;
 
-	/* it begins its complaints with this */
+	/* getopt_long() prefixes its error messages with argv[0]. */
 	snprintf(name, sizeof(name), "ringfence%s%s", tool.command ? " " : "",
 		 tool.command ? tool.command : "");
 	argv[0] = name;
@@ -277,7 +255,10 @@ static int print_tool_version(void)
 	return 0;
 }
 
-/* Takes the options off the arguments. -1: go on; else the exit code. */
+/*
+ * Parses the options and removes them from the arguments. Returns -1 if the command should run,
+ * or otherwise the exit status.
+ */
 static int consume_options(const struct opt_set *s, const char *shorts, int *argc, char ***argv)
 {
 	int rc = parse_option_set(s, shorts, *argc, *argv);
@@ -297,8 +278,7 @@ int opt_parse_global(int *argc, char ***argv, void (*usage)(void))
 	if (rc >= 0 || !help_wanted)
 		return rc;
 	usage();
-	puts("\nGlobal options:");
-	print_option_help(global_opts);
+	help_print_options("Global options", global_opts);
 	return 0;
 }
 
@@ -313,11 +293,12 @@ int opt_parse(const struct command *c, int *argc, char ***argv)
 	if (rc >= 0)
 		return rc;
 	if (help_wanted) {
-		print_command_help(c);
+		help_print_command(c, global_opts);
 		return 0;
 	}
 	if ((unsigned)*argc < c->min_args || (unsigned)*argc > c->max_args)
-		return fail(RF_EXIT_USAGE, "usage: ringfence %s%s %s", c->name,
+		return fail(RF_EXIT_USAGE,
+			    "Wrong number of arguments. Usage: ringfence %s%s %s", c->name,
 			    c->handler->opts ? " [OPTION...]" : "", c->args);
 	return -1;
 }

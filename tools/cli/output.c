@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Results as JSON or as tables. */
+/* Builds the result of a command as a JSON document, and prints it as JSON or as tables. */
 #include <inttypes.h>
 #include <libsmartcols.h>
 #include <stdarg.h>
@@ -15,8 +15,6 @@
 
 #define VALUE_BYTES 512
 
-/* ---- documents ---- */
-
 struct json_object *out_doc(void)
 {
 	struct json_object *o = json_object_new_object();
@@ -30,7 +28,7 @@ void out_text(struct json_object *o, const char *key, const char *text)
 	char *copy = text ? strdup(text) : NULL;
 
 	if (text && !copy)
-		exit(fail(RF_EXIT_AGAIN, "out of memory"));
+		exit(fail(RF_EXIT_AGAIN, "Out of memory"));
 	json_object_object_add(o, key,
 			       text ? json_object_new_string(rf_utf8_sanitize(copy)) : NULL);
 	free(copy);
@@ -167,8 +165,6 @@ void out_end(struct json_object *doc)
 		json_object_put(doc);
 }
 
-/* ---- values as text ---- */
-
 static const char *format_byte_size(int64_t value, char *buf, size_t bytes)
 {
 	static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
@@ -237,8 +233,6 @@ const char *out_value(struct json_object *v, enum out_style style, char *buf, si
 	}
 	return json_object_get_string(v);
 }
-
-/* ---- tables ---- */
 
 static void fill_table_line(struct libscols_line *line, struct json_object *row,
 			    const struct out_col *cols, size_t n)

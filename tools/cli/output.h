@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Results: one json-c document per command, printed as it is with --json and
- * as tables by libsmartcols without. So both say the same.
+ * Each command builds its result as one json-c document. With --json the document is printed as
+ * it is. Otherwise libsmartcols prints it as tables, so both forms have the same content.
  *
- * Every key is always there, null when unknown. 64-bit numbers that may exceed
- * 2^53 come twice: KEY as a number, KEY_str as a string. Durations are integers
- * in ms (_us where the name says so), wall-clock times unix ms.
+ * Every key is always present, and an unknown value is null. A 64-bit number that may exceed
+ * 2^53 appears twice, as the number KEY and as the string KEY_str. Durations are integers in
+ * milliseconds, or in microseconds if the key ends in _us. Wall-clock times are milliseconds
+ * since the Unix epoch.
  */
 #ifndef RF_TOOLS_CLI_OUTPUT_H
 #define RF_TOOLS_CLI_OUTPUT_H
@@ -17,12 +18,12 @@
 
 enum out_style {
 	OUT_PLAIN = 0,
-	OUT_MS,    /* duration in ms */
-	OUT_US,    /* duration in us */
-	OUT_BYTES, /* size for people */
-	OUT_TIME,  /* unix ms */
+	OUT_MS,    /* The value is a duration in milliseconds. */
+	OUT_US,    /* The value is a duration in microseconds. */
+	OUT_BYTES, /* The value is a size in bytes, and is printed with a binary unit. */
+	OUT_TIME,  /* The value is a time in milliseconds since the Unix epoch. */
 	OUT_YESNO,
-	OUT_LIST, /* array of texts or numbers, joined by commas */
+	OUT_LIST, /* The value is an array, and is printed as a comma-separated list. */
 };
 
 struct out_col {
@@ -31,19 +32,20 @@ struct out_col {
 	bool right;
 };
 
-/* {"schema": 1} */
+/* Returns a new JSON document that contains only the schema version. */
 struct json_object *out_doc(void);
-void out_text(struct json_object *o, const char *key, const char *text); /* NULL: null */
+/* Adds a string to a JSON object, or null if `text` is NULL. */
+void out_text(struct json_object *o, const char *key, const char *text);
 void out_format(struct json_object *o, const char *key, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 void out_int(struct json_object *o, const char *key, int64_t value);
 void out_u64(struct json_object *o, const char *key, uint64_t value);
 void out_bool(struct json_object *o, const char *key, bool value);
 void out_null(struct json_object *o, const char *key);
-/* Null unless it is known. */
+/* These functions add the value if `known` is true, and null otherwise. */
 void out_int_if(struct json_object *o, const char *key, bool known, int64_t value);
 void out_u64_if(struct json_object *o, const char *key, bool known, uint64_t value);
-/* A wall clock in ms; null when it is 0. */
+/* Adds a wall-clock time in milliseconds, or null if unix_ns is 0. */
 void out_unix_ms(struct json_object *o, const char *key, uint64_t unix_ns);
 void out_u64_null(struct json_object *o, const char *key);
 void out_uuid(struct json_object *o, const char *key, const uint8_t *uuid);
@@ -52,17 +54,26 @@ struct json_object *out_array(struct json_object *o, const char *key);
 struct json_object *out_object(struct json_object *o, const char *key);
 struct json_object *out_row(struct json_object *array);
 
-/* Print and free. With --json the document, pretty or on one line. */
+/*
+ * These functions print a document and free it. out_print() indents the JSON, and out_line()
+ * prints it on one line.
+ */
 void out_print(struct json_object *doc);
 void out_line(struct json_object *doc);
-/* What was said as text needs no document: it is printed with --json only. */
+/* Frees a document, after printing it if --json was given. */
 void out_end(struct json_object *doc);
-/* Text only: one table of an array of objects; title:value pairs of one object. */
+/*
+ * These functions print text. out_table() prints an array of objects as a table, and
+ * out_pairs() prints one object with a title and a value on each line.
+ */
 void out_table(struct json_object *array, const struct out_col *cols, size_t n);
 void out_pairs(struct json_object *o, const struct out_col *cols, size_t n);
-/* A value as text; buf is used when the value has no text of its own. */
+/* Returns a JSON value as text. The result may point into `buf`. */
 const char *out_value(struct json_object *v, enum out_style style, char *buf, size_t bytes);
-/* May escape sequences be used on stdout? (--color, terminal, NO_COLOR) */
+/*
+ * Returns true if standard output may contain colour escape sequences. The result depends on
+ * --color, on NO_COLOR and on whether the output is a terminal.
+ */
 bool out_use_color(void);
 
 #define OUT_COLUMN_COUNT(cols) (sizeof(cols) / sizeof((cols)[0]))

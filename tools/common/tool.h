@@ -51,10 +51,10 @@ struct command_handler {
 };
 
 struct command {
+	const struct command_handler *handler;
 	const char *name, *args;
 	unsigned min_args, max_args;
-	const char *brief;
-	const struct command_handler *handler;
+	const char *brief, *example_purpose, *example_args;
 };
 
 struct tool {
