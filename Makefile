@@ -55,7 +55,7 @@ RF_CPPFLAGS := -Iinclude -I. -D_GNU_SOURCE -DRF_VERSION='"$(VERSION)"'
 RF_CFLAGS := -std=gnu11 -O2 -g $(WARN) $(HARDEN) $(SANFLAGS) -fPIC -fvisibility=hidden
 RF_LDFLAGS := $(SANFLAGS) -Wl,-z,relro,-z,now
 
-# Debug checks are never compiled out: a build that asks for it is refused.
+# Assertions must never be compiled out.
 ifneq ($(findstring NDEBUG,$(EXTRA_CFLAGS) $(CFLAGS) $(CPPFLAGS)),)
 $(error NDEBUG is not supported: assertions are part of the safety argument)
 endif
@@ -87,9 +87,10 @@ rf_sources = $(sort $(wildcard $(addsuffix /*.c,$(1))))
 rf_objects = $(patsubst %.c,$(B)/obj/%.o,$(1))
 rf_archives = $(patsubst %,$(B)/lib/%.a,$(1))
 rf_flags = $(if $(strip $(RF_PKGS)),$$($(PKG_CONFIG) --$(1) $(sort $(RF_PKGS))))
-# On every processor, unless the caller has said on how many.
+# Runs make on every processor, unless the caller has passed -j.
 rf_make = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc))
-# Begins a line whose script calls make. Written out there, `+` and $(MAKE) would run it under `make -n`.
+# Prefixes a recipe line whose script calls make. A literal `+` or $(MAKE) would also run the
+# script under `make -n`.
 rf_with_make = $(if $(findstring n,$(firstword -$(MAKEFLAGS))),,+)@MAKE='$(MAKE)'
 say = @printf '  %-7s %s\n' $(1) $(2)
 
@@ -126,7 +127,7 @@ $(call rf_link,$(B)/tests/$(strip $(1)),$(2),$(3),$(4),cmocka)
 UNIT_TESTS += $(1)
 endef
 
-# Not for what a test shares with a program: that is built without cmocka, too.
+# Only the test sources get cmocka's flags, because the programs must build without cmocka.
 $(B)/obj/tests/unit/%.o: RF_PKGS += cmocka
 
 .DEFAULT_GOAL := all
@@ -148,7 +149,7 @@ ifeq ($(findstring n,$(firstword -$(MAKEFLAGS)))$(RF_BOOTSTRAPPED),)
 ifneq ($(wildcard tools/packaging/bootstrap),)
 $(shell tools/packaging/bootstrap $(rf_package_groups) >&2)
 ifneq ($(.SHELLSTATUS),0)
-$(warning packages are missing (listed above): going on)
+$(warning Failed to install the packages listed above. Continuing without them.)
 endif
 export RF_BOOTSTRAPPED := 1
 endif
@@ -167,13 +168,14 @@ include tools/demo/build.mk
 include tools/libringfence/build.mk
 include tools/integration/systemd/build.mk
 include tools/integration/firewall/build.mk
+include man/build.mk
 include tests/build.mk
 
-# Core and format are freestanding (`make lint` reads their symbols): no call may be
-# added by the compiler's hardening.
+# The core and the format code are freestanding, which `make lint` checks. Hardening options
+# would add calls into libc.
 $(B)/obj/daemon/core/%.o $(B)/obj/daemon/lib/format/%.o: RF_PURE := -fno-stack-protector -U_FORTIFY_SOURCE
 
-# ---- how things are made ----
+# ---- pattern rules ----
 
 $(B)/obj/%.o: %.c
 	$(call say,CC,$<)
@@ -226,62 +228,20 @@ check-unit: $(rf_tests)
 lint: all
 	@CC="$(CC)" tests/lint/run
 
-# What is installed, all of it by name.
+# The public headers. tools/libringfence installs ringfence.h.
 HEADERS := blob claim control drivers error fence flight format gate key limits metrics notice reservation restart rule wire
-MANPAGES := \
-	nbdkit-ringfence-plugin.1 \
-	libringfence.3 \
-	ringfence-format.5 \
-	ringfence.conf.5 \
-	dm-ringfence.7 \
-	ocf_ringfence_volume.7 \
-	ringfence-hacking.7 \
-	ringfence-health.7 \
-	ringfence-install.7 \
-	ringfence-internals.7 \
-	ringfence-protocol.7 \
-	ringfence-reservation.7 \
-	ringfence-security.7 \
-	ringfence-services.7 \
-	ringfence-tasks.7 \
-	ringfence-timing.7 \
-	ringfence-troubleshooting.7 \
-	ringfence.7 \
-	fence_ringfence.8 \
-	ringfence-attach.8 \
-	ringfence-doctor.8 ringfence-dump.8 \
-	ringfence-exporter.8 \
-	ringfence-fence.8 \
-	ringfence-change.8 \
-	ringfence-maintenance.8 \
-	ringfence-fencer.8 \
-	ringfence-format.8 \
-	ringfence-history.8 \
-	ringfence-keygen.8 \
-	ringfence-metrics.8 \
-	ringfence-resign.8 \
-	ringfence-rotate-key.8 \
-	ringfence-run.8 \
-	ringfence-setup.8 \
-	ringfence-state.8 \
-	ringfence-status.8 \
-	ringfence-tune.8 \
-	ringfence-watch.8 \
-	ringfence-wipe.8 \
-	ringfence.8 \
-	ringfenced.8
 
-# Where nbdkit looks for plugins, unless the packager says otherwise.
+# The default is the directory in which nbdkit searches for plugins.
 PLUGINDIR ?= $(shell $(PKG_CONFIG) --variable=plugindir nbdkit)
 
-# $(call rf_install,MODE,DIRECTORY,FILES): one line for each file.
+# $(call rf_install,MODE,DIRECTORY,FILES) installs files and prints one line for each.
 define rf_install
 $(foreach f,$(3),@printf '  %-7s %s\n' INSTALL $(DESTDIR)$(2)/$(notdir $(f)) && \
 	install -D -m $(1) $(f) $(DESTDIR)$(2)/$(notdir $(f))
 )
 endef
 
-install: all install-lib
+install: all install-lib install-man
 	$(call rf_install,0644,$(INCLUDEDIR)/ringfence,$(HEADERS:%=include/ringfence/%.h))
 	$(call rf_install,0755,$(SBINDIR),$(addprefix $(B)/bin/,ringfenced ringfence-exporter))
 	$(call rf_install,0755,$(BINDIR),$(filter $(B)/bin/ringfence,$(rf_built)))
@@ -294,10 +254,6 @@ install: all install-lib
 	$(call rf_install,0755,$(PLUGINDIR),$(PLUGINS:%=$(B)/lib/%.so))
 	$(call rf_install,0644,$(DATADIR),$(addprefix tools/integration/grafana/,ringfence-alerts.yml ringfence-dashboard.json))
 	$(call rf_install,0644,$(COMPLETIONDIR),tools/integration/completion/ringfence)
-	$(foreach s,1 3 5 7 8,$(call rf_install,0644,$(MANDIR)/man$(s),\
-		$(addprefix man/,$(filter %.$(s),$(MANPAGES)))))
-	@cd $(DESTDIR)$(MANDIR) && sed -i -e 's,/usr/share/ringfence,$(DATADIR),g' \
-		-e 's,/usr/share/doc/libringfence\\-dev/examples,$(EXAMPLEDIR),g' $(MANPAGES:%=man?/%)
 	$(if $(DESTDIR),,@tools/integration/agents/link '$(OCFDIR)' '$(SBINDIR)')
 
 check-install: all
@@ -313,7 +269,8 @@ dist:
 
 help:
 	@echo 'all            Build the daemon, the tools, the fencer and the nbdkit plugin (default)'
-	@echo 'install        Install them (DESTDIR, PREFIX, SBINDIR, LIBEXECDIR, PLUGINDIR)'
+	@echo 'man            Build the manual pages in build/man (needs pandoc; part of all if it is installed)'
+	@echo 'install        Install programs and pages (DESTDIR, PREFIX, SBINDIR, LIBEXECDIR, PLUGINDIR)'
 	@echo 'deb, rpm       Build packages in build/deb or build/rpm'
 	@echo 'demo           Show three nodes surviving three faults (root); demo-db does so with PostgreSQL'
 	@echo 'lint           Check structure, style and the manual, and run static analysis'

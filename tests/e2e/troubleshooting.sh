@@ -87,6 +87,6 @@ told '^good'
 shape() {
 	sed 's/\\-/-/g' "$1" | grep -E '^(san-[abc]# | *[A-Z]+( +[A-Z-]+){4})' | sed 's/^san-.//' | tr -s ' '
 }
-missing=$(grep -vxFf <(shape "$LAB_ROOT/man/ringfence-troubleshooting.7") <(shape "$transcript"))
+missing=$(grep -vxFf <(shape "$LAB_ROOT/man/ringfence-troubleshooting.7.md") <(shape "$transcript"))
 [ -z "$missing" ] || lab_fail "not so in ringfence-troubleshooting(7): $missing"
 exit 0

@@ -40,7 +40,7 @@ $$(FUZZ_DIR)/$(1): tests/fuzz/$(1).c tests/fuzz/fuzz.h $$(FUZZ_SRC_$(1)) \
 endef
 $(foreach f,$(FUZZERS),$(eval $(call rf_fuzzer,$(f))))
 
-$(FUZZ_DIR)/seeds: tests/fuzz/seeds $(wildcard tests/unit/golden/*.hex) man/ringfence.conf.5
+$(FUZZ_DIR)/seeds: tests/fuzz/seeds $(wildcard tests/unit/golden/*.hex) man/ringfence.conf.5.md
 	$(call say,SEEDS,$@)
 	@rm -rf $@
 	@tests/fuzz/seeds $@

@@ -29,7 +29,7 @@ on_client() {
 }
 
 example_text() {
-	"$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfence-services.7" "$1" >"$LAB/example" &&
+	"$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfence-services.7.md" "$1" >"$LAB/example" &&
 		sed "${EXAMPLE_EDIT-}" "$LAB/example"
 }
 

@@ -18,7 +18,10 @@ tools/packaging/set-version --check
 
 expected() {
 	for f in include/ringfence/*.h; do echo "644 usr/$f"; done
-	for f in man/*.[1-8]; do echo "644 usr/share/man/man${f##*.}/${f#man/}"; done
+	for f in man/*.[1-8].md; do
+		f=${f%.md}
+		echo "644 usr/share/man/man${f##*.}/${f#man/}"
+	done
 	echo "755 usr/sbin/ringfenced"
 	for f in libringfence.a "libringfence.so.$version" pkgconfig/libringfence.pc; do
 		echo "644 usr/lib/$f"
@@ -54,13 +57,19 @@ expected() {
 	echo "644 usr/share/bash-completion/completions/ringfence"
 }
 if ! diff <(expected | sort) <(cd "$inst" && find . -type f -printf '%m %P\n' | sort); then
-	echo "wrong: < belongs there, > is there (lists: HEADERS, MANPAGES in Makefile)"
+	echo "The installed files are wrong: < is missing, > is unexpected."
 	exit 1
 fi
 for program in usr/sbin/ringfenced usr/sbin/ringfence-exporter usr/bin/ringfence usr/libexec/ringfence/ringfence-fencer; do
 	"$inst/$program" --version
 done
 bash -n "$inst/usr/share/bash-completion/completions/ringfence"
+
+# Without pandoc, everything but the manual pages is installed.
+rm -rf "$inst.bare"
+"${MAKE:-make}" -s install DESTDIR="$inst.bare" PREFIX=/usr PLUGINDIR=$plugins PANDOC=no-such-pandoc |
+	grep 'manual pages are not installed'
+diff <(expected | grep -v usr/share/man/ | sort) <(cd "$inst.bare" && find . -type f -printf '%m %P\n' | sort)
 
 # Units as systemd reads them, with the programs where they are now; how much the
 # exporter may do.

@@ -36,5 +36,5 @@ units_install() {
 
 # units_bound: what ringfenced(8) says that a unit of the leader's has, for LAB_VOLUME.
 units_bound() {
-	"$LAB_ROOT/tests/system/manual/example" man/ringfenced.8 bound | sed "s/vol0/$LAB_VOLUME/"
+	"$LAB_ROOT/tests/system/manual/example" man/ringfenced.8.md bound | sed "s/vol0/$LAB_VOLUME/"
 }

@@ -8,7 +8,7 @@
 . "$(dirname "$0")/../../lib/apt.sh"
 
 page_example() {
-	"$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfence-install.7" "$1"
+	"$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfence-install.7.md" "$1"
 }
 
 # A Podman that asks no registry, and whose host is node 1. It builds with this system's

@@ -8,7 +8,7 @@ lab_use container
 . "$(dirname "$0")/../deb/units.sh"
 
 page_example() {
-	"$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfence-install.7" "$1"
+	"$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfence-install.7.md" "$1"
 }
 
 # Only in the machine: this system gets no firewall.

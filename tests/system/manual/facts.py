@@ -31,10 +31,9 @@ def normal(text: str) -> str:
 
 
 def entries(text: str) -> Iterator[tuple[str, str]]:
-    """Tag and whole text of each tagged paragraph; an indented list belongs to the one before it."""
-    text = re.sub(r"^\.RS\n.*?^\.RE\n", lambda inner: inner[0].replace(".TP", ""), text, flags=re.M | re.S)
-    for entry in re.finditer(r"^\.T[PQ]\n(.*)\n(?=((?:(?!\.TP|\.S[HS]|\.PP).*\n)*))", text, re.M):
-        yield entry[1], normal(f"{entry[1]} {entry[2]}")
+    """Yield the term and the whole text of each tagged list item, including its nested lists."""
+    for entry in re.finditer(r"^- (.*(?:\n  .+)*)\n\n((?:(?:  .*)?\n)+)", text, re.M):
+        yield " ".join(entry[1].split()), normal(f"{entry[1]} {entry[2]}")
 
 
 @cache

@@ -148,7 +148,7 @@ install_on() {
 	if [ "$1" = storage ]; then
 		on storage "dpkg -i build/deb/nbdkit-plugin-ringfence_*.deb"
 	else
-		attempt README.md install "$1"
+		attempt README install "$1"
 	fi >"$LAB/install-$1" 2>&1 </dev/null
 }
 
@@ -170,16 +170,16 @@ cluster_install() {
 
 cluster_start() {
 	local host
-	example README.md format
+	example README format
 	for host in san-b san-c storage; do
 		copy san-a $host /etc/ringfence/key
 	done
-	example README.md storage storage
+	example README storage storage
 	for host in "${NODES[@]}"; do
-		saved README.md configuration "$host" /etc/ringfence/ringfence.conf
+		saved README configuration "$host" /etc/ringfence/ringfence.conf
 		does "$host" "sed -i 's/^node-id = 1/node-id = ${NUMBER[$host]}/' /etc/ringfence/ringfence.conf
 			printf '#!/bin/sh\necho my-service runs\n' >my-service; chmod +x my-service"
-		begun README.md start "$host"
+		begun README start "$host"
 	done
 	for host in "${NODES[@]}"; do
 		wait_until 40 on "$host" "grep -q '^VOLUME  *ROLE' example.out" ||

@@ -1,16 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""README and manual pages as plain text, and the examples in them.
+"""Reads the README and the manual pages as plain text, and extracts their examples.
 
-The line before each example says what is done with it, in a page as `.\\" example: MARK`, in the README
-as `<!-- example: MARK -->`:
+The line before each fenced block has the form `<!-- example: MARK -->`. MARK states how it is tested:
 
-    run               run on the leader of the cluster that the README sets up
-    run NAME          a script of tests/system/manual prepares what it needs, runs it and looks at the result
-    config            lines of ringfence.conf, given to `ringfenced --check-config`
-    test PATH NAME    the test PATH takes it out of the page with tests/system/manual/example
-    test PATH         the test PATH does the same in its own words
-    text              nothing to run: output, a picture
-    skip WHY          left out
+    run               The example runs on the leader of the cluster that the README sets up.
+    run NAME          A script in tests/system/manual prepares the example, runs it and checks the result.
+    config            The lines are checked with `ringfenced --check-config`.
+    test PATH NAME    The test PATH extracts the example with tests/system/manual/example.
+    test PATH         The test PATH runs equivalent commands.
+    text              The block is output or a diagram.
+    skip REASON       The example is not tested.
 """
 import re
 import textwrap
@@ -20,16 +19,14 @@ from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-# groff_char(7); changes of font and other escapes without width give nothing.
-GLYPHS = {"-": "-", "e": "\\", "\\": "\\", "(rs": "\\", "(aq": "'", "(dq": '"', "(lq": '"', "(rq": '"', "(ga": "`",
-          "(ti": "~", "(ha": "^", " ": " ", "~": " "}
+FENCED_BLOCK = r"^ *```.*\n(?:.*\n)*? *```$"
 
 
 @dataclass(frozen=True)
 class Example:
     page: str
     line: int
-    kind: str  # first word of its mark; empty without one
+    kind: str  # The first word of the mark, or empty if there is no mark.
     rest: str
     text: str
 
@@ -39,7 +36,7 @@ class Example:
 
     @property
     def name(self) -> str:
-        """What a test asks for it by; its line if the mark has no name."""
+        """Return the name by which a test requests the example, or its line number if it has no name."""
         names = {"run": self.rest, "test": self.rest.partition(" ")[2]}
         return names.get(self.kind) or str(self.line)
 
@@ -50,45 +47,39 @@ def read(path: str) -> str:
 
 @cache
 def all_pages() -> list[str]:
-    return ["README.md"] + sorted(f"man/{page.name}" for page in ROOT.glob("man/*.[1-8]"))
+    return ["README.md"] + sorted(f"man/{page.name}" for page in ROOT.glob("man/*.[1-8].md"))
 
 
-def unescaped(roff: str) -> str:
-    return re.sub(r"\\(f.|\(..|.)", lambda escape: GLYPHS.get(escape[1], ""), roff)
-
-
-def plain_line(line: str) -> str:
-    """Text of a line; requests other than those for fonts stay as they are."""
-    font = re.match(r"\.([BIR]{1,2}) (.*)", line)
-    if font:
-        words = [quoted.replace('""', '"') or bare
-                 for quoted, bare in re.findall(r'"((?:[^"]|"")*)"?|((?:\\ |\S)+)', font[2])]
-        line = (" " if len(font[1]) == 1 else "").join(words)
-    return unescaped(line)
+def strip_markup(markdown: str) -> str:
+    """Remove links, emphasis and code marks from running text."""
+    text = re.sub(r"\[((?:[^][]|\[[^][]*\])*)\]\([^()\s]*\)", r"\1", markdown)
+    return re.sub(r"`([^`]*)`|\\(.)|\*", lambda found: found[1] or found[2] or "", text)
 
 
 @cache
 def plain(page: str) -> str:
-    if page.endswith(".md"):
-        return read(page)
-    return "".join(plain_line(line) + "\n" for line in read(page).splitlines() if not line.startswith('.\\"'))
+    """Return a page without inline markup and comments. Headings, list marks and fenced blocks remain."""
+    parts = re.split(f"({FENCED_BLOCK})", re.sub(r"^ *<!--.*-->\n", "", read(page), flags=re.M), flags=re.M)
+    return "".join(part if index % 2 else strip_markup(part) for index, part in enumerate(parts))
+
+
+def without_blocks(text: str) -> str:
+    return re.sub(FENCED_BLOCK, "", text, flags=re.M)
+
+
+def split_sections(text: str) -> dict[str, str]:
+    return dict(re.findall(r"^## (.*)\n((?:(?!## ).*\n)*)", text, re.M))
 
 
 def sections(page: str) -> dict[str, str]:
-    return dict(re.findall(r'^\.SH "?(.*?)"?\n((?:(?!\.SH ).*\n)*)', plain(page), re.M))
+    return split_sections(plain(page))
 
 
 def examples(page: str) -> Iterator[Example]:
     source = read(page)
-    markdown = page.endswith(".md")
-    if markdown:
-        block = r"^(?: *<!-- example: (.*) -->\n)? *```.*\n((?:.*\n)*?) *```$"
-    else:
-        block = r'^(?:\.\\" example: (.*)\n)?\.EX\n((?:.*\n)*?)\.EE$'
-    for found in re.finditer(block, source, re.M):
+    for found in re.finditer(r"^(?: *<!-- example: (.*) -->\n)? *```.*\n((?:.*\n)*?) *```$", source, re.M):
         kind, _, rest = (found[1] or "").partition(" ")
-        text = textwrap.dedent(found[2]) if markdown else "\n".join(map(plain_line, found[2].split("\n")))
-        yield Example(page, source.count("\n", 0, found.start(2)), kind, rest, text)
+        yield Example(page, source.count("\n", 0, found.start(2)), kind, rest, textwrap.dedent(found[2]))
 
 
 def all_examples() -> list[Example]:

@@ -15,14 +15,14 @@ NUMBERS = (
     ("README.md", "{} volumes", "RF_VOLUMES_MAX"),
     ("README.md", "or {} quorum disks", "RF_DISKS_MAX"),
     ("README.md", "{} devices", "RF_DEVICES_MAX"),
-    ("man/ringfence.7", "UDP {}", "RF_WIRE_PORT_DEFAULT"),
-    ("man/ringfence-format.8", "at most {}", "RF_NODES_MAX"),
-    ("man/ringfence-format.8", "At most {}", "RF_VOLUMES_MAX"),
-    ("man/ringfence-format.8", "{} to", "RF_HISTORY_MIN"),
-    ("man/ringfence-format.8", "to {}", "RF_HISTORY_MAX"),
-    ("man/ringfence-format.8", "to {}", "RF_BLOB_USER_MAX"),
-    ("man/ringfence-state.8", "up to {}", "RF_BLOB_USER_MAX"),
-    ("man/ringfence-state.8", "{} work items", "RF_WORK_MAX"),
+    ("man/ringfence.7.md", "UDP {}", "RF_WIRE_PORT_DEFAULT"),
+    ("man/ringfence-format.8.md", "at most {}", "RF_NODES_MAX"),
+    ("man/ringfence-format.8.md", "At most {}", "RF_VOLUMES_MAX"),
+    ("man/ringfence-format.8.md", "{} to", "RF_HISTORY_MIN"),
+    ("man/ringfence-format.8.md", "to {}", "RF_HISTORY_MAX"),
+    ("man/ringfence-format.8.md", "to {}", "RF_BLOB_USER_MAX"),
+    ("man/ringfence-state.8.md", "up to {}", "RF_BLOB_USER_MAX"),
+    ("man/ringfence-state.8.md", "{} work items", "RF_WORK_MAX"),
 )
 INSTEAD = {
     r"(?:[Tt]he|[Aa]|every) target(?! unit| lacks abort)": "NBD server, array, storage, or target unit",
@@ -46,16 +46,13 @@ def marks() -> Facts:
         else:
             yield (example.kind in ("run", "config", "text") or example.kind == "skip" and bool(example.rest),
                    f"{example.place}: an example needs a mark, see tests/system/manual/pages.py")
-    for page in pages.all_pages():
-        if re.search(r"\n\n {4}" if page.endswith(".md") else r"(?<!SYNOPSIS)\n\.nf\n", pages.read(page)):
-            yield False, f"{page}: an example belongs between .EX and .EE, or between lines of ```"
 
 
 def commands() -> Facts:
     rules = " ".join(re.findall(r"^([a-z][\w -]*):", sources("Makefile", "[dft]*/**/*.mk"), re.M)).split()
     for page in pages.all_pages():
-        marked = re.findall(r'`(.+?)`|^\.B "?(.*)|^\.[BR]{2} (?:\( )?"(.*?)"', pages.unescaped(pages.read(page)), re.M)
-        for phrase in sorted(set(map("".join, marked))):
+        marked = re.findall(r"`([^`]+)`", pages.without_blocks(pages.read(page)))
+        for phrase in sorted({" ".join(phrase.split()) for phrase in marked}):
             if found := re.match(r"ringfence ([a-z][a-z-]+)", phrase):
                 known = programs.options("ringfence") | programs.options("ringfence", found[1])
                 yield (found[1] in programs.commands() and set(re.findall(r"--[a-z-]+", phrase)) <= set(known),
@@ -68,12 +65,30 @@ def references() -> Facts:
     for page in pages.all_pages():
         found = re.findall(r"(?:\b([A-Z][A-Z ]{5,}) in )?([\w-]*ringfence[\w.-]*)\((\d)\)", running_text(page))
         for heading, name, number in sorted(set(found)):
-            other = f"man/{name}.{number}"
+            other = f"man/{name}.{number}.md"
             yield (other in pages.all_pages() and heading in pages.plain(other).upper(),
                    f"{page}: there is no {name}({number}) {heading}")
-    index = pages.plain("README.md") + pages.plain("man/ringfence.8")
-    for path in map(Path, pages.all_pages()[1:]):
-        yield f"{path.stem}({path.suffix[1:]})" in index, f"neither README.md nor man/ringfence.8 leads to {path}"
+    index = pages.read("README.md") + pages.read("man/ringfence.8.md")
+    for page in pages.all_pages()[1:]:
+        yield f"{Path(page).name})" in index, f"neither README.md nor ringfence(8) links to {page}"
+
+
+def anchors(page: str) -> set[str]:
+    """Return the anchors that GitHub derives from the headings of a page."""
+    headings = re.findall(r"^#+ (.*)", pages.without_blocks(pages.plain(page)), re.M)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def links() -> Facts:
+    for page in pages.all_pages():
+        text = re.sub(r"`[^`]*`", "", pages.without_blocks(pages.read(page)))
+        for file, anchor in sorted(set(re.findall(r"\]\((?!\w+://)([^()#\s]*)#?([^()\s]*)\)", text))):
+            target = os.path.normpath(Path(page).parent / file) if file else page
+            yield ((pages.ROOT / target).exists() and (not anchor or anchor in anchors(target)),
+                   f"{page}: broken link to {file}#{anchor}")
+        unlinked = re.sub(r"\[[^]]*\]\([^()]*\)|^# .*", "", text, flags=re.M)
+        for reference in re.findall(r"[\w-]*ringfence[\w.-]*\(\d\)", unlinked):
+            yield False, f"{page}: {reference} is not a link"
 
 
 def numbers() -> Facts:
@@ -104,7 +119,7 @@ def paths() -> Facts:
     product = sources("daemon/**/*", "fence/**/*.[ch]", "include/*/*", "tools/**/*")
     product = product.replace("RuntimeDirectory=", "/run/")
     for page in pages.all_pages():
-        text = re.sub(r"^\.EX$.*?^\.EE$", "", pages.plain(page), flags=re.M | re.S)
+        text = pages.without_blocks(pages.plain(page))
         for path in paths_in(text, "etc|run|var"):
             directory, name = os.path.split(re.sub(r"/[A-Z].*", "", path))
             yield (f"{directory}/{name}" in product or directory in product and f'{name}"' in product,

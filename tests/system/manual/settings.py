@@ -7,7 +7,7 @@ import programs
 from facts import Facts, constant, entries, names, normal, same, sources
 
 KEYS = "daemon/lib/config/keys.c"
-PAGE = "man/ringfence.conf.5"
+PAGE = "man/ringfence.conf.5.md"
 # What the daemon shows of these was given, or follows from other keys.
 NO_FIXED_DEFAULT = {"[cluster] name", "[cluster] node-id", "[volume] device", "[volume] area", "[volume] gate",
                     "[volume] fence", "[health] window"}
@@ -24,8 +24,7 @@ def written() -> dict[str, str]:
     for title, text in pages.sections(PAGE).items():
         section = re.match(r"\[\w+", title)
         if section:
-            in_table = " ".join(re.findall(r"^(.*)\t", text, re.M)).split() if title == "[timing]" else []
-            for tag, entry in [*entries(text), *((key, "") for key in in_table)]:
+            for tag, entry in entries(text):
                 found[f"{section[0]}] {tag.split()[0]}"] = entry
     return found
 

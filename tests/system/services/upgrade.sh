@@ -16,7 +16,7 @@ LAB_PROFILE=san db_begin
 db_client
 db_unnoticed "the package upgraded" on_machine "$HOST" units_install next
 expect "the new version runs" [ "$(on "$HOST" ringfence --json status | jq -r .daemon.release)" = "$NEXT" ]
-db_unnoticed "a quick watchdog" on "$HOST" bash -ec "$("$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfenced.8" watchdog)"
+db_unnoticed "a quick watchdog" on "$HOST" bash -ec "$("$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfenced.8.md" watchdog)"
 db_unnoticed "the daemon hangs" on "$HOST" systemctl kill --kill-who=main --signal=STOP ringfenced
 expect "the watchdog ended it" on "$HOST" journalctl --quiet --unit ringfenced --grep 'Watchdog timeout'
 hand_to "$OTHER"

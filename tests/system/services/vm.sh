@@ -52,7 +52,7 @@ system() {
 	LAB_MOUNTS+=("$MACHINE/lib/modules/$release")
 	cp tests/system/services/guest.sh "build/module/$series/dm-ringfence.ko" "$MACHINE/mnt/lab/"
 	for name in plain lvm nfs zfs-hosts zfs-once; do
-		tests/system/manual/example man/ringfence-services.7 $name >"$MACHINE/mnt/lab/$name" || exit
+		tests/system/manual/example man/ringfence-services.7.md $name >"$MACHINE/mnt/lab/$name" || exit
 	done
 	printf '%s\n' 'tmp /tmp tmpfs' 'tmp /var/tmp tmpfs' >"$MACHINE/etc/fstab"
 }

@@ -17,6 +17,7 @@ Source0:        %{name}-%{version}.tar.gz
 BuildRequires:  gcc
 BuildRequires:  glibc-devel >= 2.34
 BuildRequires:  make
+BuildRequires:  pandoc
 BuildRequires:  pkgconfig(blkid)
 BuildRequires:  pkgconfig(devmapper)
 BuildRequires:  pkgconfig(inih)
@@ -94,7 +95,7 @@ fence_ringfence for Pacemaker, and a configuration of keepalived.
 %build
 %set_build_flags
 # A warning of a compiler that we have not seen is no reason to go without packages.
-%make_build EXTRA_CFLAGS=-Wno-error
+%make_build all man EXTRA_CFLAGS=-Wno-error
 
 %install
 %make_install install-dkms PREFIX=%{_prefix} LIBDIR=%{_libdir} \

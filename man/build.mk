@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Converts each man/NAME.SECTION.md to a manual page with pandoc. Without pandoc, `make` and
+# `make install` leave the pages out, and `make man` fails.
+
+PANDOC ?= pandoc
+
+rf_man_pages := $(patsubst %.md,$(B)/%,$(wildcard man/*.[1-8].md))
+rf_has_pandoc := $(shell command -v $(PANDOC))
+
+.PHONY: man install-man
+
+$(rf_man_pages): $(B)/man/%: man/%.md man/manpage.lua man/manpage.template Makefile
+	$(if $(rf_has_pandoc),,$(error Cannot build the manual pages: $(PANDOC) is not installed))
+	$(call say,MAN,$@)
+	@mkdir -p $(@D)
+	@$(PANDOC) --from gfm-emoji-autolink_bare_uris --to man --wrap none --lua-filter man/manpage.lua \
+		--template man/manpage.template --variable version=$(VERSION) --output $@ $<
+
+man: $(rf_man_pages)
+
+ifneq ($(rf_has_pandoc),)
+# The pages are the same in every variant, so only the default build includes them.
+all: $(if $(rf_variant),,man)
+
+# The sources name the paths of the packages.
+install-man: man
+	$(foreach s,1 3 5 7 8,$(call rf_install,0644,$(MANDIR)/man$(s),$(filter %.$(s),$(rf_man_pages))))
+	@cd $(DESTDIR)$(MANDIR) && sed -i -e 's,/usr/share/ringfence,$(DATADIR),g' \
+		-e 's,/usr/share/doc/libringfence\\-dev/examples,$(EXAMPLEDIR),g' \
+		$(addprefix man?/,$(notdir $(rf_man_pages)))
+else
+install-man:
+	@echo 'The manual pages are not installed because $(PANDOC) is missing. Read them in man/.'
+endif
