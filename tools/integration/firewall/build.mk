@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What lets heartbeats, and clients of a storage host, through a firewall: services of firewalld,
-# which reads /etc and /usr/lib only, and application profiles of ufw.
+# Installs the firewalld services and ufw profiles for heartbeats and for the NBD server. firewalld
+# reads service files only from /etc and /usr/lib.
 
 FIREWALLDDIR ?= $(if $(filter /usr,$(PREFIX)),/usr/lib,$(SYSCONFDIR))/firewalld/services
 UFWDIR ?= $(SYSCONFDIR)/ufw/applications.d

@@ -2,6 +2,6 @@
 <!-- SPDX-License-Identifier: GPL-2.0-or-later -->
 <service>
   <short>ringfence storage host</short>
-  <description>Volumes that nbdkit serves to the hosts of a ringfence cluster (fence = target).</description>
+  <description>Allows the nodes of a ringfence cluster to reach the NBD server on this host (fence = target).</description>
   <port protocol="tcp" port="10809"/>
 </service>

@@ -2,7 +2,7 @@
 <!-- SPDX-License-Identifier: GPL-2.0-or-later -->
 <service>
   <short>ringfence</short>
-  <description>Heartbeats between the hosts of a ringfence cluster, and the IGMP queries of a switch, without an answer to which it soon forgets who wants them.</description>
+  <description>Allows heartbeats between the nodes of a ringfence cluster. Also allows IGMP queries, because a switch stops forwarding multicast to a host that does not answer them.</description>
   <port protocol="udp" port="7411"/>
   <protocol value="igmp"/>
 </service>

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Units, udev rule, texts for the journal, and the hook that drives the target of a leader. Paths of the
-# installed programs are put in when they are installed.
+# Installs the systemd units, the udev rule, the journal catalog, and the hook that starts and stops
+# ringfence-leader@.target.
 
 UNITDIR ?= $(PREFIX)/lib/systemd/system
 SYSUSERSDIR ?= $(PREFIX)/lib/sysusers.d
@@ -12,7 +12,8 @@ SYSCONFDIR ?= /etc
 RF_UNITS := ringfenced.service ringfence-exporter.service ringfence-leader@.target \
 	ringfence-is-leader@.service ringfence-is-not-leader@.service ringfence-target.service
 
-# $(call rf_install_paths,DIRECTORY,NAME,FILE): with @SBINDIR@, @BINDIR@ and @DATADIR@ replaced.
+# $(call rf_install_paths,DIRECTORY,NAME,FILE) installs FILE as DIRECTORY/NAME and replaces
+# @SBINDIR@, @BINDIR@ and @DATADIR@ with the installation paths.
 define rf_install_paths
 @printf '  %-7s %s\n' INSTALL $(DESTDIR)$(1)/$(2)
 @mkdir -p $(DESTDIR)$(1)
@@ -21,7 +22,7 @@ define rf_install_paths
 
 endef
 
-# What `journalctl -x` says of lines of the daemon.
+# The catalog contains the explanations that `journalctl -x` adds to the daemon's log entries.
 RF_BUILT_EXTRA += $(B)/ringfence.catalog
 
 $(B)/ringfence.catalog: tools/integration/systemd/catalog tools/integration/systemd/ringfence.catalog daemon/lib/log/message_id.def
@@ -33,7 +34,8 @@ $(B)/ringfence.catalog: tools/integration/systemd/catalog tools/integration/syst
 
 install: install-systemd
 
-# On this very system, hooks of before keep their rights, and the units have their group and directories.
+# Without DESTDIR, this target also keeps the privileges of existing hooks, and creates the group
+# and the directories that the units need.
 install-systemd: $(B)/ringfence.catalog
 	$(if $(DESTDIR),,@UNITDIR='$(UNITDIR)' DATADIR='$(DATADIR)' tools/integration/systemd/keep-rights)
 	$(foreach u,$(RF_UNITS),$(call rf_install_paths,$(UNITDIR),$(u),tools/integration/systemd/$(u)))

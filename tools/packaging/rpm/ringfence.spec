@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# For RHEL, Fedora and SUSE alike: libraries are asked for by their names in pkg-config, and
-# the scriptlets spell out what each family has other macros for. Which package gets a file
-# stands in tools/packaging/common/paths.
+# This spec file serves RHEL, Fedora and SUSE. It requires libraries by their pkg-config names, and
+# its scriptlets avoid macros that differ between distributions. tools/packaging/common/paths
+# assigns the files to the packages.
 
-# The build wraps symbols with the linker, which link-time optimisation undoes.
+# Disable link-time optimisation, because it defeats the linker's symbol wrapping.
 %global _lto_cflags %{nil}
 %global units ringfence-exporter.service ringfenced.service
 
@@ -33,68 +33,71 @@ Recommends:     systemd
 OrderWithRequires: systemd
 
 %description
-Hosts that share a block device elect one leader per volume, by multicast and
-a quorum area on the disk itself. The epoch of the leader goes into a reserved
-sector, and whoever comes with an older epoch is refused.
+ringfence prevents split brain on hosts that share a block device. The hosts
+elect one leader per volume through a quorum area on the shared disk. Each
+leadership has an epoch number, and a fence rejects writes from older epochs.
 
-This package has the daemon of a host, its helper that talks to the fence, and
-the tool that formats, inspects and steers.
+This package contains the daemon, its fencing helper, the metrics exporter and
+the administration command. Install it on every node.
 
 %package -n libringfence0
-Summary:        Lead a block device that ringfence protects, from a program
+Summary:        Client library for ringfence volume leadership
 License:        LGPL-2.1-or-later
 
 %description -n libringfence0
-The library joins the daemon of the host, acquires the leadership of a
-volume, and says when it is lost. It keeps state and unfinished work for the
-next leader.
+libringfence lets a program wait until its host leads a ringfence volume and
+detect when the leadership is lost. The program can also store state and a list
+of unfinished work for the next leader.
 
 %package -n libringfence-devel
-Summary:        Headers of libringfence and of the formats of ringfence
+Summary:        Development files for libringfence
 License:        LGPL-2.1-or-later AND (GPL-2.0-only OR BSD-2-Clause)
 Requires:       libringfence0%{?_isa} = %{version}-%{release}
 
 %description -n libringfence-devel
-The library's header and its link, and the headers that describe the quorum
-area, the datagrams, the control socket and the kernel gate.
+This package contains the files needed to build programs with libringfence. Its
+headers also define the formats of the quorum area, the network messages, the
+control socket and the kernel gate.
 
 %package dkms
-Summary:        Device-mapper gate of ringfence, module source for dkms
+Summary:        Device-mapper write gate for ringfence (DKMS source)
 License:        GPL-2.0-only
 BuildArch:      noarch
 Requires:       dkms
 Requires(preun): dkms
 
 %description dkms
-The target "ringfence" lets writes through only until the deadline of a lease,
-and only while the quorum area names this host. It holds with the daemon dead.
+The dm-ringfence kernel module accepts writes to a shared volume only while
+this host owns the current epoch and its lease has not expired. It enforces
+this even if the ringfence daemon hangs or crashes.
 
 %package -n nbdkit-plugin-ringfence
-Summary:        Fence of ringfence at a software target
+Summary:        Plugin for nbdkit that fences ringfence volumes
 Requires:       nbdkit-server
 
 %description -n nbdkit-plugin-ringfence
-nbdkit exports the volume and refuses what comes with an old epoch. The plugin
-reads the quorum area itself and trusts no host: one that was paused for an
-hour, or that was never told, cannot write when it comes back.
+This plugin exports shared volumes over NBD and rejects writes from old epochs.
+It reads the current epoch directly from the quorum area, so a former leader
+cannot write even after it was paused or disconnected.
 
 %package agents
-Summary:        Agents of ringfence for cluster managers
+Summary:        Integration of ringfence with Pacemaker, keepalived and HAProxy
 BuildArch:      noarch
 Requires:       %{name} >= %{version}-%{release}
 Suggests:       pacemaker
 Suggests:       keepalived
 
 %description agents
-The promotable resource agent ocf:ringfence:volume and the fence agent
-fence_ringfence for Pacemaker, and a configuration of keepalived.
+This package contains the promotable resource agent ocf:ringfence:volume and
+the fence agent fence_ringfence for Pacemaker. It also contains example
+configurations for keepalived and HAProxy.
 
 %prep
 %setup -q
 
 %build
 %set_build_flags
-# A warning of a compiler that we have not seen is no reason to go without packages.
+# A new warning from an untested compiler must not fail the package build.
 %make_build all man EXTRA_CFLAGS=-Wno-error
 
 %install
@@ -130,11 +133,12 @@ systemctl daemon-reload || :
 udevadm control --reload 2>/dev/null || :
 systemctl try-restart ringfence-exporter.service || :
 systemctl -q is-active ringfenced.service || exit 0
-# One whose configuration the new version refuses would not come back: it goes on as it is.
+# If the new version rejects the configuration, leave the old daemon running.
 why=$(ringfenced --check-config 2>&1)
 if [ $? -eq 78 ]; then
-    echo "ringfenced is not restarted, this version refuses its configuration:" >&2
+    echo "ringfenced was not restarted because the new version rejects the configuration:" >&2
     echo "$why" >&2
+    echo "The old daemon is still running. Fix the configuration, then run: systemctl restart ringfenced" >&2
 else
     systemctl try-restart ringfenced.service || :
 fi
@@ -147,13 +151,14 @@ fi
 dkms remove -m ringfence -v %{version} --all || :
 
 %posttrans dkms
-# Only now: the package that this one replaces has removed its module, maybe of this version.
+# Install the module last, because the replaced package removes its module, which may have the
+# same version.
 dkms add -m ringfence -v %{version} || :
 dkms install -m ringfence -v %{version} ||
-    echo "dm-ringfence is not built: it needs Linux 6.1 or later and its headers (kernel-devel)" >&2
+    echo "Failed to build dm-ringfence. It needs Linux 6.1 or later and the kernel headers (kernel-devel)." >&2
 
 %post -n nbdkit-plugin-ringfence
-# An upgrade does not restart it: every host would lose its volumes at the same time.
+# An upgrade does not restart the NBD server, because that would disconnect all its clients.
 if [ "$1" -eq 1 ] && command -v systemctl >/dev/null; then
     systemctl --no-reload preset ringfence-target.service || :
 fi
