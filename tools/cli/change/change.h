@@ -36,14 +36,19 @@ struct change_request {
 
 struct change {
 	const struct change_request *request;
-	struct rf_redirect redirect; /* notice: as last written. from: the area of now. to: its
-					successor */
-	struct format_plan plan;     /* of that: superblock, disks, offsets */
+	/* The old area, the new area, and the change record as it was last written. */
+	struct rf_redirect redirect;
+	struct format_plan plan; /* The superblock, disks and offsets of the new area. */
 	uint8_t place[RF_DISKS_MAX];
 	char path[RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
 	struct rf_volume_desc old_volumes[RF_VOLUMES_MAX], new_volumes[RF_VOLUMES_MAX];
-	uint64_t first_seq, written_ns; /* of this command's notices */
-	bool superseded;                /* by another command */
+	/*
+	 * The sequence number of this command's first change record, and the boot time of its
+	 * latest write.
+	 */
+	uint64_t first_seq, written_ns;
+	/* Another `ringfence change` command has taken over the change record. */
+	bool superseded;
 };
 
 static inline const struct rf_super *change_old_super(const struct change *c)
@@ -56,41 +61,60 @@ static inline uint64_t change_area_bytes(const struct rf_super *s)
 	return s->area_strides * s->id.stride_bytes;
 }
 
+/* Builds the superblock and the volume list of the new area from the options. */
 int change_apply_request(struct change *c);
+/* Opens and checks the disks of the new area, and chooses the area's offset on each disk. */
 int placement_plan(struct change *c);
+/*
+ * Makes `path` absolute. Symbolic links are not resolved, because the link names are the names
+ * that are valid on other hosts.
+ */
 int placement_absolute_path(char to[RF_NOTICE_PATH_BYTES], const char *path);
 
-/* How many things differ. */
+/* Returns the number of settings that differ between the old and the new area. */
 unsigned change_count_differences(const struct change *c);
 void change_print_plan(const struct change *c, bool dry_run);
 void change_print_state(struct rf_redirect *r);
 
-/* From here on the notice is this command's, at this stage. */
+/* Takes ownership of the change record and writes the record with the given stage. */
 int change_record_acquire(struct change *c, uint32_t stage);
 int change_record_write(struct change *c, uint32_t stage);
-/* Before each write and while waiting: is it still? Shows that this command lives. */
+/*
+ * Checks that this command still owns the change record, and rewrites the record periodically
+ * to show that the command is running. Call this before each disk write and while waiting.
+ */
 int change_record_renew(struct change *c);
-/* Refuses when the notice moves within that time. */
+/*
+ * Watches the change record for `ms` milliseconds. Fails if another command updates the record.
+ */
 int change_record_await_idle(struct change *c, uint32_t ms);
 uint64_t change_record_offset(const struct rf_area *disk_set, uint32_t disk);
 
 int new_area_write(struct change *c);
-/* Sets or clears RF_INCOMPAT_MOVED. */
+/* Sets or clears RF_INCOMPAT_MOVED in the superblocks of the old area. */
 int old_area_set_moved(struct change *c, bool moved);
-/* No search is to find it. keep_header: that one leads on. */
+/*
+ * Erases both superblocks of an area, so that no search finds the area. If `keep_header` is
+ * set, the device header is preserved, because its change record points to the new area.
+ */
 void erase_area_superblocks(struct rf_area *disk_set, bool keep_header);
-/* With no daemon running: seals, and founds the successor; or takes all seals back. */
+/* Freezes the old area and marks the new area as complete. No daemon may be running. */
 int new_area_activate_offline(struct change *c);
+/* Replaces the frozen ballots of the old area, so that nodes can use that area again. */
 int old_area_unfreeze(struct change *c);
 
-int node_acks_check_support(struct change *c); /* by the slots as they are */
+/* Checks in the slots that every joined node can migrate, and that the lease is long enough. */
+int node_acks_check_support(struct change *c);
 int node_acks_check_lagging(struct change *c);
 int node_acks_await(struct change *c);
 int node_acks_await_all_stopped(struct change *c, struct rf_area *disk_set);
 int node_acks_await_complete(struct change *c);
 
 int change_execute(struct change *c);
-/* Of a change that its command has left: gives it up, or sees it to its end. */
+/*
+ * Cleans up after an interrupted command. Cancels its change if the change was not yet decided,
+ * and otherwise completes the change.
+ */
 int change_finish_interrupted(struct change *c);
 int change_abandon(struct change *c);
 

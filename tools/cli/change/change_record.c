@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writing the notice. It names its command, which writes it anew twice a second and looks at it
- * before all else that it writes: of two that begin together at most one goes on, unless one
- * stands still between a look and a write. Even then there is one successor (rule AREA_FROZEN).
+ * Writes the change record, which also serves as a lock between `ringfence change` commands.
+ *
+ * The record identifies its command. That command rewrites the record twice a second and checks
+ * it before every other write. If two commands start together, at most one continues, unless
+ * one of them stalls between a check and a write. Even then, only one new area can replace the
+ * old area (rule AREA_FROZEN).
  */
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
@@ -15,7 +18,8 @@
 #include <unistd.h>
 
 #define RENEW_INTERVAL_NS (500 * RF_MS_NS)
-#define SEQUENCE_JUMP (1u << 20) /* beyond what reached a minority only */
+/* The jump exceeds any sequence number that reached only a minority of the disks. */
+#define SEQUENCE_JUMP (1u << 20)
 #define RACE_MS 200u
 
 uint64_t change_record_offset(const struct rf_area *disk_set, uint32_t disk)
@@ -31,7 +35,10 @@ static bool read_device_header(const struct rf_area *disk_set, uint32_t disk, vo
 		     (off_t)change_record_offset(disk_set, disk)) == RF_STRIDE_MIN;
 }
 
-/* Refuses if a disk has a notice from this sequence on that is not of this command. */
+/*
+ * Fails if any disk has a change record from another command with a sequence number of at least
+ * `from_seq`.
+ */
 static int check_no_other_command(struct change *c, uint64_t from_seq, uint64_t command)
 {
 	const struct rf_area *disk_sets[] = {&c->redirect.old_area, &c->redirect.new_area};
@@ -45,15 +52,17 @@ static int check_no_other_command(struct change *c, uint64_t from_seq, uint64_t 
 			    n.command != command)
 				c->superseded =
 					fail(RF_EXIT_AGAIN,
-					     "another `ringfence change` is at work, on "
-					     "%s: try again when it has ended",
+					     "Another `ringfence change` command is running on "
+					     "host %s. Try again when it has finished.",
 					     n.host);
 	free(header);
 	return c->superseded ? RF_EXIT_AGAIN : 0;
 }
 
-/* Readers come to the notice by way of a superblock. In the place of a lost one: any that says
- * so. */
+/*
+ * Recreates a lost superblock in the device header. Readers look for a change record only if a
+ * superblock shows a change, so the substitute has RF_INCOMPAT_MOVED set.
+ */
 static void repair_device_header(const struct rf_area *disk_set, uint32_t disk, void *header)
 {
 	struct rf_super s = disk_set->store.super;
@@ -103,8 +112,8 @@ int change_record_write(struct change *c, uint32_t stage)
 	to = write_record_to_disks(&r->new_area, &r->record);
 	if (r->progress == RF_PROGRESS_COPIED ? from : to)
 		return 0;
-	return fail(RF_EXIT_IO, "the notice cannot be written on most quorum disks: when they "
-				"work again, `ringfence change --finish`");
+	return fail(RF_EXIT_IO, "Failed to write the change record to a majority of the quorum "
+				"disks. Fix the disks, then run `ringfence change --finish`.");
 }
 
 int change_record_renew(struct change *c)
@@ -133,13 +142,16 @@ int change_record_acquire(struct change *c, uint32_t stage)
 	int rc;
 
 	if (getrandom(&n->command, sizeof(n->command), 0) != sizeof(n->command))
-		return fail(RF_EXIT_AGAIN, "no random numbers: %m");
+		return fail(RF_EXIT_AGAIN, "Failed to get random numbers: %m");
 	memcpy(n->id.cluster, s->id.cluster, RF_UUID_BYTES);
 	memcpy(n->id.area, rf_super_origin(s), RF_UUID_BYTES);
 	gethostname(n->host, sizeof(n->host) - 1);
 	rf_utf8_make_printable(n->host);
 	c->first_seq = n->seq + 1;
-	/* also above all that was written before, where every notice is lost */
+	/*
+	 * If every change record was lost, a value from the clock exceeds all sequence numbers
+	 * that were written before.
+	 */
 	n->seq = n->seq ? n->seq + SEQUENCE_JUMP : rf_unix_ns() / 16;
 	rc = change_record_write(c, stage);
 	tool_sleep_ms(RACE_MS);

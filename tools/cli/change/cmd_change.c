@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence change: options, and finding the area. See change.h. */
+/*
+ * Parses the options of `ringfence change` and opens the current quorum area. change.h
+ * describes the other steps.
+ */
 #include "change.h"
 #include "daemon/lib/config/config.h"
 #include "tools/cli/timing_text.h"
@@ -13,46 +16,60 @@ static const char *config_path = RF_CONFIG_PATH;
 static bool change_requested, dry_run, yes, finish, abandon;
 
 static const struct opt opts[] = {
-	{"nodes", "N", "node ids 1..N may take part", OPT_U32, &request.nodes,
+	{"nodes", "N", "Allow node IDs from 1 to N", OPT_U32, &request.nodes,
 	 &request.has_nodes},
-	{"voters", "IDS", "node ids that vote, as 1-3,5", OPT_TEXT, &request.voters,
-	 &change_requested},
-	{"quorum", "RULE", "majority or survivors", OPT_TEXT, &request.quorum,
-	 &change_requested},
-	{"disks", "DEVICES", "the 1, 3 or 5 quorum disks, joined by commas", OPT_TEXT,
+	{"voters", "IDS", "Set the IDs of the voting nodes, such as 1-3,5", OPT_TEXT,
+	 &request.voters, &change_requested},
+	{"quorum", "RULE", "Set the quorum rule: majority or survivors", OPT_TEXT,
+	 &request.quorum, &change_requested},
+	{"disks", "DEVICES",
+	 "Move the area to these 1, 3 or 5 quorum disks, separated by commas", OPT_TEXT,
 	 &request.disks, &change_requested},
-	{"volume-add", "NAME", "one more volume; may be repeated, as the next three", OPT_LIST,
-	 &request.add, &change_requested},
-	{"volume-remove", "NAME", "one that no running node has configured", OPT_LIST,
-	 &request.remove, &change_requested},
-	{"volume-rename", "OLD=NEW", "the old name goes on finding it", OPT_LIST,
-	 &request.rename, &change_requested},
-	{"volume-grow", "NAME", "its data reach to the end of its device, as that grows",
-	 OPT_LIST, &request.grow, &change_requested},
-	{"profile", "NAME", "timings: " RF_PROFILE_NAMES, OPT_TEXT, &request.profile,
+	{"volume-add", "NAME", "Add a volume (repeatable)", OPT_LIST, &request.add,
 	 &change_requested},
+	{"volume-remove", "NAME",
+	 "Remove a volume that no running node has configured (repeatable)", OPT_LIST,
+	 &request.remove, &change_requested},
+	{"volume-rename", "OLD=NEW",
+	 "Rename a volume, keeping the old name as an alias (repeatable)", OPT_LIST,
+	 &request.rename, &change_requested},
+	{"volume-grow", "NAME",
+	 "Extend a volume to the end of its device, also when the device grows (repeatable)",
+	 OPT_LIST, &request.grow, &change_requested},
+	{"profile", "NAME", "Use a timing profile: " RF_PROFILE_NAMES, OPT_TEXT,
+	 &request.profile, &change_requested},
 #define X(value, member, option, name, symbol, meaning) \
-	{option, "TIME", meaning, OPT_MS, &request.timing.member, &request.timing_given[value]},
+	{option,                                        \
+	 "TIME",                                        \
+	 "Set the " meaning,                            \
+	 OPT_MS,                                        \
+	 &request.timing.member,                        \
+	 &request.timing_given[value]},
 	TIMING_TIMES(X)
 #undef X
-		{"drift", "DRIFT", "largest difference of clock rates, as 1% or 10000ppm",
-		 OPT_TEXT, &request.epsilon, &change_requested},
-	{"history", "K", "leaderships remembered per volume (8 to 1024)", OPT_U32,
-	 &request.history, &request.has_history},
-	{"state-bytes", "BYTES", "largest state a leader commits", OPT_U32,
+		{"drift", "DRIFT",
+		 "Set the maximum clock drift between hosts, such as 1% or 10000ppm", OPT_TEXT,
+		 &request.epsilon, &change_requested},
+	{"history", "K", "Keep K leaderships in the history of each volume (8 to 1024)",
+	 OPT_U32, &request.history, &request.has_history},
+	{"state-bytes", "BYTES", "Set the maximum size of a leader's committed state", OPT_U32,
 	 &request.state_bytes, &request.has_state},
-	{"cluster-rename", "NAME", "another name of the cluster; with --offline", OPT_TEXT,
+	{"cluster-rename", "NAME", "Rename the cluster (requires --offline)", OPT_TEXT,
 	 &request.cluster, &change_requested},
-	{"offline", NULL, "all daemons are stopped", OPT_FLAG, &request.offline, NULL},
-	{"finish", NULL, "end a change whose command was killed", OPT_FLAG, &finish, NULL},
-	{"abandon", NULL, "go back from a decided change whose new disks are lost", OPT_FLAG,
-	 &abandon, NULL},
-	{"config", "FILE", "names the disks unless DEVICEs do; default " RF_CONFIG_PATH,
+	{"offline", NULL, "Make the change while all daemons are stopped", OPT_FLAG,
+	 &request.offline, NULL},
+	{"finish", NULL, "Complete or cancel a change whose command was interrupted", OPT_FLAG,
+	 &finish, NULL},
+	{"abandon", NULL, "Return to the old area if the new disks were lost during a change",
+	 OPT_FLAG, &abandon, NULL},
+	{"config", "FILE",
+	 "Read the quorum disk paths from FILE if no DEVICE is given; default " RF_CONFIG_PATH,
 	 OPT_TEXT, &config_path, NULL},
-	{"dry-run", NULL, "show the plan, write nothing", OPT_FLAG, &dry_run, NULL},
-	{"force", NULL, "overwrite a new disk; take a silent node for switched off", OPT_FLAG,
-	 &request.force, NULL},
-	{"yes", NULL, "do not ask on a terminal", OPT_FLAG, &yes, NULL},
+	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &dry_run, NULL},
+	{"force", NULL,
+	 "Overwrite data on a new disk, and treat an unresponsive node as powered off",
+	 OPT_FLAG, &request.force, NULL},
+	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{0},
 };
 
@@ -76,16 +93,23 @@ static int add_configured_disks(void)
 
 	if (rc)
 		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
-			    "%s; or name the quorum disks", err);
+			    "Failed to load the configuration. Fix it, or give the quorum "
+			    "disks as arguments. Cause: %s",
+			    err);
 	if (config.areas != 1)
-		return fail(RF_EXIT_USAGE, "%s has %u areas: name the quorum disks of one",
+		return fail(RF_EXIT_USAGE,
+			    "%s defines %u quorum areas. Give the quorum disks of one area as "
+			    "arguments.",
 			    config_path, config.areas);
 	for (uint32_t i = 0; i < config.area[0].disks && !rc; i++)
 		rc = add_device_arg(config.area[0].disk[i]);
 	return rc;
 }
 
-/* An area without a notice is as one whose last change is done. */
+/*
+ * Opens an area that has no change record, and treats it as an area whose last change is
+ * complete.
+ */
 static int open_unchanged_area(struct rf_redirect *r, bool write)
 {
 	struct disk_set set;
@@ -96,13 +120,13 @@ static int open_unchanged_area(struct rf_redirect *r, bool write)
 		    (d->super.incompat &&
 		     !rf_area_is_standalone(d->fd, &d->super, d->base_bytes)))
 			rc = fail(RF_EXIT_BAD_DATA,
-				  "%s: holds a copy or an export of the area: name the disk "
-				  "itself",
+				  "%s: This device is a copy or an NBD export of the quorum "
+				  "area. Specify the quorum disk itself.",
 				  d->path);
 		if (!rc && d->role == DISK_DIFFERENT) {
-			note("%s: the superblock differs from that of the other quorum disks, "
-			     "so this disk is not used. Compare them with `ringfence dump "
-			     "--record superblock`",
+			note("%s: The superblock differs from that of the other quorum disks, "
+			     "so this disk is not used. Compare the disks with `ringfence dump "
+			     "--record superblock`.",
 			     d->path);
 			continue;
 		}
@@ -110,7 +134,7 @@ static int open_unchanged_area(struct rf_redirect *r, bool write)
 			rc = disk_reopen_writable(d, false);
 		if (!rc &&
 		    !rf_area_add_device(&r->new_area, d->fd, d->path, &d->super, d->base_bytes))
-			rc = fail(RF_EXIT_BAD_VALUE, "%s: this quorum disk is given twice",
+			rc = fail(RF_EXIT_BAD_VALUE, "%s: This quorum disk is listed twice.",
 				  d->path);
 	}
 	disk_set_close(&set);
@@ -134,18 +158,20 @@ static int open_current_area(struct rf_redirect *r, bool write)
 		return rc;
 	if (!disk_set->present)
 		return fail(RF_EXIT_IO,
-			    "%s: its area lies on %s, where this host cannot open it: name the "
-			    "disks that it has now",
+			    "%s: The quorum area has moved to %s, which this host cannot open. "
+			    "Give the current quorum disks as arguments.",
 			    device_args.path[0], disk_set->location.path[0]);
 	if ((write || change_requested) &&
 	    !rf_store_is_majority(&disk_set->store, disk_set->present))
 		return fail(RF_EXIT_IO,
-			    "%d of the area's %u quorum disks are here: a majority is needed",
+			    "Only %d of the %u quorum disks are available, but a majority is "
+			    "required. Attach the missing disks and specify all of them.",
 			    __builtin_popcount(disk_set->present),
 			    disk_set->store.super.disk_count);
 	if (write && disk_set->store.super.ro_compat)
-		return fail(RF_EXIT_BAD_DATA, "the area has features that this version may "
-					      "only read: use a newer one");
+		return fail(RF_EXIT_BAD_DATA,
+			    "The quorum area has features that this release can only read. Use "
+			    "a newer release of ringfence.");
 	return 0;
 }
 
@@ -154,8 +180,8 @@ static int plan_and_change(struct change *c)
 	int rc;
 
 	if (c->redirect.record.stage != RF_STAGE_DONE)
-		return fail(RF_EXIT_AGAIN,
-			    "an earlier change is not over: `ringfence change --finish`");
+		return fail(RF_EXIT_AGAIN, "An earlier change is not complete. Run `ringfence "
+					   "change --finish` first.");
 	c->redirect.old_area = c->redirect.new_area;
 	c->redirect.new_area = (struct rf_area){.present = 0};
 	rc = change_apply_request(c);
@@ -167,8 +193,8 @@ static int plan_and_change(struct change *c)
 		change_print_plan(c, dry_run);
 	if (!dry_run && change_count_differences(c)) {
 		rc = prompt_for_confirmation(
-			yes, "\nChange it? Releases without `ringfence change` cannot use "
-			     "the area afterwards.");
+			yes, "\nApply this change? Releases that do not have `ringfence "
+			     "change` cannot use the quorum area afterwards.");
 		rc = rc ? rc : change_execute(c);
 	}
 	if (!rc && tool.json)
@@ -187,8 +213,9 @@ static int run_change(int argc, char **argv)
 	write = (change_requested || finish || abandon) && !dry_run;
 	if (abandon && (change_requested || finish || !request.offline || !request.force))
 		return fail(RF_EXIT_USAGE,
-			    "--abandon loses what was committed on the new disks, which must "
-			    "never come back: it goes with --offline --force alone");
+			    "--abandon requires --offline --force and cannot be combined with "
+			    "other changes. It discards the state committed on the new disks, "
+			    "and those disks must never be attached again.");
 	for (int i = 0; i < argc && !rc; i++)
 		rc = add_device_arg(argv[i]);
 	rc = argc ? rc : add_configured_disks();

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* All that `change` writes but the notice. */
+/*
+ * Writes the new area for `ringfence change`, and marks, freezes and erases the old area. The
+ * new area is built in memory and then written to each disk.
+ */
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* ---- the successor: made in memory, then written to each disk ---- */
 
 struct area_image {
 	struct rf_store store;
@@ -34,17 +35,22 @@ static int write_and_verify_chunk(struct change *c, const struct disk *d, const 
 	rc = disk_write(d, from, bytes, at);
 	rc = rc ? rc : disk_read(d, readback, bytes, at);
 	if (rc)
-		rc = disk_fail_io(d, rc, "writing the new area at byte %" PRIu64, at);
+		rc = disk_fail_io(d, rc, "Failed to write the new quorum area at byte %" PRIu64,
+				  at);
 	else if (memcmp(readback, from, bytes))
 		rc = fail(RF_EXIT_IO,
-			  "%s: byte %" PRIu64
-			  " on reads back as something else: is another host writing?",
+			  "%s: The data read back from byte %" PRIu64
+			  " differs from the data written. Check whether another host is "
+			  "writing to this device.",
 			  d->path, at);
 	free(readback);
 	return rc;
 }
 
-/* From its end, so that the superblock comes last. */
+/*
+ * Writes the new area to one disk from back to front, so that the primary superblock is written
+ * last.
+ */
 static int write_new_area_disk(struct change *c, unsigned i, uint8_t *image)
 {
 	struct disk *d = &c->plan.disk[i];
@@ -66,11 +72,15 @@ static int write_new_area_disk(struct change *c, unsigned i, uint8_t *image)
 	}
 	if (!rc &&
 	    !rf_area_add_device(&c->redirect.new_area, d->fd, d->path, &s, s.area_offset_bytes))
-		return fail(RF_EXIT_AGAIN, "%s: %m", d->path);
+		return fail(RF_EXIT_AGAIN,
+			    "%s: Failed to add the disk to the new quorum area: %m", d->path);
 	return rc;
 }
 
-/* One device under two names would count twice. */
+/*
+ * Fails if one device was given under two names, because that device would count twice towards
+ * a majority.
+ */
 static int check_new_disks_distinct(const struct rf_area *to)
 {
 	struct rf_super s;
@@ -80,7 +90,8 @@ static int check_new_disks_distinct(const struct rf_area *to)
 		if (!rf_locate_confirm_area(to->fd[d], &to->location, &s, &base) ||
 		    s.disk_index != d)
 			return fail(RF_EXIT_BAD_VALUE,
-				    "%s is the same device as another of the new disks",
+				    "%s is the same device as another new quorum disk. List "
+				    "each device only once.",
 				    to->location.path[d]);
 	return 0;
 }
@@ -90,7 +101,7 @@ int new_area_write(struct change *c)
 	struct area_image image = {{c->plan.super, NULL, write_to_area_image},
 				   disk_alloc_buffer(change_area_bytes(&c->plan.super))};
 	const char *why = rf_migrate_copy_area(&c->redirect.old_area.store, &image.store);
-	int rc = why ? fail(RF_EXIT_BAD_DATA, "%s", why) : 0;
+	int rc = why ? fail(RF_EXIT_BAD_DATA, "Failed to copy the quorum area: %s.", why) : 0;
 
 	for (uint32_t v = 0; v < c->plan.super.volumes; v++)
 		rf_store_put(&image.store, 1, (struct rf_record_id){RF_KIND_VOLUME, v, 0, 0},
@@ -101,9 +112,10 @@ int new_area_write(struct change *c)
 	return rc ? rc : check_new_disks_distinct(&c->redirect.new_area);
 }
 
-/* ---- superblocks ---- */
-
-/* What else the stride holds stays: a notice. */
+/*
+ * Sets or clears RF_INCOMPAT_MOVED in one superblock. Preserves the rest of the stride, which
+ * may hold the change record. Returns false on failure.
+ */
 static bool set_superblock_moved(struct rf_area *disk_set, uint32_t disk, uint32_t part,
 				 bool moved)
 {
@@ -138,8 +150,8 @@ int old_area_set_moved(struct change *c, bool moved)
 			<< d;
 	return rf_store_is_majority(&from->store, good)
 		       ? 0
-		       : fail(RF_EXIT_IO,
-			      "the superblocks cannot be written on most quorum disks");
+		       : fail(RF_EXIT_IO, "Failed to update the superblocks on a majority of "
+					  "the quorum disks. Check the disks and their paths.");
 }
 
 void erase_area_superblocks(struct rf_area *disk_set, bool keep_header)
@@ -156,9 +168,10 @@ void erase_area_superblocks(struct rf_area *disk_set, bool keep_header)
 	free(zeros);
 }
 
-/* ---- in the place of the nodes, when none runs ---- */
-
-/* Each copy keeps what it says. One that is unreadable stays so. */
+/*
+ * Freezes one ballot on every disk, as its node would. Each disk's copy keeps its values, and
+ * an unreadable copy is left unchanged.
+ */
 static void freeze_ballot(struct rf_area *from, const struct record *r, const uint8_t *new_area,
 			  void *buf)
 {
@@ -213,14 +226,16 @@ int new_area_activate_offline(struct change *c)
 	if (!current || !rf_store_is_majority(&r->new_area.store,
 					      rf_store_get(&r->new_area.store, first, &t)))
 		return fail(RF_EXIT_AGAIN,
-			    "the new area lacks something of the old one, or cannot be read: "
-			    "the first daemon that starts finishes the change");
+			    "Failed to activate the new quorum area, because it is unreadable "
+			    "or lacks recent records of the old area. Start ringfenced on any "
+			    "node to complete the change.");
 	t.slot.change |= RF_CHANGE_SETTLED;
 	t.slot.seq++;
 	if (!rf_store_is_majority(&r->new_area.store,
 				  rf_store_put(&r->new_area.store, RF_ALL_DISKS, first, &t)))
-		return fail(RF_EXIT_IO, "the new quorum disks cannot be written: when they "
-					"work again, `ringfence change --finish --offline`");
+		return fail(RF_EXIT_IO,
+			    "Failed to write to a majority of the new quorum disks. Fix the "
+			    "disks, then run `ringfence change --finish --offline`.");
 	r->progress = RF_PROGRESS_COMPLETE;
 	return 0;
 }
@@ -246,7 +261,10 @@ static void find_highest_ballot(struct rf_store *s, uint32_t volume, struct rf_b
 	free(buf);
 }
 
-/* Epochs may have been handed out on the disks that are lost: as with rule PROMISE_LOST. */
+/*
+ * Nodes may have claimed epochs on the lost disks, so the new ballots skip to an epoch above
+ * all of those (as in rule PROMISE_LOST).
+ */
 int old_area_unfreeze(struct change *c)
 {
 	struct rf_store *s = &c->redirect.old_area.store;
@@ -263,8 +281,9 @@ int old_area_unfreeze(struct change *c)
 					 (struct rf_record_id){RF_KIND_BALLOT, v, n, 0},
 					 &b) != (1u << s->super.disk_count) - 1)
 				return fail(RF_EXIT_IO,
-					    "a seal on any old quorum disk would spread again: "
-					    "all of them must take writes");
+					    "Cannot abandon the change: failed to unfreeze the "
+					    "old quorum area on every disk. Make all old "
+					    "quorum disks writable and run the command again.");
 		}
 	}
 	return 0;

@@ -1,13 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the slots say of a change: who runs, who could follow, who has. */
+/*
+ * Reads the slots during a change to find out which nodes are running, which nodes accept the
+ * change, and which nodes have migrated.
+ */
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
 
 #include <string.h>
 
 #define POLL_MS 20u
-#define ACK_TIMEOUT_MS 30000u   /* a daemon looks every 5 s at least, and asks its fences */
-#define TRANSIENT_NACK_MS 6000u /* a refusal may be of a busy moment */
+/* A daemon polls the change record at least every 5 s, and then has to query its fences. */
+#define ACK_TIMEOUT_MS 30000u
+/*
+ * A node may reject a change only because it is briefly busy, so the command waits this long
+ * for a new answer.
+ */
+#define TRANSIENT_NACK_MS 6000u
 #define LEASE_MIN_MS 1000u
 
 struct slot_monitor {
@@ -61,7 +69,7 @@ static bool is_node_joined(uint32_t node)
 }
 
 #define fail_for_node(node, text, ...) \
-	fail(RF_EXIT_UNSAFE, "node %u (%s) " text, node, monitor.slot[node].host, ##__VA_ARGS__)
+	fail(RF_EXIT_UNSAFE, "Node %u (%s) " text, node, monitor.slot[node].host, ##__VA_ARGS__)
 
 int node_acks_check_support(struct change *c)
 {
@@ -71,27 +79,32 @@ int node_acks_check_support(struct change *c)
 	for (uint32_t n = 1; n <= monitor.nodes; n++) {
 		count += is_node_joined(n);
 		if (!monitor.slot[n].state)
-			return fail(
-				RF_EXIT_BAD_DATA,
-				"the slot of node %u cannot be read: see `ringfence verify`",
-				n);
+			return fail(RF_EXIT_BAD_DATA,
+				    "The slot of node %u is unreadable, so the change cannot "
+				    "start. Run `ringfence verify` for details.",
+				    n);
 		if (is_node_joined(n) && !(monitor.slot[n].change & RF_CHANGE_ABLE))
 			return fail_for_node(
-				n, "is joined with a release that cannot follow a change: "
-				   "upgrade or stop it. If it is gone for good: --offline");
+				n, "has joined with a release that does not support `ringfence "
+				   "change`. Upgrade or stop that node. If it is permanently "
+				   "gone, stop all daemons and use --offline.");
 	}
 	if (!count)
-		return fail(RF_EXIT_UNSAFE, "no daemon runs: say --offline");
+		return fail(RF_EXIT_UNSAFE, "No daemon is running in this cluster. Use "
+					    "--offline to make the change without daemons.");
 	if (lease_ms < LEASE_MIN_MS)
 		return fail(RF_EXIT_UNSAFE,
-			    "daemons restart within a lease to follow a change, and %u ms are "
-			    "too few (%u): stop them all, and say --offline",
+			    "The lease of %u ms is too short for a live change, because each "
+			    "daemon must restart within one lease (minimum %u ms). Stop all "
+			    "daemons and use --offline.",
 			    lease_ms, LEASE_MIN_MS);
 	return 0;
 }
 
-/* A daemon that is only cut off from the disks writes where it was, when they are back. No time
- * bounds that. Its slot is how it is remembered. */
+/*
+ * A daemon that has lost access to the disks resumes writing at the old offset when access
+ * returns, however late that is. Its slot is the only record that such a daemon may exist.
+ */
 int node_acks_check_lagging(struct change *c)
 {
 	bool reuses = false;
@@ -101,34 +114,38 @@ int node_acks_check_lagging(struct change *c)
 	start_slot_monitor(&c->redirect.old_area);
 	for (uint32_t n = 1; n <= monitor.nodes && !c->request->force; n++) {
 		if (is_node_joined(n) && n > c->plan.super.id.nodes)
-			return fail_for_node(
-				n, "is joined: stop it before its id is taken away. If "
-				   "no ringfenced runs there: --force");
+			return fail_for_node(n,
+					     "has not left the cluster, so its ID cannot be "
+					     "removed. Stop ringfenced on that node. If "
+					     "ringfenced is not running there, use --force.");
 		if (is_node_joined(n) && reuses && monitor.slot[n].change & RF_CHANGE_COPIED)
-			return fail_for_node(
-				n, "has missed the last change, and could write to a "
-				   "place that this one uses again: bring it back. If no "
-				   "ringfenced runs there: --force");
+			return fail_for_node(n,
+					     "missed the previous change and could overwrite "
+					     "disk space that this change reuses. Bring that "
+					     "node back into the cluster first. If ringfenced "
+					     "is not running there, use --force.");
 	}
 	return 0;
 }
-
-/* ---- before the decision ---- */
 
 static uint32_t node_silence_timeout_ms(const struct rf_timing *t)
 {
 	return t->slot_timeout_ms > t->lease_ms ? t->slot_timeout_ms : t->lease_ms;
 }
 
-/* -1: not known yet. */
+/*
+ * Evaluates the answer of node `n` to the proposed change. Returns 0 if the node accepts or is
+ * not running, -1 if its answer is still pending, and otherwise an exit code.
+ */
 static int check_node_ack(const struct change *c, uint32_t n)
 {
 	static const char *const why[RF_CONSENTS] = {
-		[RF_CONSENT_NO_DISKS] = "it does not reach all disks",
-		[RF_CONSENT_NO_CONFIG] = "its configuration does not fit",
-		[RF_CONSENT_NO_FENCE] = "one of its fences could not",
-		[RF_CONSENT_NO_STATE] = "it has to be restarted first",
-		[RF_CONSENT_NO_TIME] = "its disks are too slow for this lease; --offline works",
+		[RF_CONSENT_NO_DISKS] = "it cannot access all quorum disks",
+		[RF_CONSENT_NO_CONFIG] = "its configuration is not valid for the new area",
+		[RF_CONSENT_NO_FENCE] = "one of its fences cannot switch to the new area",
+		[RF_CONSENT_NO_STATE] = "its daemon must be restarted first",
+		[RF_CONSENT_NO_TIME] = "its disks are too slow for a live change with this "
+				       "lease (use --offline)",
 	};
 	const struct rf_slot *s = &monitor.slot[n];
 	const struct rf_timing *t = &change_old_super(c)->timing;
@@ -142,16 +159,20 @@ static int check_node_ack(const struct change *c, uint32_t n)
 	if (!monitor.is_alive[n])
 		return monitor_elapsed_ms() < node_silence_timeout_ms(t) ? -1 : 0;
 	if (n > c->plan.super.id.nodes)
-		return fail_for_node(n, "runs: stop it before its id is taken away");
+		return fail_for_node(n, "is running, so its ID cannot be removed. Stop "
+					"ringfenced on that node first.");
 	if (answer == RF_CONSENT_YES)
 		return 0;
 	if (answer &&
 	    (answer <= RF_CONSENT_NO_CONFIG || monitor_elapsed_ms() > TRANSIENT_NACK_MS))
-		return fail_for_node(n, "cannot follow: %s. Its log says more", why[answer]);
+		return fail_for_node(
+			n,
+			"rejected the change because %s. See the log of that node for details.",
+			why[answer]);
 	return monitor_elapsed_ms() < ACK_TIMEOUT_MS + 2ull * t->heartbeat_ms
 		       ? -1
-		       : fail_for_node(n,
-				       "does not answer: does one of its quorum disks hang?");
+		       : fail_for_node(n, "did not acknowledge the change in time. Check "
+					  "whether a quorum disk hangs on that node.");
 }
 
 static int check_running_voters(const struct rf_super *s)
@@ -163,19 +184,23 @@ static int check_running_voters(const struct rf_super *s)
 		running += is_node_joined(n) && monitor.is_alive[n] &&
 			   rf_bit_get(s->voters, n - 1);
 		if (is_node_joined(n) && !monitor.is_alive[n])
-			note("node %u (%s) is silent: it follows when it is back", n,
-			     monitor.slot[n].host);
+			note("Node %u (%s) is not responding. It will switch to the new area "
+			     "when it returns.",
+			     n, monitor.slot[n].host);
 	}
 	if (!monitor.alive_count)
-		return fail(RF_EXIT_UNSAFE, "no daemon runs: say --offline");
+		return fail(RF_EXIT_UNSAFE, "No daemon is running in this cluster. Use "
+					    "--offline to make the change without daemons.");
 	if (running < needed)
 		return fail(RF_EXIT_UNSAFE,
-			    "%u of %u voters run, and could elect nobody: name those with "
-			    "--voters, and the others once they run",
+			    "Only %u of %u voters are running, so no leader could be elected "
+			    "after the change. List the running nodes with --voters, and add "
+			    "the others when they are running.",
 			    running, voters);
 	if (running == needed && running < voters)
-		note("%u of %u voters run: there is no failover until one more does", running,
-		     voters);
+		note("Only %u of %u voters are running. Failover is not possible until another "
+		     "voter starts.",
+		     running, voters);
 	return 0;
 }
 
@@ -198,7 +223,10 @@ int node_acks_await(struct change *c)
 	return rc ? rc : check_running_voters(&c->plan.super);
 }
 
-/* Of a node that did not leave, leases and writes are waited out (rules JOIN_WAIT, HELD). */
+/*
+ * Watches the slots and fails if any daemon is running. If a node did not leave cleanly, the
+ * watch lasts until its leases and in-flight writes have ended (rules JOIN_WAIT, HELD).
+ */
 int node_acks_await_all_stopped(struct change *c, struct rf_area *disk_set)
 {
 	uint32_t ms = 4 * disk_set->store.super.timing.heartbeat_ms;
@@ -209,17 +237,15 @@ int node_acks_await_all_stopped(struct change *c, struct rf_area *disk_set)
 	rf_migrate_read_leases(&disk_set->store, RF_ALL_DISKS, &old);
 	for (uint32_t n = 1; n <= monitor.nodes; n++)
 		ms = is_node_joined(n) && old.quiesce_ms > ms ? old.quiesce_ms : ms;
-	note("watching the slots for %u ms", ms);
+	note("Watching the slots for %u ms to verify that no daemon is running.", ms);
 	while (!rc && !monitor.alive_count && monitor_elapsed_ms() < ms)
 		rc = poll_slot_monitor(c, disk_set);
 	for (uint32_t n = 1; n <= monitor.nodes && !rc; n++)
 		if (monitor.is_alive[n])
-			rc = fail_for_node(
-				n, "runs: stop ringfenced everywhere, or leave --offline out");
+			rc = fail_for_node(n, "is running. Stop ringfenced on all nodes, or "
+					      "run the command without --offline.");
 	return rc;
 }
-
-/* ---- after it ---- */
 
 int node_acks_await_complete(struct change *c)
 {
@@ -228,8 +254,8 @@ int node_acks_await_complete(struct change *c)
 
 	if (!r->new_area.present)
 		return fail(RF_EXIT_IO,
-			    "%s: the new area is not found there: attach its disks, or see "
-			    "--abandon in ringfence-change(8)",
+			    "%s: The new quorum area was not found. Attach the new disks. If "
+			    "they are lost, see --abandon in ringfence-change(8).",
 			    r->record.to.path[0]);
 	start_slot_monitor(&r->new_area);
 	while (!rc && r->progress != RF_PROGRESS_COMPLETE) {
@@ -238,16 +264,19 @@ int node_acks_await_complete(struct change *c)
 		rc = poll_slot_monitor(c, &r->new_area);
 		r->progress = rf_store_progress(&r->new_area.store);
 		if (r->progress == RF_PROGRESS_POPULATED && was != r->progress)
-			note("the new area is in use; what is left of the old one ends in %.1f "
-			     "s",
+			note("The new quorum area is in use. Waiting %.1f s for the leases and "
+			     "writes of the old area to end.",
 			     r->record.settle_ms / 1000.0);
 		if (!rc && monitor_elapsed_ms() > ACK_TIMEOUT_MS + 3ull * r->record.settle_ms)
-			rc = fail(RF_EXIT_TIMED_OUT,
-				  "the change is decided, and no daemon has finished it: the "
-				  "next one that runs will. If none does: --finish --offline");
+			rc = fail(
+				RF_EXIT_TIMED_OUT,
+				"Timed out waiting for a daemon to complete the change. The "
+				"next daemon that starts will complete it. To complete it "
+				"without daemons, run `ringfence change --finish --offline`.");
 	}
 	for (uint32_t n = 1; n <= monitor.nodes && !rc; n++)
 		if (is_node_joined(n) && monitor.slot[n].change & RF_CHANGE_COPIED)
-			note("node %u (%s) has not come along yet", n, monitor.slot[n].host);
+			note("Node %u (%s) has not switched to the new quorum area yet.", n,
+			     monitor.slot[n].host);
 	return rc;
 }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The successor as the options want it; what they do not name stays. */
+/*
+ * Applies the options of `ringfence change` to the superblock and volumes of the new area.
+ * Settings without an option keep their values. Each volume keeps its number, because gates,
+ * NBD servers and export names identify a volume by number.
+ */
 #include "change.h"
 #include "tools/cli/timing_text.h"
 
 #include <stdio.h>
 #include <string.h>
-
-/* ---- volumes: each keeps its number, which gates, targets and export names know it by ---- */
 
 static struct rf_volume_desc *find_planned_volume(struct change *c, const char *name)
 {
@@ -19,7 +21,7 @@ static struct rf_volume_desc *find_planned_volume(struct change *c, const char *
 
 static int fail_no_such_volume(const char *name)
 {
-	return fail(RF_EXIT_NO_SUCH, "no volume '%s' in this area", name);
+	return fail(RF_EXIT_NO_SUCH, "The quorum area has no volume named '%s'.", name);
 }
 
 static int check_volume_name_free(struct change *c, const char *name,
@@ -29,11 +31,14 @@ static int check_volume_name_free(struct change *c, const char *name,
 
 	if (!is_valid_name(name))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "volume name '%s': wants 1 to %u of letters, digits, . _ -", name,
-			    RF_NAME_BYTES - 1);
+			    "Invalid volume name '%s': use 1 to %u letters, digits, dots, "
+			    "underscores or hyphens.",
+			    name, RF_NAME_BYTES - 1);
 	if (v && v != owner)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "volume name '%s' is taken: it finds volume '%s'", name, v->name);
+			    "The name '%s' is already in use as the current or previous name "
+			    "of volume '%s'. Choose another name.",
+			    name, v->name);
 	return 0;
 }
 
@@ -46,7 +51,8 @@ static int add_planned_volume(struct change *c, const char *name)
 		return rc;
 	if (c->plan.super.volumes == RF_VOLUMES_MAX)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "at most %u volumes, removed ones included: format another area",
+			    "A quorum area can have at most %u volumes, including removed "
+			    "volumes. Format another area for more volumes.",
 			    RF_VOLUMES_MAX);
 	v = &c->new_volumes[c->plan.super.volumes++];
 	v->seq = 1;
@@ -54,7 +60,7 @@ static int add_planned_volume(struct change *c, const char *name)
 	return format_generate_uuid(v->uuid);
 }
 
-/* No configuration can name it any more. */
+/* Removes a volume by giving it an invalid name, which no configuration can refer to. */
 static int remove_planned_volume(struct change *c, const char *name)
 {
 	struct rf_volume_desc *v = find_planned_volume(c, name);
@@ -75,7 +81,8 @@ static int rename_planned_volume(struct change *c, const char *pair)
 	int rc;
 
 	if (!name)
-		return fail(RF_EXIT_BAD_VALUE, "--volume-rename %s: wants OLD=NEW", pair);
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --volume-rename '%s': expected OLD=NEW.", pair);
 	snprintf(old, sizeof(old), "%.*s", (int)(name - pair), pair);
 	v = find_planned_volume(c, old);
 	if (!v)
@@ -96,12 +103,12 @@ static int grow_planned_volume(struct change *c, const char *name)
 		return fail_no_such_volume(name);
 	if (v->data_bytes && !v->data_offset_bytes &&
 	    (!c->request->force || !change_old_super(c)->changes))
-		return fail(
-			RF_EXIT_UNSAFE,
-			"volume '%s' would grow over the area in the end of its device: move "
-			"that with --disks, write the new `area` into every configuration, "
-			"`ringfence wipe` the device, then grow with --force",
-			name);
+		return fail(RF_EXIT_UNSAFE,
+			    "Volume '%s' cannot grow, because it would overwrite the quorum "
+			    "area at the end of its device. Move the area with --disks, update "
+			    "`area` in every configuration, run `ringfence wipe` on the "
+			    "device, then repeat this command with --force.",
+			    name);
 	v->data_bytes = 0;
 	return 0;
 }
@@ -125,12 +132,14 @@ static int apply_volume_changes(struct change *c)
 		if (!rf_store_get(&c->redirect.old_area.store,
 				  (struct rf_record_id){RF_KIND_VOLUME, v, 0, 0}, &t))
 			return fail(RF_EXIT_BAD_DATA,
-				    "the record of volume %u cannot be read: see `ringfence "
-				    "verify`",
+				    "The descriptor of volume %u is unreadable, so the change "
+				    "cannot start. Run `ringfence verify` for details.",
 				    v);
 		c->old_volumes[v] = c->new_volumes[v] = t.volume;
 	}
-	/* a name that is freed is not given away in the same change: running nodes go by names
+	/*
+	 * Additions come first, so that a name that this change frees is not reused in the same
+	 * change. Running nodes find their volumes by name.
 	 */
 	rc = apply_volume_option(c, &c->request->add, add_planned_volume);
 	rc = rc ? rc : apply_volume_option(c, &c->request->rename, rename_planned_volume);
@@ -141,16 +150,17 @@ static int apply_volume_changes(struct change *c)
 	return rc;
 }
 
-/* ---- the superblock ---- */
-
-/* Where all nodes voted, all do. */
+/*
+ * Applies --nodes and --voters. If all nodes were voters and --voters is not given, all nodes
+ * of the new area are voters.
+ */
 static int apply_node_changes(struct rf_super *s, const struct change_request *request)
 {
 	bool all = rf_bitmap_count(s->voters, s->id.nodes) == s->id.nodes;
 
 	if (request->has_nodes && (!request->nodes || request->nodes > RF_NODES_MAX))
-		return fail(RF_EXIT_BAD_VALUE, "--nodes %u: wants 1 to %u", request->nodes,
-			    RF_NODES_MAX);
+		return fail(RF_EXIT_BAD_VALUE, "Invalid --nodes %u: expected 1 to %u.",
+			    request->nodes, RF_NODES_MAX);
 	if (request->has_nodes)
 		s->id.nodes = request->nodes;
 	for (uint32_t bit = all || request->voters ? 0 : s->id.nodes; bit < RF_NODES_MAX; bit++)
@@ -159,7 +169,8 @@ static int apply_node_changes(struct rf_super *s, const struct change_request *r
 		return format_parse_voters(s, request->voters);
 	return rf_bitmap_count(s->voters, s->id.nodes)
 		       ? 0
-		       : fail(RF_EXIT_BAD_VALUE, "no voter would be left: say --voters");
+		       : fail(RF_EXIT_BAD_VALUE, "The change would remove all voters. Choose "
+						 "new voters with --voters.");
 }
 
 static int apply_timing_changes(struct rf_timing *t, const struct change_request *request)
@@ -167,14 +178,18 @@ static int apply_timing_changes(struct rf_timing *t, const struct change_request
 	int rc;
 
 	if (request->profile && !rf_timing_profile(request->profile, t))
-		return fail(RF_EXIT_BAD_VALUE, "--profile %s: wants " RF_PROFILE_NAMES,
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --profile '%s': expected " RF_PROFILE_NAMES ".",
 			    request->profile);
 #define X(value, member, option, name, symbol, meaning) \
 	if (request->timing_given[value])               \
 		t->member = request->timing.member;
 	TIMING_TIMES(X)
 #undef X
-	/* these two are bound to the lease, and go along with it where they must */
+	/*
+	 * The in-flight time must be at least the lease, and the hold time at most the lease.
+	 * Adjust both unless an option sets them.
+	 */
 	if (!request->timing_given[RF_INFLIGHT] && t->inflight_ms < t->lease_ms)
 		t->inflight_ms = t->lease_ms;
 	if (!request->timing_given[RF_HOLD] && t->hold_ms > t->lease_ms)
@@ -187,15 +202,18 @@ static int apply_cluster_changes(struct rf_super *s, const struct change_request
 {
 	if (request->has_history &&
 	    (request->history < RF_HISTORY_MIN || request->history > RF_HISTORY_MAX))
-		return fail(RF_EXIT_BAD_VALUE, "--history %u: wants %u to %u", request->history,
-			    RF_HISTORY_MIN, RF_HISTORY_MAX);
+		return fail(RF_EXIT_BAD_VALUE, "Invalid --history %u: expected %u to %u.",
+			    request->history, RF_HISTORY_MIN, RF_HISTORY_MAX);
 	if (request->cluster && !is_valid_name(request->cluster))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "--cluster-rename %s: wants 1 to %u of letters, digits, . _ -",
+			    "Invalid --cluster-rename '%s': use 1 to %u letters, digits, dots, "
+			    "underscores or hyphens.",
 			    request->cluster, RF_NAME_BYTES - 1);
 	if (request->cluster && !request->offline)
-		return fail(RF_EXIT_UNSAFE, "every configuration names the cluster: stop all "
-					    "daemons, and rename it with --offline");
+		return fail(
+			RF_EXIT_UNSAFE,
+			"The cluster cannot be renamed while it runs, because every "
+			"configuration contains its name. Stop all daemons and use --offline.");
 	if (request->has_history)
 		s->history = request->history;
 	if (request->cluster)

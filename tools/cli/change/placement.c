@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where the successor goes. On a new disk: to its start. On one that the area has or had:
- * behind the anchor, or, where the area is in the way, behind that. So two places are used in
- * turn.
+ * Chooses the disks of the new area and its offset on each disk.
+ *
+ * On a new disk, the area starts at byte 0. On a disk that holds or held the area, the new area
+ * follows the device header, or follows the old area if that space is occupied. Successive
+ * changes therefore alternate between two offsets.
  */
 #include "change.h"
 #include "daemon/lib/area/device_id.h"
@@ -15,7 +17,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Links stay: their names are the ones that other hosts have, too. */
 int placement_absolute_path(char to[RF_NOTICE_PATH_BYTES], const char *path)
 {
 	char *cwd = *path == '/' ? NULL : get_current_dir_name();
@@ -25,11 +26,10 @@ int placement_absolute_path(char to[RF_NOTICE_PATH_BYTES], const char *path)
 	free(cwd);
 	return *path && n < (int)RF_NOTICE_PATH_BYTES
 		       ? 0
-		       : fail(RF_EXIT_BAD_VALUE, "'%s': wants a path of 1 to %u bytes", path,
+		       : fail(RF_EXIT_BAD_VALUE,
+			      "Invalid path '%s': the length must be 1 to %u bytes.", path,
 			      RF_NOTICE_PATH_BYTES - 1);
 }
-
-/* ---- which disks ---- */
 
 static int resolve_disk_paths(struct change *c)
 {
@@ -43,8 +43,8 @@ static int resolve_disk_paths(struct change *c)
 		return __builtin_popcount(from->present) == change_old_super(c)->disk_count
 			       ? 0
 			       : fail(RF_EXIT_IO,
-				      "not all %u quorum disks are here: name them all, or "
-				      "with --disks those that it is to have",
+				      "Not all %u quorum disks are available. Specify all of "
+				      "them, or list the disks for the new area with --disks.",
 				      change_old_super(c)->disk_count);
 	}
 	rest = list = check_alloc(strdup(c->request->disks));
@@ -54,7 +54,7 @@ static int resolve_disk_paths(struct change *c)
 		rc = placement_absolute_path(c->path[n++], one + strspn(one, " "));
 	}
 	if (!rc && (rest || n % 2 == 0))
-		rc = fail(RF_EXIT_USAGE, "--disks %s: wants 1, 3 or 5 devices",
+		rc = fail(RF_EXIT_USAGE, "Invalid --disks '%s': expected 1, 3 or 5 devices.",
 			  c->request->disks);
 	free(list);
 	c->plan.super.disk_count = (uint8_t)n;
@@ -86,14 +86,18 @@ static bool holds_this_area(const struct change *c, const struct disk *d)
 static int check_existing_disk(const struct disk *d)
 {
 	if (d->super.place == RF_PLACE_END)
-		return fail(RF_EXIT_UNSAFE,
-			    "%s: there is no room beside an area in the end of a volume: move "
-			    "it to other devices with --disks",
-			    d->path);
+		return fail(
+			RF_EXIT_UNSAFE,
+			"%s: The quorum area is at the end of a volume, where there is no "
+			"space for a new area. Move the area to other devices with --disks.",
+			d->path);
 	return 0;
 }
 
-/* A clone among them would be sealed in the place of the disk that the nodes use. */
+/*
+ * Fails if an old disk is not the device that was formatted. Otherwise the command could freeze
+ * a clone instead of the disk that the nodes use.
+ */
 static int check_old_disk_identities(const struct rf_area *from)
 {
 	char id[RF_DEVICE_ID_BYTES];
@@ -105,8 +109,9 @@ static int check_old_disk_identities(const struct rf_area *from)
 		if (rf_locate_confirm_area(from->fd[d], &from->location, &s, &base) &&
 		    !rf_device_has_id(from->fd[d], id, s.device_id))
 			return fail(RF_EXIT_UNSAFE,
-				    "%s: is not the device that the area was made on. If it "
-				    "has taken its place: `ringfence repair --accept-identity`",
+				    "%s: This is not the device on which the quorum area was "
+				    "formatted. If it permanently replaces that device, run "
+				    "`ringfence repair --accept-identity`.",
 				    from->location.path[d]);
 	}
 	return 0;
@@ -118,7 +123,9 @@ static int check_new_disk(struct change *c, const struct disk *d, bool *in_use)
 
 	for (uint32_t v = 0; v < change_old_super(c)->volumes; v++)
 		if (has_device_id(d, c->old_volumes[v].device_id))
-			return fail(RF_EXIT_UNSAFE, "%s: holds the data of volume '%s'",
+			return fail(RF_EXIT_UNSAFE,
+				    "%s: This device holds the data of volume '%s' and cannot "
+				    "become a quorum disk.",
 				    d->path, c->old_volumes[v].name);
 	rc = format_check_device(d, c->request->force, in_use);
 	return rc ? rc : format_check_no_live_nodes(d);
@@ -133,19 +140,21 @@ static int open_planned_disk(struct change *c, unsigned i)
 		return rc;
 	c->plan.disks++;
 	if (d->logical_bytes > RF_STRIDE_MIN)
-		return fail(RF_EXIT_BAD_VALUE, "%s: a notice needs sectors of at most %u bytes",
-			    d->path, RF_STRIDE_MIN);
+		return fail(
+			RF_EXIT_BAD_VALUE,
+			"%s: `ringfence change` does not support sectors larger than %u bytes.",
+			d->path, RF_STRIDE_MIN);
 	for (const struct disk *other = c->plan.disk; other < d; other++)
 		if (is_same_device(d, other))
-			return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same device",
-				    other->path, d->path);
+			return fail(
+				RF_EXIT_BAD_VALUE,
+				"%s and %s are the same device. List each device only once.",
+				other->path, d->path);
 	rc = disk_locate(d, true);
 	return rc                      ? rc
 	       : holds_this_area(c, d) ? check_existing_disk(d)
 				       : check_new_disk(c, d, &c->plan.in_use[i]);
 }
-
-/* ---- where on them ---- */
 
 static int choose_area_offset(struct change *c, unsigned i)
 {
@@ -168,9 +177,10 @@ static int choose_area_offset(struct change *c, unsigned i)
 	after = end > used_end ? end - used_end : 0;
 	if (bytes > before && bytes > after)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "%s: no room: the new area needs %" PRIu64 " KiB, and %" PRIu64
-			    " are free. Each entry less of --history saves %" PRIu64
-			    " KiB; or name other --disks",
+			    "%s: Not enough space for the new quorum area: it needs %" PRIu64
+			    " KiB, but only %" PRIu64
+			    " KiB are free. Reduce --history, which saves %" PRIu64
+			    " KiB per entry, or choose other --disks.",
 			    d->path, bytes >> 10, (before > after ? before : after) >> 10,
 			    stride * c->plan.super.volumes >> 10);
 	c->plan.offset_bytes[i] = bytes <= before                 ? first
@@ -194,8 +204,9 @@ int placement_plan(struct change *c)
 	if (!rc && !c->request->offline &&
 	    rf_blob_user_max(rf_geo_payload_bytes(&c->plan.super)) < state)
 		return fail(RF_EXIT_UNSAFE,
-			    "a leader could commit a state that no longer fits: stop all "
-			    "daemons, and make --state-bytes smaller with --offline");
+			    "--state-bytes cannot be reduced while daemons run, because a "
+			    "leader could commit a state that does not fit. Stop all daemons "
+			    "and use --offline.");
 	for (unsigned i = 0; i < c->plan.disks && !rc; i++)
 		rc = choose_area_offset(c, i);
 	rc = rc ? rc : node_acks_check_lagging(c);

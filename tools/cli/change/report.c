@@ -90,7 +90,9 @@ static struct json_object *build_change_plan_json(const struct change *c)
 	return doc;
 }
 
-/* A new device under the name of a dead one is a difference, too. */
+/*
+ * A missing old disk counts as a difference, because a new device may have taken over its path.
+ */
 unsigned change_count_differences(const struct change *c)
 {
 	struct json_object *doc = build_change_plan_json(c);
@@ -107,15 +109,15 @@ static void print_change_impact(const struct change *c, uint32_t settle_ms)
 
 	putchar('\n');
 	if (!c->request->offline)
-		printf("Leaders stay and go on writing. For %.1f s after the move no node "
-		       "joins, `fence` is\n"
-		       "refused, and a failover waits for the old lease.\n",
+		printf("Leaders keep writing during the change. For %.1f s after the switch, "
+		       "no node can join,\n`ringfence fence` is rejected, and a failover waits "
+		       "for the old lease to expire.\n",
 		       settle_ms / 1000.0);
 	if (c->plan.super.id.nodes < change_old_super(c)->id.nodes)
-		printf("Leaderships of nodes above %u leave the history.\n",
+		printf("History entries of nodes with an ID above %u will be deleted.\n",
 		       c->plan.super.id.nodes);
 	if (c->request->disks)
-		printf("Afterwards name the new disks in `area` of every node and NBD "
+		printf("After the change, set `area` to the new disks on every node and NBD "
 		       "server.\n");
 	fflush(stdout);
 	if (votes)
@@ -124,8 +126,9 @@ static void print_change_impact(const struct change *c, uint32_t settle_ms)
 
 void change_print_plan(const struct change *c, bool dry_run)
 {
-	static const struct out_col cols[] = {
-		{"WHAT", "what", 0, 0}, {"BEFORE", "before", 0, 0}, {"AFTER", "after", 0, 0}};
+	static const struct out_col cols[] = {{"SETTING", "what", 0, 0},
+					      {"BEFORE", "before", 0, 0},
+					      {"AFTER", "after", 0, 0}};
 	struct json_object *doc = build_change_plan_json(c);
 	struct rf_area from = c->redirect.old_area;
 	struct rf_old_leases old;
@@ -139,7 +142,7 @@ void change_print_plan(const struct change *c, bool dry_run)
 			  OUT_COLUMN_COUNT(cols));
 		print_change_impact(c, old.quiesce_ms);
 	} else if (!tool.json) {
-		puts("nothing to change: the area is so already");
+		puts("Nothing to change: the quorum area already has these settings.");
 	}
 	out_end(doc);
 }

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The order of a change. Up to the notice that says DECIDED nothing has happened; from there on
- * the daemons need this command no more.
+ * Runs the steps of a change in order. Until the change record reaches RF_STAGE_DECIDED, the
+ * change has no effect and can be cancelled. From that stage on, the daemons complete the
+ * change even without this command.
  */
 #include "change.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define COMMAND_TIMEOUT_MS \
-	1500u /* a command that lives writes its notice several times in that */
+/* A running command rewrites its change record several times within this period. */
+#define COMMAND_TIMEOUT_MS 1500u
 
 static int roll_back_change(struct change *c)
 {
@@ -23,7 +24,10 @@ static int roll_back_change(struct change *c)
 	return rc;
 }
 
-/* Settled: no late write is left, so the next change may use the old place. */
+/*
+ * Marks the change as done and invalidates the old area. No delayed write can reach the old
+ * area by this time, so the next change may reuse its space.
+ */
 static int clean_up_old_area(struct change *c)
 {
 	int rc = change_record_write(c, RF_STAGE_DONE);
@@ -47,7 +51,11 @@ static int begin_area_change(struct change *c)
 	return change_record_acquire(c, RF_STAGE_BEGUN);
 }
 
-/* The mark keeps older releases from starting; then it is seen that none has just before. */
+/*
+ * Writes the new area and waits for the nodes to accept it. RF_INCOMPAT_MOVED prevents releases
+ * without migration support from starting, and the final check detects such a daemon that
+ * started just before the bit was set.
+ */
 static int prepare_change(struct change *c)
 {
 	int rc = new_area_write(c);
@@ -58,7 +66,7 @@ static int prepare_change(struct change *c)
 	}
 	rc = rc ? rc : change_record_write(c, RF_STAGE_PROPOSED);
 	if (!rc)
-		note("asking the nodes");
+		note("Waiting for the nodes to accept the change.");
 	rc = rc ? rc : node_acks_await(c);
 	rc = rc ? rc : old_area_set_moved(c, true);
 	return rc ? rc : node_acks_check_support(c);
@@ -72,24 +80,29 @@ int change_execute(struct change *c)
 	rc = rc ? rc : prepare_change(c);
 	if (rc) {
 		if (!c->superseded && !roll_back_change(c))
-			note("nothing was changed");
+			note("The change was cancelled. The quorum area is unchanged.");
 		return rc;
 	}
 	rf_migrate_read_leases(&c->redirect.old_area.store, RF_ALL_DISKS, &old);
 	c->redirect.record.settle_ms = old.quiesce_ms;
 	rc = change_record_write(c, RF_STAGE_DECIDED);
 	if (!rc)
-		note("decided: the change goes on without this command, too");
+		note("The change is decided. The daemons will complete it even if this command "
+		     "is interrupted.");
 	rc = rc                    ? rc
 	     : c->request->offline ? new_area_activate_offline(c)
 				   : node_acks_await_complete(c);
 	rc = rc ? rc : clean_up_old_area(c);
 	if (!rc && !tool.json)
-		printf("cluster '%s': changed\n", c->plan.super.cluster_name);
+		printf("Changed the quorum area of cluster '%s'.\n",
+		       c->plan.super.cluster_name);
 	return rc;
 }
 
-/* A decision may have reached only a disk that is away now, and a node through that. */
+/*
+ * Returns true if the change was decided. Frozen ballots also prove the decision, because the
+ * decided record may have reached a node through a disk that is unavailable.
+ */
 static bool is_decided(struct rf_redirect *r)
 {
 	return r->record.stage == RF_STAGE_DECIDED || r->progress != RF_PROGRESS_COPIED ||
@@ -113,23 +126,26 @@ int change_finish_interrupted(struct change *c)
 	uint32_t ms = COMMAND_TIMEOUT_MS;
 	int rc;
 
-	if (!r->record.seq && r->new_area.store.super.changes) { /* its anchor was lost */
+	/* The device header with the change record was lost. */
+	if (!r->record.seq && r->new_area.store.super.changes) {
 		r->record.from = r->record.to = r->new_area.location;
 		return change_record_acquire(c, RF_STAGE_DONE);
 	}
 	if (r->record.stage == RF_STAGE_DONE)
 		return 0;
-	if (!is_decided(r)) /* its last write may still land */
+	/* The last write of the interrupted command may still be in flight. */
+	if (!is_decided(r))
 		ms += change_old_super(c)->timing.inflight_ms;
-	note("a command on %s has not ended its change: watching it for %u ms", r->record.host,
-	     ms);
+	note("Found an unfinished change from host %s. Waiting %u ms to check whether its "
+	     "command is still running.",
+	     r->record.host, ms);
 	rc = change_record_await_idle(c, ms);
 	rc = rc ? rc
 		: change_record_acquire(c, is_decided(r) ? RF_STAGE_DECIDED : RF_STAGE_BEGUN);
 	if (rc)
 		return rc;
 	if (r->record.stage != RF_STAGE_DECIDED) {
-		note("it was not decided, and is given up");
+		note("The unfinished change was not yet decided. Cancelling it.");
 		return roll_back_change(c);
 	}
 	if (r->progress != RF_PROGRESS_COMPLETE)
@@ -143,8 +159,9 @@ int change_abandon(struct change *c)
 	int rc;
 
 	if (r->progress != RF_PROGRESS_COPIED)
-		return fail(RF_EXIT_UNSAFE, "nothing to abandon: the newest area is in use. "
-					    "Another change leads back");
+		return fail(RF_EXIT_UNSAFE,
+			    "Nothing to abandon: the newest quorum area is already in use. To "
+			    "restore the previous settings, make another change.");
 	rc = change_record_await_idle(c, COMMAND_TIMEOUT_MS);
 	rc = rc ? rc : change_record_acquire(c, r->record.stage);
 	rc = rc ? rc : node_acks_await_all_stopped(c, &r->old_area);

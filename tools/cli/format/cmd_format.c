@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence format: make a quorum area. The only command that makes one. */
+/* Implements `ringfence format`, which creates a quorum area. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,13 +14,14 @@
 #include "tools/common/tool.h"
 
 #define HISTORY_DEFAULT 64u
-#define STATE_DEFAULT 5088u /* fills two strides of 4096 bytes */
+/* This size plus the record and the work list fills two strides of 4096 bytes. */
+#define STATE_DEFAULT 5088u
 
 static struct {
 	const char *cluster, *volumes, *reserve, *profile, *quorum, *epsilon, *voters;
 	struct opt_list names;
 	struct rf_timing timing;
-	bool given[RF_DRIFT]; /* of the timing */
+	bool given[RF_DRIFT]; /* Each entry is true if an option set that timing value. */
 	uint32_t nodes, history, state_bytes;
 	bool dry_run, force, yes;
 } options = {.reserve = "start",
@@ -29,41 +30,51 @@ static struct {
 	     .state_bytes = STATE_DEFAULT};
 
 static const struct opt opts[] = {
-	{"cluster", "NAME", "name of the cluster (required)", OPT_TEXT, &options.cluster, NULL},
-	{"nodes", "N", "node ids 1..N may take part (required, at most 128)", OPT_U32,
+	{"cluster", "NAME", "Set the name of the cluster (required)", OPT_TEXT,
+	 &options.cluster, NULL},
+	{"nodes", "N", "Allow node IDs from 1 to N (required, at most 128)", OPT_U32,
 	 &options.nodes, NULL},
-	{"volumes", "V[:NAMES]", "number of volumes, and their names joined by commas",
+	{"volumes", "V[:NAMES]", "Create V volumes, optionally with names separated by commas",
 	 OPT_TEXT, &options.volumes, NULL},
-	{"volume", "NAME", "one volume of that name; may be repeated", OPT_LIST, &options.names,
-	 NULL},
-	{"reserve", "PLACE", "start, end (of a volume) or whole (own device); default start",
+	{"volume", "NAME", "Create a volume with this name (repeatable)", OPT_LIST,
+	 &options.names, NULL},
+	{"reserve", "PLACE",
+	 "Place the area at the start or end of a volume, or on a whole device; default start",
 	 OPT_TEXT, &options.reserve, NULL},
-	{"profile", "NAME", "timings: " RF_PROFILE_NAMES "; default: what the disks prove",
+	{"profile", "NAME",
+	 "Use a timing profile: " RF_PROFILE_NAMES
+	 " (chosen from the measured disk latency if omitted)",
 	 OPT_TEXT, &options.profile, NULL},
 #define X(value, member, option, name, symbol, meaning) \
-	{option, "TIME", meaning, OPT_MS, &options.timing.member, &options.given[value]},
+	{option,                                        \
+	 "TIME",                                        \
+	 "Set the " meaning,                            \
+	 OPT_MS,                                        \
+	 &options.timing.member,                        \
+	 &options.given[value]},
 	TIMING_TIMES(X)
 #undef X
 		{OPT_FORMERLY("inflight")},
-	{"drift", "DRIFT", "largest difference of clock rates, as 1% or 10000ppm", OPT_TEXT,
-	 &options.epsilon, NULL},
+	{"drift", "DRIFT", "Set the maximum clock drift between hosts, such as 1% or 10000ppm",
+	 OPT_TEXT, &options.epsilon, NULL},
 	{OPT_FORMERLY("epsilon")},
-	{"quorum", "RULE", "majority or survivors; default majority", OPT_TEXT, &options.quorum,
-	 NULL},
-	{"voters", "IDS", "node ids that vote, as 1-3,5; default all of them", OPT_TEXT,
-	 &options.voters, NULL},
-	{"history", "K", "leaderships remembered per volume (8 to 1024, default 64)", OPT_U32,
+	{"quorum", "RULE", "Set the quorum rule: majority or survivors; default majority",
+	 OPT_TEXT, &options.quorum, NULL},
+	{"voters", "IDS", "Set the IDs of the voting nodes, such as 1-3,5; default all",
+	 OPT_TEXT, &options.voters, NULL},
+	{"history", "K",
+	 "Keep K leaderships in the history of each volume (8 to 1024, default 64)", OPT_U32,
 	 &options.history, NULL},
-	{"state-bytes", "BYTES", "largest state a leader commits (4096 to 65536, default 5088)",
+	{"state-bytes", "BYTES",
+	 "Set the maximum size of a leader's committed state (4096 to 65536, default 5088)",
 	 OPT_U32, &options.state_bytes, NULL},
-	{"dry-run", NULL, "show the plan, write nothing", OPT_FLAG, &options.dry_run, NULL},
-	{"force", NULL, "overwrite what is there, even if it is in use", OPT_FLAG,
+	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &options.dry_run,
+	 NULL},
+	{"force", NULL, "Overwrite existing data, even if the device is in use", OPT_FLAG,
 	 &options.force, NULL},
-	{"yes", NULL, "do not ask on a terminal", OPT_FLAG, &options.yes, NULL},
+	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &options.yes, NULL},
 	{0},
 };
-
-/* ---- names ---- */
 
 static int add_volume_name(struct format_plan *p, const char *name)
 {
@@ -71,13 +82,16 @@ static int add_volume_name(struct format_plan *p, const char *name)
 
 	if (!is_valid_name(name))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "volume name '%s': wants 1 to %u of letters, digits, . _ -", name,
-			    RF_NAME_BYTES - 1);
+			    "Invalid volume name '%s': use 1 to %u letters, digits, dots, "
+			    "underscores or hyphens.",
+			    name, RF_NAME_BYTES - 1);
 	for (v = 0; v < p->super.volumes; v++)
 		if (!strcmp(p->names[v], name))
-			return fail(RF_EXIT_BAD_VALUE, "volume name '%s' is given twice", name);
+			return fail(RF_EXIT_BAD_VALUE, "The volume name '%s' is listed twice.",
+				    name);
 	if (p->super.volumes == RF_VOLUMES_MAX)
-		return fail(RF_EXIT_BAD_VALUE, "at most %u volumes", RF_VOLUMES_MAX);
+		return fail(RF_EXIT_BAD_VALUE, "A quorum area can have at most %u volumes.",
+			    RF_VOLUMES_MAX);
 	memcpy(p->names[p->super.volumes++], name, strlen(name) + 1);
 	return 0;
 }
@@ -90,8 +104,10 @@ static int add_named_volumes(struct format_plan *p, char *names, uint32_t count)
 	for (name = strtok_r(names, ",", &save); name && !rc; name = strtok_r(NULL, ",", &save))
 		rc = add_volume_name(p, name);
 	if (!rc && p->super.volumes != count)
-		return fail(RF_EXIT_BAD_VALUE, "--volumes: says %u volumes and names %u", count,
-			    p->super.volumes);
+		return fail(
+			RF_EXIT_BAD_VALUE,
+			"Invalid --volumes: the count is %u, but the number of names is %u.",
+			count, p->super.volumes);
 	return rc;
 }
 
@@ -114,14 +130,17 @@ static int parse_volumes_option(struct format_plan *p)
 	uint64_t count;
 
 	if (!options.volumes || strlen(options.volumes) >= sizeof(text))
-		return fail(RF_EXIT_USAGE,
-			    "which volumes? --volume NAME, or --volumes V[:NAMES]");
+		return fail(
+			RF_EXIT_USAGE,
+			"No volumes were specified. Use --volume NAME or --volumes V[:NAMES].");
 	memcpy(text, options.volumes, strlen(options.volumes) + 1);
 	names = strchr(text, ':');
 	if (names)
 		*names++ = 0;
 	if (!parse_u64(text, 10, &count) || !count || count > RF_VOLUMES_MAX)
-		return fail(RF_EXIT_BAD_VALUE, "--volumes %s: wants 1 to %u[:NAME,NAME...]",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --volumes '%s': expected a count of 1 to %u, optionally "
+			    "followed by :NAME,NAME...",
 			    options.volumes, RF_VOLUMES_MAX);
 	return names ? add_named_volumes(p, names, (uint32_t)count)
 		     : add_numbered_volumes(p, (uint32_t)count);
@@ -135,13 +154,11 @@ static int parse_volume_names(struct format_plan *p)
 	if (!options.names.count)
 		return parse_volumes_option(p);
 	if (options.volumes)
-		return fail(RF_EXIT_USAGE, "--volume and --volumes exclude each other");
+		return fail(RF_EXIT_USAGE, "--volume and --volumes cannot be used together.");
 	for (i = 0; i < options.names.count && !rc; i++)
 		rc = add_volume_name(p, options.names.item[i]);
 	return rc;
 }
-
-/* ---- timings ---- */
 
 int format_parse_drift(struct rf_timing *t, const char *text)
 {
@@ -156,19 +173,26 @@ int format_parse_drift(struct rf_timing *t, const char *text)
 	else if (strcmp(end, "ppm"))
 		v = -1;
 	if (!(v >= 1 && v <= 100000))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "--drift %s: wants 1ppm to 10%%, as 1%% or 10000ppm", text);
+		return fail(
+			RF_EXIT_BAD_VALUE,
+			"Invalid --drift '%s': expected 1ppm to 10%%, such as 1%% or 10000ppm.",
+			text);
 	t->epsilon_ppm = (uint32_t)(v + 0.5);
 	return 0;
 }
 
-/* Who names single values and no profile changes those of san: they must fit each other. */
+/*
+ * Sets the timings from the options. Individual values without --profile modify the profile
+ * "san". They disable the automatic choice, because the resulting values must be consistent
+ * with each other.
+ */
 static int parse_timing_options(struct format_plan *p)
 {
 	struct rf_timing *t = &p->super.timing;
 
 	if (!rf_timing_profile(options.profile ? options.profile : "san", t))
-		return fail(RF_EXIT_BAD_VALUE, "--profile %s: wants " RF_PROFILE_NAMES,
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --profile '%s': expected " RF_PROFILE_NAMES ".",
 			    options.profile);
 	p->is_timing_automatic =
 		!options.profile && !memchr(options.given, 1, sizeof(options.given));
@@ -180,8 +204,6 @@ static int parse_timing_options(struct format_plan *p)
 	return format_parse_drift(t, options.epsilon);
 }
 
-/* ---- the rest of the superblock ---- */
-
 static int parse_reserve_and_quorum(struct rf_super *s)
 {
 	if (!strcmp(options.reserve, "start"))
@@ -191,7 +213,8 @@ static int parse_reserve_and_quorum(struct rf_super *s)
 	else if (!strcmp(options.reserve, "whole"))
 		s->place = RF_PLACE_WHOLE;
 	else
-		return fail(RF_EXIT_BAD_VALUE, "--reserve %s: wants start, end or whole",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --reserve '%s': expected start, end or whole.",
 			    options.reserve);
 	return format_parse_quorum(s, options.quorum);
 }
@@ -203,12 +226,15 @@ int format_parse_quorum(struct rf_super *s, const char *rule)
 	else if (!strcmp(rule, "survivors"))
 		s->quorum = RF_QUORUM_SURVIVORS;
 	else
-		return fail(RF_EXIT_BAD_VALUE, "--quorum %s: wants majority or survivors",
-			    rule);
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --quorum '%s': expected majority or survivors.", rule);
 	return 0;
 }
 
-/* One item of --voters: N or N-M. */
+/*
+ * Adds one item of --voters, which is N or N-M, to the voters. Returns false if the item is
+ * invalid.
+ */
 static bool add_voter_range(struct rf_super *s, char *item)
 {
 	char *dash = strchr(item, '-');
@@ -224,7 +250,6 @@ static bool add_voter_range(struct rf_super *s, char *item)
 	return true;
 }
 
-/* A majority is one of the voters: ids kept for later must not be among them. */
 int format_parse_voters(struct rf_super *s, const char *ids)
 {
 	char text[1024], *save = NULL, *item;
@@ -238,7 +263,8 @@ int format_parse_voters(struct rf_super *s, const char *ids)
 	for (; item && good; item = strtok_r(NULL, ",", &save))
 		good = add_voter_range(s, item);
 	return good ? 0
-		    : fail(RF_EXIT_BAD_VALUE, "--voters %s: wants node ids up to %u, as 1-3,5",
+		    : fail(RF_EXIT_BAD_VALUE,
+			   "Invalid --voters '%s': expected node IDs up to %u, such as 1-3,5.",
 			   ids ? ids : "", s->id.nodes);
 }
 
@@ -246,26 +272,27 @@ static int parse_cluster_options(struct rf_super *s)
 {
 	if (!options.cluster || !is_valid_name(options.cluster))
 		return fail(options.cluster ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
-			    "--cluster NAME is required: 1 to %u of letters, digits, . _ -",
+			    "Missing or invalid --cluster NAME: use 1 to %u letters, digits, "
+			    "dots, underscores or hyphens.",
 			    RF_NAME_BYTES - 1);
 	if (!options.nodes || options.nodes > RF_NODES_MAX)
 		return fail(options.nodes ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
-			    "--nodes N is required: 1 to %u", RF_NODES_MAX);
+			    "Missing or invalid --nodes N: expected 1 to %u.", RF_NODES_MAX);
 	if (options.history < RF_HISTORY_MIN || options.history > RF_HISTORY_MAX)
-		return fail(RF_EXIT_BAD_VALUE, "--history %u: wants %u to %u", options.history,
-			    RF_HISTORY_MIN, RF_HISTORY_MAX);
+		return fail(RF_EXIT_BAD_VALUE, "Invalid --history %u: expected %u to %u.",
+			    options.history, RF_HISTORY_MIN, RF_HISTORY_MAX);
 	memcpy(s->cluster_name, options.cluster, strlen(options.cluster) + 1);
 	s->id.nodes = options.nodes;
 	s->history = options.history;
-	s->state_strides = options.state_bytes; /* bytes until format_plan_layout() */
+	/* The field holds a size in bytes until format_plan_layout() converts it to strides. */
+	s->state_strides = options.state_bytes;
 	return format_parse_voters(s, options.voters);
 }
 
-/* Version 4, so that other tools take it for what it is. */
 int format_generate_uuid(uint8_t uuid[RF_UUID_BYTES])
 {
 	if (getrandom(uuid, RF_UUID_BYTES, 0) != RF_UUID_BYTES)
-		return fail(RF_EXIT_AGAIN, "no random numbers: %m");
+		return fail(RF_EXIT_AGAIN, "Failed to get random numbers: %m");
 	uuid[6] = (uint8_t)((uuid[6] & 0x0f) | 0x40);
 	uuid[8] = (uint8_t)((uuid[8] & 0x3f) | 0x80);
 	return 0;
@@ -301,8 +328,6 @@ static int parse_format_options(struct format_plan *p)
 	return rc ? rc : generate_area_identity(p);
 }
 
-/* ---- devices ---- */
-
 static int check_disk_not_repeated(const struct format_plan *p, const struct disk *d)
 {
 	unsigned i;
@@ -311,12 +336,17 @@ static int check_disk_not_repeated(const struct format_plan *p, const struct dis
 		if (!strcmp(p->disk[i].path, d->path) ||
 		    (d->device_id[0] && p->disk[i].device_id[0] &&
 		     rf_device_has_id(d->fd, d->device_id, p->disk[i].device_id)))
-			return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same device",
-				    p->disk[i].path, d->path);
+			return fail(
+				RF_EXIT_BAD_VALUE,
+				"%s and %s are the same device. List each device only once.",
+				p->disk[i].path, d->path);
 	return 0;
 }
 
-/* Looked at read-only first: a refusal must not even open it for writing. */
+/*
+ * Opens a device read-only and checks that it may be formatted. A device that fails the checks
+ * is never opened for writing.
+ */
 static int open_disk_to_format(struct format_plan *p, const char *path)
 {
 	struct disk *d = &p->disk[p->disks];
@@ -342,11 +372,11 @@ static int confirm_and_format(struct format_plan *p)
 
 	if (should_prompt(options.yes))
 		format_print_plan(p);
-	rc = prompt_for_confirmation(options.yes,
-				     "\nWrite this? All that is in the area is lost.");
+	rc = prompt_for_confirmation(options.yes, "\nFormat the quorum area? Existing data in "
+						  "the space shown above will be lost.");
+	/* With --force, a device that is in use cannot be opened exclusively. */
 	for (i = 0; i < p->disks && !rc; i++)
-		rc = disk_reopen_writable(&p->disk[i],
-					  !p->in_use[i]); /* unless --force was given */
+		rc = disk_reopen_writable(&p->disk[i], !p->in_use[i]);
 	if (!rc)
 		rc = format_write_area(p);
 	if (rc)
@@ -356,10 +386,11 @@ static int confirm_and_format(struct format_plan *p)
 	if (tool.json || tool.verbose)
 		format_print_plan(p);
 	else
-		printf("cluster '%s': area of %u nodes and %u volumes written on %u disk%s and "
-		       "read back\n",
-		       p->super.cluster_name, p->super.id.nodes, p->super.volumes, p->disks,
-		       p->disks == 1 ? "" : "s");
+		printf("Formatted and verified the quorum area of cluster '%s' (%u node%s, %u "
+		       "volume%s, %u disk%s).\n",
+		       p->super.cluster_name, p->super.id.nodes,
+		       p->super.id.nodes == 1 ? "" : "s", p->super.volumes,
+		       p->super.volumes == 1 ? "" : "s", p->disks, p->disks == 1 ? "" : "s");
 	return 0;
 }
 
@@ -376,7 +407,7 @@ static int format_devices(struct format_plan *p, int argc, char **argv)
 		rc = format_plan_timing(p);
 	if (rc)
 		return rc;
-	if (p->super.place != RF_PLACE_WHOLE) /* data lies there, too */
+	if (p->super.place != RF_PLACE_WHOLE) /* The disks also hold volume data. */
 		warn_about_inflight_time(p->disk, p->disks, p->super.timing.grace_ms);
 	if (votes)
 		note("%s", votes);
@@ -394,10 +425,10 @@ static int run_format(int argc, char **argv)
 	int rc;
 
 	if (!p)
-		return fail(RF_EXIT_AGAIN, "out of memory");
+		return fail(RF_EXIT_AGAIN, "Out of memory.");
 	if (argc != 1 && argc != 3 && argc != 5) {
 		free(p);
-		return fail(RF_EXIT_USAGE, "wants 1, 3 or 5 devices, not %d", argc);
+		return fail(RF_EXIT_USAGE, "Expected 1, 3 or 5 devices, but got %d.", argc);
 	}
 	p->super.disk_count = (uint8_t)argc;
 	p->force = options.force;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence wipe: the area is gone afterwards, and nothing else. Superblocks first, so
- * that cut off anywhere there is no area rather than half of one. Data of a volume beside
- * the area is not touched.
+ * Implements `ringfence wipe`, which erases a quorum area and leaves adjacent volume data
+ * intact. The superblocks are erased first, so that an interrupted wipe does not leave a
+ * partial area that looks valid.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,11 +20,13 @@ static const char *cluster;
 static bool force, dry_run, yes;
 
 static const struct opt opts[] = {
-	{"cluster", "NAME", "the cluster it must belong to", OPT_TEXT, &cluster, NULL},
-	{"force", NULL, "also while nodes are, or may be, alive, or the device is in use",
+	{"cluster", "NAME", "Erase the area only if it belongs to this cluster", OPT_TEXT,
+	 &cluster, NULL},
+	{"force", NULL, "Erase the area even if nodes may be running or the device is in use",
 	 OPT_FLAG, &force, NULL},
-	{"dry-run", NULL, "show what would be erased, write nothing", OPT_FLAG, &dry_run, NULL},
-	{"yes", NULL, "do not ask on a terminal", OPT_FLAG, &yes, NULL},
+	{"dry-run", NULL, "Show what would be erased without writing anything", OPT_FLAG,
+	 &dry_run, NULL},
+	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{0},
 };
 
@@ -32,11 +34,9 @@ static uint64_t wipeable_area_bytes(const struct disk *d)
 {
 	uint64_t bytes = d->super.area_strides * d->super.id.stride_bytes;
 
-	/* of a truncated image what is there */
+	/* A truncated image file can be shorter than its area. */
 	return bytes < d->size_bytes - d->base_bytes ? bytes : d->size_bytes - d->base_bytes;
 }
-
-/* ---- refusing ---- */
 
 static int check_no_live_nodes(const struct liveness_report *a)
 {
@@ -49,22 +49,24 @@ static int check_no_live_nodes(const struct liveness_report *a)
 		return 0;
 	node_alive_format_list(a, worst, nodes, sizeof(nodes));
 	if (force) {
-		note("%s: %s, and --force was given", nodes,
-		     worst == LIVENESS_ALIVE ? "alive" : "perhaps alive");
+		note("Continuing because of --force, although %s %s.", nodes,
+		     worst == LIVENESS_ALIVE ? "can still be seen writing to the quorum area"
+					     : "may still be running");
 		return 0;
 	}
 	if (worst == LIVENESS_ALIVE)
-		return fail(RF_EXIT_UNSAFE,
-			    "refused: alive, and writing to this area: %s. Stop ringfenced "
-			    "there first; --force takes the area away under it",
-			    nodes);
-	return fail(RF_EXIT_UNSAFE,
-		    "refused: %s: %s, and silent for %u ms: crashed, frozen, or cut off. If "
-		    "ringfenced does not run there say --force",
-		    nodes,
-		    worst == LIVENESS_SILENT ? "its slot was not left cleanly"
-					     : "its slot is unreadable",
-		    a->watched_ms);
+		return fail(
+			RF_EXIT_UNSAFE,
+			"Refusing to wipe a quorum area that is in use by %s. Stop ringfenced "
+			"there first. --force erases the area while the daemon is running.",
+			nodes);
+	return fail(
+		RF_EXIT_UNSAFE,
+		"Refusing to wipe the quorum area, because %s may still be running: the slot "
+		"%s and did not change for %u ms. The node may have crashed, stalled or lost "
+		"its storage paths. If ringfenced is not running there, use --force.",
+		nodes, worst == LIVENESS_SILENT ? "was not released cleanly" : "is unreadable",
+		a->watched_ms);
 }
 
 static int check_device_not_in_use(const struct disk *d)
@@ -76,8 +78,9 @@ static int check_device_not_in_use(const struct disk *d)
 	fd = open(d->path, O_RDONLY | O_EXCL | O_CLOEXEC);
 	if (fd < 0 && errno == EBUSY)
 		return fail(RF_EXIT_UNSAFE,
-			    "%s: refused: in use: mounted, or held by a device above it "
-			    "(a gate: `ringfence detach`); --force wipes the area all the same",
+			    "%s: Refusing to wipe a device that is in use. It is mounted or "
+			    "held by another device. Unmount it, remove its gate with "
+			    "`ringfence detach`, or use --force.",
 			    d->path);
 	if (fd >= 0)
 		close(fd);
@@ -91,9 +94,11 @@ static int check_wipe_allowed(const struct disk_set *set)
 	int rc = 0;
 
 	if (!a)
-		return fail(RF_EXIT_AGAIN, "out of memory");
+		return fail(RF_EXIT_AGAIN, "Out of memory.");
 	if (cluster && strcmp(cluster, set->area.super.cluster_name))
-		rc = fail(RF_EXIT_BAD_VALUE, "%s: cluster '%s', not '%s': nothing was written",
+		rc = fail(RF_EXIT_BAD_VALUE,
+			  "%s: The quorum area belongs to cluster '%s', not '%s'. Nothing was "
+			  "written.",
 			  set->disk[0].path, set->area.super.cluster_name, cluster);
 	for (i = 0; i < set->count && !rc; i++)
 		rc = check_device_not_in_use(&set->disk[i]);
@@ -107,14 +112,14 @@ static int check_wipe_allowed(const struct disk_set *set)
 	return rc;
 }
 
-/* ---- erasing ---- */
-
 static int fail_erase(const struct disk *d, uint64_t at, int rc)
 {
-	return disk_fail_io(d, rc,
-			    "the area is damaged now, repeat it when the device takes writes: "
-			    "writing failed at byte %" PRIu64,
-			    at);
+	int code = disk_fail_io(d, rc, "Failed to erase the quorum area at byte %" PRIu64, at);
+
+	return fail(code,
+		    "%s: The quorum area may be partly erased. Run the command again when the "
+		    "device accepts writes.",
+		    d->path);
 }
 
 static int erase_range(const struct disk *d, uint64_t from, uint64_t bytes)
@@ -135,7 +140,10 @@ static int erase_range(const struct disk *d, uint64_t from, uint64_t bytes)
 	return rc;
 }
 
-/* A truncated image may end within a sector: what is no whole one stays. */
+/*
+ * Rounds a length down to whole sectors. A truncated image file may end within a sector, and
+ * that partial sector is not erased.
+ */
 static uint64_t round_down_to_sectors(const struct disk *d, uint64_t bytes)
 {
 	return bytes / d->super.sector_bytes * d->super.sector_bytes;
@@ -151,8 +159,9 @@ static int verify_area_erased(const struct disk *d)
 	rc = disk_locate(&again, false);
 	if (!rc && again.found != FOUND_NOTHING)
 		rc = fail(RF_EXIT_IO,
-			  "%s: there is still a superblock: is another host writing, or is "
-			  "there an older area?",
+			  "%s: A superblock is still present after the wipe. Another host may "
+			  "be writing to the device, or the device may hold an older quorum "
+			  "area. Run `ringfence probe` on it.",
 			  d->path);
 	disk_close(&again);
 	return rc;
@@ -170,7 +179,7 @@ static int wipe_disk(struct disk *d)
 		rc = erase_range(d, copy, stride);
 	if (!rc)
 		rc = erase_range(d, 0, round_down_to_sectors(d, bytes));
-	if (!rc && d->super.changes && d->base_bytes) { /* the anchor that led to it */
+	if (!rc && d->super.changes && d->base_bytes) { /* Erase the device header too. */
 		struct disk header = *d;
 
 		header.base_bytes = 0;
@@ -180,8 +189,6 @@ static int wipe_disk(struct disk *d)
 		rc = fail_erase(d, d->base_bytes, -errno);
 	return rc ? rc : verify_area_erased(d);
 }
-
-/* ---- all ---- */
 
 static void print_wipe_result(const struct disk_set *set)
 {
@@ -199,12 +206,12 @@ static void print_wipe_result(const struct disk_set *set)
 		out_u64(o, "from_bytes", set->disk[i].base_bytes);
 		out_u64(o, "bytes", wipeable_area_bytes(&set->disk[i]));
 		if (!tool.json)
-			printf("%s: the area of cluster '%s', bytes %" PRIu64 " to %" PRIu64
-			       "%s\n",
-			       set->disk[i].path, set->area.super.cluster_name,
-			       set->disk[i].base_bytes,
-			       set->disk[i].base_bytes + wipeable_area_bytes(&set->disk[i]) - 1,
-			       dry_run ? " would be erased" : " erased");
+			printf("%s: %s the quorum area of cluster '%s', bytes %" PRIu64
+			       " to %" PRIu64 ".\n",
+			       set->disk[i].path, dry_run ? "Would erase" : "Erased",
+			       set->area.super.cluster_name, set->disk[i].base_bytes,
+			       set->disk[i].base_bytes + wipeable_area_bytes(&set->disk[i]) -
+				       1);
 	}
 	out_end(doc);
 }
@@ -221,8 +228,8 @@ static int run_wipe(int argc, char **argv)
 	if (!rc && !dry_run)
 		rc = prompt_for_confirmation(
 			yes,
-			"The quorum area of cluster '%s' on %u disk%s will be gone: epochs, "
-			"history, committed state.",
+			"Erase the quorum area of cluster '%s' on %u disk%s? Its epochs, "
+			"history and committed state will be lost.",
 			set.area.super.cluster_name, set.count, set.count == 1 ? "" : "s");
 	for (i = 0; i < set.count && !rc && !dry_run; i++)
 		rc = wipe_disk(&set.disk[i]);

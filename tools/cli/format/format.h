@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence format` in three steps: refuse, plan, write. */
+/*
+ * Declares the three steps of `ringfence format`: check the devices, plan the area, and write
+ * it. `ringfence change` shares the first two. Functions that return int print any error and
+ * return an exit code.
+ */
 #ifndef RF_TOOLS_CLI_FORMAT_FORMAT_H
 #define RF_TOOLS_CLI_FORMAT_FORMAT_H
 
@@ -8,45 +12,78 @@
 struct format_plan {
 	unsigned disks;
 	struct disk disk[RF_DISKS_MAX];
-	/* Of disk 0; the others differ in disk_index, device_id, area_offset_bytes. */
+	/*
+	 * The superblock for disk 0. The other disks differ only in disk_index, device_id and
+	 * area_offset_bytes.
+	 */
 	struct rf_super super;
 	uint64_t offset_bytes[RF_DISKS_MAX];
-	uint64_t data_offset_bytes, data_bytes; /* of volume 0 when the area is on it */
+	/* The location of the data of volume 0, if the area shares its device. */
+	uint64_t data_offset_bytes, data_bytes;
 	char names[RF_VOLUMES_MAX][RF_NAME_BYTES];
 	uint8_t uuids[RF_VOLUMES_MAX][RF_UUID_BYTES];
-	uint32_t read_us, write_us; /* worst measured; write 0 = not measured */
-	bool is_timing_automatic;   /* nobody named any: they follow from the disks */
-	char timing_reason[320];    /* then: which, and why */
-	bool in_use[RF_DISKS_MAX];  /* somebody holds it exclusively */
+	/*
+	 * The highest measured read and write latencies. write_us is 0 until writes have been
+	 * measured.
+	 */
+	uint32_t read_us, write_us;
+	/* No option set any timing, so the timings are derived from the disks. */
+	bool is_timing_automatic;
+	char timing_reason[400]; /* A message that explains the automatic timings. */
+	/* Each entry is true if another user has opened that disk exclusively. */
+	bool in_use[RF_DISKS_MAX];
 	bool force, dry_run;
 };
 
-/* Options that `change` has, too. Exit code; says why. Without ids all nodes vote. */
+/*
+ * These functions parse --drift, --voters and --quorum. If `ids` is NULL, all nodes are voters.
+ */
 int format_parse_drift(struct rf_timing *t, const char *text);
 int format_parse_voters(struct rf_super *s, const char *ids);
 int format_parse_quorum(struct rf_super *s, const char *rule);
+/* Generates a random UUID and marks it as version 4, so that other tools recognize it. */
 int format_generate_uuid(uint8_t uuid[RF_UUID_BYTES]);
-/* Stride, sector and size of the area, from its disks and this largest state. */
+/*
+ * Computes the stride, sector size and total size of the area from its disks and from the
+ * maximum size of a committed state.
+ */
 int format_plan_geometry(struct format_plan *p, uint32_t state_bytes);
 
-/* All reasons not to write on this device, each printed. 0, RF_EXIT_UNSAFE, or
- * what kept it from finding out. in_use is set when an exclusive open failed. */
+/*
+ * Checks whether a device may be overwritten, and prints every reason against it. Returns 0,
+ * RF_EXIT_UNSAFE, or the exit code of an error that prevented the check. Sets *in_use if the
+ * device cannot be opened exclusively.
+ */
 int format_check_device(const struct disk *d, bool force, bool *in_use);
-/* Do nodes write slots of the area that is there? Watches for some heartbeats. */
+/*
+ * Watches the slots of an existing area on `d` for four heartbeats. Fails if a node writes its
+ * slot.
+ */
 int format_check_no_live_nodes(const struct disk *d);
 
-/* Where the data of volume 0 lie on a device of so many bytes, beside an area at `offset`
- * (in a volume: place is START or END). */
+/*
+ * Computes the offset and size of the data of volume 0 on a device of `size_bytes`, whose area
+ * starts at `offset_bytes`. Leaves the outputs unchanged if a newly formatted area has the
+ * whole device.
+ */
 void format_get_data_range(const struct rf_super *super, uint64_t size_bytes,
 			   uint64_t offset_bytes, uint64_t *data_offset_bytes,
 			   uint64_t *data_bytes);
-/* Geometry, offsets, fit. 0 or an exit code; says why. */
+/*
+ * Computes the geometry of the area and its offset on each disk. Fails if a disk is too small.
+ */
 int format_plan_layout(struct format_plan *p);
-/* Measures reads, then checks every inequality. 0 or an exit code; says why. */
+/* Measures the read latency of the disks, then checks every timing rule. */
 int format_plan_timing(struct format_plan *p);
-/* For who named no timings: what reads, and writes if they were measured, prove. */
+/*
+ * Chooses the timings from the latencies measured so far. Does nothing if an option set any
+ * timing.
+ */
 void format_choose_default_timing(struct format_plan *p);
-/* Good enough, or is it worth measuring again? One hiccup of a busy machine is not the disk. */
+/*
+ * Returns true if a measured latency needs no second measurement. Callers repeat a slow
+ * measurement, because a single delay on a busy host does not mean that the disk is slow.
+ */
 bool format_is_latency_acceptable(const struct format_plan *p, uint32_t worst_us);
 int format_validate_timing(const struct rf_timing *t, uint32_t worst_us);
 /* Print a warning if the kernel may hold a write on one of the disks for longer than
@@ -54,7 +91,7 @@ int format_validate_timing(const struct rf_timing *t, uint32_t worst_us);
 void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t grace_ms);
 void format_print_plan(const struct format_plan *p);
 
-/* Writes everything, superblock last, then reads all of it back. */
+/* Writes the area with the superblocks last, then reads it back and compares it. */
 int format_write_area(struct format_plan *p);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What `format` is going to write: geometry, offsets, timings. */
+/*
+ * Computes and prints the plan of `ringfence format`: the geometry, offsets and timings of the
+ * area.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,8 +17,6 @@
 #define DATA_ALIGN_BYTES (1ull << 20)
 #define MEASURE_READS 64u
 #define MEASURE_ROUNDS 3u
-
-/* ---- geometry ---- */
 
 static uint32_t largest_sector_bytes(const struct format_plan *p, bool physical)
 {
@@ -40,24 +41,29 @@ static int plan_sector_sizes(struct format_plan *p)
 		stride = RF_STRIDE_MIN;
 	if (stride > RF_STRIDE_MAX || (stride & (stride - 1)))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "%s: sectors of %u bytes are not supported (at most %u)",
+			    "%s: The sector size of %u bytes is not supported. It must be a "
+			    "power of two and at most %u.",
 			    p->disk[0].path, stride, RF_STRIDE_MAX);
 	p->super.id.stride_bytes = stride;
 	p->super.sector_bytes = largest_sector_bytes(p, false);
 	return 0;
 }
 
-/* Sizes above RF_BLOB_USER_MAX pass as far as the first release took them. */
+/*
+ * Converts --state-bytes to strides. Values above RF_BLOB_USER_MAX are reduced instead of
+ * rejected, as long as release 0.1.0 accepted them.
+ */
 static int plan_state_size(struct format_plan *p, uint32_t state_bytes)
 {
 	uint32_t stride = p->super.id.stride_bytes;
 
 	if (state_bytes < RF_STATE_PAYLOAD_MIN ||
 	    state_bytes > RF_STATE_STRIDES_MAX * stride - RF_RECORD_BYTES)
-		return fail(RF_EXIT_BAD_VALUE, "--state-bytes %u: wants %u to %u", state_bytes,
-			    RF_STATE_PAYLOAD_MIN, RF_BLOB_USER_MAX);
+		return fail(RF_EXIT_BAD_VALUE, "Invalid --state-bytes %u: expected %u to %u.",
+			    state_bytes, RF_STATE_PAYLOAD_MIN, RF_BLOB_USER_MAX);
 	if (state_bytes > RF_BLOB_USER_MAX) {
-		note("--state-bytes %u: a state has at most %u bytes: room is made for that",
+		note("--state-bytes %u exceeds the maximum size of a committed state. Using %u "
+		     "bytes.",
 		     state_bytes, RF_BLOB_USER_MAX);
 		state_bytes = RF_BLOB_USER_MAX;
 	}
@@ -81,12 +87,13 @@ static int plan_disk_offset(struct format_plan *p, unsigned i)
 	uint64_t rest = p->super.place == RF_PLACE_WHOLE ? 0 : DATA_ALIGN_BYTES;
 
 	if (size < head + rest)
-		return fail(
-			RF_EXIT_BAD_VALUE,
-			"%s: too small: %" PRIu64 " bytes, the area needs %" PRIu64
-			"%s; fewer --nodes, --volumes, --history or --state-bytes need less",
-			p->disk[i].path, p->disk[i].size_bytes, head,
-			rest ? " and data 1 MiB" : "");
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: The device is too small: it has %" PRIu64
+			    " bytes, but the quorum area needs %" PRIu64
+			    "%s. Use a larger device, or reduce --nodes, --volumes, --history "
+			    "or --state-bytes.",
+			    p->disk[i].path, p->disk[i].size_bytes, head,
+			    rest ? " plus 1 MiB for data" : "");
 	p->offset_bytes[i] = p->super.place == RF_PLACE_END ? size - area : 0;
 	return 0;
 }
@@ -123,7 +130,10 @@ int format_plan_geometry(struct format_plan *p, uint32_t state_bytes)
 
 int format_plan_layout(struct format_plan *p)
 {
-	/* the plan carries the wish in bytes until the stride is known */
+	/*
+	 * Until the stride size is known, state_strides holds the requested state size in
+	 * bytes.
+	 */
 	int rc = format_plan_geometry(p, p->super.state_strides);
 	unsigned i;
 
@@ -135,8 +145,6 @@ int format_plan_layout(struct format_plan *p)
 	return rc;
 }
 
-/* ---- timing ---- */
-
 int format_validate_timing(const struct rf_timing *t, uint32_t worst_us)
 {
 	enum rf_timing_rule rule = rf_timing_check(t, worst_us);
@@ -147,8 +155,8 @@ int format_validate_timing(const struct rf_timing *t, uint32_t worst_us)
 	timing_format_rule(rule_text, rule, NULL, 0);
 	timing_format_rule(numbers, rule, t, worst_us);
 	return fail(RF_EXIT_BAD_VALUE,
-		    "timings refused: %s does not hold: %s. Choose another --profile or change "
-		    "one of these",
+		    "Invalid timings: the rule '%s' is violated (%s). Choose another --profile "
+		    "or change one of these values.",
 		    rule_text, numbers);
 }
 
@@ -162,7 +170,8 @@ static int measure_format_reads(struct format_plan *p, unsigned disk)
 		rc = disk_measure_latency(&p->disk[disk], p->offset_bytes[disk], MEASURE_READS,
 					  &us);
 		if (rc)
-			return disk_fail_io(&p->disk[disk], rc, "read error at byte %" PRIu64,
+			return disk_fail_io(&p->disk[disk], rc,
+					    "Failed to read at byte %" PRIu64,
 					    p->offset_bytes[disk]);
 		best = us < best ? us : best;
 	}
@@ -182,8 +191,6 @@ int format_plan_timing(struct format_plan *p)
 	format_choose_default_timing(p);
 	return format_validate_timing(&p->super.timing, p->read_us);
 }
-
-/* ---- showing it ---- */
 
 static void add_plan_disks(const struct format_plan *p, struct json_object *doc)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reasons not to format a device: anything that looks like somebody's data, or
- * like somebody using it. Each one is said; --force overrides all but one: an
- * area on which a node is alive is never overwritten.
+ * Checks whether a device holds data or is in use before it is formatted. Every finding is
+ * printed. --force overrides all findings except a quorum area that a running node still writes
+ * to.
  */
 #include <blkid.h>
 #include <dirent.h>
@@ -25,12 +25,11 @@ static void report_format_obstacle(const struct disk *d, unsigned *count, bool f
 {
 	++*count;
 	if (force)
-		note("%s: --force: ignoring: %s%s", d->path, what, detail);
+		note("%s: Ignored because of --force: the device %s%s.", d->path, what, detail);
 	else
-		fail(0, "%s: refused: %s%s", d->path, what, detail);
+		fail(0, "%s: Refusing to overwrite the device, because it %s%s.", d->path, what,
+		     detail);
 }
-
-/* ---- signatures (libblkid) ---- */
 
 static void report_signature(const struct disk *d, blkid_probe pr, unsigned *count, bool force)
 {
@@ -39,7 +38,7 @@ static void report_signature(const struct disk *d, blkid_probe pr, unsigned *cou
 
 	if (!blkid_probe_lookup_value(pr, "PTTYPE", &type, NULL)) {
 		blkid_probe_lookup_value(pr, "PTMAGIC_OFFSET", &offset, NULL);
-		snprintf(text, sizeof(text), "%s, magic at byte %s", type, offset);
+		snprintf(text, sizeof(text), "%s, signature at byte %s", type, offset);
 		report_format_obstacle(d, count, force, "holds a partition table: ", text);
 		return;
 	}
@@ -47,7 +46,7 @@ static void report_signature(const struct disk *d, blkid_probe pr, unsigned *cou
 		return;
 	blkid_probe_lookup_value(pr, "SBMAGIC_OFFSET", &offset, NULL);
 	blkid_probe_lookup_value(pr, "USAGE", &usage, NULL);
-	snprintf(text, sizeof(text), "%s (%s), magic at byte %s", type,
+	snprintf(text, sizeof(text), "%s (%s), signature at byte %s", type,
 		 usage ? usage : "unknown use", offset);
 	report_format_obstacle(d, count, force, "holds data: ", text);
 }
@@ -73,22 +72,25 @@ static int check_signatures(const struct disk *d, unsigned *count, bool force)
 	int rc;
 
 	if (!pr)
-		return fail(RF_EXIT_IO, "%s: signatures cannot be probed: %m", d->path);
+		return fail(RF_EXIT_IO, "%s: Failed to probe for existing signatures: %m",
+			    d->path);
 	while (!(rc = blkid_do_probe(pr)))
 		report_signature(d, pr, count, force);
 	if (rc > 0) {
 		blkid_reset_probe(pr);
 		rc = blkid_do_safeprobe(pr);
 		if (rc == -2)
-			report_format_obstacle(d, count, force, "ambivalent: ",
-					       "signatures of more than one kind (see wipefs)");
+			report_format_obstacle(d, count, force,
+					       "holds conflicting signatures of several types",
+					       " (list them with wipefs)");
 		rc = rc == -1 ? -1 : 0;
 	}
 	blkid_free_probe(pr);
-	return rc ? fail(RF_EXIT_IO, "%s: read error while probing signatures", d->path) : 0;
+	return rc ? fail(RF_EXIT_IO,
+			 "%s: Failed to read the device while probing for existing signatures.",
+			 d->path)
+		  : 0;
 }
-
-/* ---- an area of ours ---- */
 
 static void check_existing_area(const struct disk *d, unsigned *count, bool force)
 {
@@ -99,15 +101,15 @@ static void check_existing_area(const struct disk *d, unsigned *count, bool forc
 	if (d->found == FOUND_NOTHING)
 		return;
 	if (d->found == FOUND_DAMAGED) {
-		report_format_obstacle(d, count, force, "holds a damaged ringfence superblock",
+		report_format_obstacle(d, count, force, "holds a corrupt ringfence superblock",
 				       "");
 		return;
 	}
 	if (gmtime_r(&t, &tm))
 		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%SZ", &tm);
-	snprintf(text, sizeof(text), "cluster '%s', %u nodes, %u volumes, made %s",
+	snprintf(text, sizeof(text), "cluster '%s', %u nodes, %u volumes, created %s",
 		 d->super.cluster_name, d->super.id.nodes, d->super.volumes, when);
-	report_format_obstacle(d, count, force, "is a ringfence area already: ", text);
+	report_format_obstacle(d, count, force, "already holds a quorum area: ", text);
 }
 
 static uint64_t sum_slot_sequences(const struct disk *d, void *buf)
@@ -136,23 +138,23 @@ int format_check_no_live_nodes(const struct disk *d)
 
 	if (d->found != FOUND_GOOD && d->found != FOUND_COPY)
 		return 0;
-	note("%s: watching the slots of the old area for %u ms", d->path, left_ms);
+	note("%s: Watching the existing quorum area for %u ms to verify that no node uses it.",
+	     d->path, left_ms);
 	buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	first = sum_slot_sequences(d, buf);
 	for (; left_ms && !rc; left_ms -= left_ms < 50 ? left_ms : 50) {
 		tool_sleep_ms(50);
 		if (sum_slot_sequences(d, buf) != first)
 			rc = fail(RF_EXIT_UNSAFE,
-				  "%s: refused, also with --force: a node of cluster '%s' is "
-				  "alive and writes its slot; stop ringfenced everywhere first "
-				  "(`ringfence slots %s` shows who)",
+				  "%s: Refusing to overwrite the quorum area of cluster '%s', "
+				  "even with --force, because a running node writes to it. "
+				  "Stop ringfenced on all nodes first. `ringfence slots %s` "
+				  "lists the nodes.",
 				  d->path, d->super.cluster_name, d->path);
 	}
 	free(buf);
 	return rc;
 }
-
-/* ---- use ---- */
 
 static bool find_mount_point(const struct stat *dev, char *where, size_t bytes)
 {
@@ -207,7 +209,10 @@ static bool find_device_holder(const struct stat *dev, char *user, size_t bytes)
 	return found;
 }
 
-/* The kernel knows best: mounts, swap, dm, md and partitions claim exclusively. */
+/*
+ * Returns true if another user has claimed the device exclusively. This also detects mounts,
+ * swap, device-mapper, md and partitions that are in use.
+ */
 static bool is_opened_exclusively(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_EXCL | O_CLOEXEC);
@@ -228,16 +233,16 @@ static void check_block_device_use(const struct disk *d, unsigned *count, bool f
 	if (fstat(d->fd, &st))
 		return;
 	if (find_mount_point(&st, user, sizeof(user)))
-		report_format_obstacle(d, count, force, "in use: mounted on ", user);
+		report_format_obstacle(d, count, force, "is in use: mounted on ", user);
 	if (is_swap_device(&st))
-		report_format_obstacle(d, count, force, "in use: as swap", "");
+		report_format_obstacle(d, count, force, "is in use as swap", "");
 	if (find_device_holder(&st, user, sizeof(user)))
-		report_format_obstacle(d, count, force, "in use: held by ", user);
+		report_format_obstacle(d, count, force, "is in use: held by ", user);
 	*in_use = is_opened_exclusively(d->path);
 	if (*in_use && *count == before)
 		report_format_obstacle(
-			d, count, force, "in use: ",
-			"another program or a partition of it holds it exclusively");
+			d, count, force, "is in use: ",
+			"another program has opened it or one of its partitions exclusively");
 }
 
 static bool is_backing_file(const char *loop, const char *real)
@@ -264,7 +269,8 @@ static void check_image_file_use(const struct disk *d, unsigned *count, bool for
 
 	while (real && dir && (e = readdir(dir)))
 		if (!strncmp(e->d_name, "loop", 4) && is_backing_file(e->d_name, real))
-			report_format_obstacle(d, count, force, "in use: backing file of /dev/",
+			report_format_obstacle(d, count, force,
+					       "is in use as the backing file of /dev/",
 					       e->d_name);
 	if (dir)
 		closedir(dir);
@@ -287,8 +293,7 @@ int format_check_device(const struct disk *d, bool force, bool *in_use)
 		return rc;
 	if (count && !force)
 		return fail(RF_EXIT_UNSAFE,
-			    "%s: nothing was written. If this device may be overwritten, say "
-			    "--force",
+			    "%s: Nothing was written. To overwrite this device, use --force.",
 			    d->path);
 	return 0;
 }

@@ -16,12 +16,16 @@
 #include "ringfence/flight.h"
 #include "tools/common/tool.h"
 
-/* A durable write on a disk that turns takes a revolution, 4 ms and more, and such a disk
- * may repair a sector for seconds. */
+/*
+ * This latency limit excludes rotating disks. Their durable writes take one revolution, which
+ * is at least 4 ms, and they can spend seconds on recovering a sector.
+ */
 #define FAST_DISK_US 3000u
 
-/* A disk behind a link, or behind several paths: how long those take to come back shows on
- * the day when one is lost. */
+/*
+ * Returns the path of the first disk that is behind a storage network or multipath, or NULL. A
+ * latency measurement cannot show how long such a disk is unavailable after a link failure.
+ */
 static const char *find_networked_disk(const struct format_plan *p)
 {
 	struct rf_flight f;
@@ -33,7 +37,10 @@ static const char *find_networked_disk(const struct format_plan *p)
 	return NULL;
 }
 
-/* The patience of fast; what no measurement shows is san's. */
+/*
+ * Returns the timings of the profile "fast", with the grace and in-flight times of the profile
+ * "san".
+ */
 static struct rf_timing fast_disk_timing(void)
 {
 	const struct rf_timing *san = &rf_timing_profiles[RF_PROFILE_SAN].timing;
@@ -53,26 +60,28 @@ bool format_is_latency_acceptable(const struct format_plan *p, uint32_t worst_us
 static void explain_default_timing(struct format_plan *p, const char *networked,
 				   uint32_t worst_us)
 {
-	static const char slow[] = "those of profile san, for a disk took %.3f ms to answer. "
-				   "`ringfence tune` measures for longer and proposes others";
-	static const char fine[] =
-		"as in profile fast, for the disks answer within %.3f ms; the "
-		"grace is that of san. Where another host or the network may "
-		"stand still for %u ms: --profile san";
-	char why[sizeof(p->timing_reason) - sizeof("timings: ")];
+	char *text = p->timing_reason;
+	const size_t bytes = sizeof(p->timing_reason);
 	double ms = (double)worst_us / 1000;
 
 	if (networked)
-		snprintf(why, sizeof(why),
-			 "those of profile san, for links to %.100s may need seconds to come "
-			 "back. Where they do not: --profile fast",
+		snprintf(text, bytes,
+			 "Using the timings of profile san, because the storage paths to "
+			 "%.100s may take seconds to recover from a failure. If they recover "
+			 "faster, use --profile fast.",
 			 networked);
 	else if (worst_us > FAST_DISK_US)
-		snprintf(why, sizeof(why), slow, ms);
+		snprintf(text, bytes,
+			 "Using the timings of profile san, because a disk took %.3f ms to "
+			 "respond. Run `ringfence tune` for a longer measurement and a "
+			 "recommendation.",
+			 ms);
 	else
-		snprintf(why, sizeof(why), fine, ms,
-			 rf_timing_tolerated_pause_ms(&p->super.timing));
-	snprintf(p->timing_reason, sizeof(p->timing_reason), "timings: %s", why);
+		snprintf(text, bytes,
+			 "Using the timings of profile fast, because the disks respond within "
+			 "%.3f ms. The grace and in-flight times are those of profile san. If "
+			 "another host or the network can stall for %u ms, use --profile san.",
+			 ms, rf_timing_tolerated_pause_ms(&p->super.timing));
 }
 
 void format_choose_default_timing(struct format_plan *p)
@@ -109,8 +118,9 @@ void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t 
 		return;
 	}
 	rf_flight_time(worst.ms, time, sizeof(time));
-	note("for fence = gate: Linux may hold a write for %s on %s, but the grace time is %u "
-	     "ms. Other nodes wait that long before they take over from an unresponsive host. "
-	     "Run `ringfence doctor` for the settings that shorten this time",
+	note("With fence = gate, Linux may hold a write for %s on %s, but the grace time is %u "
+	     "ms. Other nodes wait for the longer time before they take over from an "
+	     "unresponsive host. Run `ringfence doctor` for the settings that shorten this "
+	     "time.",
 	     time, path, grace_ms);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writing an area. Order: both superblocks are made unreadable, then every
- * other record, then how long a durable write takes is measured, then the copy,
- * and the superblock last. Cut off anywhere there is no area, never half of one.
- * Then all of it is read back and compared.
+ * Writes a new quorum area. The command erases both superblocks, writes all other records, and
+ * measures the latency of durable writes. It then writes the backup superblock and, last, the
+ * primary superblock, so an interrupted format never leaves a partial area that looks valid.
+ * Finally, it reads the area back and compares it.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -19,8 +19,6 @@
 #include "tools/common/tool.h"
 
 #define MEASURE_WRITES 16u
-
-/* ---- records as they are at the beginning ---- */
 
 static struct rf_super make_disk_superblock(const struct format_plan *p, unsigned disk)
 {
@@ -85,15 +83,13 @@ static void encode_initial_record(void *raw, const struct format_plan *p, unsign
 	}
 }
 
-/* ---- chunk by chunk ---- */
-
 struct chunk_iterator {
 	const struct format_plan *plan;
 	unsigned disk;
-	bool with_superblocks; /* encode them, or leave zeros in their place */
-	uint64_t next;         /* record */
-	uint64_t at_bytes;     /* of the next chunk, from stride 0 */
-	size_t bytes;          /* of the present chunk */
+	bool with_superblocks; /* If false, the superblocks are left as zeros. */
+	uint64_t next;         /* The index of the next record to encode. */
+	uint64_t at_bytes;     /* The offset of the next chunk from the start of the area. */
+	size_t bytes;          /* The length of the current chunk. */
 	char *chunk;
 };
 
@@ -104,7 +100,7 @@ static void init_chunk_iterator(struct chunk_iterator *w, const struct format_pl
 	w->chunk = disk_alloc_buffer(DISK_READ_MAX);
 }
 
-/* The next chunk of the area, as it has to be on the disk. */
+/* Fills w->chunk with the next part of the new area. Returns false at the end of the area. */
 static bool next_area_chunk(struct chunk_iterator *w)
 {
 	const struct rf_super *s = &w->plan->super;
@@ -135,14 +131,18 @@ static uint64_t chunk_disk_offset(const struct chunk_iterator *w)
 static int fail_format_io(const struct format_plan *p, unsigned disk, const char *what,
 			  uint64_t at, int rc)
 {
-	return disk_fail_io(&p->disk[disk], rc,
-			    "there is no area on this device now: %s failed at byte %" PRIu64,
-			    what, at);
+	int code = disk_fail_io(&p->disk[disk], rc, "Failed to %s at byte %" PRIu64, what, at);
+
+	return fail(code,
+		    "%s: The device has no usable quorum area. Fix the device and run "
+		    "`ringfence format` again.",
+		    p->disk[disk].path);
 }
 
-/* ---- steps ---- */
-
-/* At its place in the new area, in zeros or as it has to be. */
+/*
+ * Writes the primary (part 0) or backup (part 1) superblock of the new area, or zeros if
+ * `blank` is set.
+ */
 static int write_initial_superblock(const struct format_plan *p, unsigned disk, uint32_t part,
 				    bool blank)
 {
@@ -157,11 +157,13 @@ static int write_initial_superblock(const struct format_plan *p, unsigned disk, 
 	at += r.offset_bytes;
 	rc = disk_write(&p->disk[disk], buf, p->super.id.stride_bytes, at);
 	free(buf);
-	return rc ? fail_format_io(p, disk, "writing a superblock", at, rc) : 0;
+	return rc ? fail_format_io(p, disk, "write a superblock", at, rc) : 0;
 }
 
-/* An area that was here before may have its superblocks elsewhere: a reader
- * must not find them. They lie within that old area (--force was given). */
+/*
+ * Erases the superblocks of an area that --force overwrites. They may be outside the new area,
+ * where a later search would find them.
+ */
 static int erase_old_superblocks(const struct format_plan *p, unsigned disk)
 {
 	const struct disk *d = &p->disk[disk];
@@ -175,11 +177,11 @@ static int erase_old_superblocks(const struct format_plan *p, unsigned disk)
 	rc = disk_write(d, buf, stride, d->base_bytes);
 	if (!rc && d->base_bytes + rf_geo_backup_super(&d->super) + stride <= d->size_bytes)
 		rc = disk_write(d, buf, stride, d->base_bytes + rf_geo_backup_super(&d->super));
-	if (!rc && d->super.changes) /* and the anchor that led to it */
+	/* A changed area also has a device header that points to it. */
+	if (!rc && d->super.changes)
 		rc = disk_write(d, buf, stride, 0);
 	free(buf);
-	return rc ? fail_format_io(p, disk, "erasing the old superblock", d->base_bytes, rc)
-		  : 0;
+	return rc ? fail_format_io(p, disk, "erase the old superblock", d->base_bytes, rc) : 0;
 }
 
 static int write_initial_records(const struct format_plan *p, unsigned disk)
@@ -191,13 +193,16 @@ static int write_initial_records(const struct format_plan *p, unsigned disk)
 	while (!rc && next_area_chunk(&w)) {
 		rc = disk_write(&p->disk[disk], w.chunk, w.bytes, chunk_disk_offset(&w));
 		if (rc)
-			rc = fail_format_io(p, disk, "writing", chunk_disk_offset(&w), rc);
+			rc = fail_format_io(p, disk, "write", chunk_disk_offset(&w), rc);
 	}
 	free(w.chunk);
 	return rc;
 }
 
-/* Writes the slot of node 1 again and again, as a node would. */
+/*
+ * Measures the write latency by rewriting the slot of node 1 repeatedly, as a running node
+ * does.
+ */
 static int measure_format_writes(const struct format_plan *p, unsigned disk, uint32_t *worst_us)
 {
 	struct record r = {.kind = RF_KIND_SLOT, .index = 1};
@@ -217,10 +222,13 @@ static int measure_format_writes(const struct format_plan *p, unsigned disk, uin
 			*worst_us = took > UINT32_MAX ? UINT32_MAX : (uint32_t)took;
 	}
 	free(buf);
-	return rc ? fail_format_io(p, disk, "writing", at, rc) : 0;
+	return rc ? fail_format_io(p, disk, "write", at, rc) : 0;
 }
 
-/* One hiccup of a busy machine is not the disk: the best of three counts. */
+/*
+ * Checks the timings against the write latency. The best of three measurements is used, because
+ * a single delay on a busy host does not mean that the disk is slow.
+ */
 static int check_write_latency(struct format_plan *p, unsigned disk)
 {
 	uint32_t best = UINT32_MAX, us;
@@ -241,9 +249,8 @@ static int check_write_latency(struct format_plan *p, unsigned disk)
 	format_choose_default_timing(p);
 	rc = format_validate_timing(&p->super.timing, best);
 	if (rc)
-		note("%s: durable writes are too slow for these timings; there is no area on "
-		     "this "
-		     "device now",
+		note("%s: Durable writes are too slow for these timings. Formatting has "
+		     "stopped, and the device has no quorum area.",
 		     p->disk[disk].path);
 	return rc;
 }
@@ -260,13 +267,14 @@ static int verify_formatted_disk(const struct format_plan *p, unsigned disk)
 	while (!rc && next_area_chunk(&w)) {
 		rc = disk_read(&p->disk[disk], buf, w.bytes, chunk_disk_offset(&w));
 		if (rc)
-			rc = fail_format_io(p, disk, "reading back", chunk_disk_offset(&w), rc);
+			rc = fail_format_io(p, disk, "read back the quorum area",
+					    chunk_disk_offset(&w), rc);
 		else if (memcmp(buf, w.chunk, w.bytes))
 			rc = fail(RF_EXIT_IO,
-				  "%s: what was read back from byte %" PRIu64
-				  " differs from what was written: is another host writing, or "
-				  "is "
-				  "this device not what it seems?",
+				  "%s: The data read back from byte %" PRIu64
+				  " differs from the data written. Check whether another host "
+				  "is writing to this device, and whether the device stores "
+				  "data correctly.",
 				  p->disk[disk].path, chunk_disk_offset(&w));
 	}
 	free(w.chunk);
@@ -292,7 +300,8 @@ static int format_disk_records(struct format_plan *p, unsigned disk)
 static int sync_formatted_disk(const struct format_plan *p, unsigned disk)
 {
 	if (fsync(p->disk[disk].fd))
-		return fail_format_io(p, disk, "flushing", p->offset_bytes[disk], -errno);
+		return fail_format_io(p, disk, "flush the quorum area", p->offset_bytes[disk],
+				      -errno);
 	return 0;
 }
 
