@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Cluster keys, and the signed names of NBD connections (key.h). */
+/*
+ * Loads cluster keys, and signs and verifies the export names of NBD connections. See
+ * ringfence/key.h.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -29,8 +32,6 @@ static const char *const kind_names[] = {
 	[RF_CONN_STAT] = "stat",
 };
 
-/* ---- key files ---- */
-
 struct key_file_parser {
 	const char *path;
 	unsigned line;
@@ -59,22 +60,26 @@ __attribute__((format(printf, 3, 4))) static int report_key_file_error(
 static int check_key_file_access(const struct key_file_parser *t, const struct stat *st)
 {
 	if (!S_ISREG(st->st_mode))
-		return report_key_file_error(t, -EINVAL,
-					     "not a regular file; name the key file itself");
+		return report_key_file_error(
+			t, -EINVAL,
+			"Not a regular file. Specify the path of the key file itself");
 	if (st->st_uid != 0 && st->st_uid != geteuid())
-		return report_key_file_error(t, -EACCES,
-					     "owned by uid %u; chown it to root or to uid %u",
-					     (unsigned)st->st_uid, (unsigned)geteuid());
+		return report_key_file_error(
+			t, -EACCES,
+			"The file is owned by uid %u. Change its owner to root or to uid %u",
+			(unsigned)st->st_uid, (unsigned)geteuid());
 	if (st->st_mode & 077)
 		return report_key_file_error(t, -EACCES,
-					     "mode %03o lets others at the key; chmod 600 it",
+					     "Mode %03o gives other users access to the key. "
+					     "Run `chmod 600` on the file",
 					     (unsigned)st->st_mode & 0777);
 	if (st->st_size == 0)
-		return report_key_file_error(t, -ENODATA,
-					     "empty; make one with `ringfence keygen`");
+		return report_key_file_error(
+			t, -ENODATA, "The file is empty. Create a key with `ringfence keygen`");
 	if (st->st_size > KEY_FILE_BYTES)
-		return report_key_file_error(t, -EINVAL, "larger than %u bytes; not a key file",
-					     KEY_FILE_BYTES);
+		return report_key_file_error(
+			t, -EINVAL, "The file is larger than %u bytes, so it is not a key file",
+			KEY_FILE_BYTES);
 	return 0;
 }
 
@@ -94,7 +99,10 @@ static bool is_blank_char(char c)
 	return c == ' ' || c == '\t' || c == '\r';
 }
 
-/* A number of at most 3 digits; -1 when there is none or it does not fit. */
+/*
+ * Parses a key ID of at most three digits and advances *p. Returns the ID, or -1 if it is
+ * missing or above 255.
+ */
 static int parse_key_id(const char **p)
 {
 	unsigned id = 0, digits = 0;
@@ -125,28 +133,33 @@ static int add_key(const struct key_file_parser *t, struct rf_keys *keys, const 
 	int id = parse_key_id(&p);
 
 	if (id < 0 || !is_blank_char(*p))
-		return report_key_file_error(t, -EINVAL, "expected `ID HEX` with ID 0..255");
+		return report_key_file_error(
+			t, -EINVAL, "Invalid line: expected `ID HEX` with an ID from 0 to 255");
 	while (is_blank_char(*p))
 		p++;
 	if (keys->count == RF_KEYS_MAX)
-		return report_key_file_error(t, -EINVAL, "more than %u keys; drop the oldest",
-					     RF_KEYS_MAX);
+		return report_key_file_error(
+			t, -EINVAL, "The file has more than %u keys. Remove the oldest key",
+			RF_KEYS_MAX);
 	if (rf_keys_find(keys, (__u8)id))
 		return report_key_file_error(
-			t, -EINVAL, "key id %d stands here twice; give one another id", id);
+			t, -EINVAL, "Key ID %d is used twice. Give one of the keys another ID",
+			id);
 	if (!parse_key_hex(&p, key->bytes))
-		return report_key_file_error(t, -EINVAL, "key %d is not %u hex digits", id,
+		return report_key_file_error(t, -EINVAL,
+					     "Invalid key %d: expected %u hex digits", id,
 					     2 * RF_KEY_BYTES);
 	while (is_blank_char(*p))
 		p++;
 	if (*p && *p != '#')
-		return report_key_file_error(t, -EINVAL,
-					     "something follows the %u hex digits of key %d",
-					     2 * RF_KEY_BYTES, id);
-	if (sodium_is_zero(key->bytes, RF_KEY_BYTES))
 		return report_key_file_error(
-			t, -EINVAL, "key %d is all zeros; make one with `ringfence keygen`",
-			id);
+			t, -EINVAL, "Unexpected text after the %u hex digits of key %d",
+			2 * RF_KEY_BYTES, id);
+	if (sodium_is_zero(key->bytes, RF_KEY_BYTES))
+		return report_key_file_error(t, -EINVAL,
+					     "Invalid key %d: the key is all zeros. Create a "
+					     "key with `ringfence keygen`",
+					     id);
 	key->id = (__u8)id;
 	keys->count++;
 	return 0;
@@ -154,7 +167,7 @@ static int add_key(const struct key_file_parser *t, struct rf_keys *keys, const 
 
 static int parse_key_lines(struct key_file_parser *t, struct rf_keys *keys, char *text)
 {
-	/* editors on Windows begin a file with a byte order mark */
+	/* Skip the UTF-8 byte order mark that some Windows editors add. */
 	char *next = text + (strncmp(text, "\xef\xbb\xbf", 3) ? 0 : 3);
 	int rc = 0;
 
@@ -174,8 +187,9 @@ static int parse_key_lines(struct key_file_parser *t, struct rf_keys *keys, char
 		return rc;
 	t->line = 0;
 	if (!keys->count)
-		return report_key_file_error(t, -EINVAL,
-					     "no key in it; make one with `ringfence keygen`");
+		return report_key_file_error(
+			t, -EINVAL,
+			"The file contains no key. Create a key with `ringfence keygen`");
 	return 0;
 }
 
@@ -190,7 +204,7 @@ static int read_key_file(const struct key_file_parser *t, int fd, char *text, si
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
-			return report_key_file_error(t, -errno, "cannot read: %s",
+			return report_key_file_error(t, -errno, "Failed to read the file: %s",
 						     rf_error_text(errno));
 		if (n == 0)
 			break;
@@ -198,14 +212,15 @@ static int read_key_file(const struct key_file_parser *t, int fd, char *text, si
 	}
 	text[used] = 0;
 	if (strlen(text) != used)
-		return report_key_file_error(
-			t, -EINVAL, "holds a NUL byte; not a key file, or saved as UTF-16");
+		return report_key_file_error(t, -EINVAL,
+					     "The file contains a NUL byte. It is not a key "
+					     "file, or it was saved as UTF-16");
 	cr = strchr(text, '\r');
-	if (cr && cr[1] && !strchr(text, '\n')) /* one line: perhaps all a comment */
-		return report_key_file_error(
-			t, -EINVAL,
-			"its lines end with a carriage return only; save it with Unix "
-			"line ends");
+	/* Without line feeds, the whole file would parse as one line, possibly as a comment. */
+	if (cr && cr[1] && !strchr(text, '\n'))
+		return report_key_file_error(t, -EINVAL,
+					     "The lines end with a carriage return only. Save "
+					     "the file with Unix line endings");
 	return 0;
 }
 
@@ -216,14 +231,14 @@ static int load_keys_from_fd(struct key_file_parser *t, struct rf_keys *keys, in
 	int rc;
 
 	if (fstat(fd, &st))
-		return report_key_file_error(t, -errno, "cannot stat: %s",
+		return report_key_file_error(t, -errno, "Failed to stat the file: %s",
 					     rf_error_text(errno));
 	rc = check_key_file_access(t, &st);
 	if (rc)
 		return rc;
 	text = malloc(KEY_FILE_BYTES + 1);
 	if (!text)
-		return report_key_file_error(t, -ENOMEM, "out of memory");
+		return report_key_file_error(t, -ENOMEM, "Out of memory");
 	rc = read_key_file(t, fd, text, KEY_FILE_BYTES);
 	if (!rc)
 		rc = parse_key_lines(t, keys, text);
@@ -239,13 +254,15 @@ int rf_keys_load(struct rf_keys *keys, const char *path, char *err, size_t err_b
 
 	memset(keys, 0, sizeof(*keys));
 	if (sodium_init() < 0)
-		return report_key_file_error(&t, -EIO, "libsodium does not start");
-	/* O_NONBLOCK: a FIFO of that name must not hang the opener. */
+		return report_key_file_error(&t, -EIO, "Failed to initialize libsodium");
+	/* O_NONBLOCK prevents open() from blocking if the path is a FIFO. */
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0)
 		return report_key_file_error(
-			&t, -errno, "cannot open: %s%s", rf_error_text(errno),
-			errno == ENOENT ? "; make one with `ringfence keygen`" : "");
+			&t, -errno, "Failed to open the file: %s%s", rf_error_text(errno),
+			errno == ENOENT
+				? ". Copy it from another node, or run `ringfence keygen`"
+				: "");
 	rc = load_keys_from_fd(&t, keys, fd);
 	close(fd);
 	if (rc)
@@ -265,14 +282,12 @@ const struct rf_key *rf_keys_find(const struct rf_keys *keys, __u8 id)
 
 void rf_key_print(char text[RF_KEY_PRINT_BYTES], const struct rf_key *key)
 {
-	uint8_t subkey[16]; /* the least that crypto_kdf gives */
+	uint8_t subkey[16]; /* crypto_kdf derives at least 16 bytes. */
 
 	crypto_kdf_derive_from_key(subkey, sizeof(subkey), RF_KEY_KDF_PRINT, "rf-print",
 				   key->bytes);
 	sodium_bin2hex(text, RF_KEY_PRINT_BYTES, subkey, (RF_KEY_PRINT_BYTES - 1) / 2);
 }
-
-/* ---- connection names ---- */
 
 static void compute_name_mac(__u8 mac[MAC_BYTES], const char *text, size_t len,
 			     const struct rf_key *key)
@@ -304,7 +319,10 @@ void rf_conn_name(char name[RF_CONN_NAME_BYTES], const struct rf_conn *conn,
 	snprintf(name + len, RF_CONN_NAME_BYTES - (size_t)len, ".%s", hex);
 }
 
-/* Cut the next field off: its start, or NULL when there is none. */
+/*
+ * Returns the next dot-separated field of an export name and sets *len, or returns NULL after
+ * the last field.
+ */
 static const char *next_name_field(const char **next, size_t *len)
 {
 	const char *start = *next;
@@ -316,7 +334,10 @@ static const char *next_name_field(const char **next, size_t *len)
 	return start;
 }
 
-/* One spelling per number: digits only, no leading zero, at most max. */
+/*
+ * Parses a decimal field of at most `max`. Leading zeros are rejected, so that each number has
+ * only one valid spelling. Returns false if the field is invalid.
+ */
 static bool parse_decimal_field(const char **next, uint64_t max, uint64_t *out)
 {
 	size_t len, i;
@@ -336,7 +357,10 @@ static bool parse_decimal_field(const char **next, uint64_t max, uint64_t *out)
 	return v <= max;
 }
 
-/* Exactly 2 * bytes lower-case hex digits. */
+/*
+ * Parses a field of exactly 2 * `bytes` lower-case hex digits. Returns false if the field is
+ * invalid.
+ */
 static bool parse_hex_field(const char **next, __u8 *out, size_t bytes)
 {
 	size_t len, i;

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How the gates and exports of a volume on several devices are told apart. */
+/* Names the gates and NBD exports of a volume that has several devices. */
 #ifndef RF_DAEMON_LIB_DEVICE_LABEL_H
 #define RF_DAEMON_LIB_DEVICE_LABEL_H
 
 #include <stdio.h>
 
-/* What is called `first` for device 1 of a volume, a gate or an export, is `first.N` for
- * device N. */
+/*
+ * Writes the gate or export name for device `number` of a volume, and returns `name`. Device 1
+ * uses `first`, and device N uses `first.N`.
+ */
 static inline const char *rf_numbered_device_name(char *name, size_t bytes, const char *first,
 						  unsigned number)
 {

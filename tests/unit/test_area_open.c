@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opening a quorum area: the assembly of several disks, change records and paths. */
+/* Tests how a quorum area is opened from several disks, change records and paths. */
 #include "area_fixture.h"
 #include "tools/cli/fence/mailbox.h"
 
@@ -339,7 +339,7 @@ static void replaced_disk_keeps_earlier_error(void **state)
 	assert_int_equal(rf_area_open(&a, &paths, &node_options, text, sizeof(text)),
 			 -ENOMEDIUM);
 	assert_non_null(strstr(text, "blank"));
-	assert_non_null(strstr(text, "until it was replaced"));
+	assert_non_null(strstr(text, "it has been replaced"));
 }
 
 static void blank_first_disk_is_not_scanned(void **state)

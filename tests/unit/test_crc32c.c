@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* CRC32C: the published vectors (RFC 3720, B.4), and every length bit by bit. */
+/*
+ * Compares CRC32C with the test vectors of RFC 3720, appendix B.4, and with a bitwise
+ * implementation for every length.
+ */
 #include "support.h"
 
 static void published_vectors(void **state)

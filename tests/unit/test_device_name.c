@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One device, called by the kernel, by udev and by multipath. */
+/*
+ * Tests that the IDs which the kernel, udev and multipath give to one device are recognized as
+ * equal.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

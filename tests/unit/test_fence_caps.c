@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of fence capabilities, and its agreement with the drivers and the slot format. */
+/* Tests that the table of fence capabilities agrees with the drivers and the slot format. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The map of format.h: every record has its own strides, and none is left over. */
+/*
+ * Tests the area layout of ringfence/format.h. Records must not overlap, and every stride must
+ * belong to a record.
+ */
 #include "support.h"
 
 struct shape {

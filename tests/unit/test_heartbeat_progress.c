@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The pulse: a heartbeat that stands still is seen whatever the cause, and held against
- * the daemon only where another incarnation of it would help.
+ * Tests that a stalled disk heartbeat is detected whatever its cause, and that a restart of the
+ * daemon is requested only if it would help.
  */
 #include <errno.h>
 #include <setjmp.h>

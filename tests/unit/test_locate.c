@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The search for a quorum area on a device. Each case checks
- * the result for the tool, for a node and for a fence.
+ * Tests the search for a quorum area on a device. Each case checks the result for the tool, for
+ * a node and for a fence.
  */
 #include "area_fixture.h"
 
@@ -156,7 +156,8 @@ static void nothing_but_a_bad_sector(void **state)
 	resize(8 * MIB);
 	bad_at = rf_geo_volume(&s, 0);
 	assert_int_equal(daemon_finds(&s, text), -ENODATA);
-	assert_non_null(strstr(text, "cannot be read: bad sector"));
+	assert_non_null(strstr(text, "Failed to read the quorum disk"));
+	assert_non_null(strstr(text, "bad sector"));
 	assert_int_equal(daemon_finds(NULL, text), -ENODATA);
 	assert_int_equal(disk_open(&d, path, O_RDONLY), 0);
 	assert_int_equal(disk_locate(&d, true), RF_EXIT_IO);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Detection of single paths of a multipath map, in a sysfs tree made of files. */
+/* Tests the detection of single paths of a multipath map, using a simulated sysfs tree. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

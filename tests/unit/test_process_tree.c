@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who belongs to a tree of processes, and what it costs to find them. */
+/* Tests which processes belong to a process tree, and the cost of finding them. */
 #include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records whose checksum is good and whose content is not: each value that no
- * writer of this format writes is refused, and what is legal at the edge is not.
+ * Tests records that have a valid checksum but unusual content. Invalid field values must be
+ * rejected, and valid boundary values must be accepted.
  */
 #include "daemon/lib/format/names.h"
 #include "records.h"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * For every record kind: what was written is read back, each field
- * stands at its frozen place, and a record that fails any check is unreadable.
+ * Tests the codec for every kind of record. A record must decode to the values that were
+ * encoded, each field must keep its released offset, and a record that fails any check must be
+ * rejected.
  */
 #include "records.h"
 

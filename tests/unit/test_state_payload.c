@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The payload of a committed state: what comes back, what is refused, how work counts. */
+/*
+ * Tests the encoding and validation of a committed state's payload, and the counting of work
+ * items.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The code, the essay of timing.h and ringfence-timing(7) tell one story. */
+/*
+ * Tests that the timing code agrees with the worked example in timing.h and with
+ * ringfence-timing(7).
+ */
 #include "support.h"
 
 static struct rf_timing fast(void)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is text, and what was bytes only. */
+/* Tests that valid UTF-8 is preserved and that invalid bytes are replaced. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

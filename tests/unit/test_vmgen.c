@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Was this machine put back? The hypervisor's page, as include/uapi/linux/vmclock-abi.h has
- * it, and the kernel's events.
+ * Tests the detection of a restored virtual machine through the VMClock page (the kernel's
+ * include/uapi/linux/vmclock-abi.h) and through uevents.
  */
 #include <endian.h>
 #include <setjmp.h>

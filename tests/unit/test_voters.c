@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/lib/format/voters.c: who is told that one node away is one too many? */
+/*
+ * Tests which sets of voters cause the warning that the loss of one node prevents a failover.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

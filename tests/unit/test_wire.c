@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Messages: exactly one encoding each. Whatever else arrives is refused: any
- * other length, counts that lie, ids beyond the area, enums nobody knows.
+ * Tests that each network message has exactly one encoding. The decoder must reject wrong
+ * lengths, wrong counts, IDs outside the area and unknown enum values.
  */
 #include "support.h"
 

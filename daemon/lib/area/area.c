@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An open quorum area: which disks belong to it, and reads and writes on those disks. */
+/* Manages the set of disks in an open quorum area, and reads and writes those disks. */
 #include "area.h"
 
 #include <errno.h>
@@ -13,8 +13,6 @@
 
 _Static_assert(offsetof(struct rf_area, store) == 0 && offsetof(struct rf_store, super) == 0,
 	       "rf_area.super and rf_area.store.super are the same object");
-
-/* ---- I/O ---- */
 
 int rf_area_read(const struct rf_area *area, uint32_t disk, void *buf, size_t bytes,
 		 uint64_t offset)
@@ -68,8 +66,6 @@ static bool on_store_write(struct rf_store *store, uint32_t disk, uint64_t at, c
 	return rf_area_has_disk(area, disk) && rf_area_write(area, disk, buf, bytes, at) == 0;
 }
 
-/* ---- membership ---- */
-
 static bool has_same_geometry(const struct rf_super *a, const struct rf_super *b)
 {
 	return a->id.nodes == b->id.nodes && a->id.stride_bytes == b->id.stride_bytes &&
@@ -84,7 +80,7 @@ static void encode_common_fields(void *record, struct rf_super super)
 	super.area_offset_bytes = 0;
 	super.place = RF_PLACE_WHOLE;
 	super.seq = 1;
-	super.incompat &= ~RF_INCOMPAT_MOVED; /* a change sets it one disk at a time */
+	super.incompat &= ~RF_INCOMPAT_MOVED; /* A change sets this bit one disk at a time. */
 	memset(super.device_id, 0, sizeof(super.device_id));
 	rf_super_encode(record, &super, 0);
 }
@@ -193,8 +189,6 @@ void rf_area_close(struct rf_area *area)
 		close_area_disk(area, d);
 }
 
-/* ---- replaced disks ---- */
-
 uint64_t rf_area_newest_seq(const struct rf_area *area)
 {
 	uint64_t newest = 0;
@@ -245,7 +239,8 @@ uint32_t rf_area_drop_replaced(struct rf_area *area)
 bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset)
 {
 	const struct rf_area_disk disk = {.fd = fd, .offset = offset, .super = *super};
-	struct rf_area area = {.present = 0}; /* borrows `fd`, so it is not closed */
+	/* The temporary area only borrows `fd`, so the area is not closed. */
+	struct rf_area area = {.present = 0};
 
 	return super->incompat == RF_INCOMPAT_CHANGED &&
 	       rf_area_add_disk(&area, &disk, "") == RF_AREA_SAME &&

@@ -16,48 +16,63 @@
 /* One open device that holds a disk of an area. */
 struct rf_area_disk {
 	int fd;
-	uint32_t path; /* index into rf_area.disks, or RF_AREA_NO_PATH */
+	/* The index of the device's path in rf_area.disks, or RF_AREA_NO_PATH. */
+	uint32_t path;
 	bool is_read_only, is_buffered;
-	uint64_t offset; /* the byte at which the area starts */
+	uint64_t offset; /* The byte offset of the area on the device. */
 	struct rf_super super;
 };
 
 /* A zeroed structure is an area without disks. */
 struct rf_area {
 	union {
-		/* From the first disk. Its index, offset, place, device ID and sequence
-		 * describe only that disk. disk_count is 0 until a disk has been added. */
+		/*
+		 * The superblock of the first disk that was added. Its index, offset, place,
+		 * device ID and sequence number describe only that disk. disk_count is 0 until
+		 * a disk has been added.
+		 */
 		struct rf_super super;
-		struct rf_store store; /* the same superblock, with read and write operations */
+		/* The store starts with `super` and adds read and write operations. */
+		struct rf_store store;
 	};
 
 	/* The arrays are indexed by rf_super.disk_index. */
-	uint32_t present;              /* one bit for each open disk */
-	int fd[RF_DISKS_MAX];          /* -1 if the disk is missing */
-	uint64_t offset[RF_DISKS_MAX]; /* the byte at which the area starts */
-	uint32_t path[RF_DISKS_MAX];   /* index into `disks`, or RF_AREA_NO_PATH */
-	uint64_t seq[RF_DISKS_MAX];    /* sequence of the superblock */
-	uint8_t place[RF_DISKS_MAX];   /* RF_PLACE_* */
+	uint32_t present;              /* This mask has one bit for each open disk. */
+	int fd[RF_DISKS_MAX];          /* The descriptor is -1 if the disk is missing. */
+	uint64_t offset[RF_DISKS_MAX]; /* The byte offset of the area on each disk. */
+	/* The index of each disk's path in `disks`, or RF_AREA_NO_PATH. */
+	uint32_t path[RF_DISKS_MAX];
+	uint64_t seq[RF_DISKS_MAX]; /* The sequence number of each disk's superblock. */
+	/* The position of the area on each disk, as an RF_PLACE_* value. */
+	uint8_t place[RF_DISKS_MAX];
 	bool is_read_only[RF_DISKS_MAX];
-	bool is_buffered[RF_DISKS_MAX]; /* a file that was opened without O_DIRECT */
+	/* The disk is an image file that was opened without O_DIRECT. */
+	bool is_buffered[RF_DISKS_MAX];
 
-	/* The location as a change record stores it. For a missing disk, it holds what the
-	 * change record that led here contained. */
+	/*
+	 * The location of the area in the format of a change record. The entries for missing
+	 * disks are copied from the change record that pointed to this area.
+	 */
 	struct rf_change_location location;
-	uint64_t write_deadline_ns; /* no write starts later (boot clock); 0 means no limit */
+	/* No write starts after this time on the boot clock. 0 means no limit. */
+	uint64_t write_deadline_ns;
 
-	/* Set by rf_area_open(). */
-	struct rf_config_area disks; /* the paths as given, or as a change record names them */
-	bool is_redirected;          /* a change record led to this area */
-	bool is_relocated;           /* `disks` differs from the paths that were given */
-	bool is_migrating;           /* leases of the old area may still be running */
+	/* rf_area_open() sets the remaining members. */
+	/* The disk paths, from the caller or from a change record. */
+	struct rf_config_area disks;
+	bool is_redirected; /* The area was found through a change record. */
+	/* The paths in `disks` differ from the paths that the caller gave. */
+	bool is_relocated;
+	/* Leases granted in the old area may not have expired yet. */
+	bool is_migrating;
 };
 
 enum rf_area_match {
 	RF_AREA_SAME,
-	RF_AREA_OTHER,     /* another area, or another geometry */
-	RF_AREA_DIFFERENT, /* the same area, but settings such as the timings differ */
-	RF_AREA_DUPLICATE, /* the same area, and a disk with that index is already present */
+	RF_AREA_OTHER, /* The disk belongs to another area or has another geometry. */
+	/* The disk belongs to the area, but settings such as the timings differ. */
+	RF_AREA_DIFFERENT,
+	RF_AREA_DUPLICATE, /* The area already has an open disk with this disk's index. */
 };
 
 /* Compare the superblocks of two disks. The result is never RF_AREA_DUPLICATE. */
@@ -66,7 +81,10 @@ enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_sup
 /* Return the index of the first superblock that matches the most distinct disks. */
 unsigned rf_area_pick_reference(const struct rf_super *supers, unsigned count);
 
-/* Add a disk if the result is RF_AREA_SAME. The area then owns disk->fd. */
+/*
+ * Add a disk to the area if its superblock matches. Return the result of the comparison. After
+ * RF_AREA_SAME, the area owns disk->fd.
+ */
 enum rf_area_match rf_area_add_disk(struct rf_area *area, const struct rf_area_disk *disk,
 				    const char *path);
 /* Add a disk with a duplicate of `fd`. Return false if it was not added. */

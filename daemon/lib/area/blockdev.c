@@ -23,7 +23,7 @@ static size_t align_up(size_t bytes, size_t unit)
 
 static struct abbreviation {
 	struct abbreviation *next;
-	unsigned number; /* distinguishes paths that end alike */
+	unsigned number; /* The number distinguishes paths that have the same ending. */
 	char *name, *path;
 } * abbreviations;
 
@@ -123,7 +123,10 @@ static ssize_t read_aligned(const struct rf_blockdev *dev, uint8_t *buf, size_t 
 ssize_t rf_blockdev_read(const struct rf_blockdev *dev, void *buf, size_t bytes,
 			 uint64_t offset)
 {
-	/* The sector size below a file is unknown. */
+	/*
+	 * The sector size of the device that stores an image file is unknown, so files use
+	 * 4096-byte alignment.
+	 */
 	const size_t unit = dev->is_file ? DIRECT_ALIGN : dev->sector_bytes;
 	const size_t skip = offset % unit, aligned_bytes = align_up(skip + bytes, unit);
 	uint8_t *bounce;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opening a quorum area as a node: the checks against the node's configuration file. */
+/* Opens a quorum area for a node, and checks the area against the node's configuration file. */
 #include "configured.h"
 
 #include <errno.h>
@@ -36,18 +36,19 @@ static int check_disk_identity(const void *ctx, const char *path,
 	char id[RF_DEVICE_ID_BYTES];
 
 	if (strcmp(disk->super.cluster_name, config->cluster) != 0)
-		return rf_errmsg(
-			err, err_bytes, -EMEDIUMTYPE,
-			"%s: belongs to cluster '%s', the configuration says '%s': wrong "
-			"device, or a LUN of another cluster",
-			path, disk->super.cluster_name, config->cluster);
+		return rf_errmsg(err, err_bytes, -EMEDIUMTYPE,
+				 "%s: The quorum area belongs to cluster '%s', but the "
+				 "configuration names cluster '%s'. Check that the path refers "
+				 "to the correct LUN and that the cluster name is correct",
+				 path, disk->super.cluster_name, config->cluster);
 	rf_device_id(id, disk->fd);
 	if (!rf_device_has_id(disk->fd, id, disk->super.device_id))
-		return rf_errmsg(err, err_bytes, -EMEDIUMTYPE,
-				 "%s: is device '%s', the area was made on '%s': a snapshot, a "
-				 "clone or a wrong LUN. If it has taken the place of that one: "
-				 "`ringfence repair --accept-identity`",
-				 path, id, disk->super.device_id);
+		return rf_errmsg(
+			err, err_bytes, -EMEDIUMTYPE,
+			"%s: The device ID is '%s', but the quorum area was formatted on '%s'. "
+			"This may be a snapshot, a clone or the wrong LUN. If it permanently "
+			"replaces the original, run `ringfence repair --accept-identity`",
+			path, id, disk->super.device_id);
 	return 0;
 }
 
@@ -77,9 +78,11 @@ int rf_area_open_configured(struct rf_area *area, struct rf_area_volumes *volume
 	if (rc)
 		return rc == -ENOMEDIUM ? -EBADMSG : rc;
 	if (config->node > area->super.id.nodes)
-		rc = rf_errmsg(err, err_bytes, -EINVAL,
-			       "node-id %u: the area on %s was made for nodes 1 to %u",
-			       config->node, area->disks.disk[0], area->super.id.nodes);
+		rc = rf_errmsg(
+			err, err_bytes, -EINVAL,
+			"Invalid node-id %u: the quorum area on %s allows node IDs 1 to %u. "
+			"Correct node-id, or add nodes with `ringfence change --nodes`",
+			config->node, area->disks.disk[0], area->super.id.nodes);
 	if (!rc)
 		rc = rf_config_check_superblock(config, index, &area->super, err, err_bytes);
 	if (!rc)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opening a quorum area as a node: the area must match the node's configuration file. */
+/* Opens a quorum area for a node. The area must match the node's configuration file. */
 #ifndef RF_DAEMON_LIB_AREA_CONFIGURED_H
 #define RF_DAEMON_LIB_AREA_CONFIGURED_H
 

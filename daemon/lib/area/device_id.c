@@ -20,16 +20,17 @@
 #include "daemon/lib/sys/sysfs.h"
 #include "device_id.h"
 
-/* ---- comparing names ---- */
-
-#define NAME_BYTES 320u /* a name of page 0x83 has up to 255 characters */
+#define NAME_BYTES 320u /* A designator in SCSI VPD page 0x83 has up to 255 characters. */
 
 struct parsed_device_id {
 	char text[NAME_BYTES];
-	unsigned partition; /* of a partition */
+	unsigned partition; /* The partition number, or 0 for a whole disk. */
 };
 
-/* Blanks are told as one underscore or as many. */
+/*
+ * Replaces each run of blanks and unprintable characters with one underscore. Some layers write
+ * one underscore per blank in a device ID, and others one per run.
+ */
 static void collapse_blanks(char *text)
 {
 	char *to = text;
@@ -45,7 +46,11 @@ static void collapse_blanks(char *text)
 	*to = 0;
 }
 
-/* "-p2" of ours, "part2-" of kpartx. */
+/*
+ * Removes the partition marker from a device ID and stores the number in n->partition. The
+ * marker is the suffix "-p2" that rf_device_id() adds, or the prefix "part2-" that kpartx adds.
+ * Returns the start of the remaining ID, and sets *length.
+ */
 static const char *strip_partition(struct parsed_device_id *n, const char *text, size_t *length)
 {
 	size_t end = strlen(text), at = end;
@@ -116,9 +121,14 @@ bool rf_device_whole_disk_id(char disk[RF_DEVICE_ID_BYTES], const char *expected
 	return x.partition == y.partition;
 }
 
-/* ---- page 0x83 (SPC-5, device identification VPD page) ---- */
+/*
+ * The following functions parse SCSI VPD page 0x83 (SPC-5, "Device Identification VPD page").
+ */
 
-#define ASSOCIATION 0x30u /* 0: the logical unit, else a port or the target */
+/*
+ * These bits are 0 if a designator names the logical unit, and not a port or the SCSI target.
+ */
+#define ASSOCIATION 0x30u
 
 static void format_hex(char *out, size_t capacity, const uint8_t *bytes, size_t n)
 {
@@ -126,7 +136,10 @@ static void format_hex(char *out, size_t capacity, const uint8_t *bytes, size_t 
 		snprintf(out + 2 * i, capacity - 2 * i, "%02x", bytes[i]);
 }
 
-/* As the kernel says it; a vendor's own name as udev does. "" = no name. */
+/*
+ * Formats a VPD designator as the kernel does, or as udev does if it is vendor-specific. The
+ * result is empty if the designator does not name the logical unit.
+ */
 static void format_designator(char out[NAME_BYTES], const uint8_t *d, const char *model)
 {
 	size_t n = d[3];
@@ -171,9 +184,10 @@ bool rf_device_page83_has_id(const uint8_t *page, size_t bytes, const char *mode
 	return false;
 }
 
-/* ---- reading the identity ---- */
-
-/* A line of sysfs about the device, without trailing blanks; false: none. */
+/*
+ * Reads one sysfs attribute of a block device and removes trailing blanks. Returns false if the
+ * attribute is missing or empty.
+ */
 static bool read_device_attribute(char *out, size_t bytes, dev_t dev, const char *file)
 {
 	size_t n;
@@ -190,7 +204,7 @@ static bool read_device_attribute(char *out, size_t bytes, dev_t dev, const char
 
 void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd)
 {
-	/* ".." is the disk of a partition */
+	/* For a partition, the sysfs directory ".." is the whole disk. */
 	static const char *const files[] = {"wwid",    "device/wwid",    "dm/uuid",
 					    "md/uuid", "device/serial",  "serial",
 					    "../wwid", "../device/wwid", "../device/serial"};
@@ -214,11 +228,12 @@ void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd)
 		snprintf(id, RF_DEVICE_ID_BYTES, "%s", text);
 }
 
-/* ---- by another name? ---- */
-
 #define PAGE_BYTES 4096u
 
-/* What the disk itself says, beyond the one name that the kernel has chosen. */
+/*
+ * Returns true if VPD page 0x83 of a SCSI disk contains `expected_id`. The page can list more
+ * names than the one that the kernel shows as the WWID.
+ */
 static bool scsi_disk_has_id(const char *disk, const char *expected_id)
 {
 	char path[300], vendor[32] = "", product[32] = "", model[80];
@@ -238,7 +253,10 @@ static bool scsi_disk_has_id(const char *disk, const char *expected_id)
 	return n > 0 && rf_device_page83_has_id(page, (size_t)n, model, expected_id);
 }
 
-/* Paths of a multipath device are its disk, in the kernel's words. */
+/*
+ * Returns true if one path of a multipath map has `expected_id`. Unlike the map, a path shows
+ * the LUN's ID in the kernel's format.
+ */
 static bool path_has_id(const char *disk, const char *expected_id)
 {
 	char text[RF_DEVICE_ID_BYTES];
@@ -281,7 +299,8 @@ bool rf_device_has_id(int fd, const char *id, const char *expected_id)
 	if (!*id || !*expected_id || rf_device_ids_equal(id, expected_id))
 		return true;
 	if (fstat(fd, &st) != 0 || !S_ISBLK(st.st_mode) ||
-	    !rf_device_whole_disk_id(whole, expected_id, id)) /* of another partition */
+	    !rf_device_whole_disk_id(whole, expected_id,
+				     id)) /* The partition numbers differ. */
 		return false;
 	snprintf(device, sizeof(device), "/sys/dev/block/%u:%u%s", major(st.st_rdev),
 		 minor(st.st_rdev),
@@ -290,11 +309,17 @@ bool rf_device_has_id(int fd, const char *id, const char *expected_id)
 	return scsi_disk_has_id(device, whole) || multipath_has_id(device, whole, 2);
 }
 
-/* ---- the devices of a volume, which the hosts compare (rule SAME_POINT) ---- */
+/*
+ * The following functions compute the digest of a volume's device list, which the hosts compare
+ * (rule SAME_POINT).
+ */
 
 #define TYPE_LENGTH 4u
 
-/* Only these names are the same on every host. The serial number of a virtual disk is not. */
+/*
+ * Returns true if a device ID is of a type that is the same on every host. The serial number of
+ * a virtual disk, for example, is not.
+ */
 static bool is_global_id(const char *name)
 {
 	static const char types[][TYPE_LENGTH + 1] = {"naa.", "eui.", "uuid", "lvm-"};
@@ -305,7 +330,7 @@ static bool is_global_id(const char *name)
 	return false;
 }
 
-/* Sums do not depend on the order of the list. */
+/* The digests are sums, so that they do not depend on the order of the devices. */
 void rf_device_list_add(struct rf_fence_identity *list, const char *id)
 {
 	char name[RF_DEVICE_ID_BYTES];

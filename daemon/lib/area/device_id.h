@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The identity of a block device: its WWID, UUID or serial number from sysfs. */
+/* Identifies a block device by its WWID, UUID or serial number from sysfs. */
 #ifndef RF_DAEMON_LIB_AREA_DEVICE_ID_H
 #define RF_DAEMON_LIB_AREA_DEVICE_ID_H
 
@@ -9,34 +9,48 @@
 
 #include "daemon/lib/format/codec.h"
 
-/* Of an open block device; "" when it says nothing (loop devices, files). A
- * partition is told from its disk. Printable, no spaces. */
+/*
+ * Write the ID of an open block device, as printable characters without spaces. The ID of a
+ * partition includes its number. The ID is empty if the device has none, as for loop devices
+ * and files.
+ */
 void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd);
 
 /*
- * One device has several names: the kernel takes one of its page 0x83, udev and with it
- * multipath another, or the same in other words. Is the open device, which says id, the one
- * that was called `expected_id`? True also when either says nothing.
+ * Return true if the open device `fd`, whose ID is `id`, is the device that was recorded as
+ * `expected_id`. Also return true if either ID is empty.
+ *
+ * One device can have several IDs. The kernel selects one name from VPD page 0x83, while udev
+ * and multipath may select another name or format the same name differently.
  */
 bool rf_device_has_id(int fd, const char *id, const char *expected_id);
-/* The same of two names alone. */
+/* Return true if two device IDs are equal apart from their format. No device is read. */
 bool rf_device_ids_equal(const char *a, const char *b);
-/* Write `id` as "NAME/PARTITION", in a form that is equal for all names that are the same. */
+/* Write `id` in the form "NAME/PARTITION". All formats of one ID produce the same string. */
 void rf_device_canonical_name(char name[RF_DEVICE_ID_BYTES], const char *id);
 
-/* The disk that `expected_id` is a partition of, or itself. False: `id` is another partition.
+/*
+ * Write `expected_id` without its partition number to `disk`. Return false if `id` has a
+ * different partition number.
  */
 bool rf_device_whole_disk_id(char disk[RF_DEVICE_ID_BYTES], const char *expected_id,
 			     const char *id);
 
-/* Is one of the names in page 0x83 of a SCSI device `expected_id`? model: vendor and product.
+/*
+ * Return true if VPD page 0x83 of a SCSI device lists `expected_id`. `model` is the device's
+ * vendor and product string.
  */
 bool rf_device_page83_has_id(const uint8_t *page, size_t bytes, const char *model,
 			     const char *expected_id);
 
-/* Add a device by its result of rf_device_id(). One without a global name is only counted. */
+/*
+ * Add a device, given by its ID from rf_device_id(), to the digest of a device list. A device
+ * without a globally unique ID only increases the count.
+ */
 void rf_device_list_add(struct rf_fence_identity *list, const char *id);
-/* Add the device at `path`. Reads sysfs, so it may block. */
+/*
+ * Add the device at `path` to the digest of a device list. This reads sysfs, so it may block.
+ */
 void rf_device_list_add_path(struct rf_fence_identity *list, const char *path);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finding an area at the former end of a device that has grown. */
+/* Finds a quorum area at the former end of a device that has grown. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stddef.h>
@@ -12,12 +12,13 @@
 #include "daemon/lib/sys/clock.h"
 #include "grown_device.h"
 
-/* ---- the size that the data records ---- */
-
-/* libblkid reports this size from version 2.39 on (FSLASTBLOCK), but hosts have older ones. */
+/*
+ * This file parses the size of a filesystem itself. libblkid reports the size (FSLASTBLOCK)
+ * only from version 2.39 on, and some hosts have older versions.
+ */
 #define DATA_HEAD_BYTES 4096u
 
-/* fs/ext4/ext4.h, struct ext4_super_block */
+/* These offsets are from struct ext4_super_block in the kernel's fs/ext4/ext4.h. */
 #define EXT_AT 1024
 #define EXT_BLOCKS 0x4
 #define EXT_LOG_BLOCK 0x18
@@ -27,12 +28,18 @@
 #define EXT_INCOMPAT_64BIT 0x80u
 #define EXT_BLOCKS_HIGH 0x150
 
-/* fs/xfs/libxfs/xfs_format.h, struct xfs_dsb: big-endian */
+/*
+ * These offsets are from struct xfs_dsb in the kernel's fs/xfs/libxfs/xfs_format.h. The fields
+ * are big-endian.
+ */
 #define XFS_BLOCK_BYTES 4
 #define XFS_BLOCKS 8
 
-/* lib/format_text/layout.h of LVM2: a label in one of the first sectors tells where in it the
- * header of the physical volume is, which begins with an id of 32 bytes and its size. */
+/*
+ * These offsets are from lib/format_text/layout.h in LVM2. A label in one of the first sectors
+ * gives the offset of the physical volume header within that sector. The header starts with a
+ * 32-byte ID, followed by the size.
+ */
 #define LVM_SECTORS 4
 #define LVM_HEADER 20
 #define LVM_TYPE 24
@@ -78,15 +85,19 @@ static uint64_t parse_data_end(const uint8_t *head)
 	return end <= INT64_MAX ? end : 0;
 }
 
-/* ---- likely former sizes ---- */
-
 #define GIB (1ull << 30)
 
-/* LVM gives "all that is free" without an extent of metadata (4 MiB), partitions begin at
- * 1 MiB and leave as much for the second table. */
+/*
+ * Devices are often smaller than a round size by one of these amounts. An LVM volume that takes
+ * all free space lacks one 4 MiB extent for metadata. A partition starts at 1 MiB and may leave
+ * another 1 MiB for the backup partition table.
+ */
 static const uint64_t less_bytes[] = {0, 1ull << 20, 2ull << 20, 4ull << 20};
 
-/* Odd multiples of a unit, which no larger one has; then those of half of it. */
+/*
+ * Advances to the next round size, and returns false after the last. The sequence lists the odd
+ * multiples of a power-of-two unit and then halves the unit, so no size occurs twice.
+ */
 static bool next_round_size(struct rf_former_end *e)
 {
 	if (!e->unit_bytes) {
@@ -123,10 +134,8 @@ bool rf_former_end_next(struct rf_former_end *e)
 	return true;
 }
 
-/* ---- the search ---- */
-
-#define SEARCH_TIMEOUT_MS 10000 /* limits the search on a slow device */
-#define BAD_READS_MAX 4u        /* each can take a full device timeout */
+#define SEARCH_TIMEOUT_MS 10000 /* The timeout limits the search on a slow device. */
+#define BAD_READS_MAX 4u        /* Each failed read can take a full device timeout. */
 #define CHUNK_BYTES (1u << 20)
 #define SAVED_OFFSETS_MAX 16u
 #define READS_AFTER_MATCH 256u
@@ -139,12 +148,14 @@ const char *rf_grown_offsets_file = "/var/lib/ringfence/places";
 
 struct grown_search {
 	const struct rf_blockdev *dev;
-	uint8_t *buffer;   /* CHUNK_BYTES */
-	uint64_t found_at; /* offset of the superblock of the last area so far */
-	uint64_t area_end; /* where that area ends; 0 if none was found */
+	uint8_t *buffer; /* The buffer has CHUNK_BYTES. */
+	/* The superblock offset of the area with the highest offset found so far. */
+	uint64_t found_at;
+	/* The end offset of the area at found_at, or 0 if no area was found. */
+	uint64_t area_end;
 	int64_t deadline_ms;
 	unsigned bad_reads;
-	int error; /* -errno of the last failed read */
+	int error; /* The negative errno of the last failed read, or 0. */
 };
 
 /* Return the number of bytes read into the buffer, or 0 after an error. */
@@ -164,7 +175,10 @@ static bool is_search_exhausted(const struct grown_search *s)
 	return s->bad_reads >= BAD_READS_MAX || rf_boot_ms() > s->deadline_ms;
 }
 
-/* Select `record` if it is a superblock at its own offset and its area is the last so far. */
+/*
+ * Select `record` if it is a superblock that is stored at its recorded offset, and if its area
+ * ends after every area found so far.
+ */
 static void consider_record(struct grown_search *s, const uint8_t *record, uint64_t at)
 {
 	struct rf_super super;
@@ -180,8 +194,6 @@ static void consider_record(struct grown_search *s, const uint8_t *record, uint6
 	s->area_end = end;
 	s->found_at = at;
 }
-
-/* ---- after the data ---- */
 
 static void search_after_data(struct grown_search *s)
 {
@@ -203,8 +215,6 @@ static void search_after_data(struct grown_search *s)
 	}
 }
 
-/* ---- saved offsets ---- */
-
 static unsigned load_saved_offsets(uint64_t offsets[SAVED_OFFSETS_MAX])
 {
 	FILE *f = fopen(rf_grown_offsets_file, "re");
@@ -217,7 +227,7 @@ static unsigned load_saved_offsets(uint64_t offsets[SAVED_OFFSETS_MAX])
 	return n;
 }
 
-/* The newest offset is first. If the file is full, the oldest is dropped. */
+/* The file lists the newest offset first. If the file is full, the oldest offset is dropped. */
 void rf_grown_save_offset(uint64_t offset)
 {
 	uint64_t offsets[SAVED_OFFSETS_MAX];
@@ -229,7 +239,8 @@ void rf_grown_save_offset(uint64_t offset)
 			return;
 	f = fopen(rf_grown_offsets_file, "we");
 	if (!f)
-		return; /* the other two sources still work */
+		return; /* The search can still use the filesystem size and round device sizes.
+			 */
 	fprintf(f, "%" PRIu64 "\n", offset);
 	for (unsigned i = 0; i < n && i < SAVED_OFFSETS_MAX - 1; i++)
 		fprintf(f, "%" PRIu64 "\n", offsets[i]);
@@ -246,8 +257,6 @@ static void search_saved_offsets(struct grown_search *s)
 		    fill_search_buffer(s, RF_STRIDE_MIN, offsets[i]) >= RF_RECORD_BYTES)
 			consider_record(s, s->buffer, offsets[i]);
 }
-
-/* ---- round sizes ---- */
 
 static void search_round_sizes(struct grown_search *s, unsigned reads)
 {

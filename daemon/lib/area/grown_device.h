@@ -23,17 +23,18 @@ int rf_grown_find_superblock(const struct rf_blockdev *dev, unsigned max_reads, 
 /* Save the offset of an area that this host uses, so that it is known after a reboot. */
 void rf_grown_save_offset(uint64_t offset);
 
-/* The file that holds the saved offsets. Tests use their own. */
+/* The path of the file that holds the saved area offsets. Tests override it. */
 extern const char *rf_grown_offsets_file;
 
 #define RF_FORMER_END_ALIGN (1ull << 20)
 
 /* An iterator over likely former sizes of a device, the roundest first. */
 struct rf_former_end {
-	uint64_t size_bytes; /* the present size; initialize the other members to 0 */
+	uint64_t size_bytes; /* The current device size. Initialize the other members to 0. */
 	uint64_t unit_bytes, round_bytes;
 	unsigned less;
-	uint64_t at_bytes; /* the result: a multiple of RF_FORMER_END_ALIGN below size_bytes */
+	/* The result, which is a multiple of RF_FORMER_END_ALIGN below size_bytes. */
+	uint64_t at_bytes;
 };
 
 /* Advance the iterator. Return false after the last size. */

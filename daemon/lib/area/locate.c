@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The search for the quorum area on one device. locate.h lists the steps. */
+/* Searches one device for a quorum area. locate.h lists the steps. */
 #include "locate.h"
 
 #include <errno.h>
@@ -8,20 +8,24 @@
 
 #include "grown_device.h"
 
-#define SCAN_BYTES (64ull << 20) /* at each end of the device; few areas are longer */
+/* A scan reads this much at each end of the device. Few areas are longer. */
+#define SCAN_BYTES (64ull << 20)
 #define SCAN_CHUNK_BYTES (1u << 20)
-#define BAD_READS_MAX 4u /* per scan, because each can take a full device timeout */
+/* A scan stops after this many failed reads, because each can take a full device timeout. */
+#define BAD_READS_MAX 4u
 
 struct area_search {
 	const struct rf_blockdev *dev;
 	struct rf_location *result;
-	struct rf_location last_resort; /* the first superblock that a scan did not accept */
-	int error;                      /* -errno of the first failed read; 0 if none failed */
+	/* The first valid superblock that a scan found but did not accept. */
+	struct rf_location last_resort;
+	int error; /* The negative errno of the first failed read, or 0. */
 };
 
-/* ---- single records ---- */
-
-/* Return false if the read failed or the record is beyond the end of the device. */
+/*
+ * Read a possible superblock at byte `at`. Return false if the read failed or the offset is
+ * beyond the end of the device.
+ */
 static bool read_candidate(struct area_search *s, void *record, uint64_t at)
 {
 	ssize_t n = rf_blockdev_read(s->dev, record, RF_RECORD_BYTES, at);
@@ -74,8 +78,9 @@ static struct rf_location load_candidate(struct area_search *s, uint64_t at)
 }
 
 /*
- * Record a candidate and return true if it ends the search. Unknown features end it too,
- * because the other superblock may predate them and would let this release use the area.
+ * Record a possible superblock, and return true if the search should stop. A superblock with
+ * unknown features also stops the search, because the other superblock may predate those
+ * features and would let this release use the area.
  */
 static bool accept_candidate(struct area_search *s, const struct rf_location *loc)
 {
@@ -93,9 +98,10 @@ static bool try_offset(struct area_search *s, uint64_t at)
 	return accept_candidate(s, &loc);
 }
 
-/* ---- fixed places ---- */
-
-/* Return where an area like `known` starts if it was formatted on this device as it is now. */
+/*
+ * Return the offset that `ringfence format` would choose for the area `known` on this device at
+ * its current size.
+ */
 static uint64_t expected_offset(const struct area_search *s, const struct rf_super *known)
 {
 	uint64_t strides = s->dev->size_bytes / known->id.stride_bytes;
@@ -146,11 +152,11 @@ static bool try_former_ends(struct area_search *s, enum rf_locate_effort effort)
 	return rc > 0 && try_offset(s, at);
 }
 
-/* ---- scans ---- */
-
 /*
- * A scan also reads user data, which can contain images of areas and areas that were abandoned.
- * It therefore accepts only a superblock whose lost counterpart was in one of the fixed places.
+ * Return true if a superblock that a scan found is likely to belong to the device's real area.
+ * A scan also reads user data, which can contain images of areas and abandoned areas. It
+ * therefore accepts a superblock only if the area's other, lost superblock belongs at one of
+ * the fixed offsets.
  */
 static bool is_plausible_in_scan(const struct area_search *s, const struct rf_location *loc)
 {
@@ -163,8 +169,10 @@ static bool is_plausible_in_scan(const struct area_search *s, const struct rf_lo
 	return super->place == RF_PLACE_END && loc->offset == expected_offset(s, super);
 }
 
-/* Return true if a superblock that cannot be decoded is stored where its own fields place it.
- * That is not true for an image of an area in user data. */
+/*
+ * Return true if an undecodable superblock is stored at the offset that its own fields specify.
+ * An image of an area inside user data fails this test.
+ */
 static bool is_at_own_offset(const struct rf_disk_superblock *sb, uint64_t at)
 {
 	const uint64_t backup = (rf_get64(sb->area_strides) - 1) * rf_get32(sb->stride_bytes);
@@ -263,8 +271,6 @@ static bool search_other_places(struct area_search *s, const struct rf_locate_hi
 	return hints->effort == RF_LOCATE_INSPECT && accept_candidate(s, &s->last_resort);
 }
 
-/* ---- the result ---- */
-
 static void prefer_primary(struct area_search *s)
 {
 	const struct rf_location loc = load_candidate(s, s->result->offset);
@@ -275,7 +281,10 @@ static void prefer_primary(struct area_search *s)
 		*s->result = loc;
 }
 
-/* Distinguish a disk of the area that lost both superblocks from a blank replacement. */
+/*
+ * Return true if the device still has other records of the area `known`. This distinguishes a
+ * quorum disk that lost both superblocks from a blank replacement disk.
+ */
 static bool has_other_records(struct area_search *s, const struct rf_super *known,
 			      uint64_t offset)
 {
@@ -311,8 +320,6 @@ int rf_locate_area(const struct rf_blockdev *dev, const struct rf_locate_hints *
 	}
 	return s.error;
 }
-
-/* ---- the area that a change record names ---- */
 
 static bool try_named_offset(struct area_search *s, const struct rf_change_location *where,
 			     uint64_t offset)

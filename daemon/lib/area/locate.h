@@ -21,33 +21,44 @@
 #include "daemon/lib/format/change_record.h"
 
 enum rf_locate_effort {
-	RF_LOCATE_NORMAL,  /* all steps: for a program that uses the area */
-	RF_LOCATE_NO_SCAN, /* omit step 4 */
-	RF_LOCATE_QUICK,   /* omit step 4 and shorten step 3: udev probes every device */
-	RF_LOCATE_INSPECT, /* lengthen step 3, and accept any superblock as a last resort */
+	/* Run all steps of the search. Programs that use the area need this level. */
+	RF_LOCATE_NORMAL,
+	RF_LOCATE_NO_SCAN, /* Omit the scan of the first and last 64 MiB. */
+	/* Omit the scan and try fewer former device sizes, because udev probes every device. */
+	RF_LOCATE_QUICK,
+	/* Try more former device sizes, and accept any superblock as a last resort. */
+	RF_LOCATE_INSPECT,
 };
 
 struct rf_locate_hints {
 	enum rf_locate_effort effort;
-	const struct rf_super *known; /* from another disk of the area; NULL if unknown */
-	uint64_t last_offset;         /* where the area started when last used; 0 if unknown */
+	/* The superblock from another disk of the area, or NULL. */
+	const struct rf_super *known;
+	/* The offset of the area when the device was last used, or 0 if unknown. */
+	uint64_t last_offset;
 };
 
 enum rf_locate_status {
-	RF_LOCATE_NONE,        /* the device holds no area */
-	RF_LOCATE_PRIMARY,     /* the primary superblock is valid */
-	RF_LOCATE_BACKUP,      /* only the backup superblock is valid */
-	RF_LOCATE_CORRUPT,     /* there are remains of an area, but no valid superblock */
-	RF_LOCATE_UNSUPPORTED, /* a superblock has incompatible features of a later release */
+	RF_LOCATE_NONE,        /* The device holds no quorum area. */
+	RF_LOCATE_PRIMARY,     /* The primary superblock is valid. */
+	RF_LOCATE_BACKUP,      /* Only the backup superblock is valid. */
+	RF_LOCATE_CORRUPT,     /* The device has remains of an area, but no valid superblock. */
+	RF_LOCATE_UNSUPPORTED, /* A superblock has incompatible features of a later release. */
 };
 
 struct rf_location {
 	enum rf_locate_status status;
-	/* PRIMARY, BACKUP: the superblock, and the byte at which the area starts. The offset
-	 * differs from super.area_offset_bytes if the device is a copy or an export. */
+	/*
+	 * If a valid superblock was found, these members hold it and the byte offset of the
+	 * area. The offset differs from super.area_offset_bytes if the device is a copy or an
+	 * NBD export.
+	 */
 	struct rf_super super;
 	uint64_t offset;
-	/* CORRUPT, UNSUPPORTED: why a superblock was rejected, and its byte offset. */
+	/*
+	 * If the superblock is corrupt or unsupported, these members hold the reason and the
+	 * byte offset of that superblock.
+	 */
 	enum rf_record_verdict verdict;
 	uint64_t verdict_offset;
 };

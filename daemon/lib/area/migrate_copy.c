@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The first content of a successor, see migrate_read.h. Nodes that cross bring what came later.
+/*
+ * Fills a new quorum area with a copy of the old area's records. Each node adds its later
+ * updates when it migrates. See migrate_read.h.
  */
 #include "migrate_read.h"
 
@@ -50,7 +52,10 @@ static void write_blank_records(struct rf_store *to)
 	}
 }
 
-/* A node that died is not made one that left. */
+/*
+ * Copies the slot and mailbox of a node. The slot keeps its state, so that a crashed node does
+ * not appear to have left cleanly. Returns NULL or an error message.
+ */
 static const char *copy_node_records(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
 	const struct rf_record_id slot = {RF_KIND_SLOT, 0, node, 0},
@@ -58,19 +63,22 @@ static const char *copy_node_records(struct rf_store *from, struct rf_store *to,
 	union rf_decoded_record t;
 
 	if (!rf_store_is_majority(from, rf_store_get(from, slot, &t)))
-		return "a slot cannot be read: see `ringfence verify`";
+		return "a slot is unreadable. Run `ringfence verify` for details";
 	rf_migrate_convert_slot(&t.slot, &to->super);
 	t.slot.change |= RF_CHANGE_COPIED;
 	rf_store_put(to, RF_ALL_DISKS, slot, &t);
 	if (!rf_store_is_majority(from, rf_store_get(from, mailbox, &t)))
-		return "a mailbox cannot be read: see `ringfence verify`";
+		return "a mailbox is unreadable. Run `ringfence verify` for details";
 	if (t.mailbox.from > to->super.id.nodes)
 		t.mailbox.from = 0;
 	rf_store_put(to, RF_ALL_DISKS, mailbox, &t);
 	return NULL;
 }
 
-/* Maintenance is the cluster's, and stands in every mailbox. */
+/*
+ * Creates the mailbox of an added node. Maintenance mode applies to the whole cluster and is
+ * stored in every mailbox, so it is copied from node 1. Returns NULL or an error message.
+ */
 static const char *init_added_node(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
 	struct rf_mailbox mailbox = {.seq = 1, .order = RF_ORDER_NONE};
@@ -79,14 +87,17 @@ static const char *init_added_node(struct rf_store *from, struct rf_store *to, u
 	if (!rf_store_is_majority(
 		    from,
 		    rf_store_get(from, (struct rf_record_id){RF_KIND_MAILBOX, 0, 1, 0}, &t)))
-		return "a mailbox cannot be read: see `ringfence verify`";
+		return "a mailbox is unreadable. Run `ringfence verify` for details";
 	mailbox.maintenance = t.mailbox.maintenance;
 	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_MAILBOX, 0, node, 0},
 		     &mailbox);
 	return NULL;
 }
 
-/* A record cannot name a node that the area does not have. */
+/*
+ * Copies the history of a volume. Entries of removed nodes are dropped, because a record with
+ * an unknown node ID is invalid.
+ */
 static void copy_history(struct rf_store *from, struct rf_store *to, uint32_t volume)
 {
 	uint64_t epoch[RF_HISTORY_MAX] = {0};
@@ -121,7 +132,7 @@ static const char *copy_claims(struct rf_store *from, struct rf_store *to, uint3
 	if (!rf_store_put_state(to, RF_ALL_DISKS,
 				(struct rf_record_id){RF_KIND_STATE, volume, holder, 0},
 				&l->state))
-		return "a committed state is larger than --state-bytes";
+		return "a committed state is larger than --state-bytes. Choose a larger value";
 	return NULL;
 }
 
@@ -139,7 +150,8 @@ const char *rf_migrate_copy_area(struct rf_store *from, struct rf_store *to)
 		copy_history(from, to, v);
 		why = rf_migrate_read_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)
 			      ? copy_claims(from, to, v, &l)
-			      : "ballots or states cannot be read: see `ringfence verify`";
+			      : "ballots or committed states are unreadable. Run `ringfence "
+				"verify` for details";
 		free(l.state.payload);
 	}
 	return why;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading what an area leaves to its successor, see migrate_read.h. */
+/*
+ * Reads the epochs, committed states and leases that a new quorum area inherits from the old
+ * area. See migrate_read.h.
+ */
 #include "migrate_read.h"
 #include "daemon/lib/format/timing.h"
 
@@ -10,8 +13,6 @@ static uint64_t max_u64(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
 }
-
-/* ---- single records ---- */
 
 static uint32_t read_newest_record(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 				   union rf_decoded_record *decoded)
@@ -79,8 +80,6 @@ uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_record
 		       : write_store_record(s, disks, at, &record, state);
 }
 
-/* ---- claim regions ---- */
-
 static bool read_old_claim_region(struct rf_store *s, uint32_t disk, uint32_t volume,
 				  uint8_t *region)
 {
@@ -97,7 +96,10 @@ static bool is_frozen_for(const struct rf_area_id *id, const uint8_t *region, ui
 	return named && rf_uuid_equal(named, new_area_id);
 }
 
-/* One node's: its next incarnation might not find a seal on a minority, and write over it. */
+/*
+ * A single node must have frozen a majority of the disks. If a node froze only a minority, its
+ * next incarnation could miss the frozen ballots and overwrite them.
+ */
 uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_id)
 {
 	const struct rf_super *s = &from->super;
@@ -123,7 +125,11 @@ uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_
 	return frozen;
 }
 
-/* False: a ballot is unreadable, or names another successor. The sector only repeats them. */
+/*
+ * Raises *epoch to the highest epoch that one disk's claim region shows. Returns false if a
+ * ballot is unreadable or is frozen for a different new area. An unreadable epoch sector is
+ * tolerated, because that sector only repeats what the ballots contain.
+ */
 static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *region,
 			       uint32_t volume, const uint8_t *new_area_id, uint64_t *epoch)
 {
@@ -147,7 +153,8 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 			    uint32_t volume, struct rf_migrated_state *out)
 {
 	const struct rf_super *s = &from->super;
-	size_t states_bytes = 2 * rf_geo_half_bytes(s) * s->id.nodes; /* more than a region */
+	/* This buffer size also fits a claim region. */
+	size_t states_bytes = 2 * rf_geo_half_bytes(s) * s->id.nodes;
 	uint8_t *buf = rf_store_alloc_buffer(states_bytes);
 	uint32_t good = 0;
 
@@ -164,8 +171,6 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 	return rf_store_is_majority(from, good);
 }
 
-/* ---- slots ---- */
-
 void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old_leases *out)
 {
 	const struct rf_timing *t = &from->super.timing;
@@ -177,8 +182,9 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 		uint32_t good = read_newest_record(
 			from, disks, (struct rf_record_id){RF_KIND_SLOT, 0, n, 0}, &r);
 
-		if (r.slot.state ==
-		    RF_SLOT_JOINED) /* rule HELD; also of who leads a moment later */
+		/* Rule HELD applies to every joined node, because any of them could become
+		 * leader just after this read. */
+		if (r.slot.state == RF_SLOT_JOINED)
 			flight_ms = max_u64(flight_ms, r.slot.held_s * 1000ull);
 		if (rf_store_is_majority(from, good) &&
 		    !rf_bitmap_count(r.slot.gate_open, from->super.volumes))

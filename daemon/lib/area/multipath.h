@@ -18,12 +18,13 @@
 /* A configured device that bypasses its multipath map. */
 struct rf_single_path {
 	char device[256];
-	char text[RF_CTL_TROUBLE_BYTES]; /* the cause and the remedy, "" = no such device */
+	/* The cause and the remedy, or "" if no device bypasses its map. */
+	char text[RF_CTL_TROUBLE_BYTES];
 };
 
 struct rf_dm_device {
-	char node[32];  /* "dm-3" */
-	char name[128]; /* the name in /dev/mapper */
+	char node[32];  /* The kernel's device name, such as "dm-3". */
+	char name[128]; /* The device's name in /dev/mapper. */
 };
 
 /*

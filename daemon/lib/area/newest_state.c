@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The newest state of a volume, see newest_state.h. */
+/* Selects the newest committed state of a volume from its state records. See newest_state.h. */
 #include <string.h>
 
 #include "newest_state.h"

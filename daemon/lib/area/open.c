@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opening a quorum area: validate each disk, follow change records, and require a majority. */
+/*
+ * Opens a quorum area: validates each disk, follows change records, and requires a majority of
+ * the disks.
+ */
 #include "open.h"
 
 #include <errno.h>
@@ -15,13 +18,16 @@
 
 _Static_assert(RF_CONFIG_PATH_BYTES == RF_NOTICE_PATH_BYTES, "paths are copied");
 
-/* Internal result: a superblock shows a change, so the change records must be read first. */
+/*
+ * This internal result means that a superblock shows a change, so the change records must be
+ * read first.
+ */
 #define NEEDS_REDIRECT (-EXDEV)
 
 enum open_stage {
-	STAGE_GIVEN_PATHS,    /* change records have not been read yet */
-	STAGE_RESOLVED_PATHS, /* change records were followed, if there are any */
-	STAGE_AREA_OPEN,      /* one disk of an open area is probed */
+	STAGE_GIVEN_PATHS,    /* The change records have not been read yet. */
+	STAGE_RESOLVED_PATHS, /* Any change records have been followed. */
+	STAGE_AREA_OPEN,      /* The area is open, and one of its disks is being probed. */
 };
 
 struct open_context {
@@ -39,14 +45,14 @@ int rf_area_append_path(struct rf_config_area *paths, const char *path, char *er
 			size_t err_bytes)
 {
 	if (paths->disks == RF_DISKS_MAX)
-		return rf_errmsg(err, err_bytes, -EINVAL, "area: more than %u disks",
+		return rf_errmsg(err, err_bytes, -EINVAL,
+				 "Invalid `area`: at most %u quorum disks can be listed",
 				 RF_DISKS_MAX);
 	if (strlen(path) >= RF_CONFIG_PATH_BYTES)
-		return rf_errmsg(
-			err, err_bytes, -EINVAL,
-			"area: the path %.60s... is longer than %u bytes. Use a shorter "
-			"path or a symbolic link",
-			path, RF_CONFIG_PATH_BYTES - 1);
+		return rf_errmsg(err, err_bytes, -EINVAL,
+				 "Invalid `area`: the path %.60s... is longer than %u bytes. "
+				 "Use a shorter path or a symbolic link",
+				 path, RF_CONFIG_PATH_BYTES - 1);
 	strcpy(paths->disk[paths->disks++], path);
 	return 0;
 }
@@ -59,7 +65,7 @@ int rf_area_append_long_path(struct rf_config_area *paths, const char *path, cha
 	if (strlen(path) < sizeof(name))
 		return rf_area_append_path(paths, path, err, err_bytes);
 	if (rf_blockdev_abbreviate(name, sizeof(name), path))
-		return rf_errmsg(err, err_bytes, -ENOMEM, "out of memory");
+		return rf_errmsg(err, err_bytes, -ENOMEM, "Out of memory");
 	return rf_area_append_path(paths, name, err, err_bytes);
 }
 
@@ -84,8 +90,6 @@ bool rf_area_error_is_transient(int rc)
 	}
 }
 
-/* ---- one disk ---- */
-
 static const struct rf_super *known_superblock(const struct open_context *ctx)
 {
 	return ctx->area->super.disk_count ? &ctx->area->super : NULL;
@@ -108,14 +112,16 @@ static int open_disk_device(const struct open_context *ctx, const char *path,
 	}
 	if (fd < 0)
 		return open_error(ctx, fd == -ENOTBLK ? -EINVAL : fd,
-				  "%s: cannot be opened: %s", path, rf_error_text(-fd));
+				  "%s: Failed to open the quorum disk: %s", path,
+				  rf_error_text(-fd));
 	disk->fd = fd;
 	return 0;
 }
 
 static int report_read_error(const struct open_context *ctx, const char *path, int rc)
 {
-	return open_error(ctx, rc, "%s: cannot be read: %s", path, rf_error_text(-rc));
+	return open_error(ctx, rc, "%s: Failed to read the quorum disk: %s", path,
+			  rf_error_text(-rc));
 }
 
 static int report_no_superblock(const struct open_context *ctx, const char *path,
@@ -123,24 +129,23 @@ static int report_no_superblock(const struct open_context *ctx, const char *path
 {
 	if (status == RF_LOCATE_UNSUPPORTED)
 		return open_error(ctx, -EBADMSG,
-				  "%s: the quorum area has features that this release does not "
+				  "%s: The quorum area has features that this release does not "
 				  "support. Use a newer ringfence",
 				  path);
 	if (status == RF_LOCATE_CORRUPT)
 		return open_error(ctx, -EBADMSG,
-				  "%s: its superblock is damaged; see `ringfence verify %s`",
+				  "%s: The superblock of the quorum area is corrupt. Run "
+				  "`ringfence verify %s` for details",
 				  path, path);
 	if (!known_superblock(ctx))
-		return open_error(
-			ctx, -ENOMEDIUM,
-			"%s: no ringfence area here (wrong device, or not formatted); "
-			"see `ringfence verify %s`",
-			path, path);
+		return open_error(ctx, -ENOMEDIUM,
+				  "%s: No quorum area found. The device is the wrong one or is "
+				  "not formatted. Check it with `ringfence verify %s`",
+				  path, path);
 	return open_error(
 		ctx, -ENOMEDIUM,
-		"%s: blank: no ringfence area here. A new device in the place of a "
-		"quorum disk is filled by `ringfence repair --replace %s` and the other "
-		"disks",
+		"%s: The disk is blank and has no quorum area. If it replaces a failed quorum "
+		"disk, run `ringfence repair --replace %s` followed by the other quorum disks",
 		path, path);
 }
 
@@ -153,7 +158,10 @@ static uint64_t last_offset_of_path(const struct rf_area *area, uint32_t path)
 	return 0;
 }
 
-/* A changed disk can hold earlier areas, so the place in the change record is tried first. */
+/*
+ * Find the area on one disk. After a change, a disk can also hold earlier areas, so the offset
+ * in the change record is tried first.
+ */
 static int locate_on_disk(const struct open_context *ctx, const char *path,
 			  const struct rf_blockdev *dev, struct rf_area_disk *disk)
 {
@@ -186,8 +194,9 @@ static int check_area_is_current(const struct open_context *ctx, const char *pat
 		return rf_uuid_equal(super->id.area, ctx->area->location.area)
 			       ? 0
 			       : open_error(ctx, -ESTALE,
-					    "%s: no quorum disk of this area any more: see "
-					    "`ringfence change %s`",
+					    "%s: This device is no longer a quorum disk of the "
+					    "area. Run `ringfence change %s` to list the "
+					    "current disks",
 					    path, path);
 	if (!super->incompat)
 		return 0;
@@ -200,8 +209,8 @@ static int check_area_is_current(const struct open_context *ctx, const char *pat
 	if (!known && rf_area_is_standalone(disk->fd, super, disk->offset))
 		return 0;
 	return open_error(ctx, -EBADMSG,
-			  "%s: its area was changed, and the notice of that is lost: name the "
-			  "disks that it has now in `area`",
+			  "%s: The quorum area was changed, but the change record that locates "
+			  "the new area is lost. Set `area` to the current quorum disks",
 			  path);
 }
 
@@ -210,27 +219,32 @@ static int check_device_fits(const struct open_context *ctx, const char *path,
 {
 	const struct rf_super *super = &disk->super;
 	const uint64_t area_bytes = super->area_strides * super->id.stride_bytes;
-	/* A quorum export presents only the area, wherever a change has put it. */
+	/*
+	 * An NBD export of the quorum area starts at the area, whatever offset a change has
+	 * given the area on its disk.
+	 */
 	const bool is_export = super->changes && !disk->offset && dev->size_bytes == area_bytes;
 
 	if (disk->offset != super->area_offset_bytes && !is_export)
 		return open_error(ctx, -EMEDIUMTYPE,
-				  "%s: the area was made for offset %" PRIu64
-				  " of its device and lies at %" PRIu64
-				  ": a copy, or the device was resized",
+				  "%s: The quorum area was formatted at offset %" PRIu64
+				  " but was found at offset %" PRIu64
+				  ". The device is a copy or was resized. Check that the path "
+				  "refers to the original device",
 				  path, super->area_offset_bytes, disk->offset);
 	if (dev->sector_bytes > super->sector_bytes)
-		return open_error(
-			ctx, -EINVAL,
-			"%s: sectors of %u bytes, the area was made for %u: format it anew",
-			path, dev->sector_bytes, super->sector_bytes);
+		return open_error(ctx, -EINVAL,
+				  "%s: The device has %u-byte sectors, but the quorum area was "
+				  "formatted for %u-byte sectors. Use the original device, or "
+				  "format the area again",
+				  path, dev->sector_bytes, super->sector_bytes);
 	if (dev->size_bytes < disk->offset + area_bytes)
-		return open_error(
-			ctx, -ENOSPC,
-			"%s: has %" PRIu64 " bytes, its area needs %" PRIu64
-			": the device shrank, or is a part of the one it was made on; "
-			"give it its size back",
-			path, dev->size_bytes, disk->offset + area_bytes);
+		return open_error(ctx, -ENOSPC,
+				  "%s: The device has %" PRIu64
+				  " bytes, but its quorum area needs %" PRIu64
+				  ". The device has shrunk, or is only part of the formatted "
+				  "device. Restore its size or correct the path",
+				  path, dev->size_bytes, disk->offset + area_bytes);
 	return 0;
 }
 
@@ -241,12 +255,16 @@ static int check_same_area(const struct open_context *ctx, const char *path,
 	const enum rf_area_match match = known ? rf_area_compare(known, super) : RF_AREA_SAME;
 
 	if (match == RF_AREA_OTHER)
-		return open_error(ctx, -EMEDIUMTYPE, "%s: a quorum disk of another area", path);
-	if (match == RF_AREA_DIFFERENT)
 		return open_error(ctx, -EMEDIUMTYPE,
-				  "%s: its superblock differs from that of the other quorum "
-				  "disks: compare with `ringfence dump --record superblock`",
+				  "%s: This quorum disk belongs to another area. Check the "
+				  "paths in `area`",
 				  path);
+	if (match == RF_AREA_DIFFERENT)
+		return open_error(
+			ctx, -EMEDIUMTYPE,
+			"%s: The superblock differs from that of the other quorum disks. "
+			"Compare the disks with `ringfence dump --record superblock`",
+			path);
 	return 0;
 }
 
@@ -259,7 +277,7 @@ static int check_write_features(const struct open_context *ctx, const char *path
 	if (ctx->options->flags & RF_AREA_ANY_ACCESS)
 		return 0;
 	return open_error(ctx, -EROFS,
-			  "%s: the quorum area has features %#" PRIx64
+			  "%s: The quorum area has features %#" PRIx64
 			  " that this release can only read. Use a newer ringfence",
 			  path, disk->super.ro_compat);
 }
@@ -275,7 +293,9 @@ static int validate_disk(const struct open_context *ctx, const char *path,
 		return report_read_error(ctx, path, rc);
 	/* An nbd or loop device exists before it is connected. */
 	if (!dev.is_file && !dev.size_bytes)
-		return open_error(ctx, -ENXIO, "%s: has no medium (0 bytes)", path);
+		return open_error(ctx, -ENXIO,
+				  "%s: The quorum disk has no medium (its size is 0 bytes)",
+				  path);
 	rc = locate_on_disk(ctx, path, &dev, disk);
 	if (!rc)
 		rc = check_area_is_current(ctx, path, disk);
@@ -312,10 +332,10 @@ static int open_valid_disk(const struct open_context *ctx, uint32_t path,
 
 static int report_replaced(const struct open_context *ctx, const char *path, uint32_t disk)
 {
-	return open_error(
-		ctx, -ESTALE,
-		"%s: was quorum disk %u of '%s' until it was replaced: not used any more", path,
-		disk + 1, ctx->area->super.cluster_name);
+	return open_error(ctx, -ESTALE,
+			  "%s: This device was quorum disk %u of cluster '%s', but it has been "
+			  "replaced and is no longer used",
+			  path, disk + 1, ctx->area->super.cluster_name);
 }
 
 int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newest_seq,
@@ -332,13 +352,14 @@ int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newes
 	return report_replaced(&ctx, area->disks.disk[path], disk->super.disk_index);
 }
 
-/* ---- all disks ---- */
-
-/* The reasons of all disks that may still appear, or else the last permanent reason. */
+/*
+ * Collects why disks are missing. `text` lists the reasons for all disks that may still appear.
+ * If there are no such disks, it holds the last permanent error.
+ */
 struct missing_disks {
-	int rc; /* 0 if no disk is missing */
+	int rc; /* The error code is 0 if no disk is missing. */
 	char text[400];
-	bool has_mismatch; /* a disk holds a superblock that does not match */
+	bool has_mismatch; /* A disk holds a superblock that does not match the area. */
 };
 
 static void record_missing_disk(const struct open_context *ctx, struct missing_disks *missing,
@@ -358,7 +379,10 @@ static void record_missing_disk(const struct open_context *ctx, struct missing_d
 	missing->rc = rc;
 }
 
-/* A replaced disk decides the error only if no other disk is missing. */
+/*
+ * Records a replaced disk as missing. Its error code does not override the permanent error of
+ * another disk.
+ */
 static void record_replaced_disk(const struct open_context *ctx, struct missing_disks *missing,
 				 uint32_t disk)
 {
@@ -423,9 +447,10 @@ static int add_listed_disks(struct rf_area *area, const struct open_context *ctx
 			record_missing_disk(ctx, missing, rc);
 		} else if (rf_area_add_disk(area, &disk, name) != RF_AREA_SAME) {
 			discard_disk(&disk);
-			return open_error(ctx, -EMEDIUMTYPE,
-					  "%s: quorum disk %u is given twice", name,
-					  disk.super.disk_index);
+			return open_error(
+				ctx, -EMEDIUMTYPE,
+				"%s: Quorum disk %u is listed twice. Check the paths in `area`",
+				name, disk.super.disk_index);
 		}
 	}
 	return 0;
@@ -436,7 +461,8 @@ static int add_listed_disks(struct rf_area *area, const struct open_context *ctx
 static int add_matching_disks(struct rf_area *area, const struct open_context *ctx,
 			      struct missing_disks *missing)
 {
-	uint32_t minority = 0; /* one bit for each path */
+	/* This mask has one bit for each path that belongs to a minority. */
+	uint32_t minority = 0;
 
 	for (;;) {
 		const uint32_t before = minority;
@@ -466,7 +492,8 @@ static int check_path_count(const struct open_context *ctx)
 	if (listed >= needed && listed <= count)
 		return 0;
 	return open_error(ctx, -EINVAL,
-			  "%s: the area has %u quorum disks, the configuration names %u",
+			  "%s: The quorum area has %u disks, but the configuration lists %u. "
+			  "List all quorum disks in `area`",
 			  area->disks.disk[0], count, listed);
 }
 
@@ -488,9 +515,10 @@ static int assemble_area(struct rf_area *area, const struct open_context *ctx)
 	return rc;
 }
 
-/* ---- change records ---- */
-
-/* Return true if the paths name all disks that were found, and have the right number. */
+/*
+ * Return true if `paths` contains every disk that was found, and has as many entries as the
+ * area has disks.
+ */
 static bool paths_name_area(const struct rf_config_area *paths, const struct rf_area *found)
 {
 	uint32_t named = 0;
@@ -511,8 +539,9 @@ static bool location_has_path(const struct rf_change_location *where, const char
 }
 
 /*
- * Return true if the change record names the missing disks better than the given paths do. A
- * given path that the record does not contain may be this host's name for a missing disk.
+ * Return true if the paths of the missing disks should be taken from the change record instead
+ * of from `paths`. A given path that the record does not contain is normally kept, because it
+ * may be this host's name for a missing disk.
  */
 static bool needs_record_paths(const struct rf_config_area *paths, const struct rf_redirect *r,
 			       const struct rf_area *found, unsigned flags)
@@ -562,11 +591,10 @@ int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *op
 	area->location = found->location;
 	area->is_migrating = found == &route.new_area && route.progress != RF_PROGRESS_COMPLETE;
 	if (!found->present)
-		rc = rf_errmsg(
-			err, err_bytes, -ENOENT,
-			"%s: its area has moved to %s, where this host does not find it: "
-			"name the disks that it has now in `area`",
-			area->disks.disk[0], found->location.path[0]);
+		rc = rf_errmsg(err, err_bytes, -ENOENT,
+			       "%s: The quorum area has moved. Attach the new disks, or set "
+			       "`area` to their paths. This host cannot find %s",
+			       area->disks.disk[0], found->location.path[0]);
 	else if (!paths_name_area(&area->disks, found) ||
 		 needs_record_paths(&area->disks, &route, found, options->flags))
 		adopt_paths(area, found, given_suffice ? found->present : RF_ALL_DISKS);
@@ -579,12 +607,15 @@ int rf_area_open(struct rf_area *area, const struct rf_config_area *paths,
 {
 	struct open_context ctx = {area, options,   STAGE_GIVEN_PATHS,
 				   err,  err_bytes, RF_LOCATE_NORMAL};
-	const struct rf_config_area given = *paths; /* `paths` may point into `area` */
+	/* The copy is needed because `paths` may point into `area`. */
+	const struct rf_config_area given = *paths;
 	int rc;
 
 	*area = (struct rf_area){.disks = given};
 	if (!given.disks)
-		return open_error(&ctx, -EINVAL, "no area= given");
+		return open_error(
+			&ctx, -EINVAL,
+			"No quorum disk was specified. Set area= to the quorum disks");
 	rc = options->new_area ? NEEDS_REDIRECT : assemble_area(area, &ctx);
 	if (rc != NEEDS_REDIRECT)
 		return rc;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opening a quorum area from a list of paths, for every program that uses the area. */
+/* Opens a quorum area from a list of paths, for every program that uses the area. */
 #ifndef RF_DAEMON_LIB_AREA_OPEN_H
 #define RF_DAEMON_LIB_AREA_OPEN_H
 
@@ -12,18 +12,21 @@
 #define RF_AREA_ANY_ACCESS 0x2u
 /* Do not open for writing. udev probes a device again whenever a writer closes it. */
 #define RF_AREA_READ_ONLY 0x4u
-/* A disk hangs. Do not open the paths in a change record if the given paths are a majority. */
+/*
+ * Do not open the paths in a change record if the given paths form a majority. Use this flag
+ * when a disk hangs.
+ */
 #define RF_AREA_PREFER_GIVEN 0x8u
 /* Use the path in the change record for each missing disk, whatever the given paths are. */
 #define RF_AREA_PREFER_RECORD 0x10u
 
-/* All members may be zero. */
+/* Options for opening an area. Every member may be zero. */
 struct rf_area_options {
 	unsigned flags;
 	/* Open the new area of a running change, populated or not, if its rf_uuid_short() has
 	 * this value. */
 	uint64_t new_area;
-	/* Replaces rf_blockdev_open(). */
+	/* If set, this function opens devices instead of rf_blockdev_open(). */
 	int (*open_device)(const char *path, int flags, bool *is_buffered);
 	/* Checks a disk in addition to the common checks. Returns 0, or -errno and a message.
 	 */
@@ -70,9 +73,9 @@ int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newes
 		       char *err, size_t err_bytes);
 
 /*
- * Follow the change records on area->disks, and update `disks`, `where` and the flags below
- * them. No disk stays open. Return 0, also if there is no change record, or -ENOENT and a
- * message if this host finds none of the disks.
+ * Follow the change records on area->disks, and update area->disks, area->location and the
+ * area's migration flags. No disk stays open. Return 0, also if there is no change record, or
+ * -ENOENT and a message if this host finds none of the disks.
  */
 int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *options,
 			  char *err, size_t err_bytes);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The records of an area in the order of the disk. */
+/* Enumerates, names and validates the records of a quorum area. See records.h. */
 #include <stdio.h>
 #include <string.h>
 
@@ -170,44 +170,49 @@ const char *record_repair_advice(const struct record *r)
 {
 	switch (r->kind) {
 	case RF_KIND_SUPERBLOCK:
-		return "the other superblock still counts; a node that runs writes this one "
-		       "anew, and so does `ringfence repair`";
+		return "The other superblock is used instead. A running node rewrites this "
+		       "one, or you can run `ringfence repair`";
 	case RF_KIND_SLOT:
-		return "others treat this node as alive with open gates; it writes its slot "
-		       "anew when ringfenced starts there";
+		return "Other nodes assume that this node is running with open gates. Start "
+		       "ringfenced on this node to rewrite the slot";
 	case RF_KIND_MAILBOX:
-		return "orders to this node do not arrive this way; the next order, or "
-		       "`ringfence repair`, writes it anew";
+		return "Stop requests cannot reach this node through this disk. The next stop "
+		       "request rewrites the mailbox, or you can run `ringfence repair`";
 	case RF_KIND_VOLUME:
-		return "a node cannot start without it; one that runs writes it anew, and so "
-		       "does `ringfence repair` from another disk";
+		return "A node cannot start without a readable copy of this descriptor. A "
+		       "running node rewrites it, or `ringfence repair` copies it from another "
+		       "disk";
 	case RF_KIND_EPOCH:
-		return "nobody can claim this volume unless most of the area's disks are good; "
-		       "a leader that runs writes it anew; else stop all nodes: `ringfence "
-		       "repair --all-stopped`";
+		return "No node can claim this volume unless the record is valid on a majority "
+		       "of the disks. A running leader rewrites it. Otherwise, stop all nodes "
+		       "and run `ringfence repair --all-stopped`";
 	case RF_KIND_BALLOT:
-		return "nobody can claim this volume unless most of the area's disks are good; "
-		       "its node writes it anew when it runs; else stop all nodes: `ringfence "
-		       "repair --all-stopped`";
+		return "No node can claim this volume unless the record is valid on a majority "
+		       "of the disks. The ballot's node rewrites it if that node is running. "
+		       "Otherwise, stop all nodes and run `ringfence repair --all-stopped`";
 	case RF_KIND_STATE:
-		return "the other half and those of other nodes still count; the next commit "
-		       "of this node writes it anew";
+		return "The other half and the state records of other nodes remain usable. The "
+		       "next commit by this node rewrites the record";
 	case RF_KIND_HISTORY:
-		return "only an entry of the past is lost; a later leader writes it anew";
+		return "Only one history entry is lost. A later leader overwrites it";
 	}
 	return "";
 }
 
-/* ---- numbers that count up ---- */
-
-/* What the key of a reservation has room for: at a thousand epochs a second, 17 years. */
+/*
+ * The highest epoch is the largest that fits in a reservation key. That lasts 17 years at 1,000
+ * epochs per second.
+ */
 #define EPOCH_LIMIT RF_PR_EPOCH_MAX
 #define BALLOT_LIMIT (RF_PR_EPOCH_MAX << RF_BALLOT_NODE_BITS)
-/* Sequences begin at a time in microseconds, and jump by 2^20 an incarnation. */
+/*
+ * The limit for sequence numbers is high, because they start at a time in microseconds and jump
+ * by 2^20 with each incarnation.
+ */
 #define SEQUENCE_LIMIT (RF_COUNT_MAX / 2)
 
 static const struct counter_field {
-	uint16_t kind, offset; /* kind 0: of all */
+	uint16_t kind, offset; /* Kind 0 means that every kind of record has the field. */
 	bool is_epoch;
 	const char *name;
 	uint64_t max;
@@ -277,13 +282,13 @@ const char *record_verdict_text(enum rf_record_verdict v)
 	case RF_RECORD_BAD_MAGIC:
 		return "not a ringfence record";
 	case RF_RECORD_BAD_VERSION:
-		return "of an unknown format, or a field breaks a rule of the format";
+		return "in an unknown format or has an invalid field";
 	case RF_RECORD_BAD_CRC:
-		return "torn or damaged (bad CRC32C)";
+		return "corrupt or torn (bad CRC32C)";
 	case RF_RECORD_FOREIGN:
-		return "of another cluster or area";
+		return "from another cluster or quorum area";
 	case RF_RECORD_MISPLACED:
-		return "a good record that belongs elsewhere";
+		return "valid but stored at the wrong offset";
 	}
 	return "unknown";
 }

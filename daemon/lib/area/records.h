@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The records of an area, one after the other, whatever their kind: for
- * commands that go through all of them (format, dump, verify).
+ * Gives uniform access to the records of a quorum area, whatever their kind. Code that
+ * processes every record uses this module, such as format, dump, verify and the daemon's scrub.
  */
 #ifndef RF_DAEMON_LIB_AREA_RECORDS_H
 #define RF_DAEMON_LIB_AREA_RECORDS_H
@@ -11,41 +11,60 @@
 struct record {
 	enum rf_kind kind;
 	uint32_t volume, index, part;
-	uint64_t offset_bytes;   /* from stride 0 */
-	uint64_t capacity_bytes; /* a stride; for a state record one half */
+	uint64_t offset_bytes; /* The offset of the record from the start of the area. */
+	/* The space for the record: one stride, or one half for a state record. */
+	uint64_t capacity_bytes;
 };
 
 #define RECORD_NAME_BYTES 64
 
-/* Of that kind: which volume, node or entry of the ring, copy or half; 0 where it has none. */
+/*
+ * Returns the position of a record. `index` is a node ID or history index, and `part` selects
+ * the superblock copy or state half. Arguments that do not apply to the kind must be 0.
+ */
 struct record record_locate(const struct rf_super *s, enum rf_kind kind, uint32_t volume,
 			    uint32_t index, uint32_t part);
 uint64_t record_count(const struct rf_super *s);
-/* n < record_count(); in the order of the disk. */
+/* Returns record number `n` in on-disk order. `n` must be less than record_count(). */
 struct record record_at(const struct rf_super *s, uint64_t n);
 void record_name(char name[RECORD_NAME_BYTES], const struct record *r);
-/* "superblock", "slot", ...; NULL for no kind. */
+/* Returns the name of a record kind, such as "slot", or NULL if the kind is invalid. */
 const char *record_kind_name(unsigned kind);
-/* Full check of the record and of all its fields. */
+/* Validates a raw record, including all of its fields. */
 enum rf_record_verdict record_check(const void *raw, const struct rf_super *s,
 				    const struct record *r);
-/* The same, and what it says: a twin of its kind, so many bytes (codec.h). No superblock. */
+/*
+ * Validates a raw record and decodes it into `decoded`, which is the codec.h structure for its
+ * kind and has the size `bytes`. Superblocks are not supported.
+ */
 enum rf_record_verdict record_decode(const void *raw, const struct rf_super *s,
 				     const struct record *r, void *decoded, size_t bytes);
-/* As far as the header can be believed. */
+/*
+ * Returns the sequence number from the header of a raw record, without validating the record.
+ */
 uint64_t record_seq(const void *raw);
+/* Returns a phrase that completes the sentence "The record is ...". */
 const char *record_verdict_text(enum rf_record_verdict v);
-/* What comes of a record of this kind that is lost, and what to do: a constant. */
+/*
+ * Returns a static message that states the consequence and the remedy if this record is
+ * corrupt.
+ */
 const char *record_repair_advice(const struct record *r);
-/* Of a record whose writer changes, the epoch it was written in: it counts before the
- * sequence, which begins anew with each (format.h). Of others 0. */
+/*
+ * Returns the epoch in which an epoch sector or history entry was written, and 0 for other
+ * records. These records have a different writer in each epoch, and their sequence numbers
+ * restart, so the epoch is compared before the sequence number (ringfence/format.h).
+ */
 uint64_t record_epoch(const struct record *r, const void *raw);
-/* Of two good copies. */
+/* Returns true if `a` is newer than `b`. Both must be valid copies of the record `r`. */
 bool record_is_newer(const struct record *r, const void *a, const void *b);
-/* The epoch or instance that a good record names, 0 = none. */
+/* Returns the epoch or Paxos instance that a valid record refers to, or 0 if there is none. */
 uint64_t record_referenced_epoch(const void *raw, const struct record *r);
-/* A good record whose numbers no counting reaches, so that whoever counts on from them comes
- * to their end: the name of the first such number, and its value (may be NULL). NULL: none. */
+/*
+ * Checks a valid record for a counter that is too high to result from normal operation and
+ * could soon overflow. Returns the name of the first such counter, or NULL. Stores the counter
+ * in *value unless `value` is NULL.
+ */
 const char *record_find_out_of_range(const void *raw, const struct record *r, uint64_t *value);
 
 #endif

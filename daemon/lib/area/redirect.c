@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Following change records from any disk of an area to its current disks. */
+/* Follows change records from any disk of a quorum area to the area's current disks. */
 #include "redirect.h"
 
 #include <fcntl.h>
@@ -11,7 +11,8 @@
 #define DEVICES_MAX 48u
 
 struct redirect_search {
-	struct rf_change_record *newest; /* its sequence is 0 until one is found */
+	/* The newest change record so far. Its sequence number is 0 until a record is found. */
+	struct rf_change_record *newest;
 	unsigned flags, devices;
 	struct {
 		int fd;
@@ -19,10 +20,11 @@ struct redirect_search {
 	} device[DEVICES_MAX];
 };
 
-/* ---- the change record of one device ---- */
-
-/* The paths in a change record have no checksum. The size check excludes files in /proc and
- * /sys, whose reads can block or have side effects. Return a negative number on failure. */
+/*
+ * Open a path from a change record, and return a descriptor or a negative number. These paths
+ * have no checksum, so the size check excludes files in /proc and /sys, whose reads can block
+ * or have side effects.
+ */
 static int open_named_device(const char *path, int flags)
 {
 	bool is_buffered;
@@ -67,8 +69,6 @@ static bool read_change_record(int fd, bool is_given, struct rf_change_record *n
 				  loc.offset + rf_geo_backup_super(&loc.super)) &&
 	       rf_change_record_decode(&header, n);
 }
-
-/* ---- from device to device ---- */
 
 static void visit_device(struct redirect_search *s, const char *path, bool is_given)
 {

@@ -1,29 +1,34 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Following change records (ringfence/notice.h) from any present or former disk of an area to
- * its current disks. This is needed once a superblock has an incompatible feature bit.
+ * Follows change records (ringfence/notice.h) from any current or former disk of a quorum area
+ * to the area's current disks. This is needed once a superblock has an incompatible feature
+ * bit.
  */
 #ifndef RF_DAEMON_LIB_AREA_REDIRECT_H
 #define RF_DAEMON_LIB_AREA_REDIRECT_H
 
 #include "area.h"
 
-/* On this host, a link in this directory replaces a path in a change record that has the same
- * last component. */
+/*
+ * If this directory has a link with the same base name as a path in a change record, this host
+ * uses the link instead of that path.
+ */
 #define RF_DISK_LINKS "/etc/ringfence/disks"
 
 struct rf_redirect {
-	struct rf_change_record record; /* the newest change record */
-	struct rf_area old_area,
-		new_area; /* the old and the new area, with the disks that were found */
-	enum rf_migrate_progress progress; /* of the new area */
+	struct rf_change_record record; /* The newest change record that was found. */
+	/* Each area contains the disks that this host could open. */
+	struct rf_area old_area, new_area;
+	enum rf_migrate_progress progress; /* The migration progress of the new area. */
 };
 
-#define RF_REDIRECT_WRITE 0x1u /* open the disks for writing */
-#define RF_REDIRECT_LOCAL 0x2u /* open only the given paths */
+#define RF_REDIRECT_WRITE 0x1u /* Open the disks for writing. */
+/* Open only the given paths, not the paths in a change record. */
+#define RF_REDIRECT_LOCAL 0x2u
 
-/* Return false if none of the paths has a change record. Call rf_redirect_close() in either
- * case.
+/*
+ * Find the newest change record and open its areas. Return false if none of the paths has a
+ * change record. Call rf_redirect_close() in either case.
  */
 bool rf_redirect_find(struct rf_redirect *r, const char *const *paths, unsigned count,
 		      unsigned flags);

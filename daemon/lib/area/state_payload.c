@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The payload of a committed state, and the rules of unfinished work. */
+/*
+ * Encodes and decodes the payload of a committed state, and maintains its list of unfinished
+ * work items.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,8 +21,6 @@ uint32_t rf_blob_user_max(uint32_t payload_bytes)
 	return capacity < RF_BLOB_USER_MAX ? capacity : RF_BLOB_USER_MAX;
 }
 
-/* ---- fields ---- */
-
 static bool is_work_id_char(char c)
 {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
@@ -31,12 +32,12 @@ const char *rf_work_validate_id(const char *id, size_t bytes)
 	const char *end = memchr(id, 0, bytes);
 
 	if (!end)
-		return "the id of a work has at most 39 characters";
+		return "Invalid work ID: the maximum length is 39 characters";
 	if (end == id)
-		return "the id of a work is empty";
+		return "Invalid work ID: the ID is empty";
 	for (; id < end; id++)
 		if (!is_work_id_char(*id))
-			return "the id of a work has letters, digits and . _ : - only";
+			return "Invalid work ID: only letters, digits and . _ : - are allowed";
 	return NULL;
 }
 
@@ -45,14 +46,13 @@ const char *rf_work_validate_text(const char *text, size_t bytes)
 	const char *end = memchr(text, 0, bytes);
 
 	if (!end)
-		return "the text of a work has at most 95 bytes";
+		return "Invalid work description: the maximum length is 95 bytes";
 	for (; text < end; text++)
 		if ((unsigned char)*text < ' ' || *text == 127)
-			return "the text of a work is one line without control characters";
+			return "Invalid work description: it must be one line without control "
+			       "characters";
 	return NULL;
 }
-
-/* ---- bytes ---- */
 
 static bool decode_work(struct rf_work *w, const struct rf_disk_work *d)
 {
@@ -129,8 +129,6 @@ size_t rf_blob_encode(void *out, size_t capacity, const struct rf_blob *b)
 	return head + b->user_bytes;
 }
 
-/* ---- work ---- */
-
 struct rf_work *rf_work_find(struct rf_blob *b, const char *id)
 {
 	for (uint32_t i = 0; i < b->work_count; i++)
@@ -155,7 +153,10 @@ enum rf_work_begin_result rf_work_begin(struct rf_blob *b, const struct rf_work 
 	w->epoch = work->epoch;
 	w->unix_ns = work->unix_ns;
 	w->node = work->node;
-	w->attempts += w->attempts < UINT32_MAX; /* 0 would be no work, and the blob damaged */
+	/*
+	 * The counter saturates, because a work item with 0 attempts makes the payload invalid.
+	 */
+	w->attempts += w->attempts < UINT32_MAX;
 	if (*work->text)
 		memcpy(w->text, work->text, sizeof(w->text));
 	b->repeated++;

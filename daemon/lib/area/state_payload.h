@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The payload of a committed state (ringfence/blob.h): text <-> bytes, every bound checked. */
+/*
+ * Encodes and decodes the payload of a committed state (ringfence/blob.h). All lengths are
+ * checked.
+ */
 #ifndef RF_DAEMON_LIB_AREA_STATE_PAYLOAD_H
 #define RF_DAEMON_LIB_AREA_STATE_PAYLOAD_H
 
@@ -9,7 +12,7 @@
 
 #include "ringfence/blob.h"
 
-/* What a whole list of work and its frame take of a payload. */
+/* The number of payload bytes that the frame and a full list of work items occupy. */
 #define RF_BLOB_OVERHEAD_BYTES \
 	(sizeof(struct rf_disk_blob) + RF_WORK_MAX * sizeof(struct rf_disk_work))
 #define RF_BLOB_MAX (RF_BLOB_OVERHEAD_BYTES + RF_BLOB_USER_MAX)
@@ -21,39 +24,57 @@ struct rf_work {
 };
 
 struct rf_blob {
-	const uint8_t *user; /* user_bytes, inside what was decoded */
+	/* The user's data, which has user_bytes and points into the decoded payload. */
+	const uint8_t *user;
 	uint32_t user_bytes;
 	uint64_t repeated;
 	uint32_t work_count;
-	struct rf_work work[RF_WORK_MAX]; /* in the order begun */
+	/* The unfinished work items, in the order in which they were started. */
+	struct rf_work work[RF_WORK_MAX];
 };
 
-/* Longest user's blob of an area with so much room in a payload. */
+/* Returns the maximum size of the user's data in a payload of `payload_bytes`. */
 uint32_t rf_blob_user_max(uint32_t payload_bytes);
 
-/* 0; -EBADMSG: not such a payload; -EPROTONOSUPPORT: of a version not known here.
- * The blob points into the payload. */
+/*
+ * Decodes a payload into `blob`, which then points into the payload. Returns 0, -EBADMSG if the
+ * payload is malformed, or -EPROTONOSUPPORT if its version is unknown.
+ */
 int rf_blob_decode(struct rf_blob *blob, const void *payload, size_t len);
-/* Bytes written, 0 when there is no room. user must not overlap out. */
+/*
+ * Encodes a payload. blob->user must not overlap `out`. Returns the number of bytes written, or
+ * 0 if the payload does not fit.
+ */
 size_t rf_blob_encode(void *out, size_t capacity, const struct rf_blob *blob);
 
-/* NULL, or what is wrong with a field of `bytes` bytes. */
+/*
+ * These functions validate the ID or description of a work item, in a buffer of `bytes`. They
+ * return NULL or an error message.
+ */
 const char *rf_work_validate_id(const char *id, size_t bytes);
 const char *rf_work_validate_text(const char *text, size_t bytes);
 struct rf_work *rf_work_find(struct rf_blob *blob, const char *id);
 
 enum rf_work_begin_result {
 	RF_WORK_NEW,
-	RF_WORK_ALREADY_BEGUN, /* begun before in this epoch: nothing has changed */
-	RF_WORK_REPEATED,      /* a former leader left it unfinished; counted */
+	/* The item was already started in this epoch, so nothing changed. */
+	RF_WORK_ALREADY_BEGUN,
+	/* A previous leader left the item unfinished. The repetition was counted. */
+	RF_WORK_REPEATED,
 	RF_WORK_FULL,
 };
-/* Both fields must be good. An empty text keeps the one that is there. */
+/*
+ * Records the start of a work item, whose ID and description must be valid. An empty
+ * description keeps the stored description.
+ */
 enum rf_work_begin_result rf_work_begin(struct rf_blob *blob, const struct rf_work *work);
-/* False: there is no such work. */
+/* Removes a finished work item. Returns false if no item has this ID. */
 bool rf_work_end(struct rf_blob *blob, const char *id);
 
-/* "ID EPOCH NODE TIMES UNIX-SECONDS TEXT", with tabs, a line an item. The length. */
+/*
+ * Writes one line per work item with the tab-separated fields ID, epoch, node, attempts, Unix
+ * time in seconds, and description. Returns the length of the output.
+ */
 size_t rf_work_format_lines(const struct rf_blob *blob, char *out, size_t bytes);
 #define RF_WORK_LINES_BYTES (RF_WORK_MAX * (RF_WORK_ID_BYTES + RF_WORK_TEXT_BYTES + 80))
 

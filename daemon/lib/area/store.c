@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* See store.h. */
+/*
+ * Allocates I/O buffers for a store, and reads the migration progress of an area. See store.h.
+ */
 #include "store.h"
 
 #include <stdlib.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The disks of an area for code that may block: devices, memory, or those of the simulator. */
+/*
+ * A store is a blocking interface to the disks of a quorum area. The disks can be real devices,
+ * memory, or simulated disks.
+ */
 #ifndef RF_DAEMON_LIB_AREA_STORE_H
 #define RF_DAEMON_LIB_AREA_STORE_H
 
@@ -7,7 +10,10 @@
 
 struct rf_store {
 	struct rf_super super;
-	/* From stride 0, whole strides, memory of rf_store_alloc_buffer(). A write is durable.
+	/*
+	 * These operations transfer whole strides and return true on success. `at` is relative
+	 * to the start of the area, and `buf` comes from rf_store_alloc_buffer(). A write is
+	 * durable when it returns.
 	 */
 	bool (*read)(struct rf_store *s, uint32_t disk, uint64_t at, void *buf, size_t bytes);
 	bool (*write)(struct rf_store *s, uint32_t disk, uint64_t at, const void *buf,
@@ -16,7 +22,7 @@ struct rf_store {
 
 #define RF_ALL_DISKS 0xffu
 
-/* Those of a set of disks, which is a bit for each. */
+/* Iterates over the disks whose bits are set in the mask `set`. */
 #define rf_for_each_disk(store, set, d)                          \
 	for (uint32_t d = 0; d < (store)->super.disk_count; d++) \
 		if ((set) >> d & 1)
@@ -26,17 +32,25 @@ static inline bool rf_store_is_majority(const struct rf_store *s, uint32_t disks
 	return 2 * __builtin_popcount(disks) > s->super.disk_count;
 }
 
-/* Zeroed; free() it. NULL: out of memory. */
+/*
+ * Allocates a zeroed buffer for direct I/O, which the caller releases with free(). Returns NULL
+ * if memory is exhausted.
+ */
 void *rf_store_alloc_buffer(size_t bytes);
 
 enum rf_migrate_progress {
-	RF_PROGRESS_COPIED,    /* a successor that nobody has crossed to: not to be used */
-	RF_PROGRESS_POPULATED, /* it has all that counts of its predecessor */
-	RF_PROGRESS_COMPLETE,  /* and nothing of that is to be waited for */
+	/* No node has migrated to the new area yet, so the area must not be used. */
+	RF_PROGRESS_COPIED,
+	/* The new area holds all epochs and committed states of the old area. */
+	RF_PROGRESS_POPULATED,
+	/* The new area is populated, and all leases and writes of the old area have ended. */
+	RF_PROGRESS_COMPLETE,
 };
 
-/* As its slots tell (rule AREA_POPULATED). Either step is for ever, so one disk is proof
- * enough. */
+/*
+ * Returns the migration progress that the slots of a new area show (rule AREA_POPULATED).
+ * Progress is never reversed, so a single disk is sufficient proof.
+ */
 enum rf_migrate_progress rf_store_progress(struct rf_store *s);
 
 #endif

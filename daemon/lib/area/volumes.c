@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The configured volumes: their descriptors in a quorum area, and their data devices. */
+/* Looks up the configured volumes in a quorum area, and checks their data devices. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,10 +12,10 @@
 #include "ringfence/error.h"
 #include "volumes.h"
 
-/* ---- data devices ---- */
-
-/* By another link, or another path to the same LUN. The other one is not opened: it may be a
- * quorum disk that hangs. */
+/*
+ * Returns true if `path` is another link or another SAN path to the LUN that `fd` refers to.
+ * `path` is opened only with O_PATH, because it may be a quorum disk that hangs.
+ */
 static bool is_same_lun(int fd, const char *path)
 {
 	char id[RF_DEVICE_ID_BYTES] = "", other_id[RF_DEVICE_ID_BYTES] = "";
@@ -33,7 +33,10 @@ static bool is_same_lun(int fd, const char *path)
 	return same || (*id && *other_id && rf_device_has_id(fd, id, other_id));
 }
 
-/* The name under which device i is in use already, or NULL. */
+/*
+ * Checks whether device `i` of a volume is also an earlier device of that volume or a quorum
+ * disk. Returns the path of that other device, or NULL.
+ */
 static const char *find_duplicate_device(const struct rf_config *c,
 					 const struct rf_config_volume *v, uint32_t i, int fd)
 {
@@ -58,9 +61,9 @@ static int check_first_device_id(const struct rf_config_volume *v,
 		return 0;
 	return rf_errmsg(
 		err, err_bytes, -EMEDIUMTYPE,
-		"volume %s: %s is device '%s', the volume was made on '%s': a snapshot, "
-		"a clone or a wrong LUN. If it has taken the place of that one: `ringfence "
-		"repair --accept-identity`",
+		"volume %s: %s has the device ID '%s', but the volume was formatted on '%s'. "
+		"This may be a snapshot, a clone or the wrong LUN. If it permanently replaces "
+		"the original, run `ringfence repair --accept-identity`",
 		v->name, v->device, id, desc->device_id);
 }
 
@@ -75,14 +78,14 @@ int rf_area_check_volume_devices(const struct rf_config *c, const struct rf_conf
 
 		if (fd < 0)
 			return rf_errmsg(err, err_bytes, -errno,
-					 "volume %s: %s: cannot be opened: %s", v->name, path,
-					 rf_error_text(errno));
+					 "volume %s: Failed to open the data device %s: %s",
+					 v->name, path, rf_error_text(errno));
 		if (!i)
 			rc = check_first_device_id(v, desc, fd, err, err_bytes);
 		else if ((other = find_duplicate_device(c, v, i, fd)))
 			rc = rf_errmsg(err, err_bytes, -EMEDIUMTYPE,
-				       "volume %s: %s is the same device as %s: take it out "
-				       "of the list",
+				       "volume %s: %s is the same device as %s. Remove it from "
+				       "the volume's device list",
 				       v->name, path, other);
 		close(fd);
 	}
@@ -99,8 +102,6 @@ const char *rf_area_find_reserving_volume(const struct rf_config *c, int fd)
 	return NULL;
 }
 
-/* ---- descriptors ---- */
-
 static bool read_volume_descriptor(const struct rf_area *a, uint32_t d, uint32_t v,
 				   uint8_t *buffer, struct rf_volume_desc *desc)
 {
@@ -110,8 +111,11 @@ static bool read_volume_descriptor(const struct rf_area *a, uint32_t d, uint32_t
 	       rf_volume_decode(buffer, &a->super.id, v, desc) == RF_RECORD_OK;
 }
 
-/* From any disk: they are written by `format` only, so copies are equal. One that is lost has
- * no name. For free(); NULL: no memory. */
+/*
+ * Reads the descriptors of all volumes. Descriptors are constant within an area, so any disk's
+ * copy will do. A descriptor that is unreadable on every disk has an empty name. Returns an
+ * array that the caller frees, or NULL if memory is exhausted.
+ */
 static struct rf_volume_desc *read_volume_descriptors(const struct rf_area *a)
 {
 	uint8_t *buffer = rf_blockdev_alloc(rf_area_record_read_bytes(a));
@@ -132,14 +136,14 @@ static int report_missing_volume(const struct rf_area *a, const char *disk, cons
 	for (uint32_t v = 0; v < a->super.volumes; v++)
 		if (!all[v].name[0])
 			return rf_errmsg(err, err_bytes, -ESRCH,
-					 "%s: no readable volume '%s' in this area, and the "
-					 "descriptor of volume %u is lost: if it is that one, "
-					 "`ringfence repair --name %u=%s %s`",
+					 "%s: Volume '%s' was not found, and the descriptor of "
+					 "volume %u is unreadable. If that is the same volume, "
+					 "run `ringfence repair --name %u=%s %s`",
 					 disk, name, v, v, name, disk);
-	return rf_errmsg(
-		err, err_bytes, -ESRCH,
-		"%s: no volume '%s' in this area; `ringfence dump` lists what is there", disk,
-		name);
+	return rf_errmsg(err, err_bytes, -ESRCH,
+			 "%s: The quorum area has no volume named '%s'. Run `ringfence dump` "
+			 "to list its volumes",
+			 disk, name);
 }
 
 static bool find_volume_by_name(const struct rf_area *a, const char *name,
@@ -155,8 +159,11 @@ static bool find_volume_by_name(const struct rf_area *a, const char *name,
 	return false;
 }
 
-/* One that cannot be opened is not judged here: with a fence at the target this host may not
- * have it at all, and else it may come. */
+/*
+ * Returns -EMEDIUMTYPE if a data device is the wrong one, and otherwise 0. A device that cannot
+ * be opened is not an error at this point. It may appear later, and with fence = target this
+ * host does not need it.
+ */
 static int check_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
 				const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
@@ -170,7 +177,7 @@ int rf_area_find_volumes(const struct rf_area *a, struct rf_area_volumes *volume
 			 const struct rf_config *c, uint32_t index, char *err, size_t err_bytes)
 {
 	struct rf_volume_desc *all = read_volume_descriptors(a);
-	int rc = all ? 0 : rf_errmsg(err, err_bytes, -ENOMEM, "out of memory");
+	int rc = all ? 0 : rf_errmsg(err, err_bytes, -ENOMEM, "Out of memory");
 
 	for (uint32_t i = 0; i < c->volumes && !rc; i++) {
 		volumes->number[i] = UINT32_MAX;
@@ -185,11 +192,12 @@ int rf_area_find_volumes(const struct rf_area *a, struct rf_area_volumes *volume
 		for (uint32_t k = 0; k < i && !rc; k++)
 			if (volumes->number[i] != UINT32_MAX &&
 			    volumes->number[k] == volumes->number[i])
-				rc = rf_errmsg(err, err_bytes, -EINVAL,
-					       "'%s' and '%s' are one volume, which was "
-					       "renamed: keep '%s'",
-					       c->volume[k].name, c->volume[i].name,
-					       volumes->desc[i].name);
+				rc = rf_errmsg(
+					err, err_bytes, -EINVAL,
+					"'%s' and '%s' are the old and new names of the same "
+					"volume. Keep only '%s' in the configuration",
+					c->volume[k].name, c->volume[i].name,
+					volumes->desc[i].name);
 	}
 	free(all);
 	return rc;

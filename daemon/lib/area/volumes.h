@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The configured volumes: their descriptors in a quorum area, and their data devices. */
+/* Looks up the configured volumes in a quorum area, and checks their data devices. */
 #ifndef RF_DAEMON_LIB_AREA_VOLUMES_H
 #define RF_DAEMON_LIB_AREA_VOLUMES_H
 
@@ -7,7 +7,10 @@
 
 /* The configured volumes in one area. Both arrays are indexed like rf_config.volume. */
 struct rf_area_volumes {
-	uint32_t number[RF_CONFIG_VOLUMES_MAX]; /* UINT32_MAX if it belongs to another area */
+	/*
+	 * The volume's number in the area, or UINT32_MAX if the volume belongs to another area.
+	 */
+	uint32_t number[RF_CONFIG_VOLUMES_MAX];
 	struct rf_volume_desc desc[RF_CONFIG_VOLUMES_MAX];
 };
 

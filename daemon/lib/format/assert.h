@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Assertions that stay in every build.
+ * Defines assertions that are enabled in every build.
  *
- * A failed one ends the process. That is safe: renewals stop, the gate shuts
- * at its deadline, peers exclude us. The hook is supplied by whoever links the
- * core (daemon: log and abort; simulator: print seed and trace).
+ * A failed assertion terminates the process. That is safe, because lease renewals stop, the
+ * gate closes at its deadline, and the other nodes fence this node. The program that links the
+ * core supplies rf_assert_failed(). The daemon logs and aborts, and the simulator prints its
+ * seed and trace.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_ASSERT_H
 #define RF_DAEMON_LIB_FORMAT_ASSERT_H

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Numbers in the bytes of others: disks, targets, kernels. Ours have types
- * (ringfence/format.h). */
+/*
+ * Reads integers from foreign data formats, such as filesystem superblocks and SCSI responses.
+ * ringfence's own records use the typed fields in ringfence/format.h instead.
+ */
 #ifndef RF_DAEMON_LIB_FORMAT_BYTES_H
 #define RF_DAEMON_LIB_FORMAT_BYTES_H
 

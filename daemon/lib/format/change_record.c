@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Seals and notices, see change_record.h. */
+/* Encodes and decodes frozen ballots and change records. See change_record.h. */
 #include "change_record.h"
 #include "codec_bytes.h"
 #include "utf8.h"
@@ -14,8 +14,6 @@ uint64_t rf_uuid_short(const uint8_t *uuid)
 	memcpy(&first, uuid, sizeof(first));
 	return rf_get64(first) | 1;
 }
-
-/* ---- seals ---- */
 
 void rf_ballot_freeze(void *record, const uint8_t *new_area)
 {
@@ -55,8 +53,6 @@ const uint8_t *rf_region_find_freeze(const void *region, const struct rf_area_id
 			(const char *)region + (size_t)n * id->stride_bytes, id, volume, n, &b);
 	return new_area;
 }
-
-/* ---- notices ---- */
 
 static void encode_location(struct rf_disk_site *to, void *paths,
 			    const struct rf_change_location *location)

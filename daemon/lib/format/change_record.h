@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a change of an area adds to the disks: seals and notices. Pure, like codec.h. */
+/*
+ * Encodes and decodes the records that `ringfence change` adds to the disks: frozen ballots and
+ * change records. These functions perform no I/O.
+ */
 #ifndef RF_DAEMON_LIB_FORMAT_CHANGE_RECORD_H
 #define RF_DAEMON_LIB_FORMAT_CHANGE_RECORD_H
 
@@ -11,15 +14,24 @@ static inline bool rf_uuid_equal(const uint8_t *a, const uint8_t *b)
 	return !__builtin_memcmp(a, b, RF_UUID_BYTES);
 }
 
-/* The first bytes of an id, where there is no room for all. Never 0. */
+/*
+ * Returns a short form of a UUID, for fields that cannot hold all 16 bytes. The result is never
+ * 0.
+ */
 uint64_t rf_uuid_short(const uint8_t *uuid);
 
-/* Makes a seal of an encoded ballot. */
+/* Converts an encoded ballot into a frozen ballot that names the new area. */
 void rf_ballot_freeze(void *record, const uint8_t *new_area);
-/* The successor that a good seal names, inside the record, and its ballot. NULL: it is none. */
+/*
+ * Decodes a frozen ballot into `out`. Returns a pointer to the new area's UUID inside `record`,
+ * or NULL if the record is not a valid frozen ballot.
+ */
 const uint8_t *rf_ballot_decode_frozen(const void *record, const struct rf_area_id *id,
 				       uint32_t volume, uint32_t node, struct rf_ballot *out);
-/* The same of the first seal in a claim region. */
+/*
+ * Returns the new area's UUID from the first frozen ballot in a claim region, or NULL if no
+ * ballot is frozen.
+ */
 const uint8_t *rf_region_find_freeze(const void *region, const struct rf_area_id *id,
 				     uint32_t volume);
 
@@ -30,23 +42,39 @@ struct rf_change_location {
 };
 
 struct rf_change_record {
-	struct rf_area_id id; /* cluster and origin */
+	/* The cluster UUID, and the UUID of the area that was first formatted. */
+	struct rf_area_id id;
 	uint64_t seq, command;
 	uint32_t stage, settle_ms;
 	char host[RF_HOST_BYTES];
 	struct rf_change_location from, to;
 };
 
-/* anchor: a struct rf_disk_anchor; its superblock stays as it is. */
+/*
+ * Encodes a change record into a device header (struct rf_disk_anchor), and leaves the header's
+ * superblock unchanged.
+ */
 void rf_change_record_encode(void *device_header, const struct rf_change_record *in);
+/*
+ * Decodes the change record in a device header. Returns false if the header has no valid change
+ * record.
+ */
 bool rf_change_record_decode(const void *device_header, struct rf_change_record *out);
 
-/* What a node in a successor still owes to the predecessor (rule OLD_LEASES), from its start.
+/*
+ * The leases of the old area that a node in the new area must wait for (rule OLD_LEASES). The
+ * times count from the start of the daemon.
  */
 struct rf_old_leases {
-	uint8_t open[RF_NODES_MAX / 8]; /* who may have had a gate open at the seal, */
-	uint32_t expiry_ms;             /* and for how long that may write */
-	uint32_t quiesce_ms; /* until no write of a daemon is left either; 0 = none is */
+	/* The nodes that may have had a gate open when the old area was frozen. */
+	uint8_t open[RF_NODES_MAX / 8];
+	/* The time for which those open gates may still pass writes. */
+	uint32_t expiry_ms;
+	/*
+	 * The time until no daemon's write to the old area can be in flight either. 0 means
+	 * that no wait is needed.
+	 */
+	uint32_t quiesce_ms;
 };
 
 #endif

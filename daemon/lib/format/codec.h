@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records and messages: bytes <-> decoded twins, and where records lie.
+ * Encodes and decodes disk records and network messages, and computes the offsets of records.
+ * These functions perform no I/O.
  *
- * Pure. Encoders zero the record first and always succeed; they assert what a
- * caller must not get wrong. Decoders believe nothing: they check the record
- * (claim.h), every count, every enum and every reserved code word, and leave
- * *out untouched unless they return RF_RECORD_OK (messages: 0).
+ * An encoder zeroes the record first and always succeeds. It asserts that its input is valid. A
+ * decoder treats its input as untrusted, and checks the record header (claim.h), every count,
+ * every enum and every code word. It leaves *out unchanged unless it returns RF_RECORD_OK, or 0
+ * for a message.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_CODEC_H
 #define RF_DAEMON_LIB_FORMAT_CODEC_H
@@ -18,7 +19,7 @@
 #include "ringfence/format.h"
 #include "ringfence/wire.h"
 
-/* ---- decoded twins of the disk records ---- */
+/* The following structures are the decoded forms of the records in ringfence/format.h. */
 
 struct rf_timing {
 	uint32_t heartbeat_ms, suspect_ms, lease_ms, grace_ms;
@@ -27,7 +28,8 @@ struct rf_timing {
 };
 
 struct rf_super {
-	struct rf_area_id id; /* cluster, area, nodes, stride_bytes */
+	/* The cluster and area UUIDs, the number of nodes, and the stride size. */
+	struct rf_area_id id;
 	char cluster_name[RF_NAME_BYTES];
 	char device_id[RF_DEVICE_ID_BYTES];
 	uint64_t seq, compat, ro_compat, incompat;
@@ -41,7 +43,10 @@ struct rf_super {
 	uint64_t data_offset_bytes, data_bytes, changes;
 };
 
-/* The id that lasts through changes: of export names, gates, and what a host remembers. */
+/*
+ * Returns the UUID of the area that was first formatted, which no change alters. Export names,
+ * gates and each host's state files use this UUID.
+ */
 static inline const uint8_t *rf_super_origin(const struct rf_super *s)
 {
 	return s->incompat & RF_INCOMPAT_CHANGED ? s->origin : s->id.area;
@@ -54,7 +59,7 @@ struct rf_grant {
 	uint8_t candidate;
 };
 
-/* RF_FENCED_* of each volume. */
+/* Stores the fence type (RF_FENCED_*) of each volume. */
 struct rf_fence_kinds {
 	uint8_t plane[RF_FENCED_BITS][RF_VOLUMES_MAX / 8];
 };
@@ -75,8 +80,16 @@ struct rf_slot {
 	uint16_t want_volume;
 	struct rf_grant grants[RF_SLOT_GRANTS];
 	struct rf_fence_kinds fenced;
-	uint16_t damaged; /* 1 + volume, 0 = none */
-	uint16_t held_s;  /* a write may stay below a gate, 0 = no longer than the grace */
+	/*
+	 * One plus the number of a volume with an unreadable claim region, or 0 if there is
+	 * none.
+	 */
+	uint16_t damaged;
+	/*
+	 * The time for which this host's kernel may hold a write below a gate. 0 means no
+	 * longer than the grace time.
+	 */
+	uint16_t held_s;
 	uint32_t restart_ms;
 	uint64_t asked;
 	uint8_t answer, change;
@@ -88,8 +101,12 @@ struct rf_maintenance {
 	char reason[RF_REASON_BYTES];
 };
 
-/* What is left of it by this wall clock. On one that is behind it lasts no longer than was
- * asked for; one that is behind by more than that does not begin it anew at every start. */
+/*
+ * Returns the remaining time of maintenance mode according to this host's wall clock. If the
+ * clock is behind the start time, the result is limited to the requested duration. If it is
+ * behind by more than that duration, the result is 0, so that maintenance does not begin again
+ * at every daemon start.
+ */
 static inline uint64_t rf_maintenance_left_ns(const struct rf_maintenance *m, uint64_t unix_ns)
 {
 	uint64_t all_ns = m->ms * UINT64_C(1000000);
@@ -119,7 +136,9 @@ struct rf_epoch {
 	uint32_t owner, state;
 };
 
-/* Identifies an enforcement point and a list of devices; see struct rf_disk_ballot. */
+/*
+ * Identifies the NBD server and the data devices of a node's fence. See struct rf_disk_ballot.
+ */
 struct rf_fence_identity {
 	uint64_t server, device_digest;
 	uint32_t name_types, device_count;
@@ -149,7 +168,10 @@ static inline bool rf_cause_is_health(uint32_t cause)
 	return cause == RF_CAUSE_UNHEALTHY || cause == RF_CAUSE_START_FAILED;
 }
 
-/* Of any kind. All but the superblock begin with their sequence. */
+/*
+ * Holds a decoded record of any kind. Every member except the superblock starts with its
+ * sequence number.
+ */
 union rf_decoded_record {
 	uint64_t seq;
 	struct rf_super super;
@@ -162,25 +184,32 @@ union rf_decoded_record {
 	struct rf_history history;
 };
 
-/* ---- records ---- */
-
-/* Which record: everything of a header that is not the same in every record. */
+/* Identifies one record within an area by the header fields that differ between records. */
 struct rf_record_id {
 	uint16_t kind;
 	uint32_t volume, index, part;
 };
 
-/* Of any kind but the superblock. twin: of this kind, so many bytes. */
+/*
+ * These functions encode and decode any record except a superblock. `decoded` is the structure
+ * for the record's kind, and `bytes` is its size.
+ */
 void rf_record_encode(void *record, const struct rf_area_id *id, struct rf_record_id at,
 		      const void *decoded);
 enum rf_record_verdict rf_record_decode(const void *record, const struct rf_area_id *id,
 					struct rf_record_id at, void *decoded, size_t bytes);
 
 void rf_super_encode(void *record, const struct rf_super *in, uint32_t part);
-/* Superblock: identity is not known beforehand; every field is checked. */
+/*
+ * Decodes a superblock and checks every field. The cluster and area UUIDs are taken from the
+ * record, because the caller does not know them yet.
+ */
 enum rf_record_verdict rf_super_decode(const void *record, struct rf_super *out);
 
-/* The same for one kind, so that a twin of another one does not compile. */
+/*
+ * Defines type-safe encode and decode functions for one kind of record, so that passing the
+ * structure of another kind is a compile error.
+ */
 #define RF_CODEC(name, type, place, ...)                                                       \
 	static inline void rf_##name##_encode(void *record, const struct rf_area_id *id,       \
 					      __VA_ARGS__, const struct type *in)              \
@@ -205,46 +234,70 @@ RF_CODEC(volume, rf_volume_desc, RF_AT(RF_KIND_VOLUME, volume, 0, 0), uint32_t v
 RF_CODEC(epoch, rf_epoch, RF_AT(RF_KIND_EPOCH, volume, 0, 0), uint32_t volume)
 RF_CODEC(ballot, rf_ballot, RF_AT(RF_KIND_BALLOT, volume, node, 0), uint32_t volume,
 	 uint32_t node)
-/* The record only; rf_state_payload_is_valid() judges what stands behind it. */
+/*
+ * The state codec covers only the record. rf_state_payload_is_valid() checks the payload that
+ * follows it.
+ */
 RF_CODEC(state, rf_state, RF_AT(RF_KIND_STATE, volume, node, half), uint32_t volume,
 	 uint32_t node, uint32_t half)
-/* Index of the ring is epoch mod K; an unused entry has epoch 0 and its own index. */
+/*
+ * The index of a history entry is its epoch modulo the history length. An unused entry has
+ * epoch 0.
+ */
 RF_CODEC(history, rf_history, RF_AT(RF_KIND_HISTORY, volume, index, 0), uint32_t volume,
 	 uint32_t index)
 
-/* half: bytes of one half as read (record, then payload); s: its decoded record. */
+/*
+ * Returns true if the payload of a state matches its length and checksum. `half` is the state
+ * half as read from disk, and `s` is its decoded record.
+ */
 bool rf_state_payload_is_valid(const void *half, size_t half_bytes, const struct rf_state *s);
 
-/* ---- where records lie: byte offsets from stride 0 of the area ---- */
+/* The rf_geo_*() functions return sizes, or byte offsets from the start of the area. */
 
-uint64_t rf_geo_slot(const struct rf_super *s, uint32_t node); /* mailbox follows */
+uint64_t rf_geo_slot(const struct rf_super *s, uint32_t node);
 uint64_t rf_geo_mailbox(const struct rf_super *s, uint32_t node);
 uint64_t rf_geo_volume(const struct rf_super *s, uint32_t volume);
-uint64_t rf_geo_region(const struct rf_super *s, uint32_t volume); /* epoch sector */
+/* A claim region starts with the epoch sector. */
+uint64_t rf_geo_region(const struct rf_super *s, uint32_t volume);
 uint64_t rf_geo_ballot(const struct rf_super *s, uint32_t volume, uint32_t node);
 uint64_t rf_geo_history(const struct rf_super *s, uint32_t volume, uint32_t index);
 uint64_t rf_geo_state(const struct rf_super *s, uint32_t volume, uint32_t node, uint32_t half);
-uint64_t rf_geo_backup_super(const struct rf_super *s); /* superblock copy */
-uint64_t rf_geo_strides(const struct rf_super *s);      /* whole area, copy included */
+uint64_t rf_geo_backup_super(const struct rf_super *s);
+/* The count covers the whole area, including the backup superblock. */
+uint64_t rf_geo_strides(const struct rf_super *s);
 uint64_t rf_geo_region_bytes(const struct rf_super *s);
-/* An epoch that nobody can have seen, where the highest that is known is `seen`. */
+/*
+ * Returns an epoch above any that a lost ballot could have referred to. `seen` is the highest
+ * epoch in the remaining records.
+ */
 uint64_t rf_epoch_after_loss(uint64_t seen, uint64_t unix_ns);
-/* One that is the time of a moment soon, and above all that lost promises were given so far. */
+/*
+ * Returns true if the caller should wait before calling rf_epoch_after_loss(). That is the case
+ * if `seen` is close to the epoch derived from the clock, so that the clock will soon provide a
+ * higher epoch.
+ */
 bool rf_epoch_must_wait_for_clock(uint64_t seen, uint64_t unix_ns);
-uint64_t rf_geo_slots_bytes(const struct rf_super *s);   /* all slots and mailboxes */
-uint64_t rf_geo_half_bytes(const struct rf_super *s);    /* one half of a state */
-uint32_t rf_geo_payload_bytes(const struct rf_super *s); /* largest state payload */
+/* The size covers all slots and mailboxes. */
+uint64_t rf_geo_slots_bytes(const struct rf_super *s);
+/* The size covers one half of a state. */
+uint64_t rf_geo_half_bytes(const struct rf_super *s);
+/* The result is the maximum size of a state payload. */
+uint32_t rf_geo_payload_bytes(const struct rf_super *s);
 
-/* ---- messages (plain text; the seal is the network's business) ---- */
+/*
+ * The following structures are decoded network messages. The network layer encrypts and
+ * authenticates them.
+ */
 
 struct rf_msg_entry {
 	uint64_t epoch;
 	uint16_t volume;
-	uint8_t role; /* RF_WIRE_ROLE_* */
+	uint8_t role; /* The role is an RF_WIRE_ROLE_* value. */
 };
 
 struct rf_msg {
-	uint8_t kind; /* enum rf_wire_kind */
+	uint8_t kind; /* The kind is an enum rf_wire_kind value. */
 	union {
 		struct {
 			uint64_t slot_seq, clock_ns, echo_ns;
@@ -263,7 +316,8 @@ struct rf_msg {
 			uint64_t epoch, known;
 			uint32_t round;
 			uint16_t volume, candidate;
-			uint8_t granted; /* 0 or 1 */
+			/* The value is 1 if the vote is granted, and otherwise 0. */
+			uint8_t granted;
 		} vote;
 		struct {
 			uint64_t epoch;
@@ -276,14 +330,19 @@ struct rf_msg {
 	};
 };
 
-/* Returns bytes written; out has room for RF_MESSAGE_BYTES. */
+/*
+ * Encodes a message into `out`, which must hold RF_MESSAGE_BYTES. Returns the number of bytes
+ * written.
+ */
 size_t rf_msg_encode(void *out, const struct rf_msg *in);
-/* 0, or -1: not a message (wrong size for its counts, unknown kind, bad enum).
- * nodes and volumes bound every id in it. */
+/*
+ * Decodes a message. Returns 0, or -1 if the length, kind or any field is invalid. Node IDs and
+ * volume numbers are checked against `nodes` and `volumes`.
+ */
 int rf_msg_decode(const void *data, size_t len, uint32_t nodes, uint32_t volumes,
 		  struct rf_msg *out);
 
-/* ---- little helpers for bitmaps of nodes (bit id-1) and volumes (bit v) ---- */
+/* The following functions access bitmaps. Node i uses bit i-1, and volume v uses bit v. */
 
 static inline bool rf_bit_get(const uint8_t *map, uint32_t bit)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Helpers that only the codec's own files use: little-endian stores and records. */
+/*
+ * Provides the codec's internal helpers for little-endian integers, text fields and record
+ * headers.
+ */
 #ifndef RF_DAEMON_LIB_FORMAT_CODEC_BYTES_H
 #define RF_DAEMON_LIB_FORMAT_CODEC_BYTES_H
 
@@ -33,7 +36,9 @@ static inline bool is_all_zero(const void *p, size_t len)
 	return !seen;
 }
 
-/* A text field ends inside its bytes, and nothing stands behind its end. */
+/*
+ * Returns true if a text field is NUL-terminated and all bytes after the terminator are zero.
+ */
 static inline bool is_text_valid(const char *text, size_t bytes)
 {
 	size_t n = 0;
@@ -43,7 +48,10 @@ static inline bool is_text_valid(const char *text, size_t bytes)
 	return n < bytes && is_all_zero(text + n, bytes - n);
 }
 
-/* What stands behind the end of `text` in memory never reaches a disk. */
+/*
+ * Copies a string into a zeroed text field. Only the characters are copied, so stale memory
+ * after the terminator never reaches a disk.
+ */
 static inline void put_text(char *to, const char *text, size_t bytes)
 {
 	size_t n = 0;
@@ -53,7 +61,7 @@ static inline void put_text(char *to, const char *text, size_t bytes)
 	rf_assert(n < bytes);
 }
 
-/* A map of `bits` bits says nothing of bits that do not exist. */
+/* Returns true if no bit from `bits` up to `bits_max` is set in a bitmap. */
 static inline bool is_bitmap_valid(const uint8_t *map, uint32_t bits, uint32_t bits_max)
 {
 	for (; bits < bits_max; bits++)
@@ -64,8 +72,10 @@ static inline bool is_bitmap_valid(const uint8_t *map, uint32_t bits, uint32_t b
 
 struct rf_field;
 
-/* The fields of a table that the twin has, into a record and back. False: one is not as the
- * format wants it. */
+/*
+ * These functions copy the fields in table `f` between a record and its decoded structure.
+ * rf_fields_decode() returns false if a field is invalid.
+ */
 void rf_fields_encode(const struct rf_field *f, void *record, const void *decoded);
 bool rf_fields_decode(const struct rf_field *f, const void *record, void *decoded);
 void rf_record_begin(void *record, const struct rf_area_id *id, struct rf_record_id at,

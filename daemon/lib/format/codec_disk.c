@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * All records but the superblock, by the one list of their fields (fields.h).
+ * Encodes and decodes all records except the superblock, using the field tables of fields.h.
  *
- * A record whose checksum is good but whose content breaks a rule is answered
- * with RF_RECORD_BAD_VERSION: it was not written by this format. Bytes named
- * `zero` are checked; `reserved` ones are left to later compat features.
+ * A record with a valid checksum but invalid content yields RF_RECORD_BAD_VERSION, because it
+ * was not written in this format. Fields named `zero` must be zero. Fields named `reserved` are
+ * not checked, so that later compatible features can use them.
  */
 #include "codec_bytes.h"
 #include "fields.h"
 #include "utf8.h"
 
-/* Code words: no single misread, stuck line or all-zero sector turns one into
- * another (format.h). */
+/*
+ * The code words must differ in enough bits that no single misread, stuck data line or zeroed
+ * sector turns one into another (ringfence/format.h).
+ */
 #define WORD_DISTANCE 14
 #define FAR(a, b) _Static_assert(__builtin_popcount((a) ^ (b)) >= WORD_DISTANCE, #a " " #b)
 #define FAR_FROM_BLANK(a) \
@@ -47,9 +49,7 @@ FAR(RF_EPOCH_RELEASED, RF_ORDER_NONE);
 FAR(RF_EPOCH_RELEASED, RF_ORDER_STOP);
 FAR(RF_ORDER_NONE, RF_ORDER_STOP);
 
-/* ---- fields ---- */
-
-/* A number anywhere in a record or a twin. */
+/* Gives access to an unaligned integer of any size in a record or a decoded structure. */
 union number {
 	uint64_t of8;
 	uint32_t of4;
@@ -74,7 +74,9 @@ static void store_number(union number *n, size_t bytes, uint64_t v)
 		n->of1 = (uint8_t)v;
 }
 
-/* From this machine's order of bytes to the disk's, and back. */
+/*
+ * Converts an integer of `bytes` bytes from host byte order to little-endian, or the reverse.
+ */
 static uint64_t swap_to_little_endian(uint64_t v, size_t bytes)
 {
 	return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? __builtin_bswap64(v) >> (64 - 8 * bytes)
@@ -125,14 +127,15 @@ bool rf_fields_decode(const struct rf_field *f, const void *record, void *decode
 	return is_valid;
 }
 
-/* ---- does it make sense? ---- */
-
 static bool node_exists(const struct rf_area_id *id, uint32_t node)
 {
 	return node >= 1 && node <= id->nodes;
 }
 
-/* A slot that is free says that no gate of this node is open. */
+/*
+ * Returns true if the slot state is consistent. A free slot must have no open gate, and a
+ * joined slot must have an incarnation.
+ */
 static bool is_slot_state_valid(const struct rf_slot *s)
 {
 	if (s->state == RF_SLOT_FREE)
@@ -154,7 +157,10 @@ static bool is_mailbox_valid(const struct rf_mailbox *m, const struct rf_area_id
 	return m->from <= id->nodes && (m->order == RF_ORDER_NONE || m->order == RF_ORDER_STOP);
 }
 
-/* A ballot never stands above the highest one entered, and has a value. */
+/*
+ * Returns true if a ballot is consistent. An accepted ballot number (bal) must have a value,
+ * and must not exceed the highest ballot number entered (mbal).
+ */
 static bool is_ballot_valid(const struct rf_ballot *b, const struct rf_area_id *id)
 {
 	if (!b->instance || !b->mbal)
@@ -199,8 +205,6 @@ static bool is_record_valid(const void *record, const void *decoded,
 		return true;
 	}
 }
-
-/* ---- records ---- */
 
 static void assert_record_id(const struct rf_area_id *id, struct rf_record_id at)
 {
@@ -250,7 +254,7 @@ void rf_record_encode(void *record, const struct rf_area_id *id, struct rf_recor
 	rf_record_set_crc(record);
 }
 
-/* As rf_record_check(), and the part of the header that it leaves to the codec. */
+/* Runs rf_record_check(), and also checks the header fields `part` and `zero`. */
 static enum rf_record_verdict check_record_header(const void *record,
 						  const struct rf_area_id *id,
 						  struct rf_record_id at)
@@ -294,8 +298,6 @@ bool rf_state_payload_is_valid(const void *half, size_t half_bytes, const struct
 	return rf_crc32c((const char *)half + RF_RECORD_BYTES, s->length_bytes) ==
 	       s->payload_crc;
 }
-
-/* ---- what binds the hosts, in a slot ---- */
 
 uint32_t rf_fence_kinds_get(const struct rf_fence_kinds *f, uint32_t volume)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The superblock: it says what an area is. */
+/* Encodes, decodes and validates the superblock of a quorum area. */
 #include "codec_bytes.h"
 #include "fields.h"
 #include "timing.h"
@@ -24,7 +24,10 @@ static bool is_geometry_valid(const struct rf_super *s)
 	       s->state_strides * id->stride_bytes >= RF_RECORD_BYTES + RF_STATE_PAYLOAD_MIN;
 }
 
-/* Needs is_geometry_valid(): then no product below overflows. */
+/*
+ * Returns true if the size and offset of the area are consistent. Check is_geometry_valid()
+ * first, so that the multiplication cannot overflow.
+ */
 static bool is_extent_valid(const struct rf_super *s)
 {
 	uint64_t area_bytes = s->area_strides * s->id.stride_bytes;
@@ -46,7 +49,10 @@ static bool is_placement_valid(const struct rf_super *s)
 	       s->place == RF_PLACE_WHOLE;
 }
 
-/* Somebody must be able to vote, and only nodes that exist. */
+/*
+ * Returns true if the quorum rule is known, at least one node votes, and every voter is a node
+ * of the area.
+ */
 static bool is_quorum_rule_valid(const struct rf_super *s)
 {
 	return (s->quorum == RF_QUORUM_MAJORITY || s->quorum == RF_QUORUM_SURVIVORS) &&
@@ -74,8 +80,10 @@ void rf_super_encode(void *record, const struct rf_super *in, uint32_t part)
 	rf_record_set_crc(record);
 }
 
-/* The reader learns the identity from the record itself, and either copy will do:
- * which of the two it is (h.part) is the reader's business. */
+/*
+ * This function accepts both the primary and the backup superblock. The caller checks h.part if
+ * the difference matters.
+ */
 enum rf_record_verdict rf_super_decode(const void *record, struct rf_super *out)
 {
 	const struct rf_disk_header *h = record;

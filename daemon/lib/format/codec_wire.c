@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Datagrams, once their seal is open.
+ * Encodes and decodes the plaintext of network messages.
  *
- * A message has exactly one encoding: what decodes, encodes to the same bytes.
- * So sizes, padding and every enum are checked, and ids are bounded by the area.
+ * Each message has exactly one valid encoding, so a decoded message encodes to the same bytes.
+ * The decoder therefore checks sizes, padding and every enum, and checks IDs against the limits
+ * of the area.
  */
 #include "codec_bytes.h"
 #include "fields.h"
-
-/* ---- the list of their fields ---- */
 
 #define SIZE(type, member) sizeof(((struct type *)0)->member)
 #define PAIR(kind, in, as, member, type)                                                    \
@@ -80,8 +79,6 @@ static const struct {
 	[RF_WIRE_RELEASED] = {released_fields, sizeof(struct rf_wire_released)},
 };
 
-/* ---- does it make sense? ---- */
-
 static bool are_entries_valid(const struct rf_msg *m, uint32_t volumes)
 {
 	for (uint32_t i = 0; i < m->heartbeat.count; i++) {
@@ -113,8 +110,6 @@ static bool is_message_valid(const struct rf_msg *m, uint32_t nodes, uint32_t vo
 	}
 	return false;
 }
-
-/* ---- messages ---- */
 
 size_t rf_msg_encode(void *out, const struct rf_msg *in)
 {

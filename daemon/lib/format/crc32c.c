@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * CRC32C (Castagnoli), eight bytes a step. The tables are linear: the entry of
- * a byte is the xor of the entries of its bits. So 64 constants, made from the
- * reflected polynomial 0x82f63b78, say it all and the compiler fills in the
- * rest. tests/unit checks them bit by bit and against RFC 3720, B.4.
+ * Computes CRC32C (Castagnoli), eight bytes per step.
+ *
+ * The lookup tables are linear: the entry for a byte is the XOR of the entries for its bits.
+ * The compiler therefore builds the tables from 64 constants, which are derived from the
+ * reflected polynomial 0x82f63b78. The unit tests compare the result with a bitwise
+ * implementation and with RFC 3720, appendix B.4.
  */
 #include "ringfence/claim.h"
 
@@ -22,7 +24,7 @@
 #define X256(...) { X64(0, __VA_ARGS__), X64(64, __VA_ARGS__), \
 		    X64(128, __VA_ARGS__), X64(192, __VA_ARGS__) }
 
-/* table[k][n]: the remainder of byte n followed by k zero bytes. */
+/* Entry [k][n] is the CRC remainder of byte n followed by k zero bytes. */
 static const uint32_t crc32c_table[8][256] = {
 	X256(0xf26b8303u, 0xe13b70f7u, 0xc79a971fu, 0x8ad958cfu,
 	     0x105ec76fu, 0x20bd8edeu, 0x417b1dbcu, 0x82f63b78u),

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Deciding whether an old leader is excluded; see fence_verdict.h. */
+/* Decides whether a previous leader has been fenced. See fence_verdict.h. */
 #include "fence_verdict.h"
 
 #include "assert.h"
 #include "ringfence/rule.h"
 
-/* ---- comparing two fences ---- */
-
-/* Hosts can know one LUN by names of different types. Their digests are not comparable. */
+/*
+ * Hosts can know one LUN by names of different types, so the digests are compared only if the
+ * name types are equal.
+ */
 bool rf_fence_devices_differ(const struct rf_fence_identity *a,
 			     const struct rf_fence_identity *b)
 {
@@ -46,9 +47,10 @@ bool rf_fence_aborts(const struct rf_fence *leader, const struct rf_fence *old)
 	       !rf_fence_devices_differ(&leader->id, &old->id);
 }
 
-/* ---- the decision ---- */
-
-/* A revoke reaches a fence at the storage only through the same enforcement point. */
+/*
+ * Return true if the fence `by` has revoked the writes that pass `old`. A fence at the storage
+ * can be revoked only through the same NBD server or reservation.
+ */
 static bool is_revoked(const struct rf_fence *old, const struct rf_fence *by)
 {
 	if (!by)
@@ -57,7 +59,10 @@ static bool is_revoked(const struct rf_fence *old, const struct rf_fence *by)
 						      : by->kind == old->kind;
 }
 
-/* Return true if the next leader can open although nothing has stopped the old one yet. */
+/*
+ * Return true if the next leader may open its gate although the old leader has not been stopped
+ * yet.
+ */
 static bool is_fenced_later(const struct rf_fence *old, const struct rf_fence *next)
 {
 	/* A grant at the storage also ends all older epochs there. A node whose fence is

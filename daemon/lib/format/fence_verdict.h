@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Is the old leader excluded? rf_fence_evaluate() is the only place that answers this question.
- * The core, joining, teardown, `ringfence fence`, status and doctor collect the evidence and
- * call it. It depends only on the capabilities of the declared fences.
+ * Decides whether a previous leader is excluded, which means that it has been fenced.
+ * rf_fence_evaluate() is the only function that makes this decision. The core, the join and
+ * teardown code, `ringfence fence`, status and doctor collect the evidence and call it. The
+ * result depends only on the capabilities of the declared fences.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_FENCE_VERDICT_H
 #define RF_DAEMON_LIB_FORMAT_FENCE_VERDICT_H
@@ -12,28 +13,33 @@
 
 /* The fence of one node for one volume, as that node declares it. */
 struct rf_fence {
-	uint32_t kind; /* RF_FENCED_* */
+	uint32_t kind; /* The kind is an RF_FENCED_* value. */
 	struct rf_fence_identity id;
-	bool is_unsafe; /* one of its conditions does not hold, such as a bounded in-flight time
-			 */
+	/* A condition of the fence, such as a bounded in-flight time, does not hold. */
+	bool is_unsafe;
 };
 
 /* What is known about a node that may have had the volume open. */
 struct rf_fence_evidence {
-	const struct rf_fence *revoked_by; /* the fence that confirmed a revoke, or NULL */
-	const struct rf_fence *aborted_by; /* the fence that confirmed an eviction, or NULL */
-	const struct rf_fence *next;       /* the fence that is about to open, or NULL */
-	bool is_expired;    /* its lease, the drift and its in-flight time have passed */
-	bool is_superseded; /* a later leader has completed its exclusion */
-	bool is_host_down;  /* its host was reset or rebooted, or is confirmed to be off */
+	const struct rf_fence *revoked_by; /* The fence that confirmed a revoke, or NULL. */
+	const struct rf_fence *aborted_by; /* The fence that confirmed an eviction, or NULL. */
+	/* The next leader's fence, which is about to open, or NULL. */
+	const struct rf_fence *next;
+	/* The node's lease, the clock drift and the node's in-flight time have passed. */
+	bool is_expired;
+	bool is_superseded; /* A later leader has finished fencing the earlier leaders. */
+	/* The node's host was reset or rebooted, or is confirmed to be powered off. */
+	bool is_host_down;
 };
 
-/* In ascending order of strength. */
+/* The degrees to which a node is fenced, from weakest to strongest. */
 enum rf_exclusion {
-	RF_EXCLUSION_PENDING,    /* its lease may still be running */
-	RF_EXCLUSION_UNENFORCED, /* its fence has no deadline, and no other fence stops it */
-	RF_EXCLUSION_SUFFICIENT, /* the next leader may open, but the node may still write */
-	RF_EXCLUSION_PROVEN,     /* no write of the node can reach the medium any more */
+	RF_EXCLUSION_PENDING, /* The node's lease may still be running. */
+	/* The node's fence has no deadline, and no other fence stops its writes. */
+	RF_EXCLUSION_UNENFORCED,
+	/* The next leader may open its gate, but the node may still write. */
+	RF_EXCLUSION_SUFFICIENT,
+	RF_EXCLUSION_PROVEN, /* No write of the node can reach the medium. */
 };
 
 /* Return true if an eviction by `leader` stops every write that passes `old` at the storage.

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Every field of every record (ringfence/format.h). The fields of a kind cover its
- * record without a hole: tests/e2e/disk-dump.sh counts. */
+/*
+ * Lists every field of every record in ringfence/format.h. The fields of each kind must cover
+ * the record without gaps, which tests/e2e/disk-dump.sh checks.
+ */
 #include "fields.h"
 #include "codec.h"
 
 #define SIZE(type, member) sizeof(((struct type *)0)->member)
-/* A field that the decoded twin has, too, and one that it has not. */
+/*
+ * F() describes a field that also exists in the decoded structure. N() describes a field that
+ * exists only on disk.
+ */
 #define F(record, member, in, as, name, kind)                                                 \
 	{                                                                                     \
 		name, RF_FIELD_##kind, offsetof(struct record, member), SIZE(record, member), \

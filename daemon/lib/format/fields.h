@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Every field of every record, by name: where it lies, how to read it, and where its decoded
- * twin (codec.h) has it. From one table come encoder and decoder, and the text, the JSON and
- * the hex dump of a record.
+ * Describes each field of each record: its name, type, on-disk offset, and offset in the
+ * decoded structure (codec.h). The encoder, the decoder, and the text, JSON and hex dumps all
+ * use these tables.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_FIELDS_H
 #define RF_DAEMON_LIB_FORMAT_FIELDS_H
@@ -13,10 +13,16 @@
 #include "ringfence/format.h"
 
 enum rf_field_type {
-	RF_FIELD_UINT,  /* 1, 2, 4 or 8 bytes */
-	RF_FIELD_U64,   /* may be large: also as a string */
-	RF_FIELD_COUNT, /* the same, at most RF_COUNT_MAX: above it the record is unreadable */
-	RF_FIELD_HEX,   /* 4 or 8 bytes shown in hex */
+	RF_FIELD_UINT, /* The field is an unsigned integer of 1, 2, 4 or 8 bytes. */
+	/* The integer may be large, so JSON output also gives it as a string. */
+	RF_FIELD_U64,
+	/*
+	 * The field is like RF_FIELD_U64, but a value above RF_COUNT_MAX makes the record
+	 * invalid.
+	 */
+	RF_FIELD_COUNT,
+	/* The field is an integer of 4 or 8 bytes that is shown in hexadecimal. */
+	RF_FIELD_HEX,
 	RF_FIELD_UNIX_S,
 	RF_FIELD_UNIX_NS,
 	RF_FIELD_KIND,
@@ -28,25 +34,30 @@ enum rf_field_type {
 	RF_FIELD_WAYS,
 	RF_FIELD_PLACE,
 	RF_FIELD_QUORUM,
-	/* no numbers: */
+	/* The following types are not integers. */
 	RF_FIELD_TEXT,
 	RF_FIELD_UUID,
-	RF_FIELD_NODES,   /* bitmap, bit 0 = node 1 */
-	RF_FIELD_VOLUMES, /* bitmap, bit 0 = volume 0 */
-	/* without a value: */
-	RF_FIELD_ZERO,     /* must be zero */
-	RF_FIELD_RESERVED, /* is zero, until a compat feature has it */
+	RF_FIELD_NODES,   /* The field is a bitmap in which bit 0 is node 1. */
+	RF_FIELD_VOLUMES, /* The field is a bitmap in which bit 0 is volume 0. */
+	/* The following types have no decoded value. */
+	RF_FIELD_ZERO, /* The field must be zero. */
+	/* The field is written as zero and is reserved for a compatible feature. */
+	RF_FIELD_RESERVED,
 };
 
 struct rf_field {
 	const char *name;
 	enum rf_field_type type;
 	uint16_t offset, bytes;
-	uint16_t decoded_offset, decoded_bytes; /* 0 bytes: the twin has it not */
+	/* decoded_bytes is 0 if the decoded structure has no such field. */
+	uint16_t decoded_offset, decoded_bytes;
 };
 
-/* All fields of a kind but the header's, in the order of the disk; ends with a
- * NULL name. rf_field_header is what all kinds begin with, rf_field_crc their end. */
+/*
+ * Returns the fields of a record kind in on-disk order, terminated by an entry with a NULL
+ * name. The list omits the header and the checksum, which are in rf_field_header and
+ * rf_field_crc.
+ */
 const struct rf_field *rf_fields(enum rf_kind kind);
 extern const struct rf_field rf_field_header[], rf_field_crc;
 

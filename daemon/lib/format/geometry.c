@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where records lie: the map of format.h, as byte offsets from stride 0. */
+/*
+ * Computes the byte offsets of records from the start of an area, following the layout in
+ * ringfence/format.h.
+ */
 #include "assert.h"
 #include "codec.h"
 
-/* First strides of the parts D, C, H, T of the map, and its end. */
+/*
+ * The next four functions return the stride numbers D, C, H and T of the layout in
+ * ringfence/format.h.
+ */
 static uint64_t first_volume_stride(const struct rf_super *s)
 {
 	return 1 + 2ull * s->id.nodes;

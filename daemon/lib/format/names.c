@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Converts causes, roles and fencing methods to the names that are shown to users. */
 #include "names.h"
 
 #include "ringfence/control.h"

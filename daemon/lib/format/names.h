@@ -1,15 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What records and the control protocol say in numbers, in words for people. */
+/*
+ * Converts numeric values in records and in the control protocol to the names that are shown to
+ * users.
+ */
 #ifndef RF_DAEMON_LIB_FORMAT_NAMES_H
 #define RF_DAEMON_LIB_FORMAT_NAMES_H
 
 #include <stdint.h>
 
-/* Constants; "unknown" for a value that does not exist. */
-const char *rf_cause_name(uint32_t cause); /* RF_CAUSE_* */
-const char *rf_role_name(uint32_t role);   /* enum rf_role */
+/* These functions return the static name of an RF_CAUSE_* or enum rf_role value, or "unknown".
+ */
+const char *rf_cause_name(uint32_t cause);
+const char *rf_role_name(uint32_t role);
 
-/* By bit of RF_WAY_*: how a node was excluded. */
+/*
+ * The names of the methods by which a node can be fenced, indexed by the bit number of
+ * RF_WAY_*.
+ */
 #define RF_EXCLUSION_METHODS 4u
 extern const char *const rf_exclusion_method_names[RF_EXCLUSION_METHODS];
 

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Timings: profiles, inequalities and bounds (the story is in timing.h). */
+/*
+ * Defines the timing profiles, the rules that timings must satisfy, and the resulting failover
+ * bounds. timing.h has a worked example.
+ */
 #include "timing.h"
 
 #include "assert.h"
 
-#define VALUE_MS_MAX 3600000u   /* an hour: larger is a mistake, not a wish */
-#define EPSILON_PPM_MAX 100000u /* 10 % */
+#define VALUE_MS_MAX 3600000u   /* A timing value above one hour is treated as a mistake. */
+#define EPSILON_PPM_MAX 100000u /* The maximum clock drift is 10%. */
 #define PPM 1000000u
 #define RESPONSE_MIN_MS 350u
 #define US_NS 1000u
@@ -14,8 +17,11 @@ _Static_assert(sizeof(struct rf_timing) == RF_TIMING_VALUES * sizeof(uint32_t), 
 _Static_assert(offsetof(struct rf_timing, inflight_ms) == RF_INFLIGHT * sizeof(uint32_t),
 	       "order");
 
-/* In the order of enum rf_timing_value. Grace and in-flight time are no matter of patience:
- * how long a write may be under way does not follow from how quick most of them are. */
+/*
+ * Each profile lists its values in the order of enum rf_timing_value. The grace and in-flight
+ * times do not shrink with the other timeouts, because the typical write latency does not bound
+ * the worst case.
+ */
 const struct rf_timing_profile rf_timing_profiles[RF_PROFILES] = {
 	[RF_PROFILE_FLASH] = {"flash", {10, 30, 250, 200, 150, 30, 1000, 2000, 10000}},
 	[RF_PROFILE_FAST] = {"fast", {100, 350, 1000, 200, 500, 700, 1000, 2000, 10000}},
@@ -26,27 +32,35 @@ const struct rf_timing_profile rf_timing_profiles[RF_PROFILES] = {
 };
 
 const struct rf_timing_row rf_timing_rules[RF_TIMING_RULES] = {
-	[RF_TIMING_ZERO] = {.reason = "what is missing or longer is a mistake, not a wish"},
-	[RF_TIMING_LEASE] = {RF_LEASE, ">=", 3, RF_HEARTBEAT, 2,
-			     "two heartbeats may be lost and a slow disk still renews in time"},
+	[RF_TIMING_ZERO] =
+		{.reason =
+			 "a value of zero or more than an hour is almost certainly a mistake"},
+	[RF_TIMING_LEASE] =
+		{RF_LEASE, ">=", 3, RF_HEARTBEAT, 2,
+		 "the leader must renew in time after two lost heartbeats on a slow disk"},
 	[RF_TIMING_SUSPECT] = {RF_SUSPECT, ">=", 2, RF_HEARTBEAT, 0,
-			       "one lost heartbeat is not a death"},
-	[RF_TIMING_SUSPECT_MAX] = {RF_SUSPECT, "<=", 1, RF_LEASE, 0,
-				   "nobody waits for a lease before suspecting"},
-	[RF_TIMING_ISOLATION] = {RF_ISOLATION, ">=", 1, RF_SUSPECT, 0,
-				 "a leader does not give up before it could be suspected"},
+			       "one lost heartbeat must not start a failover"},
+	[RF_TIMING_SUSPECT_MAX] =
+		{RF_SUSPECT, "<=", 1, RF_LEASE, 0,
+		 "a failed leader must be suspected before its lease expires"},
+	[RF_TIMING_ISOLATION] =
+		{RF_ISOLATION, ">=", 1, RF_SUSPECT, 0,
+		 "an isolated leader must not resign before other nodes could suspect it"},
 	[RF_TIMING_HOLD] = {RF_HOLD, "<=", 1, RF_LEASE, 0,
-			    "held writes do not outlive the patience of peers"},
-	[RF_TIMING_SLOT] = {RF_SLOT_TIMEOUT, ">=", 2, RF_HEARTBEAT, 0,
-			    "a live owner writes its slot while it is watched"},
+			    "writes must not be held longer than other nodes wait for a lease"},
+	[RF_TIMING_SLOT] =
+		{RF_SLOT_TIMEOUT, ">=", 2, RF_HEARTBEAT, 0,
+		 "a running node must write its slot at least once within the timeout"},
 	[RF_TIMING_INFLIGHT] =
 		{RF_INFLIGHT, ">=", 1, RF_LEASE, 0,
-		 "the gate of a dead daemon lets writes pass until its lease ends"},
+		 "the gate of a crashed daemon passes writes until its lease expires"},
 	[RF_TIMING_EPSILON] = {RF_DRIFT, "<=", EPSILON_PPM_MAX, RF_TIMING_VALUES, 0,
-			       "a clock that is further off is broken"},
+			       "a clock with a larger drift is faulty"},
 };
 
-/* strcmp() would be the core's first need of a C library beyond mem*(). */
+/*
+ * Replaces strcmp(), because the protocol core uses only the mem*() functions of the C library.
+ */
 static bool are_strings_equal(const char *a, const char *b)
 {
 	while (*a && *a == *b) {
@@ -79,7 +93,10 @@ static bool are_values_in_range(const struct rf_timing *t)
 	return true;
 }
 
-/* In us (a drift in thousandths of a ppm), so that a round trip can be added. */
+/*
+ * Both sides of the rule are multiplied by 1000, so that a disk round trip in microseconds can
+ * be added to values in milliseconds.
+ */
 bool rf_timing_rule_holds(enum rf_timing_rule rule, const struct rf_timing *t,
 			  uint32_t worst_r_us)
 {
@@ -105,21 +122,30 @@ enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_
 	return RF_TIMING_OK;
 }
 
-/* Others saw the last beat up to a heartbeat before the pause, and suspect it S later. */
+/*
+ * Other nodes saw the last heartbeat up to one heartbeat interval before the pause began, and
+ * suspect the leader one suspect timeout after that heartbeat.
+ */
 uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t)
 {
 	rf_assert(rf_timing_rule_holds(RF_TIMING_SUSPECT, t, 0));
 	return t->suspect_ms - t->heartbeat_ms;
 }
 
-/* The lease runs from the last renewal; rule HOLD. */
+/*
+ * The lease counts from the last renewal, which can be one heartbeat old. The hold time follows
+ * the lease (rule HOLD).
+ */
 uint32_t rf_timing_tolerated_disk_ms(const struct rf_timing *t)
 {
 	rf_assert(rf_timing_rule_holds(RF_TIMING_LEASE, t, 0));
 	return t->lease_ms + t->hold_ms - t->heartbeat_ms;
 }
 
-/* Rule ISOLATION: its time begins when the others have been silent for S. */
+/*
+ * The isolation timeout starts when the other nodes have been silent for the suspect timeout
+ * (rule ISOLATION).
+ */
 uint32_t rf_timing_tolerated_partition_ms(const struct rf_timing *t)
 {
 	return rf_timing_tolerated_pause_ms(t) + t->isolation_ms;
@@ -130,8 +156,10 @@ uint32_t rf_timing_response_timeout_ms(const struct rf_timing *t)
 	return t->suspect_ms > RESPONSE_MIN_MS ? t->suspect_ms : RESPONSE_MIN_MS;
 }
 
-/* Rules EPSILON, GRACE: L·(1+epsilon) + G. A lease in ms times ppm, rounded up to a nanosecond:
- * 1 ms is PPM ns, so the drift of one millisecond is epsilon_ppm nanoseconds. */
+/*
+ * The result is lease * (1 + drift) + grace (rules EPSILON, GRACE). One ppm of a millisecond is
+ * one nanosecond, so lease_ms * epsilon_ppm is the exact drift in nanoseconds.
+ */
 uint64_t rf_timing_expiry_ns(const struct rf_timing *t)
 {
 	_Static_assert(RF_MS_NS == PPM, "a ppm of a millisecond is a nanosecond");
@@ -141,8 +169,10 @@ uint64_t rf_timing_expiry_ns(const struct rf_timing *t)
 	       (uint64_t)t->lease_ms * t->epsilon_ppm;
 }
 
-/* C = 2 network round trips, 4 of the disk, and one back-off: at most a
- * heartbeat when nobody else campaigns. */
+/*
+ * Returns the estimated duration of an election: two network round trips, four disk round trips
+ * and one backoff. The backoff is at most one heartbeat interval if no other node campaigns.
+ */
 static uint64_t estimate_campaign_ns(const struct rf_timing *t, uint32_t r_us, uint32_t rtt_us)
 {
 	return US_NS * (2ull * rtt_us + 4ull * r_us) + RF_MS_NS * t->heartbeat_ms;
@@ -156,7 +186,7 @@ uint64_t rf_timing_failover_expiry_ns(const struct rf_timing *t, uint32_t r_us, 
 	return (elected > expired ? elected : expired) + US_NS * (uint64_t)r_us;
 }
 
-/* One preempt is counted as one round trip of the disk. */
+/* The estimate counts one PREEMPT command as one disk round trip. */
 uint64_t rf_timing_failover_target_ns(const struct rf_timing *t, uint32_t r_us, uint32_t rtt_us)
 {
 	return RF_MS_NS * ((uint64_t)t->suspect_ms + t->heartbeat_ms) +

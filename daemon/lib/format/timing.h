@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Timings: which must be how long, and why.
+ * Defines the timings of a quorum area and the rules that they must satisfy.
  *
- * The story, with the fast profile (HB 100, S 350, L 1000, G 200, drift 1 %),
- * leader A, candidate B, host-side gates only, all in milliseconds:
+ * The following failover from leader A to node B uses only host-side gates and the profile
+ * "fast": heartbeat 100, suspect timeout 350, lease 1000, grace time 200, drift 1%. All times
+ * are in milliseconds.
  *
- *      0  A submits its slot write: "gate open, sequence s". Time is taken now.
- *      2  the write is durable; A reads the claim region; nobody newer.
- *      3  A's gate may stay open until 0 + L = 1000. A dies.
- *    100  (no heartbeat) B has read sequence s at some time t_r in 0..100.
- *    350  S has passed since A was last heard or seen: B suspects A.
- *    352  prevotes; 354 phase 1; 356 phase 2: B owns e+1. From here on a
- *         renewal of A, if A lived, would read B's ballot and end A.
- *    358  B's fresh read still shows s. A's gate is shut at t_r + L(1+eps), its
- *         last write is on the medium or dead G later: 100 + 1010 + 200 = 1310.
- *   1310  B opens. With a target-side fence B would have opened at about 360.
+ *      0  A reads its clock and submits a slot write with "gate open" and sequence number s.
+ *      2  The write is durable. A reads the claim region and finds no newer claim.
+ *      3  A's gate may stay open until 0 + lease = 1000. A crashes.
+ *    100  A's next heartbeat is missing. B has read sequence number s by this time.
+ *    350  A has been silent for the suspect timeout, so B suspects A.
+ *    356  B owns the next epoch, after the prevote (352) and Paxos phases 1 (354) and 2 (356).
+ *         If A were running, its next renewal would find B's ballot and end its leadership.
+ *    358  B reads A's slot again and still finds s. A's gate closes one lease plus drift after
+ *         B first read s, and its last write ends one grace time later: 100 + 1010 + 200.
+ *   1310  B opens its gate. With a fence at the storage, B would have opened at about 360.
  *
- * Each row of rf_timing_rules keeps one sentence of that story true.
+ * Each row of rf_timing_rules is a condition that this sequence depends on.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_TIMING_H
 #define RF_DAEMON_LIB_FORMAT_TIMING_H
@@ -25,7 +26,7 @@
 
 #define RF_MS_NS 1000000ull
 
-/* The quickest first. */
+/* The timing profiles, from the fastest failover to the slowest. */
 enum rf_profile {
 	RF_PROFILE_FLASH,
 	RF_PROFILE_FAST,
@@ -35,8 +36,10 @@ enum rf_profile {
 };
 #define RF_PROFILE_NAMES "flash, fast, san or multipath"
 
-/* Rule STOP_BOUND: how long a lease is renewed for work that is stopping. This is the default
- * of systemd's TimeoutStopSec. */
+/*
+ * The daemon renews a lease for at most this long while the leader's services are stopping
+ * (rule STOP_BOUND). The value is the default of systemd's TimeoutStopSec.
+ */
 #define RF_STOP_MAX_MS 90000u
 
 struct rf_timing_profile {
@@ -45,10 +48,12 @@ struct rf_timing_profile {
 };
 extern const struct rf_timing_profile rf_timing_profiles[RF_PROFILES];
 
-/* The values of a profile; false if there is no such name. */
+/*
+ * Copies the timings of the named profile to `out`. Returns false if there is no such profile.
+ */
 bool rf_timing_profile(const char *name, struct rf_timing *out);
 
-/* The values of struct rf_timing, in its order. */
+/* Identifies the members of struct rf_timing, in the order of their declaration. */
 enum rf_timing_value {
 	RF_HEARTBEAT,
 	RF_SUSPECT,
@@ -58,7 +63,7 @@ enum rf_timing_value {
 	RF_ISOLATION,
 	RF_SLOT_TIMEOUT,
 	RF_INFLIGHT,
-	RF_DRIFT, /* in ppm, all others in ms */
+	RF_DRIFT, /* The drift is in ppm. All other values are in milliseconds. */
 	RF_TIMING_VALUES,
 };
 static inline uint32_t rf_timing_get(const struct rf_timing *t, enum rf_timing_value value)
@@ -68,7 +73,7 @@ static inline uint32_t rf_timing_get(const struct rf_timing *t, enum rf_timing_v
 
 enum rf_timing_rule {
 	RF_TIMING_OK = 0,
-	RF_TIMING_ZERO, /* each value is above zero and, but for the drift, at most an hour */
+	RF_TIMING_ZERO, /* Every value must be above zero, and every time at most one hour. */
 	RF_TIMING_LEASE,
 	RF_TIMING_SUSPECT,
 	RF_TIMING_SUSPECT_MAX,
@@ -80,8 +85,10 @@ enum rf_timing_rule {
 	RF_TIMING_RULES,
 };
 
-/* left >= times * right + trips * (one disk round trip), or with <=. `times` alone is the
- * bound where right is RF_TIMING_VALUES. */
+/*
+ * Describes the timing rule `left op times * right + trips * disk round trip`, where op is ">="
+ * or "<=". If `right` is RF_TIMING_VALUES, the bound is the constant `times`.
+ */
 struct rf_timing_row {
 	enum rf_timing_value left;
 	const char *op;
@@ -90,35 +97,49 @@ struct rf_timing_row {
 	uint32_t trips;
 	const char *reason;
 };
-/* What the check, its texts (tools/cli/timing_text.h) and ringfence-timing(7) have in common.
+/*
+ * The table of timing rules. The validation, its messages (tools/cli/timing_text.h) and
+ * ringfence-timing(7) are all based on this table.
  */
 extern const struct rf_timing_row rf_timing_rules[RF_TIMING_RULES];
 
-/* worst_r_us: the worst disk round trip that was measured, 0 = unknown. */
+/*
+ * Returns true if the timings satisfy one rule. `worst_r_us` is the highest measured disk round
+ * trip, or 0 if it is unknown.
+ */
 bool rf_timing_rule_holds(enum rf_timing_rule rule, const struct rf_timing *t,
 			  uint32_t worst_r_us);
-/* The first rule that does not hold, or RF_TIMING_OK. */
+/* Returns the first timing rule that is violated, or RF_TIMING_OK. */
 enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_us);
 
 /*
- * What a leader bears: a fault of that length, right after a good beat, costs no leadership.
- * A host that stands still, a disk that does not answer, a network that is cut while others
- * hear each other. (Lost heartbeats alone are made up for by the slots.)
+ * These functions return the longest fault that a leader survives: a pause of its host, an
+ * unresponsive disk, and a network partition in which the other nodes still reach each other.
+ * Lost network heartbeats alone do not end a leadership, because the slots also carry
+ * heartbeats.
  */
 uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t);
 uint32_t rf_timing_tolerated_disk_ms(const struct rf_timing *t);
 uint32_t rf_timing_tolerated_partition_ms(const struct rf_timing *t);
 
-/* S, but for what does not become quicker with it: an array needs 100 to 200 ms for the
- * commands of a takeover, and people are not told of every hiccup. */
+/*
+ * Returns the suspect timeout, but at least 350 ms. This timeout is for operations that do not
+ * become faster with shorter timings. An array needs 100 to 200 ms for the commands of a
+ * takeover, and brief delays should not be logged.
+ */
 uint32_t rf_timing_response_timeout_ms(const struct rf_timing *t);
 
-/* How long after first reading a sequence number its lease and grace have
- * passed on any clock that drifts by less than epsilon. Rounded up. */
+/*
+ * Returns how long a node must wait, after it first reads a slot's sequence number, until the
+ * corresponding lease and grace time have passed. The result allows for the maximum clock
+ * drift.
+ */
 uint64_t rf_timing_expiry_ns(const struct rf_timing *t);
 
-/* Worst failover after a crash, by expiry and with a target-side fence.
- * r_us: one disk round trip, rtt_us: one network round trip. */
+/*
+ * These functions return the worst failover time after a crash, by lease expiry and with a
+ * fence at the storage. `r_us` is one disk round trip, and `rtt_us` is one network round trip.
+ */
 uint64_t rf_timing_failover_expiry_ns(const struct rf_timing *t, uint32_t r_us,
 				      uint32_t rtt_us);
 uint64_t rf_timing_failover_target_ns(const struct rf_timing *t, uint32_t r_us,

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Bytes that are to be text, see utf8.h. */
+/* Converts arbitrary bytes to valid and printable UTF-8. See utf8.h. */
 #include <stddef.h>
 #include <stdint.h>
 
 #include "utf8.h"
 
-/* Bytes of the character that begins here, 0 = none does (RFC 3629, section 4): the shortest
- * form, no surrogates, nothing above U+10FFFF. */
+/*
+ * Returns the length of the UTF-8 character at `p`, or 0 if it is invalid. Overlong forms,
+ * surrogates and values above U+10FFFF are invalid (RFC 3629, section 4).
+ */
 static size_t get_utf8_char_length(const uint8_t *p)
 {
 	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
@@ -14,7 +16,7 @@ static size_t get_utf8_char_length(const uint8_t *p)
 	uint32_t code = n < 2 ? *p : *p & (0x7fu >> n);
 
 	for (size_t i = 1; i < n; i++) {
-		if ((p[i] & 0xc0) != 0x80) /* the end of the text, too */
+		if ((p[i] & 0xc0) != 0x80) /* This test also detects the terminating NUL. */
 			return 0;
 		code = code << 6 | (p[i] & 0x3f);
 	}
@@ -36,7 +38,8 @@ char *rf_utf8_sanitize(char *text)
 char *rf_utf8_make_printable(char *text)
 {
 	for (uint8_t *p = (uint8_t *)rf_utf8_sanitize(text); *p; p++) {
-		if (*p == 0xc2 && p[1] < 0xa0) /* U+0080 to U+009F: ECMA-48, section 5.3 */
+		/* U+0080 to U+009F are control characters (ECMA-48, section 5.3). */
+		if (*p == 0xc2 && p[1] < 0xa0)
 			p[0] = p[1] = '?';
 		else if (*p < 0x20 || *p == 0x7f)
 			*p = '?';

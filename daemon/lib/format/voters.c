@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The quorum rule and its voters, see voters.h. */
+/* Warns about a set of voters that cannot tolerate the loss of one node. See voters.h. */
 #include "voters.h"
 
 const char *rf_voters_warning(const struct rf_super *s)
@@ -9,11 +9,9 @@ const char *rf_voters_warning(const struct rf_super *s)
 	if (s->quorum != RF_QUORUM_MAJORITY || s->id.nodes < 2 || voters > 2)
 		return NULL;
 	if (voters == 2)
-		return "two nodes vote, and quorum = majority needs both: while one is away "
-		       "nobody "
-		       "can take over. `ringfence format --quorum survivors` lets the other go "
-		       "on; so does a third node that votes";
-	return "one node alone votes: while it is away nobody can take over. Let more nodes "
-	       "vote "
-	       "(`ringfence format --voters`)";
+		return "The cluster has two voters, and the quorum rule 'majority' requires "
+		       "both. If either node is down, no failover is possible. Run `ringfence "
+		       "change --quorum survivors`, or add a third voter.";
+	return "The cluster has only one voter. If that node is down, no failover is possible. "
+	       "Add voters with `ringfence change --voters`.";
 }

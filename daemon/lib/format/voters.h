@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Does the quorum rule of an area let anybody lead when a voter is away? */
+/* Checks whether the quorum rule of an area allows an election while one voter is down. */
 #ifndef RF_DAEMON_LIB_FORMAT_VOTERS_H
 #define RF_DAEMON_LIB_FORMAT_VOTERS_H
 
 #include "codec.h"
 
-/* NULL: it does. Else what happens then, and what to choose instead. */
+/*
+ * Returns a warning with the remedy if the loss of one voter would prevent a failover, and
+ * otherwise NULL.
+ */
 const char *rf_voters_warning(const struct rf_super *super);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The clocks. Leases and limits count on the boot clock, which runs on while the host
- * sleeps and is never set; the wall clock is for people only. Nanoseconds.
+ * Reads the system clocks. Leases and timeouts use CLOCK_BOOTTIME, which continues during
+ * suspend and cannot be set. The wall clock is used for timestamps that users see.
  */
 #ifndef RF_DAEMON_LIB_SYS_CLOCK_H
 #define RF_DAEMON_LIB_SYS_CLOCK_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who may write what is obeyed, see file_permissions.h. */
+/* Checks which users can modify a trusted file. See file_permissions.h. */
 #include <errno.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -13,7 +13,10 @@
 #include "ringfence/error.h"
 #include "file_permissions.h"
 
-/* Scripts run as the user that [hooks] names, who is not obeyed for that. */
+/*
+ * The trusted user is the one that started the daemon. Hooks can run as the user in [hooks],
+ * but files of that user are not trusted.
+ */
 static uid_t startup_uid;
 
 __attribute__((constructor)) static void save_startup_uid(void)
@@ -28,22 +31,23 @@ static enum rf_writers check_path_writers(const char *path, bool is_parent, char
 	mode_t sticky;
 
 	if (stat(path, &st) < 0)
-		return rf_errmsg(why, bytes, RF_WRITERS_WORLD, "%s: %s", path,
+		return rf_errmsg(why, bytes, RF_WRITERS_WORLD,
+				 "%s: Failed to check the permissions: %s", path,
 				 rf_error_text(errno));
-	/* In a sticky directory nobody can replace what root owns there. */
+	/* In a sticky directory, other users cannot replace a file that root owns. */
 	sticky = is_parent && S_ISDIR(st.st_mode) ? st.st_mode & S_ISVTX : 0;
 	if (st.st_mode & S_IWOTH && !sticky)
 		return rf_errmsg(why, bytes, RF_WRITERS_WORLD,
-				 "%s: writable by everybody (mode %04o, bit 0002)", path,
-				 (unsigned)st.st_mode & 07777);
+				 "%s is world-writable (mode %04o). Run `chmod o-w` on it",
+				 path, (unsigned)st.st_mode & 07777);
 	if (st.st_uid != 0 && st.st_uid != startup_uid)
 		return rf_errmsg(why, bytes, RF_WRITERS_NON_ROOT,
-				 "%s: owned by uid %u: must be owned by root", path,
+				 "%s is owned by uid %u, but must be owned by root", path,
 				 (unsigned)st.st_uid);
 	if (st.st_mode & S_IWGRP && (!is_parent || (!sticky && st.st_gid != 0)))
 		return rf_errmsg(why, bytes, RF_WRITERS_NON_ROOT,
-				 "%s: writable by its group (mode %04o, bit 0020)", path,
-				 (unsigned)st.st_mode & 07777);
+				 "%s is group-writable (mode %04o). Run `chmod g-w` on it",
+				 path, (unsigned)st.st_mode & 07777);
 	return RF_WRITERS_ROOT;
 }
 
@@ -53,7 +57,8 @@ enum rf_writers rf_check_file_writers(const char *path, char *why, size_t bytes)
 	enum rf_writers widest, writers;
 
 	if (!realpath(path, real))
-		return rf_errmsg(why, bytes, RF_WRITERS_WORLD, "%s: %s", path,
+		return rf_errmsg(why, bytes, RF_WRITERS_WORLD,
+				 "%s: Failed to resolve the path: %s", path,
 				 rf_error_text(errno));
 	widest = check_path_writers(real, false, why, bytes);
 	while (real[1]) {

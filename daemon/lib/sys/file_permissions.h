@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who may write a file that this daemon obeys: its configuration, its hooks. What they name
- * runs as root.
+ * Checks which users can modify a file that the daemon trusts, such as its configuration or a
+ * hook. The commands in these files run as root.
  */
 #ifndef RF_DAEMON_LIB_SYS_FILE_PERMISSIONS_H
 #define RF_DAEMON_LIB_SYS_FILE_PERMISSIONS_H
@@ -9,12 +9,15 @@
 #include <stddef.h>
 
 enum rf_writers {
-	RF_WRITERS_ROOT,     /* or the user that the daemon was started as */
-	RF_WRITERS_NON_ROOT, /* another user, or a group */
-	RF_WRITERS_WORLD,    /* or it cannot be told */
+	RF_WRITERS_ROOT,     /* Only root, or the user that started the daemon, can write. */
+	RF_WRITERS_NON_ROOT, /* Another user or a group can write. */
+	RF_WRITERS_WORLD,    /* Any user can write, or the permissions cannot be determined. */
 };
 
-/* Of the file and of every directory above it. why: which one, and what lets them. */
+/*
+ * Returns the widest set of users that can write to the file or to any directory above it.
+ * Unless the result is RF_WRITERS_ROOT, `why` names the path and the permission responsible.
+ */
 enum rf_writers rf_check_file_writers(const char *path, char *why, size_t bytes);
 
 #endif

@@ -43,7 +43,7 @@ int rf_helper_start(struct rf_helper *h, const char *name, void (*work)(void *ar
 		prctl(PR_SET_NAME, name);
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		if (getppid() != daemon)
-			_exit(1); /* it died before the line above */
+			_exit(1); /* The daemon exited before PR_SET_PDEATHSIG took effect. */
 		dup2(pair[1], 3);
 		close_range(4, ~0u, 0);
 		work(arg, 3);
@@ -56,8 +56,6 @@ int rf_helper_start(struct rf_helper *h, const char *name, void (*work)(void *ar
 	h->fd = rc ? -1 : pair[0];
 	return rc;
 }
-
-/* ---- packets ---- */
 
 union fd_control_message {
 	char buffer[CMSG_SPACE(RF_HELPER_FDS * sizeof(int))];
@@ -111,11 +109,9 @@ bool rf_packet_receive(int socket, void *packet, size_t bytes)
 	return recv(socket, packet, bytes, 0) == (ssize_t)bytes;
 }
 
-/* ---- the serving loop ---- */
-
 static void clear_reply(struct rf_helper_server *s)
 {
-	explicit_bzero(s->reply, s->reply_bytes); /* a reply may contain keys */
+	explicit_bzero(s->reply, s->reply_bytes); /* A reply may contain keys. */
 	for (unsigned i = 0; i < RF_HELPER_FDS; i++)
 		s->fd[i] = -1;
 }

@@ -18,11 +18,9 @@
  * libexec, or else the bare name. The result is valid until the next call. */
 const char *rf_helper_path(const char *name);
 
-/* ---- processes ---- */
-
 struct rf_helper {
-	pid_t pid; /* 0 = there is no child process to reap */
-	int fd;    /* the daemon's end of the socket pair, -1 = closed */
+	pid_t pid; /* The PID is 0 if there is no child process to reap. */
+	int fd;    /* The daemon's end of the socket pair, or -1 if it is closed. */
 };
 
 /*
@@ -32,9 +30,7 @@ struct rf_helper {
 int rf_helper_start(struct rf_helper *h, const char *name, void (*work)(void *arg, int socket),
 		    void *arg);
 
-/* ---- packets ---- */
-
-#define RF_HELPER_FDS 2u /* maximum number of descriptors in one packet */
+#define RF_HELPER_FDS 2u /* The maximum number of descriptors in one packet. */
 
 /* Sends a packet without blocking. Returns 0, -EAGAIN if the socket is full, or -errno. */
 int rf_packet_try_send(int socket, const void *packet, size_t bytes);
@@ -46,28 +42,31 @@ ssize_t rf_packet_try_receive(int socket, void *packet, size_t bytes, int *fd, u
 /* Waits for a packet. Returns false if the peer closed the socket or the packet is short. */
 bool rf_packet_receive(int socket, void *packet, size_t bytes);
 
-/* ---- the serving loop, in the helper process ---- */
-
 struct rf_helper_request {
-	uint32_t key;   /* the object that the request is about, such as a volume index */
-	uint32_t flags; /* defined by each helper */
-	uint64_t value; /* defined by each helper */
+	/* The key identifies the object of the request, such as a volume index. */
+	uint32_t key;
+	/* Each helper defines the meaning of `flags` and `value`. */
+	uint32_t flags;
+	uint64_t value;
 };
 
 struct rf_helper_server {
-	/* Set by the caller. */
+	/* The caller sets the members from `socket` to `after_reply`. */
 	int socket;
 	void *ctx;
-	void *reply; /* zeroed before each request and after each packet */
+	void *reply; /* The reply buffer is zeroed before each request and after each packet. */
 	size_t reply_bytes;
-	/* Fills in `reply` and, from index 0, `fd`. */
+	/* Handles a request by filling in `reply` and, from index 0, `fd`. */
 	void (*handle)(struct rf_helper_server *server,
 		       const struct rf_helper_request *request);
-	/* Optional. Does work that must not delay the reply. */
+	/* This optional callback does work that must not delay the reply. */
 	void (*after_reply)(void *ctx, const struct rf_helper_request *request);
 
-	int fd[RF_HELPER_FDS]; /* sent with the reply and then closed, -1 = none */
-	bool has_failed;       /* a packet could not be sent */
+	/*
+	 * These descriptors are sent with the reply and then closed. -1 marks an unused entry.
+	 */
+	int fd[RF_HELPER_FDS];
+	bool has_failed; /* A reply could not be sent. */
 };
 
 /* Answers requests in order, until the daemon closes the socket or a reply cannot be sent. */

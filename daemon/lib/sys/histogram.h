@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A histogram of times, with the bounds that all of them share. */
+/* Defines a histogram of durations. All histograms use the same bucket bounds. */
 #ifndef RF_DAEMON_LIB_SYS_HISTOGRAM_H
 #define RF_DAEMON_LIB_SYS_HISTOGRAM_H
 
@@ -8,7 +8,8 @@
 #include "ringfence/metrics.h"
 
 struct rf_histogram {
-	uint64_t bucket[RF_METRIC_BOUNDS + 1]; /* not summed up; the last is above all bounds */
+	/* The counts are not cumulative. The last bucket counts values above all bounds. */
+	uint64_t bucket[RF_METRIC_BOUNDS + 1];
 	uint64_t sum_ns;
 };
 

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The youngest calls that have no fallback, with the versions of their manual pages:
+ * Checks for the newest system calls that have no fallback. The kernel versions are from the
+ * manual pages of the calls.
  *
- *   close_range         5.9   or hooks and helpers would keep the daemon's disks and sockets
- *   pidfd_open          5.3   or neither a hook nor a fencer that hangs could be ended
- *   pidfd_send_signal   5.1
+ *   close_range         5.9   keeps hooks and helpers from inheriting disks and sockets
+ *   pidfd_open          5.3   is needed to kill a hung hook or fencer
+ *   pidfd_send_signal   5.1   is needed for the same purpose
  *
- * The rest is older (IPV6_MULTICAST_ALL 4.20, MADV_WIPEONFORK 4.14, RWF_DSYNC 4.7), or done
- * without (io_uring, clone3, cgroup.kill, diskseq).
+ * Other features are older (IPV6_MULTICAST_ALL 4.20, MADV_WIPEONFORK 4.14, RWF_DSYNC 4.7) or
+ * optional (io_uring, clone3, cgroup.kill, diskseq).
  */
 #include <errno.h>
 #include <stdio.h>
@@ -16,13 +17,19 @@
 #include "pidfd.h"
 #include "ringfence/error.h"
 
-/* Any other error is about the arguments: the call is there. */
+/*
+ * Returns true if a system call is missing or blocked. Any other error refers to the arguments,
+ * which shows that the call is available.
+ */
 static bool is_syscall_unavailable(int rc)
 {
 	return rc < 0 && (errno == ENOSYS || errno == EPERM);
 }
 
-/* With arguments that are wrong, so that nothing is done. */
+/*
+ * Returns the name of the first unavailable system call, or NULL. The calls use invalid
+ * arguments, so that they have no effect.
+ */
 static const char *find_missing_syscall(void)
 {
 	if (is_syscall_unavailable(close_range(1, 0, 0)))
@@ -39,8 +46,8 @@ bool rf_kernel_lacks_syscall(char *err, size_t err_bytes)
 
 	if (call)
 		snprintf(err, err_bytes,
-			 "%s(2) is refused here (%s): Linux 5.9 or later is needed, and a "
-			 "seccomp filter has to let it through",
+			 "The system call %s(2) is unavailable: %s. Use Linux 5.9 or later, "
+			 "and allow this call in any seccomp filter.",
 			 call, rf_error_text(errno));
 	return call != NULL;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the daemon cannot do without. It is tried, not read from the version: distributions
- * bring calls back to old kernels, and containers keep them from new ones.
+ * Checks for the system calls that the daemon requires. The check tries each call instead of
+ * reading the kernel version, because distributions backport calls and containers can block
+ * them.
  */
 #ifndef RF_DAEMON_LIB_SYS_KERNEL_FEATURES_H
 #define RF_DAEMON_LIB_SYS_KERNEL_FEATURES_H
@@ -9,7 +10,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* True: err names the call that is missing, and what to do. */
+/*
+ * Returns true if a required system call is unavailable. `err` then names the call and the
+ * remedy.
+ */
 bool rf_kernel_lacks_syscall(char *err, size_t err_bytes);
 
 #endif

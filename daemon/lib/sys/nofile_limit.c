@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The limit of open files, see nofile_limit.h. */
+/* Raises and restores the limit on open files. See nofile_limit.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/resource.h>
 
 #include "nofile_limit.h"
 
-static rlim_t saved_soft_limit; /* as it was; 0 = it was not raised */
+static rlim_t saved_soft_limit; /* The original soft limit, or 0 if the limit was not raised. */
 
 int rf_nofile_limit_raise(unsigned need, char *err, size_t bytes)
 {
@@ -15,16 +15,17 @@ int rf_nofile_limit_raise(unsigned need, char *err, size_t bytes)
 	if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
 		return 0;
 	if (limit.rlim_max < need) {
-		snprintf(
-			err, bytes,
-			"%llu files may be open, %u are needed: raise LimitNOFILE (ulimit -Hn)",
-			(unsigned long long)limit.rlim_max, need);
+		snprintf(err, bytes,
+			 "The open file limit is %llu, but %u descriptors are needed. Raise "
+			 "LimitNOFILE in the unit, or `ulimit -Hn`.",
+			 (unsigned long long)limit.rlim_max, need);
 		return -EMFILE;
 	}
 	if (limit.rlim_cur < limit.rlim_max)
 		saved_soft_limit = limit.rlim_cur;
 	limit.rlim_cur = limit.rlim_max;
-	setrlimit(RLIMIT_NOFILE, &limit); /* up to the hard limit everybody may */
+	/* Raising the soft limit to the hard limit needs no privilege. */
+	setrlimit(RLIMIT_NOFILE, &limit);
 	return 0;
 }
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* pidfd_open(2) and pidfd_send_signal(2): glibc has them since 2.36, and RHEL 9 has 2.34. */
+/*
+ * Provides pidfd_open(2) and pidfd_send_signal(2) for older C libraries. glibc added them in
+ * 2.36, and RHEL 9 has 2.34.
+ */
 #ifndef RF_DAEMON_LIB_SYS_PIDFD_H
 #define RF_DAEMON_LIB_SYS_PIDFD_H
 

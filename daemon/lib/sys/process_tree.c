@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A tree of processes: its cgroup, and what /proc says is below a process. */
+/*
+ * Tracks and signals a process tree through its cgroup and through /proc. See process_tree.h.
+ */
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/sched.h>
@@ -14,14 +16,13 @@
 
 #include "process_tree.h"
 
-#define DEPTH_MAX 4096 /* of a tree; whoever forks and ends for ever leads no further */
+/* The depth limit ends the search even if processes keep forking and exiting. */
+#define DEPTH_MAX 4096
 #define SCANS_MAX 8
 
-/* ---- cgroup ---- */
-
 /*
- * Where version 2 is mounted, "" = nowhere. Looked up once a process: hosts with containers
- * have thousands of mounts.
+ * Returns the mount point of cgroup v2, or "" if it is not mounted. The result is cached,
+ * because hosts with containers can have thousands of mounts.
  */
 static const char *find_cgroup_mount(void)
 {
@@ -39,7 +40,10 @@ static const char *find_cgroup_mount(void)
 	return mount;
 }
 
-/* Which of its groups is ours. */
+/*
+ * Writes the directory of this process's cgroup to `path`. Returns false if it cannot be
+ * determined.
+ */
 static bool get_own_cgroup(char *path, size_t bytes)
 {
 	const char *mount = find_cgroup_mount();
@@ -87,8 +91,9 @@ void rf_tree_create(struct rf_tree *t, const char *name)
 }
 
 /*
- * clone(2), CLONE_INTO_CGROUP: whoever moves there later waits until every CPU of the host has
- * passed a quiet state (cgroup_threadgroup_rwsem), which takes longer than most hooks do.
+ * Forks a child directly into a cgroup with CLONE_INTO_CGROUP (clone(2)). Moving a process
+ * afterwards waits for an RCU grace period (cgroup_threadgroup_rwsem), which takes longer than
+ * most hooks run.
  */
 static pid_t clone_into_cgroup(const char *cgroup)
 {
@@ -110,9 +115,11 @@ pid_t rf_tree_fork(const struct rf_tree *t)
 
 	if (pid >= 0)
 		return pid;
-	pid = fork(); /* before Linux 5.7, or a filter of system calls */
+	pid = fork(); /* clone3() is unavailable before Linux 5.7, or seccomp blocks it. */
 	if (pid == 0 && *t->cgroup)
-		(void)!write_cgroup_file(t, "cgroup.procs", "0"); /* /proc finds us as well */
+		(void)!write_cgroup_file(t, "cgroup.procs",
+					 "0"); /* If this write fails, the process can still be
+						  found through /proc. */
 	return pid;
 }
 
@@ -127,7 +134,8 @@ bool rf_tree_is_empty(const struct rf_tree *t)
 	snprintf(path, sizeof(path), "%s/cgroup.events", t->cgroup);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
-		return true; /* somebody removed it: that needs it empty */
+		return true; /* The cgroup was removed, which is possible only when it is empty.
+			      */
 	n = read(fd, text, sizeof(text) - 1);
 	close(fd);
 	return n <= 0 || !strstr(text, "populated 1");
@@ -139,8 +147,6 @@ void rf_tree_destroy(struct rf_tree *t)
 		rmdir(t->cgroup);
 	*t->cgroup = 0;
 }
-
-/* ---- /proc ---- */
 
 struct pid_list {
 	pid_t *pid;
@@ -154,7 +160,7 @@ static void append_pid(struct pid_list *p, pid_t pid)
 		pid_t *at = realloc(p->pid, capacity * sizeof(*at));
 
 		if (!at)
-			return; /* found when it is looked for again */
+			return; /* The next scan finds the omitted process. */
 		p->pid = at;
 		p->capacity = capacity;
 	}
@@ -174,7 +180,10 @@ static pid_t read_parent_pid(pid_t pid)
 	n = read(fd, text, sizeof(text) - 1);
 	close(fd);
 	text[n > 0 ? n : 0] = 0;
-	/* "PID (name) STATE PPID": a name may hold anything, so from its end */
+	/*
+	 * The format is "PID (name) STATE PPID". The name can contain any character, so search
+	 * for the last parenthesis.
+	 */
 	end = strrchr(text, ')');
 	return end && strlen(end) > 4 ? (pid_t)atoi(end + 4) : -1;
 }
@@ -189,7 +198,10 @@ static bool is_descendant(pid_t pid, pid_t root)
 	return false;
 }
 
-/* Each thread has children of its own. */
+/*
+ * Adds the children of a process to the list. The kernel lists the children of each thread
+ * separately.
+ */
 static void add_children(struct pid_list *p, pid_t parent)
 {
 	char path[320];
@@ -215,7 +227,10 @@ static void add_children(struct pid_list *p, pid_t parent)
 		closedir(tasks);
 }
 
-/* What takes as long as the host has processes: only for kernels that list no children. */
+/*
+ * Finds the descendants of `root` by reading every process in /proc. This is slow on a busy
+ * host, so it is used only if the kernel does not list the children of a process.
+ */
 static void scan_proc_for_descendants(struct pid_list *p, pid_t root)
 {
 	DIR *dir = opendir("/proc");
@@ -236,7 +251,8 @@ static void collect_descendants(struct pid_list *p, pid_t root)
 	size_t generation;
 
 	p->count = 0;
-	if (access("/proc/thread-self/children", F_OK) != 0) { /* CONFIG_PROC_CHILDREN */
+	/* This file exists only with CONFIG_PROC_CHILDREN. */
+	if (access("/proc/thread-self/children", F_OK) != 0) {
 		scan_proc_for_descendants(p, root);
 		return;
 	}
@@ -251,7 +267,10 @@ static void collect_descendants(struct pid_list *p, pid_t root)
 	}
 }
 
-/* By a descriptor of the process: the number may be somebody else's by now. */
+/*
+ * Signals a process if it is still a descendant of `root`. The signal goes through a pidfd,
+ * because the PID may have been reused since the scan.
+ */
 static void signal_descendant(pid_t pid, pid_t root, int sig)
 {
 	int fd = (int)syscall(SYS_pidfd_open, pid, 0);
@@ -270,8 +289,10 @@ void rf_tree_signal(const struct rf_tree *t, pid_t root, pid_t except_pgid, int 
 
 	if (sig == SIGKILL && *t->cgroup)
 		(void)!write_cgroup_file(t, "cgroup.kill", "1");
-	/* A child that ends while the kernel lists it can hide its brothers (proc(5)):
-	 * looked at until two looks agree. */
+	/*
+	 * A child that exits while the kernel lists the children can hide its siblings
+	 * (proc(5)). Repeat the scan until two scans find the same number of processes.
+	 */
 	for (int scan = 0; root && scan < SCANS_MAX; scan++) {
 		before = found.count;
 		collect_descendants(&found, root);

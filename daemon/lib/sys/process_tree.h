@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Everything that a process started, wherever it went: children that left group and
- * session with setsid(2) included. For the hook runner and for `ringfence run`.
+ * Tracks all descendants of a process, including those that left its process group and session
+ * with setsid(2). The hook runner and `ringfence run` use this module.
  *
- * Two nets. A subreaper above the tree adopts whoever loses his parent, so that all
- * of it stays below one process and is found in /proc. And where the host lets us
- * make one, a cgroup (version 2): it names its members exactly, and cgroup.kill ends
- * them in one stroke, also those that fork faster than one can look.
+ * Two mechanisms work together. A subreaper above the tree adopts orphaned processes, so that
+ * all descendants stay below one process and can be found in /proc. If the host allows it, the
+ * tree also gets a cgroup (version 2). cgroup.kill kills all members atomically, even processes
+ * that fork faster than /proc can be scanned.
  */
 #ifndef RF_DAEMON_LIB_SYS_PROCESS_TREE_H
 #define RF_DAEMON_LIB_SYS_PROCESS_TREE_H
@@ -17,22 +17,32 @@
 #define RF_TREE_PATH_BYTES 512u
 
 struct rf_tree {
-	char cgroup[RF_TREE_PATH_BYTES]; /* "" = none can be made here */
+	/* The directory of the tree's cgroup, or "" if no cgroup could be created. */
+	char cgroup[RF_TREE_PATH_BYTES];
 };
 
-/* Makes a cgroup of this name below our own, if that is possible. */
+/* Creates a cgroup with this name below the caller's cgroup, if the host allows it. */
 void rf_tree_create(struct rf_tree *tree, const char *name);
-/* Refer to the tree that another process of the same cgroup has begun under this name. */
+/*
+ * Refers `tree` to the cgroup that another process in the caller's cgroup created with this
+ * name.
+ */
 void rf_tree_find(struct rf_tree *tree, const char *name);
-/* fork(2), from a process with one thread; the child is the tree's first. */
+/*
+ * Forks the first process of the tree, and returns as fork(2) does. The caller must be
+ * single-threaded.
+ */
 pid_t rf_tree_fork(const struct rf_tree *tree);
-/* To all below `root` (0 = it is gone), but not to root itself, nor to the members of process
- * group `except_pgid` (0 = none). SIGKILL goes through the cgroup, too. To be repeated until
- * nothing is left. What it costs depends on the tree, not on the host. */
+/*
+ * Sends a signal to all descendants of `root`, except members of the process group
+ * `except_pgid`. Pass 0 for `root` if it has exited, and 0 for `except_pgid` to exempt no
+ * group. SIGKILL is also sent through the cgroup. Repeat the call until no process is left. The
+ * cost depends on the size of the tree, not on the number of processes on the host.
+ */
 void rf_tree_signal(const struct rf_tree *tree, pid_t root, pid_t except_pgid, int sig);
-/* True also when there is no cgroup to ask. */
+/* Returns true if the tree's cgroup has no processes, or if the tree has no cgroup. */
 bool rf_tree_is_empty(const struct rf_tree *tree);
-/* Removes the cgroup; it must be empty. */
+/* Removes the tree's cgroup, which must be empty. */
 void rf_tree_destroy(struct rf_tree *tree);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Memory for keys, see secret.h. */
+/* Allocates protected memory for cryptographic keys. See secret.h. */
 #include <string.h>
 #include <sys/mman.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Memory for keys: no core dump has it, and a process that is forked finds zeros there. A
- * helper that needs a key reads the file itself.
+ * Allocates memory for cryptographic keys. The memory is excluded from core dumps and is zeroed
+ * in forked children. A helper process that needs a key reads the key file itself.
  */
 #ifndef RF_DAEMON_LIB_SYS_SECRET_H
 #define RF_DAEMON_LIB_SYS_SECRET_H
@@ -9,10 +9,15 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Zeroed. NULL: there is no memory, or the kernel cannot keep it to itself. */
+/*
+ * Allocates zeroed memory for keys. Returns NULL if memory is exhausted or the kernel cannot
+ * protect the memory.
+ */
 void *rf_secret_new(size_t bytes);
-/* For who goes on as a child of its own: on before it forks, off in the child. 0, or -1 with
- * errno. */
+/*
+ * Controls whether a forked child inherits the keys. A process that continues as its own child
+ * enables this before the fork and disables it in the child. Returns 0, or -1 with errno set.
+ */
 int rf_secret_set_inherited(void *secret, size_t bytes, bool on);
 void rf_secret_free(void *secret, size_t bytes);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One line of a file, see sysfs.h. */
+/* Reads one line from a file in sysfs or procfs. */
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Events of the kernel, see uevents.h. */
+/* Receives device events (uevents) from the kernel. See uevents.h. */
 #include <errno.h>
 #include <linux/netlink.h>
 #include <string.h>
@@ -8,7 +8,8 @@
 
 #include "uevents.h"
 
-#define KERNEL_GROUP 1u /* of NETLINK_KOBJECT_UEVENT; udev's own is 2 */
+#define KERNEL_GROUP 1u /* The kernel sends uevents to this netlink group. udev uses group 2. \
+			 */
 #define EVENT_BYTES 8192
 
 int rf_uevents_open(void)
@@ -35,9 +36,9 @@ bool rf_uevents_drain(int fd, bool (*wanted)(const char *event, size_t bytes), b
 		ssize_t n = recvfrom(fd, event, sizeof(event), MSG_DONTWAIT,
 				     (struct sockaddr *)&from, &from_bytes);
 
+		/* Only messages from the kernel have the sender ID 0. */
 		if (n > 0)
-			any |= !from.nl_pid && /* of the kernel, not of a program */
-			       wanted(event, (size_t)n);
+			any |= !from.nl_pid && wanted(event, (size_t)n);
 		else if (n < 0 && errno == ENOBUFS)
 			any |= lost;
 		else if (n == 0 || errno != EINTR)

@@ -1,17 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the kernel tells of devices, before udev has heard it. */
+/* Receives device events (uevents) directly from the kernel, without waiting for udev. */
 #ifndef RF_DAEMON_LIB_SYS_UEVENTS_H
 #define RF_DAEMON_LIB_SYS_UEVENTS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* A descriptor to poll, or -1: nothing can be heard. */
+/*
+ * Opens a socket for kernel uevents. Returns a descriptor to poll, or -1 if uevents are
+ * unavailable.
+ */
 int rf_uevents_open(void);
-/* Takes all that is there. True: one is wanted; or some were lost, and `lost` counts as one. */
+/*
+ * Reads all pending uevents. Returns true if `wanted` accepts any of them, or if `lost` is set
+ * and the socket dropped events.
+ */
 bool rf_uevents_drain(int fd, bool (*wanted)(const char *event, size_t bytes), bool lost);
-/* An event is "ACTION@PATH", then KEY=VALUE, each with its NUL. Is this one of them? Not whole:
- * does one begin so? */
+/*
+ * Returns true if a string in the uevent equals `text`, or starts with `text` if `exact` is
+ * false. A uevent consists of NUL-terminated strings: "ACTION@PATH", followed by KEY=VALUE
+ * pairs.
+ */
 bool rf_uevent_contains(const char *event, size_t bytes, const char *text, bool exact);
 
 #endif

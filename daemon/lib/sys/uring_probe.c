@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who forbids io_uring, see uring_probe.h. The same error has several causes: EPERM is the
- * sysctl's answer (io_uring_setup(2)) and that of a seccomp filter; ENOSYS is an old kernel's,
- * one built without it, and that of the filters of container runtimes.
+ * Determines why io_uring is unavailable. One errno can have several causes. EPERM comes from
+ * the sysctl kernel.io_uring_disabled (io_uring_setup(2)) or from a seccomp filter. ENOSYS
+ * comes from an old kernel, a kernel built without io_uring, or the seccomp filter of a
+ * container runtime.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -13,7 +14,8 @@
 #include "uring_probe.h"
 #include "ringfence/error.h"
 
-#define SECCOMP_FILTER_STATUS "Seccomp:\t2" /* proc_pid_status(5): SECCOMP_MODE_FILTER */
+/* The value 2 is SECCOMP_MODE_FILTER (proc_pid_status(5)). */
+#define SECCOMP_FILTER_STATUS "Seccomp:\t2"
 
 void rf_uring_probe_policy(struct rf_uring_policy *h)
 {
@@ -32,23 +34,24 @@ void rf_uring_probe_policy(struct rf_uring_policy *h)
 			: -1;
 }
 
-#define SECCOMP_ADVICE                                                                  \
-	"a seccomp filter keeps io_uring from this process: let io_uring_setup, "       \
-	"io_uring_enter and io_uring_register through (SystemCallFilter= of the unit, " \
-	"the seccomp profile of the container)"
+#define SECCOMP_ADVICE                                                                      \
+	"A seccomp filter blocks io_uring for this process. Allow io_uring_setup, "         \
+	"io_uring_enter and io_uring_register in SystemCallFilter= of the unit, or in the " \
+	"seccomp profile of the container"
 
 static const char *explain_uring_denial(const struct rf_uring_policy *h)
 {
 	if (h->disabled > 1)
-		return "io_uring is disabled on this host: `sysctl kernel.io_uring_disabled=0`";
+		return "io_uring is disabled on this host. To enable it, run `sysctl "
+		       "kernel.io_uring_disabled=0`";
 	if (h->disabled == 1)
-		return "io_uring is for root and one group only on this host (sysctl "
-		       "kernel.io_uring_disabled is 1): set it to 0, or run in "
-		       "kernel.io_uring_group";
-	return h->has_seccomp_filter
-		       ? SECCOMP_ADVICE
-		       : "io_uring is forbidden here, by no sysctl and no seccomp filter: "
-			 "ask the security module of this host (audit log)";
+		return "io_uring is restricted to root and one group, because "
+		       "kernel.io_uring_disabled is 1. Set that sysctl to 0, or run in the "
+		       "group kernel.io_uring_group";
+	return h->has_seccomp_filter ? SECCOMP_ADVICE
+				     : "Access to io_uring is denied, but not by a sysctl or a "
+				       "seccomp filter. Check the audit log for a denial by a "
+				       "security module such as SELinux";
 }
 
 int rf_uring_explain_error(int rc, const struct rf_uring_policy *h, char *err, size_t n)
@@ -56,13 +59,15 @@ int rf_uring_explain_error(int rc, const struct rf_uring_policy *h, char *err, s
 	if (rc == -EPERM || rc == -EACCES)
 		snprintf(err, n, "%s", explain_uring_denial(h));
 	else if (rc == -ENOSYS && h->has_seccomp_filter)
-		snprintf(err, n, "%s; or this kernel has none: 5.11 or later is needed",
+		snprintf(err, n,
+			 "%s. If the error persists, the kernel lacks io_uring (Linux 5.11 or "
+			 "later is required)",
 			 SECCOMP_ADVICE);
 	else if (rc == -ENOSYS)
 		snprintf(err, n,
-			 "this kernel has no io_uring, or too old a one: 5.11 or later, built "
-			 "with CONFIG_IO_URING, is needed");
+			 "This kernel does not support io_uring, or its version is too old. "
+			 "io_uring requires Linux 5.11 or later with CONFIG_IO_URING");
 	else
-		snprintf(err, n, "io_uring cannot be set up: %s", rf_error_text(-rc));
+		snprintf(err, n, "Failed to set up io_uring: %s", rf_error_text(-rc));
 	return rc;
 }

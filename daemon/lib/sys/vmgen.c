@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Was this machine put back with its memory? See vmgen.h. */
+/* Detects that this virtual machine was restored from a memory snapshot. See vmgen.h. */
 #include <endian.h>
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -8,7 +8,10 @@
 #include "uevents.h"
 #include "vmgen.h"
 
-/* include/uapi/linux/vmclock-abi.h; all little-endian. */
+/*
+ * This layout is from the kernel's include/uapi/linux/vmclock-abi.h. All fields are
+ * little-endian.
+ */
 #define PAGE_BYTES 4096u
 #define VMCLOCK_MAGIC 0x4b4c4356u
 #define OFFSET_MAGIC 0
@@ -16,7 +19,10 @@
 #define OFFSET_GENERATION 104
 #define HAS_GENERATION (1ull << 8)
 
-/* One aligned load: the old value or the new one, whatever the hypervisor is about. */
+/*
+ * Reads a field with a single aligned load, so that a concurrent update by the hypervisor
+ * yields either the old or the new value.
+ */
 static uint64_t read_page_u64(const volatile uint8_t *page, unsigned at)
 {
 	return le64toh(*(const volatile uint64_t *)(const volatile void *)(page + at));
@@ -34,7 +40,9 @@ static const volatile uint8_t *map_vmclock(const char *path)
 	void *page = MAP_FAILED;
 	uint8_t byte;
 
-	if (fd >= 0 && pread(fd, &byte, 1, PAGE_BYTES - 1) == 1) /* a whole page, or a fault */
+	/* Check that the file covers a whole page, because access beyond its end would fault.
+	 */
+	if (fd >= 0 && pread(fd, &byte, 1, PAGE_BYTES - 1) == 1)
 		page = mmap(NULL, PAGE_BYTES, PROT_READ, MAP_SHARED, fd, 0);
 	if (fd >= 0)
 		close(fd);
@@ -75,6 +83,6 @@ static bool is_vmgenid_event(const char *event, size_t bytes)
 
 bool rf_vmgen_drain_uevents(const struct rf_vmgen *v)
 {
-	return rf_uevents_drain(v->uevent_fd, is_vmgenid_event,
-				false); /* of lost ones the page may know */
+	/* Dropped uevents do not count as a restore. The VMClock page may still show one. */
+	return rf_uevents_drain(v->uevent_fd, is_vmgenid_event, false);
 }

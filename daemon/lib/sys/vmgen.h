@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Does the platform say that this machine was put back to an earlier state, memory and all?
- * Two ways reach user space:
+ * Detects that this virtual machine was restored from a snapshot that includes its memory. The
+ * platform can report a restore to user space in two forms:
  *
- *   /dev/vmclock0   a page of the hypervisor (UAPI.13 VMClock) with a generation counter;
- *                   Linux 6.13 has the device, the hypervisor fills the counter in or not
- *   a uevent        NEW_VMGENID=1 of the ACPI device: Linux 6.8.0 to 6.8.7 and kernels of
- *                   some vendors; taken back in 6.9 (3aadf100f93d)
+ *   /dev/vmclock0   The hypervisor shares a page with a generation counter (UAPI.13 VMClock).
+ *                   Linux 6.13 added the device. Not every hypervisor provides the counter.
+ *   a uevent        The ACPI device sends NEW_VMGENID=1. Linux 6.8.0 to 6.8.7 and some vendor
+ *                   kernels have this event. Linux 6.9 reverted it (commit 3aadf100f93d).
  *
- * The page is as new as the memory is old: it tells before anything is done with that.
+ * The hypervisor updates the page before the restored machine runs, so the daemon can detect
+ * the restore before it acts on stale memory.
  */
 #ifndef RF_DAEMON_LIB_SYS_VMGEN_H
 #define RF_DAEMON_LIB_SYS_VMGEN_H
@@ -19,17 +20,25 @@
 #define RF_VMGEN_CLOCK "/dev/vmclock0"
 
 struct rf_vmgen {
-	const volatile uint8_t *page; /* NULL = no such device, or without the counter */
-	uint64_t initial_generation;  /* the counter at the start */
-	int uevent_fd;                /* -1 = none can be heard */
+	/* The VMClock page, or NULL if the device or its generation counter is missing. */
+	const volatile uint8_t *page;
+	/* The value of the generation counter when the page was opened. */
+	uint64_t initial_generation;
+	int uevent_fd; /* The uevent socket, or -1 if uevents are unavailable. */
 };
 
-/* What is not there says nothing: no error. */
+/*
+ * Opens the VMClock device `clock` and the uevent socket. A source that is unavailable is
+ * ignored.
+ */
 void rf_vmgen_open(struct rf_vmgen *v, const char *clock);
 void rf_vmgen_close(struct rf_vmgen *v);
-/* As cheap as reading a word: may be asked before every write. */
+/*
+ * Returns true if the VM generation counter has changed. This is a single memory read, so it
+ * can be called before every disk write.
+ */
 bool rf_vmgen_has_changed(const struct rf_vmgen *v);
-/* v->events is readable: takes all that is there. True: one of them says so. */
+/* Reads all pending events from v->uevent_fd. Returns true if one of them reports a restore. */
 bool rf_vmgen_drain_uevents(const struct rf_vmgen *v);
 
 #endif
