@@ -13,42 +13,62 @@
 
 #include "daemon/node/daemon.h"
 
-/* After rf_restart_begin(). What cannot cross starts over, and then this does not return. */
+/*
+ * Moves the starting daemon to the new area of each running change. Call this after
+ * rf_restart_begin(). If the migration fails, the daemon executes itself again to join with a
+ * new incarnation, and this function does not return.
+ */
 void rf_migrate_switch_areas(struct daemon *d, const char *config_path);
 /* Excludes an area's disk buffers from the fork of ringfence-scout. Otherwise a direct read in
  * flight could complete into the child's copy (O_DIRECT in open(2)). Returns 0 or -errno. */
 int rf_migrate_protect_buffers(const struct daemon *d, const struct iovec *buffers);
-/* After the fencers are attached, before the first grant. */
+/*
+ * Starts polling for change records. Call this after the fencers are attached and before the
+ * first grant.
+ */
 void rf_migrate_attach(struct daemon *d);
 void rf_migrate_on_fence_reply(struct daemon *d, uint32_t volume,
 			       const struct rf_fence_reply *r);
-/* Requests wait for the next daemon: a put would be refused in a sealed area. Should none come,
- * that poll is begun again. */
+/*
+ * Returns true if client requests must wait for the restarted daemon, because a state commit
+ * would fail in a frozen area. If the restart does not happen in time, `poll` is submitted
+ * again.
+ */
 bool rf_migrate_defer_clients(struct rf_op *poll);
-/* After a daemon has halted and ended all: if that was because a later area lies in the place
- * of its own, it starts over, and this does not return. */
+/*
+ * Checks whether the daemon halted because a change reused the space of its quorum area. If so,
+ * the daemon executes itself again to join the new area, and this function does not return.
+ * Call this after the halted daemon has shut everything down.
+ */
 void rf_migrate_rejoin_if_moved(struct daemon *d);
-/* Left as it is while no change is under way. */
+/*
+ * Describes the progress of a change for the status output. Leaves `text` unchanged if no
+ * change is in progress.
+ */
 void rf_migrate_describe_status(const struct area_state *p, char *text, size_t bytes);
-
-/* ---- preflight.c ---- */
 
 struct rf_preflight_report {
 	enum {
-		RF_PREFLIGHT_NONE, /* given up, or over */
+		RF_PREFLIGHT_NONE, /* The change was cancelled or is complete. */
 		RF_PREFLIGHT_PROPOSED,
 		RF_PREFLIGHT_DECIDED,
-		RF_PREFLIGHT_FROZEN,    /* an incarnation can cross */
-		RF_PREFLIGHT_POPULATED, /* and a new one can join there */
-		RF_PREFLIGHT_FENCED,    /* but this one is told there to stop */
+		/* The old area is frozen, so the current incarnation can migrate. */
+		RF_PREFLIGHT_FROZEN,
+		/* The new area is in use, so the node must join it with a new incarnation. */
+		RF_PREFLIGHT_POPULATED,
+		/* The new area is in use and holds a stop request for this incarnation. */
+		RF_PREFLIGHT_FENCED,
 	} stage;
 	uint8_t new_area[RF_UUID_BYTES];
 	enum rf_consent ack;
-	char reason[400]; /* not */
+	char reason[400]; /* The reason for rejecting the change. */
 };
 
-extern const char *rf_preflight_config_path; /* the file that the next daemon will read */
-/* The work of a helper: it reports until it has found nothing. */
+/* The path of the configuration file that the restarted daemon will read. */
+extern const char *rf_preflight_config_path;
+/*
+ * Runs the helper process ringfence-scout, which sends reports until no change is in progress.
+ */
 void rf_preflight_main(void *area_state, int socket);
 
 #endif

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The running daemon and a change, see migrate.h. While there is none, this costs one read of
- * each anchor in ten beats. The scout is the one process that is forked after the start: what
- * comes next is a new start anyway.
+ * Detects and answers a change in the running daemon. See migrate.h.
+ *
+ * While no change is in progress, the only cost is one read of each device header every ten
+ * heartbeats. ringfence-scout is the only helper that the daemon forks after startup. That is
+ * acceptable because a change ends with a restart of the daemon.
  */
 #include "migrate.h"
 #include "daemon/control/server.h"
@@ -22,26 +24,32 @@
 #define POLL_MIN_MS 500u
 #define POLL_MAX_MS 5000u
 #define REQUEST_TIMEOUT_NS (10000 * RF_MS_NS)
-#define FREEZE_DELAY_NS \
-	(40 * RF_MS_NS) /* all have seen the decision, and their puts have ended */
+/* This delay lets all nodes see the decision and finish their state commits. */
+#define FREEZE_DELAY_NS (40 * RF_MS_NS)
 #define DEFER_CLIENTS_NS (300 * RF_MS_NS)
 
 static struct change_monitor {
 	struct area_state *area_state;
 	struct rf_timer timer;
-	uint32_t busy_disks; /* disks */
-	uint64_t known_seq;  /* of a notice that a scout has looked into */
+	uint32_t busy_disks; /* The mask of disks on which a header read is in flight. */
+	/*
+	 * The sequence number of the last change record that ringfence-scout found to need no
+	 * action.
+	 */
+	uint64_t known_seq;
 	uint64_t seen_seq;
 	struct rf_helper_client preflight;
 	struct rf_preflight_report report;
 	enum rf_consent ack;
 	uint64_t decided_ns;
-	bool is_stopping; /* the daemon was told to; a second time would mean at once */
+	/* The daemon has sent itself SIGTERM. A second signal would force an immediate exit. */
+	bool is_stopping;
 } monitors[RF_AREAS_MAX];
 
 static struct fence_migration {
-	uint32_t verb; /* what it has yet to say OK to; 0 = nothing */
-	uint64_t area; /* about which */
+	/* The request that the fencer has not yet accepted, or 0 if there is none. */
+	uint32_t verb;
+	uint64_t area; /* The short ID of the area that the request refers to. */
 	bool is_pending;
 	char refusal[RF_FENCE_TEXT_BYTES];
 } fence_migrations[RF_CONFIG_VOLUMES_MAX];
@@ -49,8 +57,6 @@ static struct fence_migration {
 static struct rf_timer defer_timer;
 static bool is_deferring;
 static struct rf_op *deferred_poll;
-
-/* ---- fences ---- */
 
 static void send_fence_migration(const struct daemon *d, uint32_t volume)
 {
@@ -81,7 +87,9 @@ void rf_migrate_on_fence_reply(struct daemon *d, uint32_t volume,
 		return;
 	}
 	if (r->verb == RF_FENCE_MOVE && !f->refusal[0] && rf_restart_gate_was_open(d, volume))
-		rf_log(RF_LOG_ERR, "change: the fence of volume %s does not follow: %s",
+		rf_log(RF_LOG_ERR,
+		       "change: The fence of volume %s failed to switch to the new quorum "
+		       "area: %s",
 		       d->config.volume[volume].name, r->text);
 	snprintf(f->refusal, sizeof(f->refusal), "%s", r->text);
 }
@@ -111,8 +119,6 @@ static enum rf_consent collect_fence_acks(struct change_monitor *w, const char *
 	return all;
 }
 
-/* ---- what the scout finds ---- */
-
 static void dispatch_change_event(struct change_monitor *w, bool decided)
 {
 	struct rf_event e = {.kind = RF_EV_CHANGE,
@@ -135,7 +141,9 @@ static void handle_change_proposed(struct change_monitor *w)
 		why = blocker;
 	}
 	if (ack != w->ack && ack > RF_CONSENT_YES)
-		rf_log(RF_LOG_WARNING, "change: this node cannot follow: %s", why);
+		rf_log(RF_LOG_WARNING,
+		       "change: This node rejects the proposed change of the quorum area: %s",
+		       why);
 	w->ack = ack;
 	dispatch_change_event(w, false);
 }
@@ -163,7 +171,8 @@ static void handle_change_decided(struct change_monitor *w)
 	uint64_t now = rf_loop_clock_ns();
 
 	if (!w->decided_ns) {
-		rf_log(RF_LOG_INFO, "change: decided: sealing the area on %s",
+		rf_log(RF_LOG_INFO,
+		       "change: The change is decided. Freezing the old quorum area on %s.",
 		       w->area_state->area.disks.disk[0]);
 		w->decided_ns = now;
 		is_deferring = true;
@@ -173,7 +182,10 @@ static void handle_change_decided(struct change_monitor *w)
 		dispatch_change_event(w, true);
 }
 
-/* Rule ORDER: a node that was told to stop does not come back by itself. */
+/*
+ * Restarts the daemon in the new area. A node with a stop request exits instead, because it
+ * must not rejoin by itself (rule ORDER).
+ */
 static void restart_into_new_area(struct change_monitor *w)
 {
 	struct daemon *d = w->area_state->daemon;
@@ -182,8 +194,9 @@ static void restart_into_new_area(struct change_monitor *w)
 	rf_core_self(rf_node_core(w->area_state->node), &self);
 	if (self.health & RF_HEALTH_STOPPED || w->report.stage == RF_PREFLIGHT_FENCED) {
 		w->is_stopping = true;
-		rf_log(RF_LOG_WARNING,
-		       "change: the area has moved, and this node was told to stop: it leaves");
+		rf_log(RF_LOG_WARNING, "change: The quorum area has moved, but this node has a "
+				       "stop request, so ringfenced exits instead of "
+				       "migrating. Start ringfenced again to rejoin.");
 		kill(getpid(), SIGTERM);
 	} else if (w->report.stage == RF_PREFLIGHT_POPULATED) {
 		rf_restart_in_place(d, 0);
@@ -222,8 +235,6 @@ static void on_preflight_exit(void *ctx, bool had_pending)
 	((struct change_monitor *)ctx)->report.stage = RF_PREFLIGHT_NONE;
 }
 
-/* ---- noticing ---- */
-
 static void on_device_header_read(void *area_state, uint32_t op, uint32_t disk, int status,
 				  bool wrote, const uint8_t *data, size_t len, bool late)
 {
@@ -254,8 +265,8 @@ static void read_device_headers(struct change_monitor *w, uint64_t now_ns)
 		if (w->busy_disks >> q.disk & 1 ||
 		    rf_disks_device(w->area_state->disks, q.disk, &base) < 0)
 			continue;
-		q.read_offset = s->place == RF_PLACE_END ? rf_geo_backup_super(s)
-							 : 0 - base; /* from the area */
+		/* The offset is relative to the area, so byte 0 of the device is at -base. */
+		q.read_offset = s->place == RF_PLACE_END ? rf_geo_backup_super(s) : 0 - base;
 		w->busy_disks |= (uint32_t)(rf_disks_submit(w->area_state->disks, &q) == 0)
 				 << q.disk;
 	}
@@ -322,13 +333,18 @@ void rf_migrate_describe_status(const struct area_state *p, char *text, size_t b
 	rf_core_self(rf_node_core(p->node), &self);
 	if (self.frozen || w->report.stage >= RF_PREFLIGHT_DECIDED)
 		snprintf(text, bytes,
-			 "a change is decided, and this node has yet to reach the new area: "
-			 "see `ringfence change`");
+			 "a change of the quorum area is decided, but this node has not "
+			 "switched to the new area yet. Run `ringfence change` to see the "
+			 "progress");
 	else if (w->report.stage == RF_PREFLIGHT_PROPOSED)
-		snprintf(text, bytes, "a change is proposed and not begun%s",
-			 w->ack > RF_CONSENT_YES ? "; this node cannot follow: see its log"
-						 : "");
+		snprintf(
+			text, bytes,
+			"a change of the quorum area is proposed but not yet decided%s",
+			w->ack > RF_CONSENT_YES
+				? ". This node rejects the change, and its log gives the reason"
+				: "");
 	else if (self.waits_for_old_area)
 		snprintf(text, bytes,
-			 "a change is made; leases of the old area are running out");
+			 "the quorum area was changed, and the leases of the old area have not "
+			 "expired yet");
 }

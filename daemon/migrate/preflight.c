@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Looks at a change for its daemon, and tries what the next one will do; see migrate.h. */
+/*
+ * Implements ringfence-scout, which follows the progress of a change and checks in advance that
+ * the daemon could restart in the new area. See migrate.h.
+ */
 #include "migrate.h"
 #include "switch.h"
 #include "daemon/lib/sys/errmsg.h"
@@ -15,9 +18,11 @@
 
 #define FAST_POLL_MS 10
 #define SLOW_POLL_MS 500
-#define ABANDONED_NS \
-	(30000 * RF_MS_NS) /* a command that lives writes its notice far more often */
-#define LEASE_SHARE 8u     /* for reading; writing and starting take some more */
+/* A running command rewrites its change record far more often than this. */
+#define ABANDONED_NS (30000 * RF_MS_NS)
+/* The preflight reads may take this fraction of the lease. The migration needs the rest for its
+ * writes and for the restart. */
+#define LEASE_SHARE 8u
 
 #define NACK(report, answer, ...) \
 	(enum rf_consent)         \
@@ -25,8 +30,11 @@
 
 const char *rf_preflight_config_path;
 
-/* d: this process's copy, with the file read again. Other volumes or fences would cost
- * leaderships, as in any restart. */
+/*
+ * Returns true if the configuration file has the same node ID, volumes and fences as the
+ * running daemon. A difference would end leaderships, as in any restart. `d` is the helper's
+ * copy of the daemon, in which the file has been loaded again.
+ */
 static bool matches_running_config(const struct daemon *d, const struct rf_config *running)
 {
 	bool same = d->config.node == running->node && d->config.volumes == running->volumes &&
@@ -67,7 +75,8 @@ static enum rf_consent check_daemon_can_start(struct daemon *d, struct rf_prefli
 		return RF_CONSENT_NO_CONFIG;
 	return opened ? RF_CONSENT_YES
 		      : NACK(s, RF_CONSENT_NO_CONFIG,
-			     "%s names no disk that leads to this area",
+			     "%s lists no quorum disk from which the new area can be found. "
+			     "Check `area` in that file",
 			     rf_preflight_config_path);
 }
 
@@ -81,31 +90,37 @@ static enum rf_consent run_preflight_checks(struct daemon *d, const struct rf_co
 	for (uint32_t i = 0; i < RF_DISKS_MAX; i++)
 		if (r->record.to.path[i][0] && !(r->new_area.present >> i & 1))
 			return NACK(s, RF_CONSENT_NO_DISKS,
-				    "%s is not the new quorum disk on this host: attach it, or "
-				    "link it in " RF_DISK_LINKS,
+				    "The new quorum disk %s is missing on this host, or the "
+				    "path refers to another device. Attach the disk, or create "
+				    "a link to it in " RF_DISK_LINKS,
 				    r->record.to.path[i]);
 	if (!r->old_area.present ||
 	    !rf_switch_can_read_old_area(&r->old_area.store, RF_ALL_DISKS, s->new_area))
-		return NACK(s, RF_CONSENT_NO_DISKS, "the present quorum disks cannot be read");
+		return NACK(s, RF_CONSENT_NO_DISKS,
+			    "Failed to read the current quorum area. Check the quorum disks "
+			    "with `ringfence verify`");
 	if (check_daemon_can_start(d, s) != RF_CONSENT_YES)
 		return RF_CONSENT_NO_CONFIG;
 	rf_for_each_disk (&r->new_area.store, r->new_area.present, i)
 		if (rf_area_find_reserving_volume(running, r->new_area.fd[i]))
-			return NACK(s, RF_CONSENT_NO_CONFIG,
-				    "%s is reserved for the leader of volume %s",
-				    r->new_area.location.path[i],
-				    rf_area_find_reserving_volume(running, r->new_area.fd[i]));
+			return NACK(
+				s, RF_CONSENT_NO_CONFIG,
+				"%s cannot be a quorum disk, because a reservation allows only "
+				"the leader of volume %s to write to it. Choose another disk",
+				r->new_area.location.path[i],
+				rf_area_find_reserving_volume(running, r->new_area.fd[i]));
 	if (!matches_running_config(d, running))
-		return NACK(
-			s, RF_CONSENT_NO_CONFIG,
-			"volumes or fences in %s are not those that run: restart ringfenced "
-			"first",
-			rf_preflight_config_path);
+		return NACK(s, RF_CONSENT_NO_CONFIG,
+			    "The volumes or fences in %s differ from those of the running "
+			    "daemon. Restart ringfenced first",
+			    rf_preflight_config_path);
 	took_ms = (rf_boot_ns() - start_ns) / RF_MS_NS;
 	if (took_ms > lease_ms / LEASE_SHARE)
-		return NACK(s, RF_CONSENT_NO_TIME,
-			    "reading the area takes more than %u ms, of a lease of %u ms",
-			    lease_ms / LEASE_SHARE, lease_ms);
+		return NACK(
+			s, RF_CONSENT_NO_TIME,
+			"Reading the quorum area took more than %u ms, which is too slow for a "
+			"live change with a lease of %u ms. Use `ringfence change --offline`",
+			lease_ms / LEASE_SHARE, lease_ms);
 	return RF_CONSENT_YES;
 }
 
@@ -141,8 +156,8 @@ void rf_preflight_main(void *area_state, int socket)
 {
 	static struct rf_redirect r;
 	struct area_state *p = area_state;
-	const struct rf_config running =
-		p->daemon->config; /* static, the daemon would lock it */
+	/* This copy is not static, because the daemon locks its static data in memory. */
+	const struct rf_config running = p->daemon->config;
 	struct rf_preflight_report s = {.ack = RF_CONSENT_NONE};
 	uint64_t seq = 0, moved_ns = 0;
 
@@ -182,8 +197,8 @@ void rf_migrate_rejoin_if_moved(struct daemon *d)
 		if (s.stage != RF_PREFLIGHT_POPULATED ||
 		    !rf_uuid_equal(r.record.id.area, rf_super_origin(&p->area.super)))
 			continue;
-		rf_log(RF_LOG_WARNING, "change: the area was not formatted, but changed "
-				       "without this node: it joins anew");
+		rf_log(RF_LOG_WARNING, "change: The quorum area was changed without this node. "
+				       "Restarting to join the new area.");
 		rf_reexec(d->restart, 0);
 	}
 }

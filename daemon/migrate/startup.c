@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A daemon starts in an area whose predecessor still matters, see migrate.h. */
+/*
+ * Completes a migration when the daemon starts in a new area while the old area is still
+ * relevant. See migrate.h.
+ */
 #include "migrate.h"
 #include "switch.h"
 #include "daemon/lib/sys/clock.h"
@@ -10,7 +13,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Where the predecessor cannot be read, anybody may have had a lease. */
+/*
+ * Determines which leases of the old area may still be running. If the old area is unreadable,
+ * every node is assumed to hold a lease.
+ */
 static void load_old_leases(struct area_state *p, struct rf_redirect *r)
 {
 	uint32_t frozen = r->old_area.present ? rf_migrate_frozen_disks(&r->old_area.store,
@@ -28,17 +34,23 @@ static const char *switch_area_at_startup(struct area_state *p, struct rf_redire
 	const struct daemon *d = p->daemon;
 
 	if (!rf_uuid_equal(r->record.to.area, p->area.super.id.area) || !r->new_area.present)
-		return "the notice of the change is not what it was a moment ago";
+		return "the change record was modified during the restart, or the new disks "
+		       "are unavailable";
 	if (r->progress == RF_PROGRESS_COMPLETE)
-		return p->is_switching ? "the change is over" : NULL;
+		return p->is_switching
+			       ? "the change was completed before this node had switched"
+			       : NULL;
 	load_old_leases(p, r);
 	if (!p->is_switching)
-		return r->progress == RF_PROGRESS_COPIED ? "it has no incarnation to bring"
-							 : NULL;
+		return r->progress == RF_PROGRESS_COPIED
+			       ? "the daemon has no saved state to migrate"
+			       : NULL;
 	if (!r->old_area.present)
-		return "the old area cannot be read";
-	/* rule VERIFY_AFTER_STALL: who joins under this id, or takes this place, waits for
-	 * longer */
+		return "the old quorum area is unreadable";
+	/*
+	 * The writes need a deadline (rule VERIFY_AFTER_STALL). A daemon that joins with this
+	 * node ID, or a change that reuses this disk space, waits for longer than the deadline.
+	 */
 	r->new_area.write_deadline_ns = rf_boot_ns() + p->old_leases.quiesce_ms * RF_MS_NS;
 	return rf_switch_area(&r->old_area.store, &r->new_area.store, d->config.node,
 			      rf_checkpoint_current_core(d->restart->checkpoint, p->index),
@@ -52,8 +64,8 @@ static void warn_about_moved_area(const struct area_state *p)
 	for (uint32_t i = 0; i < p->area.disks.disks; i++)
 		at = stpcpy(stpcpy(at, i ? ", " : ""), p->area.disks.disk[i]);
 	rf_log(RF_LOG_WARNING,
-	       "change: the area of %s has moved: write `area = %s` into %s before an old disk "
-	       "is taken away",
+	       "change: The quorum area has moved away from %s. Set `area = %s` in %s before "
+	       "you remove an old disk.",
 	       p->daemon->config.area[p->index].disk[0], list, rf_preflight_config_path);
 }
 
@@ -69,17 +81,23 @@ void rf_migrate_switch_areas(struct daemon *d, const char *config_path)
 			warn_about_moved_area(p);
 		if (!p->area.is_migrating)
 			continue;
-		/* as configured: what this host calls the old disks */
+		/*
+		 * Use the configured paths, because they are this host's names for the old
+		 * disks.
+		 */
 		rf_redirect_find_listed(&r, &d->config.area[i],
 					p->is_switching ? RF_REDIRECT_WRITE : 0);
 		why = switch_area_at_startup(p, &r);
 		rf_redirect_close(&r);
 		if (why) {
 			rf_log(RF_LOG_ERR,
-			       "change: this node does not cross, and joins anew: %s", why);
+			       "change: Failed to migrate to the new quorum area. This node "
+			       "gives up its leaderships and restarts to join again. Cause: "
+			       "%s.",
+			       why);
 			rf_restart_in_place(d, 0);
 		} else if (p->is_switching) {
-			rf_log(RF_LOG_INFO, "change: crossed to the new area on %s",
+			rf_log(RF_LOG_INFO, "change: Switched to the new quorum area on %s.",
 			       p->area.disks.disk[0]);
 		}
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* See switch.h. */
+/* Writes this node's records to a new quorum area. See switch.h. */
 #include "switch.h"
 #include "daemon/lib/format/timing.h"
 
@@ -9,8 +9,9 @@ struct area_switch {
 	struct rf_store *from, *to;
 	uint32_t node;
 	struct rf_core_checkpoint *checkpoint;
-	uint32_t frozen_disks; /* disks of `from` */
-	uint32_t good_disks;   /* disks of `to` on which nothing has failed */
+	uint32_t frozen_disks; /* The mask of frozen disks in the old area. */
+	/* The mask of disks in the new area on which no operation has failed. */
+	uint32_t good_disks;
 };
 
 bool rf_switch_can_read_old_area(struct rf_store *from, uint32_t disks,
@@ -26,7 +27,10 @@ bool rf_switch_can_read_old_area(struct rf_store *from, uint32_t disks,
 	return good;
 }
 
-/* An earlier incarnation may have come this far, and no ballot goes back. */
+/*
+ * Records the old area's highest epoch in this node's ballot. A higher ballot from an earlier
+ * incarnation is kept, because a ballot must never decrease.
+ */
 static void migrate_epoch(struct area_switch *x, uint32_t volume, uint64_t epoch)
 {
 	const struct rf_record_id at = {RF_KIND_BALLOT, volume, x->node, 0};
@@ -40,7 +44,11 @@ static void migrate_epoch(struct area_switch *x, uint32_t volume, uint64_t epoch
 	x->checkpoint->volume[volume].ballot = rf_checkpoint_pack_ballot(ballot);
 }
 
-/* Half 0 may hold the copy. A put that the seal cut off comes to light here, or never. */
+/*
+ * Writes the newest committed state to this node's half 1, because half 0 may hold the copy
+ * that the command made. A commit that the freeze interrupted either takes effect at this point
+ * or is lost permanently.
+ */
 static void migrate_state(struct area_switch *x, uint32_t volume,
 			  const struct rf_newest_state *state)
 {
@@ -55,7 +63,10 @@ static void migrate_state(struct area_switch *x, uint32_t volume,
 		l->state_committed = state->version;
 }
 
-/* It may have begun or ended since the copy was made. */
+/*
+ * Updates the epoch sector and the history entry for this node's leadership, which may have
+ * begun or ended after the command copied the area.
+ */
 static void migrate_leadership(struct area_switch *x, uint32_t volume, uint64_t newest)
 {
 	struct rf_checkpoint_volume *l = &x->checkpoint->volume[volume];
@@ -94,7 +105,10 @@ static bool migrate_volume(struct area_switch *x, uint32_t volume)
 	return read;
 }
 
-/* Counted on from the copy: whoever joins later may find nothing else, and must get beyond it.
+/*
+ * Writes this node's slot. The sequence number and generation continue from the copied slot,
+ * because a later incarnation may find only that copy and must still exceed the values written
+ * here.
  */
 static void migrate_slot(struct area_switch *x, const struct rf_slot *copy)
 {
@@ -115,7 +129,8 @@ static void migrate_slot(struct area_switch *x, const struct rf_slot *copy)
 		checkpoint->durable[d] = x->good_disks >> d & 1 ? s.seq : 0;
 	checkpoint->slot_in_flight =
 		(uint8_t)(((1u << x->to->super.disk_count) - 1) & ~x->good_disks);
-	checkpoint->other_in_flight = checkpoint->slot_in_flight; /* rule FAILED_WRITE_BUSY */
+	/* A failed write may still be in flight (rule FAILED_WRITE_BUSY). */
+	checkpoint->other_in_flight = checkpoint->slot_in_flight;
 }
 
 bool rf_has_stop_request(struct rf_store *s, uint32_t node, uint64_t incarnation)
@@ -138,21 +153,22 @@ const char *rf_switch_area(struct rf_store *from, struct rf_store *to, uint32_t 
 
 	checkpoint->resumable = false;
 	if (rf_has_stop_request(from, node, checkpoint->incarnation))
-		return "it was told to stop";
+		return "this node has a stop request";
 	x.good_disks = rf_store_get(to, (struct rf_record_id){RF_KIND_SLOT, 0, node, 0}, &copy);
 	if (!rf_store_is_majority(to, x.good_disks))
-		return "its slot in the new area cannot be read. If that lasts, start another "
-		       "node, or see --abandon in ringfence-change(8)";
+		return "this node's slot in the new area is unreadable. If the error persists, "
+		       "start another node, or see --abandon in ringfence-change(8)";
 	if (!(copy.slot.change & RF_CHANGE_COPIED))
-		return "its slot in the new area is in use";
+		return "this node's slot in the new area is already in use";
 	for (uint32_t v = 0; v < from->super.volumes; v++) {
 		if (!migrate_volume(&x, v))
-			return "the old area cannot be read";
+			return "the old quorum area is unreadable";
 		if (checkpoint->volume[v].deadline_ns > latest_ns)
 			checkpoint->volume[v].deadline_ns = latest_ns;
 	}
 	if (rf_store_is_majority(to, x.good_disks))
 		migrate_slot(&x, &copy.slot);
 	checkpoint->resumable = rf_store_is_majority(to, x.good_disks);
-	return checkpoint->resumable ? NULL : "the new area cannot be written in time";
+	return checkpoint->resumable ? NULL
+				     : "writes to the new quorum area failed or timed out";
 }

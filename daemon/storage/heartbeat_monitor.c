@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The heartbeat of this node, watched from outside of the core; see heartbeat_monitor.h. */
+/*
+ * Monitors this node's disk heartbeat from outside the protocol core. See heartbeat_monitor.h.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -11,7 +13,8 @@
 #include "heartbeat_progress.h"
 #include "reopen.h"
 
-#define CHECKS_PER_SUSPECT 4u /* in the shortest suspect time */
+/* The number of checks within the shortest suspect timeout of all areas. */
+#define CHECKS_PER_SUSPECT 4u
 #define DISK_PROBE_NS 1000000000ull
 
 static struct {
@@ -40,8 +43,10 @@ static void report_heartbeat_state(struct area_state *p, const char *name, const
 	rf_control_broadcast_event(p->daemon->control, &ev);
 }
 
-/* What it owes begins when it has joined; a standstill of the whole process is none of
- * the heartbeat. */
+/*
+ * Logs when the heartbeat of an area stalls or resumes. A heartbeat is expected only while the
+ * node is joined. A pause of the whole process does not count as a stalled heartbeat.
+ */
 static void check_area_heartbeat(struct area_state *p, uint64_t now_ns, bool was_suspended)
 {
 	struct rf_core_self self;
@@ -56,11 +61,13 @@ static void check_area_heartbeat(struct area_state *p, uint64_t now_ns, bool was
 		if (stopped)
 			report_heartbeat_state(
 				p, "heartbeat-stopped",
-				"this node's slot is not written any more: what it leads, ends "
-				"with its leases");
+				"This node's heartbeat is not reaching the quorum disks. The "
+				"node loses its leaderships when their leases expire. Check "
+				"the quorum disks and their paths.");
 		else
-			report_heartbeat_state(p, "heartbeat-moves",
-					       "this node's slot is written again");
+			report_heartbeat_state(
+				p, "heartbeat-moves",
+				"This node's heartbeat is reaching the quorum disks again.");
 	}
 }
 
@@ -72,11 +79,11 @@ static void check_restart_needed(struct daemon *d, uint64_t now_ns)
 		lost |= rf_heartbeat_progress_is_lost(d->area_state[i]->heartbeat, now_ns);
 	if (lost && !d->heartbeat_lost)
 		rf_log(RF_LOG_ERR,
-		       "restart-needed: the quorum disks answer, yet the heartbeat "
-		       "stands still: %s. Please report it with this log",
-		       d->sd_watchdog_ns ? "the service manager is not told any more that this "
-					   "daemon lives, and starts it again"
-					 : "restart ringfenced");
+		       "restart-needed: The heartbeat has stalled although the quorum disks "
+		       "respond. %s Please report this as a bug and include this log.",
+		       d->sd_watchdog_ns ? "ringfenced has stopped its watchdog notifications, "
+					   "so systemd will restart it."
+					 : "Restart ringfenced.");
 	d->heartbeat_lost = lost;
 }
 
@@ -96,7 +103,9 @@ static void on_heartbeat_check_timer(struct rf_timer *t, uint64_t now_ns)
 	check_restart_needed(d, now_ns);
 	stall_check.due_ns = now_ns + stall_check.interval_ns;
 	t->slack_ns = stall_check.interval_ns;
-	for (uint32_t i = 0; i < d->areas; i++) { /* not up to a look too late */
+	/* Schedule the next check for the moment at which a heartbeat would count as stalled,
+	 * so that the report is not a full interval late. */
+	for (uint32_t i = 0; i < d->areas; i++) {
 		const struct rf_heartbeat_progress *progress = d->area_state[i]->heartbeat;
 		uint64_t stall_at_ns = progress->advanced_ns + progress->suspect_ns;
 

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Does this node's own heartbeat move? See heartbeat_progress.h. */
+/* Tracks whether this node's disk heartbeat advances. See heartbeat_progress.h. */
 #include <errno.h>
 
 #include "heartbeat_progress.h"
 
 #define MS_NS 1000000ull
 
-/* An operation on a disk that hangs is told after a lease: by then it is known. */
+/*
+ * The restart threshold is two leases. An operation on a hung disk times out after one lease,
+ * so a hung disk is known before the threshold is reached.
+ */
 void rf_heartbeat_progress_init(struct rf_heartbeat_progress *p, uint32_t disks,
 				uint32_t suspect_ms, uint32_t lease_ms)
 {
@@ -47,8 +50,10 @@ void rf_heartbeat_progress_on_io(struct rf_heartbeat_progress *p, uint32_t disk,
 		d->overdue_ops++;
 	if (status == 0)
 		d->last_success_ns = now_ns;
-	/* one that comes back from beyond its deadline: until now it was in trouble. Refused
-	 * here is not refused by the disk. */
+	/*
+	 * A late completion counts as a failure, because the disk was hung until now. -EBUSY
+	 * and -ECANCELED do not count, because those requests never reached the disk.
+	 */
 	if (late || (status != 0 && status != -EBUSY && status != -ECANCELED))
 		d->last_failure_ns = now_ns;
 }
@@ -78,10 +83,12 @@ bool rf_heartbeat_needs_probe(const struct rf_heartbeat_progress *p, uint32_t di
 }
 
 /*
- * Nothing hangs in it and nothing failed of late. Or nothing at all comes back from it,
- * good or bad, while another process can read it, and that for a while: then the answers
- * are lost on their way to us. (Where reads succeed and writes hang, as when a pool is
- * full, they are not.)
+ * Returns true if the disk is not the cause of a stalled heartbeat. That is the case if no
+ * operation on the disk is overdue and none failed recently. It is also the case if the daemon
+ * has had no successful operation for a long time although another process can read the disk,
+ * which means that the daemon's completions are being lost.
+ *
+ * A disk whose reads succeed while its writes hang, as on a full thin pool, is not responsive.
  */
 static bool is_disk_responsive(const struct rf_heartbeat_progress *p,
 			       const struct rf_heartbeat_progress_disk *d, uint64_t now_ns)

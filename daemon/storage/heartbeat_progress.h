@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Does this node's own heartbeat move: the sequence of its slot, durable on a majority of
- * the quorum disks? And if not, would another incarnation of the daemon change that? It would
- * not while the disks are gone or hang: then the heartbeat waits for them, and a daemon
- * that is restarted again and again only makes everybody wait longer.
+ * Tracks whether this node's disk heartbeat advances, which means that a higher sequence number
+ * of its slot becomes durable on a majority of the quorum disks.
+ *
+ * If the heartbeat stalls, this module decides whether a restart of the daemon would help. A
+ * restart does not help while the disks are missing or hung, and repeated restarts would only
+ * make the other nodes wait longer.
  */
 #ifndef RF_DAEMON_STORAGE_HEARTBEAT_PROGRESS_H
 #define RF_DAEMON_STORAGE_HEARTBEAT_PROGRESS_H
@@ -16,26 +18,32 @@
 struct rf_heartbeat_progress {
 	uint64_t suspect_ns, restart_threshold_ns;
 	uint32_t disks;
-	uint64_t seq, advanced_ns; /* the durable sequence, and since when it is that */
+	/* The slot's durable sequence number, and the time at which it last increased. */
+	uint64_t seq, advanced_ns;
 	struct rf_heartbeat_progress_disk {
-		uint32_t
-			overdue_ops; /* operations beyond their deadline that the kernel owns */
-		uint64_t last_success_ns; /* when one last succeeded, */
-		uint64_t last_failure_ns; /* and when one last failed */
-		uint64_t probe_ok_ns; /* since when another process of this host can read it */
+		/* The number of timed-out operations that the kernel has not completed. */
+		uint32_t overdue_ops;
+		uint64_t last_success_ns; /* The time of the last successful operation. */
+		uint64_t last_failure_ns; /* The time of the last failed operation. */
+		/* The time at which a helper process first read the disk during this stall, or
+		 * 0. */
+		uint64_t probe_ok_ns;
 	} disk[RF_DISKS_MAX];
 };
 
 void rf_heartbeat_progress_init(struct rf_heartbeat_progress *progress, uint32_t disks,
 				uint32_t suspect_ms, uint32_t lease_ms);
-/* Nothing is owed yet, or not any more: joining, leaving, gone on after a standstill. */
+/*
+ * Restarts the stall timer. Call this while no heartbeat is expected: when the node is joining
+ * or leaving, and after the process was paused.
+ */
 void rf_heartbeat_progress_reset(struct rf_heartbeat_progress *progress, uint64_t now_ns);
 void rf_heartbeat_progress_advance(struct rf_heartbeat_progress *progress, uint64_t durable_seq,
 				   uint64_t now_ns);
-/* An operation ended; as in rf_disks_observer_fn. */
+/* Records the result of a disk operation. The arguments are those of rf_disks_observer_fn. */
 void rf_heartbeat_progress_on_io(struct rf_heartbeat_progress *progress, uint32_t disk,
 				 int status, bool late, uint64_t now_ns);
-/* Another process of this host has read this disk. */
+/* Records that a helper process on this host has read the disk successfully. */
 void rf_heartbeat_progress_on_probe(struct rf_heartbeat_progress *progress, uint32_t disk,
 				    uint64_t now_ns);
 
@@ -43,10 +51,16 @@ uint64_t rf_heartbeat_progress_age_ns(const struct rf_heartbeat_progress *progre
 				      uint64_t now_ns);
 bool rf_heartbeat_progress_is_stalled(const struct rf_heartbeat_progress *progress,
 				      uint64_t now_ns);
-/* Stopped for long, and this disk hangs: does it for others, too? */
+/*
+ * Returns true if the heartbeat has been stalled for a long time and this disk hangs. A helper
+ * process should then test whether it can read the disk.
+ */
 bool rf_heartbeat_needs_probe(const struct rf_heartbeat_progress *progress, uint32_t disk,
 			      uint64_t now_ns);
-/* Stopped, and it is not the disks: only another incarnation of this daemon can mend it. */
+/*
+ * Returns true if the heartbeat is stalled although a majority of the disks respond. Only a
+ * restart of the daemon can fix that.
+ */
 bool rf_heartbeat_progress_is_lost(const struct rf_heartbeat_progress *progress,
 				   uint64_t now_ns);
 

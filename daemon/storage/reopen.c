@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Quorum disks that come back, see reopen.h. */
+/* Reopens quorum disks that were missing or have failed. See reopen.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,23 +15,31 @@
 #include "reopen.h"
 #include "scrub.h"
 
-#define FAILURES_UNTIL_LOST 3u /* this many failures in a row */
+#define FAILURES_UNTIL_LOST 3u /* A disk counts as lost after this many consecutive failures. \
+				*/
 #define REOPEN_RETRY_NS 5000000000ull
 #define RECHECK_INTERVAL_NS 15000000000ull
 
-/* A request names a configured path by its key. Its value is the block device that the daemon
- * has open for that path, or 0. */
+/*
+ * The key of a request identifies a configured quorum disk path. The value of the request is
+ * the number of the block device that the daemon has open for that path, or 0.
+ */
 #define REQUEST_KEY(area, path) (RF_DISKS_MAX * (area) + (path))
-#define REQUEST_IN_USE 0x1u /* the disk is open, so the helper only checks it */
+#define REQUEST_IN_USE 0x1u /* The daemon has the disk open, so the helper only checks it. */
 
 #define TEXT_BYTES 400u
 
 struct reopen_reply {
-	int32_t rc; /* 0: a descriptor travels with this */
+	/* The result is 0 or a negative errno. With 0, the reply can carry a descriptor. */
+	int32_t rc;
 	uint32_t disk;
 	uint64_t offset;
 	char text[TEXT_BYTES];
-	bool is_map; /* the descriptor is the multipath map of the path that is open */
+	/*
+	 * The descriptor refers to the multipath map above the single path that the daemon has
+	 * open.
+	 */
+	bool is_map;
 	struct rf_single_path single_path;
 };
 
@@ -41,15 +49,15 @@ struct rf_reopen {
 	struct rf_helper_slot slot[RF_AREAS_MAX * RF_DISKS_MAX];
 	struct reopen_reply reply;
 	struct rf_timer timer;
-	uint8_t failures[RF_AREAS_MAX][RF_DISKS_MAX]; /* by disk, up to GONE */
+	/* The number of consecutive failures of each disk, up to FAILURES_UNTIL_LOST. */
+	uint8_t failures[RF_AREAS_MAX][RF_DISKS_MAX];
 	struct disk_error {
-		int32_t rc; /* 0 = none */
+		int32_t rc; /* The negative errno, or 0 if the last check succeeded. */
 		char text[TEXT_BYTES];
-	} error[RF_AREAS_MAX][RF_DISKS_MAX]; /* by path */
-	uint64_t next_check_ns;              /* next look at those in use */
+	} error[RF_AREAS_MAX][RF_DISKS_MAX]; /* The last error of each configured path. */
+	/* The time of the next check of the disks that are in use. */
+	uint64_t next_check_ns;
 };
-
-/* ---- the helper ---- */
 
 /* The state of the helper: the superblock sequence that it last read from each path. */
 struct superblock_seqs {
@@ -67,7 +75,10 @@ static uint64_t newest_superblock_seq(const struct superblock_seqs *seen, uint32
 	return newest_seq;
 }
 
-/* For the next boot: the daemon itself waits for no disk. */
+/*
+ * Flushes the highest epochs that this node has seen to the local disk, so that they survive a
+ * reboot. The helper does this because the daemon must not block on a disk.
+ */
 static void persist_seen_epochs(void *ctx, const struct rf_helper_request *q)
 {
 	struct area_state *p =
@@ -79,7 +90,10 @@ static void persist_seen_epochs(void *ctx, const struct rf_helper_request *q)
 		rf_seen_epochs_sync(&p->seen_epochs);
 		return;
 	}
-	/* forked before the node had begun */
+	/*
+	 * The helper was forked before the daemon opened the file of seen epochs, so the helper
+	 * opens the file itself.
+	 */
 	rf_seen_epochs_open(&p->seen_epochs, p->daemon->socket, rf_super_origin(s),
 			    p->daemon->config.node, s->volumes, err, sizeof(err));
 	rf_seen_epochs_save(&p->seen_epochs);
@@ -155,14 +169,15 @@ static void serve_open_requests(void *daemon, int socket)
 						   .after_reply = persist_seen_epochs});
 }
 
-/* ---- the daemon ---- */
-
 static bool is_disk_lost(const struct rf_reopen *r, uint32_t area, uint32_t disk)
 {
 	return r->failures[area][disk] >= FAILURES_UNTIL_LOST;
 }
 
-/* The path that was this disk, or any that was none yet. */
+/*
+ * Returns true if a configured path could lead to `disk`. That is the path on which the disk
+ * was last open or, if it was never open, any path that no other disk uses.
+ */
 static bool path_may_be_disk(const struct rf_area *a, uint32_t path, uint32_t disk)
 {
 	if (a->path[disk] != UINT32_MAX)
@@ -173,7 +188,7 @@ static bool path_may_be_disk(const struct rf_area *a, uint32_t path, uint32_t di
 	return true;
 }
 
-/* The disk that a path is used as, or UINT32_MAX. */
+/* Returns the index of the working disk that is open on a configured path, or UINT32_MAX. */
 static uint32_t disk_index_of_path(const struct rf_reopen *r, uint32_t area, uint32_t path)
 {
 	const struct rf_area *a = &r->daemon->area_state[area]->area;
@@ -199,7 +214,7 @@ static void request_disk_probe(struct rf_reopen *r, uint32_t area, uint32_t path
 	rf_helper_client_submit(&r->client, q, 0);
 }
 
-/* Asks for what is gone; true when something is. */
+/* Asks the helper to reopen each lost disk of an area. Returns true if any disk is lost. */
 static bool probe_lost_disks(struct rf_reopen *r, uint32_t area)
 {
 	const struct rf_area *a = &r->daemon->area_state[area]->area;
@@ -241,7 +256,10 @@ void rf_reopen_on_io_result(struct area_state *p, uint32_t disk, int status)
 
 	if (status == 0)
 		*failures = 0;
-	/* slow is not gone, and what was refused here never reached the device */
+	/*
+	 * A timeout shows a slow disk, not a lost one. Cancelled and busy requests never
+	 * reached the device.
+	 */
 	if (status == 0 || status == -ETIME || status == -ECANCELED || status == -EBUSY)
 		return;
 	if (*failures < FAILURES_UNTIL_LOST && ++*failures == FAILURES_UNTIL_LOST)
@@ -249,9 +267,10 @@ void rf_reopen_on_io_result(struct area_state *p, uint32_t disk, int status)
 }
 
 /*
- * A disk that is blank has no promises and no states: what it says would be believed of both.
- * One that is too short loses what is written behind its end. With a majority of others the
- * node goes on without it, as if it were gone; else it is only said.
+ * Stops using a disk that has become blank, too small or obsolete. A blank disk has lost its
+ * Paxos promises and committed states, so its records would mislead the protocol. A disk that
+ * is too small loses writes beyond its end. The disk is dropped only if the other disks form a
+ * majority. Otherwise the error is only logged.
  */
 static void drop_invalid_disk(struct rf_reopen *r, uint32_t area, uint32_t disk)
 {
@@ -310,10 +329,11 @@ static void on_open_reply(void *ctx, const struct rf_helper_request *q, int fd[R
 		return;
 	if (!(is_disk_lost(r, p->index, f->disk) || (f->is_map && f->disk == used)) ||
 	    rf_disks_replace(p->disks, f->disk, *fd, f->offset) != 0)
-		return; /* it works again; or too many requests are stuck: later */
+		return; /* The disk has recovered by itself, or too many requests are stuck and
+			   a later probe retries. */
 	*fd = -1;
-	rf_log(RF_LOG_INFO, "quorum disk %u opened again: %s%s", f->disk,
-	       p->area.disks.disk[path], f->is_map ? ", through its multipath map" : "");
+	rf_log(RF_LOG_INFO, "quorum disk %u reopened: %s%s", f->disk, p->area.disks.disk[path],
+	       f->is_map ? ", through its multipath map" : "");
 	r->failures[p->index][f->disk] = 0;
 	p->area.path[f->disk] = path;
 	rf_scrub_restart(p);
@@ -331,8 +351,8 @@ static void on_open_helper_exit(void *ctx, bool had_pending)
 	struct rf_reopen *r = ctx;
 
 	(void)had_pending;
-	rf_log(RF_LOG_WARNING, "the helper that opens devices died: a quorum disk that "
-			       "is lost stays lost until restart");
+	rf_log(RF_LOG_WARNING, "The helper process ringfence-open has exited, so lost quorum "
+			       "disks cannot be reopened. Restart ringfenced.");
 	r->daemon->helper_died = true;
 }
 
@@ -372,7 +392,10 @@ void rf_reopen_attach(struct daemon *d)
 	rf_loop_set_timer(d->loop, &r->timer, rf_loop_clock_ns());
 }
 
-/* It may hang in an open: not waited for, the kernel ends it with us. */
+/*
+ * The helper may hang in open(2), so this function does not wait for it. The kernel kills the
+ * helper when the daemon exits.
+ */
 void rf_reopen_stop(struct daemon *d)
 {
 	rf_helper_client_stop(&d->reopen->client);

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Quorum disks that come back: a device that was missing at the start, or that the
- * kernel removed, is opened again when it is there again.
+ * Reopens a quorum disk that was missing at startup, or that the kernel removed, when the
+ * device appears again.
  *
- * Opening can block for minutes, so a helper process does it, forked at the start.
- * It finds and checks the area as the start did (open.h: cluster, area, device,
- * geometry) and hands the descriptor over. Nothing else about the disk is assumed:
- * what is on it, the core reads. Those in use are looked at in the same way, now and then:
- * one that was replaced by a blank device, or shrank, is let go of.
+ * Opening a device can block for minutes, so a helper process that is forked at startup does
+ * it. The helper checks the cluster, area, device ID and geometry as at startup
+ * (daemon/lib/area/open.h), and passes the descriptor to the daemon. The protocol core then
+ * reads the disk's current contents. The helper also checks the open disks periodically, and
+ * the daemon drops a disk that has become blank or has shrunk.
  *
- * The same periodic check detects multipath maps. If a map appears above a quorum disk that is
- * open, the daemon switches to the map. A configured device that bypasses its map is stored in
- * member->single_path.
+ * The same periodic check detects multipath maps. If a map appears above an open quorum disk,
+ * the daemon switches to the map. A configured device that bypasses its map is stored in
+ * area_state->single_path.
  */
 #ifndef RF_DAEMON_STORAGE_REOPEN_H
 #define RF_DAEMON_STORAGE_REOPEN_H
@@ -22,15 +22,24 @@
 struct daemon;
 struct area_state;
 
-/* Areas are open, the disks are not handed to the loop yet. Forks. 0 or -errno. */
+/*
+ * Forks the helper. Call this after the areas are open and before their disks are attached to
+ * the event loop. Returns 0 or -errno.
+ */
 int rf_reopen_start(struct daemon *daemon);
-/* From now on the loop looks after it: what is missing is tried at once. */
+/* Attaches the helper to the event loop, and immediately tries to open the missing disks. */
 void rf_reopen_attach(struct daemon *daemon);
-/* How an operation ended; a disk that only fails is opened again. */
+/* Records the result of a disk operation. A disk that fails repeatedly is reopened. */
 void rf_reopen_on_io_result(struct area_state *area_state, uint32_t disk, int status);
-/* What is wrong with the configured disk at `path` (an index), or NULL. */
+/*
+ * Returns the error message for the configured disk with the index `path`, or NULL if that disk
+ * has no error.
+ */
 const char *rf_reopen_disk_error(const struct area_state *area_state, uint32_t path);
-/* Another process tries to read the disks that the pulse asks about, and tells it. */
+/*
+ * Asks the helper to read the disks that hang during a heartbeat stall. The results go to
+ * rf_heartbeat_progress_on_probe().
+ */
 void rf_reopen_probe_hung_disks(struct area_state *area_state);
 void rf_reopen_stop(struct daemon *daemon);
 

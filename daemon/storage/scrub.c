@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A slow look at everything that lies on the quorum disks, see scrub.h. */
+/* Reads all records on the quorum disks in the background to detect corruption. See scrub.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +15,16 @@
 #define SCRUB_INTERVAL_NS 15000000000ull
 #define SCRUB_IO_TIMEOUT_NS 10000000000ull
 #define LOGGED_FINDINGS_MAX 8u
-#define FAST_RETRIES 16u    /* quick ones */
-#define READS_TO_CONFIRM 3u /* in a row, before it is said: a write may have been under way */
+/*
+ * A corrupt superblock or volume descriptor is rechecked this many times at the heartbeat
+ * interval.
+ */
+#define FAST_RETRIES 16u
+/*
+ * A record is reported only after this many consecutive bad reads, because a read can overlap a
+ * write.
+ */
+#define READS_TO_CONFIRM 3u
 
 const char *rf_scrub_device_path(const struct area_state *p, uint32_t disk)
 {
@@ -25,7 +33,10 @@ const char *rf_scrub_device_path(const struct area_state *p, uint32_t disk)
 	return path == UINT32_MAX ? "" : p->area.disks.disk[path];
 }
 
-/* Only format writes these; else nobody does while nodes run. */
+/*
+ * Returns true for superblocks and volume descriptors, which have no regular writer while nodes
+ * are running.
+ */
 static bool is_constant_record(const struct record *r)
 {
 	return r->kind == RF_KIND_SUPERBLOCK || r->kind == RF_KIND_VOLUME;
@@ -35,8 +46,6 @@ static uint64_t heartbeat_interval_ns(const struct area_state *p)
 {
 	return p->area.super.timing.heartbeat_ms * RF_MS_NS;
 }
-
-/* ---- what was found ---- */
 
 static struct rf_scrub_finding *lookup_finding(struct rf_scrub *s, uint64_t n, uint32_t disk)
 {
@@ -49,18 +58,18 @@ static struct rf_scrub_finding *lookup_finding(struct rf_scrub *s, uint64_t n, u
 void rf_scrub_describe(const struct rf_scrub_finding *f, char *text, size_t bytes)
 {
 	char name[RECORD_NAME_BYTES];
-	const char *problem = f->verdict == RF_SCRUB_UNREADABLE ? "the device cannot read it"
-			      : f->verdict == RF_SCRUB_TORN     ? "its payload is torn"
+	const char *problem = f->verdict == RF_SCRUB_UNREADABLE ? "unreadable (I/O error)"
+			      : f->verdict == RF_SCRUB_TORN     ? "corrupt (torn payload)"
 							    : record_verdict_text(f->verdict);
 
 	record_name(name, &f->record);
 	if (f->out_of_range)
 		snprintf(text, bytes,
-			 "%s: no counting reaches its %s: stop all nodes, then `ringfence "
-			 "repair --all-stopped`",
+			 "The record '%s' has an out-of-range %s counter. Stop all nodes, then "
+			 "run `ringfence repair --all-stopped`.",
 			 name, f->out_of_range);
 	else
-		snprintf(text, bytes, "%s: %s: %s", name, problem,
+		snprintf(text, bytes, "The record '%s' is %s. %s.", name, problem,
 			 record_repair_advice(&f->record));
 }
 
@@ -69,7 +78,10 @@ bool rf_scrub_is_confirmed(const struct rf_scrub_finding *f)
 	return f->bad_reads == READS_TO_CONFIRM;
 }
 
-/* Of a disk that lost nearly everything a few lines are enough. */
+/*
+ * Logs a corrupt record. The number of log lines per disk is limited, because a disk may have
+ * lost almost all of its records.
+ */
 static void report_finding(const struct area_state *p, const struct rf_scrub_finding *f)
 {
 	struct rf_ctl_event ev = {.event = RF_CTL_EV_DECISION, .node = p->daemon->config.node};
@@ -78,8 +90,8 @@ static void report_finding(const struct area_state *p, const struct rf_scrub_fin
 
 	if (count == LOGGED_FINDINGS_MAX)
 		rf_log(RF_LOG_WARNING,
-		       "damaged disk=%u device=%s msg=\"more records: see "
-		       "`ringfence verify`\"",
+		       "damaged disk=%u device=%s msg=\"This quorum disk has more corrupt "
+		       "records, which are not logged. Run `ringfence verify` to list them.\"",
 		       f->disk, rf_scrub_device_path(p, f->disk));
 	if (count >= LOGGED_FINDINGS_MAX)
 		return;
@@ -101,7 +113,7 @@ static void clear_finding(struct area_state *p, uint64_t n, uint32_t disk)
 		return;
 	record_name(name, &f->record);
 	if (rf_scrub_is_confirmed(f) && rf_scrub_damaged_count(p, disk) < LOGGED_FINDINGS_MAX)
-		rf_log(RF_LOG_INFO, "quorum disk %u: %s: %s is good again", disk,
+		rf_log(RF_LOG_INFO, "quorum disk %u: %s: The record '%s' is valid again.", disk,
 		       rf_scrub_device_path(p, disk), name);
 	*f = s->finding[--s->findings];
 }
@@ -135,18 +147,20 @@ uint32_t rf_scrub_damaged_count(const struct area_state *p, uint32_t disk)
 	return n;
 }
 
-/* ---- writing what has no writer ---- */
-
 static void on_repair_written(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
 			      const uint8_t *data, size_t len, bool late)
 {
 	(void)op, (void)data, (void)len, (void)late;
 	if (status && !wrote)
-		rf_log(RF_LOG_WARNING, "quorum disk %u: %s cannot be written again: %s", disk,
+		rf_log(RF_LOG_WARNING,
+		       "quorum disk %u: %s: Failed to rewrite a corrupt record: %s", disk,
 		       rf_scrub_device_path(owner, disk), rf_error_text(-status));
 }
 
-/* As a whole stride: of a sector that is lost no part can be written by itself. */
+/*
+ * Rewrites a superblock or volume descriptor from the cached copy. The write covers the whole
+ * stride, because a device cannot update part of an unreadable physical sector.
+ */
 static void rewrite_constant_record(struct area_state *p, const struct rf_scrub_finding *f)
 {
 	const struct rf_super *super = &p->area.super;
@@ -162,7 +176,7 @@ static void rewrite_constant_record(struct area_state *p, const struct rf_scrub_
 	};
 
 	if (f->record.kind == RF_KIND_SUPERBLOCK && !p->scrub->super[f->disk].seq)
-		return; /* neither was good yet */
+		return; /* No valid superblock has been read from this disk yet. */
 	if (f->record.kind == RF_KIND_SUPERBLOCK)
 		rf_super_encode(raw, &p->scrub->super[f->disk], f->record.part);
 	else
@@ -172,8 +186,11 @@ static void rewrite_constant_record(struct area_state *p, const struct rf_scrub_
 		rf_disks_submit(p->disks, &q);
 }
 
-/* Something constant was just read there: it is still the disk of this area. What another
- * cluster wrote is not ours to write over. */
+/*
+ * Rewrites the corrupt superblocks and volume descriptors of a disk. The caller has just read a
+ * valid record of this area from the disk, which proves that the disk still belongs to the
+ * area. Records of another cluster are never overwritten.
+ */
 static void repair_constant_records(struct area_state *p, uint32_t disk)
 {
 	for (uint32_t i = 0; i < p->scrub->findings; i++) {
@@ -185,12 +202,11 @@ static void repair_constant_records(struct area_state *p, uint32_t disk)
 	}
 }
 
-/* ---- judging what was read ---- */
-
 static void cache_constant_record(struct area_state *p, const struct record *r, uint32_t disk,
 				  const uint8_t *raw)
 {
-	if (r->kind == RF_KIND_SUPERBLOCK) { /* the newer one counts (open.c) */
+	/* The superblock with the higher sequence number is the current one. */
+	if (r->kind == RF_KIND_SUPERBLOCK) {
 		if (record_seq(raw) >= p->scrub->super[disk].seq)
 			rf_super_decode(raw, &p->scrub->super[disk]);
 	} else if (r->kind == RF_KIND_VOLUME)
@@ -209,7 +225,11 @@ static bool is_state_torn(const struct rf_super *super, const struct record *r,
 	       !rf_state_payload_is_valid(half, r->capacity_bytes, &s);
 }
 
-/* raw: bytes from the record on, or NULL. True: good, and constant. */
+/*
+ * Validates record number `n` and updates the findings. `raw` is NULL if the read failed.
+ * Returns true if the record is a valid superblock, volume descriptor or mailbox, which proves
+ * that the disk still belongs to this area.
+ */
 static bool check_scrubbed_record(struct area_state *p, uint64_t n, uint32_t disk,
 				  const uint8_t *raw, size_t bytes)
 {
@@ -243,7 +263,10 @@ static void on_scrub_read(void *owner, uint32_t op, uint32_t disk, int status, b
 	(void)wrote;
 	if (status != -ETIME || late)
 		s->busy_disks &= (uint8_t) ~(1u << disk);
-	/* of a disk that is away nothing can be said; a sector that is lost is an error */
+	/*
+	 * An unreachable disk reveals nothing about its records. Only EIO on a read of a single
+	 * record marks that record as unreadable.
+	 */
 	if (op != s->read_id || late || (status && (status != -EIO || s->count > 1)))
 		return;
 	for (uint64_t n = s->from; n < s->from + s->count; n++) {
@@ -256,16 +279,17 @@ static void on_scrub_read(void *owner, uint32_t op, uint32_t disk, int status, b
 		repair_constant_records(p, disk);
 }
 
-/* ---- reading ---- */
-
 static uint64_t record_read_bytes(const struct rf_super *super, const struct record *r)
 {
-	/* of a state that is longer than what is read at once: the record alone */
+	/*
+	 * If a state half is larger than one read, only its record is checked, without the
+	 * payload.
+	 */
 	return r->capacity_bytes <= rf_geo_region_bytes(super) ? r->capacity_bytes
 							       : super->id.stride_bytes;
 }
 
-/* As many records as one read brings. */
+/* Selects as many records as fit in one read, starting at record number `from`. */
 static void select_read_range(struct rf_scrub *s, const struct rf_super *super, uint64_t from,
 			      uint64_t max_records)
 {
@@ -316,8 +340,9 @@ static void scrub_next_range(struct area_state *p)
 }
 
 /*
- * The record itself, in turn with something constant on its disk, which tells whether that
- * is still ours: the other superblock, and what begins the area.
+ * Reads the record of one finding again. For a corrupt superblock or volume descriptor, every
+ * second read fetches the backup superblock or the start of the area instead. That read shows
+ * whether the disk still belongs to this area and may be repaired.
  */
 static void recheck_finding(struct area_state *p)
 {
@@ -335,7 +360,9 @@ static void recheck_finding(struct area_state *p)
 	submit_scrub_reads(p, 1u << f->disk);
 }
 
-/* Something is not sure yet, or can be mended here. */
+/*
+ * Returns true if a finding still needs confirmation, or if this node may be able to repair it.
+ */
 static bool needs_fast_scrub(const struct rf_scrub *s)
 {
 	for (uint32_t i = 0; i < s->findings; i++) {
@@ -365,7 +392,10 @@ static void on_scrub_timer(struct rf_timer *t, uint64_t now_ns)
 					    : heartbeat_interval_ns(p)));
 }
 
-/* What it lost is not news: it is another disk next time. */
+/*
+ * The findings are discarded because the next device at this disk index will be a different
+ * one.
+ */
 void rf_scrub_forget_disk(struct area_state *p, uint32_t disk)
 {
 	struct rf_scrub *s = p->scrub;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A slow look at everything that lies on the quorum disks: a few reads a minute, so that a
- * record that was lost is known before it is needed. What it finds is said once, and shown
- * until it is good again.
+ * Reads all records on the quorum disks in the background, with a few reads per minute, so that
+ * a corrupt record is found before it is needed. Each finding is logged once and appears in the
+ * status until the record is valid again.
  *
- * Each node looks for itself and writes for nobody: who writes a record does so again
- * himself. But superblocks and descriptors of volumes have no writer while nodes run. Their
- * content is constant, so that any node may write them from what it has read before, and two
- * that do it at once write the same.
+ * Each node scrubs independently. The scrub does not rewrite a record that has a regular
+ * writer, because that writer repairs it. Superblocks and volume descriptors have no writer
+ * while nodes run. Their content is constant, so any node may restore them from a cached copy,
+ * and concurrent repairs write the same bytes.
  */
 #ifndef RF_DAEMON_STORAGE_SCRUB_H
 #define RF_DAEMON_STORAGE_SCRUB_H
@@ -22,45 +22,62 @@
 
 struct area_state;
 
-#define RF_SCRUB_FINDINGS_MAX 64u /* more are not looked for before these are good */
+/* The scrub pauses at this number of findings until some of the records are valid again. */
+#define RF_SCRUB_FINDINGS_MAX 64u
 
 struct rf_scrub_finding {
-	uint64_t record_index; /* of the record in its area */
+	/* The number of the record within its area, as for record_at(). */
+	uint64_t record_index;
 	struct record record;
-	uint8_t disk, bad_reads;  /* looks: how often it was bad, in a row */
-	uint8_t recheck_step;     /* of looking again, see scrub.c */
-	uint8_t verdict;          /* enum rf_record_verdict, or RF_SCRUB_* */
-	const char *out_of_range; /* the number that is at its end, or NULL */
+	/* bad_reads counts the consecutive reads that found the record corrupt. */
+	uint8_t disk, bad_reads;
+	/* The number of rechecks, which selects the next read in recheck_finding(). */
+	uint8_t recheck_step;
+	/* The result of the check, as an enum rf_record_verdict or RF_SCRUB_* value. */
+	uint8_t verdict;
+	const char *out_of_range; /* The name of a counter that is out of range, or NULL. */
 };
-#define RF_SCRUB_UNREADABLE 64u /* the device itself cannot read it */
-#define RF_SCRUB_TORN 65u       /* what stands behind a state is not what it says */
+#define RF_SCRUB_UNREADABLE 64u /* The device failed to read the record. */
+#define RF_SCRUB_TORN 65u       /* The payload of a state record does not match its checksum. */
 
 struct rf_scrub {
 	struct rf_timer timer;
-	uint64_t next;        /* record with which the sweep goes on */
-	bool first_pass_done; /* a whole sweep was made: from now on slowly */
-	uint32_t read_id;     /* tells the present read from those before */
-	uint32_t recheck;     /* the finding that is looked at again next */
-	uint8_t busy_disks;   /* disks where the kernel still has a read */
-	uint64_t from, count; /* records being read, */
-	uint32_t bytes;       /* so many in all */
+	uint64_t next; /* The number of the next record to scrub. */
+	/* The first pass is complete, so the scrub runs at its slow rate. */
+	bool first_pass_done;
+	/* The ID that distinguishes the current read from earlier reads. */
+	uint32_t read_id;
+	uint32_t recheck;   /* A counter that selects the next finding to recheck. */
+	uint8_t busy_disks; /* The mask of disks on which a scrub read is still in flight. */
+	/* The first record and the number of records in the current read. */
+	uint64_t from, count;
+	uint32_t bytes; /* The length of the current read. */
 	uint32_t findings;
 	struct rf_scrub_finding finding[RF_SCRUB_FINDINGS_MAX];
-	struct rf_super super[RF_DISKS_MAX]; /* as last read; seq 0: not yet */
-	uint8_t *descriptors;                /* a good copy of each descriptor, or zeros */
+	/*
+	 * The last valid superblock of each disk. Its sequence number is 0 until one is read.
+	 */
+	struct rf_super super[RF_DISKS_MAX];
+	/* A valid copy of each volume descriptor, or zeros until one is read. */
+	uint8_t *descriptors;
 };
 
-/* Allocates. 0 or -ENOMEM. */
+/* Allocates the scrub's buffers for an area. Returns 0 or -ENOMEM. */
 int rf_scrub_open(struct area_state *area_state);
-/* Begin, or begin anew since a disk came back: one read a heartbeat until all was seen. */
+/*
+ * Starts a new pass, which reads once per heartbeat until all records have been checked. The
+ * daemon calls this at startup and after it reopens a disk.
+ */
 void rf_scrub_restart(struct area_state *area_state);
-/* That disk is used no more. */
+/* Discards the findings for a disk that the daemon has stopped using. */
 void rf_scrub_forget_disk(struct area_state *area_state, uint32_t disk);
-/* How many records of a disk are damaged, as far as is known. */
+/* Returns the number of confirmed corrupt records on a disk. */
 uint32_t rf_scrub_damaged_count(const struct area_state *area_state, uint32_t disk);
-/* For people: a finding, whether it is sure, and the device of a disk. */
+/* Writes a message that describes a finding and its remedy. */
 void rf_scrub_describe(const struct rf_scrub_finding *finding, char *text, size_t bytes);
+/* Returns true if enough consecutive reads have found the record corrupt. */
 bool rf_scrub_is_confirmed(const struct rf_scrub_finding *finding);
+/* Returns the configured path of a disk, or "" if the disk has not been found. */
 const char *rf_scrub_device_path(const struct area_state *area_state, uint32_t disk);
 
 /* Sends one row for each unusable disk and each corrupt record (damage_report.c). */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Waiting for quorum disks before there is anything else, see startup_wait.h. A look at a
- * device may hang, so a helper looks; here control socket, signals and service manager are
- * answered.
+ * Waits for the quorum disks at startup, before the main event loop exists. A probe of a device
+ * can hang, so a helper process runs it. Meanwhile the daemon serves the control socket,
+ * signals and systemd notifications.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -38,11 +38,9 @@ struct startup_wait {
 	struct rf_helper_client client;
 	struct rf_helper_slot slot;
 	struct probe_reply answer;
-	bool is_done; /* the areas can be opened, or waiting would not help */
+	bool is_done; /* The areas can be opened, or the error is permanent. */
 	char reason[400];
 };
-
-/* ---- the helper ---- */
 
 static void handle_probe_request(struct rf_helper_server *server,
 				 const struct rf_helper_request *q)
@@ -65,7 +63,7 @@ static void serve_probe_requests(void *daemon, int socket)
 {
 	struct probe_reply reply;
 
-	rf_log_open("", RF_LOG_ERR); /* only the daemon logs missing disks */
+	rf_log_open("", RF_LOG_ERR); /* Only the daemon logs missing disks. */
 	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
 						   .ctx = daemon,
 						   .reply = &reply,
@@ -73,20 +71,22 @@ static void serve_probe_requests(void *daemon, int socket)
 						   .handle = handle_probe_request});
 }
 
-/* One that hangs must not keep the pipe of whoever reads what this program prints. */
+/*
+ * Runs the probe helper with its output redirected to /dev/null. Otherwise a hung helper would
+ * keep a pipe open, and a program that reads the daemon's output would never see end of file.
+ */
 static void silent_probe_helper_main(void *daemon, int socket)
 {
 	close(STDOUT_FILENO);
 	close(STDERR_FILENO);
-	for (int fd = 0; fd < STDERR_FILENO;) { /* no disk may get their numbers */
+	/* Occupy the standard descriptors, so that no disk is opened as one of them. */
+	for (int fd = 0; fd < STDERR_FILENO;) {
 		fd = open("/dev/null", O_WRONLY);
 		if (fd < 0)
 			return;
 	}
 	serve_probe_requests(daemon, socket);
 }
-
-/* ---- a single probe ---- */
 
 static void init_probe_client(struct startup_wait *w, const struct rf_helper_ops *ops)
 {
@@ -128,7 +128,9 @@ static bool probe_storage_once(struct daemon *d, void (*helper_main)(void *, int
 	static const struct rf_helper_ops ops = {.on_reply = ignore_probe_reply,
 						 .on_exit = ignore_probe_exit};
 	struct startup_wait w = {
-		.daemon = d, .answer = {-EAGAIN, "no process could look at the quorum disks"}};
+		.daemon = d,
+		.answer = {-EAGAIN,
+			   "Failed to run the helper process that probes the quorum disks"}};
 	uint64_t until_ns;
 	struct pollfd p;
 	bool is_hung;
@@ -162,11 +164,11 @@ bool rf_storage_contradicts_config(struct daemon *d)
 		return true;
 	}
 	if (a.rc)
-		fprintf(stderr, "not compared with the quorum disks: %s\n", a.text);
+		fprintf(stderr,
+			"The configuration was not compared with the quorum disks: %s\n",
+			a.text);
 	return false;
 }
-
-/* ---- who asks meanwhile ---- */
 
 static int startup_find_volume(void *ctx, const char *name)
 {
@@ -203,7 +205,7 @@ static bool send_startup_volume_row(const struct startup_wait *w, uint32_t volum
 
 	memcpy(r.name, v->name, sizeof(r.name));
 	snprintf(r.driver, sizeof(r.driver), "%s", v->fence);
-	snprintf(r.waiting, sizeof(r.waiting), "this node waits for its quorum disks");
+	snprintf(r.waiting, sizeof(r.waiting), "this node is waiting for its quorum disks");
 	return row(client, &r, sizeof(r));
 }
 
@@ -290,7 +292,10 @@ static int reject_reload(void *ctx)
 	return -EBUSY;
 }
 
-/* What only a leader can be asked never comes here. */
+/*
+ * Opens the control socket with handlers for the waiting state. Handlers for requests that
+ * require a leader are omitted, because those requests are rejected earlier.
+ */
 static int open_startup_control(struct startup_wait *w, const char *socket)
 {
 	const struct rf_control_ops ops = {.ctx = w,
@@ -310,17 +315,15 @@ static int open_startup_control(struct startup_wait *w, const char *socket)
 	return rc ? rf_log_fatal_errno(rc, err) : RF_EXIT_YES;
 }
 
-/* ---- waiting ---- */
-
-/* Each cause once, not each look. */
+/* Stores the reason for waiting, and logs it only if it has changed. */
 static void set_wait_reason(struct startup_wait *w, const char *why)
 {
 	if (!strcmp(w->reason, why))
 		return;
 	snprintf(w->reason, sizeof(w->reason), "%s", why);
 	rf_log(RF_LOG_WARNING,
-	       "storage-missing: %s: ringfenced waits for it, and goes on by "
-	       "itself",
+	       "storage-missing: %s. ringfenced is waiting and will start automatically when "
+	       "the quorum disks are available.",
 	       w->reason);
 }
 
@@ -358,8 +361,9 @@ static bool handle_startup_signals(struct daemon *d)
 		if (info.ssi_signo != SIGHUP)
 			d->leaving = true;
 		else
-			rf_log(RF_LOG_WARNING, "the configuration is not read again while "
-					       "storage is waited for: restart ringfenced");
+			rf_log(RF_LOG_WARNING, "Ignoring SIGHUP: the configuration cannot be "
+					       "reloaded while ringfenced waits for its quorum "
+					       "disks. Restart ringfenced to apply changes.");
 	return d->leaving;
 }
 
@@ -396,9 +400,13 @@ int rf_storage_wait(struct daemon *d, const char *socket, const char *why)
 	if (code)
 		return code;
 	set_wait_reason(&w, why);
-	rf_sd_notify_ready(); /* others may start: what they wait for may bring the storage */
+	/*
+	 * Report readiness, because a unit that is ordered after ringfenced may be the one that
+	 * provides the storage.
+	 */
+	rf_sd_notify_ready();
 	run_wait_loop(&w);
-	rf_sd_notify_status(d->leaving ? "leaving" : "storage is there: starting");
+	rf_sd_notify_status(d->leaving ? "shutting down" : "storage is available, starting");
 	rf_sd_notify_watchdog();
 	rf_helper_client_stop_and_wait(&w.client);
 	rf_control_close(w.control);

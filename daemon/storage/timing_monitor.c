@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Do the timings of an area still fit what is measured? Disks grow
- * slower over the years; the timings are in the superblock and do not. Nothing is
- * decided by it: people are told while leaderships are still kept.
+ * Checks that the timings of an area still fit the measured disk latency. Disks can become
+ * slower over the years, while the timings in the superblock stay the same. The check affects
+ * no decision. It warns the administrator before leaderships are lost.
  */
 #include <stdio.h>
 
@@ -13,7 +13,8 @@
 #include "heartbeat_progress.h"
 #include "timing_monitor.h"
 
-#define CHECKS_TO_RECOVER 12u /* looks */
+/* The warning is cleared after this many consecutive good checks. */
+#define CHECKS_TO_RECOVER 12u
 
 void rf_timing_monitor_on_io(struct area_state *p)
 {
@@ -53,16 +54,15 @@ void rf_timing_monitor_check(struct area_state *p)
 	f->good_checks = fits ? f->good_checks + 1 : 0;
 	if (!fits && !p->timings_too_short) {
 		p->timings_too_short = true;
-		report_timing_state(p, "timing-misfit",
-				    "the quorum disk is slower than the timings allow (lease "
-				    ">= 3 heartbeats "
-				    "+ "
-				    "2 round trips): leadership may be lost without a fault; "
-				    "see `ringfence "
-				    "tune`");
+		report_timing_state(
+			p, "timing-misfit",
+			"The quorum disk is too slow for the timings, which require lease >= 3 "
+			"heartbeats + 2 disk round trips. A healthy leader may lose its lease. "
+			"Run `ringfence tune` to find suitable timings.");
 	} else if (p->timings_too_short && f->good_checks >= CHECKS_TO_RECOVER) {
 		p->timings_too_short = false;
-		report_timing_state(p, "timing-fits", "the quorum disk is fast enough again");
+		report_timing_state(p, "timing-fits",
+				    "The quorum disk is fast enough for the timings again.");
 	}
 	f->worst_us = 0;
 }

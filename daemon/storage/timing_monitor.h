@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Do the timings of an area still fit what is measured? Said when it changes. */
+/*
+ * Logs when the measured disk latency becomes too high for the timings of an area, and when it
+ * recovers.
+ */
 #ifndef RF_DAEMON_STORAGE_TIMING_MONITOR_H
 #define RF_DAEMON_STORAGE_TIMING_MONITOR_H
 
@@ -9,14 +12,15 @@
 struct area_state;
 
 struct rf_timing_monitor {
-	uint32_t worst_us;    /* since the last look */
-	uint32_t good_checks; /* looks in a row that were good */
+	uint32_t worst_us;    /* The highest latency since the last check. */
+	uint32_t good_checks; /* The number of consecutive checks that passed. */
 };
 
-void rf_timing_monitor_on_io(
-	struct area_state *area_state); /* an operation of its disks ended */
-void rf_timing_monitor_add_latency(struct area_state *area_state,
-				   uint64_t took_ns);        /* a good one, in time */
-void rf_timing_monitor_check(struct area_state *area_state); /* every now and then */
+/* Updates the heartbeat progress after an operation on a quorum disk has completed. */
+void rf_timing_monitor_on_io(struct area_state *area_state);
+/* Records the latency of a disk operation that succeeded before its deadline. */
+void rf_timing_monitor_add_latency(struct area_state *area_state, uint64_t took_ns);
+/* Compares the highest recent latency with the timings. The daemon calls this periodically. */
+void rf_timing_monitor_check(struct area_state *area_state);
 
 #endif

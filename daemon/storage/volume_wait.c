@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Waiting for the devices of volumes, see volume_wait.h. A look may hang: a helper looks. */
+/*
+ * Waits for the data devices of volumes. Opening a device can hang, so a helper process repeats
+ * the check. See volume_wait.h.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,10 +16,11 @@
 #include "volume_wait.h"
 
 #define DEVICE_RETRY_NS 2000000000ull
+#define TEXT_BYTES 512u
 
 struct device_check_reply {
 	int32_t rc;
-	char text[RF_CTL_TEXT_BYTES];
+	char text[TEXT_BYTES];
 	struct rf_fence_identity list;
 };
 
@@ -24,11 +28,11 @@ struct rf_volume_wait {
 	struct daemon *daemon;
 	struct rf_helper_client client;
 	struct device_check_reply reply;
-	struct rf_helper_slot slot[]; /* by volume */
+	struct rf_helper_slot slot[]; /* There is one request slot for each volume. */
 };
 
-static int check_volume_devices(const struct daemon *d, uint32_t volume,
-				char text[RF_CTL_TEXT_BYTES], struct rf_fence_identity *list)
+static int check_volume_devices(const struct daemon *d, uint32_t volume, char text[TEXT_BYTES],
+				struct rf_fence_identity *list)
 {
 	const struct rf_config_volume *v = &d->config.volume[volume];
 	int rc;
@@ -37,7 +41,7 @@ static int check_volume_devices(const struct daemon *d, uint32_t volume,
 		return 0;
 	rc = rf_area_check_volume_devices(
 		&d->config, v, &d->volume_state[volume].area_state->volumes.desc[volume], text,
-		RF_CTL_TEXT_BYTES);
+		TEXT_BYTES);
 	*list = (struct rf_fence_identity){0};
 	for (uint32_t i = 0; !rc && i < v->devices; i++)
 		rf_device_list_add_path(list, rf_config_device(&d->config, v, i));
@@ -63,27 +67,28 @@ static void serve_device_requests(void *daemon, int socket)
 						   .handle = handle_device_request});
 }
 
-/* ---- the daemon ---- */
-
 static void set_device_missing(struct daemon *d, uint32_t volume, const char *text)
 {
 	struct volume_state *m = &d->volume_state[volume];
 
-	if (!strcmp(m->device_missing, text))
+	if (!strncmp(m->device_missing, text, sizeof(m->device_missing) - 1))
 		return;
-	snprintf(m->device_missing, sizeof(m->device_missing), "%s", text);
+	snprintf(m->device_missing, sizeof(m->device_missing), "%.*s",
+		 (int)sizeof(m->device_missing) - 1, text);
 	rf_log(RF_LOG_WARNING,
-	       "storage-missing: %s: this node does not campaign for it until "
-	       "then",
+	       "storage-missing: %s. This node cannot lead the volume until its devices are "
+	       "available.",
 	       text);
 }
 
 static void log_devices_present(const struct rf_config_volume *v)
 {
 	if (v->devices > 1)
-		rf_log(RF_LOG_INFO, "volume %s: its %u devices are there", v->name, v->devices);
+		rf_log(RF_LOG_INFO, "volume %s: All %u data devices are available.", v->name,
+		       v->devices);
 	else
-		rf_log(RF_LOG_INFO, "volume %s: its device is there: %s", v->name, v->device);
+		rf_log(RF_LOG_INFO, "volume %s: The data device %s is available.", v->name,
+		       v->device);
 }
 
 static void on_device_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
@@ -110,15 +115,16 @@ static void on_device_helper_exit(void *ctx, bool had_pending)
 {
 	(void)ctx;
 	(void)had_pending;
-	rf_log(RF_LOG_WARNING, "the helper that looks for devices of volumes died: one "
-			       "that comes is not noticed until restart");
+	rf_log(RF_LOG_WARNING,
+	       "The helper process ringfence-data has exited, so missing data devices are not "
+	       "detected when they appear. Restart ringfenced.");
 }
 
 int rf_volume_wait_start(struct daemon *d)
 {
 	static const struct rf_helper_ops ops = {.on_reply = on_device_reply,
 						 .on_exit = on_device_helper_exit};
-	char text[RF_CTL_TEXT_BYTES] = "";
+	char text[TEXT_BYTES] = "";
 	struct rf_volume_wait *w;
 	bool any = false;
 
