@@ -20,8 +20,11 @@ void rf_cache_init(struct rf_cache *cache)
 	cache->read_lock = (pthread_rwlock_t)PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
 }
 
-/* POSIX_FADV_DONTNEED skips pages that are in use (mapping_evict_folio() in mm/truncate.c), so
- * reads on the connections of earlier epochs must wait. */
+/*
+ * Drops the cached pages of a volume. POSIX_FADV_DONTNEED skips pages that are in use
+ * (mapping_evict_folio() in mm/truncate.c), so reads on the connections of earlier epochs must
+ * wait during the call.
+ */
 static void drop_volume_pages(struct rf_volume *v)
 {
 	pthread_rwlock_wrlock(&v->cache.read_lock);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading the claim region on one or several disks (claim_read.h). */
+/* Reads a volume's claim region from all quorum disks in parallel and combines the results. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,9 +9,10 @@
 
 #define DISK_READS_MAX 64u
 #define WAIT_MS 3000u
-#define MINORITY_WAIT_MS 200u /* for the others, once a majority has answered */
+/* After a majority of the disks has responded, the remaining disks get this much time. */
+#define MINORITY_WAIT_MS 200u
 
-/* One disk's copy of what is needed. */
+/* Holds the result of reading the claim region and the owner's slot from one quorum disk. */
 struct disk_result {
 	bool done;
 	int error;
@@ -21,11 +22,13 @@ struct disk_result {
 	uint64_t slot_seq;
 };
 
-/* One question to all disks. Owned by its asker and by every reader of a disk:
- * a reader that hangs keeps it alive, and the last one frees it. */
+/*
+ * Holds one query to all quorum disks. The calling thread and each disk reader thread hold a
+ * reference, so the query stays valid for a reader that hangs. The last reference frees it.
+ */
 struct claim_query {
 	struct rf_served_area *served;
-	const struct rf_area *area; /* &served->area */
+	const struct rf_area *area;
 	uint32_t volume;
 	struct rf_owner owner;
 	bool need_open;
@@ -39,8 +42,6 @@ struct disk_reader {
 	struct claim_query *query;
 	unsigned disk;
 };
-
-/* ---- one disk ---- */
 
 static void check_owner_slot(const struct claim_query *q, const void *record,
 			     struct disk_result *c)
@@ -71,7 +72,10 @@ static int read_claim_region(const struct claim_query *q, uint32_t d, struct dis
 	if (!rc)
 		c->verdict = rf_claim_check(buf, &a->super.id, q->volume, q->owner.epoch,
 					    q->owner.node, q->owner.incarnation, &c->facts);
-	/* a seal; or a later area in its place, where nothing of this one is left */
+	/*
+	 * The quorum area may have moved if the claim region is frozen, or if no record of the
+	 * region is valid because a newer area has overwritten it.
+	 */
 	c->may_have_migrated = !rc && c->facts.unreadable &&
 			       (rf_region_find_freeze(buf, &a->super.id, q->volume) ||
 				c->facts.unreadable > a->super.id.nodes);
@@ -92,15 +96,16 @@ static void read_disk_result(const struct claim_query *q, uint32_t path, struct 
 	if (atomic_fetch_add(reading, 1) < DISK_READS_MAX) {
 		int disk = rf_served_open_path(q->served, path);
 
-		/* A new area is read from disk, so it may lack a volume of the old one. */
+		/*
+		 * The volume count of a new area comes from disk, so the new area may lack a
+		 * volume that the old area had.
+		 */
 		c->error = disk >= 0 && q->volume < q->area->super.volumes
 				   ? read_claim_region(q, (uint32_t)disk, c)
 				   : -ENODEV;
 	}
 	atomic_fetch_sub(reading, 1);
 }
-
-/* ---- judging what has come in ---- */
 
 struct claim_tally {
 	unsigned done, superseded, released, owned, other;
@@ -120,7 +125,10 @@ static struct claim_tally tally_disk_results(const struct claim_query *q)
 		if (!c->done)
 			continue;
 		t.done++;
-		/* One readable proof is enough to refuse (claim.h). */
+		/*
+		 * A single valid record on one disk is enough to prove that an epoch has ended
+		 * (claim.h).
+		 */
 		t.superseded += !c->error && c->verdict == RF_CLAIM_SUPERSEDED;
 		t.released += !c->error && c->verdict == RF_CLAIM_RELEASED;
 		t.owned += !c->error && c->verdict == RF_CLAIM_OWNED;
@@ -156,7 +164,10 @@ static enum rf_claim_result decide_claim(const struct claim_query *q,
 	return t->slot_open ? RF_CLAIM_READ_OWNED : RF_CLAIM_READ_CLOSED;
 }
 
-/* A refusal by proof is final; the rest can change while disks are out. */
+/*
+ * Returns true if the query needs no more disks: all disks have responded, or the epoch is
+ * owned, superseded or released. Any other result can still change.
+ */
 static bool is_query_final(const struct claim_query *q)
 {
 	struct claim_tally t = tally_disk_results(q);
@@ -167,9 +178,10 @@ static bool is_query_final(const struct claim_query *q)
 }
 
 /*
- * A majority has answered. What an owner does before it lets anybody write (epoch sector, open
- * slot) is durable on a majority, and two of those share a disk: the others can only know of
- * it, too, where a late write has turned one back. They are not waited for as long.
+ * Returns true if a majority of the quorum disks has responded. An owner makes its epoch sector
+ * and its open slot durable on a majority before it allows writes, and any two majorities share
+ * a disk. The remaining disks therefore matter only if a late write has rolled back a record,
+ * so the caller waits for them only briefly.
  */
 static bool has_majority_result(const struct claim_query *q)
 {
@@ -207,8 +219,6 @@ static void summarize_query(const struct claim_query *q, struct rf_claim_read *o
 		}
 	}
 }
-
-/* ---- all disks at once ---- */
 
 static void put_claim_query(struct claim_query *q)
 {
@@ -344,7 +354,10 @@ void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_ow
 
 void rf_claim_read_facts(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out)
 {
-	/* An epoch that no record can supersede: no early answer, all facts. */
+	/*
+	 * No record can supersede the highest possible epoch, so the query does not finish
+	 * early and collects the records of all disks.
+	 */
 	const struct rf_owner no_owner = {.epoch = UINT64_MAX};
 
 	rf_claim_read(a, volume, &no_owner, false, out);

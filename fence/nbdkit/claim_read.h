@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the disks say about an epoch: read afresh, judged by claim.h, counted
- * by majority. The target trusts no daemon and no client in this.
+ * Determines the owner of an epoch from the quorum disks. Each call reads the disks again,
+ * checks the records with claim.h and requires a majority. The NBD server does not trust a
+ * daemon or a client for this information.
  */
 #ifndef RF_FENCE_NBDKIT_CLAIM_READ_H
 #define RF_FENCE_NBDKIT_CLAIM_READ_H
@@ -13,34 +14,51 @@ enum rf_claim_result {
 	RF_CLAIM_READ_OWNED = 0,
 	RF_CLAIM_READ_SUPERSEDED,
 	RF_CLAIM_READ_RELEASED,
-	RF_CLAIM_READ_OTHER,      /* decided for another, or not (yet) published */
-	RF_CLAIM_READ_UNREADABLE, /* no majority could be read */
-	RF_CLAIM_READ_CLOSED,     /* owned, but its slot does not say that its gate is open */
+	/*
+	 * The epoch was decided for another owner, or its epoch sector has not been written
+	 * yet.
+	 */
+	RF_CLAIM_READ_OTHER,
+	RF_CLAIM_READ_UNREADABLE, /* A majority of the quorum disks could not be read. */
+	/* The node owns the epoch, but its slot does not show an open gate. */
+	RF_CLAIM_READ_CLOSED,
 };
 
 struct rf_claim_read {
 	enum rf_claim_result result;
-	uint64_t highest_decided;  /* over all disks that could be read */
-	uint64_t highest_instance; /* of any ballot, decided or not */
-	struct rf_owner sector;    /* the highest epoch sector */
-	uint32_t sector_state;     /* RF_EPOCH_* of it */
-	bool may_have_migrated;    /* the area may have a successor */
-	unsigned majority;         /* of the area that was read */
+	/* The highest epoch that any readable disk proves to be decided. */
+	uint64_t highest_decided;
+	/* The highest epoch in any ballot, whether it was decided or not. */
+	uint64_t highest_instance;
+	/* The epoch and owner in the epoch sector that has the highest epoch. */
+	struct rf_owner sector;
+	uint32_t sector_state; /* The RF_EPOCH_* state of the newest epoch sector. */
+	/* True if the quorum area may have been replaced by a new area. */
+	bool may_have_migrated;
+	/* The number of disks that form a majority in the area that was read. */
+	unsigned majority;
 	unsigned disks_read;
-	unsigned disks_intact; /* of these, with every record of the region readable */
+	/* The number of disks on which every record of the claim region is valid. */
+	unsigned disks_intact;
 };
 
 /*
- * Does o own its epoch of this volume, on disk, now?
- * One disk: OWNED there. Several: OWNED on one, and OWNED or OTHER on a
- * majority, SUPERSEDED and RELEASED on none. With need_open the owner's slot
- * (newest by sequence among a majority) must also show this incarnation, with
- * the gate of this volume open.
- * A disk that hangs is waited for only as long as the others cannot decide, and 3 s.
+ * Checks on disk whether `o` currently owns its epoch of the volume, and stores the result in
+ * `out`. The epoch is owned if at least one disk reports OWNED, a majority reports OWNED or
+ * OTHER, and no disk reports SUPERSEDED or RELEASED.
+ *
+ * With `need_open`, the owner's slot (the copy with the highest sequence among a majority) must
+ * also show this incarnation with an open gate for the volume.
+ *
+ * The call waits for a hung disk only while the other disks are inconclusive, and for at most 3
+ * seconds.
  */
 void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_owner *o,
 		   bool need_open, struct rf_claim_read *out);
-/* The facts alone, for nobody's epoch; from all disks that answer in time. */
+/*
+ * Reads the highest epochs of a volume from all disks that respond in time, without checking a
+ * particular owner.
+ */
 void rf_claim_read_facts(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out);
 
 #endif

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Ending client connections that nbdkit would keep: those of dead hosts, and all at shutdown.
+/*
+ * Closes client connections that nbdkit would keep open: connections from dead hosts, and all
+ * connections at shutdown.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -18,22 +20,23 @@
 
 #include "plugin.h"
 
-/* ---- TCP keepalive ---- */
-
 /*
- * A host that lost its power closes no connection: without keepalive it stands for ever, and
- * the server waits for it when it is to end.
+ * The plugin enables TCP keepalive because a host that loses power does not close its
+ * connections. Such a connection would stay open permanently and block the shutdown of the
+ * server.
  *
- * nbdkit has no option for that and shows a plugin no descriptor (nbdkit(1), nbdkit-plugin(3)).
- * But its listening sockets are open when .after_fork is called (start_serving() in
- * server/main.c), and on Linux an accepted socket inherits these options from the listening
- * one (tcp(7), TCP_USER_TIMEOUT; tcp_create_openreq_child() in net/ipv4/tcp_minisocks.c).
+ * nbdkit has no keepalive option and does not expose sockets to a plugin (nbdkit(1),
+ * nbdkit-plugin(3)). However, its listening sockets are open when .after_fork is called
+ * (start_serving() in server/main.c), and on Linux an accepted socket inherits the keepalive
+ * options from the listening socket (tcp(7), TCP_USER_TIMEOUT; tcp_create_openreq_child() in
+ * net/ipv4/tcp_minisocks.c).
  */
 
 #define IDLE_S 20
 #define PROBE_INTERVAL_S 10
 #define PROBES 4
-#define OPENS_PER_CONNECTION 2 /* of one connection: NBD_OPT_INFO, then NBD_OPT_GO */
+/* nbdkit can call .open twice per connection, for NBD_OPT_INFO and then for NBD_OPT_GO. */
+#define OPENS_PER_CONNECTION 2
 
 bool rf_is_tcp(int fd)
 {
@@ -56,7 +59,10 @@ void rf_for_each_descriptor(void (*call)(int fd))
 		closedir(fds);
 }
 
-/* Best effort: a kernel that knows less of it keeps a dead connection for longer. */
+/*
+ * Enables keepalive on a TCP socket. Errors are ignored, because a missing socket option only
+ * delays the detection of a dead connection.
+ */
 static void enable_keepalive(int fd)
 {
 	const int on = 1, idle = IDLE_S, interval = PROBE_INTERVAL_S, probes = PROBES;
@@ -71,12 +77,17 @@ static void enable_keepalive(int fd)
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
 }
 
-/* Who was quicker than .after_fork inherited nothing, and is among the first that are accepted.
- * Only for these are all descriptors looked at again: each volume has 18. */
+/*
+ * Counts the .open calls that may still come from clients that connected before .after_fork.
+ * Their sockets did not inherit the keepalive options. Only these calls scan all file
+ * descriptors again, because the scan is expensive with 18 descriptors per volume.
+ */
 static atomic_int early_opens;
 
-/* Of a listening socket tcpi_unacked is the length of its queue (tcp_get_info() in
- * net/ipv4/tcp.c). */
+/*
+ * Adds the pending connections of a listening socket to early_opens. For a listening socket,
+ * tcpi_unacked is the length of the accept queue (tcp_get_info() in net/ipv4/tcp.c).
+ */
 static void count_early_connections(int fd)
 {
 	struct tcp_info info;
@@ -99,15 +110,15 @@ void rf_keepalive_on_open(void)
 		rf_for_each_descriptor(enable_keepalive);
 }
 
-/* ---- shutdown ---- */
-
 /*
- * On SIGTERM nbdkit takes nobody new, and waits until the last client has left. Clients that
- * are idle hear nothing of it: they stay, and nobody can write meanwhile. So their connections
- * are ended here: what was asked is still answered, then each reads the end.
+ * On SIGTERM, nbdkit stops accepting connections and waits until the last client disconnects.
+ * Idle clients are not notified, so they would block the shutdown while no client can write.
+ * The shutdown thread therefore closes the read side of each connection. nbdkit completes the
+ * requests that it has received and then disconnects the client.
  *
- * nbdkit tells a plugin only by nbdkit_nanosleep(3), which returns early then (server/public.c;
- * it has no connection in a thread of ours).
+ * A plugin can detect the shutdown only through nbdkit_nanosleep(3), which then returns early
+ * (server/public.c). The shutdown thread has no client connection that could interrupt the
+ * sleep.
  */
 
 #define FOREVER_S 1000000000u
@@ -141,7 +152,9 @@ static void *run_shutdown_thread(void *unused)
 		;
 	if (errno != ESHUTDOWN)
 		return unused;
-	while (!atomic_load(&is_unloading)) { /* one may have been accepted last */
+	/* Repeat, because nbdkit may have accepted another connection just before it stopped.
+	 */
+	while (!atomic_load(&is_unloading)) {
 		rf_for_each_descriptor(shutdown_client_socket);
 		nanosleep(&retry_delay, NULL);
 	}
@@ -152,13 +165,15 @@ void rf_shutdown_start_thread(void)
 {
 	sigset_t all, before;
 
-	sigfillset(&all); /* signals are nbdkit's */
+	/* Block all signals in the new thread, because nbdkit handles them. */
+	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	thread_started = !pthread_create(&thread, NULL, run_shutdown_thread, NULL);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (!thread_started)
-		nbdkit_error("no thread that ends connections: at SIGTERM this server waits "
-			     "for its clients");
+		nbdkit_error(
+			"Failed to start the thread that closes connections at shutdown. After "
+			"SIGTERM, this server will not exit until all clients disconnect.");
 }
 
 void rf_shutdown_stop_thread(void)

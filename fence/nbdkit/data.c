@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The data of a volume. Everything that can change what a later reader sees,
- * or that vouches for it (flush), runs under the reader side of the latch from
- * the look at the epoch to the end of the system call.
+ * Handles read, write, zero, trim and flush requests for the data of a volume. Every request
+ * that changes data or confirms its durability holds the epoch lock for reading, from the epoch
+ * check until its system call returns.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,8 +20,10 @@ static int reject_fenced_request(struct rf_export *e, enum rf_refusal why)
 	return -ESHUTDOWN;
 }
 
-/* Admit a request until end_write_request(). `kind` is the counter to use if the epoch is over.
- * Returns 0 or -ESHUTDOWN. */
+/*
+ * Admits a write request and holds the epoch lock until end_write_request(). `kind` selects the
+ * refusal counter to use if the epoch has ended. Returns 0 or -ESHUTDOWN.
+ */
 static int begin_write_request(struct rf_export *e, enum rf_refusal kind)
 {
 	struct rf_volume *v = e->volume;
@@ -44,7 +46,11 @@ static int begin_write_request(struct rf_export *e, enum rf_refusal kind)
 	return reject_fenced_request(e, rf_sync_get_error(v->sync) ? RF_REFUSE_SYNC : kind);
 }
 
-/* What was lost may be of any request before this one: not an error to try again at. */
+/*
+ * Releases the epoch lock and returns the result of the request. If the device has lost writes,
+ * the result is -EIO. The lost data may belong to any earlier request, so the client must not
+ * get an error that suggests a retry.
+ */
 static int end_write_request(struct rf_export *e, int rc)
 {
 	struct rf_volume *v = e->volume;
@@ -104,8 +110,11 @@ int rf_data_write(struct rf_export *e, const void *buf, uint32_t count, uint64_t
 					: rf_write_all(e->device->fd, buf, count, offset, 0));
 }
 
-/* Alignment and file system decide whether the kernel can; the caller falls
- * back on plain writes (zero) or on doing nothing (trim). */
+/*
+ * Calls fallocate() on the device. Returns 0 or -errno, and -EOPNOTSUPP if the alignment or the
+ * filesystem does not allow the operation. A zero request then falls back to ordinary writes,
+ * and a trim request does nothing.
+ */
 static int run_fallocate(struct rf_export *e, int mode, uint32_t count, uint64_t offset,
 			 bool fua)
 {
@@ -130,12 +139,16 @@ int rf_data_trim(struct rf_export *e, uint32_t count, uint64_t offset, bool fua)
 	if (rc)
 		return rc;
 	rc = run_fallocate(e, FALLOC_FL_PUNCH_HOLE, count, offset, fua);
-	return end_write_request(e, rc == -EOPNOTSUPP ? 0 : rc); /* a trim is only advice */
+	/* A trim request is only a hint, so it succeeds on a device without discard support. */
+	return end_write_request(e, rc == -EOPNOTSUPP ? 0 : rc);
 }
 
 int rf_data_flush(struct rf_export *e)
 {
-	/* A flush that succeeded would vouch for writes that were refused. */
+	/*
+	 * A flush must fail after its epoch has ended, because success would imply that the
+	 * refused writes are durable.
+	 */
 	int rc = begin_write_request(e, RF_REFUSE_FLUSH);
 
 	return rc ? rc : end_write_request(e, rf_sync_device(&e->device->sync));

@@ -31,7 +31,10 @@ static bool read_descriptor(const struct rf_area *a, uint32_t number,
 	return found;
 }
 
-/* `ringfence change --volume-remove` appends "(removed:N)". No valid name has a parenthesis. */
+/*
+ * Returns true for a removed volume. `ringfence change --volume-remove` appends "(removed:N)"
+ * to the name, and a valid name cannot contain a parenthesis.
+ */
 static bool is_volume_removed(const struct rf_volume_desc *desc)
 {
 	return strchr(desc->name, '(');
@@ -48,7 +51,8 @@ static bool has_volume_name(const struct rf_volume_desc *desc, const char *name)
  */
 int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volume_desc *out)
 {
-	static struct rf_volume_desc known[RF_VOLUMES_MAX]; /* read once for all volumes */
+	/* The descriptors are read once and cached for all volumes. */
+	static struct rf_volume_desc known[RF_VOLUMES_MAX];
 	const struct rf_volume_desc *match = NULL;
 	int rc = -ENOENT;
 
@@ -67,13 +71,11 @@ int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volum
 	v->number = (uint32_t)(match - known);
 	*out = *match;
 	if (!has_volume_name(match, v->name))
-		nbdkit_error("volume %s: the volume was renamed to %s. Change the volume= "
-			     "parameter (serving it under the old name)",
+		nbdkit_error("volume %s: The volume was renamed to %s. Continuing with the old "
+			     "name. Update the volume= parameter.",
 			     v->name, match->name);
 	return 0;
 }
-
-/* ---- the identity of the device ---- */
 
 enum identity_kind { KIND_WORLD_WIDE, KIND_DEVICE_MAPPER, KIND_SERIAL };
 
@@ -90,7 +92,7 @@ static enum identity_kind classify_identity(const char *id)
 	};
 	int skip = 0;
 
-	sscanf(id, "part%*u-%n", &skip); /* a partition mapped by kpartx */
+	sscanf(id, "part%*u-%n", &skip); /* Skip the prefix that kpartx adds for a partition. */
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
 		if (!strncmp(id + skip, kinds[i].prefix, strlen(kinds[i].prefix)))
 			return kinds[i].kind;
@@ -106,8 +108,9 @@ static bool is_device_accepted(const struct rf_target *t, const char *id)
 }
 
 /*
- * A storage host often has the backing device of the LUN that another host formatted, such as
- * a logical volume behind an iSCSI target. Identities of different kinds prove nothing.
+ * A storage host often sees the backing device of a LUN that another host formatted, such as a
+ * logical volume behind an iSCSI target. Identities of different kinds therefore do not count
+ * as a mismatch.
  */
 bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_volume_desc *desc,
 				  int fd, char id[RF_DEVICE_ID_BYTES])

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The latch of one volume (epoch_lock.h). */
+/* Implements the per-volume epoch lock, which determines the epoch that may write. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,9 +14,11 @@ int rf_epoch_lock_init(struct rf_epoch_lock *l)
 	rc = pthread_rwlockattr_init(&attr);
 	if (rc)
 		return -rc;
-	/* A storm of writes must not delay a change of epoch: from the moment the
-	 * change asks for the lock, new writes queue behind it. Nobody takes the
-	 * reader side twice, so this cannot deadlock. */
+	/*
+	 * The lock prefers writers so that heavy I/O cannot delay an epoch switch. New requests
+	 * queue as soon as a switch waits for the lock. No thread takes the read lock twice, so
+	 * this cannot deadlock.
+	 */
 	pthread_rwlockattr_setkind_np(&attr, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
 	rc = pthread_rwlock_init(&l->lock, &attr);
 	pthread_rwlockattr_destroy(&attr);
@@ -52,7 +54,10 @@ enum rf_epoch_lock_verdict rf_epoch_lock_compare(const struct rf_epoch_lock_view
 
 bool rf_epoch_lock_enter(struct rf_epoch_lock *l, const struct rf_owner *o)
 {
-	/* It fails only with more readers than there can be threads; then: no. */
+	/*
+	 * Taking the read lock fails only if the reader count overflows. The request is then
+	 * refused.
+	 */
 	if (pthread_rwlock_rdlock(&l->lock))
 		return false;
 	if (l->current.state == RF_EPOCH_LOCK_SERVING && rf_owner_equal(&l->current.owner, o))
@@ -99,13 +104,19 @@ void rf_epoch_lock_set(struct rf_epoch_lock *l, const struct rf_epoch_lock_view 
 	pthread_rwlock_unlock(&l->lock);
 }
 
-/* Older writes are finished; make them durable before anybody is told so. */
+/*
+ * Syncs the devices and then switches to the new owner and state. All earlier writes have
+ * completed, and they must be durable before the switch is acknowledged.
+ */
 static enum rf_epoch_lock_verdict sync_and_switch(struct rf_epoch_lock *l,
 						  const struct rf_owner *o,
 						  enum rf_epoch_lock_state to,
 						  struct rf_sync *d, int *error)
 {
-	/* rule SWITCH: behind a drain they are durable already */
+	/*
+	 * A drain that has already synced the devices makes a second sync unnecessary (rule
+	 * SWITCH).
+	 */
 	*error = l->synced ? rf_sync_get_error(d) : rf_sync_all_devices(d);
 	l->synced = !*error && to == RF_EPOCH_LOCK_ENDED;
 	if (*error) {
@@ -127,7 +138,8 @@ static enum rf_epoch_lock_verdict switch_epoch_locked(struct rf_epoch_lock *l,
 	enum rf_epoch_lock_verdict v = rf_epoch_lock_compare(&l->current, o);
 
 	if (v == RF_EPOCH_LOCK_STALE && to == RF_EPOCH_LOCK_ENDED)
-		return RF_EPOCH_LOCK_SAME; /* drained when the newer one was let in */
+		return RF_EPOCH_LOCK_SAME; /* The older epoch was already drained when the newer
+					      epoch was admitted. */
 	if (v == RF_EPOCH_LOCK_NEWER)
 		return sync_and_switch(l, o, to, d, error);
 	if ((v == RF_EPOCH_LOCK_SAME || v == RF_EPOCH_LOCK_ALREADY_ENDED) &&
@@ -146,7 +158,8 @@ enum rf_epoch_lock_verdict rf_epoch_lock_switch(struct rf_epoch_lock *l,
 	*error = 0;
 	atomic_fetch_add(&l->waiting, 1);
 	if (pthread_rwlock_wrlock(&l->lock))
-		abort(); /* no lock, no proof: better no server */
+		abort(); /* Without the lock, the server cannot guarantee fencing, so it must
+			    stop. */
 	v = switch_epoch_locked(l, o, to, d, error);
 	pthread_rwlock_unlock(&l->lock);
 	atomic_fetch_sub(&l->waiting, 1);

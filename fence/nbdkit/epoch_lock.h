@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The latch of one volume: which epoch may write, and the lock that proves it.
+ * The epoch lock of a volume records which epoch may write and enforces that decision.
  *
- * Every write, zero, trim and flush holds the reader side from before it looks
- * at the epoch until its system call has completed, and takes nothing else.
- * A change of epoch holds the writer side: when it has it, no older write is
- * in flight, and none that comes later finds its epoch (rule SWITCH).
+ * Every write, zero, trim and flush holds the read lock from before the epoch check until its
+ * system call returns, and takes no other epoch lock. An epoch switch takes the write lock.
+ * While the switch holds that lock, no older write is in flight, and any later write of the old
+ * epoch is refused (rule SWITCH). The states are:
  *
- *   IDLE     nothing was served since the start; `epoch` is the floor from disk
- *   SERVING  owner may write
- *   ENDED    owner may not write any more, and never again
+ * - IDLE: No epoch has been served since the start. `epoch` is the lowest acceptable epoch.
+ * - SERVING: The owner may write.
+ * - ENDED: The owner may never write in this epoch again.
  *
- * Epochs only grow. An epoch that ended here is not served here again.
+ * Epochs only increase. The server never serves an epoch again after ending it.
  */
 #ifndef RF_FENCE_NBDKIT_EPOCH_LOCK_H
 #define RF_FENCE_NBDKIT_EPOCH_LOCK_H
@@ -41,48 +41,68 @@ struct rf_epoch_lock_view {
 
 struct rf_epoch_lock {
 	pthread_rwlock_t lock;
-	struct rf_epoch_lock_view current; /* changed on the writer side only */
-	bool synced; /* likewise: it ended here, and nothing was let in since the sync */
+	/* The current state and owner. Changing them requires the write lock. */
+	struct rf_epoch_lock_view current;
+	/*
+	 * True if the epoch has ended and no request was admitted since the last sync. Changing
+	 * the flag requires the write lock.
+	 */
+	bool synced;
 	pthread_mutex_t view_lock;
-	struct rf_epoch_lock_view view; /* copy for those who must not wait for writes */
-	atomic_uint waiting;            /* changes of epoch that wait for writes */
+	/* A copy of the current state for threads that must not wait for writes in flight. */
+	struct rf_epoch_lock_view view;
+	/* The number of epoch switches that are waiting for writes to complete. */
+	atomic_uint waiting;
 };
 
 enum rf_epoch_lock_verdict {
-	RF_EPOCH_LOCK_SAME,        /* exactly this owner is being served */
-	RF_EPOCH_LOCK_NEWER,       /* newer than what is served: the disk must decide */
-	RF_EPOCH_LOCK_STALE,       /* a newer epoch rules */
-	RF_EPOCH_LOCK_OTHER_OWNER, /* this epoch belongs to another node or another incarnation
-				    */
-	RF_EPOCH_LOCK_ALREADY_ENDED, /* this epoch of this owner has ended */
+	/* The requester is the owner that is currently being served. */
+	RF_EPOCH_LOCK_SAME,
+	/*
+	 * The requested epoch is newer than the served epoch and must be checked on the quorum
+	 * disks.
+	 */
+	RF_EPOCH_LOCK_NEWER,
+	RF_EPOCH_LOCK_STALE, /* The requested epoch is older than the current epoch. */
+	/* The requested epoch belongs to another node or another incarnation. */
+	RF_EPOCH_LOCK_OTHER_OWNER,
+	/* The requester owned the epoch, but the epoch has ended. */
+	RF_EPOCH_LOCK_ALREADY_ENDED,
 };
 
 int rf_epoch_lock_init(struct rf_epoch_lock *l);
 void rf_epoch_lock_destroy(struct rf_epoch_lock *l);
-/* At start only, before anybody connects. */
+/* Sets the initial state of the lock. Call this only at startup, before any client connects. */
 void rf_epoch_lock_set(struct rf_epoch_lock *l, const struct rf_epoch_lock_view *v);
 
 bool rf_owner_equal(const struct rf_owner *a, const struct rf_owner *b);
 enum rf_epoch_lock_verdict rf_epoch_lock_compare(const struct rf_epoch_lock_view *v,
 						 const struct rf_owner *o);
 
-/* The write path. true: admitted, and no change of epoch until rf_epoch_lock_leave. */
+/*
+ * Admits a write request of owner `o`. Returns true if the request may proceed. The epoch then
+ * cannot change until rf_epoch_lock_leave() is called.
+ */
 bool rf_epoch_lock_enter(struct rf_epoch_lock *l, const struct rf_owner *o);
 void rf_epoch_lock_leave(struct rf_epoch_lock *l);
 
 /* Wait until all requests that were admitted before this call have completed. */
 void rf_epoch_lock_drain(struct rf_epoch_lock *l);
 
-/* Never waits for a write. */
+/* Returns a copy of the current state and owner without waiting for writes in flight. */
 struct rf_epoch_lock_view rf_epoch_lock_get_view(struct rf_epoch_lock *l);
 
 /*
- * Change to (o, SERVING) or (o, ENDED): waits for all writes in flight, makes them
- * durable, then changes. SAME: changed, or already so, or (ENDED, and a newer epoch
- * rules) nothing to do: in each case nothing older than promised can land.
- * STALE, OTHER, OVER: refused, nothing changed. *error: writes were lost, now or before;
- * what was served has ended then, but o was not taken, nor will be (sync.h).
- * The caller has checked the disk for o when it is newer.
+ * Switches to owner `o` in the state SERVING or ENDED, after waiting for all writes in flight
+ * and syncing them. If `o` has a newer epoch, the caller must have verified it on the quorum
+ * disks.
+ *
+ * Returns RF_EPOCH_LOCK_SAME if the lock is now in the requested state, or if the epoch to be
+ * ended was already replaced by a newer epoch. No older write can then reach the device. Any
+ * other verdict means that the switch was refused and nothing changed.
+ *
+ * *error is set to -errno if the device has lost writes, in this sync or earlier. The served
+ * epoch has then ended, and no new owner is accepted (sync.h).
  */
 enum rf_epoch_lock_verdict rf_epoch_lock_switch(struct rf_epoch_lock *l,
 						const struct rf_owner *o,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who may have which connection. A connection is bound to what its signed name
- * says, for ever; a client that reconnects is judged anew, by the same name.
+ * Decides whether a client may open an export. A connection stays bound to the node,
+ * incarnation and epoch in its signed export name. A client that reconnects with the same name
+ * is checked again.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -16,8 +17,6 @@
 #include "state_dir.h"
 #include "plugin.h"
 #include "ringfence/error.h"
-
-/* ---- switching and shutting ---- */
 
 static enum rf_refusal claim_result_to_refusal(enum rf_claim_result a)
 {
@@ -86,14 +85,18 @@ static bool record_closed_epoch(const struct rf_target *t, const struct rf_volum
 	int rc = rf_state_dir_write(t, v, RF_STATE_DIR_CLOSED, o, 0);
 
 	if (rc)
-		nbdkit_error("volume %s: cannot remember epoch %" PRIu64
-			     " in %s: %s; see to that directory",
+		nbdkit_error("volume %s: Failed to record the end of epoch %" PRIu64
+			     " in %s: %s. The request to end the epoch is refused. Check the "
+			     "permissions and free space of the directory.",
 			     v->name, o->epoch, t->state_dir, rf_error_text(-rc));
 	return !rc;
 }
 
-/* Another epoch, or another owner of it, rules here. That the disk names this one all the
- * same can only be when it went back, or is another: the target does not follow it. */
+/*
+ * Returns the refusal reason for a client whose epoch is stale or has another owner on this
+ * server. If the quorum disks still show the client as the owner, they were rolled back or
+ * replaced, and the server does not accept their state.
+ */
 static enum rf_refusal classify_stale_epoch(struct rf_target *t, struct rf_volume *v,
 					    const struct rf_owner *o,
 					    enum rf_epoch_lock_verdict verdict)
@@ -105,7 +108,10 @@ static enum rf_refusal classify_stale_epoch(struct rf_target *t, struct rf_volum
 					       : verdict_to_refusal(verdict);
 }
 
-/* Rule SWITCH: the first connection of a newer epoch does, after the disk agreed. */
+/*
+ * Admits a data connection. The first connection of a newer epoch switches the volume to that
+ * epoch if the quorum disks confirm its owner (rule SWITCH).
+ */
 static enum rf_refusal open_data_export(struct rf_target *t, struct rf_volume *v,
 					const struct rf_owner *o)
 {
@@ -124,7 +130,10 @@ static enum rf_refusal open_data_export(struct rf_target *t, struct rf_volume *v
 	rf_volume_check_claim(t, v, o, &r);
 	if (r.result != RF_CLAIM_READ_OWNED)
 		return claim_result_to_refusal(r.result);
-	/* The owner's fencer finds the epoch ended, and the nodes elect again. */
+	/*
+	 * If the epoch may have lost writes in a server restart, end it. The owner's fencer
+	 * detects this, and the nodes elect a leader again.
+	 */
 	if (!rf_restart_allows_epoch(t, v, o->epoch))
 		return rf_volume_end_epoch(t, v, o) ? RF_REFUSE_ENDED : RF_REFUSE_SYNC;
 	why = switch_volume_epoch(t, v, o, RF_EPOCH_LOCK_SERVING);
@@ -149,8 +158,9 @@ static void *write_close_record(void *arg)
 }
 
 /*
- * The epoch that is served is remembered as shut while its data is synced: every handover waits
- * for both. A server that ends between the two syncs when it is asked again.
+ * Ends an epoch and records that in state-dir. For the epoch that is being served, the record
+ * is written in parallel with the data sync, because every handover waits for both. If the
+ * server exits after writing only the record, it syncs the data when the request is repeated.
  */
 static enum rf_refusal close_volume_epoch(struct rf_target *t, struct rf_volume *v,
 					  const struct rf_owner *o, bool served)
@@ -170,10 +180,12 @@ static enum rf_refusal close_volume_epoch(struct rf_target *t, struct rf_volume 
 }
 
 /*
- * Shut: answered when no write of that epoch can land any more. An epoch the
- * target never served is shut too, so that it is not taken up later; but only
- * one that its owner owned, or nobody could trust the latch's epoch. One that
- * the disk calls superseded can never be let in: nothing to do.
+ * Handles the "shut" export, which ends an epoch. The handshake completes only when no write of
+ * that epoch can reach the device.
+ *
+ * An epoch that this server never served is also ended, so that it cannot be admitted later.
+ * The quorum disks must confirm its owner first, or a client could put an arbitrary epoch into
+ * the epoch lock. A superseded epoch needs no action, because it can never be admitted.
  */
 static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *v,
 					 const struct rf_owner *o)
@@ -188,7 +200,10 @@ static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *
 			return RF_REFUSE_NONE;
 		if (r.result != RF_CLAIM_READ_OWNED && r.result != RF_CLAIM_READ_RELEASED)
 			return claim_result_to_refusal(r.result);
-		/* What was lost is of older ones: of this one nothing was ever let in. */
+		/*
+		 * The lost writes belong to older epochs, because no write of this epoch was
+		 * ever admitted.
+		 */
 		if (rf_sync_get_error(v->sync))
 			return record_closed_epoch(t, v, o) ? RF_REFUSE_NONE : RF_REFUSE_SYNC;
 	}
@@ -198,8 +213,6 @@ static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *
 		atomic_fetch_add(&v->closes, 1);
 	return why;
 }
-
-/* ---- opening ---- */
 
 static struct rf_volume *find_served_volume(struct rf_target *t, uint32_t number)
 {
@@ -211,8 +224,11 @@ static struct rf_volume *find_served_volume(struct rf_target *t, uint32_t number
 	return NULL;
 }
 
-/* VOLUME of a quorum name is the number of the quorum disk. With one disk in
- * the area there is nothing to choose, and any number means it. */
+/*
+ * Selects the quorum disk for a quorum export. The volume field of the export name holds the
+ * disk number, which is ignored if the area has only one disk. Returns false if the disk is not
+ * available.
+ */
 static bool bind_quorum_disk(struct rf_export *e, struct rf_served_area *a, uint32_t number)
 {
 	e->disk = a->area.super.disk_count == 1 ? 0 : number;
@@ -274,8 +290,11 @@ static enum rf_refusal parse_error_to_refusal(int rc)
 	return rc == -EBADMSG ? RF_REFUSE_MAC : RF_REFUSE_NAME;
 }
 
-/* Takes `.N` off a name, and returns N; 1 where there is none. It need not be signed: who owns
- * an epoch owns all devices. A signature is longer than any N. */
+/*
+ * Removes the device suffix `.N` from an export name and returns N, or 1 if there is no suffix.
+ * The suffix needs no signature, because the owner of an epoch owns all devices of the volume.
+ * The signature is longer than any N, so it cannot be mistaken for a suffix.
+ */
 static uint32_t strip_device_suffix(char *name)
 {
 	char *dot = strrchr(name, '.');
@@ -296,7 +315,7 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 	int rc;
 
 	if (!e) {
-		nbdkit_error("out of memory for a connection");
+		nbdkit_error("Failed to accept a connection: Cannot allocate memory.");
 		return NULL;
 	}
 	e->target = t;
@@ -326,7 +345,11 @@ void rf_export_close(struct rf_export *e)
 {
 	if (e->conn.kind == RF_CONN_DATA) {
 		atomic_fetch_sub(&e->volume->connections, 1);
-		/* The fencer closes its connection first, so no write has to wait for this. */
+		/*
+		 * Record the epoch as unsynced now. The fencer closes its connection before
+		 * clients start to write, so the first write does not have to wait for this
+		 * record.
+		 */
 		rf_restart_mark_unsynced(e->target, e->volume, &e->owner);
 	}
 	free(e);

@@ -77,7 +77,10 @@ static int create_seed(const char *directory, const char *path)
 	return rc ? rc : rf_sync_directory(directory);
 }
 
-/* Add the seed file to the hash, and create it if necessary. Returns false if there is none. */
+/*
+ * Adds the seed file to the hash, and creates the file if necessary. Returns false if no seed
+ * file is available.
+ */
 static bool hash_seed(crypto_generichash_state *hash, const char *directory)
 {
 	char path[RF_STATE_DIR_PATH_BYTES];
@@ -90,9 +93,10 @@ static bool hash_seed(crypto_generichash_state *hash, const char *directory)
 	if (!rc)
 		rc = hash_file(hash, path, true);
 	if (rc)
-		nbdkit_error("%s: cannot store the server identity: %s. Using the host name "
-			     "instead. Make the directory writable (going on without it)",
-			     path, rf_error_text(-rc));
+		nbdkit_error(
+			"%s: Failed to store the server identity: %s. Continuing with an "
+			"identity that is based on the host name. Make the directory writable.",
+			path, rf_error_text(-rc));
 	return !rc;
 }
 
@@ -108,7 +112,10 @@ uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v)
 	struct utsname host;
 
 	crypto_generichash_init(&hash, NULL, 0, sizeof(digest));
-	/* Containers and some boards lack these files. The seed alone is sufficient there. */
+	/*
+	 * Containers and some boards lack the machine ID or the system UUID. The random seed
+	 * alone is sufficient on such systems.
+	 */
 	hash_file(&hash, "/etc/machine-id", false);
 	hash_file(&hash, "/sys/class/dmi/id/product_uuid", false);
 	if (!hash_seed(&hash, t->state_dir)) {

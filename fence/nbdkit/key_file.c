@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The key file: read again when it has changed, so that keys can be rotated. The keys lie in
- * memory that no core dump has (daemon/lib/sys/secret.h).
+ * Loads the cluster key file and reloads it after a change, so that keys can be rotated without
+ * a restart. The keys are stored in memory that is excluded from core dumps
+ * (daemon/lib/sys/secret.h).
  */
 #include <errno.h>
 #include <pthread.h>
@@ -20,7 +21,8 @@
 #define KEYS_BYTES (2 * sizeof(struct rf_keys))
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct rf_keys *keys; /* KEYS_BYTES: in force, and read anew */
+/* keys[0] holds the active keys, and keys[1] is the buffer for reloading the file. */
+static struct rf_keys *keys;
 static struct stat loaded_stat;
 
 static bool has_key_file_changed(const struct stat *st)
@@ -38,7 +40,10 @@ static int load_key_file(const struct rf_target *t, char *err, size_t err_bytes)
 	struct stat st;
 	int rc;
 
-	/* stat first: a change in between is then seen the next time. */
+	/*
+	 * Call stat() before reading, so that the next check detects a change made during the
+	 * read.
+	 */
 	if (stat(t->key_path, &st))
 		memset(&st, 0, sizeof(st));
 	rc = rf_keys_load(&keys[1], t->key_path, err, err_bytes);
@@ -50,8 +55,9 @@ static int load_key_file(const struct rf_target *t, char *err, size_t err_bytes)
 }
 
 /*
- * nbdkit changes to the user of -u only after this, and says nobody whom: a file that is
- * not root's is read as its owner. rf_key_file_after_fork() sees whether that is the user.
+ * nbdkit switches to the user of its -u option only after this function, and does not pass that
+ * user to the plugin. A key file that root does not own is therefore read as its owner.
+ * rf_key_file_after_fork() later checks that the owner is the server's user.
  */
 int rf_key_file_open(const struct rf_target *t, char *err, size_t err_bytes)
 {
@@ -60,19 +66,26 @@ int rf_key_file_open(const struct rf_target *t, char *err, size_t err_bytes)
 	int rc;
 
 	keys = rf_secret_new(KEYS_BYTES);
-	/* without -f nbdkit goes on in a child, which perhaps cannot read the file */
+	/*
+	 * Without -f, nbdkit continues in a child process. The child must inherit the keys
+	 * because it may be unable to read the key file.
+	 */
 	if (!keys || rf_secret_set_inherited(keys, KEYS_BYTES, true)) {
-		snprintf(err, err_bytes, "no memory that the kernel keeps out of core dumps");
+		snprintf(err, err_bytes,
+			 "Failed to allocate memory for the cluster keys that is excluded from "
+			 "core dumps.");
 		return -ENOMEM;
 	}
 	if (original_uid == 0 && !stat(t->key_path, &st) && seteuid(st.st_uid)) {
-		snprintf(err, err_bytes, "key file %s: cannot become its owner: %s",
+		snprintf(err, err_bytes,
+			 "key file %s: Failed to switch to the user that owns the file: %s",
 			 t->key_path, rf_error_text(errno));
 		return -EPERM;
 	}
 	rc = load_key_file(t, err, err_bytes);
 	if (geteuid() != original_uid && seteuid(original_uid)) {
-		snprintf(err, err_bytes, "cannot become uid %u again: %s",
+		snprintf(err, err_bytes,
+			 "Failed to switch back to uid %u after reading the key file: %s",
 			 (unsigned)original_uid, rf_error_text(errno));
 		return -EPERM;
 	}
@@ -84,24 +97,28 @@ int rf_key_file_after_fork(const struct rf_target *t)
 	char err[512];
 
 	if (rf_secret_set_inherited(keys, KEYS_BYTES, false)) {
-		nbdkit_error("cannot keep the keys from child processes: %s",
+		nbdkit_error("Failed to prevent child processes from inheriting the cluster "
+			     "keys: %s",
 			     rf_error_text(errno));
 		return -1;
 	}
 	if (!load_key_file(t, err, sizeof(err)))
 		return 0;
-	if (loaded_stat.st_uid != 0) { /* not the user's either */
+	/* A key file must belong to root or to the user that the server runs as. */
+	if (loaded_stat.st_uid != 0) {
 		nbdkit_error("%s", err);
 		return -1;
 	}
-	nbdkit_error(
-		"%s. Going on with the keys of now: uid %u will not see it change. Give that "
-		"user a copy of its own, mode 600, as key-file",
-		err, (unsigned)geteuid());
+	nbdkit_error("%s. Continuing with the keys that were read at startup. The server runs "
+		     "as uid %u and will not detect key changes. Set key-file= to a copy that "
+		     "this user owns, with mode 600.",
+		     err, (unsigned)geteuid());
 	return 0;
 }
 
-/* A file that cannot be read any more leaves the old keys in force. */
+/*
+ * Reloads the key file if it has changed. If the reload fails, the previous keys stay active.
+ */
 static void reload_keys_if_changed(const struct rf_target *t)
 {
 	char err[256];
@@ -110,7 +127,9 @@ static void reload_keys_if_changed(const struct rf_target *t)
 	if (stat(t->key_path, &st) || !has_key_file_changed(&st))
 		return;
 	if (load_key_file(t, err, sizeof(err))) {
-		nbdkit_error("%s (the keys of before stay in force)", err);
+		nbdkit_error(
+			"%s. The key file was not reloaded, and the previous keys stay active.",
+			err);
 		loaded_stat = st;
 	}
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * An area that is changed while the target serves. Latches, connections and names stay: only
- * the place changes at which a newer epoch is looked up. To stay too long is safe, since a
- * sealed area lets nobody in; to go too early is not (rule AREA_POPULATED).
+ * Switches the server to the new quorum area after `ringfence change`. Epoch locks, connections
+ * and export names are not affected. Only the area in which newer epochs are verified changes.
+ * Switching late is safe, because a frozen area admits no new epoch. Switching before the new
+ * area is populated is not safe (rule AREA_POPULATED).
  */
 #include "plugin.h"
 
@@ -16,11 +17,15 @@
 
 #include "daemon/lib/area/redirect.h"
 
-#define WAIT_S 2 /* for another thread that looks: its disk may hang */
+/*
+ * The time to wait for another thread that is checking for a new area and may hang on a disk.
+ */
+#define WAIT_S 2
 
 struct migrated_area {
 	struct rf_served_area served;
-	struct rf_served_area *old_area; /* never freed: a read may hang in it */
+	/* The previous area is never freed, because a hung read may still use it. */
+	struct rf_served_area *old_area;
 };
 
 static pthread_mutex_t migration_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -41,13 +46,16 @@ static bool open_new_area(const struct rf_area *now, struct rf_served_area *a,
 		return rf_uuid_equal(rf_super_origin(&a->area.super),
 				     rf_super_origin(&now->super));
 	if (a->area.is_redirected)
-		nbdkit_error(
-			"%s; attach the new quorum disks here, or link them in " RF_DISK_LINKS,
-			err);
+		nbdkit_error("%s. Attach the new quorum disks to this host, or create links to "
+			     "them in " RF_DISK_LINKS,
+			     err);
 	return false;
 }
 
-/* Other threads may still use the descriptors: those stay, and lead nowhere. */
+/*
+ * Releases the disks of the old area. Other threads may still use the file descriptors, so they
+ * are redirected to /dev/null instead of being closed.
+ */
 static void detach_old_disks(struct rf_served_area *a)
 {
 	int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -72,7 +80,7 @@ static void switch_to_new_area(struct rf_target *t)
 	s->old_area = rf_migrate_current_area(t);
 	if (open_new_area(&s->old_area->area, &s->served, 0) &&
 	    s->served.area.super.changes > s->old_area->area.super.changes) {
-		nbdkit_debug("the area has moved to %s", s->served.area.disks.disk[0]);
+		nbdkit_debug("The quorum area has moved to %s.", s->served.area.disks.disk[0]);
 		atomic_store(&t->new_area, &s->served);
 		detach_old_disks(s->old_area);
 		return;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * End an epoch when the claim region shows that it is over.
+ * Runs a thread that ends an epoch when the claim region shows it as superseded or released.
  *
  * Normally the next leader switches this server. A leader that uses another server or another
  * fence never does, and a hung daemon never ends its own epoch. This thread limits how long the
- * clients of such an epoch can write. It is a second line of defence and proves nothing: the
- * quorum disks may be unreadable here, and no node waits for it.
+ * clients of such an epoch can write. It is an extra safeguard and not part of the guarantee,
+ * because the server may be unable to read the quorum disks and no node waits for the thread.
  */
 #include <signal.h>
 #include <time.h>
@@ -66,13 +66,15 @@ int rf_monitor_start(struct rf_target *t)
 	sigset_t all, before;
 	int rc;
 
-	sigfillset(&all); /* nbdkit handles the signals */
+	/* Block all signals in the new thread, because nbdkit handles them. */
+	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	rc = pthread_create(&thread, NULL, run_claim_monitor, t);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	is_running = !rc;
 	if (rc)
-		nbdkit_error("cannot start the thread that monitors the claim regions: %s",
+		nbdkit_error("Failed to start the thread that monitors the quorum disks for "
+			     "ended epochs: %s",
 			     rf_error_text(rc));
 	return rc ? -1 : 0;
 }

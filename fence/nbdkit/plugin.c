@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* nbdkit plugin "ringfence": callbacks, parameters, start. */
+/* Implements the nbdkit callbacks, parameter parsing and startup of the ringfence plugin. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,11 +17,13 @@
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 
 static struct rf_target target;
-static pid_t initial_pid; /* who read the disks before it served */
+/* The ID of the process that opened the quorum disks, before nbdkit forked. */
+static pid_t initial_pid;
 
-/* ---- parameters ---- */
-
-/* What exists under the whole text is one device, with a comma in its name. */
+/*
+ * Adds the comma-separated device paths to a volume. If the whole string names an existing
+ * file, it is one path that contains commas. Returns 0, or -1 after logging an error.
+ */
 static int add_volume_devices(struct rf_volume *v, const char *paths)
 {
 	const char *separator = access(paths, F_OK) == 0 ? "" : ",";
@@ -39,8 +41,9 @@ static int add_volume_devices(struct rf_volume *v, const char *paths)
 			return 0;
 		paths += len + 1;
 	}
-	nbdkit_error("volume %s: expected 1 to %u paths with commas between them", v->name,
-		     RF_DEVICES_MAX);
+	nbdkit_error(
+		"volume %s: Invalid device list. Specify 1 to %u paths, separated by commas.",
+		v->name, RF_DEVICES_MAX);
 	return -1;
 }
 
@@ -50,17 +53,19 @@ static int parse_volume_param(const char *value)
 	struct rf_volume *grown, *v;
 
 	if (!colon || colon == value || !colon[1] || (size_t)(colon - value) >= RF_NAME_BYTES) {
-		nbdkit_error("volume=%s: expected NAME:PATH, NAME as `ringfence dump` shows it",
+		nbdkit_error("volume=%s: Invalid value. Use volume=NAME:PATH, with the volume "
+			     "name that `ringfence dump` shows.",
 			     value);
 		return -1;
 	}
 	if (target.volumes == RF_VOLUMES_MAX) {
-		nbdkit_error("volume=%s: more than %u volumes", value, RF_VOLUMES_MAX);
+		nbdkit_error("volume=%s: Too many volume= parameters. The maximum is %u.",
+			     value, RF_VOLUMES_MAX);
 		return -1;
 	}
 	grown = realloc(target.volume, (target.volumes + 1) * sizeof(*grown));
 	if (!grown) {
-		nbdkit_error("out of memory");
+		nbdkit_error("Failed to add a volume: Cannot allocate memory.");
 		return -1;
 	}
 	target.volume = grown;
@@ -83,7 +88,8 @@ static int parse_area_param(const char *value)
 
 		free(item);
 		if (!path) {
-			nbdkit_error("area: empty path; expected PATH[,PATH…]");
+			nbdkit_error("The area= parameter contains an empty path. Use "
+				     "area=PATH[,PATH...].");
 			return -1;
 		}
 		rc = rf_area_append_long_path(&target.area_paths, path, err, sizeof(err));
@@ -100,7 +106,7 @@ static int parse_area_param(const char *value)
 static int set_reads(const char *value)
 {
 	if (strcmp(value, "open") && strcmp(value, "refuse")) {
-		nbdkit_error("reads=%s: expected open or refuse", value);
+		nbdkit_error("reads=%s: Invalid value. Use reads=open or reads=refuse.", value);
 		return -1;
 	}
 	target.reads_refused = !strcmp(value, "refuse");
@@ -110,7 +116,8 @@ static int set_reads(const char *value)
 static int set_writers(const char *value)
 {
 	if (strcmp(value, "many") && strcmp(value, "one")) {
-		nbdkit_error("writers=%s: expected many or one", value);
+		nbdkit_error("writers=%s: Invalid value. Use writers=many or writers=one.",
+			     value);
 		return -1;
 	}
 	target.is_single_writer = !strcmp(value, "one");
@@ -120,7 +127,9 @@ static int set_writers(const char *value)
 static int accept_device(const char *value)
 {
 	if (target.accepted_devices == RF_VOLUMES_MAX) {
-		nbdkit_error("accept-device=%s: more than %u devices", value, RF_VOLUMES_MAX);
+		nbdkit_error("accept-device=%s: Too many accept-device= parameters. The "
+			     "maximum is %u.",
+			     value, RF_VOLUMES_MAX);
 		return -1;
 	}
 	target.accepted_device[target.accepted_devices++] = value;
@@ -143,29 +152,31 @@ static int plugin_config(const char *key, const char *value)
 		return (target.key_path = nbdkit_absolute_path(value)) ? 0 : -1;
 	if (!strcmp(key, "state-dir"))
 		return (target.state_dir = nbdkit_absolute_path(value)) ? 0 : -1;
-	nbdkit_error(
-		"unknown parameter %s; known are volume, area, key-file, state-dir, reads, "
-		"writers, accept-device",
-		key);
+	nbdkit_error("Unknown parameter %s. The valid parameters are volume, area, key-file, "
+		     "state-dir, reads, writers and accept-device.",
+		     key);
 	return -1;
 }
 
 static int plugin_config_complete(void)
 {
 	if (!target.area_paths.disks) {
-		nbdkit_error("area=PATH[,PATH…] is missing: the quorum disks");
+		nbdkit_error("The area= parameter is missing. Specify the quorum disks with "
+			     "area=PATH[,PATH...].");
 		return -1;
 	}
 	if (!target.key_path) {
-		nbdkit_error("key-file=PATH is missing: the cluster's keys");
+		nbdkit_error("The key-file= parameter is missing. Specify the cluster key file "
+			     "with key-file=PATH.");
 		return -1;
 	}
 	return 0;
 }
 
-/* ---- start ---- */
-
-/* Each volume needs some of them (sync.h), each connection one. */
+/*
+ * Raises the limit on open files to the hard limit, because each volume needs several file
+ * descriptors (sync.h) and each connection needs one.
+ */
 static void raise_nofile_limit(void)
 {
 	struct rlimit r;
@@ -191,12 +202,16 @@ static int plugin_get_ready(void)
 		nbdkit_error("%s", err);
 		return -1;
 	}
-	if (*err) /* a majority is there */
-		nbdkit_error("%s (going on without it)", err);
+	/* A majority of the quorum disks is open, so a missing disk is not fatal. */
+	if (*err)
+		nbdkit_error("%s. Continuing with the remaining quorum disks.", err);
 	return rf_volumes_start(&target);
 }
 
-/* Without -f it is another process, with -u another user. */
+/*
+ * Completes the startup. This callback runs in a new process unless nbdkit has the -f option,
+ * and as another user if nbdkit has the -u option.
+ */
 static int plugin_after_fork(void)
 {
 	if (getpid() != initial_pid)
@@ -208,7 +223,10 @@ static int plugin_after_fork(void)
 	return rf_monitor_start(&target);
 }
 
-/* nbdkit calls this after a clean shutdown, when all connections are closed. */
+/*
+ * Syncs all volumes and records the clean shutdown. nbdkit calls this function when all
+ * connections are closed.
+ */
 static void plugin_cleanup(void)
 {
 	for (unsigned i = 0; i < target.volumes; i++)
@@ -230,8 +248,6 @@ static void plugin_unload(void)
 	target.volumes = 0;
 }
 
-/* ---- connections ---- */
-
 static void *plugin_open(int readonly)
 {
 	(void)readonly;
@@ -244,7 +260,7 @@ static void plugin_close(void *handle)
 	rf_export_close(handle);
 }
 
-/* Names are secrets of their holders: none is listed, none is the default. */
+/* Returns an empty export list, because the signed export names are credentials. */
 static int plugin_list_exports(int readonly, int is_tls, struct nbdkit_exports *exports)
 {
 	(void)readonly;
@@ -270,13 +286,18 @@ static int64_t plugin_get_size(void *handle)
 	return 0;
 }
 
-/* Fencers look every second, for each volume: this way without a connection for requests. */
+/*
+ * Returns the server identity for a data export, and the statistics for a stat export. Fencers
+ * poll each volume every second, and the description lets them do so during the handshake,
+ * without a full connection.
+ */
 static const char *plugin_export_description(void *handle)
 {
 	struct rf_export *e = handle;
 	char text[RF_STAT_BYTES];
 
-	if (e->conn.kind == RF_CONN_DATA) { /* the fencer checks which server it has switched */
+	/* The fencer uses the identity to check which server it has switched. */
+	if (e->conn.kind == RF_CONN_DATA) {
 		snprintf(text, sizeof(text), "server=%016" PRIx64, e->volume->identity);
 		return nbdkit_strdup_intern(text);
 	}
@@ -328,13 +349,14 @@ static int plugin_can_fua(void *handle)
 	return NBDKIT_FUA_NATIVE;
 }
 
-/* All connections share one page cache: a flush or FUA on one is seen by all. */
+/*
+ * Offers multi-conn, except for data exports with writers=one. All connections share one page
+ * cache, so a flush on one connection covers the writes of all connections.
+ */
 static int plugin_can_multi_conn(void *handle)
 {
 	return !target.is_single_writer || !is_data_export(handle);
 }
-
-/* ---- requests ---- */
 
 static int finish_nbd_request(int rc)
 {
@@ -404,7 +426,9 @@ static int plugin_pwrite(void *handle, const void *buf, uint32_t count, uint64_t
 
 static int plugin_zero(void *handle, uint32_t count, uint64_t offset, uint32_t flags)
 {
-	/* Not data: nbdkit falls back on plugin_pwrite, which judges the zeroes. */
+	/*
+	 * For a quorum export, nbdkit falls back to plugin_pwrite(), which validates the write.
+	 */
 	if (!is_data_export(handle))
 		return finish_nbd_request(-EOPNOTSUPP);
 	return finish_nbd_request(rf_data_zero(
@@ -426,25 +450,28 @@ static int plugin_trim(void *handle, uint32_t count, uint64_t offset, uint32_t f
 static int plugin_flush(void *handle, uint32_t flags)
 {
 	(void)flags;
-	/* Quorum writes were durable when they were answered. */
+	/*
+	 * A quorum export needs no flush, because each write is durable before it is
+	 * acknowledged.
+	 */
 	return is_data_export(handle) ? finish_nbd_request(rf_data_flush(handle)) : 0;
 }
 
 static struct nbdkit_plugin plugin = {
 	.name = "ringfence",
-	.longname = "ringfence target fence",
+	.longname = "ringfence fencing NBD server",
 	.version = RF_VERSION,
-	.description = "volumes that only the owner of the newest epoch can write",
+	.description = "Serve ringfence volumes and refuse writes from former leaders",
 	.config = plugin_config,
 	.config_complete = plugin_config_complete,
 	.config_help =
-		"area=PATH[,PATH...]  (required) quorum disks\n"
-		"key-file=PATH        (required) cluster keys\n"
-		"volume=NAME:PATH[,PATH...]  serve this volume; may be given many times\n"
-		"state-dir=DIR        keep the identity and the epochs over a restart\n"
-		"writers=many|one     connections that may write at a time (default many)\n"
-		"accept-device=ID     serve this device although the area names another\n"
-		"reads=open|refuse    reads of stale connections (default open)",
+		"area=PATH[,PATH...]  (required) Use these quorum disks\n"
+		"key-file=PATH        (required) Read the cluster keys from this file\n"
+		"volume=NAME:PATH[,PATH...]  Serve this volume; may be repeated\n"
+		"state-dir=DIR        Store the server identity and epochs across restarts\n"
+		"writers=many|one     Allow many writing connections, or one (default many)\n"
+		"accept-device=ID     Serve this device although the area records another ID\n"
+		"reads=open|refuse    Allow or refuse reads after an epoch ends (default open)",
 	.get_ready = plugin_get_ready,
 	.after_fork = plugin_after_fork,
 	.cleanup = plugin_cleanup,

@@ -1,28 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The target plugin, inside. One file per noun:
+ * Declares the internal interfaces of the nbdkit plugin. The files have these jobs:
  *
- *   plugin.c       nbdkit's callbacks, parameters, start
- *   export.c       opening and closing exports: who may have which connection
- *   volume.c       a volume's devices, its floor at the start, its shut memory
- *   descriptor.c   which volume of the area a parameter names, and its device's identity
- *   restart.c      whether an epoch continues after a restart
- *   cache.c        when the page cache is dropped
- *   reconnect.c    late writes of a connection that was replaced
- *   monitor.c      ending an epoch that the claim region shows to be over
- *   data.c         reads, writes, zeroes, trims, flushes of a volume
- *   sync.c         syncs, and that one of them failed
- *   write_loss.c   what is said and remembered of that
- *   state_dir.c    the files of state-dir
- *   identity.c     the identity that distinguishes this server from others
- *   epoch_lock.c   which epoch may write; the lock that proves a switch
- *   claim_read.c   what the disks say about an epoch
- *   quorum_export.c  which write to the quorum area may pass
- *   served_area.c  the quorum area that the threads share
- *   migrate.c      an area that is changed meanwhile
- *   connection.c   TCP keepalive, and closing connections at shutdown
- *   reject_log.c   counters of refusals and their log lines
- *   stat.c         the text of the stat export
+ *   plugin.c         implements the nbdkit callbacks, the parameters and the startup
+ *   export.c         decides whether a client may open an export
+ *   volume.c         opens the devices of a volume and restores its epoch at startup
+ *   descriptor.c     matches a volume= parameter with a volume of the quorum area
+ *   restart.c        decides whether an epoch continues after a restart
+ *   cache.c          drops the page cache when it may be stale
+ *   reconnect.c      refuses late writes from a connection that was replaced
+ *   monitor.c        ends an epoch that is superseded or released on disk
+ *   data.c           handles read, write, zero, trim and flush requests
+ *   sync.c           syncs the devices and keeps the first sync error
+ *   write_loss.c     logs and records that a device has lost writes
+ *   state_dir.c      reads and writes the files in state-dir
+ *   identity.c       computes the identity that distinguishes this server from others
+ *   key_file.c       loads and reloads the cluster keys
+ *   epoch_lock.c     determines and enforces which epoch may write
+ *   claim_read.c     reads the owner of an epoch from the quorum disks
+ *   quorum_export.c  validates client writes to the quorum area
+ *   served_area.c    shares the open quorum area between threads
+ *   migrate.c        switches to the new area after `ringfence change`
+ *   connection.c     enables TCP keepalive and closes connections at shutdown
+ *   reject_log.c     counts and logs refused connections and requests
+ *   stat.c           formats the text of the stat export
  */
 #ifndef RF_FENCE_NBDKIT_PLUGIN_H
 #define RF_FENCE_NBDKIT_PLUGIN_H
@@ -41,36 +42,49 @@
 #include "write_loss.h"
 #include "quorum_export.h"
 
-/* Why something was refused: index of the counters, name in log and stat. */
+/*
+ * Lists the reasons for refusing a connection or a request. Each reason has a counter and a
+ * name, which appear in the log and in the stat export.
+ */
 enum rf_refusal {
 	RF_REFUSE_NONE = 0,
-	RF_REFUSE_NAME,       /* not a connection name */
-	RF_REFUSE_KEY,        /* signed under a key that is not accepted */
-	RF_REFUSE_MAC,        /* signature wrong */
-	RF_REFUSE_AREA,       /* another area's name */
-	RF_REFUSE_VOLUME,     /* volume (quorum: disk) is not served here */
-	RF_REFUSE_NODE,       /* node id beyond the area's, or epoch 0 */
-	RF_REFUSE_STALE,      /* a newer epoch rules */
-	RF_REFUSE_OTHER,      /* the epoch belongs to another node or incarnation */
-	RF_REFUSE_ENDED,      /* that epoch was shut here */
-	RF_REFUSE_SUPERSEDED, /* the disk says a later epoch exists */
-	RF_REFUSE_RELEASED,   /* the disk says its owner has left */
-	RF_REFUSE_NOT_OWNER,  /* the disk does not say that it owns the epoch */
-	RF_REFUSE_CLOSED,     /* its slot does not show an open gate */
-	RF_REFUSE_UNREADABLE, /* the claim region could not be read */
-	RF_REFUSE_SYNC,       /* the device lost writes, or what must be remembered is not */
-	RF_REFUSE_WRITE,      /* a write of a connection that may not (any more) */
+	RF_REFUSE_NAME, /* The export name is malformed. */
+	RF_REFUSE_KEY,  /* The export name is signed with an unknown key. */
+	RF_REFUSE_MAC,  /* The signature of the export name is invalid. */
+	RF_REFUSE_AREA, /* The export name belongs to another quorum area. */
+	/* This server does not serve the requested volume or quorum disk. */
+	RF_REFUSE_VOLUME,
+	RF_REFUSE_NODE,       /* The node ID is too large for the area, or the epoch is 0. */
+	RF_REFUSE_STALE,      /* The server has already switched to a newer epoch. */
+	RF_REFUSE_OTHER,      /* The epoch belongs to another node or incarnation. */
+	RF_REFUSE_ENDED,      /* The epoch has ended on this server. */
+	RF_REFUSE_SUPERSEDED, /* The quorum disks show that a later epoch exists. */
+	RF_REFUSE_RELEASED,   /* The quorum disks show that the owner has released the epoch. */
+	/* The quorum disks do not show the client as the owner of the epoch. */
+	RF_REFUSE_NOT_OWNER,
+	RF_REFUSE_CLOSED,     /* The slot of the owner does not show an open gate. */
+	RF_REFUSE_UNREADABLE, /* The claim region could not be read. */
+	/* The device has lost writes, or a record in state-dir could not be written. */
+	RF_REFUSE_SYNC,
+	/* A write request arrived on a connection whose epoch has ended. */
+	RF_REFUSE_WRITE,
 	RF_REFUSE_ZERO,
 	RF_REFUSE_TRIM,
 	RF_REFUSE_FLUSH,
 	RF_REFUSE_READ,
-	RF_REFUSE_QUORUM_SHAPE, /* quorum area: enum rf_quorum_verdict */
+	/* The RF_REFUSE_QUORUM_* reasons correspond to the values of enum rf_quorum_verdict. */
+	RF_REFUSE_QUORUM_SHAPE,
 	RF_REFUSE_QUORUM_READONLY,
 	RF_REFUSE_QUORUM_NOT_OWN,
 	RF_REFUSE_QUORUM_INVALID,
 	RF_REFUSE_QUORUM_ROLLBACK,
-	RF_REFUSE_DISK_ROLLBACK, /* stale, and the quorum disk is: it knows no newer epoch */
-	RF_REFUSE_REPLACED,      /* a write on a connection that a newer one has replaced */
+	/*
+	 * The epoch is stale, but the quorum disks show it as current because they were rolled
+	 * back.
+	 */
+	RF_REFUSE_DISK_ROLLBACK,
+	/* A write arrived on a connection that a newer connection has replaced. */
+	RF_REFUSE_REPLACED,
 	RF_REFUSE_COUNT
 };
 
@@ -84,40 +98,77 @@ struct rf_device {
 	int fd;
 	uint64_t offset_bytes, bytes;
 	struct rf_sync sync;
-	atomic_ullong newest_writer; /* highest serial of a connection that wrote; 0 = none */
+	/*
+	 * The highest serial number of a connection that has written to the device, or 0 if
+	 * none has.
+	 */
+	atomic_ullong newest_writer;
 };
 
 struct rf_cache {
-	atomic_ullong epoch; /* for which the page cache is valid; 0 = none */
+	/* The epoch for which the page cache is valid, or 0 if there is none. */
+	atomic_ullong epoch;
 	pthread_mutex_t update_lock;
-	pthread_rwlock_t read_lock; /* shared during reads, exclusive while pages are dropped */
+	/* Reads hold this lock shared. Dropping the page cache holds it exclusively. */
+	pthread_rwlock_t read_lock;
 };
 
-/* The position of a data connection among the writers of its device. */
+/*
+ * Tracks the order of a data connection relative to the other connections that write to the
+ * same device.
+ */
 struct rf_writer {
-	uint64_t serial; /* connections are numbered from 1 in the order of opening */
-	atomic_ullong checked_serial; /* newest_writer at the last check; 0 = never checked */
-	atomic_bool is_replaced;      /* all further writes are refused */
+	/* Connections are numbered from 1 in the order in which they were opened. */
+	uint64_t serial;
+	/*
+	 * The device's newest_writer value at the last check of this connection, or 0 before
+	 * the first check.
+	 */
+	atomic_ullong checked_serial;
+	/*
+	 * True if a newer connection has replaced this connection, so all its writes are
+	 * refused.
+	 */
+	atomic_bool is_replaced;
 	pthread_mutex_t lock;
 };
 
-/* All its devices stand behind one latch. */
+/* Holds the state of a served volume. One epoch lock covers all devices of the volume. */
 struct rf_volume {
-	const char *name, *path; /* parameter; path: one, or several with commas */
+	/* The name and the comma-separated device paths from the volume= parameter. */
+	const char *name, *path;
 	uint32_t number, devices;
 	struct rf_device *device;
-	uint64_t identity; /* of this server as the volume's enforcement point; never 0 */
-	/* Epochs up to here may have been served, and ended, before this start.
-	 * UINT64_MAX: not known yet, as long as the disks cannot be read in full. */
+	/*
+	 * The identity that nodes use to distinguish this server from other NBD servers. It is
+	 * never 0.
+	 */
+	uint64_t identity;
+	/*
+	 * The highest epoch that may have been served and ended before this server started.
+	 * UINT64_MAX means that it is unknown because the claim region could not be read
+	 * completely yet.
+	 */
 	atomic_ullong pre_start_epoch;
-	atomic_ullong recorded_epoch; /* in state-dir, as served */
+	atomic_ullong recorded_epoch; /* The highest epoch that state-dir records as served. */
 	pthread_mutex_t record_lock;
-	bool has_served_record; /* state-dir had a `.served` file at the start */
-	uint64_t synced_epoch;  /* the epoch that the previous server left synced; 0 = none */
-	bool is_wrong_device;   /* the identity differs, but the area is not strict */
+	/* True if state-dir contained a `.served` file for the volume at startup. */
+	bool has_served_record;
+	/*
+	 * The epoch that the previous server process synced at shutdown, or 0 if there is none.
+	 */
+	uint64_t synced_epoch;
+	/*
+	 * True if the device identity does not match, but the volume is served because the area
+	 * lacks the STRICT bit.
+	 */
+	bool is_wrong_device;
 	struct rf_cache cache;
 	struct rf_epoch_lock epoch_lock;
-	struct rf_sync *sync; /* of the first device */
+	/*
+	 * The sync state of the first device, which holds the sync error of the whole volume.
+	 */
+	struct rf_sync *sync;
 	struct rf_write_loss write_loss;
 	atomic_ullong admitted, switches, closes, last_switch_us;
 	atomic_uint connections;
@@ -125,110 +176,171 @@ struct rf_volume {
 };
 
 struct rf_target {
-	struct rf_config_area area_paths;        /* from area= */
-	struct rf_served_area initial;           /* the area as it was at the start */
-	struct rf_served_area *_Atomic new_area; /* the newest since; NULL = none */
+	/* The quorum disk paths from the area= parameter. */
+	struct rf_config_area area_paths;
+	/* The quorum area that was opened at startup. */
+	struct rf_served_area initial;
+	/*
+	 * The current quorum area after a `ringfence change`, or NULL if the area has not
+	 * changed since startup.
+	 */
+	struct rf_served_area *_Atomic new_area;
 	const char *key_path, *state_dir;
-	bool reads_refused;      /* reads of a stale connection */
-	bool disks_unresponsive; /* at the start no majority of the disks answered */
-	bool is_single_writer;   /* writers=one */
-	const char *accepted_device[RF_VOLUMES_MAX]; /* identities from accept-device= */
+	/* True with reads=refuse, which refuses reads on a connection whose epoch has ended. */
+	bool reads_refused;
+	/* True if no majority of the quorum disks responded at startup. */
+	bool disks_unresponsive;
+	bool is_single_writer; /* True if the parameter writers=one is set. */
+	/* The device identities from the accept-device= parameters. */
+	const char *accepted_device[RF_VOLUMES_MAX];
 	unsigned accepted_devices;
 	unsigned volumes;
 	struct rf_volume *volume;
-	struct rf_reject_counters refused; /* before a volume was known, and quorum */
+	/*
+	 * Counts refusals that belong to no volume, including refused writes to the quorum
+	 * area.
+	 */
+	struct rf_reject_counters refused;
 };
 
-/* Return true if the area requires that unsafe setups are refused. */
+/*
+ * Returns true if the quorum area has the STRICT bit, which requires the server to refuse
+ * unsafe setups.
+ */
 static inline bool rf_target_is_strict(const struct rf_target *t)
 {
 	return t->initial.area.super.compat & RF_COMPAT_STRICT;
 }
 
-/* An open export. */
+/* Holds the state of one client connection to an export. */
 struct rf_export {
 	struct rf_target *target;
 	struct rf_conn conn;
 	struct rf_owner owner;
-	struct rf_volume *volume;   /* data, shut, stat */
-	struct rf_device *device;   /* of that */
-	const struct rf_area *area; /* quorum */
-	uint32_t disk;              /* quorum: the index of the disk */
-	struct rf_writer writer;    /* data */
+	/* The volume of a data, shut or stat export. It is NULL for a quorum export. */
+	struct rf_volume *volume;
+	struct rf_device *device;   /* The device of the volume that the export name selects. */
+	const struct rf_area *area; /* The quorum area that a quorum export serves. */
+	/* The index of the quorum disk that a quorum export serves. */
+	uint32_t disk;
+	struct rf_writer writer; /* The write ordering state, which only data exports use. */
 };
 
-/* export.c. NULL: refused, counted and logged. */
+/*
+ * Opens the export with this signed name. Returns NULL after counting and logging the refusal
+ * if the client may not open it.
+ */
 struct rf_export *rf_export_open(struct rf_target *t, const char *name);
 void rf_export_close(struct rf_export *e);
 
-/* migrate.c. The area of now; good for ever. Looks for a founded successor and takes it. Is the
- * one with this rf_uuid_short() that of now, or could it be? */
+/* Returns the current quorum area. The pointer stays valid until the server exits. */
 struct rf_served_area *rf_migrate_current_area(struct rf_target *t);
+/* Switches to the new quorum area if `ringfence change` has created and populated one. */
 void rf_migrate_refresh_area(struct rf_target *t);
+/*
+ * Returns true if the area with this rf_uuid_short() value is the current area, or is a
+ * proposed area whose disks the server can all open.
+ */
 bool rf_migrate_can_reach(struct rf_target *t, uint64_t area);
-/* rf_claim_read() there; o NULL: rf_claim_read_facts(). */
+/*
+ * Calls rf_claim_read() on the current quorum area, or rf_claim_read_facts() if `o` is NULL.
+ * The read is repeated on the new area if the area has moved.
+ */
 void rf_migrate_read_claim(struct rf_target *t, uint32_t volume, const struct rf_owner *o,
 			   bool need_open, struct rf_claim_read *out);
 
-/* key_file.c. Before nbdkit changes its user: 0 or -errno with a line in err. After that: 0, or
- * -1 when the file is another user's. Then rf_conn_parse() with the keys that are in it now. */
+/*
+ * Loads the cluster keys before nbdkit changes its user. Returns 0, or -errno with a message in
+ * `err`.
+ */
 int rf_key_file_open(const struct rf_target *t, char *err, size_t err_bytes);
+/*
+ * Checks the key file after nbdkit has changed its user. Returns 0, or -1 after logging an
+ * error, for example if the file belongs to another user.
+ */
 int rf_key_file_after_fork(const struct rf_target *t);
 void rf_key_file_close(void);
+/*
+ * Verifies an export name with the current keys of the key file. Returns the result of
+ * rf_conn_parse().
+ */
 int rf_key_file_verify_name(const struct rf_target *t, const char *name, struct rf_conn *conn);
 
-/* identity.c. Return this server's identity for a volume. The result is never 0. */
+/* Returns this server's identity for a volume. The result is never 0. */
 uint64_t rf_identity_load(const struct rf_target *t, const struct rf_volume *v);
 
-/* descriptor.c. Find the descriptor of a volume and set v->number. Returns 0, -ENOENT if the
- * area has no such volume, or -EIO if the volume may be among unreadable descriptors. */
+/*
+ * Finds the descriptor of a volume and sets v->number. Returns 0, -ENOENT if the area has no
+ * such volume, or -EIO if the volume may be among unreadable descriptors.
+ */
 int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volume_desc *out);
-/* Store the identity of the device in `id`. Returns false if it contradicts the descriptor. */
+/*
+ * Stores the identity of the device in `id`. Returns false if the volume descriptor records a
+ * different device.
+ */
 bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_volume_desc *desc,
 				  int fd, char id[RF_DEVICE_ID_BYTES]);
 
-/* restart.c. Record the epoch before its first write. Returns false if it must not write. */
+/*
+ * Records in state-dir that the epoch may have unsynced writes. Call this before the first
+ * write. Returns false if the epoch must not write.
+ */
 bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 			      const struct rf_owner *o);
-/* Return false if the epoch may have lost acknowledged writes before this start. */
+/*
+ * Returns false if the epoch must end because it may have lost acknowledged writes before this
+ * server started.
+ */
 bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *v,
 			     uint64_t epoch);
 /* At a clean shutdown, sync the volume and record that its epoch may continue. */
 void rf_restart_prepare(const struct rf_target *t, struct rf_volume *v);
 
-/* cache.c */
 void rf_cache_init(struct rf_cache *cache);
 /* Drop the page cache if it may be stale for this epoch. Call this before each request. */
 void rf_cache_validate(struct rf_volume *v, uint64_t epoch);
 
-/* reconnect.c */
 void rf_writer_init(struct rf_writer *w);
-/* Return true if a write or a flush needs no rf_writer_check(). Call this inside the latch. */
+/*
+ * Returns true if the connection may write or flush without calling rf_writer_check(). The
+ * caller must hold the epoch lock.
+ */
 bool rf_writer_is_checked(const struct rf_export *e, bool is_write);
-/* Order the connection among the other writers. Returns false if it was replaced. This may
- * block, so call it outside the latch, in the thread of the request. */
+/*
+ * Orders the connection relative to the other writers of the device. Returns false if a newer
+ * connection has replaced it. The call can block, so make it in the thread of the request and
+ * without the epoch lock.
+ */
 bool rf_writer_check(struct rf_export *e);
 
-/* monitor.c. rf_monitor_start() returns 0, or -1 after logging an error. */
+/* Starts the thread that ends superseded epochs. Returns 0, or -1 after logging an error. */
 int rf_monitor_start(struct rf_target *t);
 void rf_monitor_stop(void);
 
-/* volume.c. Open all volumes. Returns 0, or -1 after logging an error. */
+/* Opens all volumes. Returns 0, or -1 after logging an error. */
 int rf_volumes_start(struct rf_target *t);
 void rf_volume_stop(struct rf_volume *v);
 /* Drain, sync and end an epoch. Returns false if the sync failed. */
 bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
 			 const struct rf_owner *o);
-/* The latch's, where a serving epoch is over once its writes were lost. */
+/*
+ * Returns the state and owner of the volume's epoch lock. An epoch that has lost writes is
+ * reported as ended.
+ */
 struct rf_epoch_lock_view rf_volume_get_view(struct rf_volume *v);
-/* What the disks say of an epoch that asks to be let in. One that could have been served here
- * before this start needs an open slot, too. */
+/*
+ * Checks on the quorum disks whether `o` owns the epoch that it requests. If the epoch may have
+ * been served before this server started, the owner's slot must also show an open gate.
+ */
 void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 			   struct rf_claim_read *r);
-/* Which epochs those are, as far as a read tells. */
+/* Sets pre_start_epoch from a read of the claim region if that value is still unknown. */
 void rf_volume_update_bound(struct rf_volume *v, const struct rf_claim_read *r);
 
-/* data.c: 0 or -errno; -ESHUTDOWN = fenced. offset is within the device of the export. */
+/*
+ * The rf_data_*() functions perform a request at an offset within the exported device. They
+ * return 0 or -errno. -ESHUTDOWN means that the connection is fenced.
+ */
 int rf_data_read(struct rf_export *e, void *buf, uint32_t count, uint64_t offset);
 int rf_data_write(struct rf_export *e, const void *buf, uint32_t count, uint64_t offset,
 		  bool fua);
@@ -236,27 +348,37 @@ int rf_data_zero(struct rf_export *e, uint32_t count, uint64_t offset, bool may_
 int rf_data_trim(struct rf_export *e, uint32_t count, uint64_t offset, bool fua);
 int rf_data_flush(struct rf_export *e);
 
-/* connection.c. Of the server's sockets, and of all connections that they accept. */
+/*
+ * Enables TCP keepalive on the listening sockets, and thereby on all connections that they
+ * accept.
+ */
 void rf_keepalive_init(void);
 void rf_keepalive_on_open(void);
 bool rf_is_tcp(int fd);
 void rf_for_each_descriptor(void (*call)(int fd));
 
-/* connection.c: once the server serves; before the plugin is unloaded. */
+/*
+ * Starts the thread that closes client connections at shutdown. Stop the thread before the
+ * plugin is unloaded.
+ */
 void rf_shutdown_start_thread(void);
 void rf_shutdown_stop_thread(void);
 
-/* reject_log.c */
 const char *rf_refusal_name(enum rf_refusal why);
-/* Count, and log at most once a second per reason. current: the epoch that rules. */
+/*
+ * Counts a refusal and logs it, at most once per second for each reason. `current` is the
+ * current epoch of the volume.
+ */
 void rf_reject_log(struct rf_reject_counters *t, enum rf_refusal why, const char *volume,
 		   const struct rf_conn *conn, uint64_t current);
 unsigned long long rf_reject_log_total(const struct rf_reject_counters *t);
 
-/* stat.c: text padded with newlines to RF_STAT_BYTES. asks: epoch 0, or whose epoch the
- * disk is to be asked about. */
+/* The size of the stat export in bytes. */
 #define RF_STAT_BYTES 4096u
-/* Returns its length; empty lines fill the rest. */
+/*
+ * Formats the text of the stat export and pads it with newlines. If requester->epoch is not 0,
+ * the text includes the on-disk status of that epoch. Returns the length without the padding.
+ */
 size_t rf_stat_format(struct rf_target *t, struct rf_volume *v,
 		      const struct rf_owner *requester, char text[RF_STAT_BYTES]);
 

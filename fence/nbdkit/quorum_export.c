@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writes to the quorum export (quorum_export.h). */
+/*
+ * Serves reads of the quorum export, and validates each write before it reaches the quorum
+ * disk.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "quorum_export.h"
 
-/* A record, before and after. old is NULL where nothing readable stands. */
+/*
+ * Describes a write of one record. `old` is NULL if the record on disk is corrupt or
+ * unreadable.
+ */
 struct record_write {
 	const struct rf_area *area;
 	const struct rf_conn *conn;
@@ -36,7 +42,10 @@ static enum rf_quorum_verdict check_slot_write(const struct record_write *c)
 		return RF_QUORUM_NOT_OWN;
 	if (!old)
 		return RF_QUORUM_OK;
-	/* A ghost of an earlier incarnation must not bring its slot back. */
+	/*
+	 * A delayed write from an earlier incarnation must not overwrite the slot of a later
+	 * incarnation.
+	 */
 	if (rf_get64(new->generation) < rf_get64(old->generation))
 		return RF_QUORUM_ROLLBACK;
 	return RF_QUORUM_OK;
@@ -56,13 +65,19 @@ static enum rf_quorum_verdict check_mailbox_write(const struct record_write *c)
 	return RF_QUORUM_OK;
 }
 
-/* An entry of the history begins as the epoch sector does, and is judged as one. */
+/*
+ * A history entry starts with the same fields as the epoch sector, so check_owned_write() can
+ * check both.
+ */
 _Static_assert(offsetof(struct rf_disk_history, epoch) == offsetof(struct rf_disk_epoch, epoch),
 	       "epoch");
 _Static_assert(offsetof(struct rf_disk_history, owner) == offsetof(struct rf_disk_epoch, owner),
 	       "owner");
 
-/* good: the rest of the new record says nothing impossible. */
+/*
+ * Checks a write to a record that names the owner of an epoch. `is_valid` is the result of the
+ * caller's checks of the remaining fields.
+ */
 static enum rf_quorum_verdict check_owned_write(const struct record_write *c, bool is_valid)
 {
 	const struct rf_disk_epoch *new = c->new, *old = c->old;
@@ -74,7 +89,10 @@ static enum rf_quorum_verdict check_owned_write(const struct record_write *c, bo
 		return RF_QUORUM_INVALID;
 	if (!old || epoch > rf_get64(old->epoch))
 		return RF_QUORUM_OK;
-	/* The sector alone could be turned back by a slow winner; not here. */
+	/*
+	 * A delayed write from the winner of an earlier epoch could roll back the epoch sector,
+	 * so the server refuses that write.
+	 */
 	if (epoch < rf_get64(old->epoch))
 		return RF_QUORUM_ROLLBACK;
 	return old->owner == new->owner && old->incarnation == new->incarnation
@@ -117,7 +135,7 @@ static enum rf_quorum_verdict check_ballot_write(const struct record_write *c)
 		return RF_QUORUM_INVALID;
 	if (!old || rf_get64(new->instance) > rf_get64(old->instance))
 		return RF_QUORUM_OK;
-	/* Ballots cannot go back, and a promise survives everything. */
+	/* A write must never lower the instance, the promise or the vote in a ballot record. */
 	if (rf_get64(new->instance) < rf_get64(old->instance) ||
 	    rf_get64(new->mbal) < rf_get64(old->mbal) ||
 	    rf_get64(new->bal) < rf_get64(old->bal))
@@ -195,8 +213,10 @@ static uint64_t get_record_seq(const void *record)
 	return rf_get64(((const struct rf_disk_header *)record)->seq);
 }
 
-/* Within one epoch, or of one writer, sequences grow. An epoch sector and a
- * history entry start afresh with each epoch: other writers, other counters. */
+/*
+ * Returns true if the write would lower the sequence number of the record. Epoch sectors and
+ * history entries are compared only within one epoch, because each owner uses its own counter.
+ */
 static bool is_seq_lower(const struct rf_area_place *p, const void *new, const void *old)
 {
 	const struct rf_disk_epoch *e = new, *previous = old;
@@ -219,7 +239,10 @@ enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
 		return RF_QUORUM_READONLY;
 	if (!is_record_valid(a, p, buf))
 		return RF_QUORUM_INVALID;
-	/* What stands there unreadable binds nobody but by its place. */
+	/*
+	 * If the existing record is corrupt, ignore its contents. Only the checks that depend
+	 * on the record's position apply.
+	 */
 	if (old && !is_record_valid(a, p, old))
 		c.old = NULL;
 	v = write_checks[p->kind](&c);
@@ -228,11 +251,12 @@ enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
 	return v;
 }
 
-/* ---- doing it ---- */
-
-/* An unreadable epoch sector tells no epoch to compare with: the ballots must. Who is
- * superseded by one does not write its own again (rule RELEASE); a mere attempt at the next
- * epoch supersedes nobody, or the first damage would be the last. */
+/*
+ * Checks a write that replaces a corrupt epoch sector. The old epoch is unknown, so the ballots
+ * are used instead. A superseded owner must not rewrite its epoch sector (rule RELEASE). An
+ * undecided attempt at the next epoch does not supersede the owner, because the sector could
+ * otherwise never be repaired.
+ */
 static enum rf_quorum_verdict check_corrupt_epoch_write(const struct rf_area *a, uint32_t d,
 							const struct rf_area_place *p,
 							const void *buf, const void *old)
@@ -261,7 +285,10 @@ static pthread_mutex_t record_locks[64] = {
 static pthread_mutex_t *get_record_lock(const struct rf_area *a, uint32_t d,
 					const struct rf_area_place *p)
 {
-	/* Without direct I/O an error of one write can be told to another (sync.h). */
+	/*
+	 * With buffered I/O, the kernel can report the error of one write to a different write
+	 * (sync.h), so all records of the disk share one lock.
+	 */
 	uint64_t record = a->is_buffered[d] ? 0 : p->base_bytes / a->super.id.stride_bytes;
 
 	return &record_locks[(record * RF_DISKS_MAX + d) % 64];
@@ -274,8 +301,10 @@ static int write_quorum_locked(const struct rf_area *a, uint32_t d, const struct
 	void *old = rf_blockdev_alloc(a->super.sector_bytes);
 	int rc = old ? rf_area_read(a, d, old, a->super.sector_bytes, p->base_bytes) : -ENOMEM;
 
-	/* A sector the disk cannot read is unreadable like any other: its writer
-	 * may write it anew. */
+	/*
+	 * Treat a bad sector like a corrupt record, so that the node that owns the record can
+	 * rewrite it.
+	 */
 	if (rf_served_is_bad_sector(rc)) {
 		memset(old, 0, a->super.sector_bytes);
 		rc = 0;

@@ -58,8 +58,11 @@ static void enlarge_receive_buffer(int fd)
 	(void)!recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
 }
 
-/* nbdkit_nanosleep() fails as soon as the client of the current request has closed its socket,
- * even with unread requests pending (POLLRDHUP in nbdkit's server/public.c). */
+/*
+ * Returns true if the client of the current request is still connected. nbdkit_nanosleep()
+ * fails as soon as the client has closed its socket, even with unread requests pending
+ * (POLLRDHUP in nbdkit's server/public.c).
+ */
 static bool is_client_connected(void)
 {
 	struct sockaddr_storage peer;
@@ -67,11 +70,18 @@ static bool is_client_connected(void)
 
 	if (!nbdkit_peer_name((struct sockaddr *)&peer, &length) && peer.ss_family == AF_UNIX)
 		return !nbdkit_nanosleep(0, 0);
-	rf_for_each_descriptor(enlarge_receive_buffer); /* nbdkit does not expose the socket */
+	/*
+	 * nbdkit does not expose the client's socket, so enlarge the buffers of all TCP
+	 * sockets.
+	 */
+	rf_for_each_descriptor(enlarge_receive_buffer);
 	return !nbdkit_nanosleep(0, CLOSE_WAIT_NS);
 }
 
-/* Overtake all older connections, and wait for their writes that are already in progress. */
+/*
+ * Marks this connection as the newest writer of the device, and waits for the writes of older
+ * connections that are in progress.
+ */
 static void register_writer(struct rf_export *e)
 {
 	unsigned long long newest = atomic_load(&e->device->newest_writer);

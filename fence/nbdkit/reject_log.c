@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Refusals: counted by reason without a lock, logged at a bounded rate. */
+/* Counts refused connections and requests by reason, and logs them with a rate limit. */
 #include <inttypes.h>
 #include <time.h>
 
@@ -40,17 +40,22 @@ static const char *const refusal_names[RF_REFUSE_COUNT] = {
 	[RF_REFUSE_REPLACED] = "replaced",
 };
 
-/* What its name does not say. */
+/*
+ * Returns a msg="..." field that explains the refusal, or an empty string if the reason needs
+ * no explanation.
+ */
 static const char *get_refusal_hint(enum rf_refusal why)
 {
 	switch (why) {
 	case RF_REFUSE_DISK_ROLLBACK:
-		return " msg=\"the quorum disk names this epoch: it went back, or another area "
-		       "lies there. Stop all nodes, repair it above the current epoch\"";
+		return " msg=\"The quorum disks show this stale epoch as current, so they were "
+		       "rolled back or hold another area. Stop ringfenced on all nodes. Then "
+		       "run `ringfence repair --all-stopped --above EPOCH` with the epoch "
+		       "shown as current.\"";
 	case RF_REFUSE_UNREADABLE:
-		return " msg=\"a record of the claim region is damaged: over when its owner "
-		       "has "
-		       "written it again; if that takes long, see `ringfence verify`\"";
+		return " msg=\"The claim region on the quorum disks is corrupt or unreadable. "
+		       "New epochs are refused until the affected record is rewritten. If this "
+		       "continues, run `ringfence verify`.\"";
 	default:
 		return "";
 	}
@@ -61,7 +66,7 @@ const char *rf_refusal_name(enum rf_refusal why)
 	return why < RF_REFUSE_COUNT && refusal_names[why] ? refusal_names[why] : "none";
 }
 
-/* Of all threads that are refused in one interval, one gets to log. */
+/* Returns true for at most one thread per log interval and refusal reason. */
 static bool may_log_refusal(struct rf_reject_counters *t, enum rf_refusal why)
 {
 	struct timespec ts;
@@ -82,7 +87,10 @@ void rf_reject_log(struct rf_reject_counters *t, enum rf_refusal why, const char
 
 	if (!may_log_refusal(t, why))
 		return;
-	/* Never the name as it came: only what its signature vouches for. */
+	/*
+	 * The raw export name is untrusted, so log only the fields that its signature has
+	 * verified.
+	 */
 	if (conn)
 		nbdkit_error("refused reason=%s volume=%s node=%u epoch=%" PRIu64
 			     " incarnation=%016" PRIx64 " current=%" PRIu64 " count=%llu%s",

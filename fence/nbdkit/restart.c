@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decide whether an epoch may continue after a restart of the server.
+ * Decides whether an epoch may continue after a restart of the server.
  *
  * A write is acknowledged when it is in the page cache. After a power cut it may be gone. After
  * a crash of the server, a writeback error may have been reported to no process. If the epoch
@@ -24,8 +24,9 @@ static bool record_served(const struct rf_target *t, const struct rf_volume *v,
 	int rc = rf_state_dir_write(t, v, RF_STATE_DIR_SERVED, o, status);
 
 	if (rc)
-		nbdkit_error("volume %s: cannot record epoch %" PRIu64 " in %s: %s. The epoch "
-			     "will not survive a restart of this server. Fix the directory",
+		nbdkit_error("volume %s: Failed to record epoch %" PRIu64
+			     " in %s: %s. The epoch will not survive a restart of this server. "
+			     "Check the permissions and free space of the directory.",
 			     v->name, o->epoch, t->state_dir, rf_error_text(-rc));
 	return !rc;
 }
@@ -39,8 +40,11 @@ bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 		return true;
 	pthread_mutex_lock(&v->record_lock);
 	if (atomic_load(&v->recorded_epoch) < o->epoch) {
-		/* A record of an earlier epoch does not let this one continue, so a failure
-		 * matters only if the file claims that this very epoch is synced. */
+		/*
+		 * A failure to write the `.served` file matters only if the file marks this
+		 * same epoch as synced. A file that names an earlier epoch cannot let this
+		 * epoch continue after a restart.
+		 */
 		is_marked = record_served(t, v, o, RF_SERVED_UNSYNCED) ||
 			    o->epoch != v->synced_epoch;
 		if (is_marked)
@@ -57,8 +61,11 @@ bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *
 		return true;
 	if (v->has_served_record)
 		return epoch == v->synced_epoch;
-	/* A server without state-dir and the first release keep no record. Their epochs
-	 * continue in existing areas, so that an upgrade does not stop a service. */
+	/*
+	 * Servers without state-dir and servers of earlier releases write no `.served` file. In
+	 * an area without the STRICT bit their epochs continue, so that an upgrade does not
+	 * stop a service.
+	 */
 	return !rf_target_is_strict(t);
 }
 

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A quorum area that the threads of the plugin share, and the records at its offsets. */
+/* Shares an open quorum area between the threads of the plugin, and maps offsets to records. */
 #include "served_area.h"
 
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
-#define BAD_SECTORS_MAX 4u /* per read, because each can take a full device timeout */
-
-/* ---- disks ---- */
+/*
+ * One read tolerates this many bad sectors. The limit exists because each bad sector can take a
+ * full device timeout.
+ */
+#define BAD_SECTORS_MAX 4u
 
 void rf_served_reset_locks(struct rf_served_area *served)
 {
@@ -29,7 +31,10 @@ int rf_served_open(struct rf_served_area *served, const struct rf_config_area *p
 	return rf_area_open(&served->area, paths, &options, err, err_bytes);
 }
 
-/* The probe can hang, so it uses a copy of the area and does not hold served->lock. */
+/*
+ * Tries to open a quorum disk that was missing. The attempt can hang, so it uses a copy of the
+ * area and does not hold served->lock.
+ */
 static void open_missing_path(struct rf_served_area *served, uint32_t path)
 {
 	const struct rf_area_options options = {.flags = RF_AREA_ANY_ACCESS};
@@ -84,10 +89,10 @@ bool rf_served_open_disk(struct rf_served_area *served, uint32_t disk)
 	return false;
 }
 
-/* ---- records ---- */
-
-/* What Linux says of a sector that cannot be read (blk_errors of block/blk-core.c):
- * "I/O", "critical medium", "protection". */
+/*
+ * Linux reports an unreadable sector as an "I/O", "critical medium" or "protection" error
+ * (blk_errors in block/blk-core.c).
+ */
 bool rf_served_is_bad_sector(int rc)
 {
 	return rc == -EIO || rc == -ENODATA || rc == -EILSEQ;
@@ -130,7 +135,7 @@ static struct rf_area_place state_record_at(const struct rf_super *super,
 	return p;
 }
 
-/* The map at the head of format.h, read backwards. */
+/* This function inverts the area layout that is described at the top of format.h. */
 struct rf_area_place rf_served_record_at(const struct rf_super *super, uint64_t offset_bytes)
 {
 	uint64_t s = offset_bytes / super->id.stride_bytes, first = s, n = super->id.nodes;

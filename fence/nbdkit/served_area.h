@@ -13,14 +13,21 @@
 #include "daemon/lib/area/open.h"
 
 struct rf_served_path {
-	pthread_mutex_t open_lock; /* held while the path is opened, which can hang */
-	atomic_uint reading; /* reads in flight; limits the threads that a hung disk blocks */
+	/* This lock is held while the disk path is being opened, which can hang. */
+	pthread_mutex_t open_lock;
+	/*
+	 * The number of reads in flight. A limit on it bounds the number of threads that a hung
+	 * disk can block.
+	 */
+	atomic_uint reading;
 };
 
 struct rf_served_area {
 	struct rf_area area;
-	pthread_mutex_t lock; /* protects the set of open disks; never held during I/O */
-	struct rf_served_path path[RF_DISKS_MAX]; /* indexed like area.disks */
+	/* This lock protects the set of open disks. It is never held during I/O. */
+	pthread_mutex_t lock;
+	/* The state of each disk path, in the same order as area.disks. */
+	struct rf_served_path path[RF_DISKS_MAX];
 };
 
 /* Open the area. See rf_area_open() for the result and rf_area_options for `new_area`. */
@@ -36,12 +43,18 @@ int rf_served_open_path(struct rf_served_area *served, uint32_t path);
 /* Return true if the disk with this index is open or could be opened now. */
 bool rf_served_open_disk(struct rf_served_area *served, uint32_t disk);
 
-/* The record to which a stride of the area belongs. */
+/* Identifies the record that contains a given offset of the quorum area. */
 struct rf_area_place {
-	uint16_t kind; /* RF_KIND_*; 0 if the offset is outside the area */
+	/* The RF_KIND_* type of the record, or 0 if the offset is outside the area. */
+	uint16_t kind;
 	uint32_t volume, index, part;
-	uint64_t base_bytes;   /* first byte of the record, from the start of the area */
-	uint64_t buffer_bytes; /* one stride, or one half of a state */
+	/* The offset of the record's first byte from the start of the area. */
+	uint64_t base_bytes;
+	/*
+	 * The space reserved for the record: one stride, or one of the two halves of a
+	 * committed state.
+	 */
+	uint64_t buffer_bytes;
 };
 
 struct rf_area_place rf_served_record_at(const struct rf_super *super, uint64_t offset_bytes);

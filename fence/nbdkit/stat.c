@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The text of the stat export: key=value lines. Never waits for a write. */
+/*
+ * Formats the key=value lines of the stat export. This code never waits for a write in flight.
+ */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -58,9 +60,12 @@ static const char *const claim_result_names[] = {
 };
 
 /*
- * The disk's word is worth a read when nothing is served: a joining node then asks who
- * could still come back (fence.h, REVOKE of epoch 0); and when a node asks in the name of
- * its epoch, after a refusal. What only some disks say is left out: it would read as none.
+ * Appends the on-disk status of the volume's epoch. The quorum disks are read for this in two
+ * cases. While the volume is idle, a joining node needs to know which epoch could still resume
+ * (REVOKE of epoch 0 in fence.h). After a refusal, a node asks about its own epoch.
+ *
+ * Epoch numbers are omitted unless a majority of the disks was read, because incomplete numbers
+ * could suggest that no epoch exists.
  */
 static void append_disk_stat(struct stat_buffer *t, struct rf_target *target,
 			     struct rf_volume *v, const struct rf_owner *requester)
@@ -68,7 +73,10 @@ static void append_disk_stat(struct stat_buffer *t, struct rf_target *target,
 	bool idle = rf_epoch_lock_get_view(&v->epoch_lock).state == RF_EPOCH_LOCK_IDLE;
 	struct rf_claim_read r;
 
-	/* asked every few seconds: if the start found the disks unreadable, look again */
+	/*
+	 * Fencers request the statistics regularly, so this read also retries quorum disks that
+	 * were unreadable at startup.
+	 */
 	if (requester->epoch)
 		rf_migrate_read_claim(target, v->number, requester, false, &r);
 	else if (idle || atomic_load(&v->pre_start_epoch) == UINT64_MAX)
@@ -103,7 +111,10 @@ static void append_write_loss_stat(struct stat_buffer *t, const struct rf_target
 	append_stat(t, "lost_writes=%s\nlost_advice=%s\n", rf_error_text(-error), advice);
 }
 
-/* The driver passes this text to the daemon, so it must fit RF_FENCE_TEXT_BYTES. */
+/*
+ * Appends a warning if the server's setup breaks the fencing guarantee. The fence driver passes
+ * the text to the daemon, so the text must fit in RF_FENCE_TEXT_BYTES.
+ */
 static void append_unsafe_stat(struct stat_buffer *t, const struct rf_target *target,
 			       const struct rf_volume *v)
 {
@@ -142,7 +153,9 @@ size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
 	append_owner_stat(&t, v);
 	append_write_loss_stat(&t, target, v);
 	append_unsafe_stat(&t, target, v);
-	if (!requester->epoch && requester->incarnation) /* RF_FENCE_PREPARE, RF_FENCE_MOVE */
+	/* RF_FENCE_PREPARE and RF_FENCE_MOVE pass the ID of a new area in the incarnation
+	 * field. */
+	if (!requester->epoch && requester->incarnation)
 		append_stat(&t, "reaches=%d\n",
 			    rf_migrate_can_reach(target, requester->incarnation));
 	append_disk_stat(&t, target, v, requester);

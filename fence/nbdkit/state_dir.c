@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Files of the state-dir (state_dir.h). */
+/*
+ * Reads and writes the files in state-dir, which preserve the state of each volume across
+ * restarts.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -23,11 +26,16 @@ static const char *const file_suffixes[] = {
 	[RF_STATE_DIR_FAILED] = "failed",
 };
 
-/* Of each volume: those that fail over together share the commits of the filesystem's journal.
+/*
+ * Each volume has its own lock for its state files, so that volumes that fail over together can
+ * write in parallel and share filesystem journal commits.
  */
 static struct {
 	pthread_mutex_t lock;
-	bool names_durable; /* no rename has been since the directory was synced */
+	/*
+	 * True if the directory has been synced since the last rename of this volume's files.
+	 */
+	bool names_durable;
 } files[RF_VOLUMES_MAX] = {[0 ... RF_VOLUMES_MAX - 1] = {PTHREAD_MUTEX_INITIALIZER, false}};
 
 static bool format_state_path(const struct rf_target *t, uint32_t number, const char *suffix,
@@ -50,7 +58,7 @@ bool rf_state_dir_get_path(const struct rf_target *t, const struct rf_volume *v,
 	return format_state_path(t, v->number, file_suffixes[kind], path);
 }
 
-/* With those above it. 0 or -errno. */
+/* Creates a directory and any missing parent directories. Returns 0 or -errno. */
 static int make_state_directory(const char *path)
 {
 	char part[RF_STATE_DIR_PATH_BYTES];
@@ -73,11 +81,12 @@ int rf_state_dir_open(const struct rf_target *t, char *err, size_t err_bytes)
 	if (t->state_dir && access(t->state_dir, F_OK))
 		rc = make_state_directory(t->state_dir);
 	if (rc)
-		snprintf(err, err_bytes, "state-dir=%s is not there and cannot be made: %s",
+		snprintf(err, err_bytes, "state-dir=%s: Failed to create the directory: %s",
 			 t->state_dir, rf_error_text(-rc));
 	else if (t->state_dir && access(t->state_dir, W_OK | X_OK))
-		nbdkit_error("state-dir=%s cannot be written: %s: no epoch can be ended in "
-			     "order (going on without it)",
+		nbdkit_error("state-dir=%s: The directory is not writable: %s. Continuing, but "
+			     "requests to end an epoch will fail. Make the directory writable "
+			     "for the server's user.",
 			     t->state_dir, rf_error_text(errno));
 	return rc;
 }
@@ -101,9 +110,10 @@ static size_t format_record_line(char line[LINE_BYTES], enum rf_state_dir_file k
 }
 
 /*
- * Every handover waits for two of these files. A line that is as long as the one before changes
- * one sector, which a disk writes whole or not at all (assumption A1), and no metadata that
- * fdatasync(2) has to wait for; a new file costs two commits of the filesystem's journal.
+ * Overwrites a state file in place if the new line has the same length, and returns true on
+ * success. Every handover waits for two such writes. An overwrite changes one sector, which a
+ * disk writes atomically (assumption A1), and fdatasync(2) has no metadata to wait for.
+ * Replacing the file would cost two filesystem journal commits.
  */
 static bool overwrite_record(const char *path, enum rf_state_dir_file kind,
 			     const struct rf_owner *o, int error)
@@ -129,13 +139,17 @@ static void print_state_record(FILE *f, const struct rf_volume *v, enum rf_state
 	fwrite(line, 1, n, f);
 	if (kind == RF_STATE_DIR_FAILED)
 		fprintf(f,
-			"%s (%s): the device lost writes: %s.\n"
-			"The volume is refused while this file stands. Check the device and\n"
-			"its data, remove this file, restart the server.\n",
+			"%s (%s): The device lost writes: %s.\n"
+			"The server refuses writes to the volume while this file exists. Check "
+			"the device\n"
+			"and its data, remove this file, and restart the server.\n",
 			v->name, v->path, rf_error_text(-error));
 }
 
-/* A file of its own each time: what a sync failed for is not asked about again. */
+/*
+ * Writes and syncs a record in a new file. A file whose sync failed is never reused, because a
+ * second sync could falsely report success. Returns 0 or -errno.
+ */
 static int write_new_record(const char *path, const struct rf_volume *v,
 			    enum rf_state_dir_file kind, const struct rf_owner *o, int error)
 {
@@ -184,7 +198,10 @@ int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
 	return rc;
 }
 
-/* Connections come at once: one file at a time, and the later epoch stays. */
+/*
+ * Writes a state file unless it already holds a later epoch, which can happen with concurrent
+ * connections. The caller holds the volume's file lock. Returns 0 or -errno.
+ */
 static int write_record_locked(const struct rf_target *t, const struct rf_volume *v,
 			       enum rf_state_dir_file kind, const char *path,
 			       const struct rf_owner *o, int error)
@@ -226,10 +243,10 @@ int rf_state_dir_write(const struct rf_target *t, const struct rf_volume *v,
 	return rc;
 }
 
-/* ---- which parameter selects which volume ---- */
-
-/* The record is a symbolic link with the parameter as its target, because a link is created
- * and read in one system call. */
+/*
+ * Formats the volume= parameter for the `.name` record. The record is a symbolic link with the
+ * parameter as its target, because a link is created and read in one system call.
+ */
 static void format_parameter(const struct rf_volume *v, char text[RF_STATE_DIR_PATH_BYTES])
 {
 	snprintf(text, RF_STATE_DIR_PATH_BYTES, "%s:%s", v->name, v->path);

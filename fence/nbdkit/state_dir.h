@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a target must not forget of a volume over its own restart: one small file each
- * in state-dir, named AREA-NUMBER and
+ * The server stores the state that must survive a restart in state-dir. Each volume has small
+ * files that are named AREA-NUMBER with these suffixes:
  *
- *   .shut    the last epoch that ended here by request
- *   .served  the newest epoch that was let write here, and whether it is synced
- *   .name    the volume= parameter under which the volume was last served
- *   .failed  writes of this epoch were lost; stands until the operator removes it
+ * - .shut holds the last epoch that was ended on request.
+ * - .served holds the newest epoch that was allowed to write, and whether it is synced.
+ * - .name holds the volume= parameter under which the volume was last served.
+ * - .failed marks that writes were lost. It remains until an administrator removes it.
  */
 #ifndef RF_FENCE_NBDKIT_STATE_DIR_H
 #define RF_FENCE_NBDKIT_STATE_DIR_H
@@ -28,24 +28,38 @@ enum rf_state_dir_file {
 
 #define RF_STATE_DIR_PATH_BYTES 4096u
 
-/* Makes the directory if it is not there: without it no epoch could be ended in order. 0, or
- * -errno with a line in err. */
+/*
+ * Creates state-dir if it does not exist, because the server must be able to record the end of
+ * an epoch there. Returns 0, or -errno with a message in `err`.
+ */
 int rf_state_dir_open(const struct rf_target *t, char *err, size_t err_bytes);
 /* Make the entries of a directory durable. Returns 0 or -errno. */
 int rf_sync_directory(const char *path);
-/* false: no state-dir, or too long a path. */
+/*
+ * Builds the path of a state file. Returns false if state-dir is not set or the path is too
+ * long.
+ */
 bool rf_state_dir_get_path(const struct rf_target *t, const struct rf_volume *v,
 			   enum rf_state_dir_file kind, char path[RF_STATE_DIR_PATH_BYTES]);
-/* Durable on 0, this or a later epoch; also 0 without a state-dir. error: of FAILED, -errno. */
+/*
+ * Writes a state file durably, unless it already holds a later epoch. `error` is the -errno to
+ * store in a `.failed` file. Returns 0, also if state-dir is not set, or -errno.
+ */
 int rf_state_dir_write(const struct rf_target *t, const struct rf_volume *v,
 		       enum rf_state_dir_file kind, const struct rf_owner *o, int error);
-/* 1: there; 0: there is none; or -errno. -EINVAL: there, but damaged. */
+/*
+ * Reads a state file. Returns 1 on success, 0 if the file does not exist, -EINVAL if it is
+ * corrupt, or another -errno.
+ */
 int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
 		      enum rf_state_dir_file kind, struct rf_owner *o, int *error);
 
 /* Record that the volume= parameter of `v` selects v->number. Returns 0 or -errno. */
 int rf_state_dir_bind(const struct rf_target *t, const struct rf_volume *v);
-/* Return true if the volume= parameter of `v` selected this number at an earlier start. */
+/*
+ * Returns true if the volume= parameter of `v` selected this volume number at an earlier start
+ * of the server.
+ */
 bool rf_state_dir_is_bound(const struct rf_target *t, const struct rf_volume *v,
 			   uint32_t number);
 

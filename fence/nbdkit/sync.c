@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Durable, or failed for good (sync.h). */
+/* Syncs the devices of a volume and treats the first sync failure as permanent. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -27,9 +27,10 @@ int rf_write_all(int fd, const void *buf, size_t bytes, uint64_t offset, int fla
 	return 0;
 }
 
-/* ---- open files ---- */
-
-/* By the descriptor, not by the path: that may lead elsewhere by now. */
+/*
+ * Opens the device again through /proc/self/fd, because its original path may now refer to
+ * another device. Returns the new file descriptor or -errno.
+ */
 static int reopen_descriptor(int fd)
 {
 	struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
@@ -82,8 +83,6 @@ void rf_sync_link(struct rf_sync *last, struct rf_sync *d)
 	d->first = last->first;
 }
 
-/* ---- the first failure ---- */
-
 int rf_sync_get_error(const struct rf_sync *d)
 {
 	return atomic_load(&d->first->error);
@@ -95,8 +94,6 @@ void rf_sync_set_error(struct rf_sync *d, int error)
 
 	atomic_compare_exchange_strong(&d->first->error, &expected, error);
 }
-
-/* ---- lanes ---- */
 
 static struct rf_sync_file *lock_sync_file(struct rf_sync *d)
 {
@@ -112,8 +109,11 @@ static struct rf_sync_file *lock_sync_file(struct rf_sync *d)
 	return &d->file[first % RF_SYNC_FILES];
 }
 
-/* A failure is known before the lane is free: its file will not tell of it again. And
- * who saw none, but ends after it, vouches for nothing. */
+/*
+ * Unlocks a sync file and returns the volume's sync error, or 0. An error is stored before the
+ * unlock, because the kernel reports it only once per open file. A sync that succeeded still
+ * fails if another sync has reported lost writes in the meantime.
+ */
 static int unlock_sync_file(struct rf_sync *d, struct rf_sync_file *l, int rc)
 {
 	if (rc)
@@ -136,8 +136,11 @@ int rf_sync_all_devices(struct rf_sync *first)
 	return rf_sync_get_error(first);
 }
 
-/* A full file system refuses the write itself, and nothing is lost by that. The error does
- * not say so; an open file that is told of lost writes for itself does. */
+/*
+ * Returns true if the filesystem rejected only this write for lack of space, and no earlier
+ * write was lost. The errno does not distinguish these cases, so the function syncs a spare
+ * open file, which receives its own writeback errors.
+ */
 static bool is_harmless_enospc(struct rf_sync *d, int error)
 {
 	struct rf_sync_file *witness = &d->file[RF_SYNC_FILES];

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Making the writes of one device durable, and never forgetting that it failed.
+ * Makes the writes to a device durable and detects lost writes.
  *
- * A write that is answered lies in the page cache. When it does not reach the device,
- * Linux tells each open file of it once: the next fsync or O_DSYNC write on that file,
- * whatever it is about, fails, and the one after it succeeds, with the data gone
- * (fsync(2); errseq_t in Documentation/filesystems/vfs.rst). So here
+ * An acknowledged write is only in the page cache. If writeback fails, Linux reports the error
+ * once per open file. The next fsync or O_DSYNC write on that file fails, and the following
+ * call succeeds although the data is lost (fsync(2); errseq_t in
+ * Documentation/filesystems/vfs.rst).
  *
- *   - the first failure is for good;
- *   - a sync has an open file to itself. Of two at once on one file, one would hear of
- *     the error and the other that all is well.
+ * This module therefore treats the first failure as permanent. It also gives each concurrent
+ * sync its own open file, because only one of two syncs on the same file would see the error.
  */
 #ifndef RF_FENCE_NBDKIT_SYNC_H
 #define RF_FENCE_NBDKIT_SYNC_H
@@ -20,7 +19,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RF_SYNC_FILES 16u /* syncs at once; a power of two, as `next_file` wraps */
+/*
+ * The maximum number of concurrent syncs per device. It must be a power of two because
+ * `next_file` wraps around.
+ */
+#define RF_SYNC_FILES 16u
 
 struct rf_sync_file {
 	pthread_mutex_t lock;
@@ -28,35 +31,57 @@ struct rf_sync_file {
 };
 
 struct rf_sync {
-	struct rf_sync_file file[RF_SYNC_FILES + 1]; /* the last one is the witness (sync.c) */
-	atomic_uint next_file;                       /* where to look for a free lane first */
-	atomic_int error;     /* -errno of the first failure; 0 = none yet */
-	bool is_block_device; /* not a file in a file system */
-	struct rf_sync *first,
-		*next_device; /* of the same volume; the first has `error` for all */
+	/*
+	 * The open files for syncs. The last file is reserved for is_harmless_enospc() in
+	 * sync.c.
+	 */
+	struct rf_sync_file file[RF_SYNC_FILES + 1];
+	/* The index at which the search for an unlocked sync file starts. */
+	atomic_uint next_file;
+	/* The -errno of the first sync failure, or 0 if no sync has failed. */
+	atomic_int error;
+	bool is_block_device; /* True for a block device, and false for a regular file. */
+	/* These link the devices of a volume. The first device holds `error` for all of them.
+	 */
+	struct rf_sync *first, *next_device;
 };
 
-/* More open files of what fd is, each under a shared lock like fd's own (volume.c).
- * 0 or -errno; close it in either case. */
+/*
+ * Opens the sync files for the device `fd`, each with the same shared file lock as `fd`
+ * (volume.c). Returns 0 or -errno. Call rf_sync_close() in both cases.
+ */
 int rf_sync_open(struct rf_sync *d, int fd);
 void rf_sync_close(struct rf_sync *d);
-/* Another device of the same volume: a failure of one is that of all. */
+/*
+ * Appends a device to a volume's device list. A sync failure on any device then applies to all
+ * of them.
+ */
 void rf_sync_link(struct rf_sync *last, struct rf_sync *d);
 
-/* 0, or -errno of the failure that ended it. */
+/* Returns the -errno of the volume's first sync failure, or 0 if no sync has failed. */
 int rf_sync_get_error(const struct rf_sync *d);
-/* It failed before this start. */
+/*
+ * Stores a sync failure, such as one from before a restart, unless an earlier failure is
+ * already stored.
+ */
 void rf_sync_set_error(struct rf_sync *d, int error);
 
-/* 0: everything answered so far is on the device. */
+/* Syncs one device. Returns 0 if all acknowledged writes are durable, or -errno. */
 int rf_sync_device(struct rf_sync *d);
-/* The same for it and all that have joined it. */
+/*
+ * Syncs all devices of a volume. Returns 0 if all acknowledged writes are durable, or -errno.
+ */
 int rf_sync_all_devices(struct rf_sync *first);
-/* 0: written, and on the device. Else rf_sync_get_error tells whether anything but this
- * write is concerned. */
+/*
+ * Writes data durably. Returns 0 or -errno. After a failure, rf_sync_get_error() shows whether
+ * earlier writes may also be lost.
+ */
 int rf_sync_write(struct rf_sync *d, const void *buf, size_t bytes, uint64_t offset);
 
-/* All bytes at offset, by pwritev2 with these RWF_* flags: 0 or -errno, never short. */
+/*
+ * Writes the whole buffer with pwritev2() and the given RWF_* flags, continuing after short
+ * writes. Returns 0 or -errno.
+ */
 int rf_write_all(int fd, const void *buf, size_t bytes, uint64_t offset, int flags);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A volume's devices, and what is known of it when the plugin starts. */
+/*
+ * Opens the devices of each volume and restores the volume's epoch state when the plugin
+ * starts.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -35,8 +38,6 @@ __attribute__((format(printf, 6, 7))) static int report_device_error(
 
 #define REPORT_VOLUME_ERROR(v, ...) report_device_error(v, (v)->path, __VA_ARGS__)
 
-/* ---- the device ---- */
-
 static int get_backing_size(int fd, uint64_t *bytes)
 {
 	struct stat st;
@@ -56,13 +57,17 @@ static bool is_same_backing(int a, int b)
 	struct stat x, y;
 
 	if (fstat(a, &x) || fstat(b, &y))
-		return true; /* in doubt, assume the worst */
+		return true; /* If fstat() fails, assume that the devices are identical, which
+				is the safe result. */
 	if (S_ISBLK(x.st_mode) && S_ISBLK(y.st_mode))
 		return x.st_rdev == y.st_rdev;
 	return x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
-/* Data that reached into the area would let any writer rewrite the rules. */
+/*
+ * Returns true if the data range of a device overlaps the quorum area. A data client could then
+ * overwrite the records that control fencing.
+ */
 static bool overlaps_area(const struct rf_target *t, const struct rf_device *d)
 {
 	const struct rf_area *a = &t->initial.area;
@@ -84,37 +89,45 @@ static int set_data_extent(struct rf_target *t, struct rf_volume *v, struct rf_d
 
 	if (rc)
 		return report_device_error(v, d->path, err, err_bytes, rc,
-					   "neither a block device nor a file");
+					   "The path is not a block device or a regular file.");
 	if (offset >= size || bytes > size - offset)
 		return report_device_error(v, d->path, err, err_bytes, -EINVAL,
-					   "its data lies at %" PRIu64 "+%" PRIu64
-					   ", the device has only %" PRIu64
-					   " bytes: it was cut, or is another one",
+					   "The volume data starts at byte %" PRIu64
+					   " and has %" PRIu64
+					   " bytes, but the device has only %" PRIu64
+					   " bytes. The device is truncated or is the wrong "
+					   "device. Check the volume= path.",
 					   offset, bytes, size);
 	d->offset_bytes = offset;
 	d->bytes = bytes ? bytes : size - offset;
 	if (d->bytes > INT64_MAX - offset)
-		return report_device_error(v, d->path, err, err_bytes, -EFBIG, "too large");
-	if (overlaps_area(t, d))
 		return report_device_error(
-			v, d->path, err, err_bytes, -EINVAL,
-			"its data would overlap the quorum area on the same device");
+			v, d->path, err, err_bytes, -EFBIG,
+			"The device is too large. The maximum size is 8 EiB.");
+	if (overlaps_area(t, d))
+		return report_device_error(v, d->path, err, err_bytes, -EINVAL,
+					   "The volume data would overlap the quorum area on "
+					   "the same device. Check the volume= path.");
 	return 0;
 }
 
 static int open_volume_device(struct rf_volume *v, struct rf_device *d, char *err,
 			      size_t err_bytes)
 {
-	/* Held until the last system call of this process has ended, a killed
-	 * one's stuck writes included: no second server can serve beside them.
-	 * Alone first, then shared between the open files of this one. */
+	/*
+	 * The file lock keeps a second server from using the device. The kernel holds it until
+	 * the last system call of this process returns, including hung writes after a kill. The
+	 * lock is first taken exclusively, and then downgraded so that the sync files can share
+	 * it.
+	 */
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	int rc;
 
 	d->fd = open(d->path, O_RDWR | O_CLOEXEC);
 	if (d->fd < 0)
 		return report_device_error(v, d->path, err, err_bytes, -errno,
-					   "cannot open: %s", rf_error_text(errno));
+					   "Failed to open the device: %s",
+					   rf_error_text(errno));
 	if (fcntl(d->fd, F_OFD_SETLK, &lock)) {
 		bool is_listed_twice = false;
 
@@ -123,18 +136,22 @@ static int open_volume_device(struct rf_volume *v, struct rf_device *d, char *er
 			is_listed_twice |= is_same_backing(before->fd, d->fd);
 		close(d->fd);
 		d->fd = -1;
-		return report_device_error(v, d->path, err, err_bytes, rc,
-					   is_listed_twice ? "this device is given twice"
-							   : "locked: another server has it, "
-							     "or a write of a killed one has "
-							     "not ended; wait for it");
+		return report_device_error(
+			v, d->path, err, err_bytes, rc,
+			is_listed_twice
+				? "The device is listed twice in the volume= parameter."
+				: "The device is locked. Another NBD server is using it, or a "
+				  "killed server still has a write in flight. Stop the other "
+				  "server, or wait until it has exited.");
 	}
 	lock.l_type = F_RDLCK;
 	fcntl(d->fd, F_OFD_SETLK, &lock);
 	rc = rf_sync_open(&d->sync, d->fd);
 	if (rc)
-		return report_device_error(v, d->path, err, err_bytes, rc,
-					   "cannot open it again: %s", rf_error_text(-rc));
+		return report_device_error(
+			v, d->path, err, err_bytes, rc,
+			"Failed to open additional file descriptors for the device: %s",
+			rf_error_text(-rc));
 	return 0;
 }
 
@@ -145,20 +162,24 @@ static int check_device_identity(const struct rf_target *t, struct rf_volume *v,
 
 	if (rf_descriptor_matches_device(t, desc, v->device->fd, id))
 		return 0;
-	report_device_error(
-		v, v->device->path, err, err_bytes, 0,
-		"the device has identity %s, but the volume was formatted on %s. It may be a "
-		"snapshot, a clone or the wrong LUN. Correct the path, or add "
-		"accept-device=%s if this is the right device",
-		id, desc->device_id, id);
+	report_device_error(v, v->device->path, err, err_bytes, 0,
+			    "The device has identity %s, but the volume was formatted on %s. "
+			    "It may be a snapshot, a clone or the wrong LUN. Correct the path, "
+			    "or add accept-device=%s if this is the right device.",
+			    id, desc->device_id, id);
 	if (rf_target_is_strict(t))
 		return -EMEDIUMTYPE;
-	nbdkit_error("%s (serving it because the area predates this check)", err);
+	nbdkit_error("%s Continuing, because the quorum area was formatted before this check "
+		     "existed.",
+		     err);
 	v->is_wrong_device = true;
 	return 0;
 }
 
-/* The descriptor is about the first; the others are served whole. */
+/*
+ * Opens all devices of a volume. The data range in the descriptor applies to the first device,
+ * and the other devices are served whole. Returns 0, or -errno with a message in `err`.
+ */
 static int open_volume_devices(struct rf_target *t, struct rf_volume *v,
 			       const struct rf_volume_desc *desc, char *err, size_t err_bytes)
 {
@@ -178,14 +199,11 @@ static int open_volume_devices(struct rf_target *t, struct rf_volume *v,
 	return rc ? rc : check_device_identity(t, v, desc, err, err_bytes);
 }
 
-/* ---- what was before ---- */
-
 /*
- * What this target served before is not known: every epoch that anybody may have owned
- * by then could have been served and shut here, so such an epoch is taken up again only
- * while its owner's slot shows the gate open (claim_read.h), and not at all if the
- * state-dir remembers that it ended. A record that cannot be read may name any epoch, so
- * the bound waits until none is left.
+ * Sets the highest epoch that an earlier server process may have served and ended. Such an
+ * epoch resumes only while its owner's slot shows an open gate (claim_read.h), and never if
+ * state-dir records its end. An unreadable record could contain any epoch, so the value is set
+ * only when the claim region is intact on a majority of the disks.
  */
 static void set_pre_start_epoch(struct rf_volume *v, const struct rf_claim_read *r)
 {
@@ -202,7 +220,10 @@ void rf_volume_update_bound(struct rf_volume *v, const struct rf_claim_read *r)
 		set_pre_start_epoch(v, r);
 }
 
-/* One read for all that it tells: whoever waits for it has a limit of its own. */
+/*
+ * A single read serves both the ownership check and the update of pre_start_epoch, because the
+ * waiting client has a timeout.
+ */
 void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 			   struct rf_claim_read *r)
 {
@@ -214,7 +235,7 @@ static int read_state_record(const struct rf_target *t, const struct rf_volume *
 			     enum rf_state_dir_file kind, struct rf_owner *o, int *status,
 			     char *err, size_t err_bytes)
 {
-	char path[RF_STATE_DIR_PATH_BYTES] = "its file in state-dir";
+	char path[RF_STATE_DIR_PATH_BYTES] = "the volume's file in state-dir";
 	int rc = rf_state_dir_read(t, v, kind, o, status);
 
 	if (rc >= 0)
@@ -223,16 +244,20 @@ static int read_state_record(const struct rf_target *t, const struct rf_volume *
 	if (rc == -EINVAL)
 		return REPORT_VOLUME_ERROR(
 			v, err, err_bytes, rc,
-			"%s is damaged; remove it once no client of an older epoch is left",
+			"The state file %s is corrupt. Make sure that no client of an older "
+			"epoch is still running, then remove the file and restart the server.",
 			path);
-	return REPORT_VOLUME_ERROR(v, err, err_bytes, rc, "cannot read %s: %s", path,
+	return REPORT_VOLUME_ERROR(v, err, err_bytes, rc, "Failed to read %s: %s", path,
 				   rf_error_text(-rc));
 }
 
 /*
- * The floor comes from the disk and from what was written down here, never from a client.
- * Where the disk is the lower of the two it went back, and is not followed. Disks that do not
- * answer hold up the start once, not for each volume: they are asked again when somebody comes.
+ * Sets the lowest epoch that the volume accepts, from the quorum disks and state-dir and never
+ * from a client. If the disks show a lower epoch than state-dir, they were rolled back, and
+ * state-dir takes precedence.
+ *
+ * Unresponsive disks delay the startup only once, not once per volume. They are read again when
+ * a client connects. Returns 0, or -errno with a message in `err`.
  */
 static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 			    size_t err_bytes)
@@ -251,11 +276,10 @@ static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 	v->has_served_record = served.epoch != 0;
 	v->synced_epoch = status == RF_SERVED_UNSYNCED ? 0 : served.epoch;
 	if (status == RF_SERVED_UNSYNCED && served.epoch > ended.epoch) {
-		nbdkit_error(
-			"volume %s: the previous server did not record a final sync. Epoch "
-			"%" PRIu64 " may have lost unflushed writes and has ended "
-			"(serving later epochs)",
-			v->name, served.epoch);
+		nbdkit_error("volume %s: The previous server did not record a final sync. "
+			     "Epoch %" PRIu64 " may have lost unflushed writes and has ended. "
+					      "Continuing with later epochs only.",
+			     v->name, served.epoch);
 		ended = served;
 	}
 	if (!t->disks_unresponsive)
@@ -294,11 +318,16 @@ bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
 	return !error;
 }
 
-/* ---- beginning and end ---- */
+/*
+ * start_volume() returns this value if `ringfence change` may have removed or renamed the
+ * volume.
+ */
+#define VOLUME_ABSENT 1
 
-#define VOLUME_ABSENT 1 /* a change of the area has removed the name of the volume */
-
-/* Returns 0, VOLUME_ABSENT, or -errno with a line in err. */
+/*
+ * Finds a volume in the quorum area and opens its devices. Returns 0, VOLUME_ABSENT, or -errno
+ * with a message in `err`.
+ */
 static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, size_t err_bytes)
 {
 	struct rf_volume_desc desc;
@@ -308,10 +337,11 @@ static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, siz
 		return VOLUME_ABSENT;
 	if (rc)
 		return REPORT_VOLUME_ERROR(
-			v, err, err_bytes, rc, "the area has no volume of that name%s",
-			rc == -EIO ? ", but some descriptors are unreadable. Run "
-				     "`ringfence verify`"
-				   : "");
+			v, err, err_bytes, rc, "The quorum area has no volume of that name%s",
+			rc == -EIO ? ", but some volume descriptors are unreadable. Run "
+				     "`ringfence verify`."
+				   : ". Run `ringfence dump --record superblock DEVICE` to "
+				     "list the volumes.");
 	rc = open_volume_devices(t, v, &desc, err, err_bytes);
 	if (rc)
 		return rc;
@@ -320,21 +350,23 @@ static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, siz
 	v->record_lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
 	rc = rf_epoch_lock_init(&v->epoch_lock);
 	if (rc)
-		return REPORT_VOLUME_ERROR(v, err, err_bytes, rc, "cannot make its lock: %s",
+		return REPORT_VOLUME_ERROR(v, err, err_bytes, rc,
+					   "Failed to initialize the epoch lock: %s",
 					   rf_error_text(-rc));
 	rc = rf_write_loss_load(t, v);
 	if (rc)
 		return REPORT_VOLUME_ERROR(v, err, err_bytes, rc,
-					   "cannot read its files in %s: %s", t->state_dir,
-					   rf_error_text(-rc));
+					   "Failed to read the volume's state files in %s: %s",
+					   t->state_dir, rf_error_text(-rc));
 	return init_epoch_floor(t, v, err, err_bytes);
 }
 
 /* Remove a volume that was not started from the list. */
 static void skip_volume(struct rf_target *t, struct rf_volume *v)
 {
-	nbdkit_error("volume %s: the area has no volume of that name. It may have been removed "
-		     "or renamed. Remove or change the volume= parameter (going on without it)",
+	nbdkit_error("volume %s: The quorum area has no volume of that name. It may have been "
+		     "removed or renamed. Continuing without this volume. Remove or change the "
+		     "volume= parameter.",
 		     v->name);
 	rf_volume_stop(v);
 	t->volumes--;
@@ -355,8 +387,10 @@ static void bind_volumes(const struct rf_target *t)
 		int rc = rf_state_dir_bind(t, v);
 
 		if (rc)
-			nbdkit_error("volume %s: cannot record its name in %s: %s. Fix the "
-				     "directory (going on without it)",
+			nbdkit_error("volume %s: Failed to record the volume name in %s: %s. "
+				     "Continuing, but the server may not find the volume after "
+				     "a rename. Check the permissions and free space of the "
+				     "directory.",
 				     v->name, t->state_dir, rf_error_text(-rc));
 	}
 }
@@ -375,7 +409,8 @@ int rf_volumes_start(struct rf_target *t)
 		}
 		if (!rc && is_duplicate_volume(t, v))
 			rc = REPORT_VOLUME_ERROR(v, err, sizeof(err), -EINVAL,
-						 "the volume is given twice");
+						 "The volume is listed in two volume= "
+						 "parameters. Remove one of them.");
 		if (rc) {
 			nbdkit_error("%s", err);
 			return -1;

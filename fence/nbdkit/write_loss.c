@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A volume whose device lost writes (write_loss.h). */
+/* Logs and records that the device of a volume has lost acknowledged writes. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,9 +18,11 @@ void rf_write_loss_format_advice(const struct rf_target *t, const struct rf_volu
 
 	if (v->write_loss.recorded && rf_state_dir_get_path(t, v, RF_STATE_DIR_FAILED, path))
 		snprintf(text, bytes,
-			 "check the device and its data, remove %s, restart this server", path);
+			 "Check the device and its data, remove %s, and restart this server.",
+			 path);
 	else
-		snprintf(text, bytes, "check the device and its data, restart this server");
+		snprintf(text, bytes,
+			 "Check the device and its data, and restart this server.");
 }
 
 static void log_write_loss(const struct rf_target *t, const struct rf_volume *v,
@@ -29,10 +31,10 @@ static void log_write_loss(const struct rf_target *t, const struct rf_volume *v,
 	char advice[RF_STATE_DIR_PATH_BYTES + 100];
 
 	rf_write_loss_format_advice(t, v, advice, sizeof(advice));
-	nbdkit_error("volume %s (%s): %s: the device lost writes%s, at epoch %" PRIu64
-		     ". It is refused until somebody has looked: %s",
-		     v->name, v->path, rf_error_text(-rf_sync_get_error(v->sync)), when,
-		     v->write_loss.owner.epoch, advice);
+	nbdkit_error("volume %s (%s): The device lost writes in epoch %" PRIu64
+		     "%s: %s. All further writes to the volume are refused. %s",
+		     v->name, v->path, v->write_loss.owner.epoch, when,
+		     rf_error_text(-rf_sync_get_error(v->sync)), advice);
 }
 
 static void record_write_loss(const struct rf_target *t, struct rf_volume *v)
@@ -42,11 +44,14 @@ static void record_write_loss(const struct rf_target *t, struct rf_volume *v)
 				    rf_sync_get_error(v->sync));
 
 	l->recorded = t->state_dir && !rc;
-	if (!rc) /* still over when that file is gone */
+	/* Record the end of the epoch too, so that it cannot resume after `.failed` is removed.
+	 */
+	if (!rc)
 		rc = rf_state_dir_write(t, v, RF_STATE_DIR_CLOSED, &l->owner, 0);
 	if (rc)
-		nbdkit_error("volume %s: cannot write to %s: %s; a restart of this server may "
-			     "forget that writes were lost",
+		nbdkit_error("volume %s: Failed to record the lost writes in %s: %s. After a "
+			     "restart, this server may accept writes again without a warning. "
+			     "Check the device and its data before you restart it.",
 			     v->name, t->state_dir, rf_error_text(-rc));
 }
 
@@ -64,7 +69,10 @@ void rf_write_loss_report(const struct rf_target *t, struct rf_volume *v)
 	pthread_mutex_unlock(&l->lock);
 }
 
-/* That the file stands is what counts; damaged, it only says less. */
+/*
+ * The existence of the `.failed` file blocks the volume, even if the file's contents are
+ * corrupt.
+ */
 int rf_write_loss_load(const struct rf_target *t, struct rf_volume *v)
 {
 	struct rf_write_loss *l = &v->write_loss;
@@ -76,6 +84,6 @@ int rf_write_loss_load(const struct rf_target *t, struct rf_volume *v)
 	rf_sync_set_error(v->sync, error < 0 ? error : -EIO);
 	l->logged = true;
 	l->recorded = true;
-	log_write_loss(t, v, " before this start");
+	log_write_loss(t, v, ", before this server started");
 	return 0;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A volume whose device lost writes that had been answered: refused until the operator
- * has looked, also over a restart where there is a state-dir. The epoch under which they
- * were lost is over in any case: its owner goes on from data that are not there.
+ * Handles a volume whose device has lost acknowledged writes. The server refuses writes to the
+ * volume until an administrator intervenes, and state-dir preserves this state across restarts.
+ * The affected epoch ends permanently, because its owner relies on data that is not on the
+ * device.
  */
 #ifndef RF_FENCE_NBDKIT_WRITE_LOSS_H
 #define RF_FENCE_NBDKIT_WRITE_LOSS_H
@@ -17,16 +18,24 @@ struct rf_volume;
 
 struct rf_write_loss {
 	pthread_mutex_t lock;
-	bool logged;           /* in the log, and remembered where it can be */
-	atomic_bool recorded;  /* a file stands in state-dir */
-	struct rf_owner owner; /* under whose epoch it was noticed */
+	/* True if the write loss has been logged and, where possible, recorded in state-dir. */
+	bool logged;
+	atomic_bool recorded; /* True if the volume's `.failed` file exists in state-dir. */
+	/* The epoch and owner that were being served when the write loss was detected. */
+	struct rf_owner owner;
 };
 
-/* Before the volume is served. 0, or -errno: what state-dir says cannot be read. */
+/*
+ * Loads an earlier write loss from state-dir. Call this before serving the volume. Returns 0,
+ * or -errno if the state file cannot be read.
+ */
 int rf_write_loss_load(const struct rf_target *t, struct rf_volume *v);
-/* Whoever is told so by sync.h: remembered before anybody hears of it. */
+/*
+ * Records and logs a write loss once. Call this after a sync error, before reporting the error
+ * to a client.
+ */
 void rf_write_loss_report(const struct rf_target *t, struct rf_volume *v);
-/* One line, what to do now. */
+/* Formats a one-line instruction for recovering from the write loss. */
 void rf_write_loss_format_advice(const struct rf_target *t, const struct rf_volume *v,
 				 char *text, size_t bytes);
 

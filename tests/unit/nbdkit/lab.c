@@ -315,11 +315,10 @@ static bool socket_answers(const struct lab *lab)
 	return ok;
 }
 
-/* An error that is no reason to end. */
+/* Returns true if the server keeps running after it has logged this error. */
 static bool is_nonfatal_error(const char *line)
 {
-	return strstr(line, "the device lost writes") || strstr(line, "going on without it") ||
-	       strstr(line, "(serving ") || strstr(line, "Going on with the keys");
+	return strstr(line, "The device lost writes") || strstr(line, ". Continuing");
 }
 
 /* It has said on its way out why it cannot start. Do not wait for the rest: with

@@ -42,7 +42,7 @@ static void test_own_file(void **state)
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 	lab.keys = before;
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
-	assert_false(lab_log_contains(&lab, "stay in force"));
+	assert_false(lab_log_contains(&lab, "previous keys stay active"));
 }
 
 /* It goes on as ever, and says what that means. */
@@ -52,7 +52,7 @@ static void test_file_of_root(void **state)
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
 	assert_true(lab_serve(&lab, as_nobody, false));
-	LAB_WAIT(lab_log_contains(&lab, "uid 65534 will not see it change"));
+	LAB_WAIT(lab_log_contains(&lab, "uid 65534 and will not detect key changes"));
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 }
 

@@ -73,7 +73,7 @@ static void test_restart_closed(void **state)
 	lab_stop(&lab);
 	snprintf(param, sizeof(param), "state-dir=%s/of/it", lab.data); /* below a file */
 	assert_false(lab_serve(&lab, extra, false));
-	assert_true(lab_log_contains(&lab, "is not there and cannot be made: Not a directory"));
+	assert_true(lab_log_contains(&lab, "Failed to create the directory: Not a directory"));
 }
 
 /* ---- what it finds wrong ---- */
