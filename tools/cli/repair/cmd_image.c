@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence image: a copy of the area for a bug report, and beside it a report of what is
- * in it. Bytes lie where they lay, what is not the area is a hole: data of a volume never
- * gets into it. Sectors that cannot be read are holes, too, and are named.
+ * Implements `ringfence image`, which copies the quorum area into a sparse file and writes a
+ * text report about it. The area keeps its device offset, and the rest of the file is a hole,
+ * so the image contains no volume data. Unreadable sectors also become holes and are listed in
+ * the report.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,9 +30,10 @@ static bool force;
 
 static const struct opt opts[] = {
 	{"to", "FILE",
-	 "the image (required); of several disks FILE.1, FILE.2 ...; report in FILE.txt",
+	 "Write the image to FILE (FILE.1, FILE.2, ... for several disks) and the report to "
+	 "FILE.txt; required",
 	 OPT_TEXT, &image_path, NULL},
-	{"force", NULL, "replace files that are there", OPT_FLAG, &force, NULL},
+	{"force", NULL, "Overwrite existing output files", OPT_FLAG, &force, NULL},
 	{0},
 };
 
@@ -45,8 +47,6 @@ struct disk_image {
 	int error;
 };
 
-/* ---- copying ---- */
-
 static int create_output_file(const char *path)
 {
 	int fd = open(path,
@@ -54,9 +54,9 @@ static int create_output_file(const char *path)
 		      0600);
 
 	if (fd < 0 && errno == EEXIST)
-		fail(0, "%s: is there already: --force replaces it", path);
+		fail(0, "%s: The file already exists. Use --force to overwrite it.", path);
 	else if (fd < 0)
-		fail(0, "%s: %m", path);
+		fail(0, "%s: Failed to create the file: %m", path);
 	return fd;
 }
 
@@ -73,9 +73,10 @@ static int write_sparse(struct disk_image *c, const char *buf, size_t bytes, uin
 		n = bytes - i < HOLE_BYTES ? bytes - i : HOLE_BYTES;
 		if (is_buffer_zero(buf + i, n))
 			continue;
-		errno = ENOSPC; /* a short write sets none */
+		/* A short write does not set errno, so preset its most likely cause. */
+		errno = ENOSPC;
 		if (pwrite(c->fd, buf + i, n, (off_t)(at + i)) != (ssize_t)n)
-			return fail(RF_EXIT_IO, "%s: cannot be written: %m", c->path);
+			return fail(RF_EXIT_IO, "%s: Failed to write the image: %m", c->path);
 		c->copied_bytes += n;
 	}
 	return 0;
@@ -90,7 +91,10 @@ static void record_unreadable_range(struct disk_image *c, uint64_t at, size_t by
 	c->failed++;
 }
 
-/* A chunk with bad sectors is read stride by stride. */
+/*
+ * Copies a range of the area to the image. If the read fails, the range is read again one
+ * stride at a time, so that only the bad strides are lost. Returns an exit code.
+ */
 static int copy_image_chunk(struct disk_image *c, char *buf, size_t bytes, uint64_t at)
 {
 	uint32_t stride = c->disk->super.id.stride_bytes;
@@ -118,13 +122,13 @@ static int copy_area_to_image(struct disk_image *c)
 	char *buf = disk_alloc_buffer(DISK_READ_MAX);
 	int rc = 0;
 
-	/* as far as the device goes: a truncated one gives a truncated image */
+	/* If the device ends inside the quorum area, the image ends at the same point. */
 	if (end > d->size_bytes)
 		end = d->size_bytes / RF_RECORD_BYTES * RF_RECORD_BYTES;
 	if (ftruncate(c->fd, (off_t)end))
 		rc = fail(RF_EXIT_IO,
-			  "%s: no file of %" PRIu64 " bytes is possible there (%m): choose "
-			  "another filesystem",
+			  "%s: Failed to extend the sparse image to %" PRIu64
+			  " bytes: %m. Choose a filesystem that supports larger files.",
 			  c->path, end);
 	while (at < end && !rc) {
 		size_t n = end - at < DISK_READ_MAX ? (size_t)(end - at) : DISK_READ_MAX;
@@ -134,7 +138,7 @@ static int copy_area_to_image(struct disk_image *c)
 	}
 	free(buf);
 	if (!rc && fsync(c->fd))
-		rc = fail(RF_EXIT_IO, "%s: %m", c->path);
+		rc = fail(RF_EXIT_IO, "%s: Failed to sync the image: %m", c->path);
 	return rc;
 }
 
@@ -152,8 +156,6 @@ static int create_disk_image(struct disk_image *c, const struct disk_set *set, u
 	return rc;
 }
 
-/* ---- the report ---- */
-
 static void print_report_header(const struct disk_set *set)
 {
 	char when[32] = "?";
@@ -166,7 +168,7 @@ static void print_report_header(const struct disk_set *set)
 	printf("ringfence " RF_VERSION
 	       ", format %u: image of the quorum area of cluster '%s'\n",
 	       RF_FORMAT_VERSION, set->area.super.cluster_name);
-	printf("made %s", when);
+	printf("created %s", when);
 	if (!uname(&u))
 		printf(" on %s, %s %s %s", rf_utf8_make_printable(u.nodename), u.sysname,
 		       u.release, u.machine);
@@ -181,11 +183,12 @@ static void print_image_summary(const struct disk_image *c)
 	printf("\n%s: copy of %s (%s, %" PRIu64 " bytes, sectors %u/%u, identity %s)\n",
 	       c->path, d->path, d->is_block_device ? "device" : "file", d->size_bytes,
 	       d->logical_bytes, d->physical_bytes, d->device_id[0] ? d->device_id : "none");
-	printf("  area at byte %" PRIu64 ", %" PRIu64 " bytes not zero copied\n", d->base_bytes,
-	       c->copied_bytes);
+	printf("  area at byte %" PRIu64 ", %" PRIu64 " bytes copied (excluding zero blocks)\n",
+	       d->base_bytes, c->copied_bytes);
 	if (!c->failed_bytes)
 		return;
-	printf("  %" PRIu64 " bytes could not be read (%s) and are holes, at byte",
+	printf("  %" PRIu64
+	       " bytes could not be read (%s) and are holes in the image, at byte offsets",
 	       c->failed_bytes, disk_strerror(c->error));
 	for (i = 0; i < c->failed && i < FAILED_OFFSETS_MAX; i++)
 		printf(" %" PRIu64, c->failed_at[i]);
@@ -204,8 +207,11 @@ static void print_report_section(const char *name, const struct command_handler 
 	fflush(stdout);
 }
 
-/* verify looks at the devices, twice, so that writes that go on are no findings; the
- * rest looks at the image, which is what the reader of the report has. */
+/*
+ * Prints the report. `verify` runs on the original devices, where its second pass can filter
+ * out the effects of concurrent writes. The other commands run on the images, so that their
+ * output matches the files that accompany the report.
+ */
 static void print_report(const struct disk_set *set, struct disk_image *copies, char **devices)
 {
 	char *images[RF_DISKS_MAX];
@@ -237,7 +243,8 @@ static int write_report_file(const struct disk_set *set, struct disk_image *copi
 	out = dup(STDOUT_FILENO);
 	err = dup(STDERR_FILENO);
 	if (out < 0 || err < 0 || dup2(fd, STDOUT_FILENO) < 0 || dup2(fd, STDERR_FILENO) < 0)
-		rc = fail(RF_EXIT_AGAIN, "%s: %m", path);
+		rc = fail(RF_EXIT_AGAIN,
+			  "%s: Failed to redirect the output to the report file: %m", path);
 	tool.json = false;
 	if (!rc)
 		print_report(set, copies, devices);
@@ -249,10 +256,12 @@ static int write_report_file(const struct disk_set *set, struct disk_image *copi
 	close(out);
 	close(err);
 	close(fd);
-	return rc == RF_EXIT_IO ? fail(rc, "%s: cannot be written", path) : rc;
+	return rc == RF_EXIT_IO ? fail(rc,
+				       "%s: Failed to write the report. Check the free space "
+				       "of the filesystem.",
+				       path)
+				: rc;
 }
-
-/* ---- all ---- */
 
 static int print_image_result(const struct disk_set *set, const struct disk_image *copies)
 {
@@ -269,14 +278,15 @@ static int print_image_result(const struct disk_set *set, const struct disk_imag
 		out_u64(o, "unreadable_bytes", copies[i].failed_bytes);
 		failed += copies[i].failed_bytes;
 		if (!tool.json)
-			printf("%s: copied to %s, %" PRIu64 " bytes not zero\n",
+			printf("%s: copied to %s, %" PRIu64 " bytes (excluding zero blocks)\n",
 			       copies[i].disk->path, copies[i].path, copies[i].copied_bytes);
 	}
 	out_format(doc, "report", "%s.txt", image_path);
 	out_end(doc);
 	return failed ? fail(RF_EXIT_IO,
-			     "%" PRIu64 " bytes could not be read; the image is of use all the "
-			     "same, %s.txt names them",
+			     "Failed to read %" PRIu64
+			     " bytes of the quorum area. The rest of the image is usable. See "
+			     "%s.txt for the unreadable offsets.",
 			     failed, image_path)
 		      : 0;
 }
@@ -290,7 +300,8 @@ static int run_image(int argc, char **argv)
 
 	if (!image_path || !*image_path || strlen(image_path) > PATH_BYTES - 16) {
 		free(copies);
-		return fail(RF_EXIT_USAGE, "--to FILE is required");
+		return fail(RF_EXIT_USAGE,
+			    "--to FILE is required. Specify the path of the image file.");
 	}
 	rc = disk_set_open_available(&set, argc, argv);
 	for (i = 0; i < set.count && !rc; i++)

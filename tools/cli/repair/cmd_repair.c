@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence repair: writes what is certain, and nothing else. Of all that is damaged it
- * says which of the two it is, and why.
+ * Implements `ringfence repair`, which rewrites corrupt records whose correct contents can be
+ * proven. For every corrupt record, it reports whether the record can be repaired and why.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -23,21 +23,21 @@ static struct repair_options options;
 
 static const struct opt opts[] = {
 	{"replace", "DEVICE",
-	 "fill this blank device: it becomes the quorum disk that is missing", OPT_TEXT,
-	 &replacement_path, NULL},
+	 "Initialize this blank device as the replacement for the missing quorum disk",
+	 OPT_TEXT, &replacement_path, NULL},
 	{"accept-identity", NULL,
-	 "another device took the place of the one the area was made on: it is meant", OPT_FLAG,
-	 &accept_identity, NULL},
-	{"dry-run", NULL, "say what would be written and why, write nothing", OPT_FLAG,
+	 "Accept the devices as replacements for the devices that were originally formatted",
+	 OPT_FLAG, &accept_identity, NULL},
+	{"dry-run", NULL, "Show the planned repairs without writing anything", OPT_FLAG,
 	 &dry_run, NULL},
-	{"all-stopped", NULL, "I looked: ringfenced runs on no host of this cluster", OPT_FLAG,
-	 &all_stopped, NULL},
-	{"above", "EPOCH", "open an epoch above this one, which an NBD server or a log named",
+	{"all-stopped", NULL, "Confirm that ringfenced is stopped on every host of the cluster",
+	 OPT_FLAG, &all_stopped, NULL},
+	{"above", "EPOCH", "Start a new epoch above EPOCH after a rollback of the quorum disks",
 	 OPT_U64, &above_epoch, NULL},
 	{"name", "N=NAME",
-	 "volume N has this name, and its descriptor is lost; may be repeated", OPT_LIST,
+	 "Recreate the lost descriptor of volume N with this name; may be repeated", OPT_LIST,
 	 &names, NULL},
-	{"yes", NULL, "do not ask on a terminal", OPT_FLAG, &yes, NULL},
+	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{0},
 };
 
@@ -48,8 +48,6 @@ struct repair_context {
 };
 
 static const char *const verdict_names[] = {"good", "repair", "left", "refused"};
-
-/* ---- nobody may write meanwhile ---- */
 
 static bool needs_stopped_nodes(const struct repair_plan *plan)
 {
@@ -75,11 +73,12 @@ static void refuse_offline_repairs(struct repair_plan *plan, const char *why)
 }
 
 /*
- * Who is in the way, or false. A frozen node may wake up and go on with what it read before:
- * only the operator can know that there is none. And what a node had under way when it was
- * stopped may still land (rule JOIN_WAIT): for that it is waited like by one that joins.
+ * Returns true, with an explanation in `why`, if any node is or may be running. A paused node
+ * could resume with the records that it read earlier, and only the administrator can rule that
+ * out. Writes of a stopped node can still be in flight, so the function waits for them as a
+ * joining node does (rule JOIN_WAIT).
  */
-static bool find_running_nodes(const struct disk_set *set, char why[280])
+static bool find_running_nodes(const struct disk_set *set, char why[REPAIR_REASON_BYTES])
 {
 	struct liveness_report *a = check_alloc(malloc(sizeof(*a)));
 	enum node_liveness unsure;
@@ -93,12 +92,15 @@ static bool find_running_nodes(const struct disk_set *set, char why[280])
 	*why = 0;
 	if (a->count[LIVENESS_ALIVE]) {
 		node_alive_format_list(a, LIVENESS_ALIVE, nodes, sizeof(nodes));
-		snprintf(why, 280, "alive: %s; stop ringfenced there first", nodes);
+		snprintf(why, REPAIR_REASON_BYTES,
+			 "These nodes are running: %s. Stop ringfenced on their hosts first.",
+			 nodes);
 	} else if (!all_stopped && a->count[unsure]) {
 		node_alive_format_list(a, unsure, nodes, sizeof(nodes));
-		snprintf(why, 280,
-			 "not left cleanly, perhaps alive: %s; when ringfenced runs nowhere "
-			 "say --all-stopped",
+		snprintf(why, REPAIR_REASON_BYTES,
+			 "These nodes did not shut down cleanly and may still be running: %s. "
+			 "Make sure that ringfenced is stopped on all hosts, then use "
+			 "--all-stopped.",
 			 nodes);
 	}
 	free(a);
@@ -108,7 +110,7 @@ static bool find_running_nodes(const struct disk_set *set, char why[280])
 static int check_nodes_stopped(const struct disk_set *set, struct repair_plan *plan)
 {
 	unsigned refused = plan->total[REPAIR_REFUSE];
-	char why[280];
+	char why[REPAIR_REASON_BYTES];
 
 	if (needs_stopped_nodes(plan) && find_running_nodes(set, why))
 		refuse_offline_repairs(plan, why);
@@ -131,9 +133,9 @@ static const struct repair *find_planned_write(const struct repair_plan *plan,
 }
 
 /*
- * The plan was read before the slots were watched, and whoever was asked took his time:
- * a node may have joined, voted and left in between, and what is written now must not be
- * older than what it wrote: ballots keep their promises. So judge anew.
+ * Builds the repair plan again just before writing, and returns an exit code. A node may have
+ * joined, voted and left during the liveness check or the confirmation prompt. Writing the old
+ * plan could then roll back that node's ballot and break its promise.
  */
 static int revalidate_repair_plan(struct repair_context *w)
 {
@@ -152,25 +154,27 @@ static int revalidate_repair_plan(struct repair_context *w)
 		if (p)
 			*planned = *p;
 		else
-			rc = fail(RF_EXIT_AGAIN, "nothing was written: the area changed while "
-						 "it was judged. Stop ringfenced on all hosts "
-						 "and repair again");
+			rc = fail(RF_EXIT_AGAIN,
+				  "The quorum area changed while the repair was being planned, "
+				  "so nothing was written. Stop ringfenced on all hosts, and "
+				  "run the command again.");
 	}
 	repair_plan_free(&now);
 	return rc;
 }
-
-/* ---- write ---- */
 
 static int fail_repair_write(const struct repair_context *w, const struct repair *p, int rc)
 {
 	char name[RECORD_NAME_BYTES];
 
 	record_name(name, &p->record);
-	return disk_fail_io(&w->set.disk[p->disk], rc, "%s: cannot be written", name);
+	return disk_fail_io(&w->set.disk[p->disk], rc, "Failed to write %s", name);
 }
 
-/* Behind the record of a state its payload begins, in the same sector. */
+/*
+ * Writes one repaired record, reads it back and returns an exit code. A state record shares its
+ * sector with the start of its payload, so the existing stride is read first.
+ */
 static int write_repaired_record(struct repair_context *w, const struct repair *p)
 {
 	const struct disk *d = &w->set.disk[p->disk];
@@ -206,8 +210,6 @@ static int write_repaired_records(struct repair_context *w)
 			rc = write_repaired_record(w, &w->plan.list[i]);
 	return rc;
 }
-
-/* ---- tell ---- */
 
 static void print_repair_plan_json(const struct repair_context *w)
 {
@@ -260,7 +262,8 @@ static int report_repair_result(struct repair_context *w, int rc)
 	if (!rc && w->plan.total[REPAIR_REFUSE])
 		rc = RF_EXIT_NO;
 	if (rc == RF_EXIT_UNSAFE || rc == RF_EXIT_NO)
-		fail(rc, "%u records were not repaired; why stands above",
+		fail(rc,
+		     "%u records were not repaired. See the reasons in the list of records.",
 		     w->plan.total[REPAIR_REFUSE]);
 	if (w->plan.total[REPAIR_WRITE] && !tool.json)
 		printf("%u records %s\n", w->plan.total[REPAIR_WRITE],
@@ -291,7 +294,10 @@ static int repair_area(struct repair_context *w)
 	return rc;
 }
 
-/* A disk and a copy of it are one witness: with both a minority would look like more. */
+/*
+ * Fails if two devices are the same quorum disk, because counting a disk and its copy could
+ * turn a minority into a false majority. Returns an exit code.
+ */
 static int reject_duplicate_disks(const struct disk_set *set)
 {
 	const struct disk *d = disk_set_find_duplicate(set);
@@ -299,7 +305,8 @@ static int reject_duplicate_disks(const struct disk_set *set)
 	if (!d)
 		return 0;
 	return fail(RF_EXIT_BAD_VALUE,
-		    "%s and %s are both disk %u of the area: give each of its disks once",
+		    "%s and %s are both disk %u of the quorum area. Specify each quorum disk "
+		    "only once.",
 		    d->duplicate_of, d->path, d->super.disk_index + 1);
 }
 
@@ -318,8 +325,8 @@ static int parse_volume_name_option(const char *text)
 		}
 	}
 	return fail(RF_EXIT_BAD_VALUE,
-		    "--name %s: wants the number of a volume and its name, "
-		    "as 0=data",
+		    "--name %s: Invalid value. Specify the volume number and a valid name, "
+		    "such as 0=data.",
 		    text);
 }
 
@@ -328,16 +335,20 @@ static int check_repair_options(void)
 	int rc = 0;
 
 	if (accept_identity && (replacement_path || all_stopped || above_epoch || names.count))
-		return fail(RF_EXIT_USAGE, "--accept-identity goes alone");
+		return fail(RF_EXIT_USAGE, "--accept-identity cannot be combined with "
+					   "--replace, --all-stopped, --above or --name.");
 	if (replacement_path && (all_stopped || above_epoch || names.count))
 		return fail(RF_EXIT_USAGE,
-			    "--replace goes alone: repair the other disks first");
+			    "--replace cannot be combined with --all-stopped, --above or "
+			    "--name. Repair the remaining disks first.");
 	if (above_epoch && !all_stopped)
-		return fail(RF_EXIT_USAGE, "--above wants --all-stopped: stop ringfenced on "
-					   "all hosts first");
+		return fail(
+			RF_EXIT_USAGE,
+			"--above requires --all-stopped. Stop ringfenced on all hosts first.");
 	if (above_epoch >= RF_PR_EPOCH_MAX / 2)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "--above %" PRIu64 ": no cluster has had so many epochs",
+			    "--above %" PRIu64 ": The epoch is out of range. Use the epoch "
+					       "from the log of the NBD server or the daemon.",
 			    above_epoch);
 	options.all_stopped = all_stopped;
 	options.above_epoch = above_epoch;

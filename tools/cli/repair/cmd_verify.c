@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence verify: is the area good? 0 yes, 1 damaged, 2 not ours (or not on
- * the device it was made for), 74/77 when the device cannot be read.
+ * Implements `ringfence verify`, which checks a quorum area for corrupt and inconsistent
+ * records.
  *
- * Nodes may be writing meanwhile. So what is found is looked at once more, and
- * only what is found twice is reported.
+ * Nodes may write to the area during the check. The command therefore repeats the check if it
+ * finds a problem, and reports only the problems that both passes find.
  */
 #include <fcntl.h>
 #include <inttypes.h>
@@ -21,13 +21,12 @@
 static const char *cluster;
 
 static const struct opt opts[] = {
-	{"cluster", "NAME", "the cluster it must belong to", OPT_TEXT, &cluster, NULL},
+	{"cluster", "NAME", "Require the quorum area to belong to this cluster", OPT_TEXT,
+	 &cluster, NULL},
 	{0},
 };
 
 static const char *const severity_names[] = {"note", "not-ours", "damaged", "unreadable"};
-
-/* ---- looking ---- */
 
 static void verify_area(const struct disk_set *set, struct findings *out)
 {
@@ -49,8 +48,6 @@ static void verify_area_twice(const struct disk_set *set, struct findings *out)
 	}
 	free(first.list);
 }
-
-/* ---- telling ---- */
 
 static void print_finding(const struct finding *f)
 {
@@ -122,8 +119,6 @@ static void print_findings(const struct disk_set *set, const struct findings *f)
 		       set->count == 1 ? "" : "s");
 }
 
-/* ---- opening: what the others call errors are findings here ---- */
-
 static int accept_verified_disk(struct disk_set *set)
 {
 	struct disk *d = &set->disk[set->count];
@@ -131,21 +126,23 @@ static int accept_verified_disk(struct disk_set *set)
 	if (d->found == FOUND_NOTHING)
 		return disk_check_usable(d);
 	if (d->found == FOUND_DAMAGED)
-		return RF_EXIT_NO; /* add_unusable_disk_finding() tells it */
+		return RF_EXIT_NO; /* add_unusable_disk_finding() reports the corrupt
+				      superblock. */
 	if (cluster && strcmp(cluster, d->super.cluster_name))
-		return fail(RF_EXIT_BAD_VALUE, "%s: not ours: cluster '%s', not '%s'", d->path,
-			    d->super.cluster_name, cluster);
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: The quorum area belongs to cluster '%s', not '%s'. Check the "
+			    "device path.",
+			    d->path, d->super.cluster_name, cluster);
 	if (!disk_set_add(set))
-		return fail(
-			RF_EXIT_BAD_VALUE,
-			"%s: not ours: an area of cluster '%s', while %s is one of '%s' (or "
-			"another area of the same cluster)",
-			d->path, d->super.cluster_name, set->disk[0].path,
-			set->area.super.cluster_name);
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s (cluster '%s') and %s (cluster '%s') hold different quorum "
+			    "areas. Specify only the disks of one area.",
+			    d->path, d->super.cluster_name, set->disk[0].path,
+			    set->area.super.cluster_name);
 	return 0;
 }
 
-/* A disk that is none of the set is a finding all the same. */
+/* Adds a finding for a device that could not be added to the disk set. */
 static void add_unusable_disk_finding(struct findings *out, const struct disk *d, int rc)
 {
 	struct record r = {.kind = RF_KIND_SUPERBLOCK};
@@ -153,15 +150,19 @@ static void add_unusable_disk_finding(struct findings *out, const struct disk *d
 
 	if (rc == RF_EXIT_NO) {
 		finding_add(out, NULL, SEV_DAMAGE, -1, NULL,
-			    "nothing on this disk can be read without it: keep an image of "
-			    "the device; nodes cannot start on it",
-			    "%s, and no readable copy was found",
+			    "Nodes cannot use this disk without a superblock. Save a copy of "
+			    "the device before you change it. If the other quorum disks form a "
+			    "majority, replace it with `ringfence repair --replace`.",
+			    "%s, and no valid backup superblock was found",
 			    record_verdict_text(d->verdict));
 	} else {
 		finding_add(out, NULL, rc == RF_EXIT_BAD_VALUE ? SEV_FOREIGN : SEV_IO, -1, NULL,
-			    "the others were judged without it", "%s",
-			    rc == RF_EXIT_BAD_VALUE ? "is no disk of this area"
-						    : "cannot be read");
+			    "The other disks were checked without this device. Check the "
+			    "device and its path.",
+			    "%s",
+			    rc == RF_EXIT_BAD_VALUE
+				    ? "The device is not a disk of this quorum area."
+				    : "Failed to read the device.");
 	}
 	f = &out->list[out->count - 1];
 	f->path = d->path;
@@ -189,7 +190,10 @@ static int open_disk_to_verify(struct disk_set *set, struct findings *unusable,
 	return rc;
 }
 
-/* The first thing that is wrong with those that are not in the set, or 0. */
+/*
+ * Opens all devices and adds a finding for each unusable device. Returns the exit code for the
+ * first unusable device, or 0.
+ */
 static int open_disks_to_verify(struct disk_set *set, struct findings *unusable, int argc,
 				char **argv)
 {

@@ -45,7 +45,6 @@ static bool is_same_finding(const struct finding *a, const struct finding *b)
 	       !strcmp(a->problem, b->problem);
 }
 
-/* Keeps of `now` what `before` found too. */
 void findings_keep_common(struct findings *now, const struct findings *before)
 {
 	unsigned i, j, kept = 0;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * An area says on which device it was made, so that nobody takes a snapshot or a wrong LUN for
- * it. When another device has taken its place for good (migrated, restored, given another
- * WWID by its array), only a person can know.
+ * Implements `ringfence repair --accept-identity`. A quorum area records the identity of the
+ * device on which it was formatted, so that nodes reject a snapshot or a wrong LUN. Only the
+ * administrator can know that another device has permanently replaced it, for example after a
+ * migration, a restore or a WWID change.
  *
- * Nodes may run: they read a superblock when they open a disk, and look at no identity of one
- * that they use. Both copies and the descriptor are single sectors, and good all the time.
+ * Nodes may keep running, because they check the identity only when they open a disk. Each
+ * superblock and the volume descriptor are single sectors, so they stay valid during the
+ * update.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,10 +29,13 @@ static int write_identity_record(const struct disk *d, const struct record *r, v
 	int rc = disk_write_record(d, r, buf);
 
 	record_name(name, r);
-	return rc ? disk_fail_io(d, rc, "%s: cannot be written", name) : 0;
+	return rc ? disk_fail_io(d, rc, "Failed to write %s", name) : 0;
 }
 
-/* The copy first: cut off between them, the superblock itself still counts. */
+/*
+ * Writes the current device identity to both superblocks and returns an exit code. The backup
+ * is written first, so the primary stays authoritative if the update is interrupted.
+ */
 static int update_superblock_identity(struct disk *d)
 {
 	void *buf = disk_alloc_buffer(d->super.id.stride_bytes);
@@ -49,7 +54,10 @@ static int update_superblock_identity(struct disk *d)
 	return rc;
 }
 
-/* The volume beside the area lies on the first disk: so `format` made it. */
+/*
+ * Returns true if volume 0 shares a device with the quorum area and the identity of that device
+ * has changed. `ringfence format` always places such a volume on the first quorum disk.
+ */
 static bool has_volume_device_changed(const struct disk_set *set, struct rf_volume_desc *desc)
 {
 	struct record r = {.kind = RF_KIND_VOLUME,
@@ -67,7 +75,10 @@ static bool has_volume_device_changed(const struct disk_set *set, struct rf_volu
 	return moved;
 }
 
-/* Nodes take the descriptor of any disk: it has to be the same on all. */
+/*
+ * Writes the new device identity to the volume descriptor on all disks, because a node may read
+ * the descriptor from any disk. Returns an exit code.
+ */
 static int update_volume_identity(const struct disk_set *set, struct rf_volume_desc *desc)
 {
 	struct record r = {.kind = RF_KIND_VOLUME,
@@ -92,8 +103,9 @@ static void report_accepted_disk(struct json_object *list, const struct disk *d,
 	struct json_object *o = list ? out_row(list) : NULL;
 
 	if (!o) {
-		printf("%s: the area %s of device '%s', it was made on '%s'\n", d->path,
-		       dry_run ? "would be" : "is", d->device_id, d->super.device_id);
+		printf("%s: %s the device identity '%s' in place of '%s'.\n", d->path,
+		       dry_run ? "Would accept" : "Accepting", d->device_id,
+		       d->super.device_id);
 		return;
 	}
 	out_text(o, "device", d->path);
@@ -130,8 +142,8 @@ int repair_accept_identity(struct disk_set *set, bool dry_run)
 
 	if (moved && !disk_set_is_complete(set))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "volume '%s' lies on one of these devices, too: name all %u "
-			    "quorum disks",
+			    "Volume '%s' is stored on one of these devices, so its descriptor "
+			    "must be updated on every disk. Specify all %u quorum disks.",
 			    desc.name, set->area.super.disk_count);
 	if (tool.json) {
 		doc = out_doc();
@@ -144,6 +156,6 @@ int repair_accept_identity(struct disk_set *set, bool dry_run)
 	if (doc)
 		out_print(doc);
 	else if (!rc && !accepted)
-		puts("nothing to accept: these are the devices that the area was made on");
+		puts("Nothing to accept: The device identities already match the quorum area.");
 	return rc;
 }

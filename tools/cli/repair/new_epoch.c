@@ -2,41 +2,49 @@
 /*
  * Chooses and encodes a new, higher epoch for a volume while all nodes are stopped.
  *
- * A ballot that is nowhere else takes the promises of its node with it: in the instance it
- * was in, and in any that may have been entered, nobody can go on. (Its node makes that good
- * by itself, if it comes back and an epoch sector is left: daemon/core/self_repair.c.) So
- * `repair` claims an epoch F beyond all of these, for an incarnation that never was, and
- * releases it: the sector and every ballot say that F was decided. A node that had claimed F
- * and left at once would have left the same, but for two things.
+ * If a ballot is lost on every disk, the promises of its node are unknown, and no node can
+ * safely continue in any Paxos instance that this node may have entered. (The node recovers by
+ * itself if it returns and an epoch sector is left; see daemon/core/self_repair.c.) `ringfence
+ * repair` therefore writes an epoch F above all such instances as decided and released, with an
+ * incarnation that no daemon can have. The result equals that of a node that claimed F and left
+ * at once, with two differences.
  *
- * 1. It did without phase 1, which looks for a value that others chose in F (rule ADOPT).
- *    There is none if nobody ever entered F. Who enters e has seen e-1 decided, so
- *      - with all ballots readable nobody was above the largest instance x, and the sector
- *        names no more than that: F = x + 1;
- *      - a lost ballot is ahead of all that is left only by epochs of its own node that left
- *        nothing elsewhere: no state, which each leader commits before it acts, no entry of
- *        the history. Without the sector these may be many: a node whose fence refuses it
- *        claims up to three a second. rf_epoch_after_loss() gives the time in sixteenths of a
- *        second: no area has counted so far.
- *    And whoever acted in an epoch, opened a gate, switched a target or took a reservation,
- *    had its sector durable first: what was only voted for was never seen by anybody but
- *    nodes, and none of them runs.
- * 2. F-1 was not decided, though an instance F says so (rule BALLOT_BEYOND). Nobody can claim
- * it any more: the next claim finds F decided, for nobody, and is one for F+1.
+ * 1. The repair skips Paxos phase 1, which looks for a value that was already chosen in F (rule
+ *    ADOPT). This is safe if no node ever entered F. A node enters epoch e only after e-1 was
+ *    decided, so F is chosen as follows:
+ *    - If all ballots are readable, no node was above their highest instance x, and the epoch
+ *      sector is not above x either. F is x + 1.
+ *    - A lost ballot can exceed all remaining records only by epochs of its own node that left
+ *      no committed state and no history entry. Without the epoch sector there may be many of
+ *      these, because a node whose fence fails claims up to three epochs per second.
+ *      rf_epoch_after_loss() therefore uses the time in sixteenths of a second, which no area
+ *      can have reached.
+ *    A leader makes its epoch sector durable before it opens a gate, switches an NBD server or
+ *    takes a reservation. An epoch that was only voted for is thus known only to nodes, and all
+ *    nodes are stopped.
+ * 2. Epoch F-1 was never decided, although instance F implies that it was (rule BALLOT_BEYOND).
+ *    This is harmless, because the next claim finds F decided and claims F+1.
  *
- * Who comes back with something old. A gate, a renewal and a claim read the region and find
- * F: superseded. A connection to a target is served until the next leader switches it, and a
- * slot that says open is waited for, as after any leader that died: slots stay as they are.
- * Late writes. Repair waits for as long as they can be under way, like a node that joins
- * (rule JOIN_WAIT). One that came later still would turn one record back; any other one that
- * says F is enough.
+ * A component that returns with an old epoch is still fenced. Gates, lease renewals and claims
+ * read the claim region and find that F supersedes them. An NBD connection is served until the
+ * next leader switches the server. The slots are unchanged, so the next leader waits for any
+ * open gate, as it does after a crash.
+ *
+ * The repair waits for writes in flight as a joining node does (rule JOIN_WAIT). An even later
+ * write could roll back one record, but any other record that contains F is sufficient.
  */
 #include "new_epoch.h"
 #include "ringfence/reservation.h"
 
-/* A lost record may have had a higher one, on a disk that comes back one day. */
+/*
+ * New records get a much higher sequence number, because a disk that returns later may hold a
+ * higher number than the readable records.
+ */
 #define SEQUENCE_JUMP (1ull << 20)
-/* Of nobody: those of daemons are odd. The bytes read "repair". */
+/*
+ * This incarnation is even, so it cannot match that of a daemon, which is always odd. Its bytes
+ * spell "repair".
+ */
 #define REPAIR_INCARNATION 0x7265706169720000ull
 
 static void raise_to(uint64_t *to, uint64_t value)
@@ -51,12 +59,16 @@ void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 	bool claims = r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_BALLOT;
 
 	if (!raw || record_check(raw, s, r) != RF_RECORD_OK) {
-		l->has_lost_record |=
-			r->kind == RF_KIND_BALLOT; /* these bound what a sector names */
+		/* A lost epoch sector does not matter, because the ballots limit its epoch. */
+		l->has_lost_record |= r->kind == RF_KIND_BALLOT;
 		return;
 	}
 	if (record_find_out_of_range(raw, r, NULL)) {
-		l->has_lost_record = true; /* and somebody may have gone on from it */
+		/*
+		 * Treat an out-of-range record as lost, because a node may have continued
+		 * counting from its value.
+		 */
+		l->has_lost_record = true;
 		return;
 	}
 	raise_to(r->kind == RF_KIND_EPOCH    ? &l->sector
@@ -67,7 +79,10 @@ void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 		raise_to(&l->seq, record_seq(raw));
 }
 
-/* The sector names no more than some ballot knows, states and history no more than both. */
+/*
+ * In a consistent area, no epoch sector, state or history entry has a higher epoch than the
+ * highest ballot.
+ */
 bool epoch_scan_shows_rollback(const struct epoch_scan *l)
 {
 	return !l->has_lost_record && (l->history > l->ballots || l->sector > l->ballots);

@@ -6,24 +6,35 @@
 
 #include "daemon/lib/area/records.h"
 
-/* What the records of one volume still name. */
+/* Collects the highest epochs in the remaining valid records of one volume. */
 struct epoch_scan {
-	uint64_t sector, ballots; /* highest epoch, highest instance, */
-	uint64_t history;         /* and highest epoch of its states and history */
-	uint64_t seq;             /* of the claim region */
-	bool has_lost_record;     /* a record is gone that may have named a higher one */
+	/* The highest epoch in any epoch sector, and the highest instance in any ballot. */
+	uint64_t sector, ballots;
+	/* The highest epoch in any committed state or history entry. */
+	uint64_t history;
+	uint64_t seq; /* The highest sequence number in the claim region. */
+	/*
+	 * True if a lost record may have contained a higher epoch than the remaining records.
+	 */
+	bool has_lost_record;
 };
 
-/* One record of the volume, from one disk; raw NULL: it cannot be read. */
+/*
+ * Adds one disk's copy of a record to the scan. `raw` is NULL if the record could not be read.
+ */
 void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 			   const struct record *r, const void *raw);
-/* Something was put back from a copy: the next claim would be for an epoch that was used, or
- * breaks promises that were made. */
+/*
+ * Returns true if the ballots were restored from an older copy. The next claim would then reuse
+ * an epoch or break earlier promises.
+ */
 bool epoch_scan_shows_rollback(const struct epoch_scan *l);
-/* The epoch to open: above everything that anybody can have entered, and above `above`,
- * 0 = none. Returns 0 when there is none left. */
+/*
+ * Returns a new epoch that is higher than `above` (0 for no limit) and than any epoch that a
+ * node may have entered. Returns 0 if the epoch range is exhausted.
+ */
 uint64_t epoch_scan_next_epoch(const struct epoch_scan *l, uint64_t above, uint64_t unix_ns);
-/* The epoch sector, or a ballot, as it has to be then. */
+/* Encodes the epoch sector or a ballot so that it shows `epoch` as decided and released. */
 void epoch_scan_encode_claim(void *raw, const struct rf_super *s, const struct record *r,
 			     const struct epoch_scan *l, uint64_t epoch, uint64_t unix_ns);
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Good records with numbers at their end. Whoever counts on from one writes what nobody can
- * read, or does not go on at all: an epoch after the last one cannot be claimed, a slot
- * beyond the last sequence is of nobody.
+ * Repairs records that have a valid checksum but a counter at or near its maximum. Incrementing
+ * such a counter would produce an invalid record or fail. For example, no epoch can be claimed
+ * after the highest epoch.
  *
- * When nobody runs, sequences may begin anew: they only tell the writes of one incarnation in
- * order, and an incarnation takes up what lies there. Orders are to incarnations that are over.
+ * Sequence numbers can be reset while all nodes are stopped. They only order the writes of one
+ * incarnation, and a new incarnation continues from the value on disk. Stop requests can be
+ * cleared, because they address incarnations that have exited.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +15,10 @@
 #include "daemon/lib/sys/clock.h"
 #include "repair.h"
 
-/* As a node does that cannot read its slot. */
+/*
+ * Resets the counters of a slot from the wall clock, as a node does when its slot is
+ * unreadable.
+ */
 static void reset_slot_counters(const struct disk_set *set, const void *raw, struct repair *p)
 {
 	uint64_t now = rf_unix_ns();
@@ -36,8 +40,8 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 	if (!name)
 		return;
 	snprintf(p->reason, sizeof(p->reason),
-		 "its %s is %" PRIu64 ", which no counting reaches, and cannot be counted on",
-		 name, value);
+		 "The record's %s is out of range (%" PRIu64 ") and must be reset.", name,
+		 value);
 	p->verdict = REPAIR_WRITE;
 	switch (p->record.kind) {
 	case RF_KIND_SLOT:
@@ -49,7 +53,8 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 		break;
 	case RF_KIND_SUPERBLOCK:
 	case RF_KIND_VOLUME:
-		p->verdict = REPAIR_NOTHING; /* nobody counts these on */
+		/* Nodes never increment the counters in superblocks and volume descriptors. */
+		p->verdict = REPAIR_NOTHING;
 		break;
 	default:
 		p->verdict = REPAIR_REFUSE;
@@ -59,8 +64,11 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 	}
 }
 
-/* Which state is the newest stays as it was: the next leader loads that one, and no leader
- * ever loads one that is not older than its own epoch. */
+/*
+ * The renumbering preserves the order of the states, because the next leader loads the newest
+ * state. All states stay below the new epoch, because a leader loads only states from earlier
+ * epochs.
+ */
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * All that `ringfence repair` has to do: record by record what is certain, then, where the
- * claim region of a volume cannot be made good from what is left, a later epoch
+ * Builds the repair plan for a quorum area. It first plans each record separately. If the claim
+ * region of a volume cannot be rebuilt from the remaining records, it plans a new, higher epoch
  * (new_epoch.h).
  */
 #include <inttypes.h>
@@ -28,8 +28,6 @@ static bool is_claim_repair(const struct repair *p, uint32_t volume)
 	       (p->record.kind == RF_KIND_EPOCH || p->record.kind == RF_KIND_BALLOT);
 }
 
-/* ---- does a volume need one, and can it be? ---- */
-
 static struct repair make_epoch_repair(const struct disk_set *set, uint32_t volume)
 {
 	return (struct repair){
@@ -38,30 +36,38 @@ static struct repair make_epoch_repair(const struct disk_set *set, uint32_t volu
 		.record = record_locate(&set->area.super, RF_KIND_EPOCH, volume, 0, 0)};
 }
 
-/* Nothing is damaged, but the next epoch would be one that was used before. */
+/*
+ * Adds a repair if all records are valid but the next claim would reuse an earlier epoch, as it
+ * would after a rollback.
+ */
 static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set,
 			       uint32_t volume, const struct epoch_scan *l, uint64_t above)
 {
 	struct repair p = make_epoch_repair(set, volume);
 
 	if (!disk_set_is_complete(set))
-		return; /* the newest may lie on the others */
+		return; /* The newest records may be on the disks that were not specified. */
 	if (epoch_scan_shows_rollback(l))
-		snprintf(p.reason, sizeof(p.reason),
-			 "no ballot knows an epoch above %" PRIu64
-			 ", the sector, a state or the history names %" PRIu64
-			 ": they are from an older copy",
-			 l->ballots, l->sector > l->history ? l->sector : l->history);
+		snprintf(
+			p.reason, sizeof(p.reason),
+			"The highest epoch in the ballots is %" PRIu64
+			", but the epoch sector, a state or the history contains epoch %" PRIu64
+			". The ballots were restored from an older copy.",
+			l->ballots, l->sector > l->history ? l->sector : l->history);
 	else if (above && l->ballots <= above)
 		snprintf(p.reason, sizeof(p.reason),
-			 "no ballot knows an epoch above %" PRIu64 ", --above says %" PRIu64,
+			 "The highest epoch in the ballots is %" PRIu64
+			 ", but --above requires an epoch higher than %" PRIu64 ".",
 			 l->ballots, above);
 	else
 		return;
 	append_repair(a, &p);
 }
 
-/* Some of it is not ours to write over, or not all disks are here: then no. */
+/*
+ * Returns true if a new epoch would repair the volume. Returns false if a record of the claim
+ * region must not be overwritten, or if a quorum disk is missing.
+ */
 static bool needs_new_epoch(const struct repair_plan *a, uint32_t volume)
 {
 	bool any = false;
@@ -78,8 +84,6 @@ static bool needs_new_epoch(const struct repair_plan *a, uint32_t volume)
 	return any;
 }
 
-/* ---- opening it ---- */
-
 static void drop_claim_repairs(struct repair_plan *a, uint32_t volume)
 {
 	unsigned kept = 0;
@@ -90,7 +94,7 @@ static void drop_claim_repairs(struct repair_plan *a, uint32_t volume)
 	a->count = kept;
 }
 
-/* One record of the claim region, on all disks. */
+/* Plans to write one record of the claim region with the new epoch on all disks. */
 static void plan_claim_write(struct repair_plan *a, const struct disk_set *set,
 			     struct repair *p, const struct epoch_scan *l, uint64_t epoch)
 {
@@ -108,16 +112,20 @@ static void plan_claim_writes(struct repair_plan *a, const struct disk_set *set,
 	struct repair sector = make_epoch_repair(set, volume), ballot = sector;
 
 	snprintf(ballot.reason, sizeof(ballot.reason),
-		 "epoch %" PRIu64 " was decided, for nobody", epoch);
+		 "The ballot will mark epoch %" PRIu64 " as decided, with no running owner.",
+		 epoch);
 	for (uint32_t i = 1; i <= set->area.super.id.nodes; i++) {
 		ballot.record = record_locate(&set->area.super, RF_KIND_BALLOT, volume, i, 0);
 		plan_claim_write(a, set, &ballot, l, epoch);
 	}
-	/* last, like everybody who claims: what is cut off before it is a decision that the
-	 * next claim finds */
+	/*
+	 * Write the epoch sector last, as in a normal claim. If the repair is interrupted
+	 * earlier, the next claim finds the decision in the ballots.
+	 */
 	snprintf(sector.reason, sizeof(sector.reason),
-		 "opens epoch %" PRIu64
-		 ", above all that anybody can have entered; the next leader has %" PRIu64,
+		 "The repair starts epoch %" PRIu64
+		 ", which is higher than any epoch that a node may have used. The next leader "
+		 "gets epoch %" PRIu64 ".",
 		 epoch, epoch + 1);
 	plan_claim_write(a, set, &sector, l, epoch);
 }
@@ -170,12 +178,10 @@ static void append_all_stopped_hint(struct repair_plan *a, uint32_t volume)
 
 		if (p->needs_new_epoch && p->record.volume == volume)
 			snprintf(p->reason + used, sizeof(p->reason) - used,
-				 ". When ringfenced runs nowhere, --all-stopped opens a later "
-				 "epoch instead");
+				 " Stop ringfenced on all hosts, then use --all-stopped to "
+				 "continue with a new, higher epoch.");
 	}
 }
-
-/* ---- all ---- */
 
 static void plan_record_repairs(struct repair_plan *a, const struct disk_set *set,
 				struct merge_reader *g, const struct repair_options *options,

@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rebuilds the epoch record of a volume from its ballots while all nodes are stopped.
+ * Rebuilds the epoch sector of a volume from its ballots while all nodes are stopped.
  *
- * Let x be the largest instance in any ballot, all ballots readable. The sector never names
- * an epoch above x: who writes it has a ballot of that epoch, or of a later one.
+ * All ballots must be readable. Let x be their highest instance. The epoch sector cannot have
+ * been above x, because its writer has a ballot for that epoch or a later epoch. There are four
+ * cases:
  *
- *  - x = 0: nobody ever voted, so nobody ever owned: NONE.
- *  - The largest bal > 0 in x, no mbal in x above it, and the block on a majority of the
- *    disks: whoever enters x with a higher ballot reads this block and must take its value;
- *    whoever entered with a lower one reads this mbal and stops. The value is chosen.
- *  - Only attempts in x (all bal = 0): x-1 was decided before (rule NEXT_EPOCH). The blocks of
- * x-1 may be overwritten, but the history entry of x-1 is written by its owner alone.
- *  - Anything else (a higher mbal beside a vote) may still go either way: not proven.
+ * - If x is 0, no node ever voted, so no epoch had an owner. The state is NONE.
+ * - If the highest vote (bal) in x is on a majority of the disks and no promise (mbal) in x is
+ *   higher, its value is chosen. A higher ballot would have to adopt that value, and a lower
+ *   ballot would abort.
+ * - If x has promises but no votes, x-1 was decided (rule NEXT_EPOCH). Its ballots may be
+ *   overwritten, but its history entry identifies the owner, because only the owner writes that
+ *   entry.
+ * - In any other case, the outcome of x is still open, and the sector cannot be rebuilt.
  *
- * It is written as CLAIMED: the next leader then waits for that owner as for a dead one,
- * which is always safe.
+ * The sector is written as CLAIMED. This is always safe, because the next leader then waits for
+ * the owner as it would after a crash.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -26,10 +28,14 @@
 struct ballot_tally {
 	bool all_readable;
 	uint32_t bad_node;
-	uint64_t highest, mbal; /* largest instance, and largest mbal in it */
-	struct rf_ballot top;   /* largest bal > 0 in it */
+	/* The highest instance in any ballot, and the highest promise in that instance. */
+	uint64_t highest, mbal;
+	struct rf_ballot top; /* The ballot with the highest vote in the highest instance. */
 	uint32_t top_node;
-	unsigned top_disks; /* that have the very same block */
+	/*
+	 * The number of disks that hold the same version of the ballot with the highest vote.
+	 */
+	unsigned top_disks;
 	bool differ;
 };
 
@@ -86,7 +92,10 @@ static void tally_ballots(struct ballot_tally *v, const struct disk_set *set,
 	}
 }
 
-/* The owner of epoch e wrote there that it led in it. */
+/*
+ * Finds the owner of epoch `e` in its history entry, which only that owner writes. Returns
+ * false if the entry is missing.
+ */
 static bool find_owner_in_history(const struct disk_set *set, struct merge_reader *g,
 				  uint32_t volume, uint64_t e, struct rf_epoch *out)
 {
@@ -104,13 +113,15 @@ static bool find_owner_in_history(const struct disk_set *set, struct merge_reade
 
 static bool derive_epoch_record(const struct disk_set *set, struct merge_reader *g,
 				uint32_t volume, const struct ballot_tally *v,
-				struct rf_epoch *e, char why[280])
+				struct rf_epoch *e, char why[REPAIR_REASON_BYTES])
 {
 	unsigned majority = rf_area_majority(&set->area);
 
 	if (!v->highest) {
 		e->state = RF_EPOCH_NONE;
-		snprintf(why, 280, "no node ever voted: no epoch was ever owned");
+		snprintf(why, REPAIR_REASON_BYTES,
+			 "The ballots show that no node has ever voted, so no epoch has had an "
+			 "owner.");
 		return true;
 	}
 	e->state = RF_EPOCH_CLAIMED;
@@ -118,41 +129,47 @@ static bool derive_epoch_record(const struct disk_set *set, struct merge_reader 
 		e->epoch = v->highest;
 		e->owner = v->top.value_node;
 		e->incarnation = v->top.value_incarnation;
-		snprintf(why, 280,
-			 "the ballot of node %u decides epoch %" PRIu64
-			 " for node %u, and no ballot is above it",
+		snprintf(why, REPAIR_REASON_BYTES,
+			 "The ballot of node %u decides epoch %" PRIu64
+			 " for node %u, and no higher ballot exists.",
 			 v->top_node, e->epoch, e->owner);
 		return true;
 	}
 	if (!v->top.bal && v->highest > 1 &&
 	    find_owner_in_history(set, g, volume, v->highest - 1, e)) {
-		snprintf(why, 280,
-			 "the attempts at epoch %" PRIu64 " prove that %" PRIu64
-			 " was decided, its history entry is of node %u",
+		snprintf(why, REPAIR_REASON_BYTES,
+			 "The attempts to claim epoch %" PRIu64 " prove that epoch %" PRIu64
+			 " was decided. Its history entry shows node %u as the owner.",
 			 v->highest, e->epoch, e->owner);
 		return true;
 	}
-	snprintf(why, 280,
-		 "the votes for epoch %" PRIu64 " are not all in one ballot on most disks: it "
-		 "may still be decided either way",
+	snprintf(why, REPAIR_REASON_BYTES,
+		 "The owner of epoch %" PRIu64
+		 " cannot be determined, because the ballots do not show a final vote on a "
+		 "majority of the disks.",
 		 v->highest);
 	return false;
 }
 
 bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, uint32_t volume,
-			  const struct rf_epoch *sector, struct rf_epoch *e, char why[280])
+			  const struct rf_epoch *sector, struct rf_epoch *e,
+			  char why[REPAIR_REASON_BYTES])
 {
 	struct ballot_tally v;
 
 	memset(e, 0, sizeof(*e));
 	if (!disk_set_is_complete(set)) {
-		snprintf(why, 280, "the area has %u disks, %u were given: name all of them",
+		snprintf(why, REPAIR_REASON_BYTES,
+			 "The quorum area has %u disks, but only %u were given. Specify all "
+			 "quorum disks.",
 			 set->area.super.disk_count, disk_set_count_members(set));
 		return false;
 	}
 	tally_ballots(&v, set, g, volume);
 	if (!v.all_readable) {
-		snprintf(why, 280, "the ballot of node %u is lost: what it promised is unknown",
+		snprintf(why, REPAIR_REASON_BYTES,
+			 "The ballot of node %u is lost, so the epoch sector cannot be rebuilt "
+			 "from the ballots.",
 			 v.bad_node);
 		return false;
 	}
@@ -160,13 +177,18 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 		return false;
 	if (sector && sector->epoch == e->epoch && sector->owner == e->owner &&
 	    sector->incarnation == e->incarnation) {
-		*e = *sector; /* a copy that is left says the same, and perhaps RELEASED */
+		/*
+		 * Keep the remaining copy, because it agrees with the ballots and may also
+		 * record a release.
+		 */
+		*e = *sector;
 		return true;
 	}
 	if (sector && sector->epoch >= e->epoch) {
-		snprintf(why, 280,
-			 "the copy that is left names epoch %" PRIu64
-			 ", the ballots decide %" PRIu64 " for node %u: that cannot be",
+		snprintf(why, REPAIR_REASON_BYTES,
+			 "The remaining copy of the epoch sector contains epoch %" PRIu64
+			 ", which contradicts the ballots. They decide epoch %" PRIu64
+			 " for node %u.",
 			 sector->epoch, e->epoch, e->owner);
 		return false;
 	}

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rebuilds a history entry that is lost on every disk while all nodes are stopped.
+ * Rebuilds a history entry that is lost on every disk, while all nodes are stopped.
  *
- * An entry is written by whoever led, when it became active. So
+ * A leader writes its entry when it becomes active, so an entry can be rebuilt in two cases:
  *
- *  - one whose epoch nobody can have reached (no ballot is of it or of a later one) was
- *    never used: it is as format made it;
- *  - the one of the epoch that the sector names as claimed can be said again as far as the
- *    sector goes, if its owner committed a state in it: then it led. Causes and durations
- *    stay unknown, host and times are those of slot and sector.
+ * - If no ballot has reached the entry's first epoch, the entry was never used and is reset to
+ *   empty.
+ * - If the entry belongs to the currently claimed epoch and the owner committed a state in that
+ *   epoch, the owner was active. The host name and the start time come from the slot and the
+ *   epoch sector. The cause and the durations are lost.
  *
- * Of all others nobody knows who led, or whether anybody did.
+ * For all other entries, the leader cannot be determined.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,7 +34,10 @@ static bool read_source_record(const struct history_source *s, enum rf_kind kind
 	return merge_decode(s->merge, s->set, &r, m, decoded, bytes);
 }
 
-/* The latest epoch that anybody tried. False: a ballot is unreadable, it may be any. */
+/*
+ * Stores the highest epoch that any node has tried to claim. Returns false if a ballot is
+ * unreadable, because that ballot could contain any epoch.
+ */
 static bool find_highest_instance(const struct history_source *s, uint64_t *epoch)
 {
 	bool good = true;
@@ -60,7 +63,10 @@ static bool was_entry_never_used(const struct history_source *s, uint32_t index)
 	return find_highest_instance(s, &epoch) && epoch < first;
 }
 
-/* A leader commits what it loaded before it is active (rule RECOMMIT). */
+/*
+ * Returns true if the owner committed a state in its epoch. Every leader does so before it
+ * becomes active (rule RECOMMIT).
+ */
 static bool has_committed_state(const struct history_source *s, const struct rf_epoch *e)
 {
 	struct rf_state state;
@@ -101,7 +107,8 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 		return false;
 	if (was_entry_never_used(&s, r->index)) {
 		snprintf(p->reason, sizeof(p->reason),
-			 "no ballot is of its epoch or of a later one: it was never used");
+			 "The history entry was never used, because no ballot has reached its "
+			 "epoch. It is reset to empty.");
 	} else if (is_current_epoch_entry(&s, r->index, &e) && has_committed_state(&s, &e)) {
 		h.epoch = e.epoch;
 		h.owner = e.owner;
@@ -109,8 +116,8 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 		h.start_unix_ns = e.unix_ns;
 		copy_owner_host(&s, &e, &h);
 		snprintf(p->reason, sizeof(p->reason),
-			 "the sector names node %u for epoch %" PRIu64
-			 " and its state was committed in it; cause and durations are lost",
+			 "The epoch sector and the committed state show that node %u led epoch "
+			 "%" PRIu64 ". The entry is rebuilt without its cause and durations.",
 			 h.owner, h.epoch);
 	} else {
 		return false;

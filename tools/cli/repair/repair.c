@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One record on all disks: what is wrong with it, and what is certain.
+ * Checks one record on all disks and decides whether and how each copy can be repaired.
  *
- * Copies between disks. A step of the protocol counts when a majority of the disks has
- * it. If fewer than that are unreadable and all others are at hand, each step that counted
- * is on one of these: their newest copy is at least as new as anything that anybody acted
- * on. So it may take the place of what is lost, as long as its writer does not run.
+ * A protocol step takes effect when a majority of the disks has stored it. If all disks are
+ * present and a majority of the copies is valid, the newest valid copy includes every step that
+ * took effect. That copy can therefore replace a lost copy, provided that the record's writer
+ * is not running.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -21,8 +21,6 @@ static void set_repair_verdict(struct repair *p, enum repair_verdict verdict, co
 	snprintf(p->reason, sizeof(p->reason), "%s", why);
 }
 
-/* ---- superblocks ---- */
-
 static void plan_superblock_repair(const struct disk_set *set, const struct record *r,
 				   struct repair *p)
 {
@@ -34,22 +32,26 @@ static void plan_superblock_repair(const struct disk_set *set, const struct reco
 	if (disk_read_record(d, &other, buf) ||
 	    record_check(buf, &d->super, &other) != RF_RECORD_OK ||
 	    rf_super_decode(buf, &s) != RF_RECORD_OK) {
-		set_repair_verdict(p, REPAIR_REFUSE,
-				   "neither superblock of this disk is readable; those of "
-				   "other disks name "
-				   "another disk and place");
+		set_repair_verdict(
+			p, REPAIR_REFUSE,
+			"Both superblocks of this disk are corrupt. They cannot be copied from "
+			"another disk, because each superblock identifies its own disk.");
 	} else {
 		rf_super_encode(p->raw, &s, r->part);
 		p->is_safe_online = true;
-		set_repair_verdict(
-			p, REPAIR_WRITE,
-			r->part ? "from the superblock of this disk; only format writes them"
-				: "from the copy on this disk; only format writes them");
+		set_repair_verdict(p, REPAIR_WRITE,
+				   r->part ? "The backup superblock is restored from the "
+					     "primary superblock on this disk."
+					   : "The primary superblock is restored from the "
+					     "backup superblock on this disk.");
 	}
 	free(buf);
 }
 
-/* Both are good, and say different things: the newer one counts, else the first. */
+/*
+ * Plans a repair if both superblocks of a disk are valid but differ. The superblock with the
+ * higher sequence number takes precedence, or the primary if the numbers are equal.
+ */
 static void plan_superblock_sync(const struct disk_set *set, const void *raw, struct repair *p)
 {
 	plan_superblock_repair(set, &p->record, p);
@@ -59,33 +61,31 @@ static void plan_superblock_sync(const struct disk_set *set, const void *raw, st
 		p->verdict = REPAIR_NOTHING;
 }
 
-/* ---- from other disks ---- */
-
 static void plan_copy_from_majority(const struct disk_set *set, const struct merged_record *m,
 				    struct repair *p)
 {
 	if (set->area.super.disk_count == 1) {
 		set_repair_verdict(p, REPAIR_REFUSE,
 				   p->record.kind == RF_KIND_BALLOT
-					   ? "what this node promised is nowhere else"
-					   : "it is nowhere else");
+					   ? "The node's ballot is lost, and the area has no "
+					     "other disk with a copy."
+					   : "The record is lost, and the area has no other "
+					     "disk with a copy.");
 	} else if (!disk_set_is_complete(set)) {
 		set_repair_verdict(p, REPAIR_REFUSE,
-				   "only all disks of the area together can prove it: name "
-				   "all of them");
+				   "The record can be restored only if every copy is checked. "
+				   "Specify all quorum disks.");
 	} else if (!merge_has_majority(set, m)) {
 		set_repair_verdict(p, REPAIR_REFUSE,
-				   "it is lost on most disks: the copies left may be older "
-				   "than what counted");
+				   "The record is lost on a majority of the disks, so the "
+				   "remaining copies may be stale.");
 	} else {
 		memcpy(p->raw, m->raw, RF_RECORD_BYTES);
-		set_repair_verdict(
-			p, REPAIR_WRITE,
-			"the newest copy on the other disks, which are more than half of them");
+		set_repair_verdict(p, REPAIR_WRITE,
+				   "The record is restored from the newest copy on the other "
+				   "disks, which form a majority.");
 	}
 }
-
-/* ---- epoch sectors ---- */
 
 static void plan_epoch_repair(const struct disk_set *set, struct merge_reader *g,
 			      const struct record *r, const struct merged_record *m,
@@ -95,7 +95,10 @@ static void plan_epoch_repair(const struct disk_set *set, struct merge_reader *g
 	bool have = m->newest >= 0 &&
 		    !rf_epoch_decode(m->raw, &set->area.super.id, r->volume, &sector);
 
-	/* what lies there is enough, only this disk has lost it */
+	/*
+	 * If a majority of the disks still has a valid epoch sector, copy it instead of
+	 * rebuilding it.
+	 */
 	if (have && set->area.super.disk_count > 1 && merge_has_majority(set, m) &&
 	    disk_set_is_complete(set)) {
 		plan_copy_from_majority(set, m, p);
@@ -109,13 +112,16 @@ static void plan_epoch_repair(const struct disk_set *set, struct merge_reader *g
 	p->verdict = REPAIR_WRITE;
 }
 
-/* A good sector that names less than was decided: on every disk. */
+/*
+ * Plans to rewrite a valid epoch sector on every disk if the ballots prove that a later epoch
+ * was decided.
+ */
 static void plan_stale_epoch_repair(const struct disk_set *set, struct merge_reader *g,
 				    const struct record *r, const struct rf_epoch *sector,
 				    struct repair out[RF_DISKS_MAX])
 {
 	struct rf_epoch e;
-	char why[280];
+	char why[REPAIR_REASON_BYTES];
 	unsigned i;
 
 	if (!repair_rebuild_epoch(set, g, r->volume, sector, &e, why) ||
@@ -127,10 +133,11 @@ static void plan_stale_epoch_repair(const struct disk_set *set, struct merge_rea
 	}
 }
 
-/* ---- what its own writer writes anew ---- */
-
-/* Certain or left: nothing waits for it, so it is no failure. A state is left even then: the
- * next leader commits what it loads on all disks. */
+/*
+ * Plans the repair of a slot, state or history record. If its contents cannot be proven, the
+ * record is left for its node to rewrite, which does not count as a failure. A state is always
+ * left, because the next leader commits the state again on all disks.
+ */
 static void plan_self_repairing_record(const struct disk_set *set, struct merge_reader *g,
 				       const struct record *r, const struct merged_record *m,
 				       const char *fallback_reason, struct repair *p)
@@ -145,26 +152,32 @@ static void plan_self_repairing_record(const struct disk_set *set, struct merge_
 		set_repair_verdict(p, REPAIR_LEAVE, fallback_reason);
 }
 
-/* An order that cannot be read is not obeyed either way; an empty mailbox can take the next. */
+/*
+ * Plans the repair of a mailbox. If no copy can be restored, an empty mailbox is written. This
+ * is safe because nodes ignore a corrupt mailbox.
+ */
 static void plan_mailbox_repair(const struct disk_set *set, const struct merged_record *m,
 				struct repair *p)
 {
 	if (set->area.super.disk_count > 1)
 		plan_copy_from_majority(set, m, p);
 	if (!disk_set_is_complete(set)) {
-		set_repair_verdict(p, REPAIR_LEAVE, "the next order writes it anew");
+		set_repair_verdict(p, REPAIR_LEAVE,
+				   "The next stop request for this node rewrites the mailbox.");
 	} else if (p->verdict != REPAIR_WRITE) {
 		rf_mailbox_encode(p->raw, &set->area.super.id, p->record.index,
 				  &(struct rf_mailbox){.seq = 1, .order = RF_ORDER_NONE});
 		set_repair_verdict(p, REPAIR_WRITE,
-				   "without an order: what stood there is obeyed by nobody");
+				   "The mailbox is reset to empty. Nodes ignore the contents "
+				   "of a corrupt mailbox.");
 	}
 	p->is_safe_online = true;
 }
 
-/* ---- descriptors ---- */
-
-/* All but the name follows from the disks, as `format` has it. */
+/*
+ * All fields of the descriptor except the name can be derived from the disks, in the same way
+ * as `ringfence format` derives them.
+ */
 void repair_rebuild_volume(const struct disk_set *set, const char *name, struct repair *p)
 {
 	const struct rf_super *s = &set->area.super;
@@ -176,24 +189,26 @@ void repair_rebuild_volume(const struct disk_set *set, const char *name, struct 
 		d++;
 	if (!name || d == set->disk + set->count) {
 		snprintf(p->reason, sizeof(p->reason),
-			 "its name is nowhere else: the configuration of a node has it; say "
-			 "--name %u=NAME, with all disks of the area",
+			 "The volume name cannot be recovered from the disks. Find it in the "
+			 "configuration of a node, then use --name %u=NAME and specify all "
+			 "quorum disks.",
 			 v);
 		return;
 	}
 	snprintf(desc.name, sizeof(desc.name), "%s", name);
 	if (!v && (s->place != RF_PLACE_WHOLE || s->changes)) {
-		if (!s->changes) /* else its disks may be others */
+		/* After `ringfence change`, the first quorum disk may not be the data device.
+		 */
+		if (!s->changes)
 			memcpy(desc.device_id, d->super.device_id, sizeof(desc.device_id));
 		format_get_data_range(s, d->size_bytes, d->base_bytes, &desc.data_offset_bytes,
 				      &desc.data_bytes);
 	}
 	rf_volume_encode(p->raw, &s->id, v, &desc);
 	p->is_safe_online = true;
-	set_repair_verdict(p, REPAIR_WRITE, "with the name that was given");
+	set_repair_verdict(p, REPAIR_WRITE,
+			   "The volume descriptor is recreated with the name from --name.");
 }
-
-/* ---- one record ---- */
 
 static void plan_lost_record_repair(const struct disk_set *set, struct merge_reader *g,
 				    const struct record *r, const struct merged_record *m,
@@ -216,41 +231,48 @@ static void plan_lost_record_repair(const struct disk_set *set, struct merge_rea
 	case RF_KIND_SLOT:
 		plan_self_repairing_record(
 			set, g, r, m,
-			"its node writes it anew when ringfenced starts there; until then "
-			"it counts as perhaps alive, and a new leader waits for its lease",
+			"The node rewrites its slot when ringfenced starts on its host. Until "
+			"then, the node counts as possibly running, and a new leader waits for "
+			"its lease to expire.",
 			p);
 		break;
 	case RF_KIND_MAILBOX:
 		plan_mailbox_repair(set, m, p);
 		break;
 	case RF_KIND_STATE:
-		plan_self_repairing_record(
-			set, g, r, m,
-			"the next commit of its node writes it anew; a later leader has "
-			"what was acknowledged from the other halves and disks",
-			p);
+		plan_self_repairing_record(set, g, r, m,
+					   "The node rewrites this state record at its next "
+					   "commit. Until then, a new leader loads the "
+					   "committed state from the remaining state records.",
+					   p);
 		break;
 	case RF_KIND_HISTORY:
 		plan_self_repairing_record(
 			set, g, r, m,
-			"who led then is written nowhere else; the leader of the next "
-			"epoch in this place of the ring writes it anew",
+			"The history entry cannot be recovered. A later leader overwrites it "
+			"when the history ring reaches this position again.",
 			p);
 		break;
 	}
 }
 
-/* What is there may be somebody's: not damage of ours to write over. */
+/*
+ * Returns the reason why an invalid record must not be overwritten, for example because it
+ * belongs to another cluster. Returns NULL if the record is simply corrupt.
+ */
 static const char *explain_foreign_record(const void *raw, unsigned verdict, int error)
 {
 	const struct rf_disk_header *h = raw;
 
 	if (verdict == RECORD_IO_ERROR && error == DISK_BEYOND_END)
-		return "the device ends before it: give it its size back";
+		return "The record is beyond the end of the device. Restore the device to its "
+		       "original size.";
 	if (verdict == RF_RECORD_BAD_VERSION && rf_get16(h->version) != RF_FORMAT_VERSION)
-		return "a program of another version may have written it";
+		return "The record has an unsupported format version. Another version of "
+		       "ringfence may have written it.";
 	if (verdict == RF_RECORD_FOREIGN)
-		return "another cluster writes here: find out which host, and stop it first";
+		return "Another cluster has written this record. Find the host that uses the "
+		       "device for that cluster, and stop it first.";
 	return NULL;
 }
 
@@ -261,7 +283,10 @@ static void plan_record_copy_repair(const struct disk_set *set, struct merge_rea
 	unsigned verdict = m->verdict[p->disk];
 	const char *why = explain_foreign_record(g->buf[p->disk], verdict, m->error[p->disk]);
 
-	/* a device gives a sector that it cannot read another place when it is written */
+	/*
+	 * After a read error, rewrite the whole stride, because a device remaps a bad sector
+	 * when the sector is written.
+	 */
 	p->writes_whole_stride = verdict == RECORD_IO_ERROR;
 	if (why) {
 		set_repair_verdict(p, REPAIR_REFUSE, why);
@@ -294,7 +319,9 @@ void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
 		out[i].record = *r;
 		plan_record_copy_repair(set, g, r, &m, &out[i]);
 		good &= out[i].verdict == REPAIR_NOTHING;
-		if (m.verdict[i] != RF_RECORD_OK) /* judging read others into the buffers */
+		/* Planning a repair reads other records into the buffers, so reload this
+		 * record. */
+		if (m.verdict[i] != RF_RECORD_OK)
 			merge_read(g, set, r, &m);
 	}
 	if (r->kind == RF_KIND_EPOCH && good &&

@@ -17,64 +17,104 @@
 #include "tools/cli/disk/disk.h"
 #include "new_epoch.h"
 
+#define REPAIR_REASON_BYTES 400
+
 enum repair_verdict {
-	REPAIR_NOTHING = 0, /* the record is good */
-	REPAIR_WRITE,       /* bytes are known for certain */
-	REPAIR_LEAVE,       /* its own writer writes it anew; nothing waits for it */
-	REPAIR_REFUSE,      /* nobody can know what was there */
+	REPAIR_NOTHING = 0, /* The record is valid and needs no repair. */
+	/* The correct contents of the record are known and will be written. */
+	REPAIR_WRITE,
+	/* The record is left for a node to rewrite, and it blocks nothing in the meantime. */
+	REPAIR_LEAVE,
+	REPAIR_REFUSE, /* The record cannot be repaired safely. */
 };
 
 struct repair {
 	enum repair_verdict verdict;
 	unsigned disk;
 	struct record record;
-	bool is_safe_online;         /* nobody but format ever writes it */
-	bool writes_whole_stride;    /* its stride is written: part of it cannot be read */
-	bool needs_new_epoch;        /* refused, but a later epoch would make up for it */
-	const char *fallback_reason; /* if it may not be written: who writes it anew, or NULL */
-	char reason[280];
+	/* True if the record can be written while nodes are running. */
+	bool is_safe_online;
+	/*
+	 * True if the record's whole stride is written instead of one sector, which remaps bad
+	 * sectors.
+	 */
+	bool writes_whole_stride;
+	/* True if the repair is refused, but starting a higher epoch would fix the record. */
+	bool needs_new_epoch;
+	/*
+	 * The explanation to show if running nodes prevent the write and the record can be left
+	 * to them. NULL means that the repair is refused instead.
+	 */
+	const char *fallback_reason;
+	char reason[REPAIR_REASON_BYTES];
 	uint8_t raw[RF_RECORD_BYTES];
 };
 
-/* Looks at one record of all disks; out has an entry for each. l: of its volume. */
+/*
+ * Checks one record on all disks and stores one planned repair per disk in `out`. The record is
+ * also added to `l`, the epoch scan of its volume.
+ */
 void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
 			const struct record *r, struct epoch_scan *l,
 			struct repair out[RF_DISKS_MAX]);
 
-/* The descriptor of a volume that is nowhere else, once somebody says its name. */
+/*
+ * Plans to recreate a volume descriptor that is lost on all disks. The repair stays refused if
+ * `name` is NULL.
+ */
 void repair_rebuild_volume(const struct disk_set *set, const char *name, struct repair *p);
 
-/* A good record whose numbers come to their end (record_find_out_of_range): what can stand
- * there instead, or that only a later epoch of its volume helps. */
+/*
+ * Plans the repair of a valid record with an out-of-range counter (record_find_out_of_range()).
+ * The counter is reset, or the record is marked as needing a new epoch.
+ */
 void repair_out_of_range(const struct disk_set *set, const void *raw, struct repair *p);
-/* Then a state or an entry of the history has to be of the epochs before `epoch`, `rank`
- * places down; raw is what lies there. */
+/*
+ * Plans to renumber the state in p->raw to `rank` + 1 epochs below the new `epoch`. A history
+ * entry is cleared instead.
+ */
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank);
 
 /*
- * The epoch sector of a volume from its ballots. True: *e is what its
- * owner would write; why says from what. False: nothing is proven, and why says that.
- * sector is what lies there, NULL when no disk has it readable.
+ * Rebuilds the epoch sector of a volume from its ballots. `sector` is the remaining valid copy,
+ * or NULL. Returns true with the rebuilt sector in *e, or false if the ballots prove no owner.
+ * In both cases, `why` receives an explanation for the user.
  */
 bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, uint32_t volume,
-			  const struct rf_epoch *sector, struct rf_epoch *e, char why[280]);
+			  const struct rf_epoch *sector, struct rf_epoch *e,
+			  char why[REPAIR_REASON_BYTES]);
 
-/* The same for an entry of the history; *p is filled in when it is certain. */
+/*
+ * Rebuilds a lost history entry from other records. Returns true and fills in *p if the
+ * contents can be proven.
+ */
 bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 			    const struct record *r, struct repair *p);
 
-/* All that is to be done. */
+/* Lists all planned repairs for a quorum area. */
 struct repair_plan {
 	struct repair *list;
 	unsigned count, capacity;
-	unsigned total[4]; /* by verdict */
+	/* The number of planned repairs for each value of enum repair_verdict. */
+	unsigned total[4];
 };
 
 struct repair_options {
-	bool all_stopped;     /* no node runs, says the operator: later epochs may be opened */
-	uint64_t above_epoch; /* and are above this one, 0 = none */
-	const char *name[RF_VOLUMES_MAX]; /* of volumes whose descriptor is nowhere else */
+	/*
+	 * True if the administrator confirmed that all nodes are stopped, which allows the
+	 * repair to start a new epoch.
+	 */
+	bool all_stopped;
+	/*
+	 * The new epoch must be higher than this value from --above. 0 means that the option
+	 * was not given.
+	 */
+	uint64_t above_epoch;
+	/*
+	 * The names from --name for volumes whose descriptor is lost, indexed by volume number.
+	 */
+	const char *name[RF_VOLUMES_MAX];
 };
 
 void repair_plan_build(struct repair_plan *out, const struct disk_set *set,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * `ringfence repair --replace`: a blank device becomes the quorum disk that is missing. Why
- * that is safe while nodes run stands in resync.c; the steps are in its order.
+ * Implements `ringfence repair --replace`, which turns a blank device into the missing quorum
+ * disk. resync.c explains why these steps are safe while nodes are running.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,38 +20,49 @@
 #include "tools/common/tool.h"
 
 #define POLL_MS 50
-#define RELEASE_TIMEOUT_MS                                                                    \
-	60000u /* nodes look for blank disks several times a minute (daemon/storage/reopen.c) \
-		*/
+/*
+ * Nodes get this long to release a blank disk. They check for blank disks several times a
+ * minute (daemon/storage/reopen.c).
+ */
+#define RELEASE_TIMEOUT_MS 60000u
 #define ADOPT_TIMEOUT_MS 30000u
 
 struct disk_replacement {
-	const struct disk_set *set; /* the others */
-	struct disk disk;           /* the new one */
-	struct rf_super super;      /* that it gets */
+	const struct disk_set *set; /* The remaining quorum disks. */
+	struct disk disk;           /* The replacement device. */
+	/* The superblock that will be written to the replacement device. */
+	struct rf_super super;
 	struct merge_reader merge;
-	uint64_t seq[RF_NODES_MAX + 1]; /* of each slot, as first seen; 0 = unreadable */
+	/*
+	 * The last sequence number that was read from each node's slot, or 0 if the slot is
+	 * unreadable.
+	 */
+	uint64_t seq[RF_NODES_MAX + 1];
 	bool is_alive[RF_NODES_MAX + 1];
 	char host[RF_NODES_MAX + 1][RF_HOST_BYTES];
 };
 
-/* ---- is it the right device, and one that may be written? ---- */
-
-/* Newer than those of all others: that is how a disk that was replaced is known
- * (daemon/lib/area/area.c). */
+/*
+ * Returns a superblock sequence number that is higher than that of all disks. Nodes recognize a
+ * replaced disk by its lower number (daemon/lib/area/area.c).
+ */
 static uint64_t next_superblock_seq(const struct disk_set *set)
 {
 	return rf_area_newest_seq(&set->area) + 1;
 }
 
-/* Every given disk receives the new sequence, which would make a replaced disk valid again. */
+/*
+ * Fails if a source disk is not a member of the area. Every source disk receives the new
+ * superblock sequence number, which would make a replaced disk valid again. Returns an exit
+ * code.
+ */
 static int reject_nonmembers(const struct disk_set *set)
 {
 	for (const struct disk *d = set->disk; d < set->disk + set->count; d++)
 		if (d->role != DISK_MEMBER)
 			return fail(RF_EXIT_BAD_VALUE,
-				    "%s: cannot be used as a source, because %s. Name only the "
-				    "remaining quorum disks",
+				    "%s: The disk cannot be used as a source, because %s. "
+				    "Specify only the remaining quorum disks.",
 				    d->path, disk_role_text(d->role));
 	return 0;
 }
@@ -64,13 +75,13 @@ static int choose_missing_disk_index(struct disk_replacement *j)
 		i++;
 	if (i >= j->set->area.super.disk_count)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "no quorum disk of '%s' is missing: all %u were "
-			    "given",
+			    "No quorum disk of cluster '%s' is missing, because all %u were "
+			    "given. Omit the disk that you want to replace.",
 			    j->set->area.super.cluster_name, j->set->area.super.disk_count);
 	if (!rf_area_has_majority(&j->set->area))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "the area has %u quorum disks: give all that are left, a majority "
-			    "at least",
+			    "The quorum area has %u disks, and a majority is needed as the "
+			    "source. Specify all remaining quorum disks.",
 			    j->set->area.super.disk_count);
 	j->super = j->set->area.super;
 	j->super.disk_index = (uint8_t)i;
@@ -86,15 +97,21 @@ static int check_replacement_contents(const struct disk_replacement *j)
 	if ((d->found == FOUND_GOOD || d->found == FOUND_COPY) &&
 	    rf_area_compare(&j->set->area.super, &d->super) != RF_AREA_OTHER) {
 		if (d->super.disk_index != j->super.disk_index)
-			return fail(RF_EXIT_BAD_VALUE, "%s: is disk %u of the area itself",
+			return fail(RF_EXIT_BAD_VALUE,
+				    "%s: The device is already disk %u of this quorum area. "
+				    "Use a blank device as the replacement.",
 				    d->path, d->super.disk_index + 1);
 		if (d->super.seq + 1 >= j->super.seq)
-			return fail(RF_EXIT_BAD_VALUE,
-				    "%s: is disk %u of the area, and was not replaced: nodes "
-				    "use it again by themselves; `ringfence repair` mends "
-				    "single records",
-				    d->path, d->super.disk_index + 1);
-		return 0; /* it was, and comes back */
+			return fail(
+				RF_EXIT_BAD_VALUE,
+				"%s: The device is still the valid disk %u of this quorum "
+				"area, and nodes resume using it automatically. To fix corrupt "
+				"records on it, run `ringfence repair` without --replace.",
+				d->path, d->super.disk_index + 1);
+		/*
+		 * The device is a quorum disk that was replaced earlier, so it may be reused.
+		 */
+		return 0;
 	}
 	return format_check_device(d, false, &in_use);
 }
@@ -107,10 +124,14 @@ static int check_replacement_geometry(struct disk_replacement *j)
 
 	if (d->logical_bytes > j->super.sector_bytes || d->physical_bytes > stride)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "%s: has larger sectors than the area was made for", d->path);
+			    "%s: The device has larger sectors than the quorum area was "
+			    "formatted for. Use a device with the same sector size as the "
+			    "other quorum disks.",
+			    d->path);
 	if (strides < j->super.area_strides)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "%s: too small: %" PRIu64 " bytes, the area needs %" PRIu64,
+			    "%s: The device is too small. It has %" PRIu64
+			    " bytes, but the quorum area needs %" PRIu64 " bytes.",
 			    d->path, d->size_bytes, j->super.area_strides * stride);
 	j->super.area_offset_bytes =
 		j->super.place == RF_PLACE_END ? (strides - j->super.area_strides) * stride : 0;
@@ -119,7 +140,9 @@ static int check_replacement_geometry(struct disk_replacement *j)
 		if (!strcmp(d->path, j->set->disk[i].path) ||
 		    (d->device_id[0] && j->set->disk[i].device_id[0] &&
 		     rf_device_has_id(d->fd, d->device_id, j->set->disk[i].device_id)))
-			return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same device",
+			return fail(RF_EXIT_BAD_VALUE,
+				    "%s and %s are the same device. Use a separate device as "
+				    "the replacement.",
 				    j->set->disk[i].path, d->path);
 	return 0;
 }
@@ -136,8 +159,6 @@ static int open_replacement_disk(struct disk_replacement *j, const char *path)
 	return rc ? rc : check_replacement_geometry(j);
 }
 
-/* ---- who lives, and does anybody still use that device? ---- */
-
 static void poll_node_liveness(struct disk_replacement *j, bool first)
 {
 	const struct rf_super *s = &j->set->area.super;
@@ -153,7 +174,10 @@ static void poll_node_liveness(struct disk_replacement *j, bool first)
 	}
 }
 
-/* The slot of a node on the new device, as far as there is one; its sequence, or 0. */
+/*
+ * Returns the sequence number of a node's slot on the replacement device, or 0 if the device
+ * has no valid slot for that node.
+ */
 static uint64_t read_replacement_slot_seq(const struct disk_replacement *j, uint32_t node,
 					  void *buf)
 {
@@ -188,7 +212,8 @@ static int wait_until_unused(struct disk_replacement *j)
 	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	uint32_t node_id, last = 0;
 
-	note("%s: waiting until no node has used it for %" PRIu64 " ms", j->disk.path, wait);
+	note("%s: Waiting until no node has written to the device for %" PRIu64 " ms.",
+	     j->disk.path, wait);
 	poll_node_liveness(j, true);
 	find_writing_node(j, seen, buf);
 	while (now - idle_since < wait && now - begin < wait + RELEASE_TIMEOUT_MS) {
@@ -204,13 +229,11 @@ static int wait_until_unused(struct disk_replacement *j)
 	free(buf);
 	if (now - idle_since >= wait)
 		return 0;
-	return fail(
-		RF_EXIT_UNSAFE,
-		"%s: node %u (%s) goes on using it as a quorum disk: restart ringfenced there",
-		j->disk.path, last, j->host[last]);
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: Node %u (%s) is still using the device as a quorum disk. Restart "
+		    "ringfenced on that host, and run the command again.",
+		    j->disk.path, last, j->host[last]);
 }
-
-/* ---- the others: who comes back with the old disk finds that it is older than they ---- */
 
 static int write_and_verify_record(const struct disk *d, const void *raw, uint32_t stride,
 				   uint64_t at)
@@ -225,7 +248,8 @@ static int write_and_verify_record(const struct disk *d, const void *raw, uint32
 	if (!rc && memcmp(buf, raw, RF_RECORD_BYTES))
 		rc = -EIO;
 	free(buf);
-	return rc ? disk_fail_io(d, rc, "byte %" PRIu64 ": cannot be written", at) : 0;
+	return rc ? disk_fail_io(d, rc, "Failed to write the superblock at byte %" PRIu64, at)
+		  : 0;
 }
 
 static int write_replacement_super(const struct disk *d, const struct rf_super *s,
@@ -239,8 +263,11 @@ static int write_replacement_super(const struct disk *d, const struct rf_super *
 					       (part ? rf_geo_backup_super(s) : 0));
 }
 
-/* All copies first: cut off between two disks, each that belongs to the area shows the new
- * sequence in one of its superblocks before any shows it in the first (daemon/lib/area/area.c).
+/*
+ * Writes the new superblock sequence number to the remaining disks, so that nodes reject the
+ * old disk if it returns. All backup superblocks are written before any primary. After an
+ * interruption, no remaining disk can then be mistaken for a replaced disk
+ * (daemon/lib/area/area.c). Returns an exit code.
  */
 static int bump_remaining_superblocks(struct disk_replacement *j)
 {
@@ -261,16 +288,18 @@ static int bump_remaining_superblocks(struct disk_replacement *j)
 	return rc;
 }
 
-/* ---- filling ---- */
-
-/* A state with its payload, as one that counts has it; NULL: torn on this disk. */
+/*
+ * Reads a state record with its payload from one disk. Returns a buffer that the caller frees,
+ * or NULL if the state is torn or unreadable.
+ */
 static void *read_state_half(const struct disk_replacement *j, const struct disk *d,
 			     const struct record *r)
 {
 	void *half = disk_alloc_buffer((size_t)r->capacity_bytes);
 	struct rf_state s;
 
-	for (unsigned tries = 0; tries < 20; tries++) { /* its leader may be writing it */
+	/* Retry, because the leader may be writing the state during the read. */
+	for (unsigned tries = 0; tries < 20; tries++) {
 		if (!disk_read(d, half, (size_t)r->capacity_bytes,
 			       d->base_bytes + r->offset_bytes) &&
 		    !rf_state_decode(half, &j->super.id, r->volume, r->index, r->part, &s) &&
@@ -312,7 +341,10 @@ static const void *choose_record_copy(struct disk_replacement *j, const struct r
 				  r->index <= RF_NODES_MAX && j->is_alive[r->index]);
 }
 
-/* All of the area, in large pieces; superblocks stay blank. */
+/*
+ * Writes the whole area to the replacement device in large chunks, leaving the superblocks
+ * blank. Returns an exit code.
+ */
 static int resync_records(struct disk_replacement *j)
 {
 	const struct rf_super *s = &j->super;
@@ -343,10 +375,15 @@ static int resync_records(struct disk_replacement *j)
 		if (r.kind == RF_KIND_STATE)
 			rc = resync_state_record(j, &r);
 	}
-	return rc ? disk_fail_io(&j->disk, rc, "cannot be written") : 0;
+	return rc ? disk_fail_io(&j->disk, rc,
+				 "Failed to copy the records to the replacement disk")
+		  : 0;
 }
 
-/* Who began to run meanwhile writes its own, too. */
+/*
+ * Clears the copied slot and ballots of each node that started during the copy, because a
+ * running node must write these records itself. Returns an exit code.
+ */
 static int clear_started_node_records(struct disk_replacement *j)
 {
 	const struct rf_super *s = &j->super;
@@ -368,10 +405,11 @@ static int clear_started_node_records(struct disk_replacement *j)
 					s->area_offset_bytes + r.offset_bytes);
 	}
 	free(zeros);
-	return rc ? disk_fail_io(&j->disk, rc, "cannot be written") : 0;
+	return rc ? disk_fail_io(&j->disk, rc,
+				 "Failed to clear the records of a running node on the "
+				 "replacement disk")
+		  : 0;
 }
-
-/* ---- does everybody take it? ---- */
 
 static unsigned count_nodes_not_using_disk(const struct disk_replacement *j, void *buf)
 {
@@ -392,14 +430,13 @@ static void await_disk_adoption(const struct disk_replacement *j)
 		tool_sleep_ms(POLL_MS);
 	for (uint32_t i = 1; i <= j->super.id.nodes; i++)
 		if (j->is_alive[i] && !read_replacement_slot_seq(j, i, buf))
-			note("node %u (%s) does not use %s yet: until it does, the disk does "
-			     "not count. Does its configuration name another device? Change "
-			     "it there, and restart ringfenced",
+			note("Node %u (%s) does not use %s yet, so the disk does not count "
+			     "toward the quorum. Check that the node's configuration lists "
+			     "this device. If you change the configuration, restart ringfenced "
+			     "on that host.",
 			     i, j->host[i], j->disk.path);
 	free(buf);
 }
-
-/* ---- all ---- */
 
 static void print_replace_result(const struct disk_replacement *j, bool dry_run)
 {

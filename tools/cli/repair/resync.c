@@ -1,24 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A blank device takes the place of a quorum disk, while nodes run.
+ * Defines which records are copied to a replacement quorum disk while nodes are running.
  *
- * What counts is on a majority of the disks, and the lost one may have been one of them. So the
- * new one must know at least what was ever counted with the old one, before it counts itself.
+ * A write takes effect when it is on a majority of the disks, and the lost disk may have been
+ * part of that majority. The new disk must therefore hold every such write before it counts
+ * toward a majority itself.
  *
- * It has no superblock while it is filled, so that no node uses it, and none has used it, or
- * the disk before it, for resync_idle_time_ms(): whatever was counted with the old disk is
- * complete then, and lies on another disk too. The newest copy among a majority of disks, none
- * of them the lost one, is at least as new as all of that. What is written meanwhile is on a
- * majority without the new disk, and any two majorities meet there: it is like a disk that
- * missed some writes. Nodes that start meanwhile find no superblock on the new disk, and write
- * there nothing that a copy could turn back.
+ * The new disk has no superblock during the copy, so no node uses it. Before the copy, no node
+ * has used it or the old disk for resync_idle_time_ms(). Every write that relied on the old
+ * disk is then complete and is also on another disk, so the newest copy among a majority of the
+ * remaining disks includes it. A write during the copy reaches a majority without the new disk,
+ * which then behaves like any disk that missed some writes. Nodes that start during the copy
+ * find no superblock and write nothing that the copy could overwrite.
  *
- * Ballots of nodes that run are left unreadable all the same. Each node writes its own again as
- * soon as it uses the disk (daemon/core/self_repair.c), and until the last of them has, the
- * disk counts for nothing (rule UNREADABLE_STOP). So a node that still holds on to the old
- * device, on a path of its own, keeps the new one from counting against it. For nodes that do
- * not run nobody would write them, so theirs are copied. States are always copied: one that
- * cannot be read is taken for one that was never acknowledged.
+ * As an extra safeguard, the ballots of running nodes are left invalid. Each node rewrites its
+ * ballots when it starts to use the disk (daemon/core/self_repair.c), and the disk does not
+ * count until all nodes have done so (rule UNREADABLE_STOP). A node that still uses the old
+ * device through another path thus keeps the new disk from counting.
+ *
+ * The ballots of stopped nodes are copied, because no node would rewrite them. States are
+ * always copied, because an unreadable state is treated as one that was never acknowledged.
  */
 #include "resync.h"
 #include "daemon/lib/format/timing.h"
@@ -46,9 +47,11 @@ const void *resync_choose_copy(const struct rf_super *s, const struct record *r,
 	return needs_majority(r) && good < s->disk_count / 2u + 1u ? NULL : best;
 }
 
-/* A ballot is given up after two leases, its last operation after one more (ballot.c,
- * daemon/core/disk_ops.c); leases of that time have run out, and what dead processes left in
- * the kernel has landed. */
+/*
+ * A node abandons a ballot after two lease periods, and its last disk operation after one more
+ * (ballot.c, daemon/core/disk_ops.c). The idle time also covers lease expiry and the writes of
+ * crashed processes that are still in flight.
+ */
 uint64_t resync_idle_time_ms(const struct rf_timing *t)
 {
 	uint64_t ms = rf_timing_expiry_ns(t) / RF_MS_NS + 1;

@@ -1,41 +1,55 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence verify`: findings, and the checks that make them. */
+/* Declares the checks of `ringfence verify` and the list of findings that they produce. */
 #ifndef RF_TOOLS_CLI_REPAIR_VERIFY_H
 #define RF_TOOLS_CLI_REPAIR_VERIFY_H
 
 #include "tools/cli/disk/disk.h"
 
 enum severity {
-	SEV_NOTE = 0, /* nothing is wrong, but worth knowing: does not count */
-	SEV_FOREIGN,  /* another area, another device than it was made for */
+	SEV_NOTE = 0, /* The finding is informational and does not affect the exit code. */
+	/*
+	 * The device holds another area, or is not the device on which the area was formatted.
+	 */
+	SEV_FOREIGN,
 	SEV_DAMAGE,
-	SEV_IO, /* the device itself could not be read there */
+	SEV_IO, /* The device returned an I/O error for the record. */
 };
 
 struct finding {
 	enum severity severity;
-	int disk;              /* index in the set, -1 = of none in it */
-	const char *path;      /* of the device; NULL = about the area as a whole */
-	uint64_t offset_bytes; /* on the disk; UINT64_MAX = none */
+	/*
+	 * The index of the affected disk in the set, or -1 if no disk of the set is affected.
+	 */
+	int disk;
+	/* The path of the affected device, or NULL if the finding concerns the whole area. */
+	const char *path;
+	/*
+	 * The byte offset of the record on the device, or UINT64_MAX if no record is affected.
+	 */
+	uint64_t offset_bytes;
 	char record[RECORD_NAME_BYTES];
-	char problem[240];
+	char problem[400];
 	const char *advice;
 };
 
-#define FINDINGS_MAX 4096u /* more are counted, not kept */
+/* The maximum number of findings that are stored. Further findings are only counted. */
+#define FINDINGS_MAX 4096u
 
 struct findings {
 	unsigned count;
-	uint64_t total[4]; /* by severity */
+	uint64_t total[4]; /* The number of findings for each value of enum severity. */
 	struct finding *list;
 };
 
 void findings_init(struct findings *f);
 void findings_append(struct findings *to, const struct findings *from);
-/* Keeps of `now` what `before` found too. */
+/* Removes from `now` every finding that is not also in `before`. */
 void findings_keep_common(struct findings *now, const struct findings *before);
 
-/* Used by the checks. r may be NULL, disk -1. todo: what to do, a constant. */
+/*
+ * Adds a finding whose problem is described by `fmt`. `r` may be NULL and `disk` may be -1.
+ * `advice` is the recommended action and must be a string constant.
+ */
 void finding_add(struct findings *out, const struct disk_set *set, enum severity severity,
 		 int disk, const struct record *r, const char *advice, const char *fmt, ...)
 	__attribute__((format(printf, 7, 8)));

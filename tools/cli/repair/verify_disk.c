@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Checks of single disks and single records, and of the copies of one record. */
+/*
+ * Checks each quorum disk and each record for `ringfence verify`, and compares the copies of a
+ * record across disks.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,27 +12,29 @@
 #include "daemon/lib/area/device_id.h"
 #include "verify.h"
 
-/* ---- disks ---- */
-
-/* A snapshot, or another LUN under the expected path, is a good area on the
- * wrong device: only the identity tells (CASES 11). */
+/*
+ * Compares the device identity with the identity in the superblock. A snapshot or a wrong LUN
+ * can hold a valid area, so only this check detects it (tests/CASES, case 11).
+ */
 static void verify_device_identity(const struct disk_set *set, struct findings *out, int i)
 {
 	const struct disk *d = &set->disk[i];
 	const char *recorded_id = d->super.device_id;
 
 	if (!rf_device_has_id(d->fd, d->device_id, recorded_id)) {
-		finding_add(out, set, SEV_FOREIGN, i, NULL,
-			    "a snapshot, a copy, or a wrong LUN under this path: nodes "
-			    "must not use it; look for the device it was made for. If this "
-			    "one has taken its place: `ringfence repair --accept-identity`",
-			    "made for device '%s', found on device '%s'", recorded_id,
-			    d->device_id);
+		finding_add(
+			out, set, SEV_FOREIGN, i, NULL,
+			"The device may be a snapshot, a clone or the wrong LUN, and nodes "
+			"must not use it. Find the original device. If this device has "
+			"permanently replaced it, run `ringfence repair --accept-identity`.",
+			"The area was formatted on device '%s', but this is device '%s'.",
+			recorded_id, d->device_id);
 	} else if (recorded_id[0] && !d->device_id[0]) {
 		finding_add(out, set, d->is_block_device ? SEV_FOREIGN : SEV_NOTE, i, NULL,
-			    "fine for an image; a device that nodes use should be the one "
-			    "it was made for",
-			    "made for device '%s', found on %s without an identity",
+			    "This is normal for an image file. Nodes must use the device on "
+			    "which the area was formatted.",
+			    "The area was formatted on device '%s', but this is %s without an "
+			    "identity.",
 			    recorded_id, d->is_block_device ? "a device" : "an image");
 	}
 }
@@ -41,18 +46,20 @@ static void verify_area_bounds(const struct disk_set *set, struct findings *out,
 
 	if (end > d->size_bytes) {
 		finding_add(out, set, SEV_DAMAGE, i, NULL,
-			    "the device shrank or the image is incomplete: give it its size "
-			    "back, nothing was overwritten",
-			    "truncated: the area ends at byte %" PRIu64
-			    ", the device at %" PRIu64,
+			    "The device has shrunk, or the image is incomplete. Restore the "
+			    "device to its original size, or copy the image again.",
+			    "The quorum area is truncated. It ends at byte %" PRIu64
+			    ", but the device ends at byte %" PRIu64 ".",
 			    end, d->size_bytes);
 	}
 	if (d->base_bytes != d->super.area_offset_bytes) {
-		finding_add(out, set, SEV_FOREIGN, i, NULL,
-			    "the area was copied, or the device is another one (a partition "
-			    "for a disk, say): use the device it was made on",
-			    "made at byte %" PRIu64 " of its device, found at byte %" PRIu64,
-			    d->super.area_offset_bytes, d->base_bytes);
+		finding_add(
+			out, set, SEV_FOREIGN, i, NULL,
+			"The area was copied, or the path refers to another device, such as a "
+			"whole disk instead of a partition. Use the device that was formatted.",
+			"The area was formatted at byte %" PRIu64
+			" of its device, but was found at byte %" PRIu64 ".",
+			d->super.area_offset_bytes, d->base_bytes);
 	}
 }
 
@@ -66,10 +73,11 @@ static void verify_sector_sizes(const struct disk_set *set, struct findings *out
 		return;
 	if (d->logical_bytes > d->super.sector_bytes || unit > d->super.id.stride_bytes) {
 		finding_add(out, set, SEV_FOREIGN, i, NULL,
-			    "two writers could share a sector here: move the area to a "
-			    "device with smaller sectors or format it anew",
-			    "made for sectors of %u bytes and strides of %u, this device has "
-			    "sectors of %u (physical %u)",
+			    "Records of different nodes could share a sector and overwrite "
+			    "each other. Move the area to a device with smaller sectors, or "
+			    "reformat it.",
+			    "The area was formatted for %u-byte sectors and %u-byte strides, "
+			    "but the device has %u-byte logical and %u-byte physical sectors.",
 			    d->super.sector_bytes, d->super.id.stride_bytes, d->logical_bytes,
 			    d->physical_bytes);
 	}
@@ -84,31 +92,36 @@ static void verify_against_other_disks(const struct disk_set *set, struct findin
 		b = &set->disk[j].super;
 		if (a->disk_index == b->disk_index) {
 			finding_add(out, set, SEV_FOREIGN, i, NULL,
-				    "one of them is a snapshot or a copy: nodes must use "
-				    "only one; compare the sequences that `dump` shows",
-				    "is disk %u of the area, and so is %s", a->disk_index + 1,
-				    set->disk[j].path);
+				    "One of the two devices is a snapshot or a clone, and "
+				    "nodes must use only the original. Compare the sequence "
+				    "numbers with `ringfence dump` to find the current disk.",
+				    "The device is disk %u of the quorum area, and so is %s.",
+				    a->disk_index + 1, set->disk[j].path);
 		} else if (a->seq != b->seq) {
 			finding_add(out, set, SEV_FOREIGN, a->seq < b->seq ? i : j, NULL,
-				    "nodes do not use it; if it is the one to be used, "
-				    "`ringfence repair --replace` fills it anew",
-				    "is older than %s: another disk took its place",
+				    "Nodes ignore this disk. To use it as a quorum disk again, "
+				    "resynchronize it with `ringfence repair --replace`.",
+				    "The disk was replaced. Its superblock is older than that "
+				    "of %s.",
 				    set->disk[a->seq < b->seq ? j : i].path);
 		} else if (a->disk_count != b->disk_count || a->quorum != b->quorum ||
 			   memcmp(&a->timing, &b->timing, sizeof(a->timing)) ||
 			   memcmp(a->voters, b->voters, sizeof(a->voters))) {
-			finding_add(
-				out, set, SEV_DAMAGE, i, NULL,
-				"one of them is from another time: `ringfence wipe` it, and "
-				"`ringfence repair --replace` fills it anew",
-				"its superblock disagrees with that of %s on timings, quorum "
-				"rule, voters or number of disks",
-				set->disk[j].path);
+			finding_add(out, set, SEV_DAMAGE, i, NULL,
+				    "One of the two disks is stale. Erase the stale disk with "
+				    "`ringfence wipe`, then resynchronize it with `ringfence "
+				    "repair --replace`.",
+				    "The superblock differs from that of %s in the timings, "
+				    "the quorum rule, the voters or the number of disks.",
+				    set->disk[j].path);
 		}
 	}
 }
 
-/* Only format writes them, both at once: they differ in nothing but their part. */
+/*
+ * Checks that the primary and backup superblocks of a disk match. They are always written
+ * together and differ only in their part number.
+ */
 static void verify_superblock_copies(const struct disk_set *set, struct findings *out, int i)
 {
 	const struct disk *d = &set->disk[i];
@@ -125,10 +138,9 @@ static void verify_superblock_copies(const struct disk_set *set, struct findings
 		rf_super_encode(again, &s, 0);
 		if (memcmp(a, again, RF_RECORD_BYTES)) {
 			finding_add(out, set, SEV_DAMAGE, i, &copy,
-				    "one of them is from another time: nodes obey the "
-				    "superblock, `ringfence repair` writes the copy "
-				    "from it",
-				    "says something else than the superblock");
+				    "Nodes use the primary superblock. Run `ringfence repair` "
+				    "to make both superblocks equal.",
+				    "The primary and backup superblocks differ.");
 		}
 	}
 	free(a);
@@ -148,24 +160,23 @@ void verify_disks(const struct disk_set *set, struct findings *out)
 	}
 	if (set->count < set->area.super.disk_count) {
 		finding_add(out, set, SEV_NOTE, -1, NULL,
-			    "give all of them to have them compared",
-			    "the area has %u disks, %u were given", set->area.super.disk_count,
-			    set->count);
+			    "Specify all quorum disks to compare their records.",
+			    "The quorum area has %u disks, but only %u were checked.",
+			    set->area.super.disk_count, set->count);
 	}
 }
-
-/* ---- one record on one disk ---- */
 
 static const char *advice_for_record(const struct record *r, unsigned verdict)
 {
 	if (verdict == RF_RECORD_FOREIGN)
-		return "find the host that uses this device for another cluster, and stop it";
+		return "Find the host that uses this device for another cluster, and stop it.";
 	if (verdict == RF_RECORD_MISPLACED)
-		return "something copied records within or between areas: find out what writes "
-		       "here besides ringfenced";
+		return "A record was copied to the wrong position. Find out which program "
+		       "other than ringfenced writes to this device.";
 	if (verdict == RECORD_IO_ERROR)
-		return "restore the path; a single bad sector gets another place when it is "
-		       "written: `ringfence repair`; more of them: replace the device";
+		return "Check the paths to the device. For a single bad sector, run `ringfence "
+		       "repair`, because rewriting the sector remaps it. If there are more bad "
+		       "sectors, replace the device.";
 	return record_repair_advice(r);
 }
 
@@ -192,7 +203,10 @@ static void add_bad_record_finding(const struct disk_set *set, struct findings *
 		    "%s%s", merge_verdict_text(v, m->error[disk]), cluster_text);
 }
 
-/* One writer, one sequence, one content. */
+/*
+ * Checks that copies of a record with the same sequence number have the same contents, which
+ * must hold because each record has a single writer.
+ */
 static void verify_record_copies(const struct disk_set *set, struct findings *out,
 				 const struct record *r, const struct merged_record *m,
 				 const struct merge_reader *g)
@@ -208,10 +222,11 @@ static void verify_record_copies(const struct disk_set *set, struct findings *ou
 			    !memcmp(g->buf[i], g->buf[j], RF_RECORD_BYTES))
 				continue;
 			finding_add(out, set, SEV_DAMAGE, (int)i, r,
-				    "two writers used one record, or one disk is an older "
-				    "copy: do not start more nodes before you know which",
-				    "has the same sequence %" PRIu64 " as on %s, but another "
-				    "content",
+				    "Two hosts wrote the same record, or one disk was restored "
+				    "from an older copy. Do not start more nodes until you "
+				    "have found the cause.",
+				    "The record has the same sequence number %" PRIu64
+				    " as on %s, but different contents.",
 				    m->seq[i], set->disk[j].path);
 		}
 }
@@ -231,14 +246,17 @@ static void verify_state_payload(const struct disk_set *set, struct findings *ou
 		       set->disk[disk].base_bytes + r->offset_bytes) &&
 	    !rf_state_payload_is_valid(half, bytes, &s)) {
 		finding_add(out, set, SEV_DAMAGE, disk, r, record_repair_advice(r),
-			    "payload of %u bytes is torn (version %" PRIu64 " of epoch %" PRIu64
-			    ")",
+			    "The state payload of %u bytes is torn or corrupt (version %" PRIu64
+			    " of epoch %" PRIu64 ").",
 			    s.length_bytes, s.version, s.epoch);
 	}
 	free(half);
 }
 
-/* Good, but whoever counts on from it comes to the end of all numbers. */
+/*
+ * Reports a valid record whose counter is so high that incrementing it would soon reach the
+ * maximum.
+ */
 static void verify_counter_ranges(const struct disk_set *set, struct findings *out, int disk,
 				  const struct record *r, const void *raw)
 {
@@ -248,9 +266,9 @@ static void verify_counter_ranges(const struct disk_set *set, struct findings *o
 	if (!name || r->kind == RF_KIND_SUPERBLOCK || r->kind == RF_KIND_VOLUME)
 		return;
 	finding_add(out, set, SEV_DAMAGE, disk, r,
-		    "stop all nodes, then `ringfence repair --all-stopped`",
-		    "its %s is %" PRIu64
-		    ", which no counting reaches: nobody can go on from it",
+		    "Stop ringfenced on all nodes, then run `ringfence repair --all-stopped`.",
+		    "The record's %s is out of range (%" PRIu64
+		    "), so nodes cannot increment it safely.",
 		    name, value);
 }
 

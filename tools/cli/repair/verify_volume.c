@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the records must say together. Everything here is judged on the merged
- * view: of several disks the newest readable record.
+ * Checks that the records of each volume are consistent with each other. With several quorum
+ * disks, the checks use the newest valid copy of each record.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 
 #define BALLOT_NODE(b) ((uint32_t)((b) & ((1u << RF_BALLOT_NODE_BITS) - 1)))
 
-/* All of one volume that takes part in the rules. */
+/* Holds the records of one volume that the consistency checks need. */
 struct volume_check {
 	const struct disk_set *set;
 	struct findings *out;
@@ -24,17 +24,20 @@ struct volume_check {
 	struct rf_ballot ballot[RF_NODES_MAX + 1];
 	bool is_slot_readable[RF_NODES_MAX + 1];
 	struct rf_slot slot[RF_NODES_MAX + 1];
-	uint64_t highest_epoch; /* epoch that anything of the claim region names */
+	/* The highest epoch in the epoch sector or in any ballot of the volume. */
+	uint64_t highest_epoch;
 };
 
-/* Reads it into a twin of its kind (codec.h). */
+/*
+ * Decodes the newest valid copy of a record into the structure for its kind (codec.h). Returns
+ * false if no copy is valid.
+ */
 static bool read_merged_record(struct volume_check *w, const struct record *r, void *decoded,
 			       size_t bytes)
 {
 	return merge_decode(&w->merge, w->set, r, NULL, decoded, bytes);
 }
 
-/* Of this volume. */
 static struct record volume_record(const struct volume_check *w, enum rf_kind kind,
 				   uint32_t index)
 {
@@ -63,9 +66,10 @@ static void load_node_slots(struct volume_check *w)
 			merge_read_slot(&w->merge, w->set, i, NULL, &w->slot[i]);
 }
 
-/* ---- claim region ---- */
-
-/* Rule BALLOT_UNIQUE. */
+/*
+ * Checks that the ballot numbers in a node's ballot record contain that node's ID (rule
+ * BALLOT_UNIQUE).
+ */
 static void verify_ballot_numbers(struct volume_check *w, uint32_t node)
 {
 	const struct rf_ballot *b = &w->ballot[node];
@@ -76,13 +80,17 @@ static void verify_ballot_numbers(struct volume_check *w, uint32_t node)
 	if (BALLOT_NODE(b->mbal) == node && (!b->bal || BALLOT_NODE(b->bal) == node))
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "two hosts used one node id, or a program that is not ringfenced "
-		    "wrote here: check node-id on every host",
-		    "ballot number %" PRIu64 " or %" PRIu64 " belongs to another node", b->mbal,
-		    b->bal);
+		    "Two hosts used the same node ID, or a program other than ringfenced wrote "
+		    "this record. Check node-id in the configuration of every host.",
+		    "Ballot number %" PRIu64 " or %" PRIu64 " belongs to another node.",
+		    b->mbal, b->bal);
 }
 
-/* Once decided, every later ballot of the instance carries the same value (rule ADOPT). */
+/*
+ * Checks that the highest vote for the current epoch matches the owner in the epoch sector.
+ * After an epoch is decided, every later ballot for it must contain the same owner (rule
+ * ADOPT).
+ */
 static void verify_epoch_decision(struct volume_check *w)
 {
 	const struct rf_ballot *top = NULL;
@@ -104,16 +112,18 @@ static void verify_epoch_decision(struct volume_check *w)
 		return;
 	r = volume_record(w, RF_KIND_BALLOT, at);
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "an epoch must have one owner for ever: stop all nodes, keep an image "
-		    "of the area and report it",
-		    "says epoch %" PRIu64 " was decided for node %u (%016" PRIx64
-		    "), the epoch sector names node %u (%016" PRIx64 ")",
+		    "An epoch with two owners can cause a split brain. Stop ringfenced on all "
+		    "nodes, save the area with `ringfence image`, and report this as a bug.",
+		    "The ballot assigns epoch %" PRIu64 " to node %u (%016" PRIx64
+		    "), but the epoch sector assigns it to node %u (%016" PRIx64 ").",
 		    w->epoch.epoch, top->value_node, top->value_incarnation, w->epoch.owner,
 		    w->epoch.incarnation);
 }
 
-/* A sector is written only after its epoch was decided, by a vote in that instance or
- * a later one; when all ballots are readable one of them must know of it. */
+/*
+ * Checks that a ballot has reached the epoch in the epoch sector, because that sector is
+ * written only after a vote. The check is skipped if any ballot is unreadable.
+ */
 static void verify_epoch_has_ballot(struct volume_check *w)
 {
 	struct record r = volume_record(w, RF_KIND_EPOCH, 0);
@@ -129,28 +139,37 @@ static void verify_epoch_has_ballot(struct volume_check *w)
 	if (!w->is_epoch_readable || w->epoch.epoch <= highest)
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "ballots are older than the sector: were they restored from a copy? "
-		    "Promises are lost: stop all nodes, then `ringfence repair "
-		    "--all-stopped`",
-		    "names epoch %" PRIu64 ", no ballot knows an epoch above %" PRIu64,
+		    "The ballots were probably restored from an older copy, so their promises "
+		    "are lost. Stop ringfenced on all nodes, then run `ringfence repair "
+		    "--all-stopped`.",
+		    "The epoch sector contains epoch %" PRIu64
+		    ", but the highest epoch in the ballots is %" PRIu64 ".",
 		    w->epoch.epoch, highest);
 }
 
-/* A slow winner may turn the sector back; its owner repairs that by itself (rule REWRITE). */
+/*
+ * Adds a note if the epoch sector is older than the ballots. A delayed write of an earlier
+ * leader can roll the sector back, and the current owner repairs it automatically (rule
+ * REWRITE).
+ */
 static void verify_epoch_not_stale(struct volume_check *w)
 {
 	struct record r = volume_record(w, RF_KIND_EPOCH, 0);
 
 	if (!w->is_epoch_readable || w->highest_epoch <= w->epoch.epoch + 1)
 		return;
-	finding_add(w->out, w->set, SEV_NOTE, 0, &r,
-		    "nothing: the owner of the later epoch, or the next one, writes it",
-		    "names epoch %" PRIu64 ", a ballot proves that epoch %" PRIu64
-		    " was decided",
-		    w->epoch.epoch, w->highest_epoch - 1);
+	finding_add(
+		w->out, w->set, SEV_NOTE, 0, &r,
+		"No action is needed. The current or next leader rewrites the epoch sector.",
+		"The epoch sector contains epoch %" PRIu64
+		", but a ballot proves that epoch %" PRIu64 " was decided.",
+		w->epoch.epoch, w->highest_epoch - 1);
 }
 
-/* Rule RELEASE: a clean end is: gate shut, slot says closed, then RELEASED. */
+/*
+ * Checks that the owner of a released epoch has a closed gate. A leader must close its gate and
+ * record that in its slot before it releases the epoch (rule RELEASE).
+ */
 static void verify_released_gate(struct volume_check *w)
 {
 	uint32_t owner = w->epoch.owner;
@@ -163,13 +182,12 @@ static void verify_released_gate(struct volume_check *w)
 	    !rf_bit_get(w->slot[owner].gate_open, w->volume))
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "the next leader will not wait: stop ringfenced on that node before "
-		    "anybody else leads, and report it",
-		    "says released, but the slot of its owner, node %u, says its gate is open",
+		    "The next leader will not wait for this node's writes. Stop ringfenced on "
+		    "that node before another node becomes leader, and report this as a bug.",
+		    "The epoch is released, but the slot of its owner, node %u, shows an open "
+		    "gate.",
 		    owner);
 }
-
-/* ---- slots ---- */
 
 static void verify_unique_incarnations(struct volume_check *w)
 {
@@ -185,13 +203,12 @@ static void verify_unique_incarnations(struct volume_check *w)
 			    w->slot[i].incarnation != w->slot[j].incarnation)
 				continue;
 			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-				    "a daemon wrote two slots, or a memory image was "
-				    "cloned: restart ringfenced on both",
-				    "has the incarnation of node %u", j);
+				    "One daemon wrote two slots, or a running virtual machine "
+				    "was cloned. Restart ringfenced on both nodes.",
+				    "The slot has the same incarnation as the slot of node %u.",
+				    j);
 		}
 }
-
-/* ---- history and state ---- */
 
 static void verify_history_entry(struct volume_check *w, const struct record *r,
 				 const struct rf_history *h)
@@ -200,23 +217,26 @@ static void verify_history_entry(struct volume_check *w, const struct record *r,
 		return;
 	if (h->epoch % w->set->area.super.history != r->index) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
-			    "only the past is affected; report it", "holds epoch %" PRIu64,
+			    "Only the history is affected. Report this as a bug.",
+			    "The history entry for epoch %" PRIu64
+			    " is at the wrong position in the ring.",
 			    h->epoch);
 	} else if (w->is_epoch_readable && h->epoch > w->highest_epoch) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
-			    "the claim region is older than the history: was it restored "
-			    "from a snapshot? Epochs would be used twice: stop all nodes, "
-			    "then `ringfence repair --all-stopped`",
-			    "tells of epoch %" PRIu64
-			    ", the claim region knows none above %" PRIu64,
+			    "The claim region is older than the history and may have been "
+			    "restored from a snapshot. Epochs would be reused. Stop ringfenced "
+			    "on all nodes, then run `ringfence repair --all-stopped`.",
+			    "The history entry contains epoch %" PRIu64
+			    ", but the highest epoch in the claim region is %" PRIu64 ".",
 			    h->epoch, w->highest_epoch);
 	} else if (w->is_epoch_readable && h->epoch == w->epoch.epoch &&
 		   (h->owner != w->epoch.owner || h->incarnation != w->epoch.incarnation)) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
-			    "an epoch must have one owner for ever: stop all nodes, keep "
-			    "an image of the area and report it",
-			    "says node %u led epoch %" PRIu64
-			    ", the epoch sector names node %u",
+			    "An epoch with two owners can cause a split brain. Stop ringfenced "
+			    "on all nodes, save the area with `ringfence image`, and report "
+			    "this as a bug.",
+			    "The history entry shows that node %u led epoch %" PRIu64
+			    ", but the epoch sector assigns that epoch to node %u.",
 			    h->owner, h->epoch, w->epoch.owner);
 	}
 }
@@ -247,15 +267,13 @@ static void verify_state_epoch(struct volume_check *w, uint32_t node, uint32_t h
 	    st.epoch <= w->highest_epoch)
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "the claim region is older than the state: was it restored from a "
-		    "snapshot? Epochs would be used twice: stop all nodes, then "
-		    "`ringfence repair --all-stopped`",
-		    "was committed in epoch %" PRIu64
-		    ", the claim region knows none above %" PRIu64,
+		    "The claim region is older than the state and may have been restored from "
+		    "a snapshot. Epochs would be reused. Stop ringfenced on all nodes, then "
+		    "run `ringfence repair --all-stopped`.",
+		    "The state was committed in epoch %" PRIu64
+		    ", but the highest epoch in the claim region is %" PRIu64 ".",
 		    st.epoch, w->highest_epoch);
 }
-
-/* ---- descriptors ---- */
 
 static void verify_data_range(struct volume_check *w, const struct record *r,
 			      const struct rf_volume_desc *d)
@@ -269,8 +287,10 @@ static void verify_data_range(struct volume_check *w, const struct record *r,
 		return;
 	if (end < d->data_offset_bytes || (d->data_offset_bytes < to && end > from)) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
-			    "do not use this volume: format anew",
-			    "data from byte %" PRIu64 " to %" PRIu64 " overlaps the area",
+			    "Do not use this volume, because its writes would corrupt the "
+			    "quorum area. Reformat the area.",
+			    "The volume data from byte %" PRIu64 " to %" PRIu64
+			    " overlaps the quorum area.",
 			    d->data_offset_bytes, end);
 	}
 }
@@ -288,12 +308,12 @@ static void verify_volume_descriptor(struct volume_check *w, char (*names)[RF_NA
 	verify_data_range(w, &r, &d);
 	for (v = 0; v < w->volume; v++)
 		if (!strcmp(names[v], d.name)) {
-			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r, "format anew",
-				    "has the name of volume %u, '%s'", v, d.name);
+			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
+				    "Volume names must be unique. Reformat the quorum area.",
+				    "The volume has the same name as volume %u, '%s'.", v,
+				    d.name);
 		}
 }
-
-/* ---- all ---- */
 
 static void verify_volume(struct volume_check *w)
 {
