@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The values and rules of daemon/lib/format/timing.h as texts. */
+/* Formats the timing values and constraints of daemon/lib/format/timing.h as text. */
 #include <stdio.h>
 
 #include "timing_text.h"

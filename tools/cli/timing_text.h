@@ -1,27 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The values and rules of daemon/lib/format/timing.h as texts. */
+/* Formats the timing values and constraints of daemon/lib/format/timing.h as text. */
 #ifndef RF_TOOLS_CLI_TIMING_TEXT_H
 #define RF_TOOLS_CLI_TIMING_TEXT_H
 
 #include "daemon/lib/format/timing.h"
 
-/* Value, member and JSON key, option of `format`, name, symbol, meaning. */
-#define TIMING_TIMES(X)                                                                 \
-	X(RF_HEARTBEAT, heartbeat_ms, "heartbeat", "heartbeat", "HB ",                  \
-	  "between two slot writes")                                                    \
-	X(RF_SUSPECT, suspect_ms, "suspect", "suspect", "S ",                           \
-	  "silence after which a leader is suspected")                                  \
-	X(RF_LEASE, lease_ms, "lease", "lease", "L ", "right to write after a renewal") \
-	X(RF_GRACE, grace_ms, "grace", "grace", "G ",                                   \
-	  "longest flight of a write below a gate")                                     \
-	X(RF_HOLD, hold_ms, "hold", "hold", "",                                         \
-	  "writes wait after the deadline for a late renewal")                          \
-	X(RF_ISOLATION, isolation_ms, "isolation", "isolation", "",                     \
-	  "a cut-off leader waits before it resigns")                                   \
-	X(RF_SLOT_TIMEOUT, slot_timeout_ms, "slot-timeout", "slot timeout", "",         \
-	  "a slot not left cleanly is watched")                                         \
-	X(RF_INFLIGHT, inflight_ms, "in-flight", "in-flight", "",                       \
-	  "longest flight of a write of a dead daemon")
+/*
+ * Each row defines one timing: its enum value, its structure member and JSON key, its option of
+ * `ringfence format`, its display name, its symbol and its description.
+ */
+#define TIMING_TIMES(X)                                                                    \
+	X(RF_HEARTBEAT, heartbeat_ms, "heartbeat", "heartbeat", "HB ",                     \
+	  "interval between a node's disk heartbeats")                                     \
+	X(RF_SUSPECT, suspect_ms, "suspect", "suspect", "S ",                              \
+	  "time without heartbeats before a leader is suspected")                          \
+	X(RF_LEASE, lease_ms, "lease", "lease", "L ",                                      \
+	  "time for which a leader may write after a renewal")                             \
+	X(RF_GRACE, grace_ms, "grace", "grace", "G ",                                      \
+	  "maximum time for writes to drain after a gate closes")                          \
+	X(RF_HOLD, hold_ms, "hold", "hold", "",                                            \
+	  "time for which writes wait for a late lease renewal")                           \
+	X(RF_ISOLATION, isolation_ms, "isolation", "isolation", "",                        \
+	  "time before an isolated leader resigns")                                        \
+	X(RF_SLOT_TIMEOUT, slot_timeout_ms, "slot-timeout", "slot timeout", "",            \
+	  "time for which a node monitors a slot that was not released before reusing it") \
+	X(RF_INFLIGHT, inflight_ms, "in-flight", "in-flight", "",                          \
+	  "maximum time for which a crashed daemon's writes stay in flight")
 
 struct timing_parameter {
 	const char *key, *option, *name, *symbol, *meaning;
@@ -30,8 +34,10 @@ extern const struct timing_parameter timing_parameters[RF_DRIFT];
 
 #define TIMING_TEXT_BYTES 160
 
-/* A rule with the values filled in, or in words alone where t is NULL.
- * r_us: worst measured round trip, 0 = unknown. */
+/*
+ * Formats a timing constraint with the values of `t`, or with names only if `t` is NULL. `r_us`
+ * is the worst measured disk round-trip time, or 0 if it is unknown.
+ */
 void timing_format_rule(char text[TIMING_TEXT_BYTES], enum rf_timing_rule rule,
 			const struct rf_timing *t, uint32_t r_us);
 

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence dump: what lies on the disk, record by record, whatever its state.
- *
- * Exit codes: 0 all that was asked for is readable, 65 some record is damaged
- * (and shown), 74/77 the device could not be read, 2 not ours.
+ * Implements `ringfence dump`, which prints every record of a quorum area, including corrupt
+ * records.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,15 +17,14 @@ static bool show_hex, show_unused;
 
 static const struct opt opts[] = {
 	{"record", "KIND",
-	 "superblock, slots, mailbox, claims, state, history or all (default)", OPT_TEXT,
-	 &record_filter, NULL},
-	{"hex", NULL, "every byte, each field named", OPT_FLAG, &show_hex, NULL},
-	{"unused", NULL, "also state and history records that were never used", OPT_FLAG,
+	 "Show only superblock, slots, mailbox, claims, state or history records; default all",
+	 OPT_TEXT, &record_filter, NULL},
+	{"hex", NULL, "Show the offset, name and raw bytes of each field", OPT_FLAG, &show_hex,
+	 NULL},
+	{"unused", NULL, "Also show state and history records that were never used", OPT_FLAG,
 	 &show_unused, NULL},
 	{0},
 };
-
-/* ---- which records ---- */
 
 static unsigned parse_record_filter(void)
 {
@@ -51,7 +48,10 @@ static unsigned parse_record_filter(void)
 	return 0;
 }
 
-/* Hundreds of empty rings and states would hide what matters. */
+/*
+ * Returns true for a state or history record that was never used. These records are hidden by
+ * default, because hundreds of them would obscure the useful output.
+ */
 static bool is_unused_record(const struct record *r, const struct merged_record *m)
 {
 	if (m->newest < 0 || m->copies_differ || show_unused)
@@ -62,9 +62,10 @@ static bool is_unused_record(const struct record *r, const struct merged_record 
 	       !rf_get64(((const struct rf_disk_history *)m->raw)->epoch);
 }
 
-/* ---- text ---- */
-
-/* A slot has room for six prevotes; those without a candidate say nothing. */
+/*
+ * Returns true if the field belongs to one of a slot's six prevote grants and that grant has no
+ * candidate.
+ */
 static bool is_empty_grant(const struct rf_field *f, const void *raw)
 {
 	const struct rf_disk_slot *s = raw;
@@ -116,8 +117,6 @@ static void print_record_text(const struct disk_set *set, const struct record *r
 		print_record_fields(rf_fields(r->kind), m->raw);
 }
 
-/* ---- hex ---- */
-
 static void print_hex_field(const struct rf_field *f, const uint8_t *raw)
 {
 	char text[FIELD_TEXT_BYTES];
@@ -165,8 +164,6 @@ static void print_record_hex(const struct disk_set *set, const struct record *r,
 	print_hex_fields(rf_fields(r->kind), m->raw);
 	print_hex_field(&rf_field_crc, m->raw);
 }
-
-/* ---- JSON ---- */
 
 static void add_record_copies(struct json_object *o, const struct disk_set *set,
 			      const struct merged_record *m)
@@ -224,8 +221,6 @@ static void add_record_json(struct json_object *a, const struct disk_set *set,
 			field_add_json(fields, f, m->raw);
 }
 
-/* ---- all ---- */
-
 static void output_record(struct json_object *a, const struct disk_set *set,
 			  const struct record *r, const struct merged_record *m)
 {
@@ -271,8 +266,8 @@ static int dump_records(const struct disk_set *set, unsigned kinds)
 		out_print(doc);
 	if (bad)
 		return fail(RF_EXIT_BAD_DATA,
-			    "%" PRIu64
-			    " records are unreadable: `ringfence verify` says what to do",
+			    "%" PRIu64 " records are corrupt or unreadable. Run `ringfence "
+				       "verify` for repair instructions.",
 			    bad);
 	return 0;
 }
@@ -285,8 +280,8 @@ static int run_dump(int argc, char **argv)
 
 	if (!kinds)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "--record %s: wants superblock, slots, mailbox, claims, state, "
-			    "history or all",
+			    "--record %s: Invalid record type. Use superblock, slots, mailbox, "
+			    "claims, state, history or all.",
 			    record_filter);
 	rc = disk_set_open_available(&set, argc, argv);
 	if (!rc)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence probe: is there an area on this device? Quick; made for udev. */
+/*
+ * Implements `ringfence probe`, which quickly checks a device for a quorum area. It is designed
+ * for udev rules.
+ */
 #include <blkid.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -14,12 +17,15 @@
 static bool export_wanted;
 
 static const struct opt opts[] = {
-	{"export", NULL, "KEY=value lines for udev", OPT_FLAG, &export_wanted, NULL},
+	{"export", NULL, "Print KEY=value lines for udev", OPT_FLAG, &export_wanted, NULL},
 	{0},
 };
 
-/* udev reads these; nothing in a value needs quoting: names are checked by the
- * decoder, the rest is ours. Spaces would end a value, so they become '_'. */
+/*
+ * Prints one property for udev. Whitespace and quotes would end the value, so they are replaced
+ * with '_'. No other escaping is needed, because the decoder validates names and this program
+ * generates all other values.
+ */
 static void print_udev_property(const char *key, const char *value)
 {
 	printf("%s=", key);
@@ -87,7 +93,9 @@ static void print_probe_result(const struct disk *d)
 		       "at byte %" PRIu64 "%s\n",
 		       d->path, s->cluster_name, s->disk_index + 1, s->disk_count, s->id.nodes,
 		       s->volumes, d->base_bytes,
-		       d->found == FOUND_COPY ? " (superblock damaged, copy good)" : "");
+		       d->found == FOUND_COPY
+			       ? " (one superblock is corrupt, the other is valid)"
+			       : "");
 }
 
 static int report_probe_result(const struct disk *d)
@@ -98,19 +106,25 @@ static int report_probe_result(const struct disk *d)
 		print_probe_result(d);
 		return 0;
 	case FOUND_DAMAGED:
-		return fail(RF_EXIT_BAD_DATA, "%s: superblock at byte %" PRIu64 " is %s",
+		return fail(RF_EXIT_BAD_DATA,
+			    "%s: The superblock at byte %" PRIu64
+			    " is invalid: %s. Run `ringfence verify` on the device.",
 			    d->path, d->verdict_at_bytes, record_verdict_text(d->verdict));
 	case FOUND_NOTHING:
 		break;
 	}
 	if (!export_wanted)
-		note("%s: not ours: no ringfence area at its start or end", d->path);
+		note("%s: No ringfence quorum area was found at the start or end of the "
+		     "device.",
+		     d->path);
 	return RF_EXIT_BAD_VALUE;
 }
 
-/* ---- the superblock at the start is lost ---- */
-
-/* Nothing else was put there since: who formats anew leaves what lies behind his own. */
+/*
+ * Returns true if libblkid finds no filesystem or partition table on the device. Reformatting a
+ * device can leave old ringfence records behind, and these must not be reported as a quorum
+ * area.
+ */
 static bool has_no_other_signature(const char *path)
 {
 	blkid_probe pr = blkid_new_probe_from_filename(path);
@@ -120,12 +134,19 @@ static bool has_no_other_signature(const char *path)
 		return false;
 	blkid_probe_enable_superblocks(pr, 1);
 	blkid_probe_enable_partitions(pr, 1);
-	nothing = blkid_do_safeprobe(pr) == 1; /* 0: something, below 0: in doubt */
+	/*
+	 * blkid_do_safeprobe() returns 1 if it finds no signature, 0 if it finds one, and a
+	 * negative value if the result is uncertain.
+	 */
+	nothing = blkid_do_safeprobe(pr) == 1;
 	blkid_free_probe(pr);
 	return nothing;
 }
 
-/* The records behind it are there still: few reads, for udev asks of every device. */
+/*
+ * Returns true if ringfence records follow a lost primary superblock. The check uses few reads,
+ * because udev probes every device.
+ */
 static bool has_orphaned_records(struct disk *d)
 {
 	struct rf_disk_header *h = disk_alloc_buffer(RF_STRIDE_MIN);
@@ -149,7 +170,7 @@ static int run_probe(int argc, char **argv)
 		return rc;
 	rc = disk_locate(&d, false);
 	if (!rc && d.found == FOUND_NOTHING && has_orphaned_records(&d))
-		rc = disk_locate(&d, true); /* its copy is somewhere */
+		rc = disk_locate(&d, true); /* Search the device for the backup superblock. */
 	if (!rc)
 		rc = report_probe_result(&d);
 	disk_close(&d);

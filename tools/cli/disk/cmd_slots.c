@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence slots: who uses which node id, as the disk says; no daemon needed. */
+/*
+ * Implements `ringfence slots`, which reads from the quorum disks which host uses each node ID.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -12,7 +14,7 @@
 static bool show_all;
 
 static const struct opt opts[] = {
-	{"all", NULL, "also slots that were never used", OPT_FLAG, &show_all, NULL},
+	{"all", NULL, "Also show slots that were never used", OPT_FLAG, &show_all, NULL},
 	{0},
 };
 
@@ -33,7 +35,7 @@ static const struct out_col cols[] = {
 	{"ORDER", "order", 0, 0},
 };
 
-/* Every key, also for a slot that cannot be read. */
+/* Adds the JSON keys for an unreadable slot, so that every row has the same keys. */
 static void add_unreadable_slot(struct json_object *o, const char *why)
 {
 	static const char *const keys[] = {"host",       "incarnation_hex", "written_unix_ms",
@@ -51,7 +53,10 @@ static void add_unreadable_slot(struct json_object *o, const char *why)
 		out_null(o, keys[i]);
 }
 
-/* What binds this host, for each volume; and each word once, for people. */
+/*
+ * Adds the node's fence type for each volume as "fences", and a list without duplicates for the
+ * table as "fence".
+ */
 static void add_slot_fences(struct json_object *o, const struct rf_slot *s, uint32_t volumes)
 {
 	struct json_object *a = out_array(o, "fences");
@@ -96,7 +101,10 @@ static void add_slot_fields(struct json_object *o, const struct rf_slot *s,
 	out_text(o, "health", format_health_flags(buf, s->health));
 }
 
-/* slot: NULL = unreadable */
+/*
+ * Adds the stop request in the node's mailbox to the row. `slot` is NULL if the node's slot is
+ * unreadable.
+ */
 static void add_stop_request_state(struct json_object *o, struct merge_reader *g,
 				   const struct disk_set *set, uint32_t node,
 				   const struct rf_slot *slot)
@@ -111,7 +119,10 @@ static void add_stop_request_state(struct json_object *o, struct merge_reader *g
 						 : box.order));
 }
 
-/* "0:vol0", for people: a number alone is taken for a count. */
+/*
+ * Adds a list of volumes in the form "0:vol0", because readers would mistake a bare number for
+ * a count.
+ */
 static void add_volume_names(struct json_object *o, const char *key, const struct disk_set *set,
 			     const uint8_t *map)
 {
@@ -177,7 +188,11 @@ static int list_slots(const struct disk_set *set)
 		out_table(a, cols, OUT_COLUMN_COUNT(cols));
 		json_object_put(doc);
 	}
-	return bad ? fail(RF_EXIT_BAD_DATA, "%u slots are unreadable", bad) : 0;
+	return bad ? fail(RF_EXIT_BAD_DATA,
+			  "%u slots are corrupt or unreadable. Run `ringfence verify` for "
+			  "repair instructions.",
+			  bad)
+		   : 0;
 }
 
 static int run_slots(int argc, char **argv)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence watch: slots, gates, claims and latencies as they change, from the disks alone.
- * One thread reads, another one shows: a disk that hangs is shown as such, and q works.
+ * Implements `ringfence watch`, a live view of the slots, gates, claims and latencies on the
+ * quorum disks. A separate thread reads the disks, so the display and the keys keep working
+ * while a disk hangs.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -25,11 +26,12 @@ static bool once;
 static const char *sort_key = "node";
 
 static const struct opt opts[] = {
-	{"interval", "TIME", "between two pictures, 100ms to 1min; default 1s", OPT_SEC,
+	{"interval", "TIME", "Set the refresh interval, 100ms to 1min; default 1s", OPT_SEC,
 	 &interval_ms, NULL},
-	{"sort", "KEY", "nodes by node, age, worst or host", OPT_TEXT, &sort_key, NULL},
-	{"once", NULL, "readings for one interval, then one picture; no terminal needed",
-	 OPT_FLAG, &once, NULL},
+	{"sort", "KEY", "Sort the nodes by node, age, worst or host", OPT_TEXT, &sort_key,
+	 NULL},
+	{"once", NULL, "Read the disks for one interval, print the result and exit", OPT_FLAG,
+	 &once, NULL},
 	{0},
 };
 
@@ -42,9 +44,10 @@ static struct {
 	unsigned top;
 } view;
 
-/* ---- reading ---- */
-
-/* A node is seen at most a heartbeat late. */
+/*
+ * Returns the time between disk reads, which is the heartbeat interval (at least 100 ms) or the
+ * refresh interval, whichever is shorter.
+ */
 static uint32_t sample_interval_ms(void)
 {
 	uint32_t ms = view.w.set->area.super.timing.heartbeat_ms;
@@ -63,7 +66,10 @@ static void *run_reader_thread(void *arg)
 	return arg;
 }
 
-/* Signals belong to the thread that shows: it puts the terminal back. */
+/*
+ * Starts the thread that reads the disks. It blocks all signals, because the display thread
+ * must handle them to restore the terminal. Returns an exit code.
+ */
 static int start_reader_thread(void)
 {
 	sigset_t all, before;
@@ -73,7 +79,9 @@ static int start_reader_thread(void)
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	errno = pthread_create(&t, NULL, run_reader_thread, NULL);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return errno ? fail(RF_EXIT_AGAIN, "no thread: %m") : 0;
+	return errno ? fail(RF_EXIT_AGAIN,
+			    "Failed to start the thread that reads the quorum disks: %m")
+		     : 0;
 }
 
 static struct json_object *build_watch_snapshot(void)
@@ -89,39 +97,39 @@ static struct json_object *build_watch_snapshot(void)
 	return doc;
 }
 
-/* ---- terminal ---- */
-
 static const char help_text[] =
 	"\n"
-	"  q          end                      s  next order of the nodes (node, age, worst, "
-	"host)\n"
-	"  h or ?     this, or not             r  order reversed\n"
-	"  + and -    interval                 space  now\n"
-	"  j and k    down and up, and arrows\n"
+	"  q        Quit                        s      Select the next sort order\n"
+	"  h or ?   Show or hide this help      r      Reverse the sort order\n"
+	"  + or -   Double or halve interval    space  Refresh now\n"
+	"  j or k   Scroll down or up (also with the arrow keys)\n"
 	"\n"
-	"  AGE    since the slot changed, as seen from here; a node is silent after the "
-	"suspect\n"
-	"         time, and its gate may still be open: GATES is what it said last\n"
-	"  BEAT   between its last two writes     CLAIM  is anybody claiming the next epoch\n"
-	"  WRITE, READ, WORST  latencies of the disk, as the node measured them\n";
+	"  AGE      Time since this host saw the node's slot change\n"
+	"  BEAT     Time between the node's last two disk heartbeats\n"
+	"  GATES    Gates last reported open; a silent node's gates may still be open\n"
+	"  CLAIM    Whether a node is claiming the next epoch\n"
+	"  WRITE, READ, WORST  Quorum disk latencies that the node measured\n";
 
 static void print_watch_header(struct json_object *doc)
 {
 	int64_t waiting = json_object_get_int64(json_object_object_get(doc, "waiting_ms"));
 	char buf[64];
 
-	printf("%s  %s  every %u ms  by %s%s  reading took %.1f ms, at worst %.1f ms",
+	printf("%s  %s  every %u ms  by %s%s  last read %.1f ms, worst %.1f ms",
 	       json_object_get_string(json_object_object_get(doc, "cluster")),
 	       out_value(json_object_object_get(doc, "unix_ms"), OUT_TIME, buf, sizeof(buf)),
 	       interval_ms, sort_names[view.sort], view.reverse ? " reversed" : "",
 	       json_object_get_double(json_object_object_get(doc, "reading_us")) / 1000,
 	       json_object_get_double(json_object_object_get(doc, "worst_reading_us")) / 1000);
 	if (waiting > HUNG_MS)
-		printf("  THE DISK HAS NOT ANSWERED FOR %" PRId64 " ms", waiting);
+		printf("  A QUORUM DISK HAS NOT RESPONDED FOR %" PRId64 " ms", waiting);
 	puts(view.help ? "" : "  h: help");
 }
 
-/* All of it as one text, so that the screen is written in one go. */
+/*
+ * Renders the whole screen into one string, so that it can be drawn at once. The caller frees
+ * the string.
+ */
 static char *render_watch_text(struct json_object *doc)
 {
 	FILE *terminal = stdout;
@@ -168,7 +176,7 @@ static void halve_interval(void)
 	interval_ms = interval_ms < 2 * INTERVAL_MIN_MS ? INTERVAL_MIN_MS : interval_ms / 2;
 }
 
-/* false: it was the last one */
+/* Handles a key press. Returns false if the command must exit. */
 static bool handle_watch_key(int key)
 {
 	switch (key) {
@@ -206,19 +214,20 @@ static int watch_interactively(void)
 	int rc = start_reader_thread();
 
 	if (!rc && screen_begin())
-		rc = fail(RF_EXIT_IO, "the terminal cannot be set: %m");
+		rc = fail(RF_EXIT_IO, "Failed to configure the terminal: %m");
 	if (rc)
 		return rc;
 	do
 		draw_watch_screen();
 	while (handle_watch_key(screen_read_key(interval_ms)) && !ferror(stdout));
 	screen_end();
-	/* The reader may hang in a disk, with the files that run_watch() would close. */
+	/*
+	 * Exit without cleanup, because the reader thread may hang on a disk that run_watch()
+	 * would close.
+	 */
 	fflush(stdout);
 	_exit(ferror(stdout) ? RF_EXIT_IO : 0);
 }
-
-/* ---- no terminal ---- */
 
 static int watch_as_json_lines(void)
 {
@@ -257,18 +266,20 @@ static int check_watch_options(void)
 	unsigned i = 0;
 
 	if (interval_ms < INTERVAL_MIN_MS || interval_ms > INTERVAL_MAX_MS)
-		return fail(RF_EXIT_BAD_VALUE, "--interval: wants %u ms to 1 min",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--interval: The value is out of range. Use %u ms to 1 min.",
 			    INTERVAL_MIN_MS);
 	while (i <= SORT_LAST && strcmp(sort_names[i], sort_key))
 		i++;
 	if (i > SORT_LAST)
-		return fail(RF_EXIT_BAD_VALUE, "--sort %s: wants node, age, worst or host",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--sort %s: Invalid sort key. Use node, age, worst or host.",
 			    sort_key);
 	view.sort = (enum watch_sort)i;
 	if (!once && !tool.json && (!isatty(STDOUT_FILENO) || !isatty(STDIN_FILENO)))
 		return fail(RF_EXIT_USAGE,
-			    "this is no terminal: say --once for one picture, or "
-			    "--json for one object a line");
+			    "The live view requires a terminal. Use --once to print a single "
+			    "view, or --json to print one JSON object per line.");
 	return 0;
 }
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The newest committed state of a volume, over all nodes, halves and disks. */
+/*
+ * Finds the newest committed state of a volume among the state records of all nodes on all
+ * quorum disks.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +16,8 @@ static int find_volume_number(const struct disk_set *set, const char *volume, ui
 	return disk_set_find_volume(set, volume, &d, number)
 		       ? 0
 		       : fail(RF_EXIT_NO_SUCH,
-			      "%s: no volume of this name in the area: see ringfence dump "
-			      "--record superblock",
+			      "%s: The quorum area has no volume of this name. Run `ringfence "
+			      "dump --record superblock DEVICE` to list the volumes.",
 			      volume);
 }
 
@@ -40,8 +43,13 @@ static int read_state_records(struct committed_state *k, const struct disk_set *
 		}
 	free(half);
 	if (unread)
-		note("%u state records could not be read: a newer one may be there", unread);
-	return unread && !k->newest.node ? fail(RF_EXIT_IO, "no state record can be read") : 0;
+		note("Failed to read %u state records. A newer committed state may exist in "
+		     "these records.",
+		     unread);
+	return unread && !k->newest.node
+		       ? fail(RF_EXIT_IO, "Failed to read the committed state from the quorum "
+					  "disks. Check the disks with `ringfence verify`.")
+		       : 0;
 }
 
 static int load_committed_state(struct committed_state *k, const struct disk_set *set,
@@ -59,9 +67,12 @@ static int load_committed_state(struct committed_state *k, const struct disk_set
 	rc = rf_blob_decode(&k->blob, k->newest.payload, k->newest.bytes);
 	if (rc == -EPROTONOSUPPORT)
 		return fail(RF_EXIT_BAD_DATA,
-			    "%s: a newer version of ringfence wrote this state: use its tool",
+			    "%s: The committed state was written by a newer version of "
+			    "ringfence. Use that version to read it.",
 			    volume);
-	return rc ? fail(RF_EXIT_BAD_DATA, "%s: the state is not one of ringfence: see dump",
+	return rc ? fail(RF_EXIT_BAD_DATA,
+			 "%s: The committed state has an invalid format. Run `ringfence dump "
+			 "--record state DEVICE` to inspect its records.",
 			 volume)
 		  : 0;
 }
@@ -74,7 +85,8 @@ int committed_state_read(struct committed_state *k, const struct opt_list *devic
 
 	memset(k, 0, sizeof(*k));
 	if (devices->count > RF_DISKS_MAX)
-		return fail(RF_EXIT_BAD_VALUE, "--device: an area has at most %u disks",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--device: Too many devices. A quorum area has at most %u disks.",
 			    RF_DISKS_MAX);
 	rc = disk_set_open_available(&set, (int)devices->count, (char **)devices->item);
 	if (!rc)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a leader keeps, as it lies on the quorum disks: no daemon needed. */
+/*
+ * Reads the state that a leader has committed directly from the quorum disks, without a daemon.
+ */
 #ifndef RF_TOOLS_CLI_DISK_COMMITTED_STATE_H
 #define RF_TOOLS_CLI_DISK_COMMITTED_STATE_H
 
@@ -9,14 +11,17 @@
 #include "tools/common/tool.h"
 
 struct committed_state {
-	struct rf_newest_state newest; /* node 0: nothing was ever committed */
-	struct rf_blob blob;           /* points into it */
+	/* The newest state record. Its node is 0 if no state was ever committed. */
+	struct rf_newest_state newest;
+	/* The decoded state, which points into newest.payload. */
+	struct rf_blob blob;
 };
 
 /*
- * The newest state of a volume on the quorum disks named with --device. It may be one that its
- * leader has not acknowledged. Exit code; says why: as disk_set_open(), 105 no such volume, 65
- * not understood. Free it in any case.
+ * Reads the newest state of a volume from the given quorum disks. The leader may not have
+ * acknowledged that state yet. Prints any error and returns an exit code: the codes of
+ * disk_set_open(), 105 for an unknown volume, or 65 for an invalid state. Always call
+ * committed_state_free() afterwards.
  */
 int committed_state_read(struct committed_state *state, const struct opt_list *devices,
 			 const char *volume);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Devices and images: opening, reading, measuring. */
+/* Opens, reads and writes block devices and image files, and measures their read latency. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -18,7 +18,8 @@
 #include "ringfence/error.h"
 #include "tools/common/tool.h"
 
-#define FILE_SECTOR 4096u /* an image may end up on any device: assume the largest */
+/* Image files use 4 KiB sectors, because an image may later be copied to any device. */
+#define FILE_SECTOR 4096u
 
 static size_t round_up(size_t bytes, uint32_t to)
 {
@@ -29,24 +30,27 @@ void *disk_alloc_buffer(size_t bytes)
 {
 	void *p;
 
-	/* A record is read and written in whole sectors, which may be of any size
-	 * up to a stride's largest: there is always room for one. */
+	/*
+	 * Records are transferred in whole sectors, so the buffer must hold at least one sector
+	 * of the largest supported size.
+	 */
 	bytes = round_up(bytes, RF_STRIDE_MAX);
 	if (posix_memalign(&p, RF_STRIDE_MAX, bytes))
-		exit(fail(RF_EXIT_AGAIN, "out of memory (%zu bytes)", bytes));
+		exit(fail(RF_EXIT_AGAIN,
+			  "Failed to allocate an I/O buffer of %zu bytes: Cannot allocate "
+			  "memory.",
+			  bytes));
 	return memset(p, 0, bytes);
 }
-
-/* ---- opening ---- */
 
 static int fail_disk_open(const char *path)
 {
 	if (errno == EACCES || errno == EPERM)
 		return fail(RF_EXIT_PERMISSION,
-			    "%s: may not be opened (%m): run as root or a member of the disk's "
-			    "group",
+			    "%s: Failed to open the device: %m. Run the command as root or as "
+			    "a member of the device's group.",
 			    path);
-	return fail(RF_EXIT_IO, "%s: cannot be opened: %m", path);
+	return fail(RF_EXIT_IO, "%s: Failed to open the device: %m", path);
 }
 
 static int read_block_geometry(struct disk *d)
@@ -56,12 +60,14 @@ static int read_block_geometry(struct disk *d)
 
 	if (ioctl(d->fd, BLKGETSIZE64, &d->size_bytes) || ioctl(d->fd, BLKSSZGET, &logical) ||
 	    ioctl(d->fd, BLKPBSZGET, &physical))
-		return fail(RF_EXIT_IO, "%s: size cannot be read: %m", d->path);
+		return fail(RF_EXIT_IO, "%s: Failed to read the device size: %m", d->path);
 	d->is_block_device = true;
 	d->logical_bytes = (uint32_t)logical;
 	d->physical_bytes = physical;
 	if (d->logical_bytes < RF_RECORD_BYTES || d->logical_bytes > RF_STRIDE_MAX)
-		return fail(RF_EXIT_IO, "%s: sectors of %u bytes are not supported (%u to %u)",
+		return fail(RF_EXIT_IO,
+			    "%s: The sector size of %u bytes is not supported. Use a device "
+			    "with sectors of %u to %u bytes.",
 			    d->path, d->logical_bytes, RF_RECORD_BYTES, RF_STRIDE_MAX);
 	rf_device_id(d->device_id, d->fd);
 	return 0;
@@ -77,7 +83,8 @@ static int set_file_geometry(struct disk *d, const struct stat *st)
 
 static int fail_not_a_disk(const char *path)
 {
-	return fail(RF_EXIT_IO, "%s: neither a block device nor an image file", path);
+	return fail(RF_EXIT_IO, "%s: The path is neither a block device nor an image file.",
+		    path);
 }
 
 static int read_disk_geometry(struct disk *d)
@@ -85,7 +92,7 @@ static int read_disk_geometry(struct disk *d)
 	struct stat st;
 
 	if (fstat(d->fd, &st))
-		return fail(RF_EXIT_IO, "%s: %m", d->path);
+		return fail(RF_EXIT_IO, "%s: Failed to determine the file type: %m", d->path);
 	if (S_ISBLK(st.st_mode))
 		return read_block_geometry(d);
 	if (S_ISREG(st.st_mode))
@@ -134,14 +141,15 @@ void disk_close(struct disk *d)
 	d->fd = -1;
 }
 
-/* ---- bytes ---- */
-
 static uint32_t io_unit_bytes(const struct disk *d)
 {
 	return d->is_direct_io ? d->logical_bytes : RF_RECORD_BYTES;
 }
 
-/* The last sectors of an odd-sized image cannot be read in whole units. */
+/*
+ * The read length is rounded up to whole sectors. A short read is accepted once it covers the
+ * requested bytes, because an image may end in a partial sector.
+ */
 int disk_read(const struct disk *d, void *buf, size_t bytes, uint64_t offset_bytes)
 {
 	size_t want = round_up(bytes, io_unit_bytes(d)), got = 0;
@@ -166,7 +174,7 @@ int disk_write(const struct disk *d, const void *buf, size_t bytes, uint64_t off
 {
 	size_t done = 0;
 
-	/* Rounding here would write over what stands behind. */
+	/* Reject an unaligned write, because rounding it up would overwrite adjacent data. */
 	if (offset_bytes % io_unit_bytes(d) || bytes % io_unit_bytes(d))
 		return -EINVAL;
 	if (offset_bytes > d->size_bytes || bytes > d->size_bytes - offset_bytes)
@@ -195,13 +203,14 @@ int disk_write_record(const struct disk *d, const struct record *r, const void *
 
 	if (bytes < io_unit_bytes(d))
 		bytes = io_unit_bytes(d);
-	/* The rest of the sector is the record's own: a stride is never smaller. */
+	/*
+	 * Padding the record to a full sector is safe only if the sector fits in the record's
+	 * stride.
+	 */
 	if (bytes > d->super.id.stride_bytes)
 		return -EINVAL;
 	return disk_write(d, buf, bytes, d->base_bytes + r->offset_bytes);
 }
-
-/* ---- what went wrong ---- */
 
 const char *disk_strerror(int error)
 {
@@ -219,14 +228,12 @@ int disk_fail_io(const struct disk *d, int error, const char *what, ...)
 	vsnprintf(text, sizeof(text), what, ap);
 	va_end(ap);
 	if (error == -EIO)
-		advice = ": the kernel's log says more";
+		advice = ". Check the kernel log for details.";
 	else if (error == -EPERM || error == -EROFS)
-		advice = ": the device is read-only";
+		advice = ". The device is read-only.";
 	return fail(error == -EPERM || error == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO,
 		    "%s: %s: %s%s", d->path, text, disk_strerror(error), advice);
 }
-
-/* ---- how long one round trip takes ---- */
 
 int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned count,
 			 uint32_t *worst_us)

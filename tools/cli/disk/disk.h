@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Devices, image files and snapshots: opening, reading, finding the area.
+ * Gives commands direct access to a quorum area on devices, image files and snapshots.
  *
- * The area is looked for at the start and at the end of the device;
- * if the superblock is unreadable its copy is searched for. Up to five disks of
- * one area form a set: records are merged, the newest readable one counts.
+ * The area is located at the start or the end of a device. If the primary superblock is
+ * unreadable, the backup is searched for. Up to five disks of one area form a set. When their
+ * copies of a record differ, the newest valid copy is used.
  */
 #ifndef RF_TOOLS_CLI_DISK_DISK_H
 #define RF_TOOLS_CLI_DISK_DISK_H
@@ -13,40 +13,57 @@
 #include "daemon/lib/area/records.h"
 
 enum locate_result {
-	FOUND_NOTHING = RF_LOCATE_NONE,    /* not ours: no superblock anywhere */
-	FOUND_GOOD = RF_LOCATE_PRIMARY,    /* superblock at its place */
-	FOUND_COPY = RF_LOCATE_BACKUP,     /* only one of superblock and copy is readable */
-	FOUND_DAMAGED = RF_LOCATE_CORRUPT, /* a superblock is there, none is readable */
+	FOUND_NOTHING = RF_LOCATE_NONE, /* The device has no ringfence superblock. */
+	FOUND_GOOD = RF_LOCATE_PRIMARY, /* A valid superblock is at the expected position. */
+	/* Only one of the primary and backup superblocks is valid. */
+	FOUND_COPY = RF_LOCATE_BACKUP,
+	/* The device has a superblock, but no copy of it is valid. */
+	FOUND_DAMAGED = RF_LOCATE_CORRUPT,
 };
 
-/* The relation of a device to the area of its set. Only members count toward a majority. */
+/*
+ * Describes how a device relates to the quorum area of its disk set. Only members count toward
+ * a majority.
+ */
 enum disk_role {
-	DISK_UNUSED, /* the device has not been added to an area */
+	DISK_UNUSED, /* The device has not been added to a quorum area. */
 	DISK_MEMBER,
-	DISK_FOREIGN,   /* the device holds another area */
-	DISK_DIFFERENT, /* settings such as the timings differ from those of the members */
-	DISK_DUPLICATE, /* another device of the set is the disk with this index */
-	DISK_REPLACED,  /* `ringfence repair --replace` has replaced this disk */
+	DISK_FOREIGN, /* The device holds a different quorum area. */
+	/*
+	 * The device's superblock has other settings, such as timings, than the member disks.
+	 */
+	DISK_DIFFERENT,
+	DISK_DUPLICATE, /* Another device in the set has the same quorum disk index. */
+	DISK_REPLACED,  /* `ringfence repair --replace` has replaced this disk. */
 };
 
-/* One device or image file, and the result of inspecting it. */
+/* Holds an open device or image file and the result of searching it for a quorum area. */
 struct disk {
 	const char *path;
 	int fd;
 	bool is_block_device, is_direct_io;
 	uint64_t size_bytes;
 	uint32_t logical_bytes, physical_bytes;
-	char device_id[RF_DEVICE_ID_BYTES]; /* WWID or serial, "" = has none */
+	/* The WWID or serial number of the device, or an empty string if it has none. */
+	char device_id[RF_DEVICE_ID_BYTES];
 
 	enum locate_result found;
-	struct rf_super super;          /* GOOD, COPY */
-	uint64_t base_bytes;            /* of stride 0 on this device, as found */
-	enum rf_record_verdict verdict; /* DAMAGED: why */
+	/* The decoded superblock. It is valid if `found` is FOUND_GOOD or FOUND_COPY. */
+	struct rf_super super;
+	/* The byte offset at which the quorum area was found on this device. */
+	uint64_t base_bytes;
+	/* The reason why the superblock is invalid, if `found` is FOUND_DAMAGED. */
+	enum rf_record_verdict verdict;
 	uint64_t verdict_at_bytes;
-	bool area_moved; /* the area that was found has moved to other disks */
+	/* True if `ringfence change` has moved the area from this device to other disks. */
+	bool area_moved;
 
-	enum disk_role role;      /* set by disk_set_add() */
-	const char *duplicate_of; /* DISK_DUPLICATE: the path of the other device */
+	/* disk_set_add() sets the role of the device in its disk set. */
+	enum disk_role role;
+	/*
+	 * For a DISK_DUPLICATE device, the path of the other device with the same disk index.
+	 */
+	const char *duplicate_of;
 };
 
 /*
@@ -56,45 +73,82 @@ struct disk {
  */
 struct disk_set {
 	struct rf_area area;
-	bool allow_moved;               /* disk_set_open_any() */
-	unsigned count;                 /* the number of devices, including non-members */
-	struct disk disk[RF_DISKS_MAX]; /* in the order of the command line */
+	/* True if the set accepts disks whose area has moved away (disk_set_open_any()). */
+	bool allow_moved;
+	/*
+	 * The number of devices in the set, including devices that are not members of the area.
+	 */
+	unsigned count;
+	/* The devices, in the order in which they were given on the command line. */
+	struct disk disk[RF_DISKS_MAX];
 };
 
 #define DISK_READ_MAX (1u << 20)
-#define DISK_BEYOND_END (-4096) /* no errno: the kernel has a use for each of them */
+/*
+ * The error code for a read beyond the end of a device. It is outside the errno range, because
+ * the kernel could return any errno for another reason.
+ */
+#define DISK_BEYOND_END (-4096)
 
-/* Memory for direct I/O, zeroed, room for a sector of any size; free() it. Ends the program
- * when there is none. */
+/*
+ * Returns a zeroed buffer for direct I/O that holds at least one sector of any supported size.
+ * The caller frees it with free(). The program exits if the allocation fails.
+ */
 void *disk_alloc_buffer(size_t bytes);
-/* Opens with `flags` (and O_DIRECT where it works). Exit code 0, 74 or 77; says why. */
+/*
+ * Opens a device or image file with `flags`, and with O_DIRECT where that is supported. Prints
+ * any error and returns exit code 0, 74 or 77.
+ */
 int disk_open(struct disk *d, const char *path, int flags);
-/* Opens it anew for writing, what was found stays; exclusive: nobody mounts it meanwhile.
- * Exit code 0, 74 or 77; says why. */
+/*
+ * Reopens a device for writing and keeps the located area. `exclusive` prevents the device from
+ * being mounted while it is open. Prints any error and returns exit code 0, 74 or 77.
+ */
 int disk_reopen_writable(struct disk *d, bool exclusive);
 void disk_close(struct disk *d);
-/* From the device's start. 0 or -errno; DISK_BEYOND_END beyond its end. Offset and
- * length are multiples of 512; buf is from disk_alloc_buffer(). */
+/*
+ * Reads from an absolute device offset into a buffer from disk_alloc_buffer(). The offset and
+ * the length must be multiples of 512. Returns 0, -errno or DISK_BEYOND_END.
+ */
 int disk_read(const struct disk *d, void *buf, size_t bytes, uint64_t offset_bytes);
-/* From the device's start. Whole sectors, else -EINVAL; buf is a disk_alloc_buffer(). Durable
- * when it returns. */
+/*
+ * Writes a buffer from disk_alloc_buffer() durably at an absolute device offset. Returns 0 or
+ * -errno, and -EINVAL if the range is not sector-aligned.
+ */
 int disk_write(const struct disk *d, const void *buf, size_t bytes, uint64_t offset_bytes);
-/* Where is the area? Exit code 0 or 74; says why. Sets found and the rest. deep:
- * when it is not at its place, search 64 MiB at either end for its copy. */
+/*
+ * Locates the quorum area on a device and stores the result in `d`. With `deep`, the first and
+ * last 64 MiB are searched for a backup superblock if necessary. Prints any I/O error and
+ * returns an exit code.
+ */
 int disk_locate(struct disk *d, bool deep);
-/* 0 when a superblock was found, else the exit code; says what is there. */
+/*
+ * Returns 0 if the device holds a usable superblock. Otherwise prints the reason and returns an
+ * exit code.
+ */
 int disk_check_usable(const struct disk *d);
-/* One record, RF_RECORD_BYTES, into buf (disk_alloc_buffer of a stride). 0 or -errno. */
+/*
+ * Reads the RF_RECORD_BYTES of one record into a buffer from disk_alloc_buffer(). Returns 0 or
+ * -errno.
+ */
 int disk_read_record(const struct disk *d, const struct record *r, void *buf);
-/* Writes one record at its place in the area, in whole sectors. buf: a disk_alloc_buffer() of a
- * stride, the record in front, zeros behind. Durable. 0 or -errno. */
+/*
+ * Writes one record durably, in whole sectors. `buf` is a stride-sized buffer from
+ * disk_alloc_buffer() that contains the record followed by zeros. Returns 0 or -errno.
+ */
 int disk_write_record(const struct disk *d, const struct record *r, const void *buf);
-/* Says which access failed, why, and what to do. Exit code. `what` names record and place. */
+/*
+ * Prints an I/O error with its cause and advice, and returns the exit code. The format string
+ * `what` describes the operation that failed.
+ */
 int disk_fail_io(const struct disk *d, int error, const char *what, ...)
 	__attribute__((format(printf, 3, 4)));
-/* -errno of an access in words. */
+/* Returns the text for a negative errno or for DISK_BEYOND_END. */
 const char *disk_strerror(int error);
-/* Worst of `count` reads of a sector at offset, in microseconds. */
+/*
+ * Reads one sector `count` times and stores the highest latency in microseconds. Returns 0 or
+ * the error of disk_read().
+ */
 int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned count,
 			 uint32_t *worst_us);
 
@@ -103,7 +157,7 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
  * all devices. Return false if the device holds another area. The caller must then close it.
  */
 bool disk_set_add(struct disk_set *set);
-/* Return the number of members. */
+/* Returns the number of devices in the set that are members of the quorum area. */
 static inline unsigned disk_set_count_members(const struct disk_set *set)
 {
 	return (unsigned)__builtin_popcount(set->area.present);
@@ -118,66 +172,88 @@ static inline uint32_t disk_member_bit(const struct disk *d)
 {
 	return d->role == DISK_MEMBER ? 1u << d->super.disk_index : 0;
 }
-/* Return a clause that explains a role, for use after "because". */
+/* Returns a clause that explains a disk role, for use after "because" in a message. */
 const char *disk_role_text(enum disk_role role);
 /* Return the first device with the role DISK_DUPLICATE, or NULL if there is none. */
 const struct disk *disk_set_find_duplicate(const struct disk_set *set);
 /*
- * Open and locate all. Exit code: 0, or RF_EXIT_IO, RF_EXIT_PERMISSION, when
- * nothing is ours RF_EXIT_BAD_VALUE, when no superblock is readable or the disks
- * are not of one area RF_EXIT_BAD_DATA; says why. set->count disks are open.
+ * Opens all devices and locates their quorum area. Prints any error and returns an exit code:
+ * 0, RF_EXIT_IO, RF_EXIT_PERMISSION, RF_EXIT_BAD_VALUE if a device has no area, or
+ * RF_EXIT_BAD_DATA if a device has no valid superblock or the devices hold different areas.
  */
 int disk_set_open(struct disk_set *set, int argc, char **argv);
-/* The same, and also disks that their area has left. */
+/* Works like disk_set_open(), but also accepts disks whose area has moved to other disks. */
 int disk_set_open_any(struct disk_set *set, int argc, char **argv);
-/* The same for whoever only reads: goes on with those that are there, if any is, and notes
- * what is missing. */
+/*
+ * Works like disk_set_open(), but skips unusable devices with a warning as long as one device
+ * is usable. This is intended for read-only commands.
+ */
 int disk_set_open_available(struct disk_set *set, int argc, char **argv);
 /* Return true if the device has a change record. */
 bool disk_has_change_record(const char *path);
-/* The disks that the area has now, where notices lead away from those given; else these. */
+/*
+ * Follows the change records on the given disks and returns the paths of the current quorum
+ * disks. Returns `paths` if no change record redirects to other disks.
+ */
 const char *const *disk_resolve_paths(const char *const *paths, unsigned *count);
-/* Exit code 75 while the area has a successor, or a predecessor that matters; says so. */
+/*
+ * Returns 0, or prints an error and returns exit code 75 while a `ringfence change` of the area
+ * is unfinished.
+ */
 int disk_set_check_no_change(const struct disk_set *set);
 /* Returns 0 if every write that has completed so far will survive a `change` of the area.
  * Otherwise prints an error and returns an exit code. Call it after a write, before reporting
  * success. */
 int disk_set_check_not_copied(const struct disk_set *set);
-/* Notes that what is given is no majority. */
+/* Prints a warning if the set contains less than a majority of the quorum disks. */
 void disk_set_warn_minority(const struct disk_set *set);
 /* Close the devices that are not members, and print a note for each. Call this before counting
  * writes toward a majority. */
 void disk_set_drop_nonmembers(struct disk_set *set);
 void disk_set_close(struct disk_set *set);
 
-#define RECORD_IO_ERROR 64 /* behind the verdicts of claim.h: could not be read */
+/*
+ * This extra record verdict means that the read failed. Its value is above all verdicts in
+ * claim.h.
+ */
+#define RECORD_IO_ERROR 64
 
 struct merged_record {
-	void *raw; /* newest readable copy, or of the first disk */
+	/* The newest valid copy of the record, or the first disk's copy if no copy is valid. */
+	void *raw;
 	unsigned verdict[RF_DISKS_MAX];
-	int error[RF_DISKS_MAX];    /* -errno with RECORD_IO_ERROR */
-	uint64_t seq[RF_DISKS_MAX]; /* 0 when unreadable */
-	int newest;                 /* disk of raw; -1: none is readable */
+	/* The -errno for each disk whose verdict is RECORD_IO_ERROR. */
+	int error[RF_DISKS_MAX];
+	/* The sequence number of the record on each disk, or 0 if that copy is invalid. */
+	uint64_t seq[RF_DISKS_MAX];
+	/* The index of the disk with the newest valid copy, or -1 if no copy is valid. */
+	int newest;
 	bool copies_differ;
 };
 
-/* Several records in one piece, as they lie on one disk. */
+/* Caches a range of adjacent records that was read from one disk in a single request. */
 struct readahead {
 	char *buf;
-	uint64_t at_bytes; /* from stride 0 */
+	/* The offset of the cached range from the start of the quorum area. */
+	uint64_t at_bytes;
 	size_t bytes;
-	bool is_valid; /* could be read as a whole */
+	bool is_valid; /* True if the whole cached range was read without an error. */
 };
 
-/* Buffers for one record of all disks; m->raw points into them. */
+/*
+ * Holds one record buffer per disk. The `raw` field of a merged_record points into these
+ * buffers.
+ */
 struct merge_reader {
 	void *buf[RF_DISKS_MAX];
 	uint64_t ahead_from, ahead_to;
 	struct readahead readahead[RF_DISKS_MAX];
 };
 void merge_init(struct merge_reader *g, const struct disk_set *set);
-/* The records of this part of the area (bytes from stride 0) will be read in the order of
- * the disk, each of them once: from now on they are read many at a time. */
+/*
+ * Enables readahead for a byte range, given as offsets from the start of the area. Use it when
+ * the records in that range will be read once each, in ascending order.
+ */
 void merge_set_readahead(struct merge_reader *g, uint64_t from_bytes, uint64_t to_bytes);
 void merge_free(struct merge_reader *g);
 void merge_read(struct merge_reader *g, const struct disk_set *set, const struct record *r,
@@ -186,20 +262,28 @@ void merge_read(struct merge_reader *g, const struct disk_set *set, const struct
 bool merge_has_majority(const struct disk_set *set, const struct merged_record *m);
 const char *merge_verdict_text(unsigned verdict, int error);
 
-/* The same, decoded: a twin of its kind (codec.h). False: no disk has a readable one. m may
- * be NULL. */
+/*
+ * Reads a record from all disks and decodes the newest valid copy into the structure for its
+ * kind (codec.h). `m` may be NULL. Returns false if no disk has a valid copy.
+ */
 bool merge_decode(struct merge_reader *g, const struct disk_set *set, const struct record *r,
 		  struct merged_record *m, void *decoded, size_t bytes);
 bool merge_read_slot(struct merge_reader *g, const struct disk_set *set, uint32_t node,
 		     struct merged_record *m, struct rf_slot *slot);
 bool merge_read_mailbox(struct merge_reader *g, const struct disk_set *set, uint32_t node,
 			struct rf_mailbox *box);
-/* The order that the node of this slot is under: one to an earlier incarnation has lapsed. */
+/*
+ * Returns the stop request that applies to the node in this slot. A request that was addressed
+ * to an earlier incarnation has expired and yields RF_ORDER_NONE.
+ */
 uint32_t merge_effective_order(const struct rf_mailbox *box, const struct rf_slot *slot);
-/* "volume N" when its record is unreadable. */
+/* Reads the name of a volume. The name is "volume N" if the volume descriptor is unreadable. */
 void merge_read_volume_name(struct merge_reader *g, const struct disk_set *set, uint32_t volume,
 			    char name[RF_NAME_BYTES]);
-/* Finds the record and the number of a volume by its name. */
+/*
+ * Finds the descriptor and the number of a volume by its name. Returns false if the area has no
+ * such volume.
+ */
 bool disk_set_find_volume(const struct disk_set *set, const char *name,
 			  struct rf_volume_desc *desc, uint32_t *number);
 

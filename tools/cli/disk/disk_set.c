@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The devices that a command inspects. The code in daemon/lib/area finds the area and decides
- * which devices are its members. A set also keeps devices that a node would reject: images,
- * duplicates, replaced disks and a minority.
+ * Manages the set of devices that a command inspects. The code in daemon/lib/area finds the
+ * area and decides which devices are its members. A set also keeps devices that a node would
+ * reject, such as images, duplicates and replaced disks, and it does not require a majority.
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,8 +12,6 @@
 #include "daemon/lib/area/redirect.h"
 #include "disk.h"
 #include "tools/common/tool.h"
-
-/* ---- change records ---- */
 
 static bool locate_redirected(const struct rf_blockdev *dev, const struct rf_area *area,
 			      struct rf_location *loc)
@@ -57,7 +55,11 @@ bool disk_has_change_record(const char *path)
 const char *const *disk_resolve_paths(const char *const *paths, unsigned *count)
 {
 	static struct found_paths {
-		struct found_paths *before; /* disks point into them until the program ends */
+		/*
+		 * The list keeps every result allocated, because open disks point to these
+		 * paths until the program exits.
+		 */
+		struct found_paths *before;
 		struct rf_redirect route;
 		const char *path[RF_DISKS_MAX];
 	} * last;
@@ -91,8 +93,8 @@ int disk_set_check_no_change(const struct disk_set *set)
 	rf_redirect_close(&r);
 	return steady ? 0
 		      : fail(RF_EXIT_AGAIN,
-			     "%s: its area is being changed: try again when `ringfence change "
-			     "--finish` has returned",
+			     "%s: The quorum area is being changed. Run this command again "
+			     "after `ringfence change --finish` has returned.",
 			     paths[0]);
 }
 
@@ -122,9 +124,9 @@ static uint32_t read_newest_change_record(const struct disk_set *set,
 }
 
 /*
- * `change` writes its notice to a majority of the disks before it copies the area. So if a
- * majority shows no such notice after a write has completed, every later copy contains that
- * write.
+ * `ringfence change` writes its change record to a majority of the disks before it copies the
+ * area. If a majority shows no such record after a write has completed, every later copy
+ * contains that write.
  */
 int disk_set_check_not_copied(const struct disk_set *set)
 {
@@ -133,25 +135,21 @@ int disk_set_check_not_copied(const struct disk_set *set)
 
 	if (readable != set->area.present && !rf_store_is_majority(&set->area.store, readable))
 		return fail(RF_EXIT_IO,
-			    "%s: failed to read the change record from a majority of the "
-			    "quorum disks, "
-			    "so a concurrent `ringfence change` could undo this command. Fix "
-			    "the disks "
-			    "and run the command again",
+			    "%s: Failed to read the change record from a majority of the "
+			    "quorum disks, so a concurrent `ringfence change` could undo this "
+			    "command. Fix the disks and run the command again.",
 			    set->disk[0].path);
 	if (!n.seq ||
 	    (n.stage == RF_STAGE_DONE && rf_uuid_equal(n.to.area, set->area.super.id.area)))
 		return 0;
 	if (n.stage == RF_STAGE_DECIDED && rf_uuid_equal(n.to.area, set->area.super.id.area))
 		return disk_set_check_no_change(set);
-	return fail(RF_EXIT_AGAIN,
-		    "%s: the quorum area is being changed, and the change can undo this "
-		    "command. Run "
-		    "the command again after `ringfence change --finish` has returned",
-		    set->disk[0].path);
+	return fail(
+		RF_EXIT_AGAIN,
+		"%s: The quorum area is being changed, and the change can undo this command. "
+		"Run the command again after `ringfence change --finish` has returned.",
+		set->disk[0].path);
 }
-
-/* ---- one device ---- */
 
 int disk_locate(struct disk *d, bool deep)
 {
@@ -164,7 +162,8 @@ int disk_locate(struct disk *d, bool deep)
 	if (!rc)
 		rc = rf_locate_area(&dev, &hints, &loc);
 	if (rc)
-		return disk_fail_io(d, rc, "read error while looking for the quorum area");
+		return disk_fail_io(
+			d, rc, "Failed to read the device while searching for the quorum area");
 	if (rf_location_is_valid(&loc) && loc.super.incompat)
 		d->area_moved = !disk_follow_redirect(d, &dev, &loc);
 	d->found = loc.status == RF_LOCATE_UNSUPPORTED ? FOUND_DAMAGED
@@ -176,9 +175,10 @@ int disk_locate(struct disk *d, bool deep)
 	return 0;
 }
 
-/* ---- membership ---- */
-
-/* Offer a device to the area, and return the role that results. */
+/*
+ * Tries to add a device to the quorum area. Returns DISK_MEMBER, or the role that explains the
+ * rejection.
+ */
 static enum disk_role offer_disk_to_area(struct rf_area *area, const struct disk *d)
 {
 	static const enum disk_role roles[] = {[RF_AREA_SAME] = DISK_MEMBER,
@@ -194,9 +194,12 @@ static enum disk_role offer_disk_to_area(struct rf_area *area, const struct disk
 					  .super = d->super};
 	enum disk_role role;
 
-	/* Only a process that has run out of descriptors gets here. */
+	/*
+	 * Duplicating the descriptor fails only if the process has reached its limit on open
+	 * files.
+	 */
 	if (disk.fd < 0)
-		exit(fail(RF_EXIT_IO, "%s: failed to duplicate the file descriptor: %m",
+		exit(fail(RF_EXIT_IO, "%s: Failed to duplicate the file descriptor: %m",
 			  d->path));
 	role = roles[rf_area_add_disk(area, &disk, d->path)];
 	if (role != DISK_MEMBER)
@@ -205,8 +208,8 @@ static enum disk_role offer_disk_to_area(struct rf_area *area, const struct disk
 }
 
 /*
- * Fill the area from all devices. As on a node, the settings of most disks take precedence, so
- * each further device can change the roles of the earlier ones.
+ * Rebuilds the quorum area from all devices in the set. As in the daemon, the settings that
+ * most disks share take precedence, so adding a device can change the roles of earlier devices.
  */
 static void assemble_set_area(struct disk_set *set)
 {
@@ -230,7 +233,10 @@ static void assemble_set_area(struct disk_set *set)
 	for (struct disk *d = set->disk; d < end; d++) {
 		const struct disk *owner = member[d->super.disk_index];
 
-		/* A copy of a member is a duplicate even if its settings differ. */
+		/*
+		 * A device with the same disk index as a member is a duplicate, even if its
+		 * superblock settings differ.
+		 */
 		d->duplicate_of = owner && owner != d ? owner->path : NULL;
 		if (d->duplicate_of)
 			d->role = DISK_DUPLICATE;
@@ -278,25 +284,24 @@ const char *disk_role_text(enum disk_role role)
 	return "it was not added to the area";
 }
 
-/* ---- sets ---- */
-
 int disk_check_usable(const struct disk *d)
 {
 	if (d->found == FOUND_NOTHING)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "%s: not ours: no ringfence area at its start or end", d->path);
+			    "%s: No ringfence quorum area was found at the start or end of the "
+			    "device. Check the device path.",
+			    d->path);
 	if (d->area_moved)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "%s: no quorum disk any more: its area has moved, `ringfence "
-			    "change %s` says where",
+			    "%s: The device is no longer a quorum disk, because the area has "
+			    "moved. Run `ringfence change %s` to show the new disks.",
 			    d->path, d->path);
 	if (d->found == FOUND_DAMAGED)
-		return fail(
-			RF_EXIT_BAD_DATA,
-			"%s: superblock at byte %llu is %s, and no readable copy was found: "
-			"`ringfence verify` says more",
-			d->path, (unsigned long long)d->verdict_at_bytes,
-			record_verdict_text(d->verdict));
+		return fail(RF_EXIT_BAD_DATA,
+			    "%s: The superblock at byte %llu is invalid (%s), and no valid "
+			    "backup was found. Run `ringfence verify` for details.",
+			    d->path, (unsigned long long)d->verdict_at_bytes,
+			    record_verdict_text(d->verdict));
 	return 0;
 }
 
@@ -307,13 +312,13 @@ static int accept_set_disk(struct disk_set *set, const struct disk *d)
 	if (rc || disk_set_add(set))
 		return rc;
 	return fail(RF_EXIT_BAD_DATA,
-		    "%s and %s hold different areas (clusters '%s' and '%s'): "
-		    "look at one at a time",
+		    "%s and %s hold different areas (clusters '%s' and '%s'). Specify only the "
+		    "disks of one quorum area.",
 		    set->disk[0].path, d->path, set->area.super.cluster_name,
 		    d->super.cluster_name);
 }
 
-/* One more disk. Exit code; it said why. */
+/* Opens a device and adds it to the set. Prints any error and returns an exit code. */
 static int add_disk_to_set(struct disk_set *set, const char *path)
 {
 	struct disk *d = &set->disk[set->count];
@@ -351,12 +356,15 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv)
 	return open_all_disks(set, argc, argv, true);
 }
 
-/* What counted is on a majority of the disks: fewer may all have missed it. */
+/*
+ * A completed write is guaranteed to be on only a majority of the disks, so a minority may lack
+ * it.
+ */
 void disk_set_warn_minority(const struct disk_set *set)
 {
 	if (set->count && !rf_area_has_majority(&set->area))
-		note("the area has %u disks and this is %u of them: the newest may lie on the "
-		     "others",
+		note("The quorum area has %u disks, but only %u can be used here. The output "
+		     "may be stale, because newer records may exist on the other disks.",
 		     set->area.super.disk_count, disk_set_count_members(set));
 }
 
@@ -368,7 +376,10 @@ int disk_set_open_available(struct disk_set *set, int argc, char **argv)
 	for (i = 0; i < argc; i++) {
 		rc = add_disk_to_set(set, argv[i]);
 		first = first ? first : rc;
-		/* one of another area is not missing: it was not meant */
+		/*
+		 * A disk of a different quorum area indicates a wrong argument, so the command
+		 * stops instead of skipping the disk.
+		 */
 		if (rc == RF_EXIT_BAD_DATA && set->disk[set->count].found != FOUND_DAMAGED) {
 			disk_set_close(set);
 			return rc;
@@ -377,7 +388,7 @@ int disk_set_open_available(struct disk_set *set, int argc, char **argv)
 	if (!set->count)
 		return first;
 	if (first)
-		note("going on without it: %u of the %d disks given", set->count, argc);
+		note("Continuing with %u of the %d specified disks.", set->count, argc);
 	disk_set_warn_minority(set);
 	return 0;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fields of raw records as text and as JSON. Nothing in a record is believed. */
+/*
+ * Formats the fields of raw records as text and as JSON. All record contents are treated as
+ * untrusted.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -40,7 +43,10 @@ static bool is_field_zero(const struct rf_field *f, const void *raw)
 	return true;
 }
 
-/* A damaged name must not play games with the terminal. */
+/*
+ * Formats a text field. Unprintable characters are replaced, so that a corrupt name cannot send
+ * control sequences to the terminal.
+ */
 static void format_text_field(char *out, size_t bytes, const struct rf_field *f,
 			      const void *raw)
 {
@@ -56,7 +62,7 @@ static void format_time_field(char *out, size_t bytes, uint64_t unix_s, unsigned
 
 	if (!unix_s || unix_s > 1ull << 36 || !gmtime_r(&t, &tm) ||
 	    !(n = strftime(out, bytes, "%Y-%m-%dT%H:%M:%S", &tm)))
-		snprintf(out, bytes, unix_s ? "beyond the calendar" : "never");
+		snprintf(out, bytes, unix_s ? "out of range" : "never");
 	else
 		snprintf(out + n, bytes - n, ".%03uZ", ms);
 }
@@ -73,7 +79,10 @@ static void format_bitmap_field(char *out, size_t bytes, const struct rf_field *
 						   used ? "," : "", i + first);
 }
 
-/* The value as a word, or NULL if the type has none. */
+/*
+ * Returns the symbolic name of a field's value, or NULL if the field type has no symbolic
+ * names.
+ */
 static const char *enum_field_name(const struct rf_field *f, const void *raw,
 				   char buf[FLAG_NAMES_BYTES])
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One record as all disks of a set have it. */
+/* Reads a record from all disks of a set and selects the newest valid copy. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,8 +51,10 @@ static void fill_readahead(const struct merge_reader *g, const struct disk *d,
 	ahead->is_valid = !disk_read(d, ahead->buf, ahead->bytes, d->base_bytes + at);
 }
 
-/* A run with a sector that cannot be read is read record by record: so the others are
- * found, and the bad one is known. */
+/*
+ * Reads one disk's copy of a record. If the readahead failed, records are read individually, so
+ * that a bad sector affects only its own record. Returns 0 or the error of disk_read().
+ */
 static int read_record_copy(struct merge_reader *g, const struct disk *d,
 			    const struct record *r, unsigned i)
 {
@@ -82,7 +84,10 @@ static void merge_record_copy(struct merge_reader *g, const struct disk_set *set
 		m->newest = (int)i;
 }
 
-/* Superblocks name their own disk: only the newer-or-not question is theirs. */
+/*
+ * Returns true if two disks have the same version of a record. Superblocks are compared only by
+ * sequence number, because each superblock identifies its own disk.
+ */
 static bool are_copies_equal(const struct record *r, const void *a, const void *b)
 {
 	if (r->kind == RF_KIND_SUPERBLOCK)
@@ -122,8 +127,6 @@ const char *merge_verdict_text(unsigned verdict, int error)
 		return record_verdict_text(verdict);
 	return disk_strerror(error);
 }
-
-/* ---- decoded ---- */
 
 bool merge_decode(struct merge_reader *g, const struct disk_set *set, const struct record *r,
 		  struct merged_record *m, void *decoded, size_t bytes)

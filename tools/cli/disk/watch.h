@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence watch`: what moves on the disks, and the terminal it is shown on. */
+/* Declares the disk sampling and the terminal handling of `ringfence watch`. */
 #ifndef RF_TOOLS_CLI_DISK_WATCH_H
 #define RF_TOOLS_CLI_DISK_WATCH_H
 
@@ -9,38 +9,58 @@
 
 struct json_object;
 
-/* One node, as far as its slot tells over several readings. */
+/* Holds the state of one node, derived from successive reads of its slot. */
 struct watch_node {
-	bool is_readable,
-		has_advanced; /* readable; its sequence has changed since the first reading */
+	bool is_readable;
+	bool has_advanced; /* True if the node's slot has changed since the first read. */
 	const char *error;
 	struct rf_slot slot;
 	uint32_t order;
 	bool is_order_readable;
-	uint64_t seen_ns; /* boot clock after the reading that showed this sequence first */
-	uint64_t heartbeat_ns; /* between the last two changes, 0 = unknown */
+	/*
+	 * The CLOCK_BOOTTIME time at which the current sequence number of the slot was first
+	 * read.
+	 */
+	uint64_t seen_ns;
+	/* The time between the last two changes of the slot, or 0 if it is unknown. */
+	uint64_t heartbeat_ns;
 };
 
 struct watch_volume {
 	char name[RF_NAME_BYTES];
 	bool is_readable;
 	struct rf_epoch epoch;
-	uint64_t highest_instance; /* instance in any ballot */
-	uint32_t candidate;        /* who has it */
-	bool voted;                /* some ballot of it has a value */
-	uint32_t unreadable;       /* ballots */
-	uint64_t changed_ns;       /* boot clock; 0 = never while we looked */
-	uint64_t fingerprint;      /* of the region, to see that it changed */
+	/* The highest epoch that any ballot of the volume refers to. */
+	uint64_t highest_instance;
+	uint32_t candidate;  /* The ID of the node whose ballot has the highest epoch. */
+	bool voted;          /* True if a ballot for the highest epoch contains a vote. */
+	uint32_t unreadable; /* The number of ballots that are unreadable on all disks. */
+	/*
+	 * The CLOCK_BOOTTIME time of the last change to the claim region, or 0 if no change has
+	 * been seen.
+	 */
+	uint64_t changed_ns;
+	/* A checksum of the claim region that is used to detect changes. */
+	uint64_t fingerprint;
 };
 
-/* All that is known. One thread reads the disks and may hang in them; who shows it takes
- * the lock for a copy, and never waits for a disk. */
+/*
+ * Holds the latest state that was read from the quorum disks. The reader thread may hang on a
+ * disk. The display thread copies this structure under the lock, so it never waits for disk
+ * I/O.
+ */
 struct watch {
 	pthread_mutex_t lock;
 	const struct disk_set *set;
-	uint64_t readings, start_ns, read_ns; /* of the last one: when, boot clock */
-	uint32_t duration_us, worst_us;       /* one reading of everything */
-	int busy;                             /* a reading is on its way, since busy_ns */
+	/*
+	 * The number of completed samples, and the CLOCK_BOOTTIME times of the first and the
+	 * latest sample.
+	 */
+	uint64_t readings, start_ns, read_ns;
+	/* The duration of the latest and of the slowest sample of all records. */
+	uint32_t duration_us, worst_us;
+	/* Nonzero while a sample is in progress. The sample started at busy_ns. */
+	int busy;
 	uint64_t busy_ns;
 	struct watch_node node[RF_NODES_MAX + 1];
 	struct watch_volume volume[RF_VOLUMES_MAX];
@@ -48,21 +68,28 @@ struct watch {
 
 enum watch_sort { SORT_NODE = 0, SORT_AGE, SORT_WORST, SORT_HOST, SORT_LAST = SORT_HOST };
 
-/* One reading of everything; takes the lock only to publish it. */
+/* Reads all slots and claim regions once. The lock is not held during disk I/O. */
 void watch_read(struct watch *w);
-/* The same as a document; w is a copy or locked. */
+/* Returns the sampled state as a JSON document. `w` must be locked or be a private copy. */
 struct json_object *watch_build_json(const struct watch *w, enum watch_sort sort, bool reverse);
-/* That document on stdout, as tables. */
+/* Prints a document from watch_build_json() as tables on standard output. */
 void watch_print(struct json_object *doc);
 
-/* ---- the terminal ---- */
-
-/* Alternate screen, keys one by one; put back at any exit but SIGKILL. 0 or -errno. */
+/*
+ * Switches the terminal to the alternate screen and to unbuffered input. The terminal is
+ * restored on exit and on common fatal signals, but not on SIGKILL. Returns 0 or -errno.
+ */
 int screen_begin(void);
 void screen_end(void);
-/* Next key within ms; 0: none. Arrows come as 'k' and 'j'. -1: the terminal is gone. */
+/*
+ * Waits up to `ms` for a key press. Returns the key, 0 on timeout, or -1 if the terminal is
+ * closed. The up and down arrows are returned as 'k' and 'j'.
+ */
 int screen_read_key(uint32_t ms);
-/* Shows text from its line `top`, cropped. Returns the number of lines that fit. */
+/*
+ * Draws the text, scrolled down by `top` lines and cropped to the terminal size. Returns the
+ * number of lines that fit on the screen.
+ */
 unsigned screen_show(const char *text, unsigned top);
 
 #endif

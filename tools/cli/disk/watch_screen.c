@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A terminal in another mode must come back whatever ends the program: by q, by exit(), by
- * a signal, by a bug. What is done in a handler here is async-signal-safe. */
+/*
+ * Controls the terminal for `ringfence watch`, and restores its mode when the program exits,
+ * receives a signal or crashes. The signal handlers use only async-signal-safe functions.
+ */
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -51,7 +53,10 @@ static void set_signal_handler(int sig, void (*handler)(int), int flags)
 	sigaction(sig, &a, NULL);
 }
 
-/* The default action is back already (SA_RESETHAND): the caller sees the signal. */
+/*
+ * Restores the terminal and raises the signal again. SA_RESETHAND has reinstated the default
+ * action, so the parent process sees the signal as the cause of the exit.
+ */
 static void on_fatal_signal(int sig)
 {
 	leave_raw_mode();
@@ -64,7 +69,10 @@ static void on_terminal_stop(int sig)
 
 	leave_raw_mode();
 	raise(sig);
-	/* somebody said fg */
+	/*
+	 * Execution continues at this point when the stopped process is resumed, for example
+	 * with `fg`.
+	 */
 	set_signal_handler(SIGTSTP, on_terminal_stop, SA_RESETHAND | SA_NODEFER);
 	enter_raw_mode();
 	errno = error;
@@ -72,7 +80,7 @@ static void on_terminal_stop(int sig)
 
 static void on_terminal_resize(int sig)
 {
-	(void)sig; /* poll() ends with EINTR, and all is drawn anew */
+	(void)sig; /* SIGWINCH only needs to interrupt poll(), which causes a redraw. */
 }
 
 int screen_begin(void)
@@ -96,7 +104,10 @@ void screen_end(void)
 	leave_raw_mode();
 }
 
-/* One byte that is there within ms: 0 none, -1 the terminal is gone. */
+/*
+ * Waits up to `ms` for a byte of input. Returns the byte, 0 on timeout, or -1 if the terminal
+ * is closed.
+ */
 static int read_terminal_byte(uint32_t ms)
 {
 	struct pollfd p = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -117,7 +128,10 @@ int screen_read_key(uint32_t ms)
 
 	if (c != '\033')
 		return c;
-	/* an arrow comes at once as a whole; a lone escape key means nothing */
+	/*
+	 * The escape sequence of an arrow key arrives without delay. The Escape key alone is
+	 * ignored.
+	 */
 	if (read_terminal_byte(20) != '[')
 		return 0;
 	c = read_terminal_byte(20);
@@ -136,7 +150,7 @@ static void get_terminal_size(unsigned *rows, unsigned *cols)
 	}
 }
 
-/* Characters, not bytes: names may have any. Continuation bytes go with their first. */
+/* Returns the length in bytes of the first `cols` UTF-8 characters of a line. */
 static size_t cropped_length(const char *line, size_t len, unsigned cols)
 {
 	size_t i;
@@ -157,7 +171,7 @@ unsigned screen_show(const char *text, unsigned top)
 	fputs("\033[H", stdout);
 	for (; *text && row + 1 < rows; text = *end ? end + 1 : end, line++) {
 		end = strchrnul(text, '\n');
-		/* the first line stays */
+		/* The first line is the header and does not scroll. */
 		if (line && line <= top)
 			continue;
 		fwrite(text, 1, cropped_length(text, (size_t)(end - text), cols), stdout);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Readings of the disks, one after the other, and what follows from their differences. */
+/*
+ * Samples the quorum disks for `ringfence watch` and derives the state of nodes and volumes
+ * from successive samples.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +13,6 @@
 #include "tools/common/tool.h"
 #include "watch.h"
 #include "tools/cli/names.h"
-
-/* ---- reading ---- */
 
 static void sample_mailbox(struct watch_node *n, struct merge_reader *g,
 			   const struct disk_set *set, uint32_t id)
@@ -33,7 +34,11 @@ static void sample_node(struct watch_node *n, struct merge_reader *g,
 	bool was = n->is_readable;
 
 	n->is_readable = merge_read_slot(g, set, id, &m, &n->slot);
-	now = rf_boot_ns(); /* what counts about others is taken after the read */
+	/*
+	 * Take the timestamp after the read, so that a slow read cannot make the node's
+	 * heartbeat appear older than it is.
+	 */
+	now = rf_boot_ns();
 	n->error = n->is_readable ? NULL : merge_verdict_text(m.verdict[0], m.error[0]);
 	if (n->is_readable && was && !first &&
 	    (n->slot.seq != before.seq || n->slot.incarnation != before.incarnation)) {
@@ -89,7 +94,10 @@ static void sample_volume(struct watch_volume *v, struct merge_reader *g,
 		v->changed_ns = rf_boot_ns();
 }
 
-/* Into a copy, which is then published: whoever shows it never waits for a disk. */
+/*
+ * Reads all slots and claim regions into a private copy of the state, so that the display
+ * thread never waits for a disk.
+ */
 static void sample_area(struct watch *c)
 {
 	const struct disk_set *set = c->set;
@@ -135,8 +143,6 @@ void watch_read(struct watch *w)
 	free(c);
 }
 
-/* ---- as a document ---- */
-
 static const char *node_liveness_name(const struct watch *w, const struct watch_node *n,
 				      uint64_t now)
 {
@@ -166,7 +172,10 @@ static void add_watch_node_row(struct json_object *a, const struct watch *w, uin
 	out_text(o, "host", slot->host[0] ? slot->host : NULL);
 	out_text(o, "state", node_liveness_name(w, n, now));
 	out_int_if(o, "age_ms", used, (int64_t)((now - n->seen_ns) / 1000000));
-	/* before it moved, the age is only how long we look */
+	/*
+	 * Until the slot has changed once, its age is only the time since `ringfence watch`
+	 * started.
+	 */
 	out_bool(o, "age_is_lower_bound", used && !n->has_advanced);
 	out_int_if(o, "beat_ms", used && n->heartbeat_ns, (int64_t)(n->heartbeat_ns / 1000000));
 	out_u64_if(o, "sequence", n->is_readable, slot->seq);
@@ -226,9 +235,10 @@ static void add_watch_volume_row(struct json_object *a, const struct watch *w, u
 	out_int_if(o, "changed_ms", v->changed_ns, (int64_t)((now - v->changed_ns) / 1000000));
 }
 
-/* ---- order of the rows ---- */
-
-static const struct watch *sort_context; /* qsort() has no argument for it */
+/*
+ * The sort parameters are global because qsort() passes no context to the comparison function.
+ */
+static const struct watch *sort_context;
 static enum watch_sort sort_by;
 
 static int compare_watch_nodes(const void *a, const void *b)
@@ -238,7 +248,8 @@ static int compare_watch_nodes(const void *a, const void *b)
 	int64_t d = 0;
 
 	if (sort_by == SORT_AGE)
-		d = (int64_t)(x->seen_ns - y->seen_ns); /* oldest first */
+		d = (int64_t)(x->seen_ns -
+			      y->seen_ns); /* The node with the oldest heartbeat sorts first. */
 	else if (sort_by == SORT_WORST)
 		d = (int64_t)y->slot.worst_us - (int64_t)x->slot.worst_us;
 	else if (sort_by == SORT_HOST)
@@ -248,7 +259,7 @@ static int compare_watch_nodes(const void *a, const void *b)
 	return d < 0 ? -1 : d > 0;
 }
 
-/* Slots that never were used say nothing. */
+/* Returns false for a slot that no node has ever used, which is not displayed. */
 static bool is_slot_used(const struct watch_node *n)
 {
 	return !n->is_readable || n->slot.generation || n->slot.state != RF_SLOT_FREE;

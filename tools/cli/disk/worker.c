@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Work on disks that may never answer; see worker.h. */
+/*
+ * Runs disk I/O in a child process with a timeout, so that a hung disk cannot block the
+ * command.
+ */
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -38,7 +41,8 @@ static int kill_hung_worker(pid_t pid)
 		 shared->activity);
 	kill(pid, SIGKILL);
 	return fail(RF_EXIT_TIMED_OUT,
-		    "no answer from the disk while %s: nothing is known to have been done",
+		    "Timed out waiting for I/O (%s). The operation may not have completed. "
+		    "Check the device and its paths.",
 		    activity[0] ? activity : "starting");
 }
 
@@ -57,10 +61,14 @@ static int wait_for_worker(pid_t pid)
 	}
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status);
-	if (WTERMSIG(status) == SIGPIPE) /* `| head`: this process ends as the worker did */
+	/* If the output pipe was closed, as with `| head`, exit with SIGPIPE like the worker.
+	 */
+	if (WTERMSIG(status) == SIGPIPE)
 		raise(SIGPIPE);
-	return fail(RF_EXIT_CANNOT_TELL, "ended by signal %d while %s", WTERMSIG(status),
-		    shared->activity);
+	return fail(RF_EXIT_CANNOT_TELL,
+		    "The worker process was killed by signal %d (%s). The result of the "
+		    "command is unknown.",
+		    WTERMSIG(status), shared->activity);
 }
 
 int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32_t first_ms)
@@ -70,19 +78,20 @@ int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32
 	shared = mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
 		      -1, 0);
 	if (shared == MAP_FAILED)
-		return fail(RF_EXIT_AGAIN, "no memory to share with a worker: %m");
+		return fail(RF_EXIT_AGAIN,
+			    "Failed to allocate shared memory for the worker process: %m");
 	atomic_store(&shared->deadline_ns, rf_boot_ns() + first_ms * 1000000ull);
 	fflush(NULL);
 	pid = fork();
 	if (pid < 0)
-		return fail(RF_EXIT_AGAIN, "no worker: %m");
+		return fail(RF_EXIT_AGAIN, "Failed to start the worker process: %m");
 	if (!pid) {
 		int rc;
 
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		rc = work(argc, argv);
 		if (fflush(stdout) && !rc)
-			rc = fail(RF_EXIT_IO, "output could not be written: %m");
+			rc = fail(RF_EXIT_IO, "Failed to write to standard output: %m");
 		_exit(rc);
 	}
 	return wait_for_worker(pid);

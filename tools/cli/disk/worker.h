@@ -1,19 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Work on disks that may never answer, in a process of its own: who waits in the
- * kernel for a dead device hears no signal. The watcher says what hung, and goes.
+ * Runs disk I/O in a child process, because a process that waits for a dead device in the
+ * kernel cannot be interrupted by a signal. On timeout, the parent reports the operation that
+ * hung and exits.
  */
 #ifndef RF_TOOLS_CLI_DISK_WORKER_H
 #define RF_TOOLS_CLI_DISK_WORKER_H
 
 #include <stdint.h>
 
-/* The exit code of work(), or RF_EXIT_TIMED_OUT after first_ms unless work() asks for
- * more time; RF_EXIT_CANNOT_TELL if the worker was killed. */
+/*
+ * Runs work() in a child process and returns its exit code. Returns RF_EXIT_TIMED_OUT after
+ * `first_ms` unless work() extends the deadline, and RF_EXIT_CANNOT_TELL if a signal killed the
+ * child.
+ */
 int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32_t first_ms);
-/* In the worker: to be given up at, boot clock. */
+/*
+ * Extends the worker's deadline to the given CLOCK_BOOTTIME time. Call this only in the worker
+ * process.
+ */
 void worker_extend_deadline(uint64_t ns);
-/* In the worker: what it does now, for the message. */
+/*
+ * Describes the worker's current operation for the timeout message. Call this only in the
+ * worker process.
+ */
 void worker_set_activity(const char *path, const char *what);
 
 #endif

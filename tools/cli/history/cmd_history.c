@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence history: who led each volume, why it changed, and what the change took; from
- * the disk alone (CASES 24). */
+/*
+ * Implements `ringfence history`, which reads from the quorum disks which nodes led each
+ * volume, why the leader changed and how long each change took (tests/CASES, case 24).
+ */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -15,10 +17,12 @@ static uint32_t last;
 static bool phases;
 
 static const struct opt opts[] = {
-	{"volume", "NAME", "only this volume (name or number)", OPT_TEXT, &volume, NULL},
-	{"last", "N", "only the newest N leaderships of each volume", OPT_U32, &last, NULL},
-	{"phases", NULL, "what each change of leader spent its time on", OPT_FLAG, &phases,
+	{"volume", "NAME", "Show only the volume with this name or number", OPT_TEXT, &volume,
 	 NULL},
+	{"last", "N", "Show only the newest N leaderships of each volume", OPT_U32, &last,
+	 NULL},
+	{"phases", NULL, "Show the duration of each phase of each leader change", OPT_FLAG,
+	 &phases, NULL},
 	{0},
 };
 
@@ -115,15 +119,13 @@ static struct json_object *add_volume_history(struct json_object *a, const struc
 	return list;
 }
 
-/* ---- text ---- */
-
-/* The answer to "who holds it?" in one line. */
+/* Prints the current epoch of a volume and its owner on one line. */
 static void print_current_epoch(const struct history *p)
 {
 	if (!p->is_epoch_readable)
 		printf("%s: the epoch sector is unreadable\n", p->name);
 	else if (p->epoch.state == RF_EPOCH_NONE)
-		printf("%s: nobody ever led\n", p->name);
+		printf("%s: no node has ever been the leader", p->name);
 	else
 		printf("%s: epoch %" PRIu64 ", %s by node %u\n", p->name, p->epoch.epoch,
 		       epoch_state_name(p->epoch.state), p->epoch.owner);
@@ -138,7 +140,8 @@ static void print_clock_warning(const struct rf_history *h)
 	if (!ns || history_valid_time_ns(ns))
 		return;
 	at = json_object_new_int64((int64_t)(ns / 1000000));
-	printf("epoch %" PRIu64 ", node %u: its clock was wrong when it began, it said %s\n",
+	printf("epoch %" PRIu64
+	       ", node %u: The start time %s is invalid, because the node's clock was wrong.\n",
 	       h->epoch, h->owner, out_value(at, OUT_TIME, text, sizeof(text)));
 	json_object_put(at);
 }
@@ -149,14 +152,15 @@ static void print_history_notes(const struct history *p)
 		print_clock_warning(&p->entry[n]);
 	for (unsigned n = 0; n < p->count; n++)
 		if (p->entry[n].end_cause == RF_CAUSE_WATCHDOG)
-			printf("epoch %" PRIu64 ", node %u: reset by watchdog: %s did not "
-			       "drain\n",
+			printf("epoch %" PRIu64 ", node %u: The watchdog reset the host "
+						"because the writes to %s did not drain.\n",
 			       p->entry[n].epoch, p->entry[n].owner, p->name);
 	if (p->missing_epochs)
-		printf("%" PRIu64 " epochs in between have no entry: claimed, but never led\n",
+		printf("%" PRIu64 " epochs in this range have no entry, because they were "
+				  "claimed but their owner never became active.\n",
 		       p->missing_epochs);
 	if (p->unreadable)
-		printf("%u entries are unreadable\n", p->unreadable);
+		printf("%u history entries are corrupt or unreadable.\n", p->unreadable);
 }
 
 static int print_history(const struct disk_set *set, const struct history_set *all)
@@ -183,7 +187,9 @@ static int print_history(const struct disk_set *set, const struct history_set *a
 	}
 	out_end(doc);
 	return bad ? fail(RF_EXIT_BAD_DATA,
-			  "%u records are unreadable: `ringfence verify` says what to do", bad)
+			  "%u records are corrupt or unreadable. Run `ringfence verify` for "
+			  "repair instructions.",
+			  bad)
 		   : 0;
 }
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence timeline: who led when, on the terminal or as a picture (--svg). */
+/*
+ * Implements `ringfence timeline`, which draws the leadership history of each volume as text or
+ * as an SVG image.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -21,14 +24,14 @@ static const char *volume, *svg;
 static uint32_t last = LAST_DEFAULT;
 
 static const struct opt opts[] = {
-	{"svg", "FILE", "write a picture; - is standard output", OPT_TEXT, &svg, NULL},
-	{"volume", "NAME", "only this volume (name or number)", OPT_TEXT, &volume, NULL},
-	{"last", "N", "the newest N leaderships of each volume; default 30", OPT_U32, &last,
+	{"svg", "FILE", "Write an SVG image to FILE, or to standard output if FILE is -",
+	 OPT_TEXT, &svg, NULL},
+	{"volume", "NAME", "Show only the volume with this name or number", OPT_TEXT, &volume,
 	 NULL},
+	{"last", "N", "Show the newest N leaderships of each volume; default 30", OPT_U32,
+	 &last, NULL},
 	{0},
 };
-
-/* ---- terminal ---- */
 
 static const char phase_letters[PHASE_COUNT + 1] = "spcxor";
 static const char *const phase_ansi[PHASE_COUNT] = {"37", "33", "34", "35", "36", "32"};
@@ -55,7 +58,10 @@ static unsigned time_to_column(const struct timeline *t, uint64_t ns, unsigned w
 	return at < width ? at : width - 1;
 }
 
-/* Of a lane: its leaderships; of node 0: when nobody led. */
+/*
+ * Prints one row of the timeline, which marks the periods in which the node was the leader.
+ * Node 0 selects the periods without a leader.
+ */
 static void print_lane(const struct timeline *t, uint32_t node, unsigned width)
 {
 	char bar[BAR_MAX + 1], name[64];
@@ -71,7 +77,7 @@ static void print_lane(const struct timeline *t, uint32_t node, unsigned width)
 			memset(bar + from, node ? '#' : '!', to - from + 1);
 	}
 	snprintf(name, sizeof(name), "%u %.15s", node, t->all->host[node]);
-	printf("%-*.*s  %s\n", NAME_WIDTH, NAME_WIDTH, node ? name : "nobody", bar);
+	printf("%-*.*s  %s\n", NAME_WIDTH, NAME_WIDTH, node ? name : "no leader", bar);
 }
 
 static void print_time_axis(const struct timeline *t, unsigned width)
@@ -118,7 +124,7 @@ static void print_leader_changes(const struct timeline *t, unsigned width)
 
 	printf("\n%6s %-4s %-9s %-15s %9s  s suspect, p prevote, c claim, x exclude, o open, "
 	       "r reconcile\n",
-	       "EPOCH", "NODE", "CAUSE", "BEFORE-ENDED", "CHANGE");
+	       "EPOCH", "NODE", "CAUSE", "PREVIOUS-ENDED", "CHANGE");
 	for (n = 0; n < t->history->count; n++) {
 		const struct rf_history *h = &t->history->entry[n];
 
@@ -136,7 +142,7 @@ static void print_volume_timeline(const struct timeline *t)
 	unsigned i, width = bar_width();
 
 	if (!p->count) {
-		printf("%s: nobody led\n", p->name);
+		printf("%s: no leadership is recorded\n", p->name);
 		return;
 	}
 	printf("%s: epoch %" PRIu64 ", %s%s\n", p->name, p->entry[p->count - 1].epoch,
@@ -162,8 +168,6 @@ static void print_timelines(const struct history_set *all)
 		timeline_free(&t);
 	}
 }
-
-/* ---- JSON: the stretches ---- */
 
 static void add_volume_timeline(struct json_object *a, const struct timeline *t)
 {
@@ -207,8 +211,6 @@ static void print_timelines_json(const struct disk_set *set, const struct histor
 	out_print(doc);
 }
 
-/* ---- picture ---- */
-
 static int write_svg_file(const struct disk_set *set, const struct history_set *all)
 {
 	bool out = !strcmp(svg, "-");
@@ -217,17 +219,20 @@ static int write_svg_file(const struct disk_set *set, const struct history_set *
 	int rc;
 
 	if (!out && !stat(svg, &st) && !S_ISREG(st.st_mode))
-		return fail(RF_EXIT_UNSAFE, "%s: is there and is no file: name another one",
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: The path exists and is not a regular file, so it is not "
+			    "overwritten. Choose another path for --svg.",
 			    svg);
 	f = out ? stdout : fopen(svg, "we");
 	if (!f)
-		return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO, "%s: %m", svg);
+		return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO,
+			    "%s: Failed to create the SVG file: %m", svg);
 	rc = timeline_write_svg(f, set, all);
 	if (!out && fclose(f) && !rc)
 		rc = -errno;
 	errno = -rc;
 	if (rc)
-		return fail(RF_EXIT_IO, "%s: cannot be written: %m", svg);
+		return fail(RF_EXIT_IO, "%s: Failed to write the SVG file: %m", svg);
 	return 0;
 }
 
@@ -246,8 +251,8 @@ static int output_timelines(const struct disk_set *set, const struct history_set
 		bad += all->list[i].unreadable;
 	if (!rc && bad)
 		return fail(RF_EXIT_BAD_DATA,
-			    "%u records are unreadable and missing here: `ringfence verify` "
-			    "says what to do",
+			    "%u history records are corrupt or unreadable and are missing from "
+			    "the timeline. Run `ringfence verify` for repair instructions.",
 			    bad);
 	return rc;
 }
@@ -255,7 +260,7 @@ static int output_timelines(const struct disk_set *set, const struct history_set
 static int run_timeline(int argc, char **argv)
 {
 	if (!last)
-		return fail(RF_EXIT_BAD_VALUE, "--last 0: wants at least 1");
+		return fail(RF_EXIT_BAD_VALUE, "--last 0: Invalid value. The minimum is 1.");
 	return history_run(argc, argv, volume, last, output_timelines);
 }
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* History rings, read and put in order. Times in them are wall clocks of several
- * hosts: for people only, and never trusted to be in order. */
+/*
+ * Reads the history ring of each volume and sorts its entries by epoch. The timestamps come
+ * from the wall clocks of different hosts, so they are used only for display and never for
+ * ordering.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +13,6 @@
 #include "daemon/lib/format/names.h"
 #include "history.h"
 #include "tools/common/tool.h"
-
-/* ---- reading ---- */
 
 static void read_history_epoch(struct history *p, struct merge_reader *g,
 			       const struct disk_set *set)
@@ -85,10 +86,8 @@ static bool is_volume_selected(const struct disk_set *set, uint32_t v, const cha
 	return !strcmp(p.name, volume);
 }
 
-/* ---- hosts, and the clock ---- */
-
-#define OLDEST_NS \
-	(1793491200ull * 1000000000) /* November 2026: no area is older than its format */
+/* No valid timestamp is earlier than November 2026, when the on-disk format was introduced. */
+#define OLDEST_NS (1793491200ull * 1000000000)
 #define DAY_NS (86400ull * 1000000000)
 
 uint64_t history_valid_time_ns(uint64_t unix_ns)
@@ -97,7 +96,9 @@ uint64_t history_valid_time_ns(uint64_t unix_ns)
 
 	if (unix_ns < OLDEST_NS)
 		return 0;
-	return now < OLDEST_NS || unix_ns < now + DAY_NS ? unix_ns : 0; /* is mine set? */
+	/* Reject a time more than one day in the future, unless this host's clock is not set.
+	 */
+	return now < OLDEST_NS || unix_ns < now + DAY_NS ? unix_ns : 0;
 }
 
 static void update_newest_time(struct history_set *out, uint64_t unix_ns)
@@ -126,7 +127,10 @@ static void read_slot_hosts(struct history_set *out, const struct disk_set *set)
 	merge_free(&g);
 }
 
-/* A host that left its slot long ago is still named by what it led. */
+/*
+ * Updates the newest known time from a volume's history. If a node's slot has no host name, the
+ * name is taken from the node's history entries.
+ */
 static void collect_entry_times(struct history_set *out, const struct history *p)
 {
 	unsigned i;
@@ -161,7 +165,9 @@ static int history_read(const struct disk_set *set, const char *volume, struct h
 	if (out->count)
 		return 0;
 	free(out->list);
-	return fail(RF_EXIT_NO_SUCH, "no volume '%s' in the area of cluster '%s' (%u volumes)",
+	return fail(RF_EXIT_NO_SUCH,
+		    "Volume '%s' does not exist in the quorum area of cluster '%s' (%u "
+		    "volumes). Omit --volume to show all volumes.",
 		    volume, set->area.super.cluster_name, set->area.super.volumes);
 }
 
@@ -206,8 +212,6 @@ int history_run(int argc, char **argv, const char *volume, uint32_t last,
 	return rc;
 }
 
-/* ---- telling ---- */
-
 const char *history_phase_name(enum history_phase p)
 {
 	static const char *const names[PHASE_COUNT] = {"suspect", "prevote", "claim",
@@ -246,10 +250,16 @@ uint64_t history_end_ns(const struct history *p, unsigned n)
 	if (!has_next_entry(p, n))
 		return end;
 	next = history_valid_time_ns(p->entry[n + 1].start_unix_ns);
-	/* A frozen node writes its end when it wakes up: long after it could lead. */
+	/*
+	 * A paused node records the end of its leadership only when it resumes. An end time
+	 * after the start of the next leadership is therefore ignored.
+	 */
 	if (!next || (end && end <= next))
 		return end;
-	/* It died, or could not write: at the latest when the next one was under way. */
+	/*
+	 * The leader crashed or could not write its end time, so use the start of the next
+	 * leader change instead.
+	 */
 	began = history_change_us(&p->entry[n + 1]) * 1000;
 	return next > began ? next - began : 0;
 }
@@ -262,7 +272,6 @@ bool history_is_leading(const struct history *p, unsigned n)
 	       p->epoch.epoch == h->epoch && p->epoch.state == RF_EPOCH_CLAIMED;
 }
 
-/* What its owner wrote of its end, or what can be said without its word. */
 const char *history_end_reason(const struct history *p, unsigned n)
 {
 	const struct rf_history *h = &p->entry[n];

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the history ring of a volume tells, in order; for `history` and `timeline`. */
+/*
+ * Provides the leadership history of each volume to `ringfence history` and `ringfence
+ * timeline`.
+ */
 #ifndef RF_TOOLS_CLI_HISTORY_HISTORY_H
 #define RF_TOOLS_CLI_HISTORY_HISTORY_H
 
@@ -7,11 +10,15 @@
 
 struct history {
 	uint32_t volume;
-	char name[RF_NAME_BYTES]; /* "volume N" when its record is unreadable */
-	unsigned count;           /* entries, oldest epoch first */
+	/* The volume name, or "volume N" if the volume descriptor is unreadable. */
+	char name[RF_NAME_BYTES];
+	/* The number of history entries, which are sorted by ascending epoch. */
+	unsigned count;
 	struct rf_history *entry;
-	unsigned unreadable;     /* records of the ring that no disk has readable */
-	uint64_t missing_epochs; /* epochs between two entries that are in neither */
+	/* The number of history records that are unreadable on all disks. */
+	unsigned unreadable;
+	/* The number of epochs between the first and the last entry that have no entry. */
+	uint64_t missing_epochs;
 	bool is_epoch_readable;
 	struct rf_epoch epoch;
 };
@@ -19,38 +26,62 @@ struct history {
 struct history_set {
 	unsigned count;
 	struct history *list;
-	/* The newest wall clock anywhere on the disks: until when the past is known. */
+	/*
+	 * The newest valid wall-clock time in the records that were read. The timeline ends at
+	 * this time.
+	 */
 	uint64_t newest_ns;
 	uint32_t nodes;
-	char host[RF_NODES_MAX + 1][RF_HOST_BYTES]; /* by node id, as its slot says */
+	/* The host name of each node, indexed by node ID. */
+	char host[RF_NODES_MAX + 1][RF_HOST_BYTES];
 };
 
-/* For a command: opens the disks, reads the newest `last` (0: all) of each volume, or of the
- * one named (by name or number), and tells. Exit code; says why. */
+/*
+ * Opens the quorum disks, reads the newest `last` history entries (0 means all) and passes them
+ * to output(). `volume` selects one volume by name or number, or all volumes if it is NULL.
+ * Prints any error and returns an exit code.
+ */
 int history_run(int argc, char **argv, const char *volume, uint32_t last,
 		int (*output)(const struct disk_set *set, const struct history_set *all));
 
-/* Phases of one change of leader, in order. */
+/* Lists the phases of a leader change in chronological order. */
 enum history_phase {
-	PHASE_SUSPECT = 0, /* the old one's silence before somebody campaigned */
+	/* The old leader is silent, and no node has started an election yet. */
+	PHASE_SUSPECT = 0,
 	PHASE_PREVOTE,
 	PHASE_CLAIM,
 	PHASE_EXCLUDE,
 	PHASE_OPEN,
-	PHASE_RECONCILE, /* load the state, and the hook */
+	/* The new leader loads the committed state and runs the reconcile hook. */
+	PHASE_RECONCILE,
 	PHASE_COUNT,
 };
 const char *history_phase_name(enum history_phase p);
 uint32_t history_phase_us(const struct rf_history *h, enum history_phase p);
-/* From the suspicion to active. */
+/*
+ * Returns the total duration of a leader change in microseconds, which is the sum of its
+ * phases.
+ */
 uint64_t history_change_us(const struct rf_history *h);
-/* A wall clock of a record as it is, or 0 when it cannot be: a host without a battery begins in
- * 1970, or when its system was built, and leads before somebody sets its clock. */
+/*
+ * Returns the timestamp if it is plausible, or 0 otherwise. A host without a battery-backed
+ * clock starts in 1970 or at its build date, and can become leader before its clock is set.
+ */
 uint64_t history_valid_time_ns(uint64_t unix_ns);
-/* When it ended: by its own word unless that came late, else when its successor's campaign
- * began, else 0. */
+/*
+ * Returns the wall-clock time at which leadership `n` ended. If the leader recorded no end time
+ * or recorded it late, the result is the start of the next leader change. Returns 0 if the time
+ * is unknown.
+ */
 uint64_t history_end_ns(const struct history *p, unsigned n);
+/*
+ * Returns the name of the reason why leadership `n` ended. The name is "leads" for the current
+ * leadership, and "no-word" or "unknown" if the leader recorded no reason.
+ */
 const char *history_end_reason(const struct history *p, unsigned n);
-/* The newest entry that its owner has not ended, while the epoch sector says it holds. */
+/*
+ * Returns true if leadership `n` is the newest entry, has no end time, and is still claimed in
+ * the epoch sector.
+ */
 bool history_is_leading(const struct history *p, unsigned n);
 #endif

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The past as stretches of wall time. Clocks of hosts may disagree, and a damaged clock may
- * say anything: stretches are put in the order of their epochs and never overlap. */
+/*
+ * Converts the leadership history into wall-clock time spans. The clocks of the hosts can
+ * differ or be wrong, so the spans are ordered by epoch and adjusted so that they never
+ * overlap.
+ */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +20,10 @@ static void append_span(struct timeline *t, struct time_span s)
 		t->list[t->count++] = s;
 }
 
-/* The first thing that is known of the time from this leadership on. */
+/*
+ * Returns the first valid timestamp in leadership `n` or a later leadership, or the newest time
+ * on the disks if there is none.
+ */
 static uint64_t first_known_time_ns(const struct timeline *t, unsigned n)
 {
 	for (; n < t->history->count; n++) {
@@ -30,7 +36,7 @@ static uint64_t first_known_time_ns(const struct timeline *t, unsigned n)
 	return t->all->newest_ns;
 }
 
-/* Leaderships and what lies between them. */
+/* Builds one time span for each leadership and one for each gap without a leader. */
 static void build_spans(struct timeline *t)
 {
 	const struct history *p = t->history;
@@ -118,8 +124,6 @@ void timeline_free(struct timeline *t)
 {
 	free(t->list);
 }
-
-/* ---- words of the axis ---- */
 
 uint64_t timeline_step_ns(const struct timeline *t, unsigned count)
 {

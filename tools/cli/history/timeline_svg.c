@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The timeline as an SVG that stands by itself: no scripts, no fonts or files from
- * elsewhere. Above, for each volume, a lane of wall time for each node; below, for each
- * change of leader, a bar of its phases on one scale.
+ * Draws the timeline as a self-contained SVG image without scripts or external files. Each
+ * volume has one row of wall-clock time per node, followed by one bar per leader change that
+ * shows its phases on a common scale.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -21,12 +21,15 @@
 #define LANE_HEIGHT 34
 #define ROW_HEIGHT 30
 #define TITLE_MAX_CHARS 36
-#define HOST_MAX_CHARS 14 /* characters of a host name beside the lanes, and in a row */
+#define HOST_MAX_CHARS 14 /* The maximum number of characters of a host name in a label. */
 #define BARS_LEFT 480
 #define BARS_RIGHT 330
 #define BARS_WIDTH (PAGE_WIDTH - BARS_LEFT - BARS_RIGHT)
 
-/* Distinct without red and green side by side; of nodes by id, of phases in order. */
+/*
+ * The colours for nodes (by ID) and phases (in chronological order) avoid placing red next to
+ * green.
+ */
 static const char *const node_colors[] = {"#3b6fb6", "#d9822b", "#3a9a8c", "#8e5ea2",
 					  "#b8a02a", "#5a6b7d", "#c2527c", "#6b8e23"};
 static const char *const phase_colors[PHASE_COUNT] = {"#9aa3ad", "#e3b23c", "#3b6fb6",
@@ -45,7 +48,9 @@ static const char *node_color(uint32_t node)
 	return node_colors[(node - 1) % (sizeof(node_colors) / sizeof(node_colors[0]))];
 }
 
-/* Names come from the disk: nothing in them may become markup. */
+/*
+ * Writes text with XML escaping, because names from the disk must not be interpreted as markup.
+ */
 static void write_xml_escaped(FILE *f, const char *bytes)
 {
 	char copy[512], *text = copy;
@@ -70,7 +75,10 @@ static void write_xml_escaped(FILE *f, const char *bytes)
 		}
 }
 
-/* style: a class of the sheet below. anchor: start, middle, end. */
+/*
+ * Draws a text label. `style` is a CSS class from draw_page_header(), and `anchor` is "start",
+ * "middle" or "end".
+ */
 static void draw_text(const struct svg_page *p, double x, double y, const char *style,
 		      const char *anchor, const char *label)
 {
@@ -105,13 +113,12 @@ static void format_node_label(char out[RF_HOST_BYTES + 24], const struct history
 		snprintf(out, RF_HOST_BYTES + 24, "node %u", node);
 	else if (strlen(host) <= HOST_MAX_CHARS)
 		snprintf(out, RF_HOST_BYTES + 24, "%s", host);
-	else if (first <= HOST_MAX_CHARS) /* the node's id stands beside it */
+	/* The domain can be omitted, because the node ID is shown next to the host name. */
+	else if (first <= HOST_MAX_CHARS)
 		snprintf(out, RF_HOST_BYTES + 24, "%.*s", (int)first, host);
 	else
 		snprintf(out, RF_HOST_BYTES + 24, "%.*s…", HOST_MAX_CHARS - 1, host);
 }
-
-/* ---- lanes ---- */
 
 static double time_to_x(const struct timeline *t, uint64_t ns)
 {
@@ -148,7 +155,7 @@ static void draw_lane_labels(const struct svg_page *p, const struct timeline *t)
 		draw_text(p, 36, y + 21, "inbar", "middle", id);
 	}
 	y = p->y + t->lanes * LANE_HEIGHT;
-	draw_text(p, MARGIN_LEFT - 14, y + 14, "soft", "end", "nobody");
+	draw_text(p, MARGIN_LEFT - 14, y + 14, "soft", "end", "no leader");
 }
 
 static unsigned find_node_lane(const struct timeline *t, uint32_t node)
@@ -202,8 +209,6 @@ static void draw_lanes(struct svg_page *p, const struct timeline *t)
 	p->y = bottom + 30;
 }
 
-/* ---- changes ---- */
-
 static void draw_legend(struct svg_page *p)
 {
 	double x = 36;
@@ -217,7 +222,10 @@ static void draw_legend(struct svg_page *p)
 	p->y += 34;
 }
 
-/* A round number of milliseconds for about five ticks. */
+/*
+ * Returns a round tick interval in microseconds that gives about five ticks on the duration
+ * axis.
+ */
 static uint64_t bar_step_us(uint64_t longest_us)
 {
 	uint64_t step = 1000;
@@ -276,7 +284,10 @@ static void draw_phases(const struct svg_page *p, const struct timeline *t,
 	draw_text(p, x + 8, p->y + 19.5, "total", "start", label);
 }
 
-/* "20:14:03" left; who from whom; why. */
+/*
+ * Draws the row for one leader change: the epoch, start time, new leader, cause, phases and
+ * exclusion method.
+ */
 static void draw_leader_change(struct svg_page *p, const struct timeline *t, unsigned n)
 {
 	const struct rf_history *h = &t->history->entry[n];
@@ -293,7 +304,7 @@ static void draw_leader_change(struct svg_page *p, const struct timeline *t, uns
 	format_node_label(label, t->all, h->owner);
 	draw_text(p, 142, p->y + 19.5, "name", "start", label);
 	if (h->cause == RF_CAUSE_SILENCE && n)
-		snprintf(label, sizeof(label), "silence; before: %s",
+		snprintf(label, sizeof(label), "silence; previous: %s",
 			 history_end_reason(t->history, n - 1));
 	else
 		snprintf(label, sizeof(label), "%s", rf_cause_name(h->cause));
@@ -307,16 +318,18 @@ static void draw_leader_change(struct svg_page *p, const struct timeline *t, uns
 
 static void draw_unused_epochs(struct svg_page *p, uint64_t from, uint64_t to)
 {
-	char label[96];
+	char label[128];
 
 	if (from > to)
 		return;
 	if (from == to)
-		snprintf(label, sizeof(label), "epoch %" PRIu64 ": claimed, but never led",
-			 from);
+		snprintf(label, sizeof(label),
+			 "epoch %" PRIu64 ": claimed, but the owner never became active", from);
 	else
 		snprintf(label, sizeof(label),
-			 "epochs %" PRIu64 " to %" PRIu64 ": claimed, but never led", from, to);
+			 "epochs %" PRIu64 " to %" PRIu64
+			 ": claimed, but the owners never became active",
+			 from, to);
 	draw_text(p, 76, p->y + 15, "soft", "start", label);
 	p->y += ROW_HEIGHT - 8;
 }
@@ -329,9 +342,9 @@ static void draw_leader_changes(struct svg_page *p, const struct timeline *t)
 	for (n = 1; n < v->count; n++)
 		if (v->entry[n].epoch - v->entry[n - 1].epoch > 1)
 			bottom += ROW_HEIGHT - 8;
-	draw_text(p, 24, p->y + 14, "head", "start", "Each change of leader");
+	draw_text(p, 24, p->y + 14, "head", "start", "Leader changes");
 	draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 14, "small", "end",
-		  "how others were excluded");
+		  "how the previous leader was fenced");
 	p->y += 20;
 	draw_duration_axis(p, t, bottom);
 	for (n = 0; n < v->count; n++) {
@@ -341,8 +354,6 @@ static void draw_leader_changes(struct svg_page *p, const struct timeline *t)
 	}
 	p->y += 34;
 }
-
-/* ---- the page ---- */
 
 static unsigned volume_section_height(const struct timeline *t)
 {
@@ -372,14 +383,16 @@ static void draw_volume_header(struct svg_page *p, const struct timeline *t)
 			 v->epoch.epoch, epoch_state_name(v->epoch.state), v->epoch.owner);
 	else
 		snprintf(label, sizeof(label), "%s",
-			 v->is_epoch_readable ? "nobody ever led" : "epoch sector unreadable");
+			 v->is_epoch_readable ? "no node has ever been the leader"
+					      : "epoch sector unreadable");
 	draw_text(p, after_name > MARGIN_LEFT ? after_name : MARGIN_LEFT, p->y + 20, "sub",
 		  "start", label);
 	if (v->count) {
 		timeline_format_duration(median, t->median_us);
 		timeline_format_duration(longest, t->longest_us);
-		snprintf(label, sizeof(label), "%u leaderships; change: median %s, longest %s",
-			 v->count, median, longest);
+		snprintf(label, sizeof(label),
+			 "%u leaderships; leader change: median %s, longest %s", v->count,
+			 median, longest);
 		draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 20, "sub", "end", label);
 	}
 	p->y += 40;
@@ -403,11 +416,11 @@ static void draw_page_header(struct svg_page *p, const struct disk_set *set,
 		".axis{stroke:#8c959f;stroke-width:1}</style>\n",
 		(unsigned)PAGE_WIDTH, height, (unsigned)PAGE_WIDTH, height);
 	draw_box(p, 0, 0, PAGE_WIDTH, height, "#ffffff", 0);
-	snprintf(label, sizeof(label), "cluster %s: who led when",
+	snprintf(label, sizeof(label), "Leadership timeline of cluster %s",
 		 set->area.super.cluster_name);
 	draw_text(p, 24, 30, "sub", "start", label);
 	timeline_format_tick(when, all->newest_ns, 86400000000000ull);
-	snprintf(label, sizeof(label), "as the disk says, until %s ", when);
+	snprintf(label, sizeof(label), "quorum disk records up to %s ", when);
 	timeline_format_tick(when, all->newest_ns, 1000000000);
 	snprintf(label + strlen(label), sizeof(label) - strlen(label), "%s UTC", when);
 	draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, 30, "sub", "end", label);

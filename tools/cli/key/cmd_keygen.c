@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence keygen: a key file with one fresh key. */
+/* Implements `ringfence keygen`, which creates a key file with one new random cluster key. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 static uint32_t key_id;
 
 static const struct opt opts[] = {
-	{"id", "ID", "number of the key, 0 to 255 (default 0)", OPT_U32, &key_id, NULL},
+	{"id", "ID", "Set the key ID, 0 to 255; default 0", OPT_U32, &key_id, NULL},
 	{0},
 };
 
@@ -24,7 +24,7 @@ static int generate_key_line(char *text, size_t bytes)
 	size_t used, i;
 
 	if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key))
-		return fail(RF_EXIT_AGAIN, "no random numbers: %m");
+		return fail(RF_EXIT_AGAIN, "Failed to get random bytes for the key: %m");
 	used = (size_t)snprintf(text, bytes, "%u ", key_id);
 	for (i = 0; i < sizeof(key); i++)
 		used += (size_t)snprintf(text + used, bytes - used, "%02x", key[i]);
@@ -39,14 +39,14 @@ static int create_key_file(const char *path, int *fd)
 	if (*fd >= 0)
 		return 0;
 	if (errno == EEXIST)
-		return fail(
-			RF_EXIT_UNSAFE,
-			"%s: exists and is not overwritten: hosts may be using it. To change "
-			"keys, see ringfence-rotate-key(8)",
-			path);
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: The file already exists and is not overwritten, because hosts "
+			    "may be using its key. To change the cluster key, see "
+			    "ringfence-rotate-key(8).",
+			    path);
 	if (errno == EACCES || errno == EPERM || errno == EROFS)
-		return fail(RF_EXIT_PERMISSION, "%s: cannot be created: %m", path);
-	return fail(RF_EXIT_IO, "%s: cannot be created: %m", path);
+		return fail(RF_EXIT_PERMISSION, "%s: Failed to create the key file: %m", path);
+	return fail(RF_EXIT_IO, "%s: Failed to create the key file: %m", path);
 }
 
 static int write_key_file(const char *path, const char *text)
@@ -57,7 +57,7 @@ static int write_key_file(const char *path, const char *text)
 	if (rc)
 		return rc;
 	if (fchmod(fd, 0600) || write(fd, text, len) != (ssize_t)len || fsync(fd))
-		rc = fail(RF_EXIT_IO, "%s: cannot be written: %m", path);
+		rc = fail(RF_EXIT_IO, "%s: Failed to write the key file: %m", path);
 	close(fd);
 	if (rc)
 		unlink(path);
@@ -71,13 +71,16 @@ static int run_keygen(int argc, char **argv)
 
 	(void)argc;
 	if (key_id > 255)
-		return fail(RF_EXIT_BAD_VALUE, "--id %u: wants 0 to 255", key_id);
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--id %u: The key ID is out of range. Use 0 to 255.", key_id);
 	rc = generate_key_line(text, sizeof(text));
 	if (!rc)
 		rc = write_key_file(argv[0], text);
 	explicit_bzero(text, sizeof(text));
 	if (!rc)
-		note("%s: key %u written; copy it to every host, mode 0600", argv[0], key_id);
+		note("%s: Created key %u. Copy the file to every node and storage host, with "
+		     "mode 0600.",
+		     argv[0], key_id);
 	return rc;
 }
 

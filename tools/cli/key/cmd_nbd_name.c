@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence nbd-name: the signed export name under which this node may connect
- * to the target (ringfence/key.h). Area, volume, epoch and incarnation come from
- * the daemon unless given.
+ * Implements `ringfence nbd-name`, which prints the signed export name that this node uses to
+ * connect to the NBD server (ringfence/key.h). The area, volume, epoch and incarnation come
+ * from the daemon unless options override them.
  */
 #include <errno.h>
 #include <ini.h>
@@ -27,18 +27,21 @@ static uint32_t node, device = 1;
 static bool epoch_given, incarnation_given, node_given, config_given;
 
 static const struct opt opts[] = {
-	{"kind", "KIND", "data, quorum, stat or shut; default data", OPT_TEXT, &kind_text,
-	 NULL},
-	{"device", "N", "which of the volume's devices, from 1; default 1", OPT_U32, &device,
-	 NULL},
-	{"epoch", "E", "instead of the epoch this node owns", OPT_U64, &epoch, &epoch_given},
-	{"incarnation", "HEX", "instead of the one of this node's daemon", OPT_HEX64,
-	 &incarnation, &incarnation_given},
-	{"node", "N", "instead of this node's id", OPT_U32, &node, &node_given},
-	{"key-file", "FILE", "cluster keys; default: [auth] key-file of the configuration",
-	 OPT_TEXT, &key_file, NULL},
-	{"config", "FILE", "configuration to take key-file from", OPT_TEXT, &config_path,
-	 &config_given},
+	{"kind", "KIND", "Select the export type: data, quorum, stat or shut; default data",
+	 OPT_TEXT, &kind_text, NULL},
+	{"device", "N", "Select a device of the volume, counted from 1; default 1", OPT_U32,
+	 &device, NULL},
+	{"epoch", "E", "Use this epoch instead of the epoch that this node owns", OPT_U64,
+	 &epoch, &epoch_given},
+	{"incarnation", "HEX", "Use this incarnation instead of that of the local daemon",
+	 OPT_HEX64, &incarnation, &incarnation_given},
+	{"node", "N", "Use this node ID instead of the local node ID", OPT_U32, &node,
+	 &node_given},
+	{"key-file", "FILE",
+	 "Sign with this key file instead of the configured [auth] key-file", OPT_TEXT,
+	 &key_file, NULL},
+	{"config", "FILE", "Read the key-file setting from this configuration file", OPT_TEXT,
+	 &config_path, &config_given},
 	{0},
 };
 
@@ -58,11 +61,10 @@ static int parse_connection_kind(enum rf_conn_kind *kind)
 			*kind = kinds[i].kind;
 			return 0;
 		}
-	return fail(RF_EXIT_BAD_VALUE, "--kind %s: wants data, quorum, stat or shut",
+	return fail(RF_EXIT_BAD_VALUE,
+		    "--kind %s: Invalid export type. Use data, quorum, stat or shut.",
 		    kind_text);
 }
-
-/* ---- keys ---- */
 
 static int on_key_file_setting(void *user, const char *section, const char *name,
 			       const char *value)
@@ -72,7 +74,11 @@ static int on_key_file_setting(void *user, const char *section, const char *name
 	return 1;
 }
 
-/* The daemon's key file, conf.d included. A file that no daemon takes may still name one. */
+/*
+ * Reads the key file path from the daemon's configuration, including conf.d. If the
+ * configuration is invalid, the key-file setting of the main file is still used. Returns an
+ * exit code.
+ */
 static int read_configured_key_path(char path[4096])
 {
 	static struct rf_config loaded;
@@ -84,9 +90,11 @@ static int read_configured_key_path(char path[4096])
 	if (!rc || (rc == -ENOENT && !config_given))
 		return 0;
 	if (rc != -EINVAL || ini_parse(config_path, on_key_file_setting, path))
-		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
-			    "%s; or name the key with --key-file", err);
-	note("%s; signing with %s", err, path);
+		return fail(
+			rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
+			"%s\nFix the configuration, or specify the key file with --key-file.",
+			err);
+	note("%s\nContinuing with the key file %s.", err, path);
 	return 0;
 }
 
@@ -103,8 +111,6 @@ static int load_signing_keys(struct rf_keys *keys)
 	return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
 }
 
-/* ---- what the daemon knows ---- */
-
 static const struct rf_ctl_volume *find_status_volume(const struct control_status *s,
 						      const char *name)
 {
@@ -116,7 +122,10 @@ static const struct rf_ctl_volume *find_status_volume(const struct control_statu
 	return NULL;
 }
 
-/* Epoch 0 is fine for quorum and stat: those connections write no data. */
+/*
+ * Selects the epoch for the export name and returns an exit code. Quorum and stat exports may
+ * use epoch 0, because they cannot write volume data.
+ */
 static int select_connection_epoch(const struct rf_ctl_volume *v, const struct rf_ctl_area *a,
 				   struct rf_conn *conn)
 {
@@ -127,8 +136,8 @@ static int select_connection_epoch(const struct rf_ctl_volume *v, const struct r
 	    conn->kind == RF_CONN_STAT)
 		return 0;
 	return fail(RF_EXIT_NO,
-		    "%s: node %u of '%s' does not own epoch %llu (node %u does): no data "
-		    "connection without it, unless --epoch says which",
+		    "%s: Node %u of cluster '%s' does not own epoch %llu (the owner is node "
+		    "%u). Run this command on the leader, or specify an epoch with --epoch.",
 		    v->name, conn->node, a->cluster, (unsigned long long)v->epoch, v->owner);
 }
 
@@ -139,14 +148,18 @@ static int build_connection_id(const struct control_status *s, const char *name,
 	const struct rf_ctl_area *a;
 
 	if (!v)
-		return fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", name);
+		return fail(RF_EXIT_NO_SUCH,
+			    "Volume '%s' is not configured on this host. Run `ringfence "
+			    "status` to list the volumes.",
+			    name);
 	a = &s->area[v->area];
 	memcpy(conn->area, a->area_uuid, sizeof(conn->area));
 	conn->volume = v->volume;
 	conn->node = node_given ? node : a->node;
 	conn->incarnation = incarnation_given ? incarnation : a->incarnation;
 	if (!conn->node || conn->node > RF_NODES_MAX)
-		return fail(RF_EXIT_BAD_VALUE, "--node %u: node ids are 1 to %u", conn->node,
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--node %u: The node ID is out of range. Use 1 to %u.", conn->node,
 			    RF_NODES_MAX);
 	return select_connection_epoch(v, a, conn);
 }
@@ -158,9 +171,10 @@ static void on_device_fence_row(void *at, const union rf_ctl_packet *p)
 }
 
 /*
- * Refuse a name whose writes would bypass the volume's fence. Returns an exit code. A daemon of
- * an earlier release does not know the request, and its volumes are not checked. `expiry` gets
- * only a warning, because it enforces nothing and earlier releases allowed this use.
+ * Refuses an export name whose writes would bypass the volume's fence, and returns an exit
+ * code. Daemons of earlier releases do not support the query, so their volumes are not checked.
+ * `fence = expiry` gets only a warning, because it enforces nothing and earlier releases
+ * allowed this use.
  */
 static int check_target_fence(const char *volume)
 {
@@ -172,15 +186,14 @@ static int check_target_fence(const char *volume)
 	    rf_fencer_has(at, RF_CAP_USES_SERVER))
 		return 0;
 	if (!at) {
-		note("%s: with fence = expiry, a change of leader does not drain the NBD "
-		     "server, "
-		     "so old writes may reach the device late. Set fence = target",
+		note("%s: With fence = expiry, a change of leader does not drain the NBD "
+		     "server, so old writes may reach the device late. Set fence = target.",
 		     volume);
 		return 0;
 	}
 	return fail(RF_EXIT_CONFIG,
-		    "%s: the volume does not have fence = target, so writes to an NBD server "
-		    "would bypass its fence. Use the path that `ringfence devices %s` prints",
+		    "%s: The volume does not have fence = target, so writes to an NBD server "
+		    "would bypass its fence. Use the path that `ringfence devices %s` prints.",
 		    volume, volume);
 }
 
@@ -217,8 +230,9 @@ static int run_nbd_name(int argc, char **argv)
 
 	(void)argc;
 	if (!rc && (!device || device > RF_DEVICES_MAX))
-		rc = fail(RF_EXIT_BAD_VALUE, "--device %u: wants 1 to %u", device,
-			  RF_DEVICES_MAX);
+		rc = fail(RF_EXIT_BAD_VALUE,
+			  "--device %u: The device number is out of range. Use 1 to %u.",
+			  device, RF_DEVICES_MAX);
 	if (!rc)
 		rc = load_signing_keys(&keys);
 	if (rc)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence rotate-key: all hosts accept a new key, then all seal with it, then the old ones
- * go.
+ * Implements `ringfence rotate-key` in three steps. All hosts accept the new key, then all
+ * hosts use it, and finally the old keys are removed.
  *
- * Wherever that is interrupted, every host has every key that any host seals with. And this
- * host, the first to get a key and the last to lose one, has all that any host has: so it can
- * begin anew.
+ * If the command is interrupted at any point, every host accepts every key that is in use. The
+ * local host is the first to receive a key and the last to remove one. It therefore has every
+ * key of every other host and can restart the rotation.
  */
 #include <errno.h>
 #include <sodium.h>
@@ -26,25 +26,29 @@ static uint32_t timeout_ms = 60000;
 static bool dry_run;
 
 static const struct opt opts[] = {
-	{"storage", "HOST", "a storage host; may be repeated", OPT_LIST, &storage_hosts, NULL},
-	{"without", "NODE", "this node does not get the new key; may be repeated", OPT_LIST,
-	 &skipped_nodes, NULL},
-	{"ssh", "COMMAND", "how to reach a host; default ssh", OPT_TEXT, &ssh, NULL},
-	{"timeout", "TIME", "for each command on a host; default 60s", OPT_SEC, &timeout_ms,
+	{"storage", "HOST", "Also update this storage host; may be repeated", OPT_LIST,
+	 &storage_hosts, NULL},
+	{"without", "NODE", "Skip this node, which does not get the new key; may be repeated",
+	 OPT_LIST, &skipped_nodes, NULL},
+	{"ssh", "COMMAND", "Run remote commands with COMMAND; default ssh", OPT_TEXT, &ssh,
 	 NULL},
-	{"dry-run", NULL, "ask all hosts, change nothing", OPT_FLAG, &dry_run, NULL},
-	{"config", "FILE", "configuration of this node; default " RF_CONFIG_PATH, OPT_TEXT,
-	 &config_path, NULL},
+	{"timeout", "TIME", "Limit the run time of each command on a host; default 60s",
+	 OPT_SEC, &timeout_ms, NULL},
+	{"dry-run", NULL, "Check all hosts without changing any key", OPT_FLAG, &dry_run, NULL},
+	{"config", "FILE", "Read this node's configuration from FILE; default " RF_CONFIG_PATH,
+	 OPT_TEXT, &config_path, NULL},
 	{0},
 };
 
 static struct rf_config config;
-static struct key_host *host; /* the first is this one */
+/* The hosts whose keys are rotated. The first entry is the local host. */
+static struct key_host *host;
 static unsigned hosts;
 
-/* ---- who gets it ---- */
-
-/* given: HOST or HOST:FILE; NULL for this one. */
+/*
+ * Adds a host to the rotation. `given` is HOST or HOST:FILE, or NULL for the local host.
+ * Returns an exit code.
+ */
 static int add_key_host(const char *given, bool node)
 {
 	const char *colon = given ? strstr(given, ":/") : NULL;
@@ -58,9 +62,12 @@ static int add_key_host(const char *given, bool node)
 	if (colon)
 		h->name = check_alloc(strndup(given, (size_t)(colon - given)));
 	if (!*h->name || *h->name == '-')
-		return fail(RF_EXIT_BAD_VALUE, "'%s' is no host", h->name);
+		return fail(RF_EXIT_BAD_VALUE, "'%s' is not a valid host name.", h->name);
 	if (strchr(h->file, '\'') || strlen(h->file) >= RF_CONFIG_PATH_BYTES)
-		return fail(RF_EXIT_BAD_VALUE, "%s: too long, or with a quote in it", h->file);
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: Invalid key file path. The path is too long or contains a "
+			    "single quote.",
+			    h->file);
 	return 0;
 }
 
@@ -75,7 +82,10 @@ static bool host_has_node_id(const struct key_host *h, const char *area_uuid, co
 	return false;
 }
 
-/* A node as `by` knows it. One that has left will come back with the key that it has. */
+/*
+ * Returns true if a node in the status of host `by` is neither part of the rotation nor
+ * excluded with --without. Stopped nodes count too, because they would rejoin with the old key.
+ */
 static bool is_node_unlisted(const struct key_host *by, struct json_object *node)
 {
 	struct json_object *area = remote_status_row(
@@ -91,7 +101,10 @@ static bool is_node_unlisted(const struct key_host *by, struct json_object *node
 	return *name || strcmp(remote_row_text(node, "state"), "free");
 }
 
-/* Names in slots only tell who is missing: whoever can write the disk must not be sent the key.
+/*
+ * Fails if a node of the cluster is missing from the command line. Host names from the slots
+ * are used only for this check and never as destinations, because write access to the quorum
+ * disks must not be enough to obtain the key. Returns an exit code.
  */
 static int check_all_nodes_listed(void)
 {
@@ -102,15 +115,14 @@ static int check_all_nodes_listed(void)
 		for (size_t n = 0; (node = remote_status_row(&host[i], "nodes", n)); n++)
 			if (is_node_unlisted(&host[i], node))
 				rc = fail(RF_EXIT_UNSAFE,
-					  "node %s (%s) would be left with the old key: name "
-					  "its host, or say --without %s",
+					  "Node %s (%s) would be left with the old key. Add "
+					  "its host to the command line, or skip it with "
+					  "--without %s.",
 					  remote_row_text(node, "node"),
 					  remote_row_text(node, "host"),
 					  remote_row_text(node, "node"));
 	return rc;
 }
-
-/* ---- who has it ---- */
 
 static bool contains_key(const struct rf_keys *keys, const struct rf_key *key)
 {
@@ -119,8 +131,11 @@ static bool contains_key(const struct rf_keys *keys, const struct rf_key *key)
 	return found && !sodium_memcmp(found->bytes, key->bytes, RF_KEY_BYTES);
 }
 
-/* Its file has the key that will seal there, and none that would be lost: it is of this
- * cluster, and nobody else is changing keys. */
+/*
+ * Checks that a host's key file contains the active key and no key outside `known`. This shows
+ * that the host belongs to the cluster and that no other rotation is running. Returns an exit
+ * code.
+ */
 static int check_host_key_file(const struct key_host *h, const struct rf_key *active_key,
 			       const struct rf_keys *known)
 {
@@ -133,8 +148,9 @@ static int check_host_key_file(const struct key_host *h, const struct rf_key *ac
 	if (rc || fits)
 		return rc;
 	return fail(RF_EXIT_UNSAFE,
-		    "%s: %s has other keys than this host: is it of this cluster? A change "
-		    "that another host has begun is finished from there",
+		    "%s: The keys in %s differ from the keys on this host. Check that the host "
+		    "belongs to this cluster. If a key rotation was started on another host, "
+		    "finish it on that host.",
 		    h->name, h->file);
 }
 
@@ -162,12 +178,16 @@ static int check_server_accepts_key(const struct control_status *s,
 	if (run_with_keys(a.argv, keys, timeout_ms))
 		return 0;
 	return fail(RF_EXIT_UNSAFE,
-		    "%s: its NBD server does not take key %u: it has to run, and to be named "
-		    "with its key file, as --storage HOST[:FILE]",
+		    "%s: The NBD server did not accept a connection with key %u. Check that "
+		    "the server is running, and specify its host and key file with --storage "
+		    "HOST[:FILE].",
 		    row->name, keys->key[0].id);
 }
 
-/* Only a connection shows that a server reads the file that was written. */
+/*
+ * Connects to the NBD server of each volume with the given key, because only a connection
+ * proves that the server uses the updated key file. Returns an exit code.
+ */
 static int check_servers_accept_key(const struct rf_keys *keys)
 {
 	struct control_status s;
@@ -185,8 +205,8 @@ static int check_rotation_possible(const struct rf_keys *old)
 
 	if (old->count == RF_KEYS_MAX)
 		return fail(RF_EXIT_CONFIG,
-			    "%s: has %u keys, and no room for another: remove an unused one on "
-			    "all hosts",
+			    "%s: The key file already has the maximum of %u keys. Remove an "
+			    "unused key on all hosts, and run the command again.",
 			    config.key_file, RF_KEYS_MAX);
 	for (unsigned i = 0; i < hosts && !rc; i++) {
 		rc = check_host_key_file(&host[i], &old->key[0], old);
@@ -198,8 +218,6 @@ static int check_rotation_possible(const struct rf_keys *old)
 	return rc ? rc : check_servers_accept_key(old);
 }
 
-/* ---- the change ---- */
-
 static bool is_local_host(const struct key_host *h)
 {
 	struct json_object *area = remote_status_row(host, "areas", 0);
@@ -208,7 +226,10 @@ static bool is_local_host(const struct key_host *h)
 				remote_row_text(area, "node"));
 }
 
-/* known: every key that a host may have by now. */
+/*
+ * Installs `keys` on all hosts and returns an exit code. `known` contains every key that a host
+ * may have at this point.
+ */
 static int distribute_keys(const struct rf_keys *keys, const struct rf_keys *known)
 {
 	bool local_last = keys->count < known->count;
@@ -217,7 +238,8 @@ static int distribute_keys(const struct rf_keys *keys, const struct rf_keys *kno
 	for (unsigned i = 0; i < hosts && !rc; i++) {
 		struct key_host *h = &host[(i + local_last) % hosts];
 
-		if (h != host && is_local_host(h)) /* named among the others */
+		/* Skip the local host if it was also given on the command line. */
+		if (h != host && is_local_host(h))
 			continue;
 		rc = check_host_key_file(h, &keys->key[0], known);
 		if (!rc)
@@ -231,15 +253,16 @@ static struct rf_key generate_new_key(const struct rf_keys *old)
 	struct rf_key key = {.id = old->key[0].id};
 
 	while (rf_keys_find(old, key.id))
-		key.id++; /* 0 follows 255 */
+		key.id++; /* The 8-bit key ID wraps from 255 to 0. */
 	randombytes_buf(key.bytes, sizeof(key.bytes));
 	return key;
 }
 
 static int fail_rotation_incomplete(int rc)
 {
-	return fail(rc, "not finished: the hosts go on working together, and the old key may "
-			"still be accepted. Mend that, and run this again on this host");
+	return fail(rc, "The key rotation is incomplete. The hosts can still communicate, but "
+			"they may still accept the old key. Fix the error above, and run the "
+			"command again on this host.");
 }
 
 static int rotate_cluster_key(const struct rf_keys *old)
@@ -256,20 +279,21 @@ static int rotate_cluster_key(const struct rf_keys *old)
 	if (rc)
 		return distribute_keys(old, &both)
 			       ? fail_rotation_incomplete(rc)
-			       : fail(rc, "taken back: the key is as it was");
-	note("all accept key %u (%s)", only.key[0].id, fingerprint);
+			       : fail(rc, "The key rotation was rolled back. All hosts still "
+					  "use the previous key.");
+	note("Step 1 of 3: All hosts accept the new key %u (%s).", only.key[0].id, fingerprint);
 
 	both.key[0] = only.key[0];
 	both.key[both.count - 1] = old->key[0];
 	rc = distribute_keys(&both, &both);
 	if (rc)
 		return fail_rotation_incomplete(rc);
-	note("all seal with it");
+	note("Step 2 of 3: All hosts encrypt and sign with the new key.");
 
 	rc = distribute_keys(&only, &both);
 	if (rc)
 		return fail_rotation_incomplete(rc);
-	note("the old key is gone");
+	note("Step 3 of 3: The old keys were removed from all hosts.");
 	return 0;
 }
 
@@ -279,7 +303,8 @@ static int run_rotate_key(int argc, char **argv)
 	char err[512];
 	int rc = rf_config_load(&config, config_path, NULL, NULL, err, sizeof(err));
 
-	prctl(PR_SET_DUMPABLE, 0); /* no key in a core dump */
+	/* Disable core dumps, because they would contain the keys. */
+	prctl(PR_SET_DUMPABLE, 0);
 	if (!rc)
 		rc = rf_keys_load(&old, config.key_file, err, sizeof(err));
 	if (rc)
@@ -293,7 +318,8 @@ static int run_rotate_key(int argc, char **argv)
 	if (!rc)
 		rc = check_rotation_possible(&old);
 	if (!rc && dry_run)
-		note("all answer, and no node is forgotten");
+		note("Dry run: All hosts responded, and every node is accounted for. No key "
+		     "was changed.");
 	return rc || dry_run ? rc : rotate_cluster_key(&old);
 }
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Key file and daemon of a host, see remote.h. */
+/*
+ * Accesses the key file and the daemon of the local host or of a remote host for `ringfence
+ * rotate-key`.
+ */
 #include <limits.h>
 #include <signal.h>
 #include <sodium.h>
@@ -18,16 +21,21 @@
 
 #define POLL_MS 10
 
-/* Of file and number of keys. A connection that breaks looks like the end of the input. */
+/*
+ * This shell script atomically replaces a key file. Its format arguments are the path and the
+ * number of keys. The script counts the lines, because a broken connection looks like a normal
+ * end of input.
+ */
 #define REPLACE_FILE_SCRIPT                                                         \
 	"set -e; umask 077; f=$(readlink -e '%s'); new=$(mktemp \"$f.XXXXXX\"); "   \
 	"trap 'rm -f \"$new\"' EXIT; cat >\"$new\"; [ $(wc -l <\"$new\") = %u ]; "  \
 	"chown --reference=\"$f\" \"$new\"; sync \"$new\"; mv -f \"$new\" \"$f\"; " \
 	"sync \"${f%%/*}/\""
 
-/* ---- programs ---- */
-
-/* In memory, with the mode that rf_keys_load() asks for. keys NULL: an empty one. */
+/*
+ * Returns a memfd that contains the keys, with the file mode that rf_keys_load() requires. The
+ * file is empty if `keys` is NULL.
+ */
 static int create_key_memfd(const struct rf_keys *keys)
 {
 	int fd = memfd_create("keys", MFD_CLOEXEC);
@@ -39,7 +47,8 @@ static int create_key_memfd(const struct rf_keys *keys)
 		good = dprintf(fd, "%u %s\n", keys->key[i].id, hex) > 0;
 	}
 	if (!good || lseek(fd, 0, SEEK_SET))
-		exit(fail(RF_EXIT_AGAIN, "no file in memory: %m"));
+		exit(fail(RF_EXIT_AGAIN,
+			  "Failed to create an in-memory file for the keys: %m"));
 	return fd;
 }
 
@@ -51,7 +60,10 @@ static bool wait_for_success(pid_t pid, uint32_t timeout_ms)
 	while (!waitpid(pid, &status, WNOHANG)) {
 		if (rf_boot_ms() >= until) {
 			kill(pid, SIGKILL);
-			fail(RF_EXIT_TIMED_OUT, "no answer within %u ms", timeout_ms);
+			fail(RF_EXIT_TIMED_OUT,
+			     "The command on a host timed out after %u ms. Check the "
+			     "connection, or increase --timeout.",
+			     timeout_ms);
 			return false;
 		}
 		tool_sleep_ms(POLL_MS);
@@ -59,7 +71,10 @@ static bool wait_for_success(pid_t pid, uint32_t timeout_ms)
 	return !status;
 }
 
-/* A file with what it has printed, or -1. */
+/*
+ * Runs a program with the keys as its standard input. Returns a file descriptor for its
+ * captured output, or -1 if the program failed.
+ */
 static int run_and_capture(char *const *argv, const struct rf_keys *input, uint32_t timeout_ms)
 {
 	int in = create_key_memfd(input), out = create_key_memfd(NULL);
@@ -68,10 +83,10 @@ static int run_and_capture(char *const *argv, const struct rf_keys *input, uint3
 	if (!pid) {
 		if (dup2(in, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0)
 			execvp(argv[0], argv);
-		_exit(fail(127, "%s: %m", argv[0]));
+		_exit(fail(127, "Failed to run %s: %m", argv[0]));
 	}
 	if (pid < 0)
-		fail(RF_EXIT_AGAIN, "no process: %m");
+		fail(RF_EXIT_AGAIN, "Failed to start a child process: %m");
 	close(in);
 	if (pid > 0 && wait_for_success(pid, timeout_ms) && !lseek(out, 0, SEEK_SET))
 		return out;
@@ -89,7 +104,10 @@ bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeo
 	return close_captured_output(run_and_capture(argv, keys, timeout_ms));
 }
 
-/* As run_and_capture(), of a script on that host. Here, `ringfence` is this very program. */
+/*
+ * Runs a shell script on a host and returns the result of run_and_capture(). On the local host,
+ * `ringfence` in the script runs the current executable.
+ */
 __attribute__((format(printf, 3, 4))) static int run_on_host(const struct key_host *h,
 							     const struct rf_keys *input,
 							     const char *format, ...)
@@ -105,14 +123,12 @@ __attribute__((format(printf, 3, 4))) static int run_on_host(const struct key_ho
 	va_list ap;
 
 	if (!realpath("/proc/self/exe", self))
-		return fail(-1, "/proc/self/exe: %m");
+		return fail(-1, "Failed to resolve /proc/self/exe: %m");
 	va_start(ap, format);
 	vsnprintf(script, sizeof(script), format, ap);
 	va_end(ap);
 	return run_and_capture((char *const *)(h->ssh ? remote : local), input, h->timeout_ms);
 }
-
-/* ---- its daemon ---- */
 
 struct json_object *remote_status_row(const struct key_host *h, const char *list, size_t i)
 {
@@ -136,8 +152,8 @@ int remote_query_status(struct key_host *h)
 
 	if (out < 0)
 		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: its daemon cannot be asked: start it; a storage host is named "
-			    "with --storage",
+			    "%s: Failed to query ringfenced. Start the daemon on that host. If "
+			    "the host is a storage host, specify it with --storage.",
 			    h->name);
 	json_object_put(h->status);
 	h->status = json_object_from_fd(out);
@@ -145,8 +161,8 @@ int remote_query_status(struct key_host *h)
 	if (remote_status_row(h, "keys", 0))
 		return 0;
 	return fail(RF_EXIT_CANNOT_TELL,
-		    "%s: its daemon does not say which keys it has: it waits for its disks, or "
-		    "needs an upgrade",
+		    "%s: The daemon does not report its keys. It is still waiting for its "
+		    "quorum disks, or it is an older release that must be upgraded.",
 		    h->name);
 }
 
@@ -163,8 +179,6 @@ static bool daemon_has_keys(const struct key_host *h, const struct rf_keys *keys
 	return !remote_status_row(h, "keys", keys->count);
 }
 
-/* ---- its key file ---- */
-
 int remote_read_keys(const struct key_host *h, struct rf_keys *keys)
 {
 	int rc, out = run_on_host(h, NULL, "cat '%s'", h->file);
@@ -172,16 +186,18 @@ int remote_read_keys(const struct key_host *h, struct rf_keys *keys)
 
 	if (out < 0)
 		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: cannot be reached, or %s cannot be read there", h->name,
-			    h->file);
+			    "%s: Failed to read the key file %s. Check that the host is "
+			    "reachable and that the file is readable.",
+			    h->name, h->file);
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", out);
 	rc = rf_keys_load(keys, path, err, sizeof(err));
 	close(out);
 	if (!rc)
 		return 0;
 	return fail(RF_EXIT_CONFIG,
-		    "%s: %s is no key file, or the login there prints something", h->name,
-		    h->file);
+		    "%s: The contents of %s are not a valid key file. Check the file, and "
+		    "check that the login scripts on that host print nothing.",
+		    h->name, h->file);
 }
 
 int remote_install_keys(struct key_host *h, const struct rf_keys *keys)
@@ -190,15 +206,22 @@ int remote_install_keys(struct key_host *h, const struct rf_keys *keys)
 
 	if (!close_captured_output(
 		    run_on_host(h, keys, REPLACE_FILE_SCRIPT, h->file, keys->count)))
-		return fail(RF_EXIT_IO, "%s: %s could not be replaced", h->name, h->file);
+		return fail(RF_EXIT_IO,
+			    "%s: Failed to replace the key file %s. Check the permissions and "
+			    "free space of its directory.",
+			    h->name, h->file);
 	if (!h->is_node)
 		return 0;
 	if (!close_captured_output(run_on_host(h, NULL, "ringfence -q reload")))
-		return fail(RF_EXIT_CONFIG, "%s: `ringfence reload` fails there", h->name);
+		return fail(RF_EXIT_CONFIG,
+			    "%s: `ringfence reload` failed. Run `ringfenced --check-config` on "
+			    "that host.",
+			    h->name);
 	rc = remote_query_status(h);
 	if (rc || daemon_has_keys(h, keys))
 		return rc;
 	return fail(RF_EXIT_CONFIG,
-		    "%s: its daemon has other keys than %s: name its key-file, as HOST:FILE",
+		    "%s: The daemon did not load the keys from %s, so it uses another key "
+		    "file. Specify that file as HOST:FILE.",
 		    h->name, h->file);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Key file and daemon of a host: of this one, or of another by ssh. Keys travel on standard
- * input and output, never on a command line. Functions return an exit code, and have said why.
+ * Accesses the key file and the daemon of a host, locally or through ssh. Keys are passed on
+ * standard input and output, never on a command line. Functions that return an exit code print
+ * their own errors.
  */
 #ifndef RF_TOOLS_CLI_KEY_REMOTE_H
 #define RF_TOOLS_CLI_KEY_REMOTE_H
@@ -14,22 +15,37 @@
 
 struct key_host {
 	const char *name, *file;
-	const char *ssh; /* a command for the shell; NULL: this host */
+	/* The shell command that connects to the host, or NULL for the local host. */
+	const char *ssh;
 	uint32_t timeout_ms;
-	bool is_node;               /* else a storage host, which has neither daemon nor tool */
-	struct json_object *status; /* what its daemon said last */
+	/*
+	 * True for a cluster node. False for a storage host, which needs neither ringfenced nor
+	 * the ringfence command.
+	 */
+	bool is_node;
+	/* The latest output of `ringfence --json status` on the host. */
+	struct json_object *status;
 };
 
 int remote_read_keys(const struct key_host *h, struct rf_keys *keys);
-/* Replaces the file at once and durably. Of a node: 0 only if its daemon has these keys then.
+/*
+ * Replaces the host's key file atomically and durably. On a node, the function also reloads the
+ * daemon and verifies that it uses these keys. Returns an exit code.
  */
 int remote_install_keys(struct key_host *h, const struct rf_keys *keys);
 int remote_query_status(struct key_host *h);
-/* Row i of a list in that status, NULL behind the last; and a value of a row, "" for null. */
+/* Returns row `i` of the named list in the host's status, or NULL if there is no such row. */
 struct json_object *remote_status_row(const struct key_host *h, const char *list, size_t i);
+/*
+ * Returns the value of a key in a status row as a string, or an empty string if the value is
+ * null.
+ */
 const char *remote_row_text(struct json_object *row, const char *key);
 
-/* Runs a program of this host with a key file as its standard input. False: it failed. */
+/*
+ * Runs a local program with the keys as its standard input. Returns false if the program failed
+ * or timed out.
+ */
 bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeout_ms);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence timing: every timing, where it comes from, which inequality it must
- * meet, and the worst failover that follows. From a device, or from the daemon.
+ * Implements `ringfence timing`, which shows the timings of a quorum area, checks their
+ * constraints and computes the worst-case failover time. The timings come from a device or from
+ * the daemon.
  */
 #include <stdio.h>
 #include <string.h>
@@ -21,23 +22,23 @@ static uint32_t rtt_ms;
 static bool rtt_given;
 
 static const struct opt opts[] = {
-	{"explain", NULL, "also what each value means and every inequality", OPT_FLAG, &explain,
-	 NULL},
-	{"rtt", "TIME", "round trip of the network to count with; default: as measured, or 1ms",
-	 OPT_MS, &rtt_ms, &rtt_given},
+	{"explain", NULL, "Also explain each timing and show each constraint", OPT_FLAG,
+	 &explain, NULL},
+	{"rtt", "TIME",
+	 "Assume this network round-trip time instead of the measured time or 1ms", OPT_MS,
+	 &rtt_ms, &rtt_given},
 	{0},
 };
 
 struct timing_report {
 	struct rf_timing timing;
 	char cluster[RF_NAME_BYTES];
-	char source[320];          /* where the values come from */
-	char disk_rtt_source[160]; /* and the round trip */
+	char source[320]; /* A description of where the timings were read. */
+	/* A description of how the disk round-trip time was measured. */
+	char disk_rtt_source[160];
 	uint32_t r_us, rtt_us;
 	const char *rtt_source;
 };
-
-/* ---- text ---- */
 
 static void print_timing_text(const struct timing_report *s, struct json_object *doc)
 {
@@ -61,16 +62,14 @@ static void print_timing_text(const struct timing_report *s, struct json_object 
 		       rf_timing_rule_holds(rule, &s->timing, s->r_us) ? "ok" : "NOT", text,
 		       rf_timing_rules[rule].reason);
 	}
-	printf("%sworst failover after a crash, by expiry:           %lld ms\n",
+	printf("%sworst failover after a crash, by lease expiry:     %lld ms\n",
 	       explain ? "\n" : "",
 	       (long long)json_object_get_int64(
 		       json_object_object_get(doc, "failover_expiry_ms")));
-	printf("worst failover after a crash, target-side fence:   %lld ms\n",
+	printf("worst failover after a crash, fenced by storage:   %lld ms\n",
 	       (long long)json_object_get_int64(
 		       json_object_object_get(doc, "failover_target_ms")));
 }
-
-/* ---- JSON ---- */
 
 static struct json_object *build_timing_json(const struct timing_report *s)
 {
@@ -89,12 +88,15 @@ static struct json_object *build_timing_json(const struct timing_report *s)
 	return doc;
 }
 
-/* What was asked for, what was measured, or a guess. */
+/*
+ * Selects the network round-trip time: the value of --rtt, otherwise the measured value,
+ * otherwise an assumed default.
+ */
 static void select_network_rtt(struct timing_report *s, uint32_t measured_us)
 {
 	s->rtt_us = rtt_given ? rtt_ms * 1000 : measured_us ? measured_us : RTT_ASSUMED_US;
-	s->rtt_source = rtt_given     ? "as told by --rtt"
-			: measured_us ? "worst latest round trip of a heartbeat"
+	s->rtt_source = rtt_given     ? "set with --rtt"
+			: measured_us ? "highest current heartbeat round-trip time"
 				      : "assumed: nothing was measured";
 }
 
@@ -113,11 +115,11 @@ static int print_timing_report(const struct timing_report *s)
 	if (rule == RF_TIMING_OK)
 		return 0;
 	timing_format_rule(text, rule, NULL, 0);
-	return fail(RF_EXIT_NO, "%s does not hold: leadership may be lost without a fault",
+	return fail(RF_EXIT_NO,
+		    "The timing constraint \"%s\" is not met. A healthy leader may lose its "
+		    "leadership. Run `ringfence tune` to find suitable timings.",
 		    text);
 }
-
-/* ---- where the values come from ---- */
 
 static int read_timing_from_disks(int argc, char **argv, struct timing_report *s)
 {
@@ -137,7 +139,9 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
 		rc = disk_measure_latency(&set.disk[i], set.disk[i].base_bytes, MEASURE_READS,
 					  &us);
 		if (rc)
-			rc = disk_fail_io(&set.disk[i], rc, "cannot be read");
+			rc = disk_fail_io(
+				&set.disk[i], rc,
+				"Failed to read the device while measuring its latency");
 		else if (us > s->r_us)
 			s->r_us = us;
 	}
@@ -153,7 +157,7 @@ static void read_timing_from_area_row(const struct rf_ctl_area *a, struct timing
 	snprintf(s->source, sizeof(s->source),
 		 "the superblock, as the daemon of this host read it");
 	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
-		 "worst operation the daemon has seen");
+		 "slowest disk operation that the daemon has measured");
 	s->r_us = a->worst_us;
 }
 

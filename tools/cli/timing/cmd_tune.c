@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence tune: measures devices and network, then proposes timings with the
- * inequality that each meets and the failover they give. Writes nothing.
+ * Implements `ringfence tune`, which measures disk and network latency and proposes timings
+ * with their constraints and failover times. The command does not write to any device.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -20,20 +20,18 @@ static uint32_t duration_ms = 10000, grace_ms;
 static bool grace_given;
 
 static const struct opt opts[] = {
-	{"for", "TIME", "measure for so long; default 10s", OPT_SEC, &duration_ms, NULL},
-	{"grace", "TIME", "propose with this grace; it cannot be measured", OPT_MS, &grace_ms,
-	 &grace_given},
+	{"for", "TIME", "Measure for this duration; default 10s", OPT_SEC, &duration_ms, NULL},
+	{"grace", "TIME", "Use this grace time in the proposal, because it cannot be measured",
+	 OPT_MS, &grace_ms, &grace_given},
 	{0},
 };
 
 struct tuning {
 	struct rf_timing current, proposed;
-	char current_source[160]; /* where `current` is from */
+	char current_source[160]; /* A description of where the current timings were read. */
 	uint32_t r_us, rtt_us;
 	bool rtt_measured, fits, current_fits;
 };
-
-/* ---- the timings in force ---- */
 
 static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
 {
@@ -63,12 +61,10 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 	if (!p->current_source[0]) {
 		rf_timing_profile("san", &p->current);
 		snprintf(p->current_source, sizeof(p->current_source),
-			 "profile san: no area there yet");
+			 "profile san, because the device has no quorum area");
 	}
 	return 0;
 }
-
-/* ---- saying it ---- */
 
 static void add_timing_object(struct json_object *doc, const char *key, const struct tuning *p,
 			      const struct rf_timing *t)
@@ -89,7 +85,10 @@ static void add_sample_statistics(struct json_object *doc, const char *key, stru
 	out_int(o, "worst_us", s->worst_us);
 }
 
-/* needless: leaders that would have changed for nothing while this was measured, at most. */
+/*
+ * Adds the estimated number of false failovers for each profile. The JSON key "needless" is the
+ * upper limit on the leader changes that the profile would have caused during the measurement.
+ */
 static void add_profile_estimates(struct json_object *doc, const struct tuning *p,
 				  const struct measurement *m)
 {
@@ -150,7 +149,10 @@ static long long get_nested_ms(struct json_object *doc, const char *part, const 
 	return (long long)json_object_get_int64(json_object_object_get(o, key));
 }
 
-/* What is said of a value: the first rule that it is part of. */
+/*
+ * Formats the first constraint that involves a timing value, or a note if the value has no
+ * constraint.
+ */
 static void describe_timing_constraint(char text[TIMING_TEXT_BYTES], enum rf_timing_value v,
 				       const struct tuning *p)
 {
@@ -160,14 +162,14 @@ static void describe_timing_constraint(char text[TIMING_TEXT_BYTES], enum rf_tim
 			return;
 		}
 	snprintf(text, TIMING_TEXT_BYTES,
-		 "not measured: longest that a write can be under way");
+		 "not measured; the maximum time that a write can be in flight");
 }
 
 static void print_timing_comparison(struct json_object *doc, const struct tuning *p)
 {
 	char text[TIMING_TEXT_BYTES];
 
-	printf("%-16s %12s %12s\n", "", "now", "proposed");
+	printf("%-16s %12s %12s\n", "", "current", "proposed");
 	for (int v = 0; v < RF_DRIFT; v++) {
 		describe_timing_constraint(text, v, p);
 		printf("%-16s %9u ms %9u ms   %s\n", timing_parameters[v].option,
@@ -176,41 +178,44 @@ static void print_timing_comparison(struct json_object *doc, const struct tuning
 	printf("worst failover after a crash\n%-16s %9lld ms %9lld ms\n%-16s %9lld ms %9lld "
 	       "ms\n",
 	       "  by expiry", get_nested_ms(doc, "now", "failover_expiry_ms"),
-	       get_nested_ms(doc, "proposed", "failover_expiry_ms"), "  at the target",
+	       get_nested_ms(doc, "proposed", "failover_expiry_ms"), "  by storage",
 	       get_nested_ms(doc, "now", "failover_target_ms"),
 	       get_nested_ms(doc, "proposed", "failover_target_ms"));
 }
 
 static const struct out_col profile_cols[] = {
-	{"PROFILE", "profile", 0, 0},    {"NEEDLESS", "needless", 0, true},
+	{"PROFILE", "profile", 0, 0},    {"TOTAL", "needless", 0, true},
 	{"HOST", "host", 0, true},       {"DISK", "disk", 0, true},
 	{"NETWORK", "network", 0, true},
 };
 
-/* Whoever reads this decides for years by what was seen in minutes. */
+/*
+ * Prints the false failovers for each profile and the limits of the measurement, because
+ * administrators make a long-term choice from a short sample.
+ */
 static void print_profile_estimates(struct json_object *doc, const struct measurement *m)
 {
 	const char *recommended =
 		json_object_get_string(json_object_object_get(doc, "carried"));
 
-	printf("Leaders that would have changed for nothing meanwhile, at most, and why\n");
+	printf("Estimated false failovers during the measurement, by cause (upper limits)\n");
 	out_table(json_object_object_get(doc, "profiles"), profile_cols,
 		  OUT_COLUMN_COUNT(profile_cols));
 	if (recommended)
-		printf("By this the site carries: ringfence format --profile %s ...\n",
-		       recommended);
+		printf("Recommended profile: ringfence format --profile %s ...\n", recommended);
 	else
-		printf("By this the site carries none of them.\n");
+		printf("No profile tolerates the measured delays.\n");
 	if (!m->from_daemon)
-		printf("No daemon runs here: the host may be quicker for one, which has "
-		       "real-time priority.\n");
+		printf("The daemon is not running on this host. It has real-time priority and "
+		       "may see shorter delays.\n");
 	if (!m->stalls.has_peers)
-		printf("No peer was heard: nothing is known of the network, and flash is not "
-		       "proposed.\n");
-	printf("Not seen, unless it happened meanwhile: a bond or spanning tree that "
-	       "reconverges, a path\nthat fails over, a virtual machine that migrates, the "
-	       "backup at night. Let it happen while\nthis measures (--for 1h), on every "
-	       "host.\n\n");
+		printf("No peer heartbeats were received, so the network was not measured and "
+		       "flash is not proposed.\n");
+	printf("The estimate covers only events during the measurement. To include bond or "
+	       "spanning tree\n"
+	       "reconvergence, path failover, VM migration or backups, measure on every host "
+	       "while they\n"
+	       "occur (for example, with --for 1h).\n\n");
 }
 
 static void print_tuning_text(const struct tuning *p, struct measurement *m)
@@ -218,24 +223,24 @@ static void print_tuning_text(const struct tuning *p, struct measurement *m)
 	struct json_object *doc = build_tuning_json(p, m);
 
 	printf("Measured for %.1f s\n", (double)duration_ms / 1000);
-	print_sample_statistics("reads of the devices", &m->reads);
-	print_sample_statistics("operations of the daemon", &m->disk);
-	print_sample_statistics("network, to peers", &m->rtt);
-	printf("Counted with: disk %.3f ms (%u times the worst), network %.3f ms (%s)\n\n",
+	print_sample_statistics("device reads", &m->reads);
+	print_sample_statistics("daemon disk operations", &m->disk);
+	print_sample_statistics("network round trips", &m->rtt);
+	printf("Round-trip times used: disk %.3f ms (%u times the worst), network %.3f ms "
+	       "(%s)\n\n",
 	       (double)p->r_us / 1000, RECOMMEND_HEADROOM, (double)p->rtt_us / 1000,
 	       p->rtt_measured ? "the worst" : "assumed: nothing was measured");
 	print_profile_estimates(doc, m);
-	printf("Now: %s\n", p->current_source);
+	printf("Current timings: %s\n", p->current_source);
 	print_timing_comparison(doc, p);
-	printf("\nTimings are written when an area is formatted:\n  ringfence format");
+	printf("\nSet the timings with `ringfence change`, or when you format a quorum area:\n "
+	       " ringfence format");
 	for (int v = 0; v < RF_DRIFT; v++)
 		printf(" --%s %ums", timing_parameters[v].option,
 		       rf_timing_get(&p->proposed, v));
 	printf(" ...\n");
 	json_object_put(doc);
 }
-
-/* ---- running ---- */
 
 static int recommend_and_report(struct tuning *p, struct measurement *m)
 {
@@ -244,7 +249,8 @@ static int recommend_and_report(struct tuning *p, struct measurement *m)
 
 	if (!worst)
 		return fail(RF_EXIT_CANNOT_TELL,
-			    "nothing was measured: the daemon has not joined; name a device");
+			    "No disk latency was measured, because the daemon has not joined a "
+			    "cluster. Specify a device to measure.");
 	if (grace_given)
 		p->current.grace_ms = grace_ms;
 	p->r_us = recommend_disk_rtt_us(worst);
@@ -257,11 +263,12 @@ static int recommend_and_report(struct tuning *p, struct measurement *m)
 	else
 		print_tuning_text(p, m);
 	if (!p->fits)
-		return fail(RF_EXIT_NO, "no timings fit a disk as slow as this");
+		return fail(RF_EXIT_NO, "The disk is too slow for any valid timings. Use a "
+					"faster device for the quorum area.");
 	if (!p->current_fits)
-		note("the timings in force do not fit what was measured: leadership may be "
-		     "lost "
-		     "without a fault");
+		note("The current timings are too short for the measured latency. A healthy "
+		     "leader may lose its leadership. Apply the proposed timings with "
+		     "`ringfence change`.");
 	return 0;
 }
 

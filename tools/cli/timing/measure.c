@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Measures devices and network for a while, see measure.h. */
+/* Measures disk latency, network latency and scheduling delays for `ringfence tune`. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,11 @@
 #include "tools/common/prometheus.h"
 #include "tools/common/tool.h"
 
-#define READ_INTERVAL_MS 5 /* a heartbeat is slower; we are a guest on this device */
+/*
+ * The pause between reads limits the load on a shared device, and still samples more often than
+ * the heartbeat.
+ */
+#define READ_INTERVAL_MS 5
 #define STATUS_INTERVAL_MS 100
 #define PROGRESS_INTERVAL_MS 200
 
@@ -20,7 +24,8 @@ static void add_latency_sample(struct samples *s, uint32_t us)
 	if (!s->us)
 		s->us = malloc(SAMPLES_MAX * sizeof(*s->us));
 	if (!s->us)
-		exit(fail(RF_EXIT_AGAIN, "out of memory"));
+		exit(fail(RF_EXIT_AGAIN,
+			  "Failed to store the latency samples: Cannot allocate memory."));
 	if (s->count < SAMPLES_MAX)
 		s->us[s->count++] = us;
 	if (us > s->worst_us)
@@ -42,15 +47,14 @@ uint32_t samples_quantile(struct samples *s, uint32_t per_mille)
 	return s->us[(uint64_t)(s->count - 1) * per_mille / 1000];
 }
 
-/* ---- one of each ---- */
-
 static int sample_disk_read(struct measurement *m, const struct disk *d)
 {
 	uint32_t us;
 	int rc = disk_measure_latency(d, d->base_bytes, 1, &us);
 
 	if (rc)
-		return disk_fail_io(d, rc, "cannot be read");
+		return disk_fail_io(d, rc,
+				    "Failed to read the device while measuring its latency");
 	add_latency_sample(&m->reads, us);
 	rf_histogram_add(&m->stalls.disk, us * 1000ull);
 	return 0;
@@ -79,8 +83,6 @@ static int sample_daemon_status(struct measurement *m)
 	m->has_daemon |= !rc;
 	return rc;
 }
-
-/* ---- what the daemon counted meanwhile ---- */
 
 static void merge_histogram(struct rf_histogram *to, const struct rf_histogram *h, bool largest)
 {
@@ -112,12 +114,17 @@ static void add_metric_delta(struct measurement *m, const struct rf_ctl_metric *
 		merge_histogram(&m->stalls.host, &h, false);
 	else if (r->metric == RF_METRIC_DISK_OPERATION)
 		merge_histogram(&m->stalls.disk, &h, false);
-	else /* the peer that was silent most often */
+	else
+		/* Each bucket keeps the highest count of heartbeat gaps from any single peer.
+		 */
 		merge_histogram(&m->stalls.network, &h, true);
 	m->stalls.has_peers |= r->metric == RF_METRIC_PEER_GAP && !is_histogram_empty(&h);
 }
 
-/* It wakes with a priority that this command does not have: what it felt counts. */
+/*
+ * Uses the daemon's latency metrics if they are available. The daemon runs at real-time
+ * priority, so this command's own scheduling delays are not representative.
+ */
 static void collect_daemon_metrics(struct measurement *m, const struct metric_rows *before)
 {
 	struct metric_rows now;
@@ -134,9 +141,10 @@ static void collect_daemon_metrics(struct measurement *m, const struct metric_ro
 	prometheus_free(&now);
 }
 
-/* ---- for a while ---- */
-
-/* Anything that is late here would have been late in a daemon, too. */
+/*
+ * Sleeps and records how late the process wakes up, as an estimate of the scheduling delay that
+ * a daemon would see.
+ */
 static void sleep_and_measure_delay(struct measurement *m, int ms)
 {
 	uint64_t planned = rf_boot_ns() + ms * 1000000ull, now;
@@ -174,7 +182,8 @@ int measure_latencies(struct measurement *m, const struct disk *disk, unsigned d
 	while (!rc && (now = rf_boot_ms()) - begin < duration_ms) {
 		if (now - polled >= STATUS_INTERVAL_MS) {
 			polled = now;
-			if (sample_daemon_status(m) && !disks) /* nothing else to measure */
+			/* Without a device, the daemon is the only source of measurements. */
+			if (sample_daemon_status(m) && !disks)
 				rc = control_fail_unreachable(0);
 		}
 		if (disks && !rc)

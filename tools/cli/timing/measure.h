@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Measures devices and network for a while, reading only. */
+/* Measures disk and network latency for `ringfence tune` without writing to any device. */
 #ifndef RF_TOOLS_CLI_TIMING_MEASURE_H
 #define RF_TOOLS_CLI_TIMING_MEASURE_H
 
@@ -8,26 +8,38 @@
 #include "tools/cli/disk/disk.h"
 
 struct samples {
-	uint32_t *us; /* the first SAMPLES_MAX of them */
+	uint32_t *us; /* The first SAMPLES_MAX latency samples, in microseconds. */
 	uint32_t count, worst_us;
 };
 #define SAMPLES_MAX 100000u
 
 struct measurement {
-	struct samples reads; /* of the devices, by this command */
-	struct samples disk;  /* the daemon's latest write, read, at each look */
-	struct samples rtt;   /* heartbeats of the daemon to its peers, at each look */
+	struct samples reads; /* The latencies of this command's own device reads. */
+	/* The daemon's latest write and read latencies, sampled at each status poll. */
+	struct samples disk;
+	/*
+	 * The round-trip times of the daemon's heartbeats to its peers, sampled at each status
+	 * poll.
+	 */
+	struct samples rtt;
 	struct stall_histograms stalls;
-	bool has_daemon,
-		from_daemon; /* felt: quiet.host is what the daemon felt, not this command */
+	bool has_daemon;
+	/* True if stalls.host holds the daemon's scheduling delays instead of this command's.
+	 */
+	bool from_daemon;
 };
 
-/* Reads the devices in turn and looks at the daemon, if there is one, for so long; a
- * bar on stderr if that is a terminal. Exit code; says why. */
+/*
+ * Reads the devices in turn and polls the daemon, if it is running, for `duration_ms`. Shows a
+ * progress bar if stderr is a terminal. Prints any error and returns an exit code.
+ */
 int measure_latencies(struct measurement *m, const struct disk *disk, unsigned disks,
 		      uint32_t duration_ms);
 void measure_free(struct measurement *m);
-/* Of 1000. Sorts. 0 when there is none. */
+/*
+ * Sorts the samples and returns the quantile given in thousandths, such as 500 for the median.
+ * Returns 0 if there are no samples.
+ */
 uint32_t samples_quantile(struct samples *s, uint32_t per_mille);
 
 #endif

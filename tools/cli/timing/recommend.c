@@ -11,7 +11,8 @@
 
 #define HEARTBEAT_MIN_MS 100u
 #define HEARTBEAT_STEP_MS 50u
-#define HEARTBEAT_MAX_MS 360000u /* a lease of ten heartbeats is an hour at most */
+/* This limit keeps the lease, which lasts ten heartbeats, within its maximum of one hour. */
+#define HEARTBEAT_MAX_MS 360000u
 
 uint32_t recommend_disk_rtt_us(uint32_t worst_us)
 {
@@ -47,8 +48,6 @@ bool recommend_timing(struct rf_timing *proposed, const struct rf_timing *curren
 		.epsilon_ppm = current->epsilon_ppm};
 	return rf_timing_check(proposed, r_us) == RF_TIMING_OK;
 }
-
-/* ---- false failovers with each profile ---- */
 
 static uint64_t count_samples_above(const struct rf_histogram *h, uint32_t ms)
 {

@@ -9,13 +9,18 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/sys/histogram.h"
 
-#define RECOMMEND_HEADROOM 2u /* a bad day is that much slower than what was measured */
+/* The measured disk latency is multiplied by this factor to allow for peak load. */
+#define RECOMMEND_HEADROOM 2u
 
-/* The disk round trip to count with. */
+/*
+ * Returns the disk round-trip time to plan for, which is the worst measured latency times
+ * RECOMMEND_HEADROOM.
+ */
 uint32_t recommend_disk_rtt_us(uint32_t worst_us);
 /*
- * now: the timings in force; grace and drift cannot be measured and stay. r_us: from
- * recommend_disk_rtt_us(). false: no timings fit so slow a disk; *to is as close as it gets.
+ * Computes proposed timings. The grace time and the clock drift cannot be measured and are
+ * copied from `current`. `r_us` comes from recommend_disk_rtt_us(). Returns false if the disk
+ * is too slow for any valid timings, and *proposed then holds the closest values.
  */
 bool recommend_timing(struct rf_timing *proposed, const struct rf_timing *current,
 		      uint32_t r_us, uint32_t rtt_us);
@@ -27,22 +32,31 @@ bool recommend_timing(struct rf_timing *proposed, const struct rf_timing *curren
  */
 struct stall_histograms {
 	struct rf_histogram host, disk, network;
-	bool has_peers; /* there were some to be heard */
+	/* True if heartbeats from at least one peer arrived during the measurement. */
+	bool has_peers;
 };
 
-/* One event may show in all three, and a time counts as the upper bound of its bucket: at
- * most so many. */
+/*
+ * Holds upper limits on the number of false failovers, by cause. One event can count in all
+ * three fields, and each delay is rounded up to the limit of its histogram bucket.
+ */
 struct false_failovers {
 	uint64_t host, disk, network;
 };
 struct false_failovers estimate_false_failovers(const struct rf_timing *t,
 						const struct stall_histograms *q);
-/* The quickest profile that would have kept every leader; RF_PROFILES: none. r_us: the disk
- * round trip to count with. Without peers flash is out of the question. */
+/*
+ * Returns the fastest profile that would have caused no false failover, or RF_PROFILES if there
+ * is none. `r_us` is the disk round-trip time to plan for. The flash profile is considered only
+ * if the network was measured.
+ */
 enum rf_profile recommend_profile(const struct stall_histograms *q, uint32_t r_us);
 
 bool is_histogram_empty(const struct rf_histogram *h);
-/* What was added to a histogram since `before`. */
+/*
+ * Subtracts an earlier snapshot from a histogram, leaving only the samples that were added
+ * since the snapshot.
+ */
 void subtract_histogram(struct rf_histogram *current, const struct rf_histogram *before);
 
 #endif
