@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Interfaces between the files of `ringfence repair`:
+ * Declares the interfaces between the files of `ringfence repair`:
  *
  *   plan.c             builds the list of repairs for a whole area
  *   repair.c           decides how one record can be repaired
