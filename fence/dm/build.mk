@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# The kernel module. Not part of `make all`: it is built for a kernel, not a host.
+# Builds the kernel module. `make all` omits it, because it depends on a specific kernel.
 #
-#   make module [KDIR=/path/to/headers]   for the running kernel, or that one
-#   make install-dkms [DESTDIR=]          its sources where dkms finds them
+#   make module [KDIR=/path/to/headers]   builds for the running kernel, or for KDIR
+#   make install-dkms [DESTDIR=]          installs the sources for DKMS
 
 KDIR ?= /lib/modules/$(shell uname -r)/build
 DKMS_DIR = $(DESTDIR)/usr/src/ringfence-$(VERSION)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Every difference between kernel versions, and nothing else. Names of our own,
- * so that a stable tree that back-ports an API does not clash with it.
+ * Contains all differences between kernel versions. The wrappers have their own names, so that
+ * they do not clash with an API that a stable tree has backported.
  */
 #ifndef RF_COMPAT_H
 #define RF_COMPAT_H
@@ -10,8 +10,9 @@
 #include <linux/device-mapper.h>
 #include <linux/hrtimer.h>
 
-/* hrtimer_init() became hrtimer_setup() in 6.13; the old name went in 6.15. Kbuild looks
- * which of them the headers have: stable trees port such things back.
+/*
+ * hrtimer_setup() was added in Linux 6.13, and hrtimer_init() was removed in 6.15. Kbuild
+ * checks the headers instead of the version, because stable trees backport such changes.
  */
 static inline void rf_hrtimer_setup(struct hrtimer *timer,
 				    enum hrtimer_restart (*fn)(struct hrtimer *),
@@ -25,14 +26,14 @@ static inline void rf_hrtimer_setup(struct hrtimer *timer,
 #endif
 }
 
-/* BLK_STS_NEXUS was renamed in 6.4. */
+/* Linux 6.4 renamed BLK_STS_NEXUS to BLK_STS_RESV_CONFLICT. */
 #ifdef BLK_STS_RESV_CONFLICT
 #define RF_STS_CONFLICT BLK_STS_RESV_CONFLICT
 #else
 #define RF_STS_CONFLICT BLK_STS_NEXUS
 #endif
 
-/* Atomic writes pass through dm since 6.15. */
+/* Device-mapper supports atomic writes since Linux 6.15. */
 #ifdef DM_TARGET_ATOMIC_WRITES
 #define RF_TARGET_ATOMIC_WRITES DM_TARGET_ATOMIC_WRITES
 #else

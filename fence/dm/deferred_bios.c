@@ -41,7 +41,7 @@ void rf_gate_map_slow(struct rf_gate *g, struct bio *bio)
 	u64 now;
 
 	spin_lock_irqsave(&g->lock, flags);
-	if (admit_bio(g, bio)) { /* a renewal came between */
+	if (admit_bio(g, bio)) { /* A renewal may have arrived since the first attempt. */
 		spin_unlock_irqrestore(&g->lock, flags);
 		rf_gate_submit(bio);
 		return;
@@ -63,7 +63,10 @@ void rf_gate_map_slow(struct rf_gate *g, struct bio *bio)
 		refuse_bio(g, bio, reason);
 }
 
-/* Issues what was held, or fails it. Its own work item: issuing may block. */
+/*
+ * Submit or fail the deferred bios. This is a separate work item, because submitting a bio may
+ * block.
+ */
 void rf_gate_release_deferred(struct work_struct *work)
 {
 	struct rf_gate *g = container_of(work, struct rf_gate, release_work);
@@ -77,7 +80,7 @@ void rf_gate_release_deferred(struct work_struct *work)
 		g->deferred_count = 0;
 	}
 	spin_unlock_irq(&g->lock);
-	/* rule ONE_EPOCH: under the same epoch or not at all */
+	/* A deferred bio is submitted only under its original epoch (rule ONE_EPOCH). */
 	while ((bio = bio_list_pop(&deferred)))
 		rf_gate_map_slow(g, bio);
 }

@@ -26,14 +26,14 @@ void rf_gate_send_event(struct work_struct *work)
 	spin_unlock_irq(&g->lock);
 	if (skip)
 		return;
-	/* writeback may be waiting for this gate: no I/O to get memory */
+	/* Allocate memory without I/O, because writeback may be waiting for this gate. */
 	noio = memalloc_noio_save();
 	kobject_uevent_env(&disk_to_dev(rf_gate_get_disk(g))->kobj, KOBJ_CHANGE, env);
 	dm_table_event(g->ti->table);
 	memalloc_noio_restore(noio);
 }
 
-/* clang-format off */ /* it does not know this loop */
+/* clang-format off */ /* It misformats for_each_possible_cpu(). */
 void rf_gate_sum_counters(struct rf_gate *g, struct rf_counters *sum)
 {
 	const struct rf_counters *c;
@@ -44,7 +44,10 @@ void rf_gate_sum_counters(struct rf_gate *g, struct rf_counters *sum)
 		c = per_cpu_ptr(g->counters, cpu);
 		sum->finished += READ_ONCE(c->finished);
 	}
-	/* finished before admitted: their difference is never below what is in flight */
+	/*
+	 * Read `finished` before `admitted`, so that their difference never understates the
+	 * number of bios in flight.
+	 */
 	smp_rmb();
 	for_each_possible_cpu(cpu) {
 		c = per_cpu_ptr(g->counters, cpu);

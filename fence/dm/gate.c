@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The latch: who may open the gate, and everything that shuts it.
+ * Implements the state machine that opens and closes the gate.
  *
- * A bio looks at one word, deadline_ns, which is always the earlier of what the
- * daemon asked for and what the gate's own claim reads allow. Everything
- * else happens under gate->lock, in messages and in one work item that the
- * timer, the reads and the drain wake up. Nothing here depends on the daemon.
+ * A bio checks only deadline_ns, which is the earlier of the daemon's deadline and the time
+ * that the gate's own claim region reads allow. All other state changes happen under
+ * gate->lock, either in dm messages or in one work item that the timer, the reads and the drain
+ * wake up. The gate closes even if the daemon has failed.
  */
 #define CREATE_TRACE_POINTS
 #include "gate.h"
@@ -19,9 +19,7 @@ static int get_ended_errno(const struct rf_gate *g)
 	return g->why == RF_GATE_WHY_SUPERSEDED ? -ESTALE : -ESHUTDOWN;
 }
 
-/* ---- transitions; all with the lock held ---- */
-
-/* The words that bios look at. */
+/* Update the deadline that bios check. Like all state transitions, this requires g->lock. */
 static void set_deadline(struct rf_gate *g)
 {
 	u64 limit = min(g->granted_ns, g->verified_ns + g->lease_ns);
@@ -46,7 +44,10 @@ static void close_gate(struct rf_gate *g, enum rf_gate_why why)
 		trace_rf_shut(disk_devt(rf_gate_get_disk(g)), g->epoch, g->drain_start_ns, why);
 }
 
-/* Rule HOLD: after expiry writes wait a bounded time for a renewal of the same epoch. */
+/*
+ * Start holding writes if the deadline has passed. They then wait a limited time for a renewal
+ * of the same epoch (rule HOLD).
+ */
 void rf_gate_expire(struct rf_gate *g, u64 now)
 {
 	if (g->state != RF_GATE_OPEN || now < g->deadline_ns)
@@ -58,7 +59,10 @@ void rf_gate_expire(struct rf_gate *g, u64 now)
 	queue_work(g->wq, &g->work);
 }
 
-/* Opens for the first time, or again for the same epoch, if all is proved. */
+/*
+ * Open the gate, or reopen it for the same epoch, if a recent read of the claim region has
+ * confirmed the grant.
+ */
 static void try_open_gate(struct rf_gate *g, u64 now, bool owned)
 {
 	if (g->state != RF_GATE_OPENING && g->state != RF_GATE_HOLDING)
@@ -66,7 +70,7 @@ static void try_open_gate(struct rf_gate *g, u64 now, bool owned)
 	if (g->verified_ns < g->min_verified_ns ||
 	    min(g->granted_ns, g->verified_ns + g->lease_ns) <= now)
 		return;
-	/* claim.h: opening needs the epoch sector of one disk to name us */
+	/* To open, the epoch sector of at least one disk must name this node (claim.h). */
 	if (g->state == RF_GATE_OPENING && !owned)
 		return;
 	g->state = RF_GATE_OPEN;
@@ -87,9 +91,10 @@ static void abort_opening(struct rf_gate *g, u64 now, int error)
 	}
 }
 
-/* ---- draining ---- */
-
-/* Expedited: peers wait for our answer, and this happens once in an instance. */
+/*
+ * Wait until no CPU is admitting a bio. The RCU grace period is expedited, because other nodes
+ * wait for the drain and it happens only once per table.
+ */
 static void quiesce_work(struct work_struct *work)
 {
 	struct rf_gate *g = container_of(work, struct rf_gate, quiesce);
@@ -101,7 +106,10 @@ static void quiesce_work(struct work_struct *work)
 	spin_unlock_irq(&g->lock);
 }
 
-/* Nothing is being admitted: equal counters mean that none is in flight. */
+/*
+ * Mark the gate as drained if no bio is in flight. Once no more bios are admitted, equal
+ * counters prove that.
+ */
 static void finish_drain(struct rf_gate *g, u64 now)
 {
 	struct rf_counters c;
@@ -116,8 +124,6 @@ static void finish_drain(struct rf_gate *g, u64 now)
 	complete(&g->drained);
 }
 
-/* ---- the work item ---- */
-
 static void evaluate_disk_reads(struct rf_gate *g, u64 epoch, u64 incarnation,
 				u64 min_verified_ns, struct rf_claim_summary *f)
 {
@@ -127,7 +133,7 @@ static void evaluate_disk_reads(struct rf_gate *g, u64 epoch, u64 incarnation,
 	for (i = 0; i < g->disk_count; i++) {
 		struct rf_disk *d = &g->disks[i];
 
-		/* pairs with claim_read_end_io(): what was read is there */
+		/* Pairs with the release in claim_read_end_io(), so the data is visible. */
 		if (smp_load_acquire(&d->read) == RF_READ_DONE)
 			rf_disk_evaluate_read(d, epoch, incarnation, f);
 		f->foreign |= d->foreign && d->evaluated_ns >= min_verified_ns;
@@ -136,7 +142,9 @@ static void evaluate_disk_reads(struct rf_gate *g, u64 epoch, u64 incarnation,
 	}
 }
 
-/* A verdict on our epoch. With the lock held. */
+/*
+ * Open, renew or close the gate according to the claim region reads. The caller holds g->lock.
+ */
 static void apply_claim_summary(struct rf_gate *g, u64 now, const struct rf_claim_summary *f)
 {
 	g->verified_ns = rf_disks_get_verified_ns(g->disks, g->disk_count);
@@ -156,7 +164,7 @@ static void apply_claim_summary(struct rf_gate *g, u64 now, const struct rf_clai
 		close_gate(g, RF_GATE_WHY_EXPIRED);
 }
 
-/* Starts the reads that are due; says when the next one is. */
+/* Start the claim region reads that are due. Return the time of the next read, or U64_MAX. */
 static u64 start_reads(struct rf_gate *g, u64 now, enum rf_gate_state state,
 		       u64 min_verified_ns, bool read_now)
 {
@@ -210,7 +218,11 @@ static void gate_work(struct work_struct *work)
 	finish_drain(g, now);
 	state = g->state;
 	min_verified_ns = g->min_verified_ns;
-	read_now = g->check_now && !g->dying; /* who ends waited for the reads already */
+	/*
+	 * Start no read during teardown, because rf_gate_exit() may already have waited for the
+	 * reads.
+	 */
+	read_now = g->check_now && !g->dying;
 	g->check_now = false;
 	next = state == RF_GATE_OPEN      ? g->deadline_ns
 	       : state == RF_GATE_HOLDING ? g->hold_end_ns
@@ -235,8 +247,6 @@ static enum hrtimer_restart gate_timer(struct hrtimer *timer)
 	return HRTIMER_NORESTART;
 }
 
-/* ---- orders ---- */
-
 static int check_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u64 incarnation)
 {
 	if (rf_gate_has_ended(g))
@@ -251,14 +261,14 @@ static int check_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u
 		return -EBUSY;
 	if (g->state != RF_GATE_CLOSED)
 		return epoch == g->epoch && incarnation == g->incarnation ? 0 : -EBUSY;
-	/* rule ONE_EPOCH: who had an earlier instance open may still be there */
+	/* Users of an earlier table must close the device first (rule ONE_EPOCH). */
 	if (g->has_old_openers && disk_openers(rf_gate_get_disk(g)))
 		return -EBUSY;
 	g->has_old_openers = false;
 	return 0;
 }
 
-/* True if the claim region must be read first. */
+/* Record a valid grant. Return true if the claim region must be read before the gate opens. */
 static bool accept_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns,
 			 u64 incarnation)
 {
@@ -277,7 +287,10 @@ static bool accept_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns,
 	return true;
 }
 
-/* Is the grant of `since` decided? 1: no. */
+/*
+ * Return the result of the grant that arrived at time `since`: 0, -errno, or 1 if it is still
+ * pending.
+ */
 static int get_grant_result(struct rf_gate *g, u64 since)
 {
 	int r = 1;
@@ -285,7 +298,8 @@ static int get_grant_result(struct rf_gate *g, u64 since)
 	spin_lock_irq(&g->lock);
 	if (g->state == RF_GATE_OPEN)
 		r = 0;
-	else if (rf_gate_has_ended(g)) /* opened, and expired before we looked? */
+	/* The gate may have opened and expired before this check. */
+	else if (rf_gate_has_ended(g))
 		r = g->why == RF_GATE_WHY_EXPIRED ? -ETIME : get_ended_errno(g);
 	else if (g->failed_ns >= since)
 		r = g->failed_error;
@@ -345,9 +359,7 @@ void rf_gate_request_check(struct rf_gate *g)
 	spin_unlock_irq(&g->lock);
 }
 
-/* ---- suspend, resume ---- */
-
-/* What is held must end now: the suspend waits for it. */
+/* Fail the held bios, because the suspend waits for them. */
 void rf_gate_presuspend(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;
@@ -362,7 +374,10 @@ void rf_gate_presuspend(struct dm_target *ti)
 	spin_unlock_irq(&g->lock);
 }
 
-/* All writes are through, filesystems above are frozen: the moment to shut. */
+/*
+ * Close the gate after a suspend, when all writes have completed and the filesystems above are
+ * frozen.
+ */
 void rf_gate_postsuspend(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;
@@ -376,7 +391,7 @@ void rf_gate_postsuspend(struct dm_target *ti)
 	spin_unlock_irq(&g->lock);
 }
 
-/* Also when a suspend is given up half-way. */
+/* Device-mapper also calls this function when it cancels a suspend. */
 void rf_gate_resume(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;
@@ -391,8 +406,6 @@ void rf_gate_resume(struct dm_target *ti)
 	g->resumed = true;
 	spin_unlock_irq(&g->lock);
 }
-
-/* ---- life ---- */
 
 static void free_gate_resources(struct rf_gate *g)
 {
@@ -415,7 +428,10 @@ int rf_gate_init(struct rf_gate *g)
 	init_completion(&g->drained);
 	rf_hrtimer_setup(&g->timer, gate_timer, CLOCK_BOOTTIME);
 	g->counters = alloc_percpu(struct rf_counters);
-	/* on the reclaim path both, and what blocks never delays what must not */
+	/*
+	 * Both workqueues are on the memory reclaim path. They are separate so that blocking
+	 * work never delays the state machine.
+	 */
 	g->wq = alloc_workqueue("rf_gate", WQ_MEM_RECLAIM | WQ_UNBOUND | WQ_HIGHPRI, 0);
 	g->slow_wq = alloc_workqueue("rf_gate_io", WQ_MEM_RECLAIM | WQ_UNBOUND, 0);
 	if (g->counters && g->wq && g->slow_wq)
@@ -436,7 +452,7 @@ void rf_gate_exit(struct rf_gate *g)
 	for (i = 0; i < g->disk_count; i++)
 		if (g->disks[i].dev)
 			rf_disk_wait(&g->disks[i]);
-	/* the run that found it drained was the last that could have set the timer */
+	/* No work item restarts the timer after the gate has drained. */
 	hrtimer_cancel(&g->timer);
 	free_gate_resources(g);
 }

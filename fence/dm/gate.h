@@ -25,7 +25,7 @@
 #include <linux/wait.h>
 #include <linux/workqueue.h>
 
-/* The kernel's crc32c() leaves init and final xor to the caller. */
+/* The kernel's crc32c() leaves the initial value and the final inversion to the caller. */
 #define RF_CRC32C(p, len) (~crc32c(~0u, (p), (len)))
 #include "ringfence/claim.h"
 #include "ringfence/gate.h"
@@ -47,40 +47,57 @@ struct rf_counters {
 	u64 refused[RF_REFUSED_REASONS];
 };
 
-/* Of each bio. dm does not clear it: every path of map() sets it. */
+/*
+ * Holds the per-bio data. Device-mapper does not clear it, so every path of map() must set it.
+ */
 struct rf_io {
-	bool counted; /* in gate->counters->admitted, not yet in finished */
+	bool counted; /* The bio is counted as admitted but not yet as finished. */
 };
 
 enum rf_disk_read { RF_READ_IDLE, RF_READ_BUSY, RF_READ_DONE };
 
-/* One copy of the claim region. All but `read` belongs to the work item. */
+/*
+ * Holds one disk's copy of the claim region. Only the work item accesses the fields, except
+ * `read`.
+ */
 struct rf_disk {
 	struct rf_gate *gate;
-	struct dm_dev *dev; /* NULL: absent, as the table says; never good */
+	struct dm_dev *dev; /* `dev` is NULL if the table marks the disk as absent. */
 	sector_t sector;
 	void *region;
 	struct work_struct submit;
 	struct bio *bios;
 	struct bio_vec *vecs;
 	unsigned int bio_count, page_count;
-	atomic_t pending; /* bios of the read that is on its way */
+	atomic_t pending; /* `pending` counts the outstanding bios of the current read. */
 	atomic_t failed;
-	int read;             /* enum rf_disk_read; DONE is set by the last bio */
-	bool timeout_counted; /* told about it */
-	bool owned;           /* the last good read names us in the epoch sector */
-	bool foreign;         /* the last read gives our epoch to somebody else */
-	u64 submitted_ns;     /* rule TIME_BEFORE */
-	u64 confirmed_ns;     /* submission of the last read that was not superseded */
-	u64 evaluated_ns;     /* submission of the last read that came back, good or bad */
+	/* `read` is an enum rf_disk_read. The last bio of a read sets RF_READ_DONE. */
+	int read;
+	bool timeout_counted; /* The current read has been counted as a timeout. */
+	bool owned;           /* The last read found this node in the epoch sector. */
+	bool foreign;         /* The last read found another owner for this gate's epoch. */
+	/* The current read was submitted at this time (rule TIME_BEFORE). */
+	u64 submitted_ns;
+	/* `confirmed_ns` is the submission time of the last read that showed no newer epoch. */
+	u64 confirmed_ns;
+	/*
+	 * `evaluated_ns` is the submission time of the last completed read, even if it failed.
+	 */
+	u64 evaluated_ns;
 };
 
-static_assert(sizeof(long) == sizeof(u64)); /* a deadline is read in one go */
+/* The deadline must be readable with a single atomic load. */
+static_assert(sizeof(long) == sizeof(u64));
 
 struct rf_gate {
-	/* Read by every bio; written by grants and at the end, never by a bio. */
-	u64 deadline_ns;     /* 0: shut */
-	u64 coarse_limit_ns; /* a quarter of the lease earlier; 0: shut */
+	/* Every bio reads the following fields, and no bio writes them. */
+	/* Writes are admitted until this boot time. It is 0 if the gate is not open. */
+	u64 deadline_ns;
+	/*
+	 * `coarse_limit_ns` is a quarter of the lease before deadline_ns, or 0 if the gate is
+	 * not open.
+	 */
+	u64 coarse_limit_ns;
 	struct block_device *bdev;
 	sector_t offset;
 	sector_t begin;
@@ -88,34 +105,41 @@ struct rf_gate {
 	blk_status_t refusal_status;
 	bool gate_reads;
 
-	spinlock_t lock ____cacheline_aligned; /* irq-safe; guards down to `deferred` */
+	/* This IRQ-safe lock protects the fields from `state` to `deferred`. */
+	spinlock_t lock ____cacheline_aligned;
 	enum rf_gate_state state;
 	enum rf_gate_why why;
 	u64 epoch, incarnation;
-	u64 granted_ns;      /* what the daemon asked for */
-	u64 verified_ns;     /* a majority was good in reads submitted then or later */
-	u64 min_verified_ns; /* to open, verified_ns must have reached this */
-	u64 failed_ns;       /* when a fresh read last did not suffice to open, */
+	u64 granted_ns; /* `granted_ns` is the deadline that the daemon granted. */
+	/* A majority of disks confirmed the epoch in reads submitted at this time or later. */
+	u64 verified_ns;
+	u64 min_verified_ns; /* The gate may open only if verified_ns has reached this time. */
+	/* The last attempt to open the gate failed at this time, with `failed_error`. */
+	u64 failed_ns;
 	int failed_error;
 	u64 hold_end_ns;
 	u64 drain_start_ns, drain_ns;
 	u64 highest_epoch;
 	bool suspended, has_old_openers, resumed, dying, check_now;
-	bool can_pass_epoch; /* a suspend has shut it while it was open, and nothing since */
-	bool quiesced;       /* shut, and nothing is being admitted any more */
+	/* A suspend closed the open gate, so the next table may continue its epoch. */
+	bool can_pass_epoch;
+	bool quiesced; /* The gate is closed, and no CPU is still admitting a bio. */
 	enum rf_gate_state reported_state;
 	unsigned int deferred_count;
 	struct bio_list deferred;
 
-	u64 checks, check_errors; /* only the work item counts */
+	/* Only the work item updates these counters of claim region reads. */
+	u64 checks, check_errors;
 	u64 lease_ns, interval_ns, hold_ns;
 	u32 node, volume;
 	struct rf_area_id id;
-	struct list_head list; /* table_swap.c */
+	struct list_head list; /* `list` links the gate into the list in table_swap.c. */
 	struct dm_target *ti;
 	struct dm_dev *dev;
-	struct workqueue_struct *wq;      /* what must never block */
-	struct workqueue_struct *slow_wq; /* what may: reads, issuing, events */
+	/* This queue runs the state machine, which must never block on I/O. */
+	struct workqueue_struct *wq;
+	/* This queue runs disk reads, deferred bios and uevents, which may block. */
+	struct workqueue_struct *slow_wq;
 	struct work_struct work, quiesce, release_work, event_work;
 	struct hrtimer timer;
 	wait_queue_head_t wait;
@@ -124,21 +148,31 @@ struct rf_gate {
 	struct rf_disk disks[RF_DISKS_MAX];
 };
 
-/* ---- gate.c ---- */
-
-/* May sleep. The gate is zeroed, its settings and disks are filled in. */
+/*
+ * Initialize a zeroed gate whose settings and disks are filled in. May sleep. Returns 0 or
+ * -ENOMEM.
+ */
 int rf_gate_init(struct rf_gate *g);
-/* Sleeps until all claim reads have completed. The driver does not wait for that. */
+/*
+ * Close and tear down the gate. This sleeps until all claim region reads have completed, which
+ * the fencer does not wait for.
+ */
 void rf_gate_exit(struct rf_gate *g);
-/* May sleep until the deadline. 0 or an error of ringfence/gate.h. */
+/*
+ * Open the gate or extend its deadline. May sleep until the deadline. Returns 0 or an error
+ * that ringfence/gate.h lists.
+ */
 int rf_gate_grant(struct rf_gate *g, u64 epoch, u64 deadline_ns, u64 incarnation);
-/* May sleep for wait_ms. True when drained. */
+/*
+ * Close the gate permanently and sleep up to `wait_ms` for writes in flight. Returns true if
+ * the gate has drained.
+ */
 bool rf_gate_revoke(struct rf_gate *g, unsigned int wait_ms);
 void rf_gate_request_check(struct rf_gate *g);
 void rf_gate_presuspend(struct dm_target *ti);
 void rf_gate_postsuspend(struct dm_target *ti);
 void rf_gate_resume(struct dm_target *ti);
-/* Past its deadline it holds. With the lock held. */
+/* Start holding writes if the gate is past its deadline. The caller holds g->lock. */
 void rf_gate_expire(struct rf_gate *g, u64 now);
 
 static inline struct gendisk *rf_gate_get_disk(const struct rf_gate *g)
@@ -151,34 +185,32 @@ static inline bool rf_gate_has_ended(const struct rf_gate *g)
 	return g->state == RF_GATE_SHUTTING || g->state == RF_GATE_SHUT;
 }
 
-/* ---- table_swap.c; all may sleep ---- */
+/* The following three functions in table_swap.c may sleep. */
 
 void rf_gate_register(struct rf_gate *g);
 void rf_gate_unregister(struct rf_gate *g);
-/* At its first resume: goes on with the epoch of the table before it, if it may. */
+/*
+ * Continue the epoch of the previous table, if that is allowed. Call this at the first resume
+ * of a table.
+ */
 void rf_gate_inherit_epoch(struct rf_gate *g);
-
-/* ---- deferred_bios.c ---- */
 
 /* Hold, refuse or submit a bio that was not admitted at the first attempt. */
 void rf_gate_map_slow(struct rf_gate *g, struct bio *bio);
 void rf_gate_release_deferred(struct work_struct *work);
-
-/* ---- events.c ---- */
 
 extern const char *const rf_gate_state_names[];
 extern const char *const rf_gate_reason_names[];
 void rf_gate_send_event(struct work_struct *work);
 void rf_gate_sum_counters(struct rf_gate *g, struct rf_counters *sum);
 
-/* ---- the way of a bio ---- */
-
 /*
- * Check and count in one section that RCU waits for: once a grace period has
- * passed since the deadline was taken away, every bio whose check passed has been
- * counted, and none will be. The precise clock, not the coarse one: the coarse
- * clock is as old as the last tick, and nothing bounds the delay of a tick
- * (interrupts off, a virtual CPU that was taken away).
+ * Admit and count a bio if the deadline has not passed. Returns true if the bio was admitted.
+ *
+ * The check and the count happen in one RCU read-side section. One RCU grace period after the
+ * deadline was cleared, every admitted bio has therefore been counted. The check uses the
+ * precise clock. The coarse clock is as old as the last tick, and a tick can be delayed without
+ * limit by disabled interrupts or a descheduled virtual CPU.
  */
 static inline bool rf_gate_enter(struct rf_gate *g)
 {
@@ -193,10 +225,11 @@ static inline bool rf_gate_enter(struct rf_gate *g)
 }
 
 /*
- * Of a bio that was admitted. True when it came too late to be believed. Here the
- * coarse clock will do, as long as it says that a quarter of the lease is left: it
- * would take a timekeeper that stood still for that long to believe a late write,
- * and that one was let through in time. Any nearer, the precise clock decides.
+ * Count an admitted bio as finished. Returns true if the bio completed after the deadline.
+ *
+ * The coarse clock is sufficient while it shows that a quarter of the lease is left. A late
+ * write would be reported as successful only if timekeeping stalled for that long, and that
+ * write was still admitted in time. Closer to the deadline, the precise clock is used.
  */
 static inline bool rf_gate_leave(struct rf_gate *g)
 {
@@ -209,7 +242,7 @@ static inline bool rf_gate_leave(struct rf_gate *g)
 		late = ktime_get_boottime_ns() >= READ_ONCE(g->deadline_ns);
 	this_cpu_inc(g->counters->finished);
 	preempt_enable();
-	if (unlikely(!coarse_limit)) /* a drain may be waiting for this one */
+	if (unlikely(!coarse_limit)) /* A drain may be waiting for this bio. */
 		queue_work(g->wq, &g->work);
 	return late;
 }
@@ -238,30 +271,32 @@ static inline void rf_gate_submit(struct bio *bio)
 	submit_bio_noacct(bio);
 }
 
-/* ---- region.c ---- */
-
-/* May sleep. disk->dev and ->sector are filled in. */
+/*
+ * Allocate the buffers for reading one claim region. d->dev and d->sector must be set. May
+ * sleep.
+ */
 int rf_disk_init(struct rf_gate *g, struct rf_disk *d);
-/* May sleep until the read that is on its way has come back. */
+/* Sleep until the pending read of the disk has completed. */
 void rf_disk_wait(struct rf_disk *d);
 void rf_disk_exit(struct rf_disk *d);
-/* Submits a read, unless the last one is still on its way. Process context. */
+/* Submit a read of the claim region, unless one is pending. Call this in process context. */
 void rf_disk_submit(struct rf_disk *d, u64 now_ns);
 
-/* What the disks say, together. */
+/* Holds the combined result of the claim region reads on all disks. */
 struct rf_claim_summary {
 	u64 highest_epoch;
 	unsigned int finished, errors;
 	bool superseded, foreign, owned, complete;
 };
 
-/* Judges a read that came back for `epoch` of `incarnation`, and adds it to f. */
+/* Evaluate a completed read for `epoch` and `incarnation`, and add the result to `f`. */
 void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
 			   struct rf_claim_summary *f);
-/* Since when has a majority of the disks been good? 0: never. */
+/*
+ * Return the latest time at which a majority of the disks confirmed the epoch, or 0 if they
+ * never did.
+ */
 u64 rf_disks_get_verified_ns(const struct rf_disk *disks, unsigned int count);
-
-/* ---- selftest.c, in debug builds ---- */
 
 #ifdef RF_SELFTEST
 bool rf_selftest(void);

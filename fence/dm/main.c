@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * dm-ringfence: a gate that refuses stale writes by itself.
- * The spec is ringfence/gate.h.
+ * Registers dm-ringfence, a device-mapper target that rejects stale writes without relying on
+ * the daemon. ringfence/gate.h specifies its behaviour.
  */
 #include <linux/module.h>
 
@@ -14,7 +14,7 @@ MODULE_PARM_DESC(root_cgroup, "Exempt admitted writes from the cgroup limits of 
 static int __init rf_init(void)
 {
 	if (!rf_selftest()) {
-		DMERR("self-test failed: the module does not load");
+		DMERR("Self-test failed, not loading the module");
 		return -EINVAL;
 	}
 	return dm_register_target(&rf_target);
@@ -28,7 +28,8 @@ static void __exit rf_exit(void)
 module_init(rf_init);
 module_exit(rf_exit);
 
-MODULE_DESCRIPTION("device-mapper gate that refuses I/O of superseded owners");
+MODULE_DESCRIPTION(
+	"device-mapper gate that rejects writes after a node has lost its leadership");
 MODULE_AUTHOR("the ringfence maintainers");
 MODULE_VERSION("0.1.0");
 MODULE_LICENSE("GPL");

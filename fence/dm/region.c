@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Reading the claim regions.
+ * Reads the claim regions from the quorum disks.
  *
- * Own bios and own buffers, made beforehand: the gate is on the reclaim path.
- * A read that is stuck cannot be recalled: its buffers stay its own until it
- * comes back, the disk is not read again before that, and the time that counts
- * is when it was submitted. So a stuck disk makes the gate older, never younger.
+ * The bios and buffers are preallocated, because the gate is on the memory reclaim path. A hung
+ * read cannot be cancelled. It keeps its buffers until it completes, and the disk is not read
+ * again before then. A read confirms the epoch only as of its submission time, so a hung disk
+ * can never extend the gate's deadline.
  */
 #include <linux/highmem.h>
 #include <linux/mm.h>
@@ -19,7 +19,10 @@ static size_t region_bytes(const struct rf_gate *g)
 	return rf_claim_region_bytes(&g->id);
 }
 
-/* Any context. The gate outlives this: rf_disk_wait() waits for read != BUSY. */
+/*
+ * Complete one bio of a claim region read, in any context. The gate cannot be freed during this
+ * call, because rf_disk_wait() waits for the read.
+ */
 static void claim_read_end_io(struct bio *bio)
 {
 	struct rf_disk *d = bio->bi_private;
@@ -30,9 +33,12 @@ static void claim_read_end_io(struct bio *bio)
 		atomic_set(&d->failed, 1);
 	if (!atomic_dec_and_test(&d->pending))
 		return;
-	/* Under this lock to the end: rf_disk_wait() takes it before g is freed. */
+	/*
+	 * Hold this lock until the end, because rf_disk_wait() takes it before the gate is
+	 * freed.
+	 */
 	spin_lock_irqsave(&g->wait.lock, flags);
-	/* after all of the region; pairs with those who look whether it is done */
+	/* Publish the data. Pairs with the acquire loads of d->read. */
 	smp_store_release(&d->read, RF_READ_DONE);
 	queue_work(g->wq, &g->work);
 	wake_up_locked(&g->wait);
@@ -53,7 +59,10 @@ static void fill_claim_bio(struct rf_disk *d, struct bio *bio, size_t at)
 	}
 }
 
-/* Of its own work item: submitting may block on a device that is stuck. */
+/*
+ * Submit the read of one claim region. This is a separate work item, because submitting can
+ * block on a hung device.
+ */
 static void submit_work(struct work_struct *work)
 {
 	struct rf_disk *d = container_of(work, struct rf_disk, submit);
@@ -105,12 +114,12 @@ int rf_disk_init(struct rf_gate *g, struct rf_disk *d)
 	return 0;
 }
 
-/* The bios and the buffer belong to the device below until they have come back. */
+/* The lower device owns the bios and the buffer until the read has completed. */
 void rf_disk_wait(struct rf_disk *d)
 {
-	/* pairs with claim_read_end_io() */
+	/* Pairs with the release in claim_read_end_io(). */
 	wait_event(d->gate->wait, smp_load_acquire(&d->read) != RF_READ_BUSY);
-	/* claim_read_end_io() may still be on its way out */
+	/* Take the lock once, because claim_read_end_io() may not have returned yet. */
 	spin_lock_irq(&d->gate->wait.lock);
 	spin_unlock_irq(&d->gate->wait.lock);
 }
@@ -142,7 +151,10 @@ void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
 	out->errors += verdict == RF_CLAIM_UNREADABLE;
 	out->superseded |= verdict == RF_CLAIM_SUPERSEDED || verdict == RF_CLAIM_RELEASED;
 	d->owned = verdict == RF_CLAIM_OWNED;
-	/* an epoch has one owner for ever; an older one in the sector is only late */
+	/*
+	 * An epoch never changes its owner. An older epoch in the sector only means that this
+	 * disk has not been updated yet.
+	 */
 	d->foreign = verdict == RF_CLAIM_OTHER && f.sector_epoch == epoch;
 	if (d->owned || (verdict == RF_CLAIM_OTHER && !d->foreign))
 		d->confirmed_ns = d->submitted_ns;
@@ -151,10 +163,9 @@ void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
 }
 
 /*
- * Whatever supersedes us was written to a majority, so it lies on one of any
- * majority of disks. If all of a majority were good in reads submitted at t or
- * later, nothing had superseded us at t. The newest such t is the majority-th
- * newest of the disks' own times.
+ * Return the latest time t such that a majority of the disks confirmed the epoch in reads
+ * submitted at t or later. A newer epoch is written to a majority, so any majority includes a
+ * disk that shows it. The epoch was therefore not superseded at time t.
  */
 u64 rf_disks_get_verified_ns(const struct rf_disk *disks, unsigned int count)
 {

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Self-test of debug builds: the parts that need no device.
- */
+/* Tests the parts of the module that need no device. Only debug builds include this file. */
 #include <linux/slab.h>
 #include <linux/string.h>
 
 #include "gate.h"
 
 #define NODES 3u
-#define EPOCH 0xffffffffull /* the next ones need more than 32 bits */
+#define EPOCH 0xffffffffull /* The epochs after this one need more than 32 bits. */
 #define INCARNATION 0x1122334455667788ull
 
 static const struct rf_area_id id = {
@@ -62,7 +60,9 @@ static bool expect_verdict(const void *region, enum rf_claim_verdict expected, c
 		rf_claim_check(region, &id, 0, EPOCH, 2, INCARNATION, NULL);
 
 	if (actual != expected)
-		DMERR("self-test: %s: verdict %d, not %d", name, actual, expected);
+		DMERR("Self-test failed for case '%s': the claim check returned %d, expected "
+		      "%d",
+		      name, actual, expected);
 	return actual == expected;
 }
 
@@ -108,7 +108,7 @@ static bool test_majority(void)
 	d[4].confirmed_ns = 50;
 	ok &= rf_disks_get_verified_ns(d, 5) == 40;
 	if (!ok)
-		DMERR("self-test: majority of the disks");
+		DMERR("Self-test failed: wrong majority calculation for the quorum disks");
 	kfree(d);
 	return ok;
 }
@@ -119,7 +119,7 @@ bool rf_selftest(void)
 	bool ok = region && RF_CRC32C("123456789", 9) == 0xe3069283u;
 
 	if (!ok)
-		DMERR("self-test: crc32c, or no memory");
+		DMERR("Self-test failed: wrong crc32c result, or out of memory");
 	ok = ok && test_claims(region);
 	ok &= test_majority();
 	kfree(region);

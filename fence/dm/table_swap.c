@@ -27,7 +27,10 @@ void rf_gate_unregister(struct rf_gate *g)
 	mutex_unlock(&gates_lock);
 }
 
-/* Two areas have one cluster id only by way of a change. */
+/*
+ * Return true if `g` replaces `old` in a migration. Two quorum areas share a cluster ID only as
+ * the result of `ringfence change`.
+ */
 static bool is_migrated_table(const struct rf_gate *g, const struct rf_gate *old)
 {
 	return rf_gate_get_disk(g) == rf_gate_get_disk(old) && g->bdev == old->bdev &&
@@ -50,7 +53,8 @@ static void take_over_epoch(struct rf_gate *g, struct rf_gate *old)
 		return;
 	rf_gate_sum_counters(old, &sum);
 	spin_lock_irq(&g->lock);
-	if (g->state == RF_GATE_CLOSED) { /* else it was revoked */
+	/* A new table that is not in the CLOSED state has already been revoked. */
+	if (g->state == RF_GATE_CLOSED) {
 		*this_cpu_ptr(g->counters) = sum;
 		g->state = RF_GATE_HOLDING;
 		g->epoch = old->epoch;

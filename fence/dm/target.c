@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * What device-mapper sees: arguments, bios, status, messages.
- */
+/* Implements the device-mapper callbacks for table arguments, bios, status and messages. */
 #include <linux/module.h>
 #include <linux/slab.h>
 #include <linux/uuid.h>
 
 #include "gate.h"
-
-/* ---- table arguments ---- */
 
 static int reject_table(struct dm_target *ti, char *why)
 {
@@ -23,7 +19,10 @@ static int parse_number(struct dm_arg_set *as, u64 min, u64 max, u64 *out)
 	return !arg || kstrtou64(arg, 10, out) || *out < min || *out > max ? -EINVAL : 0;
 }
 
-/* A number of the table, its bounds, and what to say if it is not within. */
+/*
+ * Describes a numeric table argument, with its valid range and the error message for an invalid
+ * value.
+ */
 struct rf_number_arg {
 	u32 *out, min, max;
 	char *error;
@@ -53,7 +52,10 @@ static int parse_uuid(struct dm_arg_set *as, u8 *out)
 	return 0;
 }
 
-/* DEVICE OFFSET_SECTORS; `sectors` must fit behind the offset. */
+/*
+ * Parse the arguments DEVICE OFFSET_SECTORS, and check that the device has `sectors` sectors
+ * after the offset.
+ */
 static int parse_device(struct dm_target *ti, struct dm_arg_set *as, sector_t sectors,
 			struct dm_dev **dev, sector_t *offset)
 {
@@ -62,7 +64,7 @@ static int parse_device(struct dm_target *ti, struct dm_arg_set *as, sector_t se
 	int r;
 
 	if (parse_number(as, 0, U64_MAX >> SECTOR_SHIFT, &at))
-		return reject_table(ti, "Offset is not a number of sectors");
+		return reject_table(ti, "Invalid offset: expected a number of sectors");
 	r = dm_get_device(ti, path, dm_table_get_mode(ti->table), dev);
 	if (r) {
 		ti->error = "Device lookup failed";
@@ -90,13 +92,13 @@ static int parse_identity(struct dm_target *ti, struct dm_arg_set *as, struct rf
 	if (parse_number_args(ti, as, args, ARRAY_SIZE(args)))
 		return -EINVAL;
 	if (g->node > g->id.nodes)
-		return reject_table(ti, "Node must be one of the nodes");
+		return reject_table(ti, "Node ID exceeds the number of nodes");
 	if (!is_power_of_2(g->id.stride_bytes))
 		return reject_table(ti, args[3].error);
 	if (parse_uuid(as, g->id.cluster))
-		return reject_table(ti, "Cluster is not a UUID");
+		return reject_table(ti, "Invalid cluster UUID");
 	if (parse_uuid(as, g->id.area))
-		return reject_table(ti, "Area is not a UUID");
+		return reject_table(ti, "Invalid quorum area UUID");
 	return 0;
 }
 
@@ -107,7 +109,7 @@ static int parse_times(struct dm_target *ti, struct dm_arg_set *as, struct rf_ga
 		{&lease_ms, RF_GATE_LEASE_MS_MIN, RF_GATE_LEASE_MS_MAX,
 		 "Lease must be 100 to 600000 ms"},
 		{&check_ms, RF_GATE_CHECK_MS_MIN, RF_GATE_LEASE_MS_MAX,
-		 "Check interval must be 10 ms to the lease"},
+		 "Check interval must be between 10 ms and the lease"},
 		{&hold_ms, 0, RF_GATE_HOLD_MS_MAX, "Hold time must be at most 600000 ms"},
 	};
 
@@ -131,7 +133,7 @@ static int parse_regions(struct dm_target *ti, struct dm_arg_set *as, struct rf_
 	if (parse_number(as, 1, RF_DISKS_MAX, &disks) || !(disks & 1))
 		return reject_table(ti, "Number of claim regions must be 1, 3 or 5");
 	if (as->argc < 2 * disks)
-		return reject_table(ti, "A claim region lacks its device or offset");
+		return reject_table(ti, "Missing device or offset for a claim region");
 	for (i = 0; i < disks; i++) {
 		struct rf_disk *d = &g->disks[i];
 
@@ -144,20 +146,23 @@ static int parse_regions(struct dm_target *ti, struct dm_arg_set *as, struct rf_
 		if (r)
 			return r;
 		if (g->id.stride_bytes & (bdev_logical_block_size(d->dev->bdev) - 1))
-			return reject_table(
-				ti, "Stride is below a claim device's logical block size");
+			return reject_table(ti, "Stride is smaller than the logical block size "
+						"of a quorum disk");
 		if (d->dev->bdev == g->bdev && d->sector < g->offset + ti->len &&
 		    g->offset < d->sector + sectors)
 			return reject_table(ti, "A claim region overlaps the data");
 		for (k = 0; k < i; k++)
 			if (g->disks[k].dev && g->disks[k].dev->bdev == d->dev->bdev)
-				return reject_table(ti, "Two claim regions on one device");
+				return reject_table(ti,
+						    "Two claim regions are on the same device");
 		r = rf_disk_init(g, d);
 		if (r)
 			return r;
 		present++;
 	}
-	return present > disks / 2 ? 0 : reject_table(ti, "Most claim regions are absent");
+	return present > disks / 2
+		       ? 0
+		       : reject_table(ti, "A majority of the claim regions must be present");
 }
 
 static int parse_features(struct dm_target *ti, struct dm_arg_set *as, struct rf_gate *g)
@@ -166,7 +171,7 @@ static int parse_features(struct dm_target *ti, struct dm_arg_set *as, struct rf
 
 	g->refusal_status = BLK_STS_OFFLINE;
 	if (as->argc && parse_number(as, 0, as->argc - 1, &count))
-		return reject_table(ti, "Number of features does not fit the arguments");
+		return reject_table(ti, "Invalid number of feature arguments");
 	if (as->argc != count)
 		return reject_table(ti, "Too many arguments");
 	while (count--) {
@@ -177,7 +182,8 @@ static int parse_features(struct dm_target *ti, struct dm_arg_set *as, struct rf
 		else if (!strcmp(arg, RF_GATE_FEATURE_CONFLICT))
 			g->refusal_status = RF_STS_CONFLICT;
 		else
-			return reject_table(ti, "Unknown feature (gate_reads, conflict)");
+			return reject_table(ti,
+					    "Unknown feature: expected gate_reads or conflict");
 	}
 	return 0;
 }
@@ -204,7 +210,8 @@ static int target_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 
 	if (argc < RF_GATE_WORDS_MIN)
 		return reject_table(ti, "Too few arguments");
-	ti->error = "No memory for the gate"; /* whatever else is wrong says so */
+	/* Every other error replaces this default message. */
+	ti->error = "Cannot allocate memory for the gate";
 	g = kzalloc(sizeof(*g), GFP_KERNEL);
 	if (!g)
 		return -ENOMEM;
@@ -223,7 +230,10 @@ static int target_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 		free_gate(ti, g);
 		return r;
 	}
-	/* even on a device without a cache: fsync must fail when writes would */
+	/*
+	 * Request flushes even if the device has no write cache, because fsync must fail when
+	 * writes would fail.
+	 */
 	ti->flush_supported = true;
 	ti->num_flush_bios = 1;
 	ti->num_discard_bios = 1;
@@ -244,9 +254,7 @@ static void target_dtr(struct dm_target *ti)
 	free_gate(ti, g);
 }
 
-/* ---- bios ---- */
-
-/* An allow-list: whatever is not a plain read needs the gate to be open. */
+/* Map a bio. Every operation except a plain read requires an open gate. */
 static int target_map(struct dm_target *ti, struct bio *bio)
 {
 	struct rf_io *io = dm_per_bio_data(bio, sizeof(*io));
@@ -275,15 +283,13 @@ static int target_end_io(struct dm_target *ti, struct bio *bio, blk_status_t *er
 	if (!io->counted)
 		return DM_ENDIO_DONE;
 	io->counted = false;
-	/* rule DEADLINE: what completes after it must not be believed */
+	/* Report a bio that completes after the deadline as failed (rule DEADLINE). */
 	if (unlikely(rf_gate_leave(g)) && !*error) {
 		*error = g->refusal_status;
 		this_cpu_inc(g->counters->late);
 	}
 	return DM_ENDIO_DONE;
 }
-
-/* ---- status ---- */
 
 static void status_info(struct rf_gate *g, char *result, unsigned int maxlen)
 {
@@ -309,7 +315,7 @@ static void status_info(struct rf_gate *g, char *result, unsigned int maxlen)
 	spin_unlock_irq(&g->lock);
 }
 
-/* The arguments of the constructor, exactly. */
+/* Emit the table line with exactly the arguments of the constructor. */
 static void status_table(struct rf_gate *g, char *result, unsigned int maxlen)
 {
 	bool conflict = g->refusal_status == RF_STS_CONFLICT;
@@ -342,15 +348,13 @@ static void target_status(struct dm_target *ti, status_type_t type, unsigned int
 		status_table(g, result, maxlen);
 		break;
 	case STATUSTYPE_IMA:
-		/* only what does not change while the table is loaded */
+		/* Report only values that are constant while the table is loaded. */
 		DMEMIT_TARGET_NAME_VERSION(ti->type);
 		DMEMIT(",device_name=%s,offset=%llu,node=%u,volume=%u;", g->dev->name,
 		       (unsigned long long)g->offset, g->node, g->volume);
 		break;
 	}
 }
-
-/* ---- messages ---- */
 
 static int message_grant(struct rf_gate *g, unsigned int argc, char **argv)
 {
@@ -394,11 +398,9 @@ static int target_message(struct dm_target *ti, unsigned int argc, char **argv, 
 	}
 	if (argc == 1 && !strcasecmp(argv[0], RF_GATE_MOVABLE))
 		return 0;
-	DMWARN("unknown message (grant, revoke, check, movable)");
+	DMWARN("Unknown message: expected grant, revoke, check or movable");
 	return -EINVAL;
 }
-
-/* ---- the rest ---- */
 
 static int target_iterate_devices(struct dm_target *ti, iterate_devices_callout_fn fn,
 				  void *data)
@@ -408,7 +410,10 @@ static int target_iterate_devices(struct dm_target *ti, iterate_devices_callout_
 	return fn(ti, g->dev, g->offset, ti->len, data);
 }
 
-/* No prepare_ioctl: passthrough stays out. No dax: stores would bypass map(). */
+/*
+ * The target omits prepare_ioctl to block passthrough commands, and omits DAX because DAX
+ * stores would bypass map().
+ */
 struct target_type rf_target = {
 	.name = RF_GATE_TARGET,
 	.version = {RF_GATE_VERSION_MAJOR, RF_GATE_VERSION_MINOR, RF_GATE_VERSION_PATCH},

@@ -7,7 +7,10 @@
 
 #include <linux/tracepoint.h>
 
-/* of a grant: the deadline asked for, and the answer; of the end: now, and why */
+/*
+ * For rf_grant, `ns` is the requested deadline and `code` is the result. For rf_shut, `ns` is
+ * the current time and `code` is the reason for closing.
+ */
 DECLARE_EVENT_CLASS(rf_epoch,
 		    TP_PROTO(dev_t dev, u64 epoch, u64 ns, int code),
 		    TP_ARGS(dev, epoch, ns, code),

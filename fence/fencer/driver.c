@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What every driver and the chain use, see driver.h. */
+/* Provides helper functions for all fence drivers and the chain. See driver.h. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>

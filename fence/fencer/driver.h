@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a driver gives to the fencer. The fencer owns the socket (fence.h) and
- * serves one request at a time; a driver may take its time, but never for ever.
+ * Declares the interface between the fencer and a fence driver. The fencer owns the socket to
+ * the daemon (fence.h) and serves one request at a time. A driver may block, but only for a
+ * limited time.
  */
 #ifndef RF_FENCE_FENCER_DRIVER_H
 #define RF_FENCE_FENCER_DRIVER_H
@@ -15,66 +16,95 @@
 
 struct rf_driver {
 	const char *name;
-	const char *help; /* its parameters, one a line */
-	uint32_t can;     /* RF_FENCE_CAN_* */
-	/* params: KEY=VALUE strings, NULL at the end; they outlive the driver. An
-	 * unknown key is an error. Returns 0 and *state, or -errno and one line in
-	 * err. Opens nothing that can block. */
+	const char *help; /* This help text lists the driver's parameters, one on each line. */
+	uint32_t can;     /* `can` holds the driver's RF_FENCE_CAN_* capability bits. */
+	/*
+	 * Create the driver's state without opening anything that can block. `params` is a
+	 * NULL-terminated list of KEY=VALUE strings that outlive the driver. An unknown key is
+	 * an error. Returns 0 and sets `*state`, or returns -errno with a message in `err`.
+	 */
 	int (*start)(void **state, char *const *params, char *err, size_t err_bytes);
-	/* Optional. Once, after the first HELLO and before the first request; may block. That
-	 * HELLO says BUSY then: whether the driver is of use here is said in the next, by able
-	 * or event. */
+	/*
+	 * Do the initialization that may block. This optional callback runs once, after the
+	 * first HELLO and before the first request. If it exists, the first HELLO has the
+	 * result BUSY, and a later HELLO reports whether the driver is usable, based on
+	 * `get_caps` or `read_event`.
+	 */
 	void (*begin)(void *state);
-	/* Optional. After begin, and after each STATUS: what it can do here after all. Not
-	 * `can` itself, and why: the daemon hears it in another HELLO. */
+	/*
+	 * Return the capabilities that the driver has on this host, and explain any restriction
+	 * in `text`. This optional callback runs after `begin` and after each STATUS. The
+	 * fencer reports a change to the daemon in a new HELLO.
+	 */
 	uint32_t (*get_caps)(void *state, char *text, size_t bytes);
 	/* Optional. Return the identity of the enforcement point, or 0 if it is unknown. Called
 	 * after each call of `get_caps`. Must not block. */
 	uint64_t (*get_identity)(void *state);
-	/* Optional. Before serve, of a volume on several devices: begin what has to be waited
-	 * for, so that the waits of all overlap. It proves nothing. False: that failed. */
+	/*
+	 * Start the slow part of a request, so that the waits for several devices overlap. This
+	 * optional callback runs before `serve` and guarantees nothing. Returns false on
+	 * failure.
+	 */
 	bool (*prepare)(void *state, const struct rf_fence_request *request);
-	/* With RF_FENCE_CAN_EXPECT: an EVICT is likely to come. */
+	/*
+	 * Prepare for an EVICT that is likely to follow. Drivers with RF_FENCE_CAN_EXPECT need
+	 * this.
+	 */
 	void (*expect)(void *state);
-	/* Fill result, error, epoch, text (and what else is known). All other
-	 * fields are set; result starts as FAILED and epoch as the request's. */
+	/*
+	 * Serve a request, and set the result, error, epoch, text and counters of `reply`. The
+	 * caller has preset the result to FAILED and the epoch to that of the request.
+	 */
 	void (*serve)(void *state, const struct rf_fence_request *request,
 		      struct rf_fence_reply *reply);
-	/* Optional. A descriptor that becomes readable when the enforcement point
-	 * may have changed by itself, and what to say then: true, and epoch and text
-	 * filled in, when it shut (the SHUT packet of fence.h), or id, result and can, when
-	 * what it can do has changed (HELLO). */
+	/*
+	 * Report changes that the daemon did not request. Both callbacks are optional.
+	 * `event_fd` returns a descriptor that becomes readable when the fence may have
+	 * changed. `read_event` returns true if `reply` must be sent to the daemon. It sets the
+	 * epoch and text if the fence has closed (SHUT in fence.h), or the ID, result and
+	 * capabilities for a new HELLO.
+	 */
 	int (*event_fd)(void *state);
 	bool (*read_event)(void *state, struct rf_fence_reply *reply);
-	/* The daemon is gone: revoke what can be revoked within a few seconds. */
+	/*
+	 * Revoke the open epoch within a few seconds and free the state. This runs after the
+	 * daemon has exited.
+	 */
 	void (*stop)(void *state);
-	/* Optional. For people, with no daemon behind it: make the volume's device, or
-	 * take it away. 0 or -errno (-EBUSY: in use), and one line in reply->text. */
+	/*
+	 * Create or remove the volume's device without a daemon. These optional callbacks
+	 * return 0 or -errno, with a message in reply->text. -EBUSY means that the device is in
+	 * use.
+	 */
 	int (*attach)(char *const *params, struct rf_fence_reply *reply);
 	int (*detach)(char *const *params, struct rf_fence_reply *reply);
-	/* Optional. For `ringfence doctor`: what the device really does, one finding a
-	 * line on stdout: PASS, WARN, FAIL or SKIP, text, advice, with tabs between. 0 or
-	 * -errno and one line in reply->text. */
+	/*
+	 * Test the device for `ringfence doctor`. This optional callback prints one line for
+	 * each finding, with three tab-separated fields: PASS, WARN, FAIL or SKIP, the text,
+	 * and the advice. Returns 0, or -errno with a message in reply->text.
+	 */
 	int (*examine)(char *const *params, struct rf_fence_reply *reply);
 };
 
-/* ringfence/drivers.h has an entry for each, which also says what its `can` is. */
+/* Declare each driver that ringfence/drivers.h lists, and a constant with its capabilities. */
 #define RF_DRIVER_DECLARE(driver, word, can, ...)         \
 	extern const struct rf_driver rf_driver_##driver; \
 	enum { rf_can_##driver = (can) };
 RF_DRIVERS(RF_DRIVER_DECLARE)
 
-/* For drivers, while they serve: true when a REVOKE or the end of the daemon
- * waits behind the request being served. A driver that waits polls
- * RF_FENCE_FD for input as well, asks this, and gives up a GRANT or VERIFY. */
+/*
+ * Return true if a REVOKE is queued behind the current request, or if the daemon has exited. A
+ * driver that waits should also poll RF_FENCE_FD, and abandon a GRANT or VERIFY when this
+ * returns true.
+ */
 bool rf_fencer_has_urgent_request(void);
-/* The same for what nobody waits for: true when anything at all was asked. */
+/* Return true if any request is queued. Drivers use this to interrupt background work. */
 bool rf_fencer_has_request(void);
 
-/* Monotonic clock, for bounds. */
+/* Return the monotonic clock in milliseconds, for timeouts. */
 uint64_t rf_fencer_now_ms(void);
 
-/* Text of a reply, cut to fit. */
+/* Format the text of a reply, and truncate it if it does not fit. */
 void rf_reply_set_text(struct rf_fence_reply *reply, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence-fencer DRIVER KEY=VALUE…
- * ringfence-fencer --attach|--detach|--examine DRIVER KEY=VALUE…
+ * Implements the main loop and the command line of ringfence-fencer(8).
  *
- * One per volume, started with the daemon, speaks fence.h on descriptor 3.
- * Requests are served in order; those that came while one was being served
- * wait in a short queue, so that a driver can learn of a REVOKE behind it.
+ * The daemon starts one fencer for each volume and exchanges the messages of fence.h with it on
+ * descriptor 3. The fencer serves requests in order. Later requests wait in a short queue, so
+ * that a busy driver can detect a pending REVOKE.
  */
 #include <errno.h>
 #include <poll.h>
@@ -23,7 +22,8 @@
 #include "ringfence/control.h"
 #include "ringfence/error.h"
 
-#define CAPS_RECHECK_MS 60000 /* idle for so long: does the device still offer the same? */
+/* An idle fencer checks the capabilities of its device at this interval. */
+#define CAPS_RECHECK_MS 60000
 
 static const struct rf_driver *const drivers[] = {
 #define DRIVER(name, ...) &rf_driver_##name,
@@ -31,10 +31,8 @@ static const struct rf_driver *const drivers[] = {
 
 #define CAPS_NOT_SENT UINT32_MAX
 
-static uint32_t sent_caps;     /* in the last HELLO */
-static uint64_t sent_identity; /* in the last HELLO */
-
-/* ---- serving ---- */
+static uint32_t sent_caps;     /* These capabilities were sent in the last HELLO. */
+static uint64_t sent_identity; /* This identity was sent in the last HELLO. */
 
 static struct rf_fence_reply make_driver_reply(const struct rf_driver *d)
 {
@@ -62,7 +60,10 @@ static void send_hello(const struct rf_driver *d, uint32_t can, enum rf_fence_re
 	rf_requests_send_reply(&r);
 }
 
-/* The enforcement point may have shut by itself: the daemon must hear of it. */
+/*
+ * Notify the daemon if the driver's fence has closed by itself or its capabilities have
+ * changed.
+ */
 static void forward_driver_event(const struct rf_driver *d, void *state)
 {
 	struct rf_fence_reply r = make_driver_reply(d);
@@ -75,8 +76,10 @@ static void forward_driver_event(const struct rf_driver *d, void *state)
 	rf_requests_send_reply(&r);
 }
 
-/* The device may offer less than the driver could use: say so once it is known, and when
- * it changes. */
+/*
+ * Send a HELLO if the driver's capabilities or identity have changed. A device may support less
+ * than its driver does.
+ */
 static void send_hello_if_changed(const struct rf_driver *d, void *state)
 {
 	char text[RF_FENCE_TEXT_BYTES] = "";
@@ -128,7 +131,10 @@ static void serve_request(const struct rf_driver *d, void *state,
 	r.epoch = request->epoch;
 	r.result = RF_FENCE_FAILED;
 	d->serve(state, request, &r);
-	/* The daemon must know which enforcement point has answered. */
+	/*
+	 * Report a changed enforcement point before the reply, so that the daemon knows which
+	 * one has answered.
+	 */
 	if (d->get_identity && d->get_identity(state) != sent_identity)
 		send_hello_if_changed(d, state);
 	rf_requests_send_reply(&r);
@@ -159,14 +165,15 @@ static int run_driver(const struct rf_driver *d, char *const *params)
 		serve_request(d, state, &request);
 		if (request.verb != RF_FENCE_STATUS)
 			continue;
-		send_hello_if_changed(d, state); /* nothing urgent is under way */
+		/*
+		 * Check the capabilities after a STATUS, when no urgent request is in progress.
+		 */
+		send_hello_if_changed(d, state);
 		wait_for_input(d, state, 0);
 	}
 	d->stop(state);
 	return 0;
 }
-
-/* ---- start ---- */
 
 static void print_fencer_usage(FILE *f)
 {
@@ -174,28 +181,24 @@ static void print_fencer_usage(FILE *f)
 
 	fprintf(f,
 		"usage: ringfence-fencer [--attach | --detach | --examine] DRIVER "
-		"[KEY=VALUE]...\n"
-		"\n"
-		"Started by ringfenced, one for each volume; not for people.\n"
-		"Descriptor %d must be its socket, unless an option says otherwise.\n"
-		"\n"
-		"drivers:\n",
+		"[KEY=VALUE]...\n\nOperate the fence of one volume. ringfenced starts this "
+		"program for each volume.\nWithout an option, descriptor %d must be a socket "
+		"to the daemon.\n\ndrivers:\n",
 		RF_FENCE_FD);
 	for (i = 0; i < sizeof(drivers) / sizeof(*drivers); i++)
 		fputs(drivers[i]->help, f);
-	fputs("  chain                several of these in the order tried\n"
-	      "    driver=NAME        and its parameters, for each\n"
+	fputs("  chain                Combine several drivers, in the given order\n"
+	      "    driver=NAME        Add a driver, followed by its parameters\n"
 	      "\nwith any driver:\n"
-	      "    cache=PATH         flush the page cache of this device between epochs\n",
+	      "    cache=PATH         Flush the page cache of this device between epochs\n",
 	      f);
-	fputs("\noptions:\n  --attach             make the volume's device, say how it went, "
-	      "end\n"
-	      "  --detach             take it away (driver gate: name= only)\n"
-	      "  --examine            try what the volume's device really does (driver "
-	      "reservation:\n"
-	      "                       device=, try=no|idle|always)\n"
-	      "  --help               this text\n"
-	      "  --version            version\n",
+	fputs("\noptions:\n"
+	      "  --attach             Create the volume's gate device and exit\n"
+	      "  --detach             Remove the gate device given by name= and exit\n"
+	      "  --examine            Test the fence and exit (for driver reservation, give\n"
+	      "                       device=PATH and try=no|idle|always)\n"
+	      "  --help               Show this help\n"
+	      "  --version            Show the version\n",
 	      f);
 }
 
@@ -218,9 +221,11 @@ static bool has_daemon_socket(void)
 	       type == SOCK_SEQPACKET;
 }
 
-/* The end of descriptor 3 ends a fencer, nothing else: a signal to the whole
- * group (Ctrl-C, a service manager) must not take it away from a daemon that
- * still has something to revoke. */
+/*
+ * Ignore termination signals, so that the fencer exits only when descriptor 3 is closed. A
+ * signal to the whole process group, from Ctrl-C or a service manager, must not kill the fencer
+ * while the daemon still has an epoch to revoke.
+ */
 static void ignore_signals(void)
 {
 	struct sigaction ignored = {.sa_handler = SIG_IGN};
@@ -230,8 +235,6 @@ static void ignore_signals(void)
 	sigaction(SIGHUP, &ignored, NULL);
 	sigaction(SIGPIPE, &ignored, NULL);
 }
-
-/* ---- by hand: ringfence attach, detach, doctor ---- */
 
 static int errno_to_exit_code(int r)
 {
@@ -274,9 +277,11 @@ static const struct manual_command {
 	command_fn (*get_handler)(const struct rf_driver *d);
 	const char *unsupported_text;
 } manual_commands[] = {
-	{"--attach", get_attach_command, "makes no device"},
-	{"--detach", get_detach_command, "makes no device"},
-	{"--examine", get_examine_command, "has nothing to try"},
+	{"--attach", get_attach_command,
+	 "does not create a device, so --attach is not supported"},
+	{"--detach", get_detach_command,
+	 "does not create a device, so --detach is not supported"},
+	{"--examine", get_examine_command, "does not support --examine"},
 };
 
 static const struct manual_command *find_manual_command(int argc, char **argv)
@@ -299,7 +304,8 @@ static int run_manual_command(const struct rf_driver *d, const struct manual_com
 			command->unsupported_text);
 		return RF_EXIT_CONFIG;
 	}
-	ignore_signals(); /* begun is ended: half of it would have to be undone by hand */
+	/* An interrupted command would leave a partial change to undo by hand. */
+	ignore_signals();
 	rc = command->get_handler(d)(params, &r);
 	if (*r.text)
 		fprintf(rc ? stderr : stdout, "%s\n", r.text);
@@ -333,8 +339,8 @@ int main(int argc, char **argv)
 		return run_manual_command(d, command, argv + 2);
 	if (!has_daemon_socket()) {
 		fprintf(stderr,
-			"ringfence-fencer: descriptor %d is no SOCK_SEQPACKET socket; "
-			"ringfenced starts this program, not people\n",
+			"ringfence-fencer: Descriptor %d is not a SOCK_SEQPACKET socket. Only "
+			"ringfenced should start this program. See ringfence-fencer(8).\n",
 			RF_FENCE_FD);
 		return 2;
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One leadership over several devices; see multi_device.h. */
+/* Applies one leadership to all devices of a volume. See multi_device.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,18 +24,21 @@ struct multi_device {
 	const struct rf_driver *driver;
 	unsigned count;
 	struct device_instance device[RF_DEVICES_MAX];
-	uint64_t granted_epoch; /* the epoch that all have been opened for; 0 = none */
-	int epoll_fd;           /* those of several devices in one descriptor */
+	/* All devices are open for this epoch. It is 0 if there is no such epoch. */
+	uint64_t granted_epoch;
+	/* This epoll descriptor combines the event descriptors of all devices. */
+	int epoll_fd;
 };
-
-/* ---- parameters ---- */
 
 static bool is_device_param(const char *param)
 {
 	return !strncmp(param, DEVICE_PARAM, strlen(DEVICE_PARAM));
 }
 
-/* At least one: that there is none, the driver says itself. 0: too many, and that is said. */
+/*
+ * Return the number of device= parameters, or 0 with a message in `err` if there are too many.
+ * Return 1 if there are none, so that the driver reports the missing parameter.
+ */
 static unsigned count_devices(char *const *params, char *err, size_t err_bytes)
 {
 	unsigned count = 0, all = 0;
@@ -44,12 +47,16 @@ static unsigned count_devices(char *const *params, char *err, size_t err_bytes)
 		count += is_device_param(params[all]);
 	if (count <= RF_DEVICES_MAX && all <= PARAMS_MAX)
 		return count ? count : 1;
-	snprintf(err, err_bytes, "more than %u devices or %u parameters", RF_DEVICES_MAX,
-		 PARAMS_MAX);
+	snprintf(err, err_bytes,
+		 "Too many arguments: the fencer accepts at most %u devices and %u parameters",
+		 RF_DEVICES_MAX, PARAMS_MAX);
 	return 0;
 }
 
-/* All but the other devices. */
+/*
+ * Build the parameters for device `i` by dropping the other device= parameters and adding
+ * position=N.
+ */
 static char *const *build_device_params(struct device_instance *d, unsigned i,
 					char *const *params)
 {
@@ -80,8 +87,6 @@ int rf_multi_device_run_command(int (*command)(char *const *params,
 	return rc;
 }
 
-/* ---- beginning and end ---- */
-
 static int create_device_epoll(struct multi_device *all, char *err, size_t err_bytes)
 {
 	int rc;
@@ -96,7 +101,8 @@ static int create_device_epoll(struct multi_device *all, char *err, size_t err_b
 			rc = -errno;
 	}
 	if (rc)
-		snprintf(err, err_bytes, "cannot wait for events of its devices: %s",
+		snprintf(err, err_bytes,
+			 "Failed to set up event polling for the volume's devices: %s",
 			 rf_error_text(-rc));
 	return rc;
 }
@@ -147,8 +153,10 @@ void rf_multi_device_stop(void *state)
 	free(all);
 }
 
-/* A driver is of use on a device or it is not. Others wait for as long as the slowest device
- * may hold a write (rule HELD). */
+/*
+ * Return the combined capabilities of all devices, or 0 if any device is unusable. The maximum
+ * in-flight time is that of the slowest device (rule HELD).
+ */
 uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes)
 {
 	struct multi_device *all = state;
@@ -172,8 +180,6 @@ uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes)
 	return bits | holds_s << RF_FENCE_HOLDS_SHIFT;
 }
 
-/* ---- requests ---- */
-
 static void copy_device_reply(const struct multi_device *all, unsigned i,
 			      const struct rf_fence_reply *r, struct rf_fence_reply *reply)
 {
@@ -187,9 +193,10 @@ static void copy_device_reply(const struct multi_device *all, unsigned i,
 }
 
 /*
- * The answer that weighs most is that of all. STALE to a revoke counts as a proof, so there it
- * must not cover a device that has none. The errors of rf_error_forbids_leading() must reach a
- * chain, which would else lead with its next fence.
+ * Rank a device's reply. The reply with the highest rank becomes the reply for the volume.
+ * STALE in response to a REVOKE proves a drain, so it must not hide the failure of another
+ * device. The errors of rf_error_forbids_leading() must reach a chain, which would otherwise
+ * lead with its next fence.
  */
 static unsigned get_reply_severity(uint32_t verb, const struct rf_fence_reply *r)
 {
@@ -219,13 +226,15 @@ static void serve_device(struct multi_device *all, unsigned i,
 		reply->refused_by[k] += r.refused_by[k];
 }
 
-/* What the data passes through opens for all devices, or is shut again. */
+/*
+ * Open the gates of all devices. If one gate fails, close the gates that were already opened.
+ */
 static void grant_all_devices(struct multi_device *all, const struct rf_fence_request *request,
 			      struct rf_fence_reply *reply)
 {
 	struct rf_fence_request revoke_request = *request;
-	struct rf_fence_reply ignored_reply = {
-		0}; /* the daemon revokes for itself, to have a proof */
+	/* These replies are not needed, because the daemon sends its own REVOKE afterwards. */
+	struct rf_fence_reply ignored_reply = {0};
 	unsigned opened;
 
 	for (opened = 0; opened < all->count; opened++) {
@@ -249,8 +258,10 @@ bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request
 	return true;
 }
 
-/* A device that fails does not keep the others from being shut, renewed, or taken from an
- * older epoch. Who is stale at one takes no further. */
+/*
+ * Serve a request on every device, even if one of them fails. Stop early only if a device
+ * reports a newer epoch for a request other than REVOKE.
+ */
 void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
 			   struct rf_fence_reply *reply)
 {
@@ -272,8 +283,6 @@ void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
 	}
 }
 
-/* ---- events ---- */
-
 int rf_multi_device_event_fd(void *state)
 {
 	struct multi_device *all = state;
@@ -281,7 +290,10 @@ int rf_multi_device_event_fd(void *state)
 	return all->count > 1 ? all->epoll_fd : all->driver->event_fd(all->device[0].state);
 }
 
-/* One at a time, in turns (epoll_wait(2)): a request does not wait for looks at all of them. */
+/*
+ * Handle the event of one device per call, so that a request does not wait for checks of all
+ * devices. epoll_wait(2) returns the ready devices in turn.
+ */
 bool rf_multi_device_read_event(void *state, struct rf_fence_reply *reply)
 {
 	struct multi_device *all = state;

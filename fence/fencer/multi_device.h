@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A driver for a volume on several devices, made of one that knows a single device: that one
- * runs once for each device=PATH, and is told which it has by position=N, from 1.
+ * Turns a single-device driver into a driver for a volume with several devices. The driver is
+ * instantiated once for each device=PATH, with the extra parameter position=N, starting at 1.
  *
- * The devices are asked in the order given, so that two hosts that contend meet at the first.
- * An answer is OK only when that of every device is: an evict or a revoke is a proof for all.
- * When one shuts by itself, the volume has shut.
+ * Requests go to the devices in the given order, so two competing hosts meet at the first
+ * device. A request succeeds only if it succeeds on every device. If the fence of one device
+ * closes by itself, the whole volume is reported as closed.
  */
 #ifndef RF_FENCE_FENCER_MULTI_DEVICE_H
 #define RF_FENCE_FENCER_MULTI_DEVICE_H
@@ -14,10 +14,16 @@
 
 #include "driver.h"
 
-/* `driver` has all of start, begin, able, serve, event_fd, event and stop. */
+/*
+ * Start `driver` once for each device. The driver must implement start, begin, get_caps, serve,
+ * event_fd, read_event and stop. Returns 0, or -errno with a message in `err`.
+ */
 int rf_multi_device_start(const struct rf_driver *driver, void **state, char *const *params,
 			  char *err, size_t err_bytes);
-/* As in struct rf_driver, with that state. */
+/*
+ * The following functions implement the callbacks of struct rf_driver for the state that
+ * rf_multi_device_start() created.
+ */
 void rf_multi_device_begin(void *state);
 uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes);
 bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request);
@@ -27,8 +33,10 @@ int rf_multi_device_event_fd(void *state);
 bool rf_multi_device_read_event(void *state, struct rf_fence_reply *reply);
 void rf_multi_device_stop(void *state);
 
-/* An order by hand, for one device after the other until it fails. What is said of the last is
- * in the reply, of those before it on stdout. */
+/*
+ * Run an attach or detach command for each device until one fails. The message for the last
+ * device is stored in `reply`, and the earlier messages are printed to stdout.
+ */
 int rf_multi_device_run_command(int (*command)(char *const *params,
 					       struct rf_fence_reply *reply),
 				char *const *params, struct rf_fence_reply *reply);

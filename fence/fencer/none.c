@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Driver `none`: advisory. Nothing stands between a stale node and the volume.
- * It can do nothing, and says so: no RF_FENCE_CAN_* bit, EVICT unsupported. A
- * grant and a revoke are answered at once, because there is nothing to open
- * and nothing it knows of that could still write. Only the hooks' obedience
- * and the lease protect the volume then; ringfence-fencer(8) says so plainly.
+ * Implements the driver `none`, which does not block the writes of a stale node.
+ *
+ * The driver reports no capabilities and does not support EVICT. GRANT and REVOKE succeed
+ * immediately, because there is nothing to open or drain. Only the lease and the hooks that
+ * stop the service protect the volume. See ringfence-fencer(8).
  */
 #include <errno.h>
 #include <stdio.h>
@@ -16,7 +16,8 @@ static int none_start(void **state, char *const *params, char *err, size_t err_b
 	*state = NULL;
 	if (!*params)
 		return 0;
-	snprintf(err, err_bytes, "driver none takes no parameter: %s", *params);
+	snprintf(err, err_bytes, "Invalid parameter %s: the driver none takes no parameters",
+		 *params);
 	return -EINVAL;
 }
 
@@ -28,11 +29,12 @@ static void none_serve(void *state, const struct rf_fence_request *request,
 		reply->result = RF_FENCE_UNSUPPORTED;
 		reply->error = EOPNOTSUPP;
 		rf_reply_set_text(
-			reply, "driver none enforces nothing: older writers can still write");
+			reply,
+			"With fence = expiry, nothing blocks the writes of an old leader");
 		return;
 	}
 	reply->result = RF_FENCE_OK;
-	rf_reply_set_text(reply, "driver none enforces nothing");
+	rf_reply_set_text(reply, "With fence = expiry, only the lease protects the volume");
 }
 
 static void none_stop(void *state)
@@ -42,7 +44,7 @@ static void none_stop(void *state)
 
 const struct rf_driver rf_driver_none = {
 	.name = "none",
-	.help = "  none                 advisory: enforces nothing\n",
+	.help = "  none                 Rely on the lease only, without blocking any write\n",
 	.can = rf_can_none,
 	.start = none_start,
 	.serve = none_serve,

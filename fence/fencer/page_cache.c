@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Dropping the page cache of a block device; see page_cache.h. */
+/* Writes back and drops the page cache of a block device. See page_cache.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -15,10 +15,12 @@
 #define SYS_cachestat (SYS_pidfd_open + 17)
 #endif
 
-#define INVALIDATE_BYTES ((size_t)1 << 30) /* one write covers less than 2 GiB */
+#define INVALIDATE_BYTES ((size_t)1 << 30) /* A single write must cover less than 2 GiB. */
 
-/* A write error is not a failure here: the page is clean afterwards, and the program that
- * dirtied it gets the error from its own fsync(2). */
+/*
+ * Write back all dirty pages and ignore write errors. A page is clean after a failed write, and
+ * the program that dirtied it gets the error from its own fsync(2).
+ */
 static void write_back_pages(int fd)
 {
 	sync_file_range(fd, 0, 0,
@@ -44,7 +46,7 @@ int rf_page_cache_drop(const char *path)
 	if (fd < 0)
 		return -errno;
 	rc = ioctl(fd, BLKFLSBUF) ? -errno : 0;
-	if (rc == -EACCES) { /* BLKFLSBUF needs CAP_SYS_ADMIN */
+	if (rc == -EACCES) { /* BLKFLSBUF needs CAP_SYS_ADMIN, so fall back to fadvise. */
 		write_back_pages(fd);
 		rc = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	}
@@ -54,7 +56,10 @@ int rf_page_cache_drop(const char *path)
 
 long long rf_page_cache_count(const char *path)
 {
-	/* struct cachestat_range and struct cachestat, which older headers lack */
+	/*
+	 * These arrays replace struct cachestat_range and struct cachestat, which older headers
+	 * lack.
+	 */
 	uint64_t whole_device[2] = {0}, pages[5] = {0};
 	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The host's page cache of a block device must not outlive an epoch. */
+/*
+ * Writes back and drops the page cache of a block device, so that no cached data outlives an
+ * epoch.
+ */
 #ifndef RF_FENCE_FENCER_PAGE_CACHE_H
 #define RF_FENCE_FENCER_PAGE_CACHE_H
 

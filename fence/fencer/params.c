@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Parameters of drivers, see params.h. */
+/* Parses the KEY=VALUE parameters of a fence driver. See params.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,7 +63,7 @@ static bool parse_one_param(struct rf_param *table, void *ctx, const char *param
 static int report_required_params(const char *driver, const struct rf_param *table, char *err,
 				  size_t bytes)
 {
-	int n = snprintf(err, bytes, "driver %s needs", driver);
+	int n = snprintf(err, bytes, "A parameter is missing. The driver %s requires", driver);
 
 	for (; table->key; table++)
 		if (table->required && n >= 0 && (size_t)n < bytes)
@@ -76,8 +76,8 @@ int rf_params_parse(const char *driver, struct rf_param *table, void *ctx, char 
 {
 	for (; *params; params++)
 		if (!parse_one_param(table, ctx, *params)) {
-			snprintf(err, err_bytes, "driver %s: bad parameter %.80s", driver,
-				 *params);
+			snprintf(err, err_bytes, "Invalid parameter %.80s for the driver %s",
+				 *params, driver);
 			return -EINVAL;
 		}
 	for (const struct rf_param *p = table; p->key; p++)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* KEY=VALUE parameters of drivers, by table. */
+/* Parses the KEY=VALUE parameters of a fence driver according to a table. */
 #ifndef RF_FENCE_FENCER_PARAMS_H
 #define RF_FENCE_FENCER_PARAMS_H
 
@@ -9,19 +9,25 @@
 
 #include "ringfence/limits.h"
 
-/* The kind is by where the value goes; nowhere: it is accepted and left alone. */
+/*
+ * Describes one parameter. The destination field that is set determines its type. A parameter
+ * without a destination is accepted and ignored.
+ */
 struct rf_param {
-	const char *key; /* NULL ends a table */
+	const char *key; /* A NULL key ends the table. */
 	bool required;
-	const char **text; /* not empty */
-	const char **path; /* absolute */
-	uint8_t *uuid;     /* RF_UUID_BYTES, from twice as many hexadecimal digits */
+	const char **text; /* `text` receives a string, which must not be empty. */
+	const char **path; /* `path` receives a path, which must be absolute. */
+	/* `uuid` receives RF_UUID_BYTES bytes, given as hexadecimal digits. */
+	uint8_t *uuid;
 	uint32_t *number, min, max;
-	bool (*parse)(void *ctx, const char *value); /* what else there is */
-	bool given;                                  /* filled in */
+	/* This callback parses any other type and returns false for an invalid value. */
+	bool (*parse)(void *ctx, const char *value);
+	/* The parser sets this flag if the parameter was given. */
+	bool given;
 };
 
-/* What every driver is told: the volume, its area, and this node. */
+/* Expands to the table entries that identify the quorum area, the volume and this node. */
 #define RF_PARAMS_VOLUME_ID(area, volume, node)                                 \
 	{.key = "area", .uuid = (area), .required = true},                      \
 		{.key = "volume",                                               \
@@ -33,8 +39,10 @@ struct rf_param {
 		.required = true                                                \
 	}
 
-/* params: NULL at the end; texts and paths point into it. 0, or -EINVAL and a line that
- * names the bad parameter, or all that are needed. */
+/*
+ * Parse the NULL-terminated list `params`. Stored strings point into that list. Returns 0, or
+ * -EINVAL with a message that names the invalid parameter or the required parameters.
+ */
 int rf_params_parse(const char *driver, struct rf_param *table, void *ctx, char *const *params,
 		    char *err, size_t err_bytes);
 

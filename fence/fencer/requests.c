@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The requests that came while another was being served; see requests.h. */
+/* Queues the daemon's requests that arrive while the fencer is busy. See requests.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 static struct request_queue {
 	struct rf_fence_request request[QUEUE_MAX];
 	unsigned count;
-	bool at_eof; /* no daemon any more */
+	bool at_eof; /* The daemon has closed the socket. */
 } queue;
 
 static bool is_valid_request(const struct rf_fence_request *r, ssize_t bytes)
@@ -22,7 +22,9 @@ static bool is_valid_request(const struct rf_fence_request *r, ssize_t bytes)
 	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_FLUSH;
 }
 
-/* One packet into the queue. false: none was there, or no room. */
+/*
+ * Receive one packet into the queue. Return false if no packet is waiting or the queue is full.
+ */
 static bool receive_request(int flags)
 {
 	struct rf_fence_request r;
@@ -41,8 +43,8 @@ static bool receive_request(int flags)
 		queue.request[queue.count++] = r;
 	else
 		fprintf(stderr,
-			"ringfence-fencer: packet of %zd bytes is no request; "
-			"daemon and fencer of different builds?\n",
+			"ringfence-fencer: Ignored an invalid request of %zd bytes. Check that "
+			"ringfenced and ringfence-fencer are from the same release.\n",
 			n);
 	return true;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the daemon asks on RF_FENCE_FD, in order; a driver may look for a revoke behind the
- * request that it serves (rf_fencer_has_urgent_request, driver.h). */
+/*
+ * Queues the requests that the daemon sends on RF_FENCE_FD. A busy driver can check the queue
+ * for a REVOKE with rf_fencer_has_urgent_request() (driver.h).
+ */
 #ifndef RF_FENCE_FENCER_REQUESTS_H
 #define RF_FENCE_FENCER_REQUESTS_H
 
@@ -8,9 +10,9 @@
 
 #include "ringfence/fence.h"
 
-/* The next one, if there is any; does not wait. */
+/* Take the next request from the queue without waiting. Return false if there is none. */
 bool rf_requests_dequeue(struct rf_fence_request *r);
-/* No daemon any more, and nothing left of what it asked. */
+/* Return true if the daemon has closed the socket and the queue is empty. */
 bool rf_requests_at_eof(void);
 void rf_requests_send_reply(const struct rf_fence_reply *reply);
 

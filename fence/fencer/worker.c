@@ -16,8 +16,10 @@ struct rf_worker {
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t work_requested = PTHREAD_COND_INITIALIZER; /* the workers */
-static pthread_cond_t work_completed;                            /* who waits for them */
+/* The worker threads wait on this condition. */
+static pthread_cond_t work_requested = PTHREAD_COND_INITIALIZER;
+/* rf_workers_wait() waits on this condition. */
+static pthread_cond_t work_completed;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static unsigned completions, completions_seen;
 
@@ -66,7 +68,8 @@ static bool start_worker_thread(struct rf_worker *w)
 		return false;
 	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
 	pthread_attr_setstacksize(&attr, STACK_BYTES);
-	sigfillset(&all); /* signals are for who waits */
+	/* Block all signals in the worker, so that the main thread receives them. */
+	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	r = pthread_create(&thread, &attr, run_worker_thread, w);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A thread for each device: Linux gives a request back when it is done or timed out, and
- * nothing recalls it. While it keeps one device's, the others go on.
+ * Runs blocking device requests in worker threads. Linux cannot cancel a request before it
+ * completes or times out, so each device gets its own thread and a hung device does not delay
+ * the others.
  */
 #ifndef RF_FENCE_FENCER_WORKER_H
 #define RF_FENCE_FENCER_WORKER_H
@@ -10,15 +11,17 @@
 
 struct rf_worker;
 
-/* work(of) each time it is started, end(of) when it has been dismissed. NULL: no memory, or
- * no thread to be had. */
+/*
+ * Create a worker thread. It calls work(ctx) after each rf_worker_start(), and end(ctx) after
+ * rf_worker_destroy(). Returns NULL if memory or a thread is unavailable.
+ */
 struct rf_worker *rf_worker_create(void (*work)(void *ctx), void (*end)(void *ctx), void *ctx);
-/* Only who rests can be started. */
+/* Run the worker's job once. The worker must be idle. */
 void rf_worker_start(struct rf_worker *w);
 bool rf_worker_is_idle(const struct rf_worker *w);
-/* Ends after what it does now. */
+/* Make the worker exit after its current job. This does not block. */
 void rf_worker_destroy(struct rf_worker *w);
-/* Until one has come to rest since the last call, at most so long. */
+/* Wait up to `ms` until any worker has completed a job since the last call. */
 void rf_workers_wait(unsigned ms);
 
 #endif

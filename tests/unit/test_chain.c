@@ -531,15 +531,15 @@ static void all_methods_exit(void **state)
 	assert_int_equal(r.verb, 0);
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	assert_int_equal(r.can, 0);
-	assert_string_equal(r.text, "the fencer of eD died");
+	assert_string_equal(r.text, "The fencer process for the eD fence exited unexpectedly");
 	r = receive();
 	assert_int_equal(r.verb, RF_FENCE_GRANT);
 	assert_int_equal(r.result, RF_FENCE_FAILED);
-	assert_string_equal(r.text, "eD: its fencer died");
+	assert_string_equal(r.text, "eD: The fencer process exited unexpectedly");
 	r = ask(RF_FENCE_EVICT, 6);
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	assert_int_equal(r.error, EPIPE);
-	assert_string_equal(r.text, "eD: its fencer has failed or died");
+	assert_string_equal(r.text, "eD: The fencer process has failed or exited");
 }
 
 static void one_method_cannot_start(void **state)
@@ -547,7 +547,8 @@ static void one_method_cannot_start(void **state)
 	(void)state;
 	start(GATES, "eF", "g", NULL);
 	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_OK);
-	assert_string_equal(ask(RF_FENCE_EVICT, 6).text, "no fence of this volume can do that");
+	assert_string_equal(ask(RF_FENCE_EVICT, 6).text,
+			    "No fence of this volume supports the request");
 }
 
 static void no_method_can_start(void **state)
@@ -570,7 +571,7 @@ static void invalid_timeout_is_rejected(void **state)
 	for (unsigned i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
 		patience = bad[i];
 		assert_string_equal(launch("e", "g", NULL).text,
-				    "driver chain cannot start: Invalid argument");
+				    "Failed to start the chain of fences: Invalid argument");
 		assert_int_equal(end(NULL), -1); /* with an error */
 	}
 }
@@ -586,7 +587,7 @@ static void one_method_hangs(void **state)
 	r = ask(RF_FENCE_GRANT, 5);
 	assert_int_equal(r.result, RF_FENCE_OK);
 	assert_int_equal(r.can, GATES);
-	assert_string_equal(r.text, "eH does not answer");
+	assert_string_equal(r.text, "eH: The request to the fencer process timed out");
 	assert_string_equal(ask(RF_FENCE_GRANT, 5).text, "g: served 2");
 	assert_int_equal(result(RF_FENCE_REVOKE, 5), RF_FENCE_OK);
 }

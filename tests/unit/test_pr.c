@@ -40,7 +40,7 @@ static void first_leader(void **state)
 {
 	(void)state;
 	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK);
-	assert_non_null(strstr(a.a.text, "nothing was reserved"));
+	assert_non_null(strstr(a.a.text, "the device was not reserved"));
 	assert_rules(&a, 5);
 	assert_false(may_write(&b));
 	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK); /* again: nothing is sent */
@@ -193,7 +193,7 @@ static void no_abort(bool *odd)
 	t.in_flight[0] = true;
 	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_true(t.now_ms >= since + GRACE_MS);
-	assert_non_null(strstr(b.a.text, "lacks abort"));
+	assert_non_null(strstr(b.a.text, "does not support PREEMPT AND ABORT"));
 	assert_rules(&b, 6);
 }
 
@@ -276,7 +276,7 @@ static void nothing_was_reserved(void **state)
 	memset(t.key, 0, sizeof(t.key));
 	t.holder = -1;
 	assert_true(waited(&b, 6) >= GRACE_MS);
-	assert_non_null(strstr(b.a.text, "nothing was reserved"));
+	assert_non_null(strstr(b.a.text, "the device was not reserved"));
 	assert_int_equal(waited(&a, 7), 0);
 }
 
@@ -417,7 +417,7 @@ static void foreign_key(void **state)
 	t.key[15] = key(2, 5);
 	t.now_ms += 5000;
 	assert_int_equal(take_reservation(&a, 5), RF_FENCE_FAILED);
-	assert_non_null(strstr(a.a.text, "too"));
+	assert_non_null(strstr(a.a.text, "is also registered with epoch"));
 }
 
 /* The doctor's: harmless, and dropped. */
@@ -478,7 +478,7 @@ static void target_loses_reservations(void **state)
 	memset(t.key, 0, sizeof(t.key));
 	t.holder = -1;
 	assert_true(check_reservation(&a));
-	assert_non_null(strstr(a.a.text, "forgot"));
+	assert_non_null(strstr(a.a.text, "the array dropped key"));
 	assert_int_equal(take_reservation(&a, 6), RF_FENCE_OK);
 	assert_rules(&a, 6);
 }
@@ -534,7 +534,7 @@ static void session_is_new(void **state)
 		if (t.holder == (int)changed)
 			t.holder = 12;
 		assert_true(check_reservation(&c) || check_reservation(&c));
-		assert_non_null(strstr(c.a.text, "new to the target"));
+		assert_non_null(strstr(c.a.text, "a new session of this host"));
 		assert_int_equal(c.a.epoch, 7);
 		assert_int_equal(c.pr.held_key, 0);
 		assert_true(t.holder >= 0 && t.key[t.holder] == key(3, 7)); /* shut for all */

@@ -173,6 +173,34 @@ static void status_of_scsi_commands(void **state)
 			 RF_PR_AMBIGUOUS); /* cut off */
 }
 
+static void errors_are_described(void **state)
+{
+	const uint8_t fixed[18] = {0x70, 0, 2, [12] = 0x04, 0x0b};
+	const uint8_t descriptors[8] = {0x72, 5, 0x55, 0x04};
+	char text[RF_PR_ERROR_BYTES];
+
+	(void)state;
+	rf_pr_describe_scsi_status(0, 2, fixed, sizeof(fixed), text, sizeof(text));
+	assert_string_equal(
+		text,
+		"sense key 0x2 (Not Ready), ASC/ASCQ 0x04/0x0b (target port in standby state)");
+	rf_pr_describe_scsi_status(0, 2, descriptors, sizeof(descriptors), text, sizeof(text));
+	assert_string_equal(text, "sense key 0x5 (Illegal Request), ASC/ASCQ 0x55/0x04 "
+				  "(insufficient registration resources)");
+	rf_pr_describe_scsi_status(0, 2, fixed, 13, text, sizeof(text));
+	assert_string_equal(text, "SCSI status 0x02 (CHECK CONDITION)");
+	rf_pr_describe_scsi_status(0, 0x7e, NULL, 0, text, sizeof(text));
+	assert_string_equal(text, "SCSI status 0x7e (unknown)");
+	rf_pr_describe_scsi_status(3, 0, NULL, 0, text, sizeof(text));
+	assert_string_equal(text, "path or transport error, host status 0x03 (DID_TIME_OUT)");
+	rf_pr_describe_nvme_status(0x4302, text, sizeof(text));
+	assert_string_equal(text, "NVMe status 0x302 (Asymmetric Access Inaccessible)");
+	rf_pr_describe_nvme_status(0x10000, text, sizeof(text));
+	assert_string_equal(text, "path or transport error");
+	rf_pr_describe_nvme_status(2, text, sizeof(text));
+	assert_string_equal(text, "Input/output error");
+}
+
 /* ---- paths, in a sysfs made of files ---- */
 
 static char sysfs[64];
@@ -308,10 +336,15 @@ static void disks_that_appear(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(full_status),       cmocka_unit_test(keys_and_holder),
-		cmocka_unit_test(nvme_report),       cmocka_unit_test(nvme_extended_report),
-		cmocka_unit_test(status_of_ioctls),  cmocka_unit_test(status_of_scsi_commands),
-		cmocka_unit_test(paths_of_a_device), cmocka_unit_test(disks_that_appear),
+		cmocka_unit_test(full_status),
+		cmocka_unit_test(keys_and_holder),
+		cmocka_unit_test(nvme_report),
+		cmocka_unit_test(nvme_extended_report),
+		cmocka_unit_test(status_of_ioctls),
+		cmocka_unit_test(status_of_scsi_commands),
+		cmocka_unit_test(paths_of_a_device),
+		cmocka_unit_test(disks_that_appear),
+		cmocka_unit_test(errors_are_described),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -62,18 +62,20 @@ static void good_target(void **state)
 {
 	(void)state;
 	attempt(true, false);
-	expect("GOOD says: write exclusive, registrants only; keys can survive");
-	expect("GOOD 2 paths; not reserved; generation 0, 0 keys\n");
-	expect("GOOD registers on 2 of 2 paths; generation counts");
-	expect("GOOD compares keys");
-	expect("GOOD knows PREEMPT AND ABORT");
-	expect("GOOD a second registration of this host was preempted and aborted (done); "
-	       "its path hears it by a unit attention");
+	expect("GOOD The device supports 'write exclusive, registrants only'. Keys can "
+	       "survive");
+	expect("GOOD The device has 2 paths and is not reserved. PR generation 0, 0 registered "
+	       "keys\n");
+	expect("GOOD REGISTER succeeded on 2 of 2 paths. The PR generation was incremented");
+	expect("GOOD The array rejects a wrong key with a reservation conflict");
+	expect("GOOD The array supports PREEMPT AND ABORT");
+	expect("GOOD PREEMPT AND ABORT removed the test key of a second path (success). That "
+	       "path received a unit attention");
 	assert_null(strstr(said, "BAD"));
 	h.paths = 1;
 	attempt(true, false);
-	expect("GOOD knows PREEMPT AND ABORT");
-	expect("UNTOLD with one path");
+	expect("GOOD The array supports PREEMPT AND ABORT");
+	expect("UNTOLD Preempting a registered key was not tested");
 }
 
 static void read_only_probe(void **state)
@@ -86,11 +88,11 @@ static void read_only_probe(void **state)
 	attempt(false, false);
 	expect("0000000000abcdef");
 	attempt(true, false);
-	expect("UNTOLD in use");
+	expect("UNTOLD The reservation commands were not tested, because other keys");
 	assert_int_equal(t.generation, before);
 	attempt(true, true);
-	expect("GOOD registers on 2 of 2");
-	expect("GOOD a second registration");
+	expect("GOOD REGISTER succeeded on 2 of 2");
+	expect("GOOD PREEMPT AND ABORT removed the test key");
 }
 
 static void reserved_device(void **state)
@@ -103,8 +105,9 @@ static void reserved_device(void **state)
 	t.type = RF_PR_REGISTRANTS_ONLY;
 	before = t.generation;
 	attempt(true, true); /* a fenced host that registers could write */
-	expect("reserved, type 5, by key 5277030000000009");
-	expect("UNTOLD reserved: what it really does is not tried");
+	expect("reserved with type 5 by key 5277030000000009");
+	expect("UNTOLD The reservation commands were not tested, because the device is "
+	       "reserved");
 	assert_int_equal(t.generation, before);
 }
 
@@ -113,12 +116,12 @@ static void lacks_abort(void **state)
 	(void)state;
 	t.no_abort_illegal = true;
 	attempt(true, false);
-	expect("WEAK lacks PREEMPT AND ABORT (command not known)");
-	expect("GOOD a second registration of this host was preempted (done)");
+	expect("WEAK The array does not support PREEMPT AND ABORT (command not supported)");
+	expect("GOOD PREEMPT removed the test key of a second path (success)");
 	begin(NULL);
 	t.no_abort_check = true;
 	attempt(true, false);
-	expect("WEAK lacks PREEMPT AND ABORT (check condition)");
+	expect("WEAK The array does not support PREEMPT AND ABORT (check condition)");
 }
 
 static void target_with_little_status(void **state)
@@ -126,15 +129,17 @@ static void target_with_little_status(void **state)
 	(void)state;
 	t.no_capabilities = t.no_full = true;
 	attempt(true, false);
-	expect("WEAK does not report what it can do (command not known)");
-	expect("GOOD knows PREEMPT AND ABORT");
+	expect("WEAK Failed to read the reservation capabilities (command not supported)");
+	expect("GOOD The array supports PREEMPT AND ABORT");
 	t.no_capabilities = false;
 	t.no_aptpl = true;
 	attempt(true, false);
-	expect("WEAK says: write exclusive, registrants only; keys do not survive");
+	expect("WEAK The device supports 'write exclusive, registrants only'. Keys do not "
+	       "survive");
 	t.no_type = true;
 	attempt(true, false);
-	expect("BAD has no 'write exclusive, registrants only'");
+	expect("BAD The device does not support the reservation type 'write exclusive, "
+	       "registrants only'");
 }
 
 static void misbehaving_targets(void **state)
@@ -142,21 +147,22 @@ static void misbehaving_targets(void **state)
 	(void)state;
 	t.ignores_register = true;
 	attempt(true, false);
-	expect("BAD says that it registered a key on 2 of 2 paths which does not stand there");
+	expect("BAD REGISTER reported success on 2 of 2 paths, but the key is not registered");
 	begin(NULL);
 	t.skips_key_check = true;
 	attempt(true, false);
-	expect("BAD replaces a key without comparing it");
+	expect("BAD The array replaces a key without checking the old key");
 	begin(NULL);
 	t.false_status_verb = RF_PR_REGISTER;
 	t.false_status = RF_PR_FAILED;
 	t.false_status_count = 2;
 	attempt(true, false);
-	expect("WEAK registers, but reports it as an error (no answer)");
+	expect("WEAK REGISTER registers the key but reports an error (path or transport "
+	       "error)");
 	begin(NULL);
 	t.hides_conflicts = true;
 	attempt(true, false);
-	expect("WEAK refuses a wrong key, but not with a conflict");
+	expect("WEAK The array rejects a wrong key, but not with a reservation conflict");
 }
 
 static void no_device(void **state)
@@ -168,14 +174,16 @@ static void no_device(void **state)
 	h.paths = 2;
 	t.dead[0] = true;
 	attempt(true, false);
-	expect("WEAK registers on 1 of 2 paths");
+	expect("WEAK REGISTER succeeded on 1 of 2 paths");
 	t.dead[1] = true;
 	attempt(true, false);
-	expect("BAD no persistent reservations: no answer");
+	expect("BAD Persistent reservations are unavailable: failed to read the keys (path or "
+	       "transport error)");
 	begin(NULL);
 	t.no_pr = true;
 	attempt(true, false);
-	expect("BAD no persistent reservations: command not known");
+	expect("BAD Persistent reservations are unavailable: failed to read the keys (command "
+	       "not supported)");
 }
 
 int main(void)

@@ -144,7 +144,7 @@ static void last_epochs(void **state)
 	assert_int_equal(take_reservation(&a, RF_PR_EPOCH_MAX - 1), RF_FENCE_OK);
 	assert_int_equal(take_reservation(&b, RF_PR_EPOCH_MAX), RF_FENCE_OK);
 	assert_int_equal(take_reservation(&a, RF_PR_EPOCH_MAX + 1), RF_FENCE_FAILED);
-	assert_non_null(strstr(a.a.text, "does not fit in a key"));
+	assert_non_null(strstr(a.a.text, "does not fit in a reservation key"));
 	assert_int_equal(take_reservation(&a, UINT64_MAX), RF_FENCE_FAILED);
 	rf_pr_release(&b.pr, RF_PR_EPOCH_MAX + 1 + 5, &b.a); /* its low bits are those of 5 */
 	assert_int_equal(b.a.result, RF_FENCE_OK);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finding cgroup limits on the devices of a stack.
+ * Finds cgroup I/O limits on the devices of a stack.
  *
  * A remapped write is throttled again at each lower device, without a time limit (blk-core.c,
  * submit_bio_noacct). systemd applies IOWriteBandwidthMax= for a mapped device to the device
- * below it (src/core/cgroup.c, lookup_block_device), so such limits are easy to get by
+ * below it (src/core/cgroup.c, lookup_block_device), so such limits are easy to set by
  * accident.
  */
 #include <dirent.h>
@@ -20,8 +20,10 @@
  * cgroup-v1/blkio-controller.rst). */
 static const struct limit_file {
 	const char *name;
-	const char *inactive[2]; /* a line that contains all of these does not delay writes */
-	bool is_v1;              /* only cgroup v1 can throttle the root cgroup */
+	/* A line that contains all of these strings does not delay writes. */
+	const char *inactive[2];
+	/* The file belongs to cgroup v1, which can also throttle the root cgroup. */
+	bool is_v1;
 } limit_files[] = {
 	{"io.max", {"wbps=max", "wiops=max"}, false},
 	{"io.latency", {NULL}, false},
@@ -31,7 +33,7 @@ static const struct limit_file {
 };
 
 struct throttle_search {
-	char top[PATH_MAX]; /* the sysfs directory of the topmost device */
+	char top[PATH_MAX]; /* `top` is the sysfs directory of the topmost device. */
 	bool root_only;
 	struct rf_flight *f;
 };

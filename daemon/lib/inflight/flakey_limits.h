@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where a gate of the stock kernel will not do: for its driver, and for `ringfence doctor`. */
+/*
+ * Checks whether a gate can be built from dm-flakey, for the gate driver and `ringfence
+ * doctor`.
+ */
 #ifndef RF_DAEMON_LIB_INFLIGHT_FLAKEY_LIMITS_H
 #define RF_DAEMON_LIB_INFLIGHT_FLAKEY_LIMITS_H
 
@@ -11,7 +14,10 @@
 #include "ringfence/gate.h"
 #include "daemon/lib/sys/sysfs.h"
 
-/* NULL, or why not, to follow "dm-flakey". */
+/*
+ * Return NULL if dm-flakey can be used. Otherwise return the reason, as a phrase that follows
+ * "dm-flakey".
+ */
 static inline const char *rf_flakey_unsupported_reason(const char *device, uint32_t lease_ms,
 						       bool conflict)
 {
@@ -21,15 +27,15 @@ static inline const char *rf_flakey_unsupported_reason(const char *device, uint3
 	if (lease_ms < RF_GATE_STOCK_LEASE_MS_MIN)
 		return "needs a lease of 10 s or more (`ringfence format --profile san`)";
 	if (conflict)
-		return "cannot do gate-refuse-as = conflict";
-	if (sizeof(long) < 8) /* jiffies wrap within months */
-		return "would open again by itself on a 32-bit host";
-	/* resets of zones pass while it is down (dm-flakey.c, flakey_map) */
+		return "does not support gate-refuse-as = conflict";
+	if (sizeof(long) < 8) /* A 32-bit jiffies counter wraps within months. */
+		return "is unsafe on a 32-bit host, where it would reopen by itself";
+	/* dm-flakey passes zone resets even while it fails writes (dm-flakey.c, flakey_map). */
 	if (!stat(device, &st) &&
 	    rf_sysfs_read_line(zoned, sizeof(zoned), "/sys/dev/block/%u:%u/queue/zoned",
 			       major(st.st_rdev), minor(st.st_rdev)) &&
 	    strstr(zoned, "host-"))
-		return "cannot guard a zoned device";
+		return "cannot protect a zoned device";
 	return NULL;
 }
 

@@ -16,7 +16,7 @@
 #define TABLE_BYTES_MIN (16u << 10)
 #define TABLE_BYTES_MAX (16u << 20)
 
-/* Write one line for each target type. Returns 0 or -errno. */
+/* Write one line to `text` for each dm target type in a table. Returns 0 or -errno. */
 static int list_dm_targets(const struct dm_ioctl *io, char *text, size_t bytes)
 {
 	const char *data = (const char *)io + io->data_start;
@@ -30,7 +30,10 @@ static int list_dm_targets(const struct dm_ioctl *io, char *text, size_t bytes)
 		for (const char *line = text; *line; line = strchr(line, '\n') + 1)
 			is_listed |= !strncmp(line, t->target_type, strlen(t->target_type)) &&
 				     line[strlen(t->target_type)] == ' ';
-		if (!is_listed) /* the features come first among the arguments */
+		/*
+		 * Truncating the arguments is safe, because the multipath features come first.
+		 */
+		if (!is_listed)
 			used += (size_t)snprintf(text + used, bytes - used, "%s %.512s\n",
 						 t->target_type,
 						 is_multipath ? (const char *)(t + 1) : "");
@@ -41,8 +44,10 @@ static int list_dm_targets(const struct dm_ioctl *io, char *text, size_t bytes)
 	return io->target_count ? 0 : -ENODATA;
 }
 
-/* Use the ioctl directly, because the tool does not link libdevmapper. The buffer is wiped,
- * because the table of dm-crypt contains the key. */
+/*
+ * Read the table of a dm device with the ioctl, because the ringfence command does not link
+ * libdevmapper. The buffer is wiped, because a dm-crypt table contains the key.
+ */
 static int read_dm_table(__u32 major, __u32 minor, char *text, size_t bytes)
 {
 	int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC), r = -ENOBUFS;
@@ -88,7 +93,10 @@ int rf_flight_of(const char *path, struct rf_flight *f)
 	return find_inflight_by_path(path, &st, f);
 }
 
-/* A module before version 1.3 does not have the parameter. */
+/*
+ * Return true if dm-ringfence submits writes in the root cgroup. Versions before 1.3 lack the
+ * parameter and do not.
+ */
 static bool module_uses_root_cgroup(void)
 {
 	char value[8];

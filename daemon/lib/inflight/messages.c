@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Messages about the in-flight time; see ringfence/flight.h. */
+/* Formats messages about the maximum in-flight time of a write. See ringfence/flight.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -85,7 +85,8 @@ const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, s
 	switch (f->unbounded) {
 	case RF_FLIGHT_BOUNDED:
 		break;
-	case RF_UNBOUNDED_DRIVER: /* such devices have no persistent reservations */
+	/* Devices with such drivers do not support persistent reservations. */
+	case RF_UNBOUNDED_DRIVER:
 		snprintf(text, bytes, "the driver of %.20s has no known I/O timeout", device);
 		return "Use fence = target";
 	case RF_UNBOUNDED_HYPERVISOR:

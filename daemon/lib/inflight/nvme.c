@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The in-flight time of an NVMe namespace (Documentation/ABI/stable/sysfs-nvme). */
+/*
+ * Computes the maximum in-flight time of an NVMe namespace
+ * (Documentation/ABI/stable/sysfs-nvme).
+ */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "walk.h"
 
-/* `disk` is nvmeCnN, or the hidden path nvmeScCnN of a shared namespace. */
+/*
+ * Return the maximum in-flight time of one NVMe path. `disk` is nvmeCnN, or the hidden path
+ * nvmeScCnN of a shared namespace.
+ */
 static uint64_t measure_nvme_path(struct inflight_walk *w, const char *disk,
 				  const char *controller)
 {
@@ -18,7 +24,10 @@ static uint64_t measure_nvme_path(struct inflight_walk *w, const char *disk,
 	if (!rf_walk_join_path(parameters, w->sysfs, "module/nvme_core/parameters") ||
 	    !rf_walk_read_ms(disk, "queue/io_timeout", 1, &ms))
 		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, disk, "");
-	/* On PCIe, the first timeout aborts and the second resets (pci.c, nvme_timeout). */
+	/*
+	 * Double the time on PCIe, where the first timeout aborts the command and the second
+	 * resets the controller (pci.c, nvme_timeout).
+	 */
 	if (!rf_walk_exists(controller, "ctrl_loss_tmo"))
 		ms = multiply_saturating(ms, 2);
 	tries = rf_walk_read_attempts(parameters, "max_retries");
@@ -49,10 +58,11 @@ static uint64_t measure_controller_paths(struct inflight_walk *w, const char *co
 }
 
 /*
- * Native multipath has no bound. It queues a write without a timer while every path is in an
- * unusable ANA state (multipath.c, nvme_ns_head_submit_bio). Even without ANA and with a single
- * path, it resubmits a write after each path error with a new retry count (nvme_failover_req).
- * The returned sum assumes that each path fails once.
+ * Record that native NVMe multipath has no bound on the in-flight time. It queues a write
+ * without a timer while every path is in an unusable ANA state (multipath.c,
+ * nvme_ns_head_submit_bio). Even without ANA and with a single path, it resubmits a write after
+ * each path error with a new retry count (nvme_failover_req). The returned sum assumes that
+ * each path fails once.
  */
 static uint64_t measure_shared_namespace(struct inflight_walk *w, const char *head,
 					 const char *subsystem)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The in-flight time of a SCSI disk.
+ * Computes the maximum in-flight time of a SCSI disk.
  *
  * A command is sent up to max_retries + 1 times (sd.c). Each attempt can time out and then go
  * through error handling, which queues the command again (scsi_error.c, scsi_eh_flush_done_q).
@@ -11,12 +11,17 @@
 
 #include "walk.h"
 
-/* sd.c ignores device/timeout for these two commands. */
-#define UNMAP_MS 30000u       /* SD_TIMEOUT */
-#define WRITE_SAME_MS 120000u /* SD_WRITE_SAME_TIMEOUT */
+/*
+ * The sd driver ignores device/timeout for UNMAP and WRITE SAME. It uses SD_TIMEOUT and
+ * SD_WRITE_SAME_TIMEOUT instead.
+ */
+#define UNMAP_MS 30000u
+#define WRITE_SAME_MS 120000u
 
-#define RECOVERY_STEPS 5u      /* abort, then device, target, bus and host reset */
-#define RESET_SETTLE_MS 10000u /* BUS_RESET_SETTLE_TIME, HOST_RESET_SETTLE_TIME */
+/* SCSI error handling tries an abort, and then a device, target, bus and host reset. */
+#define RECOVERY_STEPS 5u
+/* The kernel waits this long after a reset (BUS_RESET_SETTLE_TIME, HOST_RESET_SETTLE_TIME). */
+#define RESET_SETTLE_MS 10000u
 
 /*
  * Error handling escalates through its steps, and tests the device for up to eh_timeout after
@@ -71,8 +76,11 @@ static uint64_t measure_srp_ports(struct inflight_walk *w, const char *disk,
 	return sum;
 }
 
-/* These drivers restart the timer whenever it expires (virtio_scsi.c, virtscsi_eh_timed_out;
- * storvsc_drv.c, storvsc_eh_timed_out). */
+/*
+ * Mark the in-flight time as unbounded for virtio-scsi and storvsc, which restart a command's
+ * timer whenever it expires (virtio_scsi.c, virtscsi_eh_timed_out; storvsc_drv.c,
+ * storvsc_eh_timed_out).
+ */
 static void check_host_driver(struct inflight_walk *w, const char *disk, const char *host)
 {
 	char name[64] = "";
@@ -82,7 +90,10 @@ static void check_host_driver(struct inflight_walk *w, const char *disk, const c
 		rf_walk_record_unbounded(w->result, RF_UNBOUNDED_HYPERVISOR, disk, name);
 }
 
-/* Add up the ancestors of the device: the remote port or session, and then the host. */
+/*
+ * Return the sum of the timeouts of the disk's sysfs ancestors, which are the remote port or
+ * session and the SCSI host.
+ */
 static uint64_t measure_scsi_transport(struct inflight_walk *w, const char *disk,
 				       const char *device, uint32_t tries)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The in-flight time of a stack of block devices; see ringfence/flight.h. */
+/* Computes the maximum in-flight time of a stack of block devices. See ringfence/flight.h. */
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -9,7 +9,10 @@
 
 #include "walk.h"
 
-/* These drivers copy the data within submit_bio(), so they cannot hold a write. */
+/*
+ * Return true for a memory-backed device. Its driver copies the data within submit_bio(), so it
+ * cannot hold a write.
+ */
 static bool is_memory_device(const char *name)
 {
 	static const char *const prefixes[] = {"ram", "pmem", "zram"};
@@ -23,7 +26,7 @@ static bool is_memory_device(const char *name)
 	return false;
 }
 
-/* These dm targets pass a write on or fail it, and wait for nothing but CPU time. */
+/* Return true for a dm target that forwards or fails a write without queueing it. */
 static bool is_pass_through(const char *type)
 {
 	static const char *const types[] = {"linear", "striped", "crypt",
@@ -85,7 +88,10 @@ static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, boo
 				      ? measure_multipath_queueing(w, name)
 				      : 0;
 
-		if (ms && ms != UNLIMITED_MS) /* each reinstated path restarts the timer */
+		/*
+		 * The queueing timeout is no bound, because each reinstated path restarts it.
+		 */
+		if (ms && ms != UNLIMITED_MS)
 			rf_walk_record_unbounded(w->result, RF_UNBOUNDED_MULTIPATH, name, "");
 		return ms;
 	}
@@ -98,7 +104,10 @@ static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, boo
 	return 0;
 }
 
-/* The paths of a multipath device are tried in turn, so their times add up. */
+/*
+ * Return the maximum in-flight time of a device and all devices below it. The paths of a
+ * multipath device are tried in turn, so their times add up.
+ */
 static uint64_t measure_device_stack(struct inflight_walk *w, const char *device_dir,
 				     unsigned depth)
 {

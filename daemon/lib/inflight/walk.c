@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading sysfs attributes and recording the findings; see walk.h. */
+/* Reads sysfs attributes and records the timeouts that they contain. See walk.h. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +9,8 @@
 
 #include "walk.h"
 
-#define DEFAULT_RETRIES 5 /* SD_MAX_RETRIES, nvme_core.max_retries */
+/* DEFAULT_RETRIES is the default of both SD_MAX_RETRIES and nvme_core.max_retries. */
+#define DEFAULT_RETRIES 5
 
 bool rf_walk_join_path(char path[PATH_MAX], const char *dir, const char *name)
 {
@@ -78,12 +79,12 @@ uint32_t rf_walk_read_attempts(const char *dir, const char *name)
 }
 
 /*
- * The first of these attributes that is not "off" applies:
+ * The link timeout is the first of these attributes that is not "off":
  *
- *  recovery_tmo      iSCSI (scsi_transport_iscsi.c, __iscsi_block_session)
- *  fast_io_fail_tmo  FC, SRP, NVMe (scsi_transport_fc.c, fc_timeout_fail_rport_io)
- *  ctrl_loss_tmo     NVMe (Documentation/ABI/stable/sysfs-nvme)
- *  dev_loss_tmo      FC, SRP (Documentation/ABI/stable/sysfs-transport-srp)
+ * - recovery_tmo for iSCSI (scsi_transport_iscsi.c, __iscsi_block_session)
+ * - fast_io_fail_tmo for FC, SRP and NVMe (scsi_transport_fc.c, fc_timeout_fail_rport_io)
+ * - ctrl_loss_tmo for NVMe (Documentation/ABI/stable/sysfs-nvme)
+ * - dev_loss_tmo for FC and SRP (Documentation/ABI/stable/sysfs-transport-srp)
  */
 const char *rf_walk_read_link_ms(const char *dir, uint64_t *ms)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Helpers for walking a stack of block devices in sysfs; see ringfence/flight.h. */
+/* Declares helpers that walk a stack of block devices in sysfs. See ringfence/flight.h. */
 #ifndef RF_DAEMON_LIB_INFLIGHT_WALK_H
 #define RF_DAEMON_LIB_INFLIGHT_WALK_H
 
@@ -8,7 +8,7 @@
 
 #include "ringfence/flight.h"
 
-#define DEPTH_MAX 8u /* of a device stack */
+#define DEPTH_MAX 8u /* DEPTH_MAX limits the depth of a device stack. */
 #define UNLIMITED_MS RF_FLIGHT_EVER
 
 struct inflight_walk {
@@ -17,7 +17,7 @@ struct inflight_walk {
 	struct rf_flight *result;
 };
 
-/* Sums and products saturate at EVER. */
+/* Add two durations. The sum saturates at UNLIMITED_MS. */
 static inline uint64_t add_saturating(uint64_t a, uint64_t b)
 {
 	return a > UNLIMITED_MS - b ? UNLIMITED_MS : a + b;
@@ -41,8 +41,10 @@ const char *rf_walk_basename(const char *path);
 void rf_walk_get_whole_disk(char whole[PATH_MAX], const char *dir);
 /* Read the first line of an attribute. Returns false if it cannot be read. */
 bool rf_walk_read_attribute(char *text, size_t bytes, const char *dir, const char *name);
-/* Read a time in units of `unit_ms`. "off", negative and invalid values yield EVER. Returns
- * false if the attribute cannot be read. */
+/*
+ * Read a sysfs time attribute in units of `unit_ms`. "off", negative and invalid values yield
+ * UNLIMITED_MS. Returns false if the attribute cannot be read.
+ */
 bool rf_walk_read_ms(const char *dir, const char *name, uint64_t unit_ms, uint64_t *ms);
 /* Read a number of retries. Returns the number of attempts, or 0 if it is unlimited. */
 uint32_t rf_walk_read_attempts(const char *dir, const char *name);
@@ -56,7 +58,10 @@ __attribute__((format(printf, 6, 7))) uint64_t rf_walk_record_timeout(
 	uint32_t tries, const char *setting, ...);
 /* Record and return the link timeout of the transport object at `dir`; 0 if it has none. */
 uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const char *dir);
-/* Record that `device` has no bound, unless an earlier one has been recorded. Returns 0. */
+/*
+ * Record that the in-flight time of `device` has no bound, unless such a device has already
+ * been recorded. Returns 0.
+ */
 uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
 				  const char *device, const char *detail);
 

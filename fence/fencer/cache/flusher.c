@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writing back and dropping the host's cache of a volume's devices; see flusher.h. */
+/* Writes back and drops this host's page cache of a volume's devices. See flusher.h. */
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
@@ -22,13 +22,20 @@
 #define RECHECK_MAX_NS (2000 * MS_NS)
 #define PASSES_PER_GRACE 8u
 
-/* What the fencer's main thread asks for. Times are on the boot clock. */
+/*
+ * Holds the work that the fencer's main thread passes to the flusher thread. Times are on the
+ * boot clock.
+ */
 struct flush_work {
-	struct rf_fence_request request; /* not yet started; verb 0 = none */
-	bool write_back;                 /* once, without a reply */
+	/* This FLUSH request has not been started. A verb of 0 means that there is none. */
+	struct rf_fence_request request;
+	/* The thread must write back the cache once, without sending a reply. */
+	bool write_back;
 	bool stop;
-	uint64_t deadline_ns, grace_ns; /* of the lease */
-	uint64_t next_pass_ns;          /* of the writeback for that lease; 0 = none */
+	/* These are the deadline and the grace period of the current lease. */
+	uint64_t deadline_ns, grace_ns;
+	/* The next writeback for the lease is due at this time, or never if 0. */
+	uint64_t next_pass_ns;
 };
 
 static struct flusher_state {
@@ -36,15 +43,19 @@ static struct flusher_state {
 	unsigned device_count;
 	pthread_t thread;
 	int wake_fd, timer_fd;
-	pthread_mutex_t lock; /* protects `orders` */
+	pthread_mutex_t lock; /* This lock protects `work`. */
 	struct flush_work work;
-	/* While a file system is reported as mounted: the next check, and the interval. */
+	/*
+	 * While a filesystem is reported as mounted, these hold the time of the next check and
+	 * the check interval.
+	 */
 	uint64_t recheck_ns, recheck_interval_ns;
 } flusher = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* ---- one device ---- */
-
-/* Return 0 for success and for a device that no longer exists, because it has no cache. */
+/*
+ * Store a cache error in `reply` and return it. Return 0 on success, and also if the device has
+ * been removed, because a removed device has no cache.
+ */
 static int report_cache_error(const struct rf_stack_device *device, int rc,
 			      struct rf_fence_reply *reply)
 {
@@ -66,10 +77,10 @@ static int drop_device(const struct rf_stack_device *device, void *reply)
 }
 
 /*
- * If the kernel cannot count the remaining pages, assume that there are some. A disk with
- * partitions is the exception: udev rereads its partition table after it was open for writing
- * (src/udev/udev-watch.c in systemd), which would remove the partitions while the service
- * starts.
+ * Drop the mapped and in-use pages of a device if any pages remain. If the kernel cannot count
+ * the pages, assume that some remain, except on a disk with partitions. udev rereads the
+ * partition table after a disk was open for writing (src/udev/udev-watch.c in systemd), which
+ * would remove the partitions while the service starts.
  */
 static int invalidate_device(const struct rf_stack_device *device, void *reply)
 {
@@ -80,8 +91,8 @@ static int invalidate_device(const struct rf_stack_device *device, void *reply)
 		return 0;
 	rc = rf_page_cache_invalidate(device->path);
 	if (pages < 0 && (rc == -EPERM || rc == -EROFS || rc == -EACCES))
-		return 0; /* a read-only device, such as a snapshot that is stacked on the LUN
-			   */
+		return 0; /* Ignore a read-only device, such as a snapshot that is stacked on
+			     the LUN. */
 	return report_cache_error(device, rc, reply);
 }
 
@@ -89,15 +100,12 @@ static int check_unmounted(const struct rf_stack_device *device, void *reply)
 {
 	if (!rf_stack_is_mounted(device))
 		return 0;
-	rf_reply_set_text(
-		reply,
-		"%.40s is mounted outside a leadership, so its cache outlives an epoch. "
-		"Unmount it, and mount it only while this node leads",
-		device->path);
+	rf_reply_set_text(reply,
+			  "%.40s is mounted while this node does not lead, so its cache can "
+			  "become stale. Unmount it, and mount it only on the leader",
+			  device->path);
 	return -EBUSY;
 }
-
-/* ---- all devices ---- */
 
 static int visit_all_stacks(rf_stack_visitor visit, struct rf_fence_reply *reply)
 {
@@ -122,7 +130,10 @@ static struct rf_fence_reply make_flush_reply(const struct rf_fence_request *req
 				       .epoch = request->epoch};
 }
 
-/* A packet is sent atomically, so this cannot disturb a reply of the main thread. */
+/*
+ * Send a reply from the flusher thread. A packet is sent atomically, so it cannot be mixed with
+ * a reply of the main thread.
+ */
 static void send_flush_reply(const struct rf_fence_reply *reply)
 {
 	while (send(RF_FENCE_FD, reply, sizeof(*reply), MSG_NOSIGNAL) < 0 && errno == EINTR)
@@ -160,12 +171,10 @@ static void serve_flush(const struct rf_fence_request *request)
 	send_flush_reply(&reply);
 }
 
-/* ---- the thread ---- */
-
 /*
- * Return the orders and mark them as taken. In the copy, next_pass_ns is set only if a pass is
- * due. The last pass of a lease starts after its grace, so it also runs on a host that was
- * frozen for the whole time.
+ * Return a copy of the pending work and mark the work as taken. In the copy, next_pass_ns is
+ * set only if a writeback is due. The last writeback of a lease starts after the grace period,
+ * so it also runs on a host that was paused for the whole time.
  */
 static struct flush_work take_flush_work(uint64_t now_ns)
 {
@@ -235,10 +244,10 @@ static void *run_flusher_thread(void *unused)
 	return NULL;
 }
 
-/* ---- the main thread ---- */
-
-/* The writeback starts when the next renewal is overdue, so that little is left at the
- * deadline. */
+/*
+ * Schedule a writeback for the time when the next lease renewal is overdue, so that few dirty
+ * pages remain at the deadline.
+ */
 static void schedule_lease_writeback(struct flush_work *work,
 				     const struct rf_fence_request *request)
 {
@@ -262,11 +271,13 @@ bool rf_flusher_handle_request(const struct rf_fence_request *request)
 	if (!flusher.device_count || !(is_flush || is_join))
 		return is_flush;
 	pthread_mutex_lock(&flusher.lock);
-	if (is_join) { /* an earlier incarnation may have left dirty pages */
+	if (is_join) { /* An earlier incarnation of this node may have left dirty pages. */
 		flusher.work.write_back = true;
 	} else if (request->deadline_ns) {
 		schedule_lease_writeback(&flusher.work, request);
-	} else { /* The daemon has given up on a request that is still waiting here. */
+	} else {
+		/* Replace any waiting request, because the daemon has stopped waiting for it.
+		 */
 		flusher.work.request = *request;
 		if (!(request->flags & RF_FENCE_FLUSH_INVALIDATE))
 			flusher.work.next_pass_ns = 0;
@@ -298,7 +309,10 @@ int rf_flusher_start(char **params)
 	return -pthread_create(&flusher.thread, NULL, run_flusher_thread, NULL);
 }
 
-/* Without an open lease the thread is not waited for, because its device may hang. */
+/*
+ * Wait for the flusher thread only if a lease is still open, because the thread may be blocked
+ * on a hung device.
+ */
 void rf_flusher_stop(void)
 {
 	bool has_lease;

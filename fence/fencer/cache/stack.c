@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The devices that can cache the data of a LUN; see stack.h. */
+/* Finds the block devices that can cache the data of a LUN. See stack.h. */
 #include <dirent.h>
 #include <errno.h>
 #include <glob.h>
@@ -16,7 +16,8 @@
 #include "stack.h"
 
 #define SYSFS_BLOCK_DIR "/sys/class/block/"
-#define SERVICE_MAP_PREFIX "ringfence-" /* see tools/cli/service/steps/device */
+/* tools/cli/service/steps/device creates dm devices with this prefix. */
+#define SERVICE_MAP_PREFIX "ringfence-"
 
 struct stack_walk {
 	rf_stack_visitor visit;
@@ -106,7 +107,8 @@ int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx)
 	device.number = st.st_rdev;
 	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(st.st_rdev),
 		 minor(st.st_rdev));
-	if (!realpath(link, target)) { /* no sysfs: only the device itself is known */
+	/* Without sysfs, only the device itself can be visited. */
+	if (!realpath(link, target)) {
 		device.name = path;
 		return visit(&device, ctx);
 	}
@@ -129,8 +131,11 @@ static bool is_in_mountinfo(dev_t number)
 	return found;
 }
 
-/* sysfs also shows a file system that is mounted in another namespace, or that is still in use
- * after a lazy unmount. An exclusive open would too, but could make a concurrent mount fail. */
+/*
+ * Check /sys/fs as well as mountinfo, because sysfs also shows a filesystem that is mounted in
+ * another namespace or is still in use after a lazy unmount. An exclusive open would also
+ * detect these, but could make a concurrent mount fail.
+ */
 bool rf_stack_is_mounted(const struct rf_stack_device *device)
 {
 	char pattern[PATH_MAX];

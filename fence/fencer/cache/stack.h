@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The block devices through which a host can cache the data of a LUN: the LUN itself, its
- * partitions, and the devices that are stacked on them. Each has a page cache of its own.
+ * Finds the block devices through which a host can cache the data of a LUN. These are the LUN
+ * itself, its partitions, and the devices that are stacked on them. Each has its own page
+ * cache.
  */
 #ifndef RF_FENCE_FENCER_CACHE_STACK_H
 #define RF_FENCE_FENCER_CACHE_STACK_H
@@ -10,8 +11,8 @@
 #include <sys/types.h>
 
 struct rf_stack_device {
-	const char *path; /* of the device node */
-	const char *name; /* in sysfs, for example "dm-3" */
+	const char *path; /* `path` is the path of the device node. */
+	const char *name; /* `name` is the name in sysfs, for example "dm-3". */
 	dev_t number;
 	bool has_partitions;
 };

@@ -11,7 +11,7 @@
 
 struct chain rf_chain;
 
-/* Return the capabilities of all methods that are in force. */
+/* Return the combined capabilities of all fences in the chain that are working. */
 static uint32_t merge_capabilities(void)
 {
 	uint32_t can = 0;
@@ -22,8 +22,10 @@ static uint32_t merge_capabilities(void)
 	return can;
 }
 
-/* Return the method that makes the chain unsafe, or NULL. The conditions of a gate do not
- * matter while the storage rejects late writes. */
+/*
+ * Return the fence that makes the chain unsafe, or NULL. An unsafe gate is ignored while a
+ * fence at the storage rejects late writes.
+ */
 static const struct chain_method *find_unsafe_method(void)
 {
 	bool at_storage = rf_fencer_has(merge_capabilities(), RF_CAP_ABORTS);
@@ -44,8 +46,11 @@ static uint32_t get_chain_caps(void)
 	       (find_unsafe_method() ? RF_FENCE_UNSAFE : 0);
 }
 
-/* The first that enforces anything gives its name, one at the storage before a gate: of
- * what is led, if something is. */
+/*
+ * Return the name of the first working fence, or "none". A fence at the storage takes
+ * precedence over a gate. During a leadership, only fences that granted the current epoch are
+ * considered.
+ */
 static const char *get_active_method_name(void)
 {
 	const struct chain_method *best = NULL;
@@ -100,11 +105,10 @@ static void send_chain_hello(void)
 	if (unsafe)
 		rf_reply_set_text(&r, "%s", unsafe->unsafe_reason);
 	else
-		rf_reply_set_text(&r, "in force: %s", get_active_method_name());
+		rf_reply_set_text(&r, "active fence: %s", get_active_method_name());
 	rf_chain_send_reply(&r);
 }
 
-/* Once all have said what they can, and again whenever that changes. */
 void rf_chain_update_hello(void)
 {
 	bool any = false;

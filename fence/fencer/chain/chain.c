@@ -1,27 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Several fences for one volume: `ringfence-fencer chain [evict-ms=N] [grant-ms=N]
- * driver=NAME KEY=VALUE… driver=NAME KEY=VALUE…`, in the order tried. Each driver runs in a
- * fencer of its own, so that one which is stuck in a device holds up no other; the chain passes
- * requests on and answers for all of them. It never blocks.
+ * Combines several fences for one volume:
  *
- *   EVICT   in order, until one has verified it.
- *   GRANT   in order; good when all that the data passes through granted (they can
- *           drain), and at least one did. What is granted for an epoch without a
- *           deadline is not asked again. One that did not grant is offered each later
- *           grant of the epoch, and not waited for.
- *   REVOKE  all at once; good when each that can drain has drained.
- *   STALE from anyone is the answer: a newer epoch rules there.
+ *   ringfence-fencer chain [evict-ms=N] [grant-ms=N] driver=NAME KEY=VALUE... driver=...
+ *
+ * Each fence, called a method in this code, runs in its own fencer process, so a hung device
+ * delays no other fence. The chain never blocks. It forwards requests as follows:
+ *
+ * - EVICT goes to the fences in the given order until one succeeds.
+ * - GRANT goes to the fences in the given order. It succeeds if at least one fence and every
+ *   fence that can drain have granted. A fence without deadlines is asked once per epoch. A
+ *   fence that failed is offered each later grant of the epoch, but is not waited for.
+ * - REVOKE goes to all fences at once. It succeeds when every fence that can drain has drained.
+ * - A STALE reply from any fence becomes the reply of the chain.
+ *
  * With a reservation, EVICT and GRANT are refused until the gate of every older epoch has
- * drained, and GRANT fails if the reservation does not answer or finds an older write.
- * EVICT and GRANT before all methods have said what they can are refused: or the last of the
- * order would do for a leadership because the first takes its time to start.
+ * drained, and GRANT fails if the reservation does not respond or finds an older write. Both
+ * requests are also refused until every fence has reported its capabilities. Otherwise a
+ * leadership could rely on the last fence only because the first is slow to start.
  *
- * A method counts only when verified: one that failed, died or does not answer in time
- * is taken out of what this fence can do, and the daemon hears it (HELLO again); tried
- * again it is after a while, or when it is verified by what it answered too late. One
- * that died is started again, later each time, and nothing of before is believed of it:
- * in a leadership that goes on it is in force when it has granted that epoch itself.
+ * If a fence fails, exits or times out, the chain removes its capabilities and sends the daemon
+ * a new HELLO. The fence is used again after a delay, or when a late reply shows that it works.
+ * A fence that exited is restarted with increasing delays. It counts for a running leadership
+ * only after the new process has granted the epoch.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -38,10 +39,8 @@
 #include "job.h"
 #include "ringfence/error.h"
 
-/* Default for the time that all methods together may take. */
+/* DEFAULT_TIMEOUT_MS is the default time limit for an EVICT or GRANT across all fences. */
 #define DEFAULT_TIMEOUT_MS 3000u
-
-/* ---- from the daemon ---- */
 
 static void forward_expect_hint(const struct rf_fence_request *request)
 {
@@ -68,9 +67,10 @@ static void handle_daemon_request(void)
 		rf_chain_job_start(&request);
 }
 
-/* ---- from the methods ---- */
-
-/* To a grant that was only offered, or too late. A newer epoch there ends what is led. */
+/*
+ * Handle a reply for which no job is waiting, because it is late or answers a grant that was
+ * only offered. If the fence reports a newer epoch, end the current leadership.
+ */
 static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 {
 	rf_method_record_reply(m, r);
@@ -91,11 +91,14 @@ static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 	}
 }
 
-/* Who comes back is said anew, even if that changes nothing of what all of them can: a
- * daemon that leads grants its epoch again then. */
+/*
+ * Record the capabilities of a fence and send the daemon a new HELLO, even if the combined
+ * capabilities are unchanged. A leading daemon then grants its epoch again.
+ */
 static void handle_method_hello(struct chain_method *m, const struct rf_fence_reply *r)
 {
-	if (!m->hello_received) /* its first word is what its kind can, also when it fails */
+	/* The first HELLO lists the capabilities of the driver even if the driver failed. */
+	if (!m->hello_received)
 		m->can_drain = r->can & RF_FENCE_CAN_DRAIN;
 	m->hello_received = true;
 	rf_chain.reported_name = NULL;
@@ -104,7 +107,7 @@ static void handle_method_hello(struct chain_method *m, const struct rf_fence_re
 	m->identity = r->identity;
 	memcpy(m->unsafe_reason, r->text, sizeof(m->unsafe_reason));
 	if (m->failed)
-		rf_chain_log_error("%s: %.130s", m->name, r->text);
+		rf_chain_log_error("%s: %s", m->name, r->text);
 	rf_chain_update_hello();
 }
 
@@ -112,8 +115,9 @@ static void handle_method_exit(unsigned i)
 {
 	struct chain_method *m = &rf_chain.method[i];
 
-	if (!m->failed) /* else it has said why */
-		rf_chain_log_error("the fencer of %s died", m->name);
+	if (!m->failed) /* A fence that failed has already reported its own error. */
+		rf_chain_log_error("The fencer process for the %s fence exited unexpectedly",
+				   m->name);
 	close(m->fd);
 	m->fd = -1;
 	m->granted_epoch = 0;
@@ -143,7 +147,8 @@ static void handle_method_reply(unsigned i)
 		handle_method_hello(m, &r);
 	} else if (r.verb == 0) {
 		m->granted_epoch = 0;
-		rf_chain_send_reply(&r); /* shut by itself */
+		/* Forward the event that the fence has closed by itself. */
+		rf_chain_send_reply(&r);
 	} else {
 		j = rf_chain_job_find(i, &r);
 		if (j)
@@ -153,9 +158,10 @@ static void handle_method_reply(unsigned i)
 	}
 }
 
-/* ---- time ---- */
-
-/* It may have another try: at the next claim, or, said now, in what is led. */
+/*
+ * Let a failed fence be used again. The new HELLO makes a leading daemon repeat its grant, and
+ * a follower tries the fence at its next claim.
+ */
 static void retry_degraded_method(struct chain_method *m)
 {
 	m->is_degraded = false;
@@ -194,8 +200,6 @@ static void run_chain_timers(void)
 			retry_degraded_method(&rf_chain.method[i]);
 }
 
-/* ---- start and end ---- */
-
 static bool parse_ms_param(const char *param, const char *key, uint32_t *to)
 {
 	size_t n = strlen(key);
@@ -215,7 +219,8 @@ static int parse_chain_params(char *const *params)
 				return -E2BIG;
 			m = &rf_chain.method[rf_chain.method_count++];
 			m->fd = -1;
-			m->can_drain = true; /* until it says otherwise */
+			/* Assume that the fence can drain until its HELLO arrives. */
+			m->can_drain = true;
 			m->argv[0] = "ringfence-fencer";
 			m->argv[1] = *params + 7;
 			snprintf(m->name, sizeof(m->name), "%s", *params + 7);
@@ -258,7 +263,8 @@ int rf_chain_run(char *const *params)
 	for (unsigned i = 0; i < rf_chain.method_count && !rc; i++)
 		rc = rf_method_start(&rf_chain.method[i]);
 	if (rc) {
-		rf_chain_log_error("driver chain cannot start: %s", rf_error_text(-rc));
+		rf_chain_log_error("Failed to start the chain of fences: %s",
+				   rf_error_text(-rc));
 		rf_chain_send_failure(-rc);
 		return 1;
 	}

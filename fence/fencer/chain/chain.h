@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Several fences for one volume, see chain.c. */
+/* Combines several fences for one volume. See chain.c. */
 #ifndef RF_FENCE_FENCER_CHAIN_CHAIN_H
 #define RF_FENCE_FENCER_CHAIN_CHAIN_H
 
-/* params: driver=NAME KEY=VALUE… for each, NULL at the end. The exit status. */
+/*
+ * Run the chain until the daemon closes its socket. `params` is a NULL-terminated list with
+ * driver=NAME and its KEY=VALUE parameters for each fence. Returns the exit status.
+ */
 int rf_chain_run(char *const *params);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A request of the daemon, and who of the chain has answered it; see job.h. */
+/* Forwards one request of the daemon to the fences of a chain and combines their replies. */
 #include <errno.h>
 #include <string.h>
 #include <stdio.h>
@@ -9,8 +9,11 @@
 #include "job.h"
 #include "ringfence/rule.h"
 
-#define QUERY_TIMEOUT_MS 1500u /* verify, status */
-/* A late "drained" still counts (rule DRAIN): longer than any driver takes. */
+#define QUERY_TIMEOUT_MS 1500u /* This time limit applies to VERIFY and STATUS. */
+/*
+ * The time limit for REVOKE is longer than that of any driver, because a late drain is still
+ * useful (rule DRAIN).
+ */
 #define DRAIN_TIMEOUT_MS 6000u
 
 static bool forward_to_method(struct chain_job *j, unsigned i)
@@ -22,8 +25,9 @@ static bool forward_to_method(struct chain_job *j, unsigned i)
 		return true;
 	j->result[i] = RESULT_FAILED;
 	j->reply.error = EPIPE;
-	rf_reply_set_text(&j->reply, "%s: its fencer %s", m->name,
-			  rf_method_is_alive(m) ? "takes no request" : "has failed or died");
+	rf_reply_set_text(&j->reply, "%s: The fencer process %s", m->name,
+			  rf_method_is_alive(m) ? "does not accept requests"
+						: "has failed or exited");
 	return false;
 }
 
@@ -33,9 +37,9 @@ static void finish_chain_job(struct chain_job *j, enum rf_fence_result result)
 	j->reply.id = j->request.id;
 	j->reply.result = result;
 	if (result == RF_FENCE_OK)
-		j->reply.error = 0; /* of a method before the one that did it */
+		j->reply.error = 0; /* Discard the error of a fence that was tried earlier. */
 	else if (!*j->reply.text)
-		rf_reply_set_text(&j->reply, "no fence of this volume can do that");
+		rf_reply_set_text(&j->reply, "No fence of this volume supports the request");
 	if (j->request.verb == RF_FENCE_GRANT && result == RF_FENCE_OK)
 		rf_chain.epoch = j->request.epoch;
 	rf_chain_update_hello();
@@ -52,8 +56,11 @@ static bool applies_to_method(const struct chain_job *j, const struct chain_meth
 	return true;
 }
 
-/* Without those that the data passes through there is no leading; the others had their
- * turn when the epoch was granted first, and must not hold up its renewals. */
+/*
+ * Return true if the job must wait for the reply of a fence. A renewal waits only for fences
+ * that have a deadline or can drain, because the data passes through them. The other fences
+ * must not delay it.
+ */
 static bool must_wait_for_method(const struct chain_job *j, const struct chain_method *m)
 {
 	return j->request.verb != RF_FENCE_GRANT || j->request.epoch != rf_chain.epoch ||
@@ -66,8 +73,11 @@ static void offer_grant(const struct chain_job *j, struct chain_method *m)
 		m->grant_offered = rf_method_send(m, &j->request);
 }
 
-/* The data passes through those that can drain: without them there is no leading, nor where
- * the device refuses this host. Of the others one must have granted; `none` always does. */
+/*
+ * Return true if the chain may report a successful grant. Every fence that can drain must have
+ * granted, because the data passes through it. At least one fence must have granted, which the
+ * driver `none` always does. No fence may forbid this host to lead.
+ */
 static bool is_grant_complete(const struct chain_job *j)
 {
 	bool any = false;
@@ -86,7 +96,7 @@ static bool is_grant_complete(const struct chain_job *j)
 	return any;
 }
 
-/* After which the next method is tried. */
+/* Return how long to wait for one fence before trying the next fence. */
 static uint64_t get_method_timeout_ms(const struct chain_job *j)
 {
 	bool evict = j->request.verb == RF_FENCE_EVICT;
@@ -97,7 +107,7 @@ static uint64_t get_method_timeout_ms(const struct chain_job *j)
 	return (evict ? rf_chain.evict_ms : rf_chain.grant_ms) / (n ? n : 1);
 }
 
-/* One after the other: EVICT, GRANT. */
+/* Send an EVICT or GRANT to the next fence in order, or finish the job if no fence is left. */
 static void advance_sequential_job(struct chain_job *j)
 {
 	bool evict = j->request.verb == RF_FENCE_EVICT;
@@ -129,9 +139,12 @@ static void advance_sequential_job(struct chain_job *j)
 		finish_chain_job(j, is_grant_complete(j) ? RF_FENCE_OK : RF_FENCE_FAILED);
 }
 
-/* What drained is proved by all that the data passes through (rule EARLIER_GATES: also of an
- * earlier incarnation), also by one that fails or has not said yet what it is. Where nothing
- * can drain, who is of no use has nothing to say. */
+/*
+ * Return true if the job needs a reply from this fence. A drain must be confirmed by every
+ * fence that can drain, even by one that has failed or has not started yet. This also covers
+ * gates of an earlier incarnation (rule EARLIER_GATES). If no fence can drain, only the working
+ * fences must reply.
+ */
 static bool is_reply_required(const struct chain_job *j, const struct chain_method *m)
 {
 	bool drains = false;
@@ -143,8 +156,10 @@ static bool is_reply_required(const struct chain_job *j, const struct chain_meth
 	return drains ? m->can_drain : rf_method_is_alive(m) && !m->is_degraded;
 }
 
-/* Return the index of the method whose epoch a STATUS reply carries, or -1 if no fence at the
- * storage is in force. */
+/*
+ * Return the index of the fence whose epoch a STATUS reply carries, or -1 if no fence at the
+ * storage is working.
+ */
 static int find_storage_method(void)
 {
 	int found = -1;
@@ -160,7 +175,10 @@ static int find_storage_method(void)
 	return found;
 }
 
-/* All at once: REVOKE, VERIFY, STATUS. */
+/*
+ * Finish a request that was sent to all fences at once, such as REVOKE, if all required replies
+ * have arrived.
+ */
 static void advance_parallel_job(struct chain_job *j)
 {
 	bool succeeded = true, any = false;
@@ -194,13 +212,15 @@ static void advance_chain_job(struct chain_job *j)
 		advance_parallel_job(j);
 }
 
-/* What people read: of the first that has something to say, or of who failed; of an
- * evict, who was asked last. */
+/*
+ * Add the counters and the message of one fence to the chain's reply. The message of a failed
+ * fence replaces an earlier message. For EVICT, the message of the last fence is kept.
+ */
 static void merge_method_reply(struct chain_job *j, const struct chain_method *m,
 			       const struct rf_fence_reply *r)
 {
 	if (r->result != RF_FENCE_OK || !*j->reply.text || r->verb == RF_FENCE_EVICT)
-		rf_reply_set_text(&j->reply, "%s: %.130s", m->name, r->text);
+		rf_reply_set_text(&j->reply, "%s: %s", m->name, r->text);
 	if (r->result != RF_FENCE_OK)
 		j->reply.error = r->error;
 	j->reply.in_flight += r->in_flight;
@@ -235,9 +255,13 @@ void rf_chain_job_handle_timeout(struct chain_job *j)
 		if (j->result[i] != RESULT_PENDING)
 			continue;
 		j->result[i] = RF_RULE(CHAIN_LATE, true) ? RESULT_FAILED : RESULT_OK;
-		rf_reply_set_text(&j->reply, "%s does not answer", rf_chain.method[i].name);
+		rf_reply_set_text(&j->reply, "%s: The request to the fencer process timed out",
+				  rf_chain.method[i].name);
 		j->reply.error = ETIMEDOUT;
-		/* The reservation may be waiting for an abort, with this host registered. */
+		/*
+		 * A reservation that timed out may be waiting for an abort while this host is
+		 * registered, so the host must not lead with another fence.
+		 */
 		if (j->request.verb == RF_FENCE_GRANT &&
 		    rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE))
 			rf_chain.method[i].forbids_leading = true;
@@ -253,7 +277,8 @@ void rf_chain_jobs_fail_method(unsigned i)
 		if (!j->request.verb || j->result[i] != RESULT_PENDING)
 			continue;
 		j->result[i] = RESULT_FAILED;
-		rf_reply_set_text(&j->reply, "%s: its fencer died", rf_chain.method[i].name);
+		rf_reply_set_text(&j->reply, "%s: The fencer process exited unexpectedly",
+				  rf_chain.method[i].name);
 		advance_chain_job(j);
 	}
 }
@@ -270,12 +295,14 @@ struct chain_job *rf_chain_job_find(unsigned i, const struct rf_fence_reply *r)
 	return NULL;
 }
 
-/* A grant that is still on its way to somebody is over, too. */
+/* Fail all pending grants and forget the granted epoch, because a REVOKE has arrived. */
 static void cancel_pending_grants(void)
 {
 	for (unsigned k = 0; k < JOBS_MAX; k++)
 		if (rf_chain.job[k].request.verb == RF_FENCE_GRANT) {
-			rf_reply_set_text(&rf_chain.job[k].reply, "revoked meanwhile");
+			rf_reply_set_text(
+				&rf_chain.job[k].reply,
+				"The grant was cancelled because the epoch was revoked");
 			finish_chain_job(&rf_chain.job[k], RF_FENCE_FAILED);
 		}
 	rf_chain.epoch = 0;
@@ -286,7 +313,10 @@ static void cancel_pending_grants(void)
 	rf_chain_update_hello();
 }
 
-/* The grace is for a method that is started again. */
+/*
+ * Apply the timings of the new quorum area. The grace period is stored in the arguments of each
+ * fence, for the case that the fence is restarted.
+ */
 static void update_chain_timings(const struct rf_fence_request *request)
 {
 	static char param[32];
@@ -337,7 +367,7 @@ void rf_chain_job_start(const struct rf_fence_request *request)
 		if (!rf_chain.job[i].request.verb)
 			j = &rf_chain.job[i];
 	if (!j)
-		return; /* the daemon counts what is not answered as failed */
+		return; /* The daemon treats a request without a reply as failed. */
 	memset(j, 0, sizeof(*j));
 	j->request = *request;
 	j->reply.epoch = request->epoch;
@@ -353,17 +383,16 @@ void rf_chain_job_start(const struct rf_fence_request *request)
 	for (unsigned i = 0; i < rf_chain.method_count && !is_sequential_job(j); i++)
 		forward_to_method(j, i);
 	if (is_sequential_job(j) && !rf_chain.hello_sent) {
-		rf_reply_set_text(&j->reply,
-				  "its fences have not all started yet: claim again");
+		rf_reply_set_text(&j->reply, "Not all fences of this volume have started yet. "
+					     "The node will try again");
 		finish_chain_job(j, RF_FENCE_FAILED);
 		return;
 	}
 	if (is_sequential_job(j) && has_older_gate(request)) {
 		j->reply.error = EBUSY;
-		rf_reply_set_text(
-			&j->reply,
-			"cannot take the reservation: the gate of an older epoch has not "
-			"drained. Check the paths of the device");
+		rf_reply_set_text(&j->reply,
+				  "Cannot take the reservation: the gate of an older epoch has "
+				  "not drained. Check the paths of the device");
 		finish_chain_job(j, RF_FENCE_FAILED);
 		return;
 	}

@@ -19,10 +19,11 @@
 enum method_result { RESULT_PENDING, RESULT_OK, RESULT_FAILED, RESULT_NOT_SENT };
 
 struct chain_job {
-	struct rf_fence_request request; /* verb 0 = free */
-	struct rf_fence_reply reply;     /* as it stands */
+	struct rf_fence_request request; /* A verb of 0 marks an unused job. */
+	struct rf_fence_reply reply;     /* `reply` accumulates the reply to the daemon. */
 	enum method_result result[METHODS_MAX];
-	unsigned current_method; /* in order: whose turn it is */
+	/* For EVICT and GRANT, this is the index of the fence being asked. */
+	unsigned current_method;
 	uint64_t deadline_ms;
 };
 
@@ -30,36 +31,37 @@ struct chain {
 	struct chain_method method[METHODS_MAX];
 	unsigned method_count;
 	struct chain_job job[JOBS_MAX];
-	uint32_t evict_ms, grant_ms; /* the daemon waits so long; each method gets its part */
-	uint64_t epoch;              /* granted, until it is revoked or shuts */
+	/* The daemon's time limits for EVICT and GRANT are divided among the fences. */
+	uint32_t evict_ms, grant_ms;
+	uint64_t epoch; /* `epoch` is the granted epoch, or 0 after it was revoked. */
 	uint32_t reported_caps;
 	const char *reported_name;
 	bool hello_sent, reported_alive, daemon_closed;
-	char last_error[RF_FENCE_TEXT_BYTES]; /* the last one */
+	char last_error[RF_FENCE_TEXT_BYTES];
 };
 extern struct chain rf_chain;
 
-/* ---- capabilities.c ---- */
-
-/* With what the chain can, and who is in force. */
+/*
+ * Send a reply to the daemon, with the chain's capabilities and the name of the active fence.
+ */
 void rf_chain_send_reply(struct rf_fence_reply *r);
-/* HELLO, once all have said what they can, and again whenever that changes. */
+/*
+ * Send a HELLO to the daemon once all fences have reported their capabilities, and again
+ * whenever the capabilities change.
+ */
 void rf_chain_update_hello(void);
 void rf_chain_log_error(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-/* Of no use: HELLO with the last failure. */
+/* Send a HELLO that reports the chain as unusable, with the last error message. */
 void rf_chain_send_failure(int error);
 
-/* ---- job.c ---- */
-
 void rf_chain_job_start(const struct rf_fence_request *request);
-/* The job that waits for this answer of a method, or NULL. */
+/* Return the job that is waiting for this reply of a fence, or NULL. */
 struct chain_job *rf_chain_job_find(unsigned method, const struct rf_fence_reply *r);
 void rf_chain_job_handle_reply(struct chain_job *j, unsigned method,
 			       const struct rf_fence_reply *r);
-/* Its time is over. In order: who does not answer is passed over. All at once: what is there
- * counts. */
+/* Treat every fence that has not replied to the job as failed, and continue the job. */
 void rf_chain_job_handle_timeout(struct chain_job *j);
-/* A method has died: its part of everything open has failed. */
+/* Fail the part of a fence in all pending jobs, after its process has exited. */
 void rf_chain_jobs_fail_method(unsigned method);
 
 #endif

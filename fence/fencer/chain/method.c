@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is known of one fence of a chain; see method.h. */
+/* Tracks the state of one fence in a chain. See method.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -11,7 +11,8 @@
 #include "ringfence/error.h"
 #include "ringfence/restart.h"
 
-#define DEGRADED_MIN_MS 2000u /* until one that failed is tried again; doubled each time */
+/* A failed fence is retried after this delay, which doubles with each failure. */
+#define DEGRADED_MIN_MS 2000u
 #define DEGRADED_MAX_MS 60000u
 
 void rf_method_schedule_restart(struct chain_method *m)
@@ -32,12 +33,13 @@ void rf_method_restart(struct chain_method *m)
 	if (rc) {
 		rf_method_schedule_restart(m);
 		fprintf(stderr,
-			"ringfence-fencer: chain: the fencer of %s cannot be started: %s; "
-			"tried again in %u ms\n",
+			"ringfence-fencer: chain: Failed to restart the fencer process for the "
+			"%s fence: %s. Retrying in %u ms.\n",
 			m->name, rf_error_text(-rc), m->restart_delay_ms);
 		return;
 	}
-	fprintf(stderr, "ringfence-fencer: chain: the fencer of %s was started again\n",
+	fprintf(stderr,
+		"ringfence-fencer: chain: Restarted the fencer process for the %s fence.\n",
 		m->name);
 }
 
@@ -85,7 +87,8 @@ void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply 
 	if (is_drained && (!r->epoch || r->epoch >= m->unrevoked_epoch))
 		m->unrevoked_epoch = 0;
 	else if (!is_drained && !r->epoch && !m->unrevoked_epoch)
-		m->unrevoked_epoch = 1; /* The epoch of an earlier incarnation is unknown. */
+		m->unrevoked_epoch = 1; /* The epoch of an earlier incarnation's gate is
+					   unknown, so assume the lowest. */
 }
 
 void rf_method_mark_verified(struct chain_method *m, uint32_t verb, uint64_t epoch)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One of the fences of a chain, in a process of its own: what is known of it, and its beginning
- * and end. */
+/*
+ * Declares the state of one fence in a chain, and the functions that start and stop its
+ * process. This code calls such a fence a method.
+ */
 #ifndef RF_FENCE_FENCER_CHAIN_METHOD_H
 #define RF_FENCE_FENCER_CHAIN_METHOD_H
 
@@ -16,19 +18,35 @@ struct chain_method {
 	char *argv[RF_METHOD_ARGS_MAX + 3];
 	unsigned arg_count;
 	pid_t pid;
-	int fd;                      /* -1 = dead */
-	bool hello_received, failed; /* failed: by its own word of no use here */
-	bool is_degraded;            /* not verified when asked: it does not count */
-	bool can_drain;              /* its kind can, or it has not said yet */
-	bool grant_offered;          /* a grant that nobody waits for */
-	bool forbids_leading;        /* its last GRANT rules out leading with another method */
+	/* `fd` is the socket to the fence's process, or -1 if the process has exited. */
+	int fd;
+	/* `failed` means that the fence reported itself as unusable. */
+	bool hello_received, failed;
+	/* The last request failed, so the chain does not count this fence. */
+	bool is_degraded;
+	/* The fence can drain, or has not reported its capabilities yet. */
+	bool can_drain;
+	/* A grant was sent to the fence, and no job waits for the reply. */
+	bool grant_offered;
+	/* The last GRANT failed with an error that rules out leading with another fence. */
+	bool forbids_leading;
 	uint32_t can;
-	uint64_t identity; /* of its enforcement point, from its last HELLO; 0 = unknown */
-	char unsafe_reason[RF_FENCE_TEXT_BYTES]; /* with RF_FENCE_UNSAFE: the cause and the
-						    remedy */
-	uint64_t unrevoked_epoch;           /* newest epoch that a gate may admit; 0 = none */
-	uint64_t granted_epoch;             /* epoch */
-	uint64_t started_ms, restart_at_ms; /* again: when to start it, 0 = it lives */
+	/*
+	 * `identity` identifies the enforcement point, as of the last HELLO, or is 0 if
+	 * unknown.
+	 */
+	uint64_t identity;
+	/* If RF_FENCE_UNSAFE is set, this holds the cause and the remedy. */
+	char unsafe_reason[RF_FENCE_TEXT_BYTES];
+	/*
+	 * `unrevoked_epoch` is the newest epoch whose writes the gate may admit, or 0 if there
+	 * is none.
+	 */
+	uint64_t unrevoked_epoch;
+	/* `granted_epoch` is the epoch that the fence has granted, or 0 if there is none. */
+	uint64_t granted_epoch;
+	/* `restart_at_ms` is 0 unless a restart of the process is scheduled. */
+	uint64_t started_ms, restart_at_ms;
 	uint64_t degraded_until_ms;
 	uint32_t restart_delay_ms, degraded_ms;
 	char name[16];
@@ -39,22 +57,29 @@ static inline bool rf_method_is_alive(const struct chain_method *m)
 	return m->fd >= 0 && m->hello_received && !m->failed;
 }
 
-/* Negative errno, or 0: its socket and process are there. */
+/* Start the process of a fence and connect its socket. Returns 0 or -errno. */
 int rf_method_start(struct chain_method *m);
-/* Is dead: started again after a while, longer each time. */
+/*
+ * Schedule the restart of a fence whose process has exited. The delay grows with each restart.
+ */
 void rf_method_schedule_restart(struct chain_method *m);
 void rf_method_restart(struct chain_method *m);
-/* Does not count for a while, longer each time. */
+/* Stop counting a fence that has failed. The period doubles with each consecutive failure. */
 void rf_method_mark_degraded(struct chain_method *m);
 /* Update `forbids_leading` and `unrevoked_epoch` from a reply of the method. */
 void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply *r);
-/* It has done what it was asked: verified just now. */
+/* Record that a fence has completed a request successfully, so the chain counts it again. */
 void rf_method_mark_verified(struct chain_method *m, uint32_t verb, uint64_t epoch);
-/* When one of these whiles is over; UINT64_MAX = there is none. */
+/*
+ * Return the time of the next restart or retry of a fence, or UINT64_MAX if none is scheduled.
+ */
 uint64_t rf_method_next_timer_ms(const struct chain_method *m);
-/* Sends it a request without waiting. */
+/* Send a request to a fence without blocking. Returns false if it could not be sent. */
 bool rf_method_send(struct chain_method *m, const struct rf_fence_request *q);
-/* Their sockets end: they revoke what they can, bounded. */
+/*
+ * Close the sockets of all fences, which makes them revoke their epochs, and wait a limited
+ * time for their processes to exit.
+ */
 void rf_methods_stop(struct chain_method *methods, unsigned count);
 
 #endif

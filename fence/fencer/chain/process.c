@@ -16,7 +16,7 @@ int rf_method_start(struct chain_method *m)
 	int fds[2], rc;
 	pid_t pid;
 
-	if (m->pid > 0) /* the one before */
+	if (m->pid > 0) /* Reap the previous process of this fence. */
 		waitpid(m->pid, NULL, WNOHANG);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
 		return -errno;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence attach, ringfence detach: a gate without a daemon. */
+/* Creates or removes a gate without a daemon, for `ringfence attach` and `ringfence detach`. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@ static bool is_serving_epoch(const struct rf_dm_status *s)
 			      s->state == RF_GATE_HOLDING);
 }
 
-/* A gate of the stock kernel does not know which. */
+/* Describe the epoch that a gate serves. A dm-flakey gate does not store its epoch number. */
 static const char *format_gate_epoch(const struct rf_dm_status *s)
 {
 	static char text[32];
@@ -22,7 +22,10 @@ static const char *format_gate_epoch(const struct rf_dm_status *s)
 	return s->is_flakey ? "an epoch" : text;
 }
 
-/* Nothing here takes a leadership away: a gate that serves an epoch is left alone. */
+/*
+ * Create a closed gate for one device. A gate that serves an epoch is left unchanged, so this
+ * never ends a leadership.
+ */
 static int attach_device(char *const *params, struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
@@ -32,14 +35,15 @@ static int attach_device(char *const *params, struct rf_fence_reply *reply)
 	if (reply->error || !rf_gate_get_status(&g, &s, reply))
 		return -(int)reply->error;
 	if (is_serving_epoch(&s)) {
-		rf_reply_set_text(reply, "/dev/mapper/%.60s is there already, for %s", g.name,
-				  format_gate_epoch(&s));
+		rf_reply_set_text(reply, "/dev/mapper/%.60s already exists and serves %s",
+				  g.name, format_gate_epoch(&s));
 		return 0;
 	}
 	if (!rf_gate_attach(&g, 0, reply))
 		return -(int)reply->error;
-	rf_reply_set_text(reply, "/dev/mapper/%.60s is there, closed until this host leads",
-			  g.name);
+	rf_reply_set_text(
+		reply, "/dev/mapper/%.60s is attached. It rejects writes until this host leads",
+		g.name);
 	return 0;
 }
 
@@ -54,16 +58,20 @@ static int remove_gate(struct gate *g, struct rf_dm_status *s, struct rf_fence_r
 		r = rf_flakey_gate_remove(&g->flakey_gate, s, err, sizeof(err));
 	if (r == -EBUSY) {
 		rf_dm_describe_openers(s, openers, sizeof(openers));
-		rf_reply_set_text(reply, "gate %.30s is open:%s", g->name, openers);
+		rf_reply_set_text(reply, "Cannot remove gate %.30s, which is in use by:%s",
+				  g->name, openers);
 	} else if (r) {
 		rf_reply_set_text(reply, "%s", err);
 	} else {
-		rf_reply_set_text(reply, "/dev/mapper/%.60s is gone", g->name);
+		rf_reply_set_text(reply, "/dev/mapper/%.60s was removed", g->name);
 	}
 	return r;
 }
 
-/* Looks at no disk: they may be the reason. */
+/*
+ * Remove the gate of one device. This reads no quorum disk, so it also works when the disks
+ * have failed.
+ */
 static int detach_device(char *const *params, struct rf_fence_reply *reply)
 {
 	struct rf_dm_status s;
@@ -74,14 +82,17 @@ static int detach_device(char *const *params, struct rf_fence_reply *reply)
 	if (!rf_gate_get_status(&g, &s, reply))
 		return -(int)reply->error;
 	if (!s.exists && !s.is_flakey)
-		return rf_reply_set_text(reply, "/dev/mapper/%.60s is not there", g.name), 0;
+		return rf_reply_set_text(reply, "/dev/mapper/%.60s does not exist", g.name), 0;
 	if (s.exists && !s.is_gate)
-		return rf_reply_set_text(reply, "device %.60s is no gate: left alone", g.name),
+		return rf_reply_set_text(
+			       reply,
+			       "Device %.60s is not a ringfence gate, so it was not removed",
+			       g.name),
 		       -EEXIST;
 	if (is_serving_epoch(&s) && s.open_count <= 0)
 		return rf_reply_set_text(reply,
-					 "gate %.60s serves %s: first give the leadership up "
-					 "(ringfence resign)",
+					 "Cannot remove gate %.60s, which serves %s. Run "
+					 "`ringfence resign` first",
 					 g.name, format_gate_epoch(&s)),
 		       -EBUSY;
 	return remove_gate(&g, &s, reply);

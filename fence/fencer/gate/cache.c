@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Emptying the page cache of a closed gate; see cache.h. */
+/* Empties the page cache of a closed gate. See cache.h. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,9 @@
 
 #define POLL_US 2000u
 #define RETRY_MS 20u
-#define DEPTH_MAX 8u /* of the devices stacked on a gate */
+#define DEPTH_MAX                                                                   \
+	8u /* DEPTH_MAX limits the depth of the devices that are stacked on a gate. \
+	    */
 #define HAS_OWN_CACHE "is mounted or held by a device"
 
 static bool should_stop_waiting(uint64_t until_ms)

@@ -16,10 +16,13 @@ struct disk_probe {
 	void *data;
 };
 
-/* Reads that were still pending when an earlier call returned. */
+/*
+ * This list holds the disk reads that were still pending when rf_gate_probe_disks() last
+ * returned.
+ */
 static struct pending_probe {
 	char *path;
-	struct rf_worker *worker; /* NULL: the entry is free */
+	struct rf_worker *worker; /* The worker is NULL if the entry is unused. */
 } pending_probes[2 * RF_DISKS_MAX];
 
 static void read_probe_block(void *arg)
@@ -42,7 +45,10 @@ static void free_disk_probe(void *arg)
 	free(probe);
 }
 
-/* NULL: no memory or thread for it. It is not waited for then. */
+/*
+ * Start a read of the disk in a worker thread. Return NULL if memory or a thread is
+ * unavailable, in which case the disk is assumed to respond.
+ */
 static struct rf_worker *start_disk_probe(const char *path)
 {
 	struct disk_probe *probe = calloc(1, sizeof(*probe));

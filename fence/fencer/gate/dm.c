@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What driver.c says to device-mapper, through libdevmapper. */
+/* Sends the gate driver's requests to device-mapper, mostly through libdevmapper. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -18,16 +18,24 @@
 #include "fence/fencer/worker.h"
 #include "ringfence/error.h"
 
-#define RELOAD_MS 2000u /* for reads in flight on a drained gate */
+/* A table swap waits this long for reads in flight on a drained gate. */
+#define RELOAD_MS 2000u
 #define SWAP_POLL_MS 20u
 
-/* udev gives it a name, but does not read it or tell LVM and systemd of it. */
+/*
+ * With these flags, udev creates the device node but does not read the device or announce it to
+ * LVM and systemd.
+ */
 #define UDEV_HIDDEN_FLAGS                                                         \
 	(DM_UDEV_DISABLE_SUBSYSTEM_RULES_FLAG | DM_UDEV_DISABLE_DISK_RULES_FLAG | \
 	 DM_UDEV_DISABLE_OTHER_RULES_FLAG)
 
-static char last_error[160]; /* what libdevmapper logged last */
-/* Why there is no task: it asks the kernel once, then only knows that it failed. */
+/* `last_error` holds the last warning or error that libdevmapper logged. */
+static char last_error[160];
+/*
+ * `task_create_errno` keeps the errno of the first dm_task_create() failure. libdevmapper
+ * queries the kernel only once, and later calls fail without an errno.
+ */
 static int task_create_errno = ENOMEM;
 
 __attribute__((format(printf, 5, 6))) static void on_libdevmapper_log(int level,
@@ -40,7 +48,7 @@ __attribute__((format(printf, 5, 6))) static void on_libdevmapper_log(int level,
 	(void)file;
 	(void)line;
 	(void)dm_errno;
-	if ((level & 7) > 4) /* below a warning */
+	if ((level & 7) > 4) /* Ignore messages that are less severe than a warning. */
 		return;
 	va_start(ap, fmt);
 	vsnprintf(last_error, sizeof(last_error), fmt, ap);
@@ -77,20 +85,18 @@ static int run_dm_task(struct dm_task *t)
 static int report_dm_error(int r, const char *action, const char *name, char *err,
 			   size_t err_bytes)
 {
-	const char *hint = "";
+	const char *detail = last_error;
 
 	if (r == -ENXIO)
 		return r;
 	if (r == -EINVAL && strstr(last_error, "nknown target"))
-		hint = "; is module " RF_GATE_MODULE " installed?";
+		detail = "Check that the module " RF_GATE_MODULE " is installed";
 	if (r == -EACCES || r == -EPERM)
-		hint = "; device-mapper wants CAP_SYS_ADMIN";
-	snprintf(err, err_bytes, "gate %.40s: cannot %s: %s%s%.90s%s", name, action,
-		 rf_error_text(-r), last_error[0] ? ": " : "", last_error, hint);
+		detail = "Device-mapper requires CAP_SYS_ADMIN";
+	snprintf(err, err_bytes, "gate %.40s: Failed to %s: %s%s%.90s", name, action,
+		 rf_error_text(-r), *detail ? ". " : "", detail);
 	return r;
 }
-
-/* ---- status ---- */
 
 int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t err_bytes)
 {
@@ -102,8 +108,8 @@ int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t
 
 	memset(s, 0, sizeof(*s));
 	if (!t)
-		return report_dm_error(-task_create_errno, "ask for its status", name, err,
-				       err_bytes);
+		return report_dm_error(-task_create_errno, "read the device-mapper status",
+				       name, err, err_bytes);
 	dm_task_no_flush(t);
 	r = run_dm_task(t);
 	if (!r && !dm_task_get_info(t, &info))
@@ -123,9 +129,9 @@ int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t
 		}
 	}
 	dm_task_destroy(t);
-	return r == -ENXIO || !r
-		       ? 0
-		       : report_dm_error(r, "ask for its status", name, err, err_bytes);
+	return r == -ENXIO || !r ? 0
+				 : report_dm_error(r, "read the device-mapper status", name,
+						   err, err_bytes);
 }
 
 int rf_dm_get_table(const char *name, struct rf_dm_table *table)
@@ -173,9 +179,7 @@ bool rf_dm_is_stateless(const char *name)
 	return is_stateless;
 }
 
-/* ---- tables ---- */
-
-/* Runs a task that makes or removes a node, and waits for udev if there is one. */
+/* Run a task that creates or removes a device node, and wait for udev if udev is running. */
 static int run_with_udev(struct dm_task *t, uint16_t flags)
 {
 	uint32_t cookie = 0;
@@ -245,12 +249,12 @@ int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *tab
 	int r = load_dm_table(exists ? DM_DEVICE_RELOAD : DM_DEVICE_CREATE, name, uuid, table);
 
 	if (r)
-		return report_dm_error(r, "load its table (the kernel log names the argument)",
-				       name, err, err_bytes);
+		return report_dm_error(r, "load the table (see the kernel log)", name, err,
+				       err_bytes);
 	if (exists) {
 		r = rf_dm_swap_gate(name, RELOAD_MS);
 		if (r)
-			report_dm_error(r, "resume it", name, err, err_bytes);
+			report_dm_error(r, "resume the device", name, err, err_bytes);
 	}
 	dm_mknodes(name);
 	return r;
@@ -260,7 +264,8 @@ int rf_dm_remove(const char *name, char *err, size_t err_bytes)
 {
 	int r = run_simple_task(DM_DEVICE_REMOVE, name);
 
-	return r && r != -ENXIO ? report_dm_error(r, "remove it", name, err, err_bytes) : 0;
+	return r && r != -ENXIO ? report_dm_error(r, "remove the device", name, err, err_bytes)
+				: 0;
 }
 
 int rf_dm_send_message(const char *name, const char *message, char *response, size_t bytes)
@@ -282,8 +287,10 @@ int rf_dm_send_message(const char *name, const char *message, char *response, si
 	return r;
 }
 
-/* ---- past libdevmapper, which cannot be interrupted and would wait for udev ---- */
-
+/*
+ * Send an ioctl to device-mapper directly. libdevmapper cannot be interrupted and would wait
+ * for udev. Returns 0 or -errno.
+ */
 static int run_control_ioctl(unsigned long request, struct dm_ioctl *io, const char *name)
 {
 	int fd, r = rf_dm_events_open(&fd);
@@ -298,7 +305,10 @@ static int run_control_ioctl(unsigned long request, struct dm_ioctl *io, const c
 	return r;
 }
 
-/* Like a table, the question makes the kernel load the module (dm-ioctl.c, __list_versions). */
+/*
+ * Querying the version of a dm target makes the kernel load its module (dm-ioctl.c,
+ * __list_versions).
+ */
 bool rf_dm_has_target(const char *type)
 {
 	struct dm_ioctl io = {0};
@@ -312,10 +322,13 @@ static void on_swap_alarm(int signal)
 }
 
 /*
- * One call suspends, swaps and resumes (dm-ioctl.c, do_resume): a caller that is stopped or
- * killed never leaves the device suspended. A signal ends the wait for requests in flight, and
- * those that came meanwhile go to the old table (dm.c, __dm_suspend). The signal is repeated,
- * for the first may come before the call. Older kernels then say EINVAL, newer ones EINTR.
+ * Make the preloaded table live. Returns -ETIMEDOUT if requests stay in flight for `limit_ms`.
+ *
+ * One ioctl suspends, swaps and resumes (dm-ioctl.c, do_resume), so a stopped or killed caller
+ * never leaves the device suspended. A signal interrupts the wait for requests in flight, and
+ * the deferred requests then go to the old table (dm.c, __dm_suspend). The timer repeats the
+ * signal, because the first may arrive before the ioctl starts. An interrupted ioctl returns
+ * EINVAL on older kernels and EINTR on newer kernels.
  */
 static int resume_with_timeout(const char *name, uint32_t limit_ms, uint32_t udev)
 {
@@ -330,7 +343,8 @@ static int resume_with_timeout(const char *name, uint32_t limit_ms, uint32_t ude
 	timer_t timer;
 	int r;
 
-	to_this_thread._sigev_un._tid = gettid(); /* glibc has no public name for this field */
+	/* glibc has no public name for the thread ID field. */
+	to_this_thread._sigev_un._tid = gettid();
 	sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_swap_alarm}, NULL);
 	sigemptyset(&alarm_only);
 	sigaddset(&alarm_only, SIGALRM);
@@ -358,7 +372,9 @@ struct swap_job {
 	int result;
 };
 
-/* Runs in a worker, and must not call libdevmapper, which is not thread-safe. */
+/*
+ * Swap the table in a worker thread. This must not call libdevmapper, which is not thread-safe.
+ */
 static void run_swap_job(void *arg)
 {
 	struct swap_job *job = arg;
@@ -411,16 +427,16 @@ int rf_dm_swap_gate(const char *name, uint32_t limit_ms)
 	return r;
 }
 
-/* ---- events ---- */
-
 int rf_dm_events_open(int *fd)
 {
 	*fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
 	return *fd < 0 ? -errno : 0;
 }
 
-/* The kernel compares its 32-bit event number by the sign of a difference (dm-ioctl.c:
- * dm_poll): it may wrap. */
+/*
+ * The 32-bit event number may safely wrap, because the kernel compares event numbers by the
+ * sign of their difference (dm-ioctl.c, dm_poll).
+ */
 int rf_dm_events_arm(int fd)
 {
 	struct dm_ioctl io = {.version = {DM_VERSION_MAJOR, 37, 0}, .data_size = sizeof(io)};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Talking to device-mapper about one gate. The only file that knows
- * libdevmapper is dm.c; ringfence/gate.h is what is said.
+ * Declares the device-mapper operations for one gate. Only dm.c uses libdevmapper.
+ * ringfence/gate.h defines the table, the messages and the status line.
  */
 #ifndef RF_FENCE_FENCER_GATE_DM_H
 #define RF_FENCE_FENCER_GATE_DM_H
@@ -16,7 +16,7 @@
 #define RF_DM_TARGETS_MAX 2u
 
 struct rf_dm_table {
-	bool hidden; /* from all that udev would tell of its content */
+	bool hidden; /* udev must not probe the content of the device. */
 	unsigned target_count;
 	struct rf_dm_target {
 		uint64_t sectors;
@@ -25,12 +25,11 @@ struct rf_dm_table {
 };
 
 struct rf_dm_status {
-	bool exists;        /* a device of that name, */
-	bool has_gate_uuid; /* with a UUID of ours, */
-	bool is_gate;       /* and the table of a gate */
-	bool is_flakey; /* there is a lease device for that name (flakey_gate.h): the state is
-			 * its
-			 */
+	bool exists;        /* A dm device with this name exists. */
+	bool has_gate_uuid; /* The UUID of the device has the ringfence prefix. */
+	bool is_gate;       /* The live table of the device is that of a gate. */
+	/* The gate has a dm-flakey lease device (flakey_gate.h), which determines `state`. */
+	bool is_flakey;
 	bool is_suspended;
 	int open_count;
 	uint32_t major, minor;
@@ -40,44 +39,73 @@ struct rf_dm_status {
 	uint64_t refused_by[RF_FENCE_REFUSED_COUNT];
 };
 
-/* The words behind the type, into what is zero. */
+/* Parse the status parameters of a gate into `s`, which must be zeroed. */
 void rf_dm_status_parse(struct rf_dm_status *s, const char *params);
-/* The kernel counts in 64 bits, a reply in 32: never 0 because it was cut. */
+/*
+ * Convert a 64-bit kernel counter to the 32 bits of a reply. Large values saturate, so they
+ * never become 0.
+ */
 uint32_t rf_dm_clamp_count(uint64_t n);
-/* The answer to a revoke. false: writes are in flight, as many as it says. */
+/*
+ * Parse the response to a revoke message. Return true if the gate has drained. Otherwise store
+ * the number of writes in flight.
+ */
 bool rf_dm_parse_revoke_reply(const char *response, uint32_t *in_flight);
 
-/* 0 also when there is no such device; -errno and a line when one cannot tell. */
+/*
+ * Read the status of a dm device. Returns 0, even if the device does not exist, or -errno with
+ * a message in `err`.
+ */
 int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t err_bytes);
-/* Create the device, or if it `exists`, replace the table of a drained gate of the module. */
+/*
+ * Create the dm device. If it `exists`, replace the table of a drained dm-ringfence gate
+ * instead. Returns 0, or -errno with a message in `err`.
+ */
 int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *table, bool exists,
 	       char *err, size_t err_bytes);
-/* The same in two steps, for a hidden device that is in use. 0 of the swap: no request that the
- * old table let through is in flight. -ETIMEDOUT: some still are, and the old table stays. */
+/*
+ * Replace the table of a hidden device that is in use, in two steps. If the swap returns 0, no
+ * request of the old table is in flight. If it returns -ETIMEDOUT, requests are still in flight
+ * and the old table stays live.
+ */
 int rf_dm_preload(const char *name, const struct rf_dm_table *table);
 int rf_dm_swap_table(const char *name, uint32_t limit_ms);
-/* Like rf_dm_swap_table(), but for a gate of the module. Returns as soon as the new table is
- * live, even if a quorum disk still holds a read of the old table. The old gate must be
- * drained, or the arguments of the two tables must differ. */
+/*
+ * Swap the table like rf_dm_swap_table(), but for a dm-ringfence gate. Returns as soon as the
+ * new table is live, even if a quorum disk still blocks a read of the old table. The old gate
+ * must be drained, or the arguments of the two tables must differ.
+ */
 int rf_dm_swap_gate(const char *name, uint32_t limit_ms);
-/* Forgets what was preloaded. */
+/* Discard the table that rf_dm_preload() loaded. */
 void rf_dm_clear_inactive_table(const char *name);
-/* The live table; without targets if there is no such device. */
+/* Read the live table of a dm device. The table has no targets if the device does not exist. */
 int rf_dm_get_table(const char *name, struct rf_dm_table *table);
 void rf_dm_table_add(struct rf_dm_table *table, uint64_t sectors, const char *type,
 		     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* Return true if the device only remaps requests, and so caches neither data nor metadata. */
 bool rf_dm_is_stateless(const char *name);
-/* False also where the kernel cannot be asked: before Linux 5.4. */
+/*
+ * Return true if the kernel has the dm target `type`. This always returns false before Linux
+ * 5.4, which lacks the ioctl.
+ */
 bool rf_dm_has_target(const char *type);
 int rf_dm_remove(const char *name, char *err, size_t err_bytes);
-/* 0 and the answer ("" if none), or -errno of the target. */
+/*
+ * Send a message to the dm target. Returns 0 and stores the response, which may be empty, or
+ * returns the target's -errno.
+ */
 int rf_dm_send_message(const char *name, const char *message, char *response, size_t bytes);
-/* Who has the device open: mounts, devices on top, processes. Cut to fit. */
+/*
+ * List the mounts, stacked devices and processes that have the device open. The text is
+ * truncated to fit.
+ */
 void rf_dm_describe_openers(const struct rf_dm_status *s, char *text, size_t bytes);
 /* Return true if the device is the backing file of a loop device. */
 bool rf_dm_has_loop_device(const struct rf_dm_status *s);
-/* A descriptor that polls readable after any dm event; arm it again each time. */
+/*
+ * Open a descriptor that becomes readable after any device-mapper event. Call
+ * rf_dm_events_arm() again after each event.
+ */
 int rf_dm_events_open(int *fd);
 int rf_dm_events_arm(int fd);
 

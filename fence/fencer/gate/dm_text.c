@@ -17,7 +17,8 @@ static enum rf_gate_state parse_gate_state(const char *token)
 	for (i = 0; i < RF_GATE_STATES; i++)
 		if (!strcmp(names[i], token))
 			return (enum rf_gate_state)i;
-	return RF_GATE_OPEN; /* a word we do not know: the unsafe case is assumed */
+	/* Treat an unknown state as open, because the gate may be admitting writes. */
+	return RF_GATE_OPEN;
 }
 
 static void add_refused_count(struct rf_dm_status *s, const char *token, uint64_t n)

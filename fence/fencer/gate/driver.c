@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Driver `gate`: the fence stands in this host's kernel, a device-mapper target
- * that reads the claim region itself (ringfence/gate.h). The driver loads its
- * table and passes grants on; all proofs are the target's. Where the kernel does not have
- * that module, the gate is made of stock targets (flakey_gate.h).
+ * Implements the driver `gate`, which fences in this host's kernel. The dm-ringfence target
+ * reads the claim region itself and enforces the epoch (ringfence/gate.h). This driver loads
+ * the table and forwards grants. Without that module, the driver builds the gate from dm-flakey
+ * (flakey_gate.h).
  *
- * One instance, one epoch (rule ONE_EPOCH): a new epoch needs a new table, and that is
- * loaded only when nobody has the device open. The driver says who has.
+ * One table serves one epoch (rule ONE_EPOCH). The table for a new epoch is loaded only if the
+ * device is not open. Otherwise the driver reports the users of the device.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -22,7 +22,8 @@
 #include "instance.h"
 #include "ringfence/error.h"
 
-#define OPENER_WAIT_MS 1000u /* for a short-lived opener such as udev */
+/* A grant waits this long for a short-lived opener such as udev. */
+#define OPENER_WAIT_MS 1000u
 #define GRANT_ATTEMPTS 3u
 
 static void free_gate_driver(struct gate *g)
@@ -42,8 +43,11 @@ static int create_gate_epoll(struct gate *g)
 	return epoll_ctl(g->events_fd, EPOLL_CTL_ADD, g->timer_fd, &in) ? -errno : 0;
 }
 
-/* The module raises an event when it shuts. A stock gate just runs out; and since each of its
- * renewals is an event for all who listen, only who has to does. */
+/*
+ * Arrange to be woken when the gate closes by itself. dm-ringfence raises a dm event, whereas a
+ * dm-flakey gate needs a timer. Subscribe to dm events only when necessary, because every
+ * dm-flakey renewal on this host wakes all subscribers.
+ */
 static void arm_gate_events(struct gate *g)
 {
 	uint64_t at = g->epoch && g->is_flakey ? g->flakey_gate.until_ns + 1 : 0;
@@ -71,14 +75,16 @@ static int gate_start(void **state, char *const *params, char *err, size_t err_b
 	rc = rf_dm_events_open(&g->control_fd);
 	if (rc) {
 		snprintf(err, err_bytes,
-			 "driver gate: /dev/mapper/control: %s; is dm_mod loaded?",
+			 "Failed to open /dev/mapper/control: %s. Check that the module dm_mod "
+			 "is loaded",
 			 rf_error_text(-rc));
 		free(g);
 		return rc;
 	}
 	rc = create_gate_epoll(g);
 	if (rc) {
-		snprintf(err, err_bytes, "driver gate: out of memory or descriptors");
+		snprintf(err, err_bytes,
+			 "Failed to start the gate driver: out of memory or file descriptors");
 		free_gate_driver(g);
 		return rc;
 	}
@@ -93,10 +99,8 @@ static bool is_gate_closed(const struct rf_dm_status *s)
 
 static const char *get_close_reason(const struct rf_dm_status *s)
 {
-	return s->is_gate ? s->close_reason : "its table is gone";
+	return s->is_gate ? s->close_reason : "table removed";
 }
-
-/* ---- revoke ---- */
 
 static void revoke_gate(struct gate *g, const struct rf_fence_request *request,
 			struct rf_fence_reply *reply)
@@ -106,19 +110,19 @@ static void revoke_gate(struct gate *g, const struct rf_fence_request *request,
 	if (!rf_gate_get_status(g, &s, reply))
 		return;
 	g->epoch = 0;
-	/* Nothing of that epoch is here: no gate; one that was never open; or an
-	 * instance of a later epoch, loaded when the older one had drained. */
+	/*
+	 * There is nothing to revoke if the gate does not exist, has never been open, or serves
+	 * a later epoch. A later epoch is loaded only after the older epoch has drained.
+	 */
 	if ((!s.is_gate && !s.is_flakey) || (s.state == RF_GATE_CLOSED && !s.epoch) ||
 	    (request->epoch && s.epoch > request->epoch)) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_set_text(reply, "gate %.60s has nothing open", g->name);
+		rf_reply_set_text(reply, "gate %.60s has no open epoch to revoke", g->name);
 		return;
 	}
-	/* an older instance may be there: it has nothing of q->epoch */
+	/* Drain the gate even if it still belongs to an older epoch than the request. */
 	rf_gate_drain(g, &s, reply);
 }
-
-/* ---- grant ---- */
 
 static void explain_grant_failure(struct gate *g, int r, struct rf_fence_reply *reply)
 {
@@ -132,25 +136,25 @@ static void explain_grant_failure(struct gate *g, int r, struct rf_fence_reply *
 	if (r == -ESTALE) {
 		reply->result = RF_FENCE_STALE;
 		reply->epoch = s.highest_epoch;
-		rf_reply_set_text(reply,
-				  "gate %.60s refused a stale grant: epoch %" PRIu64 " rules",
-				  g->name, s.highest_epoch);
+		rf_reply_set_text(
+			reply,
+			"gate %.60s refused a stale grant: the current epoch is %" PRIu64,
+			g->name, s.highest_epoch);
 	} else if (r == -EBUSY && s.open_count > 0) {
 		rf_gate_report_busy(g, &s, reply);
 	} else if (r == -ETIMEDOUT) {
-		rf_reply_set_text(
-			reply,
-			"gate %.60s cannot be renewed while requests hang below it: is "
-			"the device stuck?",
-			g->name);
+		rf_reply_set_text(reply,
+				  "gate %.60s: Failed to renew the lease because I/O to the "
+				  "underlying device hangs. Check the device and its paths",
+				  g->name);
 	} else if (r == -EIO && !s.is_flakey) {
-		rf_reply_set_text(
-			reply,
-			"gate %.60s cannot read the claim region: see `ringfence verify`",
-			g->name);
+		rf_reply_set_text(reply,
+				  "gate %.60s: Failed to read the claim region on a majority "
+				  "of quorum disks. Run `ringfence verify`",
+				  g->name);
 	} else if (r == -ESHUTDOWN) {
-		rf_reply_set_text(reply, "gate %.60s has shut by itself: %s", g->name,
-				  get_close_reason(&s));
+		rf_reply_set_text(reply, "gate %.60s has already closed by itself, reason: %s",
+				  g->name, get_close_reason(&s));
 	}
 }
 
@@ -174,7 +178,8 @@ static int grant_flakey_gate(struct gate *g, const struct rf_fence_request *requ
 		return -reply->error;
 	r = s.is_flakey ? rf_flakey_gate_grant(&g->flakey_gate, &s, request, g->table.lease_ms)
 			: -ESHUTDOWN;
-	if (r == -ESHUTDOWN) /* the daemon hears of it next, and revokes */
+	/* Expire the timer, so that the daemon is notified and revokes the epoch. */
+	if (r == -ESHUTDOWN)
 		g->flakey_gate.until_ns = 0;
 	return r;
 }
@@ -217,9 +222,11 @@ static void grant_gate(struct gate *g, const struct rf_fence_request *request,
 	}
 }
 
-/* An earlier incarnation may have left the gate open: it is shut first of all. Then the
- * volume's device is there, closed, before anybody leads; if it cannot be made yet,
- * a grant tries again, and says why not. */
+/*
+ * Close any gate that an earlier incarnation left open, and then create the volume's device in
+ * the closed state. If the device cannot be created yet, the first grant tries again and
+ * reports the error.
+ */
 static void gate_begin(void *state)
 {
 	struct gate *g = state;
@@ -234,13 +241,18 @@ static void gate_begin(void *state)
 		fprintf(stderr, "ringfence-fencer: %s\n", reply.text);
 }
 
-/* Called periodically, because timeouts and cgroup limits can change at any time. */
+/*
+ * Return the gate's capabilities. The fencer calls this periodically, because device timeouts
+ * and cgroup limits can change at any time.
+ */
 static uint32_t gate_get_caps(void *state, char *text, size_t bytes)
 {
 	struct rf_fence_reply ignored = {0};
 	struct gate *g = state;
 
-	/* If the area was unreadable at the start, no grant will come to read the grace time.
+	/*
+	 * If the quorum area was unreadable at startup, read its grace period now. With
+	 * flight=refuse, no grant would arrive to read it.
 	 */
 	if (!g->table.grace_ms && g->inflight.mode == RF_INFLIGHT_REFUSE)
 		rf_gate_make_table(g, 0, &ignored);
@@ -251,8 +263,6 @@ static uint32_t gate_get_caps(void *state, char *text, size_t bytes)
 		&g->inflight, rf_driver_gate.can | (g->is_flakey ? RF_FENCE_DEADLINE_ONLY : 0));
 }
 
-/* ---- the rest ---- */
-
 static void verify_gate(struct gate *g, const struct rf_fence_request *request,
 			struct rf_fence_reply *reply)
 {
@@ -261,9 +271,9 @@ static void verify_gate(struct gate *g, const struct rf_fence_request *request,
 
 	if (!rf_gate_get_status(g, &s, reply))
 		return;
-	rf_reply_set_text(reply, "gate %.60s %s epoch %" PRIu64 ", %" PRIu64 " in flight",
-			  g->name, s.is_gate ? state_names[s.state] : "absent", s.epoch,
-			  s.in_flight);
+	rf_reply_set_text(
+		reply, "gate %.60s is %s, epoch %" PRIu64 ", %" PRIu64 " writes in flight",
+		g->name, s.is_gate ? state_names[s.state] : "absent", s.epoch, s.in_flight);
 	if (request->verb == RF_FENCE_STATUS) {
 		reply->epoch = s.epoch;
 		reply->result = RF_FENCE_OK;
@@ -285,7 +295,8 @@ static void gate_serve(void *state, const struct rf_fence_request *request,
 
 	if (request->node != g->table.node || request->volume != g->table.volume) {
 		rf_gate_set_error(reply, -EINVAL,
-				  "request for another node or volume than started for");
+				  "Internal error: the request is for a node or volume that "
+				  "this fencer does not serve");
 		return;
 	}
 	switch (request->verb) {
@@ -304,8 +315,8 @@ static void gate_serve(void *state, const struct rf_fence_request *request,
 	case RF_FENCE_EVICT:
 		reply->result = RF_FENCE_UNSUPPORTED;
 		reply->error = EOPNOTSUPP;
-		rf_reply_set_text(reply,
-				  "driver gate stands at this host: it cannot stop others");
+		rf_reply_set_text(reply, "A gate blocks only the writes of its own host, so it "
+					 "cannot fence other nodes");
 		break;
 	default:
 		verify_gate(g, request, reply);
@@ -318,7 +329,10 @@ static int gate_event_fd(void *state)
 	return ((struct gate *)state)->events_fd;
 }
 
-/* Some dm device changed, or time is up. Has ours shut while we thought it open? */
+/*
+ * Handle a device-mapper event or the expiry of the timer. Return true, and fill in `reply`, if
+ * the open gate has closed by itself.
+ */
 static bool gate_read_event(void *state, struct rf_fence_reply *reply)
 {
 	struct gate *g = state;
@@ -331,11 +345,14 @@ static bool gate_read_event(void *state, struct rf_fence_reply *reply)
 	if (s.is_gate && s.epoch == g->epoch && !is_gate_closed(&s))
 		return false;
 	reply->epoch = g->epoch;
-	/* rule RELEASE: its owner must not release what it has lost */
+	/*
+	 * Report a superseded epoch as STALE, because a node must not release an epoch that it
+	 * has lost (rule RELEASE).
+	 */
 	reply->result = s.is_gate && !strcmp(s.close_reason, "superseded") ? RF_FENCE_STALE
 									   : RF_FENCE_OK;
-	rf_reply_set_text(reply, "gate %.60s shut by itself: %s", g->name,
-			  get_close_reason(&s));
+	rf_reply_set_text(reply, "gate %.60s closed by itself and rejects writes, reason: %s",
+			  g->name, get_close_reason(&s));
 	g->epoch = 0;
 	return true;
 }
@@ -371,19 +388,22 @@ static int start_gate_devices(void **state, char *const *params, char *err, size
 
 const struct rf_driver rf_driver_gate = {
 	.name = "gate",
-	.help = "  gate                 a device-mapper gate in this host's kernel\n"
-		"    name=NAME          of the device under /dev/mapper\n"
-		"    device=PATH        where the volume's data lies; once for each\n"
-		"    disk=PATH          a disk of the area; once for each\n"
-		"    area=HEX node=N volume=N\n"
-		"    check-ms=N         interval of its own claim reads (a quarter of the "
-		"lease)\n"
-		"    module=auto|ringfence|flakey  the target that it is made of (auto)\n"
-		"    reads=refuse|pass  when shut (pass)\n"
-		"    refuse-as=offline|conflict  (offline)\n"
-		"    flight=wait|warn|refuse where the kernel may hold a write for longer than "
-		"the "
-		"grace (warn)\n",
+	.help = "  gate                 Fence with a device-mapper gate in this host's kernel\n"
+		"    name=NAME          Create the gate as /dev/mapper/NAME\n"
+		"    device=PATH        Protect this data device (repeatable)\n"
+		"    disk=PATH          Read this quorum disk (repeatable)\n"
+		"    area=HEX           Set the ID of the quorum area (32 hexadecimal digits)\n"
+		"    volume=N node=N    Set the volume number and the node ID\n"
+		"    check-ms=N         Read the claim region at this interval (default "
+		"lease/4)\n"
+		"    module=auto|ringfence|flakey\n"
+		"                       Select the device-mapper target (default auto)\n"
+		"    reads=refuse|pass  Refuse or pass reads while closed (default pass)\n"
+		"    refuse-as=offline|conflict\n"
+		"                       Select the error for refused I/O (default offline)\n"
+		"    flight=wait|warn|refuse\n"
+		"                       Select the policy for a maximum in-flight time that\n"
+		"                       exceeds the grace period (default: set by the area)\n",
 	.can = rf_can_gate,
 	.start = start_gate_devices,
 	.begin = rf_multi_device_begin,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A deadline held by the stock kernel; see flakey.h. */
+/* Enforces a write deadline with the kernel's dm-flakey target. See flakey.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -11,8 +11,9 @@
 
 #include "flakey.h"
 
-#define LOAD_NS 100000000ull /* left for loading a table */
-#define TICKS_NS 20000000ull /* the kernel counts in jiffies: two of the longest */
+#define LOAD_NS 100000000ull /* This much time is allowed for loading a table. */
+/* The kernel counts in jiffies, so allow for two ticks at HZ=100. */
+#define TICKS_NS 20000000ull
 #define LOAD_ATTEMPTS 3u
 
 uint64_t rf_flakey_now_ns(void)
@@ -23,8 +24,11 @@ uint64_t rf_flakey_now_ns(void)
 	return (uint64_t)ts.tv_sec * RF_FLAKEY_NS_PER_S + (uint64_t)ts.tv_nsec;
 }
 
-/* With no feature it fails reads, too. The 0 is not to be left out: some kernels fail nothing
- * then (dm-flakey.c, parse_features). */
+/*
+ * Build the dm-flakey table. Without any feature, dm-flakey fails reads as well as writes. The
+ * feature count 0 must be explicit, because some kernels fail nothing if it is omitted
+ * (dm-flakey.c, parse_features).
+ */
 void rf_flakey_build_table(const struct rf_flakey *f, struct rf_dm_table *table)
 {
 	*table = (struct rf_dm_table){.hidden = true};
@@ -36,7 +40,10 @@ void rf_flakey_build_table(const struct rf_flakey *f, struct rf_dm_table *table)
 		rf_dm_table_add(table, f->sectors, "error", "%s", "");
 }
 
-/* As kernels print ours; those that know error_reads spell the 0 out. */
+/*
+ * Return true if the features of a dm-flakey table make writes fail. Kernels that support
+ * error_reads print both features instead of the count 0.
+ */
 static bool fails_writes(const char *features)
 {
 	return !strcmp(features, "0") || !strcmp(features, "0 ") ||
@@ -82,8 +89,11 @@ static int check_live_table(const char *name, const struct rf_flakey *f)
 		       : -ESHUTDOWN;
 }
 
-/* The kernel takes any table from anybody who is root. Without this lock a fencer that stood
- * still in a renewal could open what its successor has reported drained. */
+/*
+ * Lock the lease device and verify that its table is still `f`. Returns the locked descriptor
+ * or -errno. Without the lock, a fencer that was paused during a renewal could reopen a gate
+ * that the next fencer has reported as drained.
+ */
 static int lock_flakey_device(const char *name, const struct rf_flakey *f)
 {
 	char path[160];
@@ -107,7 +117,10 @@ static int preload_flakey_table(const char *name, const struct rf_flakey *f)
 	return rf_dm_preload(name, &table);
 }
 
-/* Read back: a swap also succeeds when somebody has cleared what was preloaded. */
+/*
+ * Make the preloaded table live and read it back, because the swap also succeeds if another
+ * process has cleared the preloaded table.
+ */
 static int swap_flakey_table(const char *name, struct rf_flakey *f,
 			     const struct rf_flakey *next, uint32_t limit_ms)
 {
@@ -120,9 +133,11 @@ static int swap_flakey_table(const char *name, struct rf_flakey *f,
 }
 
 /*
- * The kernel is told a duration, and this process may stand still before it arrives. So the
- * clock is read again behind the load, when the table's time is running and it is not live
- * yet. A pause after that only uses the time up.
+ * Preload a table that admits writes until `deadline_ns` at the latest. Returns 0 or -errno.
+ *
+ * dm-flakey takes a duration, and this process may be paused before the kernel receives it. The
+ * clock is therefore checked again after the load, when the table's time is running but the
+ * table is not live yet. A later pause only shortens the time for writes.
  */
 static int preload_until(const char *name, struct rf_flakey *f, uint64_t deadline_ns,
 			 uint64_t *until_ns)
@@ -170,8 +185,8 @@ int rf_flakey_close(const char *name, struct rf_flakey *f, uint32_t end_s, uint3
 	next.up_s = 0;
 	next.end_s = end_s;
 	r = preload_flakey_table(name, &next);
-	if (r &&
-	    end_s == RF_FLAKEY_REVOKED) { /* a LUN that is gone cannot be named in a table */
+	/* A table cannot name a LUN that has been removed, so fall back to dm-error. */
+	if (r && end_s == RF_FLAKEY_REVOKED) {
 		*next.data = 0;
 		r = preload_flakey_table(name, &next);
 	}

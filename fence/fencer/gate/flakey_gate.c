@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A gate made of targets of the stock kernel; see flakey_gate.h. */
+/* Builds a gate from dm-flakey and dm-linear. See flakey_gate.h. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "flakey_gate.h"
 
 #define MS_NS 1000000ull
-#define HEAD_SECTORS 128u /* whole blocks of any device */
+#define HEAD_SECTORS 128u /* The first segment is a multiple of every logical block size. */
 #define CLOSE_MS 2000u
 
 void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_reads)
@@ -21,8 +21,10 @@ void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_r
 	snprintf(k->lease_name, sizeof(k->lease_name), "%.120s" RF_GATE_STOCK_SUFFIX, name);
 }
 
-/* In two pieces: through a table of one target the kernel hands ioctls down (dm.c,
- * dm_prepare_ioctl), and an SG_IO write would pass a gate that is shut. */
+/*
+ * Build the upper table with two linear segments. The kernel forwards ioctls through a table
+ * with a single target (dm.c, dm_prepare_ioctl), so an SG_IO write would bypass a closed gate.
+ */
 static void build_linear_table(struct rf_dm_table *table, const struct rf_dm_status *lease,
 			       uint64_t sectors)
 {
@@ -31,8 +33,6 @@ static void build_linear_table(struct rf_dm_table *table, const struct rf_dm_sta
 	rf_dm_table_add(table, sectors - HEAD_SECTORS, "linear", "%u:%u %u", lease->major,
 			lease->minor, HEAD_SECTORS);
 }
-
-/* ---- looking ---- */
 
 static bool is_stacked_on_lease(const struct rf_flakey_gate *k,
 				const struct rf_dm_status *lease)
@@ -56,7 +56,11 @@ static void derive_gate_state(const struct rf_flakey_gate *k, struct rf_dm_statu
 	if (!f->up_s)
 		s->state = f->end_s == RF_FLAKEY_NEVER_OPENED && !k->epoch ? RF_GATE_CLOSED
 									   : RF_GATE_SHUT;
-	else /* that nothing is in flight only a swap tells */
+	/*
+	 * An expired gate is still draining, because only a table swap proves that no write is
+	 * in flight.
+	 */
+	else
 		s->state = !changed && rf_flakey_now_ns() < until_ns ? RF_GATE_OPEN
 								     : RF_GATE_SHUTTING;
 	snprintf(s->close_reason, sizeof(s->close_reason), "%s",
@@ -74,7 +78,8 @@ int rf_flakey_gate_get_status(struct rf_flakey_gate *k, struct rf_dm_status *s, 
 		return r;
 	r = rf_flakey_read_table(k->lease_name, &k->live);
 	if (r)
-		return rf_errmsg(err, err_bytes, r, "gate %.60s: cannot read its table: %s",
+		return rf_errmsg(err, err_bytes, r,
+				 "gate %.60s: Failed to read the device-mapper table: %s",
 				 k->lease_name, rf_error_text(-r));
 	s->is_flakey = true;
 	s->is_gate = is_stacked_on_lease(k, &lease);
@@ -90,8 +95,6 @@ bool rf_flakey_gate_matches(const struct rf_flakey_gate *k, const struct rf_gate
 {
 	return !strcmp(k->live.data, t->data) && (is_open || k->live.sectors == t->sectors);
 }
-
-/* ---- instances ---- */
 
 int rf_flakey_gate_remove(const struct rf_flakey_gate *k, const struct rf_dm_status *s,
 			  char *err, size_t err_bytes)
@@ -112,7 +115,8 @@ static int create_flakey_gate(const struct rf_flakey_gate *k, const struct rf_ga
 
 	if (t->sectors <= HEAD_SECTORS)
 		return rf_errmsg(err, err_bytes, -EINVAL,
-				 "gate: %.80s has no more than 64 KiB: is it the right device?",
+				 "%.60s is too small for a gate, which needs more than 64 KiB. "
+				 "Check that it is the right device",
 				 t->device);
 	snprintf(closed.data, sizeof(closed.data), "%s", t->data);
 	snprintf(uuid, sizeof(uuid), "%s" RF_GATE_STOCK_SUFFIX, t->uuid);
@@ -138,9 +142,10 @@ int rf_flakey_gate_load(struct rf_flakey_gate *k, const struct rf_gate_table *t,
 	return r ? r : create_flakey_gate(k, t, err, err_bytes);
 }
 
-/* ---- opening and shutting ---- */
-
-/* Another host may have written a filesystem since udev looked. */
+/*
+ * Make udev probe the gate again, because another host may have created a filesystem since the
+ * last probe.
+ */
 static void trigger_change_uevent(const struct rf_dm_status *s)
 {
 	char path[64];
@@ -161,7 +166,9 @@ static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uin
 
 	if (now >= k->until_ns)
 		return -ESHUTDOWN;
-	/* a swap stops all requests until those in flight have ended: not with every heartbeat
+	/*
+	 * Renew only after a quarter of the lease, because a table swap blocks all requests
+	 * until those in flight have completed.
 	 */
 	if (deadline_ns < k->until_ns + lease_ms * MS_NS / 4)
 		return 0;
@@ -170,7 +177,8 @@ static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uin
 	if (r)
 		return r;
 	if (rf_flakey_now_ns() >= k->until_ns)
-		return -ESHUTDOWN; /* writes may have failed, and their filesystem with them */
+		return -ESHUTDOWN; /* The old table expired first, so writes may already have
+				      failed. */
 	k->until_ns = until_ns;
 	return 0;
 }
@@ -195,8 +203,10 @@ int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 	return 0;
 }
 
-/* Also one that is shut already: a fencer that stands still may be about to open it, and only
- * the lock of a change shows that there is none. */
+/*
+ * Replace the table even if the gate is already closed. A paused fencer may be about to open
+ * the gate, and only taking the lock for a table change rules that out.
+ */
 int rf_flakey_gate_drain(struct rf_flakey_gate *k, uint32_t limit_ms)
 {
 	int r = k->live.sectors

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A gate made of targets of the stock kernel, as two devices:
+ * Builds a gate without the dm-ringfence module, from two devices:
  *
- *   NAME        dm-linear, never changed: what is mounted, and what udev and LVM see
- *   NAME+lease  dm-flakey (flakey.h), whose table is replaced to renew and to shut it
+ * - NAME is a dm-linear device that never changes. Filesystems, udev and LVM use this device.
+ * - NAME+lease is a dm-flakey device (flakey.h). The fencer replaces its table to renew or
+ *   close the gate.
  *
- * The kernel holds the deadline. What else the module does for itself is done here, or not at
- * all: it does not read the claim region, and holds no write for a late renewal.
+ * The kernel enforces the deadline. Unlike dm-ringfence, this gate does not read the claim
+ * region and does not queue writes while a renewal is late.
  */
 #ifndef RF_FENCE_FENCER_GATE_FLAKEY_GATE_H
 #define RF_FENCE_FENCER_GATE_FLAKEY_GATE_H
@@ -19,28 +20,40 @@
 struct rf_flakey_gate {
 	const char *name;
 	char lease_name[RF_GATE_NAME_BYTES];
-	struct rf_flakey live; /* at the last look */
-	/* what this process has opened */
+	struct rf_flakey live; /* `live` is the live table as of the last status read. */
+	/* The following fields describe the table and the epoch that this process opened. */
 	struct rf_flakey loaded;
 	uint64_t epoch, until_ns;
 };
 
 void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_reads);
-/* Completes the status of NAME, if that has a lease device. All below go by this look. */
+/*
+ * Add the state of the lease device, if there is one, to the gate status `s`. The other
+ * functions in this header rely on this call. Returns 0 or -errno.
+ */
 int rf_flakey_gate_get_status(struct rf_flakey_gate *k, struct rf_dm_status *s, char *err,
 			      size_t err_bytes);
-/* Does it map what the table says? One that is in use keeps its size. */
+/*
+ * Return true if the gate maps the data that `t` describes. The size is ignored if the device
+ * is open.
+ */
 bool rf_flakey_gate_matches(const struct rf_flakey_gate *k, const struct rf_gate_table *t,
 			    bool is_open);
-/* A closed instance, in the place of none, or of a drained one that nobody has open. */
+/*
+ * Create a closed gate. An existing gate must be drained and must not be open. Returns 0 or
+ * -errno.
+ */
 int rf_flakey_gate_load(struct rf_flakey_gate *k, const struct rf_gate_table *t,
 			const struct rf_dm_status *s, char *err, size_t err_bytes);
-/* 0 or -errno, as of the message `grant` in ringfence/gate.h; -ETIMEDOUT: requests hang. */
+/*
+ * Open or renew the gate. Returns 0, an error of the `grant` message in ringfence/gate.h, or
+ * -ETIMEDOUT if I/O to the lower device hangs.
+ */
 int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 			 const struct rf_fence_request *q, uint32_t lease_ms);
-/* 0: shut and drained. */
+/* Close the gate. Returns 0 when it has drained, or -errno. */
 int rf_flakey_gate_drain(struct rf_flakey_gate *k, uint32_t limit_ms);
-/* NAME, of whichever kind, and its lease device. */
+/* Remove the gate device, whichever target it uses, and its lease device if there is one. */
 int rf_flakey_gate_remove(const struct rf_flakey_gate *k, const struct rf_dm_status *s,
 			  char *err, size_t err_bytes);
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reporting the in-flight time below a gate to the daemon; see inflight.h. */
+/*
+ * Reports the maximum in-flight time of the devices below a gate to the daemon. See inflight.h.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -29,12 +31,12 @@ void rf_gate_inflight_assess(struct rf_gate_inflight *g, const struct rf_flight 
 	if (g->is_unbounded) {
 		const char *remedy = rf_flight_explain_unbounded(f, cause, sizeof(cause));
 
-		snprintf(g->text, sizeof(g->text), "below the gate, %s. %.55s", cause, remedy);
+		snprintf(g->text, sizeof(g->text), "Below the gate, %s. %.55s", cause, remedy);
 	} else if (g->inflight_s) {
 		rf_flight_time(f->ms, time, sizeof(time));
 		snprintf(g->text, sizeof(g->text),
-			 "the kernel may hold a write below the gate for %s, which exceeds the "
-			 "grace time of %u ms",
+			 "The kernel may hold a write below the gate for %s, which exceeds the "
+			 "grace period of %u ms",
 			 time, grace_ms);
 	}
 }
@@ -50,8 +52,11 @@ uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can)
 	       (g->is_unbounded ? RF_FENCE_UNSAFE : 0);
 }
 
-/* The driver does not know whether a reservation also protects the volume, so this message is
- * conditional. The daemon logs the fault if there is one. */
+/*
+ * Log a change of the maximum in-flight time. The message is conditional, because this driver
+ * does not know whether a reservation also protects the volume. The daemon logs any resulting
+ * fault.
+ */
 static void log_inflight_result(const struct rf_gate_inflight *g, const char *gate,
 				const struct rf_flight *f)
 {
@@ -60,15 +65,14 @@ static void log_inflight_result(const struct rf_gate_inflight *g, const char *ga
 
 	if (!*g->text) {
 		fprintf(stderr,
-			"ringfence-fencer: gate %s: the grace time now covers the in-flight "
-			"time\n",
+			"ringfence-fencer: gate %s: The grace period now covers the maximum "
+			"in-flight time of a write.\n",
 			gate);
 		return;
 	}
 	fprintf(stderr,
-		"ringfence-fencer: gate %s: this applies only while no reservation protects "
-		"the "
-		"volume: %s\n",
+		"ringfence-fencer: gate %s: %s. This applies only while no reservation "
+		"protects the volume.\n",
 		gate, g->text);
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_TOO_LONG)
 		return;
@@ -88,14 +92,14 @@ void rf_gate_inflight_update(struct rf_gate_inflight *g, const char *gate, const
 	if (now_ms < g->next_check_ms)
 		return;
 	r = rf_flight_below_gate(device, is_flakey, &f);
-	if (r &&
-	    g->next_check_ms) /* a removed device may still hold writes: keep the last result */
+	/* Keep the last result if the device was removed, because it may still hold writes. */
+	if (r && g->next_check_ms)
 		return;
 	if (r) {
 		g->is_unbounded = true;
 		snprintf(g->text, sizeof(g->text),
-			 "cannot read the timeouts of %.50s: %.50s. Check the device", device,
-			 rf_error_text(-r));
+			 "Failed to read the timeouts of %.50s: %.50s. Check the device",
+			 device, rf_error_text(-r));
 		return;
 	}
 	g->next_check_ms = now_ms + CHECK_INTERVAL_MS;

@@ -18,8 +18,6 @@
 
 #define REVOKE_MS 2000u
 
-/* ---- parameters ---- */
-
 static bool parse_name_param(void *ctx, const char *value)
 {
 	struct gate *g = ctx;
@@ -116,14 +114,13 @@ int rf_gate_parse_params(struct gate *g, char *const *params, char *err, size_t 
 		{.key = "refuse-as", .parse = parse_refuse_as_param},
 		{.key = "flight", .parse = parse_flight_param},
 		{.key = "module", .parse = parse_module_param},
-		{.key = "key-file"}, /* for drivers that talk over a network */
+		/* The gate ignores key-file, which only network drivers use. */
+		{.key = "key-file"},
 		{.key = NULL},
 	};
 
 	return parse_gate_params(g, table, params, err, err_bytes);
 }
-
-/* ---- answers ---- */
 
 void rf_gate_set_error(struct rf_fence_reply *reply, int r, const char *text)
 {
@@ -167,29 +164,33 @@ bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence
 
 	if (!r) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_set_text(reply, "gate %.60s shut and drained", g->name);
+		rf_reply_set_text(reply, "gate %.60s is closed and drained", g->name);
 		return true;
 	}
 	rf_gate_set_error(reply, r, "");
 	if (r == -ETIMEDOUT)
-		rf_reply_set_text(
-			reply,
-			"gate %.60s %s, but %u writes are still below it: is the device stuck?",
-			g->name, s->is_flakey ? "shuts by its deadline" : "admits nothing more",
-			reply->in_flight);
+		rf_reply_set_text(reply,
+				  "gate %.60s %s, but %u writes are still in flight. Check the "
+				  "device and its paths",
+				  g->name,
+				  s->is_flakey ? "closes at its deadline" : "is closed",
+				  reply->in_flight);
 	else if (r == -EWOULDBLOCK && s->is_flakey)
-		rf_reply_set_text(
-			reply,
-			"gate %.60s is locked by another process: a fencer that was stopped?",
-			g->flakey_gate.lease_name);
+		rf_reply_set_text(reply,
+				  "gate %.60s is locked by another process. Check for a "
+				  "stopped ringfence-fencer",
+				  g->flakey_gate.lease_name);
 	else
-		rf_reply_set_text(reply, "gate %.60s: cannot revoke: %s", g->name,
+		rf_reply_set_text(reply, "gate %.60s: Failed to revoke the epoch: %s", g->name,
 				  rf_error_text(-r));
 	return false;
 }
 
-/* To ask the kernel runs modprobe: not again in every failover. Where it knows neither target,
- * or cannot be asked, loading the module's table tells. */
+/*
+ * Return true if dm-flakey must be used because dm-ringfence is missing. Querying the kernel
+ * runs modprobe, so a known missing module is checked only in sysfs. If neither target is
+ * found, return false and let the table load report the error.
+ */
 static bool is_module_missing(bool was_missing)
 {
 	if (was_missing)
@@ -197,8 +198,11 @@ static bool is_module_missing(bool was_missing)
 	return !rf_dm_has_target(RF_GATE_TARGET) && rf_dm_has_target(RF_GATE_STOCK_TARGET);
 }
 
-/* Choose between the module and dm-flakey. `*stock` holds the previous choice and receives the
- * new one. Returns 0, or -errno and a message if the chosen target cannot be used. */
+/*
+ * Choose between dm-ringfence and dm-flakey. `*is_flakey` holds the previous choice and
+ * receives the new choice. Returns 0, or -errno and a message if the chosen target cannot be
+ * used.
+ */
 static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_table *t,
 			      bool *is_flakey, char *err, size_t err_bytes)
 {
@@ -211,14 +215,15 @@ static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_t
 	if (!why)
 		return 0;
 	*is_flakey = false;
-	return rf_errmsg(err, err_bytes, -EOPNOTSUPP, "gate: dm-flakey %s: %s " RF_GATE_MODULE,
-			 why,
-			 wanted == RF_MODULE_AUTO ? "install the module"
-						  : "take gate-module out and use");
+	return rf_errmsg(
+		err, err_bytes, -EOPNOTSUPP, "A dm-flakey gate %s. %s " RF_GATE_MODULE, why,
+		wanted == RF_MODULE_AUTO ? "Install the module" : "Remove gate-module and use");
 }
 
-/* Fresh each time: disks come and go, an area may have been made anew. One that hangs gets a
- * name that cannot be opened, and so counts as absent. */
+/*
+ * Read the quorum area on every call, because disks can disappear and the area can be
+ * reformatted. A hung disk gets a path that cannot be opened, so it counts as absent.
+ */
 bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply *reply)
 {
 	char err[RF_FENCE_TEXT_BYTES] = "";
@@ -232,18 +237,23 @@ bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply
 	for (unsigned i = 0; i < paths.disks; i++) {
 		if (responded[i])
 			continue;
-		snprintf(paths.disk[i], sizeof(paths.disk[i]), "%.100s (does not answer)",
+		snprintf(paths.disk[i], sizeof(paths.disk[i]), "%.100s (not responding)",
 			 g->disks.disk[i]);
 		options.flags |= RF_AREA_PREFER_GIVEN;
 	}
 	r = rf_area_open(&area, &paths, &options, err, sizeof(err));
 	r = r ? r : rf_gate_table_make(&g->table, &area, err, sizeof(err));
 	if (!r && !rf_uuid_equal(rf_super_origin(&area.super), g->area_uuid)) {
-		snprintf(err, sizeof(err), "gate: %.80s carries another area than the daemon's",
+		snprintf(err, sizeof(err),
+			 "%.60s contains a different quorum area than the daemon uses. Check "
+			 "the device",
 			 area.disks.disk[0]);
 		r = -EINVAL;
 	}
-	/* The old disks may be removed while this fencer runs. */
+	/*
+	 * Switch to the disks of the new area, because the old disks may be removed while this
+	 * fencer runs.
+	 */
 	if (!r && area.is_relocated && !(options.flags & RF_AREA_PREFER_GIVEN) && !new_area)
 		g->disks = area.disks;
 	rf_area_close(&area);
@@ -253,7 +263,10 @@ bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply
 	return !r;
 }
 
-/* Of an instance that was never open. One that is in use keeps its kind, if that is allowed. */
+/*
+ * Return true if a gate that has never served an epoch can keep its table. With module=auto, a
+ * dm-flakey gate that is in use stays a dm-flakey gate.
+ */
 static bool is_table_reusable(struct gate *g, const struct rf_dm_status *s)
 {
 	bool is_open = s->open_count > 0;
@@ -287,13 +300,15 @@ static int load_gate_table(struct gate *g, const struct rf_dm_status *s, char *e
 void rf_gate_report_busy(struct gate *g, const struct rf_dm_status *s,
 			 struct rf_fence_reply *reply)
 {
-	char openers[100];
+	char openers[72];
 
 	rf_dm_describe_openers(s, openers, sizeof(openers));
 	reply->result = RF_FENCE_BUSY;
 	reply->error = EBUSY;
-	rf_reply_set_text(reply, "gate %.30s is still open since an older epoch:%s", g->name,
-			  openers);
+	rf_reply_set_text(
+		reply,
+		"gate %.30s is still open from an older epoch. Unmount or stop its users:%s",
+		g->name, openers);
 }
 
 static bool empty_gate_cache(struct gate *g, const struct rf_dm_status *s, uint64_t until_ms,
@@ -322,7 +337,9 @@ bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply 
 		return false;
 	if (s.exists && !s.is_gate) {
 		rf_gate_set_error(reply, -EEXIST, "");
-		rf_reply_set_text(reply, "device %.60s exists and is no gate: left alone",
+		rf_reply_set_text(reply,
+				  "Device %.60s exists and is not a ringfence gate. Remove it "
+				  "or choose another gate name",
 				  g->name);
 		return false;
 	}
@@ -334,7 +351,10 @@ bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply 
 	}
 	if ((s.is_gate || s.is_flakey) && !rf_gate_drain(g, &s, reply))
 		return false;
-	/* The module sees for itself who came while it was open (rule ONE_EPOCH). */
+	/*
+	 * Check a dm-flakey gate again for new openers. dm-ringfence detects them itself (rule
+	 * ONE_EPOCH).
+	 */
 	if (s.is_flakey && !rf_gate_get_status(g, &s, reply))
 		return false;
 	if (s.open_count > 0) {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The gate of one volume, as the driver and orders by hand find, make and drain it. */
+/*
+ * Finds, creates and drains the gate of one device, for the driver and for the attach and
+ * detach commands.
+ */
 #ifndef RF_FENCE_FENCER_GATE_INSTANCE_H
 #define RF_FENCE_FENCER_GATE_INSTANCE_H
 
@@ -8,51 +11,71 @@
 #include "flakey_gate.h"
 #include "table.h"
 
-#define RF_GATE_NAME_MAX 100u /* as given: there is room for what is put behind it */
+/* This limit for a configured gate name leaves space for the suffixes. */
+#define RF_GATE_NAME_MAX 100u
 
 enum rf_gate_module { RF_MODULE_AUTO, RF_MODULE_RINGFENCE, RF_MODULE_FLAKEY };
 
 struct gate {
-	const char *first_name;        /* of the gate over the volume's first device */
-	char name[RF_GATE_NAME_BYTES]; /* of the dm device */
+	/* `first_name` is the name of the gate on the volume's first device. */
+	const char *first_name;
+	char name[RF_GATE_NAME_BYTES]; /* `name` is the name of this gate's dm device. */
 	struct rf_gate_table table;
-	struct rf_config_area disks; /* the paths of the quorum disks */
+	struct rf_config_area disks; /* These are the paths of the quorum disks. */
 	struct rf_gate_inflight inflight;
 	uint8_t area_uuid[RF_UUID_BYTES];
-	uint64_t epoch, incarnation; /* what was granted last; 0 = nothing */
-	enum rf_gate_module module;  /* as configured */
-	bool is_flakey;              /* as chosen for the last instance */
+	/* These identify the last successful grant. The epoch is 0 if none is open. */
+	uint64_t epoch, incarnation;
+	enum rf_gate_module module; /* `module` is the configured choice of dm target. */
+	bool is_flakey;             /* The last table that the driver built uses dm-flakey. */
 	struct rf_flakey_gate flakey_gate;
-	int events_fd; /* the next two in one */
+	int events_fd; /* This epoll descriptor combines `control_fd` and `timer_fd`. */
 	int control_fd, timer_fd;
 };
 
 int rf_gate_parse_params(struct gate *g, char *const *params, char *err, size_t err_bytes);
-/* Only what is needed to find it. */
+/* Parse only the parameters that determine the name of the gate. */
 int rf_gate_parse_name(struct gate *g, char *const *params, char *err, size_t err_bytes);
 
-/* r: 0 or -errno. The result is FAILED. */
+/* Set `reply` to FAILED with the message `text`. `r` is 0 or -errno. */
 void rf_gate_set_error(struct rf_fence_reply *reply, int r, const char *text);
-/* Its status and counters; false: one cannot tell, and why is said. */
+/*
+ * Read the gate's status into `s` and its counters into `reply`. On failure, return false and
+ * store the error in `reply`.
+ */
 bool rf_gate_get_status(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *reply);
-/* It is open since an older epoch, and who has it open. */
+/*
+ * Set `reply` to BUSY, with a list of the users that still have the gate open from an older
+ * epoch.
+ */
 void rf_gate_report_busy(struct gate *g, const struct rf_dm_status *s,
 			 struct rf_fence_reply *reply);
-/* True when the target says drained: no write is in flight, and none will be. s: just asked. */
+/*
+ * Close the gate and wait for its writes. Return true if no write is in flight and none can be
+ * admitted. `s` must be the current status.
+ */
 bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply);
-/* Provide an instance that has never been open for an epoch. If a grant follows, also ensure
- * that its page cache contains nothing from before this call. `grant_by_ms` is the time limit
- * for that step (rf_fencer_now_ms()), or 0 if no grant follows. */
+/*
+ * Provide a gate that has never been open for an epoch. If a grant follows, also ensure that
+ * its page cache contains nothing from before this call. `grant_by_ms` is the time limit for
+ * that step (rf_fencer_now_ms()), or 0 if no grant follows.
+ */
 bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply);
 
-/* Reads g->table from the area of now, or from this successor (rf_uuid_short(); 0 = none). */
+/*
+ * Build g->table from the current quorum area, or from `new_area` (rf_uuid_short()) if that is
+ * not 0. On failure, return false and store the error in `reply`.
+ */
 bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply *reply);
-/* migrate.c: RF_FENCE_PREPARE and RF_FENCE_MOVE. */
+/*
+ * Serve RF_FENCE_PREPARE and RF_FENCE_MOVE, which switch the gate to a new quorum area
+ * (migrate.c).
+ */
 void rf_gate_prepare_migration(const struct gate *g, uint64_t new_area,
 			       struct rf_fence_reply *reply);
 void rf_gate_migrate(struct gate *g, uint64_t area, struct rf_fence_reply *reply);
 
-/* By hand (attach.c), as rf_driver.attach and .detach. */
+/* Implement rf_driver.attach and rf_driver.detach for gates (attach.c). */
 int rf_gate_attach_command(char *const *params, struct rf_fence_reply *reply);
 int rf_gate_detach_command(char *const *params, struct rf_fence_reply *reply);
 

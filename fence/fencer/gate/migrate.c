@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A gate follows its area. One of the module gets a table with the new claim regions, which
- * goes on with the epoch (fence/dm/table_swap.c). A stock gate reads none: it only learns the
- * new lease.
+ * Switches a gate to a new quorum area. A dm-ringfence gate gets a table with the new claim
+ * regions and keeps its epoch (fence/dm/table_swap.c). A dm-flakey gate reads no claim region,
+ * so it only needs the new lease time.
  */
 #include "fence/fencer/driver.h"
 #include "instance.h"
@@ -10,7 +10,10 @@
 
 #include <errno.h>
 
-/* What is open stays of its kind. */
+/*
+ * Build the gate's table for the quorum area `area`. An open gate keeps its dm target type.
+ * Return false on failure.
+ */
 static bool make_table_for_area(struct gate *g, uint64_t new_area, uint64_t area,
 				struct rf_fence_reply *reply)
 {
@@ -24,8 +27,9 @@ static bool make_table_for_area(struct gate *g, uint64_t new_area, uint64_t area
 	g->module = configured;
 	g->is_flakey = is_flakey;
 	if (made && g->table.area != area)
-		rf_gate_set_error(reply, -ENOENT,
-				  "gate: the new area is not found from its quorum disks");
+		rf_gate_set_error(
+			reply, -ENOENT,
+			"The gate cannot find the new quorum area through its quorum disks");
 	return made && g->table.area == area;
 }
 
@@ -40,13 +44,16 @@ void rf_gate_prepare_migration(const struct gate *g, uint64_t new_area,
 		return;
 	if (trial.table.lease_ms < RF_GATE_LEASE_MS_MIN ||
 	    trial.table.lease_ms > RF_GATE_LEASE_MS_MAX)
-		rf_reply_set_text(reply, "gate: wants a lease of %u to %u ms",
+		rf_reply_set_text(reply,
+				  "The new lease is invalid for a gate, which needs a lease of "
+				  "%u to %u ms",
 				  RF_GATE_LEASE_MS_MIN, RF_GATE_LEASE_MS_MAX);
 	else if (s.is_gate && !s.is_flakey &&
 		 rf_dm_send_message(g->name, RF_GATE_MOVABLE, NULL, 0) != 0)
-		rf_gate_set_error(reply, -EOPNOTSUPP,
-				  "gate: the module " RF_GATE_MODULE
-				  " that is loaded is too old: load the new one");
+		rf_gate_set_error(
+			reply, -EOPNOTSUPP,
+			"The loaded module " RF_GATE_MODULE
+			" is too old to switch to a new quorum area. Load the current version");
 	else
 		reply->result = RF_FENCE_OK;
 }
@@ -61,7 +68,10 @@ static int swap_gate_table(struct gate *g)
 	return r ? r : rf_dm_swap_gate(g->name, g->table.lease_ms / 2);
 }
 
-/* Where nothing is open the next grant makes the table. */
+/*
+ * Switch an open gate to the new quorum area. A closed gate needs no change, because the next
+ * grant builds a new table.
+ */
 void rf_gate_migrate(struct gate *g, uint64_t area, struct rf_fence_reply *reply)
 {
 	const struct rf_gate_table loaded = g->table;
@@ -84,6 +94,6 @@ void rf_gate_migrate(struct gate *g, uint64_t area, struct rf_fence_reply *reply
 	}
 	g->table = loaded;
 	rf_gate_set_error(reply, r, "");
-	rf_reply_set_text(reply, "gate %.60s does not take the new table: %s", g->name,
-			  rf_error_text(-r));
+	rf_reply_set_text(reply, "gate %.60s: Failed to switch to the new quorum area: %s",
+			  g->name, rf_error_text(-r));
 }

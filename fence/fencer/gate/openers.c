@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who has a gate open, as /proc and /sys tell it. */
+/* Lists the mounts, devices and processes that have a gate open, using /proc and /sys. */
 #include <dirent.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -24,7 +24,10 @@ __attribute__((format(printf, 3, 4))) static void append_opener(char *text, size
 	va_end(ap);
 }
 
-/* A filesystem has its device open once, wherever it is mounted. */
+/*
+ * Append the mount points of the device to `text`. Return 1 if there are any, because a
+ * filesystem opens its device only once.
+ */
 static int add_mounts(const struct rf_dm_status *s, char *text, size_t bytes)
 {
 	FILE *f = fopen("/proc/self/mountinfo", "re");
@@ -142,7 +145,10 @@ void rf_dm_describe_openers(const struct rf_dm_status *s, char *text, size_t byt
 	found = add_mounts(s, text, bytes);
 	found += add_holders(s, text, bytes);
 	found += add_loop_devices(s, text, bytes);
-	/* Every descriptor of the host is looked at for this, while a leadership waits. */
+	/*
+	 * Search the processes only if necessary, because scanning every descriptor on the host
+	 * delays the failover.
+	 */
 	if (found < s->open_count)
 		add_processes(s, text, bytes);
 	if (!text[0])

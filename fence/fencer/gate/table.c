@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table line of a gate, from what the quorum area says. */
+/* Builds the device-mapper table line of a gate from the quorum area. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -55,12 +55,16 @@ static int read_area_timings(struct rf_gate_table *t, const struct rf_super *sup
 		t->check_ms = t->lease_ms / 4;
 	if (t->check_ms < RF_GATE_CHECK_MS_MIN || t->check_ms > t->lease_ms)
 		return rf_errmsg(err, err_bytes, -EINVAL,
-				 "gate: check-ms=%u is not between %u and the lease, %u ms",
+				 "The gate's check interval of %u ms is invalid. It must be "
+				 "between %u ms and the lease, %u ms",
 				 t->check_ms, RF_GATE_CHECK_MS_MIN, t->lease_ms);
 	return 0;
 }
 
-/* The module refuses that, too; a gate of the stock kernel knows nothing of areas. */
+/*
+ * Return true if the data range overlaps the quorum area. dm-ringfence also rejects an overlap,
+ * but dm-flakey cannot detect it.
+ */
 static bool covers_area(const struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
 {
 	struct stat data, disk;
@@ -81,34 +85,35 @@ static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, 
 	int r;
 
 	if (t->volume >= a->super.volumes || t->node > a->super.id.nodes)
-		return rf_errmsg(
-			err, err_bytes, -EINVAL,
-			"gate: the area has %u volumes and %u nodes; this is volume %u, "
-			"node %u",
-			a->super.volumes, a->super.id.nodes, t->volume, t->node);
+		return rf_errmsg(err, err_bytes, -EINVAL,
+				 "The quorum area has only %u volumes and %u nodes, but the "
+				 "gate is for volume %u, node %u",
+				 a->super.volumes, a->super.id.nodes, t->volume, t->node);
 	if (read_first_valid_record(a, record, t->volume))
 		return rf_errmsg(err, err_bytes, -ENODATA,
-				 "gate: the record of volume %u is unreadable: see `ringfence "
-				 "verify`",
+				 "Failed to read the record of volume %u from the quorum area. "
+				 "Run `ringfence verify`",
 				 t->volume);
 	r = get_data_device_size(t->device, &size);
 	if (r)
-		return rf_errmsg(err, err_bytes, r, "gate: %.80s: %s", t->device,
-				 rf_error_text(-r));
-	/* the record is about the first device; the others are used whole */
+		return rf_errmsg(err, err_bytes, r, "%.80s: Failed to get the device size: %s",
+				 t->device, rf_error_text(-r));
+	/*
+	 * The volume record describes only the first device. Further devices are used in full.
+	 */
 	*offset = t->position > 1 ? 0 : rf_get64(v->data_offset_bytes);
 	bytes = t->position > 1 ? 0 : rf_get64(v->data_bytes);
 	if (*offset > size || bytes > size - *offset)
 		return rf_errmsg(err, err_bytes, -ENOSPC,
-				 "gate: %.80s has %" PRIu64
-				 " bytes; the volume's data would end "
-				 "behind it: is it the right device?",
+				 "%.60s has only %" PRIu64
+				 " bytes, too few for the volume's data. Check that it is the "
+				 "right device",
 				 t->device, size);
 	t->sectors = (bytes ? bytes : size - *offset) / SECTOR;
 	if (covers_area(t, a, *offset))
 		return rf_errmsg(err, err_bytes, -EINVAL,
-				 "gate: the data on %.80s would cover the quorum area: is it "
-				 "the right device?",
+				 "The volume's data on %.60s would overlap the quorum area. "
+				 "Check that it is the right device",
 				 t->device);
 	return 0;
 }
@@ -124,12 +129,15 @@ __attribute__((format(printf, 2, 3))) static void append_table_text(struct rf_ga
 	va_end(ap);
 }
 
-/* A device as the kernel prints it in a table, so that tables can be compared. */
+/*
+ * Append a device as MAJOR:MINOR, the form that the kernel prints, so that tables can be
+ * compared.
+ */
 static void append_table_device(struct rf_gate_table *t, const char *path, uint64_t offset)
 {
 	struct stat st = {0};
 
-	stat(path, &st); /* it was opened a moment ago; 0:0 is refused */
+	stat(path, &st); /* If stat() fails, the kernel rejects the resulting device 0:0. */
 	append_table_text(t, "%u:%u %" PRIu64 " ", major(st.st_rdev), minor(st.st_rdev),
 			  offset / SECTOR);
 }
@@ -154,7 +162,8 @@ static void append_claim_region(struct rf_gate_table *t, const struct rf_area *a
 	if (d >= 0 && rf_area_has_disk(a, (uint32_t)d))
 		append_table_device(t, a->location.path[d],
 				    a->offset[d] + rf_geo_region(&a->super, t->volume));
-	else /* the kernel's majority is counted over all disks */
+	/* List an absent disk too, because the kernel computes the majority over all disks. */
+	else
 		append_table_text(t, RF_GATE_ABSENT " 0 ");
 }
 
@@ -200,7 +209,7 @@ int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *a, char *e
 	return r;
 }
 
-/* The next word of a line; false at its end. */
+/* Find the next space-separated token of a table line. Return false at the end of the line. */
 static bool next_table_token(const char **at, const char **token, size_t *bytes)
 {
 	*token = *at + strspn(*at, " ");
@@ -222,7 +231,7 @@ static bool matches_by_position(const char *loaded, const char *current, bool is
 
 		if (was_absent && !is_absent && !is_open)
 			return false;
-		if (was_absent || is_absent) { /* neither does its offset count */
+		if (was_absent || is_absent) { /* Skip the offset of an absent region. */
 			next_table_token(&loaded, &u, &m);
 			next_table_token(&current, &v, &n);
 		} else if (m != n || memcmp(u, v, m)) {
@@ -232,9 +241,10 @@ static bool matches_by_position(const char *loaded, const char *current, bool is
 	return true;
 }
 
-/* The parts of a table line. Each region is the text "DEVICE OFFSET". */
+/* Holds the parts of a table line. Each claim region is the text "DEVICE OFFSET". */
 struct table_parts {
-	size_t head_bytes; /* of the fixed words */
+	/* `head_bytes` is the length of the fixed arguments before the claim regions. */
+	size_t head_bytes;
 	unsigned regions;
 	struct {
 		const char *text;
@@ -243,7 +253,7 @@ struct table_parts {
 	const char *features;
 };
 
-/* Return false if the line is incomplete. */
+/* Split a gate's table line into its parts. Return false if the line is incomplete. */
 static bool split_table_line(const char *line, struct table_parts *p)
 {
 	const char *at = line, *token = "";

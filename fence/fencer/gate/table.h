@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table line of a gate, from what the quorum area says. */
+/* Builds the device-mapper table line of a gate from the quorum area. */
 #ifndef RF_FENCE_FENCER_GATE_TABLE_H
 #define RF_FENCE_FENCER_GATE_TABLE_H
 
@@ -13,19 +13,20 @@
 #define RF_GATE_PARAMS_BYTES 4096u
 
 struct rf_gate_table {
-	/* given */
-	const char *device; /* the data lies on it */
-	uint32_t position;  /* of that among the devices of the volume, from 1 */
+	/* The caller sets the following fields. */
+	const char *device; /* `device` is the path of the data device. */
+	/* `position` is the position of the device in the volume, starting at 1. */
+	uint32_t position;
 	uint32_t node, volume;
-	uint32_t check_ms; /* 0: a quarter of the lease */
+	uint32_t check_ms; /* A check interval of 0 selects a quarter of the lease. */
 	bool gate_reads, conflict;
-	/* found */
-	uint64_t area; /* rf_uuid_short() */
+	/* rf_gate_table_make() sets the following fields. */
+	uint64_t area; /* `area` is the rf_uuid_short() of the quorum area. */
 	bool check_by_lease;
 	uint64_t sectors;
-	char data[48]; /* MAJOR:MINOR OFFSET, as the kernel prints them */
+	char data[48]; /* `data` holds "MAJOR:MINOR OFFSET" as the kernel prints it. */
 	uint32_t lease_ms, hold_ms, grace_ms;
-	char uuid[64]; /* of the dm device */
+	char uuid[64]; /* `uuid` is the UUID of the dm device. */
 	char params[RF_GATE_PARAMS_BYTES];
 };
 
@@ -34,9 +35,12 @@ struct rf_gate_table {
 int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *area, char *err,
 		       size_t err_bytes);
 
-/* May a gate that was loaded with a line, and never opened, stay with another one made now? If
- * they differ only in the order of the regions and in which are absent, and, unless somebody
- * has the device open, none has come back. */
+/*
+ * Return true if an unused gate with the table line `loaded` can be kept when the line would
+ * now be `current`. The lines may differ only in the order of the claim regions and in which
+ * regions are absent. A region that has returned requires a new table, unless the device is
+ * open.
+ */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open);
 
 #endif

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Preempting older keys, and tracking aborts that the array may still be working on.
+ * Preempts older keys, and tracks the aborts that the array may still be working on.
  *
  * An array removes the victim's key first and then waits for the victim's commands, without a
- * limit (core_scsi3_pro_preempt() and core_tmr_drain_state_list() in drivers/target/). So a
- * slow abort means that an old write is alive, although the keys look clean on all other paths.
+ * limit (core_scsi3_pro_preempt() and core_tmr_drain_state_list() in drivers/target/). A slow
+ * abort therefore means that an old write is still active, although the keys look clean on all
+ * other paths.
  *
  * The key of a host with a pending abort must not be preempted either. Linux's target holds a
  * reference to a registration for as long as a command of that registration runs.
@@ -14,8 +15,6 @@
  */
 #include "ringfence/rule.h"
 #include "commands.h"
-
-/* ---- pending aborts ---- */
 
 /* Return the path on which this process registered the holder's key, or -1. */
 static int find_holder_path(const struct rf_pr *p)
@@ -40,22 +39,23 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	uint64_t now_ms = p->ops->now_ms(p->dev);
 
 	if (rf_pr_is_aborting(p))
-		return "this host's PREEMPT AND ABORT is pending";
+		return "This host's PREEMPT AND ABORT is pending";
 	if (p->ops->has_orphaned_abort(p->dev))
-		return "the PREEMPT AND ABORT of an earlier fencer on this host is pending";
-	/* If the victim is still registered, sending the abort again gives a proof. */
+		return "The PREEMPT AND ABORT of an earlier fencer on this host is pending";
+	/*
+	 * If the key to preempt is still registered, the fencer need not wait, because a
+	 * repeated abort proves that the old writes have ended.
+	 */
 	if (now_ms < p->lost_abort.until_ms &&
 	    !(p->lost_abort.victim && rf_pr_has_key(p, p->lost_abort.victim)))
-		return "this host's PREEMPT AND ABORT failed and may still be running";
+		return "This host's PREEMPT AND ABORT failed and may still be running";
 	if (RF_RULE(PR_OTHER_ABORT,
 		    p->unsettled_holder.key && find_holder_path(p) < 0 &&
 			    p->unsettled_holder.idle_signals < RF_PR_IDLE_SIGNALS_NEEDED &&
 			    now_ms < p->unsettled_holder.since_ms + p->abort_ms))
-		return "the PREEMPT AND ABORT of an unfinished takeover may be pending";
+		return "The PREEMPT AND ABORT of an unfinished takeover may be pending";
 	return NULL;
 }
-
-/* ---- preempting ---- */
 
 /* Return true if `key` must be preempted. A test key that `ringfence doctor` left behind would
  * let its host write. */
@@ -94,21 +94,25 @@ static const char *preempt_key(struct rf_pr *p, uint64_t own_key, uint64_t victi
 		if (p->path[i].key != own_key)
 			continue;
 		if (rf_pr_is_aborting(p))
-			return NULL; /* The caller retries when that abort has ended. */
+			return NULL; /* The caller retries after the pending abort has
+					completed. */
 		s = rf_pr_send(p, i, RF_PR_PREEMPT_ABORT, own_key, victim);
 		if (s == RF_PR_OK || (s == RF_PR_PENDING && RF_RULE(PR_OWN_ABORT, true)))
 			return NULL;
 		if (is_abort_unsupported(p, victim, s) &&
 		    rf_pr_send(p, i, RF_PR_PREEMPT, own_key, victim) == RF_PR_OK) {
 			p->lacks_abort = true;
-			return RF_RULE(PR_PLAIN, true) ? "the target lacks abort" : NULL;
+			return RF_RULE(PR_PLAIN, true)
+				       ? "the array does not support PREEMPT AND ABORT"
+				       : NULL;
 		}
 	}
 	if (s == RF_PR_CONFLICT)
 		return RF_RULE(PR_UNCLEAR, rf_pr_key_node(victim) != p->node)
 			       ? "another node preempted the key first"
 			       : NULL;
-	return RF_RULE(PR_UNCLEAR, true) ? "an abort has no clear answer" : NULL;
+	return RF_RULE(PR_UNCLEAR, true) ? "the result of a PREEMPT AND ABORT is unknown"
+					 : NULL;
 }
 
 static void preempt_if_older(struct rf_pr *p, uint64_t own_key, uint64_t key)
@@ -119,14 +123,17 @@ static void preempt_if_older(struct rf_pr *p, uint64_t own_key, uint64_t key)
 		rf_pr_require_grace(p, why);
 }
 
-/* The holder comes last. Preempting it transfers the reservation, and Linux's NVMe target
- * reports success for a preempt by the holder without executing it (nvmet_pr_preempt()). */
+/*
+ * Preempt the reservation holder last. Preempting the holder transfers the reservation to this
+ * host, and Linux's NVMe target reports success for any further preempt by the holder without
+ * executing it (nvmet_pr_preempt()).
+ */
 void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key)
 {
 	const struct rf_pr_state s = p->state;
 
 	for (unsigned i = 0; i < s.count; i++) {
-		/* The registrations of several paths have the same key. */
+		/* Each path of a host registers the same key, so skip repeated keys. */
 		bool is_duplicate = s.is_reserved && s.key[i] == s.holder;
 
 		for (unsigned k = 0; k < i; k++)

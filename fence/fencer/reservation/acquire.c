@@ -1,29 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Taking a device over with persistent reservations.
+ * Takes over a device with a persistent reservation of the type "write exclusive, registrants
+ * only". Only the leader's key is registered, once on each path. The fencer relies on the keys
+ * that the array reports and never on the status of a command, because a command can succeed
+ * and still return an error.
  *
- * Reservation type: write exclusive, registrants only. One key is registered, the
- * leader's, on each of its paths. What the target reports decides, never the return
- * code of a command: an error may hide success.
+ * A takeover on one path needs four commands: REGISTER, PREEMPT AND ABORT, a read that verifies
+ * the result, and a REGISTER that marks the key as settled. The read is READ FULL STATUS or the
+ * NVMe reservation report, or two commands if the array supports neither. A follower reads the
+ * keys periodically, so it already knows which keys to preempt. Outdated keys cost another
+ * round but are safe, because PREEMPT names the key to remove.
  *
- * The budget of a takeover on one path is four commands: register, preempt and
- * abort, one look that verifies (READ FULL STATUS or the NVMe report; a target that
- * knows neither needs two reads), and settling the key. Which keys to preempt is known before,
- * from looks that a follower takes from time to time; a wrong guess costs a round, not safety,
- * because PREEMPT names the key.
+ * No epoch is granted while an older write may be in flight. A host can write only if it is
+ * registered or the device is not reserved. For each old registration, the takeover therefore
+ * either aborts its writes or waits for the grace period, counted from the first read that does
+ * not list the registration. This is safe under two conditions:
  *
- * Nothing is granted while an older write may be in flight. Who could write was registered,
- * or nothing was reserved. So each registration is followed to its end: aborted by this
- * takeover, or the grace is waited from the look on that no longer shows it. That holds
- * only if nobody takes off a registration behind which writes may be in flight, and if a
- * key tells whether the takeover behind it was finished:
+ * - A key carries the "unsettled" bit until its takeover has been verified (drain.c). A node
+ *   that finds an unsettled key of another fencer waits for the grace period.
+ * - No node removes a registration whose writes may be in flight. See rf_pr_unregister_stale().
  *
- *   not settled  until the takeover has been verified (drain.c). Who finds such a key of
- *                somebody else cannot rely on what was done there, and waits
- *   stepping back  see rf_pr_unregister_stale()
- *
- * Never: register-and-ignore, clear, and unregistering as the holder: with this type
- * the reservation would go with it and everybody could write.
+ * The fencer never sends REGISTER AND IGNORE EXISTING KEY or CLEAR. The holder never
+ * unregisters, because that would release the reservation and let every host write.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -33,8 +31,6 @@
 
 #define ROUNDS_MAX 6u
 #define GRACE_POLL_MS 20u
-
-/* ---- one round: register, reserve or preempt, look ---- */
 
 static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 {
@@ -55,8 +51,10 @@ static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 	return registered;
 }
 
-/* Registered by this process for this very epoch, or granted to it: it knows what was left
- * in doubt. */
+/*
+ * Return true if this process registered `key` for the current epoch, or was granted the epoch
+ * with it. This process then knows which aborts of that takeover are unconfirmed.
+ */
 static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
 	for (unsigned i = 0; key == own_key && i < p->path_count; i++)
@@ -66,9 +64,9 @@ static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t ow
 }
 
 /*
- * A key that was never settled, of somebody who went away or of this node, before its
- * fencer died: what it preempted may still have writes on their way, whatever becomes of
- * the key itself.
+ * Require the grace period if an unsettled key of another node, or of an earlier fencer on this
+ * node, is registered. The hosts that this key preempted may still have writes in flight, even
+ * after the key is removed.
  */
 static void check_unsettled_keys(struct rf_pr *p, uint64_t own_key)
 {
@@ -78,7 +76,7 @@ static void check_unsettled_keys(struct rf_pr *p, uint64_t own_key)
 		if (RF_RULE(PR_UNSETTLED, rf_pr_key_ours(key, p->tag) &&
 						  key & RF_PR_UNSETTLED &&
 						  !is_own_takeover_key(p, key, own_key)))
-			rf_pr_require_grace(p, "the takeover before this one was not finished");
+			rf_pr_require_grace(p, "the previous takeover was not finished");
 	}
 }
 
@@ -91,7 +89,7 @@ static void check_other_registrants(struct rf_pr *p)
 	for (unsigned i = 0; i < p->state.count; i++)
 		if (RF_RULE(PR_REGISTRANT, rf_pr_key_test(p->state.key[i]) ||
 						   rf_pr_key_node(p->state.key[i]) != p->node))
-			rf_pr_require_grace(p, "another host registered beside this one");
+			rf_pr_require_grace(p, "another host was also registered");
 }
 
 static void send_reserve(struct rf_pr *p, uint64_t own_key)
@@ -105,7 +103,10 @@ static void send_reserve(struct rf_pr *p, uint64_t own_key)
 		}
 }
 
-/* Moved in place by rf_pr_register: these keys are no victims any more. */
+/*
+ * Update the cached keys after rf_pr_register() has replaced this host's key `before` with
+ * `own_key`, so that the takeover does not try to preempt the old key.
+ */
 static void update_replaced_keys(struct rf_pr *p, uint64_t own_key, uint64_t before)
 {
 	if (!before || before == own_key)
@@ -114,7 +115,9 @@ static void update_replaced_keys(struct rf_pr *p, uint64_t own_key, uint64_t bef
 		if (p->path[i].key == before)
 			return;
 	for (unsigned i = 0; i < p->state.count; i++)
-		if (rf_pr_key_same(p->state.key[i], before)) /* may be settled since */
+		if (rf_pr_key_same(
+			    p->state.key[i],
+			    before)) /* The key may have been settled since it was read. */
 			p->state.key[i] = own_key;
 	if (rf_pr_key_same(p->state.holder, before))
 		p->state.holder = own_key;
@@ -134,32 +137,33 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 	update_replaced_keys(p, own_key, before);
 	if (!p->state.is_reserved)
 		send_reserve(p, own_key);
-	if (RF_RULE(PR_FREE,
-		    !p->state.is_reserved)) /* who wrote here until now is not aborted */
-		rf_pr_require_grace(p, "nothing was reserved");
+	/* Without a reservation, there is no key through which to abort earlier writers. */
+	if (RF_RULE(PR_FREE, !p->state.is_reserved))
+		rf_pr_require_grace(p, "the device was not reserved");
 	rf_pr_preempt_older(p, own_key);
-	p->state_read_ms = 0; /* The last reading is outdated, even if the next one fails. */
+	p->state_read_ms = 0; /* The cached keys are outdated, even if the next read fails. */
 	if (rf_pr_is_aborting(p) || !rf_pr_read_state(p))
 		return false;
-	if (!rf_pr_has_key(p, own_key)) /* preempted meanwhile: nothing of ours stands there */
+	/* If this host was preempted in the meantime, none of its paths is registered. */
+	if (!rf_pr_has_key(p, own_key))
 		for (unsigned i = 0; i < p->path_count; i++)
 			p->path[i].key = 0;
 	if (RF_RULE(PR_WAIT_RESTART,
 		    p->is_in_grace && p->state.generation != p->grace_generation))
 		p->needs_grace = true;
-	if (p->needs_grace) /* one more: a millisecond is cut off now and then */
+	if (p->needs_grace) /* Add one millisecond, because the clock value is rounded down. */
 		p->grace_end_ms = p->ops->now_ms(p->dev) + p->grace_ms + 1;
-	p->needs_grace =
-		!p->state.is_reserved; /* A RESERVE without a response may still be executed. */
+	/* If the device is still not reserved, an unanswered RESERVE may be executed later. */
+	p->needs_grace = !p->state.is_reserved;
 	return true;
 }
 
-/* ---- rounds, until nobody else is left ---- */
-
 /*
- * Nobody else may change anything meanwhile, which the generation tells (SPC-4, 5.13.4):
- * a preempt whose answer was lost may be carried out only now, and take away a registration
- * that nobody has seen. Then the grace begins anew.
+ * Wait for the grace period. Return false if the wait is interrupted.
+ *
+ * The grace period restarts if the PR generation changes during the wait (SPC-4, 5.13.4). A
+ * preempt whose response was lost may be executed late and remove a registration that this node
+ * has never seen.
  */
 static bool wait_for_grace(struct rf_pr *p)
 {
@@ -182,20 +186,25 @@ static void complete_takeover(struct rf_pr *p, uint64_t own_key, bool waited,
 		registered += p->path[i].key == own_key;
 	p->held_key = own_key;
 	p->takeover_commands = p->commands;
-	rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved on %u of %u paths, commands=%u%s%s%s",
-			 registered, p->path_count, p->commands, waited ? "; " : "",
-			 waited ? p->grace_reason : "", waited ? ": waited the grace" : "");
+	rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved on %u of %u paths, commands=%u%s%s",
+			 registered, p->path_count, p->commands,
+			 waited ? "; waited for the grace period because " : "",
+			 waited ? p->grace_reason : "");
 }
 
-/* EINPROGRESS keeps a chain from leading with its next fence instead. */
+/*
+ * Store the reason for a failed takeover in `a`. The error EINPROGRESS prevents a chain of
+ * fences from leading with its next fence.
+ */
 static void report_takeover_failure(struct rf_pr *p, struct rf_pr_result *a)
 {
 	const char *pending = rf_pr_find_pending_abort(p);
 
 	if (pending)
-		rf_pr_set_result(a, RF_FENCE_FAILED, EINPROGRESS,
-				 "%s, so an older write may still land. Check the array",
-				 pending);
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, EINPROGRESS,
+			"%s, so an older write may still reach the disk. Check the array",
+			pending);
 	else
 		rf_pr_report_not_acquired(p, a);
 }
@@ -235,7 +244,10 @@ static bool is_takeover_registered(const struct rf_pr *p)
 	return rf_pr_has_key(p, p->takeover_key);
 }
 
-/* Return true if the last reading can be used. An unsettled key changes within milliseconds. */
+/*
+ * Return true if the cached keys are recent enough to use. A list with an unsettled key is
+ * never reused, because such a key changes within milliseconds.
+ */
 static bool has_fresh_state(const struct rf_pr *p)
 {
 	for (unsigned i = 0; i < rf_pr_count_state_keys(p); i++)
@@ -245,7 +257,9 @@ static bool has_fresh_state(const struct rf_pr *p)
 	       p->ops->now_ms(p->dev) - p->state_read_ms < p->state_max_age_ms;
 }
 
-/* Read the keys unless the last reading can be used. Return false, and fill in `a`, on failure.
+/*
+ * Read the keys unless the cached list is recent. On failure, return false and store the error
+ * in `a`.
  */
 static bool refresh_pr_state(struct rf_pr *p, struct rf_pr_result *a)
 {
@@ -296,7 +310,8 @@ static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
 			if (wait_for_grace(p))
 				continue;
 			rf_pr_set_result(a, RF_FENCE_FAILED, EAGAIN,
-					 "interrupted in the grace");
+					 "The takeover was interrupted while it waited for the "
+					 "grace period");
 			return;
 		}
 		p->is_in_grace = false;
@@ -333,17 +348,22 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	if (!rf_pr_check_epoch_range(epoch, a))
 		return;
 	if (rf_pr_key_same(p->held_key, own_key)) {
-		rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved"); /* checked from time to time */
+		/* rf_pr_monitor() verifies a reservation that is already held. */
+		rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved");
 		return;
 	}
-	if (p->takeover_key != own_key) { /* of one before this the key tells, if it stands */
+	/*
+	 * Discard the state of an earlier takeover. If that takeover was not finished, its
+	 * unsettled key shows this.
+	 */
+	if (p->takeover_key != own_key) {
 		p->takeover_key = own_key;
 		p->needs_grace = p->is_in_grace = p->is_settling = false;
 		p->grace_end_ms = 0;
 	}
 	p->commands = 0;
-	p->registration_refused = p->lacks_abort =
-		false; /* a target may learn it, or be another one by now */
+	/* The array may have been upgraded or replaced since the last takeover. */
+	p->registration_refused = p->lacks_abort = false;
 	p->is_released = false;
 	if (!rf_pr_refresh_paths(p, a))
 		return;
@@ -358,7 +378,10 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	else if ((!block_writers(p) && is_takeover_registered(p)) ||
 		 (rf_pr_drain(p, a) && refresh_pr_state(p, a)))
 		run_takeover_rounds(p, a);
-	/* A fencer that was killed during a takeover has left the flag set. */
+	/*
+	 * Clear the read-only flag after every successful takeover, because a fencer that was
+	 * killed during a takeover leaves the flag set.
+	 */
 	if (p->is_read_only || a->result == RF_FENCE_OK)
 		p->ops->set_read_only(p->dev, false);
 	p->is_read_only = false;

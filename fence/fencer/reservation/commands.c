@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The steps of acquire.c and monitor.c: see there what they are for. */
+/* Sends reservation commands and evaluates the keys, for acquire.c and monitor.c. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -9,7 +9,7 @@
 #include "commands.h"
 #include "ringfence/rule.h"
 
-#define ATTEMPTS 5u /* a path may have several unit attentions queued */
+#define ATTEMPTS 5u /* A path may have several unit attentions queued. */
 #define PAUSE_MS 50u
 
 void rf_pr_set_result(struct rf_pr_result *a, enum rf_fence_result result, int error,
@@ -29,13 +29,11 @@ bool rf_pr_check_epoch_range(uint64_t epoch, struct rf_pr_result *a)
 	if (epoch && epoch <= RF_PR_EPOCH_MAX)
 		return true;
 	rf_pr_set_result(a, RF_FENCE_FAILED, EOVERFLOW,
-			 "epoch %" PRIu64 " does not fit in a key: keys end at %" PRIu64
-			 ", use another fence or format the area anew",
+			 "Epoch %" PRIu64 " does not fit in a reservation key (maximum %" PRIu64
+			 "). Use another fence or reformat the quorum area",
 			 epoch, (uint64_t)RF_PR_EPOCH_MAX);
 	return false;
 }
-
-/* ---- the state of aborts; see aborts.c ---- */
 
 bool rf_pr_is_aborting(struct rf_pr *p)
 {
@@ -61,7 +59,10 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 	p->lost_abort.until_ms = now_ms + p->abort_ms;
 }
 
-/* Update p->watch after the keys were read. `previous` is the reading before. */
+/*
+ * Update p->unsettled_holder after the keys were read. `previous` holds the keys of the read
+ * before.
+ */
 static void track_unsettled_holder(struct rf_pr *p, const struct rf_pr_state *previous)
 {
 	const struct rf_pr_state *now = &p->state;
@@ -77,8 +78,6 @@ static void track_unsettled_holder(struct rf_pr *p, const struct rf_pr_state *pr
 		p->unsettled_holder.idle_signals++;
 	}
 }
-
-/* ---- commands, with patience ---- */
 
 bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms)
 {
@@ -98,7 +97,7 @@ static void record_late_result(struct rf_pr *p, struct rf_pr_path *w, enum rf_pr
 	}
 	rf_pr_record_abort_result(p, w->to, s);
 	if (s != RF_PR_OK)
-		rf_pr_require_grace(p, "an abort has no clear answer");
+		rf_pr_require_grace(p, "the result of a PREEMPT AND ABORT is unknown");
 }
 
 bool rf_pr_collect_pending(struct rf_pr *p, unsigned path)
@@ -171,8 +170,6 @@ bool rf_pr_read_state(struct rf_pr *p)
 	return p->is_state_valid = false;
 }
 
-/* ---- paths ---- */
-
 bool rf_pr_refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
 {
 	struct rf_pr_path now[RF_PR_PATHS_MAX] = {0};
@@ -187,9 +184,9 @@ bool rf_pr_refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
 				p->path[k].is_pending = false;
 			}
 	}
+	/* A command fails if its path has disappeared before the response arrived. */
 	for (unsigned k = 0; k < p->path_count; k++)
-		if (p->path[k]
-			    .is_pending) /* The path has disappeared with a command pending. */
+		if (p->path[k].is_pending)
 			record_late_result(p, &p->path[k], RF_PR_FAILED);
 	memcpy(p->path, now, sizeof(now));
 	p->path_count = n > 0 ? (unsigned)n : 0;
@@ -209,8 +206,11 @@ static bool replace_path_key(struct rf_pr *p, unsigned path, uint64_t from, uint
 	return *s == RF_PR_OK;
 }
 
-/* A key of this node that may stand on a path, and may be replaced; or one that a doctor left
- * on this host. Of another host it is no match here, and refused. */
+/*
+ * Return true if a path may replace `key` with `own_key`. That applies to an older key of this
+ * node and to a test key of `ringfence doctor`. The array rejects the replacement if another
+ * host registered the test key.
+ */
 static bool is_own_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
 	return rf_pr_key_test(key) ||
@@ -218,8 +218,10 @@ static bool is_own_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_k
 		rf_pr_key_epoch(key) <= rf_pr_key_epoch(own_key) && key != own_key);
 }
 
-/* An older key of this node is moved in place, which keeps the reservation if it is the
- * holder's. Only keys that are certainly older are named. */
+/*
+ * Replace an older key of this node in place, which keeps the reservation if that key is the
+ * holder. The commands name only keys that are known to be older.
+ */
 bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 {
 	enum rf_pr_status s;
@@ -230,8 +232,8 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 	before = p->path[path].key;
 	if (before == own_key || replace_path_key(p, path, before, own_key, &s))
 		return true;
-	if (s != RF_PR_CONFLICT &&
-	    s != RF_PR_AMBIGUOUS) /* some report a conflict as any error */
+	/* Some arrays report a reservation conflict as an unspecific error. */
+	if (s != RF_PR_CONFLICT && s != RF_PR_AMBIGUOUS)
 		return false;
 	for (unsigned i = 0; p->is_state_valid && i < p->state.count; i++) {
 		uint64_t key = p->state.key[i];
@@ -242,11 +244,9 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 	}
 	if (before && replace_path_key(p, path, 0, own_key, &s))
 		return true;
-	/* an error that hid success: it stands there already */
+	/* An earlier command may have registered the key although it returned an error. */
 	return replace_path_key(p, path, own_key, own_key, &s);
 }
-
-/* ---- judging a look ---- */
 
 bool rf_pr_has_key(const struct rf_pr *p, uint64_t key)
 {
@@ -285,7 +285,7 @@ static bool has_foreign_holder(const struct rf_pr *p)
 					!rf_pr_key_ours(p->state.holder, p->tag));
 }
 
-/* The newest epoch that is registered. */
+/* Return the highest epoch among the registered keys and `own_key`. */
 static uint64_t get_newest_epoch(const struct rf_pr *p, uint64_t own_key)
 {
 	uint64_t epoch = rf_pr_key_epoch(own_key);
@@ -306,7 +306,7 @@ bool rf_pr_get_visible_epoch(const struct rf_pr *p, uint64_t *epoch)
 	       p->ops->now_ms(p->dev) - p->state_read_ms < p->state_max_age_ms / 2;
 }
 
-/* Another node with the same epoch; 0 = none. */
+/* Return another node that is registered with the epoch of `own_key`, or 0 if there is none. */
 static uint32_t find_rival_node(const struct rf_pr *p, uint64_t own_key)
 {
 	for (unsigned i = 0; i < rf_pr_count_state_keys(p); i++) {
@@ -326,15 +326,17 @@ bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_res
 
 	if (find_rival_node(p, own_key)) {
 		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
-				 "node %u is registered with epoch %" PRIu64
-				 " too: two hosts with one node id, or two areas of one id?",
+				 "Node %u is also registered with epoch %" PRIu64
+				 ". Check for duplicate node IDs and for a cloned quorum area",
 				 find_rival_node(p, own_key),
 				 (uint64_t)rf_pr_key_epoch(own_key));
 		return false;
 	}
 	if (epoch > rf_pr_key_epoch(own_key)) {
 		rf_pr_set_result(a, RF_FENCE_STALE, ESTALE,
-				 "reservation: epoch %" PRIu64 " is registered", epoch);
+				 "A key of the newer epoch %" PRIu64
+				 " is registered on the device",
+				 epoch);
 		a->epoch = epoch;
 		return false;
 	}
@@ -342,25 +344,22 @@ bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_res
 		return true;
 	if (find_foreign_key(p, &key))
 		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
-				 "foreign key 0x%016" PRIx64
-				 " is registered on the device: find out whose "
-				 "it is (sg_persist --in -k) and remove it",
+				 "A foreign key 0x%016" PRIx64
+				 " is registered on the device (see `sg_persist --in -k`). "
+				 "Find its owner and remove it",
 				 key);
 	else
 		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
-				 "the device is reserved by key 0x%016" PRIx64
-				 " with type %u, not by ringfence: remove that reservation",
+				 "The device has a foreign reservation (key 0x%016" PRIx64
+				 ", type %u). Find its owner and release it",
 				 p->state.holder, p->state.type);
 	return false;
 }
 
-/* ---- stale ---- */
-
 /*
- * Not before the newer leader was granted, as its key says once it holds the reservation.
- * Writes of this host may be in flight that passed because of this registration. Whoever
- * takes over must find it, for only a preempt aborts them. And never as the holder: everybody
- * could write.
+ * Unregister only after the newer leader holds the reservation with a settled key. Until then,
+ * writes that this registration admitted may be in flight, and the new leader must find the key
+ * to abort them. The holder never unregisters, because every host could then write.
  */
 void rf_pr_unregister_stale(struct rf_pr *p)
 {
@@ -386,26 +385,27 @@ void rf_pr_unregister_stale(struct rf_pr *p)
 void rf_pr_report_not_acquired(const struct rf_pr *p, struct rf_pr_result *a)
 {
 	if (p->is_unsupported)
-		rf_pr_set_result(
-			a, RF_FENCE_UNSUPPORTED, EOPNOTSUPP,
-			"the device knows no persistent reservations: use another fence");
+		rf_pr_set_result(a, RF_FENCE_UNSUPPORTED, EOPNOTSUPP,
+				 "The device does not support persistent reservations. Use "
+				 "another fence");
 	else if (p->registration_refused)
 		rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
-				 "no path of %u accepts the registration, commands=%u",
+				 "REGISTER failed on all %u paths (commands=%u). Check the "
+				 "paths and run `ringfence doctor`",
 				 p->path_count, p->commands);
 	else if (p->is_state_valid)
-		rf_pr_set_result(
-			a, RF_FENCE_UNCERTAIN,
-			p->state.is_reserved &&
-					!rf_pr_key_same(p->state.holder, p->takeover_key)
-				? EBADE
-				: EAGAIN,
-			"the reservation does not settle: %u keys, holder 0x%016" PRIx64
-			", commands=%u",
-			p->state.count, p->state.is_reserved ? p->state.holder : 0,
-			p->commands);
+		rf_pr_set_result(a, RF_FENCE_UNCERTAIN,
+				 p->state.is_reserved && !rf_pr_key_same(p->state.holder,
+									 p->takeover_key)
+					 ? EBADE
+					 : EAGAIN,
+				 "Failed to become the only registrant: %u keys are "
+				 "registered, the holder is 0x%016" PRIx64 " (commands=%u)",
+				 p->state.count, p->state.is_reserved ? p->state.holder : 0,
+				 p->commands);
 	else
 		rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
-				 "none of %u paths answers a reservation command",
+				 "Failed to read the reservation keys on all %u paths. Check "
+				 "the paths to the array",
 				 p->path_count);
 }

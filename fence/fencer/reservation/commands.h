@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What taking a device over and keeping it have in common. */
+/* Declares the functions that the takeover (acquire.c) and the monitor (monitor.c) share. */
 #ifndef RF_FENCE_FENCER_RESERVATION_COMMANDS_H
 #define RF_FENCE_FENCER_RESERVATION_COMMANDS_H
 
 #include "reservation.h"
 
-#define RF_PR_WAIT_MS 7000u /* how long one request waits for the array before it fails */
-/* A single change of the generation can stem from a takeover that is still in progress. */
+#define RF_PR_WAIT_MS 7000u /* A request fails after it has waited this long for the array. */
+/*
+ * A node needs this many changes of the PR generation to conclude that the holder has no abort
+ * pending. A single change can come from a takeover that is still in progress.
+ */
 #define RF_PR_IDLE_SIGNALS_NEEDED 2u
 
-/* Why the grace is waited; `why` is for people. */
+/* Make the takeover wait for the grace period. `why` is the reason for the log. */
 static inline void rf_pr_require_grace(struct rf_pr *p, const char *why)
 {
 	p->needs_grace = true;
@@ -18,46 +21,69 @@ static inline void rf_pr_require_grace(struct rf_pr *p, const char *why)
 
 void rf_pr_set_result(struct rf_pr_result *a, enum rf_fence_result result, int error,
 		      const char *fmt, ...) __attribute__((format(printf, 4, 5)));
-/* A key holds the low bits only: those of another epoch must not pass for this one. */
+/*
+ * Return true if `epoch` fits in a reservation key. Otherwise store an error in `a`, because a
+ * truncated epoch could be mistaken for another epoch.
+ */
 bool rf_pr_check_epoch_range(uint64_t epoch, struct rf_pr_result *a);
 
-/* Whatever was registered on a path, as far as it is known by now. false: the path still has
- * a command of ours on its way, and takes nothing else. */
+/*
+ * Collect the result of a command that is pending on `path`. Return false if the command is
+ * still pending, in which case the path accepts no other command.
+ */
 bool rf_pr_collect_pending(struct rf_pr *p, unsigned path);
-/* Sends the registration that rf_pr_register() or a settling will ask for: on all paths at
- * once, one that is dead does not hold up the others. */
+/*
+ * Start a REGISTER on `path` without waiting for the result, so that a dead path does not delay
+ * the others. rf_pr_register() or rf_pr_change_key() collects the result.
+ */
 void rf_pr_submit_register(struct rf_pr *p, unsigned path, uint64_t own_key);
-/* Send one command, and repeat it while the target reports that it was not executed. Nothing is
- * sent while an abort is pending. RF_PR_PENDING is returned only for an abort. */
+/*
+ * Send one command, and repeat it while the array reports that it was not executed. Nothing is
+ * sent while an abort is pending. RF_PR_PENDING is returned only for an abort.
+ */
 enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb verb, uint64_t own,
 			     uint64_t other);
-/* The first path that answers: what the target has now. */
+/*
+ * Read the keys and the reservation into p->state through the first path that responds. Return
+ * false if no path responds.
+ */
 bool rf_pr_read_state(struct rf_pr *p);
-/* What we know of a path goes with its id: a path that was away comes back without. */
+/*
+ * Update the list of paths. A path that disappears and returns is treated as unregistered.
+ * Return false, and store the error in `a`, if the device has no path.
+ */
 bool rf_pr_refresh_paths(struct rf_pr *p, struct rf_pr_result *a);
-/* Own key on one path, whatever stood there of this node. */
+/*
+ * Register `own_key` on one path, replacing any older key of this node. Return true on success.
+ */
 bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key);
 
 /* Return true if a PREEMPT AND ABORT of this fencer has no response yet. */
 bool rf_pr_is_aborting(struct rf_pr *p);
-/* Record how a PREEMPT AND ABORT ended. */
+/*
+ * Record the result of a PREEMPT AND ABORT. After an unclear result, the abort is assumed to
+ * run for p->abort_ms.
+ */
 void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_status status);
 /* Sleep between two polls of the array. Return false instead if `end_ms` has passed or a more
  * urgent request is waiting. */
 bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms);
 
-/* Of the last look. */
+/* Return true if the last read of the keys listed `key`. */
 bool rf_pr_has_key(const struct rf_pr *p, uint64_t key);
+/* Return true if `own_key` holds the reservation and no other key is registered. */
 bool rf_pr_is_sole_registrant(const struct rf_pr *p, uint64_t own_key);
-/* May I go on? A newer key: I am stale. */
+/*
+ * Return true if the registered keys allow this node to lead with `own_key`. A newer epoch, a
+ * duplicate epoch or a foreign key prevents that, and the reason is stored in `a`.
+ */
 bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_result *a);
-/* I am stale: no key of ours is to stand longer than it must. */
+/* Remove the registrations of this superseded node as soon as that is safe. */
 void rf_pr_unregister_stale(struct rf_pr *p);
+/* Store in `a` why this host could not obtain or read the reservation. */
 void rf_pr_report_not_acquired(const struct rf_pr *p, struct rf_pr_result *a);
 
-/* ---- aborts.c ---- */
-
-/* Preempt every older key. Record a doubt for each victim that may not have been aborted. */
+/* Preempt every older key. Require the grace period if an abort is not confirmed. */
 void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key);
 /* If this fencer's unsettled key holds the reservation and no abort is pending, show that to
  * the other nodes by advancing the generation without changing a key. */
@@ -65,11 +91,11 @@ void rf_pr_signal_no_abort(struct rf_pr *p);
 /* Return a description of an abort that the array may still be working on, or NULL. */
 const char *rf_pr_find_pending_abort(struct rf_pr *p);
 
-/* ---- drain.c ---- */
-
 /* Wait up to `limit_ms` for a moment with no write in flight. Return true if there was one. */
 bool rf_pr_wait_idle(struct rf_pr *p, unsigned limit_ms);
-/* Return true if no earlier write of this host is queued or in flight. Otherwise fill in `a`.
+/*
+ * Return true if no earlier write of this host is queued or in flight. Otherwise store the
+ * error in `a`.
  */
 bool rf_pr_drain(struct rf_pr *p, struct rf_pr_result *a);
 void rf_pr_report_busy(const struct rf_pr *p, struct rf_pr_result *a);
@@ -80,10 +106,11 @@ enum rf_pr_status rf_pr_change_key(struct rf_pr *p, uint64_t from, uint64_t to);
  * granted. The holder's key is then `*key`, and stays so for the whole leadership. */
 bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key);
 
-/* ---- the last reading ---- */
-
-/* The keys of the last look, and its holder behind them: a target without READ FULL STATUS is
- * asked for that after the keys, and may name one that was not among them yet. */
+/*
+ * Return the number of keys in the last read, with the holder as an extra last entry. An array
+ * without READ FULL STATUS reports the holder in a second command, so the holder may be missing
+ * from the list of keys.
+ */
 static inline unsigned rf_pr_count_state_keys(const struct rf_pr *p)
 {
 	return p->state.count + p->state.is_reserved;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The paths of a real device, each spoken to by its kind (scsi.c, nvme.c) and by a thread of
- * its own (worker.h): Linux may keep a command for half a minute, and for as long as a session
- * is given to come back. So a command is waited for; but no longer than a moment if another
- * path would do.
+ * Sends reservation commands to the paths of a real device, through scsi.c or nvme.c.
  *
- * Descriptors stay open: the end of a writable one would wake udev each time.
+ * Each path has its own worker thread (worker.h), because Linux can block a command for 30
+ * seconds, or for as long as the transport tries to recover the session. The caller waits for a
+ * command only briefly if another path is available.
+ *
+ * The path devices stay open, because closing a writable descriptor makes udev probe the
+ * device.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -24,22 +26,28 @@
 
 #define PATH_FAILOVER_MS 200u
 #define COMMAND_WAIT_MS 7000u
-#define ABORT_MS 30000u /* how long `ringfence doctor` waits for an abort */
-#define URGENT_MS 50u   /* between two checks for a more urgent request */
+#define ABORT_MS 30000u /* `ringfence doctor` waits this long for an abort. */
+/* A waiting request checks for a more urgent request at this interval. */
+#define URGENT_MS 50u
 #define NEW_PATH_WINDOW_MS 60000u
-#define SERIALIZE_THRESHOLD_MS \
-	4000u /* some arrays answer the second of two commands after 5 s */
+/* Some arrays answer the second of two concurrent commands only after 5 s. */
+#define SERIALIZE_THRESHOLD_MS 4000u
 
 struct rf_pr_dev {
 	const char *name;
 	bool (*has_urgent_request)(void);
 	struct rf_pr_dev_path *path[RF_PR_PATHS_MAX];
 	unsigned path_count;
-	struct rf_pr_queue_probe *probe; /* NULL until it is needed */
-	unsigned sent;                   /* commands that may have changed something */
+	struct rf_pr_queue_probe *probe; /* The queue probe is NULL until its first use. */
+	/* `sent` counts the commands that may have changed a key or the reservation. */
+	unsigned sent;
 	uint64_t new_path_until_ms;
 	bool waits_for_each_path;
-	bool is_serialized; /* the array has shown that it dislikes two commands at once */
+	/*
+	 * The array is slow with concurrent commands, so commands are sent on one path at a
+	 * time.
+	 */
+	bool is_serialized;
 };
 
 struct rf_pr_dev *rf_pr_dev_create(const char *name, bool (*urgent)(void))
@@ -81,7 +89,9 @@ static void free_path(void *arg)
 	free(p);
 }
 
-/* Whatever it still does is its own. */
+/*
+ * Release a path without blocking. Its worker frees it after any pending command has completed.
+ */
 static void release_path(struct rf_pr_dev_path *p)
 {
 	if (p->worker)
@@ -99,8 +109,6 @@ void rf_pr_dev_free(struct rf_pr_dev *d)
 	free(d);
 }
 
-/* ---- paths ---- */
-
 static uint64_t get_path_id(const struct rf_pr_blockdev *n)
 {
 	return n->diskseq << 32 ^ (uint64_t)makedev(n->major, n->minor);
@@ -114,7 +122,10 @@ static struct rf_pr_dev_path *find_path_by_id(const struct rf_pr_dev *d, uint64_
 	return NULL;
 }
 
-/* The node of that name may be of another device by now. */
+/*
+ * Open the device node of a path. Return -1 on failure, or if the node has been reassigned to
+ * another device.
+ */
 static int open_blockdev(const struct rf_pr_blockdev *n)
 {
 	char name[80];
@@ -195,8 +206,6 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 	return (int)n;
 }
 
-/* ---- what a path does ---- */
-
 static void run_path_job(void *arg)
 {
 	struct rf_pr_dev_path *p = arg;
@@ -241,7 +250,7 @@ static bool has_pending_command(const struct rf_pr_dev *d)
 	return false;
 }
 
-/* false: it is busy with something else. */
+/* Start a job on the worker of a path. Return false if the worker is busy with another job. */
 static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int type,
 			   enum rf_pr_verb verb, uint64_t own, uint64_t other)
 {
@@ -268,7 +277,7 @@ static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int ty
 	return true;
 }
 
-/* Another path that has answered, or was not asked anything. */
+/* Return true if a path other than `p` is idle and its last command did not fail. */
 static bool has_alternative_path(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
 	for (unsigned i = 0; i < d->path_count; i++) {
@@ -281,12 +290,16 @@ static bool has_alternative_path(const struct rf_pr_dev *d, const struct rf_pr_d
 	return false;
 }
 
-/* An answer of the array, so the path works; and not so late that the kernel has sent it again.
+/*
+ * Switch to one path at a time if the array was very slow to answer a concurrent command. A
+ * failed command, or one that was slow enough for a retry by the kernel, indicates a path
+ * problem and is ignored.
  */
 static void detect_serialization(struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
-	unsigned tries = j->commands ? j->commands : 1; /* two, if the first asked for APTPL */
+	/* A REGISTER takes two commands if the array rejects APTPL. */
+	unsigned tries = j->commands ? j->commands : 1;
 
 	if (d->is_serialized || d->path_count < 2 || !j->was_concurrent ||
 	    j->status == RF_PR_FAILED || j->duration_ms < SERIALIZE_THRESHOLD_MS ||
@@ -294,8 +307,8 @@ static void detect_serialization(struct rf_pr_dev *d, const struct rf_pr_dev_pat
 		return;
 	d->is_serialized = true;
 	fprintf(stderr,
-		"ringfence-fencer: %s: a registration took %u ms beside those of other paths: "
-		"from now on one path after the other (%s)\n",
+		"ringfence-fencer: %s: A REGISTER took %u ms while other paths were "
+		"registering. From now on, the paths of %s are registered one at a time.\n",
 		p->blockdev.name, (unsigned)j->duration_ms, d->name);
 }
 
@@ -321,8 +334,6 @@ static enum rf_pr_status wait_for_path_job(struct rf_pr_dev *d, struct rf_pr_dev
 	detect_serialization(d, p);
 	return j->status;
 }
-
-/* ---- commands ---- */
 
 static bool is_command_pending(const struct rf_pr_dev_path *p, enum rf_pr_verb verb,
 			       uint64_t own, uint64_t other)
@@ -355,7 +366,10 @@ static void dev_submit_command(void *dev, uint64_t id, enum rf_pr_verb verb, uin
 		p->job.was_concurrent = true;
 }
 
-/* Is a look on its way, or unheard, that shows all that was done here? */
+/*
+ * Return true if the path has an uncollected read of the keys that was started after the last
+ * command of this host.
+ */
 static bool is_read_pending(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
@@ -364,7 +378,10 @@ static bool is_read_pending(const struct rf_pr_dev *d, const struct rf_pr_dev_pa
 	       dev_now_ms(NULL) - j->started_ms < COMMAND_WAIT_MS;
 }
 
-/* One that does not answer is not alone, often: then all others look at once. */
+/*
+ * Read the keys through one path. If that path does not respond, start the read on all other
+ * paths at once, because paths often fail together.
+ */
 static enum rf_pr_status dev_read_state(void *dev, uint64_t id, struct rf_pr_state *state,
 					unsigned *commands)
 {
@@ -400,8 +417,6 @@ static enum rf_pr_status dev_read_caps(void *dev, uint64_t id, struct rf_pr_caps
 		*caps = p->job.caps;
 	return s;
 }
-
-/* ---- writes and aborts in this host ---- */
 
 static bool dev_probe_queues(void *dev)
 {
@@ -453,9 +468,8 @@ static void dev_set_read_only(void *dev, bool is_read_only)
 
 	if (rc && !is_read_only)
 		fprintf(stderr,
-			"ringfence-fencer: %s: failed to clear the read-only flag: %s. If "
-			"writes "
-			"fail, run `blockdev --setrw %s`\n",
+			"ringfence-fencer: %s: Failed to clear the read-only flag: %s. If "
+			"writes fail, run `blockdev --setrw %s`.\n",
 			d->name, rf_error_text(-rc), d->name);
 }
 
@@ -468,8 +482,6 @@ static bool dev_has_orphaned_abort(void *dev)
 			return true;
 	return false;
 }
-
-/* ---- time ---- */
 
 static void dev_sleep_ms(void *dev, unsigned ms)
 {

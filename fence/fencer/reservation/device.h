@@ -1,23 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A path of a real device, and how each kind of device is spoken to. */
+/* Declares one path of a real device, and the SCSI and NVMe commands for a path. */
 #ifndef RF_FENCE_FENCER_RESERVATION_DEVICE_H
 #define RF_FENCE_FENCER_RESERVATION_DEVICE_H
 
 #include <stdio.h>
+#include <string.h>
 
 #include "reservation.h"
 
 #define RF_PR_DATA_BYTES 16384u
 
-/* What a path was asked, and what came of it. */
+/* A job holds the current request for one path and its result. */
 struct rf_pr_job {
 	enum { RF_PR_JOB_COMMAND, RF_PR_JOB_READ_STATE, RF_PR_JOB_READ_CAPS } type;
 	enum rf_pr_verb verb;
 	uint64_t own, other;
 	uint64_t started_ms, duration_ms;
-	unsigned sequence;   /* so many commands had been sent before */
-	bool collected;      /* the answer was passed on */
-	bool was_concurrent; /* it may have been at the array with a command of another path */
+	/* `sequence` is the number of commands sent to the device when the job started. */
+	unsigned sequence;
+	bool collected; /* The result has been returned to the caller. */
+	/* The command may have overlapped with a command on another path. */
+	bool was_concurrent;
 	enum rf_pr_status status;
 	struct rf_pr_state state;
 	unsigned commands;
@@ -27,35 +30,50 @@ struct rf_pr_job {
 struct rf_pr_dev_path {
 	struct rf_pr_blockdev blockdev;
 	int fd;
-	bool lacks_full_status; /* SCSI: READ FULL STATUS is unknown to it */
-	bool lacks_aptpl;       /* it refuses registrations that ask to outlive a power loss */
-	bool eperm_logged;      /* SCSI: the kernel refuses us, which was said */
-	bool has_short_host_id; /* NVMe: it knows this host by 64 bits, not 128 */
-	struct rf_worker *worker; /* all from here on is its own while it works */
+	bool lacks_full_status; /* The SCSI device does not support READ FULL STATUS. */
+	bool lacks_aptpl;       /* The device rejects registrations with APTPL or PTPL. */
+	bool has_short_host_id; /* The NVMe host identifier has 64 bits instead of 128. */
+	/*
+	 * `logged_error` is the cause of the last failed command that was logged, or "" if none
+	 * was.
+	 */
+	char logged_error[RF_PR_ERROR_BYTES];
+	/* While the worker runs a job, only the worker may access `job` and `data`. */
+	struct rf_worker *worker;
 	struct rf_pr_job job;
 	uint8_t data[RF_PR_DATA_BYTES];
 };
 
-/* A target that cannot keep registrations over a power loss: said once a path. */
+/*
+ * Record that the array cannot keep registrations through a power loss. Log this once for each
+ * path.
+ */
 static inline void rf_pr_mark_no_aptpl(struct rf_pr_dev_path *p)
 {
 	if (!p->lacks_aptpl)
 		fprintf(stderr,
-			"ringfence-fencer: %s: the target forgets reservations when it loses "
-			"power (no APTPL, PTPL)\n",
+			"ringfence-fencer: %s: The array does not support APTPL or PTPL, so it "
+			"loses the reservation when it loses power.\n",
 			p->blockdev.name);
 	p->lacks_aptpl = true;
 }
 
-/* ---- scsi.c ---- */
+/* Log a failed command, unless the last failure on this path had the same cause. */
+static inline void rf_pr_log_command_error(struct rf_pr_dev_path *p, const char *command,
+					   const char *cause)
+{
+	if (!strcmp(p->logged_error, cause))
+		return;
+	snprintf(p->logged_error, sizeof(p->logged_error), "%s", cause);
+	fprintf(stderr, "ringfence-fencer: %s: %s failed: %s.\n", p->blockdev.name, command,
+		cause);
+}
 
 enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb verb,
 				     uint64_t own, uint64_t other);
 enum rf_pr_status rf_pr_scsi_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
 					unsigned *commands);
 enum rf_pr_status rf_pr_scsi_read_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *caps);
-
-/* ---- nvme.c ---- */
 
 enum rf_pr_status rf_pr_nvme_command(struct rf_pr_dev_path *p, enum rf_pr_verb verb,
 				     uint64_t own, uint64_t other);

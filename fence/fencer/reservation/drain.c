@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Registering and changing a key only while this host has no write under way.
+ * Ensures that this host registers or changes its key only while it has no write in flight.
  *
- * The array cannot distinguish a write that this host queued in an older epoch from a new one,
- * so such a write lands as soon as the host is registered again.
+ * The array cannot distinguish a write that this host queued in an older epoch from a new
+ * write, so the old write reaches the disk as soon as the host is registered again.
  *
  * Linux's SCSI target tags each command with the holder's key at the time of arrival
  * (target_scsi3_pr_reservation_check()), and PREEMPT AND ABORT selects commands by that tag
@@ -17,8 +17,9 @@
 #include "commands.h"
 
 #define POLL_MS 2u
-#define DRAIN_MS 2000u /* for writes that prevent a takeover */
-#define SETTLE_MS 250u /* for writes that only prevent settling the key */
+#define DRAIN_MS 2000u /* A takeover waits this long for writes that prevent it. */
+/* A takeover waits this long for writes that only keep the key unsettled. */
+#define SETTLE_MS 250u
 
 bool rf_pr_wait_idle(struct rf_pr *p, unsigned limit_ms)
 {
@@ -35,11 +36,10 @@ bool rf_pr_wait_idle(struct rf_pr *p, unsigned limit_ms)
 
 void rf_pr_report_busy(const struct rf_pr *p, struct rf_pr_result *a)
 {
-	rf_pr_set_result(
-		a, RF_FENCE_FAILED, EINPROGRESS,
-		"cannot take the reservation: %s. Stop programs that write to the device, "
-		"and check its paths",
-		p->busy_reason);
+	rf_pr_set_result(a, RF_FENCE_FAILED, EINPROGRESS,
+			 "Cannot take the reservation: %s. Stop programs that write to the "
+			 "device, and check its paths",
+			 p->busy_reason);
 }
 
 bool rf_pr_drain(struct rf_pr *p, struct rf_pr_result *a)
@@ -49,15 +49,16 @@ bool rf_pr_drain(struct rf_pr *p, struct rf_pr_result *a)
 	} else if (!RF_RULE(PR_DRAIN, true) || rf_pr_wait_idle(p, DRAIN_MS)) {
 		return true;
 	} else if (rf_pr_read_state(p) && !p->state.is_reserved) {
-		/* The array accepts these writes with or without a registration. They may be
-		 * those of a running service whose volume has just been given this fence. */
+		/*
+		 * A device without a reservation accepts this host's writes anyway. The writes
+		 * may come from a running service whose volume has just been switched to this
+		 * fence.
+		 */
 		return true;
 	}
 	rf_pr_report_busy(p, a);
 	return false;
 }
-
-/* ---- changing the key in place ---- */
 
 static enum rf_pr_status change_key_on_path(struct rf_pr *p, unsigned path, uint64_t from,
 					    uint64_t to)
@@ -137,8 +138,10 @@ bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key)
 	}
 	if (!RF_RULE(PR_KEY_CHANGE, p->may_hide_writes) || rf_pr_wait_idle(p, SETTLE_MS))
 		return true;
-	/* A program that did not wait for the grant began a write during the change. The
-	 * unsettled key makes the next leader wait until this host has seen that write end. */
+	/*
+	 * A program began a write while the key was being changed. Mark the key as unsettled
+	 * again, so that the next leader waits for that write.
+	 */
 	rf_pr_change_key(p, settled, unsettled);
 	rf_pr_read_state(p);
 	return false;

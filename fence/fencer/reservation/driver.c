@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Driver `reservation`: the fence stands at the array, as a persistent reservation
- * whose key carries the epoch (ringfence/reservation.h). It also stops what already
- * left a host, and a host whose clock stood still. The work is in acquire.c.
+ * Implements the driver `reservation`, which fences at the array with a persistent reservation
+ * whose key contains the epoch (ringfence/reservation.h). This fence also stops writes that
+ * have already left a host, and writes of a host that was paused. The takeover is in acquire.c.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -21,28 +21,30 @@
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
-#define ABORT_MS 30000u         /* the default timeout of a SCSI or NVMe command in Linux */
-#define FAST_CHECK_DIVISOR 10u  /* checks in the time of one, while something is to be done */
-#define STATE_MAX_AGE_CHECKS 5u /* a look is relied on for so many checks */
+/* ABORT_MS is Linux's default timeout for a SCSI or NVMe command. */
+#define ABORT_MS 30000u
+/* Checks run this many times faster while a path needs a key added or removed. */
+#define FAST_CHECK_DIVISOR 10u
+#define STATE_MAX_AGE_CHECKS 5u /* The cached keys are used for this many check intervals. */
 
 struct reservation {
 	struct rf_pr pr;
 	const char *device;
 	uint8_t area[RF_UUID_BYTES];
 	uint32_t volume, check_ms;
-	int timer_fd, uevent_fd, epoll_fd;         /* the last: the two before in one */
-	char unusable_reason[RF_FENCE_TEXT_BYTES]; /* why the device cannot carry a reservation
-						    */
+	/* `epoll_fd` combines `timer_fd` and `uevent_fd`. */
+	int timer_fd, uevent_fd, epoll_fd;
+	/* `unusable_reason` explains why the device cannot be reserved, or is "" if it can. */
+	char unusable_reason[RF_FENCE_TEXT_BYTES];
 };
-
-/* ---- parameters ---- */
 
 static int parse_reservation_params(struct reservation *r, char *const *params, char *err,
 				    size_t err_bytes)
 {
 	struct rf_param table[] = {
 		{.key = "device", .path = &r->device, .required = true},
-		{.key = "position"}, /* the key is the same on all devices */
+		/* The position is ignored, because all devices use the same key. */
+		{.key = "position"},
 		RF_PARAMS_VOLUME_ID(r->area, &r->volume, &r->pr.node),
 		{.key = "grace-ms", .number = &r->pr.grace_ms, .min = 1, .max = 3600000},
 		{.key = "abort-ms", .number = &r->pr.abort_ms, .min = 1, .max = 3600000},
@@ -53,8 +55,11 @@ static int parse_reservation_params(struct reservation *r, char *const *params, 
 	return rf_params_parse("reservation", table, r, params, err, err_bytes);
 }
 
-/* Soon, when a path lacks the key: a path that comes back is to
- * have it before anybody sends data there. Also when a stale key is to go. */
+/*
+ * Schedule the next check of the reservation. Use a short interval if a path is unregistered,
+ * because a returning path needs the key before multipath sends data to it. Also use it while a
+ * stale key awaits removal.
+ */
 static void arm_check_timer(struct reservation *r)
 {
 	bool soon = r->pr.has_stale_key || (r->pr.held_key && r->pr.unregistered_paths);
@@ -65,7 +70,10 @@ static void arm_check_timer(struct reservation *r)
 	timerfd_settime(r->timer_fd, 0, &t, NULL);
 }
 
-/* One descriptor for the timer and for disks that appear, if the latter can be had. */
+/*
+ * Combine the timer and the uevents for new disks in one epoll descriptor. Use only the timer
+ * if uevents are unavailable.
+ */
 static void subscribe_to_uevents(struct reservation *r)
 {
 	struct epoll_event in = {.events = EPOLLIN};
@@ -96,7 +104,8 @@ static int init_reservation(struct reservation *r, char *const *params, char *er
 		subscribe_to_uevents(r);
 		return 0;
 	}
-	snprintf(err, err_bytes, "driver reservation: out of memory or descriptors");
+	snprintf(err, err_bytes,
+		 "Failed to start the reservation driver: out of memory or file descriptors");
 	return -ENOMEM;
 }
 
@@ -125,8 +134,6 @@ static int pr_start(void **state, char *const *params, char *err, size_t err_byt
 	return 0;
 }
 
-/* ---- the first look, and one from time to time ---- */
-
 static void pr_begin(void *state)
 {
 	struct reservation *r = state;
@@ -135,9 +142,10 @@ static void pr_begin(void *state)
 	rf_pr_monitor(&r->pr, &a);
 	if (r->pr.is_unsupported)
 		snprintf(r->unusable_reason, sizeof(r->unusable_reason),
-			 "%.64s knows no persistent reservations", r->device);
-	else if (a.error == ENOTBLK || a.error == EINVAL) /* others may pass */
-		snprintf(r->unusable_reason, sizeof(r->unusable_reason), "%.100s", a.text);
+			 "%.64s does not support persistent reservations", r->device);
+	/* Only ENOTBLK and EINVAL are permanent. Other errors may clear. */
+	else if (a.error == ENOTBLK || a.error == EINVAL)
+		snprintf(r->unusable_reason, sizeof(r->unusable_reason), "%.128s", a.text);
 	arm_check_timer(r);
 }
 
@@ -148,8 +156,7 @@ static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 	if (!*r->unusable_reason)
 		return rf_can_reservation |
 		       (rf_pr_dev_lacks_iostats(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);
-	snprintf(text, bytes, "%.100s: use another device or fence for this volume",
-		 r->unusable_reason);
+	snprintf(text, bytes, "%.128s. Use another device or fence", r->unusable_reason);
 	return 0;
 }
 
@@ -178,7 +185,7 @@ static bool pr_read_event(void *state, struct rf_fence_reply *reply)
 
 	if (r->uevent_fd >= 0 && rf_pr_has_new_disk(r->uevent_fd)) {
 		rf_pr_dev_expect_new_path(r->pr.dev);
-		due |= r->pr.held_key != 0; /* a path that is new is to have the key at once */
+		due |= r->pr.held_key != 0; /* A leader must register a new path immediately. */
 	}
 	if (!due)
 		return false;
@@ -189,15 +196,14 @@ static bool pr_read_event(void *state, struct rf_fence_reply *reply)
 	return lost;
 }
 
-/* ---- verbs ---- */
-
-/* One line for each takeover: what it cost. */
+/* Take over the device, and log the duration and the result of the takeover. */
 static void acquire_and_log(struct reservation *r, uint64_t epoch, struct rf_pr_result *a)
 {
 	uint64_t held = r->pr.held_key, since = rf_fencer_now_ms();
 
 	rf_pr_acquire(&r->pr, epoch, a);
-	if (r->pr.held_key != held) /* not at each renewal, or it would never come */
+	/* Do not restart the timer for a renewal, or it would never expire. */
+	if (r->pr.held_key != held)
 		arm_check_timer(r);
 	if ((a->result != RF_FENCE_OK && !r->pr.is_nonblocking) || r->pr.held_key != held)
 		fprintf(stderr,
@@ -206,7 +212,10 @@ static void acquire_and_log(struct reservation *r, uint64_t epoch, struct rf_pr_
 			epoch, rf_fencer_now_ms() - since, a->text, r->device);
 }
 
-/* Where each LUN needs the grace, they would together outlast what a takeover may take. */
+/*
+ * Start the takeover without waiting for the grace period, so that the waits of several LUNs
+ * overlap. Consecutive waits could exceed the time limit of a takeover.
+ */
 static bool pr_prepare(void *state, const struct rf_fence_request *request)
 {
 	struct reservation *r = state;
@@ -231,9 +240,10 @@ static void report_reservation_status(struct reservation *r, struct rf_fence_rep
 	reply->error = is_fresh ? 0 : EIO;
 	reply->epoch = is_fresh ? epoch : 0;
 	if (!is_fresh)
-		rf_reply_set_text(reply, "no path has answered a reservation command recently");
+		rf_reply_set_text(reply, "No path has responded to a reservation command "
+					 "recently. Check the paths to the array");
 	else if (!p->state.is_reserved)
-		rf_reply_set_text(reply, "%u paths, nothing is reserved", p->path_count);
+		rf_reply_set_text(reply, "%u paths, the device is not reserved", p->path_count);
 	else
 		rf_reply_set_text(reply,
 				  "%u paths, reserved by node %u epoch %" PRIu64
@@ -241,7 +251,7 @@ static void report_reservation_status(struct reservation *r, struct rf_fence_rep
 				  p->path_count, rf_pr_key_node(p->state.holder),
 				  (uint64_t)rf_pr_key_epoch(p->state.holder), p->state.count,
 				  p->takeover_commands,
-				  p->lacks_abort ? ", no abort: grace instead" : "");
+				  p->lacks_abort ? ", PREEMPT AND ABORT is not supported" : "");
 }
 
 static void pr_serve(void *state, const struct rf_fence_request *request,
@@ -253,12 +263,15 @@ static void pr_serve(void *state, const struct rf_fence_request *request,
 
 	if (request->node != r->pr.node || request->volume != r->volume) {
 		reply->error = EINVAL;
-		rf_reply_set_text(reply, "request for node %u volume %u, started for %u, %u",
+		rf_reply_set_text(reply,
+				  "Internal error: the request is for node %u, volume %u, but "
+				  "this fencer serves node %u, volume %u",
 				  request->node, request->volume, r->pr.node, r->volume);
 		return;
 	}
 	switch (request->verb) {
-	case RF_FENCE_PREPARE: /* its keys name no area */
+	/* A migration needs no new key, because keys do not name the quorum area. */
+	case RF_FENCE_PREPARE:
 	case RF_FENCE_MOVE:
 		if (request->deadline_ns)
 			r->pr.grace_ms = (uint32_t)(request->deadline_ns / 1000000);
@@ -281,7 +294,7 @@ static void pr_serve(void *state, const struct rf_fence_request *request,
 	copy_result_to_reply(reply, &a);
 }
 
-/* The reservation stays: whoever leads next preempts it. */
+/* Free the driver. The reservation stays in place until the next leader preempts it. */
 static void pr_stop(void *state)
 {
 	struct reservation *r = state;
@@ -294,8 +307,6 @@ static void pr_stop(void *state)
 	}
 	free(r);
 }
-
-/* ---- ringfence doctor ---- */
 
 static void print_finding(enum rf_pr_finding finding, const char *text, const char *advice)
 {
@@ -372,14 +383,16 @@ static int start_reserved_devices(void **state, char *const *params, char *err,
 
 const struct rf_driver rf_driver_reservation = {
 	.name = "reservation",
-	.help = "  reservation          persistent reservation of a SCSI or NVMe device\n"
-		"    device=PATH        a LUN or multipath device; once for each\n"
-		"    area=HEX           area id, 32 digits\n"
-		"    volume=N node=N    numbers of the volume and of this node\n"
-		"    grace-ms=N         waited where the target lacks abort (default 2000)\n"
-		"    abort-ms=N         wait for an abort whose result is unknown (default "
+	.help = "  reservation          Fence with a SCSI or NVMe persistent reservation\n"
+		"    device=PATH        Reserve this LUN or multipath device (repeatable)\n"
+		"    area=HEX           Set the ID of the quorum area (32 hexadecimal digits)\n"
+		"    volume=N node=N    Set the volume number and the node ID\n"
+		"    grace-ms=N         Wait this long after an unconfirmed abort (default "
+		"2000)\n"
+		"    abort-ms=N         Assume that an abort can run this long (default "
 		"30000)\n"
-		"    check-ms=N         between two looks at the reservation (default 1000)\n",
+		"    check-ms=N         Check the reservation at this interval (default "
+		"1000)\n",
 	.can = rf_can_reservation,
 	.start = start_reserved_devices,
 	.begin = rf_multi_device_begin,

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writes and aborts that this host's kernel still has under way; see host_activity.h.
+ * Detects the writes and aborts that are still pending in this host's kernel.
  *
  * No single counter shows all writes. For a request-based device, `inflight` counts only the
  * requests that the driver has started (blk_mq_check_inflight() in block/blk-mq.c). It omits
  * those that dm-multipath requeues for lack of a path and those of a blocked SCSI device.
  * Recent kernels include them in the ninth field of `stat` (blk_account_io_start()). No kernel
  * counts the bios that a suspended dm device defers, or that NVMe multipath parks
- * (nvme_ns_head_submit_bio()). All of these queues also hold back reads, which is what
- * rf_pr_read_through() tests.
+ * (nvme_ns_head_submit_bio()). All of these queues also hold back reads, so
+ * rf_pr_read_through() can detect them.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -26,10 +26,8 @@
 #include "host_activity.h"
 
 #define DEPTH_MAX 8u
-#define BLOCK_BYTES 65536u /* a multiple of every logical block size */
+#define BLOCK_BYTES 65536u /* This size is a multiple of every logical block size. */
 #define ABORT_LOCK_BYTE 0x5246
-
-/* ---- request counters ---- */
 
 static void set_busy_reason(struct rf_pr_activity *a, const char *name, const char *state)
 {
@@ -53,7 +51,10 @@ static void read_request_counters(struct rf_pr_activity *a, const char *dir, con
 	snprintf(mq, sizeof(mq), "%s/mq", dir);
 	if (has_sysfs_value(dir, "queue/iostats", "0") && !access(mq, F_OK))
 		snprintf(a->no_iostats_device, sizeof(a->no_iostats_device), "%.31s", name);
-	/* A request that starts between the two reads is counted by the second. */
+	/*
+	 * Read `stat` before `inflight`, so that a request that starts between the two reads is
+	 * counted.
+	 */
 	if (!rf_sysfs_read_line(stat, sizeof(stat), "%s/stat", dir) ||
 	    !rf_sysfs_read_line(inflight, sizeof(inflight), "%s/inflight", dir) ||
 	    sscanf(stat, "%*s %*s %*s %*s %*s %*s %*s %*s %u", &requests) != 1 ||
@@ -67,7 +68,9 @@ static void read_request_counters(struct rf_pr_activity *a, const char *dir, con
 		set_busy_reason(a, name, "is suspended");
 }
 
-/* Native NVMe multipath has no `slaves`. The paths of nvme0n1 are the hidden disks nvme0cXn1.
+/*
+ * Read the counters of the paths of an NVMe namespace. Native NVMe multipath has no `slaves`
+ * directory. The paths of nvme0n1 are the hidden disks nvme0cXn1.
  */
 static void read_nvme_paths(struct rf_pr_activity *a, const char *sysfs, const char *name)
 {
@@ -91,7 +94,10 @@ static void read_nvme_paths(struct rf_pr_activity *a, const char *sysfs, const c
 		closedir(d);
 }
 
-/* Read the devices that the links in `dir`/`links` lead to, recursively. */
+/*
+ * Read the counters of all devices that are linked in the sysfs directory `dir`/`links`,
+ * recursively.
+ */
 static void follow_links(struct rf_pr_activity *a, const char *sysfs, const char *dir,
 			 const char *links, unsigned depth)
 {
@@ -126,14 +132,12 @@ void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 		return;
 	}
 	name = strrchr(dir, '/') + 1;
-	/* Top down, because a write moves in that direction. */
+	/* Read the device stack from the top down, because a write moves in that direction. */
 	follow_links(activity, sysfs, dir, "holders", 0);
 	read_request_counters(activity, dir, name);
 	read_nvme_paths(activity, sysfs, name);
 	follow_links(activity, sysfs, dir, "slaves", 0);
 }
-
-/* ---- queues ---- */
 
 bool rf_pr_read_through(const char *device)
 {
@@ -142,7 +146,8 @@ bool rf_pr_read_through(const char *device)
 	ssize_t n = fd < 0 ? -1 : pread(fd, block, 4096, 0);
 	bool was_submitted;
 
-	if (fd >= 0 && n < 0 && errno == EINVAL) /* The logical blocks are larger. */
+	/* EINVAL means that the logical blocks are larger than 4096 bytes. */
+	if (fd >= 0 && n < 0 && errno == EINVAL)
 		n = pread(fd, block, BLOCK_BYTES, 0);
 	was_submitted = fd >= 0 && (n >= 0 || (errno != EINVAL && errno != ENOMEM));
 	if (fd >= 0)
@@ -151,8 +156,10 @@ bool rf_pr_read_through(const char *device)
 	return was_submitted;
 }
 
-/* The flag also applies to partitions and to descriptors that are already open
- * (blkdev_write_iter() in block/fops.c). It does not stop writes from inside the kernel. */
+/*
+ * The read-only flag also applies to partitions and to descriptors that are already open
+ * (blkdev_write_iter() in block/fops.c). It does not stop writes from inside the kernel.
+ */
 int rf_pr_set_read_only(const char *device, bool is_read_only)
 {
 	int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC), flag = is_read_only, rc;
@@ -164,11 +171,11 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 	return rc;
 }
 
-/* ---- aborts ---- */
-
-/* A thread in SG_IO or in a reservation ioctl cannot be killed (blk_execute_rq()), and it keeps
- * the descriptors of its process open. The mark is a byte-range lock, because udev skips a
- * device that is locked with flock(). */
+/*
+ * Return the lock that marks a pending abort. A thread in SG_IO or in a reservation ioctl
+ * cannot be killed (blk_execute_rq()), so it keeps the descriptors and locks of its process.
+ * The mark is a byte-range lock, because udev skips a device that is locked with flock().
+ */
 static struct flock make_abort_lock(short type)
 {
 	return (struct flock){
@@ -179,7 +186,10 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 {
 	struct flock lock = make_abort_lock(is_pending ? F_RDLCK : F_UNLCK);
 
-	/* Without the mark, the next fencer still waits under rule PR_OTHER_ABORT. */
+	/*
+	 * If locking fails, the next fencer still waits for the abort under rule
+	 * PR_OTHER_ABORT.
+	 */
 	(void)fcntl(fd, F_OFD_SETLK, &lock);
 }
 

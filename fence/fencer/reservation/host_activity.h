@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writes and aborts that this host's kernel still has under way for a device. */
+/* Detects the writes and aborts that are still pending in this host's kernel for a device. */
 #ifndef RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
 #define RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
 
@@ -8,9 +8,15 @@
 #include <stdint.h>
 
 struct rf_pr_activity {
-	char busy_reason[64];       /* why a write may be under way; empty if none is */
-	char no_iostats_device[32]; /* a device whose I/O statistics are disabled; empty if none
-				     */
+	/*
+	 * `busy_reason` describes why a write may be pending, or is "" if the device is idle.
+	 */
+	char busy_reason[64];
+	/*
+	 * `no_iostats_device` names a device whose I/O statistics are disabled, or is "" if
+	 * there is none.
+	 */
+	char no_iostats_device[32];
 };
 
 /* Read the request counters of a device and of all devices stacked above and below it. A
@@ -28,14 +34,14 @@ int rf_pr_set_read_only(const char *device, bool is_read_only);
 /* Set or remove the mark that an abort is pending on the path device `fd`. The mark lasts until
  * the last thread of this process has exited, so it outlives a killed fencer. */
 void rf_pr_mark_abort(int fd, bool is_pending);
-/* Return true if the mark was set through another open file description. */
+/* Return true if another open file description has marked a pending abort on the device. */
 bool rf_pr_is_abort_marked(int fd);
 
-/* ---- queue_probe.c: test whether the queues move, with a read in a worker thread ---- */
+/* A queue probe tests whether a device processes requests, with a read in a worker thread. */
 
 struct rf_pr_queue_probe;
 
-/* Return NULL if there is no memory or no thread. */
+/* Create a queue probe for `device`. Return NULL if memory or a thread is unavailable. */
 struct rf_pr_queue_probe *rf_pr_queue_probe_create(const char *device);
 /* Return true if a new read completes within `limit_ms` and before `is_urgent` returns true. */
 bool rf_pr_queue_probe_run(struct rf_pr_queue_probe *probe, unsigned limit_ms,

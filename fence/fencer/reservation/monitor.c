@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeping a device that was taken (acquire.c): looks from time to time, paths that come
- * back, and the end of a leadership.
+ * Maintains the reservation after a takeover (acquire.c). This file checks the keys
+ * periodically, registers paths that return, and handles the end of a leadership.
  *
- * Only a takeover registers where this leadership was registered before. Anywhere else a
- * key that is gone was taken away, and to put it back would let this host write again.
+ * Only a takeover may register a path again whose key has disappeared. Such a key was
+ * preempted, and restoring it would let this host write again.
  */
 #include <errno.h>
 #include <inttypes.h>
 
 #include "commands.h"
-
-/* ---- verify, leave ---- */
 
 void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
@@ -29,14 +27,14 @@ void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	if (rf_pr_is_sole_registrant(p, own_key))
 		rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved");
 	else
-		rf_pr_set_result(a, RF_FENCE_FAILED, ENOENT, "not reserved for epoch %" PRIu64,
-				 epoch);
+		rf_pr_set_result(a, RF_FENCE_FAILED, ENOENT,
+				 "The device is not reserved for epoch %" PRIu64, epoch);
 }
 
 /*
- * There is no way to shut oneself out and keep everybody else out: the holder that
- * unregisters opens the device to all. So the key stays, and the next leader's
- * preempt is what ends the writes of this one; before it no other is granted.
+ * Keep the key registered when the leadership ends, because the holder cannot unregister
+ * without opening the device to all hosts. The next leader's preempt stops this host's writes,
+ * and no epoch is granted before that preempt.
  */
 void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
@@ -50,7 +48,8 @@ void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	if (!rf_pr_read_state(p)) {
 		if (p->is_unsupported && !held)
 			rf_pr_set_result(a, RF_FENCE_OK, 0,
-					 "nothing was granted: no reservations here");
+					 "No epoch was granted, because the device does not "
+					 "support persistent reservations");
 		else
 			rf_pr_report_not_acquired(p, a);
 		return;
@@ -60,16 +59,17 @@ void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 		rf_pr_unregister_stale(p);
 		return;
 	}
-	rf_pr_set_result(
-		a, RF_FENCE_OK, 0,
-		p->state.is_reserved && rf_pr_key_node(p->state.holder) == p->node
-			? "the reservation stays with this node until the next leader takes it"
-			: "this node does not hold the reservation");
+	rf_pr_set_result(a, RF_FENCE_OK, 0,
+			 p->state.is_reserved && rf_pr_key_node(p->state.holder) == p->node
+				 ? "The reservation stays with this node until the next leader "
+				   "preempts it"
+				 : "This node does not hold the reservation");
 }
 
-/* ---- from time to time ---- */
-
-/* The look says that another leadership, or none, is in force. */
+/*
+ * Return true if the last read shows that `own_key` has lost the reservation, or that a newer
+ * epoch is registered.
+ */
 static bool is_held_by_other(const struct rf_pr *p, uint64_t own_key)
 {
 	if (!p->state.is_reserved || !rf_pr_key_same(p->state.holder, own_key))
@@ -86,27 +86,28 @@ static bool report_lost_reservation(struct rf_pr *p, struct rf_pr_result *a)
 	uint64_t own_key = p->held_key;
 
 	if (!is_held_by_other(p, own_key))
-		rf_pr_set_result(
-			a, RF_FENCE_FAILED, ENOENT,
-			"reservation lost: a session of this host is new to the target, which "
-			"refuses its writes although its key 0x%016" PRIx64 " stands",
-			own_key);
+		rf_pr_set_result(a, RF_FENCE_FAILED, ENOENT,
+				 "The reservation is lost: the array rejects writes from a new "
+				 "session of this host, although key 0x%016" PRIx64
+				 " is still registered",
+				 own_key);
 	else if (rf_pr_may_proceed(p, own_key, a) || a->result != RF_FENCE_STALE)
 		rf_pr_set_result(
 			a, RF_FENCE_FAILED, ENOENT,
 			p->state.is_reserved
-				? "reservation lost: key 0x%016" PRIx64 " holds it"
-				: "reservation lost: the target forgot it (restart without "
-				  "APTPL?), key 0x%016" PRIx64 " is gone",
+				? "The reservation is lost: another key, 0x%016" PRIx64
+				  ", holds it"
+				: "The reservation is lost: the array dropped key 0x%016" PRIx64
+				  ". Check whether the array was restarted without APTPL",
 			p->state.is_reserved ? p->state.holder : own_key);
 	a->epoch = rf_pr_key_epoch(own_key);
 	rf_pr_unregister_stale(p);
 	for (unsigned i = 0; !p->has_stale_key && i < p->path_count; i++)
-		p->path[i].key = 0; /* the next takeover registers each path anew */
+		p->path[i].key = 0; /* The next takeover must register each path again. */
 	return true;
 }
 
-/* Paths that came (back). true: one that had nothing of this leadership has the key now. */
+/* Register the paths that are new or have returned. Return true if a path received the key. */
 static bool register_missing_paths(struct rf_pr *p, uint64_t own_key)
 {
 	bool filled = false;
@@ -127,10 +128,12 @@ static bool register_missing_paths(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * A session that came back under another identity is somebody else to the target: what
- * was registered through the old one is not its own, and its writes are refused although
- * the key stands. Reading does not show that; changing the key into itself does, which is
- * refused to who is not registered. One path a check, in turn.
+ * Return true if the array does not regard the session of one path as registered. Each call
+ * tests the next path.
+ *
+ * A session that reconnects with a new identity loses its registration, so its writes are
+ * rejected although the key is still listed. Reading the keys does not show this. A REGISTER
+ * that replaces the key with itself does, because it fails for an unregistered session.
  */
 static bool is_session_unregistered(struct rf_pr *p, uint64_t own_key)
 {
@@ -140,7 +143,10 @@ static bool is_session_unregistered(struct rf_pr *p, uint64_t own_key)
 	       rf_pr_send(p, i, RF_PR_REGISTER, own_key, own_key) == RF_PR_CONFLICT;
 }
 
-/* Or the next takeover here would first try to move them, a command in vain on each path. */
+/*
+ * Forget the keys that have been preempted. Otherwise the next takeover would waste a command
+ * on each path by trying to replace them.
+ */
 static void clear_preempted_keys(struct rf_pr *p)
 {
 	for (unsigned i = 0; i < p->path_count; i++)
@@ -157,7 +163,7 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	for (unsigned i = 0; i < p->path_count; i++)
 		rf_pr_collect_pending(p, i);
 	if (!rf_pr_read_state(p))
-		return false; /* a path that is cut proves nothing */
+		return false; /* A path failure does not prove that the reservation is lost. */
 	if (!own_key) {
 		if (p->has_stale_key)
 			rf_pr_unregister_stale(p);
@@ -172,12 +178,15 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	if (!(own_key & RF_PR_UNSETTLED) &&
 	    rf_pr_change_key(p, own_key | RF_PR_UNSETTLED, own_key) == RF_PR_CONFLICT)
 		return rf_pr_read_state(p) && report_lost_reservation(p, a);
-	/* This node may have been preempted since that look, and nobody else would see so
-	 * soon that it is registered again. */
+	/*
+	 * Read the keys again after registering a path. This node may have been preempted since
+	 * the last read, and no other node would notice its new registration as quickly.
+	 */
 	if (register_missing_paths(p, own_key) && rf_pr_read_state(p) &&
 	    is_held_by_other(p, own_key))
 		return report_lost_reservation(p, a);
-	rf_pr_preempt_older(p, own_key); /* a stale one that registered late must not stay */
+	/* Remove the key of a superseded node that registered late. */
+	rf_pr_preempt_older(p, own_key);
 	p->needs_grace = false;
 	return is_session_unregistered(p, own_key) && rf_pr_read_state(p) &&
 	       report_lost_reservation(p, a);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reservations of an NVMe namespace: linux/pr.h to reserve and preempt, commands of our own to
- * register and to read (the ioctls that read came with Linux 6.19). Each is one attempt:
- * nvme_init_request() sets REQ_FAILFAST_DRIVER, with which nvme_decide_disposition()
- * (drivers/nvme/host/core.c) repeats nothing.
+ * Sends reservation commands to an NVMe namespace. Reserve and preempt use linux/pr.h. Register
+ * and report are passthrough commands, because the ioctls that read reservations need Linux
+ * 6.19. The kernel attempts each command once: nvme_init_request() sets REQ_FAILFAST_DRIVER,
+ * which disables retries in nvme_decide_disposition() (drivers/nvme/host/core.c).
  *
- * None has a time-out of its own. A command that times out costs the whole controller its
- * connection, and everybody's data with it (nvme_tcp_timeout() of tcp.c, and its likes in
- * rdma.c and pci.c): that is for the time-out of data to decide, which holds without one.
+ * The commands use the normal I/O timeout. A shorter timeout would be harmful, because a
+ * timeout resets the connection of the whole controller and interrupts all of its I/O
+ * (nvme_tcp_timeout() in tcp.c, and the equivalents in rdma.c and pci.c).
  */
 #include <endian.h>
 #include <errno.h>
@@ -17,11 +17,15 @@
 #include <sys/ioctl.h>
 
 #include "device.h"
+#include "ringfence/error.h"
 
 #define OPCODE_RESV_REGISTER 0x0d
-enum { RREGA_REGISTER = 0, RREGA_UNREGISTER = 1, RREGA_REPLACE = 2 }; /* RREGA */
-#define CPTPL_PERSIST (3u << 30) /* CPTPL: through power loss */
-#define STATUS_DNR 0x4000        /* "do not retry": no enum pr_status has it */
+/* These are the values of the Reservation Register Action (RREGA) field. */
+enum { RREGA_REGISTER = 0, RREGA_UNREGISTER = 1, RREGA_REPLACE = 2 };
+/* This CPTPL value keeps the registration through a power loss. */
+#define CPTPL_PERSIST (3u << 30)
+/* The "do not retry" bit distinguishes an NVMe status from an enum pr_status. */
+#define STATUS_DNR 0x4000
 #define OPCODE_RESV_REPORT 0x0e
 #define REPORT_EXTENDED 1u
 #define OPCODE_IDENTIFY 0x06
@@ -31,17 +35,38 @@ enum { RREGA_REGISTER = 0, RREGA_UNREGISTER = 1, RREGA_REPLACE = 2 }; /* RREGA *
 #define STATUS_INVALID_OPCODE 0x01
 #define STATUS_HOST_ID_FORMAT 0x18
 
-/* ---- changing ---- */
+/* Log an NVMe command that returned the status `r`, or failed with `error` if r < 0. */
+static void log_nvme_error(struct rf_pr_dev_path *p, const char *command, int r, int error)
+{
+	char cause[RF_PR_ERROR_BYTES];
 
-static enum rf_pr_status run_pr_ioctl(const struct rf_pr_dev_path *p, unsigned long request,
+	if (r < 0)
+		snprintf(cause, sizeof(cause), "%s", rf_error_text(error));
+	else
+		rf_pr_describe_nvme_status(r, cause, sizeof(cause));
+	rf_pr_log_command_error(p, command, cause);
+}
+
+/* Decode the result of an ioctl, and log it if it is an unexpected error. */
+static enum rf_pr_status check_nvme_result(struct rf_pr_dev_path *p, const char *command, int r,
+					   int error)
+{
+	enum rf_pr_status s = rf_pr_decode_nvme_status(r, error);
+
+	if (s == RF_PR_FAILED || s == RF_PR_AMBIGUOUS)
+		log_nvme_error(p, command, r, error);
+	return s;
+}
+
+static enum rf_pr_status run_pr_ioctl(struct rf_pr_dev_path *p, unsigned long request,
 				      void *arg)
 {
 	int r = ioctl(p->fd, request, arg);
 
-	return rf_pr_decode_nvme_status(r, errno);
+	return check_nvme_result(p, "Reservation Acquire", r, errno);
 }
 
-static enum rf_pr_status send_nvme_register(const struct rf_pr_dev_path *p, uint64_t own,
+static enum rf_pr_status send_nvme_register(struct rf_pr_dev_path *p, uint64_t own,
 					    uint64_t other, uint32_t action)
 {
 	uint64_t data[2] = {htole64(own), htole64(other)};
@@ -55,13 +80,14 @@ static enum rf_pr_status send_nvme_register(const struct rf_pr_dev_path *p, uint
 	if (nsid <= 0)
 		return RF_PR_FAILED;
 	r = ioctl(p->fd, NVME_IOCTL_IO_CMD, &c);
-	return rf_pr_decode_nvme_status(r > 0 ? r | STATUS_DNR : r, errno);
+	return check_nvme_result(p, "Reservation Register", r > 0 ? r | STATUS_DNR : r, errno);
 }
 
 /*
- * linux/pr.h would always ask the target to keep the registration through a power loss, which
- * one that cannot refuses (NVMe base specification, Reservation Register: CPTPL). And it would
- * not unregister but replace the key by 0, and who is registered with 0 can write.
+ * Register, replace or unregister a key with a passthrough command. The ioctl of linux/pr.h
+ * always requests persistence through a power loss, which some controllers reject (NVMe base
+ * specification, Reservation Register: CPTPL). The ioctl also replaces the key with 0 instead
+ * of unregistering, and a host that is registered with key 0 can still write.
  */
 static enum rf_pr_status register_nvme_key(struct rf_pr_dev_path *p, uint64_t own,
 					   uint64_t other)
@@ -83,7 +109,10 @@ enum rf_pr_status rf_pr_nvme_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 				     uint64_t own, uint64_t other)
 {
 	struct pr_reservation res = {.key = own, .type = PR_WRITE_EXCLUSIVE_REG_ONLY};
-	/* old_key is the own one here, new_key the victim's: pr.rst reads otherwise */
+	/*
+	 * For a preempt, old_key is this host's key and new_key is the key to remove, although
+	 * the kernel's pr.rst suggests otherwise.
+	 */
 	struct pr_preempt pre = {
 		.old_key = own, .new_key = other, .type = PR_WRITE_EXCLUSIVE_REG_ONLY};
 
@@ -100,8 +129,6 @@ enum rf_pr_status rf_pr_nvme_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 	return RF_PR_FAILED;
 }
 
-/* ---- reading ---- */
-
 static int read_nvme_report(struct rf_pr_dev_path *p, int nsid)
 {
 	struct nvme_passthru_cmd c = {.opcode = OPCODE_RESV_REPORT,
@@ -117,8 +144,10 @@ static int read_nvme_report(struct rf_pr_dev_path *p, int nsid)
 	return r > 0 ? r & STATUS_CODE_MASK : r;
 }
 
-/* Over a fabric hosts have identifiers of 128 bits, and only the extended report is
- * given; where they have 64, only the other. */
+/*
+ * Try both formats of the reservation report. Hosts on a fabric have 128-bit identifiers and
+ * get only the extended report. Hosts with 64-bit identifiers get only the short report.
+ */
 enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
 					unsigned *commands)
 {
@@ -133,8 +162,12 @@ enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_s
 		++*commands;
 		r = read_nvme_report(p, nsid);
 	}
-	if (r)
-		return r == STATUS_INVALID_OPCODE ? RF_PR_UNSUPPORTED : RF_PR_FAILED;
+	if (r == STATUS_INVALID_OPCODE)
+		return RF_PR_UNSUPPORTED;
+	if (r) {
+		log_nvme_error(p, "Reservation Report", r > 0 ? r | STATUS_DNR : r, errno);
+		return RF_PR_FAILED;
+	}
 	return rf_pr_parse_nvme(p->data, sizeof(p->data), !p->has_short_host_id, state)
 		       ? RF_PR_FAILED
 		       : RF_PR_OK;

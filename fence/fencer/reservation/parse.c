@@ -1,20 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a target says of registrations: SPC PERSISTENT RESERVE IN and the NVMe
- * reservation report. The target is not trusted: every length is checked. */
+/*
+ * Parses the responses to PERSISTENT RESERVE IN and the NVMe reservation report, and decodes
+ * the status of a command. The array is not trusted, so every length is checked.
+ */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "daemon/lib/format/bytes.h"
 #include "reservation.h"
 
-#define FULL_BYTES 24u /* of a full status descriptor, without its transport id */
-#define NVME_BYTES 24u /* of the head, and of an entry */
+/* FULL_BYTES is the size of a full status descriptor without its transport ID. */
+#define FULL_BYTES 24u
+#define NVME_BYTES                                                                \
+	24u /* The header and each entry of the short NVMe report have this size. \
+	     */
 #define NVME_EXTENDED_BYTES 64u
-#define NVME_CODE 0x7ff /* without "more" and "do not retry" */
+/* This mask removes the "more" and "do not retry" bits from an NVMe status. */
+#define NVME_CODE 0x7ff
 #define NVME_CONFLICT 0x83
 #define NVME_BAD_OPCODE 0x01
 #define NVME_BAD_FIELD 0x02
-#define NVME_INTERRUPTED 0x21 /* SPDK gives up waiting for an abort with this status */
+#define NVME_INTERRUPTED                                                     \
+	0x21 /* SPDK returns this status when it stops waiting for an abort. \
+	      */
 #define NVME_PATH_ERRORS 3
 #define SAM_GOOD 0x00
 #define SAM_CHECK_CONDITION 0x02
@@ -32,7 +41,10 @@ static int append_key(struct rf_pr_state *state, uint64_t key)
 	return 0;
 }
 
-/* Bytes of the list behind the eight of the header; -EPROTO when cut off. */
+/*
+ * Store the length of the list that follows the 8-byte header. Return -EPROTO if the data is
+ * truncated.
+ */
 static int parse_list_length(const uint8_t *data, size_t bytes, size_t *list)
 {
 	if (bytes < 8)
@@ -102,7 +114,11 @@ int rf_pr_parse_holder(const uint8_t *data, size_t bytes, struct rf_pr_state *st
 			 : set_holder(state, rf_big_endian(data + 8, 8), data[8 + 13] & 0xf);
 }
 
-/* NVMe counts the types otherwise: 1 WE, 2 EA, 3 WE-RO, 4 EA-RO, 5 WE-AR, 6 EA-AR. */
+/*
+ * Convert an NVMe reservation type to the SCSI number. NVMe uses 1 WE, 2 EA, 3 WE-RO, 4 EA-RO,
+ * 5 WE-AR and 6 EA-AR (write exclusive or exclusive access, registrants only or all
+ * registrants).
+ */
 static unsigned nvme_to_scsi_type(uint8_t nvme)
 {
 	static const uint8_t scsi[] = {0, 1, 3, RF_PR_REGISTRANTS_ONLY, 6, 7, 8};
@@ -146,7 +162,10 @@ int rf_pr_parse_caps(const uint8_t *data, size_t bytes, struct rf_pr_caps *caps)
 	return 0;
 }
 
-/* RESCAP of Identify Namespace; all zero: no reservations. */
+/*
+ * Decode the RESCAP field of Identify Namespace. A value of 0 means that reservations are not
+ * supported.
+ */
 int rf_pr_parse_rescap(uint8_t rescap, struct rf_pr_caps *caps)
 {
 	*caps = (struct rf_pr_caps){.reports_types = true,
@@ -155,11 +174,9 @@ int rf_pr_parse_rescap(uint8_t rescap, struct rf_pr_caps *caps)
 	return rescap ? 0 : -EOPNOTSUPP;
 }
 
-/* ---- what became of a command ---- */
-
 /*
- * SAM-5 5.3 and SPC-4 4.5. A unit attention, a deferred error (of an earlier command) and a
- * target that is busy all say that this command was not carried out.
+ * Classify a CHECK CONDITION by its sense data (SAM-5 5.3, SPC-4 4.5). A unit attention or a
+ * deferred error of an earlier command means that this command was not executed.
  */
 static enum rf_pr_status decode_sense_data(const uint8_t *sense, size_t bytes)
 {
@@ -175,8 +192,11 @@ static enum rf_pr_status decode_sense_data(const uint8_t *sense, size_t bytes)
 		return RF_PR_OK;
 	if (key == SENSE_ATTENTION)
 		return RF_PR_ATTENTION;
-	/* no such command, field, or parameter; others may pass, or hide success: Linux's
-	 * target reports a registration that it cannot keep as "not ready" */
+	/*
+	 * Only an invalid operation code, CDB field or parameter means "not supported". Other
+	 * errors may be temporary or hide a success. For example, Linux's target returns NOT
+	 * READY for a registration that it made but cannot store persistently.
+	 */
 	return key == SENSE_ILLEGAL && (asc == 0x20 || asc == 0x24 || asc == 0x26)
 		       ? RF_PR_UNSUPPORTED
 		       : RF_PR_AMBIGUOUS;
@@ -185,7 +205,8 @@ static enum rf_pr_status decode_sense_data(const uint8_t *sense, size_t bytes)
 enum rf_pr_status rf_pr_decode_scsi_status(unsigned host, unsigned status, const uint8_t *sense,
 					   size_t bytes)
 {
-	if (status == RF_PR_SCSI_CONFLICT) /* some drivers add an error of their own */
+	/* Some drivers also set a host error for a reservation conflict. */
+	if (status == RF_PR_SCSI_CONFLICT)
 		return RF_PR_CONFLICT;
 	if (host)
 		return RF_PR_FAILED;
@@ -203,8 +224,8 @@ enum rf_pr_status rf_pr_decode_scsi_status(unsigned host, unsigned status, const
 }
 
 /*
- * Positive: a status, not an error number. Linux 6.1 gives the status of the controller as it
- * is, later ones enum pr_status, whose 2 is any error and not "bad field".
+ * A positive result is a status and not an errno. Linux 6.1 returns the raw NVMe status. Later
+ * kernels return an enum pr_status, in which 2 means any I/O error and not "invalid field".
  */
 enum rf_pr_status rf_pr_decode_nvme_status(int r, int error)
 {
@@ -223,4 +244,131 @@ enum rf_pr_status rf_pr_decode_nvme_status(int r, int error)
 	return code == NVME_BAD_OPCODE || (code == NVME_BAD_FIELD && r != code)
 		       ? RF_PR_UNSUPPORTED
 		       : RF_PR_AMBIGUOUS;
+}
+
+struct code_name {
+	unsigned code;
+	const char *name; /* A NULL name ends a table. */
+};
+
+static const char *find_code_name(const struct code_name *table, unsigned code)
+{
+	while (table->name && table->code != code)
+		table++;
+	return table->name ? table->name : "unknown";
+}
+
+/* The names are those of include/scsi/scsi_status.h in Linux. */
+static const struct code_name host_statuses[] = {
+	{0x01, "DID_NO_CONNECT"},
+	{0x02, "DID_BUS_BUSY"},
+	{0x03, "DID_TIME_OUT"},
+	{0x04, "DID_BAD_TARGET"},
+	{0x05, "DID_ABORT"},
+	{0x06, "DID_PARITY"},
+	{0x07, "DID_ERROR"},
+	{0x08, "DID_RESET"},
+	{0x0b, "DID_SOFT_ERROR"},
+	{0x0c, "DID_IMM_RETRY"},
+	{0x0d, "DID_REQUEUE"},
+	{0x0e, "DID_TRANSPORT_DISRUPTED"},
+	{0x0f, "DID_TRANSPORT_FAILFAST"},
+	{0x14, "DID_TRANSPORT_MARGINAL"},
+	{0},
+};
+
+static const struct code_name scsi_statuses[] = {
+	{SAM_CHECK_CONDITION, "CHECK CONDITION"},
+	{SAM_BUSY, "BUSY"},
+	{RF_PR_SCSI_CONFLICT, "RESERVATION CONFLICT"},
+	{SAM_TASK_SET_FULL, "TASK SET FULL"},
+	{0x30, "ACA ACTIVE"},
+	{0x40, "TASK ABORTED"},
+	{0},
+};
+
+static const struct code_name sense_keys[] = {
+	{0x0, "No Sense"},        {0x1, "Recovered Error"},
+	{0x2, "Not Ready"},       {0x3, "Medium Error"},
+	{0x4, "Hardware Error"},  {0x5, "Illegal Request"},
+	{0x6, "Unit Attention"},  {0x7, "Data Protect"},
+	{0xb, "Aborted Command"}, {0},
+};
+
+/* Each code is ASC << 8 | ASCQ. The table lists the codes that reservation commands meet. */
+static const struct code_name additional_senses[] = {
+	{0x0000, "no additional sense information"},
+	{0x0400, "logical unit not ready"},
+	{0x0401, "logical unit is becoming ready"},
+	{0x040a, "asymmetric access state transition"},
+	{0x040b, "target port in standby state"},
+	{0x040c, "target port in unavailable state"},
+	{0x0800, "logical unit communication failure"},
+	{0x1a00, "parameter list length error"},
+	{0x2002, "access denied"},
+	{0x2500, "logical unit not supported"},
+	{0x2700, "write protected"},
+	{0x4400, "internal target failure"},
+	{0x5502, "insufficient reservation resources"},
+	{0x5503, "insufficient resources"},
+	{0x5504, "insufficient registration resources"},
+	{0},
+};
+
+/* Each code is the NVMe status code type << 8 | the status code. */
+static const struct code_name nvme_statuses[] = {
+	{NVME_BAD_OPCODE, "Invalid Command Opcode"},
+	{NVME_BAD_FIELD, "Invalid Field in Command"},
+	{0x006, "Internal Error"},
+	{0x007, "Command Abort Requested"},
+	{0x00b, "Invalid Namespace or Format"},
+	{0x018, "Host Identifier Inconsistent Format"},
+	{NVME_INTERRUPTED, "Command Interrupted"},
+	{0x082, "Namespace Not Ready"},
+	{NVME_CONFLICT, "Reservation Conflict"},
+	{0x300, "Internal Path Error"},
+	{0x301, "Asymmetric Access Persistent Loss"},
+	{0x302, "Asymmetric Access Inaccessible"},
+	{0x303, "Asymmetric Access Transition"},
+	{0x370, "Host Pathing Error"},
+	{0x371, "Command Aborted By Host"},
+	{0},
+};
+
+void rf_pr_describe_scsi_status(unsigned host, unsigned status, const uint8_t *sense,
+				size_t sense_bytes, char *text, size_t bytes)
+{
+	uint8_t format = sense_bytes ? sense[0] & 0x7f : 0;
+	bool is_fixed = format < 0x72;
+	size_t asc = is_fixed ? 12 : 2;
+
+	if (host) {
+		snprintf(text, bytes, "path or transport error, host status 0x%02x (%s)", host,
+			 find_code_name(host_statuses, host));
+	} else if (status != SAM_CHECK_CONDITION || format < 0x70 || format > 0x73 ||
+		   sense_bytes < asc + 2) {
+		snprintf(text, bytes, "SCSI status 0x%02x (%s)", status,
+			 find_code_name(scsi_statuses, status));
+	} else {
+		unsigned key = sense[is_fixed ? 2 : 1] & 0xf;
+
+		snprintf(text, bytes, "sense key 0x%x (%s), ASC/ASCQ 0x%02x/0x%02x (%s)", key,
+			 find_code_name(sense_keys, key), sense[asc], sense[asc + 1],
+			 find_code_name(additional_senses,
+					(unsigned)rf_big_endian(sense + asc, 2)));
+	}
+}
+
+void rf_pr_describe_nvme_status(int r, char *text, size_t bytes)
+{
+	unsigned code = (unsigned)r & NVME_CODE;
+
+	/* The first two cases are values of the kernel's enum pr_status. */
+	if (r >= 0x10000)
+		snprintf(text, bytes, "path or transport error");
+	else if (r == NVME_BAD_FIELD)
+		snprintf(text, bytes, "%s", strerror(EIO));
+	else
+		snprintf(text, bytes, "NVMe status 0x%03x (%s)", code,
+			 find_code_name(nvme_statuses, code));
 }

@@ -65,11 +65,15 @@ static int collect_slave_paths(struct path_search *f, const char *slaves, const 
 	char dir[TEXT_BYTES];
 
 	if (snprintf(dir, sizeof(dir), "%s/%s", slaves, name) >= (int)sizeof(dir))
-		return report_path_error(f, -ENAMETOOLONG, "path too long", slaves);
+		return report_path_error(f, -ENAMETOOLONG, "The sysfs path is too long",
+					 slaves);
 	return collect_paths(f, dir, depth + 1);
 }
 
-/* dm: all below must be paths to one LU (multipath), or it must be one device. */
+/*
+ * Collect the paths below a dm device. The device must be a multipath map or have exactly one
+ * lower device.
+ */
 static int collect_dm_paths(struct path_search *f, const char *dir, unsigned depth)
 {
 	char slaves[TEXT_BYTES + 16], uuid[TEXT_BYTES] = "";
@@ -83,7 +87,7 @@ static int collect_dm_paths(struct path_search *f, const char *dir, unsigned dep
 	snprintf(slaves, sizeof(slaves), "%s/slaves", dir);
 	d = opendir(slaves);
 	if (!d)
-		return report_path_error(f, -errno, "cannot list the devices below", slaves);
+		return report_path_error(f, -errno, "Failed to list the lower devices", slaves);
 	while (!r && (e = readdir(d))) {
 		if (*e->d_name == '.')
 			continue;
@@ -92,16 +96,17 @@ static int collect_dm_paths(struct path_search *f, const char *dir, unsigned dep
 	}
 	closedir(d);
 	if (!r && n > 1 && strncmp(uuid, "mpath-", 6))
-		return report_path_error(
-			f, -EINVAL,
-			"lies on several devices and is no multipath device: a "
-			"reservation covers one LU; list them in device =",
-			dir);
+		return report_path_error(f, -EINVAL,
+					 "The device spans several LUNs, but a reservation "
+					 "covers one. List the LUNs in `device =`",
+					 dir);
 	return r;
 }
 
-/* Where the kernel says how a path is. A disk that lost its session keeps what is sent to
- * it for as long as the transport has patience, which may be minutes. */
+/*
+ * Return true if the kernel reports the path as not running. A disk that has lost its session
+ * blocks commands until the transport timeout expires, which can take minutes.
+ */
 static bool is_path_offline(const char *dir)
 {
 	char state[TEXT_BYTES];
@@ -117,20 +122,23 @@ static int add_leaf_path(struct path_search *f, const char *dir)
 	char *name;
 
 	if (f->count == (int)RF_PR_PATHS_MAX)
-		return report_path_error(f, -E2BIG, "too many paths", dir);
+		return report_path_error(f, -E2BIG, "The device has too many paths", dir);
 	memset(node, 0, sizeof(*node));
 	if (!read_sysfs_text(text, sizeof(text), dir, "dev") ||
 	    sscanf(text, "%u:%u", &node->major, &node->minor) != 2)
-		return report_path_error(f, -ENODEV, "no device number in sysfs", dir);
+		return report_path_error(f, -ENODEV,
+					 "Failed to read the device number from sysfs", dir);
 	if (read_sysfs_text(text, sizeof(text), dir, "diskseq"))
 		node->diskseq = strtoull(text, NULL, 10);
 	if (!read_sysfs_text(text, sizeof(text), dir, "uevent") ||
 	    !(name = strstr(text, "DEVNAME=")))
-		return report_path_error(f, -ENODEV, "no device name in sysfs", dir);
+		return report_path_error(f, -ENODEV,
+					 "Failed to read the device name from sysfs", dir);
 	name += 8;
 	name[strcspn(name, "\n")] = 0;
 	if (!*name || strlen(name) >= sizeof(node->name) || strstr(name, ".."))
-		return report_path_error(f, -ENODEV, "odd device name in sysfs", dir);
+		return report_path_error(f, -ENODEV, "The device name in sysfs is invalid",
+					 dir);
 	strcpy(node->name, name);
 	node->is_nvme = !strncmp(name, "nvme", 4);
 	node->is_offline = is_path_offline(dir);
@@ -142,12 +150,13 @@ static int add_leaf_path(struct path_search *f, const char *dir)
 static int collect_paths(struct path_search *f, const char *dir, unsigned depth)
 {
 	if (depth > DEPTH_MAX)
-		return report_path_error(f, -ELOOP, "device-mapper stacked too deep", dir);
+		return report_path_error(
+			f, -ELOOP, "Too many device-mapper devices are stacked on each other",
+			dir);
 	if (has_sysfs_file(dir, "partition"))
 		return report_path_error(
 			f, -EINVAL,
-			"is a partition: a reservation covers the whole device, name "
-			"that one",
+			"The device is a partition, but a reservation covers the whole LUN",
 			dir);
 	return has_sysfs_file(dir, "dm/uuid") ? collect_dm_paths(f, dir, depth)
 					      : add_leaf_path(f, dir);
@@ -165,13 +174,14 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 	snprintf(dir, sizeof(dir), "%s/dev/block/%u:%u", sysfs, major, minor);
 	r = collect_paths(&f, dir, 0);
 	if (!r && !f.count)
-		r = report_path_error(&f, -ENODEV, "no path is left below it", dir);
+		r = report_path_error(&f, -ENODEV, "The device has no paths", dir);
 	return r ? r : f.count;
 }
 
-/* ---- paths that nobody uses yet ---- */
-
-/* What the unit says of itself (VPD page 83): the same on each path. */
+/*
+ * Read the WWID of a disk (VPD page 0x83), which is identical on all paths to a LUN. Return
+ * false if the disk has none.
+ */
 static bool read_wwid(char *wwid, const char *sysfs, const char *disk)
 {
 	char dir[TEXT_BYTES];
@@ -210,14 +220,12 @@ int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PAT
 		    !read_wwid(other, sysfs, e->d_name) || strcmp(wwid, other))
 			continue;
 		snprintf(dir, sizeof(dir), "%s/block/%.64s", sysfs, e->d_name);
-		add_leaf_path(&f, dir); /* one more than there is room for is left out */
+		add_leaf_path(&f, dir); /* Paths beyond RF_PR_PATHS_MAX are ignored. */
 	}
 	if (d)
 		closedir(d);
 	return f.count;
 }
-
-/* ---- disks that appear ---- */
 
 bool rf_pr_is_new_disk_event(const char *event, size_t bytes)
 {
@@ -229,6 +237,6 @@ bool rf_pr_is_new_disk_event(const char *event, size_t bytes)
 
 bool rf_pr_has_new_disk(int fd)
 {
-	return rf_uevents_drain(fd, rf_pr_is_new_disk_event,
-				true); /* lost ones may be of any disk */
+	/* Treat lost uevents as a new disk, because their content is unknown. */
+	return rf_uevents_drain(fd, rf_pr_is_new_disk_event, true);
 }

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a device really does with reservations: asked for by `ringfence doctor`.
+ * Tests how a device handles persistent reservations, for `ringfence doctor`.
  *
- * What a target says of itself is one thing; several claim what they refuse, or refuse
- * what they have done. So test keys are registered, one a path, and the commands of a
- * takeover are sent with keys that nobody has: a target that compares keys answers with
- * a conflict, one that does not know the command says so. With two paths the
- * registration of the second is really preempted. Nothing is reserved, so nobody's
- * writes are refused meanwhile, and no other key is named in any command. Where somebody
- * else holds a reservation nothing is registered: it would let this host's writes pass.
+ * The reported capabilities are not reliable. Some arrays reject commands that they claim to
+ * support, and some return an error for a command that they executed. The probe therefore
+ * registers one test key on each path and sends the commands of a takeover with an unregistered
+ * key. An array that compares keys returns a reservation conflict. With two paths, the probe
+ * also preempts the test key of the second path.
+ *
+ * The probe reserves nothing and names no foreign key, so it blocks no writes. It registers
+ * nothing on a reserved device, because a registration would let this host write.
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -19,12 +20,14 @@
 
 #define ATTEMPTS 5u
 #define TEXT_BYTES 320
-#define UNUSED_KEY_BIT 0x800000000000ull /* this bit of a test key: nobody registers it */
+/* Inverting this bit of a test key gives a key that is never registered. */
+#define UNUSED_KEY_BIT 0x800000000000ull
 
 struct probe_run {
 	const struct rf_pr_probe *probe;
 	uint64_t id[RF_PR_PATHS_MAX];
-	enum rf_pr_status register_status[RF_PR_PATHS_MAX]; /* answer to the registration */
+	/* `register_status` holds the result of the REGISTER on each path. */
+	enum rf_pr_status register_status[RF_PR_PATHS_MAX];
 	unsigned path_count;
 	struct rf_pr_state state;
 };
@@ -45,19 +48,17 @@ __attribute__((format(printf, 4, 5))) static void report_probe_finding(
 static const char *describe_pr_status(enum rf_pr_status s)
 {
 	static const char *const descriptions[] = {
-		[RF_PR_OK] = "done",
+		[RF_PR_OK] = "success",
 		[RF_PR_CONFLICT] = "reservation conflict",
 		[RF_PR_ATTENTION] = "unit attention",
-		[RF_PR_UNSUPPORTED] = "command not known",
+		[RF_PR_UNSUPPORTED] = "command not supported",
 		[RF_PR_AMBIGUOUS] = "check condition",
-		[RF_PR_FAILED] = "no answer",
-		[RF_PR_PENDING] = "no answer yet",
+		[RF_PR_FAILED] = "path or transport error",
+		[RF_PR_PENDING] = "timed out",
 	};
 
 	return descriptions[s];
 }
-
-/* ---- commands, with the patience of the driver ---- */
 
 static enum rf_pr_status run_probe_command(const struct probe_run *r, unsigned path,
 					   enum rf_pr_verb verb, uint64_t own, uint64_t other)
@@ -96,8 +97,6 @@ static bool is_key_listed(const struct probe_run *r, uint64_t key)
 	return false;
 }
 
-/* ---- without touching anything ---- */
-
 static void report_capabilities(const struct probe_run *r)
 {
 	struct rf_pr_caps caps = {0};
@@ -106,21 +105,24 @@ static void report_capabilities(const struct probe_run *r)
 	for (unsigned i = 0; i < ATTEMPTS && s == RF_PR_ATTENTION; i++)
 		s = r->probe->ops->read_caps(r->probe->dev, r->id[0], &caps);
 	if (s != RF_PR_OK)
-		report_probe_finding(r, RF_PR_FINDING_WARN, "what follows is what it does",
-				     "does not report what it can do (%s)",
+		report_probe_finding(r, RF_PR_FINDING_WARN,
+				     "Use the results of the following tests instead",
+				     "Failed to read the reservation capabilities (%s)",
 				     describe_pr_status(s));
 	else if (caps.reports_types && !caps.has_required_type)
-		report_probe_finding(r, RF_PR_FINDING_FAIL, "another fence",
-				     "has no 'write exclusive, registrants only' reservation");
+		report_probe_finding(r, RF_PR_FINDING_FAIL, "Use another fence",
+				     "The device does not support the reservation type 'write "
+				     "exclusive, registrants only'");
 	else
 		report_probe_finding(
 			r, caps.aptpl ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN,
-			caps.aptpl ? NULL
-				   : "after a power loss of the storage nobody is fenced until "
-				     "the leader registers again",
-			"says: write exclusive, registrants only%s; keys %s a power loss "
-			"(APTPL)",
-			caps.reports_types ? "" : " (types not reported)",
+			caps.aptpl
+				? NULL
+				: "Enable APTPL on the array if possible. Without it, no host "
+				  "is fenced after a power loss until a leader registers again",
+			"The device %s. Keys %s a power loss (APTPL)",
+			caps.reports_types ? "supports 'write exclusive, registrants only'"
+					   : "does not report its reservation types",
 			caps.aptpl ? "can survive" : "do not survive");
 }
 
@@ -134,19 +136,18 @@ static void report_keys(const struct probe_run *r)
 	for (unsigned i = 0; i < shown; i++)
 		at += (size_t)snprintf(keys + at, sizeof(keys) - at, " %016" PRIx64, l->key[i]);
 	if (l->is_reserved)
-		report_probe_finding(r, RF_PR_FINDING_PASS, NULL,
-				     "%u paths; reserved, type %u, by key %016" PRIx64
-				     "; generation %u, %u keys:%s",
-				     r->path_count, l->type, l->holder, l->generation, l->count,
-				     keys);
+		report_probe_finding(
+			r, RF_PR_FINDING_PASS, NULL,
+			"The device has %u paths and is reserved with type %u by key "
+			"%016" PRIx64 ". PR generation %u, %u registered keys:%s",
+			r->path_count, l->type, l->holder, l->generation, l->count, keys);
 	else
 		report_probe_finding(r, RF_PR_FINDING_PASS, NULL,
-				     "%u paths; not reserved; generation %u, %u keys%s%s",
+				     "The device has %u paths and is not reserved. PR "
+				     "generation %u, %u registered keys%s%s",
 				     r->path_count, l->generation, l->count,
 				     l->count ? ":" : "", keys);
 }
-
-/* ---- registering ---- */
 
 static unsigned register_test_keys(struct probe_run *r)
 {
@@ -162,7 +163,10 @@ static unsigned register_test_keys(struct probe_run *r)
 	return registered;
 }
 
-/* What the target says that it did, against what stands there. */
+/*
+ * Compare the status of each REGISTER with the keys that the array lists afterwards, and report
+ * the result.
+ */
 static void report_registration(const struct probe_run *r, unsigned registered, uint32_t before)
 {
 	unsigned false_successes = 0, false_failures = 0;
@@ -174,35 +178,34 @@ static void report_registration(const struct probe_run *r, unsigned registered, 
 		false_failures += r->register_status[i] != RF_PR_OK && is_listed;
 	}
 	if (false_successes)
-		report_probe_finding(
-			r, RF_PR_FINDING_FAIL, "another fence",
-			"says that it registered a key on %u of %u paths which does not stand "
-			"there",
-			false_successes, r->path_count);
+		report_probe_finding(r, RF_PR_FINDING_FAIL, "Use another fence",
+				     "REGISTER reported success on %u of %u paths, but the key "
+				     "is not registered",
+				     false_successes, r->path_count);
 	else if (!registered)
 		report_probe_finding(
 			r, RF_PR_FINDING_FAIL,
-			"see the kernel's log, and what the storage allows this host",
-			"no path of %u accepts a registration (%s)", r->path_count,
+			"Check the kernel log, and the access rights of this host on the array",
+			"REGISTER failed on all %u paths (%s)", r->path_count,
 			describe_pr_status(r->register_status[0]));
 	else if (false_failures)
-		report_probe_finding(
-			r, RF_PR_FINDING_WARN,
-			"Linux targets: make the directory /var/target/pr on the storage",
-			"registers, but reports it as an error (%s)",
-			describe_pr_status(r->register_status[0]));
+		report_probe_finding(r, RF_PR_FINDING_WARN,
+				     "If the array is a Linux target, create the directory "
+				     "/var/target/pr on it",
+				     "REGISTER registers the key but reports an error (%s)",
+				     describe_pr_status(r->register_status[0]));
 	else
 		report_probe_finding(
 			r,
 			registered == r->path_count ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN,
-			registered == r->path_count ? NULL : "repair the paths, and look again",
-			"registers on %u of %u paths; generation %s", registered, r->path_count,
-			r->state.generation != before
-				? "counts"
-				: "does not count (nothing relies on it)");
+			registered == r->path_count
+				? NULL
+				: "Repair the failed paths and run `ringfence doctor` again",
+			"REGISTER succeeded on %u of %u paths. The PR generation %s",
+			registered, r->path_count,
+			r->state.generation != before ? "was incremented"
+						      : "was not incremented");
 }
-
-/* ---- keys that nobody has ---- */
 
 static uint64_t get_unused_key(const struct probe_run *r)
 {
@@ -218,25 +221,26 @@ static void probe_key_conflict(const struct probe_run *r, unsigned path)
 		run_probe_command(r, path, RF_PR_PREEMPT, own, get_unused_key(r));
 
 	if (reg == RF_PR_OK)
-		report_probe_finding(r, RF_PR_FINDING_FAIL, "another fence",
-				     "replaces a key without comparing it: a late command "
-				     "would not be refused");
+		report_probe_finding(r, RF_PR_FINDING_FAIL, "Use another fence",
+				     "The array replaces a key without checking the old key, "
+				     "so it would accept a late command from a stale node");
 	else if (pre == RF_PR_OK)
 		report_probe_finding(
 			r, RF_PR_FINDING_WARN, NULL,
-			"reports a preempt of a key that nobody has as done (keys are read "
-			"anyway)");
+			"The array reports success for a PREEMPT of an unregistered key. This "
+			"is harmless, because ringfence reads the keys afterwards");
 	else if (reg == RF_PR_CONFLICT && pre == RF_PR_CONFLICT)
-		report_probe_finding(r, RF_PR_FINDING_PASS, NULL,
-				     "compares keys: a wrong one is refused with a conflict");
+		report_probe_finding(
+			r, RF_PR_FINDING_PASS, NULL,
+			"The array rejects a wrong key with a reservation conflict");
 	else
 		report_probe_finding(r, RF_PR_FINDING_WARN, NULL,
-				     "refuses a wrong key, but not with a conflict (register: "
-				     "%s, preempt: %s)",
+				     "The array rejects a wrong key, but not with a "
+				     "reservation conflict (REGISTER: %s, PREEMPT: %s)",
 				     describe_pr_status(reg), describe_pr_status(pre));
 }
 
-/* true: it knows PREEMPT AND ABORT. */
+/* Test and report whether the array supports PREEMPT AND ABORT. Return true if it does. */
 static bool probe_abort_support(const struct probe_run *r, unsigned path)
 {
 	uint64_t own = get_test_key(r, path);
@@ -247,20 +251,20 @@ static bool probe_abort_support(const struct probe_run *r, unsigned path)
 
 	if (s == RF_PR_UNSUPPORTED || (s == RF_PR_AMBIGUOUS && plain == RF_PR_CONFLICT))
 		report_probe_finding(r, RF_PR_FINDING_WARN,
-				     "a takeover waits for the grace of the area; set it to "
-				     "what a write may "
-				     "take at most",
-				     "lacks PREEMPT AND ABORT (%s)", describe_pr_status(s));
-	else if (s == RF_PR_CONFLICT)
-		report_probe_finding(r, RF_PR_FINDING_PASS, NULL, "knows PREEMPT AND ABORT");
-	else
-		report_probe_finding(r, RF_PR_FINDING_SKIP, NULL,
-				     "whether it knows PREEMPT AND ABORT cannot be told (%s)",
+				     "Each takeover waits for the grace period. Set the grace "
+				     "period to the longest time that a write can take",
+				     "The array does not support PREEMPT AND ABORT (%s)",
 				     describe_pr_status(s));
+	else if (s == RF_PR_CONFLICT)
+		report_probe_finding(r, RF_PR_FINDING_PASS, NULL,
+				     "The array supports PREEMPT AND ABORT");
+	else
+		report_probe_finding(
+			r, RF_PR_FINDING_SKIP, NULL,
+			"Cannot determine whether the array supports PREEMPT AND ABORT (%s)",
+			describe_pr_status(s));
 	return s == RF_PR_CONFLICT;
 }
-
-/* ---- the registration of one path, preempted from another ---- */
 
 static void probe_preemption(struct probe_run *r, unsigned path, unsigned victim, bool abort)
 {
@@ -277,18 +281,19 @@ static void probe_preemption(struct probe_run *r, unsigned path, unsigned victim
 	if (is_key_listed(r, get_test_key(r, victim)) ||
 	    !is_key_listed(r, get_test_key(r, path)))
 		report_probe_finding(
-			r, RF_PR_FINDING_FAIL, "another fence",
-			"a registration of one path, preempted from another (%s), %s",
+			r, RF_PR_FINDING_FAIL, "Use another fence",
+			"Failed to preempt the test key of one path from another path (%s): %s",
 			describe_pr_status(s),
-			is_key_listed(r, get_test_key(r, victim)) ? "still stands there"
-								  : "took the own one with it");
+			is_key_listed(r, get_test_key(r, victim))
+				? "the preempted key is still registered"
+				: "the preempting key was removed too");
 	else
 		report_probe_finding(
 			r, s == RF_PR_OK ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN, NULL,
-			"a second registration of this host was preempted%s (%s); its path %s",
-			abort ? " and aborted" : "", describe_pr_status(s),
-			ua == RF_PR_ATTENTION ? "hears it by a unit attention"
-					      : "hears no unit attention");
+			"PREEMPT%s removed the test key of a second path (%s). That path %s",
+			abort ? " AND ABORT" : "", describe_pr_status(s),
+			ua == RF_PR_ATTENTION ? "received a unit attention"
+					      : "received no unit attention");
 }
 
 static void probe_second_path(struct probe_run *r, unsigned path, bool abort)
@@ -300,27 +305,26 @@ static void probe_second_path(struct probe_run *r, unsigned path, bool abort)
 		}
 	report_probe_finding(
 		r, RF_PR_FINDING_SKIP, NULL,
-		"with one path a preempt that takes effect, and its unit attention, cannot be "
-		"tried");
+		"Preempting a registered key was not tested, because the test needs two paths");
 }
-
-/* ---- the whole ---- */
 
 static void unregister_test_keys(struct probe_run *r)
 {
 	for (unsigned i = 0; i < r->path_count; i++)
 		run_probe_command(r, i, RF_PR_REGISTER, get_test_key(r, i), 0);
 	if (read_probe_state(r) != RF_PR_OK) {
-		report_probe_finding(r, RF_PR_FINDING_FAIL,
-				     "look again: keys that begin with 4452 are the doctor's",
-				     "cannot tell whether the test keys are gone");
+		report_probe_finding(
+			r, RF_PR_FINDING_FAIL,
+			"Run `sg_persist --in -k DEVICE`. The test keys start with 0x4452",
+			"Failed to verify that the test keys were unregistered");
 		return;
 	}
 	for (unsigned i = 0; i < r->path_count; i++)
 		if (is_key_listed(r, get_test_key(r, i)))
 			report_probe_finding(r, RF_PR_FINDING_FAIL,
-					     "unregister it: sg_persist --out --register",
-					     "the test key %016" PRIx64 " cannot be taken back",
+					     "Run `sg_persist --out --register --param-rk=KEY "
+					     "DEVICE` on the path that registered the key",
+					     "Failed to unregister the test key %016" PRIx64,
 					     get_test_key(r, i));
 }
 
@@ -350,15 +354,18 @@ void rf_pr_probe_device(const struct rf_pr_probe *t)
 	enum rf_pr_status s;
 
 	if (n <= 0) {
-		report_probe_finding(&r, RF_PR_FINDING_FAIL, "another device, or another fence",
-				     "%s", err);
+		report_probe_finding(&r, RF_PR_FINDING_FAIL,
+				     "Use another device or another fence", "%s", err);
 		return;
 	}
 	r.path_count = (unsigned)n;
 	s = read_probe_state(&r);
 	if (s != RF_PR_OK) {
-		report_probe_finding(&r, RF_PR_FINDING_FAIL, "another fence",
-				     "no persistent reservations: %s", describe_pr_status(s));
+		report_probe_finding(
+			&r, RF_PR_FINDING_FAIL,
+			"Check the paths of the device, or use another fence",
+			"Persistent reservations are unavailable: failed to read the keys (%s)",
+			describe_pr_status(s));
 		return;
 	}
 	report_capabilities(&r);
@@ -366,15 +373,14 @@ void rf_pr_probe_device(const struct rf_pr_probe *t)
 	if (t->report_holder)
 		t->report_holder(r.state.is_reserved ? r.state.holder : 0);
 	if (t->may_register && r.state.is_reserved)
-		report_probe_finding(&r, RF_PR_FINDING_SKIP, NULL,
-				     "reserved: what it really does is not tried, since a key "
-				     "would let this "
-				     "host write meanwhile");
+		report_probe_finding(
+			&r, RF_PR_FINDING_SKIP, NULL,
+			"The reservation commands were not tested, because the device is "
+			"reserved and a test key would let this host write");
 	else if (t->may_register && (!r.state.count || t->may_be_in_use))
 		run_active_probes(&r);
 	else if (t->may_register)
-		report_probe_finding(
-			&r, RF_PR_FINDING_SKIP, NULL,
-			"in use: what it really does is not tried (--in-use tries it all the "
-			"same)");
+		report_probe_finding(&r, RF_PR_FINDING_SKIP, NULL,
+				     "The reservation commands were not tested, because other "
+				     "keys are registered. Use --in-use to test them anyway");
 }

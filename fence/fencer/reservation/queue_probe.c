@@ -7,7 +7,7 @@
 #include "fence/fencer/worker.h"
 #include "host_activity.h"
 
-#define URGENT_MS 50u /* between two checks for a more urgent request */
+#define URGENT_MS 50u /* A waiting probe checks for a more urgent request at this interval. */
 
 struct rf_pr_queue_probe {
 	struct rf_worker *worker;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Persistent reservations: taking a device over (acquire.c) and keeping it (monitor.c),
- * what is below (device.c, or a simulated target in the tests), and reading what a target
- * reports (parse.c).
+ * Declares the reservation driver's internal interface: the takeover (acquire.c), the monitor
+ * (monitor.c), the device operations (device.c, or a simulated array in tests) and the parsers
+ * for the array's responses (parse.c).
  */
 #ifndef RF_FENCE_FENCER_RESERVATION_RESERVATION_H
 #define RF_FENCE_FENCER_RESERVATION_RESERVATION_H
@@ -17,64 +17,91 @@
 #define RF_PR_PATHS_MAX 32u
 #define RF_PR_KEYS_MAX 256u
 #define RF_PR_SCSI_CONFLICT 0x18
-#define RF_PR_REGISTRANTS_ONLY 5u /* SCSI: write exclusive, registrants only */
+#define RF_PR_REGISTRANTS_ONLY \
+	5u /* SPC numbers the type "write exclusive, registrants only" as 5. */
+#define RF_PR_ERROR_BYTES 128u
 
 enum rf_pr_verb {
-	RF_PR_REGISTER,      /* own: what stands there, 0 = nothing; other: the new key */
-	RF_PR_RESERVE,       /* own */
-	RF_PR_PREEMPT,       /* own: registered by us; other: the victim */
-	RF_PR_PREEMPT_ABORT, /* the same, and the victim's commands are aborted */
+	/* Replace the key `own` (0 = unregistered) with the key `other`. */
+	RF_PR_REGISTER,
+	RF_PR_RESERVE, /* Reserve the device with the key `own`. */
+	/* Remove the key `other`, using this host's registered key `own`. */
+	RF_PR_PREEMPT,
+	RF_PR_PREEMPT_ABORT, /* Preempt the key `other` and abort the commands of its host. */
 };
 
 enum rf_pr_status {
 	RF_PR_OK,
-	RF_PR_CONFLICT,    /* refused: keys are not as the command says */
-	RF_PR_ATTENTION,   /* unit attention and the like: not done, send it again */
-	RF_PR_UNSUPPORTED, /* not done: the device has no such command */
-	RF_PR_AMBIGUOUS,   /* another error: may have happened */
-	RF_PR_FAILED,      /* path trouble: may have happened, or happen yet */
-	RF_PR_PENDING,     /* no answer yet, and no more patience: the same again hears it */
+	RF_PR_CONFLICT, /* The array rejected the command with a reservation conflict. */
+	/* The command was not executed (unit attention or busy) and can be sent again. */
+	RF_PR_ATTENTION,
+	RF_PR_UNSUPPORTED, /* The device does not support the command. */
+	/* The array returned another error, and may have executed the command. */
+	RF_PR_AMBIGUOUS,
+	/* The path failed. The array may have executed the command, or may still do so. */
+	RF_PR_FAILED,
+	/* The wait timed out. Calling again with the same arguments collects the result. */
+	RF_PR_PENDING,
 };
 
-/* What the target says. Registrations, so a key of two paths stands here twice. */
+/*
+ * Holds the registrations and the reservation that the array reported. A key that is registered
+ * on two paths can appear twice.
+ */
 struct rf_pr_state {
 	unsigned count;
 	uint64_t key[RF_PR_KEYS_MAX];
-	bool is_per_path; /* one entry a path; else one a key */
+	/* The list has one entry for each path if true, or for each key if false. */
+	bool is_per_path;
 	uint32_t generation;
 	bool is_reserved;
 	uint64_t holder;
-	unsigned type; /* SCSI numbering */
+	unsigned type; /* The reservation type uses the SCSI numbering. */
 };
 
-/* What the target says that it can do. */
+/* Holds the reservation capabilities that the array reports. */
 struct rf_pr_caps {
-	bool reports_types;     /* it says which types it has, */
-	bool has_required_type; /* and the one that we need is among them */
-	bool aptpl;             /* registrations can outlive a power loss */
+	bool reports_types;     /* The array reports which reservation types it supports. */
+	bool has_required_type; /* The array supports "write exclusive, registrants only" as 5.
+				 */
+	bool aptpl;             /* Registrations can persist through a power loss. */
 };
 
 struct rf_pr_ops {
-	/* Paths that exist now, by an id that no other path will have: count or -errno
-	 * and a line. */
+	/*
+	 * Store a unique ID for each current path of the device. Return the number of paths, or
+	 * -errno with a message in `err`.
+	 */
 	int (*list_paths)(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, size_t err_bytes);
 	enum rf_pr_status (*run_command)(void *dev, uint64_t path, enum rf_pr_verb verb,
 					 uint64_t own, uint64_t other);
-	/* Only sent, if the path is free: the same as a command hears its answer. */
+	/*
+	 * Start a command without waiting, if the path is idle. run_command() with the same
+	 * arguments collects the result.
+	 */
 	void (*submit_command)(void *dev, uint64_t path, enum rf_pr_verb verb, uint64_t own,
 			       uint64_t other);
-	/* *commands grows by how many were sent. */
+	/*
+	 * Read the keys and the reservation, and add the number of commands sent to
+	 * `*commands`.
+	 */
 	enum rf_pr_status (*read_state)(void *dev, uint64_t path, struct rf_pr_state *state,
 					unsigned *commands);
 	enum rf_pr_status (*read_caps)(void *dev, uint64_t path, struct rf_pr_caps *caps);
 	uint64_t (*now_ms)(void *dev);
 	void (*sleep_ms)(void *dev, unsigned ms);
-	/* Something more urgent waits: give up what may be given up. */
+	/*
+	 * Return true if a more urgent request is waiting, so that the caller should stop
+	 * waiting.
+	 */
 	bool (*has_urgent_request)(void *dev);
 	/* Return true if a request that is submitted now passes all queues of this host, so
 	 * that the queues hold back no earlier write either. May wait for seconds. */
 	bool (*probe_queues)(void *dev);
-	/* Return true if the kernel counts no write on the device. Otherwise fill in `why`. */
+	/*
+	 * Return true if the kernel counts no write on the device. Otherwise store the reason
+	 * in `why`.
+	 */
 	bool (*is_idle)(void *dev, char *why, size_t why_bytes);
 	/* Make the writes of programs to the device fail on this host, or allow them again. */
 	void (*set_read_only)(void *dev, bool is_read_only);
@@ -84,8 +111,9 @@ struct rf_pr_ops {
 
 struct rf_pr_path {
 	uint64_t id;
-	uint64_t key;    /* registered there by us; 0 = nothing that we know of */
-	bool is_pending; /* the following registration or abort has no response yet */
+	/* `key` is the key that this fencer registered on the path, or 0 if none is known. */
+	uint64_t key;
+	bool is_pending; /* The command in `verb`, `from` and `to` has no response yet. */
 	enum rf_pr_verb verb;
 	uint64_t from, to;
 };
@@ -95,54 +123,84 @@ struct rf_pr {
 	void *dev;
 	uint32_t node;
 	uint8_t tag;
-	uint32_t grace_ms; /* within which a write that left a host lands or dies (A4) */
-	uint32_t abort_ms; /* assumed limit for an abort whose response cannot be awaited */
-	uint32_t state_max_age_ms; /* an older look is not relied on */
+	/* A write that has left a host completes or fails within this time (assumption A4). */
+	uint32_t grace_ms;
+	/* An abort whose response cannot be observed is assumed to end within this time. */
+	uint32_t abort_ms;
+	/* Cached keys that are older than this must be read again. */
+	uint32_t state_max_age_ms;
 
 	struct rf_pr_path path[RF_PR_PATHS_MAX];
 	unsigned path_count;
 	struct rf_pr_state state;
 	uint64_t state_read_ms;
 	bool is_state_valid;
-	uint64_t held_key; /* our key, verified as the only one; 0 = not leading here */
-	unsigned unregistered_paths; /* paths that did not take it at the last look */
-	uint64_t takeover_key;       /* the key of the last takeover, of which is remembered: */
-	bool needs_grace; /* somebody may not be aborted: the grace from the next look on */
-	const char *grace_reason; /* the last doubt */
-	uint64_t grace_end_ms;    /* when the grace is over */
-	bool is_nonblocking; /* a takeover returns where it would wait it; the next one goes on
-			      */
-	bool is_in_grace;    /* it is being waited, with the target's generation */
+	/*
+	 * `held_key` is the verified key of the current leadership, or 0 if this node does not
+	 * lead.
+	 */
+	uint64_t held_key;
+	/* `unregistered_paths` counts the paths that failed to register at the last check. */
+	unsigned unregistered_paths;
+	/*
+	 * `takeover_key` is the key of the last takeover, which the grace period fields
+	 * describe.
+	 */
+	uint64_t takeover_key;
+	/* An old write may not have been aborted, so the next read starts the grace period. */
+	bool needs_grace;
+	/* `grace_reason` is the latest reason for the grace period, for the log. */
+	const char *grace_reason;
+	uint64_t grace_end_ms; /* The grace period ends at this time. */
+	/* A takeover returns instead of waiting, and the next call continues it. */
+	bool is_nonblocking;
+	/* The takeover is waiting for the grace period, which began at `grace_generation`. */
+	bool is_in_grace;
 	uint32_t grace_generation;
-	bool lacks_abort;    /* the target refused it in the last takeover */
-	bool has_stale_key;  /* a stale key of ours stands until the newer leader is granted */
-	bool is_unsupported; /* the device does not know reservations at all */
-	bool registration_refused;   /* no path accepted the registration */
-	unsigned commands;           /* sent since the last take began, */
-	unsigned takeover_commands;  /* and by the last that succeeded */
-	unsigned next_session_check; /* whose session is tried at the next look */
-	unsigned preferred_path;     /* the path that answered the last look is asked first */
+	bool lacks_abort; /* The array rejected PREEMPT AND ABORT in the last takeover. */
+	/*
+	 * A stale key of this node stays registered until the new leader has finished its
+	 * takeover.
+	 */
+	bool has_stale_key;
+	bool is_unsupported;       /* The device does not support persistent reservations. */
+	bool registration_refused; /* REGISTER failed on every path. */
+	/* `commands` counts the commands sent since the last takeover began. */
+	unsigned commands;
+	/* The last successful takeover needed this many commands. */
+	unsigned takeover_commands;
+	/* `next_session_check` selects the path whose session the next check tests. */
+	unsigned next_session_check;
+	/* Reads try this path first, because it answered the last read. */
+	unsigned preferred_path;
 
-	/* An abort of this fencer that ended without a result. */
+	/* `lost_abort` tracks an abort of this fencer that ended without a clear result. */
 	struct {
-		uint64_t victim;   /* its victim; 0 = there were several */
-		uint64_t until_ms; /* the array may be working on it until then */
+		/* `victim` is the key that the abort preempted, or 0 if there were several. */
+		uint64_t victim;
+		/* The array may still be executing the abort until this time. */
+		uint64_t until_ms;
 	} lost_abort;
-	/* An unsettled key that holds the reservation. */
+	/* `unsettled_holder` tracks a reservation holder whose takeover is not finished. */
 	struct {
-		uint64_t key;          /* 0 = none */
-		uint64_t since_ms;     /* when it was first read */
-		unsigned idle_signals; /* how often its owner has signalled that no abort is
-					  pending */
+		/* `key` is the unsettled key of the holder, or 0 if there is none. */
+		uint64_t key;
+		uint64_t since_ms; /* The key was first seen at this time. */
+		/* `idle_signals` counts the holder's signals that it has no abort pending. */
+		unsigned idle_signals;
 	} unsettled_holder;
-	bool is_released;     /* the last takeover or leadership has ended */
-	bool is_settling;     /* this takeover has sent a command to settle the key */
-	bool is_read_only;    /* this takeover has set the read-only flag of the device */
-	bool may_hide_writes; /* the device has not been idle since the holder's key changed */
-	char busy_reason[64]; /* why the device was not idle at the last check */
+	bool is_released;     /* The last takeover or leadership has ended. */
+	bool is_settling;     /* This takeover has sent a command to mark its key as settled. */
+	bool is_read_only;    /* This takeover has set the read-only flag of the device. */
+	bool may_hide_writes; /* The device has not been idle since the holder's key changed. */
+	/* `busy_reason` describes why the device was not idle at the last check. */
+	char busy_reason[64];
 };
 
-/* An answer: as in rf_fence_reply. */
+/*
+ * Holds the result of a reservation request. The fields have the same meaning as in struct
+ * rf_fence_reply.
+ */
 struct rf_pr_result {
 	enum rf_fence_result result;
 	int error;
@@ -150,20 +208,26 @@ struct rf_pr_result {
 	char text[RF_FENCE_TEXT_BYTES];
 };
 
-/* Become the only registrant and the holder for this epoch, or say why not. */
+/*
+ * Make this host the reservation holder and the only registrant for `epoch`. Store the result
+ * in `a`.
+ */
 void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
-/* Is this epoch's key still the only one? Asks the target. */
+/*
+ * Read the keys from the array, and store in `a` whether the key of `epoch` is still the only
+ * one.
+ */
 void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
-/* No more leading. The holder keeps its registration (see acquire.c). */
+/* End the leadership. The holder keeps its registration (see acquire.c). */
 void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
 /* Store the newest epoch among this volume's keys, or 0 if there is none. Return false if the
  * keys have not been read recently. */
 bool rf_pr_get_visible_epoch(const struct rf_pr *p, uint64_t *epoch);
-/* From time to time: reads; as the holder registers paths that came (back) and drops
- * older keys. true: the device is no longer ours, a says why. */
+/*
+ * Read the keys. On the leader, also register new paths and preempt older keys. Call this
+ * periodically. Return true, with the reason in `a`, if this node has lost the reservation.
+ */
 bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a);
-
-/* ---- probe.c: what a device really does ---- */
 
 enum rf_pr_finding {
 	RF_PR_FINDING_PASS,
@@ -176,56 +240,81 @@ struct rf_pr_probe {
 	const struct rf_pr_ops *ops;
 	void *dev;
 	const char *name;
-	uint64_t key;       /* rf_pr_key_for_test: ours for path 0, the next for 1, … */
-	bool may_register;  /* register; false: only look */
-	bool may_be_in_use; /* register beside other keys, too, if nobody holds a reservation */
-	/* advice: what to do, NULL = nothing */
+	/* Path N registers the test key `key` + N (see rf_pr_key_for_test()). */
+	uint64_t key;
+	bool may_register; /* The probe may register test keys. If false, it only reads. */
+	/* The probe may register even if other keys exist, unless the device is reserved. */
+	bool may_be_in_use;
+	/* Report one finding. `advice` is the suggested action, or NULL if there is none. */
 	void (*report_finding)(enum rf_pr_finding finding, const char *text,
 			       const char *advice);
-	/* Optional. Called with the holder's key, or with 0 if the device is not reserved. */
+	/*
+	 * Report the holder's key, or 0 if the device is not reserved. This callback may be
+	 * NULL.
+	 */
 	void (*report_holder)(uint64_t key);
 };
 
-/* Looks, and registers test keys for a moment: reserves nothing, touches no key but
- * those, takes them back. Says what it finds. */
+/*
+ * Test the reservation support of a device and report the findings. The probe registers test
+ * keys and removes them again. It reserves nothing and changes no other key.
+ */
 void rf_pr_probe_device(const struct rf_pr_probe *t);
 
-/* ---- parse.c: bounds-checked parsers of what a target sent; 0 or -EPROTO ---- */
+/* The following parsers check every length in the array's response, and return 0 or -EPROTO. */
 
 int rf_pr_parse_full_status(const uint8_t *data, size_t bytes, struct rf_pr_state *state);
 int rf_pr_parse_keys(const uint8_t *data, size_t bytes, struct rf_pr_state *state);
 int rf_pr_parse_holder(const uint8_t *data, size_t bytes, struct rf_pr_state *state);
-/* REPORT CAPABILITIES; of NVMe the byte RESCAP (-EOPNOTSUPP: no reservations). */
+/*
+ * Parse the response to REPORT CAPABILITIES, or the NVMe RESCAP byte. The NVMe parser returns
+ * -EOPNOTSUPP if the namespace does not support reservations.
+ */
 int rf_pr_parse_caps(const uint8_t *data, size_t bytes, struct rf_pr_caps *caps);
 int rf_pr_parse_rescap(uint8_t rescap, struct rf_pr_caps *caps);
-/* extended: the form with host identifiers of 128 bits. */
+/*
+ * Parse an NVMe reservation report. `extended` selects the format with 128-bit host
+ * identifiers.
+ */
 int rf_pr_parse_nvme(const uint8_t *data, size_t bytes, bool extended,
 		     struct rf_pr_state *state);
-/* What SG_IO says of a command: DID_ code, SCSI status, sense data. */
+/* Classify the result of SG_IO from its host status (DID_*), SCSI status and sense data. */
 enum rf_pr_status rf_pr_decode_scsi_status(unsigned host, unsigned status, const uint8_t *sense,
 					   size_t bytes);
-/* What an ioctl of reservation.h, or an NVMe command, returned; error: errno if negative. */
+/* Classify the result `r` of a linux/pr.h ioctl or an NVMe command. `error` is the errno if `r`
+ * is negative. */
 enum rf_pr_status rf_pr_decode_nvme_status(int r, int error);
-
-/* ---- paths.c: whole devices below a device, through sysfs ---- */
+/* Describe a failed SG_IO command by its host status, or by its SCSI status and sense data. */
+void rf_pr_describe_scsi_status(unsigned host, unsigned status, const uint8_t *sense,
+				size_t sense_bytes, char *text, size_t bytes);
+/* Describe the positive result `r` of a linux/pr.h ioctl or an NVMe command. */
+void rf_pr_describe_nvme_status(int r, char *text, size_t bytes);
 
 struct rf_pr_blockdev {
-	char name[64]; /* below /dev */
+	char name[64]; /* The name is relative to /dev. */
 	uint32_t major, minor;
-	uint64_t diskseq; /* diskseq: a device that comes back has another */
+	uint64_t diskseq; /* The kernel assigns a new sequence number when a disk reappears. */
 	bool is_nvme;
-	bool is_offline; /* by its own word: a command would wait until its session is given up
-			  */
-	bool is_multipath; /* below such a device */
+	/*
+	 * The kernel reports the path as down, so a command would block until the session times
+	 * out.
+	 */
+	bool is_offline;
+	bool is_multipath; /* The disk is a path of a multipath device. */
 };
 
-/* count, or -errno and a line. */
+/*
+ * Find the path devices below a block device. Return their number, or -errno with a message in
+ * `err`.
+ */
 int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
 			 size_t err_bytes);
 
-/* Adds SCSI disks that are paths to the same unit as the first of `count`, but not below the
- * device (yet): the new count. */
+/*
+ * Add the SCSI disks that have the same WWID as node[0] but are not part of the multipath
+ * device yet. Return the new number of paths.
+ */
 int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
 			 int count);
 
@@ -235,16 +324,19 @@ bool rf_pr_has_new_disk(int fd);
 /* Return true if the uevent announces a new SCSI disk. */
 bool rf_pr_is_new_disk_event(const char *event, size_t bytes);
 
-/* ---- device.c: the real thing ---- */
-
 struct rf_pr_dev;
 extern const struct rf_pr_ops rf_pr_dev_ops;
 struct rf_pr_dev *rf_pr_dev_create(const char *path, bool (*urgent)(void));
 void rf_pr_dev_free(struct rf_pr_dev *dev);
-/* For who wants to know what each path does, not to get on with another one. */
+/*
+ * Make each command wait for its own path even if another path is available. `ringfence doctor`
+ * needs the result of every path.
+ */
 void rf_pr_dev_wait_for_each_path(struct rf_pr_dev *dev);
-/* A disk has appeared, which may be a path of a multipath device soon: until it is, or a
- * minute has passed, it counts as one. */
+/*
+ * Record that a disk has appeared. For the next minute, a disk with the device's WWID counts as
+ * a path even before multipathd has added it.
+ */
 void rf_pr_dev_expect_new_path(struct rf_pr_dev *dev);
 /* Return true, with cause and remedy in `text`, if the kernel does not count the writes. */
 bool rf_pr_dev_lacks_iostats(const struct rf_pr_dev *dev, char *text, size_t bytes);

@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reservations of a SCSI disk by SG_IO, where one command is one attempt and its own status
- * and sense come back.
+ * Sends reservation commands to a SCSI disk with SG_IO, which attempts each command once and
+ * returns its status and sense data.
  *
- * reservation.h would not do: sd_pr_out_command() (drivers/scsi/sd.c) lets the SCSI layer
- * repeat a command whose connection broke, and Linux 6.12 one that met a unit attention. A
- * PREEMPT AND ABORT that was carried out is then answered by the conflict that its repetition
- * got.
+ * The ioctls of linux/pr.h are not suitable. sd_pr_out_command() (drivers/scsi/sd.c) lets the
+ * SCSI layer repeat a command after a connection failure, and Linux 6.12 also after a unit
+ * attention. A successful PREEMPT AND ABORT then returns the conflict of its repetition.
  *
- * What drivers/scsi/scsi_ioctl.c says of SG_IO on a block device:
- *  - sg_io() allows no repetition (scmd->allowed = 0). What the kernel sends again all the
- *    same was never carried out: the target was busy (scsi_decide_disposition()).
- *  - PERSISTENT RESERVE is in no list of scsi_cmd_allowed(): it takes CAP_SYS_RAWIO, whatever
- *    the descriptor was opened for.
- *  - The time-out begins when the command is handed to the adapter; one for a session that is
- *    being recovered waits before that, so a path that is away is not spoken to. After a
- *    time-out the error handler tries to abort the command, which may have been carried out:
- *    DID_TIME_OUT, or the like, in host_status. If that fails, it resets the unit, the target
- *    and the adapter (scsi_error.c), and everybody's data with them: so we are as patient as
- *    sd is with data (SD_TIMEOUT), and device.c waits for another path meanwhile.
+ * SG_IO on a block device behaves as follows (drivers/scsi/scsi_ioctl.c):
+ * - sg_io() allows no retries (scmd->allowed = 0). The kernel resends a command only if the
+ *   array was busy and did not execute it (scsi_decide_disposition()).
+ * - PERSISTENT RESERVE is not listed in scsi_cmd_allowed(), so it needs CAP_SYS_RAWIO
+ *   regardless of the open mode.
+ * - The timeout starts when the adapter receives the command. A command for a session in
+ *   recovery blocks before that, so no command is sent to an offline path.
+ * - After a timeout, the error handler tries to abort the command, which may already have been
+ *   executed, and host_status is DID_TIME_OUT or similar. If the abort fails, the handler
+ *   resets the LUN, the target and the adapter (scsi_error.c), which interrupts all I/O. The
+ *   commands therefore use the same timeout as data (SD_TIMEOUT), and device.c tries another
+ *   path in the meantime.
  */
 #include <errno.h>
 #include <scsi/sg.h>
@@ -28,17 +28,24 @@
 
 #include "daemon/lib/format/bytes.h"
 #include "device.h"
+#include "ringfence/error.h"
 
 #define TIMEOUT_MS 30000u
-/* After a timeout the host cannot learn when the abort ends, so the abort gets much longer. */
+/*
+ * PREEMPT AND ABORT gets a much longer timeout, because after a timeout the host cannot learn
+ * when the abort ends.
+ */
 #define ABORT_TIMEOUT_MS 600000u
-/* QEMU rejects longer transfers (PR_HELPER_DATA_SIZE in scsi/pr-helper.h). */
+/*
+ * QEMU rejects transfers that are longer than this (PR_HELPER_DATA_SIZE in scsi/pr-helper.h).
+ */
 #define IN_BYTES 8192u
-#define DESCRIPTOR_BYTES_MAX 512u /* of READ FULL STATUS, with an iSCSI name */
+/* A READ FULL STATUS descriptor with an iSCSI name has at most this size. */
+#define DESCRIPTOR_BYTES_MAX 512u
 #define SENSE_BYTES 64u
 #define OUT_BYTES 24u
 #define APTPL 1
-#define AT_HEAD 0x20 /* SG_FLAG_Q_AT_HEAD: not behind the data */
+#define AT_HEAD 0x20 /* SG_FLAG_Q_AT_HEAD queues the command ahead of data requests. */
 
 enum {
 	PR_IN = 0x5e,
@@ -55,18 +62,45 @@ enum {
 	PR_OUT_PREEMPT_ABORT = 5
 };
 
-/* ---- one command ---- */
-
-static enum rf_pr_status handle_sg_io_error(struct rf_pr_dev_path *p, int error)
+static const char *get_command_name(const uint8_t *cdb)
 {
-	if ((error == EPERM || error == EACCES) && !p->eperm_logged) {
-		p->eperm_logged = true;
-		fprintf(stderr,
-			"ringfence-fencer: %s: reservation commands are not permitted: "
-			"CAP_SYS_RAWIO is missing\n",
-			p->blockdev.name);
+	static const char *const in[] = {"READ KEYS", "READ RESERVATION", "REPORT CAPABILITIES",
+					 "READ FULL STATUS"};
+	static const char *const out[] = {[PR_OUT_REGISTER] = "REGISTER",
+					  [PR_OUT_RESERVE] = "RESERVE",
+					  [PR_OUT_PREEMPT] = "PREEMPT",
+					  [PR_OUT_PREEMPT_ABORT] = "PREEMPT AND ABORT"};
+
+	return cdb[0] == PR_IN ? in[cdb[1]] : out[cdb[1]];
+}
+
+static enum rf_pr_status handle_sg_io_error(struct rf_pr_dev_path *p, const uint8_t *cdb,
+					    int error)
+{
+	char cause[RF_PR_ERROR_BYTES];
+
+	if (error == ENOTTY || error == EINVAL)
+		return RF_PR_UNSUPPORTED;
+	snprintf(cause, sizeof(cause), "%s%s", rf_error_text(error),
+		 error == EPERM || error == EACCES ? ". Reservation commands need CAP_SYS_RAWIO"
+						   : "");
+	rf_pr_log_command_error(p, get_command_name(cdb), cause);
+	return RF_PR_FAILED;
+}
+
+/* Decode the status of a completed SG_IO call, and log it if it is an unexpected error. */
+static enum rf_pr_status check_scsi_result(struct rf_pr_dev_path *p, const struct sg_io_hdr *io)
+{
+	enum rf_pr_status s =
+		rf_pr_decode_scsi_status(io->host_status, io->status, io->sbp, io->sb_len_wr);
+	char cause[RF_PR_ERROR_BYTES];
+
+	if (s == RF_PR_FAILED || s == RF_PR_AMBIGUOUS) {
+		rf_pr_describe_scsi_status(io->host_status, io->status, io->sbp, io->sb_len_wr,
+					   cause, sizeof(cause));
+		rf_pr_log_command_error(p, get_command_name(io->cmdp), cause);
 	}
-	return error == ENOTTY || error == EINVAL ? RF_PR_UNSUPPORTED : RF_PR_FAILED;
+	return s;
 }
 
 static enum rf_pr_status send_scsi_command(struct rf_pr_dev_path *p, uint8_t *cdb,
@@ -89,12 +123,10 @@ static enum rf_pr_status send_scsi_command(struct rf_pr_dev_path *p, uint8_t *cd
 	cdb[7] = (uint8_t)(bytes >> 8);
 	cdb[8] = (uint8_t)bytes;
 	if (ioctl(p->fd, SG_IO, &io))
-		return handle_sg_io_error(p, errno);
+		return handle_sg_io_error(p, cdb, errno);
 	*received = io.resid >= 0 && io.resid <= (int)bytes ? bytes - (size_t)io.resid : 0;
-	return rf_pr_decode_scsi_status(io.host_status, io.status, sense, io.sb_len_wr);
+	return check_scsi_result(p, &io);
 }
-
-/* ---- changing ---- */
 
 static void encode_scsi_key(uint8_t *to, uint64_t key)
 {
@@ -117,8 +149,10 @@ static enum rf_pr_status send_pr_out(struct rf_pr_dev_path *p, uint8_t action, u
 	return send_scsi_command(p, cdb, SG_DXFER_TO_DEV, data, sizeof(data), &received);
 }
 
-/* Each registration says anew whether all of them are to outlive a power loss, and a target
- * that cannot do it refuses to be asked (SPC-4, 5.13.5). */
+/*
+ * Register with APTPL, or without it if the array rejects the flag. Every REGISTER must repeat
+ * the flag, because the last one applies to all registrations (SPC-4, 5.13.5).
+ */
 static enum rf_pr_status register_scsi_key(struct rf_pr_dev_path *p, uint64_t own,
 					   uint64_t other)
 {
@@ -149,8 +183,6 @@ enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 	}
 	return RF_PR_FAILED;
 }
-
-/* ---- reading ---- */
 
 static enum rf_pr_status send_pr_in(struct rf_pr_dev_path *p, uint8_t action, size_t *received)
 {

@@ -18,10 +18,12 @@
 #include "nbd_client.h"
 
 #define ATTEMPTS_MAX 8u
-#define ATTEMPT_DELAY_MS 250u /* Connection Attempt Delay */
+/* ATTEMPT_DELAY_MS is the Connection Attempt Delay of RFC 8305. */
+#define ATTEMPT_DELAY_MS 250u
 
 struct connect_race {
-	struct nbd_handle *nbd[ATTEMPTS_MAX]; /* NULL: not begun, or failed */
+	/* A handle is NULL if its attempt has failed or has not started. */
+	struct nbd_handle *nbd[ATTEMPTS_MAX];
 	unsigned started, address_count;
 	uint64_t next_ms;
 };
@@ -33,17 +35,20 @@ static void close_attempt(struct connect_race *r, unsigned i)
 	r->nbd[i] = NULL;
 }
 
-/* URIs may name files: they come from the administrator. Keys of TLS do (tls-psk-file), and
- * libnbd refuses them unless told: nbd_set_uri_allow_local_file(3). */
+/*
+ * Start a connection to one address of the server. Return NULL on failure. The URI comes from
+ * the administrator, so it may name local files such as tls-psk-file. libnbd rejects those by
+ * default (nbd_set_uri_allow_local_file(3)).
+ */
 static struct nbd_handle *start_attempt(struct rf_link *l, const char *uri,
 					unsigned address_index)
 {
 	struct nbd_handle *nbd = nbd_create();
 
 	rf_resolve_select_address(address_index);
+	/* Disabling structured replies saves one round trip. */
 	if (nbd && !nbd_set_opt_mode(nbd, true) && !nbd_set_uri_allow_local_file(nbd, true) &&
-	    !nbd_set_request_structured_replies(nbd, false) && /* a round trip less */
-	    !nbd_aio_connect_uri(nbd, uri))
+	    !nbd_set_request_structured_replies(nbd, false) && !nbd_aio_connect_uri(nbd, uri))
 		return nbd;
 	rf_link_store_nbd_error(l);
 	if (nbd)
@@ -70,13 +75,18 @@ static int get_race_timeout_ms(const struct connect_race *r, const struct rf_lin
 	return until > now ? (int)(until - now) : 0;
 }
 
-/* One step of all. Index of the first that speaks NBD, or -1. */
+/*
+ * Advance all connection attempts by one step. Return the index of the first attempt that has
+ * reached the NBD negotiation, or -1.
+ */
 static int poll_attempts(struct connect_race *r, struct rf_link *l)
 {
 	struct pollfd fds[ATTEMPTS_MAX + 1];
 
 	for (unsigned i = 0; i < r->started; i++) {
-		/* A quick server has said all within nbd_aio_connect_uri(): no event follows.
+		/*
+		 * A fast server completes its greeting within nbd_aio_connect_uri(), and no
+		 * poll event follows.
 		 */
 		if (r->nbd[i] && nbd_aio_is_negotiating(r->nbd[i]))
 			return (int)i;
@@ -106,7 +116,10 @@ static bool has_pending_attempt(const struct connect_race *r)
 	return r->started < r->address_count;
 }
 
-/* The first time nothing is known yet; later the last answer is there. */
+/*
+ * Wait for the first DNS lookup of the server name. Later connections use the cached addresses.
+ * Return false on failure or timeout.
+ */
 static bool wait_for_resolver(struct rf_link *l)
 {
 	struct pollfd fds[2] = {
@@ -143,7 +156,8 @@ static bool can_verify_server(const char *uri)
 {
 	const char *home = getenv("HOME");
 
-	if (strncasecmp(uri, "nbds://", 7) != 0) /* in clear, or a socket of this host */
+	/* Unencrypted connections and local sockets need no certificate. */
+	if (strncasecmp(uri, "nbds://", 7) != 0)
 		return true;
 	if (strstr(uri, "tls-certificates=") || strstr(uri, "tls-psk-file="))
 		return true;
@@ -161,7 +175,8 @@ enum rf_link_result rf_link_connect(struct rf_link *l, const char *uri)
 	if (!can_verify_server(uri)) {
 		l->error = EACCES;
 		snprintf(l->text, sizeof(l->text),
-			 "no /etc/pki/libnbd/ca-cert.pem to check its certificate with");
+			 "Cannot verify the TLS certificate: install "
+			 "/etc/pki/libnbd/ca-cert.pem");
 		return RF_LINK_UNREACHABLE;
 	}
 	start_next_attempt(&r, l, uri);

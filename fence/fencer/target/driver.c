@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Driver `target`: the fence stands at the target, an nbdkit with the plugin
- * of fence/nbdkit. All proofs are the target's: that it opens a data export says that
- * no older write can land (EVICT), a shut export that none of that epoch can (REVOKE).
+ * Implements the driver `target`, which fences at an NBD server that runs the plugin of
+ * fence/nbdkit. If the server opens the data export of an epoch, no older write can reach the
+ * disk (EVICT). If the server opens the `shut` export of an epoch, no write of that epoch can
+ * reach the disk (REVOKE).
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -19,8 +20,6 @@
 
 #define TIMEOUT_MS 5000u
 #define STOP_MS 2000u
-
-/* ---- parameters ---- */
 
 static int parse_target_params(struct target *t, char *const *params, char *err,
 			       size_t err_bytes)
@@ -57,7 +56,8 @@ static int target_start(void **state, char *const *params, char *err, size_t err
 	rc = parse_target_params(t, params, err, err_bytes);
 	t->keys = rf_secret_new(TARGET_KEYS_BYTES);
 	if (!rc && !t->keys) {
-		snprintf(err, err_bytes, "no memory that the kernel keeps out of core dumps");
+		snprintf(err, err_bytes,
+			 "Failed to allocate protected memory for the cluster keys");
 		rc = -ENOMEM;
 	}
 	if (!rc)
@@ -70,15 +70,16 @@ static int target_start(void **state, char *const *params, char *err, size_t err
 	return rc;
 }
 
-/* ---- verbs ---- */
-
 static bool is_granted_epoch(const struct target *t, const struct rf_fence_request *request)
 {
 	return t->granted.epoch == request->epoch &&
 	       t->granted.incarnation == request->incarnation;
 }
 
-/* GRANT and EVICT: our epoch is switched in. The grant behind an evict has nothing to ask. */
+/*
+ * Serve GRANT and EVICT by making the NBD server switch to the requested epoch. A GRANT that
+ * directly follows an EVICT needs no request to the server.
+ */
 static void switch_target_epoch(struct target *t, const struct rf_fence_request *request,
 				struct rf_fence_reply *reply)
 {
@@ -99,7 +100,11 @@ static void switch_target_epoch(struct target *t, const struct rf_fence_request 
 	rc = rf_target_connect(t, &l);
 	if (rc == RF_LINK_OK) {
 		rf_target_make_export_name(t, &c, name);
-		t->granted = c; /* from here on it may happen */
+		/*
+		 * Record the grant first, because the server may switch even if its reply is
+		 * lost.
+		 */
+		t->granted = c;
 		t->newest_epoch = c.epoch > t->newest_epoch ? c.epoch : t->newest_epoch;
 		rc = rf_link_probe_export(&l, name);
 	}
@@ -117,10 +122,14 @@ static void switch_target_epoch(struct target *t, const struct rf_fence_request 
 		return;
 	t->evicted = request->verb == RF_FENCE_EVICT;
 	reply->result = RF_FENCE_OK;
-	rf_reply_set_text(reply, "target serves epoch %" PRIu64, (uint64_t)request->epoch);
+	rf_reply_set_text(reply, "The NBD server serves epoch %" PRIu64,
+			  (uint64_t)request->epoch);
 }
 
-/* No write of the epoch that was to be shut is let in any more. */
+/*
+ * Return true if the reply proves that the NBD server admits no more writes of the revoked
+ * epoch.
+ */
 static bool is_revoke_complete(const struct rf_fence_reply *reply)
 {
 	return reply->result == RF_FENCE_OK || reply->result == RF_FENCE_STALE;
@@ -142,7 +151,7 @@ static void close_target_epoch(struct target *t, const struct rf_conn *c,
 	}
 	if (rc == RF_LINK_OK) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_set_text(reply, "target drained and shut epoch %" PRIu64,
+		rf_reply_set_text(reply, "The NBD server drained and closed epoch %" PRIu64,
 				  (uint64_t)c->epoch);
 	} else if (rc == RF_LINK_REFUSED) {
 		rf_target_explain_refusal(t, &l, c, reply);
@@ -154,8 +163,10 @@ static void close_target_epoch(struct target *t, const struct rf_conn *c,
 	rf_link_close(&l);
 }
 
-/* At join: whatever an earlier incarnation of this node may still have open there, or
- * could open again if the target has just started. */
+/*
+ * Close any epoch that an earlier incarnation of this node has open on the NBD server, or that
+ * a restarted server could resume. The daemon requests this when it joins.
+ */
 static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 {
 	struct rf_link l;
@@ -172,8 +183,8 @@ static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 		if (!r.disk_known) {
 			reply->error = EAGAIN;
 			rf_reply_set_text(reply,
-					  "target serves nothing, and cannot read on the "
-					  "disk what it could take up again");
+					  "The NBD server is idle and cannot read the last "
+					  "epoch from the quorum disks. Check its log");
 			return;
 		}
 		r.node = r.disk_node;
@@ -185,11 +196,14 @@ static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 		return;
 	}
 	reply->result = RF_FENCE_OK;
-	rf_reply_set_text(reply, "target serves nothing of node %" PRIu32, t->node);
+	rf_reply_set_text(reply, "The NBD server has no open epoch of node %" PRIu32, t->node);
 }
 
-/* What never opened delays nothing, also while the target is away: it was not asked for that
- * epoch by this fencer, and there was none before it in this incarnation of the daemon. */
+/*
+ * Return true if the epoch was never requested from the NBD server, so it can be revoked even
+ * while the server is unreachable. Only the first fencer of a daemon's incarnation can know
+ * this.
+ */
 static bool was_never_admitted(const struct target *t, const struct rf_fence_request *request)
 {
 	return t->is_first_fencer && request->epoch > t->newest_epoch;
@@ -205,14 +219,12 @@ static void revoke_target_epoch(struct target *t, const struct rf_fence_request 
 		close_earlier_epochs(t, reply);
 	} else if (was_never_admitted(t, request)) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_set_text(reply, "epoch %" PRIu64 " was never let in",
+		rf_reply_set_text(reply, "Epoch %" PRIu64 " was never opened on the NBD server",
 				  (uint64_t)request->epoch);
 	} else {
 		close_target_epoch(t, &c, reply);
 	}
 }
-
-/* ---- asked by the daemon ---- */
 
 static uint64_t update_counter(struct monotonic_counter *c, uint64_t now)
 {
@@ -247,7 +259,8 @@ static void verify_target(struct target *t, const struct rf_fence_request *reque
 	if (*r.write_loss)
 		rf_reply_set_text(reply, RF_TARGET_WRITE_LOSS_TEXT, r.write_loss);
 	else
-		rf_reply_set_text(reply, "target %s epoch %" PRIu64 " of node %" PRIu32,
+		rf_reply_set_text(reply,
+				  "NBD server state: %s, epoch %" PRIu64 " of node %" PRIu32,
 				  r.state, r.epoch, r.node);
 	if (request->verb == RF_FENCE_STATUS) {
 		reply->result = RF_FENCE_OK;
@@ -270,7 +283,9 @@ static void target_serve(void *state, const struct rf_fence_request *request,
 
 	if (request->node != t->node || request->volume != t->volume) {
 		reply->error = EINVAL;
-		rf_reply_set_text(reply, "request for node %u volume %u, started for %u, %u",
+		rf_reply_set_text(reply,
+				  "Internal error: the request is for node %u, volume %u, but "
+				  "this fencer serves node %u, volume %u",
 				  request->node, request->volume, t->node, t->volume);
 		return;
 	}
@@ -308,7 +323,10 @@ static void target_stop(void *state)
 	free_target(t);
 }
 
-/* Does the server take a name that is signed with the first of these keys? */
+/*
+ * Test whether the NBD server accepts an export name that is signed with the first key in the
+ * key file.
+ */
 static int target_examine(char *const *params, struct rf_fence_reply *reply)
 {
 	struct target *t;
@@ -321,7 +339,7 @@ static int target_examine(char *const *params, struct rf_fence_reply *reply)
 		return rc;
 	t = state;
 	if (rf_target_fetch_stat(t, false, &r, &l) == RF_LINK_OK) {
-		printf("PASS\t%s takes key %u\t\n", t->uri, t->keys->key[0].id);
+		printf("PASS\t%s accepts key %u\t\n", t->uri, t->keys->key[0].id);
 	} else {
 		rf_reply_set_text(reply, "%s", t->unreachable_reason);
 		rc = -EIO;
@@ -332,14 +350,16 @@ static int target_examine(char *const *params, struct rf_fence_reply *reply)
 
 const struct rf_driver rf_driver_target = {
 	.name = "target",
-	.help = "  target               nbdkit with the ringfence plugin\n"
-		"    uri=URI            of the server, without an export name\n"
-		"    key-file=PATH      cluster keys\n"
-		"    area=HEX           area id, 32 digits\n"
-		"    volume=N node=N    numbers of the volume and of this node\n"
-		"    devices=N          of the volume: the server must have as many\n"
-		"    first=1            no fencer was before it since the daemon started\n"
-		"    timeout-ms=N       of each request (default 5000)\n",
+	.help = "  target               Fence at an NBD server with the ringfence nbdkit "
+		"plugin\n"
+		"    uri=URI            Connect to this NBD server (omit the export name)\n"
+		"    key-file=PATH      Read the cluster keys from this file\n"
+		"    area=HEX           Set the ID of the quorum area (32 hexadecimal digits)\n"
+		"    volume=N node=N    Set the volume number and the node ID\n"
+		"    devices=N          Require the server to export this many devices\n"
+		"    first=1            Mark this as the first fencer since the daemon "
+		"started\n"
+		"    timeout-ms=N       Limit the time for each request (default 5000)\n",
 	.can = rf_can_target,
 	.start = target_start,
 	.begin = rf_target_schedule_probe,

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the daemon hears of the target without having asked (target.h).
+ * Monitors the NBD server and reports changes to the daemon.
  *
- * A target that does not answer, or refuses the volume, is no fence to lead with: each try
- * would cost an epoch. So the daemon is told whether it serves before anybody claims: first
- * once it has been looked at, then whenever that changes. Who leads is told, too, and grants
- * its epoch again when the target is back: a server that was restarted has forgotten it.
+ * A node must not claim a volume whose server is unreachable or rejects it, because each
+ * attempt would use up an epoch. The fencer therefore reports the server's state after the
+ * first probe and after every change. A leader grants its epoch again when the server returns,
+ * because a restarted server has lost that state.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,10 +16,10 @@
 #include "fence/fencer/driver.h"
 #include "target.h"
 
-#define UNHEALTHY_PROBE_MS \
-	2000u /* between two looks at a target that does not serve the volume */
-#define HEALTHY_PROBE_MS \
-	7000u /* at one that does, unless the daemon asks: it does so more often */
+/* A server that does not serve the volume is probed at this interval. */
+#define UNHEALTHY_PROBE_MS 2000u
+/* A working server is probed at this interval, unless a request of the daemon comes first. */
+#define HEALTHY_PROBE_MS 7000u
 
 static void arm_probe_timer(const struct target *t, uint32_t after_ms)
 {
@@ -28,7 +28,10 @@ static void arm_probe_timer(const struct target *t, uint32_t after_ms)
 	timerfd_settime(t->timer_fd, 0, &at, NULL);
 }
 
-/* Lost writes end a leadership first (rf_target_check_epoch_end); then they are said. */
+/*
+ * Return the state of the NBD server. Lost writes are reported only after they have ended the
+ * current leadership (rf_target_check_epoch_end()).
+ */
 static enum target_health get_target_health(const struct target *t)
 {
 	if (*t->write_loss)
@@ -59,8 +62,6 @@ void rf_target_schedule_probe(void *state)
 	arm_probe_timer(state, 0);
 }
 
-/* ---- it ended what we hold open, and no daemon asked for it ---- */
-
 void rf_target_check_epoch_end(struct target *t, const struct stat_report *r)
 {
 	if (!t->granted.epoch || r->epoch != t->granted.epoch ||
@@ -71,7 +72,7 @@ void rf_target_check_epoch_end(struct target *t, const struct stat_report *r)
 			 r->write_loss);
 	else
 		snprintf(t->end_reason, sizeof(t->end_reason),
-			 "epoch %" PRIu64 " was shut at the target", r->epoch);
+			 "The NBD server has closed epoch %" PRIu64, r->epoch);
 }
 
 static bool report_epoch_end(struct target *t, struct rf_fence_reply *reply)
@@ -82,8 +83,6 @@ static bool report_epoch_end(struct target *t, struct rf_fence_reply *reply)
 	memset(&t->granted, 0, sizeof(t->granted));
 	return reply->epoch;
 }
-
-/* ---- does it serve the volume? ---- */
 
 static void probe_target(struct target *t)
 {
@@ -120,7 +119,10 @@ static bool report_target_health(struct target *t, struct rf_fence_reply *reply)
 	return true;
 }
 
-/* The value changes only together with a HELLO event, which also carries the server's state. */
+/*
+ * Return the identity of the NBD server. It changes only together with a HELLO, which also
+ * carries the server's state.
+ */
 uint64_t rf_target_get_identity(void *state)
 {
 	return ((struct target *)state)->reported_server;

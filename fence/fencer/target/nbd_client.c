@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* libnbd, driven by poll with a deadline (nbd_client.h). */
+/* Drives libnbd with poll(2), so that every operation has a deadline. See nbd_client.h. */
 #include <errno.h>
 #include <inttypes.h>
 #include <libnbd.h>
@@ -12,7 +12,7 @@
 #include "nbd_client.h"
 #include "ringfence/error.h"
 
-/* Completion of an asynchronous command. */
+/* Holds the result of an asynchronous libnbd command. */
 struct nbd_completion {
 	bool done;
 	int error;
@@ -38,19 +38,21 @@ void rf_link_store_nbd_error(struct rf_link *l)
 	const char *text = nbd_get_error();
 
 	l->error = nbd_get_errno() ? nbd_get_errno() : EIO;
-	snprintf(l->text, sizeof(l->text), "%s", text ? text : "libnbd failed");
+	snprintf(l->text, sizeof(l->text), "%s",
+		 text ? text : "libnbd reported an unknown error");
 }
 
 bool rf_link_should_abort(struct rf_link *l)
 {
 	if ((l->yields_to_revoke && rf_fencer_has_urgent_request()) ||
 	    (l->yields_to_any && rf_fencer_has_request())) {
-		set_link_error(l, EINTR, "gave way to a request");
+		set_link_error(l, EINTR,
+			       "The NBD operation was cancelled for a more urgent request");
 		return true;
 	}
 	if (rf_fencer_now_ms() < l->deadline_ms)
 		return false;
-	set_link_error(l, ETIMEDOUT, "target does not answer");
+	set_link_error(l, ETIMEDOUT, "The NBD server is not responding");
 	return true;
 }
 
@@ -58,7 +60,7 @@ int rf_link_remaining_ms(const struct rf_link *l)
 {
 	uint64_t now = rf_fencer_now_ms();
 
-	/* fits: no limit of a request is longer than ten minutes (driver.c) */
+	/* The result fits in an int, because driver.c limits a request to ten minutes. */
 	return now < l->deadline_ms ? (int)(l->deadline_ms - now) : 0;
 }
 
@@ -78,7 +80,7 @@ static bool check_disconnected(struct rf_link *l, struct nbd_handle *nbd)
 {
 	if (!nbd_aio_is_dead(nbd) && !nbd_aio_is_closed(nbd))
 		return false;
-	set_link_error(l, ECONNRESET, "target closed the connection");
+	set_link_error(l, ECONNRESET, "The NBD server closed the connection");
 	return true;
 }
 
@@ -97,7 +99,7 @@ int rf_link_handle_events(struct rf_link *l, struct nbd_handle *nbd, short reven
 	return -1;
 }
 
-/* Let the connection make one step. 0, or -1 with the error set. */
+/* Advance the NBD connection by one step. Return 0, or -1 with the error stored in `l`. */
 static int poll_link(struct rf_link *l)
 {
 	struct pollfd fds[2] = {rf_link_pollfd(l->nbd), {.fd = RF_FENCE_FD, .events = POLLIN}};
@@ -105,11 +107,13 @@ static int poll_link(struct rf_link *l)
 	if (rf_link_should_abort(l))
 		return -1;
 	if (poll(fds, l->yields_to_revoke ? 2 : 1, rf_link_remaining_ms(l)) <= 0)
-		return 0; /* the deadline or a signal: seen on the next step */
+		return 0; /* The next call detects an expired deadline. */
 	return rf_link_handle_events(l, l->nbd, fds[0].revents);
 }
 
-/* true when it happened before the deadline and before the connection died */
+/*
+ * Wait for an NBD command. Return false if the deadline passes or the connection fails first.
+ */
 static bool wait_for_nbd_completion(struct rf_link *l, const struct nbd_completion *o)
 {
 	while (!o->done)
@@ -120,13 +124,15 @@ static bool wait_for_nbd_completion(struct rf_link *l, const struct nbd_completi
 
 static enum rf_link_result negotiate_export(struct rf_link *l, const char *name, bool go)
 {
-	/* Static: a completion that comes while the handle is closed still has a
-	 * place to go to. One request at a time is all this program does. */
+	/*
+	 * The result is static, because libnbd can call the completion while the handle is
+	 * being closed. The fencer runs only one request at a time.
+	 */
 	static struct nbd_completion o;
 	nbd_completion_callback cb = {.callback = on_nbd_completion, .user_data = &o};
 
 	memset(&o, 0, sizeof(o));
-	nbd_set_full_info(l->nbd, true); /* the export's description */
+	nbd_set_full_info(l->nbd, true); /* Request the export's description too. */
 	if (nbd_set_export_name(l->nbd, name) ||
 	    (go ? nbd_aio_opt_go : nbd_aio_opt_info)(l->nbd, cb)) {
 		rf_link_store_nbd_error(l);
@@ -140,19 +146,23 @@ static enum rf_link_result negotiate_export(struct rf_link *l, const char *name,
 	if (!o.error && (go ? nbd_aio_is_ready(l->nbd) : nbd_get_size(l->nbd) >= 0))
 		return RF_LINK_OK;
 	if (nbd_aio_is_negotiating(l->nbd)) {
-		set_link_error(l, EACCES, "target refused the connection");
+		set_link_error(l, EACCES, "The NBD server rejected the export");
 		return RF_LINK_REFUSED;
 	}
-	/* Some answer came, but not in the shape of a refusal: believe nothing. */
-	set_link_error(l, ECONNRESET, "target closed the connection while asked for an export");
+	/*
+	 * The server neither accepted nor properly rejected the export, so the result is
+	 * unknown.
+	 */
+	set_link_error(l, ECONNRESET,
+		       "The NBD server closed the connection during the handshake");
 	rf_link_close(l);
 	return RF_LINK_NO_REPLY;
 }
 
 /*
- * To tell the size for NBD_OPT_INFO nbdkit opens the export as for NBD_OPT_GO
- * (finish_newstyle_options() in server/protocol-handshake-newstyle.c), but it starts no
- * threads for requests: 16 for each connection, unless it is told otherwise.
+ * Use NBD_OPT_INFO, for which nbdkit opens the export as for NBD_OPT_GO
+ * (finish_newstyle_options() in server/protocol-handshake-newstyle.c). This avoids the request
+ * threads that nbdkit starts for each connection, 16 by default.
  */
 enum rf_link_result rf_link_probe_export(struct rf_link *l, const char *name)
 {
@@ -173,12 +183,15 @@ static enum rf_link_result read_export(struct rf_link *l, void *buf, uint32_t by
 	if (wait_for_nbd_completion(l, &o) && !o.error)
 		return RF_LINK_OK;
 	if (o.done)
-		set_link_error(l, o.error, "target could not be read");
+		set_link_error(l, o.error, "Failed to read from the NBD server");
 	rf_link_close(l);
 	return RF_LINK_NO_REPLY;
 }
 
-/* It is the export's description, too; but not with the plugin of the first release. */
+/*
+ * Take the status text from the export's description if possible. The plugin of release 0.1.0
+ * (84ea05c) provides the text only as the content of the export.
+ */
 enum rf_link_result rf_link_read_text(struct rf_link *l, const char *name, char *text,
 				      uint32_t bytes)
 {
@@ -215,7 +228,10 @@ bool rf_link_is_connected(const struct rf_link *l)
 	return poll(&p, 1, 0) == 0;
 }
 
-/* Who leaves the negotiation without NBD_OPT_ABORT is an error in nbdkit's log. */
+/*
+ * Send NBD_OPT_ABORT before closing, because nbdkit logs an error if a client disconnects
+ * during the negotiation.
+ */
 void rf_link_close(struct rf_link *l)
 {
 	if (l->nbd && nbd_aio_is_negotiating(l->nbd))

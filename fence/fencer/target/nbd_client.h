@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connections to a target, each step bounded in time. Only connect.c, which makes them, and
- * nbd_client.c know libnbd.
+ * Declares connections to an NBD server in which every operation has a deadline. Only connect.c
+ * and nbd_client.c use libnbd.
  */
 #ifndef RF_FENCE_FENCER_TARGET_NBD_CLIENT_H
 #define RF_FENCE_FENCER_TARGET_NBD_CLIENT_H
@@ -13,41 +13,60 @@
 struct nbd_handle;
 
 struct rf_link {
-	struct nbd_handle *nbd; /* NULL: none */
-	char text[160];         /* what went wrong last */
-	int error;              /* and its errno */
-	bool yields_to_revoke;  /* give up when rf_fencer_has_urgent_request() says so, */
-	bool yields_to_any;     /* or when anything is asked */
-	uint64_t deadline_ms;   /* of rf_fencer_now_ms(); set before each call below */
+	struct nbd_handle *nbd; /* The handle is NULL while there is no connection. */
+	char text[160];         /* `text` holds the message for the last error. */
+	int error;              /* `error` holds the errno of the last error. */
+	/* An operation is cancelled if rf_fencer_has_urgent_request() returns true. */
+	bool yields_to_revoke;
+	/* An operation is cancelled if any request of the daemon is waiting. */
+	bool yields_to_any;
+	/* Set this deadline, on the rf_fencer_now_ms() clock, before each operation. */
+	uint64_t deadline_ms;
 };
 
 enum rf_link_result {
 	RF_LINK_OK = 0,
-	RF_LINK_REFUSED,     /* the target answered no */
-	RF_LINK_UNREACHABLE, /* nothing was asked of it */
-	RF_LINK_NO_REPLY,    /* asked, and no answer came: it may happen yet */
+	RF_LINK_REFUSED,     /* The server rejected the request. */
+	RF_LINK_UNREACHABLE, /* The request was not sent. */
+	/* The request got no reply, and the server may still execute it. */
+	RF_LINK_NO_REPLY,
 };
 
-/* Connect and stay in negotiation. */
+/* Connect to the NBD server and stay in the negotiation phase. */
 enum rf_link_result rf_link_connect(struct rf_link *l, const char *uri);
-/* Has the target open an export and close it again. After REFUSED one can ask for another. */
+/*
+ * Make the NBD server open an export and close it again. After RF_LINK_REFUSED, the connection
+ * can still request another export.
+ */
 enum rf_link_result rf_link_probe_export(struct rf_link *l, const char *name);
-/* The text of a stat export of so many bytes. text: one more, and it must outlive the link. */
+/*
+ * Read up to `bytes` of text from the status export `name`. The buffer `text` needs one extra
+ * byte and must outlive the connection.
+ */
 enum rf_link_result rf_link_read_text(struct rf_link *l, const char *name, char *text,
 				      uint32_t bytes);
-/* Of one that is in negotiation and was asked nothing: the server has not hung up. */
+/*
+ * Return true if the server has not closed an unused connection that is in the negotiation
+ * phase.
+ */
 bool rf_link_is_connected(const struct rf_link *l);
 void rf_link_close(struct rf_link *l);
 
-/* ---- for connect.c: several at once ---- */
-/* Its time is over, or something else is asked: the error is set. */
+/*
+ * Return true, and store the error in `l`, if the deadline has passed or a more urgent request
+ * is waiting.
+ */
 bool rf_link_should_abort(struct rf_link *l);
-/* Never negative, which poll(2) takes for no limit. */
+/*
+ * Return the time until the deadline. The result is never negative, because poll(2) would then
+ * wait indefinitely.
+ */
 int rf_link_remaining_ms(const struct rf_link *l);
 struct pollfd rf_link_pollfd(struct nbd_handle *nbd);
-/* After poll: 0, or -1 with the error set. */
+/* Pass the poll events to libnbd. Return 0, or -1 with the error stored in `l`. */
 int rf_link_handle_events(struct rf_link *l, struct nbd_handle *nbd, short revents);
-void rf_link_store_nbd_error(struct rf_link *l); /* libnbd's last one */
+/* Store the last error of libnbd in `l`. */
+void rf_link_store_nbd_error(struct rf_link *l);
 
 /* Return the identity of the server that accepted rf_link_probe_export() for a data export, or
  * 0 if the server is too old to have one. */

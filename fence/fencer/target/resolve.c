@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* getaddrinfo(3) that never waits; see resolve.h. */
+/* Provides a getaddrinfo(3) that never blocks. See resolve.h. */
 #include <dlfcn.h>
 #include <netdb.h>
 #include <pthread.h>
@@ -13,20 +13,23 @@
 
 #define ADDRESSES_MAX 8u
 #define CACHE_TTL_MS 30000u
-#define RETRY_MS 2000u /* after an answer that was none */
+#define RETRY_MS 2000u /* A failed DNS lookup is retried after this delay. */
 
 typedef int resolve_fn(const char *, const char *, const struct addrinfo *, struct addrinfo **);
-typedef char address_text[64]; /* as text, with the scope of a link-local one */
+/* `address_text` holds a numeric address, including the scope of a link-local address. */
+typedef char address_text[64];
 
-/* A fencer has one server. */
+/* One resolver state is enough, because a fencer connects to only one server. */
 static struct resolver_state {
-	pthread_mutex_t lock; /* of what the thread writes: known, count, asking, refresh_ms */
+	/* This lock protects `address`, `count`, `is_resolving` and `refresh_ms`. */
+	pthread_mutex_t lock;
 	char name[NI_MAXHOST];
 	address_text address[ADDRESSES_MAX];
 	unsigned count, selected;
 	bool is_resolving;
 	uint64_t refresh_ms;
-	int event_fd; /* eventfd; 0 = not made yet */
+	/* This eventfd signals a completed lookup. It is 0 until it is created. */
+	int event_fd;
 } resolver = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 static int call_libc_getaddrinfo(const char *name, const char *service,
@@ -36,8 +39,6 @@ static int call_libc_getaddrinfo(const char *name, const char *service,
 
 	return real ? real(name, service, hints, out) : EAI_SYSTEM;
 }
-
-/* ---- in the background ---- */
 
 static void store_addresses(const struct addrinfo *a)
 {
@@ -56,7 +57,8 @@ static void *run_resolver_thread(void *name)
 
 	pthread_mutex_lock(&resolver.lock);
 	if (!rc)
-		store_addresses(found); /* else what was known stays */
+		store_addresses(
+			found); /* After a failed lookup, the old addresses stay in use. */
 	resolver.is_resolving = false;
 	resolver.refresh_ms = rf_fencer_now_ms() + (rc ? RETRY_MS : CACHE_TTL_MS);
 	pthread_mutex_unlock(&resolver.lock);
@@ -83,8 +85,6 @@ static void refresh_addresses(const char *name)
 	pthread_mutex_unlock(&resolver.lock);
 }
 
-/* ---- what libnbd calls ---- */
-
 __attribute__((visibility("default"), used)) int getaddrinfo(const char *name,
 							     const char *service,
 							     const struct addrinfo *hints,
@@ -104,8 +104,6 @@ __attribute__((visibility("default"), used)) int getaddrinfo(const char *name,
 	pthread_mutex_unlock(&resolver.lock);
 	return *known ? call_libc_getaddrinfo(known, service, &numeric, out) : EAI_AGAIN;
 }
-
-/* ---- for who dials ---- */
 
 void rf_resolve_select_address(unsigned address_index)
 {

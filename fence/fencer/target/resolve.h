@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Names of servers, without waiting for whoever resolves them: the last answer is kept, and
- * asked for anew in the background. A failover does not depend on DNS.
+ * Resolves the name of the NBD server in the background and caches the addresses, so that a
+ * failover does not depend on DNS.
  *
- * libnbd resolves by itself, with getaddrinfo(3), while a connection begins; it needs the name
- * to check the server's certificate, so an address in its place would not do. The fencer
- * therefore has a getaddrinfo of its own, which libnbd finds first (ld.so(8): the program
- * itself comes before its libraries), and which gives it one known address at a time.
+ * libnbd calls getaddrinfo(3) itself when it connects. It cannot be given an address instead,
+ * because it needs the name to verify the server's certificate. The fencer therefore defines
+ * its own getaddrinfo, which takes precedence over that of libc (ld.so(8)) and returns one
+ * cached address at a time.
  */
 #ifndef RF_FENCE_FENCER_TARGET_RESOLVE_H
 #define RF_FENCE_FENCER_TARGET_RESOLVE_H
 
 #include <stdbool.h>
 
-/* The address, of those below, that the next connection takes. */
+/* Select the cached address that the next connection uses. */
 void rf_resolve_select_address(unsigned address_index);
-/* How many are known; 0: none, or no name was asked for. */
+/* Return the number of cached addresses, or 0 if no name has been resolved. */
 unsigned rf_resolve_count_addresses(void);
-/* A name was asked for, and is not known yet. */
+/* Return true if a lookup was requested and no address is known yet. */
 bool rf_resolve_is_pending(void);
-/* Readable when an answer has come. */
+/* Return a descriptor that becomes readable when a DNS lookup has completed. */
 int rf_resolve_event_fd(void);
-/* This one answered: it is the first from now on. */
+/* Move an address that has responded to the front of the cached list. */
 void rf_resolve_prefer_address(unsigned address_index);
 
 #endif

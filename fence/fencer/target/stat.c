@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a target says of itself, and why it refused; see target.h. */
+/*
+ * Reads the status export of the NBD server and explains why the server rejected a request. See
+ * target.h.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,7 +24,10 @@ void rf_target_make_export_name(struct target *t, const struct rf_conn *c,
 	if (!rf_keys_load(&t->keys[1], t->key_path, err, sizeof(err)))
 		t->keys[0] = t->keys[1];
 	rf_conn_name(first, c, t->keys);
-	/* a server that lets the last device in has fenced them all */
+	/*
+	 * Name the volume's last device, because the server opens it only after it has fenced
+	 * all devices.
+	 */
 	rf_numbered_device_name(name, RF_CONN_NAME_BYTES, first,
 				c->kind == RF_CONN_DATA ? t->devices : 1);
 }
@@ -39,8 +45,10 @@ struct rf_conn rf_target_make_conn(const struct target *t, enum rf_conn_kind kin
 	return c;
 }
 
-/* The words of fence/nbdkit/reject_log.c. What is asked on a connection that was cut off came
- * under an older epoch. */
+/*
+ * Add a refused_* counter of the NBD server (fence/nbdkit/reject_log.c) to its category.
+ * Requests on a connection that the server has cut off count as stale.
+ */
 static void parse_refused_counter(struct stat_report *r, const char *line)
 {
 	static const struct {
@@ -93,13 +101,16 @@ static bool parse_stat_report(struct stat_report *r, char *text)
 	char *line, *save = NULL;
 
 	memset(r, 0, sizeof(*r));
-	r->devices = 1; /* an older server does not say */
+	r->devices = 1; /* An older server does not report the number of devices. */
 	for (line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
 		parse_stat_line(r, line);
 	return *r->state;
 }
 
-/* The other nodes were told which server enforces this epoch, so it cannot move to another. */
+/*
+ * End the current epoch if the server has been replaced, because the other nodes know which
+ * server enforces this epoch.
+ */
 bool rf_target_record_server(struct target *t, uint64_t server)
 {
 	bool is_same = !server || !t->reported_server || server == t->reported_server;
@@ -110,8 +121,11 @@ bool rf_target_record_server(struct target *t, uint64_t server)
 	return is_same;
 }
 
-/* l: in negotiation; it is used up by this. about: whose epoch the disk is to be asked
- * about, too, or NULL. */
+/*
+ * Read the status export through `l`, which must be in the negotiation phase and is closed
+ * afterwards. If `subject` is not NULL, the server also checks the epoch of `subject` against
+ * the quorum disks.
+ */
 static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
 					    const struct rf_conn *subject,
 					    struct stat_report *r)
@@ -119,7 +133,9 @@ static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
 	struct rf_conn c =
 		rf_target_make_conn(t, RF_CONN_STAT, subject ? subject->incarnation : 0,
 				    subject ? subject->epoch : 0);
-	/* Static: an answer that comes late must not find a dead stack. */
+	/*
+	 * The buffer is static, because a late reply must not write to a released stack frame.
+	 */
 	static char text[STAT_BYTES + 1];
 	char name[RF_CONN_NAME_BYTES];
 	enum rf_link_result rc;
@@ -127,7 +143,8 @@ static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
 	rf_target_make_export_name(t, &c, name);
 	rc = rf_link_read_text(l, name, text, STAT_BYTES);
 	if (rc == RF_LINK_OK && !parse_stat_report(r, text)) {
-		snprintf(l->text, sizeof(l->text), "target's stat export makes no sense");
+		snprintf(l->text, sizeof(l->text),
+			 "The NBD server sent an invalid status report");
 		l->error = EPROTO;
 		rc = RF_LINK_NO_REPLY;
 	}
@@ -140,8 +157,8 @@ static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
 	}
 	if (rc == RF_LINK_OK && r->devices < t->devices)
 		snprintf(t->unreachable_reason, sizeof(t->unreachable_reason),
-			 "%.60s serves %u of the %u devices of this volume: name all in "
-			 "volume= there",
+			 "%.60s serves only %u of the %u devices of this volume. List all in "
+			 "volume= on the server",
 			 t->uri, r->devices, t->devices);
 	rf_link_close(l);
 	return rc;
@@ -154,7 +171,10 @@ void rf_target_init_link(const struct target *t, struct rf_link *l, bool can_yie
 	l->deadline_ms = rf_fencer_now_ms() + t->timeout_ms;
 }
 
-/* What gave way to a request says nothing about the target. */
+/*
+ * Record why the NBD server is unusable. An operation that was cancelled for another request is
+ * ignored.
+ */
 static void record_reachability(struct target *t, const struct rf_link *l,
 				enum rf_link_result rc)
 {
@@ -163,15 +183,18 @@ static void record_reachability(struct target *t, const struct rf_link *l,
 	t->was_probed = true;
 	if (rc == RF_LINK_REFUSED)
 		snprintf(t->unreachable_reason, sizeof(t->unreachable_reason),
-			 "%.60s refuses this node: its key, area or volume differ there, see "
-			 "its log",
+			 "%.60s rejects this node because the key, quorum area or volume does "
+			 "not match. Check the server's log",
 			 t->uri);
 	else
 		snprintf(t->unreachable_reason, sizeof(t->unreachable_reason),
-			 "no answer from %.60s: %.70s", t->uri, l->text);
+			 "Cannot reach %.60s: %.84s", t->uri, l->text);
 }
 
-/* An older one may lead to a server that is gone without a word. */
+/*
+ * Use the connection that was opened in advance, and return false if there is none. An old
+ * connection is discarded, because its server may have failed without closing it.
+ */
 static bool take_spare_connection(struct target *t, struct rf_link *l)
 {
 	l->nbd = t->spare;
@@ -191,7 +214,7 @@ enum rf_link_result rf_target_connect(struct target *t, struct rf_link *l)
 	return rc;
 }
 
-/* If no claim comes of it, the next look uses the connection up. */
+/* If this node does not win the claim, the next probe of the server uses up the connection. */
 void rf_target_preconnect(void *state)
 {
 	struct target *t = state;
@@ -231,11 +254,12 @@ void rf_target_report_link_error(struct rf_fence_reply *reply, const struct rf_l
 }
 
 /*
- * A newer epoch, at the target or on the disk. When the disk still names ours, it is older
- * than what the target has served: no later claim from it can be trusted either.
+ * Set `reply` to STALE and return true if the NBD server or the quorum disks have a newer
+ * epoch. If the disks still name this node's epoch although the server has served a newer one,
+ * the disks were rolled back, and later claims from them cannot be trusted.
  *
- * `epoch` is one that is known to be decided. A mere vote for the next one supersedes
- * as well, but the daemon waits until its disks know what it is told here.
+ * The reply carries only an epoch that is known to be decided. A vote for the next epoch also
+ * supersedes this one, but the daemon waits until its disks show the epoch in the reply.
  */
 static bool explain_stale(const struct stat_report *r, const struct rf_conn *c,
 			  struct rf_fence_reply *reply)
@@ -244,8 +268,8 @@ static bool explain_stale(const struct stat_report *r, const struct rf_conn *c,
 	     is_superseded = !strcmp(r->disk_verdict, "superseded");
 	uint64_t disk = r->disk_decided > r->disk_epoch ? r->disk_decided : r->disk_epoch;
 	uint64_t current_epoch = r->epoch > disk ? r->epoch : disk;
-	bool has_other_owner = is_owned && r->epoch == c->epoch &&
-			       r->node && /* 0: nobody's yet */
+	/* Node 0 means that the epoch has no owner yet. */
+	bool has_other_owner = is_owned && r->epoch == c->epoch && r->node &&
 			       (r->node != c->node || r->incarnation != c->incarnation);
 
 	if (current_epoch <= c->epoch && !has_other_owner && !is_superseded)
@@ -255,17 +279,20 @@ static bool explain_stale(const struct stat_report *r, const struct rf_conn *c,
 	reply->error = ESTALE;
 	if (is_owned)
 		rf_reply_set_text(reply,
-				  "target has served epoch %" PRIu64
-				  "%s, the disk says %" PRIu64
-				  ": the quorum disk went back, or another area lies there",
-				  current_epoch, has_other_owner ? " of another" : "",
+				  "The NBD server has served epoch %" PRIu64
+				  "%s, but the quorum disk has epoch %" PRIu64
+				  ". The disk was rolled back or holds another area",
+				  current_epoch, has_other_owner ? " for another owner" : "",
 				  (uint64_t)c->epoch);
 	else if (current_epoch <= c->epoch)
 		rf_reply_set_text(reply,
-				  "target: the disk says that epoch %" PRIu64 " is superseded",
+				  "The NBD server found that epoch %" PRIu64
+				  " is superseded on the quorum disk",
 				  (uint64_t)c->epoch);
 	else
-		rf_reply_set_text(reply, "target: epoch %" PRIu64 " rules, not %" PRIu64,
+		rf_reply_set_text(reply,
+				  "The NBD server is at epoch %" PRIu64 ", so epoch %" PRIu64
+				  " is stale",
 				  current_epoch, (uint64_t)c->epoch);
 	return true;
 }
@@ -280,8 +307,9 @@ void rf_target_explain_refusal(struct target *t, struct rf_link *l, const struct
 	reply->error = EACCES;
 	if (rc != RF_LINK_OK) {
 		rf_reply_set_text(reply,
-				  "target refused epoch %" PRIu64
-				  " and its stat export: key, area or volume differ there?",
+				  "The NBD server rejected epoch %" PRIu64
+				  " and the status query. Check that its key, quorum area and "
+				  "volume match this node",
 				  (uint64_t)c->epoch);
 	} else if (explain_stale(&r, c, reply)) {
 		return;
@@ -290,14 +318,16 @@ void rf_target_explain_refusal(struct target *t, struct rf_link *l, const struct
 		rf_reply_set_text(reply, RF_TARGET_WRITE_LOSS_TEXT, r.write_loss);
 	} else if (!strcmp(r.disk_verdict, "unreadable")) {
 		reply->error = EAGAIN;
-		rf_reply_set_text(reply,
-				  "target cannot read the claim region for epoch %" PRIu64
-				  ": try again; if it stays so, see ringfence verify",
-				  (uint64_t)c->epoch);
+		rf_reply_set_text(
+			reply,
+			"The NBD server failed to read the claim region for epoch %" PRIu64
+			". If this persists, run `ringfence verify`",
+			(uint64_t)c->epoch);
 	} else {
 		rf_reply_set_text(reply,
-				  "target refused epoch %" PRIu64 ": it is %s at epoch %" PRIu64
-				  " of node %" PRIu32 "; its log names the reason",
+				  "The NBD server rejected epoch %" PRIu64
+				  " (its state: %s, epoch %" PRIu64 " of node %" PRIu32
+				  "). Check the server's log for the reason",
 				  (uint64_t)c->epoch, r.state, r.epoch, r.node);
 	}
 }
@@ -318,7 +348,8 @@ void rf_target_check_area(struct target *t, uint64_t area, struct rf_fence_reply
 	else if (r.can_reach_area)
 		reply->result = RF_FENCE_OK;
 	else
-		rf_reply_set_text(reply, "the target cannot open the new quorum disks (see its "
-					 "log), or its plugin is too old to follow a change");
+		rf_reply_set_text(
+			reply, "The NBD server cannot open the new quorum disks, or its plugin "
+			       "is too old to switch to a new area. Check the server's log");
 	rf_link_close(&l);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the driver knows of its target, and asking it (stat.c): a refused handshake carries no
- * reason, so the stat export is read after it.
+ * Declares the state of the driver `target` and its queries to the NBD server (stat.c). A
+ * rejected NBD handshake carries no reason, so the driver reads the server's status export
+ * afterwards.
  */
 #ifndef RF_FENCE_FENCER_TARGET_TARGET_H
 #define RF_FENCE_FENCER_TARGET_TARGET_H
@@ -13,18 +14,21 @@
 #include "ringfence/fence.h"
 #include "ringfence/key.h"
 
-#define RF_TARGET_WRITE_LOSS_TEXT \
-	"the target's device lost writes (%s): refused until somebody looks, see its log"
+#define RF_TARGET_WRITE_LOSS_TEXT                                                         \
+	"The NBD server's device lost writes (%s). The server rejects clients until you " \
+	"intervene. See its log"
 
 #define RF_TARGET_REPLACED_TEXT \
 	"%.60s now leads to a different NBD server, so the epoch has ended"
 
-/* Counters of the target begin anew with it; what is told of them never goes back. */
+/*
+ * Keeps a counter increasing although the NBD server resets its own counters when it restarts.
+ */
 struct monotonic_counter {
 	uint64_t last, base;
 };
 
-/* Would it let this node in? As the daemon has heard it. */
+/* Describes whether the NBD server would accept this node. */
 enum target_health {
 	TARGET_UNKNOWN = 0,
 	TARGET_SERVING,
@@ -37,40 +41,67 @@ enum target_health {
 
 struct target {
 	const char *uri, *key_path;
-	struct rf_keys
-		*keys; /* TARGET_KEYS_BYTES: in force, and read anew; daemon/lib/sys/secret.h */
+	/* Entry 0 holds the keys in use, and entry 1 is for reloading
+	 * (daemon/lib/sys/secret.h). */
+	struct rf_keys *keys;
 	__u8 area[RF_UUID_BYTES];
 	uint32_t volume, node, timeout_ms;
-	uint32_t devices;         /* that the volume has on this host; 0 = not said */
-	struct rf_conn granted;   /* our epoch, while it may rule there */
-	struct nbd_handle *spare; /* a connection made ahead, in negotiation; or NULL */
-	uint64_t spare_ms;        /* when */
-	bool evicted;             /* it has just been switched in */
-	uint64_t newest_epoch;    /* epoch that it was asked to let in */
-	uint32_t is_first_fencer; /* no fencer of this incarnation was before this one */
-	int timer_fd;             /* timerfd: something is to be said or looked at */
-	char end_reason[RF_FENCE_TEXT_BYTES]; /* it ended that by itself, and why */
-	char write_loss[48];                  /* what it says of lost writes; "" = none */
-	char unreachable_reason[RF_FENCE_TEXT_BYTES]; /* why it did not answer last; "" = it did
-						       */
-	bool was_probed;                              /* one of the two is known */
+	/* `devices` is the number of devices in the volume, or 0 if it was not given. */
+	uint32_t devices;
+	/* `granted` is the epoch of this node that may be open on the server. */
+	struct rf_conn granted;
+	/* This connection was opened in advance. It is NULL if there is none. */
+	struct nbd_handle *spare;
+	uint64_t spare_ms; /* The spare connection was opened at this time. */
+	bool evicted;      /* The last request was a successful EVICT. */
+	/*
+	 * `newest_epoch` is the highest epoch that this fencer has requested from the server.
+	 */
+	uint64_t newest_epoch;
+	/* `is_first_fencer` is 1 if no other fencer has run in the daemon's incarnation. */
+	uint32_t is_first_fencer;
+	/* This timer expires when a probe or a report to the daemon is due. */
+	int timer_fd;
+	/*
+	 * `end_reason` explains why the server ended the granted epoch, or is "" if it has not.
+	 */
+	char end_reason[RF_FENCE_TEXT_BYTES];
+	/* `write_loss` is the server's report of lost writes, or "" if there are none. */
+	char write_loss[48];
+	/*
+	 * `unreachable_reason` explains why the last request to the server failed, or is "" if
+	 * it succeeded.
+	 */
+	char unreachable_reason[RF_FENCE_TEXT_BYTES];
+	/* The server has been probed at least once. */
+	bool was_probed;
 	enum target_health reported_health;
-	uint64_t server; /* identity in the last stat report; 0 = unknown */
-	char unsafe_reason[RF_FENCE_TEXT_BYTES]; /* why the server's setup is unsafe; "" = it is
-						    not */
-	uint64_t reported_server;                /* identity in the last HELLO */
+	/* `server` is the server's identity in its last status report, or 0 if unknown. */
+	uint64_t server;
+	/* `unsafe_reason` explains why the server's setup is unsafe, or is "" if it is safe. */
+	char unsafe_reason[RF_FENCE_TEXT_BYTES];
+	/* `reported_server` is the server identity that the last HELLO reported. */
+	uint64_t reported_server;
 	struct monotonic_counter admitted, refused, refused_by[RF_FENCE_REFUSED_COUNT];
 };
 
-/* What the stat export says. */
+/* Holds the parsed content of the NBD server's status export. */
 struct stat_report {
 	char state[16], write_loss[48];
 	char unsafe_reason[RF_FENCE_TEXT_BYTES];
 	uint64_t epoch, incarnation;
-	uint64_t server; /* identity; 0 = the server is too old to have one */
+	/* `server` is the server's identity, or 0 if the server is too old to have one. */
+	uint64_t server;
 	uint32_t node, devices;
-	uint32_t can_reach_area; /* the area that it was asked about */
-	/* of the quorum disk; says: about the epoch in whose name it was asked */
+	/*
+	 * `can_reach_area` is nonzero if the server can open the quorum area named in the
+	 * query.
+	 */
+	uint32_t can_reach_area;
+	/*
+	 * The disk_* fields describe the quorum disks. The verdict applies to the epoch named
+	 * in the query.
+	 */
 	char disk_verdict[16];
 	bool disk_known;
 	uint64_t disk_epoch, disk_incarnation, disk_decided;
@@ -80,41 +111,61 @@ struct stat_report {
 
 struct rf_conn rf_target_make_conn(const struct target *t, enum rf_conn_kind kind,
 				   uint64_t incarnation, uint64_t epoch);
-/* The name of its export. Keys may have been rotated since; a file in trouble leaves the old
- * ones. */
+/*
+ * Build the signed export name for `c`. The key file is read again, because the keys may have
+ * been rotated. If it cannot be read, the previous keys are used.
+ */
 void rf_target_make_export_name(struct target *t, const struct rf_conn *c,
 				char name[RF_CONN_NAME_BYTES]);
-/* A connection that is bounded from now on; yield: by a revoke behind it, too. */
+/*
+ * Initialize `l` and start its timeout. If `can_yield` is true, a pending REVOKE also cancels
+ * its operations.
+ */
 void rf_target_init_link(const struct target *t, struct rf_link *l, bool can_yield);
-/* rf_driver.expect: the next connection is made now. */
+/* Open the next connection to the NBD server in advance (rf_driver.expect). */
 void rf_target_preconnect(void *state);
-/* Connects, and notes whether anybody answers. */
+/* Connect to the NBD server and record whether it is reachable. */
 enum rf_link_result rf_target_connect(struct target *t, struct rf_link *l);
-/* Reads the stat export by this connection, begun and not yet made. */
+/* Connect through the initialized link `l` and read the status export. */
 enum rf_link_result rf_target_read_stat(struct target *t, struct stat_report *r,
 					struct rf_link *l);
-/* The same by one of its own. */
+/* Initialize `l`, connect and read the status export. */
 enum rf_link_result rf_target_fetch_stat(struct target *t, bool can_yield,
 					 struct stat_report *r, struct rf_link *l);
-/* Has the target found the area with this rf_uuid_short()? It follows there when it may. */
+/*
+ * Check that the NBD server can open the quorum area whose rf_uuid_short() is `area`. The
+ * server switches to that area as soon as the migration allows it.
+ */
 void rf_target_check_area(struct target *t, uint64_t area, struct rf_fence_reply *reply);
-/* Nothing was refused, but it did not work either. */
+/*
+ * Store a connection error in `reply`. The result is UNCERTAIN if the server may have executed
+ * the request.
+ */
 void rf_target_report_link_error(struct rf_fence_reply *reply, const struct rf_link *l,
 				 enum rf_link_result rc);
-/* The handshake was refused: what rules there instead? l is used up by this. */
+/*
+ * Read the status export after a rejected handshake, and store the reason in `reply`. This
+ * closes `l`.
+ */
 void rf_target_explain_refusal(struct target *t, struct rf_link *l, const struct rf_conn *c,
 			       struct rf_fence_reply *reply);
 /* Record the identity of the server that answered. Returns false if another server has
  * replaced the one that the daemon knows, which ends the current epoch. */
 bool rf_target_record_server(struct target *t, uint64_t server);
-/* ---- monitor.c: rf_driver.begin, .event_fd, .event, .identity ---- */
+/*
+ * The following four functions in monitor.c implement rf_driver.begin, .event_fd, .read_event
+ * and .get_identity.
+ */
 void rf_target_schedule_probe(void *state);
 int rf_target_event_fd(void *state);
 bool rf_target_read_event(void *state, struct rf_fence_reply *reply);
 uint64_t rf_target_get_identity(void *state);
-/* After each request: has the daemon something to hear? */
+/*
+ * Schedule the next probe, or an immediate report if the server's state has changed. Call this
+ * after each request.
+ */
 void rf_target_arm_monitor(const struct target *t);
-/* Of a report: it ended what we hold open. */
+/* Set t->end_reason if the status report shows that the server has ended the granted epoch. */
 void rf_target_check_epoch_end(struct target *t, const struct stat_report *r);
 
 #endif
