@@ -33,7 +33,7 @@ void rf_gate_send_event(struct work_struct *work)
 	memalloc_noio_restore(noio);
 }
 
-/* clang-format off */ /* It misformats for_each_possible_cpu(). */
+/* clang-format off */ /* The formatter does not know for_each_possible_cpu(). */
 void rf_gate_sum_counters(struct rf_gate *g, struct rf_counters *sum)
 {
 	const struct rf_counters *c;

@@ -60,9 +60,8 @@ static bool expect_verdict(const void *region, enum rf_claim_verdict expected, c
 		rf_claim_check(region, &id, 0, EPOCH, 2, INCARNATION, NULL);
 
 	if (actual != expected)
-		DMERR("Self-test failed for case '%s': the claim check returned %d, expected "
-		      "%d",
-		      name, actual, expected);
+		DMERR("Self-test '%s' failed: claim verdict is %d, expected %d", name, actual,
+		      expected);
 	return actual == expected;
 }
 

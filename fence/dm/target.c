@@ -146,8 +146,8 @@ static int parse_regions(struct dm_target *ti, struct dm_arg_set *as, struct rf_
 		if (r)
 			return r;
 		if (g->id.stride_bytes & (bdev_logical_block_size(d->dev->bdev) - 1))
-			return reject_table(ti, "Stride is smaller than the logical block size "
-						"of a quorum disk");
+			return reject_table(
+				ti, "Stride is smaller than a disk's logical block size");
 		if (d->dev->bdev == g->bdev && d->sector < g->offset + ti->len &&
 		    g->offset < d->sector + sectors)
 			return reject_table(ti, "A claim region overlaps the data");

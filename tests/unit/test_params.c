@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -85,9 +86,9 @@ static void rejects_invalid_parameters(void **state)
 
 	(void)state;
 	for (unsigned i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
-		char line[160] = "driver x: bad parameter ";
+		char line[160];
 
-		strcat(line, wrong[i]);
+		snprintf(line, sizeof(line), "Invalid parameter %s for the driver x", wrong[i]);
 		assert_int_equal(give("path=/", wrong[i]), -EINVAL);
 		assert_string_equal(err, line);
 	}
@@ -97,7 +98,7 @@ static void requires_mandatory_parameters(void **state)
 {
 	(void)state;
 	assert_int_equal(give("text=a", NULL), -EINVAL);
-	assert_string_equal(err, "driver x needs path=");
+	assert_string_equal(err, "A parameter is missing. The driver x requires path=");
 }
 
 int main(void)

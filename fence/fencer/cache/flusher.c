@@ -32,7 +32,7 @@ struct flush_work {
 	/* The thread must write back the cache once, without sending a reply. */
 	bool write_back;
 	bool stop;
-	/* These are the deadline and the grace period of the current lease. */
+	/* The current lease has this deadline and grace period. */
 	uint64_t deadline_ns, grace_ns;
 	/* The next writeback for the lease is due at this time, or never if 0. */
 	uint64_t next_pass_ns;
@@ -91,8 +91,8 @@ static int invalidate_device(const struct rf_stack_device *device, void *reply)
 		return 0;
 	rc = rf_page_cache_invalidate(device->path);
 	if (pages < 0 && (rc == -EPERM || rc == -EROFS || rc == -EACCES))
-		return 0; /* Ignore a read-only device, such as a snapshot that is stacked on
-			     the LUN. */
+		/* Ignore a read-only device, such as a snapshot that is stacked on the LUN. */
+		return 0;
 	return report_cache_error(device, rc, reply);
 }
 

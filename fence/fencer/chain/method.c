@@ -87,8 +87,10 @@ void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply 
 	if (is_drained && (!r->epoch || r->epoch >= m->unrevoked_epoch))
 		m->unrevoked_epoch = 0;
 	else if (!is_drained && !r->epoch && !m->unrevoked_epoch)
-		m->unrevoked_epoch = 1; /* The epoch of an earlier incarnation's gate is
-					   unknown, so assume the lowest. */
+		/*
+		 * The epoch of an earlier incarnation's gate is unknown, so assume the lowest.
+		 */
+		m->unrevoked_epoch = 1;
 }
 
 void rf_method_mark_verified(struct chain_method *m, uint32_t verb, uint64_t epoch)

@@ -14,9 +14,8 @@
 
 #define POLL_US 2000u
 #define RETRY_MS 20u
-#define DEPTH_MAX                                                                   \
-	8u /* DEPTH_MAX limits the depth of the devices that are stacked on a gate. \
-	    */
+/* DEPTH_MAX limits the depth of the devices that are stacked on a gate. */
+#define DEPTH_MAX 8u
 #define HAS_OWN_CACHE "is mounted or held by a device"
 
 static bool should_stop_waiting(uint64_t until_ms)

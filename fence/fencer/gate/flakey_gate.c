@@ -177,8 +177,8 @@ static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uin
 	if (r)
 		return r;
 	if (rf_flakey_now_ns() >= k->until_ns)
-		return -ESHUTDOWN; /* The old table expired first, so writes may already have
-				      failed. */
+		/* The old table expired first, so writes may already have failed. */
+		return -ESHUTDOWN;
 	k->until_ns = until_ns;
 	return 0;
 }

@@ -300,7 +300,7 @@ static int load_gate_table(struct gate *g, const struct rf_dm_status *s, char *e
 void rf_gate_report_busy(struct gate *g, const struct rf_dm_status *s,
 			 struct rf_fence_reply *reply)
 {
-	char openers[72];
+	char openers[100];
 
 	rf_dm_describe_openers(s, openers, sizeof(openers));
 	reply->result = RF_FENCE_BUSY;

@@ -21,10 +21,11 @@ struct gate {
 	const char *first_name;
 	char name[RF_GATE_NAME_BYTES]; /* `name` is the name of this gate's dm device. */
 	struct rf_gate_table table;
-	struct rf_config_area disks; /* These are the paths of the quorum disks. */
+	struct rf_config_area disks; /* `disks` holds the paths of the quorum disks. */
 	struct rf_gate_inflight inflight;
 	uint8_t area_uuid[RF_UUID_BYTES];
-	/* These identify the last successful grant. The epoch is 0 if none is open. */
+	/* The epoch and incarnation identify the last successful grant. The epoch is 0 if none
+	 * is open. */
 	uint64_t epoch, incarnation;
 	enum rf_gate_module module; /* `module` is the configured choice of dm target. */
 	bool is_flakey;             /* The last table that the driver built uses dm-flakey. */

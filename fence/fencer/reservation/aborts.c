@@ -94,8 +94,8 @@ static const char *preempt_key(struct rf_pr *p, uint64_t own_key, uint64_t victi
 		if (p->path[i].key != own_key)
 			continue;
 		if (rf_pr_is_aborting(p))
-			return NULL; /* The caller retries after the pending abort has
-					completed. */
+			/* The caller retries after the pending abort has completed. */
+			return NULL;
 		s = rf_pr_send(p, i, RF_PR_PREEMPT_ABORT, own_key, victim);
 		if (s == RF_PR_OK || (s == RF_PR_PENDING && RF_RULE(PR_OWN_ABORT, true)))
 			return NULL;

@@ -20,7 +20,7 @@
 #include "ringfence/error.h"
 
 #define OPCODE_RESV_REGISTER 0x0d
-/* These are the values of the Reservation Register Action (RREGA) field. */
+/* This enum lists the values of the Reservation Register Action (RREGA) field. */
 enum { RREGA_REGISTER = 0, RREGA_UNREGISTER = 1, RREGA_REPLACE = 2 };
 /* This CPTPL value keeps the registration through a power loss. */
 #define CPTPL_PERSIST (3u << 30)

@@ -9,21 +9,20 @@
 
 #include "daemon/lib/format/bytes.h"
 #include "reservation.h"
+#include "ringfence/error.h"
 
 /* FULL_BYTES is the size of a full status descriptor without its transport ID. */
 #define FULL_BYTES 24u
-#define NVME_BYTES                                                                \
-	24u /* The header and each entry of the short NVMe report have this size. \
-	     */
+/* The header and each entry of the short NVMe report have this size. */
+#define NVME_BYTES 24u
 #define NVME_EXTENDED_BYTES 64u
 /* This mask removes the "more" and "do not retry" bits from an NVMe status. */
 #define NVME_CODE 0x7ff
 #define NVME_CONFLICT 0x83
 #define NVME_BAD_OPCODE 0x01
 #define NVME_BAD_FIELD 0x02
-#define NVME_INTERRUPTED                                                     \
-	0x21 /* SPDK returns this status when it stops waiting for an abort. \
-	      */
+/* SPDK returns this status when it stops waiting for an abort. */
+#define NVME_INTERRUPTED 0x21
 #define NVME_PATH_ERRORS 3
 #define SAM_GOOD 0x00
 #define SAM_CHECK_CONDITION 0x02
@@ -367,7 +366,7 @@ void rf_pr_describe_nvme_status(int r, char *text, size_t bytes)
 	if (r >= 0x10000)
 		snprintf(text, bytes, "path or transport error");
 	else if (r == NVME_BAD_FIELD)
-		snprintf(text, bytes, "%s", strerror(EIO));
+		snprintf(text, bytes, "%s", rf_error_text(EIO));
 	else
 		snprintf(text, bytes, "NVMe status 0x%03x (%s)", code,
 			 find_code_name(nvme_statuses, code));

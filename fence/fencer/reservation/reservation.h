@@ -17,8 +17,8 @@
 #define RF_PR_PATHS_MAX 32u
 #define RF_PR_KEYS_MAX 256u
 #define RF_PR_SCSI_CONFLICT 0x18
-#define RF_PR_REGISTRANTS_ONLY \
-	5u /* SPC numbers the type "write exclusive, registrants only" as 5. */
+/* SPC numbers the type "write exclusive, registrants only" as 5. */
+#define RF_PR_REGISTRANTS_ONLY 5u
 #define RF_PR_ERROR_BYTES 128u
 
 enum rf_pr_verb {
@@ -61,10 +61,10 @@ struct rf_pr_state {
 
 /* Holds the reservation capabilities that the array reports. */
 struct rf_pr_caps {
-	bool reports_types;     /* The array reports which reservation types it supports. */
-	bool has_required_type; /* The array supports "write exclusive, registrants only" as 5.
-				 */
-	bool aptpl;             /* Registrations can persist through a power loss. */
+	bool reports_types; /* The array reports which reservation types it supports. */
+	/* The array supports "write exclusive, registrants only" as 5. */
+	bool has_required_type;
+	bool aptpl; /* Registrations can persist through a power loss. */
 };
 
 struct rf_pr_ops {
