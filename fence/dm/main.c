@@ -28,8 +28,7 @@ static void __exit rf_exit(void)
 module_init(rf_init);
 module_exit(rf_exit);
 
-MODULE_DESCRIPTION(
-	"device-mapper gate that rejects writes after a node has lost its leadership");
+MODULE_DESCRIPTION("device-mapper gate that rejects the writes of a former leader");
 MODULE_AUTHOR("the ringfence maintainers");
 MODULE_VERSION("0.1.0");
 MODULE_LICENSE("GPL");

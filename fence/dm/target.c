@@ -73,8 +73,7 @@ static int parse_device(struct dm_target *ti, struct dm_arg_set *as, sector_t se
 	if (at > bdev_nr_sectors((*dev)->bdev) || sectors > bdev_nr_sectors((*dev)->bdev) - at)
 		return reject_table(ti, "Device is too small for offset and length");
 	if (at << SECTOR_SHIFT & (bdev_logical_block_size((*dev)->bdev) - 1))
-		return reject_table(
-			ti, "Offset is not a multiple of the device's logical block size");
+		return reject_table(ti, "Offset is not a multiple of the logical block size");
 	*offset = at;
 	return 0;
 }
@@ -146,8 +145,7 @@ static int parse_regions(struct dm_target *ti, struct dm_arg_set *as, struct rf_
 		if (r)
 			return r;
 		if (g->id.stride_bytes & (bdev_logical_block_size(d->dev->bdev) - 1))
-			return reject_table(
-				ti, "Stride is smaller than a disk's logical block size");
+			return reject_table(ti, "Stride is below the logical block size");
 		if (d->dev->bdev == g->bdev && d->sector < g->offset + ti->len &&
 		    g->offset < d->sector + sectors)
 			return reject_table(ti, "A claim region overlaps the data");
