@@ -12,7 +12,7 @@ void rf_gate_send_event(struct work_struct *work)
 {
 	struct rf_gate *g = container_of(work, struct rf_gate, event_work);
 	char state[32], why[32], epoch[48];
-	char *env[] = {state, why, epoch, NULL};
+	char *env[4] = {state, why, epoch, NULL};
 	unsigned int noio;
 	bool skip;
 

@@ -72,7 +72,7 @@ void rf_gate_inherit_epoch(struct rf_gate *g)
 	struct rf_gate *old;
 
 	mutex_lock(&gates_lock);
-	list_for_each_entry (old, &gates, list)
+	list_for_each_entry(old, &gates, list)
 		if (is_migrated_table(g, old))
 			take_over_epoch(g, old);
 	mutex_unlock(&gates_lock);
