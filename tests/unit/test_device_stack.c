@@ -80,15 +80,16 @@ static const struct {
 	{"dm-1", "sda", "dm/name", "san", NULL},
 	{"dm-2", "dm-1", "dm/name", "vg-linear", NULL},
 	{"dm-3", "sda", "dm/name", "vg-mirrored",
-	 "is a device-mapper raid1 of this host: its copies may differ"},
+	 "is a device-mapper raid1 device on this host. Hosts may read different data"},
 	{"dm-4", "dm-3", "dm/name", "vg-linear",
-	 "lies on dm-3, a device-mapper raid1 of this host"},
+	 "stacked on dm-3, which is a device-mapper raid1 device on this host"},
 	{"dm-5", "sda", "dm/name", "vg-striped", NULL}, /* raid0 */
-	{"dm-6", "sda", "dm/name", "vg-thin", "is a device-mapper thin of this host"},
-	{"md0", "", "md/level", "raid1", "is a software array (raid1) of this host"},
-	{"md0/md0p1", "", "partition", "1", "is a software array (raid1) of this host"},
-	{"dm-7", "md0p1", "dm/name", "vg-linear", "lies on md0, a software array (raid1)"},
-	{"drbd0", "", NULL, NULL, "is DRBD of this host"},
+	{"dm-6", "sda", "dm/name", "vg-thin", "is a device-mapper thin device on this host"},
+	{"md0", "", "md/level", "raid1", "is a software RAID array (raid1) on this host"},
+	{"md0/md0p1", "", "partition", "1", "is a software RAID array (raid1) on this host"},
+	{"dm-7", "md0p1", "dm/name", "vg-linear",
+	 "stacked on md0, which is a software RAID array (raid1)"},
+	{"drbd0", "", NULL, NULL, "is DRBD on this host"},
 };
 
 #define LAYERS (sizeof(layers) / sizeof(layers[0]))

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence doctor: will it work on this host, and does it protect? */
+/*
+ * Implements `ringfence doctor`, which checks that ringfence can run on this host and that the
+ * volumes are protected. This file checks the configuration, the keys and the daemon, and calls
+ * the other checks.
+ */
 #include <string.h>
 #include <unistd.h>
 
@@ -14,17 +18,17 @@
 #define LIMIT_MS 60000u
 
 static const char *config_path = RF_CONFIG_PATH;
-static struct doctor doctor; /* too large for the stack */
+/* The doctor state is static because it is too large for the stack. */
+static struct doctor doctor;
 
 static const struct opt opts[] = {
-	{"config", "FILE", "configuration of this node; default " RF_CONFIG_PATH, OPT_TEXT,
-	 &config_path, NULL},
-	{"in-use", NULL, "try reservations also on a device that is in use", OPT_FLAG,
+	{"config", "FILE", "Read the node configuration from FILE; default " RF_CONFIG_PATH,
+	 OPT_TEXT, &config_path, NULL},
+	{"in-use", NULL,
+	 "Test persistent reservations even on a device that has registered keys", OPT_FLAG,
 	 &doctor.in_use, NULL},
 	{0},
 };
-
-/* ---- configuration and key ---- */
 
 static void on_doctor_config_warning(void *arg, const char *line)
 {
@@ -41,28 +45,37 @@ static bool check_config_and_keys(struct doctor *d)
 				sizeof(err));
 
 	if (rc) {
-		doctor_report(DOCTOR_FAIL, "config", NULL, "nothing else can be looked at",
+		doctor_report(DOCTOR_FAIL, "config", NULL,
+			      "Correct the configuration file. The other checks were skipped "
+			      "because they need it.",
 			      "%s", err);
 		return false;
 	}
-	doctor_report(DOCTOR_PASS, "config", config_path, NULL, "node %u of '%s', %u volumes",
+	doctor_report(DOCTOR_PASS, "config", config_path, NULL,
+		      "This host is node %u of cluster '%s' and has %u configured volumes.",
 		      d->config.node, d->config.cluster, d->config.volumes);
 	if (rf_keys_load(&keys, d->config.key_file, err, sizeof(err)))
 		doctor_report(DOCTOR_FAIL, "key", NULL,
-			      "`ringfence keygen`, or copy another node's", "%s", err);
+			      "Copy the key file from another node. For a new cluster, create "
+			      "the key file with `ringfence keygen`.",
+			      "%s", err);
 	else
 		for (unsigned i = 0; i < keys.count; i++) {
 			rf_key_print(fingerprint, &keys.key[i]);
 			doctor_report(DOCTOR_PASS, "key", d->config.key_file, NULL,
-				      "%u accepted; key %u has the fingerprint %s%s",
+				      "The file contains %u accepted keys. Key %u has the "
+				      "fingerprint %s%s.",
 				      keys.count, keys.key[i].id, fingerprint,
-				      i ? "" : " and seals");
+				      i ? "" : " and is used to encrypt outgoing datagrams");
 		}
 	explicit_bzero(&keys, sizeof(keys));
 	return true;
 }
 
-/* A datagram that this host refuses is no fault of the network. */
+/*
+ * Reports the senders whose datagrams the daemon rejects. Such a sender has a key problem,
+ * which must not be mistaken for a network fault.
+ */
 static void report_key_mismatches(const struct control_status *s)
 {
 	char sender[KEY_SENDER_BYTES];
@@ -71,7 +84,8 @@ static void report_key_mismatches(const struct control_status *s)
 		if (!s->key[i].node)
 			continue;
 		format_key_sender(sender, s, &s->key[i]);
-		doctor_report(DOCTOR_FAIL, "key", sender, NULL, "datagrams refused: %s",
+		doctor_report(DOCTOR_FAIL, "key", sender, NULL,
+			      "This node rejects datagrams from this sender: %s",
 			      s->key[i].text);
 	}
 }
@@ -80,14 +94,18 @@ static void report_disk_heartbeat(const struct rf_ctl_area *a)
 {
 	bool is_stalled = a->health & RF_CTL_HEALTH_STILL;
 
-	doctor_report(
-		is_stalled ? DOCTOR_FAIL : DOCTOR_PASS, "heartbeat", a->cluster,
-		"see the daemon's log; when the quorum disks are good, restart ringfenced",
-		"node %u %s", a->node,
-		is_stalled ? "does not reach the quorum disks any more" : "is written in time");
+	doctor_report(is_stalled ? DOCTOR_FAIL : DOCTOR_PASS, "heartbeat", a->cluster,
+		      "Check the quorum disks and the log of ringfenced. Restart ringfenced "
+		      "when the disks work again.",
+		      is_stalled ? "The heartbeats of node %u no longer reach the quorum disks."
+				 : "Node %u writes its heartbeat to the quorum disks on time.",
+		      a->node);
 }
 
-/* What `ringfence status` has under HEALTH, and what that means for each volume. */
+/*
+ * Reports the health flags of this node in one area (column HEALTH of `ringfence status`) and
+ * the active fault of each volume in that area.
+ */
 static void report_node_health(const struct doctor *d, uint32_t area)
 {
 	uint32_t flags = d->status.area[area].health & ~RF_CTL_HEALTH_STILL;
@@ -95,7 +113,8 @@ static void report_node_health(const struct doctor *d, uint32_t area)
 
 	if (flags)
 		doctor_report(DOCTOR_WARN, "health", d->status.area[area].cluster,
-			      "each word is explained in ringfence-status(8)", "%s",
+			      "See ringfence-status(8) for the meaning of each flag.",
+			      "This node reports these health flags: %s",
 			      format_health_flags(health_text, flags));
 	for (unsigned i = 0; i < d->status.volumes; i++) {
 		const struct rf_ctl_volume *v = &d->status.volume[i];
@@ -113,11 +132,13 @@ static void report_volume_leader(const struct rf_ctl_volume *v)
 {
 	if (v->waiting[0])
 		doctor_report(DOCTOR_WARN, "leader", v->name,
-			      "ask the other hosts, too: each knows its own part of the reason",
-			      "nobody leads: %s", v->waiting);
+			      "Run `ringfence status` on the other hosts too, because each "
+			      "node knows only part of the reason.",
+			      "no leader: %s", v->waiting);
 	else if (v->has_leader)
-		doctor_report(DOCTOR_PASS, "leader", v->name, NULL, "node %u leads, epoch %llu",
-			      v->owner, (unsigned long long)v->epoch);
+		doctor_report(DOCTOR_PASS, "leader", v->name, NULL,
+			      "Node %u is the leader in epoch %llu.", v->owner,
+			      (unsigned long long)v->epoch);
 }
 
 static void check_daemon_status(struct doctor *d)
@@ -126,14 +147,17 @@ static void check_daemon_status(struct doctor *d)
 
 	if (fd < 0) {
 		doctor_report(DOCTOR_WARN, "daemon", tool.socket,
-			      "start ringfenced and look again",
-			      "not running: what only it knows cannot be told");
+			      "Start ringfenced and run `ringfence doctor` again.",
+			      "Failed to connect to ringfenced, which is probably not running. "
+			      "The checks that need the daemon are skipped.");
 		return;
 	}
 	close(fd);
 	if (control_get_status(&d->status)) {
-		doctor_report(DOCTOR_FAIL, "daemon", tool.socket, "look at its log",
-			      "does not answer");
+		doctor_report(DOCTOR_FAIL, "daemon", tool.socket,
+			      "Check the daemon's log with `journalctl -u ringfenced`.",
+			      "ringfenced accepted the connection but did not answer the "
+			      "status request.");
 		return;
 	}
 	d->has_status = true;
@@ -141,7 +165,8 @@ static void check_daemon_status(struct doctor *d)
 		const struct rf_ctl_area *a = &d->status.area[i];
 
 		doctor_report(a->joined ? DOCTOR_PASS : DOCTOR_WARN, "daemon", tool.socket,
-			      a->waiting, "%s, %u of %u quorum disks good",
+			      a->waiting,
+			      "ringfenced %s the cluster. %u of %u quorum disks are working.",
 			      a->joined ? "has joined" : "has not joined", a->disks_good,
 			      a->disks);
 		if (a->joined)
@@ -149,35 +174,33 @@ static void check_daemon_status(struct doctor *d)
 		report_node_health(d, i);
 	}
 	if (d->status.areas && d->status.area[0].health & RF_CTL_HEALTH_HELPER)
-		doctor_report(
-			DOCTOR_WARN, "helper", tool.socket, "restart ringfenced when it suits",
-			"a process that helps the daemon died: the log names what is not done "
-			"any more");
+		doctor_report(DOCTOR_WARN, "helper", tool.socket,
+			      "Check the log of ringfenced to see which function is "
+			      "unavailable. Restart ringfenced at a convenient time.",
+			      "A helper process of ringfenced has exited unexpectedly.");
 	report_key_mismatches(&d->status);
 	for (unsigned i = 0; i < d->status.volumes; i++)
 		report_volume_leader(&d->status.volume[i]);
 }
 
-/* ---- the whole ---- */
-
 static int run_doctor_checks(int argc, char **argv)
 {
 	(void)argc;
 	(void)argv;
-	worker_set_activity(config_path, "reading it");
+	worker_set_activity(config_path, "reading the configuration file");
 	if (!check_config_and_keys(&doctor))
 		return doctor_print_summary();
-	worker_set_activity(tool.socket, "asking the daemon");
+	worker_set_activity(tool.socket, "querying the daemon");
 	check_daemon_status(&doctor);
 	doctor_check_disks(&doctor);
 	doctor_check_volumes(&doctor);
 	doctor_check_fences(&doctor);
 	doctor_check_reservations(&doctor);
-	worker_set_activity("the network", "looking at it");
+	worker_set_activity("network", "checking the network connections");
 	doctor_check_network(&doctor);
-	worker_set_activity("the firewall's rules", "reading them");
+	worker_set_activity("firewall", "reading the firewall rules");
 	doctor_check_firewall(&doctor);
-	worker_set_activity("this host", "looking at it");
+	worker_set_activity("host", "checking the kernel and the watchdog");
 	doctor_check_host(&doctor);
 	return doctor_print_summary();
 }

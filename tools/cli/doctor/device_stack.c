@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The layers of a block device, by sysfs and the tables of device-mapper. */
+/* Inspects the layers below a block device, using sysfs and the device-mapper tables. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/dm-ioctl.h>
@@ -14,13 +14,17 @@
 
 #define STACK_DEPTH_MAX 12u
 
-static const char reason_mirrored[] = "its copies may differ";
-static const char reason_cached[] = "what is written may stay on this host";
-static const char reason_exclusive[] = "only one host at a time may assemble it";
-static const char reason_remapped[] = "this host alone knows where its blocks are";
+static const char reason_mirrored[] = "Hosts may read different data from the mirror copies";
+static const char reason_cached[] =
+	"Written data may stay in a cache that other hosts cannot read";
+static const char reason_exclusive[] = "Only one host at a time may assemble the array";
+static const char reason_remapped[] = "Only this host knows where the blocks are stored";
 
-/* Targets that are not in here pass each block on to its place: linear, striped, multipath,
- * crypt. The kernel's Documentation/admin-guide/device-mapper. */
+/*
+ * Lists the device-mapper targets that are unsafe below a quorum disk. Other targets (linear,
+ * striped, multipath, crypt) pass each block to a fixed location. See
+ * Documentation/admin-guide/device-mapper in the kernel source.
+ */
 static const struct {
 	const char *type, *why;
 } unsafe_dm_targets[] = {
@@ -33,7 +37,10 @@ static const struct {
 	{"integrity", reason_cached},
 };
 
-/* Drivers that make disks of their own, by the name of the device. */
+/*
+ * Lists the block drivers that are unsafe below a quorum disk. A driver is recognized by the
+ * prefix of the device name.
+ */
 static const struct {
 	const char *name, *what, *why;
 } unsafe_drivers[] = {
@@ -41,8 +48,6 @@ static const struct {
 	{"bcache", "bcache", reason_cached},
 	{"zd", "a ZFS volume", reason_remapped},
 };
-
-/* ---- tables of device-mapper ---- */
 
 static bool for_each_dm_target(const char *name, dm_target_callback each, void *arg)
 {
@@ -75,23 +80,22 @@ static bool for_each_dm_target(const char *name, dm_target_callback each, void *
 
 const struct device_stack host_device_stack = {"/sys", for_each_dm_target};
 
-/* ---- one layer ---- */
-
 struct layer_search {
 	void (*check)(const struct device_stack *s, const char *device, struct layer_search *f);
 	char *text;
 	size_t bytes;
-	const char *device; /* the layer; below: not the device itself */
+	const char *device; /* Holds the kernel name of the layer that is being checked. */
 	bool is_lower_layer, matched;
 };
 
 static void record_unsafe_layer(struct layer_search *f, const char *what, const char *why)
 {
 	if (!f->matched && f->is_lower_layer)
-		snprintf(f->text, f->bytes, "lies on %.40s, %s of this host: %s", f->device,
-			 what, why);
+		snprintf(f->text, f->bytes,
+			 "The device is stacked on %.40s, which is %s on this host. %s.",
+			 f->device, what, why);
 	else if (!f->matched)
-		snprintf(f->text, f->bytes, "is %s of this host: %s", what, why);
+		snprintf(f->text, f->bytes, "The device is %s on this host. %s.", what, why);
 	f->matched = true;
 }
 
@@ -103,9 +107,9 @@ static void check_dm_target(void *arg, const char *type, const char *params)
 		if (strcmp(type, unsafe_dm_targets[i].type) ||
 		    (!strcmp(type, "raid") && !strncmp(params, "raid0 ", 6)))
 			continue;
-		snprintf(what, sizeof(what), "a device-mapper %s", type);
-		if (!strcmp(type, "raid")) /* its first word is the level */
-			snprintf(what, sizeof(what), "a device-mapper %.*s",
+		snprintf(what, sizeof(what), "a device-mapper %s device", type);
+		if (!strcmp(type, "raid")) /* The first parameter is the RAID level. */
+			snprintf(what, sizeof(what), "a device-mapper %.*s device",
 				 (int)strcspn(params, " "), params);
 		record_unsafe_layer(arg, what, unsafe_dm_targets[i].why);
 	}
@@ -117,7 +121,7 @@ static void check_layer_sharing(const struct device_stack *s, const char *device
 	char name[128], what[64];
 
 	if (rf_sysfs_read_line(name, sizeof(name), "%s/md/level", device)) {
-		snprintf(what, sizeof(what), "a software array (%.20s)", name);
+		snprintf(what, sizeof(what), "a software RAID array (%.20s)", name);
 		record_unsafe_layer(f, what,
 				    strcmp(name, "raid0") && strcmp(name, "linear")
 					    ? reason_mirrored
@@ -125,7 +129,8 @@ static void check_layer_sharing(const struct device_stack *s, const char *device
 	}
 	if (rf_sysfs_read_line(name, sizeof(name), "%s/dm/name", device) &&
 	    !s->targets(name, check_dm_target, f) && !f->matched)
-		snprintf(f->text, f->bytes, "the table of %.64s cannot be read", name);
+		snprintf(f->text, f->bytes, "Failed to read the device-mapper table of %.64s.",
+			 name);
 	for (size_t i = 0; i < sizeof(unsafe_drivers) / sizeof(unsafe_drivers[0]); i++)
 		if (!strncmp(f->device, unsafe_drivers[i].name, strlen(unsafe_drivers[i].name)))
 			record_unsafe_layer(f, unsafe_drivers[i].what, unsafe_drivers[i].why);
@@ -144,9 +149,11 @@ static void check_layer_scheduler(const struct device_stack *s, const char *devi
 		snprintf(f->text, f->bytes, "%s", f->device);
 }
 
-/* ---- all of them ---- */
-
-/* A partition has the layers of its disk, the directory above it. */
+/*
+ * Stores the sysfs directory of the disk that contains a partition in `disk`, because a
+ * partition has the same lower layers as its disk. Returns false if `device` is not a
+ * partition.
+ */
 static bool find_partition_parent(const struct device_stack *s, const char *device, char *disk,
 				  size_t bytes)
 {
@@ -165,7 +172,10 @@ static bool find_partition_parent(const struct device_stack *s, const char *devi
 	return true;
 }
 
-/* device: its directory in sysfs, as a path that ends in its name. */
+/*
+ * Checks a device and the layers below it recursively, until a layer matches. `device` is a
+ * sysfs directory whose last component is the kernel name of the device.
+ */
 static void walk_device_layers(const struct device_stack *s, const char *device, unsigned depth,
 			       struct layer_search *f)
 {

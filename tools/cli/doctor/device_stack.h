@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What lies below a block device on this host. A quorum disk is one register that all hosts
- * see alike (assumption A5 of ringfence-protocol(7)): what copies, maps or caches blocks on
- * one host must not be anywhere under it.
+ * Declares checks of the layers below a block device. All hosts must see the same contents on a
+ * quorum disk (assumption A5 in ringfence-protocol(7)), so no layer may mirror, remap or cache
+ * blocks on a single host.
  */
 #ifndef RF_TOOLS_CLI_DOCTOR_DEVICE_STACK_H
 #define RF_TOOLS_CLI_DOCTOR_DEVICE_STACK_H
@@ -10,22 +10,31 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Does something for each target of a device-mapper table: its type, and its line. */
+/* Receives the type and the parameter string of one target in a device-mapper table. */
 typedef void (*dm_target_callback)(void *arg, const char *type, const char *params);
 
 struct device_stack {
-	const char *sys; /* "/sys" */
-	/* Calls each() for all targets of the device of that name; false: cannot be read. */
+	const char *sys; /* Holds the mount point of sysfs, normally "/sys". */
+	/*
+	 * Calls each() for every target of the named device-mapper device. Returns false if the
+	 * table cannot be read.
+	 */
 	bool (*targets)(const char *name, dm_target_callback each, void *arg);
 };
 
-/* Of this host. */
+/* Gives access to the real sysfs and device-mapper of this host. */
 extern const struct device_stack host_device_stack;
 
-/* True: text says which layer, and why that is no quorum disk. */
+/*
+ * Returns true if a layer makes the device unsafe as a quorum disk, and describes that layer in
+ * `text`. If the result is false but `text` is not empty, a layer could not be inspected.
+ */
 bool device_stack_is_unsafe(const struct device_stack *stack, unsigned major, unsigned minor,
 			    char *text, size_t bytes);
-/* True: the layer of that name has the I/O scheduler mq-deadline. */
+/*
+ * Returns true if the device or a layer below it uses the I/O scheduler mq-deadline, and stores
+ * the kernel name of that layer in `name`.
+ */
 bool device_stack_uses_deadline(const struct device_stack *stack, unsigned major,
 				unsigned minor, char *name, size_t bytes);
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* doctor: quorum disks, the devices of volumes, latencies against the timing. */
+/*
+ * Implements the `ringfence doctor` checks of the quorum disks, their latency, and the data
+ * devices of the volumes.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -21,10 +24,9 @@
 #include "tools/cli/disk/worker.h"
 #include "daemon/lib/area/configured.h"
 
-#define FAST_HEARTBEAT_MS 100u /* heartbeats that are shorter */
+/* The I/O scheduler is checked only if the heartbeat interval is shorter than this limit. */
+#define FAST_HEARTBEAT_MS 100u
 #define LATENCY_READS 64u
-
-/* ---- one quorum disk ---- */
 
 static bool check_area_found(const struct disk *d)
 {
@@ -32,18 +34,24 @@ static bool check_area_found(const struct disk *d)
 	case FOUND_GOOD:
 		return true;
 	case FOUND_COPY:
-		doctor_report(DOCTOR_WARN, "area", d->path, "`ringfence verify` says more",
-			      "one of its two superblocks is damaged");
+		doctor_report(DOCTOR_WARN, "area", d->path,
+			      "Run `ringfence verify` for details, and `ringfence repair` to "
+			      "rewrite the superblock.",
+			      "One of the two superblocks of the quorum area is corrupt.");
 		return true;
 	case FOUND_DAMAGED:
-		doctor_report(DOCTOR_FAIL, "area", d->path, "`ringfence verify` says more",
-			      "no superblock is readable");
+		doctor_report(DOCTOR_FAIL, "area", d->path,
+			      "Run `ringfence verify` for details.",
+			      "Both superblocks of the quorum area are corrupt or unreadable.");
 		return false;
 	case FOUND_NOTHING:
 		break;
 	}
-	doctor_report(DOCTOR_FAIL, "area", d->path, "another device, or `ringfence format`",
-		      "no ringfence area at its start or end");
+	doctor_report(
+		DOCTOR_FAIL, "area", d->path,
+		"Check the device path in the configuration. For a new cluster, create the "
+		"area with `ringfence format`.",
+		"No ringfence quorum area was found at the start or the end of the device.");
 	return false;
 }
 
@@ -53,18 +61,23 @@ static void check_disk_sector_sizes(const struct disk *d)
 
 	if (d->is_block_device && d->logical_bytes > s->sector_bytes)
 		doctor_report(DOCTOR_FAIL, "sectors", d->path,
-			      "the area was made on a device with smaller sectors: format anew",
-			      "logical sectors of %u bytes, the area writes %u",
+			      "The area was formatted on a device with smaller sectors. "
+			      "Reformat the area on this device with `ringfence format`.",
+			      "The device has logical sectors of %u bytes, but the quorum area "
+			      "is written in units of %u bytes.",
 			      d->logical_bytes, s->sector_bytes);
 	else if (d->is_block_device && d->physical_bytes > s->id.stride_bytes)
-		doctor_report(DOCTOR_FAIL, "sectors", d->path, "format anew on this device",
-			      "physical sectors of %u bytes, records lie %u apart: two writers "
-			      "share one",
+		doctor_report(DOCTOR_FAIL, "sectors", d->path,
+			      "Reformat the area on this device with `ringfence format`.",
+			      "The device has physical sectors of %u bytes, but the quorum "
+			      "records are only %u bytes apart. Two nodes would write to the "
+			      "same physical sector.",
 			      d->physical_bytes, s->id.stride_bytes);
 	else
 		doctor_report(DOCTOR_PASS, "sectors", d->path, NULL,
-			      "logical %u, physical %u, records %u apart", d->logical_bytes,
-			      d->physical_bytes, s->id.stride_bytes);
+			      "Logical sectors have %u bytes, physical sectors have %u bytes, "
+			      "and quorum records are %u bytes apart.",
+			      d->logical_bytes, d->physical_bytes, s->id.stride_bytes);
 }
 
 static void check_disk_size(const struct disk *d)
@@ -72,8 +85,10 @@ static void check_disk_size(const struct disk *d)
 	uint64_t end = d->base_bytes + d->super.area_strides * d->super.id.stride_bytes;
 
 	if (d->size_bytes < end)
-		doctor_report(DOCTOR_FAIL, "size", d->path, "give the device its size back",
-			      "has %llu bytes, its area needs %llu: ringfenced does not use it",
+		doctor_report(DOCTOR_FAIL, "size", d->path,
+			      "Restore the original size of the device.",
+			      "The device has %llu bytes, but its quorum area needs %llu "
+			      "bytes. ringfenced does not use this disk.",
 			      (unsigned long long)d->size_bytes, (unsigned long long)end);
 }
 
@@ -82,26 +97,34 @@ static void check_disk_identity(const struct disk *d)
 	const char *recorded_id = d->super.device_id;
 
 	if (!recorded_id[0] || !d->device_id[0])
-		doctor_report(
-			DOCTOR_SKIP, "identity", d->path, NULL, "%s has no WWID or serial",
-			recorded_id[0] ? "this device" : "the device the area was made on");
+		doctor_report(DOCTOR_SKIP, "identity", d->path, NULL,
+			      "The device identity cannot be checked, because %s has no WWID "
+			      "or serial number.",
+			      recorded_id[0] ? "this device"
+					     : "the originally formatted device");
 	else if (!rf_device_has_id(d->fd, d->device_id, recorded_id))
-		doctor_report(
-			DOCTOR_FAIL, "identity", d->path,
-			"a snapshot, a clone or a wrong LUN: check the path; if it has "
-			"taken the place of that one: `ringfence repair --accept-identity`",
-			"is device '%s', the area was made on '%s'", d->device_id, recorded_id);
+		doctor_report(DOCTOR_FAIL, "identity", d->path,
+			      "Check that the path does not lead to a snapshot, a clone or the "
+			      "wrong LUN. If this device replaces the original device, run "
+			      "`ringfence repair --accept-identity`.",
+			      "The device has the ID '%s', but the quorum area was formatted "
+			      "on device '%s'.",
+			      d->device_id, recorded_id);
 	else
 		doctor_report(DOCTOR_PASS, "identity", d->path, NULL, "%s", recorded_id);
 	if (d->super.area_offset_bytes != d->base_bytes)
 		doctor_report(DOCTOR_FAIL, "identity", d->path,
-			      "was the device resized or copied?",
-			      "the area lies at byte %llu, it was made at %llu",
+			      "Check whether the device was resized or copied.",
+			      "The quorum area was found at byte %llu, but it was formatted at "
+			      "byte %llu.",
 			      (unsigned long long)d->base_bytes,
 			      (unsigned long long)d->super.area_offset_bytes);
 }
 
-/* A5: one consistent register set, no mirror under it at the host. */
+/*
+ * Checks that all hosts see the same contents on a quorum disk (assumption A5 in
+ * ringfence-protocol(7)). A mirror or cache on this host would break that assumption.
+ */
 static void check_disk_layers(const struct disk *d)
 {
 	char text[256];
@@ -109,26 +132,30 @@ static void check_disk_layers(const struct disk *d)
 
 	if (fstat(d->fd, &st) || !S_ISBLK(st.st_mode))
 		return;
-	worker_set_activity(d->path, "looking below it");
+	worker_set_activity(d->path, "inspecting the underlying devices");
 	if (device_stack_is_unsafe(&host_device_stack, major(st.st_rdev), minor(st.st_rdev),
 				   text, sizeof(text)))
-		doctor_report(
-			DOCTOR_FAIL, "layers", d->path,
-			"use a device that all hosts see alike: a LUN, or linear volumes on "
-			"one",
-			"%s", text);
+		doctor_report(DOCTOR_FAIL, "layers", d->path,
+			      "Use a device that shows the same data to all hosts, such as a "
+			      "LUN or a linear logical volume on a LUN.",
+			      "%s", text);
 	else if (*text)
-		doctor_report(DOCTOR_SKIP, "layers", d->path, "run as root", "%s", text);
+		doctor_report(DOCTOR_SKIP, "layers", d->path, "Run this command as root.", "%s",
+			      text);
 	if (!d->is_direct_io)
 		doctor_report(DOCTOR_FAIL, "layers", d->path,
-			      "use a device that takes direct I/O", "does not take direct I/O");
+			      "Use a device that supports O_DIRECT.",
+			      "The device does not support direct I/O.");
 }
 
-/* dd_dispatch_request() in the kernel's block/mq-deadline.c: no request of a lower class leaves
- * while one of the daemon's is under way. */
+/*
+ * Warns about the I/O scheduler mq-deadline on a quorum disk with frequent heartbeats. That
+ * scheduler dispatches no request of a lower priority class while a request of the daemon is in
+ * flight. See dd_dispatch_request() in the kernel's block/mq-deadline.c.
+ */
 static void check_io_scheduler(const struct disk *d)
 {
-	char name[64], advice[160];
+	char name[64], advice[256];
 	struct stat st;
 
 	if (d->super.timing.heartbeat_ms >= FAST_HEARTBEAT_MS || fstat(d->fd, &st) ||
@@ -136,12 +163,14 @@ static void check_io_scheduler(const struct disk *d)
 	    !device_stack_uses_deadline(&host_device_stack, major(st.st_rdev),
 					minor(st.st_rdev), name, sizeof(name)))
 		return;
-	snprintf(advice, sizeof(advice),
-		 "if data lies there too: echo none >/sys/block/%s/queue/scheduler, and a udev "
-		 "rule",
-		 name);
+	snprintf(
+		advice, sizeof(advice),
+		"If the device also holds data, run `echo none >/sys/block/%s/queue/scheduler` "
+		"and make the setting permanent with a udev rule.",
+		name);
 	doctor_report(DOCTOR_WARN, "scheduler", d->path, advice,
-		      "mq-deadline on %s holds other I/O back at each heartbeat, every %u ms",
+		      "The I/O scheduler mq-deadline on %s delays other I/O during each "
+		      "heartbeat, which is written every %u ms.",
 		      name, d->super.timing.heartbeat_ms);
 }
 
@@ -150,8 +179,8 @@ static void check_disk_writable(const struct disk *d)
 	int ro = 0;
 
 	if (d->is_block_device && ioctl(d->fd, BLKROGET, &ro) == 0 && ro)
-		doctor_report(DOCTOR_FAIL, "device", d->path, "remove the write protection",
-			      "is write-protected");
+		doctor_report(DOCTOR_FAIL, "device", d->path, "Remove the write protection.",
+			      "The device is write-protected.");
 }
 
 static void check_multipath(const char *path)
@@ -168,28 +197,37 @@ static void check_area_matches_config(struct doctor *d, unsigned a, const struct
 	struct disk_set *set = &d->area[a].set;
 
 	if (strcmp(disk->super.cluster_name, d->config.cluster))
-		doctor_report(DOCTOR_FAIL, "area", disk->path, "correct name, or the device",
-			      "is of cluster '%s', the configuration says '%s'",
-			      disk->super.cluster_name, d->config.cluster);
+		doctor_report(
+			DOCTOR_FAIL, "area", disk->path,
+			"Correct the cluster name or the device path in the configuration.",
+			"The quorum area belongs to cluster '%s', but the configuration names "
+			"cluster '%s'.",
+			disk->super.cluster_name, d->config.cluster);
 	else if (disk->role == DISK_FOREIGN)
 		doctor_report(DOCTOR_FAIL, "area", disk->path,
-			      "check which devices belong together",
-			      "holds another area than %s", set->disk[0].path);
+			      "Correct the list of quorum disks in the configuration.",
+			      "This disk and %s belong to different quorum areas.",
+			      set->disk[0].path);
 	else if (d->config.node > disk->super.id.nodes)
 		doctor_report(DOCTOR_FAIL, "area", disk->path,
-			      "correct node-id, or `ringfence change --nodes`",
-			      "was made for nodes 1 to %u, this one is %u",
+			      "Correct node-id in the configuration, or add nodes with "
+			      "`ringfence change --nodes`.",
+			      "The quorum area was formatted for nodes 1 to %u, but this host "
+			      "is node %u.",
 			      disk->super.id.nodes, d->config.node);
 	else
-		doctor_report(DOCTOR_PASS, "area", disk->path, NULL,
-			      "disk %u of %u, %u nodes, %u volumes", disk->super.disk_index + 1,
-			      disk->super.disk_count, disk->super.id.nodes,
-			      disk->super.volumes);
+		doctor_report(
+			DOCTOR_PASS, "area", disk->path, NULL,
+			"This is quorum disk %u of %u in an area with %u nodes and %u volumes.",
+			disk->super.disk_index + 1, disk->super.disk_count,
+			disk->super.id.nodes, disk->super.volumes);
 }
 
-/* ---- latencies ---- */
-
-/* One hiccup of a busy host is not the disk: of three rounds the best one decides. */
+/*
+ * Measures the slowest read in each of three rounds, and stores the lowest and the highest
+ * result. The caller fails a disk only on the lowest result, so that one delay on a busy host
+ * is not blamed on the disk. Returns 0 or the read error.
+ */
 static int measure_read_latency(const struct disk *disk, uint32_t *best_us, uint32_t *worst_us)
 {
 	int rc = 0;
@@ -215,8 +253,9 @@ static void check_disk_latency(const struct doctor *d, unsigned area, const stru
 	enum rf_timing_rule rule;
 
 	if (rc) {
-		doctor_report(DOCTOR_FAIL, "latency", disk->path, "see the kernel's log",
-			      "cannot be read: %s", disk_strerror(rc));
+		doctor_report(DOCTOR_FAIL, "latency", disk->path,
+			      "Check the kernel log and the paths to the device.",
+			      "Failed to read the quorum disk: %s.", disk_strerror(rc));
 		return;
 	}
 	if (d->has_status && area < d->status.areas && d->status.area[area].worst_us > worst)
@@ -225,39 +264,46 @@ static void check_disk_latency(const struct doctor *d, unsigned area, const stru
 	if (rule != RF_TIMING_OK) {
 		timing_format_rule(text, rule, t, best);
 		doctor_report(DOCTOR_FAIL, "latency", disk->path,
-			      "longer timings (`ringfence timing --explain`), or a faster disk",
-			      "%.1f ms does not fit: %s", best / 1000.0, text);
+			      "Use a faster disk, or set longer timings with `ringfence "
+			      "change`. `ringfence timing --explain` shows the requirements.",
+			      "The read latency of %.1f ms is too high for the timings of the "
+			      "area: %s",
+			      best / 1000.0, text);
 	} else if (worst / 1000 > t->lease_ms / 3) {
 		doctor_report(DOCTOR_WARN, "latency", disk->path,
-			      "longer timings, or find out what was slow",
-			      "worst I/O %.1f ms is more than a third of the lease (%u ms)",
+			      "Find the cause of the slow I/O, or set longer timings with "
+			      "`ringfence change`.",
+			      "The slowest I/O took %.1f ms, which is more than a third of the "
+			      "lease time (%u ms).",
 			      worst / 1000.0, t->lease_ms);
 	} else {
 		doctor_report(DOCTOR_PASS, "latency", disk->path, NULL,
-			      "worst of %u reads %.1f ms, worst known %.1f ms, lease %u ms",
+			      "The slowest of %u reads took %.1f ms, and the slowest known I/O "
+			      "took %.1f ms. The lease time is %u ms.",
 			      LATENCY_READS, best / 1000.0, worst / 1000.0, t->lease_ms);
 	}
 }
-
-/* ---- all quorum disks ---- */
 
 static int open_disk_to_check(struct disk *disk, const char *path)
 {
 	struct stat st;
 	int rc;
 
-	worker_set_activity(path, "opening it");
+	worker_set_activity(path, "opening the device");
 	if (stat(path, &st)) {
-		doctor_report(DOCTOR_FAIL, "device", path, "is it attached?", "%s",
-			      rf_error_text(errno));
+		doctor_report(DOCTOR_FAIL, "device", path,
+			      "Check the path, and that the device is attached to this host.",
+			      "Failed to access the device: %s.", rf_error_text(errno));
 		return RF_EXIT_IO;
 	}
 	check_multipath(path);
 	rc = disk_open(disk, path, O_RDONLY);
 	if (rc)
 		doctor_report(DOCTOR_FAIL, "device", path,
-			      rc == RF_EXIT_PERMISSION ? "run as root" : "see the kernel's log",
-			      "cannot be opened");
+			      rc == RF_EXIT_PERMISSION
+				      ? "Run this command as root."
+				      : "Check the kernel log and the paths to the device.",
+			      "Failed to open the device.");
 	return rc;
 }
 
@@ -269,7 +315,7 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 
 	if (open_disk_to_check(disk, path))
 		return false;
-	worker_set_activity(path, "reading it");
+	worker_set_activity(path, "reading the quorum area");
 	check_disk_writable(disk);
 	if (disk_locate(disk, true) || !check_area_found(disk)) {
 		disk_close(disk);
@@ -288,7 +334,10 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 	return true;
 }
 
-/* What the daemon found: it looks at every record, slowly. */
+/*
+ * Reports the corrupt records that the daemon has found in its background scan of the quorum
+ * disks.
+ */
 static void report_scrub_damage(const struct doctor *d)
 {
 	for (unsigned i = 0; i < d->status.damages; i++) {
@@ -314,7 +363,7 @@ static struct rf_config_area resolve_current_disks(const struct rf_config_area *
 
 	area = (struct rf_area){.disks = *configured};
 	for (uint32_t i = 0; i < configured->disks && !has_change_record; i++) {
-		worker_set_activity(configured->disk[i], "reading it");
+		worker_set_activity(configured->disk[i], "reading the change record");
 		has_change_record = disk_has_change_record(configured->disk[i]);
 	}
 	if (has_change_record &&
@@ -322,8 +371,11 @@ static struct rf_config_area resolve_current_disks(const struct rf_config_area *
 		doctor_report(DOCTOR_FAIL, "area", NULL, NULL, "%s", err);
 	else if (area.is_relocated)
 		doctor_report(DOCTOR_WARN, "area", configured->disk[0],
-			      "write the disks that `ringfence change` shows into `area`",
-			      "has moved, and is found by way of its old disks only");
+			      "Set `area` in the configuration to the quorum disks that "
+			      "`ringfence change` shows.",
+			      "The quorum area has moved to other disks, but the configuration "
+			      "still names the old disks. This node finds the area only while "
+			      "the old disks are readable.");
 	return area.disks;
 }
 
@@ -344,16 +396,19 @@ void doctor_check_disks(struct doctor *d)
 		check_voter_count(&d->area[a].set.area.super);
 		if (rf_config_check_superblock(&d->config, a, &d->area[a].set.area.super, err,
 					       sizeof(err)))
-			doctor_report(DOCTOR_FAIL, "timing", NULL, "the disk counts", "%s",
-				      err);
+			doctor_report(DOCTOR_FAIL, "timing", NULL,
+				      "The value on the quorum disk takes precedence. Correct "
+				      "the configuration.",
+				      "%s", err);
 		if (c->disks != d->area[a].set.area.super.disk_count)
-			doctor_report(DOCTOR_FAIL, "area", c->disk[0], "name all of them",
-				      "has %u quorum disks, the configuration names %u",
-				      d->area[a].set.area.super.disk_count, c->disks);
+			doctor_report(
+				DOCTOR_FAIL, "area", c->disk[0],
+				"List all quorum disks of the area under `area` in the "
+				"configuration.",
+				"The area has %u quorum disks, but the configuration lists %u.",
+				d->area[a].set.area.super.disk_count, c->disks);
 	}
 }
-
-/* ---- volumes ---- */
 
 static void check_data_device(const struct rf_config_volume *v,
 			      const struct rf_volume_desc *desc)
@@ -364,22 +419,27 @@ static void check_data_device(const struct rf_config_volume *v,
 		return;
 	check_disk_writable(&disk);
 	if (!rf_device_has_id(disk.fd, disk.device_id, desc->device_id))
-		doctor_report(
-			DOCTOR_FAIL, "volume", v->name,
-			"a snapshot, a clone or a wrong LUN: check the path; if it has "
-			"taken the place of that one: `ringfence repair --accept-identity`",
-			"%s is device '%s', the volume was made on '%s'", v->device,
-			disk.device_id, desc->device_id);
+		doctor_report(DOCTOR_FAIL, "volume", v->name,
+			      "Check that the path does not lead to a snapshot, a clone or the "
+			      "wrong LUN. If this device replaces the original device, run "
+			      "`ringfence repair --accept-identity`.",
+			      "%s has the device ID '%s', but the volume was formatted on "
+			      "device '%s'.",
+			      v->device, disk.device_id, desc->device_id);
 	else
-		doctor_report(DOCTOR_PASS, "volume", v->name, NULL, "%s, fence = %s", v->device,
-			      v->fence);
+		doctor_report(DOCTOR_PASS, "volume", v->name, NULL,
+			      "The volume uses %s with fence = %s.", v->device, v->fence);
 	disk_close(&disk);
 }
 
 static void check_additional_devices(const struct rf_config *c,
 				     const struct rf_config_volume *v)
 {
-	static const struct rf_volume_desc any; /* the first has been judged */
+	/*
+	 * This empty descriptor skips the identity check of the first device, which
+	 * check_data_device() performs.
+	 */
+	static const struct rf_volume_desc any;
 	struct disk disk;
 	char err[512];
 
@@ -387,8 +447,9 @@ static void check_additional_devices(const struct rf_config *c,
 		if (open_disk_to_check(&disk, rf_config_device(c, v, i)))
 			continue;
 		check_disk_writable(&disk);
-		doctor_report(DOCTOR_PASS, "volume", v->name, NULL, "%s, device %u of %u",
-			      rf_config_device(c, v, i), i + 1, v->devices);
+		doctor_report(DOCTOR_PASS, "volume", v->name, NULL,
+			      "%s is device %u of %u of the volume.", rf_config_device(c, v, i),
+			      i + 1, v->devices);
 		disk_close(&disk);
 	}
 	if (v->devices > 1 &&
@@ -406,15 +467,20 @@ void doctor_check_volumes(struct doctor *d)
 		if (!d->area[v->area].is_usable)
 			continue;
 		if (!disk_set_find_volume(&d->area[v->area].set, v->name, &desc, &number))
-			doctor_report(DOCTOR_FAIL, "volume", v->name,
-				      "`ringfence dump` lists what is there",
-				      "no readable volume of this name in the area on %s",
-				      d->area[v->area].set.disk[0].path);
+			doctor_report(
+				DOCTOR_FAIL, "volume", v->name,
+				"Check the volume name in the configuration. `ringfence dump` "
+				"lists the volumes of the area.",
+				"The quorum area on %s has no readable volume with this name.",
+				d->area[v->area].set.disk[0].path);
 		else
 			check_data_device(v, &desc);
 		check_additional_devices(&d->config, v);
 		if (!rf_config_find_fence(v, RF_CAP_ENFORCES))
-			doctor_report(DOCTOR_WARN, "fence", v->name, "fence = gate or target",
-				      "advisory only: nothing refuses a stale write");
+			doctor_report(DOCTOR_WARN, "fence", v->name,
+				      "Configure fence = gate, reservation or target for this "
+				      "volume.",
+				      "The fence is advisory only, so stale writes from a "
+				      "previous leader are not refused.");
 	}
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What `ringfence doctor` looks at. Everything is read; nothing is written, armed or
- * sent. Only with reservations a target's word is not enough: on a device that nobody
- * uses, keys are registered for a moment.
+ * Declares the checks of `ringfence doctor`. The checks only read: they write no record, arm no
+ * watchdog and send no datagram. The exception is the reservation check, which briefly
+ * registers keys on an unused device, because an array may not behave as it reports.
  */
 #ifndef RF_TOOLS_CLI_DOCTOR_DOCTOR_H
 #define RF_TOOLS_CLI_DOCTOR_DOCTOR_H
@@ -13,42 +13,56 @@
 
 enum doctor_verdict {
 	DOCTOR_PASS,
-	DOCTOR_WARN, /* works, but worse than it should */
-	DOCTOR_FAIL, /* will not work, or does not protect */
-	DOCTOR_SKIP, /* cannot be told here; why is in the text */
+	DOCTOR_WARN, /* The item works, but with a risk or a limitation. */
+	DOCTOR_FAIL, /* The item will not work, or does not protect the data. */
+	DOCTOR_SKIP, /* The item could not be checked. The text gives the reason. */
 	DOCTOR_VERDICTS,
 };
 
-/* One finding. `advice`: what to do, NULL for none. */
+/*
+ * Reports one finding. `advice` is the recommended action, or NULL if there is none. The advice
+ * is omitted for DOCTOR_PASS.
+ */
 void doctor_report(enum doctor_verdict verdict, const char *check, const char *subject,
 		   const char *advice, const char *fmt, ...)
 	__attribute__((format(printf, 5, 6)));
-/* Says how many there were of each verdict. Exit code: is one a DOCTOR_FAIL? */
+/*
+ * Prints the number of findings of each verdict. Returns RF_EXIT_NO if any finding is
+ * DOCTOR_FAIL, and RF_EXIT_YES otherwise.
+ */
 int doctor_print_summary(void);
 
 struct doctor {
 	struct rf_config config;
 	struct control_status status;
-	bool has_status; /* status is filled */
-	bool in_use;     /* reservations are tried also where keys are registered */
+	bool has_status; /* Is true if the daemon has answered and `status` is valid. */
+	/*
+	 * Is true if reservations are also tested on devices with registered keys (--in-use).
+	 */
+	bool in_use;
 	struct {
-		bool is_usable; /* set and super may be used */
+		/* Is true if at least one quorum disk of the area is open in `set`. */
+		bool is_usable;
 		struct disk_set set;
 	} area[RF_AREAS_MAX];
 };
 
-/* disk.c: quorum disks, volumes, latencies */
+/* Checks the quorum disks and their latency. The disks stay open for the later checks. */
 void doctor_check_disks(struct doctor *d);
+/* Checks that each configured volume exists in its area and uses the right devices. */
 void doctor_check_volumes(struct doctor *d);
-/* fence.c: whether others may count with the fence of this host */
+/*
+ * Checks that the fences of all nodes are compatible, and that the maximum in-flight time below
+ * each gate is bounded.
+ */
 void doctor_check_fences(struct doctor *d);
-/* reservation.c: what reservations the device of a volume really has */
+/* Tests the persistent reservation support of each data device. */
 void doctor_check_reservations(struct doctor *d);
-/* net.c: interfaces, who hears whom */
+/* Checks the network interfaces, and that the nodes receive each other's heartbeats. */
 void doctor_check_network(struct doctor *d);
-/* firewall.c: what this host drops of what the others send */
+/* Checks whether the firewall of this host drops multicast heartbeats. */
 void doctor_check_firewall(const struct doctor *d);
-/* host.c: gate module, watchdog, memory, scheduling */
+/* Checks the gate module, the watchdog, locked memory and scheduling. */
 void doctor_check_host(struct doctor *d);
 
 #endif

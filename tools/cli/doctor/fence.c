@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* doctor: does what others count with hold for the fence of this host? */
+/*
+ * Implements the `ringfence doctor` checks of the fences. The nodes must have compatible
+ * fences, and the kernel must not hold a write below a gate for longer than the other nodes
+ * wait.
+ */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,14 +16,15 @@
 #include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
 
-/* ---- what binds each host must be what the others count with ---- */
-
 struct host_fence {
 	uint32_t node, fenced;
 	char name[RF_HOST_BYTES];
 };
 
-/* Those that take part in the volume, as their slots say. */
+/*
+ * Reads from the slots which fence each joined node has declared for a volume. Returns the
+ * number of entries stored in `host`.
+ */
 static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
 				 struct host_fence host[RF_NODES_MAX])
 {
@@ -37,7 +42,10 @@ static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
 	return n;
 }
 
-/* The first that another one cannot stop, if there is any. */
+/*
+ * Searches for two nodes where a new leader could not stop the writes of a hung node. Returns
+ * true and stores the indexes of both nodes if such a pair exists.
+ */
 static bool find_incompatible_fences(const struct host_fence *host, unsigned n,
 				     unsigned *leader, unsigned *hung)
 {
@@ -55,17 +63,17 @@ static void compare_host_fences(const struct disk_set *set, const char *name, ui
 	unsigned n = read_host_fences(set, volume, host), a, b;
 
 	for (unsigned i = 0; i < n; i++)
-		doctor_report(DOCTOR_PASS, "fence", name, NULL, "node %u (%s): %s",
-			      host[i].node, host[i].name, rf_fence_kind_name(host[i].fenced));
+		doctor_report(DOCTOR_PASS, "fence", name, NULL,
+			      "Node %u (%s) uses this fence: %s", host[i].node, host[i].name,
+			      rf_fence_kind_name(host[i].fenced));
 	if (find_incompatible_fences(host, n, &a, &b))
 		doctor_report(DOCTOR_WARN, "fence", name,
-			      "configure the same fence on every host",
-			      "should node %u hang (%s), node %u (%s) cannot stop its writes",
+			      "Configure the same fence on every host.",
+			      "If node %u hangs (fence: %s), node %u (fence: %s) cannot stop "
+			      "its writes.",
 			      host[b].node, rf_fence_kind_name(host[b].fenced), host[a].node,
 			      rf_fence_kind_name(host[a].fenced));
 }
-
-/* ---- assumption A4: the in-flight time below a gate ---- */
 
 static bool has_setting(const struct rf_config_volume *v, const char *key, const char *value)
 {
@@ -75,7 +83,7 @@ static bool has_setting(const struct rf_config_volume *v, const char *key, const
 	return false;
 }
 
-/* Report each timeout that exceeds `limit_ms` by itself, the longest first. */
+/* Reports each kernel timeout that by itself exceeds `limit_ms`, starting with the longest. */
 static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_verdict verdict)
 {
 	char text[RF_FLIGHT_TEXT_BYTES], advice[RF_FLIGHT_TEXT_BYTES];
@@ -92,7 +100,10 @@ static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_
 	}
 }
 
-/* Return true if the daemon does not campaign with the in-flight time `f`. */
+/*
+ * Returns true if the daemon refuses to campaign for the volume because of the maximum
+ * in-flight time `f`.
+ */
 static bool is_refused(const struct rf_config_volume *v, const struct rf_flight *f,
 		       uint64_t compat)
 {
@@ -114,18 +125,19 @@ static void report_unbounded(const struct rf_config_volume *v, const char *devic
 	const char *remedy = rf_flight_explain_unbounded(f, cause, sizeof(cause));
 
 	if (f->unbounded == RF_UNBOUNDED_UNREADABLE && f->ms != RF_FLIGHT_EVER && geteuid()) {
-		doctor_report(DOCTOR_SKIP, "grace", v->name, "run this command as root", "%s",
+		doctor_report(DOCTOR_SKIP, "grace", v->name, "Run this command as root.", "%s",
 			      cause);
 		return;
 	}
 	doctor_report(verdict, "grace", v->name, remedy,
-		      "the kernel may hold a write below %s indefinitely, because %s. %s",
+		      "The kernel may hold a write below %s indefinitely, because %s. %s.",
 		      device, cause,
-		      is_refused(v, f, compat) ? "This node does not campaign"
-					       : "A stale write can land after a takeover");
+		      is_refused(v, f, compat)
+			      ? "This node does not campaign for leadership"
+			      : "A stale write can reach the disk after a failover");
 	if (f->unbounded == RF_UNBOUNDED_CGROUP)
-		doctor_report(verdict, "grace", NULL, NULL, "the limit is set in %s",
-			      f->detail);
+		doctor_report(verdict, "grace", NULL, NULL,
+			      "The cgroup I/O limit is set in %s.", f->detail);
 	if (!f->unbounded || f->unbounded == RF_UNBOUNDED_TOO_LONG)
 		report_timeouts(f, RF_FLIGHT_MS_MAX / RF_FLIGHT_CAUSES, verdict);
 }
@@ -139,30 +151,38 @@ static void report_long_inflight(const struct rf_config_volume *v, const char *d
 	char time[32];
 
 	if (refused)
-		consequence = "This node does not campaign";
+		consequence = "This node does not campaign for leadership";
 	else if (has_setting(v, "flight", "warn"))
-		consequence = "A stale write can land after a takeover";
+		consequence = "A stale write can reach the disk after a failover";
 	rf_flight_time(f->ms, time, sizeof(time));
 	doctor_report(
 		verdict, "grace", v->name,
-		"shorten the timeouts below, or use fence = reservation, gate",
-		"the kernel may hold a write below %s for %s, but the grace time is %u ms. %s",
+		"Shorten the timeouts that are listed below, or use fence = reservation, gate.",
+		"The kernel may hold a write below %s for %s, but the grace time is %u ms. %s.",
 		device, time, super->timing.grace_ms, consequence);
 	report_timeouts(f, super->timing.grace_ms, verdict);
 }
 
-/* The module submits writes in the root cgroup, which an administrator may not expect. */
+/*
+ * Warns that a cgroup I/O limit on the underlying device has no effect. The dm-ringfence module
+ * submits writes in the root cgroup, which an administrator may not expect.
+ */
 static void report_bypassed_limit(const struct rf_config_volume *v, const char *device)
 {
 	struct rf_flight f;
 
 	if (!rf_flight_below_gate(device, true, &f) && f.unbounded == RF_UNBOUNDED_CGROUP)
-		doctor_report(
-			DOCTOR_WARN, "grace", v->name, "set the limit on the gate device",
-			"the limit for %s in %s does not apply to writes through the gate",
-			f.untold, f.detail);
+		doctor_report(DOCTOR_WARN, "grace", v->name,
+			      "Set the I/O limit on the gate device instead.",
+			      "The cgroup I/O limit for %s in %s does not apply to writes "
+			      "through the gate.",
+			      f.untold, f.detail);
 }
 
+/*
+ * Checks assumption A4 in ringfence-protocol(7), which requires a bound on the time that a
+ * write can stay in flight below a gate.
+ */
 static void check_in_flight_time(const struct rf_config_volume *v, const char *device,
 				 const struct rf_super *super)
 {
@@ -172,7 +192,8 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 
 	if (rc) {
 		doctor_report(DOCTOR_SKIP, "grace", v->name, NULL,
-			      "cannot read the timeouts of %s: %s", device, rf_error_text(-rc));
+			      "Failed to read the I/O timeouts of %s: %s.", device,
+			      rf_error_text(-rc));
 		return;
 	}
 	if (rf_flight_is_unbounded(&f)) {
@@ -183,14 +204,17 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 	if (f.ms > super->timing.grace_ms)
 		report_long_inflight(v, device, &f, super);
 	else
-		doctor_report(
-			DOCTOR_PASS, "grace", v->name, NULL,
-			"a write is held for at most %s below %s, and the grace time is %u ms",
-			time, device, super->timing.grace_ms);
+		doctor_report(DOCTOR_PASS, "grace", v->name, NULL,
+			      "The kernel holds a write for at most %s below %s, and the grace "
+			      "time is %u ms.",
+			      time, device, super->timing.grace_ms);
 	report_bypassed_limit(v, device);
 }
 
-/* What comes late is refused at the storage, if that has a fence, too. */
+/*
+ * Returns true if the gate is the only fence of a volume. With an additional fence at the
+ * storage, late writes are refused there and the in-flight time does not matter.
+ */
 static bool has_only_gate_fence(const struct rf_config_volume *v)
 {
 	return rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) &&
@@ -211,7 +235,7 @@ void doctor_check_fences(struct doctor *d)
 		for (uint32_t k = 0; has_only_gate_fence(v) && k < v->devices; k++) {
 			const char *device = rf_config_device(&d->config, v, k);
 
-			worker_set_activity(device, "reading its timeouts");
+			worker_set_activity(device, "reading the I/O timeouts");
 			check_in_flight_time(v, device, &d->area[v->area].set.area.super);
 		}
 	}

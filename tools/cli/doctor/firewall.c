@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * doctor: whether this host's own firewall drops heartbeats. Unicast ones pass any firewall
- * that lets answers in, since both sides send from and to the same port; those to a group
- * have to be let in by a rule.
+ * Implements the `ringfence doctor` check of whether the local firewall drops heartbeats.
+ * Unicast heartbeats pass any firewall that accepts replies, because both nodes send from and
+ * to the same port. Multicast heartbeats need an explicit rule.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -12,12 +12,16 @@
 #include "nft_eval.h"
 #include "ringfence/wire.h"
 
+/* The first reload makes firewalld read a service file that was installed after its start. */
 static const char advice[] =
-	"firewall-cmd --reload && " /* or it does not know a service that came since */
-	"firewall-cmd --permanent --add-service=ringfence && firewall-cmd --reload; "
-	"or ufw allow ringfence && ufw allow in proto igmp to 224.0.0.0/4";
+	"With firewalld, run `firewall-cmd --reload && "
+	"firewall-cmd --permanent --add-service=ringfence && firewall-cmd --reload`. "
+	"With ufw, run `ufw allow ringfence && ufw allow in proto igmp to 224.0.0.0/4`.";
 
-/* NULL: not to be had, why is in `why`. */
+/*
+ * Returns the nftables ruleset as JSON. Returns NULL and stores a message in `why` if the
+ * ruleset cannot be read.
+ */
 static struct json_object *read_nft_ruleset(const char **why)
 {
 	FILE *f = popen("PATH=$PATH:/usr/sbin:/sbin nft -j list ruleset 2>/dev/null", "re");
@@ -28,12 +32,16 @@ static struct json_object *read_nft_ruleset(const char **why)
 		return rules;
 	json_object_put(rules);
 	*why = WIFEXITED(status) && WEXITSTATUS(status) == 127
-		       ? "no nft here to read its rules with"
-		       : "`nft list ruleset` fails here: its rules are not known";
+		       ? "The firewall rules were not checked, because nft is not installed."
+		       : "The firewall rules were not checked, because `nft list ruleset` "
+			 "failed.";
 	return NULL;
 }
 
-/* Those of iptables-legacy are not among nft's. */
+/*
+ * Returns true if iptables-legacy has tables. `nft list ruleset` does not show the rules in
+ * those tables.
+ */
 static bool has_iptables_legacy_rules(void)
 {
 	FILE *f = fopen("/proc/net/ip_tables_names", "re");
@@ -51,22 +59,25 @@ static bool check_group_dropped(const struct rf_net_config *net, struct json_obj
 	bool ip6 = a->sa.sa_family == AF_INET6;
 	char to[INET6_ADDRSTRLEN], chain[256];
 	struct nft_packet heartbeat = {ip6, interface, to, net->port};
-	struct nft_packet query = {false, interface, "224.0.0.1", 0}; /* RFC 2236, 3 */
+	/* IGMP general queries go to this address (RFC 2236, section 3). */
+	struct nft_packet query = {false, interface, "224.0.0.1", 0};
 
 	inet_ntop(a->sa.sa_family, ip6 ? (const void *)&a->in6.sin6_addr : &a->in.sin_addr, to,
 		  sizeof(to));
 	if (nft_is_packet_dropped(rules, &heartbeat, chain, sizeof(chain)))
 		doctor_report(DOCTOR_WARN, "firewall", interface,
-			      net->port == RF_WIRE_PORT_DEFAULT ? advice
-								: "let that port in, and IGMP",
-			      "this host drops heartbeats to %s, UDP port %u: chain %s", to,
-			      net->port, chain);
+			      net->port == RF_WIRE_PORT_DEFAULT
+				      ? advice
+				      : "Allow this UDP port and IGMP in the firewall.",
+			      "The firewall of this host drops heartbeats to %s, UDP port %u, "
+			      "in chain %s.",
+			      to, net->port, chain);
 	else if (!ip6 && nft_is_packet_dropped(rules, &query, chain, sizeof(chain)))
-		doctor_report(
-			DOCTOR_WARN, "firewall", interface, advice,
-			"this host drops IGMP: where a switch asks who wants heartbeats to %s, "
-			"they stop after minutes: chain %s",
-			to, chain);
+		doctor_report(DOCTOR_WARN, "firewall", interface, advice,
+			      "The firewall of this host drops IGMP queries. A switch with "
+			      "IGMP snooping stops forwarding heartbeats to %s after a few "
+			      "minutes. The queries are dropped in chain %s.",
+			      to, chain);
 	else
 		return false;
 	return true;
@@ -94,10 +105,10 @@ void doctor_check_firewall(const struct doctor *d)
 	}
 	json_object_put(rules);
 	if (!some && has_iptables_legacy_rules())
-		doctor_report(
-			DOCTOR_SKIP, "firewall", NULL, NULL,
-			"rules of iptables-legacy are not read: see iptables-legacy-save");
+		doctor_report(DOCTOR_SKIP, "firewall", NULL, NULL,
+			      "The rules of iptables-legacy were not checked. List them with "
+			      "`iptables-legacy-save`.");
 	else if (!some)
 		doctor_report(DOCTOR_PASS, "firewall", NULL, NULL,
-			      "no rule of this host is seen to drop heartbeats");
+			      "No firewall rule on this host was found to drop heartbeats.");
 }

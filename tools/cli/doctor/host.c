@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* doctor: gate module, watchdog, memory, scheduling. Read from the kernel's files. */
+/*
+ * Implements the `ringfence doctor` checks of the host: the gate module, the watchdog, locked
+ * memory and scheduling.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,8 +23,6 @@
 #include "tools/common/tool.h"
 
 #define WATCHDOG_DEFAULT "/dev/watchdog0"
-
-/* ---- the gate in the kernel ---- */
 
 static bool is_module_listed(const char *list, const char *file)
 {
@@ -48,22 +49,35 @@ static void check_gate_module(void)
 	uname(&u);
 	if (rf_sysfs_read_line(text, sizeof(text), "/sys/module/dm_ringfence/version"))
 		doctor_report(strcmp(text, RF_VERSION) ? DOCTOR_WARN : DOCTOR_PASS, "gate",
-			      "dm-ringfence", "load the one that was built with this version",
-			      "loaded, version %s%s%s", text,
-			      strcmp(text, RF_VERSION) ? ", this tool is " : "",
-			      strcmp(text, RF_VERSION) ? RF_VERSION : "");
+			      "dm-ringfence",
+			      "Load the dm-ringfence module that belongs to this version of "
+			      "ringfence.",
+			      "The kernel module is loaded and has version %s%s.", text,
+			      strcmp(text, RF_VERSION)
+				      ? ", but ringfence has version " RF_VERSION
+				      : "");
 	else if (access("/sys/module/dm_ringfence", F_OK) == 0)
-		doctor_report(DOCTOR_PASS, "gate", "dm-ringfence", NULL, "loaded");
+		doctor_report(DOCTOR_PASS, "gate", "dm-ringfence", NULL,
+			      "The kernel module is loaded.");
 	else if (is_module_listed("dep", "dm-ringfence.ko"))
-		doctor_report(DOCTOR_WARN, "gate", "dm-ringfence", "modprobe dm-ringfence",
-			      "installed for kernel %s, not loaded", u.release);
+		doctor_report(DOCTOR_WARN, "gate", "dm-ringfence",
+			      "Run `modprobe dm-ringfence`.",
+			      "The module is installed for kernel %s, but it is not loaded.",
+			      u.release);
 	else
-		doctor_report(DOCTOR_FAIL, "gate", "dm-ringfence", "dkms install ringfence",
-			      "not loaded, and not installed for kernel %s", u.release);
+		doctor_report(
+			DOCTOR_FAIL, "gate", "dm-ringfence",
+			"Install the package ringfence-dkms, or build the module for this "
+			"kernel with dkms.",
+			"The module is not loaded, and it is not installed for kernel %s.",
+			u.release);
 }
 
-/* Is its gate one of the stock kernel, as things stand? A module that is installed may be
- * refused, with Secure Boot: whether it was, the gate that is there shows. */
+/*
+ * Returns true if the gate of a volume is, or will be, a dm-flakey gate. An existing dm-flakey
+ * gate decides the result even if dm-ringfence is installed, because Secure Boot may have
+ * rejected that module.
+ */
 static bool uses_flakey_gate(const struct rf_config_volume *v)
 {
 	const char *wanted = rf_config_setting(v, "module");
@@ -76,14 +90,18 @@ static bool uses_flakey_gate(const struct rf_config_volume *v)
 					!is_module_listed("dep", "dm-ringfence.ko"));
 }
 
-/* False: it needs the module all the same. */
+/*
+ * Checks whether dm-flakey can provide the gate of a volume. Returns false if the volume needs
+ * the dm-ringfence module.
+ */
 static bool check_flakey_gate(const struct doctor *d, const struct rf_config_volume *v)
 {
 	bool conflict = !strcmp(rf_config_setting(v, "refuse-as"), "conflict");
 	const char *why = NULL;
 
 	if (!d->area[v->area].is_usable)
-		return true; /* that is said, and its lease is not known */
+		return true; /* The unusable area has already been reported, and its lease time
+				is unknown. */
 	if (access("/sys/module/dm_flakey", F_OK) && !is_module_listed("dep", "dm-flakey.ko") &&
 	    !is_module_listed("builtin", "dm-flakey.ko"))
 		why = "is not installed for this kernel";
@@ -92,18 +110,22 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 			rf_config_device(&d->config, v, i),
 			d->area[v->area].set.area.super.timing.lease_ms, conflict);
 	if (why)
-		doctor_report(DOCTOR_FAIL, "gate", v->name, "change that, or use dm-ringfence",
+		doctor_report(DOCTOR_FAIL, "gate", v->name,
+			      "Remove this cause, or install the dm-ringfence module.",
 			      "dm-flakey %s", why);
 	else
-		doctor_report(
-			DOCTOR_PASS, "gate", v->name, NULL,
-			"dm-flakey of the stock kernel: holds the deadline if the daemon "
-			"hangs or dies; reads no claims, and does not count the time that "
-			"this host sleeps");
+		doctor_report(DOCTOR_PASS, "gate", v->name, NULL,
+			      "The gate uses dm-flakey from the standard kernel. It closes at "
+			      "the lease deadline even if the daemon hangs or crashes. It does "
+			      "not verify epochs on the quorum disks, and does not count time "
+			      "during which this host is suspended.");
 	return !why;
 }
 
-/* A4: the boot clock of a paused guest stands still. */
+/*
+ * Returns true if the host is a virtual machine. The boot clock of a paused guest stops, which
+ * breaks assumption A4 in ringfence-protocol(7).
+ */
 static bool is_virtual_machine(void)
 {
 	char line[4096];
@@ -134,15 +156,21 @@ static void check_gate_support(const struct doctor *d)
 	if (needs_module)
 		check_gate_module();
 	if (access("/dev/mapper/control", F_OK) != 0)
-		doctor_report(DOCTOR_FAIL, "gate", "/dev/mapper/control", "modprobe dm-mod",
-			      "there is no device-mapper");
+		doctor_report(DOCTOR_FAIL, "gate", "/dev/mapper/control",
+			      "Run `modprobe dm-mod`.",
+			      "Device-mapper is not available, so no gate can be created.");
 	if (is_virtual_machine())
-		doctor_report(DOCTOR_WARN, "gate", NULL, "fence = target",
-			      "this host is a virtual machine: paused and resumed it can still "
-			      "write through its gate");
+		doctor_report(DOCTOR_WARN, "gate", NULL,
+			      "Use a fence at the storage (fence = target or fence = "
+			      "reservation, gate).",
+			      "This host is a virtual machine. If it is paused and resumed, it "
+			      "can still write through its gate after its lease has expired.");
 }
 
-/* What a memory that was put back does with its promises: ringfenced(8). */
+/*
+ * Checks whether the hypervisor notifies this guest when its memory is restored from a
+ * snapshot. A restored daemon has forgotten its latest Paxos promises; see ringfenced(8).
+ */
 static void check_vm_rollback_support(void)
 {
 	struct rf_vmgen v;
@@ -151,14 +179,14 @@ static void check_vm_rollback_support(void)
 		return;
 	rf_vmgen_open(&v, RF_VMGEN_CLOCK);
 	doctor_report(v.page ? DOCTOR_PASS : DOCTOR_WARN, "machine", NULL,
-		      "stop ringfenced before a snapshot with memory is taken",
-		      "virtual; its platform %s when it is put back to an earlier state",
-		      v.page ? "says" : "may not say");
+		      "Stop ringfenced before you take a snapshot that includes memory.",
+		      "This host is a virtual machine. Its hypervisor %s the guest when the "
+		      "guest is restored from a snapshot.",
+		      v.page ? "notifies" : "may not notify");
 	rf_vmgen_close(&v);
 }
 
-/* ---- the watchdog: never opened, that would arm it ---- */
-
+/* Reports the state of a watchdog from sysfs, because opening the device would arm it. */
 static void report_watchdog_state(const char *device, const char *name)
 {
 	char identity[64] = "?", state[32] = "?", nowayout[8] = "0", seconds[16] = "?";
@@ -170,9 +198,13 @@ static void report_watchdog_state(const char *device, const char *name)
 	rf_sysfs_read_line(seconds, sizeof(seconds), "/sys/class/watchdog/%s/timeout", name);
 	soft = !strncasecmp(identity, "soft", 4);
 	doctor_report(soft ? DOCTOR_WARN : DOCTOR_PASS, "watchdog", device,
-		      "load the driver of this hardware", "\"%s\", %s, %s s%s%s", identity,
-		      state, seconds, strcmp(nowayout, "1") ? "" : ", cannot be disarmed",
-		      soft ? ": a timer of the kernel that it is to guard against" : "");
+		      "Load the driver for the hardware watchdog of this host.",
+		      "The watchdog \"%s\" is %s and has a timeout of %s s.%s%s", identity,
+		      state, seconds,
+		      strcmp(nowayout, "1") ? "" : " It cannot be disarmed (nowayout).",
+		      soft ? " It is a software watchdog, so it may fail to reset the host if "
+			     "the kernel hangs."
+			   : "");
 }
 
 static void check_watchdog_device(const struct doctor *d)
@@ -184,29 +216,38 @@ static void check_watchdog_device(const struct doctor *d)
 	struct stat st;
 
 	if (d->config.watchdog == RF_WATCHDOG_OFF) {
-		doctor_report(DOCTOR_WARN, "watchdog", NULL, "[watchdog] mode = automatic",
-			      "off: a gate that does not drain, or a kernel that hangs, is not "
-			      "reset");
+		doctor_report(
+			DOCTOR_WARN, "watchdog", NULL,
+			"Set mode = automatic in the [watchdog] section of the configuration.",
+			"The watchdog is off. This host is not reset if a gate fails to drain "
+			"or the kernel hangs.");
 		return;
 	}
 	if (stat(device, &st) || !S_ISCHR(st.st_mode)) {
 		doctor_report(required ? DOCTOR_FAIL : DOCTOR_WARN, "watchdog", device,
-			      "load the driver of this hardware", "there is none%s",
-			      required ? ", and it is required" : "");
+			      "Load the driver for the hardware watchdog of this host.",
+			      "The watchdog device does not exist%s.",
+			      required ? ", but the configuration requires a watchdog" : "");
 		return;
 	}
 	report_watchdog_state(device, strcmp(name + 1, "watchdog") ? name + 1 : "watchdog0");
 	if (d->has_status && d->status.daemon.watchdog >= RF_CTL_WATCHDOG_NONE)
-		doctor_report(DOCTOR_FAIL, "watchdog", device, "see the daemon's log",
-			      "the daemon does not pet it: %s", d->status.daemon.watchdog_text);
+		doctor_report(DOCTOR_FAIL, "watchdog", device,
+			      "Check the daemon's log with `journalctl -u ringfenced`.",
+			      "ringfenced does not send keepalives to the watchdog: %s",
+			      d->status.daemon.watchdog_text);
 	if (d->has_status && d->status.daemon.watchdog_last[0])
-		doctor_report(DOCTOR_WARN, "watchdog", device, "find out what kept its writes",
-			      "reset this host before: %s", d->status.daemon.watchdog_last);
+		doctor_report(DOCTOR_WARN, "watchdog", device,
+			      "Check the logs of the previous boot to find out why writes "
+			      "could not be stopped.",
+			      "The watchdog has previously reset this host: %s",
+			      d->status.daemon.watchdog_last);
 }
 
-/* ---- memory and time ---- */
-
-/* Permission is asked for before the arguments are looked at: these make no ring. */
+/*
+ * Returns 0 if this process may use io_uring, or -errno. The invalid arguments create no ring,
+ * and the kernel checks the permission before it checks the arguments.
+ */
 static int probe_io_uring(void)
 {
 	long fd = syscall(SYS_io_uring_setup, 0, NULL);
@@ -216,11 +257,15 @@ static int probe_io_uring(void)
 	return fd >= 0 || errno == EFAULT || errno == EINVAL ? 0 : -errno;
 }
 
-/* A daemon that runs is asked: its container or unit may forbid what this process may do. */
+/*
+ * Reports whether disk I/O uses io_uring or threads. The status of a running daemon takes
+ * precedence, because its container or unit may forbid io_uring even if this process may use
+ * it.
+ */
 static void check_io_uring(const struct doctor *d)
 {
 	struct rf_uring_policy host;
-	char why[300] = "the daemon's log says why";
+	char why[300] = "see the log of ringfenced for the reason";
 	int rc = probe_io_uring();
 
 	rf_uring_probe_policy(&host);
@@ -228,11 +273,12 @@ static void check_io_uring(const struct doctor *d)
 		rf_uring_explain_error(rc, &host, why, sizeof(why));
 	if (d->has_status ? d->status.daemon.threads : rc != 0)
 		doctor_report(DOCTOR_PASS, "io_uring", NULL, NULL,
-			      "threads reach the disks instead: %s", why);
+			      "ringfenced uses threads instead of io_uring for disk I/O: %s",
+			      why);
 	else
 		doctor_report(DOCTOR_PASS, "io_uring", NULL, NULL, "%s",
-			      d->has_status ? "the daemon reaches the disks by it"
-					    : "allowed here");
+			      d->has_status ? "ringfenced uses io_uring for disk I/O."
+					    : "This host allows io_uring.");
 }
 
 static void check_kernel_features(void)
@@ -240,26 +286,43 @@ static void check_kernel_features(void)
 	char text[256];
 
 	if (rf_kernel_lacks_syscall(text, sizeof(text)))
-		doctor_report(DOCTOR_FAIL, "kernel", NULL, "see ringfence-install(7)", "%s",
-			      text);
+		doctor_report(DOCTOR_FAIL, "kernel", NULL,
+			      "See the supported hosts and kernels in ringfence-install(7).",
+			      "%s", text);
 }
 
 static void check_daemon_scheduling(const struct rf_ctl_daemon *r, uint32_t heartbeat_ms)
 {
 	doctor_report(r->memory_locked ? DOCTOR_PASS : DOCTOR_WARN, "memory", NULL,
-		      "raise LimitMEMLOCK of the service", "%s",
-		      r->memory_locked
-			      ? "locked"
-			      : "not locked: under memory pressure a renewal comes late");
+		      "Raise LimitMEMLOCK in ringfenced.service.", "%s",
+		      r->memory_locked ? "The memory of ringfenced is locked."
+				       : "The memory of ringfenced is not locked. Memory "
+					 "pressure can delay a lease renewal.");
 	doctor_report(r->realtime ? DOCTOR_PASS : DOCTOR_WARN, "scheduling", NULL,
-		      "raise LimitRTPRIO, or move the daemon out of its cgroup", "%s",
-		      r->realtime
-			      ? "real time"
-			      : "no real-time priority: on a busy host a renewal comes late");
+		      "Raise LimitRTPRIO in ringfenced.service, or move the daemon to a cgroup "
+		      "that allows real-time scheduling.",
+		      "%s",
+		      r->realtime ? "ringfenced runs with real-time priority."
+				  : "ringfenced has no real-time priority. High CPU load can "
+				    "delay a lease renewal.");
 	doctor_report(r->loop_delay_max_us / 1000 < heartbeat_ms ? DOCTOR_PASS : DOCTOR_WARN,
-		      "scheduling", NULL, "what else runs here?",
-		      "its loop was at most %.1f ms late, heartbeat %u ms",
+		      "scheduling", NULL,
+		      "Check for other load on this host that delays ringfenced.",
+		      "The event loop of ringfenced was delayed by at most %.1f ms. The "
+		      "heartbeat interval is %u ms.",
 		      r->loop_delay_max_us / 1000.0, heartbeat_ms);
+}
+
+static void report_memlock_limit(rlim_t bytes)
+{
+	char limit[32] = "unlimited";
+
+	if (bytes != RLIM_INFINITY)
+		snprintf(limit, sizeof(limit), "%llu KiB", (unsigned long long)bytes / 1024);
+	doctor_report(DOCTOR_SKIP, "memory", NULL, NULL,
+		      "Locked memory was not checked, because ringfenced is not running. "
+		      "RLIMIT_MEMLOCK of this shell is %s.",
+		      limit);
 }
 
 void doctor_check_host(struct doctor *d)
@@ -276,10 +339,5 @@ void doctor_check_host(struct doctor *d)
 	if (d->has_status)
 		check_daemon_scheduling(&d->status.daemon, heartbeat_ms);
 	else if (getrlimit(RLIMIT_MEMLOCK, &lock) == 0)
-		doctor_report(DOCTOR_SKIP, "memory", NULL, NULL,
-			      "the daemon is not running; this shell may lock %s%llu KiB",
-			      lock.rlim_cur == RLIM_INFINITY ? "more than " : "",
-			      lock.rlim_cur == RLIM_INFINITY
-				      ? 0ull
-				      : (unsigned long long)lock.rlim_cur / 1024);
+		report_memlock_limit(lock.rlim_cur);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * doctor: interfaces, and who hears whom. Nothing is sent: every living node says in
- * its slot on the disk whom it hears, so both directions can be read there.
+ * Implements the `ringfence doctor` checks of the network. The checks send no packets. Each
+ * running node records in its slot which nodes it receives, so both directions of a connection
+ * can be read from the quorum disks.
  */
 #include <net/if.h>
 #include <stdio.h>
@@ -13,10 +14,8 @@
 #include "tools/cli/fence/mailbox.h"
 #include "tools/common/tool.h"
 
-#define UDP4_BYTES 28u /* headers of IP and UDP */
+#define UDP4_BYTES 28u /* These constants are the combined sizes of the IP and UDP headers. */
 #define UDP6_BYTES 48u
-
-/* ---- interfaces ---- */
 
 static void check_interface_mtu(const char *name)
 {
@@ -28,13 +27,13 @@ static void check_interface_mtu(const char *name)
 	have = (unsigned)strtoul(text, NULL, 10);
 	if (have < need)
 		doctor_report(
-			DOCTOR_WARN, "mtu", name, "raise it on every node and switch",
-			"%u bytes; datagrams of up to %u are fragmented, and one lost piece "
-			"loses all",
+			DOCTOR_WARN, "mtu", name, "Raise the MTU on every node and switch.",
+			"The MTU is %u bytes, so packets of up to %u bytes are fragmented. One "
+			"lost fragment causes the loss of a whole datagram.",
 			have, RF_DATAGRAM_BYTES + UDP4_BYTES);
 	else
-		doctor_report(DOCTOR_PASS, "mtu", name, NULL, "%u bytes, %u needed", have,
-			      need);
+		doctor_report(DOCTOR_PASS, "mtu", name, NULL,
+			      "The MTU is %u bytes, and %u bytes are needed.", have, need);
 }
 
 static void check_interface(const struct doctor *d, const char *name)
@@ -43,22 +42,30 @@ static void check_interface(const struct doctor *d, const char *name)
 	unsigned flags;
 
 	if (!rf_sysfs_read_line(text, sizeof(text), "/sys/class/net/%s/flags", name)) {
-		doctor_report(DOCTOR_FAIL, "interface", name, "correct [network] interface",
-			      "there is none of this name");
+		doctor_report(
+			DOCTOR_FAIL, "interface", name,
+			"Correct `interface` in the [network] section of the configuration.",
+			"The network interface does not exist.");
 		return;
 	}
 	flags = (unsigned)strtoul(text, NULL, 16);
 	if (!(flags & IFF_UP))
-		doctor_report(DOCTOR_FAIL, "interface", name, "ip link set up", "is down");
+		doctor_report(DOCTOR_FAIL, "interface", name,
+			      "Bring the interface up with `ip link set INTERFACE up`.",
+			      "The network interface is down.");
 	else if (d->config.net.groups && !(flags & IFF_MULTICAST))
 		doctor_report(DOCTOR_FAIL, "interface", name,
-			      "another one, or peers = ADDRESS...", "does no multicast");
+			      "Use another interface, or list the other nodes under `peers` in "
+			      "the [network] section.",
+			      "The network interface does not support multicast.");
 	else if (rf_sysfs_read_line(text, sizeof(text), "/sys/class/net/%s/carrier", name) &&
 		 !strcmp(text, "0"))
 		doctor_report(DOCTOR_FAIL, "interface", name,
-			      "look at the cable and the switch", "has no carrier");
+			      "Check the cable and the switch port.",
+			      "The network interface has no carrier.");
 	else
-		doctor_report(DOCTOR_PASS, "interface", name, NULL, "up");
+		doctor_report(DOCTOR_PASS, "interface", name, NULL,
+			      "The network interface is up.");
 	check_interface_mtu(name);
 }
 
@@ -67,11 +74,11 @@ static void check_interfaces(const struct doctor *d)
 	for (uint32_t i = 0; i < d->config.net.interfaces; i++)
 		check_interface(d, d->config.net.interface[i]);
 	if (!d->config.net.interfaces)
-		doctor_report(DOCTOR_WARN, "interface", NULL, "[network] interface = NAME",
-			      "none is named: the routing table chooses where multicast goes");
+		doctor_report(DOCTOR_WARN, "interface", NULL,
+			      "Set `interface` in the [network] section of the configuration.",
+			      "No network interface is configured, so the routing table "
+			      "selects the interface for multicast heartbeats.");
 }
-
-/* ---- who hears whom ---- */
 
 #define READ_TRIES 3u
 
@@ -85,13 +92,19 @@ static bool has_heartbeat_advanced(const struct rf_slot *before, const struct rf
 	return now->state == RF_SLOT_JOINED && now->seq != before->seq;
 }
 
-/* A node that joined during the test has not had enough time to receive heartbeats. */
+/*
+ * Returns true if a node joined between two reads of its slot. Such a node has not had enough
+ * time to receive heartbeats.
+ */
 static bool has_joined_since(const struct rf_slot *before, const struct rf_slot *now)
 {
 	return before->state != RF_SLOT_JOINED || before->incarnation != now->incarnation;
 }
 
-/* The daemon of this host hears it, and refuses what it hears. */
+/*
+ * Returns true if the local daemon receives datagrams from `node` but rejects them because of
+ * their key.
+ */
 static bool has_key_mismatch(const struct doctor *d, uint32_t node)
 {
 	for (unsigned i = 0; i < d->status.keys; i++)
@@ -105,10 +118,11 @@ static void check_peer_connectivity(const struct doctor *d, uint32_t j,
 {
 	const char *advice =
 		has_key_mismatch(d, j)
-			? "another key: see the line about it"
-			: "a bridge or switch that snoops IGMP without a querier, a firewall "
-			  "for UDP, another key (`ringfence doctor` there says so), or "
-			  "[network] peers";
+			? "The nodes use different keys. See the finding of the check \"key\"."
+			: "Check for a firewall that drops UDP, and for a bridge or switch "
+			  "that uses IGMP snooping without a querier. Run `ringfence doctor` "
+			  "on the other node to check its key. To use unicast instead, set "
+			  "`peers` in the [network] section.";
 	uint32_t i = d->config.node;
 	bool receives_peer = rf_bit_get(self->hears, j - 1),
 	     peer_receives = rf_bit_get(peer->hears, i - 1);
@@ -116,29 +130,31 @@ static void check_peer_connectivity(const struct doctor *d, uint32_t j,
 
 	snprintf(subject, sizeof(subject), "node %u (%s)", j, peer->host);
 	if (receives_peer && peer_receives)
-		doctor_report(DOCTOR_PASS, "multicast", subject, NULL, "heard both ways");
+		doctor_report(DOCTOR_PASS, "multicast", subject, NULL,
+			      "Heartbeats arrive in both directions.");
 	else if (receives_peer)
 		doctor_report(
 			DOCTOR_FAIL, "multicast", subject, advice,
-			"from here to there nothing arrives: node %u does not hear node %u, "
-			"which hears it",
+			"Outgoing heartbeats are lost. Node %u does not receive heartbeats "
+			"from node %u (this host), but the opposite direction works.",
 			j, i);
 	else if (peer_receives)
 		doctor_report(
 			DOCTOR_FAIL, "multicast", subject, advice,
-			"from there to here nothing arrives: node %u does not hear node %u, "
-			"which hears it",
+			"Incoming heartbeats are lost. Node %u (this host) does not receive "
+			"heartbeats from node %u, but the opposite direction works.",
 			i, j);
 	else
 		doctor_report(DOCTOR_FAIL, "multicast", subject, advice,
-			      "nothing arrives in either direction, and both are alive");
+			      "Network heartbeats are lost in both directions, although both "
+			      "nodes are running.");
 }
 
 static void report_late_join(uint32_t late_node, uint32_t peer)
 {
 	doctor_report(DOCTOR_SKIP, "multicast", NULL, NULL,
-		      "node %u joined during the test: run `ringfence doctor` again to test "
-		      "the connection to node %u",
+		      "Node %u joined during the test. Run `ringfence doctor` again to test "
+		      "the connection to node %u.",
 		      late_node, peer);
 }
 
@@ -159,14 +175,17 @@ static void check_peers_connectivity(const struct doctor *d, const struct disk_s
 
 	for (uint32_t j = 1; j <= s->id.nodes; j++)
 		h->known[j] = read_slot_with_retry(set, j, &h->first[j]);
-	/* long enough for every living slot to move, and for what is not heard to show */
+	/*
+	 * Wait until every running node has updated its slot and has had time to record missing
+	 * network heartbeats.
+	 */
 	tool_sleep_ms(s->timing.suspect_ms + 2 * s->timing.heartbeat_ms);
 	if (!h->known[self] || !read_slot_with_retry(set, self, &h->own_slot) ||
 	    !has_heartbeat_advanced(&h->first[self], &h->own_slot)) {
-		doctor_report(
-			DOCTOR_SKIP, "multicast", NULL, NULL,
-			"this node does not beat on the disk: start ringfenced to have it "
-			"tested");
+		doctor_report(DOCTOR_SKIP, "multicast", NULL, NULL,
+			      "The network test was skipped, because this node writes no "
+			      "heartbeats to the quorum disks. Start ringfenced and run "
+			      "`ringfence doctor` again.");
 		return;
 	}
 	for (uint32_t j = 1; j <= s->id.nodes; j++)
@@ -181,12 +200,15 @@ static void check_peers_connectivity(const struct doctor *d, const struct disk_s
 				check_peer_connectivity(d, j, &h->own_slot, &now);
 		}
 	if (!alive_count)
-		doctor_report(DOCTOR_SKIP, "multicast", NULL, NULL, "no other node is alive");
+		doctor_report(
+			DOCTOR_SKIP, "multicast", NULL, NULL,
+			"The network test was skipped, because no other node is running.");
 }
 
 void doctor_check_network(struct doctor *d)
 {
-	static struct connectivity_sample h; /* too large for the stack */
+	/* The sample is static because it is too large for the stack. */
+	static struct connectivity_sample h;
 
 	check_interfaces(d);
 	for (uint32_t a = 0; a < d->config.areas; a++)

@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DEPTH_MAX 16u /* of jumps, as in the kernel: NFT_JUMP_STACK_SIZE */
+/* Limits the depth of chain jumps, like NFT_JUMP_STACK_SIZE in the kernel. */
+#define DEPTH_MAX 16u
 
 enum match_result { MATCH_NO, MATCH_MAYBE, MATCH_YES };
 
-/* What may become of the packet; VERDICT_CONTINUE: with the next rule, LEAVES: back to who
- * jumped here.
+/*
+ * These flags are the possible outcomes for a packet. VERDICT_CONTINUE proceeds to the next
+ * rule, and VERDICT_RETURN returns to the calling chain.
  */
 enum { VERDICT_ACCEPT = 1, VERDICT_DROP = 2, VERDICT_CONTINUE = 4, VERDICT_RETURN = 8 };
 
@@ -36,9 +38,11 @@ static const char *get_json_string(struct json_object *o, const char *key)
 	return s ? s : "";
 }
 
-/* ---- what the packet has ---- */
-
-/* known false: cannot be told; text NULL: it has no such field, and the rule is not for it. */
+/*
+ * Holds the value of a packet field that a rule tests. `known` is false if the value cannot be
+ * determined. `text` is NULL if the packet has no such field, in which case the rule does not
+ * match.
+ */
 struct packet_field {
 	bool known;
 	const char *text;
@@ -94,8 +98,8 @@ static struct packet_field get_packet_field(const struct nft_packet *p,
 	if (o)
 		return get_payload_field(p, get_json_string(o, "protocol"),
 					 get_json_string(o, "field"));
-	o = get_json_member(
-		left, "ct"); /* what comes to a group answers nothing, and is not translated */
+	/* A multicast packet is never a reply to a tracked connection and is not translated. */
+	o = get_json_member(left, "ct");
 	if (o && !strcmp(get_json_string(o, "key"), "state"))
 		return FIELD_STRING("new");
 	if (o && !strcmp(get_json_string(o, "key"), "status"))
@@ -106,8 +110,6 @@ static struct packet_field get_packet_field(const struct nft_packet *p,
 		return FIELD_STRING("multicast");
 	return FIELD_UNKNOWN;
 }
-
-/* ---- whether a condition holds ---- */
 
 static enum match_result match_prefix(const char *address, struct json_object *prefix)
 {
@@ -128,7 +130,7 @@ static enum match_result match_string(const char *have, const char *want)
 {
 	size_t len = strlen(want);
 
-	if (*want == '@') /* a set with a name */
+	if (*want == '@') /* The contents of a named set are not evaluated. */
 		return MATCH_MAYBE;
 	if (len && want[len - 1] == '*')
 		return strncmp(have, want, len - 1) ? MATCH_NO : MATCH_YES;
@@ -181,7 +183,10 @@ static enum match_result match_value(const struct packet_field *v, struct json_o
 		       : MATCH_MAYBE;
 }
 
-/* Where the interface is not known, it is not that one. */
+/*
+ * Returns true if a condition compares the input interface with "lo". A heartbeat from another
+ * host never arrives on the loopback interface, even if its interface is unknown.
+ */
 static bool is_loopback_match(struct json_object *left, struct json_object *right)
 {
 	return !strncmp(get_json_string(get_json_member(left, "meta"), "key"), "iif", 3) &&
@@ -204,8 +209,6 @@ static enum match_result eval_comparison(const struct nft_packet *p, struct json
 		return MATCH_YES - same;
 	return strcmp(op, "==") && strcmp(op, "in") ? MATCH_MAYBE : same;
 }
-
-/* ---- rules ---- */
 
 static unsigned eval_chain(const struct nft_context *r, const char *chain, unsigned depth);
 
@@ -239,7 +242,10 @@ static unsigned eval_first_verdict(const struct nft_context *r, struct json_obje
 	return VERDICT_CONTINUE;
 }
 
-/* { KEY vmap { VALUE : VERDICT, … } } */
+/*
+ * Evaluates a statement of the form `KEY vmap { VALUE : VERDICT, ... }`. Returns the VERDICT_*
+ * flags of all possible outcomes.
+ */
 static unsigned eval_verdict_map(const struct nft_context *r, struct json_object *map,
 				 unsigned depth)
 {
@@ -268,8 +274,9 @@ static unsigned eval_verdict_map(const struct nft_context *r, struct json_object
 }
 
 /*
- * iptables' own matches are listed by name only. One for the state alone is for answers, or
- * for what is invalid; beside other conditions it may be for new packets.
+ * Evaluates an iptables extension, for which nft lists only the name. Sets `*state` for a
+ * connection state match. A rule with only a state match is assumed to apply to replies or
+ * invalid packets. With further conditions, the rule may also apply to new packets.
  */
 static enum match_result eval_xtables_match(struct json_object *xt, bool *state)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the rules of this host do to a heartbeat that arrives by multicast, or to the IGMP
- * query of a switch that asks who wants them, read from
- * `nft -j list ruleset` (libnftables-json(5)); those of iptables-nft are among them. A
- * condition that cannot be judged may hold or not, and both are gone on with: only what is
- * dropped in every case is called dropped.
+ * Declares an evaluator that determines whether the firewall drops an incoming multicast
+ * heartbeat or IGMP query. The input is the output of `nft -j list ruleset` (see
+ * libnftables-json(5)), which includes the rules of iptables-nft. If a condition cannot be
+ * evaluated, both outcomes are followed. A packet counts as dropped only if every outcome drops
+ * it.
  */
 #ifndef RF_TOOLS_CLI_DOCTOR_NFT_EVAL_H
 #define RF_TOOLS_CLI_DOCTOR_NFT_EVAL_H
@@ -15,12 +15,17 @@
 
 struct nft_packet {
 	bool ip6;
-	const char *interface; /* NULL: any but lo */
-	const char *to;        /* the group */
-	int port;              /* of UDP; 0: an IGMP query */
+	/* Holds the name of the input interface. NULL means any interface except lo. */
+	const char *interface;
+	const char *to; /* Holds the destination multicast address. */
+	/* Holds the UDP destination port. 0 means that the packet is an IGMP query. */
+	int port;
 };
 
-/* Family, table and name of the chain that drops it. False: it may pass. */
+/*
+ * Returns true if the ruleset certainly drops the packet, and stores the family, table and name
+ * of the dropping chain in `chain`. Returns false if the packet may pass.
+ */
 bool nft_is_packet_dropped(struct json_object *ruleset, const struct nft_packet *p, char *chain,
 			   size_t chain_bytes);
 

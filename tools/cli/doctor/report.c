@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* doctor: what was found, as lines or as JSON, and the verdict on all of it. */
+/* Prints the findings of `ringfence doctor` and their summary, as text or as JSON. */
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -7,7 +7,7 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-#define TEXT_BYTES 512
+#define TEXT_BYTES 1024
 
 static struct json_object *doc, *checks;
 static unsigned verdict_counts[DOCTOR_VERDICTS];
@@ -25,7 +25,7 @@ static void print_check_result(enum doctor_verdict verdict, const char *check,
 	       text);
 	if (advice && (verdict == DOCTOR_WARN || verdict == DOCTOR_FAIL))
 		printf("                  %s\n", advice);
-	fflush(stdout); /* the next check may take its time */
+	fflush(stdout); /* Show the finding immediately, because the next check may be slow. */
 }
 
 void doctor_report(enum doctor_verdict verdict, const char *check, const char *subject,

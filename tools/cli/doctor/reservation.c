@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * doctor: what reservations the device of a volume really has. The fencer looks, with
- * the driver that will do it at a takeover (fence/fencer/reservation/probe.c): one finding a
- * line, VERDICT, text and advice, with tabs between. The line "HOLDER KEY" names the key that
- * holds the reservation, which must be that of the leader on the quorum disk.
+ * Implements the `ringfence doctor` check of the persistent reservation support of data
+ * devices. The fencer program runs the test with the same driver that it uses in a failover
+ * (fence/fencer/reservation/probe.c). It prints one finding per line, with tabs between
+ * verdict, text and advice. The line "HOLDER KEY" names the key that holds the reservation.
+ * That key must belong to the leader that the quorum disks record.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,9 +24,13 @@
 
 #define LINE_BYTES 1024
 #define HOLDER_UNKNOWN UINT64_MAX
-#define TAKEOVER_S 1u /* a takeover that is in progress should be complete after this time */
+/* A failover that is in progress should complete within this number of seconds. */
+#define TAKEOVER_S 1u
 
-/* Of a device that no volume wants a reservation of, nothing is wrong. */
+/*
+ * Converts a verdict keyword of the fencer. A warning or failure becomes DOCTOR_SKIP if the
+ * volume does not use reservations (`needed` is false).
+ */
 static enum doctor_verdict parse_probe_verdict(const char *keyword, bool needed)
 {
 	if (!strcmp(keyword, "PASS"))
@@ -57,13 +62,18 @@ static void exec_reservation_probe(int out, const char *device, const char *atte
 	snprintf(when, sizeof(when), "try=%s", attempt);
 	if (dup2(out, STDOUT_FILENO) >= 0)
 		execlp(path, path, "--examine", "reservation", what, when, (char *)NULL);
-	fprintf(stderr, "ringfence: %s: %s: is ringfence installed completely?\n", path,
-		rf_error_text(errno));
+	fprintf(stderr,
+		"ringfence: Failed to execute %s: %s. Check that ringfence is completely "
+		"installed.\n",
+		path, rf_error_text(errno));
 	_exit(127);
 }
 
-/* Run the fencer on `device` and report its findings, unless `is_quiet` is set. Return the
- * holder's key, 0 if the device is not reserved, or HOLDER_UNKNOWN. */
+/*
+ * Runs the fencer's reservation test on `device` and reports the findings, unless `is_quiet` is
+ * set. Returns the key of the reservation holder, 0 if the device is not reserved, or
+ * HOLDER_UNKNOWN.
+ */
 static uint64_t probe_reservations(const char *device, bool needed, const char *attempt,
 				   bool is_quiet)
 {
@@ -73,10 +83,11 @@ static uint64_t probe_reservations(const char *device, bool needed, const char *
 	FILE *in;
 	pid_t pid;
 
-	worker_set_activity(device, "trying its reservations");
+	worker_set_activity(device, "testing persistent reservations");
 	fflush(NULL);
 	if (pipe2(fds, O_CLOEXEC) || (pid = fork()) < 0) {
-		doctor_report(DOCTOR_SKIP, "reservation", device, NULL, "cannot look: %s",
+		doctor_report(DOCTOR_SKIP, "reservation", device, NULL,
+			      "Failed to start the reservation test: %s.",
 			      rf_error_text(errno));
 		return holder;
 	}
@@ -90,13 +101,19 @@ static uint64_t probe_reservations(const char *device, bool needed, const char *
 	if (in)
 		fclose(in);
 	if (waitpid(pid, &status, 0) == pid && status)
-		doctor_report(DOCTOR_FAIL, "reservation", device, "look again",
-			      "the fencer did not get to its end (status 0x%x)", status);
+		doctor_report(DOCTOR_FAIL, "reservation", device,
+			      "Run `ringfence doctor` again.",
+			      "ringfence-fencer did not complete the reservation test (wait "
+			      "status 0x%x).",
+			      status);
 	return holder;
 }
 
-/* Return the key that the active leader of a volume must hold according to the quorum disk.
- * Return 0 if no node leads the volume with a reservation, or if the records are unreadable. */
+/*
+ * Returns the reservation key that the active leader of a volume must hold according to the
+ * quorum disks. Returns 0 if no node leads the volume with a reservation, or if the records are
+ * unreadable.
+ */
 static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
 {
 	struct record record = record_locate(&set->area.super, RF_KIND_EPOCH, volume, 0, 0);
@@ -134,20 +151,20 @@ static void check_reservation_holder(const struct disk_set *set, uint32_t volume
 		return;
 	if (rf_pr_key_same(holder, leader)) {
 		doctor_report(DOCTOR_PASS, "reservation", device, NULL,
-			      "the reservation belongs to the leader, node %u",
+			      "The reservation belongs to the leader, node %u.",
 			      rf_pr_key_node(leader));
 		return;
 	}
 	if (holder)
 		snprintf(found, sizeof(found), "a reservation by key %016" PRIx64, holder);
-	doctor_report(DOCTOR_FAIL, "reservation", device,
-		      "attach all hosts to the same LUN, through targets that share persistent "
-		      "reservations, or use another fence",
-		      "node %u leads epoch %" PRIu64
-		      ", but this host sees %s. A takeover by this "
-		      "host would not fence node %u",
-		      rf_pr_key_node(leader), (uint64_t)rf_pr_key_epoch(leader), found,
-		      rf_pr_key_node(leader));
+	doctor_report(
+		DOCTOR_FAIL, "reservation", device,
+		"Attach all hosts to the same LUN through targets that share persistent "
+		"reservations, or use another fence.",
+		"Node %u leads epoch %" PRIu64
+		", but this host sees %s. A failover to this host would not fence node %u.",
+		rf_pr_key_node(leader), (uint64_t)rf_pr_key_epoch(leader), found,
+		rf_pr_key_node(leader));
 }
 
 void doctor_check_reservations(struct doctor *d)
