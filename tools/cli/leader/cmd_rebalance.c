@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence rebalance: this host hands over what it leads above its share.
+ * Implements `ringfence rebalance`, which hands volumes over until this host leads no more than
+ * its share.
  *
- * One volume after the other, each to the node that leads the fewest of those with the
- * highest priority; the daemon is asked anew each time, for others may do the same.
+ * Volumes move one at a time. Each volume goes to the node that leads the fewest volumes among
+ * the nodes with the highest priority. The status is read again after each handover, because
+ * other hosts may be rebalancing at the same time.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -22,9 +24,10 @@ static bool dry_run;
 static uint32_t wait_ms = WAIT_MS;
 
 static const struct opt opts[] = {
-	{"dry-run", NULL, "only show what would be handed over", OPT_FLAG, &dry_run, NULL},
-	{"timeout", "TIME", "wait so long for each next leader; default 10s", OPT_SEC, &wait_ms,
-	 NULL},
+	{"dry-run", NULL, "Show the planned handovers without performing them", OPT_FLAG,
+	 &dry_run, NULL},
+	{"timeout", "TIME", "Wait at most TIME for each new leader; default 10s", OPT_SEC,
+	 &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
 };
@@ -50,7 +53,10 @@ static bool is_eligible_node(const struct control_status *s, const struct rf_ctl
 		n->net_age_ms >= 0 && n->net_age_ms < limit);
 }
 
-/* A node that does not serve the volume says no fence for it. */
+/*
+ * Returns true if a node has the volume configured, which is the case if the node has declared
+ * a fence for the volume. Also returns true if the daemon reports no fences at all.
+ */
 static bool node_serves_volume(const struct control_status *s, const struct rf_ctl_node *n,
 			       const struct rf_ctl_volume *v)
 {
@@ -61,7 +67,10 @@ static bool node_serves_volume(const struct control_status *s, const struct rf_c
 	return !s->fences;
 }
 
-/* planned: by volume, the node that it would have been handed to; 0 = none. */
+/*
+ * Returns the number of volumes that node `n` leads. In a dry run, `planned` holds the planned
+ * new leader of each volume, or 0 if the volume does not move.
+ */
 static unsigned count_led_volumes(const struct control_status *s, const uint32_t *planned,
 				  const struct rf_ctl_node *n)
 {
@@ -76,13 +85,19 @@ static unsigned count_led_volumes(const struct control_status *s, const uint32_t
 	return count;
 }
 
-/* A group goes as a whole. */
+/*
+ * Returns true if two volumes move together, because they are identical or belong to the same
+ * group.
+ */
 static bool is_in_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
 {
 	return v == w || (*v->group && !strcmp(v->group, w->group));
 }
 
-/* Where should a volume of this host go? NULL: it is well where it is. */
+/*
+ * Returns the node that should take over a volume that this host leads, or NULL if the volume
+ * should stay on this host.
+ */
 static const struct rf_ctl_node *choose_rebalance_target(const struct control_status *s,
 							 const uint32_t *planned,
 							 const struct rf_ctl_volume *v)
@@ -148,7 +163,11 @@ static void add_move_row(struct json_object *moves, const struct rf_ctl_volume *
 	out_bool(row, "moved", moved);
 }
 
-/* One that could not be moved is said by the daemon, and stays; the others go on. */
+/*
+ * Hands over the surplus volumes and adds each move to `moves`. If a handover fails, the
+ * daemon's reason is printed and the next volume is tried. Returns 0 or the exit code of the
+ * last failure.
+ */
 static int rebalance_volumes(struct control_status *s, uint32_t *planned,
 			     struct json_object *moves)
 {
@@ -198,7 +217,8 @@ static int run_rebalance(int argc, char **argv)
 	if (!tool.json && json_object_array_length(moves))
 		out_table(moves, cols, OUT_COLUMN_COUNT(cols));
 	else if (!tool.json && !rc)
-		note("this host leads no more than its share");
+		note("No volume needs to move, because this host leads no more than its "
+		     "share.");
 	out_end(doc);
 	free(planned);
 	control_status_free(&s);

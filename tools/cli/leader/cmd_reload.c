@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence reload: the daemon reads its configuration and keys again. What differs is
- * told one by one: taken over, or waiting for a restart.
+ * Implements `ringfence reload`, which makes the daemon read its configuration and keys again.
+ * The command lists each changed setting, and whether the setting was applied or needs a
+ * restart.
  */
 #include "tools/common/control_client.h"
 #include "tools/cli/output.h"
@@ -12,8 +13,8 @@
 static uint32_t wait_ms = WAIT_MS;
 
 static const struct opt opts[] = {
-	{"timeout", "TIME", "wait so long for the answer; default 10s", OPT_SEC, &wait_ms,
-	 NULL},
+	{"timeout", "TIME", "Wait at most TIME for the daemon's reply; default 10s", OPT_SEC,
+	 &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
 };
@@ -54,7 +55,7 @@ static int run_reload(int argc, char **argv)
 
 	(void)argc;
 	(void)argv;
-	request.timeout_ms = wait_ms ? wait_ms : 1; /* 0 would be: for ever */
+	request.timeout_ms = wait_ms ? wait_ms : 1; /* The daemon treats 0 as no time limit. */
 	if (!rc)
 		rc = control_query(&request, on_config_change_row, &t);
 	out_bool(doc, "restart_needed", t.restart_count != 0);
@@ -65,9 +66,9 @@ static int run_reload(int argc, char **argv)
 	if (!rc && json_object_array_length(t.changes))
 		out_table(t.changes, cols, OUT_COLUMN_COUNT(cols));
 	else if (!rc)
-		note("nothing differs");
+		note("The configuration was reloaded. No setting has changed.");
 	if (!rc && t.restart_count)
-		note("what is not applied needs a restart of ringfenced");
+		note("Some settings were not applied. Restart ringfenced to apply them.");
 	json_object_put(doc);
 	return rc;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence resign, handover, pause, resume: what an operator tells the daemon. */
+/*
+ * Implements the commands `ringfence resign`, `handover`, `pause` and `resume`, which send a
+ * leadership request to the local daemon.
+ */
 #include <string.h>
 
 #include "tools/common/control_client.h"
@@ -11,7 +14,8 @@ static uint32_t wait_ms = WAIT_MS;
 static const char *target;
 
 static const struct opt resign_opts[] = {
-	{"timeout", "TIME", "wait so long for the release, 0 = not at all; default 10s",
+	{"timeout", "TIME",
+	 "Wait at most TIME for the leadership to be released (0 does not wait); default 10s",
 	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
@@ -19,10 +23,12 @@ static const struct opt resign_opts[] = {
 
 static const struct opt handover_opts[] = {
 	{"to", "NODE",
-	 "node id or host name that is to lead; default: the best one, by priority and health",
+	 "Hand over to this node ID or host name instead of the best node by priority and "
+	 "health",
 	 OPT_TEXT, &target, NULL},
-	{"timeout", "TIME", "wait so long for the release, 0 = not at all; default 10s",
-	 OPT_SEC, &wait_ms, NULL},
+	{"timeout", "TIME",
+	 "Wait at most TIME for the new leader (0 does not wait); default 10s", OPT_SEC,
+	 &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
 };
@@ -68,10 +74,13 @@ static int find_target_by_host(const struct control_status *s, uint32_t area, ui
 		return 0;
 	if (hits)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "--to %s: %u nodes have this host name: give the node id", target,
-			    hits);
-	return fail(RF_EXIT_NO_SUCH,
-		    "--to %s: no node with this host name: see ringfence nodes", target);
+			    "--to %s: The host name is ambiguous, because %u nodes have it. "
+			    "Specify the node ID.",
+			    target, hits);
+	return fail(
+		RF_EXIT_NO_SUCH,
+		"--to %s: No node has this host name. Run `ringfence nodes` to list the nodes.",
+		target);
 }
 
 static int resolve_handover_target(const char *volume, uint32_t *node)
@@ -84,20 +93,25 @@ static int resolve_handover_target(const char *volume, uint32_t *node)
 		*node = (uint32_t)id;
 		return id >= 1 && id <= RF_NODES_MAX
 			       ? 0
-			       : fail(RF_EXIT_BAD_VALUE, "--to %s: node ids are 1 to %u",
+			       : fail(RF_EXIT_BAD_VALUE,
+				      "--to %s: Invalid node ID. Node IDs range from 1 to %u.",
 				      target, RF_NODES_MAX);
 	}
 	rc = control_get_status(&s);
 	if (rc)
 		return rc;
 	area = find_volume_area(&s, volume);
-	rc = area < 0 ? fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", volume)
+	rc = area < 0 ? fail(RF_EXIT_NO_SUCH, "Volume '%s' is not configured on this host.",
+			     volume)
 		      : find_target_by_host(&s, (uint32_t)area, node);
 	control_status_free(&s);
 	return rc;
 }
 
-/* To whom the daemon likes best: it says who that is. */
+/*
+ * Lets the daemon choose the next leader of a volume, and prints the daemon's choice. Returns
+ * an exit code.
+ */
 static int hand_over_to_best_node(const char *volume)
 {
 	struct rf_ctl_request request;

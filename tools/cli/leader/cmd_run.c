@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence run: run a command exactly while this host leads a volume.
+ * Implements `ringfence run`, which runs a command only while this host leads a volume.
  *
- * This process waits for the leadership and then starts a supervisor (supervisor.h), which
- * runs the command. From then on it only passes signals down and prints messages.
+ * This process waits for the leadership and then starts a supervisor process (supervisor.h),
+ * which runs the command. After that, this process only forwards signals to the supervisor and
+ * prints the supervisor's messages.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -34,11 +35,12 @@ static uint32_t wait_ms, grace_ms = GRACE_MS;
 static bool wait_limited;
 
 static const struct opt opts[] = {
-	{"timeout", "TIME", "wait so long for the leadership (exit 124); default for ever",
-	 OPT_SEC, &wait_ms, &wait_limited},
+	{"timeout", "TIME",
+	 "Wait at most TIME for the leadership, then exit with 124; default no limit", OPT_SEC,
+	 &wait_ms, &wait_limited},
 	{OPT_FORMERLY("wait")},
-	{"kill-after", "TIME", "from SIGTERM to SIGKILL; default 10s", OPT_SEC, &grace_ms,
-	 NULL},
+	{"kill-after", "TIME", "Send SIGKILL to the command TIME after SIGTERM; default 10s",
+	 OPT_SEC, &grace_ms, NULL},
 	{OPT_FORMERLY("grace")},
 	{0},
 };
@@ -46,12 +48,10 @@ static const struct opt opts[] = {
 struct run_context {
 	const char *volume;
 	struct ringfence *lease;
-	int signals; /* signalfd */
+	int signals; /* Holds the signalfd for SIGCHLD and the forwarded signals. */
 	char cluster[RF_NAME_BYTES];
 	uint32_t node, cause;
 };
-
-/* ---- signals ---- */
 
 static const int forwarded_signals[] = {SIGTERM, SIGINT,  SIGHUP,  SIGQUIT,
 					SIGUSR1, SIGUSR2, SIGCONT, SIGWINCH};
@@ -69,7 +69,7 @@ static int open_signalfd(void)
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-/* The next signal, or 0. */
+/* Returns the number of the next pending signal on a signalfd, or 0 if no signal is pending. */
 static int read_next_signal(int fd)
 {
 	struct signalfd_siginfo info;
@@ -82,9 +82,7 @@ static bool is_termination_signal(int sig)
 	return sig == SIGTERM || sig == SIGINT || sig == SIGHUP || sig == SIGQUIT;
 }
 
-/* ---- before it leads ---- */
-
-/* Print the library's last error. Returns the exit code. */
+/* Prints the last error of libringfence and returns the matching exit code. */
 static int fail_with_library_error(const struct ringfence *lease)
 {
 	if (lease && lease->socket_error)
@@ -96,7 +94,8 @@ static int fail_with_library_error(const struct ringfence *lease)
 static int open_lease(struct run_context *r)
 {
 	struct rf_ctl_request unused;
-	int rc = control_init_request(&unused, RF_CTL_RUN, r->volume); /* checks the name */
+	/* The request is built only to validate the volume name. */
+	int rc = control_init_request(&unused, RF_CTL_RUN, r->volume);
 
 	if (rc)
 		return rc;
@@ -118,11 +117,10 @@ static int await_leadership(struct run_context *r)
 		long long left = until - rf_boot_ms();
 
 		if (wait_limited && left <= 0)
-			return fail(
-				RF_EXIT_TIMED_OUT,
-				"%s: this host did not lead within %u ms, the command was not "
-				"started",
-				r->volume, wait_ms);
+			return fail(RF_EXIT_TIMED_OUT,
+				    "%s: Timed out after %u ms while waiting for this host to "
+				    "become the leader. The command was not started.",
+				    r->volume, wait_ms);
 		poll(f, 2, wait_limited ? (int)left : -1);
 		while ((sig = read_next_signal(r->signals)))
 			if (is_termination_signal(sig))
@@ -150,8 +148,6 @@ static int query_area_identity(struct run_context *r)
 	control_status_free(&s);
 	return rc;
 }
-
-/* ---- the command's environment ---- */
 
 __attribute__((format(printf, 2, 3))) static void setenv_format(const char *name,
 								const char *fmt, ...)
@@ -188,16 +184,20 @@ static void set_command_environment(const struct run_context *r)
 		      r->volume, rf_cause_name(r->cause));
 	setenv_format("RINGFENCE_SEQUENCE", "%" PRIu64, (uint64_t)e->sequence);
 	setenv_format("RINGFENCE_TIMESTAMP", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
-	/* what a script that is a hook, too, can count with: there ROLE and TIMESTAMP differ */
+	/*
+	 * Hooks receive different values in RINGFENCE_ROLE and RINGFENCE_TIMESTAMP. A script
+	 * that also runs as a hook can rely on the next two variables instead.
+	 */
 	setenv_format("RINGFENCE_LEADS", "1");
 	setenv_format("RINGFENCE_UNIX_TIME", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
 	setenv_format("RINGFENCE_DEADLINE_MS", "%u", grace_ms);
 	setenv_format("RINGFENCE_SOCKET", "%s", tool.socket);
 }
 
-/* ---- while the supervisor runs ---- */
-
-/* Pass signals down and print messages until the supervisor has exited. */
+/*
+ * Forwards signals to the supervisor process and prints its messages until the supervisor
+ * exits.
+ */
 static void relay_to_supervisor(const struct run_context *r, int supervisor)
 {
 	struct pollfd f[2] = {{.fd = supervisor, .events = POLLIN},
@@ -219,8 +219,11 @@ static void relay_to_supervisor(const struct run_context *r, int supervisor)
 	}
 }
 
-/* This process keeps its copy of the connection to the daemon, so that the daemon also waits
- * for a command whose supervisor was killed. */
+/*
+ * Starts the supervisor process, waits for it and returns the exit code. This process keeps its
+ * copy of the connection to the daemon, so that the daemon still waits for the command if the
+ * supervisor is killed.
+ */
 static int run_supervisor(struct run_context *r, char **argv)
 {
 	int link[2], rc = job_become_subreaper(), status = 0;
@@ -229,7 +232,7 @@ static int run_supervisor(struct run_context *r, char **argv)
 	if (!rc && !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link))
 		pid = fork();
 	if (pid < 0)
-		return fail(RF_EXIT_AGAIN, "%s: cannot be started: %s", argv[0],
+		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %s.", argv[0],
 			    rf_error_text(rc ? -rc : errno));
 	if (!pid) {
 		close(link[0]);
@@ -257,7 +260,7 @@ static int run_while_leading(struct run_context *r, char **argv)
 	if (rc)
 		return rc;
 	if (!rfl_check_now(r->lease))
-		return fail(RF_EXIT_LEASE_LOST, "%s: the command was not started",
+		return fail(RF_EXIT_LEASE_LOST, "%s. The command was not started.",
 			    ringfence_error(r->lease));
 	set_command_environment(r);
 	return run_supervisor(r, argv);
@@ -269,11 +272,11 @@ static int run_leader_command(int argc, char **argv)
 	int rc;
 
 	if (argc < 2)
-		return fail(RF_EXIT_USAGE,
-			    "what? ringfence run VOLUME -- COMMAND [ARGUMENT...]");
+		return fail(RF_EXIT_USAGE, "No command was specified. Usage: ringfence run "
+					   "VOLUME -- COMMAND [ARGUMENT...]");
 	r.signals = open_signalfd();
 	if (r.signals < 0)
-		return fail(RF_EXIT_AGAIN, "signalfd: %m");
+		return fail(RF_EXIT_AGAIN, "Failed to create a signalfd: %m.");
 	rc = open_lease(&r);
 	if (!rc)
 		rc = run_while_leading(&r, argv + 1);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence state: the committed blob of a leader. put is acknowledged when every
- * later leader will find it; get asks the daemon, which reads the disks when it does not
- * lead, or reads a disk itself.
+ * Implements `ringfence state`, which reads and writes the data that a leader commits for later
+ * leaders. `put` succeeds only when every later leader is certain to find the data. `get`
+ * queries the daemon, which reads the quorum disks if it is not the leader. With --device,
+ * `get` reads the disks directly.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,17 +24,17 @@ static uint64_t epoch;
 static struct opt_list devices;
 
 static const struct opt opts[] = {
-	{"device", "DEVICE", "get: read this quorum disk, no daemon needed; may be repeated",
+	{"device", "DEVICE",
+	 "Read this quorum disk instead of querying the daemon (get only); may be repeated",
 	 OPT_LIST, &devices, NULL},
-	{"epoch", "EPOCH", "only while this host leads in this epoch (else exit 110)", OPT_U64,
+	{"epoch", "EPOCH", "Exit with 110 unless this host is the leader in EPOCH", OPT_U64,
 	 &epoch, NULL},
-	{"timeout", "TIME", "put: answer at the latest then (exit 124); default 10s", OPT_SEC,
-	 &wait_ms, NULL},
+	{"timeout", "TIME",
+	 "Wait at most TIME for the commit, then exit with 124 (put only); default 10s",
+	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
 };
-
-/* ---- get ---- */
 
 struct state_buffer {
 	uint8_t bytes[RF_BLOB_USER_MAX];
@@ -60,7 +61,7 @@ static void on_state_data_row(void *arg, const union rf_ctl_packet *p)
 static int write_state_to_stdout(const void *bytes, size_t length)
 {
 	if ((length && fwrite(bytes, 1, length, stdout) != length) || fflush(stdout))
-		return fail(RF_EXIT_IO, "the state cannot be written: %m");
+		return fail(RF_EXIT_IO, "Failed to write the state to standard output: %m.");
 	return 0;
 }
 
@@ -84,17 +85,15 @@ static int get_state_from_disk(const char *volume)
 	int rc = committed_state_read(&k, &devices, volume);
 
 	if (!rc)
-		note("%s: epoch %" PRIu64 ", version %" PRIu64
-		     ", written by node %u; its leader "
-		     "may not have acknowledged it",
+		note("%s: This state has epoch %" PRIu64 " and version %" PRIu64
+		     ", and was written by node %u. It was read directly from the disks, so "
+		     "that leader may not have acknowledged it.",
 		     volume, k.newest.epoch, k.newest.version, k.newest.node);
 	if (!rc)
 		rc = write_state_to_stdout(k.blob.user, k.blob.user_bytes);
 	committed_state_free(&k);
 	return rc;
 }
-
-/* ---- put ---- */
 
 static int read_state_input(int fd, const char *name, uint8_t *bytes, size_t capacity,
 			    size_t *length)
@@ -106,12 +105,13 @@ static int read_state_input(int fd, const char *name, uint8_t *bytes, size_t cap
 		if (n < 0 && errno == EINTR)
 			n = 1;
 		else if (n < 0)
-			return fail(RF_EXIT_IO, "%s: %m", name);
+			return fail(RF_EXIT_IO, "%s: Failed to read the new state: %m.", name);
 		else
 			*length += (size_t)n;
 	}
 	return *length < capacity ? 0
-				  : fail(RF_EXIT_BAD_VALUE, "%s: a state has at most %u bytes",
+				  : fail(RF_EXIT_BAD_VALUE,
+					 "%s: The state is too large. The limit is %u bytes.",
 					 name, RF_BLOB_USER_MAX);
 }
 
@@ -126,7 +126,7 @@ static int commit_state_file(const char *volume, const char *file)
 	int rc;
 
 	if (fd < 0)
-		return fail(RF_EXIT_IO, "%s: %m", file);
+		return fail(RF_EXIT_IO, "%s: Failed to open the file: %m.", file);
 	rc = read_state_input(fd, input ? "standard input" : file, bytes, sizeof(bytes),
 			      &length);
 	if (!input)
@@ -147,7 +147,9 @@ static int run_state(int argc, char **argv)
 				     : get_state_from_daemon(argv[1]);
 	if (!strcmp(argv[0], "put") && !devices.count)
 		return commit_state_file(argv[1], argv[2]);
-	return fail(RF_EXIT_USAGE, "get VOLUME [--device DEVICE], or put VOLUME [FILE]");
+	return fail(RF_EXIT_USAGE,
+		    "Invalid arguments. Use `ringfence state get VOLUME [--device DEVICE]` or "
+		    "`ringfence state put VOLUME [FILE]`.");
 }
 
 const struct command_handler cmd_state = {.opts = opts, .run = run_state};

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence work: what a leader has begun and not ended. It lies beside the state and
- * survives the leader; the next one gets the list in its reconcile hook.
+ * Implements `ringfence work`, which maintains the list of operations that a leader has begun
+ * but not finished. The list is stored with the committed state on the quorum disks. The next
+ * leader receives the list in its reconcile hook.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,11 +21,14 @@ static uint64_t epoch;
 static struct opt_list devices;
 
 static const struct opt opts[] = {
-	{"device", "DEVICE", "list: read this quorum disk, no daemon needed; may be repeated",
+	{"device", "DEVICE",
+	 "Read this quorum disk instead of querying the daemon (list only); may be repeated",
 	 OPT_LIST, &devices, NULL},
-	{"epoch", "EPOCH", "only while this host leads in this epoch (else exit 110)", OPT_U64,
+	{"epoch", "EPOCH", "Exit with 110 unless this host is the leader in EPOCH", OPT_U64,
 	 &epoch, NULL},
-	{"timeout", "TIME", "begin, end: answer at the latest then (exit 124); default 10s",
+	{"timeout", "TIME",
+	 "Wait at most TIME for the commit, then exit with 124 (begin and end only); default "
+	 "10s",
 	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
@@ -38,8 +42,6 @@ static const struct out_col cols[] = {
 	{"BEGUN", "begun_unix_ms", OUT_TIME, 0},
 	{"TEXT", "text", 0, 0},
 };
-
-/* ---- list ---- */
 
 static void add_work_row(struct json_object *a, const struct rf_work *w)
 {
@@ -105,13 +107,12 @@ static int list_work(const char *volume)
 	return 0;
 }
 
-/* ---- begin, end ---- */
-
 static int copy_work_field(char *to, size_t capacity, const char *from, const char *what)
 {
 	if (strlen(from) >= capacity)
-		return fail(RF_EXIT_BAD_VALUE, "%s: a work's %s has at most %zu bytes", from,
-			    what, capacity - 1);
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: The %s of the work item is too long. The limit is %zu bytes.",
+			    from, what, capacity - 1);
 	memcpy(to, from, strlen(from));
 	return 0;
 }
@@ -125,7 +126,7 @@ static int send_work_request(unsigned verb, const char *volume, const char *id,
 	int rc = control_init_request(&request, verb, volume);
 
 	if (!rc)
-		rc = copy_work_field(arg.id, sizeof(arg.id), id, "id");
+		rc = copy_work_field(arg.id, sizeof(arg.id), id, "ID");
 	if (!rc)
 		rc = copy_work_field(arg.text, sizeof(arg.text), description, "text");
 	if (rc)
@@ -147,7 +148,9 @@ static int run_work(int argc, char **argv)
 					 argc > 3 ? argv[3] : "");
 	if (!strcmp(argv[0], "end") && argc == 3 && !devices.count)
 		return send_work_request(RF_CTL_WORK_END, argv[1], argv[2], "");
-	return fail(RF_EXIT_USAGE, "begin VOLUME ID [TEXT], end VOLUME ID, or list VOLUME");
+	return fail(RF_EXIT_USAGE,
+		    "Invalid arguments. Use `ringfence work begin VOLUME ID [TEXT]`, "
+		    "`ringfence work end VOLUME ID` or `ringfence work list VOLUME`.");
 }
 
 const struct command_handler cmd_work = {.opts = opts, .run = run_work};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A command and everything it starts. */
+/* Starts, signals and reaps a command together with all of its descendant processes. */
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -26,7 +26,10 @@ static void exec_job_command(char **argv, void (*setup)(void *arg), void *arg)
 	int error;
 
 	setpgid(0, 0);
-	/* In case `ringfence run` and its supervisor are killed together. */
+	/*
+	 * The kernel kills the command if `ringfence run` and its supervisor are killed
+	 * together.
+	 */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
@@ -34,7 +37,8 @@ static void exec_job_command(char **argv, void (*setup)(void *arg), void *arg)
 	setup(arg);
 	execvp(argv[0], argv);
 	error = errno;
-	fprintf(stderr, "ringfence run: %s: %s\n", argv[0], rf_error_text(error));
+	fprintf(stderr, "ringfence run: Failed to execute %s: %s.\n", argv[0],
+		rf_error_text(error));
 	_exit(error == ENOENT ? 127 : 126);
 }
 
@@ -76,7 +80,10 @@ void job_reap(struct job *j)
 		j->leader_exited = true;
 		j->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 	}
-	/* the cgroup also names what somebody else has adopted */
+	/*
+	 * The cgroup is checked too, because it also lists processes that another parent has
+	 * adopted.
+	 */
 	j->all_exited = pid < 0 && errno == ECHILD && rf_tree_is_empty(&j->tree);
 	if (j->all_exited)
 		rf_tree_destroy(&j->tree);
@@ -86,8 +93,9 @@ void job_signal(const struct job *j, int sig)
 {
 	pid_t group = j->leader_exited ? 0 : j->leader;
 
+	/* Signal the process group atomically first, and then the processes that left it. */
 	if (group)
-		kill(-group, sig); /* all at once; then who left it */
+		kill(-group, sig);
 	rf_tree_signal(&j->tree, getpid(), group, sig);
 }
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A command and everything it starts, as one thing that can be ended.
+ * Declares a job, which is a command and all of its descendant processes.
  *
- * The command gets a process group of its own, and this process adopts whoever
- * loses his parent (PR_SET_CHILD_SUBREAPER): so also what left the group with
- * setsid() ends up below us, is found there, and is ended before `all_exited` says so.
- * Where a cgroup can be made it is one more net, see daemon/lib/sys/process_tree.h.
+ * The command runs in its own process group. This process adopts orphaned descendants
+ * (PR_SET_CHILD_SUBREAPER), so it also finds processes that left the group with setsid(). If a
+ * cgroup can be created, the cgroup tracks the processes as well; see
+ * daemon/lib/sys/process_tree.h.
  */
 #ifndef RF_TOOLS_CLI_LEADER_JOB_H
 #define RF_TOOLS_CLI_LEADER_JOB_H
@@ -17,23 +17,37 @@
 
 struct job {
 	struct rf_tree tree;
-	pid_t leader;       /* also the process group */
-	bool leader_exited; /* exit_code is known */
-	int exit_code;      /* as a shell shows it: 128 + signal for a killed one */
-	bool all_exited;    /* nothing is left of it */
+	/* Holds the PID of the command, which is also its process group ID. */
+	pid_t leader;
+	bool leader_exited; /* Is true when the command has exited and `exit_code` is valid. */
+	/* Holds the exit status of the command, or 128 + N if signal N killed it. */
+	int exit_code;
+	/* Is true when the command and all of its descendants have exited. */
+	bool all_exited;
 };
 
-/* Once, before job_start(). 0 or -errno. */
+/*
+ * Makes this process adopt orphaned descendants. Call this function once before job_start().
+ * Returns 0 or -errno.
+ */
 int job_become_subreaper(void);
-/* Ready to exec: in the child `setup` runs before exec (environment, descriptors).
- * 0 or -errno of fork. A command that cannot be executed ends with 126 or 127. */
+/*
+ * Starts a command as a job. The child calls `setup` before exec, to prepare its environment
+ * and file descriptors. Returns 0, or -errno if fork fails. A command that cannot be executed
+ * exits with 126 or 127.
+ */
 int job_start(struct job *j, char **argv, void (*setup)(void *arg), void *arg);
-/* Take in everybody who ended. */
+/* Reaps all child processes that have exited, and updates the exit flags of the job. */
 void job_reap(struct job *j);
-/* To all of it: the group, and what left the group. */
+/*
+ * Sends a signal to every process of the job, including processes that left its process group.
+ */
 void job_signal(const struct job *j, int sig);
-/* Kill the job of the child process `starter`, which has died, and wait until nothing is left.
- * job_become_subreaper() must have been called before that child was started. */
+/*
+ * Kills the job that the dead child process `starter` had started, and waits until all
+ * processes of the job have exited. job_become_subreaper() must have been called before that
+ * child was started.
+ */
 void job_kill_orphans(pid_t starter);
 int job_exit_code(const struct job *j);
 

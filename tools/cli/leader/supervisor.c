@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starting the command of `ringfence run` and stopping it in time; see supervisor.h. */
+/*
+ * Starts the command of `ringfence run`, and stops the command in time when the lease is lost.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -30,11 +32,17 @@ struct supervisor {
 	struct ringfence *lease;
 	struct job job;
 	uint64_t kill_after_ns;
-	uint64_t kill_ns; /* when SIGKILL is due after SIGTERM; NEVER before SIGTERM */
-	int parent;       /* -1 after the parent has exited */
-	int children;     /* signalfd for SIGCHLD */
+	/* Holds the boot time at which SIGKILL is due, or NEVER until SIGTERM has been sent. */
+	uint64_t kill_ns;
+	/* Holds the socket to the parent process, or -1 after the parent has exited. */
+	int parent;
+	int children; /* Holds the signalfd for SIGCHLD. */
 	int timer;
-	int lost_pipe[2]; /* the command reads [0] as RINGFENCE_LEASE_FD */
+	/*
+	 * This pipe signals a lost lease. The command receives the read end as
+	 * RINGFENCE_LEASE_FD.
+	 */
+	int lost_pipe[2];
 	bool is_lost, is_killed;
 };
 
@@ -51,8 +59,6 @@ __attribute__((format(printf, 3, 4))) static void report_to_parent(const struct 
 	send(s->parent, &message, sizeof(message), MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-/* ---- starting ---- */
-
 static void pass_lost_pipe(void *supervisor)
 {
 	const struct supervisor *s = supervisor;
@@ -63,7 +69,9 @@ static void pass_lost_pipe(void *supervisor)
 	setenv("RINGFENCE_LEASE_FD", number, 1);
 }
 
-/* Signals for the command come from the parent, so all are blocked here. Returns 0 or -errno.
+/*
+ * Prepares the supervisor process and starts the command. The supervisor blocks all signals,
+ * because the parent forwards the signals for the command over a socket. Returns 0 or -errno.
  */
 static int start_command(struct supervisor *s, char **argv)
 {
@@ -86,7 +94,10 @@ static int start_command(struct supervisor *s, char **argv)
 	return rc;
 }
 
-/* Where safety depends on the kill, a busy host must not delay it. This may be refused. */
+/*
+ * Requests real-time priority if data safety depends on killing the command in time, so that
+ * CPU load cannot delay the kill. The request may be denied.
+ */
 static void raise_priority(struct ringfence *lease)
 {
 	const struct sched_param lowest = {.sched_priority = 1};
@@ -95,15 +106,14 @@ static void raise_priority(struct ringfence *lease)
 		sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &lowest);
 }
 
-/* ---- stopping ---- */
-
 static void terminate_command(struct supervisor *s)
 {
 	if (s->kill_ns != NEVER)
 		return;
 	s->kill_ns = rf_boot_ns() + s->kill_after_ns;
 	job_signal(&s->job, SIGTERM);
-	job_signal(&s->job, SIGCONT); /* a stopped process must handle it, too */
+	/* A stopped process can handle SIGTERM only after SIGCONT. */
+	job_signal(&s->job, SIGCONT);
 }
 
 static void check_command_lease(struct supervisor *s)
@@ -113,13 +123,15 @@ static void check_command_lease(struct supervisor *s)
 	s->is_lost = true;
 	(void)!write(s->lost_pipe[1], "", 1);
 	close(s->lost_pipe[1]);
-	report_to_parent(s, false, "%s: ending the command", ringfence_error(s->lease));
+	report_to_parent(s, false, "%s. Stopping the command.", ringfence_error(s->lease));
 	if (!s->job.all_exited)
 		terminate_command(s);
 }
 
-/* SIGKILL is repeated, because a process may fork while the tree is being searched. Returns
- * when to call this again. */
+/*
+ * Sends SIGKILL to the job if the kill is due, and returns the boot time for the next call.
+ * SIGKILL is repeated, because a process may fork while the process tree is being searched.
+ */
 static uint64_t kill_if_due(struct supervisor *s)
 {
 	uint64_t stop_ns = s->is_lost ? ringfence_stop_deadline_ns(s->lease) : NEVER;
@@ -144,8 +156,6 @@ static uint64_t kill_if_due(struct supervisor *s)
 	return check_ns < s->kill_ns ? check_ns : s->kill_ns;
 }
 
-/* ---- events ---- */
-
 static void read_parent_signals(struct supervisor *s)
 {
 	ssize_t n;
@@ -169,12 +179,15 @@ static void reap_children(struct supervisor *s)
 	while (read(s->children, &info, sizeof(info)) > 0)
 		;
 	job_reap(&s->job);
-	if (s->job.leader_exited &&
-	    !s->job.all_exited) /* nothing may outlive the command itself */
+	/* No descendant may keep running after the command itself has exited. */
+	if (s->job.leader_exited && !s->job.all_exited)
 		terminate_command(s);
 }
 
-/* The descriptor of the lease stays readable after a loss, so it is not polled then. */
+/*
+ * Waits for a child, the parent, the lease or the time `until_ns`. The file descriptor of a
+ * lost lease is not polled, because it stays readable.
+ */
 static void wait_for_supervisor_event(const struct supervisor *s, uint64_t until_ns)
 {
 	struct pollfd fds[] = {
@@ -201,11 +214,12 @@ int supervisor_run(struct ringfence *lease, char **argv, uint32_t kill_after_ms,
 	int rc = start_command(&s, argv);
 
 	if (rc) {
-		report_to_parent(&s, false, "%s: cannot be started: %s", argv[0],
+		report_to_parent(&s, false, "%s: Failed to start the command: %s.", argv[0],
 				 rf_error_text(-rc));
 		return RF_EXIT_AGAIN;
 	}
-	report_to_parent(&s, true, "leading epoch %" PRIu64 ", started %s (pid %d)",
+	report_to_parent(&s, true,
+			 "This host is the leader in epoch %" PRIu64 ". Started %s (pid %d).",
 			 ringfence_epoch(lease), argv[0], (int)s.job.leader);
 	raise_priority(lease);
 	while (!s.job.all_exited) {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The child process of `ringfence run` that starts the command and stops it in time.
+ * Declares the supervisor, a child process of `ringfence run` that starts the command and stops
+ * it in time.
  *
- * It is a process of its own, in its own process group, so that the command is also stopped
- * when `ringfence run` is killed, suspended or blocked on its standard error.
+ * The supervisor is a separate process in its own process group, so that it can stop the
+ * command even if `ringfence run` is killed, suspended or blocked on its standard error.
  */
 #ifndef RF_TOOLS_CLI_LEADER_SUPERVISOR_H
 #define RF_TOOLS_CLI_LEADER_SUPERVISOR_H
@@ -13,16 +14,17 @@
 
 #include "ringfence/ringfence.h"
 
-/* A line that the parent prints for the supervisor. */
+/* Holds a message that the supervisor sends to its parent process for printing. */
 struct supervisor_message {
 	bool is_verbose;
 	char text[512];
 };
 
 /*
- * Run the command under the acquired `lease`, and release the lease when no process of the
- * command is left. `parent` is a packet socket that carries signal numbers (int) in and
- * messages out; if it closes, the command is killed. Returns the exit code of `ringfence run`.
+ * Runs the command under the acquired `lease`, and releases the lease when all processes of the
+ * command have exited. `parent` is a packet socket on which the supervisor receives signal
+ * numbers (int) and sends messages. The command is killed if that socket closes. Returns the
+ * exit code of `ringfence run`.
  */
 int supervisor_run(struct ringfence *lease, char **argv, uint32_t kill_after_ms, int parent);
 
