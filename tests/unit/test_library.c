@@ -315,7 +315,7 @@ static void open_reports_errors(void **state)
 	told->hangs = false;
 	stop();
 	assert_int_equal(ringfence_open(&r, "vol0", path), -ENOENT); /* its socket is left */
-	says(r, "is ringfenced running");
+	says(r, "Check that ringfenced is running");
 	ringfence_close(r);
 	ringfence_close(NULL);
 	assert_string_equal(ringfence_error(NULL), "out of memory");
@@ -330,7 +330,7 @@ static void acquire_waits_and_holds(void **state)
 	assert_int_equal(ringfence_deadline_ns(r), 0);
 	assert_int_equal(ringfence_acquire(r, 0), -ETIMEDOUT);
 	assert_int_equal(ringfence_acquire(r, 30), -ETIMEDOUT);
-	says(r, "does not lead");
+	says(r, "waiting for this host to become the leader");
 	assert_int_equal(ringfence_release(r), -EINVAL);
 	assert_false(readable(r));
 	tell(FLOOD); /* of events that are none of ours */
@@ -362,7 +362,7 @@ static void a_loss_stays_readable_until_released(void **state)
 	tell(END);
 	assert_true(readable(r));
 	assert_int_equal(ringfence_check(r), 0);
-	says(r, "the leadership ended");
+	says(r, "The leadership has ended");
 	assert_true(readable(r));
 	assert_int_equal(ringfence_check(r), 0);
 	assert_int_equal(ringfence_deadline_ns(r), 0);
@@ -377,8 +377,8 @@ static void every_cause_of_loss(void **state)
 	static const struct {
 		enum act act;
 		const char *words;
-	} ways[] = {{GARBAGE, "connection to the daemon is lost"},
-		    {DROP, "connection to the daemon is lost"}};
+	} ways[] = {{GARBAGE, "connection to the daemon was lost"},
+		    {DROP, "connection to the daemon was lost"}};
 	struct ringfence *r = *state;
 
 	for (size_t i = 0; i < sizeof(ways) / sizeof(*ways); i++) {
@@ -394,7 +394,7 @@ static void every_cause_of_loss(void **state)
 	lead(r, 20);
 	told->leads = false;
 	assert_true(loses(r, 2000));
-	says(r, "does not lead any more");
+	says(r, "no longer the leader");
 	ringfence_release(r);
 	told->leads = true;
 	lead(r, 21); /* the same node, in another epoch */
@@ -405,7 +405,7 @@ static void every_cause_of_loss(void **state)
 	assert_false(loses(r, 500)); /* renewed again and again */
 	stop();
 	assert_true(loses(r, 1000)); /* it died */
-	says(r, "connection to the daemon is lost");
+	says(r, "connection to the daemon was lost");
 }
 
 /* A program's own children often outlive a daemon that is restarted. */

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What commands ask the daemon, and what they say when it does not answer. */
+/*
+ * Sends the requests of command-line tools to the daemon, and prints an error if a request
+ * fails.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,19 +35,21 @@ int control_connect(bool quiet)
 		       : -control_fail_unreachable(fd);
 }
 
-/* ---- questions ---- */
-
 int control_init_request(struct rf_ctl_request *request, unsigned verb, const char *volume)
 {
 	*request = (struct rf_ctl_request){.verb = (__u16)verb};
 	if (strlen(volume) >= sizeof(request->volume))
-		return fail(RF_EXIT_BAD_VALUE, "%s: a volume name has at most %u characters",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: Invalid volume name. A volume name has at most %u characters.",
 			    volume, RF_NAME_BYTES - 1);
 	memcpy(request->volume, volume, strlen(volume) + 1);
 	return 0;
 }
 
-/* text: NULL, or where the daemon's text goes. */
+/*
+ * Sends a request and reads the reply. The daemon's reply text is copied to `text` unless
+ * `text` is NULL. Returns an exit code.
+ */
 static int exchange_request(int fd, struct rf_ctl_request *request, const void *data,
 			    size_t bytes, rf_ctl_row row, void *arg, bool quiet, char *text)
 {
@@ -60,7 +65,9 @@ static int exchange_request(int fd, struct rf_ctl_request *request, const void *
 	if (text)
 		memcpy(text, done.text, sizeof(done.text));
 	if (done.code && !quiet)
-		fail((int)done.code, "%s", done.text[0] ? done.text : "refused");
+		fail((int)done.code, "%s",
+		     done.text[0] ? done.text
+				  : "The daemon rejected the request without giving a reason.");
 	else if (!done.code && done.text[0])
 		note_verbose("%s", done.text);
 	return (int)done.code;
@@ -94,7 +101,10 @@ int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *ar
 	return rc;
 }
 
-/* A request that may take its time: a daemon that hangs is found out before. */
+/*
+ * Sends a quick query before a request that has its own timeout, so that a hung daemon is
+ * detected without waiting for that timeout. Returns an exit code.
+ */
 static int check_daemon_responds(const struct rf_ctl_request *request)
 {
 	struct rf_ctl_request q = {.verb = RF_CTL_VOLUME};
@@ -131,8 +141,6 @@ int control_query_data(struct rf_ctl_request *request, const void *data, size_t 
 	return connect_and_query(request, data, bytes, NULL, NULL, text);
 }
 
-/* ---- one volume ---- */
-
 struct volume_reply {
 	struct rf_ctl_volume *to;
 	unsigned rows;
@@ -158,7 +166,8 @@ int control_get_volume(const char *name, struct rf_ctl_volume *row)
 	if (!rc)
 		rc = control_query(&request, on_volume_row, &reply);
 	if (!rc && !reply.rows)
-		return fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", name);
+		return fail(RF_EXIT_NO_SUCH, "Volume '%s' is not configured on this host.",
+			    name);
 	return rc;
 }
 
@@ -174,18 +183,22 @@ void control_note_waiting(const char *name)
 	if (control_query_quiet(&request, on_volume_row, &reply) || v.role == RF_ROLE_ACTIVE)
 		return;
 	if (v.role > RF_ROLE_CLAIMING && v.role < RF_ROLE_ACTIVE)
-		note("%s: waiting: this host is taking it over", name);
+		note("%s: Waiting for this host to finish taking over the volume.", name);
 	else if (v.has_leader)
-		note("%s: waiting until this host leads: node %u%s%s%s does now", name, v.owner,
-		     v.owner_host[0] ? " (" : "", v.owner_host, v.owner_host[0] ? ")" : "");
+		note("%s: Waiting for this host to become the leader. The current leader is "
+		     "node %u%s%s%s.",
+		     name, v.owner, v.owner_host[0] ? " (" : "", v.owner_host,
+		     v.owner_host[0] ? ")" : "");
 	else
-		note("%s: waiting until this host leads: nobody does%s%s", name,
-		     v.waiting[0] ? ": " : "", v.waiting);
+		note("%s: Waiting for this host to become the leader. The volume has no "
+		     "leader%s%s",
+		     name, v.waiting[0] ? ": " : ".", v.waiting);
 }
 
-/* ---- everything ---- */
-
-/* Grows by one. The program ends when memory does. */
+/*
+ * Appends a copy of `item` to an array and returns the reallocated array. Exits the program if
+ * the allocation fails.
+ */
 static void *append_array_item(void *array, unsigned *count, size_t bytes, const void *item)
 {
 	char *grown = reallocarray(array, *count + 1u, bytes);
@@ -263,10 +276,12 @@ int control_volume_status(const char *name, struct control_status *s)
 	if (!rc)
 		rc = control_query(&request, on_status_row, s);
 	if (!rc && !s->volumes)
-		return fail(RF_EXIT_NO_SUCH, "no volume '%s' on this host", name);
+		return fail(RF_EXIT_NO_SUCH, "Volume '%s' is not configured on this host.",
+			    name);
 	return rc;
 }
 
+/* Daemons of all releases mark a missing leader with this fixed prefix in the status row. */
 bool control_volume_has_fault(const struct rf_ctl_volume *v)
 {
 	return v->trouble[0] && strncmp(v->trouble, "nobody leads", 12) != 0;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What commands ask the daemon. One that does not answer within RF_CTL_REPLY_TIMEOUT_MS is
- * unreachable: commands say so and exit 69.
+ * Declares the functions that command-line tools use to query the daemon. If the daemon does
+ * not reply within RF_CTL_REPLY_TIMEOUT_MS, the functions print an error and return exit code
+ * 69.
  */
 #ifndef RF_TOOLS_COMMON_CONTROL_CLIENT_H
 #define RF_TOOLS_COMMON_CONTROL_CLIENT_H
@@ -11,54 +12,84 @@
 
 #include "tools/libringfence/client.h"
 
-/* A descriptor, or minus an exit code; says why unless quiet. */
+/*
+ * Connects to the control socket. Returns the file descriptor or a negated exit code. Prints
+ * the error unless `quiet` is set.
+ */
 int control_connect(bool quiet);
-/* Says what is wrong with the daemon: an error of client.h, 0 = no answer in time. Exit code.
+/*
+ * Prints why the daemon is unreachable and returns the matching exit code. `error` is a
+ * negative errno value from libringfence/client.h, or 0 for a timeout.
  */
 int control_fail_unreachable(int error);
 
-/* A connection on which the daemon agreed to WATCH or RUN; or minus an exit code. */
+/*
+ * Opens a connection for a WATCH or RUN request. Returns the file descriptor if the daemon
+ * accepts the request, and a negated exit code otherwise.
+ */
 int control_open(unsigned verb, const char *volume);
 /*
- * Asks, and takes rows until DONE, which may come as late as request->timeout_ms +
- * RF_CTL_REPLY_TIMEOUT_MS. The exit code of the daemon; its text goes to stderr when that is
- * not 0 (unless quiet).
+ * Sends a request and passes each reply row to `row`. Waits at most request->timeout_ms +
+ * RF_CTL_REPLY_TIMEOUT_MS for the final DONE packet. Returns the daemon's exit code. On
+ * failure, control_query() prints the daemon's text to stderr and control_query_quiet() prints
+ * nothing.
  */
 int control_query(struct rf_ctl_request *request, rf_ctl_row row, void *arg);
 int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *arg);
-/* The same, with data behind the request, and the daemon's text when it is done. */
+/*
+ * Works like control_query(), but appends `data` to the request and stores the daemon's reply
+ * text in `text`.
+ */
 int control_query_data(struct rf_ctl_request *request, const void *data, size_t bytes,
 		       char text[RF_CTL_TEXT_BYTES]);
 
-/* verb about a volume ("" = none). 0 or RF_EXIT_BAD_VALUE: the name is too long. */
+/*
+ * Initializes a request. `volume` is "" if the request concerns no volume. Returns 0, or
+ * RF_EXIT_BAD_VALUE if the volume name is too long.
+ */
 int control_init_request(struct rf_ctl_request *request, unsigned verb, const char *volume);
-/* The one row of a volume. Exit code. */
+/* Gets the status row of one volume from the daemon. Returns an exit code. */
 int control_get_volume(const char *name, struct rf_ctl_volume *row);
 
-/* Notes, once, why this host does not lead it yet; nothing when it does. */
+/*
+ * Prints why this host is not yet the leader of a volume. Prints nothing if this host is the
+ * leader.
+ */
 void control_note_waiting(const char *name);
 
-/* All that STATUS says. Free with control_status_free(). */
+/* Holds the complete status of the daemon. Free it with control_status_free(). */
 struct control_status {
 	struct rf_ctl_daemon daemon;
 	unsigned areas, volumes, nodes, damages, fences, keys, values;
 	struct rf_ctl_area *area;
 	struct rf_ctl_volume *volume;
 	struct rf_ctl_node *node;
-	struct rf_ctl_damage *damage; /* none of a daemon that does not know the question */
-	struct rf_ctl_key *key;       /* the same */
-	struct rf_ctl_fence *fence;   /* by control_get_fences(); none from an older daemon */
-	struct rf_ctl_value *value;   /* none from an older daemon */
-	unsigned
-		services; /* not of the daemon: who wants them asks service_collect_reports() */
+	/* Is empty if the daemon is too old to report corrupt records. */
+	struct rf_ctl_damage *damage;
+	struct rf_ctl_key *key; /* Is empty if the daemon is too old to report keys. */
+	/* Is filled by control_get_fences(). It stays empty with an older daemon. */
+	struct rf_ctl_fence *fence;
+	/* Is empty if the daemon is too old to report named values. */
+	struct rf_ctl_value *value;
+	/* The services come from service_collect_reports(), not from the daemon. */
+	unsigned services;
 	struct service_report *service;
 };
 int control_get_status(struct control_status *s);
-/* Get only s->volume[0] and its values. Returns an exit code. */
+/*
+ * Gets the status of one volume, which fills only s->volume[0] and its values. Returns an exit
+ * code.
+ */
 int control_volume_status(const char *name, struct control_status *s);
-/* It has a trouble that is not said already by `waiting`. */
+/*
+ * Returns true if the volume has a fault other than a missing leader. The field `waiting`
+ * already reports a missing leader.
+ */
 bool control_volume_has_fault(const struct rf_ctl_volume *v);
-/* Adds what the writes of each node pass, if the daemon can say it. */
+/*
+ * Adds the fence that each node has declared for each volume to the status, if the daemon
+ * supports that query.
+ */
 void control_get_fences(struct control_status *s);
 void control_status_free(struct control_status *s);
 

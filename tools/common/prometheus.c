@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The daemon's metrics as Prometheus' text format, see ringfence/metrics.h. */
+/* Converts the daemon's metrics (ringfence/metrics.h) to the Prometheus text format. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,8 @@
 #include "prometheus.h"
 #include "tool.h"
 
-#define ROWS_MAX 262144u /* more than every area and volume can give */
+/* This limit exceeds the number of rows that all areas and volumes can produce. */
+#define ROWS_MAX 262144u
 
 struct metric_family {
 	const char *name;
@@ -33,8 +34,6 @@ static const struct metric_family metric_families[RF_METRIC_COUNT] = {
 	RF_METRICS(FAMILY)
 #undef FAMILY
 };
-
-/* ---- asking ---- */
 
 static void on_metric_row(void *arg, const union rf_ctl_packet *packet)
 {
@@ -67,8 +66,6 @@ void prometheus_free(struct metric_rows *p)
 	*p = (struct metric_rows){0};
 }
 
-/* ---- printing ---- */
-
 static void print_label(FILE *out, bool *first, const char *name, const char *bytes)
 {
 	char text[RF_NAME_BYTES + RF_METRIC_LABEL_BYTES];
@@ -91,7 +88,10 @@ static void print_label(FILE *out, bool *first, const char *name, const char *by
 	fputc('"', out);
 }
 
-/* Opens the braces; true when nothing was put. */
+/*
+ * Prints the opening brace and the labels of a sample, but not the closing brace. Returns true
+ * if the sample has no labels and nothing was printed.
+ */
 static bool print_labels(FILE *out, const struct metric_family *f,
 			 const struct rf_ctl_metric *r)
 {

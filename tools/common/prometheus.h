@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The daemon's metrics as Prometheus' text format. */
+/*
+ * Declares functions that query the daemon's metrics and print them in the Prometheus text
+ * format.
+ */
 #ifndef RF_TOOLS_COMMON_PROMETHEUS_H
 #define RF_TOOLS_COMMON_PROMETHEUS_H
 
@@ -12,7 +15,10 @@ struct metric_rows {
 	struct rf_ctl_metric *row;
 };
 
-/* Asks the daemon. Exit code; on one that is not 0 the rows are of no use. */
+/*
+ * Queries the metrics from the daemon. Returns an exit code. The rows are valid only if the
+ * exit code is 0.
+ */
 int prometheus_query(struct metric_rows *p, bool quiet);
 void prometheus_print(const struct metric_rows *p, FILE *out);
 void prometheus_free(struct metric_rows *p);

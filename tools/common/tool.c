@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What every subcommand shares: the global options, and messages on stderr. */
+/* Implements the global options and the stderr messages that all commands share. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,11 +17,14 @@ struct tool tool = {.program = "ringfence", .socket = RF_CTL_PATH, .color = "aut
 static const char *find_errno_specifier(const char *fmt)
 {
 	while ((fmt = strchr(fmt, '%')) && fmt[1] != 'm')
-		fmt += 2; /* %% too */
+		fmt += 2; /* Skipping two characters also skips a literal "%%". */
 	return fmt;
 }
 
-/* %m comes in our words, not in those of the C library. */
+/*
+ * Prints a message to stderr with the program name as a prefix. %m is expanded with
+ * rf_error_text(), which explains block layer errors better than the C library.
+ */
 static void print_tool_message(const char *fmt, va_list ap)
 {
 	const char *why = rf_error_text(errno), *m = find_errno_specifier(fmt);
@@ -87,7 +90,7 @@ int prompt_for_confirmation(bool yes, const char *fmt, ...)
 	fputs(" Type yes: ", stderr);
 	if (fgets(answer, sizeof(answer), stdin) && !strcmp(answer, "yes\n"))
 		return 0;
-	return fail(RF_EXIT_NO, "nothing was written");
+	return fail(RF_EXIT_NO, "Cancelled. Nothing was written.");
 }
 
 void tool_sleep_ms(uint32_t ms)
@@ -102,9 +105,14 @@ void *check_alloc(void *p)
 	return p;
 }
 
-/* The codec's assertions end here: a bug of this tool, never bad input. */
+/*
+ * Reports a failed assertion and aborts. A failed assertion always indicates a bug in the
+ * program, never invalid input.
+ */
 void rf_assert_failed(const char *what, const char *file, int line)
 {
-	fprintf(stderr, "%s: bug: %s at %s:%d\n", tool.program, what, file, line);
+	fprintf(stderr,
+		"%s: Internal error: assertion '%s' failed at %s:%d. Please report this bug.\n",
+		tool.program, what, file, line);
 	abort();
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What every subcommand shares: the table entry, options, messages.
+ * Declares the command table entries, options and messages that all commands share.
  *
- * A command returns its exit code (RF_EXIT_* of ringfence/control.h). Results
- * go to stdout, everything else to stderr, so that output can be piped.
+ * A command returns its exit code (RF_EXIT_* in ringfence/control.h). Results go to stdout and
+ * all other output goes to stderr, so that results can be piped.
  */
 #ifndef RF_TOOLS_COMMON_TOOL_H
 #define RF_TOOLS_COMMON_TOOL_H
@@ -14,16 +14,18 @@
 
 #include "ringfence/control.h"
 
+/* Selects how an option is parsed and which type its target variable has. */
 enum opt_kind {
-	OPT_FLAG,  /* bool */
-	OPT_TEXT,  /* const char * */
-	OPT_LIST,  /* struct opt_list: may be repeated */
-	OPT_U32,   /* uint32_t */
-	OPT_U64,   /* uint64_t, decimal or 0x */
-	OPT_HEX64, /* uint64_t, hexadecimal */
-	OPT_MS,    /* uint32_t milliseconds, a unit is required */
-	OPT_SEC,   /* uint32_t milliseconds, a bare number is seconds */
-	OPT_ALIAS, /* see OPT_FORMERLY */
+	OPT_FLAG,  /* Takes no argument and sets a bool. */
+	OPT_TEXT,  /* Stores a string in a const char *. */
+	OPT_LIST,  /* Appends a string to a struct opt_list. The option may be repeated. */
+	OPT_U32,   /* Stores a number in a uint32_t. */
+	OPT_U64,   /* Stores a decimal or 0x-prefixed number in a uint64_t. */
+	OPT_HEX64, /* Stores a hexadecimal number in a uint64_t. */
+	OPT_MS,    /* Stores a duration as uint32_t milliseconds. A unit is required. */
+	/* Stores a duration as uint32_t milliseconds. A number without a unit means seconds. */
+	OPT_SEC,
+	OPT_ALIAS, /* Marks an alternative name of the preceding option. See OPT_FORMERLY. */
 };
 
 struct opt_list {
@@ -31,23 +33,31 @@ struct opt_list {
 	const char *item[RF_VOLUMES_MAX];
 };
 
-/* One option: the same line makes the parser and --help. */
+/* Describes one option for both the parser and --help. */
 struct opt {
 	const char *name;
-	const char *arg; /* NULL for a flag */
+	const char *arg; /* Holds the argument name that --help shows, or NULL for a flag. */
 	const char *help;
 	enum opt_kind kind;
 	void *target;
-	bool *given; /* set when given; may be NULL */
+	/* Points to a flag that is set if the option is present. The pointer may be NULL. */
+	bool *given;
 };
 
-/* The name under which the option of the line before was released: it goes on working. */
+/*
+ * Declares a name that earlier releases used for the preceding option. The parser still accepts
+ * that name.
+ */
 #define OPT_FORMERLY(former) .name = former, .kind = OPT_ALIAS
 
-/* What a command has in its own file; its line in commands.def makes it one. */
+/*
+ * Holds the options and the function of a command. An entry in commands.def registers the
+ * handler.
+ */
 struct command_handler {
-	const struct opt *opts;            /* NULL: none */
-	int (*run)(int argc, char **argv); /* what is left after the options */
+	const struct opt *opts; /* Is NULL if the command has no options. */
+	/* Runs the command with the arguments that remain after the options. */
+	int (*run)(int argc, char **argv);
 };
 
 struct command {
@@ -61,43 +71,59 @@ struct tool {
 	const char *program;
 	const char *command;
 	const char *socket;
-	const char *color; /* auto, always, never */
+	/* Holds the value of --color, which is "auto", "always" or "never". */
+	const char *color;
 	bool json;
 	bool quiet, verbose;
 };
 extern struct tool tool;
 
-/* Message on stderr, prefixed with the command. Returns code. %m is what the system said
- * (ringfence/error.h): for files, processes and memory the one way to say it (disks:
- * disk_fail_io(), the daemon: rf_ctl_format_error()). */
+/*
+ * Prints an error to stderr with the command name as a prefix, and returns `code`. Use %m,
+ * which expands to rf_error_text(errno), for errors of files, processes and memory. Use
+ * disk_fail_io() for disk errors and rf_ctl_format_error() for errors of the control socket.
+ */
 __attribute__((format(printf, 2, 3))) int fail(int code, const char *fmt, ...);
-/* The same without ending anything; nothing with -q. */
+/* Prints an informational message to stderr, unless -q was given. */
 __attribute__((format(printf, 1, 2))) void note(const char *fmt, ...);
-/* Only with -v. */
+/* Prints an informational message to stderr only if -v was given. */
 __attribute__((format(printf, 1, 2))) void note_verbose(const char *fmt, ...);
 
-/* Is there somebody to ask? Not after --yes, in a script, or for --json. */
+/*
+ * Returns true if the command should ask for confirmation. Returns false with --yes or --json,
+ * or if stdin or stderr is not a terminal.
+ */
 bool should_prompt(bool yes);
-/* Asks him, if so, on stderr, and waits for his yes. Exit code. */
+/*
+ * Asks for confirmation on stderr if should_prompt() is true. Returns 0 if no prompt is needed
+ * or the user types "yes", and RF_EXIT_NO otherwise.
+ */
 __attribute__((format(printf, 2, 3))) int prompt_for_confirmation(bool yes, const char *fmt,
 								  ...);
 
 void tool_sleep_ms(uint32_t ms);
-/* What was allocated; without it the program ends, and says so. */
+/* Returns the allocated pointer `p`. If `p` is NULL, prints "out of memory" and exits. */
 void *check_alloc(void *p);
 
 /*
- * Parse argv[0] = command name and its options, global ones included. Leaves
- * the arguments in *argc and *argv. -1 = go on, else the exit code (--help: 0).
+ * Parses the options of a command, including the global options. argv[0] is the command name.
+ * The remaining arguments are left in *argc and *argv. Returns -1 if the command should run,
+ * and otherwise the exit code (0 after --help).
  */
 int opt_parse(const struct command *c, int *argc, char ***argv);
-/* The global options, in front of the command. Same return; stops at it. */
+/*
+ * Parses the global options that precede the command name. Returns -1 if the program should
+ * continue, and otherwise the exit code.
+ */
 int opt_parse_global(int *argc, char ***argv, void (*usage)(void));
 
-/* Duration with unit ms, s, m(in) or h into ms. false: not one, or > 1 day. */
+/*
+ * Parses a duration with the unit ms, s, m, min or h into milliseconds. Returns false if the
+ * text is invalid or the duration exceeds one day.
+ */
 bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms);
 bool parse_u64(const char *text, int base, uint64_t *value);
-/* May a cluster or a volume be called that? */
+/* Returns true if `text` is a valid name for a cluster or a volume. */
 bool is_valid_name(const char *text);
 
 #endif

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# libringfence: shared with a version script, static, and its pkg-config file.
+# Builds and installs libringfence as a shared and a static library, with its pkg-config file.
 
 RFL_ABI := 0
 RFL_SOURCES := tools/libringfence/client.c tools/libringfence/ringfence.c tools/libringfence/state.c

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The client of the control socket. */
+/* Implements the client side of the daemon's control socket. */
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
@@ -13,7 +13,7 @@
 #include "client.h"
 #include "ringfence/error.h"
 
-#define ROWS_MAX 1000000u /* more than any answer has */
+#define ROWS_MAX 1000000u /* This limit exceeds the number of rows in any valid reply. */
 #define STRINGIFY(number) STRINGIFY_LITERAL(number)
 #define STRINGIFY_LITERAL(text) #text
 
@@ -30,7 +30,10 @@ static long long client_now_ms(void)
 	return (long long)(rf_ctl_now_ns() / 1000000);
 }
 
-/* A full backlog means EAGAIN for AF_UNIX: try until the answer time is over. */
+/*
+ * Connects a socket, and retries until the timeout expires. A nonblocking AF_UNIX socket fails
+ * with EAGAIN while the listen backlog is full. Returns 0 or -errno.
+ */
 static int connect_with_retry(int fd, const struct sockaddr_un *a, long long timeout_ms)
 {
 	long long until = client_now_ms() + timeout_ms;
@@ -78,11 +81,10 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
 		n = sendmsg(fd, &m, MSG_NOSIGNAL);
 	while (n < 0 && errno == EINTR);
 	if (n < 0 && (errno == EPIPE || errno == ECONNRESET))
-		return 0; /* whoever closed it may have said why: that is still to be read */
-	return n < 0 ? -errno : 0; /* a packet goes as a whole or not at all */
+		return 0; /* The daemon may have sent an error reply before closing, which the
+			     caller still has to read. */
+	return n < 0 ? -errno : 0; /* A SOCK_SEQPACKET socket never sends a partial packet. */
 }
-
-/* ---- packets ---- */
 
 #define STRING_FIELDS_MAX 9
 #define STRING_FIELD(type, member)                                                \
@@ -90,7 +92,7 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
 		offsetof(struct type, member), sizeof(((struct type *)0)->member) \
 	}
 
-/* Of each kind of packet its size, and where its texts are. */
+/* Lists the size of each kind of packet and the positions of its string fields. */
 static const struct {
 	size_t bytes;
 	struct {
@@ -147,7 +149,10 @@ static int read_control_packet(int fd, union rf_ctl_packet *p)
 {
 	ssize_t n = recv(fd, p, sizeof(*p), MSG_TRUNC | MSG_DONTWAIT);
 
-	/* said once, when a request was left unread; the answer lies behind it */
+	/*
+	 * The kernel reports ECONNRESET once if the daemon closed the connection without
+	 * reading the request. The daemon's reply can still be read afterwards.
+	 */
 	if (n < 0 && errno == ECONNRESET)
 		n = recv(fd, p, sizeof(*p), MSG_TRUNC | MSG_DONTWAIT);
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
@@ -201,7 +206,8 @@ int rf_ctl_read_reply(int fd, long long timeout_ms, rf_ctl_row row, void *arg,
 		}
 		if (row)
 			row(arg, &p);
-		if (timeout_ms >= 0) /* what is there already is taken, however late */
+		/* Rows that have already arrived are read even after the timeout. */
+		if (timeout_ms >= 0)
 			left = until > client_now_ms() ? until - client_now_ms() : 0;
 	}
 	return -EPROTO;
@@ -210,34 +216,34 @@ int rf_ctl_read_reply(int fd, long long timeout_ms, rf_ctl_row row, void *arg,
 void rf_ctl_format_error(char *text, size_t bytes, const char *path, int error)
 {
 	const char *what = rf_error_text(-error),
-		   *advice = "is ringfenced running on this host?";
+		   *advice = "Check that ringfenced is running on this host";
 
 	switch (-error) {
 	case EACCES:
 	case EPERM:
-		advice = "join the group ringfence, or use sudo";
+		advice = "Run the command as root or as a member of the group ringfence";
 		break;
 	case ENAMETOOLONG:
-		advice = "the path of a socket is shorter";
+		advice = "Use a shorter socket path";
 		break;
 	case EAGAIN:
-		what = "the daemon does not accept connections";
-		advice = "is it stopped?";
+		what = "The daemon does not accept connections";
+		advice = "Check whether the process is stopped or hung";
 		break;
 	case ETIMEDOUT:
-		what = "the daemon did not answer within " STRINGIFY(
+		what = "The daemon did not answer within " STRINGIFY(
 			RF_CTL_REPLY_TIMEOUT_MS) " ms";
-		advice = "is it stopped or stuck?";
+		advice = "Check whether the process is stopped or hung";
 		break;
 	case EPROTO:
-		what = "the daemon speaks another version of the control protocol";
-		advice = "restart it after an upgrade";
+		what = "The daemon uses another version of the control protocol";
+		advice = "Restart ringfenced if it was upgraded";
 		break;
 	case EPIPE:
 	case ECONNRESET:
-		what = "the daemon closed the connection";
-		advice = "its log says why";
+		what = "The daemon closed the connection";
+		advice = "Check the log of ringfenced";
 		break;
 	}
-	snprintf(text, bytes, "%s: %s: %s", path, what, advice);
+	snprintf(text, bytes, "%s: Failed to query ringfenced: %s. %s.", path, what, advice);
 }

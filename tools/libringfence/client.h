@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The client of the control socket (ringfence/control.h): one for the tool and
- * libringfence. It keeps nothing between two calls and says nothing by itself.
+ * Declares the client of the control socket (ringfence/control.h), which the command-line tools
+ * and libringfence share. The client keeps no state between calls and prints nothing.
  */
 #ifndef RF_TOOLS_LIBRINGFENCE_CLIENT_H
 #define RF_TOOLS_LIBRINGFENCE_CLIENT_H
@@ -11,7 +11,8 @@
 
 #include "ringfence/control.h"
 
-#define RF_CTL_REPLY_TIMEOUT_MS 800 /* "within a second", with what else a busy host does */
+/* This timeout lets a command report a hung daemon within one second, even on a busy host. */
+#define RF_CTL_REPLY_TIMEOUT_MS 800
 
 union rf_ctl_packet {
 	struct rf_ctl_head h;
@@ -32,21 +33,36 @@ union rf_ctl_packet {
 	struct rf_ctl_value value;
 };
 
-/* The boot clock, on which leases count. */
+/* Returns the time in nanoseconds on CLOCK_BOOTTIME, the clock on which leases are measured. */
 uint64_t rf_ctl_now_ns(void);
-/* A descriptor, or -errno; -EAGAIN: the daemon took nobody in RF_CTL_REPLY_TIMEOUT_MS. */
+/*
+ * Connects to the control socket. Returns a file descriptor or -errno. -EAGAIN means that the
+ * daemon accepted no connection within RF_CTL_REPLY_TIMEOUT_MS.
+ */
 int rf_ctl_connect(const char *path);
 int rf_ctl_connect_within(const char *path, long long timeout_ms);
-/* 0 or -errno. Fills in magic and version; data goes behind the request. */
+/*
+ * Sets the magic number and version of a request, and sends the request followed by `data`.
+ * Returns 0 or -errno.
+ */
 int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes);
-/* 1: *p is a whole packet of its kind, its texts end; 0: nothing within timeout_ms (< 0: no
- * limit); -EPROTO: of another version; -EPIPE: the connection is closed. */
+/*
+ * Receives one packet. Returns 1 if `*p` holds a complete packet whose strings are terminated,
+ * or 0 if `timeout_ms` has expired. A negative timeout means no limit. Returns -EPROTO for a
+ * packet of another protocol version, and -EPIPE if the connection is closed.
+ */
 int rf_ctl_receive(int fd, union rf_ctl_packet *p, long long timeout_ms);
 typedef void (*rf_ctl_row)(void *arg, const union rf_ctl_packet *row);
-/* Takes rows until the daemon is done. 0, or -errno as above; -ETIMEDOUT. */
+/*
+ * Passes each reply row to `row` until the final DONE packet arrives, and stores that packet in
+ * `done`. Returns 0, -ETIMEDOUT, or an error of rf_ctl_receive().
+ */
 int rf_ctl_read_reply(int fd, long long timeout_ms, rf_ctl_row row, void *arg,
 		      struct rf_ctl_done *done);
-/* What is wrong with the daemon behind `path`, and what to do. */
+/*
+ * Formats a message, with a recommended action, for the negative errno value `error` on the
+ * control socket `path`.
+ */
 void rf_ctl_format_error(char *text, size_t bytes, const char *path, int error);
 
 #endif

@@ -13,39 +13,67 @@
 struct ringfence {
 	char path[sizeof(((struct sockaddr_un *)NULL)->sun_path)];
 	char volume[RF_NAME_BYTES];
-	int run_fd; /* the connection that hears BEGIN and END, -1 = none */
+	/*
+	 * Holds the connection that receives the BEGIN and END events of a leadership, or -1.
+	 */
+	int run_fd;
 	int timer, epoll;
 	bool held, lost;
-	bool is_enforced; /* a fence refuses late writes; false until the daemon has answered */
-	bool is_drained;  /* the fence also separates the epochs of this host */
-	bool is_final;    /* the deadline cannot move any more */
-	struct rf_ctl_event begin_event; /* of the leadership that was acquired last */
+	/*
+	 * Is true if a fence refuses stale writes. It is false until the daemon has answered.
+	 */
+	bool is_enforced;
+	/*
+	 * Is true if the fence also refuses stale writes when this same host leads the next
+	 * epoch.
+	 */
+	bool is_drained;
+	bool is_final; /* Is true if the lease deadline can no longer be extended. */
+	/* Holds the BEGIN event of the most recently acquired leadership. */
+	struct rf_ctl_event begin_event;
 	uint64_t epoch, incarnation;
-	uint64_t deadline_ns, grace_ns; /* of the lease, as last reported; kept after a loss */
-	uint64_t longest_lease_ns;      /* the longest remaining lease that was reported */
-	uint64_t next_query_ns;         /* when to ask the daemon again */
-	int socket_error;   /* -errno of the last exchange with the daemon that failed */
-	uint32_t exit_code; /* RF_EXIT_* of the daemon's last answer */
-	char error[RF_CTL_TEXT_BYTES + 128];
+	/*
+	 * Hold the lease deadline and the grace time that the daemon last reported. Both values
+	 * remain set after the lease is lost.
+	 */
+	uint64_t deadline_ns, grace_ns;
+	/* Holds the longest remaining lease time that the daemon has reported. */
+	uint64_t longest_lease_ns;
+	/* Holds the boot time at which the lease is queried again. */
+	uint64_t next_query_ns;
+	/* Holds -errno of the last failed exchange with the daemon, or 0. */
+	int socket_error;
+	uint32_t exit_code; /* Holds the RF_EXIT_* code of the daemon's last reply. */
+	char error[RF_CTL_TEXT_BYTES + 256];
 };
 
 struct rfl_query {
-	const void *data; /* behind the request */
+	const void *data; /* Points to a payload that is sent after the request, or is NULL. */
 	size_t bytes;
-	bool no_timeout; /* waits as long as it takes, else the request's time and the daemon's
-			  */
-	uint64_t until_ns; /* give up at this time at the latest; 0 = no such limit */
+	/*
+	 * If true, the query waits indefinitely. Otherwise the limit is the timeout of the
+	 * request plus RF_CTL_REPLY_TIMEOUT_MS.
+	 */
+	bool no_timeout;
+	/*
+	 * Holds the boot time at which the query times out at the latest. 0 means no such
+	 * limit.
+	 */
+	uint64_t until_ns;
 	rf_ctl_row row;
 	void *arg;
 };
 
-/* Keeps the line, returns the error. */
+/* Stores a message for ringfence_error() in the handle, and returns `error`. */
 __attribute__((format(printf, 3, 4))) int rfl_fail(struct ringfence *r, int error,
 						   const char *format, ...);
-/* Asks on a connection of its own. The daemon's verdict as -errno, its text in r->error. */
+/*
+ * Sends a request on a new connection. Returns 0 or -errno, and stores the daemon's reply text
+ * in r->error.
+ */
 int rfl_query_daemon(struct ringfence *r, struct rf_ctl_request *q,
 		     const struct rfl_query *query);
-/* As ringfence_check(), but ask the daemon now. */
+/* Works like ringfence_check(), but always queries the daemon. */
 int rfl_check_now(struct ringfence *r);
 
 #endif

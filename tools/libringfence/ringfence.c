@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libringfence: acquiring, holding and losing a leadership. See ringfence/ringfence.h. */
+/*
+ * Implements the libringfence functions that acquire, monitor and release a leadership. The API
+ * is documented in ringfence/ringfence.h.
+ */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,9 +19,16 @@
 
 #define MS_NS 1000000u
 #define QUERY_INTERVAL_MIN_NS (20 * MS_NS)
-/* Work may use a quarter of the grace to stop. The rest is for its writes to complete. */
+/*
+ * An application may use a quarter of the grace time to stop. The remaining time lets its
+ * writes complete.
+ */
 #define STOP_SHARE 4u
-#define EVENTS_PER_CHECK 64 /* more are left for the next: it is readable still */
+/*
+ * Limits the events that one ringfence_check() call reads. The file descriptor stays readable
+ * if more events are queued.
+ */
+#define EVENTS_PER_CHECK 64
 
 int rfl_fail(struct ringfence *r, int error, const char *format, ...)
 {
@@ -30,9 +40,10 @@ int rfl_fail(struct ringfence *r, int error, const char *format, ...)
 	return error;
 }
 
-/* ---- asking ---- */
-
-/* What a user of the library can tell apart; r->error says the rest. */
+/*
+ * Stores a message for a control socket error in r->error. Returns the errno value that the
+ * public API documents for that error.
+ */
 static int record_socket_error(struct ringfence *r, int error)
 {
 	r->socket_error = error;
@@ -63,7 +74,7 @@ static int exit_code_to_errno(uint32_t code)
 	return -EIO;
 }
 
-/* Return `limit_ms`, or less if the question must end earlier. */
+/* Returns `limit_ms`, or the time until the deadline of the query if that is shorter. */
 static long long clamp_query_timeout(long long limit_ms, const struct rfl_query *query)
 {
 	uint64_t now = rf_ctl_now_ns(), until_ns = query->until_ns;
@@ -105,8 +116,6 @@ int rfl_query_daemon(struct ringfence *r, struct rf_ctl_request *q,
 	return rc;
 }
 
-/* ---- the lease ---- */
-
 static void arm_lease_timer(struct ringfence *r, uint64_t at_ns)
 {
 	struct itimerspec t = {
@@ -115,7 +124,10 @@ static void arm_lease_timer(struct ringfence *r, uint64_t at_ns)
 	timerfd_settime(r->timer, TFD_TIMER_ABSTIME, &t, NULL);
 }
 
-/* Plan the next question for half of the time that is left, and never after the deadline. */
+/*
+ * Schedules the next lease query after half of the remaining lease time, and never after the
+ * lease deadline.
+ */
 static void schedule_lease_query(struct ringfence *r)
 {
 	uint64_t now = rf_ctl_now_ns();
@@ -134,7 +146,7 @@ static int mark_lease_lost(struct ringfence *r, const char *why)
 	if (!r->lost)
 		rfl_fail(r, 0, "%s: %s", r->volume, why);
 	r->lost = true;
-	arm_lease_timer(r, 1); /* readable from now on */
+	arm_lease_timer(r, 1); /* The expired timer keeps ringfence_fd() readable. */
 	return 0;
 }
 
@@ -145,9 +157,10 @@ static void copy_volume_row(void *row, const union rf_ctl_packet *p)
 }
 
 /*
- * Without an enforcing fence, a daemon that hangs must not keep the caller beyond the deadline.
- * A caller that comes late waits as long as it was late, because the lease may have been
- * renewed many times since the last question.
+ * Returns the boot time until which a lease query may wait for the daemon, or 0 for the normal
+ * timeout. Without an enforcing fence, a hung daemon must not block the caller beyond the lease
+ * deadline. A caller that queries late may wait for as long as it was late, because the lease
+ * may have been renewed many times since the last query.
  */
 static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
 {
@@ -158,7 +171,10 @@ static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
 	return limit_ns > r->deadline_ns ? limit_ns : r->deadline_ns;
 }
 
-/* Ask the daemon for the lease. Returns this node's role in the acquired epoch, or -errno. */
+/*
+ * Queries the daemon and updates the lease deadline. Returns this node's role in the acquired
+ * epoch, or -errno.
+ */
 static int refresh_lease(struct ringfence *r)
 {
 	uint64_t now = rf_ctl_now_ns();
@@ -187,7 +203,10 @@ static int refresh_lease(struct ringfence *r)
 	return v.role;
 }
 
-/* A daemon that hangs sends no END and renews nothing, so the lease must be asked for. */
+/*
+ * The library must poll the lease, because a hung daemon neither renews the lease nor sends an
+ * END event.
+ */
 int rfl_check_now(struct ringfence *r)
 {
 	int role = refresh_lease(r);
@@ -195,13 +214,13 @@ int rfl_check_now(struct ringfence *r)
 
 	schedule_lease_query(r);
 	if (role >= 0 && role != RF_ROLE_ACTIVE)
-		return mark_lease_lost(r, "this host does not lead any more");
+		return mark_lease_lost(r, "This host is no longer the leader");
 	r->is_final = has_expired && !r->is_enforced;
 	if (has_expired && role < 0)
 		return mark_lease_lost(r,
-				       "the daemon does not answer and the lease has run out");
+				       "The lease has expired and the daemon does not answer");
 	if (has_expired && !r->is_enforced)
-		return mark_lease_lost(r, "the lease has run out");
+		return mark_lease_lost(r, "The lease has expired");
 	*r->error = 0;
 	return 1;
 }
@@ -218,21 +237,22 @@ int ringfence_check(struct ringfence *r)
 		if (rc <= 0)
 			break;
 		if (p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_END)
-			return mark_lease_lost(r, "the leadership ended");
+			return mark_lease_lost(r, "The leadership has ended");
 	}
 	if (rc < 0) {
 		r->is_final = true;
-		return mark_lease_lost(r, "the connection to the daemon is lost");
+		return mark_lease_lost(r, "The connection to the daemon was lost");
 	}
 	*r->error = 0;
 	return rf_ctl_now_ns() < r->next_query_ns ? 1 : rfl_check_now(r);
 }
 
 /*
- * Without an enforcing fence, the daemon renews the lease after a voluntary end until all work
- * has stopped. A reservation refuses the work once another host leads, but not if this host
- * leads again. The daemon prevents that while it waits for the work, and a new incarnation
- * waits for a lease before it joins.
+ * Updates the stop deadline after the leadership has ended. Without an enforcing fence, the
+ * daemon keeps renewing the lease after a voluntary end until the application has stopped. A
+ * reservation refuses the application's writes when another host leads, but not if this host
+ * leads again. The daemon does not lead again while it waits for the application, and a new
+ * incarnation waits for one lease time before it joins.
  */
 static void follow_stopping_lease(struct ringfence *r)
 {
@@ -263,12 +283,10 @@ uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
 	return r->deadline_ns + r->grace_ns / STOP_SHARE;
 }
 
-/* ---- acquire, release ---- */
-
 /*
- * The connection ends, also where a forked process still has its descriptor: closing alone
- * would tell the daemon nothing then, and leave it in the set, readable for ever (epoll(7),
- * questions and answers).
+ * Shuts down the event connection, even if a forked process still holds the file descriptor. In
+ * that case, close() alone would not notify the daemon, and the socket would stay readable in
+ * the epoll set. See "Questions and answers" in epoll(7).
  */
 static void close_run_connection(struct ringfence *r)
 {
@@ -289,7 +307,9 @@ static int open_run_connection(struct ringfence *r)
 		return record_socket_error(r, r->run_fd);
 	rc = query_on_connection(r, r->run_fd, &q, &(struct rfl_query){0});
 	if (!rc && epoll_ctl(r->epoll, EPOLL_CTL_ADD, r->run_fd, &e) < 0)
-		rc = rfl_fail(r, -errno, "epoll: %s", rf_error_text(errno));
+		rc = rfl_fail(r, -errno,
+			      "Failed to add the daemon connection to the epoll set: %s",
+			      rf_error_text(errno));
 	if (rc)
 		close_run_connection(r);
 	return rc;
@@ -325,7 +345,10 @@ int ringfence_acquire(struct ringfence *r, int timeout_ms)
 	int rc = 0;
 
 	if (r->held)
-		return rfl_fail(r, -EALREADY, "%s: is held; release it first", r->volume);
+		return rfl_fail(r, -EALREADY,
+				"%s: The leadership is already acquired. Call "
+				"ringfence_release() first",
+				r->volume);
 	if (r->run_fd < 0)
 		rc = open_run_connection(r);
 	while (!rc) {
@@ -335,11 +358,14 @@ int ringfence_acquire(struct ringfence *r, int timeout_ms)
 			begin_leadership(r, &p.event);
 			return 0;
 		}
-		if (got < 0) { /* joined anew by the next call */
+		if (got < 0) { /* The next call connects to the daemon again. */
 			rc = record_socket_error(r, got);
 			close_run_connection(r);
 		} else if (rf_ctl_now_ns() >= end) {
-			rc = rfl_fail(r, -ETIMEDOUT, "%s: this host does not lead", r->volume);
+			rc = rfl_fail(r, -ETIMEDOUT,
+				      "%s: Timed out while waiting for this host to become the "
+				      "leader",
+				      r->volume);
 		}
 	}
 	return rc;
@@ -350,16 +376,18 @@ int ringfence_release(struct ringfence *r)
 	struct rf_ctl_request q = {.verb = RF_CTL_QUIET, .epoch = r->epoch};
 
 	if (!r->held)
-		return rfl_fail(r, -EINVAL, "%s: nothing is held", r->volume);
+		return rfl_fail(
+			r, -EINVAL,
+			"%s: Cannot release the leadership, because it was not acquired",
+			r->volume);
 	r->held = r->lost = false;
 	r->deadline_ns = 0;
 	arm_lease_timer(r, 0);
 	if (query_on_connection(r, r->run_fd, &q, &(struct rfl_query){0}))
-		close_run_connection(r); /* says the same */
+		close_run_connection(
+			r); /* Closing the connection also reports the release to the daemon. */
 	return 0;
 }
-
-/* ---- the handle ---- */
 
 int ringfence_open(struct ringfence **handle, const char *volume, const char *path)
 {
@@ -373,16 +401,19 @@ int ringfence_open(struct ringfence **handle, const char *volume, const char *pa
 	r->epoll = epoll_create1(EPOLL_CLOEXEC);
 	path = path ? path : RF_CTL_PATH;
 	if (strlen(volume) >= sizeof(r->volume))
-		return rfl_fail(r, -EINVAL, "a volume name has at most %zu characters",
+		return rfl_fail(r, -EINVAL,
+				"Invalid volume name. A volume name has at most %zu characters",
 				sizeof(r->volume) - 1);
 	if (strlen(path) >= sizeof(r->path))
-		return rfl_fail(r, -EINVAL, "%s: the path of a socket is shorter", path);
+		return rfl_fail(r, -EINVAL, "%s: The socket path is too long", path);
 	memcpy(r->volume, volume, strlen(volume));
 	memcpy(r->path, path, strlen(path));
 	r->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
 	if (r->epoll < 0 || r->timer < 0 ||
 	    epoll_ctl(r->epoll, EPOLL_CTL_ADD, r->timer, &e) < 0)
-		return rfl_fail(r, -errno, "no descriptors: %s", rf_error_text(errno));
+		return rfl_fail(r, -errno,
+				"Failed to create the epoll and timer file descriptors: %s",
+				rf_error_text(errno));
 	return open_run_connection(r);
 }
 

@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libringfence: state and unfinished work. */
+/*
+ * Implements the libringfence functions for the committed state and the list of unfinished
+ * work.
+ */
 #include <errno.h>
 #include <string.h>
 
 #include "internal.h"
 
-_Static_assert(RINGFENCE_STATE_MAX == RF_BLOB_USER_MAX, "one bound");
-_Static_assert(RINGFENCE_WORK_MAX == RF_WORK_MAX, "one bound");
-
-/* ---- state ---- */
+_Static_assert(RINGFENCE_STATE_MAX == RF_BLOB_USER_MAX,
+	       "the public and on-disk state size limits must match");
+_Static_assert(RINGFENCE_WORK_MAX == RF_WORK_MAX,
+	       "the public and on-disk work item limits must match");
 
 struct state_reader {
 	uint8_t *bytes;
 	size_t capacity, length;
-	bool is_invalid; /* a piece was missing, or no piece */
+	bool is_invalid; /* Is true if a chunk of the state was missing or malformed. */
 };
 
 static void on_state_chunk(void *arg, const union rf_ctl_packet *p)
@@ -31,7 +34,11 @@ static void on_state_chunk(void *arg, const union rf_ctl_packet *p)
 	g->length += n;
 }
 
-/* Whoever leads reads as the leader or not at all; others what lies on the disks. */
+/*
+ * Returns the acquired epoch, or 0 if no leadership is acquired. With an epoch, the daemon
+ * answers a read only while this host leads that epoch. With 0, any node answers from the
+ * quorum disks.
+ */
 static uint64_t get_held_epoch(const struct ringfence *r)
 {
 	return r->held ? r->epoch : 0;
@@ -45,13 +52,17 @@ int ringfence_state_get(struct ringfence *r, void *bytes, size_t capacity, size_
 	int rc = rfl_query_daemon(r, &q, &query);
 
 	if (!rc && g.is_invalid)
-		rc = rfl_fail(r, -EPROTO, "%s: not a whole state came from the daemon",
+		rc = rfl_fail(r, -EPROTO, "%s: The daemon sent an incomplete or invalid state",
 			      r->volume);
 	*length = rc ? 0 : g.length;
 	return rc;
 }
 
-/* In the epoch that is held: an older leadership must not write into a newer one. */
+/*
+ * Sends an update of the state or the work list. The request names the acquired epoch, so that
+ * a program from an older leadership cannot modify the state of a newer leadership. Returns 0
+ * or -errno.
+ */
 static int send_state_update(struct ringfence *r, uint32_t verb, const void *data, size_t bytes,
 			     int timeout_ms)
 {
@@ -59,7 +70,7 @@ static int send_state_update(struct ringfence *r, uint32_t verb, const void *dat
 	struct rfl_query query = {.data = data, .bytes = bytes, .no_timeout = timeout_ms < 0};
 
 	if (!r->held || r->lost)
-		return rfl_fail(r, -ESTALE, "%s: this host does not lead", r->volume);
+		return rfl_fail(r, -ESTALE, "%s: This host is not the leader", r->volume);
 	q.timeout_ms = timeout_ms < 0 ? 0 : timeout_ms ? (uint32_t)timeout_ms : 1;
 	return rfl_query_daemon(r, &q, &query);
 }
@@ -67,11 +78,10 @@ static int send_state_update(struct ringfence *r, uint32_t verb, const void *dat
 int ringfence_state_put(struct ringfence *r, const void *bytes, size_t length, int timeout_ms)
 {
 	if (length > RF_BLOB_USER_MAX)
-		return rfl_fail(r, -EINVAL, "a state has at most %u bytes", RF_BLOB_USER_MAX);
+		return rfl_fail(r, -EINVAL, "The state is too large. The limit is %u bytes",
+				RF_BLOB_USER_MAX);
 	return send_state_update(r, RF_CTL_STATE_PUT, bytes, length, timeout_ms);
 }
-
-/* ---- work ---- */
 
 static int send_work_update(struct ringfence *r, uint32_t verb, const char *id,
 			    const char *text, int timeout_ms)
@@ -80,8 +90,8 @@ static int send_work_update(struct ringfence *r, uint32_t verb, const char *id,
 
 	if (strlen(id) >= sizeof(arg.id) || strlen(text) >= sizeof(arg.text))
 		return rfl_fail(r, -EINVAL,
-				"the id of a work has at most %zu bytes, its text "
-				"%zu",
+				"The work item is too long. The limits are %zu bytes for the "
+				"ID and %zu bytes for the text",
 				sizeof(arg.id) - 1, sizeof(arg.text) - 1);
 	memcpy(arg.id, id, strlen(id));
 	memcpy(arg.text, text, strlen(text));
@@ -94,6 +104,7 @@ int ringfence_work_begin(struct ringfence *r, const char *id, const char *text, 
 
 	if (rc)
 		return rc;
+	/* These two reply texts are part of the control protocol. */
 	rc = !strcmp(r->error, "repeated")       ? RINGFENCE_REPEATED
 	     : !strcmp(r->error, "begun before") ? RINGFENCE_BEGUN_BEFORE
 						 : RINGFENCE_BEGUN;
