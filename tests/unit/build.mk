@@ -92,6 +92,7 @@ $(call rf_unit_test,fencer,test_pr_probe.c pr_target.c)
 $(call rf_unit_test,cli,test_cli.c)
 $(call rf_unit_test,cli,test_status_json.c)
 $(call rf_unit_test,cli,test_device_stack.c)
+$(call rf_unit_test,cli,test_service_files.c)
 $(call rf_unit_test,cli,test_locate.c area_fixture.c)
 $(call rf_unit_test,cli,test_area_open.c area_fixture.c)
 $(B)/tests/locate $(B)/tests/area-open: private LDLIBS += -Wl,--wrap=pread,--wrap=fstat,--wrap=ioctl

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence setup service: from the files that a service has to those that it is to have, which
- * are none with --remove. Everything is checked before anything changes.
+ * Implements `ringfence setup service`. The command compares the installed files of a service
+ * with the requested files, and writes or removes the files that differ. With --remove, no
+ * files are requested. All checks run before the first change.
  */
 #include <errno.h>
 #include <string.h>
@@ -17,26 +18,33 @@ static struct service_spec spec = {.config_path = RF_CONFIG_PATH, .stop_ms = 300
 static bool dry_run, removing, force;
 
 static const struct opt opts[] = {
-	{"volume", "VOLUME", "the service runs where this is led; default: the only one",
+	{"volume", "VOLUME",
+	 "Run the service on the leader of VOLUME; default the only configured volume",
 	 OPT_TEXT, &spec.volume, NULL},
-	{"vg", "GROUP", "LVM volume group on the volume's devices", OPT_TEXT, &spec.group,
-	 NULL},
-	{"mount", "PATH", "where to mount; of several each as LV:PATH or DEVICE-NUMBER:PATH",
+	{"vg", "GROUP", "Activate this LVM volume group on the volume's devices", OPT_TEXT,
+	 &spec.group, NULL},
+	{"mount", "PATH",
+	 "Mount a filesystem on PATH; for several, repeat as LV:PATH or DEVICE-NUMBER:PATH",
 	 OPT_LIST, &spec.mounts, NULL},
-	{"mount-options", "LIST", "as for mount -o", OPT_TEXT, &spec.mount_options, NULL},
-	{"address", "ADDRESS", "of the service, with its prefix; may be repeated", OPT_LIST,
+	{"mount-options", "LIST", "Pass these options to mount -o", OPT_TEXT,
+	 &spec.mount_options, NULL},
+	{"address", "ADDRESS",
+	 "Add this service IP address, with its prefix length; may be repeated", OPT_LIST,
 	 &spec.addresses, NULL},
-	{"interface", "NAME", "for the addresses; default: the one in their network", OPT_TEXT,
-	 &spec.interface, NULL},
-	{"unit", "UNIT", "systemd service to run; may be repeated", OPT_LIST, &spec.units,
+	{"interface", "NAME",
+	 "Add the addresses to this interface; default the interface in their network",
+	 OPT_TEXT, &spec.interface, NULL},
+	{"unit", "UNIT", "Run this systemd service; may be repeated", OPT_LIST, &spec.units,
 	 NULL},
-	{"stop-timeout", "TIME", "then a unit that does not stop is killed; default 30s",
+	{"stop-timeout", "TIME", "Kill a unit that has not stopped after TIME; default 30s",
 	 OPT_SEC, &spec.stop_ms, NULL},
-	{"config", "FILE", "configuration of this node", OPT_TEXT, &spec.config_path, NULL},
-	{"dry-run", NULL, "print the files, change nothing", OPT_FLAG, &dry_run, NULL},
-	{"remove", NULL, "take the service's files away; the data stays", OPT_FLAG, &removing,
+	{"config", "FILE", "Read the node configuration from FILE", OPT_TEXT, &spec.config_path,
 	 NULL},
-	{"force", NULL, "also replace or remove files that were edited", OPT_FLAG, &force,
+	{"dry-run", NULL, "Print the files without changing anything", OPT_FLAG, &dry_run,
+	 NULL},
+	{"remove", NULL, "Remove the files of the service, but keep its data", OPT_FLAG,
+	 &removing, NULL},
+	{"force", NULL, "Replace or remove files even if they were edited", OPT_FLAG, &force,
 	 NULL},
 	{0},
 };
@@ -49,7 +57,8 @@ static struct service installed, wanted;
 static struct file_change {
 	const struct service_file *file;
 	enum file_action action;
-	char unit_to_stop[UNIT_NAME_BYTES]; /* a unit of ours that has to stop first */
+	/* Names a generated unit that must be stopped before the change, or is empty. */
+	char unit_to_stop[UNIT_NAME_BYTES];
 } change[2 * SERVICE_FILES_MAX];
 static unsigned changes;
 
@@ -73,8 +82,6 @@ static void plan_file_changes(void)
 	}
 }
 
-/* ---- checks ---- */
-
 static bool is_generated_unit(const char *unit)
 {
 	char path[sizeof(UNITS_DIR) + UNIT_NAME_BYTES];
@@ -83,7 +90,11 @@ static bool is_generated_unit(const char *unit)
 	return service_has_file(&installed, path) || service_has_file(&wanted, path);
 }
 
-/* These stop by what they find, not by their command line: they may change while they run. */
+/*
+ * Returns true for the device, volume group and cutoff units of a volume. Their files may
+ * change while the units run, because their stop scripts use recorded state instead of
+ * command-line arguments.
+ */
 static bool is_volume_unit(const char *unit, const char *volume)
 {
 	char prefix[UNIT_NAME_BYTES];
@@ -94,7 +105,10 @@ static bool is_volume_unit(const char *unit, const char *volume)
 		!strcmp(unit + n, "cutoff.service"));
 }
 
-/* `systemctl stop` of a target returns before its parts have stopped. */
+/*
+ * Waits until a unit has no pending systemd job, because `systemctl stop` of a target returns
+ * before the target's units have stopped. Returns false if `systemctl show` fails.
+ */
 static bool await_unit_job(struct unit_state *u)
 {
 	long long end = rf_boot_ms() + SYSTEMCTL_TIMEOUT_S * 1000;
@@ -103,7 +117,7 @@ static bool await_unit_job(struct unit_state *u)
 		if (!u->has_job || rf_boot_ms() > end)
 			return true;
 		if (first)
-			note("waiting for %s", u->name);
+			note("Waiting for %s to finish starting or stopping.", u->name);
 		tool_sleep_ms(100);
 	}
 	return false;
@@ -116,12 +130,17 @@ static int check_unit_can_change(struct file_change *c)
 	if (!service_file_unit(c->file, u.name))
 		return 0;
 	if (!await_unit_job(&u))
-		return fail(RF_EXIT_UNREACHABLE, "`systemctl show %s` fails", u.name);
+		return fail(RF_EXIT_UNREACHABLE,
+			    "Failed to query the unit state with `systemctl show %s`.", u.name);
 	if (c->action == FILE_ACTION_WRITE && !is_generated_unit(u.name) &&
 	    strcmp(u.load, "loaded"))
-		return fail(RF_EXIT_NO_SUCH, "unit %s: %s; see systemctl list-unit-files",
+		return fail(RF_EXIT_NO_SUCH,
+			    "Unit %s cannot be used, because its load state is %s. Check the "
+			    "name with `systemctl list-unit-files`.",
 			    u.name, u.load);
 	if (!strcmp(u.active, "inactive") || !strcmp(u.active, "failed"))
+		return 0;
+	if (c->action == FILE_ACTION_WRITE && service_file_has_same_settings(c->file))
 		return 0;
 	if (is_volume_unit(u.name, installed.volume) || is_volume_unit(u.name, wanted.volume)) {
 		if (c->action == FILE_ACTION_REMOVE && !strstr(c->file->path, ".d/"))
@@ -130,10 +149,12 @@ static int check_unit_can_change(struct file_change *c)
 	}
 	if (!service_has_file(&installed, c->file->path))
 		return fail(RF_EXIT_NO,
-			    "%s runs outside the service: first `systemctl stop %s`", u.name,
-			    u.name);
+			    "%s is already running outside the service. Stop it first with "
+			    "`systemctl stop %s`.",
+			    u.name, u.name);
 	return fail(RF_EXIT_NO,
-		    "%s is %s: first hand %s over, or `systemctl stop ringfence-%s.target`",
+		    "Cannot change %s while it is %s. First hand volume %s over to another "
+		    "host, or run `systemctl stop ringfence-%s.target`.",
 		    u.name, u.active, installed.volume, installed.name);
 }
 
@@ -143,17 +164,18 @@ static int check_file_changes(void)
 	int rc;
 
 	if (geteuid())
-		return fail(RF_EXIT_PERMISSION, "needs root; --dry-run shows the files");
+		return fail(RF_EXIT_PERMISSION, "This command must run as root. Use --dry-run "
+						"to show the files without root.");
 	rc = removing ? 0 : spec_check_programs(&spec);
 	for (struct file_change *c = change; !rc && c < change + changes; c++) {
 		if (c->action == FILE_ACTION_KEEP)
 			continue;
 		if (!force && service_file_state(c->file) == FILE_EDITED)
 			return fail(RF_EXIT_UNSAFE,
-				    "%s was edited or is not ours: nothing was changed; "
-				    "--force %s it",
+				    "%s was edited or was not created by `ringfence setup`. "
+				    "Nothing was changed. Use --force to %s the file.",
 				    c->file->path,
-				    c->action == FILE_ACTION_WRITE ? "replaces" : "removes");
+				    c->action == FILE_ACTION_WRITE ? "replace" : "remove");
 		if (systemd_is_running())
 			rc = check_unit_can_change(c);
 		new_address |= c->action == FILE_ACTION_WRITE &&
@@ -162,9 +184,11 @@ static int check_file_changes(void)
 	return rc || !new_address ? rc : spec_check_addresses(&spec);
 }
 
-/* ---- changes ---- */
-
-/* At each moment the list has every file that is there: a setup that fails can be removed. */
+/*
+ * Stops units, removes files, saves the file list and then writes the new files. In this order,
+ * the list always contains every existing file, so --remove can clean up after a failure.
+ * Returns an exit code.
+ */
 static int apply_file_changes(void)
 {
 	int rc = 0;
@@ -213,11 +237,13 @@ static void print_setup_advice(void)
 	for (const struct file_change *c = change; c < change + changes; c++)
 		if (c->action == FILE_ACTION_REMOVE && service_file_unit(c->file, unit) &&
 		    !is_generated_unit(unit))
-			note("%s no longer waits for %s: see that it does not start at boot",
+			note("%s no longer depends on the leadership of %s. Make sure that the "
+			     "unit does not start at boot.",
 			     unit, installed.volume);
 	if (!removing)
-		note("do the same on every host. %s starts with the next leadership of %s, or "
-		     "now on the leader: systemctl start ringfence-%s.target",
+		note("Run the same command on every host. Service %s starts when a host next "
+		     "becomes the leader of %s. To start it now, run `systemctl start "
+		     "ringfence-%s.target` on the leader.",
 		     wanted.name, wanted.volume, wanted.name);
 }
 
@@ -226,20 +252,24 @@ static int load_named_service(int argc, char **argv)
 	int rc;
 
 	if (argc == 2 ? strcmp(argv[0], "service") != 0 : !removing)
-		return fail(RF_EXIT_USAGE, "wants `service NAME`: see ringfence-services(7)");
+		return fail(RF_EXIT_USAGE, "Invalid arguments. Use `ringfence setup service "
+					   "NAME`. See ringfence-services(7).");
 	spec.name = argv[argc - 1];
 	if (!is_valid_name(spec.name))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "service '%s': wants 1 to %u letters, digits and ._-", spec.name,
-			    RF_NAME_BYTES - 1);
+			    "Invalid service name '%s'. Use 1 to %u letters, digits and the "
+			    "characters ._-",
+			    spec.name, RF_NAME_BYTES - 1);
 	strcpy(wanted.name, spec.name);
 	rc = service_load(&installed, spec.name);
 	if (rc == -ENOENT && removing)
-		return fail(RF_EXIT_NO_SUCH, "no service '%s' in " SERVICES_DIR, spec.name);
+		return fail(RF_EXIT_NO_SUCH, "Service '%s' does not exist in " SERVICES_DIR ".",
+			    spec.name);
 	if (!rc || rc == -ENOENT)
 		return 0;
 	errno = -rc;
-	return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO, SERVICES_DIR "/%s: %m",
+	return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO,
+		    SERVICES_DIR "/%s: Failed to read the file list of the service: %m.",
 		    spec.name);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The files of a service: see files.h. */
+/* Generates, compares, writes and removes the files of a service. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -16,10 +16,12 @@
 #include "ringfence/claim.h"
 #include "tools/common/tool.h"
 
+/*
+ * This line ends every generated file. Its text must not change, because files that earlier
+ * releases wrote would then count as edited.
+ */
 #define TRAILER "\n# By `ringfence setup`, which keeps a file that was edited. Checksum %08x\n"
 #define TRAILER_BYTES (sizeof(TRAILER) - sizeof("%08x") + 8)
-
-/* ---- text ---- */
 
 FILE *service_file_begin(struct service *s, const char *path_fmt, ...)
 {
@@ -78,6 +80,37 @@ enum file_state service_file_state(const struct service_file *f)
 	return state;
 }
 
+/* Reads the next line of a unit file that is not a comment, a description or empty. Returns
+ * false at the end of the file. */
+static bool read_unit_setting(FILE *in, char **line, size_t *capacity)
+{
+	while (getline(line, capacity, in) > 0)
+		if (**line != '#' && **line != '\n' && strncmp(*line, "Description=", 12))
+			return true;
+	return false;
+}
+
+bool service_file_has_same_settings(const struct service_file *f)
+{
+	FILE *installed = fopen(f->path, "re"), *wanted;
+	char *line[2] = {NULL, NULL};
+	size_t capacity[2] = {0, 0};
+	bool has_installed, has_wanted;
+
+	if (!installed)
+		return false;
+	wanted = check_alloc(fmemopen(f->text, f->bytes, "r"));
+	do {
+		has_installed = read_unit_setting(installed, &line[0], &capacity[0]);
+		has_wanted = read_unit_setting(wanted, &line[1], &capacity[1]);
+	} while (has_installed && has_wanted && !strcmp(line[0], line[1]));
+	free(line[0]);
+	free(line[1]);
+	fclose(installed);
+	fclose(wanted);
+	return !has_installed && !has_wanted;
+}
+
 bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES])
 {
 	const char *name = f->path + strlen(UNITS_DIR "/"), *end, *type;
@@ -90,15 +123,16 @@ bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES])
 	return type && !strcmp(type, ".service");
 }
 
-/* ---- on disk ---- */
-
 static int fail_file_operation(const char *verb, const char *path)
 {
-	return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO, "cannot %s %s: %m", verb,
-		    path);
+	return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO, "Failed to %s %s: %m.",
+		    verb, path);
 }
 
-/* Whole or not at all. Neither systemd nor the daemon reads a name that ends with a tilde. */
+/*
+ * The file is replaced atomically through a temporary name that ends with a tilde. Both systemd
+ * and ringfenced ignore such names.
+ */
 int service_file_write(const struct service_file *f)
 {
 	char path[PATH_MAX];
@@ -109,7 +143,7 @@ int service_file_write(const struct service_file *f)
 	for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
 		*slash = 0;
 		if (mkdir(path, 0755) && errno != EEXIST)
-			return fail_file_operation("make", path);
+			return fail_file_operation("create the directory", path);
 	}
 	snprintf(path, sizeof(path), "%s~", f->path);
 	unlink(path);
@@ -133,11 +167,9 @@ int service_file_remove(const char *path)
 		return fail_file_operation("remove", path);
 	snprintf(copy, sizeof(copy), "%s", path);
 	if (strcmp(dirname(copy), UNITS_DIR))
-		rmdir(copy); /* if that was its last file */
+		rmdir(copy); /* The directory is removed only if it is empty. */
 	return 0;
 }
-
-/* ---- the list ---- */
 
 int service_save(const struct service *s)
 {
@@ -149,7 +181,9 @@ int service_save(const struct service *s)
 	if (!s->files)
 		return service_file_remove(list.path);
 	text = check_alloc(open_memstream(&list.text, &list.bytes));
-	fprintf(text, "# For `ringfence status` and `ringfence setup --remove`.\nvolume %s\n",
+	fprintf(text,
+		"# Lists the files of this service for `ringfence status` and `ringfence setup "
+		"--remove`.\nvolume %s\n",
 		s->volume);
 	for (unsigned i = 0; i < s->files; i++)
 		fprintf(text, "%s\n", s->file[i].path);

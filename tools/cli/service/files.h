@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The files of a service. SERVICES_DIR/NAME lists them; those of a volume are listed by each of
- * its services and go with the last. A file ends with its checksum, so that an edit is noticed.
+ * Declares the generated files of a service. SERVICES_DIR/NAME lists the files of each service.
+ * Files that belong to a volume are listed by every service on that volume, and are removed
+ * with the last service. Each file ends with a checksum, so that manual edits are detected.
  */
 #ifndef RF_TOOLS_CLI_SERVICE_FILES_H
 #define RF_TOOLS_CLI_SERVICE_FILES_H
@@ -19,41 +20,60 @@
 
 struct service_file {
 	char path[512];
-	char *text; /* NULL in a service that was loaded */
+	/*
+	 * Holds the contents of the file. It is NULL after service_load(), which reads only the
+	 * paths.
+	 */
+	char *text;
 	size_t bytes;
 };
 
 struct service {
 	char name[RF_NAME_BYTES], volume[RF_NAME_BYTES];
 	unsigned files;
-	struct service_file file[SERVICE_FILES_MAX]; /* units in the order of their start */
+	/* Holds the files, with the units in their start order. */
+	struct service_file file[SERVICE_FILES_MAX];
 };
 
 enum file_state { FILE_ABSENT, FILE_SAME, FILE_DIFFERS, FILE_EDITED };
 
-/* One more file: what is printed between the two is its text. */
+/*
+ * Adds a file to a service and returns a stream for the contents of the file.
+ * service_file_end() appends the checksum and closes the stream.
+ */
 FILE *service_file_begin(struct service *s, const char *path_fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void service_file_end(struct service *s, FILE *text);
 void service_free(struct service *s);
 
-/* How the file on disk compares. FILE_DIFFERS: it is as an earlier setup left it. */
+/*
+ * Compares a file with its installed copy. FILE_DIFFERS means that the installed copy has other
+ * contents but was not edited. FILE_EDITED means that the checksum is wrong or the file is
+ * unreadable.
+ */
 enum file_state service_file_state(const struct service_file *f);
-/* The .service unit that the file is, or is a drop-in of. False: none. */
+/* Returns true if a unit file differs from its installed copy only in comments and
+ * descriptions. Such a file can be replaced while the unit runs. */
+bool service_file_has_same_settings(const struct service_file *f);
+/* Stores the name of the .service unit that a unit file or drop-in belongs to. Returns false if
+ * the file belongs to no .service unit. */
 bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES]);
 bool service_has_file(const struct service *s, const char *path);
-/* Does another service than the named one list it? */
+/* Returns true if a service other than `name` also lists the file. */
 bool service_file_is_shared(const struct service_file *f, const char *name);
 
-/* These say what fails. Exit code. */
+/* These functions write or remove one file. They print any error and return an exit code. */
 int service_file_write(const struct service_file *f);
 int service_file_remove(const char *path);
-/* Writes the list, or removes it if there are no files. */
+/*
+ * Writes the file list of a service, or removes the list if the service has no files. Returns
+ * an exit code.
+ */
 int service_save(const struct service *s);
 
-/* 0 or -errno. */
+/* Reads the file list of the named service. Returns 0 or -errno. */
 int service_load(struct service *s, const char *name);
-/* Every service of this host, by name. */
+/* Calls `visit` for every service on this host, in alphabetical order. */
 void service_for_each(void (*visit)(const struct service *s, void *arg), void *arg);
 
 #endif

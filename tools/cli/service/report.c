@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The states of a service's units as one word, and the unit that holds the others up. */
+/*
+ * Derives the overall state of a service from its systemd units, and finds the unit that blocks
+ * a start or stop.
+ */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +17,11 @@
 struct report_list {
 	struct service_report *row;
 	unsigned count;
-	bool systemd_timed_out; /* systemd is waited for once, not for each service */
+	/*
+	 * Is set after the first systemctl timeout, so that the remaining services do not wait
+	 * again.
+	 */
+	bool systemd_timed_out;
 };
 
 static void describe_blocking_unit(struct service_report *r, const struct unit_state *u)
@@ -43,12 +50,16 @@ static void derive_service_state(struct service_report *r, const struct unit_sta
 
 	for (size_t k = 0; k < sizeof(worst_first) / sizeof(*worst_first); k++)
 		for (unsigned n = 0; n < units; n++) {
-			unsigned i = k ? n : units - 1 - n; /* a stop goes from the last unit */
+			unsigned i = k ? n : units - 1 - n; /* Units stop in reverse order. */
 
 			if (strcmp(unit[i].active, worst_first[k].active))
 				continue;
 			r->state = worst_first[k].state;
-			if (i || strcmp(r->state, "stopped")) /* else a standby */
+			/*
+			 * If the first unit is stopped, this host is a standby and nothing is
+			 * blocked.
+			 */
+			if (i || strcmp(r->state, "stopped"))
 				describe_blocking_unit(r, &unit[i]);
 			return;
 		}
@@ -71,13 +82,13 @@ static void add_service_report(const struct service *s, void *arg)
 		if (service_file_unit(&s->file[i], unit[units].name))
 			units++;
 	if (!units) {
-		strcpy(r->text, "its file in " SERVICES_DIR " lists no unit");
+		strcpy(r->text, "The file of this service in " SERVICES_DIR " lists no unit");
 		return;
 	}
 	all->systemd_timed_out =
 		all->systemd_timed_out || !systemctl_show(unit, units, SYSTEMCTL_TIMEOUT_S);
 	if (all->systemd_timed_out)
-		strcpy(r->text, "`systemctl show` gives no answer");
+		strcpy(r->text, "`systemctl show` failed or timed out");
 	else
 		derive_service_state(r, unit, units);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How the services of this host are, for `ringfence status`. */
+/* Declares the service states that `ringfence status` shows for this host. */
 #ifndef RF_TOOLS_CLI_SERVICE_REPORT_H
 #define RF_TOOLS_CLI_SERVICE_REPORT_H
 
@@ -8,12 +8,17 @@
 
 struct service_report {
 	char name[RF_NAME_BYTES], volume[RF_NAME_BYTES];
-	const char *state;          /* running, stopped, starting, stopping, failed, unknown */
-	char unit[UNIT_NAME_BYTES]; /* the one that is waited for; "" = none */
-	char text[320];             /* what it is at */
+	/* Is "running", "stopped", "starting", "stopping", "failed" or "unknown". */
+	const char *state;
+	char unit[UNIT_NAME_BYTES]; /* Names the unit that blocks the service, or is empty. */
+	/* Describes what the blocking unit is doing, or why the state is unknown. */
+	char text[320];
 };
 
-/* To be freed. */
+/*
+ * Returns an array with one report for each service on this host, and stores its length in
+ * `count`. The caller must free the array.
+ */
 struct service_report *service_collect_reports(unsigned *count);
 
 #endif

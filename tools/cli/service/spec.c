@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What was typed, held against the configuration and this host: see spec.h. */
+/*
+ * Validates the options of `ringfence setup service` against the configuration and this host.
+ */
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
@@ -11,7 +13,7 @@
 
 #include "spec.h"
 
-#define LVM_NAME_PUNCTUATION "+_.-" /* lvm(8), VALID NAMES */
+#define LVM_NAME_PUNCTUATION "+_.-" /* See VALID NAMES in lvm(8). */
 #define LVM_NAME_MAX 127u
 
 static int check_name_syntax(const char *what, const char *keyword, const char *punctuation,
@@ -24,11 +26,10 @@ static int check_name_syntax(const char *what, const char *keyword, const char *
 	if (good)
 		return 0;
 	return fail(RF_EXIT_BAD_VALUE,
-		    "%s '%s': wants 1 to %zu letters, digits and %s, with no dash in front",
+		    "Invalid %s '%s'. Use 1 to %zu letters, digits and the characters %s (no "
+		    "dash at the start).",
 		    what, keyword, max_length, punctuation);
 }
-
-/* ---- the volume ---- */
 
 static void on_spec_config_warning(void *arg, const char *line)
 {
@@ -42,19 +43,19 @@ static int check_direct_device(const struct service_spec *r)
 	const struct rf_config_area *area = &r->config.area[v->area];
 
 	if (!v->devices)
-		return fail(RF_EXIT_CONFIG, "volume %s has no device in %s", v->name,
-			    r->config_path);
+		return fail(RF_EXIT_CONFIG,
+			    "Volume %s has no device in %s. Set `device` for the volume.",
+			    v->name, r->config_path);
 	for (uint32_t i = 0; i < area->disks; i++)
 		if (!strcmp(area->disk[i], v->device))
 			return fail(RF_EXIT_CONFIG,
-				    "%s holds the quorum area, and fence = %s does not hide it "
-				    "from "
-				    "a filesystem: use fence = gate",
+				    "%s holds the quorum area, and with fence = %s a "
+				    "filesystem could overwrite that area. Use fence = gate.",
 				    v->device, v->fence);
 	if (!rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE))
-		note("volume %s has fence = %s: a paused host or a delayed write can "
-		     "overlap with the next leader, which destroys a filesystem. Use fence = "
-		     "gate",
+		note("Volume %s has fence = %s. A paused host or a delayed write can then "
+		     "conflict with the next leader and corrupt the filesystem. Use fence = "
+		     "gate.",
 		     v->name, v->fence);
 	return 0;
 }
@@ -70,11 +71,13 @@ static int resolve_service_volume(struct service_spec *r)
 	if (rc)
 		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
 	if (!r->volume && r->config.volumes != 1)
-		return fail(RF_EXIT_USAGE, "%s has %u volumes: name one with --volume",
+		return fail(RF_EXIT_USAGE,
+			    "%s defines %u volumes. Select a volume with --volume.",
 			    r->config_path, r->config.volumes);
 	i = r->volume ? rf_config_find_volume(&r->config, r->volume) : 0;
 	if (i == r->config.volumes)
-		return fail(RF_EXIT_NO_SUCH, "no volume '%s' in %s", r->volume, r->config_path);
+		return fail(RF_EXIT_NO_SUCH, "Volume '%s' is not defined in %s.", r->volume,
+			    r->config_path);
 	r->configured = v = &r->config.volume[i];
 	r->volume = v->name;
 	r->devices = v->devices ?: 1;
@@ -83,17 +86,18 @@ static int resolve_service_volume(struct service_spec *r)
 								     : DATA_PATH_LUN;
 	if (r->data_path == DATA_PATH_NBD &&
 	    rf_config_find_fence(v, RF_CAP_MAPS_DEVICE | RF_CAP_RESERVES_DEVICE))
-		return fail(
-			RF_EXIT_CONFIG,
-			"volume %s has fence = %s, but writes to the NBD server pass no other "
-			"fence: choose one",
-			v->name, v->fence);
+		return fail(RF_EXIT_CONFIG,
+			    "Volume %s has fence = %s, but writes to the NBD server bypass "
+			    "every other fence. Use fence = target alone, or remove target "
+			    "from the list.",
+			    v->name, v->fence);
 	return r->data_path == DATA_PATH_LUN ? check_direct_device(r) : 0;
 }
 
-/* ---- mounts ---- */
-
-/* `source` is what stands before the colon; "" if nothing does. */
+/*
+ * Sets the device path of mount `i`. `source` is the part of the --mount argument before the
+ * colon, or "" if there is no colon. Returns an exit code.
+ */
 static int resolve_mount_source(struct service_spec *r, unsigned i, const char *source)
 {
 	char *device = r->mount[i].device;
@@ -108,8 +112,8 @@ static int resolve_mount_source(struct service_spec *r, unsigned i, const char *
 	}
 	if (*source && (!parse_u64(source, 10, &n) || !n || n > r->devices))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "--mount %s: the devices of %s are 1 to %u; a logical volume needs "
-			    "--vg",
+			    "--mount %s: Invalid device number. Volume %s has devices 1 to %u. "
+			    "To mount a logical volume, add --vg.",
 			    r->mounts.item[i], r->volume, r->devices);
 	snprintf(device, sizeof(r->mount[i].device), "/dev/ringfence/%s/%u", r->volume,
 		 (unsigned)n);
@@ -133,10 +137,15 @@ static int resolve_mount(struct service_spec *r, unsigned i)
 
 	while (n && path[n - 1] == '/')
 		n--;
-	/* Not the characters that find(1) takes for a pattern and mountinfo escapes. */
+	/*
+	 * The allowed characters exclude wildcards of find(1) and characters that
+	 * /proc/PID/mountinfo escapes.
+	 */
 	rc = check_name_syntax("--mount", path, "/._-+@,=", 255);
 	if (!rc && (!n || *path != '/' || strstr(path, "/..")))
-		rc = fail(RF_EXIT_BAD_VALUE, "--mount %s: wants a whole path, as in /srv/pg",
+		rc = fail(RF_EXIT_BAD_VALUE,
+			  "--mount %s: Invalid mount point. Use an absolute path, such as "
+			  "/srv/pg.",
 			  argument);
 	snprintf(directory, sizeof(r->mount[i].directory), "%.*s", (int)n, path);
 	snprintf(source, sizeof(source), "%.*s", colon ? (int)(colon - argument) : 0, argument);
@@ -144,21 +153,24 @@ static int resolve_mount(struct service_spec *r, unsigned i)
 	for (unsigned k = 0; !rc && k < i; k++) {
 		if (!strcmp(r->mount[k].device, r->mount[i].device))
 			rc = fail(RF_EXIT_BAD_VALUE,
-				  "--mount %s: the same device as for %s; write %s:%s",
+				  "--mount %s: The same device is already mounted on %s. "
+				  "Select another device with --mount %s:%s.",
 				  argument, r->mount[k].directory, r->group ? "LV" : "NUMBER",
 				  directory);
 		else if (is_path_prefix(directory, r->mount[k].directory))
-			rc = fail(
-				RF_EXIT_BAD_VALUE,
-				"--mount %s would hide %s: they are mounted in the order given",
-				argument, r->mount[k].directory);
+			rc = fail(RF_EXIT_BAD_VALUE,
+				  "--mount %s would hide the mount on %s, because filesystems "
+				  "are mounted in the given order. List the parent directory "
+				  "first.",
+				  argument, r->mount[k].directory);
 	}
 	return rc;
 }
 
-/* ---- addresses and units ---- */
-
-/* The family of ADDRESS/PREFIX, or 0. */
+/*
+ * Parses ADDRESS/PREFIX into `address`. Returns AF_INET or AF_INET6, or 0 if the argument is
+ * invalid.
+ */
 static int parse_service_address(const char *argument, struct in6_addr *address)
 {
 	int family = strchr(argument, ':') ? AF_INET6 : AF_INET;
@@ -183,14 +195,18 @@ static int resolve_unit_name(struct service_spec *r, unsigned i)
 
 	for (size_t k = 0; k < sizeof(others) / sizeof(*others); k++)
 		if (!strcmp(type, others[k]))
-			return fail(RF_EXIT_BAD_VALUE, "--unit %s: wants a .service unit",
+			return fail(RF_EXIT_BAD_VALUE,
+				    "--unit %s: This unit type is not supported. Specify a "
+				    ".service unit.",
 				    argument);
 	snprintf(r->unit[i], sizeof(r->unit[i]), "%s%s", argument,
 		 strcmp(type, ".service") ? ".service" : "");
 	if (strstr(r->unit[i], "@.service"))
-		return fail(RF_EXIT_BAD_VALUE, "--unit %s is a template: name an instance",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--unit %s is a template unit. Specify an instance, such as "
+			    "NAME@INSTANCE.service.",
 			    argument);
-	return check_name_syntax("--unit", argument, ":_.-@\\", 240); /* systemd.unit(5) */
+	return check_name_syntax("--unit", argument, ":_.-@\\", 240); /* See systemd.unit(5). */
 }
 
 static int check_service_options(const struct service_spec *r)
@@ -198,18 +214,20 @@ static int check_service_options(const struct service_spec *r)
 	int rc = 0;
 
 	if (!r->mounts.count && !r->addresses.count && !r->units.count && !r->group)
-		return fail(RF_EXIT_USAGE,
-			    "wants at least one of --vg, --mount, --address, --unit");
+		return fail(RF_EXIT_USAGE, "The service is empty. Specify at least one of "
+					   "--vg, --mount, --address and --unit.");
 	if (r->mounts.count > SPEC_ITEMS_MAX || r->addresses.count > SPEC_ITEMS_MAX ||
 	    r->units.count > SPEC_ITEMS_MAX)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "at most %u each of --mount, --address and --unit", SPEC_ITEMS_MAX);
+			    "Too many options. Each of --mount, --address and --unit may be "
+			    "given at most %u times.",
+			    SPEC_ITEMS_MAX);
 	if (r->interface && !r->addresses.count)
-		return fail(RF_EXIT_USAGE, "--interface needs --address");
+		return fail(RF_EXIT_USAGE, "--interface requires --address.");
 	if (r->mount_options && !r->mounts.count)
-		return fail(RF_EXIT_USAGE, "--mount-options needs --mount");
+		return fail(RF_EXIT_USAGE, "--mount-options requires --mount.");
 	if (!r->stop_ms)
-		return fail(RF_EXIT_BAD_VALUE, "--stop-timeout: wants more than 0");
+		return fail(RF_EXIT_BAD_VALUE, "--stop-timeout must be greater than 0.");
 	if (r->group)
 		rc = check_name_syntax("--vg", r->group, LVM_NAME_PUNCTUATION, LVM_NAME_MAX);
 	if (!rc && r->interface)
@@ -228,14 +246,13 @@ int spec_resolve(struct service_spec *r)
 		rc = resolve_unit_name(r, i);
 	for (unsigned i = 0; !rc && i < r->addresses.count; i++)
 		if (!parse_service_address(r->addresses.item[i], &address))
-			rc = fail(RF_EXIT_BAD_VALUE,
-				  "--address %s: wants an address with its prefix, as in "
-				  "192.0.2.20/24 or 2001:db8::20/64",
-				  r->addresses.item[i]);
+			rc = fail(
+				RF_EXIT_BAD_VALUE,
+				"--address %s: Invalid address. Specify an IP address with its "
+				"prefix length, such as 192.0.2.20/24 or 2001:db8::20/64.",
+				r->addresses.item[i]);
 	return rc;
 }
-
-/* ---- this host ---- */
 
 static bool is_same_ip_address(const struct sockaddr *assigned, const char *argument)
 {
@@ -255,20 +272,20 @@ int spec_check_addresses(const struct service_spec *r)
 	int rc = 0;
 
 	if (getifaddrs(&all))
-		return fail(RF_EXIT_IO, "cannot list the addresses of this host: %m");
+		return fail(RF_EXIT_IO, "Failed to list the IP addresses of this host: %m.");
 	for (const struct ifaddrs *a = all; a; a = a->ifa_next)
 		for (unsigned i = 0; i < r->addresses.count; i++)
 			if (is_same_ip_address(a->ifa_addr, r->addresses.item[i]))
-				rc = fail(
-					RF_EXIT_UNSAFE,
-					"--address %s is on %s already, and would go with the "
-					"leadership: a service needs an address of its own",
-					r->addresses.item[i], a->ifa_name);
+				rc = fail(RF_EXIT_UNSAFE,
+					  "--address %s is already assigned to %s, and this "
+					  "host would lose it at a leader change. Use a "
+					  "dedicated address for the service.",
+					  r->addresses.item[i], a->ifa_name);
 	freeifaddrs(all);
 	return rc;
 }
 
-/* In the PATH of a unit: systemd.exec(5). */
+/* Returns true if a program is in the default PATH of systemd units. See systemd.exec(5). */
 static bool is_program_installed(const char *program)
 {
 	static const char *const dirs[] = {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
@@ -313,15 +330,19 @@ int spec_check_programs(const struct service_spec *r)
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
 		if (all[i].needed && !is_program_installed(all[i].program))
-			rc = fail(RF_EXIT_CONFIG, "the units need %s: install it (Debian: %s)",
+			rc = fail(RF_EXIT_CONFIG,
+				  "The units need the program %s, which is not installed. "
+				  "Install it (Debian package: %s).",
 				  all[i].program, all[i].package);
 	snprintf(hook, sizeof(hook), "%s/50-systemd", r->config.hooks.dir);
 	if (access(hook, X_OK))
-		rc = fail(RF_EXIT_CONFIG, "%s: %m; this hook of ringfence starts the units",
+		rc = fail(RF_EXIT_CONFIG,
+			  "%s: The hook that starts the units is not executable: %m. Restore "
+			  "this hook from the ringfence package.",
 			  hook);
 	if (r->config.hooks.user[0] && strcmp(r->config.hooks.user, "root"))
-		note("hooks run as %s, who must be allowed to start and stop "
-		     "ringfence-leader@%s.target",
+		note("Hooks run as user %s. Make sure that this user may start and stop "
+		     "ringfence-leader@%s.target.",
 		     r->config.hooks.user, r->volume);
 	return rc;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What `ringfence setup service` is asked for, and the units that follow from it. */
+/*
+ * Declares the service specification, which holds the options of `ringfence setup service`, and
+ * the functions that validate it and generate units from it.
+ */
 #ifndef RF_TOOLS_CLI_SERVICE_SPEC_H
 #define RF_TOOLS_CLI_SERVICE_SPEC_H
 
@@ -7,15 +10,18 @@
 #include "files.h"
 #include "tools/common/tool.h"
 
-#define SPEC_ITEMS_MAX 16u /* mounts, addresses and units, each */
+#define SPEC_ITEMS_MAX 16u /* This limit applies separately to mounts, addresses and units. */
 
 struct service_spec {
-	/* as typed; NULL: not given */
+	/*
+	 * These fields hold the command-line options. A string is NULL if its option was not
+	 * given.
+	 */
 	const char *name, *volume, *config_path, *group, *interface, *mount_options;
 	struct opt_list mounts, addresses, units;
 	uint32_t stop_ms;
 
-	/* by spec_resolve() */
+	/* spec_resolve() sets the remaining fields. */
 	struct rf_config config;
 	const struct rf_config_volume *configured;
 	enum { DATA_PATH_LUN, DATA_PATH_GATE, DATA_PATH_NBD } data_path;
@@ -26,11 +32,11 @@ struct service_spec {
 	char unit[SPEC_ITEMS_MAX][UNIT_NAME_BYTES];
 };
 
-/* Reads the configuration and checks what was typed. Exit code. */
+/* Reads the configuration and validates the options. Returns an exit code. */
 int spec_resolve(struct service_spec *r);
-/* Has this host the programs that the units run? Exit code. */
+/* Checks that the programs which the units run are installed. Returns an exit code. */
 int spec_check_programs(const struct service_spec *r);
-/* Is no address one of this host's own? Exit code. */
+/* Checks that no service address is already assigned to this host. Returns an exit code. */
 int spec_check_addresses(const struct service_spec *r);
 void spec_generate_files(const struct service_spec *r, struct service *s);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs systemctl(1): see systemctl.h. */
+/* Runs systemctl(1) to control units and to read their state. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +25,7 @@ static pid_t spawn_systemctl(const char **argv, int output, unsigned seconds)
 		return pid;
 	dup2(output, STDOUT_FILENO);
 	dup2(output, STDERR_FILENO);
-	alarm(seconds); /* outlasts the exec, and ends the program */
+	alarm(seconds); /* The alarm survives exec and kills systemctl at the timeout. */
 	execvp(argv[0], (char **)argv);
 	_exit(127);
 }
@@ -44,7 +44,8 @@ int systemctl_run(const char *verb, const char *unit)
 	if (wait_for_systemctl(spawn_systemctl(argv, STDERR_FILENO, COMMAND_TIMEOUT_S)))
 		return 0;
 	return fail(RF_EXIT_UNREACHABLE,
-		    "`systemctl %s%s%s` failed, or took more than %u s: see ringfence status",
+		    "`systemctl %s%s%s` failed or timed out after %u s. Run `ringfence status` "
+		    "to check the services.",
 		    verb, unit ? " " : "", unit ?: "", COMMAND_TIMEOUT_S);
 }
 
@@ -71,7 +72,10 @@ static void parse_unit_property(struct unit_state *u, char *value)
 		parse_u64(value, 10, &u->changed_us);
 }
 
-/* Units come in the order asked, with an empty line between them. */
+/*
+ * Parses the output of `systemctl show`, which lists the units in the requested order with an
+ * empty line between units.
+ */
 static void parse_unit_states(FILE *in, struct unit_state *unit, unsigned units)
 {
 	char *line = NULL;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the service manager is asked and told. */
+/* Declares the functions that query and control systemd. */
 #ifndef RF_TOOLS_CLI_SERVICE_SYSTEMCTL_H
 #define RF_TOOLS_CLI_SERVICE_SYSTEMCTL_H
 
@@ -8,19 +8,30 @@
 
 #define UNIT_NAME_BYTES 256u
 
-/* Properties of org.freedesktop.systemd1(5). */
+/* Holds the properties of a systemd unit. See org.freedesktop.systemd1(5). */
 struct unit_state {
 	char name[UNIT_NAME_BYTES];
 	char load[24], active[24], sub[32], text[256];
-	bool has_job;             /* a start or stop is under way, or waits its turn */
-	uint64_t pid, changed_us; /* on the monotonic clock */
+	/* Is true if a start or stop job for the unit is running or queued. */
+	bool has_job;
+	/*
+	 * Hold the main PID and the time of the last state change on CLOCK_MONOTONIC. 0 means
+	 * none.
+	 */
+	uint64_t pid, changed_us;
 };
 
-/* Not in a chroot or an image: sd_booted(3). */
+/*
+ * Returns true if systemd manages this system, as sd_booted(3) does. Returns false in a chroot
+ * or during an image build.
+ */
 bool systemd_is_running(void);
-/* unit may be NULL. Exit code. */
+/* Runs `systemctl VERB UNIT` and returns an exit code. `unit` may be NULL. */
 int systemctl_run(const char *verb, const char *unit);
-/* Fills in the units by their names. False: no answer within that time. */
+/*
+ * Reads the properties of the units whose names are set in the array `unit`. Returns false if
+ * systemctl fails or does not finish within `seconds`.
+ */
 bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds);
 
 #endif

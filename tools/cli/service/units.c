@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The units of a service: a chain of device, volume group, mounts, address and the user's
- * units, each bound to the one before it.
+ * Generates the systemd units of a service. The units form a chain of device, volume group,
+ * mounts, address and the administrator's units. Each unit is bound to the preceding unit.
  *
- * The chain is not ordered against ringfence-leader@.target. The hook that stops this target
- * waits for what is, and the next leader waits for the hook: so only the two units that cut off
- * the device and take the address away are, and a stop that hangs delays nobody.
+ * The chain is not ordered against ringfence-leader@.target. The hook that stops that target
+ * waits for every unit that is ordered against it, and the next leader waits for the hook. Only
+ * the two units that cut off the device and remove the address have that ordering, so a service
+ * that hangs while stopping does not delay the next leader.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -13,7 +14,11 @@
 
 #include "spec.h"
 
-#define UNMOUNT_SECONDS 10u /* of an orderly stop, after the time of the user's units */
+/*
+ * A clean shutdown allows this time for unmounting, in addition to the stop timeout of the
+ * administrator's units.
+ */
+#define UNMOUNT_SECONDS 10u
 
 #define EMBED(name, file)                                                          \
 	__asm__(".pushsection .rodata\n.global " #name "\n.hidden " #name          \
@@ -31,10 +36,14 @@ EMBED(step_volume_group, "volume-group");
 struct unit_chain {
 	const struct service_spec *spec;
 	struct service *service;
-	char last[UNIT_NAME_BYTES]; /* the unit that the next one is bound to */
+	/* Names the last generated unit, to which the next unit is bound. */
+	char last[UNIT_NAME_BYTES];
 };
 
-/* One argument of a command line, whatever is in it: systemd.service(5), systemd.syntax(7). */
+/*
+ * Writes `text` as one quoted argument of a unit's command line, with all special characters
+ * escaped. See systemd.service(5) and systemd.syntax(7).
+ */
 static void write_quoted_argument(FILE *f, const char *text)
 {
 	fputs(" \"", f);
@@ -49,7 +58,10 @@ static void write_quoted_argument(FILE *f, const char *text)
 	fputc('"', f);
 }
 
-/* Begins ringfence-OWNER-STEP.service, as the next link if there is one before it. */
+/*
+ * Begins the file ringfence-OWNER-STEP.service and binds that unit to the last unit of the
+ * chain, if there is one. Returns the stream for the rest of the file.
+ */
 static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char *step,
 			     const char *comment)
 {
@@ -67,40 +79,46 @@ static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char
 }
 
 #define ONESHOT "\n[Service]\nType=oneshot\nRemainAfterExit=yes\nNotifyAccess=all\n"
-#define NO_STOP_TIMEOUT \
-	"# The stop tries until it succeeds, and says what hangs.\nTimeoutStopSec=infinity\n"
-
-/* ---- of the volume ---- */
+#define NO_STOP_TIMEOUT                                                         \
+	"# The stop script retries until it succeeds, and reports what blocks " \
+	"it.\nTimeoutStopSec=infinity\n"
 
 static void write_cutoff_unit(const struct service_spec *r, struct service *s)
 {
 	struct unit_chain alone = {r, s, ""};
-	FILE *f = begin_step_unit(
-		&alone, r->volume, "cutoff",
-		"# When the leadership is over, this fails all I/O on the volume's devices, "
-		"and the\n"
-		"# next leader need not wait for the services here. While this host still "
-		"leads, as\n"
-		"# in a reboot, it keeps the leadership until they have stopped in order.\n");
+	FILE *f = begin_step_unit(&alone, r->volume, "cutoff",
+				  "# When the leadership ends, this unit fails all I/O on the "
+				  "devices of the volume, so that\n"
+				  "# the next leader does not have to wait for the services on "
+				  "this host. If this host is\n"
+				  "# still the leader, as during a reboot, the unit keeps the "
+				  "leadership until the services\n"
+				  "# have stopped cleanly.\n");
 
 	fprintf(f,
-		"Description=Cut-off of volume %1$s\nRequisite=ringfence-leader@%1$s.target\n"
-		"PartOf=ringfence-leader@%1$s.target\nAfter=ringfence-leader@%1$s."
-		"target\n" ONESHOT "ExecStopPost=" STEPS_DIR "/device cut %1$s\n"
-		"# Each service adds an ExecStop= with a time limit of its own.\n"
+		"Description=I/O cutoff for ringfence volume "
+		"%1$s\nRequisite=ringfence-leader@%1$s.target\n"
+		"PartOf=ringfence-leader@%1$s.target\n"
+		"After=ringfence-leader@%1$s.target\n" ONESHOT "ExecStopPost=" STEPS_DIR
+		"/device cut %1$s\n"
+		"# Each service adds an ExecStop= line with its own time limit.\n"
 		"TimeoutStopSec=infinity\n",
 		r->volume);
 	service_file_end(s, f);
 
 	f = service_file_begin(s, UNITS_DIR "/%s.d/ringfence-%s.conf", alone.last, r->name);
 	fprintf(f,
-		"# Seconds that service %s has for an orderly stop.\n[Service]\n"
-		"ExecStop=" STEPS_DIR "/device await %s %u\n",
+		"# The last argument is the time in seconds that service %s has for a clean "
+		"stop.\n"
+		"[Service]\nExecStop=" STEPS_DIR "/device await %s %u\n",
 		r->name, r->volume, r->stop_ms / 1000 + UNMOUNT_SECONDS);
 	service_file_end(s, f);
 }
 
-/* The script asks the daemon for the devices. It needs the configuration only for the key. */
+/*
+ * Writes the arguments of the `device` script. The script gets the device paths from the
+ * daemon, and needs the configuration file only to find the key.
+ */
 static void write_device_arguments(FILE *f, const struct service_spec *r)
 {
 	char *config = realpath(r->config_path, NULL);
@@ -112,22 +130,22 @@ static void write_device_arguments(FILE *f, const struct service_spec *r)
 
 static void write_device_unit(struct unit_chain *c)
 {
-	FILE *f = begin_step_unit(
-		c, c->spec->volume, "device",
-		"# The way to the data that passes the fence. It does not start on a "
-		"standby.\n");
+	FILE *f = begin_step_unit(c, c->spec->volume, "device",
+				  "# This unit provides the fenced devices of the volume. It "
+				  "starts only on the leader.\n");
 
 	fprintf(f,
-		"Description=Devices of volume %1$s, in /dev/ringfence/%1$s\n"
-		"Requires=ringfence-is-leader@%1$s.service\nAfter=ringfence-is-leader@%1$s."
-		"service\n"
-		"# Without After=: the two stop side by side.\n"
+		"Description=Devices of ringfence volume %1$s in /dev/ringfence/%1$s\n"
+		"Requires=ringfence-is-leader@%1$s.service\n"
+		"After=ringfence-is-leader@%1$s.service\n"
+		"# After= is omitted so that this unit and the cutoff unit stop in parallel.\n"
 		"BindsTo=ringfence-%1$s-cutoff.service\n" ONESHOT
 		"OOMScoreAdjust=-1000\nTimeoutStartSec=60\nExecStart=" STEPS_DIR "/device ",
 		c->spec->volume);
 	write_device_arguments(f, c->spec);
 	fprintf(f,
-		"\nExecStop=" STEPS_DIR "/device stop %1$s\n# After a start that failed, too.\n"
+		"\nExecStop=" STEPS_DIR
+		"/device stop %1$s\n# ExecStopPost= also cleans up after a failed start.\n"
 		"ExecStopPost=" STEPS_DIR
 		"/device stop %1$s\nKillSignal=SIGKILL\n" NO_STOP_TIMEOUT,
 		c->spec->volume);
@@ -141,12 +159,13 @@ static void write_volume_group_unit(struct unit_chain *c)
 
 	snprintf(step, sizeof(step), "vg-%s", c->spec->group);
 	for (char *plus; (plus = strchr(step, '+'));)
-		*plus = '_'; /* LVM allows it, systemd does not */
-	f = begin_step_unit(
-		c, c->spec->volume, step,
-		"# Active on the leader only. Its first start turns autoactivation off.\n");
+		*plus = '_'; /* LVM allows "+" in names, but systemd does not. */
+	f = begin_step_unit(c, c->spec->volume, step,
+			    "# This unit activates the volume group on the leader only. Its "
+			    "first start disables\n"
+			    "# LVM autoactivation for the group.\n");
 	fprintf(f,
-		"Description=Volume group %2$s on volume %1$s\n" ONESHOT
+		"Description=LVM volume group %2$s on ringfence volume %1$s\n" ONESHOT
 		"RuntimeDirectory=%%N\n"
 		"ExecStart=" STEPS_DIR "/volume-group start %1$s %2$s\n"
 		"ExecStopPost=" STEPS_DIR "/volume-group stop %1$s %2$s\n" NO_STOP_TIMEOUT,
@@ -154,13 +173,15 @@ static void write_volume_group_unit(struct unit_chain *c)
 	service_file_end(c->service, f);
 }
 
-/* ---- of the service ---- */
-
-/* last: it stops right after the user's units. */
+/*
+ * Finishes a generated unit file. `last` is true for the last unit of the chain, which stops
+ * directly after the administrator's units and resets their failed state.
+ */
 static void end_step_unit(const struct unit_chain *c, FILE *f, bool last)
 {
 	if (last && c->spec->units.count) {
-		fputs("# A unit that failed because its writes were refused is no fault here.\n"
+		fputs("# A unit may fail when the fence refuses its writes. That failure is "
+		      "expected.\n"
 		      "ExecStop=-systemctl reset-failed",
 		      f);
 		for (unsigned i = 0; i < c->spec->units.count; i++)
@@ -180,11 +201,12 @@ static void write_mount_unit(struct unit_chain *c, unsigned i)
 		snprintf(step, sizeof(step), "mount%u", i + 1);
 	f = begin_step_unit(
 		c, r->name, step,
-		"# Checks and mounts. Unlike a .mount unit, it kills what keeps the\n"
-		"# filesystem busy when it stops.\n");
+		"# This unit checks and mounts the filesystem. When it stops, it kills the "
+		"processes\n"
+		"# that keep the filesystem busy, which a .mount unit does not do.\n");
 	fprintf(f,
-		"Description=Filesystem %3$s of service "
-		"%1$s\nPartOf=ringfence-%1$s.target\n" ONESHOT
+		"Description=Filesystem %3$s of ringfence service %1$s\n"
+		"PartOf=ringfence-%1$s.target\n" ONESHOT
 		"RuntimeDirectory=%%N\nExecStart=" STEPS_DIR "/filesystem start %2$s %3$s",
 		r->name, r->mount[i].device, r->mount[i].directory);
 	if (r->mount_options)
@@ -207,12 +229,14 @@ static void write_address_commands(FILE *f, const struct service_spec *r, const 
 static void write_address_units(struct unit_chain *c)
 {
 	const struct service_spec *r = c->spec;
-	FILE *f =
-		begin_step_unit(c, r->name, "address", "# Where clients reach the service.\n");
+	FILE *f = begin_step_unit(
+		c, r->name, "address",
+		"# This unit adds the IP addresses at which clients reach the service.\n");
 	struct unit_chain branch = *c;
 
 	fprintf(f,
-		"Description=Address of service %1$s\nPartOf=ringfence-%1$s.target\n"
+		"Description=IP addresses of ringfence service "
+		"%1$s\nPartOf=ringfence-%1$s.target\n"
 		"Wants=ringfence-%1$s-announce.service\n" ONESHOT,
 		r->name);
 	if (r->interface)
@@ -220,14 +244,14 @@ static void write_address_units(struct unit_chain *c)
 	write_address_commands(f, r, "start");
 	end_step_unit(c, f, true);
 
-	f = begin_step_unit(
-		&branch, r->name, "announce",
-		"# Tells the neighbours while the service starts. Its stop takes the "
-		"address away\n"
-		"# at once: a service that does not end must not keep it from the next "
-		"leader.\n");
+	f = begin_step_unit(&branch, r->name, "announce",
+			    "# This unit announces the addresses to the network while the "
+			    "service starts. When it\n"
+			    "# stops, it removes the addresses immediately, so that a service "
+			    "that hangs cannot\n"
+			    "# keep them from the next leader.\n");
 	fprintf(f,
-		"Description=Announcement of the address of service %s\n"
+		"Description=IP address announcements for ringfence service %s\n"
 		"After=ringfence-leader@%s.target\n\n[Service]\nRemainAfterExit=yes\n",
 		r->name, r->volume);
 	write_address_commands(f, r, "announce");
@@ -240,10 +264,12 @@ static void write_unit_drop_in(const struct unit_chain *c, const char *unit)
 				     c->spec->name);
 
 	fprintf(f,
-		"# Runs only where volume %s is led, whoever starts it: "
-		"ringfence-services(7).\n"
+		"# This unit runs only on the leader of volume %s, even if it is started "
+		"manually.\n"
+		"# See ringfence-services(7).\n"
 		"[Unit]\nBindsTo=%s\nAfter=%s\nPartOf=ringfence-%s.target\n"
-		"IgnoreOnIsolate=yes\n\n[Service]\n# What has not ended by then is killed.\n"
+		"IgnoreOnIsolate=yes\n\n[Service]\n"
+		"# Processes that have not exited after this time are killed.\n"
 		"TimeoutStopSec=%ums\nTimeoutStopFailureMode=kill\nSendSIGKILL=yes\n",
 		c->spec->volume, c->last, c->last, c->spec->name, c->spec->stop_ms);
 	service_file_end(c->service, f);
@@ -255,10 +281,12 @@ static void write_target_unit(const struct unit_chain *c)
 	FILE *f = service_file_begin(c->service, UNITS_DIR "/ringfence-%s.target", r->name);
 
 	fprintf(f,
-		"# Starts and stops the whole service; the leadership stays.\n[Unit]\n"
-		"Description=Service %1$s on volume "
-		"%2$s\nDocumentation=man:ringfence-services(7)\n"
-		"# Or the target of the leadership would be ordered behind this one.\n"
+		"# This target starts and stops the whole service without changing the "
+		"leadership.\n"
+		"[Unit]\nDescription=Service %1$s on ringfence volume %2$s\n"
+		"Documentation=man:ringfence-services(7)\n"
+		"# Default dependencies would order ringfence-leader@.target after this "
+		"target.\n"
 		"DefaultDependencies=no\nIgnoreOnIsolate=yes\nStartLimitIntervalSec=0\n"
 		"BindsTo=%3$s\nAfter=%3$s\n",
 		r->name, r->volume, c->last);
@@ -270,8 +298,8 @@ static void write_target_unit(const struct unit_chain *c)
 			       UNITS_DIR "/ringfence-leader@%s.target.d/ringfence-%s.conf",
 			       r->volume, r->name);
 	fprintf(f,
-		"# The service starts with each "
-		"leadership.\n[Unit]\nWants=ringfence-%s.target\n",
+		"# The service starts each time this host becomes the leader.\n"
+		"[Unit]\nWants=ringfence-%s.target\n",
 		r->name);
 	service_file_end(c->service, f);
 }

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests how `ringfence setup` compares a generated unit with the file of an earlier release. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "tools/cli/service/files.h"
+
+static bool has_same_settings(const char *installed, const char *wanted)
+{
+	struct service_file f = {.path = "/tmp/ringfence-unit-XXXXXX",
+				 .text = (char *)wanted,
+				 .bytes = strlen(wanted)};
+	int fd = mkstemp(f.path);
+	bool is_same;
+
+	assert_true(fd >= 0);
+	assert_int_equal(write(fd, installed, strlen(installed)), strlen(installed));
+	close(fd);
+	is_same = service_file_has_same_settings(&f);
+	unlink(f.path);
+	assert_false(service_file_has_same_settings(&f));
+	return is_same;
+}
+
+static void comments_and_descriptions_are_ignored(void **state)
+{
+	(void)state;
+	assert_true(has_same_settings("# a\n[Unit]\nDescription=a\nAfter=x\n\n# sum 1\n",
+				      "# b\n# c\n[Unit]\nDescription=b\nAfter=x\n\n# sum 2\n"));
+}
+
+static void changed_settings_are_detected(void **state)
+{
+	(void)state;
+	assert_false(has_same_settings("[Unit]\nAfter=x\n", "[Unit]\nAfter=y\n"));
+	assert_false(has_same_settings("[Unit]\nAfter=x\n", "[Unit]\n"));
+	assert_false(has_same_settings("[Unit]\n", "[Unit]\nAfter=x\n"));
+	assert_false(has_same_settings("[Unit]\n#After=x\n", "[Unit]\nAfter=x\n"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(comments_and_descriptions_are_ignored),
+		cmocka_unit_test(changed_settings_are_detected),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
