@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Read from the quorum disks the evidence that an unresponsive node cannot write any more,
- * evaluate it for each volume, and report the result. */
+/*
+ * Reads from the quorum disks the evidence that an unresponsive node can no longer write,
+ * evaluates the evidence for each volume, and reports the result.
+ */
 #include "area_proof.h"
 
 #include <stdio.h>
@@ -11,15 +13,16 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-/* ---- reading the evidence ---- */
-
 struct proof_reader {
 	const struct disk_set *set;
 	struct merge_reader merge;
 	struct merged_record record;
 };
 
-/* The newest copy, if a majority is readable: a disk that missed a write shows an older one. */
+/*
+ * Decodes the newest copy of a record. Returns false unless a majority of the copies is
+ * readable, because a single disk may have missed a write.
+ */
 static bool read_majority_record(struct proof_reader *r, enum rf_kind kind, uint32_t volume,
 				 uint32_t index, void *decoded, size_t bytes)
 {
@@ -38,8 +41,10 @@ static bool read_history_entry(struct proof_reader *r, uint32_t volume, uint64_t
 	       h->epoch == epoch;
 }
 
-/* Its own ballot: it led in no epoch that it did not run for, and writes none later than
- * its last word. */
+/*
+ * Reads the ballot of `node`, which gives the highest epoch that the node campaigned for. The
+ * node cannot have led or written in a higher epoch.
+ */
 static void read_node_ballot(struct proof_reader *r, uint32_t node, struct proof_facts *f)
 {
 	struct rf_ballot b;
@@ -50,9 +55,12 @@ static void read_node_ballot(struct proof_reader *r, uint32_t node, struct proof
 	f->id = f->claims_known ? b.fence : (struct rf_fence_identity){0};
 }
 
-/* Has the leader of this epoch shut all others out at the storage? It says so, or it was active
- * behind a fence there: an entry is written when the fence has let it in, which ends older
- * epochs, also where their leases had run out before. */
+/*
+ * Returns true if the leader in history entry `h` fenced all previous leaders at the storage.
+ * The entry either records an abort, or the leader was active behind a fence at the storage. A
+ * leader writes its entry only after that fence has admitted it, which revokes older epochs
+ * even if their leases had already expired.
+ */
 static bool has_excluded_others(const struct proof_reader *r, uint32_t volume,
 				const struct rf_history *h)
 {
@@ -64,7 +72,11 @@ static bool has_excluded_others(const struct proof_reader *r, uint32_t volume,
 		rf_fence_has(rf_fence_kinds_get(&owner.fenced, volume), RF_CAP_ABORTS));
 }
 
-/* The newest epoch after its own whose leader, another node, has shut others out. */
+/*
+ * Searches the history for the newest epoch in which another node became the leader and fenced
+ * `node` at the storage. Stores the entry in f->excluding_entry, whose epoch is 0 if none is
+ * found.
+ */
 static void find_excluding_epoch(struct proof_reader *r, uint32_t node, struct proof_facts *f)
 {
 	const struct rf_super *s = &r->set->area.super;
@@ -102,8 +114,10 @@ static bool was_last_leader(struct proof_reader *r, uint32_t node, uint32_t volu
 	return sector.epoch >= r->set->area.super.history;
 }
 
-/* Return false only if the disks show that another node has led the volume after `node`, or
- * that no node has led it yet. */
+/*
+ * Returns false only if the disks show that another node has led the volume after `node`, or
+ * that no node has led the volume yet.
+ */
 static bool may_be_last_leader(const struct disk_set *set, uint32_t node, uint32_t volume)
 {
 	struct proof_reader r = {.set = set};
@@ -116,7 +130,7 @@ static bool may_be_last_leader(const struct disk_set *set, uint32_t node, uint32
 	return was_last;
 }
 
-/* Complete `f` from the claim region and the history of f->volume. */
+/* Completes the facts in `f` from the claim region and the history of f->volume. */
 static void read_proof_facts(const struct disk_set *set, uint32_t node, struct proof_facts *f)
 {
 	struct proof_reader r = {.set = set};
@@ -137,8 +151,6 @@ static void read_proof_facts(const struct disk_set *set, uint32_t node, struct p
 			 mailbox_read_slot(set, f->excluding_entry.owner, &f->owner) &&
 			 f->owner.incarnation == f->excluding_entry.incarnation;
 }
-
-/* ---- evaluating all volumes ---- */
 
 void proofs_collect(struct proofs *p, const struct disk_set *set, uint32_t node,
 		    const struct rf_slot *old_slot, const struct rf_slot *current_slot)
@@ -191,8 +203,6 @@ const char *proofs_method(const struct proofs *p)
 	return method;
 }
 
-/* ---- saying it ---- */
-
 static void get_volume_name(char name[RF_NAME_BYTES], const struct disk_set *set,
 			    uint32_t volume)
 {
@@ -206,15 +216,16 @@ static void get_volume_name(char name[RF_NAME_BYTES], const struct disk_set *set
 static const char *explain_missing_proof(const struct volume_proof *l)
 {
 	if (rf_fence_has(l->fenced, RF_CAP_ADVISORY))
-		return "nothing refuses its writes there";
+		return "The fence of this volume does not refuse stale writes.";
 	if (rf_fence_has(l->fenced, RF_CAP_DECLARES_INFLIGHT))
-		return "it reported the fault unsafe-fence, so a write below its gate may "
-		       "still land";
+		return "The node reported the fault unsafe-fence, so a write that has passed "
+		       "its gate may still reach the disk.";
 	if (!rf_fence_has(l->fenced, RF_CAP_DECLARED))
-		return "its release does not say what refuses its writes, and no later leader "
-		       "has shut it out at the storage";
-	return "the lease does not stop all its writes, and no later leader has shut it out at "
-	       "the storage that it uses: let another node with the same fence lead the volume";
+		return "The node runs a release that does not report its fence, and no later "
+		       "leader has fenced the node at the storage.";
+	return "Lease expiry does not stop all writes with this fence, and no later leader has "
+	       "fenced the node at the storage that it uses. Let another node with the same "
+	       "fence lead the volume.";
 }
 
 void proofs_report_missing(const struct proofs *p, const struct disk_set *set, uint32_t node)
@@ -227,8 +238,8 @@ void proofs_report_missing(const struct proofs *p, const struct disk_set *set, u
 		if (l->proof != PROOF_NONE)
 			continue;
 		get_volume_name(name, set, l->volume);
-		fail(RF_EXIT_CANNOT_TELL, "%s: node %u (fence: %s) may be writing: %s", name,
-		     node, rf_fence_kind_name(l->fenced), explain_missing_proof(l));
+		fail(RF_EXIT_CANNOT_TELL, "%s: Node %u (fence: %s) may still be writing. %s",
+		     name, node, rf_fence_kind_name(l->fenced), explain_missing_proof(l));
 	}
 }
 

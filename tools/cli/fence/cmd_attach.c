@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence attach, detach: a volume's gate, by hand and without the daemon.
+ * Implements `ringfence attach` and `ringfence detach`, which create and remove the gate of a
+ * volume without the daemon.
  *
- * Everything is checked as the daemon does at its start; then the gate's driver is
- * started for this one order. What it may not do, it is the kernel that says so.
+ * The command performs the same checks as the daemon at startup, and then executes the fencer
+ * for this single operation. The kernel enforces the permissions.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -17,13 +18,14 @@
 #include "tools/common/tool.h"
 
 static const char *config_path = RF_CONFIG_PATH;
-static struct rf_config config; /* too large for the stack */
+/* These variables are static because they are too large for the stack. */
+static struct rf_config config;
 static struct rf_area area;
 static struct rf_area_volumes volumes;
 
 static const struct opt opts[] = {
-	{"config", "FILE", "configuration of this node; default " RF_CONFIG_PATH, OPT_TEXT,
-	 &config_path, NULL},
+	{"config", "FILE", "Read the node configuration from FILE; default " RF_CONFIG_PATH,
+	 OPT_TEXT, &config_path, NULL},
 	{0},
 };
 
@@ -44,12 +46,14 @@ static int find_gate_volume(const char *name, uint32_t *volume)
 		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
 	i = rf_config_find_volume(&config, name);
 	if (i == config.volumes)
-		return fail(RF_EXIT_NO_SUCH, "no volume '%s' in %s", name, config_path);
+		return fail(RF_EXIT_NO_SUCH, "Volume '%s' is not defined in %s.", name,
+			    config_path);
 	*volume = i;
 	if (!rf_config_find_fence(&config.volume[i], RF_CAP_MAPS_DEVICE))
 		return fail(RF_EXIT_CONFIG,
-			    "volume %s has fence = %s: only fence = gate makes a device", name,
-			    config.volume[i].fence);
+			    "Volume %s has fence = %s, so it has no gate device. This command "
+			    "requires fence = gate.",
+			    name, config.volume[i].fence);
 	return 0;
 }
 
@@ -70,7 +74,10 @@ static int open_gate_area(uint32_t volume)
 		    "%s", err);
 }
 
-/* As the daemon starts it, for one order. */
+/*
+ * Replaces this process with the fencer, which attaches or detaches the gate and then exits.
+ * Returns an exit code only if the fencer cannot be executed.
+ */
 static int exec_gate_driver(const char *option, uint32_t volume, bool with_area)
 {
 	const struct rf_config_volume *v = &config.volume[volume];
@@ -89,9 +96,11 @@ static int exec_gate_driver(const char *option, uint32_t volume, bool with_area)
 	for (uint32_t i = 0; !with_area && i < v->devices; i++)
 		rf_fence_args_add(&a, "device=%s", rf_config_device(&config, v, i));
 	if (tool.quiet && !freopen("/dev/null", "w", stdout))
-		return fail(RF_EXIT_IO, "/dev/null: %m");
+		return fail(RF_EXIT_IO, "Failed to open /dev/null: %m.");
 	execvp(path, a.argv);
-	return fail(RF_EXIT_UNREACHABLE, "%s: %m: is ringfence installed completely?", path);
+	return fail(RF_EXIT_UNREACHABLE,
+		    "Failed to execute %s: %m. Check that ringfence is completely installed.",
+		    path);
 }
 
 static int run_attach(int argc, char **argv)

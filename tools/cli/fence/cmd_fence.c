@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence fence, unfence, confirm-fenced: a stop order through the quorum disks.
+ * Implements `ringfence fence`, `unfence` and `confirm-fenced`, which manage stop requests on
+ * the quorum disks.
  *
- * Works with every daemon of this host dead: the tool writes the order itself, reads
- * it back, and looks at the slot of the node. Success means verified (CASES 1).
+ * The commands need no local daemon. They write the request, read it back and monitor the slot
+ * of the node. `fence` reports success only if it has verified that the node has stopped
+ * (tests/CASES, case 1).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,21 +25,22 @@ static const char *config_path = RF_CONFIG_PATH;
 static bool wait_wanted, force, timeout_given;
 static uint32_t timeout_ms;
 
-#define CONFIG_OPT                                                                    \
-	{                                                                             \
-		"config", "FILE",                                                     \
-			"names the disks unless DEVICEs do; default " RF_CONFIG_PATH, \
-			OPT_TEXT, &config_path, NULL                                  \
+#define CONFIG_OPT                                                                        \
+	{                                                                                 \
+		"config", "FILE",                                                         \
+			"Use the quorum disks configured in FILE if no DEVICE is given; " \
+			"default " RF_CONFIG_PATH,                                        \
+			OPT_TEXT, &config_path, NULL                                      \
 	}
-#define TIMEOUT_OPT                                                                          \
-	{                                                                                    \
-		"timeout", "TIME", "give up then; default: see ringfence-fence(8)", OPT_SEC, \
-			&timeout_ms, &timeout_given                                          \
+#define TIMEOUT_OPT                                                                           \
+	{                                                                                     \
+		"timeout", "TIME", "Give up after TIME; see the manual page for the default", \
+			OPT_SEC, &timeout_ms, &timeout_given                                  \
 	}
 
 static const struct opt fence_opts[] = {
-	{"wait", NULL, "until it is certain that the node has stopped", OPT_FLAG, &wait_wanted,
-	 NULL},
+	{"wait", NULL, "Wait until the node is verified to have stopped", OPT_FLAG,
+	 &wait_wanted, NULL},
 	TIMEOUT_OPT,
 	CONFIG_OPT,
 	{0},
@@ -50,7 +53,7 @@ static const struct opt unfence_opts[] = {
 };
 
 static const struct opt confirm_opts[] = {
-	{"force", NULL, "I have made sure myself that the node is off (required)", OPT_FLAG,
+	{"force", NULL, "Confirm that you have powered the node off (required)", OPT_FLAG,
 	 &force, NULL},
 	TIMEOUT_OPT,
 	CONFIG_OPT,
@@ -58,8 +61,6 @@ static const struct opt confirm_opts[] = {
 };
 
 static struct stop_request_set requests;
-
-/* ---- which node ---- */
 
 static int find_node_by_host(struct stop_request *s, const char *host)
 {
@@ -76,9 +77,13 @@ static int find_node_by_host(struct stop_request *s, const char *host)
 	if (hits == 1)
 		return 0;
 	return hits ? fail(RF_EXIT_BAD_VALUE,
-			   "%s: %u nodes have had this host name: give the node id", host, hits)
-		    : fail(RF_EXIT_NO_SUCH, "%s: no node with this host name on %s", host,
-			   s->set.disk[0].path);
+			   "%s: The host name is ambiguous, because the slots of %u nodes "
+			   "contain it. Specify the node ID.",
+			   host, hits)
+		    : fail(RF_EXIT_NO_SUCH,
+			   "%s: No node has this host name in the quorum area on %s. Run "
+			   "`ringfence slots` to list the nodes.",
+			   host, s->set.disk[0].path);
 }
 
 static int resolve_node_argument(struct stop_request *s, const char *name)
@@ -89,13 +94,11 @@ static int resolve_node_argument(struct stop_request *s, const char *name)
 		return find_node_by_host(s, name);
 	if (id < 1 || id > s->set.area.super.id.nodes)
 		return fail(RF_EXIT_NO_SUCH,
-			    "%s: no such node: the area on %s has nodes 1 to %u", name,
-			    s->set.disk[0].path, s->set.area.super.id.nodes);
+			    "%s: Invalid node ID. The quorum area on %s has nodes 1 to %u.",
+			    name, s->set.disk[0].path, s->set.area.super.id.nodes);
 	s->node = (uint32_t)id;
 	return 0;
 }
-
-/* ---- what is said ---- */
 
 static const char *stop_method_name(const struct stop_request *s)
 {
@@ -108,24 +111,24 @@ static const char *describe_stop_result(const struct stop_request *s)
 {
 	switch (s->method) {
 	case STOP_CLEAN_EXIT:
-		return "stopped: it left cleanly, its slot says so";
+		return "stopped: the node left the cluster cleanly";
 	case STOP_ACKNOWLEDGED:
-		return "stopped: it obeyed, all its gates are shut and drained, and what it "
-		       "ran under a leadership has ended";
+		return "stopped: the node acknowledged the stop request, closed and drained "
+		       "all its gates, and stopped the programs that ran under its leaderships";
 	case STOP_LEASE_EXPIRED:
 		if (!strcmp(stop_method_name(s), "aborted"))
-			return "stopped: a later leader has shut it out at the storage";
+			return "stopped: a later leader has fenced the node at the storage";
 		if (!strcmp(stop_method_name(s), "reset"))
-			return "stopped: its watchdog has reset the host";
+			return "stopped: the watchdog has reset the host";
 		return s->node_stopped.has_later_incarnation
-			       ? "the incarnation that was ordered is over, its leases have "
-				 "run out; a later one of the node has joined since"
-			       : "stopped: its slot has not moved, its leases have run "
-				 "out and the grace is over";
+			       ? "stopped and restarted: the leases of the fenced incarnation "
+				 "have expired, and a new incarnation of the node has joined"
+			       : "stopped: the node writes no heartbeats, and its leases and "
+				 "the grace time have expired";
 	case STOP_UNVERIFIED:
 		break;
 	}
-	return "ordered, not verified: it may still be writing";
+	return "stop requested, but not verified: the node may still be writing";
 }
 
 static void add_stop_result_row(struct json_object *a, const struct stop_request *s)
@@ -168,8 +171,6 @@ static int report_stop_results(const char *const outcome[RF_AREAS_MAX])
 	return rc;
 }
 
-/* ---- the three commands, in the worker ---- */
-
 static uint64_t stop_deadline_ns(const struct stop_request *s, uint64_t begin_ns)
 {
 	uint64_t ns = timeout_given ? timeout_ms * RF_MS_NS
@@ -198,8 +199,8 @@ static int check_fence_allowed(const struct stop_request *s)
 	if (!rf_maintenance_left_ns(&box.maintenance, rf_unix_ns()))
 		return 0;
 	return fail(RF_EXIT_AGAIN,
-		    "node %u is NOT stopped: nobody is fenced during a maintenance (%s). "
-		    "`ringfence maintenance off` ends it",
+		    "Node %u is NOT stopped, because fencing is disabled in maintenance mode "
+		    "(%s). Run `ringfence maintenance off` first.",
 		    s->node, box.maintenance.reason);
 }
 
@@ -227,14 +228,18 @@ static int fence_in_worker(int argc, char **argv)
 	return report_stop_results(outcome);
 }
 
-/* Rule ORDER: one can only be replaced by one at least as strong, until it is obeyed or
- * the incarnation that it names is over. */
+/*
+ * Checks that a stop request may be withdrawn, and returns an exit code. Under rule ORDER, a
+ * request must stay in place until the node has acknowledged it or the incarnation that it
+ * names has ended.
+ */
 static int check_unfence_allowed(const struct stop_request *s, const struct mailbox_state *box)
 {
 	if (box->readable < rf_area_majority(&s->set.area))
 		return fail(RF_EXIT_CANNOT_TELL,
-			    "the mailbox of node %u is unreadable on %u disks: whether an "
-			    "order stands there cannot be told",
+			    "Failed to read the mailbox of node %u on %u quorum disks, so it "
+			    "is unknown whether a stop request is pending. Run `ringfence "
+			    "verify` to check the disks.",
 			    s->node, box->unreadable);
 	for (unsigned i = 0; i < box->stops; i++) {
 		const struct rf_mailbox *m = &box->stop[i];
@@ -243,9 +248,9 @@ static int check_unfence_allowed(const struct stop_request *s, const struct mail
 		    node_stopped_check_slot(&s->slot, m->incarnation, m->seq) ==
 			    STOP_UNVERIFIED)
 			return fail(RF_EXIT_UNSAFE,
-				    "node %u has not answered order %" PRIu64
-				    ": an order can only be replaced by one at least as "
-				    "strong. `ringfence fence %u --wait` says when it is over",
+				    "Node %u has not acknowledged stop request %" PRIu64
+				    ". A pending request cannot be withdrawn. Run `ringfence "
+				    "fence %u --wait` to wait until the node has stopped.",
 				    s->node, m->seq, s->node);
 	}
 	return 0;
@@ -263,17 +268,20 @@ static int unfence_in_area(struct stop_request *s, const char **outcome)
 	rc = check_unfence_allowed(s, &box);
 	if (rc)
 		return rc;
-	*outcome = "no order stands against it";
+	*outcome = "no stop request is pending";
 	if (box.stops || box.unreadable)
 		rc = stop_request_write(s, RF_ORDER_NONE, 0);
+	/* fence_ringfence searches this output for the words "stays stopped". */
 	if (!rc && s->slot.state == RF_SLOT_JOINED && (s->slot.health & RF_HEALTH_STOPPED))
-		*outcome =
-			"no order stands against it; it stays stopped until its ringfenced is "
-			"restarted";
+		*outcome = "no stop request is pending, but the node stays stopped until its "
+			   "ringfenced is restarted";
 	return rc;
 }
 
-/* An order of its own in each area; what became of it in words. */
+/*
+ * Runs `action` for the node in each quorum area and prints the outcomes. Returns the first
+ * nonzero exit code, or 0.
+ */
 static int run_in_each_area(int argc, char **argv,
 			    int (*action)(struct stop_request *s, const char **outcome))
 {
@@ -297,7 +305,11 @@ static int unfence_in_worker(int argc, char **argv)
 	return run_in_each_area(argc, argv, unfence_in_area);
 }
 
-/* A node whose slot moves lives, whatever somebody believes to have switched off. */
+/*
+ * Records that an administrator has powered a node off. The confirmation is rejected if the
+ * node still writes heartbeats, because the wrong host may have been powered off. Returns an
+ * exit code.
+ */
 static int confirm_in_area(struct stop_request *s, const char **outcome)
 {
 	struct rf_slot first;
@@ -305,8 +317,8 @@ static int confirm_in_area(struct stop_request *s, const char **outcome)
 
 	s->begin_ns = s->end_ns = rf_boot_ns();
 	if (rc == RF_EXIT_CANNOT_TELL) {
-		*outcome =
-			"confirmed by hand; its slot is unreadable, so no order could be given";
+		*outcome = "confirmed manually; no stop request was written, because the slot "
+			   "of the node is unreadable";
 		return 0;
 	}
 	first = s->slot;
@@ -318,14 +330,14 @@ static int confirm_in_area(struct stop_request *s, const char **outcome)
 		return rc;
 	if (s->slot.seq != first.seq)
 		return fail(RF_EXIT_NO,
-			    "node %u lives: its slot moves. `ringfence fence %u` "
-			    "tells it to stop",
+			    "Node %u is still running, because it writes heartbeats to the "
+			    "quorum disks. Run `ringfence fence %u` to stop it.",
 			    s->node, s->node);
-	*outcome = "confirmed by hand: it left cleanly before";
+	*outcome = "confirmed manually; the node had already left the cluster cleanly";
 	if (first.state == RF_SLOT_FREE)
 		return 0;
-	*outcome = "confirmed by hand, not verified; should it wake up, an order to stop waits "
-		   "for it";
+	*outcome = "confirmed manually, not verified; a stop request was written in case the "
+		   "node resumes";
 	s->is_confirmed_off = true;
 	return stop_request_write(s, RF_ORDER_STOP, s->slot.incarnation);
 }
@@ -338,7 +350,7 @@ static int confirm_in_worker(int argc, char **argv)
 static int run_fence(int argc, char **argv)
 {
 	if (timeout_given && !wait_wanted)
-		return fail(RF_EXIT_USAGE, "--timeout goes with --wait");
+		return fail(RF_EXIT_USAGE, "--timeout requires --wait.");
 	return worker_run(fence_in_worker, argc, argv, MARGIN_MS);
 }
 
@@ -351,12 +363,12 @@ static int run_unfence(int argc, char **argv)
 static int run_confirm_fenced(int argc, char **argv)
 {
 	if (!force)
-		return fail(
-			RF_EXIT_UNSAFE,
-			"says that node %s is off without having verified it: if it is not, "
-			"its writes and another leader's will mix. With its power cut, add "
-			"--force",
-			argv[0]);
+		return fail(RF_EXIT_UNSAFE,
+			    "This command declares that node %s is powered off, without "
+			    "verification. If the node is still running, it can write at the "
+			    "same time as the next leader and corrupt the data (split brain). "
+			    "Power the node off, then run the command again with --force.",
+			    argv[0]);
 	return worker_run(confirm_in_worker, argc, argv, timeout_given ? timeout_ms : 30000);
 }
 

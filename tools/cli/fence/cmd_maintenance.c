@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence maintenance: rule MAINTENANCE, written into every mailbox. A daemon reads its own
- * at each heartbeat and before it joins, and says in its slot what it has understood.
+ * Implements `ringfence maintenance`, which writes the maintenance setting into the mailbox of
+ * every node (rule MAINTENANCE). A daemon reads its mailbox before it joins and at each
+ * heartbeat, and acknowledges the setting in its slot.
  */
 #include <stdio.h>
 #include <string.h>
@@ -15,9 +16,14 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-#define DISK_TIMEOUT_MS 10000u /* for one mailbox, or one look at the slots */
+/* This timeout applies to each mailbox access and to each read of all slots. */
+#define DISK_TIMEOUT_MS 10000u
 #define DURATION_MIN_MS 1000u
-#define ACK_HEARTBEATS 4u /* read at one beat, said at the next; and as much to spare */
+/*
+ * A node reads its mailbox at one heartbeat and acknowledges at the next. Two more heartbeats
+ * are a margin.
+ */
+#define ACK_HEARTBEATS 4u
 
 enum maintenance_action { ACTION_STATUS, ACTION_ON, ACTION_OFF, ACTION_COUNT };
 enum maintenance_ack { ACK_ABSENT, ACK_SILENT, ACK_AGREES, ACK_DISAGREES };
@@ -29,10 +35,13 @@ static enum maintenance_action action;
 static struct stop_request_set requests;
 
 static const struct opt opts[] = {
-	{"for", "TIME", "on: it ends by itself then; 1s to 24h", OPT_MS, &duration_ms,
-	 &duration_given},
-	{"reason", "TEXT", "on: what everybody is told", OPT_TEXT, &reason, NULL},
-	{"config", "FILE", "names the disks unless DEVICEs do; default " RF_CONFIG_PATH,
+	{"for", "TIME", "End maintenance mode automatically after TIME (on only); 1s to 24h",
+	 OPT_MS, &duration_ms, &duration_given},
+	{"reason", "TEXT", "Show TEXT as the reason in status output and logs (on only)",
+	 OPT_TEXT, &reason, NULL},
+	{"config", "FILE",
+	 "Use the quorum disks configured in FILE if no DEVICE is given; "
+	 "default " RF_CONFIG_PATH,
 	 OPT_TEXT, &config_path, NULL},
 	{0},
 };
@@ -43,9 +52,11 @@ static void extend_disk_deadline(const struct disk_set *set)
 			       (DISK_TIMEOUT_MS + set->area.super.timing.lease_ms) * RF_MS_NS);
 }
 
-/* ---- the mailboxes ---- */
-
-/* One that cannot be read may hold a stop order, and must not be written over. */
+/*
+ * Reads the mailbox of a node, and fails unless a majority of its copies is readable. An
+ * unreadable mailbox may contain a stop request, so it must not be overwritten. Returns an exit
+ * code.
+ */
 static int read_mailbox_majority(const struct disk_set *set, uint32_t node,
 				 struct mailbox_state *box)
 {
@@ -54,7 +65,8 @@ static int read_mailbox_majority(const struct disk_set *set, uint32_t node,
 	if (box->readable >= rf_area_majority(&set->area))
 		return 0;
 	return fail(RF_EXIT_CANNOT_TELL,
-		    "%s: the mailbox of node %u cannot be read: see `ringfence verify`",
+		    "%s: Failed to read the mailbox of node %u on a majority of the quorum "
+		    "disks. Run `ringfence verify` to check the disks.",
 		    set->disk[0].path, node);
 }
 
@@ -82,21 +94,25 @@ static int write_node_maintenance(const struct disk_set *set, uint32_t node,
 
 	if (rc)
 		return rc;
-	for (unsigned i = 0; i < box.stops; i++) /* rule ORDER: it stays */
+	/* Rule ORDER requires that a stop request is preserved. */
+	for (unsigned i = 0; i < box.stops; i++)
 		if (box.stop[i].seq >= mail.seq)
 			mail = box.stop[i];
 	mail.seq = box.seq + 1;
 	mail.maintenance = *m;
 	if (mailbox_write(set, node, &mail) >= rf_area_majority(&set->area))
 		return 0;
-	return fail(
-		RF_EXIT_IO,
-		"%s: failed to write the maintenance request for node %u to a majority of the "
-		"quorum disks. Fix the disks and run the command again",
-		set->disk[0].path, node);
+	return fail(RF_EXIT_IO,
+		    "%s: Failed to write the maintenance request for node %u to a majority of "
+		    "the quorum disks. Fix the disks and run the command again.",
+		    set->disk[0].path, node);
 }
 
-/* The number begins at the clock, so that it grows over mailboxes that were repaired. */
+/*
+ * Writes a new maintenance setting to all mailboxes and returns an exit code. The sequence
+ * number is at least the current Unix time in milliseconds, so that it still increases after a
+ * repair has reset the mailboxes.
+ */
 static int write_maintenance(const struct disk_set *set, struct rf_maintenance *m)
 {
 	uint64_t now_ns = rf_unix_ns(), now_ms = now_ns / RF_MS_NS;
@@ -113,18 +129,21 @@ static int write_maintenance(const struct disk_set *set, struct rf_maintenance *
 		rc = write_node_maintenance(set, n, m);
 		worst = rc ? rc : worst;
 	}
-	rc = disk_set_check_not_copied(set); /* a change may have begun in the meantime */
+	/* A `ringfence change` may have started during the writes. */
+	rc = disk_set_check_not_copied(set);
 	return rc ? rc : worst;
 }
-
-/* ---- the slots ---- */
 
 static bool is_maintenance_active(const struct rf_maintenance *m)
 {
 	return rf_maintenance_left_ns(m, rf_unix_ns());
 }
 
-/* *first_seq: of its slot at the first look; only one that has moved since says anything. */
+/*
+ * Returns whether a node has acknowledged the maintenance setting `on`. `*first_seq` holds the
+ * sequence number of the slot at the first read. The slot counts as an answer only after the
+ * node has rewritten it.
+ */
 static enum maintenance_ack read_maintenance_ack(const struct disk_set *set, uint32_t node,
 						 bool on, uint64_t *first_seq)
 {
@@ -164,8 +183,6 @@ static void await_maintenance_acks(const struct disk_set *set, const struct rf_m
 	}
 }
 
-/* ---- what is said ---- */
-
 static void output_maintenance_state(struct json_object *o, const struct disk_set *set,
 				     const struct rf_maintenance *m)
 {
@@ -179,12 +196,13 @@ static void output_maintenance_state(struct json_object *o, const struct disk_se
 	out_unix_ms(o, "until_unix_ms", on ? m->unix_ns + m->ms * RF_MS_NS : 0);
 	out_text(o, "reason", on ? m->reason : NULL);
 	if (!tool.json && on)
-		printf("%s: maintenance, no failover until %s: %s\n", set->disk[0].path,
+		printf("%s: maintenance mode is on, with no failover until %s. Reason: %s\n",
+		       set->disk[0].path,
 		       out_value(json_object_object_get(o, "until_unix_ms"), OUT_TIME, until,
 				 sizeof(until)),
 		       m->reason);
 	else if (!tool.json)
-		printf("%s: no maintenance\n", set->disk[0].path);
+		printf("%s: maintenance mode is off\n", set->disk[0].path);
 }
 
 static int report_maintenance(struct json_object *o, const struct disk_set *set,
@@ -204,26 +222,28 @@ static int report_maintenance(struct json_object *o, const struct disk_set *set,
 		out_int(row, "node", n);
 		out_text(row, "answer", names[answer[n]]);
 		if (answer[n] == ACK_SILENT && !tool.json)
-			printf("node %u is silent: it learns of it when it is back\n", n);
+			printf("Node %u is not responding. It will apply the setting when it "
+			       "returns.\n",
+			       n);
 		if (answer[n] == ACK_DISAGREES)
 			rc = fail(RF_EXIT_NO,
-				  "%s: node %u does not keep to it: upgrade its ringfenced or "
-				  "set "
-				  "its clock, and say it again",
+				  "%s: Node %u has not applied the maintenance setting. "
+				  "Upgrade ringfenced on that node or correct its clock, then "
+				  "run the command again.",
 				  set->disk[0].path, n);
 	}
 	return rc;
 }
-
-/* ---- the command ---- */
 
 static int maintenance_in_area(struct json_object *areas, const struct disk_set *set)
 {
 	struct rf_maintenance m;
 	int rc = read_latest_maintenance(set, &m), answered;
 
+	/* Starting maintenance mode requires all mailboxes. Ending it is also attempted if some
+	 * mailboxes are unreadable. */
 	if (rc && action == ACTION_ON)
-		return rc; /* not for some only; but whoever can be reached may end it */
+		return rc;
 	if (action != ACTION_STATUS)
 		rc = write_maintenance(set, &m);
 	if (rc && action != ACTION_STATUS)
@@ -254,16 +274,18 @@ static int check_maintenance_options(void)
 {
 	if (action != ACTION_ON)
 		return duration_given || reason
-			       ? fail(RF_EXIT_USAGE, "--for and --reason go with on")
+			       ? fail(RF_EXIT_USAGE, "--for and --reason are valid only with "
+						     "`ringfence maintenance on`.")
 			       : 0;
 	if (!duration_given || !reason || !*reason)
-		return fail(
-			RF_EXIT_USAGE,
-			"on wants to know how long and why: --for 2h --reason 'new switch'");
+		return fail(RF_EXIT_USAGE, "Maintenance mode requires a duration and a reason, "
+					   "for example --for 2h --reason 'new switch'.");
 	if (duration_ms < DURATION_MIN_MS)
-		return fail(RF_EXIT_BAD_VALUE, "--for: from 1s to 24h");
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--for: Invalid duration. The range is 1s to 24h.");
 	if (strlen(reason) >= RF_REASON_BYTES)
-		return fail(RF_EXIT_BAD_VALUE, "--reason: %zu bytes, and there is room for %u",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--reason: The text has %zu bytes, but the limit is %u bytes.",
 			    strlen(reason), RF_REASON_BYTES - 1);
 	return 0;
 }
@@ -277,12 +299,15 @@ static int run_maintenance(int argc, char **argv)
 		while (action < ACTION_COUNT && strcasecmp(argv[0], names[action]))
 			action++;
 		if (action == ACTION_COUNT)
-			return fail(RF_EXIT_USAGE, "%s: wants on, off or status", argv[0]);
+			return fail(RF_EXIT_USAGE,
+				    "Invalid action '%s'. Use on, off or status.", argv[0]);
 		argc--;
 		argv++;
 	}
 	if (argc > (int)RF_DISKS_MAX)
-		return fail(RF_EXIT_USAGE, "an area has at most %u disks", RF_DISKS_MAX);
+		return fail(RF_EXIT_USAGE,
+			    "Too many devices. A quorum area has at most %u disks.",
+			    RF_DISKS_MAX);
 	rc = check_maintenance_options();
 	return rc ? rc : worker_run(maintenance_in_worker, argc, argv, DISK_TIMEOUT_MS);
 }

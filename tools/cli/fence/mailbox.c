@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Orders on the quorum disks: written, read back, compared. */
+/*
+ * Writes requests to the mailboxes on the quorum disks, and verifies each write by reading it
+ * back.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -19,8 +22,6 @@ static void ignore_activity(const char *path, const char *what)
 
 void (*mailbox_set_activity)(const char *path, const char *what) = ignore_activity;
 
-/* ---- the disks of one area ---- */
-
 static int check_mailbox_disk(const struct disk *d)
 {
 	int rc = disk_check_usable(d);
@@ -29,8 +30,9 @@ static int check_mailbox_disk(const struct disk *d)
 		return rc;
 	if (d->super.ro_compat)
 		return fail(RF_EXIT_BAD_DATA,
-			    "%s: the area has features %#" PRIx64
-			    " that this version may only read: use a newer one",
+			    "%s: The quorum area uses features (%#" PRIx64
+			    ") that this version of ringfence can read but not write. Use a "
+			    "newer version.",
 			    d->path, d->super.ro_compat);
 	return 0;
 }
@@ -41,7 +43,7 @@ static int open_mailbox_disk(struct disk_set *set, const char *path)
 	const struct disk *duplicate;
 	int rc;
 
-	mailbox_set_activity(path, "opening it");
+	mailbox_set_activity(path, "opening the device");
 	rc = disk_open(d, path, O_RDWR);
 	if (rc)
 		return rc;
@@ -50,7 +52,8 @@ static int open_mailbox_disk(struct disk_set *set, const char *path)
 		rc = check_mailbox_disk(d);
 	if (!rc && !disk_set_add(set))
 		rc = fail(RF_EXIT_BAD_DATA,
-			  "%s and %s hold different areas (clusters '%s' and '%s')",
+			  "%s and %s belong to different quorum areas (clusters '%s' and "
+			  "'%s'). Specify the disks of one area.",
 			  set->disk[0].path, d->path, set->area.super.cluster_name,
 			  d->super.cluster_name);
 	if (rc) {
@@ -59,7 +62,8 @@ static int open_mailbox_disk(struct disk_set *set, const char *path)
 	}
 	duplicate = disk_set_find_duplicate(set);
 	if (duplicate)
-		return fail(RF_EXIT_BAD_VALUE, "%s and %s are the same quorum disk",
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s and %s are the same quorum disk. Specify each disk only once.",
 			    duplicate->duplicate_of, duplicate->path);
 	return 0;
 }
@@ -67,7 +71,7 @@ static int open_mailbox_disk(struct disk_set *set, const char *path)
 static const char *const *resolve_mailbox_paths(const char *const *paths, unsigned *count)
 {
 	for (unsigned i = 0; i < *count; i++) {
-		mailbox_set_activity(paths[i], "opening it");
+		mailbox_set_activity(paths[i], "opening the device");
 		if (disk_has_change_record(paths[i]))
 			return disk_resolve_paths(paths, count);
 	}
@@ -85,7 +89,7 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 		rc = open_mailbox_disk(set, paths[i]);
 		if (rc)
 			last = rc;
-		/* missing is tolerated in a set, wrong is not */
+		/* An unreachable disk is tolerated, but a wrong disk is an error. */
 		if (rc && rc != RF_EXIT_IO)
 			break;
 	}
@@ -95,13 +99,12 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 		return disk_set_check_no_change(set);
 	if (!last)
 		last = fail(RF_EXIT_BAD_VALUE,
-			    "%u of the area's %u quorum disks given: a majority is needed",
+			    "Only %u of the area's %u quorum disks were specified. Specify at "
+			    "least a majority.",
 			    set->count, set->area.super.disk_count);
 	disk_set_close(set);
 	return last;
 }
-
-/* ---- one mailbox ---- */
 
 static uint64_t mailbox_offset(const struct disk_set *set, const struct disk *d, uint32_t node)
 {
@@ -143,7 +146,10 @@ void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_stat
 	free(buf);
 }
 
-/* Rule ORDER: only one at least as strong may stand in its place. */
+/*
+ * Returns true if a mailbox contains the wanted request. A later stop request for the same
+ * incarnation also counts, because rule ORDER allows that replacement.
+ */
 static bool is_request_stored(const struct rf_mailbox *wanted, const struct rf_mailbox *found)
 {
 	if (wanted->order != RF_ORDER_STOP)
@@ -155,12 +161,15 @@ static bool is_request_stored(const struct rf_mailbox *wanted, const struct rf_m
 static bool report_mailbox_error(const struct disk *d, uint32_t node, uint64_t at,
 				 const char *what, const char *why)
 {
-	fail(RF_EXIT_IO, "%s: mailbox of node %u at byte %" PRIu64 ": %s: %s", d->path, node,
+	fail(RF_EXIT_IO, "%s: Mailbox of node %u at byte %" PRIu64 ": %s: %s.", d->path, node,
 	     at, what, why);
 	return false;
 }
 
-/* A path that fails now and then is asked again: an order that stands is not to be denied. */
+/*
+ * Reads one copy of a mailbox and retries after I/O errors, so that an intermittent path
+ * failure does not make a stored request appear lost. Returns 0 or the last read error.
+ */
 static int read_mailbox_with_retry(const struct disk_set *set, const struct disk *d,
 				   uint32_t node, void *buf, struct rf_mailbox *found,
 				   unsigned *verdict)
@@ -183,16 +192,19 @@ static bool verify_mailbox_copy(const struct disk_set *set, const struct disk *d
 	int rc = read_mailbox_with_retry(set, d, node, buf, &found, &verdict);
 
 	if (rc)
-		return report_mailbox_error(d, node, at, "the order cannot be read back",
+		return report_mailbox_error(d, node, at, "Failed to read the request back",
 					    disk_strerror(rc));
 	if (verdict != RF_RECORD_OK)
-		return report_mailbox_error(d, node, at, "what is read back is not the order",
+		return report_mailbox_error(d, node, at,
+					    "The record that was read back is invalid",
 					    record_verdict_text(verdict));
 	if (!is_request_stored(m, &found))
 		return report_mailbox_error(
-			d, node, at, "what is read back is not the order written",
-			found.order == RF_ORDER_STOP ? "a stop order to another incarnation"
-						     : "no order stands there");
+			d, node, at,
+			"The record that was read back differs from the written request",
+			found.order == RF_ORDER_STOP
+				? "it holds a stop request for another incarnation"
+				: "it holds no stop request");
 	return true;
 }
 
@@ -207,7 +219,7 @@ static bool write_mailbox_copy(const struct disk_set *set, const struct disk *d,
 	mailbox_set_activity(d->path, "writing a mailbox");
 	rc = disk_write(d, buf, set->area.super.sector_bytes, at);
 	if (rc)
-		return report_mailbox_error(d, node, at, "the order could not be written",
+		return report_mailbox_error(d, node, at, "Failed to write the request",
 					    disk_strerror(rc));
 	return verify_mailbox_copy(set, d, node, buf, m);
 }
@@ -220,7 +232,10 @@ unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct r
 	for (i = 0; i < set->count; i++)
 		good += write_mailbox_copy(set, &set->disk[i], node, buf, m);
 	free(buf);
-	/* its node may have crossed before it was written, and is silent here ever after */
+	/*
+	 * If a change of the area has started, the node may already have migrated to the new
+	 * area. It would never read this request, so the write does not count.
+	 */
 	return disk_set_check_no_change(set) ? 0 : good;
 }
 
@@ -235,8 +250,6 @@ unsigned mailbox_count_stored(const struct disk_set *set, uint32_t node,
 	free(buf);
 	return good;
 }
-
-/* ---- the slot ---- */
 
 bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot)
 {

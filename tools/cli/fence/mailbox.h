@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Orders on the quorum disks, written by the tool itself: no daemon is needed.
+ * Declares direct access to the mailboxes on the quorum disks, which needs no daemon.
  *
- * An order counts on a disk only when the durable write returned and the record
- * read back is the order. Whatever failed is named: disk, record and why.
+ * A request counts as stored on a disk only if the durable write has completed and the record
+ * that is read back matches. Each error message names the disk, the record and the cause.
  */
 #ifndef RF_TOOLS_CLI_FENCE_MAILBOX_H
 #define RF_TOOLS_CLI_FENCE_MAILBOX_H
@@ -11,33 +11,47 @@
 #include "tools/cli/disk/disk.h"
 
 /*
- * Opens the disks of one area for writing. A disk of a set that cannot be opened is
- * said and left out. Exit code: 0 = a majority of the area's disks is open; else why.
- * The set then holds only members, so a count of its disks compares with rf_area_majority().
+ * Opens the quorum disks of one area for writing. A disk that cannot be opened is reported and
+ * skipped. Returns 0 if a majority of the area's disks is open, and an exit code otherwise. The
+ * set then contains only members of the area, so disk counts can be compared with
+ * rf_area_majority().
  */
 int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]);
 
-/* What stands in the mailbox of a node, over all disks. */
+/* Holds the contents of a node's mailbox, combined from all quorum disks. */
 struct mailbox_state {
-	unsigned readable;   /* copies */
-	unsigned unreadable; /* copies that are damaged or cannot be read */
-	uint64_t seq;        /* highest */
-	unsigned stops;      /* copies that hold a stop order ... */
+	unsigned readable;   /* Counts the valid copies. */
+	unsigned unreadable; /* Counts the copies that are corrupt or unreadable. */
+	uint64_t seq;        /* Holds the highest sequence number of all valid copies. */
+	/* Counts the copies that contain a stop request. `stop` holds those copies. */
+	unsigned stops;
 	struct rf_mailbox stop[RF_DISKS_MAX];
-	struct rf_maintenance maintenance; /* the latest */
+	struct rf_maintenance maintenance; /* Holds the newest maintenance setting. */
 };
 void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_state *out);
 
-/* On how many disks the order stands afterwards. */
+/*
+ * Writes a request to a node's mailbox on every disk. Returns the number of disks on which the
+ * request was verified.
+ */
 unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m);
-/* On how many disks there is this order now, or one at least as strong for that incarnation. */
+/*
+ * Returns the number of disks that currently hold the request `m`, or a later stop request for
+ * the same incarnation.
+ */
 unsigned mailbox_count_stored(const struct disk_set *set, uint32_t node,
 			      const struct rf_mailbox *m);
 
-/* Newest slot of a node among the disks. false: no majority of copies is readable. */
+/*
+ * Reads the newest copy of a node's slot. Returns false unless a majority of the copies is
+ * readable.
+ */
 bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot);
 
-/* For the watcher of a worker that may hang in the kernel: what is being done now. */
+/*
+ * Records the current disk operation, so that the parent of a worker process can name the
+ * operation if the worker hangs in the kernel.
+ */
 extern void (*mailbox_set_activity)(const char *path, const char *what);
 
 #endif

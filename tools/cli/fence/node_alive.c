@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One reading proves nothing (CASES 19): a slot that a crashed node left looks like one
- * that is in use. A sequence that grows between two readings does. */
+/*
+ * Detects running nodes by reading their slots repeatedly. A single read proves nothing,
+ * because the slot of a crashed node looks like a slot that is in use (tests/CASES, case 19). A
+ * node is running if the sequence number in its slot changes.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -33,7 +36,10 @@ static void sample_slots(struct slot_snapshot *r, struct liveness_report *a,
 	}
 }
 
-/* True when somebody moved. */
+/*
+ * Updates the liveness of each node from two snapshots of the slots. Returns true if any joined
+ * node has rewritten its slot.
+ */
 static bool update_liveness(struct liveness_report *a, const struct slot_snapshot *before,
 			    const struct slot_snapshot *now)
 {
@@ -46,7 +52,7 @@ static bool update_liveness(struct liveness_report *a, const struct slot_snapsho
 		} else if (before->is_readable[i] &&
 			   (before->seq[i] != now->seq[i] ||
 			    before->incarnation[i] != now->incarnation[i])) {
-			/* a clean end between the readings is one, too */
+			/* A node that left cleanly between the reads stays marked as free. */
 			moved |= a->liveness[i] != LIVENESS_FREE;
 			if (a->liveness[i] != LIVENESS_FREE)
 				a->liveness[i] = LIVENESS_ALIVE;
@@ -66,7 +72,7 @@ static void watch_slots(const struct disk_set *set, struct liveness_report *out,
 	out->nodes = set->area.super.id.nodes;
 	merge_init(&g, set);
 	sample_slots(&first, out, &g, set);
-	note("watching the slots for %u ms", limit_ms);
+	note("Watching the slots for %u ms to detect running nodes.", limit_ms);
 	do {
 		tool_sleep_ms(POLL_MS);
 		out->watched_ms += POLL_MS;
@@ -82,7 +88,10 @@ void node_alive_watch(const struct disk_set *set, struct liveness_report *out)
 	watch_slots(set, out, 4 * set->area.super.timing.heartbeat_ms);
 }
 
-/* As a node does that finds its slot in use (rules JOIN_WATCH, JOIN_WAIT). */
+/*
+ * The wait equals that of a joining node which finds its own slot in use (rules JOIN_WATCH and
+ * JOIN_WAIT).
+ */
 void node_alive_watch_longer(const struct disk_set *set, struct liveness_report *a)
 {
 	const struct rf_timing *t = &set->area.super.timing;

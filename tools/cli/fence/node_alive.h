@@ -1,15 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Is anybody using this area? From the disk alone: two readings of all slots. */
+/*
+ * Declares functions that determine whether any node is using a quorum area. They need only the
+ * quorum disks, and compare repeated reads of all slots.
+ */
 #ifndef RF_TOOLS_CLI_FENCE_NODE_ALIVE_H
 #define RF_TOOLS_CLI_FENCE_NODE_ALIVE_H
 
 #include "tools/cli/disk/disk.h"
 
 enum node_liveness {
-	LIVENESS_FREE = 0,   /* cleanly closed, or never used */
-	LIVENESS_ALIVE,      /* wrote its slot between the readings */
-	LIVENESS_SILENT,     /* joined and silent: crashed, frozen, or cut off from the disk */
-	LIVENESS_UNREADABLE, /* may be anything */
+	LIVENESS_FREE = 0, /* The node left cleanly, or the slot was never used. */
+	LIVENESS_ALIVE,    /* The node rewrote its slot between the reads. */
+	/*
+	 * The node is joined but writes no heartbeats. It has crashed, is frozen or has lost
+	 * access to the disks.
+	 */
+	LIVENESS_SILENT,
+	LIVENESS_UNREADABLE, /* The slot is unreadable, so the state of the node is unknown. */
 };
 
 struct liveness_report {
@@ -17,14 +24,20 @@ struct liveness_report {
 	enum node_liveness liveness[RF_NODES_MAX + 1];
 	char host[RF_NODES_MAX + 1][RF_HOST_BYTES];
 	uint32_t watched_ms;
-	unsigned count[4]; /* by life */
+	unsigned count[4]; /* Counts the nodes for each value of enum node_liveness. */
 };
 
-/* Watches for four heartbeats, or until somebody moves. */
+/* Watches the slots for four heartbeat intervals, or until a node rewrites its slot. */
 void node_alive_watch(const struct disk_set *set, struct liveness_report *out);
-/* And on, until nothing can be under way any more of who was silent then, or somebody moves. */
+/*
+ * Continues after node_alive_watch() if no running node was found. Watches until the leases and
+ * in-flight writes of silent nodes have expired, or until a node rewrites its slot.
+ */
 void node_alive_watch_longer(const struct disk_set *set, struct liveness_report *a);
-/* "node 2 (san-b)" and so on, of that incarnation. */
+/*
+ * Formats the nodes that have the given liveness as a list, such as "node 2 (san-b), node 3
+ * (san-c)".
+ */
 void node_alive_format_list(const struct liveness_report *a, enum node_liveness liveness,
 			    char *text, size_t bytes);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Is that incarnation of that node certainly over? See node_stopped.h. */
+/* Determines from successive reads of a slot whether an incarnation of a node has stopped. */
 #include "node_stopped.h"
 
 #include <stddef.h>
@@ -52,9 +52,10 @@ enum node_stopped_method node_stopped_check_slot(const struct rf_slot *slot,
 }
 
 /*
- * A later incarnation in the slot neither shortens nor cancels the wait (CASES 18): the old
- * one may have renewed until just before the new one wrote. How the new one goes on
- * says nothing of the old one.
+ * Returns true if the slot has changed so that the wait for lease expiry must start again. The
+ * first write of a later incarnation restarts the wait, because the old incarnation may have
+ * renewed its lease until just before that write (tests/CASES, case 18). Further writes of the
+ * new incarnation are ignored.
  */
 static bool has_slot_advanced(struct node_stopped *v, const struct rf_slot *slot)
 {
@@ -85,6 +86,9 @@ enum node_stopped_method node_stopped_update(struct node_stopped *v, const struc
 		v->since_ns = read_ns;
 		return STOP_UNVERIFIED;
 	}
-	/* a reading that was under way when the time was up may show an earlier state */
+	/*
+	 * Only a read that began after the expiry counts, because an earlier read may return
+	 * outdated data.
+	 */
 	return begun_ns >= v->since_ns + v->expiry_ns ? STOP_LEASE_EXPIRED : STOP_UNVERIFIED;
 }

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Is that incarnation of that node certainly over? Judged from readings of its slot alone;
- * no I/O in here.
+ * Declares the logic that determines whether an incarnation of a node has stopped. The logic
+ * evaluates reads of the node's slot and performs no I/O.
  *
- * Expired takes longer than what a claimant waits (rule FENCE_EXPIRY): a claimant's ballot
- * ends the old leader at its next renewal, but this tool claims nothing, and a leader
- * that wakes up within the hold time may renew late. So the slot must not have
- * moved for (L + hold)(1 + epsilon) + G; or, where the slot says that its kernel may hold a
- * write below a gate for longer than G, for that long instead of G (rule HELD).
+ * Lease expiry takes longer for this tool than for a node that claims the next epoch (rule
+ * FENCE_EXPIRY). The ballot of a claiming node ends the old leadership at its next renewal.
+ * This tool writes no ballot, so a leader that resumes within the hold time may still renew.
+ * The slot must therefore stay unchanged for (lease + hold)(1 + drift) + grace. If the slot
+ * declares a maximum in-flight time above the grace time, that time replaces the grace time
+ * (rule HELD).
  *
- * That ends its leases. Whether it ends the writes of its application, which may obey no
- * lease, is judged for each volume: volume_proof.h.
+ * This wait proves only that the leases have expired. An application may ignore leases, so
+ * volume_proof.h determines for each volume whether writes have stopped.
  */
 #ifndef RF_TOOLS_CLI_FENCE_NODE_STOPPED_H
 #define RF_TOOLS_CLI_FENCE_NODE_STOPPED_H
@@ -19,29 +20,46 @@
 
 enum node_stopped_method {
 	STOP_UNVERIFIED = 0,
-	STOP_CLEAN_EXIT,    /* its slot says FREE: it left cleanly */
-	STOP_ACKNOWLEDGED,  /* it obeyed this order: all its gates are shut and drained */
-	STOP_LEASE_EXPIRED, /* its slot has not moved for so long that its leases are over:
-			     * alone no proof */
+	STOP_CLEAN_EXIT, /* The slot is marked FREE, so the node left cleanly. */
+	/* The node acknowledged the stop request, and all its gates are closed and drained. */
+	STOP_ACKNOWLEDGED,
+	/*
+	 * The slot has been unchanged for so long that the node's leases have expired. Expiry
+	 * alone does not prove that writes have stopped.
+	 */
+	STOP_LEASE_EXPIRED,
 };
 
 struct node_stopped {
-	uint64_t incarnation; /* the incarnation that is ordered */
+	uint64_t incarnation; /* Identifies the incarnation that the stop request names. */
 	uint64_t order_seq;
 	uint64_t expiry_ns;
-	uint64_t seq, since_ns;     /* what was read, and when first */
-	struct rf_slot last_slot;   /* the newest record of that incarnation */
-	bool has_later_incarnation; /* another incarnation has taken the slot since */
-	bool drain_failed;          /* obeyed, but a gate does not drain */
+	/*
+	 * Hold the last observed sequence number of the slot and the boot time at which it was
+	 * first read.
+	 */
+	uint64_t seq, since_ns;
+	/* Holds the newest slot record of the incarnation that is being stopped. */
+	struct rf_slot last_slot;
+	/* Is true if another incarnation has taken over the slot. */
+	bool has_later_incarnation;
+	/* Is true if the node reports that a gate has failed to drain. */
+	bool drain_failed;
 };
 
 uint64_t node_stopped_expiry_ns(const struct rf_timing *t, uint16_t held_s);
 void node_stopped_begin(struct node_stopped *v, const struct rf_timing *t,
 			const struct rf_slot *slot, uint64_t order_seq, uint64_t read_ns);
-/* One reading, from before it was submitted to after it was complete. */
+/*
+ * Evaluates one read of the slot, which was submitted at `begun_ns` and completed at `read_ns`.
+ * Returns how the node has stopped, or STOP_UNVERIFIED.
+ */
 enum node_stopped_method node_stopped_update(struct node_stopped *v, const struct rf_slot *slot,
 					     uint64_t begun_ns, uint64_t read_ns);
-/* FREE, answered: what one reading alone can show. */
+/*
+ * Returns STOP_CLEAN_EXIT or STOP_ACKNOWLEDGED if a single read of the slot shows that the
+ * incarnation has stopped, and STOP_UNVERIFIED otherwise.
+ */
 enum node_stopped_method node_stopped_check_slot(const struct rf_slot *slot,
 						 uint64_t incarnation, uint64_t order_seq);
 

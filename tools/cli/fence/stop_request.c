@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Open the quorum areas, write a stop request to the mailbox of a node in each, and wait until
- * the node has provably stopped. */
+/*
+ * Opens the quorum areas, writes a stop request to the mailbox of a node in each area, and
+ * waits until the node has provably stopped.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -13,7 +15,7 @@
 
 #define MAX_ATTEMPTS 5u
 
-/* A record that is being written may be torn for a moment. */
+/* The read is retried, because a slot that the node is writing may appear torn for a moment. */
 int stop_request_read_slot(struct stop_request *s)
 {
 	for (unsigned i = 0; i < MAX_ATTEMPTS; i++) {
@@ -23,9 +25,9 @@ int stop_request_read_slot(struct stop_request *s)
 	}
 	return fail(
 		RF_EXIT_CANNOT_TELL,
-		"%s: the slot of node %u at byte %" PRIu64
-		" is unreadable: whether the node lives, and which incarnation an order must "
-		"name, cannot be told. Cut its power, then `ringfence confirm-fenced`",
+		"%s: Failed to read the slot of node %u at byte %" PRIu64
+		". The state and the incarnation of the node are unknown, so no stop request "
+		"can be written. Power the node off, then run `ringfence confirm-fenced`.",
 		s->set.disk[0].path, s->node,
 		s->set.disk[0].base_bytes + rf_geo_slot(&s->set.area.super, s->node));
 }
@@ -45,13 +47,17 @@ int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnat
 	s->disks_written = mailbox_write(&s->set, s->node, &s->order);
 	if (s->disks_written >= rf_area_majority(&s->set.area))
 		return 0;
-	return fail(RF_EXIT_IO,
-		    "node %u is NOT stopped: the order stands on %u of %u quorum disks, a "
-		    "majority is needed",
-		    s->node, s->disks_written, s->set.area.super.disk_count);
+	return fail(
+		RF_EXIT_IO,
+		"Node %u is NOT stopped. The request was written to only %u of %u quorum "
+		"disks, but a majority is required. Fix the disks and run the command again.",
+		s->node, s->disks_written, s->set.area.super.disk_count);
 }
 
-/* An order that was obeyed before need not be written again. */
+/*
+ * Returns true if the node has already acknowledged a stop request, so that no new request is
+ * needed.
+ */
 static bool is_already_acknowledged(struct stop_request *s)
 {
 	struct mailbox_state box;
@@ -65,8 +71,11 @@ static bool is_already_acknowledged(struct stop_request *s)
 	return false;
 }
 
-/* The slot alone is no proof for every fence. Keep waiting while a volume lacks one, and look
- * again each heartbeat, because another node may still take that volume over. */
+/*
+ * Resets s->method to STOP_UNVERIFIED while any volume lacks a proof, because the slot alone is
+ * not sufficient for every fence. The proofs are read again once per heartbeat interval,
+ * because another node may still take the volume over.
+ */
 static void check_stop_proofs(struct stop_request *s)
 {
 	enum node_stopped_method method = s->method;
@@ -88,7 +97,10 @@ static void check_stop_proofs(struct stop_request *s)
 		s->method = method;
 }
 
-/* Order the incarnation that has the slot; if another one took it meanwhile, that one. */
+/*
+ * If a new incarnation takes the slot while the request is written, the request is repeated for
+ * the new incarnation.
+ */
 int stop_request_send(struct stop_request *s)
 {
 	s->begin_ns = s->end_ns = rf_boot_ns();
@@ -117,49 +129,56 @@ int stop_request_send(struct stop_request *s)
 			return 0;
 	}
 	return fail(RF_EXIT_AGAIN,
-		    "node %u: a new incarnation took its slot %u times: try again", s->node,
-		    MAX_ATTEMPTS);
+		    "Failed to stop node %u, because it restarted %u times while the stop "
+		    "request was being written. Run the command again.",
+		    s->node, MAX_ATTEMPTS);
 }
 
 static int report_stop_timeout(const struct stop_request *s, bool readable)
 {
 	if (!readable)
 		return fail(RF_EXIT_CANNOT_TELL,
-			    "%s: the slot of node %u cannot be read any more: whether it "
-			    "stopped cannot be told",
+			    "%s: The slot of node %u has become unreadable, so it is unknown "
+			    "whether the node has stopped.",
 			    s->set.disk[0].path, s->node);
 	if (s->proofs.missing) {
 		proofs_report_missing(&s->proofs, &s->set, s->node);
 		return fail(
 			RF_EXIT_CANNOT_TELL,
-			"node %u is NOT verified to have stopped: it no longer leads, but its "
-			"applications may still be writing. If nothing above helps, cut its "
-			"power and `ringfence confirm-fenced %u`",
+			"Node %u is NOT verified to have stopped. It is no longer a leader, "
+			"but its applications may still be writing. If the causes above cannot "
+			"be removed, power the node off and run `ringfence confirm-fenced %u`.",
 			s->node, s->node);
 	}
 	if (s->node_stopped.drain_failed)
-		return fail(RF_EXIT_TIMED_OUT,
-			    "node %u has failed to drain a volume: writes may "
-			    "still land. Cut its power, then `ringfence confirm-fenced %u`",
-			    s->node, s->node);
+		return fail(
+			RF_EXIT_TIMED_OUT,
+			"Node %u has failed to drain a volume, so its writes may still reach "
+			"the disk. Power the node off, then run `ringfence confirm-fenced %u`.",
+			s->node, s->node);
 	return fail(RF_EXIT_TIMED_OUT,
-		    "node %u has not answered order %" PRIu64
-		    " and its slot still moves or has not rested for %" PRIu64
-		    " ms: it may be writing. The order stands; wait longer, or cut its power "
-		    "and `ringfence confirm-fenced %u`",
+		    "Timed out waiting for node %u to acknowledge stop request %" PRIu64
+		    ". Its slot has not been unchanged for the required %" PRIu64
+		    " ms, so the node may still be writing. The request remains in effect. "
+		    "Wait longer, or power the node off and run `ringfence confirm-fenced %u`.",
 		    s->node, s->order.seq, (uint64_t)(s->node_stopped.expiry_ns / RF_MS_NS),
 		    s->node);
 }
 
-/* Expired says that it cannot go on as it was; that it stops when it looks again is
- * the order's doing, so the order must still be there. */
+/*
+ * Checks after a lease expiry that the stop request is still on a majority of the disks. Expiry
+ * ends only the current leaderships. The stored request is what prevents the node from leading
+ * again if it resumes. Returns an exit code.
+ */
 static int check_request_still_stored(struct stop_request *s)
 {
 	if (s->method == STOP_LEASE_EXPIRED && !s->node_stopped.has_later_incarnation &&
 	    mailbox_count_stored(&s->set, s->node, &s->order) <
 		    rf_area_majority(&s->set.area)) {
 		s->method = STOP_UNVERIFIED;
-		return fail(RF_EXIT_IO, "node %u: somebody replaced the order: try again",
+		return fail(RF_EXIT_IO,
+			    "The stop request for node %u was overwritten during the wait. Run "
+			    "the command again.",
 			    s->node);
 	}
 	return 0;
@@ -175,7 +194,7 @@ int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 
 		readable = mailbox_read_slot(&s->set, s->node, &s->slot);
 		s->end_ns = rf_boot_ns();
-		/* a look that failed takes nothing back of what is missing */
+		/* A failed read keeps the previous list of missing proofs. */
 		if (readable) {
 			s->method = node_stopped_update(&s->node_stopped, &s->slot, begun,
 							s->end_ns);
@@ -189,9 +208,8 @@ int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 	return check_request_still_stored(s);
 }
 
-/* ---- opening the quorum areas ---- */
-
-static struct rf_config config; /* too large for the stack */
+/* The configuration is static because it is too large for the stack. */
+static struct rf_config config;
 
 static int load_fence_config(const char *config_path)
 {
@@ -217,7 +235,9 @@ static int open_configured_areas(struct stop_request_set *all, const char *confi
 		all->count++;
 		if (strcmp(config.cluster, s->set.area.super.cluster_name))
 			rc = fail(RF_EXIT_BAD_DATA,
-				  "%s: area of cluster '%s', the configuration says '%s'",
+				  "%s: The quorum area belongs to cluster '%s', but the "
+				  "configuration names cluster '%s'. Correct the cluster name "
+				  "or the device path.",
 				  s->set.disk[0].path, s->set.area.super.cluster_name,
 				  config.cluster);
 	}

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The state of a request that a node stop, for one quorum area and for all areas of a command.
+/*
+ * Declares the state of a stop request for a node, in one quorum area and across all areas of a
+ * command.
  */
 #ifndef RF_TOOLS_CLI_FENCE_STOP_REQUEST_H
 #define RF_TOOLS_CLI_FENCE_STOP_REQUEST_H
@@ -13,22 +15,37 @@ struct stop_request {
 	struct disk_set set;
 	uint32_t node;
 	struct rf_slot slot;
-	struct rf_mailbox order; /* seq 0: none was needed */
+	/* Holds the request that was written. Its `seq` is 0 if no request was needed. */
+	struct rf_mailbox order;
 	struct node_stopped node_stopped;
 	enum node_stopped_method method;
-	struct proofs proofs;   /* when its leases have run out */
-	uint64_t next_check_ns; /* and when they are looked at next */
-	unsigned disks_written; /* on so many disks */
+	/*
+	 * Holds the proofs for each volume, once the node has stopped or its leases have
+	 * expired.
+	 */
+	struct proofs proofs;
+	uint64_t next_check_ns; /* Holds the boot time at which the proofs are read again. */
+	unsigned disks_written; /* Counts the disks on which the request was verified. */
 	uint64_t begin_ns, end_ns;
-	bool is_confirmed_off; /* the order states that the node is powered off */
+	/* Is true if the request records that an administrator has powered the node off. */
+	bool is_confirmed_off;
 	int rc;
 };
 
-/* Each 0 or an exit code; says why. */
+/*
+ * Reads the slot of the node into s->slot. This function and the following functions return 0,
+ * or print an error and return an exit code.
+ */
 int stop_request_read_slot(struct stop_request *s);
-/* Writes RF_ORDER_* for that incarnation of the node to a majority of the disks. */
+/*
+ * Writes an RF_ORDER_* request for an incarnation of the node. Fails unless a majority of the
+ * disks stores the request.
+ */
 int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnation);
-/* Orders the incarnation that has the slot to stop, unless it has. */
+/*
+ * Writes a stop request for the current incarnation of the node, unless that incarnation has
+ * already stopped.
+ */
 int stop_request_send(struct stop_request *s);
 int stop_request_wait(struct stop_request *s, uint64_t until_ns);
 
@@ -37,8 +54,11 @@ struct stop_request_set {
 	struct stop_request area[RF_AREAS_MAX];
 };
 
-/* In a worker (worker.h). The one area on these devices; without any, all of the
- * configuration. 0 or an exit code; says why. */
+/*
+ * Opens the quorum area on the devices in `argv`, or all configured areas if `argc` is 0. Must
+ * be called in a worker process (worker.h). Returns 0, or prints an error and returns an exit
+ * code.
+ */
 int stop_request_set_open(struct stop_request_set *all, const char *config_path, int argc,
 			  char **argv);
 

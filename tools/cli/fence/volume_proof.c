@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What binds the application of a silent node; see volume_proof.h. */
+/* Decides whether the applications of an unresponsive node can still write to a volume. */
 #include "volume_proof.h"
 
 #include <string.h>
@@ -14,7 +14,10 @@ static struct rf_fence get_fence(const struct rf_slot *s, uint32_t volume,
 				 .is_unsafe = s->health & RF_HEALTH_UNSAFE};
 }
 
-/* The caller has waited for the lease, so that evidence is always there. */
+/*
+ * Returns true if `evidence` proves that the node can no longer write. Lease expiry is always
+ * added to the evidence, because the caller has already waited for it.
+ */
 static bool is_exclusion_proven(const struct proof_facts *f, struct rf_fence_evidence evidence)
 {
 	const struct rf_fence old = get_fence(&f->old_slot, f->volume, &f->id);
@@ -34,8 +37,11 @@ static bool was_aborted(const struct proof_facts *f)
 	return is_exclusion_proven(f, (struct rf_fence_evidence){.aborted_by = &leader});
 }
 
-/* A later incarnation closes the gate in its slot only after it has revoked the epoch or the
- * host has rebooted (rules EARLIER_GATES and EARLIER_OPEN). */
+/*
+ * Returns true if a later incarnation of the node has closed the volume. Such an incarnation
+ * marks the gate as closed in its slot only after it has revoked the old epoch or the host has
+ * rebooted (rules EARLIER_GATES and EARLIER_OPEN).
+ */
 static bool was_closed_by_next_incarnation(const struct proof_facts *f)
 {
 	const struct rf_fence next = get_fence(&f->current_slot, f->volume, &f->id);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A node is silent, and its leases have run out. What shows, for one volume, that its
- * application cannot write any more?
+ * Declares the proofs that an unresponsive node, whose leases have expired, can no longer write
+ * to a volume.
  *
- * Time binds who obeys the lease: a gate in that host's kernel does, an application with
- * a fence at the storage, or with none, does not. There it takes a later leader who shut
- * out everybody before it at the storage, the next incarnation of the node, which
- * shuts what the former left open before it says so, or the record of a watchdog
- * that has reset the host.
+ * Lease expiry is sufficient only with a gate in the node's kernel, which enforces the lease.
+ * With a fence at the storage or with no fence, one of these proofs is needed:
+ * - A later leader has fenced all previous leaders at the storage.
+ * - A later incarnation of the node has closed the volume.
+ * - The history records that a watchdog has reset the host.
  */
 #ifndef RF_TOOLS_CLI_FENCE_VOLUME_PROOF_H
 #define RF_TOOLS_CLI_FENCE_VOLUME_PROOF_H
@@ -16,35 +16,43 @@
 
 enum proof {
 	PROOF_NONE = 0,
-	PROOF_NOT_OPEN, /* it had nothing open there */
-	PROOF_DEADLINE, /* the gate in its kernel shut by itself */
+	PROOF_NOT_OPEN, /* The node did not have the volume open. */
+	PROOF_DEADLINE, /* The gate in the node's kernel closed at the lease deadline. */
 	PROOF_NEXT_INCARNATION,
-	PROOF_ABORTED, /* shut out at the storage, by a later leader */
-	PROOF_RESET,   /* by its watchdog */
+	PROOF_ABORTED, /* A later leader has fenced the node at the storage. */
+	PROOF_RESET,   /* The node's watchdog has reset the host. */
 	PROOF_COUNT,
 };
 
 struct proof_facts {
 	uint32_t volume;
-	struct rf_slot old_slot;     /* the last word of the incarnation in question */
-	struct rf_slot current_slot; /* the slot today, maybe of another incarnation */
-	bool claims_known;           /* claimed is what a majority of disks says */
-	uint64_t claimed_epoch;      /* newest epoch that the node ran for, 0 = none ever */
-	struct rf_history
-		excluding_entry; /* a later one whose leader shut others out; epoch 0: none */
-	bool owner_known;        /* owner is the slot of that leader, in that incarnation */
+	/* Holds the last slot record of the incarnation that is being fenced. */
+	struct rf_slot old_slot;
+	/* Holds the current slot record, which may belong to a later incarnation. */
+	struct rf_slot current_slot;
+	/* Is true if `claimed_epoch` was read from a majority of the disks. */
+	bool claims_known;
+	/* Holds the highest epoch that the node campaigned for, or 0 if it never campaigned. */
+	uint64_t claimed_epoch;
+	/* Holds the history entry of a later leader that fenced the node at the storage. The
+	 * epoch of the entry is 0 if there is no such leader. */
+	struct rf_history excluding_entry;
+	/* Is true if `owner` holds the slot of the same incarnation of that later leader. */
+	bool owner_known;
 	struct rf_slot owner;
-	struct rf_fence_identity id,
-		owner_id; /* from the ballots of the node and of that leader */
+	/* Hold the fence identities from the ballots of the node and of the later leader. */
+	struct rf_fence_identity id, owner_id;
 	bool was_reset;
 };
 
-/* Pure. */
+/* Returns the proof that the facts support, or PROOF_NONE. This function performs no I/O. */
 enum proof proof_evaluate(const struct proof_facts *f);
-/* Return true if a node with this RF_FENCED_* kind can still write after it has closed the
- * volume, until another node takes the volume over at the storage. */
+/*
+ * Returns true if a node with this RF_FENCED_* kind can still write after it has closed the
+ * volume, until another node takes the volume over at the storage.
+ */
 bool proof_needs_takeover(uint32_t kind);
-/* "aborted" and so on; "none". */
+/* Returns the name of a proof for JSON output, such as "aborted" or "none". */
 const char *proof_name(enum proof p);
 
 #endif
