@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The code that all programs share (daemon/lib), the protocol core and the daemon.
+# Builds the libraries that all programs share (daemon/lib), the protocol core and the daemon.
 
-# These two are pure: `make lint` checks that they call nothing outside themselves.
+# The format library and the core have no side effects. `make lint` checks that they call no
+# external function.
 $(eval $(call rf_archive,librf-format,$(call rf_sources,daemon/lib/format)))
 $(eval $(call rf_archive,librf-core,$(call rf_sources,daemon/core)))
 
@@ -14,5 +15,5 @@ RF_DAEMON_SOURCES := $(call rf_sources,daemon $(addprefix daemon/,\
 
 $(eval $(call rf_program,ringfenced,$(RF_DAEMON_SOURCES),librf-core $(RF_LIB),liburing libsodium inih))
 
-# For unit tests.
+# The unit tests link against this archive, which holds the daemon without main().
 $(eval $(call rf_archive,librf-daemon,$(filter-out daemon/main.c,$(RF_DAEMON_SOURCES))))

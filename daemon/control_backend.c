@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the control socket may see and do: rows, roles, operators' orders. */
+/*
+ * Implements the requests of the control socket: status rows, role queries and admin commands.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -54,8 +56,6 @@ static void backend_get_role(void *ctx, uint32_t volume, struct rf_control_role_
 					     .deadline_ns = v.lease_ns};
 }
 
-/* ---- rows ---- */
-
 static bool send_daemon_row(struct daemon *d, rf_control_row_fn row, void *client)
 {
 	struct rf_ctl_daemon r = {
@@ -86,7 +86,7 @@ static bool send_daemon_row(struct daemon *d, rf_control_row_fn row, void *clien
 	return row(client, &r, sizeof(r));
 }
 
-/* The worst of all. */
+/* Copies the most severe active fault of a volume into its status row. */
 static void fill_worst_fault(struct rf_ctl_volume *r, const struct daemon *d, uint32_t volume)
 {
 	uint64_t faults = rf_faults_detect(d, volume);
@@ -120,7 +120,7 @@ static bool send_volume_row(struct daemon *d, uint32_t volume, rf_control_row_fn
 	if (m->fence_error[0])
 		snprintf(r.weakest, sizeof(r.weakest), "%s: %s", r.driver, m->fence_error);
 	else if (m->fence_status_overdue)
-		snprintf(r.weakest, sizeof(r.weakest), "%s: no answer", r.driver);
+		snprintf(r.weakest, sizeof(r.weakest), "%s: not responding", r.driver);
 	rf_faults_format_wait_reason(r.waiting, sizeof(r.waiting), d, volume, false);
 	memcpy(r.group, d->config.volume[volume].group, sizeof(r.group));
 	fill_worst_fault(&r, d, volume);
@@ -130,7 +130,7 @@ static bool send_volume_row(struct daemon *d, uint32_t volume, rf_control_row_fn
 				     context.area, context.volume, row, client);
 }
 
-/* What the writes of each node pass. */
+/* Sends one row per volume and joined node, with the kind of fence that the node uses. */
 static void send_fence_rows(const struct daemon *d, rf_control_row_fn row, void *client)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
@@ -152,8 +152,11 @@ static void send_fence_rows(const struct daemon *d, rf_control_row_fn row, void 
 	}
 }
 
-/* Return the fence that determines the path to the data. A LUN is only as safe as the weakest
- * fence that may be in force. */
+/*
+ * Returns the fence that determines the path by which programs reach the volume's data, or
+ * NULL. If a volume has several fences, its LUN is only as safe as the weakest fence that may
+ * be in force.
+ */
 static const struct rf_driver_facts *find_data_path_fence(const struct rf_config_volume *v)
 {
 	static const uint32_t precedence[] = {RF_CAP_USES_SERVER, RF_CAP_MAPS_DEVICE,
@@ -174,7 +177,7 @@ static void send_device_rows(void *ctx, uint32_t volume, rf_control_row_fn row, 
 	char gate[RF_CONFIG_GATE_BYTES];
 
 	if (!count && rf_fencer_has(at, RF_CAP_USES_SERVER))
-		count = 1; /* only the server has the device */
+		count = 1; /* Only the NBD server has the device. */
 	for (uint32_t i = 0; i < count; i++) {
 		struct rf_ctl_device r = {
 			.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_DEVICE}, .at = at};
@@ -240,8 +243,6 @@ static void backend_send_status(void *ctx, int volume, rf_control_row_fn row, vo
 		}
 	}
 }
-
-/* ---- orders ---- */
 
 static int backend_handle_admin(void *ctx, uint32_t verb, uint32_t volume, uint32_t node)
 {

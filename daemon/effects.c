@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The ports of node.h over io: what the core orders becomes system calls, messages to fencers
- * and hooks, lines for people. What comes of them returns through events.c.
+ * Executes the effects that the protocol core requests (node.h): disk I/O, datagrams, requests
+ * to fencers, hooks and log lines. The results return to the core through events.c.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -39,9 +39,12 @@ static int effect_submit_io(void *ctx, const struct rf_effect *e)
 		.deadline_ns = e->io.deadline_ns,
 	};
 
+	/* After a VM rollback the request never completes, so the core takes no further step.
+	 */
 	if (rf_vm_rollback_detected(p->daemon))
-		return 0;                /* never told how it ended: nothing follows from it */
-	p->left_cleanly &= !r.write_len; /* from here on it may land, however this ends */
+		return 0;
+	/* A submitted write can reach the disk even if the daemon exits first. */
+	p->left_cleanly &= !r.write_len;
 	return rf_disks_submit(p->disks, &r);
 }
 
@@ -76,7 +79,10 @@ static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 			RF_MS_NS);
 }
 
-/* The claim takes three writes: time to get ready. */
+/*
+ * Notifies the fencer that an eviction will follow. The fencer can prepare for it during the
+ * three disk writes of the claim.
+ */
 static void send_evict_hint(const struct daemon *d, const struct volume_state *m,
 			    uint64_t epoch)
 {
@@ -116,7 +122,9 @@ static int effect_run_hook(void *ctx, const struct rf_effect *e)
 	if (e->hook.hook == RF_HOOK_RECONCILE)
 		rf_leader_state_load(d, volume, e->hook.epoch);
 	if (rf_leader_state_sync_hooks(d, volume) != 0)
-		return -EAGAIN; /* not without the work that it is to go on with */
+		/* A hook must not run without the committed state and the list of unfinished
+		 * work. */
+		return -EAGAIN;
 	return rf_hook_dispatch_leadership(d, volume, e);
 }
 
@@ -134,7 +142,8 @@ static int effect_send_message(void *ctx, const struct rf_effect *e)
 	return 0;
 }
 
-_Static_assert(RF_EXIT_MESSAGES == RF_EXIT_MESSAGE_KINDS, "a place for each");
+_Static_assert(RF_EXIT_MESSAGES == RF_EXIT_MESSAGE_KINDS,
+	       "each kind of exit message needs a buffer");
 
 static void effect_set_exit_message(void *ctx, const struct rf_effect *e)
 {
@@ -148,8 +157,11 @@ static void effect_set_exit_message(void *ctx, const struct rf_effect *e)
 						    e->send.data, e->send.len));
 }
 
-/* The device of the disk that it is about; and the area, when there are several and no volume
- * tells. */
+/*
+ * Formats the device= and area= fields of a decision's log line, and returns `text`. The device
+ * is included for a decision about one disk. The area is included if the daemon has several
+ * areas and the decision names no volume.
+ */
 static const char *format_decision_location(const struct area_state *p,
 					    const struct rf_decision *s, char *text,
 					    size_t bytes)
@@ -207,7 +219,9 @@ static void effect_log_decision(void *ctx, const struct rf_decision *s)
 		rf_exit_message_set(d->exit_messages, p->index, RF_EXIT_MESSAGE_DIED, NULL, 0);
 	}
 	if (s->code == RF_DECISION_JOIN_REFUSED)
-		rf_log(RF_LOG_ERR, "node-id %u is in use by host %s: this host does not join",
+		rf_log(RF_LOG_ERR,
+		       "node-id %u is in use by host %s. This host cannot join the cluster. "
+		       "Give each host its own node-id in ringfence.conf.",
 		       s->node, rf_core_slot_host(rf_node_core(p->node)));
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What disks, network, fences, hooks and clients answer becomes events of the core. Nothing is
- * decided here.
+ * Converts results from the disks, the network, the fencers, the hooks and the clients into
+ * events for the protocol core. This file makes no protocol decisions.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -27,15 +27,13 @@
 #include "daemon/migrate/migrate.h"
 #include "daemon/state/leader_state.h"
 
-#define TIMING_CHECK_NS 5000000000ull /* between two looks at the timings */
-/* Between two looks at a fence: its counters, and whether it answers at all. */
+/* Interval at which the measured latencies are compared with the configured timings. */
+#define TIMING_CHECK_NS 5000000000ull
+/* Longest interval between two status requests to a fencer. */
 #define FENCE_POLL_MAX_MS 5000u
-#define FENCE_POLL_TIMEOUT_NS                                                   \
-	7000000000ull /* for its answer: a fencer gives up a target before that \
-		       */
+/* Timeout of a status request. It exceeds the fencer's own timeout for the NBD server. */
+#define FENCE_POLL_TIMEOUT_NS 7000000000ull
 #define FENCE_ERROR_LOG_INTERVAL_NS 10000000000ull
-
-/* ---- timer, disks, network ---- */
 
 void rf_events_on_timer(struct rf_timer *t, uint64_t now_ns)
 {
@@ -55,7 +53,8 @@ void rf_events_observe_disk(void *owner, uint32_t disk, int status, bool late, u
 		rf_metrics_on_disk_io(a, disk, status);
 	if (took_ns)
 		rf_histogram_add(&a->operation, took_ns);
-	if (status == 0 && !late) /* one that hung or failed is another trouble */
+	/* Failed and timed-out requests are reported as disk faults, not as latency. */
+	if (status == 0 && !late)
 		rf_timing_monitor_add_latency(p, took_ns);
 	rf_reopen_on_io_result(p, disk, status);
 }
@@ -75,7 +74,11 @@ void rf_events_on_disk_done(void *owner, uint32_t op, uint32_t disk, int status,
 	rf_timing_monitor_on_io(owner);
 }
 
-/* They go to everybody, and are most of what a large cluster hears in a failover. */
+/*
+ * Returns true if the message is a vote for another candidate. Votes are sent to all nodes and
+ * make up most of the traffic during a failover in a large cluster, so the daemon drops these
+ * early.
+ */
 static bool is_vote_for_other_node(const struct area_state *p, const uint8_t *message,
 				   size_t len)
 {
@@ -122,14 +125,15 @@ void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 			      u.from, message, u.len, peer.rtt_us);
 }
 
-/* ---- fencers ---- */
-
 static const char *name_or_unknown(const char *const *names, uint32_t count, uint32_t i)
 {
 	return i < count ? names[i] : "unknown";
 }
 
-/* The same again and again, as while a target is away, is one line in ten seconds. */
+/*
+ * Logs a failed fence request. An error that repeats, for example while the NBD server is down,
+ * is logged at most once in ten seconds.
+ */
 static void log_fence_error(struct daemon *d, uint32_t volume, const struct rf_fence_reply *r)
 {
 	static struct {
@@ -159,8 +163,8 @@ static void log_fence_error(struct daemon *d, uint32_t volume, const struct rf_f
 	last->again_ns = now + FENCE_ERROR_LOG_INTERVAL_NS;
 }
 
-static uint64_t
-	fence_newest_epoch[RF_CONFIG_VOLUMES_MAX]; /* at the fence, when it last said STALE */
+/* For each volume, the epoch that the fence reported with its last RF_FENCE_STALE reply. */
+static uint64_t fence_newest_epoch[RF_CONFIG_VOLUMES_MAX];
 
 static void on_fence_newer_epoch(void *owner, uint32_t volume, uint64_t epoch)
 {
@@ -168,18 +172,22 @@ static void on_fence_newer_epoch(void *owner, uint32_t volume, uint64_t epoch)
 	fence_newest_epoch[volume] = epoch;
 }
 
-static bool fence_poll_pending[RF_CONFIG_VOLUMES_MAX]; /* its fencer has not answered yet */
+/* An entry is true while a status request to the volume's fencer awaits its reply. */
+static bool fence_poll_pending[RF_CONFIG_VOLUMES_MAX];
 
-/* It is asked on: the next answer takes this back. */
+/*
+ * Sets or clears the fault for a fencer that does not respond. Status polling continues, so the
+ * fencer's next reply clears the fault.
+ */
 static void set_fencer_hung(struct volume_state *m, bool is_hung)
 {
-	static const char text[] = "its fencer does not answer";
+	static const char text[] = "the fencer process is not responding";
 
 	m->is_fencer_hung = is_hung;
 	if (is_hung && !m->fence_error[0]) {
 		memcpy(m->fence_error, text, sizeof(text));
-		m->fence_advice =
-			"no leadership can begin or end in order here: restart ringfenced";
+		m->fence_advice = "This node cannot acquire or cleanly release the volume. "
+				  "Restart ringfenced.";
 	} else if (!is_hung && !strcmp(m->fence_error, text)) {
 		m->fence_error[0] = 0;
 	}
@@ -201,14 +209,16 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 	}
 	rf_metrics_on_fence_reply(&d->metrics->volume[volume], r);
 	rf_watchdog_on_fence_reply(m, r->verb, r->result);
-	if (r->verb == RF_FENCE_STATUS) { /* for people: its failure decides nothing */
+	/* A status reply is only used for monitoring and does not reach the core. */
+	if (r->verb == RF_FENCE_STATUS) {
 		fence_poll_pending[volume] = false;
 		m->fence_status_overdue &= r->result != RF_FENCE_OK;
 		set_fencer_hung(m, r->result == RF_FENCE_FAILED && r->error == ETIMEDOUT);
 		if (r->result != RF_FENCE_OK)
 			return;
 		rf_hook_dispatch_gate_refused(d, volume, r->refused);
-		if (rf_fencer_can_flush(m->fencer)) /* an older fencer reports no epoch */
+		/* A fencer of an earlier release reports no epoch. */
+		if (rf_fencer_can_flush(m->fencer))
 			rf_fence_mismatch_check_view(m, r->epoch);
 		return;
 	}
@@ -222,15 +232,19 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 	rf_area_dispatch(m->area_state, &e);
 }
 
-/* Should this host fall silent, nobody could follow: it leads on, and does not begin. */
+/*
+ * Marks the fence as unavailable because the in-flight time of writes has no bound. No other
+ * node could safely take over if this host failed. A current leadership continues, but the node
+ * does not campaign.
+ */
 static void set_unbounded_inflight_fault(struct volume_state *m)
 {
 	m->fence_unavailable = true;
-	snprintf(
-		m->fence_error, sizeof(m->fence_error),
-		"the kernel may hold a write below it for ever, so nobody could take over from "
-		"this host");
-	m->fence_advice = "see `ringfence doctor`, or gate-flight = warn";
+	snprintf(m->fence_error, sizeof(m->fence_error),
+		 "the kernel may delay a write below the gate indefinitely, so no node could "
+		 "take over from this host");
+	m->fence_advice = "Run `ringfence doctor` for the cause, or accept the risk with "
+			  "gate-flight = warn.";
 }
 
 static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_reply *hello)
@@ -244,7 +258,7 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 	snprintf(m->driver, sizeof(m->driver), "%s", driver);
 	m->fences_at_storage = rf_status_fences_at_storage(driver, capabilities);
 	m->fence.kind = rf_fence_kind_from_can(capabilities);
-	if (hello->identity) /* an unreachable server keeps the identity that was last known */
+	if (hello->identity) /* An unreachable NBD server keeps its last known identity. */
 		m->fence.id.server = hello->identity;
 	rf_unsafe_set(m, RF_UNSAFE_CONFIG,
 		      rf_config_unsafe_fence(&d->config.volume[volume]) ?: "");
@@ -272,10 +286,11 @@ static void on_fencer_failure(void *owner, uint32_t volume, const char *driver,
 	snprintf(m->driver, sizeof(m->driver), "%s", driver);
 	snprintf(m->fence_error, sizeof(m->fence_error), "%s", text);
 	m->fence_advice = rf_config_find_fence(&d->config.volume[volume], RF_CAP_USES_SERVER)
-				  ? "nobody can write from here until it serves: look at "
-				    "ringfence-target.service there"
-				  : "this host cannot lead until then: `ringfence doctor`";
-	m->fence_unavailable = true; /* a claim would cost an epoch and end at the grant */
+				  ? "This host cannot write to the volume. Check "
+				    "ringfence-target.service on the storage host."
+				  : "This host cannot lead the volume. Run `ringfence doctor`.";
+	/* A claim would use up an epoch and then fail to open the gate. */
+	m->fence_unavailable = true;
 	m->capabilities = 0;
 	rf_volume_update_eligibility(m);
 }
@@ -286,14 +301,18 @@ static void on_fencer_exit(void *owner, uint32_t volume)
 	struct volume_state *m = &d->volume_state[volume];
 
 	if (rf_fencers_handle_exit(d, volume))
-		snprintf(m->fence_error, sizeof(m->fence_error), "its fencer died");
-	m->fence_advice = "it is started again by itself";
-	m->fence_unavailable = true; /* until the next one has said what it can */
+		snprintf(m->fence_error, sizeof(m->fence_error), "the fencer process exited");
+	m->fence_advice = "The daemon restarts the fencer automatically.";
+	/* The fence stays unavailable until the new fencer has reported its capabilities. */
+	m->fence_unavailable = true;
 	m->capabilities = 0;
 	rf_volume_update_eligibility(m);
 }
 
-/* Nothing urgent is to wait behind this. */
+/*
+ * Returns true if no change of leader is in progress, so that a status request cannot delay an
+ * urgent fence request.
+ */
 static bool is_role_stable(const struct volume_state *m)
 {
 	struct rf_core_volume v;
@@ -302,7 +321,10 @@ static bool is_role_stable(const struct volume_state *m)
 	return v.role == RF_ROLE_ACTIVE || (v.role == RF_ROLE_FOLLOWER && v.has_leader);
 }
 
-/* One that hangs is told at the second look after it: that is within the time to tell. */
+/*
+ * Returns the interval between status requests to the fencers. A hung fencer is detected at the
+ * second poll, so two intervals must be shorter than the delay for reporting faults.
+ */
 static uint64_t fence_poll_interval_ns(const struct daemon *d)
 {
 	uint32_t ms = FENCE_POLL_MAX_MS;
@@ -344,8 +366,6 @@ const struct rf_fencer_ops rf_events_fencer_ops = {.on_reply = on_fencer_reply,
 						   .on_hello = on_fencer_hello,
 						   .on_failure = on_fencer_failure,
 						   .on_exit = on_fencer_exit};
-
-/* ---- hooks ---- */
 
 static void dispatch_quiet_if_done(struct daemon *d, uint32_t volume)
 {
@@ -415,17 +435,17 @@ static void on_hook_runner_exit(void *owner)
 {
 	((struct daemon *)owner)->helper_died = true;
 	rf_log(RF_LOG_ERR,
-	       "hook-runner: died and could not be restarted. Hooks do not run, and peers have "
-	       "to "
-	       "wait for the lease when this node gives up a volume. Restart ringfenced");
+	       "hook-runner: The hook runner exited and could not be restarted. Hooks no "
+	       "longer run, and when this node releases a volume, the other nodes must wait "
+	       "for its lease to expire. Restart ringfenced.");
 }
 
 static void on_hook_runner_restart(void *owner)
 {
 	struct daemon *d = owner;
 
-	rf_log(RF_LOG_WARNING,
-	       "hook-runner: died and was restarted. Interrupted hooks run again");
+	rf_log(RF_LOG_WARNING, "hook-runner: The hook runner exited and was restarted. "
+			       "Interrupted hooks will run again.");
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		d->volume_state[i].state->needs_hook_update = true;
 		rf_leader_state_sync_hooks(d, i);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fencers, and who starts them again; see fencer_respawn.h. */
+/* Starts the fencer of each volume, and restarts a fencer that has exited. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,22 +17,23 @@
 #include "ringfence/error.h"
 #include "ringfence/restart.h"
 
-#define FENCER_FDS RF_HELPER_FDS /* descriptors: its socket, and itself */
+/* The helper passes two descriptors: the fencer's socket and its pidfd. */
+#define FENCER_FDS RF_HELPER_FDS
 
 struct rf_fencers {
 	struct daemon *daemon;
 	struct rf_helper_client client;
 	struct rf_helper_slot slot[RF_CONFIG_VOLUMES_MAX];
-	int32_t spawn_rc; /* the helper's reply: 0 with both descriptors, or -errno */
+	/* The reply of ringfence-start: 0 if both descriptors are attached, or -errno. */
+	int32_t spawn_rc;
 	struct {
 		uint64_t started_ns;
 		uint32_t backoff_ms;
 		bool flush_failure_logged;
-		bool is_retired; /* its fencer was told to exit, to be replaced */
+		/* True if the daemon asked the fencer to exit in order to replace it. */
+		bool is_retired;
 	} volume[RF_CONFIG_VOLUMES_MAX];
 };
-
-/* ---- the helper ---- */
 
 static int spawn_fencer(struct daemon *d, uint32_t volume, int fd[FENCER_FDS])
 {
@@ -51,7 +52,8 @@ static int spawn_fencer(struct daemon *d, uint32_t volume, int fd[FENCER_FDS])
 		rc = fd[1] < 0 ? -errno : 0;
 	}
 	if (rc)
-		close(pair[0]); /* which ends it, if it was started */
+		/* A fencer that was already started exits when its socket is closed. */
+		close(pair[0]);
 	else
 		fd[0] = pair[0];
 	return rc;
@@ -60,7 +62,8 @@ static int spawn_fencer(struct daemon *d, uint32_t volume, int fd[FENCER_FDS])
 static void handle_spawn_request(struct rf_helper_server *server,
 				 const struct rf_helper_request *q)
 {
-	while (waitpid(-1, NULL, WNOHANG) > 0) /* reap earlier fencers */
+	/* Reap the fencers that have exited since the last request. */
+	while (waitpid(-1, NULL, WNOHANG) > 0)
 		;
 	*(int32_t *)server->reply = spawn_fencer(server->ctx, q->key, server->fd);
 }
@@ -76,9 +79,10 @@ static void serve_spawn_requests(void *daemon, int socket)
 						   .handle = handle_spawn_request});
 }
 
-/* ---- the page cache ---- */
-
-/* Call when the volume has a new fencer. The core is notified with the fencer's HELLO. */
+/*
+ * Resets the page cache state of a volume that has a new fencer. The core learns the new state
+ * when the fencer sends HELLO.
+ */
 static void reset_cache_state(struct daemon *d, uint32_t volume)
 {
 	struct volume_state *m = &d->volume_state[volume];
@@ -114,9 +118,9 @@ void rf_fencers_handle_flush_reply(struct daemon *d, uint32_t volume,
 
 	if (has_failed && !*was_logged)
 		rf_log(RF_LOG_WARNING,
-		       "fencer volume=%s: The page cache of the volume was not flushed: %s. No "
-		       "leadership can begin or end here until that succeeds. Check the device "
-		       "and its paths.",
+		       "fencer volume=%s: Failed to flush the page cache of the volume: %s. "
+		       "This node cannot acquire or release the volume until a flush succeeds. "
+		       "Check the device and its paths.",
 		       d->config.volume[volume].name, reply->text);
 	*was_logged = has_failed;
 	if (!has_failed && rf_unsafe_set(m, RF_UNSAFE_CACHE,
@@ -126,9 +130,10 @@ void rf_fencers_handle_flush_reply(struct daemon *d, uint32_t volume,
 		rf_area_dispatch(m->area_state, &e);
 }
 
-/* ---- replacing a fencer that has exited ---- */
-
-/* The longer it lived, the sooner. */
+/*
+ * Schedules the start of a new fencer. The delay grows if fencers keep exiting soon after their
+ * start.
+ */
 static void schedule_respawn(struct rf_fencers *f, uint32_t volume)
 {
 	uint64_t now = rf_loop_clock_ns();
@@ -161,8 +166,9 @@ bool rf_fencers_handle_exit(struct daemon *d, uint32_t volume)
 
 	if (!rf_helper_client_is_running(&f->client)) {
 		rf_log(RF_LOG_ERR,
-		       "fencer volume=%s: died, and so did who would start it again: nothing "
-		       "can be granted, revoked or evicted; restart ringfenced",
+		       "fencer volume=%s: The fencer exited and cannot be restarted because "
+		       "ringfence-start is not running. Fence operations on this volume are "
+		       "unavailable. Restart ringfenced.",
 		       name);
 		return true;
 	}
@@ -170,8 +176,8 @@ bool rf_fencers_handle_exit(struct daemon *d, uint32_t volume)
 	if (f->volume[volume].is_retired)
 		return false;
 	rf_log(RF_LOG_ERR,
-	       "fencer volume=%s: died: nothing can be granted, revoked or evicted until it is "
-	       "started again, in %u ms",
+	       "fencer volume=%s: The fencer exited. Fence operations on this volume are "
+	       "unavailable until it is restarted in %u ms.",
 	       name, f->volume[volume].backoff_ms);
 	return true;
 }
@@ -185,8 +191,10 @@ static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[
 	int rc = !f->spawn_rc && fd[1] < 0 ? -EMFILE : f->spawn_rc;
 
 	if (rc) {
-		rf_log(RF_LOG_ERR, "fencer volume=%s: cannot be started again: %s", name,
-		       rf_error_text(-rc));
+		rf_log(RF_LOG_ERR,
+		       "fencer volume=%s: Failed to restart the fencer: %s. The daemon will "
+		       "retry.",
+		       name, rf_error_text(-rc));
 		schedule_respawn(f, q->key);
 		return;
 	}
@@ -195,7 +203,7 @@ static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[
 	fd[0] = fd[1] = -1;
 	f->volume[q->key].is_retired = false;
 	reset_cache_state(d, q->key);
-	rf_log(RF_LOG_WARNING, "fencer volume=%s: was started again", name);
+	rf_log(RF_LOG_WARNING, "fencer volume=%s: The fencer was restarted.", name);
 }
 
 static void on_spawn_helper_exit(void *ctx, bool had_pending)
@@ -203,12 +211,10 @@ static void on_spawn_helper_exit(void *ctx, bool had_pending)
 	struct rf_fencers *f = ctx;
 
 	(void)had_pending;
-	rf_log(RF_LOG_WARNING, "the helper that starts fencers died: one that dies "
-			       "stays dead until ringfenced is restarted");
+	rf_log(RF_LOG_WARNING, "The helper process ringfence-start exited. The daemon can no "
+			       "longer restart a fencer that crashes. Restart ringfenced.");
 	f->daemon->helper_died = true;
 }
-
-/* ---- startup and shutdown ---- */
 
 static int start_volume_fencer(struct daemon *d, uint32_t i, const struct rf_fencer_ops *from)
 {
@@ -222,7 +228,9 @@ static int start_volume_fencer(struct daemon *d, uint32_t i, const struct rf_fen
 	d->volume_state[i].fence_unavailable = true;
 	if (checkpoint && checkpoint->fd >= 0)
 		return rf_fencer_resume(&d->volume_state[i].fencer, checkpoint, i, &ops)
-			       ? rf_log_fatal(RF_EXIT_AGAIN, "out of memory")
+			       ? rf_log_fatal(
+					 RF_EXIT_AGAIN,
+					 "Failed to start the daemon: Cannot allocate memory")
 			       : RF_EXIT_YES;
 	rf_fencer_build_args(&a, d, i, !rf_restart_gate_was_open(d, i));
 	rf_fencer_add_cache_args(&a, d, i);
@@ -241,7 +249,8 @@ int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 	int code = RF_EXIT_YES;
 
 	if (!f)
-		return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
+		return rf_log_fatal(RF_EXIT_AGAIN,
+				    "Failed to start the daemon: Cannot allocate memory");
 	f->daemon = d;
 	f->client = (struct rf_helper_client){.ops = &helper_ops,
 					      .ctx = f,
@@ -251,7 +260,8 @@ int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 					      .slots = d->config.volumes};
 	if (rf_helper_client_start(&f->client, "ringfence-start", serve_spawn_requests, d) != 0)
 		return rf_log_fatal(RF_EXIT_AGAIN,
-				    "the helper that starts fencers cannot be forked");
+				    "Failed to fork the helper process ringfence-start. Check "
+				    "the memory and process limits of the service.");
 	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
 		code = start_volume_fencer(d, i, ops);
 	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
@@ -266,7 +276,7 @@ void rf_fencers_attach(struct daemon *d)
 		rf_fencer_attach(d->volume_state[i].fencer, d->loop);
 }
 
-/* First of all who would start them again. */
+/* Stops ringfence-start before the fencers, so that no fencer is restarted. */
 void rf_fencers_stop(struct daemon *d)
 {
 	struct rf_fencers *f = d->fencers;

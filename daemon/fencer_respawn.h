@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The fencers of the volumes: started with the daemon, and again when one died.
+ * Starts one fencer process per volume, and restarts a fencer that has exited.
  *
- * A fork from the loop would stall every volume, so a helper process starts them
- * anew; it was forked at the start and hands the socket over. What a fencer knew is
- * gone with it, so its volume counts as one whose fence can do nothing until the new
- * one has said HELLO; what the old one had open is revoked again, as the core asks for
- * until it is answered (rule DRAIN), and the drivers answer from what they find, not
- * from memory. One that dies again and again is tried less and less often.
+ * A fork from the event loop would stall every volume. The helper process ringfence-start,
+ * which is forked at startup, therefore starts the new fencer and passes its socket to the
+ * daemon. The restart delay grows if a fencer crashes repeatedly.
+ *
+ * A fencer's state is lost when it exits, so the fence counts as unavailable until the new
+ * fencer has sent HELLO. A gate that the old fencer left open is still closed, because the core
+ * repeats a revoke until it is answered (rule DRAIN) and the drivers answer from the actual
+ * state of the fence.
  */
 #ifndef RF_DAEMON_FENCER_RESPAWN_H
 #define RF_DAEMON_FENCER_RESPAWN_H
@@ -20,19 +22,29 @@ struct rf_fence_reply;
 struct rf_fence_request;
 struct rf_fencer_ops;
 
-/* Areas are open. Forks. RF_EXIT_YES or the exit code; why is in the log. ops: who hears
- * them; the owner is filled in. */
+/*
+ * Forks the fencers. The areas must be open. `ops` receives the fencers' replies, with the
+ * daemon as its owner. Returns RF_EXIT_YES, or logs the error and returns an exit code.
+ */
 int rf_fencers_start(struct daemon *daemon, const struct rf_fencer_ops *ops);
-void rf_fencers_attach(struct daemon *daemon); /* the loop looks after them */
-/* Plan the start of another fencer. Returns false if the exit was requested and is no fault. */
+void rf_fencers_attach(struct daemon *daemon); /* Registers the fencers with the event loop. */
+/*
+ * Schedules the restart of a fencer that has exited. Returns false if the daemon requested the
+ * exit, which is not a fault.
+ */
 bool rf_fencers_handle_exit(struct daemon *daemon, uint32_t volume);
 void rf_fencers_stop(struct daemon *daemon);
-/* Call when a leadership is closed. A fencer that survived an upgrade is replaced then, so that
- * the next leadership has the protection of this release. */
+/*
+ * Replaces a fencer of the previous release that survived an upgrade. Call this when a
+ * leadership has closed, so that the next leadership has the protection of this release.
+ */
 void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume);
-/* Send RF_FENCE_FLUSH to the fencer of a volume. Returns 0 or -errno. */
+/* Sends RF_FENCE_FLUSH to the fencer of a volume. Returns 0 or -errno. */
 int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request);
-/* Pass the reply to the core, and set or clear the fault for a mounted file system. */
+/*
+ * Passes the reply to a page cache flush to the core, and sets or clears the fault for a
+ * filesystem that is still mounted.
+ */
 void rf_fencers_handle_flush_reply(struct daemon *d, uint32_t volume,
 				   const struct rf_fence_reply *reply);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfenced: parse, load, build (start.c), lock memory, take priority, run until the
- * last node has left, end.
+ * The entry point of ringfenced. It parses the options, loads the configuration, starts the
+ * modules (start.c), locks its memory and sets real-time priority. It then runs the event loop
+ * until this node has left every area.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -50,21 +51,23 @@ static struct daemon the_daemon;
 static struct {
 	struct rf_op control, hooks, signal, log;
 	struct rf_timer shutdown_timer, poll_timer;
-	uint64_t shutdown_deadline_ns; /* when this daemon ends, whatever is missing */
+	/* Time at which the daemon exits even if the shutdown is incomplete. */
+	uint64_t shutdown_deadline_ns;
 } main_loop;
 
-/* A failed assertion is safe: renewals end, the gate shuts at its deadline. */
+/*
+ * Logs a failed assertion and aborts. This is safe for the data, because lease renewals stop
+ * and each gate closes at its deadline.
+ */
 void rf_assert_failed(const char *what, const char *file, int line)
 {
 	rf_log_set_async_writer(NULL, NULL);
 	rf_log(RF_LOG_ERR,
-	       "assertion failed: %s (%s:%d): ending; gates shut at their deadlines. Please "
-	       "report this line",
+	       "Internal error: assertion failed: %s (%s:%d). The daemon aborts, and its gates "
+	       "close when their leases expire. Please report this bug.",
 	       what, file, line);
 	abort();
 }
-
-/* ---- command line ---- */
 
 struct options {
 	const char *config, *socket;
@@ -74,18 +77,25 @@ struct options {
 static void print_usage(FILE *f)
 {
 	fputs("Usage: ringfenced [-c FILE] [--socket PATH] [--check-config]\n"
-	      "Protects shared block devices: elects one leader a volume and fences the rest.\n"
+	      "Elect one leader for each shared volume and fence the other nodes.\n"
 	      "\n"
-	      "  -c, --config FILE   configuration (default " RF_CONFIG_PATH ")\n"
-	      "  -s, --socket PATH   control socket (default " RF_CTL_PATH ")\n"
-	      "  -t, --check-config  read the configuration, say what is wrong, exit\n"
-	      "  -h, --help          this text\n"
-	      "  -V, --version       version\n"
+	      "  -c, --config FILE   Read the configuration from FILE\n"
+	      "                      (default " RF_CONFIG_PATH ")\n"
+	      "  -s, --socket PATH   Create the control socket at PATH\n"
+	      "                      (default " RF_CTL_PATH ")\n"
+	      "  -t, --check-config  Validate and print the configuration, then exit\n"
+	      "  -h, --help          Print this help\n"
+	      "  -V, --version       Print the version\n"
 	      "\n"
-	      "It stays in the foreground. SIGTERM leaves all volumes cleanly, SIGHUP reads "
-	      "the\n"
-	      "configuration again, as `ringfence reload` does. SIGUSR2 ends it and leaves\n"
-	      "all as it is for the next one. See ringfenced(8).\n",
+	      "The daemon runs in the foreground and handles these signals:\n"
+	      "  SIGTERM  Release all volumes and exit\n"
+	      "  SIGHUP   Reload the configuration, like `ringfence reload`\n"
+	      "  SIGUSR2  Exit for a restart, keeping the volumes for the next daemon\n"
+	      "\n"
+	      "Example: validate a new configuration file before you install it\n"
+	      "  ringfenced --check-config -c new/ringfence.conf\n"
+	      "\n"
+	      "See ringfenced(8).\n",
 	      f);
 }
 
@@ -136,23 +146,27 @@ static void log_config_warning(void *arg, const char *line)
 	rf_log(RF_LOG_WARNING, "%s", line);
 }
 
-/* ---- configuration, keys ---- */
-
 static int load_config_and_keys(struct daemon *d, const struct options *o)
 {
-	char err[512];
+	char err[1024];
+	int rc;
 
 	if (rf_config_load(&d->config, o->config, log_config_warning, NULL, err, sizeof(err)) !=
 	    0)
 		return rf_log_fatal(RF_EXIT_CONFIG, err);
 	d->keys = rf_secret_new(sizeof(*d->keys));
 	if (!d->keys)
-		return rf_log_fatal(RF_EXIT_AGAIN, "no memory for keys");
+		return rf_log_fatal(RF_EXIT_AGAIN,
+				    "Failed to allocate memory for the cluster keys.");
 	if (rf_keys_load(d->keys, d->config.key_file, err, sizeof(err)) != 0)
 		return rf_log_fatal(RF_EXIT_CONFIG, err);
-	if (rf_log_open(d->config.log_file, d->config.log_level) != 0)
-		return rf_log_fatal(RF_EXIT_CONFIG, "the log file cannot be opened");
-	return RF_EXIT_YES;
+	rc = rf_log_open(d->config.log_file, d->config.log_level);
+	if (!rc)
+		return RF_EXIT_YES;
+	snprintf(err, sizeof(err),
+		 "%s: Failed to open the log file: %s. Check [log] file in the configuration.",
+		 d->config.log_file, rf_error_text(-rc));
+	return rf_log_fatal(RF_EXIT_CONFIG, err);
 }
 
 static void print_config_key(void *arg, const struct rf_config_key_change *key)
@@ -161,7 +175,10 @@ static void print_config_key(void *arg, const struct rf_config_key_change *key)
 	printf("%s = %s\n", key->key, key->to);
 }
 
-/* A file that released daemons have started with still starts this one; it is not good. */
+/*
+ * Implements --check-config and returns the exit code. A truncated health command fails the
+ * check. The daemon still starts with such a file, because earlier releases accepted it.
+ */
 static int run_config_check(struct daemon *d, const struct options *o)
 {
 	if (rf_storage_contradicts_config(d))
@@ -169,12 +186,10 @@ static int run_config_check(struct daemon *d, const struct options *o)
 	rf_config_show(&d->config, print_config_key, NULL);
 	printf("%s: %s\n", o->config,
 	       d->config.has_truncated_command
-		       ? "not good: a line says more than is done, see the warning"
+		       ? "not good: a health command is cut off at a semicolon, see the warning"
 		       : "good");
 	return d->config.has_truncated_command ? RF_EXIT_NO : RF_EXIT_YES;
 }
-
-/* ---- control socket, hooks, signals ---- */
 
 static void on_control_or_hooks_ready(struct rf_op *op, int res, bool more)
 {
@@ -194,8 +209,11 @@ static void on_control_or_hooks_ready(struct rf_op *op, int res, bool more)
 			     control ? rf_control_fd(d->control) : rf_hooks_fd(d->hooks));
 }
 
-/* All that is missing is the answer of targets, which refuse whatever is late themselves, or of
- * the quorum disks, which may never come: the others wait for the lease then. */
+/*
+ * Returns true if the shutdown waits only for replies from storage, which may never arrive. The
+ * daemon can then exit. A fence at the storage refuses late writes by itself, and without a
+ * write to the quorum disks the other nodes wait for the lease.
+ */
 static bool waits_only_for_storage(const struct daemon *d)
 {
 	struct rf_core_volume v;
@@ -209,7 +227,10 @@ static bool waits_only_for_storage(const struct daemon *d)
 	return true;
 }
 
-/* A gate that does not drain, or work that does not end, must not hold the host up. */
+/*
+ * Stops the event loop at the shutdown deadline, so that a gate that does not drain or a
+ * process that does not exit cannot block the shutdown of the host.
+ */
 static void on_shutdown_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
@@ -218,9 +239,9 @@ static void on_shutdown_timer(struct rf_timer *t, uint64_t now_ns)
 		rf_loop_set_timer(d->loop, t, now_ns + SHUTDOWN_POLL_NS);
 		return;
 	}
-	rf_log(RF_LOG_ERR,
-	       "leaving without having closed every volume (see above): this "
-	       "node's slot says that its gate may be open, peers wait for the lease");
+	rf_log(RF_LOG_ERR, "Exiting although not every volume was closed. The other nodes must "
+			   "wait for this node's lease to expire before they take over. See "
+			   "the earlier log messages for the cause.");
 	rf_loop_stop(d->loop);
 }
 
@@ -228,7 +249,7 @@ static void begin_shutdown(struct daemon *d)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 
-	if (d->leaving) { /* asked twice: now */
+	if (d->leaving) { /* A second stop signal forces an immediate exit. */
 		rf_loop_stop(d->loop);
 		return;
 	}
@@ -273,11 +294,12 @@ static int open_daemon_signalfd(struct daemon *d)
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	d->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	return d->signal_fd < 0 ? rf_log_fatal(RF_EXIT_AGAIN, rf_error_text(errno))
-				: RF_EXIT_YES;
+	if (d->signal_fd >= 0)
+		return RF_EXIT_YES;
+	rf_log(RF_LOG_ERR, "Failed to set up signal handling: signalfd: %s",
+	       rf_error_text(errno));
+	return RF_EXIT_AGAIN;
 }
-
-/* ---- the machine: memory, priority, out-of-memory killer ---- */
 
 static int check_kernel(void)
 {
@@ -287,14 +309,17 @@ static int check_kernel(void)
 							 : RF_EXIT_YES;
 }
 
-/* All of it, code too: the disk it would be read from may be the one that hangs. */
+/*
+ * Locks all memory, including the program text, because the disk that backs it could be the one
+ * that hangs.
+ */
 static void lock_memory(struct daemon *d)
 {
 	d->memory_locked = mlockall(MCL_CURRENT | MCL_FUTURE) == 0;
 	if (!d->memory_locked)
 		rf_log(RF_LOG_WARNING,
-		       "memory cannot be locked (%s): under memory pressure a renewal may come "
-		       "late; raise LimitMEMLOCK",
+		       "Failed to lock the daemon's memory: %s. Under memory pressure, a lease "
+		       "renewal may be late. Raise LimitMEMLOCK in the service unit.",
 		       rf_error_text(errno));
 }
 
@@ -304,33 +329,36 @@ static void set_realtime_priority(struct daemon *d)
 	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
 	if (fd < 0 || write(fd, "-1000", 5) != 5)
-		rf_log(RF_LOG_WARNING, "the out-of-memory killer may choose this process: %s",
+		rf_log(RF_LOG_WARNING,
+		       "Failed to set oom_score_adj: %s. The OOM killer may kill the daemon. "
+		       "Set OOMScoreAdjust=-1000 in the service unit.",
 		       rf_error_text(errno));
 	if (fd >= 0)
 		close(fd);
 	d->realtime = sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &p) == 0;
 	if (!d->realtime)
 		rf_log(RF_LOG_WARNING,
-		       "no real-time priority (%s): on a busy host a renewal may come late; "
-		       "raise "
-		       "LimitRTPRIO or move the daemon out of its cgroup",
+		       "Failed to set real-time priority: %s. On a busy host, a lease renewal "
+		       "may be late. Raise LimitRTPRIO in the service unit, or move the daemon "
+		       "to a cgroup that allows real-time scheduling.",
 		       rf_error_text(errno));
 }
 
-/* Its own, and for each disk and each fencer the old one beside the new one. The rest is for
- * those who ask. */
+/*
+ * Raises the limit on open files and returns an exit code. The minimum covers the daemon's own
+ * descriptors, plus an old and a new one for each disk and fencer. Clients use the descriptors
+ * above that minimum.
+ */
 static int raise_file_limit(const struct daemon *d)
 {
 	unsigned need = BASE_FILES + 3 * d->config.volumes;
-	char err[128];
+	char err[256];
 
 	for (uint32_t i = 0; i < d->config.areas; i++)
 		need += 1 + 2 * d->config.area[i].disks;
 	return rf_nofile_limit_raise(need, err, sizeof(err)) ? rf_log_fatal(RF_EXIT_AGAIN, err)
 							     : RF_EXIT_YES;
 }
-
-/* ---- running ---- */
 
 static int start_log_write(void *arg, int fd, const void *data, size_t len)
 {
@@ -347,7 +375,10 @@ static void on_log_written(struct rf_op *op, int res, bool more)
 	rf_log_complete_write(res);
 }
 
-/* A machine that was brought back sends nothing more, and waiting would submit it. */
+/*
+ * Waits up to a second for the log to be written. After a VM rollback it does not wait, because
+ * running the loop would also submit queued disk writes.
+ */
 static void flush_log(struct daemon *d)
 {
 	uint64_t until_ns = rf_loop_clock_ns() + LOG_FLUSH_TIMEOUT_NS;
@@ -388,7 +419,10 @@ static void attach_to_loop(struct daemon *d)
 	rf_vm_rollback_attach(d);
 }
 
-/* Everything is there; from here on nothing is allocated. */
+/*
+ * Runs the event loop and returns the exit code. The daemon allocates no memory once the loop
+ * runs.
+ */
 static int run_daemon(struct daemon *d)
 {
 	struct rf_event e = {.kind = RF_EV_TICK};
@@ -401,16 +435,19 @@ static int run_daemon(struct daemon *d)
 		rf_uring_set_worker_priority(d->loop, RR_PRIORITY);
 	rf_log(RF_LOG_INFO, "ringfenced %s node=%u cluster=%s areas=%u volumes=%u", RF_VERSION,
 	       d->config.node, d->config.cluster, d->areas, d->config.volumes);
-	rf_log_grow_ring(d->config.volumes * 4096ul); /* all may fail over in one round */
+	/* The log buffer must be large enough for all volumes to fail over at once. */
+	rf_log_grow_ring(d->config.volumes * 4096ul);
 	rf_log_set_async_writer(start_log_write, d);
 	rf_hook_init_pre_campaign(d);
 	rf_pause_restore(d);
 	rf_dispatch_to_all_areas(d, &e);
 	rc = rf_loop_run(d->loop);
 	flush_log(d);
-	if (rc < 0)
-		return rf_log_fatal(RF_EXIT_IO,
-				    "the event loop failed: io_uring gave an error");
+	if (rc < 0) {
+		rf_log(RF_LOG_ERR, "The event loop failed: %s. The daemon exits.",
+		       rf_error_text(-rc));
+		return RF_EXIT_IO;
+	}
 	if (d->vm_rolled_back)
 		return RF_EXIT_AGAIN;
 	for (uint32_t i = 0; i < d->areas; i++)
@@ -419,8 +456,10 @@ static int run_daemon(struct daemon *d)
 	return code;
 }
 
-/* What this host remembers: the marks of incarnations that left cleanly, or did not even begin,
- * go. */
+/*
+ * Saves the highest epochs seen, and removes the crash marker of each area that this node left
+ * cleanly or never wrote to.
+ */
 static void save_host_state(struct daemon *d)
 {
 	for (uint32_t i = 0; i < d->areas; i++) {
@@ -430,7 +469,10 @@ static void save_host_state(struct daemon *d)
 	}
 }
 
-/* Rule GATE_FIRST, should any still be open. */
+/*
+ * Stops all modules. The fencers stop first, which closes any gate that is still open (rule
+ * GATE_FIRST).
+ */
 static void stop_subsystems(struct daemon *d)
 {
 	rf_fencers_stop(d);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Interfaces between the top-level files of the daemon, which connect its modules to the core.
+/*
+ * Declares the interfaces between the daemon's top-level files, which connect its modules to
+ * the protocol core.
  */
 #ifndef RF_DAEMON_RINGFENCED_H
 #define RF_DAEMON_RINGFENCED_H
@@ -8,8 +10,6 @@
 #include "daemon/hooks/client.h"
 #include "daemon/node/daemon.h"
 
-/* ---- start.c ---- */
-
 /*
  * Opens the areas, forks the helper processes and creates all modules. Returns RF_EXIT_YES, or
  * logs the error and returns an exit code. If daemon->leaving is set afterwards, the daemon was
@@ -17,7 +17,7 @@
  */
 int rf_daemon_start(struct daemon *daemon, const char *config_path, const char *socket);
 
-/* ---- events.c: callbacks that turn completions and replies into events of the core ---- */
+/* The following callbacks in events.c turn completions and replies into events for the core. */
 
 /* Handles the wake-up timer of one area. */
 void rf_events_on_timer(struct rf_timer *timer, uint64_t now_ns);
@@ -31,17 +31,13 @@ void rf_events_observe_disk(void *area_state, uint32_t disk, int status, bool la
 			    uint64_t took_ns);
 /* Decrypts a datagram and passes its message to the core. */
 void rf_events_on_datagram(void *daemon, const uint8_t *data, size_t len);
-/* Records that all RUN clients of a cancelled epoch have stopped. */
+/* Records that all `ringfence run` and library sessions of a cancelled epoch have stopped. */
 void rf_events_on_control_quiet(void *daemon, uint32_t volume, uint64_t epoch);
 extern const struct rf_fencer_ops rf_events_fencer_ops;
 extern const struct rf_hooks_ops rf_events_hooks_ops;
 
-/* ---- effects.c ---- */
-
 /* Fills in the callbacks that apply the effects of the core in one area. */
 void rf_effects_get_ops(struct area_state *area_state, struct rf_effect_ops *ops);
-
-/* ---- control_backend.c ---- */
 
 /* The callbacks that serve the control socket. Their context must be the daemon. */
 extern const struct rf_control_ops rf_control_backend_ops;

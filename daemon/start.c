@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Building the daemon: areas, helpers, loop, nodes, network, control socket, in this
- * order. Helpers are forked before there is anything they must not inherit; after
- * this nothing is allocated and nothing is forked.
+ * Starts the daemon's modules in this order: areas, helper processes, event loop, protocol
+ * cores, network, control socket. The helpers are forked early, so that they do not inherit the
+ * later resources. All memory for normal operation is allocated here.
  */
 #include <errno.h>
 #include <grp.h>
@@ -35,8 +35,7 @@
 #include "daemon/migrate/migrate.h"
 
 #define LOOP_ENTRIES 256u
-
-/* ---- areas and their nodes ---- */
+#define NO_MEMORY_TEXT "Failed to start the daemon: Cannot allocate memory"
 
 static void read_host_identity(struct rf_core_config *cfg)
 {
@@ -45,7 +44,8 @@ static void read_host_identity(struct rf_core_config *cfg)
 	unsigned n = 0;
 
 	gethostname(cfg->host, sizeof(cfg->host) - 1);
-	rf_utf8_make_printable(cfg->host); /* as it will be read */
+	/* Readers of the slot sanitize the host name in the same manner. */
+	rf_utf8_make_printable(cfg->host);
 	if (f && fgets(text, sizeof(text), f))
 		for (char *c = text; *c && n < 2 * RF_UUID_BYTES; c++) {
 			int digit = *c >= '0' && *c <= '9'   ? *c - '0'
@@ -62,7 +62,10 @@ static void read_host_identity(struct rf_core_config *cfg)
 		fclose(f);
 }
 
-/* A member, and what the rooms keep of it. NULL: out of memory. */
+/*
+ * Allocates an area_state together with the per-area state of other modules. Returns NULL if
+ * memory is exhausted.
+ */
 static struct area_state *alloc_area_state(void)
 {
 	struct {
@@ -82,7 +85,10 @@ static struct area_state *alloc_area_state(void)
 	return &all->member;
 }
 
-/* What an area is, once it is open: the volumes of the configuration that it has. */
+/*
+ * Adds an opened area to the daemon and links it to its configured volumes. Returns
+ * RF_EXIT_YES, or an exit code if the area is configured twice.
+ */
 static int register_area(struct daemon *d, struct area_state *p)
 {
 	for (uint32_t i = 0; i < RF_VOLUMES_MAX; i++)
@@ -97,10 +103,10 @@ static int register_area(struct daemon *d, struct area_state *p)
 	for (uint32_t i = 0; i < d->areas; i++)
 		if (!memcmp(d->area_state[i]->area.super.id.area, p->area.super.id.area,
 			    RF_UUID_BYTES))
-			return rf_log_fatal(
-				RF_EXIT_CONFIG,
-				"two areas of the configuration are the same area: give "
-				"both volumes the same `area`");
+			return rf_log_fatal(RF_EXIT_CONFIG,
+					    "The configuration refers to one quorum area by "
+					    "two different device lists. Set the same `area` "
+					    "for all volumes of that quorum area.");
 	if (p->area.super.id.nodes > d->config.net.peers_max)
 		d->config.net.peers_max = p->area.super.id.nodes;
 	d->area_state[d->areas++] = p;
@@ -116,7 +122,10 @@ static int fail_area_open(int rc, const char *err)
 			    err);
 }
 
-/* late: it cannot be opened yet, err says why. */
+/*
+ * Opens one configured area and returns RF_EXIT_YES or an exit code. If the storage is not
+ * available yet, sets *must_wait, writes the reason to `err` and returns RF_EXIT_YES.
+ */
 static int open_area(struct daemon *d, uint32_t index, bool *must_wait, char *err,
 		     size_t err_bytes)
 {
@@ -124,7 +133,7 @@ static int open_area(struct daemon *d, uint32_t index, bool *must_wait, char *er
 	int rc;
 
 	if (!p)
-		return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
+		return rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
 	p->daemon = d;
 	p->index = index;
 	p->timer = (struct rf_timer){.fire = rf_events_on_timer, .owner = p};
@@ -156,7 +165,10 @@ static int wait_for_storage(struct daemon *d, const char *socket, const char *wh
 	return code || d->leaving ? code : rf_storage_wait(d, socket, why);
 }
 
-/* All of them, however long that takes. */
+/*
+ * Opens all areas, and waits without a time limit for storage that is not available yet.
+ * Returns RF_EXIT_YES or an exit code.
+ */
 static int open_areas(struct daemon *d, const char *socket)
 {
 	bool must_wait = true;
@@ -177,7 +189,10 @@ static int open_areas(struct daemon *d, const char *socket)
 	return code;
 }
 
-/* What the disk cannot tell of an earlier incarnation, this host can (rule CRASHED). */
+/*
+ * Creates the crash marker and returns true if the previous incarnation crashed. The marker
+ * detects a crash that left no trace on the quorum disks (rule CRASHED).
+ */
 static bool begin_incarnation(struct area_state *p, const char *socket)
 {
 	char err[512];
@@ -187,14 +202,18 @@ static bool begin_incarnation(struct area_state *p, const char *socket)
 
 	if (err[0])
 		rf_log(RF_LOG_WARNING,
-		       "%s: an earlier incarnation counts as crashed, the start takes longer",
+		       "%s. The daemon assumes that its previous run crashed, so joining the "
+		       "cluster takes longer.",
 		       err);
 	p->crashed = crashed;
-	p->left_cleanly = !crashed; /* nothing of this one was written yet */
+	p->left_cleanly = !crashed; /* This incarnation has not written to the disks yet. */
 	return crashed;
 }
 
-/* After begin_incarnation(), which makes the directory. */
+/*
+ * Loads the highest epochs that this host has seen into `seen`. Call this after
+ * begin_incarnation(), which creates the directory.
+ */
 static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t *seen)
 {
 	const struct rf_super *s = &p->area.super;
@@ -204,7 +223,8 @@ static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t 
 			    s->volumes, err, sizeof(err));
 	if (err[0])
 		rf_log(RF_LOG_WARNING,
-		       "%s: a later start will not notice a quorum disk that was put back",
+		       "%s. At its next start, the daemon cannot detect a quorum disk that was "
+		       "rolled back.",
 		       err);
 	memcpy(seen, p->seen_epochs.epoch, sizeof(p->seen_epochs.epoch));
 	rf_seen_epochs_save(&p->seen_epochs);
@@ -214,11 +234,15 @@ static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t 
 }
 
 /*
- * Requests that can be in flight at once. Per disk: own slot and own pair, a slot of
- * each peer; per volume: sector, history and own ballot (small); region, renewal, fresh region,
- * ballot, commit (middle); all slots and all states, and states for who asks (large). With very
- * many nodes and volumes memory bounds them: the least is one of each kind a disk for one
- * volume, and what finds no room fails with -EBUSY and is tried again with the next beat.
+ * These budgets limit the buffers for concurrent disk requests, which have three sizes.
+ *
+ * Small requests serve this node's slot and slot pair, each peer's slot, and each volume's
+ * sector, history entry and ballot. Medium requests serve each volume's claim region reads,
+ * renewals, ballots and commits. Large requests read all slots or all committed states.
+ *
+ * With very many nodes and volumes, the budgets reduce the counts, down to what one volume
+ * needs on each disk. A request that finds no free buffer fails with -EBUSY and is retried at
+ * the next heartbeat.
  */
 #define MEDIUM_BUDGET_BYTES (64u << 20)
 #define LARGE_BUDGET_BYTES (32u << 20)
@@ -240,7 +264,10 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 		.disks = disks,
 		.record_bytes = s->id.stride_bytes,
 		.small_bytes = 2 * s->id.stride_bytes,
-		/* one of a volume each for next_leader.c and health/handover_history.c */
+		/*
+		 * The count includes one request per volume for next_leader.c and one for
+		 * health/handover_history.c.
+		 */
 		.small = disks * (5 + s->id.nodes + 5 * volumes),
 		.medium_bytes = (uint32_t)rf_geo_region_bytes(s),
 		.large_bytes = (uint32_t)rf_core_io_max(&cfg),
@@ -282,26 +309,28 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 
 		if (volume == UINT32_MAX)
 			continue;
-		rf_bit_set(cfg.candidate, i, true); /* priority 0 abstains: hooks/dispatch.c */
+		/* A volume with priority 0 is kept from campaigning in hooks/dispatch.c. */
+		rf_bit_set(cfg.candidate, i, true);
 		if (rf_leader_state_open(d->volume_state[volume].state,
 					 rf_geo_payload_bytes(s)) != 0)
-			return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
+			return rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
 	}
 	node_memory = calloc(1, rf_node_bytes(&cfg));
 	if (!node_memory || create_disk_queue(p, memory) != 0)
-		return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
+		return rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
 	if (rf_migrate_protect_buffers(d, memory) != 0)
-		return rf_log_fatal(RF_EXIT_AGAIN, "disk buffers cannot be kept from children");
+		return rf_log_fatal(RF_EXIT_AGAIN,
+				    "Failed to start the daemon: madvise() could not exclude "
+				    "the disk buffers from child processes.");
 	rf_effects_get_ops(p, &ops);
 	if (rf_aead_add_area(d->aead, s->id.area, d->config.node, s->id.nodes) != 0)
-		return rf_log_fatal(RF_EXIT_CONFIG, "too many areas");
+		return rf_log_fatal(RF_EXIT_CONFIG,
+				    "The configuration has too many quorum areas.");
 	rf_restart_restore_area(p, &cfg);
 	p->incarnation = cfg.incarnation;
 	p->node = rf_node_init(node_memory, &cfg, &ops);
 	return RF_EXIT_YES;
 }
-
-/* ---- helpers ---- */
 
 static int start_hooks(struct daemon *d)
 {
@@ -313,7 +342,7 @@ static int start_hooks(struct daemon *d)
 	rc = rf_hooks_start(&d->hooks, &d->config.hooks, &ops, err, sizeof(err));
 	if (!rc && rf_hooks_enable_restart(d->hooks, d->config.volumes) != 0)
 		return rf_log_fatal_errno(
-			-ENOMEM, "cannot start the hook runner: Cannot allocate memory");
+			-ENOMEM, "Failed to start the hook runner: Cannot allocate memory");
 	return rc ? rf_log_fatal_errno(rc, err) : RF_EXIT_YES;
 }
 
@@ -324,7 +353,9 @@ static int start_helpers(struct daemon *d, const char *config_path)
 	if (!code && (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
 		      rf_reload_start(d, config_path) != 0 ||
 		      rf_exit_message_create(&d->exit_messages) != 0))
-		code = rf_log_fatal(RF_EXIT_AGAIN, "the helpers cannot be forked");
+		code = rf_log_fatal(RF_EXIT_AGAIN,
+				    "Failed to fork the daemon's helper processes. Check the "
+				    "memory and process limits of the service.");
 
 	if (!code)
 		code = rf_restart_begin(d);
@@ -332,8 +363,6 @@ static int start_helpers(struct daemon *d, const char *config_path)
 		rf_migrate_switch_areas(d, config_path);
 	return code || d->leaving ? code : rf_fencers_start(d, &rf_events_fencer_ops);
 }
-
-/* ---- network, control socket ---- */
 
 static void log_network_event(void *owner, bool warning, const char *line)
 {
@@ -346,9 +375,10 @@ static void on_link_change(void *owner, bool up)
 	struct rf_event e = {.kind = RF_EV_LINK, .link.up = up};
 
 	rf_log(up ? RF_LOG_INFO : RF_LOG_WARNING, "network: %s",
-	       up ? "there is a carrier again"
-		  : "no interface of the heartbeats has a carrier: whoever has one may lead "
-		    "instead; look at cable and switch");
+	       up ? "A heartbeat interface has a carrier again."
+		  : "All heartbeat interfaces have lost their carrier. A node that is still "
+		    "connected may take over this node's volumes. Check the cable and the "
+		    "switch.");
 	rf_dispatch_to_all_areas(owner, &e);
 }
 
@@ -413,8 +443,8 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||
 	    getrandom(&salt, sizeof(salt), 0) != 8)
-		return rf_log_fatal(RF_EXIT_AGAIN, "out of memory");
-	d->incarnation |= 1; /* never 0 */
+		return rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
+	d->incarnation |= 1; /* The incarnation 0 means "none". */
 	code = open_areas(d, socket);
 	if (!code && !d->leaving)
 		code = start_helpers(d, config_path);
@@ -423,22 +453,24 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	if (!code && rf_loop_open(&d->loop, LOOP_ENTRIES, err, sizeof(err)) != 0)
 		code = rf_log_fatal(RF_EXIT_UNREACHABLE, err);
 	if (!code && err[0])
-		rf_log(RF_LOG_INFO, "threads reach the disks instead: %s", err);
+		rf_log(RF_LOG_INFO, "Using threads for disk I/O: %s", err);
 	if (!code && rf_aead_create(&d->aead, d->incarnation, salt) != 0)
-		code = rf_log_fatal(RF_EXIT_AGAIN, "libsodium cannot be used");
+		code = rf_log_fatal(RF_EXIT_AGAIN,
+				    "Failed to initialize datagram encryption (libsodium).");
 	if (!code)
 		rf_aead_set_keys(d->aead, d->keys);
 	for (uint32_t i = 0; i < d->areas && !code; i++)
 		code = start_node(d->area_state[i], socket, &memory[i]);
 	if (!code && rf_loop_register_memory(d->loop, memory, d->areas) != 0)
 		code = rf_log_fatal(RF_EXIT_AGAIN,
-				    "disk buffers cannot be registered with io_uring: "
-				    "raise LimitMEMLOCK");
+				    "Failed to register the disk buffers with io_uring. Raise "
+				    "LimitMEMLOCK in the service unit.");
 	if (!code)
 		code = open_net(d);
 	if (!code)
 		code = open_control(d, socket);
-	if (!code) /* last: what does not start must not leave it armed */
+	/* The watchdog is opened last, so that a failed start does not leave it armed. */
+	if (!code)
 		code = rf_watchdog_start(d);
 	return code;
 }

@@ -28,9 +28,15 @@
 /* A runner that dies within STABLE_NS of a restart is replaced after a delay. */
 #define STABLE_NS 10000000000ull
 #define RESTART_DELAY_MS 500
-/* The limit for one event, because its own script may be what kills the runner. */
+/*
+ * An event is attempted at most this many times, because its own script may be what kills the
+ * runner.
+ */
 #define ATTEMPTS_MAX 3u
-/* pre-campaign, reconcile, promote, the cancel request, lost and demote */
+/*
+ * A volume can have six unanswered requests: pre-campaign, reconcile, promote, the cancel
+ * request, lost and demote.
+ */
 #define UNANSWERED_PER_VOLUME 6u
 
 /* An event of a leadership or a cancel request that the runner has not answered yet. */
@@ -38,21 +44,26 @@ struct unanswered {
 	struct hook_request request;
 	uint32_t attempts;
 	bool is_cancelled;
-	bool is_dropped; /* it was not sent to the new runner, and has to be reported as failed
-			  */
+	/* True if the request was not sent to the new runner and must be reported as failed. */
+	bool is_dropped;
 };
 
 struct rf_hooks {
 	struct rf_hooks_ops ops;
 	int fd;
-	pid_t pid; /* 0 = adopted */
+	pid_t pid; /* Process ID of the runner, or 0 if an earlier daemon started it. */
 	bool died;
-	uint32_t pending; /* events whose end was not heard */
+	uint32_t pending; /* Number of events whose completion the runner has not reported. */
 	struct rf_hooks_setup setup;
-	struct unanswered *unanswered; /* oldest first */
-	uint32_t count, capacity;      /* of those; capacity 0 = the runner is not restarted */
-	uint64_t restarted_ns;         /* time of the last restart, 0 = never */
-	pid_t dead_pid;                /* the previous runner until it is reaped, 0 = none */
+	struct unanswered *unanswered; /* The unanswered requests, oldest first. */
+	/*
+	 * Used and allocated entries of `unanswered`. A capacity of 0 disables runner restarts.
+	 */
+	uint32_t count, capacity;
+	/* Time of the runner's last restart, or 0 if there was none. */
+	uint64_t restarted_ns;
+	/* Process ID of the previous runner until it is reaped, otherwise 0. */
+	pid_t dead_pid;
 };
 
 static int resolve_hook_user(struct rf_hooks_setup *s, char *err, size_t bytes)
@@ -64,7 +75,10 @@ static int resolve_hook_user(struct rf_hooks_setup *s, char *err, size_t bytes)
 	errno = 0;
 	p = getpwnam(s->config.user);
 	if (!p) {
-		snprintf(err, bytes, "[hooks] user = %s: no such user", s->config.user);
+		snprintf(err, bytes,
+			 "[hooks] user = %s: No such user. Create the user or correct the "
+			 "configuration.",
+			 s->config.user);
 		return -EINVAL;
 	}
 	s->change_user = p->pw_uid != geteuid();
@@ -72,7 +86,8 @@ static int resolve_hook_user(struct rf_hooks_setup *s, char *err, size_t bytes)
 	s->gid = p->pw_gid;
 	s->groups = RF_HOOKS_GROUPS_MAX;
 	if (getgrouplist(p->pw_name, p->pw_gid, s->group, &s->groups) < 0)
-		s->groups = RF_HOOKS_GROUPS_MAX; /* the first ones */
+		/* The user has too many groups, so only the first ones are used. */
+		s->groups = RF_HOOKS_GROUPS_MAX;
 	return 0;
 }
 
@@ -138,7 +153,7 @@ int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config
 	h = calloc(1, sizeof(*h));
 	r = h ? fork_runner(h, &setup, 0) : -ENOMEM;
 	if (r < 0) {
-		snprintf(err, bytes, "cannot start the hook runner: %s", rf_error_text(-r));
+		snprintf(err, bytes, "Failed to start the hook runner: %s", rf_error_text(-r));
 		free(h);
 		return r;
 	}
@@ -160,8 +175,10 @@ int rf_hooks_enable_restart(struct rf_hooks *h, uint32_t volumes)
 	return 0;
 }
 
-/* The runner ends all groups, then itself. Closing would not tell it: the ring may hold the
- * file a while longer. */
+/*
+ * Makes the runner terminate all its jobs and exit, and waits for that. This uses shutdown(),
+ * because io_uring may keep the socket open after close().
+ */
 static void stop_runner(struct rf_hooks *h)
 {
 	struct hook_reply r;
@@ -183,8 +200,6 @@ void rf_hooks_stop(struct rf_hooks *h)
 	free(h);
 }
 
-/* ---- over a restart of the daemon ---- */
-
 uint32_t rf_hooks_version(void)
 {
 	return HOOK_PACKETS_VERSION << 24 ^ sizeof(struct hook_request) << 12 ^
@@ -193,8 +208,8 @@ uint32_t rf_hooks_version(void)
 
 void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 {
-	kill(h->pid,
-	     SIGKILL); /* it has nothing to end but a health check, which dies with it */
+	/* The new runner has at most a health check running, which dies with it. */
+	kill(h->pid, SIGKILL);
 	stop_runner(h);
 	h->fd = fd;
 	h->pid = 0;
@@ -217,8 +232,6 @@ bool rf_hooks_is_alive(const struct rf_hooks *h)
 {
 	return !h->died;
 }
-
-/* ---- requests that a new runner has to repeat ---- */
 
 static void remember_request(struct rf_hooks *h, const struct hook_request *q)
 {
@@ -247,8 +260,6 @@ static void forget_answered(struct rf_hooks *h, const struct hook_reply *r)
 			memmove(&h->unanswered[i], &h->unanswered[i + 1],
 				(--h->count - i) * sizeof(*h->unanswered));
 }
-
-/* ---- asking, and answers ---- */
 
 int rf_hooks_fd(const struct rf_hooks *h)
 {
@@ -293,7 +304,11 @@ int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 	struct hook_request q = {.verb = HOOK_RUN, .call = *call};
 	int rc = send_request(h, &q);
 
-	h->pending += !rc && !call->is_health_check; /* the next daemon makes its own */
+	/*
+	 * Health checks are not counted, because the next daemon starts its own after a
+	 * restart.
+	 */
+	h->pending += !rc && !call->is_health_check;
 	return rc;
 }
 
@@ -354,8 +369,6 @@ static void handle_runner_reply(struct rf_hooks *h, const struct hook_reply *r)
 	}
 }
 
-/* ---- the death of the runner ---- */
-
 static void repeat_unanswered(struct rf_hooks *h)
 {
 	h->pending = 0;
@@ -369,7 +382,10 @@ static void repeat_unanswered(struct rf_hooks *h)
 	}
 }
 
-/* Each report can cause new requests, so the search starts again after it. */
+/*
+ * Reports the dropped events as failed. Each report can add requests to the list, so the search
+ * restarts after each one.
+ */
 static void report_dropped(struct rf_hooks *h)
 {
 	for (uint32_t i = 0; i < h->count;) {
@@ -388,9 +404,9 @@ static void report_dropped(struct rf_hooks *h)
 }
 
 /*
- * Starts a new runner on the same descriptor number, which the state holder process also uses.
- * The keepers hold the old socket open, so its end proves that the old scripts have exited.
- * Returns false on failure.
+ * Starts a new hook runner on the same descriptor number, which the state holder process also
+ * uses. The old scripts have exited by now, because their subreapers held the old socket open
+ * until then. Returns false on failure.
  */
 static bool restart_runner(struct rf_hooks *h)
 {
@@ -401,7 +417,7 @@ static bool restart_runner(struct rf_hooks *h)
 	h->dead_pid = h->pid;
 	fd = fork_runner(h, &h->setup, is_too_soon ? RESTART_DELAY_MS : 0);
 	if (fd < 0) {
-		h->dead_pid = 0; /* rf_hooks_stop() reaps it */
+		h->dead_pid = 0; /* rf_hooks_stop() reaps the old runner. */
 		return false;
 	}
 	dup3(fd, h->fd, O_CLOEXEC);
@@ -419,7 +435,10 @@ static void reap_dead_runner(struct rf_hooks *h)
 		h->dead_pid = 0;
 }
 
-/* A dead end is readable for ever: nobody shall be woken by it again. */
+/*
+ * Replaces the socket of a dead runner with a descriptor that never becomes readable. The
+ * socket would otherwise wake the event loop continuously.
+ */
 static void replace_dead_socket(struct rf_hooks *h)
 {
 	int never = eventfd(0, EFD_CLOEXEC);

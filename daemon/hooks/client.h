@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The user's hooks and health command, run by a process of their own.
+ * The daemon's interface to the hook runner, the process that runs hooks and health checks.
  *
- * The runner is forked at start, before real-time priority and memory lock, and
- * keeps normal scheduling: nothing the user wrote is ever in the timing path.
- * Per volume the events of a leadership run one after the other in the order asked,
- * so do those that only tell; volumes in parallel. An event is over when every
- * process that came of it is gone. rf_hooks_cancel() ends what was asked before it:
- * SIGTERM to all of them, SIGKILL after kill_ms, and `on_quiet` when they are gone.
+ * The runner is forked at startup, before the daemon sets real-time priority and locks its
+ * memory. It has normal priority, so a user's script cannot delay a lease renewal.
+ *
+ * The leadership events of one volume run in the order of submission. Its notification events
+ * do the same in a separate sequence. Different volumes run in parallel. An event is complete
+ * when all processes that it started have exited.
  *
  * If the runner dies, its scripts are killed. After rf_hooks_enable_restart(), a new runner
- * then repeats the unfinished events of leaderships. If no runner can be started, `on_quiet` is
- * never reported, so the slot stays open and peers wait for the lease.
+ * then repeats the unfinished leadership events. If no runner can be started, `on_quiet` is
+ * never called, so the slot keeps showing an open gate and the other nodes wait for the lease.
  *
- * When neither a daemon nor its stand-in is left, it ends all events and exits.
+ * The runner terminates all events and exits when both the daemon and the state holder process
+ * have exited.
  */
 #ifndef RF_DAEMON_HOOKS_CLIENT_H
 #define RF_DAEMON_HOOKS_CLIENT_H
@@ -30,7 +31,10 @@
 
 struct rf_hooks;
 
-/* [hooks] with the user looked up, which may take its time. */
+/*
+ * The [hooks] and [health] settings with the user already resolved, because a user lookup can
+ * block.
+ */
 struct rf_hooks_setup {
 	struct rf_hooks_config config;
 	bool change_user;
@@ -40,17 +44,27 @@ struct rf_hooks_setup {
 	gid_t group[RF_HOOKS_GROUPS_MAX];
 };
 
-/* One event. Text fields are NUL-terminated; they become RINGFENCE_*. */
+/*
+ * Describes one hook event. The fields become the RINGFENCE_* environment variables. All text
+ * fields are NUL-terminated.
+ */
 struct rf_hooks_call {
-	uint32_t volume;      /* index of the owner's choice */
-	uint32_t hook;        /* the owner's number, given back */
-	bool is_notification; /* only tells: beside the events of a leadership, never cancelled
-			       */
-	bool is_health_check; /* with `is_notification`: no scripts but leader-command, beside
-				 both */
-	uint32_t node, leader, prev_leader; /* ids, 0 = none */
+	uint32_t volume; /* The caller's index for the volume. */
+	/* The caller's number for the event, which is passed back to on_done. */
+	uint32_t hook;
+	/*
+	 * True for a notification event, which runs in parallel with leadership events and is
+	 * never cancelled.
+	 */
+	bool is_notification;
+	/*
+	 * True to run leader-command instead of scripts, in parallel with other events.
+	 * Requires is_notification.
+	 */
+	bool is_health_check;
+	uint32_t node, leader, prev_leader; /* Node IDs, where 0 means no node. */
 	uint64_t epoch, prev_epoch, sequence, unix_ns;
-	uint64_t deadline_ns; /* lease deadline on the boot clock, 0 = none */
+	uint64_t deadline_ns; /* Lease deadline on CLOCK_BOOTTIME, or 0 if there is no lease. */
 	char event[20], role[20], prev_role[20], reason[24];
 	char cluster[RF_NAME_BYTES], volume_name[RF_NAME_BYTES], host[RF_HOST_BYTES];
 	char device[RF_HOOKS_PATH_BYTES];
@@ -59,57 +73,98 @@ struct rf_hooks_call {
 
 struct rf_hooks_ops {
 	void *ctx;
-	/* status: exit code of the first script that failed, 0 = all well;
-	 * < 0: -ETIME killed at its limit, -ECANCELED, -EIO not run. */
+	/*
+	 * Reports a completed event. `status` is 0 on success, the exit code of the first
+	 * script that failed, -ETIME after a timeout, -ECANCELED after a cancel, or -EIO if the
+	 * event could not be run.
+	 */
 	void (*on_done)(void *ctx, uint32_t volume, uint32_t hook, uint64_t epoch,
 			int32_t status);
-	/* All that was asked before rf_hooks_cancel() is gone. */
+	/* Reports that all leadership events submitted before rf_hooks_cancel() have exited. */
 	void (*on_quiet)(void *ctx, uint32_t volume, uint64_t epoch);
-	/* One line of output or complaint; `from`: "EVENT VOLUME". */
+	/*
+	 * Reports one line of script output, or a warning about a script. `from` has the form
+	 * "EVENT VOLUME".
+	 */
 	void (*on_line)(void *ctx, bool warning, const char *from, const char *text);
 	void (*on_health)(void *ctx, bool passed);
-	void (*on_runner_exit)(void *ctx); /* the runner died and was not restarted */
+	/* Reports that the runner died and was not restarted. */
+	void (*on_runner_exit)(void *ctx);
 	/* A new runner has started. Call rf_hooks_set_state() again for each volume. */
 	void (*on_runner_restart)(void *ctx);
 };
 
-/* 0, or -errno and one line in err: there is no such user. */
+/*
+ * Fills in `setup` from the configuration and looks up the hook user. Returns 0, or -EINVAL
+ * with a message in `err` if the user does not exist.
+ */
 int rf_hooks_prepare(struct rf_hooks_setup *setup, const struct rf_hooks_config *config,
 		     char *err, size_t err_bytes);
-/* How a line begins that says which script is not obeyed, and why. */
+/*
+ * The prefix of an output line that reports a script which was not run because it is unsafe or
+ * unreadable.
+ */
 #define RF_HOOKS_REFUSED "refused: "
 
-/* Forks the runner. 0, or -errno and one line in err. Allocates once. */
+/* Forks the hook runner. Returns 0, or -errno with a message in `err`. */
 int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config,
 		   const struct rf_hooks_ops *ops, char *err, size_t err_bytes);
-/* Allocates what is needed to replace a runner that dies. Returns 0 or -ENOMEM. */
+/* Allocates the memory that is needed to restart a runner that dies. Returns 0 or -ENOMEM. */
 int rf_hooks_enable_restart(struct rf_hooks *hooks, uint32_t volumes);
-/* For what begins from here on. 0 or -errno: the old one stays. */
+/*
+ * Sets the configuration for events that start after this call. Returns 0, or -errno if the
+ * runner keeps the old configuration.
+ */
 int rf_hooks_configure(struct rf_hooks *hooks, const struct rf_hooks_setup *setup);
-/* Ends the runner (and with it all groups) and waits for it. */
+/* Stops the hook runner and all its scripts, and waits until they have exited. */
 void rf_hooks_stop(struct rf_hooks *hooks);
-/* Readable: call rf_hooks_dispatch(), which calls ops. */
+/*
+ * Returns the runner's socket. When it is readable, call rf_hooks_dispatch(), which invokes the
+ * callbacks.
+ */
 int rf_hooks_fd(const struct rf_hooks *hooks);
 void rf_hooks_dispatch(struct rf_hooks *hooks);
-/* Never call ops from inside. 0, or -errno: not started. */
+/*
+ * Submits an event to the runner. No callback is invoked during this call. Returns 0, or -errno
+ * if the event was not submitted.
+ */
 int rf_hooks_run(struct rf_hooks *hooks, const struct rf_hooks_call *call);
-/* State and unfinished work for the events that are asked from here on. 0 or -errno. */
+/*
+ * Sets the committed state and the unfinished work that later events of the volume receive.
+ * Returns 0 or -errno.
+ */
 int rf_hooks_set_state(struct rf_hooks *hooks, uint32_t volume, const void *state,
 		       uint32_t state_bytes, const void *work, uint32_t work_bytes);
-#define RF_HOOKS_STATE_MAX 131072u /* of both together */
-/* demote will come when the gate has drained: what has to be known then is asked meanwhile. */
+#define RF_HOOKS_STATE_MAX 131072u /* Maximum size of state and work together, in bytes. */
+/*
+ * Announces that a demote event will follow when the gate has drained, so that the runner can
+ * query systemd in the meantime.
+ */
 void rf_hooks_prepare_demote(struct rf_hooks *hooks, uint32_t volume, const char *name,
 			     uint64_t epoch);
+/*
+ * Cancels the volume's leadership events that were submitted so far. Their processes receive
+ * SIGTERM, and SIGKILL after kill_ms. `on_quiet` is called when all have exited. Returns 0 or
+ * -errno.
+ */
 int rf_hooks_cancel(struct rf_hooks *hooks, uint32_t volume, uint64_t epoch);
 
-/* ---- over a restart of the daemon ---- */
+/* The following functions support a restart of the daemon without a failover. */
 
-uint32_t rf_hooks_version(void);                               /* of the packets */
-uint32_t rf_hooks_pending_count(const struct rf_hooks *hooks); /* events that are not over */
+/* Returns the version of the runner's packet format. */
+uint32_t rf_hooks_version(void);
+/* Returns the number of events that have not completed. */
+uint32_t rf_hooks_pending_count(const struct rf_hooks *hooks);
 bool rf_hooks_is_alive(const struct rf_hooks *hooks);
-/* The runner of an earlier daemon takes the place of this one, which was asked nothing yet. */
+/*
+ * Replaces this daemon's runner, which must not have received an event yet, with the runner of
+ * the previous daemon.
+ */
 void rf_hooks_adopt(struct rf_hooks *hooks, int fd, uint32_t pending);
-/* In the stand-in: it hears the answers now. ops->health may be NULL. */
+/*
+ * Replaces the callbacks, so that the state holder process receives the runner's replies.
+ * ops->on_health may be NULL.
+ */
 void rf_hooks_redirect(struct rf_hooks *hooks, const struct rf_hooks_ops *ops);
 
 #endif

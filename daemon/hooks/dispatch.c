@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What happens becomes events for hooks. Those that only tell (leader-change, fenced,
- * gate-refused, degraded, recovered) run beside a leadership and decide nothing. pre-campaign
- * decides whether this node may campaign: with `pre-campaign = yes` it abstains until
- * the hook has consented, for each time without a leader anew.
+ * Creates hook events from state changes in the daemon.
+ *
+ * The notification events (leader-change, fenced, gate-refused, degraded, recovered) do not
+ * affect the leadership. With `pre-campaign = yes`, the node campaigns only after the
+ * pre-campaign hook has succeeded. An approval is valid for one period without a leader.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -25,15 +26,16 @@
 #define PRE_CAMPAIGN_RETRY_NS 2000000000u
 
 static struct {
-	bool counted; /* what was refused was read at least once */
-	bool is_pending,
-		is_approved; /* pre-campaign: asked and not answered; it was agreed to */
+	bool counted;     /* The fence's count of refused writes has been read at least once. */
+	bool is_pending;  /* The pre-campaign hook is running. */
+	bool is_approved; /* The pre-campaign hook has succeeded. */
 	uint64_t retry_at_ns;
 } hook_state[RF_CONFIG_VOLUMES_MAX];
 
-/* ---- one event ---- */
-
-/* What is the same in all of them; the caller adds what it knows better. */
+/*
+ * Initializes a notification event from the current state of the volume. The caller overrides
+ * the fields that are specific to its event.
+ */
 static void init_hook_call(struct rf_hooks_call *c, struct daemon *d, uint32_t volume,
 			   enum rf_hook_event event, const char *reason)
 {
@@ -76,8 +78,10 @@ __attribute__((format(printf, 3, 4))) static int submit_hook_call(struct daemon 
 	va_end(ap);
 	rc = rf_hooks_run(d->hooks, c);
 	if (rc)
-		rf_log(RF_LOG_WARNING, "hook %s %s not run: %s", c->event, c->volume_name,
-		       rf_error_text(-rc));
+		rf_log(RF_LOG_WARNING,
+		       "hook %s %s: Failed to submit the event to the hook runner: %s. Its "
+		       "scripts were not run.",
+		       c->event, c->volume_name, rf_error_text(-rc));
 	return rc;
 }
 
@@ -113,12 +117,12 @@ int rf_hook_dispatch_leadership(struct daemon *d, uint32_t volume, const struct 
 void rf_hook_log_output(void *owner, bool warning, const char *from, const char *text)
 {
 	(void)owner;
-	/* a script that is not obeyed can end every leadership */
+	/*
+	 * A refused script is logged as a warning, because it can make every leadership fail.
+	 */
 	warning = warning || !strncmp(text, RF_HOOKS_REFUSED, strlen(RF_HOOKS_REFUSED));
 	rf_log(warning ? RF_LOG_WARNING : RF_LOG_INFO, "hook %s: %s", from, text);
 }
-
-/* ---- those that only tell ---- */
 
 void rf_hook_dispatch_leader_change(struct daemon *d, uint32_t volume,
 				    const struct rf_core_volume *now, uint32_t leader)
@@ -131,8 +135,8 @@ void rf_hook_dispatch_leader_change(struct daemon *d, uint32_t volume,
 		submit_hook_call(d, &c, "node %u leads %s in epoch %" PRIu64, leader,
 				 c.volume_name, c.epoch);
 	else
-		submit_hook_call(d, &c, "%s has no leader, after node %u", c.volume_name,
-				 c.prev_leader);
+		submit_hook_call(d, &c, "%s has no leader, the previous leader was node %u",
+				 c.volume_name, c.prev_leader);
 }
 
 void rf_hook_dispatch_decision(struct daemon *d, uint32_t volume, const struct rf_decision *s)
@@ -143,15 +147,16 @@ void rf_hook_dispatch_decision(struct daemon *d, uint32_t volume, const struct r
 	if (s->code == RF_DECISION_LOSING)
 		rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
 					s->epoch);
-	/* who shut his gate himself was not fenced */
+	/* A node that closed its own gate was not fenced, so it causes no event. */
 	if (s->code != RF_DECISION_NODE_EXCLUDED || !(s->a & (RF_WAY_ABORTED | RF_WAY_EXPIRED)))
 		return;
 	rf_format_exclusion_methods(methods, sizeof(methods), (uint32_t)s->a);
 	init_hook_call(&c, d, volume, RF_HOOK_EVENT_FENCED, methods);
 	c.prev_leader = s->node;
-	submit_hook_call(d, &c,
-			 "node %u can no longer write to %s under an older epoch than %" PRIu64,
-			 s->node, c.volume_name, s->epoch);
+	submit_hook_call(
+		d, &c,
+		"node %u was fenced and can no longer write to %s with an epoch below %" PRIu64,
+		s->node, c.volume_name, s->epoch);
 }
 
 void rf_hook_dispatch_gate_refused(struct daemon *d, uint32_t volume, uint64_t refused)
@@ -175,8 +180,12 @@ void rf_hook_dispatch_fault(struct daemon *d, uint32_t volume, const struct rf_f
 
 	init_hook_call(&c, d, volume, a ? RF_HOOK_EVENT_DEGRADED : RF_HOOK_EVENT_RECOVERED,
 		       a ? a->cause : "none");
-	submit_hook_call(d, &c, "this node's part in %s is %s%s", c.volume_name,
-			 a ? "degraded: " : "good again", a ? a->text : "");
+	if (a)
+		submit_hook_call(d, &c, "%s is degraded on this node: %s", c.volume_name,
+				 a->text);
+	else
+		submit_hook_call(d, &c, "all faults of %s on this node have cleared",
+				 c.volume_name);
 }
 
 void rf_hook_dispatch_health(struct daemon *d, uint32_t volume)
@@ -185,12 +194,14 @@ void rf_hook_dispatch_health(struct daemon *d, uint32_t volume)
 
 	init_hook_call(&c, d, volume, RF_HOOK_EVENT_HEALTH, "none");
 	c.is_health_check = true;
-	rf_hooks_run(d->hooks, &c); /* of a runner that is gone the log has told once */
+	/* The result is ignored, because the exit of the runner has already been logged. */
+	rf_hooks_run(d->hooks, &c);
 }
 
-/* ---- pre-campaign ---- */
-
-/* Priority 0: never campaigns here, whatever a hook says. */
+/*
+ * Sets whether this node refrains from campaigning for a volume. With priority 0 the node never
+ * campaigns, regardless of the pre-campaign hook.
+ */
 static void set_abstaining(struct daemon *d, uint32_t volume, bool on)
 {
 	struct volume_state *m = &d->volume_state[volume];
@@ -214,7 +225,8 @@ static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 	struct rf_hooks_call c;
 
 	rf_volume_core_view(m, &v);
-	if (v.has_leader && hook_state[volume].is_approved) { /* consent was for that time */
+	/* An approval expires as soon as the volume has a leader. */
+	if (v.has_leader && hook_state[volume].is_approved) {
 		hook_state[volume].is_approved = false;
 		set_abstaining(d, volume, true);
 	}
@@ -224,8 +236,12 @@ static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 		return;
 	hook_state[volume].is_pending = true;
 	init_hook_call(&c, d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, rf_cause_name(v.cause));
-	c.is_notification = false; /* nothing of an earlier leadership may still run */
-	if (submit_hook_call(d, &c, "%s has no leader: may this node campaign?",
+	/*
+	 * Queue the event behind the hooks of an earlier leadership, which must finish first.
+	 */
+	c.is_notification = false;
+	if (submit_hook_call(d, &c,
+			     "%s has no leader, and this node requests approval to campaign",
 			     c.volume_name) != 0)
 		rf_hook_on_pre_campaign_done(d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, -EIO);
 }
@@ -234,11 +250,13 @@ void rf_hook_on_pre_campaign_done(struct daemon *d, uint32_t volume, uint32_t ho
 				  int32_t status)
 {
 	if (hook != RF_HOOK_EVENT_PRE_CAMPAIGN)
-		return; /* its output and status are in the log */
+		return; /* The output and status of a notification event are only logged. */
 	hook_state[volume].is_pending = false;
 	hook_state[volume].retry_at_ns = rf_loop_clock_ns() + PRE_CAMPAIGN_RETRY_NS;
 	if (status) {
-		rf_log(RF_LOG_INFO, "pre-campaign volume=%s status=%d: this node abstains",
+		rf_log(RF_LOG_INFO,
+		       "pre-campaign volume=%s status=%d: The pre-campaign hook failed, so "
+		       "this node does not campaign. The hook runs again in 2 s.",
 		       d->config.volume[volume].name, status);
 		return;
 	}

@@ -34,8 +34,6 @@ bool rf_runner_reply(const struct hook_reply *r)
 	return true;
 }
 
-/* ---- output ---- */
-
 /*
  * Explains an EPERM in a script's output. ringfenced.service removes some capabilities that
  * only a few hooks need. Returns true and fills in `advice` if the line reports EPERM and this
@@ -59,8 +57,8 @@ static bool format_permission_hint(const char *line, char *advice, size_t bytes)
 		if (prctl(PR_CAPBSET_READ, rights[i].capability, 0, 0, 0) == 0)
 			strcat(files, rights[i].file);
 	snprintf(advice, bytes,
-		 "for chroot, modprobe or reboot in a hook see RIGHTS OF HOOKS in "
-		 "ringfenced(8), files%s",
+		 "If this hook runs chroot, modprobe or reboot, it lacks a capability. See "
+		 "RIGHTS OF HOOKS in ringfence-hooks(7) for these drop-in files:%s",
 		 files);
 	return *files;
 }
@@ -91,9 +89,11 @@ static void rf_job_line_end(struct hook_job *j)
 
 	j->line[j->len] = 0;
 	if (now >= j->rate_window_end_ns) {
-		char text[64];
+		char text[96];
 
-		snprintf(text, sizeof(text), "%u lines of output dropped", j->dropped);
+		snprintf(text, sizeof(text),
+			 "%u lines of output dropped because the hook writes too fast.",
+			 j->dropped);
 		if (j->dropped) {
 			j->dropped = 0;
 			send_job_log_line(j, true, text);
@@ -113,17 +113,20 @@ static void rf_job_line_end(struct hook_job *j)
 static void split_output_lines(struct hook_job *j, const char *data, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		if (data[i] == '\n' || data[i] == '\r') /* of Windows, of a progress bar */
+		/* A carriage return also ends a line, for DOS line ends and progress bars. */
+		if (data[i] == '\n' || data[i] == '\r')
 			rf_job_line_end(j);
-		else if (data[i]) /* UTF-16 */
+		else if (data[i]) /* Skip NUL bytes, which occur in UTF-16 output. */
 			j->line[j->len++] = data[i];
 		if (j->len == sizeof(j->line) - 1)
 			rf_job_line_end(j);
 	}
 }
 
-/* At most a few pipes full a turn: a hook that never stops writing must not keep
- * us from its limit. */
+/*
+ * Reads a limited amount of a job's output per call, so that a hook that writes continuously
+ * cannot keep the runner from enforcing timeouts.
+ */
 static void rf_job_read_output(struct hook_job *j)
 {
 	char data[4096];
@@ -142,9 +145,10 @@ static void rf_job_read_output(struct hook_job *j)
 	}
 }
 
-/* ---- start ---- */
-
-/* A file without a name that nobody can change any more. -1: none could be made. */
+/*
+ * Creates a read-only (sealed) memfd with the given contents. Returns the descriptor, or -1 on
+ * failure.
+ */
 static int create_sealed_memfd(const char *name, const void *bytes, uint32_t n)
 {
 	int fd = memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
@@ -160,7 +164,7 @@ static int create_sealed_memfd(const char *name, const void *bytes, uint32_t n)
 	return fd;
 }
 
-/* What the event's process gets; -1 = none. */
+/* The descriptors that the process of a hook event inherits. An unused descriptor is -1. */
 struct job_fds {
 	const struct rf_hooks_call *call;
 	int out, status, lease, state, work;
@@ -182,7 +186,9 @@ static void run_event_process(void *arg)
 	dup2(null, 0);
 	dup2(e->out, 1);
 	dup2(e->out, 2);
-	/* ours are all above: the numbers that scripts see are free to be taken */
+	/*
+	 * The source descriptors were moved to higher numbers, so dup2() cannot overwrite them.
+	 */
 	dup_to_fd(e->lease, RF_HOOKS_LEASE_FD);
 	dup_to_fd(e->state, RF_HOOKS_STATE_FD);
 	dup_to_fd(e->work, RF_HOOKS_WORK_FD);
@@ -198,7 +204,10 @@ static void run_event_process(void *arg)
 	rf_hooks_event_main(rf_runner.setup, e->call);
 }
 
-/* Out of the way of the numbers that scripts see. */
+/*
+ * Moves a descriptor above the fixed numbers that scripts use. Returns the new descriptor or
+ * -1.
+ */
 static int move_fd_up(int fd)
 {
 	int to = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, RF_HOOKS_STATUS_FD + 1);
@@ -215,7 +224,10 @@ static void close_fds(const int *fd, int n)
 			close(fd[i]);
 }
 
-/* What the runner has open for this event and for others: their numbers are needed. */
+/*
+ * Closes the runner's ends of all job pipes in a child process, which needs those descriptor
+ * numbers.
+ */
 static void close_job_pipes(const struct hook_job *own)
 {
 	for (const struct hook_job *j = rf_runner.job; j < rf_runner.job + JOBS_MAX; j++)
@@ -235,7 +247,10 @@ __attribute__((noreturn)) static void run_job_child(struct hook_job *own, struct
 	rf_hooks_reaper_main(runner, &own->tree, run_event_process, e);
 }
 
-/* Pipes for output, status and lease; 0 or -errno. The scripts' ends are in e. */
+/*
+ * Creates a job's pipes for output, exit status and lease, and its state and work files. Stores
+ * the scripts' ends in `e`. Returns 0 or -errno.
+ */
 static int open_job_fds(struct hook_job *j, struct job_fds *e, const struct rf_hooks_call *call)
 {
 	const struct hook_volume_state *k =
@@ -264,7 +279,9 @@ static int open_job_fds(struct hook_job *j, struct job_fds *e, const struct rf_h
 			   : -1,
 		.work = k ? create_sealed_memfd("ringfence-work", k->work, k->work_bytes) : -1};
 	if (k && (e->state < 0 || e->work < 0))
-		return -EMFILE; /* not without what it may have to go on with */
+		/* A hook must not run without the committed state and the list of unfinished
+		 * work. */
+		return -EMFILE;
 	return 0;
 }
 
@@ -280,7 +297,7 @@ static void signal_lease_lost(struct hook_job *j)
 	if (j->lease_fd < 0)
 		return;
 	(void)!write(j->lease_fd, "", 1);
-	close(j->lease_fd); /* readable, and end of file after that byte */
+	close(j->lease_fd); /* The script reads one byte and then end of file. */
 	j->lease_fd = -1;
 }
 
@@ -307,7 +324,6 @@ static void init_job_from_call(struct hook_job *j, const struct rf_hooks_call *c
 		signal_lease_lost(j);
 }
 
-/* call NULL: the health command. */
 int rf_job_start(struct hook_job *j, const struct rf_hooks_call *call)
 {
 	pid_t runner = getpid(), pid = -1;
@@ -338,8 +354,6 @@ int rf_job_start(struct hook_job *j, const struct rf_hooks_call *call)
 	return 0;
 }
 
-/* ---- end ---- */
-
 void rf_job_terminate(struct hook_job *j, int32_t why)
 {
 	if (j->kill_reason || j->is_finished)
@@ -359,8 +373,6 @@ static void rf_job_hear_keeper(struct hook_job *j)
 	j->exited = true;
 	j->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
-
-/* ---- time limits and results ---- */
 
 bool rf_job_report(struct hook_job *j, int32_t status)
 {
@@ -388,19 +400,25 @@ static void enforce_job_timeouts(struct hook_job *j, bool health)
 
 	if (!j->kill_reason && now >= j->deadline_ns) {
 		send_job_log_line(j, true,
-				  j->exited ? "left processes behind: ending them"
-					    : "took longer than its limit: ending it");
+				  j->exited
+					  ? "Timed out because background processes of the "
+					    "script are still running. Sending SIGTERM to them."
+					  : "Timed out. Sending SIGTERM to the script.");
+		/* Report the failure now, because the check might never exit. */
 		if (health && !rf_runner.health_reported)
-			rf_runner.health_reported =
-				rf_runner_report_health(false); /* also if it never ends */
+			rf_runner.health_reported = rf_runner_report_health(false);
 		rf_job_terminate(j, -ETIME);
 	}
 	if (j->kill_reason && !j->killed && now >= j->kill_ns) {
-		send_job_log_line(j, true, "did not end at SIGTERM: SIGKILL");
+		send_job_log_line(j, true,
+				  "The script did not exit after SIGTERM. Sending SIGKILL.");
 		j->killed = true;
 	}
-	/* Again and again: it may have forked in between. And a keeper that somebody
-	 * killed cannot keep what the cgroup still names: by its number nobody is found. */
+	/*
+	 * Repeat SIGKILL in every round, because a process may have forked since the last one.
+	 * If the subreaper was killed, its PID is no longer valid and only the cgroup
+	 * identifies the remaining processes.
+	 */
 	if (j->reaper_exited ? !rf_tree_is_empty(&j->tree) : j->killed)
 		rf_tree_signal(&j->tree, j->reaper_exited ? 0 : j->reaper, 0, SIGKILL);
 }
@@ -439,7 +457,8 @@ void rf_jobs_reap(void)
 			j->reaper_exited = true;
 			rf_job_hear_keeper(j);
 			if (!j->exited)
-				j->status = 128 + SIGKILL; /* whoever ended the keeper */
+				/* The subreaper was killed before it reported the status. */
+				j->status = 128 + SIGKILL;
 			j->exited = true;
 		}
 	}

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Between the daemon, its hook runner, and the process of one event. */
+/*
+ * Defines the interfaces between the daemon, the hook runner and the process of one hook event.
+ */
 #ifndef RF_DAEMON_HOOKS_PROTOCOL_H
 #define RF_DAEMON_HOOKS_PROTOCOL_H
 
@@ -9,11 +11,13 @@
 #include "daemon/lib/sys/file_permissions.h"
 #include "client.h"
 
-/* A runner may be of an earlier release. Their sizes count by themselves: rf_hooks_version().
+/*
+ * The version of the packet format. A runner can be of an earlier release than the daemon.
+ * rf_hooks_version() also includes the packet sizes, so a change of size needs no new version.
  */
 #define HOOK_PACKETS_VERSION 1u
 
-/* One struct per packet of the SOCK_SEQPACKET pair. */
+/* The requests to the runner. Each is one struct in one packet on a SOCK_SEQPACKET socket. */
 enum hook_verb {
 	HOOK_RUN = 1,
 	HOOK_CANCEL = 2,
@@ -24,22 +28,28 @@ enum hook_verb {
 
 struct hook_request {
 	uint32_t verb;
-	struct rf_hooks_call call; /* CANCEL: volume and epoch only */
+	struct rf_hooks_call call; /* HOOK_CANCEL uses only the volume and the epoch. */
 };
 
-/* KEEP: what the leader of a volume keeps now, for the events that begin from here on. */
+/*
+ * HOOK_SET_STATE sets the committed state and the unfinished work for later events of a volume.
+ */
 struct hook_state_packet {
 	uint32_t verb, volume;
-	uint32_t state_bytes, work_bytes; /* what follows, the state first */
+	/* Sizes of the state and the work list, which follow this header in that order. */
+	uint32_t state_bytes, work_bytes;
 };
 
-/* SETUP: for the events and health checks that begin from here on. */
+/* HOOK_SETUP sets the configuration for later events and health checks. */
 struct hook_setup_packet {
 	uint32_t verb;
 	struct rf_hooks_setup setup;
 };
 
-/* ENDING: a hint. Earlier runners pass over a packet of this size. */
+/*
+ * HOOK_PREPARE_DEMOTE announces a demote event. Runners of earlier releases ignore a packet of
+ * this size.
+ */
 struct hook_demote_hint {
 	uint32_t verb, volume;
 	uint64_t epoch;
@@ -50,63 +60,78 @@ enum hook_reply_kind { HOOK_DONE = 1, HOOK_QUIET = 2, HOOK_LINE = 3, HOOK_HEALTH
 
 struct hook_reply {
 	uint32_t kind, volume, hook;
-	int32_t status; /* DONE; HEALTH: 1 = good; LINE: 1 = a warning */
+	/*
+	 * The event's status for HOOK_DONE, 1 for a passed HOOK_HEALTH, or 1 for a HOOK_LINE
+	 * that is a warning.
+	 */
+	int32_t status;
 	uint64_t epoch;
 	char from[RF_NAME_BYTES + 24];
 	char text[RF_HOOKS_LINE_BYTES];
 };
 
 /*
- * What the scripts of an event inherit. The runner puts them there; RF_HOOKS_LEASE_FD
- * is a single digit, or a POSIX shell could not read it.
+ * The fixed descriptor numbers that hook scripts inherit. RF_HOOKS_LEASE_FD must be a single
+ * digit, because a POSIX shell cannot redirect from a higher descriptor.
  */
 #define RF_HOOKS_LEASE_FD 3
-#define RF_HOOKS_SOCKET_FD \
-	3 /* in the runner and the keepers; the lease replaces it in scripts */
+/* The socket to the daemon in the runner and the subreapers. Scripts do not inherit it. */
+#define RF_HOOKS_SOCKET_FD 3
 #define RF_HOOKS_STATE_FD 20
 #define RF_HOOKS_WORK_FD 21
-#define RF_HOOKS_STATUS_FD 22 /* the keeper's only */
-#define RF_HOOKS_FILES 32     /* for one event: these, and their ends out of the way */
+#define RF_HOOKS_STATUS_FD 22 /* Only the subreaper uses this descriptor. */
+/* Number of descriptors that the runner needs to start one event. */
+#define RF_HOOKS_FILES 32
+
+struct rf_tree;
 
 /*
- * The keeper of one event: a process between the runner and the event's own. It
- * adopts all that the scripts start (PR_SET_CHILD_SUBREAPER) and ends only when
- * nothing of it is left. It writes the event's wait status to RF_HOOKS_STATUS_FD as
- * soon as that ended. When the runner dies it kills all, tidies up, and ends. `event`
- * never returns.
+ * Runs the subreaper of one hook event. The subreaper forks a child that calls `event`, which
+ * must not return, and writes the child's wait status to RF_HOOKS_STATUS_FD. It adopts all
+ * orphans of the scripts (PR_SET_CHILD_SUBREAPER) and exits after the last one. If the runner
+ * dies, the subreaper kills the event's processes and removes their cgroup.
  */
-struct rf_tree;
 __attribute__((noreturn)) void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree,
 						    void (*event)(void *arg), void *arg);
 
-/* The runner: serves fd until its other end closes, then ends everything. */
+/*
+ * Runs the hook runner. It serves requests on `fd` until the other end is closed, then
+ * terminates all jobs and exits.
+ */
 __attribute__((noreturn)) void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd);
 
 /*
- * In the process of one event (leader of its group, output already in place): runs
- * the scripts in order. call NULL: the health command. Exits with the first
- * non-zero status, 126 when a script or directory was refused.
+ * Runs the scripts of one event in sorted order, or the health command if `call` is NULL. The
+ * calling process must lead its process group and have its output redirected. It exits with the
+ * first non-zero status of a script, or with 126 if a script or directory was refused.
  */
 __attribute__((noreturn)) void rf_hooks_event_main(const struct rf_hooks_setup *setup,
 						   const struct rf_hooks_call *call);
 
-/* Of a file in a directory of scripts: by its name, its mode, and what it says itself. */
+/*
+ * The next three functions select the hook scripts in a directory by file name, file mode and
+ * header lines.
+ */
 struct dirent;
 int rf_hooks_is_script_name(const struct dirent *entry);
 bool rf_hooks_is_executable(const char *path);
 bool rf_hooks_script_handles(const char *path, const char *event);
 
-/* There is no script for this call: nothing needs to be started. */
+/* Returns true if no script handles the event, so that no process needs to be started. */
 bool rf_hooks_has_no_script(const struct rf_hooks_setup *setup,
 			    const struct rf_hooks_call *call);
-/* There is one, and it says that all it does is to start and stop units of this template. */
+/*
+ * Returns true if exactly one script handles the event and its header declares that it only
+ * starts and stops a systemd unit. Stores the unit's template name in `template`.
+ */
 bool rf_hooks_is_unit_only(const struct rf_hooks_setup *setup, const struct rf_hooks_call *call,
 			   char template[NAME_MAX + 1]);
 
 /*
- * A script, or directory of scripts, is obeyed only when it and every directory
- * above it belong to root (or to this process's user) and nobody else can write
- * there. 0, or -errno and one line in err that names path and bit.
+ * Checks that a hook script or directory is safe to run. The path and all its parent
+ * directories must belong to root or to this process's user, and must not be writable by other
+ * users. Returns 0, or -EPERM with a message in `err` that names the path and the permission
+ * bit.
  */
 static inline int rf_hooks_check_permissions(const char *path, char *err, size_t err_bytes)
 {

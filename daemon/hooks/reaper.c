@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The keeper of one event: adopts what the scripts leave behind, ends last. */
+/*
+ * The subreaper of one hook event. It adopts the processes that the scripts leave behind and
+ * exits after the last of them.
+ */
 #include <errno.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -12,7 +15,7 @@
 
 #define KILL_RETRY_NS 20000000
 
-/* Takes in everybody who ended. False: nobody is left. */
+/* Reaps all children that have exited. Returns false if no child remains. */
 static bool reap_hook_children(pid_t event)
 {
 	int status;
@@ -56,7 +59,7 @@ void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree, void (*event)(void
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	prctl(PR_SET_PDEATHSIG, SIGHUP);
 	if (getppid() != runner)
-		_exit(1); /* it died before the line above */
+		_exit(1); /* The runner died before PR_SET_PDEATHSIG took effect. */
 	pid = rf_tree_fork(tree);
 	if (pid == 0) {
 		sigprocmask(SIG_SETMASK, &before, NULL);
@@ -65,10 +68,16 @@ void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree, void (*event)(void
 	}
 	if (pid < 0)
 		_exit(1);
-	/* The socket stays open, so that the daemon does not replace a dead runner too early.
+	/*
+	 * Keep the runner's socket open, so that the daemon does not replace a dead runner
+	 * while its scripts still run.
 	 */
 	close_range(RF_HOOKS_SOCKET_FD + 1, RF_HOOKS_STATUS_FD - 1, 0);
 	close_range(RF_HOOKS_STATUS_FD + 1, ~0u, 0);
-	setpgid(0, 0); /* what is sent to the runner's group is not for us */
+	/*
+	 * Leave the runner's process group, so that signals to that group do not kill the
+	 * subreaper.
+	 */
+	setpgid(0, 0);
 	reap_until_empty(pid, tree, &signals);
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The hook runner: a process with normal priority that starts, watches and ends
- * what the user wrote. One queue, in order; per volume one event at a time. A
- * cancel is an entry of the same queue: when its turn comes, nothing that was
- * asked before it is alive.
+ * The hook runner, a process with normal priority that starts, supervises and terminates the
+ * user's scripts. Requests wait in one FIFO queue. A cancel request is an entry of that queue,
+ * so when it reaches the front, all earlier leadership events of its volume have exited.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,9 +20,8 @@
 #include "daemon/lib/sys/clock.h"
 #include "runner.h"
 
-#define CHECK_MS 20 /* how often one that is being killed is looked at */
-
-/* ---- the queue ---- */
+/* Polling interval while a job is being killed or a reply waits to be sent. */
+#define CHECK_MS 20
 
 static struct hook_request *queue_entry(uint32_t i)
 {
@@ -50,7 +48,10 @@ static void queue_append(const struct hook_request *q)
 	rf_runner.order[rf_runner.count++] = slot;
 }
 
-/* Events of a leadership are one after the other; so are, beside them, those that tell. */
+/*
+ * Returns true if two events must run one after the other. Each volume has separate sequences
+ * for leadership events, notifications and health checks.
+ */
 static bool is_same_lane(const struct rf_hooks_call *a, const struct rf_hooks_call *b)
 {
 	return a->volume == b->volume && a->is_notification == b->is_notification &&
@@ -98,7 +99,7 @@ static void cancel_volume_hooks(const struct hook_request *q)
 	struct hook_job *check = find_running_job(
 		&(struct rf_hooks_call){.volume = q->call.volume, .is_health_check = true});
 
-	if (check) /* it may keep the filesystem busy */
+	if (check) /* A running leader check could keep the volume's filesystem busy. */
 		rf_job_terminate(check, -ECANCELED);
 	if (j)
 		rf_job_terminate(j, -ECANCELED);
@@ -107,7 +108,8 @@ static void cancel_volume_hooks(const struct hook_request *q)
 
 		if (!is_same_lane(&e->call, &q->call)) {
 			i++;
-		} else if (e->verb == HOOK_CANCEL) { /* this one answers for it too */
+		} else if (e->verb == HOOK_CANCEL) {
+			/* The reply to the new cancel request also answers this older one. */
 			queue_remove(i);
 		} else {
 			report_without_running(&e->call, -ECANCELED);
@@ -117,7 +119,11 @@ static void cancel_volume_hooks(const struct hook_request *q)
 	queue_append(q);
 }
 
-/* Checks do not pile up. While one cannot be ended, each further one has failed. */
+/*
+ * Returns true if a leader check must not be queued. That is the case if one is already queued,
+ * or if the previous check is still being killed. In the second case the new check is reported
+ * as failed.
+ */
 static bool is_check_redundant(const struct rf_hooks_call *c)
 {
 	const struct hook_job *j = find_running_job(c);
@@ -153,7 +159,10 @@ static bool has_earlier_entry(uint32_t i)
 	return false;
 }
 
-/* True when entry i is through without a process. */
+/*
+ * Completes queue entry i if it needs no process, because it is a cancel request or has no
+ * script. Returns true if the entry was completed.
+ */
 static bool try_complete_without_job(uint32_t i)
 {
 	struct hook_request *e = queue_entry(i);
@@ -179,11 +188,15 @@ static bool try_start_job(const struct rf_hooks_call *c)
 		return false;
 	r = rf_job_start(&rf_runner.job[index], c);
 	if (r == -EMFILE && has_running_jobs())
-		return false; /* as when no seat is free */
+		return false; /* Retry when another job has exited and freed its descriptors. */
 	return r == 0 || report_without_running(c, -EIO);
 }
 
-/* Once for each entry: hundreds may wait for a seat. */
+/*
+ * Starts or stops the leader unit over D-Bus instead of running the script. Returns true if
+ * that completed the event. Each entry is tried only once, because hundreds of entries may be
+ * waiting for a free job.
+ */
 static bool try_systemd_shortcut(uint32_t i)
 {
 	struct rf_hooks_call *c = &queue_entry(i)->call;
@@ -200,7 +213,8 @@ static bool try_systemd_shortcut(uint32_t i)
 	if ((strcmp(c->event, "demote") != 0 && strcmp(c->event, "lost") != 0) ||
 	    !rf_systemd_unit_is_independent(template, c) || !report_without_running(c, 0))
 		return false;
-	c->hook = HOOK_ANSWERED; /* the release goes on beside the stop */
+	/* The daemon releases the epoch while systemd stops the unit. */
+	c->hook = HOOK_ANSWERED;
 	return rf_systemd_unit_stop(template, c);
 }
 
@@ -214,7 +228,10 @@ static void handle_demote_hint(const struct hook_demote_hint *q)
 		rf_systemd_unit_is_independent(template, &c);
 }
 
-/* One process at most, and then true: what needs none is not to wait behind a hundred forks. */
+/*
+ * Completes all entries that need no process, then starts at most one job. Returns true if it
+ * started one. The limit keeps events without scripts from waiting behind many forks.
+ */
 static bool advance_queue(void)
 {
 	for (uint32_t i = 0; i < rf_runner.count;) {
@@ -232,7 +249,10 @@ static bool advance_queue(void)
 	return false;
 }
 
-/* A copy; without memory the old one is not kept either: the event does not begin. */
+/*
+ * Replaces a buffer with a copy of `data`. If memory is exhausted, the old contents are still
+ * discarded, so that no hook runs with stale state.
+ */
 static void replace_buffer(void **old, uint32_t *bytes, const void *data, uint32_t n)
 {
 	void *copy = n ? malloc(n) : NULL;
@@ -241,7 +261,7 @@ static void replace_buffer(void **old, uint32_t *bytes, const void *data, uint32
 	if (copy)
 		memcpy(copy, data, n);
 	*old = copy;
-	*bytes = n; /* without memory: makes sealed() fail */
+	*bytes = n; /* If the allocation failed, this size makes create_sealed_memfd() fail. */
 }
 
 static void handle_state_packet(const struct hook_state_packet *k, size_t n)
@@ -258,15 +278,16 @@ static void handle_state_packet(const struct hook_state_packet *k, size_t n)
 
 static void handle_setup_packet(const struct rf_hooks_setup *setup)
 {
-	static struct rf_hooks_setup now; /* an event that runs has a copy of the old one */
+	/* Running events are not affected, because they were forked with the old settings. */
+	static struct rf_hooks_setup now;
 	const char *old_command = rf_runner.setup->config.health_command;
 	bool removed = *old_command && !*setup->config.health_command;
 
 	now = *setup;
 	rf_runner.setup = &now;
 	rf_runner.health_ns = rf_runner_now_ns();
-	rf_runner.health_reported |=
-		removed; /* one that still runs has nothing to say any more */
+	/* If the health command was removed, ignore the result of a check that still runs. */
+	rf_runner.health_reported |= removed;
 	rf_runner.health_needs_reset |= removed;
 }
 
@@ -293,11 +314,10 @@ static void read_daemon_requests(void)
 			enqueue_request(&in.q);
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))
 		rf_runner.daemon_gone = true;
-	else if (hint.verb && !rf_runner.count) /* not before work that waits */
+	/* Queued events take precedence over the demote hint. */
+	else if (hint.verb && !rf_runner.count)
 		handle_demote_hint(&hint);
 }
-
-/* ---- health ---- */
 
 static void run_health_check_if_due(void)
 {
@@ -313,12 +333,11 @@ static void run_health_check_if_due(void)
 	rf_runner.health_reported = false;
 	r = rf_job_start(j, NULL);
 	if (r == -EMFILE && has_running_jobs())
-		rf_runner.health_ns = rf_runner_deadline_ns(CHECK_MS); /* no verdict yet */
+		/* A lack of descriptors is not a failed check, so retry shortly. */
+		rf_runner.health_ns = rf_runner_deadline_ns(CHECK_MS);
 	else if (r < 0)
 		rf_runner_report_health(false);
 }
-
-/* ---- the loop ---- */
 
 static uint64_t earlier_ns(uint64_t a, uint64_t b)
 {
@@ -340,7 +359,11 @@ static int poll_timeout_ms(void)
 		if (j->reaper_exited || j->killed)
 			at_ns = earlier_ns(at_ns, now + CHECK_MS * 1000000ull);
 	}
-	for (uint32_t i = 0; i < rf_runner.count; i++) /* an answer that found no room */
+	/*
+	 * An entry without a running job may be waiting for space in the socket to send its
+	 * reply.
+	 */
+	for (uint32_t i = 0; i < rf_runner.count; i++)
 		if (!find_running_job(&queue_entry(i)->call))
 			at_ns = earlier_ns(at_ns, now + CHECK_MS * 1000000ull);
 	if (at_ns == UINT64_MAX)
@@ -348,7 +371,10 @@ static int poll_timeout_ms(void)
 	return at_ns <= now ? 0 : (int)((at_ns - now) / 1000000u) + 1;
 }
 
-/* Only what is open: poll(2) takes no more entries than files may be open (EINVAL). */
+/*
+ * Fills in the poll array with open descriptors only and returns their number. poll(2) fails
+ * with EINVAL if the array is longer than RLIMIT_NOFILE.
+ */
 static nfds_t collect_poll_fds(struct pollfd p[2 * JOBS_MAX + 2])
 {
 	nfds_t n = 0;
@@ -372,13 +398,15 @@ static void wait_for_runner_events(void)
 	struct pollfd p[2 * JOBS_MAX + 2];
 
 	if (poll(p, collect_poll_fds(p), poll_timeout_ms()) < 0 && errno != EINTR)
-		poll(NULL, 0, CHECK_MS); /* no memory, or a limit lowered meanwhile */
+		/* Avoid a busy loop if poll() fails for lack of memory or a lowered file limit.
+		 */
+		poll(NULL, 0, CHECK_MS);
 	if (!rf_runner.daemon_gone)
 		read_daemon_requests();
 	rf_jobs_reap();
 }
 
-/* The daemon is gone: nothing it asked for may live on. */
+/* Terminates all jobs and exits. No hook may keep running after the daemon has exited. */
 __attribute__((noreturn)) static void terminate_all_and_exit(void)
 {
 	bool alive = true;
@@ -409,7 +437,8 @@ static void init_runner_process(void)
 		close(fd);
 	}
 	prctl(PR_SET_NAME, "ringfence-hooks");
-	prctl(PR_SET_CHILD_SUBREAPER, 1); /* orphans of a script stay ours to wait for */
+	/* Adopt orphaned script processes, so that the runner can wait for them. */
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
 }
 
 void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
@@ -419,7 +448,8 @@ void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
 	rf_runner.setup = setup;
 	rf_runner.fd = fd;
 	init_runner_process();
-	signal(SIGTERM, SIG_IGN); /* the end of the daemon ends us, and only that */
+	/* The runner exits only when its socket to the daemon is closed. */
+	signal(SIGTERM, SIG_IGN);
 	signal(SIGINT, SIG_IGN);
 	signal(SIGPIPE, SIG_IGN);
 	sigemptyset(&chld);
@@ -434,7 +464,8 @@ void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
 		while (!rf_runner.daemon_gone && advance_queue())
 			read_daemon_requests();
 		run_health_check_if_due();
-		if (!rf_runner.daemon_gone) /* an answer may have found nobody */
+		/* Sending a reply may have revealed that the daemon has exited. */
+		if (!rf_runner.daemon_gone)
 			wait_for_runner_events();
 	}
 	terminate_all_and_exit();

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Internal interface of the hook runner: runner.c, job.c and systemd_unit.c. */
+/*
+ * Declares the internal interface of the hook runner, shared by runner.c, job.c and
+ * systemd_unit.c.
+ */
 #ifndef RF_DAEMON_HOOKS_RUNNER_H
 #define RF_DAEMON_HOOKS_RUNNER_H
 
@@ -7,36 +10,52 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/process_tree.h"
 
-/* Seats: events of leaderships, those that only tell, leaders' checks, the health command. */
+/*
+ * The job table has separate ranges for leadership events, notifications, leader checks and the
+ * host's health command, in that order.
+ */
 #define FIRST_NOTIFY_JOB 64
 #define FIRST_CHECK_JOB 80
 #define HEALTH_JOB 96
 #define JOBS_MAX 97
 #define QUEUE_MAX 1024
-#define QUEUE_RUNS_MAX 512 /* the rest is for cancels, which are never refused */
+/* The remaining entries are reserved for cancel requests, which must never be refused. */
+#define QUEUE_RUNS_MAX 512
 #define QUEUE_NOTIFY_MAX 256
 
-#define HOOK_ANSWERED UINT32_MAX /* in place of the owner's number: he waits no more */
+/* Replaces the hook number of an event whose completion was already reported to the daemon. */
+#define HOOK_ANSWERED UINT32_MAX
 
 struct hook_job {
-	pid_t reaper; /* 0 = free */
+	pid_t reaper; /* Process ID of the job's subreaper, or 0 if this table entry is free. */
 	struct rf_tree tree;
-	int status_fd; /* the keeper says the status of the event here, -1 = closed */
-	int lease_fd;  /* scripts hold the other end, -1 = lost */
+	/* Pipe on which the subreaper reports the event's wait status, or -1 if closed. */
+	int status_fd;
+	/*
+	 * Write end of the scripts' lease pipe, or -1 after the end of the lease was signalled.
+	 */
+	int lease_fd;
 	bool is_notification;
 	uint32_t volume, hook;
 	uint64_t epoch;
-	int output_fd; /* its output, -1 = closed */
+	int output_fd; /* Pipe with the scripts' output, or -1 if closed. */
 	int32_t status;
-	bool exited;         /* the event did; something of it may be left */
-	bool reaper_exited;  /* its keeper ended: then there should be nothing */
-	bool is_finished;    /* all is; only the report is missing */
-	int32_t kill_reason; /* why we ended it: 0, -ETIME, -ECANCELED */
+	/* The event's main process has exited. Its descendants may still run. */
+	bool exited;
+	/* The subreaper has exited, so normally no process of the job remains. */
+	bool reaper_exited;
+	/*
+	 * All processes of the job have exited, and only the report to the daemon is pending.
+	 */
+	bool is_finished;
+	/* -ETIME or -ECANCELED if the runner terminated the job, otherwise 0. */
+	int32_t kill_reason;
 	bool killed;
 	uint64_t deadline_ns, kill_ns;
 	uint64_t rate_window_end_ns;
 	uint32_t lines, dropped;
-	bool hint_logged; /* of what the service withholds */
+	/* The hint about missing capabilities has been logged for this job. */
+	bool hint_logged;
 	size_t len;
 	char from[RF_NAME_BYTES + 24];
 	char line[RF_HOOKS_LINE_BYTES];
@@ -48,20 +67,25 @@ struct rf_runner {
 	bool daemon_gone;
 	struct hook_job job[JOBS_MAX];
 	uint32_t count;
-	uint16_t order[QUEUE_MAX]; /* entries in use, oldest first */
+	uint16_t order[QUEUE_MAX]; /* Indexes of the queue entries in use, oldest first. */
 	bool used[QUEUE_MAX];
-	bool ready[QUEUE_MAX]; /* it is its turn, and it has scripts: it only needs a seat */
-	bool tried_systemd[QUEUE_MAX]; /* to do without them: systemd_unit.c */
-	struct hook_request
-		*entry; /* QUEUE_MAX; not static, or the daemon would lock them, too */
+	/*
+	 * The entry is next in its sequence and has scripts, so it only waits for a free job.
+	 */
+	bool ready[QUEUE_MAX];
+	/* The D-Bus shortcut of systemd_unit.c has been tried for the entry. */
+	bool tried_systemd[QUEUE_MAX];
+	/* QUEUE_MAX entries. They are on the heap, because the daemon would lock a static array
+	 * in memory. */
+	struct hook_request *entry;
 	struct hook_volume_state {
 		void *state, *work;
 		uint32_t state_bytes, work_bytes;
 	} volume_state[RF_VOLUMES_MAX];
-	uint64_t health_ns; /* when to run it next */
+	uint64_t health_ns; /* Time of the next run of the health command. */
 	bool health_reported;
-	bool health_needs_reset; /* there is no check any more: its last verdict is to be lifted
-				  */
+	/* The health command was removed, so the daemon must be sent a passing result. */
+	bool health_needs_reset;
 };
 extern struct rf_runner rf_runner;
 
@@ -75,34 +99,46 @@ static inline uint64_t rf_runner_deadline_ns(uint32_t ms)
 	return rf_runner_now_ns() + ms * 1000000ull;
 }
 
-/* ---- job.c ---- */
-
-/* False: no room now. What must not be lost is tried again. */
+/*
+ * Sends a reply to the daemon. Returns false if the socket is full, and the caller must then
+ * retry a reply that may not be lost.
+ */
 bool rf_runner_reply(const struct hook_reply *r);
 
-/* call NULL: the health command. 0 or -errno. */
+/*
+ * Starts a job for an event, or for the health command if `call` is NULL. Returns 0 or -errno.
+ */
 int rf_job_start(struct hook_job *j, const struct rf_hooks_call *call);
-/* SIGTERM to all of it; SIGKILL comes at kill_ns. */
+/* Sends SIGTERM to all processes of a job. SIGKILL follows at j->kill_ns. */
 void rf_job_terminate(struct hook_job *j, int32_t why);
 
-/* As rf_runner_reply(). */
+/*
+ * The next two functions report a result to the daemon. They return false if the socket is
+ * full.
+ */
 bool rf_job_report(struct hook_job *j, int32_t status);
 bool rf_runner_report_health(bool passed);
-void rf_jobs_reap(void);      /* keepers that have ended */
-void rf_jobs_supervise(void); /* output, limits, and who is through */
-
-/* ---- systemd_unit.c ---- */
+void rf_jobs_reap(void); /* Reaps the subreapers that have exited. */
+/*
+ * Forwards the output of all jobs, enforces their timeouts and reports those that have
+ * finished.
+ */
+void rf_jobs_supervise(void);
 
 /*
- * `template` is a unit name such as "ringfence-leader@.target". If one of these functions
- * returns false, the caller runs the hook script instead, which also reports any error.
+ * The following functions control a volume's systemd unit over D-Bus. `template` is a unit name
+ * such as "ringfence-leader@.target". If a function returns false, the caller runs the hook
+ * script instead, which also reports any error.
  */
 
-/* Return true if systemd has queued the job. */
+/* Start or stop the volume's unit, and return true if systemd has queued the job. */
 bool rf_systemd_unit_start(const char *template, const struct rf_hooks_call *call);
 bool rf_systemd_unit_stop(const char *template, const struct rf_hooks_call *call);
-/* Returns true if no unit is ordered after this one, so that its stop need not be awaited. The
- * result is cached for a second, so it can be requested while the gate drains. */
+/*
+ * Returns true if no other unit is ordered after the volume's unit, so that the daemon need not
+ * wait for it to stop. The result is cached for a second, so it can be requested while the gate
+ * drains.
+ */
 bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_call *call);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The process of one event: what is run, with what, in which order. */
+/*
+ * The process of one hook event. It sets up the environment and runs the event's scripts in
+ * sorted order.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <grp.h>
@@ -21,8 +24,6 @@
 
 #define EXIT_CANNOT_RUN 126
 
-/* ---- what a script gets ---- */
-
 static void set_env_text(const char *name, const char *value)
 {
 	char full[48];
@@ -31,7 +32,10 @@ static void set_env_text(const char *name, const char *value)
 	setenv(full, value, 1);
 }
 
-/* What scripts pass on to people and to other programs; a path stays as it is. */
+/*
+ * Sets an environment variable to text with invalid UTF-8 replaced, because scripts pass such
+ * text on to other programs. Paths must not be set with this function.
+ */
 static void set_env_utf8(const char *name, const char *bytes)
 {
 	char text[256];
@@ -48,7 +52,10 @@ static void set_env_number(const char *name, uint64_t value)
 	set_env_text(name, text);
 }
 
-/* A file without a name: there is none to be cleaned up, or to be found by others. */
+/*
+ * Sets an environment variable to the /proc path of a memfd. A memfd needs no cleanup and is
+ * not visible in any directory.
+ */
 static void set_env_fd_path(const char *name, int fd)
 {
 	char text[32];
@@ -98,7 +105,10 @@ static void build_hook_environment(const struct rf_hooks_setup *setup,
 	set_env_fd_path("WORK_FILE", RF_HOOKS_WORK_FD);
 	set_env_number("SEQUENCE", c->sequence);
 	set_env_time("TIMESTAMP", c->unix_ns);
-	/* the same in `ringfence run`, where ROLE and TIMESTAMP are others */
+	/*
+	 * `ringfence run` sets the next two variables identically, whereas its ROLE and
+	 * TIMESTAMP have a different format.
+	 */
 	set_env_number("LEADS", !strcmp(c->role, "leader"));
 	set_env_number("UNIX_TIME", c->unix_ns / 1000000000u);
 }
@@ -109,22 +119,28 @@ static void switch_to_hook_user(const struct rf_hooks_setup *s)
 		return;
 	if (setgroups((size_t)s->groups, s->group) < 0 || setgid(s->gid) < 0 ||
 	    setuid(s->uid) < 0) {
-		fprintf(stderr, "cannot become user %s: %s\n", s->config.user,
-			rf_error_text(errno));
+		fprintf(stderr,
+			"Failed to switch to user %s: %s. Check [hooks] user in the "
+			"configuration.\n",
+			s->config.user, rf_error_text(errno));
 		_exit(EXIT_CANNOT_RUN);
 	}
 }
 
-/* ---- one after the other ---- */
-
-/* Exit code of a command; one that a signal ended counts as 128 + signal. */
+/*
+ * Runs a command and returns its exit code, 128 + the signal number if it was killed, or
+ * EXIT_CANNOT_RUN.
+ */
 static int spawn_and_wait(char *const argv[])
 {
 	pid_t pid;
 	int status, error = posix_spawn(&pid, argv[0], NULL, NULL, argv, environ);
 
 	if (error) {
-		fprintf(stderr, "%s: %s\n", argv[0], rf_error_text(error));
+		fprintf(stderr,
+			"%s: Failed to execute the script: %s. Check its #! line and its "
+			"permissions.\n",
+			argv[0], rf_error_text(error));
 		return EXIT_CANNOT_RUN;
 	}
 	while (waitpid(pid, &status, 0) < 0)
@@ -147,7 +163,7 @@ static int run_script(const char *path, const struct rf_hooks_call *c)
 	int status;
 
 	if (!rf_hooks_is_executable(path))
-		return 0; /* not meant to run, as with run-parts(8) */
+		return 0; /* Files that are not executable are skipped, as by run-parts(8). */
 	if (rf_hooks_check_permissions(path, err, sizeof(err)) < 0) {
 		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", err);
 		return EXIT_CANNOT_RUN;
@@ -157,11 +173,14 @@ static int run_script(const char *path, const struct rf_hooks_call *c)
 	snprintf(epoch, sizeof(epoch), "%" PRIu64, c->epoch);
 	status = spawn_and_wait(argv);
 	if (status)
-		fprintf(stderr, "%s ended with status %d\n", path, status);
+		fprintf(stderr, "%s exited with status %d\n", path, status);
 	return status;
 }
 
-/* A reconcile that failed is not gone on with: the leadership is given up. */
+/*
+ * Returns true if the remaining scripts must be skipped. That applies only after a failed
+ * reconcile script, which makes the node release the leadership.
+ */
 static bool should_stop_scripts(const struct rf_hooks_call *c, int status)
 {
 	return status && !strcmp(c->event, "reconcile");
@@ -176,8 +195,11 @@ static int run_script_directory(const char *dir, const struct rf_hooks_call *c)
 	n = scandir(dir, &list, rf_hooks_is_script_name, compare_script_names);
 	if (n < 0 && (errno == ENOENT || errno == ENOTDIR))
 		return 0;
+	if (n < 0)
+		snprintf(err, sizeof(err), "%s: Failed to read the hook directory: %s", dir,
+			 rf_error_text(errno));
 	if (n < 0 || rf_hooks_check_permissions(dir, err, sizeof(err)) < 0) {
-		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", n < 0 ? rf_error_text(errno) : err);
+		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", err);
 		return EXIT_CANNOT_RUN;
 	}
 	for (int i = 0; i < n && !should_stop_scripts(c, first_failure); i++) {
@@ -188,7 +210,8 @@ static int run_script_directory(const char *dir, const struct rf_hooks_call *c)
 		if (!first_failure)
 			first_failure = status;
 	}
-	return first_failure; /* the list dies with the process */
+	/* The list is not freed, because this process is about to exit. */
+	return first_failure;
 }
 
 static void kill_own_group(int sig)
@@ -203,14 +226,15 @@ void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hoo
 	char *health[] = {"/bin/sh", "-c", (char *)setup->config.health_command, NULL};
 	int first_failure;
 
-	/* A runner that was killed must not leave its scripts behind. */
+	/* If the parent process is killed, kill the scripts too. */
 	signal(SIGHUP, kill_own_group);
 	prctl(PR_SET_PDEATHSIG, SIGHUP);
 	if (chdir("/") < 0)
 		_exit(EXIT_CANNOT_RUN);
 	build_hook_environment(setup, c);
 	switch_to_hook_user(setup);
-	prctl(PR_SET_PDEATHSIG, SIGHUP); /* a change of user clears it */
+	/* Changing the user ID clears the parent-death signal. */
+	prctl(PR_SET_PDEATHSIG, SIGHUP);
 	if (!c)
 		_exit(spawn_and_wait(health));
 	if (c->is_health_check)

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which events there are, and which of them a script is for: it can say so itself, in
- * lines among its first, and nothing is started for the others, or where what it needs is
- * missing.
+ * Decides which scripts handle a hook event. A script can restrict itself with these header
+ * lines:
  *
- *   # ringfence-events: promote demote
- *   # ringfence-needs: /run/systemd/system
- *   # ringfence-unit: ringfence-leader@.target     all it does is start and stop that
+ * # ringfence-events: promote demote
+ * # ringfence-needs: /run/systemd/system
+ * # ringfence-unit: ringfence-leader@.target
+ *
+ * The first lists the events that the script handles. The second names a path that must exist.
+ * The third declares that the script only starts and stops that systemd unit.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -52,7 +54,10 @@ static bool is_event_name(const char *name)
 	return false;
 }
 
-/* A list with a word that nobody knows is no list: better one run too many. */
+/*
+ * Returns true if `event` is in the list. Also returns true if the list contains an unknown
+ * name, because an unnecessary run is safer than a missed one.
+ */
 static bool is_event_listed(char *list, const char *event)
 {
 	bool in = false;
@@ -66,7 +71,10 @@ static bool is_event_listed(char *list, const char *event)
 	return in;
 }
 
-/* One absolute path; anything else is no reason not to run. */
+/*
+ * Returns true if the line consists of one absolute path that does not exist. A malformed line
+ * does not prevent the script from running.
+ */
 static bool is_required_path_missing(char *line)
 {
 	char *rest, *path = strtok_r(line, " \t\r", &rest);
@@ -75,7 +83,10 @@ static bool is_required_path_missing(char *line)
 	       errno == ENOENT;
 }
 
-/* The rest of the line that begins so. False: there is none, or it is cut off. */
+/*
+ * Copies the text after `tag` in a script header to `line`. Returns false if the tag is absent
+ * or its line is truncated.
+ */
 static bool find_header_tag(const char *header, const char *tag, char line[HEADER_BYTES])
 {
 	const char *at = strstr(header, tag), *end = at ? strchr(at + 1, '\n') : NULL;
@@ -87,7 +98,7 @@ static bool find_header_tag(const char *header, const char *tag, char line[HEADE
 	return true;
 }
 
-/* Of what cannot be read it is empty. */
+/* Reads the first bytes of a script. The header is empty if the file is unreadable. */
 static void read_script_header(const char *path, char header[HEADER_BYTES + 1])
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -108,7 +119,7 @@ bool rf_hooks_script_handles(const char *path, const char *event)
 	return !find_header_tag(header, NEEDS_TAG, line) || !is_required_path_missing(line);
 }
 
-/* Left-overs of editors and package managers are no scripts. */
+/* Returns 0 for hidden files, editor backups and files that a package manager left behind. */
 int rf_hooks_is_script_name(const struct dirent *e)
 {
 	const char *n = e->d_name;
@@ -124,8 +135,10 @@ bool rf_hooks_is_executable(const char *path)
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_mode & 0111;
 }
 
-/* The scripts of an event, counted up to MANY; what cannot be read or is not trusted is that
- * many, for the event to refuse it. */
+/*
+ * Scripts are counted up to MANY. An unreadable or unsafe path counts as MANY, so that the
+ * event's process is started and reports the problem.
+ */
 #define MANY 2u
 struct script_matches {
 	unsigned count;
@@ -189,7 +202,10 @@ bool rf_hooks_is_unit_only(const struct rf_hooks_setup *setup, const struct rf_h
 	char header[HEADER_BYTES + 1], line[HEADER_BYTES];
 	struct script_matches w;
 
-	/* another user would do it with other rights */
+	/*
+	 * The runner has root's privileges, so it must not act for a script that would run as
+	 * another user.
+	 */
 	if (setup->change_user || count_scripts(&w, setup, c) != 1)
 		return false;
 	read_script_header(w.last, header);

@@ -14,8 +14,10 @@
 
 #include "runner.h"
 
-#define BUS_TIMEOUT_MS 100u  /* the runner does nothing else meanwhile */
-#define BUS_BACKOFF_MS 5000u /* after a failure: each volume would wait for it again */
+/* The runner is blocked during a D-Bus call, so the timeout is short. */
+#define BUS_TIMEOUT_MS 100u
+/* Pause after a D-Bus failure, so that not every volume waits for the timeout. */
+#define BUS_BACKOFF_MS 5000u
 #define DEPENDENCY_CACHE_MS 1000u
 #define UNIT_BYTES 256u
 #define SYSTEMD "org.freedesktop.systemd1"
@@ -35,11 +37,9 @@ static struct {
 	SD_BUS_FUNCTION(close_unref);
 } sd;
 
-static sd_bus
-	*system_bus; /* stays open: nobody sends to a client that has subscribed to nothing */
+/* The connection stays open. It subscribes to no signals, so no messages accumulate. */
+static sd_bus *system_bus;
 static uint64_t retry_at_ns;
-
-/* ---- the connection ---- */
 
 #define FIND(library, name) (sd.name = dlsym(library, "sd_bus_" #name))
 
@@ -62,7 +62,10 @@ static bool disconnect_bus(void)
 	return false;
 }
 
-/* A call would wait for the greeting of the bus beyond its own limit. */
+/*
+ * Connects to the system bus and returns true when the connection is ready. The handshake is
+ * awaited here, because a method call would wait for it beyond the call's timeout.
+ */
 static bool connect_bus(void)
 {
 	uint64_t until_ns = rf_runner_deadline_ns(BUS_TIMEOUT_MS), now;
@@ -81,12 +84,10 @@ static bool connect_bus(void)
 	return false;
 }
 
-/* ---- one unit ---- */
-
 /*
- * The stop of a unit waits for those that are ordered after it and for no others
- * (systemd.unit(5), Before=); every target has shutdown.target there (systemd.target(5)).
- * 1: there are some; < 0: not known.
+ * Returns 1 if other units are ordered after `unit`, 0 if none are, or -errno. Stopping a unit
+ * waits only for those units (Before= in systemd.unit(5)). shutdown.target is ignored, because
+ * every target unit is ordered before it (systemd.target(5)).
  */
 static int has_dependent_units(const char *unit)
 {
@@ -105,7 +106,10 @@ static int has_dependent_units(const char *unit)
 	return r < 0 ? r : any;
 }
 
-/* 0: systemd has the job. */
+/*
+ * Calls a method of the systemd manager for a unit. Returns 0 if systemd queued the job, or
+ * -errno.
+ */
 static int call_manager(const char *method, const char *unit)
 {
 	int r = sd.call_method(system_bus, SYSTEMD, SYSTEMD_PATH, SYSTEMD ".Manager", method,
@@ -124,9 +128,10 @@ static int stop_unit(const char *unit)
 	return call_manager("StopUnit", unit);
 }
 
-/* ---- the units of a volume ---- */
-
-/* systemd.unit(5), "String Escaping for Inclusion in Unit Names"; a name has no slash. */
+/*
+ * Escapes a volume name as in "String Escaping for Inclusion in Unit Names" of systemd.unit(5).
+ * Volume names contain no slash.
+ */
 static void escape_unit_name(char *to, const char *name)
 {
 	for (const unsigned char *c = (const void *)name; *c; c++)
@@ -151,7 +156,10 @@ static bool apply_to_instance(int (*action)(const char *unit), const char *templ
 	return r < 0 ? disconnect_bus() : !r;
 }
 
-/* True: it gave 0 for both names, for units may be bound to either. */
+/*
+ * Applies `action` to the volume's unit under both its plain and its escaped name, because
+ * other units may be bound to either. Returns true if every call returned 0.
+ */
 static bool apply_to_units(int (*action)(const char *unit), const char *template,
 			   const struct rf_hooks_call *call)
 {
@@ -169,8 +177,13 @@ static bool apply_to_units(int (*action)(const char *unit), const char *template
 
 static struct unit_stop_state {
 	uint64_t epoch;
-	uint64_t independent_until_ns; /* until then, assume that no unit depends on it */
-	bool stopped; /* at lost: for demote systemd would load the unit again */
+	/* Until this time, assume that no unit is ordered after the volume's unit. */
+	uint64_t independent_until_ns;
+	/*
+	 * The unit was stopped at the `lost` event. A second stop at `demote` would make
+	 * systemd load it again.
+	 */
+	bool stopped;
 } stop_states[RF_VOLUMES_MAX];
 
 static struct unit_stop_state *get_stop_state(const struct rf_hooks_call *call)

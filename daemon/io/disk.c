@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The quorum disks of one area, see disk.h. */
+/* Submits direct I/O to the quorum disks of one area and enforces its deadlines. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,24 +17,33 @@ struct disk_io {
 	rf_disks_done_fn done;
 	uint32_t op, disk, write_len, read_len;
 	uint64_t start_ns, deadline_ns;
-	uint8_t pending; /* parts the kernel owns */
-	uint32_t retry_offset,
-		lost_bytes; /* read record by record: bytes done, of these lost */
+	/* Number of operations of this request that the kernel has not completed. */
+	uint8_t pending;
+	/* While a failed read is retried record by record: the bytes tried so far, and how many
+	 * of them were unreadable. */
+	uint32_t retry_offset, lost_bytes;
 	uint64_t read_offset;
 	bool in_use, timed_out, wrote;
 	int status;
 };
 
-/* A descriptor lives as long as a request on it: the kernel looks the number up when
- * the read of a chain begins, and by then it could mean another disk. */
+/*
+ * An open quorum disk. Its descriptor must stay open while a request uses it. The kernel
+ * resolves the descriptor number only when the read of a write-read chain starts, and a reused
+ * number could refer to another disk.
+ */
 struct disk_device {
-	int fd; /* -1 = none */
+	int fd; /* The descriptor, or -1 if the disk is missing. */
 	uint32_t in_flight;
-	bool is_replaced; /* replaced: close it when nothing is in flight */
+	/* The disk was reopened, so this descriptor is closed after its last request. */
+	bool is_replaced;
 };
 #define REPLACED_DEVICES_MAX 8u
 
-/* Failed before it began; told in the next turn of the loop. */
+/*
+ * A request that failed before submission. Its callback runs in the next round of the event
+ * loop.
+ */
 struct rejected_request {
 	rf_disks_done_fn done;
 	uint32_t op, disk;
@@ -49,7 +58,8 @@ struct rf_disks {
 	unsigned memory_index;
 	rf_disks_observer_fn observer;
 	void *owner;
-	struct disk_io *request; /* small ones first, then middle, then large */
+	/* The request pool, ordered by buffer size: small, medium, large. */
+	struct disk_io *request;
 	uint32_t requests, inflight;
 	uint8_t *base;
 	struct rf_timer timer, reject_timer;
@@ -65,9 +75,10 @@ static void notify_observer(struct rf_disks *d, uint32_t disk, int status, bool 
 		d->observer(d->owner, disk, status, late, took_ns);
 }
 
-/* ---- deadlines ---- */
-
-/* For the earliest deadline, or before it: a request that ends in time costs no search. */
+/*
+ * Moves the timeout timer forward if this request has the earliest deadline. The timer may fire
+ * early, which avoids a search whenever a request completes in time.
+ */
 static void arm_disk_deadline(struct rf_disks *d, const struct disk_io *r)
 {
 	if (!d->timer.at_ns || r->deadline_ns < d->timer.at_ns)
@@ -87,13 +98,12 @@ static void on_disk_deadline(struct rf_timer *t, uint64_t now_ns)
 			arm_disk_deadline(d, r);
 			continue;
 		}
-		r->timed_out = true; /* the buffer stays the kernel's */
+		/* The kernel still owns the buffer, so the request stays in use. */
+		r->timed_out = true;
 		notify_observer(d, r->disk, -ETIME, false, 0);
 		r->done(d->owner, r->op, r->disk, -ETIME, r->wrote, NULL, 0, false);
 	}
 }
-
-/* ---- completions ---- */
 
 static void release_device(struct disk_device *v)
 {
@@ -113,7 +123,10 @@ static void complete_request_part(struct disk_io *r)
 	if (--r->pending)
 		return;
 	release_device(r->device);
-	/* the callback may submit: this request is free only after it */
+	/*
+	 * The callback may submit new requests, so this request and its buffer are freed only
+	 * afterwards.
+	 */
 	notify_observer(d, r->disk, status, late, rf_loop_clock_ns() - r->start_ns);
 	r->done(d->owner, r->op, r->disk, status, r->wrote, good ? r->read_data : NULL,
 		good ? r->read_len : 0, late);
@@ -130,11 +143,15 @@ static void on_disk_write_done(struct rf_op *op, int res, bool more)
 	if (res == (int)r->write_len)
 		r->wrote = true;
 	else
-		r->status = res < 0 ? res : -EIO; /* short: the chain is broken too */
+		r->status =
+			res < 0 ? res : -EIO; /* A short write also cancels the linked read. */
 	complete_request_part(r);
 }
 
-/* BLK_STS_MEDIUM, _PROTECTION and _IOERR of the kernel (block/blk-core.c). */
+/*
+ * Returns true for the errors that a bad sector can cause: BLK_STS_MEDIUM, BLK_STS_PROTECTION
+ * and BLK_STS_IOERR in the kernel's block/blk-core.c.
+ */
 static bool is_medium_error(int res)
 {
 	return res == -ENODATA || res == -EILSEQ || res == -EIO;
@@ -194,15 +211,14 @@ static void on_disk_read_done(struct rf_op *op, int res, bool more)
 	complete_request_part(r);
 }
 
-/* ---- submitting ---- */
-
 static void complete_rejected_requests(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_disks *d = t->owner;
 	uint32_t n = d->rejected_count;
 
 	(void)now_ns;
-	for (uint32_t i = 0; i < n; i++) { /* a callback may add some behind these */
+	/* A callback may append more rejected requests, which wait for the next round. */
+	for (uint32_t i = 0; i < n; i++) {
 		struct rejected_request r = d->rejected[i];
 
 		notify_observer(d, r.disk, r.status, false, 0);
@@ -281,8 +297,6 @@ int rf_disks_submit(struct rf_disks *d, const struct rf_disk_request *q)
 	arm_disk_deadline(d, r);
 	return 0;
 }
-
-/* ---- opening ---- */
 
 static size_t round_up_to_page(size_t n)
 {

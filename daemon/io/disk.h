@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The quorum disks of one area: direct I/O through the loop, with deadlines.
+ * Direct I/O with deadlines on the quorum disks of one area.
  *
- * A request that passed its deadline is reported once as -ETIME and, when the kernel
- * lets go of it, once more as late. Until then its buffer belongs to the kernel: no
- * cancellation can be trusted to stop a write that is under way.
+ * A request that misses its deadline is reported with -ETIME. It is reported a second time, as
+ * late, when the kernel completes it. The kernel owns the buffer until then, because
+ * cancellation cannot reliably stop a write that is in flight.
  *
- * One sector that a disk cannot read fails the whole read that it lies in. Then the records
- * are read one by one, and those that are lost come as zeros, which no record consists of
- * (format.h): unreadable, each by itself. When none can be read it is an error as ever.
+ * One bad sector fails the whole read that contains it. The read is then retried record by
+ * record, and unreadable records are returned as zeros, which is never a valid record
+ * (format.h). The read fails only if no record is readable.
  */
 #ifndef RF_DAEMON_IO_DISK_H
 #define RF_DAEMON_IO_DISK_H
@@ -19,61 +19,87 @@
 
 struct rf_disks;
 
-/* How many requests of which size can be in flight; see effects.c for the arithmetic. */
+/*
+ * The disks of an area and the sizes of its request pool. create_disk_queue() in start.c
+ * computes the sizes.
+ */
 struct rf_disks_config {
 	uint32_t disks;
-	int fd[RF_DISKS_MAX];          /* opened O_DIRECT; owned from now on; -1 = missing */
-	uint64_t offset[RF_DISKS_MAX]; /* bytes: stride 0 of the area on that device */
-	uint32_t record_bytes;         /* what a disk can lose by itself: a stride */
-	uint32_t small_bytes, small;   /* reads up to this, and how many requests */
+	/*
+	 * Descriptors opened with O_DIRECT, or -1 for a missing disk. rf_disks_open() takes
+	 * ownership.
+	 */
+	int fd[RF_DISKS_MAX];
+	uint64_t offset[RF_DISKS_MAX]; /* Byte offset of the area on each device. */
+	/* Size of one stride, the unit in which a failed read is retried. */
+	uint32_t record_bytes;
+	/* For each size class, the longest read in bytes and the number of requests. */
+	uint32_t small_bytes, small;
 	uint32_t medium_bytes, medium;
 	uint32_t large_bytes, large;
-	uint32_t write_bytes; /* the longest write; it fits in the smallest class */
+	/* The longest write in bytes. Requests of every size class can hold it. */
+	uint32_t write_bytes;
 };
 
-/* disk: of the request. status: 0, the first -errno of the chain, or -ETIME; wrote: the write
- * part is durable; late: this request was reported as -ETIME before. */
+/*
+ * Reports the completion of a disk request. `status` is 0, the first -errno of the write and
+ * the read, or -ETIME. `wrote` is true if the write is durable. `late` is true if the request
+ * was already reported with -ETIME.
+ */
 typedef void (*rf_disks_done_fn)(void *owner, uint32_t op, uint32_t disk, int status,
 				 bool wrote, const uint8_t *data, size_t len, bool late);
 
-/* Whoever submits names who hears of the end. `op` means something to that one alone: two
- * that number their operations alike never get each other's. */
+/*
+ * A disk request: a write, a read, or a write followed by a read. `op` is passed only to this
+ * request's `done` callback, so different callers can use the same numbers.
+ */
 struct rf_disk_request {
 	rf_disks_done_fn done;
 	uint32_t op, disk;
 	uint64_t write_offset, read_offset;
 	uint32_t write_len, read_len, data_len;
-	const uint8_t *data; /* copied */
+	const uint8_t *data; /* The data to write, which rf_disks_submit() copies. */
 	uint64_t deadline_ns;
 };
 
-/* Hears of every request before the one who submitted it, for what concerns the disk.
- * took_ns: 0 while the kernel has not completed it, or where it never began. */
+/*
+ * Observes the result of every disk request before its `done` callback runs. `took_ns` is 0 if
+ * the request was never submitted or the kernel has not completed it.
+ */
 typedef void (*rf_disks_observer_fn)(void *owner, uint32_t disk, int status, bool late,
 				     uint64_t took_ns);
 
-/* Allocates everything there will ever be. The memory is given to *memory for
- * rf_loop_register_memory(), as number `index`. note: may be NULL. owner: of every callback. */
+/*
+ * Allocates all requests and buffers of an area. The caller must pass *memory to
+ * rf_loop_register_memory() at position `index`. `observer` may be NULL, and `owner` is passed
+ * to every callback. Returns 0 or -ENOMEM.
+ */
 int rf_disks_open(struct rf_disks **disks, struct rf_loop *loop,
 		  const struct rf_disks_config *config, unsigned index,
 		  rf_disks_observer_fn observer, void *owner, struct iovec *memory);
-/* Closes the devices. Only when the loop is closed already. */
+/* Closes the devices and frees the buffers. The event loop must already be closed. */
 void rf_disks_close(struct rf_disks *disks);
-/* The device of a disk is another descriptor from now on; requests under way stay with
- * the old one, which is closed after them. 0, or -EBUSY: too many old ones are still
- * being waited for (the new descriptor is not taken). */
+/*
+ * Replaces the descriptor of a disk. Requests in flight keep the old descriptor, which is
+ * closed after them. Returns 0, or -EBUSY without taking `fd` if too many old descriptors still
+ * have requests in flight.
+ */
 int rf_disks_replace(struct rf_disks *disks, uint32_t disk, int fd, uint64_t offset);
 /*
- * 0, or -EINVAL: more than the shape allows. What cannot begin because the device is
- * missing (-ENXIO) or every request that is large enough is in flight (-EBUSY) is
- * told like what failed later, from the loop: one disk of several that is gone must
- * not look like a node that cannot act.
+ * Submits a disk request. Returns 0, or -EINVAL if the request exceeds the configured sizes. A
+ * missing device (-ENXIO) or an exhausted request pool (-EBUSY) is reported later through the
+ * callback, like an I/O error. The loss of one disk is therefore not mistaken for a failure of
+ * the whole node.
  */
 int rf_disks_submit(struct rf_disks *disks, const struct rf_disk_request *request);
-/* Descriptor of a disk now, or -1; and where the area lies on it. */
+/*
+ * Returns the current descriptor of a disk, or -1 if it is missing. Stores the area's byte
+ * offset in *offset.
+ */
 int rf_disks_device(const struct rf_disks *disks, uint32_t disk, uint64_t *offset);
-uint64_t rf_disks_submitted_count(const struct rf_disks *disks); /* operations submitted */
-/* Requests the kernel still owns: the daemon's end waits a little for them. */
+/* Returns the total number of reads and writes that were submitted. */
+uint64_t rf_disks_submitted_count(const struct rf_disks *disks);
+/* Returns the number of requests that the kernel has not completed. */
 uint32_t rf_disks_inflight_count(const struct rf_disks *disks);
 
 #endif

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The loop without io_uring, see loop_engine.h: readiness by epoll, and threads for what may
- * block. They take work of any device, but only so much of one: a disk that hangs holds up no
- * other. Started when they are needed, and kept.
+ * The event loop engine for hosts without io_uring. It uses epoll for readiness, and threads
+ * for I/O that can block. Threads are started on demand and kept. The number of threads per
+ * device is limited, so a hung disk does not delay the other disks.
  *
- * (The kernel's asynchronous I/O would do without them. But io_submit(2) blocks for as long as
- * a device's queue is full: on a path that hangs, for ever.)
+ * Linux AIO would need no threads, but io_submit(2) blocks while the device's queue is full,
+ * which is indefinitely on a hung path.
  */
 #include <errno.h>
 #include <poll.h>
@@ -23,12 +23,19 @@
 #include "ringfence/limits.h"
 
 #define THREADS_PER_FILE 8u
-/* Every disk, beside it the descriptor that it had before it was opened anew; the log. */
+/*
+ * The thread limit allows for two descriptors per disk (before and after a reopen) and one for
+ * the log.
+ */
 #define THREADS_MAX ((2 * RF_AREAS_MAX * RF_DISKS_MAX + 1) * THREADS_PER_FILE)
-/* Locked with all the rest. Less than the least is refused, which is 128 KiB on arm64. */
+/*
+ * Thread stacks are small because they are locked in memory. They cannot be below
+ * PTHREAD_STACK_MIN, which is 128 KiB on arm64.
+ */
 #define STACK_BYTES ((size_t)MAX(65536, PTHREAD_STACK_MIN))
 #define EPOLL_EVENTS_MAX 32
-#define RECEIVE_BATCH 64 /* datagrams of one socket before anything else has its turn */
+/* Maximum number of datagrams read from one socket before other work runs. */
+#define RECEIVE_BATCH 64
 
 enum job_kind { JOB_READ, JOB_WRITE, JOB_LOG };
 
@@ -38,20 +45,20 @@ struct op_list {
 
 struct thread_pool {
 	int epoll, event;
-	struct op_list ready; /* of the loop's own thread */
-	pthread_mutex_t lock; /* for all below */
+	/* Operations that completed immediately. Only the loop's thread uses this list. */
+	struct op_list ready;
+	pthread_mutex_t lock; /* Protects all fields below. */
 	pthread_cond_t work_available;
 	struct op_list pending, completed;
 	unsigned count;
-	unsigned needed; /* one for each operation that runs or may begin */
+	/* Number of operations that are running or may start, each of which needs a thread. */
+	unsigned needed;
 	bool stop;
 	struct {
 		pthread_t id;
-		int fd; /* it works on; -1: on none */
+		int fd; /* The descriptor that the thread is working on, or -1 if it is idle. */
 	} thread[THREADS_MAX];
 };
-
-/* ---- lists ---- */
 
 static void list_init(struct op_list *l)
 {
@@ -74,8 +81,6 @@ static struct rf_op *list_remove(struct op_list *l, struct rf_op **at)
 	*at = op->job.next;
 	return op;
 }
-
-/* ---- the threads ---- */
 
 static int result_or_errno(ssize_t n)
 {
@@ -105,7 +110,7 @@ static unsigned count_threads_on_fd(const struct thread_pool *t, int fd)
 	return n;
 }
 
-/* Whether it has work for all the threads that one file gets. */
+/* Returns true if the descriptor has at least THREADS_PER_FILE running or queued jobs. */
 static bool is_fd_saturated(const struct thread_pool *t, int fd)
 {
 	unsigned n = count_threads_on_fd(t, fd);
@@ -116,7 +121,7 @@ static bool is_fd_saturated(const struct thread_pool *t, int fd)
 	return n >= THREADS_PER_FILE;
 }
 
-/* The oldest that may begin. NULL: none. */
+/* Removes and returns the oldest job whose descriptor is below its thread limit, or NULL. */
 static struct rf_op *dequeue_job(struct thread_pool *t)
 {
 	for (struct rf_op **at = &t->pending.first; *at; at = &(*at)->job.next)
@@ -131,16 +136,20 @@ static void post_completion(struct thread_pool *t, struct rf_op *op, int res)
 
 	op->job.res = res;
 	list_append(&t->completed, op);
-	(void)!write(t->event, &one, sizeof(one)); /* full: it is readable */
+	/* The write fails only if the eventfd is full, and then it is already readable. */
+	(void)!write(t->event, &one, sizeof(one));
 }
 
-/* Rule WRITE_THEN_READ: the read behind a write, when that was whole. */
+/*
+ * Posts the result of a job. Returns the linked read if the job was a complete write, otherwise
+ * NULL (rule WRITE_THEN_READ).
+ */
 static struct rf_op *complete_job(struct thread_pool *t, struct rf_op *op, int res)
 {
 	struct rf_op *linked = op->job.linked;
 	bool is_complete = res == (int)op->job.data.iov_len;
 
-	post_completion(t, op, res); /* it may be used again from here on */
+	post_completion(t, op, res); /* The loop may reuse `op` after this call. */
 	if (linked && !is_complete)
 		post_completion(t, linked, -ECANCELED);
 	return is_complete ? linked : NULL;
@@ -176,7 +185,10 @@ static void *worker_thread_main(void *arg)
 	return NULL;
 }
 
-/* They hear no signal, and have the priority of who starts them (main.c). */
+/*
+ * Starts a worker thread with all signals blocked and with the scheduling priority of the
+ * caller. Returns 0 or -errno.
+ */
 static int start_thread(struct thread_pool *t)
 {
 	struct sched_param priority;
@@ -201,7 +213,10 @@ static int start_thread(struct thread_pool *t)
 	return 0;
 }
 
-/* One that cannot be started is done without: others are there, since the loop was opened. */
+/*
+ * Queues a job and starts a thread if needed. A failure to start the thread is ignored, because
+ * at least one thread has existed since the loop was opened.
+ */
 static void submit_job(struct thread_pool *t, struct rf_op *op)
 {
 	pthread_mutex_lock(&t->lock);
@@ -213,8 +228,6 @@ static void submit_job(struct thread_pool *t, struct rf_op *op)
 	pthread_cond_signal(&t->work_available);
 	pthread_mutex_unlock(&t->lock);
 }
-
-/* ---- opening ---- */
 
 static bool stop_threads(struct thread_pool *t)
 {
@@ -233,8 +246,10 @@ static bool stop_threads(struct thread_pool *t)
 	return !has_busy_thread;
 }
 
-/* What a disk does not let go of keeps its thread, and what that needs, until the process
- * ends. */
+/*
+ * Frees the thread pool. If a thread is still blocked on a disk, the pool is left allocated
+ * until the process exits.
+ */
 static void threads_close(struct rf_loop *l)
 {
 	struct thread_pool *t = l->state;
@@ -278,8 +293,6 @@ static int threads_open(struct rf_loop *l, unsigned entries)
 	return rc;
 }
 
-/* ---- starting operations ---- */
-
 static struct rf_op *prepare_disk_job(int fd, const struct rf_disk_part *p, enum job_kind kind)
 {
 	p->op->job = (struct rf_job){
@@ -305,7 +318,10 @@ static void complete_immediately(struct rf_loop *l, struct rf_op *op, int res)
 	list_append(&((struct thread_pool *)l->state)->ready, op);
 }
 
-/* Once: a descriptor stays known to epoll, and is armed again. */
+/*
+ * Arms a one-shot poll. The descriptor stays registered with epoll and is rearmed on later
+ * calls.
+ */
 static void threads_poll(struct rf_loop *l, struct rf_op *op, int fd)
 {
 	struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = op};
@@ -314,8 +330,8 @@ static void threads_poll(struct rf_loop *l, struct rf_op *op, int fd)
 	if (epoll_ctl(epoll, EPOLL_CTL_MOD, fd, &e) == 0 ||
 	    (errno == ENOENT && epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &e) == 0))
 		return;
-	complete_immediately(
-		l, op, errno == EPERM ? POLLIN : -errno); /* a regular file is always ready */
+	/* epoll rejects regular files with EPERM, and they are always readable. */
+	complete_immediately(l, op, errno == EPERM ? POLLIN : -errno);
 }
 
 static void threads_write(struct rf_loop *l, struct rf_op *op, int fd, const void *data,
@@ -324,8 +340,6 @@ static void threads_write(struct rf_loop *l, struct rf_op *op, int fd, const voi
 	op->job = (struct rf_job){.kind = JOB_LOG, .fd = fd, .data = {(void *)data, len}};
 	submit_job(l->state, op);
 }
-
-/* ---- receiving datagrams ---- */
 
 static void threads_receive(struct rf_receiver *r);
 
@@ -358,9 +372,10 @@ static void threads_receive(struct rf_receiver *r)
 	threads_poll(r->loop, &r->op, r->fd);
 }
 
-/* ---- waiting ---- */
-
-/* False: the queue is full, and the rest has its turn after it. */
+/*
+ * Moves completed operations to the loop's queue. Returns false if the queue is full, and the
+ * remaining operations then wait for the next round.
+ */
 static bool deliver_completions(struct rf_loop *l, struct op_list *from)
 {
 	while (from->first) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The loop by io_uring, see loop_engine.h. The only file that knows liburing. */
+/* The io_uring engine of the event loop. No other file of the loop uses liburing. */
 #include <errno.h>
 #include <liburing.h>
 #include <poll.h>
@@ -8,10 +8,11 @@
 
 #include "loop_engine.h"
 
-#define RECEIVE_BUFFERS 64u /* a power of two */
+#define RECEIVE_BUFFERS 64u /* The number of buffers must be a power of two. */
 #define BUFFER_GROUP 1
 
-_Static_assert(RF_COMPLETION_MORE == IORING_CQE_F_MORE, "flags of a completion are passed on");
+_Static_assert(RF_COMPLETION_MORE == IORING_CQE_F_MORE,
+	       "completion flags are passed through unchanged");
 
 struct uring {
 	struct io_uring ring;
@@ -25,8 +26,6 @@ static struct io_uring *get_ring(const struct rf_loop *l)
 	return &((struct uring *)l->state)->ring;
 }
 
-/* ---- opening ---- */
-
 static void recycle_buffer(struct uring *u, uint32_t id)
 {
 	io_uring_buf_ring_add(u->buffers,
@@ -36,7 +35,10 @@ static void recycle_buffer(struct uring *u, uint32_t id)
 	io_uring_buf_ring_advance(u->buffers, 1);
 }
 
-/* A ring of provided buffers: kernels since 5.19; multishot receive since 6.0. */
+/*
+ * Registers a ring of provided buffers for receiving datagrams. Buffer rings need Linux 5.19,
+ * and multishot receive needs Linux 6.0.
+ */
 static void setup_buffer_ring(struct uring *u)
 {
 	size_t bytes = RECEIVE_BUFFERS * sizeof(struct io_uring_buf);
@@ -68,7 +70,10 @@ static void uring_close(struct rf_loop *l)
 	free(u);
 }
 
-/* What is called needs 5.11: IORING_FEAT_EXT_ARG, for io_uring_submit_and_wait_timeout(3). */
+/*
+ * Creates the ring and returns 0 or -errno. It needs Linux 5.11, because
+ * io_uring_submit_and_wait_timeout(3) relies on IORING_FEAT_EXT_ARG.
+ */
 static int uring_open(struct rf_loop *l, unsigned entries)
 {
 	struct io_uring_params p = {.flags = IORING_SETUP_CQSIZE | IORING_SETUP_CLAMP,
@@ -102,17 +107,18 @@ static int uring_register_memory(struct rf_loop *l, const struct iovec *memory, 
 	return io_uring_register_buffers(get_ring(l), memory, count);
 }
 
-/* A process can be reaped with direct I/O in flight. Its ring lets go of registered files only
- * behind the last request: io_ring_exit_work(), then io_ring_ctx_free(), io_uring/io_uring.c.
+/*
+ * Registers `fd` with the ring, so that the file stays open until all of the ring's I/O has
+ * completed. A process can be reaped while its direct I/O is still in flight. The kernel
+ * releases registered files only after the last request (io_ring_exit_work() and
+ * io_ring_ctx_free() in io_uring/io_uring.c).
  */
 static int uring_hold_file(struct rf_loop *l, int fd)
 {
 	return io_uring_register_files(get_ring(l), &fd, 1);
 }
 
-/* ---- submitting ---- */
-
-/* Copy what is finished; nothing is called back from here. */
+/* Copies the completions from the ring to the loop's queue without invoking their callbacks. */
 static void reap_completions(struct rf_loop *l)
 {
 	struct io_uring_cqe *cqe;
@@ -128,8 +134,11 @@ static void reap_completions(struct rf_loop *l)
 	io_uring_cq_advance(get_ring(l), n);
 }
 
-/* `count` entries that will not be torn apart: linked ones go in one submission.
- * A kernel that is short of memory, or wants completions taken first, is asked again. */
+/*
+ * Makes space for `count` entries in the submission queue, so that linked entries are submitted
+ * together. The submission is retried if the kernel lacks memory or its completion queue is
+ * full.
+ */
 static void reserve_sqes(struct rf_loop *l, unsigned count)
 {
 	while (io_uring_sq_space_left(get_ring(l)) < count)
@@ -147,7 +156,10 @@ static struct io_uring_sqe *get_sqe(struct rf_loop *l, struct rf_op *op)
 	return sqe;
 }
 
-/* Preparing helpers of later liburings clear the user data: set it behind them. */
+/*
+ * Sets the user data of an entry. Call this after io_uring_prep_*(), which clears the user data
+ * in newer liburing versions.
+ */
 static void set_sqe_op(struct io_uring_sqe *sqe, struct rf_op *op)
 {
 	io_uring_sqe_set_data(sqe, op);
@@ -163,9 +175,13 @@ static void uring_chain(struct rf_loop *l, int fd, unsigned memory,
 		sqe = get_sqe(l, write->op);
 		io_uring_prep_write_fixed(sqe, fd, write->data, write->bytes, write->offset,
 					  (int)memory);
-		sqe->rw_flags = RWF_DSYNC; /* rule DURABLE */
+		/* The write must be on stable storage when it completes (rule DURABLE). */
+		sqe->rw_flags = RWF_DSYNC;
 		set_sqe_op(sqe, write->op);
-		if (read) /* rule WRITE_THEN_READ */
+		/*
+		 * The read may start only after the write has completed (rule WRITE_THEN_READ).
+		 */
+		if (read)
 			io_uring_sqe_set_flags(sqe, IOSQE_IO_LINK);
 	}
 	if (read) {
@@ -180,7 +196,10 @@ static void uring_poll(struct rf_loop *l, struct rf_op *op, int fd)
 {
 	struct io_uring_sqe *sqe = get_sqe(l, op);
 
-	/* one shot: armed again it sees what is still there, a multishot one would not */
+	/*
+	 * Use a one-shot poll, because a multishot poll would not report data that the callback
+	 * left unread.
+	 */
 	io_uring_prep_poll_add(sqe, fd, POLLIN);
 	set_sqe_op(sqe, op);
 }
@@ -194,8 +213,6 @@ static void uring_write(struct rf_loop *l, struct rf_op *op, int fd, const void 
 	set_sqe_op(sqe, op);
 }
 
-/* ---- receiving datagrams ---- */
-
 static void on_uring_receive(struct rf_op *op, int res, bool more);
 
 static void uring_receive(struct rf_receiver *r)
@@ -205,7 +222,10 @@ static void uring_receive(struct rf_receiver *r)
 	r->op = (struct rf_op){.done = on_uring_receive, .owner = r};
 	sqe = get_sqe(r->loop, &r->op);
 	if (((struct uring *)r->loop->state)->multishot) {
-		/* the name lies in the buffer, between a header and the datagram */
+		/*
+		 * In multishot mode, the kernel stores the sender's address in the buffer,
+		 * between a header and the datagram.
+		 */
 		r->msg = (struct msghdr){.msg_namelen = sizeof(r->from)};
 		io_uring_prep_recvmsg_multishot(sqe, r->fd, &r->msg, 0);
 		sqe->buf_group = BUFFER_GROUP;
@@ -252,14 +272,13 @@ static void on_uring_receive(struct rf_op *op, int res, bool more)
 	if (more)
 		return;
 	if (res == -EINVAL && u->multishot)
-		u->multishot = false; /* a kernel between 5.19 and 6.0 */
+		u->multishot =
+			false; /* Linux 5.19 has buffer rings but no multishot receive. */
 	if (res >= 0 || res == -ENOBUFS || res == -EINVAL || res == -EINTR)
 		uring_receive(r);
 	else
 		rf_loop_retry_receive(r);
 }
-
-/* ---- waiting ---- */
 
 static int uring_wait(struct rf_loop *l, const struct timespec *limit)
 {
@@ -269,8 +288,10 @@ static int uring_wait(struct rf_loop *l, const struct timespec *limit)
 	int rc = io_uring_submit_and_wait_timeout(get_ring(l), &cqe, 1, limit ? &ts : NULL,
 						  NULL);
 
-	/* short of memory, or completions must be taken first: not in a busy loop, at real-time
-	 * priority it would keep from memory whoever frees some */
+	/*
+	 * Sleep briefly if the kernel lacks memory or is busy. A busy loop at real-time
+	 * priority could starve the tasks that free memory.
+	 */
 	if ((rc == -EAGAIN || rc == -EBUSY) && !io_uring_cq_ready(get_ring(l)))
 		nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
 	if (rc < 0 && rc != -ETIME && rc != -EINTR && rc != -EAGAIN && rc != -EBUSY)

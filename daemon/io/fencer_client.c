@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The daemon's end of a fencer, see fencer_client.h. */
+/* Starts a fencer process, sends requests to it, and handles its replies, timeouts and exit. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -23,7 +23,7 @@
 #define CHECKPOINT_CAN_FLUSH 1u
 
 struct pending_request {
-	uint64_t id; /* 0 = free */
+	uint64_t id; /* The request ID, or 0 if this entry is free. */
 	uint64_t deadline_ns, epoch;
 	uint32_t verb;
 };
@@ -36,16 +36,16 @@ struct rf_fencer {
 	struct pending_request pending[PENDING_REQUESTS_MAX];
 	uint64_t next_id;
 	uint32_t volume;
-	pid_t pid; /* a child; 0 = adopted, */
-	int pidfd; /* then this is it */
+	pid_t pid; /* Process ID if the fencer is a child of the daemon, otherwise 0. */
+	int pidfd; /* Identifies a fencer that is not a child. It is -1 if no pidfd is open. */
 	int fd;
-	bool is_outdated; /* started by a release that has no RF_FENCE_FLUSH */
-	struct rf_fencer_checkpoint *checkpoint; /* or NULL */
+	/* The fencer was started by a release that does not support RF_FENCE_FLUSH. */
+	bool is_outdated;
+	/* The fencer's entry in the restart checkpoint, or NULL. */
+	struct rf_fencer_checkpoint *checkpoint;
 };
 
 extern char **environ;
-
-/* ---- starting ---- */
 
 int rf_fencer_spawn(char *const *argv, int child_fd, pid_t *pid)
 {
@@ -74,7 +74,8 @@ int rf_fencer_start(struct rf_fencer **fencer, char *const *argv, uint32_t volum
 
 	if (!f || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0) {
 		rc = f ? -errno : -ENOMEM;
-		snprintf(err, n, "fencer of volume %u: %s", volume, rf_error_text(-rc));
+		snprintf(err, n, "Failed to create the socket for the fencer of volume %u: %s",
+			 volume, rf_error_text(-rc));
 		free(f);
 		return rc;
 	}
@@ -86,7 +87,10 @@ int rf_fencer_start(struct rf_fencer **fencer, char *const *argv, uint32_t volum
 	rc = rf_fencer_spawn(argv, pair[1], &f->pid);
 	close(pair[1]);
 	if (rc) {
-		snprintf(err, n, "%s cannot be started: %s", argv[0], rf_error_text(-rc));
+		snprintf(err, n,
+			 "%s: Failed to start the fencer: %s. Check that ringfence is "
+			 "installed completely.",
+			 argv[0], rf_error_text(-rc));
 		close(f->fd);
 		free(f);
 		return rc;
@@ -109,7 +113,9 @@ int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *che
 				.pidfd = checkpoint->pidfd,
 				.checkpoint = checkpoint,
 				.is_outdated = !rf_fencer_checkpoint_can_flush(checkpoint),
-				/* above all that it may still answer */
+				/*
+				 * Start above every request ID that the previous daemon used.
+				 */
 				.next_id = rf_loop_clock_ns()};
 	*fencer = f;
 	return 0;
@@ -134,8 +140,6 @@ void rf_fencer_set_checkpoint(struct rf_fencer *f, struct rf_fencer_checkpoint *
 		f->pidfd = pidfd_open(f->pid, 0);
 	*checkpoint = (struct rf_fencer_checkpoint){.fd = f->fd, .pidfd = f->pidfd};
 }
-
-/* ---- requests and their limits ---- */
 
 static void arm_request_timeout(struct rf_fencer *f)
 {
@@ -169,7 +173,7 @@ static void on_fencer_timeout(struct rf_timer *t, uint64_t now_ns)
 	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
 		if (f->pending[i].id && f->pending[i].deadline_ns <= now_ns)
 			fail_fencer_request(f, &f->pending[i], ETIMEDOUT,
-					    "the fencer did not answer in time");
+					    "the request to the fencer timed out");
 	arm_request_timeout(f);
 }
 
@@ -207,15 +211,14 @@ void rf_fencer_send_hint(struct rf_fencer *f, const struct rf_fence_request *req
 		(void)!send(f->fd, &r, sizeof(r), MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-/* ---- answers ---- */
-
 static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 {
 	bool expected = false;
 
 	r->driver[sizeof(r->driver) - 1] = 0;
 	r->text[sizeof(r->text) - 1] = 0;
-	rf_utf8_make_printable(r->text); /* a server or an array may have said it */
+	/* The text may come from an NBD server or an array, so it is not trusted. */
+	rf_utf8_make_printable(r->text);
 	if (r->verb == 0 && r->id == RF_FENCE_HELLO_ID) {
 		r->refused = f->is_outdated ? 0 : CHECKPOINT_CAN_FLUSH;
 		if (f->checkpoint)
@@ -228,8 +231,11 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 	}
 	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
 		if (f->pending[i].id == r->id && f->pending[i].verb == r->verb) {
-			/* who asked waits for an answer about the epoch it named: not about
-			 * the newer one of a STALE, nor one that lay there before */
+			/*
+			 * The caller expects a reply for the epoch that it requested. The
+			 * fencer may have put another epoch in the reply, such as the newer
+			 * epoch of a STALE result.
+			 */
 			if (r->result == RF_FENCE_STALE && f->ops.on_newer_epoch)
 				f->ops.on_newer_epoch(f->ops.owner, f->volume, r->epoch);
 			if (r->verb != RF_FENCE_STATUS)
@@ -237,7 +243,10 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 			f->pending[i].id = 0;
 			expected = true;
 		}
-	/* late: only "drained" still means something */
+	/*
+	 * Replies after the timeout are dropped, except a successful revoke, which still proves
+	 * that the gate has drained.
+	 */
 	if (expected || r->verb == 0 || (r->verb == RF_FENCE_FLUSH && !r->id) ||
 	    (r->verb == RF_FENCE_REVOKE && r->result == RF_FENCE_OK))
 		f->ops.on_reply(f->ops.owner, f->volume, r);
@@ -251,7 +260,7 @@ static void handle_fencer_exit(struct rf_fencer *f)
 	f->ops.on_exit(f->ops.owner, f->volume);
 	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
 		if (f->pending[i].id)
-			fail_fencer_request(f, &f->pending[i], EPIPE, "the fencer died");
+			fail_fencer_request(f, &f->pending[i], EPIPE, "the fencer exited");
 	arm_request_timeout(f);
 }
 
@@ -287,7 +296,7 @@ void rf_fencer_attach(struct rf_fencer *f, struct rf_loop *loop)
 
 void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 {
-	if (f->fd >= 0) { /* there is one */
+	if (f->fd >= 0) { /* The volume already has a running fencer. */
 		close(fd);
 		close(pidfd);
 		return;
@@ -315,10 +324,11 @@ static bool has_fencer_exited(const struct rf_fencer *f)
 void rf_fencer_shutdown(struct rf_fencer *f)
 {
 	if (f->fd >= 0)
-		shutdown(f->fd, SHUT_RDWR); /* the ring may hold the file a while longer */
+		/* close() is not enough, because io_uring may still hold a reference to the
+		 * socket. */
+		shutdown(f->fd, SHUT_RDWR);
 }
 
-/* The loop has ended: a bounded wait, then the hard way. */
 void rf_fencer_stop(struct rf_fencer *f)
 {
 	rf_fencer_shutdown(f);

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's end of a fencer (ringfence/fence.h): one helper process a volume,
- * started before real-time priority and memory lock. It may block; requests to it
- * have a limit here, after which they count as failed. A late answer to a revoke is
- * still told: it says that nothing is in flight.
+ * The daemon's interface to a fencer (ringfence/fence.h), the process that operates the fence
+ * of one volume.
  *
- * When one dies its volume's requests fail at once, until somebody who may fork has
- * started another one, which is adopted (fencer_respawn.h). A leadership ends when what its
- * fence took last is over before that.
+ * A fencer may block, so each request has a timeout after which it is reported as failed. A
+ * late successful reply to a revoke is still delivered, because it proves that no write is in
+ * flight.
+ *
+ * After a fencer has exited, requests fail immediately until a new fencer is adopted
+ * (fencer_respawn.h). The leadership ends if the last deadline that the fence accepted passes
+ * before then.
  */
 #ifndef RF_DAEMON_IO_FENCER_CLIENT_H
 #define RF_DAEMON_IO_FENCER_CLIENT_H
@@ -22,51 +24,76 @@ struct rf_fencer;
 
 struct rf_fencer_ops {
 	void *owner;
-	/* verb 0: SHUT by itself. result: enum rf_fence_result. */
+	/*
+	 * Delivers a reply. A reply with verb 0 is unsolicited and reports that the gate closed
+	 * by itself.
+	 */
 	void (*on_reply)(void *owner, uint32_t volume, const struct rf_fence_reply *reply);
-	/* Before an answer STALE: the epoch that rules there. May be NULL. */
+	/*
+	 * Reports the fence's current epoch, just before an RF_FENCE_STALE reply. May be NULL.
+	 */
 	void (*on_newer_epoch)(void *owner, uint32_t volume, uint64_t epoch);
-	/* A HELLO with the result OK, or BUSY if another one will follow. */
+	/* Delivers a HELLO with the result OK, or with BUSY if another HELLO will follow. */
 	void (*on_hello)(void *owner, uint32_t volume, const struct rf_fence_reply *hello);
-	/* It is of no use now; text says why. One that could not start dies right after. */
+	/*
+	 * Reports that the fence is unavailable, with the reason in `text`. A fencer that
+	 * failed to initialize exits afterwards.
+	 */
 	void (*on_failure)(void *owner, uint32_t volume, const char *driver, const char *text);
 	void (*on_exit)(void *owner, uint32_t volume);
 };
 
-/* What the next daemon needs to go on with a fencer. */
+/* The state that the next daemon needs to keep using a running fencer after a restart. */
 struct rf_fencer_checkpoint {
-	int32_t fd, pidfd;           /* -1 = it has died */
-	struct rf_fence_reply hello; /* the last; magic 0 = none */
+	/* The fencer's socket and pidfd. `fd` is -1 if the fencer has exited. */
+	int32_t fd, pidfd;
+	/* The fencer's last HELLO. Its magic is 0 if none was received. */
+	struct rf_fence_reply hello;
 };
 
 /* Return false for a fencer of an earlier release, which survived an upgrade of the daemon and
  * must not get RF_FENCE_FLUSH. */
 bool rf_fencer_can_flush(const struct rf_fencer *fencer);
 bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoint);
-/* From now on `checkpoint` is as the fencer is. */
+/*
+ * Makes the client record the fencer's state in `checkpoint` from now on. `checkpoint` may be
+ * NULL.
+ */
 void rf_fencer_set_checkpoint(struct rf_fencer *fencer,
 			      struct rf_fencer_checkpoint *checkpoint);
-/* One that an earlier daemon started; its last HELLO is told again. 0 or -ENOMEM. */
+/*
+ * Takes over a fencer that the previous daemon started. rf_fencer_attach() delivers its last
+ * HELLO again. Returns 0 or -ENOMEM.
+ */
 int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *checkpoint,
 		     uint32_t volume, const struct rf_fencer_ops *ops);
-/* argv: program, driver, KEY=VALUE…, NULL. volume: given back in ops. */
+/*
+ * Starts a fencer. `argv` holds the program, the driver, KEY=VALUE arguments and NULL. `volume`
+ * is passed to the callbacks. Returns 0, or -errno with a message in `err`.
+ */
 int rf_fencer_start(struct rf_fencer **fencer, char *const *argv, uint32_t volume,
 		    const struct rf_fencer_ops *ops, char *err, size_t err_bytes);
-/* As rf_fencer_start, but only the process: `child_fd` becomes its descriptor 3. 0 or -errno.
- */
+/* Spawns only the fencer process, with `child_fd` as its descriptor 3. Returns 0 or -errno. */
 int rf_fencer_spawn(char *const *argv, int child_fd, pid_t *pid);
-/* In the place of one that died: its socket, and a pidfd of it. Takes both. */
+/*
+ * Replaces a fencer that has exited with a new one. Takes ownership of the new fencer's socket
+ * and pidfd.
+ */
 void rf_fencer_adopt(struct rf_fencer *fencer, int fd, int pidfd);
-/* From now on answers are read by the loop. */
+/* Registers the fencer's socket with the event loop. */
 void rf_fencer_attach(struct rf_fencer *fencer, struct rf_loop *loop);
-/* timeout_ns: after that the core hears FAILED. 0, -EPIPE (dead), -EAGAIN (full). */
+/*
+ * Sends a request. If no reply arrives within timeout_ns, on_reply receives RF_FENCE_FAILED.
+ * Returns 0, -EPIPE if the fencer has exited, or -EAGAIN if too many requests are pending.
+ */
 int rf_fencer_send_request(struct rf_fencer *fencer, const struct rf_fence_request *request,
 			   uint64_t timeout_ns);
-/* What has no reply, and may be lost. */
+/* Sends a request that needs no reply and may be lost. */
 void rf_fencer_send_hint(struct rf_fencer *fencer, const struct rf_fence_request *request);
-/* Close the socket: the fencer revokes what it can and exits; waits, bounded. */
-/* It shuts what it has open, and ends; not waited for. */
+/* Shuts down the socket without waiting. The fencer then closes its open gates and exits. */
 void rf_fencer_shutdown(struct rf_fencer *fencer);
+/* Shuts the fencer down, waits up to 4 s for its exit, kills it if necessary, and frees the
+ * client. The event loop must have stopped. */
 void rf_fencer_stop(struct rf_fencer *fencer);
 
 #endif

@@ -13,9 +13,7 @@
 #define SEND_RETRY_NS (250 * NS_PER_MS)
 #define REAP_RETRY_NS (100 * NS_PER_MS)
 
-/* ---- timing ---- */
-
-/* Returns the next time at which the client has work without input, or NEVER. */
+/* Returns the next time at which the client must send, time out or reap something, or NEVER. */
 static uint64_t get_next_due_ns(const struct rf_helper_client *c)
 {
 	uint64_t next_ns = !c->is_connected && c->process.pid > 0 ? c->reap_ns : NEVER;
@@ -83,8 +81,6 @@ static void run_due_work(struct rf_helper_client *c)
 	arm_client_timer(c);
 }
 
-/* ---- replies ---- */
-
 static struct rf_helper_slot *find_oldest_sent(const struct rf_helper_client *c)
 {
 	struct rf_helper_slot *oldest = NULL;
@@ -95,7 +91,10 @@ static struct rf_helper_slot *find_oldest_sent(const struct rf_helper_client *c)
 	return oldest;
 }
 
-/* Frees the slot before the callback, so that the callback can submit the key again. */
+/*
+ * Passes a reply to the owner. The request's slot is freed first, so that the callback can
+ * submit a new request with the same key.
+ */
 static void dispatch_reply(struct rf_helper_client *c, int fd[RF_HELPER_FDS])
 {
 	struct rf_helper_slot *s = find_oldest_sent(c);
@@ -103,7 +102,8 @@ static void dispatch_reply(struct rf_helper_client *c, int fd[RF_HELPER_FDS])
 
 	if (s && !(c->ops->is_partial && c->ops->is_partial(c->reply)))
 		s->state = RF_HELPER_IDLE;
-	c->retry_ns = 0; /* the helper has consumed a request, so the socket may have space */
+	/* The helper has consumed a request, so the socket may have space again. */
+	c->retry_ns = 0;
 	c->ops->on_reply(c->ctx, s ? &request : NULL, fd);
 }
 
@@ -161,8 +161,6 @@ static void on_client_timer(struct rf_timer *timer, uint64_t now_ns)
 	(void)now_ns;
 	run_due_work(timer->owner);
 }
-
-/* ---- interface ---- */
 
 void rf_helper_client_adopt(struct rf_helper_client *c, int socket)
 {

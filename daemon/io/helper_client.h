@@ -33,29 +33,36 @@ struct rf_helper_ops {
 	uint64_t timeout_ns;
 };
 
-/* The state of one key. Private to the client. */
+/* The state of the request for one key. Only the client accesses these fields. */
 struct rf_helper_slot {
 	struct rf_helper_request request;
 	enum { RF_HELPER_IDLE, RF_HELPER_QUEUED, RF_HELPER_SENT } state;
-	uint64_t due_ns;   /* QUEUED: time to send. SENT: timeout, UINT64_MAX = none */
-	uint64_t sequence; /* SENT: position in the order of sending */
+	/*
+	 * The time to send a queued request, or the timeout of a sent one (UINT64_MAX for
+	 * none).
+	 */
+	uint64_t due_ns;
+	uint64_t sequence; /* The position of a sent request in the order of sending. */
 };
 
 struct rf_helper_client {
-	/* Set by the owner, with all other fields zero. */
+	/* The owner sets the following fields and zeroes all others. */
 	const struct rf_helper_ops *ops;
 	void *ctx;
-	void *reply; /* receives each packet; packets that are too short are ignored */
+	/* Buffer that receives each reply packet. Packets that are too short are ignored. */
+	void *reply;
 	size_t reply_bytes;
-	struct rf_helper_slot *slot; /* zeroed array, indexed by key */
-	uint32_t slots;              /* 0 for a helper that reports without requests */
+	struct rf_helper_slot *slot; /* A zeroed array that is indexed by request key. */
+	/* Length of the array, or 0 for a helper that reports without requests. */
+	uint32_t slots;
 
-	/* Private. */
+	/* The remaining fields are private to the client. */
 	struct rf_helper process;
 	bool is_connected;
-	uint64_t sent;     /* number of requests sent */
-	uint64_t retry_ns; /* no send is attempted before this time */
-	uint64_t reap_ns;  /* next attempt to reap a helper that has closed its socket */
+	uint64_t sent;     /* Number of requests sent so far. */
+	uint64_t retry_ns; /* No request is sent before this time. */
+	/* Time of the next attempt to reap a helper that has closed its socket. */
+	uint64_t reap_ns;
 	struct rf_loop *loop;
 	struct rf_op op;
 	struct rf_timer timer;

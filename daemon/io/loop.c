@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The loop, see loop.h: timers, and what ended is called back. */
+/* Implements the engine-independent part of the event loop: timers and completion callbacks. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -35,8 +35,6 @@ int rf_loop_register_memory(struct rf_loop *l, const struct iovec *memory, unsig
 	return l->engine->register_memory ? l->engine->register_memory(l, memory, count) : 0;
 }
 
-/* ---- starting operations ---- */
-
 void rf_loop_submit_chain(struct rf_loop *l, int fd, unsigned memory,
 			  const struct rf_disk_part *write, const struct rf_disk_part *read)
 {
@@ -52,8 +50,6 @@ void rf_loop_write(struct rf_loop *l, struct rf_op *op, int fd, const void *data
 {
 	l->engine->write(l, op, fd, data, len);
 }
-
-/* ---- receiving datagrams ---- */
 
 int rf_loop_receive(struct rf_loop *l, int fd,
 		    void (*on_datagram)(void *owner, const uint8_t *data, size_t len),
@@ -86,7 +82,6 @@ static void on_receive_retry(struct rf_timer *t, uint64_t now_ns)
 	r->loop->engine->receive(r);
 }
 
-/* An interface went down, say: not worth a busy loop. */
 void rf_loop_retry_receive(struct rf_receiver *r)
 {
 	r->retry_timer = (struct rf_timer){.fire = on_receive_retry, .owner = r};
@@ -97,8 +92,6 @@ const struct sockaddr *rf_loop_sender(const struct rf_loop *l)
 {
 	return l->sender;
 }
-
-/* ---- timers ---- */
 
 static void unlink_timer(struct rf_loop *l, struct rf_timer *t)
 {
@@ -120,8 +113,11 @@ void rf_loop_set_timer(struct rf_loop *l, struct rf_timer *t, uint64_t at_ns)
 		unlink_timer(l, t);
 	if (!at_ns)
 		return;
-	/* the past is now, or lateness would be told of what nobody was late for; and
-	 * not this round, or one timer could keep the loop from its completions */
+	/*
+	 * Treat a time in the past as now, so that the delay statistics stay correct. Never
+	 * fire in the current round, because a timer that rearms itself could starve the
+	 * completions.
+	 */
 	now = rf_loop_clock_ns();
 	if (at_ns < now)
 		at_ns = now;
@@ -168,8 +164,6 @@ const struct rf_histogram *rf_loop_delay_histogram(const struct rf_loop *l)
 	return &l->delays;
 }
 
-/* ---- running ---- */
-
 bool rf_loop_queue_completion(struct rf_loop *l, struct rf_op *op, int res, uint32_t flags)
 {
 	if (l->queued == l->queue_max)
@@ -194,7 +188,10 @@ static uint64_t next_wakeup_ns(const struct rf_loop *l)
 	return at;
 }
 
-/* at_ns UINT64_MAX: for ever. */
+/*
+ * Waits for a completion until at_ns, or indefinitely if at_ns is UINT64_MAX. Returns 0 or
+ * -errno.
+ */
 static int wait_for_events(struct rf_loop *l, uint64_t at_ns)
 {
 	struct timespec ts, *limit = NULL;
@@ -210,8 +207,10 @@ static int wait_for_events(struct rf_loop *l, uint64_t at_ns)
 	return l->engine->wait(l, limit);
 }
 
-/* Call back what is in the queue now. What is collected meanwhile, by a submission
- * that found no room, comes behind it and has its turn in the same pass. */
+/*
+ * Invokes the callbacks of all queued completions. If a callback finds the submission queue
+ * full, more completions can be appended, and they are handled in the same pass.
+ */
 static void dispatch_completions(struct rf_loop *l)
 {
 	for (unsigned i = 0; i < l->queued; i++) {

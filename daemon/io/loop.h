@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The loop: one thread, everything the daemon waits for. By io_uring, or by threads where the
- * host forbids it (loop_engine.h).
+ * The daemon's single-threaded event loop. It uses io_uring, or worker threads if the host
+ * forbids io_uring (loop_engine.h).
  *
- * An operation is a struct rf_op inside its owner's own struct. Completions are
- * copied to a queue first and called back afterwards: a callback may start new
- * operations, on the same op too, and never runs inside another one. Nothing is
- * allocated after rf_loop_open(); a full submission queue is submitted, never
- * dropped. Times are nanoseconds of CLOCK_BOOTTIME.
+ * Each operation is a struct rf_op that is embedded in its owner. Completions are queued before
+ * their callbacks run, so callbacks never nest and may start new operations, even on the same
+ * rf_op. The loop allocates no memory after rf_loop_open() and never drops an operation. All
+ * times are nanoseconds of CLOCK_BOOTTIME.
  */
 #ifndef RF_DAEMON_IO_LOOP_H
 #define RF_DAEMON_IO_LOOP_H
@@ -23,7 +22,10 @@
 struct rf_loop;
 struct rf_op;
 
-/* res: >= 0 result, or -errno. more: a multishot op that stays armed. */
+/*
+ * Reports a completed operation. `res` is the result or -errno. `more` is true if a multishot
+ * operation remains armed.
+ */
 typedef void (*rf_op_done_fn)(struct rf_op *op, int res, bool more);
 
 #define RF_COMPLETION_MORE 2u
@@ -31,9 +33,10 @@ typedef void (*rf_op_done_fn)(struct rf_op *op, int res, bool more);
 struct rf_op {
 	rf_op_done_fn done;
 	void *owner;
-	uint32_t flags; /* the engine's, as is all below */
+	uint32_t flags; /* This field and `job` are private to the engine. */
 	struct rf_job {
-		struct rf_op *next, *linked; /* then: to be done when this one went well */
+		/* `linked` is the operation that runs after this one has succeeded. */
+		struct rf_op *next, *linked;
 		int kind, fd, res;
 		struct iovec data;
 		uint64_t offset;
@@ -43,51 +46,60 @@ struct rf_op {
 struct rf_timer {
 	void (*fire)(struct rf_timer *timer, uint64_t now_ns);
 	void *owner;
-	uint64_t at_ns; /* 0 = not armed */
-	/* So much longer it may wait for a round that comes anyway: waking is dear. */
+	uint64_t at_ns; /* The expiry time, or 0 if the timer is not armed. */
+	/* The timer may fire this much later, so that it can share a wakeup with other work. */
 	uint64_t slack_ns;
 	struct rf_timer *next;
 };
 
 /*
- * entries: operations in flight the loop should take without submitting early.
- * Return 0, or -errno with a message in err. After success, err is empty or states why
- * io_uring is unavailable (uring_probe.h).
+ * Creates an event loop that can queue `entries` operations between two submissions. Returns 0,
+ * or -errno with a message in `err`. After success, `err` is empty or states why io_uring is
+ * unavailable (uring_probe.h).
  */
 int rf_loop_open(struct rf_loop **loop, unsigned entries, char *err, size_t err_bytes);
 void rf_loop_close(struct rf_loop *loop);
-const char *rf_loop_engine_name(const struct rf_loop *loop); /* io_uring, threads */
+/* Returns "io_uring" or "threads". */
+const char *rf_loop_engine_name(const struct rf_loop *loop);
 
-/* Runs until rf_loop_stop(). 0 or -errno. */
+/* Runs the loop until rf_loop_stop() is called. Returns 0 or -errno. */
 int rf_loop_run(struct rf_loop *loop);
 void rf_loop_stop(struct rf_loop *loop);
-/* After the last run: waits for this one and calls it back, and no other. False: not in time.
+/*
+ * Waits for one operation after the loop has stopped, and invokes only that operation's
+ * callback. Returns false if the deadline passes first.
  */
 bool rf_loop_wait_for_op(struct rf_loop *loop, struct rf_op *op, uint64_t deadline_ns);
 
 uint64_t rf_loop_clock_ns(void);
-/* Worst lateness of a timer since the loop was opened. */
+/* Returns the longest delay of any timer since the loop was opened, in microseconds. */
 uint32_t rf_loop_max_delay_us(struct rf_loop *loop);
 const struct rf_histogram *rf_loop_delay_histogram(const struct rf_loop *loop);
 
-/* Arm or move a timer; at_ns 0 disarms, a time in the past is as soon as possible:
- * after the completions that are there by then, never within the present round. */
+/*
+ * Arms or moves a timer, or disarms it if at_ns is 0. A timer that is already due fires in the
+ * next round, after that round's completions.
+ */
 void rf_loop_set_timer(struct rf_loop *loop, struct rf_timer *timer, uint64_t at_ns);
-/* Called after each round, before the loop sleeps. One a loop. */
+/* Sets the single callback that runs after each round, before the loop sleeps. */
 void rf_loop_set_after_round(struct rf_loop *loop, void (*call)(void *owner), void *owner);
 
-/* Register memory for disk operations: once, before the first. 0 or -errno (-ENOMEM:
- * more than may be locked, see RLIMIT_MEMLOCK). */
+/*
+ * Registers the buffers for disk I/O. Call this once, before the first disk operation. Returns
+ * 0 or -errno, where -ENOMEM means that the buffers exceed RLIMIT_MEMLOCK.
+ */
 int rf_loop_register_memory(struct rf_loop *loop, const struct iovec *memory, unsigned count);
 
-/* The file stays open until the kernel has completed all that this loop submitted, also when
- * the process is gone before that. Once. 0 or -errno. */
+/*
+ * Keeps a file open until the kernel has completed all I/O of this loop, even if the process
+ * exits first. Call this at most once. Returns 0 or -errno.
+ */
 int rf_loop_hold_file(struct rf_loop *loop, int fd);
 
 /* Gives all I/O threads this SCHED_RR priority, and checks for new threads every second. */
 void rf_uring_set_worker_priority(struct rf_loop *loop, int priority);
 
-/* One part of a disk chain; buffer lies in registered memory number `memory`. */
+/* The write or the read of a disk request. `data` must point into registered memory. */
 struct rf_disk_part {
 	struct rf_op *op;
 	void *data;
@@ -95,25 +107,33 @@ struct rf_disk_part {
 	uint64_t offset;
 };
 /*
- * Write durably (RWF_DSYNC), then read; either may be NULL. With both, the read is
- * submitted only when the whole write completed; otherwise it ends with -ECANCELED.
+ * Submits a durable write (RWF_DSYNC) followed by a read. Either may be NULL. If the write
+ * fails or is short, the read completes with -ECANCELED. `memory` is the index of the
+ * registered buffer.
  */
 void rf_loop_submit_chain(struct rf_loop *loop, int fd, unsigned memory,
 			  const struct rf_disk_part *write, const struct rf_disk_part *read);
 
-/* Once, when fd is readable (res: poll events) or broken; arm it again in the callback. */
+/*
+ * Invokes the callback once, with the poll events in `res`, when `fd` is readable or has an
+ * error. The callback must rearm the poll if needed.
+ */
 void rf_loop_poll(struct rf_loop *loop, struct rf_op *op, int fd);
 void rf_loop_write(struct rf_loop *loop, struct rf_op *op, int fd, const void *data,
 		   size_t len);
 
 /*
- * Receive datagrams for ever into a ring of buffers: multishot where the kernel has
- * it, otherwise one at a time. `data` is valid until the callback returns.
+ * Receives datagrams on `fd` for the lifetime of the loop, with multishot receive if the kernel
+ * supports it. `data` is valid until the callback returns. Returns 0, or -ENOSPC if the loop
+ * has too many sockets.
  */
 int rf_loop_receive(struct rf_loop *loop, int fd,
 		    void (*on_datagram)(void *owner, const uint8_t *data, size_t len),
 		    void *owner);
-/* Within `on_datagram`: who sent it, as the packet says. NULL: not known. */
+/*
+ * Returns the unauthenticated source address of the current datagram, or NULL if it is unknown.
+ * Valid only inside `on_datagram`.
+ */
 const struct sockaddr *rf_loop_sender(const struct rf_loop *loop);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What differs between the two ways to the kernel: engine_uring.c, and engine_threads.c where
- * the host forbids io_uring. The rest of the loop stands once, in loop.c.
+ * Defines the interface between the event loop (loop.c) and its two engines: engine_uring.c,
+ * and engine_threads.c for hosts that forbid io_uring.
  */
 #ifndef RF_DAEMON_IO_LOOP_ENGINE_H
 #define RF_DAEMON_IO_LOOP_ENGINE_H
@@ -14,7 +14,7 @@
 #define RF_RECEIVE_BUFFER_BYTES 2048u
 #define RF_RECEIVERS_MAX 4u
 
-/* A socket that is received from for ever. */
+/* A socket on which the loop continuously receives datagrams. */
 struct rf_receiver {
 	struct rf_op op;
 	struct rf_loop *loop;
@@ -24,26 +24,33 @@ struct rf_receiver {
 	void *owner;
 	struct msghdr msg;
 	struct iovec iov;
-	struct sockaddr_in6 from; /* room for either family */
+	/* The sender's address. The field is large enough for IPv4 and IPv6. */
+	struct sockaddr_in6 from;
 	uint8_t buffer[RF_RECEIVE_BUFFER_BYTES];
 };
 
 struct rf_loop_engine {
 	const char *name;
-	/* 0 or -errno; the loop begins with engine, state and queue as this leaves them. */
+	/* Initializes the loop's engine state and completion queue. Returns 0 or -errno. */
 	int (*open)(struct rf_loop *l, unsigned entries);
 	void (*close)(struct rf_loop *l);
 	int (*register_memory)(struct rf_loop *l, const struct iovec *memory, unsigned count);
-	int (*hold_file)(struct rf_loop *l, int fd); /* NULL: no I/O outlives the process */
+	/* NULL for an engine whose I/O cannot outlive the process. */
+	int (*hold_file)(struct rf_loop *l, int fd);
 	void (*submit_chain)(struct rf_loop *l, int fd, unsigned memory,
 			     const struct rf_disk_part *write, const struct rf_disk_part *read);
 	void (*poll)(struct rf_loop *l, struct rf_op *op, int fd);
 	void (*write)(struct rf_loop *l, struct rf_op *op, int fd, const void *data,
 		      size_t len);
-	/* Arms r->op, whose end is the engine's own business. */
+	/*
+	 * Starts receiving on the socket. The engine handles the completions of r->op itself.
+	 */
 	void (*receive)(struct rf_receiver *r);
-	/* Submits what was asked for, waits until something ended or `limit` has passed (NULL:
-	 * for ever), and hands that to rf_loop_queue_completion(). 0 or -errno. */
+	/*
+	 * Submits the queued operations, waits until one completes or `limit` has passed, and
+	 * passes the completions to rf_loop_queue_completion(). A NULL limit waits
+	 * indefinitely. Returns 0 or -errno.
+	 */
 	int (*wait)(struct rf_loop *l, const struct timespec *limit);
 };
 
@@ -51,32 +58,39 @@ extern const struct rf_loop_engine rf_engine_uring, rf_engine_threads;
 
 struct rf_loop {
 	const struct rf_loop_engine *engine;
-	void *state;             /* the engine's */
-	struct rf_timer *timers; /* by time */
+	void *state;             /* Private state of the engine. */
+	struct rf_timer *timers; /* The armed timers, sorted by expiry time. */
 	struct rf_completion {
 		struct rf_op *op;
 		int res;
-		uint32_t flags; /* the engine's, and RF_COMPLETION_MORE */
+		/* RF_COMPLETION_MORE and flags that are private to the engine. */
+		uint32_t flags;
 	} * queue;
 	unsigned queue_max, queued;
 	bool running;
 	uint32_t max_delay_us;
 	struct rf_histogram delays;
-	uint64_t round_ns; /* what fires in this round was due before */
+	/* Only timers that were due by this time fire in the current round. */
+	uint64_t round_ns;
 	void (*after_round)(void *owner);
 	void *after_round_owner;
 	struct rf_receiver receiver[RF_RECEIVERS_MAX];
 	unsigned receivers;
-	const struct sockaddr *sender; /* of the datagram that is being given */
+	/* Source address of the datagram that is being delivered, or NULL. */
+	const struct sockaddr *sender;
 };
 
-/* ---- for the engines ---- */
-
-/* False: no room, it must come again. */
+/*
+ * Appends a completion to the loop's queue. Returns false if the queue is full, and the engine
+ * must then retry later.
+ */
 bool rf_loop_queue_completion(struct rf_loop *l, struct rf_op *op, int res, uint32_t flags);
 void rf_loop_deliver_datagram(struct rf_receiver *r, const struct sockaddr *from,
 			      const void *data, size_t len);
-/* It cannot be received from just now. */
+/*
+ * Restarts receiving after a short delay. This avoids a busy loop on a socket error, for
+ * example while an interface is down.
+ */
 void rf_loop_retry_receive(struct rf_receiver *r);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which way to the kernel the loop takes: the one that the host lets it. */
+/*
+ * Creates the event loop with io_uring, and falls back to threads if the host does not allow
+ * io_uring.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +31,7 @@ int rf_loop_open(struct rf_loop **loop, unsigned entries, char *err, size_t n)
 	}
 	if (rc) {
 		free(l);
-		snprintf(err, n, "the loop cannot be set up: %s", rf_error_text(-rc));
+		snprintf(err, n, "Failed to create the event loop: %s", rf_error_text(-rc));
 		return rc;
 	}
 	*loop = l;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* sd_notify(3): one datagram a message to the socket of the environment. */
+/*
+ * Implements the sd_notify(3) protocol, which sends one datagram per message to NOTIFY_SOCKET.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -31,7 +33,7 @@ int rf_sd_notify_open(void)
 		return -EINVAL;
 	memcpy(to.sun_path, path, len);
 	if (*path == '@')
-		to.sun_path[0] = 0; /* abstract */
+		to.sun_path[0] = 0; /* A leading @ denotes an abstract socket. */
 	notify_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (notify_fd < 0)
 		return -errno;
@@ -40,7 +42,8 @@ int rf_sd_notify_open(void)
 		err = -errno;
 		rf_sd_notify_close();
 	}
-	unsetenv("NOTIFY_SOCKET"); /* hooks must not speak for us */
+	/* Hooks must not inherit the daemon's notification socket. */
+	unsetenv("NOTIFY_SOCKET");
 	return err;
 }
 
@@ -56,7 +59,10 @@ bool rf_sd_notify_is_enabled(void)
 	return notify_fd >= 0;
 }
 
-/* A manager that does not read loses our messages; it may never delay us. */
+/*
+ * Sends a notification and returns true on success. The message is dropped if the socket is
+ * full, so that the service manager cannot block the daemon.
+ */
 static bool send_notification(const char *text)
 {
 	return notify_fd >= 0 &&
@@ -100,9 +106,9 @@ void rf_sd_notify_status(const char *format, ...)
 	va_end(ap);
 	for (char *c = text; *c; c++)
 		if (*c == '\n')
-			*c = ' '; /* a newline would begin another assignment */
-	if (strcmp(text, last_status) &&
-	    send_notification(text)) /* the manager tells everybody on the bus */
+			*c = ' '; /* A newline would start another variable assignment. */
+	/* Skip an unchanged status, because systemd broadcasts each one on D-Bus. */
+	if (strcmp(text, last_status) && send_notification(text))
 		memcpy(last_status, text, sizeof(last_status));
 }
 

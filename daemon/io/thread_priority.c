@@ -22,8 +22,11 @@ static struct {
 	int priority;
 } io_workers;
 
-/* All tasks but the first are io_uring's, or those of engine_threads.c. What they start in turn
- * is to have the priority, too. */
+/*
+ * Sets real-time priority on every thread except the main thread. These are workers of io_uring
+ * or engine_threads.c. SCHED_RESET_ON_FORK is omitted, so that threads which they create
+ * inherit the priority.
+ */
 static void on_worker_scan_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	const struct sched_param p = {.sched_priority = io_workers.priority};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sealing datagrams, see aead.h. */
+/* Encrypts and authenticates datagrams, and rejects replayed ones. */
 #include <endian.h>
 #include <errno.h>
 #include <sodium.h>
@@ -13,13 +13,19 @@
 #define REPLAY_WINDOW 64u
 #define KEYS_BYTES (RF_KEYS_MAX * sizeof(struct rf_key))
 
-/* Counters of one incarnation: the highest seen, and the 64 below it. */
+/*
+ * The replay window for one incarnation of a sender: the highest counter received, and a bitmap
+ * of the last 64 counters.
+ */
 struct replay_window {
 	uint64_t incarnation, highest, seen;
 };
 
-/* The incarnation that the disk names, and the newest other one: replays of old incarnations
- * can only push each other out, never the window of the present one. */
+/*
+ * The replay windows of one sender: one for the incarnation in its slot, and one for the most
+ * recent other incarnation. Replayed datagrams of old incarnations therefore cannot evict the
+ * window of the current one.
+ */
 struct sender_windows {
 	struct replay_window current, other;
 };
@@ -27,13 +33,14 @@ struct sender_windows {
 struct aead_area {
 	uint8_t uuid[RF_UUID_BYTES];
 	uint32_t node, nodes;
-	uint64_t incarnation; /* mine */
+	uint64_t incarnation; /* This node's incarnation in the area. */
 	struct sender_windows sender[RF_NODES_MAX + 1];
 };
 
 struct rf_aead {
 	unsigned keys, areas;
-	struct rf_key *key; /* subkeys, KEYS_BYTES of sys/secret.h */
+	/* The derived subkeys, in KEYS_BYTES of protected memory (sys/secret.h). */
+	struct rf_key *key;
 	uint64_t incarnation, counter, salt;
 	struct aead_area *area;
 	bool expects_duplicates;
@@ -129,12 +136,10 @@ void rf_aead_set_incarnation(struct rf_aead *s, unsigned area, uint32_t node,
 	}
 }
 
-/* ---- closing ---- */
-
 /*
- * A machine that was put back with its memory counts from where it was then, and would use
- * its nonces a second time. The kernel's random numbers do not come again: it hears of that
- * from the hypervisor by itself (vmgenid, since 5.18), whatever it tells user space.
+ * Returns a fresh random salt for a nonce. A virtual machine that is restored from a memory
+ * snapshot repeats its datagram counter and would otherwise reuse nonces. The kernel reseeds
+ * its random number generator after such a restore (vmgenid, since Linux 5.18).
  */
 static uint64_t random_salt(const struct rf_aead *s)
 {
@@ -167,8 +172,6 @@ size_t rf_aead_encrypt(struct rf_aead *s, unsigned area, uint8_t *datagram,
 	return sizeof(e) + (size_t)encrypted_len;
 }
 
-/* ---- opening ---- */
-
 static const struct rf_key *find_subkey(const struct rf_aead *s, uint8_t id)
 {
 	for (unsigned i = 0; i < s->keys; i++)
@@ -189,7 +192,7 @@ static int find_envelope_area(const struct rf_aead *s, const struct rf_wire_enve
 
 enum replay_status { COUNTER_NEW, COUNTER_SEEN, COUNTER_TOO_OLD };
 
-/* Is the counter new in this window? Then it is not any more. */
+/* Checks a counter against a replay window, and records it as seen if it is new. */
 static enum replay_status check_replay_window(struct replay_window *w, uint64_t counter)
 {
 	uint64_t behind;
@@ -259,8 +262,9 @@ int rf_aead_decrypt(struct rf_aead *s, const uint8_t *datagram, size_t len, uint
 	out->incarnation = le64toh(e.incarnation);
 	out->len = (size_t)decrypted_len;
 	if (out->incarnation == s->area[area].incarnation)
-		return 1;                    /* my own, come back by multicast */
-	if (out->from == s->area[area].node) /* an earlier incarnation of mine */
+		return 1; /* Multicast has looped this node's own datagram back. */
+	/* The datagram is from another incarnation with this node's ID. */
+	if (out->from == s->area[area].node)
 		return reject_datagram(reject, RF_REJECT_LIFE);
 	switch (check_replay(&s->area[area].sender[out->from], out->incarnation,
 			     le64toh(e.counter))) {

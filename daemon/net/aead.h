@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Sealing datagrams (wire.h): XChaCha20-Poly1305, key ids for rotation, replay
- * windows. Bounded, and no secret-dependent branch before the seal is open.
+ * Encrypts and authenticates datagrams (wire.h) with XChaCha20-Poly1305. Key IDs allow key
+ * rotation, and replay windows reject duplicates. Memory use is bounded, and no branch depends
+ * on secret data before a datagram is authenticated.
  */
 #ifndef RF_DAEMON_NET_AEAD_H
 #define RF_DAEMON_NET_AEAD_H
@@ -16,38 +17,61 @@
 
 struct rf_aead;
 
-/* Wire subkeys of the cluster keys; the first one seals. May be called again with
- * new keys at any time (reload). incarnation: of this daemon; salt: random, for when the
- * kernel has no random number for a datagram. */
+/*
+ * Creates the encryption state for a daemon with this incarnation. `salt` is a random fallback
+ * for when the kernel has no random bytes for a datagram. Returns 0 or -errno.
+ */
 int rf_aead_create(struct rf_aead **aead, uint64_t incarnation, uint64_t salt);
 void rf_aead_free(struct rf_aead *aead);
+/*
+ * Derives the datagram subkeys from the cluster keys. The first key is used to encrypt. May be
+ * called again after a reload.
+ */
 void rf_aead_set_keys(struct rf_aead *aead, const struct rf_keys *keys);
 
-/* An area this daemon takes part in, and its node id there. 0, -ENOSPC. */
+/*
+ * Adds an area in which this daemon has the ID `node`. Returns 0, or -ENOSPC if there are too
+ * many areas.
+ */
 int rf_aead_add_area(struct rf_aead *aead, const uint8_t area[RF_UUID_BYTES], uint32_t node,
 		     uint32_t nodes);
-/* The incarnation whose datagrams count now, as its slot says: its replay window is kept. */
+/*
+ * Sets a node's current incarnation, as read from its slot. The replay window of that
+ * incarnation is never evicted.
+ */
 void rf_aead_set_incarnation(struct rf_aead *aead, unsigned area, uint32_t node,
 			     uint64_t incarnation);
 
-/* Seal len bytes for an area; returns the datagram's size (<= RF_DATAGRAM_BYTES). */
+/*
+ * Encrypts a message for an area. Returns the size of the datagram, at most RF_DATAGRAM_BYTES,
+ * or 0 on failure.
+ */
 size_t rf_aead_encrypt(struct rf_aead *aead, unsigned area, uint8_t *datagram,
 		       const uint8_t *message, size_t len);
 
 struct rf_datagram_info {
-	unsigned area; /* as numbered by rf_aead_add_area(), from 0 */
+	unsigned area; /* Index of the area, in the order of the rf_aead_add_area() calls. */
 	uint32_t from;
 	uint8_t key_id;
 	uint64_t incarnation;
 	size_t len;
 };
-/* Datagrams come by several ways at once: a second copy is nothing to count. */
+/*
+ * Sets whether datagrams arrive over several network paths. If so, a duplicate is dropped
+ * without being counted as a replay.
+ */
 void rf_aead_expect_duplicates(struct rf_aead *aead, bool expected);
-/* Open a datagram into message[RF_MESSAGE_BYTES]. 0, -1 with *reject, or 1: my own, or
- * an expected copy. With RF_REJECT_KEY and _SEAL area, from and key_id are what it claims. */
+/*
+ * Decrypts a datagram into message[RF_MESSAGE_BYTES]. Returns 0 on success, 1 for this node's
+ * own datagram or an expected duplicate, or -1 with the reason in *reject. After RF_REJECT_KEY
+ * or RF_REJECT_SEAL, `out` holds the unauthenticated area, sender and key ID.
+ */
 int rf_aead_decrypt(struct rf_aead *aead, const uint8_t *datagram, size_t len, uint8_t *message,
 		    struct rf_datagram_info *out, enum rf_reject *reject);
-/* In this area an incarnation goes on that has sealed no more than `count` datagrams. */
+/*
+ * Continues an incarnation after a daemon restart. `count` must be at least the last datagram
+ * counter that the incarnation used.
+ */
 void rf_aead_resume(struct rf_aead *aead, unsigned area, uint64_t incarnation, uint64_t count);
 uint64_t rf_aead_counter(const struct rf_aead *aead);
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is sent for a daemon that has ended, see exit_message.h. */
+/*
+ * Stores and sends the exit messages, which notify the other nodes that this daemon has exited.
+ */
 #include <errno.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -8,12 +10,17 @@
 #include "exit_message.h"
 #include "ringfence/limits.h"
 
-#define EXIT_MESSAGE_BYTES 256u /* a heartbeat without entries is half as long */
+/* This is twice the size of a heartbeat without volume entries. */
+#define EXIT_MESSAGE_BYTES 256u
 
-/* Of everything two: the daemon may die while it writes one, and the other is whole. */
+/*
+ * The exit messages in shared memory. Messages and paths are double-buffered, so that one copy
+ * is intact if the daemon dies during an update.
+ */
 struct rf_exit_messages {
 	struct message_buffers {
-		atomic_uint newest; /* 1 or 2, 0 = none */
+		/* Number of the valid copy (1 or 2), or 0 if there is no message. */
+		atomic_uint newest;
 		struct exit_datagram {
 			size_t len;
 			uint8_t datagram[EXIT_MESSAGE_BYTES];
@@ -25,7 +32,7 @@ struct rf_exit_messages {
 		struct rf_net_path path[RF_NET_PATHS_MAX];
 	} paths[2];
 	int fd[2];
-	const struct rf_net *net; /* the daemon's */
+	const struct rf_net *net; /* This pointer is valid only in the daemon. */
 };
 
 int rf_exit_message_create(struct rf_exit_messages **messages)
@@ -77,7 +84,10 @@ static void send_on_all_paths(struct exit_datagram *w, struct path_list *paths, 
 	for (uint32_t i = 0; i < paths->count; i++) {
 		struct msghdr m = rf_net_make_msghdr(&paths->path[i], &datagram);
 
-		/* a hint: whom it does not reach waits for the silence */
+		/*
+		 * Errors are ignored, because a node that misses the message detects the exit
+		 * by timeout.
+		 */
 		(void)!sendmsg(fd[paths->path[i].to.sa.sa_family == AF_INET6], &m,
 			       MSG_NOSIGNAL);
 	}

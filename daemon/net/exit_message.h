@@ -1,26 +1,39 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Datagrams that go out when this daemon has ended (wire.h): it died, or it restarts. The
- * stand-in sends them (daemon/restart). It has no key: they were sealed beforehand, and lie in
- * memory that both see.
+ * Exit messages are datagrams (wire.h) that notify the other nodes that this daemon has crashed
+ * or is restarting. The state holder process sends them (daemon/restart). It has no key, so the
+ * daemon encrypts the messages in advance and stores them in shared memory.
  */
 #ifndef RF_DAEMON_NET_EXIT_MESSAGE_H
 #define RF_DAEMON_NET_EXIT_MESSAGE_H
 
 #include "net.h"
 
-#define RF_EXIT_MESSAGE_KINDS 2u /* of an area, to choose from */
+/* Each area has one message for a crash and one for a restart. */
+#define RF_EXIT_MESSAGE_KINDS 2u
 
 struct rf_exit_messages;
 
-/* Before the stand-in is started. 0 or -errno. */
+/*
+ * Allocates the shared memory. Call this before the state holder process starts. Returns 0 or
+ * -errno.
+ */
 int rf_exit_message_create(struct rf_exit_messages **messages);
-/* From here on they can be sent. */
+/*
+ * Sets the network whose sockets and destinations the messages use. No message can be stored
+ * before this call.
+ */
 void rf_exit_message_set_net(struct rf_exit_messages *messages, const struct rf_net *net);
-/* The newest counts. len 0: none, this node has left. */
+/*
+ * Replaces the stored message of one kind. A length of 0 removes it, which is used after this
+ * node has left the area.
+ */
 void rf_exit_message_set(struct rf_exit_messages *messages, unsigned area, unsigned kind,
 			 const uint8_t *datagram, size_t len);
-/* In the stand-in. The two sockets: IPv4, IPv6; -1 = none. */
+/*
+ * Returns the IPv4 and the IPv6 socket, for use in the state holder process. An absent socket
+ * is -1.
+ */
 int *rf_exit_message_sockets(struct rf_exit_messages *messages);
 void rf_exit_message_send(struct rf_exit_messages *messages, unsigned area, unsigned kind);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the kernel says of network interfaces, see link_monitor.h. */
+/* Receives rtnetlink(7) notifications about network interfaces and their addresses. */
 #include <errno.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
@@ -35,7 +35,10 @@ static void on_netlink_readable(struct rf_op *op, int res, bool more)
 	       errno == ENOBUFS) {
 		int left = n > 0 ? (int)n : 0;
 
-		if (n <= 0) /* some were lost */
+		/*
+		 * ENOBUFS means that notifications were lost, so report an unspecified change.
+		 */
+		if (n <= 0)
 			l->on_change(l->owner, 0, true);
 		for (const struct nlmsghdr *h = (void *)buffer; NLMSG_OK(h, left);
 		     h = NLMSG_NEXT(h, left))

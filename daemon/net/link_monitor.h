@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Network interfaces that come and go, and their carrier: rtnetlink(7). */
+/*
+ * Reports network interfaces that appear, disappear or change their carrier state, using
+ * rtnetlink(7).
+ */
 #ifndef RF_DAEMON_NET_LINK_MONITOR_H
 #define RF_DAEMON_NET_LINK_MONITOR_H
 
@@ -9,16 +12,18 @@ struct rf_link_monitor {
 	struct rf_loop *loop;
 	struct rf_op op;
 	int fd;
-	/* ifindex 0: an address changed, or it is not known what did */
+	/* Reports a change. `ifindex` is 0 if an address changed or the change is unknown. */
 	void (*on_change)(void *owner, unsigned ifindex, bool carrier);
 	void *owner;
 };
 
-/* 0 or -errno. `monitor` stays where it is. */
+/*
+ * Starts monitoring and returns 0 or -errno. `monitor` must not be moved in memory afterwards.
+ */
 int rf_link_monitor_open(struct rf_link_monitor *monitor, struct rf_loop *loop,
 			 void (*on_change)(void *owner, unsigned ifindex, bool carrier),
 			 void *owner);
-/* Only when the loop is closed already. */
+/* Closes the netlink socket. The event loop must already be closed. */
 void rf_link_monitor_close(struct rf_link_monitor *monitor);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Datagrams, see net.h. */
+/* Sends and receives UDP datagrams, and maintains the multicast group memberships. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>
@@ -20,9 +20,11 @@
 struct destination {
 	struct rf_net_path path;
 	int fd;
-	int interface;     /* index into config, -1: the routing table's choice */
-	bool is_multicast; /* multicast: only while joined */
-	unsigned ifindex;  /* joined there; 0 = not joined */
+	/* Index into config.interface, or -1 to let the routing table choose. */
+	int interface;
+	bool is_multicast; /* A multicast destination is used only while its group is joined. */
+	/* Interface on which the group is joined, or 0 if it is unspecified or not joined. */
+	unsigned ifindex;
 	bool joined, failing, join_failure_logged, no_carrier;
 };
 
@@ -33,18 +35,17 @@ struct rf_net {
 	struct rf_net_counts counts;
 	struct rf_udp udp4, udp6;
 	struct rf_link_monitor link_monitor;
-	bool link_down; /* as it was told last */
+	bool link_down; /* The link state that was last reported to the owner. */
 	struct rf_timer refresh_timer;
 	struct destination *destination;
-	uint32_t destinations, groups; /* those of groups come first */
+	/* The first `groups` destinations are multicast groups, and the rest are peers. */
+	uint32_t destinations, groups;
 };
-
-/* ---- saying ---- */
 
 __attribute__((format(printf, 3, 4))) static void log_net_event(struct rf_net *n, bool warning,
 								const char *format, ...)
 {
-	char line[256];
+	char line[384];
 	va_list ap;
 
 	va_start(ap, format);
@@ -68,8 +69,6 @@ static const char *format_destination(const struct rf_net *n, const struct desti
 	return out;
 }
 
-/* ---- multicast groups ---- */
-
 static int set_group_membership(const struct destination *t, unsigned ifindex, bool join)
 {
 	struct group_req r = {.gr_interface = ifindex};
@@ -83,7 +82,7 @@ static int set_group_membership(const struct destination *t, unsigned ifindex, b
 	return errno == EADDRINUSE && join ? 0 : -errno;
 }
 
-/* The interface a datagram leaves by travels with it. */
+/* Builds the PKTINFO control message that selects the outgoing interface for a destination. */
 static void set_outgoing_interface(struct destination *t)
 {
 	struct cmsghdr *c = (struct cmsghdr *)(void *)t->path.control;
@@ -122,11 +121,13 @@ static void handle_join_failure(struct rf_net *n, struct destination *t, int err
 	if (t->join_failure_logged)
 		return;
 	t->join_failure_logged = true;
-	log_net_event(n, true, "cannot join %s: %s; tried again when the interface changes",
+	log_net_event(n, true,
+		      "Failed to join multicast group %s: %s. No heartbeats use this path "
+		      "until a retry succeeds. Check the interface and its routes.",
 		      format_destination(n, t, name, sizeof(name)), rf_error_text(-error));
 }
 
-/* Join, or find out that nothing changed. */
+/* Joins a multicast group if it is not joined yet. Returns true if the group is joined. */
 static bool refresh_membership(struct rf_net *n, struct destination *t)
 {
 	unsigned ifindex = 0;
@@ -140,7 +141,8 @@ static bool refresh_membership(struct rf_net *n, struct destination *t)
 			return false;
 		}
 	}
-	if (t->ifindex && t->ifindex != ifindex) /* the name is another device now */
+	/* The interface name refers to a different device than before. */
+	if (t->ifindex && t->ifindex != ifindex)
 		set_group_membership(t, t->ifindex, false);
 	rc = set_group_membership(t, ifindex, true);
 	if (rc < 0) {
@@ -148,18 +150,19 @@ static bool refresh_membership(struct rf_net *n, struct destination *t)
 		return false;
 	}
 	if (t->ifindex != ifindex)
-		t->no_carrier = false; /* not heard of yet */
+		/* Assume that a new interface has a carrier until netlink reports otherwise. */
+		t->no_carrier = false;
 	t->ifindex = ifindex;
 	set_outgoing_interface(t);
 	if (!t->joined && t->join_failure_logged)
-		log_net_event(n, false, "joined %s",
+		log_net_event(n, false, "Joined multicast group %s.",
 			      format_destination(n, t, name, sizeof(name)));
 	t->joined = true;
 	t->join_failure_logged = false;
 	return true;
 }
 
-/* No interface that heartbeats were told to take has a carrier. */
+/* Returns true if heartbeat interfaces are configured and none of them has a carrier. */
 static bool are_all_links_down(const struct rf_net *n)
 {
 	bool any = false;
@@ -199,7 +202,10 @@ static void on_refresh_timer(struct rf_timer *t, uint64_t now_ns)
 	refresh_memberships(t->owner);
 }
 
-/* Links and addresses change in bursts: look once they have settled. */
+/*
+ * Updates the carrier state immediately, and refreshes the multicast groups after a short
+ * delay, because link and address changes come in bursts.
+ */
 static void on_interface_change(void *owner, unsigned ifindex, bool carrier)
 {
 	struct rf_net *n = owner;
@@ -212,8 +218,6 @@ static void on_interface_change(void *owner, unsigned ifindex, bool carrier)
 	if (!n->refresh_timer.at_ns || n->refresh_timer.at_ns > at)
 		rf_loop_set_timer(n->loop, &n->refresh_timer, at);
 }
-
-/* ---- sending ---- */
 
 static void record_send_result(struct rf_net *n, struct destination *t, int res)
 {
@@ -232,9 +236,12 @@ static void record_send_result(struct rf_net *n, struct destination *t, int res)
 	t->failing = res < 0;
 	format_destination(n, t, name, sizeof(name));
 	if (t->failing)
-		log_net_event(n, true, "sending to %s fails: %s", name, rf_error_text(-res));
+		log_net_event(n, true,
+			      "Failed to send heartbeats to %s: %s. Check the interface, the "
+			      "routes and the firewall.",
+			      name, rf_error_text(-res));
 	else
-		log_net_event(n, false, "sending to %s works again", name);
+		log_net_event(n, false, "Sending heartbeats to %s works again.", name);
 }
 
 struct msghdr rf_net_make_msghdr(struct rf_net_path *w, struct iovec *datagram)
@@ -292,8 +299,6 @@ void rf_net_get_counts(const struct rf_net *n, struct rf_net_counts *out)
 {
 	*out = n->counts;
 }
-
-/* ---- opening ---- */
 
 static void add_destination(struct rf_net *n, const union rf_net_addr *to, bool group,
 			    int interface)
@@ -378,14 +383,17 @@ int rf_net_open(struct rf_net **net, struct rf_loop *loop, const struct rf_net_c
 	n->link_monitor.fd = -1;
 	n->refresh_timer = (struct rf_timer){.fire = on_refresh_timer, .owner = n};
 	n->destination = calloc(max_destinations + 1, sizeof(*n->destination));
-	snprintf(err, size, "out of memory");
+	snprintf(err, size, "Failed to set up the network: Cannot allocate memory");
 	if (n->destination)
 		rc = open_sockets(n, c, err, size);
 	if (!rc) {
 		add_destinations(n, c);
 		rc = start_receiving(n);
 		if (rc)
-			snprintf(err, size, "watching the network: %s", rf_error_text(-rc));
+			snprintf(err, size,
+				 "Failed to start receiving datagrams and link notifications: "
+				 "%s",
+				 rf_error_text(-rc));
 	}
 	if (rc) {
 		rf_net_close(n);

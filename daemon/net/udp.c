@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* UDP sockets of one port, see udp.h. */
+/* Opens the daemon's UDP sockets and reserves their port for unicast. */
 #include <errno.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -9,8 +9,10 @@
 #include "ringfence/error.h"
 #include "udp.h"
 
-/* When a host dies, every node answers for each of its volumes at once; the kernel's usual
- * 208 KiB hold about 250 datagrams. */
+/*
+ * The socket buffers are enlarged because, when a host fails, every node sends a message for
+ * each of its volumes at once. The kernel's default of 208 KiB holds only about 250 datagrams.
+ */
 #define SOCKET_BUFFER_BYTES (2 << 20)
 
 static int set_int_option(int fd, int level, int option, int value)
@@ -22,7 +24,7 @@ static int set_socket_options(int fd, int family, int ttl)
 {
 	int rc = set_int_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
 
-	/* socket(7): beyond rmem_max and wmem_max only with CAP_NET_ADMIN */
+	/* Exceeding rmem_max and wmem_max requires CAP_NET_ADMIN (socket(7)). */
 	if (set_int_option(fd, SOL_SOCKET, SO_RCVBUFFORCE, SOCKET_BUFFER_BYTES))
 		set_int_option(fd, SOL_SOCKET, SO_RCVBUF, SOCKET_BUFFER_BYTES);
 	if (set_int_option(fd, SOL_SOCKET, SO_SNDBUFFORCE, SOCKET_BUFFER_BYTES))
@@ -40,7 +42,10 @@ static int set_socket_options(int fd, int family, int ttl)
 	return rc;
 }
 
-/* A socket that is bound to a group hears nothing else. ff02::… needs to know its link. */
+/*
+ * Returns the multicast group as a bind address, so that the socket receives no unicast. A
+ * link-local IPv6 group also needs its interface as the scope.
+ */
 static union rf_net_addr group_bind_address(int family, const struct rf_net_config *c)
 {
 	union rf_net_addr a = {.sa.sa_family = (sa_family_t)family};
@@ -65,8 +70,10 @@ static int bind_address(int fd, union rf_net_addr a, uint16_t port)
 	return bind(fd, &a.sa, is_ipv6 ? sizeof(a.in6) : sizeof(a.in)) < 0 ? -errno : 0;
 }
 
-/* unix(7): a name that begins with NUL is no file, belongs to the network namespace, and goes
- * with its process. */
+/*
+ * The reservation is an abstract Unix socket (unix(7)). Like the port, it belongs to the
+ * network namespace, and it disappears when the process exits.
+ */
 bool rf_udp_claim_unicast(struct rf_udp *u, int family, uint16_t port)
 {
 	struct sockaddr_un a = {.sun_family = AF_UNIX};
@@ -85,7 +92,8 @@ bool rf_udp_claim_unicast(struct rf_udp *u, int family, uint16_t port)
 	n = errno;
 	if (fd >= 0)
 		close(fd);
-	return n != EADDRINUSE; /* what cannot be asked is no reason not to start */
+	/* If the reservation cannot be checked, assume that the port is free. */
+	return n != EADDRINUSE;
 }
 
 static void release_unicast_claim(struct rf_udp *u)
@@ -114,7 +122,10 @@ int rf_udp_open(struct rf_udp *u, int family, const struct rf_net_config *c, boo
 		rc = bind_address(u->fd, is_unclaimed ? any : group_bind_address(family, c),
 				  c->port);
 	if (rc)
-		snprintf(err, size, "UDP port %u: %s", c->port, rf_error_text(-rc));
+		snprintf(err, size,
+			 "Failed to open UDP port %u: %s. Check [network] port in the "
+			 "configuration.",
+			 c->port, rf_error_text(-rc));
 	return rc;
 }
 

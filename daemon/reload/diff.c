@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What differs between two configurations, key by key, and what of it can be taken over
- * while the daemon runs; and one of them as it was understood. */
+/*
+ * Compares two configurations key by key for a reload, and lists all keys of one configuration
+ * for --check-config.
+ */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,11 +14,14 @@ struct config_diff {
 	const struct rf_config *old_config, *new_config;
 	rf_config_change_fn report;
 	void *arg;
-	bool include_unchanged; /* also what does not differ */
+	bool include_unchanged; /* Also report the keys whose values are equal. */
 };
 
-/* Everything else is built into what was made at the start: sockets, buffers, fencers,
- * the watchdog, and this node's place on the disk. */
+/*
+ * Returns true if a running daemon can apply a change of this key. The other keys determine
+ * resources that are created at startup: sockets, buffers, fencers, the watchdog and this
+ * node's slot.
+ */
 static bool is_key_reloadable(const struct config_key *k)
 {
 	return k->section == SECTION_HOOKS || k->section == SECTION_HEALTH ||
@@ -41,12 +46,13 @@ static void report_key(const struct config_diff *d, const struct config_key *k,
 	d->report(d->arg, &c);
 }
 
-/* ---- lists ---- */
-
 struct list_buffer {
 	char text[RF_CONFIG_VALUE_BYTES];
 	size_t used;
-	/* or each by itself, told to this one: then none is cut off */
+	/*
+	 * If set, each list item is reported separately instead of being joined in `text`, so
+	 * that no item is truncated.
+	 */
 	const struct config_diff *report_each;
 	const struct config_key *key;
 	const char *volume;
@@ -112,7 +118,9 @@ static void show_list_key(const struct config_diff *d, const struct config_key *
 		report_key(d, k, w.volume, "", "");
 }
 
-/* Longer than what can be shown of them, lists may differ all the same. */
+/*
+ * Compares a [network] list by its binary values, because the text of a long list is truncated.
+ */
 static bool is_same_net_list(const struct rf_net_config *a, const struct rf_net_config *b,
 			     const struct config_key *k)
 {
@@ -141,8 +149,6 @@ static bool is_same_device_list(const struct config_diff *d,
 	return same;
 }
 
-/* ---- values ---- */
-
 static uint32_t load_integer(const char *at, size_t bytes)
 {
 	uint8_t b;
@@ -159,7 +165,10 @@ static uint32_t load_integer(const char *at, size_t bytes)
 	return w;
 }
 
-/* One that was not given is the first of its words. */
+/*
+ * Returns the value of a fence setting as text. A setting that is not configured defaults to
+ * its first choice.
+ */
 static const char *fence_setting_value(const struct rf_config_volume *v,
 				       const struct config_key *k)
 {
@@ -185,7 +194,10 @@ static void format_disk_param_key(char text[RF_CONFIG_PATH_BYTES], const struct 
 			 k->type == TYPE_DISK_MS ? " ms" : "");
 }
 
-/* at: the configuration, or the volume whose key it is. */
+/*
+ * Formats the value of a key. `at` points to the rf_config, or to the rf_config_volume for a
+ * volume key.
+ */
 static void format_key_value(char text[RF_CONFIG_PATH_BYTES], const struct config_key *k,
 			     const void *at)
 {
@@ -224,7 +236,11 @@ static void compare_key(const struct config_diff *d, const struct config_key *k)
 	if (k->type == TYPE_DISK_MS || k->type == TYPE_DISK_NUMBER ||
 	    k->type == TYPE_DISK_CHOICE) {
 		format_disk_param_key(b, k, d->new_config);
-		if (d->include_unchanged) /* the disk counts: rf_config_check_superblock() */
+		/*
+		 * A reload never changes these keys, because rf_config_check_superblock()
+		 * requires them to match the disk.
+		 */
+		if (d->include_unchanged)
 			report_key(d, k, NULL, b, b);
 		return;
 	}

@@ -24,17 +24,20 @@
 
 enum reload_packet_kind { RELOAD_WARNING = 1, RELOAD_CHANGE, RELOAD_END };
 
-/* Everything a running daemon can take over. */
+/* The result of a reload, with all settings that a running daemon can apply. */
 struct reloaded_config {
-	uint32_t code; /* RF_EXIT_*; not YES: text says why, the rest is nothing */
-	char text[512];
+	/* An RF_EXIT_* code. After a failure, only `text` is valid and holds the error. */
+	uint32_t code;
+	char text[1024];
 	uint8_t log_level;
-	bool log_to_file; /* its descriptor travels with this */
+	/* True if the descriptor of the log file is attached to this packet. */
+	bool log_to_file;
 	char log_file[RF_CONFIG_PATH_BYTES];
 	bool peers_reloadable;
 	uint32_t peers;
 	union rf_net_addr peer[RF_NET_PEERS_MAX];
-	uint32_t priority[RF_CONFIG_VOLUMES_MAX]; /* by the volumes of the start */
+	/* Indexed by the volumes of the running configuration. */
+	uint32_t priority[RF_CONFIG_VOLUMES_MAX];
 	struct rf_hooks_setup hooks;
 	struct rf_keys keys;
 };
@@ -52,18 +55,17 @@ struct rf_reload {
 	struct daemon *daemon;
 	const char *path;
 	struct rf_helper_client client;
-	struct rf_helper_slot slot; /* one reload runs at a time */
+	struct rf_helper_slot slot; /* Only one reload runs at a time. */
 	bool is_queued;
-	uint32_t applied, needs_restart; /* changes of the one under way */
+	uint32_t applied, needs_restart; /* Numbers of changed keys in the current reload. */
 	struct reload_packet packet;
 };
-
-/* ---- the helper ---- */
 
 struct reload_helper {
 	struct daemon *daemon;
 	struct rf_helper_server server;
-	struct rf_net_config net; /* as it was opened */
+	/* The network configuration with which the daemon opened its sockets. */
+	struct rf_net_config net;
 	struct rf_config *running, *loaded;
 	struct reload_packet packet;
 };
@@ -83,8 +85,11 @@ static void send_config_warning(void *arg, const char *line)
 	send_partial_reply(h, RELOAD_WARNING);
 }
 
-/* Peers replace each other only on the sockets and in the room of the start; and without
- * the rest of [network] they could leave this node deaf until it restarts. */
+/*
+ * Returns true if the new peer list can be applied at run time. It must fit the existing
+ * sockets and capacity. The other [network] keys must be unchanged, because applying only the
+ * peers could cut this node off until it restarts.
+ */
 static bool are_peers_reloadable(const struct reload_helper *h)
 {
 	const struct rf_net_config *running = &h->running->net, *loaded = &h->loaded->net;
@@ -111,7 +116,7 @@ static void send_key_change(void *arg, const struct rf_config_key_change *c)
 
 static void format_key_ids(char text[256], const struct rf_keys *keys)
 {
-	int n = snprintf(text, 256, "%u seals, accepted", keys->key[0].id);
+	int n = snprintf(text, 256, "encrypt with %u, accept", keys->key[0].id);
 
 	for (unsigned i = 0; i < keys->count && n > 0 && n < 256; i++)
 		n += snprintf(text + n, 256 - (size_t)n, "%s %u", i ? "," : "",
@@ -141,7 +146,10 @@ static bool area_has_disk(const struct rf_config_area *a, const char *disk)
 	return false;
 }
 
-/* The disks that are open say what the file may only repeat. */
+/*
+ * Checks the new configuration against the superblocks of the open areas. Returns 0, or -EINVAL
+ * with a message in `err`.
+ */
 static int check_disk_params(const struct reload_helper *h, char *err, size_t bytes)
 {
 	const struct daemon *d = h->daemon;
@@ -160,11 +168,15 @@ static int open_new_log_file(const struct rf_config *c, char *err, size_t bytes)
 	int fd = rf_log_open_file(c->log_file);
 
 	if (fd < 0)
-		snprintf(err, bytes, "[log] file = %s: %s", c->log_file, rf_error_text(-fd));
+		snprintf(err, bytes, "[log] file = %s: Failed to open the log file: %s",
+			 c->log_file, rf_error_text(-fd));
 	return fd;
 }
 
-/* The whole, or the first thing that is wrong with it. */
+/*
+ * Loads and validates the configuration, the keys and the hook user, and opens the log file.
+ * Returns 0, or -errno with the first error in f->text.
+ */
 static int load_and_validate(struct reload_helper *h, struct reloaded_config *f, int *log_fd)
 {
 	int rc = rf_config_load(h->loaded, h->daemon->reload->path, send_config_warning, h,
@@ -183,7 +195,10 @@ static int load_and_validate(struct reload_helper *h, struct reloaded_config *f,
 	return rc;
 }
 
-/* What the daemon will run with: `running` with all that lives replaced. */
+/*
+ * Copies the reloadable settings into the result for the daemon and into the helper's copy of
+ * the running configuration.
+ */
 static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_config *f)
 {
 	struct rf_config *running = h->running, *loaded = h->loaded;
@@ -212,8 +227,9 @@ static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_confi
 static void handle_reload_request(struct rf_helper_server *server,
 				  const struct rf_helper_request *q)
 {
-	static struct reloaded_config
-		f; /* partial replies overwrite the reply buffer meanwhile */
+	/* The result is built separately, because partial replies overwrite the reply buffer.
+	 */
+	static struct reloaded_config f;
 	struct reload_helper *h = server->ctx;
 	int fd = -1;
 
@@ -238,7 +254,7 @@ static void serve_reload_requests(void *daemon, int socket)
 
 	if (!h || !(h->loaded = calloc(1, sizeof(*h->loaded))))
 		return;
-	/* to tell whether they change; this process did not inherit any */
+	/* The helper does not inherit the keys, so it loads them to detect later changes. */
 	rf_keys_load(d->keys, d->config.key_file, (char[512]){0}, 512);
 	h->daemon = d;
 	h->running = &d->config;
@@ -250,8 +266,6 @@ static void serve_reload_requests(void *daemon, int socket)
 					      .handle = handle_reload_request};
 	rf_helper_serve(&h->server);
 }
-
-/* ---- the daemon ---- */
 
 int rf_reload_request(void *ctx)
 {
@@ -271,8 +285,9 @@ void rf_reload_on_signal(struct daemon *d)
 
 	d->reload->is_queued = rc == -EBUSY;
 	if (rc == -EPIPE)
-		rf_log(RF_LOG_ERR, "reload-failed: the helper that reads it is "
-				   "gone; restart ringfenced");
+		rf_log(RF_LOG_ERR,
+		       "reload-failed: The helper process ringfence-conf is not running. "
+		       "Restart ringfenced to load the new configuration.");
 }
 
 static void apply_priorities(struct daemon *d, const struct reloaded_config *f)
@@ -304,8 +319,8 @@ static void apply_hook_config(struct daemon *d, const struct reloaded_config *f)
 	d->config.hooks = f->hooks.config;
 	if (rc)
 		rf_log(RF_LOG_ERR,
-		       "the hook runner could not be told of the new "
-		       "configuration (%s): restart ringfenced",
+		       "Failed to send the new configuration to the hook runner: %s. Hooks and "
+		       "health checks keep the old settings. Restart ringfenced.",
 		       rf_error_text(-rc));
 }
 
@@ -320,7 +335,8 @@ static void apply_reload(struct rf_reload *r, const struct reloaded_config *f, i
 		apply_peers(d, f);
 	apply_hook_config(d, f);
 	apply_priorities(d, f);
-	for (uint32_t i = 0; i < d->areas; i++) /* what an operator mended counts at once */
+	/* Rescan the quorum disks, so that the status reflects a repair immediately. */
+	for (uint32_t i = 0; i < d->areas; i++)
 		rf_scrub_restart(d->area_state[i]);
 	rf_log(RF_LOG_INFO, "reloaded applied=%u restart=%u", r->applied, r->needs_restart);
 }
@@ -332,7 +348,8 @@ static void finish_reload(struct rf_reload *r, const struct reloaded_config *f, 
 	if (f->code == RF_EXIT_YES)
 		apply_reload(r, f, log_fd);
 	else
-		rf_log(RF_LOG_ERR, "reload-failed: nothing changed: %s", f->text);
+		rf_log(RF_LOG_ERR, "reload-failed: The running configuration is unchanged: %s",
+		       f->text);
 	explicit_bzero(&r->packet.result.keys, sizeof(r->packet.result.keys));
 	rf_control_finish_reload(d->control, f->code, f->text);
 	if (r->is_queued)
@@ -344,7 +361,7 @@ static void report_reload_change(struct rf_reload *r, const struct rf_ctl_change
 	r->applied += c->applied;
 	r->needs_restart += !c->applied;
 	rf_log(c->applied ? RF_LOG_INFO : RF_LOG_WARNING, "reload: %s = %s, was %s%s", c->key,
-	       c->to, c->from, c->applied ? "" : ": only a restart takes it over");
+	       c->to, c->from, c->applied ? "" : ". Restart ringfenced to apply this change.");
 	rf_control_send_reload_row(r->daemon->control, c);
 }
 
@@ -352,15 +369,13 @@ static void on_reload_helper_exit(void *ctx, bool had_pending)
 {
 	struct rf_reload *r = ctx;
 
-	rf_log(RF_LOG_WARNING,
-	       "the helper that reads the configuration died: it can be reloaded "
-	       "by a restart only");
+	rf_log(RF_LOG_WARNING, "The helper process ringfence-conf exited. The configuration "
+			       "cannot be reloaded until you restart ringfenced.");
 	r->daemon->helper_died = true;
 	if (had_pending)
-		rf_control_finish_reload(
-			r->daemon->control, RF_EXIT_AGAIN,
-			"the helper that reads the configuration died: restart "
-			"ringfenced");
+		rf_control_finish_reload(r->daemon->control, RF_EXIT_AGAIN,
+					 "The reload failed because the helper process "
+					 "ringfence-conf exited. Restart ringfenced.");
 }
 
 static bool is_partial_reply(const void *reply)
@@ -410,14 +425,12 @@ void rf_reload_attach(struct daemon *d)
 	rf_helper_client_attach(&d->reload->client, d->loop);
 }
 
-/* It may hang in a read: not waited for, the kernel ends it with us. */
+/* Stops the helper without waiting for it, because it may be blocked in a read. */
 void rf_reload_stop(struct daemon *d)
 {
 	rf_helper_client_stop(&d->reload->client);
 	free(d->reload);
 }
-
-/* ---- derived settings, also used at startup ---- */
 
 void rf_update_duplicate_filter(struct daemon *d)
 {

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reading the configuration again, for `ringfence reload` and SIGHUP.
+ * Reloads the configuration for `ringfence reload` and SIGHUP.
  *
- * A file system can hang for minutes and a name service too, so a helper process does
- * it, forked at the start. It checks the whole as a start does, the disks' facts
- * included, and sends what differs; a configuration with one mistake changes nothing.
- * The daemon takes over what it can (config/config.h, rf_config_key_change) and says of the
- * rest that it waits for a restart.
+ * A filesystem or a user lookup can block for minutes, so a helper process reads the files. It
+ * runs the same checks as at startup, including the comparison with the superblocks, and sends
+ * the differences to the daemon. If there is any error, nothing changes. Otherwise the daemon
+ * applies the reloadable keys and reports the others as needing a restart.
  */
 #ifndef RF_DAEMON_RELOAD_RELOAD_H
 #define RF_DAEMON_RELOAD_RELOAD_H
@@ -16,20 +15,31 @@
 struct daemon;
 struct area_state;
 
-/* Areas are open, the loop is not. Forks. 0 or -errno. */
+/*
+ * Forks the helper process. Call this after the areas are open and before the event loop is
+ * created. Returns 0 or -errno.
+ */
 int rf_reload_start(struct daemon *daemon, const char *config_path);
-/* From now on the loop looks after it. */
+/* Registers the helper with the event loop. */
 void rf_reload_attach(struct daemon *daemon);
-/* For a client, who is told the end (rf_control_finish_reload). 0; -EBUSY: one is under way;
- * -EPIPE: the helper died. */
+/*
+ * Starts a reload for a client, which receives the result through rf_control_finish_reload().
+ * Returns 0, -EBUSY if a reload is in progress, or -EPIPE if the helper has exited.
+ */
 int rf_reload_request(void *daemon);
-/* For a signal: after the one that is under way, if one is. */
+/* Starts a reload for SIGHUP, or queues it if another reload is in progress. */
 void rf_reload_on_signal(struct daemon *daemon);
 void rf_reload_stop(struct daemon *daemon);
 
-/* Sets in the encryption layer whether each datagram is sent on more than one path. */
+/*
+ * Configures the replay check to expect duplicates if each datagram is sent over more than one
+ * network path.
+ */
 void rf_update_duplicate_filter(struct daemon *daemon);
-/* Returns this node's priority in an area, which is the highest of its volumes there. */
+/*
+ * Returns this node's priority in an area, which is the highest priority of its volumes in that
+ * area.
+ */
 uint32_t rf_area_priority(const struct area_state *area_state);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The memory that outlives a daemon, see checkpoint.h. */
+/*
+ * Creates and accesses the checkpoint, the shared memory that outlives the daemon during a
+ * restart.
+ */
 #include <limits.h>
 #include <poll.h>
 #include <sodium.h>
@@ -13,7 +16,10 @@
 #include "daemon/node/fencer_args.h"
 #include "checkpoint.h"
 
-/* A fencer follows its area by itself (RF_FENCE_MOVE). */
+/*
+ * Returns true for a fencer argument that depends on the quorum area. Such arguments are left
+ * out of the digest, because a running fencer can switch to a new area (RF_FENCE_MOVE).
+ */
 static bool is_area_argument(const char *arg)
 {
 	return !strncmp(arg, "disk=", 5) || !strncmp(arg, "grace-ms=", 9) ||
@@ -30,14 +36,18 @@ void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
 	rf_fencer_build_args(&a, d, volume, false);
 	crypto_generichash_init(&state, NULL, 0, sizeof(v->fence_digest));
 	crypto_generichash_update(&state, (const uint8_t *)device, strlen(device) + 1);
-	for (unsigned i = 1; i < a.count; i++) /* wherever the program lies */
+	/* Skip argv[0], because the path of the fencer program may change. */
+	for (unsigned i = 1; i < a.count; i++)
 		if (!is_area_argument(a.argv[i]))
 			crypto_generichash_update(&state, (uint8_t *)a.argv[i],
 						  strlen(a.argv[i]) + 1);
 	crypto_generichash_final(&state, v->fence_digest, sizeof(v->fence_digest));
 }
 
-/* Where the lives of an area begin; behind the last one: the size of all. */
+/*
+ * Returns the byte offset of an area's two core checkpoints. For area == d->areas, returns the
+ * total size of the checkpoint.
+ */
 static size_t core_checkpoint_offset(const struct daemon *d, uint32_t area)
 {
 	size_t at = sizeof(struct rf_daemon_checkpoint) +
@@ -144,7 +154,10 @@ void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 		if (k->control.client[i].fd >= 0 &&
 		    is_volume_taken(taken, k->control.client[i].volume))
 			callback(&k->control.client[i].fd, arg);
-	/* where no gate is open the next daemon starts a fencer of its own release */
+	/*
+	 * Only fencers with an open gate are passed on. For other volumes, the next daemon
+	 * starts a fencer of its own release.
+	 */
 	for (uint32_t i = 0; i < k->volumes; i++) {
 		struct rf_fencer_checkpoint *f = &k->volume[i].fencer;
 

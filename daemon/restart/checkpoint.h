@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What outlives a daemon, in a file without a name that it shares with its stand-in: it ends
- * with the two, and no key is in it. The next daemon may be of another release. It takes only
- * a version that it knows, and says so otherwise.
+ * Defines the checkpoint, the state that outlives the daemon during a restart. It is a memfd
+ * that the daemon shares with its state holder process, and it contains no keys. The next
+ * daemon may be of another release, and declines a checkpoint whose version it does not know.
  *
- * Descriptors are numbers in the table that daemon and stand-in share; -1 = none.
+ * Descriptor fields hold numbers from the descriptor table that both processes share, or -1.
  */
 #ifndef RF_DAEMON_RESTART_CHECKPOINT_H
 #define RF_DAEMON_RESTART_CHECKPOINT_H
@@ -16,30 +16,42 @@
 #include "daemon/io/helper_client.h"
 #include "restart.h"
 
-/* Of the structs here and in core/checkpoint.h, and of what a fencer says (ringfence/fence.h).
+/*
+ * The layout version of the structs in this file, in core/checkpoint.h and in the fencer
+ * protocol (ringfence/fence.h).
  */
 #define RF_CHECKPOINT_VERSION 1u
 
 struct rf_saved_volume {
-	uint32_t area, number;    /* index in `area`; number there */
-	uint32_t leader;          /* as hooks were last told */
-	bool enforced;            /* by a fencer */
-	uint64_t sequence;        /* of hook events */
-	uint8_t fence_digest[16]; /* digest of what its fencer was started with */
+	/* Index into rf_daemon_checkpoint.area, and the volume's number in that area. */
+	uint32_t area, number;
+	/* The leader that was last reported to hooks, or 0 for none. */
+	uint32_t leader;
+	bool enforced;     /* True if a fencer enforces the fence of this volume. */
+	uint64_t sequence; /* Sequence number of the volume's last hook event. */
+	/* Hash of the arguments with which the volume's fencer was started. */
+	uint8_t fence_digest[16];
 	struct rf_fencer_checkpoint fencer;
 };
 
 struct rf_daemon_checkpoint {
 	uint32_t node, areas, volumes;
-	int32_t hooks;          /* the runner, */
-	uint32_t hooks_pending; /* the answers that it owes, */
-	uint32_t hooks_version; /* and rf_hooks_version() */
-	uint64_t crashed_ns;    /* the last time in this life, on the boot clock; 0 = never */
-	uint64_t restart_deadline_ns; /* of a restart that is not over yet */
-	uint64_t datagrams;           /* rf_aead_counter() */
+	int32_t hooks;          /* Socket to the hook runner. */
+	uint32_t hooks_pending; /* Number of events that the hook runner has not completed. */
+	uint32_t hooks_version; /* The runner's rf_hooks_version(). */
+	/* CLOCK_BOOTTIME of the last daemon crash in this incarnation, or 0 if none. */
+	uint64_t crashed_ns;
+	/* Deadline of the restart in progress, or 0 if there is none. */
+	uint64_t restart_deadline_ns;
+	/* The last datagram counter used, from rf_aead_counter(). */
+	uint64_t datagrams;
 	struct rf_saved_area {
 		uint8_t id[RF_UUID_BYTES];
-		uint64_t offset; /* two lives: the daemon may die while it writes one */
+		/*
+		 * Offset of the area's two core checkpoints. One stays intact if the daemon
+		 * dies while writing the other.
+		 */
+		uint64_t offset;
 		uint32_t volumes;
 		atomic_uint newest;
 	} area[RF_AREAS_MAX];
@@ -49,57 +61,93 @@ struct rf_daemon_checkpoint {
 
 _Static_assert(sizeof(struct rf_daemon_checkpoint) == 48 + 32 * RF_AREAS_MAX + 16 + 320 * 24 &&
 		       sizeof(struct rf_saved_volume) == 320,
-	       "see RF_CHECKPOINT_VERSION");
+	       "a change of layout requires a new RF_CHECKPOINT_VERSION");
 
-/* Between a stand-in and the next daemon, in this order. The same in every version. */
+/*
+ * The messages between the state holder process and the next daemon, in the order of the
+ * exchange. They must stay identical in all releases.
+ */
 enum rf_handoff_type {
-	RF_HANDOFF_OFFER = 1, /* index: RF_CHECKPOINT_VERSION; with the file */
-	RF_HANDOFF_TAKE,      /* the daemon's answer; no area: nothing */
-	RF_HANDOFF_FD,        /* index: what the descriptor that comes along is called there */
-	RF_HANDOFF_COMPLETE,  /* only from here on may the daemon use any of it */
-	RF_HANDOFF_CLOSED,    /* index: area * RF_VOLUMES_MAX + number, of one not taken */
+	/* The holder offers the memfd. `index` is RF_CHECKPOINT_VERSION. */
+	RF_HANDOFF_OFFER = 1,
+	/*
+	 * The daemon lists the areas and volumes that it takes over. An empty list declines the
+	 * offer.
+	 */
+	RF_HANDOFF_TAKE,
+	/* The holder passes one descriptor. `index` is its number in the checkpoint. */
+	RF_HANDOFF_FD,
+	/* The holder has passed everything. The daemon must use nothing before this message. */
+	RF_HANDOFF_COMPLETE,
+	/*
+	 * The holder has closed a declined volume. `index` is area * RF_VOLUMES_MAX + number.
+	 */
+	RF_HANDOFF_CLOSED,
 };
 
 struct rf_handoff {
 	uint32_t type, index;
 	struct rf_handoff_set {
-		uint32_t areas; /* bits */
-		uint32_t hooks; /* the runner, too */
+		uint32_t areas; /* Bit mask of the areas that are taken over. */
+		uint32_t hooks; /* Non-zero if the hook runner is taken over. */
 		uint8_t volumes[RF_CONFIG_VOLUMES_MAX / 8];
 	} taken;
 };
 
-/* What else a daemon shares with its own stand-in. */
+/*
+ * State that a daemon shares with its own state holder process but does not pass to the next
+ * daemon.
+ */
 struct rf_restart {
 	struct rf_daemon_checkpoint *checkpoint;
 	int checkpoint_fd;
-	int listen, lock;    /* beside the control socket: for the next daemon, for the unit */
-	int io_done_pipe[2]; /* a pipe that ends when the kernel is done with the daemon's I/O
-			      */
-	bool io_done_unreliable; /* its end says nothing: the loop could not be made to hold it
-				  */
-	int reexec_fd;           /* an eventfd: the process goes on as another daemon */
-	bool in_place;           /* it is about to */
+	/*
+	 * SOCKET.restart, to which the next daemon connects, and SOCKET.lock, which the systemd
+	 * unit checks.
+	 */
+	int listen, lock;
+	/*
+	 * A pipe that reaches end of file when the kernel has completed all I/O of the exited
+	 * daemon.
+	 */
+	int io_done_pipe[2];
+	/*
+	 * True if the event loop could not hold io_done_pipe open, so its end of file proves
+	 * nothing.
+	 */
+	bool io_done_unreliable;
+	/* An eventfd that signals that the daemon has replaced itself with execve(2). */
+	int reexec_fd;
+	/* True if the daemon is about to replace itself with execve(2). */
+	bool in_place;
 	int watchdog;
 	struct rf_restart_disk {
 		int fd;
 		uint64_t offset;
 	} disk[RF_AREAS_MAX][RF_DISKS_MAX];
-	bool restart_expected;        /* another daemon comes when this one has ended */
-	bool needs_teardown;          /* if none does, the stand-in ends what this one leaves */
-	bool planned;                 /* it stepped aside */
-	const char *no_resume_reason; /* why this life must not go on; NULL = it may */
-	uint32_t holder_volume_count; /* leaderships that the last stand-in has yet to end */
-	/* the daemon's alone */
+	/* True if another daemon is expected to start after this one exits. */
+	bool restart_expected;
+	/* True if the holder must close the volumes even though no restart is expected. */
+	bool needs_teardown;
+	/* True if the daemon exited deliberately for a restart. */
+	bool planned;
+	/* The reason why this incarnation cannot be resumed, or NULL if it can. */
+	const char *no_resume_reason;
+	/* Number of leaderships that the previous state holder process has yet to close. */
+	uint32_t holder_volume_count;
+	/* Only the daemon uses the following fields. */
 	uint8_t holder_volumes[RF_AREAS_MAX][RF_VOLUMES_MAX / 8];
-	uint32_t area_by_old_index[RF_AREAS_MAX]; /* mine, by that stand-in's index */
-	struct rf_helper old_holder;              /* the connection to that stand-in */
+	/* Maps the previous daemon's area indexes to this daemon's. */
+	uint32_t area_by_old_index[RF_AREAS_MAX];
+	/* The connection to the previous state holder process. */
+	struct rf_helper old_holder;
 	pid_t holder_pid;
 };
 
-/* ---- checkpoint.c ---- */
-
-/* Of the daemon as it is configured, with nothing in it yet. NULL: errno. */
+/*
+ * Creates an empty checkpoint for the daemon's configuration. Returns NULL and sets errno on
+ * failure.
+ */
 struct rf_restart *rf_checkpoint_create(const struct daemon *d);
 struct rf_core_checkpoint *rf_checkpoint_current_core(const struct rf_daemon_checkpoint *k,
 						      uint32_t area);
@@ -107,32 +155,50 @@ struct rf_core_checkpoint *rf_checkpoint_next_core(const struct rf_daemon_checkp
 						   uint32_t area);
 struct rf_checkpoint_volume *rf_checkpoint_leadership(const struct rf_daemon_checkpoint *k,
 						      uint32_t volume);
-/* Calls back with the place of each descriptor that goes with what is taken; NULL: all. */
+/*
+ * Calls `callback` with a pointer to each descriptor that belongs to the `taken` set, or to
+ * every descriptor if `taken` is NULL.
+ */
 void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 			       const struct rf_handoff_set *taken,
 			       void (*callback)(int32_t *fd, void *arg), void *arg);
 void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
 				struct rf_saved_volume *v);
-/* SOCKET.restart and SOCKET.lock; good until the next call. */
+/*
+ * Returns the path of the control socket with "." and `suffix` appended. The string is valid
+ * until the next call.
+ */
 const char *rf_restart_path(const struct daemon *d, const char *suffix);
-/* True: fd is readable, or has ended. until_ns: boot clock. */
+/*
+ * Waits until `fd` is readable or at end of file. Returns false if CLOCK_BOOTTIME reaches
+ * until_ns first.
+ */
 bool rf_wait_readable(int fd, uint64_t until_ns);
 
-/* ---- reexec.c ---- */
+/*
+ * Replaces the daemon with a new instance of its own program, which opens the area
+ * `new_area_id` if that is not 0.
+ */
 
 __attribute__((noreturn)) void rf_reexec(struct rf_restart *r, uint64_t new_area_id);
 
-/* ---- restore.c ---- */
-
-/* Into d->restart; nothing is taken when there is none. RF_EXIT_YES, or the exit code. */
+/*
+ * Takes over the checkpoint from a waiting state holder process into d->restart. Declines the
+ * checkpoint if d->restart is NULL. Returns RF_EXIT_YES or an exit code.
+ */
 int rf_restore_from_holder(struct daemon *d);
 
-/* ---- in the state holder: holder.c, teardown.c ---- */
-
-pid_t rf_holder_start(struct daemon *d); /* or -errno */
-/* Ends the leaderships that were not taken. Those that are proven over are no longer `open`. */
+/* Starts the state holder process. Returns its process ID or -errno. */
+pid_t rf_holder_start(struct daemon *d);
+/*
+ * Closes the leaderships that the next daemon did not take over, and clears `open` for each one
+ * that is confirmed closed. Runs in the state holder process.
+ */
 void rf_teardown(struct daemon *d, const struct rf_handoff_set *taken, enum rf_cause cause);
-/* Every gate is drained, or has a daemon again. */
+/*
+ * Disarms the watchdog. Call this only when every gate is drained or has been passed to the
+ * next daemon.
+ */
 void rf_teardown_disarm_watchdog(struct rf_restart *r);
 
 #endif

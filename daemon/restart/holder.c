@@ -31,11 +31,12 @@
 #include "daemon/net/exit_message.h"
 #include "daemon/watchdog/device.h"
 
-/* ---- slot writes, in one process per disk because any disk can hang ---- */
-
 enum slot_write_result { SLOT_WRITTEN, SLOT_NOT_TRIED, SLOT_RESULT_UNKNOWN, SLOT_WRITE_HUNG };
 
-/* In the process of one disk. before: the life as that disk may know it. */
+/*
+ * Writes this node's slot to one disk, in a child process. `last_crash_ns` is the core
+ * checkpoint from before the update, and the slot on the disk must still match it.
+ */
 static enum slot_write_result write_slot_to_disk(const struct area_state *p, uint32_t disk,
 						 const struct rf_core_checkpoint *last_crash_ns,
 						 const uint8_t *record)
@@ -55,7 +56,7 @@ static enum slot_write_result write_slot_to_disk(const struct area_state *p, uin
 		return SLOT_NOT_TRIED;
 	memset(io.iov_base, 0, io.iov_len);
 	memcpy(io.iov_base, record, RF_RECORD_BYTES);
-	/* rule DURABLE */
+	/* The write must be on stable storage when it completes (rule DURABLE). */
 	return pwritev2(3, &io, 1, at, RWF_DSYNC) == (ssize_t)io.iov_len ? SLOT_WRITTEN
 									 : SLOT_RESULT_UNKNOWN;
 }
@@ -72,11 +73,15 @@ static enum slot_write_result wait_for_slot_writer(pid_t pid, uint64_t until_ns)
 	if (waitpid(pid, &status, WNOHANG) == pid)
 		return WIFEXITED(status) ? (enum slot_write_result)WEXITSTATUS(status)
 					 : SLOT_RESULT_UNKNOWN;
-	kill(pid, SIGKILL); /* no write is to follow a read that comes back late */
+	/* Kill the child, so that it cannot write the slot if its read completes late. */
+	kill(pid, SIGKILL);
 	return SLOT_WRITE_HUNG;
 }
 
-/* The slot of the life as it is now. How many disks have it; -1: one hangs. */
+/*
+ * Writes the slot from the current checkpoint to all disks of an area. It uses one process per
+ * disk, because any disk can hang. Returns the number of disks written, or -1 if a write hangs.
+ */
 static int write_slot_to_all_disks(const struct area_state *p,
 				   const struct rf_core_checkpoint *last_crash_ns,
 				   uint64_t until_ns)
@@ -150,23 +155,22 @@ static void rf_holder_mark_free(struct daemon *d, uint32_t areas, bool died, uin
 	}
 }
 
-/* ---- the holder's state ---- */
-
 #define STACK_BYTES (1u << 20)
 
 struct state_holder {
-	struct daemon *daemon; /* as it was at its start */
+	/* A copy of the daemon's state from when the holder was started. */
+	struct daemon *daemon;
 	struct rf_restart *shared;
 	struct rf_daemon_checkpoint *checkpoint;
-	int daemon_pidfd;             /* pidfd of the daemon */
-	uint32_t areas;               /* that it had joined */
-	uint32_t death_announced;     /* to which of them the last will has gone */
-	bool has_hung_write;          /* a write of the stand-in hangs */
-	struct rf_helper next_daemon; /* the daemon that took over, */
-	struct rf_handoff_set taken;  /* and what */
+	int daemon_pidfd;
+	uint32_t areas; /* Bit mask of the areas that the daemon had joined. */
+	/* Bit mask of the areas to which the crash exit message has been sent. */
+	uint32_t death_announced;
+	bool has_hung_write;          /* True if one of the holder's slot writes hangs. */
+	struct rf_helper next_daemon; /* The connection to the next daemon. */
+	/* The areas and volumes that the next daemon has taken over. */
+	struct rf_handoff_set taken;
 };
-
-/* ---- descriptors ---- */
 
 struct fd_list {
 	int fd[RF_CONTROL_CLIENTS_MAX + 2 * RF_CONFIG_VOLUMES_MAX +
@@ -174,7 +178,10 @@ struct fd_list {
 	size_t count;
 };
 
-/* The daemon may have died between closing one and noting that. */
+/*
+ * Adds a descriptor to the list if it is still open, and sets it to -1 otherwise. The daemon
+ * may have died between closing a descriptor and updating the checkpoint.
+ */
 static void add_held_fd(int32_t *fd, void *list)
 {
 	struct fd_list *h = list;
@@ -190,7 +197,10 @@ static int compare_fds(const void *a, const void *b)
 	return *(const int *)a - *(const int *)b;
 }
 
-/* What the end of the daemon would have closed, its io_uring too. */
+/*
+ * Closes all descriptors that the holder does not need, including the daemon's io_uring. The
+ * daemon's exit did not close them, because the descriptor table is shared.
+ */
 static void close_unheld_fds(struct state_holder *s)
 {
 	struct rf_restart *r = s->shared;
@@ -222,19 +232,22 @@ static void close_held_fd(int32_t *fd, void *unused)
 	*fd = -1;
 }
 
-/* ---- may it go on, and until when? ---- */
-
 static void send_exit_messages(struct state_holder *s, uint32_t areas,
 			       enum rf_exit_message kind)
 {
-	areas &= ~s->death_announced; /* twice is a replay */
+	/* The other nodes would reject a second copy as a replay. */
+	areas &= ~s->death_announced;
 	s->death_announced |= kind == RF_EXIT_MESSAGE_DIED ? areas : 0;
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
 		if (areas >> a & 1)
 			rf_exit_message_send(s->daemon->exit_messages, a, kind);
 }
 
-/* A start that fails is no crash, and does not make the time longer. */
+/*
+ * Sets the restart deadline. Returns NULL if the next daemon may resume this incarnation, or
+ * else the reason why not. A daemon that fails while it resumes does not count as a crash and
+ * does not extend the deadline.
+ */
 static const char *check_resumable(struct state_holder *s)
 {
 	const struct rf_config *c = &s->daemon->config;
@@ -243,9 +256,9 @@ static const char *check_resumable(struct state_holder *s)
 
 	for (uint32_t a = 0; a < k->areas; a++)
 		if (s->areas >> a & 1 && !rf_checkpoint_current_core(k, a)->resumable)
-			return "this incarnation cannot go on";
+			return "this node must rejoin with a new incarnation";
 	if (!s->shared->restart_expected)
-		return "nothing starts it again, see [restart] after-crash";
+		return "no automatic restart is expected (see [restart] after-crash)";
 	if (s->shared->no_resume_reason || k->restart_deadline_ns)
 		return s->shared->no_resume_reason;
 	k->restart_deadline_ns =
@@ -261,16 +274,19 @@ static const char *check_resumable(struct state_holder *s)
 			end < k->restart_deadline_ns ? end : k->restart_deadline_ns;
 	}
 	if (k->restart_deadline_ns <= now)
-		return "its lease has run out";
+		return "the lease has expired";
 	if (s->shared->planned)
 		return NULL;
 	k->crashed_ns = now;
 	return last_crash_ns && now - last_crash_ns < c->restart.crash_window_ms * RF_MS_NS
-		       ? "it crashed for the second time within [restart] crash-window"
+		       ? "the daemon crashed for the second time within [restart] crash-window"
 		       : NULL;
 }
 
-/* Rule ONE_PROCESS. Waits for the kernel only where a write was in flight. */
+/*
+ * Waits until the kernel has completed any disk write that the exited daemon had in flight
+ * (rule ONE_PROCESS). Returns false if that is not confirmed by until_ns.
+ */
 static bool wait_for_daemon_io(const struct state_holder *s, uint64_t until_ns)
 {
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
@@ -281,8 +297,6 @@ static bool wait_for_daemon_io(const struct state_holder *s, uint64_t until_ns)
 	return true;
 }
 
-/* ---- passing it on ---- */
-
 static bool send_handoff(const struct state_holder *s, enum rf_handoff_type type,
 			 uint32_t index, int fd)
 {
@@ -291,7 +305,10 @@ static bool send_handoff(const struct state_holder *s, enum rf_handoff_type type
 	return rf_packet_send(s->next_daemon.fd, &m, sizeof(m), &fd, fd >= 0) == 0;
 }
 
-/* When one does not pass, nothing behind it does. */
+/*
+ * Passes one descriptor to the next daemon. On failure it shuts the connection down, so that
+ * all later messages fail too.
+ */
 static void send_handoff_fd(int32_t *fd, void *holder)
 {
 	struct state_holder *s = holder;
@@ -300,7 +317,10 @@ static void send_handoff_fd(int32_t *fd, void *holder)
 		shutdown(s->next_daemon.fd, SHUT_RDWR);
 }
 
-/* False: it went away, or is not who may have this; another may come. */
+/*
+ * Offers the checkpoint to the daemon that has connected. Returns false if that daemon
+ * disconnects or belongs to another user, so that the holder can wait for another one.
+ */
 static bool offer_checkpoint(struct state_holder *s)
 {
 	const struct timeval limit = {.tv_sec = 1};
@@ -319,46 +339,53 @@ static bool offer_checkpoint(struct state_holder *s)
 	if (!m.taken.areas)
 		return true;
 	rf_checkpoint_for_each_fd(s->checkpoint, &m.taken, send_handoff_fd, s);
-	rf_teardown_disarm_watchdog(
-		s->shared); /* one opener at a time, and that one may want none */
+	/* Only one process can open the watchdog, and the next daemon may not use one. */
+	rf_teardown_disarm_watchdog(s->shared);
 	if (!send_handoff(s, RF_HANDOFF_COMPLETE, 0, -1))
 		return false;
-	s->taken = m.taken; /* rule ONE_PROCESS: it is offered to nobody else */
+	/* From here on, the checkpoint is offered to no other daemon (rule ONE_PROCESS). */
+	s->taken = m.taken;
 	close_held_fd(&s->shared->listen, NULL);
 	close_held_fd(&s->shared->lock, NULL);
 	rf_checkpoint_for_each_fd(s->checkpoint, &s->taken, close_held_fd, NULL);
 	return true;
 }
 
-/* NULL: a daemon has taken over. Else why none has. */
+/*
+ * Waits for the next daemon. Returns NULL if one has taken over, or else the reason why none
+ * has.
+ */
 static const char *wait_for_next_daemon(struct state_holder *s)
 {
 	const uint64_t until = s->checkpoint->restart_deadline_ns;
 
 	rf_log(s->shared->planned ? RF_LOG_INFO : RF_LOG_WARNING,
 	       "restarting node=%u wait_ms=%" PRId64
-	       " msg=\"ringfenced %s: all goes on as it is, "
-	       "if the next one is there by then\"",
+	       " msg=\"ringfenced %s. This node keeps its volumes if the daemon restarts "
+	       "within "
+	       "wait_ms.\"",
 	       s->checkpoint->node, (int64_t)(until - rf_boot_ns()) / (int64_t)RF_MS_NS,
-	       s->shared->planned ? "has stepped aside" : "has died");
+	       s->shared->planned ? "exited for a restart" : "crashed");
 	if (!wait_for_daemon_io(s, until))
-		return "a quorum disk has not answered its last write";
+		return "a quorum disk has not completed the daemon's last write";
 	s->has_hung_write = !rf_holder_mark_restarting(s->daemon, s->areas, until);
 	if (s->has_hung_write)
-		return "a quorum disk does not answer";
+		return "a quorum disk is not responding";
 	while (rf_wait_readable(s->shared->listen, until) && rf_boot_ns() < until) {
 		/* cppcheck-suppress nullPointer ; nobody asks for the address, accept(2) */
 		s->next_daemon.fd = accept4(s->shared->listen, NULL, NULL, SOCK_CLOEXEC);
 		if (offer_checkpoint(s))
-			return s->taken.areas ? NULL : "the next one cannot go on with it";
+			return s->taken.areas ? NULL
+					      : "the new daemon declined the saved state";
 		close_held_fd(&s->next_daemon.fd, NULL);
 	}
-	return "the next one did not come in time";
+	return "no new daemon started in time";
 }
 
-/* ---- ending what is left ---- */
-
-/* Rule FREE_IDLE: a write whose end nobody heard may land for the grace time after it. */
+/*
+ * Marks this node's slots as free. If the result of a write is unknown, this first waits for
+ * the grace time, during which that write could still reach the disk (rule FREE_IDLE).
+ */
 static void release_slots(struct state_holder *s, uint32_t areas)
 {
 	uint64_t expiry_ns = rf_max_lease_expiry_ms(s->daemon) * RF_MS_NS, completed_ns;
@@ -417,9 +444,9 @@ static void hold_daemon_state(struct state_holder *s)
 		why = wait_for_next_daemon(s);
 	if (why)
 		rf_log(RF_LOG_ERR,
-		       "restart-failed node=%u msg=\"ringfenced has ended, and %s: gates are "
-		       "shut "
-		       "and its leaderships given away; the next start joins anew\"",
+		       "restart-failed node=%u msg=\"ringfenced exited and cannot resume "
+		       "because %s. This node closes its gates and releases its volumes. It "
+		       "rejoins the cluster when ringfenced next starts.\"",
 		       s->checkpoint->node, why);
 	teardown_remaining(s);
 }
@@ -431,8 +458,8 @@ static int holder_main(void *holder)
 	struct pollfd end[] = {{s->daemon_pidfd, POLLIN, 0}, {s->shared->reexec_fd, POLLIN, 0}};
 
 	prctl(PR_SET_NAME, "ringfence-will");
-	sched_setscheduler(0, SCHED_RR,
-			   &priority); /* a busy host: it wakes for one thing only */
+	/* Real-time priority lets the holder react promptly on a busy host. */
+	sched_setscheduler(0, SCHED_RR, &priority);
 	while (poll(end, 2, -1) <= 0)
 		;
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
@@ -444,8 +471,8 @@ static int holder_main(void *holder)
 		hold_daemon_state(s);
 	else
 		send_exit_messages(s, s->areas, RF_EXIT_MESSAGE_DIED);
-	close_held_fd(&s->checkpoint->control.listen,
-		      NULL); /* before the next daemon hears of this end */
+	/* Close the control socket before the next daemon can notice the holder's exit. */
+	close_held_fd(&s->checkpoint->control.listen, NULL);
 	_exit(0);
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A restart that needs no service manager: the daemon executes its own program. The stand-in
- * hears of it from the new image, when execve(2) has parted their table of descriptors.
+ * Restarts the daemon with execve(2), without help from a service manager. The new program
+ * notifies the state holder process, because only after execve(2) do the two stop sharing a
+ * descriptor table.
  */
 #include "daemon/lib/sys/nofile_limit.h"
 #include "daemon/lib/log/log.h"
@@ -18,10 +19,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define REEXEC_VARIABLE "RINGFENCE_REPLACES" /* the stand-in's eventfd, and the successor */
+/* This variable passes the holder's eventfd and the ID of the new area to the new program. */
+#define REEXEC_VARIABLE "RINGFENCE_REPLACES"
 #define OOM_FILE "/proc/self/oom_score_adj"
 
-static struct { /* as this daemon was started: hooks and helpers inherit it */
+/* The daemon's initial process settings. They are restored before execve(2), because the hooks
+ * and helpers of the new daemon inherit them. */
+static struct {
 	char **argv;
 	const char *notify;
 	int oom_score;
@@ -55,7 +59,8 @@ void rf_reexec_init(char **argv)
 	eventfd_write(fd, 1);
 	close(fd);
 	unsetenv(REEXEC_VARIABLE);
-	prctl(PR_SET_NAME, "ringfenced"); /* not "exe" */
+	/* Executing /proc/self/exe has set the process name to "exe". */
+	prctl(PR_SET_NAME, "ringfenced");
 	startup.children = read_integers("/proc/thread-self/children", startup.child,
 					 sizeof(startup.child) / sizeof(*startup.child));
 }
@@ -72,8 +77,11 @@ void rf_reexec_reap_children(void)
 			startup.child[i] = startup.child[--startup.children];
 }
 
-/* It keeps its priority, which no child inherits. /proc/self/exe: this release, also when a
- * package has replaced the file. */
+/*
+ * The daemon executes /proc/self/exe, so that it stays on the same release even if a package
+ * upgrade has replaced the file. It keeps its real-time priority, which children do not
+ * inherit.
+ */
 void rf_reexec(struct rf_restart *r, uint64_t new_area_id)
 {
 	int oom = open(OOM_FILE, O_WRONLY | O_CLOEXEC);
@@ -90,7 +98,9 @@ void rf_reexec(struct rf_restart *r, uint64_t new_area_id)
 		setenv("NOTIFY_SOCKET", startup.notify, 1);
 	if (setenv(REEXEC_VARIABLE, value, 1) == 0 && fcntl(r->reexec_fd, F_SETFD, 0) == 0)
 		execv("/proc/self/exe", startup.argv);
-	rf_log(RF_LOG_ERR, "change: ringfenced cannot execute itself: %s: start it again",
+	rf_log(RF_LOG_ERR,
+	       "change: Failed to re-execute ringfenced: %s. The daemon exits. Start "
+	       "ringfenced again to complete the change.",
 	       rf_error_text(errno));
 	_exit(RF_EXIT_AGAIN);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The running daemon's part in a restart, see restart.h. */
+/*
+ * Updates the restart checkpoint in the running daemon, and chooses the moment to exit for a
+ * restart.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -22,8 +25,13 @@
 
 #define IDLE_POLL_NS RF_MS_NS
 #define IDLE_TIMEOUT_NS (2000 * RF_MS_NS)
-#define IN_PLACE_TIMEOUT_NS (10 * RF_MS_NS) /* no lease is renewed meanwhile */
-#define DATAGRAMS_PER_STEP (1u << 16) /* more than are sealed behind the count that is kept */
+/* The wait before execve(2) is short, because no lease is renewed during it. */
+#define IN_PLACE_TIMEOUT_NS (10 * RF_MS_NS)
+/*
+ * An upper bound on the datagrams sent since the last checkpoint. The next daemon skips this
+ * many counter values.
+ */
+#define DATAGRAMS_PER_STEP (1u << 16)
 
 static struct {
 	void (*resumed)(struct daemon *d);
@@ -31,13 +39,14 @@ static struct {
 	struct rf_handoff handoff;
 	struct rf_timer exit_timer;
 	uint64_t exit_deadline_ns, idle_timeout_ns, new_area_id;
-	bool is_requested;        /* SIGUSR2 was received */
-	bool expects_stop_signal; /* and no stop signal has followed yet */
+	bool is_requested;        /* True after SIGUSR2 was received. */
+	bool expects_stop_signal; /* True between SIGUSR2 and the next stop signal. */
 } restart_state;
 
-/* ---- the start ---- */
-
-/* Only by who has the control socket: that is one daemon. */
+/*
+ * Creates the socket to which the next daemon connects. Only the daemon that owns the control
+ * socket may call this, because it removes an existing socket.
+ */
 static void open_restart_listener(struct daemon *d)
 {
 	struct rf_restart *r = d->restart;
@@ -49,7 +58,8 @@ static void open_restart_listener(struct daemon *d)
 	r->listen =
 		rf_control_listen(rf_restart_path(d, "restart"), getegid(), err, sizeof(err));
 	if (r->listen < 0) {
-		rf_log(RF_LOG_WARNING, "%s: a restart of this daemon costs a failover", err);
+		rf_log(RF_LOG_WARNING, "%s. A restart of this daemon will cause a failover.",
+		       err);
 		return;
 	}
 	chmod(rf_restart_path(d, "restart"), 0600);
@@ -68,16 +78,19 @@ static bool is_restarted_after_crash(const struct daemon *d)
 					    : mode == RF_AFTER_CRASH_YES);
 }
 
-/* What only a new incarnation mends. */
+/*
+ * Returns a description of a fault that requires a new incarnation, or NULL if there is none.
+ */
 static const char *find_no_resume_reason(const struct daemon *d)
 {
 	if (d->helper_died || d->heartbeat_lost || d->vm_rolled_back)
-		return "it had asked for a new start";
+		return "a helper process failure, lost heartbeat or VM rollback requires a "
+		       "full restart";
 	if (d->restart->holder_volume_count)
-		return "a volume of an earlier configuration is not closed yet";
+		return "a volume of the previous configuration is not closed yet";
 	for (uint32_t i = 0; i < d->config.volumes; i++)
 		if (d->volume_state[i].is_fencer_hung)
-			return "a fencer does not answer";
+			return "a fencer is not responding";
 	return NULL;
 }
 
@@ -106,17 +119,18 @@ int rf_restart_begin(struct daemon *d)
 
 	if (!r || pipe2(r->io_done_pipe, O_CLOEXEC) != 0 ||
 	    (r->reexec_fd = eventfd(0, EFD_CLOEXEC)) < 0)
-		return fail_restart_setup("nothing can be kept for a restart", errno);
+		return fail_restart_setup("Failed to create the restart checkpoint", errno);
 	code = rf_restore_from_holder(d);
 	if (code || d->leaving)
 		return code;
 	save_daemon_state(d);
-	r->restart_expected = r->checkpoint->restart_deadline_ns !=
-			      0; /* should this start fail, there is the next */
+	/* If this start fails while resuming, another daemon may still take over. */
+	r->restart_expected = r->checkpoint->restart_deadline_ns != 0;
 	r->holder_pid = rf_holder_start(d);
 	if (r->holder_pid < 0)
-		return fail_restart_setup("the helper ringfence-will cannot be started",
-					  -r->holder_pid);
+		return fail_restart_setup(
+			"Failed to start the state holder process ringfence-will",
+			-r->holder_pid);
 	if (r->restart_expected)
 		open_restart_listener(d);
 	return RF_EXIT_YES;
@@ -160,8 +174,6 @@ bool rf_restart_gate_was_open(const struct daemon *d, uint32_t volume)
 {
 	return d->restart && rf_checkpoint_leadership(d->restart->checkpoint, volume)->open;
 }
-
-/* ---- volumes that were left to the last stand-in ---- */
 
 bool rf_restart_is_left_to_holder(const struct area_state *p, uint32_t number)
 {
@@ -212,9 +224,10 @@ static void on_old_holder_exit(void *daemon, bool had_pending)
 			dispatch_revoke_result(d->area_state[a], i, RF_FENCE_FAILED);
 }
 
-/* ---- resuming ---- */
-
-/* Nothing is closed or told: the stand-in has it all. */
+/*
+ * Exits without closing gates or notifying other nodes, because the state holder process takes
+ * over.
+ */
 __attribute__((noreturn)) static void exit_without_cleanup(struct daemon *d, int code)
 {
 	for (uint32_t a = 0; a < d->areas; a++)
@@ -235,7 +248,10 @@ static void finish_resume_if_done(struct daemon *d)
 			return;
 	d->restart->checkpoint->restart_deadline_ns = 0;
 	d->restart->restart_expected = is_restarted_after_crash(d);
-	/* the next daemon waits at that door; a watchdog is there to end this very case */
+	/*
+	 * The holder cleans up after a crash only if the next daemon can wait for it on the
+	 * restart socket, and only if no watchdog is armed to reset the host instead.
+	 */
 	d->restart->needs_teardown = d->restart->listen >= 0 && d->restart->watchdog < 0;
 	restart_state.last_holder =
 		(struct rf_helper_client){.ops = &ops,
@@ -287,8 +303,6 @@ void rf_restart_attach(struct daemon *d, void (*resumed)(struct daemon *d))
 	finish_resume_if_done(d);
 }
 
-/* ---- keeping ---- */
-
 void rf_restart_save_checkpoint(struct area_state *p)
 {
 	struct rf_restart *r = p->daemon->restart;
@@ -320,9 +334,10 @@ void rf_restart_after_step(struct area_state *p)
 	}
 }
 
-/* ---- the end ---- */
-
-/* No hook runs, no client waits for an answer, no leadership begins or ends. */
+/*
+ * Returns true if no hook is running, no client awaits a reply, and no role change is in
+ * progress.
+ */
 static bool is_daemon_idle(const struct daemon *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++)
@@ -332,7 +347,10 @@ static bool is_daemon_idle(const struct daemon *d)
 	return !rf_hooks_pending_count(d->hooks) && rf_control_is_idle(d->control);
 }
 
-/* Whatever is not waited for is taken up as after a crash. */
+/*
+ * Exits for a restart when the daemon is idle or the wait has timed out. The next daemon
+ * recovers any unfinished operation as it would after a crash.
+ */
 static void on_restart_exit_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
@@ -374,11 +392,11 @@ const char *rf_restart_blocker(struct daemon *d)
 
 	if (!r->holder_pid || waitpid(r->holder_pid, NULL, WNOHANG) != 0) {
 		r->holder_pid = 0;
-		return "the helper ringfence-will has died";
+		return "the state holder process ringfence-will has exited";
 	}
 	for (uint32_t a = 0; a < d->areas; a++)
 		if (!rf_checkpoint_current_core(r->checkpoint, a)->resumable)
-			return "this node has not joined, or has to join anew";
+			return "this node has not joined the cluster or must rejoin it";
 	return find_no_resume_reason(d);
 }
 
@@ -397,13 +415,17 @@ bool rf_restart_request_exit(struct daemon *d)
 	if (d->leaving || restart_state.is_requested)
 		return true;
 	restart_state.is_requested = restart_state.expects_stop_signal = true;
-	why = !d->restart || d->restart->listen < 0 ? "nothing is kept, see [restart] within"
-						    : rf_restart_blocker(d);
+	why = !d->restart || d->restart->listen < 0
+		      ? "the restart socket is not open (see [restart] within)"
+		      : rf_restart_blocker(d);
 	if (why) {
-		rf_log(RF_LOG_WARNING, "restart: leaving instead: %s", why);
+		rf_log(RF_LOG_WARNING,
+		       "restart: Cannot restart without a failover because %s. Releasing all "
+		       "volumes and exiting instead.",
+		       why);
 		return false;
 	}
-	d->restart->in_place = false; /* who asked starts the next one */
+	d->restart->in_place = false; /* The sender of SIGUSR2 starts the next daemon. */
 	exit_when_idle(d, IDLE_TIMEOUT_NS);
 	return true;
 }
@@ -432,8 +454,8 @@ void rf_restart_discard(struct daemon *d)
 	unlink(rf_restart_path(d, "lock"));
 	for (uint32_t a = 0; a < d->areas; a++)
 		left &= d->area_state[a]->left_cleanly;
-	if (left &&
-	    r->holder_pid > 0) { /* it has nothing to say, and would hold the disks open */
+	/* After a clean exit the holder has no work, and it would keep the disks open. */
+	if (left && r->holder_pid > 0) {
 		kill(r->holder_pid, SIGKILL);
 		waitpid(r->holder_pid, NULL, 0);
 	}

@@ -17,32 +17,46 @@
 
 #include "daemon/node/daemon.h"
 
-/* ---- at the start; RF_EXIT_YES, or the exit code. d->leaving: told to end meanwhile. ---- */
-
-/* With the areas open and the hook runner started: takes over from a stand-in, if one waits,
- * and starts this daemon's own. */
+/*
+ * Takes over from a waiting state holder process, if there is one, and starts this daemon's own
+ * holder. The areas must be open and the hook runner started. Returns RF_EXIT_YES or an exit
+ * code, and sets d->leaving if a stop signal arrived meanwhile.
+ */
 int rf_restart_begin(struct daemon *d);
-/* The areas cannot be opened: a stand-in is to wait no longer. */
+/*
+ * Declines the checkpoint of a waiting state holder process, because the areas cannot be
+ * opened. Returns RF_EXIT_YES or an exit code.
+ */
 int rf_restart_decline(struct daemon *d);
-/* Incarnation and life of a member, for its core and its datagrams. */
+/*
+ * Passes the saved incarnation and protocol state of an area to the core's configuration, and
+ * resumes its datagram counter.
+ */
 void rf_restart_restore_area(struct area_state *p, struct rf_core_config *cfg);
-/* Where fencer and control socket keep what outlives the daemon, and find what did. */
+/*
+ * The next two functions return the parts of the checkpoint in which a fencer and the control
+ * socket save and find their state, or NULL if there is no checkpoint.
+ */
 struct rf_fencer_checkpoint *rf_restart_fencer_checkpoint(const struct daemon *d,
 							  uint32_t volume);
 struct rf_control_checkpoint *rf_restart_control_checkpoint(const struct daemon *d);
-/* The gate of this volume was opened by an earlier daemon of this incarnation. */
+/* Returns true if an earlier daemon of this incarnation left the volume's gate open. */
 bool rf_restart_gate_was_open(const struct daemon *d, uint32_t volume);
-/* resumed: called once, when clients may ask; at once if there is nothing to resume. */
+/*
+ * Starts resuming. `resumed` is called once when clients can be served, which is immediately if
+ * there is nothing to resume.
+ */
 void rf_restart_attach(struct daemon *d, void (*resumed)(struct daemon *d));
 
-/* ---- while it runs ---- */
-
-void rf_restart_save_checkpoint(struct area_state *p); /* rule CHECKPOINT_FIRST */
-void rf_restart_after_step(struct area_state *p);      /* after each event */
-/* The last stand-in ends this leadership, and answers for its fence. */
+/* Saves the core's state of an area before the daemon acts on it (rule CHECKPOINT_FIRST). */
+void rf_restart_save_checkpoint(struct area_state *p);
+/* Updates the daemon's part of the checkpoint. Call this after each event of the core. */
+void rf_restart_after_step(struct area_state *p);
+/*
+ * Returns true if the previous state holder process is closing this volume, so the daemon must
+ * not operate its fence.
+ */
 bool rf_restart_is_left_to_holder(const struct area_state *p, uint32_t number);
-
-/* ---- at the end ---- */
 
 /* Handles SIGUSR2: exits at the next idle moment and leaves all state to the holder. Returns
  * false if that is impossible, and the caller then shuts down. Repeated calls are ignored. */
@@ -50,17 +64,23 @@ bool rf_restart_request_exit(struct daemon *d);
 /* Returns true for the first stop signal after SIGUSR2. The caller ignores that signal, because
  * a service manager sends both. */
 bool rf_restart_absorb_stop_signal(void);
-/* NULL, or why this incarnation could not go on in another process. */
+/*
+ * Returns the reason why a restart without failover is not possible now, or NULL if it is
+ * possible.
+ */
 const char *rf_restart_blocker(struct daemon *d);
-/* Becomes the next daemon itself, which opens this successor of an area, if not 0. Before there
- * is a loop it does not return. */
+/*
+ * Restarts the daemon with execve(2). If new_area_id is not 0, the new daemon opens that new
+ * area. The function does not return if the event loop does not exist yet.
+ */
 void rf_restart_in_place(struct daemon *d, uint64_t new_area_id);
-/* reexec.c. First of all in main(); what that successor is; collects those helpers of the last
- * daemon in this process that have ended. */
+/* Records the process settings for a later execve(2). Call this first in main(). */
 void rf_reexec_init(char **argv);
+/* Returns the new_area_id that the previous daemon passed to rf_restart_in_place(), or 0. */
 uint64_t rf_reexec_new_area_id(void);
+/* Reaps the exited helper processes that this daemon inherited across execve(2). */
 void rf_reexec_reap_children(void);
-/* This daemon ends everything itself: nothing is kept. */
+/* Disables the restart for a normal shutdown, in which the daemon closes its volumes itself. */
 void rf_restart_discard(struct daemon *d);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A daemon that starts takes over what the stand-in of the last one holds (checkpoint.h). */
+/*
+ * Takes over the checkpoint and the descriptors from the previous daemon's state holder process
+ * at startup.
+ */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -19,22 +22,26 @@
 #include "daemon/lib/log/log.h"
 #include "checkpoint.h"
 
-#define EXIT_WAIT_NS (300 * RF_MS_NS) /* from a signal to the end of a process */
+/* Time to wait for a previous daemon that was signalled but has not exited yet. */
+#define EXIT_WAIT_NS (300 * RF_MS_NS)
 #define TICK_NS (500 * RF_MS_NS)
 #define NO_INDEX UINT32_MAX
 
 struct restore_context {
 	struct daemon *daemon;
 	struct rf_helper holder;
-	struct rf_daemon_checkpoint *old; /* a copy */
+	/* A private copy of the previous daemon's checkpoint. */
+	struct rf_daemon_checkpoint *old;
 	struct rf_handoff_set taken;
-	uint32_t area[RF_AREAS_MAX], volume[RF_CONFIG_VOLUMES_MAX]; /* mine, by the old index */
-	bool broken; /* a descriptor did not come */
+	/* These arrays map the previous daemon's indexes to this daemon's, or to NO_INDEX. */
+	uint32_t area[RF_AREAS_MAX], volume[RF_CONFIG_VOLUMES_MAX];
+	bool broken; /* True if an expected descriptor was not received. */
 };
 
-/* ---- finding it ---- */
-
-/* The daemon has called listen(2), so that the credentials are its own: unix(7). */
+/*
+ * Returns true if the daemon that created the restart socket is still running. SO_PEERCRED
+ * identifies that daemon, because it called listen(2) (see unix(7)).
+ */
 static bool is_old_daemon_alive(int fd)
 {
 	struct ucred credentials = {0};
@@ -44,9 +51,9 @@ static bool is_old_daemon_alive(int fd)
 
 	getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &bytes);
 	if (credentials.uid != geteuid())
-		return true; /* nothing of another user's is taken */
-	daemon = credentials.pid == getpid() ? -1
-					     : pidfd_open(credentials.pid, 0); /* reexec.c */
+		return true; /* Never take over the state of another user's daemon. */
+	/* After execve(2), the previous daemon had the PID of this process (reexec.c). */
+	daemon = credentials.pid == getpid() ? -1 : pidfd_open(credentials.pid, 0);
 	if (daemon < 0)
 		return false;
 	is_alive = !rf_wait_readable(daemon, rf_boot_ns() + EXIT_WAIT_NS);
@@ -54,8 +61,10 @@ static bool is_old_daemon_alive(int fd)
 	return is_alive;
 }
 
-/* Connect to the state holder. Return -1 if there is none. A running daemon is detected later,
- * at the control socket. */
+/*
+ * Connects to the state holder process and returns the socket, or -1 if no holder is waiting. A
+ * daemon that is still running is detected later, at the control socket.
+ */
 static int connect_to_holder(const struct daemon *d)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
@@ -73,11 +82,15 @@ static int connect_to_holder(const struct daemon *d)
 	return -1;
 }
 
-/* Its next word; 0: it has ended, or this daemon is to. Its own waits have their limits. */
+/*
+ * Receives the next message from the state holder process and returns its type. Returns 0 if
+ * the holder has exited or this daemon was asked to stop. No timeout is needed, because all of
+ * the holder's waits are bounded.
+ */
 static uint32_t receive_handoff(struct restore_context *a, struct rf_handoff *m, int *fd)
 {
 	static const char status_text[] =
-		"waiting for ringfence-will, which ends what the last daemon led";
+		"waiting for ringfence-will to close the volumes of the previous daemon";
 	struct signalfd_siginfo info;
 
 	*fd = -1;
@@ -125,8 +138,6 @@ static bool read_checkpoint(struct restore_context *a, int file)
 	       is_checkpoint_valid(a->old, (size_t)st.st_size);
 }
 
-/* ---- what fits this configuration ---- */
-
 static bool is_new_area_of(const struct area_state *p, const struct rf_saved_area *saved)
 {
 	return p->area.is_migrating && rf_uuid_equal(p->area.super.predecessor, saved->id) &&
@@ -148,7 +159,10 @@ static void match_areas(struct restore_context *a, const struct rf_daemon_checkp
 	}
 }
 
-/* A gate that is open stays with the fence that opened it. True: all keep their places. */
+/*
+ * Maps the saved volumes to the configured ones. A volume with an open gate is declined if its
+ * fence settings have changed. Returns true if every volume keeps its index.
+ */
 static bool match_volumes(struct restore_context *a, const struct rf_daemon_checkpoint *current)
 {
 	bool same = true;
@@ -171,7 +185,10 @@ static bool match_volumes(struct restore_context *a, const struct rf_daemon_chec
 	return same;
 }
 
-/* NULL, or why nothing can be taken. An idle hook runner is replaced: new program, new rights.
+/*
+ * Selects the parts of the checkpoint to take over. Returns NULL, or the reason why nothing can
+ * be taken over. An idle hook runner is not taken over, so that a new one runs with the current
+ * program and privileges.
  */
 static const char *select_restorable_state(struct restore_context *a, uint32_t version,
 					   int file)
@@ -180,24 +197,23 @@ static const char *select_restorable_state(struct restore_context *a, uint32_t v
 	bool same;
 
 	if (!r)
-		return "the quorum disks cannot be opened now";
+		return "the quorum disks cannot be opened yet";
 	if (version != RF_CHECKPOINT_VERSION)
-		return "the last daemon kept it in a version that this release does not know";
+		return "this release does not support the version of the saved state";
 	if (!read_checkpoint(a, file))
-		return "what the last daemon kept cannot be read";
+		return "the saved state is unreadable or invalid";
 	if (a->old->node != r->checkpoint->node)
-		return "the node-id is another one now";
+		return "the node-id has changed";
 	match_areas(a, r->checkpoint);
 	same = match_volumes(a, r->checkpoint);
 	a->taken.hooks = a->old->hooks_pending != 0;
 	if (a->taken.hooks && (!same || a->old->hooks_version != rf_hooks_version()))
-		return "hooks still run, for other volumes or of another release";
+		return "hooks are still running, and the volume list or the release has "
+		       "changed";
 	return a->taken.areas ? NULL
-			      : "none of its areas is configured any more, or they have moved "
-				"without it";
+			      : "none of the previous quorum areas is still configured, or "
+				"they were changed without this node";
 }
-
-/* ---- taking it ---- */
 
 static void receive_handoff_fd(int32_t *fd, void *ctx)
 {
@@ -223,12 +239,18 @@ static void restore_volume(struct restore_context *a, uint32_t i)
 	m->sequence = restored->sequence = saved->sequence;
 	if (!rf_checkpoint_current_core(a->old, saved->area)->incarnation)
 		return;
-	/* nobody is told again what is so since before */
+	/*
+	 * Restore the last reported leader and role, so that the restart does not send
+	 * duplicate notifications.
+	 */
 	m->leader = restored->leader = saved->leader;
 	m->role = l->active ? RF_ROLE_ACTIVE : RF_ROLE_FOLLOWER;
 }
 
-/* The core ends it as one under which nothing runs; the stand-in answers its revoke. */
+/*
+ * Leaves a declined volume to the state holder process. The core ends the leadership without
+ * running hooks, and the holder's report serves as the reply to the core's revoke.
+ */
 static void leave_volume_to_holder(struct restore_context *a, uint32_t i)
 {
 	struct rf_restart *r = a->daemon->restart;
@@ -252,7 +274,8 @@ static void restore_area_checkpoint(struct restore_context *a, uint32_t i)
 	memcpy(core_checkpoint, rf_checkpoint_current_core(a->old, i),
 	       rf_core_checkpoint_bytes(a->old->area[i].volumes));
 	p->is_switching = core_checkpoint->incarnation && is_new_area_of(p, &a->old->area[i]);
-	core_checkpoint->resumable &= !p->is_switching; /* until it has */
+	/* The incarnation cannot be resumed until the switch to the new area is complete. */
+	core_checkpoint->resumable &= !p->is_switching;
 }
 
 static void restore_checkpoint(struct restore_context *a)
@@ -295,15 +318,22 @@ static int reply_to_offer(struct restore_context *a, const char *refusal)
 		m.taken = a->taken;
 	rf_packet_try_send(a->holder.fd, &m, sizeof(m));
 	if (refusal) {
-		rf_log(RF_LOG_WARNING, "restart: this node joins anew: %s", refusal);
-		receive_handoff(a, &m, &none); /* its end: it writes the slot before that */
+		rf_log(RF_LOG_WARNING,
+		       "restart: Cannot resume the previous daemon's state because %s. This "
+		       "node releases its volumes and rejoins the cluster.",
+		       refusal);
+		/*
+		 * Wait for the holder to exit, because it writes this node's slot until then.
+		 */
+		receive_handoff(a, &m, &none);
 		return RF_EXIT_YES;
 	}
 	rf_checkpoint_for_each_fd(a->old, &a->taken, receive_handoff_fd, a);
 	if (a->broken || receive_handoff(a, &m, &none) != RF_HANDOFF_COMPLETE)
 		return rf_log_fatal(RF_EXIT_AGAIN,
-				    "restart: what the last daemon left was not passed "
-				    "on in time: the next start joins anew");
+				    "restart: Failed to receive the previous daemon's state "
+				    "from ringfence-will in time. The daemon exits and rejoins "
+				    "the cluster at its next start.");
 	restore_checkpoint(a);
 	return RF_EXIT_YES;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The stand-in ends the leaderships that no daemon has taken, in the order in which a daemon
- * would: the gates (rule GATE_FIRST), then sessions and hooks. What does not end in time stays
- * open in the slot, and the others wait for its lease.
+ * Closes the leaderships that no daemon has taken over. The state holder process uses the same
+ * order as the daemon: first the gates (rule GATE_FIRST), then sessions and hooks. A leadership
+ * that does not close in time stays marked as open in the slot, so the other nodes wait for its
+ * lease.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,19 +24,19 @@
 struct teardown {
 	struct daemon *daemon;
 	struct rf_daemon_checkpoint *checkpoint;
-	uint64_t start_ns; /* the id of its requests, too: no earlier one has it */
+	/* Start time of the teardown. It also serves as a unique ID for the fence requests. */
+	uint64_t start_ns;
 	bool runner_died;
 	struct {
 		bool must_close, answered, drained, has_active_session;
-		bool cancelled, demoted; /* by the hook runner */
+		/* The hook runner has completed the cancel request and the demote event. */
+		bool cancelled, demoted;
 	} volume[RF_CONFIG_VOLUMES_MAX];
 };
 
 #define for_each_closing(w, i)                                  \
 	for (uint32_t i = 0; i < (w)->checkpoint->volumes; i++) \
 		if ((w)->volume[i].must_close)
-
-/* ---- gates ---- */
 
 static void send_revoke(struct teardown *w, uint32_t i)
 {
@@ -54,7 +55,10 @@ static void send_revoke(struct teardown *w, uint32_t i)
 		rf_packet_try_send(v->fencer.fd, &q, sizeof(q));
 }
 
-/* Rule PROVEN: only its answer counts. */
+/*
+ * Waits until `ms` after the start of the teardown for the reply to the revoke. Only that reply
+ * proves that the gate has drained (rule PROVEN).
+ */
 static void wait_for_drain(struct teardown *w, uint32_t i, uint32_t ms)
 {
 	int32_t *fd = &w->checkpoint->volume[i].fencer.fd;
@@ -72,7 +76,10 @@ static void wait_for_drain(struct teardown *w, uint32_t i, uint32_t ms)
 	}
 }
 
-/* Rule CACHE_CLOSE. Returns true if the page cache holds no dirty page of the volume. */
+/*
+ * Flushes the volume's page cache (rule CACHE_CLOSE). Returns true if no dirty page of the
+ * volume remains.
+ */
 static bool flush_volume_cache(struct teardown *w, uint32_t i, uint32_t ms)
 {
 	const struct rf_fencer_checkpoint *f = &w->checkpoint->volume[i].fencer;
@@ -99,7 +106,10 @@ void rf_teardown_disarm_watchdog(struct rf_restart *r)
 	r->watchdog = -1;
 }
 
-/* Return true if a peer with the same fence can stop this host's writes without a reset. */
+/*
+ * Returns true if a peer with the same fence can stop this host's writes without a watchdog
+ * reset.
+ */
 static bool can_be_aborted(const struct teardown *w, uint32_t i)
 {
 	const struct rf_fence own = {
@@ -109,7 +119,10 @@ static bool can_be_aborted(const struct teardown *w, uint32_t i)
 	       RF_EXCLUSION_PROVEN;
 }
 
-/* A device that is stuck must not keep the work under it alive: no longer than the grace. */
+/*
+ * Closes the gates and waits at most the grace time for them to drain, so that a hung device
+ * does not delay stopping the services. Disarms the watchdog if all volumes are safe.
+ */
 static void close_gates(struct teardown *w)
 {
 	bool safe = !w->daemon->restart->holder_volume_count;
@@ -125,8 +138,6 @@ static void close_gates(struct teardown *w)
 	if (safe)
 		rf_teardown_disarm_watchdog(w->daemon->restart);
 }
-
-/* ---- sessions ---- */
 
 static void end_session(struct teardown *w, struct rf_client_checkpoint *s)
 {
@@ -146,15 +157,16 @@ static void end_session(struct teardown *w, struct rf_client_checkpoint *s)
 	rf_packet_try_send(s->fd, &e, sizeof(e));
 }
 
-/* All that a session can say is QUIET, and closing says the same. */
+/*
+ * Waits for a session to stop, then closes it. Any input means that it has stopped, because the
+ * client can only send QUIET or disconnect.
+ */
 static void wait_for_session(struct teardown *w, struct rf_client_checkpoint *s,
 			     uint64_t until_ns)
 {
 	w->volume[s->volume].has_active_session |= !rf_wait_readable(s->fd, until_ns);
 	close(s->fd);
 }
-
-/* ---- hooks ---- */
 
 static void on_teardown_hook_done(void *ctx, uint32_t volume, uint32_t hook, uint64_t epoch,
 				  int32_t status)
@@ -217,8 +229,6 @@ static void run_teardown_hooks(struct teardown *w, enum rf_cause cause, uint64_t
 			rf_hooks_dispatch(d->hooks);
 }
 
-/* ---- all of it ---- */
-
 static void finish_volume_teardown(struct teardown *w, uint32_t i, enum rf_cause cause)
 {
 	struct rf_checkpoint_volume *l = rf_checkpoint_leadership(w->checkpoint, i);
@@ -236,11 +246,13 @@ static void finish_volume_teardown(struct teardown *w, uint32_t i, enum rf_cause
 	if (l->open)
 		rf_log(RF_LOG_ERR,
 		       "undrained volume=%s node=%u epoch=%" PRIu64
-		       " msg=\"%s: slot stays open, "
-		       "peers wait for the lease\"",
+		       " msg=\"%s. The other nodes must wait for this node's lease to expire "
+		       "before they take over.\"",
 		       name, w->checkpoint->node, l->epoch,
-		       w->volume[i].drained ? "a hook or a session did not end"
-					    : "gate did not drain");
+		       w->volume[i].drained
+			       ? "A hook or a client session of the volume did not exit in time"
+			       : "The volume's gate did not drain, so writes may still be in "
+				 "flight");
 	else
 		rf_log(RF_LOG_INFO, "closed volume=%s node=%u epoch=%" PRIu64 " cause=%s", name,
 		       w->checkpoint->node, l->epoch, rf_cause_name(cause));

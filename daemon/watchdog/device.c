@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The watchdog device, see device.h. */
+/* Opens, configures, pets and closes a Linux watchdog device. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/watchdog.h>
@@ -15,8 +15,6 @@
 #include "daemon/lib/sys/sysfs.h"
 #include "device.h"
 #include "ringfence/error.h"
-
-/* ---- the kernel ---- */
 
 static int kernel_open(const char *device)
 {
@@ -39,8 +37,11 @@ static ssize_t kernel_write(int fd, const void *data, size_t len)
 	return n < 0 ? -errno : n;
 }
 
-/* /dev/watchdog is the first one under its old name, which sysfs does not know; or that of
- * ipmi_watchdog, which has no directory there, but tells the parameters of its module. */
+/*
+ * Reads a sysfs attribute of the watchdog. The legacy device /dev/watchdog has no sysfs
+ * directory of its own. It is either an alias of watchdog0 or belongs to ipmi_watchdog, which
+ * only exposes its module parameters.
+ */
 static bool kernel_read_attribute(const char *device, const char *name, char *out, size_t bytes)
 {
 	struct stat st;
@@ -62,8 +63,6 @@ const struct rf_watchdog_ops rf_watchdog_kernel = {.open = kernel_open,
 						   .close = close,
 						   .read_attribute = kernel_read_attribute};
 
-/* ---- opening ---- */
-
 struct error_buffer {
 	const char *device;
 	char *text;
@@ -82,15 +81,18 @@ static int reject_software_watchdog(const struct rf_watchdog *w, const struct er
 {
 	return watchdog_error(
 		m, -ENOTSUP,
-		"\"%s\" is a timer of this kernel: it does not fire when the kernel hangs",
+		"\"%s\" is a software watchdog and cannot reset a host whose kernel hangs",
 		w->identity);
 }
 
 /*
- * What can be known without opening it. Only drivers of the kernel's watchdog core stand in
- * sysfs, and only that core pets a device that nobody has open. One of another driver
- * (ipmi_watchdog) that nobody has open was off, or this host would have been reset; without
- * the magic character it would be armed by our closing it.
+ * Reads the watchdog's state from sysfs without opening, and thereby arming, the device.
+ * Returns 0, or -ENOTSUP for a software watchdog if hardware is required.
+ *
+ * Only drivers of the kernel's watchdog core appear in sysfs, and only that core pets a device
+ * that no process has open. A closed device of another driver (ipmi_watchdog) must therefore be
+ * inactive, or the host would have been reset. Closing it without the magic character would
+ * leave it armed.
  */
 static int read_watchdog_sysfs(struct rf_watchdog *w, const struct error_buffer *m,
 			       bool needs_hardware)
@@ -108,8 +110,11 @@ static int read_watchdog_sysfs(struct rf_watchdog *w, const struct error_buffer 
 	return needs_hardware && w->is_software ? reject_software_watchdog(w, m) : 0;
 }
 
-/* What it can do shows when it is asked: ipmi_watchdog can all of it, and its options say
- * that it can nothing. */
+/*
+ * Reads the watchdog's identity and options, and returns 0 or -errno. A device is not rejected
+ * because of its option flags, since ipmi_watchdog reports no options but supports every ioctl
+ * that the daemon uses.
+ */
 static int query_watchdog_support(struct rf_watchdog *w, const struct error_buffer *m,
 				  bool needs_hardware)
 {
@@ -117,7 +122,8 @@ static int query_watchdog_support(struct rf_watchdog *w, const struct error_buff
 	int rc = w->ops->ioctl(w->fd, WDIOC_GETSUPPORT, &info);
 
 	if (rc)
-		return watchdog_error(m, rc, "does not say what it can do: %s",
+		return watchdog_error(m, rc,
+				      "Failed to query the watchdog (WDIOC_GETSUPPORT): %s",
 				      rf_error_text(-rc));
 	snprintf(w->identity, sizeof(w->identity), "%.32s", (const char *)info.identity);
 	w->is_software = is_software_watchdog(w->identity);
@@ -134,15 +140,18 @@ static int set_watchdog_timeout(struct rf_watchdog *w, const struct error_buffer
 	if (!rc)
 		rc = w->ops->ioctl(w->fd, WDIOC_GETTIMEOUT, &s);
 	if (rc == -ENOTTY || rc == -EOPNOTSUPP)
-		return watchdog_error(m, -ENOTSUP, "\"%s\" cannot be given another time",
+		return watchdog_error(m, -ENOTSUP,
+				      "\"%s\" does not support setting its timeout",
 				      w->identity);
 	if (rc || s <= 0)
-		return watchdog_error(m, rc ? rc : -EINVAL, "\"%s\" does not take %u s: %s",
+		return watchdog_error(m, rc ? rc : -EINVAL,
+				      "Failed to set the timeout of \"%s\" to %u s: %s",
 				      w->identity, want_s,
-				      rc ? rf_error_text(-rc) : "it says 0 s");
+				      rc ? rf_error_text(-rc) : "the device reports 0 s");
 	w->timeout_s = (uint32_t)s;
 	rc = rf_watchdog_pet(w);
-	return rc ? watchdog_error(m, rc, "cannot be petted: %s", rf_error_text(-rc)) : 0;
+	return rc ? watchdog_error(m, rc, "Failed to pet the watchdog: %s", rf_error_text(-rc))
+		  : 0;
 }
 
 int rf_watchdog_open(struct rf_watchdog *w, const struct rf_watchdog_ops *ops,
@@ -160,20 +169,20 @@ int rf_watchdog_open(struct rf_watchdog *w, const struct rf_watchdog_ops *ops,
 	if (w->fd < 0) {
 		rc = w->fd;
 		w->fd = -1;
-		return watchdog_error(&m, rc, "%s",
-				      rc == -EBUSY ? "in use by another program (systemd's "
-						     "RuntimeWatchdogSec, watchdogd?)"
-						   : rf_error_text(-rc));
+		return watchdog_error(&m, rc, "Failed to open the watchdog: %s%s",
+				      rf_error_text(-rc),
+				      rc == -EBUSY ? " (in use by watchdogd or systemd's "
+						     "RuntimeWatchdogSec?)"
+						   : "");
 	}
 	rc = query_watchdog_support(w, &m, needs_hardware);
 	if (!rc)
 		rc = set_watchdog_timeout(w, &m, timeout_s);
-	if (rc) /* CASES 16: one that was running before goes on running */
+	/* A watchdog that was already running must not be disarmed (tests/CASES, case 16). */
+	if (rc)
 		rf_watchdog_close(w, !w->was_active);
 	return rc;
 }
-
-/* ---- using it ---- */
 
 int rf_watchdog_pet(struct rf_watchdog *w)
 {

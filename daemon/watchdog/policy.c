@@ -13,10 +13,9 @@
 #include "policy.h"
 #include "ringfence/error.h"
 
-#define PETS_PER_TIMEOUT 8u /* in the time of the watchdog */
+/* Number of times that the watchdog is petted within one timeout. */
+#define PETS_PER_TIMEOUT 8u
 #define PET_MAX_NS 1000000000ull
-
-/* ---- when is it petted ---- */
 
 bool rf_watchdog_is_volume_safe(const struct rf_watchdog_volume *v, uint64_t now_ns,
 				char text[RF_WATCHDOG_TEXT_BYTES])
@@ -30,7 +29,7 @@ bool rf_watchdog_is_volume_safe(const struct rf_watchdog_volume *v, uint64_t now
 	}
 	if (v->lease_ns && now_ns > v->lease_ns + v->hold_ns + v->grace_ns) {
 		snprintf(text, RF_WATCHDOG_TEXT_BYTES,
-			 "%s is held without a lease for %" PRIu64 " ms", v->name,
+			 "%s is still open %" PRIu64 " ms after its lease expired", v->name,
 			 (uint64_t)((now_ns - v->lease_ns) / RF_MS_NS));
 		return false;
 	}
@@ -41,7 +40,7 @@ uint32_t rf_watchdog_timeout_s(uint32_t lease_ms, uint32_t grace_ms)
 {
 	uint32_t s = (lease_ms + grace_ms + 999) / 1000;
 
-	return s < 2 ? 2 : s; /* 1 s is a hiccup */
+	return s < 2 ? 2 : s; /* With a timeout of 1 s, a brief stall would reset the host. */
 }
 
 static struct rf_watchdog_gate *get_gate_state(const struct volume_state *m)
@@ -79,7 +78,10 @@ static bool are_all_volumes_safe(const struct daemon *d, uint64_t now_ns,
 	return true;
 }
 
-/* The last thing this host may be able to do: it may take as long as it likes. */
+/*
+ * Stops petting the watchdog and saves the reason. The write may block the event loop, which is
+ * acceptable because the host is about to be reset.
+ */
 static void stop_petting(struct rf_watchdog_policy *g, const char *why)
 {
 	int rc;
@@ -87,23 +89,30 @@ static void stop_petting(struct rf_watchdog_policy *g, const char *why)
 	snprintf(g->text, sizeof(g->text), "%s", why);
 	rc = rf_watchdog_save_reset_reason(RF_WATCHDOG_RESET_FILE, g->boot_id, why);
 	rf_log(RF_LOG_ERR,
-	       "watchdog: %s: not petted any more, this host is reset within %u s unless it "
-	       "drains%s%s",
-	       why, g->device.timeout_s, rc ? "; cannot be written down: " : "",
-	       rc ? rf_error_text(-rc) : "");
+	       "watchdog: Volume %s. The daemon has stopped petting the watchdog, which resets "
+	       "this host within %u s unless the gate drains.",
+	       why, g->device.timeout_s);
+	if (rc)
+		rf_log(RF_LOG_ERR,
+		       "watchdog: Failed to save the reason for the reset in %s: %s",
+		       RF_WATCHDOG_RESET_FILE, rf_error_text(-rc));
 	g->unsafe = true;
 }
 
 static void resume_petting(struct rf_watchdog_policy *g)
 {
-	rf_log(RF_LOG_WARNING, "watchdog: petted again: every volume is led or drained");
+	rf_log(RF_LOG_WARNING, "watchdog: Petting resumed, because every volume has a valid "
+			       "lease or a drained gate. The host will not be reset.");
 	unlink(RF_WATCHDOG_RESET_FILE);
 	g->text[0] = 0;
 	g->unsafe = false;
 }
 
-/* CASES 16: `required` leads with a watchdog behind it, or not at all. Asked at each
- * failure: somebody may have resumed meanwhile. */
+/*
+ * Pauses the node and releases its volumes, because `mode = required` forbids leading without a
+ * working watchdog (tests/CASES, case 16). This runs after every failed pet, because an
+ * administrator may have resumed the node.
+ */
 static void pause_and_resign(struct daemon *d)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN, .admin.verb = RF_ADMIN_RESIGN};
@@ -116,25 +125,33 @@ static void pause_and_resign(struct daemon *d)
 	}
 	if (paused)
 		return;
-	rf_log(RF_LOG_ERR, "watchdog: [watchdog] mode = required: every leadership is given up "
-			   "and this node is paused; see to it, then `ringfence resume`");
-	rf_pause_set(d, true); /* first, or it campaigns again */
+	rf_log(RF_LOG_ERR, "watchdog: The watchdog does not work and [watchdog] mode = "
+			   "required, so this node releases all volumes and pauses. Fix the "
+			   "watchdog, then run `ringfence resume`.");
+	rf_pause_set(d, true); /* Pause before resigning, or the node would campaign again. */
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		e.admin.volume = d->volume_state[i].number;
 		rf_area_dispatch(d->volume_state[i].area_state, &e);
 	}
 }
 
-/* rc: of the last petting. */
+/*
+ * Logs a change in the result of petting the watchdog, and pauses the node after a failure in
+ * `required` mode. `rc` is 0 or -errno.
+ */
 static void handle_pet_result(struct daemon *d, int rc)
 {
 	struct rf_watchdog_policy *g = d->watchdog;
 
 	if (rc && !g->pet_failure_logged) {
-		snprintf(g->text, sizeof(g->text), "cannot be petted: %s", rf_error_text(-rc));
-		rf_log(RF_LOG_ERR, "watchdog: %s: it may reset this host", g->text);
+		snprintf(g->text, sizeof(g->text), "Failed to pet the watchdog: %s",
+			 rf_error_text(-rc));
+		rf_log(RF_LOG_ERR,
+		       "watchdog: %s. The watchdog may reset this host. Check the kernel log "
+		       "for driver errors.",
+		       g->text);
 	} else if (!rc && g->pet_failure_logged && !g->unsafe) {
-		rf_log(RF_LOG_WARNING, "watchdog: petted again");
+		rf_log(RF_LOG_WARNING, "watchdog: Petting the watchdog works again.");
 		g->text[0] = 0;
 	}
 	g->pet_failure_logged = rc != 0;
@@ -157,15 +174,16 @@ static void on_pet_timer(struct rf_timer *t, uint64_t now_ns)
 	rf_loop_set_timer(d->loop, t, now_ns + g->interval_ns);
 }
 
-/* ---- what is asked of the fences ---- */
-
 void rf_watchdog_on_fence_request(const struct volume_state *m, uint32_t verb, uint64_t now_ns)
 {
 	struct rf_watchdog_gate *g = get_gate_state(m);
 
 	if (verb == RF_FENCE_GRANT)
 		g->maybe_open = true;
-	/* a driver that never came up has let nothing through: no reason for a reset */
+	/*
+	 * A fence that never became ready has passed no writes, so its failure to drain must
+	 * not reset the host.
+	 */
 	if (verb == RF_FENCE_REVOKE && !g->draining_ns && (m->capabilities || g->maybe_open)) {
 		g->maybe_open = true;
 		g->draining_ns = now_ns;
@@ -181,8 +199,6 @@ void rf_watchdog_on_fence_reply(const struct volume_state *m, uint32_t verb, uin
 	g->draining_ns = 0;
 	g->maybe_open = false;
 }
-
-/* ---- beginning and end ---- */
 
 static void read_boot_id(char boot_id[40])
 {
@@ -207,20 +223,24 @@ static uint32_t required_timeout_s(const struct daemon *d)
 	return max_s;
 }
 
-/* `automatic` goes on without, and says what that means. */
+/*
+ * Logs that no watchdog is usable. Returns RF_EXIT_CONFIG in `required` mode, or RF_EXIT_YES to
+ * continue without a watchdog.
+ */
 static int handle_missing_watchdog(struct daemon *d, const char *why)
 {
 	if (d->config.watchdog == RF_WATCHDOG_REQUIRED) {
 		rf_log(RF_LOG_ERR,
-		       "watchdog: %s. [watchdog] mode = required: not started. Load the "
-		       "driver of this hardware, name another device, or set mode = automatic",
+		       "watchdog: %s. The daemon does not start because [watchdog] mode = "
+		       "required. Load the driver of a hardware watchdog, set another "
+		       "[watchdog] device, or set mode = automatic.",
 		       why);
 		return RF_EXIT_CONFIG;
 	}
 	snprintf(d->watchdog->text, sizeof(d->watchdog->text), "%s", why);
 	rf_log(RF_LOG_WARNING,
-	       "watchdog: %s: no watchdog behind this node: a gate that does not drain, or a "
-	       "kernel that hangs, is not reset",
+	       "watchdog: %s. Continuing without a watchdog, so this host is not reset if a "
+	       "gate does not drain or the kernel hangs.",
 	       why);
 	return RF_EXIT_YES;
 }
@@ -230,20 +250,22 @@ static void log_watchdog_armed(const struct rf_watchdog_policy *g, const char *d
 {
 	const struct rf_watchdog *w = &g->device;
 
-	rf_log(RF_LOG_INFO, "watchdog: %s \"%s\" resets this host when not petted for %u s",
+	rf_log(RF_LOG_INFO,
+	       "watchdog: Armed %s (\"%s\"). It resets this host if it is not petted for %u s.",
 	       device, w->identity, w->timeout_s);
 	if (w->is_software)
 		rf_log(RF_LOG_WARNING,
-		       "watchdog: \"%s\" is a timer of this kernel: it helps against a gate "
-		       "that does not drain, not against a kernel that hangs",
+		       "watchdog: \"%s\" is a software watchdog. It resets this host if a gate "
+		       "does not drain, but not if the kernel hangs.",
 		       w->identity);
 	if (w->timeout_s > 2 * wanted_s)
-		rf_log(RF_LOG_WARNING, "watchdog: it was to fire after %u s, it takes %u s",
+		rf_log(RF_LOG_WARNING,
+		       "watchdog: Requested a timeout of %u s, but the device uses %u s.",
 		       wanted_s, w->timeout_s);
 	if (w->cannot_disarm)
 		rf_log(RF_LOG_WARNING,
-		       "watchdog: it cannot be disarmed: when this daemon is stopped for "
-		       "longer than %u s, this host is reset",
+		       "watchdog: The device cannot be disarmed. It resets this host if "
+		       "ringfenced is stopped for longer than %u s.",
 		       w->timeout_s);
 }
 
@@ -261,7 +283,9 @@ int rf_watchdog_start(struct daemon *d)
 	read_boot_id(g->boot_id);
 	if (rf_watchdog_load_reset_reason(RF_WATCHDOG_RESET_FILE, g->boot_id, g->last_reset,
 					  &unix_ns)) {
-		rf_log(RF_LOG_WARNING, "watchdog: it has reset this host: %s", g->last_reset);
+		rf_log(RF_LOG_WARNING,
+		       "watchdog: This host was reset by the watchdog because volume %s.",
+		       g->last_reset);
 		rf_watchdog_record_in_history(d, g->last_reset, unix_ns);
 	}
 	if (d->config.watchdog == RF_WATCHDOG_OFF)
@@ -285,8 +309,10 @@ void rf_watchdog_attach(struct daemon *d)
 	rf_loop_set_timer(d->loop, &d->watchdog->timer, rf_loop_clock_ns());
 }
 
-/* An incarnation that did not join knows nothing of the gates of the one before it, unless
- * that one left. */
+/*
+ * Returns true if every gate is known to be closed and drained. After a crash of the previous
+ * incarnation, the state of its gates is unknown until this node has joined.
+ */
 static bool are_all_gates_drained(const struct daemon *d)
 {
 	for (uint32_t i = 0; i < d->areas; i++)
@@ -304,18 +330,18 @@ void rf_watchdog_stop(struct daemon *d)
 	bool clean = d->volume_state && are_all_gates_drained(d);
 
 	if (clean)
-		unlink(RF_WATCHDOG_RESET_FILE); /* what it said was read, and is over */
+		/* The reason for the last reset has been reported and is no longer needed. */
+		unlink(RF_WATCHDOG_RESET_FILE);
 	if (g->device.fd < 0)
 		return;
 	if (!clean)
 		rf_log(RF_LOG_ERR,
-		       "watchdog: not every gate is known to be shut and drained: it stays "
-		       "armed and resets this host within %u s unless ringfenced is started",
+		       "watchdog: Not every gate is known to be closed and drained, so the "
+		       "watchdog stays armed. It resets this host within %u s unless you start "
+		       "ringfenced again.",
 		       g->device.timeout_s);
 	rf_watchdog_close(&g->device, clean);
 }
-
-/* ---- for people ---- */
 
 void rf_watchdog_fill_status(const struct daemon *d, struct rf_ctl_daemon *row)
 {

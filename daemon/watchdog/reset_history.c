@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A reset by watchdog, for those who have only the disk: the incarnation after it writes into
- * the history what ended the leadership of the one before. Nobody else writes that
- * record, and nothing but people reads it.
+ * Records a watchdog reset in the leadership history on the quorum disks, so that it is visible
+ * from every host. After the reboot, the daemon completes the history entry of its interrupted
+ * leadership. No other node writes that entry, and the protocol does not read it.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -42,8 +42,11 @@ static bool write_ring_entry(const struct history_ring *r, const struct rf_histo
 	return pwritev2(a->fd[r->disk], &iov, 1, at, RWF_DSYNC) == (ssize_t)RF_STRIDE_MIN;
 }
 
-/* The newest leadership of this node, if it is without an end and began before the
- * reset: an incarnation after that may have crashed, too. */
+/*
+ * Finds this node's newest leadership in the history. Returns true if it has no end time and
+ * began before the reset. A leadership that began later belongs to an incarnation that crashed
+ * for another reason.
+ */
 static bool find_unfinished_leadership(const struct history_ring *r, uint64_t unix_ns,
 				       struct rf_history *newest)
 {
@@ -72,7 +75,8 @@ static void mark_ended_by_watchdog(struct history_ring *r, const char *name, uin
 			epoch = h.epoch;
 	}
 	if (epoch)
-		rf_log(RF_LOG_INFO, "history: volume=%s epoch=%llu ended by the watchdog", name,
+		rf_log(RF_LOG_INFO,
+		       "history: volume=%s epoch=%llu was ended by a watchdog reset", name,
 		       (unsigned long long)epoch);
 }
 
@@ -89,7 +93,7 @@ void rf_watchdog_record_in_history(struct daemon *d, const char *why, uint64_t u
 					 .buffer = buffer};
 		size_t n = strlen(name);
 
-		/* the reason begins with the volume that was stuck */
+		/* The reset reason begins with the name of the volume that did not drain. */
 		if (!strncmp(why, name, n) && why[n] == ' ')
 			mark_ended_by_watchdog(&r, name, unix_ns);
 	}

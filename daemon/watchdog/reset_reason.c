@@ -74,7 +74,10 @@ int rf_watchdog_save_reset_reason(const char *path, const char *boot_id, const c
 	return rc ? rc : sync_parent_directory(path);
 }
 
-/* Root's file, but a torn or edited one must not end up in a terminal. */
+/*
+ * Replaces unprintable characters, so that a corrupt or edited file cannot send control
+ * sequences to a terminal.
+ */
 static void replace_unprintable(char *text)
 {
 	for (; *text; text++)
@@ -106,7 +109,8 @@ bool rf_watchdog_load_reset_reason(const char *path, const char *boot_id,
 	if (!space || !space[1])
 		return false;
 	*space = 0;
-	if (!strcmp(line, boot_id)) /* this boot: there was no reset */
+	/* The file was written during this boot, so no reset has happened. */
+	if (!strcmp(line, boot_id))
 		return false;
 	snprintf(text, RF_WATCHDOG_TEXT_BYTES, "%.*s", (int)RF_WATCHDOG_TEXT_BYTES - 1,
 		 space + 1);

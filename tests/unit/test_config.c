@@ -197,7 +197,7 @@ static void rejects_other_encodings(void **state)
 	assert_int_equal(
 		rf_config_parse(&c, "c", utf16, sizeof(utf16), collect, NULL, err, sizeof(err)),
 		-EINVAL);
-	assert_non_null(strstr(err, "this is UTF-16: save it as UTF-8"));
+	assert_non_null(strstr(err, "encoded in UTF-16. Save it as UTF-8"));
 	assert_int_equal(parse("[cluster]\rname = x\r"), -EINVAL);
 	assert_non_null(strstr(err, "carriage return"));
 }
@@ -267,133 +267,156 @@ static void logs_warnings(void **state)
 	(void)state;
 	assert_int_equal(parse("[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/dev/sdb\n"),
 			 0);
-	assert_string_equal(
-		warnings,
-		"c:5: device /dev/sdb: this name can change at the next boot: use one of "
-		"/dev/disk/by-id or /dev/mapper\n"
-		"c:4: volume v: no fence is set: nothing refuses a stale write (say fence = "
-		"expiry if that is meant)\n");
+	assert_string_equal(warnings,
+			    "c:5: device /dev/sdb: This device name can change at the next "
+			    "boot. Use a path in /dev/disk/by-id or /dev/mapper.\nc:4: volume "
+			    "v: No fence is set, so stale writes are not refused. Set a fence, "
+			    "or set fence = expiry to accept this risk.\n");
 	assert_int_equal(parse(GOOD "[health]\ncommand = test -e /a ; test -e /b\n"), 0);
 	assert_string_equal(c.hooks.health_command, "test -e /a");
-	assert_non_null(strstr(warnings,
-			       "c:8: command: what follows the ; in \"test -e /a ;\" is "
-			       "a comment and does not run"));
+	assert_non_null(strstr(warnings, "c:8: command: The text after the semicolon in \"test "
+					 "-e /a ;\" is a comment and does not run"));
 }
 
 static const struct {
 	const char *text, *error;
 } errors[] = {
-	{"", "c: [cluster] name is missing"},
+	{"", "c: [cluster] name is missing. Set it to the cluster name that was given to "
+	     "`ringfence format`."},
 	{"[cluster]\nname=x\n",
-	 "c: [cluster] node-id is missing: each host has its own, from 1"},
-	{"[cluster]\nname=x\nnode-id=1\n", "c: no [volume NAME] section"},
-	{"name = x\n", "c:1: \"name\" stands before any [section]"},
-	{"[cluster\n", "c:1: section without ']'"},
-	{"[clustr]\n", "c:1: no section [clustr]: did you mean [cluster]?"},
-	{"[zzzzzzzz]\n", "c:1: no section [zzzzzzzz]"},
-	{"[cluster x]\n", "c:1: [cluster] takes no name"},
-	{"[volume]\n", "c:1: [volume] needs a name: [volume NAME]"},
-	{"[volume a b]\n", "c:1: volume \"a b\": letters, digits, '_', '-' and '.' only, "
-			   "beginning with a letter, digit or '_'"},
-	{"[volume ../x]\n", "c:1: volume \"../x\": letters, digits, '_', '-' and '.' only, "
-			    "beginning with a letter, digit or '_'"},
+	 "c: [cluster] node-id is missing. Give each host a unique ID, starting at 1."},
+	{"[cluster]\nname=x\nnode-id=1\n",
+	 "c: No volume is configured. Add a [volume NAME] section."},
+	{"name = x\n", "c:1: Key \"name\" appears before any [section] header."},
+	{"[cluster\n", "c:1: Invalid section header: the closing ']' is missing."},
+	{"[clustr]\n", "c:1: Unknown section [clustr]. Did you mean [cluster]?"},
+	{"[zzzzzzzz]\n",
+	 "c:1: Unknown section [zzzzzzzz]. See ringfence.conf(5) for the valid sections."},
+	{"[cluster x]\n", "c:1: Section [cluster] does not take a name."},
+	{"[volume]\n", "c:1: Section [volume] needs a name. Write [volume NAME]."},
+	{"[volume a b]\n", "c:1: Invalid volume \"a b\". Use only letters, digits, '_', '-' "
+			   "and '.', and begin with a letter, a digit or '_'."},
+	{"[volume ../x]\n", "c:1: Invalid volume \"../x\". Use only letters, digits, '_', '-' "
+			    "and '.', and begin with a letter, a digit or '_'."},
 	{"[cluster]\nnodeid = 1\n",
-	 "c:2: [cluster] has no key \"nodeid\": did you mean \"node-id\"?"},
-	{"[cluster]\nfrobnicate = 1\n", "c:2: [cluster] has no key \"frobnicate\""},
+	 "c:2: Unknown key in [cluster]: \"nodeid\". Did you mean \"node-id\"?"},
+	{"[cluster]\nfrobnicate = 1\n", "c:2: Unknown key in [cluster]: \"frobnicate\". See "
+					"ringfence.conf(5) for the valid keys."},
 	{"[cluster]\nttl = 1\n",
-	 "c:2: [cluster] has no key \"ttl\": it belongs into [network]"},
-	{"[cluster]\nname = x\n\nname = y\n", "c:4: name was already given at c:2"},
-	{"[cluster]\nname\n", "c:2: neither [section] nor KEY = VALUE"},
-	{"[cluster]\nname =\n", "c:2: name is empty"},
-	{"[cluster]\nname = a b\n",
-	 "c:2: name \"a b\": letters, digits, '_', '-' and '.' only, beginning with a letter, "
-	 "digit or '_'"},
-	{"[cluster]\nnode-id = two\n", "c:2: node-id \"two\": not a number"},
-	{"[cluster]\nnode-id = -1\n", "c:2: node-id \"-1\": not a number"},
-	{"[cluster]\nnode-id = 0\n", "c:2: node-id 0: must be from 1 to 128"},
-	{"[cluster]\nnode-id = 129\n", "c:2: node-id 129: must be from 1 to 128"},
+	 "c:2: Unknown key in [cluster]: \"ttl\". Move it to section [network]."},
+	{"[cluster]\nname = x\n\nname = y\n",
+	 "c:4: Duplicate key name. It is already set at c:2."},
+	{"[cluster]\nname\n", "c:2: Syntax error. Expected [section] or KEY = VALUE."},
+	{"[cluster]\nname =\n", "c:2: The value of name is empty."},
+	{"[cluster]\nname = a b\n", "c:2: Invalid name \"a b\". Use only letters, digits, '_', "
+				    "'-' and '.', and begin with a letter, a digit or '_'."},
+	{"[cluster]\nnode-id = two\n",
+	 "c:2: Invalid node-id \"two\". The value must be a number."},
+	{"[cluster]\nnode-id = -1\n",
+	 "c:2: Invalid node-id \"-1\". The value must be a number."},
+	{"[cluster]\nnode-id = 0\n",
+	 "c:2: Invalid node-id \"0\". The value must be from 1 to 128."},
+	{"[cluster]\nnode-id = 129\n",
+	 "c:2: Invalid node-id \"129\". The value must be from 1 to 128."},
 	{"[cluster]\nnode-id = 99999999999999999999\n",
-	 "c:2: node-id 99999999999999999999: must be from 1 to 128"},
+	 "c:2: Invalid node-id \"99999999999999999999\". The value must be from 1 to 128."},
 	{"[cluster]\nquorum = all\n",
-	 "c:2: quorum \"all\": must be one of majority, survivors"},
-	{"[network]\nport = 65536\n", "c:2: port 65536: must be from 1 to 65535"},
+	 "c:2: Invalid quorum \"all\". The value must be one of majority, survivors."},
+	{"[network]\nport = 65536\n",
+	 "c:2: Invalid port \"65536\". The value must be from 1 to 65535."},
 	{"[network]\nmulticast = 10.0.0.1\n",
-	 "c:2: multicast 10.0.0.1: not a multicast address (such as 239.255.74.11)"},
+	 "c:2: Invalid multicast \"10.0.0.1\". The value must be a multicast address, such as "
+	 "239.255.74.11."},
 	{"[network]\nmulticast = 239.0.0.1 239.0.0.2\n",
-	 "c:2: multicast 239.0.0.2: only one group per address family"},
+	 "c:2: Invalid multicast \"239.0.0.2\". Only one IPv4 group and one IPv6 group are "
+	 "allowed."},
 	{"[network]\npeers = node2\n",
-	 "c:2: peers \"node2\": not a numeric address (such as 192.0.2.7, 192.0.2.7:7411, "
-	 "[2001:db8::7]:7411)"},
+	 "c:2: Invalid peers \"node2\". The value must be a numeric address, such as "
+	 "192.0.2.7, 192.0.2.7:7411 or [2001:db8::7]:7411."},
 	{"[network]\npeers = 239.0.0.1\n",
-	 "c:2: peers 239.0.0.1: a multicast address (use multicast = 239.0.0.1)"},
-	{"[network]\ninterface = abcdefghijklmnop\n", "c:2: interface is longer than 15 bytes"},
-	{"[auth]\nkey-file = key\n", "c:2: key-file \"key\": must be an absolute path"},
-	{"[hooks]\ntimeout = 5\n", "c:2: timeout \"5\": needs a unit: ms, s or min"},
-	{"[hooks]\ntimeout = 5 d\n", "c:2: timeout \"5 d\": needs a unit: ms, s or min"},
-	{"[hooks]\ntimeout = soon\n",
-	 "c:2: timeout \"soon\": not a duration (such as 500 ms, 10 s, 2 min)"},
-	{"[hooks]\ntimeout = 1ms\n", "c:2: timeout 1ms: must be from 10 ms to 3600000 ms"},
+	 "c:2: Invalid peers \"239.0.0.1\". Peers must have unicast addresses. For a multicast "
+	 "group, set multicast = 239.0.0.1."},
+	{"[network]\ninterface = abcdefghijklmnop\n",
+	 "c:2: The value of interface is longer than 15 bytes."},
+	{"[auth]\nkey-file = key\n",
+	 "c:2: Invalid key-file \"key\". The value must be an absolute path."},
+	{"[hooks]\ntimeout = 5\n",
+	 "c:2: Invalid timeout \"5\". The duration needs a unit: ms, s, min or h."},
+	{"[hooks]\ntimeout = 5 d\n",
+	 "c:2: Invalid timeout \"5 d\". The duration needs a unit: ms, s, min or h."},
+	{"[hooks]\ntimeout = soon\n", "c:2: Invalid timeout \"soon\". The value must be a "
+				      "duration, such as 500 ms, 10 s or 2 min."},
+	{"[hooks]\ntimeout = 1ms\n",
+	 "c:2: Invalid timeout \"1ms\". The value must be from 10 ms to 3600000 ms."},
 	{"[hooks]\ntimeout = 61 min\n",
-	 "c:2: timeout 61 min: must be from 10 ms to 3600000 ms"},
+	 "c:2: Invalid timeout \"61 min\". The value must be from 10 ms to 3600000 ms."},
 	{"[log]\nlevel = loud\n",
-	 "c:2: level \"loud\": must be one of error, warning, info, debug"},
-	{"[volume v]\narea = a\n", "c:2: area \"a\": must be an absolute path"},
-	{"[volume v]\narea = /1 /2 /3 /4 /5 /6\n", "c:2: area: more than 5 quorum disks"},
+	 "c:2: Invalid level \"loud\". The value must be one of error, warning, info, debug."},
+	{"[volume v]\narea = a\n",
+	 "c:2: Invalid area \"a\". The value must be an absolute path."},
+	{"[volume v]\narea = /1 /2 /3 /4 /5 /6\n",
+	 "c:2: area lists too many quorum disks. The maximum is 5."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\nfence=expiry\n",
-	 "c:4: volume v: needs device (with the area in it) or area"},
+	 "c:4: volume v: No quorum disk is configured. Set area, or set device to a device "
+	 "that contains the quorum area."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a /b\nfence=expiry\n",
-	 "c:5: volume v: 2 quorum disks: must be 1, 3 or 5 (of an even number half is no "
-	 "majority)"},
+	 "c:5: volume v: area lists 2 quorum disks. The number must be 1, 3 or 5, because half "
+	 "of an even number is not a majority."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a\nfence=expiry\n"
 	 "[volume w]\narea=/b /a /c\nfence=expiry\n",
-	 "c:8: volume w: /a is in another area too: volumes of one area name the same disks in "
-	 "the same order"},
+	 "c:8: volume w: /a is also in another quorum area. Volumes of one area need identical "
+	 "disk lists."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=magic\n",
-	 "c:6: volume v: no fence \"magic\" in this build: use reservation, target, gate or "
-	 "expiry"},
+	 "c:6: volume v: Unknown fence \"magic\". Use reservation, target, gate or expiry."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=none\n", /* a driver */
-	 "c:6: volume v: no fence \"none\" in this build: use reservation, target, gate or "
-	 "expiry"},
+	 "c:6: volume v: Unknown fence \"none\". Use reservation, target, gate or expiry."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=target\n",
-	 "c:6: volume v: fence = target needs nbd-uri"},
+	 "c:6: volume v: fence = target requires the key nbd-uri."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=expiry\nnbd-uri=nbd://h\n",
-	 "c:7: volume v: nbd-uri is not used by fence = expiry"},
+	 "c:7: volume v: nbd-uri is not used by fence = expiry. Remove the line or change the "
+	 "fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=expiry\ngate=g\n",
-	 "c:7: volume v: gate is not used by fence = expiry"},
+	 "c:7: volume v: gate is not used by fence = expiry. Remove the line or change the "
+	 "fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a\nfence=gate\n",
-	 "c:6: volume v: fence = gate needs device"},
+	 "c:6: volume v: fence = gate requires the key device."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=gate\nnbd-uri=nbd://h\n",
-	 "c:7: volume v: nbd-uri is not used by fence = gate"},
+	 "c:7: volume v: nbd-uri is not used by fence = gate. Remove the line or change the "
+	 "fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=reservation\n",
-	 "c:5: volume v: fence = reservation: /a is the quorum disk too, which all nodes must "
-	 "write: give the area a device of its own"},
+	 "c:5: volume v: fence = reservation cannot be used on quorum disk /a. Give the area "
+	 "its own device."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a\nfence=reservation\n",
-	 "c:6: volume v: fence = reservation needs device"},
+	 "c:6: volume v: fence = reservation requires the key device."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\nfence=expiry, gate\n",
-	 "c:7: volume v: fence: expiry is the last resort and stands last"},
+	 "c:7: volume v: expiry is the fallback fence and must be last in the fence list."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\nfence=gate gate\n",
-	 "c:7: volume v: fence names gate twice"},
+	 "c:7: volume v: The fence list contains gate twice."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\nfence=,\n",
-	 "c:7: volume v: fence is empty"},
+	 "c:7: volume v: The fence list is empty."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\n"
 	 "fence=reservation gate\nnbd-uri=nbd://h\n",
-	 "c:8: volume v: nbd-uri is not used by fence = reservation gate"},
+	 "c:8: volume v: nbd-uri is not used by fence = reservation gate. Remove the line or "
+	 "change the fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\n"
 	 "fence=reservation gate\ngate-flight=refuse\n",
-	 "c:8: volume v: gate-flight = refuse is for fence = gate alone"},
+	 "c:8: volume v: gate-flight = refuse is valid only if gate is the only fence. Remove "
+	 "the line."},
 	{"[volume v]\ngate-reads = maybe\n",
-	 "c:2: gate-reads \"maybe\": must be one of pass, refuse"},
+	 "c:2: Invalid gate-reads \"maybe\". The value must be one of pass, refuse."},
 	{GOOD "[watchdog]\ndevice = /dev/watchdog0\n",
-	 "c:8: device = /dev/watchdog0 is not used by mode = off: set mode = automatic or "
-	 "required"},
+	 "c:8: [watchdog] device = /dev/watchdog0 is not used by mode = off. Set mode to "
+	 "automatic or required, or remove the line."},
 	{GOOD "[watchdog]\nmode = sometimes\n",
-	 "c:8: mode \"sometimes\": must be one of off, automatic, required"},
+	 "c:8: Invalid mode \"sometimes\". The value must be one of off, automatic, required."},
 	{GOOD "[health]\ninterval = 1 s\ntimeout = 2 s\n",
-	 "c:9: [health] timeout (2000 ms) is longer than interval (1000 ms)"},
-	{GOOD "[health]\nfailures = 3\n",
-	 "c:8: [health] failures has nothing to count: set command or leader-command"},
+	 "c:9: [health] timeout (2000 ms) is longer than interval (1000 ms). Reduce timeout or "
+	 "increase interval."},
+	{GOOD "[health]\nfailures = 3\n", "c:8: [health] failures is set, but no health check "
+					  "is configured. Set command or leader-command."},
 	{GOOD "[health]\nleader-command = true\nfailures = 3\nwindow = 20 s\n",
-	 "c:10: [health] window (20000 ms) is shorter than failures x interval (30000 ms)"},
+	 "c:10: [health] window (20000 ms) is shorter than failures x interval (30000 ms). "
+	 "Increase window."},
 };
 
 static void names_each_error(void **state)
@@ -414,13 +437,14 @@ static void rejects_binary_input(void **state)
 	memcpy(line, "[cluster]\nname = ", 17);
 	line[sizeof(line) - 1] = 0;
 	assert_int_equal(parse(line), -EINVAL);
-	assert_string_equal(err,
-			    "c:2: line longer than 198 bytes (lists may be given in several "
-			    "lines)");
+	assert_string_equal(err, "c:2: The line is longer than 198 bytes. You can split a long "
+				 "list by repeating its key.");
 	assert_int_equal(
 		rf_config_parse(&c, "c", "[log]\n\0\n", 8, NULL, NULL, err, sizeof(err)),
 		-EINVAL);
-	assert_string_equal(err, "c:2: a NUL byte: not a text file");
+	assert_string_equal(
+		err,
+		"c:2: The line contains a NUL byte. The configuration must be a text file.");
 }
 
 /* ---- files ---- */
@@ -476,7 +500,9 @@ static void reads_dropins_in_order(void **state)
 	(void)state;
 	assert_int_equal(load(), -ENOENT);
 	snprintf(expect, sizeof(expect),
-		 "%s/ringfence.conf: cannot read: No such file or directory", dir);
+		 "%s/ringfence.conf: Failed to read the configuration file: No such file or "
+		 "directory",
+		 dir);
 	assert_string_equal(err, expect);
 	put("ringfence.conf", GOOD);
 	assert_int_equal(load(), 0); /* no conf.d at all */
@@ -494,13 +520,16 @@ static void reads_dropins_in_order(void **state)
 	put("conf.d/30-c.conf", "\n[log]\nlevel = info\n");
 	assert_int_equal(load(), -EINVAL);
 	snprintf(expect, sizeof(expect),
-		 "%s/conf.d/30-c.conf:3: level was already given at %s/conf.d/10-a.conf:2", dir,
-		 dir);
+		 "%s/conf.d/30-c.conf:3: Duplicate key level. It is already set at "
+		 "%s/conf.d/10-a.conf:2.",
+		 dir, dir);
 	assert_string_equal(err, expect);
 	put("conf.d/30-c.conf", "\n[volume v]\ngate = g\n"); /* what does not fit shows later */
 	assert_int_equal(load(), -EINVAL);
 	snprintf(expect, sizeof(expect),
-		 "%s/conf.d/30-c.conf:3: volume v: gate is not used by fence = expiry", dir);
+		 "%s/conf.d/30-c.conf:3: volume v: gate is not used by fence = expiry. Remove "
+		 "the line or change the fence.",
+		 dir);
 	assert_string_equal(err, expect);
 }
 
@@ -536,34 +565,32 @@ static void compares_with_the_disk(void **state)
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), 0);
 	s.timing.lease_ms = 2000;
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err,
-			    "c:8: lease = 1000 ms, but the disk /dev/mapper/v says 2000 ms, "
-			    "and the disk counts: remove the line");
+	assert_string_equal(err, "c:8: lease = 1000 ms does not match quorum disk "
+				 "/dev/mapper/v, which has 2000 ms. Remove this line.");
 	s.timing.lease_ms = 1000;
 	s.quorum = RF_QUORUM_SURVIVORS;
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err, "c:12: quorum = majority, but the disk /dev/mapper/v says "
-				 "survivors, and the disk counts: remove the line");
+	assert_string_equal(err, "c:12: quorum = majority does not match quorum disk "
+				 "/dev/mapper/v, which has survivors. Remove this line.");
 	s.quorum = RF_QUORUM_MAJORITY;
 	s.id.nodes = 4;
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err, "c:11: nodes = 3, but the disk /dev/mapper/v says 4, and the "
-				 "disk counts: remove the line");
+	assert_string_equal(err, "c:11: nodes = 3 does not match quorum disk /dev/mapper/v, "
+				 "which has 4. Remove this line.");
 	s.id.nodes = 1;
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err,
-			    "c: node-id is 2, but /dev/mapper/v was made for nodes 1 to 1: "
-			    "give this host a free id of those");
+	assert_string_equal(err, "c: node-id is 2, but /dev/mapper/v was formatted for nodes 1 "
+				 "to 1. Give this host an unused ID in that range.");
 	s.disk_count = 3;
 	s.id.nodes = 3;
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err,
-			    "c: the area of /dev/mapper/v has 1 quorum disks here, but 3 on "
-			    "the disk: name them all");
+	assert_string_equal(err, "c: /dev/mapper/v: The configuration lists 1 quorum disks, "
+				 "but the area has 3. Correct the key \"area\".");
 	strcpy(s.cluster_name, "test");
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err, "c: cluster is \"prod\", but /dev/mapper/v belongs to cluster "
-				 "\"test\": wrong disk or wrong name");
+	assert_string_equal(err,
+			    "c: The cluster name is \"prod\", but /dev/mapper/v belongs to "
+			    "cluster \"test\". Check the device path and [cluster] name.");
 }
 
 static void collect_change(void *arg, const struct rf_config_key_change *changed)

@@ -55,18 +55,20 @@ static void parses_device_lists(void **state)
 static void rejects_overlapping_devices(void **state)
 {
 	(void)state;
-	refused("device = /a, b", "\"b\": must be an absolute path");
+	refused("device = /a, b", "\"b\". The value must be an absolute path");
 	refused("device = /a /b /a", "/a is already device 1 of volume v");
 	refused("device = /a /b\n[volume w]\ndevice = /b", "already device 1 of volume w");
 	refused("device = /a /q\narea = /q", "/q is a quorum disk");
-	refused("device = /a /b\n[volume v.2]\ndevice = /c\nfence = gate", "both called v.2");
+	refused("device = /a /b\n[volume v.2]\ndevice = /c\nfence = gate",
+		"both use the gate name v.2");
 }
 
 static void a_group_is_in_one_area(void **state)
 {
 	(void)state;
 	assert_int_equal(parse("device = /a\ngroup = g\n[volume w]\narea = /a\ngroup = g"), 0);
-	refused("device = /a\ngroup = g\n[volume w]\narea = /b\ngroup = g", "different areas");
+	refused("device = /a\ngroup = g\n[volume w]\narea = /b\ngroup = g",
+		"different quorum areas");
 }
 
 static void enforces_device_limits(void **state)
@@ -84,7 +86,7 @@ static void enforces_device_limits(void **state)
 		n += sprintf(text + n, "[volume w%u]\narea=/q\ndevice=/a%u /b%u\n", i, i, i);
 	assert_int_equal(parse(text), 0);
 	sprintf(text + n, "device = /more");
-	refused(text, "more than 256");
+	refused(text, "at most 256 devices");
 }
 
 static void changed(void *text, const struct rf_config_key_change *what)

@@ -38,8 +38,8 @@ static void names_missing_capability(void **state)
 	assert_int_equal(prctl(PR_CAPBSET_DROP, CAP_SYS_CHROOT, 0, 0, 0), 0);
 	run_chroot();
 	assert_true(output_contains("Operation not permitted"));
-	first = strstr(test_env.text,
-		       "RIGHTS OF HOOKS in ringfenced(8), files hooks-chroot.conf\n");
+	first = strstr(test_env.text, "RIGHTS OF HOOKS in ringfence-hooks(7) for these drop-in "
+				      "files: hooks-chroot.conf\n");
 	assert_non_null(first);
 	assert_null(strstr(first + 1, "RIGHTS OF HOOKS")); /* once an event */
 }

@@ -134,7 +134,7 @@ static void reports_the_first_failure(void **state)
 	run_hook(0, 3, "demote", 1);
 	wait_for_hooks(&test_env.done, 1, NULL);
 	assert_true(output_contains("done 3 1 3\n"));
-	assert_true(output_contains("10-bad ended with status 3"));
+	assert_true(output_contains("10-bad exited with status 3"));
 	assert_true(output_contains("line demote v0: after"));
 	test_env.text[0] = 0;
 	run_hook(0, 1, "reconcile", 2); /* refused: what follows is not run */
@@ -228,7 +228,8 @@ static void runs_as_the_configured_user(void **state)
 		skip();
 	snprintf(config.user, sizeof(config.user), "no-such-user-here");
 	assert_int_equal(rf_hooks_start(&hooks, &config, &ops, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err, "[hooks] user = no-such-user-here: no such user");
+	assert_string_equal(err, "[hooks] user = no-such-user-here: No such user. Create the "
+				 "user or correct the configuration.");
 	snprintf(config.user, sizeof(config.user), "nobody");
 	write_hook_script("10-id", 0755, "id -un; id -u");
 	start_hook_runner();
@@ -270,7 +271,7 @@ static void terminates_script_on_timeout(void **state)
 	start_hook_runner();
 	run_hook(0, 1, "reconcile", 1);
 	wait_for_hooks(&test_env.done, 1, NULL);
-	assert_true(output_contains("warn reconcile v0: took longer than its limit"));
+	assert_true(output_contains("warn reconcile v0: Timed out. Sending SIGTERM"));
 	assert_true(output_contains("done 1 1 -62\n")); /* -ETIME, whatever it exits with */
 }
 
@@ -303,7 +304,8 @@ static void cancel_kills_scripts_ignoring_sigterm(void **state)
 	wait_for_hooks(&test_env.quiet, 1, NULL);
 	assert_int_equal(kill(stubborn, 0), -1);
 	assert_int_equal(kill(grandchild, 0), -1);
-	assert_true(output_contains("warn promote v0: did not end at SIGTERM: SIGKILL"));
+	assert_true(output_contains(
+		"warn promote v0: The script did not exit after SIGTERM. Sending SIGKILL."));
 	assert_true(output_contains("done 2 5 -125\n")); /* -ECANCELED */
 	assert_true(output_contains("done 9 5 -125\n"));
 	assert_false(output_contains("unstarted"));
@@ -434,7 +436,7 @@ static void completes_when_process_group_exits(void **state)
 	assert_int_equal(test_env.done, 0);
 	wait_for_hooks(&test_env.done, 1, NULL);
 	assert_int_equal(kill(orphan, 0), -1);
-	assert_true(output_contains("warn promote v0: left processes behind: ending them"));
+	assert_true(output_contains("warn promote v0: Timed out because background processes"));
 	assert_true(output_contains("done 2 1 -62\n"));
 }
 

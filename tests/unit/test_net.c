@@ -304,7 +304,8 @@ static void second_socket_does_not_steal_unicast(void **state)
 	second.peers_max = 1;
 	open_net(&a, &first);
 	assert_int_equal(rf_net_open(&n, l, &first, &ops, err, sizeof(err)), -EADDRINUSE);
-	assert_non_null(strstr(err, "7467: another ringfenced on this host"));
+	assert_non_null(
+		strstr(err, "7467 is in use for unicast by another ringfenced on this host"));
 	rf_loop_close(l);
 	open_net(&b, &second);
 	send_text(&a, "hello");

@@ -165,7 +165,8 @@ static void missing_and_busy(void **state)
 	make("i6300ESB timer");
 	dev.busy = dev.running = true;
 	assert_int_equal(open_it(&w, false, err), -EBUSY);
-	assert_non_null(strstr(err, "/dev/watchdog7: in use by another program"));
+	assert_non_null(strstr(err, "/dev/watchdog7: Failed to open the watchdog: Device or "
+				    "resource busy (in use by"));
 	assert_true(dev.running);
 	make("x");
 	dev.missing = true;
@@ -185,7 +186,7 @@ static void software_watchdog(void **state)
 	(void)state;
 	make("Software Watchdog");
 	assert_int_equal(open_it(&w, true, err), -ENOTSUP);
-	assert_non_null(strstr(err, "timer of this kernel"));
+	assert_non_null(strstr(err, "is a software watchdog"));
 	assert_false(dev.running);
 	assert_int_equal(open_it(&w, false, err), 0);
 	assert_true(w.is_software);
@@ -204,7 +205,7 @@ static void probing_never_disarms(void **state)
 	make("odd");
 	dev.set_error = -ENOTTY;
 	assert_int_equal(open_it(&w, false, err), -ENOTSUP);
-	assert_non_null(strstr(err, "cannot be given another time"));
+	assert_non_null(strstr(err, "does not support setting its timeout"));
 	assert_false(dev.running); /* it was off before */
 	dev.running = true;        /* the firmware started it, or a daemon that died */
 	assert_int_equal(open_it(&w, false, err), -ENOTSUP);
@@ -213,7 +214,7 @@ static void probing_never_disarms(void **state)
 	dev.running = true;
 	dev.set_error = -EINVAL;
 	assert_int_equal(open_it(&w, false, err), -EINVAL);
-	assert_non_null(strstr(err, "does not take 12 s"));
+	assert_non_null(strstr(err, "to 12 s: "));
 	assert_true(dev.running);
 	make("odd");
 	dev.running = true;
@@ -293,7 +294,7 @@ static void pets_only_while_led_or_drained(void **state)
 	assert_true(rf_watchdog_is_volume_safe(&v, 5000 * MS, why));
 	assert_true(rf_watchdog_is_volume_safe(&v, 6700 * MS, why)); /* held, and its grace */
 	assert_false(rf_watchdog_is_volume_safe(&v, 6701 * MS, why));
-	assert_string_equal(why, "vol0 is held without a lease for 701 ms");
+	assert_string_equal(why, "vol0 is still open 701 ms after its lease expired");
 	v.lease_ns = 0;
 	v.draining_ns = 5000 * MS;
 	assert_true(rf_watchdog_is_volume_safe(&v, 5200 * MS, why));

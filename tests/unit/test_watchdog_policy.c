@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include <ringfence/error.h>
+
 #include "daemon/node/daemon.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/pause.h"
@@ -172,7 +174,7 @@ static void required_mode_resigns_on_failure(void **state)
 	pet_error = -EIO;
 	turn();
 	assert_string_equal(orders, "pause resign0 resign1 ");
-	assert_non_null(strstr(said, "every leadership is given up"));
+	assert_non_null(strstr(said, "releases all volumes and pauses"));
 	turn(); /* it is paused: nothing to say again */
 	assert_string_equal(orders, "pause resign0 resign1 ");
 	paused = false; /* somebody resumed before it was good again */
@@ -188,13 +190,16 @@ static void required_mode_resigns_on_failure(void **state)
 
 static void automatic_mode_continues_and_logs_once(void **state)
 {
+	char failure[RF_WATCHDOG_TEXT_BYTES];
+
 	(void)state;
+	snprintf(failure, sizeof(failure), "Failed to pet the watchdog: %s",
+		 rf_error_text(ENODEV));
 	make(RF_WATCHDOG_AUTOMATIC);
 	pet_error = -ENODEV;
 	turn();
-	assert_non_null(strstr(said, "cannot be petted: the device is gone or offline"));
-	assert_true(shown(RF_CTL_WATCHDOG_FIRING,
-			  "cannot be petted: the device is gone or offline"));
+	assert_non_null(strstr(said, failure));
+	assert_true(shown(RF_CTL_WATCHDOG_FIRING, failure));
 	*said = 0;
 	turn();
 	assert_string_equal(said, "");
@@ -202,7 +207,7 @@ static void automatic_mode_continues_and_logs_once(void **state)
 	assert_int_equal(pets, 2); /* it is tried again */
 	pet_error = 0;
 	turn();
-	assert_string_equal(said, "watchdog: petted again");
+	assert_string_equal(said, "watchdog: Petting the watchdog works again.");
 	assert_true(shown(RF_CTL_WATCHDOG_ARMED, ""));
 }
 

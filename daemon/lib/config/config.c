@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Configuration files to one struct. inih cuts the lines; what a key may hold
- * stands in keys.c, and so does every bound.
+ * Reads the configuration files into a struct rf_config. The inih library splits the lines, and
+ * keys.c defines the type and range of each key.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -18,9 +18,8 @@
 #include "parse.h"
 #include "ringfence/error.h"
 
-#define LINE_MAX_BYTES 198 /* inih's line buffer, newline and NUL off */
-
-/* ---- nearest name ---- */
+/* The size of inih's line buffer, minus the newline and the NUL. */
+#define LINE_MAX_BYTES 198
 
 static unsigned min3(unsigned a, unsigned b, unsigned c)
 {
@@ -67,13 +66,14 @@ static void update_suggestion(struct suggestion *n, const char *input, const cha
 	}
 }
 
-/* Near enough to be what was meant. */
+/*
+ * Returns the most similar known name if it is close enough to be a likely correction of
+ * `input`, or NULL.
+ */
 static const char *get_suggestion(const struct suggestion *n, const char *input)
 {
 	return n->name && n->distance <= 2 + strlen(input) / 4 ? n->name : NULL;
 }
-
-/* ---- one key ---- */
 
 static int report_unknown_key(struct config_parser *p, const char *name)
 {
@@ -83,17 +83,20 @@ static int report_unknown_key(struct config_parser *p, const char *name)
 	for (size_t i = 0; i < rf_config_keys_count; i++) {
 		if (rf_config_keys[i].section != p->section &&
 		    !strcmp(rf_config_keys[i].name, name))
-			return parse_error(p, "[%s] has no key \"%s\": it belongs into [%s]",
-					   section_name, name,
-					   rf_section_names[rf_config_keys[i].section]);
+			return parse_error(
+				p, "Unknown key in [%s]: \"%s\". Move it to section [%s].",
+				section_name, name,
+				rf_section_names[rf_config_keys[i].section]);
 		if (rf_config_keys[i].section == p->section)
 			update_suggestion(&n, name, rf_config_keys[i].name);
 	}
 	suggested = get_suggestion(&n, name);
 	if (suggested)
-		return parse_error(p, "[%s] has no key \"%s\": did you mean \"%s\"?",
+		return parse_error(p, "Unknown key in [%s]: \"%s\". Did you mean \"%s\"?",
 				   section_name, name, suggested);
-	return parse_error(p, "[%s] has no key \"%s\"", section_name, name);
+	return parse_error(
+		p, "Unknown key in [%s]: \"%s\". See ringfence.conf(5) for the valid keys.",
+		section_name, name);
 }
 
 static int parse_key(struct config_parser *p, const char *name, const char *value)
@@ -102,21 +105,20 @@ static int parse_key(struct config_parser *p, const char *name, const char *valu
 	size_t i = 0;
 
 	if (p->section == SECTION_NONE)
-		return parse_error(p, "\"%s\" stands before any [section]", name);
+		return parse_error(p, "Key \"%s\" appears before any [section] header.", name);
 	while (i < rf_config_keys_count && (rf_config_keys[i].section != p->section ||
 					    strcasecmp(rf_config_keys[i].name, name)))
 		i++;
 	if (i == rf_config_keys_count)
 		return report_unknown_key(p, name);
 	before = rf_parse_key_location(p, p->volume, i);
-	if (before->line && rf_config_keys[i].type != TYPE_LIST) /* lists add up */
-		return parse_error(p, "%s was already given at %s:%u", name,
+	/* A list key may be repeated, which appends to the list. */
+	if (before->line && rf_config_keys[i].type != TYPE_LIST)
+		return parse_error(p, "Duplicate key %s. It is already set at %s:%u.", name,
 				   p->config->file[before->file], before->line);
 	*before = p->location;
 	return rf_value_set(p, &rf_config_keys[i], value);
 }
-
-/* ---- sections ---- */
 
 uint32_t rf_config_find_volume(const struct rf_config *c, const char *name)
 {
@@ -134,11 +136,15 @@ static int begin_volume(struct config_parser *p, const char *name)
 	struct rf_config_volume *v = &c->volume[i];
 
 	if (i < c->volumes) {
-		p->volume = v; /* a drop-in goes on with it */
+		/*
+		 * A repeated section, for example in a drop-in file, extends the same volume.
+		 */
+		p->volume = v;
 		return 0;
 	}
 	if (i == RF_CONFIG_VOLUMES_MAX)
-		return parse_error(p, "more than %u volumes", RF_CONFIG_VOLUMES_MAX);
+		return parse_error(p, "Too many volumes. The maximum is %u.",
+				   RF_CONFIG_VOLUMES_MAX);
 	if (rf_value_set_name(p, "volume", name, v->name, sizeof(v->name)) < 0)
 		return -EINVAL;
 	v->location = p->location;
@@ -157,12 +163,16 @@ static int report_unknown_section(struct config_parser *p, const char *name)
 		update_suggestion(&n, name, rf_section_names[i]);
 	suggested = get_suggestion(&n, name);
 	if (suggested)
-		return parse_error(p, "no section [%s]: did you mean [%s]?", name, suggested);
-	return parse_error(p, "no section [%s]", name);
+		return parse_error(p, "Unknown section [%s]. Did you mean [%s]?", name,
+				   suggested);
+	return parse_error(
+		p, "Unknown section [%s]. See ringfence.conf(5) for the valid sections.", name);
 }
 
-/* line: "[word]" or "[volume NAME]". inih sees it too, but does not tell us of a
- * section without keys and cuts long names. */
+/*
+ * Parses a section header of the form "[section]" or "[volume NAME]". This is not left to inih,
+ * which does not report empty sections and truncates long names.
+ */
 static int begin_section(struct config_parser *p, const char *line)
 {
 	char header[LINE_MAX_BYTES + 2], *name;
@@ -170,7 +180,7 @@ static int begin_section(struct config_parser *p, const char *line)
 
 	p->section = SECTION_NONE;
 	if (!end)
-		return parse_error(p, "section without ']'");
+		return parse_error(p, "Invalid section header: the closing ']' is missing.");
 	line += 1 + strspn(line + 1, " \t");
 	while (end > line && (end[-1] == ' ' || end[-1] == '\t'))
 		end--;
@@ -187,11 +197,11 @@ static int begin_section(struct config_parser *p, const char *line)
 		return report_unknown_section(p, header);
 	if (p->section == SECTION_VOLUME)
 		return *name ? begin_volume(p, name)
-			     : parse_error(p, "[volume] needs a name: [volume NAME]");
-	return *name ? parse_error(p, "[%s] takes no name", header) : 0;
+			     : parse_error(
+				       p,
+				       "Section [volume] needs a name. Write [volume NAME].");
+	return *name ? parse_error(p, "Section [%s] does not take a name.", header) : 0;
 }
-
-/* ---- one text, line by line through inih ---- */
 
 static char *read_config_line(char *line, int capacity, void *arg)
 {
@@ -206,15 +216,19 @@ static char *read_config_line(char *line, int capacity, void *arg)
 	p->location.line++;
 	p->text += line_bytes;
 	p->text_left -= line_bytes;
-	while (len && (*from == ' ' || *from == '\t')) { /* no continuation lines */
+	/*
+	 * Strip the indentation, because inih would treat an indented line as a continuation.
+	 */
+	while (len && (*from == ' ' || *from == '\t')) {
 		from++;
 		len--;
 	}
 	if (memchr(from, 0, len) || len > LINE_MAX_BYTES || len + 2 > (size_t)capacity) {
 		parse_error(p, memchr(from, 0, len)
-				       ? "a NUL byte: not a text file"
-				       : "line longer than 198 bytes (lists may be "
-					 "given in several lines)");
+				       ? "The line contains a NUL byte. The configuration must "
+					 "be a text file."
+				       : "The line is longer than 198 bytes. You can split a "
+					 "long list by repeating its key.");
 		return NULL;
 	}
 	memcpy(line, from, len);
@@ -222,17 +236,22 @@ static char *read_config_line(char *line, int capacity, void *arg)
 	p->has_semicolon_comment = rf_normalize_line(line);
 	if (*line == '[')
 		begin_section(p, line);
-	strcat(line, "\n"); /* there is room for it: see above */
+	strcat(line, "\n"); /* The length check above has reserved space for the newline. */
 	return line;
 }
 
-/* A program whose name has a blank keeps its quotes: the shell needs them. */
+/*
+ * Returns true if a [health] value is the path of a program and contains a space. Such a value
+ * keeps its quotes for the shell.
+ */
 static bool needs_quotes(const struct config_parser *p, const char *text)
 {
 	return p->section == SECTION_HEALTH && strchr(text, ' ') && access(text, X_OK) == 0;
 }
 
-/* For a shell a ; begins no comment, as it does here: who means a second command hears of it.
+/*
+ * Returns true if the key holds a shell command. A semicolon in it starts a comment, although
+ * the user may have meant a second command.
  */
 static bool is_command(const struct config_parser *p, const char *name)
 {
@@ -252,11 +271,11 @@ static int on_ini_key(void *arg, const char *section, const char *name, const ch
 	rf_normalize_unquote(unquoted);
 	if (p->has_semicolon_comment && !strcmp(text, unquoted) && is_command(p, name)) {
 		p->config->has_truncated_command = true;
-		rf_parse_warn(
-			p, p->location,
-			"%s: what follows the ; in \"%s ;\" is a comment and does not run: put "
-			"all commands in one pair of quotes, or begin the comment with #",
-			name, text);
+		rf_parse_warn(p, p->location,
+			      "%s: The text after the semicolon in \"%s ;\" is a comment and "
+			      "does not run. Put all commands in one pair of quotes, or begin "
+			      "the comment with #.",
+			      name, text);
 	}
 	return !p->failed && !parse_key(p, name, needs_quotes(p, unquoted) ? text : unquoted);
 }
@@ -269,7 +288,8 @@ static int parse_config_text(struct config_parser *p, const char *name, const ch
 	int line;
 
 	if (c->files == RF_CONFIG_FILES_MAX) {
-		snprintf(p->err, p->err_bytes, "%s: more than %u files", name,
+		snprintf(p->err, p->err_bytes,
+			 "%s: Too many configuration files. The maximum is %u.", name,
 			 RF_CONFIG_FILES_MAX);
 		return -E2BIG;
 	}
@@ -284,20 +304,21 @@ static int parse_config_text(struct config_parser *p, const char *name, const ch
 	line = ini_parse_stream(read_config_line, p, on_ini_key, p);
 	if (!p->failed && line > 0) {
 		p->location.line = (uint32_t)line;
-		parse_error(p, "neither [section] nor KEY = VALUE");
+		parse_error(p, "Syntax error. Expected [section] or KEY = VALUE.");
 	}
 	return p->failed ? -EINVAL : line < 0 ? -ENOMEM : 0;
 }
 
-/* ---- files ---- */
-
 #define FILE_MAX_BYTES (1u << 20)
 
-/* What it names runs as root: whoever writes it must be root. One user or group may have been
- * trusted with it on purpose, everybody never. */
+/*
+ * Checks which users can modify a configuration file, because its commands run as root. Warns
+ * if a non-root user or group can, which may be intentional. Returns -EPERM if all users can,
+ * otherwise 0.
+ */
 static int check_config_permissions(struct config_parser *p, const char *path, FILE *f)
 {
-	char why[RF_CONFIG_PATH_BYTES + 128], line[sizeof(why) + 64];
+	char why[RF_CONFIG_PATH_BYTES + 256], line[sizeof(why) + 128];
 	struct stat st;
 
 	if (fstat(fileno(f), &st) || !S_ISREG(st.st_mode))
@@ -306,13 +327,16 @@ static int check_config_permissions(struct config_parser *p, const char *path, F
 	case RF_WRITERS_ROOT:
 		return 0;
 	case RF_WRITERS_NON_ROOT:
-		snprintf(line, sizeof(line), "%s: whoever writes there, runs commands here",
+		snprintf(line, sizeof(line),
+			 "A user other than root can run commands as root by editing the "
+			 "configuration: %s",
 			 why);
 		if (p->warn)
 			p->warn(p->warn_arg, line);
 		return 0;
 	default:
-		snprintf(p->err, p->err_bytes, "%s: refused, for its commands run as root",
+		snprintf(p->err, p->err_bytes,
+			 "The configuration is refused because its commands run as root: %s",
 			 why);
 		return -EPERM;
 	}
@@ -327,8 +351,8 @@ static int parse_config_file(struct config_parser *p, const char *path)
 
 	if (!f) {
 		r = -errno;
-		snprintf(p->err, p->err_bytes, "%s: cannot read: %s", path,
-			 rf_error_text(errno));
+		snprintf(p->err, p->err_bytes, "%s: Failed to read the configuration file: %s",
+			 path, rf_error_text(errno));
 		return r;
 	}
 	text = malloc(FILE_MAX_BYTES + 1);
@@ -338,8 +362,9 @@ static int parse_config_file(struct config_parser *p, const char *path)
 		len = fread(text, 1, FILE_MAX_BYTES + 1, f);
 		r = ferror(f) ? -EIO : len > FILE_MAX_BYTES ? -E2BIG : 0;
 		if (r < 0)
-			snprintf(p->err, p->err_bytes, "%s: %s", path,
-				 r == -EIO ? "cannot read" : "larger than 1 MiB");
+			snprintf(p->err, p->err_bytes,
+				 "%s: Failed to read the configuration file: %s", path,
+				 r == -EIO ? rf_error_text(errno) : "it is larger than 1 MiB");
 		else
 			r = parse_config_text(p, path, text, len);
 	}
@@ -357,7 +382,8 @@ static int is_dropin(const struct dirent *e)
 
 static int compare_dirent_names(const struct dirent **a, const struct dirent **b)
 {
-	return strcmp((*a)->d_name, (*b)->d_name); /* not by locale */
+	/* The order must not depend on the locale. */
+	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
 static int parse_dropins(struct config_parser *p, const char *path)
@@ -373,14 +399,16 @@ static int parse_dropins(struct config_parser *p, const char *path)
 		return 0;
 	if (n < 0) {
 		r = -errno;
-		snprintf(p->err, p->err_bytes, "%s: cannot read: %s", dir,
+		snprintf(p->err, p->err_bytes,
+			 "%s: Failed to read the configuration directory: %s", dir,
 			 rf_error_text(errno));
 		return r;
 	}
 	for (int i = 0; i < n; i++) {
 		snprintf(file, sizeof(file), "%s/%s", dir, list[i]->d_name);
 		if (!r && strlen(file) >= RF_CONFIG_PATH_BYTES) {
-			snprintf(p->err, p->err_bytes, "%s/%s: name too long", dir,
+			snprintf(p->err, p->err_bytes,
+				 "%s/%s: The path of the configuration file is too long.", dir,
 				 list[i]->d_name);
 			r = -E2BIG;
 		}
@@ -404,7 +432,7 @@ static void set_config_defaults(struct rf_config *c)
 	c->hooks.health_start_ms = 300000;
 	c->hooks.health_handovers = 3;
 	c->restart.within_ms = c->restart.crash_window_ms = 60000;
-	c->log_level = 2; /* index into log_level_choices: info */
+	c->log_level = 2; /* This is the index of "info" in log_level_choices. */
 	snprintf(c->hooks.dir, sizeof(c->hooks.dir), "/etc/ringfence/hooks.d");
 	snprintf(c->key_file, sizeof(c->key_file), "/etc/ringfence/key");
 }
@@ -416,7 +444,8 @@ static struct config_parser *create_parser(struct rf_config *c, rf_config_warn_f
 
 	set_config_defaults(c);
 	if (!p) {
-		snprintf(err, err_bytes, "no memory");
+		snprintf(err, err_bytes,
+			 "Failed to load the configuration: Cannot allocate memory");
 		return NULL;
 	}
 	*err = 0;
@@ -435,7 +464,8 @@ int rf_config_load(struct rf_config *c, const char *path, rf_config_warn_fn warn
 	int r = p ? 0 : -ENOMEM;
 
 	if (!r && strlen(path) >= RF_CONFIG_PATH_BYTES - 8) {
-		snprintf(err, err_bytes, "%s: name too long", path);
+		snprintf(err, err_bytes, "%s: The path of the configuration file is too long.",
+			 path);
 		r = -E2BIG;
 	}
 	if (!r)

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Configuration: text to one struct, or one precise error.
- *
- * ringfence.conf(5) describes the file. The result holds no pointer and is
- * bounded: every list has its limit here. Addresses are numeric; nothing in
- * here asks a name server.
+ * Parses the configuration, which ringfence.conf(5) describes, into one struct. The struct
+ * contains no pointers, and every list has a fixed limit. Addresses must be numeric, so the
+ * parser never queries DNS.
  */
 #ifndef RF_DAEMON_LIB_CONFIG_CONFIG_H
 #define RF_DAEMON_LIB_CONFIG_CONFIG_H
@@ -22,23 +20,25 @@
 #define RF_CONFIG_VALUE_BYTES 200u
 #define RF_CONFIG_FILES_MAX 64u
 #define RF_CONFIG_VOLUMES_MAX 256u
-#define RF_CONFIG_EXTRA_DEVICES_MAX                               \
-	256u /* devices of all volumes, without the first of each \
-	      */
+/* Maximum number of devices on a host, not counting the first device of each volume. */
+#define RF_CONFIG_EXTRA_DEVICES_MAX 256u
 #define RF_CONFIG_GATE_BYTES (RF_NAME_BYTES + 12)
 #define RF_CONFIG_SETTINGS_MAX 5u
 #define RF_CONFIG_FENCES_MAX 4u
 #define RF_CONFIG_PORT RF_WIRE_PORT_DEFAULT
 
 struct rf_config_location {
-	uint16_t file; /* index into rf_config.file */
-	uint32_t line; /* 0 = not given */
+	uint16_t file; /* Index into rf_config.file. */
+	uint32_t line; /* The line number, or 0 if the key was not set. */
 };
 
-/* A fence driver's own setting, handed to the fencer as KEY=VALUE (nbd-uri: "uri"). */
+/*
+ * A driver-specific setting that is passed to the fencer as KEY=VALUE. The key has no prefix,
+ * so nbd-uri becomes "uri".
+ */
 struct rf_config_setting {
 	char key[24];
-	char fence[16]; /* whose it is */
+	char fence[16]; /* Name of the fence that uses this setting. */
 	char value[RF_CONFIG_VALUE_BYTES];
 };
 
@@ -49,15 +49,23 @@ struct rf_config_area {
 
 struct rf_config_volume {
 	char name[RF_NAME_BYTES];
-	char device[RF_CONFIG_PATH_BYTES];         /* the first; "" = none on this host */
-	uint32_t devices;                          /* with the first: rf_config_device() */
-	uint16_t extra_device[RF_DEVICES_MAX - 1]; /* index into rf_config.extra_device */
+	/* Path of the first device, or "" if this host has none. */
+	char device[RF_CONFIG_PATH_BYTES];
+	/* Number of devices, including the first. rf_config_device() returns their paths. */
+	uint32_t devices;
+	uint16_t extra_device[RF_DEVICES_MAX - 1]; /* Indexes into rf_config.extra_device. */
 	char gate[RF_NAME_BYTES];
-	char group[RF_NAME_BYTES]; /* led together with the others of that; "" = none */
-	uint32_t area;             /* index into rf_config.area */
-	uint32_t priority;         /* 0 = never campaign here; higher first */
-	char fence[64];            /* the list as given, "expiry" if none was */
-	uint32_t fences;           /* the same, in the order tried: drivers, or "expiry" */
+	/* Volumes with the same group name have the same leader. "" means no group. */
+	char group[RF_NAME_BYTES];
+	uint32_t area; /* Index into rf_config.area. */
+	/* A node with a higher priority campaigns first. With 0, this node never campaigns. */
+	uint32_t priority;
+	/* The fence list as written in the file, or "expiry" by default. */
+	char fence[64];
+	/*
+	 * Number of entries in fence_name, which lists the fences in the order they are tried.
+	 */
+	uint32_t fences;
 	char fence_name[RF_CONFIG_FENCES_MAX][16];
 	uint32_t settings;
 	struct rf_config_setting setting[RF_CONFIG_SETTINGS_MAX];
@@ -66,7 +74,10 @@ struct rf_config_volume {
 
 enum rf_config_watchdog { RF_WATCHDOG_OFF, RF_WATCHDOG_AUTOMATIC, RF_WATCHDOG_REQUIRED };
 
-/* What the disk decides and a config may only repeat: rf_config_check_superblock(). */
+/*
+ * The parameters that are stored in the superblock. The configuration may repeat them, and
+ * rf_config_check_superblock() then requires a match.
+ */
 enum rf_config_disk_param {
 	RF_DISK_PARAM_HEARTBEAT,
 	RF_DISK_PARAM_SUSPECT,
@@ -76,9 +87,9 @@ enum rf_config_disk_param {
 	RF_DISK_PARAM_ISOLATION,
 	RF_DISK_PARAM_SLOT_TIMEOUT,
 	RF_DISK_PARAM_INFLIGHT,
-	RF_DISK_PARAM_EPSILON, /* ppm */
+	RF_DISK_PARAM_EPSILON, /* The clock drift in parts per million. */
 	RF_DISK_PARAM_NODES,
-	RF_DISK_PARAM_QUORUM, /* RF_QUORUM_* */
+	RF_DISK_PARAM_QUORUM, /* The quorum rule, an RF_QUORUM_* value. */
 	RF_DISK_PARAM_COUNT
 };
 
@@ -90,9 +101,9 @@ struct rf_config {
 
 	struct rf_net_config net;
 
-	char key_file[RF_CONFIG_PATH_BYTES]; /* always set */
-	bool has_truncated_command; /* a line says more than is done: warned of, and no good
-				       file */
+	char key_file[RF_CONFIG_PATH_BYTES]; /* Path of the key file, which is never empty. */
+	/* True if a semicolon cut off a health command. This fails --check-config. */
+	bool has_truncated_command;
 
 	uint32_t areas, volumes;
 	struct rf_config_area area[RF_AREAS_MAX];
@@ -101,20 +112,23 @@ struct rf_config {
 	char extra_device[RF_CONFIG_EXTRA_DEVICES_MAX][RF_CONFIG_PATH_BYTES];
 
 	enum rf_config_watchdog watchdog;
-	char watchdog_device[RF_CONFIG_PATH_BYTES]; /* "" = off */
+	/* Path of the watchdog device, or "" if the watchdog is off. */
+	char watchdog_device[RF_CONFIG_PATH_BYTES];
 
-	struct rf_hooks_config hooks; /* a running daemon takes over all of it */
+	struct rf_hooks_config hooks; /* A reload can change all of these settings. */
 
 	struct {
 		uint32_t within_ms, crash_window_ms;
-		uint8_t after_crash; /* RF_AFTER_CRASH_* */
+		uint8_t after_crash; /* An RF_AFTER_CRASH_* value. */
 	} restart;
 
-	uint8_t log_level;                   /* enum rf_log_level */
-	char log_file[RF_CONFIG_PATH_BYTES]; /* "" = stderr */
+	uint8_t log_level; /* An enum rf_log_level value. */
+	/* Path of the log file, or "" for standard error. */
+	char log_file[RF_CONFIG_PATH_BYTES];
 
 	struct {
-		struct rf_config_location location; /* line 0 = not given */
+		/* Where the parameter is set. The line is 0 if it is not set. */
+		struct rf_config_location location;
 		uint32_t value;
 	} disk_param[RF_DISK_PARAM_COUNT];
 
@@ -122,51 +136,73 @@ struct rf_config {
 	char file[RF_CONFIG_FILES_MAX][RF_CONFIG_PATH_BYTES];
 };
 
-/* Called once for each thing that is allowed but unwise: one line, with file:line. */
+/*
+ * Receives one warning, prefixed with file and line, for each setting that is valid but risky.
+ */
 typedef void (*rf_config_warn_fn)(void *arg, const char *line);
 
-/* The volume of that name by its index; config->volumes: there is none. */
+/* Returns the index of the named volume, or config->volumes if there is no such volume. */
 uint32_t rf_config_find_volume(const struct rf_config *config, const char *name);
-/* The path of a volume's device, and the name of the gate over it. i counts from 0. */
+/*
+ * The next two functions return the path of a volume's device i and the name of its gate. i
+ * counts from 0.
+ */
 const char *rf_config_device(const struct rf_config *c, const struct rf_config_volume *v,
 			     uint32_t i);
 const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *name,
 			   size_t bytes);
-/* Return the first of the volume's fences that has one of the RF_CAP_* bits `caps`, or NULL. */
+/*
+ * Returns the first of the volume's fences that has one of the RF_CAP_* bits in `caps`, or
+ * NULL.
+ */
 const struct rf_driver_facts *rf_config_find_fence(const struct rf_config_volume *v,
 						   uint32_t caps);
-/* Return the cause and the remedy if the fences of `v` do not protect the same writes, or NULL.
+/*
+ * Returns a message with the cause and the remedy if the volume's fences do not protect the
+ * same writes, or NULL.
  */
 const char *rf_config_unsafe_fence(const struct rf_config_volume *v);
-/* The value that a setting of one of its fences was given, or "". */
+/* Returns the value of a fence setting of the volume, or "" if it is not set. */
 const char *rf_config_setting(const struct rf_config_volume *v, const char *setting);
-/* Is this setting, such as "reads" of the gate, one of its fences'? */
+/*
+ * Returns true if one of the volume's fences supports the setting, for example "reads" for the
+ * gate.
+ */
 bool rf_config_has_fence_setting(const struct rf_config_volume *v, const char *setting);
 
 /*
- * Reads path, then the *.conf files of the directory conf.d beside it, sorted by
- * name. 0, or -errno and one line in err: -ENOENT, -EACCES, -EINVAL (the file
- * says something wrong; err begins with file:line), -E2BIG (a bound).
+ * Reads `path`, then the *.conf files in the directory conf.d next to it, sorted by name.
+ * Returns 0, or -errno with a message in `err`. The result is -EINVAL for invalid contents,
+ * -E2BIG if a limit is exceeded, or the error from reading a file.
  */
 int rf_config_load(struct rf_config *config, const char *path, rf_config_warn_fn warn,
 		   void *arg, char *err, size_t err_bytes);
-/* For tests and fuzzers: one text under the name given; same checks. */
+/*
+ * Parses and validates a configuration from memory, for tests and fuzzers. `name` is the file
+ * name for messages.
+ */
 int rf_config_parse(struct rf_config *config, const char *name, const char *text, size_t len,
 		    rf_config_warn_fn warn, void *arg, char *err, size_t err_bytes);
-/* One key that differs; live: a running daemon can take it over. */
+/*
+ * A key whose value differs between two configurations. is_reloadable is true if a running
+ * daemon can apply the change.
+ */
 struct rf_config_key_change {
 	bool is_reloadable;
-	char key[RF_NAME_BYTES + 40]; /* as in the file: "[log] level" */
+	char key[RF_NAME_BYTES + 40]; /* The section and key, for example "[log] level". */
 	char from[RF_CONFIG_PATH_BYTES], to[RF_CONFIG_PATH_BYTES];
 };
 typedef void (*rf_config_change_fn)(void *arg, const struct rf_config_key_change *changed);
 void rf_config_diff(const struct rf_config *old_config, const struct rf_config *new_config,
 		    rf_config_change_fn change, void *arg);
-/* Every key as it was understood, in `to`: with its default, "none" where there is none. */
+/*
+ * Calls `key` for every key, with its effective value in `to`. An unset key has its default
+ * value or "none".
+ */
 void rf_config_show(const struct rf_config *config, rf_config_change_fn key, void *arg);
 /*
- * The disk counts. After the superblock of an area was read: 0, or -EINVAL and
- * one line that names file:line, both values and what to do.
+ * Compares the configuration with the superblock of an area. Returns 0, or -EINVAL with a
+ * message in `err` that gives both values and the remedy.
  */
 int rf_config_check_superblock(const struct rf_config *config, uint32_t area,
 			       const struct rf_super *super, char *err, size_t err_bytes);

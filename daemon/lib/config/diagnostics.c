@@ -13,7 +13,7 @@ int rf_parse_error(struct config_parser *p, struct rf_config_location at, const 
 	int n;
 
 	if (p->failed)
-		return -EINVAL; /* the first one is the one to mend */
+		return -EINVAL; /* Only the first error is reported. */
 	p->failed = true;
 	n = at.line ? snprintf(p->err, p->err_bytes, "%s:%u: ", p->config->file[at.file],
 			       at.line)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The command line of a fence driver; see fence_args.h. */
+/* Builds the command line arguments of a fence driver from the configuration. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Every key of the configuration: what it may hold, and where that goes. */
+/* Defines every configuration key with its type, its range and the field that stores it. */
 #include <stddef.h>
 
 #include "parse.h"
@@ -11,8 +11,6 @@ const char *const rf_section_names[SECTION_COUNT] = {
 	[SECTION_HEALTH] = "health",     [SECTION_LOG] = "log",
 	[SECTION_TIMING] = "timing",     [SECTION_RESTART] = "restart",
 };
-
-/* ---- keys ---- */
 
 const char *const rf_watchdog_mode_names[] = {"off", "automatic", "required", NULL};
 static const char *const no_yes_choices[] = {"no", "yes", NULL};

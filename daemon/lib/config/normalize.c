@@ -7,7 +7,10 @@
 
 #include "parse.h"
 
-/* inih cuts at a ; behind a blank, within quotes, too: there it is this for a while. */
+/*
+ * inih treats a semicolon after a space as a comment, even inside quotes. This character
+ * replaces such semicolons while inih parses the line.
+ */
 #define ESCAPED_SEMICOLON '\x01'
 
 static const struct {
@@ -16,7 +19,7 @@ static const struct {
 	{"\xc2\xa0", " "},      /* no-break space */
 	{"\xe2\x80\xaf", " "},  /* narrow no-break space */
 	{"\xef\xbb\xbf", ""},   /* byte order mark */
-	{"\xe2\x80\x9c", "\""}, /* quotes of a word processor */
+	{"\xe2\x80\x9c", "\""}, /* typographic quotes */
 	{"\xe2\x80\x9d", "\""}, {"\xe2\x80\x9e", "\""},
 	{"\xe2\x80\x98", "'"},  {"\xe2\x80\x99", "'"},
 };
@@ -24,9 +27,10 @@ static const struct {
 const char *rf_normalize_check_encoding(const char *text, size_t len)
 {
 	if (len >= 2 && (!memcmp(text, "\xff\xfe", 2) || !memcmp(text, "\xfe\xff", 2)))
-		return "this is UTF-16: save it as UTF-8";
+		return "The file is encoded in UTF-16. Save it as UTF-8.";
 	if (memchr(text, '\r', len) && !memchr(text, '\n', len))
-		return "its lines end with a carriage return only: save it with Unix line ends";
+		return "The file uses carriage returns as line endings. Save it with Unix line "
+		       "endings.";
 	return NULL;
 }
 
@@ -53,7 +57,10 @@ static void replace_unicode(char *line)
 	*to = 0;
 }
 
-/* Where a comment begins, or NULL. A quote that is never closed is an apostrophe. */
+/*
+ * Returns the start of a trailing comment, or NULL. A quote character without a closing partner
+ * is treated as ordinary text.
+ */
 static char *find_comment(char *line)
 {
 	char quote = 0;
@@ -80,7 +87,10 @@ bool rf_normalize_line(char *line)
 	semicolon = cut && *cut == ';' && cut[strspn(cut, "; \t")];
 	if (cut)
 		*cut = 0;
-	for (char *c = line + (*line != 0); *c; c++) /* a first ; makes the line a comment */
+	/*
+	 * A semicolon in the first column is kept, because it makes the whole line a comment.
+	 */
+	for (char *c = line + (*line != 0); *c; c++)
 		if (*c == ';')
 			*c = ESCAPED_SEMICOLON;
 	return semicolon;

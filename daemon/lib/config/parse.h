@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Internal interface of the configuration parser. */
+/* Declares the internal interface of the configuration parser. */
 #ifndef RF_DAEMON_LIB_CONFIG_PARSE_H
 #define RF_DAEMON_LIB_CONFIG_PARSE_H
 
@@ -20,7 +20,7 @@ enum config_section {
 	SECTION_COUNT
 };
 
-#define RF_CONFIG_KEYS_MAX 64 /* rows of the key table */
+#define RF_CONFIG_KEYS_MAX 64 /* Maximum number of rows in rf_config_keys. */
 
 struct config_parser {
 	struct rf_config *config;
@@ -30,31 +30,36 @@ struct config_parser {
 	size_t err_bytes;
 	bool failed;
 
-	/* where we are */
+	/* The following fields hold the parser's current position. */
 	struct rf_config_location location;
 	enum config_section section;
 	struct rf_config_volume *volume;
-	const char *text; /* what is not read yet */
+	const char *text; /* The input that has not been read yet. */
 	size_t text_left;
-	bool has_semicolon_comment; /* a comment behind a ; off this line */
+	/* True if a comment that began with a semicolon was removed from the current line. */
+	bool has_semicolon_comment;
 
-	/* where each key was given, for duplicates; volumes by their own */
+	/*
+	 * The location at which each key was set, for detecting duplicates. Each volume has its
+	 * own table.
+	 */
 	struct rf_config_location key_location[RF_CONFIG_KEYS_MAX];
 	struct rf_config_location volume_key_location[RF_CONFIG_VOLUMES_MAX][16];
-	/* before the drivers are known, `area` of a volume is text */
+	/* The `area` paths of each volume, until rf_parse_finish() groups them into areas. */
 	char area_disk[RF_CONFIG_VOLUMES_MAX][RF_DISKS_MAX][RF_CONFIG_PATH_BYTES];
 	uint8_t area_disk_count[RF_CONFIG_VOLUMES_MAX];
 };
 
-/* One error line with file:line; always -EINVAL. The first one is kept. */
+/*
+ * Records an error message with file and line, unless an earlier error exists. Always returns
+ * -EINVAL.
+ */
 int rf_parse_error(struct config_parser *p, struct rf_config_location at, const char *format,
 		   ...) __attribute__((format(printf, 3, 4)));
 void rf_parse_warn(struct config_parser *p, struct rf_config_location at, const char *format,
 		   ...) __attribute__((format(printf, 3, 4)));
 #define parse_error_at(p, ...) rf_parse_error(p, __VA_ARGS__)
 #define parse_error(p, ...) rf_parse_error(p, (p)->location, __VA_ARGS__)
-
-/* ---- normalize.c: input from other editors and systems ---- */
 
 /* Returns the reason why the text cannot be read line by line, or NULL if it can. */
 const char *rf_normalize_check_encoding(const char *text, size_t len);
@@ -69,8 +74,6 @@ void rf_normalize_unescape(char *value);
 /* Removes a pair of quotes that encloses the whole value. */
 void rf_normalize_unquote(char *value);
 
-/* ---- keys ---- */
-
 typedef int (*list_item_parser)(struct config_parser *p, const char *key, const char *item);
 
 enum config_key_type {
@@ -80,18 +83,19 @@ enum config_key_type {
 	TYPE_NUMBER,
 	TYPE_DURATION,
 	TYPE_LIST,
-	TYPE_CHOICE, /* index into words, stored in one byte */
+	TYPE_CHOICE, /* The value is an index into `choices`, stored in one byte. */
 	TYPE_DISK_MS,
 	TYPE_DISK_NUMBER,
-	TYPE_DISK_CHOICE,   /* index into words + 1 */
-	TYPE_FENCE_SETTING, /* of a fence driver */
+	TYPE_DISK_CHOICE,   /* The value is an index into `choices`, plus 1. */
+	TYPE_FENCE_SETTING, /* The value is passed to a fence driver. */
 };
 
 struct config_key {
 	enum config_section section;
 	const char *name;
 	enum config_key_type type;
-	size_t offset, bytes; /* in rf_config or rf_config_volume */
+	/* Position and size of the field in rf_config or rf_config_volume. */
+	size_t offset, bytes;
 	uint32_t min, max;
 	list_item_parser parse_item;
 	const char *const *choices;
@@ -103,7 +107,10 @@ extern const size_t rf_config_keys_count;
 extern const char *const rf_watchdog_mode_names[];
 extern const char *const rf_quorum_mode_names[];
 
-/* ---- values: 0, or -EINVAL and the error is said ---- */
+/*
+ * The following functions parse and store one value. They return 0, or record an error and
+ * return -EINVAL.
+ */
 
 int rf_value_set(struct config_parser *p, const struct config_key *k, const char *value);
 int rf_value_add_group(struct config_parser *p, const char *key, const char *item);
@@ -114,11 +121,17 @@ int rf_value_add_device(struct config_parser *p, const char *key, const char *it
 int rf_value_set_name(struct config_parser *p, const char *key, const char *value, char *to,
 		      size_t bytes);
 
-/* Where key i of rf_config_keys was given, of a volume that of v; line 0: it was not. */
+/*
+ * Returns the location at which key i of rf_config_keys was set, for volume `v` if it is a
+ * volume key. The line is 0 if the key was not set.
+ */
 struct rf_config_location *rf_parse_key_location(struct config_parser *p,
 						 const struct rf_config_volume *v, size_t i);
 
-/* What must hold of the whole; fills in defaults that depend on others. */
+/*
+ * Validates the configuration as a whole and fills in the defaults that depend on other keys.
+ * Returns 0 or -EINVAL.
+ */
 int rf_parse_finish(struct config_parser *p);
 
 #endif

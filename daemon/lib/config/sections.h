@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Sections of the configuration that are handed on as they are: from who reads the file to who
- * does what it says.
+ * Defines the configuration sections that the parser passes unchanged to the network module and
+ * the hook runner.
  */
 #ifndef RF_DAEMON_LIB_CONFIG_SECTIONS_H
 #define RF_DAEMON_LIB_CONFIG_SECTIONS_H
@@ -11,43 +11,58 @@
 
 #include "ringfence/limits.h"
 
-#define RF_NET_GROUPS_MAX 2u /* one IPv4, one IPv6 */
+#define RF_NET_GROUPS_MAX 2u /* There is at most one IPv4 and one IPv6 multicast group. */
 #define RF_NET_INTERFACES_MAX 8u
 #define RF_NET_PEERS_MAX RF_NODES_MAX
 #define RF_HOOKS_PATH_BYTES 256u
 
 union rf_net_addr {
-	struct sockaddr sa; /* sa.sa_family; port is always set */
+	struct sockaddr sa; /* sa.sa_family selects the member. The port is always set. */
 	struct sockaddr_in in;
 	struct sockaddr_in6 in6;
 };
 
-/* [network] */
+/* The settings of the [network] section. */
 struct rf_net_config {
 	uint32_t groups, interfaces, peers;
 	union rf_net_addr group[RF_NET_GROUPS_MAX];
-	char interface[RF_NET_INTERFACES_MAX][16]; /* none: what the kernel routes to */
+	/* If no interface is listed, the routing table selects one. */
+	char interface[RF_NET_INTERFACES_MAX][16];
 	union rf_net_addr peer[RF_NET_PEERS_MAX];
-	uint32_t peers_max; /* rf_net_set_peers() may give so many; not of the file */
-	uint16_t port;      /* host byte order */
+	/*
+	 * Number of peers to allocate space for, so that a reload can add peers. The daemon
+	 * sets this field.
+	 */
+	uint32_t peers_max;
+	uint16_t port; /* The UDP port in host byte order. */
 	uint8_t ttl;
 };
 
 #define RF_HEALTH_FAILURES_MAX 30u
 #define RF_HEALTH_HANDOVERS_MAX 30u
 
-/* [hooks] and [health] */
+/* The settings of the [hooks] and [health] sections. */
 struct rf_hooks_config {
-	char dir[RF_HOOKS_PATH_BYTES]; /* DIR/NAME, then DIR/VOLUME/NAME, sorted */
-	char user[32];                 /* "" = as the daemon */
+	/*
+	 * The hook directory. Its scripts run before those in its subdirectory for the volume.
+	 */
+	char dir[RF_HOOKS_PATH_BYTES];
+	/* The user that runs hooks, or "" for the daemon's user. */
+	char user[32];
 	uint32_t timeout_ms, kill_ms;
-	uint8_t pre_campaign;     /* pre-campaign: 1 = no campaign without its consent */
-	char health_command[200]; /* "" = none; for /bin/sh -c */
+	/* If 1, the node campaigns only after the pre-campaign hook has succeeded. */
+	uint8_t pre_campaign;
+	char health_command[200]; /* Shell command that checks the host, or "" for none. */
 	uint32_t health_interval_ms, health_timeout_ms;
-	char leader_command[200]; /* the same, for each volume that is led */
-	uint32_t health_failures; /* within the window: hand over. 0 = never */
+	/* Shell command that checks each volume that this node leads, or "" for none. */
+	char leader_command[200];
+	/*
+	 * Number of failed checks within the window that triggers a handover, or 0 for never.
+	 */
+	uint32_t health_failures;
 	uint32_t health_window_ms, health_start_ms;
-	uint32_t health_handovers; /* at most, in an hour */
+	/* Maximum number of handovers per hour that failed checks may trigger. */
+	uint32_t health_handovers;
 };
 
 #endif

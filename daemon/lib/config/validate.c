@@ -14,8 +14,6 @@
 #include "daemon/lib/device_label.h"
 #include "daemon/lib/log/log.h"
 
-/* ---- what must hold of the whole ---- */
-
 static const struct rf_config_location no_location;
 
 static struct rf_config_location key_location(struct config_parser *p,
@@ -28,7 +26,10 @@ static struct rf_config_location key_location(struct config_parser *p,
 	return no_location;
 }
 
-/* The line of a volume's key, perhaps in another file than its section began in. */
+/*
+ * Returns the location of a volume's key, or of its section header if the key is not set. The
+ * two can be in different files.
+ */
 static struct rf_config_location volume_key_location(struct config_parser *p,
 						     const struct rf_config_volume *v,
 						     const char *name)
@@ -85,14 +86,15 @@ static int add_area(struct config_parser *p, struct rf_config_volume *v,
 				if (!strcmp(c->area[a].disk[i], disk[j]))
 					return parse_error_at(
 						p, volume_key_location(p, v, "area"),
-						"volume %s: %s is in another area too: "
-						"volumes of one area name the same "
-						"disks in the same order",
+						"volume %s: %s is also in another quorum area. "
+						"Volumes of one area need identical disk "
+						"lists.",
 						v->name, disk[j]);
 	}
 	if (c->areas == RF_AREAS_MAX)
-		return parse_error_at(p, v->location, "volume %s: more than %u areas", v->name,
-				      RF_AREAS_MAX);
+		return parse_error_at(p, v->location,
+				      "volume %s: Too many quorum areas. The maximum is %u.",
+				      v->name, RF_AREAS_MAX);
 	v->area = c->areas;
 	c->area[c->areas].disks = disks;
 	memcpy(c->area[c->areas++].disk, disk, disks * RF_CONFIG_PATH_BYTES);
@@ -105,7 +107,8 @@ static int finish_area(struct config_parser *p, struct rf_config_volume *v)
 
 	if (!p->area_disk_count[i] && !*v->device)
 		return parse_error_at(p, v->location,
-				      "volume %s: needs device (with the area in it) or area",
+				      "volume %s: No quorum disk is configured. Set area, or "
+				      "set device to a device that contains the quorum area.",
 				      v->name);
 	if (!p->area_disk_count[i]) {
 		snprintf(p->area_disk[i][0], RF_CONFIG_PATH_BYTES, "%s", v->device);
@@ -114,13 +117,13 @@ static int finish_area(struct config_parser *p, struct rf_config_volume *v)
 	if (p->area_disk_count[i] % 2 == 0)
 		return parse_error_at(
 			p, volume_key_location(p, v, "area"),
-			"volume %s: %u quorum disks: must be 1, 3 or 5 (of an even "
-			"number half is no majority)",
+			"volume %s: area lists %u quorum disks. The number must be 1, 3 or 5, "
+			"because half of an even number is not a majority.",
 			v->name, p->area_disk_count[i]);
 	return add_area(p, v, p->area_disk[i], p->area_disk_count[i]);
 }
 
-/* Of what stands in `fence =`. */
+/* Returns the driver for a name in the `fence` key, or NULL if the name is unknown. */
 static const struct rf_driver_facts *find_fence_driver(const char *fence_name)
 {
 	const struct rf_driver_facts *f = rf_driver_facts(fence_name);
@@ -153,7 +156,7 @@ bool rf_config_has_fence_setting(const struct rf_config_volume *v, const char *s
 	return false;
 }
 
-/* "reservation, target, gate or expiry" */
+/* Formats the names of all fences as a list, such as "reservation, target, gate or expiry". */
 static void format_fence_names(char *text, size_t bytes)
 {
 	size_t count = 0, used = 0;
@@ -168,7 +171,7 @@ static void format_fence_names(char *text, size_t bytes)
 					       : "");
 }
 
-/* One word of the list. */
+/* Appends one name from the `fence` key to the volume's fence list. Returns 0 or -EINVAL. */
 static int add_fence(struct config_parser *p, struct rf_config_volume *v,
 		     const char *fence_name)
 {
@@ -177,19 +180,19 @@ static int add_fence(struct config_parser *p, struct rf_config_volume *v,
 	if (!find_fence_driver(fence_name)) {
 		format_fence_names(all, sizeof(all));
 		return parse_error_at(p, volume_key_location(p, v, "fence"),
-				      "volume %s: no fence \"%s\" in this build: use %s",
-				      v->name, fence_name, all);
+				      "volume %s: Unknown fence \"%s\". Use %s.", v->name,
+				      fence_name, all);
 	}
 	for (uint32_t i = 0; i < v->fences; i++) {
 		if (!strcmp(v->fence_name[i], fence_name))
 			return parse_error_at(p, volume_key_location(p, v, "fence"),
-					      "volume %s: fence names %s twice", v->name,
-					      fence_name);
+					      "volume %s: The fence list contains %s twice.",
+					      v->name, fence_name);
 		if (!find_fence_driver(v->fence_name[i])->can)
-			return parse_error_at(
-				p, volume_key_location(p, v, "fence"),
-				"volume %s: fence: %s is the last resort and stands last",
-				v->name, v->fence_name[i]);
+			return parse_error_at(p, volume_key_location(p, v, "fence"),
+					      "volume %s: %s is the fallback fence and must be "
+					      "last in the fence list.",
+					      v->name, v->fence_name[i]);
 	}
 	snprintf(v->fence_name[v->fences++], sizeof(v->fence_name[0]), "%s", fence_name);
 	return 0;
@@ -208,11 +211,11 @@ static int parse_fence_list(struct config_parser *p, struct rf_config_volume *v)
 		r = add_fence(p, v, fence_name);
 	if (!r && !v->fences)
 		r = parse_error_at(p, volume_key_location(p, v, "fence"),
-				   "volume %s: fence is empty", v->name);
+				   "volume %s: The fence list is empty.", v->name);
 	return r;
 }
 
-/* The key of a setting: nbd-uri for uri. */
+/* Returns the configuration key for a fence setting, for example "nbd-uri" for "uri". */
 static const char *setting_key_name(const char *setting)
 {
 	for (size_t i = 0; i < rf_config_keys_count; i++)
@@ -234,22 +237,26 @@ static int assign_fence_settings(struct config_parser *p, struct rf_config_volum
 		if (!*s->fence)
 			return parse_error_at(
 				p, volume_key_location(p, v, setting_key_name(s->key)),
-				"volume %s: %s is not used by fence = %s", v->name,
-				setting_key_name(s->key), v->fence);
+				"volume %s: %s is not used by fence = %s. Remove the line or "
+				"change the fence.",
+				v->name, setting_key_name(s->key), v->fence);
 	}
 	return 0;
 }
 
-/* Data passes the gate also where another fence counts: it must not stay shut there. */
+/*
+ * Rejects gate-flight = refuse in a list of several fences. Writes pass through the gate even
+ * when another fence protects the volume, so the gate must be able to open.
+ */
 static int check_gate_flight_setting(struct config_parser *p, const struct rf_config_volume *v)
 {
 	for (uint32_t k = 0; k < v->settings; k++)
 		if (v->fences > 1 && !strcmp(v->setting[k].key, "flight") &&
 		    !strcmp(v->setting[k].value, "refuse"))
-			return parse_error_at(
-				p, volume_key_location(p, v, "gate-flight"),
-				"volume %s: gate-flight = refuse is for fence = gate alone",
-				v->name);
+			return parse_error_at(p, volume_key_location(p, v, "gate-flight"),
+					      "volume %s: gate-flight = refuse is valid only "
+					      "if gate is the only fence. Remove the line.",
+					      v->name);
 	return 0;
 }
 
@@ -257,14 +264,18 @@ static int finish_gate(struct config_parser *p, struct rf_config_volume *v)
 {
 	if (*v->gate && !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 		return parse_error_at(p, volume_key_location(p, v, "gate"),
-				      "volume %s: gate is not used by fence = %s", v->name,
-				      v->fence);
+				      "volume %s: gate is not used by fence = %s. Remove the "
+				      "line or change the fence.",
+				      v->name, v->fence);
 	if (!*v->gate && rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 		memcpy(v->gate, v->name, sizeof(v->gate));
 	return 0;
 }
 
-/* Only the leader may write a reserved device: not the place for heartbeats of all. */
+/*
+ * Rejects a reserved device that is also a quorum disk. Only the leader can write to a reserved
+ * device, but all nodes must write their heartbeats.
+ */
 static int check_reserved_device(struct config_parser *p, const struct rf_config_volume *v,
 				 const struct rf_driver_facts *f)
 {
@@ -272,11 +283,10 @@ static int check_reserved_device(struct config_parser *p, const struct rf_config
 
 	for (uint32_t i = 0; i < a->disks; i++)
 		if (!strcmp(a->disk[i], v->device))
-			return parse_error_at(
-				p, volume_key_location(p, v, "device"),
-				"volume %s: fence = %s: %s is the quorum disk too, which "
-				"all nodes must write: give the area a device of its own",
-				v->name, f->word, v->device);
+			return parse_error_at(p, volume_key_location(p, v, "device"),
+					      "volume %s: fence = %s cannot be used on quorum "
+					      "disk %s. Give the area its own device.",
+					      v->name, f->word, v->device);
 	return 0;
 }
 
@@ -287,17 +297,21 @@ static int check_required_setting(struct config_parser *p, const struct rf_confi
 		if (!strcmp(v->setting[k].key, f->settings[0]))
 			return 0;
 	return parse_error_at(p, volume_key_location(p, v, "fence"),
-			      "volume %s: fence = %s needs %s", v->name, f->word,
+			      "volume %s: fence = %s requires the key %s.", v->name, f->word,
 			      setting_key_name(f->settings[0]));
 }
 
-/* What one of its fences cannot do without. */
+/*
+ * Checks that the volume has the device and the settings that the fence `f` requires. Returns 0
+ * or -EINVAL.
+ */
 static int check_fence_requirements(struct config_parser *p, const struct rf_config_volume *v,
 				    const struct rf_driver_facts *f)
 {
 	if (f->takes & RF_TAKES_DEVICE && !*v->device)
 		return parse_error_at(p, volume_key_location(p, v, "fence"),
-				      "volume %s: fence = %s needs device", v->name, f->word);
+				      "volume %s: fence = %s requires the key device.", v->name,
+				      f->word);
 	if (f->takes & RF_RESERVES_DEVICE && check_reserved_device(p, v, f) < 0)
 		return -EINVAL;
 	return f->takes & RF_NEEDS_SETTING ? check_required_setting(p, v, f) : 0;
@@ -308,8 +322,8 @@ const char *rf_config_unsafe_fence(const struct rf_config_volume *v)
 	if (!rf_config_find_fence(v, RF_CAP_USES_SERVER) ||
 	    !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE | RF_CAP_RESERVES_DEVICE))
 		return NULL;
-	return "writes to the NBD server pass no gate or reservation, and other writes do not "
-	       "pass the server. Set fence = target, or remove target from the list";
+	return "writes to the NBD server bypass the gate and the reservation, and other writes "
+	       "bypass the NBD server. Set fence = target, or remove target from the list";
 }
 
 static int finish_fence(struct config_parser *p, struct rf_config_volume *v)
@@ -319,8 +333,8 @@ static int finish_fence(struct config_parser *p, struct rf_config_volume *v)
 	if (!*v->fence) {
 		snprintf(v->fence, sizeof(v->fence), "expiry");
 		rf_parse_warn(p, v->location,
-			      "volume %s: no fence is set: nothing refuses a stale write (say "
-			      "fence = expiry if that is meant)",
+			      "volume %s: No fence is set, so stale writes are not refused. "
+			      "Set a fence, or set fence = expiry to accept this risk.",
 			      v->name);
 	}
 	r = parse_fence_list(p, v);
@@ -335,8 +349,6 @@ static int finish_fence(struct config_parser *p, struct rf_config_volume *v)
 			      rf_config_unsafe_fence(v));
 	return r;
 }
-
-/* ---- devices and groups ---- */
 
 const char *rf_config_device(const struct rf_config *c, const struct rf_config_volume *v,
 			     uint32_t i)
@@ -367,7 +379,10 @@ static bool is_quorum_disk(const struct rf_config *c, const char *path)
 	return false;
 }
 
-/* A device behind the first is written from its first byte to its last, by its volume alone. */
+/*
+ * Checks an additional device of a volume. The volume uses such a device whole, so it must not
+ * be a quorum disk or belong to another volume. Its gate name must be unique.
+ */
 static int check_extra_device(struct config_parser *p, const struct rf_config_volume *v,
 			      uint32_t i)
 {
@@ -379,27 +394,28 @@ static int check_extra_device(struct config_parser *p, const struct rf_config_vo
 	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++) {
 		for (uint32_t k = 0; k < (w == v ? i : w->devices); k++)
 			if (!strcmp(rf_config_device(c, w, k), path))
-				return parse_error_at(
-					p, v->location,
-					"volume %s: %s is already device %u of volume %s",
-					v->name, path, k + 1, w->name);
+				return parse_error_at(p, v->location,
+						      "volume %s: %s is already device %u of "
+						      "volume %s. List each device only once.",
+						      v->name, path, k + 1, w->name);
 		if (!strcmp(w->gate, gate))
-			return parse_error_at(
-				p, v->location,
-				"volume %s: the gate of %s and that of volume %s are "
-				"both called %s: set gate = NAME for one of them",
-				v->name, path, w->name, gate);
+			return parse_error_at(p, v->location,
+					      "volume %s: %s and volume %s both use the gate "
+					      "name %s. Set gate = NAME for one volume.",
+					      v->name, path, w->name, gate);
 	}
 	if (is_quorum_disk(c, path))
-		return parse_error_at(
-			p, v->location,
-			"volume %s: %s is a quorum disk: only the first device of a "
-			"volume may carry an area",
-			v->name, path);
+		return parse_error_at(p, v->location,
+				      "volume %s: %s is a quorum disk. Only the first device "
+				      "of a volume may contain a quorum area.",
+				      v->name, path);
 	return 0;
 }
 
-/* In one area all have the same voters and timings, and the same order on every host. */
+/*
+ * Checks that all volumes of a group are in one area, which gives them the same voters, the
+ * same timings and the same order on every host.
+ */
 static int check_volume_group(struct config_parser *p, const struct rf_config_volume *v)
 {
 	const struct rf_config *c = p->config;
@@ -411,13 +427,15 @@ static int check_volume_group(struct config_parser *p, const struct rf_config_vo
 		if (w->area != v->area)
 			return parse_error_at(
 				p, w->location,
-				"group %s: volumes %s and %s are in different areas: "
-				"those of a group are formatted into one",
+				"group %s: Volumes %s and %s are in different quorum areas. "
+				"Format all volumes of a group in one area.",
 				v->group, v->name, w->name);
 		alone = false;
 	}
 	if (alone)
-		rf_parse_warn(p, v->location, "volume %s: no other volume has group = %s",
+		rf_parse_warn(p, v->location,
+			      "volume %s: No other volume has group = %s, so the setting has "
+			      "no effect.",
 			      v->name, v->group);
 	return 0;
 }
@@ -436,8 +454,6 @@ static int check_volumes(struct config_parser *p)
 	return r;
 }
 
-/* ---- the whole configuration ---- */
-
 static const enum rf_log_level level_values[] = {RF_LOG_ERR, RF_LOG_WARNING, RF_LOG_INFO,
 						 RF_LOG_DEBUG};
 
@@ -450,21 +466,21 @@ static int finish_health(struct config_parser *p, struct rf_hooks_config *h)
 	    !key_location(p, NULL, SECTION_HEALTH, "timeout").line)
 		h->health_timeout_ms = h->health_interval_ms;
 	if (h->health_timeout_ms > h->health_interval_ms)
-		return parse_error_at(
-			p, key_location(p, NULL, SECTION_HEALTH, "timeout"),
-			"[health] timeout (%u ms) is longer than interval (%u ms)",
-			h->health_timeout_ms, h->health_interval_ms);
+		return parse_error_at(p, key_location(p, NULL, SECTION_HEALTH, "timeout"),
+				      "[health] timeout (%u ms) is longer than interval (%u "
+				      "ms). Reduce timeout or increase interval.",
+				      h->health_timeout_ms, h->health_interval_ms);
 	if (h->health_failures && !h->health_command[0] && !h->leader_command[0])
 		return parse_error_at(p, key_location(p, NULL, SECTION_HEALTH, "failures"),
-				      "[health] failures has nothing to count: set command or "
-				      "leader-command");
+				      "[health] failures is set, but no health check is "
+				      "configured. Set command or leader-command.");
 	if (!h->health_window_ms)
 		h->health_window_ms = 2 * min_window_ms;
 	if (h->health_window_ms < min_window_ms)
-		return parse_error_at(
-			p, key_location(p, NULL, SECTION_HEALTH, "window"),
-			"[health] window (%u ms) is shorter than failures x interval (%u ms)",
-			h->health_window_ms, min_window_ms);
+		return parse_error_at(p, key_location(p, NULL, SECTION_HEALTH, "window"),
+				      "[health] window (%u ms) is shorter than failures x "
+				      "interval (%u ms). Increase window.",
+				      h->health_window_ms, min_window_ms);
 	return 0;
 }
 
@@ -473,19 +489,21 @@ int rf_parse_finish(struct config_parser *p)
 	struct rf_config *c = p->config;
 
 	if (!*c->cluster)
-		return parse_error_at(p, no_location, "[cluster] name is missing");
+		return parse_error_at(p, no_location,
+				      "[cluster] name is missing. Set it to the cluster name "
+				      "that was given to `ringfence format`.");
 	if (!c->node)
-		return parse_error_at(
-			p, no_location,
-			"[cluster] node-id is missing: each host has its own, from 1");
+		return parse_error_at(p, no_location,
+				      "[cluster] node-id is missing. Give each host a unique "
+				      "ID, starting at 1.");
 	if (!c->volumes)
-		return parse_error_at(p, no_location, "no [volume NAME] section");
+		return parse_error_at(p, no_location,
+				      "No volume is configured. Add a [volume NAME] section.");
 	if (c->watchdog == RF_WATCHDOG_OFF && *c->watchdog_device)
-		return parse_error_at(
-			p, key_location(p, NULL, SECTION_WATCHDOG, "device"),
-			"device = %s is not used by mode = off: set mode = automatic or "
-			"required",
-			c->watchdog_device);
+		return parse_error_at(p, key_location(p, NULL, SECTION_WATCHDOG, "device"),
+				      "[watchdog] device = %s is not used by mode = off. Set "
+				      "mode to automatic or required, or remove the line.",
+				      c->watchdog_device);
 	if (c->watchdog != RF_WATCHDOG_OFF && !*c->watchdog_device)
 		snprintf(c->watchdog_device, sizeof(c->watchdog_device), "/dev/watchdog0");
 	if (finish_health(p, &c->hooks) < 0)
@@ -498,7 +516,10 @@ int rf_parse_finish(struct config_parser *p)
 	return check_volumes(p);
 }
 
-/* ---- the disk counts (CASES 14, 15) ---- */
+/*
+ * The values on the quorum disk take precedence over the configuration (tests/CASES, cases 14
+ * and 15).
+ */
 
 static uint32_t get_disk_param(const struct rf_super *s, enum rf_config_disk_param which)
 {
@@ -554,7 +575,7 @@ static int compare_disk_param(const struct rf_config *c, const struct config_key
 	format_disk_param(b, sizeof(b), k->type, on_disk);
 	snprintf(
 		err, err_bytes,
-		"%s:%u: %s = %s, but the disk %s says %s, and the disk counts: remove the line",
+		"%s:%u: %s = %s does not match quorum disk %s, which has %s. Remove this line.",
 		c->file[at.file], at.line, k->name, a, disk, b);
 	return -EINVAL;
 }
@@ -567,24 +588,23 @@ int rf_config_check_superblock(const struct rf_config *c, uint32_t area,
 
 	if (strcmp(c->cluster, s->cluster_name)) {
 		snprintf(err, err_bytes,
-			 "%s: cluster is \"%s\", but %s belongs to cluster \"%s\": wrong disk "
-			 "or wrong name",
+			 "%s: The cluster name is \"%s\", but %s belongs to cluster \"%s\". "
+			 "Check the device path and [cluster] name.",
 			 c->file[0], c->cluster, disk, s->cluster_name);
 		return -EINVAL;
 	}
 	if (c->node > s->id.nodes) {
 		snprintf(err, err_bytes,
-			 "%s: node-id is %u, but %s was made for nodes 1 to %u: give this host "
-			 "a free id of those",
+			 "%s: node-id is %u, but %s was formatted for nodes 1 to %u. Give this "
+			 "host an unused ID in that range.",
 			 c->file[0], c->node, disk, s->id.nodes);
 		return -EINVAL;
 	}
 	if (c->area[area].disks != s->disk_count && !s->incompat) {
-		snprintf(
-			err, err_bytes,
-			"%s: the area of %s has %u quorum disks here, but %u on the disk: name "
-			"them all",
-			c->file[0], disk, c->area[area].disks, s->disk_count);
+		snprintf(err, err_bytes,
+			 "%s: %s: The configuration lists %u quorum disks, but the area has "
+			 "%u. Correct the key \"area\".",
+			 c->file[0], disk, c->area[area].disks, s->disk_count);
 		return -EINVAL;
 	}
 	for (size_t i = 0; i < rf_config_keys_count && !r; i++)

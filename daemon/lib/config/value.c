@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One value of a key: text to a bounded field, or one error that says what is wrong. */
+/* Parses and validates the value of one configuration key, and stores it in its field. */
 #include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -9,20 +9,22 @@
 
 #include "parse.h"
 
-/* ---- values ---- */
-
 static int set_text(struct config_parser *p, const char *key, const char *value, char *to,
 		    size_t bytes)
 {
 	if (!*value)
-		return parse_error(p, "%s is empty", key);
+		return parse_error(p, "The value of %s is empty.", key);
 	if (strlen(value) >= bytes)
-		return parse_error(p, "%s is longer than %zu bytes", key, bytes - 1);
+		return parse_error(p, "The value of %s is longer than %zu bytes.", key,
+				   bytes - 1);
 	snprintf(to, bytes, "%s", value);
 	return 0;
 }
 
-/* Cluster, volume and gate names: they become file names and arguments. */
+/*
+ * Names have a restricted character set, because they are used in file names and command
+ * arguments.
+ */
 int rf_value_set_name(struct config_parser *p, const char *key, const char *value, char *to,
 		      size_t bytes)
 {
@@ -30,8 +32,8 @@ int rf_value_set_name(struct config_parser *p, const char *key, const char *valu
 			  "_.-") != strlen(value) ||
 	    *value == '.' || *value == '-')
 		return parse_error(p,
-				   "%s \"%s\": letters, digits, '_', '-' and '.' only, "
-				   "beginning with a letter, digit or '_'",
+				   "Invalid %s \"%s\". Use only letters, digits, '_', '-' and "
+				   "'.', and begin with a letter, a digit or '_'.",
 				   key, value);
 	return set_text(p, key, value, to, bytes);
 }
@@ -39,7 +41,8 @@ int rf_value_set_name(struct config_parser *p, const char *key, const char *valu
 static int set_path(struct config_parser *p, const char *key, const char *value, char *to)
 {
 	if (*value && *value != '/')
-		return parse_error(p, "%s \"%s\": must be an absolute path", key, value);
+		return parse_error(p, "Invalid %s \"%s\". The value must be an absolute path.",
+				   key, value);
 	return set_text(p, key, value, to, RF_CONFIG_PATH_BYTES);
 }
 
@@ -52,9 +55,11 @@ static int set_number(struct config_parser *p, const char *key, const char *valu
 	errno = 0;
 	n = strtoull(value, &end, 10);
 	if (*value < '0' || *value > '9' || *end)
-		return parse_error(p, "%s \"%s\": not a number", key, value);
+		return parse_error(p, "Invalid %s \"%s\". The value must be a number.", key,
+				   value);
 	if (errno || n < min || n > max)
-		return parse_error(p, "%s %s: must be from %u to %u", key, value, min, max);
+		return parse_error(p, "Invalid %s \"%s\". The value must be from %u to %u.",
+				   key, value, min, max);
 	*to = (uint32_t)n;
 	return 0;
 }
@@ -69,21 +74,29 @@ static int set_duration(struct config_parser *p, const char *key, const char *va
 	char *end;
 	double n = strtod(value, &end);
 
-	/* as the options of the tool: digits and a point, no 0x10, no 1e3 */
+	/*
+	 * Accept only digits and a decimal point, as the command line options do. strtod()
+	 * would also accept 0x10 and 1e3.
+	 */
 	if (*value < '0' || *value > '9' || end != value + strspn(value, "0123456789."))
-		return parse_error(p, "%s \"%s\": not a duration (such as 500 ms, 10 s, 2 min)",
+		return parse_error(p,
+				   "Invalid %s \"%s\". The value must be a duration, such as "
+				   "500 ms, 10 s or 2 min.",
 				   key, value);
 	end += strspn(end, " ");
 	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
-		if ((n > 0 || *end) && strcasecmp(end, units[i].unit)) /* 0 needs none */
+		/* The duration 0 needs no unit. */
+		if ((n > 0 || *end) && strcasecmp(end, units[i].unit))
 			continue;
 		if (n * units[i].ms > max_ms || n * units[i].ms < min_ms)
-			return parse_error(p, "%s %s: must be from %u ms to %u ms", key, value,
-					   min_ms, max_ms);
+			return parse_error(
+				p, "Invalid %s \"%s\". The value must be from %u ms to %u ms.",
+				key, value, min_ms, max_ms);
 		*to_ms = (uint32_t)(n * units[i].ms + 0.5);
 		return 0;
 	}
-	return parse_error(p, "%s \"%s\": needs a unit: ms, s or min", key, value);
+	return parse_error(p, "Invalid %s \"%s\". The duration needs a unit: ms, s, min or h.",
+			   key, value);
 }
 
 static int set_choice(struct config_parser *p, const char *key, const char *value,
@@ -99,11 +112,14 @@ static int set_choice(struct config_parser *p, const char *key, const char *valu
 		snprintf(all + strlen(all), sizeof(all) - strlen(all), "%s%s", i ? ", " : "",
 			 choices[i]);
 	}
-	return parse_error(p, "%s \"%s\": must be one of %s", key, value, all);
+	return parse_error(p, "Invalid %s \"%s\". The value must be one of %s.", key, value,
+			   all);
 }
 
-/* "A", "A:PORT", "[A6]", "[A6]:PORT"; numeric only: a name server must never be
- * able to delay or change who is asked. */
+/*
+ * Parses ADDRESS, ADDRESS:PORT, [IPV6] or [IPV6]:PORT. Host names are rejected, so that DNS
+ * cannot delay the daemon or redirect its traffic.
+ */
 static int set_addr(struct config_parser *p, const char *key, const char *value,
 		    union rf_net_addr *to)
 {
@@ -131,8 +147,8 @@ static int set_addr(struct config_parser *p, const char *key, const char *value,
 	}
 	if (len >= sizeof(host) || getaddrinfo(host, port, &hints, &found))
 		return parse_error(p,
-				   "%s \"%s\": not a numeric address (such as 192.0.2.7, "
-				   "192.0.2.7:7411, [2001:db8::7]:7411)",
+				   "Invalid %s \"%s\". The value must be a numeric address, "
+				   "such as 192.0.2.7, 192.0.2.7:7411 or [2001:db8::7]:7411.",
 				   key, value);
 	memset(to, 0, sizeof(*to));
 	memcpy(to, found->ai_addr, found->ai_addrlen);
@@ -140,10 +156,11 @@ static int set_addr(struct config_parser *p, const char *key, const char *value,
 	return 0;
 }
 
-/* ---- lists: words, separated by blanks or commas ---- */
-
-/* The path of a device may have blanks and commas in it (by-label, by-path): there they
- * separate only before another path, or as a comma with nothing or a blank behind it. */
+/*
+ * Returns the length of the first device path in a list. Paths in by-label and by-path can
+ * contain spaces and commas. These characters therefore end a path only before another path, at
+ * the end of the value, or as a comma followed by another separator.
+ */
 static size_t path_length(const char *value)
 {
 	size_t n = 0;
@@ -154,7 +171,7 @@ static size_t path_length(const char *value)
 		n += strcspn(value + n, " \t,");
 		gap = strspn(value + n, " \t,");
 		if (strchr("/\"'", value[n + gap]) || (gap > 1 && value[n] == ','))
-			return n; /* also at the end */
+			return n; /* strchr() also matches the terminating NUL. */
 		n += gap;
 	}
 }
@@ -171,7 +188,7 @@ static int parse_list(struct config_parser *p, const char *key, const char *valu
 		int r;
 
 		if (n >= sizeof(item))
-			return parse_error(p, "%s: an entry is longer than %zu bytes", key,
+			return parse_error(p, "An entry of %s is longer than %zu bytes.", key,
 					   sizeof(item) - 1);
 		memcpy(item, value, n);
 		item[n] = 0;
@@ -182,7 +199,7 @@ static int parse_list(struct config_parser *p, const char *key, const char *valu
 		value += n;
 		any = true;
 	}
-	return any ? 0 : parse_error(p, "%s is empty", key);
+	return any ? 0 : parse_error(p, "The value of %s is empty.", key);
 }
 
 static bool is_multicast(const union rf_net_addr *a)
@@ -201,13 +218,18 @@ int rf_value_add_group(struct config_parser *p, const char *key, const char *ite
 	if (r < 0)
 		return r;
 	if (!is_multicast(&a))
-		return parse_error(p, "%s %s: not a multicast address (such as 239.255.74.11)",
+		return parse_error(p,
+				   "Invalid %s \"%s\". The value must be a multicast address, "
+				   "such as 239.255.74.11.",
 				   key, item);
 	for (uint32_t i = 0; i < c->net.groups; i++)
 		if (c->net.group[i].sa.sa_family == a.sa.sa_family)
-			return parse_error(p, "%s %s: only one group per address family", key,
-					   item);
-	c->net.group[c->net.groups++] = a; /* two families, so never more than GROUPS_MAX */
+			return parse_error(p,
+					   "Invalid %s \"%s\". Only one IPv4 group and one "
+					   "IPv6 group are allowed.",
+					   key, item);
+	/* There are only two address families, so the array cannot overflow. */
+	c->net.group[c->net.groups++] = a;
 	return 0;
 }
 
@@ -220,10 +242,13 @@ int rf_value_add_peer(struct config_parser *p, const char *key, const char *item
 	if (r < 0)
 		return r;
 	if (is_multicast(&a))
-		return parse_error(p, "%s %s: a multicast address (use multicast = %s)", key,
-				   item, item);
+		return parse_error(p,
+				   "Invalid %s \"%s\". Peers must have unicast addresses. For "
+				   "a multicast group, set multicast = %s.",
+				   key, item, item);
 	if (c->net.peers == RF_NET_PEERS_MAX)
-		return parse_error(p, "%s: more than %u", key, RF_NET_PEERS_MAX);
+		return parse_error(p, "%s has too many entries. The maximum is %u.", key,
+				   RF_NET_PEERS_MAX);
 	c->net.peer[c->net.peers++] = a;
 	return 0;
 }
@@ -233,9 +258,13 @@ int rf_value_add_interface(struct config_parser *p, const char *key, const char 
 	struct rf_config *c = p->config;
 
 	if (strchr(item, '/'))
-		return parse_error(p, "%s \"%s\": not the name of an interface", key, item);
+		return parse_error(
+			p,
+			"Invalid %s \"%s\". The value must be the name of a network interface.",
+			key, item);
 	if (c->net.interfaces == RF_NET_INTERFACES_MAX)
-		return parse_error(p, "%s: more than %u", key, RF_NET_INTERFACES_MAX);
+		return parse_error(p, "%s has too many entries. The maximum is %u.", key,
+				   RF_NET_INTERFACES_MAX);
 	return set_text(p, key, item, c->net.interface[c->net.interfaces++],
 			sizeof(c->net.interface[0]));
 }
@@ -248,11 +277,10 @@ static void warn_unstable_device_name(struct config_parser *p, const char *key,
 
 	for (size_t i = 0; i < sizeof(kernel_names) / sizeof(*kernel_names); i++)
 		if (!strncmp(path, kernel_names[i], strlen(kernel_names[i])))
-			rf_parse_warn(
-				p, p->location,
-				"%s %s: this name can change at the next boot: use one of "
-				"/dev/disk/by-id or /dev/mapper",
-				key, path);
+			rf_parse_warn(p, p->location,
+				      "%s %s: This device name can change at the next boot. "
+				      "Use a path in /dev/disk/by-id or /dev/mapper.",
+				      key, path);
 }
 
 int rf_value_add_area_disk(struct config_parser *p, const char *key, const char *item)
@@ -261,7 +289,8 @@ int rf_value_add_area_disk(struct config_parser *p, const char *key, const char 
 	int r;
 
 	if (p->area_disk_count[v] == RF_DISKS_MAX)
-		return parse_error(p, "%s: more than %u quorum disks", key, RF_DISKS_MAX);
+		return parse_error(p, "%s lists too many quorum disks. The maximum is %u.", key,
+				   RF_DISKS_MAX);
 	r = set_path(p, key, item, p->area_disk[v][p->area_disk_count[v]++]);
 	if (!r)
 		warn_unstable_device_name(p, key, item);
@@ -275,10 +304,14 @@ int rf_value_add_device(struct config_parser *p, const char *key, const char *it
 	char *to = v->device;
 
 	if (v->devices == RF_DEVICES_MAX)
-		return parse_error(p, "%s: a volume has at most %u", key, RF_DEVICES_MAX);
+		return parse_error(
+			p, "%s has too many entries. A volume can have at most %u devices.",
+			key, RF_DEVICES_MAX);
 	if (v->devices && c->extra_devices == RF_CONFIG_EXTRA_DEVICES_MAX)
-		return parse_error(p, "%s: more than %u besides the first of each volume", key,
-				   RF_CONFIG_EXTRA_DEVICES_MAX);
+		return parse_error(p,
+				   "%s has too many entries. A host can have at most %u "
+				   "devices in addition to the first device of each volume.",
+				   key, RF_CONFIG_EXTRA_DEVICES_MAX);
 	if (v->devices) {
 		v->extra_device[v->devices - 1] = (uint16_t)c->extra_devices;
 		to = c->extra_device[c->extra_devices++];
@@ -287,8 +320,6 @@ int rf_value_add_device(struct config_parser *p, const char *key, const char *it
 	warn_unstable_device_name(p, key, item);
 	return set_path(p, key, item, to);
 }
-
-/* ---- by kind ---- */
 
 static int set_disk_param(struct config_parser *p, const struct config_key *k,
 			  const char *value)
@@ -303,7 +334,7 @@ static int set_disk_param(struct config_parser *p, const struct config_key *k,
 	else
 		r = set_choice(p, k->name, value, k->choices, &n);
 	if (k->type == TYPE_DISK_CHOICE)
-		n++; /* RF_QUORUM_* begin at 1 */
+		n++; /* The RF_QUORUM_* values begin at 1. */
 	p->config->disk_param[k->offset].value = n;
 	p->config->disk_param[k->offset].location = p->location;
 	return r;
@@ -317,12 +348,12 @@ static int set_fence_setting(struct config_parser *p, const struct config_key *k
 	uint32_t item = 0;
 
 	if (v->settings == RF_CONFIG_SETTINGS_MAX)
-		return parse_error(p, "%s: more than %u settings of a fence", k->name,
-				   RF_CONFIG_SETTINGS_MAX);
+		return parse_error(p, "%s: Too many fence settings. The maximum is %u.",
+				   k->name, RF_CONFIG_SETTINGS_MAX);
 	if (k->choices && set_choice(p, k->name, value, k->choices, &item) < 0)
 		return -EINVAL;
 	v->settings++;
-	/* the driver knows the part behind its prefix: uri of nbd-uri */
+	/* The driver receives the key without its prefix, for example "uri" for nbd-uri. */
 	snprintf(s->key, sizeof(s->key), "%s", strchr(k->name, '-') + 1);
 	return set_text(p, k->name, k->choices ? k->choices[item] : value, s->value,
 			sizeof(s->value));
