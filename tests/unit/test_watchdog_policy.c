@@ -9,12 +9,11 @@
 
 #include <cmocka.h>
 
-#include <ringfence/error.h>
-
 #include "daemon/node/daemon.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/pause.h"
 #include "daemon/watchdog/policy.h"
+#include "ringfence/error.h"
 
 /* ---- a daemon of one area and two volumes, and a watchdog that may break ---- */
 
