@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * What the committed state of a leader (struct rf_disk_state) carries: the user's
- * blob, and the list of work that was begun and not yet ended.
+ * Defines the payload of a leader's committed state (struct rf_disk_state). The payload holds
+ * the list of unfinished work items and the application's data.
  *
  *     0                32                              32 + n * 160
- *     | frame          | n items of work               | the user's bytes ... |
+ *     | header         | n work items                  | application data ... |
  *
- * The protocol knows nothing of this: for it the payload is one string of bytes,
- * replaced as a whole, covered by the checksum of its record. A payload of no
- * bytes is an empty blob and no work. Readers refuse a version they do not know
- * and never write over it: what they would lose may be somebody's work.
+ * The protocol treats the payload as opaque bytes that are replaced as a whole and covered by
+ * the checksum in the state record. An empty payload means no data and no work items. A reader
+ * rejects a payload of an unknown version and never overwrites it, because unfinished work
+ * could be lost.
  */
 #ifndef RINGFENCE_BLOB_H
 #define RINGFENCE_BLOB_H
@@ -19,25 +19,36 @@
 #define RF_BLOB_MAGIC "RFstate\n"
 #define RF_BLOB_VERSION 1u
 
-#define RF_BLOB_USER_MAX 65536u /* bytes of the user, if the area has room for them */
-#define RF_WORK_MAX 16u         /* unfinished items of one volume */
-#define RF_WORK_ID_BYTES 40u    /* NUL included: letters, digits, . _ : - */
-#define RF_WORK_TEXT_BYTES 96u  /* NUL included: one line without control characters */
+/* Maximum size of the application data in bytes. A quorum area may allow less. */
+#define RF_BLOB_USER_MAX 65536u
+#define RF_WORK_MAX 16u /* Maximum number of unfinished work items per volume. */
+/* Size of a work item ID, including the NUL. An ID consists of letters, digits and . _ : - */
+#define RF_WORK_ID_BYTES 40u
+/* Size of a work item's description (one line, no control characters), including the NUL. */
+#define RF_WORK_TEXT_BYTES 96u
 
 struct rf_disk_blob {
 	__u8 magic[8]; /* RF_BLOB_MAGIC */
 	__le16 version;
-	__le16 items;      /* of work, at most RF_WORK_MAX */
-	__le32 user_bytes; /* behind the items */
-	__le64 repeated;   /* since format: work begun again that a former leader left */
-	__u8 reserved[8];  /* 0 */
+	__le16 items;      /* Number of work items, at most RF_WORK_MAX. */
+	__le32 user_bytes; /* Size of the application data that follows the work items. */
+	/*
+	 * Number of unfinished work items that a later leader began again, since the area was
+	 * formatted.
+	 */
+	__le64 repeated;
+	__u8 reserved[8];
 } __attribute__((packed));
 
 struct rf_disk_work {
-	__le64 epoch;   /* of the leadership that began it last */
-	__le64 unix_ns; /* when */
-	__le32 node;    /* that did */
-	__le32 times;   /* it was begun: 1, or more when leaders died over it */
+	__le64 epoch;   /* Epoch of the leader that most recently began this work item. */
+	__le64 unix_ns; /* Wall-clock time at which the work item was most recently begun. */
+	__le32 node;    /* ID of the node that most recently began the work item. */
+	/*
+	 * Number of times that the work item was begun. More than 1 means that a leader did not
+	 * finish it.
+	 */
+	__le32 times;
 	__u8 id[RF_WORK_ID_BYTES];
 	__u8 text[RF_WORK_TEXT_BYTES];
 } __attribute__((packed));

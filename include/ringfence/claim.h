@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The one truth at every enforcement point: is a record good, who owns epoch
- * e, and has that owner been superseded?
+ * Validates on-disk records, and determines which node owns an epoch and whether a later epoch
+ * has superseded that owner.
  *
- * Compiled alike by the kernel gate, the target plugin, the daemon's core, the
- * tool and the simulator. No libc, no allocation, no side effect. The kernel
- * module defines RF_CRC32C(p, len) to its own CRC32C before including this;
- * in user space it is rf_crc32c() of daemon/lib/format/crc32c.c.
+ * The kernel gate, the nbdkit plugin, the daemon, the command-line tool and the simulator all
+ * compile this code, so that they reach the same result. The code therefore uses no libc,
+ * allocates no memory and has no side effects. The kernel module defines RF_CRC32C(p, len)
+ * before it includes this header. User space uses rf_crc32c() from daemon/lib/format/crc32c.c.
  */
 #ifndef RINGFENCE_CLAIM_H
 #define RINGFENCE_CLAIM_H
@@ -17,7 +17,10 @@
 #ifndef RF_CRC32C
 #include <stddef.h>
 #include <stdint.h>
-/* CRC32C (Castagnoli) of len bytes, init and final xor all ones. */
+/*
+ * Returns the CRC32C (Castagnoli) of `len` bytes. The initial value and the final XOR are all
+ * ones.
+ */
 uint32_t rf_crc32c(const void *data, size_t len);
 #define RF_CRC32C(p, len) rf_crc32c(p, len)
 #endif
@@ -49,7 +52,10 @@ static inline __u64 rf_get64(__le64 v)
 #endif
 }
 
-/* Identity of an area, and its shape: what a reader must know beforehand. */
+/*
+ * The identity and geometry of a quorum area, which a reader needs to validate the area's
+ * records.
+ */
 struct rf_area_id {
 	__u8 cluster[RF_UUID_BYTES];
 	__u8 area[RF_UUID_BYTES];
@@ -59,14 +65,20 @@ struct rf_area_id {
 
 enum rf_record_verdict {
 	RF_RECORD_OK = 0,
-	RF_RECORD_BAD_MAGIC,   /* not one of our records at all */
-	RF_RECORD_BAD_VERSION, /* ours, of a format this code does not know */
-	RF_RECORD_BAD_CRC,     /* torn, rotten or truncated */
-	RF_RECORD_FOREIGN,     /* another cluster or another area */
-	RF_RECORD_MISPLACED,   /* a good record of another kind, index or volume */
+	RF_RECORD_BAD_MAGIC, /* The data is not a ringfence record. */
+	/* The record has an unknown format version or an out-of-range sequence number. */
+	RF_RECORD_BAD_VERSION,
+	/* The checksum is wrong, so the record is torn, corrupt or truncated. */
+	RF_RECORD_BAD_CRC,
+	RF_RECORD_FOREIGN, /* The record belongs to another cluster or quorum area. */
+	/* The record is valid, but has the wrong kind, index or volume for its position. */
+	RF_RECORD_MISPLACED,
 };
 
-/* All but RF_RECORD_OK mean *unreadable*; none of them means empty (rule UNREADABLE). */
+/*
+ * Validates the header and checksum of a record. Any result other than RF_RECORD_OK means that
+ * the record is unreadable, which callers must never treat as empty (rule UNREADABLE).
+ */
 static inline enum rf_record_verdict rf_record_check(const void *record,
 						     const struct rf_area_id *id, __u16 kind,
 						     __u32 volume, __u32 index)
@@ -89,8 +101,10 @@ static inline enum rf_record_verdict rf_record_check(const void *record,
 	return rf_get64(h->seq) > RF_COUNT_MAX ? RF_RECORD_BAD_VERSION : RF_RECORD_OK;
 }
 
-/* Could an owner have written it? A record that is sealed well but says nonsense is
- * unreadable, too. */
+/*
+ * Returns nonzero if the fields of an epoch sector are consistent and in range. A sector that
+ * fails this check counts as unreadable even if its checksum is correct.
+ */
 static inline int rf_epoch_sane(const struct rf_disk_epoch *e, __u32 nodes)
 {
 	__u32 state = rf_get32(e->state), owner = rf_get32(e->owner);
@@ -102,16 +116,17 @@ static inline int rf_epoch_sane(const struct rf_disk_epoch *e, __u32 nodes)
 	       epoch <= RF_COUNT_MAX && e->incarnation && owner >= 1 && owner <= nodes;
 }
 
-/* Rule SUPERSEDED, first test: the epoch sector names a later epoch. */
+/* Returns nonzero if the epoch sector names an epoch later than `epoch` (rule SUPERSEDED). */
 static inline int rf_superseded_by_sector(__u64 epoch, __u64 sector_epoch)
 {
 	return RF_RULE(SUPERSEDED, sector_epoch > epoch);
 }
 
 /*
- * Rule SUPERSEDED, the tests on ballots. Ballots are single-writer and cannot go back, so
- * they count even when a slow winner turned the epoch sector back. A ballot of
- * e+1 with bal = 0 is only an attempt; a ballot of e+2 proves e+1 was decided.
+ * Returns nonzero if a ballot proves that `epoch` is superseded (rule SUPERSEDED). Each ballot
+ * has one writer and never moves backwards, so it is valid evidence even if a delayed write has
+ * reverted the epoch sector. A ballot for epoch + 1 without a value (bal = 0) is only an
+ * attempt. Any ballot for epoch + 2 or later proves that epoch + 1 was decided.
  */
 static inline int rf_superseded_by_ballot(__u64 epoch, __u64 instance, __u64 bal)
 {
@@ -121,38 +136,46 @@ static inline int rf_superseded_by_ballot(__u64 epoch, __u64 instance, __u64 bal
 }
 
 enum rf_claim_verdict {
-	RF_CLAIM_OWNED = 0,  /* epoch sector names exactly this owner, not superseded */
-	RF_CLAIM_SUPERSEDED, /* a later epoch exists: this one is over for ever */
-	RF_CLAIM_RELEASED,   /* this owner drained and left: over for ever */
-	RF_CLAIM_OTHER,      /* not superseded, but the sector names another or older owner */
-	RF_CLAIM_UNREADABLE, /* cannot tell: some record is unreadable */
+	/* The epoch sector names this owner, and the epoch is not superseded. */
+	RF_CLAIM_OWNED = 0,
+	RF_CLAIM_SUPERSEDED, /* A later epoch exists, so this epoch has ended permanently. */
+	/* The owner has drained its writes and permanently released the epoch. */
+	RF_CLAIM_RELEASED,
+	/*
+	 * The epoch is not superseded, but the epoch sector names another owner or an older
+	 * epoch.
+	 */
+	RF_CLAIM_OTHER,
+	/* Ownership cannot be determined because a record is unreadable. */
+	RF_CLAIM_UNREADABLE,
 };
 
-/* What one region says, for reports and counters; may be NULL below. */
+/* A summary of one claim region, which rf_claim_check() fills in for reports and counters. */
 struct rf_claim_facts {
 	__u64 sector_epoch;
 	__u64 sector_incarnation;
 	__u32 sector_owner;
 	__u32 sector_state;
-	__u64 highest_instance; /* largest instance in any readable ballot */
-	__u64 highest_decided;  /* lower bound: an epoch known to be decided */
-	__u32 unreadable;       /* number of unreadable records */
+	__u64 highest_instance; /* Highest Paxos instance (epoch) in any readable ballot. */
+	__u64 highest_decided;  /* Highest epoch that the claim region proves to be decided. */
+	__u32 unreadable;       /* Number of unreadable records in the claim region. */
 };
 
-/* Bytes of the claim region of one volume. */
+/* Returns the size in bytes of one volume's claim region (the epoch sector and all ballots). */
 static inline __u64 rf_claim_region_bytes(const struct rf_area_id *id)
 {
 	return (__u64)(id->nodes + 1) * id->stride_bytes;
 }
 
 /*
- * Judge one copy of the claim region: does (node, incarnation) own `epoch`?
- * region: rf_claim_region_bytes(id) bytes as read from one disk.
+ * Checks in one disk's copy of a claim region whether `incarnation` of `node` owns `epoch`.
+ * `region` holds rf_claim_region_bytes(id) bytes. `facts` may be NULL.
  *
- * Superseded wins over unreadable: one readable proof is enough to shut a gate.
- * OWNED needs every record readable. With several disks: SUPERSEDED on any one
- * disk shuts; opening needs OWNED on one disk and OWNED or OTHER on a majority
- * (the sector is written only after the decision, ballots decide the rest).
+ * SUPERSEDED takes precedence over UNREADABLE, because one readable proof is enough to close a
+ * gate. OWNED requires that every record is readable. With several disks, SUPERSEDED on any
+ * disk closes the gate. Opening the gate requires OWNED on one disk, and OWNED or OTHER on a
+ * majority. That is sufficient because the epoch sector is written only after the decision, and
+ * the ballots reveal any later epoch.
  */
 static inline enum rf_claim_verdict rf_claim_check(const void *region,
 						   const struct rf_area_id *id, __u32 volume,
@@ -182,7 +205,10 @@ static inline enum rf_claim_verdict rf_claim_check(const void *region,
 		__u64 instance;
 
 		instance = rf_get64(b->instance);
-		/* what nobody can have written proves nothing, and is not good either */
+		/*
+		 * A ballot with an out-of-range instance is not evidence of a later epoch. It
+		 * counts as unreadable.
+		 */
 		if (rf_record_check(b, id, RF_KIND_BALLOT, volume, i) != RF_RECORD_OK ||
 		    instance > RF_COUNT_MAX) {
 			f.unreadable++;

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The control socket: daemon on one side, tool and library on the other.
+ * Defines the protocol of the control socket, over which the command-line tool and libringfence
+ * send requests to the daemon.
  *
- * A SOCK_SEQPACKET Unix socket (RF_CTL_PATH). One struct per packet, native
- * byte order: both ends live on one host. Fixed sizes, no parsing, and so no
- * allocation in the daemon. The daemon reads the peer's credentials: root and
- * the socket's group may ask, only root may change anything.
+ * The socket is a SOCK_SEQPACKET Unix socket (RF_CTL_PATH). Each packet is one struct in native
+ * byte order. The sizes are fixed, so the daemon needs no parser and allocates no memory. The
+ * daemon checks the client's credentials. Root and members of the socket's group may query, and
+ * only root may make changes.
  *
- * A client sends one rf_ctl_request. The daemon answers with rows (0 or more)
- * and one rf_ctl_done. WATCH and RUN keep the connection: events follow after
- * the done packet until either side closes. A client that does not read loses
- * events; the next one it gets says how many (`lost`).
+ * A client sends one rf_ctl_request. The daemon replies with zero or more rows and one
+ * rf_ctl_done. After a WATCH or RUN request, the daemon then sends events until either side
+ * closes the connection. If a client does not read, the daemon drops events and reports their
+ * number in the field `lost` of the next event.
  */
 #ifndef RINGFENCE_CONTROL_H
 #define RINGFENCE_CONTROL_H
@@ -31,43 +32,70 @@
 #define RF_CTL_TROUBLE_BYTES 320u
 
 enum rf_ctl_verb {
-	RF_CTL_STATUS = 1,   /* rows: DAEMON, then AREA, VOLUME, NODE rows */
-	RF_CTL_VOLUME = 2,   /* one VOLUME row of request.volume */
-	RF_CTL_WATCH = 3,    /* events of request.volume, or of all ("") */
-	RF_CTL_RESIGN = 4,   /* done when released */
-	RF_CTL_HANDOVER = 5, /* to request.node; done when that one leads. 0: to the best
-			      * one, which done.text names */
-	RF_CTL_PAUSE = 6,    /* this node stops campaigning; a leadership is kept. RF_EXIT_IO:
-			      * it does, but a restart of the daemon will not know of it */
+	RF_CTL_STATUS = 1, /* Returns a DAEMON row, followed by AREA, VOLUME and NODE rows. */
+	RF_CTL_VOLUME = 2, /* Returns the VOLUME row of request.volume. */
+	/*
+	 * Subscribes to the events of request.volume, or of all volumes if the name is empty.
+	 */
+	RF_CTL_WATCH = 3,
+	/* Gives up the leadership. The daemon replies when the epoch is released. */
+	RF_CTL_RESIGN = 4,
+	/*
+	 * Hands the volume over to request.node, and replies when that node is the leader. If
+	 * request.node is 0, the daemon chooses the best node and names it in done.text.
+	 */
+	RF_CTL_HANDOVER = 5,
+	/*
+	 * Stops this node from campaigning. The node keeps the volumes that it leads. The
+	 * result RF_EXIT_IO means that the node is paused, but the pause will not survive a
+	 * restart of the daemon.
+	 */
+	RF_CTL_PAUSE = 6,
 	RF_CTL_RESUME = 7,
-	/* Work under leadership: a BEGIN event when this node is active leader of
-	 * request.volume, END when it must stop. The client answers END with a
-	 * QUIET request on the same connection once all its processes are gone; the
-	 * daemon does not release before that. Closing counts as QUIET. */
+	/*
+	 * Registers a client that works only while this node leads request.volume. The daemon
+	 * sends a BEGIN event when the node is the active leader, and an END event when the
+	 * work must stop. When all of its processes have exited, the client sends QUIET on the
+	 * same connection or closes the connection. The daemon does not release the epoch
+	 * before then.
+	 */
 	RF_CTL_RUN = 8,
 	RF_CTL_QUIET = 9,
-	/* What the leader of request.volume keeps: a blob, and its unfinished work.
-	 * Reading answers DATA and WORK rows of what is committed; on a node that does not
-	 * lead what lies on the quorum disks, unless request.epoch says: only as the
-	 * leader in that epoch. Changing answers
-	 * done once the change is committed (every later leader finds it), or with
-	 * RF_EXIT_LEASE_LOST when this node does not lead, or not in request.epoch
-	 * (0 = any). Behind the request, in the same packet: STATE_PUT, the blob;
-	 * WORK_BEGIN and WORK_END, one rf_ctl_work_arg. */
-	RF_CTL_STATE_GET = 10, /* root only */
+	/*
+	 * The next five requests access the committed state of request.volume, which consists
+	 * of application data and unfinished work items.
+	 *
+	 * A read returns DATA or WORK rows. A follower reads them from the quorum disks. If
+	 * request.epoch is not 0, a read succeeds only on the leader of that epoch.
+	 *
+	 * The daemon replies to a write when the change is committed, so that every later
+	 * leader will find it. The result is RF_EXIT_LEASE_LOST if this node is not the leader
+	 * in request.epoch (0 = any epoch). The packet of a write continues after the request
+	 * with the data (STATE_PUT) or with one rf_ctl_work_arg (WORK_BEGIN and WORK_END).
+	 */
+	RF_CTL_STATE_GET = 10, /* Only root may read the application data. */
 	RF_CTL_STATE_PUT = 11,
 	RF_CTL_WORK_LIST = 12,
-	RF_CTL_WORK_BEGIN = 13, /* done.text says "begun", "begun before" or "repeated" */
+	RF_CTL_WORK_BEGIN = 13, /* The reply's text is "begun", "begun before" or "repeated". */
 	RF_CTL_WORK_END = 14,
-	RF_CTL_METRICS = 15, /* one METRIC row a series */
-	/* Read configuration and keys again. Nothing is changed unless all of it is good
-	 * (else RF_EXIT_CONFIG and file:line). One CHANGE row for each key that differs
-	 * from what the daemon runs with. */
+	RF_CTL_METRICS = 15, /* Returns one METRIC row for each time series. */
+	/*
+	 * Reloads the configuration and the cluster keys. Returns one CHANGE row for each
+	 * setting that differs from the running configuration. If anything is invalid, the
+	 * daemon changes nothing and replies with RF_EXIT_CONFIG, the file name and the line
+	 * number.
+	 */
 	RF_CTL_RELOAD = 16,
-	RF_CTL_DAMAGE = 17,  /* one DAMAGE row for each thing that is wrong on a quorum disk */
-	RF_CTL_FENCES = 18,  /* one FENCE row for each volume and node that takes part */
-	RF_CTL_KEYS = 19,    /* one KEY row for each key here, and each node with another */
-	RF_CTL_DEVICES = 20, /* one DEVICE row for each device of request.volume */
+	/* Returns one DAMAGE row for each problem found on a quorum disk. */
+	RF_CTL_DAMAGE = 17,
+	/* Returns one FENCE row for each volume on each participating node. */
+	RF_CTL_FENCES = 18,
+	/*
+	 * Returns one KEY row for each cluster key of this host, and for each node that uses a
+	 * different key.
+	 */
+	RF_CTL_KEYS = 19,
+	RF_CTL_DEVICES = 20, /* Returns one DEVICE row for each device of request.volume. */
 	RF_CTL_VERB_LAST = 20,
 };
 
@@ -75,17 +103,28 @@ struct rf_ctl_request {
 	__u32 magic;
 	__u16 version;
 	__u16 verb;
-	__u32 node; /* HANDOVER; STATUS, VOLUME: RF_CTL_WHOLE_ROWS */
-	/* RESIGN, HANDOVER: give up waiting; 0 = do not wait. STATE_PUT, WORK_BEGIN,
-	 * WORK_END, RELOAD: answer at the latest then; 0 = as long as it takes. */
+	/*
+	 * For HANDOVER, the ID of the next leader. For STATUS and VOLUME, 0 or
+	 * RF_CTL_WHOLE_ROWS.
+	 */
+	__u32 node;
+	/*
+	 * Maximum time until the daemon replies. For RESIGN and HANDOVER, 0 means reply without
+	 * waiting. For STATE_PUT, WORK_BEGIN, WORK_END and RELOAD, 0 means no timeout.
+	 */
 	__u32 timeout_ms;
-	__u64 epoch; /* QUIET, STATE_PUT, WORK_BEGIN, WORK_END; STATUS, VOLUME:
-			RF_CTL_WITH_VALUES */
+	/*
+	 * The epoch to which a QUIET, state or work request applies. For STATUS and VOLUME, 0
+	 * or RF_CTL_WITH_VALUES.
+	 */
+	__u64 epoch;
 	char volume[RF_NAME_BYTES];
 };
 
-/* Programs in use have a client of the first release, which refuses a row that has grown.
- * Only who asks for whole rows gets what was added behind RF_CTL_VOLUME_FIRST_BYTES. */
+/*
+ * Requests the full VOLUME row. Clients of the first release reject a longer row, so without
+ * this flag the daemon sends only the first RF_CTL_VOLUME_FIRST_BYTES bytes.
+ */
 #define RF_CTL_WHOLE_ROWS 1u
 /* Request VALUE rows as well. Released clients reject an unknown kind of row, so the daemon
  * sends them only on request. A daemon that predates them ignores the request. */
@@ -93,10 +132,14 @@ struct rf_ctl_request {
 
 struct rf_ctl_work_arg {
 	char id[RF_WORK_ID_BYTES];
-	char text[RF_WORK_TEXT_BYTES]; /* WORK_BEGIN */
+	/* Description of the work item. Only WORK_BEGIN uses it. */
+	char text[RF_WORK_TEXT_BYTES];
 };
 
-/* First member of every packet from the daemon. */
+/*
+ * The packet types that the daemon sends. Every packet starts with an rf_ctl_head that holds
+ * the type.
+ */
 enum rf_ctl_kind {
 	RF_CTL_DONE = 1,
 	RF_CTL_ROW_DAEMON = 2,
@@ -123,47 +166,67 @@ struct rf_ctl_head {
 
 struct rf_ctl_done {
 	struct rf_ctl_head h;
-	__u32 code;                   /* exit code for the tool: see OPERATORS, sysexits */
-	__u32 rows;                   /* how many were sent before */
-	char text[RF_CTL_TEXT_BYTES]; /* what happened and what to do, or "" */
+	/* Result of the request, as an RF_EXIT_* exit code for the tool. */
+	__u32 code;
+	__u32 rows;                   /* Number of rows that preceded this packet. */
+	char text[RF_CTL_TEXT_BYTES]; /* Message for the user; may be empty. */
 };
 
 struct rf_ctl_daemon {
 	struct rf_ctl_head h;
-	__u64 now_ns; /* boot clock of the daemon, for ages */
+	/* Current time on the daemon's boot clock, from which clients compute ages. */
+	__u64 now_ns;
 	__u64 started_ns;
-	__u64 disk_ops; /* submitted since start */
+	__u64 disk_ops; /* Number of disk operations submitted since the daemon started. */
 	__u64 datagrams_sent, datagrams_received, datagrams_rejected;
-	__u64 log_lost; /* lines that could not be written in time */
+	/* Number of log lines dropped because they could not be written in time. */
+	__u64 log_lost;
 	__u32 pid;
-	__u8 memory_locked, realtime; /* 1 = got it */
-	__u8 watchdog;                /* RF_CTL_WATCHDOG_* */
-	__u8 threads;                 /* 1 = threads reach the disks, not io_uring */
-	__u32 loop_delay_max_us;      /* worst lateness of a timer since start */
-	__u32 rejected_by_reason[8];  /* RF_REJECT_* */
+	/*
+	 * Each is 1 if the daemon obtained locked memory or real-time scheduling, respectively.
+	 */
+	__u8 memory_locked, realtime;
+	__u8 watchdog; /* State of the watchdog (RF_CTL_WATCHDOG_*). */
+	/* 1 if the daemon uses threads for disk I/O, 0 if it uses io_uring. */
+	__u8 threads;
+	/* Longest delay of an event loop timer since the daemon started. */
+	__u32 loop_delay_max_us;
+	/* Number of rejected datagrams, indexed by enum rf_reject. */
+	__u32 rejected_by_reason[8];
 	char release[32];
-	__u32 watchdog_s;                      /* it fires after so long; 0 = none */
-	char watchdog_text[RF_CTL_TEXT_BYTES]; /* NONE, FIRING: why */
-	char watchdog_last[RF_CTL_TEXT_BYTES]; /* why it reset this host before, or "" */
-	__u64 paused_unix_ns; /* since when it does not campaign; 0 = it does */
+	/* Watchdog timeout in seconds; 0 = no watchdog. */
+	__u32 watchdog_s;
+	/* Reason why the watchdog is unavailable or is about to reset the host. */
+	char watchdog_text[RF_CTL_TEXT_BYTES];
+	/* Reason for the previous watchdog reset of this host; empty if there was none. */
+	char watchdog_last[RF_CTL_TEXT_BYTES];
+	__u64 paused_unix_ns; /* Time at which campaigning was paused; 0 = not paused. */
 };
 
-#define RF_CTL_WATCHDOG_OFF 0    /* not configured */
-#define RF_CTL_WATCHDOG_ARMED 1  /* petted */
-#define RF_CTL_WATCHDOG_SOFT 2   /* petted, but a timer of this kernel only */
-#define RF_CTL_WATCHDOG_NONE 3   /* wanted, not there */
-#define RF_CTL_WATCHDOG_FIRING 4 /* not petted any more: a reset is coming */
+#define RF_CTL_WATCHDOG_OFF 0   /* No watchdog is configured. */
+#define RF_CTL_WATCHDOG_ARMED 1 /* The daemon pets the watchdog. */
+/* The daemon pets a software watchdog, which is only a timer in this host's kernel. */
+#define RF_CTL_WATCHDOG_SOFT 2
+#define RF_CTL_WATCHDOG_NONE 3 /* A watchdog is configured but unavailable. */
+/* The daemon has stopped petting the watchdog, so the host will be reset. */
+#define RF_CTL_WATCHDOG_FIRING 4
 
-/* Why a datagram was refused. */
+/* The reasons for rejecting a received datagram. */
 enum rf_reject {
-	RF_REJECT_SHORT = 0, /* shorter than an envelope, or longer than a datagram */
+	/* The datagram is shorter than an envelope or exceeds the maximum size. */
+	RF_REJECT_SHORT = 0,
 	RF_REJECT_MAGIC = 1,
-	RF_REJECT_AREA = 2,   /* not an area of this daemon, or no such node in it */
-	RF_REJECT_KEY = 3,    /* key id not accepted here */
-	RF_REJECT_SEAL = 4,   /* not sealed with that key */
-	RF_REJECT_REPLAY = 5, /* counter seen, or too old */
-	RF_REJECT_LIFE = 6,   /* not the incarnation that the disk names */
-	RF_REJECT_FORM = 7,   /* sealed, but not a message: a bug or another version */
+	RF_REJECT_AREA = 2,   /* The datagram names an unknown quorum area or node. */
+	RF_REJECT_KEY = 3,    /* This host has no cluster key with the datagram's key ID. */
+	RF_REJECT_SEAL = 4,   /* The datagram failed authentication with the cluster key. */
+	RF_REJECT_REPLAY = 5, /* The datagram's counter was already received or is too old. */
+	/* The sender's incarnation differs from the incarnation in its slot on disk. */
+	RF_REJECT_LIFE = 6,
+	/*
+	 * The datagram is authentic but malformed, because of a bug or a different protocol
+	 * version.
+	 */
+	RF_REJECT_FORM = 7,
 	RF_REJECT_COUNT = 8,
 };
 
@@ -177,89 +240,133 @@ struct rf_ctl_area {
 	__u8 disks, disks_good, joined, quorum_rule;
 	__u32 heartbeat_ms, suspect_ms, lease_ms, grace_ms, hold_ms, isolation_ms;
 	__u32 slot_timeout_ms, inflight_ms, epsilon_ppm;
-	__u32 health; /* RF_HEALTH_* of this node, and RF_CTL_HEALTH_* */
+	__u32 health; /* RF_HEALTH_* and RF_CTL_HEALTH_* flags of this node. */
 	__u32 write_us, read_us, worst_us;
-	char waiting[RF_CTL_TEXT_BYTES]; /* joining: what for and until when */
+	/* While the node is joining, a description of what it waits for and for how long. */
+	char waiting[RF_CTL_TEXT_BYTES];
 };
 
-/* Not on the disk: the timings do not fit what this daemon measures. */
+/*
+ * The configured timings are too short for the latencies that this daemon measures. This flag
+ * is not written to disk.
+ */
 #define RF_CTL_HEALTH_MISFIT 0x80000000u
-/* Not on the disk, for it cannot get there: this node's own heartbeat stands still. */
+/* This node's disk heartbeat has stalled, so this flag cannot be written to disk. */
 #define RF_CTL_HEALTH_STILL 0x40000000u
-/* Leaderships of this node end before they are active: its hook or its fence fails. */
+/* This node's promotions fail repeatedly because its reconcile hook or its fence fails. */
 #define RF_CTL_HEALTH_FRUITLESS 0x20000000u
-/* A process that helps this daemon died, and stays dead until ringfenced is restarted. */
+/*
+ * A helper process of the daemon has exited and is unavailable until ringfenced is restarted.
+ */
 #define RF_CTL_HEALTH_HELPER 0x10000000u
-/* The fence of a volume cannot let this node in: its `weakest` says why. */
+/*
+ * This node cannot use the fence of a volume. The field `weakest` of the VOLUME row gives the
+ * reason.
+ */
 #define RF_CTL_HEALTH_FENCE 0x08000000u
-/* Multicast of this node does not arrive everywhere: it goes on by unicast. */
+/*
+ * Some nodes do not receive this node's multicast datagrams, so it has fallen back to unicast.
+ */
 #define RF_CTL_HEALTH_UNHEARD 0x04000000u
-/* Datagrams of another node are sealed with a key that this one has not. */
+/* Another node encrypts its datagrams with a cluster key that this node does not have. */
 #define RF_CTL_HEALTH_KEY 0x02000000u
 /* The setup of a volume breaks a condition under which its fence guarantees safety. */
 #define RF_CTL_HEALTH_UNSAFE 0x01000000u
 /* A quorum disk or a data device is used through one path of a multipath device. */
 #define RF_CTL_HEALTH_SINGLE_PATH 0x00800000u
 
-/* What this node is on a volume, in the order of a leadership. */
+/*
+ * The role of this node on a volume. The values are in the order in which a leadership passes
+ * through them.
+ */
 enum rf_role {
 	RF_ROLE_JOINING = 0,
 	RF_ROLE_FOLLOWER = 1,
-	RF_ROLE_CANDIDATE = 2, /* collecting prevotes */
-	RF_ROLE_CLAIMING = 3,  /* ballot running */
-	RF_ROLE_EXCLUDING = 4, /* epoch is mine; older owners being excluded */
-	RF_ROLE_OPENING = 5,   /* slot says OPEN; first renewal, gate being granted */
-	RF_ROLE_LOADING = 6,   /* committed state being read */
+	RF_ROLE_CANDIDATE = 2, /* The node is collecting prevotes. */
+	RF_ROLE_CLAIMING = 3,  /* The node is running a Disk Paxos ballot for the next epoch. */
+	/* The node owns the epoch and is fencing the previous leaders. */
+	RF_ROLE_EXCLUDING = 4,
+	/*
+	 * The node marks its gate open in its slot, obtains the first lease and opens the gate.
+	 */
+	RF_ROLE_OPENING = 5,
+	RF_ROLE_LOADING = 6, /* The node is reading the committed state. */
 	RF_ROLE_RECONCILING = 7,
 	RF_ROLE_ACTIVE = 8,
-	RF_ROLE_CLOSING = 9,  /* gate shut; draining, cancelling, releasing */
-	RF_ROLE_STOPPED = 10, /* obeyed a stop order, or slot stolen */
+	/* The gate is closed. The node drains writes, stops the work and releases the epoch. */
+	RF_ROLE_CLOSING = 9,
+	/*
+	 * The node has halted because of a stop request, or because another host uses its slot.
+	 */
+	RF_ROLE_STOPPED = 10,
 	RF_ROLE_LAST = 10,
 };
 
 struct rf_ctl_volume {
 	struct rf_ctl_head h;
 	char name[RF_NAME_BYTES];
-	__u64 epoch; /* highest known */
+	__u64 epoch; /* Highest epoch known to this node. */
 	__u64 owner_incarnation;
-	__u64 since_unix_ns; /* of this leadership, 0 = unknown */
-	__s64 lease_left_ms; /* while the lease is renewed, else 0; may be negative */
-	__s64 margin_min_ms; /* smallest seen at a renewal of this epoch; leader only */
+	__u64 since_unix_ns; /* Start time of the current leadership; 0 = unknown. */
+	/* Remaining lease time, negative after the deadline; 0 if this node renews no lease. */
+	__s64 lease_left_ms;
+	/* On the leader, the shortest remaining lease time at any renewal in this epoch. */
+	__s64 margin_min_ms;
 	union {
-		__u64 silent_ms; /* since the leader was last heard or seen, follower only */
-		__u64 grace_ms;  /* of the area, RF_ROLE_ACTIVE only; 0 from earlier releases */
+		/* On a follower, the time since the leader's last network or disk heartbeat. */
+		__u64 silent_ms;
+		/* On the active leader, the area's grace period. Earlier releases send 0. */
+		__u64 grace_ms;
 	};
-	__u32 area; /* index of its AREA row */
+	__u32 area; /* Index of the volume's AREA row. */
 	__u32 volume;
-	__u32 owner;       /* node id, 0 = none */
-	__u32 cause;       /* RF_CAUSE_* of the last change */
-	__u32 excluded_by; /* RF_WAY_* bits */
-	__u32 can;         /* RF_FENCE_CAN_* of the fencer */
-	__u8 role;         /* enum rf_role */
+	__u32 owner; /* ID of the node that owns the epoch; 0 = none. */
+	__u32 cause; /* Cause of the last leader change (RF_CAUSE_*). */
+	/* Methods by which the previous leaders were fenced (RF_WAY_* bits). */
+	__u32 excluded_by;
+	__u32 can; /* Capabilities of the volume's fencer (RF_FENCE_CAN_*). */
+	__u8 role; /* This node's role on the volume (enum rf_role). */
 	__u8 suspected, unreadable, has_leader;
-	__u32 refused_hi, refused_lo; /* by the enforcement point, since start */
+	/*
+	 * High and low halves of the number of requests that the fence has rejected since it
+	 * started.
+	 */
+	__u32 refused_hi, refused_lo;
 	char owner_host[RF_HOST_BYTES];
 	char driver[16];
-	char weakest[RF_CTL_TEXT_BYTES]; /* weakest link of the fence, in words */
-	/* Leader only: what it keeps; RF_CTL_UNKNOWN on others. */
+	/* Description of the main limitation of the volume's fence. */
+	char weakest[RF_CTL_TEXT_BYTES];
+	/*
+	 * Only the leader reports the number of unfinished work items and the size of the
+	 * state. Other nodes send RF_CTL_UNKNOWN.
+	 */
 	__u32 work_unfinished;
 	__u32 state_bytes;
-	__u64 work_repeated; /* since format, see rf_disk_blob */
-	/* RF_CTL_WHOLE_ROWS. Nobody leads: whom or what this node knows to be waited for, and
-	 * what to do; or "" */
+	/* Number of work items that were begun again by a later leader (see rf_disk_blob). */
+	__u64 work_repeated;
+	/*
+	 * If the volume has no leader, the reason and the recommended action; otherwise empty.
+	 * This field and the following fields are sent only with RF_CTL_WHOLE_ROWS.
+	 */
 	char waiting[RF_CTL_TEXT_BYTES];
-	/* The worst that is wrong with it, as this node knows: one word, device or address,
-	 * what it is and what to do; or "" */
+	/*
+	 * The next three fields describe the volume's most severe fault: its name, the affected
+	 * device or address, and a message with the recommended action. They are empty if there
+	 * is no fault.
+	 */
 	char trouble_word[RF_METRIC_LABEL_BYTES];
 	char trouble_device[RF_CTL_DEVICE_BYTES];
 	char trouble[RF_CTL_TROUBLE_BYTES];
-	char group[RF_NAME_BYTES]; /* "" = none */
+	char group[RF_NAME_BYTES]; /* Name of the volume's group; empty if it has none. */
 };
 
 #define RF_CTL_VOLUME_FIRST_BYTES 456u
 #define RF_CTL_UNKNOWN 0xffffffffu
 
-/* A piece of the committed blob, in order; the last one may be short. */
+/*
+ * The daemon sends the committed application data in order, in chunks of this size. The last
+ * chunk may be shorter.
+ */
 #define RF_CTL_DATA_BYTES 4096u
 struct rf_ctl_data {
 	struct rf_ctl_head h;
@@ -269,7 +376,8 @@ struct rf_ctl_data {
 
 struct rf_ctl_work {
 	struct rf_ctl_head h;
-	__u64 epoch, unix_ns; /* of the leadership that began it last, and when */
+	/* Epoch and wall-clock time at which the work item was most recently begun. */
+	__u64 epoch, unix_ns;
 	__u32 node, times;
 	char id[RF_WORK_ID_BYTES];
 	char text[RF_WORK_TEXT_BYTES];
@@ -281,13 +389,16 @@ struct rf_ctl_node {
 	__u64 incarnation;
 	__u64 seq;
 	__u32 area, node;
-	__u32 state;                   /* RF_SLOT_*, 0 = never read, 1 = unreadable */
-	__u32 health;                  /* RF_HEALTH_* */
-	__s64 net_age_ms, disk_age_ms; /* since last heard, seen moving; -1 = never */
-	__u32 rtt_us;                  /* 0 = unknown */
+	/* State of the node's slot (RF_SLOT_*); 0 = never read, 1 = unreadable. */
+	__u32 state;
+	__u32 health; /* RF_HEALTH_* flags of the node. */
+	/* Time since the node's last network heartbeat and last slot update; -1 = never. */
+	__s64 net_age_ms, disk_age_ms;
+	__u32 rtt_us; /* Network round-trip time to the node; 0 = unknown. */
 	__u32 priority;
-	__u32 gates_open; /* number of volumes */
-	__u32 hears;      /* number of nodes it says it hears */
+	__u32 gates_open; /* Number of volumes on which the node's gate may be open. */
+	/* Number of nodes from which the node reports receiving heartbeats. */
+	__u32 hears;
 };
 
 /* One status value of an area, a volume or a node, identified by its JSON key. New status
@@ -296,26 +407,34 @@ struct rf_ctl_node {
 #define RF_CTL_VALUE_KEY_BYTES 48u
 struct rf_ctl_value {
 	struct rf_ctl_head h;
-	__u32 row_kind; /* what it belongs to: RF_CTL_ROW_AREA, _VOLUME or _NODE */
-	__u32 area;     /* index of the AREA row */
-	__u32 index;    /* volume number or node ID; 0 for an area */
-	__u32 is_known; /* 0 = null */
-	__u64 number;   /* two's complement if the key is signed; 0 for a text */
+	/* Type of the object that the value describes: RF_CTL_ROW_AREA, _VOLUME or _NODE. */
+	__u32 row_kind;
+	__u32 area;     /* Index of the AREA row that the value belongs to. */
+	__u32 index;    /* Volume number or node ID; 0 for an area. */
+	__u32 is_known; /* 0 if the value is unknown (null in JSON). */
+	/* A numeric value, in two's complement if signed; 0 for a text value. */
+	__u64 number;
 	char key[RF_CTL_VALUE_KEY_BYTES];
-	char text[RF_CTL_TEXT_BYTES]; /* "" for a number */
+	char text[RF_CTL_TEXT_BYTES]; /* A text value; empty for a numeric value. */
 };
 
 struct rf_ctl_fence {
 	struct rf_ctl_head h;
 	__u32 area, volume, node;
-	__u32 fenced; /* RF_FENCED_*, as the node's slot says */
+	__u32 fenced; /* Kind of fence that the node declares in its slot (RF_FENCED_*). */
 };
 
-/* How programs on this host reach a device of a volume, in the running configuration. */
+/*
+ * Describes how programs on this host reach one device of a volume in the running
+ * configuration.
+ */
 struct rf_ctl_device {
 	struct rf_ctl_head h;
-	__u32 at;       /* the RF_FENCE_AT_* bit that protects this path; 0 = expiry */
-	char path[256]; /* the URI of the NBD server, or a block device */
+	/*
+	 * The RF_FENCE_AT_* bit of the fence that protects this path; 0 means fence = expiry.
+	 */
+	__u32 at;
+	char path[256]; /* URI of the NBD server, or path of a block device. */
 };
 
 #define RF_CTL_ADDRESS_BYTES 48u
@@ -323,22 +442,26 @@ struct rf_ctl_device {
 
 struct rf_ctl_key {
 	struct rf_ctl_head h;
-	__u32 area,
-		node; /* whose datagrams are refused; node 0: a key of this host, in order */
+	__u32 area;
+	/* Node whose datagrams are rejected; 0 = the row describes a key of this host. */
+	__u32 node;
 	__u32 id;
-	__u32 why;             /* RF_REJECT_KEY, _SEAL */
-	__u64 refused, age_ms; /* datagrams, and since the last one */
-	char print[24];        /* fingerprint of a key of this host */
+	__u32 why; /* Reason for the rejection: RF_REJECT_KEY or RF_REJECT_SEAL. */
+	/* Number of rejected datagrams, and the time since the last one. */
+	__u64 refused, age_ms;
+	char print[24]; /* Fingerprint of a cluster key of this host. */
 	char from[RF_CTL_ADDRESS_BYTES];
-	char text[RF_CTL_KEY_TEXT_BYTES]; /* what is wrong, and which file to copy where */
+	/* Description of the key mismatch, including which key file to copy to which host. */
+	char text[RF_CTL_KEY_TEXT_BYTES];
 };
 
 struct rf_ctl_metric {
 	struct rf_ctl_head h;
-	__u32 metric; /* enum rf_metric */
-	__u32 node;   /* of a peer */
-	__s64 value;  /* counters and gauges */
-	__u64 sum_ns; /* histograms; buckets are not summed up */
+	__u32 metric; /* ID of the metric (enum rf_metric). */
+	__u32 node;   /* ID of the peer node, for per-peer metrics. */
+	__s64 value;  /* Value of a counter or gauge. */
+	/* Sum of a histogram's samples. The buckets that follow are not cumulative. */
+	__u64 sum_ns;
 	__u64 bucket[RF_METRIC_BOUNDS + 1];
 	__u8 area[RF_UUID_BYTES];
 	char volume[RF_NAME_BYTES];
@@ -347,48 +470,58 @@ struct rf_ctl_metric {
 
 struct rf_ctl_change {
 	struct rf_ctl_head h;
-	__u32 applied;                /* 0: only a restart of the daemon takes it over */
-	char key[RF_NAME_BYTES + 40]; /* as in the file: "[log] level" */
+	/* 1 if the change was applied, 0 if it requires a restart of the daemon. */
+	__u32 applied;
+	/* Section and key in the configuration file, such as "[log] level". */
+	char key[RF_NAME_BYTES + 40];
 	char from[256], to[256];
 };
 
 struct rf_ctl_damage {
 	struct rf_ctl_head h;
 	__u32 area;
-	__u32 disk;         /* its index in the area, from 0; RF_CTL_UNKNOWN */
-	__u64 offset_bytes; /* of the record on the device; ~0 = the disk as a whole */
-	char device[256];   /* as configured; may be cut */
-	char record[64];    /* "ballot of node 2 on volume 0", or "" */
-	char text[400];     /* what is wrong, and what to do */
+	/* Index of the quorum disk in the area, from 0, or RF_CTL_UNKNOWN. */
+	__u32 disk;
+	/*
+	 * Offset of the corrupt record on the device; ~0 if the problem affects the whole disk.
+	 */
+	__u64 offset_bytes;
+	char device[256]; /* Configured path of the disk, possibly truncated. */
+	/* Name of the record, such as "ballot of node 2 on volume 0"; may be empty. */
+	char record[64];
+	char text[400]; /* Description of the problem and the recommended action. */
 };
 
 struct rf_ctl_event {
 	struct rf_ctl_head h;
-	__u64 sequence; /* of this daemon, from 1 */
+	__u64 sequence; /* Number of the event. Each daemon process counts from 1. */
 	__u64 unix_ns;
 	__u64 epoch, prev_epoch;
-	__u64 deadline_ns; /* BEGIN: lease deadline at the event, boot clock */
-	__u64 incarnation; /* BEGIN: needed for a connection name */
-	__u32 lost;        /* events this client lost before this one */
-	__u32 node;        /* leader the event is about, 0 = none */
+	__u64 deadline_ns; /* In a BEGIN event, the current lease deadline on the boot clock. */
+	/* In a BEGIN event, the node's incarnation, which is part of an NBD export name. */
+	__u64 incarnation;
+	/* Number of events dropped for this client since the previous event. */
+	__u32 lost;
+	__u32 node; /* ID of the leader that the event concerns; 0 = none. */
 	__u32 prev_node;
-	__u32 cause;          /* RF_CAUSE_* */
-	__u8 event;           /* enum rf_ctl_what */
-	__u8 role, prev_role; /* of this node */
+	__u32 cause;          /* Cause of the leader change (RF_CAUSE_*). */
+	__u8 event;           /* Type of the event (enum rf_ctl_what). */
+	__u8 role, prev_role; /* New and previous role of this node. */
 	__u8 zero;
 	char volume[RF_NAME_BYTES];
-	char text[RF_CTL_TEXT_BYTES]; /* the decision as one log line */
+	char text[RF_CTL_TEXT_BYTES]; /* The event, formatted as a log line. */
 };
 
 enum rf_ctl_what {
-	RF_CTL_EV_DECISION = 1, /* any decision of the core, `text` says it */
-	RF_CTL_EV_ROLE = 2,     /* role of this node on the volume changed */
-	RF_CTL_EV_LEADER = 3,   /* another leader, or none, is known now */
-	RF_CTL_EV_BEGIN = 4,    /* RUN: start working */
-	RF_CTL_EV_END = 5,      /* RUN: stop, the gate is already shut */
+	RF_CTL_EV_DECISION = 1, /* The protocol core logged a decision, which is in `text`. */
+	RF_CTL_EV_ROLE = 2,     /* This node's role on the volume has changed. */
+	RF_CTL_EV_LEADER = 3,   /* The volume has a different leader, or no leader. */
+	RF_CTL_EV_BEGIN = 4,    /* A RUN client may start its work. */
+	/* A RUN client must stop its work. The gate is already closed. */
+	RF_CTL_EV_END = 5,
 };
 
-/* Exit codes of the tool; also rf_ctl_done.code. */
+/* Exit codes of the command-line tool. The daemon also returns them in rf_ctl_done.code. */
 #define RF_EXIT_YES 0
 #define RF_EXIT_NO 1
 #define RF_EXIT_BAD_VALUE 2
@@ -403,7 +536,8 @@ enum rf_ctl_what {
 #define RF_EXIT_UNSAFE 107
 #define RF_EXIT_LEASE_LOST 110
 #define RF_EXIT_CANNOT_TELL 112
-#define RF_EXIT_NOBODY_LEADS 113 /* of status: a volume has no leader, all else was said */
+/* `ringfence status` printed its full report, but a volume has no leader. */
+#define RF_EXIT_NOBODY_LEADS 113
 #define RF_EXIT_TIMED_OUT 124
 
 _Static_assert(sizeof(struct rf_ctl_request) == 88, "request");

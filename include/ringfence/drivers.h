@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The fence drivers, and what the daemon, the tool and the fencer must know of them: nobody
- * compares names. A new driver is its files in fence/, which define rf_driver_NAME
- * (fence/fencer/driver.h), and an entry here.
+ * Lists the fence drivers and their properties, so that the daemon, the tool and the fencer
+ * never compare driver names. To add a driver, define rf_driver_NAME in fence/ (see
+ * fence/fencer/driver.h) and add an entry to RF_DRIVERS.
  */
 #ifndef RINGFENCE_DRIVERS_H
 #define RINGFENCE_DRIVERS_H
@@ -12,21 +12,32 @@
 
 #include "fence.h"
 
-/* What the daemon hands to a driver, besides the numbers of area, volume and node. */
-#define RF_TAKES_GATE 0x1u   /* the name of the device that it makes */
-#define RF_TAKES_DEVICE 0x2u /* where the data lies: it cannot do without */
-#define RF_TAKES_DISKS 0x4u  /* those of the area */
-#define RF_TAKES_KEYS 0x8u   /* the file of the cluster's keys */
+/*
+ * The RF_TAKES_* flags select the arguments that the daemon passes to a driver, in addition to
+ * the area, volume and node.
+ */
+#define RF_TAKES_GATE 0x1u   /* The driver takes the name of the gate device that it creates. */
+#define RF_TAKES_DEVICE 0x2u /* The driver requires the path of the data device. */
+#define RF_TAKES_DISKS 0x4u  /* The driver takes the paths of the quorum disks. */
+#define RF_TAKES_KEYS 0x8u   /* The driver takes the path of the cluster key file. */
 #define RF_TAKES_GRACE 0x10u
-#define RF_TAKES_FIRST 0x80u  /* that no other fencer came before it */
-#define RF_TAKES_COUNT 0x100u /* how many devices the volume has, if several */
-/* Nobody but the leader can write the device: no place for an area. */
+/*
+ * The driver takes a flag that marks the volume's first fencer process, as opposed to a
+ * restarted one.
+ */
+#define RF_TAKES_FIRST 0x80u
+/* The driver takes the number of devices if the volume has several. */
+#define RF_TAKES_COUNT 0x100u
+/* Only the leader can write to the data device, so that device cannot hold a quorum area. */
 #define RF_RESERVES_DEVICE 0x20u
-/* The first of its settings has no default. */
+/* The driver's first setting is mandatory because it has no default. */
 #define RF_NEEDS_SETTING 0x40u
 
-/* Each: name, word of `fence =` (ringfence.conf(5)), RF_FENCE_CAN_* and RF_FENCE_AT_* when
- * its device offers all that it can use, what it takes, its own settings. */
+/*
+ * Each entry holds the driver's name, its value for `fence =` in ringfence.conf(5), its
+ * RF_FENCE_CAN_* and RF_FENCE_AT_* flags on a fully capable device, its RF_TAKES_* flags, and
+ * the names of its own settings.
+ */
 /* clang-format off */
 #define RF_DRIVERS(DRIVER) \
 	DRIVER(none, "expiry", 0, 0) \
@@ -45,10 +56,13 @@
 struct rf_driver_facts {
 	const char *name, *word;
 	__u32 can, takes;
-	const char *settings[RF_DRIVER_SETTINGS_MAX + 1]; /* NULL at the end */
+	/* Names of the driver's settings, terminated by NULL. */
+	const char *settings[RF_DRIVER_SETTINGS_MAX + 1];
 };
 
-/* The facts of driver i; NULL behind the last. */
+/*
+ * Returns the properties of the driver with index `i`, or NULL if `i` is past the last driver.
+ */
 static inline const struct rf_driver_facts *rf_driver_at(size_t i)
 {
 #define RF_DRIVER_ROW(name, word, can, takes, ...) {#name, word, can, takes, {__VA_ARGS__}},
@@ -58,7 +72,10 @@ static inline const struct rf_driver_facts *rf_driver_at(size_t i)
 	return i < sizeof(rows) / sizeof(*rows) ? &rows[i] : NULL;
 }
 
-/* By its name, or by its word of `fence =`; NULL: there is none. */
+/*
+ * Looks up a driver by its name or by its value for `fence =`. Returns NULL if no driver
+ * matches.
+ */
 static inline const struct rf_driver_facts *rf_driver_facts(const char *name)
 {
 	const struct rf_driver_facts *f;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * What the system refused, for people: the one place that turns an errno into words.
+ * Converts errno values to text for messages.
  *
- * The block layer tells causes apart by errnos that mean something else elsewhere: a bad sector
- * is ENODATA, "No data available". They are those of blk_errors[] in the kernel's
- * block/blk-core.c. ESTALE, ESHUTDOWN and ETIME are also a gate's, see gate.h.
+ * The block layer reuses errno values whose standard text is misleading for storage. For
+ * example, it reports a bad sector as ENODATA, "No data available" (see blk_errors[] in the
+ * kernel's block/blk-core.c). A gate uses ESTALE, ESHUTDOWN and ETIME in a similar way (see
+ * gate.h). For these values, an explanation follows the standard text, which people search for.
  */
 #ifndef RINGFENCE_ERROR_H
 #define RINGFENCE_ERROR_H
@@ -12,32 +13,36 @@
 #include <errno.h>
 #include <string.h>
 
-/* error: positive. Good until the next call. */
+/*
+ * Returns the standard text of the positive errno value `error`, with an explanation in
+ * parentheses if that text is misleading. The explained texts are constants with the wording of
+ * glibc. Any other text comes from strerror() and is valid until the next call.
+ */
 static inline const char *rf_error_text(int error)
 {
 	switch (error) {
 	case ENODATA:
-		return "bad sector (the device cannot read its medium)";
+		return "No data available (bad sector)";
 	case EILSEQ:
-		return "bad sector (its protection data do not match)";
+		return "Invalid or incomplete multibyte or wide character (corrupt data)";
 	case ENOLINK:
-		return "the path to the device fails";
+		return "Link has been severed (storage path failed)";
 	case EREMOTEIO:
-		return "the device refuses the command";
+		return "Remote I/O error (device rejected the command)";
 	case EBADE:
-		return "a reservation of another host keeps this one out";
+		return "Invalid exchange (reservation conflict)";
 	case ENODEV:
-		return "the device is gone or offline";
+		return "No such device (removed or offline)";
 	case ENOTTY:
-		return "the device knows no such command";
+		return "Inappropriate ioctl for device (not supported)";
 	case ETIMEDOUT:
-		return "no answer in time";
+		return "Connection timed out (no response)";
 	case ETIME:
-		return "the time for it was over";
+		return "Timer expired (deadline passed)";
 	case ESTALE:
-		return "a newer one has taken its place";
+		return "Stale file handle (superseded)";
 	case ESHUTDOWN:
-		return "it is shut";
+		return "Cannot send after transport endpoint shutdown (closed)";
 	}
 	return strerror(error);
 }

@@ -1,23 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The driver interface: messages between the daemon and a fencer.
+ * Defines the messages between the daemon and a fencer.
  *
- * A fencer is a helper process, one per volume, started with the daemon
- * (ringfence-fencer DRIVER KEY=VALUE…), so that a driver may block for minutes
- * on a dead device while the daemon's loop does not, and so that nothing forks
- * on the critical path. File descriptor 3 of the fencer is a SOCK_SEQPACKET
- * socket: one struct rf_fence_request or rf_fence_reply per packet, native byte
- * order (both ends are one build on one host). End of file on it means the
- * daemon is gone: the fencer revokes what it can and exits.
+ * A fencer is a process that operates the fence of one volume (ringfence-fencer DRIVER
+ * KEY=VALUE...). It is a separate process so that a driver can block for minutes on a failed
+ * device without blocking the daemon. It starts with the daemon, so that a failover needs no
+ * fork.
  *
- * Rules for a driver
- *  - Requests are served in order. REVOKE is never delayed by a stuck GRANT of
- *    the same volume for longer than the driver can help.
- *  - A reply OK to EVICT or REVOKE is a proof, not a hope: it is sent only when
- *    the driver has verified that no older write (EVICT), no write of that
- *    epoch (REVOKE) can land any more. When in doubt: FAILED or UNCERTAIN.
- *  - A newer epoch found anywhere: STALE with that epoch. Never overwrite it.
- *  - A duplicate request is answered again, from the state, not from memory.
+ * File descriptor 3 of the fencer is a SOCK_SEQPACKET socket. Each packet is one struct
+ * rf_fence_request or rf_fence_reply in native byte order. End of file means that the daemon
+ * has exited. The fencer then revokes write access where it can, and exits.
+ *
+ * A driver must follow these rules:
+ *  - It serves requests in order. As far as possible, a blocked GRANT does not delay a REVOKE
+ *    for the same volume.
+ *  - It replies OK to EVICT only after verifying that no write of an older epoch can reach the
+ *    medium, and to REVOKE only after verifying the same for the revoked epoch. Otherwise it
+ *    replies FAILED or UNCERTAIN.
+ *  - If it finds a newer epoch, it replies STALE with that epoch and never overwrites it.
+ *  - It answers a duplicate request from the current state of the fence, not with a cached
+ *    reply.
  */
 #ifndef RINGFENCE_FENCE_H
 #define RINGFENCE_FENCE_H
@@ -31,57 +33,92 @@
 #define RF_FENCE_TEXT_BYTES 160u
 
 enum rf_fence_verb {
-	/* Open, or extend to the deadline, for `epoch` of this node's `incarnation`.
-	 * A renewal is a GRANT of the same epoch with a later deadline; a driver
-	 * without deadlines answers it OK without doing anything. */
+	/*
+	 * Allows writes of `epoch` by this node's `incarnation` until the deadline. A lease
+	 * renewal is a GRANT for the same epoch with a later deadline. A driver without
+	 * deadlines replies OK to a renewal and does nothing.
+	 */
 	RF_FENCE_GRANT = 1,
-	/* Admit no new write of `epoch`, wait for those in flight, answer when none
-	 * is left. epoch 0: whatever this node has open, also from an earlier incarnation
-	 * (sent at join, with its number, or 0 if unknown). */
+	/*
+	 * Rejects new writes of `epoch`, and replies when all writes in flight have completed.
+	 * Epoch 0 revokes any epoch that this node has open. A joining node sends epoch 0 with
+	 * the number of its previous incarnation, or with incarnation 0 if that number is
+	 * unknown.
+	 */
 	RF_FENCE_REVOKE = 2,
-	/* Make every write of epochs below `epoch` impossible, at the target. */
+	/*
+	 * Makes the array or the NBD server abort and reject all writes of epochs before
+	 * `epoch`.
+	 */
 	RF_FENCE_EVICT = 3,
-	/* Check that `epoch` is still the one the enforcement point admits. */
+	/* Checks that the fence still accepts writes of `epoch`. */
 	RF_FENCE_VERIFY = 4,
-	/* Report counters and a line of text. */
+	/* Reports the fence's counters and a line of status text. */
 	RF_FENCE_STATUS = 5,
-	RF_FENCE_VERB_LAST = 5, /* of those about a leadership */
-	/* Could it follow to the successor of the area? `incarnation`: its rf_uuid_short(). */
+	/* This is the last of the verbs that operate on a leadership. */
+	RF_FENCE_VERB_LAST = 5,
+	/*
+	 * Asks whether the fence can switch to a new quorum area. `incarnation` holds
+	 * rf_uuid_short() of the new area.
+	 */
 	RF_FENCE_PREPARE = 6,
-	/* That one is founded: what is open stays so, and reads there. `deadline_ns`: its
-	   grace; `epoch`: grant-ms of a chain in the upper half, evict-ms in the lower. */
+	/*
+	 * Switches the fence to the new quorum area, which is now populated. An open epoch
+	 * stays open. `deadline_ns` holds the grace period of the new area. For a chain of
+	 * fences, `epoch` holds grant-ms in its upper half and evict-ms in its lower half.
+	 */
 	RF_FENCE_MOVE = 7,
-	/* This node claims `epoch`: get ready what an EVICT would have to wait for. A hint
-	 * that changes nothing at the storage and has no reply; see RF_FENCE_CAN_EXPECT. */
+	/*
+	 * Announces that this node is claiming `epoch`, so that the driver can prepare for an
+	 * EVICT. This hint changes nothing at the storage and has no reply (see
+	 * RF_FENCE_CAN_EXPECT).
+	 */
 	RF_FENCE_EXPECT = 8,
-	/* Write back and drop the host's page cache of the volume's devices. The fencer serves
-	 * this itself, beside the requests for its driver. BUSY: done, but a file system is
-	 * still mounted; replies with id 0 then follow until one is OK.
-	 * With `deadline_ns` there is no reply. The fencer writes back repeatedly from shortly
-	 * before that time until `grace_ns` after it, unless another FLUSH comes first. */
+	/*
+	 * Writes back and drops the host's page cache of the volume's devices. The fencer
+	 * handles this request itself, in parallel with the driver's requests. The result BUSY
+	 * means that the flush is complete but a file system is still mounted. Replies with id
+	 * 0 then follow until one reports OK.
+	 *
+	 * A FLUSH with `deadline_ns` has no reply. The fencer writes the cache back repeatedly
+	 * from shortly before that time until `grace_ns` after it, unless another FLUSH arrives
+	 * first.
+	 */
 	RF_FENCE_FLUSH = 9,
 };
 
-/* An epoch begins: also drop the pages that are mapped or in use, and keep the deadline. */
+/*
+ * This FLUSH flag marks the start of an epoch. The fencer also drops pages that are mapped or
+ * in use, and keeps its writeback deadline.
+ */
 #define RF_FENCE_FLUSH_INVALIDATE 0x1u
 
 enum rf_fence_result {
 	RF_FENCE_OK = 0,
-	RF_FENCE_FAILED = 1,      /* did not happen; `error` says why (errno) */
-	RF_FENCE_UNCERTAIN = 2,   /* may have happened; ask VERIFY */
-	RF_FENCE_STALE = 3,       /* a newer epoch rules there: `epoch` says which */
-	RF_FENCE_UNSUPPORTED = 4, /* this driver has no such way */
-	RF_FENCE_BUSY = 5,        /* an opener of an older instance is in the way: `text` */
+	/* The operation had no effect. `error` holds the errno value. */
+	RF_FENCE_FAILED = 1,
+	/* The operation may have taken effect. Send VERIFY to find out. */
+	RF_FENCE_UNCERTAIN = 2,
+	/* The fence is already at a newer epoch, which is returned in `epoch`. */
+	RF_FENCE_STALE = 3,
+	RF_FENCE_UNSUPPORTED = 4, /* The driver does not support the operation. */
+	/* A program still has an older gate instance open. `text` has the details. */
+	RF_FENCE_BUSY = 5,
 };
 
-/* What a driver can do, in the HELLO reply. */
-#define RF_FENCE_CAN_EVICT 0x1u    /* target-side: verified abort of older writers */
-#define RF_FENCE_CAN_DEADLINE 0x2u /* shuts by itself at the deadline */
-#define RF_FENCE_CAN_DRAIN 0x4u    /* REVOKE waits for writes in flight */
-#define RF_FENCE_CAN_EXPECT 0x8u   /* has a use for that verb; nobody else gets it */
-/* A gate that holds the deadline and does not read the claim region itself. */
+/* The following flags are the capabilities that a driver reports in its HELLO reply. */
+/* The driver can abort the writes of older epochs at the storage and verify the result. */
+#define RF_FENCE_CAN_EVICT 0x1u
+#define RF_FENCE_CAN_DEADLINE 0x2u /* The fence closes by itself at the lease deadline. */
+#define RF_FENCE_CAN_DRAIN 0x4u    /* The driver's REVOKE waits for writes in flight. */
+/* The driver uses EXPECT requests. The daemon sends them to no other driver. */
+#define RF_FENCE_CAN_EXPECT 0x8u
+/* The gate enforces only the lease deadline and does not read the claim region itself. */
 #define RF_FENCE_DEADLINE_ONLY 0x800u
-/* Where it enforces: the other nodes must know what binds this host. */
+/*
+ * The RF_FENCE_AT_* flags identify where the fence is enforced. Other nodes need this
+ * information to fence this host.
+ */
 #define RF_FENCE_AT_GATE 0x10u
 #define RF_FENCE_AT_TARGET 0x20u
 #define RF_FENCE_AT_RESERVATION 0x40u
@@ -93,43 +130,61 @@ enum rf_fence_result {
  * RF_COMPAT_STRICT it does not campaign. */
 #define RF_FENCE_UNSAFE 0x200u
 
-/* What the user wants of the next: others wait for that long; or take over all the same. */
+/*
+ * These flags select how the maximum in-flight time (RF_FENCE_HOLDS_S) is handled. With COUNTS,
+ * other nodes wait for that time before they take over. With ACCEPTED, the administrator
+ * accepts the risk and they do not wait.
+ */
 #define RF_FENCE_HOLDS_COUNTS 0x80u
 #define RF_FENCE_HOLDS_ACCEPTED 0x100u
-/* The upper half of `can`: for so many seconds the kernel of this host may hold a write
- * below a gate, where that is longer than the grace of the area; else 0. */
+/*
+ * The upper 16 bits of `can` hold the maximum time in seconds for which this host's kernel may
+ * delay a write below a gate. The value is 0 if that time is within the grace period of the
+ * quorum area.
+ */
 #define RF_FENCE_HOLDS_SHIFT 16u
 #define RF_FENCE_HOLDS_S(can) ((can) >> RF_FENCE_HOLDS_SHIFT)
 #define RF_FENCE_HOLDS_EVER 0xffffu
 
-/* Why the enforcement point refused; what none of these names is in the total only. */
+/*
+ * The reasons why a fence rejects a write. Rejections for other reasons are counted only in the
+ * total.
+ */
 enum rf_fence_refusal {
-	RF_FENCE_REFUSED_STALE = 0,      /* an older epoch than the one that rules */
-	RF_FENCE_REFUSED_SUPERSEDED = 1, /* the disk says that a later epoch exists */
-	RF_FENCE_REFUSED_EXPIRED = 2,    /* after the deadline */
-	RF_FENCE_REFUSED_REVOKED = 3,    /* that epoch was shut, or released */
-	RF_FENCE_REFUSED_CLOSED = 4,     /* never opened */
+	/* The write belongs to an epoch older than the fence's current epoch. */
+	RF_FENCE_REFUSED_STALE = 0,
+	RF_FENCE_REFUSED_SUPERSEDED = 1, /* The quorum disks show that a later epoch exists. */
+	RF_FENCE_REFUSED_EXPIRED = 2,    /* The write arrived after the lease deadline. */
+	RF_FENCE_REFUSED_REVOKED = 3,    /* The epoch of the write was revoked or released. */
+	RF_FENCE_REFUSED_CLOSED = 4,     /* The gate was never opened. */
 	RF_FENCE_REFUSED_COUNT = 5,
 };
 
 struct rf_fence_request {
 	__u32 magic;
-	__u32 verb; /* enum rf_fence_verb */
-	__u64 id;   /* echoed in the reply */
+	__u32 verb; /* The requested operation (enum rf_fence_verb). */
+	__u64 id;   /* Request ID, which the fencer copies into the reply. */
 	__u64 epoch;
 	union {
 		__u64 incarnation;
-		__u64 flags;    /* FLUSH without a deadline: RF_FENCE_FLUSH_* */
-		__u64 grace_ns; /* FLUSH with a deadline */
+		/* RF_FENCE_FLUSH_* flags of a FLUSH request without a deadline. */
+		__u64 flags;
+		/* How long writeback continues after the deadline of a FLUSH request. */
+		__u64 grace_ns;
 	};
-	__u64 deadline_ns; /* CLOCK_BOOTTIME, absolute; 0 = none */
+	__u64 deadline_ns; /* Absolute deadline on CLOCK_BOOTTIME; 0 = no deadline. */
 	__u32 node;
 	__u32 volume;
 };
 
-/* `verb` 0 = unsolicited: HELLO (id 0: first packet, and again when something changed) or SHUT
- * (id 1: the enforcement point shut by itself; `text` says why). A HELLO is OK, FAILED (of no
- * use now: nobody should claim), or BUSY: which of the two is not known yet, another follows.
+/*
+ * A reply with verb 0 is an unsolicited notification, and its id gives the type.
+ *
+ * HELLO is the fencer's first packet and is repeated when the fence's state changes. Its result
+ * is OK, FAILED (the fence is unusable, so this node should not claim the volume) or BUSY (the
+ * state is not known yet, and another HELLO follows).
+ *
+ * SHUT reports that the fence has closed by itself. `text` gives the reason.
  */
 #define RF_FENCE_HELLO_ID 0u
 #define RF_FENCE_SHUT_ID 1u
@@ -138,19 +193,24 @@ struct rf_fence_reply {
 	__u32 magic;
 	__u32 verb;
 	__u64 id;
-	__u64 epoch;     /* that of the request; STALE, VERIFY, STATUS: the one that rules */
-	__u32 result;    /* enum rf_fence_result */
-	__s32 error;     /* errno, positive; 0 = none */
-	__u32 can;       /* RF_FENCE_CAN_* */
-	__u32 in_flight; /* writes still in flight after a failed REVOKE */
+	/* The epoch of the request. For STALE, VERIFY and STATUS, the fence's current epoch. */
+	__u64 epoch;
+	__u32 result;    /* Result of the request (enum rf_fence_result). */
+	__s32 error;     /* Positive errno value; 0 = no error. */
+	__u32 can;       /* Capabilities of the driver (RF_FENCE_CAN_*). */
+	__u32 in_flight; /* Number of writes still in flight after a failed REVOKE. */
 	union {
-		__u64 admitted; /* STATUS: writes admitted since the fencer started */
-		__u64 identity; /* HELLO: identity of the enforcement point; 0 = unknown */
+		/* For STATUS, the number of writes admitted since the fencer started. */
+		__u64 admitted;
+		/* For HELLO, the identity of the NBD server or array; 0 = unknown. */
+		__u64 identity;
 	};
-	__u64 refused; /* STATUS: writes refused since the fencer started */
-	__u64 refused_by[RF_FENCE_REFUSED_COUNT]; /* of these, by enum rf_fence_refusal */
-	char driver[16];                          /* HELLO: which one is in force, of a chain */
-	char text[RF_FENCE_TEXT_BYTES];           /* for people; NUL-terminated */
+	__u64 refused; /* For STATUS, the number of writes rejected since the fencer started. */
+	/* Number of rejected writes, indexed by enum rf_fence_refusal. */
+	__u64 refused_by[RF_FENCE_REFUSED_COUNT];
+	/* For HELLO, the name of the driver that is in effect in a chain of fences. */
+	char driver[16];
+	char text[RF_FENCE_TEXT_BYTES]; /* NUL-terminated message for the user. */
 };
 
 _Static_assert(sizeof(struct rf_fence_request) == 48, "request");

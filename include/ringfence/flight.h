@@ -18,44 +18,56 @@
 #include <stddef.h>
 
 #define RF_FLIGHT_EVER (~(__u64)0)
-#define RF_FLIGHT_MS_MAX 65534000u /* the longest time that a slot record can announce */
+/* This is the longest in-flight time that a slot record can announce. */
+#define RF_FLIGHT_MS_MAX 65534000u
 #define RF_FLIGHT_NAME_BYTES 64u
 #define RF_FLIGHT_PATH_BYTES 256u
 #define RF_FLIGHT_TEXT_BYTES 640u
 
 /* The timeouts that contribute to the in-flight time. */
 enum rf_flight_cause {
-	RF_FLIGHT_QUEUE = 0,    /* dm-multipath: queue_if_no_path */
-	RF_FLIGHT_LINK = 1,     /* FC, SRP, iSCSI, NVMe over Fabrics: a lost link */
-	RF_FLIGHT_COMMAND = 2,  /* the command timeout, times the number of attempts */
-	RF_FLIGHT_RECOVERY = 3, /* SCSI error handling, times the number of attempts */
-	RF_FLIGHT_REMOVAL = 4,  /* NVMe: delayed removal of a namespace without paths */
-	RF_FLIGHT_DISCARD = 5,  /* SCSI: the fixed timeout of UNMAP */
-	RF_FLIGHT_ZEROES = 6,   /* SCSI: the fixed timeout of WRITE SAME */
+	/* dm-multipath queues writes while it has no path (queue_if_no_path). */
+	RF_FLIGHT_QUEUE = 0,
+	/* FC, SRP, iSCSI and NVMe over Fabrics wait for a lost link to return. */
+	RF_FLIGHT_LINK = 1,
+	/* The device's command timeout applies to each attempt of a write. */
+	RF_FLIGHT_COMMAND = 2,
+	RF_FLIGHT_RECOVERY = 3, /* SCSI error handling can follow each attempt of a write. */
+	RF_FLIGHT_REMOVAL = 4,  /* NVMe delays the removal of a namespace that has no paths. */
+	RF_FLIGHT_DISCARD = 5,  /* The SCSI UNMAP command has a fixed timeout. */
+	RF_FLIGHT_ZEROES = 6,   /* The SCSI WRITE SAME command has a fixed timeout. */
 	RF_FLIGHT_CAUSES = 7,
 };
 
-/* Why the sum of the timeouts is not an upper bound. */
+/* The reasons why a device's timeouts do not limit how long a write can stay in flight. */
 enum rf_flight_unbounded {
 	RF_FLIGHT_BOUNDED = 0,
-	RF_UNBOUNDED_DRIVER = 1,     /* virtio-blk, xen-blkfront, rbd, loop, nbd and others */
-	RF_UNBOUNDED_HYPERVISOR = 2, /* virtio-scsi, Hyper-V: the timeout is never enforced */
-	RF_UNBOUNDED_STACKED = 3,    /* md, or a dm target that may queue writes */
-	RF_UNBOUNDED_MULTIPATH = 4,  /* dm-multipath with more than one path */
+	/*
+	 * The driver has no known timeout (virtio-blk, xen-blkfront, rbd, loop, nbd and
+	 * others).
+	 */
+	RF_UNBOUNDED_DRIVER = 1,
+	/* The driver never enforces the command timeout (virtio-scsi, Hyper-V). */
+	RF_UNBOUNDED_HYPERVISOR = 2,
+	/* The stack contains md, or a device-mapper target that may queue writes. */
+	RF_UNBOUNDED_STACKED = 3,
+	/* The stack contains dm-multipath with more than one path. */
+	RF_UNBOUNDED_MULTIPATH = 4,
 	RF_UNBOUNDED_NVME_MULTIPATH = 5,
-	RF_UNBOUNDED_LINK = 6,     /* SRP with both timeouts off */
-	RF_UNBOUNDED_TOO_LONG = 7, /* more than RF_FLIGHT_MS_MAX */
-	RF_UNBOUNDED_CGROUP = 8,   /* io.max, io.latency or io.cost */
+	RF_UNBOUNDED_LINK = 6,     /* Both link timeouts of an SRP port are disabled. */
+	RF_UNBOUNDED_TOO_LONG = 7, /* The sum of the timeouts exceeds RF_FLIGHT_MS_MAX. */
+	/* A cgroup throttles writes with io.max, io.latency or io.cost. */
+	RF_UNBOUNDED_CGROUP = 8,
 	RF_UNBOUNDED_UNREADABLE = 9,
 };
 
-/* The longest timeout of one kind in the stack. */
+/* Describes the longest timeout of one kind in a stack of block devices. */
 struct rf_flight_part {
-	__u64 ms;    /* 0: there is none */
-	__u32 tries; /* the number of attempts included in `ms`; 0: not applicable */
+	__u64 ms;    /* Duration of the timeout; 0 = the stack has no timeout of this kind. */
+	__u32 tries; /* Number of attempts that the duration includes; 0 = not applicable. */
 	char device[RF_FLIGHT_NAME_BYTES];
-	char setting[RF_FLIGHT_PATH_BYTES]; /* path below /sys, or the name of a multipath map
-					     */
+	/* The sysfs attribute (relative to /sys) or the multipath map that sets the timeout. */
+	char setting[RF_FLIGHT_PATH_BYTES];
 };
 
 struct rf_flight {
@@ -63,9 +75,14 @@ struct rf_flight {
 	 * is an upper bound only if `unbounded` is RF_FLIGHT_BOUNDED. */
 	__u64 ms;
 	struct rf_flight_part part[RF_FLIGHT_CAUSES];
-	char untold[RF_FLIGHT_NAME_BYTES]; /* the first device without a bound; "" = none */
+	/* Name of the first device with an unbounded in-flight time; empty if there is none. */
+	char untold[RF_FLIGHT_NAME_BYTES];
 	enum rf_flight_unbounded unbounded;
-	char detail[RF_FLIGHT_PATH_BYTES]; /* its driver, dm target or cgroup file; or "" */
+	/*
+	 * The driver, device-mapper target or cgroup file that makes the time unbounded; may be
+	 * empty.
+	 */
+	char detail[RF_FLIGHT_PATH_BYTES];
 };
 
 /* Store the table of a dm device in `params`, with one line for each target type in it. The
@@ -87,16 +104,16 @@ int rf_flight_of(const char *path, struct rf_flight *f);
  * `is_stock` selects the dm-flakey gate instead of the loaded module. */
 int rf_flight_below_gate(const char *path, bool is_stock, struct rf_flight *f);
 
-/* Return true if no finite time bounds a write, for whichever reason. */
+/* Return true if a write can stay in flight indefinitely, for any reason. */
 bool rf_flight_is_unbounded(const struct rf_flight *f);
-/* Return the cause with the longest timeout. */
+/* Return the kind of timeout that contributes most to the in-flight time. */
 enum rf_flight_cause rf_flight_longest(const struct rf_flight *f);
 /* Format a time to follow the word "for": "190 s", "250 ms" or "an unlimited time". */
 void rf_flight_time(__u64 ms, char *text, size_t bytes);
-/* Describe one timeout. */
+/* Write a description of the timeout `cause` to `text`. */
 void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
 		   size_t bytes);
-/* Give the command that shortens one timeout. */
+/* Write the command that shortens the timeout `cause` to `text`. */
 void rf_flight_advise(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
 		      size_t bytes);
 /* Describe in at most 80 characters why `f` is unbounded. Returns the remedy, a constant string

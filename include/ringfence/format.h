@@ -1,47 +1,45 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The quorum area: what lies on the disk.
+ * Defines the on-disk format of the quorum area.
  *
- * An area is one consistent register set on a block device: in the reserved
- * head or tail of a protected volume, or on a device of its own. With three or
- * five quorum disks each disk carries the whole area and a majority counts.
+ * A quorum area is a set of records on a block device. It is stored at the start or end of a
+ * protected volume, or on a dedicated device. With three or five quorum disks, each disk holds
+ * the whole area, and an operation must succeed on a majority.
  *
- * The area is an array of strides. A stride is the larger of the logical and
- * physical sector size and never below 4096 bytes, so that no two writers
- * share a physical sector. Each stride holds one record in its first
- * RF_RECORD_BYTES bytes; the rest of the stride is never read (but see state).
- * An I/O on a record is one logical sector.
+ * The area is an array of strides. A stride is the larger of the logical and physical sector
+ * size, and at least 4096 bytes, so that two writers never share a physical sector. Each stride
+ * holds one record in its first RF_RECORD_BYTES bytes. The rest of the stride is unused, except
+ * in state records. A record is written as one logical sector.
  *
  *   stride                    record            written by
- *   0                         superblock        format; any node, anew
+ *   0                         superblock        format; any node can rewrite it
  *   1 + 2(i-1)                slot of node i    node i only
- *   2 + 2(i-1)                mailbox of i      anybody (orders to i)
+ *   2 + 2(i-1)                mailbox of i      any host (requests to node i)
  *   D + v                     volume v          format only
  *   C + v(N+1)                epoch sector of v the owner of the epoch it names
  *   C + v(N+1) + i            ballot of i on v  node i only
  *   H + vK + (e mod K)        history of v      the owner of epoch e
  *   T + (vN + i-1)2P          state of i on v   node i only, two halves of P strides
- *   E - 1                     superblock copy   format; any node, anew
+ *   E - 1                     superblock copy   format; any node can rewrite it
  *
  *   D = 1 + 2N   C = D + V   H = C + V(N+1)   T = H + VK   E = T + 2PNV + 1
  *
- * N nodes, V volumes, K history entries and P come from the superblock. Slot
- * and mailbox of a node are neighbours: one read fetches both. The epoch
- * sector and the ballots of a volume are neighbours: the "claim region", one
- * read fetches all that the superseded test needs (claim.h).
+ * The superblock stores N (nodes), V (volumes), K (history entries) and P. The slot and the
+ * mailbox of a node are adjacent, so one read returns both. The epoch sector and the ballots of
+ * a volume are also adjacent and form its "claim region". One read of that region shows whether
+ * an epoch is superseded (claim.h).
  *
- * All integers are little-endian. A record is zeroed before it is encoded.
- * It starts with struct rf_disk_header and ends with CRC32C (Castagnoli,
- * reflected, init and final xor all ones) over the 508 bytes before it.
+ * All integers are little-endian, and unused bytes are zero. A record starts with struct
+ * rf_disk_header and ends with a CRC32C (Castagnoli, reflected, initial value and final XOR all
+ * ones) of the preceding 508 bytes.
  *
- * A record that fails any check is *unreadable*. That is never the same as
- * empty: `format` writes a valid record everywhere, so all-zero bytes are
- * unreadable too. Nobody but its writer ever overwrites an unreadable record.
+ * A record that fails any check is unreadable, which never means empty. `ringfence format`
+ * writes a valid record to every position, so a zeroed record is unreadable too. Only the
+ * regular writer of an unreadable record may overwrite it.
  *
- * Writers. One writer per record. The sequence number grows by at least one
- * with each write of a record; when copies on several disks differ, the
- * highest sequence counts. (Epoch sectors have one writer per epoch: there
- * the highest epoch counts, then the sequence.)
+ * Each record has one writer, which increases the sequence number with every write. If the
+ * copies on several disks differ, the copy with the highest sequence number is valid. An epoch
+ * sector has one writer per epoch, so its copies are compared by epoch first.
  */
 #ifndef RINGFENCE_FORMAT_H
 #define RINGFENCE_FORMAT_H
@@ -52,10 +50,10 @@
 
 #define RF_DISK_MAGIC 0x434e4652u /* "RFNC" */
 #define RF_FORMAT_VERSION 1u
-#define RF_SEAL_VERSION 2u /* of a ballot that seals its area: unreadable, on purpose */
+/* A frozen ballot has this version, so that claims and renewals treat it as unreadable. */
+#define RF_SEAL_VERSION 2u
 #define RF_CRC_OFFSET (RF_RECORD_BYTES - 4u)
 
-/* Record kinds. */
 enum rf_kind {
 	RF_KIND_SUPERBLOCK = 1,
 	RF_KIND_SLOT = 2,
@@ -69,26 +67,33 @@ enum rf_kind {
 };
 
 /*
- * Code words. Where a bit flip or a misread could open a gate or stop a node
- * the value is a random word, at least 14 bits away from every other one, from
- * all zeros and from all ones (asserted in the codec).
+ * The following state codes are random 32-bit values, so that a bit flip or a bad read cannot
+ * open a gate or stop a node. Each code differs in at least 14 bits from every other code, from
+ * all zeros and from all ones. The codec asserts this.
  */
-#define RF_SLOT_FREE 0x59c3a61du      /* cleanly closed, or never used */
-#define RF_SLOT_JOINED 0x892f902bu    /* an incarnation of this node is or was using it */
-#define RF_EPOCH_NONE 0x3d95e26bu     /* no epoch was ever owned */
-#define RF_EPOCH_CLAIMED 0xc8764bb5u  /* owned; its gate may be open */
-#define RF_EPOCH_RELEASED 0x96ab1c72u /* owner drained and left: no wait needed */
+#define RF_SLOT_FREE 0x59c3a61du /* The node left cleanly, or the slot was never used. */
+/* An incarnation of the node uses the slot, or did not leave cleanly. */
+#define RF_SLOT_JOINED 0x892f902bu
+#define RF_EPOCH_NONE 0x3d95e26bu    /* The volume has never had a leader. */
+#define RF_EPOCH_CLAIMED 0xc8764bb5u /* The epoch has an owner, whose gate may be open. */
+/* The owner has drained its writes and left, so the next leader need not wait. */
+#define RF_EPOCH_RELEASED 0x96ab1c72u
 #define RF_ORDER_NONE 0x6e1bd347u
-#define RF_ORDER_STOP 0xa3f82c99u /* close all gates, answer, stay closed */
+/* The node must close all gates, acknowledge the request and stop leading. */
+#define RF_ORDER_STOP 0xa3f82c99u
 
-/* Quorum rules (superblock). */
-#define RF_QUORUM_MAJORITY 1u  /* more than half of the voters */
-#define RF_QUORUM_SURVIVORS 2u /* more than half of the voters whose slots beat */
+/* The superblock selects one of these quorum rules for elections. */
+#define RF_QUORUM_MAJORITY 1u /* A candidate needs more than half of all voters. */
+/* A candidate needs more than half of the voters that still write disk heartbeats. */
+#define RF_QUORUM_SURVIVORS 2u
 
-/* Where the area lies on its device (superblock). */
-#define RF_PLACE_START 1u /* head of a volume, data behind it */
-#define RF_PLACE_END 2u   /* tail of a volume, data before it */
-#define RF_PLACE_WHOLE 3u /* a device of its own */
+/*
+ * The superblock records the position of the quorum area on its device with one of these
+ * values.
+ */
+#define RF_PLACE_START 1u /* The area is at the start of a volume, before the data. */
+#define RF_PLACE_END 2u   /* The area is at the end of a volume, after the data. */
+#define RF_PLACE_WHOLE 3u /* The area is on a dedicated device. */
 
 struct rf_disk_header {
 	__le32 magic;
@@ -96,280 +101,392 @@ struct rf_disk_header {
 	__le16 kind;
 	__u8 cluster[RF_UUID_BYTES];
 	__u8 area[RF_UUID_BYTES];
-	__le32 index;  /* node id; 0 in superblock, volume, epoch; ring index in history */
-	__le32 volume; /* volume number; 0 where there is none */
+	/*
+	 * Node ID, or the ring index of a history entry; 0 in superblock, volume and epoch
+	 * records.
+	 */
+	__le32 index;
+	__le32 volume; /* Volume number; 0 if the record belongs to no volume. */
 	__le64 seq;
-	__le32 part; /* copy 0/1 of a superblock, half 0/1 of a state; else 0 */
+	/* Copy (0 or 1) of a superblock, or half (0 or 1) of a state record; otherwise 0. */
+	__le32 part;
 	__le32 zero;
 } __attribute__((packed));
 
 /*
- * Superblock. Nodes obey these timings, not their configuration. Its sequence grows on all
- * disks of the area when one is replaced: one that shows an older one is the old disk.
- * Feature words: an unknown bit in incompat refuses the area, in ro_compat
- * allows only reading, in compat is ignored.
+ * The superblock holds the geometry and timings of the quorum area. Its timings take precedence
+ * over the configuration files. When a quorum disk is replaced, the sequence number increases
+ * on all disks of the area, so a lower number identifies the replaced disk.
+ *
+ * A program rejects an area with an unknown bit in incompat. It only reads an area with an
+ * unknown bit in ro_compat, and it ignores unknown bits in compat.
  */
-#define RF_COMPAT_HELD 0x1ull      /* a host that may hold a write for ever does not lead */
-#define RF_COMPAT_STRICT 0x2ull    /* a node whose fence is unsafe does not campaign */
-#define RF_INCOMPAT_CHANGED 0x1ull /* it succeeds another area */
-#define RF_INCOMPAT_MOVED 0x2ull   /* it has a successor: see the notice (notice.h) */
+/* A host whose kernel may delay a write indefinitely must not become leader. */
+#define RF_COMPAT_HELD 0x1ull
+#define RF_COMPAT_STRICT 0x2ull /* A node whose fence is unsafe does not campaign. */
+/* `ringfence change` created this area to replace an older area. */
+#define RF_INCOMPAT_CHANGED 0x1ull
+/* A new area replaces this area. The change record (notice.h) points to it. */
+#define RF_INCOMPAT_MOVED 0x2ull
 #define RF_INCOMPAT_KNOWN (RF_INCOMPAT_CHANGED | RF_INCOMPAT_MOVED)
 
 struct rf_disk_superblock {
 	struct rf_disk_header h;
 	char cluster_name[RF_NAME_BYTES];
-	char device_id[RF_DEVICE_ID_BYTES]; /* of the disk this copy was made for, or "" */
+	/* WWID or serial number of the disk that this copy was written for; may be empty. */
+	char device_id[RF_DEVICE_ID_BYTES];
 	__le64 compat, ro_compat, incompat;
-	__le64 area_offset_bytes; /* of stride 0 on the device */
+	__le64 area_offset_bytes; /* Offset of the area's first stride on the device. */
 	__le64 area_strides;
 	__le64 created_unix_s;
 	__le32 stride_bytes;
-	__le32 sector_bytes; /* one record I/O: the logical sector at format time */
+	/* Size of a record write, which is the logical sector size at format time. */
+	__le32 sector_bytes;
 	__le16 nodes, volumes;
-	__le16 history;       /* K */
-	__le16 state_strides; /* P */
+	__le16 history;       /* Number of history entries per volume (K). */
+	__le16 state_strides; /* Number of strides in each half of a state record (P). */
 	__u8 disk_index, disk_count;
-	__u8 place;  /* RF_PLACE_* */
-	__u8 quorum; /* RF_QUORUM_* */
+	__u8 place;  /* Position of the area on the device (RF_PLACE_*). */
+	__u8 quorum; /* Quorum rule for elections (RF_QUORUM_*). */
 	__le32 heartbeat_ms, suspect_ms, lease_ms, grace_ms;
 	__le32 hold_ms, isolation_ms, slot_timeout_ms, inflight_ms;
 	__le32 epsilon_ppm;
 	__u8 voters[RF_NODES_MAX / 8];
-	/* From here on zero without RF_INCOMPAT_CHANGED. */
-	__u8 origin[RF_UUID_BYTES]; /* the area that `format` made */
+	/* The remaining fields are zero unless RF_INCOMPAT_CHANGED is set. */
+	/* UUID of the original area that `ringfence format` created. */
+	__u8 origin[RF_UUID_BYTES];
 	__u8 predecessor[RF_UUID_BYTES];
-	__le64 data_offset_bytes, data_bytes; /* of volume 0: its place no longer tells */
-	__le32 changes;                       /* since `format` */
+	/*
+	 * Location of the data of volume 0, which cannot be derived from the position of a
+	 * migrated area.
+	 */
+	__le64 data_offset_bytes, data_bytes;
+	/* Number of migrations since the original area was formatted. */
+	__le32 changes;
 	__u8 reserved[80];
 	__le32 crc;
 } __attribute__((packed));
 
 /*
- * What the writes of this host to a volume pass, besides the word of its daemon. Others rely
- * on it when they exclude this node: what they abort at a target stops only writes that go
- * through that target.
+ * The RF_FENCED_* values identify the fence that a host's writes to a volume pass through.
+ * Other nodes need this to fence the host, because an abort at an array or NBD server stops
+ * only the writes that go through it.
  */
 #define RF_FENCED_BITS 3u
-#define RF_FENCED_UNKNOWN 0u /* an older daemon; or it does not serve this volume */
-#define RF_FENCED_EXPIRY 1u  /* nothing: writers that obey the daemon stop */
-#define RF_FENCED_GATE 2u    /* the gate in this host's kernel */
+/* The node does not serve the volume, or runs a release that declares no fence. */
+#define RF_FENCED_UNKNOWN 0u
+/* No fence is enforced. Programs must stop writing when the leadership ends. */
+#define RF_FENCED_EXPIRY 1u
+#define RF_FENCED_GATE 2u /* Writes pass the gate in the host's kernel. */
 #define RF_FENCED_RESERVATION 3u
 #define RF_FENCED_RESERVATION_GATE 4u
-#define RF_FENCED_TARGET 5u /* a server that checks epochs; nothing goes round it */
+#define RF_FENCED_TARGET 5u /* All writes pass an NBD server that checks their epoch. */
 #define RF_FENCED_TARGET_GATE 6u
 #define RF_FENCED_LAST 6u
 
-/* Slot: what one node says of itself. */
+/*
+ * A prevote that a node grants through its slot, for candidates that the network does not
+ * reach.
+ */
 struct rf_disk_grant {
 	__le64 epoch;
 	__le32 round;
 	__le16 volume;
-	__u8 candidate; /* node id granted, 0 = unused entry */
+	__u8 candidate; /* ID of the node that receives the prevote; 0 = unused entry. */
 	__u8 zero;
 } __attribute__((packed));
 
+/* The slot is the record in which a node publishes its state with every disk heartbeat. */
 struct rf_disk_slot {
 	struct rf_disk_header h;
 	__le64 incarnation;
-	__le64 generation; /* +1 per join */
+	__le64 generation; /* The generation increases by one each time the node joins. */
 	__u8 boot_id[RF_UUID_BYTES];
 	char host[RF_HOST_BYTES];
-	__le32 state;                       /* RF_SLOT_* */
-	__le32 health;                      /* RF_HEALTH_* */
-	__le64 unix_ns;                     /* wall clock at the write, information only */
-	__u8 gate_open[RF_VOLUMES_MAX / 8]; /* bit v: my gate on v may be open */
-	__u8 leads[RF_VOLUMES_MAX / 8];     /* bit v: I claim or lead v */
-	__u8 hears[RF_NODES_MAX / 8];       /* bit i-1: I hear node i on the network */
-	__le32 write_us, read_us, worst_us; /* last and worst I/O latencies */
+	__le32 state;  /* Whether the slot is in use (RF_SLOT_*). */
+	__le32 health; /* RF_HEALTH_* flags of the node. */
+	/* Wall-clock time of the write, for display only. */
+	__le64 unix_ns;
+	/* Bit v is set if this node's gate for volume v may be open. */
+	__u8 gate_open[RF_VOLUMES_MAX / 8];
+	/* Bit v is set if this node claims or leads volume v. */
+	__u8 leads[RF_VOLUMES_MAX / 8];
+	/* Bit i-1 is set if this node receives network heartbeats from node i. */
+	__u8 hears[RF_NODES_MAX / 8];
+	/*
+	 * Latency of the last write, the last read and the slowest operation on the quorum
+	 * disks.
+	 */
+	__le32 write_us, read_us, worst_us;
 	__le32 priority;
-	__le64 order_seq; /* sequence of the last order obeyed */
-	/* A prevote asked through the disk; want_round 0 = none. */
+	/* Sequence number of the last stop request that the node completed. */
+	__le64 order_seq;
+	/*
+	 * The want_* fields request a prevote through the disk. There is no request if
+	 * want_round is 0.
+	 */
 	__le64 want_epoch;
 	__le32 want_round;
 	__le16 want_volume;
 	__le16 zero;
 	struct rf_disk_grant grants[RF_SLOT_GRANTS];
-	/* From here on zero in slots of daemons that do not know it. */
-	__u8 fenced[RF_FENCED_BITS][RF_VOLUMES_MAX / 8]; /* bit planes of RF_FENCED_*: bit v
-							  * of plane p is bit p of volume v */
-	__le16 damaged; /* 1 + a volume whose claim region this node cannot read whole */
-	__le16 held_s;  /* this host may hold a write below a gate for so long, 0 = within G */
-	__le32 restart_ms; /* with RF_HEALTH_RESTARTING: for so long, at most */
-	__le64 asked;      /* the first bytes of the id of a proposed successor, */
-	__u8 answer;       /* and enum rf_consent to it */
-	__u8 change;       /* RF_CHANGE_* */
+	/* Releases that predate the remaining fields leave them zero. */
+	/*
+	 * The RF_FENCED_* value of each volume, stored as bit planes. Bit v of plane p is bit p
+	 * of the value for volume v.
+	 */
+	__u8 fenced[RF_FENCED_BITS][RF_VOLUMES_MAX / 8];
+	/* 1 + the number of a volume whose claim region has an unreadable record; 0 = none. */
+	__le16 damaged;
+	/*
+	 * Maximum in-flight time of a write below this host's gates, in seconds; 0 = within the
+	 * grace period.
+	 */
+	__le16 held_s;
+	/*
+	 * With RF_HEALTH_RESTARTING, the maximum time for which the restarting daemon is
+	 * awaited.
+	 */
+	__le32 restart_ms;
+	__le64 asked; /* First 8 bytes of the UUID of a proposed new quorum area. */
+	__u8 answer;  /* The node's answer to the proposed area (enum rf_consent). */
+	__u8 change;  /* The node's migration state (RF_CHANGE_* flags). */
 	__u8 reserved[2];
 	__le32 crc;
 } __attribute__((packed));
 
-#define RF_CHANGE_ABLE 0x1u    /* its daemon can follow a change */
-#define RF_CHANGE_COPIED 0x2u  /* from the predecessor: its node has not written here yet */
-#define RF_CHANGE_SETTLED 0x4u /* no lease and no write of the predecessor is left */
+#define RF_CHANGE_ABLE 0x1u /* The node's daemon supports migration to a new area. */
+/* The slot is a copy from the old area, and its node has not written to the new area yet. */
+#define RF_CHANGE_COPIED 0x2u
+/* All leases of the old area have expired, and no write to that area is in flight. */
+#define RF_CHANGE_SETTLED 0x4u
 
+/* A node's answer to a proposed migration to a new quorum area. */
 enum rf_consent {
 	RF_CONSENT_NONE = 0,
 	RF_CONSENT_YES = 1,
-	RF_CONSENT_NO_DISKS = 2,  /* it does not reach all disks of the successor */
-	RF_CONSENT_NO_CONFIG = 3, /* its configuration would not start with it */
-	RF_CONSENT_NO_FENCE = 4,  /* one of its fences could not follow */
-	RF_CONSENT_NO_STATE = 5,  /* its incarnation cannot pass to another process */
-	RF_CONSENT_NO_TIME = 6,   /* crossing would take too much of a lease */
+	RF_CONSENT_NO_DISKS = 2,  /* The node cannot reach all disks of the new area. */
+	RF_CONSENT_NO_CONFIG = 3, /* The node's configuration is invalid for the new area. */
+	RF_CONSENT_NO_FENCE = 4,  /* One of the node's fences cannot switch to the new area. */
+	RF_CONSENT_NO_STATE = 5,  /* The daemon cannot pass its state to a restarted process. */
+	/* Switching to the new area would take too large a part of the lease. */
+	RF_CONSENT_NO_TIME = 6,
 	RF_CONSENTS,
 };
 
-/* Health bits (slot, heartbeat). */
-#define RF_HEALTH_PAUSED 0x1u /* operator: does not campaign */
-#define RF_HEALTH_BARRED 0x2u /* user's health check failed: does not campaign */
+/* A node publishes the following health flags in its slot and in its heartbeat datagrams. */
+#define RF_HEALTH_PAUSED 0x1u /* An administrator has paused campaigning on the node. */
+#define RF_HEALTH_BARRED 0x2u /* The node's health check failed, so it does not campaign. */
 #define RF_HEALTH_WRITE_FAILING 0x4u
 #define RF_HEALTH_READ_FAILING 0x8u
-#define RF_HEALTH_SLOW_DISK 0x10u   /* a latency above a third of the lease was seen */
-#define RF_HEALTH_STOPPED 0x20u     /* obeyed a stop order */
-#define RF_HEALTH_UNDRAINED 0x40u   /* a gate did not drain */
-#define RF_HEALTH_DAMAGED 0x80u     /* cannot read a claim region whole: `damaged` says which */
-#define RF_HEALTH_WENT_BACK 0x100u  /* the quorum disks show older records than were written */
-#define RF_HEALTH_DIED 0x200u       /* its daemon is dead; in a slot: all is closed, too */
-#define RF_HEALTH_NO_LINK 0x400u    /* no interface of its heartbeats has a carrier */
-#define RF_HEALTH_RESTARTING 0x800u /* its daemon has ended, and the next one is awaited */
-#define RF_HEALTH_MAINTENANCE 0x2000u /* takes no volume from another node */
-/* A fence or a device of one of its volumes cannot be used. The bit of RF_CTL_HEALTH_FENCE. */
+/* A disk operation took longer than a third of the lease. */
+#define RF_HEALTH_SLOW_DISK 0x10u
+#define RF_HEALTH_STOPPED 0x20u   /* The node has accepted a stop request. */
+#define RF_HEALTH_UNDRAINED 0x40u /* One of the node's gates failed to drain. */
+/*
+ * The node found an unreadable record in a claim region. The slot field `damaged` names the
+ * volume.
+ */
+#define RF_HEALTH_DAMAGED 0x80u
+/* The node detected a rollback: the quorum disks return older records than were written. */
+#define RF_HEALTH_WENT_BACK 0x100u
+/* The node's daemon has crashed. In a slot, the flag also means that all gates are closed. */
+#define RF_HEALTH_DIED 0x200u
+#define RF_HEALTH_NO_LINK 0x400u /* None of the node's heartbeat interfaces has a carrier. */
+/* The node's daemon has exited and is expected to restart. */
+#define RF_HEALTH_RESTARTING 0x800u
+/* The node is in maintenance mode and does not take over volumes from other nodes. */
+#define RF_HEALTH_MAINTENANCE 0x2000u
+/*
+ * The node cannot use a fence or a device of one of its volumes. This is the same bit as
+ * RF_CTL_HEALTH_FENCE.
+ */
 #define RF_HEALTH_FENCE 0x08000000u
-/* A condition of one of its fences does not hold. The same bit as RF_CTL_HEALTH_UNSAFE. */
+/*
+ * The node's setup violates a safety condition of one of its fences. This is the same bit as
+ * RF_CTL_HEALTH_UNSAFE.
+ */
 #define RF_HEALTH_UNSAFE 0x01000000u
 
 #define RF_REASON_BYTES 128u
 
-/* Mailbox: an order to one incarnation of one node. */
+/*
+ * The mailbox holds a stop request for one incarnation of a node, and the cluster's maintenance
+ * request.
+ */
 struct rf_disk_mailbox {
 	struct rf_disk_header h;
-	__le32 order;       /* RF_ORDER_* */
-	__le32 from;        /* node that wrote it, 0 = operator's tool */
-	__le64 incarnation; /* the incarnation that is ordered */
+	__le32 order; /* Type of the request (RF_ORDER_*). */
+	/* ID of the node that wrote the request; 0 = the command-line tool. */
+	__le32 from;
+	__le64 incarnation; /* The incarnation that must stop. */
 	__le64 unix_ns;
-	/* Maintenance: of the whole area, and the same in every mailbox. */
-	__le64 maintenance_seq;     /* the highest counts; 0 = there never was any */
-	__le64 maintenance_unix_ns; /* from when */
-	__le32 maintenance_ms;      /* for how long; 0 = it was ended */
+	/*
+	 * The maintenance request applies to the whole quorum area and is copied to every
+	 * mailbox.
+	 */
+	/* The maintenance request with the highest number is valid; 0 = none was ever made. */
+	__le64 maintenance_seq;
+	__le64 maintenance_unix_ns; /* Start time of the maintenance. */
+	/* Duration of the maintenance; 0 = an administrator ended it. */
+	__le32 maintenance_ms;
 	char maintenance_reason[RF_REASON_BYTES];
-	__le32 confirmed_off; /* 1 = an administrator confirms that this incarnation is off */
+	/*
+	 * 1 if an administrator has confirmed that the host of this incarnation is powered off.
+	 */
+	__le32 confirmed_off;
 	__u8 reserved[268];
 	__le32 crc;
 } __attribute__((packed));
 
-/* Volume descriptor. */
+/* The volume record holds the name of a volume and the location of its data. */
 struct rf_disk_volume {
 	struct rf_disk_header h;
 	char name[RF_NAME_BYTES];
 	char device_id[RF_DEVICE_ID_BYTES];
 	__u8 uuid[RF_UUID_BYTES];
-	__le64 data_offset_bytes;        /* on the volume's device */
-	__le64 data_bytes;               /* 0 = to the end */
-	char former_name[RF_NAME_BYTES]; /* before it was last renamed; still finds it */
+	__le64 data_offset_bytes; /* Offset of the data on the volume's device. */
+	/* Size of the data; 0 = up to the end of the device. */
+	__le64 data_bytes;
+	/* Name of the volume before its last rename. Lookups by this name still succeed. */
+	char former_name[RF_NAME_BYTES];
 	__u8 reserved[156];
 	__le32 crc;
 } __attribute__((packed));
 
-/* Epoch sector. */
+/* The epoch sector announces the current epoch of a volume and its owner. */
 struct rf_disk_epoch {
 	struct rf_disk_header h;
 	__le64 epoch;
 	__le64 incarnation;
-	__le32 owner; /* node id, 0 with RF_EPOCH_NONE */
-	__le32 state; /* RF_EPOCH_* */
+	__le32 owner; /* ID of the node that owns the epoch; 0 with RF_EPOCH_NONE. */
+	__le32 state; /* State of the epoch (RF_EPOCH_*). */
 	__le64 unix_ns;
 	__u8 reserved[412];
 	__le32 crc;
 } __attribute__((packed));
 
-/* As the server of a ballot: the reservations of other nodes are not visible on this host. */
+/*
+ * A node writes this value to the field `server` of its ballot if the reservations of other
+ * nodes are not visible on its host.
+ */
 #define RF_SERVER_SEPARATE 0xffffffffffffffffull
 
-/* Ballot: Disk Paxos block of one node for one instance (= epoch). */
+/* A ballot is one node's Disk Paxos block for a volume. Each epoch is one Paxos instance. */
 struct rf_disk_ballot {
 	struct rf_disk_header h;
-	__le64 instance; /* 0 = never voted */
-	__le64 mbal;     /* highest ballot entered */
-	__le64 bal;      /* ballot of the value, 0 = none */
+	__le64 instance; /* The epoch that the ballot is for; 0 = the node has never voted. */
+	__le64 mbal;     /* Highest ballot number that the node has started in this instance. */
+	/* Ballot number with which the node proposed its value; 0 = no value. */
+	__le64 bal;
 	__le64 value_incarnation;
 	__le32 value_node;
 	__le32 zero;
-	__u8 successor[RF_UUID_BYTES]; /* of a seal; else zero */
-	/* The fence through which this node writes if it wins. Earlier releases leave it zero.
+	/* In a frozen ballot, the UUID of the new quorum area; otherwise zero. */
+	__u8 successor[RF_UUID_BYTES];
+	/*
+	 * The next fields identify the fence through which this node writes if it becomes
+	 * leader. Earlier releases leave them zero.
 	 */
-	__le64 server;        /* identity of the NBD server; 0 = none or unknown */
-	__le64 device_digest; /* of the names of the data devices, in any order */
-	__le32 name_types;    /* digest of the types of these names */
-	__le32 device_count;  /* 0 = unknown */
-	__le64 opened_epoch;  /* an epoch in which this node's fence has opened; 0 = none */
+	__le64 server; /* Identity of the NBD server; 0 = none or unknown. */
+	/* Digest of the names of the data devices, independent of their order. */
+	__le64 device_digest;
+	__le32 name_types;   /* Digest of the types of the device names. */
+	__le32 device_count; /* Number of data devices; 0 = unknown. */
+	__le64 opened_epoch; /* An epoch in which this node's fence has opened; 0 = none. */
 	__u8 reserved[356];
 	__le32 crc;
 } __attribute__((packed));
 
 /*
- * State: the blob the leader committed. Two halves, written in turn, each P
- * strides. The payload starts right behind the record (byte 512 of the half),
- * so one write carries both; payload_crc tells a torn one. The half with the
- * highest (epoch, version) of all nodes counts.
+ * A state record holds the data that a leader has committed. Each node has two halves of P
+ * strides per volume and writes them alternately. The payload follows the record at byte 512 of
+ * the half, so one write stores both, and payload_crc detects a torn write. The half with the
+ * highest (epoch, version) among all nodes is the current state.
  */
 struct rf_disk_state {
 	struct rf_disk_header h;
-	__le64 epoch; /* 0 = none */
+	__le64 epoch; /* Epoch of the leader that wrote this state; 0 = the half is unused. */
 	__le64 version;
 	__le32 length_bytes;
-	__le32 payload_crc; /* CRC32C over length_bytes */
+	__le32 payload_crc; /* CRC32C of the payload's length_bytes bytes. */
 	__u8 reserved[420];
 	__le32 crc;
 } __attribute__((packed));
 
-/* History ring entry, at index epoch mod K. Durations in microseconds. */
+/*
+ * A history entry describes one leadership. The entries of a volume form a ring that is indexed
+ * by the epoch modulo the ring size.
+ */
 struct rf_disk_history {
 	struct rf_disk_header h;
-	__le64 epoch; /* 0 = unused */
+	__le64 epoch; /* Epoch of the leadership; 0 = the entry is unused. */
 	__le64 incarnation;
 	__le32 owner;
-	__le32 cause;         /* RF_CAUSE_* */
-	__le64 start_unix_ns; /* active since */
-	__le64 end_unix_ns;   /* 0 = not ended by its owner */
-	__le32 end_cause;     /* RF_CAUSE_* */
+	__le32 cause;         /* Why the leadership began (RF_CAUSE_*). */
+	__le64 start_unix_ns; /* Time at which the leader became active. */
+	/* Time at which the leadership ended; 0 = the leader did not record an end. */
+	__le64 end_unix_ns;
+	__le32 end_cause; /* Why the leadership ended (RF_CAUSE_*). */
 	__le32 prev_owner;
 	__le64 prev_epoch;
-	__le32 suspect_us; /* silence of the old leader when suspected */
+	/* How long the previous leader had been silent when the campaign began. */
+	__le32 suspect_us;
 	__le32 prevote_us, claim_us, exclude_us, open_us, reconcile_us;
-	__le32 excluded_by; /* RF_WAY_* bits that were needed */
+	/* Methods by which the previous leaders were fenced (RF_WAY_* bits). */
+	__le32 excluded_by;
 	char host[RF_HOST_BYTES];
-	__le32 end_reason; /* a cause that end_cause cannot hold; 0 = none */
+	/* A cause that the first release would reject in end_cause; 0 = none. */
+	__le32 end_reason;
 	__u8 reserved[292];
 	__le32 crc;
 } __attribute__((packed));
 
-/* Why a leadership began or ended. */
+/* The reasons why a leadership begins or ends. */
 enum rf_cause {
 	RF_CAUSE_NONE = 0,
-	RF_CAUSE_FIRST = 1,      /* nobody led before */
-	RF_CAUSE_SILENCE = 2,    /* leader suspected: network and slot silent */
-	RF_CAUSE_RELEASED = 3,   /* predecessor had released */
-	RF_CAUSE_HANDOVER = 4,   /* predecessor handed over to me */
-	RF_CAUSE_RESIGNED = 5,   /* operator's resign */
-	RF_CAUSE_SUPERSEDED = 6, /* a later epoch was seen */
-	RF_CAUSE_EXPIRED = 7,    /* lease ran out and the hold time after it */
-	RF_CAUSE_ORDERED = 8,    /* stop order in the mailbox */
-	RF_CAUSE_ISOLATED = 9,   /* hears too few, a larger side exists */
-	RF_CAUSE_RECONCILE = 10, /* reconcile hook refused */
-	RF_CAUSE_GATE = 11,      /* gate could not be opened or shut by itself */
-	RF_CAUSE_SHUTDOWN = 12,  /* daemon ended */
-	RF_CAUSE_STOLEN = 13,    /* another incarnation uses my slot */
-	RF_CAUSE_WATCHDOG = 14,  /* did not drain: its host was reset; said by the next one */
-	/* The first release takes a history entry with a later cause for damaged. These are
-	 * written as RF_CAUSE_HANDOVER, and stand in end_reason. */
-	RF_CAUSE_UNHEALTHY = 15,    /* handed over: a health check failed */
-	RF_CAUSE_START_FAILED = 16, /* handed over: the leader's check never passed */
+	RF_CAUSE_FIRST = 1, /* The volume had no previous leader. */
+	/* The previous leader stopped sending both network and disk heartbeats. */
+	RF_CAUSE_SILENCE = 2,
+	RF_CAUSE_RELEASED = 3,   /* The previous leader released its epoch. */
+	RF_CAUSE_HANDOVER = 4,   /* The leader handed the volume over to a specific node. */
+	RF_CAUSE_RESIGNED = 5,   /* An administrator asked the leader to resign. */
+	RF_CAUSE_SUPERSEDED = 6, /* The leader found a later epoch. */
+	RF_CAUSE_EXPIRED = 7,    /* The lease and the hold time after it expired. */
+	RF_CAUSE_ORDERED = 8,    /* The leader found a stop request in its mailbox. */
+	/* The leader was on the smaller side of a network partition. */
+	RF_CAUSE_ISOLATED = 9,
+	RF_CAUSE_RECONCILE = 10, /* The reconcile hook failed. */
+	RF_CAUSE_GATE = 11,      /* The gate failed to open, or closed by itself. */
+	RF_CAUSE_SHUTDOWN = 12,  /* The daemon shut down. */
+	RF_CAUSE_STOLEN = 13,    /* Another incarnation is using this node's slot. */
+	/*
+	 * The watchdog reset the host because its writes did not drain. The next daemon records
+	 * this cause.
+	 */
+	RF_CAUSE_WATCHDOG = 14,
+	/*
+	 * The first release treats a history entry with one of the following causes as corrupt.
+	 * They are therefore stored in end_reason, and end_cause is set to RF_CAUSE_HANDOVER.
+	 */
+	/* The leader handed the volume over because a health check failed. */
+	RF_CAUSE_UNHEALTHY = 15,
+	/* The leader handed the volume over because its health check never passed. */
+	RF_CAUSE_START_FAILED = 16,
 	RF_CAUSE_LAST = 16,
 };
 
-/* Ways of exclusion (rule EXCLUSION), as bits. */
-#define RF_WAY_CLOSED 0x1u       /* its slot said closed */
-#define RF_WAY_ACKNOWLEDGED 0x2u /* it answered after revoke and drain */
-#define RF_WAY_ABORTED 0x4u      /* target-side fence confirmed */
-#define RF_WAY_EXPIRED 0x8u      /* lease, drift and grace have passed */
+/*
+ * The RF_WAY_* bits are the methods by which a new leader establishes that another node cannot
+ * write (rule EXCLUSION).
+ */
+#define RF_WAY_CLOSED 0x1u /* The node's slot showed its gate as closed. */
+/* The node confirmed that it has closed and drained its gate. */
+#define RF_WAY_ACKNOWLEDGED 0x2u
+/* The array or NBD server confirmed that the node's writes are aborted. */
+#define RF_WAY_ABORTED 0x4u
+/* The node's lease, the clock drift allowance and the grace period have passed. */
+#define RF_WAY_EXPIRED 0x8u
 
 #ifndef RF_STATIC_ASSERT
 #define RF_STATIC_ASSERT(x) _Static_assert(x, #x)

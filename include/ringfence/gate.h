@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The gate at the host: device-mapper target "ringfence".
+ * Specifies the device-mapper target "ringfence", which implements the gate. This header is the
+ * interface between the kernel module (fence/dm) and its fence driver (fence/fencer/gate).
  *
- * A gate maps a device like dm-linear does, but lets a write through only
- * while this node owns an epoch and a deadline has not passed. It is the spec
- * of the kernel module (fence/dm) and the contract with its driver
- * (fence/dm/gate.c). The gate trusts no daemon: it reads the claim region itself.
+ * A gate maps a device like dm-linear, but admits a write only while this node owns an epoch
+ * and the lease deadline has not passed. The gate reads the claim region itself, so it does not
+ * depend on the daemon behaving correctly.
  *
- * Table line (all on one line; numbers decimal; sectors of 512 bytes):
+ * The table is one line. Numbers are decimal, and a sector is 512 bytes.
  *
  *   START LENGTH ringfence DEVICE OFFSET_SECTORS
  *	NODE VOLUME NODES STRIDE_BYTES CLUSTER_UUID AREA_UUID
@@ -15,89 +15,93 @@
  *	DISKS {REGION_DEVICE REGION_OFFSET_SECTORS} x DISKS
  *	[FEATURES {FEATURE} x FEATURES]
  *
- *   DEVICE OFFSET_SECTORS   where the data lies
- *   NODE VOLUME             who I am (1..NODES) and which volume this is
- *   NODES STRIDE_BYTES      shape of the area, CLUSTER_UUID AREA_UUID its identity
- *   LEASE_MS                no grant may reach further ahead, and the gate is never
- *                           open longer than this after the start of the last claim
- *                           read that found this node's epoch alive
- *   CHECK_MS                interval of the gate's own claim reads, at most LEASE_MS
- *   HOLD_MS                 how long writes wait after expiry for a renewal; 0: not
- *   DISKS                   1, 3 or 5 claim regions; a majority counts. A region may
- *                           lie on DEVICE itself, outside the data. One that is not
- *                           there is "- 0" (since 1.1), and never counts as good
- *   features: gate_reads    reads are refused (and held) like writes
- *             conflict      refuse with "reservation conflict" (EBADE) instead of
- *                           "device offline" (ENODEV): for multipath above the gate
+ *   DEVICE OFFSET_SECTORS   Location of the data.
+ *   NODE VOLUME             ID of this node (1..NODES) and number of the volume.
+ *   NODES STRIDE_BYTES      Geometry of the quorum area.
+ *   CLUSTER_UUID AREA_UUID  Identity of the quorum area.
+ *   LEASE_MS                Maximum length of a grant. The gate also stays open for at most
+ *                           this long after the start of the last claim region read that
+ *                           confirmed this node's epoch.
+ *   CHECK_MS                Interval between the gate's claim region reads, at most LEASE_MS.
+ *   HOLD_MS                 How long writes wait for a renewal after the deadline. With 0,
+ *                           they fail immediately.
+ *   DISKS                   Number of claim region copies (1, 3 or 5), of which a majority is
+ *                           required. A copy may be on DEVICE itself, outside the data. Since
+ *                           version 1.1, "- 0" denotes a missing disk, which counts as failed.
+ *   features: gate_reads    Reads are rejected and held like writes.
+ *             conflict      Rejected I/O fails with "reservation conflict" (EBADE) instead of
+ *                           "device offline" (ENODEV). Use this with multipath above the gate.
  *
- * The target is a singleton: the only one of its table.
+ * The target must be the only target in its table.
  *
- * Lifetime of an instance (= one loaded table). One instance, one epoch (rule
- * ONE_EPOCH): an instance that was open for e is never open for another epoch.
+ * An instance is one loaded table. An instance that was opened for one epoch never opens for
+ * another (rule ONE_EPOCH). Its states are:
  *
- *   closed   nothing was granted yet
- *   opening  a grant waits for the claim region to be read
- *   open     writes pass until the deadline
- *   holding  the deadline has passed: writes wait for a renewal, HOLD_MS at most
- *   draining shut for ever, writes are still in flight below the gate
- *   shut     shut for ever, none is in flight
+ *   closed   The gate has not received a grant yet.
+ *   opening  A grant is waiting for a read of the claim region.
+ *   open     The gate admits writes until the deadline.
+ *   holding  The deadline has passed. Writes wait for a renewal for at most HOLD_MS.
+ *   draining The gate is closed permanently, but writes are still in flight below it.
+ *   shut     The gate is closed permanently, and no write is in flight.
  *
- * In any state but open everything but a read fails or waits: writes, flushes
- * (empty ones too), discards, write-zeroes, secure erases. A write that was
- * admitted and completes after the deadline, or after the gate was shut, fails.
- * Passthrough ioctls never pass. Suspending the device shuts an open gate once
- * everything has drained, and fails what was held. Since 1.2 the table that is resumed
- * next goes on with its epoch and deadline, if it differs in the area but not in data, node,
- * volume or cluster, and no revoke came between.
+ * Unless the gate is open, it fails or holds all writes, flushes (including empty ones),
+ * discards, write-zeroes and secure erases. An admitted write fails if it completes after the
+ * deadline or after the gate has closed. The gate never forwards passthrough ioctls.
  *
- * Since 1.3, admitted writes are submitted in the root cgroup unless the module parameter
- * root_cgroup is off, so that no cgroup limit of a lower device can delay them.
+ * Suspending the device closes an open gate after all writes have drained, and fails the held
+ * writes. Since version 1.2, the table that is resumed next inherits the epoch and the deadline
+ * if it names a different quorum area with the same data, node, volume and cluster, and if no
+ * revoke has arrived in between.
  *
- * Messages (`dmsetup message DEVICE 0 …`)
+ * Since version 1.3, admitted writes are submitted in the root cgroup unless the module
+ * parameter root_cgroup is off, so that no cgroup limit of a lower device can delay them.
+ *
+ * The target accepts these messages (`dmsetup message DEVICE 0 ...`):
  *
  *   grant EPOCH DEADLINE_NS INCARNATION
- *	Open, or extend: DEADLINE_NS is absolute on CLOCK_BOOTTIME. A first grant, and
- *	one after expiry, returns when the claim region has been read: afresh, on a
- *	majority of the disks, and owned by (NODE, INCARNATION) on one of them.
- *	A grant never shortens a deadline. Errors:
- *	EINVAL    not three numbers, or epoch, incarnation or deadline 0
- *	ETIME     the deadline has passed (also while the region was being read)
- *	ERANGE    the deadline is more than LEASE_MS ahead
- *	ESTALE    the epoch is superseded, or was released; so was the instance, if it is shut
- *	EPERM     another node or another incarnation of this node owns the epoch
- *	EIO       the claim region is unreadable on too many disks
- *	EBUSY     the instance belongs to another epoch, another grant is being checked,
- *	          or the device is still open from before this table was loaded
- *	EAGAIN    the device is suspended
- *	ESHUTDOWN the instance is shut for another reason: load a new table
+ *	Opens the gate or extends its deadline, which is absolute on CLOCK_BOOTTIME. A grant
+ *	never shortens the deadline. The first grant, and any grant after the deadline, returns
+ *	only after a new read of the claim region has succeeded on a majority of the disks and
+ *	has shown NODE and INCARNATION as the owner on at least one. The errors are:
+ *	EINVAL    The arguments are not three nonzero numbers.
+ *	ETIME     The deadline has passed, possibly during the read of the claim region.
+ *	ERANGE    The deadline is more than LEASE_MS in the future.
+ *	ESTALE    The epoch is superseded or released, or the instance closed for that reason.
+ *	EPERM     Another node, or another incarnation of this node, owns the epoch.
+ *	EIO       The claim region is unreadable on too many disks.
+ *	EBUSY     The instance belongs to another epoch, another grant is being checked, or a
+ *	          program has had the device open since before this table was loaded.
+ *	EAGAIN    The device is suspended.
+ *	ESHUTDOWN The instance has closed for another reason. Load a new table.
  *   revoke [WAIT_MS]
- *	Admit nothing more, for ever; fail what is held; wait up to WAIT_MS (default
- *	1000, at most 10000) for writes in flight. Answers "drained", or "draining N"
- *	with how many are left. Only "drained" is a proof.
+ *	Closes the gate permanently, fails the held writes, and waits up to WAIT_MS (default
+ *	1000, at most 10000) for writes in flight. The reply is "drained", or "draining N" if
+ *	N writes remain. Only "drained" proves that no write can still reach the medium.
  *   check
- *	Read the claim region now, in any state. Returns at once; see `checks`.
+ *	Starts a read of the claim region, in any state, and returns immediately. The status
+ *	field `checks` shows when the read has completed.
  *   movable
- *	Does nothing. EINVAL before 1.2.
+ *	Does nothing. Versions before 1.2, which cannot switch areas, return EINVAL.
  *
- * Status (`dmsetup status`), words KEY=VALUE in this order; more may follow:
+ * `dmsetup status` prints these fields in this order. Later versions may append fields.
  *
- *   state=WORD       as above
- *   why=WORD         why it is shut, or "-": revoked superseded expired suspended removed
- *   epoch=N          the epoch of the instance, 0 before the first grant
- *   left_ms=N        until the deadline (open) or the end of the hold (holding), else 0
+ *   state=STATE      one of the states above
+ *   why=REASON       why the gate closed: revoked, superseded, expired, suspended, removed, "-"
+ *   epoch=N          epoch of the instance; 0 before the first grant
+ *   left_ms=N        time until the deadline (open) or the end of the hold (holding), else 0
  *   seen=N           highest epoch known to be decided
- *   in_flight=N      writes admitted and not completed
+ *   in_flight=N      writes that were admitted and have not completed
  *   held=N           writes waiting for a renewal
- *   admitted=N       writes let through since the instance exists
+ *   admitted=N       writes admitted since the table was loaded
  *   refused_closed=N refused_expired=N refused_superseded=N refused_revoked=N
- *   late=N           admitted, but completed too late and failed for it
- *   drain_us=N       how long the drain took, 0 = has not drained
- *   checks=N         claim reads finished
- *   check_errors=N   claim reads that failed, were unreadable, or got stuck
- *   inherited=0|1    the device is open since before this table: no first grant
+ *   late=N           admitted writes that failed because they completed too late
+ *   drain_us=N       duration of the drain; 0 if the gate has not drained
+ *   checks=N         completed claim region reads
+ *   check_errors=N   claim region reads that failed, hung or found an unreadable record
+ *   inherited=0|1    1 if the device was open before this table, which blocks the first grant
  *
- * Events: each change of state raises a dm event (`dmsetup wait`) and a uevent
- * "change" with RINGFENCE_STATE, RINGFENCE_WHY and RINGFENCE_EPOCH.
+ * Each state change raises a device-mapper event (`dmsetup wait`) and a "change" uevent with
+ * RINGFENCE_STATE, RINGFENCE_WHY and RINGFENCE_EPOCH.
  */
 #ifndef RINGFENCE_GATE_H
 #define RINGFENCE_GATE_H
@@ -110,7 +114,7 @@
 #define RF_GATE_VERSION_MINOR 3
 #define RF_GATE_VERSION_PATCH 0
 
-/* Words before the regions: DEVICE … HOLD_MS, DISKS. */
+/* Number of table arguments before the list of claim regions, from DEVICE to DISKS. */
 #define RF_GATE_FIXED_WORDS 12
 #define RF_GATE_WORDS_MIN (RF_GATE_FIXED_WORDS + 2)
 
@@ -119,11 +123,14 @@
 #define RF_GATE_CHECK_MS_MIN 10u
 #define RF_GATE_HOLD_MS_MAX 600000u
 
-/* Without the module, a gate is made of this target of the stock kernel
- * (fence/fencer/gate/flakey_gate.c). It counts whole seconds, and each renewal stops the device
- * for a moment: not for short leases. */
+/*
+ * If the dm-ringfence module is unavailable, the gate is built from dm-flakey
+ * (fence/fencer/gate/flakey_gate.c). dm-flakey counts whole seconds, and each renewal briefly
+ * suspends the device, so it is unsuitable for short leases.
+ */
 #define RF_GATE_STOCK_TARGET "flakey"
-#define RF_GATE_STOCK_SUFFIX "+lease" /* of the device below it; no volume has a + */
+/* This suffix names the lower device of a dm-flakey gate. Volume names cannot contain "+". */
+#define RF_GATE_STOCK_SUFFIX "+lease"
 #define RF_GATE_STOCK_LEASE_MS_MIN 10000u
 
 #define RF_GATE_UUID_PREFIX "RINGFENCE-"
@@ -145,7 +152,7 @@ enum rf_gate_state {
 	RF_GATE_OPENING,
 	RF_GATE_OPEN,
 	RF_GATE_HOLDING,
-	RF_GATE_SHUTTING, /* "draining" */
+	RF_GATE_SHUTTING, /* The gate's status shows this state as "draining". */
 	RF_GATE_SHUT,
 	RF_GATE_STATES,
 };

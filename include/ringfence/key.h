@@ -1,31 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Cluster keys and the names of NBD connections.
+ * Defines the cluster key file and the signed export names of NBD connections.
  *
- * Key file: text, owned by root (or the caller), no access for group and
- * others. One key a line: `ID HEX`, ID 0..255 decimal, HEX 64 hex digits
- * (32 bytes); `#` starts a comment. The first key signs and seals, all of them
- * are accepted: append the new key everywhere, then move it to the front
- * everywhere, then drop the old one.
+ * The key file is a text file that is owned by root or by the caller and is inaccessible to
+ * group and others. Each line has the form `ID HEX`, where ID is a decimal number from 0 to 255
+ * and HEX is 64 hex digits (32 bytes). `#` starts a comment. A host signs and encrypts with the
+ * first key and accepts all keys. To rotate keys, append the new key on all hosts, then move it
+ * to the top on all hosts, then remove the old key.
  *
- * Connection name (an NBD export name), bound for ever to who may use it:
+ * A connection name is an NBD export name that is permanently bound to one node, incarnation
+ * and epoch:
  *
  *   rf1.KIND.KEYID.AREA.VOLUME.NODE.INCARNATION.EPOCH.MAC
  *
- *   KIND         data    write the volume under EPOCH; switches the target to
- *                        EPOCH if that is newer than what it serves
- *                shut    end EPOCH of NODE at the target: answered when drained
- *                quorum  the quorum area, writable only in NODE's own records
- *                stat    counters as text, read-only
+ *   KIND         data    writes the volume in EPOCH, and switches the NBD server
+ *                        to EPOCH if the server is at an older epoch
+ *                shut    ends EPOCH of NODE, and completes when writes have drained
+ *                quorum  opens the quorum area; only NODE's records are writable
+ *                stat    reads the server's counters as text
  *   KEYID        decimal
  *   AREA         32 hex digits
  *   VOLUME, NODE, EPOCH  decimal
  *   INCARNATION  16 hex digits
- *   MAC          32 hex digits: keyed BLAKE2b-128 of all that stands before
- *                the last dot, under a subkey of the cluster key (context
- *                "rf-nbd-1", libsodium's crypto_kdf, id 1)
+ *   MAC          32 hex digits: keyed BLAKE2b-128 of the text before the last dot,
+ *                with a subkey of the cluster key (libsodium's crypto_kdf,
+ *                context "rf-nbd-1", id 1)
  *
- * A data name opens the first device of the volume; with `.N` behind it, device N.
+ * A data name opens the first device of the volume. With the suffix `.N`, it opens device N.
  */
 #ifndef RINGFENCE_KEY_H
 #define RINGFENCE_KEY_H
@@ -37,10 +38,11 @@
 #include "limits.h"
 
 #define RF_KEY_BYTES 32u
-#define RF_CONN_NAME_BYTES 192u /* a connection name with its NUL */
+#define RF_CONN_NAME_BYTES 192u /* Size of an NBD connection name, including the NUL. */
 #define RF_KEY_KDF_NBD 1u
 #define RF_KEY_KDF_PRINT 3u
-#define RF_KEY_KDF_WIRE 2u /* subkey of the datagram seal, context "rf-wire1" */
+/* This subkey encrypts datagrams. Its derivation context is "rf-wire1". */
+#define RF_KEY_KDF_WIRE 2u
 
 struct rf_key {
 	__u8 id;
@@ -48,19 +50,21 @@ struct rf_key {
 };
 
 struct rf_keys {
-	unsigned count; /* at least 1 after a successful load */
+	unsigned count; /* Number of keys, at least 1 after a successful load. */
 	struct rf_key key[RF_KEYS_MAX];
 };
 
 /*
- * Load a key file. 0, or -errno with one line in err[] that names path, line
- * and what to do: -ENOENT, -EACCES (mode or owner too open), -EINVAL (syntax,
- * duplicate id, no key, too many keys), -ENODATA (empty).
+ * Loads a cluster key file. Returns 0, or a negative errno with a message in `err` that names
+ * the file, the line and the remedy. The errors are -ENOENT, -EACCES (insecure mode or owner),
+ * -EINVAL (syntax error, duplicate ID, no key or too many keys) and -ENODATA (empty file).
  */
 int rf_keys_load(struct rf_keys *keys, const char *path, char *err, size_t err_bytes);
 const struct rf_key *rf_keys_find(const struct rf_keys *keys, __u8 id);
-/* 16 hex digits that tell keys apart and say nothing of them: of a subkey (context
- * "rf-print", id 3) that is used for nothing else. */
+/*
+ * A key fingerprint is 16 hex digits. It reveals nothing about the key, because it comes from a
+ * subkey (context "rf-print", id 3) that has no other use.
+ */
 #define RF_KEY_PRINT_BYTES 17u
 void rf_key_print(char text[RF_KEY_PRINT_BYTES], const struct rf_key *key);
 
@@ -80,10 +84,16 @@ struct rf_conn {
 	__u64 epoch;
 };
 
-/* Write the signed name of conn under the first key. Always succeeds. */
+/*
+ * Writes the NBD connection name for `conn`, signed with the first cluster key. This function
+ * cannot fail.
+ */
 void rf_conn_name(char name[RF_CONN_NAME_BYTES], const struct rf_conn *conn,
 		  const struct rf_keys *keys);
-/* Check and parse a name. 0, -EINVAL (syntax), -ENOKEY (key id), -EBADMSG (MAC). */
+/*
+ * Verifies and parses an NBD connection name. Returns 0, -EINVAL (syntax error), -ENOKEY
+ * (unknown key ID) or -EBADMSG (wrong MAC).
+ */
 int rf_conn_parse(struct rf_conn *conn, const char *name, const struct rf_keys *keys);
 
 #endif

@@ -1,38 +1,47 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The notice: which area succeeds which, and where both lie (ringfence-change(8)).
+ * Defines the change record, with which ringfence-change(8) points from an old quorum area to
+ * the new area that replaces it.
  *
- * The *anchor* of a device is where readers look for a superblock first: its first stride, or
- * the last stride of an area in its end. The notice stands behind the superblock there, on
- * every disk of both areas. The one with the highest sequence counts.
+ * The device header (struct rf_disk_anchor) is the stride in which programs first search for a
+ * superblock. It is the first stride of the device, or the last stride of an area at the end of
+ * the device. The change record follows the superblock in that stride, on every disk of both
+ * areas. The copy with the highest sequence number is valid.
  *
- * It only shows the way. That an area has one successor follows from the seals in its ballots.
+ * The change record is only a pointer. The frozen ballots of the old area guarantee that at
+ * most one new area replaces it.
  */
 #ifndef RINGFENCE_NOTICE_H
 #define RINGFENCE_NOTICE_H
 
 #include "format.h"
 
-#define RF_KIND_NOTICE 9u /* no record of an area; h.area is the origin */
+/* A change record belongs to no single area. Its h.area holds the UUID of the original area. */
+#define RF_KIND_NOTICE 9u
 #define RF_NOTICE_PATH_BYTES 256u
 
-#define RF_STAGE_BEGUN 1u    /* a command is writing the successor */
-#define RF_STAGE_PROPOSED 2u /* nodes say whether they could follow */
-#define RF_STAGE_DECIDED 3u  /* nodes seal and cross */
-#define RF_STAGE_DONE 4u /* only `to` counts; after a change that was given up, the old one */
+#define RF_STAGE_BEGUN 1u    /* `ringfence change` is writing the new area. */
+#define RF_STAGE_PROPOSED 2u /* The nodes report whether they can switch to the new area. */
+#define RF_STAGE_DECIDED 3u  /* The nodes freeze the old area and switch to the new area. */
+/* Only the area in `to` is valid. After a cancelled change, `to` describes the old area. */
+#define RF_STAGE_DONE 4u
 
 struct rf_disk_site {
 	__u8 area[RF_UUID_BYTES];
-	__le64 offset_bytes[RF_DISKS_MAX]; /* of stride 0, by disk index */
-	__le64 copy_bytes;                 /* from there to the copy of the superblock */
+	/* Offset of the area's first stride on each quorum disk. */
+	__le64 offset_bytes[RF_DISKS_MAX];
+	/* Distance from the area's first stride to its backup superblock. */
+	__le64 copy_bytes;
 } __attribute__((packed));
 
 struct rf_disk_notice {
 	struct rf_disk_header h;
-	__le32 stage;     /* RF_STAGE_* */
-	__le32 settle_ms; /* after the seal, until no lease and no write of `from` is left */
-	__le64 command;   /* random: the run of `ringfence change` that wrote it */
-	char host[RF_HOST_BYTES]; /* of that run */
+	__le32 stage; /* Progress of the change (RF_STAGE_*). */
+	/* Time after the freeze until all leases and writes of the old area have ended. */
+	__le32 settle_ms;
+	/* Random ID of the `ringfence change` process that wrote this record. */
+	__le64 command;
+	char host[RF_HOST_BYTES]; /* Host on which `ringfence change` ran. */
 	struct rf_disk_site from, to;
 	__u8 reserved[236];
 	__le32 crc;
@@ -41,8 +50,10 @@ struct rf_disk_notice {
 struct rf_disk_anchor {
 	struct rf_disk_superblock super;
 	struct rf_disk_notice notice;
-	/* The disks of `from`, then of `to`, as that host calls them. Hints, without a
-	 * checksum. */
+	/*
+	 * Paths of the old disks and of the new disks on the host that made the change. They
+	 * are only hints and have no checksum.
+	 */
 	char path[2][RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
 	__u8 reserved[512];
 } __attribute__((packed));

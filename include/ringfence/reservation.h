@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Keys of persistent reservations (rule PR_KEY).
+ * Defines the layout of ringfence's persistent reservation keys (rule PR_KEY).
  *
  *   63..56  0x52 ('R')
- *   55..48  tag of the volume: a device of another volume or cluster, attached by
- *           mistake, shows foreign keys instead of plausible ones
- *   47..40  node, 1..RF_NODES_MAX
- *   39      not settled: no takeover has been verified yet with this key. Whoever finds it
- *           of somebody who went away cannot know that the writes of those before were
- *           aborted, and waits the grace
- *   38..0   epoch, never 0
+ *   55..48  Tag of the volume. If a device of another volume or cluster is attached by
+ *           mistake, the tag identifies its keys as foreign.
+ *   47..40  Node ID, 1..RF_NODES_MAX.
+ *   39      Unsettled flag, which is set until the takeover has been verified. A node
+ *           that finds an unsettled key cannot know whether older writes were aborted,
+ *           so it waits for the grace period.
+ *   38..0   Epoch, never 0.
  *
- * Keys of `ringfence doctor`, which stand there for a moment: 0x4452 ('DR'), and 48
- * bits by chance.
+ * `ringfence doctor` briefly registers test keys, which consist of 0x4452 ('DR') and 48 random
+ * bits.
  *
- * A key names one leadership. PREEMPT names the key that it replaces, so it is a
- * compare-and-swap at the target: a late preempt of a stale winner finds nothing.
+ * A key identifies one leadership. PREEMPT names the key that it removes, so it acts as a
+ * compare-and-swap at the array. A delayed PREEMPT from a stale leader therefore matches no
+ * key.
  */
 #ifndef RINGFENCE_RESERVATION_H
 #define RINGFENCE_RESERVATION_H
@@ -46,15 +47,15 @@ static inline __u32 rf_pr_key_node(__u64 key)
 	return (__u32)(key >> 40) & 0xff;
 }
 
-_Static_assert(RF_NODES_MAX <= 0xff, "a node's number fits in a key");
+_Static_assert(RF_NODES_MAX <= 0xff, "A node ID must fit in 8 bits of a reservation key");
 
-/* The same leadership, settled or not. */
+/* Returns true if two keys identify the same leadership, ignoring the unsettled flag. */
 static inline bool rf_pr_key_same(__u64 a, __u64 b)
 {
 	return !((a ^ b) & ~RF_PR_UNSETTLED);
 }
 
-/* Made by ringfence for this volume? */
+/* Returns true if `key` is a valid ringfence key for the volume with this tag. */
 static inline bool rf_pr_key_ours(__u64 key, __u8 tag)
 {
 	__u32 node = rf_pr_key_node(key);
@@ -63,19 +64,29 @@ static inline bool rf_pr_key_ours(__u64 key, __u8 tag)
 	       node <= RF_NODES_MAX && rf_pr_key_epoch(key) != 0;
 }
 
-/* The lowest bits are left for the paths of a host, the highest for a key of nobody. */
+/*
+ * Returns a test key for `ringfence doctor`. The low 8 bits are zero so that the caller can
+ * number the paths of a host. Bit 47 is zero so that the caller can derive a key that is not
+ * registered.
+ */
 static inline __u64 rf_pr_key_for_test(__u64 random)
 {
 	return RF_PR_TEST_MAGIC << 48 | (random & 0x7fffffffff00ull);
 }
 
-/* Left by a doctor who was killed, or one who is at work? */
+/*
+ * Returns true if `key` is a test key of `ringfence doctor`, which may still be running or may
+ * have been killed.
+ */
 static inline bool rf_pr_key_test(__u64 key)
 {
 	return key >> 48 == RF_PR_TEST_MAGIC;
 }
 
-/* FNV-1a over area and volume number, folded to 8 bits. */
+/*
+ * Returns the volume tag for reservation keys, which is the FNV-1a hash of the area UUID and
+ * the volume number, folded to 8 bits.
+ */
 static inline __u8 rf_pr_tag(const __u8 area[RF_UUID_BYTES], __u32 volume)
 {
 	__u32 h = 2166136261u;

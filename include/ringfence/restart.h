@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * How soon a fencer that died is started again: the daemon's by the daemon, those of a
- * chain by the chain.
+ * Defines the back-off for restarting a fencer process that has exited. The daemon uses it for
+ * its fencers, and the chain driver uses it for its child processes.
  */
 #ifndef RINGFENCE_RESTART_H
 #define RINGFENCE_RESTART_H
@@ -10,9 +10,13 @@
 
 #define RF_RESTART_MS 500u
 #define RF_RESTART_MAX_MS 64000u
-#define RF_RESTART_CALM_MS 120000u /* who lived that long begins anew */
+/* The back-off is reset if the fencer ran for longer than this. */
+#define RF_RESTART_CALM_MS 120000u
 
-/* last_ms: what was waited the last time, 0 = it never died. Doubled each time. */
+/*
+ * Returns the delay before the next restart of a fencer. The delay doubles with each restart,
+ * up to RF_RESTART_MAX_MS. `last_ms` is the previous delay, or 0 for the first restart.
+ */
 static inline uint32_t rf_restart_wait_ms(uint32_t last_ms, uint64_t lived_ms)
 {
 	if (!last_ms || lived_ms > RF_RESTART_CALM_MS)

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Rules that can be removed one at a time, in test builds only.
+ * Lets test builds disable one protocol rule at a time (mutation testing).
  *
- * RF_RULE(NAME, condition) is the condition. In a mutant build, made with
- * -DRF_MUTANT=RF_MUTANT_NAME, the one rule of that name is gone: its condition
- * never holds. The simulator must then find a broken oracle; a rule whose
- * mutant survives is not tested, or not needed. ringfence-protocol(7) says of each
- * rule what it is there for; a comment cites it as "rule BUSY" (tests/lint/rules).
+ * RF_RULE(NAME, condition) normally evaluates to the condition. In a build with
+ * -DRF_MUTANT=RF_MUTANT_NAME, it is always false for that one rule. The simulator must then
+ * detect a violation. If it does not, the rule is either untested or unnecessary.
+ *
+ * ringfence-protocol(7) explains the purpose of each rule. Comments cite a rule as "rule BUSY",
+ * and tests/lint/rules checks the names.
  */
 #ifndef RINGFENCE_RULE_H
 #define RINGFENCE_RULE_H

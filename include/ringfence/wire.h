@@ -1,29 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Datagrams between the nodes of an area: UDP, multicast or unicast.
+ * Defines the UDP datagrams that the nodes of a quorum area exchange by multicast or unicast.
  *
- * The network is a hint (rule HINT): it decides who is suspected and who should
- * campaign, never who may write.
+ * Datagrams are only hints (rule HINT). They influence failure detection and elections, but
+ * never determine which node may write.
  *
- *   [ rf_wire_envelope | ciphertext of one message | 16 bytes tag ]
+ *   [ rf_wire_envelope | ciphertext of one message | 16-byte tag ]
  *
- * AEAD: XChaCha20-Poly1305 (IETF) under the cluster key named by key_id. The
- * 24-byte nonce is {incarnation, counter, salt}: never used twice, since an
- * incarnation is a fresh random number and its counter only grows; and the salt
- * is random, for a machine that was put back with its memory counts again. The
- * whole envelope is additional data. A receiver opens the seal before it believes
- * any byte, then checks: area known, sender another node of it, counter not
- * seen before in this incarnation (64-wide window). The core adds: incarnation
- * equal to the one in the sender's slot on disk, so that a replay from an
- * earlier incarnation is refused by a node that has itself just started.
+ * The message is encrypted with XChaCha20-Poly1305 (IETF) under the cluster key that key_id
+ * selects. The whole envelope is additional authenticated data. The 24-byte nonce consists of
+ * the incarnation, the counter and the salt. It never repeats, because the incarnation is
+ * random and the counter only increases. The random salt covers a virtual machine that is
+ * restored from a memory snapshot and repeats its counters.
  *
- * A daemon leaves with its host a last heartbeat without entries, RF_HEALTH_DIED in it,
- * that goes out when the process has ended: nobody need wait for its silence.
- * Or one with RF_HEALTH_RESTARTING: the next daemon is awaited for echo_held_us.
+ * A receiver authenticates a datagram before it trusts any field. It then checks that the area
+ * is known, that the sender is another node of that area, and that the counter is new for this
+ * incarnation (a window of 64). The core also compares the incarnation with the sender's slot
+ * on disk, so that even a newly started node rejects replays from an earlier incarnation.
  *
- * A message is one rf_wire_message header and the body of its kind.
- * All integers little-endian. A datagram of any other size than its kind and
- * counts imply is refused.
+ * The daemon prepares an exit message, which its host sends after the daemon has exited. The
+ * exit message is a heartbeat without entries. With RF_HEALTH_DIED, it lets other nodes take
+ * over without waiting for the suspect timeout. With RF_HEALTH_RESTARTING, it asks them to wait
+ * echo_held_us for the restarted daemon.
+ *
+ * A message is an rf_wire_message header followed by the body for its kind. All integers are
+ * little-endian. A receiver rejects a datagram whose size does not match its kind and count.
  */
 #ifndef RINGFENCE_WIRE_H
 #define RINGFENCE_WIRE_H
@@ -40,33 +41,36 @@
 
 struct rf_wire_envelope {
 	__le32 magic;
-	__le16 sender; /* node id */
+	__le16 sender; /* Node ID of the sender. */
 	__u8 key_id;
 	__u8 zero;
 	__u8 area[RF_UUID_BYTES];
-	__le64 incarnation; /* nonce, bytes 0..7 */
-	__le64 counter;     /* nonce, bytes 8..15 */
-	__le64 salt;        /* nonce, bytes 16..23 */
+	__le64 incarnation; /* The incarnation is bytes 0 to 7 of the nonce. */
+	__le64 counter;     /* The counter is bytes 8 to 15 of the nonce. */
+	__le64 salt;        /* The salt is bytes 16 to 23 of the nonce. */
 } __attribute__((packed));
 
 enum rf_wire_kind {
-	RF_WIRE_HEARTBEAT = 1, /* I am alive; this I lead */
-	RF_WIRE_PREVOTE = 2,   /* would you let me claim epoch e of volume v? */
-	RF_WIRE_VOTE = 3,      /* answer to a prevote */
-	RF_WIRE_CLOSED = 4,    /* my gate on v is shut and drained; I saw epoch e */
-	RF_WIRE_RELEASED = 5,  /* I left epoch e of v; `to` should take it (0: anybody) */
+	RF_WIRE_HEARTBEAT = 1, /* The sender is alive and lists the volumes that it leads. */
+	/* The sender asks for permission to claim an epoch of a volume. */
+	RF_WIRE_PREVOTE = 2,
+	RF_WIRE_VOTE = 3, /* The sender answers a prevote request. */
+	/* The sender has seen a newer claim, and has closed and drained its gate. */
+	RF_WIRE_CLOSED = 4,
+	/* The sender has released its epoch and may name the next leader. */
+	RF_WIRE_RELEASED = 5,
 	RF_WIRE_KIND_LAST = 5,
 };
 
 struct rf_wire_message {
-	__u8 kind;  /* enum rf_wire_kind */
-	__u8 count; /* heartbeat: entries that follow; else 0 */
+	__u8 kind;  /* Type of the message (enum rf_wire_kind). */
+	__u8 count; /* Number of volume entries in a heartbeat; 0 in other messages. */
 	__le16 zero;
 } __attribute__((packed));
 
-/* Role of the sender on a volume, in a heartbeat. */
-#define RF_WIRE_ROLE_CLAIMED 1u /* owns the epoch, its gate is not open */
-#define RF_WIRE_ROLE_LEADER 2u  /* its gate may be open */
+/* A heartbeat entry gives the sender's role on a volume as one of these values. */
+#define RF_WIRE_ROLE_CLAIMED 1u /* The sender owns the epoch, but its gate is not open. */
+#define RF_WIRE_ROLE_LEADER 2u  /* The sender owns the epoch, and its gate may be open. */
 
 struct rf_wire_entry {
 	__le64 epoch;
@@ -77,48 +81,64 @@ struct rf_wire_entry {
 
 struct rf_wire_heartbeat {
 	struct rf_wire_message m;
-	__le64 slot_seq;     /* last slot sequence known durable on a majority of disks */
-	__le64 clock_ns;     /* sender's clock, of this life alone, to be echoed */
-	__le64 echo_ns;      /* clock_ns last heard from node `echo` */
-	__le32 echo_held_us; /* how long ago that was, at sending */
-	__le16 echo;         /* node id, 0 = no echo */
-	__u8 part, parts;    /* of a heartbeat with more entries than fit in one */
-	__le32 health;       /* RF_HEALTH_* */
+	/*
+	 * Highest sequence number of the sender's slot that is durable on a majority of the
+	 * disks.
+	 */
+	__le64 slot_seq;
+	/*
+	 * The sender's clock, which is specific to its incarnation. Receivers echo this value.
+	 */
+	__le64 clock_ns;
+	__le64 echo_ns; /* The last clock_ns that the sender received from node `echo`. */
+	/* Time between receiving the echoed clock value and sending this datagram. */
+	__le32 echo_held_us;
+	__le16 echo; /* ID of the node whose clock is echoed; 0 = no echo. */
+	/*
+	 * Index and total number of the datagrams, if the heartbeat's entries do not fit in
+	 * one.
+	 */
+	__u8 part, parts;
+	__le32 health; /* RF_HEALTH_* flags of the sender. */
 	__le32 priority;
-	__u8 hears[RF_NODES_MAX / 8];   /* as in the slot */
-	struct rf_wire_entry entries[]; /* m.count of them */
+	/* Bit i-1 is set if the sender receives heartbeats from node i. */
+	__u8 hears[RF_NODES_MAX / 8];
+	/* There is one entry for each announced volume, m.count in total. */
+	struct rf_wire_entry entries[];
 } __attribute__((packed));
 
 struct rf_wire_prevote {
 	struct rf_wire_message m;
-	__le64 epoch; /* wanted */
-	__le32 round; /* counts this candidate's attempts; echoed in the vote */
+	__le64 epoch; /* The epoch that the candidate wants to claim. */
+	__le32 round; /* Number of the candidate's attempt, which the vote echoes. */
 	__le16 volume;
-	__le16 hears; /* number of nodes the candidate hears, itself included */
+	/* Number of nodes from which the candidate receives heartbeats, including itself. */
+	__le16 hears;
 	__le32 priority;
 } __attribute__((packed));
 
 struct rf_wire_vote {
 	struct rf_wire_message m;
-	__le64 epoch; /* as asked */
-	__le64 known; /* highest epoch the voter knows */
+	__le64 epoch; /* The epoch from the prevote request. */
+	__le64 known; /* Highest epoch that the voter knows. */
 	__le32 round;
 	__le16 volume;
 	__le16 candidate;
-	__u8 granted; /* 0 or 1 */
+	__u8 granted; /* 1 if the voter grants the prevote, otherwise 0. */
 	__u8 zero[3];
 } __attribute__((packed));
 
 struct rf_wire_closed {
 	struct rf_wire_message m;
-	__le64 epoch; /* the claim that is acknowledged (rule ACKNOWLEDGED) */
+	/* The newer epoch whose claim the sender acknowledges (rule ACKNOWLEDGED). */
+	__le64 epoch;
 	__le16 volume;
 	__le16 zero;
 } __attribute__((packed));
 
 struct rf_wire_released {
 	struct rf_wire_message m;
-	__le64 epoch; /* the one that ended */
+	__le64 epoch; /* The epoch that the sender has released. */
 	__le16 volume;
 	__le16 to;
 } __attribute__((packed));
@@ -133,9 +153,9 @@ _Static_assert(sizeof(struct rf_wire_released) == 16, "released");
 _Static_assert(sizeof(struct rf_wire_heartbeat) +
 			       RF_HEARTBEAT_ENTRIES * sizeof(struct rf_wire_entry) <=
 		       RF_MESSAGE_BYTES,
-	       "a heartbeat fits in one message");
+	       "A heartbeat must fit in one message");
 _Static_assert(sizeof(struct rf_wire_envelope) + RF_MESSAGE_BYTES + RF_WIRE_TAG_BYTES <=
 		       RF_DATAGRAM_BYTES,
-	       "a message fits in one datagram");
+	       "A message must fit in one datagram");
 
 #endif

@@ -32,12 +32,12 @@ static void percent_m_uses_own_error_text(void **state)
 	stderr = to;
 	assert_int_equal(code, RF_EXIT_IO);
 	assert_string_equal(text,
-			    "ringfence: 7% of it: a reservation of another host keeps this "
-			    "one out: see there\n");
+			    "ringfence: 7% of it: Invalid exchange (reservation conflict): "
+			    "see there\n");
 	free(text);
 }
 
-/* They go into a format, see say() in tools/common/tool.c. */
+/* print_tool_message() in tools/common/tool.c inserts these texts into a format string. */
 static void no_text_has_a_percent_sign(void **state)
 {
 	(void)state;
@@ -46,11 +46,27 @@ static void no_text_has_a_percent_sign(void **state)
 	assert_string_equal(rf_error_text(ENOENT), strerror(ENOENT));
 }
 
+static void standard_text_comes_first(void **state)
+{
+	(void)state;
+#ifdef __GLIBC__
+	for (int error = 1; error < 130; error++) {
+		char standard[128];
+
+		snprintf(standard, sizeof(standard), "%s", strerror(error));
+		assert_int_equal(strncmp(rf_error_text(error), standard, strlen(standard)), 0);
+	}
+#else
+	skip();
+#endif
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(percent_m_uses_own_error_text),
 		cmocka_unit_test(no_text_has_a_percent_sign),
+		cmocka_unit_test(standard_text_comes_first),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
