@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The administrative state of this node: commands of an operator, the result of the health
- * check, stop requests from the mailbox, shutdown and halt.
+ * Handles administrator commands, health check results, stop requests from the mailbox, and the
+ * shutdown of this node.
  */
 #include "state.h"
 
@@ -19,7 +19,10 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 {
 	bool leads = v && rf_owns_epoch(v);
 
-	/* who lets go while nobody can claim leaves the volume to nobody */
+	/*
+	 * Refuse to resign or hand over while the claim region is unreadable, because no other
+	 * node could take over.
+	 */
 	if (leads && !rf_claim_is_readable(c, v) && e->admin.verb <= RF_ADMIN_HANDOVER) {
 		rf_emit_own_decision(c, v, RF_DECISION_RELEASE_REFUSED, v->claim.unreadable, 0);
 		return;
@@ -59,8 +62,6 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	}
 }
 
-/* ---- stop requests, shutdown and halt ---- */
-
 void rf_admin_restore_stop_seq(struct rf_core *c, uint64_t seq)
 {
 	rf_assert(c->join.stage != JOIN_DONE);
@@ -78,7 +79,10 @@ void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m)
 	rf_emit_own_decision(c, NULL, RF_DECISION_STOP_REQUESTED, m->from, m->seq);
 }
 
-/* Shutdown, and a stop order (rule ORDER): what ends every leadership at once. */
+/*
+ * End all leaderships after a shutdown or stop request. A stop request is acknowledged in the
+ * slot when all gates have drained (rule ORDER).
+ */
 void rf_admin_advance(struct rf_core *c)
 {
 	bool busy = false;
@@ -92,12 +96,12 @@ void rf_admin_advance(struct rf_core *c)
 	}
 	if (busy || !c->admin.pending_stop_seq)
 		return;
-	c->admin.stop_seq = c->admin.pending_stop_seq; /* every gate is shut and drained */
+	c->admin.stop_seq = c->admin.pending_stop_seq;
 	c->admin.pending_stop_seq = 0;
 	rf_slot_mark_dirty(c);
 }
 
-/* All gates shut, then this incarnation is over. */
+/* Close all gates and stop this incarnation permanently. */
 void rf_halt(struct rf_core *c, uint32_t reason)
 {
 	rf_assert(!c->admin.is_halted);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The administrative state of this node. */
+/*
+ * Declares this node's administrative state: pause, health check result, stop requests and
+ * shutdown.
+ */
 #ifndef RF_DAEMON_CORE_ADMIN_H
 #define RF_DAEMON_CORE_ADMIN_H
 
@@ -8,15 +11,17 @@
 struct volume;
 
 struct admin {
-	bool is_halted;    /* this incarnation is over */
-	bool is_leaving;   /* a shutdown was requested */
-	bool is_stopped;   /* a stop request was accepted (rule ORDER) */
-	bool is_paused;    /* by an operator */
-	bool is_unhealthy; /* the health check fails */
+	bool is_halted;    /* This incarnation has halted and ignores all further events. */
+	bool is_leaving;   /* A shutdown was requested. */
+	bool is_stopped;   /* The node has accepted a stop request (rule ORDER). */
+	bool is_paused;    /* An administrator has paused campaigning. */
+	bool is_unhealthy; /* The node's health check is failing. */
 	uint32_t priority;
-	uint64_t stop_seq;         /* the last stop request that was completed */
-	uint64_t pending_stop_seq; /* the stop request in progress; 0 = none */
-	uint32_t stop_from;        /* the node that sent it; 0 = the command-line tool */
+	uint64_t stop_seq; /* Sequence number of the last completed stop request. */
+	/* Sequence number of the stop request in progress; 0 = none. */
+	uint64_t pending_stop_seq;
+	/* ID of the node that sent the stop request; 0 = the command-line tool. */
+	uint32_t stop_from;
 };
 
 void rf_admin_init(struct rf_core *c);
@@ -28,7 +33,10 @@ void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m);
 void rf_admin_restore_stop_seq(struct rf_core *c, uint64_t seq);
 void rf_admin_advance(struct rf_core *c);
 void rf_halt(struct rf_core *c, uint32_t reason);
-/* Log `why` and halt, because the slot or the area does not belong to this incarnation. */
+/*
+ * Log the decision `why` and halt. Call this when another process has taken over this node's
+ * slot or reformatted the quorum area.
+ */
 void rf_halt_on_conflict(struct rf_core *c, enum rf_decision_code why, uint64_t a, uint64_t b);
 
 #endif

@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The claim: Disk Paxos, one instance per epoch, single-writer ballots.
+ * Claims an epoch with Disk Paxos. Each epoch is one Paxos instance, and each node writes only
+ * its own ballot.
  *
- * On each disk by itself a phase is one chain: write own ballot, then read the
- * claim region. A disk counts for a phase only when its whole chain completed
- * and every record in the region was readable; a phase needs a majority.
+ * In each phase, the node writes its ballot and then reads the claim region, independently on
+ * every disk. A disk counts only if both operations succeeded and every record in the region
+ * was readable. A phase succeeds when a majority of the disks counts.
  */
 #include <string.h>
 
 #include "state.h"
 
-/* Ballot sequences: each generation has its own range. A lost generation continues from the
- * seconds since 1970, so 2^32 generations last until 2106. */
+/*
+ * Each generation of a node has its own range of ballot sequence numbers. A lost generation
+ * number is replaced by the Unix time in seconds, so 2^32 generations last until the year 2106.
+ */
 #define SEQUENCE_BASE (1ull << 60)
 #define SEQUENCE_SPAN (1ull << 28)
 #define GENERATIONS (1ull << 32)
-
-/* ---- this node's ballot record ---- */
 
 static void encode_own_ballot(struct rf_core *c, struct volume *v)
 {
@@ -64,11 +65,11 @@ bool rf_ballot_recover(struct rf_core *c, struct volume *v, const uint8_t *recor
 }
 
 /*
- * The highest sequence counts (rule NEWEST), even against a ballot of an earlier incarnation
- * that reached only a minority or a disk that has not answered yet. The sequences of an
- * incarnation therefore follow from its generation, which is unique and is durable on a
- * majority before the node votes. The base is above the sequences of releases without this
- * rule.
+ * Choose the ballot sequence numbers of a new incarnation. The copy with the highest number is
+ * the valid one (rule NEWEST), so the new numbers must also exceed old ballots that this node
+ * could not read. They are therefore derived from the generation, which is unique and is
+ * durable on a majority before the node votes. SEQUENCE_BASE is above the numbers that earlier
+ * releases used.
  */
 void rf_ballot_begin_incarnation(struct rf_core *c, struct volume *v, bool is_lost)
 {
@@ -101,8 +102,6 @@ void rf_ballot_restore(struct volume *v, const struct rf_checkpoint_ballot *save
 					      .value_node = saved->value_node};
 }
 
-/* ---- phases ---- */
-
 static void enter_phase(struct rf_core *c, struct volume *v, enum ballot_phase phase)
 {
 	struct ballot_step *s = &v->ballot.step;
@@ -118,7 +117,7 @@ static void enter_phase(struct rf_core *c, struct volume *v, enum ballot_phase p
 			 phase);
 }
 
-/* Unique to this node, and larger than every mbal seen in the instance. */
+/* Return a ballot number that is unique to this node and higher than `seen`. */
 static uint64_t next_ballot_number(const struct rf_core *c, uint64_t seen)
 {
 	uint64_t round = (seen >> RF_BALLOT_NODE_BITS) + 1;
@@ -135,14 +134,15 @@ static void start_phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 	if (v->ballot.record.instance == epoch && v->ballot.record.mbal > seen)
 		seen = v->ballot.record.mbal;
 	if (v->ballot.record.instance != epoch || !RF_RULE(KEEP_VALUE, true)) {
-		/* bal and value are kept only within one instance */
+		/* A ballot keeps its proposed value only within one epoch. */
 		rf_assert(v->ballot.record.instance <= epoch);
 		v->ballot.record =
 			(struct rf_ballot){.seq = v->ballot.record.seq,
 					   .instance = epoch,
 					   .opened_epoch = v->ballot.record.opened_epoch};
 	}
-	v->ballot.record.fence = v->local.fence.id; /* rule SAME_POINT */
+	/* The ballot declares which fence this node uses (rule SAME_POINT). */
+	v->ballot.record.fence = v->local.fence.id;
 	s->number = next_ballot_number(c, seen);
 	rf_assert(s->number > v->ballot.record.mbal || !RF_RULE(BALLOT_UNIQUE, true));
 	v->ballot.record.mbal = s->number;
@@ -156,7 +156,10 @@ static void start_phase_two(struct rf_core *c, struct volume *v)
 	struct ballot_step *s = &v->ballot.step;
 
 	rf_assert(s->phase == PHASE_ONE && rf_is_majority(c, s->done));
-	/* the value of the largest ballot; mine only if there is none */
+	/*
+	 * Paxos requires the value of the highest ballot read in phase 1. This node proposes
+	 * itself only if no ballot has a value.
+	 */
 	if (RF_RULE(ADOPT, s->best.bal > 0)) {
 		v->ballot.record.value_node = s->best.value_node;
 		v->ballot.record.value_incarnation = s->best.value_incarnation;
@@ -176,7 +179,8 @@ static void handle_epoch_decided(struct rf_core *c, struct volume *v)
 
 	rf_assert(v->ballot.step.phase == PHASE_TWO &&
 		  v->ballot.record.bal == v->ballot.step.number);
-	rf_assert(node >= 1 && node <= c->nodes && incarnation); /* the codec saw to it */
+	/* The decoder has checked this. */
+	rf_assert(node >= 1 && node <= c->nodes && incarnation);
 	v->ballot.step.phase = PHASE_NONE;
 	rf_emit_decision(c, v, RF_DECISION_DECIDED, node, v->ballot.record.instance,
 			 incarnation, v->ballot.step.number);
@@ -185,17 +189,21 @@ static void handle_epoch_decided(struct rf_core *c, struct volume *v)
 		rf_exclusion_begin(c, v);
 		return;
 	}
-	/* It owns e whether it lives or not. If it gives no sign, campaign for e+1. */
+	/*
+	 * The other node owns this epoch even if it has failed. If it sends no heartbeats, this
+	 * node will campaign for the next epoch.
+	 */
 	rf_detector_on_adopted_owner(c, v);
 	rf_campaign_abandon(c, v, 0);
 }
 
-/* ---- reading what the region says of this instance ---- */
-
 enum ballot_result { BALLOT_ACCEPTED, BALLOT_OUTBID, BALLOT_REGION_UNREADABLE };
 
-/* After the read of either phase: an unreadable record -> stop; a higher mbal -> back off.
- * (A later instance -> learn and stop: is_instance_decided().) */
+/*
+ * Check the claim region that was read in a ballot phase. Returns BALLOT_REGION_UNREADABLE if a
+ * record is unreadable, and BALLOT_OUTBID if another node has a higher ballot number.
+ * is_instance_decided() handles the case of a later epoch.
+ */
 static enum ballot_result examine_ballots(struct rf_core *c, struct volume *v,
 					  const uint8_t *region)
 {
@@ -230,11 +238,12 @@ static void handle_phase_done(struct rf_core *c, struct volume *v)
 	if (v->ballot.step.phase == PHASE_TWO) {
 		handle_epoch_decided(c, v);
 	} else if (rf_campaign_is_early(c, v)) {
-		v->ballot.step.began_ns = c->now; /* the wait is the leader's time */
+		/* The wait for the previous leader does not count as claim time. */
+		v->ballot.step.began_ns = c->now;
 		rf_campaign_on_waiting(c, v);
 		if (!RF_RULE(AWAIT_RELEASE, !rf_is_leaderless(c, v)))
 			start_phase_two(c, v);
-	} else if (!rf_is_leaderless(c, v) || c->admin.is_paused) { /* no longer warranted */
+	} else if (!rf_is_leaderless(c, v) || c->admin.is_paused) {
 		rf_emit_decision(c, v, RF_DECISION_CAMPAIGN_OVER, c->me,
 				 v->ballot.record.instance, 0, 0);
 		rf_campaign_abandon(c, v, c->hb_ns);
@@ -268,7 +277,8 @@ void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct disk
 			    op->tag == v->io.ballot.version;
 	enum ballot_result found;
 
-	if (op->wrote && is_phase_two) /* rule PHASE2_DISKS */
+	/* Later reads count only on disks that hold the phase 2 ballot (rule PHASE2_DISKS). */
+	if (op->wrote && is_phase_two)
 		v->ballot.phase2_disks |= DISK_BIT(op->disk);
 	if (region)
 		rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
@@ -311,7 +321,10 @@ void rf_ballot_discard_disk(struct volume *v, uint32_t disk)
 	v->ballot.step.failed |= DISK_BIT(disk);
 }
 
-/* The instance is decided, by whatever read that was learnt. */
+/*
+ * Return true if any read has shown that the epoch of this node's ballot is already decided,
+ * and this node does not own it.
+ */
 static bool is_instance_decided(const struct volume *v)
 {
 	return v->claim.epoch >= v->ballot.record.instance &&
@@ -339,7 +352,10 @@ static void run_ballot(struct rf_core *c, struct volume *v)
 void rf_ballot_advance(struct rf_core *c, struct volume *v)
 {
 	run_ballot(c, v);
-	/* after the run: disks that were busy get the newest, too */
+	/*
+	 * Write the ballot after the phase has advanced, so that disks that were busy receive
+	 * the newest version.
+	 */
 	if (!RF_RULE(LATER_STOP, is_instance_decided(v)))
 		rf_push(c, v, OP_BALLOT);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* This node's Disk Paxos ballot for a volume. */
+/* Declares the state and operations of this node's Disk Paxos ballot for a volume. */
 #ifndef RF_DAEMON_CORE_BALLOT_H
 #define RF_DAEMON_CORE_BALLOT_H
 
@@ -12,26 +12,36 @@ enum ballot_phase { PHASE_NONE = 0, PHASE_ONE, PHASE_TWO };
 
 struct ballot_step {
 	enum ballot_phase phase;
-	uint64_t id;           /* push version of the ballot of this phase */
-	uint64_t number;       /* the ballot number */
-	uint8_t done, failed;  /* disks */
-	struct rf_ballot best; /* phase 1: the ballot whose value is to be adopted */
-	uint64_t highest_mbal; /* of the other nodes in this instance */
+	uint64_t id;     /* Version of the ballot record that this phase writes. */
+	uint64_t number; /* Ballot number of this attempt. */
+	/* Bitmaps of the disks on which this phase has succeeded or failed. */
+	uint8_t done, failed;
+	/* The ballot with the highest `bal` read in phase 1. Phase 2 adopts its value. */
+	struct rf_ballot best;
+	/* Highest ballot number that another node has started for this epoch. */
+	uint64_t highest_mbal;
 	uint64_t began_ns;
 };
 
 struct ballot {
 	struct rf_ballot record;
-	bool is_lost; /* no majority of the disks shows the record (rule PROMISE_LOST) */
+	/* The ballot record is not readable on a majority of the disks (rule PROMISE_LOST). */
+	bool is_lost;
 	struct ballot_step step;
-	uint8_t phase2_disks; /* disks on which the phase 2 write is durable */
+	uint8_t phase2_disks; /* Bitmap of the disks on which the phase 2 write is durable. */
 };
 
-/* Give the record a new sequence and encode it. The next rf_push() writes it. */
+/*
+ * Increment the sequence number of the ballot record and encode it. The next rf_push() writes
+ * it.
+ */
 void rf_ballot_update(struct rf_core *c, struct volume *v);
-/* Note in the record that this node's epoch has opened behind `fence`. */
+/* Note in the ballot record that this node has opened `fence` for its epoch. */
 void rf_ballot_declare_open(struct volume *v, struct rf_fence_identity fence);
-/* Adopt the promises in a copy of this node's ballot. Returns false if it is unreadable. */
+/*
+ * Restore this node's Paxos promises from an on-disk copy of its ballot. Returns false if the
+ * copy is unreadable.
+ */
 bool rf_ballot_recover(struct rf_core *c, struct volume *v, const uint8_t *record);
 void rf_ballot_begin_incarnation(struct rf_core *c, struct volume *v, bool is_lost);
 void rf_ballot_replace_lost(struct rf_core *c, struct volume *v, uint64_t instance);

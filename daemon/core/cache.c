@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The host's page cache of a volume's devices must not outlive an epoch. The fencer flushes it
- * once in each of three stages, and the leadership does not proceed until that has completed:
+ * Ensures that the host's cached pages of a volume do not outlive an epoch. The fencer flushes
+ * the page cache once in each of three stages, and the leadership does not proceed until the
+ * flush has completed:
  *
  *   EXCLUDING  before an eviction or a grant lets this host write (rule CACHE_EVICT)
  *   LOADING    after the first grant, when no older leader can write (rule CACHE_OPEN)
- *   CLOSING    after all work has ended, before the slot is closed (rule CACHE_CLOSE)
+ *   CLOSING    after all work has stopped, before the slot is closed (rule CACHE_CLOSE)
  *
- * The first two flushes run while the node waits for the quorum disks anyway.
+ * The first two flushes overlap with waits for the quorum disks.
  */
 #include "state.h"
 
@@ -59,9 +60,10 @@ void rf_cache_advance(struct rf_core *c, struct volume *v)
 }
 
 /*
- * BUSY means that the flush is complete but a mounted file system keeps a cache of its own. The
- * daemon reports that as a fault, and in an area of an earlier release the node leads anyway.
- * A failed flush is repeated, unless the node already renews a lease that it cannot use.
+ * Handle the result of a page cache flush. BUSY means that the flush is complete but a mounted
+ * file system has its own cache. The daemon reports BUSY as a fault, and the node gives up the
+ * leadership only in an area with RF_COMPAT_STRICT. A failed flush is retried, except in the
+ * LOADING stage, where the node would keep renewing a lease that it cannot use.
  */
 void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 {
@@ -82,9 +84,10 @@ void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 }
 
 /*
- * Rule CACHE_DEADLINE. Linux cannot discard a dirty page of a block device, and no fence would
- * refuse it later. So the fencer writes the cache back when the lease expires, even if the
- * daemon hangs by then.
+ * Pass the lease deadline to the fencer, which writes the page cache back when the lease
+ * expires, even if the daemon hangs (rule CACHE_DEADLINE). This is needed with fence = expiry,
+ * because Linux cannot discard a dirty page of a block device and no fence would reject a later
+ * writeback.
  */
 void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
 {
@@ -93,7 +96,7 @@ void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
 	if (!RF_RULE(CACHE_DEADLINE, v->local.has_cache && rf_lease_is_unenforced(v)))
 		return;
 	if (v->role == RF_ROLE_CLOSING && is_flush_current(v))
-		return; /* the last flush has been requested */
+		return; /* The final flush of this leadership has already been requested. */
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;
 	e->fence.epoch = v->leadership.epoch;

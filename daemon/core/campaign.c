@@ -1,22 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Campaigns: who asks, who grants, who may go on to the disk.
+ * Implements the prevote round, which decides which node may claim the next epoch on the disks.
  *
- * All of it is politeness: it keeps a steady leader in its place and candidates
- * out of each other's way. Safety needs none of it.
+ * Prevotes keep a working leader in place and prevent candidates from competing on the disks.
+ * They improve availability and are not needed for safety.
  */
 #include <string.h>
 
 #include "state.h"
 
-/* Rule NEXT_EPOCH. An instance above m+1 proves m+1 decided (ringfence/claim.h). */
+/*
+ * Return the epoch to claim (rule NEXT_EPOCH). No ballot is more than one epoch ahead of the
+ * decided epoch, because a ballot proves that the epoch before it was decided.
+ */
 static uint64_t get_next_epoch(const struct volume *v)
 {
 	rf_assert(v->claim.instance <= v->claim.epoch + 1 || !RF_RULE(BALLOT_BEYOND, true));
 	return rf_max_u64(v->claim.instance, v->claim.epoch + 1);
 }
 
-/* After the last epoch that a record can name there is none. */
+/*
+ * Return true if this node is able and allowed to lead the volume, ignoring maintenance mode.
+ */
 static bool is_eligible(const struct rf_core *c, const struct volume *v)
 {
 	return v->is_candidate && !RF_RULE(ABSTAINS, v->local.abstains) && !v->ballot.is_lost &&
@@ -27,7 +32,10 @@ static bool is_eligible(const struct rf_core *c, const struct volume *v)
 	       c->now >= v->holdoff.until_ns;
 }
 
-/* An operator's handover goes through a maintenance. */
+/*
+ * Return true if this node may campaign for the volume. A handover target may campaign even in
+ * maintenance mode.
+ */
 static bool may_campaign(const struct rf_core *c, const struct volume *v)
 {
 	return is_eligible(c, v) &&
@@ -42,8 +50,6 @@ static uint32_t count_heard_nodes(const struct rf_core *c)
 		n += rf_peer_is_heard(c, j);
 	return n;
 }
-
-/* ---- the voter ---- */
 
 static void send_vote(struct rf_core *c, const struct volume *v,
 		      const struct prevote_request *r, bool granted)
@@ -65,7 +71,10 @@ static void grant_vote(struct rf_core *c, struct volume *v, const struct prevote
 	send_vote(c, v, r, true);
 }
 
-/* Is my vote for this epoch, or for a later one, with another than this node? */
+/*
+ * Return true if this node has an unexpired vote for a candidate other than `node`, for `epoch`
+ * or a later epoch.
+ */
 static bool has_voted_for_other(const struct rf_core *c, const struct volume *v, uint32_t node,
 				uint64_t epoch)
 {
@@ -78,9 +87,13 @@ static bool has_voted_for_other(const struct rf_core *c, const struct volume *v,
 static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
 				const struct prevote_request *r)
 {
-	if (r->epoch <= v->claim.epoch) /* it is older in what it has seen */
+	/* The candidate asks for an epoch that is already decided. */
+	if (r->epoch <= v->claim.epoch)
 		return true;
-	/* or the disks are, and it would believe them (rollback.c) */
+	/*
+	 * Do not vote if the disks were rolled back, because the candidate could claim an epoch
+	 * that was already used.
+	 */
 	if (!rf_claim_knows_epoch(v, v->claim.floor) || c->rollback.is_fatal)
 		return true;
 	if (v->role >= RF_ROLE_CLAIMING && v->role <= RF_ROLE_ACTIVE)
@@ -89,8 +102,11 @@ static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
 		return true;
 	if (RF_RULE(ONE_VOTE, has_voted_for_other(c, v, r->candidate, r->epoch)))
 		return true;
-	/* Somebody who hears more should lead; but only if I could. Not judged while I take the
-	 * leader for alive: it is the one more that I hear, for another moment. */
+	/*
+	 * Refuse a candidate that receives heartbeats from fewer nodes than this node, if this
+	 * node could lead instead. Skip the comparison while the leader still appears alive,
+	 * because this node's count then includes the failed leader.
+	 */
 	return r->heard_nodes < count_heard_nodes(c) && may_campaign(c, v) &&
 	       rf_is_leaderless(c, v);
 }
@@ -104,15 +120,18 @@ static void count_votes(const struct rf_core *c, const struct volume *v, uint32_
 	for (uint32_t j = 1; j <= c->nodes; j++) {
 		if (RF_RULE(QUORUM, !rf_bit_get(c->super.voters, j - 1)))
 			continue;
+		/* The quorum rule `survivors` counts only nodes with a disk heartbeat. */
 		if (survivors && j != c->me && !rf_peer_may_be_alive(c, j))
-			continue; /* only those whose slots still beat */
+			continue;
 		(*n)++;
 		*votes += rf_bit_get(v->campaign.votes, j - 1);
 	}
 }
 
-/* By the order of rule RANK, of what both say themselves: both must come to the same answer,
- * whoever else they know. */
+/*
+ * Return true if the requesting candidate ranks higher than this node (rule RANK). The
+ * comparison uses only values that the two nodes publish, so that both reach the same result.
+ */
 static bool is_better_candidate(const struct rf_core *c, const struct volume *v)
 {
 	const struct prevote_request *r = &v->request;
@@ -127,9 +146,9 @@ static bool is_better_candidate(const struct rf_core *c, const struct volume *v)
 }
 
 /*
- * Two candidates have each their own vote, and perhaps neither a majority: when they have
- * not begun at the same time, one always asks while the other still hopes. The worse one
- * makes way, unless it has won already (rule YIELD_VOTE).
+ * Abandon this node's campaign in favour of a better candidate, unless this node already has a
+ * majority (rule YIELD_VOTE). Otherwise two candidates that started at different times could
+ * keep refusing each other, because each holds its own vote.
  */
 static void yield_to_better_candidate(struct rf_core *c, struct volume *v)
 {
@@ -156,14 +175,20 @@ static void process_prevote(struct rf_core *c, struct volume *v)
 		return;
 	yield_to_better_candidate(c, v);
 	if (must_refuse_prevote(c, v, r)) {
-		/* all must read a refusal: only one that tells of a later epoch is worth it */
+		/*
+		 * Every node has to process a refusal, so send one only if it informs the
+		 * candidate of a later epoch.
+		 */
 		if (r->epoch <= v->claim.epoch)
 			send_vote(c, v, r, false);
 		r->candidate = 0;
 		return;
 	}
-	/* A steady leader is never displaced. Not suspected yet: the request
-	 * waits for my own suspicion, which is due any moment if it is right. */
+	/*
+	 * Never vote against a leader that appears alive (rule STEADY). Keep the request for
+	 * one heartbeat interval, because this node's own suspect timeout may be about to
+	 * expire.
+	 */
 	if (RF_RULE(STEADY, !rf_is_leaderless(c, v))) {
 		if (c->now >= r->until_ns)
 			r->candidate = 0;
@@ -188,7 +213,9 @@ void rf_campaign_on_prevote(struct rf_core *c, struct volume *v, uint32_t from, 
 	const struct vote *vote = &v->vote;
 	struct prevote_request *r = &v->request;
 
-	/* Rule PREVOTE_RETRY: the same answer, while that vote binds for long enough to claim.
+	/*
+	 * Answer a repeated request with the same vote, if that vote remains valid long enough
+	 * for a claim (rule PREVOTE_RETRY).
 	 */
 	if (!by_slot && vote->candidate == from && vote->epoch == epoch &&
 	    vote->round == round) {
@@ -197,12 +224,10 @@ void rf_campaign_on_prevote(struct rf_core *c, struct volume *v, uint32_t from, 
 		return;
 	}
 	if (r->candidate && r->candidate != from && r->heard_nodes >= hears)
-		return; /* a better one waits already */
+		return; /* A request from an equal or better candidate is already pending. */
 	*r = prevote;
 	process_prevote(c, v);
 }
-
-/* ---- a handover ---- */
 
 static void accept_handover(struct rf_core *c, struct volume *v)
 {
@@ -226,7 +251,8 @@ void rf_campaign_on_released(struct rf_core *c, struct volume *v, uint32_t from,
 	}
 	if (epoch != v->claim.epoch || v->claim.owner != from)
 		return;
-	rf_claim_on_released(v); /* This is only a hint. The ballot reads the disks. */
+	/* The datagram is only a hint. The ballot still checks the disks. */
+	rf_claim_on_released(v);
 	if (to == c->me)
 		accept_handover(c, v);
 	else if (to)
@@ -245,7 +271,10 @@ void rf_campaign_check_handover(struct rf_core *c, struct volume *v)
 	h->early_epoch = 0;
 }
 
-/* A vote that nobody asked for. No campaign has round 0: older daemons pass over it. */
+/*
+ * The nomination is a vote with round 0. No campaign uses that round, so earlier releases
+ * ignore it.
+ */
 void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 {
 	const struct prevote_request nomination = {.candidate = v->closing.handover_to,
@@ -256,7 +285,11 @@ void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 		grant_vote(c, v, &nomination);
 }
 
-/* If the leader needs more than a lease to close, its release names this node again. */
+/*
+ * Start an early claim after the leader has nominated this node for a handover. If the leader
+ * takes longer than a lease to close, the claim is abandoned, and the leader's release datagram
+ * starts it again.
+ */
 static void handle_nomination(struct rf_core *c, struct volume *v, uint32_t from,
 			      uint64_t epoch)
 {
@@ -280,8 +313,6 @@ static bool is_campaign_justified(const struct rf_core *c, const struct volume *
 {
 	return (rf_is_leaderless(c, v) || rf_campaign_is_early(c, v)) && may_campaign(c, v);
 }
-
-/* ---- the candidate ---- */
 
 void rf_campaign_on_vote(struct rf_core *c, struct volume *v, uint32_t from, bool granted,
 			 uint64_t epoch, uint32_t round, uint64_t known)
@@ -330,7 +361,10 @@ void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns)
 		v->vote.candidate = 0;
 }
 
-/* Votes of nodes that the network does not reach come through the slots. */
+/*
+ * Return true if a live node is unreachable over the network, so that votes must be exchanged
+ * through the slots.
+ */
 static bool needs_slot_votes(const struct rf_core *c)
 {
 	rf_each_other (c, j)
@@ -339,8 +373,11 @@ static bool needs_slot_votes(const struct rf_core *c)
 	return false;
 }
 
-/* How long a better candidate needs to be heard of, for each step in rank: a
- * datagram's time on the network, some beats through the slots. */
+/*
+ * Return how long this node delays its campaign so that better candidates can start first. Each
+ * rank adds a quarter of a heartbeat interval, or three intervals if votes go through the
+ * slots.
+ */
 static uint64_t get_rank_delay_ns(struct rf_core *c, const struct volume *v)
 {
 	uint64_t step = needs_slot_votes(c) ? 3 * c->hb_ns : c->hb_ns / 4;
@@ -365,7 +402,7 @@ static void send_prevote(struct rf_core *c, struct volume *v)
 		rf_emit_send(c, 0, &m);
 }
 
-/* Too few voters are there, whatever they would say. */
+/* Return true if too few voters are reachable to form a majority. */
 static bool is_quorum_unreachable(const struct rf_core *c)
 {
 	uint32_t n = 0, reachable = 0;
@@ -379,7 +416,10 @@ static bool is_quorum_unreachable(const struct rf_core *c)
 	return c->super.quorum != RF_QUORUM_SURVIVORS && reachable < rf_majority(n);
 }
 
-/* Then one volume at a time tries: hundreds would keep a real-time process busy for nothing. */
+/*
+ * Return true if the quorum is unreachable and another volume is already campaigning. Hundreds
+ * of hopeless campaigns would waste CPU time in a real-time process.
+ */
 static bool is_other_volume_probing(const struct rf_core *c, const struct volume *v)
 {
 	return c->now < c->no_quorum.until_ns && v->number != c->no_quorum.volume &&
@@ -392,7 +432,10 @@ static void start_campaign(struct rf_core *c, struct volume *v)
 	bool via_slots = needs_slot_votes(c);
 
 	if (has_voted_for_other(c, v, c->me, get_next_epoch(v))) {
-		/* promised to somebody; then in order of rank, or all begin at once for ever */
+		/*
+		 * Wait until the vote for the other candidate expires. Add the rank delay,
+		 * because otherwise all voters would start at the same time in every round.
+		 */
 		campaign->start_ns = v->vote.until_ns + get_rank_delay_ns(c, v);
 		return;
 	}
@@ -404,7 +447,8 @@ static void start_campaign(struct rf_core *c, struct volume *v)
 		v->handover.from = 0;
 	rf_leadership_on_campaign(c, v);
 	campaign->epoch = get_next_epoch(v);
-	campaign->round += campaign->round == UINT32_MAX ? 2 : 1; /* 0 in a slot: nobody asks */
+	/* Skip round 0 on wraparound, because in a slot it means that there is no request. */
+	campaign->round += campaign->round == UINT32_MAX ? 2 : 1;
 	campaign->read_done = 0;
 	campaign->until_ns = c->now + (via_slots ? 6 : 2) * c->hb_ns;
 	if (is_quorum_unreachable(c)) {
@@ -423,7 +467,10 @@ static void start_campaign(struct rf_core *c, struct volume *v)
 	rf_op_read(c, OP_REGION, v->number, 0, 0);
 	if (via_slots)
 		rf_slot_mark_dirty(c);
-	/* whose slots still beat: one that has just left in order is not waited for */
+	/*
+	 * Read the other slots now, so that the quorum does not include a node that has just
+	 * left cleanly.
+	 */
 	if (c->super.quorum == RF_QUORUM_SURVIVORS)
 		rf_each_other (c, j)
 			rf_peer_read_slot(c, j);
@@ -438,7 +485,10 @@ static void run_campaign(struct rf_core *c, struct volume *v)
 
 	count_votes(c, v, &n, &votes);
 	won = campaign->is_handover_target || votes >= rf_majority(n);
-	/* votes in time, but the disk is slow: asking again would not make it faster */
+	/*
+	 * With enough votes, allow extra time for a slow disk read, because a new prevote round
+	 * would not help.
+	 */
 	limit = campaign->until_ns + (won ? c->suspect_ns : 0);
 	if (!is_campaign_justified(c, v) || c->now >= limit) {
 		rf_emit_decision(c, v, RF_DECISION_CAMPAIGN_OVER, c->me, campaign->epoch, votes,
@@ -446,13 +496,16 @@ static void run_campaign(struct rf_core *c, struct volume *v)
 		rf_campaign_abandon(c, v, get_retry_delay_ns(c, v));
 		return;
 	}
-	/* a datagram was lost, or came to a node that had only just joined */
+	/*
+	 * Repeat the request, because it may have been lost or may have reached a node that had
+	 * only just joined.
+	 */
 	if (RF_RULE(PREVOTE_RETRY, !won && c->now >= campaign->resend_ns))
 		send_prevote(c, v);
 	if (!rf_is_majority(c, campaign->read_done) || !won)
 		return;
-	if (campaign->epoch !=
-	    get_next_epoch(v)) { /* the read taught a later epoch: ask anew */
+	/* If the disks showed a later epoch, the votes are for the wrong epoch. Start again. */
+	if (campaign->epoch != get_next_epoch(v)) {
 		rf_campaign_abandon(c, v, c->hb_ns / 8);
 		return;
 	}
@@ -465,7 +518,10 @@ static void schedule_campaign(struct rf_core *c, struct volume *v)
 {
 	struct campaign *campaign = &v->campaign;
 
-	/* somebody else goes on leading: what this node's leaderships failed of is over */
+	/*
+	 * Once another node has led for ten suspect timeouts, forget this node's failed
+	 * promotions.
+	 */
 	if (!rf_is_leaderless(c, v) && v->detector.leader &&
 	    c->now - v->detector.leader_since_ns >= 10 * c->suspect_ns)
 		rf_holdoff_on_recovery(v);
@@ -475,8 +531,11 @@ static void schedule_campaign(struct rf_core *c, struct volume *v)
 		campaign->is_handover_target = false;
 		return;
 	}
+	/*
+	 * A node that has just joined needs the other nodes' heartbeats to determine its rank.
+	 */
 	if (!campaign->start_ns && c->now < c->join.joined_ns + 2 * c->hb_ns)
-		return; /* hear the others first: whose turn it is, is not known yet */
+		return;
 	if (!campaign->start_ns)
 		campaign->start_ns =
 			c->now + (campaign->is_handover_target ? 0 : get_rank_delay_ns(c, v));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Prevotes, votes and handovers. */
+/* Declares the election state of a volume: prevote requests, votes and handovers. */
 #ifndef RF_DAEMON_CORE_CAMPAIGN_H
 #define RF_DAEMON_CORE_CAMPAIGN_H
 
@@ -8,46 +8,52 @@
 struct volume;
 
 struct campaign {
-	uint64_t start_ns; /* when to begin; 0 = not planned */
+	uint64_t start_ns; /* Planned start time of the next campaign; 0 = none is planned. */
 	uint64_t began_ns;
-	uint64_t until_ns;  /* when this round times out */
-	uint64_t resend_ns; /* when the prevote is repeated */
-	uint64_t epoch;     /* to be claimed */
+	uint64_t until_ns;  /* Time at which the current prevote round times out. */
+	uint64_t resend_ns; /* Time at which the prevote request is sent again. */
+	uint64_t epoch;     /* The epoch that this node wants to claim. */
 	uint32_t round;
-	uint8_t read_done; /* disks whose claim region was read before the ballot */
+	/* Bitmap of the disks whose claim region was read during this campaign. */
+	uint8_t read_done;
 	uint8_t votes[RF_NODES_MAX / 8];
-	bool is_handover_target; /* this node is the target of a handover and needs no prevotes
-				  */
-	/* While the leader is still closing, the claim of this epoch waits before phase 2,
-	 * at most until this time. */
+	/* The leader has handed the volume to this node, which therefore needs no prevotes. */
+	bool is_handover_target;
+	/*
+	 * During a handover, the claim for early_epoch waits before phase 2 until the previous
+	 * leader has closed, but not beyond early_until_ns.
+	 */
 	uint64_t early_epoch, early_until_ns;
 };
 
-/* The vote that this node has granted. */
+/* Describes the prevote that this node has granted for a volume. */
 struct vote {
-	uint32_t candidate; /* 0 = none */
+	uint32_t candidate; /* ID of the node that received the prevote; 0 = none. */
 	uint64_t epoch, until_ns;
 	uint32_t round;
 };
 
-/* A prevote that this node has not answered yet. */
+/* Describes a prevote request that this node has not answered yet. */
 struct prevote_request {
-	uint32_t candidate; /* 0 = none */
+	uint32_t candidate; /* ID of the requesting node; 0 = no request is pending. */
 	uint64_t epoch, until_ns;
 	uint32_t round, heard_nodes;
 	bool by_slot;
 };
 
-/* A handover to this node. */
+/* Tracks a handover of the volume to this node. */
 struct handover {
-	uint64_t epoch; /* the last epoch whose owner named this node; 0 = none */
-	uint32_t from;  /* the node that handed the volume over; 0 = none */
-	uint64_t
-		early_epoch; /* released to this node, but not yet read from a disk; 0 = none */
-	uint32_t early_from; /* the node that released it */
+	/* The last epoch whose owner handed the volume to this node; 0 = none. */
+	uint64_t epoch;
+	uint32_t from; /* ID of the node that handed the volume over; 0 = none. */
+	/* An epoch that was released to this node but not yet read from a disk; 0 = none. */
+	uint64_t early_epoch;
+	uint32_t early_from; /* ID of the node that released early_epoch. */
 };
 
-/* The only campaign that runs while too few voters are reachable. */
+/*
+ * Identifies the one volume that may campaign while too few voters are reachable for a quorum.
+ */
 struct no_quorum {
 	uint64_t until_ns;
 	uint32_t volume;
@@ -57,19 +63,31 @@ void rf_campaign_on_prevote(struct rf_core *c, struct volume *v, uint32_t from, 
 			    uint32_t round, uint32_t hears, bool by_slot);
 void rf_campaign_on_vote(struct rf_core *c, struct volume *v, uint32_t from, bool granted,
 			 uint64_t epoch, uint32_t round, uint64_t known);
-/* Handle a release datagram. `to` is the target of a handover, or 0. */
+/* Handle a datagram in which a leader releases its epoch. `to` is the handover target, or 0. */
 void rf_campaign_on_released(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
 			     uint32_t to);
 /* Accept a handover whose datagram arrived before the disks showed its epoch. */
 void rf_campaign_check_handover(struct rf_core *c, struct volume *v);
-/* Vote for the target of this node's handover (rule EARLY_BALLOT). */
+/*
+ * Send an unsolicited vote to the handover target, so that it can start its ballot early (rule
+ * EARLY_BALLOT).
+ */
 void rf_campaign_nominate(struct rf_core *c, struct volume *v);
-/* Return true if this node claims while the leader that named it is still closing. */
+/*
+ * Return true if this node is a handover target that is claiming the next epoch while the
+ * leader is still closing.
+ */
 bool rf_campaign_is_early(const struct rf_core *c, const struct volume *v);
-/* Do not count the wait for that leader as part of the campaign's duration. */
+/*
+ * Restart the campaign's clock, so that its reported duration excludes the wait for the
+ * previous leader.
+ */
 void rf_campaign_on_waiting(const struct rf_core *c, struct volume *v);
 void rf_campaign_on_region_read(struct volume *v, uint32_t disk);
-/* Forget the start time that was planned before the leadership that has just closed. */
+/*
+ * Discard the planned campaign start time, which is stale when this node's leadership has just
+ * ended.
+ */
 void rf_campaign_on_closed(struct volume *v);
 void rf_campaign_discard_disk(struct volume *v, uint32_t disk);
 void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns);

@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is kept of an incarnation for the next process, see checkpoint.h. */
+/*
+ * Exports the core's state for a restart, and builds the slot records that the state holder
+ * process writes (see checkpoint.h).
+ */
 #include <string.h>
 
 #include "state.h"
 
-/* The life is given out before the effects of this step: the hook may never be asked for. */
+/*
+ * Return true if this step has queued a hook for the volume. The checkpoint is stored before
+ * the step's effects are applied, so a crash could prevent that hook from running.
+ */
 static bool is_hook_queued(const struct rf_core *c, const struct volume *v)
 {
 	for (const struct rf_effect *e = c->step.queue; e < c->step.queue + c->step.count; e++)
@@ -45,7 +51,10 @@ bool rf_core_checkpoint(const struct rf_core *c, struct rf_core_checkpoint *chec
 	rf_assert(c->io.slot.version);
 	*checkpoint = (struct rf_core_checkpoint){
 		.incarnation = c->incarnation,
-		/* what holds "until the daemon is restarted" ends with the incarnation */
+		/*
+		 * Faults that last until the daemon is restarted require a new incarnation, so
+		 * they prevent a resume.
+		 */
 		.resumable = !c->admin.is_halted && !c->admin.is_leaving &&
 			     !c->admin.is_stopped && !c->rollback.disks &&
 			     !c->rollback.is_fatal && !c->is_undrained,
@@ -83,8 +92,6 @@ bool rf_checkpoint_is_quiescent(const struct rf_core_checkpoint *checkpoint, boo
 	       !RF_RULE(ONE_PROCESS, checkpoint->slot_in_flight || checkpoint->other_in_flight);
 }
 
-/* ---- the slot, while no daemon runs ---- */
-
 struct rf_slot rf_checkpoint_decode_slot(const struct rf_core_checkpoint *checkpoint,
 					 const struct rf_super *super, uint32_t node)
 {
@@ -96,9 +103,9 @@ struct rf_slot rf_checkpoint_decode_slot(const struct rf_core_checkpoint *checkp
 }
 
 /*
- * Not over another incarnation or area, nor over what shows that the disk was put back. A write
- * whose end nobody heard may have failed and land later (rule FAILED_WRITE_BUSY), unless it is
- * there.
+ * The slot must not be overwritten if it belongs to another incarnation or area, or if it is
+ * evidence of a rollback. A slot write with an unknown result may still reach the disk later
+ * (rule FAILED_WRITE_BUSY), so such a disk is writable only if it already holds that write.
  */
 bool rf_checkpoint_can_write_slot(const struct rf_core_checkpoint *checkpoint,
 				  const struct rf_super *super, uint32_t node, uint32_t disk,
@@ -150,7 +157,11 @@ bool rf_checkpoint_release_slot(struct rf_core_checkpoint *checkpoint,
 	for (uint32_t v = 0; v < super->volumes; v++)
 		if (RF_RULE(HOLDER_DRAINS, checkpoint->volume[v].open))
 			return false;
-	s.state = died ? RF_SLOT_JOINED : RF_SLOT_FREE; /* who has not left is missed */
+	/*
+	 * After a crash, the slot stays joined so that the other nodes report this node as
+	 * missing.
+	 */
+	s.state = died ? RF_SLOT_JOINED : RF_SLOT_FREE;
 	s.health = (s.health & ~RF_HEALTH_RESTARTING) | (died ? RF_HEALTH_DIED : 0);
 	s.restart_ms = 0;
 	memset(s.gate_open, 0, sizeof(s.gate_open));

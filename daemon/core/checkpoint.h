@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What another process needs to go on with an incarnation: its life. The core gives it out
- * before it acts on it (rule CHECKPOINT_FIRST), the host keeps it until the boot ends, and
- * resume.c takes it up. Between two daemons a stand-in writes the slot, by the functions below.
+ * Defines the checkpoint, which lets a restarted daemon continue the same incarnation. The
+ * daemon stores the checkpoint before it acts on a state change (rule CHECKPOINT_FIRST), and
+ * resume.c restores it. A checkpoint does not survive a reboot. While no daemon runs, the state
+ * holder process writes the node's slot with the functions in this header.
  *
- * It passes from release to release: a change of these structs needs another
- * RF_CHECKPOINT_VERSION.
+ * A checkpoint can pass from one release to the next, so any change to these structs requires a
+ * new RF_CHECKPOINT_VERSION.
  */
 #ifndef RF_DAEMON_CORE_CHECKPOINT_H
 #define RF_DAEMON_CORE_CHECKPOINT_H
 
 #include "daemon/lib/format/codec.h"
 
-/* The promise of a ballot. The declaration of the fence is read back from the quorum disks. */
+/*
+ * Holds the Paxos promises of this node's ballot. The ballot's fence declaration is not saved,
+ * because the restarted daemon reads it from the quorum disks.
+ */
 struct rf_checkpoint_ballot {
 	uint64_t seq, instance, mbal, bal, value_incarnation;
 	uint32_t value_node;
@@ -25,32 +29,41 @@ static inline struct rf_checkpoint_ballot rf_checkpoint_pack_ballot(const struct
 }
 
 struct rf_checkpoint_volume {
-	uint64_t epoch;       /* the last that this incarnation owned */
-	uint64_t deadline_ns; /* of its lease */
+	uint64_t epoch;       /* The last epoch that this incarnation owned. */
+	uint64_t deadline_ns; /* Deadline of the lease for that epoch. */
 	uint64_t sector_seq, state_seq;
-	uint64_t state_attempted, state_committed; /* versions */
+	/* Versions of the last attempted and the last committed state write. */
+	uint64_t state_attempted, state_committed;
 	struct rf_checkpoint_ballot ballot;
 	struct rf_history history;
-	uint32_t cause;    /* why it ends, RF_CAUSE_*; 0 = it does not */
-	bool open;         /* the gate may be */
-	bool work_started; /* hooks or users may have run under it */
-	bool active;       /* it leads, and its hooks were told */
+	/* Why the leadership is ending (RF_CAUSE_*); 0 = it is not ending. */
+	uint32_t cause;
+	bool open;         /* The volume's gate may be open. */
+	bool work_started; /* Hooks or client programs may have run under this leadership. */
+	/* The node is the active leader, and its promote hook has been started. */
+	bool active;
 };
 
 struct rf_core_checkpoint {
-	uint64_t incarnation; /* 0 = it has not joined */
+	uint64_t incarnation; /* The node's incarnation; 0 = the node has not joined. */
 	bool resumable;
-	/* Disks on which a write may yet land: of the slot, of any other record. */
+	/*
+	 * Bitmaps of the disks on which a write of the slot, or of any other record, may still
+	 * complete.
+	 */
 	uint8_t slot_in_flight, other_in_flight;
-	uint64_t durable[RF_DISKS_MAX];                    /* sequence of the slot */
-	uint64_t old_incarnation, old_seq, old_generation; /* what it found when it joined */
-	uint8_t slot[RF_RECORD_BYTES];                     /* the newest, perhaps unwritten */
+	/* Sequence number of the slot that is durable on each disk. */
+	uint64_t durable[RF_DISKS_MAX];
+	/* These values were in the node's slot when this incarnation joined. */
+	uint64_t old_incarnation, old_seq, old_generation;
+	/* The newest encoded slot record, which may not be on disk yet. */
+	uint8_t slot[RF_RECORD_BYTES];
 	struct rf_checkpoint_volume volume[];
 };
 
 _Static_assert(sizeof(struct rf_core_checkpoint) == 592 &&
 		       sizeof(struct rf_checkpoint_volume) == 264,
-	       "see RF_CHECKPOINT_VERSION");
+	       "The checkpoint layout has changed. Increase RF_CHECKPOINT_VERSION.");
 
 static inline size_t rf_core_checkpoint_bytes(uint32_t volumes)
 {
@@ -62,26 +75,44 @@ static inline size_t rf_core_checkpoint_bytes(uint32_t volumes)
 struct rf_slot rf_checkpoint_decode_slot(const struct rf_core_checkpoint *checkpoint,
 					 const struct rf_super *super, uint32_t node);
 
-/* When the first lease of it runs out; UINT64_MAX: it leads nothing. */
+/*
+ * Return the earliest lease deadline of the active leaderships in the checkpoint, or UINT64_MAX
+ * if there are none.
+ */
 uint64_t rf_checkpoint_deadline_ns(const struct rf_core_checkpoint *checkpoint,
 				   uint32_t volumes);
 
-/* Its process is gone: may another one use the disks? completed: the kernel is done with all
- * that it submitted. */
+/*
+ * Return true if no disk write of the exited daemon can still be in flight, so that another
+ * process may use the disks. `completed` means that the kernel has finished all I/O of the old
+ * process.
+ */
 bool rf_checkpoint_is_quiescent(const struct rf_core_checkpoint *checkpoint, bool completed);
 
-/* ---- for the stand-in, when it is at rest ---- */
+/*
+ * The state holder process calls the following functions once the old daemon's writes have
+ * completed.
+ */
 
-/* May the slot be written on a disk that shows this record there? Asked before the next two. */
+/*
+ * Return true if the slot may be overwritten on a disk whose current copy is `record`. Call
+ * this before rf_checkpoint_mark_restarting() or rf_checkpoint_release_slot().
+ */
 bool rf_checkpoint_can_write_slot(const struct rf_core_checkpoint *checkpoint,
 				  const struct rf_super *super, uint32_t node, uint32_t disk,
 				  const uint8_t *record);
-/* life->slot says from now on: restarting, for so long. */
+/*
+ * Update the checkpoint's slot record to announce a restart that takes at most `ms`
+ * milliseconds.
+ */
 void rf_checkpoint_mark_restarting(struct rf_core_checkpoint *checkpoint,
 				   const struct rf_super *super, uint32_t node, uint32_t ms,
 				   uint64_t unix_ns);
-/* It says free, or that its daemon died (rule CRASH_RECORD), and the life is over. False: not
- * while a gate is open, or a write in flight. */
+/*
+ * Mark the checkpoint's slot record as free, or as crashed if `died` is set (rule
+ * CRASH_RECORD). The checkpoint cannot be resumed afterwards. Returns false and changes nothing
+ * if a gate is open or a write is in flight.
+ */
 bool rf_checkpoint_release_slot(struct rf_core_checkpoint *checkpoint,
 				const struct rf_super *super, uint32_t node, bool died,
 				uint64_t unix_ns);

@@ -8,7 +8,11 @@
 void rf_claim_init(const struct rf_core *c, struct volume *v)
 {
 	v->claim.floor = c->cfg.seen_epochs[v->number];
-	v->claim.stale_reads = 1; /* the first read must show what was seen before the start */
+	/*
+	 * A single read that shows an older epoch than this host saw before startup proves a
+	 * rollback.
+	 */
+	v->claim.stale_reads = 1;
 	v->claim.read_since_ns = c->now;
 }
 
@@ -23,8 +27,10 @@ void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch,
 	rf_detector_on_new_epoch(c, v);
 }
 
-/* Not behind a seal: the successor may never hear of it, and would seem an old copy (rule
- * FLOOR). */
+/*
+ * A frozen area is skipped because the new area may never receive this epoch, and would then
+ * appear to be rolled back (rule FLOOR).
+ */
 void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v)
 {
 	if (c->migration.is_frozen || v->ballot.record.instance <= v->claim.epoch + 1)
@@ -46,7 +52,10 @@ void rf_claim_on_closed(struct volume *v)
 	v->claim.last_cause = v->closing.cause;
 }
 
-/* Epochs are learnt only from disks, never from datagrams. */
+/*
+ * Update the known epoch and its owner from an epoch sector. The core learns epochs only from
+ * the disks, never from datagrams.
+ */
 static void learn_epoch_sector(struct rf_core *c, struct volume *v,
 			       const struct rf_claim_facts *f)
 {
@@ -58,7 +67,7 @@ static void learn_epoch_sector(struct rf_core *c, struct volume *v,
 		v->claim.last_cause = RF_CAUSE_NONE;
 		rf_detector_on_epoch_sector(v);
 	}
-	/* an owner learnt from ballots stays; the sector adds what it knows */
+	/* Take the owner from the epoch sector only if the ballots have not identified it. */
 	if (v->claim.owner == 0) {
 		v->claim.owner = f->sector_owner;
 		v->claim.owner_incarnation = f->sector_incarnation;
@@ -86,14 +95,17 @@ enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 	v->claim.sector_readable &= (uint8_t)~DISK_BIT(disk);
 	v->claim.sector_readable |= f.sector_state ? DISK_BIT(disk) : 0;
 	damaged = f.unreadable && !rf_migrate_detect_freeze(c, v, region);
-	if (damaged &&
-	    v->claim.unreadable & ~was_unreadable) /* once a disk, not at each renewal */
+	/* Log an unreadable record once per disk, not at every lease renewal. */
+	if (damaged && v->claim.unreadable & ~was_unreadable)
 		rf_emit_decision(c, v, RF_DECISION_UNREADABLE, 0, epoch, disk,
 				 f.sector_state ? RF_KIND_BALLOT : RF_KIND_EPOCH);
 	learn_epoch_sector(c, v, &f);
 	rf_declarations_learn(c, v, region);
 	v->claim.instance = rf_max_u64(v->claim.instance, f.highest_instance);
-	/* a ballot of e+2 proves that e+1 was decided, though not for whom */
+	/*
+	 * A ballot for a later epoch proves that the epoch before it was decided, but does not
+	 * identify the owner.
+	 */
 	if (f.highest_decided > v->claim.epoch)
 		rf_claim_learn_decided(c, v, f.highest_decided, 0, 0);
 	rf_assert(v->leadership.epoch <= v->claim.epoch);
@@ -119,14 +131,20 @@ void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 	rf_campaign_on_region_read(v, op->disk);
 }
 
-/* Most disks show it whole, so that a claim can succeed (rule UNREADABLE_STOP). */
+/*
+ * Return true if the whole claim region is readable on a majority of the disks, as a claim
+ * requires (rule UNREADABLE_STOP).
+ */
 bool rf_claim_is_readable(const struct rf_core *c, const struct volume *v)
 {
 	return rf_is_majority(c, (uint8_t)((DISK_BIT(c->disks) - 1) & ~v->claim.unreadable));
 }
 
-/* Decided and perhaps never announced: then a ballot has a value for it. (An attempt has
- * none: an old copy shows it, and so does whoever begins that epoch again.) */
+/*
+ * Return true if the disks contain evidence of `epoch`. An epoch that was decided but never
+ * announced has a ballot with a value. A ballot without a value is not evidence, because it can
+ * also come from an old copy or from a new attempt at that epoch.
+ */
 bool rf_claim_knows_epoch(const struct volume *v, uint64_t epoch)
 {
 	rf_assert(epoch <= RF_COUNT_MAX && v->rollback.voted <= v->claim.instance);
@@ -134,9 +152,9 @@ bool rf_claim_knows_epoch(const struct volume *v, uint64_t epoch)
 }
 
 /*
- * A record of an epoch never goes back: when others have seen a later one than a fresh
- * look at a majority of disks shows, the disks are not what they were: an old copy, another
- * area. Claiming there would burn epoch after epoch, or hand one out twice.
+ * Check that a majority of the disks is not older than the highest epoch that this host has
+ * seen (rule FLOOR). Epochs never decrease, so older disks were rolled back or hold another
+ * area. A claim on such disks could assign an epoch twice, or waste one epoch after another.
  */
 static void check_epoch_floor(struct rf_core *c, struct volume *v)
 {
@@ -144,11 +162,14 @@ static void check_epoch_floor(struct rf_core *c, struct volume *v)
 		v->claim.stale_reads = 0;
 		return;
 	}
-	if (v->claim.unreadable) { /* it may stand in what cannot be read */
+	if (v->claim.unreadable) { /* The unreadable record may hold the missing epoch. */
 		rf_claim_request_read(c, v);
 		return;
 	}
-	/* the first of these looks may have begun before that epoch was written */
+	/*
+	 * Report a rollback only on the second stale read, because the first may have started
+	 * before the epoch was written.
+	 */
 	if (v->claim.stale_reads == 1) {
 		rf_emit_decision(c, v, RF_DECISION_DISK_BEHIND, 0, v->claim.epoch,
 				 v->claim.floor, 0);
@@ -159,8 +180,6 @@ static void check_epoch_floor(struct rf_core *c, struct volume *v)
 		rf_claim_request_read(c, v);
 	}
 }
-
-/* ---- looking again, when something hints at a change ---- */
 
 void rf_claim_request_read(struct rf_core *c, struct volume *v)
 {
@@ -198,7 +217,10 @@ void rf_claim_advance(struct rf_core *c, struct volume *v)
 		check_epoch_floor(c, v);
 		return;
 	}
-	/* once at the wish, then once a beat, while disks do not answer */
+	/*
+	 * Read immediately after the request, and then once per heartbeat until a majority has
+	 * answered.
+	 */
 	if (v->claim.read_since_ns != c->now && c->now < c->heartbeat.next_ns)
 		return;
 	rf_op_read(c, OP_REGION, v->number, 0, v->claim.read_done);

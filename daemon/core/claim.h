@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this node knows from the claim region of a volume. */
+/*
+ * Declares the state that this node has learned from a volume's claim region (its epoch sector
+ * and ballots).
+ */
 #ifndef RF_DAEMON_CORE_CLAIM_H
 #define RF_DAEMON_CORE_CLAIM_H
 
@@ -9,29 +12,45 @@ struct disk_op;
 struct volume;
 
 struct claim {
-	uint64_t epoch; /* the highest decided epoch */
-	uint32_t owner; /* of that epoch; 0 = unknown */
+	uint64_t epoch; /* Highest epoch that is known to be decided. */
+	uint32_t owner; /* ID of the node that owns the epoch; 0 = unknown. */
 	uint64_t owner_incarnation;
-	uint32_t state;      /* RF_EPOCH_* */
-	uint32_t last_cause; /* why the previous leadership ended, if known */
-	uint64_t instance;   /* the highest instance in any ballot */
-	uint64_t floor; /* the highest epoch seen by the fence or by an earlier incarnation */
-	uint8_t stale_reads; /* reads that did not show the floor; 2 = the disks are behind */
-	uint8_t unreadable;  /* disks whose region has an unreadable record */
-	uint8_t sector_readable; /* disks whose epoch sector was readable at the last read */
-	uint64_t read_since_ns;  /* when a read was requested; 0 = none is pending */
-	uint8_t read_done;       /* disks that have answered that read */
+	uint32_t state;      /* State of the epoch (RF_EPOCH_*). */
+	uint32_t last_cause; /* Why the previous leadership ended (RF_CAUSE_*); 0 = unknown. */
+	uint64_t instance;   /* Highest Paxos instance (epoch) in any ballot. */
+	/*
+	 * Highest epoch seen by the fence or by an earlier incarnation. The disks must not be
+	 * older.
+	 */
+	uint64_t floor;
+	/*
+	 * Number of reads that showed an epoch below the floor. At 2, the disks count as rolled
+	 * back.
+	 */
+	uint8_t stale_reads;
+	/* Bitmap of the disks whose claim region has an unreadable record. */
+	uint8_t unreadable;
+	/* Bitmap of the disks whose epoch sector was readable at the last read. */
+	uint8_t sector_readable;
+	/* Time at which a read of the claim region was requested; 0 = no read is pending. */
+	uint64_t read_since_ns;
+	uint8_t read_done; /* Bitmap of the disks that have completed the pending read. */
 };
 
 void rf_claim_init(const struct rf_core *c, struct volume *v);
-/* Learn from one copy of the region, and return its verdict on `epoch`, which is this node's
- * epoch or 0. `region` is NULL if the read failed. */
+/*
+ * Update the volume's state from one disk's copy of the claim region. Returns whether this node
+ * still owns `epoch`, which is this node's epoch or 0. `region` is NULL if the read failed.
+ */
 enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 					const struct disk_op *op, const uint8_t *region,
 					uint64_t epoch);
 void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
 			    uint64_t incarnation);
-/* Apply rule BALLOT_BEYOND to a ballot of this node that no disk shows yet. */
+/*
+ * If this node's own ballot is for a later epoch than the disks show, treat the preceding epoch
+ * as decided (rule BALLOT_BEYOND).
+ */
 void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v);
 void rf_claim_on_released(struct volume *v);
 /* Record that this node has finished closing its leadership. */
@@ -40,7 +59,10 @@ void rf_claim_on_closed(struct volume *v);
 void rf_claim_raise_floor(struct rf_core *c, struct volume *v, uint64_t epoch);
 
 void rf_claim_request_read(struct rf_core *c, struct volume *v);
-/* Request a read that ignores the answers from before the join. */
+/*
+ * Request a new read of the claim region, and ignore the reads that completed before the node
+ * joined.
+ */
 void rf_claim_on_joined(struct rf_core *c, struct volume *v);
 void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		      const uint8_t *region);

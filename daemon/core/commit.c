@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The committed state blob: small, replaced as a whole, found by every later
+ * Loads and writes a volume's committed state, a small block of data that is replaced as a
+ * whole and that every later leader reads.
+ *
+ * To commit, the leader writes its state record and then reads the claim region on a majority
+ * of the disks. The commit succeeds only if no disk shows the epoch as superseded. A later
+ * leader reads all states after its ballot is durable, so either it sees this write or this
+ * leader sees its ballot. A new leader rewrites the loaded state under its own epoch before
+ * using it. An unacknowledged write of an older leader therefore cannot appear under a later
  * leader.
  *
- * A put is [write own state -> read the claim region] on a majority of disks,
- * and counts only when no region shows this epoch superseded: a later leader
- * reads all states after its own ballot is durable, so either it sees this
- * write, or this read sees its ballot. A new leader writes what it loaded again
- * under its own epoch before it acts on it, so that a late write of an older
- * leader, never acknowledged, cannot come to light under a third one.
- *
- * A blob is written to one half while the other keeps the last committed one: a
- * torn write never destroys what was acknowledged. Disks differ: one may have missed
- * what the others committed, or hold what they have not. So each gets the blob over the
- * half that it can spare, and none before it is known which that is.
+ * Each node has two halves for its state. A write replaces one half while the other keeps the
+ * last committed state, so a torn write cannot destroy acknowledged data. The disks can differ
+ * in which half is newer, so the node reads both halves from a disk before it writes to that
+ * disk.
  */
 #include <string.h>
 
@@ -29,9 +29,10 @@ static bool is_newer_stamp(struct state_stamp a, struct state_stamp b)
 	return a.epoch > b.epoch || (a.epoch == b.epoch && a.version > b.version);
 }
 
-/* ---- writing ---- */
-
-/* Over the older one: the newest that is durable on this disk stays. */
+/*
+ * Return the index of the older state half on a disk, which can be overwritten without losing
+ * the newest durable state.
+ */
 static uint32_t choose_spare_half(const struct commit *commit, uint32_t disk)
 {
 	const struct state_stamp *own = commit->own[RF_RULE(SPARE_HALF, true) ? disk : 0];
@@ -53,7 +54,10 @@ static void write_state_to_disk(struct rf_core *c, struct volume *v, uint32_t di
 
 	rf_assert(commit->writing && !(commit->submitted & DISK_BIT(disk)));
 	rf_assert(io.data_len <= rf_geo_half_bytes(&c->super));
-	/* it has a later one of mine (the other disks went back), or is busy with an older */
+	/*
+	 * The write fails on a disk that is busy, or that already holds a newer state of this
+	 * node because the other disks were rolled back.
+	 */
 	if (!is_newer_stamp((struct state_stamp){v->leadership.epoch, commit->version},
 			    commit->own[disk][!half]) ||
 	    !rf_op_start(c, disk, &io)) {
@@ -64,7 +68,10 @@ static void write_state_to_disk(struct rf_core *c, struct volume *v, uint32_t di
 	commit->own[disk][half] = (struct state_stamp){0};
 }
 
-/* To each disk once. One that did not answer while the state was loaded is read first. */
+/*
+ * Submit the state write once to each disk. If this node's halves on a disk are still unknown,
+ * read them first.
+ */
 static void submit_state_writes(struct rf_core *c, struct volume *v)
 {
 	struct commit *commit = &v->commit;
@@ -113,7 +120,7 @@ void rf_commit_on_written(struct rf_core *c, struct volume *v, const struct disk
 	rf_assert(v->role >= RF_ROLE_LOADING && v->role <= RF_ROLE_ACTIVE);
 	verdict = rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
 	if (!commit->writing)
-		return; /* the disks went back: nothing is led any more */
+		return; /* The read revealed a rollback, which has ended the leadership. */
 	if (RF_RULE(COMMIT_CHECK, verdict == RF_CLAIM_SUPERSEDED))
 		rf_leadership_on_superseded(c, v);
 	else if (verdict == RF_CLAIM_UNREADABLE)
@@ -126,7 +133,10 @@ void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uin
 {
 	struct commit *commit = &v->commit;
 
-	/* reconciling, too: that is when what is left of the work is ended */
+	/*
+	 * Commits are also allowed during the reconcile hook, which completes unfinished work
+	 * items.
+	 */
 	if (v->role < RF_ROLE_RECONCILING || v->role > RF_ROLE_ACTIVE || commit->writing ||
 	    len > rf_geo_payload_bytes(&c->super) || (len && !data)) {
 		reject_commit(c, v);
@@ -138,8 +148,6 @@ void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uin
 	commit->is_put = true;
 	write_state(c, v);
 }
-
-/* ---- loading ---- */
 
 void rf_commit_init(struct volume *v, uint8_t *payload, uint8_t *halves)
 {
@@ -166,7 +174,10 @@ void rf_commit_load(struct volume *v)
 	rf_op_reset_read_backoff(v);
 }
 
-/* False: torn; such a write was never acknowledged. */
+/*
+ * Decode one half of a state record. Returns false if the half is torn, in which case its write
+ * was never acknowledged.
+ */
 static bool decode_state_half(const struct rf_core *c, const struct volume *v, uint32_t node,
 			      uint32_t half, const uint8_t *bytes, struct rf_state *s)
 {
@@ -192,7 +203,10 @@ static void adopt_half_if_newer(struct rf_core *c, struct volume *v, uint32_t no
 	memcpy(v->commit.payload, bytes + RF_RECORD_BYTES, s.length_bytes);
 }
 
-/* What this disk has in my own halves, before anything is written there. */
+/*
+ * Remember which state versions this node's two halves hold on a disk, before the first write
+ * to that disk.
+ */
 static void record_own_halves(struct rf_core *c, struct volume *v, uint32_t disk,
 			      const uint8_t *halves)
 {
@@ -208,7 +222,10 @@ static void record_own_halves(struct rf_core *c, struct volume *v, uint32_t disk
 			commit->own[disk][h] = (struct state_stamp){s.epoch, s.version};
 }
 
-/* The one that the process before this had committed: a newer one may be on a minority. */
+/*
+ * After a restart, load the state version that the previous daemon last committed. Ignore a
+ * newer version, because it may exist only on a minority of the disks.
+ */
 static void restore_committed_half(struct rf_core *c, struct volume *v, uint32_t disk,
 				   const uint8_t *halves)
 {
@@ -233,7 +250,10 @@ void rf_commit_on_read(struct rf_core *c, struct volume *v, const struct disk_op
 	struct commit *commit = &v->commit;
 	uint64_t half = rf_geo_half_bytes(&c->super);
 
-	/* what was read under an earlier epoch of mine is older than what came between */
+	/*
+	 * Ignore a read that started in an earlier epoch of this node, because another leader
+	 * may have committed since then.
+	 */
 	rf_assert(!commit->loading || v->role == RF_ROLE_LOADING);
 	if (RF_RULE(STATES_EPOCH, op->tag != v->leadership.epoch))
 		return;
@@ -255,8 +275,10 @@ void rf_commit_on_read(struct rf_core *c, struct volume *v, const struct disk_op
 
 static void read_states(struct rf_core *c, struct volume *v)
 {
-	/* Only disks that have my ballot: a put of an older leader that reaches such a
-	 * disk after this read, reads the ballot there and is not acknowledged. */
+	/*
+	 * Read only from disks that hold this node's ballot. If an older leader writes to such
+	 * a disk later, it sees the ballot and does not acknowledge its write.
+	 */
 	uint8_t skipped_disks =
 		RF_RULE(STATES_DISKS, true) ? (uint8_t)~v->ballot.phase2_disks : 0;
 
@@ -269,10 +291,8 @@ static void finish_loading(struct rf_core *c, struct volume *v)
 	struct commit *commit = &v->commit;
 
 	commit->loading = false;
-	/* Epoch 0: nothing was ever committed. That is written, too: else a late write
-	 * of an older leader would come to light under the next one. */
-	if (commit->best.epoch >=
-	    v->leadership.epoch) { /* a later leader has been at work already */
+	/* A state from this epoch or a later one shows that another leader has taken over. */
+	if (commit->best.epoch >= v->leadership.epoch) {
 		rf_leadership_on_superseded(c, v);
 		return;
 	}
@@ -286,10 +306,12 @@ static void finish_loading(struct rf_core *c, struct volume *v)
 		return;
 	}
 #endif
+	/*
+	 * Rewrite the state even if none was ever committed. Otherwise a delayed write of an
+	 * older leader could appear under the next leader.
+	 */
 	write_state(c, v);
 }
-
-/* ---- going on, and ending ---- */
 
 void rf_commit_abort(struct rf_core *c, struct volume *v)
 {
@@ -310,7 +332,7 @@ static void finish_commit(struct rf_core *c, struct volume *v)
 	enum rf_quorum_result verdict = rf_disk_quorum_result(c, commit->done, commit->failed);
 
 	if (verdict == RF_QUORUM_PENDING)
-		return; /* each write ends, at the latest by its deadline */
+		return; /* Every write completes or times out, so this wait is bounded. */
 	commit->writing = false;
 	if (verdict == RF_QUORUM_REACHED) {
 		commit->committed = commit->version;
@@ -320,8 +342,8 @@ static void finish_commit(struct rf_core *c, struct volume *v)
 		if (!commit->is_put)
 			rf_leadership_on_loaded(c, v);
 	} else if (commit->is_put) {
-		reject_commit(
-			c, v); /* it may still come to light; the version is not used again */
+		/* A later leader may still find this write, so its version is never reused. */
+		reject_commit(c, v);
 	} else {
 		rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
 	}

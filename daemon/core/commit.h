@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The committed state of a leader. */
+/* Declares the loading and writing of the state that a leader commits to the quorum disks. */
 #ifndef RF_DAEMON_CORE_COMMIT_H
 #define RF_DAEMON_CORE_COMMIT_H
 
@@ -14,23 +14,33 @@ struct state_stamp {
 
 struct commit {
 	bool loading, writing, is_put;
-	uint8_t done, failed;    /* disks */
-	uint8_t known;           /* disks for which `own` was read */
-	uint8_t submitted;       /* disks to which the pending write was submitted */
-	uint64_t id;             /* of the pending write */
-	uint64_t version;        /* last attempted; never used twice in one epoch */
-	uint64_t committed;      /* last version that was committed */
-	struct state_stamp best; /* newest state found while loading */
-	struct state_stamp own[RF_DISKS_MAX]
-			      [2]; /* durable in this node's halves; 0 = nothing */
-	uint32_t length;           /* bytes in `payload` */
-	uint8_t *payload;          /* holds up to rf_geo_payload_bytes() */
-	uint8_t *halves;           /* record and payload being written, encoded for each half */
+	/* Bitmaps of the disks on which the current load or write has succeeded or failed. */
+	uint8_t done, failed;
+	/* Bitmap of the disks from which this node's two state halves have been read. */
+	uint8_t known;
+	/* Bitmap of the disks to which the pending write was submitted. */
+	uint8_t submitted;
+	uint64_t id; /* Sequence number of the pending state write. */
+	/* Version of the last attempted write. A version is never reused within an epoch. */
+	uint64_t version;
+	uint64_t committed; /* Version of the last committed write. */
+	/* Epoch and version of the newest state found while loading. */
+	struct state_stamp best;
+	/* The state that is durable in this node's two halves on each disk; 0 = none. */
+	struct state_stamp own[RF_DISKS_MAX][2];
+	uint32_t length; /* Number of valid bytes in `payload`. */
+	/* Buffer for the state's data, with a capacity of rf_geo_payload_bytes(). */
+	uint8_t *payload;
+	/* Buffer for the record and payload being written, encoded once for each half. */
+	uint8_t *halves;
 };
 
 void rf_commit_init(struct volume *v, uint8_t *payload, uint8_t *halves);
 void rf_commit_restore(struct volume *v, const struct rf_checkpoint_volume *saved);
-/* Return true if the state that the previous process committed has been read. */
+/*
+ * Return true if the restarted daemon has read back the state that the previous daemon
+ * committed.
+ */
 bool rf_commit_is_restored(const struct volume *v);
 void rf_commit_load(struct volume *v);
 void rf_commit_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,

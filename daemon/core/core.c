@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The entry point of the core. rf_core_step() passes an event to the module that it concerns,
- * lets every module advance, and returns the effects. core.h describes the contract.
+ * Implements the entry point of the core. rf_core_step() passes an event to the responsible
+ * module, lets every module advance, and returns the effects. core.h describes the contract.
  */
 #include "state.h"
 
@@ -15,7 +15,8 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 	rf_assert(!e->fence.ruling_epoch || e->fence.result == RF_FENCE_STALE);
 	rf_claim_raise_floor(c, v, e->fence.ruling_epoch);
 	switch (e->fence.verb) {
-	case 0: /* the gate shut by itself; STALE: a newer epoch rules */
+	/* The gate closed by itself. The result STALE means that a newer epoch exists. */
+	case 0:
 		if (e->fence.epoch == v->leadership.epoch && rf_lease_is_active(v)) {
 			rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, 0, e->fence.result);
 			rf_leadership_lose(c, v,
@@ -46,7 +47,10 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 
 static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 {
-	/* of FENCE, HOOK, QUIET and CAN, which all begin with it */
+	/*
+	 * Fence, hook, work-stopped and capability events all have the volume number as their
+	 * first field.
+	 */
 	struct volume *v = find_volume(c, e->fence.volume);
 
 	if (e->kind == RF_EV_FENCE || e->kind == RF_EV_HOOK || e->kind == RF_EV_WORK_STOPPED)
@@ -86,7 +90,7 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 	case RF_EV_CHANGE:
 		rf_migrate_on_event(c, e);
 		break;
-	default: /* RF_EV_CAPABILITIES */
+	default: /* Only RF_EV_CAPABILITIES remains. */
 		if (v)
 			rf_declaration_on_report(c, v, e);
 		break;
@@ -111,9 +115,9 @@ static void advance_volume(struct rf_core *c, struct volume *v)
 }
 
 /*
- * An event about one volume leaves the others as they would be if each were alone in its area;
- * else a beat would cost the square of their number. Not when a time has come, or when
- * something ends them all.
+ * Return true if this step must process every volume, because a timer has expired or a
+ * condition affects all volumes. Otherwise an event advances only its own volume, so that the
+ * cost of a heartbeat does not grow with the square of the number of volumes.
  */
 static bool must_advance_all_volumes(const struct rf_core *c)
 {
@@ -125,7 +129,8 @@ static bool must_advance_all_volumes(const struct rf_core *c)
 
 static void advance_core(struct rf_core *c)
 {
-	if (c->admin.is_leaving && c->join.stage < JOIN_RESUME) { /* once joined: FREE first */
+	/* A node that is still joining can halt at once. A joined node frees its slot first. */
+	if (c->admin.is_leaving && c->join.stage < JOIN_RESUME) {
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
 		return;
 	}

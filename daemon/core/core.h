@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The core: one node's part in one area, as a pure state machine.
+ * Declares the protocol core, a pure state machine that implements one node in one quorum area.
  *
  *     rf_core_step(core, event, effects)
  *
- * Events are facts in the past, effects are orders. Time arrives inside events
- * (boot clock, never going back), randomness comes from a generator seeded at
- * init, memory is given once and never grows. No I/O, no clock, no logging: the
- * daemon, the simulator and the fuzzers link the same objects.
+ * An event reports something that has happened, and an effect is an action that the caller must
+ * perform. The core does no I/O or logging and reads no clock, so the daemon, the simulator and
+ * the fuzzers can link the same objects. Each event carries the time on the boot clock, which
+ * must never decrease. Random numbers come from a seeded generator, and the caller supplies all
+ * memory at initialization.
  *
- * Order of effects. They are listed in the order in which they must be applied:
- * what takes rights away (revoke, halt), then what makes durable (io), then what
- * gives rights (grant), then what tells others (send, hook, say). When one
- * cannot be applied, those after it that give or tell must not be applied
- * either; node.c carries that duty and turns each into a failed event.
+ * The caller must apply the effects in the order in which they are returned. Effects that
+ * remove write access come first (revoke, halt), then disk I/O, then effects that grant write
+ * access, and finally notifications (hook, send, decision). If an effect cannot be applied, the
+ * later grants and notifications must not be applied either. node.c enforces this and reports
+ * each skipped effect to the core as a failure.
  */
 #ifndef RF_DAEMON_CORE_CORE_H
 #define RF_DAEMON_CORE_CORE_H
@@ -28,71 +29,104 @@
 struct rf_core;
 
 struct rf_core_config {
-	struct rf_super super; /* of disk 0; disks agree on all but disk_index */
-	uint32_t node;         /* my id */
-	uint64_t incarnation;  /* fresh random, not 0 */
-	uint64_t seed;         /* of the generator: back-off only, no secrets */
-	uint64_t unix_ns;      /* wall clock at start: floor for a lost sequence */
-	uint64_t now_ns;       /* boot clock at start */
-	/* An earlier incarnation of this boot did not end with RF_DECISION_LEFT. It may have
-	 * died in its very first write: then the slot still says free, but is not. */
+	/* Superblock of the first disk. The other disks have the same settings. */
+	struct rf_super super;
+	uint32_t node;        /* ID of this node. */
+	uint64_t incarnation; /* Random, nonzero number that identifies this incarnation. */
+	/* Seed of the random generator, which is used for back-off and never for secrets. */
+	uint64_t seed;
+	/* Wall-clock time at startup, from which a lost sequence number is replaced. */
+	uint64_t unix_ns;
+	uint64_t now_ns; /* Boot clock at startup. */
+	/*
+	 * An earlier incarnation exited uncleanly since the host booted. If it crashed during
+	 * its first write, the slot still appears free although that write may be in flight.
+	 */
 	bool crashed;
 	uint8_t boot_id[RF_UUID_BYTES];
 	char host[RF_HOST_BYTES];
-	uint32_t priority; /* of this node; higher campaigns first */
-	/* Volumes this node may lead (others it only watches). */
+	/* Election priority of this node. Nodes with a higher priority campaign first. */
+	uint32_t priority;
+	/* Bitmap of the volumes that this node may lead. The node only observes the others. */
 	uint8_t candidate[RF_VOLUMES_MAX / 8];
-	uint32_t can[RF_VOLUMES_MAX]; /* RF_FENCE_CAN_* known at start, by volume */
-	/* Epochs that this host has seen owned, by volume: the disk must know them, too. */
+	/* RF_FENCE_CAN_* flags of each volume's fence at startup. */
+	uint32_t can[RF_VOLUMES_MAX];
+	/*
+	 * Highest epoch that this host has seen for each volume. The quorum disks must not be
+	 * older (rule FLOOR).
+	 */
 	uint64_t seen_epochs[RF_VOLUMES_MAX];
-	/* For so long a stand-in may wait for the next daemon; 0 = there is none. */
+	/*
+	 * Maximum time for which the state holder process waits for a restarted daemon; 0 =
+	 * there is no state holder.
+	 */
 	uint32_t restart_ms;
-	/* Of this incarnation, which goes on; good until it has. NULL: it joins. */
+	/*
+	 * Checkpoint to resume from, or NULL to join as a new incarnation. It must stay valid
+	 * until the core has resumed.
+	 */
 	const struct rf_core_checkpoint *checkpoint;
-	struct rf_old_leases old_leases; /* of the area that this one succeeds */
+	/* Leases that may still be running in the old quorum area after a migration. */
+	struct rf_old_leases old_leases;
 };
 
-/* ---- events ---- */
-
 enum rf_event_kind {
-	RF_EV_TICK = 1,     /* the time asked for by rf_core_next_timeout_ns() has come */
-	RF_EV_IO,           /* an io effect ended, or its deadline passed */
-	RF_EV_IO_LATE,      /* an io that had passed its deadline is off the kernel now */
-	RF_EV_MESSAGE,      /* an authenticated message arrived */
-	RF_EV_FENCE,        /* a fence effect was answered, or SHUT came unasked */
-	RF_EV_HOOK,         /* a hook effect ended */
-	RF_EV_WORK_STOPPED, /* all that ran under the leadership is gone (cancel effect) */
-	RF_EV_ADMIN,        /* an operator or the daemon's end */
-	RF_EV_HEALTH,       /* verdict of the user's health check */
-	RF_EV_CAPABILITIES, /* what fencer and user let this node do */
-	RF_EV_LINK,         /* the host's way to the network went down, or is back */
-	RF_EV_CHANGE,       /* a successor of the area is proposed, or decided */
+	/* The time returned by rf_core_next_timeout_ns() has been reached. */
+	RF_EV_TICK = 1,
+	RF_EV_IO, /* A disk operation has completed or timed out. */
+	/* The kernel has completed a disk operation that timed out earlier. */
+	RF_EV_IO_LATE,
+	RF_EV_MESSAGE, /* An authenticated datagram has arrived. */
+	/* The fencer has answered a request, or reports that the fence closed by itself. */
+	RF_EV_FENCE,
+	RF_EV_HOOK,         /* A hook has finished. */
+	RF_EV_WORK_STOPPED, /* All work under the leadership has stopped after RF_DO_CANCEL. */
+	/* An administrator has issued a command, or the daemon is shutting down. */
+	RF_EV_ADMIN,
+	RF_EV_HEALTH, /* The health check has returned a result. */
+	/* The capabilities or the availability of a volume's fence have been reported. */
+	RF_EV_CAPABILITIES,
+	RF_EV_LINK,   /* The host's network link has gone down or come up. */
+	RF_EV_CHANGE, /* A migration to a new quorum area is proposed or decided. */
 	RF_EV_LAST = RF_EV_CHANGE,
 };
 
 enum rf_admin {
-	RF_ADMIN_RESIGN = 1,   /* volume */
-	RF_ADMIN_HANDOVER = 2, /* volume, node */
+	RF_ADMIN_RESIGN = 1,   /* Give up the leadership of `volume`. */
+	RF_ADMIN_HANDOVER = 2, /* Hand `volume` over to `node`. */
 	RF_ADMIN_PAUSE = 3,
 	RF_ADMIN_RESUME = 4,
-	RF_ADMIN_SHUTDOWN = 5,  /* leave all volumes, free the slot, then HALT */
-	RF_ADMIN_STATE_PUT = 6, /* volume, data, len: commit a state blob; answered by
-				 * RF_DECISION_STATE_COMMITTED or RF_DECISION_STATE_REFUSED */
-	RF_ADMIN_PRIORITY = 7,  /* node: this node's priority from now on */
+	RF_ADMIN_SHUTDOWN = 5, /* Give up all volumes, free the slot, and then halt. */
+	/*
+	 * Commit `len` bytes of `data` as the state of `volume`. The core answers with
+	 * RF_DECISION_STATE_COMMITTED or RF_DECISION_STATE_REFUSED.
+	 */
+	RF_ADMIN_STATE_PUT = 6,
+	/* Set this node's election priority to the value in the field `node`. */
+	RF_ADMIN_PRIORITY = 7,
 	RF_ADMIN_LAST = 7,
 };
 
 struct rf_event {
 	enum rf_event_kind kind;
-	uint64_t now_ns;  /* boot clock; for RF_EV_IO taken after the completion */
-	uint64_t unix_ns; /* wall clock, for records that people read; may be 0 */
+	/*
+	 * Current boot clock. For RF_EV_IO, the clock must be read after the I/O has completed.
+	 */
+	uint64_t now_ns;
+	uint64_t unix_ns; /* Current wall-clock time for timestamps in records; 0 = unknown. */
 	union {
 		struct {
-			uint32_t op;         /* of the effect */
-			int32_t status;      /* 0, or the first -errno of the chain; -ETIME at
-					      * the deadline: the record is busy until IO_LATE */
-			bool wrote;          /* the write part completed durably */
-			const uint8_t *data; /* what was read, len bytes; valid in the step */
+			/* ID of the operation, from the RF_DO_IO effect. */
+			uint32_t op;
+			/*
+			 * 0, or the first negative errno of the write and read. -ETIME reports
+			 * a timeout, after which the record stays busy until RF_EV_IO_LATE.
+			 */
+			int32_t status;
+			/* The operation's write is durable, even if its read failed. */
+			bool wrote;
+			/* The `len` bytes that were read, valid only during this step. */
+			const uint8_t *data;
 			size_t len;
 		} io;
 		struct {
@@ -103,15 +137,22 @@ struct rf_event {
 		} message;
 		struct {
 			uint32_t volume;
-			uint32_t verb; /* RF_FENCE_*; 0 = SHUT by itself */
+			/* The answered request (RF_FENCE_*); 0 = the fence closed by itself. */
+			uint32_t verb;
 			uint64_t epoch;
-			uint32_t result;       /* enum rf_fence_result */
-			uint64_t ruling_epoch; /* STALE: the fence's epoch; 0 = unknown */
+			/* Result of the request (enum rf_fence_result). */
+			uint32_t result;
+			/* With the result STALE, the fence's current epoch; 0 = unknown. */
+			uint64_t ruling_epoch;
 		} fence;
 		struct {
-			uint32_t volume, hook; /* enum rf_hook */
+			/* Volume number, and type of the hook (enum rf_hook). */
+			uint32_t volume, hook;
 			uint64_t epoch;
-			int32_t status; /* exit code; < 0: killed at its limit, or not run */
+			/*
+			 * Exit code of the hook; negative if the hook timed out or was not run.
+			 */
+			int32_t status;
 		} hook;
 		struct {
 			uint32_t volume;
@@ -121,7 +162,11 @@ struct rf_event {
 			uint32_t verb, volume, node;
 			const uint8_t *data;
 			uint32_t len;
-			uint32_t cause; /* of a handover for bad health, else 0 */
+			/*
+			 * RF_CAUSE_* of a handover that a failed health check triggered;
+			 * otherwise 0.
+			 */
+			uint32_t cause;
 		} admin;
 		struct {
 			bool is_healthy;
@@ -131,39 +176,59 @@ struct rf_event {
 		} link;
 		struct {
 			uint8_t new_area[RF_UUID_BYTES];
-			uint8_t answer; /* enum rf_consent, for the slot */
-			bool decided;   /* seal */
+			/* The answer to publish in this node's slot (enum rf_consent). */
+			uint8_t answer;
+			/* The migration is decided, so the node must freeze the old area. */
+			bool decided;
 		} change;
 		struct {
 			uint32_t volume, can;
-			bool abstains;   /* this node does not campaign for it now */
-			bool is_failing; /* its fence or its device does: told to the others */
-			struct rf_fence fence; /* declared in the slot and the ballot */
-			uint16_t held_s;       /* rule HELD; told to the others */
-			bool has_cache;        /* the data can pass this host's page cache */
+			/* This node must not campaign for the volume at present. */
+			bool abstains;
+			/*
+			 * The volume's fence or device is failing. The node publishes this as a
+			 * health flag.
+			 */
+			bool is_failing;
+			/* The fence that this node declares in its slot and ballot. */
+			struct rf_fence fence;
+			/*
+			 * Maximum in-flight time that this node publishes in its slot (rule
+			 * HELD).
+			 */
+			uint16_t held_s;
+			/* The volume's data can pass through this host's page cache. */
+			bool has_cache;
 		} can;
 	};
 };
 
-/* ---- effects ---- */
-
 enum rf_effect_kind {
-	RF_DO_REVOKE = 1,   /* fence: shut and drain; answered by RF_EV_FENCE */
-	RF_DO_HALT,         /* this incarnation is over: all gates were told to shut */
-	RF_DO_IO,           /* disk: write, read, or write then read as a linked chain */
-	RF_DO_EVICT,        /* fence: abort everything older at the target */
-	RF_DO_GRANT,        /* fence: open or extend; answered by RF_EV_FENCE */
-	RF_DO_CANCEL,       /* end all that runs under this leadership; RF_EV_WORK_STOPPED */
-	RF_DO_HOOK,         /* run the user's hooks of one kind; RF_EV_HOOK */
-	RF_DO_SEND,         /* datagram */
-	RF_DO_EXIT_MESSAGE, /* datagram to everybody, for when this process has died */
-	RF_DO_FLUSH,    /* fence: flush the page cache; RF_EV_FENCE unless it has a deadline */
-	RF_DO_DECISION, /* one decision, for log, events and tests */
+	RF_DO_REVOKE = 1, /* Close and drain the fence. Report the result with RF_EV_FENCE. */
+	/* Stop this incarnation. The core has already requested the closing of all gates. */
+	RF_DO_HALT,
+	RF_DO_IO,    /* Write to a quorum disk, read from it, or write and then read. */
+	RF_DO_EVICT, /* Abort the writes of older epochs at the array or NBD server. */
+	/* Open the fence or extend its deadline. Report the result with RF_EV_FENCE. */
+	RF_DO_GRANT,
+	/* Stop all work under this leadership. Report completion with RF_EV_WORK_STOPPED. */
+	RF_DO_CANCEL,
+	RF_DO_HOOK, /* Run the hooks of one type. Report the result with RF_EV_HOOK. */
+	RF_DO_SEND, /* Send a datagram. */
+	/* Store a datagram that is sent to all nodes after this process has exited. */
+	RF_DO_EXIT_MESSAGE,
+	/*
+	 * Flush the page cache. Report the result with RF_EV_FENCE unless the request has a
+	 * deadline.
+	 */
+	RF_DO_FLUSH,
+	RF_DO_DECISION, /* Report a decision to the log and to event subscribers. */
 	RF_DO_LAST = RF_DO_DECISION,
 };
 
 enum rf_hook {
-	RF_HOOK_RECONCILE = 1, /* non-zero: give the leadership up */
+	/* If the reconcile hook fails, the node gives up the leadership. */
+	RF_HOOK_RECONCILE = 1,
 	RF_HOOK_PROMOTE = 2,
 	RF_HOOK_DEMOTE = 3,
 	RF_HOOK_LOST = 4,
@@ -176,18 +241,27 @@ struct rf_effect {
 	enum rf_effect_kind kind;
 	union {
 		struct {
-			uint32_t op; /* names it in RF_EV_IO and RF_EV_IO_LATE */
+			/* ID that identifies the operation in RF_EV_IO and RF_EV_IO_LATE. */
+			uint32_t op;
 			uint32_t disk;
-			/* Offsets from stride 0 of the area. Lengths are multiples of the
-			 * sector size, 0 = no such part. The read is submitted only after
-			 * the write completed. The write is durable when it
-			 * completes. data is valid until the next step: copy it. */
+			/*
+			 * Offsets are relative to the start of the quorum area. Lengths are
+			 * multiples of the sector size, and a length of 0 omits the write or
+			 * the read. The write must be durable before the read is submitted.
+			 */
 			uint64_t write_offset, read_offset;
 			uint32_t write_len, read_len;
-			const uint8_t *data; /* the first data_len bytes of write_len; the
-					      * rest is zero */
+			/*
+			 * The first data_len bytes of the write, valid until the next step. The
+			 * caller pads them with zeros to write_len.
+			 */
+			const uint8_t *data;
 			uint32_t data_len;
-			uint64_t deadline_ns; /* RF_EV_IO with -ETIME at the latest then */
+			/*
+			 * If the I/O has not completed by this time, report RF_EV_IO with
+			 * -ETIME.
+			 */
+			uint64_t deadline_ns;
 		} io;
 		struct {
 			uint32_t volume;
@@ -196,7 +270,7 @@ struct rf_effect {
 				uint64_t incarnation, flags, grace_ns;
 			};
 			uint64_t deadline_ns;
-		} fence; /* REVOKE, EVICT, GRANT, FLUSH: as in ringfence/fence.h */
+		} fence; /* Arguments of REVOKE, EVICT, GRANT and FLUSH (ringfence/fence.h). */
 		struct {
 			uint32_t volume;
 			uint64_t epoch;
@@ -207,27 +281,35 @@ struct rf_effect {
 			uint32_t prev_owner, cause;
 		} hook;
 		struct {
-			uint32_t to;         /* node id, 0 = everybody */
-			const uint8_t *data; /* valid until the next step */
+			uint32_t to; /* ID of the receiving node; 0 = all nodes. */
+			/* The encoded message, valid until the next step. */
+			const uint8_t *data;
 			size_t len;
 			enum rf_exit_message exit_message;
-		} send; /* SEND, WILL */
+		} send; /* Arguments of RF_DO_SEND and RF_DO_EXIT_MESSAGE. */
 		struct {
-			uint32_t reason; /* RF_CAUSE_* */
+			uint32_t reason; /* Why the incarnation halted (RF_CAUSE_*). */
 		} halt;
 		struct rf_decision {
-			uint32_t code;   /* enum rf_decision_code */
-			uint32_t volume; /* RF_NO_VOLUME: about the node or the area */
-			uint32_t node;   /* whom it is about, 0 = nobody */
+			uint32_t code; /* Type of the decision (enum rf_decision_code). */
+			/*
+			 * Volume number, or RF_NO_VOLUME for a decision about the node or area.
+			 */
+			uint32_t volume;
+			/* ID of the node that the decision concerns; 0 = none. */
+			uint32_t node;
 			uint64_t epoch;
-			uint64_t a, b; /* meaning by code, see decision.def */
+			/*
+			 * Values of the two log fields that decision.def names for this code.
+			 */
+			uint64_t a, b;
 		} decision;
 	};
 };
 
 #define RF_NO_VOLUME 0xffffffffu
 
-/* Decisions: decision.def names each with its fields. */
+/* decision.def defines the name, log level and fields of each decision. */
 enum rf_decision_code {
 #define RF_DECISION(code, name, level, a, b, words) RF_DECISION_##code,
 #include "decision.def"
@@ -237,121 +319,170 @@ enum rf_decision_code {
 
 struct rf_effects {
 	uint32_t count;
-	struct rf_effect *effect; /* capacity rf_core_effects_max() */
-	uint32_t volume; /* the one that this step may have changed; RF_NO_VOLUME = any */
+	/* Array supplied by the caller, with rf_core_effects_max() elements. */
+	struct rf_effect *effect;
+	/*
+	 * The only volume that this step may have changed, or RF_NO_VOLUME if it may have
+	 * changed any.
+	 */
+	uint32_t volume;
 };
 
-/* ---- the machine ---- */
-
-/* Bytes of memory a core needs, and the most effects one step can give. */
+/* Return the memory size of a core in bytes, and the maximum number of effects of one step. */
 size_t rf_core_bytes(const struct rf_core_config *config);
 uint32_t rf_core_effects_max(const struct rf_core_config *config);
 
-/* The longest read an io effect can ask for. The longest write is one half of a
- * state, rf_geo_half_bytes(). */
+/*
+ * Return the size of the largest disk read that the core can request. The largest write is one
+ * half of a state record (rf_geo_half_bytes()).
+ */
 size_t rf_core_io_max(const struct rf_core_config *config);
 
-/* memory: rf_core_bytes() bytes, aligned as for any type. The config must be
- * valid (rf_timing_check, ids in range): asserted. */
+/*
+ * Initialize a core in `memory`, which must hold rf_core_bytes() bytes and be aligned for any
+ * type. The function asserts that the timings and IDs in `config` are valid.
+ */
 struct rf_core *rf_core_init(void *memory, const struct rf_core_config *config);
 
-/* effects->count is set, its array is overwritten. Unknown ops, stale answers
- * and messages that make no sense are ignored (and said): an event never breaks
- * the core. Two exceptions are asserted: time going back, an unknown kind. */
+/*
+ * Process one event and store the resulting effects in `effects`. The core ignores unknown
+ * operation IDs, stale replies and invalid messages, and reports a decision for a rejected
+ * message. It asserts only that the event kind is valid and that the time has not decreased.
+ */
 void rf_core_step(struct rf_core *core, const struct rf_event *event,
 		  struct rf_effects *effects);
 
-/* When the core wants RF_EV_TICK at the latest. Never 0; may be in the past. */
+/*
+ * Return the latest time at which the core needs RF_EV_TICK. The result is never 0, but may be
+ * in the past.
+ */
 uint64_t rf_core_next_timeout_ns(const struct rf_core *core);
 
-/* checkpoint: rf_core_checkpoint_bytes(). False: it has not joined, or not resumed yet; nothing
- * is stored. */
+/*
+ * Store the core's state in `checkpoint`, which must hold rf_core_checkpoint_bytes() bytes.
+ * Returns false and stores nothing if the node has not yet joined or resumed.
+ */
 bool rf_core_checkpoint(const struct rf_core *core, struct rf_core_checkpoint *checkpoint);
 
-/* ---- looking inside (status, metrics, tests) ---- */
+/* The rest of this header gives status, metrics and tests a read-only view of the core. */
 
 struct rf_core_self {
 	bool joined, halted, paused;
-	bool frozen,
-		waits_for_old_area; /* the area has a successor; waits for its predecessor */
-	uint64_t incarnation, generation, seq, durable; /* of its slot: last, on a majority */
+	bool frozen;             /* This area is frozen because a new area replaces it. */
+	bool waits_for_old_area; /* Writes to the old area may still be in flight. */
+	/*
+	 * `seq` is the slot's newest sequence number, and `durable` is the newest on a majority
+	 * of the disks.
+	 */
+	uint64_t incarnation, generation, seq, durable;
 	uint32_t health, disks, disks_good, write_us, read_us, worst_us;
-	uint32_t disks_bad;     /* which: bit 0 is the first */
-	uint64_t join_until_ns; /* while joining: when the present wait ends, 0 = on I/O */
-	uint32_t join_stage;    /* enum join_stage (join.h), 0 = begin */
-	const struct rf_maintenance *maintenance; /* with RF_HEALTH_MAINTENANCE */
+	/* Bitmap of the failing or rolled-back disks. Bit 0 is the first disk. */
+	uint32_t disks_bad;
+	/* While joining, the end of the current wait; 0 = the node is waiting for I/O. */
+	uint64_t join_until_ns;
+	uint32_t join_stage; /* Current stage of joining (enum join_stage in join.h). */
+	/* The maintenance request, valid if RF_HEALTH_MAINTENANCE is set. */
+	const struct rf_maintenance *maintenance;
 };
 
 struct rf_core_volume {
 	enum rf_role role;
-	uint64_t epoch, owner_incarnation; /* highest known */
+	/* Highest known epoch and the incarnation that owns it. */
+	uint64_t epoch, owner_incarnation;
 	uint32_t owner;
 	bool has_leader, suspected, unreadable;
-	bool undrained; /* closing, all work is gone, and only the fence has not answered */
-	bool unwritten; /* closing, all is done, and only the quorum disks have not taken it */
-	uint64_t lease_ns; /* deadline of my lease; 0 = none */
+	/* The leadership is ending, and waits only for the fence to confirm the drain. */
+	bool undrained;
+	/* The leadership is ending, and waits only for writes to the quorum disks. */
+	bool unwritten;
+	uint64_t lease_ns; /* Deadline of this node's lease; 0 = no lease. */
 	int64_t margin_min_ns;
 	uint64_t silent_since_ns;
 	uint64_t since_unix_ns;
 	uint32_t cause, excluded_by, can;
-	struct rf_fence leader_fence; /* of another node that leads; else all zero */
-	bool is_leader_open; /* that node declares that its fence has opened for `epoch` */
-	uint32_t handed_to;  /* closing: the node that is to lead next; 0 = any */
-	bool backs_off; /* its fence or reconcile failed here, and is not tried again yet */
-	/* The state blob as this leader has it: what it loaded, from its reconcile hook
-	 * on, or what it put last, committed or not. */
+	/* The leader's fence if another node leads; otherwise all zero. */
+	struct rf_fence leader_fence;
+	bool is_leader_open; /* The leader declares that its fence has opened for `epoch`. */
+	/* While the leadership is ending, the ID of the handover target; 0 = none. */
+	uint32_t handed_to;
+	/* The node delays its next campaign because its fence or reconcile hook failed. */
+	bool backs_off;
+	/*
+	 * The leader's copy of the volume's state, valid from the reconcile hook on. It holds
+	 * the loaded state or the last write, even if that write was not committed.
+	 */
 	uint32_t state_bytes;
 	const uint8_t *state;
 };
 
 struct rf_core_peer {
-	uint32_t state; /* RF_SLOT_*, 0 = never read, 1 = unreadable */
+	/* State of the node's slot (RF_SLOT_*); 0 = never read, 1 = unreadable. */
+	uint32_t state;
 	uint32_t health, priority, rtt_us;
 	uint64_t incarnation, seq;
-	uint64_t net_ns, disk_ns; /* last heard, last seen moving; 0 = never */
-	bool lost;                /* it lived, did not leave, and gives no sign */
-	const uint8_t *gate_open; /* bitmaps inside the core */
+	/* Times of the node's last network heartbeat and last slot update; 0 = never. */
+	uint64_t net_ns, disk_ns;
+	/* The node has stopped sending heartbeats without leaving cleanly. */
+	bool lost;
+	/* The bitmaps gate_open and hears point into the core's memory. */
+	const uint8_t *gate_open;
 	const uint8_t *hears;
-	const struct rf_fence_kinds *fenced; /* by volume; what it says itself */
+	/* The kind of fence that the node declares for each volume. */
+	const struct rf_fence_kinds *fenced;
 	const char *host;
 };
 
-/* Why nobody leads a volume, as far as this node knows (wait_reason.c). */
+/*
+ * The reasons why a volume has no leader, from this node's point of view (wait_reason.c).
+ * Details are in the fields of struct rf_core_wait.
+ */
 enum rf_wait_reason {
-	RF_WAIT_NOTHING = 0, /* somebody leads, or this node does not know */
-	RF_WAIT_STOPPED,     /* it obeyed a stop order of node, 0 = of a tool */
+	RF_WAIT_NOTHING = 0, /* The volume has a leader, or the reason is unknown. */
+	/* This node accepted a stop request from `node` (0 = the command-line tool). */
+	RF_WAIT_STOPPED,
 	RF_WAIT_LEAVING,
-	RF_WAIT_PAUSED,       /* by an operator */
-	RF_WAIT_UNHEALTHY,    /* by its health command */
-	RF_WAIT_ABSTAINS,     /* by its configuration */
-	RF_WAIT_ROLLBACK,     /* the quorum disks show less than was written */
-	RF_WAIT_DAMAGED,      /* a record that a claim needs cannot be read */
-	RF_WAIT_LAST_EPOCH,   /* a record cannot name a later one */
-	RF_WAIT_MAINTENANCE,  /* it is kept for node, until */
-	RF_WAIT_HOLDOFF,      /* it left by itself and lets others go first, until */
-	RF_WAIT_HOOK_FAILS,   /* its hook reconcile ended its last leadership, until */
-	RF_WAIT_GATE_FAILS,   /* its fence did, until */
-	RF_WAIT_VOTES,        /* votes are there, needed; node is silent since */
-	RF_WAIT_ELECTION,     /* enough are there: any moment */
-	RF_WAIT_DISK,         /* the quorum disks have not answered what it wrote */
-	RF_WAIT_EXCLUSION,    /* node may write, until */
-	RF_WAIT_FENCE,        /* it was told to let this node in */
-	RF_WAIT_DRAIN,        /* this node led: its writes are still in flight */
-	RF_WAIT_WORK_STOP,    /* and then what runs under its leadership */
-	RF_WAIT_CANNOT_FENCE, /* `node` may write, and the fence of this node cannot stop it */
+	RF_WAIT_PAUSED,    /* An administrator has paused this node. */
+	RF_WAIT_UNHEALTHY, /* This node's health check is failing. */
+	/* This node's configuration or fence does not allow it to lead the volume. */
+	RF_WAIT_ABSTAINS,
+	RF_WAIT_ROLLBACK,   /* The quorum disks were rolled back. */
+	RF_WAIT_DAMAGED,    /* A record in the claim region is unreadable. */
+	RF_WAIT_LAST_EPOCH, /* The epoch has reached the maximum that a record can store. */
+	/* Maintenance mode reserves the volume for `node` until `until_ns`. */
+	RF_WAIT_MAINTENANCE,
+	/* This node gave up the volume and lets other nodes campaign first until `until_ns`. */
+	RF_WAIT_HOLDOFF,
+	/* The reconcile hook failed, and this node retries at `until_ns`. */
+	RF_WAIT_HOOK_FAILS,
+	RF_WAIT_GATE_FAILS, /* The fence failed, and this node retries at `until_ns`. */
+	/*
+	 * Only `votes` of `needed` voters are reachable. `node` has been silent since
+	 * `since_ns`.
+	 */
+	RF_WAIT_VOTES,
+	RF_WAIT_ELECTION,  /* Enough voters are reachable, and an election is imminent. */
+	RF_WAIT_DISK,      /* This node is waiting for I/O on the quorum disks. */
+	RF_WAIT_EXCLUSION, /* The previous leader `node` may still write until `until_ns`. */
+	RF_WAIT_FENCE,     /* This node is waiting for its fence to open. */
+	/* Writes of this node's previous leadership are still in flight. */
+	RF_WAIT_DRAIN,
+	/* The work of this node's previous leadership has not stopped yet. */
+	RF_WAIT_WORK_STOP,
+	/* `node` may still write, and this node's fence cannot stop it. */
+	RF_WAIT_CANNOT_FENCE,
 	RF_WAIT_COUNT,
 };
 struct rf_core_wait {
 	enum rf_wait_reason reason;
 	uint32_t node, votes, needed;
-	uint64_t since_ns, until_ns; /* 0 = not known */
+	uint64_t since_ns, until_ns; /* Start and expected end of the wait; 0 = unknown. */
 };
 
 void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wait *out);
 void rf_core_self(const struct rf_core *core, struct rf_core_self *out);
 void rf_core_volume(const struct rf_core *core, uint32_t volume, struct rf_core_volume *out);
 void rf_core_peer(const struct rf_core *core, uint32_t node, struct rf_core_peer *out);
-/* Host that this node's slot named when it was last read while joining. */
+/* Return the host name that this node's slot contained at the last read during the join. */
 const char *rf_core_slot_host(const struct rf_core *core);
 
 #endif

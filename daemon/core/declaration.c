@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fence declarations (rule SAME_POINT). A slot holds the kind of a node's fence. The identity
- * of the enforcement point and of the devices is in the node's ballot, because the ballot is
- * durable before the gate opens and every claim reads it.
+ * Publishes this node's fence and tracks the fences of the other nodes (rule SAME_POINT). A
+ * slot holds the kind of a node's fence. The identity of the NBD server and of the devices is
+ * in the node's ballot, because the ballot is durable before the gate opens and every claim
+ * reads it.
  */
 #include <string.h>
 
 #include "state.h"
 
-/* A follower reads the claim region once in this many heartbeats while the leader's
- * declaration is incomplete, for example while the leader runs an earlier release. */
+/*
+ * While the leader's fence declaration is incomplete, a follower rereads the claim region at
+ * these intervals, in heartbeats. The longer interval applies if the leader declares no
+ * identity, for example because it runs an earlier release.
+ */
 #define RECHECK_BEATS 8u
 #define RECHECK_UNKNOWN_BEATS 64u
 
@@ -17,8 +21,6 @@ static bool is_identity_known(const struct rf_fence_identity *id)
 {
 	return id->server || id->device_count;
 }
-
-/* ---- this node ---- */
 
 void rf_declaration_init(const struct rf_core *c, struct volume *v, struct declaration *nodes)
 {
@@ -38,7 +40,10 @@ void rf_declaration_on_report(struct rf_core *c, struct volume *v, const struct 
 	rf_lease_on_fence_report(c, v);
 }
 
-/* Other nodes would evict this epoch at a server that it no longer uses. */
+/*
+ * Give up the leadership if the NBD server has changed since the claim. Other nodes would
+ * otherwise fence this node at a server that it does not write to.
+ */
 static void check_server_unchanged(struct rf_core *c, struct volume *v)
 {
 	uint64_t declared = v->ballot.record.fence.server, current = v->local.fence.id.server;
@@ -49,8 +54,10 @@ static void check_server_unchanged(struct rf_core *c, struct volume *v)
 	rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 }
 
-/* Return true if other nodes need to learn now that this epoch has opened. Otherwise they
- * learn it from the next ballot, and a handover needs no additional write. */
+/*
+ * Return true if this node must write its ballot now to declare that its fence has opened.
+ * Otherwise the next ballot carries the declaration, which saves a write during a handover.
+ */
 static bool must_publish_opening(const struct volume *v)
 {
 	rf_assert(v->lease.opened);
@@ -71,8 +78,6 @@ static void update_own_ballot(struct rf_core *c, struct volume *v)
 	rf_ballot_update(c, v);
 	rf_push(c, v, OP_BALLOT);
 }
-
-/* ---- the other nodes ---- */
 
 void rf_declarations_forget(const struct rf_core *c, struct volume *v)
 {

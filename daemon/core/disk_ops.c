@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Operations on the quorum disks.
+ * Starts operations on the quorum disks and dispatches their completions.
  *
- * One outstanding write per record and disk (rule BUSY). An operation that passed its
- * deadline keeps its record busy until the kernel is done with it: a write that
- * is issued again could be overtaken by its own ghost. Reads of one kind are
- * bounded the same way, so that a stuck disk cannot eat all operations.
+ * At most one write per record and disk is in flight (rule BUSY). A write that has timed out
+ * keeps its record busy until the kernel completes it, because it could otherwise reach the
+ * disk after a newer write. Reads of each kind have the same limit, so that a hung disk cannot
+ * use up the pool of operations.
  */
 #include <errno.h>
 #include <string.h>
@@ -26,7 +26,7 @@ void rf_op_init(struct rf_core *c, struct disk_op *ops, uint32_t count)
 	}
 }
 
-/* Which disks are busy with operations of this purpose. */
+/* Return a pointer to the bitmap of the disks that have a pending operation of this kind. */
 static uint8_t *get_busy_mask(struct rf_core *c, enum op_purpose purpose, uint32_t volume,
 			      uint32_t index)
 {
@@ -46,8 +46,9 @@ uint8_t rf_op_pending_writes(const struct volume *v)
 }
 
 /*
- * The map of all I/O: what is written, and what is read (behind it: rule WRITE_THEN_READ). Of a
- * volume that is the claim region, unless said otherwise.
+ * Compute the write and read ranges of a disk operation from its purpose. The read follows the
+ * write (rule WRITE_THEN_READ). By default, an operation for a volume reads that volume's claim
+ * region.
  */
 static void set_io_offsets(const struct rf_core *c, const struct disk_request *io,
 			   struct rf_effect *e)
@@ -75,13 +76,15 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		write = rf_geo_history(s, io->volume, io->index);
 		length = 0;
 		break;
-	case OP_OWN_SLOT: /* and the mailbox behind it */
+	case OP_OWN_SLOT: /* The read includes the mailbox, which follows the slot. */
 		read = rf_geo_slot(s, c->me);
 		length = 2 * s->id.stride_bytes;
 		break;
-	case OP_OWN_BALLOT: /* and what is behind it: a disk that fails loses both, else one is
-			     * lost
-			     */
+	case OP_OWN_BALLOT:
+		/*
+		 * Also read the next record, to distinguish a failed disk (both records are
+		 * unreadable) from one bad sector.
+		 */
 		read = rf_geo_ballot(s, io->volume, c->me);
 		length = 2 * s->id.stride_bytes;
 		break;
@@ -97,7 +100,7 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		read = rf_geo_state(s, io->volume, 1, 0);
 		length = 2 * rf_geo_half_bytes(s) * c->nodes;
 		break;
-	default: /* OP_REGION, OP_RENEW, OP_FRESH_REGION */
+	default: /* OP_REGION, OP_RENEW and OP_FRESH_REGION only read the claim region. */
 		break;
 	}
 	e->io.write_offset = write;
@@ -107,12 +110,18 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 	e->io.read_len = (uint32_t)length;
 	e->io.data = io->data;
 	e->io.data_len = io->data_len;
-	/* nothing of the superblock is ever written; a write has content, a read a length */
+	/*
+	 * The core never writes the superblock, and every operation writes or reads at least
+	 * one record.
+	 */
 	rf_assert(!io->data_len || write >= rf_geo_slot(s, 1));
 	rf_assert((write != 0) == (io->data_len != 0) && (write || length));
 }
 
-/* There is one for each record and each kind of read (count_ops), so one is free. */
+/*
+ * Return a free disk operation. This cannot fail, because the pool has one entry for each
+ * record and each kind of read (see count_ops()).
+ */
 static struct disk_op *alloc_op(struct rf_core *c)
 {
 	uint32_t i, n = 0;
@@ -151,7 +160,7 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io
 		.index = io->index,
 		.read_len = e->io.read_len,
 		.push = io->push,
-		/* rule TIME_BEFORE */
+		/* A lease counts from before the submission of its write (rule TIME_BEFORE). */
 		.submitted_ns = c->now,
 		.lease_start_ns = io->lease_start_ns ? io->lease_start_ns : c->now,
 		.tag = io->tag,
@@ -159,7 +168,10 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io
 	rf_assert(op->lease_start_ns <= c->now);
 	e->io.op = (uint32_t)op->generation << 16 | (uint32_t)(op - c->io.op + 1);
 	e->io.disk = disk;
-	/* a renewal that took a whole lease would be over when it came */
+	/*
+	 * The timeout is one lease, because a slower renewal would already have expired when it
+	 * completed.
+	 */
 	e->io.deadline_ns = c->now + c->lease_ns;
 	return true;
 }
@@ -187,9 +199,9 @@ void rf_op_reset_read_backoff(struct volume *v)
 }
 
 /*
- * The generation may wrap: an operation is given out again only after its last end was
- * told, so no more than one of its ids is ever under way. It is there for an end that is
- * told twice.
+ * Return the pending disk operation with this ID, or NULL. The generation in the ID detects a
+ * duplicate completion. It may wrap safely, because an entry is reused only after its final
+ * completion.
  */
 static struct disk_op *find_op(struct rf_core *c, uint32_t id)
 {
@@ -199,7 +211,8 @@ static struct disk_op *find_op(struct rf_core *c, uint32_t id)
 	return op && op->purpose != OP_NONE && op->generation == id >> 16 ? op : NULL;
 }
 
-#define SLOW_FLAG_HOLD_NS (60 * 1000 * RF_MS_NS) /* for people: long enough to be seen */
+/* The slow-disk flag stays set for this long, so that an administrator can notice it. */
+#define SLOW_FLAG_HOLD_NS (60 * 1000 * RF_MS_NS)
 
 static void record_latency(struct rf_core *c, const struct disk_op *op)
 {
@@ -214,7 +227,10 @@ static void record_latency(struct rf_core *c, const struct disk_op *op)
 		c->io.health &= ~RF_HEALTH_SLOW_DISK;
 }
 
-/* Failing and back again: said once each, published as health. */
+/*
+ * Update the health flags from the result of a disk operation. Log once when a disk starts
+ * failing and once when it recovers.
+ */
 static void record_io_status(struct rf_core *c, const struct disk_op *op, int status)
 {
 	bool failing = c->io.failing & DISK_BIT(op->disk);
@@ -223,7 +239,9 @@ static void record_io_status(struct rf_core *c, const struct disk_op *op, int st
 		if (op->writes)
 			c->io.health &= ~RF_HEALTH_WRITE_FAILING;
 		c->io.health &= ~RF_HEALTH_READ_FAILING;
-		/* one sector that fails among many that do not is one trouble, not one a beat
+		/*
+		 * Report recovery only after two heartbeats without errors, so that one bad
+		 * sector does not log a failure and a recovery at every heartbeat.
 		 */
 		if (failing && (op->writes || !(c->io.health & RF_HEALTH_WRITE_FAILING)) &&
 		    c->now - c->io.failed_ns[op->disk] >= 2 * c->hb_ns) {
@@ -289,9 +307,11 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 					[OP_STATES] = rf_commit_on_read,
 					[OP_COMMIT] = rf_commit_on_written};
 	struct volume *v = op->volume != RF_NO_VOLUME ? &c->volume[op->volume] : NULL;
-	bool only_reads = op->purpose <= OP_RENEW; /* has nothing to say when that failed */
+	/* The handlers of plain reads are not called if the read failed. */
+	bool only_reads = op->purpose <= OP_RENEW;
 
-	if (op->purpose != OP_SLOT && op->purpose != OP_SLOTS) /* slots speak of all volumes */
+	/* A slot contains data about all volumes, so its completion may affect any of them. */
+	if (op->purpose != OP_SLOT && op->purpose != OP_SLOTS)
 		rf_step_set_scope(c, v);
 	if (op->push)
 		record_push_result(c, op->push, op->disk, op->tag, op->wrote);
@@ -300,10 +320,10 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 }
 
 /*
- * Return true if the write was refused before it left the host, so that it never lands. ENODEV
- * proves nothing: a SCSI command that was sent and requeued gets it when its device is being
+ * Return true if the error proves that a write never left the host. ENODEV is not such a proof,
+ * because a SCSI command that was sent and requeued fails with it when its device is being
  * deleted (drivers/scsi/scsi_lib.c, scsi_queue_rq). ENXIO comes from io/disk.c for a disk that
- * is not open; the block layer has no status that maps to it (block/blk-core.c, blk_errors).
+ * is not open. The block layer has no status that maps to ENXIO (block/blk-core.c, blk_errors).
  */
 static bool was_never_submitted(int status)
 {
@@ -322,9 +342,9 @@ static void free_op(struct rf_core *c, struct disk_op *op)
 }
 
 /*
- * An error hides what became of the write: a path that failed may still have it, and
- * let it go within the grace time (A4). Its record stays busy for so long, or what is
- * written next could be overtaken by its ghost.
+ * Free a completed disk operation, unless it is a failed write. A failed path may still deliver
+ * that write within the grace period (assumption A4). The record stays busy for that time, so
+ * that the stale write cannot overwrite a newer one.
  */
 static void release_op(struct rf_core *c, struct disk_op *op, int status)
 {
@@ -348,11 +368,11 @@ void rf_op_on_event(struct rf_core *c, const struct rf_event *e)
 	rf_assert(status <= 0);
 	op->wrote = op->writes && (status == 0 || e->io.wrote);
 	if (status == 0 && e->io.len < op->read_len)
-		status = -EIO; /* half a record is none */
+		status = -EIO; /* A short read counts as a failed read. */
 	if (status == 0)
 		rf_detector_on_input(c);
 	completed = *op;
-	if (op->timed_out) { /* RF_EV_IO_LATE: only now may the record be written again */
+	if (op->timed_out) { /* This is RF_EV_IO_LATE. The timeout has already been reported. */
 		release_op(c, op, status);
 		return;
 	}
@@ -362,8 +382,8 @@ void rf_op_on_event(struct rf_core *c, const struct rf_event *e)
 		op->timed_out = true;
 	else
 		release_op(c, op, status);
-	if (!rf_rollback_is_disk_usable(
-		    c, completed.disk)) { /* it went back while this was under way */
+	/* Discard the result if a rollback of the disk was detected during the operation. */
+	if (!rf_rollback_is_disk_usable(c, completed.disk)) {
 		completed.wrote = false;
 		status = -ESTALE;
 	}
@@ -371,13 +391,14 @@ void rf_op_on_event(struct rf_core *c, const struct rf_event *e)
 			    status == 0 && completed.read_len ? e->io.data : NULL);
 }
 
-/* ---- pushed records ---- */
-
 static bool is_push_due(struct rf_core *c, const struct pushed_record *p, uint32_t disk)
 {
 	uint8_t busy = *get_busy_mask(c, p->purpose, p->volume, 0);
 
-	/* what was put back is seen only until it is written over (rollback.c) */
+	/*
+	 * Let the slot read finish before the slot write, because the write would destroy the
+	 * evidence of a rollback (rule READ_BEFORE_WRITE).
+	 */
 	if (RF_RULE(READ_BEFORE_WRITE, p == &c->io.slot &&
 					       c->now < c->heartbeat.write_after_ns &&
 					       c->io.busy[OP_OWN_SLOT] & DISK_BIT(disk)))
@@ -401,8 +422,11 @@ static void submit_push(struct rf_core *c, struct pushed_record *p)
 		.index = p->index,
 		.tag = p->version,
 		.push = p,
-		/* a peer may first read this sequence on the disk that got
-		 * it first; on a disk that was busy then it counts from there too */
+		/*
+		 * The lease counts from the first submission to any disk, even on a disk that
+		 * was busy then. A peer may start its wait as soon as any disk shows the record
+		 * (rule FIRST_SUBMIT).
+		 */
 		.lease_start_ns = RF_RULE(FIRST_SUBMIT, p->since_ns) ? p->since_ns : 0,
 		.data = p->bytes,
 		.data_len = RF_RECORD_BYTES};
@@ -414,7 +438,10 @@ static void submit_push(struct rf_core *c, struct pushed_record *p)
 	}
 }
 
-/* Called for each record at each step, and nearly always for nothing. */
+/*
+ * Submit a pushed record if any disk needs it. This check is kept cheap because it runs for
+ * every record in every step.
+ */
 static void push_if_changed(struct rf_core *c, struct pushed_record *p)
 {
 	for (uint32_t d = 0; d < c->disks; d++)
@@ -502,8 +529,10 @@ static void retry_failed_push(struct rf_core *c, struct pushed_record *p)
 	p->retry &= (uint8_t)~free;
 }
 
-/* A failed write is tried again once a beat; one that is late, when it ended; one
- * that may have a ghost, when that is gone. */
+/*
+ * A failed write is retried once per heartbeat. A write that timed out is retried after the
+ * kernel has completed it, and a write with an unknown result after the grace period.
+ */
 void rf_push_retry(struct rf_core *c)
 {
 	for (uint32_t i = 0; i < c->io.op_count; i++) {
@@ -514,7 +543,11 @@ void rf_push_retry(struct rf_core *c)
 	}
 	retry_failed_push(c, &c->io.slot);
 	rf_each_volume (c, v) {
-		if (rf_owns_epoch(v)) /* what it reads counts only where its ballot is */
+		/*
+		 * An epoch's owner retries its ballot, because its reads count only on disks
+		 * that hold the ballot.
+		 */
+		if (rf_owns_epoch(v))
 			retry_failed_push(c, &v->io.ballot);
 		retry_failed_push(c, &v->io.sector);
 		retry_failed_push(c, &v->io.history);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Operations on the quorum disks.
+ * Declares the core's read and write operations on the quorum disks.
  *
- * A record that must reach every disk is "pushed". Its content has a version, and each disk
- * tracks the version last submitted to it. A disk whose record is busy receives the newest
- * content when the record is free again (rule BUSY).
+ * A record that must reach every disk is called a pushed record. Its content has a version, and
+ * the core tracks the version last submitted to each disk. If a write of the record is in
+ * flight on a disk, that disk receives the newest content after the write has completed (rule
+ * BUSY).
  */
 #ifndef RF_DAEMON_CORE_DISK_OPS_H
 #define RF_DAEMON_CORE_DISK_OPS_H
@@ -15,125 +16,174 @@ struct volume;
 
 enum op_purpose {
 	OP_NONE = 0,
-	OP_OWN_SLOT,     /* read own slot and mailbox */
-	OP_PEER_SLOT,    /* read the slot of one node */
-	OP_OWN_BALLOT,   /* read own ballot of a volume: has the disk lost it? */
-	OP_REGION,       /* read a claim region: to learn, or to prepare a campaign */
-	OP_RENEW,        /* read a claim region after a slot write: a renewal */
-	OP_SLOT,         /* write own slot, then read the region of one led volume */
-	OP_SLOTS,        /* read all slots: at join, and afresh after a ballot */
-	OP_FRESH_REGION, /* read a claim region afresh after phase 2 */
-	OP_BALLOT,       /* write own ballot, then read the claim region */
-	OP_EPOCH,        /* write the epoch sector */
-	OP_HISTORY,      /* write a history entry */
-	OP_STATES,       /* read all committed states of a volume */
-	OP_COMMIT,       /* write own state, then read the claim region */
+	OP_OWN_SLOT,   /* Read this node's slot and mailbox. */
+	OP_PEER_SLOT,  /* Read the slot of another node. */
+	OP_OWN_BALLOT, /* Read this node's ballot to check whether it is corrupt. */
+	OP_REGION,     /* Read a claim region to find the leader or to prepare a campaign. */
+	OP_RENEW,      /* Read a claim region after a slot write, to renew a lease. */
+	/* Write this node's slot, then read the claim region of one volume that it leads. */
+	OP_SLOT,
+	OP_SLOTS,        /* Read all slots, when joining or after winning an epoch. */
+	OP_FRESH_REGION, /* Read a claim region again after ballot phase 2. */
+	OP_BALLOT,       /* Write this node's ballot, then read the claim region. */
+	OP_EPOCH,        /* Write the epoch sector. */
+	OP_HISTORY,      /* Write a history entry. */
+	OP_STATES,       /* Read the committed state records of all nodes for a volume. */
+	OP_COMMIT,       /* Write this node's state record, then read the claim region. */
 	OP_LAST = OP_COMMIT,
 };
 
 struct disk_op {
 	uint8_t purpose;
 	uint8_t disk;
-	bool timed_out;     /* deadline passed, the kernel still owns it */
-	bool writes, wrote; /* is to write; has written, durably */
+	/* The operation has timed out or failed, but its I/O may still be in flight. */
+	bool timed_out;
+	/* Whether the operation includes a write, and whether that write is durable. */
+	bool writes, wrote;
 	uint16_t generation;
-	uint32_t volume, index;     /* see struct io */
-	uint32_t read_len;          /* less is a failure */
-	struct pushed_record *push; /* that this writes, or NULL */
-	uint64_t submitted_ns;      /* before it was submitted */
-	uint64_t lease_start_ns;    /* a renewal's: what its lease counts from */
-	uint64_t busy_until_ns; /* failed: no ghost of it can land after this; 0 = not failed */
+	uint32_t volume, index; /* These values are copied from struct disk_request. */
+	/* Expected size of the read. A shorter read counts as a failure. */
+	uint32_t read_len;
+	struct pushed_record *push; /* The pushed record that this operation writes, or NULL. */
+	uint64_t submitted_ns;      /* Time taken just before the operation was submitted. */
+	/* For a lease renewal, the time from which the new lease counts. */
+	uint64_t lease_start_ns;
+	/*
+	 * Time until which a failed write may still reach the disk; 0 = the write has not
+	 * failed.
+	 */
+	uint64_t busy_until_ns;
 	uint64_t tag;
 };
 
-/* A record that is pushed to every disk. */
+/* Tracks a record that the core writes to every quorum disk. */
 struct pushed_record {
-	enum op_purpose purpose; /* of the operations that write it */
+	enum op_purpose purpose; /* Type of the operations that write this record. */
 	uint32_t volume, index;
-	uint64_t since_ns;                 /* when this content was made; 0 = does not matter */
-	uint64_t version;                  /* of the wanted content, 0 = nothing yet */
-	uint64_t submitted[RF_DISKS_MAX];  /* version last submitted to a disk */
-	uint64_t durable[RF_DISKS_MAX];    /* version durable on a disk, */
-	uint64_t durable_ns[RF_DISKS_MAX]; /* and when that was known */
-	uint8_t retry;                     /* disks whose last write failed: again at a beat */
+	/* Time at which the current content was encoded; 0 = not tracked. */
+	uint64_t since_ns;
+	/* Version of the newest content; 0 = there is no content yet. */
+	uint64_t version;
+	uint64_t submitted[RF_DISKS_MAX]; /* Version last submitted to each disk. */
+	uint64_t durable[RF_DISKS_MAX];   /* Newest version that is durable on each disk. */
+	/* Time at which the durable write completed on each disk. */
+	uint64_t durable_ns[RF_DISKS_MAX];
+	/* Bitmap of the disks whose last write failed and is retried at a heartbeat. */
+	uint8_t retry;
 	uint8_t bytes[RF_RECORD_BYTES];
 };
 
-/* What an operation is to do; where follows from it (disk_ops.c). Handlers get what was
- * read, or NULL when the operation failed; and the volume, NULL when it concerns none. */
+/*
+ * Describes a disk operation to start. disk_ops.c derives the offsets from the purpose. The
+ * completion handler receives the data that was read (NULL on failure) and the volume (NULL if
+ * the operation concerns no volume).
+ */
 struct disk_request {
 	enum op_purpose purpose;
-	uint32_t volume;         /* or RF_NO_VOLUME */
-	uint32_t index;          /* node, half of a state, entry of the history */
-	uint64_t tag;            /* push version, epoch, number of a commit: comes back in op */
-	uint64_t lease_start_ns; /* 0 = now; a renewal counts from its slot write */
-	struct pushed_record *push; /* what is pushed, or */
-	const uint8_t *data;        /* what else is written, */
-	uint32_t data_len;          /* 0 = nothing */
+	uint32_t volume; /* Volume number, or RF_NO_VOLUME. */
+	/* Node ID, half of a state record or history index, depending on the purpose. */
+	uint32_t index;
+	/*
+	 * Record version, epoch or commit ID, which the completion handler receives in op->tag.
+	 */
+	uint64_t tag;
+	/* For a lease renewal, the submission time of the slot write; 0 = the current time. */
+	uint64_t lease_start_ns;
+	struct pushed_record *push; /* The pushed record that is being written, or NULL. */
+	const uint8_t *data;        /* The data to write. */
+	/* Size of the data to write; 0 = the operation only reads. */
+	uint32_t data_len;
 };
 
 struct disk_io {
 	struct disk_op *op;
 	uint32_t op_count, next_op;
-	uint8_t busy[OP_LAST + 1]; /* by purpose: disks with an operation for no volume */
-	uint8_t peer_busy[RF_NODES_MAX + 1]; /* by node ID: disks that are reading its slot */
-	struct pushed_record slot;           /* its version is the sequence of the record */
+	/*
+	 * For each purpose, a bitmap of the disks with a pending operation that belongs to no
+	 * volume.
+	 */
+	uint8_t busy[OP_LAST + 1];
+	/* For each node ID, a bitmap of the disks with a pending read of that node's slot. */
+	uint8_t peer_busy[RF_NODES_MAX + 1];
+	/* This node's slot. The version is the slot's sequence number. */
+	struct pushed_record slot;
 	uint32_t write_us, read_us, worst_us;
-	uint32_t health; /* the RF_HEALTH_* flags for slow and failing disks */
-	uint8_t failing; /* disks where an operation recently failed or timed out */
+	uint32_t health; /* RF_HEALTH_* flags for slow and failing disks. */
+	/* Bitmap of the disks on which an operation recently failed or timed out. */
+	uint8_t failing;
 	uint64_t failed_ns[RF_DISKS_MAX];
-	uint64_t slow_ns; /* when an operation last took more than a third of the lease */
+	/* Last time that a disk operation took more than a third of the lease. */
+	uint64_t slow_ns;
 };
 
 struct volume_io {
-	uint8_t busy[OP_LAST + 1]; /* by purpose: disks with an operation in the kernel */
-	uint64_t read_retry_ns;    /* a new leader does not repeat a failed read before */
+	/* For each purpose, a bitmap of the disks with a pending operation for this volume. */
+	uint8_t busy[OP_LAST + 1];
+	/* Earliest time at which a new leader retries a failed read. */
+	uint64_t read_retry_ns;
 	struct pushed_record ballot, sector, history;
 };
 
 void rf_op_init(struct rf_core *c, struct disk_op *ops, uint32_t count);
-/* Start an operation. Returns false if the record is busy or the same read is in flight on
- * that disk. The caller then retries later. */
+/*
+ * Start an operation on one disk. Returns false if the disk cannot take the operation at
+ * present, for example because an operation of the same kind is in flight. The caller then
+ * retries later.
+ */
 bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io);
-/* Read from every disk that is not in `done`. */
+/* Start a read on every quorum disk that is not in the bitmap `done`. */
 void rf_op_read(struct rf_core *c, enum op_purpose purpose, uint32_t volume, uint32_t index,
 		uint8_t done);
 void rf_op_back_off_reads(const struct rf_core *c, struct volume *v);
 void rf_op_reset_read_backoff(struct volume *v);
 void rf_op_on_event(struct rf_core *c, const struct rf_event *e);
-/* Return the disks on which a write for the volume may still complete. */
+/* Return a bitmap of the disks on which a write for the volume may still complete. */
 uint8_t rf_op_pending_writes(const struct volume *v);
 
-/* ---- pushed records of a volume: `purpose` is OP_BALLOT, OP_EPOCH or OP_HISTORY ---- */
+/*
+ * The next four functions select a volume's record by `purpose`: OP_BALLOT, OP_EPOCH or
+ * OP_HISTORY.
+ */
 
-/* Store a new version of the record. `index` is the history entry, and otherwise 0. */
+/*
+ * Store new content for a pushed record. `index` is the ring index of a history entry, and
+ * otherwise 0.
+ */
 void rf_push_update(const struct rf_core *c, struct volume *v, enum op_purpose purpose,
 		    uint32_t index, const uint8_t *record);
-/* Submit the record to every disk that is free and does not have this version. */
+/*
+ * Write a pushed record to every disk that needs the newest version and has no write of the
+ * record in flight.
+ */
 void rf_push(struct rf_core *c, struct volume *v, enum op_purpose purpose);
-/* Submit the record again to a disk that has lost it. */
+/* Write a pushed record again to a disk on which it has become unreadable. */
 void rf_push_rewrite(struct rf_core *c, struct volume *v, enum op_purpose purpose,
 		     uint32_t disk);
-/* Treat the current version as written, because the previous process wrote it. */
+/*
+ * Treat a pushed record as durable on all disks, because the daemon wrote it before its
+ * restart.
+ */
 void rf_push_assume_durable(const struct rf_core *c, struct volume *v, enum op_purpose purpose);
 
-/* ---- the slot, which is encoded only when a disk can take it ---- */
+/*
+ * This node's slot has separate functions, because it is encoded only when a disk is ready for
+ * the write.
+ */
 
 void rf_push_slot_request(struct rf_core *c, uint64_t seq);
-/* Return true if a disk is free and does not have the requested sequence. */
+/* Return true if some disk needs the requested slot version and is ready for the write. */
 bool rf_push_slot_is_due(struct rf_core *c);
 void rf_push_slot_update(struct rf_core *c, const uint8_t *record);
-/* Submit the slot, followed by a read of the claim region of `volume` unless that is
- * RF_NO_VOLUME. */
+/*
+ * Write this node's slot, and then read the claim region of `volume` unless it is RF_NO_VOLUME.
+ */
 void rf_push_slot(struct rf_core *c, uint32_t volume);
-/* Take over the record and its durable sequence on each disk from a checkpoint. */
+/* Restore the slot record and its durable sequence number on each disk from a checkpoint. */
 void rf_push_slot_restore(struct rf_core *c, const uint8_t *record, const uint64_t *durable);
 
-/* ---- all pushed records ---- */
-
-/* Schedule the failed writes again. Call this once per heartbeat. */
+/* Schedule a retry of the failed writes of all pushed records. Call this once per heartbeat. */
 void rf_push_retry(struct rf_core *c);
-/* Return true if the current version is durable on a majority of the disks. */
+/* Return true if the record's current version is durable on a majority of the disks. */
 bool rf_push_is_durable(const struct rf_core *c, const struct pushed_record *p);
 
 #endif

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The gates that an earlier incarnation of this node left open (rule EARLIER_GATES).
+ * Closes the gates that an earlier incarnation of this node left open (rule EARLIER_GATES).
  *
- * A node revokes them while it joins. If the fence does not answer, the time that has passed
- * replaces the answer only where the fence has a deadline. Any other volume stays open in the
- * slot, and the node repeats the revoke until it succeeds (rule EARLIER_OPEN).
+ * The node revokes these gates while it joins. If the fence does not answer, the node may
+ * assume that a gate has closed only if the fence enforces a deadline. Any other gate stays
+ * marked as open in the slot, and the node repeats the revoke until it succeeds (rule
+ * EARLIER_OPEN).
  */
 #include <string.h>
 
@@ -58,7 +59,10 @@ bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due)
 	return are_revoked;
 }
 
-/* The watch at the start of joining has outlasted every lease of the earlier incarnation. */
+/*
+ * Return true if the earlier incarnation may still be able to write to the volume. Its lease
+ * counts as expired, because the node waited longer than any lease when it began to join.
+ */
 static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volume *v)
 {
 	const struct rf_fence old = {.kind = v->earlier.kind, .id = v->ballot.record.fence};
@@ -70,7 +74,10 @@ static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volum
 
 	if (rf_fence_evaluate(&old, &evidence) != RF_EXCLUSION_UNENFORCED)
 		return false;
-	/* The fence that is configured now cannot reach the old enforcement point. */
+	/*
+	 * The current configuration cannot reach the fence that the earlier incarnation used,
+	 * so a retry would not help. Only a strict area keeps the gate marked as open.
+	 */
 	if (v->earlier.is_revoked || !v->is_candidate)
 		return c->super.compat & RF_COMPAT_STRICT;
 	return true;
@@ -105,7 +112,8 @@ void rf_earlier_gate_advance(struct rf_core *c, struct volume *v)
 		if (c->now < c->heartbeat.next_ns)
 			return;
 		revoke_earlier_gate(c, v);
-		rf_claim_request_read(c, v); /* a later leader may have excluded it */
+		/* Check whether a later leader has fenced the earlier incarnation. */
+		rf_claim_request_read(c, v);
 		return;
 	}
 	rf_assert(c->join.stage == JOIN_DONE);

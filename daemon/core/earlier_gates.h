@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The gates that an earlier incarnation of this node left open. */
+/* Declares the handling of gates that an earlier incarnation of this node left open. */
 #ifndef RF_DAEMON_CORE_EARLIER_GATES_H
 #define RF_DAEMON_CORE_EARLIER_GATES_H
 
@@ -8,19 +8,30 @@
 struct volume;
 
 struct earlier_gate {
-	uint32_t kind; /* RF_FENCED_* of that incarnation; unknown if its gate was closed */
+	/*
+	 * The earlier incarnation's fence (RF_FENCED_*), or RF_FENCED_UNKNOWN if its gate was
+	 * closed.
+	 */
+	uint32_t kind;
 	bool is_revoking, is_revoked;
-	bool is_open; /* the slot of this incarnation keeps the gate open */
+	/* The earlier gate may still be open, so this incarnation's slot shows it as open. */
+	bool is_open;
 };
 
 /* Note which gates are open in the newest record of this node's slot. */
 void rf_earlier_gates_on_slot(struct rf_core *c, const struct rf_slot *s,
 			      const uint8_t *mailbox);
 void rf_earlier_gates_begin(struct rf_core *c);
-/* Repeat the unanswered revokes if `is_due`. Returns true when all have succeeded. */
+/*
+ * If `is_due`, send a revoke for each earlier gate that is not yet confirmed as closed. Returns
+ * true when all revokes have succeeded.
+ */
 bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due);
 void rf_earlier_gate_on_revoked(struct volume *v, uint32_t result);
-/* Decide which gates stay open in the slot of the new incarnation. */
+/*
+ * Determine which earlier gates may still be open and must be shown as open in the new
+ * incarnation's slot.
+ */
 void rf_earlier_gates_evaluate(struct rf_core *c);
 bool rf_earlier_gates_are_open(const struct rf_core *c);
 void rf_earlier_gate_advance(struct rf_core *c, struct volume *v);

@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Exclusion: before I open my gate for e, every older owner must certainly
- * have stopped. Also the epoch sector, which announces the new owner.
+ * Fences the previous leaders after this node has won an epoch. The node opens its gate only
+ * when it is certain that no older owner can write (rule EXCLUSION). This file also writes the
+ * epoch sector, which announces the new owner.
  */
 #include <string.h>
 
 #include "state.h"
-
-/* ---- epoch sector ---- */
 
 void rf_epoch_sector_update(struct rf_core *c, struct volume *v, uint32_t state)
 {
 	struct rf_epoch *r = &v->sector_record;
 	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
 
-	/* claimed while it is mine; released when the slot no longer says OPEN */
+	/*
+	 * The sector may show CLAIMED only while this node owns the epoch, and RELEASED only
+	 * after it has marked its gate as closed.
+	 */
 	rf_assert(v->leadership.epoch != 0);
 	rf_assert(state == RF_EPOCH_CLAIMED
 			  ? rf_owns_epoch(v)
@@ -28,8 +30,6 @@ void rf_epoch_sector_update(struct rf_core *c, struct volume *v, uint32_t state)
 	rf_epoch_encode(record, &c->super.id, v->number, r);
 	rf_push_update(c, v, OP_EPOCH, 0, record);
 }
-
-/* ---- beginning and end ---- */
 
 void rf_exclusion_init(struct volume *v, struct node_exclusion *nodes)
 {
@@ -59,7 +59,8 @@ void rf_exclusion_begin(struct rf_core *c, struct volume *v)
 					  .phase2_ns = c->now,
 					  .poll_ns = c->now};
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
-	rf_heartbeat_send(c); /* a hint for others: do not campaign against me now */
+	/* Announce the new epoch at once, so that other nodes do not start a campaign. */
+	rf_heartbeat_send(c);
 }
 
 void rf_exclusion_abort(struct volume *v)
@@ -67,16 +68,17 @@ void rf_exclusion_abort(struct volume *v)
 	v->exclusion.evicting = false;
 }
 
-/* ---- the fresh read ---- */
-
 void rf_exclusion_discard_disk(struct volume *v, uint32_t disk)
 {
 	v->exclusion.fresh_region &= (uint8_t)~DISK_BIT(disk);
 	v->exclusion.fresh_slots &= (uint8_t)~DISK_BIT(disk);
 }
 
-/* Only disks on which my phase 2 write is durable: three unrelated majorities need
- * not share a disk. */
+/*
+ * Read the claim region and all slots again after ballot phase 2. Use only disks that hold the
+ * phase 2 ballot, because the majorities of an old renewal, this ballot and this read need not
+ * have a disk in common (rule PHASE2_DISKS).
+ */
 static void submit_fresh_reads(struct rf_core *c, struct volume *v)
 {
 	uint8_t skipped_disks =
@@ -130,7 +132,10 @@ static void record_node_slot(struct rf_core *c, struct volume *v, uint32_t node,
 	x->incarnation = s->incarnation;
 	x->has_switched = !(s->change & RF_CHANGE_COPIED);
 	x->fence_kind = rf_fence_kinds_get(&s->fenced, v->number);
-	/* one number a host: it does not count where the storage refuses what comes late */
+	/*
+	 * A slot has one in-flight time for all volumes. Ignore it for a volume whose storage
+	 * rejects late writes.
+	 */
 	x->held_s = rf_fence_has(x->fence_kind, RF_CAP_ABORTS) ? 0 : s->held_s;
 }
 
@@ -145,7 +150,10 @@ static void update_blocker(struct rf_core *c, struct volume *v, const uint8_t *s
 		record_node_slot(c, v, v->exclusion.blocker, &s, record);
 }
 
-/* The newest record by sequence; a copy that cannot be read does not count. */
+/*
+ * Merge one disk's copy of another node's slot into the exclusion state. The readable copy with
+ * the highest sequence number is the one that counts.
+ */
 static void merge_slot_copy(struct rf_core *c, struct volume *v, uint32_t node, uint32_t disk,
 			    const uint8_t *record)
 {
@@ -185,8 +193,6 @@ void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct dis
 	v->exclusion.fresh_slots |= DISK_BIT(op->disk);
 }
 
-/* ---- one node out ---- */
-
 static void mark_excluded(struct rf_core *c, struct volume *v, uint32_t node, uint32_t method)
 {
 	struct node_exclusion *x = &v->exclusion.node[node];
@@ -200,7 +206,10 @@ static void mark_excluded(struct rf_core *c, struct volume *v, uint32_t node, ui
 }
 
 #ifdef RF_MUTANT
-/* The mutant without the fresh read: what was read before the ballot must do. */
+/*
+ * Use the slots that were read before the ballot. Only the test build that disables rule
+ * FRESH_READ does this.
+ */
 static void use_stale_slot_reads(struct rf_core *c, struct volume *v)
 {
 	for (uint32_t j = 1; j <= c->nodes && !RF_RULE(FRESH_READ, true); j++) {
@@ -214,7 +223,9 @@ static void use_stale_slot_reads(struct rf_core *c, struct volume *v)
 }
 #endif
 
-/* For how long beyond the grace a write may come that a host held below its gate. */
+/*
+ * Return by how much a host's maximum in-flight time `held_s` exceeds the grace period, or 0.
+ */
 uint64_t rf_extra_inflight_ns(const struct rf_core *c, uint16_t held_s)
 {
 	uint64_t ns = RF_RULE(HELD, true) ? held_s * 1000 * RF_MS_NS : 0;
@@ -222,21 +233,31 @@ uint64_t rf_extra_inflight_ns(const struct rf_core *c, uint16_t held_s)
 	return ns > c->grace_ns ? ns - c->grace_ns : 0;
 }
 
-/* When its lease and the grace after it have passed, on any clock. */
+/*
+ * Return the time by which the lease of `node` and the grace period have certainly passed,
+ * allowing for clock drift.
+ */
 static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_t node)
 {
 	const struct node_exclusion *x = &v->exclusion.node[node];
 	const struct peer *p = &c->peer[node];
 	bool readable = rf_is_majority(c, x->readable);
-	/* Unreadable: the moment phase 2 completed. That bound holds for every node:
-	 * a renewal that did not read my ballot began before it was durable. */
+	/*
+	 * By default, count from the completion of ballot phase 2. That is safe even if the
+	 * slot is unreadable, because a renewal that did not see this node's ballot began
+	 * before the ballot was durable.
+	 */
 	uint64_t read_ns = v->exclusion.phase2_ns;
 	uint64_t wait =
 		c->expiry_ns + rf_extra_inflight_ns(c, readable ? x->held_s : p->held_s);
 
+	/*
+	 * If the slot has not changed since an earlier read, the node has not renewed since
+	 * then, so the wait can start at that read.
+	 */
 	if (readable && p->disk_seq == x->seq && p->incarnation == x->incarnation &&
 	    p->disk_seq_ns < read_ns)
-		read_ns = p->disk_seq_ns; /* t_r: this sequence first read then */
+		read_ns = p->disk_seq_ns;
 #ifdef RF_MUTANT
 	else if (readable && !RF_RULE(SEQUENCE_RESTART, true))
 		read_ns = p->first_ns;
@@ -245,7 +266,7 @@ static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_
 	if (!RF_RULE(EPSILON, true))
 		wait = c->lease_ns + c->grace_ns;
 #endif
-	/* never before a lease that could have been granted when phase 2 had not begun */
+	/* The wait never starts later than the completion of ballot phase 2. */
 	rf_assert(read_ns <= v->exclusion.phase2_ns || !RF_RULE(SEQUENCE_RESTART, true));
 	return rf_max_u64(read_ns + wait, rf_migrate_old_lease_end(c, node));
 }
@@ -260,7 +281,10 @@ static void classify_nodes(struct rf_core *c, struct volume *v)
 	rf_each_other (c, j) {
 		struct node_exclusion *x = &v->exclusion.node[j];
 		bool readable = rf_is_majority(c, x->readable);
-		/* older than what this node has seen there: it says nothing of today */
+		/*
+		 * A slot that is older than one read earlier was rolled back, so it does not
+		 * prove that the gate is closed.
+		 */
 		bool is_stale = RF_RULE(SLOT_ROLLBACK, x->seq < c->peer[j].disk_seq);
 
 		if (x->method || x->until_ns)
@@ -276,12 +300,11 @@ static void classify_nodes(struct rf_core *c, struct volume *v)
 	}
 }
 
-/* ---- the three ways ---- */
-
 /*
- * Acknowledged through the slot. One disk's copy suffices when it is newer than
- * the newest of the fresh read: to open again that node would have to read my
- * ballot first. An older copy on a disk that missed a write proves nothing.
+ * Treat `node` as fenced if a new slot record shows its gate as closed. One disk's copy is
+ * enough if it is newer than every copy read after phase 2, because the node would see this
+ * node's ballot before it could open again. An older copy proves nothing, because its disk may
+ * have missed a write.
  */
 void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s)
 {
@@ -294,7 +317,10 @@ void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf
 	}
 }
 
-/* Acknowledged by an authenticated message that names e. */
+/*
+ * Treat `node` as fenced if its authenticated datagram confirms a closed gate and names this
+ * node's epoch (rule ACKNOWLEDGED).
+ */
 void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, uint64_t epoch)
 {
 	struct node_exclusion *x = &v->exclusion.node[node];
@@ -305,7 +331,10 @@ void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, 
 		mark_excluded(c, v, node, RF_WAY_ACKNOWLEDGED);
 }
 
-/* Aborted at the target. A fence that failed is never counted as done. */
+/*
+ * Handle the result of an eviction at the array or NBD server. Only the result OK counts as
+ * fencing (rule PROVEN).
+ */
 void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t result)
 {
 	v->exclusion.evicting = false;
@@ -317,8 +346,11 @@ void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t resul
 	}
 	v->exclusion.evict_retry_ns = c->now + c->hb_ns;
 	rf_emit_own_decision(c, v, RF_DECISION_EVICT_FAILED, result, 0);
-	/* Either somebody is newer: look. Or the target found an older epoch in the
-	 * sector, turned back by a slow winner: write ours again. */
+	/*
+	 * The eviction can fail because a newer epoch exists, so read the claim region. It can
+	 * also fail because a delayed write has reverted the epoch sector, so write the sector
+	 * again.
+	 */
 	rf_claim_request_read(c, v);
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 }
@@ -328,7 +360,10 @@ static void request_eviction(struct rf_core *c, struct volume *v)
 	if (!(v->local.can & RF_FENCE_CAN_EVICT) || v->exclusion.evicting ||
 	    v->exclusion.evicted || c->now < v->exclusion.evict_retry_ns)
 		return;
-	/* the target checks the epoch sector itself */
+	/*
+	 * The epoch sector must be durable first, because the NBD server verifies the eviction
+	 * against it.
+	 */
 	if (!rf_push_is_durable(c, &v->io.sector) || !rf_cache_is_flushed(v))
 		return;
 	v->exclusion.evicting = true;
@@ -375,7 +410,9 @@ void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v)
 	if (!v->exclusion.blocker)
 		return;
 	rf_assert(!rf_owns_epoch(v));
-	/* This only permits a campaign. The next claim judges the node again. */
+	/*
+	 * Clearing the blocker only permits a campaign. The next claim checks the node again.
+	 */
 	if (!v->exclusion.node[v->exclusion.blocker].is_open ||
 	    evaluate_exclusion(c, v, v->exclusion.blocker, true) != RF_EXCLUSION_UNENFORCED) {
 		v->exclusion.blocker = 0;
@@ -416,7 +453,10 @@ static bool are_all_excluded(struct rf_core *c, struct volume *v)
 	return all;
 }
 
-/* While waiting: has somebody answered meanwhile? */
+/*
+ * Reread the slots of the nodes that are not fenced yet, to detect early that they have closed
+ * their gates.
+ */
 static void poll_open_nodes(struct rf_core *c, struct volume *v)
 {
 	if (c->now < v->exclusion.poll_ns)

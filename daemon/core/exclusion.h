@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Exclusion of the previous leaders, and the epoch sector. */
+/*
+ * Declares how a new leader fences the previous leaders (exclusion) and writes the epoch
+ * sector.
+ */
 #ifndef RF_DAEMON_CORE_EXCLUSION_H
 #define RF_DAEMON_CORE_EXCLUSION_H
 
@@ -9,23 +12,34 @@ struct disk_op;
 struct volume;
 
 struct node_exclusion {
-	uint64_t seq, incarnation; /* of its newest slot record in the fresh read */
-	uint8_t readable;          /* disks on which the fresh read could decode its slot */
+	/* Values from the node's newest slot record that was read after ballot phase 2. */
+	uint64_t seq, incarnation;
+	/* Bitmap of the disks on which the node's slot was readable after phase 2. */
+	uint8_t readable;
 	bool is_open;
-	bool has_switched;     /* its slot is not a copy from the old area */
-	bool is_confirmed_off; /* by an administrator, in its mailbox */
-	uint16_t held_s;       /* its maximum in-flight time (rule HELD) */
-	uint32_t fence_kind;   /* RF_FENCED_* */
-	uint32_t method;       /* RF_WAY_*; 0 = not excluded yet */
-	uint64_t until_ns;     /* when its lease has expired, if its gate is open */
+	/*
+	 * The node has written its slot in this area, so the slot is not a copy from the old
+	 * area.
+	 */
+	bool has_switched;
+	/* An administrator has confirmed in the node's mailbox that its host is off. */
+	bool is_confirmed_off;
+	uint16_t held_s;     /* The node's maximum in-flight time (rule HELD). */
+	uint32_t fence_kind; /* The fence that the node declares (RF_FENCED_*). */
+	/* Method by which the node was fenced (RF_WAY_*); 0 = not fenced yet. */
+	uint32_t method;
+	/* If the node's gate may be open, the time by which its lease has certainly expired. */
+	uint64_t until_ns;
 };
 
 struct exclusion {
-	struct node_exclusion *node;       /* by node ID; index 0 is unused */
-	uint8_t fresh_slots, fresh_region; /* disks of the fresh read that count */
+	struct node_exclusion *node; /* Array indexed by node ID. Index 0 is unused. */
+	/* Bitmaps of the disks whose slots and claim region were read after ballot phase 2. */
+	uint8_t fresh_slots, fresh_region;
 	bool evicting, evicted;
-	uint32_t excluded_by; /* RF_WAY_* of all nodes */
-	uint32_t blocker;     /* the node that the last claim could not exclude; 0 = none */
+	/* Union of the RF_WAY_* methods by which the other nodes were fenced. */
+	uint32_t excluded_by;
+	uint32_t blocker; /* ID of a node that the last claim could not fence; 0 = none. */
 	uint64_t phase2_ns, poll_ns, evict_retry_ns;
 };
 
@@ -41,7 +55,10 @@ void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf
 void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, uint64_t epoch);
 void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t result);
 void rf_exclusion_discard_disk(struct volume *v, uint32_t disk);
-/* Campaign again when the node that the last claim could not exclude is no longer a risk. */
+/*
+ * Allow campaigns again once the node that the last claim could not fence is known to have
+ * stopped writing.
+ */
 void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v);
 void rf_exclusion_advance(struct rf_core *c, struct volume *v);
 

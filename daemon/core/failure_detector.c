@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Failure detection: decides for each volume whether its leader is alive (rule SUSPECT).
+ * Decides for each volume whether its leader is alive (rule SUSPECT).
  *
- * The other modules report what they observe. This file alone decides what counts as a sign of
- * life of the leader, and when the suspect timeout restarts without one. A wrong decision costs
- * a failover or delays one, but never affects safety.
+ * Other modules report their observations to this file, which alone decides what counts as a
+ * heartbeat of the leader and when the suspect timeout restarts. A wrong decision causes or
+ * delays a failover, but never affects safety.
  */
 #include "state.h"
 
@@ -17,8 +17,6 @@ void rf_detector_init(struct volume *v)
 {
 	v->detector.leader = LEADER_NOT_REPORTED;
 }
-
-/* ---- signs of life of the leader ---- */
 
 void rf_detector_on_new_epoch(const struct rf_core *c, struct volume *v)
 {
@@ -59,7 +57,10 @@ void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_
 
 	rf_assert(e->volume < c->volumes);
 	if (e->epoch > v->claim.epoch) {
-		/* An epoch that no disk confirms is a sign of life for one suspect timeout. */
+		/*
+		 * An announced epoch that no disk confirms counts as a live leader for only one
+		 * suspect timeout.
+		 */
 		if (d->hint_epoch != e->epoch) {
 			d->hint_epoch = e->epoch;
 			d->hint_ns = c->now;
@@ -72,8 +73,6 @@ void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_
 		restart_timeout(c, v);
 	}
 }
-
-/* ---- expected silence of the leader ---- */
 
 void rf_detector_on_peer_restarting(struct rf_core *c, uint32_t node)
 {
@@ -88,8 +87,6 @@ void rf_detector_on_peer_migrating(struct rf_core *c, uint32_t node)
 		if (!v->claim.owner || v->claim.owner == node)
 			restart_timeout(c, v);
 }
-
-/* ---- periods in which this node could not observe the leader ---- */
 
 void rf_detector_on_joined(struct rf_core *c)
 {
@@ -107,8 +104,10 @@ void rf_detector_check_stall(struct rf_core *c, uint64_t now)
 	if (now - c->now < c->hb_ns + c->suspect_ns / 2)
 		return;
 	c->last_input.wakeup_ns = now;
-	/* Rule VERIFY_AFTER_STALL: another host may have taken this node's ID during so long a
-	 * stall. */
+	/*
+	 * After a stall of this length, another host may have taken this node's ID (rule
+	 * VERIFY_AFTER_STALL).
+	 */
 	if (now - c->now >= c->super.timing.slot_timeout_ms * RF_MS_NS)
 		rf_slot_require_verification(c, now);
 	rf_each_volume (c, v)
@@ -116,9 +115,10 @@ void rf_detector_check_stall(struct rf_core *c, uint64_t now)
 }
 
 /*
- * Rule CUT_OFF. If neither a datagram nor a disk completion has arrived for a long time, this
- * node was disconnected, not the leader. The timeout restarts only once per sign of life,
- * because a disk that is always this slow would otherwise keep a dead leader in place.
+ * If neither a datagram nor a disk completion has arrived for a long time, this node was
+ * disconnected, so the leader's suspect timeout restarts (rule CUT_OFF). This happens only once
+ * per heartbeat of the leader, because a permanently slow disk would otherwise keep a dead
+ * leader in place.
  */
 void rf_detector_on_input(struct rf_core *c)
 {
@@ -132,12 +132,10 @@ void rf_detector_on_input(struct rf_core *c)
 			v->detector.seen_ns = v->detector.extended_ns = c->now;
 }
 
-/* ---- the result ---- */
-
 /*
- * Nobody leads when no epoch was ever owned, the owner released, its incarnation is
- * over (its slot names another one), or it is suspected: neither network
- * nor slot gave a life sign on this volume for the suspect time.
+ * Return true if the volume has no leader. That is the case if no epoch was ever owned, or if
+ * the owner has released the epoch, has exited, has rejoined as a new incarnation, or has sent
+ * no network or disk heartbeat for the suspect timeout.
  */
 bool rf_is_leaderless(const struct rf_core *c, const struct volume *v)
 {
@@ -148,7 +146,11 @@ bool rf_is_leaderless(const struct rf_core *c, const struct volume *v)
 		       v->detector.hint_epoch <= v->claim.epoch;
 	if (rf_owns_epoch(v))
 		return false;
-	if (v->claim.owner == c->me) /* an earlier incarnation of mine, or one that I left */
+	/*
+	 * The owner is an earlier incarnation of this node, or this node has given up the
+	 * epoch.
+	 */
+	if (v->claim.owner == c->me)
 		return true;
 	if (v->claim.owner) {
 		p = &c->peer[v->claim.owner];
@@ -161,7 +163,7 @@ bool rf_is_leaderless(const struct rf_core *c, const struct volume *v)
 	return !RF_RULE(SUSPECT, c->now - v->detector.seen_ns < c->suspect_ns);
 }
 
-/* Say when the leader, as this node knows it, changes. */
+/* Emit a decision if the volume's leader has changed or has become suspected. */
 void rf_detector_report_leader(struct rf_core *c, struct volume *v)
 {
 	uint32_t leader = rf_is_leaderless(c, v) ? 0 : v->claim.owner;
@@ -176,9 +178,10 @@ void rf_detector_report_leader(struct rf_core *c, struct volume *v)
 	} else if (leader) {
 		v->detector.is_suspected = false;
 	}
+	/* If a new epoch was announced, report its leader only when a disk confirms it. */
 	if (v->detector.hint_epoch > v->claim.epoch &&
 	    c->now - v->detector.hint_ns < c->suspect_ns)
-		return; /* a change is under way: said when the disk names the owner */
+		return;
 	if (leader == v->detector.leader &&
 	    (v->claim.epoch == v->detector.leader_epoch || !leader))
 		return;

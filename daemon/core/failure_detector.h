@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Failure detection for the leader of each volume. */
+/* Declares the failure detector, which decides whether the leader of a volume is alive. */
 #ifndef RF_DAEMON_CORE_FAILURE_DETECTOR_H
 #define RF_DAEMON_CORE_FAILURE_DETECTOR_H
 
@@ -9,21 +9,30 @@ struct volume;
 
 #define LEADER_NOT_REPORTED UINT32_MAX
 
-/* Gaps in this node's own observation. */
+/*
+ * Tracks periods in which this node itself was stalled or disconnected and could not observe
+ * the others.
+ */
 struct last_input {
-	uint64_t received_ns; /* last datagram or disk completion */
-	uint64_t wakeup_ns;   /* end of the last stall of this node; 0 = none */
+	/* Time of the last received datagram or successful disk operation. */
+	uint64_t received_ns;
+	/* Time at which this node's last stall ended; 0 = it has never stalled. */
+	uint64_t wakeup_ns;
 };
 
 struct failure_detector {
-	uint64_t seen_ns;     /* start of the suspect timeout, normally the last sign of life */
-	uint64_t extended_ns; /* the last value of seen_ns that rule CUT_OFF set */
-	uint64_t hint_epoch;  /* named by a heartbeat, but not yet read from a disk */
-	uint64_t hint_ns;     /* when that epoch was first named */
+	/* Start of the suspect timeout, normally the time of the leader's last heartbeat. */
+	uint64_t seen_ns;
+	/* Time at which rule CUT_OFF last restarted the suspect timeout. */
+	uint64_t extended_ns;
+	/* An epoch that a heartbeat announced but that no disk has confirmed yet. */
+	uint64_t hint_epoch;
+	uint64_t hint_ns; /* Time at which hint_epoch was first announced. */
 	bool is_suspected;
-	uint32_t leader;          /* as last reported; 0 = none, or LEADER_NOT_REPORTED */
-	uint64_t leader_epoch;    /* the epoch of that report */
-	uint64_t leader_since_ns; /* when `leader` last changed */
+	/* ID of the leader that was last reported; 0 = no leader, or LEADER_NOT_REPORTED. */
+	uint32_t leader;
+	uint64_t leader_epoch;    /* Epoch of the leader that was last reported. */
+	uint64_t leader_since_ns; /* Time at which the reported leader last changed. */
 };
 
 void rf_detector_init(struct volume *v);

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The heartbeat: write the own slot, look into the own slot and mailbox,
- * read the slots of leaders, tell everybody (heartbeat_send.c). Everything a follower
- * does when nothing happens begins in this file: three disk operations a beat at most.
+ * Runs the periodic heartbeat. In each heartbeat, the node reads its slot and mailbox, writes
+ * its slot, reads the slots of the leaders, and sends a datagram (heartbeat_send.c). An idle
+ * follower of one leader needs at most three operations per disk and heartbeat.
  */
 #include <string.h>
 
 #include "state.h"
 
 #define STOLEN_SEQ_WINDOW 8u
-#define LEADER_READ_HEARTBEATS 8u /* between two reads of a leader that is heard */
-
-/* ---- own slot: content ---- */
+/*
+ * Maximum number of heartbeats between reads of the slot of a leader that is reachable over the
+ * network.
+ */
+#define LEADER_READ_HEARTBEATS 8u
 
 uint32_t rf_health_flags(const struct rf_core *c)
 {
@@ -40,7 +42,10 @@ static void fill_grants(const struct rf_core *c, struct rf_slot *s)
 	}
 }
 
-/* A prevote asked through the disk, for one volume at a time. */
+/*
+ * Put a prevote request in the slot. The slot holds only one request, so the campaigning
+ * volumes take turns.
+ */
 static void fill_prevote(const struct rf_core *c, struct rf_slot *s)
 {
 	for (uint32_t n = 0; n < c->volumes; n++) {
@@ -56,11 +61,13 @@ static void fill_prevote(const struct rf_core *c, struct rf_slot *s)
 }
 
 /*
- * The first write of an incarnation says that every gate may be open. Until it is durable
- * the slot on disk may still say FREE, and an incarnation after this one would not wait for
- * it: should it then land late, as a ghost over a newer slot, it makes
- * others wait. If it said "closed" it would make them hurry. Nor is it known until
- * the last look (join.c) that no other host renewed a lease in this slot.
+ * Fill in the slot's bitmaps of open gates and led volumes.
+ *
+ * The first slot record of an incarnation marks every gate as possibly open (rule FIRST_OPEN).
+ * If this write is delayed, a later incarnation may see a free slot, not wait for it, and have
+ * its own record overwritten. Open gates then make other nodes wait, whereas closed gates would
+ * let them take over too early. In addition, another host may hold a lease in this slot until
+ * the join has been verified (join.c).
  */
 static void fill_gates(struct rf_core *c, struct rf_slot *s)
 {
@@ -72,7 +79,9 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 		rf_assert(!open || (v->leadership.epoch && v->role >= RF_ROLE_OPENING));
 		rf_lease_on_slot_encoded(v, c->slot.seq);
 		rf_leadership_on_slot_encoded(v, c->slot.seq);
-		/* the slot says OPEN before the gate opens */
+		/*
+		 * The slot must show the gate as open before the gate opens (rule OPEN_BEFORE).
+		 */
 		rf_bit_set(s->gate_open, v->number,
 			   first || v->earlier.is_open ||
 				   (open && (RF_RULE(OPEN_BEFORE, true) || v->lease.opened)));
@@ -82,7 +91,10 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 	}
 }
 
-/* Rules SAME_METHOD and HELD are about the fence that is open, not about the next one. */
+/*
+ * Declare each volume's fence in the slot. While a gate is open, declare the fence that it was
+ * opened with, even if the configuration has changed (rules SAME_METHOD and HELD).
+ */
 static void fill_fences(const struct rf_core *c, struct rf_slot *s)
 {
 	rf_each_volume (c, v) {
@@ -110,16 +122,19 @@ static bool are_volumes_idle(const struct rf_core *c)
 }
 
 /*
- * On disks that went back a slot may say closed of a gate that a dead host left open. This
- * incarnation knows, the next one does not: but where the slot was not left free that one
- * waits out any lease.
+ * Return true if the slot must not be freed because the disks were rolled back (rule
+ * FREE_INTACT). Such disks may show a gate as closed that a failed host left open. The next
+ * incarnation cannot know this, but it waits for all leases to expire if its slot is not free.
  */
 static bool is_rolled_back(const struct rf_core *c)
 {
 	return RF_RULE(FREE_INTACT, c->rollback.is_fatal);
 }
 
-/* FREE promises the next incarnation that nothing of this one will land any more. */
+/*
+ * Return true if this node must not mark its slot as free. A free slot guarantees to the next
+ * incarnation that no earlier write is still in flight.
+ */
 static bool must_stay_joined(const struct rf_core *c)
 {
 	return is_rolled_back(c) || rf_earlier_gates_are_open(c);
@@ -171,22 +186,29 @@ void rf_slot_continue_after(struct rf_core *c, uint64_t seq)
 void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved)
 {
 	c->slot.record = rf_checkpoint_decode_slot(saved, &c->super, c->me);
-	/* The exit message of the old process names the next sequence. */
+	/*
+	 * Skip one sequence number, because the exit message of the previous daemon has used
+	 * it.
+	 */
 	rf_slot_continue_after(c, c->slot.record.seq + 1);
 	rf_push_slot_restore(c, saved->slot, saved->durable);
 }
 
-/* Behind a record that says free comes none: it would land on the next incarnation's. */
+/*
+ * No slot write may follow the record that frees the slot, because it could overwrite the
+ * record of the next incarnation (rule FREE_LAST).
+ */
 void rf_slot_mark_dirty(struct rf_core *c)
 {
 	if (!RF_RULE(FREE_LAST, c->slot.record.state == RF_SLOT_FREE))
 		rf_push_slot_request(c, c->slot.seq + 1);
 }
 
-/* ---- own slot: writing ---- */
-
-/* The volume whose region is read behind the slot write: one that opens comes
- * first, for it waits. The others are read when the write is done. */
+/*
+ * Return the volume whose claim region is read in the same operation as the slot write, or
+ * RF_NO_VOLUME. A volume that is waiting to open its gate has priority. The other volumes are
+ * read after the write has completed.
+ */
 static uint32_t choose_chained_volume(const struct rf_core *c)
 {
 	uint32_t found = RF_NO_VOLUME;
@@ -208,7 +230,7 @@ void rf_slot_push(struct rf_core *c)
 		encode_slot(c);
 		rf_heartbeat_prepare_exit(c);
 	}
-	rf_push_slot(c, choose_chained_volume(c)); /* [write own slot -> read claim region] */
+	rf_push_slot(c, choose_chained_volume(c));
 }
 
 uint64_t rf_slot_durable_seq(const struct rf_core *c)
@@ -238,25 +260,29 @@ void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct disk_o
 	rf_heartbeat_send_on_written(c, op->tag);
 }
 
-/* ---- own slot and mailbox: reading ---- */
-
 void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns)
 {
 	c->slot.verify_since_ns = since_ns;
 	c->slot.verified_disks = 0;
 }
 
-/* Another incarnation in my slot. A disk that missed my join still shows an older
- * generation, and a ghost of an incarnation that died while it joined an older sequence:
- * neither is theft. One who lives keeps up with my sequence, beat for beat. */
+/*
+ * Return true if another running incarnation is writing this node's slot. An older generation
+ * only means that the disk missed this node's join. A much lower sequence number is a delayed
+ * write of an incarnation that crashed while joining. A running duplicate keeps pace with this
+ * node's sequence number.
+ */
 static bool is_slot_stolen(const struct rf_core *c, const struct rf_slot *s)
 {
 	return s->incarnation != c->incarnation && s->generation >= c->join.generation &&
 	       s->seq + STOLEN_SEQ_WINDOW > c->slot.seq;
 }
 
-/* The mailbox is never this node's to write. When it is a good one of another area,
- * somebody formatted this one under its daemons: their records must not come back. */
+/*
+ * Return true if the quorum area was reformatted while this daemon was running (rule
+ * FORMATTED). The daemon never writes its own mailbox as part of a heartbeat, so a valid
+ * mailbox of another area on a majority of the disks is proof.
+ */
 static bool detect_reformat(struct rf_core *c, uint32_t disk, enum rf_record_verdict mailbox)
 {
 	c->slot.foreign_disks &= (uint8_t)~DISK_BIT(disk);
@@ -291,7 +317,10 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 		return;
 	}
 	rf_rollback_check_slot(c, op, read);
-	/* where a changed area lay, any part of a later one may lie now */
+	/*
+	 * After a migration, a later area may reuse this area's space. The read then counts as
+	 * verification only if it returned a valid record of this area.
+	 */
 	if (op->submitted_ns >= c->slot.verify_since_ns &&
 	    (!c->super.changes || readable || mailbox == RF_RECORD_OK))
 		c->slot.verified_disks |= DISK_BIT(op->disk);
@@ -302,9 +331,10 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 }
 
 /*
- * Its last heartbeat has said what its slot would, and is no replay. Else the reads of a
- * cluster grow with the square of its nodes. Who cannot evict reads all the same: the wait for
- * a lease begins at a read (exclusion.c).
+ * Return true if this heartbeat need not read the leader's slot, because a recent, non-replayed
+ * datagram has provided the same information. This keeps the cluster's reads from growing with
+ * the square of the number of nodes. A node that cannot evict the leader always reads, because
+ * its wait for the leader's lease starts at a slot read (exclusion.c).
  */
 static bool can_skip_leader_read(const struct rf_core *c, const struct volume *v)
 {
@@ -327,8 +357,6 @@ static void read_leader_slots(struct rf_core *c)
 			rf_peer_read_slot(c, v->claim.owner);
 }
 
-/* ---- the beat ---- */
-
 static void advance_shutdown(struct rf_core *c)
 {
 	bool freed = c->slot.record.state == RF_SLOT_FREE;
@@ -339,8 +367,10 @@ static void advance_shutdown(struct rf_core *c)
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
 		return;
 	}
-	/* as soon as it may be said, and once: a write that hangs must not make this
-	 * node write its slot as fast as the disk can */
+	/*
+	 * Request the write that frees the slot only once, so that a hung disk does not make
+	 * this node rewrite its slot continuously on the other disks.
+	 */
 	if (!freed && may_free_slot(c))
 		rf_slot_mark_dirty(c);
 	if (!freed || rf_slot_durable_seq(c) < c->slot.record.seq)
@@ -349,7 +379,7 @@ static void advance_shutdown(struct rf_core *c)
 	rf_halt(c, RF_CAUSE_SHUTDOWN);
 }
 
-/* Return the health flags that are published only once per heartbeat. */
+/* Return the health flags that are updated only once per heartbeat. */
 static uint32_t sample_health(const struct rf_core *c)
 {
 	uint32_t flags = (c->isolation.no_carrier_ns ? RF_HEALTH_NO_LINK : 0) |

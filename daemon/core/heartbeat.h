@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The heartbeat timer and this node's slot. */
+/* Declares the heartbeat timer and the reading and writing of this node's slot. */
 #ifndef RF_DAEMON_CORE_HEARTBEAT_H
 #define RF_DAEMON_CORE_HEARTBEAT_H
 
@@ -10,18 +10,23 @@ struct volume;
 
 struct heartbeat {
 	uint64_t next_ns;
-	uint64_t write_after_ns; /* the slot write waits for the slot read until then */
-	uint32_t count;          /* of heartbeats; selects nodes and volumes round robin */
-	uint32_t health; /* the RF_HEALTH_* flags that were sampled at the last heartbeat */
+	/* Until this time, the heartbeat's slot write waits for the preceding slot read. */
+	uint64_t write_after_ns;
+	/* Number of heartbeats so far, used to select nodes and volumes round robin. */
+	uint32_t count;
+	uint32_t health; /* RF_HEALTH_* flags that were sampled at the last heartbeat. */
 };
 
 struct own_slot {
-	uint64_t seq;          /* the last sequence used; the next record has seq + 1 */
-	struct rf_slot record; /* as last encoded */
-	uint64_t
-		verify_since_ns; /* writes wait for a read from this time on; 0 = they do not */
-	uint8_t verified_disks;  /* disks that have answered that read */
-	uint8_t foreign_disks;   /* disks that hold another area now */
+	/* Last sequence number used for the slot. The next record has seq + 1. */
+	uint64_t seq;
+	struct rf_slot record; /* The most recently encoded slot record. */
+	/* If nonzero, all writes wait for a slot read that starts at or after this time. */
+	uint64_t verify_since_ns;
+	/* Bitmap of the disks that have completed the verification read. */
+	uint8_t verified_disks;
+	/* Bitmap of the disks that were reformatted with a different quorum area. */
+	uint8_t foreign_disks;
 };
 
 /* Make the next heartbeat due now. */
@@ -30,7 +35,7 @@ void rf_heartbeat_advance(struct rf_core *c);
 /* Return the RF_HEALTH_* flags that this node publishes. */
 uint32_t rf_health_flags(const struct rf_core *c);
 
-/* Give the first record of this process the sequence `seq` + 1. */
+/* Give the first slot record of this process the sequence number `seq` + 1. */
 void rf_slot_continue_after(struct rf_core *c, uint64_t seq);
 void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved);
 /* Write the slot as soon as possible, because its content has changed. */
@@ -43,7 +48,10 @@ void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct disk_o
 			const uint8_t *region);
 void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		     const uint8_t *read);
-/* Return the highest sequence that is durable on a majority of the disks. */
+/*
+ * Return the highest sequence number of this node's slot that is durable on a majority of the
+ * disks.
+ */
 uint64_t rf_slot_durable_seq(const struct rf_core *c);
 
 #endif

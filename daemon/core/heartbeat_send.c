@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Builds and sends heartbeat datagrams. A heartbeat normally follows the slot write, so that it
- * can report the new sequence, but a slow disk never keeps a leader silent. This file also
- * prepares the exit messages, which the host sends after the daemon has exited.
+ * Builds and sends heartbeat datagrams. A datagram normally follows the slot write, so that it
+ * can report the new sequence number, but a leader also sends one if the write is slow. This
+ * file also prepares the exit messages, which the host sends after the daemon has exited.
  */
 #include "state.h"
 
 /*
- * A leadership that was lost is not announced, because a node that cannot close its slot must
- * not keep the others waiting. A voluntary close is announced for one lease, or for as long as
- * its lease is renewed. If its gate has not drained by then, the others take over.
+ * Heartbeats do not announce a lost leadership, so that a node that cannot update its slot does
+ * not delay a failover. They announce a graceful close for one lease, or for as long as the
+ * lease is renewed. If the gate has not drained by then, other nodes take over.
  */
 bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
 {
@@ -19,8 +19,11 @@ bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
 	return rf_owns_epoch(v);
 }
 
-/* What others send back, to show that they live. The boot clock alone begins anew with each
- * boot, and what was recorded in an earlier one would fit again. */
+/*
+ * Return the clock value that peers echo to prove that their datagrams are recent. The boot
+ * clock restarts at each boot, so an offset from the incarnation prevents replays of echoes
+ * from an earlier boot (rule INCARNATION_CLOCK).
+ */
 uint64_t rf_heartbeat_clock(const struct rf_core *c)
 {
 	return c->now + (RF_RULE(INCARNATION_CLOCK, true) ? c->incarnation >> 1 : 0);
@@ -118,7 +121,10 @@ static void set_send_deadline(struct rf_core *c, uint64_t at_ns)
 
 void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns)
 {
-	/* the disk was slower than a beat: say so, with the old sequence */
+	/*
+	 * If the previous slot write has taken longer than a heartbeat interval, send a
+	 * heartbeat with the old sequence number.
+	 */
 	if (c->sender.is_pending)
 		emit_heartbeat(c);
 	else if (RF_RULE(OVERDUE, count_announced_volumes(c)))
@@ -126,7 +132,10 @@ void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns)
 	c->sender.is_pending = true;
 }
 
-/* Once for all volumes and candidates that ask at the same moment. */
+/*
+ * A leader answers a prevote request with a heartbeat (rule ANSWER). A short delay lets one
+ * heartbeat answer simultaneous requests for all volumes.
+ */
 void rf_heartbeat_send_on_prevote(struct rf_core *c, const struct volume *v)
 {
 	if (RF_RULE(ANSWER, rf_heartbeat_announces(c, v)))
@@ -139,8 +148,11 @@ void rf_heartbeat_send_advance(struct rf_core *c)
 		emit_heartbeat(c);
 }
 
-/* With each write of the slot anew: one that lands after the death is no life sign, and
- * neither is the stand-in's behind it. */
+/*
+ * Prepare the exit messages. This is repeated for each slot write, so that the messages cover
+ * that write and the state holder's next write. Peers then do not mistake either write for a
+ * heartbeat of a running daemon.
+ */
 void rf_heartbeat_prepare_exit(struct rf_core *c)
 {
 	struct rf_msg m = {.kind = RF_WIRE_HEARTBEAT};

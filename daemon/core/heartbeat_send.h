@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Heartbeat datagrams and exit messages. */
+/* Declares the sending of heartbeat datagrams and the preparation of exit messages. */
 #ifndef RF_DAEMON_CORE_HEARTBEAT_SEND_H
 #define RF_DAEMON_CORE_HEARTBEAT_SEND_H
 
@@ -8,10 +8,14 @@
 struct volume;
 
 struct heartbeat_sender {
-	bool is_pending;     /* no datagram has reported the current slot write yet */
-	uint64_t sent_ns;    /* the last datagram */
-	uint64_t due_ns;     /* the latest time for the next one; 0 = none */
-	uint64_t urgent_seq; /* send another when this slot sequence is durable; 0 = none */
+	bool is_pending;  /* No datagram has reported the current slot write yet. */
+	uint64_t sent_ns; /* Time at which the last heartbeat datagram was sent. */
+	uint64_t due_ns;  /* Deadline for the next heartbeat datagram; 0 = none. */
+	/*
+	 * An extra heartbeat is sent when the slot with this sequence number is durable; 0 =
+	 * none.
+	 */
+	uint64_t urgent_seq;
 };
 
 /* Return true if the heartbeats name this node as the leader of the volume. */

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The hold-off: the time for which this node does not campaign for a volume, so that another
- * node can take over first (rules RANK and HANDOVER).
+ * Computes the hold-off, a period in which this node does not campaign for a volume so that
+ * another node can take over first (rules RANK and HANDOVER).
  */
 #include "state.h"
 
-/* Limits on doubling the hold-off. A gate that works again must not wait long for this node. */
+/*
+ * These are the maximum numbers of times that the hold-off doubles. The limit for fence
+ * failures is lower, so that the node retries soon after the fence has recovered.
+ */
 #define GATE_DOUBLINGS 3u
 #define HOOK_DOUBLINGS 5u
 
 /*
- * How long this node lets others campaign first after it left by itself. Each leadership
- * costs an epoch: while they end before they are active, the next is tried half as often, and
- * not at the same moment as on the other nodes, where it may be no better.
+ * Return how long this node lets other nodes campaign first after its leadership has ended.
+ * Each attempt uses up an epoch, so the time doubles with every failed promotion. Random jitter
+ * keeps nodes with the same fault from retrying simultaneously.
  */
 static uint64_t compute_holdoff_ns(struct rf_core *c, const struct volume *v,
 				   enum rf_cause cause)
@@ -52,7 +55,10 @@ void rf_holdoff_on_closing(struct rf_core *c, struct volume *v)
 	count_failed_promotion(c, v, v->closing.cause);
 }
 
-/* The drain and the hooks may have used up the hold-off, and other nodes can begin only now. */
+/*
+ * Keep at least half of the hold-off after the leadership has closed. The drain and the hooks
+ * may have used it up, and other nodes could not take over until now.
+ */
 void rf_holdoff_on_closed(const struct rf_core *c, struct volume *v)
 {
 	struct holdoff *h = &v->holdoff;
@@ -83,7 +89,10 @@ void rf_holdoff_on_handover(const struct rf_core *c, struct volume *v, uint32_t 
 			rf_max_u64(v->holdoff.until_ns, c->now + c->suspect_ns / 2);
 }
 
-/* Rule RANK: this node gave way, another has led since, and is suspected or dead. */
+/*
+ * Return true if this node resigned or handed over, and the next leader has since failed. The
+ * hold-off then ends early (rule RANK).
+ */
 static bool has_next_leader_failed(const struct rf_core *c, const struct volume *v)
 {
 	return (v->closing.cause == RF_CAUSE_RESIGNED ||

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How much memory a core needs, and its state before the first event. */
+/* Computes the memory layout of a core and initializes its state. */
 #include <string.h>
 
 #include "state.h"
-
-/* ---- memory ---- */
 
 static uint32_t count_ops(const struct rf_core_config *cfg)
 {
 	const struct rf_super *s = &cfg->super;
 
-	/* per disk: slot, own, all slots at join, one read a peer; per volume: region,
-	 * renewal, fresh region, fresh slots, ballot, own ballot, sector, history, states,
-	 * commit */
+	/*
+	 * Each disk needs three operations for this node (slot write, slot read, read of all
+	 * slots) and one slot read per peer. It needs ten per volume: region read, renewal,
+	 * fresh region read, fresh slot read, ballot write, ballot read, epoch sector, history,
+	 * state read and commit.
+	 */
 	return s->disk_count * (3 + s->id.nodes + 10 * s->volumes);
 }
 
@@ -28,12 +29,15 @@ static size_t get_arena_bytes(const struct rf_core_config *cfg)
 	return 5 * RF_MESSAGE_BYTES + 48 * (size_t)cfg->super.volumes + RF_MESSAGE_BYTES;
 }
 
-/* Byte offsets of the arrays in the memory of a core. */
+/* Holds the byte offsets of the arrays in a core's memory. */
 struct layout {
 	size_t peers, volumes, ops, queue, arena, first_volume;
-	/* Each volume has a block of `volume_bytes` with these arrays. */
+	/*
+	 * Each volume has a block of `volume_bytes` bytes. These offsets are relative to that
+	 * block.
+	 */
 	size_t exclusions, declarations, payload, halves, volume_bytes;
-	size_t bytes; /* of the whole core */
+	size_t bytes; /* Total size of the core's memory. */
 };
 
 /* Return the offset `*end`, and advance `*end` by `bytes`, rounded up to a cache line. */
@@ -78,8 +82,6 @@ size_t rf_core_io_max(const struct rf_core_config *cfg)
 
 	return (size_t)rf_max_u64(largest, 2 * rf_geo_half_bytes(s) * s->id.nodes);
 }
-
-/* ---- init ---- */
 
 static void init_core_volumes(struct rf_core *c, uint8_t *base, const struct layout *l)
 {

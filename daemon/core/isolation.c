@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Makes a leader resign when it is on the smaller side of a network partition.
+ * Makes a leader resign if it is on the smaller side of a network partition (rule ISOLATION).
  *
- * Rule ISOLATION: a leader that hears fewer than half of the nodes whose slots beat resigns
- * after the isolation time, so that the larger side can go on. When no unheard
- * node hears more than I do there is no larger side: with the whole network
- * gone every leader would resign in turn, for nothing.
+ * A leader resigns after the isolation time if it receives datagrams from fewer than half of
+ * the nodes that have a disk heartbeat. It does so only if an unreachable node is in contact
+ * with more nodes. Without that condition, a total network failure would make every leader
+ * resign in turn.
  */
 #include "state.h"
 
@@ -14,14 +14,19 @@
 	 RF_HEALTH_WRITE_FAILING)
 
 struct partition {
-	uint32_t alive, heard; /* nodes whose slots beat, those I hear; with me */
-	uint64_t
-		larger_side_ns; /* the last word of an unheard node that hears more; 0 = none */
+	/*
+	 * Number of nodes with a disk heartbeat, and how many of them are reachable, both
+	 * including this node.
+	 */
+	uint32_t alive, heard;
+	/* Time of the last slot update of an unreachable, better connected node; 0 = none. */
+	uint64_t larger_side_ns;
 };
 
 /*
- * Rule CARRIER: a node without a carrier knows which side is cut. No client reaches it, so that
- * any other that could lead, and has one, is the larger side: of two nodes, too.
+ * Return true if this node has no carrier while the peer has one and could lead (rule CARRIER).
+ * Clients cannot reach a node without a carrier, so the peer counts as the larger side even in
+ * a two-node cluster.
  */
 static bool has_better_link(const struct rf_core *c, const struct peer *p)
 {
@@ -34,7 +39,7 @@ static struct partition survey_partition(const struct rf_core *c)
 	struct partition s = {.alive = 1, .heard = 1};
 
 	rf_each_other (c, j) {
-		/* seen to move: of what is not known yet there is no side */
+		/* Count a node only after its slot has been seen to advance. */
 		bool is_alive = rf_peer_may_be_alive(c, j) && c->peer[j].progress_ns;
 
 		s.alive += is_alive;
@@ -51,10 +56,10 @@ static struct partition survey_partition(const struct rf_core *c)
 }
 
 /*
- * Rule PARTITION_ALIVE: what a slot said before the network went is no larger side. Where it
- * went with the disk (one switch for both) nothing newer is read, and nobody can take over
- * either. A slot that was written after the silence began is read two beats later at the
- * latest.
+ * Return true if the evidence of a larger side may predate the network failure (rule
+ * PARTITION_ALIVE). If network and disks fail together, for example behind one switch, the
+ * slots are stale and no node could take over. A slot that was written after the failure is
+ * read within two heartbeats.
  */
 static bool is_survey_stale(const struct rf_core *c, const struct partition *s)
 {
@@ -70,11 +75,14 @@ void rf_isolation_tick(struct rf_core *c)
 	     is_minority = 2 * s.heard < s.alive;
 	bool is_isolated =
 		(is_minority || has_no_carrier) && !RF_RULE(ISOLATION, !s.larger_side_ns);
-	/* when this beat was due: a microsecond of delay would cost a whole one more */
+	/*
+	 * Use the scheduled time of this heartbeat, because a tiny delay would otherwise
+	 * postpone the resignation by a whole heartbeat.
+	 */
 	uint64_t due_ns = c->heartbeat.next_ns - c->hb_ns;
 
 	if (c->maintenance.is_active)
-		is_isolated = false; /* nobody would take what it gives up */
+		is_isolated = false; /* In maintenance mode, no other node would take over. */
 	c->isolation.since_ns = !is_isolated            ? 0
 				: c->isolation.since_ns ? c->isolation.since_ns
 							: due_ns;
@@ -94,7 +102,10 @@ void rf_isolation_on_link(struct rf_core *c, bool is_up)
 	c->isolation.no_carrier_ns = is_up ? 0 : c->now;
 }
 
-/* A datagram right after the loss of the carrier may have been queued in the socket. */
+/*
+ * A received datagram shows that the link is up. Ignore datagrams just after the loss of the
+ * carrier, because they may have been queued in the socket.
+ */
 void rf_isolation_on_datagram(struct rf_core *c)
 {
 	if (c->now - c->isolation.no_carrier_ns > c->hb_ns)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Joining: is my slot free, what did I promise in an earlier incarnation,
- * and is nothing of that one still under way?
+ * Joins the quorum area as a new incarnation. The node checks that no other host uses its slot,
+ * recovers the Paxos promises of earlier incarnations, and waits until none of their writes can
+ * be in flight.
  */
 #include <string.h>
 
@@ -41,7 +42,9 @@ static void enter_join_stage(struct rf_core *c, enum join_stage stage)
 	j->next_read_ns = c->now;
 }
 
-/* Once a beat. */
+/*
+ * Return true at most once per heartbeat interval. `*at_ns` holds the time of the next retry.
+ */
 static bool is_retry_due(struct rf_core *c, uint64_t *at_ns)
 {
 	if (c->now < *at_ns)
@@ -50,18 +53,19 @@ static bool is_retry_due(struct rf_core *c, uint64_t *at_ns)
 	return true;
 }
 
-/* ---- reading the slots ---- */
-
-/* A stand-in says that the daemon died where it could say free. */
+/*
+ * Return true if a slot record shows that all gates are closed. After a crash, the state holder
+ * process sets RF_HEALTH_DIED instead of freeing the slot (rule CRASH_RECORD).
+ */
 static bool is_slot_closed(const struct rf_slot *s)
 {
 	return s->state == RF_SLOT_FREE || RF_RULE(CRASH_RECORD, s->health & RF_HEALTH_DIED);
 }
 
 /*
- * Whoever wrote this record can write nothing more: it left, or it lived under this
- * boot of this host, where one daemon at a time has this node id and the last one is
- * known to have died. Of another boot nothing is known: a twin may only stand still.
+ * Return true if the daemon that wrote this slot record cannot write again. That is certain if
+ * it left cleanly, or if it crashed during the current boot of this host, where only one daemon
+ * can use a node ID. A daemon with another boot ID might be a stalled duplicate node.
  */
 static bool is_slot_writer_gone(const struct rf_core *c, const struct rf_slot *s)
 {
@@ -90,7 +94,10 @@ static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *rec
 	j->old_generation = s.generation;
 	j->unclean = !is_slot_closed(&s);
 	j->is_writer_gone = is_slot_writer_gone(c, &s);
-	/* on this host the gate is drained instead (rule EARLIER_GATES) */
+	/*
+	 * The in-flight time applies only to another host. On this host, the node drains the
+	 * old gate instead (rule EARLIER_GATES).
+	 */
 	j->held_s = memcmp(s.host, c->cfg.host, sizeof(s.host)) ? s.held_s : 0;
 	rf_admin_restore_stop_seq(c, s.order_seq);
 	rf_earlier_gates_on_slot(c, &s, record + c->super.id.stride_bytes);
@@ -114,9 +121,10 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 }
 
 /*
- * Not cleanly closed: watch whether somebody else uses it, for the slot timeout;
- * wait until no write of the earlier incarnation can land any more; and until its
- * gates are shut and drained by themselves, should they not answer (rule EARLIER_GATES).
+ * Return how long a joining node watches a slot that was not released cleanly. The time covers
+ * the slot timeout, which detects another user of the slot, and the in-flight time of the
+ * earlier incarnation's writes. It also lets the earlier gates expire and drain, in case they
+ * do not answer a revoke (rule EARLIER_GATES).
  */
 static uint64_t get_watch_time_ns(const struct rf_core *c)
 {
@@ -135,7 +143,7 @@ static void begin_watch(struct rf_core *c)
 		rf_max_u64(get_watch_time_ns(c),
 			   RF_RULE(OLD_AREA_WAIT, true) ? rf_migrate_wait_left_ns(c) : 0);
 
-	rf_assert(!c->io.slot.version); /* while nothing of this incarnation is written */
+	rf_assert(!c->io.slot.version); /* This incarnation has not written its slot yet. */
 	c->join.until_ns = c->now + wait;
 	enter_join_stage(c, JOIN_WATCH);
 	rf_emit_own_decision(c, NULL, RF_DECISION_JOIN_WAIT, wait, c->join.old_generation);
@@ -154,20 +162,26 @@ static void finish_slot_reads(struct rf_core *c)
 	struct join *j = &c->join;
 	bool known = rf_is_majority(c, j->readable_disks);
 
-	if (!known) { /* unreadable is not free; and its sequence is lost */
+	/* An unreadable slot is never treated as free, and its sequence number is lost. */
+	if (!known) {
 		j->unclean = true;
 		j->is_writer_gone = false;
 		rf_emit_own_decision(c, NULL, RF_DECISION_UNREADABLE, 0, RF_KIND_SLOT);
 		j->old_seq = rf_max_u64(j->old_seq, rf_seq_after_loss(c));
 		j->old_generation = rf_max_u64(j->old_generation, c->cfg.unix_ns / 1000000000);
 	}
-	/* Of an earlier incarnation that died while it joined a free slot shows nothing.
-	 * Of this boot the daemon knows; those of earlier boots are over by and by. */
+	/*
+	 * A slot can appear free although an earlier incarnation crashed while joining (rule
+	 * CRASHED). The daemon knows of crashes during this boot. Writes from an earlier boot
+	 * have ended once the uptime exceeds the in-flight time.
+	 */
 	if (RF_RULE(CRASHED,
 		    c->cfg.crashed || c->cfg.now_ns < c->super.timing.inflight_ms * RF_MS_NS))
 		j->unclean = true;
-	/* A disk that does not show the last record may have it, or an older one,
-	 * still to come: the earlier incarnation left when a majority had it. */
+	/*
+	 * The earlier incarnation exited when a majority had its last record. A write may still
+	 * be in flight to any disk that does not show that record (rule FREE_EVERYWHERE).
+	 */
 	if (RF_RULE(FREE_EVERYWHERE, rf_count_disks(j->newest_disks) < c->disks))
 		j->unclean = true;
 	if (j->unclean || RF_RULE(OLD_AREA_WAIT, rf_migrate_wait_left_ns(c)))
@@ -176,8 +190,6 @@ static void finish_slot_reads(struct rf_core *c)
 		begin_ballot_reads(c);
 }
 
-/* ---- watching, and looking again ---- */
-
 static void poll_own_slot(struct rf_core *c)
 {
 	if (is_retry_due(c, &c->join.next_read_ns))
@@ -185,16 +197,17 @@ static void poll_own_slot(struct rf_core *c)
 }
 
 /*
- * It moved on this disk. Once may be the ghost of an earlier incarnation's last write (one
- * write per record and disk is in flight at most); twice is somebody who lives. Copies
- * on different disks are never compared: what a dead incarnation left on some of them only is
- * no movement.
+ * Check whether this node's slot has changed on one disk during the join (rule JOIN_WATCH). One
+ * change may be the earlier incarnation's last write, because at most one write per record and
+ * disk is in flight. A second change proves that another daemon is running. Copies on different
+ * disks are never compared, because a crashed daemon can leave them different.
  */
 static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf_slot *s)
 {
 	struct join *j = &c->join;
 	struct watched_slot *w = &j->watched[disk];
-	bool first = w->seq == 0; /* format writes sequence 1 */
+	/* A valid slot never has sequence 0, because `ringfence format` writes 1. */
+	bool first = w->seq == 0;
 
 	if (w->seq == s->seq && w->incarnation == s->incarnation)
 		return;
@@ -209,16 +222,19 @@ static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf
 		rf_halt_on_conflict(c, RF_DECISION_JOIN_REFUSED, s->incarnation, s->generation);
 		return;
 	}
-	/* it may have been a renewal of somebody who died since: all waits begin anew */
+	/*
+	 * The change may be a lease renewal by a daemon that has since crashed, so restart the
+	 * whole wait.
+	 */
 	j->changed_disks |= DISK_BIT(disk);
 	j->until_ns = rf_max_u64(j->until_ns, c->now + get_watch_time_ns(c));
 	j->done = 0;
 }
 
 /*
- * Right before the first write: since the watch ended, gates were drained and promises
- * read, and that may have taken long. Who took the slot meanwhile is watched like any
- * other. What cannot be read now could a little while ago: somebody may be at it.
+ * Check the slot again just before the first write, because draining the gates and reading the
+ * ballots may have taken a long time (rule JOIN_RECHECK). If the slot has changed, the node
+ * watches it again. If it is unreadable (`s` is NULL), another host may be writing it.
  */
 static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *op,
 				      const struct rf_slot *s)
@@ -240,9 +256,11 @@ static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *o
 }
 
 /*
- * Until when may somebody else hold a gate open, whose renewal my first write covers on
- * this disk? One who joins as I do needs two beats until his last look, and that sees my
- * write, if it followed my look within one. Any other may have renewed just before it.
+ * Return the time until which another host could hold a lease that this node's first slot write
+ * overwrote on this disk (rule JOIN_LEASE_WAIT). In general, that host may have renewed just
+ * before the write. Two heartbeats are enough if the previous writer is gone and the write
+ * followed the check within one heartbeat. The other host can then only be joining too, and its
+ * final check will see this write.
  */
 static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 {
@@ -255,7 +273,11 @@ static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 	return written_ns + (RF_RULE(JOIN_LEASE_WAIT, !quick) ? c->expiry_ns : 2 * c->hb_ns);
 }
 
-/* The last look: nothing was written here since, so that no renewal hides behind it. */
+/*
+ * Make the final check that the slot holds this incarnation (rule JOIN_CHECK). This node has
+ * not written since its first record, so it cannot have overwritten another host's later
+ * renewal.
+ */
 static void verify_new_slot(struct rf_core *c, const struct disk_op *op,
 			    const struct rf_slot *s)
 {
@@ -277,11 +299,14 @@ void rf_join_on_own_slot(struct rf_core *c, const struct disk_op *op, const uint
 	struct rf_slot s;
 
 	readable = rf_slot_decode(record, &c->super.id, c->me, &s) == RF_RECORD_OK;
-	if (readable) /* who holds it, if not I */
+	if (readable) /* Keep the host name, to report it if another host uses this node ID. */
 		memcpy(j->host, s.host, sizeof(s.host));
 	if (readable && j->stage == JOIN_WATCH && RF_RULE(JOIN_WATCH, j->readable_disks))
 		check_watched_slot(c, op->disk, &s);
-	/* a watch that slept through its time has seen nothing: it ends with a look */
+	/*
+	 * The watch ends only with a read that starts after its deadline, because this node may
+	 * have stalled and missed changes.
+	 */
 	if (j->stage == JOIN_WATCH && op->submitted_ns >= j->until_ns)
 		j->done |= DISK_BIT(op->disk);
 	else if (j->stage == JOIN_RECHECK && op->submitted_ns >= j->until_ns)
@@ -289,8 +314,6 @@ void rf_join_on_own_slot(struct rf_core *c, const struct disk_op *op, const uint
 	else if (j->stage == JOIN_VERIFY && readable)
 		verify_new_slot(c, op, &s);
 }
-
-/* ---- gates of an earlier incarnation ---- */
 
 static void begin_revoke(struct rf_core *c)
 {
@@ -312,8 +335,6 @@ static void run_revoke_stage(struct rf_core *c)
 	begin_ballot_reads(c);
 }
 
-/* ---- own promises ---- */
-
 void rf_join_on_region(struct rf_core *c, struct volume *v, uint32_t disk,
 		       const uint8_t *region)
 {
@@ -325,8 +346,9 @@ void rf_join_on_region(struct rf_core *c, struct volume *v, uint32_t disk,
 }
 
 /*
- * Read on a majority. Where one copy is torn (A1) that is not enough at once: a disk
- * that answers a little later may have the promise that makes the majority.
+ * Return true when this node has read enough copies of its ballot. If a copy is torn
+ * (assumption A1), wait briefly for the remaining disks, because they may complete a majority
+ * of readable copies.
  */
 static bool are_promises_known(const struct rf_core *c, const struct volume *v)
 {
@@ -349,7 +371,8 @@ static void run_ballots_stage(struct rf_core *c)
 	if (!all)
 		return;
 	enter_join_stage(c, JOIN_RECHECK);
-	c->join.until_ns = c->now; /* no earlier look counts */
+	/* Only slot reads that start from now on count for the recheck. */
+	c->join.until_ns = c->now;
 }
 
 static void adopt_promises(struct rf_core *c)
@@ -365,8 +388,6 @@ static void adopt_promises(struct rf_core *c)
 		rf_self_repair_lost_ballot(c, v);
 	}
 }
-
-/* ---- the new incarnation ---- */
 
 static void push_first_slot(struct rf_core *c)
 {
@@ -415,8 +436,6 @@ static void finish_join(struct rf_core *c)
 	rf_join_complete(c);
 	rf_emit_own_decision(c, NULL, RF_DECISION_JOINED, c->join.generation, c->incarnation);
 }
-
-/* ---- the stages ---- */
 
 static void run_read_stage(struct rf_core *c)
 {
@@ -468,7 +487,10 @@ static void run_verify_stage(struct rf_core *c)
 		poll_own_slot(c);
 }
 
-/* A stage that begins does its first work at once: nothing else may wake it. */
+/*
+ * Run the current join stage. Run each newly entered stage immediately, because no event may
+ * arrive to trigger it.
+ */
 void rf_join_advance(struct rf_core *c)
 {
 	static void (*const stage[JOIN_DONE])(struct rf_core *) = {

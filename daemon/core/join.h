@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The stages in which a new incarnation joins the area. */
+/* Declares the stages in which a new incarnation joins the quorum area. */
 #ifndef RF_DAEMON_CORE_JOIN_H
 #define RF_DAEMON_CORE_JOIN_H
 
@@ -9,46 +9,61 @@ struct disk_op;
 struct volume;
 
 enum join_stage {
-	JOIN_READ = 0, /* reading all slots */
-	JOIN_WATCH,    /* watching a slot that was not left cleanly */
-	JOIN_REVOKE,   /* closing and draining the gates of the earlier incarnation */
-	JOIN_BALLOTS,  /* reading this node's ballots */
-	JOIN_RECHECK,  /* checking that no other host has taken the slot meanwhile */
-	JOIN_WRITE,    /* writing the new incarnation */
-	JOIN_VERIFY,   /* waiting for leases under the overwritten record to expire */
-	JOIN_RESUME,   /* replaces all stages above after a restart (resume.c) */
+	JOIN_READ = 0, /* The node reads all slots. */
+	/* The node checks that no other host uses its slot, which was not released cleanly. */
+	JOIN_WATCH,
+	JOIN_REVOKE,  /* The node closes and drains the gates of its earlier incarnation. */
+	JOIN_BALLOTS, /* The node reads its own ballots. */
+	/* The node checks that no other host has taken its slot in the meantime. */
+	JOIN_RECHECK,
+	JOIN_WRITE, /* The node writes its new incarnation to its slot. */
+	/* The node waits until any lease under the overwritten slot record has expired. */
+	JOIN_VERIFY,
+	/* A restarted daemon runs this stage instead of all the others (resume.c). */
+	JOIN_RESUME,
 	JOIN_DONE,
 };
 
 struct join {
 	enum join_stage stage;
-	uint8_t done, failed; /* disks of the current stage */
+	/* Bitmaps of the disks on which the current stage has succeeded or failed. */
+	uint8_t done, failed;
 	bool unclean, unreadable;
-	bool is_writer_gone;   /* the last writer of the slot has left, or has died on this host
-				*/
-	uint8_t changed_disks; /* disks whose copy changed during the watch */
+	/* The slot's last writer has left cleanly, or has crashed on this host. */
+	bool is_writer_gone;
+	/* Bitmap of the disks whose copy of the slot changed while the node watched it. */
+	uint8_t changed_disks;
 	struct watched_slot {
-		uint64_t seq, incarnation; /* seq 0 = not read yet */
+		/* Last values read from the slot on one disk; seq 0 = not read yet. */
+		uint64_t seq, incarnation;
 	} watched[RF_DISKS_MAX];
 	uint64_t old_incarnation, old_seq, old_generation;
-	uint64_t generation; /* of this incarnation */
-	uint16_t held_s;     /* maximum in-flight time of another host that had this ID */
+	uint64_t generation; /* Generation number of this incarnation. */
+	/* Maximum in-flight time of another host that previously used this node ID. */
+	uint16_t held_s;
 	uint64_t until_ns, began_ns, retry_ns, next_read_ns, joined_ns;
-	uint64_t checked_ns[RF_DISKS_MAX]; /* start of the last read that showed no change */
-	uint64_t written_ns[RF_DISKS_MAX]; /* when the new incarnation became durable */
-	uint8_t readable_disks;            /* disks on which this node's slot was readable */
-	uint8_t newest_disks;              /* disks that showed the newest record */
-	char host[RF_HOST_BYTES];          /* named in the slot at the last read */
+	/* For each disk, the start time of the last read that showed the slot unchanged. */
+	uint64_t checked_ns[RF_DISKS_MAX];
+	/* For each disk, the time at which the new incarnation's slot became durable. */
+	uint64_t written_ns[RF_DISKS_MAX];
+	/* Bitmap of the disks on which this node's slot was readable. */
+	uint8_t readable_disks;
+	/* Bitmap of the disks that hold the newest slot record. */
+	uint8_t newest_disks;
+	char host[RF_HOST_BYTES]; /* Host name in this node's slot at the last read. */
 };
 
-/* The read of this node's ballot for one volume. */
+/* Tracks the reads of this node's ballot for one volume during the join. */
 struct volume_join {
-	uint8_t done;     /* disks whose claim region was read */
-	uint8_t readable; /* disks on which the ballot was readable */
+	uint8_t done;     /* Bitmap of the disks whose claim region has been read. */
+	uint8_t readable; /* Bitmap of the disks on which this node's ballot was readable. */
 };
 
 void rf_join_init(struct rf_core *c);
-/* Enter JOIN_RESUME, which must complete by `until_ns`. */
+/*
+ * Restore the join state from a checkpoint and enter JOIN_RESUME, which must complete by
+ * `until_ns`.
+ */
 void rf_join_restore(struct rf_core *c, const struct rf_core_checkpoint *saved,
 		     uint64_t until_ns);
 void rf_join_schedule_read(struct rf_core *c, uint64_t at_ns);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The role of this node on a volume, and the stages of a leadership:
+ * Manages this node's role on a volume. A leadership begins and ends in these stages:
  *
  *   claimed -> excluded -> opened -> committed state loaded -> reconcile hook
  *           -> active, promote hook
@@ -10,8 +10,6 @@
 #include "state.h"
 
 #define HOOK_BIT(h) ((uint8_t)(1u << (h)))
-
-/* ---- history ---- */
 
 static void write_history_entry(struct rf_core *c, struct volume *v)
 {
@@ -29,10 +27,12 @@ static void write_history_entry(struct rf_core *c, struct volume *v)
 	__builtin_memcpy(h->host, c->cfg.host, sizeof(h->host));
 	rf_history_encode(record, &c->super.id, v->number, index, h);
 	rf_push_update(c, v, OP_HISTORY, index, record);
-	rf_push(c, v, OP_HISTORY); /* now: a node that leaves says FREE in this very step */
+	/*
+	 * Submit the entry immediately, because a node that shuts down may free its slot in
+	 * this step.
+	 */
+	rf_push(c, v, OP_HISTORY);
 }
-
-/* ---- the steps of a leadership ---- */
 
 void rf_leadership_init(struct volume *v)
 {
@@ -53,7 +53,10 @@ void rf_leadership_resume(struct volume *v, const struct rf_checkpoint_volume *s
 	v->leadership.is_slot_open = true;
 }
 
-/* Roles are numbered in the order of a leadership: a step up, or one of the ways out. */
+/*
+ * Roles are numbered in the order of a leadership. A valid transition advances by one role,
+ * abandons a campaign, closes a leadership or stops the node.
+ */
 void rf_role_set(struct volume *v, enum rf_role role)
 {
 	enum rf_role old_role = v->role;
@@ -63,14 +66,15 @@ void rf_role_set(struct volume *v, enum rf_role role)
 		   (old_role == RF_ROLE_CANDIDATE || old_role == RF_ROLE_CLAIMING ||
 		    old_role == RF_ROLE_CLOSING)) ||
 		  (role == RF_ROLE_CLOSING && rf_owns_epoch(v)));
-	rf_assert(role != RF_ROLE_FOLLOWER ||
-		  !v->leadership.is_slot_open); /* CLOSED is said first */
+	/* The gate must be marked as closed before the node becomes a follower. */
+	rf_assert(role != RF_ROLE_FOLLOWER || !v->leadership.is_slot_open);
 	v->role = role;
 }
 
-/* ---- up ---- */
-
-/* For the history: why this leadership, if it becomes one, began. */
+/*
+ * Start a history entry that records why this campaign began. The entry is written only if the
+ * node becomes the active leader.
+ */
 void rf_leadership_on_campaign(struct rf_core *c, struct volume *v)
 {
 	bool released = v->claim.epoch == 0 || v->claim.state == RF_EPOCH_RELEASED ||
@@ -167,8 +171,6 @@ void rf_leadership_on_hook(struct rf_core *c, struct volume *v, uint32_t hook, u
 	}
 }
 
-/* ---- down ---- */
-
 bool rf_cause_is_voluntary(enum rf_cause cause)
 {
 	return cause == RF_CAUSE_RESIGNED || cause == RF_CAUSE_HANDOVER ||
@@ -182,9 +184,10 @@ static void revoke_epoch(struct rf_core *c, struct volume *v)
 }
 
 /*
- * The claim that ended this epoch, 0 = none: then it may be released. A ballot of e+1
- * supersedes before it is known to be decided, so it is named by its instance; a
- * superseded owner never writes the epoch sector again (it would turn it back).
+ * Return the epoch that superseded this node's epoch, or 0 if this node may release its epoch.
+ * A ballot with a value for the next epoch supersedes even before that epoch is known to be
+ * decided. A superseded owner must not write the epoch sector, because that would revert the
+ * sector (rule RELEASE).
  */
 static uint64_t get_superseding_epoch(const struct volume *v, enum rf_cause cause)
 {
@@ -194,7 +197,10 @@ static uint64_t get_superseding_epoch(const struct volume *v, enum rf_cause caus
 	return RF_RULE(RELEASE, cause == RF_CAUSE_SUPERSEDED) ? v->leadership.epoch + 1 : 0;
 }
 
-/* Superseded, by whatever read: known before anything else is done under this epoch. */
+/*
+ * End the leadership if any read has shown a later epoch. This check runs before all other work
+ * on the volume in a step.
+ */
 void rf_leadership_check(struct rf_core *c, struct volume *v)
 {
 	if (RF_RULE(RENEW_CHECK, rf_owns_epoch(v) && v->claim.epoch > v->leadership.epoch))
@@ -213,7 +219,8 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 {
 	bool work_started = v->role >= RF_ROLE_RECONCILING;
 
-	if (v->role == RF_ROLE_CLAIMING) /* a candidate has given up by itself */
+	/* Only a running ballot needs to be aborted. A prevote campaign stops by itself. */
+	if (v->role == RF_ROLE_CLAIMING)
 		rf_campaign_abandon(c, v, c->hb_ns);
 	if (!rf_owns_epoch(v))
 		return;
@@ -231,16 +238,21 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 	v->leadership.history.end_cause = rf_cause_is_health(cause) ? RF_CAUSE_HANDOVER : cause;
 	rf_lease_on_closing(v);
 	rf_holdoff_on_closing(c, v);
-	revoke_epoch(c, v); /* rule GATE_FIRST */
+	revoke_epoch(c, v); /* The gate closes before anything else stops (rule GATE_FIRST). */
 	if (to)
 		rf_campaign_nominate(c, v);
-	/* else the slot has no news yet, and its write would be in the way of the drain */
+	/*
+	 * During a graceful close, the slot has not changed yet, and writing it would only
+	 * delay the drain.
+	 */
 	if (!v->leadership.is_slot_open || !rf_cause_is_voluntary(cause))
 		rf_slot_mark_dirty(c);
 }
 
-/* The answer to a revoke is a proof that nothing of this epoch is in flight; so is
- * STALE: the enforcement point admits only a newer epoch. */
+/*
+ * Handle the fence's reply to a revoke. OK proves that no write of this epoch is in flight.
+ * STALE proves it too, because the fence then admits only a newer epoch (rule DRAIN).
+ */
 void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
 			      uint32_t result)
 {
@@ -263,7 +275,10 @@ void rf_leadership_set_undrained(struct rf_core *c, bool is_undrained)
 	c->is_undrained = is_undrained;
 }
 
-/* Publish whether the last revoke or flush has left writes of the epoch behind. */
+/*
+ * Update the `undrained` health flag after a revoke or a cache flush, and log the first
+ * failure.
+ */
 void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_drained)
 {
 	struct closing *closing = &v->closing;
@@ -280,8 +295,11 @@ void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_dra
 	closing->undrained_logged = true;
 }
 
-/* The work is cancelled after the drain, but a stuck device must not keep it alive. Without an
- * enforcing fence there is nothing to drain, and only the cancellation stops its writes. */
+/*
+ * Stop the work under a closing leadership after the drain, or after the grace period if the
+ * device hangs. Without an enforcing fence, stop the work immediately, because nothing else
+ * stops its writes.
+ */
 static void cancel_work(struct rf_core *c, struct volume *v)
 {
 	struct closing *closing = &v->closing;
@@ -317,7 +335,7 @@ void rf_leadership_on_slot_encoded(struct volume *v, uint64_t seq)
 static void send_close_message(struct rf_core *c, struct volume *v)
 {
 	struct closing *closing = &v->closing;
-	/* rule ACKNOWLEDGED: it names the claim it saw */
+	/* The CLOSED message names the newer epoch that it acknowledges (rule ACKNOWLEDGED). */
 	struct rf_msg m = {.kind = RF_WIRE_CLOSED,
 			   .closed = {closing->superseded_by, (uint16_t)v->number}};
 
@@ -350,7 +368,10 @@ static void close_slot(struct rf_core *c, struct volume *v)
 {
 	struct closing *closing = &v->closing;
 
-	/* CLOSED only when drained and all work under it is gone */
+	/*
+	 * Mark the gate as closed only after all writes have drained and all work has stopped
+	 * (rule DRAIN).
+	 */
 	if (RF_RULE(DRAIN, !closing->drained) || !closing->work_stopped || closing->hooks ||
 	    !rf_cache_is_flushed(v))
 		return;

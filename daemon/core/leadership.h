@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* This node's role on a volume and the stages of its leadership. */
+/* Declares this node's role on a volume and the stages of a leadership. */
 #ifndef RF_DAEMON_CORE_LEADERSHIP_H
 #define RF_DAEMON_CORE_LEADERSHIP_H
 
@@ -8,34 +8,44 @@
 struct volume;
 
 struct leadership {
-	uint64_t epoch;    /* the last epoch that this incarnation owned; 0 = none */
-	uint64_t stage_ns; /* when the current stage began */
-	bool is_slot_open; /* the slot shows the gate as open, or is about to */
-	bool is_loaded;    /* the committed state; the work may still wait for a flush */
+	uint64_t epoch;    /* The last epoch that this incarnation owned; 0 = none. */
+	uint64_t stage_ns; /* Start time of the leadership's current stage. */
+	/* This node's slot shows the gate as open, or will do so after the next write. */
+	bool is_slot_open;
+	/*
+	 * The committed state is loaded. The reconcile hook may still be waiting for a cache
+	 * flush.
+	 */
+	bool is_loaded;
 	struct rf_history history;
 };
 
 struct closing {
-	uint32_t cause;       /* RF_CAUSE_* */
-	uint32_t handover_to; /* the target of a handover; 0 = none */
+	uint32_t cause;       /* Why the leadership is ending (RF_CAUSE_*). */
+	uint32_t handover_to; /* ID of the handover target; 0 = none. */
 	bool revoking, drained, cancelled, work_stopped, undrained_logged;
-	bool work_started;  /* hooks or clients may have run under this leadership */
-	uint8_t hooks;      /* demote and lost hooks that are still running */
-	uint64_t close_seq; /* the first slot sequence that shows CLOSED; 0 = none yet */
+	bool work_started; /* Hooks or client programs may have run under this leadership. */
+	/* Bitmap of the `demote` and `lost` hooks that are still running. */
+	uint8_t hooks;
+	/* First slot sequence number that shows the gate as closed; 0 = none yet. */
+	uint64_t close_seq;
 	uint64_t since_ns, retry_ns;
-	uint64_t superseded_by; /* the epoch that superseded it; 0 = none */
+	uint64_t superseded_by; /* The epoch that superseded this leadership; 0 = none. */
 };
 
 void rf_leadership_init(struct volume *v);
-/* Change the role. Only the transitions of the protocol are allowed. */
+/* Change this node's role on the volume. Asserts that the protocol allows the transition. */
 void rf_role_set(struct volume *v, enum rf_role role);
-/* Take over the epoch and the history entry from a checkpoint. */
+/* Restore the volume's epoch and history entry from a checkpoint. */
 void rf_leadership_restore(struct volume *v, const struct rf_checkpoint_volume *saved);
-/* Return to the role of the checkpoint, without passing the roles before it. */
+/*
+ * Enter the role that the checkpoint recorded directly, skipping the election and the
+ * exclusion.
+ */
 void rf_leadership_resume(struct volume *v, const struct rf_checkpoint_volume *saved);
 
 void rf_leadership_on_campaign(struct rf_core *c, struct volume *v);
-/* Take the epoch that this node's ballot has won. */
+/* Begin a leadership in the epoch that this node's ballot has won. */
 void rf_leadership_begin(struct rf_core *c, struct volume *v);
 void rf_leadership_on_excluded(struct rf_core *c, struct volume *v);
 void rf_leadership_on_opened(struct rf_core *c, struct volume *v);
@@ -46,7 +56,10 @@ void rf_leadership_on_hook(struct rf_core *c, struct volume *v, uint32_t hook, u
 void rf_leadership_check(struct rf_core *c, struct volume *v);
 void rf_leadership_on_superseded(struct rf_core *c, struct volume *v);
 void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause, uint32_t to);
-/* Return true for a graceful end, which is announced until the slot shows CLOSED. */
+/*
+ * Return true if `cause` is a graceful end of a leadership. Heartbeats continue to announce
+ * such a leadership while it closes.
+ */
 bool rf_cause_is_voluntary(enum rf_cause cause);
 void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
 			      uint32_t result);

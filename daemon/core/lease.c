@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The lease: opening the gate, keeping it open, noticing that it ends.
+ * Obtains and renews the leader's lease, passes its deadline to the fence, and detects its
+ * expiry.
  *
- * On each disk a renewal is [write own slot with OPEN -> read claim region]. The
- * time that counts is the one before the slot write was submitted. With several
- * disks the lease runs from the time that a majority of disks can vouch for.
+ * To renew, the leader writes its slot with the gate marked open and then reads the claim
+ * region, on each disk. The lease counts from just before the slot write was submitted. With
+ * several disks, it counts from the latest renewal that has succeeded on a majority.
  */
 #include "state.h"
 
@@ -16,7 +17,10 @@ bool rf_lease_is_active(const struct volume *v)
 	return renewing;
 }
 
-/* After a restart of the daemon, the slot names the fence until the fencer has reported. */
+/*
+ * After a restart of the daemon, the fence kind from the slot applies until the fencer has
+ * reported.
+ */
 bool rf_lease_is_unenforced(const struct volume *v)
 {
 	return rf_fence_has(v->local.fence.kind ? v->local.fence.kind
@@ -29,8 +33,10 @@ bool rf_lease_covers_stop(const struct volume *v)
 	return v->role == RF_ROLE_CLOSING && v->lease.covers_stop && v->leadership.is_slot_open;
 }
 
-/* Rule HOLD_ENFORCED. A leader may wait for a late renewal only while a fence keeps its writes
- * from the medium, because the other nodes do not wait for the hold time. */
+/*
+ * Return how long the leader may wait for a late lease renewal (rule HOLD_ENFORCED). The time
+ * is 0 unless a fence holds back the writes, because other nodes do not wait for the hold time.
+ */
 static uint64_t get_hold_ns(const struct rf_core *c, const struct volume *v)
 {
 	return RF_RULE(HOLD_ENFORCED, rf_lease_is_unenforced(v)) ? 0 : c->hold_ns;
@@ -71,14 +77,20 @@ void rf_lease_on_closing(struct volume *v)
 	v->lease.covers_stop = RF_RULE(STOP_RENEWS, is_graceful && rf_lease_is_unenforced(v));
 }
 
-/* The first grant is a renewal too; the slot says OPEN before the gate opens. */
+/*
+ * Request the first lease. It is an ordinary renewal, so the slot shows the gate as open before
+ * the gate opens (rule OPEN_BEFORE).
+ */
 void rf_lease_open(struct rf_core *c, struct volume *v)
 {
 	rf_assert(v->role == RF_ROLE_OPENING);
 	rf_assert(v->leadership.epoch <= v->claim.epoch);
 	rf_assert(rf_push_is_durable(c, &v->io.sector) || !RF_RULE(ANNOUNCE, true));
 	v->lease = (struct lease){.margin_min_ns = (int64_t)c->lease_ns};
-	/* who looked at the first hint may have been before the epoch sector */
+	/*
+	 * Send another heartbeat, because peers may have read the claim region before the epoch
+	 * sector was written.
+	 */
 	rf_heartbeat_send_after_write(c);
 	rf_slot_mark_dirty(c);
 }
@@ -90,8 +102,10 @@ static void send_grant(struct rf_core *c, struct volume *v)
 	if (l->granting || (l->sent_deadline_ns >= l->deadline_ns && !l->needs_regrant) ||
 	    l->deadline_ns <= c->now || (!l->opened && !rf_cache_is_flushed(v)))
 		return;
-	/* a fence without deadlines is told once (who aborts needs no lease), and once more
-	 * when it was away: what it was told it has forgotten */
+	/*
+	 * A fence without deadlines needs only one grant, because the next leader evicts this
+	 * node. Repeat the grant only after a fencer failure, which loses that state.
+	 */
 	if (l->opened && !(v->local.can & RF_FENCE_CAN_DEADLINE) &&
 	    (!l->needs_regrant || !v->local.can))
 		return;
@@ -111,7 +125,8 @@ static void extend_lease(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 	if (!deadline)
 		return;
 	deadline += c->lease_ns;
-	rf_assert(deadline <= c->now + c->lease_ns); /* counted from before */
+	/* The lease counts from a time in the past. */
+	rf_assert(deadline <= c->now + c->lease_ns);
 	if (deadline <= l->deadline_ns)
 		return;
 	if (l->opened && margin < l->margin_min_ns)
@@ -128,8 +143,10 @@ static void extend_lease(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 		send_grant(c, v);
 }
 
-/* A slow winner turned the sector back. The owner of the highest decided epoch
- * writes its own again; once the present write has reached that disk. */
+/*
+ * Rewrite the epoch sector after a delayed write of a previous owner has reverted it (rule
+ * REWRITE). Do nothing while this node's own write of the sector is still pending on that disk.
+ */
 static void restore_epoch_sector(struct rf_core *c, struct volume *v, uint32_t disk,
 				 const uint8_t *region)
 {
@@ -160,7 +177,7 @@ void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_
 		v->lease.covers_stop = false;
 		return;
 	}
-	/* unreadable: cannot tell, so no renewal; released: never mine again */
+	/* Do not renew if the claim region is unreadable or if the epoch has been released. */
 	if (verdict == RF_CLAIM_UNREADABLE || verdict == RF_CLAIM_RELEASED)
 		return;
 	if (verdict == RF_CLAIM_OTHER && rf_lease_is_active(v))
@@ -169,8 +186,11 @@ void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_
 	extend_lease(c, v, op->lease_start_ns);
 }
 
-/* The fence says what it can do: perhaps it died, and another is in its place. One without
- * deadlines has two leases to hear what is led, as at the beginning. */
+/*
+ * Repeat the grant after the fencer has reported its capabilities, because it may be a
+ * restarted process. A fence without deadlines must accept the grant within two leases, as for
+ * the first grant.
+ */
 void rf_lease_on_fence_report(struct rf_core *c, struct volume *v)
 {
 	struct lease *l = &v->lease;
@@ -206,8 +226,8 @@ void rf_lease_on_granted(struct rf_core *c, struct volume *v, uint64_t epoch, ui
 		rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, RF_FENCE_GRANT, result);
 		if (!l->opened)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
-		l->needs_regrant =
-			true; /* an open gate runs out by itself; try at the next renewal */
+		/* Retry at the next renewal. An open gate stays safe because it expires. */
+		l->needs_regrant = true;
 	}
 }
 
@@ -225,11 +245,14 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 		if (c->now - v->leadership.stage_ns >= 2 * c->lease_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
 		else
-			send_grant(c, v); /* it may have waited for the flush */
+			send_grant(c, v); /* The first grant may await a cache flush. */
 		return;
 	}
 	if (c->now < l->deadline_ns) {
-		/* the disks renew, but the fence has not heard of it: shut for good */
+		/*
+		 * The lease is valid, but the fence has not accepted a renewal within its hold
+		 * time and has closed permanently.
+		 */
 		if (l->fence_deadline_ns && c->now >= l->fence_deadline_ns + c->hold_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 		return;

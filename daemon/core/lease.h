@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The lease of a leader and the grants to its fence. */
+/* Declares the leader's lease and the grants that pass its deadline to the fence. */
 #ifndef RF_DAEMON_CORE_LEASE_H
 #define RF_DAEMON_CORE_LEASE_H
 
@@ -9,17 +9,28 @@ struct disk_op;
 struct volume;
 
 struct lease {
-	uint64_t open_seq;                 /* the first slot sequence that shows OPEN */
-	uint64_t renewed_ns[RF_DISKS_MAX]; /* start of the last successful renewal */
-	uint64_t deadline_ns;              /* 0 = none yet */
-	uint64_t sent_deadline_ns;         /* the deadline last sent to the fence */
-	uint64_t fence_deadline_ns; /* the deadline that the fence accepted; 0 = unlimited */
+	/* First slot sequence number that shows the gate as open. */
+	uint64_t open_seq;
+	/* For each disk, the start time of the last successful renewal. */
+	uint64_t renewed_ns[RF_DISKS_MAX];
+	/* Time at which the lease expires; 0 = there is no lease yet. */
+	uint64_t deadline_ns;
+	/* The lease deadline that was last sent to the fence. */
+	uint64_t sent_deadline_ns;
+	/* The lease deadline that the fence has accepted; 0 = unlimited. */
+	uint64_t fence_deadline_ns;
 	bool granting, opened, hold_logged;
-	bool needs_regrant; /* repeat the grant, even to a fence without deadlines */
-	bool covers_stop;   /* rule STOP_RENEWS */
+	/* The grant must be sent again, even to a fence without deadlines. */
+	bool needs_regrant;
+	/*
+	 * The lease is renewed while the work of an ending leadership stops (rule STOP_RENEWS).
+	 */
+	bool covers_stop;
 	int64_t margin_min_ns;
-	/* After a restart: the fence that the slot declared when the gate opened. This process
-	 * may be configured with another one. */
+	/*
+	 * After a restart, these fields hold the fence that the slot declared when the gate
+	 * opened. The restarted daemon may be configured with a different fence.
+	 */
 	uint32_t restored_fence_kind;
 	uint16_t restored_held_s;
 };
@@ -28,9 +39,11 @@ struct lease {
 bool rf_lease_is_active(const struct volume *v);
 /* Return true if the leadership has ended, but the lease is renewed until the work stops. */
 bool rf_lease_covers_stop(const struct volume *v);
-/* Return true in either of the two cases above. */
+/* Return true if this node renews the lease, either as the leader or while its work stops. */
 bool rf_lease_is_renewed(const struct volume *v);
-/* Return true if no fence stops a late write. */
+/*
+ * Return true if the volume has no fence that would reject a write after the lease has expired.
+ */
 bool rf_lease_is_unenforced(const struct volume *v);
 
 void rf_lease_reset(struct volume *v);

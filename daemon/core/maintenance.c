@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rule MAINTENANCE: for a time that an operator has written into the mailboxes, a volume stays
- * with the node that owns its last epoch. Like all of campaign.c it is politeness: leases run
- * out and gates shut as ever, so nodes that disagree about it are safe.
+ * Implements maintenance mode (rule MAINTENANCE). For a period that an administrator has
+ * written to the mailboxes, each volume stays with the owner of its last epoch. This affects
+ * only elections. Leases expire and gates close as usual, so it is safe if nodes disagree about
+ * the mode.
  */
 #include "state.h"
 
@@ -11,7 +12,10 @@ static bool is_in_maintenance(const struct rf_core *c)
 	return c->now < c->maintenance.until_ns;
 }
 
-/* The wall clock is asked once: setting it later neither ends nor prolongs anything. */
+/*
+ * Apply a new maintenance request. Its end time is converted to the boot clock once, so that
+ * later changes of the wall clock do not shorten or extend it.
+ */
 void rf_maintenance_on_read(struct rf_core *c, const struct rf_maintenance *m)
 {
 	rf_assert(!m->reason[RF_REASON_BYTES - 1]);
@@ -44,7 +48,10 @@ static uint32_t find_handover_target(const struct rf_core *c, const struct volum
 	return v->handover.from;
 }
 
-/* Rule HANDOVER_REPEAT. The target may have missed the release, or may have restarted since. */
+/*
+ * Send the release datagram to the handover target again, because the target may have missed it
+ * or restarted (rule HANDOVER_REPEAT).
+ */
 static void repeat_handover(struct rf_core *c, const struct volume *v)
 {
 	uint32_t to = find_handover_target(c, v);
@@ -66,7 +73,10 @@ void rf_maintenance_tick(struct rf_core *c)
 		repeat_handover(c, v);
 }
 
-/* Rule HANDOVER_PENDING. Without a maintenance an ordinary election follows instead. */
+/*
+ * A handover stays pending only in maintenance mode (rule HANDOVER_PENDING). Otherwise an
+ * ordinary election replaces it.
+ */
 bool rf_maintenance_has_handover(const struct rf_core *c, const struct volume *v)
 {
 	return RF_RULE(HANDOVER_PENDING, is_in_maintenance(c) &&

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Maintenance mode. */
+/* Declares maintenance mode, in which volumes do not fail over. */
 #ifndef RF_DAEMON_CORE_MAINTENANCE_H
 #define RF_DAEMON_CORE_MAINTENANCE_H
 
@@ -8,16 +8,21 @@
 struct volume;
 
 struct maintenance {
-	struct rf_maintenance request; /* the newest one in the mailbox */
+	/* The newest maintenance request found in this node's mailbox. */
+	struct rf_maintenance request;
 	uint64_t until_ns;
-	bool is_active; /* at the last heartbeat or request */
+	/* Whether maintenance mode was in effect at the last heartbeat or request. */
+	bool is_active;
 };
 
 void rf_maintenance_on_read(struct rf_core *c, const struct rf_maintenance *m);
 void rf_maintenance_tick(struct rf_core *c);
-/* Return true if a maintenance lasts and the last epoch was released to this node. */
+/*
+ * Return true if maintenance mode is in effect and the volume's last epoch was handed over to
+ * this node.
+ */
 bool rf_maintenance_has_handover(const struct rf_core *c, const struct volume *v);
-/* Return true if the volume is reserved for a node other than `node`. */
+/* Return true if maintenance mode reserves the volume for a node other than `node`. */
 bool rf_maintenance_excludes(const struct rf_core *c, const struct volume *v, uint32_t node);
 
 #endif

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * An area gets a successor. A node seals the old one: it writes its ballots so that they are
- * unreadable to every claim, renewal and commit. Its incarnation then crosses, in another
- * process (daemon/migrate/switch.h), and resumes in the successor.
+ * Implements the protocol steps of a migration to a new quorum area. A node freezes the old
+ * area by making its ballots unreadable, so that no claim, renewal or commit can succeed there.
+ * The daemon then restarts and resumes its incarnation in the new area
+ * (daemon/migrate/switch.h).
  */
 #include "state.h"
 #include <string.h>
-
-/* ---- sealing ---- */
 
 static void freeze_old_area(struct rf_core *c, const uint8_t *new_area)
 {
@@ -42,7 +41,10 @@ void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area)
 	memcpy(c->migration.new_area, new_area, RF_UUID_BYTES);
 }
 
-/* Anew with each beat, for disks that missed or lost them. */
+/*
+ * Write the frozen ballots once per heartbeat, so that they also reach disks that missed or
+ * lost an earlier write.
+ */
 static void write_frozen_ballots(struct rf_core *c)
 {
 	bool due = c->now >= c->migration.write_ns && !c->admin.is_leaving;
@@ -58,7 +60,10 @@ static void write_frozen_ballots(struct rf_core *c)
 	}
 }
 
-/* ---- what the predecessor has left; it was sealed before this core began ---- */
+/*
+ * The next functions run in the new area. They count from the start of this core, because the
+ * old area was frozen before then.
+ */
 
 uint64_t rf_migrate_wait_left_ns(const struct rf_core *c)
 {
@@ -73,7 +78,7 @@ static bool are_old_leases_running(const struct rf_core *c)
 	return c->now < c->cfg.now_ns + c->cfg.old_leases.expiry_ms * RF_MS_NS;
 }
 
-/* A lease of this area may be the shorter one. */
+/* The wait uses the lease time of the old area, because the new area may have a shorter one. */
 uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node)
 {
 	return RF_RULE(OLD_LEASES, rf_bit_get(c->cfg.old_leases.open, node - 1))
@@ -81,7 +86,10 @@ uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node)
 		       : 0;
 }
 
-/* A copied slot is older than the seal: that it says closed proves nothing. */
+/*
+ * A slot that was copied from the old area predates the freeze, so it does not prove that the
+ * node's gate is closed.
+ */
 uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volume *v)
 {
 	rf_assert(v->role == RF_ROLE_EXCLUDING);
@@ -92,7 +100,10 @@ uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volum
 	return 0;
 }
 
-/* An owner that has yet to cross is not silent: nobody could take its place sooner anyway. */
+/*
+ * Do not suspect a leader that has not switched to the new area yet. No node could take over
+ * before its old lease expires anyway.
+ */
 static void wait_for_migrating_owners(struct rf_core *c)
 {
 	rf_each_other (c, j)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The core's part in the migration to a new quorum area. */
+/* Declares the protocol steps of a migration to a new quorum area. */
 #ifndef RF_DAEMON_CORE_MIGRATE_H
 #define RF_DAEMON_CORE_MIGRATE_H
 
@@ -8,31 +8,33 @@
 struct volume;
 
 struct migration {
-	uint64_t proposal; /* short ID of the proposed area; 0 = none */
-	uint8_t answer;    /* enum rf_consent */
-	bool is_frozen;    /* this area was replaced by `new_area` */
+	uint64_t proposal; /* Short ID of the proposed new area; 0 = none. */
+	uint8_t answer;    /* This node's answer to the proposed migration (enum rf_consent). */
+	bool is_frozen;    /* This area is frozen because `new_area` replaces it. */
 	uint8_t new_area[RF_UUID_BYTES];
-	uint64_t write_ns; /* when the frozen ballots are written next */
+	uint64_t write_ns; /* Time at which the frozen ballots are next written. */
 };
 
-/* ---- in the old area ---- */
-
 void rf_migrate_on_event(struct rf_core *c, const struct rf_event *e);
-/* Return true if the region is unreadable because it is frozen. This node then freezes too. */
+/*
+ * Return true if the claim region contains a frozen ballot. In that case, this node also
+ * freezes the area.
+ */
 bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const uint8_t *region);
-/* Adopt the freeze in this node's own ballot, which binds later incarnations. */
+/*
+ * Mark the area as frozen, because an earlier incarnation of this node froze its ballot there.
+ */
 void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area);
-
-/* ---- in the new area ---- */
 
 /* Return how long writes to the old area may still be in flight. */
 uint64_t rf_migrate_wait_left_ns(const struct rf_core *c);
-/* Return when a lease of `node` in the old area expires, or 0 if it has none. */
+/*
+ * Return the time at which the lease of `node` in the old area expires, or 0 if the node has
+ * none.
+ */
 uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node);
 /* Return a node that may still write under a lease of the old area, or 0. */
 uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volume *v);
-
-/* ---- in both ---- */
 
 void rf_migrate_advance(struct rf_core *c);
 void rf_migrate_fill_slot(const struct rf_core *c, struct rf_slot *s);

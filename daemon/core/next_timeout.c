@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * When the core wants to be woken: the soonest of all times that lie ahead. One that
- * concerns a role no longer held does no harm: a tick too many changes nothing.
+ * Computes the time of the core's next timer event, which is the earliest of all future
+ * deadlines. Deadlines of a previous role are not filtered out, because an extra tick is
+ * harmless.
  */
 #include "state.h"
 
@@ -15,13 +16,13 @@ static void scan_volume_timeouts(const struct rf_core *c, const struct volume *v
 {
 	const struct campaign *campaign = &v->campaign;
 	const uint64_t times[] = {
-		/* a follower, a candidate */
+		/* These deadlines apply to a follower or a candidate. */
 		v->detector.seen_ns + c->suspect_ns, v->holdoff.until_ns, campaign->start_ns,
 		campaign->resend_ns, campaign->until_ns, campaign->until_ns + c->suspect_ns,
-		/* excluding, loading, opening */
+		/* These deadlines apply while the node is becoming leader. */
 		v->io.read_retry_ns, v->exclusion.poll_ns, v->exclusion.evict_retry_ns,
 		v->leadership.stage_ns + 2 * c->lease_ns,
-		/* leading, closing */
+		/* These deadlines apply while the node leads or closes its leadership. */
 		v->lease.deadline_ns, v->lease.deadline_ns + c->hold_ns, v->flush.retry_ns,
 		v->closing.retry_ns, v->closing.since_ns + c->grace_ns};
 

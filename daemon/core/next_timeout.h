@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The time of the next tick. */
+/* Declares how the core computes the time of its next timer event. */
 #ifndef RF_DAEMON_CORE_NEXT_TIMEOUT_H
 #define RF_DAEMON_CORE_NEXT_TIMEOUT_H
 
 #include "core.h"
 
-/* Update the earliest timeout of the volumes. Call this at the end of a step. */
+/* Recompute the earliest timeout of all volumes. Call this at the end of each step. */
 void rf_next_timeout_update(struct rf_core *c);
 
 #endif

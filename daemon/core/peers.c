@@ -2,30 +2,32 @@
 /*
  * Tracks the other nodes from their slots, their datagrams and their exit messages.
  *
- * A slot is authoritative. A datagram is only a hint, which affects suspicion, campaigns and
- * the order of reads. A datagram counts only if its incarnation matches the sender's slot, so a
- * replay from an earlier incarnation has no effect (CASES 22).
+ * A slot is authoritative. A datagram is only a hint, which affects failure detection,
+ * campaigns and the order of reads. A datagram counts only if its incarnation matches the
+ * sender's slot, so a replay from an earlier incarnation has no effect (tests/CASES, case 22).
  */
 #include <string.h>
 
 #include "state.h"
 
-#define SCANS_PER_HEARTBEAT 4u /* unheard nodes whose slots are read in one beat */
+/* Maximum number of slots of unreachable nodes that are read per heartbeat. */
+#define SCANS_PER_HEARTBEAT 4u
 
 void rf_peers_init(struct rf_core *c, struct peer *peers)
 {
 	c->peer = peers;
 }
 
-/* Rule GAP: the time without a daemon does not count as silence of the peers. */
+/*
+ * After a restart, treat the previously reachable peers as just heard from. This node could not
+ * receive their heartbeats while its daemon was down (rule GAP).
+ */
 void rf_peers_on_resumed(struct rf_core *c)
 {
 	rf_each_other (c, j)
 		if (rf_bit_get(c->slot.record.hears, j - 1))
 			c->peer[j].heard_ns = c->now;
 }
-
-/* ---- verdicts ---- */
 
 bool rf_peer_is_heard(const struct rf_core *c, uint32_t node)
 {
@@ -36,9 +38,9 @@ bool rf_peer_is_heard(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * Does its slot beat? Unknown counts as beating for the slot timeout, neither
- * instant nor endless (CASES 19): a slot that was never seen to move, or whose
- * node fell silent on the network and which nobody has looked at since.
+ * A node whose state is unknown counts as alive for the slot timeout (tests/CASES, case 19).
+ * The state is unknown if its slot was never seen to advance, or if its datagrams have stopped
+ * and its slot has not been read since.
  */
 bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 {
@@ -62,9 +64,9 @@ bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * Does it show signs of life, as far as is known? The node that is suspected just now
- * may yet be found beating by the next look: when votes are counted that matters, but
- * nobody is to hold back for it, or to ask through the slots because of it.
+ * The next slot read may show that a suspected node is alive. That possibility matters when
+ * votes are counted. It must not delay a campaign or cause votes to go through the slots, so
+ * those decisions use this stricter test.
  */
 bool rf_peer_is_alive(const struct rf_core *c, uint32_t node)
 {
@@ -80,9 +82,10 @@ void rf_peers_fill_heard(struct rf_core *c, uint8_t *hears)
 		rf_bit_set(hears, j - 1, j == c->me || rf_peer_is_heard(c, j));
 }
 
-/* ---- exit messages ---- */
-
-/* Its own host said so, and nothing that it wrote since shows the contrary. */
+/*
+ * Return true if the peer's host has reported that its daemon exited, and no later slot write
+ * contradicts that report.
+ */
 bool rf_peer_has_died(const struct peer *p)
 {
 	return RF_RULE(EXIT_MESSAGE, p->died_seq && p->seq <= p->died_seq);
@@ -95,7 +98,10 @@ bool rf_peer_is_restarting(const struct rf_core *c, const struct peer *p)
 	       p->state == RF_SLOT_JOINED;
 }
 
-/* No sign of life, and no silence either: whoever it led needs another leader now. */
+/*
+ * Record that a peer's daemon has exited, so that its volumes fail over without waiting for the
+ * suspect timeout.
+ */
 static void handle_peer_death(struct rf_core *c, uint32_t node, uint64_t seq)
 {
 	struct peer *p = &c->peer[node];
@@ -108,7 +114,10 @@ static void handle_peer_death(struct rf_core *c, uint32_t node, uint64_t seq)
 	p->seq = p->died_seq = seq;
 }
 
-/* As if its heartbeat had come. What was silent before stays so. */
+/*
+ * Treat a restarting peer as if it had just sent a heartbeat. A peer that was already
+ * unreachable over the network stays unreachable.
+ */
 static void extend_restarting_peer(struct rf_core *c, uint32_t node)
 {
 	struct peer *p = &c->peer[node];
@@ -121,7 +130,10 @@ static void extend_restarting_peer(struct rf_core *c, uint32_t node)
 	rf_detector_on_peer_restarting(c, node);
 }
 
-/* Datagram and slot say it with the same sequence: it counts once. */
+/*
+ * Record that a peer's daemon is restarting. The exit message and the slot announce the restart
+ * with the same sequence number, so it is counted only once.
+ */
 static void handle_peer_restart(struct rf_core *c, uint32_t node, uint64_t seq, uint64_t ns)
 {
 	struct peer *p = &c->peer[node];
@@ -155,8 +167,6 @@ void rf_peers_extend_restarting(struct rf_core *c)
 		extend_restarting_peer(c, j);
 }
 
-/* ---- slots ---- */
-
 void rf_peer_read_slot(struct rf_core *c, uint32_t node)
 {
 	rf_assert(node >= 1 && node <= c->nodes && node != c->me);
@@ -181,7 +191,10 @@ static void start_peer_incarnation(struct rf_core *c, uint32_t node, const struc
 				 s->generation);
 }
 
-/* A sequence was read or heard: a life sign if it is a new one. */
+/*
+ * Record a peer's slot sequence number from a disk or a datagram. Returns true if the number is
+ * new, which shows that the peer is alive.
+ */
 static bool record_progress(const struct rf_core *c, struct peer *p, uint64_t seq)
 {
 	if (seq <= p->seq)
@@ -195,7 +208,8 @@ static bool record_progress(const struct rf_core *c, struct peer *p, uint64_t se
 static void copy_slot_fields(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
-	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED); /* exit messages */
+	/* The two flags of exit messages are tracked separately, by sequence number. */
+	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED);
 	p->priority = s->priority;
 	p->held_s = s->held_s;
 	p->copied = s->change & RF_CHANGE_COPIED;
@@ -204,7 +218,10 @@ static void copy_slot_fields(struct peer *p, const struct rf_slot *s)
 	memcpy(p->host, s->host, sizeof(p->host));
 }
 
-/* What I abort at the storage stops only who writes through it, too. */
+/*
+ * Warn if only one of this node and the peer writes through an NBD server. An eviction stops
+ * only writes that pass through the same fence.
+ */
 static void compare_fences(struct rf_core *c, uint32_t node, const struct rf_slot *s)
 {
 	struct peer *p = &c->peer[node];
@@ -245,11 +262,11 @@ static void handle_slot_votes(struct rf_core *c, uint32_t node, const struct rf_
 }
 
 /*
- * Is what this disk shows of an earlier incarnation than the one that is known? An incarnation
- * goes on with the sequence that it finds, so that a lower one is of a disk that missed the
- * newer one. Two share a number when one died in its first writes: then
- * the generation decides, whatever the order in which the disks answer, or each look would seem
- * a life sign for ever.
+ * Return true if a slot record belongs to an earlier incarnation than the one already known for
+ * the peer. A new incarnation continues the sequence numbers, so a lower number comes from a
+ * disk that missed newer writes. Two incarnations can share a number if one crashed while
+ * joining. The generation then breaks the tie, because otherwise alternating reads would look
+ * like heartbeats indefinitely.
  */
 static bool is_earlier_incarnation(const struct peer *p, const struct rf_slot *s)
 {
@@ -269,12 +286,15 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 	rf_assert(node != c->me);
 	if (rf_slot_decode(record, &c->super.id, node, &s) != RF_RECORD_OK) {
 		if (p->state == 0)
-			p->state = 1; /* unreadable is never empty */
+			p->state = 1; /* Mark the slot as unreadable, which never means free. */
 		return;
 	}
 	if (s.incarnation != p->incarnation || p->state <= 1) {
-		/* But on the disk that showed the newer one it came later. (A second host
-		 * took the id, saw that it is in use, and left; its owner goes on.) */
+		/*
+		 * Ignore an earlier incarnation, unless it appears on the disk that showed the
+		 * newer one. In that case, a duplicate node wrote the slot once and exited, and
+		 * the original node is still running.
+		 */
 		if (p->state > 1 && is_earlier_incarnation(p, &s) && disk != p->seq_disk)
 			return;
 		start_peer_incarnation(c, node, &s);
@@ -288,7 +308,8 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 		p->disk_seq_ns = RF_RULE(TIME_AFTER, true) ? c->now : p->read_submitted_ns;
 		p->seq_disk = (uint8_t)disk;
 	}
-	if (s.health & RF_HEALTH_DIED) /* rule CRASH_RECORD */
+	/* The state holder process has recorded a crash (rule CRASH_RECORD). */
+	if (s.health & RF_HEALTH_DIED)
 		handle_peer_death(c, node, s.seq);
 	has_progressed = record_progress(c, p, s.seq);
 	rf_assert(p->incarnation == s.incarnation && p->seq >= p->disk_seq);
@@ -307,9 +328,10 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 	rf_exclusion_on_peer_slot(c, node, &s);
 }
 
-/* ---- datagrams ---- */
-
-/* It sends my clock back: it has heard me a moment ago. */
+/*
+ * Record the round-trip time if a heartbeat echoes a recent clock value of this node. The echo
+ * also proves that the heartbeat is not a replay.
+ */
 static void record_echo(struct rf_core *c, struct peer *p, const struct rf_msg *m)
 {
 	uint64_t ns = rf_heartbeat_clock(c) - m->heartbeat.echo_ns,
@@ -327,9 +349,10 @@ bool rf_peer_has_echoed(const struct rf_core *c, const struct peer *p)
 }
 
 /*
- * Is it one that somebody recorded? A node that has just started has not heard it before, and
- * would take a dead leader for a living one. Who lives answers me, each in turn; or its slot
- * is no further than the patience of its receiver from what it says.
+ * Return true if a heartbeat appears to be a replay (rule BEHIND_SLOT). A newly started node
+ * has no counter history, and could otherwise mistake a dead leader for a live one. A live peer
+ * either echoes this node's clock periodically, or reports a sequence number that is within the
+ * suspect timeout of its slot on disk.
  */
 static bool is_replayed_heartbeat(const struct rf_core *c, const struct peer *p,
 				  const struct rf_msg *m)
@@ -351,7 +374,10 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 	p->clock_at_ns = c->now;
 	record_progress(c, p, m->heartbeat.slot_seq);
 	rf_rollback_on_peer_health(c, from, p->health);
-	/* of which volume, its slot says */
+	/*
+	 * The heartbeat reports a corrupt claim region, but only the peer's slot names the
+	 * volume.
+	 */
 	if (p->health & RF_HEALTH_DAMAGED && m->heartbeat.slot_seq > p->disk_seq)
 		rf_peer_read_slot(c, from);
 	for (uint32_t k = 0; k < m->heartbeat.count; k++)
@@ -359,9 +385,10 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 }
 
 /*
- * The other kinds do not say when they were sent, and count from who is heard. Otherwise a
- * candidate that is long dead gets the votes of nodes that have just started. "Closed" names an
- * epoch that this node claimed a moment ago.
+ * Return true if a message other than a heartbeat must be ignored because its sender has no
+ * recent heartbeat (rule HEARD_FIRST). These messages have no timestamp, so replays could win
+ * votes for a dead candidate. CLOSED is exempt because it names an epoch that this node has
+ * just claimed.
  */
 static bool is_from_unheard_peer(const struct rf_core *c, const struct peer *p,
 				 const struct rf_msg *m)
@@ -426,24 +453,28 @@ void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 		rf_exclusion_on_closed(c, &c->volume[m.closed.volume], from, m.closed.epoch);
 		break;
 	case RF_WIRE_RELEASED:
-	default: /* no other kind is decoded */
+	default: /* The decoder rejects all other message kinds. */
 		rf_campaign_on_released(c, &c->volume[m.released.volume], from,
 					m.released.epoch, m.released.to);
 		break;
 	}
 }
 
-/* ---- each beat ---- */
-
-/* Nodes that the network does not show are watched on the disk. Those that seem
- * dead or were never there only while somebody may need their votes. */
+/*
+ * Return true if this heartbeat should read the slot of `node`. Nodes that are unreachable over
+ * the network are monitored on disk. Nodes that appear dead or have never joined are read only
+ * in a full scan, when their votes may be needed.
+ */
 static bool needs_slot_scan(const struct rf_core *c, uint32_t node, bool is_full_scan)
 {
 	const struct peer *p = &c->peer[node];
 
 	if (node == c->me || p->read_submitted_ns == c->now)
 		return false;
-	/* heard, and its datagrams carry a sequence that moves: no replays */
+	/*
+	 * No read is needed if the node's datagrams arrive and their sequence number advances,
+	 * which rules out replays.
+	 */
 	if (rf_peer_is_heard(c, node) && c->now - p->progress_ns < c->suspect_ns)
 		return false;
 	if (is_full_scan || rf_peer_may_be_alive(c, node) || p->state <= 1)
@@ -457,8 +488,11 @@ static bool needs_full_scan(const struct rf_core *c)
 	rf_each_volume (c, v)
 		if (v->role <= RF_ROLE_CANDIDATE && rf_is_leaderless(c, v))
 			return true;
-	/* Somebody beats whom I do not hear: who else does? One that was dead may have
-	 * come back on that side of a cut, and make it the larger one. */
+	/*
+	 * If a live node is unreachable, the network may be partitioned. Scan all slots,
+	 * because a node that was down may have returned on the other side and made that side
+	 * larger.
+	 */
 	rf_each_other (c, j)
 		if (rf_peer_may_be_alive(c, j) && !rf_peer_is_heard(c, j))
 			return true;
@@ -488,8 +522,11 @@ void rf_peers_scan(struct rf_core *c)
 	}
 }
 
-/* Of the nodes that beat now, how many does j hear? A node that just died still
- * stands in what others published last, and must not make them look better. */
+/*
+ * Return the number of live nodes from which node `j` receives heartbeats. A node that has just
+ * failed is still in the bitmaps that the others last published, and must not improve their
+ * rank.
+ */
 static uint32_t count_heard_live_nodes(const struct rf_core *c, uint32_t j)
 {
 	uint32_t n = 0;
@@ -505,8 +542,9 @@ static uint32_t count_heard_live_nodes(const struct rf_core *c, uint32_t j)
 }
 
 /*
- * Rule RANK: hears more nodes first, then priority. Of equals each volume has another one that
- * begins, or one node would lead them all. 0 = the best.
+ * Return this node's rank as a candidate for the volume, where 0 is the best (rule RANK). Nodes
+ * in contact with more nodes rank first, then nodes with a higher priority. Ties rotate with
+ * the volume number, so that one node does not lead all volumes.
  */
 uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v)
 {

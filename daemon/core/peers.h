@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this node knows about the other nodes. */
+/* Declares the state that this node tracks about the other nodes. */
 #ifndef RF_DAEMON_CORE_PEERS_H
 #define RF_DAEMON_CORE_PEERS_H
 
@@ -8,30 +8,47 @@
 struct volume;
 
 struct peer {
-	uint32_t state; /* RF_SLOT_*; 0 = never read, 1 = unreadable */
+	/* State of the peer's slot (RF_SLOT_*); 0 = never read, 1 = unreadable. */
+	uint32_t state;
 	uint32_t health, priority, rtt_us;
 	uint64_t incarnation, generation;
-	uint64_t disk_seq;                /* the newest sequence read from a disk */
-	uint8_t seq_disk;                 /* the disk that showed it */
-	uint64_t disk_seq_ns;             /* when it was first read */
-	uint64_t seq;                     /* the newest sequence from a disk or the network */
-	uint64_t progress_ns;             /* when that last advanced; 0 = never */
-	uint64_t first_ns;                /* when this incarnation was first read */
-	uint64_t heard_ns;                /* its last accepted heartbeat; 0 = never */
-	uint64_t died_seq;                /* from its exit message; 0 = none */
-	uint64_t restart_seq, restart_ns; /* from its restart message, and the deadline */
-	uint64_t read_submitted_ns;       /* when the last read of its slot was submitted */
-	uint64_t read_ns;                 /* when a read last completed */
-	uint64_t clock_ns, clock_at_ns;   /* its clock, to be echoed, and when that arrived */
-	uint64_t echo_at_ns;              /* when it last echoed this node's clock; 0 = never */
-	uint64_t last_slot_prevote;       /* volume and round of the last prevote in its slot */
+	/* Newest sequence number of the peer's slot that was read from a disk. */
+	uint64_t disk_seq;
+	uint8_t seq_disk;     /* Index of the disk from which disk_seq was read. */
+	uint64_t disk_seq_ns; /* Time at which disk_seq was first read. */
+	/* Newest slot sequence number, from either a disk or a heartbeat datagram. */
+	uint64_t seq;
+	/* Time at which the peer's sequence number last increased; 0 = never. */
+	uint64_t progress_ns;
+	/* Time at which the peer's current incarnation was first read. */
+	uint64_t first_ns;
+	/* Time of the peer's last accepted heartbeat datagram; 0 = never. */
+	uint64_t heard_ns;
+	/* Slot sequence number in the peer's exit message; 0 = no such message. */
+	uint64_t died_seq;
+	/*
+	 * Slot sequence number of the peer's announced restart, and the deadline for that
+	 * restart.
+	 */
+	uint64_t restart_seq, restart_ns;
+	/* Time at which the last read of the peer's slot was submitted. */
+	uint64_t read_submitted_ns;
+	/* Time at which a read of the peer's slot last completed. */
+	uint64_t read_ns;
+	/* The peer's clock value that this node echoes, and the time at which it arrived. */
+	uint64_t clock_ns, clock_at_ns;
+	/* Time at which the peer last echoed this node's clock; 0 = never. */
+	uint64_t echo_at_ns;
+	/* Volume and round of the last prevote request in the peer's slot. */
+	uint64_t last_slot_prevote;
 	uint8_t gate_open[RF_VOLUMES_MAX / 8];
 	uint8_t hears[RF_NODES_MAX / 8];
 	struct rf_fence_kinds fenced;
 	uint16_t held_s;
 	char host[RF_HOST_BYTES];
 	bool loss_logged;
-	bool copied; /* RF_CHANGE_COPIED */
+	/* The peer's slot is a copy from the old quorum area (RF_CHANGE_COPIED). */
+	bool copied;
 };
 
 void rf_peers_init(struct rf_core *c, struct peer *peers);
@@ -39,21 +56,34 @@ void rf_peers_on_resumed(struct rf_core *c);
 void rf_peer_read_slot(struct rf_core *c, uint32_t node);
 void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint8_t *record);
 void rf_peer_on_message(struct rf_core *c, const struct rf_event *e);
-/* Count the time of an announced restart as a heartbeat (rule RESTARTING). */
+/*
+ * Treat each peer that has announced a restart as if it had sent a heartbeat (rule RESTARTING).
+ */
 void rf_peers_extend_restarting(struct rf_core *c);
 void rf_peers_scan(struct rf_core *c);
 
-/* Return true if heartbeats of the node arrive over the network. */
+/* Return true if this node receives network heartbeats from `node`. */
 bool rf_peer_is_heard(const struct rf_core *c, uint32_t node);
-/* Return true if its slot advances, or has not been observed for long enough to tell. */
+/*
+ * Return true if `node` is updating its slot, or has not been observed for long enough to rule
+ * that out.
+ */
 bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node);
-/* Return the same, but false if its last progress is older than the suspect timeout. */
+/*
+ * Like rf_peer_may_be_alive(), but return false if the node's last slot update is older than
+ * the suspect timeout.
+ */
 bool rf_peer_is_alive(const struct rf_core *c, uint32_t node);
-/* Return true if it echoed this node's clock recently, so its datagrams are not replays. */
+/*
+ * Return true if the peer has recently echoed this node's clock, which shows that its datagrams
+ * are not replays.
+ */
 bool rf_peer_has_echoed(const struct rf_core *c, const struct peer *p);
 bool rf_peer_has_died(const struct peer *p);
 bool rf_peer_is_restarting(const struct rf_core *c, const struct peer *p);
-/* Fill in the bitmap of the nodes that this node hears, including itself. */
+/*
+ * Fill in the bitmap of the nodes from which this node receives heartbeats, including itself.
+ */
 void rf_peers_fill_heard(struct rf_core *c, uint8_t *hears);
 uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Quorum arithmetic: pure and three-valued. */
+/* Implements the majority calculations for operations on the quorum disks. */
 #include "state.h"
 
 uint32_t rf_count_disks(uint8_t disks)
@@ -7,7 +7,6 @@ uint32_t rf_count_disks(uint8_t disks)
 	return rf_bitmap_count(&disks, 8);
 }
 
-/* Zero when no majority has anything. */
 uint64_t rf_majority_value(const uint64_t *values, uint32_t n)
 {
 	uint64_t best = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Majorities of disks and voters. */
+/* Declares helpers that compute majorities of quorum disks and voters. */
 #ifndef RF_DAEMON_CORE_QUORUM_H
 #define RF_DAEMON_CORE_QUORUM_H
 
@@ -9,7 +9,7 @@
 
 enum rf_quorum_result { RF_QUORUM_FAILED = -1, RF_QUORUM_PENDING = 0, RF_QUORUM_REACHED = 1 };
 
-/* Return the size of a majority of `n`, which is never 0. */
+/* Return the smallest number that is a majority of `n`. The result is never 0. */
 static inline uint32_t rf_majority(uint32_t n)
 {
 	return RF_RULE(MAJORITY, true) ? n / 2 + 1 : 1;
@@ -17,10 +17,13 @@ static inline uint32_t rf_majority(uint32_t n)
 
 uint32_t rf_count_disks(uint8_t disks);
 bool rf_is_majority(const struct rf_core *c, uint8_t disks);
-/* Return whether a majority is reached, impossible or undecided. `done` overrides `failed`. */
+/*
+ * Return whether an operation has succeeded on a majority of the disks, cannot reach a
+ * majority, or is still pending. A disk in both bitmaps counts as done.
+ */
 enum rf_quorum_result rf_disk_quorum_result(const struct rf_core *c, uint8_t done,
 					    uint8_t failed);
-/* Return the largest value that a majority of the `n` values reaches. */
+/* Return the largest value v such that a majority of the `n` values are at least v. */
 uint64_t rf_majority_value(const uint64_t *values, uint32_t n);
 
 #endif

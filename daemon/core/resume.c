@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The same incarnation goes on in another process, instead of joining (checkpoint.h). For the
- * others that is a daemon that stood still: nothing that they have seen is taken back, and an
- * ordinary renewal decides whether it still leads.
+ * Resumes an incarnation from its checkpoint in a restarted daemon, instead of joining again
+ * (checkpoint.h). To the other nodes, the restart looks like a short stall. An ordinary lease
+ * renewal determines whether the node is still the leader.
  *
- * The daemon vouches that the old process is gone and that the kernel has ended its writes
- * (rule ONE_PROCESS). Here slots, claim regions and committed states are read; nothing is
- * written or granted before that.
+ * The caller guarantees that the old process has exited and that the kernel has completed its
+ * writes (rule ONE_PROCESS). This file reads the slots, claim regions and committed states
+ * before the core writes or grants anything.
  */
 #include "state.h"
 
-/* Nobody heard how these writes ended: they count as failed (rule FAILED_WRITE_BUSY). */
+/*
+ * The results of the previous daemon's last writes are unknown, so they count as failed writes
+ * for the grace period (rule FAILED_WRITE_BUSY).
+ */
 uint8_t rf_resume_pending_disks(const struct rf_core *c)
 {
 	return RF_RULE(RESUME_INFLIGHT, c->now < c->resume.pending_until_ns)
@@ -46,7 +49,10 @@ void rf_resume_begin(struct rf_core *c)
 		restore_core_volume(c, v, &checkpoint->volume[v->number]);
 }
 
-/* What this life has not written, another process or host has. */
+/*
+ * Halt if the slot on disk is newer than the checkpoint, because another process or host must
+ * have written it (rule RESUME_NEWEST).
+ */
 void rf_resume_check_slot(struct rf_core *c, const uint8_t *record)
 {
 	struct rf_slot s;
@@ -56,8 +62,6 @@ void rf_resume_check_slot(struct rf_core *c, const uint8_t *record)
 	    RF_RULE(RESUME_NEWEST, s.seq > c->slot.record.seq))
 		rf_halt_on_conflict(c, RF_DECISION_NOT_RESUMED, s.incarnation, s.seq);
 }
-
-/* ---- going on ---- */
 
 static bool keeps_leadership(const struct rf_core *c, const struct volume *v)
 {
@@ -71,7 +75,10 @@ static void resume_leadership(struct rf_core *c, struct volume *v,
 {
 	rf_leadership_resume(v, saved);
 	rf_lease_restore(c, v, saved->deadline_ns);
-	/* as it was announced: a disk that lacks it gets it by rule REWRITE */
+	/*
+	 * The epoch sector was written before the restart. If a disk lacks it, a renewal
+	 * rewrites it (rule REWRITE).
+	 */
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 	rf_push_assume_durable(c, v, OP_EPOCH);
 	if (keeps_leadership(c, v) && rf_commit_is_restored(v))
@@ -93,21 +100,30 @@ static void finish_resume(struct rf_core *c)
 				v, &(struct rf_checkpoint_ballot){.seq = v->ballot.record.seq});
 #endif
 	rf_join_complete(c);
-	/* Rule VERIFY_AFTER_STALL: read the slot and the mailbox first, as after any stall. */
+	/*
+	 * Read the slot and the mailbox before the first write, as after any stall (rule
+	 * VERIFY_AFTER_STALL).
+	 */
 	rf_slot_require_verification(c, c->now);
 	rf_detector_on_resumed(c);
 	rf_peers_on_resumed(c);
 	rf_slot_mark_dirty(c);
 	rf_emit_own_decision(c, NULL, RF_DECISION_RESUMED, c->join.generation, c->incarnation);
 	rf_each_volume (c, v) {
-		/* the old process may have died before it wrote it */
+		/*
+		 * The previous daemon may have exited before it wrote the ballot that is in the
+		 * checkpoint.
+		 */
 		rf_claim_learn_own_ballot(c, v);
 		if (RF_RULE(RESUME_OPEN, c->cfg.checkpoint->volume[v->number].open))
 			resume_leadership(c, v, &c->cfg.checkpoint->volume[v->number]);
 	}
 }
 
-/* True: a majority has answered. */
+/*
+ * If `due`, start a read on the disks that have not answered. Returns true when a majority has
+ * answered.
+ */
 static bool read_until_majority(struct rf_core *c, enum op_purpose purpose, uint32_t volume,
 				uint8_t done, bool due)
 {
@@ -123,7 +139,7 @@ void rf_resume_advance(struct rf_core *c)
 	bool all = read_until_majority(c, OP_SLOTS, RF_NO_VOLUME, j->done, due);
 
 	rf_assert(!c->io.slot.version);
-	if (due) /* often: the lease is running */
+	if (due) /* Retry the reads frequently, because the lease is running out. */
 		rf_join_schedule_read(c, c->now + c->hb_ns / 8);
 	rf_each_volume (c, v) {
 		all &= read_until_majority(c, OP_REGION, v->number, v->join.done, due);

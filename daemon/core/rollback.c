@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A quorum disk that shows less than this incarnation has written or read there was put back:
- * by an array's snapshot, a restored image, a mirror that reads its stale half (A2, A5). With
- * the record that shows it others are lost, and promises that may have been kept by nobody
- * else.
+ * Detects a quorum disk that returns older records than this incarnation has written or read
+ * there. An array snapshot, a restored image or a stale mirror can cause such a rollback
+ * (assumptions A2 and A5). The disk may then have lost Paxos promises that no other disk holds.
  *
- * One of several disks does not count any more for this incarnation. When most went back
- * nothing that they say can be relied on: this node shuts its gates, claims nothing, and says
- * so in its slot and heartbeats; whoever hears it does the same. What was decided is above what
- * any of them has seen, and `ringfence repair --all-stopped` begins there.
+ * If a minority of the disks was rolled back, this incarnation stops using them. If a majority
+ * was, the node closes its gates, stops claiming, and reports the rollback in its slot and
+ * heartbeats. Every node that receives the report does the same. `ringfence repair
+ * --all-stopped` recovers by opening an epoch above all that any node has seen.
  */
 #include "state.h"
 
@@ -28,7 +27,10 @@ static bool is_disk_rolled_back(const struct rf_core *c, uint32_t disk)
 	return RF_RULE(MINORITY_ROLLBACK, c->rollback.disks & DISK_BIT(disk));
 }
 
-/* What was done on this disk in steps that still go on is not done any more. */
+/*
+ * Discard the results that a rolled-back disk has contributed to the volume's unfinished
+ * protocol steps.
+ */
 static void discard_disk_results(struct rf_core *c, struct volume *v, uint32_t disk)
 {
 	rf_assert(disk < c->disks);
@@ -55,16 +57,20 @@ static void handle_disk_rollback(struct rf_core *c, struct volume *about, uint32
 		rf_rollback_stop_leading(c);
 }
 
-/* When most went back they are read and written on: the slot says so. */
+/*
+ * Return true if the core may use this disk. If a majority was rolled back, all disks stay in
+ * use so that the slot can report the rollback.
+ */
 bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
 {
 	return !is_disk_rolled_back(c, disk) || c->rollback.is_fatal;
 }
 
 /*
- * No copy is that old: newer than what this node found when it joined, or beside it in its
- * generation, of which only one incarnation was followed by the next. So it is a late write, of
- * another host that had this id, or of an incarnation that died in its first one.
+ * Return true if a record of another incarnation in this node's slot is a delayed write and not
+ * a rollback (rule LATE_SLOT). A rollback cannot produce a record that is newer than the one
+ * found at the join, or a different incarnation of the same generation. Such a record comes
+ * from a duplicate node, or from an incarnation that crashed during its first write.
  */
 static bool is_late_foreign_write(const struct rf_core *c, const struct rf_slot *s)
 {
@@ -85,12 +91,13 @@ void rf_rollback_check_slot(struct rf_core *c, const struct disk_op *op, const u
 		return;
 	if (RF_RULE(LATE_SLOT, is_late_foreign_write(c, &s)))
 		return;
-	/* was it known to be durable before this read was submitted? */
+	/*
+	 * An older slot proves a rollback only if the newer write was durable before this read
+	 * was submitted.
+	 */
 	if (s.seq < wrote && c->io.slot.durable_ns[op->disk] <= op->submitted_ns)
 		handle_disk_rollback(c, NULL, op->disk, wrote - s.seq);
 }
-
-/* ---- claim regions: no ballot goes back, whoever's it is ---- */
 
 static void record_voted_instance(struct volume *v, const struct rf_ballot *b)
 {
@@ -113,8 +120,9 @@ static void check_own_ballot(struct rf_core *c, struct volume *v, const struct d
 }
 
 /*
- * All others together: a sequence grows with each write of a ballot. Where one cannot be
- * read its writer may have lost it, and begins it anew beyond all instances (self_repair.c).
+ * Detect a rollback from the other nodes' ballots, whose highest instance and sum of sequence
+ * numbers never decrease. An unreadable ballot resets the comparison, because its node may have
+ * lost it and will write a new one for a much later epoch (self_repair.c).
  */
 static void check_other_ballots(struct rf_core *c, struct volume *v, const struct disk_op *op,
 				const uint8_t *region)
@@ -158,7 +166,11 @@ bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct 
 
 	if (rf_ballot_decode(at, &c->super.id, v->number, c->me, &b) == RF_RECORD_OK)
 		check_own_ballot(c, v, op, &b);
-	if (!renews) /* often, and the leader has voted for his epoch there */
+	/*
+	 * Skip the other ballots during lease renewals. Renewals are frequent, and the leader's
+	 * own ballot already reveals a rollback to an earlier epoch.
+	 */
+	if (!renews)
 		check_other_ballots(c, v, op, region);
 	return !is_disk_rolled_back(c, op->disk);
 }

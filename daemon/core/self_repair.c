@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records that a disk lost, while their writers live.
+ * Rewrites this node's records in a claim region when they become unreadable.
  *
- * One unreadable record makes a whole claim region say "cannot tell", to the leader who
- * renews and to everybody who would claim. Only its writer may write it again (rule
- * ONE_WRITER), and he can: he knows what he promised. So whoever cannot read a region whole
- * says so, in his slot and by a bit in his heartbeats; each node then looks at its own ballot
- * there, and writes it again from memory when the disk has lost it. That takes a few I/O times,
- * less than any lease.
+ * One unreadable record blocks both lease renewals and claims on that disk. Only the record's
+ * writer may rewrite it (rule ONE_WRITER), and that node still has the content in memory. A
+ * node that finds an unreadable record therefore reports it in its slot and heartbeats. Each
+ * node then checks its own ballot and rewrites it if necessary. This takes a few I/O
+ * operations, which is less than a lease.
  *
- * (A disk that cannot read a sector fails the whole read; io/disk.c reads the rest record by
- * record, and gives zeros for the lost one.)
+ * A bad sector makes the whole read fail. io/disk.c then reads each record separately and
+ * returns zeros for the unreadable one.
  */
 #include "state.h"
-
-/* ---- saying that a region cannot be read whole ---- */
 
 static bool is_region_damaged(const struct rf_core *c, const struct volume *v)
 {
@@ -34,9 +31,10 @@ void rf_self_repair_fill_slot(struct rf_core *c, struct rf_slot *s)
 	c->is_damaged = s->damaged != 0;
 }
 
-/* ---- writing again ---- */
-
-/* Once: a sector that stays bad is written at each beat, and said by the disk's errors. */
+/*
+ * Log a record repair only once per disk. A sector that stays bad is rewritten at every
+ * heartbeat, and its I/O errors are logged separately.
+ */
 static void log_record_repaired(struct rf_core *c, struct volume *v, uint32_t disk,
 				uint32_t kind)
 {
@@ -51,8 +49,11 @@ static void log_record_repaired(struct rf_core *c, struct volume *v, uint32_t di
 static void rewrite_own_ballot(struct rf_core *c, struct volume *v, uint32_t disk)
 {
 	rf_assert(c->join.stage == JOIN_DONE);
+	/*
+	 * Do not rewrite a ballot whose content is unknown or whose write is already in flight.
+	 */
 	if (v->ballot.is_lost || v->io.busy[OP_BALLOT] & DISK_BIT(disk))
-		return; /* not known what it said; or a write of it is under way */
+		return;
 	/* If this incarnation has not voted, write the ballot that it found, or a blank one. */
 	if (!v->io.ballot.version)
 		rf_ballot_update(c, v);
@@ -60,7 +61,11 @@ static void rewrite_own_ballot(struct rf_core *c, struct volume *v, uint32_t dis
 	rf_push_rewrite(c, v, OP_BALLOT, disk);
 }
 
-/* An old one that comes late, over that of a later owner, is known by the ballots. */
+/*
+ * Rewrite the epoch sector if this node owns the highest known epoch. It is safe if the write
+ * is delayed and overwrites the sector of a later owner, because the ballots still show the
+ * later epoch.
+ */
 static void rewrite_epoch_sector(struct rf_core *c, struct volume *v, uint32_t disk)
 {
 	const struct pushed_record *p = &v->io.sector;
@@ -74,15 +79,17 @@ static void rewrite_epoch_sector(struct rf_core *c, struct volume *v, uint32_t d
 }
 
 /*
- * Rule PROMISE_LOST: no majority shows what I promised. It was about the epoch after the one
- * that the sector names, or one soon after that. A ballot far beyond proves to everybody that
- * all before is over (rule BALLOT_BEYOND): nobody can decide there any more, and nothing is
- * left to be kept. (Without the sector nothing tells how far that is: the other ballots may be
- * old.) Where another promise was lost a moment ago, the time is waited for: an instance beyond
- * it would be above those that are chosen later, and lost in its turn it would go back.
+ * Replace this node's ballot when it is not readable on a majority of the disks (rule
+ * PROMISE_LOST). The lost promise was for an epoch shortly after the one in the epoch sector. A
+ * new ballot for a much later epoch proves to all nodes that the earlier epochs have ended
+ * (rule BALLOT_BEYOND), so the promise cannot be broken. This requires a readable epoch sector,
+ * because the other ballots may be old.
  *
- * Whoever leads at that moment is superseded: one change of leader, where none was
- * possible as long as the record was unreadable.
+ * The new epoch is derived from the wall clock. After another recent loss, the node waits for
+ * the clock, because an epoch ahead of the clock could decrease if it were lost too.
+ *
+ * The new ballot supersedes the current leader, which costs one failover. No failover was
+ * possible while the record was unreadable.
  */
 void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v)
 {
@@ -98,8 +105,6 @@ void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v)
 	rf_emit_own_decision(c, v, RF_DECISION_PROMISE_LOST, first, 0);
 }
 
-/* ---- looking ---- */
-
 void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
 {
 	if (c->join.stage != JOIN_DONE || c->migration.is_frozen ||
@@ -109,8 +114,11 @@ void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
 	rf_op_read(c, OP_OWN_BALLOT, v->number, 0, 0);
 }
 
-/* Once a beat: who may not campaign for want of his promises reads on until he may. So does
- * who found a record lost where nobody renews: else he would soon say that all is well. */
+/*
+ * Reread the claim region once per heartbeat while this node's ballot is lost, so that the
+ * ballot can be replaced. Also reread a corrupt region that has no leader, because no renewal
+ * reads it and the fault report would expire.
+ */
 void rf_self_repair_tick(struct rf_core *c)
 {
 	rf_each_volume (c, v)
@@ -122,9 +130,10 @@ void rf_self_repair_on_damage(struct rf_core *c, struct volume *v, uint32_t disk
 			      bool sector_lost)
 {
 	if (c->join.stage != JOIN_DONE || c->slot.foreign_disks & DISK_BIT(disk))
-		return; /* formatted anew: nothing there is this area's */
+		return; /* Do not repair during the join, or on a disk that was reformatted. */
 	rf_assert(v->claim.unreadable & DISK_BIT(disk));
-	if (!is_region_damaged(c, v)) { /* said at once: the lease is running */
+	/* Report new corruption immediately, because the leader's lease is running out. */
+	if (!is_region_damaged(c, v)) {
 		rf_slot_mark_dirty(c);
 		rf_heartbeat_send_on_fault(c, c->io.slot.version);
 	}
@@ -134,7 +143,10 @@ void rf_self_repair_on_damage(struct rf_core *c, struct volume *v, uint32_t disk
 		rewrite_epoch_sector(c, v, disk);
 }
 
-/* The next loss is news, however soon it comes. */
+/*
+ * Reset the repair state when the claim region is readable again, so that the next corruption
+ * is reported and logged.
+ */
 void rf_self_repair_on_intact(struct volume *v)
 {
 	v->repair.ballot_logged = v->repair.sector_logged = 0;
@@ -149,7 +161,10 @@ void rf_self_repair_on_ballot_read(struct rf_core *c, struct volume *v,
 	struct rf_ballot b;
 
 	found = rf_ballot_decode(record, &c->super.id, v->number, c->me, &b);
-	/* one of another area is not lost: somebody formatted this one */
+	/*
+	 * Do not overwrite a valid record of another area, because it means that the disk was
+	 * reformatted.
+	 */
 	if (RF_RULE(SELF_REPAIR, c->join.stage == JOIN_DONE && found != RF_RECORD_OK &&
 					 found != RF_RECORD_FOREIGN))
 		rewrite_own_ballot(c, v, op->disk);

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The state of one node in one area. This header is private to the core.
+ * Defines the state of one node in one quorum area. This header is private to the core.
  *
- * Each member has one owner, the file that is named in the comment on its line. Any file may
- * read a member, but only the owner writes it, or anything that it points to. Other files call
- * the functions in the owner's header. tests/lint/core-owners enforces this.
+ * Each struct member is owned by the source file that is named in the comment on its line. Any
+ * file may read a member, but only the owner writes the member or anything that it points to.
+ * Other files call the functions in the owner's header. tests/lint/core-owners enforces this.
  *
- * An event handler records facts. The *_advance() functions act on the facts as far as they
- * can, and may be called at any time and repeatedly. The *_tick() functions run once per
- * heartbeat. The *_discard_disk() functions forget the results of a disk that was rolled back.
+ * Event handlers only record what has happened. The *_advance() functions then make as much
+ * progress as possible, and may be called at any time and repeatedly. The *_tick() functions
+ * run once per heartbeat. The *_discard_disk() functions discard the results from a disk that
+ * was rolled back.
  */
 #ifndef RF_DAEMON_CORE_STATE_H
 #define RF_DAEMON_CORE_STATE_H
@@ -46,15 +47,18 @@
 #include "self_repair.h"
 #include "step.h"
 
-/* A new incarnation continues its sequences this far above what it has read, so that an old
- * write that reached only a minority of the disks never appears to be as new. */
+/*
+ * A new incarnation starts its sequence numbers this far above the highest number that it has
+ * read. An old write that reached only a minority of the disks therefore never appears to be
+ * newer.
+ */
 #define SEQUENCE_JUMP (1ull << 20)
 
 struct volume {
 	uint32_t number;   /* init.c */
 	bool is_candidate; /* init.c */
 
-	/* What this node observes. */
+	/* These members hold the state that this node observes on the disks and the fence. */
 	struct volume_io io;              /* disk_ops.c */
 	struct claim claim;               /* claim.c */
 	struct failure_detector detector; /* failure_detector.c */
@@ -63,11 +67,11 @@ struct volume {
 	struct self_repair repair;        /* self_repair.c */
 	struct volume_rollback rollback;  /* rollback.c */
 
-	/* Joining. */
+	/* These members are used while the node joins the quorum area. */
 	struct volume_join join;     /* join.c */
 	struct earlier_gate earlier; /* earlier_gates.c */
 
-	/* The election. */
+	/* These members hold the state of the volume's election. */
 	struct holdoff holdoff;         /* holdoff.c */
 	struct campaign campaign;       /* campaign.c */
 	struct vote vote;               /* campaign.c */
@@ -75,7 +79,7 @@ struct volume {
 	struct handover handover;       /* campaign.c */
 	struct ballot ballot;           /* ballot.c */
 
-	/* This node's leadership. */
+	/* These members hold the state of this node's leadership of the volume. */
 	enum rf_role role;             /* leadership.c */
 	struct leadership leadership;  /* leadership.c */
 	struct closing closing;        /* leadership.c */
@@ -87,7 +91,7 @@ struct volume {
 };
 
 struct rf_core {
-	/* Constant after rf_core_init(). */
+	/* These members do not change after rf_core_init(). */
 	struct rf_core_config cfg;                           /* init.c */
 	struct rf_super super;                               /* init.c */
 	uint32_t nodes, volumes, disks, me;                  /* init.c */
@@ -96,30 +100,30 @@ struct rf_core {
 	uint64_t grace_ns, hold_ns, isolation_ns, expiry_ns; /* init.c */
 	struct volume *volume;                               /* init.c */
 
-	/* The current step, with its boot clock and wall clock. */
+	/* These members describe the current step. `now` is on the boot clock. */
 	uint64_t now, unix_ns;      /* step.c */
 	struct step step;           /* step.c */
-	uint64_t volume_timeout_ns; /* next_timeout.c: the earliest; 0 = not joined */
+	uint64_t volume_timeout_ns; /* next_timeout.c: earliest volume timer, or 0 */
 
-	/* This node. */
-	struct admin admin;    /* admin.c */
-	struct join join;      /* join.c */
-	struct resume resume;  /* resume.c */
-	bool is_old_host_down; /* earlier_gates.c: the slot's last writer rebooted or is off */
-	struct heartbeat heartbeat;     /* heartbeat.c */
-	struct own_slot slot;           /* heartbeat.c */
+	/* These members hold the state of this node as a whole. */
+	struct admin admin;         /* admin.c */
+	struct join join;           /* join.c */
+	struct resume resume;       /* resume.c */
+	bool is_old_host_down;      /* earlier_gates.c: the old host has rebooted or is off */
+	struct heartbeat heartbeat; /* heartbeat.c */
+	struct own_slot slot;       /* heartbeat.c */
 	struct heartbeat_sender sender; /* heartbeat_send.c */
 	struct maintenance maintenance; /* maintenance.c */
-	bool is_undrained;              /* leadership.c: a revoke or a flush has failed */
+	bool is_undrained;              /* leadership.c: a revoke or a cache flush has failed */
 
-	/* The quorum disks. */
+	/* These members hold the state of the quorum disks. */
 	struct disk_io io;          /* disk_ops.c */
 	struct rollback rollback;   /* rollback.c */
-	bool is_damaged;            /* self_repair.c: the slot names a damaged region */
+	bool is_damaged;            /* self_repair.c: a claim region is partly unreadable */
 	struct migration migration; /* migrate.c */
 
-	/* The other nodes. */
-	struct peer *peer;            /* peers.c: by node ID; index 0 is unused */
+	/* These members hold the observed state of the other nodes and the network. */
+	struct peer *peer;            /* peers.c: array indexed by node ID, from 1 */
 	struct last_input last_input; /* failure_detector.c */
 	struct isolation isolation;   /* isolation.c */
 	struct no_quorum no_quorum;   /* campaign.c */
@@ -144,7 +148,10 @@ static inline bool rf_owns_epoch(const struct volume *v)
 	return v->role >= RF_ROLE_EXCLUDING && v->role <= RF_ROLE_ACTIVE;
 }
 
-/* Convert a duration for a record. The result saturates at about 71 minutes. */
+/*
+ * Convert a duration from nanoseconds to 32-bit microseconds. The result saturates at about 71
+ * minutes.
+ */
 static inline uint32_t rf_ns_to_us(uint64_t ns)
 {
 	return ns / 1000 > UINT32_MAX ? UINT32_MAX : (uint32_t)(ns / 1000);
@@ -155,7 +162,10 @@ static inline uint64_t rf_max_u64(uint64_t a, uint64_t b)
 	return a > b ? a : b;
 }
 
-/* Return a sequence above that of a lost record, although each join adds SEQUENCE_JUMP. */
+/*
+ * Return a sequence number that is higher than that of any lost record. It is derived from the
+ * wall clock and grows fast enough to cover the SEQUENCE_JUMP of each join.
+ */
 static inline uint64_t rf_seq_after_loss(const struct rf_core *c)
 {
 	return c->cfg.unix_ns / 16;

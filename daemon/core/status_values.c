@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Evaluates the CORE_KEY and CORE_VALUE rows of the status key table. Changes no state. */
+/*
+ * Evaluates the CORE_KEY and CORE_VALUE rows of the status key table. This file changes no
+ * state.
+ */
 #include "status_values.h"
 #include "state.h"
 
@@ -18,7 +21,7 @@ void rf_core_visit_status(const struct rf_core *core, enum rf_status_object obje
 	} else {
 		rf_assert(object == RF_STATUS_AREAS);
 	}
-	(void)peer; /* only rows of NODES use it */
+	(void)peer; /* The table may have no per-node row that uses this variable. */
 
 #define CORE_VALUE(of, key, type, value, condition) \
 	if (object == RF_STATUS_##of)               \

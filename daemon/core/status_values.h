@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Status values that daemon/lib/status/status_keys.def reads directly from the core's state. */
+/*
+ * Declares access to the status values that daemon/lib/status/status_keys.def reads directly
+ * from the core's state.
+ */
 #ifndef RF_DAEMON_CORE_STATUS_VALUES_H
 #define RF_DAEMON_CORE_STATUS_VALUES_H
 

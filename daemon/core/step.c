@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The current step of the core: its time, its scope, and the queue of its effects. */
+/*
+ * Collects the effects that the core produces while it processes one event, and returns them in
+ * the required order.
+ */
 #include <string.h>
 
 #include "state.h"
@@ -15,7 +18,8 @@ void rf_step_init(struct rf_core *c, struct rf_effect *queue, uint8_t *arena,
 		.decisions_max = 48 + 6 * c->volumes + 3 * c->nodes,
 		.arena = arena,
 		.arena_bytes = arena_bytes,
-		.random = (c->cfg.seed ^ 0x9e3779b97f4a7c15ull) | 1, /* never 0 */
+		/* The state of an xorshift generator must not be 0. */
+		.random = (c->cfg.seed ^ 0x9e3779b97f4a7c15ull) | 1,
 	};
 }
 
@@ -36,7 +40,10 @@ void rf_step_set_scope(struct rf_core *c, struct volume *v)
 	c->step.volume = v;
 }
 
-/* What would give rights to a leadership that was lost later in the same step. */
+/*
+ * Return true if a queued grant or eviction must be dropped, because the node lost the
+ * leadership later in the same step.
+ */
 static bool is_effect_withdrawn(const struct rf_core *c, const struct rf_effect *e)
 {
 	return (e->kind == RF_DO_GRANT || e->kind == RF_DO_EVICT) &&
@@ -57,7 +64,10 @@ void rf_step_finish(struct rf_core *c, struct rf_effects *out)
 		  c->step.decisions <= c->step.decisions_max);
 }
 
-/* xorshift64*: back-off and jitter only. */
+/*
+ * Return a pseudo-random number less than `below`. The generator (xorshift64*) is suitable only
+ * for back-off and jitter.
+ */
 uint32_t rf_random(struct rf_core *c, uint32_t below)
 {
 	rf_assert(below > 0);
@@ -66,8 +76,6 @@ uint32_t rf_random(struct rf_core *c, uint32_t below)
 	c->step.random ^= c->step.random >> 27;
 	return (uint32_t)((c->step.random * 0x2545f4914f6cdd1dull) >> 33) % below;
 }
-
-/* ---- effects ---- */
 
 struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind)
 {
@@ -80,7 +88,10 @@ struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind)
 	return e;
 }
 
-/* Saying is never worth more than acting: above its share it is dropped. */
+/*
+ * Queue a decision for the log. Decisions beyond the limit per step are dropped, so that
+ * logging cannot fill the queue that actions need.
+ */
 void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b)
 {
@@ -98,7 +109,10 @@ void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_dec
 	rf_emit_decision(c, v, code, c->me, v ? v->leadership.epoch : 0, a, b);
 }
 
-/* Messages are hints: one that does not fit is dropped. */
+/*
+ * Encode and queue a datagram. If the buffer is full, the datagram is dropped, which is safe
+ * because datagrams are only hints.
+ */
 static void emit_message(struct rf_core *c, enum rf_effect_kind kind, uint32_t to,
 			 enum rf_exit_message exit_message, const struct rf_msg *m)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The current step and its effects. */
+/*
+ * Declares the queue in which the core collects its effects while it processes one event (a
+ * step).
+ */
 #ifndef RF_DAEMON_CORE_STEP_H
 #define RF_DAEMON_CORE_STEP_H
 
@@ -8,18 +11,21 @@
 struct volume;
 
 struct step {
-	struct volume *volume; /* the only volume that the event concerns; NULL = all */
+	/* The only volume that the current event concerns; NULL = all volumes. */
+	struct volume *volume;
 	struct rf_effect *queue;
-	uint32_t count, capacity;          /* of the queue */
-	uint32_t decisions, decisions_max; /* RF_DO_DECISION effects in the queue */
-	uint8_t *arena;                    /* storage for the datagrams of this step */
+	/* Current and maximum number of effects in the queue. */
+	uint32_t count, capacity;
+	/* Current and maximum number of RF_DO_DECISION effects in the queue. */
+	uint32_t decisions, decisions_max;
+	uint8_t *arena; /* Buffer for the datagrams that this step sends. */
 	size_t arena_used, arena_bytes;
-	uint64_t random; /* state of the generator */
+	uint64_t random; /* State of the random number generator. */
 };
 
 void rf_step_init(struct rf_core *c, struct rf_effect *queue, uint8_t *arena,
 		  size_t arena_bytes);
-/* Take the time from the event and empty the queue. */
+/* Start a step by taking the current time from the event and emptying the effect queue. */
 void rf_step_begin(struct rf_core *c, const struct rf_event *e);
 /* Advance only volume `v` in this step, or all volumes if `v` is NULL. */
 void rf_step_set_scope(struct rf_core *c, struct volume *v);
@@ -31,13 +37,19 @@ uint32_t rf_random(struct rf_core *c, uint32_t below);
 struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind);
 void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b);
-/* Queue a decision about this node, with its own epoch if `v` is not NULL. */
+/*
+ * Queue a log decision about this node. If `v` is not NULL, the decision includes this node's
+ * epoch for that volume.
+ */
 void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 			  uint64_t a, uint64_t b);
 void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m);
 void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which,
 			  const struct rf_msg *m);
-/* Queue a fence request for this node's epoch. Epoch 0 means the earlier incarnation. */
+/*
+ * Queue a fence request for this node's epoch. If the node has not owned an epoch yet, the
+ * request applies to its earlier incarnation.
+ */
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
 		   uint64_t deadline_ns);
 void rf_emit_hook(struct rf_core *c, struct volume *v, enum rf_hook hook);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Looking inside: for status, metrics and tests. Changes nothing. */
+/* Provides a read-only view of the core for status, metrics and tests. */
 #include "state.h"
 
 void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
@@ -37,13 +37,13 @@ static bool is_waiting_for_drain(const struct volume *v)
 }
 
 /*
- * As rf_detector_report_leader() told it last. Between the first word of a later epoch and the
- * look at the disk that names its owner, the old one is no leader: it has just left, or fallen
- * silent.
+ * Return true if the volume has a leader according to the last rf_detector_report_leader().
+ * While a later epoch is announced but not yet confirmed by a disk, the previous owner does not
+ * count, because it has just left or failed.
  */
 static bool has_reported_leader(const struct rf_core *c, const struct volume *v)
 {
-	if (v->detector.leader == LEADER_NOT_REPORTED) /* nothing was said yet */
+	if (v->detector.leader == LEADER_NOT_REPORTED)
 		return !rf_is_leaderless(c, v);
 	rf_assert(v->detector.leader <= c->nodes);
 	return v->detector.leader && v->detector.leader == v->claim.owner;
@@ -106,7 +106,7 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 
 	rf_assert(node >= 1 && node <= c->nodes);
 	p = &c->peer[node];
-	me = node == c->me; /* as it says of itself */
+	me = node == c->me; /* For this node, report the values that it publishes. */
 	*out = (struct rf_core_peer){
 		.state = !me        ? p->state
 			 : s->state ? s->state

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Why does nobody lead? What this node knows of it, for people. Changes nothing.
+ * Determines why a volume has no leader, for status messages. This file changes no state.
  *
- * Campaigns come and go several times a second, so what is missing is judged by who is
- * there, not by the votes of one round: the answer stands still while the cause lasts.
+ * Campaigns start and end several times per second. The reason is therefore based on which
+ * voters are reachable and not on the votes of one round, so that it stays stable while the
+ * cause lasts.
  */
 #include "state.h"
 
@@ -12,7 +13,10 @@ static bool is_voter(const struct rf_core *c, uint32_t node)
 	return rf_bit_get(c->super.voters, node - 1);
 }
 
-/* Voters that are there, and one that is not: the one that was there last. */
+/*
+ * Count the reachable voters into `w->votes`. Set `w->node` to the unreachable voter that was
+ * seen most recently.
+ */
 static void explain_votes(const struct rf_core *c, struct rf_core_wait *w)
 {
 	uint64_t last = 0;
@@ -28,7 +32,7 @@ static void explain_votes(const struct rf_core *c, struct rf_core_wait *w)
 			continue;
 		if (c->super.quorum == RF_QUORUM_SURVIVORS && !is_reachable &&
 		    !rf_peer_may_be_alive(c, j))
-			continue; /* not waited for */
+			continue; /* The quorum rule `survivors` does not count dead nodes. */
 		all++;
 		w->votes += is_reachable;
 		if (!is_reachable && (!w->node || seen > last)) {
@@ -41,7 +45,7 @@ static void explain_votes(const struct rf_core *c, struct rf_core_wait *w)
 	w->reason = w->votes < w->needed ? RF_WAIT_VOTES : RF_WAIT_ELECTION;
 }
 
-/* Whose gate may be open for longest. */
+/* Report the unfenced node whose gate may stay open the longest. */
 static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 			      struct rf_core_wait *w)
 {
@@ -53,11 +57,14 @@ static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 			w->until_ns = x->until_ns;
 		}
 	}
-	w->reason =
-		w->node ? RF_WAIT_EXCLUSION : RF_WAIT_DISK; /* the fresh read is under way */
+	/* If no node is being waited for, the slots are still being read. */
+	w->reason = w->node ? RF_WAIT_EXCLUSION : RF_WAIT_DISK;
 }
 
-/* What keeps this node from trying: the operator's reasons last, others can do without it. */
+/*
+ * Return the reason why this node does not campaign, or RF_WAIT_NOTHING. Problems of the quorum
+ * disks take precedence over this node's own settings, because they also block the other nodes.
+ */
 static enum rf_wait_reason find_campaign_obstacle(const struct rf_core *c,
 						  const struct volume *v)
 {
@@ -92,7 +99,10 @@ static enum rf_wait_reason find_campaign_obstacle(const struct rf_core *c,
 									: RF_WAIT_HOLDOFF;
 }
 
-/* Without them no vote is worth anything. */
+/*
+ * Return true if a majority of the quorum disks works. Without that majority, no election can
+ * succeed.
+ */
 static bool are_disks_responding(const struct rf_core *c)
 {
 	return rf_is_majority(c, (uint8_t)((DISK_BIT(c->disks) - 1) & ~c->io.failing));
@@ -119,7 +129,10 @@ static void explain_follower(const struct rf_core *c, const struct volume *v,
 		w->until_ns = v->holdoff.until_ns;
 }
 
-/* Last of all its slot has to say that its gate is shut. */
+/*
+ * Return what a closing leadership is waiting for: the drain, then the end of its work, and
+ * finally the slot write.
+ */
 static enum rf_wait_reason explain_closing(const struct volume *v)
 {
 	const struct closing *closing = &v->closing;
@@ -138,7 +151,7 @@ void rf_core_wait(const struct rf_core *c, uint32_t volume, struct rf_core_wait 
 	v = &c->volume[volume];
 	*w = (struct rf_core_wait){.reason = RF_WAIT_NOTHING};
 	if (c->join.stage != JOIN_DONE || c->admin.is_halted)
-		return; /* it does not look at others now: somebody may lead */
+		return; /* A joining or halted node does not know whether another node leads. */
 	if (v->role == RF_ROLE_EXCLUDING)
 		explain_exclusion(c, v, w);
 	else if (v->role == RF_ROLE_CLAIMING)
