@@ -152,7 +152,8 @@ bool rf_checkpoint_release_slot(struct rf_core_checkpoint *checkpoint,
 {
 	struct rf_slot s = make_next_slot(checkpoint, super, node, unix_ns);
 
-	if (checkpoint->slot_in_flight || checkpoint->other_in_flight) /* rule FREE_IDLE */
+	/* A slot must not be freed while a write is in flight (rule FREE_IDLE). */
+	if (checkpoint->slot_in_flight || checkpoint->other_in_flight)
 		return false;
 	for (uint32_t v = 0; v < super->volumes; v++)
 		if (RF_RULE(HOLDER_DRAINS, checkpoint->volume[v].open))

@@ -28,7 +28,7 @@
 #define RF_WORK_TEXT_BYTES 96u
 
 struct rf_disk_blob {
-	__u8 magic[8]; /* RF_BLOB_MAGIC */
+	__u8 magic[8]; /* Always contains RF_BLOB_MAGIC. */
 	__le16 version;
 	__le16 items;      /* Number of work items, at most RF_WORK_MAX. */
 	__le32 user_bytes; /* Size of the application data that follows the work items. */

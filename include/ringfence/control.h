@@ -25,7 +25,8 @@
 #include "metrics.h"
 
 #define RF_CTL_PATH "/run/ringfence/ringfenced.sock"
-#define RF_CTL_MAGIC 0x31434652u /* "RFC1" */
+/* In little-endian byte order, the magic number reads "RFC1". */
+#define RF_CTL_MAGIC 0x31434652u
 #define RF_CTL_VERSION 1u
 #define RF_CTL_TEXT_BYTES 200u
 #define RF_CTL_DEVICE_BYTES 64u

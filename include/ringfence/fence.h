@@ -29,7 +29,8 @@
 #include "limits.h"
 
 #define RF_FENCE_FD 3
-#define RF_FENCE_MAGIC 0x31464652u /* "RFF1" */
+/* In little-endian byte order, the magic number reads "RFF1". */
+#define RF_FENCE_MAGIC 0x31464652u
 #define RF_FENCE_TEXT_BYTES 160u
 
 enum rf_fence_verb {

@@ -48,7 +48,7 @@
 
 #include "limits.h"
 
-#define RF_DISK_MAGIC 0x434e4652u /* "RFNC" */
+#define RF_DISK_MAGIC 0x434e4652u /* On disk, the magic number reads "RFNC". */
 #define RF_FORMAT_VERSION 1u
 /* A frozen ballot has this version, so that claims and renewals treat it as unreadable. */
 #define RF_SEAL_VERSION 2u

@@ -33,7 +33,7 @@
 
 #include "limits.h"
 
-#define RF_WIRE_MAGIC 0x31574652u /* "RFW1" */
+#define RF_WIRE_MAGIC 0x31574652u /* On the wire, the magic number reads "RFW1". */
 #define RF_WIRE_TAG_BYTES 16u
 #define RF_WIRE_PORT_DEFAULT 7411u
 #define RF_WIRE_GROUP4_DEFAULT "239.255.74.11"
